@@ -11,7 +11,7 @@ static bool has_name(const struct discovery *d, size_t i, const char *name)
 	       text_same(d->nodes[i].name, name);
 }
 
-/* Of a member that does not answer the database file may still be there. */
+/* A member that does not answer may still have its database file. */
 static unsigned health_of(const struct found_node *found)
 {
 	return found->answers ? member_health(&found->status) : HEALTH_DOWN;
@@ -55,8 +55,31 @@ static bool is_other_cluster(const struct found_node *one, const struct found_no
 
 static int refuse_two_clusters(const struct discovery *d, size_t one, size_t other, struct err *err)
 {
-	return err_set(err, ERR_UNSAFE, "%s and %s are members of two clusters", d->nodes[one].name,
-		       d->nodes[other].name);
+	err_set(err, ERR_UNSAFE, "%s and %s are members of two clusters", d->nodes[one].name,
+		d->nodes[other].name);
+	return err_hint(err, "kubectl etcd-backup status shows the revision of each; choose one "
+			     "with --member NAME");
+}
+
+/*
+ * When kubeadm's first control plane loses its data, it starts an empty cluster of one member and
+ * reports that it is healthy.  Its snapshot would become `latest`.
+ */
+static int check_not_started_empty(const struct discovery *d, size_t picked, struct err *err)
+{
+	for (size_t i = 0; d->listed_count == 1 && i < d->cluster.count; i++) {
+		if (i == picked || !d->found[i].read)
+			continue;
+		err_set(err, ERR_UNSAFE,
+			"etcd on %s lists no other member, although %s has an etcd manifest: it "
+			"may have lost its data and started empty",
+			d->nodes[picked].name, d->nodes[i].name);
+		return err_hint(err,
+				"name the member that has the data: save FILE --allow-degraded "
+				"--member %s (or --member %s)",
+				d->nodes[i].name, d->nodes[picked].name);
+	}
+	return 0;
 }
 
 static int refuse_all(const struct discovery *d, const char *name, bool degraded, struct err *err)
@@ -74,7 +97,7 @@ static int refuse_all(const struct discovery *d, const char *name, bool degraded
 	}
 	err_set(err, ERR_UNSAFE, "no healthy member to take a snapshot from: %s",
 		buf_str(&reasons));
-	return err_hint(err, "kubectl etcd-backup discover shows how each member is%s",
+	return err_hint(err, "kubectl etcd-backup discover shows the health of each member%s",
 			one_is_there
 				? "; --allow-degraded takes the snapshot anyway, and notes the "
 				  "problem in its recipe"
@@ -103,6 +126,8 @@ int pick_member(const struct discovery *d, const char *name, bool degraded, size
 		return err_set(err, ERR_USAGE, "no member is called %s", name ? name : "");
 	if (best == count)
 		return refuse_all(d, name, degraded, err);
+	if (!name && check_not_started_empty(d, best, err))
+		return -1;
 	*chosen = best;
 	return 0;
 }
@@ -122,5 +147,10 @@ int pick_members(const struct discovery *d, bool degraded, bool wanted[], struct
 		else if (is_other_cluster(&d->found[i], &d->found[first]))
 			return refuse_two_clusters(d, first, i, err);
 	}
-	return first < count ? 0 : refuse_all(d, NULL, degraded, err);
+	if (first == count)
+		return refuse_all(d, NULL, degraded, err);
+	for (size_t i = 0; i < count; i++)
+		if (d->found[i].answers && check_not_started_empty(d, i, err))
+			return -1;
+	return 0;
 }

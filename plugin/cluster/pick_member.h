@@ -10,7 +10,8 @@
  * if there is no other.  `name` (of a member or its node; NULL: any) limits the choice.  With
  * `degraded` a member with problems will do if there is no healthy one; see member_health.h.
  * *chosen is its index.  -1: USAGE: no member has that name; UNSAFE: there is none to pick, with
- * the reason for each, or they belong to two clusters.
+ * the reason for each; they belong to two clusters; or, without a name, the member seems to have
+ * lost its data and started empty.
  */
 int pick_member(const struct discovery *d, const char *name, bool degraded, size_t *chosen,
 		struct err *err);

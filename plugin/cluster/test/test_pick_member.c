@@ -124,6 +124,26 @@ static void test_file(void)
 	CHECK_INT(picked(&d, NULL, true, &err), 3);
 }
 
+/* kubeadm's first control plane starts a new cluster when its data is gone, and looks healthy. */
+static void test_started_empty(void)
+{
+	struct discovery d = { .listed = { { .name = "m1" } }, .listed_count = 1 };
+	bool wanted[CLUSTER_MEMBERS_MAX];
+	struct err why[CLUSTER_MEMBERS_MAX], err;
+
+	add_member(&d, "leader", 0, 9);
+	add_member(&d, NULL, 0, 0);
+	d.found[1].cluster_id = 0;
+	CHECK_INT(picked(&d, NULL, false, &err), 1); /* n2 is gone, as after restore --without */
+	d.found[1].read = true;
+	CHECK_INT(picked(&d, NULL, false, &err), 0);
+	CHECK_INT(picked(&d, NULL, true, &err), 0);
+	CHECK_HAS(err.hint, "--allow-degraded --member n2");
+	CHECK_INT(pick_members(&d, false, wanted, why, &err), -1);
+	CHECK_INT(picked(&d, "n2", true, &err), 2);
+	CHECK_INT(picked(&d, "n1", false, &err), 1);
+}
+
 static void test_all(void)
 {
 	struct discovery d = { .arena = NULL };
@@ -148,4 +168,5 @@ static void test_all(void)
 	CHECK_HAS(err.text, "n1: does not answer; n2: does not answer; n3: does not answer");
 }
 
-TESTS(TEST(test_healthy), TEST(test_refused), TEST(test_least), TEST(test_file), TEST(test_all))
+TESTS(TEST(test_healthy), TEST(test_refused), TEST(test_least), TEST(test_file),
+      TEST(test_started_empty), TEST(test_all))

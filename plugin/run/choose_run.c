@@ -27,7 +27,7 @@ static bool is_older(const struct earlier_run *run, uint64_t age_ms)
 	const char *begun = run->record ? run->record->since : NULL;
 	uint64_t since;
 
-	return begun && !parse_time(begun, &since) && since < now_unix() - age_ms / 1000;
+	return begun && !parse_time(begun, &since) && since + age_ms / 1000 < now_unix();
 }
 
 void choose_fitting_runs(const struct run_list *all, run_fits *fits, uint64_t older_than_ms,

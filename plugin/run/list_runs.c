@@ -1,5 +1,7 @@
 #include "plugin/run/list_runs.h"
 
+#include "verbs/paths.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,8 +12,8 @@ struct node_runs {
 	size_t count, older;
 	char names[RUNS_MAX][RUN_ID_SIZE];
 	struct run_state states[RUNS_MAX];
-	uint64_t restored_cluster
-		[RUNS_MAX];           /* see struct earlier_run; of those that have the lock */
+	uint64_t restored_cluster[RUNS_MAX]; /* see struct earlier_run; only for locked runs */
+	uint64_t old_data_bytes[RUNS_MAX];
 	const char *unread[RUNS_MAX]; /* why its state is not known; NULL: it is */
 };
 
@@ -37,6 +39,24 @@ static void add_locking_run(struct node_runs *own, const struct lock *lock)
 		memcpy(own->names[own->count++], lock->run, sizeof(lock->run));
 }
 
+/* du prints nothing for a directory that does not exist: that is 0 bytes. */
+static int read_old_data_size(struct node *node, const char *run, const struct run_state *state,
+			      uint64_t deadline, uint64_t *bytes, struct err *err)
+{
+	struct play_ctx ctx = { .run = "" };
+	scoped(buf) struct buf kib = BUF_INIT(4096);
+	int status;
+
+	if (!state->found || state->phase < PHASE_SWAPPED)
+		return 0;
+	memcpy(ctx.run, run, strlen(run) + 1);
+	scoped(mem) char *path = path_beside(&ctx, state->data_dir, "before", "member");
+	if (node_try(node, argv("du", "-sk", "--", path), deadline, &kib, &status, err))
+		return -1;
+	*bytes = strtoull(buf_str(&kib), NULL, 10) * 1024;
+	return 0;
+}
+
 static int list_runs_on_node(struct node *node, void *arg, struct err *err)
 {
 	struct asking *asking = arg;
@@ -53,8 +73,10 @@ static int list_runs_on_node(struct node *node, void *arg, struct err *err)
 	add_locking_run(own, &lock);
 	for (size_t i = 0; i < own->count; i++) {
 		struct err bad = ERR_INIT;
-		if (!run_state_read(node, own->names[i], arena, deadline, &own->states[i], &bad)) {
-			const struct run_state *state = &own->states[i];
+		struct run_state *state = &own->states[i];
+		if (!run_state_read(node, own->names[i], arena, deadline, state, &bad) &&
+		    !read_old_data_size(node, own->names[i], state, deadline,
+					&own->old_data_bytes[i], &bad)) {
 			own->restored_cluster[i] =
 				state->locked ? find_run_restored_cluster(node, state) : 0;
 			continue;
@@ -159,6 +181,8 @@ static void add_run(const struct asking *asking, const char *name, struct run_li
 			if (strcmp(own->names[i], name) != 0)
 				continue;
 			asked[n] = !own->unread[i];
+			if (own->old_data_bytes[i] > one->old_data_bytes)
+				one->old_data_bytes = own->old_data_bytes[i];
 			one->earlier.restored_cluster[n] = own->restored_cluster[i];
 			if (asked[n])
 				one->earlier.states[n] = own->states[i];

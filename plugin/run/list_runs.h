@@ -9,7 +9,8 @@ enum { RUNS_MAX = 64, RUNS_WARNINGS_MAX = CLUSTER_MEMBERS_MAX * (RUNS_MAX + 1) }
 
 struct found_run {
 	struct earlier_run earlier; /* told or leftovers is set */
-	const char *trouble;        /* why resume refuses it; NULL: nothing is known */
+	const char *trouble;        /* why resume would refuse the run; NULL: no known reason */
+	uint64_t old_data_bytes;    /* on the node that keeps the most; 0: none keeps any */
 };
 
 /* Strings are the discovery's. */

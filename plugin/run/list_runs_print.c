@@ -19,7 +19,7 @@ const char *list_runs_need(struct arena *arena, const struct found_run *run)
 		return arena_printf(arena, "resume, when etcd serves on %s", earlier->undecided);
 	switch (find_run_next(earlier)) {
 	case NEXT_NOTHING:
-		return "nothing; rollback or clean";
+		return run->old_data_bytes ? "nothing; rollback or clean" : "nothing; clean";
 	case NEXT_RESUME:
 		return strcmp(record->playbook, "clean") == 0 ? "resume: it is only finished"
 							      : "resume";
@@ -50,6 +50,7 @@ static struct tree *run_tree(struct arena *arena, const struct found_run *run)
 	tree_set_string(arena, map, "operator", record->operator);
 	tree_set_string(arena, map, "state", state);
 	tree_set_string(arena, map, "needs", list_runs_need(arena, run));
+	tree_set_number(arena, map, "oldDataBytes", run->old_data_bytes);
 	tree_set_bool(arena, map, "locked", run->earlier.locked);
 	return map;
 }
@@ -60,6 +61,8 @@ int list_runs_print(const struct options *opts, struct arena *arena, const struc
 	static const struct column columns[] = { { "RUN", .key = "run" },
 						 { "PLAYBOOK", .key = "playbook", .keep = true },
 						 { "STATE", .key = "state" },
+						 { "OLD-DATA", .key = "oldDataBytes",
+						   .size = true },
 						 { "NEEDS", .key = "needs", .keep = true },
 						 { "SINCE", .key = "since", .wide = true },
 						 { "BY", .key = "operator", .wide = true },

@@ -308,6 +308,8 @@ static void test_restore(void)
 	write_run_everywhere(RUN_1, RESTORE, false);
 	check_needs("resume --undo: to tidy up");
 	write_file(0, RUNS_PATH "/" RUN_1 "/originals/kube-apiserver.yaml", "");
+	check_needs("nothing; clean"); /* it was rolled back: the old data is in use again */
+	write_file(0, "data/.before-" RUN_1 "/member/snap/db", "data");
 	check_needs("nothing; rollback or clean");
 	write_file(1, RUNS_PATH "/lock", "run " RUN_1 " since then by me\n");
 	check_needs("resume");
@@ -363,6 +365,8 @@ static void test_older(void)
 	choose_fitting_runs(&all, run_has_ended, day * 1000, &old);
 	CHECK_INT(old.count, 2);
 	CHECK_STR(old.list[0].earlier.record->playbook, "restore");
+	choose_fitting_runs(&all, run_has_ended, 36500 * day * 1000, &old); /* before 1970 */
+	CHECK_INT(old.count, 0);
 }
 
 TESTS(TEST(test_none), TEST(test_silent), TEST(test_damaged), TEST(test_committed),

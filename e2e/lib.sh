@@ -49,8 +49,8 @@ revisions() {
 	"$PLUGIN" discover "${SSH_FLAGS[@]}" --nodes "$NODES" -o json 2>/dev/null | jq -r '.members[].revision' | sort -u
 }
 
-# rollback_of FILE: the run that the plugin's messages say how to go back from
-rollback_of() { sed -n 's/^Back to it: kubectl etcd-backup rollback //p' "$1"; }
+# run_of FILE: the run whose old data the plugin's last lines name
+run_of() { sed -n 's/^To remove it: kubectl etcd-backup clean //p' "$1"; }
 
 # put NAME VALUE: that ConfigMap with that value, which it may have already, and without the annotation that kubectl's own apply adds
 put() { k create configmap "$1" --from-literal=a="$2" --dry-run=client -o yaml | k apply --server-side --force-conflicts -f -; }

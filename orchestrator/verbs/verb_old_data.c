@@ -96,7 +96,7 @@ static int measure_old_data(struct node *node, const struct play_ctx *ctx, uint6
 static int no_old_data(const struct play_ctx *ctx, struct err *err)
 {
 	err_set(err, ERR_UNSAFE,
-		"etcd had no data here before run %s: there is nothing to go back to",
+		"etcd had no usable data here before run %s: there is nothing to go back to",
 		ctx->target_run);
 	return err_hint(err,
 			"restore a snapshot from that time; or copy the database from a node that "
@@ -130,6 +130,8 @@ static int read_expected_ids(struct node *node, const struct play_ctx *ctx, uint
 		if (!probe_wal_ids(node, old_wal, deadline, &self->expected_member,
 				   &self->expected_cluster, &old_err))
 			return 0;
+		if (old_err.code == ERR_CORRUPT)
+			return no_old_data(ctx, err);
 		/* a WAL of its own moves first: after a cut it may be in place already */
 		if (old_err.code != ERR_REMOTE) {
 			*err = old_err;
@@ -203,6 +205,8 @@ int verb_check_old_data(struct node *node, const struct play_ctx *ctx, uint64_t 
 		return -1;
 	if (ctx->is_clean_up) /* clean removes whatever there is; the folders must be safe */
 		return probe_safe_member(node, self->member, deadline, err);
+	if (strcmp(own, folder) == 0) /* a run that asks about itself is no resumed rollback */
+		there[1] = false;
 	if (!there[0] && !there[1] && there[2])
 		return no_old_data(ctx, err);
 	if (!there[0] && !there[1]) {

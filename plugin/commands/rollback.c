@@ -8,8 +8,6 @@
 #include "plugin/run/run_playbook.h"
 #include "verbs/manifests.h"
 
-#include <string.h>
-
 enum { LOOK_MS = 60 * 1000 };
 
 /*
@@ -87,23 +85,6 @@ static void show_plan(const struct plan *plan, const struct discovery *discovery
 		cluster->members[0].data_dir, plan->ctx.run);
 }
 
-static int check_old_data_on_node(struct node *node, void *arg, struct err *err)
-{
-	return verb_check_old_data(node, arg, deadline_in(LOOK_MS), err);
-}
-
-/* Before the run is ended: whether its old data can come back at all. */
-static int check_old_data(struct plan *plan, struct discovery *discovery, struct err *err)
-{
-	struct play_ctx ctx = plan->ctx;
-	struct play_node nodes[CLUSTER_MEMBERS_MAX]; /* theirs would get the ids of the old data */
-
-	memcpy(nodes, plan->nodes, sizeof(nodes));
-	ctx.nodes = nodes;
-	ctx.target_run = ctx.run;
-	return fleet_run(discovery->fleet, check_old_data_on_node, &ctx, NULL, err);
-}
-
 /*
  * The run may still hold its locks: it is past its commit, but no API server gets ready over its data.  It is ended first.
  */
@@ -122,7 +103,7 @@ static int end_stopped_run(const struct options *opts, struct err *err)
 		return 0;
 	if (find_run_context(opts, &plan, &discovery, &stopped, &book, err) ||
 	    find_run_check_target(&discovery.cluster, &stopped, err) ||
-	    check_old_data(&plan, &discovery, err))
+	    plan_check_old_data(&plan, discovery.fleet, err))
 		return -1;
 	find_run_show(&discovery, &stopped);
 	print_notice("It is past its point of no return, and has not ended.  It is ended first; "

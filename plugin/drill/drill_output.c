@@ -106,7 +106,7 @@ int drill_output(struct drill *d, int status, struct err *err)
 	d->page.source = &d->plan.source;
 	d->page.revision_before = discover_newest_revision(&d->discovery);
 	if (err->code != ERR_TAKEN && !d->opts->local)
-		d->page.next = plan_next(&d->plan, d->page.outcome);
+		d->page.next = plan_next(&d->plan, d->page.outcome, false);
 	d->page.progress = &d->progress;
 	d->page.drill = &d->shown;
 	d->page.status = status < 0 ? err_status(err->code) : status;

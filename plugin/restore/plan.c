@@ -16,7 +16,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { FRONT_SLICE_MS = 3000, ASK_MS = 10 * 1000, RAISES_MAX = 16 };
+enum { FRONT_SLICE_MS = 3000, ASK_MS = 10 * 1000, OLD_DATA_MS = 60 * 1000, RAISES_MAX = 16 };
 
 /* More than anybody can have written since the snapshot: a week at 1,500 writes a second. */
 static const uint64_t BUMP_UNKNOWN = 1000000000;
@@ -421,6 +421,25 @@ int plan_from_api(const struct options *opts, struct plan *plan, struct discover
 	plan->ctx.snapshot_sha256 = plan->source.file.sha256;
 	memcpy(plan->ctx.run, "RUN", sizeof("RUN"));
 	return 0;
+}
+
+static int check_old_data_on_node(struct node *node, void *arg, struct err *err)
+{
+	return verb_check_old_data(node, arg, deadline_in(OLD_DATA_MS), err);
+}
+
+int plan_check_old_data(const struct plan *plan, struct fleet *fleet, struct err *err)
+{
+	/* Work on copies: the check stores the ids of the old data in them. */
+	struct play_ctx ctx = plan->ctx;
+	struct play_node nodes[CLUSTER_MEMBERS_MAX];
+
+	memcpy(nodes, plan->nodes, sizeof(nodes));
+	ctx.nodes = nodes;
+	ctx.target_run = ctx.run;
+	if (fleet_run(fleet, check_old_data_on_node, &ctx, NULL, err))
+		return -1;
+	return judge_check_old_data(&ctx, err);
 }
 
 struct tree *plan_header(const struct plan *plan)

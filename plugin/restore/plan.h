@@ -106,6 +106,12 @@ void plan_show_downtime(const struct cluster *cluster);
 /* The end of "no member ...", when no status is known: "answers", or that etcd's auth refuses it. */
 const char *plan_no_answer(const struct discovery *discovery);
 
+/*
+ * Call after the swap: checks the old data of this run on every node, as a rollback would.
+ * -1: UNSAFE, it is missing or damaged; other codes: a node could not be asked.
+ */
+int plan_check_old_data(const struct plan *plan, struct fleet *fleet, struct err *err);
+
 /* The first line of the run's journal, in the plan's arena. */
 struct tree *plan_header(const struct plan *plan);
 
@@ -116,5 +122,5 @@ const char *plan_resume_command(const struct plan *plan);
 /* Whether a later rollback can work: all voters of the old data, as far as they are known, are among the nodes. */
 bool plan_can_roll_back(const struct plan *plan);
 
-/* What the user may want to do when the run has ended so, in sentences; NULL: nothing. */
-const char *plan_next(const struct plan *plan, enum play_outcome outcome);
+/* The next steps after this outcome, as sentences for the report; NULL: there are none. */
+const char *plan_next(const struct plan *plan, enum play_outcome outcome, bool can_roll_back);

@@ -131,11 +131,10 @@ const char *plan_resume_command(const struct plan *plan)
 			    plan->left_out.flag ? plan->left_out.flag : "");
 }
 
-const char *plan_next(const struct plan *plan, enum play_outcome outcome)
+const char *plan_next(const struct plan *plan, enum play_outcome outcome, bool can_roll_back)
 {
 	const char *run = plan->ctx.run,
 		   *rejoin = rejoin_steps(&plan->left_out, &plan->ctx, plan->arena);
-	const bool back = plan_can_roll_back(plan);
 
 	if (plan->ctx.drill)
 		return outcome == PLAY_NEEDS_YOU
@@ -156,6 +155,6 @@ const char *plan_next(const struct plan *plan, enum play_outcome outcome)
 			    "%s%sThe data from before is kept on every node.  %s%s%sTo remove it: "
 			    "kubectl etcd-backup clean %s",
 			    rejoin ? rejoin : "", rejoin ? "\n" : "",
-			    back ? "Back to it: kubectl etcd-backup rollback " : "",
-			    back ? run : "", back ? ".  " : "", run);
+			    can_roll_back ? "Back to it: kubectl etcd-backup rollback " : "",
+			    can_roll_back ? run : "", can_roll_back ? ".  " : "", run);
 }

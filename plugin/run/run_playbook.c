@@ -79,7 +79,18 @@ void run_playbook_say_quorum(const struct plan *plan, const struct discovery *di
 			     plan_restore_command(plan));
 }
 
-static void say_done(const struct plan *plan)
+/* A restore often replaces damaged data.  Never offer a rollback that would be refused. */
+static bool check_rollback(const struct plan *plan, struct fleet *fleet)
+{
+	struct err why = ERR_INIT;
+
+	if (!plan_check_old_data(plan, fleet, &why) || why.code != ERR_UNSAFE)
+		return true;
+	print_notice("This run cannot be rolled back: %s", why.text);
+	return false;
+}
+
+static void say_done(const struct plan *plan, bool can_roll_back)
 {
 	if (plan->ctx.is_clean_up) {
 		print_line("cleaned run %s", plan->ctx.target_run);
@@ -92,7 +103,7 @@ static void say_done(const struct plan *plan)
 	print_notice("The data from before this run is kept in %s/.before-%s and the manifests in "
 		     "/etc/kubernetes/etcd-backup/%s on every node.",
 		     plan->ctx.cluster->members[0].data_dir, plan->ctx.run, plan->ctx.run);
-	if (plan_can_roll_back(plan))
+	if (can_roll_back)
 		print_notice("Back to it: kubectl etcd-backup rollback %s", plan->ctx.run);
 	print_notice("To remove it: kubectl etcd-backup clean %s", plan->ctx.run);
 }
@@ -134,21 +145,21 @@ static const char *after_unready(const struct play_ctx *ctx)
 	return "No API server gets ready over this data: restore another snapshot.";
 }
 
-static void say_unready(const struct plan *plan)
+static void say_unready(const struct plan *plan, bool can_roll_back)
 {
 	print_notice("The run has ended all the same.  %s", after_unready(&plan->ctx));
-	if (plan_can_roll_back(plan))
+	if (can_roll_back)
 		print_notice("Or go back to the old data: kubectl etcd-backup rollback %s",
 			     plan->ctx.run);
 }
 
-static void say_outcome(enum play_outcome outcome, bool committed, const struct plan *plan,
-			const struct discovery *discovery, const struct journal *journal,
-			const struct err *err)
+static void say_outcome(enum play_outcome outcome, bool committed, bool can_roll_back,
+			const struct plan *plan, const struct discovery *discovery,
+			const struct journal *journal, const struct err *err)
 {
 	switch (outcome) {
 	case PLAY_DONE:
-		say_done(plan);
+		say_done(plan, can_roll_back);
 		break;
 	case PLAY_UNTOUCHED:
 		print_notice("Nothing was changed.");
@@ -162,15 +173,14 @@ static void say_outcome(enum play_outcome outcome, bool committed, const struct 
 			break;
 		print_notice("The run stopped half-way.  To finish it: %s",
 			     plan_resume_command(plan));
-		if (committed && !plan->ctx.is_clean_up && plan_can_roll_back(plan)) {
+		if (err->code == ERR_SSH || err->code == ERR_TIMEOUT)
+			print_notice("If a node will never return, add --without MEMBER.");
+		if (committed && can_roll_back)
 			print_notice("To go back to the old data instead: kubectl etcd-backup "
 				     "rollback %s",
 				     plan->ctx.run);
-			break;
-		}
-		if (err->code == ERR_SSH || err->code == ERR_TIMEOUT)
-			print_notice("If a node will never return, add --without MEMBER.  To go "
-				     "back instead of on, add --undo.");
+		else if (!committed && !plan->ctx.is_clean_up)
+			print_notice("To put every node back instead, add --undo.");
 		break;
 	}
 	/* also after an undo that was asked for without them */
@@ -311,14 +321,17 @@ int run_playbook(const struct options *opts, struct plan *plan, struct discovery
 		print_figures(&plan->ctx, progress.began + report.ended);
 		after_restore_end(opts, plan, discovery);
 	}
+	bool can_roll_back = !plan->ctx.is_clean_up && plan_can_roll_back(plan);
+	if (can_roll_back && (outcome == PLAY_DONE || unready))
+		can_roll_back = check_rollback(plan, discovery->fleet);
 	if (unready)
-		say_unready(plan);
+		say_unready(plan, can_roll_back);
 	else
-		say_outcome(outcome, how == RUN_FINISH || progress.committed, plan, discovery,
-			    journal, err);
+		say_outcome(outcome, how == RUN_FINISH || progress.committed, can_roll_back, plan,
+			    discovery, journal, err);
 	report.next = unready                  ? after_unready(&plan->ctx)
 		      : err->code == ERR_TAKEN ? NULL
-					       : plan_next(plan, outcome);
+					       : plan_next(plan, outcome, can_roll_back);
 	report.journal = journal_path(journal);
 	if (opts->report)
 		report_file_end(opts->report, report_tree(plan->arena, &report));

@@ -373,8 +373,9 @@ static inline struct tree *made_tree(struct made_run *made)
 
 	report->revision_before = 1010;
 	report->drilled = plan->forecast.drilled ? &plan->forecast.drill : NULL;
-	report->next =
-		report->err->code == ERR_TAKEN || local ? NULL : plan_next(plan, report->outcome);
+	report->next = report->err->code == ERR_TAKEN || local
+			       ? NULL
+			       : plan_next(plan, report->outcome, plan_can_roll_back(plan));
 	return report_tree(plan->arena, report);
 }
 

@@ -9,19 +9,19 @@
 static void show_plan(const struct plan *plan, const struct earlier_run *earlier)
 {
 	if (earlier->record)
-		print_notice("This removes for ever what run %s (%s, %s) kept:", earlier->run,
+		print_notice("This permanently deletes what run %s (%s, %s) kept:", earlier->run,
 			     earlier->record->playbook,
 			     earlier->record->since ? earlier->record->since : "?");
 	else
-		print_notice("No node knows run %s any more.  This removes for ever what is left "
-			     "of it:",
-			     earlier->run);
+		print_notice(
+			"No node has a record of run %s.  This permanently deletes what it left:",
+			earlier->run);
 	for (size_t i = 0; i < plan->ctx.cluster->count; i++)
 		print_notice("  %-20s %s", plan->ctx.cluster->members[i].node,
 			     old_data_text(plan->arena, &plan->nodes[i], now_unix()));
 }
 
-/* No node knows the run.  It may have left data all the same: one that was undone removes its records, but not what it put aside. */
+/* An undone run removes its records, but may leave data that it put aside. */
 static bool is_forgotten(const struct earlier_run *earlier, const struct err *err)
 {
 	return err->code == ERR_UNSAFE && !earlier->record && !earlier->leftovers &&
@@ -64,7 +64,7 @@ static int clean_run(const struct options *opts, struct err *err)
 		return -1;
 	}
 	show_plan(&plan, &target);
-	if (run_playbook_ask(opts, "Type the cluster's name to go on", discovery.cluster.name, err))
+	if (run_playbook_ask(opts, discovery.cluster.name, err))
 		return -1;
 	return run_playbook(opts, &plan, &discovery, &book, RUN_PLAYBOOK, err);
 }
@@ -91,8 +91,8 @@ const struct command clean_command = {
 	.about = "Remove the old data that a run has kept",
 	.details =
 		"Shows its size and age first.  Afterwards the run cannot be rolled back.\n"
-		"No other command removes old data.  Without RUN it takes the only one, or asks\n"
-		"which.",
+		"No other command removes old data.  Without RUN it takes the only finished run,\n"
+		"or lists the runs with the size of their old data and asks.",
 	.examples = "  # The restore was good\n"
 		    "  kubectl etcd-backup clean 20261121t104107-7f3a\n"
 		    "\n"

@@ -63,7 +63,7 @@ static int cmd_restore(const struct options *opts, struct err *err)
 	    run_playbook_read(&plan, "restore", &book, err))
 		return -1;
 
-	progress_line(&progress, "looking at every node");
+	progress_line(&progress, "checking every node");
 	if (options_is_dry_run(opts))
 		return dry_run(opts, &plan, &discovery, &book, err);
 
@@ -75,7 +75,7 @@ static int cmd_restore(const struct options *opts, struct err *err)
 	discover_print_warnings(&discovery);
 	plan_forecast_find(opts, &plan.source, plan.arena, &plan.forecast);
 	plan_show(&plan, &discovery);
-	if (run_playbook_ask(opts, "Type the cluster's name to go on", discovery.cluster.name, err))
+	if (run_playbook_ask(opts, discovery.cluster.name, err))
 		return -1;
 
 	/* From here on the cluster changes. */

@@ -19,10 +19,10 @@ static int check_snapshot_on_node(struct node *node, void *arg, struct err *err)
 
 	if (snapshot_missing(node, ctx, deadline_in(LOOK_MS), &missing, err))
 		return -1;
-	return missing ? err_set(err, ERR_UNSAFE, "the snapshot has not arrived there yet") : 0;
+	return missing ? err_set(err, ERR_UNSAFE, "the snapshot has not reached this node yet") : 0;
 }
 
-/* When the snapshot is not at hand every node must have it already: to find out later would undo the run. */
+/* Without a local snapshot every node must have it already.  Failing later would undo the run. */
 static int check_snapshot_on_nodes(struct play_ctx *ctx, struct fleet *fleet, struct err *err)
 {
 	if (!fleet_run(fleet, check_snapshot_on_node, ctx, NULL, err))
@@ -35,7 +35,7 @@ static int check_snapshot_on_nodes(struct play_ctx *ctx, struct fleet *fleet, st
 			ctx->run, ctx->run);
 }
 
-/* Opens the snapshot when a node may lack it: the one that was named, or where the journal says it was. */
+/* Opens the snapshot if a node may lack it.  The argument names it, or else the journal. */
 static int find_snapshot(const struct options *opts, struct plan *plan, struct fleet *fleet,
 			 const struct earlier_run *earlier, struct err *err)
 {
@@ -65,7 +65,7 @@ static int undo_run(const struct options *opts, struct plan *plan, struct discov
 		    struct earlier_run *earlier, const struct playbook *book, struct err *err)
 {
 	if (earlier->committed) {
-		err_set(err, ERR_UNSAFE, "run %s is past its commit: %s", earlier->run,
+		err_set(err, ERR_UNSAFE, "run %s is past its point of no return: %s", earlier->run,
 			find_run_why_committed(discovery, earlier));
 		err_hint(err, "to go back to the old data: kubectl etcd-backup rollback %s",
 			 earlier->run);
@@ -77,10 +77,9 @@ static int undo_run(const struct options *opts, struct plan *plan, struct discov
 		err_hint(err, "kubectl etcd-backup resume %s finishes it", earlier->run);
 		return -1;
 	}
-	print_notice("This undoes all that the run did: every node as it was before.");
+	print_notice("This undoes the run: every node returns to its state from before.");
 	run_playbook_say_quorum(plan, discovery);
-	if (run_playbook_ask(opts, "Type the cluster's name to go back", discovery->cluster.name,
-			     err))
+	if (run_playbook_ask(opts, discovery->cluster.name, err))
 		return -1;
 	return run_playbook(opts, plan, discovery, book, RUN_UNDO, err);
 }
@@ -102,20 +101,19 @@ static int remove_leftovers(const struct options *opts, struct plan *plan,
 	plan->ctx.undoing = true;
 	if (journal_use(NULL, earlier->run) == JOURNAL_HELD) {
 		err_set(err, ERR_UNSAFE,
-			"run %s is taking its locks just now, in another process here",
+			"run %s is just starting, in another process on this machine",
 			earlier->run);
 		return -1;
 	}
-	print_notice("Run %s ended before it had changed anything: only its lock and its folder "
-		     "are there, on %s.  This removes them.",
+	print_notice("Run %s stopped before it changed anything.  This removes its lock and its "
+		     "directory on %s.",
 		     earlier->run, earlier->leftovers);
 	if (plan_members(plan, discovery, err) ||
-	    run_playbook_ask(opts, "Type the cluster's name to go on", discovery->cluster.name,
-			     err))
+	    run_playbook_ask(opts, discovery->cluster.name, err))
 		return -1;
 	if (fleet_run(discovery->fleet, remove_lock_on_node, &plan->ctx, NULL, err))
 		return -1;
-	print_notice("Nothing of it is left.");
+	print_notice("Removed.");
 	return 0;
 }
 
@@ -140,7 +138,7 @@ static int resume_run(const struct options *opts, struct err *err)
 
 	enum find_run_next next = find_run_next(&earlier);
 	if (next == NEXT_NOTHING) {
-		print_notice("It has ended: nothing is left to do.");
+		print_notice("This run has finished: nothing is left to do.");
 		return 0;
 	}
 	if (opts->undo || next == NEXT_UNDO)
@@ -148,9 +146,9 @@ static int resume_run(const struct options *opts, struct err *err)
 
 	if (find_snapshot(opts, &plan, discovery.fleet, &earlier, err))
 		return -1;
-	print_notice("It goes on from there.");
+	print_notice("The run continues from there.");
 	run_playbook_say_quorum(&plan, &discovery);
-	if (run_playbook_ask(opts, "Type the cluster's name to go on", discovery.cluster.name, err))
+	if (run_playbook_ask(opts, discovery.cluster.name, err))
 		return -1;
 	return run_playbook(opts, &plan, &discovery, &book,
 			    earlier.committed ? RUN_FINISH : RUN_RESUME, err);
@@ -173,14 +171,13 @@ const struct command resume_command = {
 	.args_max = 2,
 	.about = "Continue a run that stopped, or undo it",
 	.details =
-		"Looks on every node how far the run came, and continues from there.  Any\n"
-		"machine will do, not only the one that began the run.  With --undo it returns\n"
-		"every node to what it was before, which is possible until an API server\n"
-		"serves the new data.  A run that was being undone is undone to its end.\n"
+		"Asks every node how far the run got, and continues from there.  This works from\n"
+		"any machine.  --undo puts every node back instead; that is possible until the\n"
+		"point of no return.  If the run was already being undone, the undo continues.\n"
 		"\n"
-		"Without RUN it takes the only one that is unfinished, or asks which.  Where no\n"
-		"terminal is, it only shows the runs.  SNAPSHOT is needed only when it has not\n"
-		"arrived on every node.",
+		"Without RUN it takes the only unfinished run, or asks which.  Without a terminal\n"
+		"and without --yes it only lists the runs.  SNAPSHOT is needed only if it has not\n"
+		"reached every node.",
 	.examples = "  # Continue the run that stopped\n"
 		    "  kubectl etcd-backup resume\n"
 		    "\n"

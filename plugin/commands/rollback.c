@@ -11,8 +11,7 @@
 enum { LOOK_MS = 60 * 1000 };
 
 /*
- * What was written since the run.  At which revision the run ended is only known of a restore, and only when the tool raised the
- * revision: then the current one is above it.
+ * What was written since the run.  It can be counted only after a restore that raised the revision.
  */
 static void show_loss(const struct discovery *discovery, const struct run_state *restore)
 {
@@ -20,15 +19,15 @@ static void show_loss(const struct discovery *discovery, const struct run_state 
 		 now = discover_newest_revision(discovery);
 
 	if (!now)
-		print_notice("  now         no member %s: all that was written since that run "
-			     "is put aside",
+		print_notice("  now         no member %s: everything written since that run is put "
+			     "aside",
 			     plan_no_answer(discovery));
 	else if (restore->snapshot_revision && now >= began)
 		print_notice("  now         revision %llu: what was written since that run, %llu "
 			     "revisions, is put aside",
 			     (unsigned long long)now, (unsigned long long)(now - began));
 	else
-		print_notice("  now         revision %llu: all that was written since that run is "
+		print_notice("  now         revision %llu: everything written since that run is "
 			     "put aside",
 			     (unsigned long long)now);
 }
@@ -57,7 +56,7 @@ static int show_manifest_changes(const char *run, struct discovery *discovery, s
 	for (size_t i = 0; i < discovery->cluster.count; i++) {
 		if (!changes.names[i][0])
 			continue;
-		print_notice("  %-11s %s: what was changed since that run is lost: %s", label,
+		print_notice("  %-11s %s: edits made since that run are lost: %s", label,
 			     discovery->cluster.members[i].node, changes.names[i]);
 		label = "";
 	}
@@ -79,10 +78,9 @@ static void show_plan(const struct plan *plan, const struct discovery *discovery
 		print_notice("  %-11s %s: %s", i ? "" : "old data", cluster->members[i].node,
 			     old_data_text(plan->arena, &plan->nodes[i], now_unix()));
 	plan_show_downtime(cluster);
-	print_notice(
-		"  way back    the current data stays in %s/.before-%s; undo is automatic until "
-		"etcd serves again",
-		cluster->members[0].data_dir, plan->ctx.run);
+	print_notice("  way back    the current data stays in %s/.before-%s; a failure is undone "
+		     "until etcd serves again",
+		     cluster->members[0].data_dir, plan->ctx.run);
 }
 
 /*
@@ -99,17 +97,16 @@ static int end_stopped_run(const struct options *opts, struct err *err)
 	if (find_run(opts, opts->args[0], &plan, &discovery, &stopped, err))
 		return -1;
 	if (!stopped.locked ||
-	    !stopped.committed) /* check-kept says what is wrong with the second */
+	    !stopped.committed) /* check-kept refuses a run that is not committed */
 		return 0;
 	if (find_run_context(opts, &plan, &discovery, &stopped, &book, err) ||
 	    find_run_check_target(&discovery.cluster, &stopped, err) ||
 	    plan_check_old_data(&plan, discovery.fleet, err))
 		return -1;
 	find_run_show(&discovery, &stopped);
-	print_notice("It is past its point of no return, and has not ended.  It is ended first; "
-		     "then you "
-		     "are asked about the rollback.");
-	if (run_playbook_ask(opts, "Type the cluster's name to go on", discovery.cluster.name, err))
+	print_notice("This run is unfinished, and past its point of no return.  It must be "
+		     "finished first; then you confirm the rollback.");
+	if (run_playbook_ask(opts, discovery.cluster.name, err))
 		return -1;
 	return run_playbook_end(&plan, &discovery, &book, err);
 }
@@ -146,7 +143,7 @@ static int roll_run_back(const struct options *opts, struct err *err)
 	discover_print_warnings(&discovery);
 	show_plan(&plan, &discovery, &target);
 	if (show_manifest_changes(opts->args[0], &discovery, err) ||
-	    run_playbook_ask(opts, "Type the cluster's name to go on", discovery.cluster.name, err))
+	    run_playbook_ask(opts, discovery.cluster.name, err))
 		return -1;
 	return run_playbook(opts, &plan, &discovery, &book, RUN_PLAYBOOK, err);
 }
@@ -161,10 +158,9 @@ const struct command rollback_command = {
 	.usage = "[RUN]",
 	.args_max = 1,
 	.about = "Return to the data from before a restore",
-	.details =
-		"Stops all API servers and etcd members, puts back the data and manifests that\n"
-		"the run has kept, and starts everything again.  What was written since the\n"
-		"restore is kept in its turn.  Without RUN it takes the only one, or asks which.",
+	.details = "Stops all API servers and etcd members, puts back the data and manifests that\n"
+		   "the run has kept, and starts everything again.  What was written since the\n"
+		   "restore is kept, too.  Without RUN it takes the only restore, or asks which.",
 	.examples = "  # Undo yesterday's restore\n"
 		    "  kubectl etcd-backup rollback 20261121t104107-7f3a\n",
 	.flags = { change_flags, report_flags, ssh_flags, cluster_flags },

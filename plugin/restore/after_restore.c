@@ -1,4 +1,4 @@
-/* Until the run begins; its end is in after_restore_end.c. */
+/* The part before the run.  after_restore_end.c has the part after it. */
 #include "plugin/restore/after_restore.h"
 
 #include "base/text.h"
@@ -20,18 +20,19 @@ int after_restore_check(const struct options *opts, const struct plan *plan, str
 		return 0;
 	if (opts->force_corrupt && opts->keep_alarms)
 		return err_set(err, ERR_USAGE,
-			       "--force-corrupt with --keep-alarms: nobody could read anything");
+			       "--force-corrupt cannot be used with --keep-alarms: etcd would "
+			       "refuse all reads");
 	if (opts->force_corrupt)
 		return 0;
 	if (!options_takes(opts, "force-corrupt")) { /* it changes no cluster */
-		print_warning("%s: the cluster that it was taken from had an alarm: %s; "
-			      "its members' data differed, and what is seen here may not be right",
+		print_warning("%s: the cluster had an alarm when this was saved: %s; its members' "
+			      "data differed, so this data may be wrong",
 			      plan->source.shown, carried->alarm_words);
 		return 0;
 	}
 	err_set(err, ERR_UNSAFE,
-		"%s: the cluster that it was taken from had an alarm: %s; its members' data "
-		"differed, and nobody can tell whether this one's is right",
+		"%s: the cluster had an alarm when this was saved: %s; its members' data differed, "
+		"so this data may be wrong",
 		plan->source.shown, carried->alarm_words);
 	return err_hint(err, "use a snapshot from before the alarm; when there is none, and the "
 			     "data looks good (inspect, diff): --force-corrupt");
@@ -121,14 +122,13 @@ static void show_alarms(const struct play_ctx *ctx, const char *alarm_words)
 		return;
 	print_notice("  alarms      come with the snapshot: %s", alarm_words);
 	if (ctx->keep_alarms)
-		print_notice("              they are left as they come: until they are disarmed "
-			     "nobody can write");
+		print_notice(
+			"              they are kept: etcd refuses writes until you disarm them");
 	else if (ctx->snapshot_alarms & ~(unsigned)ETCD_ALARM_NOSPACE)
 		print_notice("              WARNING: the data may be wrong; they are disarmed "
 			     "before the API servers start, as --force-corrupt says");
 	else
-		print_notice("              it is disarmed when there is room below the quota "
-			     "without free pages");
+		print_notice("              it is disarmed if the data fits into the quota");
 }
 
 const char *after_restore_downgrade(const struct after_restore *after,
@@ -141,8 +141,8 @@ const char *after_restore_downgrade(const struct after_restore *after,
 		if (text_minor_differs(cluster->members[i].version, target))
 			return arena_printf(
 				arena,
-				"of etcd to %.*s was going on when the snapshot was taken, and "
-				"goes on; to end it: etcdctl downgrade cancel",
+				"of etcd to %.*s was in progress when the snapshot was taken, and "
+				"continues; to stop it: etcdctl downgrade cancel",
 				(int)text_minor_len(target), target);
 	return NULL;
 }
@@ -151,12 +151,12 @@ static void show_nodes(const struct after_restore *after, const struct discovery
 {
 	if (!after->nodes_known) {
 		if (discovery->fleet)
-			print_notice("  kubelets    no member %s: which nodes joined after "
-				     "the snapshot is not known",
-				     after->why_unknown[0] ? arena_printf(discovery->arena,
-									  "tells its nodes (%s)",
-									  after->why_unknown)
-							   : plan_no_answer(discovery));
+			print_notice("  kubelets    restart them on any node that joined after the "
+				     "snapshot (cannot check: no member %s)",
+				     after->why_unknown[0]
+					     ? arena_printf(discovery->arena, "lists the nodes: %s",
+							    after->why_unknown)
+					     : plan_no_answer(discovery));
 		return;
 	}
 	if (after->new_nodes.count)
@@ -165,7 +165,7 @@ static void show_nodes(const struct after_restore *after, const struct discovery
 			     after->new_nodes.count,
 			     name_set_words(&after->new_nodes, SHOWN, discovery->arena));
 	if (after->returning_nodes.count)
-		print_notice("  nodes       %zu that were removed since come back: %s",
+		print_notice("  nodes       %zu deleted since the snapshot will reappear: %s",
 			     after->returning_nodes.count,
 			     name_set_words(&after->returning_nodes, SHOWN, discovery->arena));
 }
@@ -176,10 +176,9 @@ void after_restore_show(const struct plan *plan, const struct discovery *discove
 	const char *downgrade = after_restore_downgrade(after, plan->ctx.cluster, plan->arena);
 
 	if (plan->ctx.bump_revision)
-		print_notice(
-			"  revisions   raised by %llu, if etcd's tool can, so that controllers "
-			"notice the change",
-			(unsigned long long)plan->ctx.bump_revision);
+		print_notice("  revisions   raised by %llu so that controllers notice the change "
+			     "(if etcdutl supports it)",
+			     (unsigned long long)plan->ctx.bump_revision);
 	else if (discovery->fleet)
 		print_notice(
 			"  revisions   NOT raised: controllers may not notice the change until "
@@ -192,7 +191,7 @@ void after_restore_show(const struct plan *plan, const struct discovery *discove
 			     "client certificate must name one of its users");
 	if (downgrade)
 		print_notice("  downgrade   %s", downgrade);
-	print_notice("  leases      %llu, which start anew at their full time",
+	print_notice("  leases      %llu; each restarts with its full TTL",
 		     (unsigned long long)after->carried.leases);
 	if (after->stale_apis.count)
 		print_notice("              %zu of the API servers in the snapshot are on none of "

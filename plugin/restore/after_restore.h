@@ -12,18 +12,17 @@ struct discovery;
 struct plan;
 
 struct after_restore {
-	bool read;                   /* this process has read the snapshot: the next */
-	struct side_effects carried; /* what it brings along */
+	bool read;                   /* this process has read the snapshot: `carried` is set */
+	struct side_effects carried; /* alarms, auth, leases and nodes in the snapshot */
 	struct name_set stale_apis;  /* API servers in the snapshot that are on none of the nodes */
 
-	bool nodes_known;      /* a live member named the current nodes; the next two are set */
-	char why_unknown[128]; /* why one that answers did not tell; "": none answers, or it did */
-	struct name_set new_nodes;       /* joined after the snapshot was taken */
+	bool nodes_known;          /* a live member named the current nodes; the next two are set */
+	char why_unknown[128];     /* the error of that request; "": none */
+	struct name_set new_nodes; /* joined after the snapshot was taken */
 	struct name_set returning_nodes; /* removed since: they come back */
 
-	bool bindings_known; /* a live member named the next */
-	struct name_set
-		bindings; /* the current ClusterRoleBindings of kubeadm, named as in `carried` */
+	bool bindings_known;      /* a live member answered: `bindings` is set */
+	struct name_set bindings; /* kubeadm's current ClusterRoleBindings, named as in `carried` */
 };
 
 /* Reads what the snapshot brings along into the plan and its context.  -1: CORRUPT. */
@@ -45,7 +44,7 @@ int after_restore_names(struct discovery *discovery, size_t member, const char *
 /* Prints its lines of the plan to stderr. */
 void after_restore_show(const struct plan *plan, const struct discovery *discovery);
 
-/* "of etcd to 3.5 was going on ...": a downgrade that comes with the snapshot, in the arena; NULL: there is none. */
+/* "of etcd to 3.5 was in progress ...": a downgrade that comes with the snapshot, in the arena; NULL: there is none. */
 const char *after_restore_downgrade(const struct after_restore *after,
 				    const struct cluster *cluster, struct arena *arena);
 

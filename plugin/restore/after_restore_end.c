@@ -55,8 +55,8 @@ static void say_hash(const struct play_ctx *ctx, struct arena *arena)
 	if (!where)
 		return;
 	print_notice("HashKV was not compared on %s: etcd's auth is on, and the member's "
-		     "certificate there is of no user with the role root.  %s  To compare it: "
-		     "etcdctl endpoint hashkv --cluster, as such a user.",
+		     "certificate lacks the root role.  %s  To compare it: "
+		     "etcdctl endpoint hashkv --cluster, as a user with that role.",
 		     where,
 		     ctx->target_run
 			     ? "Ids, entries of the log and revisions were compared instead."
@@ -67,11 +67,11 @@ static void say_hash(const struct play_ctx *ctx, struct arena *arena)
 static void say_unseen(const struct play_ctx *ctx, bool snapshot_read)
 {
 	if (!snapshot_read && !ctx->target_run)
-		print_notice("Another process began this run, so it was not looked whether API "
-			     "servers that are gone are still announced (kubectl get endpoints "
-			     "kubernetes), which removed nodes are there again (kubectl get "
-			     "nodes), nor which rights of kubeadm are missing (kubectl get "
-			     "clusterrolebindings).");
+		print_notice(
+			"Another process began this run.  Check these yourself:\n"
+			"  API servers that no longer exist: kubectl get endpoints kubernetes\n"
+			"  deleted nodes that have reappeared: kubectl get nodes\n"
+			"  missing bindings of kubeadm: kubectl get clusterrolebindings");
 	if (!ctx->nodes[0].revision)
 		print_notice("The process that began this run compared HashKV and revisions; to "
 			     "see them: etcdctl endpoint hashkv --cluster.  Restart controllers "
@@ -89,7 +89,7 @@ static void say_alarms(const struct play_ctx *ctx)
 		print_notice("The alarms that came with the snapshot are disarmed.");
 		return;
 	}
-	print_warning("%s%s came with the %s and stands: nobody can write.  On a node: "
+	print_warning("%s%s came with the %s and is still active: etcd refuses writes.  On a node: "
 		      "etcdctl compact, etcdctl defrag, etcdctl alarm disarm; then kubectl "
 		      "etcd-backup status",
 		      left & ETCD_ALARM_NOSPACE ? "the alarm NOSPACE" : "an alarm",
@@ -126,12 +126,12 @@ static void wait_for_leases(const struct name_set *stale, struct discovery *disc
 		usleep(AGAIN_US);
 	}
 	if (!left)
-		print_notice("API servers of the snapshot that are gone are not announced any "
-			     "more: %s",
-			     name_set_words(stale, SHOWN, discovery->arena));
+		print_notice(
+			"The Service \"kubernetes\" no longer points to these old API servers: %s",
+			name_set_words(stale, SHOWN, discovery->arena));
 	else
-		print_warning("%s still stand below " KUBE_APIS_BELOW " in etcd; the "
-			      "Service \"kubernetes\" may lead there until they are removed",
+		print_warning("the Service \"kubernetes\" may still point to old API servers, "
+			      "until their keys in " KUBE_APIS_BELOW " expire: %s",
 			      name_set_words(stale, SHOWN, discovery->arena));
 }
 
@@ -147,14 +147,13 @@ static void wait_for_nodes(const struct name_set *restarted, struct discovery *d
 		usleep(AGAIN_US);
 	struct name_set missing = name_set_minus(restarted, &now, discovery->arena);
 	if (missing.count)
-		print_warning("kubelets were restarted, and their nodes are not there "
-			      "again yet: %s",
-			      name_set_words(&missing, SHOWN, discovery->arena));
+		print_warning(
+			"kubelets were restarted, but these nodes have not registered yet: %s",
+			name_set_words(&missing, SHOWN, discovery->arena));
 	else
-		print_notice(
-			"Kubelets were restarted, and their nodes are there again: %s; labels and "
-			"taints that were set later are gone",
-			name_set_words(restarted, SHOWN, discovery->arena));
+		print_notice("Kubelets were restarted, and their nodes have registered: %s.  Set "
+			     "their labels and taints again.",
+			     name_set_words(restarted, SHOWN, discovery->arena));
 }
 
 /* The names in "a,b". */
@@ -187,8 +186,9 @@ static void register_new_nodes(const struct options *opts, const char *unknown_n
 			     "again: ssh %s systemctl restart kubelet",
 			     left.list[i], left.list[i]);
 	if (left.count > SHOWN)
-		print_notice("The same on %zu more; their names are in state.json of the run.",
-			     left.count - SHOWN);
+		print_notice(
+			"Do the same on %zu more nodes; their names are in state.json of the run.",
+			left.count - SHOWN);
 }
 
 void after_restore_end(const struct options *opts, struct plan *plan, struct discovery *discovery)
@@ -209,7 +209,7 @@ void after_restore_end(const struct options *opts, struct plan *plan, struct dis
 	say_alarms(&plan->ctx);
 	if (plan->ctx.snapshot_has_auth)
 		print_notice("etcd's auth is on, as in the snapshot: kube-apiserver, status and "
-			     "save need users of it.");
+			     "save each need an etcd user.");
 	if (downgrade)
 		print_notice("A downgrade %s.", downgrade);
 	say_hash(&plan->ctx, plan->arena);
@@ -217,8 +217,8 @@ void after_restore_end(const struct options *opts, struct plan *plan, struct dis
 	register_new_nodes(opts, plan->ctx.nodes_joined_later, discovery);
 	after_restore_rights_end(after);
 	if (after->returning_nodes.count)
-		print_notice("Nodes that had been removed are there again; kubectl delete node "
-			     "removes them: "
-			     "%s",
-			     name_set_words(&after->returning_nodes, SHOWN, plan->arena));
+		print_notice(
+			"Deleted nodes have reappeared.  Remove them with kubectl delete node: "
+			"%s",
+			name_set_words(&after->returning_nodes, SHOWN, plan->arena));
 }

@@ -13,7 +13,7 @@
 static const struct right {
 	const char *name, *without, *command;
 } rights[] = {
-	{ "cluster-admins", "/etc/kubernetes/admin.conf may do nothing",
+	{ "cluster-admins", "/etc/kubernetes/admin.conf has no permissions",
 	  "on the node that has super-admin.conf: kubectl --kubeconfig "
 	  "/etc/kubernetes/super-admin.conf create clusterrolebinding kubeadm:cluster-admins "
 	  "--clusterrole=cluster-admin --group=kubeadm:cluster-admins" },
@@ -50,7 +50,7 @@ void after_restore_rights_show(const struct after_restore *after)
 		if (!may_be_lost(after, &rights[i]))
 			continue;
 		print_notice("  rights      ClusterRoleBinding kubeadm:%s is not in the snapshot: "
-			     "%safterwards %s, until it is made again:",
+			     "%safterwards %s, until you create it again:",
 			     rights[i].name,
 			     after->bindings_known ? "" : "if the cluster has it now, ",
 			     rights[i].without);
@@ -63,7 +63,7 @@ void after_restore_rights_end(const struct after_restore *after)
 	for (size_t i = 0; i < RIGHTS; i++)
 		if (may_be_lost(after, &rights[i]))
 			print_notice("%s%s: the snapshot had no ClusterRoleBinding kubeadm:%s.  "
-				     "To make it again: %s",
+				     "To create it: %s",
 				     after->bindings_known ? "" : "Perhaps ", rights[i].without,
 				     rights[i].name, rights[i].command);
 }

@@ -16,7 +16,7 @@ enum { KNOCK_MS = 3 * 1000, LOGIN_MS = 10 * 1000 };
 	"name all nodes, or bring the one that is down back; browse, extract, " \
 	"and drill --local can do without it"
 
-/* What --assume-down risks: said before it is given, and when it is. */
+/* The risk of --assume-down. */
 static const char if_it_runs[] =
 	"its etcd cannot join the new members, but its API server shows old "
 	"data to whoever reaches it";
@@ -123,12 +123,12 @@ static int find_missing(const struct options *opts, struct discovery *discovery,
 	if (answers)
 		return err_set(
 			err, ERR_REMOTE,
-			"no member told the list of members: whether one is absent is not known");
+			"no member sent the member list: cannot tell whether a member is missing");
 	/* only a warning: else no run could ever be finished there */
 	if (refused)
 		discover_warn(discovery,
 			      "etcd's auth refuses the list of members to their own certificates: "
-			      "whether one is on none of these nodes is not known");
+			      "cannot tell whether a member is missing");
 	return 0;
 }
 
@@ -150,11 +150,12 @@ static int check_no_answer(struct node *node, void *arg, struct err *err)
 		}
 		node_tunnel_close(node);
 		err_set(err, ERR_UNSAFE,
-			"%s still answers on port %u of %s: it and its API server would go on with "
-			"the old data",
+			"%s still answers on port %u of %s: it and its API server would keep "
+			"serving the old data",
 			missing->name, missing->ports[i], missing->host);
-		return err_hint(err, "name its node, too; or stop kubelet, etcd and the API server "
-				     "there first");
+		return err_hint(err,
+				"add its node to --nodes; or stop kubelet, etcd and the API server "
+				"there first");
 	}
 	return 0;
 }
@@ -177,8 +178,8 @@ static int check_node_is_down(struct node *node, bool *silent, struct err *err)
 	if (!runs)
 		return 0;
 	err_set(err, ERR_UNSAFE, "etcd, kube-apiserver or kubelet runs there");
-	return err_hint(err,
-			"systemctl disable --now kubelet, and end both; or name that node, too");
+	return err_hint(err, "systemctl disable --now kubelet, and kill the other two; or add that "
+			     "node to --nodes");
 }
 
 static int hint_missing(const struct options *opts, const char *names, bool one, struct err *err)
@@ -186,7 +187,7 @@ static int hint_missing(const struct options *opts, const char *names, bool one,
 	if (!options_takes(opts, "without"))
 		return err_hint(err, HINT_ALL);
 	const bool nameless = strstr(names, "://") && text_same(opts->command, "resume");
-	return err_hint(err, "name %s, too; if %s never return: --without %s",
+	return err_hint(err, "add %s to --nodes; if %s never return: --without %s",
 			one ? "its node" : "their nodes", one ? "it will" : "they will",
 			nameless ? "MEMBER" : names);
 }
@@ -210,13 +211,13 @@ static int check_all_in_without(const struct options *opts, struct arena *arena,
 		return 0;
 	if (unnamed == 1)
 		err_set(err, ERR_UNSAFE,
-			"member %s is on none of the nodes: it and its API server would go on "
-			"with the old data",
+			"member %s is on none of the nodes: it and its API server would keep "
+			"serving the old data",
 			shown);
 	else
 		err_set(err, ERR_UNSAFE,
 			"members %s are on none of the nodes: they and their API servers would "
-			"go on with the old data",
+			"keep serving the old data",
 			shown);
 	return hint_missing(opts, names, unnamed == 1, err);
 }
@@ -236,7 +237,7 @@ static int check_down(const struct options *opts, struct discovery *discovery,
 	if (!failed) {
 		left_out_add(left_out, missing->name,
 			     arena_printf(discovery->arena,
-					  "%s is down: nothing of the control plane runs there.",
+					  "%s is down: no control-plane process runs there.",
 					  missing->name));
 		return 0;
 	}
@@ -246,17 +247,19 @@ static int check_down(const struct options *opts, struct discovery *discovery,
 		*err = ERR_INIT;
 		left_out_add(left_out, missing->name,
 			     arena_printf(discovery->arena,
-					  "%s does not answer: it is taken for switched off. If it "
-					  "still runs, %s.",
+					  "%s does not answer: assuming that it is switched off.  "
+					  "If it still runs, %s.",
 					  missing->name, if_it_runs));
 		return 0;
 	}
-	err_in(err, "whether etcd runs on %s cannot be told", missing->name);
-	return err_hint(err, "if you know that it does not, add --assume-down; if it does, %s",
-			if_it_runs);
+	err_in(err, "cannot tell whether etcd runs on %s", missing->name);
+	return err_hint(
+		err,
+		"if you are sure that the node is off, add --assume-down.  If it still runs, %s",
+		if_it_runs);
 }
 
-/* Those of --without whose nodes --nodes or the recipe names, where no member tells who is missing. */
+/* Without a member list: checks the --without members at their address in --nodes or the recipe. */
 static int check_left_out_nodes(const struct options *opts, struct discovery *discovery,
 				struct left_out *left_out, struct err *err)
 {
@@ -276,7 +279,7 @@ static int check_left_out_nodes(const struct options *opts, struct discovery *di
 	return 0;
 }
 
-/* The text of both.  Code and hint are those of a member that still serves, if there is one. */
+/* Joins both texts.  The code and hint of a member that still serves win. */
 static void add_failure(struct err *first, const struct err *own)
 {
 	const bool before = own->code == ERR_UNSAFE && first->code != ERR_UNSAFE;
@@ -297,9 +300,7 @@ int missing_members_check(const struct options *opts, struct discovery *discover
 		return -1;
 	for (size_t i = 0; i < all.count && first.code != ERR_CANCELLED; i++) {
 		struct err own = ERR_INIT;
-		print_notice(
-			"Looking whether %s still runs somewhere (20 s where nothing answers).",
-			all.list[i].name);
+		print_notice("Checking that %s is down (up to 20 s).", all.list[i].name);
 		if (!check_down(opts, discovery, &all.list[i], left_out, &own))
 			continue;
 		if (first.code && own.code != ERR_CANCELLED)
@@ -322,20 +323,18 @@ static int check_assumed_down(const struct options *opts, struct arena *arena, c
 	if (opts->assume_down) {
 		left_out_add(left_out, name,
 			     arena_printf(arena,
-					  "%s was not looked at, and is taken for down, as "
-					  "--assume-down says: nothing here tells where it is. "
-					  "Should it run, %s.",
+					  "%s is left out unchecked (--assume-down): its address "
+					  "is unknown.  If it still runs, %s.",
 					  name, if_it_runs));
 		return 0;
 	}
 	err_set(err, ERR_UNSAFE,
-		"no member answers, and nothing here tells where %s is: nobody can tell whether it "
-		"still serves",
+		"cannot check that %s is down: no member answers, and its address is unknown",
 		name);
-	return err_hint(err,
-			"--assume-down, when you know that it is switched off: it is then not "
-			"looked at, and should it run, %s",
-			if_it_runs);
+	return err_hint(
+		err,
+		"if you are sure that the node is off, add --assume-down.  If it still runs, %s",
+		if_it_runs);
 }
 
 int missing_members_unseen(const struct options *opts, struct discovery *discovery,
@@ -372,9 +371,8 @@ static int check_name(const struct options *opts, struct discovery *discovery,
 	scoped(buf) struct buf names = BUF_INIT(300);
 
 	if (cluster_has(here, name)) {
-		err_set(err, ERR_USAGE, "--without %s: it is on one of the nodes that are named",
-			name);
-		return err_hint(err, "leave its node out of --nodes, or --without away");
+		err_set(err, ERR_USAGE, "--without %s: this member's node is in --nodes", name);
+		return err_hint(err, "remove it from --nodes, or from --without");
 	}
 	const bool known =
 		cluster_has(&discovery->left_out, name) || (then && cluster_has(then, name));
@@ -383,18 +381,17 @@ static int check_name(const struct options *opts, struct discovery *discovery,
 	if (known) {
 		left_out_add(left_out, name,
 			     arena_printf(discovery->arena,
-					  "%s is no member any more: nobody looked at its node.",
+					  "%s is no longer a member: its node was not checked.",
 					  name));
 		return 0;
 	}
 	add_names(here, NULL, &names);
 	if (then)
 		add_names(then, here, &names);
-	err_set(err, ERR_USAGE, "--without %s: no member is called so; they are %s", name,
+	err_set(err, ERR_USAGE, "--without %s: no such member; the members are %s", name,
 		buf_str(&names));
 	return err_hint(err,
-			"use one of these names if its node will never return; or leave --without "
-			"away");
+			"use one of these names if its node will never return; or omit --without");
 }
 
 int missing_members_named(const struct options *opts, struct discovery *discovery,
@@ -409,7 +406,7 @@ int missing_members_named(const struct options *opts, struct discovery *discover
 	return 0;
 }
 
-/* What can stand in a command for a shell.  A member that was never started has its URL in place of a name, and no node. */
+/* Whether the name is safe in a shell command.  A member that was never started has its URL in place of a name, and no node. */
 static bool is_node_name(const char *name)
 {
 	return *name && !name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789.-")];

@@ -6,7 +6,7 @@
 #include "plugin/cluster/discover.h"
 #include "verbs/verb.h"
 
-/* The members of --without that a run goes without. */
+/* The members that --without leaves out of a run. */
 struct left_out {
 	struct {
 		const char *name;
@@ -16,7 +16,7 @@ struct left_out {
 	const char *flag; /* resume: --without as it was given; NULL: it was not */
 };
 
-/* Adds one, and prints the words at once: what comes next takes a while.  Both strings are kept. */
+/* Adds a member and prints `words` at once.  Both strings must outlive *left_out. */
 void left_out_add(struct left_out *left_out, const char *name, const char *words);
 bool left_out_has(const struct left_out *left_out, const char *name);
 
@@ -37,8 +37,7 @@ int missing_members_unseen(const struct options *opts, struct discovery *discove
 			   struct left_out *left_out, struct err *err);
 
 /*
- * The same, and each name of --without must be that of a member whose node is not there.  -1 also: USAGE, with the names that
- * are known.
+ * As missing_members_unseen(); also, each name in --without must be a missing member.  -1 also: USAGE, with the known names.
  */
 int missing_members_named(const struct options *opts, struct discovery *discovery,
 			  const struct recipe *recipe, struct left_out *left_out, struct err *err);

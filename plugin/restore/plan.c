@@ -37,15 +37,15 @@ void plan_release(struct plan *plan)
 	plan->arena = NULL;
 }
 
-/* The file is hashed while what it brings along is read; that counts only when the hash is right. */
+/* Hashes the file while it is read.  A wrong hash explains any read error, so it comes first. */
 static int read_source(const struct options *opts, struct plan *plan, struct err *err)
 {
-	struct snapshot_hashing summing;
+	struct snapshot_hashing hashing;
 	struct err unreadable = ERR_INIT;
 
-	snapshot_hash_begin(&summing, &plan->source);
+	snapshot_hash_begin(&hashing, &plan->source);
 	int failed = after_restore_read(opts, plan, &unreadable);
-	if (snapshot_hash_end(&summing, err))
+	if (snapshot_hash_end(&hashing, err))
 		return -1;
 	if (failed)
 		*err = unreadable;
@@ -72,7 +72,8 @@ int plan_check_recipe(const struct options *opts, const struct recipe *recipe,
 	    strcmp(recipe->cluster.ca_fingerprint, now->ca_fingerprint) == 0)
 		return 0;
 	err_set(err, ERR_UNSAFE,
-		"this snapshot is of another cluster: \"%s\", whose etcd CA is %.16s..., and here "
+		"this snapshot is from another cluster: \"%s\", whose etcd CA is %.16s..., and "
+		"here "
 		"it is %.16s...",
 		recipe->cluster.name, recipe->cluster.ca_fingerprint, now->ca_fingerprint);
 	return err_hint(err, "check --context and --nodes; when the cluster really got a new CA: "
@@ -95,7 +96,7 @@ int plan_check_objects(const struct options *opts, const struct side_effects *sn
 	scoped(arena) struct arena *arena = arena_new();
 	const bool has_ca = ca && snapshot->cluster_ca[0], has_uid = uid && snapshot->uid[0];
 
-	/* a cluster that was made anew has another uid, and one may get another CA */
+	/* a rebuilt cluster has a new uid, and a CA can be rotated: either one may differ */
 	if (opts->force_cluster ||
 	    (has_ca && certificate_fingerprints_share(ca, snapshot->cluster_ca)))
 		return 0;
@@ -104,18 +105,19 @@ int plan_check_objects(const struct options *opts, const struct side_effects *sn
 		return 0;
 	if (has_ca)
 		err_set(err, ERR_UNSAFE,
-			"this snapshot is of another cluster: its CA is %.16s..., and here it is "
+			"this snapshot is from another cluster: its CA is %.16s..., and here it is "
 			"%.16s...",
 			snapshot->cluster_ca, ca);
 	else if (has_uid && strcmp(uid, snapshot->uid) != 0)
 		err_set(err, ERR_UNSAFE,
-			"this snapshot is of another cluster: its kube-system has the uid %s, and "
+			"this snapshot is from another cluster: its kube-system has the uid %s, "
+			"and "
 			"here it is %s",
 			snapshot->uid, uid);
 	else
-		err_set(err, ERR_UNSAFE, "this snapshot is of another cluster: its nodes are %s",
+		err_set(err, ERR_UNSAFE, "this snapshot is from another cluster: its nodes are %s",
 			name_set_words(&snapshot->nodes, 5, arena));
-	return err_hint(err, "if this cluster was made anew, with new nodes or a new CA: "
+	return err_hint(err, "if this cluster was rebuilt, with new nodes or a new CA: "
 			     "--force-cluster");
 }
 
@@ -153,7 +155,7 @@ const char *plan_operator(struct arena *arena)
 	return arena_printf(arena, "%s at %s", found->pw_name, host);
 }
 
-/* No cluster gets there.  A member that claims more must not push the revision to the end of its numbers. */
+/* No real cluster reaches this.  A member that claims more must not make the revision overflow. */
 #define REVISION_MAX ((uint64_t)1 << 53)
 
 uint64_t plan_count_changes(uint64_t then, uint64_t now, const struct earlier_raise raises[],
@@ -197,7 +199,7 @@ static int read_raises(struct node *node, void *arg, struct err *err)
 	return 0;
 }
 
-/* A node that was replaced since does not know every restore: the one that knows most counts.  Where none can tell, all revisions do. */
+/* A replaced node has no record of older restores, so use the node with the most records. */
 static void count_lost_changes(struct plan *plan, const struct discovery *discovery)
 {
 	const uint64_t then = plan->ctx.snapshot_revision,
@@ -223,11 +225,9 @@ static void measure_loss(struct plan *plan, const struct discovery *discovery)
 
 	ctx->bump_revision = BUMP_UNKNOWN;
 	if (now > REVISION_MAX)
-		print_warning("a member says that it is at revision %llu, which cannot be: "
-			      "not counted",
+		print_warning("a member reports the impossible revision %llu: ignored",
 			      (unsigned long long)now);
-	else if (now >=
-		 then) /* if not: older data than the snapshot's; somebody saw newer revisions */
+	else if (now >= then) /* else clients have seen revisions that etcd has lost */
 		ctx->bump_revision = BUMP_MARGIN + now - then;
 	if (now)
 		count_lost_changes(plan, discovery);
@@ -282,7 +282,7 @@ int plan_members_read(struct plan *plan, struct discovery *discovery, struct err
 		if (!found->read_error.code)
 			read.members[read.count++] = cluster->members[i];
 	}
-	if (cluster->count && !read.count) /* nothing is known of any: their own errors count */
+	if (cluster->count && !read.count) /* each node reports its own error */
 		return 0;
 	if (cluster_write_initial(&read, &initial, err))
 		return -1;
@@ -304,7 +304,7 @@ int plan_members(struct plan *plan, struct discovery *discovery, struct err *err
 		if (node->has_api)
 			continue;
 		err_set(err, ERR_UNSAFE, "%s: no kube-apiserver manifest", node->member->node);
-		return err_hint(err, "if somebody moved it away, put it back, also when that API "
+		return err_hint(err, "if somebody moved it away, put it back, even if that API "
 				     "server does not work: the run stops and starts it");
 	}
 	return 0;
@@ -338,7 +338,7 @@ int plan_find_cluster(const struct options *opts, const struct recipe *inventory
 	if (discover(opts, inventory, out, err))
 		return -1;
 	if (out->cluster.external) {
-		err_set(err, ERR_UNSAFE, "etcd is external (%s): it is not restored from here",
+		err_set(err, ERR_UNSAFE, "etcd is external (%s): this program cannot restore it",
 			out->cluster.external);
 		return err_hint(
 			err,
@@ -346,7 +346,7 @@ int plan_find_cluster(const struct options *opts, const struct recipe *inventory
 	}
 	if (out->node_with_other_ca && !out->allow_all_failures)
 		return err_set(err, ERR_UNSAFE,
-			       "%s is a node of another cluster: its etcd CA is another one",
+			       "%s belongs to another cluster: its etcd CA differs",
 			       out->node_with_other_ca);
 	return 0;
 }
@@ -382,8 +382,8 @@ static int keep_answering(const struct options *opts, struct discovery *d, struc
 			continue;
 		if (opts->node && strcmp(name, opts->node) == 0) {
 			err_set(err, ERR_REMOTE, "--node=%s: %s", name, why);
-			return err_hint(err, "another node by --node; without it, the first that "
-					     "answers");
+			return err_hint(err, "choose another --node, or omit it to use the first "
+					     "node that answers");
 		}
 		discover_warn(d, "%s is left out: %s", name, why);
 	}

@@ -40,7 +40,7 @@ static inline const struct recipe *plan_recipe(const struct plan *plan)
 }
 
 /*
- * As discover(), but refuses (UNSAFE) an external etcd; and a node of another cluster, unless shows_all leaves that to the
+ * As discover(), but refuses (UNSAFE) an external etcd; and a node of another cluster, unless allow_all_failures leaves that to the
  * caller.
  */
 int plan_find_cluster(const struct options *opts, const struct recipe *inventory,

@@ -111,20 +111,20 @@ static void compare_value(const char *where, const char *what, const char *then,
 			  struct err *err)
 {
 	if (!text_same(then, now))
-		add_difference(err, where, "%s is not that of the plan: now %s, planned %s", what,
+		add_difference(err, where, "%s differs from the plan: now %s, planned %s", what,
 			       now ? now : "nothing", then ? then : "nothing");
 }
 
 static void compare_members(struct cluster *now, const struct tree *members, struct err *err)
 {
 	if (tree_count(members) != now->count)
-		add_difference(err, NULL, "the plan has %zu members, and here are %zu",
+		add_difference(err, NULL, "the plan has %zu members, and the cluster has %zu",
 			       tree_count(members), now->count);
 	for (const struct tree *at = members ? members->first : NULL; at; at = at->next) {
 		const char *node = tree_string(at, "node");
 		const struct member *m = node ? cluster_by_node(now, node) : NULL;
 		if (!m)
-			add_difference(err, NULL, "node %s of the plan is not among those here",
+			add_difference(err, NULL, "node %s of the plan is not in the cluster",
 				       node ? node : "?");
 		for (size_t k = 0; m && k < MEMBER_KEYS; k++)
 			compare_value(node, member_keys[k], tree_string(at, member_keys[k]),
@@ -132,16 +132,16 @@ static void compare_members(struct cluster *now, const struct tree *members, str
 	}
 }
 
-/* A plan whose dry run failed may lack members: it can be read, but not be kept to. */
+/* A plan whose dry run failed may lack members: refuse it. */
 static int check_dry_run_passed(const struct tree *checks, struct err *err)
 {
 	for (const struct tree *at = checks ? checks->first : NULL; at; at = at->next) {
 		const char *node = tree_string(at, "node"), *check = tree_string(at, "check");
 		if (!text_same(tree_string(at, "result"), "failed"))
 			continue;
-		err_set(err, ERR_UNSAFE, "the plan is of a dry run that failed: %s%s%s",
+		err_set(err, ERR_UNSAFE, "the plan is from a dry run that failed: %s%s%s",
 			node ? node : "", node ? ": " : "", check ? check : "?");
-		return err_hint(err, "mend that, and make a new plan: restore --dry-run=server -o "
+		return err_hint(err, "fix that, and make a new plan: restore --dry-run=server -o "
 				     "yaml");
 	}
 	return 0;
@@ -159,7 +159,7 @@ int plan_compare(const struct plan *plan, const char *path, struct err *err)
 		return err_in(err, "%s", path);
 	if (!text_same(tree_string(doc, "kind"), KIND) ||
 	    !text_same(tree_string(doc, "apiVersion"), API_VERSION))
-		return err_set(err, ERR_CONFIG, "%s is no " KIND " of " API_VERSION, path);
+		return err_set(err, ERR_CONFIG, "%s is not a " KIND " of " API_VERSION, path);
 	if (check_dry_run_passed(tree_get(doc, "checks"), err))
 		return err_in(err, "%s", path);
 	const struct tree *snapshot = tree_get(doc, "snapshot");

@@ -95,16 +95,15 @@ static bool drill_had_node(const struct drill_report *drill, const char *node)
 	return false;
 }
 
-const char *plan_forecast_foreign(const struct drill_report *drill, const struct cluster *now,
-				  struct arena *arena)
+const char *plan_forecast_mismatch(const struct drill_report *drill, const struct cluster *now,
+				   struct arena *arena)
 {
 	if (!drill->forecast_ms)
 		return "it started no API server";
 	if (drill->members != now->count)
-		return arena_printf(arena, "it had %llu member%s, and here %s %zu",
+		return arena_printf(arena, "it had %llu member%s, and this cluster has %zu",
 				    (unsigned long long)drill->members,
-				    drill->members == 1 ? "" : "s", now->count == 1 ? "is" : "are",
-				    now->count);
+				    drill->members == 1 ? "" : "s", now->count);
 	for (size_t i = 0; i < now->count; i++) {
 		const struct member *m = &now->members[i];
 		/* with --nodes a node may be called by its address; kubeadm calls the member as the node */
@@ -112,7 +111,7 @@ const char *plan_forecast_foreign(const struct drill_report *drill, const struct
 			return arena_printf(arena, "%s was not among its nodes",
 					    m->node ? m->node : m->name);
 		if (text_minor_len(m->version) && !same_minor(drill->etcd, m->version))
-			return arena_printf(arena, "it was of etcd %s, and %s has %s",
+			return arena_printf(arena, "it ran etcd %s, and %s has %s",
 					    short_version(arena, drill->etcd), m->node,
 					    short_version(arena, m->version));
 	}
@@ -131,10 +130,10 @@ const char *plan_forecast_words(const struct plan_forecast *forecast, const stru
 		return arena_printf(arena, "not known: no drill of this snapshot; to drill it: %s",
 				    forecast->hint);
 	time_text(drill->at, when);
-	const char *foreign = plan_forecast_foreign(drill, cluster, arena);
-	if (foreign)
-		return arena_printf(arena, "not known; the drill of %s does not tell it: %s", when,
-				    foreign);
+	const char *mismatch = plan_forecast_mismatch(drill, cluster, arena);
+	if (mismatch)
+		return arena_printf(arena, "not known; the drill of %s does not apply: %s", when,
+				    mismatch);
 	return arena_printf(arena,
 			    "API down for about %llu s, as the drill of %s on these nodes measured",
 			    (unsigned long long)(drill->forecast_ms + 500) / 1000, when);
@@ -145,7 +144,7 @@ struct tree *plan_forecast_document(const struct plan_forecast *forecast,
 {
 	char when[21];
 
-	if (!forecast->drilled || plan_forecast_foreign(&forecast->drill, cluster, arena))
+	if (!forecast->drilled || plan_forecast_mismatch(&forecast->drill, cluster, arena))
 		return NULL;
 	struct tree *map = tree_map(arena);
 	time_text(forecast->drill.at, when);

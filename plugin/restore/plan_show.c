@@ -1,4 +1,4 @@
-/* What is said of a plan. */
+/* Prints a plan, and the commands that may follow a run. */
 #include "plugin/restore/plan.h"
 
 #include "plugin/cli/output.h"
@@ -7,7 +7,7 @@ const char *plan_no_answer(const struct discovery *discovery)
 {
 	for (size_t i = 0; i < discovery->cluster.count; i++)
 		if (discovery->found[i].refused_by_auth)
-			return "tells (etcd's auth refuses it to the members' certificates)";
+			return "can be asked (etcd's auth refuses the members' certificates)";
 	return "answers";
 }
 
@@ -35,11 +35,12 @@ static void show_loss(const struct plan *plan, const struct discovery *discovery
 			(unsigned long long)now, (unsigned long long)plan->lost_changes,
 			plan->lost_changes == 1 ? "" : "s", plan->lost_changes == 1 ? "is" : "are");
 	else
-		print_notice("  now         revision %llu%s", (unsigned long long)now,
-			     now == then
-				     ? ": nothing was written since the snapshot"
-				     : ", before the snapshot: etcd has lost its data, or older "
-				       "data was put back");
+		print_notice(
+			"  now         revision %llu%s", (unsigned long long)now,
+			now == then
+				? ": nothing was written since the snapshot"
+				: ", lower than the snapshot's: etcd has lost its data, or older "
+				  "data was put back");
 	if (now > then && !has_leader(discovery))
 		print_notice(
 			"              to keep them, save the member that has them, and restore "
@@ -85,14 +86,13 @@ void plan_show(const struct plan *plan, const struct discovery *discovery)
 	for (size_t i = 0; i < plan->left_out.count; i++)
 		print_notice("  %-11s %s", i ? "" : "left out", plan->left_out.list[i].words);
 	if (plan->left_out.count && has_leader(discovery))
-		print_notice(
-			"  WARNING     etcd works without what is left out.  To lose nothing, do "
-			"not restore: replace the node");
+		print_notice("  WARNING     etcd still has a quorum.  To lose nothing, do "
+			     "not restore: replace the node");
 	after_restore_show(plan, discovery);
 	plan_show_downtime(cluster);
 	if (forecast)
 		print_notice("  forecast    %s", forecast);
-	print_notice("  way back    the old data stays in %s/.before-%s; undo is automatic until "
+	print_notice("  way back    the old data stays in %s/.before-%s; a failure is undone until "
 		     "etcd serves again",
 		     cluster->members[0].data_dir, plan->ctx.run);
 	if (!plan_can_roll_back(plan))
@@ -144,7 +144,7 @@ const char *plan_next(const struct plan *plan, enum play_outcome outcome, bool c
 					      run)
 			       : NULL;
 	if (outcome == PLAY_NEEDS_YOU)
-		return arena_printf(plan->arena, "To go on: %s", plan_resume_command(plan));
+		return arena_printf(plan->arena, "To continue: %s", plan_resume_command(plan));
 	if (outcome != PLAY_UNTOUCHED && plan->ctx.quorum_lost)
 		return arena_printf(plan->arena,
 				    "Restore a snapshot on the nodes that are left: %s",
@@ -155,6 +155,6 @@ const char *plan_next(const struct plan *plan, enum play_outcome outcome, bool c
 			    "%s%sThe data from before is kept on every node.  %s%s%sTo remove it: "
 			    "kubectl etcd-backup clean %s",
 			    rejoin ? rejoin : "", rejoin ? "\n" : "",
-			    can_roll_back ? "Back to it: kubectl etcd-backup rollback " : "",
+			    can_roll_back ? "To go back to it: kubectl etcd-backup rollback " : "",
 			    can_roll_back ? run : "", can_roll_back ? ".  " : "", run);
 }

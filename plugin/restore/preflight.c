@@ -26,8 +26,8 @@ static const char *hint_for(struct arena *arena, const char *check, const struct
 				    "try it by hand, with the same user, key and port: ssh %s true",
 				    node->address);
 	if (strcmp(check, "manifests") == 0)
-		return "mend it on that node; if a run has moved it: kubectl etcd-backup resume, "
-		       "without a run, shows which";
+		return "fix the manifest on that node; if a run has moved it: kubectl etcd-backup "
+		       "resume";
 	return NULL;
 }
 
@@ -44,7 +44,7 @@ static struct preflight_row result_row(const struct preflight *p, const struct n
 	row.hint = err->hint[0] ? arena_strdup(p->arena, err->hint)
 				: hint_for(p->arena, check, node, err);
 	if (!row.hint)
-		row.hint = "mend it, and try again";
+		row.hint = "fix this, and try again";
 	return row;
 }
 
@@ -103,7 +103,7 @@ static struct err other_ca_error(const struct found_node *found)
 	if (!found->ca_differs_from)
 		return err;
 	err_set(&err, ERR_UNSAFE,
-		"it is a node of another cluster: its etcd CA is another one than that of %s",
+		"this node belongs to another cluster: its etcd CA differs from that of %s",
 		found->ca_differs_from);
 	err_hint(&err, "leave it out of --nodes; or compare the file of --trusted-ca-file, in "
 		       "etcd's manifest, on both");
@@ -129,7 +129,7 @@ static bool unread_node_has_any_member(const struct discovery *discovery)
 
 static const char *why_not_read(const struct found_node *found)
 {
-	return found->reached ? "its manifests were not read" : "it was not logged in to";
+	return found->reached ? "its manifests were not read" : "the login failed";
 }
 
 /* Whether it lets us in, and is of the same cluster as the others. */
@@ -184,7 +184,7 @@ static void check_members(const struct options *opts, struct plan *plan,
 	}
 	if (!err.code && !listed && !recipe)
 		skip_cluster_check(p, "members",
-				   "no member told the list of members, and no recipe does");
+				   "no member sent the member list, and there is no recipe");
 	else
 		add_cluster_check(p, "members", &err);
 }
@@ -199,7 +199,7 @@ static void check_origin(const struct options *opts, const struct plan *plan,
 
 	if (!recipe && !plan->after.carried.cluster_ca[0] && !plan->after.carried.nodes.count) {
 		skip_cluster_check(p, "snapshot",
-				   "neither a recipe nor its objects tell of which cluster it is");
+				   "nothing shows which cluster the snapshot is from");
 	} else if (!recipe || !recipe->cluster.ca_fingerprint) {
 		plan_check_objects(opts, &plan->after.carried, now,
 				   pki_fingerprints_cluster_ca(discovery), cluster_uid(discovery),
@@ -309,20 +309,20 @@ void preflight_nodes(struct play_ctx *ctx, struct discovery *discovery, const st
 }
 
 /* Whether the nodes found are one cluster already: a restore would make them one. */
-static void check_strangers(const struct options *opts, const struct discovery *discovery,
-			    struct preflight *p)
+static void check_unlisted_members(const struct options *opts, const struct discovery *discovery,
+				   struct preflight *p)
 {
 	struct err err = ERR_INIT;
 
 	if (!discovery->listed_count) {
-		skip_cluster_check(p, "strangers", "no member told the list of members");
+		skip_cluster_check(p, "strangers", "no member sent the member list");
 		return;
 	}
 	if (discovery->unlisted_member && !opts->force_cluster) {
-		err_set(&err, ERR_UNSAFE, "%s, and a restore would make it one",
+		err_set(&err, ERR_UNSAFE, "%s; a restore would add it to the cluster",
 			discovery->unlisted_member);
-		err_hint(&err, "leave its node out of --nodes; or, when it is to be a member "
-			       "again: --force-cluster");
+		err_hint(&err, "leave its node out of --nodes; or, to make it a member again: "
+			       "--force-cluster");
 	}
 	add_cluster_check(p, "strangers", &err);
 }
@@ -332,7 +332,7 @@ int preflight_restore(const struct options *opts, struct plan *plan, struct disc
 {
 	if (preflight_cluster(opts, plan, discovery, out, err))
 		return -1;
-	check_strangers(opts, discovery, out);
+	check_unlisted_members(opts, discovery, out);
 	if (opts->restart_kubelets) {
 		struct err kubelets = ERR_INIT;
 		restart_kubelets_check(opts->restart_kubelets, discovery, &kubelets);

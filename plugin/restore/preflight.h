@@ -37,7 +37,7 @@ struct preflight {
 int preflight_cluster(const struct options *opts, struct plan *plan, struct discovery *discovery,
 		      struct preflight *out, struct err *err);
 
-/* The same for a cluster that was found already, with shows_all. */
+/* The same for a cluster that was found already, with allow_all_failures. */
 void preflight_found(const struct options *opts, struct plan *plan, struct discovery *discovery,
 		     struct preflight *out);
 

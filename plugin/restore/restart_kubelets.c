@@ -27,7 +27,7 @@ static int read_list(const char *named, struct arena *arena, struct kubelet_list
 		size_t len = strcspn(at, ","), equals = strcspn(at, "=,");
 		if (!equals || equals + 1 >= len)
 			return err_set(err, ERR_USAGE,
-				       "--restart-kubelets: \"%.60s\" is no NAME=ADDRESS", at);
+				       "--restart-kubelets: \"%.60s\" is not NAME=ADDRESS", at);
 		out->list[out->count++] = (struct kubelet){
 			.name = arena_strndup(arena, at, equals),
 			.address = arena_strndup(arena, at + equals + 1, len - equals - 1),
@@ -114,7 +114,7 @@ int restart_kubelets(const char *named, const struct discovery *discovery, struc
 		const char *name = kubelets.list[i].name;
 		struct err one = ERR_INIT;
 		if (call_on_node(&kubelets.list[i], discovery, restart_kubelet, &one))
-			print_warning("its kubelet was not restarted: %s", one.text);
+			print_warning("cannot restart kubelet on %s", one.text);
 		else
 			name_set_add(done, discovery->arena, name, strlen(name));
 	}

@@ -51,8 +51,8 @@ static int run_named(const struct options *opts, const char *run, run_command *c
 	return command(&named, err);
 }
 
-/* The end of the name is enough.  NULL: none, or several, are called so. */
-static const char *run_called(const struct run_list *runs, const char *typed)
+/* The run whose name ends in `typed`.  NULL: none does, or several. */
+static const char *run_by_suffix(const struct run_list *runs, const char *typed)
 {
 	const char *found = NULL;
 
@@ -66,9 +66,9 @@ static const char *run_called(const struct run_list *runs, const char *typed)
 	return found;
 }
 
-/* out "": they are listed, and nothing is to be done. */
-static int choose(const struct options *opts, run_fits *fits, char out[RUN_ID_SIZE],
-		  struct err *err)
+/* Leaves `out` empty if the runs were only listed. */
+static int choose_run(const struct options *opts, run_fits *fits, char out[RUN_ID_SIZE],
+		      struct err *err)
 {
 	scoped(discovery) struct discovery discovery = { .arena = NULL };
 	const bool may_ask = prompt_possible() && opts->output == OUTPUT_TABLE;
@@ -82,17 +82,17 @@ static int choose(const struct options *opts, run_fits *fits, char out[RUN_ID_SI
 	const char *run = fitting.count == 1 ? fitting.list[0].earlier.run : NULL;
 	if (!run && opts->yes)
 		return err_set(err, ERR_UNSAFE, "%s",
-			       fitting.count ? "several runs could be meant: name one"
-					     : "no run is there for this");
+			       fitting.count ? "there are several runs: name one"
+					     : "there is no matching run");
 	if (!run || (!may_ask && !opts->yes)) {
 		if (list_runs_print(opts, discovery.arena, fitting.count ? &fitting : runs, err))
 			return -1;
 		const bool only_shows = fits == run_is_unfinished && !opts->undo;
 		if (only_shows && (!fitting.count || !may_ask))
 			return 0;
-		if (!fitting.count) /* who sees only the status must know */
+		if (!fitting.count) /* a script sees only the exit status */
 			return err_set(err, ERR_UNSAFE,
-				       "nothing was done: no run is there for this");
+				       "nothing was done: there is no matching run");
 		if (!may_ask) {
 			err_set(err, ERR_UNSAFE, "nothing was done: name one of these runs");
 			return err_hint(err, "the newest is %s", fitting.list[0].earlier.run);
@@ -100,10 +100,10 @@ static int choose(const struct options *opts, run_fits *fits, char out[RUN_ID_SI
 		if (prompt_line("Which run?  The end of its name is enough", typed, sizeof(typed),
 				err))
 			return -1;
-		run = run_called(&fitting, typed);
+		run = run_by_suffix(&fitting, typed);
 	}
 	if (!run)
-		return err_set(err, ERR_UNSAFE, "\"%s\" is none of these runs", typed);
+		return err_set(err, ERR_UNSAFE, "\"%s\" is not one of these runs", typed);
 	memcpy(out, run, strlen(run) + 1);
 	return 0;
 }
@@ -114,7 +114,7 @@ int with_run(const struct options *opts, run_fits *fits, run_command *command, s
 
 	if (opts->arg_count)
 		return command(opts, err);
-	if (choose(opts, fits, run, err))
+	if (choose_run(opts, fits, run, err))
 		return -1;
 	return run[0] ? run_named(opts, run, command, err) : 0;
 }
@@ -131,15 +131,14 @@ static int agree_on_old_runs(const struct options *opts, run_fits *fits,
 	choose_fitting_runs(runs, fits, opts->older_than_ms, &old);
 	*count = old.count;
 	if (!old.count) {
-		print_notice("No run that has ended is as old as that.");
+		print_notice("No finished run is that old.");
 		return 0;
 	}
 	for (size_t i = 0; i < old.count; i++)
 		memcpy(names[i], old.list[i].earlier.run, strlen(old.list[i].earlier.run) + 1);
 	if (list_runs_print(opts, discovery.arena, &old, err))
 		return -1;
-	return run_playbook_ask(opts, "Type the cluster's name to go on", discovery.cluster.name,
-				err);
+	return run_playbook_ask(opts, discovery.cluster.name, err);
 }
 
 int with_old_runs(const struct options *opts, run_fits *fits, run_command *command, struct err *err)

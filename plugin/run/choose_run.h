@@ -13,16 +13,15 @@ run_fits run_is_unfinished; /* resume */
 run_fits run_keeps_data;    /* rollback */
 run_fits run_has_ended;     /* clean */
 
-/* Those that fit, and are older than that (0: of any age).  *out points into *all, which must stay as it is. */
+/* The runs that fit and are older than the limit (0: any age).  *out points into *all. */
 void choose_fitting_runs(const struct run_list *all, run_fits *fits, uint64_t older_than_ms,
 			 struct run_list *out);
 
 /*
- * Does the command with the run that was named, or else with the only one that fits.  Of several the user chooses one; where there is no
- * terminal to ask on, they are listed.  Returns what the command does.
+ * Calls the command with the named run, or with the only run that fits.  If several fit, it asks the user, or lists them when there is no terminal.  Returns the command's result.
  */
 int with_run(const struct options *opts, run_fits *fits, run_command *command, struct err *err);
 
-/* Asks once, then does the command with every run that fits and is older than --older-than, the oldest first.  Returns what the last one did. */
+/* Asks once, then calls the command with each run that fits --older-than, oldest first.  Stops at the first failure and returns it. */
 int with_old_runs(const struct options *opts, run_fits *fits, run_command *command,
 		  struct err *err);

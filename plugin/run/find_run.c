@@ -21,10 +21,9 @@ static int note_journal(void *arg, const struct journal_story *story, const stru
 		return 0;
 	}
 	if (bad)
-		print_warning("%s; it is left alone", bad->text);
+		print_warning("%s; ignored", bad->text);
 	else
-		print_warning("%s: the journal of run %s; it is left alone", story->path,
-			      story->run);
+		print_warning("%s belongs to run %s; ignored", story->path, story->run);
 	return 0;
 }
 
@@ -159,9 +158,8 @@ static int merge_state(const struct run_state *state, const char *node, struct e
 	    !text_same(state->playbook_sha256, earlier->record->playbook_sha256) ||
 	    !text_same(state->snapshot_sha256, earlier->record->snapshot_sha256) ||
 	    !text_same(state->target_run, earlier->record->target_run))
-		return err_set(err, ERR_UNSAFE,
-			       "%s has another record of run %s than the other nodes", node,
-			       earlier->run);
+		return err_set(err, ERR_UNSAFE, "%s disagrees with the other nodes about run %s",
+			       node, earlier->run);
 	if (state->phase > earlier->phase)
 		earlier->phase = state->phase;
 	return 0;
@@ -176,14 +174,12 @@ static int no_record_error(const struct discovery *discovery, struct earlier_run
 			earlier->leftovers = arena_join_list(discovery->arena, earlier->leftovers,
 							     ", ", discovery->nodes[i].name);
 	if (earlier->leftovers) {
-		err_set(err, ERR_UNSAFE, "run %s ended before it had changed anything",
-			earlier->run);
+		err_set(err, ERR_UNSAFE, "run %s stopped before it changed anything", earlier->run);
 		return err_hint(err, "kubectl etcd-backup resume %s --undo removes its lock",
 				earlier->run);
 	}
 	err_set(err, ERR_UNSAFE, "no node knows run %s", earlier->run);
-	return err_hint(err,
-			"kubectl etcd-backup resume, without a run, shows those that are there");
+	return err_hint(err, "to list the runs: kubectl etcd-backup resume -o wide");
 }
 
 int find_run_merge(const struct discovery *discovery, const bool asked[],
@@ -241,7 +237,7 @@ int find_run(const struct options *opts, const char *run, struct plan *plan,
 	*out = (struct earlier_run){ .run = run };
 	plan->left_out.flag = without_any(opts) ? without_text(opts, plan->arena) : NULL;
 	if (!is_run_name(run))
-		return err_set(err, ERR_USAGE, "\"%.40s\" is no name of a run", run);
+		return err_set(err, ERR_USAGE, "\"%.40s\" is not a valid run name", run);
 	journal_each(NULL, run, plan->arena, note_journal, out);
 	if (!where.nodes && out->has_journal)
 		where.nodes = journal_nodes(out->journal.header, opts, plan->arena);
@@ -267,8 +263,8 @@ int find_run(const struct options *opts, const char *run, struct plan *plan,
 	if (!out->undecided)
 		return 0;
 	err_set(err, ERR_UNSAFE,
-		"%s: nothing is left of run %s there, and etcd does not answer: whether the run "
-		"was finished there or undone is not known",
+		"%s: cannot tell whether run %s was finished or undone there: its files are gone, "
+		"and etcd does not answer",
 		out->undecided, run);
 	return err_hint(err, "try again when etcd serves there; if those nodes will never return: "
 			     "--without MEMBER,...");
@@ -296,7 +292,7 @@ static int drill_context(struct plan *plan, struct discovery *discovery,
 	return drill_cluster(&discovery->cluster, drill, err);
 }
 
-/* The steps that the run was begun with.  This program may have others by now: then those count that the nodes have noted. */
+/* The steps that the run was begun with.  After an upgrade they come from the nodes. */
 static int read_playbook_of_run(struct plan *plan, const struct earlier_run *earlier,
 				struct playbook *book, struct err *err)
 {
@@ -313,9 +309,9 @@ static int read_playbook_of_run(struct plan *plan, const struct earlier_run *ear
 		plan->ctx.playbook_sha256 = record->playbook_sha256;
 		return 0;
 	}
-	err_set(err, ERR_CONFIG, "run %s was begun with another version of playbook \"%s\"",
+	err_set(err, ERR_CONFIG, "run %s was started with another version of playbook \"%s\"",
 		earlier->run, record->playbook);
-	return err_hint(err, "use the version of this program that it was begun with");
+	return err_hint(err, "use the version of this program that started the run");
 }
 
 int find_run_context(const struct options *opts, struct plan *plan, struct discovery *discovery,
@@ -364,24 +360,25 @@ const char *find_run_why_committed(const struct discovery *discovery,
 		return "an API server serves the new data";
 	for (size_t i = 0; i < discovery->cluster.count; i++)
 		if (earlier->states[i].committed)
-			return arena_printf(discovery->arena, "%s has it noted",
+			return arena_printf(discovery->arena, "%s has recorded it",
 					    discovery->nodes[i].name);
-	return earlier->has_journal && earlier->journal.committed ? "so says the journal here"
-								  : "the other nodes went on";
+	return earlier->has_journal && earlier->journal.committed
+		       ? "the local journal has recorded it"
+		       : "the other nodes have finished the run";
 }
 
 void find_run_show(const struct discovery *discovery, const struct earlier_run *earlier)
 {
 	const struct run_state *record = earlier->record;
 
-	print_notice("Run %s: %s of cluster \"%s\", begun %s by %s%s.", earlier->run, record->playbook,
+	print_notice("Run %s: %s of cluster \"%s\", started %s by %s%s.", earlier->run, record->playbook,
 		     record->cluster ? record->cluster : "?", record->since ? record->since : "?",
 		     record->operator? record->operator: "?",
-		     earlier->undoing ? ", and it was going back" : "");
+		     earlier->undoing ? "; its undo has started" : "");
 	for (size_t i = 0; i < discovery->cluster.count; i++) {
 		const struct run_state *state = &earlier->states[i];
 		print_notice("  %-20s %s%s%s", discovery->nodes[i].name, phase_text(state->phase),
-			     state->committed ? ", past the commit" : "",
+			     state->committed ? ", past the point of no return" : "",
 			     state->locked ? "" : ", not locked");
 	}
 }

@@ -16,21 +16,19 @@ struct earlier_run {
 	enum run_phase phase;           /* the furthest on any node */
 	bool locked;                    /* on some node */
 	bool undoing;
-	bool committed;       /* there is no way back any more */
-	bool all_nodes_asked; /* each has said what it has of the run */
-	const char *
-		leftovers; /* no node has a state.json: those that have its lock or folder; NULL: none */
-	/* nodes that have nothing of it any more, and do not show whether it was finished or undone; NULL: it is known */
+	bool committed;       /* past the point of no return */
+	bool all_nodes_asked; /* every node answered */
+	/* if no node has a state.json: the nodes that have the lock or folder; NULL: none */
+	const char *leftovers;
+	/* nodes that do not show whether they finished the run or undid it; NULL: none */
 	const char *undecided;
 	const char *left_out; /* members of the run that --without leaves out; NULL: none */
 
 	/* of a rollback, by node */
-	const char *target_voters
-		[CLUSTER_MEMBERS_MAX]; /* who votes in the data that comes back; NULL: not known */
-	uint64_t restored_cluster
-		[CLUSTER_MEMBERS_MAX]; /* id of the cluster whose data is back; 0: none yet, or not known */
+	const char *target_voters[CLUSTER_MEMBERS_MAX]; /* voters of the old data; NULL: unknown */
+	uint64_t restored_cluster[CLUSTER_MEMBERS_MAX]; /* see find_run_restored_cluster() */
 
-	bool has_journal; /* this machine has the run's journal: the next */
+	bool has_journal; /* this machine has the run's journal */
 	struct journal_story journal;
 };
 
@@ -42,30 +40,27 @@ int find_run(const struct options *opts, const char *run, struct plan *plan,
 	     struct discovery *discovery, struct earlier_run *out, struct err *err);
 
 /*
- * Fills the plan's context with what the run was begun with, and *book with its playbook.  -1: UNSAFE when its members are not those of
- * now; CONFIG when this program does not know a step of its playbook.
+ * Fills the plan's context with what the run was begun with, and *book with its playbook.  -1: UNSAFE when the members have changed; CONFIG when this program does not know a step of its playbook.
  */
 int find_run_context(const struct options *opts, struct plan *plan, struct discovery *discovery,
 		     struct earlier_run *earlier, struct playbook *book, struct err *err);
 
 /*
- * The members must be those that the run was begun with, but for members of --without.  Those may be left out of an undo, after the
- * commit, and of a clean; and not when the others have become a cluster of their own since.  Sets left_out, the context's no_quorum, and
- * committed when only the journal here knows of the commit.  -1: UNSAFE.
+ * Checks that the run still has the members it started with.  --without may drop members in an undo, in a clean, or after the commit.  Refuses nodes that the others have since formed a new cluster without.  Sets earlier->left_out and ctx->quorum_lost; also earlier->committed, if only the local journal records the commit.  -1: UNSAFE.
  */
 int find_run_check_members(const struct options *opts, struct play_ctx *ctx,
 			   struct discovery *discovery, struct earlier_run *earlier,
 			   struct err *err);
 
-/* Call after that.  Adds the members that --without leaves out to *left_out, and warns of names that are none. */
+/* Call after find_run_check_members().  Adds the members of --without to *left_out, and warns of unknown names. */
 void find_run_note_without(const struct options *opts, struct discovery *discovery,
 			   const struct earlier_run *earlier, struct left_out *left_out);
 
-/* Before a rollback.  -1 (UNSAFE): the old data has voters that are on none of the nodes, so it could not be proved that it serves. */
+/* Before a rollback.  -1 (UNSAFE): the old data has voters that are on none of the nodes, so it may get no quorum. */
 int find_run_check_target(const struct cluster *cluster, const struct earlier_run *target,
 			  struct err *err);
 
-/* Concludes from earlier->states how the whole run is.  asked[i]: node i has answered; NULL: all have.  -1: UNSAFE, as find_run. */
+/* Derives the state of the whole run from earlier->states.  asked[i]: node i has answered; NULL: all have.  -1: UNSAFE, as find_run. */
 int find_run_merge(const struct discovery *discovery, const bool asked[],
 		   struct earlier_run *earlier, struct err *err);
 
@@ -88,5 +83,5 @@ const char *find_run_why_committed(const struct discovery *discovery,
 /* Prints to stderr how far the run is, a line a node. */
 void find_run_show(const struct discovery *discovery, const struct earlier_run *earlier);
 
-/* What a run has kept on a node: "151Mi, put aside 2026-11-20T10:00:00Z, 2d4h ago"; "4Ki, no old data". */
+/* The old data of a run on one node: "151Mi, put aside 2026-11-20T10:00:00Z, 2d4h ago"; "4Ki, no old data". */
 const char *old_data_text(struct arena *arena, const struct play_node *node, uint64_t now);

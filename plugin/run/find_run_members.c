@@ -43,10 +43,10 @@ static const char *why_not_left_out(struct discovery *discovery, const struct ea
 				    const char *name)
 {
 	if (cluster_by_name(&discovery->cluster, name))
-		return "its node is there, and is not left out";
+		return "ignored, because its node is among the nodes";
 	return arena_printf(discovery->arena,
-			    "run %s has no such member, and nobody is left out; it has %s",
-			    earlier->run, earlier->record->initial_cluster);
+			    "ignored, because run %s has no such member; it has %s", earlier->run,
+			    earlier->record->initial_cluster);
 }
 
 void find_run_note_without(const struct options *opts, struct discovery *discovery,
@@ -65,12 +65,12 @@ void find_run_note_without(const struct options *opts, struct discovery *discove
 		if (left_out_has(left_out, names[i]))
 			continue;
 		if (earlier->left_out && name)
-			left_out_add(left_out, name,
-				     arena_printf(discovery->arena,
-						  "%s was not looked at: no member that answers "
-						  "lists it, and only its name was compared with "
-						  "the run's.",
-						  names[i]));
+			left_out_add(
+				left_out, name,
+				arena_printf(
+					discovery->arena,
+					"%s is left out unchecked: no running member lists it.",
+					names[i]));
 		else
 			print_warning("--without %s: %s", names[i],
 				      why_not_left_out(discovery, earlier, names[i]));
@@ -96,14 +96,14 @@ static int check_left_out(const struct options *opts, struct play_ctx *ctx,
 {
 	const char *without = without_text(opts, discovery->arena);
 
-	if (strcmp(earlier->record->playbook, "clean") == 0) /* nothing is built with them */
+	if (strcmp(earlier->record->playbook, "clean") == 0) /* a clean needs no quorum */
 		return 0;
 	ctx->quorum_lost = !ctx->drill && !can_serve(opts, ctx->cluster, earlier, count);
 	/* the journal may not know that the run was being undone, but the nodes do */
 	bool past = earlier->committed ||
 		    (!earlier->undoing && earlier->has_journal && earlier->journal.committed);
 	if (past && opts->undo && !ctx->drill) {
-		err_set(err, ERR_UNSAFE, "run %s is past its commit: %s", earlier->run,
+		err_set(err, ERR_UNSAFE, "run %s is past its point of no return: %s", earlier->run,
 			find_run_why_committed(discovery, earlier));
 		return err_hint(err, "kubectl etcd-backup resume %s --without %s", earlier->run,
 				without);
@@ -112,8 +112,8 @@ static int check_left_out(const struct options *opts, struct play_ctx *ctx,
 	if (opts->undo || earlier->undoing || past || ctx->drill)
 		return 0;
 	err_set(err, ERR_UNSAFE,
-		"run %s has not reached its commit: without %s it can only be undone", earlier->run,
-		earlier->left_out);
+		"run %s has not reached its point of no return: without %s it can only be undone",
+		earlier->run, earlier->left_out);
 	return err_hint(err, "kubectl etcd-backup resume %s --undo --without %s", earlier->run,
 			without);
 }
@@ -148,7 +148,7 @@ static int check_still_members(const struct play_ctx *ctx, const struct discover
 	if (!names)
 		return 0;
 	err_set(err, ERR_UNSAFE,
-		"the other nodes have become a cluster of their own without %s: run %s cannot be "
+		"the other nodes have formed a new cluster without %s: run %s cannot be "
 		"finished there",
 		names, earlier->run);
 	return err_hint(err,
@@ -176,7 +176,7 @@ int find_run_check_members(const struct options *opts, struct play_ctx *ctx,
 		}
 		earlier->left_out = NULL;
 	}
-	err_set(err, ERR_UNSAFE, "the members are not those of run %s: now %s, then %s",
+	err_set(err, ERR_UNSAFE, "the members have changed since run %s: now %s, then %s",
 		earlier->run, ctx->initial_cluster, text ? text : "nothing");
 	return err_hint(err, "name all nodes; for those that are gone for good: --without "
 			     "MEMBER,...");
@@ -192,8 +192,9 @@ int find_run_check_target(const struct cluster *cluster, const struct earlier_ru
 	if (cluster_has_all_voters(cluster, voters))
 		return 0;
 	err_set(err, ERR_UNSAFE,
-		"the data from before run %s has members that are on none of these nodes: that it "
-		"serves could not be proved",
+		"the data from before run %s has members that are on none of these nodes: it may "
+		"get no quorum",
 		target->run);
-	return err_hint(err, "restore a snapshot of then; what the run kept stays where it is");
+	return err_hint(
+		err, "restore a snapshot from that time instead; the old data stays on the nodes");
 }

@@ -85,10 +85,8 @@ static int list_runs_on_node(struct node *node, void *arg, struct err *err)
 			*err = bad;
 			return -1;
 		}
-		own->unread[i] = arena_printf(arena,
-					      "%s: run %s is not shown as this node has it: "
-					      "%s",
-					      node->name, own->names[i], bad.text);
+		own->unread[i] = arena_printf(arena, "%s: cannot read run %s: %s", node->name,
+					      own->names[i], bad.text);
 	}
 	return 0;
 }
@@ -103,7 +101,7 @@ static void warn_unanswered(struct discovery *discovery, struct run_list *runs, 
 			    const char *why)
 {
 	runs->partial = true;
-	add_warning(runs, arena_printf(discovery->arena, "%s %s, what it knows is not shown: %s",
+	add_warning(runs, arena_printf(discovery->arena, "%s %s, so its runs are not shown: %s",
 				       discovery->nodes[i].name,
 				       discovery->found[i].reached ? "could not be read"
 								   : "does not answer",

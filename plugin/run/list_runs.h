@@ -8,12 +8,12 @@
 enum { RUNS_MAX = 64, RUNS_WARNINGS_MAX = CLUSTER_MEMBERS_MAX * (RUNS_MAX + 1) };
 
 struct found_run {
-	struct earlier_run earlier; /* told or leftovers is set */
+	struct earlier_run earlier; /* `record` or `leftovers` is set */
 	const char *trouble;        /* why resume would refuse the run; NULL: no known reason */
 	uint64_t old_data_bytes;    /* on the node that keeps the most; 0: none keeps any */
 };
 
-/* Strings are the discovery's. */
+/* Strings live in the discovery's arena. */
 struct run_list {
 	struct found_run list[RUNS_MAX]; /* the newest, newest first */
 	size_t count;
@@ -24,7 +24,7 @@ struct run_list {
 };
 
 /*
- * Asks every node that a survey (see struct discovery) has reached.  One that does not answer, and a state.json that is damaged or
+ * Asks every node that the discovery reached.  A node that does not answer, and a state.json that is damaged or
  * of another version, are left out with a warning.  -1: CANCELLED, or no node answered.
  */
 int list_runs(struct discovery *discovery, struct run_list *out, struct err *err);

@@ -21,12 +21,12 @@ const char *list_runs_need(struct arena *arena, const struct found_run *run)
 	case NEXT_NOTHING:
 		return run->old_data_bytes ? "nothing; rollback or clean" : "nothing; clean";
 	case NEXT_RESUME:
-		return strcmp(record->playbook, "clean") == 0 ? "resume: it is only finished"
+		return strcmp(record->playbook, "clean") == 0 ? "resume: a clean cannot be undone"
 							      : "resume";
 	case NEXT_UNDO:
 		return record->drill_port ? "resume --undo"
 		       : !earlier->locked ? "resume --undo: to tidy up"
-					  : "resume: it was going back";
+					  : "resume: finishes the undo";
 	case NEXT_RESUME_OR_UNDO:
 		break;
 	}
@@ -43,7 +43,7 @@ static struct tree *run_tree(struct arena *arena, const struct found_run *run)
 	if (run->earlier.record && find_run_next(&run->earlier) == NEXT_NOTHING)
 		state = "done";
 	else if (run->earlier.committed && run->earlier.phase < PHASE_API_STARTED)
-		state = arena_printf(arena, "%s, past the commit", state);
+		state = arena_printf(arena, "%s, past the point of no return", state);
 	tree_set_string(arena, map, "run", run->earlier.run);
 	tree_set_string(arena, map, "playbook", record->playbook);
 	tree_set_string(arena, map, "since", record->since);
@@ -73,8 +73,8 @@ int list_runs_print(const struct options *opts, struct arena *arena, const struc
 		tree_add(list, run_tree(arena, &runs->list[i]));
 	if (!runs->count)
 		print_notice(runs->partial || runs->warning_count
-				     ? "No other run is known to the nodes that could be asked."
-				     : "No node knows of a run.");
+				     ? "The nodes that answered have no other runs."
+				     : "The nodes have no runs.");
 	return print_items("RunList", list, columns, opts, err);
 }
 
@@ -82,14 +82,13 @@ int list_runs_print(const struct options *opts, struct arena *arena, const struc
 static void print_warnings(const struct discovery *discovery, const struct run_list *runs)
 {
 	if (discovery->missing_count)
-		print_warning("member %s is on none of the nodes that were asked: "
-			      "what is known there is not shown",
+		print_warning("the node of member %s was not asked: its runs are not shown",
 			      discover_missing_names(discovery));
 	for (size_t i = 0; i < runs->warning_count; i++)
 		print_warning("%s", runs->warnings[i]);
 	if (runs->older)
-		print_warning("only the newest %zu runs are shown, and there are "
-			      "more: clean those that are not needed",
+		print_warning("only the newest %zu runs are shown: clean the ones that you no "
+			      "longer need",
 			      runs->count);
 }
 

@@ -46,10 +46,10 @@ int run_playbook_may_ask(const struct options *opts, struct err *err)
 		       opts->command);
 }
 
-int run_playbook_ask(const struct options *opts, const char *question, const char *word,
-		     struct err *err)
+int run_playbook_ask(const struct options *opts, const char *cluster_name, struct err *err)
 {
-	return opts->yes ? 0 : prompt_typed(question, word, err);
+	return opts->yes ? 0
+			 : prompt_typed("Type the cluster's name to continue", cluster_name, err);
 }
 
 /* How long the API was down: from the first API server stopped to the first one, and to the last one, ready again. */
@@ -71,8 +71,8 @@ static void print_figures(const struct play_ctx *ctx, uint64_t ended)
 void run_playbook_say_quorum(const struct plan *plan, const struct discovery *discovery)
 {
 	if (plan->ctx.quorum_lost)
-		print_notice("The nodes that are left are no quorum%s: nothing serves there until "
-			     "a snapshot is restored on them: %s",
+		print_notice("The remaining nodes have no quorum%s.  etcd stays down until you "
+			     "restore a snapshot on them: %s",
 			     discover_has_member_list(discovery)
 				     ? ""
 				     : ", as far as is known (no member answers)",
@@ -100,11 +100,10 @@ static void say_done(const struct plan *plan, bool can_roll_back)
 		print_line("ended run %s", plan->ctx.run);
 		return;
 	}
-	print_notice("The data from before this run is kept in %s/.before-%s and the manifests in "
-		     "/etc/kubernetes/etcd-backup/%s on every node.",
-		     plan->ctx.cluster->members[0].data_dir, plan->ctx.run, plan->ctx.run);
+	print_notice("The data from before this run is kept on every node, in %s/.before-%s.",
+		     plan->ctx.cluster->members[0].data_dir, plan->ctx.run);
 	if (can_roll_back)
-		print_notice("Back to it: kubectl etcd-backup rollback %s", plan->ctx.run);
+		print_notice("To go back to it: kubectl etcd-backup rollback %s", plan->ctx.run);
 	print_notice("To remove it: kubectl etcd-backup clean %s", plan->ctx.run);
 }
 
@@ -120,8 +119,7 @@ static void say_left_out(const struct plan *plan, const struct discovery *discov
 }
 
 /*
- * A run that was resumed, and still an API server does not get ready over its data.  All the rest is done: it ends, and gives its locks
- * back, or nobody could restore another snapshot.
+ * An API server is still not ready after a resume.  Finish the run anyway: its locks would keep everyone from restoring another snapshot.
  */
 static bool end_unready(struct play *play, struct play_ctx *ctx, const struct err *why)
 {
@@ -135,19 +133,18 @@ static bool end_unready(struct play *play, struct play_ctx *ctx, const struct er
 	return ended;
 }
 
-/* What to do then. */
-static const char *after_unready(const struct play_ctx *ctx)
+static const char *unready_advice(const struct play_ctx *ctx)
 {
 	for (size_t i = 0; i < ctx->cluster->count; i++)
 		if (ctx->nodes[i].api_ready_at)
-			return "The cluster serves the restored data: mend the API server that "
-			       "does not get ready.";
-	return "No API server gets ready over this data: restore another snapshot.";
+			return "The cluster serves the restored data: repair the API server that "
+			       "is not ready.";
+	return "No API server becomes ready with this data: restore another snapshot.";
 }
 
 static void say_unready(const struct plan *plan, bool can_roll_back)
 {
-	print_notice("The run has ended all the same.  %s", after_unready(&plan->ctx));
+	print_notice("The run was finished anyway.  %s", unready_advice(&plan->ctx));
 	if (can_roll_back)
 		print_notice("Or go back to the old data: kubectl etcd-backup rollback %s",
 			     plan->ctx.run);
@@ -166,7 +163,7 @@ static void say_outcome(enum play_outcome outcome, bool committed, bool can_roll
 		break;
 	case PLAY_UNDONE:
 		print_notice("All changes were undone: %s as it was.",
-			     plan->ctx.quorum_lost ? "what is left is" : "the cluster is");
+			     plan->ctx.quorum_lost ? "each remaining node is" : "the cluster is");
 		break;
 	case PLAY_NEEDS_YOU:
 		if (err->code == ERR_TAKEN)
@@ -231,8 +228,7 @@ static int take_run_on_node(struct node *node, void *arg, struct err *err)
 }
 
 /*
- * Takes a run over from the process that began it.  Should that one still play it, it finds out by its next command, and stops where it is; so
- * all nodes must answer before the first is taken.  -1: *begun is true when some nodes may have been taken.
+ * Takes a run over from the process that began it.  If that process is still alive, it stops at its next command.  So all nodes must answer before the first is taken.  -1: *begun is true when some nodes may have been taken.
  */
 static int take_run_over(struct play_ctx *ctx, struct fleet *fleet, bool undo, bool *begun,
 			 struct err *err)
@@ -314,7 +310,7 @@ int run_playbook(const struct options *opts, struct plan *plan, struct discovery
 	}
 	report.outcome = outcome;
 	report.ended = now_ms() - progress.began;
-	report.status = outcome == PLAY_UNDONE && how == RUN_UNDO ? 0 /* that is what was wanted */
+	report.status = outcome == PLAY_UNDONE && how == RUN_UNDO ? 0 /* the user asked for it */
 								  : play_status(outcome, err);
 	if (outcome == PLAY_DONE && !plan->ctx.is_clean_up && !plan->ctx.quorum_lost) {
 		progress_table(&progress, plan->ctx.cluster);
@@ -329,7 +325,7 @@ int run_playbook(const struct options *opts, struct plan *plan, struct discovery
 	else
 		say_outcome(outcome, how == RUN_FINISH || progress.committed, can_roll_back, plan,
 			    discovery, journal, err);
-	report.next = unready                  ? after_unready(&plan->ctx)
+	report.next = unready                  ? unready_advice(&plan->ctx)
 		      : err->code == ERR_TAKEN ? NULL
 					       : plan_next(plan, outcome, can_roll_back);
 	report.journal = journal_path(journal);

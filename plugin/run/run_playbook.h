@@ -25,17 +25,15 @@ int run_playbook(const struct options *opts, struct plan *plan, struct discovery
 		 const struct playbook *book, enum run_kind how, struct err *err);
 
 /*
- * Ends a run that is past its commit as it stands: the manifests go back and the locks are given back, but nothing is waited for.  So a
- * rollback is possible where nothing gets ready over the restored data.  -1: a node failed.
+ * Finishes a committed run without waiting for anything: puts the manifests back and releases the locks.  This allows a rollback when no API server starts on the restored data.  -1: a node failed.
  */
 int run_playbook_end(struct plan *plan, struct discovery *discovery, const struct playbook *book,
 		     struct err *err);
 
-/* Unless --yes: asks the question until the word is typed.  -1: it was not. */
-int run_playbook_ask(const struct options *opts, const char *question, const char *word,
-		     struct err *err);
+/* Asks the user to type the cluster's name, unless --yes is given.  -1: not confirmed. */
+int run_playbook_ask(const struct options *opts, const char *cluster_name, struct err *err);
 
-/* When the nodes that are left are no quorum: says that nothing will serve there, and what to do. */
+/* If the remaining nodes have no quorum, says so and prints the restore command. */
 void run_playbook_say_quorum(const struct plan *plan, const struct discovery *discovery);
 
 /*

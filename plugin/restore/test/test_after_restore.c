@@ -81,7 +81,7 @@ static void test_unseen(void)
 {
 	run_open(MADE_RESUMED);
 	const char *said = end_says();
-	CHECK_HAS(said, "Another process began this run, so it was not looked");
+	CHECK_HAS(said, "Another process began this run");
 	CHECK_HAS(said, "kubectl get endpoints kubernetes");
 	CHECK_HAS(said, "kubectl get nodes");
 	CHECK_HAS(said, "etcdctl endpoint hashkv --cluster");
@@ -115,17 +115,17 @@ static void test_not_asked(void)
 
 	run_open(MADE_DONE);
 	after_restore_ask(&made.plan, &made.discovery);
-	CHECK_HAS(plan_says(), "kubelets    no member answers: which nodes");
+	CHECK_HAS(plan_says(), "cannot check: no member answers");
 	first->refused_by_auth = true;
 	after_restore_ask(&made.plan, &made.discovery);
-	CHECK_HAS(plan_says(), "no member tells (etcd's auth refuses it to the members' "
-			       "certificates): which nodes");
+	CHECK_HAS(plan_says(), "(etcd's auth refuses the members' "
+			       "certificates)");
 	first->refused_by_auth = false;
 	first->answers = true; /* and then it cannot be asked */
 	made.discovery.cluster.members[0].client_url = "https://127.0.0.1:1";
 	after_restore_ask(&made.plan, &made.discovery);
-	CHECK_HAS(plan_says(), "no member tells its nodes (etcd has no --trusted-ca-file in its "
-			       "manifest): which nodes");
+	CHECK_HAS(plan_says(), "no member lists the nodes: etcd has no --trusted-ca-file in its "
+			       "manifest)");
 	CHECK(!made.plan.after.nodes_known);
 	run_close();
 }
@@ -157,7 +157,7 @@ static void test_downgrade(void)
 	memcpy(made.plan.after.carried.downgrade, "3.5.0", 6);
 	CHECK(!strstr(plan_says(), "downgrade"));
 	memcpy(made.plan.after.carried.downgrade, "3.6.0", 6);
-	CHECK_HAS(plan_says(), "downgrade   of etcd to 3.6 was going on");
+	CHECK_HAS(plan_says(), "downgrade   of etcd to 3.6 was in progress");
 	CHECK_HAS(end_says(), "etcdctl downgrade cancel");
 	run_close();
 }

@@ -50,7 +50,7 @@ static void test_hints(void)
 	CHECK_HAS(err.hint, "--without cp-2");
 	check_refused("restore", "cp-3", &err);
 	CHECK_HAS(err.text, "members cp-2, cp-3 are on none of the nodes");
-	CHECK_HAS(err.hint, "name their nodes, too");
+	CHECK_HAS(err.hint, "--nodes");
 	CHECK_HAS(err.hint, "--without cp-2,cp-3");
 	for (int i = 0; i < 2; i++) {
 		check_refused("drill", i ? "cp-3" : NULL, &err);
@@ -137,8 +137,8 @@ static void test_two(void)
 	}
 	/* a machine that refuses the connection is on */
 	CHECK_INT(leave_out_two(both, false, &err), -1);
-	CHECK_HAS(err.text, "whether etcd runs on cp-2 cannot be told");
-	CHECK_HAS(err.text, "whether etcd runs on cp-3 cannot be told");
+	CHECK_HAS(err.text, "whether etcd runs on cp-2");
+	CHECK_HAS(err.text, "whether etcd runs on cp-3");
 	CHECK_HAS(err.hint, "--assume-down");
 	discovery_release(&discovery);
 	CHECK_INT(leave_out_two(one, true, &err), -1);
@@ -147,7 +147,7 @@ static void test_two(void)
 	CHECK_INT(left_out.count, 0);
 	discovery_release(&discovery);
 	CHECK_INT(leave_out_two(more, true, &err), -1);
-	CHECK_ERR(err, ERR_USAGE, "--without cp-9: no member is called so");
+	CHECK_ERR(err, ERR_USAGE, "--without cp-9: no such member");
 	discovery_release(&discovery);
 }
 
@@ -161,7 +161,7 @@ static void test_switched_off(void)
 	CHECK_INT(leave_out_two(both, false, &err), 0);
 	CHECK_STR(err.text, "");
 	CHECK_INT(left_out.count, 2);
-	CHECK_HAS(left_out.list[0].words, "cp-2 does not answer: it is taken for switched off");
+	CHECK_HAS(left_out.list[0].words, "cp-2 does not answer: assuming that it is switched off");
 	discovery_release(&discovery);
 	ssh_command = NULL;
 }
@@ -217,19 +217,18 @@ static void test_unknown(void)
 	char told[TOLD_MAX];
 
 	CHECK_INT(leave_out_one("cp-3", SILENT, false, told, &err), -1);
-	CHECK_ERR(err, ERR_UNSAFE, "nobody can tell whether it still serves");
+	CHECK_ERR(err, ERR_UNSAFE, "its address is unknown");
 	CHECK_HAS(err.text, "cp-3");
 	CHECK_HAS(err.hint, "--assume-down");
-	CHECK_HAS(err.hint, "switched off");
 	CHECK_INT(leave_out_one("cp-3", SILENT, true, told, &err), 0);
-	CHECK_HAS(told, "cp-3 was not looked at");
+	CHECK_HAS(told, "cp-3 is left out unchecked");
 	CHECK_HAS(told, "its API server shows old data");
 	CHECK_INT(leave_out_one(NULL, SILENT, false, told, &err), 0);
 	CHECK_STR(told, "");
 	for (int known = ANSWERS; known <= RECIPE; known++)
 		for (int assume = 0; assume < 2; assume++) {
 			CHECK_INT(leave_out_one("cp-9", known, assume, told, &err), -1);
-			CHECK_ERR(err, ERR_USAGE, "--without cp-9: no member is called so");
+			CHECK_ERR(err, ERR_USAGE, "--without cp-9: no such member");
 			CHECK_HAS(err.text, "cp-1, cp-2");
 		}
 	/* a node that is restored, too: by the member's name or the node's */
@@ -260,7 +259,7 @@ static void test_no_member_any_more(void)
 		CHECK_INT(missing_members_named(&opts, &discovery, &recipe, &left_out, &err),
 			  i < 2 ? 0 : -1);
 		if (i < 2)
-			CHECK_HAS(left_out.list[0].words, "cp-3 is no member any more");
+			CHECK_HAS(left_out.list[0].words, "cp-3 is no longer a member");
 		discovery_release(&discovery);
 	}
 	CHECK_INT(err.code, ERR_UNSAFE);
@@ -287,7 +286,7 @@ static void test_no_list(void)
 	CHECK_INT(discovery.warning_count, 1);
 	discovery.found[0] = (struct found_node){ .answers = true };
 	CHECK_INT(missing_members_check(&opts, &discovery, NULL, &left_out, &err), -1);
-	CHECK_HAS(err.text, "no member told the list of members");
+	CHECK_HAS(err.text, "no member sent the member list");
 	discovery_release(&discovery);
 }
 

@@ -53,23 +53,25 @@ static void test_foreign(void)
 	make_plan(&plan);
 	struct cluster *c = plan.ctx.cluster;
 	const struct drill_report same = good_drill();
-	CHECK_STR(plan_forecast_foreign(&same, c, arena), NULL);
+	CHECK_STR(plan_forecast_mismatch(&same, c, arena), NULL);
 	struct drill_report drill = good_drill();
 	drill.forecast_ms = 0;
-	CHECK_STR(plan_forecast_foreign(&drill, c, arena), "it started no API server");
+	CHECK_STR(plan_forecast_mismatch(&drill, c, arena), "it started no API server");
 	drill = good_drill();
 	drill.members = 1;
-	CHECK_STR(plan_forecast_foreign(&drill, c, arena), "it had 1 member, and here are 3");
+	CHECK_STR(plan_forecast_mismatch(&drill, c, arena),
+		  "it had 1 member, and this cluster has 3");
 	c->members[1].node = "10.0.0.2";
-	CHECK_STR(plan_forecast_foreign(&same, c, arena), NULL);
+	CHECK_STR(plan_forecast_mismatch(&same, c, arena), NULL);
 	c->members[1].node = "cp-2";
 	drill = good_drill();
 	drill.nodes[2] = "cp-10";
-	CHECK_STR(plan_forecast_foreign(&drill, c, arena), "cp-1 was not among its nodes");
+	CHECK_STR(plan_forecast_mismatch(&drill, c, arena), "cp-1 was not among its nodes");
 	drill.node_count = 0;
-	CHECK_STR(plan_forecast_foreign(&drill, c, arena), "cp-1 was not among its nodes");
+	CHECK_STR(plan_forecast_mismatch(&drill, c, arena), "cp-1 was not among its nodes");
 	c->count = 1;
-	CHECK_STR(plan_forecast_foreign(&same, c, arena), "it had 3 members, and here is 1");
+	CHECK_STR(plan_forecast_mismatch(&same, c, arena),
+		  "it had 3 members, and this cluster has 1");
 	plan_release(&plan);
 }
 
@@ -82,10 +84,10 @@ static void test_versions(void)
 		{ "3.5.16", "3.5.16-0", NULL },
 		{ "3.5.16", NULL, NULL },     /* nobody knows */
 		{ "3.5.16", "latest", NULL }, /* nor here */
-		{ "3.5.16", "3.50.1", "it was of etcd 3.5, and cp-2 has 3.50" },
-		{ "3.5.16", "3.6.0", "it was of etcd 3.5, and cp-2 has 3.6" },
-		{ NULL, "3.5.16", "it was of etcd of an unknown version, and cp-1 has 3.5" },
-		{ "\x1b[31m", "3.5.16", "it was of etcd of an unknown version, and cp-1 has 3.5" },
+		{ "3.5.16", "3.50.1", "it ran etcd 3.5, and cp-2 has 3.50" },
+		{ "3.5.16", "3.6.0", "it ran etcd 3.5, and cp-2 has 3.6" },
+		{ NULL, "3.5.16", "it ran etcd of an unknown version, and cp-1 has 3.5" },
+		{ "\x1b[31m", "3.5.16", "it ran etcd of an unknown version, and cp-1 has 3.5" },
 	};
 	scoped(arena) struct arena *arena = arena_new();
 	struct plan plan;
@@ -98,7 +100,7 @@ static void test_versions(void)
 			plan.ctx.cluster->members[k].version = "";
 		plan.ctx.cluster->members[table[i].then && table[i].then[0] == '3'].version =
 			table[i].now;
-		CHECK_STR(plan_forecast_foreign(&drill, plan.ctx.cluster, arena), table[i].words);
+		CHECK_STR(plan_forecast_mismatch(&drill, plan.ctx.cluster, arena), table[i].words);
 	}
 	plan_release(&plan);
 }
@@ -125,8 +127,8 @@ static void test_words(void)
 	CHECK_HAS(plan_forecast_words(&plan.forecast, plan.ctx.cluster, plan.arena), "about 18 s,");
 	plan.forecast.drill.members = 1;
 	CHECK_STR(plan_forecast_words(&plan.forecast, plan.ctx.cluster, plan.arena),
-		  "not known; the drill of 2026-11-26T10:00:00Z does not tell it: it had 1 member, "
-		  "and here are 3");
+		  "not known; the drill of 2026-11-26T10:00:00Z does not apply: it had 1 member, "
+		  "and this cluster has 3");
 	CHECK(!plan_forecast_document(&plan.forecast, plan.ctx.cluster, plan.arena));
 	plan_release(&plan);
 }

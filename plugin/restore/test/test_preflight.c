@@ -79,10 +79,10 @@ static void test_no_node(void)
 	CHECK_HAS(err.hint, "--without MEMBER");
 	check_row("cp-1", "ssh", PREFLIGHT_FAILED, "connect to 127.0.0.1");
 	check_row("cp-2", "ssh", PREFLIGHT_FAILED, "connect to 127.0.0.2");
-	check_row("cp-2", "ca", PREFLIGHT_NOT_MADE, "not logged in to");
-	check_row("cp-2", "space", PREFLIGHT_NOT_MADE, "not logged in to");
+	check_row("cp-2", "ca", PREFLIGHT_NOT_MADE, "login failed");
+	check_row("cp-2", "space", PREFLIGHT_NOT_MADE, "login failed");
 	check_row(NULL, "members", PREFLIGHT_NOT_MADE, "not every node was read");
-	check_row(NULL, "snapshot", PREFLIGHT_NOT_MADE, "neither a recipe");
+	check_row(NULL, "snapshot", PREFLIGHT_NOT_MADE, "which cluster");
 	check_row(NULL, "storage", PREFLIGHT_NOT_MADE, "version");
 	plan_release(&plan);
 	discovery_release(&discovery);
@@ -204,13 +204,13 @@ static void test_each(void)
 	check_all(&opts, &err);
 	CHECK_INT(err.code, ERR_CONFIG);
 	CHECK_STR(err.text, "cp-3: etcd.yaml: line 3: no YAML");
-	CHECK_HAS(err.hint, "mend it on that node");
-	CHECK_HAS(printed, "cp-3: manifests: etcd.yaml: line 3: no YAML\nhint: mend it");
+	CHECK_HAS(err.hint, "fix the manifest on that node");
+	CHECK_HAS(printed, "cp-3: manifests: etcd.yaml: line 3: no YAML\nhint: ");
 	for (size_t i = 0; i < 4; i++)
 		check_row(discovery.nodes[i].name, "ssh", PREFLIGHT_OK, NULL);
 	check_row("cp-1", "ca", PREFLIGHT_OK, NULL);
 	check_row("cp-1", "kubelet", PREFLIGHT_OK, NULL);
-	check_row("cp-2", "ca", PREFLIGHT_FAILED, "another one than that of cp-1");
+	check_row("cp-2", "ca", PREFLIGHT_FAILED, "differs from that of cp-1");
 	check_row("cp-2", "kubelet", PREFLIGHT_OK, NULL);
 	check_row("cp-3", "manifests", PREFLIGHT_FAILED, "line 3: no YAML");
 	check_row("cp-3", "ca", PREFLIGHT_NOT_MADE, "its manifests were not read");
@@ -261,7 +261,7 @@ static void test_members(void)
 	for (size_t i = 0; i < 4; i++)
 		discovery.found[i].sent_member_list = false;
 	check_all(&opts, &err);
-	check_row(NULL, "members", PREFLIGHT_NOT_MADE, "no member told");
+	check_row(NULL, "members", PREFLIGHT_NOT_MADE, "no member sent");
 	close_cluster();
 }
 
@@ -309,7 +309,7 @@ static void write_text(const char *path, const char *text)
 	CHECK(file && fputs(text, file) >= 0 && !fclose(file));
 }
 
-/* A document has them, and one of a dry run that failed is no plan to go by. */
+/* A document has them, and one from a dry run that failed is no plan to go by. */
 static void test_document(void)
 {
 	struct options opts = { .command = "restore" };
@@ -334,14 +334,14 @@ static void test_document(void)
 	CHECK_HAS(buf_str(&text), "No route to host");
 	write_text(path, buf_str(&text));
 	CHECK_INT(plan_compare(&plan, path, &err), -1);
-	CHECK_ERR(err, ERR_UNSAFE, "of a dry run that failed: cp-1: lock");
+	CHECK_ERR(err, ERR_UNSAFE, "from a dry run that failed: cp-1: lock");
 	CHECK_HAS(err.hint, "make a new plan");
 	write_text(
 		path,
 		"{kind: RestorePlan, apiVersion: etcd-backup/v1, cluster: prod, checks: [{check: "
 		"ssh, result: ok}, {check: ca, result: not-made}]}\n");
 	CHECK_INT(plan_compare(&plan, path, &err), -1);
-	CHECK_HAS(err.text, "the snapshot's SHA-256 is not that of the plan");
+	CHECK_HAS(err.text, "the snapshot's SHA-256 differs from the plan");
 	close(fd);
 	unlink(path);
 	close_cluster();

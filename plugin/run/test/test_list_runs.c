@@ -151,9 +151,9 @@ static void test_silent(void)
 	CHECK(lab.runs->partial);
 	CHECK_INT(lab.runs->warning_count, 2);
 	CHECK_STR(lab.runs->warnings[0],
-		  "cp-2 could not be read, what it knows is not shown: connection lost");
+		  "cp-2 could not be read, so its runs are not shown: connection lost");
 	CHECK_STR(lab.runs->warnings[1],
-		  "cp-3 does not answer, what it knows is not shown: no route to host");
+		  "cp-3 does not answer, so its runs are not shown: no route to host");
 	lab.silent[0] = true;
 	CHECK_INT(list_all(), -1);
 	CHECK_HAS(lab.err.text, "connection lost");
@@ -195,22 +195,22 @@ static void test_committed(void)
 	write_file(1, RUNS_PATH "/" RUN_1 "/committed", "");
 	check_needs("resume");
 	CHECK_STR(find_run_why_committed(&lab.discovery, &lab.runs->list[0].earlier),
-		  "cp-2 has it noted");
+		  "cp-2 has recorded it");
 	/* the others went back without that node */
 	write_file(0, RUNS_PATH "/" RUN_1 "/undoing", "");
-	check_needs("resume: it was going back");
+	check_needs("resume: finishes the undo");
 	lab_close();
 	lab_open();
 	write_run(0, RUN_1, RESTORE, true);
 	write_file(0, RUNS_PATH "/" RUN_1 "/originals/etcd.yaml", "");
 	write_file(0, RUNS_PATH "/" RUN_1 "/committed", "");
-	check_needs("resume: it was going back");
+	check_needs("resume: finishes the undo");
 	/* or they ended it without that node, and were cleaned: they serve the same data */
 	for (size_t i = 0; i < NODES; i++) {
 		lab.discovery.found[i].answers = true;
 		lab.discovery.found[i].cluster_id = 7 + (i == 0);
 	}
-	check_needs("resume: it was going back");
+	check_needs("resume: finishes the undo");
 	lab.discovery.found[0].cluster_id = 7;
 	check_needs("resume");
 	lab_close();
@@ -233,17 +233,17 @@ static void test_left_behind(void)
 	/* in the middle of the swap the data in place may be the current one; no commit comes before etcd is started */
 	write_file(0, "data/.before-" RUN_1 "/x", "");
 	lab.discovery.found[2].cluster_id = cluster_id(&made, "t");
-	check_needs("resume: it was going back");
+	check_needs("resume: finishes the undo");
 	lab.discovery.found[2].cluster_id = 0;
 	write_file(0, RUNS_PATH "/" RUN_1 "/originals/etcd.yaml", "");
 	check_needs("resume, when etcd serves on cp-2, cp-3");
 	lab.discovery.found[2].cluster_id = 7; /* another: they went back */
-	check_needs("resume: it was going back");
+	check_needs("resume: finishes the undo");
 	CHECK_STR(lab.runs->list[0].earlier.undecided, NULL);
 	lab.discovery.found[2].cluster_id = cluster_id(&made, "t");
 	check_needs("resume");
 	write_file(0, RUNS_PATH "/" RUN_1 "/undoing", "");
-	check_needs("resume: it was going back");
+	check_needs("resume: finishes the undo");
 	lab_close();
 }
 
@@ -301,7 +301,7 @@ static void test_restore(void)
 	write_run_everywhere(RUN_1, RESTORE, true);
 	check_needs("resume or resume --undo");
 	write_file(0, RUNS_PATH "/" RUN_1 "/undoing", "");
-	check_needs("resume: it was going back");
+	check_needs("resume: finishes the undo");
 	lab_close();
 
 	lab_open();
@@ -321,11 +321,11 @@ static void test_restore(void)
 	write_run(1, RUN_1, RESTORE, true);
 	check_needs("resume or resume --undo");
 	write_file(0, RUNS_PATH "/" RUN_1 "/parked/etcd.yaml", "");
-	check_needs("resume: it was going back");
+	check_needs("resume: finishes the undo");
 	/* a node whose record has another snapshot */
 	write_run(1, RUN_1, STATE(", \"playbook\": \"restore\", \"snapshotSHA256\": \"00\""), true);
-	check_needs("by hand, resume refuses it: cp-2 has another record of run " RUN_1
-		    " than the other nodes");
+	check_needs(
+		"by hand, resume refuses it: cp-2 disagrees with the other nodes about run " RUN_1);
 	lab_close();
 }
 
@@ -334,7 +334,7 @@ static void test_others(void)
 	lab_open();
 	write_run_everywhere(RUN_1, STATE(", \"playbook\": \"clean\", \"target\": \"" RUN_2 "\""),
 			     true);
-	check_needs("resume: it is only finished");
+	check_needs("resume: a clean cannot be undone");
 	write_run_everywhere(RUN_2, STATE(", \"playbook\": \"drill\", \"drillPort\": \"12379\""),
 			     true);
 	check_needs("resume --undo");

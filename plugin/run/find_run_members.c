@@ -151,9 +151,7 @@ static int check_still_members(const struct play_ctx *ctx, const struct discover
 		"the other nodes have formed a new cluster without %s: run %s cannot be "
 		"finished there",
 		names, earlier->run);
-	return err_hint(err,
-			"there, as root: %s; then kubeadm join, as docs/restore.md says (A node "
-			"that comes back)",
+	return err_hint(err, "there, as root: %s; then kubeadm join, as in docs/replace-node.md",
 			rejoin_reset(ctx->cluster, discovery->arena));
 }
 

@@ -53,7 +53,7 @@ static int defrag_meanwhile(void *arg, const void *data, size_t len, struct err 
 
 	(void)arg, (void)data, (void)len;
 	defrag(stdout, true, NULL, 1, &why);
-	CHECK_HAS(why.text, "m1: a backup streams from this member");
+	CHECK_HAS(why.text, "m1: a snapshot is being taken from this member");
 	return err_set(err, ERR_CANCELLED, "that is enough");
 }
 

@@ -426,13 +426,13 @@ static void test_corrupt(void)
 
 	set_alarm(four[1], 1, a.member_id);
 	CHECK_INT(save(&opts, &out, &err), err_status(ERR_UNSAFE));
-	CHECK_HAS(err.text, "a: has an alarm CORRUPT");
+	CHECK_HAS(err.text, "a: has a CORRUPT alarm");
 	CHECK_HAS(err.hint, "--allow-degraded");
 	check_files(0);
 	opts.allow_degraded = true;
 	CHECK_INT(save(&opts, &out, &err), 0);
 	CHECK_STR(err.text, "");
-	CHECK_HAS(buf_str(&out), "\"degraded\": \"the member has an alarm CORRUPT");
+	CHECK_HAS(buf_str(&out), "\"degraded\": \"the member has a CORRUPT alarm");
 	files("", true);
 
 	/* the alarm is not the others' */

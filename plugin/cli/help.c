@@ -9,8 +9,8 @@ enum { WIDTH = 100, ABOUT_COLUMN = 36 };
 
 static const char *const titles[GROUP_COUNT] = {
 	[GROUP_ACTION] = "What to do",
-	[GROUP_STORE] = "Where it is kept",
-	[GROUP_NODES] = "How nodes are reached",
+	[GROUP_STORE] = "Storage",
+	[GROUP_NODES] = "Node access",
 	[GROUP_OUTPUT] = "Output",
 	[GROUP_API] = "Kubernetes API",
 	[GROUP_SSH] = "SSH",
@@ -86,13 +86,14 @@ static void print_command(const struct options *opts, const struct command *comm
 	       opts->program);
 }
 
-static const char exit_codes[] = "\nExit status:\n"
+static const char exit_codes[] = "\n"
+				 "Exit status:\n"
 				 "  0    done\n"
 				 "  1    failed; no node was changed\n"
-				 "  2    wrong arguments\n"
-				 "  3    done, but something is not as it should be\n"
+				 "  2    invalid arguments\n"
+				 "  3    done, but a problem was found\n"
 				 "  4    failed and undone: the cluster is as it was\n"
-				 "  5    stopped half-way: it needs you\n"
+				 "  5    stopped half-way: manual action is required\n"
 				 "  6    the snapshot is damaged\n"
 				 "  70   a bug in this program\n"
 				 "  130  interrupted; no node was changed\n";
@@ -105,8 +106,10 @@ void help_print(const struct options *opts, const char *name)
 		print_command(opts, command);
 		return;
 	}
-	printf("Snapshots of the etcd of kubeadm clusters, and a restore of all members at once.\n"
-	       "Works over SSH, also when the API is down.\n\nCommands:\n");
+	printf("Back up the etcd of kubeadm clusters, and restore all members at once.\n"
+	       "Works over SSH, even when the API is down.\n"
+	       "\n"
+	       "Commands:\n");
 	for (const struct command *const *c = commands; *c; c++)
 		printf("  %-12s %s\n", (*c)->name, (*c)->about);
 	printf("%s\nUse \"%s COMMAND --help\" for more about a command.\n", exit_codes,

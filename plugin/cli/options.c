@@ -189,7 +189,7 @@ static int parse_bool(const char *text, bool *out)
 static int bad_value(const struct flag *flag, const char *value, struct err *err)
 {
 	return err_set(err, ERR_USAGE, "invalid value \"%s\" for --%s%s%s%s", value, flag->name,
-		       flag->value ? ": want " : "", flag->value ? flag->value : "",
+		       flag->value ? ": expected " : "", flag->value ? flag->value : "",
 		       flag->kind == FLAG_DURATION
 			       ? "; the units are d, h, m, s and ms, as in 1h30m"
 			       : "");
@@ -415,7 +415,7 @@ int options_set_default(struct options *opts, const char *setting, const char *v
 				if (*c == command && set_default(opts, flag, value, err))
 					return -1;
 			}
-	return known ? 0 : err_set(err, ERR_CONFIG, "there is no setting \"%s\"", setting);
+	return known ? 0 : err_set(err, ERR_CONFIG, "unknown setting \"%s\"", setting);
 }
 
 /* KUBECTL_ may stand before the variable's name, as in those of kubectl. */

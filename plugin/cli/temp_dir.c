@@ -49,7 +49,7 @@ static int make_locked_dir(const char *parent, const char *prefix, struct temp_d
 	struct stat st;
 
 	if (!mkdtemp(dir.path)) {
-		err_errno(err, ERR_FILE, "cannot make a temporary folder in %s", parent);
+		err_errno(err, ERR_FILE, "cannot create a temporary directory in %s", parent);
 		free(dir.path);
 		return -1;
 	}
@@ -72,13 +72,14 @@ int temp_dir_make(const char *parent, const char *kind, struct temp_dir *out, st
 	scoped(mem) char *prefix = mem_printf("etcd-backup-%s-", kind);
 
 	if (!real)
-		return err_errno(err, ERR_FILE, "temporary folder %s", parent);
+		return err_errno(err, ERR_FILE, "temporary directory %s", parent);
 	remove_unlocked_dirs(real, prefix);
 	for (int i = 0; i < TRIES && lost; i++)
 		if (make_locked_dir(real, prefix, out, &lost, err))
 			return -1;
 	return lost ? err_set(err, ERR_FILE,
-			      "cannot make a temporary folder in %s: something removes it at once",
+			      "cannot create a temporary directory in %s: another process keeps "
+			      "removing it",
 			      real)
 		    : 0;
 }
@@ -117,7 +118,8 @@ int temp_dir_remove(struct temp_dir *dir, struct err *err)
 		return 0;
 	if (file_remove_tree(dir->path)) {
 		failed = err_errno(err, ERR_FILE, "cannot remove %s", dir->path);
-		err_hint(err, "it has the cluster's data in plain text: remove it by hand");
+		err_hint(err,
+			 "the directory contains unencrypted cluster data: remove it manually");
 	}
 	close(dir->fd);
 	free(dir->path);

@@ -35,6 +35,6 @@ const char *cluster_uid(struct discovery *d)
 	if (i == d->cluster.count)
 		return NULL;
 	if (fleet_run_on(d->fleet, i, read_uid, &request, &err))
-		log_at(1, "%s: no uid of kube-system: %s", d->nodes[i].name, err.text);
+		log_at(1, "%s: cannot read the UID of kube-system: %s", d->nodes[i].name, err.text);
 	return request.uid[0] ? arena_strdup(d->arena, request.uid) : NULL;
 }

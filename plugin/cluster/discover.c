@@ -334,10 +334,10 @@ static int hint_if_down(const struct options *opts, struct err *err)
 	if (!discover_is_unreachable(err) || (opts->nodes && !without))
 		return -1;
 	if (text_same(opts->command, "restore"))
-		return err_hint(
-			err, "while most members serve, do not restore: bring the node back, or "
-			     "replace it.  If most will never return: --nodes name=address,... of "
-			     "the others, and --without MEMBER,...");
+		return err_hint(err,
+				"do not restore while most members are running: bring the node "
+				"back, or replace it.  If most will never return, list the others "
+				"in --nodes name=address,... and add --without MEMBER,...");
 	if (opts->nodes)
 		return err_hint(err, "bring the node back; if it will never return, leave it out "
 				     "of --nodes and add --without MEMBER");
@@ -374,11 +374,10 @@ static int check_earlier_nodes(const struct options *opts, struct discovery *d, 
 			d->arena, nodes, ",",
 			arena_printf(d->arena, "%s=%s", d->nodes[i].name, d->nodes[i].address));
 	err_set(err, ERR_UNSAFE,
-		"these are nodes of another cluster than \"%s\" of the kubeconfig: their CA is "
-		"%.16s..., and there it is %.16s...",
+		"these nodes do not belong to the kubeconfig's cluster \"%s\": their CA is "
+		"%.16s..., but the kubeconfig has %.16s...",
 		kube_config(kube)->cluster, found, wanted);
-	return err_hint(err, "check --context; if these are the nodes that you mean: --nodes %s",
-			nodes);
+	return err_hint(err, "check --context; to use these nodes anyway: --nodes %s", nodes);
 }
 
 /*

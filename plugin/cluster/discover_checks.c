@@ -131,8 +131,8 @@ void discover_distrust_lists(struct discovery *d, struct cluster *then)
 	if (!d->listed_count || !forgotten)
 		return;
 	discover_warn(d,
-		      "etcd has lost its data and begun anew, without %s: the members that the "
-		      "snapshot's recipe names count",
+		      "etcd has lost its data and started a new cluster without %s: using the "
+		      "member list from the snapshot's recipe",
 		      forgotten);
 	for (size_t i = 0; i < d->cluster.count; i++)
 		d->found[i].sent_member_list = false;
@@ -152,7 +152,7 @@ void discover_compare_ca(struct discovery *d)
 			continue;
 		d->found[i].ca_differs_from = d->nodes[first].name;
 		d->node_with_other_ca = d->nodes[i].name;
-		discover_warn(d, "%s: its etcd CA is not the one of %s", d->nodes[i].name,
+		discover_warn(d, "%s: its etcd CA differs from that of %s", d->nodes[i].name,
 			      d->nodes[first].name);
 	}
 }

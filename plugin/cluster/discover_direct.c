@@ -112,9 +112,10 @@ int discover_direct(const struct options *opts, struct discovery *d, struct clus
 	}
 	if (!err->code)
 		err_set(err, ERR_USAGE, "--endpoints is empty");
-	return err->hint[0] ? -1
-			    : err_hint(err, "is etcd down there? --endpoints URL,... names more "
-					    "members to ask");
+	return err->hint[0]
+		       ? -1
+		       : err_hint(err,
+				  "if that member is down, list others with --endpoints URL,...");
 }
 
 int discover_direct_read(struct discovery *d, const struct cluster *where, struct err *err)

@@ -20,7 +20,7 @@ int discover_parse_nodes(const char *text, struct arena *arena, struct cluster *
 		const char *one = arena_strndup(arena, at, len);
 		const char *equals = strchr(one, '=');
 		if (out->count == CLUSTER_MEMBERS_MAX)
-			return err_set(err, ERR_USAGE, "--nodes: more than %d",
+			return err_set(err, ERR_USAGE, "--nodes: more than %d nodes",
 				       CLUSTER_MEMBERS_MAX);
 		struct member *m = &out->members[out->count];
 		m->node = equals ? arena_strndup(arena, one, (size_t)(equals - one)) : one;
@@ -86,8 +86,8 @@ static int find_etcd_pods(const struct options *opts, struct discovery *d, struc
 	if (pods->count)
 		return 0;
 	err_set(err, ERR_KUBE, "no pods with component=etcd in kube-system");
-	return err_hint(err, "etcd is external, or this is not a kubeadm cluster; --nodes "
-			     "name=address,... reads the nodes themselves");
+	return err_hint(err, "etcd is external, or this is not a kubeadm cluster; to check the "
+			     "nodes directly, use --nodes name=address,...");
 }
 
 /* If etcd is external there are no etcd pods, but the API servers' manifests say where it is. */
@@ -161,7 +161,7 @@ static void set_cluster_name(const struct options *opts, struct discovery *d)
 	if (kube)
 		d->cluster.name = arena_strdup(d->arena, kube_config(kube)->cluster);
 	else
-		discover_warn(d, "the kubeconfig does not say the cluster's name: %s", err.text);
+		discover_warn(d, "cannot read the cluster name from the kubeconfig: %s", err.text);
 }
 
 /* Where the nodes are from, in words; NULL: nothing says where they were. */
@@ -198,12 +198,12 @@ int discover_nodes(const struct options *opts, const struct recipe *inventory, s
 	*where = (struct cluster){ 0 };
 	const char *source = find_earlier(opts, inventory, d, &earlier);
 	if (source) {
-		print_warning("%s; looking at the nodes of %s", api_err.text, source);
+		print_warning("%s; using the nodes from %s", api_err.text, source);
 		d->earlier_nodes = true;
 		return use_inventory(opts, &earlier, d, where, err);
 	}
 	if (d->api_answered && !find_apiserver_pods(opts, d->arena, where)) {
-		print_warning("%s; looking at the nodes of its API servers", api_err.text);
+		print_warning("%s; using the nodes of the API server pods", api_err.text);
 		return leave_out_members(opts, d, where, err);
 	}
 	*err = api_err;

@@ -32,8 +32,8 @@ int etcd_versions_check_supported(const struct discovery *d, struct err *err)
 		err_set(err, ERR_UNSAFE, "%s runs etcd %s; the oldest supported version is 3.5",
 			d->nodes[i].name, version);
 		return err_hint(err,
-				"upgrade the cluster first (Kubernetes 1.22 brings etcd 3.5), "
-				"or save and restore by hand with the etcdctl of its own image");
+				"upgrade the cluster first (Kubernetes 1.22 ships etcd 3.5), or "
+				"save and restore manually with the etcdctl from its etcd image");
 	}
 	return 0;
 }
@@ -41,8 +41,8 @@ int etcd_versions_check_supported(const struct discovery *d, struct err *err)
 char *etcd_versions_warning(struct arena *arena, const char *then, const char *here)
 {
 	return arena_printf(arena,
-			    "the snapshot was taken from etcd %s, and here another minor version "
-			    "runs: %s; an older etcd may refuse the data of a newer one",
+			    "the snapshot was taken from etcd %s, but a different minor version is "
+			    "running here: %s; an older etcd may refuse the data of a newer one",
 			    then, here);
 }
 
@@ -103,6 +103,6 @@ int etcd_versions_check_defrag(const char *version, struct err *err)
 	    version[4] > '5')
 		return 0;
 	err_set(err, ERR_UNSAFE,
-		"etcd %s would damage its data if it ended while it is defragmented", version);
+		"etcd %s can corrupt its data if it crashes during defragmentation", version);
 	return err_hint(err, "upgrade etcd to 3.5.6 or later first");
 }

@@ -80,11 +80,13 @@ static int read_answer(const char *text, size_t len, struct kubeconfig *c, struc
 	int failed = 0;
 
 	if (!version || strcmp(version, tree_string(c->exec, "apiVersion")) != 0)
-		failed = err_set(err, ERR_CONFIG, "it did not print an ExecCredential of %s",
+		failed = err_set(err, ERR_CONFIG,
+				 "the plugin did not print an ExecCredential with apiVersion %s",
 				 tree_string(c->exec, "apiVersion"));
 	else if ((!token || !*token) && (!cert || !*cert || !key || !*key))
 		failed = err_set(err, ERR_CONFIG,
-				 "it gave neither a token nor a client certificate with its key");
+				 "the plugin returned neither a token nor a client certificate "
+				 "with its key");
 	if (!failed) {
 		buf_adds(&c->token, token ? token : "");
 		buf_adds(&c->cert, cert && key ? cert : "");
@@ -117,7 +119,7 @@ static int not_installed(const struct kubeconfig *c, const char *command, struct
 {
 	const char *hint = tree_string(c->exec, "installHint");
 
-	err_set(err, ERR_CONFIG, "user \"%s\" logs in by %s, which is not installed", c->user,
+	err_set(err, ERR_CONFIG, "user \"%s\" logs in with %s, which is not installed", c->user,
 		command);
 	return err_hint(err, "%s",
 			hint && *hint ? hint
@@ -149,8 +151,8 @@ int exec_plugin_login(struct kubeconfig *c, int cancel_fd, struct err *err)
 		return not_installed(c, command, err);
 	if (!interactive && mode && strcmp(mode, "Always") == 0)
 		return err_set(err, ERR_CONFIG,
-			       "user \"%s\" logs in by %s, which has to ask you something, but "
-			       "standard input is not a terminal",
+			       "user \"%s\" logs in with %s, which is interactive, but standard "
+			       "input is not a terminal",
 			       c->user, command);
 	struct arena *arena = arena_new();
 	const char **argv = arena_alloc(arena, (tree_count(args) + 2) * sizeof(*argv));
@@ -161,5 +163,5 @@ int exec_plugin_login(struct kubeconfig *c, int cancel_fd, struct err *err)
 	int failed = run_program(argv, make_environment(arena, c, interactive), interactive,
 				 cancel_fd, c, err);
 	arena_wipe(arena); /* the environment may have secrets */
-	return failed ? err_in(err, "user \"%s\" logs in by %s", c->user, command) : 0;
+	return failed ? err_in(err, "user \"%s\" logs in with %s", c->user, command) : 0;
 }

@@ -77,7 +77,7 @@ int impersonate_headers(struct arena *arena, const struct tree *user, const stru
 	size_t others = headers.count;
 	add_header(&headers, "User", opts->as && *opts->as ? opts->as : tree_string(user, "as"));
 	if (others && headers.count == others) {
-		err_set(err, ERR_CONFIG, "a group or uid to act as, but no user");
+		err_set(err, ERR_CONFIG, "cannot impersonate a group or UID without a user");
 		return err_hint(err, "add --as NAME");
 	}
 	headers.list[headers.count] = NULL;

@@ -176,8 +176,8 @@ static int send_get_with_roles(struct kube *kube, const char *path, uint64_t dea
 		if (now_ms() + PAUSE_MS >= end)
 			return err_set(
 				err, ERR_KUBE,
-				"the API server (%s) forbids everything, even /version: it has "
-				"no roles, as a rule because its etcd does not answer",
+				"the API server (%s) forbids everything, even /version: it has not "
+				"loaded its RBAC roles, usually because its etcd does not answer",
 				kube->config.server);
 		if (poll(&cancel, 1, PAUSE_MS) > 0)
 			return err_set(err, ERR_CANCELLED, "interrupted");
@@ -230,7 +230,8 @@ const struct tree *kube_pods(struct kube *kube, struct arena *arena, const char 
 		buf_addf(&path, *at == '=' ? "%%3D" : "%c", *at);
 	const struct tree *list = kube_get(kube, arena, buf_str(&path), deadline, err);
 	if (!list && strstr(err->text, "(Forbidden)"))
-		err_hint(err, "needed: get and list of pods in kube-system; see docs/discover.md");
+		err_hint(err, "you need permission to get and list pods in kube-system; see "
+			      "docs/discover.md");
 	const struct tree *items = tree_get(list, "items");
 	if (list && (!items || items->kind != TREE_LIST)) {
 		err_set(err, ERR_KUBE, "the API server's list of pods has no items");
@@ -245,7 +246,7 @@ const char *kube_node_address(struct kube *kube, struct arena *arena, const char
 	scoped(mem) char *path = mem_printf("/api/v1/nodes/%s", node);
 
 	if (strspn(node, "abcdefghijklmnopqrstuvwxyz0123456789-.") != strlen(node)) {
-		err_set(err, ERR_KUBE, "\"%.100s\" is not a valid name of a node", node);
+		err_set(err, ERR_KUBE, "\"%.100s\" is not a valid node name", node);
 		return NULL;
 	}
 	const struct tree *object = kube_get(kube, arena, path, deadline, err);

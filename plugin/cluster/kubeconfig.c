@@ -33,7 +33,7 @@ static int read_file(const char *path, struct buf *out, struct err *err)
 	if (!file_read_path(path, 0, out))
 		return 0;
 	return errno == EFBIG
-		       ? err_set(err, ERR_CONFIG, "%s has more than %zu bytes", path, out->max)
+		       ? err_set(err, ERR_CONFIG, "%s is larger than %zu bytes", path, out->max)
 		       : err_errno(err, ERR_CONFIG, "%s", path);
 }
 
@@ -243,10 +243,10 @@ static int read_server(const struct tree *map, struct kubeconfig *c, struct err 
 	if (!host || !*host || (!scheme && strchr(host, '/')) ||
 	    (scheme && !c->tls && (scheme != 4 || strncasecmp(server, "http", 4) != 0)))
 		return err_set(err, ERR_CONFIG,
-			       "cluster \"%s\" has no server like https://host:6443", c->cluster);
+			       "cluster \"%s\" has no valid server URL, such as https://host:6443",
+			       c->cluster);
 	if (memchr(host, '@', strcspn(host, "/")))
-		return err_set(err, ERR_CONFIG,
-			       "cluster \"%s\" has a user name in the address of its server",
+		return err_set(err, ERR_CONFIG, "cluster \"%s\" has a user name in its server URL",
 			       c->cluster);
 	c->server = arena_printf(c->arena, "%s://%s", c->tls ? "https" : "http", host);
 	return 0;
@@ -339,8 +339,8 @@ static int read_auth_provider(const struct tree *provider, struct kubeconfig *c,
 	for (size_t i = 0; i < sizeof(successors) / sizeof(successors[0]); i++)
 		if (text_same(name, successors[i][0]))
 			program = successors[i][1];
-	err_set(err, ERR_CONFIG, "user \"%s\" logs in by auth-provider \"%s\", which %s", c->user,
-		name ? name : "", c->oidc ? "has no id-token" : "kubectl does not have any more");
+	err_set(err, ERR_CONFIG, "user \"%s\" logs in with auth-provider \"%s\", which %s", c->user,
+		name ? name : "", c->oidc ? "has no id-token" : "kubectl no longer supports");
 	return c->oidc ? err_hint(err, "log in again, as for kubectl; or use --nodes")
 		       : err_hint(err,
 				  "use %s instead, under \"exec\" in the kubeconfig; or --nodes",

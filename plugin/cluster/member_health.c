@@ -23,13 +23,13 @@ void member_health_text(unsigned health, char out[HEALTH_WORDS])
 		unsigned bit;
 		const char *words;
 	} problems[] = {
-		{ HEALTH_CORRUPT, "has an alarm CORRUPT" },
+		{ HEALTH_CORRUPT, "has a CORRUPT alarm" },
 		{ HEALTH_DOWN,
 		  "does not answer: this is its database file, which may lack the last "
 		  "writes" },
 		{ HEALTH_LEARNER, "is a learner" },
 		{ HEALTH_NO_LEADER, "has no leader" },
-		{ HEALTH_NO_READ, "answers no linearizable read" },
+		{ HEALTH_NO_READ, "cannot serve a linearizable read" },
 		{ HEALTH_OTHER_ERROR, "reports an error" },
 	};
 	size_t len = 0;

@@ -41,7 +41,7 @@ static int check_member(struct member_snapshot *job, struct etcd_client *client,
 		return 0;
 	}
 	*err = read_err;
-	err_in(err, "no linearizable read, so the member has no quorum");
+	err_in(err, "a linearizable read failed, so the member has no quorum");
 	if (err->code != ERR_CANCELLED)
 		err_hint(err, "--allow-degraded takes the snapshot anyway; it may lack the latest "
 			      "writes");
@@ -106,7 +106,7 @@ static int stream_file(struct node *node, const struct member_snapshot *job, str
 		const uint64_t left = sent->total - sent->size;
 		const size_t len = left < part.len ? left : part.len;
 		if (!len)
-			return err_set(err, ERR_CORRUPT, "%s is no whole database", path);
+			return err_set(err, ERR_CORRUPT, "%s is not a complete database", path);
 		digest_add(sent->digest, part.data, len);
 		sent->size += len;
 		if (stream_write(to, part.data, len, err))
@@ -115,7 +115,7 @@ static int stream_file(struct node *node, const struct member_snapshot *job, str
 	if (read_part(node, path, 0, job->deadline, &part, err))
 		return -1;
 	if (transaction(&part, &size) != before) {
-		err_set(err, ERR_CORRUPT, "etcd has changed %s while it was copied", path);
+		err_set(err, ERR_CORRUPT, "etcd modified %s during the copy", path);
 		return err_hint(err, "try again");
 	}
 	digest_end(digest_copy(sent->digest), sent->sent);
@@ -158,8 +158,8 @@ int member_snapshot_stream(struct node *node, void *arg, struct err *err)
 		bool by_etcd = err->code == ERR_ETCD || err->code == ERR_TIMEOUT ||
 			       err->code == ERR_CORRUPT;
 		if (by_etcd && !stream.sink_failed && !err->hint[0])
-			err_hint(err, "look at this node: etcd's log (crictl logs) and its disk; "
-				      "then try again, or name another member with --member");
+			err_hint(err, "check etcd's log (crictl logs) and the disk on this node; "
+				      "then try again, or choose another member with --member");
 		return -1;
 	}
 	job->members = (struct etcd_members){ 0 };

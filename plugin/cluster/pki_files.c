@@ -86,7 +86,7 @@ static int find_outside_folder(struct node *node, const struct apiserver *api, u
 		return 0;
 	if (!api->encryption_config)
 		return err_set(err, ERR_CONFIG,
-			       "kube-apiserver's --encryption-provider-config is on no hostPath "
+			       "kube-apiserver's --encryption-provider-config is not on a hostPath "
 			       "volume of its pod");
 	return has_path(paths, api->encryption_config)
 		       ? 0

@@ -15,17 +15,17 @@ static const struct {
 	const char *if_snapshot_differs; /* what it means after a restore */
 } files[RECIPE_FINGERPRINTS] = {
 	[RECIPE_CLUSTER_CA] = { "the cluster CA", "certificates are not accepted everywhere",
-				"kubelets and users with certificates of the old one are not "
+				"kubelets and users with certificates from the old CA are not "
 				"accepted, and kube-root-ca.crt and cluster-info in the snapshot "
-				"name the old one" },
+				"contain the old CA" },
 	[RECIPE_FRONT_PROXY_CA] = { "the front-proxy CA",
 				    "aggregated API servers do not trust every API server",
-				    "aggregated API servers trust the old one until they are "
+				    "aggregated API servers trust the old CA until they are "
 				    "restarted" },
 	[RECIPE_TOKEN_KEY] = { "sa.pub",
 			       "tokens that one API server issued are not accepted by another",
 			       "service account tokens issued before the change are not accepted, "
-			       "also those in Secrets of the snapshot" },
+			       "including those in the snapshot's Secrets" },
 	[RECIPE_ENCRYPTION] = { "the encryption provider configuration",
 				"Secrets that one API server wrote may be unreadable for another",
 				"Secrets, and whatever else was encrypted with a key that is no "
@@ -132,12 +132,11 @@ static void warn_changed(struct discovery *d, const char *nodes, size_t file, co
 			"with it, will be unreadable",
 			nodes);
 	else if (strcmp(then, "none") == 0)
-		discover_warn(
-			d,
-			"%s: there is an encryption provider configuration, but there was none "
-			"when the snapshot was taken: Secrets will be readable only if it also "
-			"has the provider identity",
-			nodes);
+		discover_warn(d,
+			      "%s: there is an encryption provider configuration, but there was "
+			      "none when the snapshot was taken: Secrets will be readable only if "
+			      "it includes the identity provider",
+			      nodes);
 	else
 		discover_warn(d, "%s: %s differs from that of the snapshot: %s", nodes,
 			      files[file].name, files[file].if_snapshot_differs);
@@ -170,9 +169,8 @@ void pki_fingerprints_judge(struct discovery *d, const struct pki_fingerprints o
 
 	/* without --force-cluster that is an error, found earlier */
 	if (ca && d->cluster.ca_fingerprint && strcmp(ca, d->cluster.ca_fingerprint) != 0)
-		discover_warn(d,
-			      "the etcd CA differs from that of the snapshot: the snapshot is of "
-			      "another cluster, or this one got a new CA");
+		discover_warn(d, "the etcd CA differs from that of the snapshot: the snapshot is "
+				 "from a different cluster, or this cluster's CA was replaced");
 	for (size_t i = 0; i < RECIPE_FINGERPRINTS; i++)
 		if (then->fingerprints[i])
 			compare_file(d, of_nodes, i, then->fingerprints[i]);

@@ -46,10 +46,10 @@ int profile_apply(struct options *opts, struct arena *arena, struct err *err)
 	const struct tree *profile =
 		context ? tree_get(tree_get(config, "profiles"), context) : NULL;
 	if (profile && profile->kind != TREE_MAP && profile->kind != TREE_NULL)
-		return err_set(err, ERR_CONFIG, "%s: profile %s: want lines like store: URL", path,
-			       context);
+		return err_set(err, ERR_CONFIG, "%s: profile %s: expected settings like store: URL",
+			       path, context);
 	for (const struct tree *at = profile ? profile->first : NULL; at; at = at->next)
-		if (!tree_text(at) ? err_set(err, ERR_CONFIG, "%s: want a text", at->key)
+		if (!tree_text(at) ? err_set(err, ERR_CONFIG, "%s: expected a string", at->key)
 				   : options_set_default(opts, at->key, at->text, err))
 			return err_in(err, "%s: profile %s", path, context);
 	return 0;

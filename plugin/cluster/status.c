@@ -47,9 +47,9 @@ static void judge_certificate(struct status *s, size_t i)
 		return;
 	m->certificate_days = end > s->now ? (int64_t)((end - s->now) / DAY) : -1;
 	if (m->certificate_days < 0)
-		alarm_add(s, "%s: a certificate of its etcd has expired", node);
+		alarm_add(s, "%s: an etcd certificate has expired", node);
 	else if (m->certificate_days < CERTIFICATE_DAYS)
-		alarm_add(s, "%s: a certificate of its etcd expires in less than %lld days", node,
+		alarm_add(s, "%s: an etcd certificate expires in less than %lld days", node,
 			  (long long)m->certificate_days + 1);
 }
 
@@ -72,7 +72,7 @@ static void judge_member(struct status *s, size_t i, const struct found_node *le
 	if (!f->answers) {
 		health_add(m, f->not_asked ? "unknown" : "down");
 		alarm_add(s, "%s %s: %s", node,
-			  f->not_asked ? "could not be asked" : "does not answer",
+			  f->not_asked ? "could not be queried" : "does not answer",
 			  f->why_no_answer);
 		return;
 	}
@@ -150,15 +150,15 @@ static void judge_cluster(struct status *s)
 		if (first == d->cluster.count)
 			first = i;
 		else if (d->found[i].cluster_id != d->found[first].cluster_id)
-			alarm_add(s, "%s and %s are members of two clusters", d->nodes[first].name,
-				  d->nodes[i].name);
+			alarm_add(s, "%s and %s belong to different etcd clusters",
+				  d->nodes[first].name, d->nodes[i].name);
 	}
 	/* a node that is gone is still known by its address, and another one has that now */
 	for (size_t i = 0; i < d->cluster.count; i++)
 		for (size_t k = 0; d->found[i].answers && k < i; k++)
 			if (d->found[k].answers &&
 			    d->found[k].status.member_id == d->found[i].status.member_id)
-				alarm_add(s, "%s and %s lead to one member: an address is wrong",
+				alarm_add(s, "%s and %s reach the same member: an address is wrong",
 					  d->nodes[k].name, d->nodes[i].name);
 	for (size_t i = 0; i < d->missing_count; i++)
 		alarm_add(s,
@@ -168,7 +168,7 @@ static void judge_cluster(struct status *s)
 	if (d->unlisted_member)
 		alarm_add(s, "%s", d->unlisted_member);
 	if (d->node_with_other_ca)
-		alarm_add(s, "%s: its etcd CA is not the one of the other nodes",
+		alarm_add(s, "%s: its etcd CA differs from that of the other nodes",
 			  d->node_with_other_ca);
 }
 
@@ -179,7 +179,7 @@ static void judge_age(struct status *s, const char *what, uint64_t then, uint64_
 	char age[16], most[16];
 
 	if (then > s->now + CLOCK_SKEW_MAX) {
-		alarm_add(s, "%s has a time in the future: a clock is wrong", what);
+		alarm_add(s, "%s is dated in the future: a clock is wrong", what);
 	} else if (limit && then + limit < s->now) {
 		time_ago(s->now, then, age);
 		time_ago(limit, 0, most);
@@ -201,15 +201,15 @@ static void judge_backup(struct status *s)
 	if (!b->newest)
 		alarm_add(s, "%s has no snapshot of this cluster", b->url);
 	else if (b->newest->state != CATALOG_OK)
-		alarm_add(s, "no snapshot of this cluster is whole: %s: %s", b->newest->name,
+		alarm_add(s, "no snapshot of this cluster is intact: %s: %s", b->newest->name,
 			  b->newest->trouble);
 	else
 		judge_age(s, "the newest snapshot", b->newest->recipe.taken_at, s->max_age_ms);
 	if (b->newest && b->newest->state == CATALOG_OK && newest_revision &&
 	    newest_revision < b->newest->recipe.revision)
 		alarm_add(s,
-			  "etcd is at revision %llu, and the newest snapshot at %llu: its data was "
-			  "lost, or older data was put back (then save)",
+			  "etcd is at revision %llu, but the newest snapshot is at %llu: etcd lost "
+			  "data, or older data was restored (if so, take a new snapshot)",
 			  (unsigned long long)newest_revision,
 			  (unsigned long long)b->newest->recipe.revision);
 	if (b->degraded)
@@ -221,7 +221,7 @@ static void judge_backup(struct status *s)
 	else if (s->max_drill_age_ms)
 		alarm_add(s, "no snapshot of this cluster in the store was drilled");
 	if (b->newer_damaged)
-		alarm_add(s, "a newer snapshot is not whole: %s: %s", b->newer_damaged->name,
+		alarm_add(s, "a newer snapshot is damaged: %s: %s", b->newer_damaged->name,
 			  b->newer_damaged->trouble);
 }
 

@@ -53,15 +53,17 @@ static void advise_space(struct status *s, size_t i)
 	if (member_wastes_space(status)) {
 		size_text(status->db_size - status->db_in_use, unused);
 		add_advice(s, arena_printf(s->arena,
-					   "%s: %s of %s are free inside its database: kubectl "
-					   "etcd-backup defrag gives them back",
+					   "%s: %s of %s in its database is unused: reclaim the "
+					   "space with kubectl etcd-backup defrag",
 					   node, unused, size));
 	} else if (quota && status->db_size * 100 >= quota * QUOTA_PERCENT) {
-		add_advice(s, arena_printf(
-				      s->arena,
-				      "%s: its database has %s, and at %s nobody can write: raise "
-				      "--quota-backend-bytes, or see with inspect what fills it",
-				      node, size, most));
+		add_advice(
+			s,
+			arena_printf(
+				s->arena,
+				"%s: its database is %s, and etcd rejects writes at %s: raise "
+				"--quota-backend-bytes, or run inspect to see what uses the space",
+				node, size, most));
 	}
 }
 
@@ -98,11 +100,10 @@ static void advise_compaction(struct status *s)
 		return;
 	time_ago(s->now, last, age);
 	add_advice(s,
-		   arena_printf(
-			   s->arena,
-			   "etcd's history was not compacted for %s, and grows: does an API server "
-			   "run, with --etcd-compaction-interval above 0?",
-			   age));
+		   arena_printf(s->arena,
+				"etcd's history has not been compacted for %s and keeps growing: "
+				"is an API server running with --etcd-compaction-interval above 0?",
+				age));
 }
 
 static void advise_disk(struct status *s, size_t i)
@@ -110,13 +111,12 @@ static void advise_disk(struct status *s, size_t i)
 	const struct etcd_metrics *m = &s->metrics[i];
 
 	if (m->fsync_ms > FSYNC_MS || m->commit_ms > COMMIT_MS)
-		add_advice(
-			s,
-			arena_printf(s->arena,
-				     "%s: its disk is slow for etcd: 99%% of log syncs within %llu "
-				     "ms (%d are good), of commits within %llu ms (%d)",
-				     s->found->nodes[i].name, (unsigned long long)m->fsync_ms,
-				     FSYNC_MS, (unsigned long long)m->commit_ms, COMMIT_MS));
+		add_advice(s,
+			   arena_printf(s->arena,
+					"%s: its disk is slow for etcd: p99 latency is %llu ms for "
+					"WAL syncs (limit %d) and %llu ms for commits (limit %d)",
+					s->found->nodes[i].name, (unsigned long long)m->fsync_ms,
+					FSYNC_MS, (unsigned long long)m->commit_ms, COMMIT_MS));
 }
 
 void status_advise(struct status *s)

@@ -66,10 +66,9 @@ const char *unlisted_version_advice(struct arena *arena, const char *etcd_versio
 			"back members that were removed",
 			etcd_version, FIXED_3_5);
 	if (!serves && patch_3_7 >= 0 && patch_3_7 < FIXED_3_7)
-		return arena_printf(
-			arena,
-			"etcd %s: if it does not start with what etcd 3.5 wrote into its "
-			"log (WAL), upgrade to 3.7.%d or later",
-			etcd_version, FIXED_3_7);
+		return arena_printf(arena,
+				    "etcd %s: if it fails to start on a log (WAL) written by etcd "
+				    "3.5, upgrade to 3.7.%d or later",
+				    etcd_version, FIXED_3_7);
 	return NULL;
 }

@@ -25,10 +25,10 @@ static int start_child(const struct browse *browse, const struct browse_kubeconf
 	print_notice("The kubeconfig for %s (read-only): %s", browse->plan->source.shown,
 		     config->path);
 	if (browse->opts->write_kubeconfig || !isatty(STDIN_FILENO)) {
-		print_notice("Until Ctrl-C, which removes everything.");
+		print_notice("Press Ctrl-C to stop and clean up.");
 		return 0;
 	}
-	print_notice("kubectl in this shell sees the snapshot.  'exit' removes everything.");
+	print_notice("kubectl in this shell sees the snapshot.  Type 'exit' to stop and clean up.");
 	return browse_shell_start(config, browse->name, child, err);
 }
 
@@ -104,7 +104,7 @@ const struct command browse_command = {
 	.args_min = 1,
 	.args_max = 1,
 	.runs_program = true,
-	.about = "Look into a snapshot with kubectl",
+	.about = "Explore a snapshot with kubectl",
 	.details =
 		"Restores the snapshot beside the live data of one control-plane node, and\n"
 		"starts an etcd and an API server that are read-only and that only this command\n"

@@ -98,7 +98,7 @@ static enum after choose_snapshot(struct options *opts, struct err *err)
 
 	if (profile_apply(opts, arena, err) || !opts->from)
 		return FILES_TOO;
-	print_line("latest\tThe newest one");
+	print_line("latest\tThe newest snapshot");
 	http_init();
 	if (strncmp(opts->from, "sftp:", 5) != 0 &&
 	    !store_options_open(opts, opts->from, -1, &store, err))

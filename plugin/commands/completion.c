@@ -18,8 +18,8 @@ static char *find_link(struct err *err)
 	scoped(mem) char *program = child_program(PROGRAM);
 
 	if (!program) {
-		err_set(err, ERR_FILE, "no " PROGRAM " is on the PATH, so kubectl cannot find it");
-		err_hint(err, "put its folder on the PATH first");
+		err_set(err, ERR_FILE, PROGRAM " is not on the PATH, so kubectl cannot find it");
+		err_hint(err, "add its directory to the PATH first");
 		return NULL;
 	}
 	return mem_printf("%.*s" LINK, (int)(strlen(program) - strlen(PROGRAM)), program);
@@ -49,8 +49,8 @@ static int change_link(bool install, struct err *err)
 		return install ? err_hint(err, "sudo ln -s " PROGRAM " %s", path)
 			       : err_hint(err, "sudo rm %s", path);
 	}
-	print_notice(install ? "%s makes kubectl complete this command."
-			     : "%s is not there any more.",
+	print_notice(install ? "Completion for kubectl is installed: %s"
+			     : "Completion for kubectl is uninstalled: %s",
 		     path);
 	return 0;
 }
@@ -91,7 +91,7 @@ static int cmd_completion(const struct options *opts, struct err *err)
 			shell = &shells[i];
 	if (opts->install + opts->uninstall + opts->arg_count != 1 || (opts->arg_count && !shell)) {
 		return err_set(err, ERR_USAGE,
-			       "want one of --install, --uninstall, bash, zsh and fish");
+			       "expected one of --install, --uninstall, bash, zsh or fish");
 	}
 	if (!shell)
 		return change_link(opts->install, err);
@@ -101,9 +101,9 @@ static int cmd_completion(const struct options *opts, struct err *err)
 
 static const struct flag completion_flags[] = {
 	{ GROUP_ACTION, "install", 0, FLAG_BOOL, OPTION(install), NULL,
-	  "Make the link " LINK " beside the program" },
+	  "Create the link " LINK " beside the program" },
 	{ GROUP_ACTION, "uninstall", 0, FLAG_BOOL, OPTION(uninstall), NULL,
-	  "Remove it; do so before krew removes the program" },
+	  "Remove the link; do this before uninstalling with krew" },
 	{ 0 },
 };
 
@@ -111,13 +111,12 @@ const struct command completion_command = {
 	.name = "completion",
 	.usage = "[bash|zsh|fish]",
 	.args_max = 1,
-	.about = "Make the shell complete commands, flags and names",
-	.details =
-		"kubectl asks a program called " LINK "\n"
-		"what could come next.  --install makes a link of that name, once for all shells.\n"
-		"\n"
-		"With the name of a shell it prints what that needs to complete the program when\n"
-		"it is called as " PROGRAM ".",
+	.about = "Set up shell completion for commands, flags and names",
+	.details = "kubectl gets completions from a program called " LINK ".\n"
+		   "--install creates a link with that name, which works for all shells.\n"
+		   "\n"
+		   "Given the name of a shell, prints a completion script for running the program\n"
+		   "directly as " PROGRAM ".",
 	.examples = "  # kubectl etcd-backup <TAB>\n"
 		    "  kubectl etcd-backup completion --install\n"
 		    "\n"

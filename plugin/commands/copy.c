@@ -61,7 +61,7 @@ static int gate_end(struct sink *sink, struct err *err)
 	const struct gate *gate = (struct gate *)sink;
 
 	if (gate->sha256 && strcmp(gate->sha256, gate->tap->sha256) != 0)
-		return err_set(err, ERR_CORRUPT, "its SHA-256 is not the one in its recipe");
+		return err_set(err, ERR_CORRUPT, "its SHA-256 does not match the recipe");
 	return sink_end(gate->next, err);
 }
 
@@ -92,7 +92,7 @@ static int copy_if_there(struct store *from, struct store *to, const char *name,
 		return -1;
 	if (*there)
 		return copy_object(from, to, name, sha256, err);
-	return needed ? err_set(err, ERR_STORE, "%s was removed meanwhile", name) : 0;
+	return needed ? err_set(err, ERR_STORE, "%s was removed during the copy", name) : 0;
 }
 
 /* The recipe last: without it the others are no snapshot yet. */
@@ -144,8 +144,10 @@ static int cmd_copy(const struct options *opts, struct err *err)
 	    (!encryption || strcmp(encryption, "none") == 0)) {
 		err_set(err, ERR_UNSAFE,
 			"%s is not encrypted, and holds every Secret of the cluster", entry.name);
-		return err_hint(err, "--plaintext, if everybody who can read %s may read them",
-				opts->to);
+		return err_hint(
+			err,
+			"add --plaintext only if everyone who can read %s may see these Secrets",
+			opts->to);
 	}
 	progress_line(&progress, "copying %s", entry.name);
 	if (copy_entry(from, to, &entry, err))
@@ -156,10 +158,10 @@ static int cmd_copy(const struct options *opts, struct err *err)
 
 static const struct flag copy_flags[] = {
 	{ GROUP_STORE, "to", 0, FLAG_TEXT, OPTION(to), "URL",
-	  "The other store: a directory, s3://bucket/prefix or sftp://user@host/dir" },
-	{ GROUP_STORE, "from", 0, FLAG_TEXT, OPTION(from), "URL", "The store that SNAPSHOT is in" },
+	  "Destination store: a directory, s3://bucket/prefix or sftp://user@host/dir" },
+	{ GROUP_STORE, "from", 0, FLAG_TEXT, OPTION(from), "URL", "The store that holds SNAPSHOT" },
 	{ GROUP_STORE, "plaintext", 0, FLAG_BOOL, OPTION(plaintext), NULL,
-	  "Allow an unencrypted snapshot in a store that is not on this machine" },
+	  "Allow an unencrypted snapshot in a remote store" },
 	{ 0 },
 };
 
@@ -170,7 +172,8 @@ const struct command copy_command = {
 	.args_max = 1,
 	.about = "Copy a snapshot to another store",
 	.details =
-		"Copies it as it is stored, with its recipe, the control plane's files and the\n"
+		"Copies the snapshot unchanged, with its recipe, the control plane's files and "
+		"the\n"
 		"report of its last drill.  SNAPSHOT is a URL, or a name in the store of --from,\n"
 		"where latest is the newest.  An existing snapshot is never overwritten.",
 	.examples =

@@ -33,8 +33,8 @@ static int check_lock(struct node *node, struct err *err)
 	if (run_state_read_lock(node, deadline_in(LOOK_MS), &lock, err) || !lock.run[0])
 		return err->code ? -1 : 0;
 	err_set(err, ERR_UNSAFE, "another run holds the lock: %s", lock.words);
-	return err_hint(err, "wait until it has ended; kubectl etcd-backup resume, without a run, "
-			     "shows how far it is");
+	return err_hint(err, "wait for that run to finish; kubectl etcd-backup resume, without "
+			     "arguments, shows its progress");
 }
 
 /* Whether this member and its cluster are well, and nothing is in the way. */
@@ -61,8 +61,9 @@ static int look_at_node(struct node *node, void *arg, struct err *err)
 		return -1;
 	if (!metrics.snapshots)
 		return 0;
-	err_set(err, ERR_UNSAFE, "a backup streams from this member");
-	return err_hint(err, "nobody could write until it ended: try again then");
+	err_set(err, ERR_UNSAFE, "a snapshot is being taken from this member");
+	return err_hint(
+		err, "defragmenting now would block writes; try again when the snapshot is done");
 }
 
 static int look_at_all(struct defrag *defrag, struct err *err)
@@ -116,9 +117,8 @@ static int defragment(struct node *node, void *arg, struct err *err)
 		return client ? 0 : -1;
 	return err->code != ERR_TIMEOUT
 		       ? -1
-		       : err_hint(err,
-				  "etcd goes on with it: kubectl etcd-backup status shows when "
-				  "its database is smaller");
+		       : err_hint(err, "etcd keeps defragmenting: kubectl etcd-backup status shows "
+				       "when the database has shrunk");
 }
 
 static int defragment_member(struct defrag *defrag, size_t i, struct err *err)
@@ -169,7 +169,7 @@ static int clear_no_space(struct node *node, void *arg, struct err *err)
 			continue;
 		if (etcd_alarm_disarm(client, &alarms.list[i], deadline, err))
 			return -1;
-		print_notice("There is room again: the alarm NOSPACE is cleared.");
+		print_notice("Enough space is free again: cleared the NOSPACE alarm.");
 	}
 	return 0;
 }
@@ -217,7 +217,8 @@ static int cmd_defrag(const struct options *opts, struct err *err)
 	if (discover(opts, NULL, &d, err))
 		return -1;
 	if (d.cluster.external)
-		return err_set(err, ERR_CONFIG, "etcd is external (%s): ask it on its own hosts",
+		return err_set(err, ERR_CONFIG,
+			       "etcd is external (%s): use etcdctl on the etcd hosts",
 			       d.cluster.external);
 	if (look_at_all(&defrag, err))
 		return -1;
@@ -233,18 +234,17 @@ static const struct flag defrag_flags[] = {
 	{ GROUP_ACTION, "dry-run", 0, FLAG_DRY_RUN, OPTION(dry_run), "none|client",
 	  "client: only show which members would be defragmented" },
 	{ GROUP_ACTION, "force", 0, FLAG_BOOL, OPTION(force), NULL,
-	  "Also where there is little to win" },
+	  "Defragment even if there is little space to reclaim" },
 	{ 0 },
 };
 
 const struct command defrag_command = {
 	.name = "defrag",
-	.about = "Give free space inside etcd's databases back to the disks",
-	.details =
-		"One member after the other, the leader last, after another one has taken over.\n"
-		"Leaves out members with less than 100Mi or 45% of free space.  Refuses while a\n"
-		"member is not well, or a backup streams.",
-	.examples = "  # What is there to win?\n"
+	.about = "Reclaim unused space in etcd's databases",
+	.details = "Defragments one member at a time.  The leader goes last, after handing over\n"
+		   "leadership.  Skips members with less than 100Mi or 45% unused space.  Refuses\n"
+		   "to run while a member is unhealthy or a snapshot is being taken.",
+	.examples = "  # How much space can be reclaimed?\n"
 		    "  kubectl etcd-backup defrag --ssh-user root --dry-run=client\n"
 		    "\n"
 		    "  # Every night, after the backup\n"

@@ -200,7 +200,7 @@ static void print_tables(struct arena *arena, const struct tree *top, const stru
 		print_list(tree_get(top, "names"), names, opts);
 	}
 	if (d->names_left_out)
-		print_line("%llu more objects are not named",
+		print_line("%llu more objects are not listed",
 			   (unsigned long long)d->names_left_out);
 }
 
@@ -218,7 +218,7 @@ static void print_names(const struct db_diff *d)
 		print_line("%s", safe);
 	}
 	if (d->names_left_out)
-		print_notice("%llu more objects are not named",
+		print_notice("%llu more objects are not listed",
 			     (unsigned long long)d->names_left_out);
 }
 
@@ -272,7 +272,7 @@ static int cmd_diff(const struct options *opts, struct err *err)
 		return -1;
 	const struct recipe *one = &from->snapshot.recipe, *other = &to->snapshot.recipe;
 	if (one->cluster.name && other->cluster.name && clusters_differ(one, other))
-		print_warning("these are snapshots of two clusters");
+		print_warning("the snapshots are from different clusters");
 	if (db_diff_read(&from->db, &to->db, &wish, &d, err) || print_diff(from, to, &d, opts, err))
 		return -1;
 	if (opts->exit_code && any_change(d.count))
@@ -283,12 +283,12 @@ static int cmd_diff(const struct options *opts, struct err *err)
 
 static const struct flag diff_flags[] = {
 	{ GROUP_ACTION, "live", 0, FLAG_BOOL, OPTION(live), NULL,
-	  "Compare with the cluster as it is now, by a new snapshot in memory" },
+	  "Compare with the live cluster, using a new snapshot held in memory" },
 	{ GROUP_ACTION, "member", 0, FLAG_TEXT, OPTION(member), "NAME",
 	  "With --live: take the new snapshot from this member (default: the healthiest "
 	  "follower)" },
 	{ GROUP_OUTPUT, "names", 0, FLAG_BOOL, OPTION(names), NULL,
-	  "Name the objects, not only count them" },
+	  "List the objects as well as counting them" },
 	{ GROUP_OUTPUT, "exit-code", 0, FLAG_BOOL, OPTION(exit_code), NULL,
 	  "Exit with 3 when they differ (default: 0)" },
 	{ 0 },
@@ -302,7 +302,7 @@ const struct command diff_command = {
 	.about = "Compare two snapshots, or a snapshot and the cluster",
 	.details = "Counts the objects that were added, removed and changed from the first to the\n"
 		   "second, by resource and namespace.  Leases, events and others that change all\n"
-		   "the time are counted apart.  Never shows a value.",
+		   "the time are counted separately.  Never shows a value.",
 	.examples = "  # What has changed between two snapshots?\n"
 		    "  kubectl etcd-backup diff monday.db tuesday.db\n"
 		    "\n"

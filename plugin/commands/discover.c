@@ -123,14 +123,12 @@ static int cmd_discover(const struct options *opts, struct err *err)
 const struct command discover_command = {
 	.name = "discover",
 	.about = "Show the etcd members and where their data is",
-	.details =
-		"Finds the etcd pods through the Kubernetes API, or takes the nodes of --nodes.\n"
-		"Then reads the manifests on each node over SSH, and warns of what does not fit\n"
-		"together.",
+	.details = "Finds the etcd nodes through the Kubernetes API, or uses those in --nodes.\n"
+		   "Then reads the manifests on each node over SSH, and warns of inconsistencies.",
 	.examples = "  # Show the members\n"
 		    "  kubectl etcd-backup discover --ssh-user root\n"
 		    "\n"
-		    "  # All that was found, for a script\n"
+		    "  # All details, for a script\n"
 		    "  kubectl etcd-backup discover -o json\n",
 	.flags = { output_flags, ssh_flags, cluster_flags },
 	.run = cmd_discover,

@@ -31,9 +31,10 @@ static int cmd_drill(const struct options *opts, struct err *err)
 			       .report.snapshot = opts->arg_count ? opts->args[0] : "latest" };
 
 	if (!opts->arg_count && !opts->from)
-		return err_set(err, ERR_USAGE,
-			       "%s takes SNAPSHOT, or --from URL for the latest of that store",
-			       opts->command);
+		return err_set(
+			err, ERR_USAGE,
+			"%s takes SNAPSHOT, or --from URL for the latest snapshot in that store",
+			opts->command);
 	if (drill_nodes_check_flags(opts, err) || report_file_check(opts->report, err) ||
 	    save_cronjob_check(opts->cronjob, err))
 		return -1;
@@ -58,13 +59,14 @@ static const struct flag drill_flags[] = {
 	{ GROUP_ACTION, "members", 0, FLAG_NUMBER, OPTION(members), "N",
 	  "With --local: how many members (default: as many as the recipe names, else 1)" },
 	{ GROUP_ACTION, "scratch", 0, FLAG_TEXT, OPTION(scratch), "DIR",
-	  "With --local: folder for the members' data (default: TMPDIR); /dev/shm is memory" },
+	  "With --local: directory for the members' data (default: TMPDIR); /dev/shm keeps it in "
+	  "memory" },
 	{ GROUP_ACTION, "api", 0, FLAG_CHOICE, OPTION(api), "true|false",
 	  "Also start an API server, on the first node (default: true; not with --local)" },
 	{ GROUP_OUTPUT, "cluster", 0, FLAG_TEXT, OPTION(cluster_name), "NAME",
-	  "Of which cluster latest is, and its name in metrics (default: the snapshot's)" },
+	  "The cluster that latest refers to, and its name in metrics (default: the snapshot's)" },
 	{ GROUP_OUTPUT, "no-report", 0, FLAG_BOOL, OPTION(no_report), NULL,
-	  "Keep no NAME.drill.json beside the snapshot" },
+	  "Do not write NAME.drill.json beside the snapshot" },
 	{ 0 },
 };
 
@@ -74,9 +76,9 @@ const struct command drill_command = {
 	.args_max = 1,
 	.about = "Prove that a snapshot can be restored, in a temporary cluster",
 	.details = "Restores the snapshot beside the live data of every control-plane node, as\n"
-		   "restore does, and starts it as a cluster of its own on other ports.  Checks\n"
+		   "restore does, and starts it as a separate cluster on other ports.  Checks\n"
 		   "its members, leader, alarms and data, reads and writes.  An API server must\n"
-		   "read every object and a Secret.  Then everything is removed, also after a\n"
+		   "read every object and a Secret.  Then everything is removed, even after a\n"
 		   "failure or Ctrl-C.  The live cluster is not touched.\n"
 		   "\n"
 		   "Without SNAPSHOT it takes the latest in the store of --from.  The result is\n"
@@ -85,7 +87,7 @@ const struct command drill_command = {
 	.examples = "  # Can last night's snapshot be restored?\n"
 		    "  kubectl etcd-backup drill --from s3://backups/prod\n"
 		    "\n"
-		    "  # Can this one?\n"
+		    "  # Test a specific snapshot\n"
 		    "  kubectl etcd-backup drill prod-20261121T104107Z --from s3://backups/prod\n"
 		    "\n"
 		    "  # On this machine, in memory\n"

@@ -112,7 +112,7 @@ static int print_estimates(const struct options *opts, const struct catalog *cat
 	}
 	return items->first || document
 		       ? print_items("EstimateList", items, columns, opts, err)
-		       : err_set(err, ERR_STORE, "no snapshot in %s is whole", opts->from);
+		       : err_set(err, ERR_STORE, "no intact snapshot in %s", opts->from);
 }
 
 static int cmd_estimate(const struct options *opts, struct err *err)
@@ -129,8 +129,9 @@ static int cmd_estimate(const struct options *opts, struct err *err)
 const struct command estimate_command = {
 	.name = "estimate",
 	.about = "Show how fast etcd and its backups grow",
-	.details = "By the recipes in the store: no node is asked.  Shows when etcd's quota is\n"
-		   "reached, and what as many snapshots as today will take in the store.",
+	.details =
+		"Shows when etcd will reach its quota, and how much space the current number of\n"
+		"snapshots will need.  Reads only the recipes in the store, not the nodes.",
 	.examples = "  kubectl etcd-backup estimate --from s3://backups/prod\n",
 	.flags = { store_flags, output_flags, ssh_flags, s3_flags },
 	.run = cmd_estimate,

@@ -35,8 +35,8 @@ static int parse_arguments(const struct options *opts, struct object_argument *o
 
 static int hint_other_snapshot(struct err *err)
 {
-	return err_hint(err, "another snapshot may have it: `list` names them, and `diff SNAPSHOT "
-			     "--live --names` shows what is gone since");
+	return err_hint(err, "another snapshot may have the object: `list` shows all snapshots, "
+			     "and `diff SNAPSHOT --live --names` shows what was deleted since");
 }
 
 static int is_called_so(void *arg, const struct etcd_kv *kv, struct err *err)

@@ -47,7 +47,7 @@ static int cmd_inspect(const struct options *opts, struct err *err)
 	const struct progress progress = { .quiet = opts->quiet };
 
 	if (opts->largest > OBJECT_LARGEST_MAX) {
-		return err_set(err, ERR_USAGE, "--largest is at most %d", OBJECT_LARGEST_MAX);
+		return err_set(err, ERR_USAGE, "--largest must be at most %d", OBJECT_LARGEST_MAX);
 	}
 	progress_line(&progress, "reading %s", opts->args[0]);
 	if ((opts->hashes ? snapshot_open : snapshot_open_unhashed)(opts, opts->args[0], NULL,

@@ -19,10 +19,9 @@ static int cmd_keygen(const struct options *opts, struct err *err)
 	else
 		print_line("%s", recipient);
 	if (!opts->quiet && !to_stdout)
-		print_notice(
-			"%s is needed to restore what is encrypted for this key: keep it, and a "
-			"copy, outside the cluster.",
-			opts->args[0]);
+		print_notice("%s is needed to restore snapshots encrypted with this key: keep the "
+			     "file and a copy outside the cluster.",
+			     opts->args[0]);
 	return print_flush(err);
 }
 
@@ -31,11 +30,11 @@ const struct command keygen_command = {
 	.usage = "FILE",
 	.args_min = 1,
 	.args_max = 1,
-	.about = "Make a key to encrypt snapshots with",
-	.details = "Writes an age identity (X25519) into FILE: it decrypts, so keep it secret.\n"
-		   "Prints its recipient: it encrypts, and is no secret.  FILE may be -, standard\n"
-		   "output.",
-	.examples = "  # Make a key, then encrypt for the recipient that it prints\n"
+	.about = "Generate a key to encrypt snapshots with",
+	.details = "Writes an age identity (X25519) to FILE, or to standard output if FILE is -.\n"
+		   "This private key decrypts snapshots, so keep it secret.  Prints the matching\n"
+		   "recipient, the public key to encrypt with.",
+	.examples = "  # Generate a key, then encrypt for the recipient that it prints\n"
 		    "  kubectl etcd-backup keygen key.txt\n"
 		    "  kubectl etcd-backup save --to s3://backups/prod --encrypt-to age1...\n",
 	.run = cmd_keygen,

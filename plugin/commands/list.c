@@ -115,13 +115,13 @@ static int list_clusters(const struct options *opts, struct store *store, struct
 	if (print_clusters(opts, items, err))
 		return -1;
 	if (found.unnamed)
-		print_notice("Left out: %zu whose name tells no cluster and time, as save FILE "
-			     "gives it; list without --all-clusters shows it",
+		print_notice("Skipped %zu snapshot(s) with no cluster and time in the name (from "
+			     "save FILE); list without --all-clusters shows them",
 			     found.unnamed);
 	if (!opts->max_age_ms && !opts->max_drill_age_ms)
 		return 0;
 	if (!found.count) /* a monitor with a wrong prefix must not stay green */
-		return err_set(err, ERR_ALARM, "there is no snapshot of any cluster");
+		return err_set(err, ERR_ALARM, "no snapshots found for any cluster");
 	return late ? err_set(err, ERR_ALARM, "%llu of %zu clusters are late",
 			      (unsigned long long)late, found.count)
 		    : 0;
@@ -133,13 +133,14 @@ static bool check_snapshot(const struct catalog_entry *entry)
 	if (entry->trouble)
 		print_warning("%s: %s", entry->name, entry->trouble);
 	else if (entry->previous_missing || entry->previous_replaced)
-		print_warning("%s: the one before it, %s, %s", entry->name, entry->recipe.previous,
-			      entry->previous_missing ? "is not there (pruned, or lost)"
+		print_warning("%s: the previous snapshot, %s, %s", entry->name,
+			      entry->recipe.previous,
+			      entry->previous_missing ? "is missing (pruned or lost)"
 						      : "was replaced by another snapshot");
 	if (entry->state != CATALOG_UNREAD && entry->recipe.degraded)
 		print_warning("%s is degraded: %s", entry->name, entry->recipe.degraded);
 	if (entry->report_trouble)
-		print_warning("%s: whether it was drilled is not known: %s", entry->name,
+		print_warning("%s: cannot tell whether it was drilled: %s", entry->name,
 			      entry->report_trouble);
 	if (entry->dated_in_future)
 		print_warning("%s is dated in the future, because a clock was wrong: latest "
@@ -160,25 +161,25 @@ static int check_catalog(const struct catalog *catalog, const struct options *op
 		const struct store_object *stray = &catalog->strays[i];
 		char age[16];
 		time_ago(now_unix(), stray->at, age);
-		print_warning(
-			"%s (%llu bytes, %s old) is named by no recipe: left by a save or prune "
-			"that was killed, or by one that is running now; it is never removed "
-			"automatically",
-			stray->name, (unsigned long long)stray->size, age);
+		print_warning("%s (%llu bytes, %s old) is not referenced by any recipe: left by a "
+			      "save or prune that was killed, or by one that is running now; it is "
+			      "never removed automatically",
+			      stray->name, (unsigned long long)stray->size, age);
 	}
-	return bad ? err_set(err, ERR_CORRUPT, "%zu of %zu snapshots are not as they should be",
-			     bad, catalog->count)
+	return bad ? err_set(err, ERR_CORRUPT, "%zu of %zu snapshots failed the check", bad,
+			     catalog->count)
 		   : 0;
 }
 
 static int check_flags(const struct options *opts, struct err *err)
 {
 	if (opts->all_clusters && (opts->check || opts->cluster_name))
-		return err_set(err, ERR_USAGE, "--all-clusters reads no recipe: leave out %s",
+		return err_set(err, ERR_USAGE,
+			       "--all-clusters does not read recipes, so it cannot be used with %s",
 			       opts->check ? "--check" : "--cluster");
 	if (!opts->all_clusters && (opts->max_age_ms || opts->max_drill_age_ms))
 		return err_set(err, ERR_USAGE,
-			       "%s needs --all-clusters; status has it for one cluster",
+			       "%s needs --all-clusters; for a single cluster, use status",
 			       opts->max_age_ms ? "--max-age" : "--max-drill-age");
 	return 0;
 }
@@ -208,8 +209,8 @@ static const struct flag list_flags[] = {
 	  "Exit with 6 when a snapshot is missing or has the wrong size, a recipe is unreadable, "
 	  "or an earlier snapshot was replaced" },
 	{ GROUP_ACTION, "all-clusters", 0, FLAG_BOOL, OPTION(all_clusters), NULL,
-	  "A line for each cluster in the store and its folders: last save and drill, size, "
-	  "growth, what is late" },
+	  "One line per cluster in the store and its subdirectories: last save and drill, size, "
+	  "growth, and whether a save or drill is late" },
 	{ GROUP_ACTION, "max-age", 0, FLAG_DURATION, OPTION(max_age_ms), "26h",
 	  "With --all-clusters: exit with 3 when a cluster's last save is older" },
 	{ GROUP_ACTION, "max-drill-age", 0, FLAG_DURATION, OPTION(max_drill_age_ms), "8d",
@@ -221,8 +222,8 @@ static const struct flag list_flags[] = {
 const struct command list_command = {
 	.name = "list",
 	.about = "Show the snapshots in a store, newest first",
-	.details = "Reads the recipes in the store, and looks whether each snapshot is there and\n"
-		   "has the right size.  verify reads a snapshot itself.",
+	.details = "Reads the recipes in the store, and checks that each snapshot exists and has\n"
+		   "the right size.  Use verify to check a snapshot's contents.",
 	.examples = "  # What is in the bucket?\n"
 		    "  kubectl etcd-backup list --from s3://backups/prod\n"
 		    "\n"

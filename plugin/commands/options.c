@@ -14,7 +14,7 @@ static int cmd_options(const struct options *opts, struct err *err)
 const struct command options_command = {
 	.name = "options",
 	.about = "Show the flags that many commands share",
-	.details = "They say how the Kubernetes API, SSH and S3 are used.",
+	.details = "These flags configure access to the Kubernetes API, SSH and S3.",
 	.examples = "  # Show them\n"
 		    "  kubectl etcd-backup options\n",
 	.flags = { cluster_flags, ssh_flags, s3_flags },

@@ -117,8 +117,8 @@ static void warn_before(const struct save *save)
 	if (troubles & ETCD_NO_SPACE)
 		print_warning("etcd is full (alarm NOSPACE): the snapshot has that alarm, too");
 	if (troubles & ETCD_CORRUPT_ELSEWHERE)
-		print_warning("another member has an alarm CORRUPT: the snapshot has that alarm, "
-			      "too");
+		print_warning(
+			"another member has a CORRUPT alarm: the snapshot has that alarm, too");
 }
 
 static void warn_after(const struct save *save)
@@ -207,7 +207,7 @@ static int save_cluster(struct save *save, struct err *err)
 		why[i] = ERR_INIT;
 	if (save->found->cluster.external)
 		return err_set(err, ERR_UNSAFE,
-			       "etcd is external (%s): take the snapshot on its own hosts",
+			       "etcd is external (%s): take the snapshot on the etcd hosts",
 			       save->found->cluster.external);
 	warn_silent(save->found);
 	if (choose_members(save, why, err))
@@ -298,9 +298,9 @@ static int cmd_save(const struct options *opts, struct err *err)
 
 static const struct flag save_flags[] = {
 	{ GROUP_STORE, "to", 0, FLAG_TEXT, OPTION(to), "URL",
-	  "Store to keep it in: a directory, s3://bucket/prefix or sftp://user@host/dir" },
+	  "Store to save to: a directory, s3://bucket/prefix or sftp://user@host/dir" },
 	{ GROUP_ACTION, "member", 0, FLAG_TEXT, OPTION(member), "NAME",
-	  "Take it from this member (default: the healthiest follower)" },
+	  "Take the snapshot from this member (default: the healthiest follower)" },
 	{ GROUP_ACTION, "all-members", 0, FLAG_BOOL, OPTION(all_members), NULL,
 	  "Take one snapshot of each member, at the same time; needs --to" },
 	{ GROUP_ACTION, "allow-degraded", 0, FLAG_BOOL, OPTION(allow_degraded), NULL,
@@ -309,21 +309,23 @@ static const struct flag save_flags[] = {
 	  "Connect to etcd's client URL; on a control-plane node, or with --endpoints, without "
 	  "any SSH" },
 	{ GROUP_NODES, "endpoints", 0, FLAG_TEXT, OPTION(endpoints), "URL,...",
-	  "With --direct: ask these members for the others (first: this machine's own)" },
+	  "With --direct: get the member list from these members (the local member is tried "
+	  "first)" },
 	{ GROUP_NODES, "cacert", 0, FLAG_TEXT, OPTION(cacert), "FILE",
-	  "With --direct: etcd's CA (default: as in its manifest; so for the next two)" },
+	  "With --direct: etcd's CA (default: from etcd's manifest)" },
 	{ GROUP_NODES, "cert", 0, FLAG_TEXT, OPTION(cert), "FILE",
-	  "With --direct: client certificate" },
-	{ GROUP_NODES, "key", 0, FLAG_TEXT, OPTION(key), "FILE", "With --direct: its key" },
+	  "With --direct: client certificate (default: from etcd's manifest)" },
+	{ GROUP_NODES, "key", 0, FLAG_TEXT, OPTION(key), "FILE",
+	  "With --direct: client key (default: from etcd's manifest)" },
 	{ GROUP_ACTION, "retry", 0, FLAG_DURATION, OPTION(retry_ms), "0",
 	  "Try again for this long when the store or the cluster does not answer" },
 	{ GROUP_ACTION, "compare", 0, FLAG_CHOICE, OPTION(compare), "true|false",
 	  "Compare the members' data, and read the stored snapshot back (default: below 2 GiB; "
 	  "S3 and SFTP are read back only with --prune)" },
 	{ GROUP_ACTION, "prune", 0, FLAG_BOOL, OPTION(prune), NULL,
-	  "When the new snapshot was read back, remove those that no --keep rule keeps" },
+	  "After verifying the new snapshot, remove snapshots that no --keep rule keeps" },
 	{ GROUP_STORE, "compress", 0, FLAG_TEXT, OPTION(compress), "none|zstd[:N]|gzip[:N]",
-	  "Compression (default: zstd in a store; a FILE's name decides)" },
+	  "Compression (default: zstd in a store; for a FILE, by its extension)" },
 	{ GROUP_STORE, "passphrase-file", 0, FLAG_TEXT, OPTION(passphrase_file), "FILE",
 	  "Encrypt with the passphrase in this file; /dev/fd/N is an open descriptor" },
 	{ GROUP_STORE, "identity", 0, FLAG_TEXTS, OPTION(identities), "FILE",
@@ -332,7 +334,7 @@ static const struct flag save_flags[] = {
 	  "Also keep the control plane's keys, certificates, manifests and settings; must be "
 	  "encrypted" },
 	{ GROUP_ACTION, "tag", 0, FLAG_TEXTS, OPTION(tags), "TEXT",
-	  "Label to find it by, without a comma; may be repeated" },
+	  "Tag for the snapshot, without commas; may be repeated" },
 	{ 0 },
 };
 
@@ -342,8 +344,8 @@ const struct command save_command = {
 	.args_max = 1,
 	.about = "Take a snapshot into a file or a store",
 	.details = "Streams a snapshot from one healthy member over SSH.  Nothing is stored on\n"
-		   "the node.  The snapshot must be whole, and as new as the cluster was when\n"
-		   "the command began.  Members whose data differs are an error.\n"
+		   "the node.  The snapshot must be intact, and no older than the cluster's data\n"
+		   "when the command started.  The command fails if the members' data differs.\n"
 		   "\n"
 		   "FILE has the format of etcdctl, unless its name ends in .zst, .gz or .age;\n"
 		   "- is standard output.\n"

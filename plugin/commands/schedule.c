@@ -18,31 +18,31 @@ static int read_flags(const struct options *opts, struct schedule *s, struct tim
 {
 	if (opts->systemd && (!opts->to || !strstr(opts->to, "://")))
 		return err_set(err, ERR_USAGE,
-			       "--systemd needs --to s3://... or sftp://...; for a folder of this "
-			       "machine let cron run `save --to FOLDER`");
+			       "--systemd needs --to s3://... or sftp://...; for a local "
+			       "directory, run `save --to DIR` from cron");
 	if (opts->systemd && (opts->cron || opts->apply || opts->image || opts->name ||
 			      opts->nodes || opts->cluster_name || opts->push_metrics ||
 			      opts->drill || opts->plaintext || opts->recipients_file))
-		return err_set(err, ERR_USAGE,
-			       "--systemd takes --to, --every, --at, --time-zone, --keep rules, "
-			       "--encrypt-to and what is about S3; /etc/etcd-backup/env has the "
-			       "rest");
+		return err_set(
+			err, ERR_USAGE,
+			"--systemd takes only --to, --every, --at, --time-zone, --keep rules, "
+			"--encrypt-to and the S3 flags; set the rest in /etc/etcd-backup/env");
 	if (!opts->systemd && (!opts->to || strncmp(opts->to, "s3://", 5) != 0))
 		return err_set(err, ERR_USAGE,
-			       "schedule needs --to s3://bucket/prefix; for another "
-			       "store --systemd, on a machine outside the cluster");
+			       "schedule needs --to s3://bucket/prefix; for other stores, use "
+			       "--systemd on a machine outside the cluster");
 	if (!opts->systemd && !opts->image)
 		return err_set(err, ERR_USAGE,
-			       "schedule needs --image NAME, this program in your "
-			       "registry: `make image` makes it");
+			       "schedule needs --image NAME, an image of this program in your "
+			       "registry; build it with `make image`");
 	if (opts->drill && strcmp(opts->drill, "weekly") != 0 && !strpbrk(opts->drill, " @"))
-		return err_set(err, ERR_USAGE, "--drill takes weekly, or times as cron has them");
+		return err_set(err, ERR_USAGE, "--drill takes weekly or a cron expression");
 	if (opts->cron && (opts->every_ms || opts->at))
-		return err_set(err, ERR_USAGE, "--cron contradicts --every and --at");
+		return err_set(err, ERR_USAGE, "--cron cannot be used with --every or --at");
 	if (opts->push_metrics && strchr(opts->push_metrics, '@'))
 		return err_set(err, ERR_USAGE,
-			       "--push-metrics takes no password: everybody who may "
-			       "read the CronJob would see it");
+			       "--push-metrics must not contain a password: anyone who can read "
+			       "the CronJob would see it");
 	if (!opts->cron && times_read(opts->every_ms, opts->at, times, err))
 		return -1;
 	*s = (struct schedule){
@@ -56,8 +56,8 @@ static int read_flags(const struct options *opts, struct schedule *s, struct tim
 	};
 	if (s->drill_cron && strcmp(s->secret, s->drill_secret) == 0)
 		return err_set(err, ERR_USAGE,
-			       "--drill-secret needs a Secret of its own: the nightly job gets all "
-			       "of --secret");
+			       "--drill-secret must differ from --secret: the save job can read "
+			       "every key of that Secret");
 	return 0;
 }
 
@@ -77,7 +77,7 @@ static void look_at_secret(const struct schedule *s, struct kube *kube, const ch
 	if (*keys)
 		print_notice("The Secret %s/%s has no %s yet.  %s:\n"
 			     "  kubectl create secret generic -n %s %s %s",
-			     s->namespace, name, *keys, secret ? "Delete it, then" : "Make it",
+			     s->namespace, name, *keys, secret ? "Delete it, then" : "Create it",
 			     s->namespace, name, from);
 	arena_wipe(arena); /* it had the Secret */
 }
@@ -101,9 +101,10 @@ static void look_at_old_drill(const struct schedule *s, struct kube *kube)
 	struct err ignored = ERR_INIT;
 
 	if (!s->drill_cron && kube_get(kube, arena, path, deadline_in(REQUEST_MS), &ignored))
-		print_notice("The drill of an earlier schedule is still there.  To end it:\n"
-			     "  kubectl delete cronjob,configmap -n %s %s-drill",
-			     s->namespace, s->name);
+		print_notice(
+			"The drill CronJob of an earlier schedule still exists.  To remove it:\n"
+			"  kubectl delete cronjob,configmap -n %s %s-drill",
+			s->namespace, s->name);
 }
 
 static int apply_manifest(const struct options *opts, const struct schedule *s, struct kube *kube,
@@ -165,26 +166,28 @@ static const struct flag schedule_flags[] = {
 	{ GROUP_STORE, "to", 0, FLAG_TEXT, OPTION(to), "s3://BUCKET/PREFIX",
 	  "Store for the snapshots" },
 	{ GROUP_ACTION, "every", 0, FLAG_DURATION, OPTION(every_ms), "1d",
-	  "Time between two: a whole part of an hour or a day, 1d or 7d" },
-	{ GROUP_ACTION, "at", 0, FLAG_TEXT, OPTION(at), "02:15", "When one of them runs" },
+	  "Interval between snapshots: must divide an hour or a day evenly, or be 1d or 7d" },
+	{ GROUP_ACTION, "at", 0, FLAG_TEXT, OPTION(at), "02:15",
+	  "Time of day that the interval is aligned to" },
 	{ GROUP_ACTION, "cron", 0, FLAG_TEXT, OPTION(cron), "'15 2 * * *'",
-	  "In place of the two: as cron has it" },
+	  "Cron expression, instead of --every and --at" },
 	{ GROUP_ACTION, "time-zone", 0, FLAG_TEXT, OPTION(time_zone), "Europe/Berlin",
-	  "Of these times (default: that of kube-controller-manager, as a rule UTC)" },
-	{ GROUP_ACTION, "image", 0, FLAG_TEXT, OPTION(image), "NAME", "Image with this program" },
+	  "Time zone of the schedule (default: kube-controller-manager's, usually UTC)" },
+	{ GROUP_ACTION, "image", 0, FLAG_TEXT, OPTION(image), "NAME",
+	  "Container image of this program" },
 	{ GROUP_ACTION, "drill", 0, FLAG_TEXT, OPTION(drill), "weekly",
-	  "Also restore the newest snapshot in a pod, on Mondays or as cron has it" },
+	  "Also drill the newest snapshot in a pod: weekly (Mondays), or a cron expression" },
 	{ GROUP_ACTION, "apply", 0, FLAG_BOOL, OPTION(apply), NULL,
-	  "Create or change it in the cluster; without this it is only printed" },
+	  "Apply the manifest to the cluster instead of printing it" },
 	{ GROUP_ACTION, "systemd", 0, FLAG_BOOL, OPTION(systemd), NULL,
 	  "For a machine outside the cluster: print a service and a timer" },
 	{ GROUP_ACTION, "namespace", 'n', FLAG_TEXT, OPTION(namespace_), "etcd-backup",
 	  "Namespace of the CronJob" },
-	{ GROUP_ACTION, "name", 0, FLAG_TEXT, OPTION(name), "etcd-backup", "Its name" },
+	{ GROUP_ACTION, "name", 0, FLAG_TEXT, OPTION(name), "etcd-backup", "Name of the CronJob" },
 	{ GROUP_STORE, "secret", 0, FLAG_TEXT, OPTION(secret), "etcd-backup",
-	  "Secret there with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and the like" },
+	  "Secret in --namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and the like" },
 	{ GROUP_STORE, "drill-secret", 0, FLAG_TEXT, OPTION(drill_secret), "etcd-backup-drill",
-	  "Secret there whose `identity` opens the snapshots, for the drill only" },
+	  "Secret in --namespace whose `identity` decrypts the snapshots, for the drill only" },
 	{ GROUP_OUTPUT, "push-metrics", 0, FLAG_TEXT, OPTION(push_metrics), "URL",
 	  "Send metrics to this Pushgateway" },
 	{ 0 },
@@ -192,13 +195,11 @@ static const struct flag schedule_flags[] = {
 
 const struct command schedule_command = {
 	.name = "schedule",
-	.about = "Take snapshots regularly, by a CronJob in the cluster",
-	.details = "Prints the manifest of a CronJob that saves etcd into an S3 bucket, made for "
-		   "this\n"
-		   "cluster.  With --apply it is created, or changed.  Any --keep rule also makes "
-		   "the\n"
-		   "job prune.  The job runs on a control-plane node and needs neither SSH nor a\n"
-		   "kubeconfig.  It can write snapshots, and not read them.",
+	.about = "Take snapshots regularly with a CronJob in the cluster",
+	.details = "Prints the manifest of a CronJob that saves this cluster's etcd to an S3\n"
+		   "bucket.  --apply creates or updates the CronJob.  With any --keep rule the\n"
+		   "job also prunes.  It runs on a control-plane node and needs neither SSH nor\n"
+		   "a kubeconfig.  It can encrypt snapshots, but not decrypt them.",
 	.examples =
 		"  # Every night, kept for a week\n"
 		"  kubectl etcd-backup schedule --to s3://backups/prod --encrypt-to age1... \\\n"

@@ -30,7 +30,7 @@ static const struct tree *cronjobs_read(const struct options *opts, struct arena
 	const struct tree *items = tree_get(list, "items");
 
 	if (err.code)
-		log_at(1, "CronJobs are not known: %s", err.text);
+		log_at(1, "cannot read the status of the CronJobs: %s", err.text);
 	for (const struct tree *at = items ? items->first : NULL; at; at = at->next) {
 		const struct tree *metadata = tree_get(at, "metadata"),
 				  *data = tree_get(at, "data");
@@ -88,8 +88,7 @@ static int read_store(const struct options *opts, struct discovery *d, struct ca
 	const struct recipe own = { .cluster = d->cluster, .cluster_uid = cluster_uid(d) };
 	status_find_backup(&own, catalog, &s->backup);
 	if (s->backup.unreadable)
-		print_warning("%zu recipes in %s cannot be read; some may be of this "
-			      "cluster",
+		print_warning("%zu recipes in %s cannot be read; some may belong to this cluster",
 			      s->backup.unreadable, opts->from);
 	if (s->backup.report_unreadable)
 		print_warning("cannot tell whether %s was drilled: %s",
@@ -116,7 +115,8 @@ static int cmd_status(const struct options *opts, struct err *err)
 		return -1;
 	discover_print_warnings(&d);
 	if (d.cluster.external)
-		return err_set(err, ERR_CONFIG, "etcd is external (%s): ask it on its own hosts",
+		return err_set(err, ERR_CONFIG,
+			       "etcd is external (%s): use etcdctl on the etcd hosts",
 			       d.cluster.external);
 	find_metrics(&s);
 	if (opts->from && read_store(opts, &d, &catalog, &s, err))
@@ -151,7 +151,7 @@ const struct command status_command = {
 	.details = "Shows each member's role, revision, size and alarms, how far it is behind the\n"
 		   "leader, and when its certificates expire.  With --from it also shows this\n"
 		   "cluster's newest snapshot.  Exits with 3 when something is wrong.",
-	.examples = "  # Are the members well?\n"
+	.examples = "  # Are the members healthy?\n"
 		    "  kubectl etcd-backup status --ssh-user root\n"
 		    "\n"
 		    "  # For a monitor: fails when the newest snapshot is older than 6 hours\n"

@@ -65,11 +65,11 @@ const struct command verify_command = {
 	.usage = "SNAPSHOT",
 	.args_min = 1,
 	.args_max = 1,
-	.about = "Check that a snapshot is whole",
-	.details = "Reads all of it: the hash at its end, every page and every key of the\n"
+	.about = "Check that a snapshot is intact",
+	.details = "Reads the entire snapshot: the trailing hash, and every page and key of the\n"
 		   "database.  Compares revision and HashKV with the recipe, and checks the files\n"
 		   "of save --with-pki.  Exits with 6 when the snapshot is damaged.",
-	.examples = "  # Is it whole?\n"
+	.examples = "  # Check a file\n"
 		    "  kubectl etcd-backup verify prod.db\n"
 		    "\n"
 		    "  # For a script\n"

@@ -54,7 +54,7 @@ static int cmd_version(const struct options *opts, struct err *err)
 const struct command version_command = {
 	.name = "version",
 	.about = "Print the version",
-	.details = "Needs no cluster.  -o json has the versions of the libraries, too.",
+	.details = "Needs no cluster.  -o json also shows the library versions.",
 	.examples = "  # Print the version\n"
 		    "  kubectl etcd-backup version\n",
 	.flags = { output_flags },

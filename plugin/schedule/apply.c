@@ -57,11 +57,11 @@ int apply_check_others(struct kube *kube, const char *namespace, const char *nam
 		if (!saves_to(at, url) || (text_same(other, name) && text_same(where, namespace)))
 			continue;
 		err_set(err, ERR_UNSAFE,
-			"the CronJob %s/%s saves to %s, too: each would prune the "
-			"other's snapshots",
+			"the CronJob %s/%s already saves to %s: each would prune the other's "
+			"snapshots",
 			where, other, url);
 		return err_hint(err,
-				"change that one with --namespace %s --name %s, or choose "
+				"update that CronJob with --namespace %s --name %s, or choose "
 				"another prefix in the store",
 				where, other);
 	}

@@ -174,8 +174,9 @@ static int check_image_volumes(struct filling *f, struct kube *kube, struct err 
 	if (!version || !major || !minor || strcmp(major, "1") != 0 ||
 	    strtoul(minor, NULL, 10) >= FIRST)
 		return version ? 0 : -1;
-	err_set(err, ERR_UNSAFE, "--drill needs Kubernetes 1.%d, and this is 1.%s", FIRST, minor);
-	return err_hint(err, "leave it out, and drill from another machine: drill --local");
+	err_set(err, ERR_UNSAFE,
+		"--drill needs Kubernetes 1.%d or later, but the cluster runs 1.%s", FIRST, minor);
+	return err_hint(err, "omit --drill, and run drill --local on another machine");
 }
 
 /* The drill runs etcd's own programs, out of the image that the nodes have. */

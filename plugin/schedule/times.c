@@ -11,7 +11,7 @@ static int read_at(const char *text, unsigned *hour, unsigned *minute, struct er
 
 	if (sscanf(text, "%2u:%2u%c", hour, minute, &end) == 2 && *hour < 24 && *minute < 60)
 		return 0;
-	return err_set(err, ERR_USAGE, "--at %s: want a time like 02:15", text);
+	return err_set(err, ERR_USAGE, "--at %s: expected a time like 02:15", text);
 }
 
 int times_read(uint64_t every_ms, const char *at, struct times *out, struct err *err)
@@ -39,8 +39,8 @@ int times_read(uint64_t every_ms, const char *at, struct times *out, struct err 
 			 every == DAY ? "" : "Mon ", hour, minute);
 	} else {
 		err_set(err, ERR_USAGE,
-			"--every: want a whole part of an hour or a day, a day, or a week");
-		return err_hint(err, "such as 15m, 6h, 1d or 7d; --cron takes any times");
+			"--every must divide an hour or a day evenly, or be 1d or 7d");
+		return err_hint(err, "for example 15m or 6h; use --cron for other schedules");
 	}
 	return 0;
 }

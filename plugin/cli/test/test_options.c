@@ -253,7 +253,7 @@ static void test_bad(void)
 		{ "x save f --nodes", "flag needs an argument: --nodes", "'x save --help'" },
 		{ "x discover -o", "flag needs an argument: --output", "'x discover --help'" },
 		{ "x discover -o xml",
-		  "invalid value \"xml\" for --output: want wide|json|yaml|name", "" },
+		  "invalid value \"xml\" for --output: expected wide|json|yaml|name", "" },
 		{ "x discover -oJSON", "invalid value \"JSON\" for --output", "" },
 		{ "x save f --quiet=maybe", "invalid value \"maybe\" for --quiet",
 		  "'x save --help'" },
@@ -481,7 +481,7 @@ static void test_save(void)
 		CHECK_STR(opts.args[0], "f");
 	}
 	CHECK_INT(parse("x save f --compare=often", &opts, &err), -1);
-	CHECK_HAS(err.text, "--compare: want true|false");
+	CHECK_HAS(err.text, "--compare: expected true|false");
 	CHECK_INT(parse("x save --to d --all-members --allow-degraded --prune --keep-daily 7",
 			&opts, &err),
 		  0);
@@ -526,7 +526,7 @@ static void test_dry_run(void)
 						: "");
 	}
 	CHECK_INT(parse("x --dry-run=server prune --from d", &opts, &err), -1);
-	CHECK_STR(err.text, "invalid value \"server\" for --dry-run: want none|client");
+	CHECK_STR(err.text, "invalid value \"server\" for --dry-run: expected none|client");
 	CHECK_INT(parse("x list --from d --s3-sse=odd", &opts, &err), -1);
 }
 
@@ -602,7 +602,7 @@ static void test_defaults(void)
 	CHECK_STR(opts.ssh_user, "ops");
 	CHECK_INT(opts.identities.count, 1);
 	CHECK_INT(options_set_default(&opts, "yes", "true", &err), -1);
-	CHECK_HAS(err.text, "there is no setting \"yes\"");
+	CHECK_HAS(err.text, "unknown setting \"yes\"");
 	unsetenv("ETCD_BACKUP_STORE");
 	unsetenv("KUBECTL_ETCD_BACKUP_IDENTITY");
 }

@@ -104,13 +104,13 @@ static void test_forbidden(void)
 	http_init();
 	CHECK(!get_pods(&no_rights, &err));
 	CHECK_STR(err.text, "Error from server (Forbidden): pods is forbidden");
-	CHECK_HAS(err.hint, "needed: get and list of pods");
+	CHECK_HAS(err.hint, "get and list pods");
 	CHECK_INT(no_rights.pods, 1);
 	CHECK(!no_rights.acted); /* who may not act as another one lacks rights, too */
 
 	/* as when it is down: discover() then names --nodes, or looks into the recipe */
 	CHECK(!get_pods(&no_etcd, &err));
-	CHECK_HAS(err.text, "has no roles, as a rule because its etcd does not answer");
+	CHECK_HAS(err.text, "RBAC roles, usually because its etcd does not answer");
 	CHECK_STR(err.hint, "");
 	CHECK(no_etcd.pods > 1);
 

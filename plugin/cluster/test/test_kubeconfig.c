@@ -323,10 +323,11 @@ static void test_bad(void)
 		{ "current-context: c\ncontexts:\n" CONTEXT("c", "k", "u") "clusters:\n" CLUSTER(
 			  "k", SERVER("a")),
 		  NULL, "user \"u\" does not exist", "" },
-		{ WHOLE("", ""), NULL, "cluster \"k\" has no server", "" },
-		{ WHOLE("server: 'a:6443/path'", ""), NULL, "cluster \"k\" has no server", "" },
-		{ WHOLE("server: 'https://'", ""), NULL, "cluster \"k\" has no server", "" },
-		{ WHOLE("server: 'https://me:a2V5a@a'", ""), NULL, "a user name in the address",
+		{ WHOLE("", ""), NULL, "cluster \"k\" has no valid server", "" },
+		{ WHOLE("server: 'a:6443/path'", ""), NULL, "cluster \"k\" has no valid server",
+		  "" },
+		{ WHOLE("server: 'https://'", ""), NULL, "cluster \"k\" has no valid server", "" },
+		{ WHOLE("server: 'https://me:a2V5a@a'", ""), NULL, "a user name in its server URL",
 		  "" },
 		{ WHOLE(SERVER("a") ", certificate-authority-data: YQ==, insecure-skip-tls-verify: "
 				    "true",
@@ -334,11 +335,11 @@ static void test_bad(void)
 		  NULL, "insecure-skip-tls-verify says not to use it", "remove" },
 		{ WHOLE(SERVER("a") ", certificate-authority: empty", "token: t"), NULL,
 		  "/empty is empty", "" },
-		{ WHOLE("server: 'file:///etc/passwd'", ""), NULL, "has no server", "" },
+		{ WHOLE("server: 'file:///etc/passwd'", ""), NULL, "has no valid server", "" },
 		{ WHOLE(SERVER("a"), "auth-provider: {name: oidc}"), NULL, "has no id-token",
 		  "log in again" },
 		{ WHOLE(SERVER("a"), "auth-provider: {name: gcp}"), NULL,
-		  "kubectl does not have any more", "gke-gcloud-auth-plugin" },
+		  "kubectl no longer supports", "gke-gcloud-auth-plugin" },
 		{ WHOLE(SERVER("a"), "username: root, password: a2V5a, token: t"), NULL,
 		  "user \"u\" has a token and a password", "" },
 		{ WHOLE(SERVER("a"), "client-certificate-data: YQ=="), NULL,
@@ -402,7 +403,7 @@ static void test_files(void)
 	scoped(mem) char *big = mem_printf("%s/big", folder);
 	CHECK_INT(truncate(big, 8 * 1024 * 1024 + 1), 0);
 	CHECK_INT(load("big", NULL, &c, &err), -1);
-	CHECK_HAS(err.text, "/big has more than 8388608 bytes");
+	CHECK_HAS(err.text, "/big is larger than 8388608 bytes");
 }
 
 static void drop_folder(void)

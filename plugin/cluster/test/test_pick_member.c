@@ -69,10 +69,10 @@ static void test_refused(void)
 		bool allowed;
 	} cases[] = {
 		{ "learner", 0, "n1: is a learner", true },
-		{ "member", ETCD_CORRUPT, "n1: has an alarm CORRUPT", true },
+		{ "member", ETCD_CORRUPT, "n1: has a CORRUPT alarm", true },
 		{ "member", ETCD_NO_LEADER, "n1: has no leader", true },
 		{ "member", ETCD_OTHER_ERROR, "n1: reports an error: words of etcd", true },
-		{ "learner", ETCD_CORRUPT, "n1: has an alarm CORRUPT, is a learner", true },
+		{ "learner", ETCD_CORRUPT, "n1: has a CORRUPT alarm, is a learner", true },
 		{ NULL, 0, "n1: does not answer", false },
 	};
 

@@ -129,7 +129,7 @@ static void test_down(void)
 	make_cluster(&m); /* its sshd keeps us from asking: nobody knows that it is down */
 	m.d.found[0] = (struct found_node){ .not_asked = true, .why_no_answer = "forbidden" };
 	status_judge(&m.s);
-	check_alarm(&m, "cp-1 could not be asked: forbidden");
+	check_alarm(&m, "cp-1 could not be queried: forbidden");
 	CHECK_STR(m.s.members[0].health, "unknown");
 	free_cluster(&m);
 
@@ -202,10 +202,10 @@ static void test_certificates(void)
 		const char *alarm;
 	} cases[] = {
 		{ 7ll * DAY, 7, NULL },
-		{ 7ll * DAY - 1, 6, "cp-2: a certificate of its etcd expires in less than 7 days" },
-		{ HOUR, 0, "cp-2: a certificate of its etcd expires in less than 1 days" },
-		{ 0, -1, "cp-2: a certificate of its etcd has expired" },
-		{ -DAY, -1, "cp-2: a certificate of its etcd has expired" },
+		{ 7ll * DAY - 1, 6, "cp-2: an etcd certificate expires in less than 7 days" },
+		{ HOUR, 0, "cp-2: an etcd certificate expires in less than 1 days" },
+		{ 0, -1, "cp-2: an etcd certificate has expired" },
+		{ -DAY, -1, "cp-2: an etcd certificate has expired" },
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
@@ -232,12 +232,12 @@ static void test_cluster(void)
 	m.d.found[1].status.member_id = m.d.found[0].status.member_id;
 	status_judge(&m.s);
 	CHECK_INT(m.s.alarm_count, 5);
-	CHECK_STR(m.s.alarms[0], "cp-1 and cp-3 are members of two clusters");
-	CHECK_STR(m.s.alarms[1], "cp-1 and cp-2 lead to one member: an address is wrong");
+	CHECK_STR(m.s.alarms[0], "cp-1 and cp-3 belong to different etcd clusters");
+	CHECK_STR(m.s.alarms[1], "cp-1 and cp-2 reach the same member: an address is wrong");
 	CHECK_STR(m.s.alarms[2], "member cp-4 is on none of the nodes: bring its node back, or "
 				 "remove it (etcdctl member remove)");
 	CHECK_STR(m.s.alarms[3], m.d.unlisted_member);
-	CHECK_STR(m.s.alarms[4], "cp-3: its etcd CA is not the one of the other nodes");
+	CHECK_STR(m.s.alarms[4], "cp-3: its etcd CA differs from that of the other nodes");
 	free_cluster(&m);
 }
 
@@ -252,9 +252,9 @@ static void test_backup_age(void)
 		{ 40 * DAY, 0, NULL },
 		{ (uint64_t)-200, HOUR, NULL }, /* a little of the future */
 		{ (uint64_t)-HOUR, HOUR,
-		  "the newest snapshot has a time in the future: a clock is wrong" },
+		  "the newest snapshot is dated in the future: a clock is wrong" },
 		{ (uint64_t)-HOUR, 0,
-		  "the newest snapshot has a time in the future: a clock is wrong" },
+		  "the newest snapshot is dated in the future: a clock is wrong" },
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
@@ -280,7 +280,7 @@ static void test_drill_age(void)
 		  "the last drill, of s, is 8d old: more than 7d" },
 		{ true, CATALOG_OK, 80 * DAY, 0, NULL }, /* nobody asked */
 		{ true, CATALOG_OK, (uint64_t)-HOUR, DAY,
-		  "the last drill, of s, has a time in the future: a clock is wrong" },
+		  "the last drill, of s, is dated in the future: a clock is wrong" },
 		{ false, CATALOG_OK, 0, DAY,
 		  "no snapshot of this cluster in the store was drilled" },
 		{ false, CATALOG_OK, 0, 0, NULL },
@@ -312,8 +312,8 @@ static void test_lost_data(void)
 	judge_backup(&m, 0);
 	check_alarm(
 		&m,
-		"etcd is at revision 972, and the newest snapshot at 1065: its data was lost, or "
-		"older data was put back (then save)");
+		"etcd is at revision 972, but the newest snapshot is at 1065: etcd lost data, or "
+		"older data was restored (if so, take a new snapshot)");
 	free_cluster(&m);
 }
 
@@ -357,7 +357,7 @@ static void test_which_backup(void)
 	judge_backup(&m, HOUR);
 	CHECK_INT(m.s.alarm_count, 2);
 	CHECK_STR(m.s.alarms[0], "the newest snapshot is 120m old: more than 60m");
-	CHECK_STR(m.s.alarms[1], "a newer snapshot is not whole: bad: its object is not there");
+	CHECK_STR(m.s.alarms[1], "a newer snapshot is damaged: bad: its object is not there");
 	CHECK_STR(m.s.backup.newest->name, "good");
 	free_cluster(&m);
 }
@@ -426,7 +426,7 @@ static void test_degraded(void)
 	judge_backup(&m, HOUR);
 	CHECK_INT(m.s.alarm_count, 2);
 	CHECK_STR(m.s.alarms[0], words);
-	CHECK_HAS(m.s.alarms[1], "a newer snapshot is not whole: bad: ");
+	CHECK_HAS(m.s.alarms[1], "a newer snapshot is damaged: bad: ");
 	free_cluster(&m);
 }
 
@@ -445,7 +445,7 @@ static void test_no_backup(void)
 	make_cluster(&m);
 	add_entry(&m, "bad", "prod", "aa", CATALOG_MISSING, 1);
 	judge_backup(&m, 0);
-	check_alarm(&m, "no snapshot of this cluster is whole: bad: its object is not there");
+	check_alarm(&m, "no snapshot of this cluster is intact: bad: its object is not there");
 	free_cluster(&m);
 
 	make_cluster(&m);
@@ -515,21 +515,21 @@ static void test_advice(void)
 
 	make_new_cluster(&m);
 	m.s.metrics[1].fsync_ms = 11;
-	check_advice(&m, "cp-2: its disk is slow for etcd: 99% of log syncs within 11 ms");
+	check_advice(&m, "cp-2: its disk is slow for etcd: p99 latency is 11 ms for WAL syncs");
 
 	make_new_cluster(&m); /* the others were started a moment ago */
 	m.s.metrics[0] = (struct etcd_metrics){ .started_at = NOW - 5 * HOUR };
-	check_advice(&m, "not compacted for 5h");
+	check_advice(&m, "not been compacted for 5h");
 
 	make_new_cluster(&m);
 	m.d.found[1].status.db_size = 1700 * MIB;
 	m.d.found[1].status.db_in_use = 1600 * MIB;
-	check_advice(&m, "cp-2: its database has 1.7Gi, and at 2.0Gi nobody can write");
+	check_advice(&m, "cp-2: its database is 1.7Gi, and etcd rejects writes at 2.0Gi");
 
 	make_new_cluster(&m);
 	m.d.found[1].status.db_size = 1700 * MIB;
 	m.d.found[1].status.db_in_use = 700 * MIB;
-	check_advice(&m, "cp-2: 1000Mi of 1.7Gi are free inside its database: kubectl etcd-backup");
+	check_advice(&m, "cp-2: 1000Mi of 1.7Gi in its database is unused");
 }
 
 /* 30 days ago it had half a GiB less, and a damaged snapshot says nothing. */
@@ -579,7 +579,7 @@ static void test_table(void)
 		  "down\n"
 		  "\n"
 		  "newest snapshot   prod-1 in /srv/backups, 120m old, ok\n"
-		  "alarm             cp-2: a certificate of its etcd has expired\n"
+		  "alarm             cp-2: an etcd certificate has expired\n"
 		  "alarm             cp-3 does not answer: connect to 10.0.0.1: ^[[31mrefused?\n"
 		  "advice            etcd 3.5.16: upgrade to 3.5.26 or later before 3.6, which may "
 		  "bring back "

@@ -84,7 +84,7 @@ static void test_names(void)
 	write_file(folder, "prod-1.db", "");
 	write_file(folder, "config", "contexts: [{name: east}, {name: west}]\n");
 	scoped(mem) char *restore = mem_printf("x restore --from %s ", folder);
-	CHECK_STR(answer(restore), "latest\tThe newest one\nprod-1\n:0\n");
+	CHECK_STR(answer(restore), "latest\tThe newest snapshot\nprod-1\n:0\n");
 	scoped(mem) char *context =
 		mem_printf("x restore --kubeconfig %s/config --context ", folder);
 	CHECK_STR(answer(context), "east\nwest\n:4\n");
@@ -95,7 +95,7 @@ static void test_names(void)
 	unsetenv("XDG_CONFIG_HOME");
 	setenv("HOME", closed, 1);
 	if (!seteuid(12345)) {
-		CHECK_STR(answer(restore), "latest\tThe newest one\nprod-1\n:0\n");
+		CHECK_STR(answer(restore), "latest\tThe newest snapshot\nprod-1\n:0\n");
 		CHECK_INT(seteuid(0), 0);
 	}
 
@@ -106,7 +106,7 @@ static void test_names(void)
 	scoped(mem) char *profile = mem_printf("profiles: {east: {store: %s}}", folder);
 	CHECK_INT(mkdir(settings, 0700), 0);
 	write_file(settings, "config.yaml", profile);
-	CHECK_STR(answer("x verify --context east "), "latest\tThe newest one\nprod-1\n:0\n");
+	CHECK_STR(answer("x verify --context east "), "latest\tThe newest snapshot\nprod-1\n:0\n");
 	CHECK_STR(answer("x verify "), ":0\n"); /* there is no kubeconfig */
 
 	setenv("XDG_STATE_HOME", folder, 1);

@@ -26,8 +26,8 @@ static void log_line(int level, const char *line)
 }
 
 /*
- * A job may be started with some of these closed.  The next file that is opened would get their
- * numbers, and what we print.
+ * A job may start with stdin, stdout or stderr closed.  The next file opened would reuse that
+ * descriptor and receive our output.
  */
 static void open_missing_descriptors(void)
 {
@@ -39,7 +39,7 @@ static void open_missing_descriptors(void)
 	close(fd);
 }
 
-/* Our memory has keys and tokens: no core dumps, and no other process of the user may read it. */
+/* Our memory holds keys and tokens, so forbid core dumps and ptrace. */
 static void protect_memory(void)
 {
 	struct rlimit none = { 0, 0 };
@@ -79,7 +79,7 @@ int main(int argc, char *argv[])
 		return 0;
 	}
 	int status = run_command(argc, argv, &opts, arena, &err);
-	if (status && err.code) { /* without an error: the status of the program that browse ran */
+	if (status && err.code) { /* browse may return its child's status without an error */
 		options_hint_help(&opts, &err);
 		print_error(&err);
 	}

@@ -1,12 +1,13 @@
 /*
- * flags: what a flag is, and those that several commands take.  A command's own stand at the end of its file.
+ * flags: the definition of a flag, and the flags that several commands share.  A command's own
+ * flags are at the end of its file.
  */
 #pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
 
-/* In the order of the help.  Those from GROUP_API on are the same for many commands: `options` shows them. */
+/* In help order.  Groups from GROUP_API on are shared, and only `options` shows them. */
 enum flag_group {
 	GROUP_ACTION,
 	GROUP_STORE,
@@ -27,10 +28,10 @@ enum flag_kind {
 	FLAG_NUMBER,   /* uint64_t */
 	FLAG_DURATION, /* uint64_t of milliseconds */
 	FLAG_OUTPUT,   /* enum output */
-	FLAG_DRY_RUN, /* const char *: as FLAG_TEXT; without a value "client", as it once was in kubectl */
+	FLAG_DRY_RUN,  /* const char *: like FLAG_TEXT, but "client" if no value is given */
 };
 
-/* Commands may describe a flag of the same name differently, but its letter, kind and field are the same. */
+/* Flags with the same name may differ in their help, but not in letter, kind or field. */
 struct flag {
 	enum flag_group group;
 	const char *name;
@@ -42,11 +43,12 @@ struct flag {
 };
 
 /*
- * What a flag is called in a profile, where it can be set once for all commands: "store" (--to, --from), "identity", "ssh-user".  NULL: it cannot.
+ * Returns the flag's key in a profile, such as "ssh-user" or "store" (for --to and --from), or NULL
+ * if a profile cannot set the flag.
  */
 const char *flag_setting(const struct flag *flag);
 
-/* The environment variable of the setting; S3 has AWS's own.  false: there is none. */
+/* Writes the flag's environment variable to `out`.  False if it has none (S3 uses AWS_*). */
 enum { FLAG_VARIABLE_SIZE = 64 };
 bool flag_variable(const struct flag *flag, char out[FLAG_VARIABLE_SIZE]);
 
@@ -63,8 +65,8 @@ extern const struct flag report_flags[];    /* write a report of the run */
 extern const struct flag trial_flags[];     /* start a snapshot as a cluster of its own */
 extern const struct flag snapshot_flags[];  /* read SNAPSHOT */
 extern const struct flag store_flags[];     /* read the snapshots in a store */
-extern const struct flag recipient_flags[]; /* keep new snapshots */
-extern const struct flag skip_hash_flags[]; /* can do with a snapshot whose hash is wrong */
+extern const struct flag recipient_flags[]; /* name and encrypt new snapshots */
+extern const struct flag skip_hash_flags[]; /* accept a snapshot with a wrong hash */
 extern const struct flag s3_flags[];        /* reach an S3 server */
-extern const struct flag tell_flags[];      /* tell monitors and a CronJob how it went */
+extern const struct flag tell_flags[];      /* report the outcome to monitoring and a CronJob */
 extern const struct flag keep_flags[];      /* remove old snapshots */

@@ -18,7 +18,7 @@ static const char *const titles[GROUP_COUNT] = {
 	[GROUP_GENERAL] = "Every command",
 };
 
-/* Prints the text from `column` on, where the cursor is, broken at spaces. */
+/* Word-wraps `text`, indented to `column`.  The cursor must already be in that column. */
 static void print_wrapped(const char *text, int column)
 {
 	int at = column;
@@ -52,7 +52,7 @@ static void print_flag(const struct flag *flag)
 	print_wrapped(about, ABOUT_COLUMN);
 }
 
-/* begun: the group has its title.  Returns whether it has now. */
+/* Prints the flags in `group`, after its title unless has_title.  Returns the new has_title. */
 static bool print_table(const struct flag *flag, enum flag_group group, bool begun)
 {
 	for (; flag->name; flag++) {

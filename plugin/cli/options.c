@@ -29,7 +29,7 @@ const struct command *command_find(const char *name)
 	return NULL;
 }
 
-/* By its letter, or by the first `len` bytes of `name` when letter is 0. */
+/* Finds a flag by its letter or, if that is 0, by the first `len` bytes of `name`. */
 static const struct flag *table_flag(const struct flag *flag, const char *name, size_t len,
 				     char letter)
 {
@@ -52,8 +52,8 @@ static const struct flag *command_flag(const struct command *command, const char
 }
 
 /*
- * A flag may stand before its command, so a flag of any command is read.  Whether this command takes it is checked at
- * the end.
+ * A flag may precede the command name, so the flags of all commands are accepted here.
+ * check_command() later rejects those that the command does not take.
  */
 static const struct flag *any_flag(const struct options *opts, const char *name, size_t len,
 				   char letter)
@@ -82,7 +82,7 @@ void options_hint_help(const struct options *opts, struct err *err)
 			 command);
 }
 
-/* The hint names what may have been meant: `before` it, then the word. */
+/* Sets a "did you mean" hint if there is a suggestion.  Returns -1. */
 static int hint_suggestion(const struct options *opts, const struct suggestion *s,
 			   const char *before, struct err *err)
 {
@@ -107,7 +107,7 @@ static int unknown_flag(const struct options *opts, const char *name, size_t len
 	return hint_suggestion(opts, &s, "--", err);
 }
 
-/* `snapshot save` is how etcdctl has it, and its `snapshot status` is our inspect. */
+/* Users of etcdctl type `snapshot save`, or `snapshot status` for our `inspect`. */
 static int unknown_command(struct options *opts, struct err *err)
 {
 	const bool etcdctl = strcmp(opts->command, "snapshot") == 0 && opts->arg_count;
@@ -195,7 +195,7 @@ static int bad_value(const struct flag *flag, const char *value, struct err *err
 			       : "");
 }
 
-/* A flag whose value is "none|client" takes no other words.  Commands may have other ones for a flag of the same name. */
+/* If the help lists a flag's values, as in "none|client", rejects any other value. */
 static int check_word(const struct options *opts, const struct flag *flag, struct err *err)
 {
 	const bool words = (flag->kind == FLAG_TEXT || flag->kind == FLAG_DRY_RUN) &&
@@ -207,7 +207,7 @@ static int check_word(const struct options *opts, const struct flag *flag, struc
 	return !text || strstr(all, one) ? 0 : bad_value(flag, text, err);
 }
 
-/* `--max-age 26` does not mean 26 seconds: where hours and days are usual, the unit must be there. */
+/* `--max-age 26` hardly means seconds: flags whose example is in hours or days require a unit. */
 static bool lacks_unit(const struct flag *flag, const char *value)
 {
 	return strpbrk(flag->value, "hd") && !value[strspn(value, "0123456789")] &&
@@ -264,7 +264,7 @@ static bool is_given(const struct parser *p, const struct flag *flag)
 	return false;
 }
 
-/* Only a word that can be its value is one: in `--dry-run prod.db` the file is an argument. */
+/* Consumes the next word only if it is a valid value: `--dry-run prod.db` names a file. */
 static const char *dry_run_value(struct parser *p)
 {
 	const char *next = p->at + 1 < p->argc ? p->argv[p->at + 1] : "";
@@ -278,7 +278,7 @@ static const char *dry_run_value(struct parser *p)
 	return "client";
 }
 
-/* value: what stands in the same word; NULL: nothing does. */
+/* `value` is the part after "=" or after the letter, or NULL if the flag stands alone. */
 static int parse_value(struct parser *p, const struct flag *flag, const char *value,
 		       struct err *err)
 {
@@ -384,7 +384,7 @@ static bool is_set(const struct options *opts, const struct flag *flag)
 					  : *(const uint64_t *)field != 0;
 }
 
-/* A FILE that was named has nothing to do with the store, nor with its keys. */
+/* An explicit FILE argument overrides the default store and its keys. */
 static bool has_own_place(const struct options *opts, const struct flag *flag)
 {
 	return opts->arg_count && flag->group == GROUP_STORE &&
@@ -418,7 +418,7 @@ int options_set_default(struct options *opts, const char *setting, const char *v
 	return known ? 0 : err_set(err, ERR_CONFIG, "unknown setting \"%s\"", setting);
 }
 
-/* KUBECTL_ may stand before the variable's name, as in those of kubectl. */
+/* Each variable is also accepted with the prefix KUBECTL_. */
 static int read_environment(struct options *opts, const struct flag *flag, struct err *err)
 {
 	for (; flag->name; flag++) {
@@ -457,7 +457,7 @@ static int wrong_count(const struct parser *p, const struct command *command, st
 	return -1;
 }
 
-/* What can be said only when all words were read. */
+/* Runs the checks that need the whole command line, then applies the environment. */
 static int check_command(struct parser *p, struct err *err)
 {
 	struct options *opts = p->opts;

@@ -1,5 +1,5 @@
 /*
- * options: reads the command line.  What a command takes stands at the end of its file in plugin/commands.
+ * options: parses the command line.  The commands themselves are defined in plugin/commands.
  */
 #pragma once
 
@@ -17,7 +17,7 @@ static inline bool output_is_document(enum output output)
 	return output == OUTPUT_JSON || output == OUTPUT_YAML;
 }
 
-/* true, false, or not given: then something else decides. */
+/* A boolean flag whose default depends on the situation. */
 enum choice { CHOICE_DEFAULT, CHOICE_TRUE, CHOICE_FALSE };
 
 enum { TEXTS_MAX = 32 };
@@ -91,18 +91,18 @@ struct options {
 	bool apply, systemd;
 
 	/* stores */
-	const char *from; /* --from URL */
-	bool store_by_default; /* `from` was not typed: a local file of the snapshot's name comes first */
+	const char *from;      /* --from URL */
+	bool store_by_default; /* --from was not typed, so a local file takes precedence */
 	const char *s3_endpoint, *s3_region, *s3_profile, *s3_ca_file, *s3_sse, *s3_kms_key_id;
-	const char *s3_path_style; /* "true", "false"; NULL: by the endpoint */
+	const char *s3_path_style; /* "true", "false"; NULL: true if an endpoint is set */
 
 	bool skip_hash_check; /* --skip-hash-check */
 
-	/* to decrypt; save: the passphrase to encrypt with, and the identities to read back with */
+	/* keys for decryption; save also encrypts with the passphrase */
 	struct texts identities;     /* --identity FILE */
 	const char *passphrase_file; /* --passphrase-file FILE, or /dev/fd/N */
 
-	/* prune, save --prune: counts are texts, because -1 is "all" */
+	/* prune, save --prune: the counts are strings, because -1 means "all" */
 	const char *keep_last, *keep_hourly, *keep_daily, *keep_weekly, *keep_monthly, *keep_yearly;
 	const char *keep_within;
 	struct texts keep_tags;
@@ -135,15 +135,15 @@ struct options {
 };
 
 /*
- * Parses as kubectl does: --flag value, --flag=value, --bool, --bool=false, -n x, -nx; flags may stand between arguments,
- * and -- ends them.  Flags that are not given may be set in the environment, see flag_variable().  Strings point into argv.
- * -1: USAGE.
+ * Parses like kubectl: --flag value, --flag=value, --bool, --bool=false, -n x, -nx.  Flags and
+ * arguments may be mixed, and -- ends the flags.  Unset flags are read from the environment, see
+ * flag_variable().  Strings point into argv or the environment.  -1: USAGE.
  */
 int options_parse(int argc, char *const argv[], struct options *opts, struct err *err);
 
 /*
- * Sets what the command's flags of this setting (see flag_setting) left open.  The value must stay.  -1: USAGE; CONFIG, there is no such
- * setting.
+ * Gives `value` to the command's flags for `setting` (see flag_setting()) that are still unset.
+ * `value` must outlive opts.  -1: USAGE (invalid value), CONFIG (unknown setting).
  */
 int options_set_default(struct options *opts, const char *setting, const char *value,
 			struct err *err);
@@ -151,13 +151,13 @@ int options_set_default(struct options *opts, const char *setting, const char *v
 /* Whether the command that was typed takes this flag ("without"). */
 bool options_takes(const struct options *opts, const char *flag);
 
-/* Sends who made a USAGE error to the --help of the command that was typed, unless another hint says more. */
+/* Adds a "see --help" hint to a USAGE error that has no hint yet. */
 void options_hint_help(const struct options *opts, struct err *err);
 
-/* Whether --dry-run asks for one. */
+/* Whether --dry-run is "client" or "server". */
 bool options_is_dry_run(const struct options *opts);
 
-/* Each stands at the end of its file in plugin/commands. */
+/* Each command is defined at the end of its file in plugin/commands. */
 struct command {
 	const char *name;
 	const char *usage; /* its arguments, "[FILE]"; NULL: it takes none */
@@ -167,12 +167,12 @@ struct command {
 	const char *details; /* sentences */
 	const char *examples;
 	const struct flag *flags[12]; /* tables of flags; global_flags are always taken */
-	/* Returns 0; -1, and err tells the exit status; or one of its own, as browse has that of a program. */
+	/* Returns the exit status, or -1 if the status follows from err->code. */
 	int (*run)(const struct options *opts, struct err *err);
 };
 
-/* All, in the order of the help; ends with NULL. */
+/* All commands in help order, terminated by NULL. */
 extern const struct command *const commands[];
 
-/* NULL: no command is called so. */
+/* Returns NULL if `name` is NULL or unknown. */
 const struct command *command_find(const char *name);

@@ -20,7 +20,7 @@ enum { DOCUMENT_MAX = 64 * 1024 * 1024, LINE_SIZE = 4096, FIELD_SIZE = 3000, GAP
 #define YELLOW "\033[33m"
 #define PLAIN "\033[0m"
 
-/* As https://no-color.org has it. */
+/* Follows https://no-color.org. */
 static bool has_colour(FILE *to)
 {
 	const char *none = getenv("NO_COLOR"), *terminal = getenv("TERM");
@@ -69,7 +69,7 @@ bool picture_possible(void)
 
 static const char *picture = ""; /* guarded by stderr's own lock */
 
-/* Puts the cursor where the picture begins. */
+/* Returns the escape sequence that moves the cursor up to the picture's first line. */
 static const char *to_picture(char out[32])
 {
 	size_t lines = 0;
@@ -87,12 +87,12 @@ void print_picture(const char *text)
 	char up[32];
 
 	flockfile(stderr);
-	fprintf(stderr, "%s%s\033[J", to_picture(up), text); /* at once, or it would flicker */
+	fprintf(stderr, "%s%s\033[J", to_picture(up), text); /* one write avoids flicker */
 	picture = text;
 	funlockfile(stderr);
 }
 
-/* The length of the word that is coloured. */
+/* Returns the length of a leading "error:" or "warning:", or 0. */
 static size_t coloured_word(const char *line, const char **colour)
 {
 	static const char error[] = "error:", warning[] = "warning:";
@@ -206,7 +206,7 @@ int print_tree(const struct tree *tree, enum output output, struct err *err)
 	return print_flush(err);
 }
 
-/* Empty when the map has no value for that column.  `comma` stands between the values of a list. */
+/* Formats the column's value, or "" if it is missing.  List items are joined with `comma`. */
 static void column_text(const struct tree *map, const struct column *column, const char *comma,
 			char out[FIELD_SIZE])
 {
@@ -225,7 +225,7 @@ static void column_text(const struct tree *map, const struct column *column, con
 						len ? comma : "", at->text);
 }
 
-/* A table on its way to stdout: the heads, then a row for each map. */
+/* A table being laid out.  Row 0 holds the headings. */
 struct grid {
 	const struct column *columns;
 	size_t width[COLUMNS_MAX], count, rows;
@@ -245,7 +245,7 @@ static const char *cell_text(struct arena *arena, const struct tree *row,
 	return arena_strdup(arena, *safe ? safe : "<none>");
 }
 
-/* Leaves out the last columns that may go until the table fits; room 0: there is no end to it. */
+/* Hides optional columns from the right until the table fits.  max_width 0 means no limit. */
 static void fit_grid(struct grid *grid, size_t room)
 {
 	size_t all = 0;

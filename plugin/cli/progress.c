@@ -1,4 +1,4 @@
-/* One line for each event, with the time in UTC, as the log of a job wants it. */
+/* Prints one line per event with a UTC timestamp, which suits the log of a job. */
 #include "plugin/cli/progress.h"
 
 #include "base/mem.h"

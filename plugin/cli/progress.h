@@ -1,5 +1,6 @@
 /*
- * progress: shows the steps of a run on stderr while they happen, and records them for the table and the report.
+ * progress: shows the steps of a run on stderr while they happen, and records them for the table
+ * and the report.
  */
 #pragma once
 
@@ -26,7 +27,7 @@ struct progress {
 	uint64_t committed;  /* ms since then; 0: the run has not passed the point of no return */
 	const char *commit_text;
 	struct progress_picture *picture; /* NULL: each event is a line */
-	bool cleaning_up;                 /* set by the caller: what is undone now was a success */
+	bool cleaning_up;                 /* set by the caller: undo steps follow a success */
 	size_t number, of;                /* of the step that runs */
 	size_t count;
 	struct progress_step steps[2 * PLAYBOOK_STEPS_MAX];
@@ -36,8 +37,8 @@ struct progress {
 void progress_begin(struct progress *progress, struct arena *arena, bool quiet);
 
 /*
- * On a terminal shows the run as a picture that is drawn anew, instead of lines: the step, each node, and how long the API is down.  Until
- * progress_hide().  Does nothing when it is quiet, or there is no terminal.
+ * Replaces the log lines with a live display of the step, each node and the API downtime, until
+ * progress_hide().  Does nothing in quiet mode or without a terminal.
  */
 void progress_show(struct progress *progress, const struct play_ctx *ctx, struct fleet *fleet);
 void progress_hide(struct progress *progress);
@@ -53,13 +54,14 @@ void progress_line(const struct progress *progress, const char *fmt, ...)
 void progress_table(const struct progress *progress, const struct cluster *cluster);
 
 /*
- * Whether every node did this step, or its undo, and the last attempt did not fail.  false as well when the run did not
- * come to it, or left a node out.
+ * Whether every node completed this step (or its undo) and the last attempt succeeded.  False if
+ * the run never reached the step or skipped a node.
  */
 bool progress_ended_well(const struct progress *progress, const char *verb, bool undo);
 
 /*
- * When the first API server stopped, and when the first was ready again, as now_ms().  0: not seen by this process.
+ * When the first API server stopped, and when the first was ready again, as now_ms().  0: not seen
+ * by this process.
  */
 struct api_down {
 	uint64_t from, until;

@@ -37,7 +37,7 @@ __attribute__((format(printf, 2, 3))) static void add_line(struct buf *text, con
 	vsnprintf(line, sizeof(line), fmt, ap);
 	va_end(ap);
 	escape_text(line, false, safe, sizeof(safe));
-	/* a line that wraps would be two, and the next picture would stand too low */
+	/* A wrapped line would break the line count that the next redraw relies on. */
 	buf_addf(text, "%.*s\033[K\n", (int)(width ? width - 1 : 79), safe);
 }
 

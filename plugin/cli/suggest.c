@@ -10,7 +10,7 @@ static size_t least(size_t a, size_t b)
 	return a < b ? a : b;
 }
 
-/* How many letters must be added, left out, replaced or swapped with the next one. */
+/* Edit distance: insertions, deletions, substitutions and swaps of adjacent letters. */
 static size_t distance(const char *a, const char *b)
 {
 	size_t rows[3][WORD_MAX + 1], *above = rows[0], *last = rows[1], *row = rows[2];
@@ -40,12 +40,12 @@ void suggest(struct suggestion *s, const char *word)
 
 	if (typed > WORD_MAX || strlen(word) > WORD_MAX)
 		return;
-	/* the beginning of a long word counts as near */
+	/* A prefix of a word counts as a close match. */
 	size_t far =
 		typed >= 3 && strncmp(s->typed, word, typed) == 0 ? 1 : distance(s->typed, word);
 	if (far > DISTANCE_MAX || far >= typed)
 		return;
-	/* of two snapshots the later name is the newer one */
+	/* On a tie the later name wins: among snapshots, that is the newer one. */
 	if (s->best[0] && (far > s->distance || (far == s->distance && strcmp(word, s->best) < 0)))
 		return;
 	snprintf(s->best, sizeof(s->best), "%s", word);

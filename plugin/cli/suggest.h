@@ -1,11 +1,11 @@
 /*
- * suggest: what a mistyped word may have meant.
+ * suggest: finds the closest match for a mistyped word.
  */
 #pragma once
 
 #include <stddef.h>
 
-/* Set `typed`, offer the words that there are one by one, and `best` is the nearest; "": none is near. */
+/* Set `typed`, then call suggest() for each candidate.  `best` stays "" if none is close. */
 struct suggestion {
 	const char *typed;
 	char best[256];

@@ -41,7 +41,7 @@ static void remove_unlocked_dirs(const char *parent, const char *prefix)
 		closedir(dir);
 }
 
-/* *lost: another command took the new folder for a killed one's before it was locked, and removed it. */
+/* Sets *lost if another process removed the new directory as stale before we locked it. */
 static int make_locked_dir(const char *parent, const char *prefix, struct temp_dir *out, bool *lost,
 			   struct err *err)
 {

@@ -1,6 +1,6 @@
 /*
- * temp_dir: a private folder for the time of one command.  It is locked while the command runs, so a later command
- * recognises what a killed one has left, and removes it.
+ * temp_dir: a private directory that lasts for one command.  It is locked while the command runs,
+ * so later commands can recognise and remove the leftovers of a killed one.
  */
 #pragma once
 
@@ -11,13 +11,13 @@
 #include <stdint.h>
 
 struct temp_dir {
-	char *path; /* NULL: there is none */
-	int fd;     /* of the folder, locked */
+	char *path; /* NULL: not created */
+	int fd;     /* holds the lock on the directory */
 };
 
 /*
- * Makes a folder in `parent`, mode 0700, with `kind` ("drill", "browse") in its name.  Removes those of this kind that
- * killed commands of this user have left there.  -1: FILE.
+ * Creates a directory in `parent`, mode 0700, with `kind` ("drill", "browse") in its name.  First
+ * removes this user's stale directories of that kind.  -1: FILE.
  */
 int temp_dir_make(const char *parent, const char *kind, struct temp_dir *out, struct err *err);
 
@@ -29,6 +29,6 @@ int temp_dir_free_space(const struct temp_dir *dir, uint64_t *free_bytes, bool *
 int temp_dir_write(const struct temp_dir *dir, const char *name, const void *data, size_t len,
 		   struct err *err);
 
-/* Removes it and all that is in it.  -1: FILE, something is left; the error says where. */
+/* Removes the directory and its contents.  -1: FILE. */
 int temp_dir_remove(struct temp_dir *dir, struct err *err);
 void temp_dir_scoped(struct temp_dir *dir);

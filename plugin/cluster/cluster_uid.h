@@ -1,9 +1,9 @@
 /*
- * cluster_uid: the UID of the namespace kube-system, which a cluster keeps for life, also in its snapshots.
+ * cluster_uid: the UID of the kube-system namespace, which identifies a cluster and its snapshots.
  */
 #pragma once
 
 #include "plugin/cluster/discover.h"
 
-/* Asks the first member that answers.  In d's arena; NULL: not known, and -v 1 says why. */
+/* Queries the first member that answers.  Returns the UID in d's arena, or NULL if unknown. */
 const char *cluster_uid(struct discovery *d);

@@ -25,7 +25,7 @@ enum { MANIFESTS_MS = 20 * 1000, MEMBER_MS = 5 * 1000 };
 
 #define NO_ETCD_MANIFEST MANIFESTS "/etcd.yaml does not exist"
 
-/* What the workers share: each writes to the places of its own node only. */
+/* Shared by the workers.  Each writes only to the array slots of its own node. */
 struct asking {
 	struct discovery *d;
 	uint64_t end;                                          /* of --timeout */
@@ -71,7 +71,7 @@ static int read_node(struct node *node, void *arg, struct err *err)
 	if (read_manifest(node, arena, "etcd", &found->unfinished_run, deadline, &etcd, err))
 		return -1;
 	if (!etcd) {
-		/* under another file name it is an error; else see check_etcd_manifests() */
+		/* A renamed manifest fails here, a missing one in check_etcd_manifests(). */
 		if (manifests_check(node, deadline, err))
 			return -1;
 		return api ? 0 : err_set(err, ERR_REMOTE, NO_ETCD_MANIFEST);
@@ -160,7 +160,7 @@ static int read_all_nodes(struct discovery *d, struct asking *asking, struct err
 			set_silence(&d->found[i], &errs[i]);
 			if (d->allow_all_failures)
 				d->found[i].read_error = errs[i];
-			/* find_external_etcd() must know it as one of the cluster's own */
+			/* Without the address, find_external_etcd() would call it external. */
 			d->cluster.members[i].address = d->nodes[i].address;
 			continue;
 		}
@@ -174,7 +174,7 @@ static int read_all_nodes(struct discovery *d, struct asking *asking, struct err
 	return last ? -1 : 0;
 }
 
-/* The --etcd-servers of an API server that asks other hosts than these nodes; NULL: none does. */
+/* Returns an API server's --etcd-servers if it points outside these nodes, otherwise NULL. */
 static const char *find_external_etcd(const struct discovery *d)
 {
 	for (size_t i = 0; i < d->cluster.count; i++) {
@@ -185,7 +185,7 @@ static const char *find_external_etcd(const struct discovery *d)
 	return NULL;
 }
 
-/* Nodes that were read, but have no etcd: an error like that of a node that could not be read. */
+/* Treats a node without an etcd manifest like a node that could not be read. */
 static int check_etcd_manifests(struct discovery *d, struct err *err)
 {
 	const char *without = NULL;
@@ -206,7 +206,7 @@ static int check_etcd_manifests(struct discovery *d, struct err *err)
 	return err_set(err, ERR_CONFIG, "%s: " NO_ETCD_MANIFEST, without);
 }
 
-/* What is known of the whole cluster: from the first node that says it. */
+/* Takes each cluster-wide fact from the first node that reports it. */
 static void set_cluster_facts(struct discovery *d)
 {
 	for (size_t i = 0; i < d->cluster.count; i++) {
@@ -223,7 +223,7 @@ static void set_cluster_facts(struct discovery *d)
 	}
 }
 
-/* Of nodes that were not read, the API may still have the etcd pods. */
+/* For nodes that could not be read, falls back to their etcd pods in the API. */
 static void use_etcd_pods(struct discovery *d, const struct cluster *pods)
 {
 	for (size_t i = 0; i < d->cluster.count; i++) {
@@ -271,7 +271,7 @@ static void log_out(struct discovery *d)
 	}
 }
 
-/* Forgets what an earlier look at fewer nodes has found. */
+/* Sets up the nodes in `where`, discarding the results of any previous pass. */
 static void start_over(struct discovery *d, const struct cluster *where)
 {
 	log_out(d);
@@ -345,7 +345,7 @@ static int hint_if_down(const struct options *opts, struct err *err)
 			without ? "; if it will never return, add --without MEMBER" : "");
 }
 
-/* Whether these nodes have the CA that the kubeconfig names.  CHOICE_DEFAULT: one of the two is not known. */
+/* Whether the nodes have the kubeconfig's CA.  CHOICE_DEFAULT if either CA is unknown. */
 static enum choice has_ca_of(const struct kube *kube, struct discovery *d, const char **found,
 			     char wanted[FINGERPRINTS_SIZE])
 {
@@ -359,7 +359,7 @@ static enum choice has_ca_of(const struct kube *kube, struct discovery *d, const
 	return certificate_fingerprints_share(*found, wanted) ? CHOICE_TRUE : CHOICE_FALSE;
 }
 
-/* Another cluster may have had the same name, or the recipe may be another cluster's. */
+/* Nodes taken from a recipe or journal may belong to a different cluster with the same name. */
 static int check_earlier_nodes(const struct options *opts, struct discovery *d, struct err *err)
 {
 	struct err ignored = ERR_INIT;
@@ -381,8 +381,8 @@ static int check_earlier_nodes(const struct options *opts, struct discovery *d, 
 }
 
 /*
- * With --nodes alone: the name that the kubeconfig has for the cluster, if it is this one by its CA.  So a cluster has the same name whether its
- * API is asked or not.
+ * With --nodes, uses the kubeconfig's cluster name if the CA matches, so that a cluster has the
+ * same name with and without --nodes.
  */
 static void find_name(const struct options *opts, struct discovery *d)
 {
@@ -426,7 +426,7 @@ int discover(const struct options *opts, const struct recipe *inventory, struct 
 	d->warnings_before_login = d->warning_count;
 	if (failed)
 		return -1;
-	/* the lists of members may name one on a node that the API did not say */
+	/* etcd may list a member that has no pod in the API: add its node and repeat. */
 	do {
 		if (look_at_nodes(d, &where, end, err))
 			return hint_if_down(opts, err);
@@ -526,6 +526,6 @@ const char *discover_missing_names(const struct discovery *d)
 
 bool discover_is_unreachable(const struct err *err)
 {
-	/* a node that refuses us answers, and its error has a hint */
+	/* A node that rejects the login is up; only such errors carry a hint. */
 	return (err->code == ERR_SSH || err->code == ERR_TIMEOUT) && !err->hint[0];
 }

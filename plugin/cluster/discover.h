@@ -19,17 +19,16 @@ enum { WARNINGS_MAX = 32 };
 
 /* What one node and its member said. */
 struct found_node {
-	bool reached;         /* the SSH login worked */
-	bool has_api;         /* its kube-apiserver manifest was found and has_etcd, into `api` */
-	bool read;            /* its etcd manifest was found and read */
-	bool unfinished_run;  /* a run has moved one of the two manifests away, and has not ended */
-	struct apiserver api; /* from the manifest */
-	struct err read_error;      /* why the manifests were not read; kept for a dry run only */
-	uint64_t cluster_id;        /* as the member says; 0: not known */
-	const char *ca_fingerprint; /* SHA-256 of its etcd CA, hex; NULL: not known */
-	const char
-		*ca_differs_from; /* the node whose etcd CA differs from this one's; NULL: none */
-	/* when its first certificate expires; 0: not known; only read if nodes may fail */
+	bool reached;                /* the SSH login worked */
+	bool has_api;                /* its kube-apiserver manifest was read into `api` */
+	bool read;                   /* its etcd manifest was found and read */
+	bool unfinished_run;         /* an unfinished run has moved one of the manifests away */
+	struct apiserver api;        /* from the manifest */
+	struct err read_error;       /* why the manifests were not read; kept for a dry run only */
+	uint64_t cluster_id;         /* as the member says; 0: not known */
+	const char *ca_fingerprint;  /* SHA-256 of its etcd CA, hex; NULL: not known */
+	const char *ca_differs_from; /* the node with a different etcd CA, or NULL */
+	/* earliest certificate expiry, or 0 if unknown; only read with allow_failed_nodes */
 	uint64_t certificate_end;
 
 	bool answers;               /* its member answered a Status request */
@@ -38,37 +37,36 @@ struct found_node {
 	char reported_problem[128]; /* the problem that the answer reports; "": none */
 	char why_no_answer[256];    /* why there is no answer; "": there is one */
 	bool refused_by_auth;       /* no answer because etcd's auth does not allow the request */
-	bool not_asked;             /* no answer because we could not ask: it may be well */
+	bool not_asked;             /* we could not query the member, so it may be healthy */
 
-	bool sent_member_list; /* its member sent the list of members */
-	const char *
-		listed_voters; /* who votes by that list, see cluster_has_quorum(); NULL: no list */
+	bool sent_member_list;     /* its member sent the list of members */
+	const char *listed_voters; /* for cluster_has_quorum(); NULL: no list */
 };
 
 struct discovery {
-	/* Set by the caller: which nodes may fail.  Without the first three, none. */
-	bool allow_failed_nodes;      /* any, if at least one can be read */
-	bool allow_unreachable_nodes; /* those that cannot be reached, if at least one can be read */
-	bool allow_all_failures; /* all, for a dry run; nor is another CA or a missing member an error */
-	bool use_earlier_nodes; /* look where the nodes were earlier if the API does not answer: see earlier_nodes.h */
-	bool named_nodes_only; /* members on other nodes than those of --nodes do not count */
-	bool direct;           /* see struct node */
+	/* Set by the caller.  By default, no node may fail. */
+	bool allow_failed_nodes;      /* any node, if at least one can be read */
+	bool allow_unreachable_nodes; /* unreachable nodes, if at least one can be read */
+	bool allow_all_failures;      /* dry run: also allows a wrong CA or missing member */
+	bool use_earlier_nodes;       /* if the API is down, see earlier_nodes.h */
+	bool named_nodes_only;        /* ignore members on nodes outside --nodes */
+	bool direct;                  /* see struct node */
 
-	bool no_ssh; /* see discover_parts.h: only a node whose manifest is on this machine is `read` */
+	bool no_ssh; /* see discover_is_direct(): only the local node can be `read` */
 
 	struct arena *arena;
 	struct ssh_settings ssh;
 	bool api_answered;  /* the Kubernetes API named the nodes */
-	bool earlier_nodes; /* neither the API nor --nodes named them: they are from earlier */
+	bool earlier_nodes; /* the nodes come from a recipe or a journal */
 
-	/* By one index.  If a node was not read, its member may have only node and address. */
+	/* Parallel arrays.  The member of an unread node may have only node and address. */
 	struct cluster cluster;
 	struct found_node found[CLUSTER_MEMBERS_MAX];
 	struct node nodes[CLUSTER_MEMBERS_MAX];
 	struct arena *arenas[CLUSTER_MEMBERS_MAX]; /* each used by one thread only */
 	size_t node_count; /* with those that discover_keep_nodes() dropped */
 	struct fleet *fleet;
-	/* The API as users reach it, by the kubeconfig; NULL: not looked for, or not known. */
+	/* The API at the kubeconfig's address; NULL if unknown or not needed. */
 	struct kube *front;
 
 	/* Started members, from the lists that members sent, each once: name, URLs, id, learner. */
@@ -77,24 +75,26 @@ struct discovery {
 	/* Members in these lists that are on none of the nodes, each once: name and peer URLs. */
 	struct member missing[CLUSTER_MEMBERS_MAX];
 	size_t missing_count;
-	/* A member that another one does not list, as a sentence; NULL: there is none. */
+	/* A message about a member that is missing from another member's list, or NULL. */
 	const char *unlisted_member;
-	/* A node whose etcd CA is not the one of the others; NULL: there is none. */
+	/* A node whose etcd CA differs from the others', or NULL. */
 	const char *node_with_other_ca;
 	/* Members that --without names, where the API or the recipe has them. */
 	struct cluster left_out;
 
 	const char *warnings[WARNINGS_MAX];
 	size_t warning_count;
-	size_t warnings_before_login; /* the first ones, which are not about what nodes said */
+	size_t warnings_before_login; /* these survive another pass over the nodes */
 };
 
 /*
- * Finds the nodes, logs in to each, reads its manifests, and asks each member for its status (no
- * answer is no error).  `inventory` (may be NULL) says where to look if the Kubernetes API does not
- * answer; the CA on these nodes must be the kubeconfig's (UNSAFE).  If etcd is external, cluster.external is set and cluster.count is 0.  docs/discover.md
- * lists the warnings.  -1: *err is of the last node that failed; the errors of the others have been
- * printed.  Call discovery_release() in any case: it closes the SSH sessions.
+ * Finds the nodes, logs in to each, reads its manifests, and queries each member's status.  A
+ * member that does not answer is not an error.  If the Kubernetes API is down, the nodes come from
+ * `inventory` (may be NULL) and must have the kubeconfig's CA (else UNSAFE).  If etcd is external,
+ * cluster.external is set and cluster.count is 0.  docs/discover.md lists the warnings.
+ *
+ * -1: *err is the error of the last failed node; the others have been printed.  Always call
+ * discovery_release(), which closes the SSH sessions.
  */
 int discover(const struct options *opts, const struct recipe *inventory, struct discovery *out,
 	     struct err *err);
@@ -108,17 +108,18 @@ void discovery_release(struct discovery *discovery);
 /* Drops the nodes whose keep[] is false, and closes their sessions.  At least one must stay. */
 void discover_keep_nodes(struct discovery *discovery, const bool keep[]);
 
-/* Adds a warning, unless the same text is there. */
+/* Records a warning, ignoring duplicates. */
 void discover_warn(struct discovery *d, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-/* Prints them to stderr. */
+/* Prints the recorded warnings to stderr. */
 void discover_print_warnings(const struct discovery *d);
 
 /* The highest revision of the members that answered; 0: none did. */
 uint64_t discover_newest_revision(const struct discovery *d);
 
 /*
- * Call when the members that answer have less than the snapshot, whose recipe has the members of `then`.  The control plane that kubeadm made first
- * begins a new cluster, of itself alone, when its data is gone.  Where that is seen, its list of members does not count any more.
+ * When kubeadm's first control-plane node loses its data, its etcd starts a new one-member cluster.
+ * Detects this by comparing with `then`, the members in the snapshot's recipe, and discards the
+ * live member lists.  Call it when the live revision is behind the snapshot's.
  */
 void discover_distrust_lists(struct discovery *d, struct cluster *then);
 

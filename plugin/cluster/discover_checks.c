@@ -85,7 +85,7 @@ static void note_not_listed(struct discovery *d, const struct member *m, const c
 	discover_warn(d, "%s", text);
 }
 
-/* A node whose manifest was not read may have any member: nothing can be said of either. */
+/* A node whose manifest was not read could host any member, so it matches all of them. */
 void discover_compare_list(struct discovery *d, const struct etcd_members *list, const char *node)
 {
 	const struct member *here = d->cluster.members;

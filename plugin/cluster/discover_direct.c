@@ -32,7 +32,7 @@ static int read_manifest(struct arena *arena, const char *name, const struct tre
 	return *pod ? 0 : err_in(err, "%s", path);
 }
 
-/* This machine's member; what flags say comes first.  Without a manifest it has no name. */
+/* Reads the local member; flags override its manifest.  Without a manifest, its name is NULL. */
 static int read_own_member(const struct options *opts, struct arena *arena, struct member *own,
 			   struct err *err)
 {
@@ -65,14 +65,14 @@ static int ask_for_members(struct member *own, const char *url, struct etcd_memb
 	return client && !etcd_members(client, deadline, list, err) ? 0 : err_in(err, "%s", url);
 }
 
-/* One certificate of the cluster is good for all members. */
+/* All members accept the local member's client certificate. */
 static void add_member(struct arena *arena, const struct member *own,
 		       const struct etcd_member *listed, struct cluster *where)
 {
 	struct member *m = &where->members[where->count];
 	scoped(mem) char *host = url_host(listed->peer_urls);
 
-	if (!listed->name[0] || !listed->client_urls[0]) /* it was added, and has not started */
+	if (!listed->name[0] || !listed->client_urls[0]) /* added, but not started yet */
 		return;
 	if (text_same(own->name, listed->name))
 		*m = *own;
@@ -80,7 +80,7 @@ static void add_member(struct arena *arena, const struct member *own,
 		*m = (struct member){ .ca_file = own->ca_file,
 				      .cert_file = own->cert_file,
 				      .key_file = own->key_file };
-	m->name = m->node = arena_strdup(arena, listed->name); /* kubeadm calls both the same */
+	m->name = m->node = arena_strdup(arena, listed->name); /* the same under kubeadm */
 	m->address = arena_strdup(arena, host);
 	m->peer_url = arena_strdup(arena, listed->peer_urls);
 	m->client_url = first_url(arena, listed->client_urls);

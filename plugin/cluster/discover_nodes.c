@@ -113,7 +113,7 @@ static int find_apiserver_pods(const struct options *opts, struct arena *strings
 	return where->count ? 0 : -1;
 }
 
-/* Members that --without names: nobody logs in to their nodes. */
+/* Moves the --without members to d->left_out, so that we never log in to their nodes. */
 static int leave_out_members(const struct options *opts, struct discovery *d, struct cluster *where,
 			     struct err *err)
 {
@@ -143,7 +143,7 @@ static int use_inventory(const struct options *opts, const struct cluster *inven
 
 	for (size_t i = 0; i < where->count; i++) {
 		const struct member *m = &where->members[i];
-		/* if its node was down then: kubeadm gives a member the node's name and address */
+		/* No address if the node was down at the save: derive it as kubeadm does. */
 		scoped(mem) char *host = m->address ? NULL : url_host(m->peer_url);
 		where->members[i] = (struct member){
 			.node = arena_strdup(d->arena, m->node ? m->node : m->name),
@@ -164,7 +164,7 @@ static void set_cluster_name(const struct options *opts, struct discovery *d)
 		discover_warn(d, "cannot read the cluster name from the kubeconfig: %s", err.text);
 }
 
-/* Where the nodes are from, in words; NULL: nothing says where they were. */
+/* Fills `out` with previously known nodes.  Returns a description of the source, or NULL. */
 static const char *find_earlier(const struct options *opts, const struct recipe *inventory,
 				struct discovery *d, struct cluster *out)
 {

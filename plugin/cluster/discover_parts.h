@@ -1,5 +1,5 @@
 /*
- * discover_parts: what discover.c is made of; only for itself.
+ * discover_parts: internal interface between the discover*.c files.
  */
 #pragma once
 
@@ -8,11 +8,10 @@
 /* --- discover_nodes.c: on which nodes to look for members of etcd. */
 
 /*
- * Fills `where` with the name and address of each node, from the first source that there is:
- * --nodes, the etcd pods in the Kubernetes API (with all that a pod says of its member), the API
- * server pods, the recipe `inventory` (may be NULL), earlier_nodes.h.  Members of --without are left out, unless
- * --nodes names them.  Sets the cluster's name if a kubeconfig has it.  Strings live in d->arena.
- * -1: USAGE, KUBE, CONFIG, TIMEOUT.
+ * Fills `where` with each node's name and address from the first available source: --nodes, the
+ * etcd pods (with their member settings), `inventory` (may be NULL), earlier_nodes.h, the API
+ * server pods.  Omits the --without members.  Sets the cluster's name if a kubeconfig has it.
+ * Strings live in d->arena.  -1: USAGE, KUBE, CONFIG, TIMEOUT.
  */
 int discover_nodes(const struct options *opts, const struct recipe *inventory, struct discovery *d,
 		   struct cluster *where, struct err *err);
@@ -30,26 +29,24 @@ int discover_parse_nodes(const char *text, struct arena *arena, struct cluster *
 			 struct err *err);
 
 /*
- * --- discover_direct.c: finds the members without SSH and without the Kubernetes API, by etcd's own list of them.  How to ask etcd is
- * in its manifest, if this machine is a control-plane node, or in flags..
+ * --- discover_direct.c: gets the members from etcd itself, without SSH or the Kubernetes API.
+ * Connection settings come from the local etcd manifest or from flags.
  */
 
-/* Whether --direct can do without SSH: --endpoints is given, or etcd's manifest is on this machine and --nodes is not given. */
+/* Whether --direct needs no SSH: there are --endpoints, or a local manifest and no --nodes. */
 bool discover_is_direct(const struct options *opts);
 
 /*
- * Fills `where` with the members that etcd lists, and how to ask each.  The first member or endpoint that answers is
- * enough.  -1: CONFIG (manifest, flags), ETCD (none answers).
+ * Fills `where` with the members that etcd lists, and how to ask each.  The first member or
+ * endpoint that answers is enough.  -1: CONFIG (manifest, flags), ETCD (none answers).
  */
 int discover_direct(const struct options *opts, struct discovery *d, struct cluster *where,
 		    struct err *err);
 
-/* Takes the members of `where` as they are, and reads the API server's manifest if it is on this machine. */
+/* Copies the members from `where`, and reads the local API server manifest if there is one. */
 int discover_direct_read(struct discovery *d, const struct cluster *where, struct err *err);
 
-/*
- * --- discover_checks.c: compares what nodes, pods and lists of members say, and warns where they disagree..
- */
+/* --- discover_checks.c: warns where manifests, pods and member lists disagree. */
 
 /* Whether the caller of discover() allows the nodes with an error in errs[] to fail. */
 bool discover_goes_on(const struct discovery *d, const struct err errs[]);
@@ -58,7 +55,7 @@ bool discover_goes_on(const struct discovery *d, const struct err errs[]);
 void discover_compare_pod(struct discovery *d, const struct member *manifest,
 			  const struct member *pod);
 
-/* Notes the members in a list, sent by the one on `node`; warns where it does not fit the nodes. */
+/* Records the member list sent by `node`, and warns where it does not match the nodes. */
 void discover_compare_list(struct discovery *d, const struct etcd_members *list, const char *node);
 
 /* Notes each node whose etcd CA is not that of the first one, and warns. */
@@ -67,5 +64,5 @@ void discover_compare_ca(struct discovery *d);
 /* Warns of an even number of members. */
 void discover_compare_count(struct discovery *d);
 
-/* Peer URLs of all that vote, started or not, as cluster_has_quorum() takes them; NULL: nobody. */
+/* Returns the peer URLs of all voters, started or not, for cluster_has_quorum(); NULL if none. */
 const char *discover_voters(struct arena *arena, const struct etcd_members *list);

@@ -22,7 +22,7 @@ static void copy_members(struct arena *arena, const struct cluster *from, struct
 	}
 }
 
-/* By the CA, if both have it; else by the name. */
+/* Compares the CAs if both are known, otherwise the cluster names. */
 static bool is_of_cluster(const struct recipe *recipe, const struct kubeconfig *config)
 {
 	const char *ca = recipe->fingerprints[RECIPE_CLUSTER_CA];
@@ -75,7 +75,7 @@ void earlier_nodes_of_run(const struct tree *header, struct cluster *out)
 }
 
 struct last_run {
-	const char *cluster; /* whose run */
+	const char *cluster; /* the cluster to look for */
 	const char *run;
 	struct cluster members;
 };
@@ -88,7 +88,7 @@ static int note_run(void *arg, const struct journal_story *story, const struct e
 	if (bad || !text_same(story->cluster, last->cluster))
 		return 0;
 	earlier_nodes_of_run(story->header, &members);
-	if (members.count) { /* they come in the order of their time */
+	if (members.count) { /* journals are visited oldest first */
 		last->members = members;
 		last->run = story->run;
 	}

@@ -1,5 +1,5 @@
 /*
- * earlier_nodes: where the nodes of a cluster were at an earlier save or run, for when its API does not answer.
+ * earlier_nodes: finds a cluster's nodes from an earlier save or run, for when its API is down.
  */
 #pragma once
 
@@ -9,12 +9,16 @@
 #include "plugin/cluster/kubeconfig.h"
 
 /*
- * From the newest recipe of the kubeconfig's cluster in the store of --to or --from, else in the folder of FILE or this one;
- * without one from the last run that this machine has a journal of.  Fills the members' names and addresses, in `arena`.  Returns
- * where they are from, in words; NULL: nothing is known.  Names of clusters are a weak sign: compare the CA on the nodes.
+ * Fills `out` with member names and addresses (in `arena`) from the newest recipe of the
+ * kubeconfig's cluster.  Searches --to, --from, FILE's directory and the current directory, then
+ * falls back to the last local journal.  Returns a description of the source, or NULL.  Cluster
+ * names are not unique, so the caller must check the CA on the nodes.
  */
 const char *earlier_nodes_find(const struct options *opts, const struct kubeconfig *config,
 			       struct arena *arena, struct cluster *out);
 
-/* The members in the header of a run's journal: name, node and address, which live as long as it.  count 0: it has none. */
+/*
+ * Fills `out` with the name, node and address of each member in a journal header.  The strings
+ * belong to `header`.  count is 0 if the list is missing or incomplete.
+ */
 void earlier_nodes_of_run(const struct tree *header, struct cluster *out);

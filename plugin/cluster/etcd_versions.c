@@ -5,11 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* As version_number() has them. */
+/* Encoded as by version_number(). */
 enum {
 	OLDEST_SUPPORTED = 3005,
-	FIRST_WITH_STORAGE_VERSION =
-		3006, /* writes it into the database, and refuses a newer one */
+	FIRST_WITH_STORAGE_VERSION = 3006, /* and rejects a database with a newer one */
 };
 
 /* "3.6.1" as 3006; 0: not a version. */
@@ -84,9 +83,7 @@ int etcd_versions_check_storage(struct discovery *d, const char *version, struct
 				len, version, len, version, (int)text_minor_len(m->version),
 				m->version);
 		}
-		/*
-		 * an older etcd ignores the storage version, but leaves it for a later 3.6 to read
-		 */
+		/* etcd 3.5 ignores the storage version, but keeps it, and 3.6 would reject it. */
 		if (needed > FIRST_WITH_STORAGE_VERSION)
 			discover_warn(
 				d,

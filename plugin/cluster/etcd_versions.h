@@ -5,7 +5,7 @@
 
 #include "plugin/cluster/discover.h"
 
-/* -1 (UNSAFE): a member runs an etcd before 3.5; if it is down, by its image's tag. */
+/* -1 (UNSAFE): a member runs etcd before 3.5.  For a stopped member, the image tag decides. */
 int etcd_versions_check_supported(const struct discovery *d, struct err *err);
 
 /*
@@ -26,7 +26,7 @@ char *etcd_versions_warning(struct arena *arena, const char *then, const char *h
 int etcd_versions_check_storage(struct discovery *d, const char *version, struct err *err);
 
 /*
- * Whether a member may be defragmented while it serves: if etcd 3.5.0 to 3.5.5 ends meanwhile, it applies
- * some writes twice, and its data differs from the others' (etcd CHANGELOG-3.5, 3.5.6).  -1: UNSAFE.
+ * Checks that online defragmentation is safe.  If etcd 3.5.0 to 3.5.5 crashes during it, the member
+ * applies some writes twice and diverges (etcd CHANGELOG-3.5, 3.5.6).  -1: UNSAFE.
  */
 int etcd_versions_check_defrag(const char *version, struct err *err);

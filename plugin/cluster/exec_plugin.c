@@ -13,7 +13,7 @@ enum { LOGIN_MS = 10 * 60 * 1000, ANSWER_MAX = 1024 * 1024 };
 
 #define API "client.authentication.k8s.io/"
 
-/* What the program may want to know of the cluster. */
+/* Builds spec.cluster of the ExecCredential, for provideClusterInfo. */
 static struct tree *describe_cluster(struct arena *arena, const struct kubeconfig *c)
 {
 	scoped(buf) struct buf ca = BUF_INIT(2 * ANSWER_MAX);
@@ -110,7 +110,7 @@ static int run_program(const char *const argv[], const char *const *env, bool in
 
 	if (proc_run(&request, &out, NULL, &status, err))
 		return -1;
-	if (status) /* it has said why */
+	if (status) /* the plugin has printed its own error */
 		return err_set(err, ERR_CONFIG, "exit status %d", status);
 	return read_answer(buf_str(&out), out.len, c, err);
 }
@@ -142,7 +142,7 @@ int exec_plugin_login(struct kubeconfig *c, int cancel_fd, struct err *err)
 			       "user \"%s\": exec needs a command, and the apiVersion " API
 			       "v1 or v1beta1",
 			       c->user);
-	/* with a slash but not at its begin: it starts at the kubeconfig */
+	/* A relative path is resolved against the kubeconfig's directory. */
 	scoped(mem) char *whole = strchr(command, '/') && *command != '/'
 					  ? mem_printf("%s%s", c->exec_folder, command)
 					  : mem_strdup(command);

@@ -8,7 +8,7 @@
 #include "plugin/cluster/kubeconfig.h"
 
 /*
- * Runs config->exec and fills in token, cert and key.  The program may ask the user on the terminal,
- * and takes the time that he needs.  -1: CONFIG, CANCELLED.
+ * Runs config->exec and fills in token, cert and key.  The plugin may prompt on the terminal, so it
+ * gets ten minutes.  -1: CONFIG, CANCELLED.
  */
 int exec_plugin_login(struct kubeconfig *config, int cancel_fd, struct err *err);

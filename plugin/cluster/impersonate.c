@@ -18,7 +18,7 @@ static void add_header(struct headers *headers, const char *name, const char *va
 			arena_printf(headers->arena, "Impersonate-%s: %s", name, value);
 }
 
-/* The key is part of a header's name: what may not stand there is escaped. */
+/* The key becomes part of a header name, so invalid characters are percent-encoded. */
 static void add_extra(struct headers *headers, const struct tree *key)
 {
 	scoped(buf) struct buf name = BUF_INIT(SIZE_MAX);
@@ -38,7 +38,7 @@ static bool is_kind(const struct tree *value, enum tree_kind kind)
 	return !value || value->kind == TREE_NULL || value->kind == kind;
 }
 
-/* If we did not understand whom to act as, we would act as the user, who may do more. */
+/* Ignoring a malformed setting would leave us with the user's own, possibly wider, rights. */
 static int check_kinds(const struct tree *user, const struct tree *groups, const struct tree *extra,
 		       struct err *err)
 {

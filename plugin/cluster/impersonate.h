@@ -9,8 +9,8 @@
 #include "plugin/cli/options.h"
 
 /*
- * "Impersonate-User: admin" and so on, in the arena; ends with NULL.  `user` is the user's map in
- * the kubeconfig, or NULL; a flag beats it.  -1: CONFIG.
+ * Sets *out to a NULL-terminated list such as "Impersonate-User: admin", in the arena.  `user` is
+ * the kubeconfig's user entry, or NULL; flags override it.  -1: CONFIG.
  */
 int impersonate_headers(struct arena *arena, const struct tree *user, const struct options *opts,
 			const char *const **out, struct err *err);

@@ -87,13 +87,13 @@ static int explain_connection(struct kube *kube, struct err *err)
 	return err_set(err, err->code, "Unable to connect to the server: %s", text);
 }
 
-/* In the arena, but for what is secret: that is in `login`. */
+/* The headers live in the arena, except for Authorization: `login` holds it and gets wiped. */
 static const char *const *make_headers(struct arena *arena, const struct kubeconfig *c,
 				       bool as_self, const char *type, struct buf *login)
 {
 	size_t count = 0;
 
-	/* neither must ever leave without TLS */
+	/* Never send credentials without TLS. */
 	if (c->tls && (c->token.len || c->password.len))
 		buf_addf(login, "Authorization: %s %s", c->token.len ? "Bearer" : "Basic",
 			 buf_str(c->token.len ? &c->token : &c->password));
@@ -108,7 +108,7 @@ static const char *const *make_headers(struct arena *arena, const struct kubecon
 	return list;
 }
 
-/* The time that the user needs to log in is not the server's. */
+/* Extends the deadline by the time that the user spends logging in. */
 static int log_in(struct kube *kube, uint64_t *deadline, struct err *err)
 {
 	uint64_t start = now_ms();
@@ -122,7 +122,7 @@ static int log_in(struct kube *kube, uint64_t *deadline, struct err *err)
 	return 0;
 }
 
-/* as_self: as the user, not as the one that he acts as */
+/* as_self turns impersonation off. */
 static int send_request(struct kube *kube, const char *path, const struct kube_body *body,
 			bool as_self, uint64_t deadline, struct http_answer *answer,
 			struct err *err)
@@ -155,8 +155,8 @@ static int send_request(struct kube *kube, const char *path, const struct kube_b
 }
 
 /*
- * "Forbidden" may mean that the API server has no roles yet: it has just started, or has no etcd.
- * Then the user may not even see /version, which is for everybody.
+ * Retries a 403 while the API server has no RBAC roles, because it has just started or has no etcd.
+ * That state is recognised by a 403 for /version, which is normally public.
  */
 static int send_get_with_roles(struct kube *kube, const char *path, uint64_t deadline,
 			       struct http_answer *answer, struct err *err)

@@ -80,8 +80,8 @@ static int add_files(struct files *files, const char *path, struct err *err)
 }
 
 /*
- * In a pod its service account, as the only file: no other may have a say in where its token goes.
- * The name "kubernetes" is also that of a cluster which is found by --nodes.
+ * In a pod, uses the service account.  It replaces all other files, so that none can redirect its
+ * token.  The cluster name "kubernetes" matches the default for --nodes.
  */
 static int add_pod(struct files *files, struct err *err)
 {
@@ -139,7 +139,7 @@ static const struct tree *find_entry(const struct files *files, const char *list
 	return found;
 }
 
-/* A key that is null or "" is one that is not there. */
+/* Treats null and "" like a missing key. */
 static const char *find_text(const struct tree *map, const char *key)
 {
 	const char *text = tree_string(map, key);
@@ -231,7 +231,7 @@ static int read_context(struct files *files, const struct options *opts, struct 
 	return 0;
 }
 
-/* Without a scheme it is http, as for kubectl; but then kubectl takes no path. */
+/* As in kubectl, a server without a scheme means http and must not have a path. */
 static int read_server(const struct tree *map, struct kubeconfig *c, struct err *err)
 {
 	const char *server = find_text(map, "server"),
@@ -267,7 +267,7 @@ static int read_cluster(const struct files *files, struct kubeconfig *c, struct 
 		if (text_same(tree_string(at, "name"), "client.authentication.k8s.io/exec"))
 			c->exec_config = tree_get(at, "extension");
 	c->proxy_url = arena_strdup(c->arena, find_text(map, "proxy-url"));
-	/* all of YAML's words for it; templates like to write True */
+	/* YAML has several spellings, and templates often write True. */
 	c->skip_verify = skip && (strcasecmp(skip, "true") == 0 || strcasecmp(skip, "yes") == 0 ||
 				  strcasecmp(skip, "on") == 0);
 	if (read_secret(files, file, map, "certificate-authority-data", "certificate-authority",
@@ -281,7 +281,7 @@ static int read_cluster(const struct files *files, struct kubeconfig *c, struct 
 	return err_hint(err, "remove insecure-skip-tls-verify from the kubeconfig");
 }
 
-/* The file counts, because somebody renews it; the token is for when it cannot be read. */
+/* tokenFile wins because it gets rotated.  The inline token is the fallback. */
 static int read_token(const struct files *files, size_t file, const struct tree *map,
 		      struct kubeconfig *c, struct err *err)
 {
@@ -319,7 +319,8 @@ static int read_password(const struct tree *map, struct kubeconfig *c, struct er
 }
 
 /*
- * Of these kubectl still has "oidc", and keeps its token in the kubeconfig.  For the others it names the program that took over.
+ * kubectl only still supports "oidc", whose token it stores in the kubeconfig.  For the other
+ * providers, the hint names the replacement.
  */
 static int read_auth_provider(const struct tree *provider, struct kubeconfig *c, struct err *err)
 {
@@ -351,7 +352,7 @@ static int read_user(const struct files *files, const struct options *opts, stru
 		     struct err *err)
 {
 	size_t file = 0;
-	/* without TLS nothing of it is sent, so kubectl proxy needs none */
+	/* Credentials are never sent without TLS, so `kubectl proxy` needs no user entry. */
 	const struct tree *map =
 		find_entry(files, "users", "user", c->user, c->tls && *c->user, &file, err);
 

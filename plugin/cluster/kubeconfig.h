@@ -21,8 +21,9 @@ struct kubeconfig {
 	bool skip_verify;
 	bool oidc; /* the token is one that kubectl renews */
 	/*
-	 * The credential plugin, see exec_plugin.h; NULL: none is needed.  In `files`, as is what
-	 * the cluster has for it (may be NULL), and the folder of its file, with a slash or "".
+	 * The credential plugin (see exec_plugin.h) and the cluster's extension for it.  Both live
+	 * in `files` and may be NULL.  exec_folder is the directory of the user's kubeconfig file,
+	 * with a trailing slash, or "".
 	 */
 	const struct tree *exec, *exec_config;
 	const char *exec_folder;

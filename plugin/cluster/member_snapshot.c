@@ -9,9 +9,9 @@
 enum { ASK_MS = 10 * 1000, STALL_MS = 60 * 1000, PART_MAX = 8 << 20 };
 
 /*
- * The member was well when the cluster was discovered; is it still?  *least_revision is what the
- * snapshot must have at least: the revision of a linearizable read, which fails without a quorum.
- * Of a degraded member it is its own revision.
+ * Checks the member again, since its health may have changed after discovery.  Sets
+ * *least_revision, the minimum for the snapshot, from a linearizable read (which needs a quorum)
+ * or, failing that, from the degraded member's own status.
  */
 static int check_member(struct member_snapshot *job, struct etcd_client *client,
 			uint64_t *least_revision, struct err *err)
@@ -76,7 +76,9 @@ static int read_part(struct node *node, const char *path, uint64_t at, uint64_t 
 			deadline_sooner(deadline, STALL_MS), out, err);
 }
 
-/* The transaction that the first part of a database shows; *size: its bytes.  0: it is no database. */
+/*
+ * Returns the transaction ID in the meta pages (0 if invalid), and the database's bytes in *size.
+ */
 static uint64_t transaction(const struct buf *part, uint64_t *size)
 {
 	struct bolt_meta metas[2];
@@ -88,8 +90,8 @@ static uint64_t transaction(const struct buf *part, uint64_t *size)
 }
 
 /*
- * The database file and its hash, as etcd would send them.  That etcd may still write: but bolt leaves the pages of a transaction
- * alone until the next one is complete.
+ * Streams the database file and its hash, as etcd would.  etcd may still be writing, but bolt keeps
+ * a transaction's pages until the next one commits: an unchanged ID proves a consistent copy.
  */
 static int stream_file(struct node *node, const struct member_snapshot *job, struct stream *to,
 		       struct snapshot_stream *sent, struct err *err)

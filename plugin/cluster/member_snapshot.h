@@ -12,7 +12,7 @@ struct member_snapshot {
 	const struct member *member;
 	struct sink *to; /* the caller ends it */
 	uint64_t deadline;
-	bool allow_degraded; /* take it also from a member that is not well */
+	bool allow_degraded; /* accept an unhealthy member */
 	bool from_file;      /* its etcd does not answer: copy the database file */
 	/* the result */
 	struct bolt_age age;
@@ -23,11 +23,10 @@ struct member_snapshot {
 };
 
 /*
- * A job for fleet_each(); `job` is a struct member_snapshot.  Checks that the member is well and
- * has a quorum, then writes its snapshot (database and hash) to job->to; or, with from_file, the same from the
- * file of an etcd that serves nobody, as after a start without a quorum.  On failure, what was
- * written there is worthless.  -1: UNSAFE (the member is not well), CORRUPT (the stream is
- * incomplete, or older than the cluster's data when it began), ETCD, TIMEOUT, CANCELLED, SSH, or
- * the error of job->to.
+ * A job for fleet_each(); `job` is a struct member_snapshot.  Checks that the member is healthy and
+ * has a quorum, then writes its snapshot (database and hash) to job->to.  With from_file, copies
+ * the database file instead.  On failure the caller must discard the output.  -1: UNSAFE (unhealthy
+ * member), CORRUPT (incomplete or stale snapshot), ETCD, TIMEOUT, CANCELLED, SSH, or the error of
+ * job->to.
  */
 int member_snapshot_stream(struct node *node, void *job, struct err *err);

@@ -52,7 +52,7 @@ static bool has_path(const struct paths *paths, const char *path)
 	return false;
 }
 
-/* Not the whole folder: kubeadm and restores also keep old data in it. */
+/* Picks entries one by one, because kubeadm and restores also keep old data in this directory. */
 static int find_in_folder(struct node *node, uint64_t deadline, struct paths *paths,
 			  struct err *err)
 {
@@ -93,7 +93,7 @@ static int find_outside_folder(struct node *node, const struct apiserver *api, u
 		       : add_path(paths, api->encryption_config, err);
 }
 
-/* Follows links: the files that they lead to are needed. */
+/* Follows links, because a restore needs their targets. */
 static int pack_files(struct node *node, const struct paths *paths, uint64_t deadline,
 		      struct buf *out, struct err *err)
 {

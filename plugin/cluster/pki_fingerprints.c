@@ -44,7 +44,7 @@ static int read_bundle(struct node *node, const char *path, uint64_t deadline,
 	return 0;
 }
 
-/* The first of a bundle. */
+/* Fingerprints only the first certificate of a bundle. */
 static int read_certificate(struct node *node, const char *path, uint64_t deadline, char out[65],
 			    struct err *err)
 {
@@ -56,7 +56,7 @@ static int read_certificate(struct node *node, const char *path, uint64_t deadli
 	return 0;
 }
 
-/* It is read here, because the node may have no program that hashes; it may be a private key. */
+/* Hashes locally, because the node may lack sha256sum.  The file may be a private key. */
 static int hash_key(struct node *node, const char *path, uint64_t deadline, char out[65],
 		    struct err *err)
 {

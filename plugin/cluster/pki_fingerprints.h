@@ -8,17 +8,17 @@
 #include "plugin/cluster/discover.h"
 
 /*
- * Of one node, by RECIPE_CLUSTER_CA and so on: SHA-256, hex; "": not known; "none": the API server
- * uses no such file.
+ * One node's SHA-256 fingerprints in hex, indexed by RECIPE_CLUSTER_CA etc.  "" means unknown;
+ * "none" means that the API server uses no such file.
  */
 struct pki_fingerprints {
 	char prints[RECIPE_FINGERPRINTS][65];
 };
 
 /*
- * Reads those of one node, on its worker.  Keys do not leave the node: it computes their hashes
- * itself.  What cannot be read stays unknown, and -v 1 says why, because no save or restore should
- * fail for it.  -1: CANCELLED.
+ * Reads one node's fingerprints, on its worker.  The encryption configuration is hashed on the
+ * node, the other files in our memory.  An unreadable file must not fail a save or restore, so it
+ * is only logged (-v 1).  -1: CANCELLED.
  */
 int pki_fingerprints_read(struct node *node, const struct found_node *found, uint64_t deadline,
 			  struct pki_fingerprints *out, struct err *err);
@@ -31,14 +31,14 @@ void pki_fingerprints_common(struct discovery *d, const struct pki_fingerprints 
 			     const char *prints[RECIPE_FINGERPRINTS]);
 
 /*
- * The cluster's CA, by the first node that tells it, in d's arena; a bundle has several, see
- * certificate_fingerprints().  NULL: no node tells.
+ * Returns the cluster CA's fingerprints (see certificate_fingerprints()) from the first node where
+ * it is readable, in d's arena, or NULL.
  */
 const char *pki_fingerprints_cluster_ca(struct discovery *d);
 
-/* Reads those of all nodes, and adds a warning to d for each that is not as in the recipe. */
+/* Reads all nodes' fingerprints, and adds a warning to d for each that differs from the recipe. */
 void pki_fingerprints_compare(struct discovery *d, const struct recipe *then);
 
-/* The same, without reading. */
+/* Like pki_fingerprints_compare(), for fingerprints that were already read. */
 void pki_fingerprints_judge(struct discovery *d, const struct pki_fingerprints of_nodes[],
 			    const struct recipe *then);

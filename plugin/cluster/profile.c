@@ -18,7 +18,7 @@ static const char *config_path(struct arena *arena)
 				      home ? home : "");
 }
 
-/* NULL: the kubeconfig does not say. */
+/* Returns NULL if there is no --context and no usable kubeconfig. */
 static const char *used_context(const struct options *opts, struct arena *arena)
 {
 	scoped(kubeconfig) struct kubeconfig config = { .arena = NULL };

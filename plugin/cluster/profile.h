@@ -13,7 +13,7 @@
 struct arena;
 
 /*
- * Sets what neither a flag nor the environment did, by the profile of the context that is used.  Without a file, or a profile for it, nothing
- * happens.  Texts are in the arena.  -1: CONFIG, FILE, USAGE.
+ * Fills the options that neither a flag nor the environment set from the current context's profile,
+ * if there is one.  Strings live in the arena.  -1: CONFIG, FILE, USAGE.
  */
 int profile_apply(struct options *opts, struct arena *arena, struct err *err);

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The size of an address; 0: it is none. */
+/* Returns the address length in bytes, or 0 if `text` is not an IP address. */
 static size_t parse_address(const char *text, unsigned char out[16])
 {
 	return inet_pton(AF_INET, text, out) == 1    ? 4
@@ -32,7 +32,7 @@ static bool is_in_net(const char *host, const char *net)
 	return true;
 }
 
-/* "corp" and "*.corp" fit a.corp; ".corp" does not fit corp itself. */
+/* "corp" and "*.corp" match a.corp; ".corp" does not match corp itself. */
 static bool is_in_domain(const char *host, const char *domain)
 {
 	if (strncmp(domain, "*.", 2) == 0)

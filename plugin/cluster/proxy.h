@@ -1,6 +1,6 @@
 /*
- * proxy: by which proxy the API server is reached, by kubectl's rules.  curl's own differ: it asks
- * the environment in another order, and even for a server on this machine.
+ * proxy: chooses the proxy for the API server as kubectl does.  curl would read the environment in
+ * a different order, and would use a proxy even for localhost.
  */
 #pragma once
 

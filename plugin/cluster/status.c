@@ -11,7 +11,7 @@ enum { DAY = 24 * 3600 };
 
 static const uint64_t ETCD_DEFAULT_QUOTA = 2ull << 30;
 
-/* Once for each text: every member reports the alarms of all. */
+/* Ignores duplicates, because every member reports the alarms of the whole cluster. */
 __attribute__((format(printf, 2, 3))) static void alarm_add(struct status *s, const char *fmt, ...)
 {
 	char text[1024];
@@ -131,7 +131,7 @@ static void judge_errors(struct status *s, size_t i)
 		uint64_t member_id;
 		if (parse_alarm(at, len, &member_id, kind)) {
 			judge_alarm(s, member_id, kind);
-		} else if (status->leader) { /* without a leader this only says so again */
+		} else if (status->leader) { /* otherwise the error just repeats "no leader" */
 			health_add(&s->members[i], "trouble");
 			alarm_add(s, "%s reports: %.*s", s->found->nodes[i].name, (int)len, at);
 		}
@@ -153,7 +153,7 @@ static void judge_cluster(struct status *s)
 			alarm_add(s, "%s and %s belong to different etcd clusters",
 				  d->nodes[first].name, d->nodes[i].name);
 	}
-	/* a node that is gone is still known by its address, and another one has that now */
+	/* This happens when a node has taken over the address of a removed node. */
 	for (size_t i = 0; i < d->cluster.count; i++)
 		for (size_t k = 0; d->found[i].answers && k < i; k++)
 			if (d->found[k].answers &&

@@ -1,6 +1,6 @@
 /*
- * status: judges what discover() and the snapshots in a store say: how each member is, which
- * snapshot is the newest, and what is an alarm.  It only computes; nothing is asked here.
+ * status: derives member health, the newest snapshot and the alarms from the results of discover()
+ * and a store's catalog.  It does no I/O.
  */
 #pragma once
 
@@ -12,11 +12,10 @@ enum { STATUS_ALARMS_MAX = 64, STATUS_ADVICE_MAX = 32, CERTIFICATE_DAYS = 7 };
 
 struct member_status {
 	const char *role; /* "leader", "follower", "learner"; "": it does not answer */
-	char health
-		[64]; /* "ok", "down", "unknown", "refused", "no-leader", "NOSPACE,CORRUPT", "trouble" */
-	uint64_t quota; /* bytes: what it says, or its manifest, or etcd's default; 0: not known */
-	bool lag_known; /* the leader answers, too */
-	uint64_t lag;   /* raft entries that the leader has applied and it has not */
+	char health[64];  /* "ok", "down", "NOSPACE,CORRUPT" etc., see docs/status.md */
+	uint64_t quota;   /* bytes, from its status, manifest or etcd's default; 0: unknown */
+	bool lag_known;   /* the leader answers, too */
+	uint64_t lag;     /* raft entries that the leader has applied and it has not */
 	bool certificate_known;
 	int64_t certificate_days; /* until its first certificate expires; -1: it has expired */
 };
@@ -32,7 +31,8 @@ struct backup_status {
 	const struct catalog_entry *newer_damaged; /* newer than `newest` */
 	const struct catalog_entry *before; /* the oldest of the 30 days before `newest`; or NULL */
 	const struct catalog_entry *drilled; /* the one with the latest successful drill */
-	const struct catalog_entry *report_unreadable; /* the newest with such a drill report */
+	const struct catalog_entry
+		*report_unreadable; /* the newest with an unreadable drill report */
 };
 
 struct status {
@@ -48,7 +48,7 @@ struct status {
 	struct member_status members[CLUSTER_MEMBERS_MAX];
 	const char *alarms[STATUS_ALARMS_MAX];
 	size_t alarm_count;                    /* may be more than STATUS_ALARMS_MAX */
-	const char *advice[STATUS_ADVICE_MAX]; /* what asks for attention, but is no alarm */
+	const char *advice[STATUS_ADVICE_MAX]; /* less urgent than alarms */
 	size_t advice_count;
 };
 

@@ -1,5 +1,5 @@
 /*
- * status_advice: what asks for attention, but is no alarm yet: upgrades, quota, free space, compaction, slow disks.
+ * status_advice: problems that are not alarms yet: upgrades, quota, compaction, slow disks.
  */
 #include "plugin/cli/output.h"
 #include "plugin/cluster/member_health.h"
@@ -18,7 +18,7 @@ enum {
 	COMMIT_MS = 25,
 };
 
-/* Once for each text: members have much in common.  NULL: none. */
+/* Ignores NULL and duplicates: members often get the same advice. */
 static void add_advice(struct status *s, const char *text)
 {
 	for (size_t i = 0; text && i < s->advice_count; i++)
@@ -67,7 +67,6 @@ static void advise_space(struct status *s, size_t i)
 	}
 }
 
-/* By the snapshots in the store. */
 static void advise_growth(struct status *s)
 {
 	const struct backup_status *b = &s->backup;
@@ -85,7 +84,7 @@ static void advise_growth(struct status *s)
 				     speed, (unsigned long long)g.days_left));
 }
 
-/* All members compact at the same time, and forget when they did by a restart. */
+/* All members compact together, but a restart resets a member's compaction timestamp. */
 static void advise_compaction(struct status *s)
 {
 	uint64_t last = 0;

@@ -20,7 +20,7 @@ const char *unlisted_members(struct arena *arena, const struct etcd_members *in_
 const char *unlisted_advice(struct arena *arena, const char *members);
 
 /*
- * The next upgrade that is safe for an etcd of this version, as such a sentence; NULL: any is.
- * `serves`: this etcd answers, so what could have kept it from starting did not.
+ * Returns upgrade advice for this etcd version, or NULL if there is none.  `serves` means that the
+ * member is running, so advice about startup failures does not apply.
  */
 const char *unlisted_version_advice(struct arena *arena, const char *etcd_version, bool serves);

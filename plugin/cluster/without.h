@@ -12,7 +12,7 @@ struct arena;
 
 enum { WITHOUT_MAX = 64 };
 
-/* Whether --without has that name; not for NULL. */
+/* Whether --without lists `name`.  False for NULL. */
 bool without_has(const struct options *opts, const char *name);
 bool without_any(const struct options *opts);
 

@@ -5,15 +5,15 @@
 
 #include "plugin/cluster/kube_api.h"
 
-/* The documents of a manifest, in a list.  NULL: CONFIG. */
+/* Parses a multi-document manifest into a list, in the arena.  NULL: CONFIG. */
 const struct tree *manifest_read(struct arena *arena, const char *text, struct err *err);
 
 /*
- * Two CronJobs that keep this cluster's snapshots in one store would prune each other's.  -1: UNSAFE, another one saves to `url`;
- * KUBE.
+ * Checks that no other CronJob saves to `url`, since the two would prune each other's snapshots.
+ * -1: UNSAFE, KUBE.
  */
 int apply_check_others(struct kube *kube, const char *namespace, const char *name, const char *url,
 		       struct err *err);
 
-/* Creates or changes them one after the other, and prints each.  -1: as kube_send; earlier ones stay changed. */
+/* Applies and prints each object.  -1: as kube_send(); earlier objects stay applied. */
 int apply_objects(struct kube *kube, const struct tree *objects, struct err *err);

@@ -13,7 +13,7 @@ metadata:
   name: "@name@"
   namespace: "@namespace@"
 ---
-# The job notes here what became of it: kubectl etcd-backup status
+# The job records its outcome here, for: kubectl etcd-backup status
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -56,10 +56,10 @@ spec:
   jobTemplate:
     spec:
       activeDeadlineSeconds: 10800
-      backoffLimit: 0   # save tries again by itself, see --retry
+      backoffLimit: 0   # save retries by itself, see --retry
       podFailurePolicy:
         rules:
-        # its node is drained: begin again on another one
+        # if the node is drained, start again on another node
         - {action: Ignore, onPodConditions: [{type: DisruptionTarget}]}
       template:
         metadata:
@@ -96,7 +96,7 @@ spec:
               requests: {cpu: 100m, memory: 64Mi}
               limits: {memory: 256Mi}
             securityContext:
-              runAsUser: 0   # who may read etcd's key
+              runAsUser: 0   # only root can read etcd's key
               runAsGroup: 0
               allowPrivilegeEscalation: false
               readOnlyRootFilesystem: true

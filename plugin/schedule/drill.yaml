@@ -29,7 +29,7 @@ spec:
         spec:
           serviceAccountName: "@name@"
           restartPolicy: Never
-          affinity:   # where the cluster's data is anyway, and etcd's image
+          affinity:   # these nodes already have the cluster data and the etcd image
             nodeAffinity:
               requiredDuringSchedulingIgnoredDuringExecution:
                 nodeSelectorTerms:
@@ -73,5 +73,5 @@ spec:
             - {name: keys, mountPath: /keys, readOnly: true}
           volumes:
           - {name: etcd, image: {reference: "@etcd-image@", pullPolicy: IfNotPresent}}
-          - {name: scratch, emptyDir: {medium: Memory}}   # it has all the cluster's Secrets
+          - {name: scratch, emptyDir: {medium: Memory}}   # holds all the cluster's Secrets
           - {name: keys, secret: {secretName: "@drill-secret@", defaultMode: 288, optional: true}}   # 0440

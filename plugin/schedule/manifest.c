@@ -13,9 +13,9 @@
 
 enum { REQUEST_MS = 10 * 1000 };
 
-extern const char text_cronjob_yaml[], text_drill_yaml[]; /* by the Makefile */
+extern const char text_cronjob_yaml[], text_drill_yaml[]; /* embedded by the Makefile */
 
-/* The lists of the template, by their places in filling.values. */
+/* The template's placeholders, as indexes into filling.values. */
 enum value {
 	NAMESPACE,
 	NAME,
@@ -59,7 +59,7 @@ static void add_flag(struct filling *f, const char *name, const char *value)
 	add_flag_to(f, ARG, name, value);
 }
 
-/* Refuses what `save` would refuse every night. */
+/* Validates the arguments as `save` does, so that a mistake shows now and not every night. */
 static int add_args(struct filling *f, const struct options *given, const char *cluster,
 		    const struct cluster *members, const struct schedule *s, struct err *err)
 {
@@ -100,7 +100,10 @@ static void add_file(struct filling *f, const char *path)
 	fill_in(f, VOLUME, arena_printf(f->arena, "file-%zu", f->values[FILE_].count));
 }
 
-/* What the job reads of its node: etcd's manifest and client certificate; for the recipe the API server's, and public keys. */
+/*
+ * Mounts the host files that the job reads: etcd's manifest and client certificate and, for the
+ * recipe, the API server's manifest and public keys.
+ */
 static int add_files(struct filling *f, const struct member *m, struct kube *kube, struct err *err)
 {
 	struct apiserver api = { .etcd_servers = NULL };
@@ -123,7 +126,7 @@ static int add_files(struct filling *f, const struct member *m, struct kube *kub
 	return 0;
 }
 
-/* Taints that come and go, as on a node that is drained, are none of ours to tolerate. */
+/* The job must not tolerate transient taints, such as that of a drained node. */
 static void add_taints(struct filling *f, const struct tree *taints)
 {
 	for (const struct tree *at = taints ? taints->first : NULL; at; at = at->next) {
@@ -140,7 +143,7 @@ static void add_taints(struct filling *f, const struct tree *taints)
 	}
 }
 
-/* By their label, so that later nodes count, too; where one lacks it, by their names. */
+/* Selects nodes by label, which covers future nodes, or by name if any node lacks the label. */
 static int add_nodes(struct filling *f, const struct cluster *members, struct kube *kube,
 		     struct err *err)
 {
@@ -163,7 +166,7 @@ static int add_nodes(struct filling *f, const struct cluster *members, struct ku
 	return 0;
 }
 
-/* Older ones would drop the volume with etcd's image from the manifest. */
+/* Older Kubernetes versions would silently drop the image volume that provides etcd. */
 static int check_image_volumes(struct filling *f, struct kube *kube, struct err *err)
 {
 	enum { FIRST = 35 };

@@ -1,5 +1,5 @@
 /*
- * manifest: the objects of a CronJob that saves etcd, and of one that drills, made for this cluster from cronjob.yaml and drill.yaml.
+ * manifest: generates the save and drill CronJobs from cronjob.yaml and drill.yaml.
  */
 #pragma once
 
@@ -10,14 +10,15 @@ struct schedule {
 	const char *namespace, *name;
 	const char *cron;
 	const char *image;
-	const char *secret;       /* with the store's keys */
+	const char *secret;       /* holds the store's credentials */
 	const char *drill_cron;   /* NULL: no drill */
-	const char *drill_secret; /* with the key that opens the snapshots, as "identity" */
+	const char *drill_secret; /* holds the decryption key, as "identity" */
 };
 
 /*
- * Asks the Kubernetes API for the etcd pods, their flags, and their nodes' labels and taints.  -1: USAGE (flags that `save` would
- * refuse, too), UNSAFE (no key to encrypt for; a drill that this Kubernetes cannot run), KUBE, CONFIG.
+ * Appends the YAML manifest to `out`, based on the etcd pods and their nodes in the Kubernetes API.
+ * -1: USAGE (flags that `save` would reject), UNSAFE (no encryption key, or Kubernetes is too old
+ * for a drill), KUBE, CONFIG.
  */
 int manifest_write(const struct options *opts, const struct schedule *schedule, struct kube *kube,
 		   struct buf *out, struct err *err);

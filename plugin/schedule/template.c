@@ -30,7 +30,7 @@ size_t template_add_flags(struct template_value *value, struct arena *arena,
 	return value->count - before;
 }
 
-/* The value that @name@ at this place names; its end goes to *end.  NULL: there is none here. */
+/* If a known @name@ starts at `at`, returns its value and sets *end past it.  Otherwise NULL. */
 static const struct template_value *value_at(const char *at, const struct template_value values[],
 					     const char **end)
 {
@@ -68,7 +68,7 @@ static void add_line(const char *line, size_t len, const struct template_value v
 	}
 }
 
-/* How often a line comes. */
+/* Returns how many times the line is repeated in the output. */
 static size_t count_lines(const char *line, size_t len, const struct template_value values[])
 {
 	size_t most = 1;

@@ -1,5 +1,6 @@
 /*
- * template: fills a text with values.  A line with @name@ comes once for each item of that value, and not at all without one.
+ * template: replaces @name@ placeholders in a text.  A line is repeated for each item of its value,
+ * and dropped if the value has no items.
  */
 #pragma once
 
@@ -16,16 +17,17 @@ struct template_value {
 	size_t count;
 };
 
-/* Adds an item; NULL adds none. */
+/* Adds an item without copying it.  Ignores NULL and items beyond TEMPLATE_ITEMS_MAX. */
 void template_add(struct template_value *value, const char *item);
 
-/* Adds the flags of a table that were given, as --name=value.  How many. */
+/* Adds the table's string and bool flags that are set, as --name=value.  Returns how many. */
 size_t template_add_flags(struct template_value *value, struct arena *arena,
 			  const struct options *opts, const struct flag *flag);
 
 /*
- * Items are escaped as in a string of YAML with double quotes.  Values with several items on one line must have equally many.
- * -1 (BUG): the text names a value that is not there, or `out` is too small.
+ * Appends the filled text to `out`, with items escaped for a double-quoted YAML string.  Lists on
+ * the same line must have equal lengths.  Unknown placeholders are left as they are.  -1 (BUG): the
+ * result fills half of `out` or more.
  */
 int template_fill(const char *text, const struct template_value values[], struct buf *out,
 		  struct err *err);

@@ -16,7 +16,7 @@ static int read_at(const char *text, unsigned *hour, unsigned *minute, struct er
 
 int times_read(uint64_t every_ms, const char *at, struct times *out, struct err *err)
 {
-	/* in minutes; 0: it is no whole number of them */
+	/* in minutes; 0 if it is not a whole number of minutes */
 	const uint64_t every = !every_ms ? DAY : every_ms % 60000 ? 0 : every_ms / 60000;
 	const unsigned hours = (unsigned)(every / HOUR);
 	unsigned hour, minute;

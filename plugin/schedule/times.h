@@ -1,5 +1,5 @@
 /*
- * times: when a schedule runs, from --every and --at, as cron and as systemd write it.
+ * times: converts --every and --at to a cron expression and a systemd OnCalendar value.
  */
 #pragma once
 
@@ -13,7 +13,7 @@ struct times {
 };
 
 /*
- * every_ms: 0 is a day.  at: "HH:MM", the first run of the day; NULL: 02:15.  -1 (USAGE): the time is none, or runs would not be
- * equally far apart on every day.
+ * every_ms is the interval (0: one day), aligned to `at` ("HH:MM"; NULL: 02:15).  -1 (USAGE): `at`
+ * is invalid, or cron cannot space the runs evenly.
  */
 int times_read(uint64_t every_ms, const char *at, struct times *out, struct err *err);

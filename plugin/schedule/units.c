@@ -8,11 +8,11 @@
 
 #define UNITS "/etc/systemd/system/"
 
-/* by the Makefile */
+/* embedded by the Makefile */
 extern const char text_env[], text_common_conf[], text_etcd_backup_save_service[],
 	text_etcd_backup_save_timer[];
 
-/* Lines that begin so get another end; value NULL: they stay. */
+/* Replaces the rest of each line that begins with `start`, unless `value` is NULL. */
 struct setting {
 	const char *start, *value;
 };

@@ -1,9 +1,10 @@
 /*
- * units: the files of systemd for saves by a machine outside the cluster: those of krew/systemd, which the package for Debian has, too.
+ * units: systemd files for saving from a machine outside the cluster.  They come from krew/systemd,
+ * like those in the Debian package.
  */
 #pragma once
 
 #include "plugin/cli/options.h"
 
-/* Prints each file after a line with its path, with the store, the --keep rules and the times filled in. */
+/* Prints each file under its path, with the store, --keep rules and schedule filled in. */
 void units_print(const struct options *opts, const char *calendar);

@@ -51,10 +51,7 @@ static int serve_kubectl(const struct browse *browse, struct browse_proxy *proxy
 			return status;
 		int signal_number = fleet_take_signal(fleet);
 		bool over = now_ms() >= browse->deadline;
-		/*
-		 * the terminal sent Ctrl-C to the child, too, which may go on: in a shell it only
-		 * clears the line
-		 */
+		/* The child got Ctrl-C from the terminal too, and may continue, as a shell does. */
 		if (!over && (!signal_number || (child->pid && signal_number == SIGINT)))
 			continue;
 		if (child->pid)

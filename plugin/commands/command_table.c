@@ -1,5 +1,5 @@
 /*
- * command_table: the commands, in the order of the help.  Each is described at the end of its own file.
+ * command_table: all commands, in help order.  Each is defined at the end of its own file.
  */
 #include "plugin/cli/options.h"
 

@@ -17,7 +17,7 @@
 
 enum { LIMIT_US = 250 * 1000 };
 
-/* What the shell does besides: Cobra's numbers. */
+/* Cobra's ShellCompDirective: whether the shell also offers file names. */
 enum after { FILES_TOO = 0, NO_FILES = 4 };
 
 bool complete_asked(int *argc, char ***argv)
@@ -90,7 +90,7 @@ static int print_snapshot(void *arg, const struct store_object *object, struct e
 	return 0;
 }
 
-/* Files are offered where no name fits.  A login by SSH takes too long, and may want a key to be touched. */
+/* SFTP stores are not listed: an SSH login is slow and may wait for a hardware key. */
 static enum after choose_snapshot(struct options *opts, struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
@@ -151,7 +151,7 @@ static enum after choose_value(const struct options *opts, const struct flag *fl
 	return strcmp(value, "FILE") == 0 || strcmp(value, "URL") == 0 ? FILES_TOO : NO_FILES;
 }
 
-/* By the word that the command's usage has in this place: "[RUN [SNAPSHOT]]". */
+/* The command's usage, such as "[RUN [SNAPSHOT]]", says what belongs in this position. */
 static enum after choose_argument(struct options *opts, struct err *err)
 {
 	const struct command *command = command_find(opts->command);

@@ -6,14 +6,14 @@
 #include <stdbool.h>
 
 /*
- * Whether this is what we are run for: kubectl does it under the name kubectl_complete-etcd_backup, the shell functions of
- * `completion` with __complete as the first argument.  Then argv[1] is the first word after the program's name, and the last one
- * is being typed, and may be empty.
+ * Whether the program was run for completion: by kubectl as kubectl_complete-etcd_backup, or by a
+ * shell script with the first argument __complete, which is then dropped from argv.  The last
+ * argument is the word being typed, and may be empty.
  */
 bool complete_asked(int *argc, char ***argv);
 
 /*
- * Prints one choice a line, after a tab what it is, and at the end a colon and what the shell does besides, as Cobra does.  Asks
- * nothing, writes nothing to stderr, and ends after 250 ms with what it has by then.
+ * Prints completions in Cobra's format: "choice<TAB>description" lines, then ":directive".  Never
+ * prompts or writes to stderr, and exits after 250 ms at the latest.
  */
 void complete(int argc, char *argv[]);

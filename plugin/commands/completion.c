@@ -12,7 +12,7 @@
 #define PROGRAM "kubectl-etcd_backup"
 #define LINK "kubectl_complete-etcd_backup"
 
-/* Where the PATH has the program, which is where kubectl finds both.  NULL (FILE): nowhere. */
+/* Returns the link's path, beside the program on the PATH.  The caller frees it.  NULL: FILE. */
 static char *find_link(struct err *err)
 {
 	scoped(mem) char *program = child_program(PROGRAM);
@@ -25,7 +25,7 @@ static char *find_link(struct err *err)
 	return mem_printf("%.*s" LINK, (int)(strlen(program) - strlen(PROGRAM)), program);
 }
 
-/* Whether there is our link; *other: something else has its name. */
+/* Whether our link exists.  Sets *other if a different file has that name. */
 static bool has_link(const char *path, bool *other)
 {
 	char target[sizeof(PROGRAM) + 1] = "";
@@ -55,7 +55,7 @@ static int change_link(bool install, struct err *err)
 	return 0;
 }
 
-/* For the program's own name.  bash splits words at = and :, so the line is split again; $cur is what it will replace. */
+/* bash also splits words at = and :, so the script splits the line itself. */
 static const char bash[] =
 	"_etcd_backup() {\n"
 	"	local cur=${COMP_WORDS[COMP_CWORD]} words\n"

@@ -1,5 +1,5 @@
 /*
- * copy: brings a snapshot from one store to another, as it is, with all that is kept beside it.
+ * copy: copies a snapshot and its companion files to another store, unchanged.
  */
 #include "base/mem.h"
 #include "plugin/cli/output.h"
@@ -43,7 +43,7 @@ static int find_entry(struct store *from, const char *url, const char *name, str
 					: err_set(err, ERR_CORRUPT, "%s: %s", name, out->trouble);
 }
 
-/* Gives the new object its name only when it is what its recipe says. */
+/* A sink that commits the new object only if its SHA-256 matches the recipe. */
 struct gate {
 	struct sink sink;
 	struct sink *next;
@@ -82,7 +82,7 @@ static int copy_object(struct store *from, struct store *to, const char *name, c
 	return failed ? err_in(err, "%s", name) : 0;
 }
 
-/* Copying takes time, in which a prune may remove the snapshot: then `needed` is an error. */
+/* A concurrent prune may have removed the object.  That is an error if it is `needed`. */
 static int copy_if_there(struct store *from, struct store *to, const char *name, const char *sha256,
 			 bool needed, bool *there, struct err *err)
 {
@@ -95,7 +95,7 @@ static int copy_if_there(struct store *from, struct store *to, const char *name,
 	return needed ? err_set(err, ERR_STORE, "%s was removed during the copy", name) : 0;
 }
 
-/* The recipe last: without it the others are no snapshot yet. */
+/* The recipe goes last, because it makes the snapshot visible in the store. */
 static int copy_entry(struct store *from, struct store *to, const struct catalog_entry *entry,
 		      struct err *err)
 {

@@ -1,5 +1,5 @@
 /*
- * defrag: gives the free space inside the members' databases back, one member after the other, the leader last.
+ * defrag: reclaims unused space in the members' databases, one at a time, the leader last.
  */
 #include "base/mem.h"
 #include "etcd/etcd_alarm.h"
@@ -37,7 +37,7 @@ static int check_lock(struct node *node, struct err *err)
 			     "arguments, shows its progress");
 }
 
-/* Whether this member and its cluster are well, and nothing is in the way. */
+/* Refreshes the member's status, and checks that it is safe to defragment. */
 static int look_at_node(struct node *node, void *arg, struct err *err)
 {
 	struct defrag *defrag = arg;
@@ -86,7 +86,7 @@ static bool is_leader(const struct etcd_status *status)
 	return status->leader == status->member_id;
 }
 
-/* Nobody could write while the leader is busy.  The one that has come furthest follows it. */
+/* A busy leader blocks all writes, so leadership moves to the most up-to-date follower. */
 static int hand_over(struct node *node, void *arg, struct err *err)
 {
 	const struct defrag *defrag = arg;
@@ -149,7 +149,7 @@ static int defragment_all(struct defrag *defrag, struct err *err)
 	return 0;
 }
 
-/* Under that alarm nobody can write, and etcd never ends it by itself. */
+/* NOSPACE blocks all writes, and etcd never clears the alarm by itself. */
 static int clear_no_space(struct node *node, void *arg, struct err *err)
 {
 	const struct defrag *defrag = arg;

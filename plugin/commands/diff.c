@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* One of the two. */
+/* One of the two snapshots being compared. */
 struct side {
 	struct snapshot snapshot;
 	struct bolt_map map;
@@ -108,7 +108,7 @@ static void add_place(struct arena *arena, struct tree *list, const struct diff_
 	tree_add(list, map);
 }
 
-/* Counts by resource and namespace: of ordinary objects, of those that change by themselves, or of both. */
+/* Counts by resource and namespace, for ordinary objects, self-changing ones, or both. */
 static struct tree *places_tree(struct arena *arena, const struct db_diff *d, bool ordinary,
 				bool by_themselves)
 {
@@ -222,11 +222,6 @@ static void print_names(const struct db_diff *d)
 			     (unsigned long long)d->names_left_out);
 }
 
-/*
- * -o json, yaml: kind SnapshotDiff, apiVersion etcd-backup/v1; without --names `names` is null.  -o name: the objects that
- * differ, one a line.  Else lines and a table of counts by resource and namespace (-o wide: also of what changes by itself),
- * and with --names a table of the objects.  -1: as print_flush.
- */
 static int print_diff(const struct side *from, const struct side *to, const struct db_diff *d,
 		      const struct options *opts, struct err *err)
 {

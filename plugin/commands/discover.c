@@ -1,5 +1,5 @@
 /*
- * discover: the members and where their data lies.
+ * discover: shows the members and where their data is.
  */
 #include "plugin/cluster/discover.h"
 #include "plugin/cli/output.h"

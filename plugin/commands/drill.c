@@ -1,5 +1,5 @@
 /*
- * drill: restores a snapshot into a cluster of its own, proves it, removes it, and leaves the report.
+ * drill: restores a snapshot into a temporary cluster, tests it, removes it and writes a report.
  */
 #include "plugin/drill/drill.h"
 #include "plugin/report/report.h"

@@ -1,5 +1,5 @@
 /*
- * estimate: how long the databases and the store will do, by the recipes in a store.
+ * estimate: forecasts the growth of the database and the store from the stored recipes.
  */
 #include "plugin/cli/output.h"
 #include "plugin/store/growth.h"
@@ -7,7 +7,7 @@
 #include "plugin/store/store_options.h"
 #include "store/clusters.h"
 
-/* The snapshots of one cluster that are whole. */
+/* The intact snapshots of one cluster. */
 struct kept {
 	const struct recipe *newest, *before; /* `before`: the oldest of the last 30 days */
 	uint64_t count, bytes;
@@ -32,7 +32,7 @@ static struct kept find_kept(const struct catalog *catalog, const size_t *first,
 	return kept;
 }
 
-/* What as many snapshots will need, if they grow as the database does. */
+/* The size of the same number of snapshots after `days`, if they grow like the database. */
 static uint64_t bytes_in(const struct kept *kept, const struct growth *g, uint64_t days)
 {
 	const double more = g->per_day > 0 ? (double)g->per_day * (double)days : 0;

@@ -47,7 +47,7 @@ static int is_called_so(void *arg, const struct etcd_kv *kv, struct err *err)
 	return extract_may_be(kv->key, wanted->space, wanted->name);
 }
 
-/* Tells at once what the snapshot's API server would say after a minute. */
+/* Fails early for a missing object: starting the API server takes a minute. */
 static int find_name(struct browse *browse, struct err *err)
 {
 	const struct snapshot *source = &browse->plan->source;
@@ -102,8 +102,7 @@ static struct tree *fetch_object(struct apiserver_client *client,
 		err_set(err, ERR_KUBE, "%s: the answer is not an object", path);
 		return NULL;
 	}
-	return (struct tree *)(uintptr_t)
-		object; /* the arena is the caller's, so it may change it */
+	return (struct tree *)(uintptr_t)object; /* the caller owns the arena */
 }
 
 static int print_object(struct browse *browse, struct err *err)

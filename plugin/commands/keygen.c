@@ -1,5 +1,5 @@
 /*
- * keygen: a key to encrypt snapshots for.
+ * keygen: generates a key for encrypting snapshots.
  */
 #include "plugin/cli/options.h"
 #include "plugin/cli/output.h"

@@ -89,9 +89,8 @@ static int print_clusters(const struct options *opts, struct tree *items, struct
 }
 
 /*
- * To stdout as -o says; a document has kind ClusterList, apiVersion etcd-backup/v1.  What is late comes first: by --max-age, else
- * after one and a half of the cluster's usual interval; a drill by --max-drill-age only.  -1: ALARM, when a limit was given and
- * one is late; the store's error; as print_flush.
+ * Prints late clusters first.  -1: ALARM if --max-age or --max-drill-age is given and a cluster is
+ * late; or an error of the store or of print_flush().
  */
 static int list_clusters(const struct options *opts, struct store *store, struct err *err)
 {
@@ -127,7 +126,7 @@ static int list_clusters(const struct options *opts, struct store *store, struct
 		    : 0;
 }
 
-/* What --check says of one snapshot.  True: it is damaged. */
+/* Prints the --check warnings for one snapshot.  Returns true if it is damaged. */
 static bool check_snapshot(const struct catalog_entry *entry)
 {
 	if (entry->trouble)

@@ -1,5 +1,5 @@
 /*
- * save: a snapshot of one healthy member, or of each, into a file or a store, and the recipe beside it.
+ * save: writes a snapshot of one member (or each) and its recipe to a file or a store.
  */
 #include "plugin/save/save.h"
 #include "base/digest.h"
@@ -36,7 +36,7 @@ static int choose_members(struct save *save, struct err why[], struct err *err)
 	return 0;
 }
 
-/* 0: every member was saved.  -1: err is the last failure; with --all-members the others are printed. */
+/* Returns -1 if any save failed.  *err is the last failure; earlier ones are printed. */
 static int report_failures(const struct save *save, const struct err why[], struct err *err)
 {
 	size_t count = save->found->cluster.count, whole = save_at(save, SAVE_WHOLE, NULL);
@@ -144,7 +144,7 @@ static void print_part(const struct save *save, const struct save_part *part)
 	const struct recipe *recipe = &part->recipe;
 	char size[16];
 
-	size_text(recipe->db_size, size); /* as list and restore have it */
+	size_text(recipe->db_size, size); /* the size that list and restore show */
 	if (save->target->to_stdout)
 		print_notice("%s written: revision %llu, from %s", size,
 			     (unsigned long long)recipe->revision, recipe->member);
@@ -181,10 +181,7 @@ static int print_recipes(const struct save *save, const bool whole[], struct err
 	return print_tree(top, save->opts->output, err);
 }
 
-/*
- * Each snapshot that is whole: a line, its name, or its recipe.  With --all-members -o json is a SnapshotRecipeList.  -1: as
- * print_flush.
- */
+/* Prints each completed snapshot in the format of -o.  -1: as print_flush(). */
 static int print_snapshots(const struct save *save, struct err *err)
 {
 	bool whole[CLUSTER_MEMBERS_MAX];
@@ -224,7 +221,7 @@ static int save_cluster(struct save *save, struct err *err)
 	return save->opts->prune ? prune_after_save(save, err) : 0;
 }
 
-/* *begun: the flags are right, and the cluster was asked. */
+/* Sets *begun once the flags have passed validation. */
 static int save_once(const struct options *opts, struct save_outcome *outcome, bool *begun,
 		     struct err *err)
 {
@@ -253,7 +250,7 @@ static int save_once(const struct options *opts, struct save_outcome *outcome, b
 	return failed;
 }
 
-/* A store or an etcd that is down comes back; settings do not mend themselves. */
+/* An outage of the store or of etcd may end, but wrong settings stay wrong. */
 static bool may_pass(const struct err *err)
 {
 	return !err->lasts && err->code != ERR_USAGE && err->code != ERR_CONFIG &&
@@ -283,7 +280,7 @@ static int cmd_save(const struct options *opts, struct err *err)
 		print_error(err);
 		print_notice("trying again in %llu s", (unsigned long long)pause / 1000);
 		*err = ERR_INIT;
-		if (getpid() == 1) /* the first process of a container ignores it else */
+		if (getpid() == 1) /* PID 1 in a container ignores SIGTERM by default */
 			signal(SIGTERM, end_interrupted);
 		poll(NULL, 0, (int)pause);
 		pause = pause < RETRY_LAST_MS / 2 ? pause * 2 : RETRY_LAST_MS;

@@ -1,5 +1,5 @@
 /*
- * schedule: saves that run by themselves: a CronJob in the cluster.
+ * schedule: sets up regular saves, as a CronJob or as systemd units.
  */
 #include "base/mem.h"
 #include "node/node.h"
@@ -61,7 +61,7 @@ static int read_flags(const struct options *opts, struct schedule *s, struct tim
 	return 0;
 }
 
-/* `from`: the flag that fills it. */
+/* If the Secret lacks one of `keys`, prints how to create it, using the kubectl flag `from`. */
 static void look_at_secret(const struct schedule *s, struct kube *kube, const char *name,
 			   const char *const keys[], const char *from)
 {
@@ -79,7 +79,7 @@ static void look_at_secret(const struct schedule *s, struct kube *kube, const ch
 			     "  kubectl create secret generic -n %s %s %s",
 			     s->namespace, name, *keys, secret ? "Delete it, then" : "Create it",
 			     s->namespace, name, from);
-	arena_wipe(arena); /* it had the Secret */
+	arena_wipe(arena); /* it holds the Secret's data */
 }
 
 /* Without keys of its own the job may still have a role, so this is no error. */
@@ -92,7 +92,7 @@ static void look_at_secrets(const struct options *opts, const struct schedule *s
 			       "--from-file=identity=FILE   # from keygen");
 }
 
-/* That an earlier schedule had a drill is no reason to delete it unasked. */
+/* Only the user should delete the drill CronJob of an earlier schedule. */
 static void look_at_old_drill(const struct schedule *s, struct kube *kube)
 {
 	scoped(arena) struct arena *arena = arena_new();

@@ -1,5 +1,5 @@
 /*
- * status: whether the members are well, and how old the newest snapshot is.
+ * status: shows the members' health and the age of the newest snapshot.
  */
 #include "base/log.h"
 #include "base/mem.h"
@@ -13,8 +13,8 @@
 enum { METRICS_MS = 10 * 1000, REQUEST_MS = 10 * 1000 };
 
 /*
- * A map for each, with `cronjob` ("namespace/name") and what save_cronjob.c has noted: lastSave or lastDrill, snapshot, store, revision,
- * lastFailure, trouble.  An empty list also when the API does not answer, or does not let this user see ConfigMaps.
+ * Returns one map per CronJob: `cronjob` ("namespace/name") and the keys that save_cronjob.c
+ * recorded.  The list is empty if the API is down or the user may not list ConfigMaps.
  */
 static const struct tree *cronjobs_read(const struct options *opts, struct arena *arena)
 {
@@ -56,7 +56,7 @@ static int read_metrics(struct node *node, void *arg, struct err *err)
 	return client ? etcd_metrics(client, deadline, &s->metrics[node->index], err) : -1;
 }
 
-/* Without them there is less advice. */
+/* Metrics only feed the advice, so failures are just logged. */
 static void find_metrics(struct status *s)
 {
 	const struct discovery *d = s->found;
@@ -71,7 +71,7 @@ static void find_metrics(struct status *s)
 			log_at(1, "%s: no metrics: %s", d->nodes[i].name, errs[i].text);
 }
 
-/* A store that cannot be read is an alarm beside the others, not an error; wrong flags are one. */
+/* An unreadable store becomes an alarm.  Only a failure to open it is an error. */
 static int read_store(const struct options *opts, struct discovery *d, struct catalog *catalog,
 		      struct status *s, struct err *err)
 {

@@ -54,7 +54,7 @@ static int cmd_verify(const struct options *opts, struct err *err)
 
 	if (!verify_named(opts, &v, err))
 		return verify_print(&v, opts, err);
-	/* only damage is a result; a snapshot that could not be opened may be whole */
+	/* Only damage is a result: a snapshot that could not be opened may be intact. */
 	if (err->code == ERR_CORRUPT)
 		verify_print(&v, opts, &ignored);
 	return -1;

@@ -17,7 +17,7 @@
 #include <zlib.h>
 #include <zstd.h>
 
-/* Of the libraries that this process has loaded, which may be newer than those it was built with. */
+/* Reports the loaded libraries, which may be newer than those used for the build. */
 static struct tree *libraries(struct arena *arena)
 {
 	const curl_version_info_data *curl = curl_version_info(CURLVERSION_NOW);

@@ -131,7 +131,7 @@ const struct flag skip_hash_flags[] = {
 	{ 0 },
 };
 
-const struct flag tell_flags[] = {
+const struct flag monitoring_flags[] = {
 	{ GROUP_OUTPUT, "metrics-file", 0, FLAG_TEXT, OPTION(metrics_file), "FILE.prom",
 	  "Write metrics for node_exporter's textfile collector" },
 	{ GROUP_OUTPUT, "push-metrics", 0, FLAG_TEXT, OPTION(push_metrics), "URL",

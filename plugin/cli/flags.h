@@ -55,18 +55,18 @@ bool flag_variable(const struct flag *flag, char out[FLAG_VARIABLE_SIZE]);
 #define OPTION(name) offsetof(struct options, name)
 
 /* Each ends with a NULL name. */
-extern const struct flag global_flags[];    /* every command takes them */
-extern const struct flag cluster_flags[];   /* find the cluster and its nodes */
-extern const struct flag ssh_flags[];       /* log in to nodes, or to an SFTP server */
-extern const struct flag output_flags[];    /* print a table or a document */
-extern const struct flag change_flags[];    /* change the cluster's nodes */
-extern const struct flag restoring_flags[]; /* put a snapshot back on the nodes */
-extern const struct flag report_flags[];    /* write a report of the run */
-extern const struct flag trial_flags[];     /* start a snapshot as a cluster of its own */
-extern const struct flag snapshot_flags[];  /* read SNAPSHOT */
-extern const struct flag store_flags[];     /* read the snapshots in a store */
-extern const struct flag recipient_flags[]; /* name and encrypt new snapshots */
-extern const struct flag skip_hash_flags[]; /* accept a snapshot with a wrong hash */
-extern const struct flag s3_flags[];        /* reach an S3 server */
-extern const struct flag tell_flags[];      /* report the outcome to monitoring and a CronJob */
-extern const struct flag keep_flags[];      /* remove old snapshots */
+extern const struct flag global_flags[];     /* every command takes them */
+extern const struct flag cluster_flags[];    /* find the cluster and its nodes */
+extern const struct flag ssh_flags[];        /* log in to nodes, or to an SFTP server */
+extern const struct flag output_flags[];     /* print a table or a document */
+extern const struct flag change_flags[];     /* change the cluster's nodes */
+extern const struct flag restoring_flags[];  /* put a snapshot back on the nodes */
+extern const struct flag report_flags[];     /* write a report of the run */
+extern const struct flag trial_flags[];      /* start a snapshot as a cluster of its own */
+extern const struct flag snapshot_flags[];   /* read SNAPSHOT */
+extern const struct flag store_flags[];      /* read the snapshots in a store */
+extern const struct flag recipient_flags[];  /* name and encrypt new snapshots */
+extern const struct flag skip_hash_flags[];  /* accept a snapshot with a wrong hash */
+extern const struct flag s3_flags[];         /* reach an S3 server */
+extern const struct flag monitoring_flags[]; /* report the outcome to monitoring and a CronJob */
+extern const struct flag keep_flags[];       /* remove old snapshots */

@@ -53,26 +53,26 @@ static void print_flag(const struct flag *flag)
 }
 
 /* Prints the flags in `group`, after its title unless has_title.  Returns the new has_title. */
-static bool print_table(const struct flag *flag, enum flag_group group, bool begun)
+static bool print_group(const struct flag *flag, enum flag_group group, bool has_title)
 {
 	for (; flag->name; flag++) {
 		if (flag->group != group)
 			continue;
-		if (!begun)
+		if (!has_title)
 			printf("\n%s:\n", titles[group]);
-		begun = true;
+		has_title = true;
 		print_flag(flag);
 	}
-	return begun;
+	return has_title;
 }
 
 void help_print_flags(const struct command *command, enum flag_group first, enum flag_group end)
 {
 	for (enum flag_group group = first; group < end; group++) {
-		bool begun = false;
+		bool has_title = false;
 		for (size_t i = 0; command->flags[i]; i++)
-			begun = print_table(command->flags[i], group, begun);
-		print_table(global_flags, group, begun);
+			has_title = print_group(command->flags[i], group, has_title);
+		print_group(global_flags, group, has_title);
 	}
 }
 

@@ -196,11 +196,12 @@ static int bad_value(const struct flag *flag, const char *value, struct err *err
 }
 
 /* If the help lists a flag's values, as in "none|client", rejects any other value. */
-static int check_word(const struct options *opts, const struct flag *flag, struct err *err)
+static int check_allowed_value(const struct options *opts, const struct flag *flag, struct err *err)
 {
-	const bool words = (flag->kind == FLAG_TEXT || flag->kind == FLAG_DRY_RUN) &&
-			   strchr(flag->value, '|') && !strchr(flag->value, '[');
-	const char *text = words ? *(const char *const *)((const char *)opts + flag->field) : NULL;
+	const bool is_enum = (flag->kind == FLAG_TEXT || flag->kind == FLAG_DRY_RUN) &&
+			     strchr(flag->value, '|') && !strchr(flag->value, '[');
+	const char *text =
+		is_enum ? *(const char *const *)((const char *)opts + flag->field) : NULL;
 	scoped(mem) char *all = mem_printf("|%s|", flag->value ? flag->value : "");
 	scoped(mem) char *one = mem_printf("|%s|", text ? text : "");
 
@@ -227,10 +228,9 @@ static int set_flag(struct options *opts, const struct flag *flag, const char *v
 		break;
 	case FLAG_TEXTS: {
 		struct texts *texts = field;
-		if (texts->count == TEXTS_MAX) {
+		if (texts->count == TEXTS_MAX)
 			return err_set(err, ERR_USAGE, "--%s is given more than %d times",
 				       flag->name, TEXTS_MAX);
-		}
 		texts->items[texts->count++] = value;
 		break;
 	}
@@ -290,9 +290,8 @@ static int parse_value(struct parser *p, const struct flag *flag, const char *va
 		p->opts->incomplete = flag;
 	if (!value && flag->kind == FLAG_DRY_RUN)
 		value = dry_run_value(p);
-	if (!value && p->at + 1 >= p->argc) {
+	if (!value && p->at + 1 >= p->argc)
 		return err_set(err, ERR_USAGE, "flag needs an argument: --%s", flag->name);
-	}
 	return set_flag(p->opts, flag, value ? value : p->argv[++p->at], err);
 }
 
@@ -319,10 +318,9 @@ static int parse_short(struct parser *p, struct err *err)
 
 	while (*word) {
 		const struct flag *flag = any_flag(p->opts, NULL, 0, *word);
-		if (!flag) {
+		if (!flag)
 			return err_set(err, ERR_USAGE, "unknown shorthand flag: '%c' in %s", *word,
 				       p->argv[p->at]);
-		}
 		word++;
 		if (flag->kind != FLAG_BOOL || *word == '=')
 			return parse_value(p, flag,
@@ -342,25 +340,22 @@ static int parse_argument(struct options *opts, const char *word, struct err *er
 		opts->command = word;
 		return 0;
 	}
-	if (opts->arg_count == sizeof(opts->args) / sizeof(opts->args[0])) {
+	if (opts->arg_count == sizeof(opts->args) / sizeof(opts->args[0]))
 		return err_set(err, ERR_USAGE, "too many arguments: %s", word);
-	}
 	opts->args[opts->arg_count++] = word;
 	return 0;
 }
 
 const char *flag_setting(const struct flag *flag)
 {
-	const enum flag_group group = flag->group;
+	const bool is_about_access = flag->group == GROUP_STORE || flag->group == GROUP_SSH ||
+				     flag->group == GROUP_S3 || strncmp(flag->name, "ssh-", 4) == 0;
+	const bool has_value =
+		flag->kind == FLAG_TEXT || flag->kind == FLAG_TEXTS || flag->kind == FLAG_NUMBER;
 
 	if (strcmp(flag->name, "from") == 0 || strcmp(flag->name, "to") == 0)
 		return "store";
-	return (group == GROUP_STORE || group == GROUP_SSH || group == GROUP_S3 ||
-		strncmp(flag->name, "ssh-", 4) == 0) &&
-			       (flag->kind == FLAG_TEXT || flag->kind == FLAG_TEXTS ||
-				flag->kind == FLAG_NUMBER)
-		       ? flag->name
-		       : NULL;
+	return is_about_access && has_value ? flag->name : NULL;
 }
 
 bool flag_variable(const struct flag *flag, char out[FLAG_VARIABLE_SIZE])
@@ -385,7 +380,7 @@ static bool is_set(const struct options *opts, const struct flag *flag)
 }
 
 /* An explicit FILE argument overrides the default store and its keys. */
-static bool has_own_place(const struct options *opts, const struct flag *flag)
+static bool is_overridden_by_file(const struct options *opts, const struct flag *flag)
 {
 	return opts->arg_count && flag->group == GROUP_STORE &&
 	       (strcmp(flag->name, "to") == 0 || !options_takes(opts, "from"));
@@ -394,10 +389,10 @@ static bool has_own_place(const struct options *opts, const struct flag *flag)
 static int set_default(struct options *opts, const struct flag *flag, const char *value,
 		       struct err *err)
 {
-	if (is_set(opts, flag) || has_own_place(opts, flag))
+	if (is_set(opts, flag) || is_overridden_by_file(opts, flag))
 		return 0;
 	opts->store_by_default |= strcmp(flag->name, "from") == 0;
-	return set_flag(opts, flag, value, err) ? -1 : check_word(opts, flag, err);
+	return set_flag(opts, flag, value, err) ? -1 : check_allowed_value(opts, flag, err);
 }
 
 int options_set_default(struct options *opts, const char *setting, const char *value,
@@ -425,16 +420,17 @@ static int read_environment(struct options *opts, const struct flag *flag, struc
 		char variable[FLAG_VARIABLE_SIZE];
 		if (!flag_variable(flag, variable))
 			continue;
-		scoped(mem) char *longer = mem_printf("KUBECTL_%s", variable);
+		scoped(mem) char *prefixed = mem_printf("KUBECTL_%s", variable);
 		const char *value = getenv(variable);
-		value = value && *value ? value : getenv(longer);
+		value = value && *value ? value : getenv(prefixed);
 		if (value && *value && set_default(opts, flag, value, err))
 			return err_in(err, "%s", variable);
 	}
 	return 0;
 }
 
-static int wrong_count(const struct parser *p, const struct command *command, struct err *err)
+static int wrong_argument_count(const struct parser *p, const struct command *command,
+				struct err *err)
 {
 	const struct options *opts = p->opts;
 
@@ -476,11 +472,11 @@ static int check_command(struct parser *p, struct err *err)
 		const struct flag *own = command_flag(command, name, strlen(name), 0);
 		if (!own)
 			return unknown_flag(opts, name, strlen(name), err);
-		if (check_word(opts, own, err))
+		if (check_allowed_value(opts, own, err))
 			return -1;
 	}
 	if (opts->arg_count < command->args_min || opts->arg_count > command->args_max)
-		return wrong_count(p, command, err);
+		return wrong_argument_count(p, command, err);
 	for (size_t i = 0; command->flags[i]; i++)
 		if (read_environment(opts, command->flags[i], err))
 			return -1;

@@ -70,7 +70,7 @@ bool picture_possible(void)
 static const char *picture = ""; /* guarded by stderr's own lock */
 
 /* Returns the escape sequence that moves the cursor up to the picture's first line. */
-static const char *to_picture(char out[32])
+static const char *cursor_to_picture(char out[32])
 {
 	size_t lines = 0;
 
@@ -87,7 +87,7 @@ void print_picture(const char *text)
 	char up[32];
 
 	flockfile(stderr);
-	fprintf(stderr, "%s%s\033[J", to_picture(up), text); /* one write avoids flicker */
+	fprintf(stderr, "%s%s\033[J", cursor_to_picture(up), text); /* one write avoids flicker */
 	picture = text;
 	funlockfile(stderr);
 }
@@ -115,7 +115,7 @@ __attribute__((format(printf, 2, 0))) static void write_line(FILE *to, const cha
 	size_t word = to == stderr && has_colour(to) ? coloured_word(safe, &colour) : 0;
 	flockfile(to);
 	if (to == stderr && *picture)
-		fprintf(to, "%s\033[J", to_picture(up));
+		fprintf(to, "%s\033[J", cursor_to_picture(up));
 	if (word)
 		fprintf(to, "%s%.*s%s", colour, (int)word, safe, PLAIN);
 	fprintf(to, "%s\n%s", safe + word, to == stderr ? picture : "");
@@ -246,13 +246,13 @@ static const char *cell_text(struct arena *arena, const struct tree *row,
 }
 
 /* Hides optional columns from the right until the table fits.  max_width 0 means no limit. */
-static void fit_grid(struct grid *grid, size_t room)
+static void fit_grid(struct grid *grid, size_t max_width)
 {
 	size_t all = 0;
 
 	for (size_t c = 0; c < grid->count; c++)
 		all += grid->shown[c] ? grid->width[c] + GAP : 0;
-	for (size_t c = grid->count; room && all > room + GAP && c-- > 1;) {
+	for (size_t c = grid->count; max_width && all > max_width + GAP && c-- > 1;) {
 		const struct column *column = &grid->columns[c];
 		if (!grid->shown[c] || column->keep || column->good)
 			continue;

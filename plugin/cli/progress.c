@@ -138,7 +138,7 @@ static size_t node_count(const struct progress *progress)
 
 bool progress_ended_well(const struct progress *progress, const char *verb, bool undo)
 {
-	bool well[CLUSTER_MEMBERS_MAX] = { false }, all = false;
+	bool succeeded[CLUSTER_MEMBERS_MAX] = { false }, all = false;
 	size_t count = node_count(progress);
 
 	for (size_t i = 0; i < progress->count; i++) {
@@ -147,8 +147,8 @@ bool progress_ended_well(const struct progress *progress, const char *verb, bool
 			continue;
 		all = !step->failed; /* only the last attempt counts */
 		for (size_t n = 0; n < (step->first_node_only ? 1 : count); n++) {
-			well[n] |= step->node_ran[n] && !step->node_error[n];
-			all &= well[n];
+			succeeded[n] |= step->node_ran[n] && !step->node_error[n];
+			all &= succeeded[n];
 		}
 	}
 	return all;

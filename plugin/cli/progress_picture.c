@@ -41,20 +41,10 @@ __attribute__((format(printf, 2, 3))) static void add_line(struct buf *text, con
 	buf_addf(text, "%.*s\033[K\n", (int)(width ? width - 1 : 79), safe);
 }
 
-/* How much of the snapshot has been sent to a node; false: it is not being sent. */
-static bool is_sending(const struct play_node *node, uint64_t *sent)
-{
-	const int fd = node->sending;
-	const off_t at = fd ? lseek(fd, 0, SEEK_CUR) : -1;
-
-	*sent = at < 0 ? 0 : (uint64_t)at;
-	return at >= 0;
-}
-
 static void add_bar(struct buf *text, const char *name, uint64_t sent, uint64_t size, uint64_t ms)
 {
 	char bar[BAR + 1], done[16], all[16], rate[16];
-	const uint64_t in_a_second = sent * 1000 / (ms + 1) + 1;
+	const uint64_t bytes_per_second = sent * 1000 / (ms + 1) + 1;
 
 	sent = sent < size ? sent : size;
 	for (size_t i = 0; i < BAR; i++)
@@ -62,10 +52,10 @@ static void add_bar(struct buf *text, const char *name, uint64_t sent, uint64_t 
 	bar[BAR] = '\0';
 	size_text(sent, done);
 	size_text(size, all);
-	size_text(in_a_second, rate);
+	size_text(bytes_per_second, rate);
 	add_line(text, "  %-20s [%s] %3llu%%  %s of %s, %s/s, %llu s left", name, bar,
 		 (unsigned long long)(sent * 100 / (size + 1)), done, all, rate,
-		 (unsigned long long)((size - sent) / in_a_second));
+		 (unsigned long long)((size - sent) / bytes_per_second));
 }
 
 static void add_node(struct buf *text, const struct progress_picture *picture, size_t i,
@@ -75,15 +65,16 @@ static void add_node(struct buf *text, const struct progress_picture *picture, s
 	const struct progress_step *step = &p->steps[p->count - 1];
 	const struct play_ctx *ctx = picture->ctx;
 	const char *name = ctx->cluster->members[i].node;
-	uint64_t sent;
+	const int upload_fd = ctx->nodes[i].sending;
+	const off_t sent = upload_fd ? lseek(upload_fd, 0, SEEK_CUR) : -1;
 
 	if (step->node_ran[i])
 		add_line(text, "  %-20s %s after %.1f s", name,
 			 step->node_error[i] ? "failed" : "ready", (double)step->node_ms[i] / 1000);
 	else if (step->first_node_only && i)
 		add_line(text, "  %-20s", name);
-	else if (is_sending(&ctx->nodes[i], &sent))
-		add_bar(text, name, sent, ctx->snapshot_size, ms);
+	else if (sent >= 0)
+		add_bar(text, name, (uint64_t)sent, ctx->snapshot_size, ms);
 	else
 		add_line(text, "  %-20s ...", name);
 }
@@ -102,7 +93,7 @@ static void add_api(struct buf *text, const struct play_ctx *ctx)
 			 (double)(down.until - down.from) / 1000);
 }
 
-static void draw(void *arg)
+static void draw_picture(void *arg)
 {
 	struct progress_picture *picture = arg;
 	const struct progress *p = picture->progress;
@@ -139,7 +130,7 @@ void progress_show(struct progress *progress, const struct play_ctx *ctx, struct
 					      .texts = { BUF_INIT(PICTURE_MAX),
 							 BUF_INIT(PICTURE_MAX) } };
 	progress->picture = picture;
-	fleet_tick(fleet, draw, picture);
+	fleet_tick(fleet, draw_picture, picture);
 }
 
 void progress_hide(struct progress *progress)

@@ -5,7 +5,7 @@
 
 enum { DISTANCE_MAX = 2, WORD_MAX = 255 };
 
-static size_t least(size_t a, size_t b)
+static size_t min_size(size_t a, size_t b)
 {
 	return a < b ? a : b;
 }
@@ -21,10 +21,10 @@ static size_t distance(const char *a, const char *b)
 	for (size_t i = 1; a[i - 1]; i++) {
 		row[0] = i;
 		for (size_t k = 1; k <= width; k++) {
-			row[k] = least(last[k - 1] + (a[i - 1] != b[k - 1]),
-				       least(last[k], row[k - 1]) + 1);
+			row[k] = min_size(last[k - 1] + (a[i - 1] != b[k - 1]),
+					  min_size(last[k], row[k - 1]) + 1);
 			if (i > 1 && k > 1 && a[i - 1] == b[k - 2] && a[i - 2] == b[k - 1])
-				row[k] = least(row[k], above[k - 2] + 1);
+				row[k] = min_size(row[k], above[k - 2] + 1);
 		}
 		size_t *free_row = above;
 		above = last;
@@ -41,13 +41,14 @@ void suggest(struct suggestion *s, const char *word)
 	if (typed > WORD_MAX || strlen(word) > WORD_MAX)
 		return;
 	/* A prefix of a word counts as a close match. */
-	size_t far =
+	size_t edits =
 		typed >= 3 && strncmp(s->typed, word, typed) == 0 ? 1 : distance(s->typed, word);
-	if (far > DISTANCE_MAX || far >= typed)
+	if (edits > DISTANCE_MAX || edits >= typed)
 		return;
 	/* On a tie the later name wins: among snapshots, that is the newer one. */
-	if (s->best[0] && (far > s->distance || (far == s->distance && strcmp(word, s->best) < 0)))
+	if (s->best[0] &&
+	    (edits > s->distance || (edits == s->distance && strcmp(word, s->best) < 0)))
 		return;
 	snprintf(s->best, sizeof(s->best), "%s", word);
-	s->distance = far;
+	s->distance = edits;
 }

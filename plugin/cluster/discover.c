@@ -26,7 +26,7 @@ enum { MANIFESTS_MS = 20 * 1000, MEMBER_MS = 5 * 1000 };
 #define NO_ETCD_MANIFEST MANIFESTS "/etcd.yaml does not exist"
 
 /* Shared by the workers.  Each writes only to the array slots of its own node. */
-struct asking {
+struct survey {
 	struct discovery *d;
 	uint64_t end;                                          /* of --timeout */
 	const struct etcd_members *lists[CLUSTER_MEMBERS_MAX]; /* NULL: that member sent none */
@@ -53,11 +53,11 @@ static int read_manifest(struct node *node, struct arena *arena, const char *nam
 
 static int read_node(struct node *node, void *arg, struct err *err)
 {
-	struct asking *asking = arg;
-	struct member *m = &asking->d->cluster.members[node->index];
-	struct found_node *found = &asking->d->found[node->index];
-	struct arena *arena = asking->d->arenas[node->index];
-	uint64_t deadline = deadline_sooner(asking->end, MANIFESTS_MS);
+	struct survey *survey = arg;
+	struct member *m = &survey->d->cluster.members[node->index];
+	struct found_node *found = &survey->d->found[node->index];
+	struct arena *arena = survey->d->arenas[node->index];
+	uint64_t deadline = deadline_sooner(survey->end, MANIFESTS_MS);
 	const struct tree *api, *etcd;
 
 	if (node_open(node, deadline, err))
@@ -85,7 +85,7 @@ static int read_node(struct node *node, void *arg, struct err *err)
 	return 0;
 }
 
-static void set_silence(struct found_node *found, const struct err *err)
+static void set_no_answer(struct found_node *found, const struct err *err)
 {
 	snprintf(found->why_no_answer, sizeof(found->why_no_answer), "%.250s", err->text);
 	found->not_asked = err->code != ERR_ETCD && !discover_is_unreachable(err);
@@ -107,23 +107,23 @@ static void set_status(struct found_node *found, const struct etcd_status *statu
 }
 
 /* Never fails: a member that does not answer may be the very reason for a restore. */
-static int ask_member(struct node *node, void *arg, struct err *err)
+static int query_member(struct node *node, void *arg, struct err *err)
 {
-	struct asking *asking = arg;
-	struct found_node *found = &asking->d->found[node->index];
-	struct arena *arena = asking->d->arenas[node->index];
-	const struct member *m = &asking->d->cluster.members[node->index];
-	uint64_t deadline = deadline_sooner(asking->end, MEMBER_MS);
+	struct survey *survey = arg;
+	struct found_node *found = &survey->d->found[node->index];
+	struct arena *arena = survey->d->arenas[node->index];
+	const struct member *m = &survey->d->cluster.members[node->index];
+	uint64_t deadline = deadline_sooner(survey->end, MEMBER_MS);
 	struct etcd_status status;
 
 	if (!m->name || found->why_no_answer[0])
 		return 0;
 	scoped(etcd_client) struct etcd_client *client = etcd_client_new(node, m, deadline, err);
 	if (!client) {
-		set_silence(found, err);
+		set_no_answer(found, err);
 		return 0;
 	}
-	if (asking->d->allow_failed_nodes)
+	if (survey->d->allow_failed_nodes)
 		found->certificate_end = etcd_client_certificate_end(client, m, deadline);
 	const char *ca = etcd_client_ca_fingerprint(client);
 	found->ca_fingerprint = *ca ? arena_strdup(arena, ca) : NULL;
@@ -131,14 +131,14 @@ static int ask_member(struct node *node, void *arg, struct err *err)
 		set_status(found, &status);
 	} else {
 		log_at(2, "%s: %s", node->name, err->text);
-		set_silence(found, err);
+		set_no_answer(found, err);
 		found->refused_by_auth = etcd_refused_by_auth(err);
 		if (!found->refused_by_auth)
 			return 0;
 	}
 	struct etcd_members *list = arena_alloc(arena, sizeof(*list));
 	if (!etcd_members(client, deadline, list, err)) {
-		asking->lists[node->index] = list;
+		survey->lists[node->index] = list;
 		found->sent_member_list = true;
 		found->cluster_id = list->cluster_id;
 	}
@@ -146,18 +146,18 @@ static int ask_member(struct node *node, void *arg, struct err *err)
 }
 
 /* -1: more nodes failed than the caller allows.  Prints all errors but the last, which is *err. */
-static int read_all_nodes(struct discovery *d, struct asking *asking, struct err *err)
+static int read_all_nodes(struct discovery *d, struct survey *survey, struct err *err)
 {
 	struct err errs[CLUSTER_MEMBERS_MAX], *last = NULL;
 
-	if (!fleet_each(d->fleet, read_node, asking, NULL, errs, NULL, NULL))
+	if (!fleet_each(d->fleet, read_node, survey, NULL, errs, NULL, NULL))
 		return 0;
-	bool goes_on = discover_goes_on(d, errs);
+	bool tolerated = discover_tolerates(d, errs);
 	for (size_t i = 0; i < d->cluster.count; i++) {
 		if (!errs[i].code)
 			continue;
-		if (goes_on) {
-			set_silence(&d->found[i], &errs[i]);
+		if (tolerated) {
+			set_no_answer(&d->found[i], &errs[i]);
 			if (d->allow_all_failures)
 				d->found[i].read_error = errs[i];
 			/* Without the address, find_external_etcd() would call it external. */
@@ -237,7 +237,7 @@ static void use_etcd_pods(struct discovery *d, const struct cluster *pods)
 	}
 }
 
-static void compare_answers(struct discovery *d, const struct asking *asking,
+static void compare_answers(struct discovery *d, const struct survey *survey,
 			    const struct cluster *pods)
 {
 	for (size_t i = 0; i < d->cluster.count; i++) {
@@ -250,15 +250,15 @@ static void compare_answers(struct discovery *d, const struct asking *asking,
 				      "see: kubectl etcd-backup resume",
 				      d->nodes[i].name);
 		if (found->sent_member_list) {
-			found->listed_voters = discover_voters(d->arena, asking->lists[i]);
-			discover_compare_list(d, asking->lists[i], d->nodes[i].name);
+			found->listed_voters = discover_voters(d->arena, survey->lists[i]);
+			discover_compare_list(d, survey->lists[i], d->nodes[i].name);
 		}
 	}
 	discover_compare_ca(d);
 	discover_compare_count(d);
 }
 
-static void log_out(struct discovery *d)
+static void close_nodes(struct discovery *d)
 {
 	fleet_free(d->fleet);
 	d->fleet = NULL;
@@ -272,9 +272,9 @@ static void log_out(struct discovery *d)
 }
 
 /* Sets up the nodes in `where`, discarding the results of any previous pass. */
-static void start_over(struct discovery *d, const struct cluster *where)
+static void reset_nodes(struct discovery *d, const struct cluster *where)
 {
-	log_out(d);
+	close_nodes(d);
 	memset(d->found, 0, sizeof(d->found));
 	d->cluster = (struct cluster){ .arena = d->arena,
 				       .name = d->cluster.name,
@@ -299,14 +299,14 @@ static void start_over(struct discovery *d, const struct cluster *where)
 	d->fleet = fleet_new(d->nodes, where->count);
 }
 
-static int look_at_nodes(struct discovery *d, const struct cluster *where, uint64_t end,
-			 struct err *err)
+static int survey_nodes(struct discovery *d, const struct cluster *where, uint64_t end,
+			struct err *err)
 {
-	struct asking asking = { .d = d, .end = end };
+	struct survey survey = { .d = d, .end = end };
 	struct err ignored[CLUSTER_MEMBERS_MAX];
 
-	start_over(d, where);
-	if (d->no_ssh ? discover_direct_read(d, where, err) : read_all_nodes(d, &asking, err))
+	reset_nodes(d, where);
+	if (d->no_ssh ? discover_direct_read(d, where, err) : read_all_nodes(d, &survey, err))
 		return -1;
 	d->cluster.external = find_external_etcd(d);
 	if (d->cluster.external) {
@@ -317,12 +317,12 @@ static int look_at_nodes(struct discovery *d, const struct cluster *where, uint6
 	}
 	if (check_etcd_manifests(d, err))
 		return -1;
-	fleet_each(d->fleet, ask_member, &asking, NULL, ignored, NULL, NULL);
+	fleet_each(d->fleet, query_member, &survey, NULL, ignored, NULL, NULL);
 	set_cluster_facts(d);
 	if (etcd_versions_check_supported(d, err))
 		return -1;
 	use_etcd_pods(d, where);
-	compare_answers(d, &asking, where);
+	compare_answers(d, &survey, where);
 	return 0;
 }
 
@@ -384,7 +384,7 @@ static int check_earlier_nodes(const struct options *opts, struct discovery *d, 
  * With --nodes, uses the kubeconfig's cluster name if the CA matches, so that a cluster has the
  * same name with and without --nodes.
  */
-static void find_name(const struct options *opts, struct discovery *d)
+static void use_kubeconfig_name(const struct options *opts, struct discovery *d)
 {
 	struct err ignored = ERR_INIT;
 	char theirs[FINGERPRINTS_SIZE];
@@ -428,7 +428,7 @@ int discover(const struct options *opts, const struct recipe *inventory, struct 
 		return -1;
 	/* etcd may list a member that has no pod in the API: add its node and repeat. */
 	do {
-		if (look_at_nodes(d, &where, end, err))
+		if (survey_nodes(d, &where, end, err))
 			return hint_if_down(opts, err);
 	} while (discover_nodes_missing(opts, d, &where));
 	if (d->earlier_nodes && check_earlier_nodes(opts, d, err))
@@ -436,7 +436,7 @@ int discover(const struct options *opts, const struct recipe *inventory, struct 
 	for (size_t i = 0; i < d->cluster.count; i++)
 		hint_if_down(opts, &d->found[i].read_error);
 	if (unnamed)
-		find_name(opts, d);
+		use_kubeconfig_name(opts, d);
 	return 0;
 }
 
@@ -444,7 +444,7 @@ void discovery_release(struct discovery *d)
 {
 	if (!d->arena)
 		return;
-	log_out(d);
+	close_nodes(d);
 	kube_free(d->front);
 	arena_free(d->arena);
 	d->arena = NULL;

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-bool discover_goes_on(const struct discovery *d, const struct err errs[])
+bool discover_tolerates(const struct discovery *d, const struct err errs[])
 {
 	bool one_was_read = false;
 

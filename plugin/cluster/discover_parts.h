@@ -49,7 +49,7 @@ int discover_direct_read(struct discovery *d, const struct cluster *where, struc
 /* --- discover_checks.c: warns where manifests, pods and member lists disagree. */
 
 /* Whether the caller of discover() allows the nodes with an error in errs[] to fail. */
-bool discover_goes_on(const struct discovery *d, const struct err errs[]);
+bool discover_tolerates(const struct discovery *d, const struct err errs[]);
 
 /* Warns of each setting in which the manifest on the node and the running pod differ. */
 void discover_compare_pod(struct discovery *d, const struct member *manifest,

@@ -23,7 +23,7 @@ static void copy_members(struct arena *arena, const struct cluster *from, struct
 }
 
 /* Compares the CAs if both are known, otherwise the cluster names. */
-static bool is_of_cluster(const struct recipe *recipe, const struct kubeconfig *config)
+static bool belongs_to_cluster(const struct recipe *recipe, const struct kubeconfig *config)
 {
 	const char *ca = recipe->fingerprints[RECIPE_CLUSTER_CA];
 	char own[FINGERPRINTS_SIZE];
@@ -48,7 +48,7 @@ static const char *find_recipe(const struct options *opts, const char *url,
 	}
 	for (size_t i = 0; i < catalog.count; i++) {
 		const struct catalog_entry *entry = &catalog.entries[i];
-		if (entry->state == CATALOG_UNREAD || !is_of_cluster(&entry->recipe, config))
+		if (entry->state == CATALOG_UNREAD || !belongs_to_cluster(&entry->recipe, config))
 			continue;
 		copy_members(arena, &entry->recipe.cluster, out);
 		return arena_printf(arena, "the recipe of %s", entry->name);

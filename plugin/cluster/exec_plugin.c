@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/json.h"
 #include "base/proc.h"
+#include "base/text.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -51,7 +52,7 @@ static const char *const *make_environment(struct arena *arena, const struct kub
 
 	tree_set_string(arena, map, "kind", "ExecCredential");
 	tree_set_string(arena, map, "apiVersion", tree_string(c->exec, "apiVersion"));
-	if (cluster && strcmp(cluster, "true") == 0)
+	if (text_same(cluster, "true"))
 		tree_set(arena, spec, "cluster", describe_cluster(arena, c));
 	tree_set_bool(arena, spec, "interactive", interactive);
 	tree_set(arena, map, "spec", spec);
@@ -133,7 +134,7 @@ int exec_plugin_login(struct kubeconfig *c, int cancel_fd, struct err *err)
 		   *version = tree_string(c->exec, "apiVersion"),
 		   *mode = tree_string(c->exec, "interactiveMode");
 	const struct tree *args = tree_get(c->exec, "args");
-	bool interactive = isatty(STDIN_FILENO) && (!mode || strcmp(mode, "Never") != 0);
+	bool interactive = isatty(STDIN_FILENO) && !text_same(mode, "Never");
 	size_t n = 0;
 
 	if (!command || !*command || !version ||
@@ -143,13 +144,13 @@ int exec_plugin_login(struct kubeconfig *c, int cancel_fd, struct err *err)
 			       "v1 or v1beta1",
 			       c->user);
 	/* A relative path is resolved against the kubeconfig's directory. */
-	scoped(mem) char *whole = strchr(command, '/') && *command != '/'
-					  ? mem_printf("%s%s", c->exec_folder, command)
-					  : mem_strdup(command);
-	scoped(mem) char *path = child_program(whole);
+	scoped(mem) char *resolved = strchr(command, '/') && *command != '/'
+					     ? mem_printf("%s%s", c->exec_folder, command)
+					     : mem_strdup(command);
+	scoped(mem) char *path = child_program(resolved);
 	if (!path)
 		return not_installed(c, command, err);
-	if (!interactive && mode && strcmp(mode, "Always") == 0)
+	if (!interactive && text_same(mode, "Always"))
 		return err_set(err, ERR_CONFIG,
 			       "user \"%s\" logs in with %s, which is interactive, but standard "
 			       "input is not a terminal",

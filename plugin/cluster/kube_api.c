@@ -158,8 +158,8 @@ static int send_request(struct kube *kube, const char *path, const struct kube_b
  * Retries a 403 while the API server has no RBAC roles, because it has just started or has no etcd.
  * That state is recognised by a 403 for /version, which is normally public.
  */
-static int send_get_with_roles(struct kube *kube, const char *path, uint64_t deadline,
-			       struct http_answer *answer, struct err *err)
+static int get_waiting_for_rbac(struct kube *kube, const char *path, uint64_t deadline,
+				struct http_answer *answer, struct err *err)
 {
 	const uint64_t end = deadline_sooner(deadline, ROLES_MS);
 
@@ -204,7 +204,8 @@ const struct tree *kube_get(struct kube *kube, struct arena *arena, const char *
 {
 	scoped(http_answer) struct http_answer answer = { 0 };
 
-	if (log_in(kube, &deadline, err) || send_get_with_roles(kube, path, deadline, &answer, err))
+	if (log_in(kube, &deadline, err) ||
+	    get_waiting_for_rbac(kube, path, deadline, &answer, err))
 		return NULL;
 	return read_object(kube, arena, path, &answer, err);
 }
@@ -271,8 +272,8 @@ int kube_wait_ready(struct kube *kube, uint64_t deadline, struct err *err)
 	for (;;) {
 		struct pollfd cancel = { kube->cancel_fd, POLLIN, 0 };
 		scoped(http_answer) struct http_answer answer = { 0 };
-		if (!send_get_with_roles(kube, "/readyz", deadline_sooner(deadline, READYZ_MS),
-					 &answer, err)) {
+		if (!get_waiting_for_rbac(kube, "/readyz", deadline_sooner(deadline, READYZ_MS),
+					  &answer, err)) {
 			/* 401, 403: it is up, but does not show /readyz to this user */
 			if (answer.status == 200 || answer.status == 401 || answer.status == 403)
 				return 0;

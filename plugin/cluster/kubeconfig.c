@@ -83,7 +83,7 @@ static int add_files(struct files *files, const char *path, struct err *err)
  * In a pod, uses the service account.  It replaces all other files, so that none can redirect its
  * token.  The cluster name "kubernetes" matches the default for --nodes.
  */
-static int add_pod(struct files *files, struct err *err)
+static int use_service_account(struct files *files, struct err *err)
 {
 	const char *host = getenv("KUBERNETES_SERVICE_HOST");
 	const char *port = getenv("KUBERNETES_SERVICE_PORT");
@@ -185,15 +185,15 @@ static int read_secret(const struct files *files, size_t file, const struct tree
 	}
 	if (!path)
 		return 0;
-	scoped(mem) char *whole = path[0] == '/' || !slash
-					  ? mem_strdup(path)
-					  : mem_printf("%.*s/%s", (int)(slash - files->paths[file]),
-						       files->paths[file], path);
-	if (read_file(whole, out, err))
+	scoped(mem) char *resolved =
+		path[0] == '/' || !slash ? mem_strdup(path)
+					 : mem_printf("%.*s/%s", (int)(slash - files->paths[file]),
+						      files->paths[file], path);
+	if (read_file(resolved, out, err))
 		return -1;
 	return strspn(buf_str(out), " \t\r\n") < out->len
 		       ? 0
-		       : err_set(err, ERR_CONFIG, "%s is empty", whole);
+		       : err_set(err, ERR_CONFIG, "%s is empty", resolved);
 }
 
 static const char *find_current(const struct files *files)
@@ -212,7 +212,7 @@ static int read_context(struct files *files, const struct options *opts, struct 
 	size_t file = 0;
 
 	if (!context && (!opts->kubeconfig || !*opts->kubeconfig)) {
-		if (add_pod(files, err))
+		if (use_service_account(files, err))
 			return -1;
 		context = find_current(files);
 	}
@@ -286,14 +286,15 @@ static int read_token(const struct files *files, size_t file, const struct tree 
 		      struct kubeconfig *c, struct err *err)
 {
 	const char *token = find_text(map, "token");
-	struct err unread = ERR_INIT;
+	struct err file_err = ERR_INIT;
 
-	if (!read_secret(files, file, map, NULL, "tokenFile", &c->token, &unread) && c->token.len) {
+	if (!read_secret(files, file, map, NULL, "tokenFile", &c->token, &file_err) &&
+	    c->token.len) {
 		buf_trim(&c->token);
 		return 0;
 	}
-	if (!token && unread.code) {
-		*err = unread;
+	if (!token && file_err.code) {
+		*err = file_err;
 		return -1;
 	}
 	buf_clear(&c->token);

@@ -79,7 +79,7 @@ static int read_part(struct node *node, const char *path, uint64_t at, uint64_t 
 /*
  * Returns the transaction ID in the meta pages (0 if invalid), and the database's bytes in *size.
  */
-static uint64_t transaction(const struct buf *part, uint64_t *size)
+static uint64_t read_txid(const struct buf *part, uint64_t *size)
 {
 	struct bolt_meta metas[2];
 	const struct bolt_meta *meta =
@@ -104,7 +104,7 @@ static int stream_file(struct node *node, const struct member_snapshot *job, str
 		if (read_part(node, path, sent->size, job->deadline, &part, err))
 			return -1;
 		if (!sent->size)
-			before = transaction(&part, &sent->total);
+			before = read_txid(&part, &sent->total);
 		const uint64_t left = sent->total - sent->size;
 		const size_t len = left < part.len ? left : part.len;
 		if (!len)
@@ -116,7 +116,7 @@ static int stream_file(struct node *node, const struct member_snapshot *job, str
 	} while (sent->size < sent->total);
 	if (read_part(node, path, 0, job->deadline, &part, err))
 		return -1;
-	if (transaction(&part, &size) != before) {
+	if (read_txid(&part, &size) != before) {
 		err_set(err, ERR_CORRUPT, "etcd modified %s during the copy", path);
 		return err_hint(err, "try again");
 	}

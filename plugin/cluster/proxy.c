@@ -42,7 +42,7 @@ static bool is_in_domain(const char *host, const char *domain)
 	       (len == all || domain[0] == '.' || host[all - len - 1] == '.');
 }
 
-static bool fits(char *entry, const char *host, unsigned port)
+static bool entry_matches(char *entry, const char *host, unsigned port)
 {
 	uint64_t wanted;
 
@@ -73,7 +73,7 @@ bool proxy_is_excepted(const char *list, const char *server)
 		port = strncmp(server, "https", 5) == 0 ? 443 : 80;
 	for (char *entry = strtok_r(copy, ", \t", &rest); entry;
 	     entry = strtok_r(NULL, ", \t", &rest))
-		if (fits(entry, host, port))
+		if (entry_matches(entry, host, port))
 			return true;
 	return false;
 }

@@ -176,14 +176,14 @@ static void judge_cluster(struct status *s)
 static void judge_age(struct status *s, const char *what, uint64_t then, uint64_t limit_ms)
 {
 	uint64_t limit = limit_ms / 1000;
-	char age[16], most[16];
+	char age[16], limit_text[16];
 
 	if (then > s->now + CLOCK_SKEW_MAX) {
 		alarm_add(s, "%s is dated in the future: a clock is wrong", what);
 	} else if (limit && then + limit < s->now) {
 		time_ago(s->now, then, age);
-		time_ago(limit, 0, most);
-		alarm_add(s, "%s is %s old: more than %s", what, age, most);
+		time_ago(limit, 0, limit_text);
+		alarm_add(s, "%s is %s old: more than %s", what, age, limit_text);
 	}
 }
 

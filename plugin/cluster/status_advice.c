@@ -46,10 +46,10 @@ static void advise_space(struct status *s, size_t i)
 	const struct etcd_status *status = &s->found->found[i].status;
 	const char *node = s->found->nodes[i].name;
 	const uint64_t quota = s->members[i].quota;
-	char size[16], unused[16], most[16];
+	char size[16], unused[16], quota_text[16];
 
 	size_text(status->db_size, size);
-	size_text(quota, most);
+	size_text(quota, quota_text);
 	if (member_wastes_space(status)) {
 		size_text(status->db_size - status->db_in_use, unused);
 		add_advice(s, arena_printf(s->arena,
@@ -63,7 +63,7 @@ static void advise_space(struct status *s, size_t i)
 				s->arena,
 				"%s: its database is %s, and etcd rejects writes at %s: raise "
 				"--quota-backend-bytes, or run inspect to see what uses the space",
-				node, size, most));
+				node, size, quota_text));
 	}
 }
 

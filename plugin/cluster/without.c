@@ -4,23 +4,23 @@
 #include "base/text.h"
 
 /* One name in opts->without. */
-struct place {
+struct cursor {
 	const char *at; /* NULL: before the first */
 	size_t len;
 	size_t item; /* the index in opts->without of the text that `at` points into */
 };
 
-static bool next_name(const struct options *opts, struct place *place)
+static bool next_name(const struct options *opts, struct cursor *cursor)
 {
-	if (place->at && place->at[place->len] == ',') {
-		place->at += place->len + 1;
+	if (cursor->at && cursor->at[cursor->len] == ',') {
+		cursor->at += cursor->len + 1;
 	} else {
-		place->item += place->at != NULL;
-		if (place->item >= opts->without.count)
+		cursor->item += cursor->at != NULL;
+		if (cursor->item >= opts->without.count)
 			return false;
-		place->at = opts->without.items[place->item];
+		cursor->at = opts->without.items[cursor->item];
 	}
-	place->len = strcspn(place->at, ",");
+	cursor->len = strcspn(cursor->at, ",");
 	return true;
 }
 
@@ -31,8 +31,8 @@ bool without_any(const struct options *opts)
 
 bool without_has(const struct options *opts, const char *name)
 {
-	for (struct place place = { 0 }; name && next_name(opts, &place);)
-		if (strlen(name) == place.len && strncmp(place.at, name, place.len) == 0)
+	for (struct cursor cursor = { 0 }; name && next_name(opts, &cursor);)
+		if (strlen(name) == cursor.len && strncmp(cursor.at, name, cursor.len) == 0)
 			return true;
 	return false;
 }
@@ -49,8 +49,8 @@ size_t without_list(const struct options *opts, struct arena *arena, const char 
 {
 	size_t count = 0;
 
-	for (struct place place = { 0 }; count < WITHOUT_MAX && next_name(opts, &place);) {
-		const char *name = arena_strndup(arena, place.at, place.len);
+	for (struct cursor cursor = { 0 }; count < WITHOUT_MAX && next_name(opts, &cursor);) {
+		const char *name = arena_strndup(arena, cursor.at, cursor.len);
 		if (!has_text(names, count, name))
 			names[count++] = name;
 	}

@@ -18,7 +18,7 @@
 enum { LIMIT_US = 250 * 1000 };
 
 /* Cobra's ShellCompDirective: whether the shell also offers file names. */
-enum after { FILES_TOO = 0, NO_FILES = 4 };
+enum directive { FILES_TOO = 0, NO_FILES = 4 };
 
 bool complete_asked(int *argc, char ***argv)
 {
@@ -53,14 +53,14 @@ static void be_quick_and_silent(void)
 }
 
 /* The words of "none|zstd[:N]|gzip[:N]". */
-static enum after choose_word(const char *words)
+static enum directive offer_words(const char *words)
 {
 	for (; *words; words += strcspn(words, "|"), words += *words == '|')
 		print_line("%.*s", (int)strcspn(words, "|[] "), words);
 	return NO_FILES;
 }
 
-static enum after choose_command(void)
+static enum directive offer_commands(void)
 {
 	for (const struct command *const *c = commands; *c; c++)
 		print_line("%s\t%s", (*c)->name, (*c)->about);
@@ -73,7 +73,7 @@ static void print_flags(const struct flag *flag)
 		print_line("--%s\t%s", flag->name, flag->about);
 }
 
-static enum after choose_flag(const struct command *command)
+static enum directive offer_flags(const struct command *command)
 {
 	for (size_t i = 0; command && command->flags[i]; i++)
 		print_flags(command->flags[i]);
@@ -91,7 +91,7 @@ static int print_snapshot(void *arg, const struct store_object *object, struct e
 }
 
 /* SFTP stores are not listed: an SSH login is slow and may wait for a hardware key. */
-static enum after choose_snapshot(struct options *opts, struct err *err)
+static enum directive offer_snapshots(struct options *opts, struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	scoped(store) struct store *store = NULL;
@@ -115,7 +115,7 @@ static int print_run(void *arg, const struct journal_story *story, const struct 
 	return 0;
 }
 
-static enum after choose_run(void)
+static enum directive offer_runs(void)
 {
 	scoped(arena) struct arena *arena = arena_new();
 
@@ -123,14 +123,14 @@ static enum after choose_run(void)
 	return NO_FILES;
 }
 
-static enum after choose_playbook(void)
+static enum directive offer_playbooks(void)
 {
 	for (const struct playbook_text *one = playbook_texts; one->name; one++)
 		print_line("%s", one->name);
 	return NO_FILES;
 }
 
-static enum after choose_context(const struct options *opts, struct err *err)
+static enum directive offer_contexts(const struct options *opts, struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	const struct tree *names = kubeconfig_contexts(opts, arena, err);
@@ -140,19 +140,20 @@ static enum after choose_context(const struct options *opts, struct err *err)
 	return NO_FILES;
 }
 
-static enum after choose_value(const struct options *opts, const struct flag *flag, struct err *err)
+static enum directive offer_values(const struct options *opts, const struct flag *flag,
+				   struct err *err)
 {
 	const char *value = flag->value ? flag->value : "";
 
 	if (strchr(value, '|'))
-		return choose_word(value);
+		return offer_words(value);
 	if (strcmp(flag->name, "context") == 0)
-		return choose_context(opts, err);
+		return offer_contexts(opts, err);
 	return strcmp(value, "FILE") == 0 || strcmp(value, "URL") == 0 ? FILES_TOO : NO_FILES;
 }
 
 /* The command's usage, such as "[RUN [SNAPSHOT]]", says what belongs in this position. */
-static enum after choose_argument(struct options *opts, struct err *err)
+static enum directive offer_arguments(struct options *opts, struct err *err)
 {
 	const struct command *command = command_find(opts->command);
 	const char *word = command && command->usage ? command->usage : "";
@@ -161,13 +162,13 @@ static enum after choose_argument(struct options *opts, struct err *err)
 		word += strcspn(word, " "), word += strspn(word, " ");
 	word += *word == '[';
 	if (strncmp(word, "SNAPSHOT", 8) == 0)
-		return choose_snapshot(opts, err);
+		return offer_snapshots(opts, err);
 	if (strncmp(word, "RUN", 3) == 0)
-		return choose_run();
+		return offer_runs();
 	if (strncmp(word, "NAME", 4) == 0)
-		return choose_playbook();
+		return offer_playbooks();
 	if (islower((unsigned char)*word))
-		return choose_word(word);
+		return offer_words(word);
 	return strncmp(word, "FILE", 4) == 0 || opts->program_args ? FILES_TOO : NO_FILES;
 }
 
@@ -176,19 +177,19 @@ void complete(int argc, char *argv[])
 	char *word = argv[argc - 1], *equals = word[0] == '-' ? strchr(word, '=') : NULL;
 	struct options opts;
 	struct err err = ERR_INIT;
-	enum after after = NO_FILES;
+	enum directive directive = NO_FILES;
 
 	be_quick_and_silent();
 	if (equals)
 		*equals = '\0'; /* a flag whose value is still missing */
 	int failed = options_parse(equals ? argc : argc - 1, argv, &opts, &err);
 	if (opts.incomplete)
-		after = choose_value(&opts, opts.incomplete, &err);
+		directive = offer_values(&opts, opts.incomplete, &err);
 	else if (word[0] == '-' && !equals)
-		after = choose_flag(command_find(opts.command));
+		directive = offer_flags(command_find(opts.command));
 	else if (opts.command)
-		after = choose_argument(&opts, &err);
+		directive = offer_arguments(&opts, &err);
 	else if (!failed)
-		after = choose_command();
-	print_line(":%d", after);
+		directive = offer_commands();
+	print_line(":%d", directive);
 }

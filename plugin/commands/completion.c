@@ -29,22 +29,22 @@ static char *find_link(struct err *err)
 static bool has_link(const char *path, bool *other)
 {
 	char target[sizeof(PROGRAM) + 1] = "";
-	bool there = readlink(path, target, sizeof(target) - 1) >= 0;
+	bool exists = readlink(path, target, sizeof(target) - 1) >= 0;
 
-	*other = strcmp(target, PROGRAM) != 0 && (there || errno != ENOENT);
-	return there && !*other;
+	*other = strcmp(target, PROGRAM) != 0 && (exists || errno != ENOENT);
+	return exists && !*other;
 }
 
 static int change_link(bool install, struct err *err)
 {
 	scoped(mem) char *path = find_link(err);
-	bool other, there = path && has_link(path, &other);
+	bool other, exists = path && has_link(path, &other);
 
 	if (!path)
 		return -1;
 	if (other)
 		return err_set(err, ERR_FILE, "%s is not a link to " PROGRAM, path);
-	if (there != install && (install ? symlink(PROGRAM, path) : unlink(path))) {
+	if (exists != install && (install ? symlink(PROGRAM, path) : unlink(path))) {
 		err_errno(err, ERR_FILE, "%s", path);
 		return install ? err_hint(err, "sudo ln -s " PROGRAM " %s", path)
 			       : err_hint(err, "sudo rm %s", path);
@@ -89,10 +89,9 @@ static int cmd_completion(const struct options *opts, struct err *err)
 	for (size_t i = 0; opts->arg_count && i < sizeof(shells) / sizeof(shells[0]); i++)
 		if (strcmp(opts->args[0], shells[i].name) == 0)
 			shell = &shells[i];
-	if (opts->install + opts->uninstall + opts->arg_count != 1 || (opts->arg_count && !shell)) {
+	if (opts->install + opts->uninstall + opts->arg_count != 1 || (opts->arg_count && !shell))
 		return err_set(err, ERR_USAGE,
 			       "expected one of --install, --uninstall, bash, zsh or fish");
-	}
 	if (!shell)
 		return change_link(opts->install, err);
 	print_raw(shell->script, strlen(shell->script));

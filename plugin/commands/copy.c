@@ -83,14 +83,14 @@ static int copy_object(struct store *from, struct store *to, const char *name, c
 }
 
 /* A concurrent prune may have removed the object.  That is an error if it is `needed`. */
-static int copy_if_there(struct store *from, struct store *to, const char *name, const char *sha256,
-			 bool needed, bool *there, struct err *err)
+static int copy_if_exists(struct store *from, struct store *to, const char *name,
+			  const char *sha256, bool needed, bool *exists, struct err *err)
 {
 	struct store_object object;
 
-	if (store_find(from, name, &object, there, err))
+	if (store_find(from, name, &object, exists, err))
 		return -1;
-	if (*there)
+	if (*exists)
 		return copy_object(from, to, name, sha256, err);
 	return needed ? err_set(err, ERR_STORE, "%s was removed during the copy", name) : 0;
 }
@@ -112,8 +112,9 @@ static int copy_entry(struct store *from, struct store *to, const struct catalog
 	bool copied[4] = { false };
 
 	for (size_t i = 0; i < 4; i++) {
-		if (!objects[i].name || !copy_if_there(from, to, objects[i].name, objects[i].sha256,
-						       objects[i].name != report, &copied[i], err))
+		if (!objects[i].name ||
+		    !copy_if_exists(from, to, objects[i].name, objects[i].sha256,
+				    objects[i].name != report, &copied[i], err))
 			continue;
 		for (size_t k = 0; k < i; k++)
 			if (copied[k])

@@ -15,7 +15,7 @@
 #include <string.h>
 
 enum {
-	LOOK_MS = 60 * 1000,
+	REQUEST_MS = 60 * 1000,
 	DEFRAG_MS = 30 * 60 * 1000,
 };
 
@@ -30,7 +30,7 @@ static int check_lock(struct node *node, struct err *err)
 {
 	struct lock lock;
 
-	if (run_state_read_lock(node, deadline_in(LOOK_MS), &lock, err) || !lock.run[0])
+	if (run_state_read_lock(node, deadline_in(REQUEST_MS), &lock, err) || !lock.run[0])
 		return err->code ? -1 : 0;
 	err_set(err, ERR_UNSAFE, "another run holds the lock: %s", lock.words);
 	return err_hint(err, "wait for that run to finish; kubectl etcd-backup resume, without "
@@ -38,12 +38,12 @@ static int check_lock(struct node *node, struct err *err)
 }
 
 /* Refreshes the member's status, and checks that it is safe to defragment. */
-static int look_at_node(struct node *node, void *arg, struct err *err)
+static int check_member(struct node *node, void *arg, struct err *err)
 {
 	struct defrag *defrag = arg;
 	const struct member *member = &defrag->found->cluster.members[node->index];
 	struct etcd_status *status = &defrag->now[node->index];
-	uint64_t deadline = deadline_in(LOOK_MS), ignored;
+	uint64_t deadline = deadline_in(REQUEST_MS), ignored;
 	scoped(etcd_client) struct etcd_client *client =
 		etcd_client_new(node, member, deadline, err);
 	struct etcd_metrics metrics;
@@ -66,17 +66,17 @@ static int look_at_node(struct node *node, void *arg, struct err *err)
 		err, "defragmenting now would block writes; try again when the snapshot is done");
 }
 
-static int look_at_all(struct defrag *defrag, struct err *err)
+static int check_members(struct defrag *defrag, struct err *err)
 {
 	const struct discovery *d = defrag->found;
 
 	if (d->missing_count)
 		return err_set(err, ERR_UNSAFE, "member %s is on none of the nodes",
 			       d->missing[0].name);
-	return fleet_run(d->fleet, look_at_node, defrag, NULL, err);
+	return fleet_run(d->fleet, check_member, defrag, NULL, err);
 }
 
-static bool is_worth_it(const struct defrag *defrag, size_t i)
+static bool needs_defrag(const struct defrag *defrag, size_t i)
 {
 	return defrag->opts->force || member_wastes_space(&defrag->before[i]);
 }
@@ -87,11 +87,11 @@ static bool is_leader(const struct etcd_status *status)
 }
 
 /* A busy leader blocks all writes, so leadership moves to the most up-to-date follower. */
-static int hand_over(struct node *node, void *arg, struct err *err)
+static int transfer_leadership(struct node *node, void *arg, struct err *err)
 {
 	const struct defrag *defrag = arg;
 	const struct etcd_status *next = NULL;
-	const uint64_t deadline = deadline_in(LOOK_MS);
+	const uint64_t deadline = deadline_in(REQUEST_MS);
 
 	for (size_t i = 0; i < defrag->found->cluster.count; i++) {
 		const struct etcd_status *s = &defrag->now[i];
@@ -109,11 +109,11 @@ static int hand_over(struct node *node, void *arg, struct err *err)
 static int defragment(struct node *node, void *arg, struct err *err)
 {
 	const struct defrag *defrag = arg;
-	const uint64_t most = defrag->opts->timeout_ms ? defrag->opts->timeout_ms : DEFRAG_MS;
+	const uint64_t timeout_ms = defrag->opts->timeout_ms ? defrag->opts->timeout_ms : DEFRAG_MS;
 	scoped(etcd_client) struct etcd_client *client = etcd_client_new(
-		node, &defrag->found->cluster.members[node->index], deadline_in(LOOK_MS), err);
+		node, &defrag->found->cluster.members[node->index], deadline_in(REQUEST_MS), err);
 
-	if (!client || !etcd_defragment(client, deadline_in(most), err))
+	if (!client || !etcd_defragment(client, deadline_in(timeout_ms), err))
 		return client ? 0 : -1;
 	return err->code != ERR_TIMEOUT
 		       ? -1
@@ -129,13 +129,13 @@ static int defragment_member(struct defrag *defrag, size_t i, struct err *err)
 	const uint64_t begun = now_ms();
 
 	only[i] = true;
-	if (is_leader(&defrag->now[i]) && fleet_run(fleet, hand_over, defrag, only, err))
+	if (is_leader(&defrag->now[i]) && fleet_run(fleet, transfer_leadership, defrag, only, err))
 		return -1;
 	progress_line(&progress, "defragmenting %s", defrag->found->nodes[i].name);
 	if (fleet_run(fleet, defragment, defrag, only, err))
 		return -1;
 	defrag->took_ms[i] = now_ms() - begun + 1;
-	return look_at_all(defrag, err);
+	return check_members(defrag, err);
 }
 
 /* Followers first. */
@@ -143,7 +143,7 @@ static int defragment_all(struct defrag *defrag, struct err *err)
 {
 	for (int leader = 0; leader < 2; leader++)
 		for (size_t i = 0; i < defrag->found->cluster.count; i++)
-			if (is_leader(&defrag->before[i]) == leader && is_worth_it(defrag, i) &&
+			if (is_leader(&defrag->before[i]) == leader && needs_defrag(defrag, i) &&
 			    defragment_member(defrag, i, err))
 				return -1;
 	return 0;
@@ -154,7 +154,7 @@ static int clear_no_space(struct node *node, void *arg, struct err *err)
 {
 	const struct defrag *defrag = arg;
 	const struct cluster *cluster = &defrag->found->cluster;
-	const uint64_t deadline = deadline_in(LOOK_MS);
+	const uint64_t deadline = deadline_in(REQUEST_MS);
 	struct etcd_alarm_list alarms;
 
 	for (size_t i = 0; i < cluster->count; i++)
@@ -195,7 +195,7 @@ static void print_members(const struct defrag *defrag, bool dry_run)
 		tree_set_string(arena, row, "role", is_leader(before) ? "leader" : "follower");
 		tree_set_number(arena, row, "before", before->db_size);
 		tree_set_number(arena, row, "used", before->db_in_use);
-		if (done || (dry_run && is_worth_it(defrag, i)))
+		if (done || (dry_run && needs_defrag(defrag, i)))
 			tree_set_string(arena, row, "action", "defragment");
 		if (done) {
 			tree_set_number(arena, row, "after", defrag->now[i].db_size);
@@ -220,7 +220,7 @@ static int cmd_defrag(const struct options *opts, struct err *err)
 		return err_set(err, ERR_CONFIG,
 			       "etcd is external (%s): use etcdctl on the etcd hosts",
 			       d.cluster.external);
-	if (look_at_all(&defrag, err))
+	if (check_members(&defrag, err))
 		return -1;
 	memcpy(defrag.before, defrag.now, sizeof(defrag.now));
 	int failed = !dry_run && defragment_all(&defrag, err);

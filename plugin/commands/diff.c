@@ -110,14 +110,14 @@ static void add_place(struct arena *arena, struct tree *list, const struct diff_
 
 /* Counts by resource and namespace, for ordinary objects, self-changing ones, or both. */
 static struct tree *places_tree(struct arena *arena, const struct db_diff *d, bool ordinary,
-				bool by_themselves)
+				bool self_changing)
 {
 	struct tree *list = tree_list(arena);
 
 	for (size_t i = 0; i < d->place_count; i++) {
 		if (ordinary)
 			add_place(arena, list, &d->places[i], d->places[i].count);
-		if (by_themselves)
+		if (self_changing)
 			add_place(arena, list, &d->places[i], d->places[i].self_changing);
 	}
 	return list;
@@ -255,10 +255,10 @@ static int cmd_diff(const struct options *opts, struct err *err)
 {
 	scoped(side) struct side *from = side_new(), *to = side_new();
 	scoped(db_diff) struct db_diff d = { 0 };
-	const struct diff_options wish = { .names = opts->names || opts->output == OUTPUT_NAME
-							    ? DIFF_NAMES_MAX
-							    : 0,
-					   .also_self_changing = opts->output == OUTPUT_WIDE };
+	const struct diff_options diff_options = {
+		.names = opts->names || opts->output == OUTPUT_NAME ? DIFF_NAMES_MAX : 0,
+		.also_self_changing = opts->output == OUTPUT_WIDE
+	};
 
 	if (opts->live != (opts->arg_count == 1))
 		return err_set(err, ERR_USAGE, "diff takes two snapshots, or one and --live");
@@ -268,7 +268,8 @@ static int cmd_diff(const struct options *opts, struct err *err)
 	const struct recipe *one = &from->snapshot.recipe, *other = &to->snapshot.recipe;
 	if (one->cluster.name && other->cluster.name && clusters_differ(one, other))
 		print_warning("the snapshots are from different clusters");
-	if (db_diff_read(&from->db, &to->db, &wish, &d, err) || print_diff(from, to, &d, opts, err))
+	if (db_diff_read(&from->db, &to->db, &diff_options, &d, err) ||
+	    print_diff(from, to, &d, opts, err))
 		return -1;
 	if (opts->exit_code && any_change(d.count))
 		return err_set(err, ERR_ALARM, "%s and %s differ", from->snapshot.shown,

@@ -5,7 +5,7 @@
 #include "plugin/report/report.h"
 #include "plugin/save/save.h"
 
-static void tell_outcome(const struct drill *drill, int status, const struct err *err)
+static void publish_outcome(const struct drill *drill, int status, const struct err *err)
 {
 	const struct options *opts = drill->opts;
 	const struct snapshot *source = &drill->plan.source;
@@ -45,7 +45,7 @@ static int cmd_drill(const struct options *opts, struct err *err)
 		status = opts->local ? drill_local(&drill, err) : drill_nodes(&drill, err);
 		status = drill_output(&drill, status, err);
 	}
-	tell_outcome(&drill, status, err);
+	publish_outcome(&drill, status, err);
 	object_counts_release(&drill.snapshot.objects);
 	discovery_release(&drill.discovery);
 	plan_release(&drill.plan);
@@ -93,6 +93,6 @@ const struct command drill_command = {
 		    "  # On this machine, in memory\n"
 		    "  kubectl etcd-backup drill prod.db --local --scratch /dev/shm\n",
 	.flags = { drill_flags, snapshot_flags, skip_hash_flags, trial_flags, output_flags,
-		   report_flags, tell_flags, ssh_flags, cluster_flags, s3_flags },
+		   report_flags, monitoring_flags, ssh_flags, cluster_flags, s3_flags },
 	.run = cmd_drill,
 };

@@ -33,7 +33,7 @@ static struct kept find_kept(const struct catalog *catalog, const size_t *first,
 }
 
 /* The size of the same number of snapshots after `days`, if they grow like the database. */
-static uint64_t bytes_in(const struct kept *kept, const struct growth *g, uint64_t days)
+static uint64_t projected_bytes(const struct kept *kept, const struct growth *g, uint64_t days)
 {
 	const double more = g->per_day > 0 ? (double)g->per_day * (double)days : 0;
 
@@ -45,11 +45,11 @@ static struct tree *cluster_tree(struct arena *arena, const struct kept *kept)
 	const struct recipe *r = kept->newest;
 	const struct growth g = growth_between(kept->before, r);
 	struct tree *map = tree_map(arena);
-	char when[21], room[CLUSTERS_ID];
+	char when[21], label[CLUSTERS_ID];
 
 	time_text(r->taken_at, when);
 	tree_set_string(arena, map, "cluster", r->cluster.name);
-	tree_set_string(arena, map, "clusterID", clusters_label(r, room));
+	tree_set_string(arena, map, "clusterID", clusters_label(r, label));
 	tree_set_string(arena, map, "takenAt", when);
 	tree_set_number(arena, map, "dbSize", r->db_size);
 	tree_set_number(arena, map, "dbSizeInUse", g.used);
@@ -61,8 +61,8 @@ static struct tree *cluster_tree(struct arena *arena, const struct kept *kept)
 	tree_set_number(arena, map, "snapshots", kept->count);
 	tree_set_number(arena, map, "storedSize", kept->bytes);
 	if (g.known) {
-		tree_set_number(arena, map, "storedSizeIn30Days", bytes_in(kept, &g, 30));
-		tree_set_number(arena, map, "storedSizeIn365Days", bytes_in(kept, &g, 365));
+		tree_set_number(arena, map, "storedSizeIn30Days", projected_bytes(kept, &g, 30));
+		tree_set_number(arena, map, "storedSizeIn365Days", projected_bytes(kept, &g, 365));
 	}
 	return map;
 }

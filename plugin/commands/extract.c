@@ -39,7 +39,7 @@ static int hint_other_snapshot(struct err *err)
 			     "and `diff SNAPSHOT --live --names` shows what was deleted since");
 }
 
-static int is_called_so(void *arg, const struct etcd_kv *kv, struct err *err)
+static int key_matches(void *arg, const struct etcd_kv *kv, struct err *err)
 {
 	const struct object_argument *wanted = arg;
 
@@ -48,7 +48,7 @@ static int is_called_so(void *arg, const struct etcd_kv *kv, struct err *err)
 }
 
 /* Fails early for a missing object: starting the API server takes a minute. */
-static int find_name(struct browse *browse, struct err *err)
+static int check_object_exists(struct browse *browse, struct err *err)
 {
 	const struct snapshot *source = &browse->plan->source;
 	scoped(bolt_map) struct bolt_map map = { 0 };
@@ -60,7 +60,7 @@ static int find_name(struct browse *browse, struct err *err)
 	    bolt_map_hold(source->file.fd, source->file.db_size, &map, err) ||
 	    etcd_db_read(&map, &db, &facts, err))
 		return -1;
-	int found = etcd_keys_each(db.keys, is_called_so, &wanted, err);
+	int found = etcd_keys_each(db.keys, key_matches, &wanted, err);
 	if (found)
 		return found < 0 ? -1 : 0;
 	err_set(err, ERR_KUBE, "%s has no \"%s\" in namespace %s", source->shown, wanted.name,
@@ -131,7 +131,7 @@ static int cmd_extract(const struct options *opts, struct err *err)
 	/* a typing error should show before the snapshot is restored */
 	if (parse_arguments(opts, &ignored, err))
 		return -1;
-	return browse_run(opts, find_name, print_object, err);
+	return browse_run(opts, check_object_exists, print_object, err);
 }
 
 static const struct flag extract_flags[] = {

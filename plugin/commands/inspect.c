@@ -6,13 +6,6 @@
 #include "plugin/cluster/unlisted_members.h"
 #include "plugin/snapshot/inspect_print.h"
 
-static int read_hashes(struct etcd_db *db, struct inspect_hashes *out, struct err *err)
-{
-	if (etcd_db_hashkv(db, 0, &out->hashkv, err))
-		return -1;
-	return etcd_db_hash(db, &out->etcdutl, err);
-}
-
 static int inspect_snapshot(const struct snapshot *snapshot, const struct options *opts,
 			    struct err *err)
 {
@@ -24,7 +17,8 @@ static int inspect_snapshot(const struct snapshot *snapshot, const struct option
 
 	if (bolt_map_hold(snapshot->file.fd, snapshot->file.db_size, &map, err) ||
 	    etcd_db_read(&map, &db, &facts, err) ||
-	    (opts->hashes && read_hashes(&db, &hashes, err)) ||
+	    (opts->hashes && (etcd_db_hashkv(&db, 0, &hashes.hashkv, err) ||
+			      etcd_db_hash(&db, &hashes.etcdutl, err))) ||
 	    object_counts_read(&db, (size_t)opts->largest, &objects, err)) {
 		err_in(err, "%s", snapshot->shown);
 		return snapshot_hint_damaged(err);
@@ -46,9 +40,8 @@ static int cmd_inspect(const struct options *opts, struct err *err)
 	scoped(snapshot) struct snapshot snapshot = { .file.fd = -1 };
 	const struct progress progress = { .quiet = opts->quiet };
 
-	if (opts->largest > OBJECT_LARGEST_MAX) {
+	if (opts->largest > OBJECT_LARGEST_MAX)
 		return err_set(err, ERR_USAGE, "--largest must be at most %d", OBJECT_LARGEST_MAX);
-	}
 	progress_line(&progress, "reading %s", opts->args[0]);
 	if ((opts->hashes ? snapshot_open : snapshot_open_unhashed)(opts, opts->args[0], NULL,
 								    &snapshot, err))

@@ -10,6 +10,7 @@
 #include "store/overview.h"
 #include "store/store.h"
 
+/* Without --max-age, a save is late after 1.5 times the usual interval. */
 static bool is_save_late(const struct options *opts, const struct cluster_overview *c, uint64_t now)
 {
 	uint64_t limit = opts->max_age_ms ? opts->max_age_ms / 1000 : c->interval * 3 / 2;
@@ -170,8 +171,11 @@ static int check_catalog(const struct catalog *catalog, const struct options *op
 		   : 0;
 }
 
-static int check_flags(const struct options *opts, struct err *err)
+static int cmd_list(const struct options *opts, struct err *err)
 {
+	scoped(store) struct store *store = NULL;
+	scoped(catalog) struct catalog catalog = { .arena = NULL };
+
 	if (opts->all_clusters && (opts->check || opts->cluster_name))
 		return err_set(err, ERR_USAGE,
 			       "--all-clusters does not read recipes, so it cannot be used with %s",
@@ -180,27 +184,13 @@ static int check_flags(const struct options *opts, struct err *err)
 		return err_set(err, ERR_USAGE,
 			       "%s needs --all-clusters; for a single cluster, use status",
 			       opts->max_age_ms ? "--max-age" : "--max-drill-age");
-	return 0;
-}
-
-static int list_snapshots(const struct options *opts, struct store *store, struct err *err)
-{
-	scoped(catalog) struct catalog catalog = { .arena = NULL };
-
-	return catalog_read(store, &catalog, err) || list_print(&catalog, opts, err) ||
-			       (opts->check && check_catalog(&catalog, opts, err))
-		       ? -1
-		       : 0;
-}
-
-static int cmd_list(const struct options *opts, struct err *err)
-{
-	scoped(store) struct store *store = NULL;
-
-	if (check_flags(opts, err) || store_options_open(opts, opts->from, -1, &store, err) ||
-	    (opts->all_clusters ? list_clusters : list_snapshots)(opts, store, err))
+	if (store_options_open(opts, opts->from, -1, &store, err))
 		return -1;
-	return 0;
+	if (opts->all_clusters)
+		return list_clusters(opts, store, err);
+	if (catalog_read(store, &catalog, err) || list_print(&catalog, opts, err))
+		return -1;
+	return opts->check ? check_catalog(&catalog, opts, err) : 0;
 }
 
 static const struct flag list_flags[] = {

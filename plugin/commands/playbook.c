@@ -11,9 +11,8 @@
 
 static int cmd_playbook(const struct options *opts, struct err *err)
 {
-	if (strcmp(opts->args[0], "show") != 0 || opts->arg_count != 2) {
+	if (strcmp(opts->args[0], "show") != 0 || opts->arg_count != 2)
 		return err_set(err, ERR_USAGE, "usage: playbook show NAME");
-	}
 	const struct playbook_text *text = playbook_text_find(opts->args[1]);
 	if (!text) {
 		err_set(err, ERR_USAGE, "unknown playbook \"%s\"", opts->args[1]);

@@ -96,7 +96,7 @@ static int prune_after_save(const struct save *save, struct err *err)
 	return err_in(err, "the snapshot is saved, but pruning failed");
 }
 
-static void warn_silent(const struct discovery *d)
+static void warn_unreachable(const struct discovery *d)
 {
 	for (size_t i = 0; i < d->cluster.count; i++) {
 		if (d->found[i].read || d->found[i].answers)
@@ -106,7 +106,7 @@ static void warn_silent(const struct discovery *d)
 	}
 }
 
-static void warn_before(const struct save *save)
+static void warn_alarms(const struct save *save)
 {
 	const struct discovery *d = save->found;
 	unsigned troubles = 0;
@@ -121,7 +121,7 @@ static void warn_before(const struct save *save)
 			"another member has a CORRUPT alarm: the snapshot has that alarm, too");
 }
 
-static void warn_after(const struct save *save)
+static void warn_about_snapshots(const struct save *save)
 {
 	const char *unlisted = NULL; /* the same in all snapshots */
 
@@ -198,7 +198,7 @@ static int print_snapshots(const struct save *save, struct err *err)
 
 static int save_cluster(struct save *save, struct err *err)
 {
-	struct err why[CLUSTER_MEMBERS_MAX], unwritten = ERR_INIT;
+	struct err why[CLUSTER_MEMBERS_MAX], print_err = ERR_INIT;
 
 	for (size_t i = 0; i < CLUSTER_MEMBERS_MAX; i++)
 		why[i] = ERR_INIT;
@@ -206,14 +206,14 @@ static int save_cluster(struct save *save, struct err *err)
 		return err_set(err, ERR_UNSAFE,
 			       "etcd is external (%s): take the snapshot on the etcd hosts",
 			       save->found->cluster.external);
-	warn_silent(save->found);
+	warn_unreachable(save->found);
 	if (choose_members(save, why, err))
 		return -1;
-	warn_before(save);
+	warn_alarms(save);
 	int failed = save_run(save, err);
-	warn_after(save);
-	if (print_snapshots(save, &unwritten) && !failed) {
-		*err = unwritten;
+	warn_about_snapshots(save);
+	if (print_snapshots(save, &print_err) && !failed) {
+		*err = print_err;
 		return -1;
 	}
 	if (report_failures(save, why, err) || failed)
@@ -251,14 +251,14 @@ static int save_once(const struct options *opts, struct save_outcome *outcome, b
 }
 
 /* An outage of the store or of etcd may end, but wrong settings stay wrong. */
-static bool may_pass(const struct err *err)
+static bool is_retryable(const struct err *err)
 {
 	return !err->lasts && err->code != ERR_USAGE && err->code != ERR_CONFIG &&
 	       err->code != ERR_HOSTKEY && err->code != ERR_CORRUPT && err->code != ERR_CANCELLED &&
 	       err->code != ERR_BUG;
 }
 
-static void end_interrupted(int number)
+static void exit_interrupted(int number)
 {
 	(void)number;
 	_exit(130);
@@ -276,12 +276,13 @@ static int cmd_save(const struct options *opts, struct err *err)
 	bool begun = false;
 
 	int failed = save_once(opts, &outcome, &begun, err);
-	while (failed && begun && !outcome.snapshot && may_pass(err) && now_ms() + pause < end) {
+	while (failed && begun && !outcome.snapshot && is_retryable(err) &&
+	       now_ms() + pause < end) {
 		print_error(err);
 		print_notice("trying again in %llu s", (unsigned long long)pause / 1000);
 		*err = ERR_INIT;
 		if (getpid() == 1) /* PID 1 in a container ignores SIGTERM by default */
-			signal(SIGTERM, end_interrupted);
+			signal(SIGTERM, exit_interrupted);
 		poll(NULL, 0, (int)pause);
 		pause = pause < RETRY_LAST_MS / 2 ? pause * 2 : RETRY_LAST_MS;
 		failed = save_once(opts, &outcome, &begun, err);
@@ -357,7 +358,7 @@ const struct command save_command = {
 		    "\n"
 		    "  # Keep one snapshot a day for a week\n"
 		    "  kubectl etcd-backup save --to /srv/backups --prune --keep-daily 7\n",
-	.flags = { save_flags, tell_flags, recipient_flags, keep_flags, output_flags, ssh_flags,
-		   cluster_flags, s3_flags },
+	.flags = { save_flags, monitoring_flags, recipient_flags, keep_flags, output_flags,
+		   ssh_flags, cluster_flags, s3_flags },
 	.run = cmd_save,
 };

@@ -11,7 +11,7 @@
 
 #include <string.h>
 
-enum { MANIFEST_ROOM = 512 * 1024, REQUEST_MS = 10 * 1000 };
+enum { MANIFEST_TEXT_MAX = 512 * 1024, REQUEST_MS = 10 * 1000 };
 
 static int read_flags(const struct options *opts, struct schedule *s, struct times *times,
 		      struct err *err)
@@ -62,8 +62,8 @@ static int read_flags(const struct options *opts, struct schedule *s, struct tim
 }
 
 /* If the Secret lacks one of `keys`, prints how to create it, using the kubectl flag `from`. */
-static void look_at_secret(const struct schedule *s, struct kube *kube, const char *name,
-			   const char *const keys[], const char *from)
+static void hint_missing_secret(const struct schedule *s, struct kube *kube, const char *name,
+				const char *const keys[], const char *from)
 {
 	struct arena *arena = arena_new();
 	struct err err = ERR_INIT;
@@ -82,18 +82,8 @@ static void look_at_secret(const struct schedule *s, struct kube *kube, const ch
 	arena_wipe(arena); /* it holds the Secret's data */
 }
 
-/* Without keys of its own the job may still have a role, so this is no error. */
-static void look_at_secrets(const struct options *opts, const struct schedule *s, struct kube *kube)
-{
-	look_at_secret(s, kube, s->secret, argv("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"),
-		       "--from-env-file=FILE   # lines NAME=VALUE");
-	if (s->drill_cron && !opts->plaintext)
-		look_at_secret(s, kube, s->drill_secret, argv("identity"),
-			       "--from-file=identity=FILE   # from keygen");
-}
-
 /* Only the user should delete the drill CronJob of an earlier schedule. */
-static void look_at_old_drill(const struct schedule *s, struct kube *kube)
+static void hint_old_drill(const struct schedule *s, struct kube *kube)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	const char *path = arena_printf(arena, "/apis/batch/v1/namespaces/%s/cronjobs/%s-drill",
@@ -113,8 +103,13 @@ static int apply_manifest(const struct options *opts, const struct schedule *s, 
 	if (apply_check_others(kube, s->namespace, s->name, opts->to, err) ||
 	    apply_objects(kube, objects, err) || print_flush(err))
 		return -1;
-	look_at_secrets(opts, s, kube);
-	look_at_old_drill(s, kube);
+	/* Missing credentials are not an error: the job may have an IAM role. */
+	hint_missing_secret(s, kube, s->secret, argv("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"),
+			    "--from-env-file=FILE   # lines NAME=VALUE");
+	if (s->drill_cron && !opts->plaintext)
+		hint_missing_secret(s, kube, s->drill_secret, argv("identity"),
+				    "--from-file=identity=FILE   # from keygen");
+	hint_old_drill(s, kube);
 	if (!opts->quiet)
 		print_notice("Try it now: kubectl create job -n %s --from=cronjob/%s first-save",
 			     s->namespace, s->name);
@@ -141,7 +136,7 @@ static int cmd_schedule(const struct options *opts, struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	scoped(kube) struct kube *kube = NULL;
-	scoped(buf) struct buf text = BUF_INIT(MANIFEST_ROOM);
+	scoped(buf) struct buf text = BUF_INIT(MANIFEST_TEXT_MAX);
 	const struct tree *objects = NULL;
 	struct schedule s;
 	struct times times;

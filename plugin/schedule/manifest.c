@@ -91,11 +91,11 @@ static int add_args(struct filling *f, const struct options *given, const char *
 
 static void add_file(struct filling *f, const char *path)
 {
-	for (size_t i = 0; path && i < f->values[FILE_].count; i++)
-		if (strcmp(f->values[FILE_].items[i], path) == 0)
-			return;
 	if (!path)
 		return;
+	for (size_t i = 0; i < f->values[FILE_].count; i++)
+		if (strcmp(f->values[FILE_].items[i], path) == 0)
+			return;
 	fill_in(f, FILE_, path);
 	fill_in(f, VOLUME, arena_printf(f->arena, "file-%zu", f->values[FILE_].count));
 }
@@ -169,16 +169,17 @@ static int add_nodes(struct filling *f, const struct cluster *members, struct ku
 /* Older Kubernetes versions would silently drop the image volume that provides etcd. */
 static int check_image_volumes(struct filling *f, struct kube *kube, struct err *err)
 {
-	enum { FIRST = 35 };
+	enum { MIN_MINOR = 35 };
 	const struct tree *version =
 		kube_get(kube, f->arena, "/version", deadline_in(REQUEST_MS), err);
 	const char *major = tree_string(version, "major"), *minor = tree_string(version, "minor");
 
 	if (!version || !major || !minor || strcmp(major, "1") != 0 ||
-	    strtoul(minor, NULL, 10) >= FIRST)
+	    strtoul(minor, NULL, 10) >= MIN_MINOR)
 		return version ? 0 : -1;
 	err_set(err, ERR_UNSAFE,
-		"--drill needs Kubernetes 1.%d or later, but the cluster runs 1.%s", FIRST, minor);
+		"--drill needs Kubernetes 1.%d or later, but the cluster runs 1.%s", MIN_MINOR,
+		minor);
 	return err_hint(err, "omit --drill, and run drill --local on another machine");
 }
 

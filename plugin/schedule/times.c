@@ -4,25 +4,17 @@
 
 enum { HOUR = 60, DAY = 24 * HOUR, WEEK = 7 * DAY };
 
-/* "HH:MM" */
-static int read_at(const char *text, unsigned *hour, unsigned *minute, struct err *err)
-{
-	char end;
-
-	if (sscanf(text, "%2u:%2u%c", hour, minute, &end) == 2 && *hour < 24 && *minute < 60)
-		return 0;
-	return err_set(err, ERR_USAGE, "--at %s: expected a time like 02:15", text);
-}
-
 int times_read(uint64_t every_ms, const char *at, struct times *out, struct err *err)
 {
 	/* in minutes; 0 if it is not a whole number of minutes */
 	const uint64_t every = !every_ms ? DAY : every_ms % 60000 ? 0 : every_ms / 60000;
 	const unsigned hours = (unsigned)(every / HOUR);
-	unsigned hour, minute;
+	unsigned hour = 2, minute = 15;
+	char extra;
 
-	if (read_at(at ? at : "02:15", &hour, &minute, err))
-		return -1;
+	if (at &&
+	    (sscanf(at, "%2u:%2u%c", &hour, &minute, &extra) != 2 || hour >= 24 || minute >= 60))
+		return err_set(err, ERR_USAGE, "--at %s: expected a time like 02:15", at);
 	if (every && every < HOUR && HOUR % every == 0) {
 		unsigned first = minute % (unsigned)every;
 		snprintf(out->cron, sizeof(out->cron), "%u-59/%u * * * *", first, (unsigned)every);

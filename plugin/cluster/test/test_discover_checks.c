@@ -177,22 +177,22 @@ static void test_goes_on(void)
 		err_set(&errs[2], cases[i].code, "words");
 		if (*cases[i].hint)
 			err_hint(&errs[2], "%s", cases[i].hint);
-		CHECK(!discover_goes_on(&d, errs));
+		CHECK(!discover_tolerates(&d, errs));
 		d.allow_unreachable_nodes = true;
-		CHECK_INT(discover_goes_on(&d, errs), cases[i].passed_over);
+		CHECK_INT(discover_tolerates(&d, errs), cases[i].passed_over);
 		errs[0] = errs[1] = errs[2]; /* nobody */
-		CHECK(!discover_goes_on(&d, errs));
+		CHECK(!discover_tolerates(&d, errs));
 		d.allow_unreachable_nodes = false;
 		d.allow_failed_nodes = true;
-		CHECK(!discover_goes_on(&d, errs));
+		CHECK(!discover_tolerates(&d, errs));
 		errs[1] = ERR_INIT;
-		CHECK(discover_goes_on(&d, errs));
+		CHECK(discover_tolerates(&d, errs));
 		/* all of them are told by whoever asked for that, but for who has ended it */
 		d.allow_failed_nodes = false;
 		d.allow_all_failures = true;
-		CHECK_INT(discover_goes_on(&d, errs), cases[i].code != ERR_CANCELLED);
+		CHECK_INT(discover_tolerates(&d, errs), cases[i].code != ERR_CANCELLED);
 		errs[1] = errs[0];
-		CHECK_INT(discover_goes_on(&d, errs), cases[i].code != ERR_CANCELLED);
+		CHECK_INT(discover_tolerates(&d, errs), cases[i].code != ERR_CANCELLED);
 	}
 }
 

@@ -112,7 +112,7 @@ static void test_value(void)
 	CHECK(found);
 	CHECK_STR(buf_str(&out), "where else");
 	CHECK_INT(etcd_get_value(client, "/some", deadline_in(CALL_MS), &small, &found, &err), -1);
-	CHECK_ERR(err, ERR_ETCD, "more than 4 bytes");
+	CHECK_ERR(err, ERR_ETCD, "larger than 4 bytes");
 	CHECK_INT(lab_etcdctl(&lab, one, argv("del", "/some", "/some0"), NULL, &said), 0);
 }
 
@@ -188,7 +188,7 @@ static void test_new_refuses(void)
 {
 	scoped(mem) char *large = lab_path(&lab, "large");
 	struct etcd cases[5];
-	static const char *const words[] = { "no-such-file", "65536", "holds no certificate",
+	static const char *const words[] = { "no-such-file", "65536", "contains no certificate",
 					     "--key-file", "client URL" };
 
 	for (size_t i = 0; i < 5; i++) {

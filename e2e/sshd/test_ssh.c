@@ -340,7 +340,7 @@ static void test_files(void)
 	CHECK(!found);
 	CHECK_INT(node_write(&node, "x", 1, path, 0600, deadline_in(30000), &err), 0);
 	CHECK_INT(node_move(&node, path, moved, deadline_in(30000), &err), -1);
-	CHECK_HAS(err.text, "is there already");
+	CHECK_HAS(err.text, "already exists");
 	CHECK_INT(node_write(&node, "x", 1, "/no/such/folder/x", 0600, deadline_in(30000), &err),
 		  -1);
 	CHECK_HAS(err.text, "/no/such/folder/x");
@@ -788,7 +788,7 @@ static void use_tunnel(const char *ssh_port)
 		node_tunnel_close(&node);
 	}
 	CHECK_INT(node_tunnel(&node, "127.0.0.1", 1, deadline_in(30000), &carrier, &err), -1);
-	CHECK_HAS(err.text, "no connection to 127.0.0.1 port 1");
+	CHECK_HAS(err.text, "cannot connect to 127.0.0.1 port 1");
 	CHECK_INT(node_run(&node, argv("true"), deadline_in(30000), NULL, &err), 0);
 	node_ssh_release(&node);
 }
@@ -886,7 +886,7 @@ static void see_line(int level, const char *line)
 {
 	if (strstr(line, "exec zstd -dcq"))
 		unpacked = true;
-	if (!level && strstr(line, "by the program ssh"))
+	if (!level && strstr(line, "with the ssh program"))
 		warnings++;
 }
 

@@ -403,7 +403,7 @@ static void test_refused(void)
 {
 	refused("T_PORT_NOSFTP", "/tmp", "T_KNOWN", ERR_SSH, "has no SFTP subsystem",
 		"Subsystem sftp");
-	refused("T_PORT_BADSFTP", "/tmp", "T_KNOWN", ERR_SSH, "the SFTP server has ended",
+	refused("T_PORT_BADSFTP", "/tmp", "T_KNOWN", ERR_SSH, "the SFTP server has exited",
 		"Subsystem sftp");
 	refused("T_PORT", "/tmp", "T_KNOWN_NONE", ERR_HOSTKEY, "is not known", "ssh-keyscan");
 	refused("T_PORT", "/tmp", "T_KNOWN_OTHER", ERR_HOSTKEY, "has CHANGED", "");

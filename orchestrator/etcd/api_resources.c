@@ -231,7 +231,8 @@ int api_resources_count(struct apiserver_client *client, const struct api_resour
 	if (!top)
 		return -1;
 	if (!metadata || (rest ? parse_uint(rest, UINT32_MAX, &more) : token && *token))
-		return err_set(err, ERR_KUBE, "%s: the API server does not say how many there are",
+		return err_set(err, ERR_KUBE,
+			       "%s: the API server did not report the number of objects",
 			       resource->path);
 	*count = (items ? tree_count(items) : 0) + more;
 	return 0;

@@ -66,7 +66,7 @@ size_t apiserver_flags(struct arena *arena, const struct apiserver *api,
 
 	if (tls && (!api->etcd_ca || !api->etcd_cert || !api->etcd_key)) {
 		err_set(err, ERR_CONFIG,
-			"kube-apiserver's manifest does not name its certificate for etcd");
+			"kube-apiserver's manifest does not name its client certificate for etcd");
 		return 0;
 	}
 	if (api->encrypts && !api->encryption_config) {

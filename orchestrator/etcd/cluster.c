@@ -81,8 +81,8 @@ static int check_member(const struct member *one, struct err *err)
 		return err_set(err, ERR_CONFIG, "%s: no --initial-advertise-peer-urls", one->name);
 	for (size_t i = 0; i < urls.count; i++)
 		if (!is_plain(urls.list[i], ""))
-			return err_set(err, ERR_CONFIG, "%s: \"%s\" is not a peer URL", one->name,
-				       urls.list[i]);
+			return err_set(err, ERR_CONFIG, "%s: \"%s\" is not a valid peer URL",
+				       one->name, urls.list[i]);
 	return 0;
 }
 

@@ -6,12 +6,13 @@ int cluster_check_status(const struct cluster_ids *want, size_t index,
 			 const struct etcd_status *status, bool well, struct err *err)
 {
 	if (status->member_id != want->members[index] || status->cluster_id != want->cluster)
-		return err_set(err, ERR_UNSAFE,
-			       "it serves as member %llx of cluster %llx, expected %llx of %llx",
-			       (unsigned long long)status->member_id,
-			       (unsigned long long)status->cluster_id,
-			       (unsigned long long)want->members[index],
-			       (unsigned long long)want->cluster);
+		return err_set(
+			err, ERR_UNSAFE,
+			"etcd is running as member %llx of cluster %llx, expected %llx of %llx",
+			(unsigned long long)status->member_id,
+			(unsigned long long)status->cluster_id,
+			(unsigned long long)want->members[index],
+			(unsigned long long)want->cluster);
 	if (!status->leader)
 		return err_set(err, ERR_ETCD, "no leader yet");
 	if (status->errors[0] && well)
@@ -32,7 +33,7 @@ int cluster_check_members(const struct cluster_ids *want, const struct etcd_memb
 		if (!known || members->list[i].learner)
 			return err_set(err, ERR_ETCD, "member %llx is %s",
 				       (unsigned long long)members->list[i].id,
-				       known ? "a learner" : "not one of ours");
+				       known ? "a learner" : "not an expected member");
 	}
 	return 0;
 }

@@ -59,7 +59,7 @@ int etcd_alarm_decode(const void *data, size_t len, struct etcd_alarm_list *out,
 		found.kinds |= etcd_alarm_kind(alarm->kind);
 	}
 	if (bad || p.bad)
-		return err_set(err, ERR_ETCD, "Alarm: an answer that does not parse");
+		return err_set(err, ERR_ETCD, "Alarm: malformed response");
 	*out = found;
 	return 0;
 }

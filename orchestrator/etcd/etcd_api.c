@@ -22,7 +22,7 @@ static int set_client_url(struct etcd_client *client, const char *url, struct er
 	client->port = known ? url_port(url) : 0;
 	if (!client->port || !*host || strlen(host) >= sizeof(client->host) ||
 	    strlen(url) >= sizeof(client->url))
-		return err_set(err, ERR_CONFIG, "the member's client URL is \"%s\"",
+		return err_set(err, ERR_CONFIG, "the member has an invalid client URL: \"%s\"",
 			       url ? url : "");
 	snprintf(client->host, sizeof(client->host), "%s", host);
 	snprintf(client->url, sizeof(client->url), "%.*s", 8 + (int)strcspn(url + 8, "/"), url);
@@ -61,7 +61,7 @@ struct etcd_client *etcd_client_new(struct node *node, const struct member *memb
 	if (read_pems(client, member, deadline, err))
 		goto failed;
 	if (certificate_fingerprints(buf_str(&client->ca), client->ca.len, fingerprints)) {
-		err_set(err, ERR_CONFIG, "%s holds no certificate", member->ca_file);
+		err_set(err, ERR_CONFIG, "%s contains no certificate", member->ca_file);
 		goto failed;
 	}
 	snprintf(client->fingerprint, sizeof(client->fingerprint), "%.64s", fingerprints);
@@ -138,7 +138,7 @@ static void read_header(const struct proto_field *field, struct header *out)
 
 static int check_parsed(const struct proto *p, const char *what, struct err *err)
 {
-	return p->bad ? err_set(err, ERR_ETCD, "%s: an answer that does not parse", what) : 0;
+	return p->bad ? err_set(err, ERR_ETCD, "%s: malformed response", what) : 0;
 }
 
 static void add_error_text(char *out, size_t size, const struct proto_field *f)
@@ -377,7 +377,7 @@ static int call_for_revision(struct etcd_client *client, const char *method,
 	if (check_parsed(&p, name, err))
 		return -1;
 	if (!h.revision)
-		return err_set(err, ERR_ETCD, "%s: an answer without a revision", name);
+		return err_set(err, ERR_ETCD, "%s: the response has no revision", name);
 	*revision = h.revision;
 	return 0;
 }
@@ -402,7 +402,8 @@ static int read_value(const struct proto_field *kv, struct buf *out, struct err 
 
 	while (proto_next(&p, &f))
 		if (f.number == 5 && f.type == 2 && buf_add(out, f.data, f.len))
-			return err_set(err, ERR_ETCD, "a value of more than %zu bytes", out->max);
+			return err_set(err, ERR_ETCD, "the value is larger than %zu bytes",
+				       out->max);
 	return check_parsed(&p, "Range", err);
 }
 

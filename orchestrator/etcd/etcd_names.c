@@ -74,7 +74,7 @@ static int read_page(struct etcd_client *client, const struct buf *from, const s
 		else if (f.number == 3)
 			page->more = f.value != 0;
 	}
-	return bad || p.bad ? err_set(err, ERR_ETCD, "Range: an answer that does not parse") : 0;
+	return bad || p.bad ? err_set(err, ERR_ETCD, "Range: malformed response") : 0;
 }
 
 int etcd_names_read(struct etcd_client *client, const char *prefix, uint64_t deadline,
@@ -86,7 +86,7 @@ int etcd_names_read(struct etcd_client *client, const char *prefix, uint64_t dea
 	int failed = 0;
 
 	if (buf_add(&from, prefix, len) || buf_add(&end, prefix, len))
-		return err_set(err, ERR_BUG, "a prefix of %zu bytes", len);
+		return err_set(err, ERR_BUG, "the key prefix is too long (%zu bytes)", len);
 	end.data[len -
 		 1]++; /* the first key after all that have the prefix: "/registry/minions0" */
 	for (size_t seen = 0; page.more && !failed && seen < NAME_SET_MAX; seen += page.count) {

@@ -17,12 +17,12 @@ static int add_blob(struct snapshot_stream *s, const struct proto_field *blob, u
 		    struct err *err)
 {
 	if (s->ended)
-		return err_set(err, ERR_CORRUPT, "the stream goes on after its hash");
+		return err_set(err, ERR_CORRUPT, "the stream continues after its hash");
 	if (!blob->len)
-		return err_set(
-			err, ERR_ETCD,
-			"etcd cannot read its own database (an empty part, %llu bytes to come)",
-			(unsigned long long)remaining);
+		return err_set(err, ERR_ETCD,
+			       "etcd cannot read its own database (it sent an empty chunk with "
+			       "%llu bytes remaining)",
+			       (unsigned long long)remaining);
 	if (!s->digest) {
 		s->digest = digest_sha256_begin();
 		s->total = remaining + blob->len;
@@ -60,7 +60,7 @@ int snapshot_stream_message(void *stream, const void *data, size_t len, struct e
 			blob = f;
 	}
 	if (p.bad)
-		return err_set(err, ERR_CORRUPT, "the stream has a message that does not parse");
+		return err_set(err, ERR_CORRUPT, "the stream contains a malformed message");
 	if (add_blob(s, &blob, remaining, err))
 		return -1;
 	return s->on_data(s->arg, blob.data, blob.len, err);

@@ -21,10 +21,10 @@ static ssize_t use_frames(struct grpc_frames *frames, const unsigned char *data,
 	while (len - at >= HEAD) {
 		size_t size = frame_len(data + at);
 		if (data[at] != 0)
-			return err_set(err, ERR_ETCD,
-				       "etcd sent a compressed message that nobody asked for");
+			return err_set(err, ERR_ETCD, "etcd sent an unexpected compressed message");
 		if (size > GRPC_MESSAGE_MAX)
-			return err_set(err, ERR_ETCD, "etcd sent a message of %zu bytes", size);
+			return err_set(err, ERR_ETCD,
+				       "etcd sent a message that is too long (%zu bytes)", size);
 		if (len - at - HEAD < size)
 			break;
 		if (frames->on_message(frames->arg, data + at + HEAD, size, err))
@@ -72,13 +72,13 @@ static int check_answer(const char *name, const struct http_answer *answer,
 	if (answer->status != 200)
 		return err_set(err, ERR_ETCD, "%s: HTTP %ld", name, answer->status);
 	if (answer->grpc_status < 0)
-		return err_set(err, ERR_ETCD, "%s: etcd ended the answer in the middle", name);
+		return err_set(err, ERR_ETCD, "%s: the response from etcd is incomplete", name);
 	if (answer->grpc_status)
 		return err_set(err, ERR_ETCD, "%s: etcd said: %s (code %d)", name,
 			       answer->grpc_message[0] ? answer->grpc_message : "nothing",
 			       answer->grpc_status);
 	if (frames->partial.len)
-		return err_set(err, ERR_ETCD, "%s: the last message is cut off", name);
+		return err_set(err, ERR_ETCD, "%s: the last message is truncated", name);
 	return 0;
 }
 
@@ -101,7 +101,7 @@ int etcd_client_do(struct etcd_client *client, const char *path, struct http_req
 	    !text_is_loopback(client->host)) {
 		err_set(err, ERR_UNSAFE, "%s is not encrypted, and a snapshot holds every Secret",
 			client->url);
-		return err_hint(err, "without --direct it goes through SSH");
+		return err_hint(err, "omit --direct to connect through SSH");
 	}
 	if (node_tunnel(client->node, client->host, client->port, request->deadline, &carrier, err))
 		return -1;
@@ -161,9 +161,9 @@ static int keep_message(void *arg, const void *data, size_t len, struct err *err
 	struct unary_answer *unary = arg;
 
 	if (unary->count++)
-		return err_set(err, ERR_ETCD, "more than one answer");
+		return err_set(err, ERR_ETCD, "etcd sent more than one response");
 	if (buf_add(unary->message, data, len))
-		return err_set(err, ERR_ETCD, "an answer of more than %zu bytes",
+		return err_set(err, ERR_ETCD, "the response is larger than %zu bytes",
 			       unary->message->max);
 	return 0;
 }
@@ -181,7 +181,7 @@ int grpc_unary(struct etcd_client *client, const char *method, const struct buf 
 
 	if (grpc_do(client, &one, err))
 		return -1;
-	return unary.count ? 0 : err_set(err, ERR_ETCD, "%s: no answer", short_name(method));
+	return unary.count ? 0 : err_set(err, ERR_ETCD, "%s: empty response", short_name(method));
 }
 
 /* The words are those of server/auth/store.go and api/v3rpc/rpctypes in etcd 3.5 to 3.7. */

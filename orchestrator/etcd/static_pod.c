@@ -193,7 +193,8 @@ static int resolve_path(const struct pod *pod, const char *given, const char **o
 		return -1;
 	path = clean_path(pod->arena, given);
 	if (!path)
-		return err_set(err, ERR_CONFIG, "\"%s\" is not an absolute path, or has ..", given);
+		return err_set(err, ERR_CONFIG,
+			       "\"%s\" is not an absolute path, or contains \"..\"", given);
 	const struct tree *best = find_mount(pod, path, &mount);
 	if (best) {
 		host = tree_text(find_host_path(pod, tree_string(best, "name")));
@@ -208,8 +209,9 @@ static int resolve_path(const struct pod *pod, const char *given, const char **o
 	*out = clean_path(pod->arena, whole);
 	if (!*out)
 		return err_set(err, ERR_CONFIG,
-			       "%s is \"%s\" on the node: not an absolute path, or with ..", path,
-			       whole);
+			       "%s is \"%s\" on the node, which is not an absolute path, or "
+			       "contains \"..\"",
+			       path, whole);
 	return 0;
 }
 
@@ -286,8 +288,8 @@ static int read_names(const struct pod *pod, struct member *m, struct err *err)
 	m->name = get_flag(pod, "name");
 	if (!m->name || !*m->name) {
 		err_set(err, ERR_CONFIG, "etcd has no --name");
-		return err_hint(err, "give the member its name in "
-				     "/etc/kubernetes/manifests/etcd.yaml, as kubeadm does");
+		return err_hint(
+			err, "set --name in /etc/kubernetes/manifests/etcd.yaml, as kubeadm does");
 	}
 	m->peer_url = get_flag(pod, "initial-advertise-peer-urls");
 	if (!m->peer_url)

@@ -6,14 +6,15 @@ static const char *const word_lists[] = { "command", "args" };
 
 static int hint_plain_value(struct err *err)
 {
-	return err_hint(err, "write the value itself into etcd's manifest");
+	return err_hint(err, "put the literal value in etcd's manifest");
 }
 
 int static_pod_check_value(const char *value, struct err *err)
 {
 	if (!value || !strstr(value, "$("))
 		return 0;
-	err_set(err, ERR_CONFIG, "\"%s\" has a variable: its value is not in the manifest", value);
+	err_set(err, ERR_CONFIG, "\"%s\" refers to a variable: its value is not in the manifest",
+		value);
 	return hint_plain_value(err);
 }
 
@@ -34,7 +35,7 @@ static int find_shell(const struct tree *container, const char *list, struct err
 	for (const struct tree *at = words ? words->first : NULL; at; at = at->next) {
 		const char *word = tree_text(at);
 		if (!word)
-			return err_set(err, ERR_CONFIG, "%s's %s has an entry that is not text",
+			return err_set(err, ERR_CONFIG, "%s's %s has an entry that is not a string",
 				       name, list);
 		if (strncmp(word, "--", 2) == 0 && word[2])
 			return 0;
@@ -42,8 +43,8 @@ static int find_shell(const struct tree *container, const char *list, struct err
 			continue;
 		err_set(err, ERR_CONFIG, "%s is started by %s: its flags cannot be read", name,
 			word);
-		return err_hint(err, "give the program and its flags in `command`, each as a word "
-				     "of its own, as kubeadm does");
+		return err_hint(err, "list the program and each flag as separate items of "
+				     "`command`, as kubeadm does");
 	}
 	return 0;
 }
@@ -87,7 +88,7 @@ int static_pod_check_etcd(const struct tree *container, struct err *err)
 		for (const struct tree *at = words ? words->first : NULL; at; at = at->next) {
 			if (!tree_text(at))
 				return err_set(err, ERR_CONFIG,
-					       "etcd's %s has an entry that is not text",
+					       "etcd's %s has an entry that is not a string",
 					       word_lists[i]);
 			if (static_pod_check_value(tree_text(at), err))
 				return -1;

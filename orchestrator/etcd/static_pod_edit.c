@@ -116,7 +116,8 @@ static int write_quoted(const char *value, struct buf *out, struct err *err)
 	buf_adds(out, "\"");
 	for (const char *at = value; *at; at++) {
 		if (*at < ' ' || *at > '~')
-			return err_set(err, ERR_CONFIG, "an annotation's value is not plain text");
+			return err_set(err, ERR_CONFIG,
+				       "an annotation's value is not printable ASCII");
 		if (strchr("\"\\", *at))
 			buf_adds(out, "\\");
 		buf_add(out, at, 1);
@@ -181,7 +182,7 @@ static int check_edited(struct arena *arena, const struct tree *old, const struc
 	if (!text_same(tree_text(tree_at(pod, "metadata", "annotations", key, NULL)), value) ||
 	    !differs_only_in(arena, old, pod, key))
 		return err_set(err, ERR_CONFIG,
-			       "the manifest is written so that no annotation can be added");
+			       "cannot add an annotation: the manifest's layout is not supported");
 	return 0;
 }
 

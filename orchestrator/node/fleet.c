@@ -122,7 +122,7 @@ static void job_done(uv_work_t *work, int status)
 	if (!job->failed)
 		job->err->code = ERR_NONE;
 	else if (job->err->code == ERR_NONE)
-		err_set(job->err, ERR_BUG, "failed without saying why");
+		err_set(job->err, ERR_BUG, "failed without an error message");
 	if (job->fleet->ended)
 		job->fleet->ended(job->fleet->ended_arg, job->node, job->ms,
 				  job->failed ? job->err : NULL);

@@ -38,7 +38,7 @@ static int run_guarded(struct node *node, const char *const args[], const struct
 
 	for (size_t i = 0; args[i]; i++) {
 		if (count + 1 == GUARDED_MAX)
-			return err_set(err, ERR_BUG, "too many words for %s", args[0]);
+			return err_set(err, ERR_BUG, "too many arguments for %s", args[0]);
 		all[count++] = args[i];
 	}
 	if (node->ops->run(node, all, input, deadline, out, errs, status, err))
@@ -210,14 +210,16 @@ static int split_texts(const struct node_text texts[], size_t count, const struc
 	for (size_t i = 0; i < count; i++, at = stop + 1) {
 		stop = memchr(at, '\0', (size_t)(end - at));
 		if (!stop)
-			return err_set(err, ERR_REMOTE, "%s did not arrive whole", texts[i].path);
+			return err_set(err, ERR_REMOTE, "cannot read %s: the output was truncated",
+				       texts[i].path);
 		if (buf_add(texts[i].out, at, (size_t)(stop - at)))
 			return err_set(err, ERR_REMOTE,
-				       "cannot read %s: it has more than %zu bytes", texts[i].path,
-				       texts[i].out->max);
+				       "cannot read %s: the file is larger than %zu bytes",
+				       texts[i].path, texts[i].out->max);
 	}
 	return at == end ? 0
-			 : err_set(err, ERR_REMOTE, "%s, or one that was read with it, has a NUL",
+			 : err_set(err, ERR_REMOTE,
+				   "%s, or a file read along with it, contains a NUL byte",
 				   texts[0].path);
 }
 
@@ -306,7 +308,7 @@ int node_move(struct node *node, const char *from, const char *to, uint64_t dead
 	if (node_exists(node, to, deadline, &found, err))
 		return -1;
 	if (found)
-		return err_set(err, ERR_REMOTE, "cannot move %s: %s is there already", from, to);
+		return err_set(err, ERR_REMOTE, "cannot move %s: %s already exists", from, to);
 	if (node_run(node, argv("mv", "-T", from, to), deadline, NULL, err))
 		return err_in(err, "cannot move %s to %s", from, to);
 	return node_run(node, argv("sync", "-d", from_dir, to_dir), deadline, NULL, err);

@@ -40,8 +40,9 @@ static int local_read(struct node *node, const char *path, struct buf *out, stru
 	(void)node;
 	if (!file_read_path(path, 0, out))
 		return 0;
-	return errno == EFBIG ? err_set(err, ERR_REMOTE, "it has more than %zu bytes", out->max)
-			      : err_errno(err, ERR_REMOTE, "open");
+	return errno == EFBIG
+		       ? err_set(err, ERR_REMOTE, "the file is larger than %zu bytes", out->max)
+		       : err_errno(err, ERR_REMOTE, "open");
 }
 
 static const struct node_ops local_ops = {

@@ -142,7 +142,7 @@ static int run_with_input(struct node *node, const char *command, const struct n
 
 	if (buf_addf(&line, "%ssh -c 'echo " ERRORS_BEGIN " >&2; exec \"$@\"' sh %s",
 		     impl->sudo ? "sudo -n -- " : "", command))
-		return err_set(err, ERR_BUG, "a command that is too long");
+		return err_set(err, ERR_BUG, "the command is too long");
 	int failed = run_line(node, buf_str(&line), input, deadline, out, errs, status, err);
 	drop_greeting(errs);
 	return failed;

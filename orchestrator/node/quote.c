@@ -29,14 +29,14 @@ int quote_command(const char *const argv[], const struct quote_how *how, struct 
 		  struct err *err)
 {
 	if (!argv[0])
-		return err_set(err, ERR_BUG, "an empty command");
+		return err_set(err, ERR_BUG, "the command is empty");
 	int failed = buf_addf(out, "%stimeout -k 5 %u%s%s", how->shell ? "" : "env LC_ALL=C ",
 			      how->seconds ? how->seconds : 1, how->nice ? " nice -n19" : "",
 			      how->ionice ? " ionice -c3" : "");
 	for (size_t i = 0; argv[i] && !failed; i++)
 		failed = buf_adds(out, " ") || quote_word(argv[i], out);
 	if (failed)
-		return err_set(err, ERR_BUG, "a command that is too long: %s", argv[0]);
+		return err_set(err, ERR_BUG, "the command is too long: %s", argv[0]);
 	return 0;
 }
 

@@ -125,8 +125,8 @@ static void tell_beyond(const char *host, const char *beyond)
 
 	if (*beyond)
 		log_at(atomic_flag_test_and_set(&told) ? 2 : 0,
-		       "%s: logging in by the program ssh, for libssh2 %s does not know %s "
-		       "(--ssh-command ssh: do so without this line)",
+		       "%s: logging in with the ssh program, because libssh2 %s does not support "
+		       "%s (--ssh-command ssh hides this warning)",
 		       host, LIBSSH2_VERSION, beyond);
 }
 

@@ -357,7 +357,8 @@ static int make_target(const struct ssh_settings *settings, const char *host,
 
 	current_user(arena, &name, &home);
 	if (options->port && (parse_uint(options->port, 65535, &port) || !port))
-		return err_set(err, ERR_CONFIG, "ssh says that %s has the port %s", host,
+		return err_set(err, ERR_CONFIG,
+			       "the SSH configuration for %s has an invalid port: %s", host,
 			       options->port);
 	to->host = options->hostname ? options->hostname : host;
 	to->port = settings->port ? settings->port : port ? (unsigned)port : 22;
@@ -383,7 +384,7 @@ static int make_target(const struct ssh_settings *settings, const char *host,
 	/* without the program libssh2 tries all the same: the key may do without its certificate */
 	to->beyond = !to->master                                      ? NULL
 		     : settings->command                              ? ""
-		     : options->certificates || has_certificate(keys) ? "certificates of users"
+		     : options->certificates || has_certificate(keys) ? "user certificates"
 		     : options->proxy_use_fdpass                      ? "ProxyUseFdpass"
 								      : NULL;
 	to->hash_known_hosts = options->hash_known_hosts;
@@ -423,8 +424,8 @@ static int use_defaults(const struct ssh_settings *settings, const char *host, c
 	*options = defaults;
 	if (settings->jump || (settings->config && strcmp(settings->config, "none") != 0))
 		return err_set(err, ERR_CONFIG,
-			       "--ssh-jump and --ssh-config need the program ssh, which %s", why);
-	log_at(3, "%s: ~/.ssh/config is not read: ssh %s", host, why);
+			       "--ssh-jump and --ssh-config need the ssh program, which %s", why);
+	log_at(3, "%s: ignoring ~/.ssh/config: ssh %s", host, why);
 	return make_target(settings, host, options, NULL, arena, out, err);
 }
 
@@ -462,9 +463,9 @@ static int print_options(const struct ssh_settings *settings, const char *host, 
 		return err_in(err, "ssh -G %s", host);
 	if (!status)
 		return 0;
-	err_set(err, ERR_CONFIG, "ssh refuses its configuration for %s", host);
+	err_set(err, ERR_CONFIG, "invalid SSH configuration for %s", host);
 	err_add_last_line(err, buf_str(&errs));
-	return err_hint(err, "see: %s; --ssh-config none ignores the files",
+	return err_hint(err, "check with: %s; --ssh-config none ignores the configuration files",
 			ssh_command("ssh -G", settings, host, arena));
 }
 
@@ -479,8 +480,8 @@ int ssh_config_read(const struct ssh_settings *settings, const char *host, uint6
 	if (!ssh)
 		return use_defaults(settings, host, "is not on the PATH", arena, out, err);
 	if (!current_user(arena, &name, &home))
-		return use_defaults(settings, host, "refuses a user without a name", arena, out,
-				    err);
+		return use_defaults(settings, host, "refuses to run as a uid without a user name",
+				    arena, out, err);
 	if (print_options(settings, host, ssh, deadline, cancel_fd, &printed, err))
 		return -1;
 	return ssh_config_parse(settings, host, buf_str(&printed), arena_strdup(arena, ssh), arena,

@@ -182,11 +182,11 @@ static void accept_new_host(const struct ssh *ssh, const struct ssh_target *targ
 
 	if (path &&
 	    !ssh_known_add(path, known_as, target->hash_known_hosts, buf_str(&ssh->host_key), &why))
-		log_at(0, "%s was not known; its host key %s is in %s now", known_as, fingerprint,
+		log_at(0, "%s is a new host: added its host key %s to %s", known_as, fingerprint,
 		       path);
 	else
-		log_at(0, "%s is not known, its host key is %s; not remembered: %s", known_as,
-		       fingerprint, path ? why.text : "no file of known hosts");
+		log_at(0, "%s is a new host, but its host key %s could not be saved: %s", known_as,
+		       fingerprint, path ? why.text : "no known_hosts file is configured");
 }
 
 static void keep_host_key(struct ssh *ssh, const char *type, const char *key, size_t len)
@@ -237,20 +237,22 @@ static int check_host_key(struct ssh *ssh, const struct ssh_target *target,
 		return hint_unknown(target, type, err);
 	case SSH_KNOWN_CHANGED:
 		err_set(err, ERR_HOSTKEY,
-			"the host key of %s has CHANGED: it is now %s %s, and %s has another", name,
-			type, fingerprint, place);
+			"the host key of %s has CHANGED: it is now %s %s, and %s has a different "
+			"key",
+			name, type, fingerprint, place);
 		return err_hint(err,
-				"somebody may be between you and the node; if the node was made "
-				"anew: ssh-keygen -f %s -R '%s', then add the new key",
+				"this may be a man-in-the-middle attack; if the node was "
+				"reinstalled: ssh-keygen -f %s -R '%s', then add the new key",
 				strstr(place, " of ") + 4, known_as);
 	case SSH_KNOWN_AUTHORITY:
-		ssh->beyond = "certificates of hosts";
-		return err_set(err, ERR_HOSTKEY, "%s is known by its certificate only", name);
+		ssh->beyond = "host certificates";
+		return err_set(err, ERR_HOSTKEY, "%s can only be verified by its host certificate",
+			       name);
 	case SSH_KNOWN_REVOKED:
 		return err_set(err, ERR_HOSTKEY, "the host key of %s, %s %s, is revoked by %s",
 			       name, type, fingerprint, place);
 	}
-	return err_set(err, ERR_BUG, "no answer about a host key");
+	return err_set(err, ERR_BUG, "unexpected result of the host key check");
 }
 
 /*
@@ -264,7 +266,7 @@ static int explain_no_version(const struct ssh *ssh, const struct ssh_target *ta
 
 	if (err->code != ERR_SSH || (line && strncmp(line, "SSH-", 4) == 0))
 		return -1;
-	err_set(err, ERR_SSH, "the server ended the connection before the SSH handshake%s%s",
+	err_set(err, ERR_SSH, "the server closed the connection before the SSH handshake%s%s",
 		line ? ": " : "", line ? line : "");
 	return target->proxy ? -1 : err_hint(err, SSH_HINT_SHUT_OUT);
 }

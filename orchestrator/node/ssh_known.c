@@ -291,7 +291,7 @@ int ssh_known_add(const char *path, const char *name, bool hashed, const char *k
 	if ((lacks_newline(fd) && buf_adds(&line, "\n")) ||
 	    (hashed ? add_hashed_name(&line, name) : buf_adds(&line, name)) ||
 	    buf_addf(&line, " %s\n", key))
-		return err_set(err, ERR_CONFIG, "%s: a line that is too long", path);
+		return err_set(err, ERR_CONFIG, "%s: the new entry is too long", path);
 	/* one write: another process may add a line at the same time */
 	ssize_t n = write(fd, line.data, line.len);
 	if (n != (ssize_t)line.len) {

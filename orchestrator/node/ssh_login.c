@@ -36,11 +36,11 @@ static bool is_beyond(struct ssh *ssh, const void *blob, size_t len)
 	if (ssh_next_string(blob, len, &at, &type, &type_len))
 		return false;
 	if (LIBSSH2_VERSION_NUM < 0x010b00 && type_len == 7 && memcmp(type, "ssh-rsa", 7) == 0)
-		ssh->beyond = "RSA keys for a current sshd"; /* an older one takes them */
+		ssh->beyond = "RSA keys with a recent sshd"; /* an older one takes them */
 	bool certificate = memmem(type, type_len, "-cert-v01@", 10);
 	bool hardware = type_len > 3 && memcmp(type, "sk-", 3) == 0;
 	if (certificate || hardware)
-		ssh->beyond = certificate ? "certificates of users" : "keys in hardware";
+		ssh->beyond = certificate ? "user certificates" : "hardware keys";
 	return certificate || hardware;
 }
 
@@ -144,7 +144,7 @@ int ssh_login(struct ssh *ssh, const struct ssh_target *target, struct err *err)
 	err_set(err, ERR_SSH, "%s@%s: no key was accepted (tried %sthe agent)", target->user,
 		target->host, buf_str(&tried));
 	return err_hint(err,
-			"check with: %s -o BatchMode=yes true; keys with a passphrase are used "
-			"through the agent only",
+			"check with: %s -o BatchMode=yes true; a key with a passphrase must be "
+			"loaded into ssh-agent",
 			target->ssh_command);
 }

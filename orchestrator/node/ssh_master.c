@@ -31,7 +31,7 @@ static int explain_end(const struct ssh *ssh, const struct ssh_target *target, s
 	scoped(mem) char *connecting =
 		mem_printf("ssh: connect to host %s port %u: ", target->host, target->port);
 
-	err_set(err, ERR_SSH, "the program ssh could not log in");
+	err_set(err, ERR_SSH, "the ssh program could not log in");
 	ssh_add_proxy_error(ssh, err);
 	const char *why = strstr(err->text, connecting);
 	for (size_t i = 0; why && i < sizeof(silence) / sizeof(silence[0]); i++)
@@ -85,7 +85,7 @@ static int receive_all(struct ssh *ssh, const struct ssh_target *target, void *o
 	for (size_t got = 0; got < len;) {
 		ssize_t n = recv(ssh->fd, (char *)out + got, len - got, 0);
 		if (n == 0)
-			return err_set(err, ERR_SSH, "the program ssh is older than 7.4");
+			return err_set(err, ERR_SSH, "the ssh program is older than OpenSSH 7.4");
 		if (n < 0 && wait_for_program(ssh, target, err))
 			return -1;
 		got += n > 0 ? (size_t)n : 0;
@@ -101,18 +101,18 @@ static int enter_proxy_mode(struct ssh *ssh, const struct ssh_target *target, st
 	uint32_t len, theirs[MESSAGE_MAX / 4] = { 0 };
 
 	if (send(ssh->fd, ours, sizeof(ours), 0) != sizeof(ours))
-		return err_errno(err, ERR_SSH, "the program ssh");
+		return err_errno(err, ERR_SSH, "the ssh program");
 	for (int i = 0; i < 2; i++) {
 		if (receive_all(ssh, target, &len, sizeof(len), err))
 			return -1;
 		if (ntohl(len) > sizeof(theirs))
-			return err_set(err, ERR_SSH, "an answer that is not of ssh");
+			return err_set(err, ERR_SSH, "invalid response from the ssh program");
 		if (receive_all(ssh, target, theirs, ntohl(len), err))
 			return -1;
 	}
 	return ntohl(theirs[0]) == PROXY_GRANTED
 		       ? 0
-		       : err_set(err, ERR_SSH, "the program ssh is older than 7.4");
+		       : err_set(err, ERR_SSH, "the ssh program is older than OpenSSH 7.4");
 }
 
 /* By this libssh2 sends.  A packet begins with its length and that of the padding at its end. */
@@ -163,7 +163,7 @@ static int begin_session(struct ssh *ssh, struct err *err)
 	file_nonblocking(ssh->fd);
 	close(program);
 	close(ends[1]);
-	return err->code || rc ? ssh_fail(ssh, err, "the program ssh") : 0;
+	return err->code || rc ? ssh_fail(ssh, err, "the ssh program") : 0;
 }
 
 static int log_in(struct ssh *ssh, const struct ssh_target *target, const char *socket_path,

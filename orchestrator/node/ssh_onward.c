@@ -29,10 +29,10 @@ static int read_outcome(struct ssh *ssh, LIBSSH2_CHANNEL *channel, struct err *e
 		if (err->code || rc < 0)
 			return ssh_fail(ssh, err, "opening a tunnel");
 		if (rc == 0)
-			return err_set(err, ERR_CONFIG,
-				       "sshd on the node forbids TCP forwarding, and bash could "
-				       "not connect in its place: set 'AllowTcpForwarding local' "
-				       "in its sshd_config");
+			return err_set(
+				err, ERR_CONFIG,
+				"sshd on the node forbids TCP forwarding, and the fallback through "
+				"bash failed: set 'AllowTcpForwarding local' in its sshd_config");
 		if (found == strlen(MARK))
 			return c == '0';
 		found = c == MARK[found] ? found + 1 : c == MARK[0];
@@ -48,7 +48,7 @@ static int start_bash(struct ssh *ssh, LIBSSH2_CHANNEL *channel, const char *hos
 
 	if (buf_adds(&line, "exec bash -c ") || quote_word(script, &line) || buf_adds(&line, " ") ||
 	    quote_word(host, &line) || buf_addf(&line, " %u", port))
-		return err_set(err, ERR_BUG, "a host's name that is too long");
+		return err_set(err, ERR_BUG, "the host name is too long");
 	SSH(ssh, err, rc,
 	    libssh2_channel_process_startup(channel, "exec", 4, line.data, (unsigned)line.len));
 	if (!err->code && !rc) /* nobody reads its errors, and they would hide its end */
@@ -70,7 +70,7 @@ static LIBSSH2_CHANNEL *connect_by_bash(struct ssh *ssh, const char *host, unsig
 	if (connected > 0)
 		return channel;
 	if (connected == 0)
-		err_set(err, ERR_SSH, "no connection to %s port %u from the node", host, port);
+		err_set(err, ERR_SSH, "cannot connect to %s port %u from the node", host, port);
 	if (!ssh->broken) { /* closing a broken session frees it */
 		struct err ignored = ERR_INIT;
 		long rc;
@@ -100,6 +100,6 @@ LIBSSH2_CHANNEL *ssh_connect_onward(struct ssh *ssh, const char *host, unsigned 
 	libssh2_session_last_error(ssh->session, &message, NULL, 0);
 	if (message && strstr(message, "prohibited"))
 		return connect_by_bash(ssh, host, port, err);
-	err_set(err, ERR_SSH, "no connection to %s port %u from the node", host, port);
+	err_set(err, ERR_SSH, "cannot connect to %s port %u from the node", host, port);
 	return NULL;
 }

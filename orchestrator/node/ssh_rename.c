@@ -49,7 +49,7 @@ static int fail_packet(struct ssh *ssh, LIBSSH2_CHANNEL *channel, long rc, struc
 		return ssh_fail(ssh, err, "SFTP");
 	libssh2_channel_read_stderr(channel, said, sizeof(said) - 1);
 	ssh->broken = true;
-	err_set(err, ERR_SSH, "the SFTP server has ended");
+	err_set(err, ERR_SSH, "the SFTP server has exited");
 	err_add_last_line(err, said);
 	return -1;
 }
@@ -63,7 +63,7 @@ static int send_packet(struct ssh *ssh, LIBSSH2_CHANNEL *channel, enum packet ty
 
 	if (add_number(&packet, 1 + body->len) || buf_add(&packet, &type_byte, 1) ||
 	    buf_add(&packet, body->data, body->len))
-		return err_set(err, ERR_BUG, "a packet that is too long");
+		return err_set(err, ERR_BUG, "the SFTP packet is too long");
 	for (size_t sent = 0; sent < packet.len; sent += (size_t)rc) {
 		SSH(ssh, err, rc,
 		    ssh_again_unless_ended(
@@ -104,7 +104,7 @@ static int receive_packet(struct ssh *ssh, LIBSSH2_CHANNEL *channel, enum packet
 	unsigned long len = number_at(&head, 0);
 	if ((unsigned char)head.data[NUMBER] != type || len < 1 + min || len > ANSWER_MAX) {
 		ssh->broken = true;
-		return err_set(err, ERR_SSH, "an answer that is not SFTP");
+		return err_set(err, ERR_SSH, "invalid SFTP response");
 	}
 	return receive_bytes(ssh, channel, len - 1, body, err);
 }
@@ -138,7 +138,7 @@ static int rename_file(struct ssh *ssh, LIBSSH2_CHANNEL *channel, const char *fr
 
 	if (add_number(&request, REQUEST_ID) || add_string(&request, "posix-rename@openssh.com") ||
 	    add_string(&request, from) || add_string(&request, to))
-		return err_set(err, ERR_BUG, "paths that are too long");
+		return err_set(err, ERR_BUG, "the paths are too long");
 	if (send_packet(ssh, channel, EXTENDED, &request, err) ||
 	    receive_packet(ssh, channel, STATUS, 2 * NUMBER, &answer, err))
 		return -1;

@@ -41,10 +41,10 @@ static int feed_read(struct feed *feed, struct err *err)
 	} else {
 		ssize_t n = read(input->fd, feed->chunk, len);
 		if (n < 0)
-			return err_errno(err, ERR_FILE, "cannot read what is to be sent");
+			return err_errno(err, ERR_FILE, "cannot read the data to upload");
 		feed->at_end = n == 0 && input->len == UINT64_MAX;
 		if (n == 0 && !feed->at_end)
-			return err_set(err, ERR_FILE, "what is to be sent ended early");
+			return err_set(err, ERR_FILE, "the data to upload ended early");
 		len = (size_t)n;
 	}
 	feed->len = len;
@@ -171,7 +171,7 @@ static int wrap_command(const char *command, struct buf *out, struct err *err)
 	if (buf_addf(&script, "%s; s=$?; case $s in 0) s=%d;; %d) s=%d;; esac; exit $s", command,
 		     SUCCESS, SUCCESS, SUCCESS - 1) ||
 	    buf_adds(out, "sh -c ") || quote_word(buf_str(&script), out))
-		return err_set(err, ERR_BUG, "a command that is too long");
+		return err_set(err, ERR_BUG, "the command is too long");
 	return 0;
 }
 

@@ -61,9 +61,9 @@ struct ssh {
 	struct buf unsent;         /* that the socket has not taken yet; see ssh_send() */
 };
 
-#define SSH_HINT_SHUT_OUT                                                              \
-	"after failed logins sshd 9.8 and later shut out an address for some minutes " \
-	"(PerSourcePenalties): wait; the log of sshd on the node says why"
+#define SSH_HINT_SHUT_OUT                                                            \
+	"sshd 9.8 and later block an address for a few minutes after failed logins " \
+	"(PerSourcePenalties): wait and retry, or check the sshd log on the node"
 
 /* Makes ssh->session, which never blocks.  Nothing is sent. */
 void ssh_start_session(struct ssh *ssh);

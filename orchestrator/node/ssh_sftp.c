@@ -62,19 +62,19 @@ static const char *answer_text(enum ssh_sftp_answer answer)
 {
 	switch (answer) {
 	case SSH_SFTP_MISSING:
-		return "no such file or directory there";
+		return "no such file or directory on the server";
 	case SSH_SFTP_EXISTS:
-		return "the file exists already";
+		return "the file already exists";
 	case SSH_SFTP_DENIED:
-		return "permission denied there";
+		return "permission denied on the server";
 	case SSH_SFTP_FULL:
-		return "the disk is full there, or a quota is used up";
+		return "the disk is full on the server, or a quota is exceeded";
 	case SSH_SFTP_UNSUPPORTED:
-		return "the server cannot do that";
+		return "not supported by the server";
 	case SSH_SFTP_REFUSED:
 		break;
 	}
-	return "the server refused, without a reason";
+	return "the server refused without giving a reason";
 }
 
 /* 0 or -1 for a call that has ended.  A refusal by the server does not break the session. */
@@ -104,9 +104,9 @@ static int fail_to_start(struct ssh *ssh, struct err *err)
 	ssh_fail(ssh, err, "starting SFTP");
 	return err->code == ERR_CANCELLED
 		       ? -1
-		       : err_hint(err, "try: sftp -P PORT USER@HOST; look at 'Subsystem sftp' in "
-				       "the server's sshd_config, and for shell start files that "
-				       "print something");
+		       : err_hint(err, "try: sftp -P PORT USER@HOST; check 'Subsystem sftp' in the "
+				       "server's sshd_config, and that no shell startup file "
+				       "prints anything");
 }
 
 static LIBSSH2_SFTP *start_sftp(struct ssh *ssh, uint64_t ms, struct err *err)
@@ -198,7 +198,7 @@ int ssh_sftp_stat(struct ssh_sftp *sftp, const char *path, struct ssh_sftp_facts
 	SFTP(sftp, err, rc,
 	     libssh2_sftp_stat_ex(sftp->sftp, path, (unsigned)strlen(path), LIBSSH2_SFTP_STAT,
 				  &attrs));
-	if (check_answer(sftp, rc, "cannot read its attributes", err))
+	if (check_answer(sftp, rc, "cannot read the file's attributes", err))
 		return -1;
 	*out = facts_of(&attrs);
 	return 0;
@@ -210,7 +210,7 @@ int ssh_sftp_mkdir(struct ssh_sftp *sftp, const char *path, unsigned mode, struc
 
 	SFTP(sftp, err, rc,
 	     libssh2_sftp_mkdir_ex(sftp->sftp, path, (unsigned)strlen(path), (long)mode));
-	return check_answer(sftp, rc, "cannot make the directory", err);
+	return check_answer(sftp, rc, "cannot create the directory", err);
 }
 
 int ssh_sftp_unlink(struct ssh_sftp *sftp, const char *path, struct err *err)
@@ -218,7 +218,7 @@ int ssh_sftp_unlink(struct ssh_sftp *sftp, const char *path, struct err *err)
 	long rc;
 
 	SFTP(sftp, err, rc, libssh2_sftp_unlink_ex(sftp->sftp, path, (unsigned)strlen(path)));
-	return check_answer(sftp, rc, "cannot remove it", err);
+	return check_answer(sftp, rc, "cannot remove the file", err);
 }
 
 int ssh_sftp_rename(struct ssh_sftp *sftp, const char *from, const char *to, struct err *err)
@@ -231,7 +231,7 @@ int ssh_sftp_rename(struct ssh_sftp *sftp, const char *from, const char *to, str
 	SFTP(sftp, err, rc,
 	     libssh2_sftp_rename_ex(sftp->sftp, from, (unsigned)strlen(from), to,
 				    (unsigned)strlen(to), 0));
-	return check_answer(sftp, rc, "cannot rename it", err);
+	return check_answer(sftp, rc, "cannot rename the file", err);
 }
 
 int ssh_sftp_replace(struct ssh_sftp *sftp, const char *from, const char *to, struct err *err)
@@ -253,7 +253,7 @@ int ssh_sftp_room(struct ssh_sftp *sftp, const char *path, uint64_t *out, struct
 	long rc;
 
 	SFTP(sftp, err, rc, libssh2_sftp_statvfs(sftp->sftp, path, strlen(path), &st));
-	if (check_answer(sftp, rc, "cannot ask for the free space", err))
+	if (check_answer(sftp, rc, "cannot get the free space", err))
 		return -1;
 	*out = st.f_frsize && st.f_bavail > UINT64_MAX / st.f_frsize ? UINT64_MAX
 								     : st.f_bavail * st.f_frsize;
@@ -286,13 +286,13 @@ struct ssh_sftp_file *ssh_sftp_create(struct ssh_sftp *sftp, const char *path, u
 				      struct err *err)
 {
 	return open_file(sftp, path, LIBSSH2_FXF_WRITE | LIBSSH2_FXF_CREAT | LIBSSH2_FXF_EXCL, mode,
-			 LIBSSH2_SFTP_OPENFILE, "cannot make the file", err);
+			 LIBSSH2_SFTP_OPENFILE, "cannot create the file", err);
 }
 
 struct ssh_sftp_file *ssh_sftp_read_open(struct ssh_sftp *sftp, const char *path, struct err *err)
 {
-	return open_file(sftp, path, LIBSSH2_FXF_READ, 0, LIBSSH2_SFTP_OPENFILE, "cannot open it",
-			 err);
+	return open_file(sftp, path, LIBSSH2_FXF_READ, 0, LIBSSH2_SFTP_OPENFILE,
+			 "cannot open the file", err);
 }
 
 int ssh_sftp_write(struct ssh_sftp_file *file, const void *data, size_t len, size_t *taken,
@@ -329,7 +329,7 @@ int ssh_sftp_sync(struct ssh_sftp_file *file, bool *done, struct err *err)
 	long rc;
 
 	SFTP(file->sftp, err, rc, libssh2_sftp_fsync(file->handle));
-	int failed = check_answer(file->sftp, rc, "cannot sync it to the disk", err);
+	int failed = check_answer(file->sftp, rc, "cannot sync the file to disk", err);
 	if (failed && (err->code != ERR_REMOTE || file->sftp->answer != SSH_SFTP_UNSUPPORTED))
 		return -1;
 	*done = !failed;

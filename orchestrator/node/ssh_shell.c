@@ -110,7 +110,7 @@ static enum outcome run_in_shell(struct ssh *ssh, const char *command, struct ou
 	scoped(buf) struct buf line = BUF_INIT(LINE_MAX_BYTES);
 
 	if (quote_line(command, ssh->shell->mark, &line))
-		return err_set(err, ERR_BUG, "a command that is too long");
+		return err_set(err, ERR_BUG, "the command is too long");
 	for (size_t sent = 0; sent < line.len;) {
 		long n;
 		SSH(ssh, err, n,

@@ -165,7 +165,7 @@ int ssh_tunnel(struct ssh *ssh, const char *host, unsigned port, uint64_t deadli
 	SSH_CALL(ssh, deadline, err);
 
 	if (ssh->tunnel)
-		return err_set(err, ERR_BUG, "a tunnel is open already");
+		return err_set(err, ERR_BUG, "a tunnel is already open");
 	LIBSSH2_CHANNEL *channel = ssh_connect_onward(ssh, host, port, err);
 	if (!channel)
 		return -1;

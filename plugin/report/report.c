@@ -23,20 +23,21 @@ static const char *drill_outcome_text(const struct report *r, bool local)
 {
 	switch (r->outcome) {
 	case PLAY_DONE:
-		return local ? "The snapshot was restored on this machine, proved and removed."
-			     : "The snapshot was restored beside the live cluster, proved and "
+		return local ? "The snapshot was restored on this machine, verified and removed."
+			     : "The snapshot was restored beside the live cluster, verified and "
 			       "removed.";
 	case PLAY_UNTOUCHED:
-		return "It failed before anything was changed.";
+		return "The drill failed before anything was changed.";
 	case PLAY_UNDONE:
-		return local ? "It failed, and everything that it had made is removed."
-			     : "It failed, and everything that it had made is removed; the live "
+		return local ? "The drill failed, and everything it created was removed."
+			     : "The drill failed, and everything it created was removed; the live "
 			       "cluster was not touched.";
 	case PLAY_NEEDS_YOU:
 		break;
 	}
-	return local ? "Something of it is left on this machine."
-		     : "Something of it is left on the nodes; the live cluster was not touched.";
+	return local ? "The drill left files or processes on this machine."
+		     : "The drill left files or processes on the nodes; the live cluster was not "
+		       "touched.";
 }
 
 static const char *outcome_text(struct arena *arena, const struct report *r)
@@ -44,31 +45,31 @@ static const char *outcome_text(struct arena *arena, const struct report *r)
 	const struct play_ctx *ctx = r->ctx;
 
 	if (r->outcome == PLAY_NEEDS_YOU && r->err && r->err->code == ERR_TAKEN)
-		return "Another process has taken the run over.";
+		return "Another process has taken over the run.";
 	if (r->drill)
 		return drill_outcome_text(r, text_same(r->drill->way, "local"));
 	if (ctx->quorum_lost && (r->outcome == PLAY_DONE || r->outcome == PLAY_UNDONE))
-		return "It was ended on the nodes that are left, which are no quorum: nothing "
-		       "serves there.";
+		return "The run ended on the remaining nodes, but they have no quorum: etcd is not "
+		       "serving.";
 	switch (r->outcome) {
 	case PLAY_DONE:
 		if (ctx->is_clean_up)
-			return "What the run kept is removed.";
+			return "The data kept by the run was removed.";
 		return ctx->target_run
 			       ? arena_printf(arena,
 					      "The cluster serves the data from before run %s.",
 					      ctx->target_run)
 			       : "The cluster serves the restored data.";
 	case PLAY_UNTOUCHED:
-		return "It failed before anything was changed.";
+		return "The run failed before anything was changed.";
 	case PLAY_UNDONE:
-		return r->undo ? "It was undone, as was asked: the cluster is as it was before."
-			       : "It failed, and all changes were undone: the cluster is as it "
-				 "was.";
+		return r->undo ? "The run was undone as requested: the cluster is as it was before."
+			       : "The run failed, and all changes were undone: the cluster is as "
+				 "it was.";
 	case PLAY_NEEDS_YOU:
 		break;
 	}
-	return "It stopped half-way and needs you.";
+	return "The run stopped halfway and needs your attention.";
 }
 
 static struct tree *error_tree(struct arena *arena, const struct err *err)

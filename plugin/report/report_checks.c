@@ -15,66 +15,66 @@ struct step_check {
 
 static const struct step_check step_checks[] = {
 	{ "put-snapshot", false, false, NULL, "Every node got exactly this snapshot.",
-	  "Each node computed the SHA-256 of the file that it got; it is the one named here." },
-	{ "build-member", false, false, "restore",
-	  "Each member was built with the ids that were predicted.",
-	  "Read out of the new write-ahead log before anything was stopped, and compared with the "
-	  "ids that follow from the peer URLs and the run's own token." },
-	{ "build-member", false, false, "drill",
-	  "Each member was built with the ids that were predicted.",
-	  "Read out of the new write-ahead log, and compared with the ids that follow from the "
-	  "peer URLs at the drill's ports and its own token." },
+	  "Each node computed the SHA-256 of the file it received; it matches the one in this "
+	  "report." },
+	{ "build-member", false, false, "restore", "Each member was built with the expected ids.",
+	  "Before anything was stopped, the ids in the new write-ahead log were compared with "
+	  "those derived from the peer URLs and the run's token." },
+	{ "build-member", false, false, "drill", "Each member was built with the expected ids.",
+	  "The ids in the new write-ahead log were compared with those derived from the drill's "
+	  "peer URLs and token." },
 	{ "check-kept", false, true, "rollback",
-	  "Every node has its old data, and all of it is of one cluster.",
-	  "The ids were read out of the write-ahead logs that were kept." },
+	  "Every node has its old data, and all of it belongs to the same cluster.",
+	  "The ids were read from the write-ahead logs of the old data." },
 	{ "stop-apiserver", false, false, NULL, "No API server could write any more.",
-	  "On every node no kube-apiserver process was left and nobody listened on its port." },
-	{ "stop-etcd", false, false, NULL, "No member was left that had the data in its hands.",
-	  "On every node no etcd process was left, nobody listened on its ports, and nobody held "
-	  "the lock of the database." },
+	  "No node had a kube-apiserver process left, or anything listening on its port." },
+	{ "stop-etcd", false, false, NULL, "No member was still using the data.",
+	  "No node had an etcd process left, anything listening on its ports, or a lock on the "
+	  "database." },
 	{ "wait-etcd", false, true, "restore",
 	  "All members serve the same data, as one new cluster.",
-	  "Each was asked itself: the predicted member and cluster id, exactly these voters, a "
-	  "leader, no alarm and no error but those that came with the snapshot; and HashKV is the "
-	  "same on all." },
-	{ "wait-etcd", false, true, "rollback", "All members serve, as the cluster that they were.",
-	  "Each was asked itself: the member and cluster id of the old data, exactly these voters, "
-	  "a leader." },
+	  "Each member reported the expected member id, cluster id and voters, a leader, and no "
+	  "alarms or errors except those from the snapshot.  HashKV is the same on all members." },
+	{ "wait-etcd", false, true, "rollback", "All members are serving as the original cluster.",
+	  "Each member reported the member id and cluster id of the old data, the expected voters, "
+	  "and a leader." },
 	{ "compare-etcd", false, true, NULL, "All members have the same data.",
-	  "HashKV at the lowest revision among them is the same on all." },
-	{ "clear-alarms", false, true, NULL, "No alarm stands any more.",
-	  "Those that came with the snapshot were disarmed, and etcd was asked again." },
+	  "HashKV is the same on all members, at the lowest of their revisions." },
+	{ "clear-alarms", false, true, NULL, "No alarm is active.",
+	  "The alarms from the snapshot were disarmed, and etcd was checked again." },
 	{ "wait-apiserver", false, true, NULL, "Every API server is ready.",
-	  "/readyz on each node said 200." },
-	{ "wait-controllers", false, true, NULL, "Controller manager and scheduler work.",
-	  "Both have taken their leases anew, as etcd was asked." },
-	{ "swap-data-back", true, true, NULL, "The data from before the run is in its place.",
-	  "On every node that had come so far the renames were undone." },
-	{ "start-etcd", true, true, NULL, "etcd runs as it did before.",
-	  "The manifests are back as they were; where etcd listened before, it listens again." },
-	{ "start-apiserver", true, true, NULL, "The API servers run as they did before.",
-	  "The manifests are back as they were; where one listened before, it listens again." },
-	{ "stop-drill-api", true, true, "drill", "No API server of the drill runs any more.",
-	  "On every node processes were looked for by their program, and none was left." },
-	{ "stop-drill", true, true, "drill", "No etcd of the drill runs any more.",
-	  "Its processes were ended, and none was left." },
+	  "/readyz on each node returned 200." },
+	{ "wait-controllers", false, true, NULL,
+	  "The controller manager and the scheduler are working.",
+	  "etcd shows that both have acquired their leases again." },
+	{ "swap-data-back", true, true, NULL, "The data from before the run is back in place.",
+	  "The renames were undone on every node that had reached this step." },
+	{ "start-etcd", true, true, NULL, "etcd is running as before.",
+	  "The original manifests are back, and etcd is listening wherever it was before." },
+	{ "start-apiserver", true, true, NULL, "The API servers are running as before.",
+	  "The original manifests are back, and the API servers are listening wherever they were "
+	  "before." },
+	{ "stop-drill-api", true, true, "drill", "The drill's API servers have stopped.",
+	  "Every node was searched for processes running their executable; none was left." },
+	{ "stop-drill", true, true, "drill", "The drill's etcd members have stopped.",
+	  "Their processes were terminated, and none was left." },
 	{ "drop-member", true, true, "drill", "The restored data is gone.",
-	  "The folder of each member was removed." },
+	  "Each member's directory was removed." },
 };
 
 /* Instead of the above when etcd's auth refused HashKV to a member's certificate. */
 static const struct step_check checks_without_hash[] = {
 	{ "wait-etcd", false, true, "restore",
-	  "All members serve, as one new cluster; HashKV was not compared.",
-	  "Each was asked itself: the predicted member and cluster id, exactly these voters, a "
-	  "leader, no alarm and no error but those that came with the snapshot.  etcd's auth "
-	  "refused HashKV to the members' certificates." },
+	  "All members are serving as one new cluster; HashKV was not compared.",
+	  "Each member reported the expected member id, cluster id and voters, a leader, and no "
+	  "alarms or errors except those from the snapshot.  etcd's auth denied HashKV to the "
+	  "members' certificates." },
 	{ "compare-etcd", false, true, NULL,
-	  "Those that refused HashKV are as far in the log as each other; their data was not "
+	  "The members that denied HashKV have caught up in the raft log; their data was not "
 	  "compared.",
-	  "etcd's auth refused HashKV to the members' certificates.  Each that refused it has the "
-	  "ids that it had before and every entry that any member had known of; and none has "
-	  "another revision at the same entry." },
+	  "etcd's auth denied HashKV to the members' certificates.  Each of these members has its "
+	  "original ids and every log entry known to any member, and members at the same entry "
+	  "have the same revision." },
 };
 
 enum { WITHOUT_HASH = sizeof(checks_without_hash) / sizeof(checks_without_hash[0]) };
@@ -86,21 +86,23 @@ struct drill_check {
 
 static const struct drill_check drill_checks[] = {
 	{ "alarms", "wait-etcd", "No alarm came with the snapshot.", "Each member was asked" },
-	{ "ids", "wait-etcd", "All members serve as the cluster that was foreseen.",
-	  "Each told its own id and the cluster's, and they were compared with those that follow "
-	  "from the peer URLs and the drill's own token" },
-	{ "voters", "wait-etcd", "Every member has its vote.", "Each told which members it knows" },
-	{ "leader", "prove-drill", "They have one leader.", "Each was asked whom it follows" },
+	{ "ids", "wait-etcd", "All members are serving as the expected cluster.",
+	  "Each member's id and cluster id were compared with those derived from the peer URLs and "
+	  "the drill's token" },
+	{ "voters", "wait-etcd", "Every member is a voter.",
+	  "Each member's list of members was checked" },
+	{ "leader", "prove-drill", "The members agree on one leader.",
+	  "Each member was asked for its leader" },
 	{ "HashKV", "prove-drill", "Every member has the snapshot's data.",
-	  "HashKV of each, compared with the one computed from the file" },
+	  "Each member's HashKV was compared with the one computed from the file" },
 	{ "read", "prove-drill", "The members answer with a quorum.", "A read" },
-	{ "write", "read-drill", "The members take writes.", "A write" },
-	{ "API server", "start-drill-api", "An API server gets ready over the data.",
-	  "Its /readyz was asked" },
+	{ "write", "read-drill", "The members accept writes.", "A write" },
+	{ "API server", "start-drill-api", "An API server becomes ready on the restored data.",
+	  "Its /readyz was checked" },
 	{ "objects", "read-drill-api", "Every object is served.",
 	  "Counted resource by resource through the API server, and in the file" },
 	{ "secrets", "read-drill-api", "Secrets can be read, whatever key they are encrypted with.",
-	  "Through the API server, and never shown" },
+	  "Read through the API server, and never shown" },
 };
 
 static bool any_hash_refused(const struct play_ctx *ctx)
@@ -172,8 +174,8 @@ static void add_drill_checks(struct arena *arena, struct tree *list, const struc
 		const char *what = c->what;
 		if (strcmp(c->name, "objects") == 0 && d->unserved)
 			what = arena_printf(arena,
-					    "Every object is served, but for %llu of resources "
-					    "that could not be counted.",
+					    "Every object is served, except %llu whose resources "
+					    "could not be counted.",
 					    (unsigned long long)d->unserved);
 		add_check(arena, list, c->step, what,
 			  arena_printf(arena, "%s: %s.", c->how, d->proofs[i].words));
@@ -197,13 +199,13 @@ struct tree *report_drill_remarks(struct arena *arena, const struct drill_report
 static const char *how_snapshot_was_read(const struct report *r)
 {
 	if (!r->drill)
-		return "Read once before anything else: the SHA-256 at its end, and a database "
-		       "whose own size is that of the file.";
+		return "Checked before the first step: the SHA-256 at the end of the file, and "
+		       "that the database's recorded size matches the file.";
 	return r->source->has_recipe
-		       ? "Read once before anything else: the SHA-256 at its end, every page and "
-			 "key of the database, and what its recipe says of it."
-		       : "Read once before anything else: the SHA-256 at its end, and every page "
-			 "and key of the database.";
+		       ? "Checked before the first step: the SHA-256 at the end of the file, every "
+			 "page and key of the database, and that the snapshot matches its recipe."
+		       : "Checked before the first step: the SHA-256 at the end of the file, and "
+			 "every page and key of the database.";
 }
 
 struct tree *report_checks(struct arena *arena, const struct report *r)
@@ -211,14 +213,15 @@ struct tree *report_checks(struct arena *arena, const struct report *r)
 	struct tree *list = tree_list(arena);
 
 	if (r->source->file.sha256[0])
-		add_check(arena, list, "snapshot", "The snapshot is whole.",
+		add_check(arena, list, "snapshot", "The snapshot is intact.",
 			  how_snapshot_was_read(r));
 	add_step_checks(arena, list, r, false);
 	if (r->drill)
 		add_drill_checks(arena, list, r->drill);
 	add_step_checks(arena, list, r, true);
 	if (r->ctx->endpoint_ready && progress_ended_well(r->progress, "wait-apiserver", false))
-		add_check(arena, list, "wait-apiserver", "The API is ready where users ask for it.",
-			  "/readyz at the kubeconfig's address said 200.");
+		add_check(arena, list, "wait-apiserver",
+			  "The API is ready at the address that clients use.",
+			  "/readyz at the kubeconfig's address returned 200.");
 	return list;
 }

@@ -27,8 +27,8 @@ static int check_is_new(const char *path, struct err *err)
 	struct stat st;
 
 	if (!lstat(path, &st)) {
-		err_set(err, ERR_FILE, "--report: %s is there already", path);
-		return err_hint(err, "no file is replaced: choose another name");
+		err_set(err, ERR_FILE, "--report: %s already exists", path);
+		return err_hint(err, "a report never overwrites a file: choose another name");
 	}
 	return errno == ENOENT ? 0 : err_errno(err, ERR_FILE, "--report: %s", path);
 }
@@ -38,8 +38,7 @@ int report_file_check(const char *path, struct err *err)
 	if (!path)
 		return 0;
 	if (!has_ending(path, ".html") && !has_ending(path, ".json"))
-		return err_set(err, ERR_USAGE,
-			       "--report: %s ends neither in .html (a page) nor in .json", path);
+		return err_set(err, ERR_USAGE, "--report: %s must end in .html or .json", path);
 	const char *slash = strrchr(path, '/');
 	scoped(mem) char *part = mem_printf("%s.part", path);
 	scoped(mem) char *folder =
@@ -47,7 +46,7 @@ int report_file_check(const char *path, struct err *err)
 	if (check_is_new(path, err) || check_is_new(part, err))
 		return -1;
 	if (access(folder, W_OK | X_OK))
-		return err_errno(err, ERR_FILE, "--report: cannot write into %s", folder);
+		return err_errno(err, ERR_FILE, "--report: cannot write to %s", folder);
 	return 0;
 }
 

@@ -91,10 +91,10 @@ static const char *outcome_words(const struct tree *report)
 	bool needs_you = strcmp(outcome, "needs-you") == 0;
 
 	if (is_drill(report))
-		return needs_you                      ? "something is left"
+		return needs_you                      ? "cleanup needed"
 		       : strcmp(outcome, "done") == 0 ? "done"
 						      : "failed";
-	return needs_you                           ? "needs you"
+	return needs_you                           ? "needs attention"
 	       : strcmp(outcome, "untouched") == 0 ? "nothing was changed"
 						   : outcome;
 }
@@ -179,8 +179,9 @@ static void write_trouble(struct html *html, const struct tree *report)
 	const char *hint = tree_string(error, "hint");
 
 	if (tree_is_true(report, "begunEarlier"))
-		html_raw(html, "<section><p>An earlier process began this run: steps and figures "
-			       "are those of the process that ended it.</p></section>\n");
+		html_raw(html,
+			 "<section><p>An earlier process started this run: the steps and times "
+			 "shown cover only the process that finished it.</p></section>\n");
 	if (!tree_count(error))
 		return;
 	html_print(html, "<section class=\"trouble\"><h2>What failed</h2><p>%s</p>",
@@ -202,15 +203,15 @@ static void write_legend(struct html *html, const struct tree *report)
 		undo |= tree_is_true(step, "undo");
 		failed |= tree_is_true(step, "failed");
 	}
-	html_raw(html, "<div class=\"legend\"><span><i class=\"looks\"></i>looks or waits</span>"
-		       "<span><i class=\"changes\"></i>changes</span>");
+	html_raw(html, "<div class=\"legend\"><span><i class=\"looks\"></i>checks or "
+		       "waits</span><span><i class=\"changes\"></i>changes</span>");
 	if (undo)
 		html_raw(html, "<span><i class=\"undo\"></i>undo</span>");
 	if (failed)
 		html_raw(html, "<span><i class=\"bad\"></i>failed</span>");
 	if (tree_count(tree_get(report, "apiDown")))
 		html_raw(html, "<span><i class=\"down\"></i>API down</span>");
-	html_raw(html, "<span>numbers: see the steps</span></div>\n");
+	html_raw(html, "<span>numbers refer to the steps below</span></div>\n");
 }
 
 static void write_timeline(struct html *html, const struct tree *report)
@@ -225,7 +226,7 @@ static void write_proved(struct html *html, const struct tree *report)
 {
 	const struct tree *proved = tree_get(report, "proved");
 
-	html_raw(html, "<section><h2>What was proved, and how</h2>\n");
+	html_raw(html, "<section><h2>What was verified, and how</h2>\n");
 	if (!proved->first)
 		html_raw(html, "<p>Nothing.</p>");
 	html_raw(html, "<ul class=\"proved\">\n");
@@ -250,7 +251,7 @@ static void write_drill_cell(struct html *html, const struct tree *pair, const c
 	if (text)
 		html_print(html, "<td>%s</td>", text);
 	else
-		html_raw(html, "<td class=\"faint\">not told</td>");
+		html_raw(html, "<td class=\"faint\">unknown</td>");
 }
 
 /* Nothing for a run that had no drill. */
@@ -263,19 +264,19 @@ static void write_last_drill(struct html *html, const struct tree *report)
 		return;
 	html_raw(html, "<section><h2>What differs from the last drill</h2>\n");
 	if (!tree_count(last)) {
-		html_raw(html, tree_is_true(tree_get(report, "drill"), "lastSought")
-				       ? "<p>No report of an earlier drill of this cluster was "
-					 "found.</p></section>\n"
-				       : "<p>It could not be looked for.</p></section>\n");
+		html_raw(html,
+			 tree_is_true(tree_get(report, "drill"), "lastSought")
+				 ? "<p>No report of an earlier drill of this cluster was "
+				   "found.</p></section>\n"
+				 : "<p>Earlier drills could not be looked up.</p></section>\n");
 		return;
 	}
-	html_print(
-		html,
-		"<p class=\"faint\">The last one was of %s snapshot, %s, and ended at %s.  What "
-		"differs stands out; a time does when it is half as long again, or was, and by a "
-		"second.</p>\n",
-		tree_is_true(last, "sameSnapshot") ? "the same" : "another",
-		tree_string(last, "snapshot"), tree_string(last, "at"));
+	html_print(html,
+		   "<p class=\"faint\">The last drill used %s snapshot, %s, and ended at %s.  "
+		   "Differences are highlighted; times only if they differ by at least a factor of "
+		   "1.5 and one second.</p>\n",
+		   tree_is_true(last, "sameSnapshot") ? "the same" : "another",
+		   tree_string(last, "snapshot"), tree_string(last, "at"));
 	html_print(
 		html,
 		"<table><thead><tr><th></th><th>last drill</th><th>%s</th></tr></thead><tbody>\n",
@@ -299,7 +300,7 @@ static void write_snapshot(struct html *html, const struct tree *report)
 	html_raw(html, "<section><h2>Snapshot</h2><dl>\n");
 	write_key_row(html, s, "name", "name");
 	write_key_row(html, s, "taken", "takenAt");
-	write_key_row(html, s, "of cluster", "cluster");
+	write_key_row(html, s, "from cluster", "cluster");
 	write_key_row(html, s, "from member", "member");
 	write_key_row(html, s, "etcd", "etcdVersion");
 	write_key_row(html, s, "degraded", "degraded");
@@ -411,7 +412,7 @@ static void write_drill_rows(struct html *html, const struct tree *report)
 	write_row(html, "where",
 		  is_local(report) ? "on this machine" : "on the nodes, beside the live cluster",
 		  false);
-	write_key_row(html, drill, "begun on", "host");
+	write_key_row(html, drill, "started on", "host");
 	write_key_row(html, drill, "etcd", "etcdVersion");
 	write_key_row(html, drill, "restored by", "restoredBy");
 	if (tree_string(drill, "snapshotAgeSeconds")) {
@@ -432,18 +433,16 @@ static void write_run(struct html *html, const struct tree *report)
 	if (drill)
 		write_drill_rows(html, report);
 	write_key_row(html, report, "run", "run");
-	write_key_row(html, report, "back to before", "target");
+	write_key_row(html, report, "rolls back run", "target");
 	write_key_row(html, report, "commit", "committed");
 	write_key_row(html, report, "what next", "next");
 	write_key_row(html, report, "journal", "journal");
 	write_key_row(html, report, "playbook", "playbook");
-	write_mono_row(html, report, "SHA-256 of it", "playbookSHA256");
+	write_mono_row(html, report, "playbook SHA-256", "playbookSHA256");
 	write_key_row(html, c, "Kubernetes", "kubernetesVersion");
-	write_key_row(html, c, drill ? "revision of the live one" : "revision before",
-		      "revisionBefore");
-	write_mono_row(html, c, drill ? "cluster id of the live one" : "cluster id before",
-		       "idBefore");
-	write_mono_row(html, c, "cluster id expected", "id");
+	write_key_row(html, c, drill ? "live revision" : "revision before", "revisionBefore");
+	write_mono_row(html, c, drill ? "live cluster id" : "cluster id before", "idBefore");
+	write_mono_row(html, c, "expected cluster id", "id");
 	write_mono_row(html, c, "etcd CA", "caFingerprint");
 	write_mono_row(html, c, "initial cluster", "initialCluster");
 	write_mono_row(html, c, "token", "initialClusterToken");
@@ -467,5 +466,5 @@ int report_html(const struct tree *report, struct buf *out, struct err *err)
 	write_members(&html, report);
 	write_steps(&html, report);
 	write_run(&html, report);
-	return html.failed ? err_set(err, ERR_BUG, "the page of the report is too long") : 0;
+	return html.failed ? err_set(err, ERR_BUG, "the HTML report is too large") : 0;
 }

@@ -65,7 +65,7 @@ static void test_initial_bad(void)
 		{ "b=c", "https://x:1", "not a valid member name" },
 		{ "b,c", "https://x:1", "not a valid member name" },
 		{ "b\n", "https://x:1", "not a valid member name" },
-		{ "b", "https://x :1", "not a peer URL" },
+		{ "b", "https://x :1", "not a valid peer URL" },
 	};
 
 	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {

@@ -147,7 +147,7 @@ static void test_direct_in_the_clear(void)
 
 	CHECK_INT(grpc_do(&client, &call, &err), -1);
 	CHECK_INT(err.code, ERR_UNSAFE);
-	CHECK_HAS(err.hint, "without --direct");
+	CHECK_HAS(err.hint, "omit --direct");
 }
 
 /* The errors in a Status, as different versions of etcd write them. */

@@ -153,20 +153,20 @@ static const struct {
 	enum err_code code;
 	const char *words;
 } bads[BAD_COUNT] = {
-	[EMPTY_PART] = { ERR_ETCD, "an empty part" },
+	[EMPTY_PART] = { ERR_ETCD, "an empty chunk" },
 	[NO_HASH] = { ERR_CORRUPT, "without its hash" },
 	[HASH_SHORT] = { ERR_CORRUPT, "not a SHA-256" },
 	[HASH_LONG] = { ERR_CORRUPT, "not a SHA-256" },
 	[HASH_REMAINS] = { ERR_CORRUPT, "not a SHA-256" },
-	[HASH_TWICE] = { ERR_CORRUPT, "goes on after its hash" },
+	[HASH_TWICE] = { ERR_CORRUPT, "continues after its hash" },
 	[WRONG_HASH] = { ERR_CORRUPT, "does not match the SHA-256" },
 	[PART_MISSING] = { ERR_CORRUPT, "remain" },
 	[PART_TWICE] = { ERR_CORRUPT, "remain" },
 	[REMAINING_HUGE] = { ERR_CORRUPT, "remain" },
-	[NO_PROTO] = { ERR_CORRUPT, "does not parse" },
+	[NO_PROTO] = { ERR_CORRUPT, "malformed" },
 	[FLIPPED] = { ERR_CORRUPT, "does not match the SHA-256" },
 	[COMPRESSED] = { ERR_ETCD, "compressed" },
-	[TOO_LONG] = { ERR_ETCD, "a message of" },
+	[TOO_LONG] = { ERR_ETCD, "too long (" },
 	[ONLY_HASH] = { ERR_CORRUPT, "without its hash" },
 };
 

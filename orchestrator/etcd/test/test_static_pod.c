@@ -238,7 +238,7 @@ static void test_refused(void)
 		{ SIMPLE("--key-file=/x/server.key"), "--key-file: " },
 		{ SIMPLE("--trusted-ca-file=/x/ca.crt"), "--trusted-ca-file: " },
 		{ SIMPLE("\"--trusted-ca-file=/var/lib/etcd/\\a\""), "--trusted-ca-file: " },
-		{ SIMPLE("'--name=$(NODE)'"), "has a variable" },
+		{ SIMPLE("'--name=$(NODE)'"), "refers to a variable" },
 		{ POD("/bin/sh, -c, 'etcd --name=a'", MOUNT, VOLUME, ""), "started by /bin/sh" },
 		/* a shell may change the flags */
 		{ POD("/usr/bin/env, X=y, bash, -c, 'exec etcd --name=b \"$@\"', " NEEDED
@@ -251,12 +251,12 @@ static void test_refused(void)
 		  "ETCD_WAL_DIR is set by valueFrom" },
 		{ POD(NEEDED ", --data-dir=/var/lib/etcd", MOUNT, VOLUME,
 		      "    env: [{name: ETCD_WAL_DIR, value: '/var/lib/$(X)'}]\n"),
-		  "ETCD_WAL_DIR: \"/var/lib/$(X)\" has a variable" },
+		  "ETCD_WAL_DIR: \"/var/lib/$(X)\" refers to a variable" },
 		{ POD(NEEDED ", --data-dir=/var/lib/etcd", MOUNT, VOLUME,
 		      "    envFrom: [{secretRef: {name: x}}]\n"),
 		  "envFrom" },
-		{ SIMPLE("[x]"), "is not text" },
-		{ POD("[etcd]", MOUNT, VOLUME, ""), "is not text" },
+		{ SIMPLE("[x]"), "is not a string" },
+		{ POD("[etcd]", MOUNT, VOLUME, ""), "is not a string" },
 	};
 	scoped(arena) struct arena *arena = arena_new();
 
@@ -434,8 +434,8 @@ static void test_apiserver(void)
 		const char *flag, *words;
 	} bad[] = { { "--secure-port=0", "--secure-port=0: not a port" },
 		    { "--client-ca-file=/x/ca.crt", "/x/ca.crt is not on a hostPath" },
-		    { "--client-ca-file=/x/$(Y)", "has a variable" },
-		    { "--etcd-servers=https://$(IP):2379", "has a variable" },
+		    { "--client-ca-file=/x/$(Y)", "refers to a variable" },
+		    { "--etcd-servers=https://$(IP):2379", "refers to a variable" },
 		    { "bash", "kube-apiserver is started by bash" } };
 	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
 		const char *other =

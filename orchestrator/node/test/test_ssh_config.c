@@ -129,9 +129,9 @@ static void test_refused(void)
 		struct ssh_settings settings;
 		const char *text;
 	} bad[] = {
-		{ "port 0\n", { 0 }, "the port 0" },
-		{ "port 70000\n", { 0 }, "the port 70000" },
-		{ "port x\n", { 0 }, "the port x" },
+		{ "port 0\n", { 0 }, "invalid port: 0" },
+		{ "port 70000\n", { 0 }, "invalid port: 70000" },
+		{ "port x\n", { 0 }, "invalid port: x" },
 		{ "", { .key = "/no/key" }, "/no/key: No such file" },
 		{ "", { .known_hosts = "/no/known" }, "/no/known: No such file" },
 	};
@@ -187,7 +187,7 @@ static void test_beyond(void)
 		const char *printed, *command, *beyond, *master;
 	} hosts[] = {
 		{ "user me\n", NULL, NULL, "exec ssh -MNT" },
-		{ "certificatefile /k/cert\n", NULL, "certificates of users", "exec ssh -MNT" },
+		{ "certificatefile /k/cert\n", NULL, "user certificates", "exec ssh -MNT" },
 		{ "proxycommand a\nproxyusefdpass yes\n", NULL, "ProxyUseFdpass", "exec ssh -MNT" },
 		{ "user me\n", "/opt/ssh -v", "", "exec /opt/ssh -v -MNT" },
 	};
@@ -292,8 +292,8 @@ static void test_bad_file(void)
 	struct err err = ERR_INIT;
 
 	CHECK_INT(read_for(&settings, "cp-1", arena, &to, &err), -1);
-	CHECK_ERR(err, ERR_CONFIG, "ssh refuses its configuration for cp-1: ");
-	CHECK_HAS(err.hint, "see: ssh -G -F /");
+	CHECK_ERR(err, ERR_CONFIG, "invalid SSH configuration for cp-1: ");
+	CHECK_HAS(err.hint, "ssh -G -F /");
 	CHECK_HAS(err.hint, " cp-1; ");
 }
 
@@ -317,7 +317,7 @@ static void test_no_ssh(void)
 	CHECK_INT(read_for(&settings, "cp-1", arena, &to, &err), 0);
 	settings.jump = "b1";
 	CHECK_INT(read_for(&settings, "cp-1", arena, &to, &err), -1);
-	CHECK_HAS(err.text, "need the program ssh");
+	CHECK_HAS(err.text, "need the ssh program");
 	setenv("PATH", path, 1);
 }
 
@@ -336,7 +336,7 @@ static void test_no_name(void)
 	CHECK_STR(to.user, "ops");
 	settings.jump = "b1";
 	CHECK_INT(read_for(&settings, "cp-1", arena, &to, &err), -1);
-	CHECK_HAS(err.text, "ssh, which refuses a user without a name");
+	CHECK_HAS(err.text, "which refuses to run as a uid");
 	CHECK_INT(setresuid(0, 0, 0), 0);
 }
 

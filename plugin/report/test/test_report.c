@@ -87,7 +87,7 @@ static void test_no_quorum(void)
 		made.report.outcome = undone ? PLAY_UNDONE : PLAY_DONE;
 		made.plan.ctx.quorum_lost = true;
 		const struct tree *top = made_tree(&made);
-		CHECK_HAS(tree_string(top, "outcomeText"), "which are no quorum");
+		CHECK_HAS(tree_string(top, "outcomeText"), "have no quorum");
 		CHECK_HAS(tree_string(top, "next"),
 			  "left: kubectl etcd-backup restore SNAPSHOT --nodes ha-control-plane=");
 		CHECK_HAS(tree_string(top, "next"), " --without MEMBER,...");
@@ -144,16 +144,16 @@ static void test_hash_refused(void)
 	made_run(&made, MADE_DONE, 3);
 	CHECK_HAS(how_proved("wait-etcd"), "HashKV is the same on all");
 	made.plan.nodes[2].hash_refused = true;
-	CHECK_HAS(how_proved("wait-etcd"), "etcd's auth refused HashKV");
+	CHECK_HAS(how_proved("wait-etcd"), "etcd's auth denied HashKV");
 	CHECK(!strstr(how_proved("wait-etcd"), "the same on all"));
 	made_free(&made);
 
 	made_run(&made, MADE_ROLLBACK, 3);
 	CHECK_HAS(how_proved("compare-etcd"), "is the same on all");
 	made.plan.nodes[2].hash_refused = true;
-	CHECK_HAS(how_proved("compare-etcd"), "etcd's auth refused HashKV");
+	CHECK_HAS(how_proved("compare-etcd"), "etcd's auth denied HashKV");
 	CHECK(!strstr(how_proved("compare-etcd"), "is the same on all"));
-	CHECK_HAS(how_proved("wait-etcd"), "the member and cluster id of the old data");
+	CHECK_HAS(how_proved("wait-etcd"), "cluster id of the old data");
 	made_free(&made);
 }
 
@@ -388,7 +388,7 @@ static void test_file(void)
 
 	/* no file is replaced, neither before the run nor after it */
 	CHECK_INT(report_file_check(path, &err), -1);
-	CHECK_HAS(err.text, "is there already");
+	CHECK_HAS(err.text, "already exists");
 	CHECK_INT(report_file_write(path, top, &err), -1);
 	CHECK(access(part, F_OK));
 	made_free(&made);

@@ -52,8 +52,8 @@ static void test_drill(void)
 	      proves(top, "build-member"));
 	CHECK_HAS(how_proved(top, "Every member has the snapshot's data."),
 		  "5d2c11aa at revision 972");
-	CHECK_HAS(how_proved(top, "The members take writes."), "up to revision 975");
-	CHECK_HAS(how_proved(top, "Every object is served, but for 5 of resources that could "
+	CHECK_HAS(how_proved(top, "The members accept writes."), "up to revision 975");
+	CHECK_HAS(how_proved(top, "Every object is served, except 5 whose resources could "
 				  "not be counted."),
 		  "953 of 26 resources");
 	CHECK_HAS(how_proved(top, "Secrets can be read, whatever key they are encrypted with."),
@@ -84,7 +84,7 @@ static void test_drill_failed(void)
 	const struct tree *top = make_report(MADE_DRILL_FAILED);
 
 	CHECK_STR(tree_string(top, "outcome"), "undone");
-	CHECK_HAS(tree_string(top, "outcomeText"), "everything that it had made is removed");
+	CHECK_HAS(tree_string(top, "outcomeText"), "everything it created was removed");
 	CHECK_INT(tree_get(tree_get(top, "drill"), "forecastApiDownMs")->kind, TREE_NULL);
 	CHECK(proves(top, "wait-etcd") && proves(top, "prove-drill") && !proves(top, "read-drill"));
 	CHECK(!proves(top, "start-drill-api") && proves(top, "undo:stop-drill"));
@@ -94,7 +94,7 @@ static void test_drill_failed(void)
 
 	top = make_report(MADE_DRILL_LEFT);
 	CHECK_STR(tree_string(top, "outcome"), "needs-you");
-	CHECK_HAS(tree_string(top, "outcomeText"), "Something of it is left on the nodes");
+	CHECK_HAS(tree_string(top, "outcomeText"), "left files or processes on the nodes");
 	CHECK_STR(tree_string(top, "next"), "To remove what is left: kubectl etcd-backup resume "
 					    "20261121t062536-f346 --undo");
 	CHECK(proves(top, "read-drill-api") && !proves(top, "undo:stop-drill"));
@@ -167,13 +167,13 @@ static void test_drill_page(void)
 	report_html(make_report(MADE_DRILL_FAILED), &failed, &err);
 	CHECK_HAS(buf_str(&failed), "<span class=\"pill failed\">failed</span>");
 	CHECK_HAS(buf_str(&failed), "In step 10, read-drill, on ha-control-plane2.");
-	CHECK_HAS(buf_str(&failed), "everything that it had made is removed");
+	CHECK_HAS(buf_str(&failed), "everything it created was removed");
 	made_free(&made);
 	report_html(make_report(MADE_DRILL_LEFT), &left, &err);
-	CHECK_HAS(buf_str(&left), "<span class=\"pill failed\">something is left</span>");
+	CHECK_HAS(buf_str(&left), "<span class=\"pill failed\">cleanup needed</span>");
 	CHECK_HAS(buf_str(&left), "In step 14, the undo stop-drill, on ha-control-plane3.");
 	CHECK_HAS(buf_str(&left), "resume 20261121t062536-f346 --undo");
-	CHECK_HAS(buf_str(&left), "It could not be looked for.");
+	CHECK_HAS(buf_str(&left), "could not be looked up.");
 	made_free(&made);
 	buf_clear(&left);
 	made_run(&made, MADE_DRILL_LEFT, 3);

@@ -49,8 +49,8 @@ static bool can_list(const struct tree *resource)
 }
 
 /*
- * Whether an earlier version of the group had it.  The group that is being read is at the end of
- * the list.
+ * Whether an earlier version of the group had this resource.  The group that is being read is at
+ * the end of the list.
  */
 static bool has_resource(const struct api_resources *resources, const char *group, const char *name)
 {
@@ -93,8 +93,8 @@ static int read_version(struct apiserver_client *client, struct arena *arena, co
 }
 
 /*
- * group NULL: any that kube-apiserver serves itself, such as "apps" and "storage.k8s.io", but not
- * metrics.
+ * A NULL group matches any group that kube-apiserver serves itself, such as "apps" and
+ * "storage.k8s.io", but not metrics.k8s.io.
  */
 static bool did_group_not_answer(const struct api_resources *resources, const char *group)
 {
@@ -224,7 +224,8 @@ int api_resources_count(struct apiserver_client *client, const struct api_resour
 			   resource->path, (unsigned long long)revision);
 	const struct tree *top = get_document(client, arena, path, true, deadline, err);
 	const struct tree *metadata = tree_get(top, "metadata"), *items = tree_get(top, "items");
-	const char *rest = tree_string(metadata, "remainingItemCount"); /* behind the first one */
+	/* excludes the first item */
+	const char *rest = tree_string(metadata, "remainingItemCount");
 	const char *token = tree_string(metadata, "continue");
 	uint64_t more = 0;
 

@@ -30,7 +30,7 @@ struct api_resources {
 /*
  * Reads the resources of all groups that can be listed.  Each comes once, in the version that its
  * group prefers, or in the first one that has it.  Versions that do not answer are skipped; see
- * `silent`.  -1: KUBE, TIMEOUT, CANCELLED, SSH.
+ * unanswered_groups.  -1: KUBE, TIMEOUT, CANCELLED, SSH.
  */
 int api_resources_read(struct apiserver_client *client, struct arena *arena, uint64_t deadline,
 		       struct api_resources *out, struct err *err);
@@ -51,8 +51,8 @@ const struct api_resource *api_resources_find(const struct api_resources *resour
 bool api_resources_may_have(const struct api_resources *resources, const char *name);
 
 /*
- * The path of one object; `space` is ignored if the resource has no namespaces.  The caller frees
- * it.
+ * The path of one object; `namespace` is ignored if the resource has no namespaces.  The caller
+ * frees it.
  */
 char *api_resources_path(const struct api_resource *resource, const char *space, const char *name);
 

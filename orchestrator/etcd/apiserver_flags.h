@@ -10,7 +10,7 @@ enum { APISERVER_FLAGS_MAX = 40 };
 
 struct apiserver_scratch {
 	const char *etcd_url;
-	const char *folder; /* on the node: has the files below, and it may write there */
+	const char *folder; /* on the node: holds the files below; must be writable */
 	unsigned port;
 };
 
@@ -30,8 +30,8 @@ struct apiserver_scratch {
  * Writes the flags and a NULL to `out`; returns their number.  Strings live in the arena.  The API
  * server listens on 127.0.0.1, accepts only certificates of the CA above, and is read-only: the
  * cluster's roles, tokens and administrator certificates do not work.  It calls no webhooks and
- * announces itself nowhere.  0 (CONFIG): the real one's manifest lacks its certificate for etcd, or
- * its encryption configuration is on no volume of the node.
+ * announces itself nowhere.  0 (CONFIG): the real API server's manifest lacks its certificate for
+ * etcd, or its encryption configuration is not on a hostPath volume.
  */
 size_t apiserver_flags(struct arena *arena, const struct apiserver *api,
 		       const struct apiserver_scratch *scratch,

@@ -57,7 +57,7 @@ static int compare_id(const void *a, const void *b)
 	return x < y ? -1 : x > y;
 }
 
-/* No white space, control character, or one of `refused`. */
+/* Whether the text has no white space, control character, or character from `refused`. */
 static bool is_plain(const char *text, const char *refused)
 {
 	for (const char *at = text; *at; at++)
@@ -168,7 +168,7 @@ static bool has_member_with_urls(const struct cluster *here, const char *urls)
 	return false;
 }
 
-/* The number of these voters that are here; *count: all of them. */
+/* Returns how many of the voters are in `here`; *count gets their total. */
 static size_t count_voters_here(const struct cluster *here, const char *voters, size_t *count)
 {
 	size_t found = 0;

@@ -42,13 +42,12 @@ struct member {
 	const char *image_id; /* of the running container; NULL without the API */
 	const char *host_key; /* of the node's sshd, after it was checked: "ssh-ed25519 AAAA..." */
 	const char *version;  /* from the image's tag or the member's status: "3.5.16" */
-	const char *
-		initial_cluster; /* from the manifest, often outdated: never use it for a restore */
-	const char *token;       /* --initial-cluster-token */
-	uint64_t quota;          /* --quota-backend-bytes; 0: not given, which means 2 GiB */
-	uint64_t id;             /* from etcd's list of members; 0: not known */
-	bool learner;            /* the same */
-	bool corrupt_check;      /* InitialCorruptCheck is on, by flag or feature gate */
+	const char *initial_cluster; /* often outdated: never use it for a restore */
+	const char *token;           /* --initial-cluster-token */
+	uint64_t quota;              /* --quota-backend-bytes; 0: not given, which means 2 GiB */
+	uint64_t id;                 /* from etcd's list of members; 0: not known */
+	bool learner;                /* from etcd's list of members */
+	bool corrupt_check;          /* InitialCorruptCheck is on, by flag or feature gate */
 };
 
 struct cluster {
@@ -63,7 +62,8 @@ struct cluster {
 };
 
 /*
- * -1 (CONFIG): no members, a missing or invalid name or peer URL, or one that two members share.
+ * Validates the members.  -1 (CONFIG): there are none, or a name or peer URL is missing, invalid or
+ * used twice.
  */
 int cluster_members_check(const struct cluster *cluster, struct err *err);
 
@@ -87,9 +87,7 @@ int cluster_read_initial(const char *text, struct arena *arena, struct cluster *
  */
 uint64_t member_id(const struct member *member, const char *token);
 
-/*
- * The cluster's id, made in the same way of the sorted member ids, 8 bytes each (cluster.go there).
- */
+/* The cluster's id: the same hash over the sorted member ids, 8 bytes each (cluster.go). */
 uint64_t cluster_id(const struct cluster *cluster, const char *token);
 
 /* The member on a node, or with an etcd name; NULL: none. */

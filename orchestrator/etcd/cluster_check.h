@@ -13,8 +13,8 @@ struct cluster_ids {
 };
 
 /*
- * 0: member `index` has the expected ids and a leader and, with `well`, reports no error.  -1: ETCD
- * (may still change), UNSAFE (other ids: do not wait).
+ * 0: member `index` has the expected ids and a leader and, with `need_healthy`, reports no error.
+ * -1: ETCD (may still change), UNSAFE (other ids: do not wait).
  */
 int cluster_check_status(const struct cluster_ids *want, size_t index,
 			 const struct etcd_status *status, bool well, struct err *err);

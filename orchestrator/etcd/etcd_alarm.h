@@ -1,6 +1,4 @@
-/*
- * etcd_alarm: lists and ends the alarms of an etcd cluster (Maintenance/Alarm).
- */
+/* etcd_alarm: lists and disarms the alarms of an etcd cluster (Maintenance/Alarm). */
 #pragma once
 
 #include "etcd/etcd_api.h"
@@ -23,7 +21,7 @@ struct etcd_alarm_list {
 	unsigned kinds; /* ETCD_ALARM_ flags of all of them */
 };
 
-unsigned etcd_alarm_kind(uint64_t kind); /* as a flag */
+unsigned etcd_alarm_kind(uint64_t kind); /* etcd's number as an ETCD_ALARM_ flag */
 
 /* Lists the alarms.  Needs quorum. */
 int etcd_alarm_list(struct etcd_client *client, uint64_t deadline, struct etcd_alarm_list *out,
@@ -32,13 +30,11 @@ int etcd_alarm_list(struct etcd_client *client, uint64_t deadline, struct etcd_a
 /* Decodes that answer.  -1 (ETCD): it does not parse, or has more than ETCD_ALARMS_MAX. */
 int etcd_alarm_decode(const void *data, size_t len, struct etcd_alarm_list *out, struct err *err);
 
-/* Ends one alarm.  Needs quorum.  0 also when there was no such alarm. */
+/* Disarms one alarm.  Needs quorum.  0 also when there was no such alarm. */
 int etcd_alarm_disarm(struct etcd_client *client, const struct etcd_alarm *alarm, uint64_t deadline,
 		      struct err *err);
 
-/*
- * Reads an AlarmMember, as etcd sends it and keeps it in its database.  False: it does not parse.
- */
+/* Reads an AlarmMember, as etcd sends and stores it.  False: it is malformed. */
 bool etcd_alarm_read(const void *data, size_t len, struct etcd_alarm *out);
 
 /* Appends "NOSPACE on 1a2b" to a list of alarms, as far as it fits. */

@@ -355,10 +355,7 @@ int etcd_hashkv(struct etcd_client *client, uint64_t revision, uint64_t deadline
 		       : etcd_hash_decode(buf_str(&answer), answer.len, out, err);
 }
 
-/*
- * A linearizable call of which only the cluster's revision counts; it is in the header of every
- * answer.
- */
+/* Makes a linearizable call and returns only the revision from the response header. */
 static int call_for_revision(struct etcd_client *client, const char *method,
 			     const struct buf *message, uint64_t deadline, uint64_t *revision,
 			     struct err *err)

@@ -39,7 +39,7 @@ uint64_t etcd_client_certificate_end(struct etcd_client *client, const struct me
 
 /* Errors that a member reports in its status, as flags. */
 enum {
-	ETCD_NO_SPACE = 1 << 0,          /* alarm NOSPACE: its snapshot is good all the same */
+	ETCD_NO_SPACE = 1 << 0,          /* alarm NOSPACE: its snapshot is still valid */
 	ETCD_CORRUPT = 1 << 1,           /* alarm CORRUPT for this member, or without a member */
 	ETCD_CORRUPT_ELSEWHERE = 1 << 2, /* alarm CORRUPT for another member */
 	ETCD_NO_LEADER = 1 << 3,
@@ -55,7 +55,7 @@ struct etcd_status {
 	char version[32];
 	char storage_version[32]; /* "3.6.0"; "" before 3.6 */
 	char errors[256];         /* joined by "; "; "" when there are none */
-	unsigned error_flags;     /* the same as ETCD_ flags; none is cut off */
+	unsigned error_flags;     /* all errors as ETCD_ flags, even if `errors` is truncated */
 };
 
 /* The ETCD_ flag of one error text in the status of the member with that id. */
@@ -79,7 +79,7 @@ struct etcd_members {
 	uint64_t cluster_id;
 };
 
-/* Cluster/MemberList, not linearizable: works without quorum, and may be old. */
+/* Cluster/MemberList, not linearizable: works without quorum, and may be stale. */
 int etcd_members(struct etcd_client *client, uint64_t deadline, struct etcd_members *out,
 		 struct err *err);
 
@@ -135,13 +135,13 @@ int etcd_snapshot(struct etcd_client *client, bool has_leader, uint64_t deadline
 
 /*
  * Whether a call failed because etcd's auth refused our certificate: it belongs to no user, or to
- * one without the right.  Other errors never look like this.
+ * one without the permission.  Other errors never look like this.
  */
 bool etcd_refused_by_auth(const struct err *err);
 
 /*
- * Maintenance/Defragment.  The member answers no request meanwhile, and first waits until it
- * streams no snapshot.  It goes on after a TIMEOUT.
+ * Maintenance/Defragment.  The member first waits for its snapshot streams to finish, and answers
+ * no requests meanwhile.  It continues even if the call ends with TIMEOUT.
  */
 int etcd_defragment(struct etcd_client *client, uint64_t deadline, struct err *err);
 

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-/* Bytes: a full database must still start. */
+/* In bytes; large enough that etcd starts on a database that had reached its quota. */
 static const uint64_t QUOTA_MIN = 8ull << 30;
 
 struct pair {

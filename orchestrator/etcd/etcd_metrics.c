@@ -11,7 +11,7 @@ enum { METRICS_MAX = 8 * 1024 * 1024, BUCKETS_MAX = 64 };
 static const double QUANTILE = 0.99;
 
 struct histogram {
-	double limits[BUCKETS_MAX], counts[BUCKETS_MAX]; /* each count holds those before it */
+	double limits[BUCKETS_MAX], counts[BUCKETS_MAX]; /* the counts are cumulative */
 	size_t count;
 };
 
@@ -30,7 +30,7 @@ static void add_bucket(struct histogram *h, const char *labels, double count)
 	h->counts[h->count++] = count;
 }
 
-/* As Prometheus' histogram_quantile: a straight line within the bucket. */
+/* Interpolates linearly within the bucket, like Prometheus' histogram_quantile. */
 static double quantile_seconds(const struct histogram *h)
 {
 	double wanted = h->count ? QUANTILE * h->counts[h->count - 1] : 0;
@@ -41,7 +41,7 @@ static double quantile_seconds(const struct histogram *h)
 	while (h->counts[i] < wanted)
 		i++;
 	double from = i ? h->limits[i - 1] : 0, before = i ? h->counts[i - 1] : 0;
-	if (i == h->count - 1) /* it has no upper limit */
+	if (i == h->count - 1) /* the +Inf bucket */
 		return from;
 	return from + (h->limits[i] - from) * (wanted - before) / (h->counts[i] - before);
 }
@@ -74,7 +74,7 @@ static void read_line(char *line, struct reading *r)
 		return;
 	if (strcmp(line, "grpc_server_started_total") == 0)
 		r->streams_begun += value;
-	if (strcmp(line, "grpc_server_handled_total") == 0) /* a line for each way to end */
+	if (strcmp(line, "grpc_server_handled_total") == 0) /* one line per status code */
 		r->streams_ended += value;
 }
 

@@ -1,23 +1,19 @@
-/*
- * etcd_metrics: what a member tells of itself at /metrics of its client URL, and not by its API.
- */
+/* etcd_metrics: values that a member exposes only at /metrics of its client URL. */
 #pragma once
 
 #include "etcd/etcd_api.h"
 
 struct etcd_metrics {
-	/*
-	 * 99 of 100 writes to the WAL, and of commits to the database, took at most so many
-	 * milliseconds since etcd started; 0: not known
-	 */
+	/* 99th percentile of WAL fsyncs and database commits since etcd started; 0: unknown */
 	uint64_t fsync_ms, commit_ms;
-	uint64_t started_at, compacted_at; /* seconds since 1970; 0: not known; never since then */
-	uint64_t snapshots;                /* that it streams to clients right now */
+	/* Unix time; 0: unknown, or not compacted since etcd started */
+	uint64_t started_at, compacted_at;
+	uint64_t snapshots; /* snapshot streams in progress */
 };
 
-/* -1: as the calls of etcd_api.h. */
+/* Fetches and parses /metrics.  -1: as the calls of etcd_api.h. */
 int etcd_metrics(struct etcd_client *client, uint64_t deadline, struct etcd_metrics *out,
 		 struct err *err);
 
-/* Reads Prometheus' text format, and writes into it.  What is not there is 0. */
+/* Parses Prometheus' text format, modifying `text`.  Missing metrics are 0. */
 void etcd_metrics_read(char *text, struct etcd_metrics *out);

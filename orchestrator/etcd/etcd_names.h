@@ -23,7 +23,7 @@ const char *kube_key_prefix(struct arena *arena, const char *etcd_prefix);
 
 /*
  * Adds the rest of each key after the prefix.  Reads at most about NAME_SET_MAX keys, then sets
- * out->cut.  Not linearizable: works without quorum.  -1: as the calls in etcd_api.h.
+ * out->incomplete.  Not linearizable: works without quorum.  -1: as the calls in etcd_api.h.
  */
 int etcd_names_read(struct etcd_client *client, const char *prefix, uint64_t deadline,
 		    struct arena *arena, struct name_set *out, struct err *err);

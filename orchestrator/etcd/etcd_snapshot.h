@@ -1,6 +1,6 @@
 /*
- * etcd_snapshot: the messages of a snapshot stream (Maintenance/Snapshot), and whether all of them
- * came.  The call itself is etcd_snapshot() in etcd_api.h.
+ * etcd_snapshot: decodes a snapshot stream (Maintenance/Snapshot) and checks that it is complete.
+ * The call itself is etcd_snapshot() in etcd_api.h.
  */
 #pragma once
 
@@ -15,8 +15,8 @@ struct snapshot_stream {
 	void *arg;
 	struct digest *digest;     /* of the database so far; NULL until the first message */
 	uint64_t size;             /* bytes of the database so far */
-	uint64_t total;            /* all of its bytes, from the first message */
-	bool ended;                /* the message with the hash has come */
+	uint64_t total;            /* size of the database, from the first message */
+	bool ended;                /* the message with the hash has arrived */
 	uint8_t sent[SHA256_SIZE]; /* the hash from etcd */
 };
 
@@ -26,9 +26,7 @@ struct snapshot_stream {
  */
 int snapshot_stream_message(void *stream, const void *data, size_t len, struct err *err);
 
-/*
- * Call it after the last message.  0: the stream was complete and its hash is right.  -1: CORRUPT.
- */
+/* Call after the last message.  0: the stream is complete and its hash matches.  -1: CORRUPT. */
 int snapshot_stream_check(struct snapshot_stream *stream, struct etcd_snapshot *out,
 			  struct err *err);
 

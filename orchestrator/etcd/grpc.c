@@ -12,7 +12,7 @@ static size_t frame_len(const unsigned char *head)
 	return (size_t)head[1] << 24 | (size_t)head[2] << 16 | (size_t)head[3] << 8 | head[4];
 }
 
-/* Handles the complete frames at the start of data.  Returns their bytes, or -1. */
+/* Handles the complete frames at the start of data.  Returns the bytes consumed, or -1. */
 static ssize_t use_frames(struct grpc_frames *frames, const unsigned char *data, size_t len,
 			  struct err *err)
 {
@@ -184,7 +184,7 @@ int grpc_unary(struct etcd_client *client, const char *method, const struct buf 
 	return unary.count ? 0 : err_set(err, ERR_ETCD, "%s: empty response", short_name(method));
 }
 
-/* The words are those of server/auth/store.go and api/v3rpc/rpctypes in etcd 3.5 to 3.7. */
+/* The messages come from server/auth/store.go and api/v3rpc/rpctypes in etcd 3.5 to 3.7. */
 bool etcd_refused_by_auth(const struct err *err)
 {
 	static const char *const starts[] = { "etcd said: auth: ", "etcd said: etcdserver: " };

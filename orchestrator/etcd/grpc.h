@@ -1,6 +1,6 @@
 /*
- * grpc: calls to an etcd member, gRPC over HTTP/2.  An answer is a row of frames: a flag byte, four
- * bytes of length (big endian), and a message.  Only the etcd_*.c files next to it use this.
+ * grpc: calls to an etcd member, gRPC over HTTP/2.  An answer is a sequence of frames: a flag byte,
+ * four bytes of length (big endian), and a message.  Only the etcd_*.c files next to it use this.
  */
 #pragma once
 

@@ -57,10 +57,7 @@ static bool adds_up(const char *flag)
 	return false;
 }
 
-/*
- * The value of a flag that begins at this word, as --flag=value or --flag value; NULL: it is
- * another flag.
- */
+/* The value of --flag=value or --flag value at this word; NULL if the word is another flag. */
 static const char *value_from_word(const struct tree *at, const char *flag)
 {
 	const char *word = tree_text(at), *next = at->next ? tree_text(at->next) : NULL;
@@ -76,7 +73,7 @@ static const char *value_from_word(const struct tree *at, const char *flag)
 	return name[len] ? NULL : next && next[0] != '-' ? next : "true";
 }
 
-/* From the variable of a flag, such as ETCD_DATA_DIR for data-dir. */
+/* Reads a flag's environment variable, such as ETCD_DATA_DIR for data-dir. */
 static const char *value_from_variable(const struct pod *pod, const char *flag)
 {
 	char name[128] = "ETCD_";
@@ -215,9 +212,7 @@ static int resolve_path(const struct pod *pod, const char *given, const char **o
 	return 0;
 }
 
-/*
- * "3.5.16" of "registry:5000/etcd:3.5.16-0".  NULL with a digest, as the tag does not count then.
- */
+/* "3.5.16" from "registry:5000/etcd:3.5.16-0".  NULL if a digest overrides the tag. */
 static const char *image_version(struct arena *arena, const char *image)
 {
 	const char *slash = image ? strrchr(image, '/') : NULL;

@@ -25,7 +25,7 @@ enum { MANIFEST_MAX = 256 * 1024 };
 int static_pod_member(struct arena *arena, const struct tree *pod, struct member *member,
 		      struct err *err);
 
-/* Whether it has a container of that name. */
+/* Whether the pod has a container with that name. */
 bool static_pod_has_container(const struct tree *pod, const char *container);
 
 /* What a restore needs of an API server. */
@@ -37,15 +37,12 @@ struct apiserver {
 	const char *ca_file;     /* --client-ca-file as a path on the node; kubeadm's ca.crt */
 	const char *client_cert; /* --kubelet-client-certificate as a path on the node */
 	const char *client_key;  /* --kubelet-client-key as a path on the node */
-	/* the next three are NULL, too, when the path is on no volume of the node */
+	/* the next three are also NULL if the path is not on a hostPath volume */
 	const char *front_proxy_ca;    /* --requestheader-client-ca-file as a path on the node */
 	const char *token_key;         /* --service-account-key-file, the last one */
 	const char *encryption_config; /* --encryption-provider-config as a path on the node */
 	bool encrypts;                 /* --encryption-provider-config is given */
-	/*
-	 * for a scratch API server, see apiserver_flags.h; NULL: not given, or on no volume of the
-	 * node
-	 */
+	/* for a scratch API server (apiserver_flags.h); NULL: not given, or not on a hostPath */
 	const char *etcd_ca, *etcd_cert, *etcd_key; /* --etcd-cafile, ... as paths on the node */
 	const char *etcd_prefix;                    /* --etcd-prefix */
 	const char *service_range;                  /* --service-cluster-ip-range */

@@ -26,7 +26,7 @@ static bool is_shell(const char *word)
 	       strcmp(name, "ash") == 0;
 }
 
-/* Looks for a shell before the first flag, also behind a program such as env, nice or tini. */
+/* Looks for a shell before the first flag, even after a wrapper such as env, nice or tini. */
 static int find_shell(const struct tree *container, const char *list, struct err *err)
 {
 	const struct tree *words = tree_get(container, list);

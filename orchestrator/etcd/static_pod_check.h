@@ -7,11 +7,11 @@
 #include "base/err.h"
 #include "base/tree.h"
 
-/* The program is not started by a shell. */
+/* Fails if a shell starts the container's program. */
 int static_pod_check_program(const struct tree *container, struct err *err);
 
-/* The same for etcd, and no flag or ETCD_ variable has a value from elsewhere. */
+/* As above, and fails if a flag or ETCD_ variable gets its value from outside the manifest. */
 int static_pod_check_etcd(const struct tree *container, struct err *err);
 
-/* One value has no "$(VARIABLE)"; NULL is fine. */
+/* Fails if the value contains "$(VARIABLE)".  NULL is allowed. */
 int static_pod_check_value(const char *value, struct err *err);

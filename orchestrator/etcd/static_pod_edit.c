@@ -43,7 +43,7 @@ static bool is_block(const struct tree *map)
 	       map->first->column > map->column;
 }
 
-/* The bytes of a scalar at `at`, with its quotes; 0: it does not end on this line. */
+/* The length of a scalar at `at`, with its quotes; 0: it does not end on this line. */
 static size_t scalar_len(const char *at, const char *end, const struct tree *old)
 {
 	if (at < end && (*at == '"' || *at == '\'')) {
@@ -154,7 +154,7 @@ static const struct tree *copy_without_key(struct arena *arena, const struct tre
 	return copy;
 }
 
-/* Whether the two pods are the same but for one annotation. */
+/* Whether the two pods are equal except for one annotation. */
 static bool differs_only_in(struct arena *arena, const struct tree *old, const struct tree *now,
 			    const char *key)
 {

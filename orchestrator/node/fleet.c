@@ -31,7 +31,7 @@ struct fleet {
 	struct job jobs[FLEET_MAX];
 	uv_signal_t signals[3];
 	int cancel_pipe[2];
-	size_t signal_count; /* of `signals` that belong to the loop */
+	size_t signal_count; /* how many of `signals` are initialized */
 	bool cancelled;
 	bool shielded;   /* signals cancel nothing any more */
 	int last_signal; /* 0: none since fleet_take_signal */
@@ -40,7 +40,7 @@ struct fleet {
 	fleet_ended *ended;
 	void *ended_arg;
 	uv_timer_t timer;
-	void (*tick)(void *arg); /* NULL: none is wanted */
+	void (*tick)(void *arg); /* NULL: no ticks */
 	void *tick_arg;
 };
 
@@ -178,7 +178,7 @@ static void on_signal(uv_signal_t *handle, int number)
 	struct fleet *fleet = handle->data;
 
 	fleet->last_signal = number;
-	/* not a second SIGHUP, which a lost terminal sends by itself */
+	/* only SIGINT counts: a lost terminal can send SIGHUP twice */
 	if (fleet->cancelled && fleet->on_second && number == SIGINT)
 		fleet->on_second(fleet->on_second_arg);
 	if (fleet->shielded)
@@ -223,7 +223,7 @@ bool fleet_cancelled(const struct fleet *fleet)
 
 	if (!fleet->signal_count)
 		return fleet->cancelled;
-	/* look for signals: only a handle that keeps the loop alive makes it do so */
+	/* the loop only polls for signals while a handle keeps it alive */
 	uv_ref(signal);
 	uv_run((uv_loop_t *)(uintptr_t)&fleet->loop, UV_RUN_NOWAIT);
 	uv_unref(signal);

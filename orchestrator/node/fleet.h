@@ -18,7 +18,7 @@ struct fleet;
 struct fleet *fleet_new(struct node *nodes, size_t count);
 void fleet_free(struct fleet *fleet); /* closes the nodes; NULL is allowed */
 
-/* Keeps the first `count` nodes, which the caller may have sorted anew, and closes the others. */
+/* Keeps the first `count` nodes, which the caller may have reordered, and closes the others. */
 void fleet_keep_first(struct fleet *fleet, size_t count);
 
 size_t fleet_count(const struct fleet *fleet);
@@ -37,7 +37,7 @@ typedef void fleet_ended(void *arg, const struct node *node, uint64_t ms, const 
 int fleet_each(struct fleet *fleet, node_fn *fn, void *arg, const bool only[], struct err errs[],
 	       fleet_ended *ended, void *ended_arg);
 
-/* From now on calls fn on the main thread, every FLEET_TICK_MS, while fleet_each() waits; NULL: no more. */
+/* Calls fn on the main thread every FLEET_TICK_MS while fleet_each() waits.  NULL stops it. */
 enum { FLEET_TICK_MS = 100 };
 void fleet_tick(struct fleet *fleet, void (*fn)(void *arg), void *arg);
 
@@ -49,7 +49,7 @@ void fleet_tick(struct fleet *fleet, void (*fn)(void *arg), void *arg);
 int fleet_catch_signals(struct fleet *fleet, void (*on_second)(void *arg), void *arg,
 			struct err *err);
 
-/* Whether a signal has come, or fleet_cancel() was called. */
+/* Whether a signal has arrived, or fleet_cancel() was called. */
 bool fleet_cancelled(const struct fleet *fleet);
 void fleet_cancel(struct fleet *fleet);
 
@@ -60,9 +60,9 @@ void fleet_forget_cancel(struct fleet *fleet);
 void fleet_shield(struct fleet *fleet);
 
 /*
- * For callers to whom a signal means something else than "cancel", after fleet_catch_signals().
- * Returns the last signal (0: none) and forgets it.  fleet_signal_fd() becomes readable when one
- * may have come.
+ * For callers that treat a signal as something other than "cancel"; needs fleet_catch_signals().
+ * Returns the last signal (0: none) and clears it.  fleet_signal_fd() becomes readable when a
+ * signal may have arrived.
  */
 int fleet_take_signal(struct fleet *fleet);
 int fleet_signal_fd(const struct fleet *fleet);
@@ -70,7 +70,7 @@ int fleet_signal_fd(const struct fleet *fleet);
 /* Copies the first error of errs to err, with the node's name and "(and N more)".  Returns -1. */
 int fleet_first_error(const struct fleet *fleet, const struct err errs[], struct err *err);
 
-/* As fleet_each(), for callers to whom all failures are one error: see fleet_first_error(). */
+/* As fleet_each(), but merges all failures into one error: see fleet_first_error(). */
 static inline int fleet_run(struct fleet *fleet, node_fn *fn, void *arg, const bool only[],
 			    struct err *err)
 {

@@ -1,4 +1,4 @@
-/* All is done by commands, whose error messages end up in ours. */
+/* File operations are commands on the node; their error messages become part of ours. */
 #include "node/node.h"
 
 #include "base/log.h"
@@ -9,7 +9,7 @@
 
 enum { ERRORS_MAX = 4096, SUM_MAX = 64 + 2 * 4096, GUARDED_MAX = 128, GUARD_STATUS = 93 };
 
-/* $1: the guard's file, $2: the text it must have, $3: what a missing file has; then the command */
+/* $1: the guard file, $2: its expected text, $3: the text assumed if missing; then the command */
 static const char guard_script[] = "h=$3; [ ! -e \"$1\" ] || { h=; read -r h <\"$1\"; }; "
 				   "[ \"$h\" = \"$2\" ] || exit 93; shift 3; exec \"$@\"";
 
@@ -19,8 +19,8 @@ int node_open(struct node *node, uint64_t deadline, struct err *err)
 }
 
 /*
- * Check and command are one program on the node: we could be stopped between two, and go on when
- * another process has taken over.
+ * The check and the command run as one program.  Between two programs we could be suspended, and
+ * continue after another process has taken over.
  */
 static int run_guarded(struct node *node, const char *const args[], const struct node_input *input,
 		       uint64_t deadline, struct buf *out, struct buf *errs, int *status,
@@ -115,7 +115,7 @@ int node_check_guard(struct node *node, uint64_t deadline, struct err *err)
 	return node->guard ? node_run(node, argv("true"), deadline, NULL, err) : 0;
 }
 
-/* DIR/.NAME.new: of its manifests kubelet ignores those that begin with a dot. */
+/* DIR/.NAME.new, because kubelet ignores manifests whose name begins with a dot. */
 static char *temporary_name(const char *path)
 {
 	const char *slash = strrchr(path, '/');
@@ -201,7 +201,7 @@ int node_read(struct node *node, const char *path, uint64_t deadline, struct buf
 	return 0;
 }
 
-/* Gives each file what stands before its NUL. */
+/* Splits the NUL-terminated contents in `all` into the files' buffers. */
 static int split_texts(const struct node_text texts[], size_t count, const struct buf *all,
 		       struct err *err)
 {
@@ -223,7 +223,7 @@ static int split_texts(const struct node_text texts[], size_t count, const struc
 				   texts[0].path);
 }
 
-/* Finds out which of them cannot be read, and why, by reading each alone. */
+/* Reads each file on its own, so that the error names the unreadable one. */
 static int find_unreadable(struct node *node, const struct node_text texts[], size_t count,
 			   uint64_t deadline, struct err *err)
 {
@@ -257,7 +257,7 @@ int node_read_texts(struct node *node, const struct node_text texts[], size_t co
 		args[4 + i] = texts[i].path;
 		room += texts[i].out->max;
 	}
-	scoped(buf) struct buf all = BUF_SECRET(room); /* one may be a key */
+	scoped(buf) struct buf all = BUF_SECRET(room); /* a file may be a private key */
 	node->read_only = true;
 	int failed = node_run(node, args, deadline, &all, err);
 	node->read_only = false;

@@ -1,9 +1,9 @@
 /*
- * node: one control-plane node: commands that run there as root, its files, and connections that
- * begin there.  Three kinds: over SSH (node_ssh), this machine (node_local), and a directory that
- * looks like a node, for tests (node_dir).  A command is an argv and never a shell line: node_ssh
- * alone quotes and adds sudo.  A node is used by one thread at a time.  A session
- * that nobody uses is kept alive (ssh.c).  Deadlines are monotonic milliseconds, see clock.h.
+ * node: one control-plane node: commands that run there as root, its files, and connections made
+ * from it.  Three kinds: over SSH (node_ssh), this machine (node_local), and a directory that looks
+ * like a node, for tests (node_dir).  A command is an argv and never a shell line: node_ssh alone
+ * quotes and adds sudo.  A node is used by one thread at a time.  An idle session is kept alive
+ * (ssh.c).  Deadlines are monotonic milliseconds, see clock.h.
  */
 #pragma once
 
@@ -20,8 +20,8 @@ enum { NODE_OUTPUT_MAX = 1024 * 1024 };
 struct node;
 
 /*
- * A command's standard input: from fd when that is not negative, else from data.  Exactly len
- * bytes; UINT64_MAX: all that fd has.
+ * A command's standard input: exactly len bytes, from fd if that is not negative, else from data.
+ * With len UINT64_MAX, fd is read to its end.
  */
 struct node_input {
 	int fd;
@@ -63,13 +63,13 @@ struct node {
 	size_t index;        /* in its fleet */
 	const struct node_ops *ops;
 	void *impl;        /* belongs to ops */
-	int cancel_fd;     /* readable: give up; -1: none.  Set by the fleet */
-	bool direct;       /* we reach what the node reaches: no tunnels.  The caller may set it */
+	int cancel_fd;     /* becomes readable on cancel; -1: none.  Set by the fleet */
+	bool direct;       /* connect to its ports without a tunnel.  The caller may set it */
 	bool ionice;       /* `ionice -c3` works there.  Set by the caller */
-	bool low_priority; /* of the running command.  Set by node.c */
+	bool low_priority; /* the running command is niced.  Set by node.c */
 	bool read_only;    /* the running command changes nothing.  Set by node.c */
 	struct node_guard *guard; /* NULL: none.  Set by the caller */
-	const char *host_key;     /* proved at the last login, "ssh-ed25519 AAAA..."; NULL: none */
+	const char *host_key; /* verified at the last login, "ssh-ed25519 AAAA..."; NULL: none */
 };
 
 /* argv("mv", a, b): a NULL-terminated argv that lives as long as the block. */
@@ -94,7 +94,7 @@ int node_run(struct node *node, const char *const argv[], uint64_t deadline, str
 int node_try(struct node *node, const char *const argv[], uint64_t deadline, struct buf *out,
 	     int *status, struct err *err);
 
-/* Checks the guard only: before a change that no command makes.  -1: as node_run. */
+/* Checks only the guard; call it before a change that is not a command.  -1: as node_run. */
 int node_check_guard(struct node *node, uint64_t deadline, struct err *err);
 
 /*
@@ -105,7 +105,7 @@ int node_check_guard(struct node *node, uint64_t deadline, struct err *err);
 int node_upload(struct node *node, int fd, uint64_t size, const char *path, unsigned mode,
 		uint64_t deadline, struct err *err);
 
-/* As node_upload, from a zstd stream that fd has until its end.  The node's own zstd unpacks it. */
+/* As node_upload, but reads a zstd stream from fd to its end.  The node's zstd unpacks it. */
 int node_upload_zstd(struct node *node, int fd, const char *path, unsigned mode, uint64_t deadline,
 		     struct err *err);
 
@@ -123,8 +123,8 @@ struct node_text {
 };
 
 /*
- * As node_read, for up to NODE_TEXTS_MAX text files in one round trip.  -1: REMOTE, also when a file
- * has a NUL; some may have been read then.
+ * As node_read, for up to NODE_TEXTS_MAX text files in one round trip.  -1: REMOTE, also when a
+ * file contains a NUL; some buffers may be filled even then.
  */
 enum { NODE_TEXTS_MAX = 4 };
 int node_read_texts(struct node *node, const struct node_text texts[], size_t count,

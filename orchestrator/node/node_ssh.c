@@ -20,7 +20,7 @@ enum { COMMAND_MAX = 128 * 1024, ERRORS_MAX = 4096, RETRIES = 5, RETRY_MS = 500 
 struct node_ssh {
 	struct ssh_settings settings;
 	struct ssh *ssh;
-	bool logged_in_before; /* and `sudo` is known */
+	bool logged_in_before; /* once true, `sudo` is valid */
 	bool sudo;             /* commands need sudo -n */
 	char *host_key;
 };
@@ -53,7 +53,7 @@ static int connect_session(struct node *node, uint64_t deadline, struct err *err
 	if (!impl->ssh)
 		return -1;
 	if (ssh_by_command(impl->ssh) && !impl->settings.command)
-		impl->settings.command = "ssh"; /* the next time at once */
+		impl->settings.command = "ssh"; /* skip libssh2 when reconnecting */
 	free(impl->host_key);
 	node->host_key = impl->host_key = mem_strdup(ssh_host_key(impl->ssh));
 	return 0;
@@ -81,14 +81,14 @@ static int probe_sudo(struct node *node, uint64_t deadline, struct err *err)
 	if (status == 0)
 		return 0;
 	err_set(err, ERR_REMOTE, "sudo -n does not work (exit %d)", status);
-	err_add_last_line(err, buf_str(&errs)); /* warnings stand before it */
+	err_add_last_line(err, buf_str(&errs)); /* earlier lines are warnings */
 	return err_hint(err,
 			"log in as root, or let the user run commands without a password: "
 			"'%s ALL=(root) NOPASSWD: ALL' in /etc/sudoers.d/etcd-backup",
 			impl->settings.user ? impl->settings.user : "USER");
 }
 
-/* Who are we there, and if not root, does sudo let us? */
+/* Finds out whether the user is root and, if not, whether sudo works. */
 static int probe_user(struct node *node, uint64_t deadline, struct err *err)
 {
 	struct node_ssh *impl = node->impl;
@@ -101,7 +101,7 @@ static int probe_user(struct node *node, uint64_t deadline, struct err *err)
 	if (status)
 		return err_set(err, ERR_REMOTE, "id -u: exit %d", status);
 	buf_trim(&out);
-	const char *last = strrchr(buf_str(&out), '\n'); /* .bashrc may have printed some before */
+	const char *last = strrchr(buf_str(&out), '\n'); /* .bashrc may have printed lines first */
 	impl->sudo = strcmp(last ? last + 1 : buf_str(&out), "0") != 0;
 	if (impl->sudo && probe_sudo(node, deadline, err))
 		return -1;
@@ -132,7 +132,7 @@ static void drop_greeting(struct buf *errs)
 		buf_drop(errs, (size_t)(found - errs->data) + strlen(line));
 }
 
-/* A command that has an input: on a channel of its own, where the user's shell starts it. */
+/* A command with input needs its own channel: the root shell's input carries commands. */
 static int run_with_input(struct node *node, const char *command, const struct node_input *input,
 			  uint64_t deadline, struct buf *out, struct buf *errs, int *status,
 			  struct err *err)

@@ -12,7 +12,7 @@
 struct quote_how {
 	bool shell; /* our root shell runs it (ssh_shell.c), which has LC_ALL=C already */
 	bool nice, ionice;
-	unsigned seconds; /* until timeout(1) ends it; 0: one */
+	unsigned seconds; /* limit for timeout(1); 0 counts as 1 */
 };
 
 /*

@@ -1,6 +1,6 @@
 /*
- * A session from its beginning to its end; ssh_session.h explains how libssh2 is called.  What is
- * done with a session is in files of its own: ssh_run.c, ssh_shell.c, ssh_tunnel.c, ssh_sftp.c.
+ * Opens, keeps alive and closes a session; ssh_session.h explains how libssh2 is called.
+ * ssh_run.c, ssh_shell.c, ssh_tunnel.c and ssh_sftp.c use the session.
  */
 #include "node/ssh.h"
 
@@ -23,16 +23,16 @@
 #endif
 
 enum {
-	READS = 64, /* that libssh2 may do before it has to come back to us */
-	/* sshd may end a session that says nothing for some seconds (ClientAliveInterval) */
+	READS = 64, /* libssh2 must return to us after this many reads */
+	/* sshd may close a session that is idle for a few seconds (ClientAliveInterval) */
 	ALIVE_MS = 1000,
 	ALIVE_S = 2,
-	POLL_MS = 250, /* libssh2 may have read what we wait for already: ask it this often */
-	/* sshd takes a moment to see that a program has ended, and gives no new channel before */
+	POLL_MS = 250, /* retry this often: libssh2 may have buffered what we wait for */
+	/* sshd refuses a new channel until it has noticed that the last program exited */
 	ROOM_MS = 2000,
 	WINDOW = 2 * 1024 * 1024, /* bytes that sshd may send before we have read them */
 	PACKET = 32 * 1024,
-	UNSENT_MAX = 64 * 1024 * 1024, /* it is never so much: see SSH_UNSENT_MUCH */
+	UNSENT_MAX = 64 * 1024 * 1024, /* never reached: see SSH_UNSENT_MUCH */
 };
 
 void ssh_init(void)
@@ -41,8 +41,7 @@ void ssh_init(void)
 }
 
 /*
- * On a thread of its own: speaks for a session that nobody uses, while we wait for the user, for
- * another node or for a slow store.
+ * This thread keeps an idle session open while we wait for the user, another node or a slow store.
  */
 static void *keep_alive(void *arg)
 {
@@ -50,7 +49,7 @@ static void *keep_alive(void *arg)
 	struct pollfd closing = { ssh->closing_fd, POLLIN, 0 };
 	sigset_t all;
 
-	sigfillset(&all); /* they are for those who wait for them */
+	sigfillset(&all); /* other threads handle signals */
 	pthread_sigmask(SIG_BLOCK, &all, NULL);
 	while (poll(&closing, 1, ALIVE_MS) <= 0) {
 		int next;
@@ -77,7 +76,7 @@ static void start_keeper(struct ssh *ssh)
 	ssh->open_fd = ends[1];
 	if (!pthread_create(&ssh->keeper, NULL, keep_alive, ssh))
 		return;
-	close(ssh->closing_fd); /* too many threads: most sshds do without */
+	close(ssh->closing_fd); /* not fatal: most sshds need no keepalives */
 	close(ssh->open_fd);
 	ssh->closing_fd = -1;
 }
@@ -92,7 +91,7 @@ static void stop_keeper(struct ssh *ssh)
 	ssh->closing_fd = -1;
 }
 
-/* One try, by libssh2 or by the program ssh.  *beyond: what libssh2 would need the program for. */
+/* One login attempt.  On failure *unsupported names the feature libssh2 lacks, or is NULL. */
 static struct ssh *try_to_open(const struct ssh_target *target, bool by_command, uint64_t deadline,
 			       const char **beyond, struct err *err)
 {
@@ -141,7 +140,7 @@ struct ssh *ssh_open(const struct ssh_target *target, uint64_t deadline, struct 
 	return try_to_open(target, true, deadline, &beyond, err);
 }
 
-/* Waits for the agent, too, which may be asking its user. */
+/* The agent may be prompting its user, so the wait honours the deadline and cancel. */
 static bool agent_answers(const struct ssh *ssh, int fd)
 {
 	struct pollfd fds[] = { { fd, POLLIN, 0 }, { ssh->cancel_fd, POLLIN, 0 } };
@@ -171,7 +170,7 @@ ssize_t ssh_send(struct ssh *ssh, const void *data, size_t len)
 	return failed ? failed : (ssize_t)len;
 }
 
-/* By this libssh2 sends, to the agent, too. */
+/* libssh2's send callback, for both the host and the agent. */
 static ssize_t send_all(libssh2_socket_t fd, const void *data, size_t len, int flags, void **arg)
 {
 	struct ssh *ssh = *arg;
@@ -183,21 +182,20 @@ static ssize_t send_all(libssh2_socket_t fd, const void *data, size_t len, int f
 }
 
 /*
- * By this libssh2 receives.  It reads on while bytes come, also when they never make a packet.  So
- * now and then it is told that there are none: then it comes back to ssh_wait(), which looks at the
- * limits.
+ * libssh2's receive callback.  libssh2 keeps reading while bytes arrive, even if they never form a
+ * packet.  An occasional EAGAIN makes it return to ssh_wait(), which checks for timeout and cancel.
  */
 static ssize_t receive(libssh2_socket_t fd, void *to, size_t size, int flags, void **arg)
 {
 	struct ssh *ssh = *arg;
 
 	if (fd == ssh->fd)
-		ssh_flush(ssh); /* whoever waits for an answer reads again and again */
+		ssh_flush(ssh); /* the request may still be queued */
 	if (fd != ssh->fd ? !agent_answers(ssh, fd) : ++ssh->reads % READS == 0)
 		return -EAGAIN;
 	ssize_t n = recv(fd, to, size, flags);
 	if (n == 0 && fd != ssh->fd)
-		return -ECONNRESET; /* libssh2 would ask for ever */
+		return -ECONNRESET; /* libssh2 would retry forever */
 	return n >= 0 ? n : errno == EINTR ? -EAGAIN : -errno;
 }
 
@@ -237,7 +235,7 @@ bool ssh_wait(struct ssh *ssh, long rc, struct err *err)
 		return err_errno(err, ERR_SSH, "poll"), false;
 	if (fds[1].revents)
 		return err_set(err, ERR_CANCELLED, "interrupted"), false;
-	/* also when bytes keep coming: they may never be the answer */
+	/* time out even if bytes keep arriving: they may never form the answer */
 	if (!ms_until(ssh->deadline))
 		return err_set(err, ERR_TIMEOUT, "no answer in time"), false;
 	return true;
@@ -270,7 +268,7 @@ int ssh_fail(struct ssh *ssh, struct err *err, const char *what)
 	if (rc == LIBSSH2_ERROR_SOCKET_SEND || rc == LIBSSH2_ERROR_SOCKET_RECV ||
 	    rc == LIBSSH2_ERROR_SOCKET_DISCONNECT) {
 		err_set(err, ERR_SSH, "%s: the connection was lost", what);
-		if (ssh->by_command) /* it may know why */
+		if (ssh->by_command) /* the ssh program may have printed the reason */
 			ssh_add_proxy_error(ssh, err);
 		return -1;
 	}
@@ -345,9 +343,9 @@ void ssh_close(struct ssh *ssh)
 		ssh_shut_down(ssh);
 		libssh2_session_free(ssh->session);
 	}
-	/* last: freeing the session reads from it, and its number may be reused */
+	/* close the socket last: freeing the session reads from it, and its fd could be reused */
 	ssh_disconnect(ssh);
-	free(ssh->shell); /* its channel went with the session */
+	free(ssh->shell); /* its channel was freed with the session */
 	buf_release(&ssh->host_key);
 	buf_release(&ssh->unsent);
 	free(ssh);

@@ -1,7 +1,7 @@
 /*
- * ssh: one SSH session to a host (libssh2): open it, run commands, connect on from there, close
- * it.  Every call has a deadline, and ends when the user cancels.  After an error that leaves the
- * session broken (ssh_broken) it can only be closed.
+ * ssh: one SSH session to a host (libssh2): open it, run commands, open tunnels, close it.  Every
+ * call has a deadline, and ends when the user cancels.  After an error that leaves the session
+ * broken (ssh_broken) it can only be closed.
  */
 #pragma once
 
@@ -34,10 +34,11 @@ struct ssh_target {
 	/* argv of a program whose standard input and output lead to the host; NULL: TCP */
 	const char *const *proxy;
 	const char *ssh_command; /* the ssh command that logs in the same way, for hints */
-	/* the same for a shell, as control master of the socket $0; NULL: there is no such program */
+	/* a shell line that starts ssh as control master on socket $0; NULL: no ssh program */
 	const char *master;
-	const char *beyond; /* what libssh2 cannot do, so that `master` logs in; NULL: it tries */
-	int cancel_fd;      /* readable: give up; -1: none */
+	/* a feature libssh2 lacks ("": --ssh-command), so `master` logs in; NULL: try libssh2 */
+	const char *beyond;
+	int cancel_fd; /* becomes readable on cancel; -1: none */
 };
 
 /* Once, before any thread. */
@@ -46,16 +47,16 @@ void ssh_init(void);
 /*
  * Connects, checks the host's key against known_hosts, and logs in by public key.  An unknown key
  * is refused, with its fingerprint, unless accept_new.  What libssh2 cannot do, such as
- * certificates, is done by the program ssh (ssh_master.c), and told in a warning.
- * NULL: SSH, HOSTKEY, CONFIG (a key or known_hosts file), TIMEOUT, CANCELLED.
+ * certificates, is done by the ssh program (ssh_master.c), with a warning. NULL: SSH, HOSTKEY,
+ * CONFIG (a key or known_hosts file), TIMEOUT, CANCELLED.
  */
 struct ssh *ssh_open(const struct ssh_target *target, uint64_t deadline, struct err *err);
 
 /*
  * Runs a command line in the user's shell on the host.  Its output is added to out (NULL: thrown
- * away), its errors to errs.  More than out->max is an error; what errs has no room for is thrown
- * away.  0 with *status: the exit code, or 143 when a signal ended it.  -1: SSH (also when the exit
- * status does not arrive), REMOTE, FILE (the input cannot be read), TIMEOUT, CANCELLED.
+ * away), its errors to errs.  More than out->max is an error; errs is silently truncated.  0 with
+ * *status: the exit code, or 143 when a signal ended it.  -1: SSH (also when the exit status does
+ * not arrive), REMOTE, FILE (the input cannot be read), TIMEOUT, CANCELLED.
  */
 int ssh_run(struct ssh *ssh, const char *command, const struct node_input *input, uint64_t deadline,
 	    struct buf *out, struct buf *errs, int *status, struct err *err);
@@ -77,12 +78,12 @@ int ssh_tunnel(struct ssh *ssh, const char *host, unsigned port, uint64_t deadli
 void ssh_tunnel_close(struct ssh *ssh);
 
 /*
- * The key that the host has proved, "ssh-ed25519 AAAA...", or "" when the program ssh has logged
- * in; valid until the session is closed.
+ * The verified host key, "ssh-ed25519 AAAA...", or "" if the ssh program logged in.  Valid until
+ * the session is closed.
  */
 const char *ssh_host_key(const struct ssh *ssh);
 
-/* Whether the program ssh has logged in, and not libssh2. */
+/* Whether the ssh program logged in, rather than libssh2. */
 bool ssh_by_command(const struct ssh *ssh);
 
 /* Whether an error has made the session unusable. */

@@ -30,7 +30,7 @@ struct files {
 	size_t count;
 };
 
-/* The options as they are printed. */
+/* The options as `ssh -G` prints them. */
 struct options {
 	const char *hostname, *port, *user, *host_key_alias, *identity_agent, *proxy_jump,
 		*proxy_command;
@@ -39,8 +39,8 @@ struct options {
 };
 
 /*
- * The user that we run as.  As with ssh HOME counts only for a user without an entry in passwd(5),
- * as many containers have it: then the answer is false.
+ * Looks up the name and home of our uid.  Returns false if it has no passwd(5) entry, as in many
+ * containers; only then is $HOME used.
  */
 static bool current_user(struct arena *arena, const char **name, const char **home)
 {
@@ -190,7 +190,7 @@ static const char *const *make_list(struct arena *arena, const struct files *fil
 
 /*
  * The argv of an `ssh -W` that connects us through the last jump host, which it reaches through
- * those before it.  It asks the user nothing, and notices when a jump host is gone.
+ * those before it.  It never prompts, and notices when a jump host is gone.
  */
 static const char *const *proxy_by_jump(const struct ssh_settings *settings, const char *jump,
 					const char *ssh, struct arena *arena,
@@ -261,7 +261,7 @@ static int apply_named_files(const struct ssh_settings *settings, struct options
 	return 0;
 }
 
-/* Whether `host` is that of a jump: [ssh://][USER@]HOST[:PORT], or [IPV6] as the host. */
+/* Whether a jump, [ssh://][USER@]HOST[:PORT], names `host`.  HOST may be [IPV6]. */
 static bool jump_is_host(const char *jump, size_t len, const char *host)
 {
 	const char *end = jump + len, *at = text_last(jump, len, '@');
@@ -278,8 +278,8 @@ static bool jump_is_host(const char *jump, size_t len, const char *host)
 }
 
 /*
- * The jumps that lead to the host.  One that is a jump host itself is reached through those before
- * it: ssh would refuse the loop.
+ * The jumps that lead to the host.  If the host is itself in the list, only the jumps before it are
+ * used: ssh would refuse the loop.
  */
 static const char *jumps_to(const char *jump, const char *host, struct arena *arena)
 {
@@ -293,7 +293,7 @@ static const char *jumps_to(const char *jump, const char *host, struct arena *ar
 	return jump;
 }
 
-/* The command line that logs in as we do: `program` with our flags as ssh has them. */
+/* The command line that logs in as we do: `program` with our flags translated to ssh's. */
 static const char *ssh_command(const char *program, const struct ssh_settings *settings,
 			       const char *host, struct arena *arena)
 {
@@ -319,8 +319,8 @@ static const char *ssh_command(const char *program, const struct ssh_settings *s
 }
 
 /*
- * For ssh_target.master.  It asks the user nothing, and notices after two minutes that a node is
- * gone.  An option that stands here counts before the same one in the user's files.
+ * Builds ssh_target.master.  It never prompts, and detects a dead node after two minutes.  These
+ * options override the user's configuration files.
  */
 static const char *master_command(const struct ssh_settings *settings, const char *host,
 				  bool accept_new, struct arena *arena)
@@ -381,7 +381,7 @@ static int make_target(const struct ssh_settings *settings, const char *host,
 	to->accept_new = options->accept_new;
 	if (ssh || settings->command)
 		to->master = master_command(settings, host, to->accept_new, arena);
-	/* without the program libssh2 tries all the same: the key may do without its certificate */
+	/* without the ssh program, libssh2 tries anyway: the key alone may be accepted */
 	to->beyond = !to->master                                      ? NULL
 		     : settings->command                              ? ""
 		     : options->certificates || has_certificate(keys) ? "user certificates"
@@ -410,7 +410,7 @@ int ssh_config_parse(const struct ssh_settings *settings, const char *host, cons
 	return make_target(settings, host, options, ssh, arena, out, err);
 }
 
-/* Our flags and ssh's defaults, where `ssh` cannot read the files; `why` goes behind its name. */
+/* Uses our flags and ssh's defaults when `ssh -G` cannot run.  `why` completes "ssh ...". */
 static int use_defaults(const struct ssh_settings *settings, const char *host, const char *why,
 			struct arena *arena, struct ssh_target *out, struct err *err)
 {

@@ -12,12 +12,12 @@
 /* The user's flags; NULL and 0: as the configuration files say.  Strings are borrowed. */
 struct ssh_settings {
 	const char *user;
-	const char *key; /* private key file: tried before the agent, and no other file is */
+	const char *key; /* the only private key file; tried before the agent */
 	unsigned port;
 	const char *known_hosts; /* the only file of known hosts */
 	const char *config;      /* instead of the usual files; "none": no file */
 	const char *jump;        /* as `ssh -J`: [USER@]HOST[:PORT], or several with commas */
-	/* log in by this program, "ssh" or another of OpenSSH with arguments; NULL: by libssh2 */
+	/* the OpenSSH client to log in with, and its arguments; NULL: use libssh2 */
 	const char *command;
 };
 
@@ -29,8 +29,8 @@ int ssh_config_read(const struct ssh_settings *settings, const char *host, uint6
 		    int cancel_fd, struct arena *arena, struct ssh_target *out, struct err *err);
 
 /*
- * The same from what `ssh -G` has printed for the host.  `ssh` is the path of that program, which
- * connects us through jump hosts.
+ * As ssh_config_read, from the output of `ssh -G` for the host.  `ssh` is the path of that program,
+ * which is needed for jump hosts.
  */
 int ssh_config_parse(const struct ssh_settings *settings, const char *host, const char *printed,
 		     const char *ssh, struct arena *arena, struct ssh_target *out, struct err *err);

@@ -23,8 +23,8 @@
 enum { CONNECT_MS = 10 * 1000, ERRORS_MAX = 64 * 1024, GRACE_MS = 500 };
 
 /*
- * Notices after two minutes that a node has lost its power, however long a step may take.  Behind a
- * jump host only the step's own limit does.
+ * TCP keepalives detect a powered-off node after two minutes, however long the step may take.
+ * Behind a jump host only the step's timeout does.
  */
 static void set_keepalive(int fd)
 {
@@ -45,7 +45,7 @@ static void set_keepalive(int fd)
 		setsockopt(fd, options[i].level, options[i].option, &options[i].value, sizeof(int));
 }
 
-/* Nobody answers there at all.  A host that refuses the connection is switched on. */
+/* Whether the host does not respond at all.  A host that refuses the connection is up. */
 static bool is_silence(int error)
 {
 	return error == EHOSTUNREACH || error == EHOSTDOWN || error == ETIMEDOUT;
@@ -90,7 +90,7 @@ static int connect_to_address(const struct addrinfo *ai, const struct ssh_target
 	return -1;
 }
 
-/* A question to the name server.  The last of its two users frees it. */
+/* A DNS lookup, shared by the caller and the resolver thread.  The last user frees it. */
 struct lookup {
 	atomic_int users;
 	int done[2]; /* a pipe; readable: there is an answer */
@@ -122,7 +122,6 @@ static void *ask_name_server(void *arg)
 	return NULL;
 }
 
-/* 0 when there is an answer. */
 static int wait_for_lookup(const struct ssh *ssh, const struct lookup *lookup, struct err *err)
 {
 	struct pollfd fds[] = { { lookup->done[0], POLLIN, 0 }, { ssh->cancel_fd, POLLIN, 0 } };
@@ -137,8 +136,8 @@ static int wait_for_lookup(const struct ssh *ssh, const struct lookup *lookup, s
 }
 
 /*
- * On a thread, which is left behind when we give up: getaddrinfo() may wait minutes for a silent
- * name server, and cannot be interrupted.
+ * Resolves the host on a thread that we can abandon: getaddrinfo() cannot be interrupted, and may
+ * wait minutes for a dead name server.
  */
 static struct addrinfo *look_up(const struct ssh *ssh, const struct ssh_target *target,
 				struct err *err)
@@ -182,7 +181,7 @@ static int connect_by_tcp(const struct ssh *ssh, const struct ssh_target *target
 	for (struct addrinfo *ai = list; ai && fd < 0 && err->code != ERR_CANCELLED;
 	     ai = ai->ai_next) {
 		*err = ERR_INIT;
-		/* a silent address leaves time for the next */
+		/* an unresponsive address must leave time for the next one */
 		fd = connect_to_address(ai, target, deadline_sooner(ssh->deadline, CONNECT_MS),
 					err);
 	}
@@ -190,7 +189,7 @@ static int connect_by_tcp(const struct ssh *ssh, const struct ssh_target *target
 	return fd;
 }
 
-/* Its standard error goes to a pipe, which keeps why it cannot connect us; what does not fit is lost. */
+/* Standard error goes to a pipe that is only read after a failure; any overflow is lost. */
 int ssh_start_program(struct ssh *ssh, const char *const *argv, struct err *err)
 {
 	static const char *const no_dialog[] = { "SSH_ASKPASS_REQUIRE=never",

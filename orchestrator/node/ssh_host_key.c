@@ -1,7 +1,7 @@
 /*
- * ssh_host_key: the SSH handshake, and the proof by known_hosts that the host is the one we mean.
- * As ssh with BatchMode=yes and StrictHostKeyChecking=yes: nobody is asked, and nothing is written
- * unless the user's configuration says accept-new.
+ * ssh_host_key: the SSH handshake, and host key verification against known_hosts. As ssh with
+ * BatchMode=yes and StrictHostKeyChecking=yes: there are no prompts, and nothing is written unless
+ * the user's configuration says accept-new.
  */
 #include "base/base64.h"
 #include "base/digest.h"
@@ -27,7 +27,7 @@ enum {
 struct known_hosts {
 	struct buf text;
 	const char *const *files;
-	size_t first_line[KNOWN_FILES_MAX]; /* in the text, from 1, of each file */
+	size_t first_line[KNOWN_FILES_MAX]; /* where each file starts in `text`, from 1 */
 };
 
 static void known_hosts_scoped(struct known_hosts *known)
@@ -115,7 +115,7 @@ static void prefer_host_keys(struct ssh *ssh, const char *types)
 	prefer_methods(ssh, LIBSSH2_METHOD_HOSTKEY, list);
 }
 
-/* Ciphers that processors have instructions for come first. */
+/* Ciphers with hardware acceleration come first. */
 static void prefer_ciphers(struct ssh *ssh)
 {
 	static const char ciphers[] =
@@ -150,7 +150,7 @@ static void make_fingerprint(const char *key, size_t len, char out[64])
 	snprintf(out, 64, "SHA256:%s", buf_str(&text));
 }
 
-/* How to make the host known.  ssh-keyscan cannot use proxies or aliases: there ssh has to. */
+/* Hints how to add the host key.  ssh-keyscan supports no proxies or aliases; ssh does. */
 static int hint_unknown(const struct ssh_target *target, const char *type, struct err *err)
 {
 	char port[24] = "";
@@ -196,7 +196,7 @@ static void keep_host_key(struct ssh *ssh, const char *type, const char *key, si
 		buf_release(&ssh->host_key);
 }
 
-/* The host's name and port in known_hosts; an alias stands there without a port. */
+/* The host's name and port in known_hosts; an alias is listed without a port. */
 static const char *known_name(const struct ssh_target *target, unsigned *port)
 {
 	*port = target->host_key_alias ? 22 : target->port;
@@ -256,8 +256,8 @@ static int check_host_key(struct ssh *ssh, const struct ssh_target *target,
 }
 
 /*
- * sshd ends the connection before its own version when it does not want to hear from an address.
- * Some versions say so in a line of text.
+ * sshd closes the connection before sending its version if it has blocked our address.  Some
+ * versions send a line of explanation.
  */
 static int explain_no_version(const struct ssh *ssh, const struct ssh_target *target,
 			      struct err *err)

@@ -99,7 +99,7 @@ static bool pattern_matches(struct field pattern, const char *host)
 	text[pattern.len] = '\0';
 	if (!strpbrk(text, "*?"))
 		return strcasecmp(text, host) == 0;
-	/* to fnmatch() brackets are a set of letters; here they belong to the name: [host]:port */
+	/* fnmatch() treats brackets as a character class, but in [host]:port they are literal */
 	char escaped[2 * HOST_MAX];
 	size_t n = 0;
 	for (const char *p = text; *p; p++) {

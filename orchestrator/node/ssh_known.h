@@ -13,7 +13,7 @@ enum ssh_known {
 	SSH_KNOWN_NO,      /* no line has a key of this host */
 	SSH_KNOWN_CHANGED, /* the host's lines have other keys */
 	SSH_KNOWN_REVOKED, /* an @revoked line has this very key */
-	/* none of these, and an @cert-authority line is for this host: it may have a certificate */
+	/* no key matches, but an @cert-authority line does: the host may have a certificate */
 	SSH_KNOWN_AUTHORITY,
 };
 
@@ -26,9 +26,9 @@ enum ssh_known ssh_known_check(const char *text, size_t len, const char *host, u
 			       const char *key_type, const void *key, size_t key_len, size_t *line);
 
 /*
- * The types of the keys that are known of the host, comma separated, each once, in the file's
- * order; "" when there are none.  A host has to be asked for a key of these types: any other would
- * be an unknown one.  `size` is out's; types that do not fit are left out.
+ * Writes the host's known key types to `out`: comma separated, without duplicates, in file order;
+ * "" if there are none.  Ask the host for one of these types, since any other key cannot be
+ * verified.  Types that do not fit in `size` bytes are left out.
  */
 void ssh_known_types(const char *text, size_t len, const char *host, unsigned port, char *out,
 		     size_t size);

@@ -14,7 +14,7 @@
 
 enum { KEY_TEXT_MAX = 64 * 1024 };
 
-/* Whether the configuration names this key of the agent's, by a file of its public half. */
+/* Whether this agent key matches one of the configured key files. */
 static bool is_configured(const struct ssh_target *target,
 			  const struct libssh2_agent_publickey *key)
 {
@@ -27,7 +27,7 @@ static bool is_configured(const struct ssh_target *target,
 	return false;
 }
 
-/* Notes what libssh2 cannot do with a key of this type.  True: it need not try. */
+/* Records in ssh->unsupported if libssh2 may fail with this key type.  True: skip the key. */
 static bool is_beyond(struct ssh *ssh, const void *blob, size_t len)
 {
 	const char *type;
@@ -36,7 +36,7 @@ static bool is_beyond(struct ssh *ssh, const void *blob, size_t len)
 	if (ssh_next_string(blob, len, &at, &type, &type_len))
 		return false;
 	if (LIBSSH2_VERSION_NUM < 0x010b00 && type_len == 7 && memcmp(type, "ssh-rsa", 7) == 0)
-		ssh->beyond = "RSA keys with a recent sshd"; /* an older one takes them */
+		ssh->beyond = "RSA keys with a recent sshd"; /* an old sshd accepts them */
 	bool certificate = memmem(type, type_len, "-cert-v01@", 10);
 	bool hardware = type_len > 3 && memcmp(type, "sk-", 3) == 0;
 	if (certificate || hardware)

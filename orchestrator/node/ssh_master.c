@@ -1,9 +1,10 @@
 /*
- * ssh_master: a session that the user's own `ssh` has opened, for what libssh2 cannot do: it knows
- * certificates, keys in hardware and every algorithm.  It runs as a control master, one process a
- * host.  In its proxy mode (PROTOCOL.mux of OpenSSH, 9; since 7.4) it carries the packets of SSH's
- * connection protocol, without encryption or padding.  Those are what libssh2 sends and reads
- * before a handshake has ended.  So none ever does, and all that is done with a session works here.
+ * ssh_master: a session opened by the user's own `ssh`, for what libssh2 lacks: certificates,
+ * hardware keys and some algorithms.  ssh runs as a control master, one process per host.
+ *
+ * In proxy mode (OpenSSH's PROTOCOL.mux, section 9; since 7.4) ssh relays packets of the SSH
+ * connection protocol without encryption or padding.  libssh2 does not encrypt until its handshake
+ * completes.  So we never complete one, and the rest of the session code works unchanged.
  */
 #include "base/file.h"
 #include "base/mem.h"
@@ -23,7 +24,7 @@ enum { POLL_MS = 20, MESSAGE_MAX = 1024 };
 enum { HELLO = 1, VERSION = 4, PROXY = 0x1000000f }; /* PROTOCOL.mux */
 #define PROXY_GRANTED 0x8000000fu
 
-/* Why the program has ended.  Without a hint if nobody answers at the host's address. */
+/* Sets err to the reason why ssh exited.  There is no hint if ssh could not connect. */
 static int explain_end(const struct ssh *ssh, const struct ssh_target *target, struct err *err)
 {
 	static const char *const silence[] = { "Connection timed out", "No route to host",
@@ -47,7 +48,7 @@ static int explain_end(const struct ssh *ssh, const struct ssh_target *target, s
 	return err_hint(err, "check with: %s -o BatchMode=yes true", target->ssh_command);
 }
 
-/* Waits a moment.  -1: the program has ended, or we have to give up. */
+/* Waits up to POLL_MS.  -1: ssh has exited, the deadline has passed, or the user cancelled. */
 static int wait_for_program(struct ssh *ssh, const struct ssh_target *target, struct err *err)
 {
 	struct pollfd fds[] = { { ssh->fd, POLLIN, 0 }, { ssh->cancel_fd, POLLIN, 0 } };
@@ -60,7 +61,7 @@ static int wait_for_program(struct ssh *ssh, const struct ssh_target *target, st
 	return err_hint(err, "check with: %s -o BatchMode=yes true", target->ssh_command);
 }
 
-/* The program makes its socket when it has logged in. */
+/* ssh creates its control socket only after it has logged in. */
 static int connect_to_program(struct ssh *ssh, const struct ssh_target *target, const char *path,
 			      struct err *err)
 {
@@ -93,7 +94,7 @@ static int receive_all(struct ssh *ssh, const struct ssh_target *target, void *o
 	return 0;
 }
 
-/* Its greeting, and the answer to ours: each a length, a type, and more. */
+/* ssh sends its hello and a reply to our request; each starts with a length and a type. */
 static int enter_proxy_mode(struct ssh *ssh, const struct ssh_target *target, struct err *err)
 {
 	const uint32_t ours[] = { htonl(8), htonl(HELLO), htonl(VERSION),
@@ -115,11 +116,11 @@ static int enter_proxy_mode(struct ssh *ssh, const struct ssh_target *target, st
 		       : err_set(err, ERR_SSH, "the ssh program is older than OpenSSH 7.4");
 }
 
-/* By this libssh2 sends.  A packet begins with its length and that of the padding at its end. */
+/* libssh2's send callback.  A packet starts with its length, then the length of its padding. */
 static ssize_t send_without_padding(libssh2_socket_t fd, const void *data, size_t len, int flags,
 				    void **arg)
 {
-	uint8_t *head = (uint8_t *)(uintptr_t)data; /* in a buffer of the session's */
+	uint8_t *head = (uint8_t *)(uintptr_t)data; /* libssh2's own buffer, so it is writable */
 	const size_t padding = head[4];
 	const uint32_t rest = htonl((uint32_t)(len - 4 - padding));
 
@@ -130,7 +131,7 @@ static ssize_t send_without_padding(libssh2_socket_t fd, const void *data, size_
 	return n < 0 ? n : (ssize_t)len;
 }
 
-/* The program answers sshd's own questions only while no channel is open: the others are ours. */
+/* ssh answers sshd's keepalives only while no channel is open; otherwise it is up to us. */
 void ssh_master_keep_alive(struct ssh *ssh)
 {
 	static const char ignore[] = { 0, 0, 0, 6, 0, 2, 0, 0, 0, 0 }; /* SSH_MSG_IGNORE of "" */
@@ -139,9 +140,9 @@ void ssh_master_keep_alive(struct ssh *ssh)
 }
 
 /*
- * The session has to know its socket, which only a handshake tells it, and that it has logged in,
- * or it gives no SFTP.  So it begins a handshake that we leave there, and asks for a login without a
- * key; here is the server that allows it.
+ * libssh2 learns its socket only from a handshake, and offers SFTP only after a login.  So we start
+ * a handshake on a socket pair, abandon it, and fake the server's reply to a login without a key.
+ * Then the socket to ssh replaces the pair.
  */
 static int begin_session(struct ssh *ssh, struct err *err)
 {
@@ -182,7 +183,7 @@ static int log_in(struct ssh *ssh, const struct ssh_target *target, const char *
 
 int ssh_login_by_command(struct ssh *ssh, const struct ssh_target *target, struct err *err)
 {
-	char folder[] = "/tmp/etcd-backup-XXXXXX"; /* short: a socket's path has 104 bytes */
+	char folder[] = "/tmp/etcd-backup-XXXXXX"; /* a socket path is limited to 104 bytes */
 
 	if (!mkdtemp(folder))
 		return err_errno(err, ERR_SSH, "%s", folder);
@@ -190,7 +191,7 @@ int ssh_login_by_command(struct ssh *ssh, const struct ssh_target *target, struc
 	int failed = log_in(ssh, target, socket_path, err);
 	if (failed)
 		child_stop(&ssh->proxy, POLL_MS);
-	unlink(socket_path); /* nobody else is to connect */
+	unlink(socket_path); /* no other process may connect */
 	rmdir(folder);
 	return failed ? err_in(err, "%s", target->host) : begin_session(ssh, err);
 }

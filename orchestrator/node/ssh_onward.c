@@ -1,6 +1,6 @@
 /*
- * ssh_onward: a channel that is a connection from the host to one of its neighbours.  sshd makes it
- * (direct-tcpip); or where that is forbidden, as hardening guides advise, bash on the host does.
+ * ssh_onward: a channel that carries a TCP connection from the host to another address.  sshd opens
+ * it (direct-tcpip).  If forwarding is disabled, as hardening guides advise, bash on the host does.
  */
 #include "base/mem.h"
 #include "node/quote.h"
@@ -10,7 +10,7 @@
 
 enum { COMMAND_MAX = 2000 };
 
-/* Stands before the digit that says whether bash could connect; a greeting may stand before it. */
+/* Precedes the status digit of bash's connect, to tell it apart from login messages. */
 #define MARK "#etcd-backup:"
 
 /* When one side ends, so does the other. */
@@ -51,7 +51,7 @@ static int start_bash(struct ssh *ssh, LIBSSH2_CHANNEL *channel, const char *hos
 		return err_set(err, ERR_BUG, "the host name is too long");
 	SSH(ssh, err, rc,
 	    libssh2_channel_process_startup(channel, "exec", 4, line.data, (unsigned)line.len));
-	if (!err->code && !rc) /* nobody reads its errors, and they would hide its end */
+	if (!err->code && !rc) /* unread stderr data would hide the channel's EOF */
 		SSH(ssh, err, rc,
 		    libssh2_channel_handle_extended_data2(channel,
 							  LIBSSH2_CHANNEL_EXTENDED_DATA_IGNORE));

@@ -1,7 +1,7 @@
 /*
- * ssh_rename: what libssh2 cannot do of SFTP (version 3), on a channel of its own, for that of
- * libssh2 cannot be shared.  It renames a file over an existing one, by OpenSSH's extension
- * posix-rename@openssh.com; and it finds out why an SFTP server does not answer.
+ * ssh_rename: the parts of SFTP (version 3) that libssh2 lacks: renaming over an existing file
+ * (posix-rename@openssh.com), and finding out why a server does not answer.  It opens its own
+ * channel, because libssh2's cannot be shared.
  */
 #include "base/buf.h"
 #include "base/mem.h"
@@ -109,7 +109,7 @@ static int receive_packet(struct ssh *ssh, LIBSSH2_CHANNEL *channel, enum packet
 	return receive_bytes(ssh, channel, len - 1, body, err);
 }
 
-/* 0 with *status: LIBSSH2_FX_OK, or that there is one SFTP server a session. */
+/* 0 with *status: LIBSSH2_FX_OK, or OP_UNSUPPORTED if sshd refuses a second SFTP server. */
 static int start_server(struct ssh *ssh, LIBSSH2_CHANNEL *channel, unsigned long *status,
 			struct err *err)
 {
@@ -130,7 +130,7 @@ static int start_server(struct ssh *ssh, LIBSSH2_CHANNEL *channel, unsigned long
 	return receive_packet(ssh, channel, VERSION, NUMBER, &version, err);
 }
 
-/* No need to look in VERSION for the extension: a server without it answers that. */
+/* We need not check VERSION for the extension: a server without it replies "unsupported". */
 static int rename_file(struct ssh *ssh, LIBSSH2_CHANNEL *channel, const char *from, const char *to,
 		       unsigned long *status, struct err *err)
 {
@@ -154,7 +154,7 @@ int ssh_posix_rename(struct ssh *ssh, const char *from, const char *to, unsigned
 
 	SSH(ssh, err, rc, ssh_rc(ssh, channel = libssh2_channel_open_session(ssh->session)));
 	if (!channel && !err->code && rc == LIBSSH2_ERROR_CHANNEL_FAILURE) {
-		*status = LIBSSH2_FX_OP_UNSUPPORTED; /* one channel a session */
+		*status = LIBSSH2_FX_OP_UNSUPPORTED; /* sshd allows only one channel */
 		return 0;
 	}
 	if (!channel)

@@ -1,6 +1,6 @@
 /*
- * ssh_run: one command on a channel of its own, with an input.  What has none runs in the root
- * shell, which is cheaper: see ssh_shell.c.
+ * ssh_run: runs one command, with input, on its own channel.  Commands without input run in the
+ * root shell, which is cheaper: see ssh_shell.c.
  */
 #include "base/mem.h"
 #include "node/node.h"
@@ -15,18 +15,18 @@
 enum {
 	COMMAND_MAX = 512 * 1024,
 	INPUT_MS = 250,
-	/* what a command that ended with 0 ends with on the network; see wrap_command */
+	/* exit status 0 is sent as this; see wrap_command() */
 	SUCCESS = 77,
 };
 
-/* A command's standard input on its way. */
+/* The state of sending a command's standard input. */
 struct feed {
 	const struct node_input *input;
 	char chunk[SSH_CHUNK];
 	size_t len, sent; /* of the chunk */
 	uint64_t total;   /* bytes read from the input so far */
-	bool at_end;      /* of an input whose length was not known */
-	bool closed;      /* the end was sent, or the command reads no more */
+	bool at_end;      /* an input of unknown length reached EOF */
+	bool closed;      /* EOF was sent, or the command stopped reading */
 };
 
 static int feed_read(struct feed *feed, struct err *err)
@@ -58,7 +58,7 @@ static bool feed_is_done(const struct feed *feed)
 	return feed->sent == feed->len && (feed->at_end || feed->total == feed->input->len);
 }
 
-/* Waits for the input, but no longer than until the host has sent something. */
+/* Waits for input, but returns early when the socket needs attention or the user cancels. */
 static bool input_is_ready(const struct ssh *ssh, const struct node_input *input)
 {
 	struct pollfd fds[] = { { input->fd, POLLIN, 0 },
@@ -68,7 +68,7 @@ static bool input_is_ready(const struct ssh *ssh, const struct node_input *input
 	return input->fd < 0 || (poll(fds, 3, INPUT_MS) > 0 && fds[0].revents);
 }
 
-/* Sends what can be sent.  1: something, or we have waited for the input; 0: nothing, -1: err. */
+/* Sends the next chunk.  1: progress, or we waited for input; 0: would block; -1: err. */
 static int feed_send(struct ssh *ssh, LIBSSH2_CHANNEL *channel, struct feed *feed, struct err *err)
 {
 	if (ssh->unsent.len > SSH_UNSENT_MUCH)
@@ -125,9 +125,9 @@ static int read_output(struct ssh *ssh, LIBSSH2_CHANNEL *channel, int stream, st
 		return 0;
 	if (n < 0)
 		return ssh_fail(ssh, err, "reading the command's output");
-	/* of its errors the beginning is enough: it says why */
+	/* stderr may be truncated: its beginning has the reason */
 	int failed = ssh_keep_output(out, stream != 0, chunk, (size_t)n, err);
-	mem_wipe(chunk, (size_t)n); /* it may be a key */
+	mem_wipe(chunk, (size_t)n); /* the output may be a private key */
 	return failed ? -1 : 1;
 }
 
@@ -151,7 +151,7 @@ static int exchange_bytes(struct ssh *ssh, LIBSSH2_CHANNEL *channel, struct feed
 		}
 		if (!moved && libssh2_channel_eof(channel))
 			return 0;
-		/* each read may have taken in the other output's last bytes, too */
+		/* reading one stream may have buffered the other's last bytes */
 		moved |= libssh2_poll_channel_read(channel, 0) > 0 ||
 			 libssh2_poll_channel_read(channel, 1) > 0;
 		if (ssh_next_round(ssh, moved, err))
@@ -160,9 +160,9 @@ static int exchange_bytes(struct ssh *ssh, LIBSSH2_CHANNEL *channel, struct feed
 }
 
 /*
- * libssh2 reports the exit status 0 also for a channel that closed before a status came.  So 0 must
- * not mean success: the command line turns it into SUCCESS, and SUCCESS into another one.  `sh -c`
- * because the user's shell may be any.
+ * libssh2 also reports exit status 0 for a channel that closed without one.  So the command line
+ * maps 0 to SUCCESS, and SUCCESS to another value.  It uses `sh -c` because the user's shell may
+ * not be a POSIX shell.
  */
 static int wrap_command(const char *command, struct buf *out, struct err *err)
 {

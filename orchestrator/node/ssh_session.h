@@ -33,7 +33,7 @@
 
 enum {
 	SSH_CHUNK = 64 * 1024,          /* bytes that are read or sent at a time */
-	SSH_UNSENT_MUCH = 4 * SSH_CHUNK /* that wait: whoever sends a stream has to wait, too */
+	SSH_UNSENT_MUCH = 4 * SSH_CHUNK /* above this backlog, streaming senders pause */
 };
 
 struct ssh_tunnel;
@@ -43,22 +43,22 @@ struct ssh {
 	LIBSSH2_SESSION *session;
 	int fd;             /* the socket to the host, or to `proxy` */
 	struct child proxy; /* the program that connects us: ProxyJump, ProxyCommand, or `master` */
-	/* the pipe with its standard error; -1: there is no such program */
+	/* a pipe from the proxy's standard error; -1: no proxy */
 	int proxy_errors;
-	int cancel_fd;             /* readable: give up; -1: none */
+	int cancel_fd;             /* becomes readable on cancel; -1: none */
 	uint64_t deadline;         /* of the call that is running */
-	pthread_mutex_t in_use;    /* by a call, or by the thread that keeps it alive */
-	pthread_t keeper;          /* that thread, while closing_fd is not negative */
-	int closing_fd;            /* a pipe's end; readable: the thread has to end */
-	int open_fd;               /* its other end, closed to say so */
-	unsigned reads;            /* of the socket, so far */
+	pthread_mutex_t in_use;    /* held by a call, or by the keepalive thread */
+	pthread_t keeper;          /* the keepalive thread; runs while closing_fd >= 0 */
+	int closing_fd;            /* a pipe's read end; EOF stops that thread */
+	int open_fd;               /* the pipe's write end */
+	unsigned reads;            /* counts reads from the socket */
 	bool broken;               /* a call failed half-way: the session can only be closed */
 	struct ssh_tunnel *tunnel; /* NULL: none is open */
 	struct ssh_shell *shell;   /* NULL: none is open */
 	struct buf host_key;       /* "ssh-ed25519 AAAA..." */
-	const char *beyond;        /* what libssh2 cannot do, if the login failed for that */
+	const char *beyond;        /* the feature libssh2 lacks, if the login failed on one */
 	bool by_command;           /* see ssh_master.c */
-	struct buf unsent;         /* that the socket has not taken yet; see ssh_send() */
+	struct buf unsent;         /* bytes the socket has not taken yet; see ssh_send() */
 };
 
 #define SSH_HINT_SHUT_OUT                                                            \
@@ -69,13 +69,13 @@ struct ssh {
 void ssh_start_session(struct ssh *ssh);
 
 /*
- * Sends all, in time: what the socket does not take now waits in ssh->unsent.  So libssh2 never has
- * a packet half sent.  It would accept nothing but the same call again, and in the middle of others
- * it answers questions of sshd (ClientAliveInterval).  -errno, or len.
+ * Queues whatever the socket does not take at once in ssh->unsent, so libssh2 never sees a
+ * half-sent packet.  After one it accepts only a repeat of the same call, yet it replies to sshd's
+ * keepalives (ClientAliveInterval) in the middle of other calls.  Returns len, or -errno.
  */
 ssize_t ssh_send(struct ssh *ssh, const void *data, size_t len);
 
-/* Sends what waits, as far as the socket takes it now.  0 or -errno. */
+/* Sends as much of ssh->unsent as the socket takes without blocking.  0 or -errno. */
 int ssh_flush(struct ssh *ssh);
 
 /* What to wait for at the socket, for poll(2). */
@@ -85,8 +85,8 @@ static inline short ssh_events(const struct ssh *ssh)
 }
 
 /*
- * Begins a call with a new deadline, and clears err: after that err->code tells of this call only.
- * Stands among the declarations; until their block ends the session is used by nobody else.
+ * Begins a call: sets its deadline and clears err->code.  This is a declaration; it locks the
+ * session until the end of the enclosing block.
  */
 #define SSH_CALL(session, deadline, err)                                   \
 	scoped(ssh_call) __attribute__((unused)) struct ssh *const begun = \
@@ -118,7 +118,7 @@ static inline long ssh_again_unless_ended(LIBSSH2_CHANNEL *channel, long rc)
  */
 bool ssh_wait(struct ssh *ssh, long rc, struct err *err);
 
-/* When bytes keep coming nothing waits: -1 if the user has cancelled or the deadline has passed. */
+/* For loops that never wait while data flows: -1 (CANCELLED, TIMEOUT) if they must stop. */
 int ssh_check_limits(const struct ssh *ssh, struct err *err);
 
 /*
@@ -134,12 +134,12 @@ int ssh_next_round(struct ssh *ssh, bool moved, struct err *err);
 int ssh_fail(struct ssh *ssh, struct err *err, const char *what);
 
 /*
- * A channel for a program.  Where sshd allows one at a time (MaxSessions) the root shell is closed
- * for it.  NULL: SSH, TIMEOUT, CANCELLED.
+ * Opens a channel for a program.  If sshd allows only one (MaxSessions), the root shell is closed
+ * first.  NULL: SSH, TIMEOUT, CANCELLED.
  */
 LIBSSH2_CHANNEL *ssh_open_channel(struct ssh *ssh, struct err *err);
 
-/* Before libssh2's objects are freed after an error: nothing is sent or waited for any more. */
+/* Shuts the socket down, so that freeing libssh2's objects neither sends nor waits. */
 void ssh_shut_down(struct ssh *ssh);
 
 /* --- the steps of ssh_open, in their order; 0 or -1 */
@@ -148,30 +148,33 @@ void ssh_shut_down(struct ssh *ssh);
 int ssh_dial(struct ssh *ssh, const struct ssh_target *target, struct err *err);
 
 /*
- * Agrees on ciphers, and proves by known_hosts that this is the host.  HOSTKEY, CONFIG (a file
- * cannot be read), SSH, TIMEOUT, CANCELLED.
+ * Negotiates ciphers and verifies the host key against known_hosts.  HOSTKEY, CONFIG (a file cannot
+ * be read), SSH, TIMEOUT, CANCELLED.
  */
 int ssh_handshake(struct ssh *ssh, const struct ssh_target *target, struct err *err);
 
-/* By public key, from the agent or files.  SSH (none was accepted), CONFIG, TIMEOUT, CANCELLED. */
+/*
+ * Logs in with a key from the agent or a file.  SSH (none was accepted), CONFIG, TIMEOUT,
+ * CANCELLED.
+ */
 int ssh_login(struct ssh *ssh, const struct ssh_target *target, struct err *err);
 
 /*
- * In the place of these three: the program ssh (target->master) logs in, and ssh->session speaks
+ * Replaces the three steps above: the ssh program (target->master) logs in, and ssh->session speaks
  * through it.  SSH, HOSTKEY, TIMEOUT, CANCELLED, REMOTE (no program).
  */
 int ssh_login_by_command(struct ssh *ssh, const struct ssh_target *target, struct err *err);
 
-/* Says something that sshd ignores, unless a packet is half sent. */
+/* Sends a packet that sshd ignores, to keep the ssh program's session open. */
 void ssh_master_keep_alive(struct ssh *ssh);
 
 /*
- * Starts a program of the user's that asks nothing.  Returns our end of its standard input and
- * output; its errors go to ssh->proxy_errors.  -1: REMOTE, BUG.
+ * Starts a proxy program, with prompts disabled.  Returns our end of its standard input and output;
+ * its errors go to ssh->proxy_errors.  -1: REMOTE, BUG.
  */
 int ssh_start_program(struct ssh *ssh, const char *const *argv, struct err *err);
 
-/* Adds to err why the proxy program could not connect us, if it has said so. */
+/* Appends the proxy program's error message, if it printed one, to err. */
 void ssh_add_proxy_error(const struct ssh *ssh, struct err *err);
 
 /* Closes the socket and ends the proxy program. */
@@ -185,11 +188,11 @@ void ssh_disconnect(struct ssh *ssh);
  */
 int ssh_keep_output(struct buf *to, bool cut, const char *data, size_t len, struct err *err);
 
-/* The error when a channel closes before an exit status has come; breaks the session.  -1. */
+/* Fails (-1) for a channel that closed without an exit status; marks the session as broken. */
 int ssh_no_exit_status(struct ssh *ssh, struct err *err);
 
 /*
- * A channel that is a connection from the host to host:port.  NULL: SSH (nobody listens there),
+ * Opens a channel that connects from the host to host:port.  NULL: SSH (nobody listens there),
  * CONFIG (the host forbids it), TIMEOUT, CANCELLED.
  */
 LIBSSH2_CHANNEL *ssh_connect_onward(struct ssh *ssh, const char *host, unsigned port,
@@ -200,7 +203,7 @@ void ssh_shell_close(struct ssh *ssh);
 
 /*
  * Renames a file over an existing one (posix-rename@openssh.com).  0 with *status: the server's
- * answer, LIBSSH2_FX_OK or why not.  from is NULL: only asks the server whether it is there.
+ * answer, LIBSSH2_FX_OK or why not.  If `from` is NULL, it only checks that the server responds.
  * -1: SSH, TIMEOUT, CANCELLED, and the session is broken.
  */
 int ssh_posix_rename(struct ssh *ssh, const char *from, const char *to, unsigned long *status,

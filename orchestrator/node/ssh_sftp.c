@@ -89,7 +89,6 @@ static int check_answer(struct ssh_sftp *sftp, long rc, const char *what, struct
 	return err_set(err, ERR_REMOTE, "%s: %s", what, answer_text(sftp->answer));
 }
 
-/* Says why SFTP could not be started. */
 static int fail_to_start(struct ssh *ssh, struct err *err)
 {
 	int why = libssh2_session_last_errno(ssh->session);
@@ -119,7 +118,7 @@ static LIBSSH2_SFTP *start_sftp(struct ssh *ssh, uint64_t ms, struct err *err)
 	return sftp;
 }
 
-/* libssh2 does not notice a server that ends before it has sent anything: then another is asked. */
+/* libssh2 misses a server that exits before sending anything.  A second one shows the error. */
 static int ask_silent_server(struct ssh *ssh, uint64_t ms, struct err *err)
 {
 	char *waits_for = NULL;
@@ -129,7 +128,7 @@ static int ask_silent_server(struct ssh *ssh, uint64_t ms, struct err *err)
 		return -1;
 	libssh2_session_last_error(ssh->session, &waits_for, NULL, 0);
 	SSH_CALL(ssh, deadline_in(ms), err);
-	/* before that no other channel can be opened */
+	/* no other channel can be opened until libssh2 is waiting for the version */
 	return strstr(waits_for, "SSH_FXP_VERSION")
 		       ? ssh_posix_rename(ssh, NULL, NULL, &ignored, err)
 		       : 0;
@@ -176,7 +175,7 @@ enum ssh_sftp_answer ssh_sftp_answer(const struct ssh_sftp *sftp)
 	return sftp->answer;
 }
 
-/* Attributes that the server leaves out: a regular file, of size 0.  Most servers send them all. */
+/* If the server omits attributes, which is rare, we assume a regular file of size 0. */
 static struct ssh_sftp_facts facts_of(const LIBSSH2_SFTP_ATTRIBUTES *attrs)
 {
 	bool typed = attrs->flags & LIBSSH2_SFTP_ATTR_PERMISSIONS;
@@ -225,9 +224,7 @@ int ssh_sftp_rename(struct ssh_sftp *sftp, const char *from, const char *to, str
 {
 	long rc;
 
-	/*
-	 * no flags: version 3 has none, and a later version would take them as leave to overwrite
-	 */
+	/* no flags: version 3 has none, and in later versions they would allow overwriting */
 	SFTP(sftp, err, rc,
 	     libssh2_sftp_rename_ex(sftp->sftp, from, (unsigned)strlen(from), to,
 				    (unsigned)strlen(to), 0));
@@ -348,7 +345,7 @@ void ssh_sftp_file_close(struct ssh_sftp_file *file)
 	SSH_CALL(ssh, deadline_in(CLOSE_MS), &ignored);
 	if (!ssh_broken(ssh))
 		SSH(ssh, &ignored, rc, libssh2_sftp_close_handle(file->handle));
-	if (rc == LIBSSH2_ERROR_EAGAIN) { /* with any other answer it has been freed */
+	if (rc == LIBSSH2_ERROR_EAGAIN) { /* after any other result the handle is freed */
 		ssh->broken = true;
 		ssh_shut_down(ssh);
 		libssh2_sftp_close_handle(file->handle);

@@ -23,7 +23,7 @@ struct ssh_sftp_file;
 
 /* Why the server refused the last call. */
 enum ssh_sftp_answer {
-	SSH_SFTP_REFUSED, /* it did not say why, or none of these */
+	SSH_SFTP_REFUSED, /* no reason given, or none of those below */
 	SSH_SFTP_MISSING,
 	SSH_SFTP_EXISTS,
 	SSH_SFTP_DENIED,
@@ -37,7 +37,7 @@ struct ssh_sftp_facts {
 	bool regular, folder;
 };
 
-/* Starts the subsystem; the session is borrowed.  NULL: SSH (there is none), TIMEOUT, CANCELLED. */
+/* Starts the subsystem; the session is borrowed.  NULL: SSH (no subsystem), TIMEOUT, CANCELLED. */
 struct ssh_sftp *ssh_sftp_open(struct ssh *ssh, uint64_t stall_ms, struct err *err);
 
 /* After the last file is closed, and before ssh_close(); NULL is allowed. */
@@ -50,9 +50,7 @@ int ssh_sftp_stat(struct ssh_sftp *sftp, const char *path, struct ssh_sftp_facts
 int ssh_sftp_mkdir(struct ssh_sftp *sftp, const char *path, unsigned mode, struct err *err);
 int ssh_sftp_unlink(struct ssh_sftp *sftp, const char *path, struct err *err);
 
-/*
- * The plain rename of SFTP version 3: an existing target is an error (mostly REFUSED, not EXISTS).
- */
+/* The plain rename of SFTP version 3.  Fails if `to` exists, usually as REFUSED, not EXISTS. */
 int ssh_sftp_rename(struct ssh_sftp *sftp, const char *from, const char *to, struct err *err);
 
 /* Renames over an existing file, atomically; needs OpenSSH's posix-rename, else UNSUPPORTED. */
@@ -62,8 +60,8 @@ int ssh_sftp_replace(struct ssh_sftp *sftp, const char *from, const char *to, st
 int ssh_sftp_room(struct ssh_sftp *sftp, const char *path, uint64_t *out, struct err *err);
 
 /*
- * Each entry of a folder, "." and ".." too; `each` must not use this sftp.  -1 from it ends the
- * list.
+ * Calls `each` for every entry of a directory, including "." and "..".  `each` must not use this
+ * sftp; if it returns -1, the listing stops and fails.
  */
 int ssh_sftp_list(struct ssh_sftp *sftp, const char *path,
 		  int (*each)(void *arg, const char *name, const struct ssh_sftp_facts *facts,
@@ -76,8 +74,8 @@ struct ssh_sftp_file *ssh_sftp_create(struct ssh_sftp *sftp, const char *path, u
 struct ssh_sftp_file *ssh_sftp_read_open(struct ssh_sftp *sftp, const char *path, struct err *err);
 
 /*
- * Writes the first bytes of data: *taken (at least 1) are acknowledged.  The others may be on their
- * way; the next call must begin with them.
+ * Writes a prefix of data: *taken bytes (at least 1) were acknowledged.  The rest may already be in
+ * flight, so the next call must begin with the same bytes.
  */
 int ssh_sftp_write(struct ssh_sftp_file *file, const void *data, size_t len, size_t *taken,
 		   struct err *err);

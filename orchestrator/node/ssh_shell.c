@@ -31,7 +31,7 @@ struct ssh_shell {
 /* One of a command's outputs.  Its last bytes are held back: they may be the mark. */
 struct output {
 	struct buf *to; /* NULL: thrown away */
-	bool cut;       /* what is too much is thrown away, and no error */
+	bool cut;       /* truncate excess output instead of failing */
 	char held[END];
 	size_t held_len;
 	bool ended;
@@ -76,7 +76,7 @@ static int read_output(struct ssh *ssh, int stream, struct output *output, struc
 	if (n < 0)
 		return ssh_fail(ssh, err, "reading the command's output");
 	int failed = output_add(output, chunk, (size_t)n, err);
-	mem_wipe(chunk, (size_t)n); /* it may be a key */
+	mem_wipe(chunk, (size_t)n); /* the output may be a private key */
 	output->ended = !failed && ends_with_mark(output, ssh->shell->mark);
 	return failed ? -1 : 1;
 }
@@ -95,7 +95,7 @@ static enum outcome read_outputs(struct ssh *ssh, struct output outputs[2], stru
 		}
 		if (!moved && libssh2_channel_eof(channel))
 			return SHELL_ENDED;
-		/* each read may have taken in the other output's last bytes, too */
+		/* reading one stream may have buffered the other's last bytes */
 		for (int i = 0; i < 2; i++)
 			moved |= !outputs[i].ended && libssh2_poll_channel_read(channel, i) > 0;
 		if (ssh_next_round(ssh, moved, err))
@@ -134,14 +134,14 @@ static enum outcome ask_shell(struct ssh *ssh, struct buf *errs, struct err *err
 	struct output outputs[2] = { { .to = NULL }, { .to = errs, .cut = true } };
 	enum outcome outcome = run_in_shell(ssh, ":", outputs, err);
 
-	if (outcome == SHELL_ENDED) /* what was held back is no mark */
+	if (outcome == SHELL_ENDED) /* the held bytes are output, not the mark */
 		ssh_keep_output(errs, true, outputs[1].held, outputs[1].held_len, err);
 	return outcome;
 }
 
 /*
- * What its start prints belongs to no command: sudo's warnings, a line of .bashrc, a locale that is
- * not installed.  If it does not start, the last line says why.
+ * Skips the shell's startup output: sudo's warnings, a line of .bashrc, a missing locale.  If the
+ * shell fails to start, the last line has the reason.
  */
 static int read_greeting(struct ssh *ssh, struct err *err)
 {
@@ -155,7 +155,7 @@ static int read_greeting(struct ssh *ssh, struct err *err)
 	return outcome == COMMAND_ENDED ? 0 : -1;
 }
 
-/* In the place of the one that has ended, if there was one. */
+/* Starts a shell, replacing one that has exited. */
 static int start_shell(struct ssh *ssh, const char *program, struct err *err)
 {
 	uint8_t random[MARK_BYTES];
@@ -193,7 +193,7 @@ int ssh_shell_run(struct ssh *ssh, const char *program, const char *command, boo
 		return -1;
 	}
 	outcome = run_in_shell(ssh, command, outputs, err);
-	/* the shell had ended before, so nothing has run: once more, in a new one */
+	/* the shell had already exited, so nothing ran: retry in a new shell */
 	if (outcome == SHELL_ENDED && read_only && reused && !outputs[0].held_len &&
 	    (!out || out->len == len_before)) {
 		outputs[1].held_len = 0;
@@ -211,7 +211,7 @@ int ssh_shell_run(struct ssh *ssh, const char *program, const char *command, boo
 	return outcome == COMMAND_ENDED ? 0 : -1;
 }
 
-/* Waits for its end: until then sshd counts it as one of its sessions. */
+/* Waits for the shell to exit: until then it counts towards sshd's MaxSessions. */
 void ssh_shell_close(struct ssh *ssh)
 {
 	struct ssh_shell *shell = ssh->shell;

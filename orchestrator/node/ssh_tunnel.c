@@ -1,7 +1,7 @@
 /*
- * ssh_tunnel: a connection from the host to one of its neighbours (see ssh_onward.c), behind
- * a local socket that libcurl can use.  One thread serves both: the loop of the HTTP request calls
- * tunnel_step(), which moves bytes between the socket and the channel until neither can go on.
+ * ssh_tunnel: a connection from the host to another address (see ssh_onward.c), behind a local
+ * socket that libcurl can use.  One thread serves both: the loop of the HTTP request calls
+ * tunnel_step(), which moves bytes between the socket and the channel until both would block.
  */
 #include "base/local_socket.h"
 #include "base/mem.h"
@@ -14,7 +14,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-enum { ROUNDS_MAX = 256 }; /* of one step: the HTTP request has work of its own */
+enum { ROUNDS_MAX = 256 }; /* per step, so that the HTTP request gets its turn */
 
 /* Bytes that have left one side and not yet reached the other. */
 struct pipe_buf {
@@ -26,11 +26,11 @@ struct ssh_tunnel {
 	struct ssh *ssh;
 	LIBSSH2_CHANNEL *channel;
 	struct local_socket door;       /* where curl connects */
-	int local;                      /* the connection to curl; -1 before it has come */
+	int local;                      /* the connection to curl; -1 until it connects */
 	struct pipe_buf down, up;       /* to curl, to the host */
-	bool remote_ended, local_ended; /* nothing more comes from there */
-	bool end_passed_on;             /* curl was told that the host has ended */
-	bool unsent;                    /* the socket to the host has not taken all */
+	bool remote_ended, local_ended; /* that side has sent EOF */
+	bool end_passed_on;             /* the host's EOF was passed on to curl */
+	bool unsent;                    /* bytes for the host are still queued */
 };
 
 /* channel -> down.  1: moved, 0: not now, -1: err. */
@@ -118,7 +118,7 @@ static int tunnel_step(void *arg, struct err *err)
 		return -1;
 	if (t->local < 0)
 		return 0;
-	ssh_flush(t->ssh); /* the channel tells when that has failed */
+	ssh_flush(t->ssh); /* a failure shows up on the channel */
 	for (int round = 0; round < ROUNDS_MAX; round++) {
 		int sent = write_channel(t, err);
 		int got = sent < 0 ? -1 : read_channel(t, err);
@@ -146,7 +146,7 @@ static int tunnel_fds(void *arg, struct pollfd fds[4])
 	if (!t->remote_ended && t->down.at == t->down.end)
 		ssh_events |= POLLIN;
 	if (t->up.at != t->up.end)
-		ssh_events |= POLLIN; /* the host may have to say first that it takes more */
+		ssh_events |= POLLIN; /* we may be waiting for a window adjustment */
 	if (t->unsent)
 		ssh_events |= POLLOUT;
 	if (t->down.at != t->down.end)

@@ -202,7 +202,7 @@ static uint64_t api_undone_at(const struct progress *progress)
 	return at;
 }
 
-/* null when this process stopped no API server */
+/* Returns null if this process stopped no API server. */
 static struct tree *api_down_tree(struct arena *arena, const struct report *r)
 {
 	struct api_down down = progress_api_down(r->ctx);
@@ -239,7 +239,7 @@ static void add_run(struct arena *arena, struct tree *top, const struct report *
 	tree_set_string(arena, top, "outcome", outcome_word(r->outcome));
 	tree_set_string(arena, top, "outcomeText", outcome_text(arena, r));
 	tree_set_number(arena, top, "exitStatus", (uint64_t)r->status);
-	/* an error that a second attempt overcame is shown with its step only */
+	/* an error that a retry overcame is shown only with its step */
 	tree_set(arena, top, "error", error_tree(arena, r->status ? r->err : NULL));
 	tree_set_string(arena, top, "next", r->next);
 	tree_set_string(arena, top, "journal", r->journal);

@@ -1,6 +1,6 @@
 /*
- * report: what is known about a run when it has ended, as one document.  It is the JSON report, and the page is made from
- * it, so that both say the same.  docs/report.md explains its keys.
+ * report: the result of a finished run, as one document.  The JSON report is this document, and the
+ * HTML page is rendered from it, so the two always agree.  docs/report.md explains the keys.
  */
 #pragma once
 
@@ -24,77 +24,74 @@ struct report {
 	bool earlier; /* an earlier process began the run */
 	bool undo;    /* the user asked to undo the run */
 	enum play_outcome outcome;
-	int status;                       /* exit status */
-	const struct err *err;            /* NULL or code NONE: nothing failed */
-	uint64_t began_at;                /* seconds since 1970 */
-	uint64_t ended;                   /* ms since progress->began */
-	const char *journal;              /* path; NULL: there is none */
-	const struct drill_report *drill; /* NULL: it is no drill */
-	const struct last_drill *last; /* the drill before this one; NULL: nobody looked for it */
-	const struct drill_report
-		*drilled; /* of a restore: the snapshot's last drill; NULL: none */
+	int status;                         /* exit status */
+	const struct err *err;              /* NULL or code NONE: nothing failed */
+	uint64_t began_at;                  /* seconds since 1970 */
+	uint64_t ended;                     /* ms since progress->began */
+	const char *journal;                /* path; NULL: no journal */
+	const struct drill_report *drill;   /* NULL: not a drill */
+	const struct last_drill *last;      /* the previous drill; NULL: not looked up */
+	const struct drill_report *drilled; /* the restored snapshot's last drill, or NULL */
 };
 
-/* The document. */
+/* Builds the report document in the arena. */
 struct tree *report_tree(struct arena *arena, const struct report *report);
 
 /* map[key] as a number; 0 when it is missing. */
 uint64_t report_number(const struct tree *map, const char *key);
 
-/* --- report_checks.c: what a run has proved, and how. */
+/* --- report_checks.c: what a run has verified, and how. */
 
 /*
- * A list of maps with step, what and how: one for each step of this process that ended well and checks something.  The step
- * is "snapshot" for what was checked before the first one.
+ * Returns a list of maps with step, what and how: one for each check that passed in this process.
+ * Checks made before the first step have the step "snapshot".
  */
 struct tree *report_checks(struct arena *arena, const struct report *report);
 
-/* What a drill noted that proves nothing: a list of texts. */
+/* Returns a drill's notes that are not checks, as a list of strings. */
 struct tree *report_drill_remarks(struct arena *arena, const struct drill_report *drill);
 
-/*
- * --- report_compare.c: compares a drill with the last one, or a restore with the last drill of its snapshot.
- */
+/* --- report_compare.c: compares a drill or a restore with the last drill. */
 
 /*
- * A map with the last drill's snapshot and time, sameSnapshot, and rows.  A row has what, unit ("ms", "s", "": text), then,
- * now (null: not known) and differs.  Times differ when the longer one is half as long again, and by a second.
+ * Returns a map with the last drill's snapshot and time, sameSnapshot, and rows.  A row has what,
+ * unit ("ms", "s", "": text), then, now (null: not known) and differs.  Times differ if they are at
+ * least a factor of 1.5 and one second apart.
  */
 struct tree *report_compare(struct arena *arena, const struct last_drill *last,
 			    const struct drill_report *now);
 
 /*
- * The same for a restore and the last drill of its snapshot.  `now` is the restore's report; it needs apiDown, members and
- * steps.
+ * The same for a restore and the last drill of its snapshot.  `now` is the restore's report; it
+ * needs apiDown, members and steps.
  */
 struct tree *report_compare_restore(struct arena *arena, const struct drill_report *drill,
 				    const struct tree *now);
 
-/*
- * --- report_html.c: the report as one page.  It has no scripts and loads nothing, so it can be mailed and kept.
- */
+/* --- report_html.c: one page without scripts or external resources, safe to mail or archive. */
 
 /* Adds the page that shows the document of report_tree().  -1: BUG, `out` is too small. */
 int report_html(const struct tree *report, struct buf *out, struct err *err);
 
 /*
- * --- report_svg.c: draws a run as a timeline: one lane for each node, one bar for each step, and the time that the API was down. It
- * is as wide as the page: horizontal positions are in percent, vertical ones in pixels.
+ * --- report_svg.c: draws a run as a timeline: one lane for each node, one bar for each step, and
+ * the time that the API was down.  It is as wide as the page: horizontal positions are in percent,
+ * vertical ones in pixels.
  */
 
-/* report: the document of report_tree().  Colours are classes in report.css. */
+/* Draws the document of report_tree().  Colours are classes in report.css. */
 void report_svg(struct html *html, const struct tree *report);
 
 /* --- report_file.c: writes a report: FILE.html as a page, FILE.json as the document. */
 
 /*
- * Call it before the run, so that a report that cannot be written stops it.  path NULL: no report.  -1: USAGE, the ending is
- * neither of the two; FILE, it exists, FILE.part exists, or the folder cannot be written to.
+ * Checks before the run that the report can be written.  path NULL: no report.  -1: USAGE (neither
+ * .html nor .json), FILE (the file or its .part exists, or the directory is not writable).
  */
 int report_file_check(const char *path, struct err *err);
 
 /* Writes FILE.part (mode 0600), then renames it.  Never replaces a file.  -1: FILE, BUG. */
 int report_file_write(const char *path, const struct tree *report, struct err *err);
 
-/* Call it after the run: writes the report and prints its path.  A failure is only a warning: the run is over. */
+/* Writes the report and prints its path.  A failure is only a warning, since the run is over. */
 void report_file_end(const char *path, const struct tree *report);

@@ -1,4 +1,4 @@
-/* Each entry says what its verb does: whoever changes the verb changes the entry. */
+/* Each entry describes what a verb checks.  Update the entry when you change the verb. */
 #include "plugin/report/report.h"
 
 #include "base/text.h"
@@ -8,7 +8,7 @@
 struct step_check {
 	const char *step;
 	bool undo;
-	bool repeated; /* a resumed run does it again; other steps may have been done by an earlier process */
+	bool repeated;        /* a resumed run repeats the check, so it may report it */
 	const char *playbook; /* NULL: any */
 	const char *what, *how;
 };
@@ -62,7 +62,7 @@ static const struct step_check step_checks[] = {
 	  "Each member's directory was removed." },
 };
 
-/* Instead of the above when etcd's auth refused HashKV to a member's certificate. */
+/* These replace the entries above if etcd's auth denied HashKV to a member's certificate. */
 static const struct step_check checks_without_hash[] = {
 	{ "wait-etcd", false, true, "restore",
 	  "All members are serving as one new cluster; HashKV was not compared.",
@@ -124,7 +124,7 @@ static void add_check(struct arena *arena, struct tree *list, const char *step, 
 	tree_add(list, map);
 }
 
-/* Whether a step that ended well had nothing to check, or could not. */
+/* Whether a successful step had nothing to check, or could not check it. */
 static bool checked_nothing(const struct play_ctx *ctx, const char *step)
 {
 	if (strcmp(step, "clear-alarms") == 0)
@@ -132,7 +132,7 @@ static bool checked_nothing(const struct play_ctx *ctx, const char *step)
 	return strcmp(step, "wait-controllers") == 0 && !ctx->nodes[0].controllers_work;
 }
 
-/* Those of all steps forward, or those of all undos. */
+/* Adds the checks of the forward steps or, with `undo`, of the undo steps. */
 static void add_step_checks(struct arena *arena, struct tree *list, const struct report *r,
 			    bool undo)
 {
@@ -156,7 +156,7 @@ static void add_step_checks(struct arena *arena, struct tree *list, const struct
 	}
 }
 
-/* NULL: it is a remark, like "not served", and proves nothing. */
+/* Returns NULL for a remark, such as "not served", which verifies nothing. */
 static const struct drill_check *find_drill_check(const char *name)
 {
 	for (size_t i = 0; i < sizeof(drill_checks) / sizeof(drill_checks[0]); i++)
@@ -195,7 +195,7 @@ struct tree *report_drill_remarks(struct arena *arena, const struct drill_report
 	return list;
 }
 
-/* A drill reads all of the snapshot; a restore reads only what it needs, because the API may be down. */
+/* A drill checks the whole snapshot.  A restore checks less, because the API may be down. */
 static const char *how_snapshot_was_read(const struct report *r)
 {
 	if (!r->drill)

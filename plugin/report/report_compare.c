@@ -1,4 +1,4 @@
-/* Both are compared as documents: of the older drill there is nothing else. */
+/* Runs are compared as documents, because only the document of the older drill exists. */
 #include "plugin/report/report.h"
 
 #include <string.h>
@@ -28,7 +28,7 @@ static struct tree *row_value(struct arena *arena, const char *text, const char 
 		       : tree_new_string(arena, text);
 }
 
-/* No row when neither has it. */
+/* Adds no row if both values are NULL. */
 static void add_row(struct comparison *c, const char *what, const char *unit, const char *then,
 		    const char *now)
 {
@@ -51,7 +51,7 @@ static void add_key_row(struct comparison *c, const char *what, const char *unit
 	add_row(c, what, unit, tree_string(c->then, key), tree_string(c->now, key));
 }
 
-/* top[list] is a list of maps: the `key` of the one whose name is `name`. */
+/* Finds the map called `name` in the list top[list], and returns its `key`. */
 static const char *text_in_list(const struct tree *top, const char *list, const char *name,
 				const char *key)
 {
@@ -108,7 +108,7 @@ static void add_restore_step_rows(struct comparison *c, const struct drill_repor
 	}
 }
 
-/* NULL: not all have the same version, or one is not known. */
+/* Returns NULL if the members' versions differ, or one is unknown. */
 static const char *common_etcd_version(const struct tree *members)
 {
 	const char *all = NULL;

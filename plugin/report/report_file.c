@@ -16,7 +16,7 @@
 
 enum { PAGE_MAX = 16 * 1024 * 1024 };
 
-/* ".html" alone is no name. */
+/* ".html" alone is not a file name. */
 static bool has_ending(const char *path, const char *ending)
 {
 	return strlen(path) > strlen(ending) && text_ends(path, ending);

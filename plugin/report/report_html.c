@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-extern const char text_report_css[]; /* by the Makefile */
+extern const char text_report_css[]; /* generated from report.css by the Makefile */
 
 /* Even if something got past the escaping, the browser would run and load nothing. */
 static const char head[] =
@@ -77,7 +77,7 @@ static bool is_drill(const struct tree *report)
 	return tree_count(tree_get(report, "drill")) > 0;
 }
 
-/* A drill whose members were all on this machine. */
+/* Whether the report is from a drill on this machine. */
 static bool is_local(const struct tree *report)
 {
 	const char *way = tree_string(tree_get(report, "drill"), "way");
@@ -154,7 +154,7 @@ static void write_figures(struct html *html, const struct tree *report)
 	html_raw(html, "</div>\n");
 }
 
-/* In which step it failed, and on which nodes. */
+/* Names the first failed step and the nodes on which it failed. */
 static void write_failed_step(struct html *html, const struct tree *report)
 {
 	const struct tree *steps = tree_get(report, "steps");
@@ -254,7 +254,7 @@ static void write_drill_cell(struct html *html, const struct tree *pair, const c
 		html_raw(html, "<td class=\"faint\">unknown</td>");
 }
 
-/* Nothing for a run that had no drill. */
+/* Writes nothing for a run without a drill to compare with. */
 static void write_last_drill(struct html *html, const struct tree *report)
 {
 	const struct tree *last = tree_get(report, "lastDrill");
@@ -331,7 +331,7 @@ static void write_id_row(struct html *html, const char *name, const char *expect
 	write_row(html, name, text, true);
 }
 
-/* local: all are on one machine, so the member's name is the heading, not the node's. */
+/* In a local drill all members share one node, so the heading is the member's name. */
 static void write_member(struct html *html, const struct tree *m, bool local)
 {
 	html_print(html, "<div class=\"member\"><h3>%s</h3><dl>",

@@ -11,7 +11,7 @@ enum {
 	AXIS = 30,
 	TICKS_MAX = 6,
 	NARROW = 5, /* percent: on a small screen such a bar has no room for its number */
-	HIDDEN = 2, /* percent: no screen has room */
+	HIDDEN = 2, /* percent: below this width the number is never shown */
 };
 
 struct picture {

@@ -14,8 +14,8 @@ int api_resources_refused(const char *path, const struct http_answer *answer, st
 	struct err ignored = ERR_INIT;
 	const struct tree *status =
 		json_parse(arena, buf_str(&answer->body), answer->body.len, DOCUMENT_MAX, &ignored);
-	const char *kind = tree_string(status, "kind");
-	bool is_status = kind && strcmp(kind, "Status") == 0; /* never show the text of an object */
+	/* never show the text of any other object */
+	bool is_status = text_same(tree_string(status, "kind"), "Status");
 	const char *message = is_status ? tree_string(status, "message") : NULL;
 
 	return err_set(err, ERR_KUBE, "%s: HTTP %ld%s%.300s", path, answer->status,
@@ -43,7 +43,7 @@ static bool can_list(const struct tree *resource)
 	const struct tree *verbs = tree_get(resource, "verbs");
 
 	for (const struct tree *at = verbs ? verbs->first : NULL; at; at = at->next)
-		if (tree_text(at) && strcmp(tree_text(at), "list") == 0)
+		if (text_same(tree_text(at), "list"))
 			return true;
 	return false;
 }

@@ -37,7 +37,6 @@ struct member {
 	const char *data_flag;      /* --data-dir, as etcd sees it */
 	const char *data_dir; /* the same as a path on the node, through volumeMount and hostPath */
 	const char *wal_dir;  /* --wal-dir as a path on the node */
-	const char *wal_flag; /* --wal-dir, as etcd sees it */
 	const char *image;
 	const char *image_id; /* of the running container; NULL without the API */
 	const char *host_key; /* of the node's sshd, after it was checked: "ssh-ed25519 AAAA..." */

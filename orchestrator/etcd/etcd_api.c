@@ -117,22 +117,14 @@ static void read_header(const struct proto_field *field, struct header *out)
 	struct proto_field f;
 
 	while (field->type == 2 && proto_next(&p, &f)) {
-		switch (f.number) {
-		case 1:
+		if (f.number == 1)
 			out->cluster = f.value;
-			break;
-		case 2:
+		else if (f.number == 2)
 			out->member = f.value;
-			break;
-		case 3:
+		else if (f.number == 3)
 			out->revision = f.value;
-			break;
-		case 4:
+		else if (f.number == 4)
 			out->term = f.value;
-			break;
-		default:
-			break;
-		}
 	}
 }
 
@@ -229,9 +221,9 @@ int etcd_status_decode(const void *data, size_t len, struct etcd_status *out, st
 	s.member_id = h.member;
 	s.revision = h.revision;
 	s.term = h.term;
+	/* errors name members, so they are read in a second pass, when our own id is known */
 	p = proto_of(data, len);
-	while (proto_next(&p,
-			  &f)) /* a second pass: errors name members, so we need our own id first */
+	while (proto_next(&p, &f))
 		read_status_field(&f, &s);
 	if (check_parsed(&p, "Status", err))
 		return -1;
@@ -440,22 +432,20 @@ int etcd_put(struct etcd_client *client, const char *key, const char *value, uin
 	return call_for_revision(client, "/etcdserverpb.KV/Put", &message, deadline, revision, err);
 }
 
-int etcd_delete(struct etcd_client *client, const char *key, uint64_t deadline, struct err *err)
-{
-	scoped(buf) struct buf message = BUF_INIT(4096);
-	scoped(buf) struct buf answer = BUF_INIT(64 * 1024);
-
-	proto_add_bytes(&message, 1, key, strlen(key));
-	return grpc_unary(client, "/etcdserverpb.KV/DeleteRange", &message, true, deadline, &answer,
-			  err);
-}
-
 static int call(struct etcd_client *client, const char *method, const struct buf *message,
 		uint64_t deadline, struct err *err)
 {
 	scoped(buf) struct buf answer = BUF_INIT(64 * 1024);
 
 	return grpc_unary(client, method, message, true, deadline, &answer, err);
+}
+
+int etcd_delete(struct etcd_client *client, const char *key, uint64_t deadline, struct err *err)
+{
+	scoped(buf) struct buf message = BUF_INIT(4096);
+
+	proto_add_bytes(&message, 1, key, strlen(key));
+	return call(client, "/etcdserverpb.KV/DeleteRange", &message, deadline, err);
 }
 
 int etcd_defragment(struct etcd_client *client, uint64_t deadline, struct err *err)

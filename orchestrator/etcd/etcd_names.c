@@ -87,8 +87,7 @@ int etcd_names_read(struct etcd_client *client, const char *prefix, uint64_t dea
 
 	if (buf_add(&from, prefix, len) || buf_add(&end, prefix, len))
 		return err_set(err, ERR_BUG, "the key prefix is too long (%zu bytes)", len);
-	end.data[len -
-		 1]++; /* the first key after all that have the prefix: "/registry/minions0" */
+	end.data[len - 1]++; /* the first key past the prefix: "/registry/minions0" */
 	for (size_t seen = 0; page.more && !failed && seen < NAME_SET_MAX; seen += page.count) {
 		failed = read_page(client, &from, &end, len, deadline, arena, out, &page, err);
 		if (failed || !page.count)

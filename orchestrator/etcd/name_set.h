@@ -17,6 +17,7 @@ struct name_set {
 	bool incomplete; /* some are missing: too many, or invalid */
 };
 
+/* Adds a copy of the name.  Sets `incomplete` instead if the name is invalid or the set is full. */
 void name_set_add(struct name_set *set, struct arena *arena, const char *name, size_t len);
 void name_set_remove(struct name_set *set, const char *name, size_t len);
 bool name_set_has(const struct name_set *set, const char *name);

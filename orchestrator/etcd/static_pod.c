@@ -19,11 +19,9 @@ static const struct tree *find_container(const struct tree *tree, const char *na
 {
 	const struct tree *containers = tree_at(tree, "spec", "containers", NULL), *found = NULL;
 
-	for (const struct tree *at = containers ? containers->first : NULL; at; at = at->next) {
-		const char *called = tree_string(at, "name");
-		if (called && strcmp(called, name) == 0)
+	for (const struct tree *at = containers ? containers->first : NULL; at; at = at->next)
+		if (text_same(tree_string(at, "name"), name))
 			found = at;
-	}
 	return found;
 }
 
@@ -83,11 +81,9 @@ static const char *value_from_variable(const struct pod *pod, const char *flag)
 	for (const char *at = flag; *at && n < sizeof(name) - 1; at++)
 		name[n++] = *at == '-' ? '_' : (char)(*at >= 'a' && *at <= 'z' ? *at - 32 : *at);
 	name[n] = '\0';
-	for (const struct tree *at = env ? env->first : NULL; at; at = at->next) {
-		const char *called = tree_string(at, "name");
-		if (called && strcmp(called, name) == 0)
+	for (const struct tree *at = env ? env->first : NULL; at; at = at->next)
+		if (text_same(tree_string(at, "name"), name))
 			return tree_string(at, "value");
-	}
 	return NULL;
 }
 
@@ -266,7 +262,6 @@ static int read_paths(const struct pod *pod, struct member *m, struct err *err)
 		      { "key-file", &m->key_file } };
 
 	m->data_flag = get_flag(pod, "data-dir");
-	m->wal_flag = get_flag(pod, "wal-dir");
 	if (!m->data_flag)
 		return err_set(err, ERR_CONFIG, "etcd has no --data-dir");
 	for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++)
@@ -366,17 +361,6 @@ int static_pod_member(struct arena *arena, const struct tree *tree, struct membe
 	return 0;
 }
 
-static void read_scratch_settings(const struct pod *pod, struct apiserver *api)
-{
-	api->etcd_ca = try_resolve_flag(pod, "etcd-cafile");
-	api->etcd_cert = try_resolve_flag(pod, "etcd-certfile");
-	api->etcd_key = try_resolve_flag(pod, "etcd-keyfile");
-	api->etcd_prefix = get_flag(pod, "etcd-prefix");
-	api->service_range = get_flag(pod, "service-cluster-ip-range");
-	api->feature_gates = get_flag(pod, "feature-gates");
-	api->runtime_config = get_flag(pod, "runtime-config");
-}
-
 int static_pod_apiserver(struct arena *arena, const struct tree *tree, struct apiserver *out,
 			 struct err *err)
 {
@@ -406,7 +390,13 @@ int static_pod_apiserver(struct arena *arena, const struct tree *tree, struct ap
 	api.token_key = try_resolve_flag(&pod, "service-account-key-file");
 	api.encrypts = get_flag(&pod, "encryption-provider-config") != NULL;
 	api.encryption_config = try_resolve_flag(&pod, "encryption-provider-config");
-	read_scratch_settings(&pod, &api);
+	api.etcd_ca = try_resolve_flag(&pod, "etcd-cafile");
+	api.etcd_cert = try_resolve_flag(&pod, "etcd-certfile");
+	api.etcd_key = try_resolve_flag(&pod, "etcd-keyfile");
+	api.etcd_prefix = get_flag(&pod, "etcd-prefix");
+	api.service_range = get_flag(&pod, "service-cluster-ip-range");
+	api.feature_gates = get_flag(&pod, "feature-gates");
+	api.runtime_config = get_flag(&pod, "runtime-config");
 	*out = api;
 	return 0;
 }

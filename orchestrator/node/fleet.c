@@ -20,7 +20,7 @@ struct job {
 	node_fn *fn;
 	void *arg;
 	struct err *err;
-	uint64_t start, ms;
+	uint64_t ms;
 	int failed;
 };
 
@@ -107,10 +107,10 @@ struct node *fleet_node(struct fleet *fleet, size_t index)
 static void job_run(uv_work_t *work)
 {
 	struct job *job = work->data;
+	const uint64_t start = now_ms();
 
-	job->start = now_ms();
 	job->failed = job->fn(job->node, job->arg, job->err);
-	job->ms = now_ms() - job->start;
+	job->ms = now_ms() - start;
 }
 
 /* On the main thread. */
@@ -202,8 +202,6 @@ int fleet_catch_signals(struct fleet *fleet, void (*on_second)(void *arg), void 
 
 	fleet->on_second = on_second;
 	fleet->on_second_arg = arg;
-	if (fleet->signal_count == 3)
-		return 0;
 	for (size_t i = fleet->signal_count; i < 3; i++) {
 		if (uv_signal_init(&fleet->loop, &fleet->signals[i]))
 			return err_set(err, ERR_BUG, "cannot catch signals");

@@ -117,26 +117,19 @@ static struct ssh *try_to_open(const struct ssh_target *target, bool by_command,
 	return NULL;
 }
 
-/* Once: the reason is the same on all nodes. */
-static void tell_beyond(const char *host, const char *beyond)
-{
-	static atomic_flag told = ATOMIC_FLAG_INIT;
-
-	if (*beyond)
-		log_at(atomic_flag_test_and_set(&told) ? 2 : 0,
-		       "%s: logging in with the ssh program, because libssh2 %s does not support "
-		       "%s (--ssh-command ssh hides this warning)",
-		       host, LIBSSH2_VERSION, beyond);
-}
-
 struct ssh *ssh_open(const struct ssh_target *target, uint64_t deadline, struct err *err)
 {
+	static atomic_flag warned = ATOMIC_FLAG_INIT;
 	const char *beyond = target->beyond;
 	struct ssh *ssh = beyond ? NULL : try_to_open(target, false, deadline, &beyond, err);
 
 	if (ssh || !beyond || !target->master)
 		return ssh;
-	tell_beyond(target->host, beyond);
+	if (*beyond) /* warn only once: the reason is the same on all nodes */
+		log_at(atomic_flag_test_and_set(&warned) ? 2 : 0,
+		       "%s: logging in with the ssh program, because libssh2 %s does not support "
+		       "%s (--ssh-command ssh hides this warning)",
+		       target->host, LIBSSH2_VERSION, beyond);
 	return try_to_open(target, true, deadline, &beyond, err);
 }
 
@@ -315,6 +308,17 @@ LIBSSH2_CHANNEL *ssh_open_channel(struct ssh *ssh, struct err *err)
 	}
 	ssh_fail(ssh, err, "opening a channel");
 	return NULL;
+}
+
+void ssh_free_channel(struct ssh *ssh, LIBSSH2_CHANNEL *channel)
+{
+	struct err err = ERR_INIT;
+	long rc;
+
+	if (ssh->broken)
+		return;
+	SSH(ssh, &err, rc, libssh2_channel_free(channel));
+	ssh->broken = err.code != ERR_NONE;
 }
 
 void ssh_shut_down(struct ssh *ssh)

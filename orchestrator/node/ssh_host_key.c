@@ -115,17 +115,6 @@ static void prefer_host_keys(struct ssh *ssh, const char *types)
 	prefer_methods(ssh, LIBSSH2_METHOD_HOSTKEY, list);
 }
 
-/* Ciphers with hardware acceleration come first. */
-static void prefer_ciphers(struct ssh *ssh)
-{
-	static const char ciphers[] =
-		"aes256-gcm@openssh.com,aes128-gcm@openssh.com,aes128-ctr,aes192-ctr,"
-		"aes256-ctr,chacha20-poly1305@openssh.com";
-
-	prefer_methods(ssh, LIBSSH2_METHOD_CRYPT_CS, ciphers);
-	prefer_methods(ssh, LIBSSH2_METHOD_CRYPT_SC, ciphers);
-}
-
 /* The key's first string is the name of its type (RFC 4253, 6.6). */
 static bool read_key_type(const char *key, size_t len, char out[64])
 {
@@ -273,6 +262,10 @@ static int explain_no_version(const struct ssh *ssh, const struct ssh_target *ta
 
 int ssh_handshake(struct ssh *ssh, const struct ssh_target *target, struct err *err)
 {
+	/* ciphers with hardware acceleration come first */
+	static const char ciphers[] =
+		"aes256-gcm@openssh.com,aes128-gcm@openssh.com,aes128-ctr,aes192-ctr,"
+		"aes256-ctr,chacha20-poly1305@openssh.com";
 	scoped(known_hosts) struct known_hosts known = { .text = BUF_INIT(KNOWN_HOSTS_MAX) };
 	char types[512];
 	unsigned port;
@@ -284,7 +277,8 @@ int ssh_handshake(struct ssh *ssh, const struct ssh_target *target, struct err *
 		return -1;
 	ssh_known_types(buf_str(&known.text), known.text.len, name, port, types, sizeof(types));
 	prefer_host_keys(ssh, types);
-	prefer_ciphers(ssh);
+	prefer_methods(ssh, LIBSSH2_METHOD_CRYPT_CS, ciphers);
+	prefer_methods(ssh, LIBSSH2_METHOD_CRYPT_SC, ciphers);
 	SSH(ssh, err, rc, libssh2_session_handshake(ssh->session, ssh->fd));
 	if (err->code || rc) {
 		if (!err->code && rc == LIBSSH2_ERROR_KEX_FAILURE)

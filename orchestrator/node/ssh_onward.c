@@ -71,12 +71,7 @@ static LIBSSH2_CHANNEL *connect_by_bash(struct ssh *ssh, const char *host, unsig
 		return channel;
 	if (connected == 0)
 		err_set(err, ERR_SSH, "cannot connect to %s port %u from the node", host, port);
-	if (!ssh->broken) { /* closing a broken session frees it */
-		struct err ignored = ERR_INIT;
-		long rc;
-		SSH(ssh, &ignored, rc, libssh2_channel_free(channel));
-		ssh->broken = ignored.code != ERR_NONE;
-	}
+	ssh_free_channel(ssh, channel);
 	return NULL;
 }
 

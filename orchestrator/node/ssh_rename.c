@@ -162,10 +162,6 @@ int ssh_posix_rename(struct ssh *ssh, const char *from, const char *to, unsigned
 	int failed = start_server(ssh, channel, status, err);
 	if (!failed && from && *status == LIBSSH2_FX_OK)
 		failed = rename_file(ssh, channel, from, to, status, err);
-	if (!ssh->broken) { /* closing a broken session frees it */
-		struct err ignored = ERR_INIT;
-		SSH(ssh, &ignored, rc, libssh2_channel_free(channel));
-		ssh->broken = rc == LIBSSH2_ERROR_EAGAIN;
-	}
+	ssh_free_channel(ssh, channel);
 	return failed;
 }

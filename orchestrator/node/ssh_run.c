@@ -243,11 +243,6 @@ int ssh_run(struct ssh *ssh, const char *command, const struct node_input *input
 	if (!channel)
 		return -1;
 	int failed = run_on_channel(ssh, channel, buf_str(&line), input, out, errs, status, err);
-	if (!ssh->broken) { /* else closing the session frees it */
-		struct err ignored = ERR_INIT;
-		long rc;
-		SSH(ssh, &ignored, rc, libssh2_channel_free(channel));
-		ssh->broken = ignored.code != ERR_NONE;
-	}
+	ssh_free_channel(ssh, channel);
 	return failed;
 }

@@ -1,6 +1,6 @@
 /*
- * ssh_session: what the files ssh*.c share of a session.  Only they include it, and only it
- * includes libssh2.
+ * ssh_session: the session internals shared by ssh*.c.  Only they include this header, and only
+ * this header includes libssh2.
  *
  * How libssh2 is called here: the session never blocks.  A call that cannot go on returns
  * LIBSSH2_ERROR_EAGAIN and has to be repeated, with the same arguments, when the socket is ready.
@@ -138,6 +138,9 @@ int ssh_fail(struct ssh *ssh, struct err *err, const char *what);
  * first.  NULL: SSH, TIMEOUT, CANCELLED.
  */
 LIBSSH2_CHANNEL *ssh_open_channel(struct ssh *ssh, struct err *err);
+
+/* Frees a channel.  On a broken session it does nothing: ssh_close() frees the channel then. */
+void ssh_free_channel(struct ssh *ssh, LIBSSH2_CHANNEL *channel);
 
 /* Shuts the socket down, so that freeing libssh2's objects neither sends nor waits. */
 void ssh_shut_down(struct ssh *ssh);

@@ -58,24 +58,14 @@ static enum ssh_sftp_answer answer_of(unsigned long status)
 	}
 }
 
-static const char *answer_text(enum ssh_sftp_answer answer)
-{
-	switch (answer) {
-	case SSH_SFTP_MISSING:
-		return "no such file or directory on the server";
-	case SSH_SFTP_EXISTS:
-		return "the file already exists";
-	case SSH_SFTP_DENIED:
-		return "permission denied on the server";
-	case SSH_SFTP_FULL:
-		return "the disk is full on the server, or a quota is exceeded";
-	case SSH_SFTP_UNSUPPORTED:
-		return "not supported by the server";
-	case SSH_SFTP_REFUSED:
-		break;
-	}
-	return "the server refused without giving a reason";
-}
+static const char *const answer_texts[] = {
+	[SSH_SFTP_REFUSED] = "the server refused without giving a reason",
+	[SSH_SFTP_MISSING] = "no such file or directory on the server",
+	[SSH_SFTP_EXISTS] = "the file already exists",
+	[SSH_SFTP_DENIED] = "permission denied on the server",
+	[SSH_SFTP_FULL] = "the disk is full on the server, or a quota is exceeded",
+	[SSH_SFTP_UNSUPPORTED] = "not supported by the server",
+};
 
 /* 0 or -1 for a call that has ended.  A refusal by the server does not break the session. */
 static int check_answer(struct ssh_sftp *sftp, long rc, const char *what, struct err *err)
@@ -86,7 +76,7 @@ static int check_answer(struct ssh_sftp *sftp, long rc, const char *what, struct
 	if (err->code || rc != LIBSSH2_ERROR_SFTP_PROTOCOL || status == LIBSSH2_FX_OK)
 		return ssh_fail(sftp->ssh, err, what);
 	sftp->answer = answer_of(status);
-	return err_set(err, ERR_REMOTE, "%s: %s", what, answer_text(sftp->answer));
+	return err_set(err, ERR_REMOTE, "%s: %s", what, answer_texts[sftp->answer]);
 }
 
 static int fail_to_start(struct ssh *ssh, struct err *err)
@@ -241,7 +231,7 @@ int ssh_sftp_replace(struct ssh_sftp *sftp, const char *from, const char *to, st
 		return 0;
 	sftp->answer = answer_of(status);
 	return err_set(err, ERR_REMOTE, "cannot replace the existing file: %s",
-		       answer_text(sftp->answer));
+		       answer_texts[sftp->answer]);
 }
 
 int ssh_sftp_room(struct ssh_sftp *sftp, const char *path, uint64_t *out, struct err *err)

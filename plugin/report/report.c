@@ -100,16 +100,6 @@ static struct tree *cluster_tree(struct arena *arena, const struct report *r)
 	return map;
 }
 
-static void add_recipe(struct arena *arena, struct tree *map, const struct recipe *recipe)
-{
-	tree_set_time(arena, map, "takenAt", recipe->taken_at);
-	tree_set_string(arena, map, "cluster", recipe->cluster.name);
-	tree_set_string(arena, map, "member", recipe->member);
-	tree_set_string(arena, map, "etcdVersion", recipe->etcd_version);
-	tree_set_string(arena, map, "hashKV", recipe->hashkv);
-	tree_set_string(arena, map, "degraded", recipe->degraded);
-}
-
 static struct tree *snapshot_tree(struct arena *arena, const struct play_ctx *ctx,
 				  const struct snapshot *source)
 {
@@ -128,8 +118,15 @@ static struct tree *snapshot_tree(struct arena *arena, const struct play_ctx *ct
 		tree_set_string(arena, map, "compression", source->compression);
 		tree_set_string(arena, map, "encryption", source->encryption);
 	}
-	if (source->has_recipe)
-		add_recipe(arena, map, &source->recipe);
+	if (source->has_recipe) {
+		const struct recipe *recipe = &source->recipe;
+		tree_set_time(arena, map, "takenAt", recipe->taken_at);
+		tree_set_string(arena, map, "cluster", recipe->cluster.name);
+		tree_set_string(arena, map, "member", recipe->member);
+		tree_set_string(arena, map, "etcdVersion", recipe->etcd_version);
+		tree_set_string(arena, map, "hashKV", recipe->hashkv);
+		tree_set_string(arena, map, "degraded", recipe->degraded);
+	}
 	return map;
 }
 

@@ -58,11 +58,9 @@ static const char *text_in_list(const struct tree *top, const char *list, const 
 	const struct tree *all = tree_get(top, list);
 
 	for (const struct tree *one = all && all->kind == TREE_LIST ? all->first : NULL; one;
-	     one = one->next) {
-		const char *its = tree_string(one, "name");
-		if (its && strcmp(its, name) == 0)
+	     one = one->next)
+		if (text_same(tree_string(one, "name"), name))
 			return tree_string(one, key);
-	}
 	return NULL;
 }
 
@@ -70,19 +68,6 @@ static void add_proof_row(struct comparison *c, const char *name)
 {
 	add_row(c, name, "", text_in_list(c->then, "proved", name, "words"),
 		text_in_list(c->now, "proved", name, "words"));
-}
-
-/* In the order of this drill.  Steps that only the last one had are left out. */
-static void add_step_rows(struct comparison *c)
-{
-	const struct tree *steps = tree_get(c->now, "steps");
-
-	for (const struct tree *step = steps->first; step; step = step->next) {
-		const char *name = tree_string(step, "name");
-		add_row(c, arena_printf(c->arena, "step %s", name), "ms",
-			text_in_list(c->then, "steps", name, "milliseconds"),
-			tree_string(step, "milliseconds"));
-	}
 }
 
 static struct tree *finish_comparison(const struct comparison *c, const char *snapshot, bool same)
@@ -94,18 +79,6 @@ static struct tree *finish_comparison(const struct comparison *c, const char *sn
 	tree_set_bool(c->arena, map, "sameSnapshot", same);
 	tree_set(c->arena, map, "rows", c->rows);
 	return map;
-}
-
-/* The steps that a restore has, too. */
-static void add_restore_step_rows(struct comparison *c, const struct drill_report *drill)
-{
-	for (size_t i = 0; i < drill->step_count; i++) {
-		const char *name = drill->steps[i].name;
-		const char *now = text_in_list(c->now, "steps", name, "ms");
-		if (now)
-			add_row(c, arena_printf(c->arena, "step %s", name), "ms",
-				text_in_list(c->then, "steps", name, "milliseconds"), now);
-	}
 }
 
 /* Returns NULL if the members' versions differ, or one is unknown. */
@@ -130,7 +103,7 @@ struct tree *report_compare_restore(struct arena *arena, const struct drill_repo
 				.then = drill_report_tree(arena, drill),
 				.now = now };
 	const struct tree *members = tree_get(now, "members"), *down = tree_get(now, "apiDown");
-	const char *ready = tree_string(down, "until");
+	const bool ready = text_same(tree_string(down, "until"), "ready");
 
 	add_row(&c, "members", "", tree_string(c.then, "members"),
 		arena_printf(arena, "%zu", tree_count(members)));
@@ -138,8 +111,14 @@ struct tree *report_compare_restore(struct arena *arena, const struct drill_repo
 	add_row(&c, "kubectl etcd-backup", "", tree_string(c.then, "version"),
 		tree_string(now, "programVersion"));
 	add_row(&c, "API down", "ms", tree_string(c.then, "forecastApiDownMilliseconds"),
-		ready && strcmp(ready, "ready") == 0 ? tree_string(down, "ms") : NULL);
-	add_restore_step_rows(&c, drill);
+		ready ? tree_string(down, "ms") : NULL);
+	for (size_t i = 0; i < drill->step_count; i++) {
+		const char *name = drill->steps[i].name;
+		const char *ms = text_in_list(now, "steps", name, "ms");
+		if (ms) /* the restore has this step, too */
+			add_row(&c, arena_printf(arena, "step %s", name), "ms",
+				text_in_list(c.then, "steps", name, "milliseconds"), ms);
+	}
 	return finish_comparison(&c, tree_string(tree_get(now, "snapshot"), "name"), true);
 }
 
@@ -179,7 +158,13 @@ struct tree *report_compare(struct arena *arena, const struct last_drill *last,
 	add_proof_row(&c, "secrets");
 	add_key_row(&c, "forecast of API down", "ms", "forecastApiDownMilliseconds");
 	add_key_row(&c, "whole drill", "ms", "milliseconds");
-	add_step_rows(&c);
+	/* steps that only the last drill had are left out */
+	for (const struct tree *step = tree_get(c.now, "steps")->first; step; step = step->next) {
+		const char *name = tree_string(step, "name");
+		add_row(&c, arena_printf(arena, "step %s", name), "ms",
+			text_in_list(c.then, "steps", name, "milliseconds"),
+			tree_string(step, "milliseconds"));
+	}
 	return finish_comparison(&c, snapshot_text(c.then, "name"),
 				 then && now && strcmp(then, now) == 0);
 }

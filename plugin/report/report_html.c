@@ -80,9 +80,7 @@ static bool is_drill(const struct tree *report)
 /* Whether the report is from a drill on this machine. */
 static bool is_local(const struct tree *report)
 {
-	const char *way = tree_string(tree_get(report, "drill"), "way");
-
-	return way && strcmp(way, "local") == 0;
+	return text_same(tree_string(tree_get(report, "drill"), "way"), "local");
 }
 
 static const char *outcome_words(const struct tree *report)
@@ -193,8 +191,8 @@ static void write_trouble(struct html *html, const struct tree *report)
 	html_raw(html, "</section>\n");
 }
 
-/* Names only the colours that are in the picture. */
-static void write_legend(struct html *html, const struct tree *report)
+/* The legend lists only the colours that appear in the picture. */
+static void write_timeline(struct html *html, const struct tree *report)
 {
 	bool undo = false, failed = false;
 	const struct tree *steps = tree_get(report, "steps");
@@ -203,6 +201,8 @@ static void write_legend(struct html *html, const struct tree *report)
 		undo |= tree_is_true(step, "undo");
 		failed |= tree_is_true(step, "failed");
 	}
+	html_raw(html, "<section><h2>Timeline</h2>\n");
+	report_svg(html, report);
 	html_raw(html, "<div class=\"legend\"><span><i class=\"looks\"></i>checks or "
 		       "waits</span><span><i class=\"changes\"></i>changes</span>");
 	if (undo)
@@ -212,13 +212,6 @@ static void write_legend(struct html *html, const struct tree *report)
 	if (tree_count(tree_get(report, "apiDown")))
 		html_raw(html, "<span><i class=\"down\"></i>API down</span>");
 	html_raw(html, "<span>numbers refer to the steps below</span></div>\n");
-}
-
-static void write_timeline(struct html *html, const struct tree *report)
-{
-	html_raw(html, "<section><h2>Timeline</h2>\n");
-	report_svg(html, report);
-	write_legend(html, report);
 	html_raw(html, "</section>\n");
 }
 

@@ -88,18 +88,9 @@ static bool has_lane(const struct tree *members, const struct tree *member)
 	const char *name = tree_string(member, "node");
 
 	for (const struct tree *m = members->first; name && m != member; m = m->next)
-		if (tree_string(m, "node") && strcmp(tree_string(m, "node"), name) == 0)
+		if (text_same(tree_string(m, "node"), name))
 			return false;
 	return true;
-}
-
-static size_t count_lanes(const struct tree *members)
-{
-	size_t count = 0;
-
-	for (const struct tree *m = members->first; m; m = m->next)
-		count += has_lane(members, m);
-	return count;
 }
 
 static void draw_bars(const struct picture *p, size_t lane, const struct tree *member)
@@ -193,14 +184,13 @@ void report_svg(struct html *html, const struct tree *report)
 {
 	const struct tree *members = tree_get(report, "members");
 	uint64_t ms = report_number(report, "ms");
-	struct picture p = { .html = html,
-			     .report = report,
-			     .whole = ms ? (double)ms : 1,
-			     .lanes = count_lanes(members) };
-	p.head = tree_count(tree_get(report, "apiDown")) || tree_get(report, "committedMs") ? HEAD
-											    : 0;
+	struct picture p = { .html = html, .report = report, .whole = ms ? (double)ms : 1 };
 	size_t lane = 0;
 
+	for (const struct tree *m = members->first; m; m = m->next)
+		p.lanes += has_lane(members, m);
+	if (tree_count(tree_get(report, "apiDown")) || tree_get(report, "committedMs"))
+		p.head = HEAD;
 	html_rawf(html,
 		  "<svg role=\"img\" aria-label=\"When each node did which step\" "
 		  "xmlns=\"http://www.w3.org/2000/svg\" width=\"100%%\" height=\"%zu\">\n",

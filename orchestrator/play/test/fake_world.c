@@ -39,7 +39,6 @@ static void make_member(struct fake_world *world, size_t i, bool wal_dir)
 			      .data_dir = "/var/lib/etcd",
 			      .data_flag = "/var/lib/etcd",
 			      .wal_dir = wal_dir ? "/var/lib/wal" : NULL,
-			      .wal_flag = wal_dir ? "/var/lib/wal" : NULL,
 			      .image = "etcd:3.5.16",
 			      .version = "3.5.16",
 			      .corrupt_check = world->count == FAKE_NODES_MAX };

@@ -95,8 +95,7 @@ static void run_verb(const struct verb *verb, uint8_t how)
 	if (strstr(verb->name, "drill"))
 		ctx.drill = make_drill();
 	for (size_t i = 0; i < NODES; i++) {
-		cluster->members[i].wal_dir = cluster->members[i].wal_flag =
-			how & 0x40 ? WAL : NULL;
+		cluster->members[i].wal_dir = how & 0x40 ? WAL : NULL;
 		nodes[i] = (struct play_node){ .member = &cluster->members[i],
 					       .api = api,
 					       .has_api = true,

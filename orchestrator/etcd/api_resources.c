@@ -85,7 +85,7 @@ static int read_version(struct apiserver_client *client, struct arena *arena, co
 			.path = arena_printf(arena, "%s/%s", path, name),
 			.singular = tree_string(at, "singularName"),
 			.kind = tree_string(at, "kind"),
-			.shorts = tree_get(at, "shortNames"),
+			.short_names = tree_get(at, "shortNames"),
 			.namespaced = tree_is_true(at, "namespaced"),
 		};
 	}
@@ -186,7 +186,8 @@ static bool has_name(const struct api_resource *one, const char *word, size_t le
 	bool found = is_same_word(one->name, word, len) || is_same_word(one->singular, word, len) ||
 		     is_same_word(one->kind, word, len);
 
-	for (const struct tree *at = one->shorts ? one->shorts->first : NULL; at; at = at->next)
+	for (const struct tree *at = one->short_names ? one->short_names->first : NULL; at;
+	     at = at->next)
 		found |= is_same_word(tree_text(at), word, len);
 	return found;
 }

@@ -9,11 +9,11 @@
 enum { API_RESOURCES_MAX = 4096 };
 
 struct api_resource {
-	const char *name;            /* "pods", "widgets" */
-	const char *group;           /* "": the core group */
-	const char *path;            /* "/api/v1/pods", "/apis/example.com/v1/widgets" */
-	const char *singular, *kind; /* "pod", "Pod"; NULL: not given */
-	const struct tree *shorts;   /* a list: "po" */
+	const char *name;               /* "pods", "widgets" */
+	const char *group;              /* "": the core group */
+	const char *path;               /* "/api/v1/pods", "/apis/example.com/v1/widgets" */
+	const char *singular, *kind;    /* "pod", "Pod"; NULL: not given */
+	const struct tree *short_names; /* a list: "po" */
 	bool namespaced;
 };
 
@@ -51,7 +51,7 @@ const struct api_resource *api_resources_find(const struct api_resources *resour
 bool api_resources_may_have(const struct api_resources *resources, const char *name);
 
 /*
- * The path of one object; `namespace` is ignored if the resource has no namespaces.  The caller
+ * The path of one object; `space` is ignored if the resource has no namespaces.  The caller
  * frees it.
  */
 char *api_resources_path(const struct api_resource *resource, const char *space, const char *name);

@@ -3,7 +3,7 @@
 #include <string.h>
 
 int cluster_check_status(const struct cluster_ids *want, size_t index,
-			 const struct etcd_status *status, bool well, struct err *err)
+			 const struct etcd_status *status, bool need_healthy, struct err *err)
 {
 	if (status->member_id != want->members[index] || status->cluster_id != want->cluster)
 		return err_set(
@@ -15,7 +15,7 @@ int cluster_check_status(const struct cluster_ids *want, size_t index,
 			(unsigned long long)want->cluster);
 	if (!status->leader)
 		return err_set(err, ERR_ETCD, "no leader yet");
-	if (status->errors[0] && well)
+	if (status->errors[0] && need_healthy)
 		return err_set(err, ERR_ETCD, "etcd reports: %s", status->errors);
 	return 0;
 }

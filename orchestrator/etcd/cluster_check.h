@@ -17,7 +17,7 @@ struct cluster_ids {
  * -1: ETCD (may still change), UNSAFE (other ids: do not wait).
  */
 int cluster_check_status(const struct cluster_ids *want, size_t index,
-			 const struct etcd_status *status, bool well, struct err *err);
+			 const struct etcd_status *status, bool need_healthy, struct err *err);
 
 /* 0: exactly these members, and all of them vote.  -1: ETCD. */
 int cluster_check_members(const struct cluster_ids *want, const struct etcd_members *members,

@@ -402,7 +402,7 @@ int etcd_get_value(struct etcd_client *client, const char *key, uint64_t deadlin
 	scoped(buf) struct buf message = BUF_INIT(4096);
 	scoped(buf) struct buf answer = BUF_SECRET(out->max + 4096);
 	struct proto_field f;
-	bool there = false;
+	bool exists = false;
 
 	proto_add_bytes(&message, 1, key, strlen(key));
 	proto_add_varint(&message, 7, 1); /* serializable */
@@ -410,15 +410,15 @@ int etcd_get_value(struct etcd_client *client, const char *key, uint64_t deadlin
 		return -1;
 	struct proto p = proto_of(buf_str(&answer), answer.len);
 	while (proto_next(&p, &f)) {
-		if (f.number != 2 || f.type != 2 || there)
+		if (f.number != 2 || f.type != 2 || exists)
 			continue;
-		there = true;
+		exists = true;
 		if (read_value(&f, out, err))
 			return -1;
 	}
 	if (check_parsed(&p, "Range", err))
 		return -1;
-	*found = there;
+	*found = exists;
 	return 0;
 }
 
@@ -432,8 +432,8 @@ int etcd_put(struct etcd_client *client, const char *key, const char *value, uin
 	return call_for_revision(client, "/etcdserverpb.KV/Put", &message, deadline, revision, err);
 }
 
-static int call(struct etcd_client *client, const char *method, const struct buf *message,
-		uint64_t deadline, struct err *err)
+static int call_without_result(struct etcd_client *client, const char *method,
+			       const struct buf *message, uint64_t deadline, struct err *err)
 {
 	scoped(buf) struct buf answer = BUF_INIT(64 * 1024);
 
@@ -445,14 +445,15 @@ int etcd_delete(struct etcd_client *client, const char *key, uint64_t deadline, 
 	scoped(buf) struct buf message = BUF_INIT(4096);
 
 	proto_add_bytes(&message, 1, key, strlen(key));
-	return call(client, "/etcdserverpb.KV/DeleteRange", &message, deadline, err);
+	return call_without_result(client, "/etcdserverpb.KV/DeleteRange", &message, deadline, err);
 }
 
 int etcd_defragment(struct etcd_client *client, uint64_t deadline, struct err *err)
 {
 	struct buf nothing = BUF_INIT(1);
 
-	return call(client, "/etcdserverpb.Maintenance/Defragment", &nothing, deadline, err);
+	return call_without_result(client, "/etcdserverpb.Maintenance/Defragment", &nothing,
+				   deadline, err);
 }
 
 int etcd_move_leader(struct etcd_client *client, uint64_t member_id, uint64_t deadline,
@@ -461,5 +462,6 @@ int etcd_move_leader(struct etcd_client *client, uint64_t member_id, uint64_t de
 	scoped(buf) struct buf message = BUF_INIT(64);
 
 	proto_add_varint(&message, 1, member_id);
-	return call(client, "/etcdserverpb.Maintenance/MoveLeader", &message, deadline, err);
+	return call_without_result(client, "/etcdserverpb.Maintenance/MoveLeader", &message,
+				   deadline, err);
 }

@@ -45,7 +45,7 @@ static int open_pod(struct arena *arena, const struct tree *tree, const char *na
  * pflag joins the values of these flags when they come several times.  Of any other flag the last
  * one counts.
  */
-static bool adds_up(const char *flag)
+static bool is_cumulative(const char *flag)
 {
 	static const char *const flags[] = { "etcd-servers", "feature-gates", "runtime-config" };
 
@@ -90,7 +90,7 @@ static const char *value_from_variable(const struct pod *pod, const char *flag)
 static const char *get_flag(const struct pod *pod, const char *flag)
 {
 	static const char *const lists[] = { "command", "args" };
-	const bool adds = adds_up(flag);
+	const bool cumulative = is_cumulative(flag);
 	const char *found = NULL;
 
 	for (size_t i = 0; i < 2; i++) {
@@ -98,7 +98,7 @@ static const char *get_flag(const struct pod *pod, const char *flag)
 		for (const struct tree *at = words ? words->first : NULL; at; at = at->next) {
 			const char *value = value_from_word(at, flag);
 			if (value)
-				found = arena_join_list(pod->arena, adds ? found : NULL, ",",
+				found = arena_join_list(pod->arena, cumulative ? found : NULL, ",",
 							value);
 		}
 	}

@@ -132,7 +132,7 @@ static char *folder_of(const char *path)
 }
 
 /* Writes to a temporary file in the same folder, then renames it. */
-static int write_file(struct node *node, const struct node_input *input, bool packed,
+static int write_file(struct node *node, const struct node_input *input, bool compressed,
 		      const char *path, unsigned mode, uint64_t deadline, struct err *err)
 {
 	static const char unpack[] = "exec zstd -dcq >\"$1\"";
@@ -146,8 +146,8 @@ static int write_file(struct node *node, const struct node_input *input, bool pa
 		     err) ||
 	    run_successfully(
 		    node,
-		    packed ? argv("sh", "-c", unpack, "sh", temporary)
-			   : argv("dd", of, "bs=1M", "iflag=fullblock", "status=none", sync),
+		    compressed ? argv("sh", "-c", unpack, "sh", temporary)
+			       : argv("dd", of, "bs=1M", "iflag=fullblock", "status=none", sync),
 		    input, deadline, NULL, err) ||
 	    node_run(node, argv("mv", "-T", temporary, path), deadline, NULL, err)) {
 		struct err ignored = ERR_INIT;
@@ -159,11 +159,11 @@ static int write_file(struct node *node, const struct node_input *input, bool pa
 	return 0;
 }
 
-static int upload(struct node *node, const struct node_input *input, bool packed, const char *path,
-		  unsigned mode, uint64_t deadline, struct err *err)
+static int upload(struct node *node, const struct node_input *input, bool compressed,
+		  const char *path, unsigned mode, uint64_t deadline, struct err *err)
 {
 	node->low_priority = true;
-	int failed = write_file(node, input, packed, path, mode, deadline, err);
+	int failed = write_file(node, input, compressed, path, mode, deadline, err);
 	node->low_priority = false;
 	return failed;
 }

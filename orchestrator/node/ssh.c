@@ -29,10 +29,10 @@ enum {
 	ALIVE_S = 2,
 	POLL_MS = 250, /* retry this often: libssh2 may have buffered what we wait for */
 	/* sshd refuses a new channel until it has noticed that the last program exited */
-	ROOM_MS = 2000,
+	CHANNEL_WAIT_MS = 2000,
 	WINDOW = 2 * 1024 * 1024, /* bytes that sshd may send before we have read them */
 	PACKET = 32 * 1024,
-	UNSENT_MAX = 64 * 1024 * 1024, /* never reached: see SSH_UNSENT_MUCH */
+	UNSENT_MAX = 64 * 1024 * 1024, /* never reached: see SSH_BACKLOG_LIMIT */
 };
 
 void ssh_init(void)
@@ -46,7 +46,7 @@ void ssh_init(void)
 static void *keep_alive(void *arg)
 {
 	struct ssh *ssh = arg;
-	struct pollfd closing = { ssh->closing_fd, POLLIN, 0 };
+	struct pollfd closing = { ssh->stop_read_fd, POLLIN, 0 };
 	sigset_t all;
 
 	sigfillset(&all); /* other threads handle signals */
@@ -65,39 +65,39 @@ static void *keep_alive(void *arg)
 	return NULL;
 }
 
-static void start_keeper(struct ssh *ssh)
+static void start_keepalive(struct ssh *ssh)
 {
 	int ends[2];
 
 	libssh2_keepalive_config(ssh->session, 0, ALIVE_S);
 	if (file_pipe(ends))
 		return;
-	ssh->closing_fd = ends[0];
-	ssh->open_fd = ends[1];
-	if (!pthread_create(&ssh->keeper, NULL, keep_alive, ssh))
+	ssh->stop_read_fd = ends[0];
+	ssh->stop_write_fd = ends[1];
+	if (!pthread_create(&ssh->keepalive_thread, NULL, keep_alive, ssh))
 		return;
-	close(ssh->closing_fd); /* not fatal: most sshds need no keepalives */
-	close(ssh->open_fd);
-	ssh->closing_fd = -1;
+	close(ssh->stop_read_fd); /* not fatal: most sshds need no keepalives */
+	close(ssh->stop_write_fd);
+	ssh->stop_read_fd = -1;
 }
 
-static void stop_keeper(struct ssh *ssh)
+static void stop_keepalive(struct ssh *ssh)
 {
-	if (ssh->closing_fd < 0)
+	if (ssh->stop_read_fd < 0)
 		return;
-	close(ssh->open_fd);
-	pthread_join(ssh->keeper, NULL);
-	close(ssh->closing_fd);
-	ssh->closing_fd = -1;
+	close(ssh->stop_write_fd);
+	pthread_join(ssh->keepalive_thread, NULL);
+	close(ssh->stop_read_fd);
+	ssh->stop_read_fd = -1;
 }
 
 /* One login attempt.  On failure *unsupported names the feature libssh2 lacks, or is NULL. */
 static struct ssh *try_to_open(const struct ssh_target *target, bool by_command, uint64_t deadline,
-			       const char **beyond, struct err *err)
+			       const char **unsupported, struct err *err)
 {
 	struct ssh *ssh = mem_zalloc(sizeof(*ssh));
 
-	ssh->fd = ssh->proxy_errors = ssh->closing_fd = -1;
+	ssh->fd = ssh->proxy_errors = ssh->stop_read_fd = -1;
 	ssh->unsent = (struct buf)BUF_SECRET(UNSENT_MAX);
 	uv_mutex_init_recursive(&ssh->in_use);
 	ssh->cancel_fd = target->cancel_fd;
@@ -108,10 +108,11 @@ static struct ssh *try_to_open(const struct ssh_target *target, bool by_command,
 				: ssh_dial(ssh, target, err) || ssh_handshake(ssh, target, err) ||
 					  ssh_login(ssh, target, err);
 	if (!failed) {
-		start_keeper(ssh);
+		start_keepalive(ssh);
 		return ssh;
 	}
-	*beyond = err->code == ERR_TIMEOUT || err->code == ERR_CANCELLED ? NULL : ssh->beyond;
+	*unsupported =
+		err->code == ERR_TIMEOUT || err->code == ERR_CANCELLED ? NULL : ssh->unsupported;
 	ssh->broken = true;
 	ssh_close(ssh);
 	return NULL;
@@ -120,17 +121,18 @@ static struct ssh *try_to_open(const struct ssh_target *target, bool by_command,
 struct ssh *ssh_open(const struct ssh_target *target, uint64_t deadline, struct err *err)
 {
 	static atomic_flag warned = ATOMIC_FLAG_INIT;
-	const char *beyond = target->beyond;
-	struct ssh *ssh = beyond ? NULL : try_to_open(target, false, deadline, &beyond, err);
+	const char *unsupported = target->unsupported;
+	struct ssh *ssh =
+		unsupported ? NULL : try_to_open(target, false, deadline, &unsupported, err);
 
-	if (ssh || !beyond || !target->master)
+	if (ssh || !unsupported || !target->master)
 		return ssh;
-	if (*beyond) /* warn only once: the reason is the same on all nodes */
+	if (*unsupported) /* warn only once: the reason is the same on all nodes */
 		log_at(atomic_flag_test_and_set(&warned) ? 2 : 0,
 		       "%s: logging in with the ssh program, because libssh2 %s does not support "
 		       "%s (--ssh-command ssh hides this warning)",
-		       target->host, LIBSSH2_VERSION, beyond);
-	return try_to_open(target, true, deadline, &beyond, err);
+		       target->host, LIBSSH2_VERSION, unsupported);
+	return try_to_open(target, true, deadline, &unsupported, err);
 }
 
 /* The agent may be prompting its user, so the wait honours the deadline and cancel. */
@@ -286,7 +288,7 @@ bool ssh_broken(const struct ssh *ssh)
 
 LIBSSH2_CHANNEL *ssh_open_channel(struct ssh *ssh, struct err *err)
 {
-	uint64_t patience = deadline_in(ROOM_MS);
+	uint64_t retry_until = deadline_in(CHANNEL_WAIT_MS);
 
 	for (;;) {
 		LIBSSH2_CHANNEL *channel;
@@ -300,11 +302,11 @@ LIBSSH2_CHANNEL *ssh_open_channel(struct ssh *ssh, struct err *err)
 			break;
 		if (ssh->shell) {
 			ssh_shell_close(ssh);
-			patience = deadline_in(ROOM_MS);
-		} else if (!ms_until(patience)) {
+			retry_until = deadline_in(CHANNEL_WAIT_MS);
+		} else if (!ms_until(retry_until)) {
 			break;
 		}
-		poll(NULL, 0, ROOM_MS / 100);
+		poll(NULL, 0, CHANNEL_WAIT_MS / 100);
 	}
 	ssh_fail(ssh, err, "opening a channel");
 	return NULL;
@@ -333,7 +335,7 @@ void ssh_close(struct ssh *ssh)
 {
 	if (!ssh)
 		return;
-	stop_keeper(ssh);
+	stop_keepalive(ssh);
 	ssh_tunnel_close(ssh);
 	if (ssh->session) {
 		struct err ignored = ERR_INIT;

@@ -37,7 +37,7 @@ struct ssh_target {
 	/* a shell line that starts ssh as control master on socket $0; NULL: no ssh program */
 	const char *master;
 	/* a feature libssh2 lacks ("": --ssh-command), so `master` logs in; NULL: try libssh2 */
-	const char *beyond;
+	const char *unsupported;
 	int cancel_fd; /* becomes readable on cancel; -1: none */
 };
 
@@ -47,7 +47,7 @@ void ssh_init(void);
 /*
  * Connects, checks the host's key against known_hosts, and logs in by public key.  An unknown key
  * is refused, with its fingerprint, unless accept_new.  What libssh2 cannot do, such as
- * certificates, is done by the ssh program (ssh_master.c), with a warning. NULL: SSH, HOSTKEY,
+ * certificates, is done by the ssh program (ssh_master.c), with a warning.  NULL: SSH, HOSTKEY,
  * CONFIG (a key or known_hosts file), TIMEOUT, CANCELLED.
  */
 struct ssh *ssh_open(const struct ssh_target *target, uint64_t deadline, struct err *err);

@@ -382,11 +382,11 @@ static int make_target(const struct ssh_settings *settings, const char *host,
 	if (ssh || settings->command)
 		to->master = master_command(settings, host, to->accept_new, arena);
 	/* without the ssh program, libssh2 tries anyway: the key alone may be accepted */
-	to->beyond = !to->master                                      ? NULL
-		     : settings->command                              ? ""
-		     : options->certificates || has_certificate(keys) ? "user certificates"
-		     : options->proxy_use_fdpass                      ? "ProxyUseFdpass"
-								      : NULL;
+	to->unsupported = !to->master                                      ? NULL
+			  : settings->command                              ? ""
+			  : options->certificates || has_certificate(keys) ? "user certificates"
+			  : options->proxy_use_fdpass                      ? "ProxyUseFdpass"
+									   : NULL;
 	to->hash_known_hosts = options->hash_known_hosts;
 	to->agent = agent_socket(options->identity_agent, arena, to, host);
 	if (options->proxy_jump)

@@ -46,7 +46,7 @@ static void set_keepalive(int fd)
 }
 
 /* Whether the host does not respond at all.  A host that refuses the connection is up. */
-static bool is_silence(int error)
+static bool is_unreachable(int error)
 {
 	return error == EHOSTUNREACH || error == EHOSTDOWN || error == ETIMEDOUT;
 }
@@ -62,8 +62,8 @@ static int connect_to_address(const struct addrinfo *ai, const struct ssh_target
 	if (fd < 0)
 		return err_errno(err, ERR_SSH, "socket");
 	if (connect(fd, ai->ai_addr, ai->ai_addrlen) && errno != EINPROGRESS) {
-		err_errno(err, is_silence(errno) ? ERR_TIMEOUT : ERR_SSH, "connect to %s port %u",
-			  target->host, target->port);
+		err_errno(err, is_unreachable(errno) ? ERR_TIMEOUT : ERR_SSH,
+			  "connect to %s port %u", target->host, target->port);
 		close(fd);
 		return -1;
 	}
@@ -79,8 +79,8 @@ static int connect_to_address(const struct addrinfo *ai, const struct ssh_target
 			target->port);
 	} else if (getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &len) || error) {
 		errno = error;
-		err_errno(err, is_silence(error) ? ERR_TIMEOUT : ERR_SSH, "connect to %s port %u",
-			  target->host, target->port);
+		err_errno(err, is_unreachable(error) ? ERR_TIMEOUT : ERR_SSH,
+			  "connect to %s port %u", target->host, target->port);
 	} else {
 		setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof(one));
 		set_keepalive(fd);
@@ -99,7 +99,7 @@ struct lookup {
 	int rc;
 };
 
-static void leave_lookup(struct lookup *lookup)
+static void lookup_unref(struct lookup *lookup)
 {
 	if (atomic_fetch_sub(&lookup->users, 1) > 1)
 		return;
@@ -111,14 +111,14 @@ static void leave_lookup(struct lookup *lookup)
 	free(lookup);
 }
 
-static void *ask_name_server(void *arg)
+static void *resolver_thread(void *arg)
 {
 	static const struct addrinfo hints = { .ai_socktype = SOCK_STREAM };
 	struct lookup *lookup = arg;
 
 	lookup->rc = getaddrinfo(lookup->host, lookup->port, &hints, &lookup->list);
 	(void)!write(lookup->done[1], "x", 1);
-	leave_lookup(lookup);
+	lookup_unref(lookup);
 	return NULL;
 }
 
@@ -139,8 +139,8 @@ static int wait_for_lookup(const struct ssh *ssh, const struct lookup *lookup, s
  * Resolves the host on a thread that we can abandon: getaddrinfo() cannot be interrupted, and may
  * wait minutes for a dead name server.
  */
-static struct addrinfo *look_up(const struct ssh *ssh, const struct ssh_target *target,
-				struct err *err)
+static struct addrinfo *resolve_host(const struct ssh *ssh, const struct ssh_target *target,
+				     struct err *err)
 {
 	struct addrinfo *list = NULL;
 	int done[2];
@@ -153,9 +153,9 @@ static struct addrinfo *look_up(const struct ssh *ssh, const struct ssh_target *
 	memcpy(lookup->done, done, sizeof(done));
 	lookup->host = mem_strdup(target->host);
 	snprintf(lookup->port, sizeof(lookup->port), "%u", target->port);
-	if (pthread_create(&thread, NULL, ask_name_server, lookup)) {
+	if (pthread_create(&thread, NULL, resolver_thread, lookup)) {
 		lookup->users = 1;
-		leave_lookup(lookup);
+		lookup_unref(lookup);
 		return err_set(err, ERR_SSH, "cannot start a thread"), NULL;
 	}
 	pthread_detach(thread);
@@ -167,13 +167,13 @@ static struct addrinfo *look_up(const struct ssh *ssh, const struct ssh_target *
 		list = lookup->list;
 		lookup->list = NULL;
 	}
-	leave_lookup(lookup);
+	lookup_unref(lookup);
 	return list;
 }
 
 static int connect_by_tcp(const struct ssh *ssh, const struct ssh_target *target, struct err *err)
 {
-	struct addrinfo *list = look_up(ssh, target, err);
+	struct addrinfo *list = resolve_host(ssh, target, err);
 	int fd = -1;
 
 	if (!list)

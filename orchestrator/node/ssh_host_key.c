@@ -234,7 +234,7 @@ static int check_host_key(struct ssh *ssh, const struct ssh_target *target,
 				"reinstalled: ssh-keygen -f %s -R '%s', then add the new key",
 				strstr(place, " of ") + 4, known_as);
 	case SSH_KNOWN_AUTHORITY:
-		ssh->beyond = "host certificates";
+		ssh->unsupported = "host certificates";
 		return err_set(err, ERR_HOSTKEY, "%s can only be verified by its host certificate",
 			       name);
 	case SSH_KNOWN_REVOKED:
@@ -257,7 +257,7 @@ static int explain_no_version(const struct ssh *ssh, const struct ssh_target *ta
 		return -1;
 	err_set(err, ERR_SSH, "the server closed the connection before the SSH handshake%s%s",
 		line ? ": " : "", line ? line : "");
-	return target->proxy ? -1 : err_hint(err, SSH_HINT_SHUT_OUT);
+	return target->proxy ? -1 : err_hint(err, SSH_HINT_BLOCKED);
 }
 
 int ssh_handshake(struct ssh *ssh, const struct ssh_target *target, struct err *err)
@@ -282,7 +282,7 @@ int ssh_handshake(struct ssh *ssh, const struct ssh_target *target, struct err *
 	SSH(ssh, err, rc, libssh2_session_handshake(ssh->session, ssh->fd));
 	if (err->code || rc) {
 		if (!err->code && rc == LIBSSH2_ERROR_KEX_FAILURE)
-			ssh->beyond = "the algorithms of this host";
+			ssh->unsupported = "the algorithms of this host";
 		ssh_fail(ssh, err, "SSH handshake");
 		explain_no_version(ssh, target, err);
 		ssh_add_proxy_error(ssh, err);

@@ -28,7 +28,7 @@ static bool is_configured(const struct ssh_target *target,
 }
 
 /* Records in ssh->unsupported if libssh2 may fail with this key type.  True: skip the key. */
-static bool is_beyond(struct ssh *ssh, const void *blob, size_t len)
+static bool is_unsupported_key(struct ssh *ssh, const void *blob, size_t len)
 {
 	const char *type;
 	size_t at = 0, type_len;
@@ -36,11 +36,11 @@ static bool is_beyond(struct ssh *ssh, const void *blob, size_t len)
 	if (ssh_next_string(blob, len, &at, &type, &type_len))
 		return false;
 	if (LIBSSH2_VERSION_NUM < 0x010b00 && type_len == 7 && memcmp(type, "ssh-rsa", 7) == 0)
-		ssh->beyond = "RSA keys with a recent sshd"; /* an old sshd accepts them */
+		ssh->unsupported = "RSA keys with a recent sshd"; /* an old sshd accepts them */
 	bool certificate = memmem(type, type_len, "-cert-v01@", 10);
 	bool hardware = type_len > 3 && memcmp(type, "sk-", 3) == 0;
 	if (certificate || hardware)
-		ssh->beyond = certificate ? "user certificates" : "hardware keys";
+		ssh->unsupported = certificate ? "user certificates" : "hardware keys";
 	return certificate || hardware;
 }
 
@@ -55,7 +55,7 @@ static bool try_agent_keys(struct ssh *ssh, const struct ssh_target *target, LIB
 	while (!accepted && !err->code && !libssh2_agent_get_identity(agent, &key, previous)) {
 		previous = key;
 		if (is_configured(target, key) != configured ||
-		    is_beyond(ssh, key->blob, key->blob_len))
+		    is_unsupported_key(ssh, key->blob, key->blob_len))
 			continue;
 		SSH(ssh, err, rc, libssh2_agent_userauth(agent, target->user, key));
 		accepted = rc == 0 && !err->code;
@@ -102,7 +102,7 @@ static int login_by_file(struct ssh *ssh, const char *user, const char *path, st
 			(unsigned)(st.st_mode & 07777));
 		return err_hint(err, "chmod 600 %s", path);
 	}
-	if (!ssh_public_read(path, &blob) && is_beyond(ssh, blob.data, blob.len))
+	if (!ssh_public_read(path, &blob) && is_unsupported_key(ssh, blob.data, blob.len))
 		return 0;
 	SSH(ssh, err, rc,
 	    libssh2_userauth_publickey_fromfile_ex(ssh->session, user, (unsigned)strlen(user), NULL,

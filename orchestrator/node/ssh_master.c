@@ -25,7 +25,7 @@ enum { HELLO = 1, VERSION = 4, PROXY = 0x1000000f }; /* PROTOCOL.mux */
 #define PROXY_GRANTED 0x8000000fu
 
 /* Sets err to the reason why ssh exited.  There is no hint if ssh could not connect. */
-static int explain_end(const struct ssh *ssh, const struct ssh_target *target, struct err *err)
+static int explain_exit(const struct ssh *ssh, const struct ssh_target *target, struct err *err)
 {
 	static const char *const silence[] = { "Connection timed out", "No route to host",
 					       "Host is down" };
@@ -42,7 +42,7 @@ static int explain_end(const struct ssh *ssh, const struct ssh_target *target, s
 		return -1;
 	if (strstr(err->text, ": Connection reset by ") ||
 	    strstr(err->text, ": Connection closed by "))
-		return err_hint(err, SSH_HINT_SHUT_OUT);
+		return err_hint(err, SSH_HINT_BLOCKED);
 	if (strstr(err->text, "Host key verification failed"))
 		err->code = ERR_HOSTKEY;
 	return err_hint(err, "check with: %s -o BatchMode=yes true", target->ssh_command);
@@ -54,7 +54,7 @@ static int wait_for_program(struct ssh *ssh, const struct ssh_target *target, st
 	struct pollfd fds[] = { { ssh->fd, POLLIN, 0 }, { ssh->cancel_fd, POLLIN, 0 } };
 
 	if (child_ended(&ssh->proxy))
-		return explain_end(ssh, target, err);
+		return explain_exit(ssh, target, err);
 	poll(fds, 2, POLL_MS);
 	if (!ssh_check_limits(ssh, err))
 		return 0;

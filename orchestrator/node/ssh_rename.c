@@ -43,14 +43,14 @@ static unsigned long number_at(const struct buf *in, size_t at)
 
 static int fail_packet(struct ssh *ssh, LIBSSH2_CHANNEL *channel, long rc, struct err *err)
 {
-	char said[256] = "";
+	char errors[256] = "";
 
 	if (rc || err->code)
 		return ssh_fail(ssh, err, "SFTP");
-	libssh2_channel_read_stderr(channel, said, sizeof(said) - 1);
+	libssh2_channel_read_stderr(channel, errors, sizeof(errors) - 1);
 	ssh->broken = true;
 	err_set(err, ERR_SSH, "the SFTP server has exited");
-	err_add_last_line(err, said);
+	err_add_last_line(err, errors);
 	return -1;
 }
 

@@ -71,7 +71,7 @@ static bool input_is_ready(const struct ssh *ssh, const struct node_input *input
 /* Sends the next chunk.  1: progress, or we waited for input; 0: would block; -1: err. */
 static int feed_send(struct ssh *ssh, LIBSSH2_CHANNEL *channel, struct feed *feed, struct err *err)
 {
-	if (ssh->unsent.len > SSH_UNSENT_MUCH)
+	if (ssh->unsent.len > SSH_BACKLOG_LIMIT)
 		return 0;
 	if (feed->sent == feed->len && !feed_is_done(feed)) {
 		if (!input_is_ready(ssh, feed->input)) {

@@ -32,8 +32,8 @@
 #include <stdint.h>
 
 enum {
-	SSH_CHUNK = 64 * 1024,          /* bytes that are read or sent at a time */
-	SSH_UNSENT_MUCH = 4 * SSH_CHUNK /* above this backlog, streaming senders pause */
+	SSH_CHUNK = 64 * 1024,            /* bytes that are read or sent at a time */
+	SSH_BACKLOG_LIMIT = 4 * SSH_CHUNK /* above this backlog, streaming senders pause */
 };
 
 struct ssh_tunnel;
@@ -45,23 +45,23 @@ struct ssh {
 	struct child proxy; /* the program that connects us: ProxyJump, ProxyCommand, or `master` */
 	/* a pipe from the proxy's standard error; -1: no proxy */
 	int proxy_errors;
-	int cancel_fd;             /* becomes readable on cancel; -1: none */
-	uint64_t deadline;         /* of the call that is running */
-	pthread_mutex_t in_use;    /* held by a call, or by the keepalive thread */
-	pthread_t keeper;          /* the keepalive thread; runs while closing_fd >= 0 */
-	int closing_fd;            /* a pipe's read end; EOF stops that thread */
-	int open_fd;               /* the pipe's write end */
-	unsigned reads;            /* counts reads from the socket */
-	bool broken;               /* a call failed half-way: the session can only be closed */
-	struct ssh_tunnel *tunnel; /* NULL: none is open */
-	struct ssh_shell *shell;   /* NULL: none is open */
-	struct buf host_key;       /* "ssh-ed25519 AAAA..." */
-	const char *beyond;        /* the feature libssh2 lacks, if the login failed on one */
-	bool by_command;           /* see ssh_master.c */
-	struct buf unsent;         /* bytes the socket has not taken yet; see ssh_send() */
+	int cancel_fd;              /* becomes readable on cancel; -1: none */
+	uint64_t deadline;          /* of the call that is running */
+	pthread_mutex_t in_use;     /* held by a call, or by the keepalive thread */
+	pthread_t keepalive_thread; /* runs while stop_read_fd >= 0 */
+	int stop_read_fd;           /* a pipe's read end; EOF stops that thread */
+	int stop_write_fd;          /* the pipe's write end */
+	unsigned reads;             /* counts reads from the socket */
+	bool broken;                /* a call failed half-way: the session can only be closed */
+	struct ssh_tunnel *tunnel;  /* NULL: none is open */
+	struct ssh_shell *shell;    /* NULL: none is open */
+	struct buf host_key;        /* "ssh-ed25519 AAAA..." */
+	const char *unsupported;    /* the feature libssh2 lacks, if the login failed on one */
+	bool by_command;            /* see ssh_master.c */
+	struct buf unsent;          /* bytes the socket has not taken yet; see ssh_send() */
 };
 
-#define SSH_HINT_SHUT_OUT                                                            \
+#define SSH_HINT_BLOCKED                                                             \
 	"sshd 9.8 and later block an address for a few minutes after failed logins " \
 	"(PerSourcePenalties): wait and retry, or check the sshd log on the node"
 

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { START_MS = 10 * 1000, SILENT_MS = 300, CLOSE_MS = 2000, NAME_ROOM = 4096 };
+enum { START_MS = 10 * 1000, SILENT_MS = 300, CLOSE_MS = 2000, NAME_SIZE = 4096 };
 
 struct ssh_sftp {
 	struct ssh *ssh;
@@ -109,7 +109,7 @@ static LIBSSH2_SFTP *start_sftp(struct ssh *ssh, uint64_t ms, struct err *err)
 }
 
 /* libssh2 misses a server that exits before sending anything.  A second one shows the error. */
-static int ask_silent_server(struct ssh *ssh, uint64_t ms, struct err *err)
+static int probe_silent_server(struct ssh *ssh, uint64_t ms, struct err *err)
 {
 	char *waits_for = NULL;
 	unsigned long ignored;
@@ -129,7 +129,7 @@ struct ssh_sftp *ssh_sftp_open(struct ssh *ssh, uint64_t stall_ms, struct err *e
 	const uint64_t ms = stall_ms < START_MS ? stall_ms : START_MS;
 	LIBSSH2_SFTP *found = start_sftp(ssh, SILENT_MS, err);
 
-	if (!found && !ask_silent_server(ssh, ms, err))
+	if (!found && !probe_silent_server(ssh, ms, err))
 		found = start_sftp(ssh, ms, err);
 	if (!found) {
 		fail_to_start(ssh, err);
@@ -350,7 +350,7 @@ static int read_entry(struct ssh_sftp_file *folder, char *name, struct ssh_sftp_
 	long rc;
 
 	SFTP(folder->sftp, err, rc,
-	     libssh2_sftp_readdir_ex(folder->handle, name, NAME_ROOM - 1, NULL, 0, &attrs));
+	     libssh2_sftp_readdir_ex(folder->handle, name, NAME_SIZE - 1, NULL, 0, &attrs));
 	if (check_answer(folder->sftp, rc, "cannot list the directory", err))
 		return -1;
 	name[rc] = '\0';
@@ -366,7 +366,7 @@ int ssh_sftp_list(struct ssh_sftp *sftp, const char *path,
 {
 	struct ssh_sftp_file *folder =
 		open_file(sftp, path, 0, 0, LIBSSH2_SFTP_OPENDIR, "cannot open the directory", err);
-	char name[NAME_ROOM];
+	char name[NAME_SIZE];
 	struct ssh_sftp_facts facts;
 	bool more = true;
 	int rc = 0;

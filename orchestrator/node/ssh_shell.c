@@ -129,7 +129,7 @@ static enum outcome run_in_shell(struct ssh *ssh, const char *command, struct ou
  * A command that changes something is only sent to a node that has just answered.  A node that
  * slept or was cut off would otherwise run it when it is back, long after we gave it up.
  */
-static enum outcome ask_shell(struct ssh *ssh, struct buf *errs, struct err *err)
+static enum outcome ping_shell(struct ssh *ssh, struct buf *errs, struct err *err)
 {
 	struct output outputs[2] = { { .to = NULL }, { .to = errs, .cut = true } };
 	enum outcome outcome = run_in_shell(ssh, ":", outputs, err);
@@ -146,7 +146,7 @@ static enum outcome ask_shell(struct ssh *ssh, struct buf *errs, struct err *err
 static int read_greeting(struct ssh *ssh, struct err *err)
 {
 	scoped(buf) struct buf errs = BUF_INIT(ERRORS_MAX);
-	enum outcome outcome = ask_shell(ssh, &errs, err);
+	enum outcome outcome = ping_shell(ssh, &errs, err);
 
 	if (outcome == SHELL_ENDED) {
 		ssh_no_exit_status(ssh, err);
@@ -186,7 +186,7 @@ int ssh_shell_run(struct ssh *ssh, const char *program, const char *command, boo
 	enum outcome outcome = ssh->shell ? COMMAND_ENDED : SHELL_ENDED;
 
 	if (ssh->shell && !read_only)
-		outcome = ask_shell(ssh, NULL, err);
+		outcome = ping_shell(ssh, NULL, err);
 	const bool reused = outcome == COMMAND_ENDED;
 	if (outcome == FAILED || (!reused && start_shell(ssh, program, err))) {
 		ssh->broken = true;

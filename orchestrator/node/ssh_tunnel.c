@@ -25,7 +25,7 @@ struct pipe_buf {
 struct ssh_tunnel {
 	struct ssh *ssh;
 	LIBSSH2_CHANNEL *channel;
-	struct local_socket door;       /* where curl connects */
+	struct local_socket listener;   /* where curl connects */
 	int local;                      /* the connection to curl; -1 until it connects */
 	struct pipe_buf down, up;       /* to curl, to the host */
 	bool remote_ended, local_ended; /* that side has sent EOF */
@@ -55,7 +55,7 @@ static int read_channel(struct ssh_tunnel *t, struct err *err)
 /* up -> channel.  As read_channel. */
 static int write_channel(struct ssh_tunnel *t, struct err *err)
 {
-	if (t->up.at == t->up.end || t->ssh->unsent.len > SSH_UNSENT_MUCH)
+	if (t->up.at == t->up.end || t->ssh->unsent.len > SSH_BACKLOG_LIMIT)
 		return 0;
 	ssize_t n = libssh2_channel_write_ex(t->channel, 0, t->up.data + t->up.at,
 					     t->up.end - t->up.at);
@@ -114,7 +114,7 @@ static int tunnel_step(void *arg, struct err *err)
 	struct ssh_tunnel *t = arg;
 	SSH_CALL(t->ssh, t->ssh->deadline, err);
 
-	if (t->local < 0 && local_socket_accept(&t->door, &t->local, err))
+	if (t->local < 0 && local_socket_accept(&t->listener, &t->local, err))
 		return -1;
 	if (t->local < 0)
 		return 0;
@@ -140,7 +140,7 @@ static int tunnel_fds(void *arg, struct pollfd fds[4])
 	short ssh_events = 0, local_events = 0;
 
 	if (t->local < 0) {
-		fds[0] = (struct pollfd){ t->door.fd, POLLIN, 0 };
+		fds[0] = (struct pollfd){ t->listener.fd, POLLIN, 0 };
 		return 1;
 	}
 	if (!t->remote_ended && t->down.at == t->down.end)
@@ -161,7 +161,7 @@ static int tunnel_fds(void *arg, struct pollfd fds[4])
 int ssh_tunnel(struct ssh *ssh, const char *host, unsigned port, uint64_t deadline,
 	       struct http_carrier *carrier, struct err *err)
 {
-	struct local_socket door;
+	struct local_socket listener;
 	SSH_CALL(ssh, deadline, err);
 
 	if (ssh->tunnel)
@@ -169,17 +169,17 @@ int ssh_tunnel(struct ssh *ssh, const char *host, unsigned port, uint64_t deadli
 	LIBSSH2_CHANNEL *channel = ssh_connect_onward(ssh, host, port, err);
 	if (!channel)
 		return -1;
-	if (local_socket_open(&door, err)) {
+	if (local_socket_open(&listener, err)) {
 		ssh->broken = true; /* closing the session frees the channel */
 		return -1;
 	}
 	struct ssh_tunnel *t = mem_zalloc(sizeof(*t));
 	t->ssh = ssh;
 	t->channel = channel;
-	t->door = door;
+	t->listener = listener;
 	t->local = -1;
 	ssh->tunnel = t;
-	*carrier = (struct http_carrier){ &t->door, t, tunnel_step, tunnel_fds };
+	*carrier = (struct http_carrier){ &t->listener, t, tunnel_step, tunnel_fds };
 	return 0;
 }
 
@@ -192,7 +192,7 @@ void ssh_tunnel_close(struct ssh *ssh)
 	struct err err = ERR_INIT;
 	SSH_CALL(ssh, deadline_in(5000), &err);
 	ssh->tunnel = NULL;
-	local_socket_close(&t->door);
+	local_socket_close(&t->listener);
 	if (t->local >= 0)
 		close(t->local);
 	if (!ssh->broken) {

@@ -87,10 +87,10 @@ static const char *common_etcd_version(const struct tree *members)
 	const char *all = NULL;
 
 	for (const struct tree *one = members->first; one; one = one->next) {
-		const char *its = tree_string(one, "etcdVersion");
-		if (!its || (all && strcmp(all, its) != 0))
+		const char *version = tree_string(one, "etcdVersion");
+		if (!version || (all && strcmp(all, version) != 0))
 			return NULL;
-		all = its;
+		all = version;
 	}
 	return all;
 }

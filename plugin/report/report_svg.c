@@ -17,13 +17,13 @@ enum {
 struct picture {
 	struct html *html;
 	const struct tree *report;
-	double whole; /* ms of the whole run, never 0 */
+	double total_ms; /* ms of the whole run, never 0 */
 	size_t lanes, head;
 };
 
 static double percent(const struct picture *p, uint64_t ms)
 {
-	double at = (double)ms * 100 / p->whole;
+	double at = (double)ms * 100 / p->total_ms;
 
 	return at > 100 ? 100 : at;
 }
@@ -47,24 +47,24 @@ static void draw_bar(const struct picture *p, size_t lane, const struct tree *st
 {
 	bool failed = tree_string(node, "error") != NULL;
 	uint64_t ms = report_number(node, "ms");
-	double x = percent(p, report_number(node, "startMs")), wide = percent(p, ms);
-	double least = failed ? 1.2 : 0.3; /* a narrower bar cannot be seen */
+	double x = percent(p, report_number(node, "startMs")), width = percent(p, ms);
+	double min_width = failed ? 1.2 : 0.3; /* a narrower bar cannot be seen */
 	size_t y = p->head + lane * LANE + NAME + 5;
 
-	if (wide > 100 - x)
-		wide = 100 - x;
+	if (width > 100 - x)
+		width = 100 - x;
 	html_rawf(p->html, "<g><title>%s. ", tree_string(step, "number"));
 	html_text(p->html, tree_string(step, "name"));
 	html_rawf(p->html,
 		  ": %.1f s</title><rect class=\"bar %s\" x=\"%.3f%%\" y=\"%zu\" width=\"%.3f%%\" "
 		  "height=\"%d\" rx=\"2\"/>",
-		  (double)ms / 1000, bar_class(step, failed), x, y, wide < least ? least : wide,
-		  BAR);
-	if (wide >= HIDDEN)
+		  (double)ms / 1000, bar_class(step, failed), x, y,
+		  width < min_width ? min_width : width, BAR);
+	if (width >= HIDDEN)
 		html_rawf(p->html,
 			  "<text class=\"number%s\" x=\"%.3f%%\" y=\"%zu\" "
 			  "text-anchor=\"middle\">%s</text>",
-			  wide < NARROW ? " wide-only" : "", x + wide / 2, y + 14,
+			  width < NARROW ? " wide-only" : "", x + width / 2, y + 14,
 			  tree_string(step, "number"));
 	html_raw(p->html, "</g>\n");
 }
@@ -149,24 +149,24 @@ static void draw_commit(const struct picture *p)
 }
 
 /* Ticks at 1, 2 or 5 times a power of ten. */
-static uint64_t tick_ms(double whole)
+static uint64_t tick_ms(double total_ms)
 {
 	static const unsigned parts[] = { 1, 2, 5 };
 
 	for (uint64_t power = 100;; power *= 10)
 		for (size_t i = 0; i < 3; i++)
-			if (whole / (double)(power * parts[i]) <= TICKS_MAX)
+			if (total_ms / (double)(power * parts[i]) <= TICKS_MAX)
 				return power * parts[i];
 }
 
 static void draw_axis(const struct picture *p)
 {
-	uint64_t step = tick_ms(p->whole);
+	uint64_t step = tick_ms(p->total_ms);
 	size_t y = floor_y(p) + 4;
 
 	html_rawf(p->html, "<line class=\"axis\" x1=\"0\" x2=\"100%%\" y1=\"%zu\" y2=\"%zu\"/>\n",
 		  y, y);
-	for (uint64_t at = 0; (double)at <= p->whole; at += step) {
+	for (uint64_t at = 0; (double)at <= p->total_ms; at += step) {
 		double x = percent(p, at);
 		html_rawf(p->html,
 			  "<line class=\"axis\" x1=\"%.3f%%\" x2=\"%.3f%%\" y1=\"%zu\" "
@@ -184,7 +184,7 @@ void report_svg(struct html *html, const struct tree *report)
 {
 	const struct tree *members = tree_get(report, "members");
 	uint64_t ms = report_number(report, "ms");
-	struct picture p = { .html = html, .report = report, .whole = ms ? (double)ms : 1 };
+	struct picture p = { .html = html, .report = report, .total_ms = ms ? (double)ms : 1 };
 	size_t lane = 0;
 
 	for (const struct tree *m = members->first; m; m = m->next)

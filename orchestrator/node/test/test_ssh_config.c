@@ -184,7 +184,7 @@ static void test_old_ssh(void)
 static void test_beyond(void)
 {
 	static const struct {
-		const char *printed, *command, *beyond, *master;
+		const char *printed, *command, *unsupported, *master;
 	} hosts[] = {
 		{ "user me\n", NULL, NULL, "exec ssh -MNT" },
 		{ "certificatefile /k/cert\n", NULL, "user certificates", "exec ssh -MNT" },
@@ -201,7 +201,7 @@ static void test_beyond(void)
 		CHECK_INT(ssh_config_parse(&settings, "cp-1", hosts[i].printed, "/bin/ssh", arena,
 					   &to, &err),
 			  0);
-		CHECK_STR(to.beyond, hosts[i].beyond);
+		CHECK_STR(to.unsupported, hosts[i].unsupported);
 		CHECK_HAS(to.master, hosts[i].master);
 		CHECK_HAS(to.master, " -F '/c d' cp-1");
 	}
@@ -218,7 +218,7 @@ static void test_nothing_beyond(void)
 	CHECK_INT(ssh_config_parse(&settings, "cp-1", "certificatefile /k/cert\n", NULL, arena, &to,
 				   &err),
 		  0);
-	CHECK(to.master == NULL && to.beyond == NULL);
+	CHECK(to.master == NULL && to.unsupported == NULL);
 }
 
 static void test_real_ssh(void)

@@ -67,7 +67,7 @@ static void open_by_command(const char *program, uint64_t ms, int cancel_fd, str
 	const struct ssh_target target = { .host = "cp-1",
 					   .port = 22,
 					   .master = program,
-					   .beyond = "",
+					   .unsupported = "",
 					   .ssh_command = "ssh cp-1",
 					   .cancel_fd = cancel_fd };
 	glob_t left;

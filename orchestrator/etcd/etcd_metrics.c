@@ -108,6 +108,7 @@ int etcd_metrics(struct etcd_client *client, uint64_t deadline, struct etcd_metr
 		return -1;
 	if (answer.status != 200)
 		return err_set(err, ERR_ETCD, "/metrics: HTTP %ld", answer.status);
+	*out = (struct etcd_metrics){ 0 };
 	if (answer.body.len)
 		etcd_metrics_read(answer.body.data, out);
 	return 0;

@@ -3,6 +3,11 @@
  */
 #include "base/test/check.h"
 #include "etcd/etcd_metrics.h"
+#include "etcd/grpc.h"
+
+#include <netinet/in.h>
+#include <pthread.h>
+#include <unistd.h>
 
 static void test_read(void)
 {
@@ -36,4 +41,37 @@ static void test_read(void)
 	CHECK_INT(m.fsync_ms + m.commit_ms + m.compacted_at + m.started_at + m.snapshots, 0);
 }
 
-TESTS(TEST(test_read))
+static void *serve_empty_page(void *listener)
+{
+	static const char response[] = "HTTP/1.1 200 OK\r\ncontent-length: 0\r\n\r\n";
+	scoped(fd) int fd = accept(*(int *)listener, NULL, NULL);
+	char request[4096];
+
+	if (read(fd, request, sizeof(request)) > 0)
+		(void)!write(fd, response, strlen(response));
+	return NULL;
+}
+
+static void test_empty_page(void)
+{
+	struct sockaddr_in address = { .sin_family = AF_INET,
+				       .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
+	socklen_t len = sizeof(address);
+	scoped(fd) int listener = socket(AF_INET, SOCK_STREAM, 0);
+	struct node node = { .direct = true, .cancel_fd = -1 };
+	struct etcd_client client = { .node = &node, .host = "127.0.0.1" };
+	struct etcd_metrics m = { .snapshots = 7 };
+	struct err err = ERR_INIT;
+	pthread_t server;
+
+	http_init();
+	CHECK(!bind(listener, (struct sockaddr *)&address, len) && !listen(listener, 1) &&
+	      !getsockname(listener, (struct sockaddr *)&address, &len));
+	snprintf(client.url, sizeof(client.url), "http://127.0.0.1:%u", ntohs(address.sin_port));
+	CHECK_INT(pthread_create(&server, NULL, serve_empty_page, &listener), 0);
+	CHECK_INT(etcd_metrics(&client, deadline_in(30000), &m, &err), 0);
+	CHECK_INT(m.snapshots, 0);
+	pthread_join(server, NULL);
+}
+
+TESTS(TEST(test_read), TEST(test_empty_page))

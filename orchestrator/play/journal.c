@@ -27,7 +27,7 @@ static int make_folder(const char *path, struct err *err)
 {
 	if (mkdir(path, 0700) ? errno == EEXIST : !file_sync_folder(path))
 		return 0;
-	return err_errno(err, ERR_FILE, "cannot make %s", path);
+	return err_errno(err, ERR_FILE, "cannot create %s", path);
 }
 
 static int make_folders(char *path, struct err *err)
@@ -109,7 +109,8 @@ static int lock_journal(struct journal *journal, struct err *err)
 	if (errno != EWOULDBLOCK)
 		return err_errno(err, ERR_FILE, "%s",
 				 journal->path); /* not reached: no locks here */
-	return err_set(err, ERR_UNSAFE, "another process still plays the run: %s", journal->path);
+	return err_set(err, ERR_UNSAFE, "another process is still working on the run: %s",
+		       journal->path);
 }
 
 static struct journal *create_journal(const char *path, const struct tree *header, struct err *err)
@@ -122,7 +123,7 @@ static struct journal *create_journal(const char *path, const struct tree *heade
 		journal->fd = open(journal->path,
 				   O_WRONLY | O_CREAT | O_EXCL | O_APPEND | O_CLOEXEC, 0600);
 		if (journal->fd < 0 || file_sync_folder(journal->path))
-			err_errno(err, ERR_FILE, "cannot make the journal %s", journal->path);
+			err_errno(err, ERR_FILE, "cannot create the journal %s", journal->path);
 	}
 	if (err->code || lock_journal(journal, err) || write_line(journal, header, err)) {
 		journal_free(journal);
@@ -194,9 +195,8 @@ struct journal *journal_reopen(const char *folder, const char *cluster, const ch
 			return NULL;
 	}
 	scoped(mem) char *last = journal_file(folder, cluster, run, FILES_MAX);
-	err_set(err, ERR_FILE, "%s and all before it are not journals that this program can read",
-		last);
-	err_hint(err, "move them away");
+	err_set(err, ERR_FILE, "cannot read %s or any earlier journal of this run", last);
+	err_hint(err, "move these files to another directory");
 	return NULL;
 }
 

@@ -45,7 +45,7 @@ static int read_header(const struct tree *line, const char *path, struct journal
 		return err_set(err, ERR_CONFIG, "%s is not the journal of a run", path);
 	if (!version || strcmp(version, API_VERSION) != 0)
 		return err_set(err, ERR_CONFIG,
-			       "%s: apiVersion is %s, and this program reads etcd-backup/v1", path,
+			       "%s: apiVersion is %s, but this program reads etcd-backup/v1", path,
 			       version ? version : "missing");
 	out->header = line;
 	out->cluster = tree_string(line, "cluster");
@@ -82,7 +82,7 @@ int journal_read(const char *path, struct arena *arena, struct journal_story *ou
 			read_event(line, out);
 		at += len + (newline != NULL);
 	}
-	return out->header ? 0 : err_set(err, ERR_CONFIG, "%s: it is empty", path);
+	return out->header ? 0 : err_set(err, ERR_CONFIG, "%s is empty", path);
 }
 
 /* Paths of folders or journals. */

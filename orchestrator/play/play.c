@@ -203,7 +203,8 @@ static int step_before_commit(struct play *play, size_t i, size_t *begun, struct
 	if (fleet_cancelled(play->fleet))
 		return err_set(err, ERR_CANCELLED, "interrupted before %s", verb->name);
 	if (play->deadline && now_ms() > play->deadline)
-		return err_set(err, ERR_TIMEOUT, "the run's --timeout ended before %s", verb->name);
+		return err_set(err, ERR_TIMEOUT, "the run's --timeout expired before %s",
+			       verb->name);
 	/* until something changes, a signal just ends the program */
 	if (verb->kind == VERB_CHANGES && fleet_catch_signals(play->fleet, stop_at_once, play, err))
 		return -1; /* not reached: libuv has no signals */
@@ -236,9 +237,12 @@ static int steps_after_commit(struct play *play, struct err *err)
 		if (going && i + 1 < book->count && fleet_cancelled(play->fleet)) {
 			if (!first.code) {
 				err_set(&first, ERR_CANCELLED,
-					"interrupted after the commit; %s has ended",
+					"interrupted after the point of no return; the last step "
+					"was %s",
 					book->steps[i].verb->name);
-				err_hint(&first, "it can only go on: kubectl etcd-backup resume %s",
+				err_hint(&first,
+					 "the run cannot be undone; to finish it: kubectl "
+					 "etcd-backup resume %s",
 					 play->ctx->run);
 			}
 			break;
@@ -249,7 +253,7 @@ static int steps_after_commit(struct play *play, struct err *err)
 	*err = first;
 	if (still_locked)
 		snprintf(err->text, sizeof(err->text), "%.400s%s", first.text,
-			 " (the other nodes went on, but are still locked)");
+			 " (the other nodes continued, but are still locked)");
 	return -1;
 }
 
@@ -281,7 +285,7 @@ static enum play_outcome play_all(struct play *play, bool resumed, struct err *e
 		return play_after_commit(play, err);
 
 	if (fleet_cancelled(play->fleet)) {
-		err_set(err, ERR_CANCELLED, "interrupted before the commit");
+		err_set(err, ERR_CANCELLED, "interrupted before the point of no return");
 		return fail_before_commit(play, book->commit, err);
 	}
 	if (play_check_holder(play, err) ||

@@ -42,13 +42,13 @@ static int mark_committed(struct node *node, const struct play_ctx *ctx, uint64_
 	int failed;
 
 	if (probe_exist(node, paths, 2, deadline, there, err))
-		return err_in(err, "noting the commit");
+		return err_in(err, "recording the point of no return");
 	if (!there[0]) /* the run has ended on this node, and was cleaned */
 		return 0;
 	/* a mark from an earlier attempt may not be on the disk yet */
 	failed = there[1] ? node_run(node, argv("sync", "-d", folder), deadline, NULL, err)
 			  : run_state_mark_durable(node, ctx, MARK_COMMITTED, deadline, err);
-	return failed ? err_in(err, "noting the commit") : 0;
+	return failed ? err_in(err, "recording the point of no return") : 0;
 }
 
 bool play_note_commit(struct play *play, bool left_out[], struct err *err)

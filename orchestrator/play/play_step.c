@@ -19,7 +19,7 @@ static int call_guarded(struct node *node, void *arg, struct err *err)
 	const struct play_ctx *ctx = call->ctx;
 	scoped(mem) char *path = path_run(ctx, "holder");
 	scoped(mem) char *words = mem_printf(
-		"another process has taken over run %s, or has ended it: this one stops", ctx->run);
+		"another process has taken over run %s, or has finished it: stopping", ctx->run);
 	struct node_guard guard = { .path = path,
 				    .text = ctx->holder,
 				    .may_be_missing = !play_node(ctx, node)->holder_written,

@@ -78,10 +78,10 @@ static int read_ahead(const struct tree *map, struct step *step, struct err *err
 	step->ahead = name ? verb_find(name) : NULL;
 	if (!name || (step->ahead && step->ahead->kind == VERB_LOOKS && step->on == ON_ALL))
 		return 0;
-	return err_set(
-		err, ERR_CONFIG,
-		"playbook line %zu: ahead: \"%s\": want a verb that only looks, in a step on all",
-		map->line + 1, name);
+	return err_set(err, ERR_CONFIG,
+		       "playbook line %zu: ahead: \"%s\": want a read-only verb, in a step that "
+		       "runs on all nodes",
+		       map->line + 1, name);
 }
 
 static int read_step(const struct tree *map, struct step *step, struct err *err)
@@ -100,7 +100,7 @@ static int read_step(const struct tree *map, struct step *step, struct err *err)
 				       at->line + 1, at->key);
 	step->verb = verb_find(name);
 	if (!step->verb)
-		return err_set(err, ERR_CONFIG, "playbook line %zu: no verb is called \"%s\"",
+		return err_set(err, ERR_CONFIG, "playbook line %zu: unknown verb \"%s\"",
 			       map->line + 1, name);
 	if (undo) {
 		if (!step->verb->inverse || strcmp(undo, step->verb->inverse) != 0)
@@ -145,7 +145,7 @@ static int read_steps(const struct tree *list, struct playbook *out, struct err 
 				       at->line + 1);
 		if (!committed && step->verb->kind == VERB_CHANGES && !step->undo)
 			return err_set(err, ERR_CONFIG,
-				       "playbook line %zu: %s changes nodes: it needs its undo",
+				       "playbook line %zu: %s changes nodes: it needs an undo",
 				       at->line + 1, step->verb->name);
 	}
 	if (!committed)

@@ -53,12 +53,11 @@ static int drill_member(struct arena *arena, struct member *m, const struct play
 	bool v6 = clients && strcmp(clients, "[::1]") == 0;
 
 	if (!peers)
-		return err_set(err, ERR_CONFIG, "%s: its peer URL %s has no address to listen on",
+		return err_set(err, ERR_CONFIG, "%s: peer URL %s has no IP address to listen on",
 			       m->name, m->peer_url);
 	if (is_tls(m->peer_url) && (!m->peer_ca_file || !m->peer_cert_file || !m->peer_key_file))
 		return err_set(err, ERR_CONFIG,
-			       "%s: its manifest does not tell the files for TLS between peers",
-			       m->name);
+			       "%s: etcd's manifest does not name the peer TLS files", m->name);
 	m->peer_url = arena_printf(arena, "%s://%s:%u", is_tls(m->peer_url) ? "https" : "http",
 				   drill->alone ? "127.0.0.1" : peers, drill->port + DRILL_PEERS);
 	m->client_url =
@@ -113,23 +112,24 @@ static int set_over_limit(const struct play_ctx *ctx, bool server, const char *n
 	uint64_t need = server ? drill_api_memory(ctx->db_size) : drill_etcd_memory(ctx->db_size);
 
 	err_set(err, ERR_REMOTE,
-		"memory ran out: the kernel killed %s at its limit of %llu MiB, twice what it "
+		"out of memory: the kernel killed %s at its limit of %llu MiB, twice what it "
 		"should need",
 		name, (unsigned long long)(2 * need / MIB));
 	if (ctx->drill->alone)
-		return err_hint(err, "ask for less at once, or restore the snapshot into a scratch "
-				     "cluster and look there");
-	return server ? err_hint(err, "--api=false proves all but the API server")
+		return err_hint(err, "request fewer objects at once, or restore the snapshot into "
+				     "a scratch cluster");
+	return server ? err_hint(err, "--api=false runs the drill without the API server")
 		      : err_hint(err, "drill --local on another machine has no such limit");
 }
 
 static int set_no_memory(const struct play_ctx *ctx, const char *name, struct err *err)
 {
 	err_set(err, ERR_REMOTE,
-		"the node's memory ran out: the kernel killed %s, which goes first", name);
-	return err_hint(err, "at a quieter time; or %s",
-			ctx->drill->alone ? "on another node, by --node NAME"
-					  : "drill --local on another machine");
+		"the node is out of memory: the kernel killed %s, which has the lowest priority",
+		name);
+	return err_hint(err, "retry when the node is less busy, or %s",
+			ctx->drill->alone ? "choose another node with --node NAME"
+					  : "run drill --local on another machine");
 }
 
 /* Into err; returns -1. */
@@ -149,7 +149,7 @@ static int set_why_it_ended(struct node *node, const struct play_ctx *ctx, bool 
 	case UNIT_NOT_KILLED:
 		break;
 	}
-	err_set(err, ERR_REMOTE, "%s has ended", name);
+	err_set(err, ERR_REMOTE, "%s has exited", name);
 	return systemd_unit_text(node, ctx, program, err);
 }
 

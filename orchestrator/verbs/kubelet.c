@@ -108,7 +108,7 @@ int kubelet_wait_started(struct node *node, const struct play_ctx *ctx, const ch
 		for (size_t i = 0; pods[i]; i++) {
 			if (started[i])
 				continue;
-			log_at(2, "%s: kubelet does not start %s: writing its manifest once more",
+			log_at(2, "%s: kubelet has not started %s: rewriting its manifest",
 			       node->name, pods[i]);
 			if (renew_manifest(node, ctx, pods[i], attempt, deadline, err))
 				return -1;

@@ -46,7 +46,7 @@ static int check_file(struct node *node, const char *name, uint64_t deadline, st
 			return refuse_manifest(path, pods[i], "has a container called", err);
 		/* kubelet may be able to parse what this program cannot */
 		scoped(mem) char *how =
-			mem_printf("cannot be read (%.120s), and mentions", unread.text);
+			mem_printf("cannot be parsed (%.120s) and mentions", unread.text);
 		if (!tree && strstr(buf_str(&text), pods[i]))
 			return refuse_manifest(path, pods[i], how, err);
 	}

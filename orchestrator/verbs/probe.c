@@ -216,7 +216,8 @@ static int ask_df(struct node *node, const char *folder, const char *column, uin
 	const char *last = strrchr(buf_str(&text), '\n');
 	const char *digits = last ? last + 1 : buf_str(&text);
 	return parse_uint(digits + strspn(digits, " "), UINT64_MAX, out)
-		       ? err_set(err, ERR_REMOTE, "df %s: not understood: %s", path, buf_str(&text))
+		       ? err_set(err, ERR_REMOTE, "df %s: unexpected output: %s", path,
+				 buf_str(&text))
 		       : 0;
 }
 
@@ -228,9 +229,9 @@ int probe_space(struct node *node, const char *folder, uint64_t need, uint64_t d
 	if (ask_df(node, folder, "--output=avail", deadline, &path, avail, err))
 		return -1;
 	if (*avail < need) {
-		err_set(err, ERR_REMOTE, "%s has %llu MiB free, and %llu MiB are needed", path,
+		err_set(err, ERR_REMOTE, "%s has %llu MiB free, but %llu MiB are needed", path,
 			(unsigned long long)(*avail >> 20), (unsigned long long)(need >> 20));
-		return err_hint(err, "make room on that file system; kubectl etcd-backup clean "
+		return err_hint(err, "free up space on that file system; kubectl etcd-backup clean "
 				     "removes the old data of earlier runs");
 	}
 	return 0;
@@ -251,8 +252,8 @@ int probe_margin(struct node *node, const char *folder, uint64_t avail, uint64_t
 		"must stay free",
 		path, (unsigned long long)(avail >> 20), (unsigned long long)(need >> 20),
 		(unsigned long long)(size / 10 >> 20));
-	return err_hint(err, "make room on that file system: the live etcd writes there, and with "
-			     "less than a tenth kubelet evicts pods");
+	return err_hint(err, "free up space on that file system: the live etcd writes there, and "
+			     "kubelet evicts pods when less than a tenth is free");
 }
 
 int probe_db_held(struct node *node, const struct member *member, uint64_t deadline, bool *held,
@@ -285,7 +286,7 @@ int probe_exist(struct node *node, const char *const paths[], size_t count, uint
 	size_t seen = 0;
 
 	if (count > LOOK_PATHS_MAX)
-		return err_set(err, ERR_BUG, "%zu paths to look at", count);
+		return err_set(err, ERR_BUG, "too many paths to check: %zu", count);
 	for (size_t i = 0; i < count; i++) {
 		args[4 + i] = paths[i];
 		there[i] = false;
@@ -302,7 +303,7 @@ int probe_exist(struct node *node, const char *const paths[], size_t count, uint
 			break;
 		there[i] = true;
 	}
-	return err_set(err, ERR_REMOTE, "sh: not understood: %.100s", buf_str(&out));
+	return err_set(err, ERR_REMOTE, "sh: unexpected output: %.100s", buf_str(&out));
 }
 
 int probe_wal_ids(struct node *node, const char *wal_folder, uint64_t deadline, uint64_t *member_id,
@@ -352,27 +353,26 @@ int probe_parse_safe(const char *line, bool last, struct err *err)
 
 	if (after_mode == line || after_user == after_mode || end == after_user || *end != ' ' ||
 	    !name)
-		return err_set(err, ERR_REMOTE, "stat: not understood: %.100s", line);
+		return err_set(err, ERR_REMOTE, "stat: unexpected output: %.100s", line);
 	name++;
 	if (strncmp(end + 1, "symbolic link", 13) == 0) {
 		err_set(err, ERR_UNSAFE, "%s is a symbolic link", name);
 		return err_hint(err,
-				"use the real path in the manifest, or mount the folder there");
+				"use the real path in the manifest, or mount the directory there");
 	}
 	/* the sticky bit, as of /tmp, does not help: the next folder may not exist yet */
 	if (mode & 0002) {
-		err_set(err, ERR_UNSAFE, "%s can be written to by everybody (mode %04lo)", name,
-			mode);
+		err_set(err, ERR_UNSAFE, "%s is world-writable (mode %04lo)", name, mode);
 		return err_hint(err, "chmod o-w %s", name);
 	}
 	if (mode & 0020 && group) {
-		err_set(err, ERR_UNSAFE, "%s can be written to by its group (%lu, mode %04lo)",
-			name, group, mode);
+		err_set(err, ERR_UNSAFE, "%s is group-writable (gid %lu, mode %04lo)", name, group,
+			mode);
 		return err_hint(err, "chmod g-w %s", name);
 	}
 	/* the data dir itself may belong to etcd's user */
 	if (user && !last) {
-		err_set(err, ERR_UNSAFE, "%s belongs to another user than root (%lu)", name, user);
+		err_set(err, ERR_UNSAFE, "%s is not owned by root (uid %lu)", name, user);
 		return err_hint(err, "chown root %s", name);
 	}
 	return 0;

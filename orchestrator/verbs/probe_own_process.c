@@ -99,13 +99,13 @@ static int set_not_running(const struct play_ctx *ctx, const struct play_node *s
 		     : mem_printf("listens on port %u", self->api.port);
 
 	err_set(err, ERR_REMOTE,
-		"%s does not run here: no process of that name in the node's own network %s, so "
-		"there is no program of it to copy",
+		"%s is not running here, so its binary cannot be copied: no process of that name "
+		"in the host network %s",
 		name, proof);
 	return etcd ? -1
-		    : err_hint(err, "again when it serves; or %s",
-			       ctx->drill->alone ? "on another node, with --node"
-						 : "without it, with --api=false");
+		    : err_hint(err, "retry when the API server is running, or %s",
+			       ctx->drill->alone ? "choose another node with --node"
+						 : "skip it with --api=false");
 }
 
 int own_program_fetch(struct node *node, const struct play_ctx *ctx, const char *name,

@@ -247,10 +247,9 @@ static int from_user(struct node *node, const struct play_ctx *ctx, uint64_t dea
 		return -1;
 	if (*works)
 		return 0;
-	err_set(err, ERR_REMOTE, "%s does not run there as etcdutl", ctx->etcdutl);
-	return err_hint(
-		err,
-		"give a static etcdutl of the node's architecture and of etcd's own minor version");
+	err_set(err, ERR_REMOTE, "%s does not work as etcdutl on the node", ctx->etcdutl);
+	return err_hint(err, "pass a statically linked etcdutl that matches the node's "
+			     "architecture and etcd's minor version");
 }
 
 int restore_tool_look(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
@@ -281,9 +280,9 @@ int restore_tool_look(struct node *node, const struct play_ctx *ctx, uint64_t de
 	if (!status)
 		return 0;
 	err_set(err, ERR_REMOTE, "no tool to restore with: %s, and no etcdutl is on the PATH",
-		pids.count ? "none that restores is among the running etcd's own files"
-			   : "etcd does not run, and there is no ctr, podman or docker");
-	return err_hint(err, "give one with --etcdutl FILE, of etcd's own minor version");
+		pids.count ? "etcd's container has no working etcdutl or etcdctl"
+			   : "etcd is not running, there is no ctr, podman or docker");
+	return err_hint(err, "pass --etcdutl FILE; it must match etcd's minor version");
 }
 
 int restore_tool_fetch(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
@@ -305,7 +304,7 @@ int restore_tool_fetch(struct node *node, const struct play_ctx *ctx, uint64_t d
 	err_set(err, ERR_REMOTE,
 		"no tool to restore with: none in the running etcd, its image (ctr, podman, "
 		"docker) or on the PATH");
-	return err_hint(err, "give one with --etcdutl FILE, of etcd's own minor version (here %s)",
+	return err_hint(err, "pass --etcdutl FILE; it must match etcd's minor version (here %s)",
 			play_node(ctx, node)->member->version
 				? play_node(ctx, node)->member->version
 				: "unknown");

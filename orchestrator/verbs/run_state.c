@@ -119,7 +119,7 @@ static int state_from_json(const struct tree *state, struct run_state *out, stru
 	const char *existed = tree_string(state, "dataDirExisted");
 
 	if (!version || strcmp(version, API_VERSION) != 0)
-		return err_set(err, ERR_CONFIG, "apiVersion is %s, and this program reads %s",
+		return err_set(err, ERR_CONFIG, "apiVersion is %s, but this program reads %s",
 			       version ? version : "missing", API_VERSION);
 	out->operator= tree_string(state, "operator");
 	out->since = tree_string(state, "since");
@@ -322,8 +322,8 @@ int run_state_read_lock(struct node *node, uint64_t deadline, struct lock *out, 
 	size_t len = strncmp(line, "run ", 4) == 0 ? strcspn(line + 4, " \n") : 0;
 	scoped(mem) char *run = mem_printf("%.*s", (int)len, len ? line + 4 : "");
 	if (!is_run_name(run))
-		return err_set(err, ERR_REMOTE, LOCK_FILE " is not a lock of etcd-backup: %.100s",
-			       line);
+		return err_set(err, ERR_REMOTE,
+			       LOCK_FILE " is not an etcd-backup lock file: %.100s", line);
 	memcpy(out->run, run, len + 1);
 	scoped(mem) char *words = mem_printf("%.*s", (int)strcspn(line, "\n"), line);
 	size_t room = strlen(words) < sizeof(out->words) ? strlen(words) : sizeof(out->words) - 1;

@@ -120,7 +120,7 @@ int systemd_unit_start(struct node *node, const struct play_ctx *ctx,
 	if (status == 0)
 		return 0;
 	snprintf(drill->unlimited, sizeof(drill->unlimited), "systemd-run: exit %d", status);
-	log_at(2, "%s: %s: without a cgroup of its own", node->name, drill->unlimited);
+	log_at(2, "%s: %s: starting without a cgroup", node->name, drill->unlimited);
 	return start_by_setsid(node, ctx, unit, deadline, err);
 }
 
@@ -180,14 +180,14 @@ int systemd_unit_wait(struct node *node, const struct play_ctx *ctx, const char 
 		if (found == port && pids.count)
 			return 0;
 		if (now_ms() >= deadline) {
-			err_set(err, ERR_TIMEOUT, "%s does not listen on port %u in time", program,
-				port);
+			err_set(err, ERR_TIMEOUT, "timed out waiting for %s to listen on port %u",
+				program, port);
 			return systemd_unit_text(node, ctx, program, err);
 		}
 		if (probe_pause(node, AGAIN_MS, err))
 			return -1;
 	}
-	return err_set(err, ERR_REMOTE, "%s has ended", program);
+	return err_set(err, ERR_REMOTE, "%s has exited", program);
 }
 
 enum systemd_unit_killed systemd_unit_killed(struct node *node, const struct play_ctx *ctx,
@@ -236,7 +236,8 @@ int systemd_unit_stop(struct node *node, const struct play_ctx *ctx, const char 
 				     &ignored, err))
 				return -1;
 		if (now_ms() >= deadline)
-			return err_set(err, ERR_TIMEOUT, "%s does not end: process %s", program,
+			return err_set(err, ERR_TIMEOUT,
+				       "timed out waiting for %s to exit (process %s)", program,
 				       pids.list[0]);
 		if (probe_pause(node, AGAIN_MS, err))
 			return -1;

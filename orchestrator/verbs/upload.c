@@ -63,7 +63,7 @@ static int compress_file(struct compression *compression, struct sink *zstd, cha
 		if (n < 0)
 			return err_errno(err, ERR_FILE, "cannot read the file to send");
 		if (n == 0)
-			return err_set(err, ERR_FILE, "the file to send has become shorter");
+			return err_set(err, ERR_FILE, "the file shrank during the upload");
 		if (sink_write(zstd, piece, (size_t)n, err))
 			return -1;
 		left -= (uint64_t)n;

@@ -61,9 +61,11 @@ static int check_manifests(struct node *node, const struct play_ctx *ctx, uint64
 			return -1;
 		if (there[0] || there[1])
 			continue;
-		err_set(err, ERR_REMOTE, "%s is not there", path);
-		return err_hint(err, "if a run has stopped it: kubectl etcd-backup resume, without "
-				     "a run, shows which; else put the manifest back first");
+		err_set(err, ERR_REMOTE, "%s does not exist", path);
+		return err_hint(
+			err,
+			"an unfinished run may have moved it: kubectl etcd-backup resume, without "
+			"arguments, lists such runs; otherwise put the manifest back first");
 	}
 	return manifests_check(node, deadline, err);
 }
@@ -78,7 +80,8 @@ static int check_kubelet(struct node *node, const struct play_ctx *ctx, uint64_t
 		     &status, err))
 		return -1;
 	if (status) {
-		err_set(err, ERR_REMOTE, "kubelet is not running: it would start nothing");
+		err_set(err, ERR_REMOTE,
+			"kubelet is not running: the control plane could not be restarted");
 		return err_hint(err, "systemctl start kubelet; journalctl -u kubelet");
 	}
 	return 0;
@@ -123,7 +126,7 @@ static int check_quota(struct node *node, const struct play_ctx *ctx, uint64_t d
 	if (quota_has_room(member, ctx->snapshot_in_use)) /* without its free pages */
 		return 0;
 	err_set(err, ERR_UNSAFE,
-		"the snapshot's database has %llu MiB, over etcd's quota of %llu MiB: it would "
+		"the snapshot's database is %llu MiB, over etcd's quota of %llu MiB: etcd would "
 		"refuse every write",
 		(unsigned long long)(ctx->db_size >> 20), (unsigned long long)(quota >> 20));
 	return err_hint(err, "raise --quota-backend-bytes in /etc/kubernetes/manifests/etcd.yaml "
@@ -201,7 +204,7 @@ static const struct {
 	{ "quota", check_quota },         { "data-dir", check_data_dir },
 	{ "space", check_space },         { "priority", check_priority },
 };
-_Static_assert(sizeof(checks) / sizeof(checks[0]) <= CHECKS_MAX, "a place for every check");
+_Static_assert(sizeof(checks) / sizeof(checks[0]) <= CHECKS_MAX, "CHECKS_MAX is too small");
 
 const char *check_nodes_name(size_t index)
 {

@@ -37,17 +37,18 @@ static int check_memory(struct node *node, const struct play_ctx *ctx, uint64_t 
 	at += strspn(at, " ");
 	scoped(mem) char *digits = mem_printf("%.*s", (int)strspn(at, "0123456789"), at);
 	if (parse_uint(digits, UINT64_MAX / 1024, &kib))
-		return err_set(err, ERR_REMOTE, "/proc/meminfo does not tell MemAvailable");
+		return err_set(err, ERR_REMOTE, "/proc/meminfo has no MemAvailable");
 	drill->memory_free = kib * 1024;
 	drill->memory_need = drill_etcd_memory(ctx->db_size);
 	if (ctx->drill->api && node->index == 0)
 		drill->memory_need += drill_api_memory(ctx->db_size);
 	if (drill->memory_free >= drill->memory_need)
 		return 0;
-	err_set(err, ERR_REMOTE, "%llu MiB of memory are available, and a drill needs %llu MiB",
+	err_set(err, ERR_REMOTE, "%llu MiB of memory are available, but a drill needs %llu MiB",
 		(unsigned long long)(drill->memory_free / MIB),
 		(unsigned long long)(drill->memory_need / MIB));
-	return err_hint(err, "at a quieter time; or drill --local on another machine");
+	return err_hint(
+		err, "retry when the node is less busy, or run drill --local on another machine");
 }
 
 static int check_ports(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
@@ -64,9 +65,9 @@ static int check_ports(struct node *node, const struct play_ctx *ctx, uint64_t d
 		return -1;
 	if (!port)
 		return 0;
-	err_set(err, ERR_REMOTE, "something listens on port %u already", port);
-	return err_hint(err, "end what listens there (another drill?), or give other ports with "
-			     "--port-base N");
+	err_set(err, ERR_REMOTE, "port %u is already in use", port);
+	return err_hint(err, "stop the process that uses it (another drill?), or choose other "
+			     "ports with --port-base N");
 }
 
 /* The live etcd goes on writing to these disks.  That the data dir has room at all check-nodes has seen. */
@@ -83,7 +84,8 @@ static int check_room(struct node *node, const struct play_ctx *ctx, uint64_t de
 		return 0;
 	/* an error with a hint: a disk is too full */
 	return ctx->drill->alone && err->code == ERR_REMOTE && err->hint[0]
-		       ? err_hint(err, "make room there, or look on another node, with --node NAME")
+		       ? err_hint(err,
+				  "free up space there, or choose another node with --node NAME")
 		       : -1;
 }
 
@@ -94,10 +96,10 @@ static int check_alarms(const struct play_ctx *ctx, struct err *err)
 
 	if (!alarms)
 		return 0;
-	err_set(err, ERR_UNSAFE, "alarms came with the snapshot:%s%s%s",
+	err_set(err, ERR_UNSAFE, "the snapshot contains active alarms:%s%s%s",
 		alarms & ETCD_ALARM_NOSPACE ? " NOSPACE" : "",
 		alarms & ETCD_ALARM_CORRUPT ? " CORRUPT" : "",
-		alarms & ETCD_ALARM_OTHER ? " one that is not known" : "");
+		alarms & ETCD_ALARM_OTHER ? " an unknown alarm" : "");
 	return err_hint(err, "disarm the alarm in the cluster, and take another snapshot");
 }
 
@@ -129,7 +131,7 @@ static int fetch_etcd(struct node *node, const struct play_ctx *ctx, uint64_t de
 	if (!own_program_fetch(node, ctx, "etcd", DRILL_ETCD, deadline, err))
 		return 0;
 	return err->code == ERR_REMOTE
-		       ? err_hint(err, "give one with --etcd FILE, of etcd's own version")
+		       ? err_hint(err, "pass --etcd FILE; it must match the cluster's etcd version")
 		       : -1;
 }
 
@@ -148,10 +150,10 @@ static int try_etcd(struct node *node, const struct play_ctx *ctx, uint64_t dead
 	const char *at = strstr(buf_str(&text), words);
 	if (status || !at) {
 		err_set(err, ERR_REMOTE,
-			"the running etcd's program does not run outside of its "
-			"container: exit %d",
-			status);
-		return err_hint(err, "give a static one with --etcd FILE, of etcd's own version");
+			"the etcd binary does not run outside its container: exit %d", status);
+		return err_hint(
+			err,
+			"pass a statically linked etcd of the cluster's version with --etcd FILE");
 	}
 	at += strlen(words);
 	snprintf(drill->version, sizeof(drill->version), "%.*s", (int)strcspn(at, "\r\n "), at);
@@ -205,7 +207,8 @@ int verb_start_drill(struct node *node, const struct play_ctx *ctx, uint64_t dea
 	if (systemd_unit_wait(node, ctx, DRILL_ETCD, ctx->drill->port + DRILL_CLIENTS, deadline,
 			      err)) {
 		if (err->code == ERR_TIMEOUT)
-			err_hint(err, "the nodes must reach each other on port %u: a firewall?",
+			err_hint(err,
+				 "the nodes must reach each other on port %u: check the firewall",
 				 ctx->drill->port + DRILL_PEERS);
 		return explain_silence(node, ctx, err);
 	}
@@ -224,11 +227,12 @@ static int compare_with_snapshot(const struct play_node *self, const struct play
 {
 	if (self->hash != ctx->drill->hash)
 		return err_set(err, ERR_UNSAFE,
-			       "other data than the snapshot's (HashKV %08x and %08x)", self->hash,
-			       ctx->drill->hash);
+			       "the member's data differs from the snapshot (HashKV %08x and %08x)",
+			       self->hash, ctx->drill->hash);
 	/* it may be higher: leases of the snapshot end meanwhile, and their keys are deleted */
 	if (self->drill.revision < ctx->snapshot_revision)
-		return err_set(err, ERR_UNSAFE, "it is at revision %llu, and the snapshot at %llu",
+		return err_set(err, ERR_UNSAFE,
+			       "the member is at revision %llu, but the snapshot is at %llu",
 			       (unsigned long long)self->drill.revision,
 			       (unsigned long long)ctx->snapshot_revision);
 	return 0;
@@ -245,9 +249,9 @@ int verb_prove_drill(struct node *node, const struct play_ctx *ctx, uint64_t dea
 
 	if (self->hash_refused) {
 		err_set(err, ERR_UNSAFE,
-			"etcd's auth came with the snapshot, and the member's certificate is of no "
-			"user who may ask for HashKV: nothing can be proved here");
-		return err_hint(err, "drill --local asks as etcd's own root");
+			"cannot verify the data: etcd's auth is on in the snapshot, and the "
+			"member's certificate is not allowed to call HashKV");
+		return err_hint(err, "use drill --local, which connects as etcd's root user");
 	}
 	if (!client || etcd_status(client, deadline, &status, err) ||
 	    etcd_linearizable_revision(client, deadline, &self->drill.revision, err))
@@ -302,7 +306,8 @@ int verb_read_drill(struct node *node, const struct play_ctx *ctx, uint64_t dead
 		if (!found || strcmp(buf_str(&value), ctx->token) != 0 ||
 		    ctx->nodes[i].drill.written <= ctx->snapshot_revision ||
 		    ctx->nodes[i].drill.written > seen)
-			return err_set(err, ERR_UNSAFE, "it does not have what was written to %s",
+			return err_set(err, ERR_UNSAFE,
+				       "the member lacks the test key that was written through %s",
 				       name);
 	}
 	return 0;

@@ -84,7 +84,7 @@ static int read_secret(struct drill_node *drill, struct apiserver_client *client
 	if (refused)
 		api_resources_refused(path, &answer, err);
 	else if (!failed && !memmem(answer.body.data, answer.body.len, "\"Secret\"", 8))
-		failed = err_set(err, ERR_KUBE, "%s: no Secret came", path);
+		failed = err_set(err, ERR_KUBE, "%s: the response is not a Secret", path);
 	if (answer.body.data)
 		mem_wipe(answer.body.data, answer.body.len);
 	if (!failed && !refused)
@@ -92,8 +92,8 @@ static int read_secret(struct drill_node *drill, struct apiserver_client *client
 	drill->snapshot_at_fault = refused && cannot_decrypt(err);
 	if (drill->snapshot_at_fault && secret->key[0])
 		err_hint(err,
-			 "it is encrypted by %s: has this node's encryption provider "
-			 "configuration that key?",
+			 "the Secret is encrypted with %s: check that this node's encryption "
+			 "provider configuration has that key",
 			 secret->key);
 	return -1;
 }
@@ -125,7 +125,7 @@ static int check_may_get_ready(struct node *node, const struct play_ctx *ctx,
 	    (!play_node(ctx, node)->drill.snapshot_at_fault && !err_is_final(&why)))
 		return 0;
 	*err = why;
-	return err_in(err, "the drill's API server does not get ready");
+	return err_in(err, "the drill's API server cannot become ready");
 }
 
 /* A browse does not wait for the hook that is a second later than all others: it makes objects that no read needs. */
@@ -160,7 +160,8 @@ static int wait_ready(struct node *node, const struct play_ctx *ctx, uint64_t de
 		if (late)
 			patience = deadline_in(PATIENCE_MS);
 		if (now_ms() + MARGIN_MS >= deadline) {
-			err_set(err, ERR_TIMEOUT, "the drill's API server is not ready in time");
+			err_set(err, ERR_TIMEOUT,
+				"the drill's API server did not become ready in time");
 			return systemd_unit_text(node, ctx, DRILL_SERVER, err);
 		}
 		if (probe_pause(node, AGAIN_MS, err))
@@ -268,7 +269,7 @@ static int count_objects(struct node *node, const struct play_ctx *ctx,
 		}
 		if (count != want->count)
 			return err_set(err, ERR_UNSAFE,
-				       "%s: %llu in the API, and %llu in the snapshot",
+				       "%s: %llu in the API, but %llu in the snapshot",
 				       want->resource, (unsigned long long)count,
 				       (unsigned long long)want->count);
 		drill->api_objects += count;

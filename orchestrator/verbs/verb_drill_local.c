@@ -163,7 +163,7 @@ bool verb_drill_local_died(const struct play_ctx *ctx, struct err *err)
 		    waitid(P_PID, (id_t)one->drill.etcd.pid, &end, WEXITED | WNOHANG | WNOWAIT) ||
 		    !end.si_pid)
 			continue;
-		err_set(err, ERR_ETCD, "%s: etcd has ended: %s %d", one->member->name,
+		err_set(err, ERR_ETCD, "%s: etcd has exited: %s %d", one->member->name,
 			end.si_code == CLD_EXITED ? "exit" : "signal", end.si_status);
 		add_last_words(one->member, err);
 		return true;
@@ -174,14 +174,14 @@ bool verb_drill_local_died(const struct play_ctx *ctx, struct err *err)
 #define SECONDS(n) ((uint64_t)(n)*1000)
 
 static const struct verb own_verbs[] = {
-	{ "build-member", "drop-member", "restore the snapshot into the scratch folder",
+	{ "build-member", "drop-member", "restore the snapshot into the scratch directory",
 	  VERB_CHANGES, SECONDS(1800), SECONDS(6 * 3600), .run = build_member },
 	{ "drop-member", "build-member", "remove the restored member", VERB_CHANGES, SECONDS(60),
 	  SECONDS(600), .run = drop_member },
-	{ "start-drill", "stop-drill", "start an etcd over the restored data", VERB_CHANGES,
+	{ "start-drill", "stop-drill", "start a temporary etcd on the restored data", VERB_CHANGES,
 	  SECONDS(60), SECONDS(600), .run = start_etcd },
-	{ "stop-drill", "start-drill", "end that etcd", VERB_CHANGES, SECONDS(60), SECONDS(600),
-	  .run = stop_etcd },
+	{ "stop-drill", "start-drill", "stop the temporary etcd", VERB_CHANGES, SECONDS(60),
+	  SECONDS(600), .run = stop_etcd },
 };
 
 const struct verb *verb_drill_local(const char *name)

@@ -102,7 +102,7 @@ static int explain_timeout(const struct node *node, const struct play_ctx *ctx,
 	const bool refused = etcd_refused_by_auth(err) || etcd_refused_by_auth(before);
 
 	err_add_earlier(err, before);
-	err_in(err, "etcd is not well yet");
+	err_in(err, "etcd is not healthy yet");
 	if (refused && !ctx->drill)
 		return err_hint(err,
 				"etcd's auth is on in this data: the CN of etcd's --cert-file on "
@@ -177,7 +177,7 @@ static int check_same_member(const struct play_node *self, const struct etcd_sta
 	if (status->member_id == self->found_member && status->cluster_id == self->found_cluster)
 		return 0;
 	return err_set(
-		err, ERR_UNSAFE, "it is member %llx of cluster %llx now, and was %llx of %llx",
+		err, ERR_UNSAFE, "etcd is now member %llx of cluster %llx, but was %llx of %llx",
 		(unsigned long long)status->member_id, (unsigned long long)status->cluster_id,
 		(unsigned long long)self->found_member, (unsigned long long)self->found_cluster);
 }
@@ -202,7 +202,8 @@ static int compare_by_status(struct etcd_client *client, struct node *node,
 		if (now.raft_applied >= wanted)
 			break;
 		if (now_ms() >= deadline)
-			return err_set(err, ERR_TIMEOUT, "it has applied %llu of %llu log entries",
+			return err_set(err, ERR_TIMEOUT,
+				       "the member has applied only %llu of %llu log entries",
 				       (unsigned long long)now.raft_applied,
 				       (unsigned long long)wanted);
 		if (probe_pause(node, AGAIN_MS, err))

@@ -24,14 +24,14 @@ int probe_lock(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 	*ours = strcmp(lock.run, ctx->run) == 0;
 	if (*ours)
 		return 0;
-	const char *phase = "how far it came is not known";
+	const char *phase = "progress unknown";
 	if (!run_state_read(node, lock.run, arena, deadline, &other, &unknown) && other.found)
 		phase = phase_text(other.phase);
 	err_set(err, ERR_UNSAFE, "another run holds the lock: %s (%s)", lock.words, phase);
-	return err_hint(err,
-			"if no process plays that run any more: kubectl etcd-backup resume %s, or "
-			"resume %s --undo",
-			lock.run, lock.run);
+	return err_hint(
+		err,
+		"if that run's process is gone: kubectl etcd-backup resume %s, or resume %s --undo",
+		lock.run, lock.run);
 }
 
 int verb_lock_nodes(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
@@ -120,7 +120,8 @@ int unlock_unstarted_run(struct node *node, const struct play_ctx *ctx, uint64_t
 	if (node_exists(node, state_path, deadline, &there, err))
 		return -1;
 	if (there) /* its process is alive after all */
-		return err_set(err, ERR_UNSAFE, "run %s has gone on meanwhile: resume it again",
+		return err_set(err, ERR_UNSAFE,
+			       "run %s has made progress in the meantime: resume it again",
 			       ctx->run);
 	if (run_state_probe(node, ctx, deadline, &at, err))
 		return -1;
@@ -128,5 +129,5 @@ int unlock_unstarted_run(struct node *node, const struct play_ctx *ctx, uint64_t
 		return verb_unlock_nodes(node, ctx, deadline, err);
 	err_set(err, ERR_UNSAFE, "run %s has changed this node (%s), and its state.json is lost",
 		ctx->run, phase_text(at.phase));
-	return err_hint(err, "docs/resume.md, By hand, says what to put back");
+	return err_hint(err, "see \"By hand\" in docs/resume.md for what to put back");
 }

@@ -173,8 +173,8 @@ static int check_old_wal(struct node *node, const struct play_ctx *ctx, uint64_t
 		return 0;
 	buf_trim(&manifest);
 	err_set(err, ERR_UNSAFE,
-		"the old data has a WAL of etcd 3.5, over which etcd 3.7.0 to 3.7.3 "
-		"cannot start");
+		"the old data has a WAL written by etcd 3.5, with which etcd 3.7.0 to 3.7.3 cannot "
+		"start");
 	return err_hint(err, "set the image in %s to etcd 3.7.4 or later, on every node",
 			buf_str(&manifest));
 }
@@ -196,7 +196,7 @@ int verb_check_old_data(struct node *node, const struct play_ctx *ctx, uint64_t 
 	    probe_exist(node, paths, 3, deadline, there, err))
 		return -1;
 	if (state.locked && strcmp(ctx->run, ctx->target_run) != 0) { /* it may ask about itself */
-		err_set(err, ERR_UNSAFE, "run %s has not ended: %s", ctx->target_run,
+		err_set(err, ERR_UNSAFE, "run %s has not finished: %s", ctx->target_run,
 			phase_text(state.phase));
 		return err_hint(err, "kubectl etcd-backup resume %s, or resume %s --undo",
 				ctx->target_run, ctx->target_run);
@@ -210,8 +210,8 @@ int verb_check_old_data(struct node *node, const struct play_ctx *ctx, uint64_t 
 	if (!there[0] && !there[1] && there[2])
 		return no_old_data(ctx, err);
 	if (!there[0] && !there[1]) {
-		err_set(err, ERR_UNSAFE, "there is no old data of run %s", ctx->target_run);
-		return err_hint(err, "it was rolled back or cleaned, or the node is a new one; see "
+		err_set(err, ERR_UNSAFE, "there is no old data from run %s", ctx->target_run);
+		return err_hint(err, "the run was rolled back or cleaned, or the node is new; see "
 				     "kubectl etcd-backup runs");
 	}
 	if (read_expected_ids(node, ctx, deadline, err))
@@ -224,7 +224,8 @@ int judge_check_old_data(const struct play_ctx *ctx, struct err *err)
 	for (size_t i = 1; i < ctx->cluster->count && !ctx->is_clean_up; i++)
 		if (ctx->nodes[i].expected_cluster != ctx->nodes[0].expected_cluster)
 			return err_set(err, ERR_UNSAFE,
-				       "the old data on %s is of cluster %llx, on %s of %llx",
+				       "the old data on %s belongs to cluster %llx, but on %s to "
+				       "cluster %llx",
 				       ctx->cluster->members[0].node,
 				       (unsigned long long)ctx->nodes[0].expected_cluster,
 				       ctx->cluster->members[i].node,

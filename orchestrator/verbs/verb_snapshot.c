@@ -52,7 +52,8 @@ static int send_snapshot(struct node *node, const struct play_ctx *ctx, const ch
 		return 0;
 	if (is_snapshot(node, ctx, path, deadline, &same, err))
 		return -1;
-	return same ? 0 : err_set(err, ERR_CORRUPT, "%s arrived with another SHA-256", path);
+	return same ? 0
+		    : err_set(err, ERR_CORRUPT, "%s has the wrong SHA-256 after the upload", path);
 }
 
 int verb_put_snapshot(struct node *node, const struct play_ctx *ctx, uint64_t deadline,

@@ -91,13 +91,13 @@ static int look_for_life(struct node *node, const struct stop_target *target, ui
 		return -1;
 	*alive = ERR_INIT;
 	if (pids->count) {
-		err_set(alive, ERR_TIMEOUT, "%s still runs (process %s)", target->pods[0],
+		err_set(alive, ERR_TIMEOUT, "%s is still running (process %s)", target->pods[0],
 			pids->list[0]);
 		err_hint(alive, "on the node: ps -o state,wchan:30,args -p %s", pids->list[0]);
 	} else if (port)
 		err_set(alive, ERR_TIMEOUT, "a process still listens on port %u", port);
 	else if (locked)
-		err_set(alive, ERR_TIMEOUT, "a process still holds the lock of etcd's database");
+		err_set(alive, ERR_TIMEOUT, "a process still holds the lock on etcd's database");
 	return 0;
 }
 
@@ -420,9 +420,10 @@ int pods_ensure_stopped(struct node *node, const struct play_ctx *ctx, uint64_t 
 		if (find_manifests(node, ctx, running->pods, deadline, at, err))
 			return -1;
 		if (at[0].live || attempt == RESTARTS_MAX)
-			return err_set(err, ERR_UNSAFE, "%s runs again (%s): not touching the data",
+			return err_set(err, ERR_UNSAFE,
+				       "%s is running again (%s): not touching the data",
 				       running == targets ? "the API server" : "etcd", sign);
-		log_at(1, "%s: %s runs again (%s): stopping it once more", node->name,
+		log_at(1, "%s: %s is running again (%s): stopping it once more", node->name,
 		       running->pods[0], sign);
 		if (kill_until_gone(node, running, deadline, err))
 			return -1;

@@ -141,7 +141,7 @@ int browse_timed_out(const struct browse *browse, struct err *err)
 {
 	if (browse->opts->timeout_ms)
 		return err_set(err, ERR_TIMEOUT,
-			       "the run's --timeout is over: everything is removed");
+			       "the run's --timeout expired: removing everything");
 	err_set(err, ERR_TIMEOUT, "a browse ends after %d hours", LIMIT_S / HOUR_S);
-	return err_hint(err, "start another one; --timeout allows more");
+	return err_hint(err, "run browse again; --timeout sets a longer limit");
 }

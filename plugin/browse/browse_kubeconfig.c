@@ -82,8 +82,7 @@ static int write_temp_dir(const char *name, const struct buf *text, struct temp_
 	if (!temp_dir_make(folder && *folder ? folder : "/tmp", "browse", out, err) &&
 	    !temp_dir_write(out, name, text->data, text->len, err))
 		return 0;
-	return err_hint(err, "set %s to a folder that you may write into and that has room",
-			variable);
+	return err_hint(err, "set %s to a writable directory with free space", variable);
 }
 
 int browse_kubeconfig_write(const struct browse *browse, unsigned port,

@@ -177,8 +177,8 @@ static int setup_shell(struct shell *shell, struct err *err)
 		return 0;
 	scoped(mem) char *bash = child_program("bash");
 	shell->argv[0] = bash ? arena_strdup(shell->arena, bash) : sh;
-	print_notice("This is %s, because the start files of %s could lead back to the live "
-		     "cluster.",
+	print_notice("Using %s, because the startup files of %s could point kubectl back to the "
+		     "live cluster.",
 		     shell->argv[0], given);
 	return bash ? setup_bash(shell, err) : 0;
 }

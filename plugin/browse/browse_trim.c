@@ -62,7 +62,7 @@ void browse_trim(struct plan *plan)
 		temp_dir_scoped(&trimmed.folder);
 		return;
 	}
-	log_at(4, "%s: of %llu MiB only %llu are needed, and sent", source->shown,
+	log_at(4, "%s: trimmed from %llu MiB to %llu MiB for the upload", source->shown,
 	       (unsigned long long)(source->file.db_size >> 20),
 	       (unsigned long long)(trimmed.file.db_size >> 20));
 	snapshot_file_close(&source->file);

@@ -80,7 +80,7 @@ static int check_is_drill(const struct earlier_run *earlier, struct err *err)
 	if (earlier->record->drill_port && !earlier->committed &&
 	    (strcmp(playbook, "drill") == 0 || strcmp(playbook, "browse") == 0))
 		return 0;
-	return err_set(err, ERR_UNSAFE, "a node takes run %s for a drill, and it is a %s",
+	return err_set(err, ERR_UNSAFE, "a node reports run %s as a drill, but it is a %s",
 		       earlier->run, playbook);
 }
 
@@ -90,7 +90,7 @@ static int check_own_steps(const struct plan *plan, const struct earlier_run *ea
 {
 	if (plan->ctx.playbook_text != earlier->record->playbook_text)
 		return 0;
-	return err_set(err, ERR_UNSAFE, "another version of this program has begun it");
+	return err_set(err, ERR_UNSAFE, "it was started by another version of this program");
 }
 
 /* node: the only one that the run is on, so that the others may be down; NULL: it may be on all. */
@@ -120,11 +120,10 @@ static int remove_run(const struct options *opts, const char *run, const struct 
 	/* an undo goes to its end, and nothing begins after it */
 	bool interrupted = !failed && fleet_cancelled(discovery.fleet);
 	if (interrupted)
-		return err_set(err, ERR_CANCELLED, "interrupted: what drill %s left is removed",
-			       run);
+		return err_set(err, ERR_CANCELLED, "interrupted after cleaning up drill %s", run);
 	if (!failed)
 		return 0;
-	err_in(err, "drill %s is dead, and cannot be removed", run);
+	err_in(err, "drill %s is dead, but cannot be cleaned up", run);
 	return err_hint(err,
 			"kubectl etcd-backup resume %s --undo; if a node will never return, add "
 			"--without MEMBER",
@@ -164,7 +163,7 @@ int drill_cleanup(const struct options *opts, const struct discovery *discovery,
 			continue;
 		if (err->code == ERR_CANCELLED && i + 1 < all.count)
 			err_hint(err,
-				 "%zu more dead ones are left: the next drill removes them, or "
+				 "dead drills left: %zu; the next drill removes them, or run "
 				 "kubectl etcd-backup resume %s --undo",
 				 all.count - i - 1, all.names[i + 1]);
 		return -1;
@@ -174,7 +173,7 @@ int drill_cleanup(const struct options *opts, const struct discovery *discovery,
 
 void drill_cleanup_hint(const struct plan *plan)
 {
-	print_notice("Something is left on the nodes.  To remove it: kubectl etcd-backup resume %s "
-		     "--undo",
+	print_notice("The cleanup on the nodes is incomplete.  To finish it: kubectl etcd-backup "
+		     "resume %s --undo",
 		     plan->ctx.run);
 }

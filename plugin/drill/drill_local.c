@@ -38,9 +38,9 @@ static int check_folder(const struct drill *d, const char *folder, uint64_t room
 		return 0;
 	size_text(room, has);
 	size_text(need, needs);
-	err_set(err, ERR_FILE, "%s has %s free, and %zu %s %s", folder, has, members,
+	err_set(err, ERR_FILE, "%s has %s free, but %zu %s %s", folder, has, members,
 		need_words(members), needs);
-	return err_hint(err, "give a folder with more room with --scratch DIR");
+	return err_hint(err, "choose a directory with more space with --scratch DIR");
 }
 
 /*
@@ -58,13 +58,13 @@ static int check_memory(const struct drill *d, const char *folder, bool in_memor
 		return 0;
 	size_text(room, has);
 	size_text(need, needs);
-	err_set(err, ERR_FILE, "%s of memory can be had here, and %zu %s %s%s%s", has, members,
+	err_set(err, ERR_FILE, "%s of memory is available, but %zu %s %s%s%s", has, members,
 		need_words(members), needs, in_memory ? " with the data in " : "",
 		in_memory ? folder : "");
 	return err_hint(err,
 			"%s%sdrill on a machine with more memory, or without --local on the nodes",
-			members > 1 ? "give fewer members with --members N, " : "",
-			in_memory ? "a folder on a disk with --scratch DIR, " : "");
+			members > 1 ? "use fewer members with --members N, " : "",
+			in_memory ? "use a directory on disk with --scratch DIR, " : "");
 }
 
 static int check_space(const struct drill *d, const struct temp_dir *scratch, struct err *err)
@@ -77,9 +77,8 @@ static int check_space(const struct drill *d, const struct temp_dir *scratch, st
 	    check_memory(d, scratch->path, in_memory, err))
 		return -1;
 	if (!in_memory && !d->opts->quiet)
-		print_warning("until the drill ends, the cluster's data lies in plain "
-			      "text on the disk of %s; --scratch /dev/shm keeps it in "
-			      "memory",
+		print_warning("until the drill ends, the cluster's data is stored in plain text on "
+			      "the disk of %s; --scratch /dev/shm keeps it in memory",
 			      scratch->path);
 	return 0;
 }
@@ -116,17 +115,17 @@ static const char *find_program(struct drill *d, const char *file, const char *n
 	if (!path && file)
 		path = copy_program(file, name, scratch);
 	if (!path) {
-		err_set(err, ERR_REMOTE, "there is no program %s%s", file ? file : name,
+		err_set(err, ERR_REMOTE, "cannot find the program %s%s", file ? file : name,
 			file ? "" : " on the PATH");
-		err_hint(err, "give etcd and etcdutl of the cluster's own version with --etcd FILE "
-			      "and --etcdutl FILE");
+		err_hint(err, "pass etcd and etcdutl of the cluster's version with --etcd FILE and "
+			      "--etcdutl FILE");
 		return NULL;
 	}
 	if (node_run(&d->discovery.nodes[0], argv(path, how), deadline_in(VERSION_MS), &out, err))
 		return NULL;
 	const char *at = strcasestr(buf_str(&out), "version: ");
 	if (!at) {
-		err_set(err, ERR_REMOTE, "%s %s does not tell its version", path, how);
+		err_set(err, ERR_REMOTE, "%s %s did not print a version", path, how);
 		return NULL;
 	}
 	at += strlen("version: ");
@@ -269,7 +268,7 @@ int drill_local(struct drill *d, struct err *err)
 	if (make_nodes(d, err))
 		return -1;
 	if (temp_dir_make(folder, "drill", &scratch, err))
-		return err_hint(err, "give one that you may write into with --scratch DIR");
+		return err_hint(err, "choose a writable directory with --scratch DIR");
 	int status = prepare(d, &scratch, &book, err) ? -1 : drill_play(d, &book, err);
 	if (!temp_dir_remove(&scratch, &removing))
 		return status;

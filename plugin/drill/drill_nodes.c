@@ -12,17 +12,18 @@ int drill_nodes_check_flags(const struct options *opts, struct err *err)
 
 	if (!opts->local && (opts->members || opts->scratch))
 		return err_set(err, ERR_USAGE,
-			       "--%s goes with --local: on the nodes the members are those "
-			       "of the cluster, beside their data",
+			       "--%s requires --local: a drill on the nodes uses the cluster's "
+			       "members and their disks",
 			       opts->members ? "members" : "scratch");
 	if (opts->members > CLUSTER_MEMBERS_MAX)
 		return err_set(err, ERR_USAGE, "--members=%llu: at most %d",
 			       (unsigned long long)opts->members, CLUSTER_MEMBERS_MAX);
 	if (opts->port_base < LOWEST_PORT || opts->port_base > HIGHEST_PORT ||
 	    opts->port_base + 2 * members - 1 > HIGHEST_PORT)
-		return err_set(err, ERR_USAGE,
-			       "--port-base=%llu: from %d on, two ports a member, to %d",
-			       (unsigned long long)opts->port_base, LOWEST_PORT, HIGHEST_PORT);
+		return err_set(
+			err, ERR_USAGE,
+			"--port-base=%llu: all ports (two per member) must be between %d and %d",
+			(unsigned long long)opts->port_base, LOWEST_PORT, HIGHEST_PORT);
 	return 0;
 }
 

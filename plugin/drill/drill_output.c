@@ -20,11 +20,11 @@ static void print_report(const struct drill_report *r)
 		all += r->steps[i].ms;
 	}
 	if (r->forecast_ms)
-		print_field("forecast", "%llu s of API down in a restore",
+		print_field("forecast", "%llu s of API downtime in a restore",
 			    (unsigned long long)(r->forecast_ms + 500) / 1000);
 	if (r->taken_at) {
 		time_ago(r->at, r->taken_at, age);
-		print_field("age", "%s: what was written since is in no snapshot", age);
+		print_field("age", "%s: later changes are not in this snapshot", age);
 	}
 	if (!r->trouble)
 		print_line("drilled %s: revision %llu, %llu member%s of etcd %s, %llu.%llu s",
@@ -59,9 +59,9 @@ int drill_output_keep(const struct drill *d, struct err *err)
 	     !store_replace(store, name, text.data, text.len, err)))
 		return 0;
 	err->code = ERR_ALARM;
-	err_in(err, "the drill %s, and its report %s could not be kept in %s",
-	       d->report.trouble ? "failed" : "went well", name, source->location);
-	return err_hint(err, "--no-report keeps none; -o json prints it");
+	err_in(err, "the drill %s; its report %s could not be saved in %s",
+	       d->report.trouble ? "failed" : "passed", name, source->location);
+	return err_hint(err, "--no-report skips saving the report; -o json prints it");
 }
 
 void drill_output_find_last(struct drill *d)
@@ -75,8 +75,7 @@ void drill_output_find_last(struct drill *d)
 	if (store_options_open(d->opts, source->location, -1, &store, &err) ||
 	    last_drill_find(store, d->plan.arena, source->name,
 			    source->has_recipe ? &source->recipe : NULL, &d->last, &err))
-		print_warning("the report will not tell what differs from the last drill: "
-			      "%s",
+		print_warning("the report will not show the changes since the last drill: %s",
 			      err.text);
 	else
 		d->page.last = &d->last;

@@ -34,9 +34,9 @@ static void add_etcd_proofs(const struct plan *plan, const struct progress *prog
 			  arena_printf(a, "%llx, the same for all",
 				       (unsigned long long)first->drill.leader));
 		add_proof(report, "HashKV",
-			  arena_printf(a, "%08x at revision %llu, the snapshot's on all members",
-				       first->hash,
-				       (unsigned long long)plan->ctx.snapshot_revision));
+			  arena_printf(
+				  a, "%08x at revision %llu, matches the snapshot on all members",
+				  first->hash, (unsigned long long)plan->ctx.snapshot_revision));
 		add_proof(report, "read",
 			  arena_printf(a, "linearizable, at revision %llu, from every member",
 				       (unsigned long long)first->drill.revision));
@@ -60,18 +60,19 @@ static void add_object_proofs(const struct plan *plan, struct drill_report *repo
 	const char *keys = NULL;
 
 	add_proof(report, "objects",
-		  arena_printf(a, "%llu of %llu resources, as many as in the snapshot",
+		  arena_printf(a, "%llu in %llu resources, as many as in the snapshot",
 			       (unsigned long long)first->api_objects,
 			       (unsigned long long)first->api_resources));
 	report->unserved = first->unserved;
 	if (first->not_served[0])
 		add_proof(report, "not served",
-			  arena_printf(a, "%s: in the snapshot, and no resource of this API server",
+			  arena_printf(a, "%s: in the snapshot, but unknown to this API server",
 				       first->not_served));
 	if (first->not_counted[0])
 		add_proof(report, "not counted",
-			  arena_printf(a, "%s: only a webhook of the cluster converts them",
-				       first->not_counted));
+			  arena_printf(
+				  a, "%s: they need a conversion webhook that runs in the cluster",
+				  first->not_counted));
 	if (first->unanswered[0])
 		add_proof(report, "not counted",
 			  arena_printf(a, "%s: these groups did not answer: %s", first->unanswered,
@@ -80,9 +81,9 @@ static void add_object_proofs(const struct plan *plan, struct drill_report *repo
 		if (drill->secrets[i].key[0])
 			keys = arena_join_list(a, keys, ", ", drill->secrets[i].key);
 	add_proof(report, "secrets",
-		  !drill->secret_count ? "there is none"
-		  : keys ? arena_printf(a, "one of each key read and decrypted: %s", keys)
-			 : "one read; they are not encrypted");
+		  !drill->secret_count ? "none in the snapshot"
+		  : keys               ? arena_printf(a, "one per key read and decrypted: %s", keys)
+				       : "one read; they are not encrypted");
 }
 
 void drill_results_checks(const struct plan *plan, const struct discovery *discovery,
@@ -161,8 +162,8 @@ void drill_results_nodes(const struct plan *plan, struct drill_report *report)
 		const struct drill_node *drill = &plan->nodes[i].drill;
 		report->nodes[report->node_count++] = plan->ctx.cluster->members[i].node;
 		if (drill->unlimited[0])
-			print_warning("%s: without a cgroup of its own, so without a "
-				      "limit of memory (%s)",
+			print_warning("%s: the drill ran without a cgroup, so without a memory "
+				      "limit (%s)",
 				      plan->ctx.cluster->members[i].node, drill->unlimited);
 	}
 	report->etcd = arena_strdup(plan->arena, first->drill.version);

@@ -95,7 +95,7 @@ static void test_refused_and_different(void)
 		"and 20 log entries)");
 	s.world.nodes[1].revisions_less = 0;
 	s.world.nodes[2].behind = 3;
-	check_undone(&s, "cp-3: compare-etcd: it has applied 17 of 20 log entries");
+	check_undone(&s, "cp-3: compare-etcd: the member has applied only 17 of 20 log entries");
 	scene_close(&s);
 }
 
@@ -132,7 +132,7 @@ static void test_status_refused(void)
 	scene_open(&s, true, true, true);
 	s.world.nodes[2].no_status = true;
 	struct run_result result =
-		check_undone(&s, "cp-3: wait-etcd: etcd is not well yet: etcd said: ");
+		check_undone(&s, "cp-3: wait-etcd: etcd is not healthy yet: etcd said: ");
 	CHECK_HAS(result.err.hint, "the CN of etcd's --cert-file on cp-3");
 	scene_close(&s);
 }

@@ -161,7 +161,7 @@ static bool lose_old_data(const struct stuck *stuck, const char *on, const char 
 
 	CHECK(fake_remove(old, LONG_MAX) > 0);
 	const bool refused = run_command(back, &err) && locked();
-	CHECK_HAS(err.text, "there is no old data of run");
+	CHECK_HAS(err.text, "there is no old data from run");
 	CHECK_INT(run_command(on, &err), 5);
 	CHECK_HAS(err.text, "the API server is not ready");
 	/* where another API server serves, a restore would lose what was written since */

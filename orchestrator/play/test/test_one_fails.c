@@ -151,7 +151,7 @@ static void check_dies_after(const char *verb)
 	scene_open(&s, verb, last_dies);
 	CHECK_INT(play_run(&s.play, &s.err), PLAY_NEEDS_YOU);
 	CHECK_HAS(s.err.text, "cp-3: ");
-	CHECK_HAS(s.err.text, " (the other nodes went on, but are still locked)");
+	CHECK_HAS(s.err.text, " (the other nodes continued, but are still locked)");
 	s.world.count = 2;
 	CHECK(fake_world_serves(&s.world, FAKE_TOKEN));
 	s.world.count = NODES;

@@ -161,9 +161,9 @@ static void test_refusals(void)
 {
 	check_undone(spoil_full, "No space left");
 	check_undone(spoil_tool, "no tool to restore with");
-	check_undone(spoil_stubborn, "still runs");
+	check_undone(spoil_stubborn, "is still running");
 	check_undone(spoil_hash, "different data");
-	check_undone(spoil_snapshot, "another SHA-256");
+	check_undone(spoil_snapshot, "wrong SHA-256");
 }
 
 /*
@@ -416,7 +416,7 @@ static void test_status(void)
 	CHECK_INT(play_status(PLAY_NEEDS_YOU, &err), 5);
 }
 
-/* --timeout is over between two steps: undone. */
+/* --timeout expired between two steps: undone. */
 static void let_pass(void *arg, const struct step *step, uint64_t ms, bool failed, bool undo)
 {
 	struct play *play = arg;
@@ -453,7 +453,7 @@ static void test_timeout(void)
 					    .step_ended = let_pass,
 					    .node_ended = count_nodes };
 	CHECK_INT(play_run(&play, &err), PLAY_UNDONE);
-	CHECK_HAS(err.text, "the run's --timeout ended before stop-etcd");
+	CHECK_HAS(err.text, "the run's --timeout expired before stop-etcd");
 	CHECK(fake_world_serves(&world, FAKE_OLD_TOKEN));
 	fake_world_close(&world);
 }

@@ -116,10 +116,10 @@ static void test_refuses(void)
 	trial_open(&t);
 	t.world.nodes[2].little_memory = true;
 	check_fails(&t, PLAY_UNTOUCHED,
-		    "cp-3: check-drill: 1 MiB of memory are available, and a drill needs 256 MiB");
+		    "cp-3: check-drill: 1 MiB of memory are available, but a drill needs 256 MiB");
 	trial_open(&t);
 	t.world.nodes[1].port_taken = true;
-	check_fails(&t, PLAY_UNTOUCHED, "cp-2: check-drill: something listens on port 12379");
+	check_fails(&t, PLAY_UNTOUCHED, "cp-2: check-drill: port 12379 is already in use");
 	trial_open(&t);
 	t.world.nodes[1].full = true;
 	check_fails(&t, PLAY_UNDONE, "cp-2: put-snapshot: ");
@@ -135,14 +135,16 @@ static void test_finds(void)
 	drill.hash = 3;
 	t.world.ctx.drill = &drill;
 	check_fails(&t, PLAY_UNDONE,
-		    "other data than the snapshot's (HashKV 00000001 and 00000003)");
+		    "the member's data differs from the snapshot (HashKV 00000001 and 00000003)");
 	CHECK(t.snapshot_at_fault);
 	trial_open(&t);
 	t.world.nodes[2].hash_differs = true;
 	check_fails(&t, PLAY_UNDONE, "cp-1 and cp-3 have different data");
 	trial_open(&t);
 	t.world.nodes[1].writes_lost = true;
-	check_fails(&t, PLAY_UNDONE, "cp-2: read-drill: it does not have what was written to cp-1");
+	check_fails(
+		&t, PLAY_UNDONE,
+		"cp-2: read-drill: the member lacks the test key that was written through cp-1");
 	CHECK(!t.snapshot_at_fault);
 	trial_open(&t);
 	t.world.nodes[0].no_key = true;
@@ -151,7 +153,7 @@ static void test_finds(void)
 		"cp-1: read-drill-api: /api/v1/namespaces/ns/secrets/s: HTTP 500: Internal error "
 		"occurred: no matching key");
 	CHECK(t.snapshot_at_fault);
-	CHECK_HAS(t.err.hint, "it is encrypted by k8s:enc:aescbc:v1:key1");
+	CHECK_HAS(t.err.hint, "the Secret is encrypted with k8s:enc:aescbc:v1:key1");
 }
 
 /* An API server that has no time, or whose etcd has none: the Secret was not looked at. */
@@ -208,7 +210,7 @@ static void test_counts(void)
 	trial_open(&t);
 	drill.objects = &objects;
 	t.world.ctx.drill = &drill;
-	check_fails(&t, PLAY_UNDONE, "pods: 2 in the API, and 3 in the snapshot");
+	check_fails(&t, PLAY_UNDONE, "pods: 2 in the API, but 3 in the snapshot");
 }
 
 /* One lock for both. */
@@ -290,11 +292,11 @@ static void test_cluster(void)
 	CHECK_STR(m->client_url, "https://[::1]:20000");
 	m->peer_url = "https://etcd.example:2380";
 	CHECK_INT(drill_cluster(&cluster, &drill, &err), -1);
-	CHECK(strstr(err.text, "has no address to listen on"));
+	CHECK(strstr(err.text, "has no IP address to listen on"));
 	m->peer_url = "https://10.0.0.1:2380";
 	m->peer_key_file = NULL;
 	CHECK_INT(drill_cluster(&cluster, &drill, &err), -1);
-	CHECK(strstr(err.text, "files for TLS between peers"));
+	CHECK(strstr(err.text, "peer TLS files"));
 }
 
 /* Ctrl-C at one of a step's commands, and at none of another's. */

@@ -56,22 +56,22 @@ static void test_no_room(void)
 		/* two WAL segments and room to breathe, and the programs; one more where the API server is */
 		{ 2,
 		  { "--output=avail /var/lib/etcd", 0, "Avail\n335544319\n", { 0 } },
-		  "cp-3: check-nodes: /var/lib/etcd has 319 MiB free, and 320 MiB are needed" },
+		  "cp-3: check-nodes: /var/lib/etcd has 319 MiB free, but 320 MiB are needed" },
 		{ 2, { "--output=avail /var/lib/etcd", 0, "Avail\n335544340\n", { 0 } }, NULL },
 		{ 0,
 		  { "--output=avail /var/lib/etcd", 0, "Avail\n335544340\n", { 0 } },
-		  "cp-1: check-nodes: /var/lib/etcd has 320 MiB free, and 512 MiB are needed" },
+		  "cp-1: check-nodes: /var/lib/etcd has 320 MiB free, but 512 MiB are needed" },
 		{ NO_API,
 		  { "--output=avail /var/lib/etcd", 0, "Avail\n335544340\n", { 0 } },
 		  NULL },
 		/* where the programs go */
 		{ 1,
 		  { "--output=avail /etc/kubernetes", 0, "Avail\n67108863\n", { 0 } },
-		  "cp-2: check-drill: /etc/kubernetes has 63 MiB free, and 64 MiB are needed" },
+		  "cp-2: check-drill: /etc/kubernetes has 63 MiB free, but 64 MiB are needed" },
 		{ 1, { "--output=avail /etc/kubernetes", 0, "Avail\n67108864\n", { 0 } }, NULL },
 		{ 0,
 		  { "--output=avail /etc/kubernetes", 0, "Avail\n67108864\n", { 0 } },
-		  "cp-1: check-drill: /etc/kubernetes has 64 MiB free, and 256 MiB are needed" },
+		  "cp-1: check-drill: /etc/kubernetes has 64 MiB free, but 256 MiB are needed" },
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
@@ -110,10 +110,10 @@ static void test_no_memory(void)
 				 silent = { "/proc/meminfo", 0, "MemTotal:  307200 kB\n", { 0 } };
 
 	check_looks(NULL, 0, &little,
-		    "cp-1: check-drill: 300 MiB of memory are available, and a drill needs 640");
+		    "cp-1: check-drill: 300 MiB of memory are available, but a drill needs 640");
 	check_looks(NULL, NO_API, &little, NULL);
 	check_looks(NULL, 1, &little, NULL);
-	check_looks(NULL, 1, &silent, "/proc/meminfo does not tell MemAvailable");
+	check_looks(NULL, 1, &silent, "/proc/meminfo has no MemAvailable");
 }
 
 static void test_ports(void)
@@ -123,9 +123,9 @@ static void test_ports(void)
 				 api_6 = { "/proc/net/tcp", 0, API_6, { 0 } },
 				 none = { "/proc/net/tcp", 0, SOCKETS, { 0 } };
 
-	check_looks(NULL, 2, &peers, "cp-3: check-drill: something listens on port 12380 already");
-	check_looks(NULL, 0, &api, "cp-1: check-drill: something listens on port 12381 already");
-	check_looks(NULL, 0, &api_6, "cp-1: check-drill: something listens on port 12381 already");
+	check_looks(NULL, 2, &peers, "cp-3: check-drill: port 12380 is already in use");
+	check_looks(NULL, 0, &api, "cp-1: check-drill: port 12381 is already in use");
+	check_looks(NULL, 0, &api_6, "cp-1: check-drill: port 12381 is already in use");
 	check_looks(NULL, 0, &none, NULL);
 	/* there is no API server on the others, nor where none is wanted */
 	check_looks(NULL, 1, &api, NULL);
@@ -140,11 +140,12 @@ static void test_alarms(void)
 	struct play_ctx more = { .snapshot_alarms = ETCD_ALARM_NOSPACE };
 	struct trial t;
 
-	check_looks(&more, 1, &none, "check-drill: alarms came with the snapshot: NOSPACE");
+	check_looks(&more, 1, &none, "check-drill: the snapshot contains active alarms: NOSPACE");
 	more.snapshot_alarms |= ETCD_ALARM_CORRUPT;
-	check_looks(&more, 1, &none, "check-drill: alarms came with the snapshot: NOSPACE CORRUPT");
+	check_looks(&more, 1, &none,
+		    "check-drill: the snapshot contains active alarms: NOSPACE CORRUPT");
 	more.snapshot_alarms = ETCD_ALARM_OTHER;
-	check_looks(&more, 1, &none, "came with the snapshot: one that is not known");
+	check_looks(&more, 1, &none, "active alarms: an unknown alarm");
 	alone.alone = true;
 	more.drill = &alone;
 	check_looks(&more, 1, &none, NULL);
@@ -168,11 +169,12 @@ static void test_auth(void)
 	trial_open(&t);
 	t.world.ctx.snapshot_has_auth = true;
 	t.world.nodes[1].no_hash = true;
-	check_fails(&t, PLAY_UNDONE, "cp-2: prove-drill: etcd's auth came with the snapshot");
+	check_fails(&t, PLAY_UNDONE,
+		    "cp-2: prove-drill: cannot verify the data: etcd's auth is on");
 	/* without auth that is no reason */
 	trial_open(&t);
 	t.world.nodes[1].no_hash = true;
-	check_fails(&t, PLAY_UNDONE, "cp-2: wait-etcd: etcd is not well yet: etcd said: auth");
+	check_fails(&t, PLAY_UNDONE, "cp-2: wait-etcd: etcd is not healthy yet: etcd said: auth");
 }
 
 /* A learner that a restore has not removed from the list of members. */
@@ -196,7 +198,7 @@ static void test_learner(void)
 	struct trial t;
 
 	arrange(&t, &moment, "wait-etcd", has_learner);
-	check_fails(&t, PLAY_UNDONE, "wait-etcd: etcd is not well yet: member ");
+	check_fails(&t, PLAY_UNDONE, "wait-etcd: etcd is not healthy yet: member ");
 	CHECK_HAS(t.err.text, " is a learner");
 }
 
@@ -224,7 +226,8 @@ static void test_odd_members(void)
 	arrange(&t, &moment, "prove-drill", has_other_leader);
 	check_fails(&t, PLAY_UNDONE, "prove-drill: cp-1 and cp-2 follow different leaders");
 	arrange(&t, &moment, "prove-drill", lacks_one);
-	check_fails(&t, PLAY_UNDONE, "prove-drill: it is at revision 6, and the snapshot at 7");
+	check_fails(&t, PLAY_UNDONE,
+		    "prove-drill: the member is at revision 6, but the snapshot is at 7");
 	CHECK(t.snapshot_at_fault);
 	arrange(&t, &moment, "prove-drill", has_more);
 	trial_play(&t);
@@ -234,7 +237,9 @@ static void test_odd_members(void)
 	trial_close(&t);
 	trial_open(&t);
 	t.world.nodes[0].no_secret = true;
-	check_fails(&t, PLAY_UNDONE, "read-drill-api: /api/v1/namespaces/ns/secrets/s: no Secret");
+	check_fails(
+		&t, PLAY_UNDONE,
+		"read-drill-api: /api/v1/namespaces/ns/secrets/s: the response is not a Secret");
 }
 
 /* As etcd 3.5 does with a snapshot of 3.6; and a program that wants its image's libraries. */
@@ -253,11 +258,10 @@ static void test_other_etcd(void)
 	t.world.nodes[1].answers = ends;
 	check_fails(
 		&t, PLAY_UNDONE,
-		"cp-2: start-drill: the drill's etcd has ended: fatal: version \"3.6.0\" is not");
+		"cp-2: start-drill: the drill's etcd has exited: fatal: version \"3.6.0\" is not");
 	trial_open(&t);
 	t.world.nodes[1].answers = broken;
-	check_fails(&t, PLAY_UNDONE,
-		    "cp-2: start-drill: the running etcd's program does not run outside");
+	check_fails(&t, PLAY_UNDONE, "cp-2: start-drill: the etcd binary does not run outside");
 }
 
 /* The real etcd has ended since the snapshot was restored there. */
@@ -290,14 +294,14 @@ static void test_programs(void)
 	check_fails(&t, PLAY_UNDONE, "start-drill: /nowhere/etcd: No such file");
 	/* there is none to copy */
 	arrange(&t, &moment, "start-drill", etcd_stands);
-	check_fails(&t, PLAY_UNDONE, "cp-2: start-drill: etcd does not run here");
+	check_fails(&t, PLAY_UNDONE, "cp-2: start-drill: etcd is not running here");
 	CHECK_HAS(t.err.hint, "--etcd FILE");
 	/* it waits for others that it does not reach */
 	trial_open(&t);
 	t.world.nodes[1].answers = deaf;
-	check_fails(
-		&t, PLAY_UNDONE,
-		"cp-2: start-drill: tool/drill-etcd does not listen on port 12379 in time: last");
+	check_fails(&t, PLAY_UNDONE,
+		    "cp-2: start-drill: timed out waiting for tool/drill-etcd to listen on port "
+		    "12379: last");
 	CHECK_HAS(t.err.hint, "the nodes must reach each other on port 12380");
 }
 
@@ -330,8 +334,9 @@ static void test_decoys(void)
 	trial_open(&t);
 	t.world.nodes[0].answers = only;
 	check_fails(&t, PLAY_UNDONE,
-		    "cp-1: start-drill-api: kube-apiserver does not run here: no process of that "
-		    "name in the node's own network listens on port 6443");
+		    "cp-1: start-drill-api: kube-apiserver is not running here, so its binary "
+		    "cannot be copied: no process of that "
+		    "name in the host network listens on port 6443");
 	CHECK_HAS(t.err.hint, "--api=false");
 }
 
@@ -366,14 +371,14 @@ static void test_api_server(void)
 	CHECK(!t.snapshot_at_fault);
 	trial_open(&t);
 	t.world.nodes[0].api_never_ready = true;
-	check_fails(
-		&t, PLAY_UNDONE,
-		"cp-1: start-drill-api: the drill's API server is not ready in time: last words");
+	check_fails(&t, PLAY_UNDONE,
+		    "cp-1: start-drill-api: the drill's API server did not become ready in time: "
+		    "last words");
 	CHECK(!t.snapshot_at_fault); /* it has answered nothing */
 	trial_open(&t);
 	t.world.nodes[0].api_ends = true;
 	check_fails(&t, PLAY_UNDONE,
-		    "cp-1: start-drill-api: the drill's API server has ended: last words");
+		    "cp-1: start-drill-api: the drill's API server has exited: last words");
 	CHECK(!t.snapshot_at_fault);
 	/* it waits for what it cannot decrypt: that is said, and long before the time is over */
 	trial_open(&t);
@@ -381,11 +386,12 @@ static void test_api_server(void)
 	t.world.nodes[0].api_unready = t.world.nodes[0].no_key = true;
 	check_fails(
 		&t, PLAY_UNDONE,
-		"cp-1: start-drill-api: the drill's API server does not get ready: "
+		"cp-1: start-drill-api: the drill's API server cannot become ready: "
 		"/api/v1/namespaces/ns/secrets/s: HTTP 500: Internal error occurred: no matching "
 		"key");
 	CHECK(t.snapshot_at_fault);
-	CHECK_HAS(t.err.hint, "it is encrypted by k8s:enc:aescbc:v1:key1: has this node's");
+	CHECK_HAS(t.err.hint,
+		  "the Secret is encrypted with k8s:enc:aescbc:v1:key1: check that this node's");
 	/* a browse only reads, and does not wait for what the API server makes at first */
 	trial_open_as(&t, "browse", 1);
 	t.world.nodes[0].api_unready = true;
@@ -399,7 +405,7 @@ static void test_api_server(void)
 		set_patience(&t);
 		t.world.nodes[0].api_unready = true;
 		t.world.nodes[0].api_status = status;
-		check_fails(&t, PLAY_UNDONE, "is not ready in time: last words");
+		check_fails(&t, PLAY_UNDONE, "did not become ready in time: last words");
 		CHECK(!t.snapshot_at_fault);
 	}
 }

@@ -105,7 +105,7 @@ static void test_ends(void)
 
 	for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
 		scoped(mem) char *words =
-			mem_printf("cp-2: %s: the drill's etcd has ended: last words", steps[i]);
+			mem_printf("cp-2: %s: the drill's etcd has exited: last words", steps[i]);
 		arrange(&t, &moment, steps[i], etcd_dies);
 		uint64_t began = now_ms();
 		check_fails(&t, PLAY_UNDONE, words);
@@ -113,7 +113,7 @@ static void test_ends(void)
 	}
 	arrange(&t, &moment, "read-drill-api", api_dies);
 	check_fails(&t, PLAY_UNDONE,
-		    "cp-1: read-drill-api: the drill's API server has ended: last words");
+		    "cp-1: read-drill-api: the drill's API server has exited: last words");
 }
 
 /* It does not get ready without its etcd, and that is said, long before the time is over. */
@@ -128,7 +128,7 @@ static void test_etcd_of_server(void)
 			t.book.steps[i].timeout_ms = 600 * 1000;
 	uint64_t began = now_ms();
 	check_fails(&t, PLAY_UNDONE,
-		    "cp-1: start-drill-api: the drill's etcd has ended: last words");
+		    "cp-1: start-drill-api: the drill's etcd has exited: last words");
 	CHECK(now_ms() - began < 60 * 1000);
 }
 
@@ -181,20 +181,20 @@ static void test_memory(void)
 	arrange(&t, &moment, "wait-etcd", etcd_is_killed);
 	check_hint(
 		&t,
-		"cp-2: wait-etcd: memory ran out: the kernel killed the drill's etcd at its limit "
+		"cp-2: wait-etcd: out of memory: the kernel killed the drill's etcd at its limit "
 		"of 512 MiB, twice what",
 		"drill --local on another machine has no such limit");
 	arrange(&t, &moment, "read-drill-api", api_is_killed);
 	check_hint(
 		&t,
-		"cp-1: read-drill-api: memory ran out: the kernel killed the drill's API server at "
+		"cp-1: read-drill-api: out of memory: the kernel killed the drill's API server at "
 		"its limit of 768 MiB",
-		"--api=false proves all but the API server");
+		"--api=false runs the drill without the API server");
 	arrange(&t, &moment, "read-drill-api", api_goes_first);
 	check_hint(&t,
-		   "cp-1: read-drill-api: the node's memory ran out: the kernel killed the drill's "
-		   "API server, which goes first",
-		   "at a quieter time; or drill --local on another machine");
+		   "cp-1: read-drill-api: the node is out of memory: the kernel killed the drill's "
+		   "API server, which has the lowest priority",
+		   "retry when the node is less busy, or run drill --local on another machine");
 }
 
 /* Who looks into a snapshot has other ways out. */
@@ -204,11 +204,11 @@ static void test_browse(void)
 		const struct fake_answer *answers;
 		const char *words, *hint;
 	} cases[] = {
-		{ api_over, "memory ran out: the kernel killed the snapshot's API server at its ",
-		  "ask for less at once, or " },
-		{ api_first_to_go, "the node's memory ran out: the kernel killed the snapshot's ",
-		  "at a quieter time; or on another node, by --node NAME" },
-		{ NULL, "the snapshot's API server has ended: last words", "" },
+		{ api_over, "out of memory: the kernel killed the snapshot's API server at its ",
+		  "request fewer objects at once, or " },
+		{ api_first_to_go, "the node is out of memory: the kernel killed the snapshot's ",
+		  "retry when the node is less busy, or choose another node with --node NAME" },
+		{ NULL, "the snapshot's API server has exited: last words", "" },
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {

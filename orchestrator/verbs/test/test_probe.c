@@ -111,13 +111,11 @@ static void test_safe_paths(void)
 		{ "700 0 0 directory|/var/lib/etcd", true, NULL },
 		{ "700 999 998 directory|/var/lib/etcd", true, NULL },
 		{ "777 0 0 symbolic link|/var/lib/etcd", true, "/var/lib/etcd is a symbolic link" },
-		{ "1777 0 0 directory|/tmp", false,
-		  "/tmp can be written to by everybody (mode 1777)" },
+		{ "1777 0 0 directory|/tmp", false, "/tmp is world-writable (mode 1777)" },
 		{ "2775 0 50 directory|/data", false,
-		  "/data can be written to by its group (50, mode 2775)" },
-		{ "770 999 998 directory|/data/etcd", true, "can be written to by its group" },
-		{ "755 1000 1000 directory|/data", false,
-		  "/data belongs to another user than root (1000)" },
+		  "/data is group-writable (gid 50, mode 2775)" },
+		{ "770 999 998 directory|/data/etcd", true, "is group-writable" },
+		{ "755 1000 1000 directory|/data", false, "/data is not owned by root (uid 1000)" },
 	};
 	static const char *const bad[] = {
 		"", "nonsense", "755", "755 0", "755 0 0", "755 0 0 directory", "755 directory|/var"

@@ -168,7 +168,7 @@ static void test_only_etcdctl(void)
 	sh("rm proc/101/root/usr/local/bin/etcdutl");
 	program("proc/101/root/usr/local/bin/etcdctl", "echo snapshot save");
 	CHECK_INT(call(restore_tool_look, &self, &err), -1);
-	CHECK_HAS(err.text, "among the running etcd's own files");
+	CHECK_HAS(err.text, "etcd's container has no working");
 	program("proc/101/root/usr/local/bin/etcdctl-3.4.18", "echo --initial-cluster-token");
 	CHECK_INT(call(restore_tool_look, &self, &err), -1);
 	program("proc/101/root/usr/local/bin/etcdctl-3.5.21",

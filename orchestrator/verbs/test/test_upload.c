@@ -91,7 +91,7 @@ static void test_ways(void)
 	free(data);
 }
 
-/* A file that has become shorter: that is said, and not that the node could not unpack it. */
+/* A file that shrank: that is said, and not that the node could not unpack it. */
 static void test_short(void)
 {
 	char *data = mem_alloc(SIZE);
@@ -100,7 +100,7 @@ static void test_short(void)
 
 	has_zstd = true;
 	CHECK_INT(send_one(fd, data, SIZE + 1, &err), -1);
-	CHECK_HAS(err.text, "has become shorter");
+	CHECK_HAS(err.text, "shrank");
 	free(data);
 }
 

@@ -105,13 +105,13 @@ static void test_checks(void)
 	world.ctx.etcdutl = NULL;
 	check_fails("is-active --quiet kubelet", 3, NULL, "kubelet is not running",
 		    "systemctl start kubelet");
-	check_fails("df -B1", 0, "Avail\nmany\n", "not understood", "");
-	check_fails("df -B1", 0, "Avail\n2000000\n", "has 1 MiB free, and 256 MiB are needed",
-		    "make room");
+	check_fails("df -B1", 0, "Avail\nmany\n", "unexpected output", "");
+	check_fails("df -B1", 0, "Avail\n2000000\n", "has 1 MiB free, but 256 MiB are needed",
+		    "free up space");
 	check_fails("test -L", 0, NULL, "is a symbolic link", "while etcd is stopped");
 	check_fails("mountpoint -q", 0, NULL, "is a mount point", "which may be a mount point");
 	check_fails("stat -c", 0, "755 0 0 directory|/etc\n777 0 0 directory|/etc/kubernetes\n",
-		    "/etc/kubernetes can be written to by everybody", "chmod o-w /etc/kubernetes");
+		    "/etc/kubernetes is world-writable", "chmod o-w /etc/kubernetes");
 
 	/* two checks fail: the error is that of the first */
 	const struct fake_answer two[] = { { "is-active", 3, NULL, ERR_INIT },
@@ -144,7 +144,7 @@ static void test_checks(void)
 	scoped(mem) char *manifest =
 		mem_printf("%s/etc/kubernetes/manifests/kube-apiserver.yaml", world.nodes[0].root);
 	fake_remove(manifest, -1);
-	fails("check-nodes", ERR_REMOTE, "kube-apiserver.yaml is not there");
+	fails("check-nodes", ERR_REMOTE, "kube-apiserver.yaml does not exist");
 	fake_world_close(&world);
 }
 
@@ -164,7 +164,7 @@ static void test_space_beside_lock(void)
 	for (size_t i = 0; i < world.play_nodes[0].check_count; i++)
 		if (strcmp(world.play_nodes[0].checks[i].name, "space") == 0)
 			space = &world.play_nodes[0].checks[i];
-	CHECK_HAS(space ? space->err.text : "", "has 1 MiB free, and ");
+	CHECK_HAS(space ? space->err.text : "", "has 1 MiB free, but ");
 	answers(NULL);
 	fake_world_close(&world);
 }
@@ -216,7 +216,7 @@ static void test_alarms_expected(void)
 		works("wait-etcd");
 		/* the status mentions it */
 		world.ctx.snapshot_alarms = 0;
-		fails("wait-etcd", ERR_ETCD, "etcd is not well yet: etcd reports: alarm:");
+		fails("wait-etcd", ERR_ETCD, "etcd is not healthy yet: etcd reports: alarm:");
 		/* the last try is cut short: the error says what the one before it found */
 		world.nodes[0].answers_left = 2;
 		CHECK_INT(call_verb("wait-etcd", &err), -1);
@@ -318,7 +318,7 @@ static void test_auth(void)
 	works("compare-etcd");
 	CHECK_INT(world.play_nodes[0].applied, 20);
 	world.play_nodes[0].found_member ^= 1;
-	fails("compare-etcd", ERR_UNSAFE, "it is member");
+	fails("compare-etcd", ERR_UNSAFE, "etcd is now member");
 	world.play_nodes[0].found_member ^= 1;
 	world.nodes[0].no_status = true;
 	fails("compare-etcd", ERR_ETCD, "");
@@ -472,7 +472,7 @@ static void test_other_manifests(void)
 		{ "api.json", "{\"spec\": {\"containers\": [{\"name\": \"kube-apiserver\"}]}}\n",
 		  "manifests/api.json has a container called kube-apiserver" },
 		{ "two", "spec: {containers: [{name: etcd}]}\n---\nkind: Pod\n",
-		  "manifests/two cannot be read (YAML: more than one document), and mentions "
+		  "manifests/two cannot be parsed (YAML: more than one document) and mentions "
 		  "etcd" },
 	};
 
@@ -765,7 +765,7 @@ static void test_wal_in_data_dir(void)
 	CHECK_STR(err.text, "");
 	member.wal_dir = "/srv/etcd/wal";
 	CHECK_INT(probe_safe_member(&world.fleet_nodes[0], &member, deadline_in(1000), &err), -1);
-	CHECK_HAS(err.text, "/srv/etcd belongs to another user than root (999)");
+	CHECK_HAS(err.text, "/srv/etcd is not owned by root (uid 999)");
 	fake_world_close(&world);
 }
 
@@ -804,8 +804,10 @@ static void test_come_back(void)
 {
 	static const struct {
 		const char *has, *out, *words;
-	} signs[] = { { "pgrep -a -x etcd", "7 etcd --name=cp-1\n", "etcd still runs (process 7)" },
-		      { "sh kube-apiserver", "8 \n", "kube-apiserver still runs (process 8)" } };
+	} signs[] = {
+		{ "pgrep -a -x etcd", "7 etcd --name=cp-1\n", "etcd is still running (process 7)" },
+		{ "sh kube-apiserver", "8 \n", "kube-apiserver is still running (process 8)" }
+	};
 
 	for (size_t i = 0; i < 2; i++) {
 		fake_world_open(&world, 1, false);
@@ -870,7 +872,8 @@ static void test_cut_short(void)
 	play_to("stop-apiserver");
 	answers(list);
 	CHECK(call_verb("stop-etcd", &err));
-	CHECK_ERR(err, ERR_TIMEOUT, "etcd still runs (process 7); then: kill: no answer in time");
+	CHECK_ERR(err, ERR_TIMEOUT,
+		  "etcd is still running (process 7); then: kill: no answer in time");
 	CHECK_HAS(err.hint, "ps -o state,wchan:30,args -p 7");
 	answers(lost);
 	CHECK(call_verb("stop-etcd", &err));
@@ -885,14 +888,14 @@ static void test_not_moved(void)
 	play_to("stop-etcd");
 	const struct fake_answer held[] = { { "flock", 1, NULL, ERR_INIT }, { .has = NULL } };
 	answers(held);
-	fails("swap-data", ERR_TIMEOUT, "holds the lock of etcd's database");
-	fails("stop-etcd", ERR_TIMEOUT, "holds the lock of etcd's database");
+	fails("swap-data", ERR_TIMEOUT, "holds the lock on etcd's database");
+	fails("stop-etcd", ERR_TIMEOUT, "holds the lock on etcd's database");
 	const struct fake_answer runs[] = {
 		{ "pgrep -a -x etcd", 0, "7 etcd --name=cp-1\n", ERR_INIT }, { .has = NULL }
 	};
 	answers(runs);
 	write_file("/etc/kubernetes/manifests/etcd.yaml", "kind: Pod\n");
-	fails("swap-data", ERR_UNSAFE, "etcd runs again (7): not touching the data");
+	fails("swap-data", ERR_UNSAFE, "etcd is running again (7): not touching the data");
 	const struct fake_answer odd[] = { runs[0],
 					   { "manifests/etcd.yaml", 0, "what?\n", ERR_INIT },
 					   { .has = NULL } };
@@ -943,9 +946,9 @@ static void test_others(void)
 	CHECK_INT(call_verb("lock-nodes", &err), -1);
 	CHECK_HAS(err.text, "etcd stopped");
 	world.ctx.target_run = ours.run;
-	fails("check-kept", ERR_UNSAFE, "has not ended: etcd stopped");
+	fails("check-kept", ERR_UNSAFE, "has not finished: etcd stopped");
 	world.ctx.target_run = "20261120t000000-aaaa";
-	fails("check-kept", ERR_UNSAFE, "no old data of run 20261120t000000-aaaa");
+	fails("check-kept", ERR_UNSAFE, "no old data from run 20261120t000000-aaaa");
 	world.ctx = ours;
 	world.ctx.undoing = true;
 	fails("unlock-nodes", ERR_UNSAFE, "etcd.yaml is still parked");
@@ -1037,7 +1040,7 @@ static void test_old_log(void)
 	put_text(manifest, "    image: registry.example/etcd:3.7.2-0\n");
 	works("check-kept");
 	put_text(log, "\x12\3PUT\x1a /0/members/a1d096beb07c310c/attributes");
-	fails("check-kept", ERR_UNSAFE, "the old data has a WAL of etcd 3.5");
+	fails("check-kept", ERR_UNSAFE, "the old data has a WAL written by etcd 3.5");
 	CHECK_INT(call_verb("check-kept", &err), -1);
 	CHECK_HAS(err.hint, "originals/etcd.yaml");
 	put_text(manifest, "    image: registry.example/etcd:3.7.4-0\n");
@@ -1073,7 +1076,7 @@ static void test_kept_of_two_clusters(void)
 	world.play_nodes[0].expected_cluster = 1;
 	world.play_nodes[1].expected_cluster = 2;
 	CHECK_INT(verb_find("check-kept")->judge(&world.ctx, &err), -1);
-	CHECK_HAS(err.text, "the old data on cp-1 is of cluster 1, on cp-2 of 2");
+	CHECK_HAS(err.text, "the old data on cp-1 belongs to cluster 1, but on cp-2 to cluster 2");
 	world.play_nodes[1].expected_cluster = 1;
 	CHECK_INT(verb_find("check-kept")->judge(&world.ctx, &err), 0);
 	fake_world_close(&world);

@@ -44,7 +44,7 @@ static void test_drill(void)
 	CHECK_STR(tree_string(drill, "forecastApiDownMs"), "20201");
 	CHECK_STR(tree_string(drill, "snapshotAgeSeconds"), "644");
 	CHECK_STR(tree_text(tree_get(drill, "remarks")->first),
-		  "not served: masterleases (3), ranges (2): in the snapshot, and no resource of "
+		  "not served: masterleases (3), ranges (2): in the snapshot, but unknown to "
 		  "this API server");
 	CHECK_STR(tree_text(tree_get(drill, "remarks")->first->next),
 		  "warning: another minor version");
@@ -55,7 +55,7 @@ static void test_drill(void)
 	CHECK_HAS(how_proved(top, "The members accept writes."), "up to revision 975");
 	CHECK_HAS(how_proved(top, "Every object is served, except 5 whose resources could "
 				  "not be counted."),
-		  "953 of 26 resources");
+		  "953 in 26 resources");
 	CHECK_HAS(how_proved(top, "Secrets can be read, whatever key they are encrypted with."),
 		  "k8s:enc:aescbc:v1:key1");
 	CHECK(proves(top, "undo:stop-drill") && proves(top, "undo:stop-drill-api") &&
@@ -69,7 +69,7 @@ static void test_drill(void)
 	made_run(&made, MADE_DRILL, 3);
 	made.drill.unserved = 0;
 	top = made_tree(&made);
-	CHECK_HAS(how_proved(top, "Every object is served."), "953 of 26 resources");
+	CHECK_HAS(how_proved(top, "Every object is served."), "953 in 26 resources");
 	made_free(&made);
 
 	/* a restore has none of this */

@@ -180,7 +180,7 @@ static void test_damaged(void)
 	CHECK_INT(list_all(), 0);
 	CHECK_INT(lab.runs->count, 1);
 	CHECK_INT(lab.runs->warning_count, 2);
-	CHECK_HAS(lab.runs->warnings[0], "etcd-backup/lock is not a lock of etcd-backup");
+	CHECK_HAS(lab.runs->warnings[0], "etcd-backup/lock is not an etcd-backup lock file");
 	lab_close();
 }
 

@@ -19,7 +19,7 @@ enum { LINE_LIMIT = 64 * 1024, FILES_MAX = 9 };
 struct journal {
 	int fd;
 	char *path;
-	bool torn; /* its last line has no end */
+	bool torn; /* the last line lacks its newline */
 };
 
 /* Synced: else a power cut could lose the folder, and the journal with it. */
@@ -69,7 +69,7 @@ char *journal_folder(const char *folder)
 			  home && strcmp(home, "/") != 0 ? home : "");
 }
 
-/* nth: one run may have several, from 1. */
+/* nth counts from 1: a run may have several journals, see journal_reopen. */
 static char *journal_file(const char *folder, const char *cluster, const char *run, unsigned nth)
 {
 	scoped(mem) char *above = journal_folder(folder);
@@ -79,7 +79,7 @@ static char *journal_file(const char *folder, const char *cluster, const char *r
 			: mem_printf("%s/%s/%s.%u.jsonl", above, name, run, nth);
 }
 
-/* When the disk fills in the middle of a line, its beginning must not swallow the next line. */
+/* If the disk fills up mid-line, the partial line must not corrupt the next one. */
 static int write_line(struct journal *journal, const struct tree *line, struct err *err)
 {
 	scoped(buf) struct buf text = BUF_INIT(LINE_LIMIT);
@@ -140,7 +140,7 @@ struct journal *journal_new(const char *folder, const char *cluster, const char 
 	return create_journal(path, header, err);
 }
 
-/* After a crash the last line may lack its end. */
+/* After a crash the last line may lack its newline. */
 static int end_torn_line(struct journal *journal, struct err *err)
 {
 	off_t size = lseek(journal->fd, 0, SEEK_END);
@@ -167,7 +167,7 @@ static struct journal *open_journal(const char *path, struct err *err)
 	return NULL;
 }
 
-/* Else it could not be read later, whatever is added to it. */
+/* Lines appended to a file without this run's header could never be read back. */
 static bool is_journal_of(const char *path, const char *run)
 {
 	scoped(arena) struct arena *arena = arena_new();

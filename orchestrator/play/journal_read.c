@@ -75,9 +75,7 @@ int journal_read(const char *path, struct arena *arena, struct journal_story *ou
 				       torn.text);
 		if (line && !out->header && read_header(line, path, out, err))
 			return -1;
-		/*
-		 * a crash may cut off a line, and a power cut may leave zeros: they are passed over
-		 */
+		/* skip invalid lines: a crash may cut one off, a power cut may leave zeros */
 		if (line && out->header != line)
 			read_event(line, out);
 		at += len + (newline != NULL);
@@ -106,7 +104,7 @@ static void add_name(struct names *names, const char *folder, const char *name)
 	names->list[names->count++] = mem_printf("%s/%s", folder, name);
 }
 
-/* RUN.jsonl, RUN.2.jsonl; run NULL: of any. */
+/* Matches RUN.jsonl and RUN.2.jsonl; a NULL run matches every run. */
 static bool is_journal(const char *name, const char *run)
 {
 	static const char ending[] = ".jsonl";
@@ -117,7 +115,7 @@ static bool is_journal(const char *name, const char *run)
 	return !run || (strncmp(name, run, run_len) == 0 && name[run_len] == '.');
 }
 
-/* Adds what is in a folder; with `journals` only those of the run. */
+/* Adds a folder's entries; with `journals` only the run's journals. */
 static void add_names(struct names *names, const char *folder, bool journals, const char *run)
 {
 	DIR *dir = opendir(folder);

@@ -37,7 +37,7 @@ static void note_left_out(const struct play *play, const bool left_out[])
 		play->ctx->nodes[n].left_out = left_out[n];
 }
 
-/* Nodes whose API server did not get ready in all that time: to wait as long again would not help. */
+/* Whether all failures are API servers that never became ready: a retry would not help. */
 static bool only_unready(const struct err errs[], size_t count)
 {
 	bool unready = false;
@@ -57,10 +57,10 @@ static bool only_unready(const struct err errs[], size_t count)
  * A node that still fails is left out from then on, and the others go on.  In a one-by-one step the
  * nodes after it are not tried: their turn may need the one before.
  *
- * 0, or -1 with the first failure; *going: nodes are left to go on with.
+ * 0, or -1 with the first failure; *can_continue: nodes are left to go on with.
  */
 static int step_leaving_out(struct play *play, size_t index, bool undo, bool left_out[],
-			    bool *going, struct err *err)
+			    bool *can_continue, struct err *err)
 {
 	const bool one_by_one = !undo && play->playbook->steps[index].on == ON_ONE_BY_ONE;
 	const size_t count = fleet_count(play->fleet);
@@ -81,22 +81,19 @@ static int step_leaving_out(struct play *play, size_t index, bool undo, bool lef
 			any_left |= !left_out[n];
 		}
 		note_left_out(play, left_out);
-		*going = any_failed && any_left && !err_is_final(err);
+		*can_continue = any_failed && any_left && !err_is_final(err);
 		return -1;
 	}
 	return 0;
 }
 
-/*
- * Adds to an error that stands: what went wrong in the undo, and whether the other nodes are as
- * before.
- */
+/* Appends to the original error why the undo failed, and whether the other nodes were undone. */
 static void add_undo_failure(struct err *err, const struct err *undo_err, bool others_undone)
 {
 	const char *end = others_undone ? " (the other nodes are as before, but still locked)" : "";
 	char first[sizeof(err->text)];
 
-	if (undo_err->code == ERR_TAKEN) { /* the process that took the run sees to it all */
+	if (undo_err->code == ERR_TAKEN) { /* the process that took over is responsible now */
 		*err = *undo_err;
 		return;
 	}
@@ -128,22 +125,23 @@ static int mark_undoing(struct node *node, const struct play_ctx *ctx, uint64_t 
 static int undo_from(struct play *play, size_t begun, struct err *err)
 {
 	struct err ignored[FLEET_MAX], first = ERR_INIT;
-	bool left_out[FLEET_MAX] = { false }, going = true;
+	bool left_out[FLEET_MAX] = { false }, can_continue = true;
 	const size_t lock = lock_step(play);
 
 	fleet_shield(play->fleet);
 	/* if we die here, a resume undoes, too; a node without the run's folder needs no mark */
 	if (play->ctx->run[0])
 		play_each(play, mark_undoing, deadline_in(MARK_MS), NULL, ignored, NULL, NULL);
-	for (size_t i = begun; going && i-- > 0 && (!first.code || i > lock);) {
+	for (size_t i = begun; can_continue && i-- > 0 && (!first.code || i > lock);) {
 		struct err undo_err = ERR_INIT;
 		if (play->playbook->steps[i].undo &&
-		    step_leaving_out(play, i, true, left_out, &going, &undo_err) && !first.code)
+		    step_leaving_out(play, i, true, left_out, &can_continue, &undo_err) &&
+		    !first.code)
 			first = undo_err;
 	}
 	if (!first.code)
 		return 0;
-	add_undo_failure(err, &first, going);
+	add_undo_failure(err, &first, can_continue);
 	return -1;
 }
 
@@ -156,7 +154,7 @@ static void stop_at_once(void *arg)
 	static const char words[] = "error: stopped at once; some nodes may be half-way. journal: ";
 	const char *path = play->journal ? journal_path(play->journal) : "none";
 
-	if (!play->ctx->run[0]) /* nobody could remove the rest later */
+	if (!play->ctx->run[0]) /* a run without a name cannot be cleaned up later */
 		return;
 	(void)!write(STDERR_FILENO, words, sizeof(words) - 1);
 	(void)!write(STDERR_FILENO, path, strlen(path));
@@ -171,9 +169,9 @@ static enum play_outcome fail_before_commit(struct play *play, size_t begun, str
 
 	if (err->code == ERR_TAKEN) { /* the run is not ours any more, nor is its undo */
 		/*
-		 * But this process may have slept while it took the locks, and the other one may
-		 * have undone the run meanwhile, without the nodes that we locked when we woke up.
-		 * Where we still hold the run, nothing else has happened: we unlock.
+		 * This process may have been suspended in the lock step while the other one undid
+		 * the run, and have locked more nodes on waking up.  Nothing else has happened on
+		 * those nodes, so unlock them.
 		 */
 		struct err errs[FLEET_MAX], ignored = ERR_INIT;
 		if (begun == lock + 1)
@@ -223,18 +221,19 @@ static int steps_after_commit(struct play *play, struct err *err)
 	const struct verb *unlock = book->steps[lock_step(play)].undo;
 	bool left_out[FLEET_MAX] = { false }, still_locked = false;
 	struct err first = ERR_INIT;
-	bool going = play_note_commit(play, left_out, &first);
+	bool can_continue = play_note_commit(play, left_out, &first);
 
 	note_left_out(play, left_out);
-	for (size_t i = book->commit; going && i < book->count; i++) {
+	for (size_t i = book->commit; can_continue && i < book->count; i++) {
 		struct err step_err = ERR_INIT;
 		if (first.code && book->steps[i].verb == unlock) {
 			still_locked = true;
 			continue;
 		}
-		if (step_leaving_out(play, i, false, left_out, &going, &step_err) && !first.code)
+		if (step_leaving_out(play, i, false, left_out, &can_continue, &step_err) &&
+		    !first.code)
 			first = step_err;
-		if (going && i + 1 < book->count && fleet_cancelled(play->fleet)) {
+		if (can_continue && i + 1 < book->count && fleet_cancelled(play->fleet)) {
 			if (!first.code) {
 				err_set(&first, ERR_CANCELLED,
 					"interrupted after the point of no return; the last step "
@@ -330,7 +329,7 @@ enum play_outcome play_undo(struct play *play, struct err *err)
 }
 
 /* Leaves out the nodes that no longer answer.  True: some node failed. */
-static bool leave_out_silent(const struct play *play, const struct err errs[], bool left_out[])
+static bool leave_out_unreachable(const struct play *play, const struct err errs[], bool left_out[])
 {
 	bool failed = false;
 
@@ -353,7 +352,7 @@ int play_look(struct play *play, bool left_out[], struct err *err)
 		for (size_t n = 0; n < fleet_count(play->fleet); n++)
 			complete = complete && !left_out[n];
 		bool failed = play_step(play, i, false, left_out, errs, &step_err) != 0;
-		bool node_failed = leave_out_silent(play, errs, left_out);
+		bool node_failed = leave_out_unreachable(play, errs, left_out);
 		/* whether the nodes agree with each other is only known when none is left out */
 		if ((node_failed || (failed && complete)) && !first.code)
 			first = step_err;

@@ -40,7 +40,7 @@ struct play {
 	struct journal *journal; /* borrowed */
 	struct play_events events;
 	uint64_t deadline; /* of the whole run up to the commit; 0: none */
-	bool done;         /* set when all was played: what play_undo() then does is no failure */
+	bool done;         /* all steps succeeded: a later play_undo() is cleanup, not failure */
 };
 
 /*
@@ -56,12 +56,15 @@ enum play_outcome play_run(struct play *play, struct err *err);
  */
 enum play_outcome play_resume(struct play *play, bool committed, struct err *err);
 
-/* Undoes a run that stopped before its commit: every step's undo, backwards.  PLAY_UNDONE or PLAY_NEEDS_YOU. */
+/*
+ * Undoes a run that stopped before its commit: every step's undo, backwards.  PLAY_UNDONE or
+ * PLAY_NEEDS_YOU.
+ */
 enum play_outcome play_undo(struct play *play, struct err *err);
 
 /*
- * Plays the steps before the first one that changes anything.  A step or a node that fails does not stop the others, so
- * that all that is wrong is known at once: see play_node.checks.  left_out[i]: node i has no part in it; a node that stops answering
- * is added.  -1: the first error.
+ * Plays the read-only steps at the start of the playbook.  Failures do not stop it, so that
+ * play_node.checks shows all problems at once.  Nodes with left_out[i] are skipped; a node that
+ * stops answering is added to them.  -1: the first error.
  */
 int play_look(struct play *play, bool left_out[], struct err *err);

@@ -1,6 +1,6 @@
 /*
- * Once the first mark may be written, this run undoes nothing any more: a node with the mark that
- * the undo cannot reach would go on with the new data later.
+ * Once any node may have the commit mark, the run must not be undone: a marked node that the undo
+ * cannot reach would later continue with the new data.
  */
 #include "play/play_commit.h"
 
@@ -25,7 +25,7 @@ int play_check_holder(struct play *play, struct err *err)
 
 	if (!play_each(play, check_holder, deadline_in(NOTE_MS), NULL, errs, NULL, NULL))
 		return 0;
-	play_first(play, errs, &first);
+	play_first_error(play, errs, &first);
 	if (first.code != ERR_TAKEN)
 		return 0;
 	*err = first;
@@ -68,7 +68,7 @@ bool play_note_commit(struct play *play, bool left_out[], struct err *err)
 		if (!play_each(play, mark_committed, deadline_in(NOTE_MS), unmarked, errs, NULL,
 			       NULL))
 			return true;
-		play_first(play, errs, err);
+		play_first_error(play, errs, err);
 		if (err_is_final(err))
 			return false;
 		for (size_t n = 0; n < count; n++)

@@ -39,7 +39,7 @@ int play_each(struct play *play, verb_fn *fn, uint64_t deadline, const bool only
 	return fleet_each(play->fleet, call_guarded, &call, only, errs, ended, ended_arg);
 }
 
-int play_first(const struct play *play, const struct err errs[], struct err *err)
+int play_first_error(const struct play *play, const struct err errs[], struct err *err)
 {
 	for (size_t i = 0; i < fleet_count(play->fleet); i++)
 		if (errs[i].code == ERR_TAKEN) {
@@ -49,7 +49,6 @@ int play_first(const struct play *play, const struct err errs[], struct err *err
 	return fleet_first_error(play->fleet, errs, err);
 }
 
-/* A step that runs, and what has become of its journal. */
 struct running {
 	struct play *play;
 	const struct step *step; /* with the verb that runs: in an undo the inverse */
@@ -158,8 +157,8 @@ int play_step(struct play *play, size_t index, bool undo, const bool done[], str
 	if (undo && step.timeout_ms < verb->timeout_ms)
 		step.timeout_ms = verb->timeout_ms;
 	/*
-	 * Before the commit a step must not begin unless the journal says so.  An undo, and what
-	 * follows the commit, must not fail for a full disk on this machine.
+	 * Before the commit a step starts only once it is in the journal.  Undos and later steps
+	 * must not fail because this machine's disk is full.
 	 */
 	const bool needs_journal = !undo && index < play->playbook->commit;
 	if (play->journal &&
@@ -178,7 +177,7 @@ int play_step(struct play *play, size_t index, bool undo, const bool done[], str
 		for (size_t i = 0; i < fleet_count(play->fleet); i++)
 			if (errs[i].code)
 				err_in(&errs[i], "%s", verb->name);
-		play_first(play, errs, err);
+		play_first_error(play, errs, err);
 	} else if (running.journal_err.code && needs_journal) {
 		*err = running.journal_err;
 		failed = -1;

@@ -7,11 +7,10 @@
 #include "play/play.h"
 
 /*
- * Runs a step, or its undo, with journal and events.  done: nodes that have no part in it; NULL:
- * none.
+ * Runs a step, or its undo, with journal and events.  done: nodes to skip; may be NULL.
  *
- * -1 with the first failure in err and each node's own in errs (FLEET_MAX places).  When errs has
- * none, the nodes do not agree (see verb.judge), or the journal could not be written.
+ * -1 with the first failure in err and each node's in errs (FLEET_MAX entries).  If errs has no
+ * failure, the nodes disagree (see verb.judge), or the journal could not be written.
  */
 int play_step(struct play *play, size_t index, bool undo, const bool done[], struct err errs[],
 	      struct err *err);
@@ -25,4 +24,4 @@ int play_each(struct play *play, verb_fn *fn, uint64_t deadline, const bool only
 	      struct err errs[], fleet_ended *ended, void *ended_arg);
 
 /* As fleet_first_error, but TAKEN of any node goes first: this process must stop then. */
-int play_first(const struct play *play, const struct err errs[], struct err *err);
+int play_first_error(const struct play *play, const struct err errs[], struct err *err);

@@ -44,6 +44,6 @@ struct playbook_text {
 extern const struct playbook_text playbook_texts[];
 const struct playbook_text *playbook_text_find(const char *name);
 
-/* Reads and checks one.  Strings are in the arena.  -1: CONFIG, with the line. */
+/* Parses and validates a playbook.  Strings are in the arena.  -1: CONFIG, with the line number. */
 int playbook_read(struct arena *arena, const char *text, size_t len, struct playbook *out,
 		  struct err *err);

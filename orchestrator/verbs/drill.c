@@ -11,13 +11,13 @@
 
 static const uint64_t MIB = 1024 * 1024;
 
-/* The database, mapped, and what it remembers of every key. */
+/* etcd maps the whole database, and keeps an index of all keys. */
 uint64_t drill_etcd_memory(uint64_t db_size)
 {
 	return db_size + 256 * MIB;
 }
 
-/* It keeps no cache; a list is there twice while it is made. */
+/* The API server runs without a watch cache, but holds a list twice while it builds it. */
 uint64_t drill_api_memory(uint64_t db_size)
 {
 	return db_size / 2 + 384 * MIB;
@@ -29,7 +29,7 @@ uint64_t drill_program_space(bool api)
 	return (api ? 64 + 192 : 64) * MIB;
 }
 
-/* "10.0.0.1" or "[::1]" out of "https://10.0.0.1:2380,..."; NULL: there is no address. */
+/* Returns "10.0.0.1" or "[::1]" for "https://10.0.0.1:2380,..."; NULL if the host is no IP. */
 static const char *host_of(struct arena *arena, const char *url)
 {
 	scoped(mem) char *host = url ? url_host(url) : mem_strdup("");
@@ -92,7 +92,7 @@ struct apiserver_client *drill_api_client(struct node *node, const struct play_c
 	return apiserver_client_new(node, &own, NULL, deadline, err);
 }
 
-/* In the order of playbooks/restore.yaml; docs/drill.md has it in words. */
+/* The terms follow playbooks/restore.yaml; docs/drill.md explains them. */
 uint64_t drill_forecast_api_down(const struct drill_measured *m)
 {
 	uint64_t more = m->turns > 1 ? m->turns - 1 : 0;
@@ -100,7 +100,7 @@ uint64_t drill_forecast_api_down(const struct drill_measured *m)
 
 	down += FORECAST_KUBELET_ETCD_MS + m->etcd_start;
 	down += more * (FORECAST_KUBELET_TURN_MS + m->etcd_start);
-	down += m->etcd_well;
+	down += m->etcd_healthy;
 	return down + FORECAST_KUBELET_API_MS + m->api_start;
 }
 
@@ -132,7 +132,6 @@ static int set_no_memory(const struct play_ctx *ctx, const char *name, struct er
 					  : "run drill --local on another machine");
 }
 
-/* Into err; returns -1. */
 static int set_why_it_ended(struct node *node, const struct play_ctx *ctx, bool server,
 			    struct err *err)
 {
@@ -150,7 +149,7 @@ static int set_why_it_ended(struct node *node, const struct play_ctx *ctx, bool 
 		break;
 	}
 	err_set(err, ERR_REMOTE, "%s has exited", name);
-	return systemd_unit_text(node, ctx, program, err);
+	return systemd_unit_add_log(node, ctx, program, err);
 }
 
 bool drill_why_ended(struct node *node, const struct play_ctx *ctx, bool server, struct err *err)
@@ -161,7 +160,7 @@ bool drill_why_ended(struct node *node, const struct play_ctx *ctx, bool server,
 		return false;
 	if (ctx->drill->local)
 		return verb_drill_local_died(ctx, err);
-	/* etcd first: without it the API server ends, too */
+	/* check etcd first: the API server exits when etcd does */
 	for (size_t i = 0; i < (server ? 2 : 1); i++) {
 		struct err ignored = ERR_INIT;
 		struct pids pids;

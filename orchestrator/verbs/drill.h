@@ -1,7 +1,7 @@
 /*
- * drill: a scratch cluster over a snapshot: what it has that a restore has not.  On the nodes of the real cluster it is staged as a
- * restore stages (see paths.h), and served from there by its own processes on its own ports.  In the end everything is undone, whatever
- * happened.
+ * drill: what a drill needs beyond a restore.  The snapshot is staged on the real cluster's nodes
+ * as for a restore (see paths.h), and served from there by separate processes on separate ports.
+ * At the end everything is undone, whatever the result.
  */
 #pragma once
 
@@ -18,26 +18,25 @@ struct cluster;
 struct node;
 struct play_ctx;
 
-enum { DRILL_CLIENTS, DRILL_PEERS, DRILL_API }; /* ports, from the first one on */
+enum { DRILL_CLIENTS, DRILL_PEERS, DRILL_API }; /* offsets from play_drill.port */
 
 enum { DRILL_SECRETS_MAX = 16 };
 
-/* A Secret of the snapshot, and the key that it is encrypted with there: "k8s:enc:aescbc:v1:key1"; "": none. */
+/* A Secret in the snapshot.  key: its encryption key, "k8s:enc:aescbc:v1:key1"; "": none. */
 struct drill_secret {
 	const char *namespace_, *name, *key;
 };
 
 /* The same for all nodes, read-only while a step runs. */
 struct play_drill {
-	unsigned port; /* the first of three on a node; local: of two a member */
+	unsigned port; /* the first port; a node uses three, a local member two */
 	bool local;    /* drill --local: all members are on this machine, see verb_drill_local.h */
 	bool alone;    /* a browse: one member, whose port for peers is on loopback, too */
 	bool api;      /* with an API server, on the first node */
 	uint32_t hash; /* HashKV of the snapshot at its newest revision */
-	uint64_t
-		limit_s; /* its processes on a node end after so many seconds, even if we are gone */
-	const char *etcd; /* the program, a file of this machine; NULL: that of the running etcd */
-	/* for the API server: who may ask it, and what it must have */
+	uint64_t limit_s; /* seconds until the node kills the drill, even if we are gone */
+	const char *etcd; /* local path of an etcd binary; NULL: copy the running etcd's */
+	/* for the API server: its only client certificate, and the objects it must serve */
 	const struct certificate *certificate;
 	const struct object_counts *objects;
 	struct drill_secret secrets[DRILL_SECRETS_MAX]; /* one for each key */
@@ -48,27 +47,27 @@ struct play_drill {
 struct drill_node {
 	struct child etcd; /* local: the member's process */
 	uint64_t memory_free, memory_need;
-	bool limited;        /* its processes are in a cgroup of their own */
-	char unlimited[200]; /* why not; "": not known */
-	uint64_t leader;     /* as this member says */
-	uint64_t revision;   /* of a linearizable read, before anything was written */
-	uint64_t written;    /* the revision that its write made */
-	uint64_t started_ms; /* from the start of its etcd until it served */
-	bool snapshot_at_fault; /* what went wrong there speaks against the snapshot, not against the node */
+	bool limited;            /* its processes are in a cgroup of their own */
+	char unlimited[200];     /* why not; "": not known */
+	uint64_t leader;         /* as this member says */
+	uint64_t revision;       /* of a linearizable read, before anything was written */
+	uint64_t written;        /* the revision of its test write */
+	uint64_t started_ms;     /* from the start of its etcd until it served */
+	bool snapshot_at_fault;  /* the failure is the snapshot's fault, not the node's */
 	char version[32];        /* of etcd */
 	uint64_t api_started_ms; /* from the start of its API server until it was ready */
-	uint64_t api_objects, api_resources; /* counted there, and in the snapshot as many */
-	char not_served[200];  /* resources of the snapshot that the API server does not know */
-	char not_counted[200]; /* those that only a webhook of the cluster could convert */
-	char unanswered[200];  /* those that may be of a group that did not answer */
-	char silent[200];      /* such groups */
-	uint64_t unserved;     /* the objects of all three */
+	uint64_t api_objects, api_resources; /* counted, and equal to the snapshot's */
+	char not_served[200];    /* resources of the snapshot that the API server does not know */
+	char not_counted[200];   /* resources that need a conversion webhook */
+	char unanswered[200];    /* resources whose API group may be in silent_groups */
+	char silent_groups[200]; /* API groups that did not answer */
+	uint64_t unserved;       /* number of objects in the three resource lists */
 };
 
 /*
- * Gives every member the URLs that it has in a drill on the nodes, and none of the real ones: clients on the node's loopback
- * interface, peers on the address of the real ones, TLS where the real ones have it.  -1 (CONFIG): a peer URL without
- * an address, or TLS between peers whose files are not known.
+ * Replaces every member's URLs with those for a drill on the nodes: clients on loopback, peers on
+ * the real peer address, TLS where the real member uses it.  -1 (CONFIG): a peer URL has no IP
+ * address, or the peer TLS files are unknown.
  */
 int drill_cluster(struct cluster *cluster, const struct play_drill *drill, struct err *err);
 
@@ -79,43 +78,46 @@ uint64_t drill_api_memory(uint64_t db_size);
 /* The disk space for copies of programs and their logs in the run's folder, in bytes. */
 uint64_t drill_program_space(bool api);
 
-#define DRILL_API_FOLDER \
-	"api" /* in the run's folder: certificate, key and policy of the API server */
+/* Inside the run's folder; holds the API server's certificate, key and policy. */
+#define DRILL_API_FOLDER "api"
 
-/* To ask a drill's API server, with the certificate that lies beside it on the node.  NULL: as apiserver_client_new. */
+/*
+ * Returns a client for the drill's API server, with the certificate in DRILL_API_FOLDER.  The
+ * caller frees it.  NULL: as apiserver_client_new.
+ */
 struct apiserver_client *drill_api_client(struct node *node, const struct play_ctx *ctx,
 					  uint64_t deadline, struct err *err);
 
 /*
- * For the forecast of a restore: what a drill does not do, in ms, taken from restores of small snapshots on the cluster of
- * docs/performance.md, which is slow rather than fast.  None of it grows with the snapshot.
+ * Durations of the parts of a restore that a drill skips.  They were measured on the rather slow
+ * cluster of docs/performance.md, and do not grow with the snapshot.
  */
 enum {
 	FORECAST_STOP_MS = 2000, /* stop-apiserver and stop-etcd, until nobody listens any more */
 	FORECAST_SWAP_MS = 800,  /* swap-data, and etcd's manifests put back */
 	FORECAST_KUBELET_ETCD_MS = 4000, /* kubelet, still busy with the old pod, starts etcd */
-	FORECAST_KUBELET_TURN_MS =
-		1200, /* the same on the next node, where it is not busy any more */
-	FORECAST_KUBELET_API_MS = 1700 /* the API server's manifest back, and kubelet starts it */
+	FORECAST_KUBELET_TURN_MS = 1200, /* the same on each further node, with an idle kubelet */
+	FORECAST_KUBELET_API_MS = 1700   /* the API server's manifest back, and kubelet starts it */
 };
 
 /* What a drill on the nodes measures, in ms. */
 struct drill_measured {
-	uint64_t etcd_start; /* from a member's start until it listened; of the slowest */
-	uint64_t etcd_well; /* from then until all were well and had told their HashKV: wait-etcd */
-	uint64_t api_start; /* from an API server's start until it was ready */
-	size_t turns; /* etcds start all at once: 1 (or 0); one after another: as many as there are */
+	uint64_t etcd_start;   /* from start to open port, on the slowest member */
+	uint64_t etcd_healthy; /* from then until wait-etcd ended */
+	uint64_t api_start;    /* from an API server's start until it was ready */
+	size_t turns;          /* the number of members if they start one by one; else 1 or 0 */
 };
 
-/* How long the API is down in a restore: from the first API server stopped to the first one ready again, in ms. */
+/* A restore's API downtime in ms: from the first API server stopped to the first one ready. */
 uint64_t drill_forecast_api_down(const struct drill_measured *measured);
 
-/* The programs in the run's folder.  They have names of their own: whoever looks for the real ones must not find them. */
+/* Binaries in the run's folder, renamed so that a search for the real processes misses them. */
 #define DRILL_ETCD "tool/drill-etcd"
 #define DRILL_SERVER "tool/drill-apiserver"
 
 /*
- * Call after something failed with err.  True: the drill's etcd, or with `server` its API server, has ended; err now says so, with its last
- * words or, when the kernel killed it for want of memory, with what to do.  False: both run, or nobody can tell; err is as it was.
+ * Call after a failure.  Returns true if the drill's etcd (with `server`: or its API server) has
+ * exited, and replaces err with its last log line or an out-of-memory message.  Returns false and
+ * leaves err alone if they are running or the node cannot tell.
  */
 bool drill_why_ended(struct node *node, const struct play_ctx *ctx, bool server, struct err *err);

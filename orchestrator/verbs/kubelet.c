@@ -47,8 +47,8 @@ static int look_for_pods(struct node *node, const char *const pods[], uint64_t d
 }
 
 /*
- * When kubelet has finished with a pod, its cgroup is gone and its folder is still there for a
- * while.  Sometimes kubelet's housekeeping removes both too early: then only time tells.
+ * When kubelet has cleaned up a pod, the cgroup is gone and the folder stays for a while.  If
+ * housekeeping has removed both early, we can only wait for SURE_MS.
  */
 static bool have_ended(const char *const pods[], const unsigned signs[], uint64_t since)
 {
@@ -75,7 +75,7 @@ int kubelet_wait_ended(struct node *node, const char *const pods[], uint64_t sin
 	}
 }
 
-/* started[i]: kubelet has begun with pods[i].  Waits until that is so for all, or until limit. */
+/* Waits until kubelet is starting all pods, or until limit.  started[i] is for pods[i]. */
 static int wait_begun(struct node *node, const char *const pods[], uint64_t limit,
 		      uint64_t deadline, bool started[PODS_MAX], bool *all, struct err *err)
 {

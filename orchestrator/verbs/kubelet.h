@@ -1,12 +1,12 @@
 /*
  * kubelet: makes kubelet start static pods without delay.
  *
- * It starts a pod only after it has finished with the old pod of that name, a second or two after
- * the process ended.  A manifest that comes back before that waits for kubelet's next look, 10 to
- * 15 s later (kubernetes 1.37, pkg/kubelet/pod_workers.go, allowPodStart).
+ * kubelet starts a pod only after it has cleaned up the old pod of that name, a second or two after
+ * the process exits.  A manifest that returns earlier waits for kubelet's next pass, 10 to 15 s
+ * later (kubernetes 1.37, pkg/kubelet/pod_workers.go, allowPodStart).
  *
- * `pods` as in park_manifest.h.  Both functions return 0 when kubelet is not in time, too: the
- * steps that follow find out whether the pods serve.  Errors are those of node_run.
+ * `pods` as in park_manifest.h.  Both functions also return 0 when kubelet is too slow: later steps
+ * find out whether the pods serve.  Errors are those of node_run.
  */
 #pragma once
 
@@ -24,8 +24,8 @@ int kubelet_wait_ended(struct node *node, const char *const pods[], uint64_t sin
 		       uint64_t deadline, struct err *err);
 
 /*
- * After that: waits until kubelet starts the pods.  When it does not look at a manifest for some
- * seconds, the manifest is written anew (see renew_manifest).
+ * Call once the manifests are back: waits until kubelet starts the pods.  A manifest that kubelet
+ * ignores for some seconds is rewritten (see renew_manifest).
  */
 int kubelet_wait_started(struct node *node, const struct play_ctx *ctx, const char *const pods[],
 			 uint64_t deadline, struct err *err);

@@ -26,7 +26,7 @@ static int refuse_manifest(const char *path, const char *pod, const char *how, s
 			pod);
 }
 
-/* Of a file that mentions etcd or the API server, and is not its manifest. */
+/* Refuses a file that could make kubelet start a second etcd or API server. */
 static int check_file(struct node *node, const char *name, uint64_t deadline, struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
@@ -73,9 +73,7 @@ int manifests_check(struct node *node, uint64_t deadline, struct err *err)
 	return 0;
 }
 
-/*
- * The old manifest with the new one's annotation: equal byte for byte, unless somebody changed it.
- */
+/* Whether the manifests are equal byte for byte, apart from a run's annotation. */
 static bool is_unchanged(const struct buf *then, const struct buf *now)
 {
 	scoped(arena) struct arena *arena = arena_new();

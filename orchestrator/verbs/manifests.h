@@ -10,8 +10,8 @@
 #include <stdint.h>
 
 /*
- * -1: UNSAFE, when another file than etcd.yaml has an etcd, or another than kube-apiserver.yaml an
- * API server; also when it mentions one and cannot be parsed.
+ * -1 (UNSAFE): a file other than etcd.yaml defines an etcd container, or mentions etcd and cannot
+ * be parsed.  Likewise for kube-apiserver.
  */
 int manifests_check(struct node *node, uint64_t deadline, struct err *err);
 

@@ -74,9 +74,7 @@ int park_manifests(struct node *node, const struct play_ctx *ctx, const char *co
 	for (size_t i = 0; pods[i]; i++) {
 		if (!at[i].live)
 			continue;
-		/*
-		 * beside a parked or kept original, the live one is the copy that this run put back
-		 */
+		/* if the original is parked or kept, the live file is this run's copy */
 		if (!at[i].parked)
 			file_command_add_take(&park, at[i].started ? path_original(ctx, pods[i])
 								   : path_manifest(pods[i]));
@@ -96,12 +94,12 @@ static int write_copy(struct node *node, const struct play_ctx *ctx, const char 
 {
 	scoped(buf) struct buf out = BUF_INIT(2 * MANIFEST_MAX);
 	scoped(mem) char *copy = path_of_run(ctx->run, ANNOTATED, pod);
-	struct err no_room = ERR_INIT;
+	struct err annotate_err = ERR_INIT;
 
 	if (static_pod_annotate(buf_str(text), text->len, RUN_ANNOTATION, annotation, &out,
-				&no_room)) {
+				&annotate_err)) {
 		log_at(2, "%s: %s goes back without an annotation: %s", node->name, pod,
-		       no_room.text);
+		       annotate_err.text);
 		buf_clear(&out);
 		buf_add(&out, buf_str(text), text->len);
 	}
@@ -109,8 +107,8 @@ static int write_copy(struct node *node, const struct play_ctx *ctx, const char 
 }
 
 /*
- * *path: the manifest to copy.  A rollback takes that of etcd and the API server from before the
- * restore, if it was kept.  The controllers' do not depend on the data: today's stay.
+ * *path: the manifest to copy.  A rollback uses the etcd and API server manifests from before the
+ * restore, if they were kept.  The controllers do not depend on the data, and keep theirs.
  */
 static int pick_manifest(struct node *node, const struct play_ctx *ctx, const char *pod,
 			 bool parked, uint64_t deadline, char **path, struct err *err)
@@ -135,9 +133,7 @@ static int write_copies(struct node *node, const struct play_ctx *ctx, const cha
 	for (size_t i = 0; pods[i]; i++) {
 		scoped(buf) struct buf text = BUF_INIT(MANIFEST_MAX);
 		scoped(mem) char *from = NULL;
-		/*
-		 * while the original is live it may still be edited: a copy of it is written anew
-		 */
+		/* a live original may have been edited, so its copy is always rewritten */
 		if (at[i].live ? at[i].parked || at[i].started : at[i].copy_ready || !at[i].parked)
 			continue;
 		if (pick_manifest(node, ctx, pods[i], at[i].parked, deadline, &from, err) ||
@@ -187,7 +183,7 @@ int unpark_manifests(struct node *node, const struct play_ctx *ctx, const char *
 	if (file_command_run(node, &put_back, deadline, err) ||
 	    node_run(node, argv("sync", "-d", MANIFESTS), deadline, NULL, err))
 		return -1;
-	/* with nothing to keep the folder may be gone: the run has ended on this node before */
+	/* if nothing is kept, the run may have finished here already and the folder be gone */
 	return keeps && (file_command_run(node, &keep, deadline, err) ||
 			 node_run(node, argv("sync", "-d", originals), deadline, NULL, err))
 		       ? -1

@@ -18,7 +18,7 @@
 
 enum { PODS_MAX = 3 };
 
-/* Which files there are of one manifest. */
+/* Where the files of one manifest exist. */
 struct manifest_place {
 	bool live;       /* in kubelet's folder */
 	bool parked;     /* the original, in parked/ */
@@ -29,7 +29,7 @@ struct manifest_place {
 int find_manifests(struct node *node, const struct play_ctx *ctx, const char *const pods[],
 		   uint64_t deadline, struct manifest_place out[PODS_MAX], struct err *err);
 
-/* `at` is what find_manifests said, here and below. */
+/* Moves the manifests out of kubelet's folder.  `at` comes from find_manifests, here and below. */
 int park_manifests(struct node *node, const struct play_ctx *ctx, const char *const pods[],
 		   const struct manifest_place at[PODS_MAX], uint64_t deadline, struct err *err);
 

@@ -75,7 +75,7 @@ int probe_static_pod(struct node *node, const char *const programs[], uint64_t d
 		"grep -q 'pod[0-9a-f]\\{32\\}' /proc/$p/cgroup && echo \"$p $n\"; done; done; "
 		"true";
 	const char *args[PIDS_MAX + 5] = { "sh", "-c", script, "sh" };
-	char names[PIDS_MAX][16]; /* as much as the kernel keeps */
+	char names[PIDS_MAX][16]; /* the kernel keeps 15 bytes of a process name */
 	scoped(buf) struct buf text = BUF_INIT(PGREP_MAX);
 
 	for (size_t i = 0; i < PIDS_MAX && programs[i]; i++) {
@@ -159,8 +159,8 @@ int probe_sockets(struct node *node, uint64_t deadline, struct buf *out, struct 
 	int status;
 
 	/*
-	 * 0A is LISTEN: a busy node has tens of thousands of connections.  Status 1: nobody listens;
-	 * 2: there is no tcp6, where IPv6 is switched off.
+	 * 0A is LISTEN: a busy node has tens of thousands of connections.  Status 1: nobody
+	 * listens; 2: there is no tcp6, where IPv6 is switched off.
 	 */
 	if (node_try(node, argv("grep", "-h", " 0A ", "/proc/net/tcp", "/proc/net/tcp6"), deadline,
 		     out, &status, err))
@@ -200,7 +200,7 @@ static int find_existing_folder(struct node *node, const char *path, uint64_t de
 	return 0;
 }
 
-/* *out: one column of df, in bytes; *there: the folder that df was asked for. */
+/* *out: one column of df, in bytes.  *there: the folder that was measured; the caller frees it. */
 static int ask_df(struct node *node, const char *folder, const char *column, uint64_t deadline,
 		  char **there, uint64_t *out, struct err *err)
 {
@@ -281,11 +281,11 @@ int probe_exist(struct node *node, const char *const paths[], size_t count, uint
 {
 	static const char script[] =
 		"i=0; for p; do [ ! -e \"$p\" ] || echo $i; i=$((i + 1)); done; echo end";
-	const char *args[LOOK_PATHS_MAX + 5] = { "sh", "-c", script, "sh" };
+	const char *args[PROBE_PATHS_MAX + 5] = { "sh", "-c", script, "sh" };
 	scoped(buf) struct buf out = BUF_INIT(4096);
 	size_t seen = 0;
 
-	if (count > LOOK_PATHS_MAX)
+	if (count > PROBE_PATHS_MAX)
 		return err_set(err, ERR_BUG, "too many paths to check: %zu", count);
 	for (size_t i = 0; i < count; i++) {
 		args[4 + i] = paths[i];
@@ -360,7 +360,7 @@ int probe_parse_safe(const char *line, bool last, struct err *err)
 		return err_hint(err,
 				"use the real path in the manifest, or mount the directory there");
 	}
-	/* the sticky bit, as of /tmp, does not help: the next folder may not exist yet */
+	/* a sticky bit, as on /tmp, does not help: the next folder may not exist yet */
 	if (mode & 0002) {
 		err_set(err, ERR_UNSAFE, "%s is world-writable (mode %04lo)", name, mode);
 		return err_hint(err, "chmod o-w %s", name);
@@ -378,17 +378,17 @@ int probe_parse_safe(const char *line, bool last, struct err *err)
 	return 0;
 }
 
-/* own: another folder on the way that may belong to etcd's user; NULL: none. */
-static int check_safe_path(struct node *node, const char *path, const char *own, uint64_t deadline,
-			   struct err *err)
+/* data_dir may be a parent of path, and may belong to etcd's user. */
+static int check_safe_path(struct node *node, const char *path, const char *data_dir,
+			   uint64_t deadline, struct err *err)
 {
-	const char *args[LOOK_PATHS_MAX + 5] = { "stat", "-c", "%a %u %g %F|%n", "--" };
-	char *parts[LOOK_PATHS_MAX] = { NULL };
+	const char *args[PROBE_PATHS_MAX + 5] = { "stat", "-c", "%a %u %g %F|%n", "--" };
+	char *parts[PROBE_PATHS_MAX] = { NULL };
 	scoped(buf) struct buf out = BUF_INIT(64 * 1024);
 	size_t count = 0;
 	int status;
 
-	for (const char *at = path; (at = strchr(at + 1, '/')) && count + 1 < LOOK_PATHS_MAX;)
+	for (const char *at = path; (at = strchr(at + 1, '/')) && count + 1 < PROBE_PATHS_MAX;)
 		parts[count++] = mem_printf("%.*s", (int)(at - path), path);
 	parts[count++] = mem_strdup(path);
 	for (size_t i = 0; i < count; i++)
@@ -400,8 +400,8 @@ static int check_safe_path(struct node *node, const char *path, const char *own,
 		size_t len = strcspn(at, "\n");
 		scoped(mem) char *line = mem_printf("%.*s", (int)len, at);
 		const char *name = strchr(line, '|');
-		bool last = name &&
-			    (strcmp(name + 1, path) == 0 || (own && strcmp(name + 1, own) == 0));
+		bool last = name && (strcmp(name + 1, path) == 0 ||
+				     (data_dir && strcmp(name + 1, data_dir) == 0));
 		failed = probe_parse_safe(line, last, err);
 		at += len + (at[len] == '\n');
 	}

@@ -41,14 +41,14 @@ int probe_etcd(struct node *node, const struct member *member, uint64_t deadline
 /* Parses the output of `pgrep -a`, for probe_processes. */
 void probe_parse_pids(const char *text, const char *flag, const char *value, struct pids *out);
 
-/* there[i]: paths[i] exists.  One command for all; at most LOOK_PATHS_MAX. */
-enum { LOOK_PATHS_MAX = 32 };
+/* there[i]: paths[i] exists.  One command for all; at most PROBE_PATHS_MAX. */
+enum { PROBE_PATHS_MAX = 32 };
 int probe_exist(struct node *node, const char *const paths[], size_t count, uint64_t deadline,
 		bool there[], struct err *err);
 
 /*
- * *runs: etcd, an API server or kubelet runs on the node.  -1 also when a program is missing there:
- * then nobody has looked, and it may run.
+ * *runs: etcd, an API server or kubelet is running on the node.  Fails, rather than report false,
+ * when pgrep or systemctl is missing.
  */
 int probe_control_plane(struct node *node, uint64_t deadline, bool *runs, struct err *err);
 
@@ -57,8 +57,8 @@ int probe_listening(struct node *node, const unsigned wanted[], uint64_t deadlin
 		    struct err *err);
 
 /*
- * The two halves of it: appends the sockets that listen, out of the kernel's list (/proc/net/tcp and
- * tcp6), and reads that list.
+ * The two halves of probe_listening: the first appends the listening sockets of /proc/net/tcp and
+ * tcp6 to out, the second searches that text.
  */
 enum { SOCKETS_MAX = 4 * 1024 * 1024 };
 int probe_sockets(struct node *node, uint64_t deadline, struct buf *out, struct err *err);
@@ -87,10 +87,10 @@ int probe_db_held(struct node *node, const struct member *member, uint64_t deadl
 int probe_wal_ids(struct node *node, const char *wal_folder, uint64_t deadline, uint64_t *member_id,
 		  uint64_t *cluster_id, struct err *err);
 
-/* Compares them with those that this run expects on the node.  -1: UNSAFE, when they differ. */
+/* -1 (UNSAFE): the ids differ from those that this run expects on the node. */
 int probe_compare_ids(const struct play_node *self, const char *wal_folder, uint64_t member_id,
 		      uint64_t cluster_id, struct err *err);
-/* Both. */
+/* probe_wal_ids, then probe_compare_ids. */
 int probe_check_ids(struct node *node, const struct play_ctx *ctx, const char *wal_folder,
 		    uint64_t deadline, struct err *err);
 
@@ -103,8 +103,8 @@ int probe_safe_member(struct node *node, const struct member *member, uint64_t d
 		      struct err *err);
 
 /*
- * Judges one line of `stat -c '%a %u %g %F|%n'` for it.  last: the line is of the data dir or the
- * WAL dir itself, which may belong to etcd's user.
+ * Checks one line of `stat -c '%a %u %g %F|%n'` for probe_safe_member.  last: the line describes
+ * the data dir or WAL dir itself, which may belong to etcd's user.
  */
 int probe_parse_safe(const char *line, bool last, struct err *err);
 

@@ -8,11 +8,11 @@
 
 enum { LISTENERS_MAX = 8 };
 
-/* Only the right process has one of `things` among its open files; as arguments of find. */
+/* Arguments for find: only the right process has one of `files` open. */
 struct proof {
 	const char *links; /* -L: compare the open file; -P: compare its name */
 	const char *test;
-	const char *things[LISTENERS_MAX];
+	const char *files[LISTENERS_MAX];
 	size_t count;
 };
 
@@ -27,7 +27,7 @@ static int prove_apiserver(struct node *node, struct arena *arena, unsigned port
 	*out = (struct proof){ .links = "-P", .test = "-lname" };
 	out->count = probe_parse_inodes(buf_str(&text), port, inodes, LISTENERS_MAX);
 	for (size_t i = 0; i < out->count; i++)
-		out->things[i] =
+		out->files[i] =
 			arena_printf(arena, "socket:\\[%llu]", (unsigned long long)inodes[i]);
 	return 0;
 }
@@ -35,7 +35,7 @@ static int prove_apiserver(struct node *node, struct arena *arena, unsigned port
 static void prove_etcd(struct arena *arena, const struct member *member, struct proof *out)
 {
 	*out = (struct proof){ .links = "-L", .test = "-samefile", .count = 1 };
-	out->things[0] = arena_printf(arena, "%s/member/snap/db", member->data_dir);
+	out->files[0] = arena_printf(arena, "%s/member/snap/db", member->data_dir);
 }
 
 static int is_own(struct node *node, const char *pid, const struct proof *proof, uint64_t deadline,
@@ -51,7 +51,7 @@ static int is_own(struct node *node, const char *pid, const struct proof *proof,
 	for (size_t i = 0; i < proof->count && !*own; i++) {
 		if (node_try(node,
 			     argv("sh", "-c", script, "sh", network, proof->links, open,
-				  "-maxdepth", "1", proof->test, proof->things[i]),
+				  "-maxdepth", "1", proof->test, proof->files[i]),
 			     deadline, NULL, &status, err))
 			return -1;
 		if (status > 1)

@@ -33,7 +33,7 @@ char *restore_tool_path(const struct play_ctx *ctx, const struct play_node *self
 	return path_run(ctx, self->tool_is_etcdutl ? "tool/etcdutl" : "tool/etcdctl");
 }
 
-/* *works: the tool is there and can restore.  Notes what else it can do. */
+/* *works: the tool exists and can restore.  Then also sets tool_is_etcdutl and tool_can_bump. */
 static int try_tool(struct node *node, const struct play_ctx *ctx, bool etcdutl, uint64_t deadline,
 		    bool *works, struct err *err)
 {
@@ -223,7 +223,7 @@ static int from_image(struct node *node, const struct play_ctx *ctx, uint64_t de
 static int from_path(struct node *node, const struct play_ctx *ctx, uint64_t deadline, bool *works,
 		     struct err *err)
 {
-	/* not etcdctl: one of 3.4 leaves out what later versions of etcd need */
+	/* not etcdctl: version 3.4 omits data that later versions of etcd need */
 	static const char script[] =
 		"p=$(command -v etcdutl) && install -m 0700 \"$p\" \"$1\"; true";
 	scoped(mem) char *to = path_run(ctx, "tool/etcdutl");
@@ -252,8 +252,8 @@ static int from_user(struct node *node, const struct play_ctx *ctx, uint64_t dea
 			     "architecture and etcd's minor version");
 }
 
-int restore_tool_look(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-		      struct err *err)
+int restore_tool_check(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		       struct err *err)
 {
 	static const char script[] =
 		"t() { [ -x \"$1\" ] && case $(\"$1\" snapshot restore --help 2>/dev/null) in "
@@ -271,7 +271,7 @@ int restore_tool_look(struct node *node, const struct play_ctx *ctx, uint64_t de
 						  : 0;
 	if (probe_own_process(node, ctx, "etcd", deadline, &pids, err))
 		return -1;
-	/* there is only one: two cannot open one database */
+	/* at most one process can have the database open */
 	scoped(mem) char *root =
 		pids.count ? mem_printf("/proc/%s/root", pids.list[0]) : mem_strdup("");
 	if (node_try(node, argv("sh", "-c", script, "sh", root, folder), deadline, NULL, &status,

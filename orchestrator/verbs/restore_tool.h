@@ -10,21 +10,19 @@
 #include <stdint.h>
 
 /*
- * Copies a tool into the run's folder and tries it.  Looks in this order: the user's --etcdutl; the
- * files of the running etcd, through /proc; etcd's image, by ctr, podman or docker; the node's
- * PATH.  Sets tool_is_etcdutl, tool_bumps and tool_source.  -1: REMOTE, when none has a tool that
- * works.
+ * Copies a tool into the run's folder and tries it.  Search order: --etcdutl; the running etcd's
+ * files, through /proc; etcd's image, with ctr, podman or docker; the node's PATH.  Sets
+ * tool_is_etcdutl, tool_can_bump and tool_source.  -1 (REMOTE): no tool works.
  */
 int restore_tool_fetch(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		       struct err *err);
 
 /*
- * Changes nothing: looks whether restore_tool_fetch will find one.  While etcd is down, a program
- * that can read images is enough.  -1: REMOTE, when there is none; FILE, when --etcdutl cannot be
- * read.
+ * Checks, without changing anything, that restore_tool_fetch will find a tool.  While etcd is down,
+ * a program that can read images is enough.  -1: REMOTE (no tool), FILE (unreadable --etcdutl).
  */
-int restore_tool_look(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-		      struct err *err);
+int restore_tool_check(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		       struct err *err);
 
 /* Unmounts etcd's image, if restore_tool_fetch was cut off while it was mounted. */
 int restore_tool_unmount(struct node *node, const struct play_ctx *ctx, uint64_t deadline,

@@ -95,7 +95,7 @@ static uint64_t get_number(const struct tree *state, const char *key)
 	return text && !parse_uint(text, UINT64_MAX, &value) ? value : 0;
 }
 
-/* The file is outside input, and these become parts of paths. */
+/* state.json is untrusted, and these fields become parts of paths. */
 static int check_paths(const struct run_state *state, struct err *err)
 {
 	const char *wal = state->wal_dir;
@@ -175,8 +175,8 @@ enum {
 static enum run_phase last_phase(const bool there[SIGNS])
 {
 	/*
-	 * Parked and live at once: the run has put the copy back, and was cut off before it moved
-	 * the original to originals/.  But before etcd was started, somebody did it by hand.
+	 * A manifest is both parked and live when the run put the copy back and was cut off before
+	 * it moved the original.  If etcd was not started yet, a person put it back.
 	 */
 	if (there[API_STARTED] || (there[API_PARKED] && there[API_LIVE] && there[ETCD_STARTED]))
 		return PHASE_API_STARTED;
@@ -342,7 +342,7 @@ int run_state_take_over(struct node *node, const struct play_ctx *ctx, uint64_t 
 	if (run_state_read_lock(node, deadline, &lock, err))
 		return -1;
 	ours = strcmp(lock.run, ctx->run) == 0;
-	/* where the run has ended, and not on the other nodes, its last holder is still named */
+	/* a node on which the run has already finished still names the previous holder */
 	if (!ours && node_exists(node, path, deadline, &ours, err))
 		return -1;
 	if (!ours)
@@ -373,7 +373,7 @@ int run_state_list_runs(struct node *node, uint64_t deadline, char runs[][RUN_ID
 		at += len + (at[len] == '\n');
 		if (!strchr(name, '-') || !is_run_name(name))
 			continue;
-		if (*count == max) { /* the oldest is the least likely to need anything */
+		if (*count == max) { /* drop the oldest: it is the least likely to be unfinished */
 			memmove(runs[0], runs[1], (max - 1) * RUN_ID_SIZE);
 			--*count;
 			++*older;

@@ -42,7 +42,7 @@ struct run_state {
 	bool snapshot_has_auth, keep_alarms;
 	const char *nodes_joined_later;
 	const char *voters_before;          /* as in struct play_node */
-	uint64_t drill_port, drill_limit_s; /* of a drill; 0: it is none */
+	uint64_t drill_port, drill_limit_s; /* 0: the run is not a drill */
 	bool data_existed;
 };
 
@@ -51,8 +51,8 @@ int run_state_write(struct node *node, const struct play_ctx *ctx, uint64_t dead
 		    struct err *err);
 
 /*
- * Reads it.  0 with out->found false: there is no such run.  -1: SSH, REMOTE, TIMEOUT; CONFIG, when
- * it is damaged or of another version.
+ * Reads a run's state.json and probes its phase.  Returns 0 with out->found false if there is no
+ * such run.  -1: SSH, REMOTE, TIMEOUT; CONFIG (the file is damaged or from another version).
  */
 int run_state_read(struct node *node, const char *run, struct arena *arena, uint64_t deadline,
 		   struct run_state *out, struct err *err);
@@ -61,7 +61,10 @@ int run_state_read(struct node *node, const char *run, struct arena *arena, uint
 int run_state_probe(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		    struct run_state *out, struct err *err);
 
-/* Makes an empty file in the run's folder ("undoing", "served-etcd"); the second one syncs it. */
+/*
+ * A mark is an empty file in the run's folder ("undoing", "served-etcd").  These create one, create
+ * and sync one, and test for one.
+ */
 int run_state_mark(struct node *node, const struct play_ctx *ctx, const char *mark,
 		   uint64_t deadline, struct err *err);
 int run_state_mark_durable(struct node *node, const struct play_ctx *ctx, const char *mark,

@@ -39,10 +39,10 @@ static struct member_paths member_paths(const struct play_ctx *ctx, const struct
 	};
 }
 
-/* Which of them are there. */
+/* Which of the member_paths exist. */
 struct member_found {
 	bool old_folder, old, staged, live;
-	bool stray; /* old and new are both aside: what is live is neither */
+	bool stray; /* live data exists although the old and the new data are both aside */
 };
 
 static int find_member(struct node *node, const struct member_paths *at, uint64_t deadline,
@@ -59,8 +59,8 @@ static int find_member(struct node *node, const struct member_paths *at, uint64_
 }
 
 /*
- * A kubelet that had not seen yet that the manifest is gone started etcd between the two renames,
- * and in the empty folder that began a new database.  Nobody needs it; it is kept all the same.
+ * A kubelet that had not noticed the missing manifest started etcd between the two renames, and
+ * etcd created an empty database.  It is useless, but is kept to be safe.
  */
 static int move_stray_aside(struct node *node, const struct member_paths *at, uint64_t deadline,
 			    struct err *err)
@@ -93,7 +93,7 @@ static int swap_member_in(struct node *node, const struct member_paths *at, uint
 
 	if (find_member(node, at, deadline, &found, err))
 		return -1;
-	if (!found.staged) /* it is in place already */
+	if (!found.staged) /* the new data is already in place */
 		return 0;
 	if (found.stray && move_stray_aside(node, at, deadline, err))
 		return -1;
@@ -125,13 +125,12 @@ static int swap_member_out(struct node *node, const struct member_paths *at, uin
 }
 
 /*
- * A WAL dir of its own holds its files directly, and they cannot all move at once.  First the old
- * ones move away, then the new ones in.  A mark between the two halves says whether the files in
- * the folder are old or new, whenever a swap is begun again.
+ * A separate WAL dir holds its files directly, so they cannot move in one rename.  First the old
+ * files move away, then the new ones move in.  A mark written in between tells a repeated swap
+ * whether the files in the folder are old or new.
  *
- * An etcd that was started in between may have written files there.  They never replace one of
- * ours: those that would stay behind, and when files move in they get another name, which etcd
- * ignores.
+ * An etcd that started in between may have written files of the same names.  They never replace
+ * ours: moving away leaves them behind, and moving in renames them so that etcd ignores them.
  */
 #define AWAY "-n"
 #define IN "--backup=numbered"
@@ -194,7 +193,7 @@ static int swap_wal_out(struct node *node, const struct play_ctx *ctx, const cha
 	return node_try(node, argv("rmdir", old), deadline, NULL, &ignored, err);
 }
 
-/* The WAL moves in first and out last: so the member's folder tells for both. */
+/* The WAL moves in first and out last, so checking the member folder covers both. */
 int swap_data_is_done(struct node *node, const struct play_ctx *ctx, uint64_t deadline, bool *done,
 		      struct err *err)
 {

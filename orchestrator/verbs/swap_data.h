@@ -12,9 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/*
- * A file in .before-RUN of a WAL dir: the old WAL is there as a whole.  Remove it with the folder.
- */
+/* A file in a WAL dir's .before-RUN: all old WAL files have arrived.  Remove it with the folder. */
 #define SWAP_MARK "old-is-away"
 
 /* Whether the new data is in place: the member's folder, and the WAL's if it has one of its own. */

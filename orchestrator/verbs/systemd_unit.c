@@ -7,23 +7,23 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { AGAIN_MS = 100, LOG_TAIL = 4096, WORDS_MS = 10 * 1000, UNSEEN = 5 };
+enum { POLL_MS = 100, LOG_TAIL = 4096, READ_LOG_MS = 10 * 1000, START_POLLS = 5 };
 
-struct words {
+struct args {
 	const char *list[UNIT_ARGS_MAX + 32];
 	size_t count;
 };
 
-static void add_words(struct words *words, const char *const more[])
+static void add_args(struct args *args, const char *const more[])
 {
-	for (; *more && words->count + 1 < sizeof(words->list) / sizeof(words->list[0]); more++)
-		words->list[words->count++] = *more;
-	words->list[words->count] = NULL;
+	for (; *more && args->count + 1 < sizeof(args->list) / sizeof(args->list[0]); more++)
+		args->list[args->count++] = *more;
+	args->list[args->count] = NULL;
 }
 
 /*
- * "kubectl-etcd-backup-20261121t104107-7f3a-drill-etcd".  Not "etcd-backup-...": what our package sets for its own services, in
- * etcd-backup-.service.d, would hold for these, too.
+ * "kubectl-etcd-backup-20261121t104107-7f3a-drill-etcd".  With the prefix "etcd-backup-", our
+ * package's settings in etcd-backup-.service.d would apply to these units, too.
  */
 static char *unit_name(const struct play_ctx *ctx, const char *program)
 {
@@ -32,19 +32,19 @@ static char *unit_name(const struct play_ctx *ctx, const char *program)
 	return mem_printf("kubectl-etcd-backup-%s-%s", ctx->run, slash ? slash + 1 : program);
 }
 
-/* The program at `path` with its flags: its output goes to a log that only root reads, and the kernel kills it first when memory is short. */
-static void add_program(struct words *words, const struct systemd_unit *unit,
-			const struct node *node, const char *path, const char *log)
+/* Adds the program's command line.  Only root can read its log; the OOM killer takes it first. */
+static void add_program(struct args *args, const struct systemd_unit *unit, const struct node *node,
+			const char *path, const char *log)
 {
 	static const char script[] = "umask 077; log=$1; shift; "
 				     "echo 1000 2>/dev/null >/proc/self/oom_score_adj; "
 				     "exec \"$@\" </dev/null >>\"$log\" 2>&1";
 
-	add_words(words, argv("sh", "-c", script, "sh", log));
+	add_args(args, argv("sh", "-c", script, "sh", log));
 	if (node->ionice)
-		add_words(words, argv("ionice", "-c3"));
-	add_words(words, argv("nice", "-n19", path));
-	add_words(words, unit->argv);
+		add_args(args, argv("ionice", "-c3"));
+	add_args(args, argv("nice", "-n19", path));
+	add_args(args, unit->argv);
 }
 
 /* Whether the node has cgroups of version 2 only. */
@@ -61,9 +61,10 @@ static int probe_cgroups(struct node *node, uint64_t deadline, bool *unified, st
 }
 
 /*
- * With version 2 the unit is directly below the root of all cgroups, beside kubelet's pods and not among the system's services: there its
- * weight counts against all others.  With version 1 it has a limit of memory only, which every service has: systemd gives up a
- * controller that no other unit uses together with ours, and then moves all processes out of its cgroups, also those of kubelet's pods.
+ * With cgroup v2 the unit goes into the root slice, beside kubelet's pods, so that its CPU weight
+ * counts against everything else.  With v1 it only gets a memory limit: when the last unit that
+ * uses a controller stops, systemd moves all processes out of that controller's cgroups, including
+ * kubelet's pods.  Every service uses the memory controller, so that one is safe.
  */
 static int start_by_systemd(struct node *node, const struct play_ctx *ctx,
 			    const struct systemd_unit *unit, uint64_t deadline, int *status,
@@ -77,23 +78,22 @@ static int start_by_systemd(struct node *node, const struct play_ctx *ctx,
 		mem_printf("MemoryMax=%llu", (unsigned long long)unit->memory_max);
 	scoped(mem) char *limit =
 		mem_printf("RuntimeMaxSec=%llu", (unsigned long long)unit->limit_s);
-	struct words words = { .count = 0 };
+	struct args args = { .count = 0 };
 	bool unified;
 
 	if (probe_cgroups(node, deadline, &unified, err))
 		return -1;
-	add_words(&words, argv("systemd-run", "--quiet", "--collect", "-p", "KillSignal=KILL"));
+	add_args(&args, argv("systemd-run", "--quiet", "--collect", "-p", "KillSignal=KILL"));
 	if (unified)
-		add_words(&words, argv("--slice=-.slice", "-p", "CPUWeight=20"));
+		add_args(&args, argv("--slice=-.slice", "-p", "CPUWeight=20"));
 	if (unified && unit->loopback)
-		add_words(&words,
-			  argv("-p", "IPAddressDeny=any", "-p", "IPAddressAllow=localhost"));
-	add_words(&words, argv(as, "-p", memory, "-p", limit));
-	add_program(&words, unit, node, path, log);
-	return node_try(node, words.list, deadline, NULL, status, err);
+		add_args(&args, argv("-p", "IPAddressDeny=any", "-p", "IPAddressAllow=localhost"));
+	add_args(&args, argv(as, "-p", memory, "-p", limit));
+	add_program(&args, unit, node, path, log);
+	return node_try(node, args.list, deadline, NULL, status, err);
 }
 
-/* Without a cgroup: in a session of its own, ended by timeout(1). */
+/* The fallback without a cgroup: timeout(1) enforces the time limit. */
 static int start_by_setsid(struct node *node, const struct play_ctx *ctx,
 			   const struct systemd_unit *unit, uint64_t deadline, struct err *err)
 {
@@ -101,11 +101,11 @@ static int start_by_setsid(struct node *node, const struct play_ctx *ctx,
 	scoped(mem) char *path = path_run(ctx, unit->program);
 	scoped(mem) char *log = mem_printf("%s.log", path);
 	scoped(mem) char *limit = mem_printf("%llu", (unsigned long long)unit->limit_s);
-	struct words words = { .count = 0 };
+	struct args args = { .count = 0 };
 
-	add_words(&words, argv("sh", "-c", script, "sh", "timeout", "-s", "KILL", limit));
-	add_program(&words, unit, node, path, log);
-	return node_run(node, words.list, deadline, NULL, err);
+	add_args(&args, argv("sh", "-c", script, "sh", "timeout", "-s", "KILL", limit));
+	add_program(&args, unit, node, path, log);
+	return node_run(node, args.list, deadline, NULL, err);
 }
 
 int systemd_unit_start(struct node *node, const struct play_ctx *ctx,
@@ -124,11 +124,11 @@ int systemd_unit_start(struct node *node, const struct play_ctx *ctx,
 	return start_by_setsid(node, ctx, unit, deadline, err);
 }
 
-/* By the executable, which also finds processes that systemd does not know of. */
+/* Searching by executable also finds processes that systemd does not know. */
 int systemd_unit_probe(struct node *node, const struct play_ctx *ctx, const char *program,
 		       uint64_t deadline, struct pids *out, struct err *err)
 {
-	/* find says 1 when a process has gone away under it */
+	/* find exits with 1 when a process vanishes during the search */
 	static const char script[] =
 		"find /proc/[0-9]*/exe -maxdepth 0 -lname \"$1\" 2>/dev/null | cut -d / -f 3; true";
 	scoped(mem) char *path = path_run(ctx, program);
@@ -149,15 +149,15 @@ int systemd_unit_probe(struct node *node, const struct play_ctx *ctx, const char
 	return 0;
 }
 
-int systemd_unit_text(struct node *node, const struct play_ctx *ctx, const char *program,
-		      struct err *err)
+int systemd_unit_add_log(struct node *node, const struct play_ctx *ctx, const char *program,
+			 struct err *err)
 {
 	scoped(mem) char *path = path_run(ctx, program);
 	scoped(mem) char *log = mem_printf("%s.log", path);
 	scoped(buf) struct buf tail = BUF_INIT(LOG_TAIL);
 	struct err ignored = ERR_INIT;
 
-	if (node_run(node, argv("tail", "-c", "2000", "--", log), deadline_in(WORDS_MS), &tail,
+	if (node_run(node, argv("tail", "-c", "2000", "--", log), deadline_in(READ_LOG_MS), &tail,
 		     &ignored))
 		return -1;
 	return err_add_last_line(err, buf_str(&tail));
@@ -174,17 +174,17 @@ int systemd_unit_wait(struct node *node, const struct play_ctx *ctx, const char 
 		if (systemd_unit_probe(node, ctx, program, deadline, &pids, err) ||
 		    probe_listening(node, wanted, deadline, &found, err))
 			return -1;
-		/* systemd-run comes back a moment before the program is there */
-		if (!pids.count && ++unseen > UNSEEN)
+		/* systemd-run returns a moment before the process exists */
+		if (!pids.count && ++unseen > START_POLLS)
 			break;
 		if (found == port && pids.count)
 			return 0;
 		if (now_ms() >= deadline) {
 			err_set(err, ERR_TIMEOUT, "timed out waiting for %s to listen on port %u",
 				program, port);
-			return systemd_unit_text(node, ctx, program, err);
+			return systemd_unit_add_log(node, ctx, program, err);
 		}
-		if (probe_pause(node, AGAIN_MS, err))
+		if (probe_pause(node, POLL_MS, err))
 			return -1;
 	}
 	return err_set(err, ERR_REMOTE, "%s has exited", program);
@@ -203,16 +203,16 @@ enum systemd_unit_killed systemd_unit_killed(struct node *node, const struct pla
 	scoped(buf) struct buf line = BUF_INIT(LOG_TAIL);
 	struct err ignored = ERR_INIT;
 
-	if (node_run(node, argv("sh", "-c", script, "sh", service), deadline_in(WORDS_MS), &line,
+	if (node_run(node, argv("sh", "-c", script, "sh", service), deadline_in(READ_LOG_MS), &line,
 		     &ignored) ||
 	    !line.len)
 		return UNIT_NOT_KILLED;
 	const char *at = strstr(buf_str(&line), group);
 	if (!at)
 		at = strstr(buf_str(&line), limit);
-	scoped(mem) char *whose =
+	scoped(mem) char *oom_cgroup =
 		mem_printf("%.*s", at ? (int)strcspn(at, ",\n") : 0, at ? at : "");
-	return strstr(whose, service) ? UNIT_OVER_LIMIT : UNIT_NO_MEMORY;
+	return strstr(oom_cgroup, service) ? UNIT_OVER_LIMIT : UNIT_NO_MEMORY;
 }
 
 int systemd_unit_stop(struct node *node, const struct play_ctx *ctx, const char *program,
@@ -223,7 +223,7 @@ int systemd_unit_stop(struct node *node, const struct play_ctx *ctx, const char 
 	struct pids pids;
 	int ignored;
 
-	/* where there is none, or no systemd, the executables tell */
+	/* this fails without a unit or without systemd: the loop below covers those cases */
 	if (node_try(node, argv("systemctl", "stop", service), deadline, NULL, &ignored, err))
 		return -1;
 	for (;;) {
@@ -239,7 +239,7 @@ int systemd_unit_stop(struct node *node, const struct play_ctx *ctx, const char 
 			return err_set(err, ERR_TIMEOUT,
 				       "timed out waiting for %s to exit (process %s)", program,
 				       pids.list[0]);
-		if (probe_pause(node, AGAIN_MS, err))
+		if (probe_pause(node, POLL_MS, err))
 			return -1;
 	}
 }

@@ -1,6 +1,6 @@
 /*
- * systemd_unit: a program that runs on on a node while we do something else.  It is a copy in the run's folder: so its processes are
- * known by their executable, whatever became of whoever started them.
+ * systemd_unit: runs a program in the background on a node.  The program is a copy in the run's
+ * folder, so its processes can be found by their executable even after we have crashed.
  */
 #pragma once
 
@@ -8,47 +8,47 @@
 #include "verbs/verb.h"
 
 struct systemd_unit {
-	const char *
-		program; /* in the run's folder: "tool/drill-etcd"; its log is beside it, with .log */
+	const char *program;     /* in the run's folder: "tool/drill-etcd"; logs to PROGRAM.log */
 	const char *const *argv; /* what follows the program; NULL-terminated */
 	uint64_t memory_max;     /* bytes */
-	uint64_t limit_s;        /* it is ended after so many seconds */
-	bool loopback;           /* with cgroups of version 2: it reaches nothing but this node */
+	uint64_t limit_s;        /* seconds until it is killed */
+	bool loopback;           /* allow only loopback traffic (needs cgroup v2) */
 };
 
 enum { UNIT_ARGS_MAX = 40 };
 
 /*
- * Starts it behind everything else: with the lowest priority for processor and disk, as the first that the kernel kills when memory is
- * short, and by systemd-run in a cgroup of its own.  Where systemd-run does not work it has no cgroup, and play_node's drill.unlimited
- * says why.  -1: REMOTE.
+ * Starts the program in its own cgroup, with the lowest CPU and disk priority, as the OOM killer's
+ * first victim.  If systemd-run fails, starts it without a cgroup and puts the reason into the
+ * node's drill.unlimited.  -1: REMOTE.
  */
 int systemd_unit_start(struct node *node, const struct play_ctx *ctx,
 		       const struct systemd_unit *unit, uint64_t deadline, struct err *err);
 
-/* Its processes. */
+/* Finds the program's processes.  -1: as node_run. */
 int systemd_unit_probe(struct node *node, const struct play_ctx *ctx, const char *program,
 		       uint64_t deadline, struct pids *out, struct err *err);
 
 /*
- * Waits until it listens on that port.  -1: REMOTE when it has ended; TIMEOUT with the last line of its output; CANCELLED.
+ * Waits until the program listens on the port.  -1: REMOTE (it has exited), TIMEOUT (with its last
+ * log line), CANCELLED.
  */
 int systemd_unit_wait(struct node *node, const struct play_ctx *ctx, const char *program,
 		      unsigned port, uint64_t deadline, struct err *err);
 
-/* Puts the last line of its output behind the text of err.  -1. */
-int systemd_unit_text(struct node *node, const struct play_ctx *ctx, const char *program,
-		      struct err *err);
+/* Appends the program's last log line to the text of err.  Returns -1. */
+int systemd_unit_add_log(struct node *node, const struct play_ctx *ctx, const char *program,
+			 struct err *err);
 
 /*
- * Whether the kernel killed one that has ended: because its cgroup was at its limit, or because the node, or a group around it, had no memory
- * left.  The kernel's log says so, with both versions of cgroups and after the cgroup is gone.  NOT_KILLED also when that log
- * cannot be read, and for a process without a cgroup of its own.
+ * Whether the kernel killed the program: at its cgroup's limit, or because the node or a parent
+ * cgroup ran out of memory.  Reads the kernel log, which outlives the cgroup.  Also returns
+ * NOT_KILLED if that log is unreadable or the program had no cgroup.
  */
 enum systemd_unit_killed { UNIT_NOT_KILLED, UNIT_OVER_LIMIT, UNIT_NO_MEMORY };
 enum systemd_unit_killed systemd_unit_killed(struct node *node, const struct play_ctx *ctx,
 					     const char *program);
 
-/* Kills it, and returns when none of its processes is left.  -1: TIMEOUT, REMOTE. */
+/* Kills the program and waits until its processes are gone.  -1: TIMEOUT, REMOTE. */
 int systemd_unit_stop(struct node *node, const struct play_ctx *ctx, const char *program,
 		      uint64_t deadline, struct err *err);

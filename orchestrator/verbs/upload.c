@@ -37,7 +37,7 @@ static bool gets_smaller(int fd, uint64_t size)
 	return smaller;
 }
 
-/* The thread that compresses, and the pipe that the other end is read from. */
+/* State of the thread that compresses the file `from` into the pipe `to`. */
 struct compression {
 	struct sink sink;
 	int from, to;

@@ -37,7 +37,7 @@ struct play_node {
 	 */
 	uint64_t expected_member, expected_cluster;
 
-	/* set by check-nodes; after a check that the node did not answer there are no more */
+	/* set by check-nodes, which stops at the first check that the node does not answer */
 	struct check checks[CHECKS_MAX];
 	size_t check_count;
 	bool data_existed; /* the data dir was there before the run */
@@ -52,8 +52,8 @@ struct play_node {
 	uint64_t old_data_time; /* unix seconds; 0: there is no old data */
 
 	/*
-	 * set by put-snapshot while it sends: the file, whose offset says how far it is; 0: it does
-	 * not.  Any thread may read it
+	 * the descriptor that put-snapshot is uploading, or 0.  Any thread may read its offset to
+	 * show progress
 	 */
 	_Atomic int sending;
 	/* set by put-snapshot */
@@ -82,16 +82,13 @@ struct play_node {
 
 	bool holder_written; /* the run's `holder` file on the node names this process */
 
-	/*
-	 * failed in an undo or after the commit: the following steps pass it over; written between
-	 * steps
-	 */
+	/* failed in an undo or after the commit, so later steps skip it; written between steps */
 	bool left_out;
 
 	struct drill_node drill; /* of a drill */
 
 	bool etcd_served, api_served;          /* its port was open when it was stopped */
-	bool api_was_ready;                    /* /readyz said yes then */
+	bool api_was_ready;                    /* /readyz succeeded before the stop */
 	uint64_t api_stopped_at, api_ready_at; /* monotonic ms; 0: not yet */
 	/* when this process last stopped a static pod; monotonic ms; 0: never */
 	uint64_t pods_ended_at;
@@ -124,7 +121,7 @@ struct play_ctx {
 	const char *initial_cluster; /* --initial-cluster, the same for all */
 	const char *playbook, *playbook_sha256;
 	const char *playbook_text; /* its YAML, for whoever resumes the run with another version */
-	/* rollback, clean: the earlier run whose old data is meant; else NULL */
+	/* rollback, clean: the earlier run whose old data they work on; else NULL */
 	const char *target_run;
 	const struct play_drill *drill; /* NULL: no drill */
 	/*
@@ -134,7 +131,7 @@ struct play_ctx {
 	void *endpoint_arg;
 	/* too many members are lost for a quorum: skip every step that waits for etcd */
 	bool quorum_lost;
-	bool is_clean_up; /* this is a clean: the run's own folder goes, too */
+	bool is_clean_up; /* a clean, which also removes its own run folder */
 	bool undoing;     /* the step that runs is an undo */
 };
 
@@ -157,7 +154,7 @@ struct verb {
 	int (*judge)(const struct play_ctx *ctx, struct err *err);
 	/* For `on: one-by-one`: whether this cluster needs it.  NULL: always. */
 	bool (*needs_turns)(const struct play_ctx *ctx);
-	bool serves; /* needs a cluster that serves: skipped when ctx->no_quorum */
+	bool serves; /* needs a serving cluster: skipped when ctx->quorum_lost */
 	/*
 	 * The undo of an `on: first` step runs on all nodes: an earlier process may have had
 	 * another first node.
@@ -167,7 +164,7 @@ struct verb {
 
 /* The table; ends with a NULL name. */
 extern const struct verb verbs[];
-const struct verb *verb_find(const char *name); /* NULL: there is none */
+const struct verb *verb_find(const char *name); /* NULL: unknown verb */
 /* The name of the verb's check number `index`, from 0; NULL: there are no more. */
 const char *verb_check_name(const struct verb *verb, size_t index);
 
@@ -257,12 +254,12 @@ unsigned play_alarms_left(const struct play_ctx *ctx); /* after clear-alarms, as
 /* verb_wait_apiserver.c */
 int verb_wait_apiserver(struct node *, const struct play_ctx *, uint64_t, struct err *);
 int judge_wait_apiserver(const struct play_ctx *, struct err *);
-/* Before it is stopped: asks /readyz, for some seconds at most, and remembers a yes on the node. */
+/* Call before stopping the API server: if /readyz succeeds, records that in a mark on the node. */
 int apiserver_note_ready(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			 struct err *err);
 /*
- * In an undo: waits until an API server that was ready before is ready again.  When it is not in
- * time this only warns: what is left to undo may be what it needs, such as room on a full disk.
+ * In an undo: waits until an API server that was ready before is ready again.  A timeout is only a
+ * warning, because the remaining undo steps may be the fix, for example by freeing disk space.
  */
 int apiserver_wait_ready_again(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			       struct err *err);

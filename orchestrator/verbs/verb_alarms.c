@@ -50,7 +50,7 @@ static int clear_alarm(struct node *node, const struct play_ctx *ctx, struct etc
 		return 0;
 	if (err->code != ERR_ETCD)
 		return -1;
-	/* etcd refuses: the end of the run says so, and the API servers are started all the same */
+	/* a refusal is reported at the end of the run, and must not keep the API servers down */
 	log_at(2, "%s: %s", node->name, err->text);
 	snprintf(self->alarm_trouble, sizeof(self->alarm_trouble), "%.150s", err->text);
 	*err = ERR_INIT;

@@ -37,13 +37,13 @@ static int check_programs(struct node *node, const struct play_ctx *ctx, uint64_
 	return err_hint(err, "they come with coreutils, util-linux, procps and findutils");
 }
 
-/* Only whether the restore tool is there.  put-snapshot tries it, while the cluster still serves. */
+/* Only checks that a restore tool exists: put-snapshot tests it, while the cluster still serves. */
 static int check_tool(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		      struct err *err)
 {
 	bool builds = !ctx->target_run && !ctx->is_clean_up;
 
-	return builds ? restore_tool_look(node, ctx, deadline, err) : 0;
+	return builds ? restore_tool_check(node, ctx, deadline, err) : 0;
 }
 
 /* Each manifest is in its place, or parked by this very run when it is resumed. */
@@ -87,7 +87,9 @@ static int check_kubelet(struct node *node, const struct play_ctx *ctx, uint64_t
 	return 0;
 }
 
-/* The data is swapped by renaming the member folder: a link or a mount point cannot be renamed so, nor a WAL inside it stay. */
+/*
+ * The swap renames the member folder, so it must not be a link or mount point, or hold --wal-dir.
+ */
 static int check_data_dir(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			  struct err *err)
 {
@@ -123,7 +125,7 @@ static int check_quota(struct node *node, const struct play_ctx *ctx, uint64_t d
 
 	if (ctx->db_size < quota)
 		return 0;
-	if (quota_has_room(member, ctx->snapshot_in_use)) /* without its free pages */
+	if (quota_has_room(member, ctx->snapshot_in_use)) /* it fits once it is defragmented */
 		return 0;
 	err_set(err, ERR_UNSAFE,
 		"the snapshot's database is %llu MiB, over etcd's quota of %llu MiB: etcd would "
@@ -148,9 +150,9 @@ static uint64_t needed_space(const struct node *node, const struct play_ctx *ctx
 	if (resumed)
 		return need;
 	need += 2 * ctx->snapshot_size;
-	if (build_defragments(ctx, play_node(ctx, node)->member)) /* a copy is made */
+	if (build_defragments(ctx, play_node(ctx, node)->member)) /* defrag makes a copy */
 		need += ctx->snapshot_in_use;
-	if (ctx->drill) /* as a rule its programs come to the same file system */
+	if (ctx->drill) /* the drill's binaries usually land on the same file system */
 		need += drill_program_space(ctx->drill->api && node->index == 0);
 	return need;
 }
@@ -181,7 +183,7 @@ static int check_space(struct node *node, const struct play_ctx *ctx, uint64_t d
 			       : 0;
 }
 
-/* Whether ionice works there.  Never fails for that: it only makes the run kinder to others. */
+/* Finds out whether ionice works.  It is optional, so its absence is no failure. */
 static int check_priority(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			  struct err *err)
 {
@@ -211,7 +213,7 @@ const char *check_nodes_name(size_t index)
 	return index < sizeof(checks) / sizeof(checks[0]) ? checks[index].name : NULL;
 }
 
-/* Makes every check, so that all that is to be mended is known at once. */
+/* Continues after a failed check, so that the user sees all problems at once. */
 int verb_check_nodes(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		     struct err *err)
 {
@@ -244,6 +246,6 @@ int judge_check_nodes(const struct play_ctx *ctx, struct err *err)
 {
 	scoped(buf) struct buf list = BUF_INIT(64 * 1024);
 
-	/* members of one cluster have names and peer URLs of their own */
+	/* this fails if two members share a name or a peer URL */
 	return cluster_write_initial(ctx->cluster, &list, err);
 }

@@ -16,7 +16,7 @@
 
 #include <string.h>
 
-enum { ASK_MS = 3000, AGAIN_MS = 200 };
+enum { ASK_MS = 3000, POLL_MS = 200 };
 
 static char *lease_key(const struct play_node *self, const char *name)
 {
@@ -27,7 +27,7 @@ static char *lease_key(const struct play_node *self, const char *name)
 }
 
 /* Logs the error and clears it, unless the run must end. */
-static int log_and_go_on(const struct node *node, const char *what, struct err *err)
+static int log_and_continue(const struct node *node, const char *what, struct err *err)
 {
 	if (err_is_final(err))
 		return -1;
@@ -54,7 +54,7 @@ int verb_drop_leases(struct node *node, const struct play_ctx *ctx, uint64_t dea
 		scoped(mem) char *key = lease_key(self, api_pods[i]);
 		if (!client || node_check_guard(node, deadline, err) ||
 		    etcd_delete(client, key, soon, err))
-			return log_and_go_on(node, "removing the old leases", err);
+			return log_and_continue(node, "removing the old leases", err);
 	}
 	self->leases_dropped = true;
 	return 0;
@@ -87,7 +87,7 @@ static int wait_lease(struct node *node, struct etcd_client *client, const char 
 		bool there = false;
 		int failed = etcd_get_value(client, key, deadline_sooner(deadline, ASK_MS), &value,
 					    &there, err);
-		if (failed && log_and_go_on(node, key, err))
+		if (failed && log_and_continue(node, key, err))
 			return -1;
 		is_new |= !failed && !there;
 		*held = there &&
@@ -96,7 +96,7 @@ static int wait_lease(struct node *node, struct etcd_client *client, const char 
 			buf_add(&first, value.data, value.len);
 		if (*held || now_ms() >= deadline)
 			return 0;
-		if (probe_pause(node, AGAIN_MS, err))
+		if (probe_pause(node, POLL_MS, err))
 			return -1;
 	}
 }
@@ -109,7 +109,7 @@ int verb_wait_controllers(struct node *node, const struct play_ctx *ctx, uint64_
 		etcd_client_new(node, self->member, deadline, err);
 
 	if (!client || (ctx->target_run && list_alarms(client, ctx, deadline, err)))
-		return log_and_go_on(node, "reading the leases", err);
+		return log_and_continue(node, "reading the leases", err);
 	if (play_alarms_left(ctx)) /* nobody can write */
 		return 0;
 	self->controllers_work = true;
@@ -134,6 +134,6 @@ int verb_restart_kubelets(struct node *node, const struct play_ctx *ctx, uint64_
 {
 	(void)ctx;
 	return node_run(node, argv("systemctl", "restart", "kubelet"), deadline, NULL, err)
-		       ? log_and_go_on(node, "restarting kubelet", err)
+		       ? log_and_continue(node, "restarting kubelet", err)
 		       : 0;
 }

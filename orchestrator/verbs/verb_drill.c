@@ -1,6 +1,6 @@
 /*
- * verb_drill: an etcd of the drill's own over the staged data on every node; all together are one cluster, which is asked and ended.  Of
- * the real etcd only the program is used.
+ * verb_drill: starts a temporary etcd on the staged data of every node, tests the cluster that they
+ * form, and stops it.  Only the binary is taken from the real etcd.
  */
 #include "base/mem.h"
 #include "etcd/etcd_alarm.h"
@@ -59,7 +59,7 @@ static int check_ports(struct node *node, const struct play_ctx *ctx, uint64_t d
 		ctx->drill->port + (ctx->drill->local ? 2 * (unsigned)node->index : 0);
 	const unsigned wanted[] = { base + DRILL_CLIENTS, base + DRILL_PEERS,
 				    ctx->drill->api && node->index == 0 ? base + DRILL_API : 0, 0 };
-	unsigned port = ctx->drill->local ? verb_drill_local_taken(wanted) : 0;
+	unsigned port = ctx->drill->local ? verb_drill_local_busy_port(wanted) : 0;
 
 	if (!ctx->drill->local && probe_listening(node, wanted, deadline, &port, err))
 		return -1;
@@ -70,9 +70,9 @@ static int check_ports(struct node *node, const struct play_ctx *ctx, uint64_t d
 			     "ports with --port-base N");
 }
 
-/* The live etcd goes on writing to these disks.  That the data dir has room at all check-nodes has seen. */
-static int check_room(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-		      struct err *err)
+/* The live etcd keeps writing to these disks, so a drill needs a margin on top of check-nodes. */
+static int check_disk_margin(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+			     struct err *err)
 {
 	const struct play_node *self = play_node(ctx, node);
 	uint64_t need = drill_program_space(ctx->drill->api && node->index == 0), avail;
@@ -82,7 +82,7 @@ static int check_room(struct node *node, const struct play_ctx *ctx, uint64_t de
 	    !probe_margin(node, self->member->data_dir, self->free_bytes, self->need_bytes,
 			  deadline, err))
 		return 0;
-	/* an error with a hint: a disk is too full */
+	/* only the errors for a full disk have a hint */
 	return ctx->drill->alone && err->code == ERR_REMOTE && err->hint[0]
 		       ? err_hint(err,
 				  "free up space there, or choose another node with --node NAME")
@@ -108,14 +108,14 @@ int verb_check_drill(struct node *node, const struct play_ctx *ctx, uint64_t dea
 {
 	if (check_alarms(ctx, err))
 		return -1;
-	/* on this machine all members together must fit: that was looked at before */
+	/* a local drill has already checked space and memory, for all members together */
 	if (!ctx->drill->local &&
-	    (check_room(node, ctx, deadline, err) || check_memory(node, ctx, deadline, err)))
+	    (check_disk_margin(node, ctx, deadline, err) || check_memory(node, ctx, deadline, err)))
 		return -1;
 	return check_ports(node, ctx, deadline, err);
 }
 
-/* The program of the etcd that runs, or the user's. */
+/* Copies the binary of --etcd, or else of the running etcd, into the run's folder. */
 static int fetch_etcd(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		      struct err *err)
 {
@@ -183,8 +183,8 @@ static int start_etcd(struct node *node, const struct play_ctx *ctx, uint64_t de
 	return systemd_unit_start(node, ctx, &unit, deadline, err);
 }
 
-/* Puts the reason into err when the drill's etcd has ended.  -1. */
-static int explain_silence(struct node *node, const struct play_ctx *ctx, struct err *err)
+/* If the drill's etcd has exited, replaces err with the reason.  Returns -1. */
+static int explain_failure(struct node *node, const struct play_ctx *ctx, struct err *err)
 {
 	drill_why_ended(node, ctx, false, err);
 	return -1;
@@ -210,7 +210,7 @@ int verb_start_drill(struct node *node, const struct play_ctx *ctx, uint64_t dea
 			err_hint(err,
 				 "the nodes must reach each other on port %u: check the firewall",
 				 ctx->drill->port + DRILL_PEERS);
-		return explain_silence(node, ctx, err);
+		return explain_failure(node, ctx, err);
 	}
 	self->drill.started_ms = now_ms() - began;
 	return 0;
@@ -229,7 +229,7 @@ static int compare_with_snapshot(const struct play_node *self, const struct play
 		return err_set(err, ERR_UNSAFE,
 			       "the member's data differs from the snapshot (HashKV %08x and %08x)",
 			       self->hash, ctx->drill->hash);
-	/* it may be higher: leases of the snapshot end meanwhile, and their keys are deleted */
+	/* the revision may be higher: leases expire, which deletes their keys */
 	if (self->drill.revision < ctx->snapshot_revision)
 		return err_set(err, ERR_UNSAFE,
 			       "the member is at revision %llu, but the snapshot is at %llu",
@@ -255,7 +255,7 @@ int verb_prove_drill(struct node *node, const struct play_ctx *ctx, uint64_t dea
 	}
 	if (!client || etcd_status(client, deadline, &status, err) ||
 	    etcd_linearizable_revision(client, deadline, &self->drill.revision, err))
-		return explain_silence(node, ctx, err);
+		return explain_failure(node, ctx, err);
 	self->drill.leader = status.leader;
 	self->drill.snapshot_at_fault = compare_with_snapshot(self, ctx, err) != 0;
 	return self->drill.snapshot_at_fault ? -1 : 0;
@@ -283,7 +283,7 @@ int verb_write_drill(struct node *node, const struct play_ctx *ctx, uint64_t dea
 			       !etcd_put(client, key, ctx->token, deadline, &self->drill.written,
 					 err)
 		       ? 0
-		       : explain_silence(node, ctx, err);
+		       : explain_failure(node, ctx, err);
 }
 
 int verb_read_drill(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
@@ -295,14 +295,14 @@ int verb_read_drill(struct node *node, const struct play_ctx *ctx, uint64_t dead
 	uint64_t seen;
 
 	if (!client || etcd_linearizable_revision(client, deadline, &seen, err))
-		return explain_silence(node, ctx, err);
+		return explain_failure(node, ctx, err);
 	for (size_t i = 0; i < ctx->cluster->count; i++) {
 		const char *name = ctx->cluster->members[i].name;
 		scoped(mem) char *key = mem_printf(KEY "%s", name);
 		scoped(buf) struct buf value = BUF_INIT(TOKEN_SIZE);
 		bool found = false;
 		if (etcd_get_value(client, key, deadline, &value, &found, err))
-			return explain_silence(node, ctx, err);
+			return explain_failure(node, ctx, err);
 		if (!found || strcmp(buf_str(&value), ctx->token) != 0 ||
 		    ctx->nodes[i].drill.written <= ctx->snapshot_revision ||
 		    ctx->nodes[i].drill.written > seen)

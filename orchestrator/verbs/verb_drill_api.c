@@ -1,6 +1,7 @@
 /*
- * verb_drill_api: an API server of our own over the drill's etcd, on one node.  Does it start, does it have what the snapshot has, can
- * it decrypt Secrets?  Nobody else can ask it, and nobody can change anything through it.
+ * verb_drill_api: runs a temporary API server on the drill's etcd, on one node, to check that it
+ * starts, serves the snapshot's objects and decrypts Secrets.  It is read-only, and accepts only
+ * our certificate.
  */
 #include "base/mem.h"
 #include "etcd/api_resources.h"
@@ -13,7 +14,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { ASK_MS = 10 * 1000, AGAIN_MS = 100, PATIENCE_MS = 10 * 1000, MARGIN_MS = 2000 };
+enum { ASK_MS = 10 * 1000, POLL_MS = 100, DIAGNOSE_MS = 10 * 1000, MARGIN_MS = 2000 };
 
 static int write_server_files(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			      struct err *err)
@@ -61,8 +62,8 @@ static int start_server(struct node *node, const struct play_ctx *ctx, uint64_t 
 }
 
 /*
- * kube-apiserver answers so when it has read a Secret and cannot decrypt it, but not when it or etcd had no time.  A provider of keys (KMS)
- * that does not answer is no fault of the snapshot.
+ * Whether err is kube-apiserver's answer for a Secret that it cannot decrypt.  Timeouts and an
+ * unreachable KMS provider do not count: they are not the snapshot's fault.
  */
 static bool cannot_decrypt(const struct err *err)
 {
@@ -71,7 +72,7 @@ static bool cannot_decrypt(const struct err *err)
 	       !strstr(err->text, "code = DeadlineExceeded");
 }
 
-/* One for each key that Secrets were encrypted with. */
+/* Reading one Secret shows that the API server has the key it was encrypted with. */
 static int read_secret(struct drill_node *drill, struct apiserver_client *client,
 		       const struct drill_secret *secret, uint64_t deadline, struct err *err)
 {
@@ -108,7 +109,7 @@ static int read_secrets(struct node *node, const struct play_ctx *ctx,
 	return 0;
 }
 
-/* -1: it never will be ready, since it or its etcd has ended, or it cannot decrypt what it must read. */
+/* Fails if waiting is pointless: the API server or etcd has exited, or decryption fails. */
 static int check_may_get_ready(struct node *node, const struct play_ctx *ctx,
 			       struct apiserver_client *client, const struct http_answer *answer,
 			       bool late, struct err *err)
@@ -120,7 +121,7 @@ static int check_may_get_ready(struct node *node, const struct play_ctx *ctx,
 	if (systemd_unit_probe(node, ctx, DRILL_SERVER, soon, &pids, err) ||
 	    ((!pids.count || late) && drill_why_ended(node, ctx, true, err)))
 		return -1;
-	/* what cannot be decrypted stays so; a server that has no time now may have it later */
+	/* a decryption failure is permanent; a busy server may recover */
 	if (!late || !answer->status || !read_secrets(node, ctx, client, soon, &why) ||
 	    (!play_node(ctx, node)->drill.snapshot_at_fault && !err_is_final(&why)))
 		return 0;
@@ -128,7 +129,7 @@ static int check_may_get_ready(struct node *node, const struct play_ctx *ctx,
 	return err_in(err, "the drill's API server cannot become ready");
 }
 
-/* A browse does not wait for the hook that is a second later than all others: it makes objects that no read needs. */
+/* A browse skips the slowest start-up hook (one second): reads do not need what it creates. */
 static const char *ready_path(const struct play_ctx *ctx)
 {
 	return ctx->drill->alone ? "/readyz?exclude=poststarthook/scheduling/"
@@ -141,12 +142,12 @@ static int wait_ready(struct node *node, const struct play_ctx *ctx, uint64_t de
 {
 	scoped(apiserver_client) struct apiserver_client *client =
 		drill_api_client(node, ctx, deadline, err);
-	uint64_t patience = deadline_in(PATIENCE_MS);
+	uint64_t diagnose_at = deadline_in(DIAGNOSE_MS);
 
 	while (client) {
 		scoped(http_answer) struct http_answer answer = { 0 };
 		struct err why = ERR_INIT;
-		bool late = now_ms() >= patience;
+		bool late = now_ms() >= diagnose_at;
 		int failed =
 			apiserver_get(client, ready_path(ctx), deadline_in(ASK_MS), &answer, &why);
 		if (!failed && answer.status == 200)
@@ -158,13 +159,13 @@ static int wait_ready(struct node *node, const struct play_ctx *ctx, uint64_t de
 		if (check_may_get_ready(node, ctx, client, &answer, late, err))
 			return -1;
 		if (late)
-			patience = deadline_in(PATIENCE_MS);
+			diagnose_at = deadline_in(DIAGNOSE_MS);
 		if (now_ms() + MARGIN_MS >= deadline) {
 			err_set(err, ERR_TIMEOUT,
 				"the drill's API server did not become ready in time");
-			return systemd_unit_text(node, ctx, DRILL_SERVER, err);
+			return systemd_unit_add_log(node, ctx, DRILL_SERVER, err);
 		}
-		if (probe_pause(node, AGAIN_MS, err))
+		if (probe_pause(node, POLL_MS, err))
 			return -1;
 	}
 	return -1;
@@ -218,7 +219,7 @@ static void add_uncounted(struct drill_node *drill, char *list, const struct obj
 		 what->resource, (unsigned long long)what->count);
 }
 
-/* A custom resource is stored in another version than it is asked for, and a pod of the real cluster would convert it. */
+/* Whether listing a custom resource failed because its conversion webhook is out of reach. */
 static bool needs_webhook(const struct err *err)
 {
 	return err->code == ERR_KUBE && strstr(err->text, "conversion webhook for ");
@@ -231,11 +232,12 @@ static void add_unknown(struct drill_node *drill, const struct api_resources *re
 	bool unanswered = api_resources_may_have(resources, what->resource);
 
 	if (unanswered)
-		snprintf(drill->silent, sizeof(drill->silent), "%s", resources->unanswered_groups);
+		snprintf(drill->silent_groups, sizeof(drill->silent_groups), "%s",
+			 resources->unanswered_groups);
 	add_uncounted(drill, unanswered ? drill->unanswered : drill->not_served, what);
 }
 
-/* At the snapshot's revision: what the API server has written since does not count. */
+/* Counts at the snapshot's revision, to ignore objects that the API server has created since. */
 static int count_objects(struct node *node, const struct play_ctx *ctx,
 			 struct apiserver_client *client, uint64_t deadline, struct err *err)
 {
@@ -287,7 +289,7 @@ int verb_read_drill_api(struct node *node, const struct play_ctx *ctx, uint64_t 
 		return 0;
 	scoped(apiserver_client) struct apiserver_client *client =
 		drill_api_client(node, ctx, deadline, err);
-	/* Secrets first: what cannot be decrypted cannot be listed */
+	/* read Secrets first: a decryption failure would also break the count */
 	if (client && !read_secrets(node, ctx, client, deadline, err) &&
 	    !count_objects(node, ctx, client, deadline, err))
 		return 0;

@@ -23,8 +23,8 @@ static char *log_path(const struct member *member)
 	return mem_printf("%s.log", member->data_dir);
 }
 
-/* The last line of what the member's programs have printed, put behind the text of err.  -1. */
-static int add_last_words(const struct member *member, struct err *err)
+/* Appends the last line of the member's log to the text of err.  Returns -1. */
+static int add_last_log_line(const struct member *member, struct err *err)
 {
 	scoped(mem) char *path = log_path(member);
 	scoped(fd) int fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
@@ -37,7 +37,7 @@ static int add_last_words(const struct member *member, struct err *err)
 	return err_add_last_line(err, tail);
 }
 
-/* It sees nothing of our environment but the PATH: every variable ETCD_... would be a flag. */
+/* The child inherits only PATH: etcd would take every ETCD_* variable as a flag. */
 static int start_program(const struct member *member, const char *const args[], int input_fd,
 			 struct child *child, struct err *err)
 {
@@ -57,7 +57,7 @@ static int start_program(const struct member *member, const char *const args[], 
 	return log_fd < 0 ? err_errno(err, ERR_FILE, "%s", log) : child_start(&request, child, err);
 }
 
-/* The first log file of a restore has no other name. */
+/* After a restore the first WAL file always has sequence number 0 and index 0. */
 static int check_ids(const struct play_node *self, struct err *err)
 {
 	scoped(mem) char *wal =
@@ -74,7 +74,7 @@ static int check_ids(const struct play_node *self, struct err *err)
 	return probe_compare_ids(self, wal, id, cluster, err);
 }
 
-/* etcdutl reads the snapshot from a descriptor: the plaintext of an encrypted one comes to a disk as etcd's data only. */
+/* etcdutl reads from a descriptor, so that a decrypted snapshot need not be written to disk. */
 static int build_member(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			struct err *err)
 {
@@ -97,12 +97,12 @@ static int build_member(struct node *node, const struct play_ctx *ctx, uint64_t 
 		return -1;
 	if (child.status) {
 		err_set(err, ERR_REMOTE, "%s: exit %d", ctx->etcdutl, child.status);
-		return add_last_words(member, err);
+		return add_last_log_line(member, err);
 	}
 	return check_ids(play_node(ctx, node), err);
 }
 
-/* What cannot be removed now goes with the scratch folder. */
+/* Errors are ignored: the whole scratch folder is removed later. */
 static int drop_member(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		       struct err *err)
 {
@@ -112,7 +112,7 @@ static int drop_member(struct node *node, const struct play_ctx *ctx, uint64_t d
 	return 0;
 }
 
-/* wait-etcd waits for it. */
+/* Returns at once: wait-etcd does the waiting. */
 static int start_etcd(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		      struct err *err)
 {
@@ -126,7 +126,7 @@ static int start_etcd(struct node *node, const struct play_ctx *ctx, uint64_t de
 	return start_program(self->member, words, -1, &self->drill.etcd, err);
 }
 
-/* Without grace: the last members would wait for peers that are gone, and their data goes anyway. */
+/* No grace period: the last members would wait for their peers, and the data is discarded. */
 static int stop_etcd(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		     struct err *err)
 {
@@ -136,9 +136,9 @@ static int stop_etcd(struct node *node, const struct play_ctx *ctx, uint64_t dea
 	return 0;
 }
 
-unsigned verb_drill_local_taken(const unsigned ports[])
+unsigned verb_drill_local_busy_port(const unsigned ports[])
 {
-	const int yes = 1; /* as etcd: what has ended a moment ago is in nobody's way */
+	const int yes = 1; /* as etcd does, so that a port in TIME_WAIT counts as free */
 
 	for (; *ports; ports++) {
 		scoped(fd) int fd = file_socket(AF_INET);
@@ -158,14 +158,16 @@ bool verb_drill_local_died(const struct play_ctx *ctx, struct err *err)
 	for (size_t i = 0; i < ctx->cluster->count; i++) {
 		const struct play_node *one = &ctx->nodes[i];
 		siginfo_t end = { .si_pid = 0 };
-		/* WNOWAIT: the workers of all members look at each child, and stop-drill reaps it */
+		/*
+		 * WNOWAIT: the workers of all members look at each child, and stop-drill reaps it
+		 */
 		if (!one->drill.etcd.pid ||
 		    waitid(P_PID, (id_t)one->drill.etcd.pid, &end, WEXITED | WNOHANG | WNOWAIT) ||
 		    !end.si_pid)
 			continue;
 		err_set(err, ERR_ETCD, "%s: etcd has exited: %s %d", one->member->name,
 			end.si_code == CLD_EXITED ? "exit" : "signal", end.si_status);
-		add_last_words(one->member, err);
+		add_last_log_line(one->member, err);
 		return true;
 	}
 	return false;
@@ -186,7 +188,7 @@ static const struct verb own_verbs[] = {
 
 const struct verb *verb_drill_local(const char *name)
 {
-	/* these ask etcd, or read /proc: that is the same everywhere */
+	/* these verbs work on this machine as they are */
 	static const char *const same[] = { "check-drill", "wait-etcd", "prove-drill",
 					    "write-drill", "read-drill" };
 

@@ -1,19 +1,20 @@
 /*
- * verb_drill_local: the verbs of `drill --local`.  This machine is the node: a member's data lies in a scratch folder, and its etcd is a
- * child of this process, so that the kernel ends it with us, however we end.
+ * verb_drill_local: the verbs of `drill --local`, where this machine is the node.  Each member's
+ * data is in a scratch folder.  Its etcd is our child, so the kernel kills it however we exit.
  */
 #pragma once
 
 #include "verbs/verb.h"
 
 /*
- * What a step of playbooks/drill.yaml does on this machine: a verb of the same name.  NULL: only a control-plane node has use for the step.
- * The context has play_drill.local, etcd and etcdutl as paths of programs, and every member its data_dir, which is not there yet.
+ * Returns the local version of a verb in playbooks/drill.yaml; NULL if only a control-plane node
+ * needs the step.  The verbs expect drill->local, the paths drill->etcd and ctx->etcdutl, and for
+ * every member a data_dir that does not exist yet.
  */
 const struct verb *verb_drill_local(const char *name);
 
-/* The first of these ports, which end with a 0, that something listens on; 0: none. */
-unsigned verb_drill_local_taken(const unsigned ports[]);
+/* Returns the first of the ports (0 ends the list) that is in use on 127.0.0.1; 0: none. */
+unsigned verb_drill_local_busy_port(const unsigned ports[]);
 
-/* Whether the etcd of any member has ended: err then says which, and its last words. */
+/* Whether any member's etcd has exited.  If so, err names it and has its last log line. */
 bool verb_drill_local_died(const struct play_ctx *ctx, struct err *err);

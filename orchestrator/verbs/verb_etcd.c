@@ -10,7 +10,7 @@
 #include "verbs/probe.h"
 #include "verbs/verb.h"
 
-enum { ASK_MS = 5000, AGAIN_MS = 100 };
+enum { ASK_MS = 5000, POLL_MS = 100 };
 
 static struct cluster_ids expected_ids(const struct play_ctx *ctx, const struct play_node *self)
 {
@@ -22,8 +22,8 @@ static struct cluster_ids expected_ids(const struct play_ctx *ctx, const struct 
 	return ids;
 }
 
-/* Whether etcd reports only troubles that the old data or the snapshot brought along. */
-static bool troubles_expected(const struct play_ctx *ctx, const struct etcd_status *status)
+/* Whether etcd reports only errors that were already in the old data or the snapshot. */
+static bool errors_expected(const struct play_ctx *ctx, const struct etcd_status *status)
 {
 	unsigned expected = 0;
 
@@ -54,10 +54,7 @@ static int check_alarms(struct etcd_client *client, const struct play_ctx *ctx, 
 	return err_hint(err, "etcd's log on the nodes says why; try another snapshot");
 }
 
-/*
- * Each question has ASK_MS.  Only the hash has the step's whole time: for it etcd reads the whole
- * database.
- */
+/* Requests are limited to ASK_MS, except HashKV, for which etcd reads the whole database. */
 static int check_member(struct etcd_client *client, struct play_node *self,
 			const struct play_ctx *ctx, uint64_t step_deadline, struct err *err)
 {
@@ -72,13 +69,13 @@ static int check_member(struct etcd_client *client, struct play_node *self,
 	self->found_member = status.member_id;
 	self->found_cluster = status.cluster_id;
 	if (cluster_check_status(&ids, (size_t)(self - ctx->nodes), &status,
-				 !troubles_expected(ctx, &status), err) ||
+				 !errors_expected(ctx, &status), err) ||
 	    etcd_members(client, deadline, &members, err) ||
 	    cluster_check_members(&ids, &members, err))
 		return -1;
 	self->revision = status.revision;
 	self->raft_index = status.raft_index;
-	if (ctx->target_run) /* members may have different revisions: compare-etcd does it */
+	if (ctx->target_run) /* revisions may still differ: compare-etcd checks the data */
 		return 0;
 	if (check_alarms(client, ctx, deadline, err))
 		return -1;
@@ -137,12 +134,12 @@ int verb_wait_etcd(struct node *node, const struct play_ctx *ctx, uint64_t deadl
 			return explain_timeout(node, ctx, &before, err);
 		if (err->code != ERR_TIMEOUT)
 			before = *err;
-		if (probe_pause(node, AGAIN_MS, err))
+		if (probe_pause(node, POLL_MS, err))
 			return -1;
 	}
 }
 
-/* Not of a member that refused it or was left out. */
+/* A member that refused HashKV or was left out has no hash. */
 static bool has_hash(const struct play_node *node)
 {
 	return node->hash && !node->hash_refused;
@@ -206,7 +203,7 @@ static int compare_by_status(struct etcd_client *client, struct node *node,
 				       "the member has applied only %llu of %llu log entries",
 				       (unsigned long long)now.raft_applied,
 				       (unsigned long long)wanted);
-		if (probe_pause(node, AGAIN_MS, err))
+		if (probe_pause(node, POLL_MS, err))
 			return -1;
 	}
 	self->applied = now.raft_applied;

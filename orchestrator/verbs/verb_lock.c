@@ -99,7 +99,7 @@ int verb_unlock_nodes(struct node *node, const struct play_ctx *ctx, uint64_t de
 {
 	bool ours;
 
-	/* in an undo another run may hold the lock by now: that one stays, our folder goes */
+	/* in an undo another run may hold the lock by now: leave it, but remove our folder */
 	if (probe_lock(node, ctx, deadline, &ours, err))
 		return ctx->undoing && err->code == ERR_UNSAFE
 			       ? remove_run_folder(node, ctx, deadline, err)

@@ -15,7 +15,7 @@
 
 enum { ARGS_MAX = 40 };
 
-/* Set when the staged member is whole: its WAL has the right ids long before the tool has ended. */
+/* Marks a complete staged member.  The WAL's ids cannot: they are written early in the restore. */
 #define MARK_BUILT "built"
 
 struct args {
@@ -130,7 +130,7 @@ static int is_built(struct node *node, const struct play_ctx *ctx, const char *w
 	return -1;
 }
 
-/* A tool that lost its connection to us runs on: it would write into what is removed. */
+/* A restore tool survives a lost connection, and would write into the folder that we remove. */
 static int kill_tools(struct node *node, const char *staged, uint64_t deadline, struct err *err)
 {
 	static const char *const names[] = { "etcdutl", "etcdctl" };
@@ -162,7 +162,7 @@ int verb_drop_member(struct node *node, const struct play_ctx *ctx, uint64_t dea
 
 	if (kill_tools(node, staged, deadline, err))
 		return -1;
-	/* the mark goes first: what is half removed must not count as built */
+	/* remove the mark first: a half-removed member must not count as built */
 	return node_run(node, argv("rm", "-rf", "--", built, staged, wal_staged), deadline, NULL,
 			err);
 }

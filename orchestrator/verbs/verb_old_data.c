@@ -22,8 +22,8 @@ static struct play_ctx target_ctx(const struct play_ctx *ctx)
 }
 
 /*
- * The folders that clean removes; rollback takes only the first two.  Those of the WAL are the same
- * as those before them where the WAL is in the data dir.
+ * The folders that clean removes; rollback uses only the first two.  Without a separate WAL dir,
+ * OLD_WAL equals OLD and STRAY_WAL equals STRAY.
  */
 enum { OLD, OLD_WAL, STRAY, STRAY_WAL, RUN, FOLDERS };
 
@@ -61,7 +61,7 @@ static int ask_number(struct node *node, const char *const args[], uint64_t dead
 	return 0;
 }
 
-/* Sets kept_bytes and kept_at of the node. */
+/* Sets the node's old_data_bytes and old_data_time. */
 static int measure_old_data(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			    struct err *err)
 {
@@ -92,7 +92,7 @@ static int measure_old_data(struct node *node, const struct play_ctx *ctx, uint6
 	return 0;
 }
 
-/* The data had been lost before the restore, and that was the reason for it. */
+/* The error for a node that had already lost its data before the restore. */
 static int no_old_data(const struct play_ctx *ctx, struct err *err)
 {
 	err_set(err, ERR_UNSAFE,
@@ -132,7 +132,7 @@ static int read_expected_ids(struct node *node, const struct play_ctx *ctx, uint
 			return 0;
 		if (old_err.code == ERR_CORRUPT)
 			return no_old_data(ctx, err);
-		/* a WAL of its own moves first: after a cut it may be in place already */
+		/* a separate WAL moves first: an interrupted run may have put it in place */
 		if (old_err.code != ERR_REMOTE) {
 			*err = old_err;
 			return -1;
@@ -195,7 +195,8 @@ int verb_check_old_data(struct node *node, const struct play_ctx *ctx, uint64_t 
 	if (run_state_read(node, ctx->target_run, arena, deadline, &state, err) ||
 	    probe_exist(node, paths, 3, deadline, there, err))
 		return -1;
-	if (state.locked && strcmp(ctx->run, ctx->target_run) != 0) { /* it may ask about itself */
+	/* a run may check its own old data while it holds the lock */
+	if (state.locked && strcmp(ctx->run, ctx->target_run) != 0) {
 		err_set(err, ERR_UNSAFE, "run %s has not finished: %s", ctx->target_run,
 			phase_text(state.phase));
 		return err_hint(err, "kubectl etcd-backup resume %s, or resume %s --undo",

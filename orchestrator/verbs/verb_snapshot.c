@@ -67,7 +67,7 @@ int verb_put_snapshot(struct node *node, const struct play_ctx *ctx, uint64_t de
 
 	if (swap_data_is_done(node, ctx, deadline, &done, err))
 		return -1;
-	if (done) /* etcd's data was made from it: it is not needed any more */
+	if (done) /* after the swap the snapshot is no longer needed */
 		return 0;
 	/* a new data dir gets the mode that etcd gives it */
 	if (!self->data_existed &&
@@ -108,7 +108,7 @@ int verb_drop_snapshot(struct node *node, const struct play_ctx *ctx, uint64_t d
 		return -1;
 	if (!ctx->undoing) /* after a restore: the empty folder that the new data came from */
 		return verb_drop_member(node, ctx, deadline, err);
-	/* a data dir that this run made goes, too, if nothing else is in it */
+	/* remove a data dir that this run created, if it is empty */
 	if (!self->data_existed)
 		return node_try(node, argv("rmdir", self->member->data_dir), deadline, NULL,
 				&ignored, err);

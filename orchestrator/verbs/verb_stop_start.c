@@ -1,7 +1,7 @@
 /*
- * verb_stop_start: a static pod is stopped by moving its manifest out of kubelet's folder and killing its
- * process, and started by putting the manifest back.  It counts as stopped when no process, no open
- * port and no lock on the database is left; kubelet is not asked.
+ * verb_stop_start: a static pod is stopped by moving its manifest out of kubelet's folder and
+ * killing its process, and started by putting the manifest back.  It counts as stopped when no
+ * process, no open port and no lock on the database is left; kubelet is not asked.
  */
 #include "base/log.h"
 #include "base/mem.h"
@@ -24,7 +24,7 @@ static const char *const *const controller_pods = api_pods + 1;
 /* What is stopped in one step, and how to see that it runs. */
 struct stop_target {
 	const char *const *pods;     /* static pods that stop together */
-	const struct member *member; /* etcd's; NULL: the target is another */
+	const struct member *member; /* NULL unless the target is etcd */
 	unsigned ports[8];           /* nobody may listen there at the end; 0 ends the list */
 	unsigned client_ports[4];    /* it serves when something listens there */
 };
@@ -39,7 +39,7 @@ static struct stop_target apiserver_target(const struct play_node *self)
 static struct stop_target etcd_target(const struct member *member)
 {
 	struct stop_target target = { .pods = etcd_pods, .member = member };
-	/* those of clients first */
+	/* the two client URLs must come first */
 	const char *const urls[] = { member->client_url, member->listen_client, member->peer_url,
 				     member->metrics_url };
 	size_t ports = 0, client_ports = 0;
@@ -77,8 +77,8 @@ static int kill_processes(struct node *node, const struct pids *pids, uint64_t d
 }
 
 /* Looks for every sign of life.  *alive says what was found; its code is NONE when all is gone. */
-static int look_for_life(struct node *node, const struct stop_target *target, uint64_t deadline,
-			 struct pids *pids, struct err *alive, struct err *err)
+static int probe_alive(struct node *node, const struct stop_target *target, uint64_t deadline,
+		       struct pids *pids, struct err *alive, struct err *err)
 {
 	bool locked = false;
 	unsigned port;
@@ -112,9 +112,9 @@ static int kill_until_gone(struct node *node, const struct stop_target *target, 
 	struct pids pids;
 
 	do {
-		if (look_for_life(node, target, deadline, &pids, &alive, err) ||
+		if (probe_alive(node, target, deadline, &pids, &alive, err) ||
 		    kill_processes(node, &pids, deadline, err)) {
-			/* the deadline cut a command short: the reason is what was seen before */
+			/* the deadline cut a command short: report what was still alive */
 			if (err->code == ERR_TIMEOUT && alive.code) {
 				err_in(err, "%s; then", alive.text);
 				err_hint(err, "%s", alive.hint);
@@ -132,8 +132,8 @@ static int kill_until_gone(struct node *node, const struct stop_target *target, 
 }
 
 /*
- * Remembers on the node whether it serves, for wait_serves_again.  An etcd that its cluster has
- * removed opens its port now and then, and serves nobody.
+ * Records on the node whether the target is serving, for wait_serves_again.  Only client ports
+ * count: an etcd that was removed from its cluster opens a port now and then, but serves nobody.
  */
 static int note_served(struct node *node, const struct play_ctx *ctx,
 		       const struct stop_target *target, bool *served, uint64_t deadline,
@@ -178,8 +178,8 @@ static int wait_serves_again(struct node *node, const struct play_ctx *ctx,
 }
 
 /*
- * Takes the manifests away and kills the pods.  served: see note_served; NULL: nobody asks.  *ended:
- * false when there is nothing for this run to stop.
+ * Parks the manifests and kills the pods.  served: for note_served; NULL skips that.  *ended is
+ * false when this run has nothing to stop.
  */
 static int end_pods(struct node *node, const struct play_ctx *ctx, const struct stop_target *target,
 		    bool *served, uint64_t deadline, bool *ended, struct err *err)
@@ -198,10 +198,11 @@ static int end_pods(struct node *node, const struct play_ctx *ctx, const struct 
 	}
 	if (ctx->undoing && !touched) /* this run has not stopped them */
 		return 0;
-	if (!at[0].live && !at[0].parked && target->pods != controller_pods) /* may be elsewhere */
+	/* a node need not have the controllers */
+	if (!at[0].live && !at[0].parked && target->pods != controller_pods)
 		return err_set(err, ERR_REMOTE, MANIFESTS "/%s.yaml is missing", target->pods[0]);
 	if (!ctx->undoing && !at[0].parked) {
-		if (at[0].started) /* it runs over the new data already */
+		if (at[0].started) /* the pod already runs on the new data */
 			return 0;
 		if (served && note_served(node, ctx, target, served, deadline, err))
 			return -1;
@@ -227,7 +228,7 @@ static int stop_pods(struct node *node, const struct play_ctx *ctx,
 		       : 0;
 }
 
-/* Over an empty data dir etcd would quietly begin a new, empty cluster. */
+/* On an empty data dir etcd would silently start a new, empty cluster. */
 static int check_data_ids(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			  struct err *err)
 {
@@ -263,7 +264,7 @@ static int start_pods(struct node *node, const struct play_ctx *ctx, const char 
 		return -1;
 	if (unpark_manifests(node, ctx, pods, at, deadline, err))
 		return -1;
-	/* an undo waits until they serve, and wait-controllers sees to the controllers */
+	/* an undo does its own waiting, and wait-controllers waits for the controllers */
 	return count && !ctx->undoing && !controllers
 		       ? kubelet_wait_started(node, ctx, stopped, deadline, err)
 		       : 0;
@@ -276,8 +277,8 @@ int verb_stop_controllers(struct node *node, const struct play_ctx *ctx, uint64_
 	bool ended;
 
 	/*
-	 * whether the API server is ready can be asked only now: in the next step the other nodes
-	 * may end their etcd first, and without a quorum none is
+	 * This is the last chance to see the API server ready: in the next step other nodes may
+	 * stop their etcd first, and no API server is ready without a quorum.
 	 */
 	return apiserver_note_ready(node, ctx, deadline, err) ||
 			       prepare_manifests(node, ctx, controller_pods, deadline, err) ||
@@ -349,7 +350,7 @@ bool etcd_starts_one_by_one(const struct play_ctx *ctx)
 	return false;
 }
 
-/* Until the next member may start.  Whether this one is well is for wait-etcd to find out. */
+/* Waits until the next member may start.  wait-etcd checks this member's health later. */
 static int wait_port_open(struct node *node, const struct member *member, uint64_t deadline,
 			  struct err *err)
 {
@@ -378,9 +379,7 @@ int verb_start_etcd(struct node *node, const struct play_ctx *ctx, uint64_t dead
 	return etcd_starts_one_by_one(ctx) ? wait_port_open(node, self->member, deadline, err) : 0;
 }
 
-/*
- * *running: the first target that runs, although it was stopped; NULL: none does.  sign: by what.
- */
+/* *running: the first stopped target that is running again, or NULL.  sign: the evidence. */
 static int find_restarted(struct node *node, const struct stop_target targets[2], uint64_t deadline,
 			  const struct stop_target **running, char sign[32], struct err *err)
 {

@@ -1,7 +1,4 @@
-/*
- * verb_wait_apiserver: waits until an API server says at /readyz that it is ready.  For that it asks its etcd,
- * which needs a leader.
- */
+/* verb_wait_apiserver: waits for an API server's /readyz, which needs an etcd with a leader. */
 #include "base/log.h"
 #include "base/mem.h"
 #include "etcd/apiserver.h"
@@ -12,7 +9,7 @@
 #include <string.h>
 
 /* UNDO_MS: an undo waits no longer, see apiserver_wait_ready_again. */
-enum { ASK_MS = 3000, UNDO_MS = 60 * 1000, AGAIN_MS = 100 };
+enum { ASK_MS = 3000, UNDO_MS = 60 * 1000, POLL_MS = 100 };
 
 #define MARK_READY "ready-kube-apiserver"
 
@@ -57,7 +54,7 @@ static int wait_ready(struct node *node, const struct play_ctx *ctx, uint64_t de
 		log_at(4, "%s: %s", node->name, err->text);
 		if (now_ms() >= deadline) {
 			struct err silent = ERR_INIT;
-			/* the node answers: to wait as long again would not help, see play.c */
+			/* the node is reachable: ERR_KUBE tells play.c not to retry */
 			if (!node_run(node, argv("true"), deadline_in(ASK_MS), NULL, &silent))
 				err->code = ERR_KUBE;
 			err_in(err, "the API server is not ready");
@@ -70,7 +67,7 @@ static int wait_ready(struct node *node, const struct play_ctx *ctx, uint64_t de
 						  "(etcdctl user add), then resume"
 						: "");
 		}
-		if (probe_pause(node, AGAIN_MS, err))
+		if (probe_pause(node, POLL_MS, err))
 			return -1;
 	}
 	return 0;
@@ -133,15 +130,15 @@ int apiserver_wait_ready_again(struct node *node, const struct play_ctx *ctx, ui
 
 int judge_wait_apiserver(const struct play_ctx *ctx, struct err *err)
 {
-	enum { FRONT_MS = 30 * 1000 };
+	enum { ENDPOINT_MS = 30 * 1000 };
 
 	/* the address may lead to the node that failed */
 	if (any_left_out(ctx) || !ctx->endpoint_ready ||
-	    !ctx->endpoint_ready(ctx->endpoint_arg, deadline_in(FRONT_MS), err))
+	    !ctx->endpoint_ready(ctx->endpoint_arg, deadline_in(ENDPOINT_MS), err))
 		return 0;
 	if (err->code == ERR_CANCELLED)
 		return -1;
-	/* the data is restored: what stands before the API servers cannot undo that */
+	/* the data is restored: a broken load balancer must not fail the run */
 	log_at(0,
 	       "every API server is ready, but the kubeconfig's address does not answer: %s; check "
 	       "the load balancer",

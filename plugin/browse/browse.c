@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-/* The node ends what runs there after LIMIT_S, even if this program is gone. */
+/* The node kills the browse's processes after LIMIT_S, even if this program is gone. */
 enum { LIMIT_S = 12 * 3600, MARGIN_S = 60, HOUR_S = 3600, STATUS_LEFT = 5 };
 
 /* --node, or the first node that has an API server. */
@@ -29,7 +29,7 @@ static int pick_node(const struct options *opts, const struct discovery *discove
 			  : err_set(err, ERR_UNSAFE, "no node has a kube-apiserver manifest");
 }
 
-/* All before the first change on the node.  The plan becomes one for a cluster of one member. */
+/* Plans a one-member cluster on one node, and runs the checks there. */
 static int prepare_plan(const struct browse *browse, struct certificate *certificate,
 			struct playbook *book, struct err *err)
 {

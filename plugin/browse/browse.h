@@ -20,9 +20,9 @@
 struct browse {
 	const struct options *opts;
 	struct plan *plan;
-	/* of one node; signals cancel nothing in its fleet: see fleet_take_signal() */
+	/* has one node; signals do not cancel its fleet, see fleet_take_signal() */
 	struct discovery *discovery;
-	/* of the API server, and for the client that logs in there */
+	/* used by both the API server and its client */
 	const struct certificate *certificate;
 	unsigned port;     /* of the API server, on the node's 127.0.0.1 */
 	const char *name;  /* of the snapshot */
@@ -33,19 +33,17 @@ struct browse {
 typedef int browse_fn(struct browse *browse, struct err *err);
 
 /*
- * Restores the snapshot that the first argument names, calls `work`, and removes everything from
- * the node, also after an error, Ctrl-C or --timeout.  Returns what `work` does; 5:
- * something is left on the node.  `look` (or NULL) is called first, when the snapshot is open and no
- * node was asked; -1 ends it there.
+ * Restores the snapshot that the first argument names, calls `work`, and cleans up the node, also
+ * after an error, Ctrl-C or --timeout.  Returns the result of `work`, or 5 if the cleanup failed.
+ * `look` (may be NULL) is called once the snapshot is open, before any node is contacted; it can
+ * return -1 to stop there.
  */
 int browse_run(const struct options *opts, browse_fn *look, browse_fn *work, struct err *err);
 
 /* The error for a passed deadline.  Returns -1 (TIMEOUT). */
 int browse_timed_out(const struct browse *browse, struct err *err);
 
-/*
- * --- browse_trim.c: sends a smaller copy of a large snapshot to the node, with only what a browse can show.
- */
+/* --- browse_trim.c: shrinks a large snapshot to what a browse can show, before the upload. */
 
 /*
  * An API server only shows the latest values of its own keys; the rest is old revisions, free
@@ -55,17 +53,17 @@ int browse_timed_out(const struct browse *browse, struct err *err);
  */
 void browse_trim(struct plan *plan);
 
-/* --- browse_kubeconfig.c: the file by which kubectl sees the snapshot. */
+/* --- browse_kubeconfig.c: the kubeconfig that points kubectl at the snapshot. */
 
 struct browse_kubeconfig {
 	char *path;
-	struct temp_dir scratch; /* its folder; path NULL: it is where --write-kubeconfig says */
+	struct temp_dir scratch; /* its folder; scratch.path is NULL with --write-kubeconfig */
 };
 
 /*
- * Writes it with mode 0600: to the path of --write-kubeconfig, where no file may exist yet, or into
- * a temporary folder, from which it also removes what killed browses have left.  `port` is the one
- * on this machine.  -1: FILE.
+ * Writes the kubeconfig with mode 0600: to --write-kubeconfig, which must not exist yet, or into a
+ * temporary folder.  Also removes the temporary folders of killed browses.  `port` is the proxy's
+ * local port.  -1: FILE.
  */
 int browse_kubeconfig_write(const struct browse *browse, unsigned port,
 			    struct browse_kubeconfig *out, struct err *err);
@@ -84,29 +82,27 @@ struct browse_process {
 int browse_process_start(char *const argv[], char *const changes[], struct browse_process *out,
 			 struct err *err);
 
-/* Whether it has ended.  *status is its exit status, or 128 + signal. */
+/* Whether the process has exited; does not wait.  *status: its exit status, or 128 + signal. */
 bool browse_process_ended(struct browse_process *child, int *status);
 
-/* Ends it: with SIGTERM and SIGHUP, after 5 seconds with SIGKILL. */
+/* Stops the process with SIGTERM and SIGHUP, and after 5 seconds with SIGKILL. */
 void browse_process_stop(struct browse_process *child);
 
 /*
- * --- browse_shell.c: a shell whose kubectl sees the snapshot, and whose prompt says so, whatever the user's own start files set:
- * nobody should take the live cluster for the snapshot.  One case escapes: a start file that never ends, as a ~/.bashrc with `exec
- * zsh`.
+ * --- browse_shell.c: a shell whose kubectl sees the snapshot and whose prompt says so, whatever
+ * the user's startup files set: nobody should mistake the live cluster for the snapshot.  Only a
+ * startup file that never returns defeats this, such as a ~/.bashrc with `exec zsh`.
  */
 
 /*
- * Starts $SHELL; or bash or sh, with a notice, if we do not know how to override the start files of
- * $SHELL.  Writes our own start files into the folder of `config`.  `shown` stands in the prompt.
- * -1: FILE; REMOTE: the shell cannot be started.
+ * Starts $SHELL; or bash or sh, with a notice, if we cannot override its startup files.  Writes our
+ * own startup files into the folder of `config`.  `shown` appears in the prompt.  -1: FILE; REMOTE
+ * (the shell cannot be started).
  */
 int browse_shell_start(const struct browse_kubeconfig *config, const char *shown,
 		       struct browse_process *out, struct err *err);
 
-/*
- * --- browse_proxy.c: forwards a port on this machine's 127.0.0.1 to a port on a node's 127.0.0.1, through SSH.
- */
+/* --- browse_proxy.c: forwards a local loopback port to a node's loopback port, through SSH. */
 
 struct browse_proxy;
 
@@ -148,7 +144,7 @@ void extract_strip(struct tree *object);
 bool extract_parse(const char *text, char *resource, char *name, size_t size);
 
 /*
- * Whether a key of etcd may be an object of this name: in the namespace, or outside of any.  What
- * resource it is, only an API server can tell.
+ * Whether an etcd key may belong to an object of this name, in the namespace or cluster-scoped.
+ * Only an API server can tell its resource.
  */
 bool extract_may_be(struct bolt_slice key, const char *space, const char *name);

@@ -99,7 +99,7 @@ int browse_kubeconfig_write(const struct browse *browse, unsigned port,
 		return -1;
 	out->path = given ? mem_strdup(given) : mem_printf("%s/%s", scratch.path, name);
 	out->scratch = scratch;
-	scratch = (struct temp_dir){ .fd = -1 }; /* it is out's now */
+	scratch = (struct temp_dir){ .fd = -1 }; /* out owns the folder now */
 	return 0;
 }
 

@@ -1,7 +1,4 @@
-/*
- * kubectl makes a new connection for each command, and an SSH login takes a while: so a session is
- * kept for the next connection when its own has ended.
- */
+/* kubectl opens a new connection for each command, and SSH logins are slow: sessions are reused. */
 #include "plugin/browse/browse.h"
 
 #include "base/file.h"
@@ -90,7 +87,7 @@ unsigned browse_proxy_port(const struct browse_proxy *proxy)
 	return proxy->port;
 }
 
-/* One whose session is still open, or else a new one; NULL: all are in use. */
+/* Prefers an idle connection, whose SSH session may still be open.  NULL: all are in use. */
 static struct connection *find_free_connection(struct browse_proxy *proxy)
 {
 	struct connection **unused = NULL;
@@ -111,7 +108,7 @@ static struct connection *find_free_connection(struct browse_proxy *proxy)
 
 static int open_tunnel(const struct browse_proxy *proxy, struct connection *c, struct err *err)
 {
-	/* the node may have closed a kept session; that shows only now: then log in again */
+	/* the node may have closed an idle session: retry once, which logs in again */
 	for (bool again = false;; again = true) {
 		if (!node_tunnel(&c->node, "127.0.0.1", proxy->node_port, deadline_in(OPEN_MS),
 				 &c->tunnel, err))

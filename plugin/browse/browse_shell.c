@@ -39,7 +39,7 @@ static const char *quote_sh(const struct shell *shell, const char *word)
 {
 	scoped(buf) struct buf text = BUF_INIT(WORD_MAX);
 
-	quote_word(word, &text); /* a path is shorter */
+	quote_word(word, &text); /* cannot fail: a path is shorter than WORD_MAX */
 	return arena_strdup(shell->arena, buf_str(&text));
 }
 
@@ -120,7 +120,7 @@ static int setup_zsh(struct shell *shell, struct err *err)
 	return write_start_file(shell, ".zshrc", second, err);
 }
 
-/* zsh always reads /etc/zshenv first, and that may change ZDOTDIR: tries it. */
+/* zsh always reads /etc/zshenv first, which may override our ZDOTDIR. */
 static bool zsh_reads_our_files(const struct shell *shell)
 {
 	static const char script[] = "[ \"$ZDOTDIR\" = \"$1\" ]";

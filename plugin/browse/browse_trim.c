@@ -7,9 +7,9 @@
 
 #include <string.h>
 
-enum { WORTH_IT = 8 * 1024 * 1024 };
+enum { TRIM_MIN_BYTES = 8 * 1024 * 1024 };
 
-/* *out stays unopened if the copy would have more than half of the size. */
+/* Leaves *out unopened if the copy would be more than half the size of the original. */
 static int trimmed_copy(const struct plan *plan, const char *prefix, struct snapshot *out,
 			struct err *err)
 {
@@ -54,7 +54,7 @@ void browse_trim(struct plan *plan)
 	struct play_ctx *ctx = &plan->ctx;
 	struct err err = ERR_INIT;
 
-	if (source->file.db_size < WORTH_IT)
+	if (source->file.db_size < TRIM_MIN_BYTES)
 		return;
 	if (trimmed_copy(plan, prefix, &trimmed, &err))
 		log_at(4, "%s: the whole snapshot is sent: %s", source->shown, err.text);

@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-enum { ASK_MS = 30 * 1000, RUNS_MAX = 64, LATE_MIN = 3 * 60 };
+enum { ASK_MS = 30 * 1000, RUNS_MAX = 64, GRACE_MINUTES = 3 * 60 };
 
 struct dead_runs {
 	char names[RUNS_MAX][RUN_ID_SIZE];
@@ -21,19 +21,19 @@ struct search {
 };
 
 /*
- * A drill of another machine may still be at work, but not for ever: its processes have a limit, and its steps and their undos take less
- * than LATE_MIN beside that.  The age is by the node's own clock.  If its machine only slept, it finds the run taken when it wakes, and
- * changes nothing.
+ * A drill from another machine counts as dead after its time limit plus GRACE_MINUTES for its steps
+ * and undos, by the node's clock.  If that machine was only asleep, it wakes up to find the run
+ * taken over, and changes nothing.
  */
 static int is_dead(struct node *node, const char *run, const struct run_state *state,
 		   uint64_t deadline, bool *dead, struct err *err)
 {
 	enum journal_use use = journal_use(NULL, run);
-	const uint64_t minutes = state->drill_limit_s / 60 + LATE_MIN;
+	const uint64_t minutes = state->drill_limit_s / 60 + GRACE_MINUTES;
 	scoped(mem) char *path = mem_printf(RUNS "/%s/state.json", run);
 	scoped(mem) char *age = mem_printf("+%llu", (unsigned long long)minutes);
 	scoped(buf) struct buf found = BUF_INIT(NODE_OUTPUT_MAX);
-	int gone; /* it may end just now */
+	int gone; /* ignored: the run may be removing the file just now */
 
 	*dead = use == JOURNAL_IDLE;
 	if (use != JOURNAL_UNKNOWN)
@@ -72,7 +72,7 @@ static int find_dead_runs(struct node *node, void *arg, struct err *err)
 	return 0;
 }
 
-/* What a node says is outside input: it must not make us undo a restore that nobody wants undone. */
+/* A node's answer is untrusted: it must not trick us into undoing a restore. */
 static int check_is_drill(const struct earlier_run *earlier, struct err *err)
 {
 	const char *playbook = earlier->record->playbook;
@@ -84,7 +84,9 @@ static int check_is_drill(const struct earlier_run *earlier, struct err *err)
 		       earlier->run, playbook);
 }
 
-/* Nor may it say what the steps are: who types `resume RUN --undo` has looked at them. */
+/*
+ * A playbook that came from a node is only played by `resume RUN --undo`, with the user's review.
+ */
 static int check_own_steps(const struct plan *plan, const struct earlier_run *earlier,
 			   struct err *err)
 {
@@ -93,7 +95,7 @@ static int check_own_steps(const struct plan *plan, const struct earlier_run *ea
 	return err_set(err, ERR_UNSAFE, "it was started by another version of this program");
 }
 
-/* node: the only one that the run is on, so that the others may be down; NULL: it may be on all. */
+/* node: the run's only node, so that the others may be down; NULL: the run may be on all. */
 static int remove_run(const struct options *opts, const char *run, const struct node *node,
 		      struct err *err)
 {
@@ -117,7 +119,7 @@ static int remove_run(const struct options *opts, const char *run, const struct 
 		     find_run_context(&yes, &plan, &discovery, &earlier, &book, err) ||
 		     check_own_steps(&plan, &earlier, err) ||
 		     run_playbook(&yes, &plan, &discovery, &book, RUN_UNDO, err);
-	/* an undo goes to its end, and nothing begins after it */
+	/* Ctrl-C does not stop an undo, but nothing may start after it */
 	bool interrupted = !failed && fleet_cancelled(discovery.fleet);
 	if (interrupted)
 		return err_set(err, ERR_CANCELLED, "interrupted after cleaning up drill %s", run);
@@ -130,7 +132,7 @@ static int remove_run(const struct options *opts, const char *run, const struct 
 			run);
 }
 
-/* Each run once, though several nodes know it. */
+/* Merges one node's dead runs into `all`, without duplicates. */
 static void add_runs(const struct dead_runs *from, const struct node *node, struct dead_runs *all,
 		     const struct node *on[])
 {

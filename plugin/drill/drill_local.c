@@ -1,5 +1,5 @@
 /*
- * All members run on this machine.  They listen on 127.0.0.1 only, and talk to nobody without the drill's certificate.
+ * All members run on this machine, listen only on 127.0.0.1, and require the drill's certificate.
  */
 #include "verbs/verb_drill_local.h"
 
@@ -20,8 +20,8 @@
 
 enum { CERTIFICATE_HOURS = 25, VERSION_MS = 10 * 1000 };
 
-/* What a member has in its folder besides its database: two log files of 64 MiB that etcd makes in advance. */
-static const uint64_t LOGS = 128ull << 20;
+/* Besides its database each member has two preallocated WAL files of 64 MiB. */
+static const uint64_t WAL_BYTES = 128ull << 20;
 
 static const char *need_words(size_t members)
 {
@@ -31,7 +31,7 @@ static const char *need_words(size_t members)
 static int check_folder(const struct drill *d, const char *folder, uint64_t room, struct err *err)
 {
 	const size_t members = d->report.members;
-	uint64_t need = members * (d->plan.source.file.db_size + LOGS);
+	uint64_t need = members * (d->plan.source.file.db_size + WAL_BYTES);
 	char has[16], needs[16];
 
 	if (room >= need)
@@ -44,13 +44,13 @@ static int check_folder(const struct drill *d, const char *folder, uint64_t room
 }
 
 /*
- * When the machine runs out of memory the kernel may kill any process.  In a folder in memory the logs count, too; the database, which etcd maps,
- * counts once.
+ * When memory runs out the kernel may kill any process.  On a tmpfs the WAL files use memory, too;
+ * the database counts only once, because etcd maps it.
  */
 static int check_memory(const struct drill *d, const char *folder, bool in_memory, struct err *err)
 {
 	const size_t members = d->report.members;
-	uint64_t one = drill_etcd_memory(d->plan.source.file.db_size) + (in_memory ? LOGS : 0);
+	uint64_t one = drill_etcd_memory(d->plan.source.file.db_size) + (in_memory ? WAL_BYTES : 0);
 	uint64_t room = memory_file_room(""), need = members * one;
 	char has[16], needs[16];
 
@@ -83,7 +83,7 @@ static int check_space(const struct drill *d, const struct temp_dir *scratch, st
 	return 0;
 }
 
-/* A volume made of etcd's image may forbid to run what is in it: then a copy in the scratch folder runs. */
+/* An image volume may be mounted noexec, so a copy in the scratch folder is run instead. */
 static char *copy_program(const char *file, const char *name, const struct temp_dir *scratch)
 {
 	scoped(fd) int fd = open(file, O_RDONLY | O_CLOEXEC);
@@ -104,9 +104,9 @@ static char *copy_program(const char *file, const char *name, const struct temp_
 	return NULL;
 }
 
-/* The path of `file`, or of `name` on the PATH; *version: "3.5.16" of "etcd Version: 3.5.16" or "etcdutl version: 3.5.16". */
+/* Returns the path of `file`, or else of `name` on the PATH.  *version: "3.5.16". */
 static const char *find_program(struct drill *d, const char *file, const char *name,
-				const char *how, const struct temp_dir *scratch,
+				const char *version_arg, const struct temp_dir *scratch,
 				const char **version, struct err *err)
 {
 	scoped(mem) char *path = child_program(file ? file : name);
@@ -121,11 +121,12 @@ static const char *find_program(struct drill *d, const char *file, const char *n
 			      "--etcdutl FILE");
 		return NULL;
 	}
-	if (node_run(&d->discovery.nodes[0], argv(path, how), deadline_in(VERSION_MS), &out, err))
+	if (node_run(&d->discovery.nodes[0], argv(path, version_arg), deadline_in(VERSION_MS), &out,
+		     err))
 		return NULL;
 	const char *at = strcasestr(buf_str(&out), "version: ");
 	if (!at) {
-		err_set(err, ERR_REMOTE, "%s %s did not print a version", path, how);
+		err_set(err, ERR_REMOTE, "%s %s did not print a version", path, version_arg);
 		return NULL;
 	}
 	at += strlen("version: ");
@@ -133,7 +134,7 @@ static const char *find_program(struct drill *d, const char *file, const char *n
 	return arena_strdup(d->plan.arena, path);
 }
 
-/* The drill proves the snapshot for the etcd of this machine only: warns when the cluster had another minor version. */
+/* The drill only tests this machine's etcd: warns if the cluster ran another minor version. */
 static void compare_versions(struct drill *d)
 {
 	const struct snapshot *source = &d->plan.source;
@@ -153,7 +154,7 @@ static int write_certificate(const struct temp_dir *scratch, struct err *err)
 {
 	scoped(certificate) struct certificate one = { .ca = BUF_INIT(1) };
 
-	/* the name "root" is etcd's user root where authentication came with the snapshot */
+	/* the CN "root" is etcd's root user, in case the snapshot has auth enabled */
 	if (certificate_make("root", "127.0.0.1", CERTIFICATE_HOURS, &one, err) ||
 	    temp_dir_write(scratch, "ca.crt", one.ca.data, one.ca.len, err) ||
 	    temp_dir_write(scratch, "drill.crt", one.cert.data, one.cert.len, err))
@@ -161,7 +162,7 @@ static int write_certificate(const struct temp_dir *scratch, struct err *err)
 	return temp_dir_write(scratch, "drill.key", one.key.data, one.key.len, err);
 }
 
-/* One node for each member.  From here on Ctrl-C does not end us: the scratch folder must go first. */
+/* Creates a node per member, and catches Ctrl-C so that the scratch folder is always removed. */
 static int make_nodes(struct drill *d, struct err *err)
 {
 	const struct snapshot *source = &d->plan.source;
@@ -184,7 +185,7 @@ static int make_nodes(struct drill *d, struct err *err)
 	return fleet_catch_signals(found->fleet, NULL, NULL, err);
 }
 
-static int settle_members(struct drill *d, const char *folder, struct err *err)
+static int configure_members(struct drill *d, const char *folder, struct err *err)
 {
 	struct discovery *found = &d->discovery;
 	struct arena *arena = found->arena;
@@ -201,12 +202,12 @@ static int settle_members(struct drill *d, const char *folder, struct err *err)
 		m->ca_file = m->peer_ca_file = arena_printf(arena, "%s/ca.crt", folder);
 		m->cert_file = m->peer_cert_file = arena_printf(arena, "%s/drill.crt", folder);
 		m->key_file = m->peer_key_file = arena_printf(arena, "%s/drill.key", folder);
-		found->found[i].has_api = true; /* plan_members wants one; nobody asks it */
+		found->found[i].has_api = true; /* only to satisfy plan_members */
 	}
 	return plan_members(&d->plan, &d->discovery, err);
 }
 
-/* playbooks/drill.yaml without the steps that only a control-plane node has use for. */
+/* Reads playbooks/drill.yaml, without the steps that only a control-plane node needs. */
 static int read_playbook(struct drill *d, struct playbook *book, struct err *err)
 {
 	size_t kept = 0;
@@ -224,8 +225,8 @@ static int read_playbook(struct drill *d, struct playbook *book, struct err *err
 	return 0;
 }
 
-static int prepare(struct drill *d, const struct temp_dir *scratch, struct playbook *book,
-		   struct err *err)
+static int prepare_local_drill(struct drill *d, const struct temp_dir *scratch,
+			       struct playbook *book, struct err *err)
 {
 	const struct snapshot *source = &d->plan.source;
 	struct play_drill *drill = arena_alloc(d->plan.arena, sizeof(*drill));
@@ -253,7 +254,7 @@ static int prepare(struct drill *d, const struct temp_dir *scratch, struct playb
 	ctx->snapshot_revision = d->snapshot.hash.revision;
 	plan_name_run(ctx);
 	ctx->run[0] = ctx->holder[0] = '\0'; /* only the new token is needed */
-	return settle_members(d, scratch->path, err) || read_playbook(d, book, err) ? -1 : 0;
+	return configure_members(d, scratch->path, err) || read_playbook(d, book, err) ? -1 : 0;
 }
 
 int drill_local(struct drill *d, struct err *err)
@@ -269,7 +270,7 @@ int drill_local(struct drill *d, struct err *err)
 		return -1;
 	if (temp_dir_make(folder, "drill", &scratch, err))
 		return err_hint(err, "choose a writable directory with --scratch DIR");
-	int status = prepare(d, &scratch, &book, err) ? -1 : drill_play(d, &book, err);
+	int status = prepare_local_drill(d, &scratch, &book, err) ? -1 : drill_play(d, &book, err);
 	if (!temp_dir_remove(&scratch, &removing))
 		return status;
 	d->page.outcome = PLAY_NEEDS_YOU;

@@ -41,7 +41,7 @@ int drill_nodes_settle(const struct options *opts, struct plan *plan, struct dis
 	return plan_members(plan, discovery, err);
 }
 
-static int settle(struct drill *d, struct certificate *certificate, struct err *err)
+static int configure_drill(struct drill *d, struct certificate *certificate, struct err *err)
 {
 	struct play_drill *drill = arena_alloc(d->plan.arena, sizeof(*drill));
 
@@ -54,7 +54,6 @@ static int settle(struct drill *d, struct certificate *certificate, struct err *
 	return drill_nodes_settle(d->opts, &d->plan, &d->discovery, drill, LIMIT_S, err);
 }
 
-/* Find the cluster, remove what dead drills have left, look at every node, play. */
 int drill_nodes(struct drill *d, struct err *err)
 {
 	struct plan *plan = &d->plan;
@@ -69,7 +68,8 @@ int drill_nodes(struct drill *d, struct err *err)
 	if (run_playbook_read(plan, "drill", &book, err) ||
 	    preflight_cluster(d->opts, plan, discovery, &checks, err) ||
 	    preflight_end(&checks, err) || drill_cleanup(d->opts, discovery, err) ||
-	    settle(d, &certificate, err) || run_playbook_checks(&plan->ctx, discovery, &book, err))
+	    configure_drill(d, &certificate, err) ||
+	    run_playbook_checks(&plan->ctx, discovery, &book, err))
 		return -1;
 	discover_print_warnings(discovery);
 	return drill_play(d, &book, err);

@@ -83,7 +83,7 @@ void drill_output_find_last(struct drill *d)
 
 int drill_output(struct drill *d, int status, struct err *err)
 {
-	struct err second = ERR_INIT;
+	struct err output_err = ERR_INIT;
 
 	/* nothing is left to undo: from here on Ctrl-C ends us at once */
 	fleet_free(d->discovery.fleet);
@@ -91,9 +91,9 @@ int drill_output(struct drill *d, int status, struct err *err)
 	d->report.at = now_unix();
 	if (status) {
 		d->report.trouble = arena_strdup(d->plan.arena, err->text);
-		print_results(d, &second); /* the drill's own error counts */
-		if (d->report.snapshot_at_fault && drill_output_keep(d, &second))
-			print_warning("%s", second.text);
+		print_results(d, &output_err); /* the drill's own error takes precedence */
+		if (d->report.snapshot_at_fault && drill_output_keep(d, &output_err))
+			print_warning("%s", output_err.text);
 	} else if (print_results(d, err) || drill_output_keep(d, err)) {
 		status = -1;
 	}

@@ -3,7 +3,7 @@
 
 enum { STATUS_LEFT = 5 };
 
-/* The report of a drill that failed has no proofs; the page tells how far it came. */
+/* A failed drill's report lists no proofs; only the --report page shows how far it got. */
 static void fill_reports(struct drill *d, bool good)
 {
 	drill_results_nodes(&d->plan, &d->report);

@@ -76,7 +76,7 @@ static void add_object_proofs(const struct plan *plan, struct drill_report *repo
 	if (first->unanswered[0])
 		add_proof(report, "not counted",
 			  arena_printf(a, "%s: these groups did not answer: %s", first->unanswered,
-				       first->silent));
+				       first->silent_groups));
 	for (size_t i = 0; i < drill->secret_count; i++)
 		if (drill->secrets[i].key[0])
 			keys = arena_join_list(a, keys, ", ", drill->secrets[i].key);
@@ -103,7 +103,7 @@ void drill_results_checks(const struct plan *plan, const struct discovery *disco
 		add_proof(report, "warning", discovery->warnings[i]);
 }
 
-/* How long that step took; it is there once. */
+/* The verb must occur only once in the playbook. */
 static uint64_t step_ms(const struct progress *progress, const char *verb)
 {
 	for (size_t i = 0; i < progress->count; i++)
@@ -115,7 +115,7 @@ static uint64_t step_ms(const struct progress *progress, const char *verb)
 uint64_t drill_results_forecast(const struct plan *plan, const struct progress *progress)
 {
 	struct drill_measured measured = {
-		.etcd_well = step_ms(progress, "wait-etcd"),
+		.etcd_healthy = step_ms(progress, "wait-etcd"),
 		.api_start = plan->nodes[0].drill.api_started_ms,
 		.turns = etcd_starts_one_by_one(&plan->ctx) ? plan->ctx.cluster->count : 1,
 	};

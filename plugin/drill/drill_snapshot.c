@@ -6,7 +6,7 @@
 
 enum { KEY_MAX = 128, COLONS = 5 };
 
-/* The length of "k8s:enc:aescbc:v1:key1" at the start of what the API server has encrypted; 0: it has not. */
+/* The length of the prefix "k8s:enc:aescbc:v1:key1" of an encrypted value; 0: not encrypted. */
 static size_t encryption_key(struct bolt_slice value)
 {
 	static const char prefix[] = "k8s:enc:";
@@ -23,8 +23,8 @@ static size_t encryption_key(struct bolt_slice value)
 	return 0;
 }
 
-/* Whether it can be a part of a URL as it is. */
-static bool is_plain(struct bolt_slice word)
+/* Whether the word can be part of a URL without escaping. */
+static bool is_url_safe(struct bolt_slice word)
 {
 	for (size_t i = 0; i < word.len; i++)
 		if (!memchr("abcdefghijklmnopqrstuvwxyz0123456789.-", word.data[i], 38))
@@ -37,7 +37,7 @@ static char *copy_slice(struct arena *arena, struct bolt_slice word)
 	return arena_strndup(arena, (const char *)word.data, word.len);
 }
 
-/* The first Secret of each key. */
+/* Remembers the first Secret for each encryption key. */
 static int note_secret(void *arg, const struct etcd_kv *kv, struct err *err)
 {
 	struct drill *d = arg;
@@ -48,7 +48,7 @@ static int note_secret(void *arg, const struct etcd_kv *kv, struct err *err)
 	(void)err;
 	object_name_of(kv->key, &name);
 	if (s->secret_count == DRILL_SECRETS_MAX || !bolt_is(name.resource, "secrets") ||
-	    name.group.len || !is_plain(name.space) || !is_plain(name.name) ||
+	    name.group.len || !is_url_safe(name.space) || !is_url_safe(name.name) ||
 	    !etcd_kv_value(kv, &value))
 		return 0;
 	size_t len = encryption_key(value);
@@ -88,12 +88,12 @@ static void name_snapshot(struct drill *d)
 	d->report.taken_at = source->has_recipe ? source->recipe.taken_at : 0;
 }
 
-/* Nothing was begun; a document says so all the same, with what verify prints of that snapshot. */
+/* No drill has started, but a damaged snapshot still gets a report, with verify's findings. */
 static int report_damage(struct drill *d, const struct verification *v, const struct err *err)
 {
 	struct arena *arena = d->plan.arena;
 	const enum output output = d->opts->output;
-	struct err second = ERR_INIT; /* the damage is what the exit status tells */
+	struct err output_err = ERR_INIT; /* err must keep the damage, for the exit status */
 
 	if (err->code != ERR_CORRUPT)
 		return -1;
@@ -104,11 +104,11 @@ static int report_damage(struct drill *d, const struct verification *v, const st
 	if (output_is_document(output)) {
 		struct tree *tree = drill_report_tree(arena, &d->report);
 		tree_set(arena, tree, "verification", verify_document(arena, v));
-		print_tree(tree, output, &second);
+		print_tree(tree, output, &output_err);
 	}
 	/* without a recipe it may be no snapshot at all */
-	if (d->plan.source.has_recipe && drill_output_keep(d, &second))
-		print_warning("%s", second.text);
+	if (d->plan.source.has_recipe && drill_output_keep(d, &output_err))
+		print_warning("%s", output_err.text);
 	return -1;
 }
 

@@ -60,7 +60,7 @@ static void test_unanswered(void)
 	CHECK_INT(t.outcome, PLAY_DONE);
 	CHECK_STR(t.err.text, "");
 	CHECK_STR(t.world.play_nodes[0].drill.unanswered, "widgets.example.com (3)");
-	CHECK_STR(t.world.play_nodes[0].drill.silent, "metrics.k8s.io, example.com");
+	CHECK_STR(t.world.play_nodes[0].drill.silent_groups, "metrics.k8s.io, example.com");
 	CHECK_STR(t.world.play_nodes[0].drill.not_served, "ranges (1)");
 	CHECK_INT(t.world.play_nodes[0].drill.unserved, 4);
 	trial_close(&t);

@@ -124,7 +124,7 @@ static void test_order(void)
 		struct play_node self;
 		struct err err;
 		make_node(have, have);
-		CHECK_INT(call(restore_tool_look, &self, &err), have ? 0 : -1);
+		CHECK_INT(call(restore_tool_check, &self, &err), have ? 0 : -1);
 		CHECK_INT(call(restore_tool_fetch, &self, &err), have ? 0 : -1);
 		nothing_left();
 		if (!have) {
@@ -167,13 +167,13 @@ static void test_only_etcdctl(void)
 	make_node(1, 0);
 	sh("rm proc/101/root/usr/local/bin/etcdutl");
 	program("proc/101/root/usr/local/bin/etcdctl", "echo snapshot save");
-	CHECK_INT(call(restore_tool_look, &self, &err), -1);
+	CHECK_INT(call(restore_tool_check, &self, &err), -1);
 	CHECK_HAS(err.text, "etcd's container has no working");
 	program("proc/101/root/usr/local/bin/etcdctl-3.4.18", "echo --initial-cluster-token");
-	CHECK_INT(call(restore_tool_look, &self, &err), -1);
+	CHECK_INT(call(restore_tool_check, &self, &err), -1);
 	program("proc/101/root/usr/local/bin/etcdctl-3.5.21",
 		"echo --initial-cluster-token --bump-revision --mark-compacted");
-	CHECK_INT(call(restore_tool_look, &self, &err), 0);
+	CHECK_INT(call(restore_tool_check, &self, &err), 0);
 	CHECK_INT(call(restore_tool_fetch, &self, &err), 0);
 	CHECK(!self.tool_is_etcdutl && self.tool_can_bump);
 }

@@ -22,21 +22,16 @@ struct journal {
 	bool torn; /* the last line lacks its newline */
 };
 
-/* Synced: else a power cut could lose the folder, and the journal with it. */
-static int make_folder(const char *path, struct err *err)
-{
-	if (mkdir(path, 0700) ? errno == EEXIST : !file_sync_folder(path))
-		return 0;
-	return err_errno(err, ERR_FILE, "cannot create %s", path);
-}
-
+/* Each new folder is synced, or a power cut could lose it along with the journal. */
 static int make_folders(char *path, struct err *err)
 {
 	for (char *at = path + 1; *at; at++) {
 		if (*at != '/')
 			continue;
 		*at = '\0';
-		int failed = make_folder(path, err);
+		bool failed = mkdir(path, 0700) ? errno != EEXIST : file_sync_folder(path) != 0;
+		if (failed)
+			err_errno(err, ERR_FILE, "cannot create %s", path);
 		*at = '/';
 		if (failed)
 			return -1;

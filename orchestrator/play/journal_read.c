@@ -5,6 +5,7 @@
 #include "base/file.h"
 #include "base/json.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "play/journal.h"
 
 #include <dirent.h>
@@ -96,21 +97,12 @@ static void names_scoped(struct names *names)
 	free(names->list);
 }
 
-static void add_name(struct names *names, const char *folder, const char *name)
-{
-	if (names->count == NAMES_MAX)
-		return;
-	names->list = mem_grow(names->list, (names->count + 1) * sizeof(char *));
-	names->list[names->count++] = mem_printf("%s/%s", folder, name);
-}
-
 /* Matches RUN.jsonl and RUN.2.jsonl; a NULL run matches every run. */
 static bool is_journal(const char *name, const char *run)
 {
-	static const char ending[] = ".jsonl";
-	size_t len = strlen(name), end_len = sizeof(ending) - 1, run_len = run ? strlen(run) : 0;
+	size_t run_len = run ? strlen(run) : 0;
 
-	if (len < end_len || strcmp(name + len - end_len, ending) != 0)
+	if (!text_ends(name, ".jsonl"))
 		return false;
 	return !run || (strncmp(name, run, run_len) == 0 && name[run_len] == '.');
 }
@@ -120,9 +112,13 @@ static void add_names(struct names *names, const char *folder, bool journals, co
 {
 	DIR *dir = opendir(folder);
 
-	for (struct dirent *entry; dir && (entry = readdir(dir));)
-		if (entry->d_name[0] != '.' && (!journals || is_journal(entry->d_name, run)))
-			add_name(names, folder, entry->d_name);
+	for (struct dirent *entry; dir && (entry = readdir(dir));) {
+		if (names->count == NAMES_MAX || entry->d_name[0] == '.' ||
+		    (journals && !is_journal(entry->d_name, run)))
+			continue;
+		names->list = mem_grow(names->list, (names->count + 1) * sizeof(char *));
+		names->list[names->count++] = mem_printf("%s/%s", folder, entry->d_name);
+	}
 	if (dir)
 		closedir(dir);
 }

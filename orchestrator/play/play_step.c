@@ -68,19 +68,15 @@ static void node_ended(void *arg, const struct node *node, uint64_t ms, const st
 		play->events.node_ended(play->events.arg, running->step, node, ms, err);
 }
 
-/* The step's own limit.  The run's limit holds up to the commit, and not for undos. */
-static uint64_t step_deadline(const struct running *running)
-{
-	const struct play *play = running->play;
-	uint64_t own = deadline_in(running->step->timeout_ms);
-
-	return !play->ctx->undoing && play->deadline && play->deadline < own ? play->deadline : own;
-}
-
 static int run_at_once(struct running *running, const bool only[], struct err errs[])
 {
-	return play_each(running->play, running->step->verb->run, step_deadline(running), only,
-			 errs, node_ended, running);
+	struct play *play = running->play;
+	uint64_t deadline = deadline_in(running->step->timeout_ms);
+
+	/* the run's --timeout applies up to the commit, and never to an undo */
+	if (!play->ctx->undoing && play->deadline && play->deadline < deadline)
+		deadline = play->deadline;
+	return play_each(play, running->step->verb->run, deadline, only, errs, node_ended, running);
 }
 
 /* One node after the other, until one fails. */

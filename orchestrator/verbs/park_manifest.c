@@ -184,10 +184,11 @@ int unpark_manifests(struct node *node, const struct play_ctx *ctx, const char *
 	    node_run(node, argv("sync", "-d", MANIFESTS), deadline, NULL, err))
 		return -1;
 	/* if nothing is kept, the run may have finished here already and the folder be gone */
-	return keeps && (file_command_run(node, &keep, deadline, err) ||
-			 node_run(node, argv("sync", "-d", originals), deadline, NULL, err))
-		       ? -1
-		       : 0;
+	if (!keeps)
+		return 0;
+	if (file_command_run(node, &keep, deadline, err))
+		return -1;
+	return node_run(node, argv("sync", "-d", originals), deadline, NULL, err);
 }
 
 int renew_manifest(struct node *node, const struct play_ctx *ctx, const char *pod, unsigned attempt,

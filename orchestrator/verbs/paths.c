@@ -48,8 +48,7 @@ char *path_new_data(const struct play_ctx *ctx, const char *dir, const char *nam
 bool path_is_plain(const char *path)
 {
 	enum { PLAIN_MAX = 1024 };
-	size_t len = strlen(path);
 
-	return path[0] == '/' && len <= PLAIN_MAX && text_is_printable(path) &&
-	       !strstr(path, "/../") && (len < 3 || strcmp(path + len - 3, "/..") != 0);
+	return path[0] == '/' && strlen(path) <= PLAIN_MAX && text_is_printable(path) &&
+	       !strstr(path, "/../") && !text_ends(path, "/..");
 }

@@ -337,10 +337,9 @@ int probe_check_ids(struct node *node, const struct play_ctx *ctx, const char *w
 {
 	uint64_t id, cluster;
 
-	return probe_wal_ids(node, wal_folder, deadline, &id, &cluster, err) ||
-			       probe_compare_ids(play_node(ctx, node), wal_folder, id, cluster, err)
-		       ? -1
-		       : 0;
+	if (probe_wal_ids(node, wal_folder, deadline, &id, &cluster, err))
+		return -1;
+	return probe_compare_ids(play_node(ctx, node), wal_folder, id, cluster, err);
 }
 
 int probe_parse_safe(const char *line, bool last, struct err *err)

@@ -32,12 +32,6 @@ static int prove_apiserver(struct node *node, struct arena *arena, unsigned port
 	return 0;
 }
 
-static void prove_etcd(struct arena *arena, const struct member *member, struct proof *out)
-{
-	*out = (struct proof){ .links = "-L", .test = "-samefile", .count = 1 };
-	out->files[0] = arena_printf(arena, "%s/member/snap/db", member->data_dir);
-}
-
 static int is_own(struct node *node, const char *pid, const struct proof *proof, uint64_t deadline,
 		  bool *own, struct err *err)
 {
@@ -70,7 +64,8 @@ int probe_own_process(struct node *node, const struct play_ctx *ctx, const char 
 	struct pids named;
 
 	if (strcmp(program, "etcd") == 0) {
-		prove_etcd(arena, self->member, &proof);
+		proof = (struct proof){ .links = "-L", .test = "-samefile", .count = 1 };
+		proof.files[0] = arena_printf(arena, "%s/member/snap/db", self->member->data_dir);
 		if (probe_etcd(node, self->member, deadline, &named, err))
 			return -1;
 	} else if (probe_processes(node, program, NULL, NULL, deadline, &named, err) ||

@@ -74,13 +74,12 @@ static int try_tools(struct node *node, const struct play_ctx *ctx, const char *
 		log_at(2, "%s: %s from %s%s", node->name,
 		       self->tool_is_etcdutl ? "etcdutl" : "etcdctl", source,
 		       self->tool_can_bump ? "" : " (cannot bump revisions)");
+		return 0;
 	}
-	if (!*works) { /* the next source must not find a broken tool in its place */
-		scoped(mem) char *etcdutl = path_run(ctx, "tool/etcdutl");
-		scoped(mem) char *etcdctl = path_run(ctx, "tool/etcdctl");
-		return node_run(node, argv("rm", "-f", etcdutl, etcdctl), deadline, NULL, err);
-	}
-	return 0;
+	/* the next source must not find a broken tool in its place */
+	scoped(mem) char *etcdutl = path_run(ctx, "tool/etcdutl");
+	scoped(mem) char *etcdctl = path_run(ctx, "tool/etcdctl");
+	return node_run(node, argv("rm", "-f", etcdutl, etcdctl), deadline, NULL, err);
 }
 
 /* Copies all tools below a root folder. */
@@ -108,19 +107,6 @@ static int from_process(struct node *node, const struct play_ctx *ctx, uint64_t 
 		    try_tools(node, ctx, "the running etcd's own files", deadline, works, err))
 			return -1;
 	}
-	return 0;
-}
-
-/* Whether the program is on the node's PATH. */
-static int has_program(struct node *node, const char *name, uint64_t deadline, bool *has,
-		       struct err *err)
-{
-	int status;
-
-	if (node_try(node, argv("sh", "-c", "command -v \"$1\"", "sh", name), deadline, NULL,
-		     &status, err))
-		return -1;
-	*has = status == 0;
 	return 0;
 }
 
@@ -211,10 +197,11 @@ static int from_image(struct node *node, const struct play_ctx *ctx, uint64_t de
 	const char *image = play_node(ctx, node)->member->image;
 
 	for (size_t i = 0; image && !*works && i < sizeof(ways) / sizeof(ways[0]); i++) {
-		bool has;
-		if (has_program(node, ways[i].program, deadline, &has, err))
+		int missing;
+		if (node_try(node, argv("sh", "-c", "command -v \"$1\"", "sh", ways[i].program),
+			     deadline, NULL, &missing, err))
 			return -1;
-		if (has && ways[i].fetch(node, ctx, image, deadline, works, err))
+		if (!missing && ways[i].fetch(node, ctx, image, deadline, works, err))
 			return -1;
 	}
 	return 0;

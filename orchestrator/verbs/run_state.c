@@ -6,6 +6,7 @@
 #include "verbs/probe.h"
 
 #include <ctype.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -325,9 +326,7 @@ int run_state_read_lock(struct node *node, uint64_t deadline, struct lock *out, 
 		return err_set(err, ERR_REMOTE,
 			       LOCK_FILE " is not an etcd-backup lock file: %.100s", line);
 	memcpy(out->run, run, len + 1);
-	scoped(mem) char *words = mem_printf("%.*s", (int)strcspn(line, "\n"), line);
-	size_t room = strlen(words) < sizeof(out->words) ? strlen(words) : sizeof(out->words) - 1;
-	memcpy(out->words, words, room);
+	snprintf(out->words, sizeof(out->words), "%.*s", (int)strcspn(line, "\n"), line);
 	return 0;
 }
 

@@ -279,11 +279,10 @@ int verb_write_drill(struct node *node, const struct play_ctx *ctx, uint64_t dea
 	scoped(etcd_client) struct etcd_client *client =
 		etcd_client_new(node, self->member, deadline, err);
 
-	return client && !node_check_guard(node, deadline, err) &&
-			       !etcd_put(client, key, ctx->token, deadline, &self->drill.written,
-					 err)
-		       ? 0
-		       : explain_failure(node, ctx, err);
+	if (!client || node_check_guard(node, deadline, err) ||
+	    etcd_put(client, key, ctx->token, deadline, &self->drill.written, err))
+		return explain_failure(node, ctx, err);
+	return 0;
 }
 
 int verb_read_drill(struct node *node, const struct play_ctx *ctx, uint64_t deadline,

@@ -219,12 +219,6 @@ static void add_uncounted(struct drill_node *drill, char *list, const struct obj
 		 what->resource, (unsigned long long)what->count);
 }
 
-/* Whether listing a custom resource failed because its conversion webhook is out of reach. */
-static bool needs_webhook(const struct err *err)
-{
-	return err->code == ERR_KUBE && strstr(err->text, "conversion webhook for ");
-}
-
 /* The API server does not know the resource, or its group has not answered. */
 static void add_unknown(struct drill_node *drill, const struct api_resources *resources,
 			const struct object_count *what)
@@ -263,7 +257,8 @@ static int count_objects(struct node *node, const struct play_ctx *ctx,
 		}
 		if (api_resources_count(client, resource, ctx->snapshot_revision, deadline, &count,
 					err)) {
-			if (!needs_webhook(err))
+			/* conversion webhooks run in the real cluster, out of our reach */
+			if (err->code != ERR_KUBE || !strstr(err->text, "conversion webhook for "))
 				return -1;
 			*err = ERR_INIT;
 			add_uncounted(drill, drill->not_counted, want);

@@ -222,10 +222,9 @@ static int stop_pods(struct node *node, const struct play_ctx *ctx,
 		     const struct stop_target *target, bool *served, uint64_t deadline, bool *ended,
 		     struct err *err)
 {
-	return end_pods(node, ctx, target, served, deadline, ended, err) ||
-			       (*ended && kill_until_gone(node, target, deadline, err))
-		       ? -1
-		       : 0;
+	if (end_pods(node, ctx, target, served, deadline, ended, err))
+		return -1;
+	return *ended ? kill_until_gone(node, target, deadline, err) : 0;
 }
 
 /* On an empty data dir etcd would silently start a new, empty cluster. */
@@ -280,14 +279,13 @@ int verb_stop_controllers(struct node *node, const struct play_ctx *ctx, uint64_
 	 * This is the last chance to see the API server ready: in the next step other nodes may
 	 * stop their etcd first, and no API server is ready without a quorum.
 	 */
-	return apiserver_note_ready(node, ctx, deadline, err) ||
-			       prepare_manifests(node, ctx, controller_pods, deadline, err) ||
-			       stop_pods(node, ctx, &target, NULL, deadline, &ended, err) ||
-			       (ended && kubelet_wait_ended(node, controller_pods,
-							    play_node(ctx, node)->pods_ended_at,
-							    deadline, err))
-		       ? -1
-		       : 0;
+	if (apiserver_note_ready(node, ctx, deadline, err) ||
+	    prepare_manifests(node, ctx, controller_pods, deadline, err) ||
+	    stop_pods(node, ctx, &target, NULL, deadline, &ended, err) ||
+	    (ended && kubelet_wait_ended(node, controller_pods, play_node(ctx, node)->pods_ended_at,
+					 deadline, err)))
+		return -1;
+	return 0;
 }
 
 int verb_stop_apiserver(struct node *node, const struct play_ctx *ctx, uint64_t deadline,

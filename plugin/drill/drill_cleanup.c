@@ -120,8 +120,7 @@ static int remove_run(const struct options *opts, const char *run, const struct 
 		     check_own_steps(&plan, &earlier, err) ||
 		     run_playbook(&yes, &plan, &discovery, &book, RUN_UNDO, err);
 	/* Ctrl-C does not stop an undo, but nothing may start after it */
-	bool interrupted = !failed && fleet_cancelled(discovery.fleet);
-	if (interrupted)
+	if (!failed && fleet_cancelled(discovery.fleet))
 		return err_set(err, ERR_CANCELLED, "interrupted after cleaning up drill %s", run);
 	if (!failed)
 		return 0;

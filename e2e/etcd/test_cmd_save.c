@@ -171,7 +171,7 @@ static void test_saved(void)
 
 	/* there now, and stays as it is */
 	CHECK_INT(save(OUTPUT_TABLE, &out, &err), err_status(ERR_FILE));
-	CHECK_ERR(err, ERR_FILE, "is there already");
+	CHECK_ERR(err, ERR_FILE, "already exists");
 	CHECK_INT(part_size(), -1);
 	snapshot_file_close(&got);
 	CHECK_INT(snapshot_file_open(open(file, O_RDONLY | O_CLOEXEC), file, true, &got, &err), 0);
@@ -379,7 +379,7 @@ static void test_read_back(void)
 	CHECK_INT(save(OUTPUT_TABLE, &out, &err), err_status(ERR_CORRUPT));
 	pthread_join(thread, NULL);
 	found_lab.slow_us = 0;
-	CHECK_ERR(err, ERR_CORRUPT, "read back");
+	CHECK_ERR(err, ERR_CORRUPT, "verifying the stored copy");
 	CHECK_INT(out.len, 0);
 	nothing_left();
 

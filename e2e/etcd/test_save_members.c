@@ -212,8 +212,8 @@ static void test_usage(void)
 	} cases[] = {
 		{ { .all_members = true, .args = { "/x" }, .arg_count = 1 },
 		  "but FILE can hold only one" },
-		{ { .all_members = true, .member = "a" }, "contradicts --member" },
-		{ { .prune = true }, "no rule says" },
+		{ { .all_members = true, .member = "a" }, "cannot be combined with --member" },
+		{ { .prune = true }, "no --keep rule" },
 		{ { .prune = true, .keep_last = "x" }, "--keep-last" },
 		{ { .prune = true, .keep_last = "1", .args = { "/x" }, .arg_count = 1 }, "--to" },
 		{ { .keep_last = "1" }, "--prune" },
@@ -286,8 +286,8 @@ static void test_unread(void)
 	opts.output = OUTPUT_TABLE;
 	CHECK_INT(save(&opts, &out, &err), err_status(ERR_FILE));
 	setrlimit(RLIMIT_FSIZE, &usual);
-	CHECK_HAS(err.text, "read back from where it was stored");
-	CHECK_HAS(err.hint, "it is kept");
+	CHECK_HAS(err.text, "verifying the stored copy");
+	CHECK_HAS(err.hint, "the snapshot was kept");
 	CHECK_HAS(buf_str(&out), " saved: revision");
 	check_files(2);
 	files("", true);

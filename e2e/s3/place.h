@@ -247,7 +247,7 @@ static void round_trip(const struct place *place, const char *name, size_t size)
 
 	/* never overwritten */
 	CHECK_INT(put(store, name, 10, true, NULL, &err), -1);
-	CHECK_ERR(err, ERR_STORE, "exists already");
+	CHECK_ERR(err, ERR_STORE, "already exists");
 	CHECK_INT(s3->stat(store, name, &object, &missing, &err), 0);
 	CHECK_INT(object.size, size);
 
@@ -312,7 +312,7 @@ static void race(const struct place *place, size_t size)
 	CHECK_INT(s3->put_write(one, data, size, &err), 0);
 	CHECK_INT(put(store, "race", 3, true, NULL, &err), 0);
 	CHECK_INT(s3->put_end(one, &err), -1);
-	CHECK_HAS(err.text, "exists already");
+	CHECK_HAS(err.text, "already exists");
 	s3->put_free(one);
 	struct store_object object;
 	bool missing;

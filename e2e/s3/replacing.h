@@ -68,7 +68,7 @@ static void faults_replaced(void)
 	struct place place = at_faults("good");
 	void *store = open_place(&place);
 	CHECK_INT(put(store, "doc", 10, true, NULL, &err), -1);
-	CHECK_HAS(err.text, "exists already");
+	CHECK_HAS(err.text, "already exists");
 	holds(&place, "newer");
 	CHECK_INT(s3->remove(store, "doc", &err), 0);
 	s3->close(store);
@@ -121,7 +121,7 @@ static void real_replaced(void)
 	CHECK_INT(s3->remove(store, "doc", &err), -1);
 	CHECK_HAS(err.text, "403 AccessDenied");
 	CHECK_INT(put(store, "doc", 10, true, NULL, &err), -1);
-	CHECK_HAS(err.text, "exists already");
+	CHECK_HAS(err.text, "already exists");
 	holds(&place, "newer");
 	set_policy(&place, "DELETE", "");
 	CHECK_INT(s3->remove(store, "doc", &err), 0);

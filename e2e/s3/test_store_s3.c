@@ -50,7 +50,7 @@ struct refusal {
 };
 
 static const struct refusal refusals[] = {
-	{ "always500", "500", "InternalError: We had a bad day", "try later" },
+	{ "always500", "500", "InternalError: We had a bad day", "try again later" },
 	{ "skewed", "403", "RequestTimeTooSkewed", "clock is 3" },
 	{ "denied", "403 AccessDenied: Access Denied (request id REQ-1, region us-east-1",
 	  "key id AKTEST", "environment" },
@@ -128,7 +128,7 @@ static const struct refusal listings[] = {
 	{ "sametoken", "does not end", "same token", NULL },
 	{ "notoken", "does not end", "no token", NULL },
 	{ "endless", "more than 100000 objects", "", NULL },
-	{ "unasked", "not asked for", "other", NULL },
+	{ "unasked", "outside the requested prefix", "other", NULL },
 	{ "garbled", "not XML", "", NULL },
 	{ "doctype", "document type", "", NULL },
 };
@@ -176,8 +176,8 @@ static void faults_get(void)
 	get_from("cut", 0, true, "");
 	get_from("cutalways", 0, true, ""); /* 3 pieces: within the resumes */
 	get_from("noetag", 0, false, "");
-	get_from("changes", 0, false, "changed while it was read");
-	get_from("norange", 0, false, "does not go on at byte");
+	get_from("changes", 0, false, "changed while it was being read");
+	get_from("norange", 0, false, "did not resume at byte");
 	get_from("good", 1000, false, "the disk is full");
 }
 

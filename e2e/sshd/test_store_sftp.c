@@ -67,14 +67,14 @@ static void test_never_overwritten(void)
 
 	CHECK_INT(put_object(store, "a", 100, 100, &err), 0);
 	CHECK(!store_put(store, "a", &err));
-	CHECK_ERR(err, ERR_STORE, "/a exists already");
+	CHECK_ERR(err, ERR_STORE, "/a already exists");
 	/* it comes while another is being written, over the same session */
 	struct store_put *put = store_put(store, "b", &err);
 	CHECK(put != NULL);
 	CHECK_INT(put_bytes(store_put_sink(put), 5, 3 * MIB, 50000, &err), 0);
 	CHECK_INT(put_object(store, "b", 70, 70, &err), 0);
 	CHECK_INT(sink_end(store_put_sink(put), &err), -1);
-	CHECK_ERR(err, ERR_STORE, "exists already");
+	CHECK_ERR(err, ERR_STORE, "already exists");
 	store_put_free(put);
 	check_object(store, "a", 100);
 	check_object(store, "b", 70);
@@ -107,7 +107,7 @@ static void replaced(const char *port, const char *path)
 	/* the session is as good as before; what is no document is never overwritten */
 	check_list(store, "", "doc:5 ");
 	CHECK(!store_put(store, "doc", &err));
-	CHECK_HAS(err.text, "exists already");
+	CHECK_HAS(err.text, "already exists");
 }
 
 static void test_replaced(void)
@@ -141,7 +141,7 @@ static void test_not_replaced(void)
 	CHECK_INT(put_doc(store, "newer", &err), -1);
 	CHECK_INT(err.code, ERR_STORE);
 	CHECK_INT(put_doc(plain, "newer", &err), -1);
-	CHECK_HAS(err.text, "/stays/doc: what is there is not a regular file");
+	CHECK_HAS(err.text, "/stays/doc: it exists and is not a regular file");
 	CHECK_INT(files_in(path), 1);
 	CHECK_INT(rmdir(file), 0);
 }
@@ -217,7 +217,7 @@ static void test_full(void)
 	CHECK_INT(put_object(store, "small", 1000, 1000, &err), 0);
 	CHECK_INT(put_object(store, "big", 16 * MIB, 65536, &err), -1);
 	CHECK_ERR(err, ERR_STORE, "/big: cannot write: no space left");
-	CHECK_HAS(err.hint, "make room in");
+	CHECK_HAS(err.hint, "free up space in");
 	CHECK_INT(files_in(env("T_SMALL")), 1);
 	check_object(store, "small", 1000);
 	/* what cannot be written whole replaces nothing */

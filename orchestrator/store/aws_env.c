@@ -33,7 +33,7 @@ static int read_file(const char *path, struct buf *out, bool *missing, struct er
 	if (*missing || !file_read_path(path, O_NONBLOCK, out)) /* a FIFO must not block us */
 		return 0;
 	return errno == EFBIG
-		       ? err_set(err, ERR_CONFIG, "%s has more than %d bytes", path, AWS_FILE_MAX)
+		       ? err_set(err, ERR_CONFIG, "%s is larger than %d bytes", path, AWS_FILE_MAX)
 		       : err_errno(err, ERR_CONFIG, "cannot read %s", path);
 }
 
@@ -70,9 +70,10 @@ static int read_profiles(struct reading *r)
 		return -1;
 	if (!name || r->credentials.found || r->config.found)
 		return 0;
-	err_set(r->err, ERR_CONFIG, "there is no AWS profile \"%s\"", r->name);
-	return err_hint(r->err, "profiles are read from ~/.aws/credentials and ~/.aws/config, or "
-				"where AWS_SHARED_CREDENTIALS_FILE and AWS_CONFIG_FILE say");
+	err_set(r->err, ERR_CONFIG, "AWS profile \"%s\" not found", r->name);
+	return err_hint(r->err,
+			"profiles are read from ~/.aws/credentials and ~/.aws/config, or from the "
+			"files in AWS_SHARED_CREDENTIALS_FILE and AWS_CONFIG_FILE");
 }
 
 /*
@@ -92,8 +93,8 @@ static int run_credential_process(struct reading *r, const char *command)
 
 	if (!argv)
 		return err_set(r->err, ERR_CONFIG,
-			       "the credential_process of profile \"%s\" is not a command: an open "
-			       "quote, or too many words",
+			       "the credential_process of profile \"%s\" is invalid: unclosed "
+			       "quote or too many arguments",
 			       r->name);
 	if (proc_run(&request, &out, &errs, &status, r->err)) {
 		if (r->err->code != ERR_TIMEOUT && r->err->code != ERR_CANCELLED)
@@ -101,9 +102,10 @@ static int run_credential_process(struct reading *r, const char *command)
 		return err_in(r->err, "the credential_process of profile \"%s\"", r->name);
 	}
 	if (status)
-		return err_set(r->err, ERR_CONFIG,
-			       "the credential_process of profile \"%s\" (%s) ended with %d",
-			       r->name, argv[0], status);
+		return err_set(
+			r->err, ERR_CONFIG,
+			"the credential_process of profile \"%s\" (%s) exited with status %d",
+			r->name, argv[0], status);
 	if (!aws_keys_parse(r->env->arena, buf_str(&out), out.len, true, &r->env->keys))
 		return err_set(r->err, ERR_CONFIG,
 			       "the credential_process of profile \"%s\" did not print JSON with "
@@ -129,11 +131,10 @@ static int set_keys(struct reading *r, const char *id, const char *secret, const
 /* Other keys would make us another user than the profile's: stop instead. */
 static int refuse_role(struct reading *r)
 {
-	err_set(r->err, ERR_CONFIG,
-		"profile \"%s\" gets its keys by role_arn or SSO, which are not supported here",
+	err_set(r->err, ERR_CONFIG, "profile \"%s\" uses role_arn or SSO, which are not supported",
 		r->name);
 	return err_hint(r->err,
-			"another profile with credential_process = aws configure "
+			"use another profile with credential_process = aws configure "
 			"export-credentials --profile %s --format process",
 			r->name);
 }
@@ -144,16 +145,17 @@ static int read_service_keys(struct reading *r, const struct aws_client *client)
 	bool absent;
 
 	if (aws_has_container()) {
-		r->env->keys_from = "the container's endpoint";
+		r->env->keys_from = "the container credentials endpoint";
 		return aws_keys_from_container(client, &r->env->keys, r->err);
 	}
-	r->env->keys_from = "the instance's role";
+	r->env->keys_from = "the EC2 instance role";
 	if (!aws_keys_from_instance(client, &r->env->keys, &absent, r->err))
 		return 0;
 	if (!absent || r->err->code == ERR_CANCELLED)
 		return -1;
-	err_set(r->err, ERR_CONFIG, "no access key for S3");
-	return err_hint(r->err, "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or a profile");
+	err_set(r->err, ERR_CONFIG, "no S3 credentials found");
+	return err_hint(r->err,
+			"set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or use an AWS profile");
 }
 
 /* The order is the aws CLI's.  A profile that a flag names goes before the environment. */
@@ -199,7 +201,7 @@ static int set_endpoint(struct reading *r, const char *text)
 	if (scheme == 0 || len == scheme || text[len + strspn(text + len, "/")] || len > 300) {
 		err_set(r->err, r->flags->endpoint ? ERR_USAGE : ERR_CONFIG,
 			"\"%.100s\" is not an S3 endpoint", strchr(text, '@') ? "..." : text);
-		return err_hint(r->err, "write http[s]://host[:port], without a path");
+		return err_hint(r->err, "use http[s]://host[:port], without a path");
 	}
 	r->env->endpoint = arena_strndup(r->env->arena, text, len);
 	return 0;
@@ -229,7 +231,7 @@ static int read_region(struct reading *r)
 	if (!region && r->env->endpoint)
 		region = "us-east-1"; /* servers other than AWS accept it */
 	if (!region) {
-		err_set(r->err, ERR_CONFIG, "no AWS region");
+		err_set(r->err, ERR_CONFIG, "no AWS region is set");
 		return err_hint(r->err, "set AWS_REGION, or region in the profile");
 	}
 	size_t len = strlen(region);
@@ -254,7 +256,7 @@ static int read_ca(struct reading *r)
 		return err_in(r->err, "the CA bundle for S3");
 	if (missing || !strstr(buf_str(&text), "-----BEGIN CERTIFICATE-----"))
 		return err_set(r->err, ERR_CONFIG, "the CA bundle for S3: %s %s", path,
-			       missing ? "does not exist" : "has no certificate in it");
+			       missing ? "does not exist" : "contains no certificate");
 	r->env->ca = arena_strdup(r->env->arena, buf_str(&text));
 	return 0;
 }
@@ -268,13 +270,12 @@ static int check_keys(struct reading *r)
 	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
 		for (const char *at = texts[i]; at && *at; at++) {
 			if (*at <= ' ' || *at > '~')
-				return err_set(
-					r->err, ERR_CONFIG,
-					"a key or token of %s has characters that no key has",
-					r->env->keys_from);
+				return err_set(r->err, ERR_CONFIG,
+					       "the credentials from %s contain invalid characters",
+					       r->env->keys_from);
 		}
 		if (texts[i] && strlen(texts[i]) > KEY_MAX)
-			return err_set(r->err, ERR_CONFIG, "a key or token of %s is too long",
+			return err_set(r->err, ERR_CONFIG, "a key or token from %s is too long",
 				       r->env->keys_from);
 	}
 	return 0;

@@ -85,10 +85,10 @@ bool aws_keys_parse(struct arena *arena, const char *text, size_t len, bool vers
 static int read_token(const char *path, struct buf *out, struct err *err)
 {
 	if (file_read_path(path, 0, out))
-		return err_errno(err, ERR_CONFIG, "the token in %s", path);
+		return err_errno(err, ERR_CONFIG, "cannot read the token file %s", path);
 	buf_trim(out);
 	if (!out->len || strpbrk(buf_str(out), "\r\n"))
-		return err_set(err, ERR_CONFIG, "%s has no token", path);
+		return err_set(err, ERR_CONFIG, "%s does not contain a single-line token", path);
 	return 0;
 }
 
@@ -141,7 +141,7 @@ static int write_sts_form(const char *token, struct buf *out, struct err *err)
 	    buf_adds(out, "&RoleSessionName=") ||
 	    sigv4_encode(out, name ? name : "kubectl-etcd-backup", false) ||
 	    buf_adds(out, "&WebIdentityToken=") || sigv4_encode(out, token, false))
-		return err_set(err, ERR_CONFIG, "a web identity token that is too long");
+		return err_set(err, ERR_CONFIG, "the web identity token is too long");
 	return 0;
 }
 
@@ -161,7 +161,8 @@ int aws_keys_from_web_identity(const struct aws_client *client, struct aws_keys 
 		return err_in(err, "web identity");
 	if (answer.status != 200) {
 		s3_xml_sts_error(answer.body.data, answer.body.len, why, sizeof(why));
-		err_set(err, ERR_CONFIG, "web identity: %s said %ld %s", url, answer.status, why);
+		err_set(err, ERR_CONFIG, "web identity: %s returned HTTP %ld %s", url,
+			answer.status, why);
 		return err_hint(err, "the role is %s, the token is in %s",
 				aws_variable("AWS_ROLE_ARN"), path);
 	}
@@ -225,17 +226,17 @@ int aws_keys_from_container(const struct aws_client *client, struct aws_keys *ou
 	scoped(http_answer) struct http_answer answer = { .status = 0 };
 
 	if (!is_safe_url(url))
-		return err_set(err, ERR_CONFIG,
-			       "AWS_CONTAINER_CREDENTIALS_FULL_URI is neither https:// nor on this "
-			       "machine");
+		return err_set(
+			err, ERR_CONFIG,
+			"AWS_CONTAINER_CREDENTIALS_FULL_URI must use https:// or a local address");
 	if (read_container_token(client->arena, &headers[0], err))
 		return -1;
 	if (send_request(client, "GET", url, headers, NULL, SERVICE_MS, &answer, err))
-		return err_in(err, "the container's credentials");
+		return err_in(err, "container credentials");
 	if (answer.status != 200 ||
 	    !aws_keys_parse(client->arena, buf_str(&answer.body), answer.body.len, false, out))
 		return err_set(err, ERR_CONFIG,
-			       "the container's credentials: %s sent no keys (status %ld)", url,
+			       "container credentials: %s returned no credentials (HTTP %ld)", url,
 			       answer.status);
 	return 0;
 }
@@ -266,11 +267,12 @@ static int get_metadata(const struct aws_client *client, const char *token, cons
 	const char *whole = arena_printf(client->arena, "%.*s/latest/%s", (int)len, url, path);
 	if (send_request(client, strcmp(path, "api/token") == 0 ? "PUT" : "GET", whole, headers,
 			 NULL, INSTANCE_MS, answer, err))
-		return err_in(err, "the instance's metadata");
+		return err_in(err, "EC2 instance metadata");
 	buf_trim(&answer->body);
 	if (answer->status == 200 && answer->body.len && !strpbrk(buf_str(&answer->body), "\r"))
 		return 0;
-	return err_set(err, ERR_CONFIG, "the instance's metadata: %s: %ld", path, answer->status);
+	return err_set(err, ERR_CONFIG, "EC2 instance metadata: %s: HTTP %ld", path,
+		       answer->status);
 }
 
 int aws_keys_from_instance(const struct aws_client *client, struct aws_keys *out, bool *absent,
@@ -297,6 +299,6 @@ int aws_keys_from_instance(const struct aws_client *client, struct aws_keys *out
 	if (get_metadata(client, header, path, &keys, err))
 		return -1;
 	if (!aws_keys_parse(client->arena, buf_str(&keys.body), keys.body.len, false, out))
-		return err_set(err, ERR_CONFIG, "the instance's role gave no keys");
+		return err_set(err, ERR_CONFIG, "the EC2 instance role returned no credentials");
 	return 0;
 }

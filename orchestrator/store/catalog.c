@@ -106,7 +106,7 @@ static int check_object_name(const char *name, const char *object, struct err *e
 
 	if (!object || (strncmp(object, name, len) == 0 && (!object[len] || object[len] == '.')))
 		return 0;
-	return err_set(err, ERR_CONFIG, "it is the recipe of another object, %s", object);
+	return err_set(err, ERR_CONFIG, "the recipe describes another object, %s", object);
 }
 
 static const char *snapshot_name(struct arena *arena, const char *recipe)
@@ -149,7 +149,7 @@ static void check_stored_object(struct arena *arena, struct catalog_entry *entry
 		return;
 	if (!object) {
 		entry->state = CATALOG_MISSING;
-		entry->trouble = arena_printf(arena, "%s is not there", name);
+		entry->trouble = arena_printf(arena, "%s is missing", name);
 	} else if (object->size != size) {
 		entry->state = CATALOG_SIZE;
 		entry->trouble =
@@ -428,8 +428,8 @@ static const char *find_recipe_name(struct store *store, struct arena *arena, co
 			return recipe;
 	}
 	*none = true;
-	err_set(err, ERR_STORE, "no snapshot %s, and no recipe of it", name);
-	err_hint(err, "kubectl etcd-backup list shows what is there");
+	err_set(err, ERR_STORE, "snapshot %s not found", name);
+	err_hint(err, "to see the available snapshots: kubectl etcd-backup list");
 	return NULL;
 }
 

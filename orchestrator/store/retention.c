@@ -279,11 +279,11 @@ static void keep_newest_drilled(const struct plan *plan)
 {
 	for (size_t i = 0; i < plan->group_count; i++) {
 		if (plan->groups[i].drilled) {
-			keep_group(&plan->groups[i], "the newest that was drilled");
+			keep_group(&plan->groups[i], "newest drilled");
 			return;
 		}
 		if (plan->groups[i].perhaps_drilled)
-			keep_group(&plan->groups[i], "perhaps drilled: its report cannot be read");
+			keep_group(&plan->groups[i], "possibly drilled: its report cannot be read");
 	}
 }
 
@@ -301,7 +301,7 @@ static const char *find_break(const struct group *later, const struct group *bef
 
 	if (id && old_id && id != old_id) {
 		snprintf(words, BREAK_WORDS,
-			 "is of another etcd cluster (%" PRIx64 ", before it was %" PRIx64 ")", id,
+			 "has a different etcd cluster id (%" PRIx64 " after %" PRIx64 ")", id,
 			 old_id);
 		return "another etcd cluster";
 	}
@@ -348,10 +348,10 @@ static void keep_breaks(const struct plan *plan)
 static int refuse_unsafe(const struct group *newest, const struct group *before, const char *what,
 			 struct err *err)
 {
-	err_set(err, ERR_UNSAFE, "nothing is removed: the newest snapshot, %.180s, %s than %.180s",
+	err_set(err, ERR_UNSAFE, "nothing was removed: the newest snapshot, %.180s, %s than %.180s",
 		newest->newest->name, what, before->newest->name);
-	return err_hint(err, "look at the newest snapshot and the cluster it was taken from; when "
-			     "both are right, repeat this with --force");
+	return err_hint(err, "check the newest snapshot and its cluster; if both are fine, run "
+			     "again with --force");
 }
 
 /* If the newest snapshot looks wrong, the older ones may be all that is left of the cluster. */
@@ -367,7 +367,7 @@ static int check_newest(const struct plan *plan, const struct retention_rules *r
 		return refuse_unsafe(newest, before, words, err);
 	/* a clock that was ahead makes all others too old at once */
 	if (is_span_given(&rules->within) && !before->reasons[0])
-		return refuse_unsafe(newest, before, "is by more than --keep-within younger", err);
+		return refuse_unsafe(newest, before, "is more than --keep-within newer", err);
 	return 0;
 }
 
@@ -379,16 +379,16 @@ static int check_rules(const struct retention_rules *rules, struct err *err)
 
 	for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++) {
 		if (counts[i] < RETENTION_ALL)
-			return err_set(err, ERR_USAGE, "%d is not a number of snapshots to keep",
+			return err_set(err, ERR_USAGE, "invalid number of snapshots to keep: %d",
 				       counts[i]);
 		any |= counts[i] != 0;
 	}
 	for (size_t i = 0; i < rules->tag_count; i++)
 		if (!*rules->tags[i])
-			return err_set(err, ERR_USAGE, "an empty tag");
+			return err_set(err, ERR_USAGE, "--keep-tag must not be empty");
 	if (any)
 		return 0;
-	err_set(err, ERR_USAGE, "no rule says what to keep, so nothing is removed");
+	err_set(err, ERR_USAGE, "no --keep rule was given, so nothing was removed");
 	return err_hint(err, "give at least one of --keep-last, --keep-hourly, --keep-daily, "
 			     "--keep-weekly, --keep-monthly, --keep-yearly, --keep-within, "
 			     "--keep-tag");

@@ -11,8 +11,8 @@ enum { COUNT_MAX = 1000000, SPAN_MAX = 100000 };
 
 static int refuse_span(const char *text, struct err *err)
 {
-	err_set(err, ERR_USAGE, "'%.100s' is not a length of time", text);
-	return err_hint(err, "write years, months, days and hours, as in 1y2m3d4h or 14d");
+	err_set(err, ERR_USAGE, "invalid duration '%.100s'", text);
+	return err_hint(err, "use years, months, days and hours, as in 1y2m3d4h or 14d");
 }
 
 int retention_span_parse(const char *text, struct retention_span *out, struct err *err)
@@ -52,8 +52,8 @@ int retention_count_parse(const char *text, int *out, struct err *err)
 		return 0;
 	}
 	if (parse_uint(text, COUNT_MAX, &value)) {
-		err_set(err, ERR_USAGE, "'%.100s' is not a number of snapshots", text);
-		return err_hint(err, "write a number, or -1 for all");
+		err_set(err, ERR_USAGE, "invalid number of snapshots '%.100s'", text);
+		return err_hint(err, "use a number, or -1 for all");
 	}
 	*out = (int)value;
 	return 0;

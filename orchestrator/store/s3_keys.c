@@ -51,13 +51,13 @@ static int renew_keys(struct s3_keys *keys, int cancel_fd, struct err *err)
 		return 0;
 	keys->renewed_at = now;
 	if (aws_env_read(&keys->settings, cancel_fd, &fresh, &why)) {
-		log_at(now < until ? 3 : 6, "S3's keys cannot be renewed: %s", why.text);
+		log_at(now < until ? 3 : 6, "cannot renew the S3 credentials: %s", why.text);
 		if (now < until)
 			return 0;
 		*err = why;
-		return err_in(err, "the keys for S3 have ended");
+		return err_in(err, "the S3 credentials have expired");
 	}
-	log_at(4, "S3: keys renewed from %s", fresh.keys_from);
+	log_at(4, "S3: credentials renewed from %s", fresh.keys_from);
 	if (keys->renewed)
 		aws_env_release(&keys->env);
 	keys->env = fresh;

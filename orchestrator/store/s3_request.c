@@ -34,7 +34,7 @@ static int check_bucket(const char *bucket, struct err *err)
 
 	if (len < 3 || len > 63 || strspn(bucket, allowed) != len || strstr(bucket, "..") ||
 	    bucket[0] == '.' || bucket[0] == '-')
-		return err_set(err, ERR_USAGE, "\"%.80s\" is not a bucket name", bucket);
+		return err_set(err, ERR_USAGE, "\"%.80s\" is not a valid bucket name", bucket);
 	return 0;
 }
 
@@ -67,7 +67,9 @@ static void set_address(struct s3 *s3, int path_style)
 	}
 	s3->base = arena_printf(arena, "%.*s%s", scheme, endpoint, s3->host);
 	if (strncmp(s3->base, "http://", 7) == 0 && !text_is_loopback(host))
-		log_at(0, "%s is not encrypted: snapshots hold every Secret", endpoint);
+		log_at(0,
+		       "the connection to %s is not encrypted, and snapshots contain every Secret",
+		       endpoint);
 }
 
 int s3_open(const char *bucket, const struct store_settings *settings, struct s3 *out,
@@ -132,7 +134,7 @@ static int set_url(struct attempt *a, struct err *err)
 	    (call->key && sigv4_encode(&a->path, call->key, true)) ||
 	    buf_addf(&a->url, "%s%s%s%s", a->s3->base, buf_str(&a->path), call->query ? "?" : "",
 		     call->query ? call->query : ""))
-		return err_set(err, ERR_USAGE, "a name that is too long");
+		return err_set(err, ERR_USAGE, "the object name is too long");
 	return 0;
 }
 
@@ -183,7 +185,7 @@ static int set_signed_headers(struct attempt *a, struct err *err)
 	a->headers[n] = NULL;
 	const struct sigv4_key key = { keys.id, keys.secret };
 	if (buf_adds(&line, "Authorization: ") || sigv4_authorization(&key, &request, &line))
-		return err_set(err, ERR_BUG, "a request to S3 that cannot be signed");
+		return err_set(err, ERR_BUG, "cannot sign the S3 request");
 	a->headers[n++] = arena_strdup(a->arena, buf_str(&line));
 	a->headers[n++] = "Expect:";       /* do not wait for "100 Continue" */
 	a->headers[n++] = "Content-Type:"; /* not a form */
@@ -337,15 +339,14 @@ static int set_forbidden_error(const struct s3 *s3, const char *where, const cha
 	err_set(err, ERR_STORE, "%s: 403 %s (request id %s, region %s, endpoint %s, key id %.128s)",
 		where, reason, id, s3->env.region, s3->base, s3->env.keys.id);
 	if (skewed)
-		return err_hint(err,
-				"this machine's clock is %lld s %s the server's: set it and try "
-				"again",
-				ahead < 0 ? -ahead : ahead, ahead < 0 ? "behind" : "ahead of");
-	return err_hint(
-		err,
-		"the keys came from %.100s: check that the secret belongs to the key id and "
-		"that it may use the bucket",
-		s3->env.keys_from);
+		return err_hint(
+			err,
+			"this machine's clock is %lld s %s the server's: correct it and try again",
+			ahead < 0 ? -ahead : ahead, ahead < 0 ? "behind" : "ahead of");
+	return err_hint(err,
+			"the credentials came from %.100s: check that the secret key matches the "
+			"key id and has access to the bucket",
+			s3->env.keys_from);
 }
 
 static int set_region_error(const struct s3 *s3, const char *where, const char *reason,
@@ -373,7 +374,7 @@ static int set_status_error(const struct s3 *s3, long status, const char *where,
 		return err_hint(err, "no such object in the bucket \"%s\" at %s", s3->bucket,
 				s3->base);
 	if (status >= 500 || status == 429)
-		return err_hint(err, "it failed several times; try later");
+		return err_hint(err, "the request failed several times; try again later");
 	return -1;
 }
 

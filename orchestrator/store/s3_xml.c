@@ -39,7 +39,7 @@ static void XMLCALL on_start(void *arg, const XML_Char *name, const XML_Char **a
 		return;
 	buf_clear(&r->text);
 	if (r->depth == DEPTH_MAX || r->elements++ == ELEMENTS_MAX) {
-		err_set(r->err, ERR_STORE, "an XML answer that is too deep or too long");
+		err_set(r->err, ERR_STORE, "the XML response is too deep or too long");
 		stop_parser(r);
 		return;
 	}
@@ -69,7 +69,7 @@ static void XMLCALL on_text(void *arg, const XML_Char *text, int len)
 
 	if (r->stopped || !buf_add(&r->text, text, (size_t)len))
 		return;
-	err_set(r->err, ERR_STORE, "an XML answer with a text that is too long");
+	err_set(r->err, ERR_STORE, "a value in the XML response is too long");
 	stop_parser(r);
 }
 
@@ -79,7 +79,7 @@ static void XMLCALL on_doctype(void *arg, const XML_Char *name, const XML_Char *
 	struct reader *r = arg;
 
 	(void)name, (void)system, (void)public, (void)internal;
-	err_set(r->err, ERR_STORE, "an XML answer with a document type, which S3 never sends");
+	err_set(r->err, ERR_STORE, "the XML response has a document type, which S3 never sends");
 	stop_parser(r);
 }
 
@@ -97,7 +97,7 @@ static const struct tree *parse_xml(struct arena *arena, const char *text, size_
 			    .err = err };
 
 	if (len > S3_XML_MAX) {
-		err_set(err, ERR_STORE, "an XML answer of more than %d bytes", S3_XML_MAX);
+		err_set(err, ERR_STORE, "the XML response is larger than %d bytes", S3_XML_MAX);
 		return NULL;
 	}
 	r.parser = XML_ParserCreate("UTF-8");
@@ -109,7 +109,7 @@ static const struct tree *parse_xml(struct arena *arena, const char *text, size_
 	XML_SetStartDoctypeDeclHandler(r.parser, on_doctype);
 	bool failed = XML_Parse(r.parser, text, (int)len, 1) != XML_STATUS_OK;
 	if (failed && !r.stopped)
-		err_set(err, ERR_STORE, "an answer that is not XML: line %lu: %s",
+		err_set(err, ERR_STORE, "the response is not XML: line %lu: %s",
 			(unsigned long)XML_GetCurrentLineNumber(r.parser),
 			XML_ErrorString(XML_GetErrorCode(r.parser)));
 	XML_ParserFree(r.parser);
@@ -160,11 +160,11 @@ static int read_object(struct arena *arena, const struct tree *from, bool encode
 
 	at = at ? at : tree_string(from, "Initiated");
 	if (size && parse_uint(size, UINT64_MAX / 2, &out->size))
-		return err_set(err, ERR_STORE, "a listing with the size \"%.40s\"", size);
+		return err_set(err, ERR_STORE, "the listing has an invalid size \"%.40s\"", size);
 	if (!key)
-		return err_set(err, ERR_STORE, "a listing with an object that has no key");
+		return err_set(err, ERR_STORE, "an object in the listing has no key");
 	if (strlen(key) > KEY_MAX)
-		return err_set(err, ERR_STORE, "a listing with a key that is too long");
+		return err_set(err, ERR_STORE, "a key in the listing is too long");
 	if (!at || s3_time_iso(at, &out->at))
 		out->at = 0;
 	out->upload_id = tree_string(from, "UploadId");
@@ -175,7 +175,7 @@ static int read_object(struct arena *arena, const struct tree *from, bool encode
 		*plus = ' ';
 	return store_percent_decode(key) == (ssize_t)strlen(key) /* also for a NUL in it */
 		       ? 0
-		       : err_set(err, ERR_STORE, "a listing with a key that is badly encoded");
+		       : err_set(err, ERR_STORE, "a key in the listing is badly encoded");
 }
 
 /* The name of the outermost element is not the same with every server. */
@@ -195,14 +195,15 @@ int s3_xml_list(struct arena *arena, const char *text, size_t len, struct s3_lis
 		if (strcmp(at->key, "Contents") != 0 && strcmp(at->key, "Upload") != 0)
 			continue;
 		if (list.count == OBJECTS_MAX)
-			return err_set(err, ERR_STORE, "a page of more than %d objects",
+			return err_set(err, ERR_STORE,
+				       "a page of the listing has more than %d objects",
 				       OBJECTS_MAX);
 		if (read_object(arena, at, encoded, &list.objects[list.count++], err))
 			return -1;
 	}
 	if (is_error(root) || (!list.count && !tree_get(root, "IsTruncated") &&
 			       strcmp(root->key, "ListBucketResult") != 0))
-		return err_set(err, ERR_STORE, "not a listing but <%.40s>", root->key);
+		return err_set(err, ERR_STORE, "expected a listing, got <%.40s>", root->key);
 	*out = list;
 	return 0;
 }
@@ -216,7 +217,7 @@ int s3_xml_upload_id(struct arena *arena, const char *text, size_t len, const ch
 	if (!root)
 		return -1;
 	if (is_error(root) || !id || !*id || strlen(id) > 1024)
-		return err_set(err, ERR_STORE, "an answer without the id of the upload");
+		return err_set(err, ERR_STORE, "the response has no upload id");
 	*out = id;
 	return 0;
 }
@@ -248,7 +249,7 @@ int s3_xml_complete(const char *text, size_t len, struct s3_refusal *refusal, st
 		return 1;
 	return tree_get(root, "ETag") || strcmp(root->key, "CompleteMultipartUploadResult") == 0
 		       ? 0
-		       : err_set(err, ERR_STORE, "an answer that says neither success nor error");
+		       : err_set(err, ERR_STORE, "the response reports neither success nor error");
 }
 
 void s3_xml_error(const char *text, size_t len, struct s3_refusal *out)
@@ -276,7 +277,7 @@ int s3_xml_sts_keys(struct arena *arena, const char *text, size_t len, struct aw
 	if (!root)
 		return -1;
 	if (!keys.id || !*keys.id || !keys.secret || !*keys.secret || !keys.token)
-		return err_set(err, ERR_STORE, "an answer without keys");
+		return err_set(err, ERR_STORE, "the response has no credentials");
 	if (!until || s3_time_iso(until, &keys.until))
 		keys.until = 0;
 	*out = keys;

@@ -59,7 +59,7 @@ struct store *store_open(const char *url, const struct store_settings *settings,
 	const struct store_driver *driver = driver_of(url);
 
 	if (!driver) {
-		err_set(err, ERR_USAGE, "%s%s is not a store", *url ? "" : "an empty text", url);
+		err_set(err, ERR_USAGE, "%s%s is not a store", *url ? "" : "an empty string", url);
 		err_hint(err, "a store is a directory, file:///DIRECTORY, s3://BUCKET/PREFIX or "
 			      "sftp://USER@HOST/DIRECTORY");
 		return NULL;
@@ -141,7 +141,7 @@ int store_name_check(const char *name, struct err *err)
 
 	if (!fault)
 		return 0;
-	return err_set(err, ERR_USAGE, "'%.60s%s' cannot be a name in a store: %s", name,
+	return err_set(err, ERR_USAGE, "'%.60s%s' is not a valid name in a store: %s", name,
 		       strlen(name) > 60 ? "..." : "", fault);
 }
 
@@ -150,7 +150,8 @@ static int put_sink_write(struct sink *sink, const void *data, size_t len, struc
 	struct store_put *put = (struct store_put *)sink;
 
 	if (put->over)
-		return err_set(err, ERR_BUG, "a write to an object that is complete or given up");
+		return err_set(err, ERR_BUG,
+			       "cannot write to an object that is complete or aborted");
 	if (len == 0)
 		return 0;
 	if (!put->driver->put_write(put->impl, data, len, err))
@@ -164,7 +165,7 @@ static int put_sink_end(struct sink *sink, struct err *err)
 	struct store_put *put = (struct store_put *)sink;
 
 	if (put->over)
-		return err_set(err, ERR_BUG, "the end of an object that is complete or given up");
+		return err_set(err, ERR_BUG, "cannot finish an object that is complete or aborted");
 	put->over = true;
 	return put->driver->put_end(put->impl, err);
 }
@@ -193,7 +194,7 @@ int store_replace(struct store *store, const char *name, const void *data, size_
 		  struct err *err)
 {
 	if (len > STORE_DOCUMENT_MAX)
-		return err_set(err, ERR_BUG, "%s is too long to replace what is there", name);
+		return err_set(err, ERR_BUG, "%s is too large to replace an existing object", name);
 	scoped(store_put) struct store_put *put = begin_put(store, name, true, err);
 	if (!put || sink_write(store_put_sink(put), data, len, err))
 		return -1;
@@ -241,7 +242,7 @@ static int buf_sink_write(struct sink *sink, const void *data, size_t len, struc
 	struct buf *out = ((struct buf_sink *)sink)->out;
 
 	return buf_add(out, data, len)
-		       ? err_set(err, ERR_CONFIG, "it has at most %zu bytes", out->max)
+		       ? err_set(err, ERR_CONFIG, "the object is larger than %zu bytes", out->max)
 		       : 0;
 }
 
@@ -353,7 +354,7 @@ bool store_part_is_stale(const char *name, uint64_t written, uint64_t now)
 
 int store_exists_already(const char *store, const char *name, struct err *err)
 {
-	err_set(err, ERR_STORE, "%s/%s exists already", store, name);
+	err_set(err, ERR_STORE, "%s/%s already exists", store, name);
 	return err_hint(err, "an object is never overwritten: choose another name");
 }
 
@@ -403,5 +404,5 @@ int store_check_hash(struct store *store, const char *object, const char *sha256
 		return -1;
 	return strcmp(tap.sha256, sha256) == 0
 		       ? 0
-		       : err_set(err, ERR_CORRUPT, "its SHA-256 is not the one in its recipe");
+		       : err_set(err, ERR_CORRUPT, "its SHA-256 does not match the recipe");
 }

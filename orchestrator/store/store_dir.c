@@ -44,13 +44,13 @@ static int dir_failed(const struct dir_store *store, const char *name, const cha
 	err_errno(err, ERR_STORE, "%s/%s: %s", store->path, name, what);
 	if (why == ENOSPC)
 		return err_hint(err,
-				"make room on the file system of %s (df -h, df -i), or choose "
+				"free up space on the file system of %s (df -h, df -i), or choose "
 				"another store",
 				store->path);
 	if (why == EDQUOT)
 		return err_hint(err,
-				"the quota of the owner of %s is used up: remove files or "
-				"have it raised",
+				"the owner of %s has exceeded the disk quota: remove files or "
+				"raise the quota",
 				store->path);
 	return -1;
 }
@@ -75,7 +75,7 @@ static char *path_from_url(const char *url, struct err *err)
 		path += 9;
 	if (*path != '/') {
 		err_set(err, ERR_USAGE, "%s is not a store: it names a host", url);
-		err_hint(err, "write file:///DIRECTORY, with three slashes, or the path alone");
+		err_hint(err, "use file:///DIRECTORY, with three slashes, or the path alone");
 		return NULL;
 	}
 	return store_url_decode(path, strlen(path), err);
@@ -121,7 +121,8 @@ static int open_folder(const struct dir_store *store, struct err *err)
 		return fd;
 	err_errno(err, ERR_STORE, "store %s", store->path);
 	if (why == ENOENT)
-		err_hint(err, "the first save creates it; is a disk not mounted?");
+		err_hint(err, "check the path and that the disk is mounted; the first save creates "
+			      "the directory");
 	errno = why;
 	return -1;
 }
@@ -138,15 +139,17 @@ static int open_or_create_folder(const struct dir_store *store, struct err *err)
 		return fd;
 	if (mkdir(store->path, 0700) && errno != EEXIST) {
 		int why = errno;
-		err_errno(err, ERR_STORE, "cannot make the directory %s", store->path);
+		err_errno(err, ERR_STORE, "cannot create the directory %s", store->path);
 		if (why == ENOENT)
 			err_hint(err, "its parent directory does not exist either: check the path "
 				      "and what is mounted, or mkdir -p it");
 		return -1;
 	}
 	if (file_sync_folder(store->path))
-		return err_errno(err, ERR_STORE, "the directory above %s", store->path);
-	log_at(0, "%s was not there, and is made: is a disk not mounted?", store->path);
+		return err_errno(err, ERR_STORE, "cannot sync the parent directory of %s",
+				 store->path);
+	log_at(0, "created %s; if it should already exist, check that the disk is mounted",
+	       store->path);
 	return open_folder(store, err);
 }
 
@@ -186,7 +189,7 @@ static int check_name_is_free(const struct dir_put *put, struct err *err)
 
 	if (!fstatat(put->folder, put->name, &st, AT_SYMLINK_NOFOLLOW))
 		return store_exists_already(put->store->path, put->name, err);
-	return errno == ENOENT ? 0 : dir_failed(put->store, put->name, "cannot look for it", err);
+	return errno == ENOENT ? 0 : dir_failed(put->store, put->name, "cannot stat", err);
 }
 
 static int open_part(struct dir_put *put, struct err *err)
@@ -197,7 +200,7 @@ static int open_part(struct dir_put *put, struct err *err)
 	put->fd = openat(put->folder, put->part,
 			 O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
 	if (put->fd < 0)
-		return dir_failed(put->store, put->part, "cannot make it", err);
+		return dir_failed(put->store, put->part, "cannot create", err);
 	if (!put->store->cleaned)
 		remove_stale_parts(put);
 	return 0;
@@ -260,12 +263,12 @@ static int dir_put_end(void *arg, struct err *err)
 	if (check_cancelled(put->store, err))
 		return -1;
 	if (file_sync(put->fd))
-		return dir_failed(put->store, put->name, "cannot make it durable", err);
+		return dir_failed(put->store, put->name, "cannot sync to disk", err);
 	if (give_final_name(put))
 		return errno == EEXIST ? store_exists_already(put->store->path, put->name, err)
-				       : dir_failed(put->store, put->name, "cannot make it", err);
+				       : dir_failed(put->store, put->name, "cannot create", err);
 	if (sync_folder(put->folder))
-		return dir_failed(put->store, put->name, "cannot make it durable", err);
+		return dir_failed(put->store, put->name, "cannot sync to disk", err);
 	put->done = true;
 	return 0;
 }
@@ -312,7 +315,7 @@ static int send_object(const struct dir_store *store, const char *name, int fd, 
 			return -1;
 	}
 	if (got != size)
-		return err_set(err, ERR_STORE, "%s/%s changed while it was read", store->path,
+		return err_set(err, ERR_STORE, "%s/%s changed while it was being read", store->path,
 			       name);
 	return sink_end(to, err);
 }
@@ -361,7 +364,7 @@ static int list_entry(const struct listing *l, int folder, const char *name, con
 	struct stat st;
 
 	if (fstatat(folder, name, &st, 0)) /* ENOENT: removed meanwhile, or a link to nothing */
-		return errno == ENOENT ? 0 : dir_failed(l->store, whole, "cannot look at it", err);
+		return errno == ENOENT ? 0 : dir_failed(l->store, whole, "cannot stat", err);
 	if (S_ISDIR(st.st_mode) && l->below)
 		return list_below(l, folder, name, path, err);
 	if (!S_ISREG(st.st_mode))
@@ -421,8 +424,9 @@ static int dir_remove(void *impl, const char *name, struct err *err)
 	if (folder < 0)
 		return -1;
 	if (unlinkat(folder, name, 0))
-		return errno == ENOENT ? 0 : dir_failed(store, name, "cannot remove it", err);
-	return sync_folder(folder) ? dir_failed(store, name, "cannot remove it for good", err) : 0;
+		return errno == ENOENT ? 0 : dir_failed(store, name, "cannot remove", err);
+	return sync_folder(folder) ? dir_failed(store, name, "cannot sync the removal to disk", err)
+				   : 0;
 }
 
 const struct store_driver store_dir_driver = {

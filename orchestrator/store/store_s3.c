@@ -43,11 +43,12 @@ static int check_settings(const struct store_s3_settings *s3, struct err *err)
 {
 	if (s3->sse && strcmp(s3->sse, "AES256") != 0 && strcmp(s3->sse, "aws:kms") != 0)
 		return err_set(err, ERR_USAGE,
-			       "server side encryption \"%.40s\": not AES256 or aws:kms", s3->sse);
+			       "invalid server-side encryption \"%.40s\": use AES256 or aws:kms",
+			       s3->sse);
 	if (s3->kms_key_id && (!s3->sse || strcmp(s3->sse, "aws:kms") != 0))
-		return err_set(err, ERR_USAGE, "a KMS key id goes with aws:kms only");
+		return err_set(err, ERR_USAGE, "a KMS key id requires aws:kms");
 	if (s3->kms_key_id && (!is_plain(s3->kms_key_id) || strlen(s3->kms_key_id) > 2048))
-		return err_set(err, ERR_USAGE, "that is not a KMS key id");
+		return err_set(err, ERR_USAGE, "invalid KMS key id");
 	return 0;
 }
 
@@ -136,7 +137,7 @@ int store_s3_head(const struct s3 *s3, const char *key, struct s3_answer *answer
 	if (!s3_do(s3, &call, answer, err))
 		return parse_uint(s3_header(answer, S3_LENGTH), UINT64_MAX / 2, size)
 			       ? err_set(err, ERR_STORE,
-					 "s3://%s/%s: the server does not say how long it is",
+					 "s3://%s/%s: the server sent no valid Content-Length",
 					 s3->bucket, key)
 			       : 0;
 	long status = answer->http.status;
@@ -181,10 +182,10 @@ static int check_first_piece(struct download *d, const struct http_wanted_header
 	if (d->size_known)
 		return strncmp(headers[S3_RANGE].value, range, strlen(range)) == 0
 			       ? 0
-			       : err_set(err, ERR_STORE, "the server does not go on at byte %llu",
+			       : err_set(err, ERR_STORE, "the server did not resume at byte %llu",
 					 (unsigned long long)d->got);
 	if (parse_uint(headers[S3_LENGTH].value, UINT64_MAX / 2, &d->size))
-		return err_set(err, ERR_STORE, "the server does not say how long it is");
+		return err_set(err, ERR_STORE, "the server sent no valid Content-Length");
 	memcpy(d->etag, headers[S3_ETAG].value, sizeof(d->etag));
 	d->size_known = true;
 	return 0;
@@ -234,7 +235,7 @@ static int get_rest(const struct store_s3 *store, const char *key, struct downlo
 	if (d->sink_failed)
 		return -1;
 	if (d->size_known && answer.http.status == 412)
-		return err_set(err, ERR_STORE, "s3://%s/%s: it was changed while it was read",
+		return err_set(err, ERR_STORE, "s3://%s/%s changed while it was being read",
 			       store->s3.bucket, key);
 	return d->size_known && answer.http.broken && d->etag[0] == '"' ? 1 : -1;
 }
@@ -251,8 +252,8 @@ static int store_s3_get(void *impl, const char *name, struct sink *to, struct er
 			return -1;
 		if (result == 0)
 			break;
-		log_at(4, "s3://%s/%s: broke off at byte %llu: %s", store->s3.bucket, key,
-		       (unsigned long long)d.got, err->text);
+		log_at(4, "s3://%s/%s: download interrupted at byte %llu: %s", store->s3.bucket,
+		       key, (unsigned long long)d.got, err->text);
 		if (s3_wait_before_retry(&store->s3, resumed, err))
 			return -1;
 	}
@@ -283,7 +284,7 @@ static int write_page_query(const struct listing *l, struct buf *out, struct err
 	    buf_adds(out, l->below ? "" : "delimiter=%2F&") ||
 	    buf_adds(out, "encoding-type=url&list-type=2&max-keys=1000&prefix=") ||
 	    sigv4_encode(out, l->prefix, false))
-		return err_set(err, ERR_STORE, "a listing with a token that is too long");
+		return err_set(err, ERR_STORE, "the listing's continuation token is too long");
 	return 0;
 }
 
@@ -295,11 +296,12 @@ static int list_page_objects(struct listing *l, const struct s3_list *page, stru
 		const struct s3_object *from = &page->objects[i];
 		if (strncmp(from->key, l->prefix, strlen(l->prefix)) != 0)
 			return err_set(err, ERR_STORE,
-				       "a listing with \"%.100s\", which was not asked for",
+				       "the listing contains \"%.100s\", which is outside the "
+				       "requested prefix",
 				       from->key);
 		struct store_object object = { from->key + skip, from->size, from->at };
 		if (l->count++ == STORE_OBJECTS_MAX)
-			return err_set(err, ERR_STORE, "a listing of more than %d objects",
+			return err_set(err, ERR_STORE, "the listing has more than %d objects",
 				       STORE_OBJECTS_MAX);
 		if (l->each(l->arg, &object, err))
 			return -1;
@@ -329,8 +331,8 @@ static int list_page(struct listing *l, bool *each_failed, struct err *err)
 	if (!page.truncated)
 		return 0;
 	if (!page.next || (l->token && strcmp(page.next, l->token) == 0) || ++l->pages == PAGES_MAX)
-		return err_set(err, ERR_STORE, "a listing that does not end: %s",
-			       !page.next              ? "no token of the next page"
+		return err_set(err, ERR_STORE, "the listing does not end: %s",
+			       !page.next              ? "no token for the next page"
 			       : l->pages == PAGES_MAX ? "too many pages"
 						       : "the same token again");
 	free(l->token);

@@ -21,7 +21,7 @@ void store_s3_abort(const struct s3 *s3, const char *key, const char *upload_id)
 		return;
 	call.query = buf_str(&query);
 	if (s3_do(s3, &call, &answer, &err) && answer.http.status != 404)
-		log_at(0, "an unfinished upload is left at the server: %s", err.text);
+		log_at(0, "an unfinished upload is left on the server: %s", err.text);
 }
 
 /* The same name but for its digits: a snapshot of the same cluster, taken at another time. */
@@ -52,7 +52,7 @@ void store_s3_abort_stale(const struct s3 *s3, const char *key, size_t prefix_le
 	if (s3_do(s3, &call, &answer, &ignored) ||
 	    s3_time_http(s3_header(&answer, S3_DATE), &now) ||
 	    s3_xml_list(arena, answer.http.body.data, answer.http.body.len, &list, &ignored))
-		log_at(4, "s3: cannot look for unfinished uploads: %s", ignored.text);
+		log_at(4, "s3: cannot list unfinished uploads: %s", ignored.text);
 	for (size_t i = 0; i < list.count; i++) {
 		const struct s3_object *upload = &list.objects[i];
 		if (upload->upload_id && upload->at && upload->at + STORE_PART_OLD_S < now &&

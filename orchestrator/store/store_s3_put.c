@@ -123,8 +123,9 @@ static int check_key_is_ours(struct s3_put *put, struct err *err)
 		return key_exists_already(put, err);
 	if (owner == NOBODY || size != put->total)
 		return err_set(err, ERR_STORE,
-			       "s3://%s/%s: the server accepted it, but then has %s of it",
-			       put->s3.bucket, put->key, owner == WE ? "another size" : "nothing");
+			       "s3://%s/%s: the server accepted the upload, but the object %s",
+			       put->s3.bucket, put->key,
+			       owner == WE ? "has the wrong size" : "is missing");
 	put->uncertain = false;
 	return 0;
 }
@@ -216,7 +217,7 @@ static int write_upload_query(const struct s3_put *put, unsigned number, struct 
 {
 	if ((number && buf_addf(out, "partNumber=%u&", number)) || buf_adds(out, "uploadId=") ||
 	    sigv4_encode(out, put->upload_id, false))
-		return err_set(err, ERR_STORE, "an upload with an id that is too long");
+		return err_set(err, ERR_STORE, "the upload id is too long");
 	return 0;
 }
 
@@ -237,8 +238,9 @@ static int send_part(struct part *part)
 		return err_in(&part->err, "part %u", part->number);
 	const char *etag = s3_header(&answer, S3_ETAG);
 	if (!*etag || strlen(etag) >= S3_ETAG_SIZE)
-		return err_set(&part->err, ERR_STORE, "s3://%s/%s: part %u: no ETag came",
-			       put->s3.bucket, put->key, part->number);
+		return err_set(&part->err, ERR_STORE,
+			       "s3://%s/%s: part %u: the response has no ETag", put->s3.bucket,
+			       put->key, part->number);
 	memcpy(part->etag, etag, strlen(etag) + 1);
 	return 0;
 }
@@ -386,8 +388,8 @@ static int complete_upload(struct s3_put *put, struct err *err)
 	if (write_upload_query(put, 0, &query, err))
 		return -1;
 	if (s3_xml_write_complete(put->etags, put->parts, &body))
-		return err_set(err, ERR_STORE, "s3://%s/%s: ETags that are too long",
-			       put->s3.bucket, put->key);
+		return err_set(err, ERR_STORE, "s3://%s/%s: the ETags are too long", put->s3.bucket,
+			       put->key);
 	struct s3_call call = { .method = "POST",
 				.key = put->key,
 				.query = buf_str(&query),
@@ -438,7 +440,7 @@ static void remove_object(const struct s3_put *put, const struct s3 *quiet)
 	if (!find_key_owner(put, quiet, &owner, &size, &err) && owner != WE)
 		return;
 	if (err.code || s3_do(quiet, &call, &answer, &err))
-		log_at(0, "an object may be left at the server: %s", err.text);
+		log_at(0, "an object may be left on the server: %s", err.text);
 }
 
 /* After a failed put: removes what is on the server, also when the caller was interrupted. */

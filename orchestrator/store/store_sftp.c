@@ -62,7 +62,7 @@ static bool is_session_alive(struct sftp_link *link)
 struct ssh_sftp *sftp_session(struct sftp_store *store, struct err *err)
 {
 	if (store->link && !is_session_alive(store->link)) {
-		log_at(2, "%s: the session has ended; connecting again", store->label);
+		log_at(2, "%s: the session was closed; reconnecting", store->label);
 		sftp_link_release(store->link);
 		store->link = NULL;
 	}

@@ -50,8 +50,7 @@ static int create_folder(struct sftp_store *store, struct ssh_sftp *sftp, struct
 
 	if (!ssh_sftp_stat(sftp, store->url.path, &facts, err)) {
 		if (facts.regular)
-			return err_set(err, ERR_STORE, "store %s: it is not a directory",
-				       store->label);
+			return err_set(err, ERR_STORE, "store %s is not a directory", store->label);
 		return 0;
 	}
 	if (!sftp_is_missing(sftp, err))
@@ -61,8 +60,8 @@ static int create_folder(struct sftp_store *store, struct ssh_sftp *sftp, struct
 	bool orphan = sftp_is_missing(sftp, err);
 	sftp_set_error(store, NULL, err);
 	return orphan ? err_hint(err, "its parent directory does not exist either: check the path, "
-				      "or make it on the server; a path relative to the home "
-				      "begins with /~/")
+				      "or create it on the server; a path relative to the home "
+				      "directory begins with /~/")
 		      : -1;
 }
 
@@ -145,7 +144,7 @@ static void remove_traces(struct sftp_put *put, struct ssh_sftp *sftp)
 	if (ssh_sftp_unlink(sftp, put->part, &err) && put->renaming && sftp_is_missing(sftp, &err))
 		ssh_sftp_unlink(sftp, put->path, &err);
 	if (err.code != ERR_NONE)
-		log_at(2, "%s: after a failed put: %s", put->store->label, err.text);
+		log_at(2, "%s: cleanup after a failed upload: %s", put->store->label, err.text);
 }
 
 void sftp_put_free(void *arg)
@@ -205,10 +204,10 @@ static int write_failed(struct sftp_put *put, struct err *err)
 		full = room < FULL_BELOW;
 	if (full)
 		err_set(err, ERR_STORE,
-			"cannot write: no space left there, or the quota is used up");
+			"cannot write: no space left on the server, or quota exceeded");
 	sftp_set_error(put->store, put->name, err);
-	return err_hint(err, "%s: make room in %s on %s, or choose another store",
-			full ? "the disk is full" : "is the disk full, or a quota used up?",
+	return err_hint(err, "%s: free up space in %s on %s, or choose another store",
+			full ? "the disk is full" : "the disk may be full or a quota exceeded",
 			put->store->url.path, put->store->url.host);
 }
 
@@ -260,7 +259,7 @@ static int check_size(struct sftp_put *put, struct err *err)
 		return sftp_set_error(put->store, put->name, err);
 	if (facts.size == put->sent)
 		return 0;
-	return err_set(err, ERR_STORE, "%s/%s: the server has %llu bytes, and %llu were sent",
+	return err_set(err, ERR_STORE, "%s/%s: the server has %llu bytes, but %llu were sent",
 		       put->store->label, put->name, (unsigned long long)facts.size,
 		       (unsigned long long)put->sent);
 }
@@ -299,13 +298,13 @@ static int rename_in_steps(struct sftp_put *put, struct err *err)
 	if (ssh_sftp_stat(sftp, put->path, &facts, err))
 		return -1;
 	if (!facts.regular)
-		return err_set(err, ERR_STORE, "what is there is not a regular file");
+		return err_set(err, ERR_STORE, "it exists and is not a regular file");
 	put->old = sftp_path_in(put->store, name);
 	if (ssh_sftp_rename(sftp, put->path, put->old, err) ||
 	    ssh_sftp_rename(sftp, put->part, put->path, err))
 		return -1;
 	if (ssh_sftp_unlink(sftp, put->old, &ignored))
-		log_at(1, "%s: %s stays: %s", put->store->label, name, ignored.text);
+		log_at(1, "%s: cannot remove %s: %s", put->store->label, name, ignored.text);
 	return 0;
 }
 
@@ -332,7 +331,7 @@ int sftp_put_end(void *arg, struct err *err)
 	if (ssh_sftp_sync(put->file, &durable, err))
 		return write_failed(put, err);
 	if (!durable)
-		log_at(2, "%s: the server cannot make files durable (no fsync@openssh.com)",
+		log_at(2, "%s: the server cannot sync files to disk (no fsync@openssh.com)",
 		       put->store->label);
 	ssh_sftp_file_close(put->file);
 	put->file = NULL;

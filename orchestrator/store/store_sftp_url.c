@@ -12,8 +12,8 @@ static int refuse_url(const char *url, const char *why, struct err *err)
 
 	err_set(err, ERR_USAGE, "%s%.300s is not a store: %s", at ? "sftp://..." : "",
 		at ? at : url, why);
-	return err_hint(err, "write sftp://USER@HOST[:PORT]/ABSOLUTE/DIRECTORY, or /~/DIRECTORY "
-			     "for one in the home");
+	return err_hint(err, "use sftp://USER@HOST[:PORT]/ABSOLUTE/DIRECTORY, or /~/DIRECTORY for "
+			     "a path in the home directory");
 }
 
 /* "host", "host:22", "[::1]:22" */
@@ -52,8 +52,9 @@ static int parse_user(const char *url, const char *text, size_t len, struct sftp
 	if (len == 0)
 		return refuse_url(url, "an empty user name", err);
 	if (memchr(text, ':', len)) {
-		refuse_url(url, "it has a password in it", err);
-		return err_hint(err, "only keys are used, from a file or the agent: leave it out");
+		refuse_url(url, "it contains a password", err);
+		return err_hint(err, "remove the password: only SSH keys are supported, from a "
+				     "file or the agent");
 	}
 	out->user = store_url_decode(text, len, err);
 	return out->user ? 0 : -1;

@@ -195,10 +195,10 @@ int save_check_hashes(const struct save *save, const struct save_part *part, str
 				"%s and %s differ at revision %llu: HashKV %08x and %08x",
 				cluster->members[i].node, cluster->members[k].node,
 				(unsigned long long)part->stream.age.revision, a->hash, b->hash);
-			return err_hint(err, "one of them has wrong data: find out which (etcdctl "
-					     "endpoint hashkv) before you trust any snapshot; "
-					     "--all-members --compare=false saves what each "
-					     "member has");
+			return err_hint(err,
+					"one of these members has corrupt data: find out which "
+					"(etcdctl endpoint hashkv) before you trust any snapshot; "
+					"--all-members --compare=false saves what each member has");
 		}
 	return 0;
 }

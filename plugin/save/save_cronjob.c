@@ -107,7 +107,7 @@ int save_cronjob_check(const char *cronjob, struct err *err)
 	    strspn(cronjob, "abcdefghijklmnopqrstuvwxyz0123456789-./") == strlen(cronjob) &&
 	    !strchr(slash + 1, '/'))
 		return 0;
-	return err_set(err, ERR_USAGE, "--cronjob %s: want NAMESPACE/NAME", cronjob);
+	return err_set(err, ERR_USAGE, "--cronjob %s: expected NAMESPACE/NAME", cronjob);
 }
 
 int save_cronjob_tell(const struct save_outcome *o, const struct options *opts, struct err *err)

@@ -63,9 +63,10 @@ int save_extras_read(struct save_extras *extras, const struct options *opts,
 		read[i] = found->found[i].read || i == chosen;
 		extras->pki.left_out[i] = !found->found[i].read;
 		if (extras->pki.left_out[i] && extras->with_pki)
-			discover_warn(found,
-				      "--with-pki: %s was not read, so its files are not saved",
-				      found->nodes[i].name);
+			discover_warn(
+				found,
+				"--with-pki: %s could not be read, so its files are not saved",
+				found->nodes[i].name);
 	}
 	if (fleet_run(found->fleet, read_node, &job, read, err))
 		return -1;

@@ -30,17 +30,17 @@ static void write_metrics(const struct save_outcome *o, struct buf *out)
 {
 	if (o->trouble && o->is_drill)
 		add_gauge(out, o, "last_drill_failure_timestamp_seconds",
-			  "When a drill failed last", o->ended);
+			  "When a drill last failed", o->ended);
 	else if (o->trouble)
-		add_gauge(out, o, "last_failure_timestamp_seconds", "When a save failed last",
+		add_gauge(out, o, "last_failure_timestamp_seconds", "When a save last failed",
 			  o->ended);
 	if (o->drilled)
-		add_gauge(out, o, "last_drill_timestamp_seconds",
-			  "When a snapshot was last restored for a trial", o->drilled);
+		add_gauge(out, o, "last_drill_timestamp_seconds", "When a drill last succeeded",
+			  o->drilled);
 	if (!o->snapshot || o->is_drill)
 		return;
-	add_gauge(out, o, "last_success_timestamp_seconds",
-		  "When the newest snapshot was in the store", o->ended);
+	add_gauge(out, o, "last_success_timestamp_seconds", "When the newest snapshot was stored",
+		  o->ended);
 	add_gauge(out, o, "duration_seconds", "How long the last good save took",
 		  (now_ms() - o->began + 500) / 1000);
 	add_gauge(out, o, "size_bytes", "Size of the database in the newest snapshot", o->size);

@@ -17,7 +17,7 @@ static int check_tags(const struct texts *tags, struct err *err)
 		if (!trouble)
 			continue;
 		err_set(err, ERR_USAGE, "--tag \"%.40s\" %s", tags->items[i], trouble);
-		return err_hint(err, "a tag is a short text in UTF-8 on one line");
+		return err_hint(err, "a tag must be one short line of UTF-8");
 	}
 	return 0;
 }
@@ -30,8 +30,8 @@ static int check_all_members(const struct options *opts, struct err *err)
 		return err_hint(err, "use --to URL: each snapshot is named after its member there");
 	}
 	if (opts->member) {
-		err_set(err, ERR_USAGE, "--all-members contradicts --member");
-		return err_hint(err, "leave one of the two out");
+		err_set(err, ERR_USAGE, "--all-members cannot be combined with --member");
+		return err_hint(err, "remove one of the two flags");
 	}
 	return 0;
 }
@@ -47,7 +47,7 @@ static int check_prune(const struct options *opts, struct err *err)
 	if (!opts->prune) {
 		err_set(err, ERR_USAGE, "%s needs --prune",
 			opts->force ? "--force" : "a --keep rule");
-		return err_hint(err, "add --prune, or leave it out");
+		return err_hint(err, "add --prune, or remove the flag");
 	}
 	if (!opts->to) {
 		err_set(err, ERR_USAGE, "--prune needs --to URL");
@@ -64,8 +64,8 @@ static int check_compare(const struct options *opts, struct err *err)
 	if (opts->compare != CHOICE_TRUE ||
 	    (strcmp(file, "false") != 0 && strcmp(file, "true") != 0))
 		return 0;
-	err_set(err, ERR_USAGE, "--compare %s: \"%s\" would be FILE", file, file);
-	return err_hint(err, "--compare=%s needs the \"=\"; a file of that name is ./%s", file,
+	err_set(err, ERR_USAGE, "--compare %s: \"%s\" would be taken as the file name", file, file);
+	return err_hint(err, "use --compare=%s; to save to a file of that name, use ./%s", file,
 			file);
 }
 
@@ -74,7 +74,7 @@ static int check_direct(const struct options *opts, struct err *err)
 	if (opts->direct || !(opts->endpoints || opts->cacert || opts->cert || opts->key))
 		return 0;
 	err_set(err, ERR_USAGE, "--endpoints, --cacert, --cert and --key need --direct");
-	return err_hint(err, "add --direct: etcd is then asked without SSH");
+	return err_hint(err, "add --direct to connect to etcd without SSH");
 }
 
 int save_options_check(const struct options *opts, struct err *err)

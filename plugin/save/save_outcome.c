@@ -12,7 +12,7 @@ static uint64_t last_drill(struct arena *arena, const struct save_part *part)
 
 	if (last_drill_find(part->object.store, arena, part->object.shown, &part->recipe, &drill,
 			    &err))
-		log_at(1, "the last drill is not known: %s", err.text);
+		log_at(1, "cannot find the last drill: %s", err.text);
 	const char *when = tree_string(drill.report, "at");
 	return tree_is_true(drill.report, "ok") && when && !parse_time(when, &at) ? at : 0;
 }

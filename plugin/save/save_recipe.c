@@ -167,7 +167,8 @@ static int write_recipe_text(const struct recipe *recipe, struct buf *text, stru
 		return -1;
 	if (!recipe_read(arena, buf_str(text), text->len, &read, err))
 		return 0;
-	return err_hint(err, "this comes from the cluster or from a flag: change it there");
+	return err_hint(err,
+			"the invalid value comes from the cluster or from a flag: fix it there");
 }
 
 int save_check_recipe(struct save *save, size_t member, struct err *err)
@@ -234,12 +235,13 @@ static int read_back(const struct save *save, const struct save_part *part, bool
 					  recipe->stored.sha256, &why);
 	if (!failed)
 		return 0;
-	err_in(&why, "%s, read back from where it was stored", part->object.shown);
+	err_in(&why, "verifying the stored copy of %s", part->object.shown);
 	if (why.code == ERR_CORRUPT)
-		err_hint(&why, "it is not kept; look at %s and at the member it was taken from",
+		err_hint(&why,
+			 "the snapshot was discarded; check %s and the member it was taken from",
 			 target->url);
 	else
-		err_hint(&why, "it is kept, but not proved: run verify on it");
+		err_hint(&why, "the snapshot was kept, but is unverified: run verify on it");
 	bool keep = why.code != ERR_CORRUPT && why.code != ERR_CANCELLED;
 	*(keep ? unread : err) = why;
 	return keep ? 0 : -1;

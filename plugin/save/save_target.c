@@ -37,9 +37,9 @@ static int check_identities(const struct save_target *target, struct err *err)
 				return 0;
 	if (!target->identities.count || !to->count)
 		return 0;
-	err_set(err, ERR_USAGE, "no --identity belongs to a recipient of this snapshot");
-	return err_hint(err, "save needs it to read the snapshot back: leave --identity out, or "
-			     "add its recipient with --encrypt-to");
+	err_set(err, ERR_USAGE, "no --identity matches a recipient of this snapshot");
+	return err_hint(err, "save uses the identity to verify the stored snapshot: remove "
+			     "--identity, or add its recipient with --encrypt-to");
 }
 
 static int read_keys(struct save_target *target, const struct options *opts, struct err *err)
@@ -72,22 +72,23 @@ static int check_encryption(const struct save_target *target, const struct optio
 	if (opts->with_pki && !encrypted) {
 		err_set(err, ERR_UNSAFE,
 			"--with-pki saves the private keys of the cluster, so it needs encryption");
-		return err_hint(err, "--encrypt-to age1... (kubectl etcd-backup keygen makes a "
-				     "key), --recipients-file or --passphrase-file");
+		return err_hint(err, "add --encrypt-to age1... (kubectl etcd-backup keygen creates "
+				     "a key), --recipients-file or --passphrase-file");
 	}
 	if (encrypted && opts->plaintext)
-		return err_set(err, ERR_USAGE, "--plaintext contradicts the key that was given");
+		return err_set(err, ERR_USAGE,
+			       "--plaintext cannot be combined with an encryption key");
 	if (!encrypted && file && text_ends(file, ".age"))
 		return err_set(err, ERR_USAGE, "%s: encryption needs a key: --encrypt-to age1...",
 			       file);
 	if (encrypted || opts->plaintext || !store_is_remote(target->url))
 		return 0;
 	err_set(err, ERR_UNSAFE,
-		"%s: a snapshot holds every Secret of the cluster, and no key was given",
+		"%s: a snapshot holds every Secret of the cluster, and no encryption key was given",
 		target->url);
 	return err_hint(err,
-			"--encrypt-to age1... (kubectl etcd-backup keygen makes a key), or "
-			"--plaintext if everybody who can read that store may read all Secrets");
+			"add --encrypt-to age1... (kubectl etcd-backup keygen creates a key), or "
+			"--plaintext if everyone with access to the store may read all Secrets");
 }
 
 static int check_no_file(const char *path, struct err *err)
@@ -96,7 +97,7 @@ static int check_no_file(const char *path, struct err *err)
 
 	if (lstat(path, &st))
 		return 0;
-	err_set(err, ERR_FILE, "%s is there already", path);
+	err_set(err, ERR_FILE, "%s already exists", path);
 	return err_hint(err, "a snapshot is never overwritten: choose another name");
 }
 
@@ -106,16 +107,16 @@ static int use_stdout(struct save_target *target, const struct options *opts, st
 	target->url = target->file = "-";
 	if (opts->with_pki || opts->compare == CHOICE_TRUE || opts->output != OUTPUT_TABLE)
 		return err_set(err, ERR_USAGE,
-			       "save - takes neither --with-pki nor --compare nor -o: only the "
-			       "snapshot goes to standard output");
+			       "save - cannot be combined with --with-pki, --compare or -o: only "
+			       "the snapshot goes to standard output");
 	if (opts->retry_ms)
 		return err_set(err, ERR_USAGE,
-			       "save - takes no --retry: what a first try has written to standard "
-			       "output cannot be taken back");
+			       "save - cannot be combined with --retry: data already written to "
+			       "standard output cannot be taken back");
 	if (!isatty(STDOUT_FILENO))
 		return 0;
-	err_set(err, ERR_USAGE, "standard output is a terminal, and a snapshot is no text");
-	return err_hint(err, "save - > prod.db, or save - | COMMAND");
+	err_set(err, ERR_USAGE, "refusing to write a binary snapshot to a terminal");
+	return err_hint(err, "redirect the output: save - > prod.db, or save - | COMMAND");
 }
 
 static int use_file(struct save_target *target, const char *file, struct err *err)
@@ -129,7 +130,7 @@ static int use_file(struct save_target *target, const char *file, struct err *er
 	target->file = file;
 	if (drill_report_is_name(recipe))
 		return err_set(err, ERR_USAGE,
-			       "%s: its recipe would be taken for the report of a drill", file);
+			       "%s: its recipe would be mistaken for a drill report", file);
 	return store_name_check(slash ? slash + 1 : file, err);
 }
 
@@ -193,7 +194,7 @@ static int check_no_object(const struct save_target *target, struct store *store
 		*err = why;
 		return -1;
 	}
-	err_set(err, ERR_STORE, "%s: %s is there already", target->url, name);
+	err_set(err, ERR_STORE, "%s: %s already exists", target->url, name);
 	return err_hint(err, "a snapshot is never overwritten: choose another name");
 }
 
@@ -242,7 +243,8 @@ static void remove_stored(struct store *store, const char *name)
 	if (!store || !name || !store_remove(store, name, &why) ||
 	    (store_stat(store, name, &object, &missing, &ignored) && missing))
 		return;
-	log_at(0, "%s could not be removed, and stays there without a recipe: %s", name, why.text);
+	log_at(0, "%s could not be removed, and remains in the store without a recipe: %s", name,
+	       why.text);
 }
 
 void save_object_remove(struct save_object *object)
@@ -303,10 +305,8 @@ static bool is_new_directory(struct store *store)
 /* `list --check` follows the chain of recipes to find lost snapshots, so a missing link is worth a warning. */
 static void warn_no_previous(const char *name, const char *why)
 {
-	log_at(0,
-	       "the recipe names no previous snapshot: it may be %s, whose recipe cannot be read: "
-	       "%s",
-	       name, why);
+	log_at(0, "cannot link to %s as the previous snapshot: its recipe cannot be read: %s", name,
+	       why);
 }
 
 int save_target_previous(struct save_target *target, struct store *store, const struct recipe *own,

@@ -194,9 +194,9 @@ static void print_recipe(struct arena *arena, const struct recipe *r)
 		{ "taken from", .key = "member" },
 		{ "degraded", .key = "degraded", .none = "no" },
 		{ "set", .key = "set", .none = "none" },
-		{ "term", .key = "term", .none = "not known" },
-		{ "Kubernetes", .key = "kubernetes", .none = "not known" },
-		{ "etcd", .key = "etcdVersion", .none = "not known" },
+		{ "term", .key = "term", .none = "unknown" },
+		{ "Kubernetes", .key = "kubernetes", .none = "unknown" },
+		{ "etcd", .key = "etcdVersion", .none = "unknown" },
 		{ "tags", .key = "tags", .none = "none" },
 		{ 0 },
 	};
@@ -258,8 +258,7 @@ static void print_objects(struct arena *arena, const struct object_counts *objec
 	print_list(tree_get(map, opts->output == OUTPUT_WIDE ? "namespaces" : "resources"), counts,
 		   opts);
 	if (objects->left_out.count)
-		print_line("%llu objects of %llu bytes are not counted by name: there are too many "
-			   "names",
+		print_line("%llu objects (%llu bytes) are not listed: too many distinct names",
 			   (unsigned long long)objects->left_out.count,
 			   (unsigned long long)objects->left_out.bytes);
 	if (!objects->largest_count)
@@ -299,7 +298,7 @@ int inspect_print(const struct inspection *in, const struct options *opts, struc
 	print_field("stored as", "compression %s, encryption %s, %llu bytes", s->compression,
 		    s->encryption, (unsigned long long)s->stored_size);
 	print_field("sha256", "%s",
-		    s->file.sha256[0] ? s->file.sha256 : "not computed (--hashes, or verify)");
+		    s->file.sha256[0] ? s->file.sha256 : "not computed (use --hashes or verify)");
 	if (s->has_recipe)
 		print_recipe(arena, &s->recipe);
 	else

@@ -78,8 +78,8 @@ uint64_t memory_file_room(const char *root)
 
 static int hint_unpack(struct err *err)
 {
-	return err_hint(err, "unpack it where there is room, and give the file: age -d -i KEY "
-			     "SNAPSHOT | zstd -d > FILE");
+	return err_hint(err, "unpack it to a disk with enough space and use that file: age -d -i "
+			     "KEY SNAPSHOT | zstd -d > FILE");
 }
 
 static int memory_write(struct sink *sink, const void *data, size_t len, struct err *err)
@@ -87,15 +87,17 @@ static int memory_write(struct sink *sink, const void *data, size_t len, struct 
 	struct memory_file *m = (struct memory_file *)sink;
 
 	if (len > m->max - m->size)
-		return err_set(err, ERR_CORRUPT, "it has more than the %llu bytes expected",
+		return err_set(err, ERR_CORRUPT,
+			       "the snapshot has more than the %llu bytes expected",
 			       (unsigned long long)m->max);
 	if (len > m->room - m->size) { /* else the kernel would kill this process */
-		err_set(err, ERR_FILE, "it unpacks to more than the %llu MiB%s that are free here",
+		err_set(err, ERR_FILE,
+			"the unpacked snapshot needs more than the %llu MiB%s available",
 			(unsigned long long)(m->room >> 20), m->folder.path ? "" : " of memory");
 		return hint_unpack(err);
 	}
 	m->size += len;
-	return file_write(m->fd, data, len) ? err_errno(err, ERR_FILE, "no room for the snapshot")
+	return file_write(m->fd, data, len) ? err_errno(err, ERR_FILE, "no space for the snapshot")
 					    : 0;
 }
 
@@ -133,8 +135,8 @@ static int open_in_folder(struct memory_file *memory, struct err *err)
 		return err_errno(err, ERR_FILE, "%s/%s", memory->folder.path, name);
 	remove_when_interrupted(memory->folder.path);
 	if (!in_memory)
-		print_warning("this system keeps no file in memory: until this command ends, the "
-			      "snapshot lies in plain text in %s",
+		print_warning("this system has no in-memory files: the snapshot is kept in plain "
+			      "text in %s until this command ends",
 			      memory->folder.path);
 	return 0;
 }
@@ -148,10 +150,10 @@ int memory_file_open(struct memory_file *memory, uint64_t max, struct err *err)
 	if (memory->fd >= 0)
 		return 0;
 	if (errno != ENOSYS)
-		return err_errno(err, ERR_FILE, "no memory for the snapshot");
+		return err_errno(err, ERR_FILE, "cannot allocate memory for the snapshot");
 	if (!open_in_folder(memory, err))
 		return 0;
-	return err_hint(err, "set TMPDIR to a folder that you may write into and that has room");
+	return err_hint(err, "set TMPDIR to a writable directory with enough free space");
 }
 
 int memory_file_take(struct memory_file *memory, struct arena *arena, const char **path,

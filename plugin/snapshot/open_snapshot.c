@@ -95,7 +95,8 @@ static int hint_name(const struct stored_at *at, const char *url, struct err *er
 
 	if (!store_list(at->store, "", suggest_recipe, &s, &ignored) && s.best[0])
 		return err_hint(err, "did you mean %s?", s.best);
-	return err_hint(err, "kubectl etcd-backup list --from %s shows what is there", url);
+	return err_hint(err, "to see the available snapshots: kubectl etcd-backup list --from %s",
+			url);
 }
 
 /*
@@ -118,9 +119,8 @@ static int find_stored_recipe(struct stored_at *at, struct snapshot *out, struct
 		return 0;
 	}
 	if (!none && err->code == ERR_STORE && !err->hint[0])
-		return err_hint(
-			err, "its recipe may say that it is of another cluster, so the snapshot is "
-			     "not used without it: check who may read it, or try again");
+		return err_hint(err, "the recipe is needed to tell which cluster the snapshot "
+				     "belongs to: check its permissions, or try again");
 	if (!none)
 		return -1;
 	struct err no_recipe = *err;
@@ -338,10 +338,9 @@ err_not_as_recipe(const struct snapshot *s, struct err *err, const char *fmt, ..
 	va_end(ap);
 	err_set(err, ERR_CORRUPT, "%s: %s: the snapshot or its recipe was replaced or damaged",
 		s->shown, words);
-	return err_hint(err,
-			"put a good copy of the snapshot and of %s.json there, or use another "
-			"snapshot",
-			s->name);
+	return err_hint(
+		err, "replace the snapshot and %s.json with good copies, or use another snapshot",
+		s->name);
 }
 
 static int check_recipe(const struct snapshot *s, struct err *err)
@@ -351,24 +350,23 @@ static int check_recipe(const struct snapshot *s, struct err *err)
 	if (!s->has_recipe)
 		return 0;
 	if (s->file.sha256[0] && strcmp(r->sha256, s->file.sha256) != 0)
-		return err_not_as_recipe(
-			s, err, "it is another snapshot than its recipe says (the sha256 differs)");
+		return err_not_as_recipe(s, err, "its SHA-256 does not match the recipe");
 	if (r->revision != s->file.facts.revision)
-		return err_not_as_recipe(s, err, "its revision is %llu, and its recipe says %llu",
+		return err_not_as_recipe(s, err, "its revision is %llu, but its recipe says %llu",
 					 (unsigned long long)s->file.facts.revision,
 					 (unsigned long long)r->revision);
 	if (r->size != s->file.size)
-		return err_not_as_recipe(s, err, "its size is %llu bytes, and its recipe says %llu",
+		return err_not_as_recipe(s, err, "its size is %llu bytes, but its recipe says %llu",
 					 (unsigned long long)s->file.size,
 					 (unsigned long long)r->size);
 	if (!r->stored.name || s->plain_file)
 		return 0;
 	if (s->stored_sha256[0] && strcmp(r->stored.sha256, s->stored_sha256) != 0)
 		return err_not_as_recipe(
-			s, err, "its SHA-256 as it is stored is not the one in its recipe");
+			s, err, "the SHA-256 of the stored object does not match the recipe");
 	if (r->stored.size != s->stored_size)
 		return err_not_as_recipe(
-			s, err, "its size as it is stored is %llu bytes, and its recipe says %llu",
+			s, err, "the stored object has %llu bytes, but its recipe says %llu",
 			(unsigned long long)s->stored_size, (unsigned long long)r->stored.size);
 	return 0;
 }
@@ -433,8 +431,8 @@ static struct snapshot snapshot_new(const char *shown, bool hash_later)
 int snapshot_hint_damaged(struct err *err)
 {
 	if (err->code == ERR_CORRUPT && !err->hint[0])
-		err_hint(err, "fetch it again, or use another copy or another snapshot; "
-			      "verify says whether a snapshot is whole");
+		err_hint(err, "fetch it again, or use another copy or another snapshot; verify "
+			      "checks whether a snapshot is intact");
 	return -1;
 }
 

@@ -112,9 +112,10 @@ static void compare_compact(struct verification *v, const struct snapshot *s,
 	if (expected && expected == s->file.facts.compact_revision)
 		compare_number(v, "compact revision", expected, &expected);
 	else if (expected > facts->compact_revision && expected <= facts->revision)
-		verify_add(
-			v, true, "compact revision", "%llu ok (recipe: the member went on to %llu)",
-			(unsigned long long)facts->compact_revision, (unsigned long long)expected);
+		verify_add(v, true, "compact revision",
+			   "%llu ok (recipe: the member later compacted to %llu)",
+			   (unsigned long long)facts->compact_revision,
+			   (unsigned long long)expected);
 	else
 		compare_number(v, "compact revision", facts->compact_revision,
 			       expected ? &expected : NULL);
@@ -149,9 +150,9 @@ int verify_verdict(const struct verification *v, struct err *err)
 	}
 	if (ok)
 		return 0;
-	err_set(err, ERR_CORRUPT, "%s is not what its recipe says: %s", v->shown, buf_str(&text));
-	return err_hint(err, "one of the two was changed, or they do not belong together: "
-			     "use another snapshot");
+	err_set(err, ERR_CORRUPT, "%s does not match its recipe: %s", v->shown, buf_str(&text));
+	return err_hint(err, "the snapshot or its recipe was changed, or they do not belong "
+			     "together: use another snapshot");
 }
 
 struct db_walk {
@@ -226,7 +227,7 @@ int verify_pages(const struct snapshot *snapshot, struct err *err)
 		return snapshot_hint_damaged(err);
 	}
 	print_warning(
-		"%s: its hash is not checked: pages and keys are whole, but values may be damaged",
+		"%s: its hash is not checked: pages and keys are intact, but values may be damaged",
 		snapshot->shown);
 	return 0;
 }
@@ -279,6 +280,6 @@ int verify_print(const struct verification *v, const struct options *opts, struc
 		print_field(v->checks[i].name, "%s%s",
 			    v->checks[i].ok ? "" : "DAMAGED: ", v->checks[i].words);
 	if (opts->output != OUTPUT_NAME)
-		print_line("%s is %s", v->shown, is_whole(v) ? "whole" : "DAMAGED");
+		print_line("%s is %s", v->shown, is_whole(v) ? "intact" : "DAMAGED");
 	return print_flush(err);
 }

@@ -67,7 +67,7 @@ static int check_contents(const struct pki_contents *c, struct err *err)
 	for (size_t i = 0; i < c->cluster->count; i++)
 		if (!c->has_pki[i] && was_read(&c->cluster->members[i]))
 			return err_set(err, ERR_CORRUPT,
-				       "there is no file of /etc/kubernetes/pki of %s in it",
+				       "the archive has no files from /etc/kubernetes/pki of %s",
 				       c->cluster->members[i].node);
 	return 0;
 }
@@ -76,10 +76,10 @@ static int check_stored(const struct hash_stage *tap, const struct recipe_stored
 			struct err *err)
 {
 	if (tap->size != expected->size)
-		return err_set(err, ERR_CORRUPT, "it has %llu bytes, and its recipe says %llu",
+		return err_set(err, ERR_CORRUPT, "it has %llu bytes, but its recipe says %llu",
 			       (unsigned long long)tap->size, (unsigned long long)expected->size);
 	if (strcmp(tap->sha256, expected->sha256) != 0)
-		return err_set(err, ERR_CORRUPT, "its SHA-256 is not the one in its recipe");
+		return err_set(err, ERR_CORRUPT, "its SHA-256 does not match the recipe");
 	return 0;
 }
 
@@ -90,7 +90,9 @@ static int read_object(struct store *store, const char *name, struct sink *to, s
 
 	if (!store_stat(store, name, &object, &missing, err))
 		return store_get(store, name, to, err);
-	return missing ? err_set(err, ERR_CORRUPT, "it is not there, and the recipe names it") : -1;
+	return missing ? err_set(err, ERR_CORRUPT,
+				 "the archive is listed in the recipe but missing")
+		       : -1;
 }
 
 /* Reads it and proves what can be proved.  *result: in words. */
@@ -129,7 +131,7 @@ static int check_pki(struct verification *v, struct store *store, const struct r
 	size_t nodes = 0;
 	for (size_t i = 0; i < recipe->cluster.count; i++)
 		nodes += was_read(&recipe->cluster.members[i]);
-	*result = arena_printf(v->arena, "%zu files in it, of %s%zu nodes", contents.files,
+	*result = arena_printf(v->arena, "%zu files from %s%zu nodes", contents.files,
 			       nodes == recipe->cluster.count ? "all " : "", nodes);
 	return 0;
 }
@@ -152,8 +154,8 @@ int verify_pki(struct verification *v, struct store *store, const struct recipe 
 	if (err->code != ERR_CORRUPT)
 		return -1;
 	return err_hint(err,
-			"the snapshot itself is whole and can be restored; put a good copy of %s "
-			"back, or take a new save --with-pki",
+			"the snapshot itself is intact and can be restored; replace %s with a good "
+			"copy, or run save --with-pki again",
 			name);
 }
 

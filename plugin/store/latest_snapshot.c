@@ -70,8 +70,8 @@ static int check_one_cluster(const struct catalog *catalog, const char *url, str
 	if (count < 2)
 		return 0;
 	err_set(err, ERR_STORE, "latest: there are snapshots of %zu clusters (%s)", count, names);
-	return err_hint(
-		err, "name a snapshot: list --from %s -o wide says which cluster each is of", url);
+	return err_hint(err, "name a snapshot: list --from %s -o wide shows the cluster of each",
+			url);
 }
 
 static int err_no_snapshot(const struct catalog *catalog, const char *url, struct err *err)
@@ -79,8 +79,7 @@ static int err_no_snapshot(const struct catalog *catalog, const char *url, struc
 	for (size_t i = 0; i < catalog->count; i++)
 		if (catalog->entries[i].state == CATALOG_OK) {
 			err_set(err, ERR_STORE,
-				"latest: every snapshot that is whole is degraded; the newest is "
-				"%s",
+				"latest: every complete snapshot is degraded; the newest is %s",
 				catalog->entries[i].name);
 			return err_hint(
 				err,
@@ -89,14 +88,14 @@ static int err_no_snapshot(const struct catalog *catalog, const char *url, struc
 		}
 	if (!catalog->count) {
 		err_set(err, ERR_STORE, "latest: there is no snapshot");
-		return err_hint(err, "is %s the right place? save --to %s takes a snapshot", url,
-				url);
+		return err_hint(err,
+				"check that %s is the right store; save --to %s takes a snapshot",
+				url, url);
 	}
-	err_set(err, ERR_STORE, "latest: there is no snapshot that is whole");
+	err_set(err, ERR_STORE, "latest: there is no complete snapshot");
 	return err_hint(
 		err,
-		"list --from %s --check says what is wrong with each; are their objects in another "
-		"place?",
+		"list --from %s --check says what is wrong with each; were their objects moved?",
 		url);
 }
 

@@ -115,7 +115,8 @@ int list_print(const struct catalog *catalog, const struct options *opts, struct
 			add_table_values(arena, items->last, &entry->recipe);
 	}
 	if (!items->first && !document)
-		print_notice("No snapshots found in %s.  Folders below it: list --all-clusters",
-			     opts->from);
+		print_notice(
+			"No snapshots found in %s.  To include subdirectories: list --all-clusters",
+			opts->from);
 	return print_items("SnapshotList", items, columns, opts, err);
 }

@@ -53,16 +53,13 @@ static int err_several_clusters(const struct recipe *one, const struct recipe *o
 	char rooms[2][CLUSTERS_ID];
 
 	err_set(err, ERR_UNSAFE,
-		"snapshots of several clusters are there: \"%.100s\" (%.40s) and \"%.100s\" "
+		"the store has snapshots of several clusters: \"%.100s\" (%.40s) and \"%.100s\" "
 		"(%.40s)",
 		one->cluster.name, clusters_label(one, rooms[0]), other->cluster.name,
 		clusters_label(other, rooms[1]));
-	return err_hint(
-		err,
-		"choose one with --cluster NAME, or with the id behind its name; if it is one "
-		"cluster whose etcd has a new CA, add --force; better give each cluster a prefix "
-		"of its "
-		"own");
+	return err_hint(err,
+			"choose one with --cluster NAME or ID; if this is one cluster with a new "
+			"etcd CA, add --force; to avoid this, give each cluster its own prefix");
 }
 
 /* A copy that was restored elsewhere has the same UID, but another CA and another etcd.  So has a cluster that got a new CA. */
@@ -93,9 +90,8 @@ static int choose_cluster(const struct options *opts, struct catalog *catalog, s
 			entries[catalog->count++] = entries[i];
 			continue;
 		}
-		print_warning("%s is skipped: its cluster is unknown (the "
-			      "recipe has no UID, and another name or "
-			      "etcd id)",
+		print_warning("%s is skipped: its cluster is unknown (the recipe has no UID, and a "
+			      "different cluster name or etcd id)",
 			      entries[i].name);
 	}
 	return 0;
@@ -194,7 +190,7 @@ static int check_newest(struct store *store, const struct catalog_entry *newest,
 		return 0;
 	err_in(err, "%s", object);
 	if (err->code != ERR_CORRUPT)
-		return err_in(err, "reading the newest snapshot back, before anything is removed");
+		return err_in(err, "cannot check the newest snapshot, so nothing was removed");
 	err_in(err, "the newest snapshot, %s, is damaged", newest->name);
 	return err_hint(err, "nothing was removed; take a new snapshot first");
 }

@@ -28,7 +28,7 @@ int store_options_open(const struct options *opts, const char *url, int cancel_f
 	if (!url)
 		return err_set(err, ERR_USAGE, "%s needs --from URL", opts->command);
 	if (opts->s3_kms_key_id && !text_same(opts->s3_sse, "aws:kms"))
-		return err_set(err, ERR_USAGE, "--s3-kms-key-id is for --s3-sse=aws:kms");
+		return err_set(err, ERR_USAGE, "--s3-kms-key-id needs --s3-sse=aws:kms");
 	struct store *store = store_open(url, &settings, err);
 	if (!store)
 		return -1;

@@ -226,12 +226,12 @@ struct failing {
 };
 
 static const struct failing failing[] = {
-	{ { .profile = "fails" }, NULL, NULL, ERR_CONFIG, "ended with 3" },
+	{ { .profile = "fails" }, NULL, NULL, ERR_CONFIG, "exited with status 3" },
 	{ { .profile = "odd" }, NULL, NULL, ERR_CONFIG, "did not print JSON" },
-	{ { .profile = "quote" }, NULL, NULL, ERR_CONFIG, "open quote" },
+	{ { .profile = "quote" }, NULL, NULL, ERR_CONFIG, "unclosed quote" },
 	{ { .profile = "role" }, NULL, NULL, ERR_CONFIG, "role_arn or SSO" },
 	{ { .profile = "gone" }, NULL, NULL, ERR_CONFIG, "credential_process" },
-	{ { .profile = "plain" }, NULL, NULL, ERR_CONFIG, "no AWS profile \"plain\"" },
+	{ { .profile = "plain" }, NULL, NULL, ERR_CONFIG, "AWS profile \"plain\" not found" },
 	{ { .profile = "half", .region = "a" }, NULL, NULL, ERR_CONFIG, "no secret access key" },
 	{ { .region = "a/b" }, NULL, NULL, ERR_USAGE, "not an AWS region" },
 	{ { .endpoint = "ftp://a" }, NULL, NULL, ERR_USAGE, "not an S3 endpoint" },
@@ -239,12 +239,12 @@ static const struct failing failing[] = {
 	{ { .endpoint = "http://" }, NULL, NULL, ERR_USAGE, "not an S3 endpoint" },
 	{ { .endpoint = "http://u:hidden@a" }, NULL, NULL, ERR_USAGE, "not an S3 endpoint" },
 	{ { .ca_file = "/dev/null" }, NULL, NULL, ERR_CONFIG, "no certificate" },
-	{ { .ca_file = "/dev/zero" }, NULL, NULL, ERR_CONFIG, "more than" },
+	{ { .ca_file = "/dev/zero" }, NULL, NULL, ERR_CONFIG, "larger" },
 	{ { .ca_file = "/no/such" }, NULL, NULL, ERR_CONFIG, "does not exist" },
 	{ { .region = NULL }, "AWS_ACCESS_KEY_ID", "AKENV", ERR_CONFIG, "no secret access key" },
 	{ { .region = NULL }, "AWS_CONFIG_FILE", "/none", ERR_CONFIG, "no AWS region" },
-	{ { .region = "a" }, "AWS_SHARED_CREDENTIALS_FILE", "/none", ERR_CONFIG, "no access key" },
-	{ { .region = "a" }, "AWS_SHARED_CREDENTIALS_FILE", "/dev/zero", ERR_CONFIG, "more than" },
+	{ { .region = "a" }, "AWS_SHARED_CREDENTIALS_FILE", "/none", ERR_CONFIG, "no S3 cred" },
+	{ { .region = "a" }, "AWS_SHARED_CREDENTIALS_FILE", "/dev/zero", ERR_CONFIG, "larger" },
 };
 
 static void test_failing(void)

@@ -206,13 +206,13 @@ static void test_web_identity_refused(void)
 	CHECK_HAS(err.hint, "role/backup");
 	server.says = odd;
 	CHECK_INT(read_env(&env, &err), -1);
-	CHECK_HAS(err.text, "without keys");
+	CHECK_HAS(err.text, "no credentials");
 	server_stop();
 	CHECK_INT(read_env(&env, &err), -1); /* no server */
 	CHECK_INT(err.code, ERR_CONFIG);
 	setenv("AWS_WEB_IDENTITY_TOKEN_FILE", "/dev/null", 1);
 	CHECK_INT(read_env(&env, &err), -1);
-	CHECK_HAS(err.text, "/dev/null has no token");
+	CHECK_HAS(err.text, "/dev/null does not contain");
 	setenv("AWS_WEB_IDENTITY_TOKEN_FILE", "/no/such", 1);
 	CHECK_INT(read_env(&env, &err), -1);
 	CHECK_HAS(err.text, "/no/such");
@@ -254,10 +254,10 @@ static void test_container(void)
 	unsetenv("AWS_CONTAINER_AUTHORIZATION_TOKEN");
 	set_url("AWS_CONTAINER_CREDENTIALS_FULL_URI", "/odd");
 	CHECK_INT(read_env(&env, &err), -1);
-	CHECK_HAS(err.text, "sent no keys (status 200)");
+	CHECK_HAS(err.text, "no credentials (HTTP 200)");
 	set_url("AWS_CONTAINER_CREDENTIALS_FULL_URI", "/absent");
 	CHECK_INT(read_env(&env, &err), -1);
-	CHECK_HAS(err.text, "sent no keys (status 404)");
+	CHECK_HAS(err.text, "no credentials (HTTP 404)");
 	server_stop();
 }
 
@@ -281,7 +281,7 @@ static void test_container_elsewhere(void)
 		clean_environment();
 		setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", urls[i], 1);
 		CHECK_INT(read_env(&env, &err), -1);
-		CHECK_HAS(err.text, "neither https:// nor on this machine");
+		CHECK_HAS(err.text, "must use https://");
 	}
 }
 
@@ -305,7 +305,7 @@ static void test_instance(void)
 	clean_environment();
 	set_url("AWS_EC2_METADATA_SERVICE_ENDPOINT", "/");
 	CHECK_INT(read_env(&env, &err), -1); /* disabled: no request */
-	CHECK_HAS(err.text, "no access key for S3");
+	CHECK_HAS(err.text, "no S3 credentials");
 	CHECK_STR(server.asked, "");
 	unsetenv("AWS_EC2_METADATA_DISABLED");
 	CHECK_INT(read_env(&env, &err), 0);
@@ -315,10 +315,10 @@ static void test_instance(void)
 	aws_env_release(&env);
 	server.says = no_role;
 	CHECK_INT(read_env(&env, &err), -1);
-	CHECK_HAS(err.text, "no access key for S3");
+	CHECK_HAS(err.text, "no S3 credentials");
 	server_stop();
 	CHECK_INT(read_env(&env, &err), -1);
-	CHECK_HAS(err.text, "no access key for S3");
+	CHECK_HAS(err.text, "no S3 credentials");
 }
 
 /* --- renewing keys */
@@ -369,7 +369,7 @@ static void test_renewed(void)
 	server.says = gone;
 	keys = s3_keys_new(&flags, &first);
 	CHECK_INT(sign_with(keys, "AK1", &err), -1);
-	CHECK_HAS(err.text, "have ended");
+	CHECK_HAS(err.text, "have expired");
 	server.says = second;
 	CHECK_INT(sign_with(keys, "AK2", &err), 0);
 	s3_keys_free(keys);

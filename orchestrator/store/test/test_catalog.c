@@ -80,7 +80,7 @@ static const struct catalog_entry *entry_of(const struct catalog *catalog, const
 	for (size_t i = 0; i < catalog->count; i++)
 		if (strcmp(catalog->entries[i].name, name) == 0)
 			return &catalog->entries[i];
-	CHECK_STR("not there", name);
+	CHECK_STR("is missing", name);
 	return &catalog->entries[0];
 }
 
@@ -162,7 +162,7 @@ static void test_find(void)
 	CHECK_INT(find_by_name(store, arena, "three", &entry, &err), 0);
 	CHECK_INT(entry.state, CATALOG_MISSING);
 	CHECK_INT(find_by_name(store, arena, "nosuch", &entry, &err), -1);
-	CHECK_ERR(err, ERR_STORE, "no snapshot nosuch");
+	CHECK_ERR(err, ERR_STORE, "snapshot nosuch not found");
 }
 
 /* A recipe that the store refuses is not a missing one. */
@@ -259,7 +259,7 @@ static void test_foreign(void)
 		write_recipe(store, "nine", objects[i], 5000, NULL);
 		CHECK_INT(find_by_name(store, arena, "nine", &entry, &err), 0);
 		CHECK_INT(entry.state, CATALOG_UNREAD);
-		CHECK_HAS(entry.trouble, "the recipe of another object");
+		CHECK_HAS(entry.trouble, "the recipe describes another object");
 		CHECK_STR(entry.object, "nine");
 		CHECK(!entry.recipe.stored.name && !entry.recipe.previous);
 		CHECK_INT(store_remove(store, "nine.json", &err), 0);
@@ -283,7 +283,7 @@ static void test_files(void)
 	CHECK_INT(catalog_read(store, &catalog, &err), 0);
 	size_t count = catalog.count;
 	CHECK_INT(entry_of(&catalog, "six")->state, CATALOG_MISSING);
-	CHECK_HAS(entry_of(&catalog, "six")->trouble, "six.pki.tar.age is not there");
+	CHECK_HAS(entry_of(&catalog, "six")->trouble, "six.pki.tar.age is missing");
 	CHECK_INT(find_by_name(store, catalog.arena, "six", &entry, &err), 0);
 	CHECK_INT(entry.state, CATALOG_MISSING);
 	catalog_release(&catalog);

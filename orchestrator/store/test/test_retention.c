@@ -249,7 +249,7 @@ static void test_clock_ahead(void)
 	size_t count = entries_at(times, entries);
 
 	CHECK_STR(decide(&rules, entries, count, &err), "error");
-	CHECK(strstr(err.text, "by more than --keep-within younger than") != NULL);
+	CHECK(strstr(err.text, "more than --keep-within newer than") != NULL);
 	entries[1].verified = entries[2].verified = entries[0].verified = true;
 	entries[2].etcd_id = 8; /* a break alone is no rule that keeps the one before */
 	CHECK_STR(decide(&rules, entries, count, &err), "error");
@@ -275,7 +275,7 @@ static void test_future(void)
 	CHECK_INT(retention_decide(&rules, "c", entries, count, verdicts, &err), 0);
 	CHECK_STR(verdicts[0].reasons, "dated in the future");
 	CHECK_STR(verdicts[1].reasons, "keep-last 1, newest, and none is verified");
-	CHECK_STR(verdicts[4].reasons, "the newest that was drilled");
+	CHECK_STR(verdicts[4].reasons, "newest drilled");
 	CHECK(verdicts[0].keep && verdicts[1].keep && !verdicts[2].keep);
 }
 
@@ -322,13 +322,13 @@ static void test_drilled_among_others(void)
 	entries[4].group = entries[7].group = "set";
 	CHECK_INT(retention_decide(&rules, "c", entries, count, verdicts, &err), 0);
 	CHECK_STR(verdicts[3].reasons, "of another cluster");
-	CHECK_STR(verdicts[4].reasons, "the newest that was drilled");
-	CHECK_STR(verdicts[7].reasons, "the newest that was drilled");
+	CHECK_STR(verdicts[4].reasons, "newest drilled");
+	CHECK_STR(verdicts[7].reasons, "newest drilled");
 	CHECK(verdicts[4].keep && verdicts[7].keep && !verdicts[5].keep && !verdicts[6].keep);
 	rules.last = 2; /* a rule keeps it too */
 	entries[1].drilled = true;
 	CHECK_INT(retention_decide(&rules, "c", entries, count, verdicts, &err), 0);
-	CHECK_STR(verdicts[1].reasons, "keep-last 2, the newest that was drilled");
+	CHECK_STR(verdicts[1].reasons, "keep-last 2, newest drilled");
 	CHECK(!verdicts[4].keep);
 }
 
@@ -373,7 +373,7 @@ static void test_brake(void)
 		{ 7, 101, 500, NULL },
 		{ 7, 101, 499, "is much smaller (499 bytes after 1000)" },
 		{ 7, 99, 1000, "has a lower revision (99 after 100)" },
-		{ 8, 101, 1000, "is of another etcd cluster (8, before it was 7)" },
+		{ 8, 101, 1000, "has a different etcd cluster id (8 after 7)" },
 		{ 0, 0, 0, NULL }, /* not known */
 	};
 	struct retention_entry entries[MANY];
@@ -508,7 +508,7 @@ static void test_no_rule(void)
 
 	CHECK_STR(decide(&(struct retention_rules){ .force = true }, entries, count, &err),
 		  "error");
-	CHECK_ERR(err, ERR_USAGE, "nothing is removed");
+	CHECK_ERR(err, ERR_USAGE, "nothing was removed");
 	CHECK_STR(decide(&(struct retention_rules){ .daily = -2 }, entries, count, &err), "error");
 	CHECK_INT(err.code, ERR_USAGE);
 	CHECK_STR(decide(&(struct retention_rules){ .tags = empty, .tag_count = 1 }, entries, count,

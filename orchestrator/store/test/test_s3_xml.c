@@ -76,8 +76,8 @@ static const struct {
 	{ "", "not XML" },
 	{ "<ListBucketResult>", "not XML" },
 	{ "<ListBucketResult></ListBucket>", "not XML" },
-	{ "<Other/>", "not a listing but <Other>" },
-	{ "<ListBucketResults/>", "not a listing" },
+	{ "<Other/>", "expected a listing, got <Other>" },
+	{ "<ListBucketResults/>", "expected a listing" },
 	{ "<!DOCTYPE a [<!ENTITY b \"c\">]><ListBucketResult/>", "document type" },
 	{ "<!DOCTYPE ListBucketResult SYSTEM \"file:///etc/passwd\"><ListBucketResult/>",
 	  "document type" },
@@ -129,7 +129,7 @@ static void test_limits(void)
 	while (text.len <= S3_XML_MAX)
 		buf_adds(&text, "                                                               ");
 	CHECK_INT(s3_xml_list(arena, text.data, text.len, &list, &err), -1);
-	CHECK_HAS(err.text, "more than");
+	CHECK_HAS(err.text, "larger than");
 }
 
 static void test_upload_id(void)

@@ -99,14 +99,14 @@ static void test_never_overwritten(void)
 
 	CHECK_INT(put_object(store, "a", 100, 100, &err), 0);
 	CHECK(!store_put(store, "a", &err));
-	CHECK_ERR(err, ERR_STORE, "/a exists already");
+	CHECK_ERR(err, ERR_STORE, "/a already exists");
 	/* another process creates it while we write */
 	struct store_put *put = store_put(store, "b", &err);
 	CHECK(put != NULL);
 	CHECK_INT(put_bytes(store_put_sink(put), 5, 50, 50, &err), 0);
 	CHECK_INT(put_object(store, "b", 70, 70, &err), 0);
 	CHECK_INT(sink_end(store_put_sink(put), &err), -1);
-	CHECK_ERR(err, ERR_STORE, "exists already");
+	CHECK_ERR(err, ERR_STORE, "already exists");
 	store_put_free(put);
 	check_object(store, "a", 100);
 	check_object(store, "b", 70);
@@ -136,7 +136,7 @@ static void test_replaced(void)
 	CHECK_INT(files_in(dir), 1);
 	/* an object from store_put is never replaced by another put */
 	CHECK(!store_put(store, "doc", &err));
-	CHECK_HAS(err.text, "exists already");
+	CHECK_HAS(err.text, "already exists");
 	scoped(mem) char *snapshot = mem_zalloc(STORE_DOCUMENT_MAX + 1);
 	CHECK_INT(store_replace(store, "doc", snapshot, STORE_DOCUMENT_MAX + 1, &err), -1);
 	CHECK_INT(err.code, ERR_BUG);
@@ -166,7 +166,7 @@ static void test_not_replaced(void)
 	CHECK_INT(files_in(dir), 1);
 	CHECK_INT(unlink(path) | mkdir(path, 0700), 0);
 	CHECK_INT(put_doc(store, "newer", &err), -1);
-	CHECK_ERR(err, ERR_STORE, "/doc: cannot make it: Is a directory");
+	CHECK_ERR(err, ERR_STORE, "/doc: cannot create: Is a directory");
 	CHECK_INT(files_in(dir), 1);
 	store_close(cancelled);
 	close(ends[0]);
@@ -223,7 +223,7 @@ static void test_strangers(void)
 	CHECK_INT(store_stat(store, "fifo", &object, &missing, &err), -1);
 	CHECK(!missing);
 	CHECK(!store_put(store, "dangling", &err));
-	CHECK_HAS(err.text, "exists already");
+	CHECK_HAS(err.text, "already exists");
 	CHECK_INT(store_remove(store, "folder", &err), -1);
 	CHECK_INT(err.code, ERR_STORE);
 	close_test_store(store);
@@ -248,7 +248,7 @@ static void test_directory(void)
 	store_close(store);
 	store = open_dir(two, -1);
 	CHECK(!store_put(store, "a", &err));
-	CHECK_ERR(err, ERR_STORE, "cannot make the directory");
+	CHECK_ERR(err, ERR_STORE, "cannot create the directory");
 	CHECK_HAS(err.hint, "parent directory");
 	store_close(store);
 	make_file("file");
@@ -269,7 +269,7 @@ static void test_full(void)
 		CHECK_INT(put_object(store, "small", 1000, 1000, &err), 0);
 		CHECK_INT(put_object(store, "big", 8 * 1024 * 1024, 65536, &err), -1);
 		CHECK_ERR(err, ERR_STORE, "/big: cannot write: No space left");
-		CHECK_HAS(err.hint, "make room");
+		CHECK_HAS(err.hint, "free up space");
 		CHECK_INT(files_in(dir), 1);
 		check_object(store, "small", 1000);
 		scoped(mem) char *text = mem_zalloc(STORE_DOCUMENT_MAX);
@@ -374,7 +374,7 @@ static void test_race(void)
 		store_close(racers[i].store);
 		won += racers[i].rc == 0;
 		if (racers[i].rc)
-			CHECK_HAS(racers[i].err.text, "exists already");
+			CHECK_HAS(racers[i].err.text, "already exists");
 	}
 	CHECK_INT(won, 1);
 	check_object(store, "same", 200000);

@@ -63,7 +63,7 @@ static void test_compare(void)
 
 	CHECK_INT(save_options_check(&opts, &err), -1);
 	CHECK_INT(err.code, ERR_USAGE);
-	CHECK_HAS(err.hint, "--compare=false needs the \"=\"");
+	CHECK_HAS(err.hint, "use --compare=false");
 	opts.args[0] = "./false";
 	CHECK_INT(save_options_check(&opts, &err), 0);
 	opts.args[0] = "false";

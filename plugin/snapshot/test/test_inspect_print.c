@@ -129,8 +129,8 @@ static void test_recipe(void)
 			"taken from        cp-1\n"
 			"degraded          no\n"
 			"set               none\n"
-			"term              not known\n"
-			"Kubernetes        not known\n"
+			"term              unknown\n"
+			"Kubernetes        unknown\n"
 			"etcd              3.5.16\n"
 			"tags              a, before upgrade\n");
 	m.source.recipe.degraded = "the member is a learner";
@@ -152,7 +152,7 @@ static void test_wide(void)
 	m.objects.largest_count = 0;
 	const char *text = printed(&m.inspection, &opts);
 	CHECK_HAS(text, "\npods   ns1   1   150\n");
-	CHECK_HAS(text, "\n5 objects of 600 bytes are not counted by name");
+	CHECK_HAS(text, "\n5 objects (600 bytes) are not listed");
 	CHECK(!strstr(text, "RESOURCE"));
 	CHECK(!strstr(text, "LARGEST"));
 }

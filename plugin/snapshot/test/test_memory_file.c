@@ -104,7 +104,7 @@ static void test_limits(void)
 	CHECK_INT(err.code, ERR_CORRUPT);
 	memory.room = 6;
 	CHECK_INT(sink_write(&memory.sink, "67", 2, &err), -1);
-	CHECK_ERR(err, ERR_FILE, "free here");
+	CHECK_ERR(err, ERR_FILE, "available");
 	CHECK_INT(sink_write(&memory.sink, "6", 1, &err), 0);
 }
 

@@ -23,7 +23,7 @@ static void put_object(const char *dir, const char *name)
 	scoped(store) struct store *store = store_open(dir, &settings, &err);
 	scoped(store_put) struct store_put *to = store_put(store, name, &err);
 
-	CHECK_INT(sink_write(store_put_sink(to), "no snapshot", 11, &err), 0);
+	CHECK_INT(sink_write(store_put_sink(to), "not found", 11, &err), 0);
 	CHECK_INT(sink_end(store_put_sink(to), &err), 0);
 }
 
@@ -46,7 +46,7 @@ static void test_recipe_unreadable(void)
 	CHECK_INT(mkdir(recipe, 0700), 0);
 	CHECK_INT(snapshot_open_unhashed(&opts, "one.db", NULL, &source, &err), -1);
 	CHECK_ERR(err, ERR_STORE, "one.json is not a regular file");
-	CHECK_HAS(err.hint, "its recipe");
+	CHECK_HAS(err.hint, "the recipe is needed");
 	CHECK_INT(system(remove), 0);
 }
 

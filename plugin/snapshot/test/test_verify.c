@@ -78,7 +78,8 @@ static void test_holds(void)
 	CHECK_INT(verify_verdict(&v, &err), 0);
 	source.recipe.compact_revision = 77; /* the member compacted before it was asked */
 	add_checks(&v, &source);
-	CHECK_STR(check_text(&v, "compact revision"), "50 ok (recipe: the member went on to 77)");
+	CHECK_STR(check_text(&v, "compact revision"),
+		  "50 ok (recipe: the member later compacted to 77)");
 	CHECK_INT(verify_verdict(&v, &err), 0);
 	source.recipe.compact_revision = 78; /* and then it could not have told */
 	add_checks(&v, &source);
@@ -149,7 +150,7 @@ static void test_lies(void)
 	CHECK_STR(check_text(&v, "storage version"), "before 3.6");
 	CHECK_INT(verify_verdict(&v, &err), -1);
 	CHECK_ERR(err, ERR_CORRUPT,
-		  "prod.db is not what its recipe says: stored object is 4128 bytes, sha256 ");
+		  "prod.db does not match its recipe: stored object is 4128 bytes, sha256 ");
 	CHECK_HAS(err.text, "revision is 77, but the recipe says 78");
 	CHECK_HAS(err.text, "HashKV is 0000beef, but the recipe says 0000dead");
 	const struct tree *tree = verify_document(arena, &v);

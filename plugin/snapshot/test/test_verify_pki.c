@@ -101,7 +101,7 @@ static void test_whole(void)
 	struct recipe recipe = store_archive(&archive);
 	CHECK_INT(verify_archive(&recipe, &ours, &said, &err), 0);
 	CHECK_HAS(buf_str(&said), "control plane " NAME ": ");
-	CHECK_HAS(buf_str(&said), " bytes, sha256 ok (recipe), 4 files in it, of 2 nodes");
+	CHECK_HAS(buf_str(&said), " bytes, sha256 ok (recipe), 4 files from 2 nodes");
 	CHECK_INT(verify_archive(&recipe, &none, &said, &err), 0);
 	CHECK_HAS(buf_str(&said), "sha256 ok (recipe), not opened: no key was given");
 	CHECK_INT(verify_archive(&recipe, &others, &said, &err), -1);
@@ -119,7 +119,7 @@ static void check_damaged(const struct recipe *recipe, const struct age_identiti
 	CHECK_INT(verify_archive(recipe, with, &said, &err), -1);
 	CHECK_ERR(err, ERR_CORRUPT, "the control plane's files, " NAME ": ");
 	CHECK_HAS(err.text, words);
-	CHECK_HAS(err.hint, "the snapshot itself is whole");
+	CHECK_HAS(err.hint, "the snapshot itself is intact");
 	CHECK_HAS(buf_str(&said), "!control plane " NAME ": ");
 }
 
@@ -137,12 +137,12 @@ static void test_damaged(void)
 	CHECK_INT(pread(fd, &byte, 1, size - 5), 1);
 	byte ^= 1;
 	CHECK_INT(pwrite(fd, &byte, 1, size - 5), 1);
-	check_damaged(&recipe, &ours, "its SHA-256 is not the one in its recipe");
-	check_damaged(&recipe, &none, "its SHA-256 is not the one in its recipe");
+	check_damaged(&recipe, &ours, "its SHA-256 does not match the recipe");
+	check_damaged(&recipe, &none, "its SHA-256 does not match the recipe");
 	CHECK_INT(ftruncate(fd, size - 1), 0);
-	check_damaged(&recipe, &none, "bytes, and its recipe says");
+	check_damaged(&recipe, &none, "bytes, but its recipe says");
 	CHECK_INT(store_remove(store, NAME, &err), 0);
-	check_damaged(&recipe, &ours, "it is not there");
+	check_damaged(&recipe, &ours, "but missing");
 }
 
 /* What was stored as it is, and is not what it should be. */
@@ -151,9 +151,9 @@ static void test_contents(void)
 	static const struct {
 		const char *script, *words;
 	} cases[] = {
-		{ "tar -c --format=ustar -C $1 cp-1", "no file of /etc/kubernetes/pki of cp-2" },
+		{ "tar -c --format=ustar -C $1 cp-1", "no files from /etc/kubernetes/pki of cp-2" },
 		{ "tar -c --format=ustar -C $1/bare cp-1 cp-2",
-		  "no file of /etc/kubernetes/pki of cp-2" },
+		  "no files from /etc/kubernetes/pki of cp-2" },
 		{ "tar -c --format=ustar -C $1 cp-1 cp-2 | head -c 3000", "cut off" },
 		{ "printf not-a-tar", "cut off" },
 		{ "head -c 4096 /dev/zero | tr '\\0' x", "damaged" },

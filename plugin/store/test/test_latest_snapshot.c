@@ -100,13 +100,13 @@ static void test_none(void)
 
 	add_snapshot(&m, "p-3", "prod", CATALOG_MISSING, NULL);
 	CHECK_STR(find_latest(&m, &said, &err), NULL);
-	CHECK_STR(err.text, "latest: there is no snapshot that is whole");
+	CHECK_STR(err.text, "latest: there is no complete snapshot");
 	CHECK_HAS(err.hint, "list --from /srv/b --check");
 
 	add_snapshot(&m, "p-2", "prod", CATALOG_OK, "it is a learner");
 	CHECK_STR(find_latest(&m, &said, &err), NULL);
 	CHECK_INT(err.code, ERR_STORE);
-	CHECK_STR(err.text, "latest: every snapshot that is whole is degraded; the newest is p-2");
+	CHECK_STR(err.text, "latest: every complete snapshot is degraded; the newest is p-2");
 	CHECK_HAS(err.hint, "list --from /srv/b --check");
 	CHECK_HAS(err.hint, "then name");
 }

@@ -77,7 +77,7 @@ static void test_clusters(void)
 	struct made again = two;
 	again.catalog.entries = again.entries;
 	CHECK_STR(choose_and_decide(&two, &all, &said, &err), "error");
-	CHECK_ERR(err, ERR_UNSAFE, "several clusters are there: \"kubernetes\" (uid-a) and ");
+	CHECK_ERR(err, ERR_UNSAFE, "several clusters: \"kubernetes\" (uid-a) and ");
 	CHECK_HAS(err.text, "(uid-b)");
 	CHECK_HAS(err.hint, "--cluster");
 	CHECK_STR(choose_and_decide(&again, &(struct options){ .cluster_name = "uid-a" }, &said,

@@ -37,7 +37,7 @@ static int read_file(const char *path, struct buf *out, bool *missing, struct er
 		       : err_errno(err, ERR_CONFIG, "cannot read %s", path);
 }
 
-/* Reads one of the two files, which the variable may name; else it is `file` in ~/.aws. */
+/* Reads the profile from the file that `variable` names, by default from ~/.aws/`file`. */
 static int read_profile(struct reading *r, const char *variable, const char *file, bool is_config,
 			struct aws_profile *out)
 {
@@ -76,10 +76,7 @@ static int read_profiles(struct reading *r)
 			"files in AWS_SHARED_CREDENTIALS_FILE and AWS_CONFIG_FILE");
 }
 
-/*
- * The process prints secrets, also in its errors: so none of its words are shown, only its exit
- * status.
- */
+/* The process may print secrets, even on stderr, so errors show only its exit status. */
 static int run_credential_process(struct reading *r, const char *command)
 {
 	const char *const *argv = aws_split_command(r->env->arena, command);
@@ -128,7 +125,7 @@ static int set_keys(struct reading *r, const char *id, const char *secret, const
 	return 0;
 }
 
-/* Other keys would make us another user than the profile's: stop instead. */
+/* Falling back to other credentials would act as a different user than the profile names. */
 static int refuse_role(struct reading *r)
 {
 	err_set(r->err, ERR_CONFIG, "profile \"%s\" uses role_arn or SSO, which are not supported",
@@ -139,7 +136,7 @@ static int refuse_role(struct reading *r)
 			r->name);
 }
 
-/* Nothing else gave keys: ask the container's endpoint, or the instance. */
+/* The last resort: the container credentials endpoint, or EC2 instance metadata. */
 static int read_service_keys(struct reading *r, const struct aws_client *client)
 {
 	bool absent;
@@ -158,7 +155,7 @@ static int read_service_keys(struct reading *r, const struct aws_client *client)
 			"set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or use an AWS profile");
 }
 
-/* The order is the aws CLI's.  A profile that a flag names goes before the environment. */
+/* Follows the order of the aws CLI, where a profile given by flag overrides the environment. */
 static int read_keys(struct reading *r)
 {
 	const struct aws_profile *credentials = &r->credentials, *config = &r->config;
@@ -261,7 +258,7 @@ static int read_ca(struct reading *r)
 	return 0;
 }
 
-/* They go into header lines: a line break would add a header. */
+/* Credentials go into HTTP headers, where a line break would inject another header. */
 static int check_keys(struct reading *r)
 {
 	const struct aws_keys *keys = &r->env->keys;

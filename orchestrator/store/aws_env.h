@@ -16,7 +16,7 @@
 enum { AWS_FILE_MAX = 1024 * 1024 };
 
 struct aws_env {
-	struct arena *arena; /* of all below; aws_env_release wipes it */
+	struct arena *arena; /* owns all strings; aws_env_release wipes it */
 	struct aws_keys keys;
 	const char *keys_from; /* "the environment", "profile \"x\"" */
 	const char *region;
@@ -35,12 +35,12 @@ int aws_env_read(const struct store_s3_settings *flags, int cancel_fd, struct aw
 		 struct err *err);
 void aws_env_release(struct aws_env *env);
 
-/* What a profile says; NULL: nothing. */
+/* The settings of a profile; NULL where one is not set. */
 struct aws_profile {
 	bool found;
 	const char *key_id, *secret, *token;
 	const char *process; /* credential_process */
-	const char *role;    /* role_arn or SSO: keys that we cannot get */
+	const char *role;    /* role_arn or SSO, which we do not support */
 	const char *region, *endpoint, *ca_file;
 	const char *services;    /* name of its services section */
 	const char *s3_endpoint; /* endpoint_url under s3 in that section */

@@ -1,7 +1,7 @@
 /*
- * aws_profile: reads the text of ~/.aws/credentials and ~/.aws/config (aws_env.h), as boto3 does
- * with Python's configparser: sections, "key = value" or "key: value", and deeper lines that go on
- * with the value above.  Below "s3 =" in a services section they are keys.
+ * aws_profile: parses ~/.aws/credentials and ~/.aws/config (aws_env.h) as boto3 does with Python's
+ * configparser: sections, "key = value" or "key: value", and indented continuation lines.  Below
+ * "s3 =" in a services section, indented lines are nested keys.
  */
 #include "store/aws_env.h"
 
@@ -24,8 +24,8 @@ static const char *copy_trimmed(struct arena *arena, const char *text, size_t le
 }
 
 /*
- * The length without a comment that follows white space.  boto3 would take it for a part of the
- * value, but of these only a command can have white space in it.
+ * The length without a trailing comment.  boto3 keeps such a comment in the value, but none of the
+ * values we read can contain white space, except a command.
  */
 static size_t len_without_comment(const char *text, size_t len)
 {
@@ -58,7 +58,7 @@ static struct tree *read_pair(struct arena *arena, const char *text, size_t len)
 	return pair;
 }
 
-/* A line that is deeper than the pair above: more of a command, or a key of its group. */
+/* An indented line continues the command above it, or is a nested key. */
 static void add_deeper_line(struct arena *arena, struct tree *above, const char *text, size_t len)
 {
 	const char *value = tree_text(above);
@@ -76,7 +76,7 @@ static void add_deeper_line(struct arena *arena, struct tree *above, const char 
 	tree_add(above, pair);
 }
 
-/* A map of sections, each with its pairs; the same key may be there several times. */
+/* Returns a map of sections, each a map of pairs.  Keys may repeat. */
 static const struct tree *read_sections(struct arena *arena, const char *text, size_t len)
 {
 	struct tree *file = tree_map(arena), *section = tree_map(arena), *above = NULL;
@@ -184,7 +184,7 @@ void aws_profile_read(struct arena *arena, const char *text, size_t len, bool is
 		read_services(arena, file, out);
 }
 
-/* Copies the word at *at and moves *at behind it.  -1: an open quote. */
+/* Copies the word at *at and advances *at past it.  -1: an unclosed quote. */
 static int copy_word(const char **at, char *to)
 {
 	char quote = '\0';

@@ -16,7 +16,7 @@ enum {
 	ANSWER_MAX = 64 * 1024,
 	TOKEN_MAX = 32 * 1024,
 	SERVICE_MS = 20 * 1000,
-	INSTANCE_MS = 1000, /* elsewhere than on EC2 nobody answers */
+	INSTANCE_MS = 1000, /* short, because nothing answers outside EC2 */
 };
 
 const char *aws_variable(const char *name)
@@ -81,7 +81,7 @@ bool aws_keys_parse(struct arena *arena, const char *text, size_t len, bool vers
 	return good;
 }
 
-/* It goes into a header, so it must be one line. */
+/* The token goes into a header, so it must be one line. */
 static int read_token(const char *path, struct buf *out, struct err *err)
 {
 	if (file_read_path(path, 0, out))
@@ -92,10 +92,7 @@ static int read_token(const char *path, struct buf *out, struct err *err)
 	return 0;
 }
 
-/*
- * Only STS, the one that gets a body, may be behind a proxy.  0 when an HTTP answer came, whatever
- * its status.
- */
+/* Returns 0 for any HTTP status.  Only the STS request, which has a body, may use a proxy. */
 static int send_request(const struct aws_client *client, const char *method, const char *url,
 			const char *const headers[], const struct buf *body, uint64_t ms,
 			struct http_answer *answer, struct err *err)
@@ -175,10 +172,7 @@ int aws_keys_from_web_identity(const struct aws_client *client, struct aws_keys 
 
 /* --- a container */
 
-/*
- * The answer is a secret: without TLS only on this machine, and at the addresses that AWS gives to
- * containers.
- */
+/* Credentials may travel without TLS only over loopback or from AWS's container addresses. */
 static bool is_safe_url(const char *url)
 {
 	static const char *const known[] = { "169.254.170.2", "169.254.170.23", "[fd00:ec2::23]" };
@@ -254,7 +248,6 @@ static const char *metadata_url(void)
 						     : "http://169.254.169.254";
 }
 
-/* Reads a path of the metadata service. */
 static int get_metadata(const struct aws_client *client, const char *token, const char *path,
 			struct http_answer *answer, struct err *err)
 {

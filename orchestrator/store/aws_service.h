@@ -15,7 +15,7 @@
 struct aws_keys {
 	const char *id, *secret;
 	const char *token; /* NULL: none */
-	uint64_t until;    /* when they end, seconds since 1970; 0: not known */
+	uint64_t until;    /* expiry, seconds since 1970; 0: unknown */
 };
 
 /* How to reach a service; strings are borrowed for the call. */

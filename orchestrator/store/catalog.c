@@ -8,14 +8,14 @@
 
 enum {
 	NAMES_GROW = 256,
-	REFUSED_MS = 60 * 1000, /* give up after so long in calls that the store refused */
+	REFUSED_MS = 60 * 1000, /* total time we spend on refused reads before giving up */
 };
 
 /* All objects of the store, sorted by name. */
 struct names {
 	struct arena *arena;
 	struct store_object *list;
-	bool *claimed; /* a recipe names it, or may do */
+	bool *claimed; /* per object: a recipe refers to it, or might */
 	size_t count, room;
 };
 
@@ -61,8 +61,8 @@ static void claim_object(const struct names *names, const struct store_object *o
 }
 
 /*
- * The recipe NAME.json cannot be read: claims all that it may name.  Sorted, names with "NAME." are
- * neighbours.
+ * An unreadable recipe NAME.json might refer to any "NAME.*", so none of those is a stray.  They
+ * are adjacent in the sorted list.
  */
 static void claim_neighbours(const struct names *names, size_t recipe)
 {
@@ -75,7 +75,7 @@ static void claim_neighbours(const struct names *names, size_t recipe)
 		names->claimed[i] = true;
 }
 
-/* Whether save or drill gives such names. */
+/* Whether save or drill could have created an object with this name. */
 static bool is_name_like_ours(struct arena *arena, const char *name)
 {
 	static const char *const packed[] = { ".age", ".zst", ".gz" };
@@ -114,7 +114,7 @@ static const char *snapshot_name(struct arena *arena, const char *recipe)
 	return arena_strndup(arena, recipe, strlen(recipe) - strlen(".json"));
 }
 
-/* -1: the store does not give it.  If its text is wrong the entry is CATALOG_UNREAD. */
+/* -1: the store's error.  An invalid recipe is not an error: the entry is CATALOG_UNREAD. */
 static int read_recipe(struct store *store, struct arena *arena, const char *recipe_name,
 		       struct catalog_entry *out, struct err *err)
 {
@@ -141,7 +141,7 @@ static int read_recipe(struct store *store, struct arena *arena, const char *rec
 	return 0;
 }
 
-/* Compares an object with the recipe; NULL: it is missing.  The first trouble counts. */
+/* `object` is NULL if it is missing.  An entry keeps only its first problem. */
 static void check_stored_object(struct arena *arena, struct catalog_entry *entry, const char *name,
 				uint64_t size, const struct store_object *object)
 {
@@ -263,17 +263,14 @@ static bool is_gone(struct store *store, const char *name, struct err *err)
 	return true;
 }
 
-/* Objects that the store lists but refuses to give. */
+/* Objects that the store lists but does not let us read. */
 struct refused {
 	size_t recipes;
 	uint64_t ms; /* spent in these calls */
 	struct err first;
 };
 
-/*
- * Whether to go on after a failed read: the store refused one object, and still answers soon
- * enough.
- */
+/* A refused object is skipped, unless refusals have already cost too much time. */
 static bool may_skip(struct refused *refused, uint64_t begun, const struct err *err)
 {
 	refused->ms += now_ms() - begun;
@@ -405,7 +402,8 @@ void catalog_release(struct catalog *catalog)
 }
 
 /*
- * The recipe of x is found by "x" and by "x.db.zst.age"; "x.db" may also be a snapshot's own name.
+ * Accepts "x" as well as "x.db.zst.age".  Extensions are stripped one at a time, because a snapshot
+ * may itself be called "x.db".
  */
 static const char *find_recipe_name(struct store *store, struct arena *arena, const char *name,
 				    bool *none, struct err *err)

@@ -27,12 +27,12 @@ struct catalog_entry {
 	const char *object;  /* with the database */
 	uint64_t written_at; /* time of the recipe in the store; 0: not known */
 	enum catalog_state state;
-	const char *trouble; /* in words; NULL when CATALOG_OK */
-	bool dated_in_future; /* dated in the future: a clock was wrong, so it does not count as newest */
-	bool previous_missing;  /* the snapshot before it is missing: pruned, or lost */
-	bool previous_replaced; /* another snapshot has the name of the one before it */
-	bool has_report;        /* NAME.drill.json exists */
-	bool drilled; /* and says that this very snapshot was restored well; see `drill` */
+	const char *trouble;        /* the problem; NULL when CATALOG_OK */
+	bool dated_in_future;       /* a clock was wrong, so it does not count as newest */
+	bool previous_missing;      /* the snapshot before it is missing: pruned, or lost */
+	bool previous_replaced;     /* the previous snapshot has a different hash than recorded */
+	bool has_report;            /* NAME.drill.json exists */
+	bool drilled;               /* the report shows a successful drill of this file */
 	const char *report_trouble; /* why the report cannot be read; NULL: it was read */
 	struct drill_report drill;
 	struct recipe recipe;
@@ -43,25 +43,25 @@ struct catalog {
 	struct catalog_entry *entries; /* newest first; those that cannot be read last */
 	size_t count;
 	/*
-	 * Objects with names like ours (NAME.db, NAME.pki.tar, compressed or not; NAME.drill.json)
-	 * that no recipe names: of a save or prune that was killed, or that runs now.  Not those
-	 * that an unreadable recipe may name.
+	 * Objects named like ours (NAME.db, NAME.pki.tar, compressed or not; NAME.drill.json) that
+	 * no recipe refers to.  They come from a save or prune that was killed or is still running.
+	 * Excludes objects that an unreadable recipe might refer to.
 	 */
 	struct store_object *strays;
 	size_t stray_count;
 };
 
 /*
- * Of a name that `save --to` gives, "prod-20260821T104107Z...": the length of "prod", and the time.
- * 0: it is another name.
+ * Parses a name from `save --to`, "prod-20260821T104107Z...".  Returns the length of "prod" and
+ * sets *taken_at (seconds since 1970).  Returns 0 for any other name.
  */
 size_t catalog_name_cluster(const char *name, uint64_t *taken_at);
 
 /*
- * Reads all recipes and drill reports of a store.  A recipe that cannot be read gives a
- * CATALOG_UNREAD entry.  A report that the store refuses sets report_trouble; one of another file,
- * or that is not valid, is ignored.  -1: the store does not answer or gives no recipe at all, or
- * there are more than CATALOG_MAX.
+ * Reads all recipes and drill reports of a store; the caller releases *out.  An unreadable recipe
+ * gives a CATALOG_UNREAD entry.  A report that the store refuses sets report_trouble; a report that
+ * is invalid or about another file is ignored.  -1: the store does not answer, refuses every
+ * recipe, or has more than CATALOG_MAX.
  */
 int catalog_read(struct store *store, struct catalog *out, struct err *err);
 void catalog_release(struct catalog *catalog);

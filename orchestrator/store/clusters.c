@@ -34,8 +34,8 @@ static bool has_uid(const struct catalog *catalog, size_t at)
 }
 
 /*
- * The first entry before `end`, with or without a UID, that is of the same cluster as `at`; `at`:
- * none.
+ * Returns the first entry before `end` in the same cluster as `at`, or `at` if there is none.
+ * `uid` selects whether entries with or without a UID are searched.
  */
 static size_t find_first_same(const struct catalog *catalog, size_t at, size_t end, bool uid)
 {
@@ -48,9 +48,7 @@ static size_t find_first_same(const struct catalog *catalog, size_t at, size_t e
 	return at;
 }
 
-/*
- * Two clusters had the same addresses, one after the other, and one CA: the entry may be of either.
- */
+/* An entry without a UID is ambiguous if a later cluster reused the addresses and the CA. */
 static bool fits_several_clusters(const struct catalog *catalog, size_t at, size_t first)
 {
 	const struct catalog_entry *entries = catalog->entries;

@@ -7,7 +7,7 @@
 
 #include "store/catalog.h"
 
-enum { CLUSTERS_ID = 24 }; /* bytes of "etcd:00000000000000aa" with its end */
+enum { CLUSTERS_ID = 24 }; /* fits "etcd:00000000000000aa" and its NUL */
 
 /*
  * True if two recipes are known to be of different clusters.  Compares the UIDs if both recipes

@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-/* So many reports are read, as the newest may be of other clusters. */
+/* We read several reports, because the newest ones may belong to other clusters. */
 enum { REPORTS_MAX = 32 };
 
 struct newest {
@@ -36,9 +36,7 @@ static int keep_newest_report(void *arg, const struct store_object *object, stru
 	return 0;
 }
 
-/*
- * Whether the snapshot `name` is of the recipe's cluster.  Without a readable recipe it is of none.
- */
+/* *same: the snapshot `name` has a readable recipe and belongs to the cluster of `recipe`. */
 static int is_same_cluster(struct store *store, struct arena *arena, const char *name,
 			   const struct recipe *recipe, bool *same, struct err *err)
 {
@@ -62,7 +60,7 @@ static int is_same_cluster(struct store *store, struct arena *arena, const char 
 	return 0;
 }
 
-/* NULL: it is no valid report; with err set, the store does not answer. */
+/* NULL: the report is invalid, or the store failed; only the latter sets err. */
 static const struct tree *read_report(struct store *store, struct arena *arena, const char *name,
 				      struct err *err)
 {
@@ -77,7 +75,7 @@ static const struct tree *read_report(struct store *store, struct arena *arena, 
 	return NULL;
 }
 
-/* Sets *out if that report is one of the cluster. */
+/* Sets *out if the report `object` belongs to the cluster. */
 static int try_report(struct store *store, struct arena *arena, const char *object,
 		      const char *name, const struct recipe *recipe, struct last_drill *out,
 		      struct err *err)

@@ -8,7 +8,7 @@
 
 enum { DAY = 24 * 3600, GROWTH_DAYS = 30, INTERVALS = 3 };
 
-/* A stored object.  Sorted, those of one cluster are neighbours, and so are those of one save. */
+/* A stored object.  Sorting groups items by cluster, then by save. */
 struct item {
 	const char *name, *cluster;
 	uint64_t taken_at, size, at;
@@ -69,7 +69,7 @@ static int by_length(const void *a, const void *b)
 	return *one < *other ? -1 : *one > *other;
 }
 
-/* The median of the last ones: older saves were thinned out, and one by hand changes nothing. */
+/* Uses recent intervals, as older saves are pruned, and their median, to ignore a manual save. */
 static uint64_t usual_interval(const struct save *saves, size_t count)
 {
 	uint64_t lengths[INTERVALS];
@@ -104,10 +104,10 @@ static void judge_saves(struct cluster_overview *c, const struct save *saves, si
 			((int64_t)last->size - (int64_t)saves[first].size) * DAY / (int64_t)seconds;
 }
 
-/* Adds the save of a recipe.  Of --all-members there are several recipes: the largest counts. */
+/* Returns the new count.  The recipes of --all-members are one save; the largest size counts. */
 static size_t add_save(struct save *saves, size_t count, const struct item *recipe, uint64_t size)
 {
-	/* a clock that was ahead gave it its name: the store's own time is right */
+	/* A name later than the store's timestamp comes from a clock that was ahead. */
 	uint64_t at = recipe->at && recipe->at < recipe->taken_at ? recipe->at : recipe->taken_at;
 
 	if (!count || at > saves[count - 1].at) {
@@ -118,7 +118,7 @@ static size_t add_save(struct save *saves, size_t count, const struct item *reci
 	return count;
 }
 
-/* All items of one cluster.  Returns how many there are. */
+/* Summarises the leading items that belong to one cluster.  Returns how many there are. */
 static size_t read_cluster(const struct item *items, size_t count, struct save *saves,
 			   struct cluster_overview *out)
 {

@@ -16,13 +16,12 @@ struct group {
 	const struct retention_entry *newest;    /* of its members */
 	uint64_t revision, size, in_use;         /* the highest of its members */
 	size_t first, count;                     /* its members, in the sorted list */
-	bool verified, drilled, perhaps_drilled; /* any of them is */
+	bool verified, drilled, perhaps_drilled; /* true for any member */
 	char reasons[RETENTION_REASONS];
 };
 
 struct plan {
-	const struct retention_entry *
-		*sorted; /* those of the cluster; members of a group together */
+	const struct retention_entry **sorted; /* by group */
 	size_t count;
 	struct group *groups; /* newest first */
 	size_t group_count;
@@ -69,7 +68,7 @@ static int compare_by_group(const void *one, const void *two)
 	return a->group ? strcmp(a->group, b->group) : 0;
 }
 
-/* Of the same second the name decides, so that the input's order does not matter. */
+/* The name breaks ties, so that the order of the input does not matter. */
 static int compare_newest_first(const void *one, const void *two)
 {
 	const struct group *a = one, *b = two;
@@ -274,7 +273,7 @@ static void keep_newest(const struct plan *plan)
 		keep_group(&plan->groups[0], "newest");
 }
 
-/* This one is known to restore. */
+/* A drilled snapshot is known to restore. */
 static void keep_newest_drilled(const struct plan *plan)
 {
 	for (size_t i = 0; i < plan->group_count; i++) {
@@ -287,9 +286,7 @@ static void keep_newest_drilled(const struct plan *plan)
 	}
 }
 
-/*
- * What looks like lost data between two groups; NULL: nothing.  `words` gets the same with numbers.
- */
+/* Returns the sign of data loss between two groups, or NULL.  `words` gets the details. */
 static const char *find_break(const struct group *later, const struct group *before,
 			      char words[BREAK_WORDS])
 {

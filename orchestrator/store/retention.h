@@ -43,11 +43,11 @@ struct retention_entry {
 	uint64_t size;       /* bytes of the database, not compressed; 0: not known */
 	uint64_t in_use;     /* used bytes of it, a better measure; 0: not known */
 	bool verified;
-	bool dated_in_future;    /* dated in the future: a clock was wrong */
-	bool drilled;            /* a drill restored it well */
+	bool dated_in_future;    /* a clock was wrong */
+	bool drilled;            /* a drill restored it successfully */
 	bool maybe_drilled;      /* it has a drill report that cannot be read */
 	const char *const *tags; /* NULL-terminated; NULL: none */
-	const char *group;       /* the save: all of its snapshots count as one; NULL: alone */
+	const char *group;       /* snapshots of one group count as one; NULL: none */
 };
 
 struct retention_verdict {

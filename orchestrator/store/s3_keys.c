@@ -5,10 +5,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 
-/*
- * Seconds.  EC2 offers new keys five minutes before the old ones end; if we ask earlier, we get the
- * old ones.
- */
+/* In seconds.  EC2 offers new credentials only five minutes before the old ones expire. */
 enum { RENEW_BEFORE_END = 4 * 60, RETRY_AFTER = 30 };
 
 struct s3_keys {

@@ -1,6 +1,6 @@
 /*
- * s3_keys: the access keys of a store.  Temporary keys can end while we still write, so they are
- * read again shortly before.  Thread-safe.
+ * s3_keys: the credentials of a store.  Temporary credentials can expire during an upload, so they
+ * are renewed shortly before.  Thread-safe.
  */
 #pragma once
 
@@ -13,8 +13,8 @@ struct s3_keys *s3_keys_new(const struct store_s3_settings *settings, const stru
 void s3_keys_free(struct s3_keys *keys); /* NULL is allowed */
 
 /*
- * Copies keys that are valid now to the arena, which the caller wipes.  -1: they have ended, and
- * new ones cannot be read; as aws_env_read.
+ * Copies the current credentials to the arena, which the caller wipes.  -1: they have expired and
+ * cannot be renewed; codes as aws_env_read.
  */
 int s3_keys_now(struct s3_keys *keys, int cancel_fd, struct arena *arena, struct aws_keys *out,
 		struct err *err);

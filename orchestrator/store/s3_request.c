@@ -222,7 +222,7 @@ static int send_once(struct attempt *a, struct err *err)
 	return failed;
 }
 
-/* 0 when an answer came, whatever its status. */
+/* Returns 0 for any HTTP status. */
 static int try_once(const struct s3 *s3, const struct s3_call *call, const char *sha256,
 		    struct s3_answer *answer, bool *begun, struct err *err)
 {
@@ -299,7 +299,7 @@ int s3_do(const struct s3 *s3, const struct s3_call *call, struct s3_answer *ans
 		answer->broken |= failed && answer->http.broken;
 		if (!failed && answer->http.status >= 200 && answer->http.status < 300) {
 			if (answer->sent > 1)
-				*err = ERR_INIT; /* of earlier attempts */
+				*err = ERR_INIT; /* forget the errors of earlier attempts */
 			return 0;
 		}
 		if (again && answer->sent < s3->attempts) {
@@ -378,7 +378,7 @@ static int set_status_error(const struct s3 *s3, long status, const char *where,
 	return -1;
 }
 
-/* A clock that is not set yet, keys that are renewed, an upload that somebody ended. */
+/* These clear up by themselves: the clock syncs, credentials renew, a new upload starts. */
 static bool may_pass(const char *code)
 {
 	return strcmp(code, "RequestTimeTooSkewed") == 0 || strcmp(code, "ExpiredToken") == 0 ||

@@ -1,6 +1,6 @@
 /*
- * s3_request: sends one signed request to a bucket, and retries it after passing failures.  The
- * error of a refused request says which keys, region and endpoint were used, and what to do.
+ * s3_request: sends one signed request to a bucket, and retries after transient failures.  The
+ * error for a refused request names the key id, region and endpoint, and says what to do.
  */
 #pragma once
 
@@ -27,7 +27,7 @@ struct s3 {
 	uint64_t stall_ms;
 	int cancel_fd;
 	const atomic_bool *stopped; /* see struct http_request */
-	unsigned attempts;          /* at most so many for one request */
+	unsigned attempts;          /* the maximum per request */
 };
 
 /*
@@ -69,11 +69,11 @@ struct s3_call {
 };
 
 struct s3_answer {
-	struct http_answer http; /* status 0: no answer came */
+	struct http_answer http; /* status 0: no response */
 	struct http_wanted_header headers[S3_HEADERS + 1];
 	struct s3_refusal refusal;
 	unsigned sent; /* number of attempts */
-	bool broken;   /* a connection broke, so the server may have done it all the same */
+	bool broken;   /* a connection broke, so the request may have taken effect */
 };
 
 /*

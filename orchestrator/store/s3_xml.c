@@ -84,8 +84,8 @@ static void XMLCALL on_doctype(void *arg, const XML_Char *name, const XML_Char *
 }
 
 /*
- * The outermost element, in the arena: a map of those in it, or a text.  Several may have the same
- * name.  NULL: STORE.
+ * Returns the root element, in the arena.  An element is a string, or a map of its children, whose
+ * names may repeat.  NULL: STORE.
  */
 static const struct tree *parse_xml(struct arena *arena, const char *text, size_t len,
 				    struct err *err)
@@ -173,12 +173,12 @@ static int read_object(struct arena *arena, const struct tree *from, bool encode
 		return 0;
 	for (char *plus = key; (plus = strchr(plus, '+'));)
 		*plus = ' ';
-	return store_percent_decode(key) == (ssize_t)strlen(key) /* also for a NUL in it */
+	return store_percent_decode(key) == (ssize_t)strlen(key) /* also rejects a NUL */
 		       ? 0
 		       : err_set(err, ERR_STORE, "a key in the listing is badly encoded");
 }
 
-/* The name of the outermost element is not the same with every server. */
+/* Servers differ in the name of the root element. */
 int s3_xml_list(struct arena *arena, const char *text, size_t len, struct s3_list *out,
 		struct err *err)
 {

@@ -35,7 +35,7 @@ struct s3_list {
 struct s3_refusal {
 	char code[64]; /* "": there was no such document */
 	char message[200];
-	char region[64]; /* the bucket's, when we asked in another one */
+	char region[64]; /* the bucket's, if we used the wrong region */
 	char request_id[128];
 };
 
@@ -50,7 +50,7 @@ int s3_xml_upload_id(struct arena *arena, const char *text, size_t len, const ch
 int s3_xml_sts_keys(struct arena *arena, const char *text, size_t len, struct aws_keys *out,
 		    struct err *err);
 
-/* Writes "CODE: MESSAGE" of an STS error to out; "" when the text is none. */
+/* Writes "CODE: MESSAGE" of an STS error to out, or "" if the text is not an STS error. */
 void s3_xml_sts_error(const char *text, size_t len, char *out, size_t size);
 
 /*

@@ -93,7 +93,7 @@ static int write_canonical(const struct sigv4_request *request, const struct hea
 	       buf_addf(out, "\n%s", request->payload_sha256);
 }
 
-/* day: "20130524" and more */
+/* `day` starts with "20130524"; the rest is ignored. */
 static void derive_signing_key(const char *secret, const char *day,
 			       const struct sigv4_request *request, uint8_t out[32])
 {
@@ -113,7 +113,7 @@ static void derive_signing_key(const char *secret, const char *day,
 int sigv4_authorization(const struct sigv4_key *key, const struct sigv4_request *request,
 			struct buf *out)
 {
-	scoped(buf) struct buf canonical = BUF_SECRET(SIGV4_TEXT_MAX); /* a session token in it */
+	scoped(buf) struct buf canonical = BUF_SECRET(SIGV4_TEXT_MAX); /* may hold a token */
 	struct headers headers;
 	uint8_t hash[SHA256_SIZE], signing[32] = { 0 }, mac[32];
 	char time[17], text[SHA256_TEXT];

@@ -2,8 +2,8 @@
  * sigv4: signs a request for S3 (AWS Signature Version 4).  Pure: it sends nothing and reads no
  * clock.
  *
- * libcurl's own CURLOPT_AWS_SIGV4 does not do: up to 8.8 it signs keys with '=' wrongly (curl issue
- * 13754), and older ones do not sort the query (issue 9717).
+ * We cannot use libcurl's CURLOPT_AWS_SIGV4: up to 8.8 it signs keys with '=' wrongly (curl issue
+ * 13754), and older versions do not sort the query (issue 9717).
  */
 #pragma once
 

@@ -18,7 +18,7 @@ struct store {
 };
 
 struct store_put {
-	struct sink sink; /* first: the sink is the put */
+	struct sink sink; /* must be first: the sink is cast to the put */
 	const struct store_driver *driver;
 	void *impl;
 	bool over; /* it ended or failed: refuse more bytes */
@@ -39,10 +39,7 @@ static const struct store_driver *driver_of(const char *url)
 		if (len == (size_t)(scheme_end - url) && strncmp(url, drivers[i]->scheme, len) == 0)
 			return drivers[i];
 	}
-	/*
-	 * Else it is a path.  What looks like a URL or like HOST:DIRECTORY is a mistake, and no
-	 * directory of that name is made.
-	 */
+	/* A mistyped URL or a HOST:DIRECTORY must not become a local directory. */
 	bool has_host = url[strcspn(url, ":/")] == ':' && access(url, F_OK) != 0;
 	return !*url || scheme_end || has_host ? NULL : &store_dir_driver;
 }
@@ -99,7 +96,7 @@ static size_t utf8_len(const unsigned char *text)
 	uint32_t code = len == 1 ? first : first & (0x7fu >> len);
 
 	for (size_t i = 1; i < len; i++) {
-		if ((text[i] & 0xc0) != 0x80) /* the end of the text as well */
+		if ((text[i] & 0xc0) != 0x80) /* also stops at the NUL */
 			return 0;
 		code = code << 6 | (text[i] & 0x3f);
 	}
@@ -253,7 +250,7 @@ int store_read(struct store *store, const char *name, struct buf *out, struct er
 	return store_get(store, name, &to.sink, err);
 }
 
-/* The caller of store_list. */
+/* The arguments of store_list. */
 struct listing {
 	const char *prefix;
 	store_each_fn *each;
@@ -264,7 +261,7 @@ struct listing {
 static int list_good_name(void *arg, const struct store_object *object, struct err *err)
 {
 	struct listing *listing = arg;
-	const char *slash = strrchr(object->name, '/'); /* of store_list_below */
+	const char *slash = strrchr(object->name, '/'); /* store_list_below yields paths */
 
 	if (name_fault(slash ? slash + 1 : object->name) ||
 	    strncmp(object->name, listing->prefix, strlen(listing->prefix)) != 0)

@@ -78,10 +78,7 @@ int store_name_check(const char *name, struct err *err);
 struct store_put;
 struct store_put *store_put(struct store *store, const char *name, struct err *err);
 struct sink *store_put_sink(struct store_put *put);
-/*
- * From any thread: gives the put up, so that a thread that waits in it returns soon.  NULL is
- * allowed.
- */
+/* Aborts the put from any thread, so that a blocked writer returns soon.  NULL is allowed. */
 void store_put_stop(struct store_put *put);
 void store_put_free(struct store_put *put); /* NULL is allowed */
 void store_put_scoped(struct store_put **put);
@@ -97,7 +94,7 @@ int store_replace(struct store *store, const char *name, const void *data, size_
 		  struct err *err);
 
 /*
- * Writes an object to the sink.  Ends the sink only after all bytes came.  -1: STORE (no such
+ * Writes an object to the sink, and ends the sink only if all bytes arrived.  -1: STORE (no such
  * object, refused), SSH, TIMEOUT, CANCELLED, or the sink's error.
  */
 int store_get(struct store *store, const char *name, struct sink *to, struct err *err);
@@ -105,7 +102,7 @@ int store_get(struct store *store, const char *name, struct sink *to, struct err
 /* Appends a small object to the buffer.  -1: CONFIG when it does not fit, else as store_get. */
 int store_read(struct store *store, const char *name, struct buf *out, struct err *err);
 
-/* Called for each object.  Not 0 ends the list.  It must not use the store. */
+/* Called for each object; a non-zero result stops the listing.  It must not use the store. */
 typedef int store_each_fn(void *arg, const struct store_object *object, struct err *err);
 
 /*
@@ -116,8 +113,8 @@ int store_list(struct store *store, const char *prefix, store_each_fn *each, voi
 	       struct err *err);
 
 /*
- * The same of all objects, also of those in folders below, which are stores of their own:
- * "prod/NAME".  Follows no links to folders, and warns of a folder that cannot be read.
+ * As store_list, for all objects including those in subdirectories ("prod/NAME"), which are stores
+ * of their own.  Does not follow links to directories, and warns of unreadable ones.
  */
 int store_list_below(struct store *store, store_each_fn *each, void *arg, struct err *err);
 
@@ -187,5 +184,5 @@ ssize_t store_percent_decode(char *text);
  */
 char *store_url_decode(const char *text, size_t len, struct err *err);
 
-/* Reads the whole object.  -1: CORRUPT (its SHA-256 is another one), or an error of the store. */
+/* Reads the whole object.  -1: CORRUPT (its SHA-256 differs), or the store's error. */
 int store_check_hash(struct store *store, const char *object, const char *sha256, struct err *err);

@@ -1,7 +1,7 @@
 /*
- * store_dir: a store that is a directory.  A new object is written under a part's name, made
- * durable, and renamed by a call that fails when the name is in use.  So an object under its own
- * name is complete and never changes. store_replace() does the same with a plain rename.
+ * store_dir: a store that is a directory.  A new object is written under a temporary name, synced,
+ * and renamed by a call that fails if the name exists.  So an object under its final name is
+ * complete and never changes.  store_replace() does the same with a plain rename.
  */
 #include "base/file.h"
 #include "base/log.h"
@@ -103,9 +103,7 @@ static void dir_close(void *impl)
 	free(store);
 }
 
-/*
- * Makes new names in a folder durable.  Some file systems cannot do that (EINVAL): go on without.
- */
+/* Ignores EINVAL, because some file systems cannot sync a directory. */
 static int sync_folder(int folder)
 {
 	return file_sync(folder) && errno != EINVAL ? -1 : 0;
@@ -127,10 +125,7 @@ static int open_folder(const struct dir_store *store, struct err *err)
 	return -1;
 }
 
-/*
- * As open_folder, but creates it.  Not its parent: a typing error or a missing mount must not
- * become a store.
- */
+/* Does not create parents: a typo or a missing mount must not become a store. */
 static int open_or_create_folder(const struct dir_store *store, struct err *err)
 {
 	int fd = open_folder(store, err);
@@ -166,9 +161,7 @@ static void remove_stale_parts(struct dir_put *put)
 		close(folder);
 	if (!entries)
 		return;
-	/*
-	 * our own part is new: it has the time of the file system, which may be on another machine
-	 */
+	/* Our new file gives the file system's current time, which may differ from ours. */
 	while (!fstat(put->fd, &ours) && (entry = readdir(entries))) {
 		if (entry->d_name[0] != '.' ||
 		    fstatat(folder, entry->d_name, &st, AT_SYMLINK_NOFOLLOW) ||
@@ -332,7 +325,7 @@ static int dir_get(void *impl, const char *name, struct sink *to, struct err *er
 	return send_object(store, name, fd, (uint64_t)st.st_size, to, err);
 }
 
-/* The caller of dir_list. */
+/* The arguments of dir_list. */
 struct listing {
 	const struct dir_store *store;
 	const char *prefix;
@@ -343,7 +336,7 @@ struct listing {
 
 static int list_folder(const struct listing *l, int folder, const char *path, struct err *err);
 
-/* A link is none: it could lead back to where we are. */
+/* Does not follow symbolic links, which could form a loop. */
 static int list_below(const struct listing *l, int folder, const char *name, const char *path,
 		      struct err *err)
 {
@@ -373,7 +366,7 @@ static int list_entry(const struct listing *l, int folder, const char *name, con
 	return check_cancelled(l->store, err) || l->each(l->arg, &object, err) ? -1 : 0;
 }
 
-/* Closes `folder`.  `path` stands before the names: "" or "prod/". */
+/* Closes `folder`.  `path` is the prefix for its names: "" or "prod/". */
 static int list_folder(const struct listing *l, int folder, const char *path, struct err *err)
 {
 	DIR *entries = fdopendir(folder);

@@ -20,7 +20,7 @@ static bool is_plain(const char *text)
 	return true;
 }
 
-/* Neither empty parts nor dots: an HTTP library would resolve them. */
+/* Rejects empty, "." and ".." segments, which an HTTP library would normalise away. */
 static bool is_clean_path(const char *path)
 {
 	while (*path) {
@@ -109,8 +109,8 @@ static int drop_body(void *arg, const struct http_wanted_header *headers, const 
 }
 
 /*
- * The answer to HEAD has no body, and so no reason for a refusal: ask with GET.  Then it is the
- * object that is missing, or the bucket.
+ * A HEAD response has no body to explain a refusal, so this repeats the request as a GET.  That
+ * also tells a missing object from a missing bucket.
  */
 static void explain_refused_head(const struct s3 *s3, const char *key, long status, bool *missing,
 				 struct err *err)
@@ -173,7 +173,7 @@ struct download {
 	char etag[256];
 };
 
-/* The first answer gives the size.  Later ones must go on where the one before broke off. */
+/* The first response gives the size.  Later ones must resume where the previous one stopped. */
 static int check_first_piece(struct download *d, const struct http_wanted_header *headers,
 			     struct err *err)
 {
@@ -212,7 +212,7 @@ static int receive_piece(void *arg, const struct http_wanted_header *headers, co
 	return d->sink_failed ? -1 : 0;
 }
 
-/* One request.  1: the connection broke, and the next request can go on from there. */
+/* Sends one request.  1: the connection broke, and the download can be resumed. */
 static int get_rest(const struct store_s3 *store, const char *key, struct download *d,
 		    struct err *err)
 {
@@ -309,7 +309,7 @@ static int list_page_objects(struct listing *l, const struct s3_list *page, stru
 	return 0;
 }
 
-/* 1: there is another page.  *each_failed: its error needs no words of ours. */
+/* 1: there is another page.  *each_failed: the caller must pass the error on unchanged. */
 static int list_page(struct listing *l, bool *each_failed, struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();

@@ -33,7 +33,7 @@ int store_s3_head(const struct s3 *s3, const char *key, struct s3_answer *answer
 /* Adds the hint for an answer that no S3 server sends.  Returns -1. */
 int store_s3_hint_not_s3(struct err *err);
 
-/* Removes an upload in parts.  What is left there is logged. */
+/* Aborts a multipart upload.  A failure is only a warning. */
 void store_s3_abort(const struct s3 *s3, const char *key, const char *upload_id);
 
 /*

@@ -1,6 +1,6 @@
 /*
- * store_s3_abort: removes uploads in parts that were never completed.  They take room, cost money,
- * and no listing of objects shows them.
+ * store_s3_abort: removes multipart uploads that were never completed.  They take space and cost
+ * money, but do not show up in a listing of objects.
  */
 #include "store/store_s3.h"
 
@@ -24,7 +24,7 @@ void store_s3_abort(const struct s3 *s3, const char *key, const char *upload_id)
 		log_at(0, "an unfinished upload is left on the server: %s", err.text);
 }
 
-/* The same name but for its digits: a snapshot of the same cluster, taken at another time. */
+/* Names that differ only in digits are snapshots of one cluster, taken at different times. */
 static bool is_like(const char *key, const char *other)
 {
 	while (*key &&

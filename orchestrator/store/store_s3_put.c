@@ -1,7 +1,7 @@
 /*
- * store_s3_put: writes an object to S3.  One of at most one part is kept in memory and sent by one
- * PUT at the end.  A longer one is uploaded in parts: two at once, each in its own thread, while
- * the third fills.  The threads share only the store's settings, which do not change; a part
+ * store_s3_put: writes an object to S3.  An object that fits in one part is buffered and sent with
+ * a single PUT.  A larger one is a multipart upload: two parts upload at once, each in its own
+ * thread, while the third fills.  The threads share only the store's constant settings; a part
  * belongs to its thread until that is joined.
  */
 #include "store/store_s3.h"
@@ -39,10 +39,10 @@ struct s3_put {
 	struct arena *arena;
 	char *key;
 	char id[33];           /* stored with the object, so that we recognise our own */
-	const char *upload_id; /* NULL: no upload in parts was begun */
+	const char *upload_id; /* NULL: no multipart upload was started */
 	struct part slots[SLOTS];
 	size_t filling, in_flight;
-	unsigned parts;              /* that were started */
+	unsigned parts;              /* number of parts started */
 	char (*etags)[S3_ETAG_SIZE]; /* of the parts that are done */
 	uint64_t total;
 	atomic_bool stopped; /* cancels the requests in flight */
@@ -50,10 +50,7 @@ struct s3_put {
 	bool uncertain; /* the object may exist, though no answer said so */
 };
 
-/*
- * Headers of the request that creates the object: our id, the encryption, and "fail if it exists"
- * with is_new.
- */
+/* With is_new, the request fails if the object exists. */
 static void set_create_headers(const struct s3_put *put, bool is_new,
 			       const char *headers[HEADERS_ROOM])
 {
@@ -74,7 +71,7 @@ static void set_create_headers(const struct s3_put *put, bool is_new,
 
 enum key_owner { NOBODY, WE, ANOTHER };
 
-/* Whose object has the key now; *size: its bytes, if any. */
+/* Finds out who wrote the object at our key, and its size in bytes if it exists. */
 static int find_key_owner(const struct s3_put *put, const struct s3 *s3, enum key_owner *owner,
 			  uint64_t *size, struct err *err)
 {
@@ -108,10 +105,7 @@ static int check_key_is_free(const struct s3_put *put, struct err *err)
 	return owner == NOBODY ? 0 : key_exists_already(put, err);
 }
 
-/*
- * 0: our object is there, and complete.  Call it after a success, and after a failure that may have
- * been one.
- */
+/* 0: our object exists and is complete.  This also settles a request whose response was lost. */
 static int check_key_is_ours(struct s3_put *put, struct err *err)
 {
 	enum key_owner owner;
@@ -172,7 +166,7 @@ static int put_whole(struct s3_put *put, bool is_new, struct err *err)
 	if (status == 412 && answer.sent > 1) /* an earlier attempt may have created it */
 		return check_key_is_ours(put, err);
 	put->uncertain = status == 0 || status >= 500 || answer.broken;
-	if (status == 501 && is_new) /* the server does not know If-None-Match: our HEAD must do */
+	if (status == 501 && is_new) /* no If-None-Match support: rely on our earlier HEAD */
 		return put_whole(put, false, err);
 	return status == 412 ? key_exists_already(put, err) : -1;
 }
@@ -197,7 +191,7 @@ static int begin_upload(struct s3_put *put, struct err *err)
 				.query = "uploads=",
 				.headers = headers,
 				.body = "",
-				.cancel_ms = QUIET_MS }; /* we need its id to remove it */
+				.cancel_ms = QUIET_MS }; /* aborting needs the upload id */
 	scoped(s3_answer) struct s3_answer answer;
 
 	abort_stale_uploads(put);
@@ -221,7 +215,7 @@ static int write_upload_query(const struct s3_put *put, unsigned number, struct 
 	return 0;
 }
 
-/* In the part's own thread. */
+/* Runs in the part's own thread. */
 static int send_part(struct part *part)
 {
 	const struct s3_put *put = part->put;
@@ -321,7 +315,7 @@ int store_s3_put_write(void *impl, const void *data, size_t len, struct err *err
 
 	while (len) {
 		struct part *part = &put->slots[put->filling];
-		if (part->len == size) { /* more comes, so it is not the last one */
+		if (part->len == size) { /* more data follows, so this is not the last part */
 			if (start_part(put, err))
 				return -1;
 			continue;
@@ -428,7 +422,7 @@ int store_s3_put_end(void *impl, struct err *err)
 
 /* --- cleaning up */
 
-/* Only if it is ours. */
+/* Leaves the object alone if another writer created it. */
 static void remove_object(const struct s3_put *put, const struct s3 *quiet)
 {
 	scoped(s3_answer) struct s3_answer answer = { .sent = 0 };

@@ -82,7 +82,7 @@ char *sftp_path_in(const struct sftp_store *store, const char *name)
 	return mem_printf("%s%s%s", folder, strcmp(folder, "/") == 0 ? "" : "/", name);
 }
 
-/* libssh2's own words are of no use to anyone who has not read its source. */
+/* libssh2's messages mean nothing to a user, so they go to the log only. */
 static void name_lost_connection(const struct sftp_store *store, struct err *err)
 {
 	scoped(mem) char *what = mem_printf("%.*s", (int)strcspn(err->text, ":"), err->text);
@@ -194,15 +194,14 @@ static int sftp_get(void *impl, const char *name, struct sink *to, struct err *e
 	struct ssh_sftp_facts facts;
 	bool ignored;
 
-	/* look first: the server would wait when it opens a fifo */
+	/* Stat first, because opening a FIFO would block the server. */
 	if (!sftp || stat_object(store, sftp, name, &facts, &ignored, err))
 		return -1;
 	scoped(mem) char *path = sftp_path_in(store, name);
 	struct ssh_sftp_file *file = ssh_sftp_read_open(sftp, path, err);
 	if (!file)
 		return sftp_set_error(store, name, err);
-	struct sftp_link *link =
-		store->link; /* keep it: the sink may use the store, and reconnect */
+	struct sftp_link *link = store->link; /* the sink may make the store reconnect */
 	link->users++;
 	int rc = send_object(store, file, name, facts.size, to, err);
 	ssh_sftp_file_close(file);
@@ -210,14 +209,14 @@ static int sftp_get(void *impl, const char *name, struct sink *to, struct err *e
 	return rc;
 }
 
-/* The caller of sftp_list. */
+/* The state of sftp_list. */
 struct listing {
-	const char *path; /* of the folder, which stands before the names: "" or "prod/" */
+	const char *path; /* prefix for the current directory's names: "" or "prod/" */
 	bool below;
 	store_each_fn *each;
 	void *arg;
 	struct arena *arena;
-	struct tree *folders; /* below, still to be listed */
+	struct tree *folders; /* subdirectories still to be listed */
 	bool stopped;
 };
 
@@ -243,7 +242,7 @@ static int sftp_list(void *impl, const char *prefix, bool below, store_each_fn *
 	struct listing l = { "", below, each, arg, arena, tree_list(arena), false };
 	struct ssh_sftp *sftp = sftp_session(store, err);
 
-	(void)prefix; /* the protocol has none: store.c filters */
+	(void)prefix; /* SFTP cannot filter, so store.c does */
 	if (!sftp)
 		return -1;
 	if (ssh_sftp_list(sftp, store->url.path, list_entry, &l, err))

@@ -43,7 +43,7 @@ struct sftp_store {
 	bool cleaned;           /* unfinished files of dead runs were removed */
 };
 
-/* Opens a session of its own, with one user.  NULL: as ssh_open. */
+/* Opens a new session with a reference count of 1.  `ms` is the timeout.  NULL: as ssh_open. */
 struct sftp_link *sftp_connect(const struct sftp_store *store, int cancel_fd, uint64_t ms,
 			       struct err *err);
 void sftp_link_release(struct sftp_link *link); /* NULL is allowed */

@@ -1,7 +1,7 @@
 /*
- * store_sftp_put: writes an object to an SFTP server, as store_dir does: under a part's name first,
- * made durable where the server can do that, then renamed.  A failed put is cleaned up, over a new
- * session when its own is broken.
+ * store_sftp_put: writes an object to an SFTP server, as store_dir does: under a temporary name,
+ * synced if the server supports that, then renamed.  A failed put is cleaned up, over a new session
+ * if its own is broken.
  */
 #include "base/log.h"
 #include "base/mem.h"
@@ -92,7 +92,7 @@ static void remove_stale_parts(struct sftp_put *put, struct ssh_sftp *sftp)
 	struct err ignored = ERR_INIT;
 
 	put->store->cleaned = true;
-	/* our own part is new: it has the server's time */
+	/* Our new file gives the server's current time. */
 	if (ssh_sftp_stat(sftp, put->part, &ours, &ignored))
 		return;
 	stale.now = ours.at;
@@ -135,10 +135,7 @@ static void remove_traces(struct sftp_put *put, struct ssh_sftp *sftp)
 {
 	struct err err = ERR_INIT;
 
-	/*
-	 * the server refuses this when our object has the name after all, or the old one was not
-	 * moved
-	 */
+	/* The server refuses this if our rename succeeded, or the old object was never moved. */
 	if (put->old && ssh_sftp_rename(sftp, put->old, put->path, &err) && err.code != ERR_REMOTE)
 		return;
 	if (ssh_sftp_unlink(sftp, put->part, &err) && put->renaming && sftp_is_missing(sftp, &err))
@@ -156,7 +153,7 @@ void sftp_put_free(void *arg)
 	if (put->created && !put->done) {
 		if (!ssh_broken(put->link->ssh))
 			remove_traces(put, put->link->sftp);
-		if (ssh_broken(put->link->ssh)) { /* ignores a cancel, as it is short */
+		if (ssh_broken(put->link->ssh)) { /* the cleanup is short, so it ignores Ctrl-C */
 			struct sftp_link *link = sftp_connect(put->store, -1, CLEANUP_MS, &ignored);
 			if (link)
 				remove_traces(put, link->sftp);
@@ -236,7 +233,7 @@ int sftp_put_write(void *arg, const void *data, size_t len, struct err *err)
 	put->link->used = now_ms();
 	for (size_t at = 0; at < len;) {
 		size_t n = len - at < ROOM - put->tail ? len - at : ROOM - put->tail;
-		if (!n) { /* keep half of it in flight, so that the line is never idle */
+		if (!n) { /* keep half in flight, so that the connection is never idle */
 			if (send_until(put, ROOM / 2, err))
 				return -1;
 			memmove(put->room, put->room + put->head, put->tail - put->head);
@@ -270,7 +267,7 @@ static int rename_to_new(struct sftp_put *put, struct err *err)
 	struct ssh_sftp_facts facts;
 	struct err other = ERR_INIT;
 
-	/* some servers rename over an existing file, against the protocol: look first */
+	/* Some servers violate the protocol and rename over an existing file. */
 	if (check_name_is_free(put, err))
 		return -1;
 	put->renaming = true;

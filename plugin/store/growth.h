@@ -5,17 +5,17 @@
 
 #include "snapshot/recipe.h"
 
-enum { GROWTH_S = 30 * 24 * 3600 }; /* so far back */
+enum { GROWTH_S = 30 * 24 * 3600 }; /* the period over which growth is measured */
 
 struct growth {
 	uint64_t used;      /* bytes of the database without its free pages, where they are known */
-	uint64_t quota;     /* bytes: the smallest of the members */
+	uint64_t quota;     /* bytes: the smallest quota of any member */
 	bool known;         /* the snapshots are a day apart, or more */
 	int64_t per_day;    /* bytes */
 	uint64_t days_left; /* until the quota is reached; UINT64_MAX: never */
 };
 
-/* From two snapshots of one cluster. */
+/* Both recipes must belong to the same cluster. */
 struct growth growth_between(const struct recipe *before, const struct recipe *newest);
 
 /* "1Mi/d", "-12Ki/d" */

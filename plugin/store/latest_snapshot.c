@@ -7,7 +7,10 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The newest that is whole and not degraded, dated in the future or not.  catalog->count: none. */
+/*
+ * Returns the newest complete, non-degraded entry whose dated_in_future equals `future`, or
+ * catalog->count if there is none.
+ */
 static size_t newest_usable(const struct catalog *catalog, bool future)
 {
 	const struct catalog_entry *entries = catalog->entries;
@@ -56,7 +59,7 @@ static int check_one_cluster(const struct catalog *catalog, const char *url, str
 		const struct recipe *recipe = &catalog->entries[i].recipe;
 		bool shared = first[i] == i && name_is_shared(catalog, first, i);
 		char room[CLUSTERS_ID];
-		/* without a UID a restored cluster looks like another one: then this is no error */
+		/* Without a UID a restored cluster forms its own group, which is not an error. */
 		if (first[i] != i || (one && !clusters_differ(one, recipe)))
 			continue;
 		one = one ? one : recipe;
@@ -100,8 +103,8 @@ static int err_no_snapshot(const struct catalog *catalog, const char *url, struc
 }
 
 /*
- * A snapshot from the future was taken with a wrong clock, or our own clock is behind.  If both are of the same etcd, the higher
- * revision is the later one.
+ * A future date means that either the saver's clock or ours is wrong.  Within one etcd cluster, the
+ * revision tells which snapshot is really newer.
  */
 static size_t latest_good(const struct catalog *catalog)
 {
@@ -121,7 +124,7 @@ static bool is_older(const struct catalog_entry *unread, const struct catalog_en
 	       unread->written_at + CLOCK_SKEW_MAX < latest->recipe.taken_at;
 }
 
-/* Else "latest" might silently be an old snapshot. */
+/* An unreadable recipe may hide a newer snapshot: "latest" must not silently pick an old one. */
 static int check_unread(const struct catalog *catalog, const struct catalog_entry *latest,
 			const char *url, struct err *err)
 {

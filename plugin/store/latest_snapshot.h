@@ -6,9 +6,10 @@
 #include "store/catalog.h"
 
 /*
- * The newest that is whole and not degraded; one dated in the future only if there is no other.  Warns of newer ones that it
- * skips.  NULL: err (STORE) says what to do: there is none, there are snapshots of several clusters, or a recipe that cannot be
- * read may belong to a newer one.
+ * Returns the newest complete snapshot that is not degraded, and warns of newer ones that it skips.
+ * A snapshot dated in the future wins only if there is no other, or if it has a higher revision of
+ * the same etcd cluster.  NULL (STORE): there is none, the catalog has several clusters, or an
+ * unreadable recipe may belong to a newer snapshot.
  */
 const struct catalog_entry *latest_snapshot_find(const struct catalog *catalog, const char *url,
 						 struct err *err);

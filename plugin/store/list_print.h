@@ -6,14 +6,14 @@
 #include "plugin/cli/options.h"
 #include "store/catalog.h"
 
-/* Whether --cluster (a name or an id) selects it.  Unreadable recipes are always selected: their cluster is unknown. */
+/* Whether --cluster (a name or an id) selects the entry.  Always true for unreadable recipes. */
 bool list_wants(const struct options *opts, const struct catalog_entry *entry);
 
-/* "ok", "drilled", "degraded", "missing" (an object), "size" (a wrong one), "unreadable" (the recipe) */
+/* "ok", "drilled", "degraded", "missing" (object), "size" (mismatch) or "unreadable" (recipe). */
 const char *list_state(const struct catalog_entry *entry);
 
 /*
- * To stdout as -o says: a table, names, or a document (kind SnapshotList, apiVersion etcd-backup/v1).  When there is none, a
- * line on stderr says so.  -1: as print_flush.
+ * Prints a table, names or a SnapshotList document to stdout, according to -o.  In place of an
+ * empty table it prints a notice to stderr.  -1: as print_flush.
  */
 int list_print(const struct catalog *catalog, const struct options *opts, struct err *err);

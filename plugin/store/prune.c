@@ -31,7 +31,7 @@ static int read_rules(const struct options *opts, struct retention_rules *rules,
 	return 0;
 }
 
-/* The newest snapshot says whose snapshots are pruned: if possible one with a UID, which identifies the cluster best. */
+/* This snapshot decides which cluster is pruned.  Falls back to the newest without a UID. */
 static size_t newest_with_uid(const struct catalog *catalog)
 {
 	const struct catalog_entry *entries = catalog->entries;
@@ -62,7 +62,10 @@ static int err_several_clusters(const struct recipe *one, const struct recipe *o
 			"etcd CA, add --force; to avoid this, give each cluster its own prefix");
 }
 
-/* A copy that was restored elsewhere has the same UID, but another CA and another etcd.  So has a cluster that got a new CA. */
+/*
+ * A copy restored elsewhere keeps the UID but has a different CA and etcd id.  A cluster that got a
+ * new CA can look the same.
+ */
 static bool may_be_copy(const struct recipe *a, const struct recipe *b)
 {
 	const char *one = a->cluster.ca_fingerprint, *other = b->cluster.ca_fingerprint;
@@ -70,7 +73,7 @@ static bool may_be_copy(const struct recipe *a, const struct recipe *b)
 	return a->cluster.id != b->cluster.id && one && other && strcmp(one, other) != 0;
 }
 
-/* Leaves only snapshots of one cluster.  One whose cluster is unknown is never removed. */
+/* Reduces the catalog to one cluster.  A snapshot of an unknown cluster is never pruned. */
 static int choose_cluster(const struct options *opts, struct catalog *catalog, struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
@@ -221,7 +224,7 @@ static int print_verdicts(const struct options *opts, const struct catalog *cata
 	return print_items("PruneList", list, columns, opts, err);
 }
 
-/* The recipe first: without it a half removed snapshot is not listed. */
+/* The recipe goes first, so that a half-removed snapshot is not listed. */
 static int remove_snapshots(struct store *store, const struct catalog *catalog,
 			    const struct retention_verdict *verdicts, struct err *err)
 {

@@ -8,9 +8,12 @@
 #include "store/retention.h"
 
 /*
- * Prints a table of what is kept and removed (only without -o, or with -o wide), and removes.  Before that it reads the newest
- * snapshot back, unless its name is in `proved` (or NULL; a NULL ends it).  -1: as prune_choose and prune_decide; CORRUPT: the
- * newest is damaged, and nothing was removed; an error of the store.
+ * Prints what is kept and removed, checks the hash of the newest snapshot, then removes.  A save
+ * passes the NULL-terminated names that it has verified in `proved`: they are not checked again,
+ * and only table output is printed.  Other callers pass NULL.
+ *
+ * -1: CORRUPT (the newest snapshot is damaged; nothing was removed), the store's error, or as
+ * prune_choose and prune_decide.
  */
 int prune_store(const struct options *opts, struct store *store, const char *const proved[],
 		struct err *err);
@@ -19,11 +22,11 @@ int prune_store(const struct options *opts, struct store *store, const char *con
 int prune_check(const struct options *opts, struct err *err);
 
 /*
- * First step: leaves in the catalog only what may be removed at all: snapshots of one cluster that are whole.  Warns of what it
- * skips.  -1 (UNSAFE): there are snapshots of several clusters, and --cluster does not say which.
+ * First step: reduces the catalog to the complete snapshots of one cluster, and warns of those it
+ * skips.  -1 (UNSAFE): there are several clusters, and --cluster does not select one.
  */
 int prune_choose(const struct options *opts, struct catalog *catalog, struct err *err);
 
-/* Second step: a verdict for each entry by the --keep flags.  -1: USAGE, or as retention_decide. */
+/* Second step: applies the --keep flags, one verdict per entry.  -1: as retention_decide. */
 int prune_decide(const struct options *opts, const struct catalog *catalog,
 		 struct retention_verdict *verdicts, struct err *err);

@@ -6,6 +6,9 @@
 #include "plugin/cli/options.h"
 #include "store/store.h"
 
-/* url NULL: --from is missing.  cancel_fd becomes readable to cancel (-1: never).  The caller closes *out.  -1: USAGE, CONFIG. */
+/*
+ * The caller closes *out.  A readable cancel_fd cancels the store's calls; pass -1 for none.
+ * -1: USAGE (also if url is NULL, reported as a missing --from), CONFIG.
+ */
 int store_options_open(const struct options *opts, const char *url, int cancel_fd,
 		       struct store **out, struct err *err);

@@ -10,7 +10,7 @@
 
 enum { HASH_MS = 60 * 1000, ROUNDS = 3, ROUND_PAUSE_MS = 1000 };
 
-/* HashKV stops a member's writes for 0.3 s a GiB. */
+/* HashKV blocks a member's writes for 0.3 s per GiB. */
 static const uint64_t COMPARE_MAX = 2ull << 30;
 
 bool save_compares(enum choice compare, uint64_t db_size)
@@ -101,7 +101,7 @@ static int ask_in_round(struct node *node, void *arg, struct err *err)
 	return round->ask(node, round->save, err);
 }
 
-/* Sets ask_hash of all parts for the next round; members[]: who has to be asked.  False: nobody lags. */
+/* Marks whom to ask again, in members[] and each part's ask_hash.  False: no member lags. */
 static bool choose_lagging(struct save *save, bool members[])
 {
 	size_t count = save->found->cluster.count, furthest;
@@ -120,7 +120,7 @@ static bool choose_lagging(struct save *save, bool members[])
 	return any;
 }
 
-/* --compare asked for all members. */
+/* With an explicit --compare the user expects every member to be compared. */
 static void warn_not_compared(const struct save *save)
 {
 	for (size_t i = 0; i < save->found->cluster.count; i++) {
@@ -131,7 +131,7 @@ static void warn_not_compared(const struct save *save)
 	}
 }
 
-/* One warning a member, however many parts there are. */
+/* Warns once per member, however many parts there are. */
 static void warn_lagging(const struct save *save)
 {
 	size_t count = save->found->cluster.count, furthest;

@@ -1,6 +1,7 @@
 /*
- * save_cronjob: tells Kubernetes what became of a save or a drill that a CronJob has started.  `kubectl describe` shows the Events, and
- * `status` reads the ConfigMap.  The job may change neither the CronJob nor any other object.
+ * save_cronjob: reports the outcome of a CronJob's save or drill to Kubernetes.  `kubectl describe`
+ * shows the Events, and `status` reads the ConfigMap.  The job has no permission to change the
+ * CronJob or any other object.
  */
 #include "base/json.h"
 #include "plugin/cluster/kube_api.h"
@@ -28,7 +29,7 @@ static const struct tree *send_object(const struct cronjob *job, const char *met
 	return kube_send(job->kube, job->arena, path, &body, deadline_in(REQUEST_MS), err);
 }
 
-/* What a failure does not tell anew stays: the last good save. */
+/* A merge patch keeps the details of the last good save when this one has failed. */
 static int set_status(const struct cronjob *job, const struct save_outcome *o, const char *when,
 		      const char *store, struct err *err)
 {
@@ -100,7 +101,7 @@ int save_cronjob_check(const char *cronjob, struct err *err)
 {
 	const char *slash = cronjob ? strchr(cronjob, '/') : NULL;
 
-	/* they become parts of URLs */
+	/* The check is strict because both names become part of a URL. */
 	if (!cronjob)
 		return 0;
 	if (slash && slash != cronjob && slash[1] &&

@@ -1,6 +1,7 @@
 /*
- * save_metrics: the outcome of a save or a drill as metrics in Prometheus' text format, for node_exporter's textfile collector and for a
- * Pushgateway.  Both keep what is not told again: so after a failure they still have the time of the last good save.
+ * save_metrics: the outcome of a save or a drill in Prometheus' text format, for node_exporter's
+ * textfile collector or a Pushgateway.  Metrics that a run does not set keep their values, so the
+ * time of the last good save survives a failure.
  */
 #include "base/base64.h"
 #include "base/file.h"
@@ -81,7 +82,7 @@ int save_metrics_write(const struct save_outcome *o, const char *path, struct er
 	return 0;
 }
 
-/* A name may have a slash, so it goes into the path as base64, in the alphabet of URLs. */
+/* A cluster name may contain a slash, so it goes into the path as URL-safe base64. */
 static void add_group(struct buf *url, const char *cluster)
 {
 	size_t start = url->len;
@@ -91,7 +92,6 @@ static void add_group(struct buf *url, const char *cluster)
 		url->data[i] = url->data[i] == '+' ? '-' : url->data[i] == '/' ? '_' : url->data[i];
 }
 
-/* Without user and password. */
 static const char *place_of(const char *url)
 {
 	const char *start = strstr(url, "://"), *host = start ? start + 3 : url;

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-/* Else it would fail only after the snapshot was taken. */
+/* An invalid tag must be rejected before the snapshot is taken. */
 static int check_tags(const struct texts *tags, struct err *err)
 {
 	for (size_t i = 0; i < tags->count; i++) {

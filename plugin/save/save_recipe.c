@@ -9,7 +9,7 @@
 
 #include <stdio.h>
 
-/* To read back what is compressed or encrypted, it is unpacked into memory. */
+/* Verifying a compressed or encrypted snapshot unpacks it into memory. */
 static const uint64_t UNPACK_MAX = 256ull << 20;
 
 static void add_read_member(const struct discovery *d, size_t i, struct cluster *out)
@@ -27,7 +27,7 @@ static void add_read_member(const struct discovery *d, size_t i, struct cluster 
 		}
 }
 
-/* The silent node on which that member is: by the API's peer URL, else by name or address.  NULL: none. */
+/* Finds the member's node among those we could not read.  NULL: none matches. */
 static const struct node *silent_node(const struct discovery *d, const struct member *m)
 {
 	scoped(mem) char *host = url_host(m->peer_url);
@@ -43,7 +43,7 @@ static const struct node *silent_node(const struct discovery *d, const struct me
 	return NULL;
 }
 
-/* Without paths and image: only the node's own manifest has them. */
+/* Paths and image stay unset, because only the node's own manifest has them. */
 static void add_silent_member(const struct discovery *d, const struct member *from,
 			      struct cluster *out)
 {
@@ -76,7 +76,7 @@ void save_recipe_members(const struct discovery *found, struct cluster *out)
 		add_silent_member(found, &found->cluster.members[i], out);
 }
 
-/* Where no member sends its list: a restore must know of all that could go on with the old data. */
+/* The fallback without a member list: a restore must know every member that has old data. */
 static void add_members_of_database(const struct discovery *d, const struct etcd_members *members,
 				    struct cluster *out)
 {
@@ -91,8 +91,8 @@ static void add_members_of_database(const struct discovery *d, const struct etcd
 }
 
 /*
- * The HashKV that the file must have, or NULL.  Only the member's own: another one may have compacted a different part of the
- * history.  And not one that etcd remembers from before a compaction which the file already has.
+ * The HashKV that the file must have, or NULL.  Only the member's own hash will do, as others may
+ * have compacted differently.  A hash that etcd cached before the file's compaction is stale.
  */
 static const struct etcd_hash *own_hash(const struct save_part *part, size_t member)
 {
@@ -157,7 +157,7 @@ void save_fill_recipe(struct save *save, size_t member)
 		part->recipe.tags[part->recipe.tag_count++] = tags->items[i];
 }
 
-/* Also reads it again: a recipe that we cannot read makes a snapshot that nobody can open by its name. */
+/* Parses the result, because a snapshot with an invalid recipe cannot be opened by name. */
 static int write_recipe_text(const struct recipe *recipe, struct buf *text, struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
@@ -179,7 +179,7 @@ int save_check_recipe(struct save *save, size_t member, struct err *err)
 	struct recipe *recipe = &save->parts[member].recipe;
 
 	save_fill_recipe(save, member);
-	/* what only the stream will tell */
+	/* These are placeholders for values that only the stream provides. */
 	recipe->sha256 = recipe->stored.sha256 = sum;
 	recipe->db_size = recipe->stored.size = recipe->revision = 1;
 	recipe->size = recipe->db_size + SHA256_SIZE;
@@ -189,7 +189,7 @@ int save_check_recipe(struct save *save, size_t member, struct err *err)
 	return failed;
 }
 
-/* A plain FILE is proved where it is. */
+/* A plain FILE can be verified in place. */
 static bool is_plain_file(const struct save_target *target)
 {
 	return target->file && seal_is_plain(&target->seal);
@@ -209,8 +209,8 @@ enum save_proof save_proof(const struct options *opts, const struct save_target 
 }
 
 /*
- * Proves what was stored: the snapshot, or the files of --with-pki.  -1: it is damaged, or Ctrl-C.  What could not be read may
- * be whole, so it is kept: 0, and *unread has the reason.
+ * Verifies the stored snapshot, or with `pki` the archive.  -1: CORRUPT, CANCELLED.  An object that
+ * merely cannot be read may be intact, so that returns 0 and sets *unread.
  */
 static int read_back(const struct save *save, const struct save_part *part, bool pki,
 		     struct err *unread, struct err *err)

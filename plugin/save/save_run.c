@@ -36,7 +36,7 @@ static void fail_part(struct save *save, size_t i, const struct err *why)
 	part->err = *why;
 }
 
-/* All that are not whole yet.  Returns -1. */
+/* Fails all unfinished parts.  Returns -1. */
 static int fail_all(struct save *save, const struct err *why)
 {
 	for (size_t i = 0; i < save->found->cluster.count; i++)
@@ -55,7 +55,7 @@ static int first_error(const struct save *save, struct err *err)
 	return 0;
 }
 
-/* Runs a job on the parts of `which`.  Those that succeed are at stage `next`; the others fail.  -1: CANCELLED. */
+/* Runs `fn` on the parts in `which`; each advances to `next` or fails.  -1: CANCELLED. */
 static int run_on_parts(struct save *save, node_fn *fn, const bool which[], enum save_stage next,
 			struct err *err)
 {
@@ -152,7 +152,7 @@ static int open_seals(struct save *save, struct err *err)
 	return 0;
 }
 
-/* A job: the member's snapshot into its seal.  It has no name in the store yet. */
+/* Streams the member's snapshot into its seal.  The object has no name in the store yet. */
 static int stream_part(struct node *node, void *arg, struct err *err)
 {
 	struct save *save = arg;
@@ -167,7 +167,7 @@ static int stream_part(struct node *node, void *arg, struct err *err)
 	return member_snapshot_stream(node, &part->stream, err) ? err_in(err, "%s", node->name) : 0;
 }
 
-/* A job: ends the stream, which gives the object its name. */
+/* Ending the stream gives the object its name. */
 static int name_part(struct node *node, void *arg, struct err *err)
 {
 	struct save *save = arg;
@@ -195,7 +195,7 @@ static int compare_members(struct save *save, struct err *err)
 	return 0;
 }
 
-/* One after the other, because each may need the memory of a whole database. */
+/* Handles one part at a time, because each may need memory for a whole database. */
 static int complete_parts(struct save *save, struct err *err)
 {
 	bool named[CLUSTER_MEMBERS_MAX];
@@ -219,7 +219,7 @@ int save_run(struct save *save, struct err *err)
 	bool begun[CLUSTER_MEMBERS_MAX];
 
 	save_target_name(save->target, save->found->cluster.name);
-	/* all that can fail without a snapshot comes before it */
+	/* Fail early if possible, before a snapshot is taken. */
 	if (open_objects(save, err) ||
 	    save_extras_read(&save->extras, save->opts, save->found, first_chosen(save), err) ||
 	    find_previous(save, err) || open_seals(save, err))

@@ -13,7 +13,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* As the name of FILE says; zstd in a store. */
 static const char *default_compression(const char *file)
 {
 	scoped(mem) char *name = mem_strdup(file ? file : "");
@@ -25,7 +24,7 @@ static const char *default_compression(const char *file)
 	return text_ends(name, ".zst") ? "zstd" : text_ends(name, ".gz") ? "gzip" : "none";
 }
 
-/* Else the snapshot would be there before one notices that it cannot be read back. */
+/* Catches a wrong --identity before a snapshot is stored that it cannot decrypt. */
 static int check_identities(const struct save_target *target, struct err *err)
 {
 	const struct age_recipients *to = &target->recipients;
@@ -155,10 +154,7 @@ int save_target_init(struct save_target *target, const struct options *opts, str
 	return check_encryption(target, opts, file, err);
 }
 
-/*
- * Characters that a name in a store may not have become '-'.  It does not begin with one: it would
- * be taken for a flag.
- */
+/* Replaces unsafe characters with '-', and strips a leading '-', which would look like a flag. */
 static const char *safe_name(struct arena *arena, const char *text)
 {
 	char *name = arena_printf(arena, "%.80s", text);
@@ -264,7 +260,7 @@ enum { CANDIDATES_MAX = 32 };
 
 struct candidates {
 	struct arena *arena;
-	size_t cluster_len;                /* of the cluster's name in theirs */
+	size_t cluster_len;                /* length of the cluster's name in `names` */
 	const char *names[CANDIDATES_MAX]; /* of recipes, newest first */
 	size_t count;
 };
@@ -277,7 +273,7 @@ static int add_candidate(void *arg, const struct store_object *object, struct er
 	uint64_t ignored;
 
 	(void)err;
-	/* not "prod-2eu-20260821T104107Z", which is of the cluster "prod-2eu" */
+	/* The prefix "prod-" also matches snapshots of a cluster called "prod-2eu". */
 	if (!text_ends(name, ".json") || drill_report_is_name(name) ||
 	    catalog_name_cluster(name, &ignored) != c->cluster_len)
 		return 0;
@@ -302,7 +298,7 @@ static bool is_new_directory(struct store *store)
 	return store_stat(store, "none.json", &object, &missing, &ignored) && missing;
 }
 
-/* `list --check` follows the chain of recipes to find lost snapshots, so a missing link is worth a warning. */
+/* A missing link matters: `list --check` follows the chain of recipes to find lost snapshots. */
 static void warn_no_previous(const char *name, const char *why)
 {
 	log_at(0, "cannot link to %s as the previous snapshot: its recipe cannot be read: %s", name,

@@ -94,7 +94,7 @@ static struct tree *database_tree(struct arena *arena, const struct inspection *
 		tree_set(arena, map, "hashKV", hex_tree(arena, 8, in->hashes->hashkv.hash));
 		tree_set_number(arena, map, "hashKVRevision", in->hashes->hashkv.revision);
 		tree_set_number(arena, map, "hash",
-				in->hashes->etcdutl); /* a number, as etcdutl writes it */
+				in->hashes->etcdutl); /* decimal, as in etcdutl */
 	}
 	tree_set_number(arena, map, "consistentIndex", f->consistent_index);
 	tree_set_number(arena, map, "term", f->term);

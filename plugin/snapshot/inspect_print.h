@@ -1,6 +1,6 @@
 /*
- * inspect_print: what `inspect` found, on stdout.  Everything here came out of a file that may be hostile.  Values of keys are
- * never shown.
+ * inspect_print: prints the results of `inspect`.  All of them come from an untrusted file.  The
+ * values of keys are never shown.
  */
 #pragma once
 
@@ -23,8 +23,8 @@ struct inspection {
 };
 
 /*
- * -o json, yaml: kind SnapshotInspection, apiVersion etcd-backup/v1; without a recipe `recipe` is null.  -o name: the name.
- * Else lines, and tables of members, of resources (-o wide: by namespace) and of the largest objects.  A line below a table
- * says how much it leaves out.  -1: as print_flush.
+ * Prints to stdout.  -o json, yaml: a SnapshotInspection, whose `recipe` may be null.  -o name: the
+ * name.  Otherwise a summary and tables of members, resources (by namespace with -o wide) and the
+ * largest objects.  -1: as print_flush.
  */
 int inspect_print(const struct inspection *inspection, const struct options *opts, struct err *err);

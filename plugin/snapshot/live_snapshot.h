@@ -6,7 +6,8 @@
 #include "plugin/snapshot/open_snapshot.h"
 
 /*
- * Finds the cluster, picks a member (--member), and streams and proves its snapshot.  The recipe has only the cluster's name and
- * CA fingerprint, the member and the time.  Prints warnings.  -1: as discover, pick_member and member_snapshot_stream.
+ * Discovers the cluster, picks a member (--member), streams its snapshot and checks the hash.  The
+ * recipe has only the cluster's name and CA fingerprint, the member and the time.  Prints warnings;
+ * the caller releases *out.  -1: as discover, pick_member and member_snapshot_stream.
  */
 int live_snapshot_open(const struct options *opts, struct snapshot *out, struct err *err);

@@ -12,7 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* The number at the start of a file, or after `key` if that is not NULL.  `none`: there is no number. */
+/* Returns the number after `key` (NULL: at the start of the file), or `none` if there is none. */
 static uint64_t read_number(const char *root, const char *path, const char *key, uint64_t none)
 {
 	scoped(mem) char *name = mem_printf("%s%s", root, path);
@@ -25,11 +25,11 @@ static uint64_t read_number(const char *root, const char *path, const char *key,
 	if (key && !(at = strstr(text, key)))
 		return none;
 	at += key ? strlen(key) : 0;
-	uint64_t number = strtoull(at, &end, 10); /* "max": none */
+	uint64_t number = strtoull(at, &end, 10); /* a cgroup may say "max" */
 	return end == at ? none : number;
 }
 
-/* Where version 2 and version 1 of control groups have their numbers. */
+/* The memory accounting files of cgroup v2 and v1. */
 struct cgroup_files {
 	const char *limit, *used, *stat, *cache;
 };
@@ -45,12 +45,10 @@ static const struct cgroup_files cgroups[] = {
 /* UINT64_MAX: the control group has no limit. */
 static uint64_t cgroup_room(const char *root, const struct cgroup_files *group)
 {
-	static const uint64_t HUGE_LIMIT = 1ull
-					   << 62; /* without a limit version 1 says almost 2^63 */
+	static const uint64_t HUGE_LIMIT = 1ull << 62; /* v1 reports "no limit" as almost 2^63 */
 	uint64_t limit = read_number(root, group->limit, NULL, UINT64_MAX);
 	uint64_t used = read_number(root, group->used, NULL, 0);
-	uint64_t cache = read_number(root, group->stat, group->cache,
-				     0); /* the kernel frees it when needed */
+	uint64_t cache = read_number(root, group->stat, group->cache, 0); /* reclaimable */
 
 	if (limit >= HUGE_LIMIT)
 		return UINT64_MAX;
@@ -103,7 +101,7 @@ static int memory_write(struct sink *sink, const void *data, size_t len, struct 
 
 static const char name[] = "snapshot.db";
 
-/* diff opens two.  What is left of their folders is empty, and the next command removes it. */
+/* Two paths, for diff.  A signal leaves their directories empty; the next command removes them. */
 static char unpacked[2][1024];
 
 static void remove_unpacked(int number)
@@ -113,7 +111,7 @@ static void remove_unpacked(int number)
 	_exit(128 + number);
 }
 
-/* Until a run catches signals itself. */
+/* These handlers stay in place until a run installs its own. */
 static void remove_when_interrupted(const char *folder)
 {
 	memcpy(unpacked[1], unpacked[0], sizeof(unpacked[0]));

@@ -1,6 +1,6 @@
 /*
- * memory_file: a file in memory, for the plaintext of a snapshot, which never touches a disk of this machine.  Where a system has no
- * such files (macOS) it is in a private folder, with a warning.
+ * memory_file: an in-memory file, which keeps the plaintext of a snapshot off the disk.  Systems
+ * without such files (macOS) use a private directory instead, with a warning.
  */
 #pragma once
 
@@ -21,18 +21,18 @@ struct memory_file {
 };
 
 /*
- * Writing more than `max` bytes is CORRUPT; more than there is free memory is FILE.  -1: FILE.  memory_file_release in either
- * case.
+ * Opens an empty file; release it even on failure.  -1: FILE.  Its sink fails with CORRUPT beyond
+ * `max` bytes, and with FILE when free memory runs out.
  */
 int memory_file_open(struct memory_file *memory, uint64_t max, struct err *err);
 
 /*
- * Free memory in bytes: what the machine has, or less if the control group (of a container) has a limit.  UINT64_MAX: not known.
- * `root` is put before /proc and /sys, for tests; else "".
+ * Usable memory in bytes, respecting a cgroup limit; UINT64_MAX if unknown.  `root` is a prefix for
+ * /proc and /sys: "" except in tests.
  */
 uint64_t memory_file_room(const char *root);
 
-/* Returns the descriptor, which now belongs to the caller, as does the folder.  *path opens the file again. */
+/* Hands the descriptor (returned) and *folder over to the caller.  *path reopens the file. */
 int memory_file_take(struct memory_file *memory, struct arena *arena, const char **path,
 		     struct temp_dir *folder);
 void memory_file_release(struct memory_file *memory);

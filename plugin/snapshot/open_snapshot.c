@@ -100,8 +100,8 @@ static int hint_name(const struct stored_at *at, const char *url, struct err *er
 }
 
 /*
- * An object without a recipe is used as it is.  If there is a recipe that cannot be read now, it is an error: the recipe might say
- * that the snapshot is of another cluster.
+ * An object without a recipe is accepted.  An unreadable recipe is an error, because it might show
+ * that the snapshot belongs to another cluster.
  */
 static int find_stored_recipe(struct stored_at *at, struct snapshot *out, struct err *err)
 {
@@ -152,7 +152,7 @@ static int read_recipe(const char *path, struct snapshot *out, bool *found, stru
 	return 0;
 }
 
-/* The recipe of a local file: FILE.json, or NAME.json beside NAME.db.zst.age if it names this file. */
+/* Tries FILE.json, then NAME.json beside NAME.db.zst.age if that recipe refers to this file. */
 static int find_local_recipe(const char *path, struct snapshot *out, struct err *err)
 {
 	static const char *const endings[] = { ".age", ".zst", ".gz", ".db" };
@@ -304,13 +304,13 @@ static int compute_hash(struct snapshot *snapshot, struct err *err)
 		return 0;
 	if (snapshot_file_check_hash(&snapshot->file, snapshot->shown, err))
 		return -1;
-	if (!snapshot->stored_sha256[0]) /* it is stored as it is */
+	if (!snapshot->stored_sha256[0]) /* a plain file: both hashes are the same */
 		memcpy(snapshot->stored_sha256, snapshot->file.sha256,
 		       sizeof(snapshot->stored_sha256));
 	return 0;
 }
 
-/* With --skip-hash-check the file got a new hash.  Its other facts are still compared with the recipe. */
+/* --skip-hash-check appended a new hash, so the recipe's hashes and sizes no longer apply. */
 static int use_new_hash(struct snapshot *out, struct err *err)
 {
 	struct recipe *r = &out->recipe;
@@ -326,7 +326,7 @@ static int use_new_hash(struct snapshot *out, struct err *err)
 	return 0;
 }
 
-/* The snapshot or its recipe: nobody can know which of the two is wrong. */
+/* The error blames both, as we cannot tell whether the snapshot or its recipe is wrong. */
 __attribute__((format(printf, 3, 4))) static int
 err_not_as_recipe(const struct snapshot *s, struct err *err, const char *fmt, ...)
 {
@@ -395,8 +395,7 @@ static int open_local(const struct options *opts, const char *path,
 	}
 	find_local_recipe(path, out, &no_recipe);
 	out->plain_file = !packed && !out->hash_skipped;
-	if (out->plain_file &&
-	    open_plain(path, out, err)) /* damage counts more than a bad recipe */
+	if (out->plain_file && open_plain(path, out, err)) /* report damage before a bad recipe */
 		return -1;
 	if (no_recipe.code) {
 		*err = no_recipe;

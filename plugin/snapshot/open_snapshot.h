@@ -1,7 +1,7 @@
 /*
- * open_snapshot: opens the snapshot that the user named: a local file, an object by its URL (s3://bucket/prefix/NAME,
- * sftp://...), or a name in the store of --from, where "latest" is the newest good one.  A compressed or encrypted snapshot is
- * unpacked into memory (see memory_file.h).
+ * open_snapshot: opens the snapshot that the user named: a local file, a URL
+ * (s3://bucket/prefix/NAME, sftp://...), or a name in the store of --from, where "latest" is the
+ * newest good one.  A compressed or encrypted snapshot is unpacked into memory (memory_file.h).
  */
 #pragma once
 
@@ -18,59 +18,54 @@ struct snapshot {
 	struct arena *arena;
 	struct snapshot_file file; /* etcd's own file, plain and open */
 	const char *path;          /* to open it again: the file, or /proc/self/fd/N */
-	struct temp_dir
-		folder;       /* that it was unpacked into; path NULL: into memory, or not at all */
-	const char *shown;    /* its name in messages */
-	const char *location; /* URL of the store, or the folder of a local file */
-	const char *name;     /* in that place: the recipe is NAME.json */
+	struct temp_dir folder;    /* path is NULL unless it was unpacked to disk */
+	const char *shown;         /* its name in messages */
+	const char *location;      /* URL of the store, or the folder of a local file */
+	const char *name;          /* within `location`; the recipe is NAME.json */
 	bool has_recipe;
 	struct recipe recipe;
 	bool hash_later;        /* opened by snapshot_open_unhashed */
-	bool hash_skipped;      /* --skip-hash-check: no hash proves it */
+	bool hash_skipped;      /* --skip-hash-check */
 	bool plain_file;        /* a local file that is neither compressed nor encrypted */
 	char stored_sha256[65]; /* of the object as it is stored; "" until it is known */
 	uint64_t stored_size;
-	const char
-		*compression;   /* "none", "zstd", "gzip": what was found, whatever the name says */
-	const char *encryption; /* "none", "age" */
+	const char *compression; /* "none", "zstd", "gzip": detected from the content */
+	const char *encryption;  /* "none", "age" */
 };
 
-/* Without any key both are empty. */
+/* Neither pointer is NULL; both are empty if no key was given. */
 struct snapshot_keys {
 	const struct age_identities *identities;
 	const struct buf *passphrase;
 };
 
-/* Reads --identity and --passphrase-file.  Only once a run: they may be pipes.  -1: FILE, CONFIG. */
+/* Reads --identity and --passphrase-file.  Call it once: they may be pipes.  -1: FILE, CONFIG. */
 int snapshot_keys_read(const struct options *opts, struct age_identities *identities,
 		       struct buf *passphrase, struct err *err);
 
 /*
- * Opens it, proves its hash and compares it with its recipe.  `keys` NULL: those of the flags, read when needed.  The caller
- * releases *out, after 0 only.  -1: FILE, STORE, USAGE, CONFIG (a wrong key), CORRUPT (it is damaged, or not what its recipe
- * says).
+ * Opens a snapshot, checks its hash and compares it with its recipe.  If `keys` is NULL they are
+ * read from the flags when needed.  On success the caller releases *out.  -1: FILE, STORE, USAGE,
+ * CONFIG (wrong key), CORRUPT (damaged, or does not match its recipe).
  */
 int snapshot_open(const struct options *opts, const char *name, const struct snapshot_keys *keys,
 		  struct snapshot *out, struct err *err);
 
 /*
- * As snapshot_open with the keys of the flags.  After -1, too, *out has what is known (shown, place, name, recipe), and the
- * caller releases it.
+ * As snapshot_open with the keys from the flags, but *out keeps what is known (shown, location,
+ * name, recipe) even on failure.  The caller always releases it.
  */
 int snapshot_open_known(const struct options *opts, const char *name, struct snapshot *out,
 			struct err *err);
 
-/*
- * As snapshot_open, but fast: the hash is not computed, so a plain local file is not read.  snapshot_hash_begin and _end do that
- * later.
- */
+/* As snapshot_open, but leaves the slow hash check to snapshot_hash_begin and _end. */
 int snapshot_open_unhashed(const struct options *opts, const char *name,
 			   const struct snapshot_keys *keys, struct snapshot *out, struct err *err);
 
 /*
- * Hashes the snapshot in a thread of its own, because that takes longer than all else, and compares it with its recipe.  Meanwhile
- * others may read the snapshot, but not its hashes.  snapshot_hash_end must follow; it waits.  -1: CORRUPT, FILE; then do not
- * trust what was read meanwhile.
+ * Hashes the snapshot in a background thread.  Meanwhile the caller may read the snapshot, but not
+ * its hashes.  snapshot_hash_end must follow: it waits, then compares with the recipe.
+ * -1: CORRUPT, FILE; then do not trust what was read meanwhile.
  */
 struct snapshot_hashing {
 	struct snapshot *snapshot;
@@ -83,15 +78,15 @@ void snapshot_hash_begin(struct snapshot_hashing *hashing, struct snapshot *snap
 int snapshot_hash_end(struct snapshot_hashing *hashing, struct err *err);
 
 /*
- * An object that was just stored and has no recipe beside it yet: recipe->stored.name in the store, or the plain file `path`
- * (or NULL).  As snapshot_open_unhashed, but not compared with the recipe.
+ * Opens a new snapshot whose recipe is not stored yet: the plain file `path`, or if that is NULL,
+ * recipe->stored.name in the store.  Neither hashes it nor compares it with the recipe.
  */
 int snapshot_open_stored(struct store *store, const char *path, const struct recipe *recipe,
 			 const struct snapshot_keys *keys, struct snapshot *out, struct err *err);
 
 /*
- * Sets file and path of a snapshot that is in memory, and proves it.  Takes the descriptor; arena and shown are set before.
- * -1: CORRUPT, FILE.
+ * Takes over the memory file as out->file and out->path, and checks it.  Set out->arena and
+ * out->shown first.  -1: CORRUPT, FILE.
  */
 int snapshot_from_memory(struct memory_file *memory, struct snapshot *out, struct err *err);
 

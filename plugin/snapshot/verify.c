@@ -101,8 +101,8 @@ static void add_bbolt(struct verification *v, const struct bolt_check *c)
 }
 
 /*
- * Three values in the recipe are right: the compaction that had ended in the file, the one that had begun there, and a later one,
- * if the member compacted before it was asked.  0: not known.
+ * The recipe may validly hold the file's finished compaction, its scheduled one, or a later one if
+ * the member compacted again before we asked.  0 means unknown.
  */
 static void compare_compact(struct verification *v, const struct snapshot *s,
 			    const struct etcd_db_facts *facts)
@@ -132,7 +132,7 @@ void verify_add_db(struct verification *v, const struct snapshot *s,
 	compare_number(v, "revision", facts->revision, r ? &r->revision : NULL);
 	compare_compact(v, s, facts);
 	compare_text(v, "HashKV", hash, r ? r->hashkv : NULL);
-	/* not compared: for some seconds after its start a member reports another version than its file has */
+	/* Not compared: just after it starts, a member reports another version than its file. */
 	verify_add(v, true, "storage version", "%s",
 		   *facts->storage_version ? facts->storage_version : "before 3.6");
 }
@@ -160,7 +160,7 @@ struct db_walk {
 	struct etcd_db db;
 	struct etcd_db_facts facts;
 	struct etcd_hash hashkv;
-	const char *check; /* the one that is being made */
+	const char *check; /* name of the check in progress */
 };
 
 static void db_walk_scoped(struct db_walk *walk)
@@ -182,7 +182,7 @@ static int walk_db(struct db_walk *w, const struct snapshot *snapshot, verify_lo
 	if (look && look(arg, &w->db, err))
 		return -1;
 	w->check = "HashKV";
-	/* the member may have compacted further before it told the HashKV that the recipe has */
+	/* The member may have compacted further before it computed the recipe's HashKV. */
 	if (compacted > w->db.compact_revision && compacted <= w->db.revision)
 		w->db.compact_revision = compacted;
 	return etcd_db_hashkv(&w->db, 0, &w->hashkv, err);

@@ -1,5 +1,5 @@
 /*
- * verify: proves a snapshot.  Reads all of it, walks its database, and compares both with its recipe.  Each finding is a check.
+ * verify: hashes a snapshot, walks its database, and compares the results with its recipe.
  */
 #pragma once
 
@@ -23,26 +23,23 @@ struct verification {
 	size_t count;
 };
 
-/* Reads more of the database during verify_snapshot.  -1: err. */
+/* Lets the caller read the database during verify_snapshot.  Returns 0, or -1 with err set. */
 typedef int verify_look(void *arg, struct etcd_db *db, struct err *err);
 
 /*
- * Adds all checks of an opened snapshot to v.  The SHA-256 is computed in a thread of its own while the database is walked.
- * `look` (or NULL) is called with the database.  -1: CORRUPT, or what `look` set.
+ * Adds all checks of an open snapshot to v.  Computes the SHA-256 in the background while it walks
+ * the database.  `look` may be NULL.  -1: CORRUPT, or the error of `look`.
  */
 int verify_snapshot(struct verification *v, struct snapshot *snapshot, verify_look *look, void *arg,
 		    struct err *err);
 
-/*
- * As verify_snapshot, for an object that was just stored and has no recipe beside it yet; `path`: for that plain file.  -1:
- * CORRUPT, or why it cannot be read.
- */
+/* Verifies a new snapshot; parameters as snapshot_open_stored.  -1: CORRUPT, or a read error. */
 int verify_stored(struct store *store, const char *path, const struct recipe *recipe,
 		  const struct snapshot_keys *keys, struct err *err);
 
 /*
- * With --skip-hash-check no hash proves the snapshot: walks its pages and keys, and warns that values are not proved.  Else
- * does nothing.  -1: CORRUPT.
+ * With --skip-hash-check, walks the pages and keys instead, and warns that values may be damaged.
+ * Without that flag it does nothing.  -1: CORRUPT.
  */
 int verify_pages(const struct snapshot *snapshot, struct err *err);
 
@@ -50,7 +47,7 @@ int verify_pages(const struct snapshot *snapshot, struct err *err);
 void verify_add(struct verification *v, bool ok, const char *name, const char *fmt, ...)
 	__attribute__((format(printf, 4, 5)));
 
-/* The checks of verify_snapshot, for what was read already: the stored object and the file in it; then the database. */
+/* The two halves of verify_snapshot.  They only compare values that were already read. */
 void verify_add_file(struct verification *v, const struct snapshot *snapshot);
 void verify_add_db(struct verification *v, const struct snapshot *snapshot,
 		   const struct etcd_db_facts *facts, const struct etcd_hash *hashkv);
@@ -58,8 +55,8 @@ void verify_add_db(struct verification *v, const struct snapshot *snapshot,
 /* -1 (CORRUPT): at least one check failed; the text names each. */
 int verify_verdict(const struct verification *v, struct err *err);
 
-/* kind SnapshotVerification, apiVersion etcd-backup/v1. */
+/* Returns a SnapshotVerification document, in the arena. */
 struct tree *verify_document(struct arena *arena, const struct verification *v);
 
-/* To stdout as -o says: a line for each check, the name, or the document.  -1: as print_flush. */
+/* Prints the checks, the name or the document to stdout, according to -o.  -1: as print_flush. */
 int verify_print(const struct verification *v, const struct options *opts, struct err *err);

@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-/* Passes on to `to` until that fails, and then reads on: the SHA-256 of the whole object is needed in any case. */
+/* Keeps accepting data after `to` fails, because we always need the whole object's SHA-256. */
 struct tolerant_sink {
 	struct sink sink;
 	struct sink *to;
@@ -95,7 +95,7 @@ static int read_object(struct store *store, const char *name, struct sink *to, s
 		       : -1;
 }
 
-/* Reads it and proves what can be proved.  *result: in words. */
+/* Checks the archive as far as the keys allow.  *result is a summary for the user. */
 static int check_pki(struct verification *v, struct store *store, const struct recipe *recipe,
 		     const struct snapshot_keys *keys, const char **result, struct err *err)
 {

@@ -1,5 +1,5 @@
 /*
- * verify_pki: proves the control plane's own files, which `save --with-pki` stores beside a snapshot.
+ * verify_pki: verifies the control plane's files, which `save --with-pki` stores with a snapshot.
  */
 #pragma once
 
@@ -7,13 +7,14 @@
 #include "plugin/snapshot/verify.h"
 
 /*
- * Adds a check to v: the object has the size and SHA-256 of the recipe, is authentic, and is a tar archive with files of every
- * node's /etc/kubernetes/pki.  Without any key only size and SHA-256 are proved, which the check says.  Does nothing if the
- * recipe names no such object.  -1: CORRUPT (also when the object is missing), CONFIG (no key fits), or an error of the store.
+ * Adds a check to v: the archive matches the recipe's size and SHA-256, decrypts, and has files
+ * from /etc/kubernetes/pki of every node that was read.  Without a key it checks only size and
+ * SHA-256, and says so.  Does nothing if the recipe has no archive.  -1: CORRUPT (also if the
+ * archive is missing), CONFIG (no key matches), or the store's error.
  */
 int verify_pki(struct verification *v, struct store *store, const struct recipe *recipe,
 	       const struct snapshot_keys *keys, struct err *err);
 
-/* The same for a snapshot that is being saved, without the checks. */
+/* As verify_pki, for a save, which needs no list of checks. */
 int verify_stored_pki(struct store *store, const struct recipe *recipe,
 		      const struct snapshot_keys *keys, struct err *err);

@@ -125,17 +125,6 @@ static int set_keys(struct reading *r, const char *id, const char *secret, const
 	return 0;
 }
 
-/* Falling back to other credentials would act as a different user than the profile names. */
-static int refuse_role(struct reading *r)
-{
-	err_set(r->err, ERR_CONFIG, "profile \"%s\" uses role_arn or SSO, which are not supported",
-		r->name);
-	return err_hint(r->err,
-			"use another profile with credential_process = aws configure "
-			"export-credentials --profile %s --format process",
-			r->name);
-}
-
 /* The last resort: the container credentials endpoint, or EC2 instance metadata. */
 static int read_service_keys(struct reading *r, const struct aws_client *client)
 {
@@ -174,8 +163,17 @@ static int read_keys(struct reading *r)
 		return aws_keys_from_web_identity(&client, &r->env->keys, r->err);
 	}
 	r->env->keys_from = arena_printf(r->env->arena, "profile \"%s\"", r->name);
-	if (credentials->role || config->role)
-		return process ? run_credential_process(r, process) : refuse_role(r);
+	if (credentials->role || config->role) {
+		if (process)
+			return run_credential_process(r, process);
+		/* Falling back to other credentials would act as a different user. */
+		err_set(r->err, ERR_CONFIG,
+			"profile \"%s\" uses role_arn or SSO, which are not supported", r->name);
+		return err_hint(r->err,
+				"use another profile with credential_process = aws configure "
+				"export-credentials --profile %s --format process",
+				r->name);
+	}
 	if (credentials->key_id || credentials->secret)
 		return set_keys(r, credentials->key_id, credentials->secret, credentials->token);
 	if (process)

@@ -60,14 +60,14 @@ bool aws_keys_parse(struct arena *arena, const char *text, size_t len, bool vers
 	struct arena *parsed = arena_new();
 	struct err ignored = ERR_INIT;
 	const struct tree *tree = json_parse(parsed, text, len, ANSWER_MAX, &ignored);
-	const char *id = tree ? tree_string(tree, "AccessKeyId") : NULL;
-	const char *secret = tree ? tree_string(tree, "SecretAccessKey") : NULL;
-	const char *token = tree ? tree_string(tree, "Token") : NULL;
-	const char *until = tree ? tree_string(tree, "Expiration") : NULL;
-	const char *version = tree ? tree_string(tree, "Version") : NULL;
+	const char *id = tree_string(tree, "AccessKeyId");
+	const char *secret = tree_string(tree, "SecretAccessKey");
+	const char *token = tree_string(tree, "Token");
+	const char *until = tree_string(tree, "Expiration");
+	const char *version = tree_string(tree, "Version");
 	bool good = id && *id && secret && *secret && (!versioned || text_same(version, "1"));
 
-	if (tree && !token)
+	if (!token)
 		token = tree_string(tree, "SessionToken");
 	if (good) {
 		*out = (struct aws_keys){ .id = arena_strdup(arena, id),
@@ -203,8 +203,10 @@ static int read_container_token(struct arena *arena, const char **header, struct
 	*header = NULL;
 	if (!path && !text)
 		return 0;
-	if (path ? read_token(path, &token, err) : buf_adds(&token, text))
-		return path ? -1 : err_set(err, ERR_CONFIG, "the container's token is too long");
+	if (path && read_token(path, &token, err))
+		return -1;
+	if (!path && buf_adds(&token, text))
+		return err_set(err, ERR_CONFIG, "the container's token is too long");
 	if (strpbrk(buf_str(&token), "\r\n"))
 		return err_set(err, ERR_CONFIG, "the container's token has a line break");
 	*header = arena_printf(arena, "Authorization: %s", buf_str(&token));

@@ -224,9 +224,7 @@ size_t catalog_name_cluster(const char *name, uint64_t *taken_at)
 
 static bool is_recipe(const char *name)
 {
-	size_t len = strlen(name);
-
-	return !drill_report_is_name(name) && len > 5 && strcmp(name + len - 5, ".json") == 0;
+	return text_ends(name, ".json") && !drill_report_is_name(name);
 }
 
 int catalog_report(struct store *store, struct arena *arena, const char *name, const char *sha256,

@@ -21,7 +21,7 @@ struct group {
 };
 
 struct plan {
-	const struct retention_entry **sorted; /* by group */
+	const struct retention_entry **sorted; /* by group; without those dated in the future */
 	size_t count;
 	struct group *groups; /* newest first */
 	size_t group_count;
@@ -417,21 +417,11 @@ static bool removes_any(const struct plan *plan)
 	return false;
 }
 
-static bool is_of_cluster(const struct retention_entry *entry, const char *cluster)
+static void write_verdicts(const struct plan *plan, const struct retention_entry *entries,
+			   size_t count, struct retention_verdict *out)
 {
-	return entry->cluster && strcmp(entry->cluster, cluster) == 0;
-}
-
-static void write_verdicts(const struct plan *plan, const char *cluster,
-			   const struct retention_entry *entries, size_t count,
-			   struct retention_verdict *out)
-{
-	for (size_t i = 0; i < count; i++) {
-		out[i].keep = true;
-		snprintf(out[i].reasons, sizeof(out[i].reasons), "%s",
-			 is_of_cluster(&entries[i], cluster) ? "dated in the future"
-							     : "of another cluster");
-	}
+	for (size_t i = 0; i < count; i++) /* the default, for entries that are in no group */
+		out[i] = (struct retention_verdict){ true, "dated in the future" };
 	for (size_t g = 0; g < plan->group_count; g++) {
 		const struct group *group = &plan->groups[g];
 		for (size_t m = 0; m < group->count; m++) {
@@ -443,9 +433,8 @@ static void write_verdicts(const struct plan *plan, const char *cluster,
 	}
 }
 
-int retention_decide(const struct retention_rules *rules, const char *cluster,
-		     const struct retention_entry *entries, size_t count,
-		     struct retention_verdict *out, struct err *err)
+int retention_decide(const struct retention_rules *rules, const struct retention_entry *entries,
+		     size_t count, struct retention_verdict *out, struct err *err)
 {
 	struct plan plan = { NULL, 0, NULL, 0 };
 
@@ -454,7 +443,7 @@ int retention_decide(const struct retention_rules *rules, const char *cluster,
 	plan.sorted = mem_alloc((count + 1) * sizeof(struct retention_entry *));
 	plan.groups = mem_zalloc((count + 2) * sizeof(struct group));
 	for (size_t i = 0; i < count; i++)
-		if (is_of_cluster(&entries[i], cluster) && !entries[i].dated_in_future)
+		if (!entries[i].dated_in_future)
 			plan.sorted[plan.count++] = &entries[i];
 	make_groups(&plan);
 	apply_rules(&plan, rules);
@@ -462,7 +451,7 @@ int retention_decide(const struct retention_rules *rules, const char *cluster,
 	if (!rules->force) /* after check_newest, which needs to know what the rules alone keep */
 		keep_breaks(&plan);
 	if (!rc)
-		write_verdicts(&plan, cluster, entries, count, out);
+		write_verdicts(&plan, entries, count, out);
 	free(plan.sorted);
 	free(plan.groups);
 	return rc;

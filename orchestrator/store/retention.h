@@ -36,12 +36,11 @@ struct retention_rules {
 
 struct retention_entry {
 	const char *name;
-	uint64_t taken_at;   /* seconds since 1970 */
-	const char *cluster; /* the Kubernetes cluster's UID; NULL: not known */
-	uint64_t etcd_id;    /* etcd's cluster ID; 0: not known */
-	uint64_t revision;   /* 0: not known */
-	uint64_t size;       /* bytes of the database, not compressed; 0: not known */
-	uint64_t in_use;     /* used bytes of it, a better measure; 0: not known */
+	uint64_t taken_at; /* seconds since 1970 */
+	uint64_t etcd_id;  /* etcd's cluster ID; 0: not known */
+	uint64_t revision; /* 0: not known */
+	uint64_t size;     /* bytes of the database, not compressed; 0: not known */
+	uint64_t in_use;   /* used bytes of it, a better measure; 0: not known */
 	bool verified;
 	bool dated_in_future;    /* a clock was wrong */
 	bool drilled;            /* a drill restored it successfully */
@@ -62,9 +61,9 @@ int retention_span_parse(const char *text, struct retention_span *out, struct er
 int retention_count_parse(const char *text, int *out, struct err *err);
 
 /*
- * Fills out[count], in the order of the entries.  Always kept: snapshots of other clusters, those
- * dated in the future, the newest, the newest verified, and the newest drilled one (with all newer
- * ones that may be drilled).
+ * Fills out[count], in the order of the entries, which must all belong to one cluster.  Always
+ * kept: snapshots dated in the future, the newest, the newest verified, and the newest drilled one
+ * (with all newer ones that may be drilled).
  *
  * A break lies between two snapshots if the later one has less than half the size, a lower
  * revision, or another etcd id: data may have been lost there.  Both sides of the newest three
@@ -74,6 +73,5 @@ int retention_count_parse(const char *text, int *out, struct err *err);
  * something, and there is a break just before the newest snapshot, or, with `within`, they would
  * remove the one before it.
  */
-int retention_decide(const struct retention_rules *rules, const char *cluster,
-		     const struct retention_entry *entries, size_t count,
-		     struct retention_verdict *out, struct err *err);
+int retention_decide(const struct retention_rules *rules, const struct retention_entry *entries,
+		     size_t count, struct retention_verdict *out, struct err *err);

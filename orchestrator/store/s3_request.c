@@ -126,18 +126,6 @@ static int pass_body(void *arg, const void *data, size_t len, struct err *err)
 	return a->call->on_body(a->call->arg, a->answer->headers, data, len, err);
 }
 
-static int set_url(struct attempt *a, struct err *err)
-{
-	const struct s3_call *call = a->call;
-
-	if (buf_adds(&a->path, a->s3->path) || buf_adds(&a->path, "/") ||
-	    (call->key && sigv4_encode(&a->path, call->key, true)) ||
-	    buf_addf(&a->url, "%s%s%s%s", a->s3->base, buf_str(&a->path), call->query ? "?" : "",
-		     call->query ? call->query : ""))
-		return err_set(err, ERR_USAGE, "the object name is too long");
-	return 0;
-}
-
 /*
  * A bucket with Object Lock refuses a PUT without a checksum.  Every server knows this one; a
  * machine that does not allow MD5 sends none.
@@ -198,7 +186,12 @@ static int send_once(struct attempt *a, struct err *err)
 	const struct s3_call *call = a->call;
 	struct s3_answer *answer = a->answer;
 
-	if (set_url(a, err) || set_signed_headers(a, err))
+	if (buf_adds(&a->path, a->s3->path) || buf_adds(&a->path, "/") ||
+	    (call->key && sigv4_encode(&a->path, call->key, true)) ||
+	    buf_addf(&a->url, "%s%s%s%s", a->s3->base, buf_str(&a->path), call->query ? "?" : "",
+		     call->query ? call->query : ""))
+		return err_set(err, ERR_USAGE, "the object name is too long");
+	if (set_signed_headers(a, err))
 		return -1;
 	struct http_request request = { .method = call->method,
 					.url = buf_str(&a->url),

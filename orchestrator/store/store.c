@@ -127,7 +127,7 @@ static const char *name_fault(const char *name)
 		return "it begins with a dot";
 	if (strstr(name, ".."))
 		return "it has two dots in a row";
-	if (len >= 5 && strcmp(name + len - 5, ".part") == 0)
+	if (text_ends(name, ".part"))
 		return "it ends in .part, which marks unfinished files";
 	return NULL;
 }

@@ -176,20 +176,19 @@ static void remove_stale_parts(struct dir_put *put)
 	closedir(entries);
 }
 
-static int check_name_is_free(const struct dir_put *put, struct err *err)
+static int open_part(struct dir_put *put, struct err *err)
 {
 	struct stat st;
 
-	if (!fstatat(put->folder, put->name, &st, AT_SYMLINK_NOFOLLOW))
-		return store_exists_already(put->store->path, put->name, err);
-	return errno == ENOENT ? 0 : dir_failed(put->store, put->name, "cannot stat", err);
-}
-
-static int open_part(struct dir_put *put, struct err *err)
-{
 	put->folder = open_or_create_folder(put->store, err);
-	if (put->folder < 0 || (!put->replaces && check_name_is_free(put, err)))
+	if (put->folder < 0)
 		return -1;
+	if (!put->replaces) {
+		if (!fstatat(put->folder, put->name, &st, AT_SYMLINK_NOFOLLOW))
+			return store_exists_already(put->store->path, put->name, err);
+		if (errno != ENOENT)
+			return dir_failed(put->store, put->name, "cannot stat", err);
+	}
 	put->fd = openat(put->folder, put->part,
 			 O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
 	if (put->fd < 0)
@@ -289,12 +288,17 @@ static int open_object(const struct dir_store *store, const char *name, struct s
 	return err_set(err, ERR_STORE, "%s/%s is not a regular file", store->path, name);
 }
 
-static int send_object(const struct dir_store *store, const char *name, int fd, uint64_t size,
-		       struct sink *to, struct err *err)
+static int dir_get(void *impl, const char *name, struct sink *to, struct err *err)
 {
+	const struct dir_store *store = impl;
+	struct stat st;
+	bool ignored;
+	scoped(fd) int fd = open_object(store, name, &st, &ignored, err);
 	scoped(mem) char *chunk = mem_alloc(CHUNK);
 	uint64_t got = 0;
 
+	if (fd < 0)
+		return -1;
 	for (;;) {
 		ssize_t n = read(fd, chunk, CHUNK);
 		if (n < 0 && errno == EINTR)
@@ -307,22 +311,10 @@ static int send_object(const struct dir_store *store, const char *name, int fd, 
 		if (check_cancelled(store, err) || sink_write(to, chunk, (size_t)n, err))
 			return -1;
 	}
-	if (got != size)
+	if (got != (uint64_t)st.st_size)
 		return err_set(err, ERR_STORE, "%s/%s changed while it was being read", store->path,
 			       name);
 	return sink_end(to, err);
-}
-
-static int dir_get(void *impl, const char *name, struct sink *to, struct err *err)
-{
-	const struct dir_store *store = impl;
-	struct stat st;
-	bool ignored;
-	scoped(fd) int fd = open_object(store, name, &st, &ignored, err);
-
-	if (fd < 0)
-		return -1;
-	return send_object(store, name, fd, (uint64_t)st.st_size, to, err);
 }
 
 /* The arguments of dir_list. */

@@ -11,15 +11,6 @@
 
 enum { PREFIX_MAX = 512, QUERY_MAX = 32 * 1024, PAGES_MAX = 4096, RESUMES_MAX = 3 };
 
-static bool is_plain(const char *text)
-{
-	for (; *text; text++) {
-		if ((unsigned char)*text < ' ' || *text == 127)
-			return false;
-	}
-	return true;
-}
-
 /* Rejects empty, "." and ".." segments, which an HTTP library would normalise away. */
 static bool is_clean_path(const char *path)
 {
@@ -47,7 +38,7 @@ static int check_settings(const struct store_s3_settings *s3, struct err *err)
 			       s3->sse);
 	if (s3->kms_key_id && (!s3->sse || strcmp(s3->sse, "aws:kms") != 0))
 		return err_set(err, ERR_USAGE, "a KMS key id requires aws:kms");
-	if (s3->kms_key_id && (!is_plain(s3->kms_key_id) || strlen(s3->kms_key_id) > 2048))
+	if (s3->kms_key_id && (!text_is_printable(s3->kms_key_id) || strlen(s3->kms_key_id) > 2048))
 		return err_set(err, ERR_USAGE, "invalid KMS key id");
 	return 0;
 }
@@ -67,7 +58,7 @@ static void *store_s3_open(const char *url, const struct store_settings *setting
 	size_t len = strlen(prefix);
 	while (len && prefix[len - 1] == '/')
 		prefix[--len] = '\0';
-	if (len > PREFIX_MAX || !is_clean_path(prefix) || !is_plain(prefix)) {
+	if (len > PREFIX_MAX || !is_clean_path(prefix) || !text_is_printable(prefix)) {
 		err_set(err, ERR_USAGE, "\"%.200s\" has an invalid prefix", url);
 		return NULL;
 	}

@@ -82,20 +82,16 @@ char *sftp_path_in(const struct sftp_store *store, const char *name)
 	return mem_printf("%s%s%s", folder, strcmp(folder, "/") == 0 ? "" : "/", name);
 }
 
-/* libssh2's messages mean nothing to a user, so they go to the log only. */
-static void name_lost_connection(const struct sftp_store *store, struct err *err)
-{
-	scoped(mem) char *what = mem_printf("%.*s", (int)strcspn(err->text, ":"), err->text);
-
-	log_at(2, "%s: %s", store->label, err->text);
-	err_set(err, ERR_SSH, "%s: the connection was lost", what);
-	err_hint(err, "try again; the log of sshd on %s may say why", store->url.host);
-}
-
 int sftp_set_error(const struct sftp_store *store, const char *name, struct err *err)
 {
-	if (err->code == ERR_SSH)
-		name_lost_connection(store, err);
+	if (err->code == ERR_SSH) {
+		/* libssh2's messages mean nothing to a user, so they go to the log only. */
+		scoped(mem) char *what =
+			mem_printf("%.*s", (int)strcspn(err->text, ":"), err->text);
+		log_at(2, "%s: %s", store->label, err->text);
+		err_set(err, ERR_SSH, "%s: the connection was lost", what);
+		err_hint(err, "try again; the log of sshd on %s may say why", store->url.host);
+	}
 	if (err->code == ERR_REMOTE)
 		err->code = ERR_STORE;
 	return name ? err_in(err, "%s/%s", store->label, name)

@@ -124,8 +124,7 @@ int save_cronjob_tell(const struct save_outcome *o, const struct options *opts, 
 	job.namespace = arena_strndup(arena, opts->cronjob, (size_t)(slash - opts->cronjob));
 	job.name = slash + 1;
 	time_text(o->ended, when);
-	return set_status(&job, o, when, opts->to ? opts->to : opts->from, err) ||
-			       add_event(&job, o, when, err)
-		       ? -1
-		       : 0;
+	if (set_status(&job, o, when, opts->to ? opts->to : opts->from, err))
+		return -1;
+	return add_event(&job, o, when, err);
 }

@@ -69,19 +69,13 @@ static int check_compare(const struct options *opts, struct err *err)
 			file);
 }
 
-static int check_direct(const struct options *opts, struct err *err)
-{
-	if (opts->direct || !(opts->endpoints || opts->cacert || opts->cert || opts->key))
-		return 0;
-	err_set(err, ERR_USAGE, "--endpoints, --cacert, --cert and --key need --direct");
-	return err_hint(err, "add --direct to connect to etcd without SSH");
-}
-
 int save_options_check(const struct options *opts, struct err *err)
 {
-	if (check_direct(opts, err) || save_cronjob_check(opts->cronjob, err))
-		return -1;
-	if (check_compare(opts, err))
+	if (!opts->direct && (opts->endpoints || opts->cacert || opts->cert || opts->key)) {
+		err_set(err, ERR_USAGE, "--endpoints, --cacert, --cert and --key need --direct");
+		return err_hint(err, "add --direct to connect to etcd without SSH");
+	}
+	if (save_cronjob_check(opts->cronjob, err) || check_compare(opts, err))
 		return -1;
 	if (opts->all_members && check_all_members(opts, err))
 		return -1;

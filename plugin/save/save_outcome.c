@@ -36,22 +36,14 @@ void save_outcome_note(struct save_outcome *outcome, const struct save *save)
 		outcome->drilled = last_drill(outcome->arena, part);
 }
 
-static void warn_untold(int failed, const char *flag, const struct err *err)
-{
-	if (failed)
-		log_at(0, "%s: %s", flag, err->text);
-}
-
 void save_outcome_tell(const struct save_outcome *outcome, const struct options *opts)
 {
 	struct err err = ERR_INIT;
 
-	if (opts->metrics_file)
-		warn_untold(save_metrics_write(outcome, opts->metrics_file, &err), "--metrics-file",
-			    &err);
-	if (opts->push_metrics)
-		warn_untold(save_metrics_push(outcome, opts->push_metrics, &err), "--push-metrics",
-			    &err);
-	if (opts->cronjob)
-		warn_untold(save_cronjob_tell(outcome, opts, &err), "--cronjob", &err);
+	if (opts->metrics_file && save_metrics_write(outcome, opts->metrics_file, &err))
+		log_at(0, "--metrics-file: %s", err.text);
+	if (opts->push_metrics && save_metrics_push(outcome, opts->push_metrics, &err))
+		log_at(0, "--push-metrics: %s", err.text);
+	if (opts->cronjob && save_cronjob_tell(outcome, opts, &err))
+		log_at(0, "--cronjob: %s", err.text);
 }

@@ -104,6 +104,7 @@ static size_t first_chosen(const struct save *save)
 	return first;
 }
 
+/* Runs on a worker, so that Ctrl-C can interrupt it. */
 static int read_previous(struct node *node, void *arg, struct err *err)
 {
 	struct save *save = arg;
@@ -116,12 +117,6 @@ static int read_previous(struct node *node, void *arg, struct err *err)
 	save->previous = before.previous;
 	save->previous_sha256 = before.previous_sha256;
 	return 0;
-}
-
-/* On a worker, so that Ctrl-C ends it. */
-static int find_previous(struct save *save, struct err *err)
-{
-	return fleet_run_on(save->found->fleet, first_chosen(save), read_previous, save, err);
 }
 
 static int write_stdout(struct sink *sink, const void *data, size_t len, struct err *err)
@@ -222,7 +217,8 @@ int save_run(struct save *save, struct err *err)
 	/* Fail early if possible, before a snapshot is taken. */
 	if (open_objects(save, err) ||
 	    save_extras_read(&save->extras, save->opts, save->found, first_chosen(save), err) ||
-	    find_previous(save, err) || open_seals(save, err))
+	    fleet_run_on(save->found->fleet, first_chosen(save), read_previous, save, err) ||
+	    open_seals(save, err))
 		return fail_all(save, err);
 	for (size_t i = 0; i < save->found->cluster.count; i++)
 		if (save->chosen[i])

@@ -181,15 +181,12 @@ static int check_no_object(const struct save_target *target, struct store *store
 			   struct err *err)
 {
 	struct store_object object;
-	struct err why = ERR_INIT;
-	bool missing = false;
+	bool found;
 
-	if (store_stat(store, name, &object, &missing, &why)) {
-		if (missing)
-			return 0;
-		*err = why;
+	if (store_find(store, name, &object, &found, err))
 		return -1;
-	}
+	if (!found)
+		return 0;
 	err_set(err, ERR_STORE, "%s: %s already exists", target->url, name);
 	return err_hint(err, "a snapshot is never overwritten: choose another name");
 }
@@ -222,12 +219,10 @@ int save_object_open(struct save_object *object, struct save_target *target,
 		object->pki = arena_printf(arena, "%s.pki.tar%s",
 					   target->file ? object->snapshot : object->shown,
 					   seal_suffix(&target->seal) + strlen(".db"));
-	return check_no_object(target, object->store, object->snapshot, err) ||
-			       check_no_object(target, object->store, object->recipe, err) ||
-			       (object->pki &&
-				check_no_object(target, object->store, object->pki, err))
-		       ? -1
-		       : 0;
+	if (check_no_object(target, object->store, object->snapshot, err) ||
+	    check_no_object(target, object->store, object->recipe, err))
+		return -1;
+	return object->pki ? check_no_object(target, object->store, object->pki, err) : 0;
 }
 
 static void remove_stored(struct store *store, const char *name)

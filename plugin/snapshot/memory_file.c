@@ -56,28 +56,20 @@ static uint64_t cgroup_room(const char *root, const struct cgroup_files *group)
 	return limit > used ? limit - used : 0;
 }
 
-static uint64_t smaller_of(uint64_t a, uint64_t b)
-{
-	return a < b ? a : b;
-}
-
 uint64_t memory_file_room(const char *root)
 {
 	enum { KEEP = 128 * 1024 * 1024 }; /* for other needs of this process and of the machine */
 	uint64_t kib = read_number(root, "/proc/meminfo", "MemAvailable:", UINT64_MAX);
 	uint64_t room = kib < UINT64_MAX / 1024 ? kib * 1024 : UINT64_MAX;
 
-	for (size_t i = 0; i < sizeof(cgroups) / sizeof(cgroups[0]); i++)
-		room = smaller_of(room, cgroup_room(root, &cgroups[i]));
+	for (size_t i = 0; i < sizeof(cgroups) / sizeof(cgroups[0]); i++) {
+		uint64_t in_cgroup = cgroup_room(root, &cgroups[i]);
+		if (in_cgroup < room)
+			room = in_cgroup;
+	}
 	if (room == UINT64_MAX)
 		return room;
 	return room > KEEP ? room - KEEP : 0;
-}
-
-static int hint_unpack(struct err *err)
-{
-	return err_hint(err, "unpack it to a disk with enough space and use that file: age -d -i "
-			     "KEY SNAPSHOT | zstd -d > FILE");
 }
 
 static int memory_write(struct sink *sink, const void *data, size_t len, struct err *err)
@@ -92,7 +84,8 @@ static int memory_write(struct sink *sink, const void *data, size_t len, struct 
 		err_set(err, ERR_FILE,
 			"the unpacked snapshot needs more than the %llu MiB%s available",
 			(unsigned long long)(m->room >> 20), m->folder.path ? "" : " of memory");
-		return hint_unpack(err);
+		return err_hint(err, "unpack it to a disk with enough space and use that file: "
+				     "age -d -i KEY SNAPSHOT | zstd -d > FILE");
 	}
 	m->size += len;
 	return file_write(m->fd, data, len) ? err_errno(err, ERR_FILE, "no space for the snapshot")

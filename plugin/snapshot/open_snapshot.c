@@ -227,16 +227,11 @@ int snapshot_keys_read(const struct options *opts, struct age_identities *identi
 	return 0;
 }
 
-static int prove_file(int fd, const char *name, struct snapshot *out, struct err *err)
-{
-	return snapshot_file_open(fd, name, !out->hash_later, &out->file, err);
-}
-
 int snapshot_from_memory(struct memory_file *memory, struct snapshot *out, struct err *err)
 {
 	int fd = memory_file_take(memory, out->arena, &out->path, &out->folder);
 
-	return prove_file(fd, out->shown, out, err);
+	return snapshot_file_open(fd, out->shown, !out->hash_later, &out->file, err);
 }
 
 static int unpack_snapshot(const struct stored_at *at, const char *path,
@@ -290,7 +285,9 @@ static int check_packed(const char *path, bool *packed, struct err *err)
 static int open_plain(const char *path, struct snapshot *out, struct err *err)
 {
 	/* O_NONBLOCK: else a named pipe would block for ever */
-	if (prove_file(open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK), path, out, err))
+	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+
+	if (snapshot_file_open(fd, path, !out->hash_later, &out->file, err))
 		return -1;
 	out->path = arena_strdup(out->arena, path);
 	out->stored_size = out->file.size;
@@ -371,14 +368,6 @@ static int check_recipe(const struct snapshot *s, struct err *err)
 	return 0;
 }
 
-static int open_from_store(const struct options *opts, const struct snapshot_keys *keys,
-			   struct stored_at *at, struct snapshot *out, struct err *err)
-{
-	if (find_stored_recipe(at, out, err))
-		return err_in(err, "%s", out->shown);
-	return unpack_with_flags(opts, keys, at, NULL, out, err);
-}
-
 static int open_local(const struct options *opts, const char *path,
 		      const struct snapshot_keys *keys, struct snapshot *out, struct err *err)
 {
@@ -410,9 +399,12 @@ static int open_named(const struct options *opts, const char *name,
 	scoped(stored_at) struct stored_at at = { .store = NULL };
 
 	out->hash_skipped = opts->skip_hash_check;
-	if (find_store(opts, name, out, &at, err) ||
-	    (at.store ? open_from_store(opts, keys, &at, out, err)
-		      : open_local(opts, name, keys, out, err)))
+	if (find_store(opts, name, out, &at, err))
+		return -1;
+	if (at.store && find_stored_recipe(&at, out, err))
+		return err_in(err, "%s", out->shown);
+	if (at.store ? unpack_with_flags(opts, keys, &at, NULL, out, err)
+		     : open_local(opts, name, keys, out, err))
 		return -1;
 	return (out->hash_skipped && use_new_hash(out, err)) || check_recipe(out, err) ? -1 : 0;
 }

@@ -274,12 +274,13 @@ int verify_print(const struct verification *v, const struct options *opts, struc
 {
 	if (output_is_document(opts->output))
 		return print_tree(verify_document(v->arena, v), opts->output, err);
-	if (opts->output == OUTPUT_NAME)
+	if (opts->output == OUTPUT_NAME) {
 		print_line("snapshot/%s", v->shown);
-	for (size_t i = 0; opts->output != OUTPUT_NAME && i < v->count; i++)
+		return print_flush(err);
+	}
+	for (size_t i = 0; i < v->count; i++)
 		print_field(v->checks[i].name, "%s%s",
 			    v->checks[i].ok ? "" : "DAMAGED: ", v->checks[i].words);
-	if (opts->output != OUTPUT_NAME)
-		print_line("%s is %s", v->shown, is_whole(v) ? "intact" : "DAMAGED");
+	print_line("%s is %s", v->shown, is_whole(v) ? "intact" : "DAMAGED");
 	return print_flush(err);
 }

@@ -130,31 +130,27 @@ int prune_decide(const struct options *opts, const struct catalog *catalog,
 		 struct retention_verdict *verdicts, struct err *err)
 {
 	struct retention_entry *entries = mem_zalloc((catalog->count + 1) * sizeof(*entries));
-	static const char one_cluster[] = "the one that prune_choose left";
 	struct retention_rules rules;
 	int failed = read_rules(opts, &rules, err);
 
 	for (size_t i = 0; i < catalog->count; i++) {
-		const struct recipe *r = &catalog->entries[i].recipe;
-		entries[i] = (struct retention_entry){ .name = catalog->entries[i].name,
+		const struct catalog_entry *entry = &catalog->entries[i];
+		const struct recipe *r = &entry->recipe;
+		entries[i] = (struct retention_entry){ .name = entry->name,
 						       .taken_at = r->taken_at,
-						       .cluster = one_cluster,
 						       .etcd_id = r->cluster.id,
 						       .revision = r->revision,
 						       .size = r->db_size,
 						       .in_use = r->db_in_use,
 						       .verified = !r->degraded,
-						       .dated_in_future =
-							       catalog->entries[i].dated_in_future,
-						       .drilled = catalog->entries[i].drilled,
-						       .maybe_drilled =
-							       catalog->entries[i].report_trouble,
+						       .dated_in_future = entry->dated_in_future,
+						       .drilled = entry->drilled,
+						       .maybe_drilled = entry->report_trouble,
 						       .group = r->set,
 						       .tags = r->tags };
 	}
 	if (!failed)
-		failed = retention_decide(&rules, one_cluster, entries, catalog->count, verdicts,
-					  err);
+		failed = retention_decide(&rules, entries, catalog->count, verdicts, err);
 	free(entries);
 	return failed;
 }
@@ -242,36 +238,27 @@ static int remove_snapshots(struct store *store, const struct catalog *catalog,
 	return 0;
 }
 
-static int prune_catalog(const struct options *opts, struct store *store,
-			 const struct catalog *catalog, const char *const proved[],
-			 struct retention_verdict *verdicts, struct err *err)
-{
-	bool any = false;
-
-	if (prune_decide(opts, catalog, verdicts, err))
-		return -1;
-	for (size_t i = 0; i < catalog->count; i++)
-		any |= !verdicts[i].keep;
-	/* `save --prune -o json` has printed its own document */
-	if ((!proved || opts->output == OUTPUT_TABLE || opts->output == OUTPUT_WIDE) &&
-	    print_verdicts(opts, catalog, verdicts, err))
-		return -1;
-	if (!any || options_is_dry_run(opts))
-		return 0;
-	if (check_newest(store, newest_good(catalog), proved, err))
-		return -1;
-	return remove_snapshots(store, catalog, verdicts, err);
-}
-
 int prune_store(const struct options *opts, struct store *store, const char *const proved[],
 		struct err *err)
 {
 	scoped(catalog) struct catalog catalog = { .arena = NULL };
+	bool removes = false;
 
 	if (catalog_read(store, &catalog, err) || prune_choose(opts, &catalog, err))
 		return -1;
-	struct retention_verdict *verdicts = mem_zalloc((catalog.count + 1) * sizeof(*verdicts));
-	int failed = prune_catalog(opts, store, &catalog, proved, verdicts, err);
-	free(verdicts);
-	return failed;
+	struct retention_verdict *verdicts =
+		arena_alloc(catalog.arena, (catalog.count + 1) * sizeof(*verdicts));
+	if (prune_decide(opts, &catalog, verdicts, err))
+		return -1;
+	for (size_t i = 0; i < catalog.count; i++)
+		removes |= !verdicts[i].keep;
+	/* `save --prune -o json` has printed its own document */
+	if ((!proved || opts->output == OUTPUT_TABLE || opts->output == OUTPUT_WIDE) &&
+	    print_verdicts(opts, &catalog, verdicts, err))
+		return -1;
+	if (!removes || options_is_dry_run(opts))
+		return 0;
+	if (check_newest(store, newest_good(&catalog), proved, err))
+		return -1;
+	return remove_snapshots(store, &catalog, verdicts, err);
 }

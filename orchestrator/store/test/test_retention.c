@@ -29,7 +29,6 @@ static size_t entries_at(const char *const times[], struct retention_entry *out)
 	for (; times[n]; n++)
 		out[n] = (struct retention_entry){ .name = times[n],
 						   .taken_at = at(times[n]),
-						   .cluster = "c",
 						   .etcd_id = 7,
 						   .revision = 100,
 						   .size = 1000,
@@ -45,7 +44,7 @@ static const char *decide(const struct retention_rules *rules,
 	static char text[MANY + 1];
 
 	memset(text, 0, sizeof(text));
-	if (retention_decide(rules, "c", entries, count, verdicts, err))
+	if (retention_decide(rules, entries, count, verdicts, err))
 		return "error";
 	for (size_t i = 0; i < count; i++) {
 		text[i] = verdicts[i].keep ? '+' : '-';
@@ -164,21 +163,21 @@ static void test_reasons(void)
 
 	entries[5].tags = upgrade;
 	entries[7].verified = true;
-	entries[8].cluster = "other";
-	entries[9].cluster = NULL;
-	CHECK_INT(retention_decide(&rules, "c", entries, count, verdicts, &err), 0);
+	entries[8].dated_in_future = true;
+	entries[9].dated_in_future = true;
+	CHECK_INT(retention_decide(&rules, entries, count, verdicts, &err), 0);
 	CHECK_STR(verdicts[0].reasons, "keep-last 3, daily snapshot");
 	CHECK_STR(verdicts[1].reasons, "keep-last 3");
 	CHECK_STR(verdicts[3].reasons, "daily snapshot");
 	CHECK_STR(verdicts[5].reasons, "tag pre-upgrade");
 	CHECK_STR(verdicts[6].reasons, "");
 	CHECK_STR(verdicts[7].reasons, "keep-last 3, newest verified");
-	CHECK_STR(verdicts[8].reasons, "of another cluster");
-	CHECK_STR(verdicts[9].reasons, "of another cluster");
+	CHECK_STR(verdicts[8].reasons, "dated in the future");
+	CHECK_STR(verdicts[9].reasons, "dated in the future");
 	CHECK(!verdicts[6].keep && verdicts[7].keep && verdicts[9].keep);
 	rules = (struct retention_rules){ .within = { 0, 0, 0, 5 }, .yearly = 9 };
 	entries[7].verified = false;
-	CHECK_INT(retention_decide(&rules, "c", entries, count, verdicts, &err), 0);
+	CHECK_INT(retention_decide(&rules, entries, count, verdicts, &err), 0);
 	CHECK_STR(verdicts[0].reasons, "yearly snapshot, within 5h, newest, and none is verified");
 	CHECK_STR(verdicts[7].reasons, "oldest yearly snapshot");
 }
@@ -272,7 +271,7 @@ static void test_future(void)
 	/* the newest is not compared with it, and the only other drilled one stays */
 	entries[0].dated_in_future = entries[0].drilled = entries[4].drilled = true;
 	entries[0].size = entries[0].revision = 1;
-	CHECK_INT(retention_decide(&rules, "c", entries, count, verdicts, &err), 0);
+	CHECK_INT(retention_decide(&rules, entries, count, verdicts, &err), 0);
 	CHECK_STR(verdicts[0].reasons, "dated in the future");
 	CHECK_STR(verdicts[1].reasons, "keep-last 1, newest, and none is verified");
 	CHECK_STR(verdicts[4].reasons, "newest drilled");
@@ -318,16 +317,16 @@ static void test_drilled_among_others(void)
 	size_t count = entries_at(november, entries);
 
 	entries[3].drilled = entries[4].drilled = entries[6].drilled = true;
-	entries[3].cluster = "other"; /* kept, but does not count for this cluster */
+	entries[3].dated_in_future = true; /* kept, but does not count */
 	entries[4].group = entries[7].group = "set";
-	CHECK_INT(retention_decide(&rules, "c", entries, count, verdicts, &err), 0);
-	CHECK_STR(verdicts[3].reasons, "of another cluster");
+	CHECK_INT(retention_decide(&rules, entries, count, verdicts, &err), 0);
+	CHECK_STR(verdicts[3].reasons, "dated in the future");
 	CHECK_STR(verdicts[4].reasons, "newest drilled");
 	CHECK_STR(verdicts[7].reasons, "newest drilled");
 	CHECK(verdicts[4].keep && verdicts[7].keep && !verdicts[5].keep && !verdicts[6].keep);
 	rules.last = 2; /* a rule keeps it too */
 	entries[1].drilled = true;
-	CHECK_INT(retention_decide(&rules, "c", entries, count, verdicts, &err), 0);
+	CHECK_INT(retention_decide(&rules, entries, count, verdicts, &err), 0);
 	CHECK_STR(verdicts[1].reasons, "keep-last 2, newest drilled");
 	CHECK(!verdicts[4].keep);
 }
@@ -354,8 +353,8 @@ static void test_groups(void)
 	rules.last = 1;
 	entries[3].verified = true;
 	CHECK_STR(decide(&rules, entries, count, &err), "++++--");
-	/* the same save in another cluster is another save */
-	entries[3].cluster = "other";
+	/* a member dated in the future does not count for its save */
+	entries[3].dated_in_future = true;
 	entries[4].verified = true;
 	CHECK_STR(decide(&rules, entries, count, &err), "++-++-");
 	/* the largest member is compared, not any */
@@ -399,9 +398,9 @@ static void test_brake(void)
 		rules = (struct retention_rules){ .last = -1 };
 		CHECK_STR(decide(&rules, entries, count, &err), "++++++++++");
 	}
-	/* the newest is not compared with another cluster's snapshot */
+	/* a snapshot dated in the future is not compared with the others */
 	entries[0].size = 1;
-	entries[0].cluster = "other";
+	entries[0].dated_in_future = true;
 	CHECK_STR(decide(&(struct retention_rules){ .last = 2 }, entries, count,
 			 &(struct err){ .code = ERR_NONE }),
 		  "+++-------");
@@ -473,7 +472,7 @@ static void test_after_brake(void)
 			entries[i].size = table[t].size;
 		}
 		CHECK_STR(decide(&rules, entries, count, &err), "+++-++-");
-		CHECK_INT(retention_decide(&rules, "c", entries, count, verdicts, &err), 0);
+		CHECK_INT(retention_decide(&rules, entries, count, verdicts, &err), 0);
 		CHECK_STR(verdicts[4].reasons, "after a break");
 		CHECK_STR(verdicts[5].reasons, table[t].reason);
 		entries[5].verified = false; /* now the last verified one is older */

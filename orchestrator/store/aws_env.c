@@ -10,7 +10,7 @@
 
 enum { PROCESS_MS = 60 * 1000, PROCESS_OUTPUT_MAX = 64 * 1024, KEY_MAX = 16 * 1024 };
 
-struct reading {
+struct env_reader {
 	const struct store_s3_settings *flags;
 	const char *name;                       /* of the profile */
 	struct aws_profile credentials, config; /* the profile, from both files */
@@ -38,8 +38,8 @@ static int read_file(const char *path, struct buf *out, bool *missing, struct er
 }
 
 /* Reads the profile from the file that `variable` names, by default from ~/.aws/`file`. */
-static int read_profile(struct reading *r, const char *variable, const char *file, bool is_config,
-			struct aws_profile *out)
+static int read_profile(struct env_reader *r, const char *variable, const char *file,
+			bool is_config, struct aws_profile *out)
 {
 	scoped(buf) struct buf text = BUF_SECRET(AWS_FILE_MAX);
 	const char *path = aws_variable(variable), *home = aws_variable("HOME");
@@ -58,7 +58,7 @@ static int read_profile(struct reading *r, const char *variable, const char *fil
 	return 0;
 }
 
-static int read_profiles(struct reading *r)
+static int read_profiles(struct env_reader *r)
 {
 	const char *const names[] = { r->flags->profile, aws_variable("AWS_DEFAULT_PROFILE"),
 				      aws_variable("AWS_PROFILE") };
@@ -77,7 +77,7 @@ static int read_profiles(struct reading *r)
 }
 
 /* The process may print secrets, even on stderr, so errors show only its exit status. */
-static int run_credential_process(struct reading *r, const char *command)
+static int run_credential_process(struct env_reader *r, const char *command)
 {
 	const char *const *argv = aws_split_command(r->env->arena, command);
 	scoped(buf) struct buf out = BUF_SECRET(PROCESS_OUTPUT_MAX);
@@ -111,7 +111,7 @@ static int run_credential_process(struct reading *r, const char *command)
 	return 0;
 }
 
-static int set_keys(struct reading *r, const char *id, const char *secret, const char *token)
+static int set_keys(struct env_reader *r, const char *id, const char *secret, const char *token)
 {
 	struct arena *arena = r->env->arena;
 
@@ -126,7 +126,7 @@ static int set_keys(struct reading *r, const char *id, const char *secret, const
 }
 
 /* The last resort: the container credentials endpoint, or EC2 instance metadata. */
-static int read_service_keys(struct reading *r, const struct aws_client *client)
+static int read_service_keys(struct env_reader *r, const struct aws_client *client)
 {
 	bool absent;
 
@@ -145,7 +145,7 @@ static int read_service_keys(struct reading *r, const struct aws_client *client)
 }
 
 /* Follows the order of the aws CLI, where a profile given by flag overrides the environment. */
-static int read_keys(struct reading *r)
+static int read_keys(struct env_reader *r)
 {
 	const struct aws_profile *credentials = &r->credentials, *config = &r->config;
 	const struct aws_client client = { r->env->region, r->env->ca, r->cancel_fd,
@@ -184,7 +184,7 @@ static int read_keys(struct reading *r)
 }
 
 /* Only scheme, host and port: a path, a query or a password is a mistake. */
-static int set_endpoint(struct reading *r, const char *text)
+static int set_endpoint(struct env_reader *r, const char *text)
 {
 	static const char host[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 				   "0123456789.-_:[]";
@@ -202,7 +202,7 @@ static int set_endpoint(struct reading *r, const char *text)
 	return 0;
 }
 
-static int read_endpoint(struct reading *r)
+static int read_endpoint(struct env_reader *r)
 {
 	const char *const configured[] = { aws_variable("AWS_ENDPOINT_URL_S3"),
 					   aws_variable("AWS_ENDPOINT_URL"), r->config.s3_endpoint,
@@ -214,7 +214,7 @@ static int read_endpoint(struct reading *r)
 	return endpoint ? set_endpoint(r, endpoint) : 0;
 }
 
-static int read_region(struct reading *r)
+static int read_region(struct env_reader *r)
 {
 	static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 				      "0123456789-_";
@@ -237,7 +237,7 @@ static int read_region(struct reading *r)
 	return 0;
 }
 
-static int read_ca(struct reading *r)
+static int read_ca(struct env_reader *r)
 {
 	scoped(buf) struct buf text = BUF_INIT(AWS_FILE_MAX);
 	const char *const paths[] = { r->flags->ca_file, aws_variable("AWS_CA_BUNDLE"),
@@ -257,7 +257,7 @@ static int read_ca(struct reading *r)
 }
 
 /* Credentials go into HTTP headers, where a line break would inject another header. */
-static int check_keys(struct reading *r)
+static int check_keys(struct env_reader *r)
 {
 	const struct aws_keys *keys = &r->env->keys;
 	const char *const texts[] = { keys->id, keys->secret, keys->token };
@@ -280,7 +280,7 @@ int aws_env_read(const struct store_s3_settings *flags, int cancel_fd, struct aw
 		 struct err *err)
 {
 	struct aws_env env = { .arena = arena_new() };
-	struct reading r = { .flags = flags, .env = &env, .cancel_fd = cancel_fd, .err = err };
+	struct env_reader r = { .flags = flags, .env = &env, .cancel_fd = cancel_fd, .err = err };
 
 	if (read_profiles(&r) || read_endpoint(&r) || read_region(&r) || read_ca(&r) ||
 	    read_keys(&r) || check_keys(&r)) {

@@ -16,7 +16,7 @@ struct names {
 	struct arena *arena;
 	struct store_object *list;
 	bool *claimed; /* per object: a recipe refers to it, or might */
-	size_t count, room;
+	size_t count, capacity;
 };
 
 static void names_scoped(struct names *names)
@@ -30,9 +30,9 @@ static int add_name(void *arg, const struct store_object *object, struct err *er
 	struct names *names = arg;
 
 	(void)err;
-	if (names->count == names->room) {
-		names->room += NAMES_GROW + names->room / 2;
-		names->list = mem_grow(names->list, names->room * sizeof(*names->list));
+	if (names->count == names->capacity) {
+		names->capacity += NAMES_GROW + names->capacity / 2;
+		names->list = mem_grow(names->list, names->capacity * sizeof(*names->list));
 	}
 	names->list[names->count] = *object;
 	names->list[names->count++].name = arena_strdup(names->arena, object->name);
@@ -305,9 +305,9 @@ static int read_entry(struct store *store, const struct names *names, size_t rec
 {
 	if (read_recipe(store, arena, names->list[recipe].name, entry, err))
 		return -1;
-	const char *beside = entry->recipe.control_plane_files.name;
+	const char *pki_name = entry->recipe.control_plane_files.name;
 	const struct store_object *object = find_name(names, entry->object),
-				  *files = beside ? find_name(names, beside) : NULL;
+				  *files = pki_name ? find_name(names, pki_name) : NULL;
 	check_stored_objects(arena, entry, object, files);
 	claim_object(names, object);
 	claim_object(names, files);
@@ -438,11 +438,11 @@ int catalog_find(struct store *store, struct arena *arena, const char *name,
 	if (!recipe || read_recipe(store, arena, recipe, &entry, err))
 		return -1;
 	if (entry.state != CATALOG_UNREAD) {
-		const char *beside = entry.recipe.control_plane_files.name;
+		const char *pki_name = entry.recipe.control_plane_files.name;
 		struct store_object object, files;
 		bool has_object, has_files = false;
 		if (store_find(store, entry.object, &object, &has_object, err) ||
-		    (beside && store_find(store, beside, &files, &has_files, err)))
+		    (pki_name && store_find(store, pki_name, &files, &has_files, err)))
 			return -1;
 		check_stored_objects(arena, &entry, has_object ? &object : NULL,
 				     has_files ? &files : NULL);

@@ -17,7 +17,7 @@ struct item {
 struct items {
 	struct arena *arena;
 	struct item *list;
-	size_t count, room, unnamed;
+	size_t count, capacity, unnamed;
 };
 
 static void items_scoped(struct items *items)
@@ -44,9 +44,9 @@ static int add_item(void *arg, const struct store_object *object, struct err *er
 	item.name = arena_strdup(items->arena, object->name);
 	item.cluster =
 		arena_strndup(items->arena, object->name, (size_t)(name - object->name) + len);
-	if (items->count == items->room) {
-		items->room = items->room * 2 + 256;
-		items->list = mem_grow(items->list, items->room * sizeof(*items->list));
+	if (items->count == items->capacity) {
+		items->capacity = items->capacity * 2 + 256;
+		items->list = mem_grow(items->list, items->capacity * sizeof(*items->list));
 	}
 	items->list[items->count++] = item;
 	return 0;
@@ -84,7 +84,7 @@ static uint64_t usual_interval(const struct save *saves, size_t count)
 	return n ? lengths[n / 2] : 0;
 }
 
-static void judge_saves(struct cluster_overview *c, const struct save *saves, size_t count)
+static void summarise_saves(struct cluster_overview *c, const struct save *saves, size_t count)
 {
 	size_t first = 0;
 
@@ -138,7 +138,7 @@ static size_t read_cluster(const struct item *items, size_t count, struct save *
 		else if (database && strncmp(database->name, item->name, stem) == 0)
 			save_count = add_save(saves, save_count, item, database->size);
 	}
-	judge_saves(out, saves, save_count);
+	summarise_saves(out, saves, save_count);
 	return i;
 }
 

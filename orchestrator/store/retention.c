@@ -13,10 +13,10 @@ enum { BREAK_WORDS = 160, BREAKS_KEPT = 3 };
 
 /* The snapshots of one save. */
 struct group {
-	const struct retention_entry *newest;    /* of its members */
-	uint64_t revision, size, in_use;         /* the highest of its members */
-	size_t first, count;                     /* its members, in the sorted list */
-	bool verified, drilled, perhaps_drilled; /* true for any member */
+	const struct retention_entry *newest;  /* of its members */
+	uint64_t revision, size, in_use;       /* the highest of its members */
+	size_t first, count;                   /* its members, in the sorted list */
+	bool verified, drilled, maybe_drilled; /* true for any member */
 	char reasons[RETENTION_REASONS];
 };
 
@@ -93,7 +93,7 @@ static void add_to_group(struct group *group, const struct retention_entry *entr
 		group->in_use = entry->in_use;
 	group->verified |= entry->verified;
 	group->drilled |= entry->drilled;
-	group->perhaps_drilled |= entry->maybe_drilled;
+	group->maybe_drilled |= entry->maybe_drilled;
 	group->count++;
 }
 
@@ -212,10 +212,10 @@ static void keep_within(const struct plan *plan, const struct retention_span *sp
 	tm.tm_mon -= (int)span->months;
 	tm.tm_mday -= (int)span->days;
 	tm.tm_hour -= (int)span->hours;
-	time_t border = timegm(&tm);
+	time_t cutoff = timegm(&tm);
 	write_span(span, reason, sizeof(reason));
 	for (size_t i = 0; i < plan->group_count; i++)
-		if ((time_t)plan->groups[i].newest->taken_at > border)
+		if ((time_t)plan->groups[i].newest->taken_at > cutoff)
 			keep_group(&plan->groups[i], reason);
 }
 
@@ -281,7 +281,7 @@ static void keep_newest_drilled(const struct plan *plan)
 			keep_group(&plan->groups[i], "newest drilled");
 			return;
 		}
-		if (plan->groups[i].perhaps_drilled)
+		if (plan->groups[i].maybe_drilled)
 			keep_group(&plan->groups[i], "possibly drilled: its report cannot be read");
 	}
 }

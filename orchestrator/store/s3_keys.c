@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 /* In seconds.  EC2 offers new credentials only five minutes before the old ones expire. */
-enum { RENEW_BEFORE_END = 4 * 60, RETRY_AFTER = 30 };
+enum { RENEW_BEFORE_EXPIRY = 4 * 60, RETRY_AFTER = 30 };
 
 struct s3_keys {
 	pthread_mutex_t lock;
@@ -43,7 +43,7 @@ static int renew_keys(struct s3_keys *keys, int cancel_fd, struct err *err)
 	struct err why = ERR_INIT;
 	struct aws_env fresh;
 
-	if (!until || now + RENEW_BEFORE_END < until ||
+	if (!until || now + RENEW_BEFORE_EXPIRY < until ||
 	    (now < until && now < keys->renewed_at + RETRY_AFTER))
 		return 0;
 	keys->renewed_at = now;

@@ -10,8 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { ATTEMPTS = 5, BACK_OFF_MS = 200, STALL_MS = 60 * 1000, LOOK_MS = 100, URL_MAX = 16 * 1024 };
-enum { SKEW_SECONDS = 300, LONGEST_MS = 24 * 3600 * 1000, HEADERS_ROOM = SIGV4_HEADERS_MAX + 6 };
+enum { ATTEMPTS = 5, BACK_OFF_MS = 200, STALL_MS = 60 * 1000, POLL_MS = 100, URL_MAX = 16 * 1024 };
+enum { SKEW_SECONDS = 300, LONGEST_MS = 24 * 3600 * 1000, HEADERS_MAX = SIGV4_HEADERS_MAX + 6 };
 
 static const char *const header_names[S3_HEADERS] = {
 	[S3_ETAG] = "etag",
@@ -113,7 +113,7 @@ struct attempt {
 	struct s3_answer *answer;
 	const char *sha256;  /* of the body */
 	struct arena *arena; /* wiped, as the headers contain keys */
-	const char *headers[HEADERS_ROOM];
+	const char *headers[HEADERS_MAX];
 	struct buf path, url;
 	bool begun; /* on_body was called */
 };
@@ -266,7 +266,7 @@ int s3_wait_before_retry(const struct s3 *s3, unsigned attempt, struct err *err)
 	uint64_t deadline = deadline_in(ms / 2 + random % ms);
 	do {
 		int left = ms_until(deadline);
-		if (poll(&fd, 1, left < LOOK_MS ? left : LOOK_MS) > 0 ||
+		if (poll(&fd, 1, left < POLL_MS ? left : POLL_MS) > 0 ||
 		    (s3->stopped && *s3->stopped))
 			return err_set(err, ERR_CANCELLED, "interrupted");
 	} while (ms_until(deadline) > 0);
@@ -372,7 +372,7 @@ static int set_status_error(const struct s3 *s3, long status, const char *where,
 }
 
 /* These clear up by themselves: the clock syncs, credentials renew, a new upload starts. */
-static bool may_pass(const char *code)
+static bool is_transient(const char *code)
 {
 	return strcmp(code, "RequestTimeTooSkewed") == 0 || strcmp(code, "ExpiredToken") == 0 ||
 	       strcmp(code, "NoSuchUpload") == 0;
@@ -399,6 +399,6 @@ int s3_set_refusal_error(const struct s3 *s3, const struct s3_call *call,
 		set_forbidden_error(s3, where, reason, id, answer, err);
 	else
 		set_status_error(s3, status, where, reason, refusal, err);
-	err->lasts = status >= 300 && !may_retry_status(answer) && !may_pass(refusal->code);
+	err->lasts = status >= 300 && !may_retry_status(answer) && !is_transient(refusal->code);
 	return -1;
 }

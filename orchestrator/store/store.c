@@ -21,7 +21,7 @@ struct store_put {
 	struct sink sink; /* must be first: the sink is cast to the put */
 	const struct store_driver *driver;
 	void *impl;
-	bool over; /* it ended or failed: refuse more bytes */
+	bool closed; /* it ended or failed: refuse more bytes */
 };
 
 static const struct store_driver *const drivers[] = { &store_dir_driver, &store_s3_driver,
@@ -146,14 +146,14 @@ static int put_sink_write(struct sink *sink, const void *data, size_t len, struc
 {
 	struct store_put *put = (struct store_put *)sink;
 
-	if (put->over)
+	if (put->closed)
 		return err_set(err, ERR_BUG,
 			       "cannot write to an object that is complete or aborted");
 	if (len == 0)
 		return 0;
 	if (!put->driver->put_write(put->impl, data, len, err))
 		return 0;
-	put->over = true;
+	put->closed = true;
 	return -1;
 }
 
@@ -161,9 +161,9 @@ static int put_sink_end(struct sink *sink, struct err *err)
 {
 	struct store_put *put = (struct store_put *)sink;
 
-	if (put->over)
+	if (put->closed)
 		return err_set(err, ERR_BUG, "cannot finish an object that is complete or aborted");
-	put->over = true;
+	put->closed = true;
 	return put->driver->put_end(put->impl, err);
 }
 

@@ -332,29 +332,29 @@ static int list_folder(const struct listing *l, int folder, const char *path, st
 static int list_below(const struct listing *l, int folder, const char *name, const char *path,
 		      struct err *err)
 {
-	scoped(mem) char *whole = mem_printf("%s%s/", path, name);
+	scoped(mem) char *full_name = mem_printf("%s%s/", path, name);
 	int fd = openat(folder, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 
 	if (fd >= 0)
-		return list_folder(l, fd, whole, err);
+		return list_folder(l, fd, full_name, err);
 	if (errno != ENOENT && errno != ELOOP && errno != ENOTDIR)
-		log_at(0, "%s/%s cannot be read: %s", l->store->path, whole, strerror(errno));
+		log_at(0, "%s/%s cannot be read: %s", l->store->path, full_name, strerror(errno));
 	return 0;
 }
 
 static int list_entry(const struct listing *l, int folder, const char *name, const char *path,
 		      struct err *err)
 {
-	scoped(mem) char *whole = mem_printf("%s%s", path, name);
+	scoped(mem) char *full_name = mem_printf("%s%s", path, name);
 	struct stat st;
 
 	if (fstatat(folder, name, &st, 0)) /* ENOENT: removed meanwhile, or a link to nothing */
-		return errno == ENOENT ? 0 : dir_failed(l->store, whole, "cannot stat", err);
+		return errno == ENOENT ? 0 : dir_failed(l->store, full_name, "cannot stat", err);
 	if (S_ISDIR(st.st_mode) && l->below)
 		return list_below(l, folder, name, path, err);
 	if (!S_ISREG(st.st_mode))
 		return 0;
-	struct store_object object = { whole, (uint64_t)st.st_size, (uint64_t)st.st_mtime };
+	struct store_object object = { full_name, (uint64_t)st.st_size, (uint64_t)st.st_mtime };
 	return check_cancelled(l->store, err) || l->each(l->arg, &object, err) ? -1 : 0;
 }
 

@@ -25,7 +25,7 @@ void store_s3_abort(const struct s3 *s3, const char *key, const char *upload_id)
 }
 
 /* Names that differ only in digits are snapshots of one cluster, taken at different times. */
-static bool is_like(const char *key, const char *other)
+static bool differs_only_in_digits(const char *key, const char *other)
 {
 	while (*key &&
 	       (*key == *other || (isdigit((unsigned char)*key) && isdigit((unsigned char)*other))))
@@ -56,7 +56,7 @@ void store_s3_abort_stale(const struct s3 *s3, const char *key, size_t prefix_le
 	for (size_t i = 0; i < list.count; i++) {
 		const struct s3_object *upload = &list.objects[i];
 		if (upload->upload_id && upload->at && upload->at + STORE_PART_OLD_S < now &&
-		    is_like(upload->key, key))
+		    differs_only_in_digits(upload->key, key))
 			store_s3_abort(s3, upload->key, upload->upload_id);
 	}
 }

@@ -16,7 +16,7 @@
 #include <string.h>
 
 enum { SLOTS = S3_PARTS_AT_ONCE + 1, PARTS_MAX = 10000 };
-enum { QUIET_MS = 10 * 1000, QUIET_ATTEMPTS = 3, HEADERS_ROOM = 8 };
+enum { CLEANUP_MS = 10 * 1000, CLEANUP_ATTEMPTS = 3, HEADERS_MAX = 8 };
 enum { BODY_MAX = PARTS_MAX * (6 * S3_ETAG_SIZE + 100) };
 
 struct s3_put;
@@ -52,7 +52,7 @@ struct s3_put {
 
 /* With is_new, the request fails if the object exists. */
 static void set_create_headers(const struct s3_put *put, bool is_new,
-			       const char *headers[HEADERS_ROOM])
+			       const char *headers[HEADERS_MAX])
 {
 	size_t n = 0;
 
@@ -150,7 +150,7 @@ void *store_s3_put_begin(void *impl, const char *name, bool replaces, struct err
 static int put_whole(struct s3_put *put, bool is_new, struct err *err)
 {
 	const struct part *part = &put->slots[put->filling];
-	const char *headers[HEADERS_ROOM];
+	const char *headers[HEADERS_MAX];
 	struct s3_call call = { .method = "PUT",
 				.key = put->key,
 				.headers = headers,
@@ -178,20 +178,20 @@ static void abort_stale_uploads(const struct s3_put *put)
 	struct s3 s3 = put->s3;
 
 	s3.attempts = 1;
-	if (s3.stall_ms > QUIET_MS)
-		s3.stall_ms = QUIET_MS;
+	if (s3.stall_ms > CLEANUP_MS)
+		s3.stall_ms = CLEANUP_MS;
 	store_s3_abort_stale(&s3, put->key, strlen(put->store->prefix));
 }
 
 static int begin_upload(struct s3_put *put, struct err *err)
 {
-	const char *headers[HEADERS_ROOM];
+	const char *headers[HEADERS_MAX];
 	struct s3_call call = { .method = "POST",
 				.key = put->key,
 				.query = "uploads=",
 				.headers = headers,
 				.body = "",
-				.cancel_ms = QUIET_MS }; /* aborting needs the upload id */
+				.cancel_ms = CLEANUP_MS }; /* aborting needs the upload id */
 	scoped(s3_answer) struct s3_answer answer;
 
 	abort_stale_uploads(put);
@@ -266,7 +266,7 @@ static int join_part(struct s3_put *put, struct part *part, struct err *err)
 }
 
 /* Waits for the oldest part when as many as allowed are in flight. */
-static int wait_for_room(struct s3_put *put, struct err *err)
+static int wait_for_slot(struct s3_put *put, struct err *err)
 {
 	const size_t most = put->store->in_flight;
 
@@ -286,7 +286,7 @@ static int start_part(struct s3_put *put, struct err *err)
 	if (put->parts == PARTS_MAX)
 		return err_set(err, ERR_STORE, "s3://%s/%s: more than %d parts", put->s3.bucket,
 			       put->key, PARTS_MAX);
-	if (wait_for_room(put, err))
+	if (wait_for_slot(put, err))
 		return -1;
 	if (put->parts % 64 == 0)
 		put->etags = mem_grow(put->etags, (put->parts + 64) * sizeof(*put->etags));
@@ -320,7 +320,7 @@ int store_s3_put_write(void *impl, const void *data, size_t len, struct err *err
 				return -1;
 			continue;
 		}
-		if (part->len == quarter && wait_for_room(put, err))
+		if (part->len == quarter && wait_for_slot(put, err))
 			return -1;
 		if (!part->data)
 			part->data = mem_map(size);
@@ -423,7 +423,7 @@ int store_s3_put_end(void *impl, struct err *err)
 /* --- cleaning up */
 
 /* Leaves the object alone if another writer created it. */
-static void remove_object(const struct s3_put *put, const struct s3 *quiet)
+static void remove_object(const struct s3_put *put, const struct s3 *cleanup)
 {
 	scoped(s3_answer) struct s3_answer answer = { .sent = 0 };
 	struct s3_call call = { .method = "DELETE", .key = put->key };
@@ -431,25 +431,25 @@ static void remove_object(const struct s3_put *put, const struct s3 *quiet)
 	enum key_owner owner;
 	uint64_t size;
 
-	if (!find_key_owner(put, quiet, &owner, &size, &err) && owner != WE)
+	if (!find_key_owner(put, cleanup, &owner, &size, &err) && owner != WE)
 		return;
-	if (err.code || s3_do(quiet, &call, &answer, &err))
+	if (err.code || s3_do(cleanup, &call, &answer, &err))
 		log_at(0, "an object may be left on the server: %s", err.text);
 }
 
 /* After a failed put: removes what is on the server, also when the caller was interrupted. */
-static void remove_traces(struct s3_put *put)
+static void undo_put(struct s3_put *put)
 {
-	struct s3 quiet = put->store->s3;
+	struct s3 cleanup = put->store->s3;
 
-	quiet.cancel_fd = -1;
-	quiet.attempts = QUIET_ATTEMPTS;
-	if (quiet.stall_ms > QUIET_MS)
-		quiet.stall_ms = QUIET_MS;
+	cleanup.cancel_fd = -1;
+	cleanup.attempts = CLEANUP_ATTEMPTS;
+	if (cleanup.stall_ms > CLEANUP_MS)
+		cleanup.stall_ms = CLEANUP_MS;
 	if (put->upload_id)
-		store_s3_abort(&quiet, put->key, put->upload_id);
+		store_s3_abort(&cleanup, put->key, put->upload_id);
 	if (put->uncertain && !put->replaces) /* when replacing, ours may be the only one left */
-		remove_object(put, &quiet);
+		remove_object(put, &cleanup);
 }
 
 void store_s3_put_stop(void *impl)
@@ -469,7 +469,7 @@ void store_s3_put_free(void *impl)
 	for (size_t i = 0; i < SLOTS; i++)
 		join_part(put, &put->slots[i], &ignored);
 	if (!put->done)
-		remove_traces(put);
+		undo_put(put);
 	for (size_t i = 0; i < SLOTS; i++)
 		mem_unmap(put->slots[i].data, put->store->part_size);
 	free(put->etags);

@@ -220,12 +220,12 @@ static int list_entry(void *arg, const char *name, const struct ssh_sftp_facts *
 		      struct err *err)
 {
 	struct listing *l = arg;
-	scoped(mem) char *whole = mem_printf("%s%s", l->path, name);
-	struct store_object object = { whole, facts->size, facts->at };
+	scoped(mem) char *full_name = mem_printf("%s%s", l->path, name);
+	struct store_object object = { full_name, facts->size, facts->at };
 
 	if (facts->folder && l->below && name[0] != '.')
 		tree_add(l->folders,
-			 tree_new_string(l->arena, arena_printf(l->arena, "%s/", whole)));
+			 tree_new_string(l->arena, arena_printf(l->arena, "%s/", full_name)));
 	l->stopped = facts->regular && l->each(l->arg, &object, err);
 	return l->stopped ? -1 : 0;
 }

@@ -11,10 +11,10 @@
 #include <string.h>
 
 enum {
-	CLEANUP_MS = 10 * 1000, /* for cleaning up after a failed put, also when cancelled */
-	ROOM = 1024 * 1024,     /* bytes that may wait for the server's answer */
-	FULL_BELOW = 64 * 1024, /* a disk with less free than this counts as full */
-	STALE_MAX = 100,        /* unfinished files that one put removes */
+	CLEANUP_MS = 10 * 1000,    /* for cleaning up after a failed put, also when cancelled */
+	BUFFER_SIZE = 1024 * 1024, /* bytes that may wait for the server's answer */
+	FULL_BELOW = 64 * 1024,    /* a disk with less free than this counts as full */
+	STALE_MAX = 100,           /* unfinished files that one put removes */
 };
 
 struct sftp_put {
@@ -24,7 +24,7 @@ struct sftp_put {
 	char *name;
 	char *path, *part; /* on the server: the object, and the file that is written first */
 	char *old;         /* rename_in_steps: where the replaced object may be; NULL: not moved */
-	char *room;        /* ROOM bytes; the server has not confirmed those from head to tail */
+	char *buffer;      /* the server has not confirmed the bytes from head to tail */
 	size_t head, tail;
 	uint64_t sent;
 	bool replaces;
@@ -57,12 +57,13 @@ static int create_folder(struct sftp_store *store, struct ssh_sftp *sftp, struct
 		return sftp_set_error(store, NULL, err);
 	if (!ssh_sftp_mkdir(sftp, store->url.path, 0700, err))
 		return 0;
-	bool orphan = sftp_is_missing(sftp, err);
+	bool no_parent = sftp_is_missing(sftp, err);
 	sftp_set_error(store, NULL, err);
-	return orphan ? err_hint(err, "its parent directory does not exist either: check the path, "
-				      "or create it on the server; a path relative to the home "
-				      "directory begins with /~/")
-		      : -1;
+	return no_parent ? err_hint(err,
+				    "its parent directory does not exist either: check the path, "
+				    "or create it on the server; a path relative to the home "
+				    "directory begins with /~/")
+			 : -1;
 }
 
 struct stale_parts {
@@ -131,7 +132,7 @@ static int open_part(struct sftp_put *put, struct err *err)
  * Removes what a failed put wrote.  If our part is gone and the rename had no answer, then the
  * rename was done: the object of that name is ours, as the name was free before.
  */
-static void remove_traces(struct sftp_put *put, struct ssh_sftp *sftp)
+static void undo_put(struct sftp_put *put, struct ssh_sftp *sftp)
 {
 	struct err err = ERR_INIT;
 
@@ -152,11 +153,11 @@ void sftp_put_free(void *arg)
 	ssh_sftp_file_close(put->file);
 	if (put->created && !put->done) {
 		if (!ssh_broken(put->link->ssh))
-			remove_traces(put, put->link->sftp);
+			undo_put(put, put->link->sftp);
 		if (ssh_broken(put->link->ssh)) { /* the cleanup is short, so it ignores Ctrl-C */
 			struct sftp_link *link = sftp_connect(put->store, -1, CLEANUP_MS, &ignored);
 			if (link)
-				remove_traces(put, link->sftp);
+				undo_put(put, link->sftp);
 			sftp_link_release(link);
 		}
 	}
@@ -165,7 +166,7 @@ void sftp_put_free(void *arg)
 	free(put->path);
 	free(put->part);
 	free(put->old);
-	free(put->room);
+	free(put->buffer);
 	free(put);
 }
 
@@ -178,7 +179,7 @@ void *sftp_put_begin(void *impl, const char *name, bool replaces, struct err *er
 	put->name = mem_strdup(name);
 	put->path = sftp_path_in(put->store, name);
 	put->part = sftp_path_in(put->store, part);
-	put->room = mem_alloc(ROOM);
+	put->buffer = mem_alloc(BUFFER_SIZE);
 	put->replaces = replaces;
 	if (!open_part(put, err))
 		return put;
@@ -191,14 +192,14 @@ static int write_failed(struct sftp_put *put, struct err *err)
 {
 	struct ssh_sftp *sftp = put->link->sftp;
 	struct err ignored = ERR_INIT;
-	uint64_t room = UINT64_MAX;
+	uint64_t free_bytes = UINT64_MAX;
 
 	if (err->code != ERR_REMOTE)
 		return sftp_set_error(put->store, put->name, err);
 	bool full = ssh_sftp_answer(sftp) == SSH_SFTP_FULL;
 	if (!full && ssh_sftp_answer(sftp) == SSH_SFTP_REFUSED &&
-	    !ssh_sftp_room(sftp, put->store->url.path, &room, &ignored))
-		full = room < FULL_BELOW;
+	    !ssh_sftp_room(sftp, put->store->url.path, &free_bytes, &ignored))
+		full = free_bytes < FULL_BELOW;
 	if (full)
 		err_set(err, ERR_STORE,
 			"cannot write: no space left on the server, or quota exceeded");
@@ -217,8 +218,8 @@ static int send_until(struct sftp_put *put, size_t rest, struct err *err)
 	}
 	while (put->tail - put->head > rest) {
 		size_t taken;
-		if (ssh_sftp_write(put->file, put->room + put->head, put->tail - put->head, &taken,
-				   err))
+		if (ssh_sftp_write(put->file, put->buffer + put->head, put->tail - put->head,
+				   &taken, err))
 			return write_failed(put, err);
 		put->head += taken;
 		put->sent += taken;
@@ -232,16 +233,16 @@ int sftp_put_write(void *arg, const void *data, size_t len, struct err *err)
 
 	put->link->used = now_ms();
 	for (size_t at = 0; at < len;) {
-		size_t n = len - at < ROOM - put->tail ? len - at : ROOM - put->tail;
+		size_t n = len - at < BUFFER_SIZE - put->tail ? len - at : BUFFER_SIZE - put->tail;
 		if (!n) { /* keep half in flight, so that the connection is never idle */
-			if (send_until(put, ROOM / 2, err))
+			if (send_until(put, BUFFER_SIZE / 2, err))
 				return -1;
-			memmove(put->room, put->room + put->head, put->tail - put->head);
+			memmove(put->buffer, put->buffer + put->head, put->tail - put->head);
 			put->tail -= put->head;
 			put->head = 0;
 			continue;
 		}
-		memcpy(put->room + put->tail, (const char *)data + at, n);
+		memcpy(put->buffer + put->tail, (const char *)data + at, n);
 		put->tail += n;
 		at += n;
 	}
@@ -282,7 +283,7 @@ static int rename_to_new(struct sftp_put *put, struct err *err)
 }
 
 /*
- * For servers that cannot replace a file: moves the old one away first.  remove_traces() moves it
+ * For servers that cannot replace a file: moves the old one away first.  undo_put() moves it
  * back on failure.
  */
 static int rename_in_steps(struct sftp_put *put, struct err *err)

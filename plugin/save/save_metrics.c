@@ -50,7 +50,7 @@ static void write_metrics(const struct save_outcome *o, struct buf *out)
 }
 
 /* Adds the lines of `old` whose metrics are not in `now`. */
-static void add_others(const char *old, const char *now, struct buf *out)
+static void keep_old_metrics(const char *old, const char *now, struct buf *out)
 {
 	while (*old) {
 		size_t len = strcspn(old, "\n");
@@ -74,7 +74,7 @@ int save_metrics_write(const struct save_outcome *o, const char *path, struct er
 	if (file_read_path(path, O_NOFOLLOW, &old) && errno != ENOENT)
 		return err_errno(err, ERR_FILE, "%s", path);
 	buf_adds(&text, buf_str(&now));
-	add_others(buf_str(&old), buf_str(&now), &text);
+	keep_old_metrics(buf_str(&old), buf_str(&now), &text);
 	scoped(fd) int fd = open(part, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0644);
 	if (fd < 0 || fchmod(fd, 0644) || file_write(fd, buf_str(&text), text.len) ||
 	    rename(part, path))
@@ -92,7 +92,7 @@ static void add_group(struct buf *url, const char *cluster)
 		url->data[i] = url->data[i] == '+' ? '-' : url->data[i] == '/' ? '_' : url->data[i];
 }
 
-static const char *place_of(const char *url)
+static const char *url_without_credentials(const char *url)
 {
 	const char *start = strstr(url, "://"), *host = start ? start + 3 : url;
 	const char *at = text_last(host, strcspn(host, "/"), '@');
@@ -122,8 +122,9 @@ int save_metrics_push(const struct save_outcome *o, const char *url, struct err 
 					      .cancel_fd = -1,
 					      .body_max = METRICS_MAX };
 	if (http_do(&request, &answer, err))
-		return err_in(err, "%s", place_of(url));
+		return err_in(err, "%s", url_without_credentials(url));
 	return answer.status < 300 ? 0
-				   : err_set(err, ERR_STORE, "%s: HTTP %ld: %.200s", place_of(url),
-					     answer.status, buf_str(&answer.body));
+				   : err_set(err, ERR_STORE, "%s: HTTP %ld: %.200s",
+					     url_without_credentials(url), answer.status,
+					     buf_str(&answer.body));
 }

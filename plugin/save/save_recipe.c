@@ -28,7 +28,7 @@ static void add_read_member(const struct discovery *d, size_t i, struct cluster 
 }
 
 /* Finds the member's node among those we could not read.  NULL: none matches. */
-static const struct node *silent_node(const struct discovery *d, const struct member *m)
+static const struct node *find_unread_node(const struct discovery *d, const struct member *m)
 {
 	scoped(mem) char *host = url_host(m->peer_url);
 
@@ -44,7 +44,7 @@ static const struct node *silent_node(const struct discovery *d, const struct me
 }
 
 /* Paths and image stay unset, because only the node's own manifest has them. */
-static void add_silent_member(const struct discovery *d, const struct member *from,
+static void add_unread_member(const struct discovery *d, const struct member *from,
 			      struct cluster *out)
 {
 	if (!from->name || !from->peer_url || out->count == CLUSTER_MEMBERS_MAX)
@@ -53,7 +53,7 @@ static void add_silent_member(const struct discovery *d, const struct member *fr
 		if (text_same(out->members[i].name, from->name) ||
 		    cluster_same_urls(out->members[i].peer_url, from->peer_url))
 			return;
-	const struct node *node = silent_node(d, from);
+	const struct node *node = find_unread_node(d, from);
 	out->members[out->count++] = (struct member){ .name = from->name,
 						      .id = from->id,
 						      .learner = from->learner,
@@ -71,9 +71,9 @@ void save_recipe_members(const struct discovery *found, struct cluster *out)
 		if (found->found[i].read)
 			add_read_member(found, i, out);
 	for (size_t i = 0; i < found->listed_count; i++)
-		add_silent_member(found, &found->listed[i], out);
+		add_unread_member(found, &found->listed[i], out);
 	for (size_t i = 0; !found->listed_count && i < found->cluster.count; i++)
-		add_silent_member(found, &found->cluster.members[i], out);
+		add_unread_member(found, &found->cluster.members[i], out);
 }
 
 /* The fallback without a member list: a restore must know every member that has old data. */
@@ -86,7 +86,7 @@ static void add_members_of_database(const struct discovery *d, const struct etcd
 					    .id = m->id,
 					    .peer_url = m->peer_urls,
 					    .learner = m->learner };
-		add_silent_member(d, &one, out);
+		add_unread_member(d, &one, out);
 	}
 }
 

@@ -325,7 +325,7 @@ static int use_new_hash(struct snapshot *out, struct err *err)
 
 /* The error blames both, as we cannot tell whether the snapshot or its recipe is wrong. */
 __attribute__((format(printf, 3, 4))) static int
-err_not_as_recipe(const struct snapshot *s, struct err *err, const char *fmt, ...)
+err_recipe_mismatch(const struct snapshot *s, struct err *err, const char *fmt, ...)
 {
 	char words[300];
 	va_list ap;
@@ -347,22 +347,22 @@ static int check_recipe(const struct snapshot *s, struct err *err)
 	if (!s->has_recipe)
 		return 0;
 	if (s->file.sha256[0] && strcmp(r->sha256, s->file.sha256) != 0)
-		return err_not_as_recipe(s, err, "its SHA-256 does not match the recipe");
+		return err_recipe_mismatch(s, err, "its SHA-256 does not match the recipe");
 	if (r->revision != s->file.facts.revision)
-		return err_not_as_recipe(s, err, "its revision is %llu, but its recipe says %llu",
-					 (unsigned long long)s->file.facts.revision,
-					 (unsigned long long)r->revision);
+		return err_recipe_mismatch(s, err, "its revision is %llu, but its recipe says %llu",
+					   (unsigned long long)s->file.facts.revision,
+					   (unsigned long long)r->revision);
 	if (r->size != s->file.size)
-		return err_not_as_recipe(s, err, "its size is %llu bytes, but its recipe says %llu",
-					 (unsigned long long)s->file.size,
-					 (unsigned long long)r->size);
+		return err_recipe_mismatch(
+			s, err, "its size is %llu bytes, but its recipe says %llu",
+			(unsigned long long)s->file.size, (unsigned long long)r->size);
 	if (!r->stored.name || s->plain_file)
 		return 0;
 	if (s->stored_sha256[0] && strcmp(r->stored.sha256, s->stored_sha256) != 0)
-		return err_not_as_recipe(
+		return err_recipe_mismatch(
 			s, err, "the SHA-256 of the stored object does not match the recipe");
 	if (r->stored.size != s->stored_size)
-		return err_not_as_recipe(
+		return err_recipe_mismatch(
 			s, err, "the stored object has %llu bytes, but its recipe says %llu",
 			(unsigned long long)s->stored_size, (unsigned long long)r->stored.size);
 	return 0;

@@ -244,7 +244,7 @@ int verify_stored(struct store *store, const char *path, const struct recipe *re
 	return verify_snapshot(&v, &opened, NULL, NULL, err);
 }
 
-static bool is_whole(const struct verification *v)
+static bool is_intact(const struct verification *v)
 {
 	for (size_t i = 0; i < v->count; i++)
 		if (!v->checks[i].ok)
@@ -265,7 +265,7 @@ struct tree *verify_document(struct arena *arena, const struct verification *v)
 	}
 	tree_set_kind(arena, top, "SnapshotVerification");
 	tree_set_string(arena, top, "name", v->shown);
-	tree_set_bool(arena, top, "ok", is_whole(v));
+	tree_set_bool(arena, top, "ok", is_intact(v));
 	tree_set(arena, top, "checks", checks);
 	return top;
 }
@@ -281,6 +281,6 @@ int verify_print(const struct verification *v, const struct options *opts, struc
 	for (size_t i = 0; i < v->count; i++)
 		print_field(v->checks[i].name, "%s%s",
 			    v->checks[i].ok ? "" : "DAMAGED: ", v->checks[i].words);
-	print_line("%s is %s", v->shown, is_whole(v) ? "intact" : "DAMAGED");
+	print_line("%s is %s", v->shown, is_intact(v) ? "intact" : "DAMAGED");
 	return print_flush(err);
 }

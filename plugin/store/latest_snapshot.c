@@ -26,10 +26,10 @@ static size_t newest_usable(const struct catalog *catalog, bool future)
 static void warn_skipped(const struct catalog_entry *entry, const char *latest)
 {
 	const char *degraded = entry->recipe.degraded;
-	bool whole = entry->state == CATALOG_OK;
+	bool complete = entry->state == CATALOG_OK;
 	print_warning("latest is %s: %s is skipped: %s%s", latest, entry->name,
-		      whole && degraded ? "degraded: " : "",
-		      !whole     ? entry->trouble
+		      complete && degraded ? "degraded: " : "",
+		      !complete  ? entry->trouble
 		      : degraded ? degraded
 				 : "dated in the future: a clock was wrong");
 }
@@ -58,7 +58,7 @@ static int check_one_cluster(const struct catalog *catalog, const char *url, str
 	for (size_t i = 0; i < catalog->count; i++) {
 		const struct recipe *recipe = &catalog->entries[i].recipe;
 		bool shared = first[i] == i && name_is_shared(catalog, first, i);
-		char room[CLUSTERS_ID];
+		char label[CLUSTERS_ID];
 		/* Without a UID a restored cluster forms its own group, which is not an error. */
 		if (first[i] != i || (one && !clusters_differ(one, recipe)))
 			continue;
@@ -67,7 +67,7 @@ static int check_one_cluster(const struct catalog *catalog, const char *url, str
 			len += (size_t)snprintf(names + len, sizeof(names) - len, "%s%.60s%s%.40s",
 						count ? ", " : "", recipe->cluster.name,
 						shared ? " " : "",
-						shared ? clusters_label(recipe, room) : "");
+						shared ? clusters_label(recipe, label) : "");
 		count++;
 	}
 	if (count < 2)

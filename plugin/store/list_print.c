@@ -8,11 +8,11 @@
 bool list_wants(const struct options *opts, const struct catalog_entry *entry)
 {
 	const char *wanted = opts->cluster_name;
-	char room[CLUSTERS_ID];
+	char label[CLUSTERS_ID];
 
 	return !wanted || entry->state == CATALOG_UNREAD ||
 	       strcmp(entry->recipe.cluster.name, wanted) == 0 ||
-	       strcmp(clusters_label(&entry->recipe, room), wanted) == 0;
+	       strcmp(clusters_label(&entry->recipe, label), wanted) == 0;
 }
 
 const char *list_state(const struct catalog_entry *entry)
@@ -75,11 +75,11 @@ static struct tree *entry_tree(struct arena *arena, const struct catalog_entry *
 /* What only the table shows. */
 static void add_table_values(struct arena *arena, struct tree *map, const struct recipe *r)
 {
-	char age[16], room[CLUSTERS_ID];
+	char age[16], label[CLUSTERS_ID];
 
 	time_ago(now_unix(), r->taken_at, age);
 	tree_set_string(arena, map, "age", age);
-	tree_set_string(arena, map, "clusterID", clusters_label(r, room));
+	tree_set_string(arena, map, "clusterID", clusters_label(r, label));
 }
 
 int list_print(const struct catalog *catalog, const struct options *opts, struct err *err)

@@ -50,13 +50,13 @@ static size_t newest_with_uid(const struct catalog *catalog)
 static int err_several_clusters(const struct recipe *one, const struct recipe *other,
 				struct err *err)
 {
-	char rooms[2][CLUSTERS_ID];
+	char labels[2][CLUSTERS_ID];
 
 	err_set(err, ERR_UNSAFE,
 		"the store has snapshots of several clusters: \"%.100s\" (%.40s) and \"%.100s\" "
 		"(%.40s)",
-		one->cluster.name, clusters_label(one, rooms[0]), other->cluster.name,
-		clusters_label(other, rooms[1]));
+		one->cluster.name, clusters_label(one, labels[0]), other->cluster.name,
+		clusters_label(other, labels[1]));
 	return err_hint(err,
 			"choose one with --cluster NAME or ID; if this is one cluster with a new "
 			"etcd CA, add --force; to avoid this, give each cluster its own prefix");

@@ -7,8 +7,8 @@
 
 static int refuse_url(const char *url, const char *why, struct err *err)
 {
-	/* do not show what is before the '@': it may be a password */
-	const char *at = strchr(url, '@');
+	/* Anything before the last '@' may be a password, which must not be shown. */
+	const char *at = strrchr(url, '@');
 
 	err_set(err, ERR_USAGE, "%s%.300s is not a store: %s", at ? "sftp://..." : "",
 		at ? at : url, why);

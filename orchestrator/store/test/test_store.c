@@ -140,7 +140,7 @@ static void test_sftp_urls(void)
 		{ "sftp://h:/d", "port" },       { "sftp://[::1/d", "']'" },
 		{ "sftp://[::1]x/d", "']'" },    { "sftp://h h/d", "host" },
 		{ "sftp://h/d?x", "'?'" },       { "sftp://h/d%00", "control" },
-		{ "sftp://h/d%4", "hex" },
+		{ "sftp://h/d%4", "hex" },       { "sftp://me:p@secret@h/d", "password" },
 	};
 	struct err err = ERR_INIT;
 	struct sftp_url got;

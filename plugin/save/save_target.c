@@ -160,7 +160,8 @@ static const char *safe_name(struct arena *arena, const char *text)
 	char *name = arena_printf(arena, "%.80s", text);
 
 	for (char *at = name; *at; at++)
-		if (!isalnum((unsigned char)*at) && !strchr("._-", *at))
+		if ((!isalnum((unsigned char)*at) && !strchr("._-", *at)) ||
+		    strncmp(at, "..", 2) == 0)
 			*at = '-';
 	name += strspn(name, "-.");
 	return *name ? name : "cluster";

@@ -91,7 +91,7 @@ static void test_name(void)
 {
 	static const char *const names[][2] = {
 		{ "prod", "prod-20" },  { "生产", "cluster-20" }, { "生产-eu", "eu-20" },
-		{ "-.", "cluster-20" }, { "a b/c", "a-b-c-20" },
+		{ "-.", "cluster-20" }, { "a b/c", "a-b-c-20" },  { "a..b", "a-.b-20" },
 	};
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {

@@ -54,7 +54,8 @@ static void keep_old_metrics(const char *old, const char *now, struct buf *out)
 {
 	while (*old) {
 		size_t len = strcspn(old, "\n");
-		const char *name = old + (strncmp(old, "# ", 2) == 0 ? strlen("# HELP ") : 0);
+		const bool is_comment = len > strlen("# HELP ") && strncmp(old, "# ", 2) == 0;
+		const char *name = old + (is_comment ? strlen("# HELP ") : 0);
 		scoped(mem) char *type =
 			mem_printf("# TYPE %.*s ", (int)strcspn(name, " {\n"), name);
 		if (strncmp(name, "etcd_backup_", strlen("etcd_backup_")) == 0 &&

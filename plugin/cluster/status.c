@@ -225,8 +225,32 @@ static void judge_backup(struct status *s)
 			  b->newer_damaged->trouble);
 }
 
+/* A job whose pod never starts cannot report its own failure. */
+static void judge_job_pod(struct status *s, const struct tree *pod)
+{
+	enum { PENDING_MAX_S = 10 * 60 };
+	const struct tree *metadata = tree_get(pod, "metadata"), *status = tree_get(pod, "status");
+	const struct tree *containers = tree_get(status, "containerStatuses");
+	const char *reason = tree_text(
+		tree_at(containers ? containers->first : NULL, "state", "waiting", "reason", NULL));
+	const char *created = tree_string(metadata, "creationTimestamp");
+	uint64_t since;
+
+	if (!text_same(tree_string(status, "phase"), "Pending"))
+		return;
+	const bool starting = !reason || text_same(reason, "ContainerCreating") ||
+			      text_same(reason, "PodInitializing");
+	if (starting && (!created || parse_time(created, &since) || s->now < since + PENDING_MAX_S))
+		return;
+	alarm_add(s, "a CronJob's pod cannot start (%s): kubectl describe pod -n %s %s",
+		  reason ? reason : "Pending", tree_string(metadata, "namespace"),
+		  tree_string(metadata, "name"));
+}
+
 static void judge_cronjobs(struct status *s)
 {
+	for (const struct tree *at = s->job_pods ? s->job_pods->first : NULL; at; at = at->next)
+		judge_job_pod(s, at);
 	for (const struct tree *at = s->cronjobs ? s->cronjobs->first : NULL; at; at = at->next) {
 		const char *name = tree_string(at, "cronjob"),
 			   *trouble = tree_string(at, "trouble");

@@ -41,7 +41,9 @@ struct status {
 	uint64_t now;                          /* seconds since 1970 */
 	uint64_t max_age_ms, max_drill_age_ms; /* 0: no limit */
 	struct backup_status backup;
-	const struct tree *cronjobs;                      /* see cronjobs.h; NULL: none */
+	/* a map per CronJob: `cronjob` ("namespace/name") and the keys from save_cronjob.c */
+	const struct tree *cronjobs;
+	const struct tree *job_pods; /* their pods, as the API lists them; both may be NULL */
 	struct etcd_metrics metrics[CLUSTER_MEMBERS_MAX]; /* all 0: not known */
 
 	/* filled by status_judge() */

@@ -12,23 +12,26 @@
 
 enum { METRICS_MS = 10 * 1000, REQUEST_MS = 10 * 1000 };
 
-/*
- * Returns one map per CronJob: `cronjob` ("namespace/name") and the keys that save_cronjob.c
- * recorded.  The list is empty if the API is down or the user may not list ConfigMaps.
- */
-static const struct tree *cronjobs_read(const struct options *opts, struct arena *arena)
+#define OUR_LABEL "?labelSelector=app.kubernetes.io%2Fname%3Detcd-backup"
+
+static const struct tree *list_items(struct kube *kube, struct arena *arena, const char *path,
+				     struct err *err)
 {
+	return tree_get(kube_get(kube, arena, path, deadline_in(REQUEST_MS), err), "items");
+}
+
+/* Sets s->cronjobs and s->job_pods, unless the API is down or the user may not list them. */
+static void read_cronjobs(const struct options *opts, struct status *s)
+{
+	struct arena *arena = s->arena;
 	struct tree *out = tree_list(arena);
 	struct err err = ERR_INIT;
 	scoped(kube) struct kube *kube = opts->nodes ? NULL : kube_new(opts, &err);
-	const struct tree *list =
-		kube ? kube_get(kube, arena,
-				"/api/v1/configmaps?labelSelector=app.kubernetes.io%2Fname%3D"
-				"etcd-backup",
-				deadline_in(REQUEST_MS), &err)
-		     : NULL;
-	const struct tree *items = tree_get(list, "items");
+	const struct tree *items =
+		kube ? list_items(kube, arena, "/api/v1/configmaps" OUR_LABEL, &err) : NULL;
 
+	if (items && items->first)
+		s->job_pods = list_items(kube, arena, "/api/v1/pods" OUR_LABEL, &err);
 	if (err.code)
 		log_at(1, "cannot read the status of the CronJobs: %s", err.text);
 	for (const struct tree *at = items ? items->first : NULL; at; at = at->next) {
@@ -43,7 +46,7 @@ static const struct tree *cronjobs_read(const struct options *opts, struct arena
 			tree_set_string(arena, job, value->key, tree_text(value));
 		tree_add(out, job);
 	}
-	return out;
+	s->cronjobs = out;
 }
 
 static int read_metrics(struct node *node, void *arg, struct err *err)
@@ -121,7 +124,7 @@ static int cmd_status(const struct options *opts, struct err *err)
 	find_metrics(&s);
 	if (opts->from && read_store(opts, &d, &catalog, &s, err))
 		return -1;
-	s.cronjobs = cronjobs_read(opts, arena);
+	read_cronjobs(opts, &s);
 	s.now = now_unix();
 	status_judge(&s);
 	if (status_print(&s, opts, err))

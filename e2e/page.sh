@@ -13,17 +13,7 @@ page_begin() {
 	export XDG_STATE_HOME=$work/state XDG_RUNTIME_DIR=$work TMPDIR=$work
 }
 
-# check WORDS COMMAND...: counts
-check() {
-	local words=$1
-	shift
-	if "$@"; then
-		passed=$((passed + 1)); echo "ok   $words"
-	else
-		failed=$((failed + 1)); echo "FAIL $words"
-		echo "--- out"; tail -n 20 "$work/out"; echo "--- err"; tail -n 20 "$work/err"; echo "---"
-	fi
-}
+. e2e/check.sh
 
 # blocks HEADING: how many blocks are below it; block HEADING N: the text of the Nth, without prompts
 blocks() { awk -v "is=## $1" '/^#+ / && !in_block { here = $0 == is } /^```/ { in_block = !in_block; n += here && in_block } END { print n + 0 }' "$page"; }

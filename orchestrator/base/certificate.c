@@ -122,8 +122,8 @@ int certificate_make(const char *name, const char *address, unsigned hours, stru
 		const char *words = why ? ERR_reason_error_string(why) : NULL;
 		certificate_release(&texts);
 		ERR_clear_error();
-		return err_set(err, ERR_CONFIG, "cannot make a certificate for %s: %s", address,
-			       words ? words : "OpenSSL does not say why");
+		return err_set(err, ERR_CONFIG, "cannot create a certificate for %s: %s", address,
+			       words ? words : "unknown OpenSSL error");
 	}
 	*out = texts;
 	return 0;

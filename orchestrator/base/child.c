@@ -110,7 +110,7 @@ int child_wait(struct child *child, uint64_t deadline, int cancel_fd, struct err
 
 	while (!child_ended(child)) {
 		if (!ms_until(deadline))
-			return err_set(err, ERR_TIMEOUT, "not done in time");
+			return err_set(err, ERR_TIMEOUT, "did not finish in time");
 		if (poll(&cancel, 1, POLL_MS) > 0)
 			return err_set(err, ERR_CANCELLED, "interrupted");
 	}

@@ -41,8 +41,9 @@ int crypto_ready(struct err *err)
 	ERR_clear_error();
 	if (!missing)
 		return 0;
-	err_set(err, ERR_CONFIG, "the OpenSSL of this machine does not offer %s", missing);
-	return err_hint(err, "FIPS mode forbids it: use a machine that is not in FIPS mode");
+	err_set(err, ERR_CONFIG, "OpenSSL on this machine does not support %s", missing);
+	return err_hint(
+		err, "FIPS mode disables this algorithm: use a machine that is not in FIPS mode");
 }
 
 void crypto_x25519_public(const uint8_t secret[CRYPTO_KEY], uint8_t out[CRYPTO_KEY])

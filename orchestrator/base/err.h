@@ -15,19 +15,19 @@
 	X(NONE, 0, "no error")                            \
 	X(USAGE, 2, "bad arguments")                      \
 	X(CONFIG, 1, "bad kubeconfig or settings")        \
-	X(KUBE, 1, "the API server said no")              \
+	X(KUBE, 1, "the API server returned an error")    \
 	X(SSH, 1, "cannot reach a node")                  \
 	X(HOSTKEY, 1, "host key not trusted")             \
 	X(REMOTE, 1, "a command on a node failed")        \
-	X(ETCD, 1, "etcd said no")                        \
+	X(ETCD, 1, "etcd returned an error")              \
 	X(FILE, 1, "a file could not be read or written") \
-	X(STORE, 1, "the store said no")                  \
+	X(STORE, 1, "the store returned an error")        \
 	X(TIMEOUT, 1, "no answer in time")                \
 	X(CANCELLED, 130, "interrupted")                  \
 	X(CORRUPT, 6, "the snapshot is damaged")          \
 	X(UNSAFE, 1, "refused: it would lose data")       \
-	X(TAKEN, 5, "another process has the run")        \
-	X(ALARM, 3, "something is not as it should be")   \
+	X(TAKEN, 5, "another process owns the run")       \
+	X(ALARM, 3, "a check found a problem")            \
 	X(BUG, 70, "a bug in this program")
 
 enum err_code {

@@ -67,7 +67,8 @@ static size_t on_body(char *data, size_t size, size_t n, void *arg)
 	} else if (!buf_add(&x->answer->body, data, len)) {
 		return len;
 	} else {
-		err_set(x->err, ERR_KUBE, "an answer of more than %zu bytes", x->request->body_max);
+		err_set(x->err, ERR_KUBE, "the response is larger than %zu bytes",
+			x->request->body_max);
 	}
 	x->ended_by_us = true;
 	return 0;
@@ -126,7 +127,8 @@ static size_t on_header(char *data, size_t size, size_t n, void *arg)
 	x->last_byte = now_ms();
 	x->header_bytes += len;
 	if (x->header_bytes > HEADERS_MAX) {
-		err_set(x->err, ERR_KUBE, "headers of more than %d bytes", HEADERS_MAX);
+		err_set(x->err, ERR_KUBE, "the response headers are larger than %d bytes",
+			HEADERS_MAX);
 		x->ended_by_us = true;
 		return 0;
 	}
@@ -226,8 +228,7 @@ static int set_server_name(struct exchange *x)
 		x->headers = curl_slist_append(x->headers, header);
 		curl_easy_setopt(x->easy, CURLOPT_URL, whole);
 	} else {
-		failed = err_set(x->err, ERR_CONFIG,
-				 "TLS server name \"%s\": it or the URL is invalid",
+		failed = err_set(x->err, ERR_CONFIG, "invalid URL or TLS server name \"%s\"",
 				 request->tls.server_name);
 	}
 	curl_free(host);
@@ -274,7 +275,7 @@ static int set_request(struct exchange *x)
 		const char *header = request->headers[i];
 		/* what follows would be a header, too */
 		if (strpbrk(header, "\r\n"))
-			return err_set(x->err, ERR_CONFIG, "%.*s: its value has a line break",
+			return err_set(x->err, ERR_CONFIG, "the %.*s header contains a line break",
 				       (int)strcspn(header, ":"), header);
 		x->headers = curl_slist_append(x->headers, header);
 	}
@@ -408,7 +409,7 @@ static int report_error(struct exchange *x, CURLcode result)
 	if (strncmp(x->error, "Unsupported proxy", 17) == 0)
 		return err_set(
 			x->err, ERR_CONFIG,
-			"the proxy's URL is not like http://host:port or socks5://host:port");
+			"invalid proxy URL: expected http://host:port or socks5://host:port");
 	if (result == CURLE_COULDNT_CONNECT &&
 	    !curl_easy_getinfo(x->easy, CURLINFO_OS_ERRNO, &number) && number) {
 		errno = (int)number;
@@ -418,8 +419,7 @@ static int report_error(struct exchange *x, CURLcode result)
 	err_set(x->err, result == CURLE_OPERATION_TIMEDOUT ? ERR_TIMEOUT : ERR_KUBE, "%s",
 		x->error[0] ? x->error : curl_easy_strerror(result));
 	if (result == CURLE_PEER_FAILED_VERIFICATION && !x->request->tls.ca && !find_system_cas())
-		err_hint(x->err, "this machine has no file of CA certificates: name one with "
-				 "SSL_CERT_FILE=FILE");
+		err_hint(x->err, "no CA bundle found on this machine: set SSL_CERT_FILE=FILE");
 	return -1;
 }
 

@@ -83,7 +83,7 @@ const struct tree *json_parse(struct arena *arena, const char *text, size_t len,
 	json_error_t error;
 
 	if (len > max) {
-		err_set(err, ERR_CONFIG, "JSON of more than %zu bytes", max);
+		err_set(err, ERR_CONFIG, "JSON document has more than %zu bytes", max);
 		return NULL;
 	}
 	json_t *json = json_loadb(text, len, JSON_REJECT_DUPLICATES | JSON_DECODE_ANY, &error);
@@ -94,7 +94,7 @@ const struct tree *json_parse(struct arena *arena, const char *text, size_t len,
 	const struct tree *tree = from_json(arena, json, 0);
 	json_decref(json);
 	if (!tree)
-		err_set(err, ERR_CONFIG, "JSON of more than %d levels", DEPTH_MAX);
+		err_set(err, ERR_CONFIG, "JSON document has more than %d levels", DEPTH_MAX);
 	return tree;
 }
 
@@ -147,6 +147,6 @@ static int write_value(const struct tree *tree, bool one_line, int depth, struct
 int json_write(const struct tree *tree, bool one_line, struct buf *out, struct err *err)
 {
 	if (write_value(tree, one_line, 0, out) || buf_adds(out, "\n"))
-		return err_set(err, ERR_BUG, "a document that is too long");
+		return err_set(err, ERR_BUG, "the JSON output is too long");
 	return 0;
 }

@@ -29,7 +29,7 @@ int local_socket_open(struct local_socket *listening, struct err *err)
 	listening->fd = open_on_loopback(&listening->address);
 	if (!listen(listening->fd, 4))
 		return 0;
-	err_errno(err, ERR_SSH, "a port on 127.0.0.1");
+	err_errno(err, ERR_SSH, "cannot listen on 127.0.0.1");
 	local_socket_close(listening);
 	return -1;
 }
@@ -50,7 +50,7 @@ int local_socket_accept(struct local_socket *listening, int *fd, struct err *err
 	if (accepted < 0)
 		return errno == EAGAIN || errno == EINTR || errno == ECONNABORTED
 			       ? 0
-			       : err_errno(err, ERR_SSH, "a port on 127.0.0.1");
+			       : err_errno(err, ERR_SSH, "cannot accept a connection on 127.0.0.1");
 	if (who.sin_port != client->sin_port || who.sin_addr.s_addr != client->sin_addr.s_addr) {
 		close(accepted); /* somebody else on this machine */
 		return 0;

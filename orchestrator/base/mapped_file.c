@@ -55,7 +55,7 @@ static void prepare_message(int fd, size_t i)
 		if (*c < ' ' || *c > '~')
 			*c = '?';
 	snprintf(files[i].line, sizeof(files[i].line),
-		 "error: %s became shorter while it was read, or its disk cannot read it\n",
+		 "error: %s was truncated while being read, or the disk failed\n",
 		 len > 0 ? name : "the snapshot");
 	files[i].len = strlen(files[i].line);
 }

@@ -116,7 +116,7 @@ static int exchange_bytes(const struct proc_request *request, struct process *pr
 		if (fds[3].revents)
 			return err_set(err, ERR_CANCELLED, "interrupted");
 		if (n == 0 || !ms_until(request->deadline))
-			return err_set(err, ERR_TIMEOUT, "not done in time");
+			return err_set(err, ERR_TIMEOUT, "did not finish in time");
 		if (n > 0 && fds[0].revents)
 			write_input(request, process);
 		if (n > 0 && fds[1].revents &&

@@ -60,8 +60,8 @@ static struct tree *read_node(struct reader *r, int id, int depth);
 
 static int refuse_size(struct err *err)
 {
-	return err_set(err, ERR_CONFIG, "YAML of more than %d levels or %d nodes", DEPTH_MAX,
-		       NODES_MAX);
+	return err_set(err, ERR_CONFIG, "YAML document has more than %d levels or %d nodes",
+		       DEPTH_MAX, NODES_MAX);
 }
 
 /* By name, then by position. */
@@ -88,16 +88,15 @@ static int check_keys(struct reader *r, const yaml_node_t *map)
 	for (size_t i = 0; i < count && !failed; i++) {
 		keys[i] = yaml_document_get_node(r->doc, pairs[i].key);
 		if (!keys[i] || keys[i]->type != YAML_SCALAR_NODE)
-			failed =
-				err_set(r->err, ERR_CONFIG, "YAML line %zu: a key that is not text",
-					map->start_mark.line + 1);
+			failed = err_set(r->err, ERR_CONFIG, "YAML line %zu: a key is not a string",
+					 map->start_mark.line + 1);
 	}
 	if (!failed)
 		qsort(keys, count, sizeof(const yaml_node_t *), compare_keys);
 	for (size_t i = 1; i < count && !failed; i++) {
 		const char *name = (const char *)keys[i]->data.scalar.value;
 		if (strcmp((const char *)keys[i - 1]->data.scalar.value, name) == 0)
-			failed = err_set(r->err, ERR_CONFIG, "YAML line %zu: \"%s\" is there twice",
+			failed = err_set(r->err, ERR_CONFIG, "YAML line %zu: duplicate key \"%s\"",
 					 keys[i]->start_mark.line + 1, name);
 	}
 	free(keys);
@@ -109,7 +108,7 @@ static char *copy_scalar(struct reader *r, const yaml_node_t *scalar)
 {
 	r->bytes += scalar->data.scalar.length;
 	if (r->bytes > r->bytes_max) {
-		err_set(r->err, ERR_CONFIG, "YAML line %zu: aliases make it too large",
+		err_set(r->err, ERR_CONFIG, "YAML line %zu: aliases make the document too large",
 			scalar->start_mark.line + 1);
 		return NULL;
 	}
@@ -217,8 +216,8 @@ static int check_size(const char *text, size_t len, struct err *err)
 	}
 	yaml_parser_delete(&parser);
 	if (names > NAMES_MAX)
-		return err_set(err, ERR_CONFIG, "YAML of more than %d anchors and %%TAG lines",
-			       NAMES_MAX);
+		return err_set(err, ERR_CONFIG,
+			       "YAML document has more than %d anchors and %%TAG lines", NAMES_MAX);
 	return levels > DEPTH_MAX + 1 ? refuse_size(err) : 0;
 }
 
@@ -227,7 +226,7 @@ static int load_document(yaml_parser_t *parser, yaml_document_t *doc, struct err
 	if (yaml_parser_load(parser, doc))
 		return 0;
 	return err_set(err, ERR_CONFIG, "YAML line %zu: %s", parser->problem_mark.line + 1,
-		       parser->problem ? parser->problem : "not understood");
+		       parser->problem ? parser->problem : "syntax error");
 }
 
 const struct tree *yaml_parse(struct arena *arena, const char *text, size_t len, size_t max,
@@ -238,7 +237,7 @@ const struct tree *yaml_parse(struct arena *arena, const char *text, size_t len,
 	const struct tree *tree = NULL;
 
 	if (len > max) {
-		err_set(err, ERR_CONFIG, "YAML of more than %zu bytes", max);
+		err_set(err, ERR_CONFIG, "YAML document has more than %zu bytes", max);
 		return NULL;
 	}
 	if (check_size(text, len, err))
@@ -348,5 +347,5 @@ int yaml_write(const struct tree *tree, struct buf *out, struct err *err)
 	int ok = yaml_emitter_open(&emitter) && yaml_emitter_dump(&emitter, &doc) &&
 		 yaml_emitter_close(&emitter);
 	yaml_emitter_delete(&emitter);
-	return ok ? 0 : err_set(err, ERR_BUG, "a document cannot be written as YAML");
+	return ok ? 0 : err_set(err, ERR_BUG, "cannot write the document as YAML");
 }

@@ -66,13 +66,13 @@ static int check_free_pages(struct check *c, const uint8_t *ids, uint64_t count,
 		uint64_t id = bolt_u64(ids + 8 * i);
 		if (id < 2 || id >= pages)
 			return err_set(err, ERR_CORRUPT,
-				       "the list of free pages has page %llu, which does not exist",
+				       "the freelist contains page %llu, which does not exist",
 				       (unsigned long long)id);
 		if (!mark_page(c, id))
-			return err_set(err, ERR_CORRUPT,
-				       "page %llu is in the list of free pages and used, or twice "
-				       "in it",
-				       (unsigned long long)id);
+			return err_set(
+				err, ERR_CORRUPT,
+				"page %llu is both free and in use, or is in the freelist twice",
+				(unsigned long long)id);
 	}
 	for (uint64_t id = 0; id < pages; id++)
 		if (!(c->seen[id / 8] >> (id % 8) & 1))
@@ -91,16 +91,15 @@ static int check_freelist(struct check *c, uint64_t id, struct err *err)
 
 	if (id < 2 || id >= pages)
 		return err_set(err, ERR_CORRUPT,
-			       "the list of free pages is page %llu, which does not exist",
+			       "the freelist is at page %llu, which does not exist",
 			       (unsigned long long)id);
 	page = map->data + id * map->page_size;
 	span = 1 + (uint64_t)bolt_u32(page + 12);
 	if (bolt_u64(page) != id || bolt_u16(page + 8) != BOLT_FLAG_FREELIST || span > pages - id)
-		return err_set(err, ERR_CORRUPT,
-			       "page %llu (byte %llu) is not a list of free pages",
+		return err_set(err, ERR_CORRUPT, "page %llu (byte %llu) is not a freelist",
 			       (unsigned long long)id, offset);
 	if (mark_used_pages(c, id, span, err))
-		return err_in(err, "the list of free pages");
+		return err_in(err, "freelist");
 	ids = page + BOLT_HEADER;
 	room = (span * map->page_size - BOLT_HEADER) / 8;
 	count = bolt_u16(page + 10);
@@ -111,7 +110,7 @@ static int check_freelist(struct check *c, uint64_t id, struct err *err)
 	}
 	if (count > room)
 		return err_set(err, ERR_CORRUPT,
-			       "page %llu (byte %llu): %llu free pages do not fit into it",
+			       "page %llu (byte %llu) is too small to list %llu free pages",
 			       (unsigned long long)id, offset, (unsigned long long)count);
 	return check_free_pages(c, ids, count, err);
 }

@@ -38,7 +38,7 @@ static int find_entry(const struct bolt_map *map, struct bolt_page page, const c
 		if (bolt_page_get(map, out->child, &page, err))
 			return -1;
 	}
-	return err_set(err, ERR_CORRUPT, "the tree of pages does not end");
+	return err_set(err, ERR_CORRUPT, "the tree of pages is too deep");
 }
 
 /* The same in a top bucket, which must exist. */
@@ -76,7 +76,7 @@ static int read_revision(const struct bolt_map *map, const char *key, uint64_t *
 	if (!found)
 		return 0;
 	if (etcd_revision_read(key ? e.value : e.key, &kv))
-		return err_set(err, ERR_CORRUPT, "an invalid revision");
+		return err_set(err, ERR_CORRUPT, "invalid revision");
 	*out = kv.main;
 	return 0;
 }
@@ -92,11 +92,11 @@ int bolt_facts(int fd, uint64_t db_size, struct bolt_facts *out, struct err *err
 	if (bolt_map_open(fd, db_size, &map, err))
 		return -1;
 	if (map.size != db_size)
-		return err_set(err, ERR_CORRUPT,
-			       "the database says it has %llu pages of %llu bytes, and %llu bytes "
-			       "are there",
-			       (unsigned long long)map.meta->pages,
-			       (unsigned long long)map.page_size, (unsigned long long)db_size);
+		return err_set(
+			err, ERR_CORRUPT,
+			"the database should have %llu pages of %llu bytes, but has %llu bytes",
+			(unsigned long long)map.meta->pages, (unsigned long long)map.page_size,
+			(unsigned long long)db_size);
 	if (read_revision(&map, NULL, &last, err) ||
 	    read_revision(&map, "finishedCompactRev", &facts.compact_revision, err) ||
 	    read_revision(&map, "scheduledCompactRev", &scheduled, err) ||
@@ -105,7 +105,7 @@ int bolt_facts(int fd, uint64_t db_size, struct bolt_facts *out, struct err *err
 	facts.revision = bolt_newest(
 		last, scheduled > facts.compact_revision ? scheduled : facts.compact_revision);
 	if (found && version.value.len >= sizeof(facts.storage_version))
-		return err_set(err, ERR_CORRUPT, "the storage version has %zu bytes",
+		return err_set(err, ERR_CORRUPT, "the storage version is too long (%zu bytes)",
 			       version.value.len);
 	if (found && version.value.len)
 		memcpy(facts.storage_version, version.value.data, version.value.len);

@@ -20,8 +20,8 @@ static int read_metas(struct bolt_map *map, struct err *err)
 	map->page_size = meta->page_size;
 	if (meta->pages > map->given / meta->page_size)
 		return err_set(err, ERR_CORRUPT,
-			       "the database says it has %llu pages of %llu bytes, and only %llu "
-			       "bytes are there",
+			       "the database should have %llu pages of %llu bytes, but has only "
+			       "%llu bytes",
 			       (unsigned long long)meta->pages, (unsigned long long)meta->page_size,
 			       (unsigned long long)map->given);
 	map->size = meta->pages * meta->page_size;
@@ -46,7 +46,7 @@ int bolt_map_open(int fd, uint64_t size, struct bolt_map *out, struct err *err)
 	if (fstat(fd, &st))
 		return err_errno(err, ERR_FILE, "cannot read the database");
 	if (st.st_size < 0 || (uint64_t)st.st_size < size || !size || size > SIZE_MAX)
-		return err_set(err, ERR_CORRUPT, "the database has %lld bytes, and %llu are needed",
+		return err_set(err, ERR_CORRUPT, "the database has %lld bytes, expected %llu",
 			       (long long)st.st_size, (unsigned long long)size);
 	data = mapped_file_open(fd, (size_t)size);
 	if (!data)
@@ -120,10 +120,11 @@ int bolt_page_get(const struct bolt_map *map, uint64_t id, struct bolt_page *out
 			       "page %llu (byte %llu) is neither branch nor leaf: flags 0x%x",
 			       (unsigned long long)id, (unsigned long long)page.offset, flags);
 	if (page.pages > pages - id)
-		return err_set(err, ERR_CORRUPT,
-			       "page %llu (byte %llu) goes on for %llu pages, past the end",
-			       (unsigned long long)id, (unsigned long long)page.offset,
-			       (unsigned long long)page.pages);
+		return err_set(
+			err, ERR_CORRUPT,
+			"page %llu (byte %llu) spans %llu pages, past the end of the database",
+			(unsigned long long)id, (unsigned long long)page.offset,
+			(unsigned long long)page.pages);
 	page.branch = flags == BOLT_FLAG_BRANCH;
 	page.len = page.pages * map->page_size;
 	if (check_count(&page, err))

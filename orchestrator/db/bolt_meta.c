@@ -30,7 +30,7 @@ static const char *find_fault(const uint8_t *page, uint64_t offset)
 		return "not marked as a meta page";
 	if (page_size < BOLT_PAGE_MIN || page_size > BOLT_PAGE_MAX ||
 	    (page_size & (page_size - 1)) != 0)
-		return "impossible page size";
+		return "invalid page size";
 	return offset && offset != page_size ? "not one page after the first" : NULL;
 }
 

@@ -437,16 +437,17 @@ int bolt_stream_age(struct bolt_stream *s, uint64_t db_size, struct bolt_age *ou
 			       s->bad ? s->bad : "it is empty");
 	if (s->pages > UINT64_MAX / s->page_size || s->pages * s->page_size != db_size ||
 	    s->size < db_size)
-		return err_set(err, ERR_CORRUPT,
-			       "the database has %llu bytes, and its meta says %llu pages of %llu",
-			       (unsigned long long)db_size, (unsigned long long)s->pages,
-			       (unsigned long long)s->page_size);
+		return err_set(
+			err, ERR_CORRUPT,
+			"the database has %llu bytes, but should have %llu pages of %llu bytes",
+			(unsigned long long)db_size, (unsigned long long)s->pages,
+			(unsigned long long)s->page_size);
 	if (find_age(s, &found, err))
 		return -1;
 	if (found.revision < s->min_revision)
-		return err_set(err, ERR_CORRUPT, "its revision %llu is older than %llu",
-			       (unsigned long long)found.revision,
-			       (unsigned long long)s->min_revision);
+		return err_set(
+			err, ERR_CORRUPT, "the database is at revision %llu, older than %llu",
+			(unsigned long long)found.revision, (unsigned long long)s->min_revision);
 	*out = found;
 	return 0;
 }
@@ -454,5 +455,6 @@ int bolt_stream_age(struct bolt_stream *s, uint64_t db_size, struct bolt_age *ou
 int bolt_stream_members(const struct bolt_stream *s, struct bolt_map *out, struct err *err)
 {
 	return s->image ? bolt_map_of(s->image, s->pages * s->page_size, out, err)
-			: err_set(err, ERR_CORRUPT, "there are no pages to look at");
+			: err_set(err, ERR_CORRUPT,
+				  "no database pages were kept to read the members from");
 }

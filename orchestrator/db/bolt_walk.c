@@ -56,7 +56,7 @@ static int walk_page_number(struct walk *w, uint64_t id, const struct place *pla
 	if (w->visitor->page && w->visitor->page(w->visitor->arg, &page, err))
 		return add_bucket_name(w, err);
 	if (page.pages > w->pages_left) {
-		err_set(err, ERR_CORRUPT, "page %llu (byte %llu) or one before it is used twice",
+		err_set(err, ERR_CORRUPT, "page %llu (byte %llu) or an earlier page is used twice",
 			(unsigned long long)id, (unsigned long long)page.offset);
 		return add_bucket_name(w, err);
 	}
@@ -130,7 +130,8 @@ static int walk_child(struct walk *w, const struct bolt_page *page, unsigned i,
 
 	if (i + 1 < page->count) {
 		if (!bolt_element_get(w->map, page, i + 1, &next))
-			return set_damage_error(w, page, i + 1, "it lies outside its page", err);
+			return set_damage_error(w, page, i + 1, "the element lies outside its page",
+						err);
 		place.max = next.key;
 	}
 	return walk_page_number(w, e->child, &place, err);
@@ -140,11 +141,11 @@ static const char *find_key_fault(struct bolt_slice key, const struct bolt_slice
 				  const struct place *place)
 {
 	if (before && bolt_compare(*before, key) >= 0)
-		return "the key is not after the one before it";
+		return "the key is out of order";
 	if (place->min.data && bolt_compare(key, place->min) < 0)
-		return "the key is before the first one that the branch allows";
+		return "the key is below the range of its parent branch";
 	if (place->max.data && bolt_compare(key, place->max) >= 0)
-		return "the key is after the last one that the branch allows";
+		return "the key is above the range of its parent branch";
 	return NULL;
 }
 
@@ -162,9 +163,11 @@ static int walk_page(struct walk *w, const struct bolt_page *page, const struct 
 	for (unsigned i = 0; i < page->count; i++) {
 		struct bolt_slice before = e.key;
 		if (!bolt_element_get(w->map, page, i, &e))
-			return set_damage_error(w, page, i, "it lies outside its page", err);
+			return set_damage_error(w, page, i, "the element lies outside its page",
+						err);
 		if (e.start < end)
-			return set_damage_error(w, page, i, "it overlaps the one before it", err);
+			return set_damage_error(w, page, i,
+						"the element overlaps the previous element", err);
 		complaint = find_key_fault(e.key, i ? &before : NULL, place);
 		if (complaint)
 			return set_damage_error(w, page, i, complaint, err);

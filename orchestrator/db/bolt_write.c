@@ -81,7 +81,7 @@ void bolt_write_scoped(struct bolt_write **write)
 static int flush_output(struct bolt_write *write, struct err *err)
 {
 	if (file_write(write->fd, write->out, write->out_len))
-		return err_errno(err, ERR_FILE, "writing a database");
+		return err_errno(err, ERR_FILE, "cannot write the database");
 	write->out_len = 0;
 	return 0;
 }
@@ -92,7 +92,7 @@ static int write_bytes(struct bolt_write *write, const void *data, size_t len, s
 		return -1;
 	if (len > OUT)
 		return file_write(write->fd, data, len)
-			       ? err_errno(err, ERR_FILE, "writing a database")
+			       ? err_errno(err, ERR_FILE, "cannot write the database")
 			       : 0;
 	if (len)
 		memcpy(write->out + write->out_len, data, len);
@@ -241,7 +241,7 @@ static int tree_add(struct bolt_write *write, struct tree *tree, size_t level, s
 		layer_add(write, layer, &item, bytes);
 		item = border;
 	}
-	return err_set(err, ERR_BUG, "a tree of more than %d layers", LAYERS);
+	return err_set(err, ERR_BUG, "the tree of pages has more than %d levels", LAYERS);
 }
 
 /* Writes the unfinished page of each layer; the last one is the root. */
@@ -266,7 +266,7 @@ static int tree_end(struct bolt_write *write, struct tree *tree, uint64_t *root,
 static int add_leaf(struct bolt_write *write, struct tree *tree, struct item item, struct err *err)
 {
 	if (tree->last.data && bolt_compare(tree->last, item.key) >= 0)
-		return err_set(err, ERR_BUG, "keys of a database are written out of order");
+		return err_set(err, ERR_BUG, "database keys were written out of order");
 	tree->last = item.key;
 	return tree_add(write, tree, 0, item, err);
 }
@@ -297,7 +297,7 @@ int bolt_write_entry(struct bolt_write *write, struct bolt_slice key, struct bol
 		     struct err *err)
 {
 	if (!write->in_bucket)
-		return err_set(err, ERR_BUG, "a key without a bucket");
+		return err_set(err, ERR_BUG, "cannot write a key without a bucket");
 	return add_leaf(write, &write->bucket, (struct item){ .key = key, .value = value }, err);
 }
 
@@ -310,7 +310,7 @@ static int write_metas(const struct bolt_write *write, struct bolt_meta meta, st
 		bolt_meta_write(&meta, id, page);
 		if (lseek(write->fd, (off_t)(id * write->page_size), SEEK_SET) < 0 ||
 		    file_write(write->fd, page, sizeof(page)))
-			return err_errno(err, ERR_FILE, "writing a database");
+			return err_errno(err, ERR_FILE, "cannot write the database");
 	}
 	return 0;
 }

@@ -104,7 +104,7 @@ static int compare_key(void *arg, const struct etcd_kv *kv, struct err *err)
 	if (r->backwards) /* the first direction has compared it */
 		return 0;
 	if (!etcd_kv_value(kv, &value) || !etcd_kv_value(&other, &before))
-		return err_set(err, ERR_CORRUPT, "a database changes while it is read");
+		return err_set(err, ERR_CORRUPT, "a database changed while being read");
 	if (bolt_compare(value, before))
 		add_change(r, kv->key, DIFF_CHANGED);
 	else

@@ -94,7 +94,7 @@ static int copy_entry(void *arg, const struct bolt_entry *entry, struct err *err
 		return bolt_write_bucket(t->write, entry->key, err);
 	}
 	if (entry->is_bucket)
-		return err_set(err, ERR_CORRUPT, "a bucket where only keys are allowed");
+		return err_set(err, ERR_CORRUPT, "found a bucket where only keys are allowed");
 	if (bolt_is(entry->bucket, "key"))
 		return copy_key(t, entry, err);
 	if (bolt_is(entry->bucket, "meta"))

@@ -37,7 +37,7 @@ static int see_key(struct reading *r, const struct bolt_entry *entry, struct err
 static int see_lease(struct etcd_db_facts *facts, const struct bolt_entry *entry, struct err *err)
 {
 	if (entry->key.len != sizeof(uint64_t))
-		return err_set(err, ERR_CORRUPT, "an invalid lease");
+		return err_set(err, ERR_CORRUPT, "invalid lease");
 	facts->leases++;
 	return 0;
 }
@@ -54,7 +54,7 @@ static int see_bucket(struct reading *r, const struct bolt_entry *bucket, struct
 			{ "auth", etcd_db_add_auth } };
 
 	if (!bucket->is_bucket)
-		return err_set(err, ERR_CORRUPT, "a key where only buckets are allowed");
+		return err_set(err, ERR_CORRUPT, "found a key where only buckets are allowed");
 	r->see_entry = NULL;
 	for (size_t i = 0; i < sizeof(buckets) / sizeof(buckets[0]); i++)
 		if (bolt_is(bucket->key, buckets[i].name))
@@ -75,7 +75,7 @@ static int see_entry(void *arg, const struct bolt_entry *entry, struct err *err)
 		return 0;
 	r->facts.entries++;
 	if (entry->is_bucket && (r->in_keys || r->see_entry))
-		return err_set(err, ERR_CORRUPT, "a bucket where only keys are allowed");
+		return err_set(err, ERR_CORRUPT, "found a bucket where only keys are allowed");
 	if (r->in_keys)
 		return see_key(r, entry, err);
 	return r->see_entry ? r->see_entry(&r->facts, entry, err) : 0;
@@ -242,7 +242,8 @@ int etcd_db_hashkv(struct etcd_db *db, uint64_t revision, struct etcd_hash *out,
 
 	if (h.revision < db->compact_revision || h.revision > db->revision)
 		return err_set(
-			err, ERR_USAGE, "revision %llu is not in the database: it has %llu to %llu",
+			err, ERR_USAGE,
+			"revision %llu is not in the database, which has revisions %llu to %llu",
 			(unsigned long long)h.revision, (unsigned long long)db->compact_revision,
 			(unsigned long long)db->revision);
 	if (db->compact_revision && etcd_db_keys_at(db, h.revision, err))

@@ -15,7 +15,7 @@ enum { MEMBER_MAX = 64 * 1024, ID_DIGITS = 16 };
 
 static int refuse_value(const struct bolt_entry *entry, struct err *err)
 {
-	return err_set(err, ERR_CORRUPT, "\"%.*s\" has a value that etcd does not write",
+	return err_set(err, ERR_CORRUPT, "\"%.*s\" has an invalid value",
 		       entry->key.len < 64 ? (int)entry->key.len : 64,
 		       (const char *)entry->key.data);
 }
@@ -146,7 +146,7 @@ int etcd_db_add_alarm(struct etcd_db_facts *facts, const struct bolt_entry *entr
 	struct etcd_alarm alarm;
 
 	if (!etcd_alarm_read(entry->key.data, entry->key.len, &alarm))
-		return err_set(err, ERR_CORRUPT, "an invalid alarm");
+		return err_set(err, ERR_CORRUPT, "invalid alarm");
 	facts->alarms++;
 	facts->alarm_kinds |= etcd_alarm_kind(alarm.kind);
 	etcd_alarm_add_words(&alarm, facts->alarm_words, sizeof(facts->alarm_words));

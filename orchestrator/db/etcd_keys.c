@@ -63,7 +63,7 @@ static const char *read_kv(const struct bolt_entry *entry, bool all, struct etcd
 		out->key = (struct bolt_slice){ field.data, field.len };
 	}
 	if (message.bad)
-		return "the value is not a key-value of etcd";
+		return "the value is not an etcd key-value record";
 	if (!entry->value.len) /* written by `etcdutl snapshot restore --bump-revision` */
 		out->key = (struct bolt_slice){ entry->value.data, 0 };
 	return out->key.len || !entry->value.len ? NULL : "the value has no key";
@@ -217,7 +217,7 @@ static int add_entry(struct etcd_keys *keys, const struct etcd_kv *kv, uint64_t 
 	if (!*slot)
 		keys->used++;
 	else if (!kv_at(keys, *slot & PLACE_MAX, &before))
-		return err_set(err, ERR_CORRUPT, "the database changes while it is read");
+		return err_set(err, ERR_CORRUPT, "the database changed while being read");
 	else
 		keys->live -= !before.tombstone;
 	keys->live += !kv->tombstone;
@@ -309,7 +309,7 @@ int etcd_keys_each(const struct etcd_keys *keys,
 		for (size_t i = 0; i < n && !result; i++) {
 			if (!kv_at(keys, places[i], &kv))
 				return err_set(err, ERR_CORRUPT,
-					       "the database changes while it is read");
+					       "the database changed while being read");
 			if (!kv.tombstone && kv.key.len)
 				result = each(arg, &kv, err);
 		}

@@ -9,7 +9,7 @@ static const char magic[4] = { 'k', '8', 's', '\0' };
 
 static int refuse_object(struct err *err)
 {
-	return err_set(err, ERR_CONFIG, "an object of an unknown form");
+	return err_set(err, ERR_CONFIG, "the object has an unknown format");
 }
 
 /*

@@ -93,5 +93,5 @@ int wal_read_ids(const void *data, size_t len, uint64_t *member_id, uint64_t *cl
 		at += size + pad;
 	}
 	return err_set(err, ERR_CORRUPT,
-		       "not a write-ahead log of etcd: it has no ids at its start");
+		       "not an etcd write-ahead log: no member and cluster ids at its start");
 }

@@ -24,9 +24,9 @@ static int decode_line(struct age_armor *armor, struct age_text line, struct buf
 		return 0;
 	}
 	if (armor->last)
-		return report_damage(armor, "it follows the last line", err);
+		return report_damage(armor, "data after the last base64 line", err);
 	if (!line.len || line.len > LINE || age_base64(line, true, out))
-		return report_damage(armor, "not canonical base64 in lines of 64", err);
+		return report_damage(armor, "not canonical base64 in lines of 64 characters", err);
 	armor->last = line.len < LINE || line.at[LINE - 1] == '=';
 	return 0;
 }
@@ -42,7 +42,7 @@ static int end_line(struct age_armor *armor, struct buf *out, struct err *err)
 	if (armor->place == AGE_ARMOR_BODY)
 		bad = decode_line(armor, line, out, err);
 	else if (!age_text_is(line, begin))
-		bad = report_damage(armor, "it is not the beginning of an age file's armor", err);
+		bad = report_damage(armor, "expected the BEGIN AGE ENCRYPTED FILE line", err);
 	else
 		armor->place = AGE_ARMOR_BODY;
 	armor->len = 0;
@@ -59,7 +59,7 @@ static bool is_blank(char c)
 static int skip_blank(struct age_armor *armor, struct err *err)
 {
 	if (++armor->blanks > BLANKS_MAX)
-		return report_damage(armor, "too much white space around it", err);
+		return report_damage(armor, "too much white space around the armor", err);
 	return 0;
 }
 
@@ -71,11 +71,11 @@ static int add_char(struct age_armor *armor, char c, struct buf *out, struct err
 	if (outside && is_blank(c))
 		return skip_blank(armor, err);
 	if (armor->place == AGE_ARMOR_AFTER)
-		return report_damage(armor, "something follows its end", err);
+		return report_damage(armor, "data after the END line", err);
 	if (c == '\n')
 		return end_line(armor, out, err);
 	if (armor->len == sizeof(armor->line))
-		return report_damage(armor, "it is too long", err);
+		return report_damage(armor, "the line is too long", err);
 	armor->line[armor->len++] = c;
 	return 0;
 }
@@ -89,7 +89,8 @@ int age_armor_add(struct age_armor *armor, const void *data, size_t len, struct 
 		armor->place = in[0] == '-' || is_blank(in[0]) ? AGE_ARMOR_BEGIN : AGE_ARMOR_NONE;
 	if (armor->place == AGE_ARMOR_NONE) {
 		if (buf_add(out, data, len))
-			return err_set(err, ERR_BUG, "no room for %zu bytes of an age file", len);
+			return err_set(err, ERR_BUG,
+				       "the buffer is too small for %zu bytes of an age file", len);
 		return 0;
 	}
 	for (size_t i = 0; i < len; i++)
@@ -110,5 +111,5 @@ int age_armor_end(struct age_armor *armor, struct err *err)
 			return 0;
 		}
 	}
-	return report_damage(armor, "the file ends before the armor does", err);
+	return report_damage(armor, "the END line is missing", err);
 }

@@ -44,11 +44,11 @@ static int report_not_age(const char *data, size_t len, struct err *err)
 	size_t head = sizeof(any_version) - 1;
 
 	if (len >= head && memcmp(data, any_version, head) == 0) {
-		err_set(err, ERR_CORRUPT, "an age file of an unknown version, or a damaged one");
+		err_set(err, ERR_CORRUPT, "the age file has an unknown version or is damaged");
 		return err_hint(err, "only age-encryption.org/v1 can be read");
 	}
 	err_set(err, ERR_CORRUPT, "not an age file: it does not begin with %.18s", any_version);
-	return err_hint(err, "is the file encrypted at all, and was it copied in binary mode?");
+	return err_hint(err, "check that the file is encrypted and was copied in binary mode");
 }
 
 int age_header_length(const char *data, size_t len, size_t *out, struct err *err)
@@ -67,7 +67,7 @@ int age_header_length(const char *data, size_t len, size_t *out, struct err *err
 		end = memchr(mac + 1, '\n', (size_t)(data + len - mac - 1));
 	size_t length = end ? (size_t)(end + 1 - data) : 0;
 	if (length > AGE_HEADER_MAX || (!end && len >= AGE_HEADER_MAX)) {
-		err_set(err, ERR_CORRUPT, "the header of the age file has no end within %d bytes",
+		err_set(err, ERR_CORRUPT, "the header of the age file is longer than %d bytes",
 			AGE_HEADER_MAX);
 		return err_hint(err, "fetch the file again, or use another copy");
 	}
@@ -143,11 +143,11 @@ static int parse_stanzas(struct age_text *rest, struct age_text *line, struct ag
 {
 	for (;;) {
 		if (!next_line(rest, line))
-			return report_damage(err, "it has no end", 0);
+			return report_damage(err, "the MAC line is missing", 0);
 		if (line->len < 3 || memcmp(line->at, "-> ", 3) != 0)
 			return 0;
 		if (header->count == AGE_STANZAS_MAX)
-			return report_damage(err, "it is for more than 64 recipients", 0);
+			return report_damage(err, "more than 64 recipients", 0);
 
 		struct age_stanza *stanza = &header->stanzas[header->count++];
 		struct age_text args = { line->at + 3, line->len - 3 };
@@ -155,8 +155,9 @@ static int parse_stanzas(struct age_text *rest, struct age_text *line, struct ag
 		if (parse_args(args, stanza))
 			return report_damage(err, "its arguments are malformed", header->count);
 		if (parse_body(rest, stanza))
-			return report_damage(err, "its body is not canonical base64 in lines of 64",
-					     header->count);
+			return report_damage(
+				err, "its body is not canonical base64 in lines of 64 characters",
+				header->count);
 	}
 }
 
@@ -181,7 +182,7 @@ static int parse_text(const char *text, size_t len, struct age_header *header, s
 	if (age_base64_exactly((struct age_text){ line.at + 4, line.len - 4 }, header->mac,
 			       AGE_MAC))
 		return report_damage(err, "its MAC is not 32 bytes in canonical base64", 0);
-	return rest.len ? report_damage(err, "something follows its MAC", 0) : 0;
+	return rest.len ? report_damage(err, "data after the MAC", 0) : 0;
 }
 
 int age_header_parse(const char *text, size_t len, struct age_header *out, struct err *err)
@@ -213,7 +214,7 @@ int age_header_prove(const struct age_header *header, const uint8_t file_key[AGE
 	make_mac(header->signed_text, file_key, mac);
 	if (crypto_equal(mac, header->mac, AGE_MAC))
 		return 0;
-	return report_damage(err, "its MAC is wrong, so it was changed after it was made", 0);
+	return report_damage(err, "its MAC is wrong, so the header was modified", 0);
 }
 
 int age_header_begin(struct buf *out)

@@ -25,19 +25,21 @@ static bool begins(const char *text, const char *with)
 static int report_recipient(const char *text, struct err *err)
 {
 	if (begins(text, identity_prefix)) {
-		err_set(err, ERR_CONFIG, "a secret key was given where a recipient is wanted");
-		return err_hint(err, "give its public key, age1...: age-keygen -y FILE shows it");
+		err_set(err, ERR_CONFIG, "expected a recipient (public key), but got a secret key");
+		return err_hint(err,
+				"use the public key (age1...); `age-keygen -y FILE` prints it");
 	}
 	if (begins(text, "ssh-") || begins(text, "AGE-PLUGIN-") ||
 	    (begins(text, "age1") && strchr(text + 4, '1'))) {
 		err_set(err, ERR_CONFIG, "recipient %.40s: only X25519 keys (age1...) can be used",
 			text);
-		return err_hint(err,
-				"make one with age-keygen; SSH keys and plugins are unknown here");
+		return err_hint(
+			err,
+			"create a key with age-keygen; SSH keys and plugins are not supported");
 	}
 	err_set(err, ERR_CONFIG, "\"%.70s\" is not a recipient", text);
-	return err_hint(err,
-			"a recipient is age1 and 58 more characters; is one lost or mistyped?");
+	return err_hint(err, "a recipient is age1 followed by 58 characters; check for a missing "
+			     "or mistyped character");
 }
 
 int age_recipients_add(struct age_recipients *recipients, const char *text, struct err *err)
@@ -58,21 +60,23 @@ int age_recipients_add(struct age_recipients *recipients, const char *text, stru
 static int report_identity(const char *text, struct err *err)
 {
 	if (begins(text, "age1")) {
-		err_set(err, ERR_CONFIG, "a recipient was given where an identity is wanted");
-		return err_hint(err, "give the file with the secret key, AGE-SECRET-KEY-1...");
+		err_set(err, ERR_CONFIG, "expected an identity (secret key), but got a recipient");
+		return err_hint(err,
+				"use the file that contains the secret key (AGE-SECRET-KEY-1...)");
 	}
 	if (begins(text, "age-encryption.org/") || begins(text, "-----BEGIN AGE ENCRYPTED")) {
-		err_set(err, ERR_CONFIG, "the identity file is encrypted itself");
-		return err_hint(err,
-				"decrypt it first: age -d -o OUT FILE, where only you can read");
+		err_set(err, ERR_CONFIG, "the identity file is itself encrypted");
+		return err_hint(err, "decrypt it first, into a directory that only you can read: "
+				     "age -d -o OUT FILE");
 	}
 	if (begins(text, "-----BEGIN ") || begins(text, "AGE-PLUGIN-") ||
 	    begins(text, "AGE-SECRET-KEY-PQ-")) {
-		err_set(err, ERR_CONFIG, "an identity of a kind that is not known here");
+		err_set(err, ERR_CONFIG, "unsupported identity type");
 		return err_hint(err, "only X25519 identities (AGE-SECRET-KEY-1...) can be used");
 	}
 	err_set(err, ERR_CONFIG, "not an identity");
-	return err_hint(err, "an identity is AGE-SECRET-KEY-1 and 58 more characters, upper case");
+	return err_hint(
+		err, "an identity is AGE-SECRET-KEY-1 followed by 58 characters, all upper case");
 }
 
 int age_identities_add(struct age_identities *identities, const char *text, struct err *err)

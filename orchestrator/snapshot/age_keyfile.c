@@ -57,7 +57,7 @@ static int each_key(struct buf *text, const char *path,
 			return err_in(err, "%s:%zu", path, number);
 		keys++;
 	}
-	return keys ? 0 : err_set(err, ERR_CONFIG, "%s: there is no key in it", path);
+	return keys ? 0 : err_set(err, ERR_CONFIG, "%s: the file contains no key", path);
 }
 
 static int add_recipient(void *list, const char *line, struct err *err)
@@ -87,7 +87,7 @@ static int add_identity(void *list, const char *line, struct err *err)
 
 	if (!is_other_kind(line))
 		return age_identities_add(&file->all, line, err);
-	log_at(0, "%s: skipped an identity of a kind that is not known here", file->path);
+	log_at(0, "%s: skipped an identity of an unsupported type", file->path);
 	return 0;
 }
 
@@ -122,7 +122,7 @@ int age_identities_files(struct age_identities *identities, const char *const *p
 			return -1;
 	if (!count || identities->count)
 		return 0;
-	err_set(err, ERR_CONFIG, "%s: no identity that can be used here", paths[0]);
+	err_set(err, ERR_CONFIG, "%s: no supported identity found", paths[0]);
 	return err_hint(err, "only X25519 identities (AGE-SECRET-KEY-1...) can be used");
 }
 
@@ -139,7 +139,9 @@ static int check_passphrase(const struct buf *text, struct buf *out, struct err 
 		return err_set(err, ERR_CONFIG, "the passphrase is empty");
 	if (memchr(text->data, '\n', len) || memchr(text->data, '\0', len)) {
 		err_set(err, ERR_CONFIG, "the passphrase is more than one line of text");
-		return err_hint(err, "age could not read such a passphrase at its prompt");
+		return err_hint(
+			err,
+			"use a single line, so that the passphrase also works at age's own prompt");
 	}
 	buf_clear(out);
 	if (len > AGE_PASSPHRASE_MAX || buf_add(out, text->data, len))
@@ -168,9 +170,9 @@ static int write_new(const char *path, const struct buf *text, struct err *err)
 	scoped(fd) int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 
 	if (fd < 0 && errno == EEXIST) {
-		err_set(err, ERR_CONFIG, "%s is there already", path);
-		return err_hint(err,
-				"a key is never overwritten: what was made for it would be lost");
+		err_set(err, ERR_CONFIG, "%s already exists", path);
+		return err_hint(err, "choose another file name: overwriting a key would make its "
+				     "backups unreadable");
 	}
 	if (fd < 0)
 		return err_errno(err, ERR_FILE, "%s", path);
@@ -198,7 +200,7 @@ int age_keygen(const char *path, char recipient[AGE_RECIPIENT_TEXT], struct err 
 	int bad = age_identity_text(&identity, &text) || buf_adds(&text, "\n");
 	mem_wipe(&identity, sizeof(identity));
 	if (bad)
-		return err_set(err, ERR_BUG, "a key that is too long");
+		return err_set(err, ERR_BUG, "the generated key is too long");
 
 	if (write_new(path, &text, err))
 		return -1;

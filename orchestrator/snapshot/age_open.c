@@ -33,7 +33,7 @@ static int hint_other_copy(struct err *err)
 
 static int report_cut_off(struct err *err, const char *where)
 {
-	err_set(err, ERR_CORRUPT, "the age file is cut off: it ends %s", where);
+	err_set(err, ERR_CORRUPT, "the age file is truncated: it ends %s", where);
 	return hint_other_copy(err);
 }
 
@@ -104,15 +104,15 @@ static int report_chunk(struct age_open *open, bool last, struct err *err)
 	mem_wipe(open->plain, sizeof(open->plain));
 	if (other && last)
 		err_set(err, ERR_CORRUPT,
-			"the age file is cut off: it ends with chunk %llu, which is not the last",
+			"the age file is truncated: it ends with chunk %llu, which is not the last",
 			chunk_number(open));
 	else if (other)
-		err_set(err, ERR_CORRUPT,
-			"something follows the end of the age file, which is chunk %llu",
+		err_set(err, ERR_CORRUPT, "the age file has data after its last chunk (chunk %llu)",
 			chunk_number(open));
 	else
 		err_set(err, ERR_CORRUPT,
-			"chunk %llu of the age file is damaged (changed, cut off or misplaced)",
+			"chunk %llu of the age file is damaged (modified, truncated or out of "
+			"order)",
 			chunk_number(open));
 	return hint_other_copy(err);
 }
@@ -184,11 +184,12 @@ static int open_end(struct sink *sink, struct err *err)
 	if (age_armor_end(&open->armor, err))
 		return -1;
 	if (open->place == HEADER)
-		return report_cut_off(err, open->header.len ? "in its header" : "before it begins");
+		return report_cut_off(err,
+				      open->header.len ? "in its header" : "before its header");
 	if (open->place == NONCE)
 		return report_cut_off(err, "after its header");
 	if (open->len < CRYPTO_TAG) {
-		err_set(err, ERR_CORRUPT, "the age file is cut off: it ends in chunk %llu",
+		err_set(err, ERR_CORRUPT, "the age file is truncated: it ends in chunk %llu",
 			chunk_number(open));
 		return hint_other_copy(err);
 	}
@@ -197,8 +198,10 @@ static int open_end(struct sink *sink, struct err *err)
 	if (decrypt_chunk(open, true, err))
 		return -1;
 	if (empty) {
-		err_set(err, ERR_CORRUPT, "chunk %llu, the last of the age file, is empty", number);
-		return err_hint(err, "what made this file does not follow the age format");
+		err_set(err, ERR_CORRUPT, "the last chunk of the age file (chunk %llu) is empty",
+			number);
+		return err_hint(err,
+				"the program that wrote this file does not follow the age format");
 	}
 	return sink_end(open->next, err);
 }

@@ -120,7 +120,7 @@ struct sink *age_seal_new(const struct age_recipients *recipients, struct sink *
 {
 	if (!recipients->count) {
 		err_set(err, ERR_CONFIG, "no recipient to encrypt for");
-		err_hint(err, "give at least one age1... key; age-keygen makes one");
+		err_hint(err, "specify at least one age1... key; age-keygen creates one");
 		return NULL;
 	}
 	return seal_new(recipients, NULL, next, err);

@@ -76,7 +76,7 @@ int age_wrap_x25519(const uint8_t recipient[AGE_KEY], const uint8_t file_key[AGE
 	mem_wipe(secret, sizeof(secret));
 	if (bad) {
 		err_set(err, ERR_CONFIG, "the recipient is not a usable key (low order)");
-		return err_hint(err, "make a new key pair with age-keygen");
+		return err_hint(err, "create a new key pair with age-keygen");
 	}
 
 	buf_adds(&args, "X25519 ");
@@ -95,7 +95,7 @@ static int scrypt_key(const struct buf *passphrase, const uint8_t salt[SALT], un
 			   out))
 		return 0;
 	err_set(err, ERR_CONFIG, "not enough memory for scrypt with work factor %u", work);
-	return err_hint(err, "it needs %lu MiB: use a machine that has them, or a key pair",
+	return err_hint(err, "scrypt needs %lu MiB: use a machine with more memory, or a key pair",
 			(1ul << work) / 1024);
 }
 
@@ -142,17 +142,16 @@ static int read_work_factor(struct age_text text, unsigned *out, struct err *err
 	unsigned work = 0;
 
 	if (text.at[0] == '0')
-		return report_stanza(err, "scrypt", "has no work factor");
+		return report_stanza(err, "scrypt", "has an invalid work factor");
 	for (size_t i = 0; i < text.len; i++) {
 		if (text.at[i] < '0' || text.at[i] > '9')
-			return report_stanza(err, "scrypt", "has no work factor");
+			return report_stanza(err, "scrypt", "has an invalid work factor");
 		work = work > 1000 ? work : 10 * work + (unsigned)(text.at[i] - '0');
 	}
 	if (work > AGE_WORK_MAX) {
-		err_set(err, ERR_CONFIG,
-			"the age file wants scrypt with work factor %.*s: too much",
+		err_set(err, ERR_CONFIG, "the age file's scrypt work factor %.*s is too high",
 			text.len < 8 ? (int)text.len : 8, text.at);
-		return err_hint(err, "up to %d is accepted; age can decrypt it where you trust it",
+		return err_hint(err, "the limit is %d; if you trust the file, decrypt it with age",
 				AGE_WORK_MAX);
 	}
 	*out = work;
@@ -173,14 +172,16 @@ static int unwrap_scrypt(const struct age_stanza *stanza, const struct buf *pass
 		return -1;
 	if (!passphrase || !passphrase->len) {
 		err_set(err, ERR_CONFIG, "the age file needs a passphrase, and none was given");
-		return err_hint(err, "give the passphrase; an identity file does not open it");
+		return err_hint(err,
+				"use the passphrase; an identity file cannot decrypt this file");
 	}
 	if (scrypt_key(passphrase, salt, work, key, err))
 		return -1;
 	if (open_stanza(stanza, key, file_key))
 		return 0;
-	err_set(err, ERR_CONFIG, "the passphrase does not open the age file");
-	return err_hint(err, "is it the one of this file, without anything before or after it?");
+	err_set(err, ERR_CONFIG, "wrong passphrase for the age file");
+	return err_hint(err, "check that the passphrase belongs to this file and has no extra "
+			     "characters around it");
 }
 
 /* The error when no stanza could be opened. */
@@ -189,24 +190,23 @@ static int report_no_key(const struct age_header *header, const struct age_ident
 {
 	if (!x25519_count) {
 		err_set(err, ERR_CONFIG,
-			"the age file is for keys of kinds that this program does not know (%.*s)",
+			"the age file is encrypted for an unsupported key type (%.*s)",
 			other->len < 40 ? (int)other->len : 40, other->at);
-		return err_hint(err,
-				"decrypt it with age and the plugin or key that it was made for");
+		return err_hint(err, "decrypt the file with age and the matching plugin or key");
 	}
 	if (!identities->count) {
 		err_set(err, ERR_CONFIG,
-			"the age file is for %zu recipients, and no identity was given",
+			"the age file is encrypted for %zu recipients, but no identity was given",
 			header->count);
-		return err_hint(err,
-				"give the identity file (AGE-SECRET-KEY-1...) of one recipient");
+		return err_hint(
+			err,
+			"specify the identity file (AGE-SECRET-KEY-1...) of one of the recipients");
 	}
 	err_set(err, ERR_CONFIG,
-		"none of %zu identities opens the age file, which is for %zu recipients",
+		"none of %zu identities matches any of the age file's %zu recipients",
 		identities->count, header->count);
-	return err_hint(err,
-			"`age-keygen -y FILE` shows the recipient of an identity file: compare "
-			"it with those the backup was made for");
+	return err_hint(err, "`age-keygen -y FILE` prints the recipient of an identity file: "
+			     "compare it with the backup's recipients");
 }
 
 int age_unwrap(const struct age_header *header, const struct age_identities *identities,

@@ -107,12 +107,12 @@ int drill_report_read(struct arena *arena, const char *text, size_t len, struct 
 		r.forecast_ms = 0;
 	const char *at = tree_string(top, "at");
 	if (!at || parse_time(at, &r.at) || !r.at)
-		return err_set(err, ERR_CONFIG, "drill report: its time is \"%.40s\"",
+		return err_set(err, ERR_CONFIG, "drill report: invalid time \"%.40s\"",
 			       at ? at : "");
 	read_nodes(tree_get(top, "nodes"), &r);
 	read_steps(tree_get(top, "steps"), &r);
 	if (!r.trouble && !tree_is_true(top, "ok"))
-		r.trouble = "the report does not say that it went well";
+		r.trouble = "the report does not say that the drill succeeded";
 	*out = r;
 	return 0;
 }

@@ -127,7 +127,7 @@ static int unpack_write(struct sink *sink, const void *data, size_t len, struct 
 		size_t now = set_input(g, at, len);
 		do {
 			if (g->between && g->z.avail_in && inflateReset(&g->z) != Z_OK)
-				return err_set(err, ERR_BUG, "gzip: cannot begin again");
+				return err_set(err, ERR_BUG, "gzip: cannot reset the decompressor");
 			if (unpack_some(g, err))
 				return -1;
 		} while (g->z.avail_in || (!g->z.avail_out && !g->between));
@@ -143,7 +143,7 @@ static int unpack_end(struct sink *sink, struct err *err)
 
 	if (!g->between)
 		return err_set(err, ERR_CORRUPT,
-			       "the gzip stream ends in the middle, after %llu bytes of content",
+			       "the gzip stream is truncated after %llu bytes of content",
 			       (unsigned long long)g->given);
 	return sink_end(g->next, err);
 }

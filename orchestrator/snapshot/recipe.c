@@ -207,8 +207,8 @@ static int check_text(const char *key, const struct tree *value, struct err *err
 {
 	if (value->kind != TREE_STRING || value->len > TEXT_MAX ||
 	    strlen(value->text) != value->len)
-		return err_set(err, ERR_CONFIG, "recipe: %s is not a text of at most %d bytes", key,
-			       TEXT_MAX);
+		return err_set(err, ERR_CONFIG, "recipe: %s is not a string of at most %d bytes",
+			       key, TEXT_MAX);
 	if (!text_is_printable(value->text))
 		return err_set(err, ERR_CONFIG, "recipe: %s has a control character", key);
 	return 0;
@@ -272,7 +272,7 @@ static int get_urls(struct arena *arena, const struct tree *map, const char **ou
 	const char *joined = NULL;
 
 	if (!list || list->kind != TREE_LIST || !list->first || tree_count(list) > 16)
-		return err_set(err, ERR_CONFIG, "recipe: peerURLs is not a list of 1 to 16");
+		return err_set(err, ERR_CONFIG, "recipe: peerURLs is not a list of 1 to 16 URLs");
 	for (const struct tree *at = list->first; at; at = at->next) {
 		if (at->kind != TREE_STRING || !at->len || at->len > TEXT_MAX ||
 		    strlen(at->text) != at->len || !text_is_printable(at->text) ||
@@ -292,7 +292,8 @@ static int check_member(const struct member *m, struct err *err)
 	bool read = false;
 
 	if (!m->name || !*m->name || (m->address && !*m->address) || (m->node && !*m->node))
-		return err_set(err, ERR_CONFIG, "recipe: a member without name, node or address");
+		return err_set(err, ERR_CONFIG,
+			       "recipe: a member has an empty name, node or address");
 	for (const struct field *field = node_fields; field->key; field++)
 		read |= is_known(field, m);
 	if (read)
@@ -309,7 +310,7 @@ static int read_cluster(struct arena *arena, const struct tree *map, struct reci
 	const struct tree *members = tree_get(map, "members");
 
 	if (!members || members->kind != TREE_LIST)
-		return err_set(err, ERR_CONFIG, "recipe: no cluster with members");
+		return err_set(err, ERR_CONFIG, "recipe: cluster.members is missing or not a list");
 	if (read_fields(arena, cluster_fields, map, r, err) ||
 	    read_fields(arena, fingerprint_fields, tree_get(map, "fingerprints"), r, err))
 		return -1;
@@ -339,18 +340,18 @@ const char *recipe_tag_error(const char *text, size_t len)
 		return "has a control character";
 	return json_is_text(text, len) ? NULL : "is not UTF-8";
 }
-static_assert(TEXT_MAX == 2048, "recipe_tag_trouble says it in words");
+static_assert(TEXT_MAX == 2048, "update the limit in the message of recipe_tag_error()");
 
 static int read_tags(struct arena *arena, const struct tree *tags, struct recipe *r,
 		     struct err *err)
 {
 	if (tags && tags->kind != TREE_LIST && tags->kind != TREE_NULL)
-		return err_set(err, ERR_CONFIG, "recipe: tags is not a list of texts");
+		return err_set(err, ERR_CONFIG, "recipe: tags is not a list of strings");
 	for (const struct tree *at = tags ? tags->first : NULL; at; at = at->next) {
 		if (at->kind != TREE_STRING)
-			return err_set(err, ERR_CONFIG, "recipe: tags is not a list of texts");
+			return err_set(err, ERR_CONFIG, "recipe: tags is not a list of strings");
 		if (r->tag_count == RECIPE_TAGS_MAX)
-			return err_set(err, ERR_CONFIG, "recipe: tags has more than %d",
+			return err_set(err, ERR_CONFIG, "recipe: more than %d tags",
 				       RECIPE_TAGS_MAX);
 		const char *trouble = recipe_tag_error(at->text, at->len);
 		if (trouble)
@@ -365,7 +366,7 @@ static int check_name(const char *key, const char *name, struct err *err)
 {
 	if (!name || (*name && *name != '.' && strlen(name) <= 255 && !strpbrk(name, "/\\")))
 		return 0;
-	return err_set(err, ERR_CONFIG, "recipe: %s has no plain name", key);
+	return err_set(err, ERR_CONFIG, "recipe: %s.name is not a plain file name", key);
 }
 
 static int read_stored(struct arena *arena, const struct tree *top, struct recipe *r,
@@ -401,7 +402,7 @@ int recipe_read(struct arena *arena, const char *text, size_t len, struct recipe
 	    read_cluster(arena, tree_get(top, "cluster"), &r, err))
 		return -1;
 	if (r.size < r.db_size || r.size - r.db_size != 32)
-		return err_set(err, ERR_CONFIG, "recipe: size is not dbSize and 32 bytes more");
+		return err_set(err, ERR_CONFIG, "recipe: size is not dbSize + 32 bytes");
 	*out = r;
 	return 0;
 }

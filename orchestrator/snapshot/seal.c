@@ -25,13 +25,15 @@ int compress_parse(const char *text, struct compress_choice *out, struct err *er
 			continue;
 		if (text[len] &&
 		    (parse_uint(text + len + 1, compressions[i].max_level, &level) || !level))
-			return err_set(err, ERR_USAGE, "--compress=%s: a level from 1 to %u", text,
+			return err_set(err, ERR_USAGE,
+				       "--compress=%s: expected a level from 1 to %u", text,
 				       compressions[i].max_level);
 		*out = (struct compress_choice){ (enum compress_kind)i,
 						 level ? (int)level : compressions[i].usual_level };
 		return 0;
 	}
-	return err_set(err, ERR_USAGE, "--compress=%s: none, zstd[:1-19] or gzip[:1-9]", text);
+	return err_set(err, ERR_USAGE, "--compress=%s: expected none, zstd[:1-19] or gzip[:1-9]",
+		       text);
 }
 
 static bool has_passphrase(const struct seal_settings *s)

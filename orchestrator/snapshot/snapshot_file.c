@@ -34,7 +34,7 @@ static int name_archive(int fd, const char *path, struct err *err)
 		if (memcmp(head + kinds[i].at, kinds[i].magic, strlen(kinds[i].magic)) != 0)
 			continue;
 		err_set(err, ERR_CONFIG, "%s is %s", path, kinds[i].name);
-		return err_hint(err, "unpack it with `%s`, and give the snapshot that is in it",
+		return err_hint(err, "unpack it with `%s` and use the extracted snapshot",
 				kinds[i].unpack);
 	}
 	return -1;
@@ -47,13 +47,13 @@ int snapshot_file_append_hash(int fd, struct err *err)
 	struct stat st;
 
 	if (fstat(fd, &st))
-		return err_errno(err, ERR_FILE, "cannot compute its hash");
+		return err_errno(err, ERR_FILE, "cannot compute the snapshot's hash");
 	if (bolt_map_open(fd, (uint64_t)st.st_size, &map, err))
 		return name_archive(fd, "it", err);
 	digest_sha256(map.data, map.size, sum);
 	if (ftruncate(fd, (off_t)map.size) || lseek(fd, 0, SEEK_END) != (off_t)map.size ||
 	    file_write(fd, sum, sizeof(sum)))
-		return err_errno(err, ERR_FILE, "cannot compute its hash");
+		return err_errno(err, ERR_FILE, "cannot append the hash to the snapshot");
 	return 0;
 }
 
@@ -88,7 +88,7 @@ static int read_sums(const char *path, struct snapshot_file *file, uint8_t tail[
 	if (n < 0)
 		return err_errno(err, ERR_FILE, "%s", path);
 	if (at != file->db_size || n != HASH_SIZE)
-		return err_set(err, ERR_FILE, "%s changes while it is read", path);
+		return err_set(err, ERR_FILE, "%s changed while being read", path);
 	return 0;
 }
 
@@ -101,7 +101,7 @@ static int check_regular(const char *path, struct snapshot_file *file, struct er
 	if (!S_ISREG(st.st_mode))
 		return err_set(err, ERR_FILE, "%s is %s", path,
 			       S_ISDIR(st.st_mode) ? "a directory, not a snapshot"
-						   : "no regular file");
+						   : "not a regular file");
 	file->size = (uint64_t)st.st_size;
 	return 0;
 }
@@ -115,9 +115,10 @@ static int report_no_hash(const char *path, const struct snapshot_file *file, st
 	err_set(err, ERR_CORRUPT, "%s has no hash at its end (%llu bytes)", path,
 		(unsigned long long)file->size);
 	if (bolt_map_open(file->fd, file->size, &map, &ignored))
-		return err_hint(err, "it is truncated, or no snapshot: use another one");
-	return err_hint(err, "it is a copy of a member's database (member/snap/db), which has "
-			     "none: --skip-hash-check uses it when its pages are whole");
+		return err_hint(err,
+				"the file is truncated or not a snapshot: use another snapshot");
+	return err_hint(err, "the file is a copy of a member's database (member/snap/db), which "
+			     "has no hash: --skip-hash-check accepts it if its pages are intact");
 }
 
 static int check_size(const char *path, struct snapshot_file *file, struct err *err)
@@ -136,10 +137,11 @@ int snapshot_file_check_hash(struct snapshot_file *file, const char *path, struc
 		return -1;
 	if (memcmp(tail, sum, sizeof(sum)) == 0)
 		return 0;
-	err_set(err, ERR_CORRUPT, "%s is damaged: its SHA-256 is not the one at its end", path);
+	err_set(err, ERR_CORRUPT, "%s is damaged: its SHA-256 does not match the hash at its end",
+		path);
 	return err_hint(err,
-			"use another snapshot; or, if only `etcdutl hashkv` has changed it, add "
-			"--skip-hash-check: that accepts it if its pages are whole");
+			"use another snapshot; or, if only `etcdutl hashkv` modified the file, add "
+			"--skip-hash-check, which accepts it if its pages are intact");
 }
 
 static int read_file(const char *path, bool sum, struct snapshot_file *file, struct err *err)

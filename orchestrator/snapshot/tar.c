@@ -78,12 +78,12 @@ static int read_header(const struct header *h, enum err_code code, char path[PAT
 	if (memcmp(h->magic, "ustar", 6) != 0 || memcmp(h->version, "00", 2) != 0 ||
 	    read_octal(h->sum, sizeof(h->sum), &sum) || sum != compute_sum(h) ||
 	    read_octal(h->size, sizeof(h->size), size))
-		return err_set(err, code, "the archive of its files is damaged");
+		return err_set(err, code, "the archive of control-plane files is damaged");
 	snprintf(path, PATH_ROOM, "%.155s%s%.100s", h->prefix, h->prefix[0] ? "/" : "", h->name);
 	if (h->type != '0' && h->type != '5')
-		return err_set(err, code, "%s is neither a file nor a folder", path);
+		return err_set(err, code, "%s is neither a file nor a directory", path);
 	if (!is_below(path))
-		return err_set(err, code, "\"%s\" leads out of the archive", path);
+		return err_set(err, code, "path \"%s\" points outside the archive", path);
 	return 0;
 }
 
@@ -101,8 +101,8 @@ static int move_below(struct header *h, const char *folder, const char *path, st
 			   h->prefix);
 
 	if (len < 0 || (size_t)len > sizeof(h->prefix))
-		return err_set(err, ERR_REMOTE, "%s/%s is too long a path for a tar archive",
-			       folder, path);
+		return err_set(err, ERR_REMOTE, "path %s/%s is too long for a tar archive", folder,
+			       path);
 	memcpy(h->prefix, prefix, sizeof(h->prefix));
 	set_sum(h);
 	return 0;
@@ -130,7 +130,7 @@ int tar_add_archive(struct sink *to, const char *folder, const void *archive, si
 	char path[PATH_ROOM];
 
 	if (!is_plain_name(folder))
-		return err_set(err, ERR_CONFIG, "\"%s\" cannot be the name of a folder", folder);
+		return err_set(err, ERR_CONFIG, "invalid directory name \"%s\"", folder);
 	while (end - at >= TAR_BLOCK) {
 		struct header h;
 		uint64_t size;
@@ -148,7 +148,7 @@ int tar_add_archive(struct sink *to, const char *folder, const void *archive, si
 			return -1;
 		at += padded_size(size);
 	}
-	return err_set(err, ERR_REMOTE, "the archive of its files is cut off");
+	return err_set(err, ERR_REMOTE, "the archive of control-plane files is truncated");
 }
 
 int tar_add_file(struct sink *to, const char *name, const void *data, size_t len, uint64_t at,
@@ -162,7 +162,7 @@ int tar_add_file(struct sink *to, const char *name, const void *data, size_t len
 			    .version = { '0', '0' } };
 
 	if (!is_plain_name(name) || strlen(name) >= sizeof(h.name))
-		return err_set(err, ERR_CONFIG, "\"%s\" cannot be the name of a file", name);
+		return err_set(err, ERR_CONFIG, "invalid file name \"%s\"", name);
 	memcpy(h.name, name, strlen(name));
 	snprintf(h.size, sizeof(h.size), "%011llo", (unsigned long long)len);
 	snprintf(h.mtime, sizeof(h.mtime), "%011llo", (unsigned long long)at);
@@ -188,7 +188,8 @@ static int check_header(struct tar_check *check, struct err *err)
 		return 0;
 	}
 	if (check->zeros)
-		return err_set(err, ERR_CORRUPT, "the archive of its files goes on after its end");
+		return err_set(err, ERR_CORRUPT,
+			       "the archive of control-plane files has data after its end");
 	memcpy(&h, check->header, TAR_BLOCK);
 	if (read_header(&h, ERR_CORRUPT, path, &size, err))
 		return -1;
@@ -226,7 +227,8 @@ static int check_end(struct sink *sink, struct err *err)
 
 	return check->zeros == END_BLOCKS && !check->held
 		       ? 0
-		       : err_set(err, ERR_CORRUPT, "the archive of its files is cut off");
+		       : err_set(err, ERR_CORRUPT,
+				 "the archive of control-plane files is truncated");
 }
 
 void tar_check_init(struct tar_check *check, tar_each *each, void *arg)

@@ -63,8 +63,8 @@ static struct sink *open_age(struct layer *layer, struct sink *next, struct err 
 	const struct unseal_settings *s = &layer->owner->settings;
 
 	if ((!s->identities || !s->identities->count) && (!s->passphrase || !s->passphrase->len)) {
-		err_set(err, ERR_CONFIG, "it is encrypted with age, and no key was given");
-		err_hint(err, "give the key: --identity FILE, or --passphrase-file FILE");
+		err_set(err, ERR_CONFIG, "the file is encrypted with age, and no key was given");
+		err_hint(err, "specify the key with --identity FILE or --passphrase-file FILE");
 		return NULL;
 	}
 	layer->owner->encryption = "age";
@@ -83,7 +83,7 @@ static struct sink *make_stage(struct layer *layer, struct err *err)
 	if (layer->plain)
 		return owner->next;
 	if (after == owner->layers + LAYERS_MAX) {
-		err_set(err, ERR_CORRUPT, "it is compressed or encrypted more than %d times",
+		err_set(err, ERR_CORRUPT, "the file is compressed or encrypted more than %d times",
 			LAYERS_MAX - 1);
 		return NULL;
 	}

@@ -116,7 +116,7 @@ static int unpack_end(struct sink *sink, struct err *err)
 
 	if (!u->between)
 		return err_set(err, ERR_CORRUPT,
-			       "the zstd stream ends in the middle, after %llu bytes of content",
+			       "the zstd stream is truncated after %llu bytes of content",
 			       (unsigned long long)u->given);
 	return sink_end(u->next, err);
 }

@@ -149,7 +149,7 @@ static void test_line_break(void)
 
 	request.headers = headers;
 	CHECK_INT(http_do(&request, &answer, &err), -1);
-	CHECK_STR(err.text, "X-One: its value has a line break");
+	CHECK_STR(err.text, "the X-One header contains a line break");
 	http_answer_release(&answer);
 }
 
@@ -323,7 +323,7 @@ static void test_limits(void)
 	request.body_max = 4;
 	CHECK_INT(http_do(&request, &answer, &err), -1);
 	server_stop(&s);
-	CHECK_HAS(err.text, "more than 4 bytes");
+	CHECK_HAS(err.text, "larger than 4 bytes");
 	http_answer_release(&answer);
 
 	/* headers without end */
@@ -338,7 +338,7 @@ static void test_limits(void)
 	request = get(t.url);
 	CHECK_INT(http_do(&request, &answer, &err), -1);
 	server_stop(&t);
-	CHECK_ERR(err, ERR_KUBE, "headers of more than");
+	CHECK_ERR(err, ERR_KUBE, "headers are larger than");
 	http_answer_release(&answer);
 }
 

@@ -114,15 +114,15 @@ static void test_bad(void)
 	static const struct {
 		const char *text, *words;
 	} bad[] = {
-		{ "a: 1\nb: 2\na: 3\n", "YAML line 3: \"a\" is there twice" },
-		{ "a: {b: 1, b: 2}\n", "\"b\" is there twice" },
-		{ "a: 1\n\"a\": 2\n", "\"a\" is there twice" },
+		{ "a: 1\nb: 2\na: 3\n", "YAML line 3: duplicate key \"a\"" },
+		{ "a: {b: 1, b: 2}\n", "duplicate key \"b\"" },
+		{ "a: 1\n\"a\": 2\n", "duplicate key \"a\"" },
 		{ "a: 1\n---\nb: 2\n", "more than one document" },
 		{ "--- 1\n--- 2\n", "more than one document" },
 		{ "a: 1\n...\n---\n{", "YAML line" },
 		{ "a: 1\n---\n", "more than one document" },
-		{ "{a: 1}: b\n", "not text" },
-		{ "? [a]\n: b\n", "not text" },
+		{ "{a: 1}: b\n", "not a string" },
+		{ "? [a]\n: b\n", "not a string" },
 		{ "a: [1\n", "YAML line 2" },
 		{ "a: 1\n b: 2\n", "YAML line 2" },
 		{ "a: *nowhere\n", "YAML line 1" },
@@ -155,7 +155,7 @@ static void test_many_keys(void)
 	CHECK_INT(tree_count(tree), 60000);
 	buf_adds(&text, "k0: 2\n");
 	CHECK(yaml_parse(arena, buf_str(&text), text.len, text.len, &err) == NULL);
-	CHECK_STR(err.text, "YAML line 60001: \"k0\" is there twice");
+	CHECK_STR(err.text, "YAML line 60001: duplicate key \"k0\"");
 	CHECK(now_ms() - began < 10 * 1000);
 }
 
@@ -251,7 +251,7 @@ static void test_alias(void)
 		buf_adds(&many, "*a, ");
 	buf_adds(&many, "*a]\n");
 	CHECK(!yaml_parse(arena, many.data, many.len, many.len, &err));
-	CHECK_ERR(err, ERR_CONFIG, "aliases make it too large");
+	CHECK_ERR(err, ERR_CONFIG, "aliases make the document too large");
 	err = ERR_INIT;
 
 	/* an alias of what it stands in has no end */
@@ -271,7 +271,7 @@ static void test_alias(void)
 		    "h: &h [*g,*g,*g,*g,*g,*g,*g,*g,*g,*g]\n"
 		    "i: &i [*h,*h,*h,*h,*h,*h,*h,*h,*h,*h]\n",
 		    &err) == NULL);
-	CHECK_ERR(err, ERR_CONFIG, "aliases make it too large");
+	CHECK_ERR(err, ERR_CONFIG, "aliases make the document too large");
 }
 
 /* Strings that a reader, this one or one of YAML 1.1, could take for something else. */

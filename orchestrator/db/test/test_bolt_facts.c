@@ -161,12 +161,12 @@ static void test_damage(void)
 		{ BOLT_ROOT, 16 + 16 + 4, 4, 60000, "outside its page" },
 		{ BOLT_ROOT, 16 + 16 + 8, 4, UINT32_MAX, "outside its page" },
 		{ BOLT_ROOT, 16 + 16, 4, 0, "no bucket \"key\"" }, /* a key, not a bucket */
-		{ BOLT_BRANCH, 16 + 16 + 8, 8, BOLT_BRANCH, "does not end" },
+		{ BOLT_BRANCH, 16 + 16 + 8, 8, BOLT_BRANCH, "too deep" },
 		{ BOLT_BRANCH, 16 + 16 + 8, 8, 1, "does not exist" },
 		{ BOLT_BRANCH, 16 + 16 + 8, 8, 99, "does not exist" },
-		{ BOLT_LAST_LEAF, 16 + 16 + 8, 4, 16, "an invalid revision" }, /* key too short */
+		{ BOLT_LAST_LEAF, 16 + 16 + 8, 4, 16, "invalid revision" }, /* key too short */
 		{ BOLT_LAST_LEAF, 16 + 32 + 25, 1, 'x',
-		  "an invalid revision" }, /* '_' of the last key */
+		  "invalid revision" }, /* '_' of the last key */
 	};
 
 	for (size_t i = 0; i < sizeof(damages) / sizeof(damages[0]); i++) {

@@ -120,7 +120,7 @@ static void test_refused(void)
 	CHECK_INT(revision_of(file.data, file.size, 4096, 101, &revision, &err), -1);
 	CHECK_ERR(err, ERR_CORRUPT, "older than revision 101");
 	CHECK_INT(revision_of(file.data, file.size - 4096, 4096, 1, &revision, &err), -1);
-	CHECK_HAS(err.text, "its meta says");
+	CHECK_HAS(err.text, "but should have");
 	CHECK_INT(revision_of(file.data, 70, 4096, 1, &revision, &err), -1);
 	CHECK_HAS(err.text, "no valid meta page");
 	CHECK_INT(revision_of(file.data, 0, 4096, 1, &revision, &err), -1);

@@ -382,19 +382,19 @@ static void test_refused(void)
 	check_refused(&m, "bucket \"members\": page 3, element 0 (byte ");
 	add_small_buckets(&m, 5);
 	m.buckets[3].items[0].key = "xc7c97ef0ec193b0";
-	check_refused(&m, "\"xc7c97ef0ec193b0\" has a value that etcd does not write");
+	check_refused(&m, "\"xc7c97ef0ec193b0\" has an invalid value");
 	add_small_buckets(&m, 5);
 	m.buckets[4].items[1].value_len = 16;
-	check_refused(&m, "\"finishedCompactRev\" has a value");
+	check_refused(&m, "\"finishedCompactRev\" has an invalid value");
 	add_small_buckets(&m, 5);
 	m.buckets[4].items[3].value_len = 7;
-	check_refused(&m, "\"term\" has a value");
+	check_refused(&m, "\"term\" has an invalid value");
 	add_small_buckets(&m, 5);
 	m.buckets[0].items[0].key_len--;
-	check_refused(&m, "an invalid alarm");
+	check_refused(&m, "invalid alarm");
 	add_small_buckets(&m, 5);
 	m.buckets[2].items[0].key_len--;
-	check_refused(&m, "an invalid lease");
+	check_refused(&m, "invalid lease");
 	add_small_buckets(&m, 5);
 	m.want.bucket_count = 4;
 	check_refused(&m, "no bucket \"meta\"");
@@ -411,9 +411,9 @@ static void test_refused_key(void)
 		{ 64 + 8, 'a',
 		  "bucket \"key\": page 6, element 0 (byte 24592): the key is not a revision" },
 		{ 64 + 9, 0x80, "the key is not a revision" },
-		{ 64 + 17, 0x0b, "the value is not a key-value of etcd" },
+		{ 64 + 17, 0x0b, "the value is not an etcd key-value record" },
 		{ 64 + 17, 0x12, "the value has no key" },
-		{ 64 + 18, 200, "the value is not a key-value of etcd" },
+		{ 64 + 18, 200, "the value is not an etcd key-value record" },
 	};
 
 	for (size_t i = 0; i < sizeof(damages) / sizeof(damages[0]); i++) {

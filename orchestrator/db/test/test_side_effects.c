@@ -188,7 +188,7 @@ static void test_damaged(void)
 	struct err err;
 
 	CHECK_INT(read_made(&want, arena, &carried, &err), -1);
-	CHECK_ERR(err, ERR_CORRUPT, "an invalid alarm");
+	CHECK_ERR(err, ERR_CORRUPT, "invalid alarm");
 	CHECK_INT(carried.leases, 77); /* untouched */
 }
 

@@ -101,7 +101,7 @@ static const struct {
 	{ HEAD "- commit: only\n", "no steps" },
 	{ "name: x\nvars: 1\nsteps: [do: check-nodes]\n", "line 2: unknown key \"vars\"" },
 	{ CHECKS "---\n" CHECKS, "more than one document" },
-	{ "name: x\nname: y\nsteps: [do: check-nodes]\n", "line 2: \"name\" is there twice" },
+	{ "name: x\nname: y\nsteps: [do: check-nodes]\n", "line 2: duplicate key \"name\"" },
 	{ HEAD "- do: [\n", "playbook: YAML line 4" },
 	/* keys and verbs */
 	{ CHECKS "  when: never\n", "line 4: unknown key \"when\"" },
@@ -112,7 +112,7 @@ static const struct {
 	{ CHECKS "- do: no-such\n", "line 4: unknown verb \"no-such\"" },
 	{ CHECKS "- do: Check-Nodes\n", "line 4: unknown verb" },
 	{ CHECKS "- do: ''\n", "line 4: unknown verb" },
-	{ CHECKS "- do: check-nodes\n  do: check-nodes\n", "line 5: \"do\" is there twice" },
+	{ CHECKS "- do: check-nodes\n  do: check-nodes\n", "line 5: duplicate key \"do\"" },
 	/* undo */
 	{ HEAD "- do: stop-etcd\n  undo: start-apiserver\n",
 	  "line 3: stop-etcd is undone by start-etcd" },

@@ -73,8 +73,8 @@ static void test_lines(void)
 	bad("age-encryption.org/v1\r\n" X BODY MAC, "unknown version");
 	bad("\n" V1 X BODY MAC, "not an age file");
 	bad(V1 MAC, "it has no recipient");
-	bad(V1 X BODY, "it has no end");
-	bad(V1 X BODY MAC "x", "something follows its MAC");
+	bad(V1 X BODY, "the MAC line is missing");
+	bad(V1 X BODY MAC "x", "data after the MAC");
 	bad(V1 X BODY "\n" MAC, "neither -> nor ---");
 	bad(V1 X BODY " " MAC, "neither -> nor ---");
 	bad(V1 X BODY "---" MAC, "neither -> nor ---");
@@ -131,7 +131,7 @@ static void test_limits(void)
 	CHECK_INT(age_header_length(text.data, AGE_HEADER_MAX - 1, &length, &err), 0);
 	CHECK_INT(length, 0);
 	CHECK_INT(age_header_length(text.data, AGE_HEADER_MAX, &length, &err), -1);
-	CHECK_HAS(err.text, "no end within 65536 bytes");
+	CHECK_HAS(err.text, "longer than 65536 bytes");
 	buf_adds(&text, "\n");
 	CHECK_INT(age_header_end(&text, key), 0);
 	bad(buf_str(&text), "too big");
@@ -199,19 +199,19 @@ static void test_armor(void)
 			    "YWdl\n" END,
 	      "the letters of a whole line, forty-eight of themage", NULL);
 
-	armor("-----BEGIN OTHER-----\n", NULL, "line 1: it is not the beginning");
-	armor(" age-encryption.org/v1\n", NULL, "line 1: it is not the beginning");
-	armor(BEGIN "YWdl\n", NULL, "line 3: the file ends before");
-	armor(BEGIN, NULL, "line 2: the file ends before");
-	armor(BEGIN "YWdl\n" END " x", NULL, "line 3: the file ends before");
-	armor(BEGIN "YWdl\n" END "\nx", NULL, "line 4: something follows its end");
-	armor(BEGIN "YWdl\nYWdl\n" END, NULL, "line 3: it follows the last line");
+	armor("-----BEGIN OTHER-----\n", NULL, "line 1: expected the BEGIN");
+	armor(" age-encryption.org/v1\n", NULL, "line 1: expected the BEGIN");
+	armor(BEGIN "YWdl\n", NULL, "line 3: the END line is missing");
+	armor(BEGIN, NULL, "line 2: the END line is missing");
+	armor(BEGIN "YWdl\n" END " x", NULL, "line 3: the END line is missing");
+	armor(BEGIN "YWdl\n" END "\nx", NULL, "line 4: data after the END line");
+	armor(BEGIN "YWdl\nYWdl\n" END, NULL, "line 3: data after the last base64 line");
 	armor(BEGIN "YWdlIR==\n" END, NULL, "line 2: not canonical base64");
 	armor(BEGIN "YWdlIQ\n" END, NULL, "line 2: not canonical base64");
 	armor(BEGIN "\nYWdl\n" END, NULL, "line 2: not canonical base64");
 	armor(BEGIN "YW dl\n" END, NULL, "line 2: not canonical base64");
 	armor(BEGIN FULL "A" FULL END, NULL, "line 3: not canonical base64");
-	armor(BEGIN FULL "AAAAAAAAAAAAA" FULL END, NULL, "line 3: it is too long");
+	armor(BEGIN FULL "AAAAAAAAAAAAA" FULL END, NULL, "line 3: the line is too long");
 	memset(blanks, ' ', 1199);
 	blanks[1199] = '\0';
 	armor(blanks, NULL, "too much white space");

@@ -115,7 +115,7 @@ static void test_other_kinds(void)
 	struct err err = ERR_INIT;
 
 	CHECK_INT(age_recipients_add(&recipients, identity_text, &err), -1);
-	CHECK_HAS(err.text, "a secret key was given");
+	CHECK_HAS(err.text, "got a secret key");
 	CHECK(!strstr(err.text, "GFPYYS"));
 	CHECK_INT(age_recipients_add(&recipients, "ssh-ed25519 AAAAC3NzaC1", &err), -1);
 	CHECK_HAS(err.text, "only X25519");
@@ -123,9 +123,9 @@ static void test_other_kinds(void)
 		  -1);
 	CHECK_HAS(err.text, "only X25519");
 	CHECK_INT(age_identities_add(&identities, recipient_text, &err), -1);
-	CHECK_HAS(err.text, "a recipient was given");
+	CHECK_HAS(err.text, "got a recipient");
 	CHECK_INT(age_identities_add(&identities, "AGE-PLUGIN-YUBIKEY-1QQ", &err), -1);
-	CHECK_HAS(err.text, "kind that is not known");
+	CHECK_HAS(err.text, "unsupported identity type");
 	CHECK_INT(age_identities_add(&identities, "age-encryption.org/v1", &err), -1);
 	CHECK_HAS(err.hint, "age -d");
 }
@@ -156,7 +156,7 @@ static void test_files(void)
 	CHECK_INT(recipients.count, 0); /* the first line was good */
 	CHECK_INT(age_recipients_file(&recipients, put_text("empty", "# none\n\n", 0644), &err),
 		  -1);
-	CHECK_HAS(err.text, "no key in it");
+	CHECK_HAS(err.text, "contains no key");
 	CHECK_INT(age_recipients_file(&recipients, put_text("nothing", "", 0644), &err), -1);
 	CHECK_INT(age_recipients_file(&recipients, put("nul", "#\0\n", 3, 0644), &err), -1);
 	CHECK_HAS(err.text, "not a text file");
@@ -181,7 +181,7 @@ static void test_kinds_skipped(void)
 	CHECK_INT(identities.count, 1);
 	age_identities_release(&identities);
 	CHECK_INT(age_identities_files(&identities, paths, 1, &err), -1);
-	CHECK_HAS(err.text, "no identity that can be used");
+	CHECK_HAS(err.text, "no supported identity");
 	CHECK_INT(age_identities_files(&identities, paths, 0, &err), 0);
 }
 
@@ -255,7 +255,7 @@ static void test_keygen(void)
 
 	strcpy(again, "kept");
 	CHECK_INT(age_keygen(path, again, &err), -1);
-	CHECK_ERR(err, ERR_CONFIG, "is there already");
+	CHECK_ERR(err, ERR_CONFIG, "already exists");
 	CHECK_STR(again, "kept");
 	CHECK_INT(age_keygen("/nonexistent/key", again, &err), -1);
 	CHECK_INT(err.code, ERR_FILE);

@@ -144,7 +144,7 @@ static void test_recipients(void)
 	collect_init(&out, 100);
 	CHECK_INT(unseal(&strange, NULL, file.got.data, file.got.len, BIG, &out, &err), -1);
 	CHECK_ERR(err, ERR_CONFIG,
-		  "none of 2 identities opens the age file, which is for 3 recipients");
+		  "none of 2 identities matches any of the age file's 3 recipients");
 	CHECK_INT(unseal(NULL, NULL, file.got.data, file.got.len, BIG, &out, &err), -1);
 	CHECK_ERR(err, ERR_CONFIG, "no identity was given");
 
@@ -200,7 +200,7 @@ static void test_cut_off(void)
 	size_t head = header_of(&file.got), body = head + AGE_NONCE;
 	CHECK_INT(file.got.len, body + 2 * AGE_SEALED + 100 + CRYPTO_TAG);
 
-	damaged(&ids, data, 0, plain, plain_len, "ends before it begins");
+	damaged(&ids, data, 0, plain, plain_len, "ends before its header");
 	for (size_t len = 1; len < head; len++)
 		damaged(&ids, data, len, plain, plain_len, "ends in its header");
 	damaged(&ids, data, head, plain, plain_len, "after its header");
@@ -252,7 +252,7 @@ static void test_changed(void)
 	memcpy(two, kept, AGE_SEALED);
 	buf_add(&file.got, "x", 1); /* the last chunk is a full one */
 	damaged(&ids, file.got.data, file.got.len, plain, plain_len,
-		"something follows the end of the age file, which is chunk 3");
+		"data after its last chunk (chunk 3)");
 }
 
 static void test_changed_header(void)
@@ -299,7 +299,7 @@ static void test_empty_last(void)
 	age_chunk_seal(&chunks, NULL, 0, true, sealed);
 	buf_add(&file, sealed, CRYPTO_TAG);
 	damaged(&ids, file.data, file.len, plain, AGE_CHUNK,
-		"chunk 2, the last of the age file, is empty");
+		"the last chunk of the age file (chunk 2) is empty");
 }
 
 /* Headers with a stanza that cannot be, under a right MAC. */
@@ -340,20 +340,20 @@ static void test_stanzas(void)
 	stanza("X25519 " KEY, 64, true, ERR_CORRUPT, "no wrapped key of 32 bytes");
 	stanza("X25519 " ZERO, 32, true, ERR_CORRUPT, "low order");
 	stanza("X25519 " KEY, 32, false, ERR_CONFIG, "none of 1 identities");
-	stanza("x25519 " KEY, 32, false, ERR_CONFIG, "does not know (x25519)");
+	stanza("x25519 " KEY, 32, false, ERR_CONFIG, "unsupported key type (x25519)");
 
 	stanza("scrypt " SALT " 10", 32, true, ERR_CORRUPT, "scrypt stanza is not the only one");
 	stanza("scrypt " SALT, 32, false, ERR_CORRUPT, "salt");
 	stanza("scrypt " SALT " 10 10", 32, false, ERR_CORRUPT, "salt");
 	stanza("scrypt AAAA 10", 32, false, ERR_CORRUPT, "salt");
-	stanza("scrypt " SALT " 010", 32, false, ERR_CORRUPT, "no work factor");
-	stanza("scrypt " SALT " 0", 32, false, ERR_CORRUPT, "no work factor");
-	stanza("scrypt " SALT " +1", 32, false, ERR_CORRUPT, "no work factor");
-	stanza("scrypt " SALT " 1x", 32, false, ERR_CORRUPT, "no work factor");
+	stanza("scrypt " SALT " 010", 32, false, ERR_CORRUPT, "invalid work factor");
+	stanza("scrypt " SALT " 0", 32, false, ERR_CORRUPT, "invalid work factor");
+	stanza("scrypt " SALT " +1", 32, false, ERR_CORRUPT, "invalid work factor");
+	stanza("scrypt " SALT " 1x", 32, false, ERR_CORRUPT, "invalid work factor");
 	stanza("scrypt " SALT " 10", 33, false, ERR_CORRUPT, "no wrapped key");
-	stanza("scrypt " SALT " 23", 32, false, ERR_CONFIG, "work factor 23: too much");
-	stanza("scrypt " SALT " 18446744073709551626", 32, false, ERR_CONFIG, "too much");
-	stanza("scrypt " SALT " 10", 32, false, ERR_CONFIG, "the passphrase does not open");
+	stanza("scrypt " SALT " 23", 32, false, ERR_CONFIG, "work factor 23 is too high");
+	stanza("scrypt " SALT " 18446744073709551626", 32, false, ERR_CONFIG, "too high");
+	stanza("scrypt " SALT " 10", 32, false, ERR_CONFIG, "wrong passphrase");
 }
 
 /* An unknown kind beside ours does not matter. */
@@ -401,7 +401,7 @@ static void test_passphrase(void)
 	CHECK_HAS(buf_str(&file.got), " 18\n");
 
 	CHECK_INT(unseal(&ids, &wrong, file.got.data, file.got.len, BIG, &out, &err), -1);
-	CHECK_ERR(err, ERR_CONFIG, "the passphrase does not open");
+	CHECK_ERR(err, ERR_CONFIG, "wrong passphrase");
 	CHECK_INT(unseal(&ids, NULL, file.got.data, file.got.len, BIG, &out, &err), -1);
 	CHECK_ERR(err, ERR_CONFIG, "needs a passphrase");
 	CHECK_INT(unseal(NULL, &right, file.got.data, file.got.len, BIG, &out, &err), 0);

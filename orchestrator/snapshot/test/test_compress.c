@@ -215,7 +215,7 @@ static void test_skipped(void)
 		scoped(collect) struct collect back = collect_new(MOST);
 		add_skipped(&cut, 0, i ? UINT32_MAX : 5, 4);
 		CHECK_INT(unpack_all(COMPRESS_ZSTD, &cut, 5000, MOST, &back, &err), -1);
-		CHECK_ERR(err, ERR_CORRUPT, "ends in the middle");
+		CHECK_ERR(err, ERR_CORRUPT, "is truncated");
 		CHECK(!back.ended);
 	}
 	buf_release(&packed.got);

@@ -104,7 +104,7 @@ static void test_open_bad(void)
 	CHECK_INT(snapshot_file_open(open(path_of("fifo"), O_RDONLY | O_NONBLOCK), path_of("fifo"),
 				     true, &got, &err),
 		  -1);
-	CHECK_HAS(err.text, "no regular file");
+	CHECK_HAS(err.text, "not a regular file");
 
 	static const size_t cuts[] = { 0, 1, 31, 32, 512, 544, 4096, 20480, 28672, 28700 };
 	for (size_t i = 0; i < sizeof(cuts) / sizeof(cuts[0]); i++) {

@@ -68,7 +68,7 @@ static void test_cut(void)
 		struct err err = ERR_INIT;
 		memcpy(copy, all.got.data, len);
 		CHECK_INT(check_all(copy, len, 300, &seen, &err), -1);
-		CHECK_ERR(err, ERR_CORRUPT, "cut off");
+		CHECK_ERR(err, ERR_CORRUPT, "truncated");
 	}
 }
 
@@ -82,7 +82,7 @@ static void test_refused(void)
 	size_t end = all.got.len - 2 * (size_t)TAR_BLOCK;
 	all.got.data[end + TAR_BLOCK] = 1; /* behind one block of zeros */
 	CHECK_INT(check_all(all.got.data, all.got.len, MAX, &seen, &err), -1);
-	CHECK_HAS(err.text, "goes on after its end");
+	CHECK_HAS(err.text, "data after its end");
 	all.got.data[end + TAR_BLOCK] = 0;
 	buf_add(&all.got, "x", 1);
 	CHECK_INT(check_all(all.got.data, all.got.len, MAX, &seen, &err), -1);

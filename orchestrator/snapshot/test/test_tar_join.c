@@ -92,11 +92,11 @@ static void mend(char *header)
 static void test_refused(void)
 {
 	static const struct change changes[] = {
-		{ 0, "../x", 5, "leads out of the archive" },
-		{ 0, "/x", 3, "leads out of the archive" },
-		{ 0, "a/../b", 7, "leads out of the archive" },
-		{ 0, "", 1, "leads out of the archive" },
-		{ 345, "..", 3, "leads out of the archive" },
+		{ 0, "../x", 5, "points outside the archive" },
+		{ 0, "/x", 3, "points outside the archive" },
+		{ 0, "a/../b", 7, "points outside the archive" },
+		{ 0, "", 1, "points outside the archive" },
+		{ 345, "..", 3, "points outside the archive" },
 		{ 156, "2", 1, "neither a file" },
 		{ 156, "1", 1, "neither a file" },
 		{ 156, "x", 1, "neither a file" },
@@ -104,7 +104,7 @@ static void test_refused(void)
 		{ 257, "ustar ", 6, "damaged" },
 		{ 124, "99999999999", 11, "damaged" },
 		{ 124, "\x80\0\0\0\0\0\0\0\0\0\0\1", 12, "damaged" },
-		{ 124, "77777777777", 11, "cut off" },
+		{ 124, "77777777777", 11, "truncated" },
 	};
 	scoped(buf) struct buf one = BUF_INIT(MAX);
 
@@ -141,7 +141,7 @@ static void test_cut(void)
 		CHECK_INT(tar_add_archive(&out.sink, "cp-1", copy, len, &err),
 			  len < 3 * BLOCK ? -1 : 0);
 		if (len < 3 * BLOCK)
-			CHECK_HAS(err.text, "cut off");
+			CHECK_HAS(err.text, "truncated");
 	}
 }
 
@@ -162,7 +162,7 @@ static void test_names(void)
 	CHECK_INT(out.got.len, 0);
 	/* the long path in it does not fit below a name of 150 bytes */
 	CHECK_INT(tar_add_archive(&out.sink, node, one.data, one.len, &err), -1);
-	CHECK_HAS(err.text, "too long a path");
+	CHECK_HAS(err.text, "too long for a tar");
 }
 
 static void test_end(void)

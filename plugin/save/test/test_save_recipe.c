@@ -89,7 +89,7 @@ static void test_not_readable(void)
 	} cases[] = {
 		{ "cp-1", "a\x1b[2J", "one of its tags has a control character" },
 		{ "cp\n1", NULL, "control character" },
-		{ "", NULL, "without name" },
+		{ "", NULL, "empty name" },
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {

@@ -120,7 +120,7 @@ static void test_no_hash(void)
 	test_no_memory_file(&opts, path, dir);
 	CHECK_INT(ftruncate(fd, (off_t)file.size - 4096), 0);
 	CHECK_INT(snapshot_open(&opts, path, NULL, &source, &err), -1);
-	CHECK_HAS(err.text, "bytes are there");
+	CHECK_HAS(err.text, "but has only");
 	CHECK_INT(unlink(path), 0);
 	CHECK_INT(rmdir(dir), 0);
 	free(file.data);

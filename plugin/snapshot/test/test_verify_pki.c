@@ -154,8 +154,8 @@ static void test_contents(void)
 		{ "tar -c --format=ustar -C $1 cp-1", "no files from /etc/kubernetes/pki of cp-2" },
 		{ "tar -c --format=ustar -C $1/bare cp-1 cp-2",
 		  "no files from /etc/kubernetes/pki of cp-2" },
-		{ "tar -c --format=ustar -C $1 cp-1 cp-2 | head -c 3000", "cut off" },
-		{ "printf not-a-tar", "cut off" },
+		{ "tar -c --format=ustar -C $1 cp-1 cp-2 | head -c 3000", "truncated" },
+		{ "printf not-a-tar", "truncated" },
 		{ "head -c 4096 /dev/zero | tr '\\0' x", "damaged" },
 	};
 

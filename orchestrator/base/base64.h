@@ -7,11 +7,11 @@
 
 #include <stddef.h>
 
-/* Adds the text form, with `=` at the end if `padded`.  -1 when out is full. */
+/* Appends `data` as base64, with trailing `=` if `padded`. -1 when out is full. */
 int base64_encode(const void *data, size_t len, bool padded, struct buf *out);
 
 /*
- * Adds the bytes that a text stands for.  Padding is optional.  -1 for white space and other
- * characters outside the alphabet, for an impossible length, and when out is full.
+ * Appends the decoded bytes to out. Padding is optional. -1 for white space and other characters
+ * outside the alphabet, for an invalid length, and when out is full.
  */
 int base64_decode(const char *text, size_t len, struct buf *out);

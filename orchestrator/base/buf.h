@@ -11,7 +11,7 @@ struct buf {
 	char *data; /* NULL before anything was added */
 	size_t len;
 	size_t room; /* bytes allocated */
-	size_t max;  /* of len */
+	size_t max;  /* upper limit for len */
 	bool secret; /* memory is wiped before it is freed */
 };
 
@@ -24,7 +24,7 @@ struct buf {
 		.max = (limit), .secret = true \
 	}
 
-/* Add at the end.  -1 when that would exceed the maximum; the contents are then unchanged. */
+/* These append. -1 when that would exceed the maximum; the contents are then unchanged. */
 int buf_add(struct buf *buf, const void *data, size_t len);
 int buf_adds(struct buf *buf, const char *text);
 int buf_addf(struct buf *buf, const char *fmt, ...) __attribute__((format(printf, 2, 3)));

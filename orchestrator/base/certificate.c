@@ -136,7 +136,7 @@ void certificate_release(struct certificate *certificate)
 	buf_release(&certificate->key);
 }
 
-/* For an encrypted certificate OpenSSL would ask on the terminal. */
+/* Keeps OpenSSL from prompting on the terminal when a certificate is encrypted. */
 static int refuse_password(char *out, int size, int writing, void *arg)
 {
 	(void)out;
@@ -164,7 +164,7 @@ int certificate_fingerprints(const char *pem, size_t len, char out[FINGERPRINTS_
 		X509_free(cert);
 	}
 	BIO_free(bio);
-	ERR_clear_error(); /* the end of the text is one to OpenSSL, and the next call would take it for its own */
+	ERR_clear_error(); /* OpenSSL queues an error at the end of the text */
 	return at ? 0 : -1;
 }
 
@@ -179,7 +179,7 @@ bool certificate_fingerprints_share(const char *a, const char *b)
 	return false;
 }
 
-/* Before 1970: 0. */
+/* A date before 1970 is returned as 0. */
 static int read_expiry(const X509 *cert, uint64_t *end)
 {
 	struct tm tm;
@@ -205,7 +205,7 @@ int certificate_expiry(const char *pem, size_t len, uint64_t *end)
 		X509_free(cert);
 	}
 	BIO_free(bio);
-	ERR_clear_error(); /* the end of the text is an error to OpenSSL */
+	ERR_clear_error(); /* OpenSSL queues an error at the end of the text */
 	if (failed || first == UINT64_MAX)
 		return -1;
 	*end = first;

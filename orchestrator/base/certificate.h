@@ -1,6 +1,6 @@
 /*
- * certificate: reads what others have to know of a certificate, and makes certificates for servers
- * on this machine that only we may talk to (OpenSSL).
+ * certificate: reads fingerprints and expiry dates, and creates throw-away certificates for the
+ * private servers that we start on this machine (OpenSSL).
  */
 #pragma once
 
@@ -16,10 +16,10 @@ struct certificate {
 };
 
 /*
- * Makes a CA and one certificate that it signs, on curve P-256.  `name` is the certificate's common
- * name, `address` (an IP address) its only alternative name.  It is good for servers and clients,
- * from an hour ago until `hours` from now.  The CA's key is not kept, so it signs nothing else.
- * -1: CONFIG (this OpenSSL cannot do it).
+ * Creates a CA and one certificate signed by it, on curve P-256. `name` is the common name,
+ * `address` (an IP address) the only alternative name. The certificate is valid for servers and
+ * clients, from an hour ago until `hours` from now. The CA's key is discarded.
+ * -1: CONFIG (OpenSSL failed).
  */
 int certificate_make(const char *name, const char *address, unsigned hours, struct certificate *out,
 		     struct err *err);
@@ -27,17 +27,17 @@ void certificate_release(struct certificate *certificate);
 #define certificate_scoped certificate_release
 
 /*
- * The SHA-256 of each certificate in a PEM text, over its DER bytes, in hex, with a space between:
- * there are several while one CA replaces another.  At most FINGERPRINTS_MAX.  -1: there is none.
+ * Writes the SHA-256 (of the DER form, in hex) of up to FINGERPRINTS_MAX certificates, separated by
+ * spaces. A PEM text has several during a CA rotation. -1: no certificate was found.
  */
 enum { FINGERPRINTS_MAX = 8, FINGERPRINTS_SIZE = FINGERPRINTS_MAX * SHA256_TEXT };
 int certificate_fingerprints(const char *pem, size_t len, char out[FINGERPRINTS_SIZE]);
 
-/* Whether two such texts have a certificate in common. */
+/* Whether two results of certificate_fingerprints() have a certificate in common. */
 bool certificate_fingerprints_share(const char *a, const char *b);
 
 /*
- * When the first of all the certificates in a PEM text expires, in seconds since 1970.  -1 when
- * there is none, or one that cannot be read.
+ * Sets *end to the earliest expiry of the certificates in a PEM text, in seconds since 1970.
+ * -1: no certificate was found, or an expiry date is invalid.
  */
 int certificate_expiry(const char *pem, size_t len, uint64_t *end);

@@ -1,4 +1,4 @@
-/* fork and not posix_spawn, which cannot ask for PR_SET_PDEATHSIG. */
+/* Uses fork(), because posix_spawn() cannot set PR_SET_PDEATHSIG. */
 #include "base/child.h"
 
 #include "base/file.h"
@@ -15,7 +15,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-extern char **environ; /* POSIX leaves it to us, and macOS does */
+extern char **environ; /* no header declares this on macOS */
 
 enum { POLL_MS = 5 };
 
@@ -25,7 +25,7 @@ static int move_away(int fd)
 	return fd > STDERR_FILENO ? fd : fcntl(fd, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
 }
 
-/* In the child, where only a few calls are allowed.  Reports a failure through the pipe. */
+/* Runs after fork(), so only async-signal-safe calls are allowed. Sends errno on failure. */
 _Noreturn static void run_program(const struct child_request *request, pid_t parent, int pipe_end)
 {
 	int in = request->input_fd >= 0 ? request->input_fd : open("/dev/null", O_RDONLY);
@@ -51,7 +51,7 @@ _Noreturn static void run_program(const struct child_request *request, pid_t par
 	_exit(written == sizeof(why) ? 127 : 126);
 }
 
-/* Reads the child's errno; 0: there is none, for the pipe closes when the program starts. */
+/* Returns -1 with the child's errno in *why, or 0 if a successful exec closed the pipe. */
 static int read_failure(int fd, int *why)
 {
 	ssize_t n;

@@ -1,6 +1,6 @@
 /*
- * child: a child process that runs while we do something else, such as a server.  It ends with us,
- * however we end.  To run a command and wait for its output see proc.h.
+ * child: a background process, such as a server. On Linux it dies with this program, however this
+ * program exits. To run a command and wait for its output, see proc.h.
  */
 #pragma once
 
@@ -12,7 +12,7 @@
 #include <sys/types.h>
 
 struct child_request {
-	const char *program;     /* its path, see child_program(); NULL: argv[0] is one */
+	const char *program;     /* path, see child_program(); NULL: use argv[0] */
 	const char *const *argv; /* NULL-terminated */
 	const char *const *env;  /* NULL-terminated, see child_environment(); NULL: ours */
 	int input_fd;            /* its standard input; -1: /dev/null */
@@ -23,25 +23,28 @@ struct child_request {
 };
 
 struct child {
-	pid_t pid;      /* 0: none, or it has ended */
+	pid_t pid;      /* 0: not started, or exited */
 	int status;     /* exit code, or 128 + signal, once it has ended */
-	bool asks_user; /* as in the request: it has no group of its own */
+	bool asks_user; /* copied from the request: the child shares our process group */
 };
 
 /*
- * Starts it in a process group of its own, which a Ctrl-C does not reach.  The kernel kills it when
- * the thread that started it ends, even by kill -9.
- * -1: REMOTE (argv[0] cannot be run), BUG.
+ * Starts the child. Unless asks_user is set, it gets its own process group, out of reach of Ctrl-C.
+ * Linux kills it when the calling thread ends, even by kill -9.
+ * -1: REMOTE (the program cannot be run), BUG.
  */
 int child_start(const struct child_request *request, struct child *out, struct err *err);
 
-/* Whether it has ended; then child->status is set. */
+/* Whether the child has exited; if so, child->status is set. Does not block. */
 bool child_ended(struct child *child);
 
-/* Waits until it has ended.  -1: TIMEOUT, CANCELLED (cancel_fd; -1: none); it still runs then. */
+/*
+ * Waits for the child to exit. -1: TIMEOUT, or CANCELLED when cancel_fd (-1: none) becomes
+ * readable; the child is then still running.
+ */
 int child_wait(struct child *child, uint64_t deadline, int cancel_fd, struct err *err);
 
-/* Ends it and its group: by SIGTERM, and after grace_ms by SIGKILL; 0: by SIGKILL at once. */
+/* Sends SIGTERM to the child and its group, then SIGKILL after grace_ms (0: at once). */
 void child_stop(struct child *child, uint64_t grace_ms);
 
 /*
@@ -51,5 +54,8 @@ void child_stop(struct child *child, uint64_t grace_ms);
  */
 const char *const *child_environment(struct arena *arena, const char *const changes[]);
 
-/* The path of a program on the PATH, or of a name with a slash; to be freed.  NULL: none. */
+/*
+ * Returns the path of an executable, or NULL if not found. A name without a slash is looked up on
+ * the PATH. The caller frees the result.
+ */
 char *child_program(const char *name);

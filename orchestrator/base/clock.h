@@ -19,5 +19,5 @@ int ms_until(uint64_t deadline);
 uint64_t now_unix(void);
 void time_text(uint64_t unix_seconds, char out[21]);
 
-/* Reads what time_text writes.  0 or -1. */
+/* Parses the format of time_text(). -1: invalid, or before 1970. */
 int parse_time(const char *text, uint64_t *unix_seconds);

@@ -9,7 +9,6 @@
 #include <arm_acle.h>
 #endif
 
-/* table[i]: the sum's change by a byte i */
 static const uint32_t table[256] = {
 	0x00000000, 0xf26b8303, 0xe13b70f7, 0x1350f3f4, 0xc79a971f, 0x35f1141c, 0x26a1e7e8,
 	0xd4ca64eb, 0x8ad958cf, 0x78b2dbcc, 0x6be22838, 0x9989ab3b, 0x4d43cfd0, 0xbf284cd3,
@@ -62,7 +61,10 @@ uint32_t crc32c_table(uint32_t crc, const void *data, size_t len)
 
 #if defined __x86_64__
 
-/* Asked once, as the question stops a virtual machine.  __builtin_cpu_supports() knows nothing in programs linked with musl. */
+/*
+ * The result is cached, because CPUID is slow in a virtual machine. __builtin_cpu_supports() does
+ * not work in programs linked with musl.
+ */
 static bool has_instruction(void)
 {
 	static _Atomic int known; /* 0: not asked yet, 1: no, 2: yes */

@@ -6,8 +6,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Continues the checksum `crc` (0: begins one) with these bytes; by SSE4.2 where possible. */
+/* Returns `crc` (0 to start) updated with these bytes. Uses CPU instructions where possible. */
 uint32_t crc32c(uint32_t crc, const void *data, size_t len);
 
-/* The same, always by table: for tests. */
+/* The portable implementation, exposed for tests. */
 uint32_t crc32c_table(uint32_t crc, const void *data, size_t len);

@@ -9,7 +9,7 @@
 #include <openssl/kdf.h>
 #include <stdlib.h>
 
-/* What fails here fails without memory, or because crypto_ready() was not called. */
+/* OpenSSL fails here only when out of memory, or if crypto_ready() was not called. */
 static void abort_unless(bool worked)
 {
 	if (!worked)

@@ -1,7 +1,6 @@
 /*
- * crypto: X25519, HKDF-SHA256, ChaCha20-Poly1305 and scrypt (OpenSSL).  Call crypto_ready() first:
- * it checks that the library has them all.  After that a function without a return value can only
- * fail without memory, and aborts.
+ * crypto: X25519, HKDF-SHA256, ChaCha20-Poly1305 and scrypt (OpenSSL).
+ * Call crypto_ready() first. After that, void functions fail only when out of memory, and abort.
  */
 #pragma once
 
@@ -44,9 +43,12 @@ void crypto_seal(const uint8_t key[CRYPTO_KEY], const uint8_t nonce[CRYPTO_NONCE
 int crypto_open(const uint8_t key[CRYPTO_KEY], const uint8_t nonce[CRYPTO_NONCE],
 		struct crypto_aad aad, const void *sealed, size_t len, uint8_t *out);
 
-/* scrypt with N = 2^log_n, r = 8, p = 1.  -1: log_n is not 1 to 30, or 2^log_n KiB are not free. */
+/*
+ * scrypt with N = 2^log_n, r = 8, p = 1, which needs 2^log_n KiB.
+ * -1: log_n is not 1 to 30, or out of memory.
+ */
 int crypto_scrypt(const void *passphrase, size_t passphrase_len, const void *salt, size_t salt_len,
 		  unsigned log_n, uint8_t out[CRYPTO_KEY]);
 
-/* Compares two secrets, in a time that does not depend on where they differ. */
+/* Compares two secrets in constant time. */
 bool crypto_equal(const void *a, const void *b, size_t len);

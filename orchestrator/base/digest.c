@@ -13,7 +13,7 @@ struct digest {
 	EVP_MD_CTX *ctx;
 };
 
-/* OpenSSL fails here only without memory, or when it was built without the algorithm. */
+/* OpenSSL fails here only when out of memory, or if it was built without the algorithm. */
 static void abort_unless(bool worked)
 {
 	if (!worked)

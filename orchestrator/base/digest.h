@@ -20,8 +20,8 @@ void hmac_sha256(const void *key, size_t key_len, const void *data, size_t len,
 		 uint8_t out[SHA256_SIZE]);
 
 /*
- * A SHA-256 of data that comes in pieces.  digest_end() gives the result and frees it;
- * digest_free() gives it up, NULL is allowed.
+ * An incremental SHA-256. digest_end() writes the result and frees the digest; digest_free()
+ * discards it, and accepts NULL.
  */
 struct digest;
 struct digest *digest_sha256_begin(void);

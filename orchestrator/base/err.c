@@ -1,7 +1,4 @@
-/*
- * A text that does not fit is cut at its end, never at its beginning, which names the node and the
- * step.
- */
+/* Long texts are truncated at the end, because the start names the node and the step. */
 #include "base/err.h"
 
 #include <errno.h>

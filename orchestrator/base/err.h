@@ -38,7 +38,7 @@ enum err_code {
 
 struct err {
 	enum err_code code;
-	bool lasts; /* the same again until somebody changes settings or rights */
+	bool lasts; /* permanent: retries fail until settings or permissions change */
 	char text[640];
 	char hint[400];
 };
@@ -57,19 +57,18 @@ int err_errno(struct err *err, enum err_code code, const char *fmt, ...)
 int err_in(struct err *err, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
 /*
- * Adds ": " and the last line of a program's log that is not empty; of a long line its end, where
- * JSON logs have the message.  Returns -1.
+ * Appends ": " and the last non-empty line of a program's log. Keeps the end of a long line, where
+ * JSON logs have the message. Returns -1.
  */
 int err_add_last_line(struct err *err, const char *log);
 
 /*
- * For something that was tried again and again until a deadline.  The deadline may have cut the
- * last try short: if its error is a TIMEOUT, this adds the text of `before`, the error of the try
- * before it (code NONE: there was none).
+ * For retry loops, where the deadline may cut the last attempt short and hide the real cause. If
+ * `err` is a TIMEOUT, appends the previous attempt's error `before` (unless its code is NONE).
  */
 void err_add_earlier(struct err *err, const struct err *before);
 
-/* Sets what the user can do about it, in place of an earlier hint.  Returns -1. */
+/* Sets or replaces the hint, which tells the user what to do next. Returns -1. */
 int err_hint(struct err *err, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
 /* Whether trying again is useless: the user has cancelled, or another process has taken over. */

@@ -79,7 +79,7 @@ int file_sync_folder(const char *path)
 	return folder < 0 || (file_sync(folder) && errno != EINVAL) ? -1 : 0;
 }
 
-/* The name is there already, but it is ours: NFS repeats a call whose answer was lost. */
+/* link() on NFS can succeed and still report EEXIST, when a lost reply causes a retry. */
 static bool is_same_file(int folder, const char *a, const char *b)
 {
 	struct stat first, second;
@@ -89,7 +89,7 @@ static bool is_same_file(int folder, const char *a, const char *b)
 	       first.st_dev == second.st_dev;
 }
 
-/* Where a file system has no links an empty file keeps the name until ours replaces it. */
+/* For file systems without hard links: reserves the name with an empty file, then replaces it. */
 static int rename_over_empty(int folder, const char *from, const char *to)
 {
 	scoped(fd) int fd = openat(folder, to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
@@ -134,7 +134,7 @@ int file_pipe(int ends[2])
 
 int file_socket(int domain)
 {
-#ifdef SOCK_CLOEXEC /* else another thread may start a program before the flag is set */
+#ifdef SOCK_CLOEXEC /* atomic, so a fork in another thread cannot inherit the socket */
 	return socket(domain, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 #else
 	return file_nonblocking(socket(domain, SOCK_STREAM, 0));

@@ -1,6 +1,4 @@
-/*
- * file: reads and writes whole files; goes on after a signal.
- */
+/* file: helpers for local files and descriptors. Reads and writes are retried on EINTR. */
 #pragma once
 
 #include "base/buf.h"
@@ -18,37 +16,37 @@ int file_read(int fd, struct buf *out);
 int file_read_path(const char *path, int flags, struct buf *out);
 
 /*
- * Whether there is no such file, also when a folder on its way may not be entered: a job may have
- * the HOME of another user.
+ * Whether the file does not exist. An inaccessible parent directory counts as missing, because a
+ * job may run with another user's HOME.
  */
 bool file_is_missing(const char *path);
 
-/* Writes all of it.  -1 with errno. */
+/* Writes all `len` bytes. -1 with errno. */
 int file_write(int fd, const void *data, size_t len);
 
 /* Makes a file durable: fsync() alone leaves it in the disk's cache on macOS.  -1 with errno. */
 int file_sync(int fd);
 
 /*
- * Syncs the folder that holds `path`, so that a new or renamed file survives a power cut; not every
- * file system can.  -1 with errno.
+ * Syncs the directory of `path`, so that a new or renamed file survives a power cut. Succeeds on
+ * file systems that do not support this. -1 with errno.
  */
 int file_sync_folder(const char *path);
 
 /*
- * Renames a file in an open folder, or by paths with AT_FDCWD, and replaces none: -1 with EEXIST.
- * -1 with errno: `from` is there as before.
+ * Renames without overwriting. Paths are relative to the open directory `folder`, or AT_FDCWD.
+ * -1 with errno (EEXIST if `to` exists); `from` is then unchanged.
  */
 int file_rename_new(int folder, const char *from, const char *to);
 
-/* Removes a folder and all that is in it, on its own file system.  -1 with errno. */
+/* Removes a directory recursively, without crossing mount points. -1 with errno. */
 int file_remove_tree(const char *path);
 
-/* As pipe(), but programs that we start do not inherit it.  -1 with errno. */
+/* Like pipe(), but close-on-exec. -1 with errno. */
 int file_pipe(int ends[2]);
 
-/* A non-blocking socket for a stream, which programs that we start do not inherit.  -1 with errno. */
+/* Returns a non-blocking, close-on-exec stream socket. -1 with errno. */
 int file_socket(int domain);
 
-/* Makes a socket non-blocking, and closed in programs that we start.  Returns fd; -1 is allowed. */
+/* Makes a socket non-blocking and close-on-exec. Returns fd, which may be -1. */
 int file_nonblocking(int fd);

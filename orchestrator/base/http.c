@@ -21,11 +21,11 @@ struct exchange {
 	const struct http_request *request;
 	struct http_answer *answer;
 	struct err *err;
-	bool ended_by_us;    /* a callback has set err and ended the transfer */
-	size_t header_bytes; /* so far */
-	uint64_t last_byte;  /* time when a byte was last received or sent */
-	curl_off_t sent;     /* bytes of the body, at the last call of on_progress */
-	/* the user has cancelled: wait for the answer until then; 0: not cancelled */
+	bool ended_by_us; /* a callback set err and aborted the transfer */
+	size_t header_bytes;
+	uint64_t last_byte; /* time when a byte was last received or sent */
+	curl_off_t sent;    /* bytes of the body, at the last call of on_progress */
+	/* End of the grace period after a cancel; 0: not cancelled. */
 	uint64_t cancelled_until;
 	CURL *easy;
 	struct curl_slist *headers, *connect_to;
@@ -43,7 +43,6 @@ void http_answer_release(struct http_answer *answer)
 	buf_release(&answer->body);
 }
 
-/* Whether the body goes to the caller's on_body. */
 static bool goes_to_caller(struct exchange *x)
 {
 	long status = 0;
@@ -61,7 +60,7 @@ static size_t on_body(char *data, size_t size, size_t n, void *arg)
 
 	if (goes_to_caller(x)) {
 		int failed = x->request->on_body(x->request->arg, data, len, x->err);
-		x->last_byte = now_ms(); /* now: the caller may have been slow, not the server */
+		x->last_byte = now_ms(); /* time spent in the callback is not a stall */
 		if (!failed)
 			return len;
 	} else if (!buf_add(&x->answer->body, data, len)) {
@@ -85,7 +84,7 @@ static void keep_grpc_message(struct exchange *x, const char *value, size_t len)
 	curl_free(text);
 }
 
-/* While an upload moves the server may be silent. */
+/* Upload progress counts as traffic: the server is silent until the upload ends. */
 static int on_progress(void *arg, curl_off_t down, curl_off_t got, curl_off_t up, curl_off_t sent)
 {
 	struct exchange *x = arg;
@@ -118,7 +117,7 @@ static void keep_wanted(struct exchange *x, const char *line, size_t name, const
 	}
 }
 
-/* Headers and, after the body, trailers. */
+/* curl calls this for trailers, too. */
 static size_t on_header(char *data, size_t size, size_t n, void *arg)
 {
 	struct exchange *x = arg;
@@ -160,7 +159,7 @@ static CURLcode set_blob(CURL *easy, CURLoption option, const char *pem)
 	return blob.len ? curl_easy_setopt(easy, option, &blob) : CURLE_BAD_FUNCTION_ARGUMENT;
 }
 
-/* Each system has its CAs in another file.  NULL: there is none, and nobody can be trusted. */
+/* Returns the path of the system's CA bundle, or NULL if there is none. */
 static const char *find_system_cas(void)
 {
 	const char *const files[] = { getenv("SSL_CERT_FILE"),
@@ -181,7 +180,7 @@ static int set_tls(struct exchange *x)
 	CURLcode failed = CURLE_OK;
 
 	curl_easy_setopt(x->easy, CURLOPT_SSLVERSION, CURL_SSLVERSION_TLSv1_2);
-	curl_easy_setopt(x->easy, CURLOPT_KEYPASSWD, ""); /* or OpenSSL asks on the terminal */
+	curl_easy_setopt(x->easy, CURLOPT_KEYPASSWD, ""); /* prevents OpenSSL's password prompt */
 	if (tls->ca) {
 		curl_easy_setopt(x->easy, CURLOPT_CAINFO, NULL);
 		curl_easy_setopt(x->easy, CURLOPT_CAPATH, NULL);
@@ -238,7 +237,7 @@ static int set_server_name(struct exchange *x)
 	return failed;
 }
 
-/* The carrier accepts no other socket. */
+/* The carrier only accepts a connection from local_socket_client(). */
 static curl_socket_t open_local(void *arg, curlsocktype purpose, struct curl_sockaddr *address)
 {
 	(void)purpose;
@@ -273,7 +272,7 @@ static int set_request(struct exchange *x)
 
 	for (size_t i = 0; request->headers && request->headers[i]; i++) {
 		const char *header = request->headers[i];
-		/* what follows would be a header, too */
+		/* A line break would allow header injection. */
 		if (strpbrk(header, "\r\n"))
 			return err_set(x->err, ERR_CONFIG, "the %.*s header contains a line break",
 				       (int)strcspn(header, ":"), header);
@@ -308,7 +307,7 @@ static int set_request(struct exchange *x)
 	curl_easy_setopt(easy, CURLOPT_BUFFERSIZE, 64 * 1024L);
 	if (request->proxy) {
 		curl_easy_setopt(easy, CURLOPT_PROXY, request->proxy);
-		curl_easy_setopt(easy, CURLOPT_NOPROXY, ""); /* or $NO_PROXY counts */
+		curl_easy_setopt(easy, CURLOPT_NOPROXY, ""); /* overrides $NO_PROXY */
 	}
 	if (request->carrier) {
 		curl_easy_setopt(easy, CURLOPT_PROXY, "");
@@ -397,15 +396,15 @@ static bool is_broken(CURLcode result)
 }
 
 /*
- * Sets err to curl's text, which names the host but no headers.  Why a connection failed
- * ("connection refused") only errno tells.
+ * Sets err to curl's message, which names the host but no headers. Adds errno for a failed
+ * connection, because curl omits the reason ("connection refused").
  */
 static int report_error(struct exchange *x, CURLcode result)
 {
 	long number = 0;
 
 	x->answer->broken = is_broken(result);
-	/* curl's text has the URL, which may have a password */
+	/* curl's message quotes the URL, which may contain a password. */
 	if (strncmp(x->error, "Unsupported proxy", 17) == 0)
 		return err_set(
 			x->err, ERR_CONFIG,
@@ -434,7 +433,7 @@ static int read_status(struct exchange *x)
 	return 0;
 }
 
-/* There may be an Authorization header. */
+/* Wipes the headers, which may contain credentials. */
 static void free_headers(struct curl_slist *headers)
 {
 	for (struct curl_slist *at = headers; at; at = at->next)

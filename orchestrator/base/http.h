@@ -14,9 +14,8 @@
 #include <stdint.h>
 
 /*
- * Something that carries the connection, such as an SSH tunnel, and has to be served while the
- * request runs.  curl connects to its socket `local`, because before version 8 it cannot use one
- * that is connected already.
+ * A transport, such as an SSH tunnel, that must be polled while the request runs. curl connects to
+ * the socket `local`, because before version 8 it cannot use a connected socket.
  */
 struct http_carrier {
 	struct local_socket *local; /* borrowed */
@@ -36,7 +35,7 @@ struct http_tls {
 	bool skip_verify;
 };
 
-/* A header of the answer that the caller wants.  If it comes several times the last one counts. */
+/* A response header to capture. If it is repeated, the last value wins. */
 struct http_wanted_header {
 	const char *name; /* lower case */
 	char value[256];  /* "" when missing; cut when longer */
@@ -53,18 +52,18 @@ struct http_request {
 	const char *proxy; /* URL; NULL: as the environment says; ignored with a carrier */
 	const struct http_carrier *carrier; /* NULL: connect to the URL's host */
 	uint64_t deadline;                  /* see clock.h */
-	uint64_t stall_ms;          /* give up when no byte has moved for so long; 0: never */
-	int cancel_fd;              /* readable: give up with CANCELLED; -1: none */
-	const atomic_bool *stopped; /* true: the same, within STOP_MS; NULL: never */
-	uint64_t cancel_ms; /* but wait so long for the answer, when it says what was created */
-	size_t body_max;    /* of http_answer.body */
+	uint64_t stall_ms;                  /* fail after this long without traffic; 0: never */
+	int cancel_fd;                      /* cancels the request when readable; -1: none */
+	const atomic_bool *stopped;         /* cancels within 100 ms when true; NULL: none */
+	uint64_t cancel_ms; /* grace period after a cancel, to learn what the request created */
+	size_t body_max;    /* size limit of http_answer.body */
 	bool secret;        /* wipe http_answer.body when it is released */
-	/* Gets the body in pieces, in place of http_answer.body.  -1 with err ends the request. */
+	/* Streams the body instead of filling http_answer.body. Return -1 with err to abort. */
 	int (*on_body)(void *arg, const void *data, size_t len, struct err *err);
 	void *arg;
-	/* with on_body: if the status is 300 or higher use http_answer.body all the same */
+	/* With a status of 300 or higher, bypass on_body and fill http_answer.body. */
 	bool keep_refusals;
-	/* headers; the last has the name NULL.  Filled before the body comes.  NULL: none */
+	/* Filled in before the body arrives. A NULL name ends the array. May be NULL. */
 	struct http_wanted_header *wanted_headers;
 };
 
@@ -73,11 +72,11 @@ struct http_answer {
 	struct buf body;        /* released by http_answer_release */
 	int grpc_status;        /* from headers or trailers; -1: there was none */
 	char grpc_message[256]; /* decoded; "" when missing */
-	/* after -1: the connection was not made or broke, so it makes sense to try again */
+	/* After -1: the connection failed or was lost, so a retry may help. */
 	bool broken;
 };
 
-/* Once, before any thread. */
+/* Call once, before any thread starts. */
 void http_init(void);
 
 /*

@@ -119,7 +119,7 @@ static int write_text(const char *text, size_t len, struct buf *out)
 	return failed;
 }
 
-/* Not jansson's json_dumps(): its integers have 63 bits. */
+/* json_dumps() cannot be used: jansson has no unsigned 64-bit integers. */
 static int write_value(const struct tree *tree, bool one_line, int depth, struct buf *out)
 {
 	bool map = tree->kind == TREE_MAP;

@@ -16,7 +16,7 @@
 const struct tree *json_parse(struct arena *arena, const char *text, size_t len, size_t max,
 			      struct err *err);
 
-/* Whether JSON can hold the text: it is UTF-8. */
+/* Whether the text is valid UTF-8, as JSON requires. */
 bool json_is_text(const char *text, size_t len);
 
 /*

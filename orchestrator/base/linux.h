@@ -1,6 +1,6 @@
 /*
- * linux: what Linux alone has, and that nothing else does.  Elsewhere it fails or does nothing: on macOS the programs that we start
- * go on when we are killed, a debugger may look into our memory, and no file can be kept in memory alone.
+ * linux: Linux-only calls, with stubs for other systems. So on macOS, child processes survive when
+ * we are killed, a debugger can read our memory, and there are no memory-only files.
  */
 #pragma once
 
@@ -8,7 +8,7 @@
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #ifndef MADV_POPULATE_READ
-#define MADV_POPULATE_READ 22 /* musl has no name for it */
+#define MADV_POPULATE_READ 22 /* missing from musl's headers */
 #endif
 #else
 #include <errno.h>

@@ -9,7 +9,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* A socket with a port of its own. */
+/* Returns a socket bound to a free port, or -1. */
 static int open_on_loopback(struct sockaddr_in *address)
 {
 	int fd = file_socket(AF_INET);

@@ -1,7 +1,6 @@
 /*
- * local_socket: a listening socket that accepts one connection, and only from this process: libcurl
- * connects there to speak through a tunnel.  It is a port on loopback.  Others on this machine who
- * find it are turned away, as they do not come from the port that our own client has.
+ * local_socket: a loopback port that accepts one connection, and only from this process. libcurl
+ * connects to it to reach a tunnel. Connections from any other source port are rejected.
  */
 #pragma once
 
@@ -16,12 +15,12 @@ struct local_socket {
 
 int local_socket_open(struct local_socket *listening, struct err *err);
 
-/* The socket that may connect to listening->address, non-blocking.  -1 with errno. */
+/* Creates the one non-blocking socket that may connect to listening->address. -1 with errno. */
 int local_socket_client(struct local_socket *listening);
 
 /*
- * If the connection has come: *fd, non-blocking and owned by the caller; the listening socket is
- * then closed.  Else *fd stays.  -1: SSH.
+ * Accepts our client, if it is waiting: sets *fd (non-blocking; the caller closes it) and stops
+ * listening. Otherwise returns 0 with *fd unchanged. -1: SSH.
  */
 int local_socket_accept(struct local_socket *listening, int *fd, struct err *err);
 

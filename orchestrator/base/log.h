@@ -8,8 +8,8 @@
 typedef void log_sink(int level, const char *line);
 
 /*
- * Once, before any thread starts.  The sink is called on every thread, for lines up to max_level;
- * without one nothing is logged.
+ * Call once, before any thread starts; until then nothing is logged. The sink receives lines up to
+ * max_level, from any thread.
  */
 void log_to(log_sink *sink, int max_level);
 

@@ -14,10 +14,9 @@
 
 enum { FILES_MAX = 8, NAME_SIZE = 512 };
 
-/* A file that finds no room here can be read, too; if it fails the process ends silently. */
+/* Files beyond FILES_MAX are still mapped, but their SIGBUS kills the process without a message. */
 static struct {
-	_Atomic uintptr_t
-		start; /* 0: free.  Set last: from then on the handler may read the entry */
+	_Atomic uintptr_t start; /* 0: unused. Set last, to publish the entry to the handler */
 	size_t size;
 	char line[NAME_SIZE + 128];
 	size_t len;
@@ -25,7 +24,10 @@ static struct {
 
 static pthread_mutex_t list_lock = PTHREAD_MUTEX_INITIALIZER;
 
-/* Calls only what a signal handler may call. */
+/*
+ * Must be async-signal-safe. For an address outside our files it restores the default action, so
+ * that the repeated access kills the process as usual.
+ */
 static void on_bus_error(int number, siginfo_t *info, void *context)
 {
 	uintptr_t at = (uintptr_t)info->si_addr;
@@ -38,12 +40,10 @@ static void on_bus_error(int number, siginfo_t *info, void *context)
 		(void)!write(STDERR_FILENO, files[i].line, files[i].len);
 		_exit(err_status(ERR_CORRUPT));
 	}
-	signal(number,
-	       /* not one of our files: the access is repeated, and ends the process as usual */
-	       SIG_DFL);
+	signal(number, SIG_DFL);
 }
 
-/* Prepares the message, with the file's current name; what could disturb a terminal is replaced. */
+/* The signal handler cannot format text, so its message is prepared in advance. */
 static void prepare_message(int fd, size_t i)
 {
 	char link[64], name[NAME_SIZE];

@@ -1,7 +1,7 @@
 /*
- * mapped_file: a file mapped into memory, for reading.  If the file is cut shorter meanwhile, or the
- * disk fails, the kernel sends SIGBUS.  The process then prints which file it was and ends with
- * exit status 6: nothing that it has read of the file can be trusted.
+ * mapped_file: a read-only memory mapping of a file. If the file is truncated or the disk fails,
+ * the kernel sends SIGBUS. The process then names the file and exits with status 6, because nothing
+ * it has read from the file can be trusted.
  */
 #pragma once
 

@@ -23,7 +23,7 @@ struct arena {
 
 void fd_scoped(int *fd)
 {
-	int reason = errno; /* of what went before */
+	int reason = errno;
 
 	if (*fd >= 0)
 		close(*fd);
@@ -50,7 +50,10 @@ void *mem_alloc(size_t size)
 	enum { LARGE = 64 * 1024, CACHE_LINE = 64 };
 	void *start = NULL;
 
-	/* malloc() may put it 16 bytes behind the start of a page: there AMD's processors take five times as long to read a file into it */
+	/*
+	 * malloc() may place a large block 16 bytes after a page boundary. On AMD processors,
+	 * reading a file into such a block takes five times as long.
+	 */
 	if (size >= LARGE)
 		return or_abort(posix_memalign(&start, CACHE_LINE, size) ? NULL : start);
 	return or_abort(malloc(size ? size : 1));
@@ -100,7 +103,7 @@ char *mem_printf(const char *fmt, ...)
 void mem_wipe(void *start, size_t size)
 {
 	memset(start, 0, size);
-	__asm__ volatile("" : : "r"(start) : "memory"); /* the compiler must not leave it out */
+	__asm__ volatile("" : : "r"(start) : "memory"); /* keeps the memset from being removed */
 }
 
 struct arena *arena_new(void)

@@ -80,7 +80,7 @@ static void write_input(const struct proc_request *request, struct process *proc
 		if (n > 0)
 			process->sent += (size_t)n;
 		else if (n < 0 && errno != EAGAIN && errno != EINTR)
-			close_fd(&process->in); /* it reads no more */
+			close_fd(&process->in); /* the child closed its stdin */
 	} else {
 		close_fd(&process->in);
 	}
@@ -97,7 +97,7 @@ static int read_output(int *fd, struct buf *out, const char *name, struct err *e
 		return 0;
 	}
 	int full = out ? buf_add(out, chunk, (size_t)n) : 0;
-	mem_wipe(chunk, (size_t)n); /* it may be a key */
+	mem_wipe(chunk, (size_t)n); /* the output may contain a secret */
 	return full ? err_set(err, ERR_REMOTE, "%s printed more than %zu bytes", name, out->max)
 		    : 0;
 }
@@ -139,7 +139,7 @@ int proc_run(const struct proc_request *request, struct buf *out, struct buf *er
 	close_fd(&process.in);
 	close_fd(&process.out);
 	close_fd(&process.errs);
-	/* it may have closed its outputs, and still run */
+	/* The child may still be running after it has closed its output. */
 	failed = failed || child_wait(&process.child, request->deadline, request->cancel_fd, err);
 	child_stop(&process.child, 0);
 	if (!failed)

@@ -18,15 +18,15 @@ struct proc_request {
 	int input_fd; /* its standard input instead of `input`; -1: none */
 	uint64_t deadline;
 	int cancel_fd; /* -1: none */
-	/* it may use our terminal: it stays in our process group, and writes its errors to ours */
+	/* The command may prompt on the terminal: it shares our process group and stderr. */
 	bool asks_user;
 };
 
 /*
- * Waits until it has ended, and adds its output to out and its errors to errs (NULL: thrown away).
- * 0 with *status: exit code, or 128 + signal.
- * -1: REMOTE (it cannot be run, or prints more than a buffer's maximum), TIMEOUT, CANCELLED; it is
- * then killed with its group.
+ * Runs the command to completion. Appends its stdout to `out` and its stderr to `errs` (NULL:
+ * discard). Returns 0 and sets *status to the exit code, or 128 + signal.
+ * -1: REMOTE (cannot be run, or overflows a buffer), TIMEOUT, CANCELLED; the command and its
+ * process group are then killed.
  */
 int proc_run(const struct proc_request *request, struct buf *out, struct buf *errs, int *status,
 	     struct err *err);

@@ -33,7 +33,7 @@ bool text_is_loopback(const char *place)
 {
 	size_t len = *place == '[' ? strcspn(place, "]") + 1 : strcspn(place, ":/");
 
-	if (memchr(place, '@', strcspn(place, "/"))) /* what stands before it is a user */
+	if (memchr(place, '@', strcspn(place, "/"))) /* "localhost:x@evil" is not loopback */
 		return false;
 	if (strcmp(place, "::1") == 0 || (len == 5 && strncmp(place, "[::1]", 5) == 0))
 		return true;

@@ -1,6 +1,4 @@
-/*
- * text: questions about strings.
- */
+/* text: small helpers for strings, versions and URLs. */
 #pragma once
 
 #include <stdbool.h>
@@ -14,7 +12,7 @@ bool text_same(const char *a, const char *b);
 
 bool text_ends(const char *text, const char *with);
 
-/* Whether it has no control characters. */
+/* Whether the text is free of ASCII control characters. */
 bool text_is_printable(const char *text);
 
 /* The last `c` in the first `len` bytes; NULL: there is none. */
@@ -31,8 +29,10 @@ bool text_minor_differs(const char *a, const char *b);
 
 /* The port of a URL ("https://10.0.0.1:2379"); 0: it has none. */
 unsigned url_port(const char *url);
-/* The host of the first URL in a list with commas; IPv6 without brackets.  A new string. */
+/*
+ * The host of the first URL in a comma-separated list, without IPv6 brackets. The caller frees it.
+ */
 char *url_host(const char *url);
 
-/* Reads decimal digits, and nothing else.  0, or -1 for any other text and for more than max. */
+/* Parses a decimal number. -1: the text is empty, has a non-digit, or exceeds max. */
 int parse_uint(const char *text, uint64_t max, uint64_t *out);

@@ -19,9 +19,9 @@ struct tree {
 	const char *key;    /* inside a map; else NULL */
 	const char *text;   /* of a scalar, as written ("true", "17"); NULL for list, map */
 	size_t len;         /* of text */
-	struct tree *first; /* of a list or a map */
+	struct tree *first; /* first child of a list or map */
 	struct tree *last;  /* what tree_add or tree_set added last */
-	struct tree *next;  /* after this one in its list or map */
+	struct tree *next;  /* next sibling */
 	size_t line;        /* YAML: of the key (in a map) or of the value, from 0 */
 	size_t column;      /* YAML: of the key or of the value, from 0 */
 	size_t value_line;  /* YAML: of the value */
@@ -39,7 +39,7 @@ const char *tree_text(const struct tree *scalar);
 /* tree_text(tree_get(map, key)). */
 const char *tree_string(const struct tree *map, const char *key);
 
-/* Whether the map says true there. */
+/* Whether the key exists and its value is true. */
 bool tree_is_true(const struct tree *map, const char *key);
 
 size_t tree_count(const struct tree *list_or_map);
@@ -52,11 +52,14 @@ void tree_set_string(struct arena *arena, struct tree *map, const char *key, con
 void tree_set_number(struct arena *arena, struct tree *map, const char *key, uint64_t value);
 void tree_set_signed(struct arena *arena, struct tree *map, const char *key, int64_t value);
 void tree_set_bool(struct arena *arena, struct tree *map, const char *key, bool value);
-/* The next three have null for 0, which is not known: a number; an id in 16 hex digits; a time as time_text writes it. */
+/*
+ * These three write null for 0 (unknown). Otherwise they write a number, an id as 16 hex digits,
+ * and a time in the format of time_text().
+ */
 void tree_set_known(struct arena *arena, struct tree *map, const char *key, uint64_t value);
 void tree_set_id(struct arena *arena, struct tree *map, const char *key, uint64_t id);
 void tree_set_time(struct arena *arena, struct tree *map, const char *key, uint64_t unix_seconds);
-/* What each document of this program begins with: its kind, and API_VERSION. */
+/* Sets "kind" and "apiVersion", the first keys of every document that we write. */
 void tree_set_kind(struct arena *arena, struct tree *map, const char *kind);
 void tree_add(struct tree *list, struct tree *value);
 struct tree *tree_new_string(struct arena *arena, const char *text);

@@ -103,7 +103,7 @@ static int check_keys(struct reader *r, const yaml_node_t *map)
 	return failed;
 }
 
-/* Copies a scalar's text.  NULL: with all copies for aliases the text gets too long. */
+/* Copies a scalar's text. Returns NULL when expanded aliases exceed the size limit. */
 static char *copy_scalar(struct reader *r, const yaml_node_t *scalar)
 {
 	r->bytes += scalar->data.scalar.length;
@@ -187,8 +187,8 @@ static struct tree *read_node(struct reader *r, int id, int depth)
 }
 
 /*
- * Refuses what libyaml would take minutes for: it compares each open bracket, anchor and %TAG with
- * all others.  Bad YAML is left to load_document(), which says what is wrong with it.
+ * Rejects input that would keep libyaml busy for minutes: its time is quadratic in open brackets,
+ * anchors and %TAG lines. Syntax errors are left to load_document().
  */
 static int check_size(const char *text, size_t len, struct err *err)
 {
@@ -200,7 +200,7 @@ static int check_size(const char *text, size_t len, struct err *err)
 	if (!yaml_parser_initialize(&parser))
 		abort();
 	yaml_parser_set_input_string(&parser, (const unsigned char *)text, len);
-	/* an empty list may stand on the last level */
+	/* DEPTH_MAX + 1, because the deepest level may hold an empty list. */
 	while (more && levels <= DEPTH_MAX + 1 && names <= NAMES_MAX &&
 	       yaml_parser_scan(&parser, &token)) {
 		const yaml_token_type_t type = token.type;
@@ -269,7 +269,7 @@ const struct tree *yaml_parse(struct arena *arena, const char *text, size_t len,
 	return tree;
 }
 
-/* Whether a parser may not take the text for a string: yes, 0x1f, 1_000, 12:30, 2001-12-14. */
+/* Whether a parser could read the text as another type: yes, 0x1f, 1_000, 12:30, 2001-12-14. */
 static bool needs_quotes(const char *text)
 {
 	static const char *const words[] = { "null", "true", "false", "yes", "no", "on",

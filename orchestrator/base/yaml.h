@@ -9,10 +9,9 @@
 /*
  * Parses a text with one document into a tree in the arena.  Plain scalars become null, bool (only
  * true and false), number or string, as Kubernetes reads them; quoted ones are strings.  An empty
- * document is TREE_NULL.  An alias becomes a copy of what it names.
- * NULL: CONFIG, with the line, for bad YAML, duplicate keys and a second document; for more than
- * max bytes, 64 levels, 100,000 nodes or 1,000 anchors; and when aliases make the content four times as long as
- * the text.
+ * document is TREE_NULL.  An alias becomes a copy of what it names. NULL: CONFIG, with the line,
+ * for bad YAML, duplicate keys and a second document; for more than max bytes, 64 levels, 100,000
+ * nodes or 1,000 anchors; and when aliases make the content four times as long as the text.
  */
 const struct tree *yaml_parse(struct arena *arena, const char *text, size_t len, size_t max,
 			      struct err *err);

@@ -2,18 +2,16 @@
 
 #include "base/mem.h"
 
-enum {
-	COUNT_FOLLOWS = 0xffff
-}; /* too many free pages for 16 bits: the first number is their count */
+enum { COUNT_FOLLOWS = 0xffff }; /* the real count is the first element of the freelist */
 
 struct check {
 	const struct bolt_map *map;
 	const struct bolt_visitor *also;
-	char *seen; /* a bit a page */
+	char *seen; /* one bit per page */
 	struct bolt_check facts;
 };
 
-/* False: it was marked already. */
+/* Returns false if the page was already marked. */
 static bool mark_page(struct check *c, uint64_t id)
 {
 	char bit = (char)(1 << (id % 8));
@@ -57,7 +55,7 @@ static int see_entry(void *arg, const struct bolt_entry *entry, struct err *err)
 	return c->also && c->also->entry ? c->also->entry(c->also->arg, entry, err) : 0;
 }
 
-/* The list names each free page once, and all others are used. */
+/* Every page must be either in use or in the freelist exactly once. */
 static int check_free_pages(struct check *c, const uint8_t *ids, uint64_t count, struct err *err)
 {
 	uint64_t pages = c->map->meta->pages;

@@ -5,10 +5,7 @@
 
 enum { DEPTH_MAX = 32 };
 
-/*
- * Goes down from a page to the entry of a key, or to the last entry (key NULL).  *found: there is
- * one.
- */
+/* Descends from `page` to the entry for `key`, or to the last entry if key is NULL. */
 static int find_entry(const struct bolt_map *map, struct bolt_page page, const char *key,
 		      struct bolt_element *out, bool *found, struct err *err)
 {
@@ -41,7 +38,7 @@ static int find_entry(const struct bolt_map *map, struct bolt_page page, const c
 	return err_set(err, ERR_CORRUPT, "the tree of pages is too deep");
 }
 
-/* The same in a top bucket, which must exist. */
+/* Like find_entry(), in a top-level bucket, which must exist. */
 static int find_in_bucket(const struct bolt_map *map, const char *bucket, const char *key,
 			  struct bolt_element *out, bool *found, struct err *err)
 {
@@ -61,7 +58,8 @@ static int find_in_bucket(const struct bolt_map *map, const char *bucket, const 
 }
 
 /*
- * The main revision of the last key (key NULL), or in a value of bucket "meta"; 0: there is none.
+ * Reads the revision stored under `key` in bucket "meta" or, if key is NULL, the last revision in
+ * bucket "key". *out is 0 if there is no such entry.
  */
 static int read_revision(const struct bolt_map *map, const char *key, uint64_t *out,
 			 struct err *err)

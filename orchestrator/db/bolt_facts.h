@@ -10,7 +10,7 @@
 
 struct bolt_facts {
 	uint64_t revision;         /* the newest, see bolt_newest */
-	uint64_t compact_revision; /* of the last compaction that ended; 0: never */
+	uint64_t compact_revision; /* of the last finished compaction; 0: none */
 	char storage_version[32];  /* etcd 3.6 and later; "" before */
 };
 

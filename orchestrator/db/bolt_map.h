@@ -20,13 +20,13 @@ struct bolt_slice {
 
 struct bolt_map {
 	const uint8_t *data;
-	uint64_t size;  /* of the database; `given` may be more */
-	uint64_t given; /* bytes of memory */
-	bool mapped;    /* a file, not memory of the caller */
-	bool held;      /* by bolt_map_hold */
+	uint64_t size;  /* bytes of the database */
+	uint64_t given; /* bytes at `data`; at least `size` */
+	bool mapped;    /* `data` is our file mapping, not the caller's memory */
+	bool held;      /* kept resident, see bolt_map_hold() */
 	uint64_t page_size;
 	struct bolt_meta metas[2];
-	const struct bolt_meta *meta; /* the one that counts; points into this struct */
+	const struct bolt_meta *meta; /* the active element of `metas` */
 };
 
 struct bolt_page {
@@ -36,7 +36,7 @@ struct bolt_page {
 	uint64_t id;     /* 0: inline, in the value of a bucket */
 	uint64_t pages;  /* 1 + overflow; 0: inline */
 	unsigned count;
-	bool branch; /* or a leaf */
+	bool branch; /* false: a leaf */
 };
 
 struct bolt_element {
@@ -57,18 +57,18 @@ struct bolt_element {
 int bolt_map_open(int fd, uint64_t size, struct bolt_map *out, struct err *err);
 
 /*
- * The same, but keeps all of the file mapped: walks are much faster, and the process seems to use
- * as much memory as the file, though the kernel can take it back.  Like bolt_map_open for a file
- * larger than half of this machine's memory.
+ * Like bolt_map_open(), but keeps the file resident unless it exceeds half of this machine's
+ * memory. Walks are much faster. The process appears to grow by the size of the file, but the
+ * kernel can reclaim that memory.
  */
 int bolt_map_hold(int fd, uint64_t size, struct bolt_map *out, struct err *err);
 
-/* The same for bytes in memory, which must live as long as the map. */
+/* Like bolt_map_open(), for bytes in memory, which must outlive the map. */
 int bolt_map_of(const void *data, uint64_t size, struct bolt_map *out, struct err *err);
 
 /*
- * Gives back the memory that reads of the map took.  The bytes can be read again, from the kernel's
- * cache or the disk.  Does nothing for bytes in memory and for a held map.
+ * Drops the map's resident pages to save memory; they are reloaded on the next access. Does nothing
+ * for maps from bolt_map_of() and for held maps.
  */
 void bolt_map_forget(const struct bolt_map *map);
 void bolt_map_release(struct bolt_map *map);
@@ -77,7 +77,7 @@ void bolt_map_release(struct bolt_map *map);
 /* Finds a branch or leaf page.  -1 (CORRUPT): it does not exist, or its header is wrong. */
 int bolt_page_get(const struct bolt_map *map, uint64_t id, struct bolt_page *out, struct err *err);
 
-/* The inline page of a bucket whose root is 0; `value` is the bucket's. */
+/* Finds the inline page in the `value` of a bucket whose root is 0. -1: CORRUPT. */
 int bolt_page_inline(const struct bolt_map *map, struct bolt_slice value, struct bolt_page *out,
 		     struct err *err);
 
@@ -85,9 +85,7 @@ int bolt_page_inline(const struct bolt_map *map, struct bolt_slice value, struct
 bool bolt_element_get(const struct bolt_map *map, const struct bolt_page *page, unsigned i,
 		      struct bolt_element *out);
 
-/*
- * Reads the leaf element that bolt_element_get found at `at` again.  False: the file has changed.
- */
+/* Rereads a leaf element by its bolt_element.at. False: the file has changed. */
 bool bolt_element_at(const struct bolt_map *map, uint64_t at, struct bolt_element *out);
 
 /* Compares bytes, as memcmp does. */

@@ -88,6 +88,6 @@ const struct bolt_meta *bolt_metas_read(const uint8_t *head, uint64_t len,
 		if (!second->bad)
 			return second;
 	}
-	read_meta_at(head, len, 4096, second); /* for the error message: the usual place */
+	read_meta_at(head, len, 4096, second); /* report the fault at the usual page size */
 	return NULL;
 }

@@ -16,11 +16,11 @@
 #include <string.h>
 
 enum {
-	BOLT_HEADER = 16,                 /* of a page */
+	BOLT_HEADER = 16,                 /* bytes of a page header */
 	BOLT_META_END = BOLT_HEADER + 64, /* used bytes of a meta page */
 	BOLT_PAGE_MIN = 512,
 	BOLT_PAGE_MAX = 65536,                     /* sizes of pages are powers of two */
-	BOLT_HEAD = BOLT_PAGE_MAX + BOLT_META_END, /* both metas are in the first so many bytes */
+	BOLT_HEAD = BOLT_PAGE_MAX + BOLT_META_END, /* prefix that holds both metas */
 	BOLT_FLAG_BRANCH = 1,
 	BOLT_FLAG_LEAF = 2,
 	BOLT_FLAG_META = 4,
@@ -32,7 +32,7 @@ enum {
 };
 
 struct bolt_meta {
-	const char *bad; /* what is wrong with it, and then only `offset` is set; NULL: valid */
+	const char *bad; /* NULL: valid. Otherwise the reason, and only `offset` is set */
 	uint64_t offset; /* in the file */
 	uint64_t page_size, root, freelist, pages, txid;
 };
@@ -41,18 +41,17 @@ struct bolt_meta {
 void bolt_meta_write(const struct bolt_meta *meta, uint64_t id, uint8_t page[BOLT_META_END]);
 
 /*
- * Reads both metas from the first `len` bytes of a database; BOLT_HEAD are enough.  Returns the
+ * Reads both meta pages from the first `len` bytes of a database (BOLT_HEAD is enough). Returns the
  * valid one with the higher txid, or NULL.
- *
- * The second is one page after the first.  If the first is bad, the page size is not known: then it
- * is the nearest valid one.  Do not search further, as a user's value can look like a meta.
+ * If the first is invalid, the page size is unknown, so each size is tried in ascending order. The
+ * search stops at the first match, because user data can look like a meta page.
  */
 const struct bolt_meta *bolt_metas_read(const uint8_t *head, uint64_t len,
 					struct bolt_meta metas[2]);
 
 /*
- * The revision that etcd has after a start with this file: that of the last key, or of the last
- * compaction if that is later (it has removed a deleted key).  Without keys it is 1.
+ * The revision that etcd reports when started on this file: that of the last key, or of the last
+ * compaction if higher (compaction removes deleted keys). An empty database has revision 1.
  */
 static inline uint64_t bolt_newest(uint64_t last_key, uint64_t compacted)
 {
@@ -61,7 +60,7 @@ static inline uint64_t bolt_newest(uint64_t last_key, uint64_t compacted)
 	return newest ? newest : 1;
 }
 
-/* Compilers make one load or store of each of these. */
+/* Little-endian accessors. Compilers reduce each to a single load or store. */
 static inline uint16_t bolt_u16(const uint8_t *at)
 {
 	return (uint16_t)(at[0] | at[1] << 8);

@@ -1,6 +1,6 @@
 /*
- * Free pages still have old headers, so we remember them too.  That does no harm: the way from the
- * root never leads there.
+ * Free pages keep their old headers, so they are recorded too. That is harmless: they cannot be
+ * reached from the root.
  */
 #include "db/bolt_stream.h"
 
@@ -16,12 +16,12 @@ enum {
 	HEAD = 2 * BOLT_PAGE_MAX, /* has both metas for any page size */
 	PENDING_MAX = 256,
 	DEPTH_MAX = 32,
-	MEMBER_ID = 16,    /* digits */
-	CHILDREN_MAX = 16, /* of a branch of the root: there are few buckets */
-	IMAGE_MAX = 1024,  /* pages in the image; some are old, of free pages */
+	MEMBER_ID = 16,    /* hex digits in a member id */
+	CHILDREN_MAX = 16, /* enough for a branch of the root, as there are few buckets */
+	IMAGE_MAX = 1024,  /* pages copied to the image, including stale free pages */
 };
 
-/* What we remember of a page: the number of another page, or a revision. */
+/* Maps a page to another page or to a revision. */
 struct step {
 	uint64_t page, to;
 };
@@ -32,7 +32,7 @@ struct steps {
 	size_t count, room;
 };
 
-/* The last key of a leaf with overflow pages, if it is in a page that has not come yet. */
+/* A leaf's last key that lies in an overflow page still to arrive. */
 struct pending {
 	uint64_t page, offset;
 	size_t have;
@@ -43,9 +43,9 @@ struct bolt_stream {
 	uint64_t min_revision;
 	uint64_t size; /* bytes so far */
 	uint64_t page_size, root, pages;
-	const char *bad;        /* why it is no database; NULL: it may be one */
+	const char *bad;        /* why this is not a database; NULL: no fault so far */
 	uint8_t *head;          /* bytes that are not handled yet */
-	size_t held;            /* so many */
+	size_t held;            /* bytes in head */
 	uint64_t page;          /* number of the first page in head */
 	struct steps last;      /* branch -> its last child */
 	struct steps children;  /* small branch -> each child; also to bucket "meta" */
@@ -53,10 +53,10 @@ struct bolt_stream {
 	struct steps keys;      /* leaf of the root -> root of bucket "key" */
 	struct steps inlined;   /* leaf of the root -> last revision of an inline bucket "key" */
 	struct steps compacted; /* leaf of bucket "meta" -> revision of a compaction */
-	struct steps finished;  /* the same -> revision of one that has ended */
+	struct steps finished;  /* leaf of bucket "meta" -> revision of a finished compaction */
 	struct pending pending[PENDING_MAX];
 	size_t pending_count;
-	uint8_t *image; /* memory for the whole database, with a few of its pages; NULL: none */
+	uint8_t *image; /* sparse copy of the database, for the members; may be NULL */
 	size_t image_pages;
 };
 
@@ -138,8 +138,8 @@ static void read_metas(struct bolt_stream *s)
 }
 
 /*
- * Metas, the root, leaves with buckets, and leaves that begin like a member: a key of at most 16
- * digits, then JSON.
+ * Walking the members needs the metas, the root, leaves with buckets, and leaves whose first entry
+ * looks like a member: a key of at most 16 bytes and a JSON value.
  */
 static bool is_page_for_members(const struct bolt_stream *s, const uint8_t *page)
 {
@@ -184,7 +184,7 @@ static void read_last_key(struct bolt_stream *s, const uint8_t *page, unsigned c
 	if (key + BOLT_REVISION <= s->page_size) {
 		add_leaf(s, s->page, bolt_big_u64(page + key));
 	} else {
-		if (s->pending_count == PENDING_MAX) /* drop the oldest: it was of a free page */
+		if (s->pending_count == PENDING_MAX) /* the oldest must be from a free page */
 			memmove(s->pending, s->pending + 1,
 				--s->pending_count * sizeof(s->pending[0]));
 		struct pending *p = &s->pending[s->pending_count++];
@@ -215,7 +215,7 @@ static void read_pending_keys(struct bolt_stream *s, const uint8_t *page)
 		}
 		uint64_t revision = bolt_big_u64(p->bytes);
 		if (revision >=
-		    s->min_revision) { /* insert it in order: later pages may be in the list */
+		    s->min_revision) { /* Keep the list sorted: later pages may already be in it. */
 			size_t at = s->leaves.count;
 			add_step(&s->leaves, p->page, revision);
 			for (; at && s->leaves.list[at - 1].page > p->page; at--)
@@ -391,7 +391,7 @@ static uint64_t find_compaction(const struct bolt_stream *s, const struct steps 
 	return found;
 }
 
-/* The revision of the last key.  False: it is lower than min_revision, or the way is broken. */
+/* Finds the revision of the last key. False: it is below min_revision, or a link is missing. */
 static bool find_last_revision(const struct bolt_stream *s, uint64_t page, uint64_t *revision)
 {
 	for (int depth = 0; depth < DEPTH_MAX; depth++) {

@@ -1,11 +1,10 @@
 /*
- * bolt_stream: reads the revision of a database, and its members, while its bytes pass by; the
- * database is not kept.
+ * bolt_stream: reads the revision and members of a database from a stream, without storing it.
  *
- * The last key has the newest revision.  Its place is only known at the end, when all pages have
- * passed.  So for each branch we remember its last child, and for each leaf its last revision if
- * that may be the newest.  Then we follow them from the root.  Memory: 16 bytes a branch page, some
- * 50 KiB a GiB, and a few KiB for the pages with the members.
+ * The last key has the newest revision, but which page holds it is known only at the end. So we
+ * record each branch's last child and each candidate leaf's last revision, then follow these links
+ * from the root.
+ * Memory: 16 bytes per branch page (about 50 KiB per GiB), plus a few KiB for the members.
  */
 #pragma once
 
@@ -23,7 +22,7 @@ struct bolt_age {
 	uint64_t finished;  /* revision of the last finished one; 0: never */
 };
 
-/* The database must have at least min_revision: lower ones are not remembered. */
+/* min_revision is a lower bound for the database's revision: older leaves are not recorded. */
 struct bolt_stream *bolt_stream_new(uint64_t min_revision);
 void bolt_stream_add(struct bolt_stream *stream, const void *data, size_t len);
 void bolt_stream_free(struct bolt_stream *stream); /* NULL is allowed */
@@ -37,7 +36,7 @@ int bolt_stream_age(struct bolt_stream *stream, uint64_t db_size, struct bolt_ag
 		    struct err *err);
 
 /*
- * The database as a map with only a few pages: use it to walk the bucket "members", nothing else.
- * It is valid as long as the stream.  -1: CORRUPT.
+ * Sets `out` to a sparse map in which only the bucket "members" can be walked. The map is valid as
+ * long as the stream. -1: CORRUPT.
  */
 int bolt_stream_members(const struct bolt_stream *stream, struct bolt_map *out, struct err *err);

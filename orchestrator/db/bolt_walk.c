@@ -1,4 +1,3 @@
-/* Recursive; the depth is limited. */
 #include "db/bolt_walk.h"
 
 enum {
@@ -16,9 +15,7 @@ struct walk {
 	uint64_t held; /* pages read since memory was given back */
 };
 
-/*
- * The position in the tree, and the keys that may come here: min <= key < max; data NULL: no limit.
- */
+/* A position in the tree and its key range: min <= key < max. A bound with NULL data is open. */
 struct place {
 	unsigned depth, level;
 	struct bolt_slice min, max;

@@ -12,12 +12,12 @@ struct bolt_entry {
 	unsigned level; /* 0: a top bucket; 1: in a top bucket; from 2: in nested buckets */
 	struct bolt_slice bucket; /* the top bucket's name; empty on level 0 */
 	struct bolt_slice key;
-	struct bolt_slice value; /* of a bucket: its header */
+	struct bolt_slice value; /* for a bucket: its header */
 	bool is_bucket;          /* its entries come next */
 	uint64_t at;             /* for bolt_element_at */
 };
 
-/* Functions may be NULL.  Not 0 ends the walk. */
+/* Either callback may be NULL. A non-zero result stops the walk. */
 struct bolt_visitor {
 	void *arg;
 	/* for each page, before its entries */

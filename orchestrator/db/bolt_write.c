@@ -11,13 +11,13 @@
 #include <unistd.h>
 
 enum {
-	LAYERS = 32, /* enough: each holds some 100 times as much as the one below */
+	LAYERS = 32, /* ample, with about 100 children per branch */
 	OUT = 256 * 1024,
 };
 
 struct item {
 	struct bolt_slice key, value;
-	uint64_t child; /* of a branch, and of a bucket: its root */
+	uint64_t child; /* a branch's child page, or a bucket's root page */
 };
 
 /* A page that is being filled. */
@@ -30,7 +30,7 @@ struct layer {
 struct tree {
 	bool buckets; /* its entries are the top buckets */
 	struct layer layers[LAYERS];
-	struct bolt_slice last; /* key */
+	struct bolt_slice last; /* the key added last */
 };
 
 struct bolt_write {
@@ -39,7 +39,7 @@ struct bolt_write {
 	uint64_t pages; /* written, or in `out` */
 	struct tree top, bucket;
 	bool in_bucket;
-	struct bolt_slice name; /* of that bucket */
+	struct bolt_slice name; /* of the current bucket */
 	size_t out_len;
 	uint8_t out[OUT];
 };
@@ -51,7 +51,7 @@ struct bolt_write *bolt_write_new(int fd, uint64_t page_size)
 	write->fd = fd;
 	write->page_size = page_size;
 	write->top.buckets = true;
-	/* room for the metas, as zeros */
+	/* Reserve two zeroed pages for the metas. */
 	write->pages = 2;
 	write->out_len = 2 * page_size;
 	return write;
@@ -200,8 +200,8 @@ static void layer_add(const struct bolt_write *write, struct layer *layer, const
 }
 
 /*
- * bbolt wants two children in every branch.  The next branch takes one from this one, so this one
- * needs three.
+ * bbolt requires two children per branch. A full branch hands its last child to the next branch, so
+ * it needs three.
  */
 static bool is_full(const struct bolt_write *write, const struct layer *layer, size_t level,
 		    uint64_t more)
@@ -214,10 +214,7 @@ static uint64_t item_size(const struct tree *tree, size_t level, const struct it
 	return BOLT_ELEMENT + item->key.len + value_size(tree, level, item);
 }
 
-/*
- * Adds an item to a layer.  If its page was full, that page's first key goes to the layer above,
- * and so on.
- */
+/* Adds an item to a layer. A full page is written first, and linked into the layer above. */
 static int tree_add(struct bolt_write *write, struct tree *tree, size_t level, struct item item,
 		    struct err *err)
 {

@@ -9,25 +9,22 @@
 struct bolt_write;
 
 /*
- * `fd` is an empty file, and stays the caller's.  Names, keys and values are not copied: they must
- * live until bolt_write_end.  Memory: 256 KiB, and some pages for each level of the tree.
+ * `fd` is a borrowed, empty file. Names, keys and values are not copied: they must stay valid until
+ * bolt_write_end(). Memory: 256 KiB, plus a few pages per tree level.
  */
 struct bolt_write *bolt_write_new(int fd, uint64_t page_size);
 void bolt_write_free(struct bolt_write *write); /* NULL is allowed */
 void bolt_write_scoped(struct bolt_write **write);
 
 /*
- * Begins a top bucket.  -1: as bolt_write_entry; a wrong order of names may only show in the next
- * call.
+ * Starts a top-level bucket. Fails like bolt_write_entry(), but a name that is out of order is only
+ * detected when the bucket ends.
  */
 int bolt_write_bucket(struct bolt_write *write, struct bolt_slice name, struct err *err);
 
-/*
- * Adds an entry to the bucket.  -1: FILE; BUG (the key is not after the last one, or there is no
- * bucket).
- */
+/* Adds an entry to the current bucket. -1: FILE; BUG (key out of order, or no bucket). */
 int bolt_write_entry(struct bolt_write *write, struct bolt_slice key, struct bolt_slice value,
 		     struct err *err);
 
-/* Completes the file; *size: its bytes.  Call nothing but bolt_write_free after it.  -1: FILE. */
+/* Completes the file and sets *size in bytes. Only bolt_write_free() may follow. -1: FILE. */
 int bolt_write_end(struct bolt_write *write, uint64_t *size, struct err *err);

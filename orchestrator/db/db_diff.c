@@ -19,9 +19,9 @@ struct reading {
 	const struct etcd_db *other; /* where to look up the keys */
 	bool backwards;              /* the keys are those of `from` */
 	struct object_places places;
-	struct diff_count *counts; /* of places */
+	struct diff_count *counts; /* indexed by place number */
 	struct diff_options wish;
-	struct named *names; /* a heap, with the last one by key on top */
+	struct named *names; /* a max-heap by key */
 	size_t name_count;
 	struct db_diff diff;
 };
@@ -52,7 +52,7 @@ static void sink_down(struct named *heap, size_t count)
 	}
 }
 
-/* Keeps the first names by key; they come in any order. */
+/* Names arrive unsorted; the heap keeps those with the lowest keys. */
 static void keep_name(struct reading *r, const struct named *name)
 {
 	struct named *heap = r->names;
@@ -76,7 +76,7 @@ static void add_change(struct reading *r, struct bolt_slice key, enum diff_chang
 	char resource[OBJECT_RESOURCE_TEXT];
 	struct object_name name;
 	bool itself;
-	size_t i; /* the place */
+	size_t i;
 
 	object_name_of(key, &name);
 	object_resource_text(&name, resource);
@@ -101,7 +101,7 @@ static int compare_key(void *arg, const struct etcd_kv *kv, struct err *err)
 		add_change(r, kv->key, r->backwards ? DIFF_REMOVED : DIFF_ADDED);
 		return 0;
 	}
-	if (r->backwards) /* the first direction has compared it */
+	if (r->backwards) /* already compared in the first pass */
 		return 0;
 	if (!etcd_kv_value(kv, &value) || !etcd_kv_value(&other, &before))
 		return err_set(err, ERR_CORRUPT, "a database changed while being read");

@@ -7,11 +7,11 @@ struct trim {
 	struct bolt_write *write;
 	const struct etcd_keys *keys;
 	const char *prefix;
-	struct bolt_slice bucket; /* the one that is being written; empty: none */
+	struct bolt_slice bucket; /* the bucket being written; empty: none */
 	struct bolt_entry last;   /* the last entry of bucket "key" */
 	bool last_written;
 	uint8_t compacted[BOLT_REVISION]; /* the value of both compaction marks */
-	size_t marks;                     /* so many are written */
+	size_t marks;                     /* compaction marks written so far */
 };
 
 static struct bolt_slice slice_of_text(const char *text)
@@ -38,8 +38,8 @@ static int copy_key(struct trim *t, const struct bolt_entry *entry, struct err *
 }
 
 /*
- * Writes the marks of a compaction at the newest revision, in their order among the other keys:
- * those up to `key`, or all (NULL).  *replaced: `key` itself was one.
+ * Keys must be written in order, so this writes the compaction marks that sort at or before `key`
+ * (NULL: all that remain). Sets *replaced if `key` is itself a mark.
  */
 static int write_marks(struct trim *t, const struct bolt_slice *key, bool *replaced,
 		       struct err *err)
@@ -75,8 +75,8 @@ static int end_bucket(struct trim *t, struct err *err)
 	bool ignored;
 
 	/*
-	 * the last entry has the newest revision, and HashKV counts it: keep it even if deleted, as
-	 * etcd does since 3.5
+	 * The last entry carries the newest revision and counts towards HashKV. Keep it even if it
+	 * is a tombstone, as etcd does since 3.5.
 	 */
 	if (bolt_is(t->bucket, "key") && t->last.key.len && !t->last_written)
 		return write_entry(t, &t->last, err);

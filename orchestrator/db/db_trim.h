@@ -8,11 +8,8 @@
 
 #include "db/etcd_db.h"
 
-/* Estimates the bytes of such a copy.  -1: as etcd_db_keys_at. */
+/* Estimates the size of the trimmed copy, in bytes. -1: CORRUPT, FILE. */
 int db_trim_size(struct etcd_db *db, const char *prefix, uint64_t *size, struct err *err);
 
-/*
- * Writes the copy to `fd`, an empty file, which stays the caller's; *size: its bytes.  -1: FILE,
- * CORRUPT.
- */
+/* Writes the copy to the borrowed, empty file `fd`, and sets *size in bytes. -1: FILE, CORRUPT. */
 int db_trim_write(struct etcd_db *db, const char *prefix, int fd, uint64_t *size, struct err *err);

@@ -166,7 +166,7 @@ int etcd_db_keys_at(struct etcd_db *db, uint64_t revision, struct err *err)
 	if (db->keys_revision == want)
 		return 0;
 	etcd_keys_clear(db->keys);
-	db->keys_revision = 0; /* none, in case the walk fails */
+	db->keys_revision = 0; /* invalid until the walk succeeds */
 	if (bolt_walk(db->map, "key", &visitor, err) || etcd_keys_end(db->keys, err))
 		return -1;
 	db->keys_revision = want;
@@ -184,7 +184,7 @@ struct hashing {
 		bool only_newest;
 	} waiting[HASH_BATCH];
 	size_t count;
-	uint64_t bytes; /* that wait; a limit, as the walk gives their memory back */
+	uint64_t bytes; /* in the batch; capped, because the walk drops the pages behind it */
 };
 
 static void hash_waiting(struct hashing *h)
@@ -202,8 +202,8 @@ static void hash_waiting(struct hashing *h)
 }
 
 /*
- * Up to the compact revision only entries count that a compaction keeps: the newest of each key,
- * but no deletes (server/storage/mvcc/hash.go).
+ * Up to the compact revision, only entries that survive compaction are hashed: the newest of each
+ * key, unless it is a tombstone (server/storage/mvcc/hash.go).
  */
 static int hash_key_entry(void *arg, const struct bolt_entry *entry, struct err *err)
 {

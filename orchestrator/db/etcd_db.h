@@ -14,17 +14,17 @@
 struct etcd_db_facts {
 	struct bolt_check check;
 	uint64_t page_size;
-	uint64_t size;             /* of the database, without the 32 bytes of a snapshot's hash */
+	uint64_t size;             /* bytes, without a snapshot's trailing hash */
 	uint64_t size_in_use;      /* bytes of pages that are not free */
 	uint64_t revision;         /* the newest, see bolt_newest */
-	uint64_t compact_revision; /* of the last compaction, also if it has not ended; 0: never */
+	uint64_t compact_revision; /* of the last compaction, finished or not; 0: none */
 	uint64_t entries;          /* in all buckets: "total keys" in etcd 3.5 */
 	uint64_t keys;             /* current keys, see etcd_keys_named */
 	uint64_t history;          /* entries of bucket "key": all kept revisions of all keys */
 	uint64_t leases;
-	uint64_t consistent_index; /* 0: not there */
-	uint64_t term;             /* 0: not there */
-	bool auth;                 /* is on */
+	uint64_t consistent_index; /* 0: missing */
+	uint64_t term;             /* 0: missing */
+	bool auth;                 /* authentication is enabled */
 	size_t alarms;
 	unsigned alarm_kinds;        /* ETCD_ALARM_ flags of etcd_alarm.h */
 	char alarm_words[256];       /* "NOSPACE on 1a2b; ..." */
@@ -39,7 +39,7 @@ struct etcd_db {
 	struct etcd_keys *keys; /* as they were at keys_revision */
 	uint64_t keys_revision;
 	uint64_t revision;         /* the newest */
-	uint64_t compact_revision; /* set a higher one to hash as after a later compaction */
+	uint64_t compact_revision; /* raise it to hash as if compacted later */
 };
 
 /*
@@ -68,7 +68,5 @@ int etcd_db_hash(const struct etcd_db *db, uint32_t *out, struct err *err);
  */
 int etcd_db_hashkv(struct etcd_db *db, uint64_t revision, struct etcd_hash *out, struct err *err);
 
-/*
- * Sets db->keys to the keys at a revision.  One walk, unless they are already.  -1: CORRUPT, FILE.
- */
+/* Loads db->keys as of a revision. Costs one walk unless already loaded. -1: CORRUPT, FILE. */
 int etcd_db_keys_at(struct etcd_db *db, uint64_t revision, struct err *err);

@@ -34,7 +34,7 @@ static int read_compacted(const struct bolt_entry *entry, uint64_t *out, struct 
 
 	if (etcd_revision_read(entry->value, &kv))
 		return refuse_value(entry, err);
-	if (kv.main > *out) /* of both marks the higher one is what a member reports */
+	if (kv.main > *out) /* a member reports the higher of the two marks */
 		*out = kv.main;
 	return 0;
 }
@@ -84,10 +84,7 @@ static bool read_id(struct bolt_slice key, uint64_t *out)
 	return strspn(digits, "0123456789abcdef") == key.len;
 }
 
-/*
- * The id is an unsigned 64-bit number, which is too large for jansson.  We have it from the key, so
- * replace it by 0.
- */
+/* jansson cannot parse the unsigned 64-bit id. The key has it too, so it is replaced by 0 here. */
 static const struct tree *parse_member(struct arena *arena, struct bolt_slice value)
 {
 	static const char start[] = "{\"id\":";

@@ -5,9 +5,7 @@
 
 #include "db/etcd_db.h"
 
-/*
- * Each adds one entry of its bucket to the facts.  -1 (CORRUPT): etcd does not write such an entry.
- */
+/* Each adds one entry of its bucket to the facts. -1 (CORRUPT): the entry is invalid. */
 int etcd_db_add_meta(struct etcd_db_facts *facts, const struct bolt_entry *entry, struct err *err);
 int etcd_db_add_member(struct etcd_db_facts *facts, const struct bolt_entry *entry,
 		       struct err *err);

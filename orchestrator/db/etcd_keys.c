@@ -1,8 +1,7 @@
 /*
- * The table uses open addressing.  A slot has 24 bits of the key's hash, and 40 bits of the entry's
- * offset in the map, where we compare the key itself.  The hash has a random seed, so that nobody
- * can choose names that make it slow.  The table and the file are larger than any cache, so entries
- * are handled in batches: the processor loads what all of a batch need at once.
+ * The table uses open addressing. A slot holds 24 bits of the key's hash and the entry's 40-bit
+ * offset in the map, where the full key is compared. A random seed prevents hash flooding.
+ * The table and the file exceed any CPU cache, so entries are prefetched in batches.
  */
 #include "db/etcd_keys.h"
 
@@ -20,14 +19,14 @@ enum { TAG_BITS = 24, BYTES_A_KEY = 24, SLOTS_MIN = 64, BATCH = 64, HELD_BATCHES
 struct etcd_keys {
 	const struct bolt_map *map;
 	uint64_t *slots; /* hash bits << 40 | offset; 0: empty */
-	uint64_t count;  /* of slots */
+	uint64_t count;  /* number of slots */
 	uint64_t used, live;
 	uint64_t seed[2];
 	struct pending {
 		struct etcd_kv kv;
 		uint64_t hash;
 	} pending[BATCH];
-	size_t waiting; /* of pending */
+	size_t waiting; /* entries in `pending` */
 };
 
 const char *etcd_revision_read(struct bolt_slice key, struct etcd_kv *out)
@@ -91,7 +90,7 @@ bool etcd_kv_value(const struct etcd_kv *kv, struct bolt_slice *out)
 	return !message.bad;
 }
 
-/* Zeroed, and in large pages where possible.  Only used slots take memory. */
+/* Huge pages speed up the random accesses to the table. */
 static uint64_t *new_slots(uint64_t count)
 {
 	size_t size = (size_t)(count * sizeof(uint64_t));
@@ -271,13 +270,13 @@ bool etcd_keys_newest(const struct etcd_keys *keys, const struct etcd_kv *kv, ui
 
 bool etcd_keys_find(const struct etcd_keys *keys, struct bolt_slice key, struct etcd_kv *out)
 {
-	struct etcd_kv wanted = { .key = key }; /* at 0: no entry has this offset */
+	struct etcd_kv wanted = { .key = key }; /* .at is 0, which matches no entry */
 	uint64_t slot = *find_slot(keys, &wanted, hash_key(keys, key));
 
 	return slot && kv_at(keys, slot & PLACE_MAX, out) && !out->tombstone;
 }
 
-/* The offsets in the next full slots, from slot *at on. */
+/* Collects and prefetches the offsets in the next used slots, advancing *at. Returns the count. */
 static size_t read_batch(const struct etcd_keys *keys, uint64_t *at, uint64_t places[BATCH])
 {
 	struct bolt_element e;

@@ -1,8 +1,7 @@
 /*
- * etcd_keys: reads the entries of etcd's bucket "key", and finds the newest entry of each key.
- *
- * Memory: a hash table with 8 bytes a slot, one slot for 24 bytes of the file, and at most 48 MiB.
- * That is enough for 5.5 million keys; more are an error.
+ * etcd_keys: parses the entries of etcd's bucket "key", and indexes the newest entry of each key.
+ * Memory: one 8-byte slot per 24 bytes of the file, at most 48 MiB. That holds 5.5 million keys;
+ * more are an error.
  */
 #pragma once
 
@@ -11,28 +10,28 @@
 #define ETCD_KEYS_MAX ((uint64_t)6 * 1024 * 1024 / 8 * 7)
 
 /*
- * One revision of a key.  The file has it under: main i64, '_', sub i64, big endian, and 't' for a
- * delete.
+ * One revision of a key. Its stored key is: main i64, '_', sub i64 (big endian), then 't' for a
+ * tombstone.
  */
 struct etcd_kv {
 	uint64_t main, sub;
 	bool tombstone;
-	struct bolt_slice key;                /* the user's */
+	struct bolt_slice key;                /* as etcd's clients see it */
 	struct bolt_slice stored_key, stored; /* the key and value in the file */
 	uint64_t at;                          /* for bolt_element_at */
 };
 
-/* Reads the revision from a key of bucket "key".  Returns what is wrong with it; NULL: nothing. */
+/* Parses a key of bucket "key" as a revision. Returns NULL, or a static error message. */
 const char *etcd_revision_read(struct bolt_slice key, struct etcd_kv *out);
 
 /*
- * Also reads the user's key.  etcd_kv_check checks all of the value (mvccpb.KeyValue), etcd_kv_read
- * stops at the key.
+ * Like etcd_revision_read(), but these also set out->key. etcd_kv_check() validates the whole
+ * mvccpb.KeyValue; etcd_kv_read() stops at the key.
  */
 const char *etcd_kv_read(const struct bolt_entry *entry, struct etcd_kv *out);
 const char *etcd_kv_check(const struct bolt_entry *entry, struct etcd_kv *out);
 
-/* The user's value.  False: it does not parse. */
+/* Sets *out to the value as etcd's clients see it. False: the entry is malformed. */
 bool etcd_kv_value(const struct etcd_kv *kv, struct bolt_slice *out);
 
 /* Whether the key begins with the prefix and is longer. */
@@ -66,8 +65,8 @@ uint64_t etcd_keys_live(const struct etcd_keys *keys);
 uint64_t etcd_keys_named(const struct etcd_keys *keys);
 
 /*
- * Whether this is the newest entry of its key.  `hash` comes from etcd_keys_hash.  Call that some
- * entries earlier: it makes the processor load the slot in advance.
+ * etcd_keys_newest() tells whether `kv` is the newest entry of its key. Get `hash` from
+ * etcd_keys_hash() a few entries ahead, because that call also prefetches the slot.
  */
 uint64_t etcd_keys_hash(const struct etcd_keys *keys, const struct etcd_kv *kv);
 bool etcd_keys_newest(const struct etcd_keys *keys, const struct etcd_kv *kv, uint64_t hash);
@@ -76,8 +75,8 @@ bool etcd_keys_newest(const struct etcd_keys *keys, const struct etcd_kv *kv, ui
 bool etcd_keys_find(const struct etcd_keys *keys, struct bolt_slice key, struct etcd_kv *out);
 
 /*
- * Calls `each` for the newest entry of each key that is not deleted and has a name, in no order.
- * Not 0 ends it.
+ * Calls `each` with the newest entry of every live, non-empty key, in no particular order. A
+ * non-zero result stops the loop and is returned. -1 (CORRUPT) also if the file changes.
  */
 int etcd_keys_each(const struct etcd_keys *keys,
 		   int (*each)(void *arg, const struct etcd_kv *kv, struct err *err), void *arg,

@@ -12,9 +12,7 @@ static int refuse_object(struct err *err)
 	return err_set(err, ERR_CONFIG, "the object has an unknown format");
 }
 
-/*
- * Finds the last field of that number and of type bytes: in a protocol buffer the last one counts.
- */
+/* Finds a bytes field by number. If it is repeated, the last wins, as protobuf specifies. */
 static bool find_bytes(const void *data, size_t len, unsigned number, struct proto_field *out)
 {
 	struct proto p = proto_of(data, len);
@@ -29,7 +27,7 @@ static bool find_bytes(const void *data, size_t len, unsigned number, struct pro
 	return found && !p.bad;
 }
 
-/* Finds the object's own message.  False: it may be JSON. */
+/* Unwraps the runtime.Unknown envelope. False: the value is not valid protobuf. */
 static bool find_object_message(const char *value, size_t len, struct proto_field *raw)
 {
 	return len > sizeof(magic) && memcmp(value, magic, sizeof(magic)) == 0 &&

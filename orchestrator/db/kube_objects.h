@@ -14,7 +14,7 @@
 
 enum { KUBE_STORED_MAX = 2 * 1024 * 1024, KUBE_UID_SIZE = 64 };
 
-/* Their keys in etcd, with the default --etcd-prefix. */
+/* etcd keys, assuming the default --etcd-prefix. */
 #define KUBE_SYSTEM_KEY "/registry/namespaces/kube-system"
 #define KUBEADM_CONFIG_KEY "/registry/configmaps/kube-system/kubeadm-config"
 

@@ -45,7 +45,7 @@ static void add_object(struct object_count *to, uint64_t bytes)
 	to->bytes += bytes;
 }
 
-/* Of the same size the name decides, so that the order of the keys does not matter. */
+/* Ties are broken by name, so that the result does not depend on the visiting order. */
 static bool is_larger(uint64_t bytes, struct bolt_slice key, const struct object_large *other)
 {
 	struct bolt_slice name = { (const uint8_t *)other->key, strlen(other->key) };

@@ -14,8 +14,8 @@ enum {
 };
 
 struct object_count {
-	const char *resource;   /* "pods", "widgets.example.com"; "": not of Kubernetes */
-	const char *namespace_; /* "": none, or all */
+	const char *resource;   /* as kubectl names it; "": not a Kubernetes object */
+	const char *namespace_; /* "": cluster-scoped, or the total of all namespaces */
 	uint64_t count;
 	uint64_t bytes; /* of keys, values and what etcd stores with them */
 };
@@ -31,10 +31,10 @@ struct object_counts {
 	size_t resource_count;
 	struct object_count *places; /* a resource in a namespace; the largest first */
 	size_t place_count;
-	struct object_large *largest; /* first */
+	struct object_large *largest; /* the largest first */
 	size_t largest_count;
 	struct object_count all;
-	struct object_count left_out; /* in no place, as there are too many places */
+	struct object_count left_out; /* objects in places beyond OBJECT_PLACES_MAX */
 };
 
 /*

@@ -14,9 +14,7 @@ enum {
 	OBJECT_RESOURCE_TEXT = 2 * OBJECT_WORD_SHOWN + 2,
 };
 
-/*
- * Parts of the key.  An empty resource: it is no Kubernetes object, and `name` is the whole key.
- */
+/* Slices of the key. For a non-Kubernetes key, `resource` is empty and `name` is the whole key. */
 struct object_name {
 	struct bolt_slice resource, group, space, name;
 };
@@ -35,7 +33,7 @@ bool object_changes_by_itself(const struct object_name *name);
 
 struct object_place {
 	const char *resource;
-	const char *namespace_; /* "": outside of namespaces */
+	const char *namespace_; /* "": cluster-scoped */
 };
 
 /* All places so far, numbered from 0; their texts are in the arena. */
@@ -50,6 +48,6 @@ struct object_places {
 struct object_places object_places_new(struct arena *arena, size_t max);
 void object_places_release(struct object_places *places);
 
-/* The number of a place, a new one if needed; max: there are too many. */
+/* Returns the index of a place, adding it if new. Returns places->max if the table is full. */
 size_t object_places_number(struct object_places *places, const char *resource,
 			    struct bolt_slice space);

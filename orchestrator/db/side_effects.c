@@ -1,6 +1,4 @@
-/*
- * Entries of bucket "key" come in the order of their revisions, so the last one of a key counts.
- */
+/* Bucket "key" is sorted by revision, so a key's later entries override its earlier ones. */
 #include "db/side_effects.h"
 
 #include "base/base64.h"
@@ -167,7 +165,7 @@ int side_effects_read(const struct bolt_map *map, struct arena *arena, struct si
 	found.alarms = r.facts.alarm_kinds;
 	memcpy(found.alarm_words, r.facts.alarm_words, sizeof(found.alarm_words));
 	found.auth = r.facts.auth;
-	found.in_use = (r.pages + 2) * map->page_size; /* and the two metas */
+	found.in_use = (r.pages + 2) * map->page_size; /* the walk skips the two meta pages */
 	*out = found;
 	return 0;
 }

@@ -12,15 +12,15 @@
 struct side_effects {
 	unsigned alarms;       /* ETCD_ALARM_ flags */
 	char alarm_words[256]; /* "NOSPACE on 1a2b; ..." */
-	bool auth;             /* is on */
-	char version[32];      /* etcd's cluster version: "3.5.0"; "": not there */
+	bool auth;             /* authentication is enabled */
+	char version[32];      /* etcd's cluster version: "3.5.0"; "": missing */
 	char downgrade[32];    /* target of an unfinished downgrade: "3.6.0"; "": none */
 	uint64_t leases;
 	uint64_t in_use; /* bytes of pages that are not free */
-	/* of the cluster's CA, by kube-public/cluster-info; see certificate_fingerprints(); "": not there */
+	/* certificate_fingerprints() of the CA in kube-public/cluster-info; "": missing */
 	char cluster_ca[FINGERPRINTS_SIZE];
-	char uid[KUBE_UID_SIZE];     /* of the namespace kube-system; "": not there, or encrypted */
-	struct name_set nodes;       /* of the Node objects */
+	char uid[KUBE_UID_SIZE];     /* of the namespace kube-system; "": missing or encrypted */
+	struct name_set nodes;       /* names of the Node objects */
 	struct name_set api_servers; /* addresses of API servers */
 	struct name_set bindings;    /* kubeadm's ClusterRoleBindings, without their "kubeadm:" */
 };

@@ -51,10 +51,7 @@ static bool read_record(const uint8_t *data, size_t len, struct record *out)
 	return !p.bad;
 }
 
-/*
- * `before`: the CRC at the end of the previous file, which the new one goes on from; 0 in the first
- * file.
- */
+/* The CRC is chained across files: `before` is the previous file's final CRC, or 0. */
 static bool read_ids(const struct record *record, uint32_t before, uint64_t *member_id,
 		     uint64_t *cluster_id)
 {

@@ -9,6 +9,6 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Needs the first 4096 bytes of any of the member's WAL files.  -1 (CORRUPT): they have no ids. */
+/* Reads the ids from the first 4096 bytes of any WAL file. -1 (CORRUPT): no valid ids found. */
 int wal_read_ids(const void *data, size_t len, uint64_t *member_id, uint64_t *cluster_id,
 		 struct err *err);

@@ -31,7 +31,7 @@ static int decode_line(struct age_armor *armor, struct age_text line, struct buf
 	return 0;
 }
 
-/* The line is whole; the newline is not in it. */
+/* Handles the complete line in armor->line, which excludes the newline. */
 static int end_line(struct age_armor *armor, struct buf *out, struct err *err)
 {
 	struct age_text line = { armor->line, armor->len };

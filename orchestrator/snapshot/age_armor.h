@@ -18,18 +18,16 @@ struct age_armor {
 		AGE_ARMOR_BODY,
 		AGE_ARMOR_AFTER
 	} place;
-	char line[72]; /* what has come of the current line */
+	char line[72]; /* the current line so far */
 	size_t len;
 	size_t blanks;   /* white space around the armor so far */
-	bool last;       /* the last line of the body was the short one */
+	bool last;       /* the final (short or padded) base64 line was seen */
 	uint64_t number; /* lines so far */
 };
 
-/*
- * Adds the binary form of the next bytes to out, which needs room for len + 64 bytes.  -1: CORRUPT.
- */
+/* Appends the decoded input to out, which needs space for len + 64 bytes. -1: CORRUPT. */
 int age_armor_add(struct age_armor *armor, const void *data, size_t len, struct buf *out,
 		  struct err *err);
 
-/* After the last byte: -1 (CORRUPT) when the armor has no end. */
+/* Call after the last byte. -1 (CORRUPT): the END line is missing. */
 int age_armor_end(struct age_armor *armor, struct err *err);

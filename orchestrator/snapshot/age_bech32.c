@@ -92,7 +92,7 @@ static int letter_value(char letter, bool upper)
 	return place ? (int)(place - letters) : -1;
 }
 
-/* Decodes `count` letters and checks the checksum after them.  Superfluous bits must be zero. */
+/* Decodes `count` letters and verifies the checksum after them. Padding bits must be zero. */
 static int decode_letters(const char *text, size_t count, bool upper, uint32_t sum, uint8_t *out)
 {
 	uint32_t bits = 0;

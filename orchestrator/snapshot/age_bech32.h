@@ -11,7 +11,7 @@
 int age_bech32_encode(const char *prefix, const void *data, size_t len, struct buf *out);
 
 /*
- * Decodes a text that must have this prefix, be in its case, and stand for exactly `len` bytes (at
- * most 64).  -1 otherwise, and for a wrong checksum or superfluous bits that are not zero.
+ * Decodes exactly `len` bytes (at most 64). -1 for a wrong prefix, letter case, length or checksum,
+ * and for non-zero padding bits.
  */
 int age_bech32_decode(const char *text, const char *prefix, void *out, size_t len);

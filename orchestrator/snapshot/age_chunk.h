@@ -1,6 +1,6 @@
 /*
- * age_chunk: the payload of an age file: chunks of 64 KiB, each encrypted with its number, and
- * whether it is the last, in the nonce.
+ * age_chunk: the payload of an age file, encrypted in chunks of 64 KiB. Each nonce holds the
+ * chunk's number and a flag that marks the last chunk.
  */
 #pragma once
 
@@ -27,8 +27,8 @@ void age_chunk_seal(struct age_chunks *chunks, const void *plain, size_t len, bo
 		    uint8_t *out);
 
 /*
- * Decrypts the next chunk: out has len - CRYPTO_TAG bytes.  -1 when it is damaged or another chunk:
- * out is wiped, and the number stays.
+ * Decrypts the next chunk into len - CRYPTO_TAG bytes. -1 if it is damaged or out of order; out is
+ * then wiped, and the chunk number does not advance.
  */
 int age_chunk_open(struct age_chunks *chunks, const void *sealed, size_t len, bool last,
 		   uint8_t *out);

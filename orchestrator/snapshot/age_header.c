@@ -62,7 +62,7 @@ int age_header_length(const char *data, size_t len, size_t *out, struct err *err
 	}
 	if (memcmp(data, version, known) != 0)
 		return report_not_age(data, len, err);
-	mac = memmem(data, len, "\n---", 4); /* no other line can begin so */
+	mac = memmem(data, len, "\n---", 4); /* only the MAC line starts with --- */
 	if (mac)
 		end = memchr(mac + 1, '\n', (size_t)(data + len - mac - 1));
 	size_t length = end ? (size_t)(end + 1 - data) : 0;

@@ -1,7 +1,6 @@
 /*
- * age_header: the header of an age file (age-encryption.org/v1).  This text has one stanza for each
- * reader, with the file key encrypted ("wrapped") for that reader; see age_wrap.h.  At its end
- * stands a MAC.
+ * age_header: the text header of an age file (age-encryption.org/v1). It has one stanza per
+ * recipient, with the file key wrapped for that recipient (age_wrap.h), and ends with a MAC.
  */
 #pragma once
 
@@ -15,8 +14,8 @@ enum {
 	AGE_HEADER_MAX = 64 * 1024,
 	AGE_STANZAS_MAX = 64,
 	AGE_FILE_KEY = 16, /* bytes of the file key, from which the payload's key is derived */
-	AGE_ARGS = 4,      /* arguments that we keep of a stanza, */
-	AGE_BODY = 48,     /* and bytes of its body: those that we know have no more */
+	AGE_ARGS = 4,      /* arguments kept per stanza; enough for X25519 and scrypt */
+	AGE_BODY = 48,     /* body bytes kept per stanza; enough for X25519 and scrypt */
 	AGE_MAC = 32,
 };
 
@@ -26,11 +25,13 @@ struct age_text {
 	size_t len;
 };
 
-/* For one reader: "X25519" or "scrypt", what that needs, and in the body the wrapped file key. */
+/*
+ * One recipient: args has the type ("X25519", "scrypt") and its parameters, body the wrapped key.
+ */
 struct age_stanza {
-	struct age_text args[AGE_ARGS]; /* the first ones */
+	struct age_text args[AGE_ARGS]; /* arg_count may exceed AGE_ARGS */
 	size_t arg_count;
-	uint8_t body[AGE_BODY]; /* the first bytes */
+	uint8_t body[AGE_BODY]; /* body_len may exceed AGE_BODY */
 	size_t body_len;
 };
 
@@ -42,29 +43,26 @@ struct age_header {
 };
 
 /*
- * *out: the length of the header at the beginning of these bytes; 0: they do not have its end yet.
- * -1: CORRUPT, this is no age file, or its header is too big.
+ * Sets *out to the length of the header that starts `data`, or to 0 if more data is needed.
+ * -1 (CORRUPT): not an age file, or the header is too big.
  */
 int age_header_length(const char *data, size_t len, size_t *out, struct err *err);
 
-/*
- * Parses a whole header; `out` points into the text.  A header that age would write in another way
- * is refused.  -1: CORRUPT.
- */
+/* Parses a complete header; `out` points into the text. -1 (CORRUPT): invalid or not canonical. */
 int age_header_parse(const char *text, size_t len, struct age_header *out, struct err *err);
 
 /* Checks the MAC with the file key.  -1: CORRUPT, the header was changed. */
 int age_header_prove(const struct age_header *header, const uint8_t file_key[AGE_FILE_KEY],
 		     struct err *err);
 
-/* Write a header: its begin, a stanza for each reader, its end.  -1 when out is full. */
+/* To write a header, call begin, stanza for each recipient, then end. -1 when out is full. */
 int age_header_begin(struct buf *out);
 int age_header_stanza(struct buf *out, const char *args, const void *body, size_t len);
 int age_header_end(struct buf *out, const uint8_t file_key[AGE_FILE_KEY]);
 
 bool age_text_is(struct age_text text, const char *word);
 
-/* Decodes canonical base64, with or without padding, and adds the bytes to out.  Else -1. */
+/* Decodes base64 and appends the bytes to out. -1: not canonical, or out is full. */
 int age_base64(struct age_text text, bool padded, struct buf *out);
 
 /* The same without padding, for exactly `len` bytes. */

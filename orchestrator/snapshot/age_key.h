@@ -12,7 +12,7 @@
 
 enum { AGE_KEY = 32, AGE_KEYS_MAX = 64, AGE_RECIPIENT_TEXT = 63 };
 
-/* The readers to encrypt for.  Starts as {0}; nothing to release. */
+/* The public keys to encrypt for. Starts as {0}; nothing to release. */
 struct age_recipients {
 	uint8_t items[AGE_KEYS_MAX][AGE_KEY];
 	size_t count;

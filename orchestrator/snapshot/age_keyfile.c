@@ -21,7 +21,9 @@ static int read_file(const char *path, bool is_secret, struct buf *out, struct e
 
 	if (fd < 0 || fstat(fd, &st))
 		return err_errno(err, ERR_CONFIG, "%s", path);
-	/* a group may read: so systemd (LoadCredential) and Kubernetes (fsGroup) hand out secrets */
+	/*
+	 * Group read access is allowed: systemd's LoadCredential and Kubernetes' fsGroup need it.
+	 */
 	if (is_secret && S_ISREG(st.st_mode) && st.st_mode & 027) {
 		err_set(err, ERR_CONFIG, "%s can be read by all users (mode %04o)", path,
 			(unsigned)(st.st_mode & 07777));
@@ -75,7 +77,7 @@ static void identity_file_scoped(struct identity_file *file)
 	age_identities_release(&file->all);
 }
 
-/* A plugin's identity, or a kind that is newer than X25519: another line may have the right key. */
+/* Plugin and newer identity types are skipped, because another line may have the right key. */
 static bool is_other_kind(const char *line)
 {
 	return strncmp(line, "AGE-", 4) == 0 && strncmp(line, "AGE-SECRET-KEY-1", 16) != 0;
@@ -94,7 +96,7 @@ static int add_identity(void *list, const char *line, struct err *err)
 int age_recipients_file(struct age_recipients *recipients, const char *path, struct err *err)
 {
 	scoped(buf) struct buf text =
-		BUF_SECRET(FILE_LIMIT); /* a mistake could name a secret one */
+		BUF_SECRET(FILE_LIMIT); /* may be an identity file by mistake */
 	struct age_recipients all = *recipients;
 
 	if (read_file(path, false, &text, err) || each_key(&text, path, add_recipient, &all, err))
@@ -176,7 +178,7 @@ static int write_new(const char *path, const struct buf *text, struct err *err)
 	}
 	if (fd < 0)
 		return err_errno(err, ERR_FILE, "%s", path);
-	/* synced, with its folder: without the key the backups made for it are lost */
+	/* Sync the directory too: losing the key loses every backup encrypted for it. */
 	if (file_write(fd, text->data, text->len) || file_sync(fd) || file_sync_folder(path)) {
 		err_errno(err, ERR_FILE, "%s", path);
 		unlink(path);

@@ -9,15 +9,15 @@
 enum { AGE_PASSPHRASE_MAX = 1024 };
 
 /*
- * Adds the keys in a file, one a line; empty lines and lines that begin with # are ignored.  -1:
- * CONFIG, also for a file without a key; then nothing is added.
+ * Adds the keys in a file, one per line, skipping empty lines and # comments.
+ * -1: CONFIG, also for a file without a key; nothing is added then.
  */
 int age_recipients_file(struct age_recipients *recipients, const char *path, struct err *err);
 
-/* The same.  Identities of kinds that are not known here are skipped with a warning. */
+/* Like age_recipients_file(). Unsupported identity types are skipped with a warning. */
 int age_identities_file(struct age_identities *identities, const char *path, struct err *err);
 
-/* Several files.  -1 (CONFIG) also when all that is in them was skipped. */
+/* Reads several identity files. Also fails (CONFIG) if every identity was skipped. */
 int age_identities_files(struct age_identities *identities, const char *const *paths, size_t count,
 			 struct err *err);
 
@@ -28,8 +28,7 @@ int age_identities_files(struct age_identities *identities, const char *const *p
 int age_passphrase_file(const char *path, struct buf *out, struct err *err);
 
 /*
- * Makes a new identity and writes it to a new file, mode 0600, as age-keygen does; returns when it
- * is safely on the disk; "-" is standard output.  `recipient` gets its public key as text.  -1: CONFIG (the file exists),
- * FILE.
+ * Creates an identity like age-keygen, and syncs it to a new file with mode 0600 ("-": standard
+ * output). Sets `recipient` to the public key. -1: CONFIG (the file exists), FILE.
  */
 int age_keygen(const char *path, char recipient[AGE_RECIPIENT_TEXT], struct err *err);

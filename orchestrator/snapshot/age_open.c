@@ -11,17 +11,17 @@
 enum { SLICE = 32 * 1024 };
 
 struct age_open {
-	struct sink sink; /* first: the stage is its sink */
+	struct sink sink; /* must be first: the callbacks cast it to this struct */
 	struct sink *next;
 	enum { HEADER, NONCE, PAYLOAD } place;
 	struct age_armor armor;
 	struct buf bare; /* a slice without its armor */
 	struct age_identities identities;
 	struct buf passphrase;
-	struct buf header; /* until it is whole */
+	struct buf header; /* collected until complete */
 	uint8_t file_key[AGE_FILE_KEY];
 	struct age_chunks chunks;
-	size_t len; /* of sealed; of the nonce before that */
+	size_t len; /* bytes in `sealed`, which first collects the nonce */
 	uint8_t sealed[AGE_SEALED];
 	uint8_t plain[AGE_SEALED];
 };
@@ -37,7 +37,7 @@ static int report_cut_off(struct err *err, const char *where)
 	return hint_other_copy(err);
 }
 
-/* The header is whole: finds the file key, and checks the header with it. */
+/* Unwraps the file key from the complete header, and verifies the header's MAC with it. */
 static int read_header(struct age_open *open, struct err *err)
 {
 	struct age_header *header = mem_zalloc(sizeof(*header));
@@ -92,8 +92,8 @@ static unsigned long long chunk_number(const struct age_open *open)
 }
 
 /*
- * Finds out why a chunk cannot be decrypted: it may be good, but the last one where it should not
- * be, or the other way round.
+ * Explains a failed decryption. If the chunk decrypts with the opposite `last` flag, the chunk is
+ * intact, and the file is truncated or has trailing data.
  */
 static int report_chunk(struct age_open *open, bool last, struct err *err)
 {
@@ -127,7 +127,7 @@ static int decrypt_chunk(struct age_open *open, bool last, struct err *err)
 	return len ? sink_write(open->next, open->plain, len, err) : 0;
 }
 
-/* A full chunk is decrypted when the next byte comes: only then we know that it is not the last. */
+/* A full chunk waits for the next byte, which shows that it is not the last chunk. */
 static int add_to_payload(struct age_open *open, const uint8_t *data, size_t len, struct err *err)
 {
 	while (len) {

@@ -9,11 +9,11 @@
 #include <string.h>
 
 struct age_seal {
-	struct sink sink; /* first: the stage is its sink */
+	struct sink sink; /* must be first: the callbacks cast it to this struct */
 	struct sink *next;
 	struct age_chunks chunks;
 	struct buf head; /* header and nonce, until they are sent */
-	size_t len;      /* of plain */
+	size_t len;      /* bytes in `plain` */
 	uint8_t plain[AGE_CHUNK];
 	uint8_t sealed[AGE_SEALED];
 };
@@ -36,7 +36,7 @@ static int send_chunk(struct age_seal *seal, bool last, struct err *err)
 	return sink_write(seal->next, seal->sealed, len, err);
 }
 
-/* A full chunk is sent when the next byte comes: only then we know that it is not the last. */
+/* A full chunk waits for the next byte, which shows that it is not the last chunk. */
 static int seal_write(struct sink *sink, const void *data, size_t len, struct err *err)
 {
 	struct age_seal *seal = (struct age_seal *)sink;
@@ -65,7 +65,6 @@ static int seal_end(struct sink *sink, struct err *err)
 	return sink_end(seal->next, err);
 }
 
-/* Adds a stanza for each reader. */
 static int add_stanzas(const struct age_recipients *recipients, const struct buf *passphrase,
 		       const uint8_t file_key[AGE_FILE_KEY], struct buf *head, struct err *err)
 {

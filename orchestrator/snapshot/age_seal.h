@@ -1,6 +1,4 @@
-/*
- * age_seal: a stage that encrypts: it writes an age file (age-encryption.org/v1) to the next stage.
- */
+/* age_seal: a stage that encrypts its input as an age file (age-encryption.org/v1). */
 #pragma once
 
 #include "snapshot/age_key.h"

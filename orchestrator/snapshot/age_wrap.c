@@ -15,9 +15,7 @@ static const char other_copy[] = "fetch the file again, or use another copy";
 static const uint8_t zero_nonce[CRYPTO_NONCE]; /* every wrapping key is used once */
 static const struct crypto_aad nothing;
 
-/*
- * The key that wraps the file key: bound to both public keys.  -1 when there is no shared secret.
- */
+/* Derives the wrapping key, bound to both public keys. -1: the peer's key is of low order. */
 static int x25519_key(const uint8_t secret[AGE_KEY], const uint8_t peer[AGE_KEY],
 		      const uint8_t share[AGE_KEY], const uint8_t recipient[AGE_KEY],
 		      uint8_t out[AGE_KEY])
@@ -184,7 +182,6 @@ static int unwrap_scrypt(const struct age_stanza *stanza, const struct buf *pass
 			     "characters around it");
 }
 
-/* The error when no stanza could be opened. */
 static int report_no_key(const struct age_header *header, const struct age_identities *identities,
 			 size_t x25519_count, const struct age_text *other, struct err *err)
 {

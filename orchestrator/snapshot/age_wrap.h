@@ -8,7 +8,7 @@
 #include "snapshot/age_key.h"
 
 enum {
-	AGE_WORK = 18, /* log2 of scrypt's work factor in what we write: 256 MiB, about a second */
+	AGE_WORK = 18,     /* log2 of our scrypt work factor: 256 MiB, about a second */
 	AGE_WORK_MAX = 22, /* the highest that we accept: 4 GiB */
 };
 

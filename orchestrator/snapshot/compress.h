@@ -15,16 +15,16 @@ struct compress_choice {
 };
 
 /*
- * Compress and write to `next`, which is borrowed.  zstd adds a checksum, and needs at most 8 MiB
- * up to level 9, 32 MiB at level 19.
+ * Return a stage that compresses into `next`, which is borrowed. zstd adds a checksum, and needs at
+ * most 8 MiB up to level 9, 32 MiB at level 19.
  */
 struct sink *zstd_pack(int level, struct sink *next);
 struct sink *gzip_pack(int level, struct sink *next);
 
 /*
- * Decompress and write to `next`.  -1: CORRUPT for damage, for an end in the middle, for bytes
- * after the end that are not another frame, and for more than max bytes: a small file can become a
- * very large one.  zstd windows over 128 MiB are refused, too.
+ * Return a stage that decompresses into `next`, which is borrowed. The stage fails with CORRUPT on
+ * damage, truncation, trailing data other than a further frame, a zstd window over 128 MiB, or more
+ * than `max` bytes of output (a decompression bomb).
  */
 struct sink *zstd_unpack(uint64_t max, struct sink *next);
 struct sink *gzip_unpack(uint64_t max, struct sink *next);

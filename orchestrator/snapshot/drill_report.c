@@ -1,4 +1,4 @@
-/* Described for readers in docs/drill.md. */
+/* The format is documented in docs/drill.md. */
 #include "snapshot/drill_report.h"
 
 #include "base/json.h"

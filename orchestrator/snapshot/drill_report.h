@@ -36,16 +36,15 @@ struct drill_report {
 	uint64_t taken_at; /* seconds since 1970; 0: not known */
 	uint64_t at;       /* end of the drill, seconds since 1970 */
 	const char *host;  /* the machine that ran it */
-	const char *
-		way; /* "local": the members ran on that machine; "nodes": on the cluster's nodes */
+	const char *way;   /* where etcd ran: "local" (on `host`) or "nodes" */
 	const char *nodes[DRILL_NODES_MAX];
 	size_t node_count;
-	const char *program, *etcd, *restored_by; /* versions, and the tool's name and version */
+	const char *program, *etcd, *restored_by; /* versions; restored_by also names the tool */
 	uint64_t members;
-	uint64_t forecast_ms; /* how long a real restore would stop the API; 0: not known */
-	uint64_t unserved;    /* objects whose resources the drill's API server did not serve */
-	const char *trouble;  /* why it failed; NULL: it succeeded */
-	bool snapshot_at_fault; /* the snapshot is to blame, not the place of the drill.  Not in the JSON */
+	uint64_t forecast_ms;   /* how long a real restore would stop the API; 0: not known */
+	uint64_t unserved;      /* objects whose resources the drill's API server did not serve */
+	const char *trouble;    /* why the drill failed; NULL: it succeeded */
+	bool snapshot_at_fault; /* the snapshot caused the failure; not in the JSON */
 	struct drill_proof proofs[DRILL_PROOFS_MAX];
 	size_t proof_count;
 	struct drill_step steps[DRILL_STEPS_MAX];

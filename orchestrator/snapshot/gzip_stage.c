@@ -95,7 +95,7 @@ struct sink *gzip_pack(int level, struct sink *next)
 
 	g->sink = (struct sink){ pack_write, pack_end, pack_free };
 	if (deflateInit2(&g->z, level, Z_DEFLATED, GZIP_WINDOW, 8, Z_DEFAULT_STRATEGY) != Z_OK)
-		abort(); /* out of memory, as everywhere */
+		abort(); /* out of memory */
 	return &g->sink;
 }
 
@@ -164,6 +164,6 @@ struct sink *gzip_unpack(uint64_t max, struct sink *next)
 	g->sink = (struct sink){ unpack_write, unpack_end, unpack_free };
 	g->max = max;
 	if (inflateInit2(&g->z, GZIP_WINDOW) != Z_OK)
-		abort(); /* out of memory, as everywhere */
+		abort(); /* out of memory */
 	return &g->sink;
 }

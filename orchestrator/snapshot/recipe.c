@@ -1,4 +1,4 @@
-/* Described for readers in docs/recipe.md. */
+/* The format is documented in docs/recipe.md. */
 #include "snapshot/recipe.h"
 
 #include "base/json.h"
@@ -11,11 +11,11 @@
 
 enum { TEXT_MAX = 2048 };
 
-/* One value of the document, and its place in a structure: the same table writes and reads it. */
+/* Maps a JSON key to a struct member. The same tables drive writing and reading. */
 struct field {
 	const char *key;
 	enum { TEXT, HEX_8, HEX_16, HEX_64, NUMBER, ID, TIME, BOOL } kind;
-	/* NEEDED: none is refused.  USUAL: null or 0 when not known.  OPTIONAL: then left out */
+	/* An unknown value is an error (NEEDED), written as null or 0 (USUAL), or omitted. */
 	enum { NEEDED, USUAL, OPTIONAL } when;
 	size_t at;
 };
@@ -70,7 +70,7 @@ static const struct field fingerprint_fields[] = {
 	  offsetof(struct recipe, fingerprints[RECIPE_FRONT_PROXY_CA]) },
 	{ "serviceAccountKey", HEX_64, OPTIONAL,
 	  offsetof(struct recipe, fingerprints[RECIPE_TOKEN_KEY]) },
-	/* or "none" */
+	/* TEXT rather than HEX_64, because the value may be "none". */
 	{ "encryptionConfig", TEXT, OPTIONAL,
 	  offsetof(struct recipe, fingerprints[RECIPE_ENCRYPTION]) },
 	{ 0 },
@@ -86,7 +86,7 @@ static const struct field member_fields[] = {
 	{ 0 },
 };
 
-/* Of a member whose node was read. */
+/* Present only for members whose node was read. */
 static const struct field node_fields[] = {
 	{ "dataDir", TEXT, USUAL, offsetof(struct member, data_dir) },
 	{ "walDir", TEXT, USUAL, offsetof(struct member, wal_dir) },
@@ -251,7 +251,7 @@ static int read_value(struct arena *arena, const struct field *field, const stru
 	return 0;
 }
 
-/* What is missing stays as it is in `to`. */
+/* Missing fields leave `to` unchanged. */
 static int read_fields(struct arena *arena, const struct field *field, const struct tree *map,
 		       void *to, struct err *err)
 {
@@ -285,7 +285,7 @@ static int get_urls(struct arena *arena, const struct tree *map, const char **ou
 	return 0;
 }
 
-/* A member whose node was read has a node, an address and a data dir; others have no data dir. */
+/* A member with any of node_fields must have a node, an address and a data directory. */
 static int check_member(const struct member *m, struct err *err)
 {
 	const char *missing = NULL;
@@ -361,7 +361,7 @@ static int read_tags(struct arena *arena, const struct tree *tags, struct recipe
 	return 0;
 }
 
-/* A name can only be that of a file beside the recipe. */
+/* A recipe is untrusted, so it may only name files in its own directory. */
 static int check_name(const char *key, const char *name, struct err *err)
 {
 	if (!name || (*name && *name != '.' && strlen(name) <= 255 && !strpbrk(name, "/\\")))

@@ -12,7 +12,9 @@ enum { RECIPE_MAX = 1024 * 1024, RECIPE_TAGS_MAX = 32 };
 
 /* A compressed or encrypted object in the store. */
 struct recipe_stored {
-	/* beside the recipe; NULL: the plain file, named as the recipe without ".json" */
+	/*
+	 * File name next to the recipe. NULL: stored plain, under the recipe's name minus ".json".
+	 */
 	const char *name;
 	const char *sha256;      /* hex */
 	uint64_t size;           /* bytes */
@@ -28,56 +30,52 @@ enum recipe_fingerprint {
 	RECIPE_CLUSTER_CA,     /* of the certificate (DER) */
 	RECIPE_FRONT_PROXY_CA, /* of the certificate (DER) */
 	RECIPE_TOKEN_KEY,      /* of the file sa.pub */
-	/* of the file of the encryption provider configuration, or "none": there is none */
+	/* of the encryption provider configuration file; "none" if not configured */
 	RECIPE_ENCRYPTION,
 	RECIPE_FINGERPRINTS
 };
 
 struct recipe {
 	/*
-	 * Name, id, CA fingerprint, Kubernetes version, and all members that etcd listed.  A member
-	 * whose node was not read has name and peer_url, what was known of node, address,
-	 * client_url, id and learner, and no data_dir.
+	 * Name, id, CA fingerprint, Kubernetes version, and all members that etcd listed. If a
+	 * member's node could not be read, it has no data_dir, and only name and peer_url are sure
+	 * to be set.
 	 */
 	struct cluster cluster;
 	const char *etcd_version;
-	const char *member; /* the member it was taken from */
-	const char *sha256; /* of etcd's file, the database and its hash, before compression; hex */
-	uint64_t size;      /* bytes of the same */
+	const char *member; /* the member that the snapshot was taken from */
+	const char *sha256; /* hex, of the uncompressed file (database and trailing hash) */
+	uint64_t size;      /* bytes of the uncompressed file */
 	uint64_t db_size;   /* size without the 32 bytes of the hash */
-	uint64_t db_in_use; /* db_size without free pages, just before the snapshot; 0: not known */
+	uint64_t db_in_use; /* bytes in use just before the snapshot; 0: unknown */
 	uint64_t revision;  /* of the snapshot */
 	uint64_t taken_at;  /* seconds since 1970 */
 	struct recipe_stored stored;
 	const char *cluster_uid;     /* of namespace kube-system; NULL: not known */
 	const char *storage_version; /* 3.6 and later; NULL: not known */
-	uint64_t term;               /* of that member; 0: not known */
+	uint64_t term;               /* Raft term of `member`; 0: unknown */
 	uint64_t compact_revision;
 	const char *hashkv; /* at the revision, 8 hex digits; NULL: not compared */
 	/* 16 hex digits, the same in all snapshots of one save; NULL: there was only one */
 	const char *set;
-	const char *degraded; /* why it may be stale or damaged; NULL: it is good */
+	const char *degraded; /* why the snapshot may be stale or damaged; NULL: healthy */
 	/* in the database, but not listed by etcd: "cp-9 (https://10.0.0.9:2380)"; NULL: none */
 	const char *unlisted_members;
-	const char *tags[RECIPE_TAGS_MAX + 1]; /* the last is followed by NULL */
+	const char *tags[RECIPE_TAGS_MAX + 1]; /* NULL-terminated */
 	size_t tag_count;
-	const char *previous; /* name of the snapshot before it in the same store; NULL: none */
-	const char *previous_sha256;                   /* as in its recipe */
-	uint64_t took_ms;                              /* the save; 0: not known */
+	const char *previous;        /* name of the previous snapshot in the store; NULL: none */
+	const char *previous_sha256; /* as in its recipe */
+	uint64_t took_ms;            /* duration of the save; 0: unknown */
 	const char *fingerprints[RECIPE_FINGERPRINTS]; /* SHA-256 in hex; NULL: not known */
-	struct recipe_stored
-		control_plane_files; /* the control plane's own files; name NULL: they were not saved */
+	struct recipe_stored control_plane_files;      /* name is NULL if they were not saved */
 };
 
-/* What is wrong with a tag, to be put after it: "has a control character".  NULL: nothing. */
+/* Returns NULL for a valid tag, otherwise a phrase such as "has a control character". */
 const char *recipe_tag_error(const char *text, size_t len);
 
 /* Writes the recipe as JSON: kind SnapshotRecipe, apiVersion etcd-backup/v1. */
 int recipe_write(const struct recipe *recipe, struct buf *out, struct err *err);
 
-/*
- * Reads a recipe, whose strings live in the arena.  A recipe comes from outside: all that is not as
- * recipe_write() writes it is refused.  -1: CONFIG.
- */
+/* Parses and validates an untrusted recipe. Its strings live in the arena. -1: CONFIG. */
 int recipe_read(struct arena *arena, const char *text, size_t len, struct recipe *out,
 		struct err *err);

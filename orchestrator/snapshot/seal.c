@@ -51,7 +51,7 @@ bool seal_is_plain(const struct seal_settings *s)
 	return s->compress.kind == COMPRESS_NONE && !is_encrypted(s);
 }
 
-/* Makes the stages from the last to the first, with a relay before each that takes much time. */
+/* Builds the stages from last to first, with a thread in front of each slow stage. */
 int seal_init(struct seal *seal, const struct seal_settings *s, struct sink *to, struct err *err)
 {
 	*seal = (struct seal){ .first = NULL };
@@ -79,7 +79,7 @@ int seal_init(struct seal *seal, const struct seal_settings *s, struct sink *to,
 	return seal->first ? 0 : -1;
 }
 
-/* Relays first: while one runs the stages behind it are used. */
+/* The threads are stopped first, because they use the other stages. */
 void seal_release(struct seal *seal)
 {
 	sink_free(seal->first);

@@ -1,6 +1,6 @@
 /*
- * seal: what happens to a snapshot on its way to a store: it is compressed in one thread;
- * encrypted, counted and stored in another.
+ * seal: the pipeline from a snapshot to its store. One thread compresses; another encrypts, hashes
+ * and stores.
  */
 #pragma once
 
@@ -11,14 +11,14 @@
 struct seal_settings {
 	struct compress_choice compress;
 	const struct age_recipients *recipients; /* NULL or empty: none */
-	const struct buf *passphrase;            /* NULL or empty: none.  Not with recipients */
+	const struct buf *passphrase;            /* NULL or empty: none. Excludes recipients */
 };
 
 struct seal {
 	struct sink *first; /* write the snapshot to this stage */
 	/* size and SHA-256 of what is stored; no SHA-256 if seal_is_plain() */
 	struct hash_stage stored;
-	/* of seal.c; NULL: there is no such stage */
+	/* private to seal.c; NULL if the stage is not used */
 	struct sink *pack, *relay, *age;
 };
 
@@ -33,10 +33,10 @@ int compress_parse(const char *text, struct compress_choice *out, struct err *er
 int seal_init(struct seal *seal, const struct seal_settings *settings, struct sink *to,
 	      struct err *err);
 
-/* In the middle of a stream this waits for what `to` is doing.  May be called again. */
+/* Frees the stages, after waiting for a write to `to` in progress. Safe to call twice. */
 void seal_release(struct seal *seal);
 
-/* Whether the snapshot is stored as it is. */
+/* Whether the snapshot is neither compressed nor encrypted. */
 bool seal_is_plain(const struct seal_settings *settings);
 
 /* The end of the object's name: ".db" to ".db.zst.age". */

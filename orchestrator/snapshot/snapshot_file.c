@@ -12,7 +12,7 @@
 
 enum { HASH_SIZE = 32, CHUNK = 1024 * 1024 };
 
-/* Replaces the error for a file that is an archive: the snapshot may be in it. */
+/* If the file is an archive, replaces `err` by the advice to unpack it. Always returns -1. */
 static int name_archive(int fd, const char *path, struct err *err)
 {
 	static const struct {
@@ -57,7 +57,7 @@ int snapshot_file_append_hash(int fd, struct err *err)
 	return 0;
 }
 
-/* Reads the file once for both sums: that of the whole file continues that of the database. */
+/* Computes both hashes in one pass: the database is a prefix of the file. */
 static int read_sums(const char *path, struct snapshot_file *file, uint8_t tail[HASH_SIZE],
 		     uint8_t db_sum[SHA256_SIZE], struct err *err)
 {
@@ -153,7 +153,7 @@ static int read_file(const char *path, bool sum, struct snapshot_file *file, str
 		return -1;
 	if (!bolt_facts(file->fd, file->db_size, &file->facts, &odd))
 		return 0;
-	/* if the hash is wrong, too, the file is damaged: that is the better error */
+	/* A wrong hash explains an invalid database, so report that instead. */
 	if (!sum && snapshot_file_check_hash(file, path, err))
 		return -1;
 	*err = odd;

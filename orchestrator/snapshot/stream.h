@@ -1,8 +1,7 @@
 /*
- * stream: a snapshot goes through a chain of stages, from etcd to its store and back.  A stage
- * writes to the next one and returns when that has taken the bytes: the slowest stage sets the
- * pace, and each holds only a small buffer.  To let two stages work at the same time put a relay
- * between them (thread_stage.h).
+ * stream: a snapshot flows through a chain of stages, from etcd to its store and back. Writes block
+ * until the next stage has taken the bytes, so the slowest stage sets the pace and buffers stay
+ * small. To run two stages in parallel, put a thread_stage between them.
  */
 #pragma once
 
@@ -31,7 +30,7 @@ static inline int sink_end(struct sink *sink, struct err *err)
 	return sink->end ? sink->end(sink, err) : 0;
 }
 
-/* Frees a stage, and wipes what it held, but not the next one.  NULL is allowed. */
+/* Wipes and frees this stage only, not the next. NULL is allowed. */
 static inline void sink_free(struct sink *sink)
 {
 	if (sink && sink->free)

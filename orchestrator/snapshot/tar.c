@@ -9,7 +9,7 @@ enum { PATH_ROOM = 260, END_BLOCKS = 2 };
 /* The block in front of every entry. */
 struct header {
 	char name[100], mode[8], uid[8], gid[8], size[12], mtime[12], sum[8];
-	char type; /* '0' a file, '5' a folder */
+	char type; /* '0': file, '5': directory */
 	char link[100], magic[6], version[2], uname[32], gname[32], major[8], minor[8];
 	char prefix[155], rest[12];
 };
@@ -17,7 +17,7 @@ _Static_assert(sizeof(struct header) == TAR_BLOCK, "a header is one block");
 
 static const char zeros[END_BLOCKS * TAR_BLOCK];
 
-/* The sum of all bytes, with blanks in the place of the sum. */
+/* ustar counts the checksum field itself as spaces. */
 static unsigned compute_sum(const struct header *h)
 {
 	struct header copy = *h;
@@ -69,7 +69,7 @@ static bool is_below(const char *path)
 	return true;
 }
 
-/* The path and size of an entry.  -1 with `code`: see tar.h for what is refused. */
+/* Validates a header, and returns its entry's path and size. Errors get `code`. */
 static int read_header(const struct header *h, enum err_code code, char path[PATH_ROOM],
 		       uint64_t *size, struct err *err)
 {
@@ -87,7 +87,7 @@ static int read_header(const struct header *h, enum err_code code, char path[PAT
 	return 0;
 }
 
-/* The size with what fills the last block. */
+/* Rounds up to whole blocks. */
 static uint64_t padded_size(uint64_t size)
 {
 	return (size + TAR_BLOCK - 1) / TAR_BLOCK * TAR_BLOCK;

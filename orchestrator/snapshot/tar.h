@@ -1,8 +1,7 @@
 /*
- * tar: archives of the control planes' own files, in the ustar form (POSIX.1-2017, pax, "ustar
- * Interchange Format"), with files and folders only: what `tar --format=ustar --dereference
- * --hard-dereference` writes.  Archives come from outside: a damaged one is refused, and so is a
- * path that would lead out of the folder where it is unpacked.
+ * tar: archives of control-plane files in ustar format (POSIX.1-2017), with only files and
+ * directories, as `tar --format=ustar --dereference --hard-dereference` writes them. Archives are
+ * untrusted: damage and paths that escape the target directory are rejected.
  */
 #pragma once
 
@@ -14,16 +13,15 @@
 enum { TAR_BLOCK = 512 };
 
 /*
- * Writes one archive of several: the contents of each archive that is added appear below `folder`.
- * -1: REMOTE when the archive is refused or a path gets too long; CONFIG when `folder` is not a
- * plain name; the sink's error.
+ * Copies the entries of `archive` to `to`, below the directory `folder`. -1: REMOTE (invalid
+ * archive, or a path gets too long), CONFIG (`folder` is not a plain name), or the sink's error.
  */
 int tar_add_archive(struct sink *to, const char *folder, const void *archive, size_t len,
 		    struct err *err);
 
 /*
- * Writes one more file, mode 0600, owned by root, changed at `at` (seconds since 1970).  -1: CONFIG
- * when the name is not plain or longer than 99 bytes.
+ * Adds a file with mode 0600, owner root and mtime `at` (seconds since 1970).
+ * -1: CONFIG (the name is not plain, or exceeds 99 bytes), or the sink's error.
  */
 int tar_add_file(struct sink *to, const char *name, const void *data, size_t len, uint64_t at,
 		 struct err *err);
@@ -31,20 +29,20 @@ int tar_add_file(struct sink *to, const char *name, const void *data, size_t len
 /* Writes the end of the archive.  The sink itself is not ended. */
 int tar_add_end(struct sink *to, struct err *err);
 
-/* Gets the path of each file. */
+/* Called with the path of each regular file. */
 typedef void tar_each(void *arg, const char *path);
 
 /*
- * A stage that reads an archive to its end and keeps nothing of it.  -1: CORRUPT when the archive
- * is refused, cut off, or goes on after its end.
+ * A stage that validates an archive and discards it. It fails with CORRUPT if the archive is
+ * invalid, truncated or has trailing data.
  */
 struct tar_check {
 	struct sink sink;
 	tar_each *each;
 	void *arg;
 	char header[TAR_BLOCK];
-	size_t held;    /* bytes of the header that have come */
-	uint64_t left;  /* bytes of contents that are still to come */
+	size_t held;    /* header bytes received */
+	uint64_t left;  /* content bytes still to skip */
 	unsigned zeros; /* blocks of zeros in a row: two are the end */
 };
 

@@ -19,22 +19,22 @@ struct thread_stage {
 	struct sink *next;
 	pthread_t thread;
 	/*
-	 * protects all that follows, but not the bytes in the ring: those from `at` on, `len` of
-	 * them, belong to the thread, the others to the writer
+	 * Protects the fields below, but not the ring's contents: the `len` bytes from `at` belong
+	 * to the thread, the rest to the writer.
 	 */
 	pthread_mutex_t lock;
 	pthread_cond_t filled, drained;
 	char *ring;
 	size_t at, len;
-	bool ended;   /* no more bytes come: end the next stage, too */
-	bool dropped; /* the relay is freed: write nothing more */
+	bool ended;   /* end of input: drain the ring, then end the next stage */
+	bool dropped; /* the stage is being freed: write nothing more */
 	bool stopped; /* the thread takes no more bytes */
 	bool joined;
 	int failed;
 	struct err err;
 };
 
-/* How many bytes to write next; 0: no more. */
+/* Returns how many bytes to write next, or 0 to stop. The caller holds the lock. */
 static size_t wait_for_bytes(struct thread_stage *relay)
 {
 	while (relay->len < ENOUGH && !relay->ended && !relay->dropped)
@@ -79,9 +79,7 @@ static void *relay_thread(void *arg)
 	return NULL;
 }
 
-/*
- * How much may be written now; waits until it is all of it, or enough.  0: the thread has stopped.
- */
+/* Returns how many bytes fit, or 0 if the thread has stopped. The caller holds the lock. */
 static size_t wait_for_room(struct thread_stage *relay, size_t wanted)
 {
 	size_t least = wanted < ENOUGH ? wanted : ENOUGH;
@@ -175,7 +173,7 @@ struct sink *thread_stage_new(struct sink *next, struct err *err)
 	if (!errno)
 		return &relay->sink;
 	err_errno(err, ERR_FILE, "cannot start a thread for the stream");
-	relay->joined = true; /* there is none to wait for */
+	relay->joined = true; /* there is no thread to join */
 	relay_free(&relay->sink);
 	return NULL;
 }

@@ -1,17 +1,17 @@
 /*
- * thread_stage: a stage with a thread of its own, which writes to the next stage.  So the stages before it
- * (the network) and after it (compression, the store) work at the same time.
+ * thread_stage: a stage with a thread of its own, which writes to the next stage.  So the stages
+ * before it (the network) and after it (compression, the store) work at the same time.
  */
 #pragma once
 
 #include "snapshot/stream.h"
 
-enum { THREAD_STAGE_ROOM = 512 * 1024 }; /* bytes that it can hold */
+enum { THREAD_STAGE_ROOM = 512 * 1024 }; /* buffer size in bytes */
 
 /*
- * `next` is borrowed, and only the relay's thread uses it, until the relay's `end` has returned or
- * until sink_free(), which waits until `next` has returned, and comes before `next` is freed.  An error of `next` is returned by a later write to the relay, or by its
- * `end`.  Both may wait for `next`, which needs a deadline of its own.  NULL: FILE, no thread could
- * be started.
+ * `next` is borrowed and belongs to the new thread until this stage is ended or freed, so free this
+ * stage first. An error from `next` is returned by a later write or by `end`. Writing, ending and
+ * freeing may all block on `next`, which needs its own deadline.
+ * NULL: FILE (the thread cannot be started).
  */
 struct sink *thread_stage_new(struct sink *next, struct err *err);

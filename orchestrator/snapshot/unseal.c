@@ -1,6 +1,6 @@
 /*
- * Each layer has a stage that keeps the first bytes until it knows the layer's kind.  Then it makes
- * the stage that undoes it, which writes to the next layer.
+ * Each layer buffers its first bytes to detect the format, then creates a decoder that writes to
+ * the next layer.
  */
 #include "snapshot/unseal.h"
 
@@ -21,8 +21,8 @@ struct layer {
 	struct unseal *owner;
 	char head[UNSEAL_HEAD];
 	size_t held;
-	struct sink *to; /* the stage that undoes the layer; NULL: not known yet */
-	bool plain;      /* there is none: it is the next one, which is not ours */
+	struct sink *to; /* this layer's decoder; NULL until the format is detected */
+	bool plain;      /* nothing to decode: `to` is the caller's sink, so do not free it */
 };
 
 struct unseal {
@@ -37,7 +37,7 @@ static bool begins(const char *head, size_t len, const char *with, size_t size)
 	return len >= size && memcmp(head, with, size) == 0;
 }
 
-/* A frame, or a skippable one, with which pzstd begins (RFC 8878, 3.1.2): 0x184D2A50 to 5F. */
+/* pzstd starts with a skippable frame: magic 0x184D2A50 to 5F (RFC 8878, 3.1.2). */
 static bool is_zstd(const char *head, size_t len)
 {
 	return begins(head, len, "\x28\xb5\x2f\xfd", 4) ||
@@ -71,7 +71,7 @@ static struct sink *open_age(struct layer *layer, struct sink *next, struct err 
 	return age_open_new(s->identities, s->passphrase, next, err);
 }
 
-/* Makes the stage that undoes this layer. */
+/* Returns this layer's decoder, or the caller's sink if there is nothing to decode. */
 static struct sink *make_stage(struct layer *layer, struct err *err)
 {
 	struct unseal *owner = layer->owner;
@@ -94,7 +94,7 @@ static struct sink *make_stage(struct layer *layer, struct err *err)
 		    : gzip_unpack(owner->settings.max, &after->sink);
 }
 
-/* Enough bytes have come to know the kind, or all of them. */
+/* Called when `head` is full or the input has ended. */
 static int begin_layer(struct layer *layer, struct err *err)
 {
 	struct sink *to = make_stage(layer, err);

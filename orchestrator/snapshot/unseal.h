@@ -1,6 +1,6 @@
 /*
- * unseal: turns a stored object back into etcd's file.  What to decrypt or decompress is found out
- * from the first bytes of each layer, not from the name.
+ * unseal: decrypts and decompresses a stored object. Each layer's format is detected from its first
+ * bytes, not from the object's name.
  */
 #pragma once
 
@@ -9,7 +9,7 @@
 
 #include <stdint.h>
 
-/* How many bytes at the beginning tell the kind: white space before an age armor, and its line. */
+/* Bytes needed to detect a format: an age armor's leading white space and BEGIN line. */
 enum { UNSEAL_HEAD = 1024 + 40 };
 
 enum unseal_kind { UNSEAL_PLAIN, UNSEAL_AGE, UNSEAL_ZSTD, UNSEAL_GZIP };
@@ -22,7 +22,7 @@ enum unseal_kind unseal_kind(const char *head, size_t len);
 struct unseal_settings {
 	const struct age_identities *identities; /* NULL: none */
 	const struct buf *passphrase;            /* NULL: none */
-	uint64_t max;                            /* more bytes than this are an error */
+	uint64_t max;                            /* limit on the decompressed size, in bytes */
 };
 
 struct unseal;
@@ -32,6 +32,6 @@ struct unseal *unseal_new(const struct unseal_settings *settings, struct sink *n
 struct sink *unseal_sink(struct unseal *unseal);
 void unseal_free(struct unseal *unseal); /* NULL is allowed */
 
-/* What was found after the first bytes: "none", "zstd" or "gzip"; "none" or "age". */
+/* The formats detected so far: "none", "zstd" or "gzip"; "none" or "age". */
 const char *unseal_compression(const struct unseal *unseal);
 const char *unseal_encryption(const struct unseal *unseal);

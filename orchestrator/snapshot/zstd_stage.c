@@ -66,7 +66,7 @@ struct sink *zstd_pack(int level, struct sink *next)
 	pack->next = next;
 	pack->ctx = ZSTD_createCCtx();
 	if (!pack->ctx)
-		abort(); /* out of memory, as everywhere */
+		abort(); /* out of memory */
 	ZSTD_CCtx_setParameter(pack->ctx, ZSTD_c_compressionLevel, level);
 	ZSTD_CCtx_setParameter(pack->ctx, ZSTD_c_checksumFlag, 1);
 	pack->room_size = ZSTD_CStreamOutSize();
@@ -141,7 +141,7 @@ struct sink *zstd_unpack(uint64_t max, struct sink *next)
 	u->max = max;
 	u->ctx = ZSTD_createDCtx();
 	if (!u->ctx)
-		abort(); /* out of memory, as everywhere */
+		abort(); /* out of memory */
 	ZSTD_DCtx_setParameter(u->ctx, ZSTD_d_windowLogMax, WINDOW_LOG_MAX);
 	u->room_size = ZSTD_DStreamOutSize();
 	u->room = mem_alloc(u->room_size);

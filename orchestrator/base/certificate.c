@@ -25,20 +25,6 @@ static void key_pair_scoped(struct key_pair *pair)
 	EVP_PKEY_free(pair->key);
 }
 
-static bool set_name(X509 *cert, const char *name)
-{
-	return X509_NAME_add_entry_by_txt(X509_get_subject_name(cert), "CN", MBSTRING_UTF8,
-					  (const unsigned char *)name, -1, -1, 0);
-}
-
-static bool set_serial(X509 *cert)
-{
-	uint32_t number;
-
-	random_bytes(&number, sizeof(number));
-	return ASN1_INTEGER_set_uint64(X509_get_serialNumber(cert), 1 + (uint64_t)number);
-}
-
 static bool add_extension(X509 *cert, X509 *issuer, int nid, const char *value)
 {
 	X509V3_CTX ctx;
@@ -53,10 +39,15 @@ static bool add_extension(X509 *cert, X509 *issuer, int nid, const char *value)
 /* A new key, and its certificate without extensions or signature. */
 static bool make_unsigned(struct key_pair *pair, const char *name, unsigned hours)
 {
+	uint32_t serial;
+
+	random_bytes(&serial, sizeof(serial));
 	pair->key = EVP_EC_gen("P-256");
 	pair->cert = X509_new();
 	return pair->key && pair->cert && X509_set_version(pair->cert, X509_VERSION_3) &&
-	       set_serial(pair->cert) && set_name(pair->cert, name) &&
+	       ASN1_INTEGER_set_uint64(X509_get_serialNumber(pair->cert), 1 + (uint64_t)serial) &&
+	       X509_NAME_add_entry_by_txt(X509_get_subject_name(pair->cert), "CN", MBSTRING_UTF8,
+					  (const unsigned char *)name, -1, -1, 0) &&
 	       X509_gmtime_adj(X509_getm_notBefore(pair->cert), -HOUR) &&
 	       X509_gmtime_adj(X509_getm_notAfter(pair->cert), (long)hours * HOUR) &&
 	       X509_set_pubkey(pair->cert, pair->key);

@@ -8,6 +8,7 @@
 #include <openssl/evp.h>
 #include <openssl/kdf.h>
 #include <stdlib.h>
+#include <string.h>
 
 /* OpenSSL fails here only when out of memory, or if crypto_ready() was not called. */
 static void abort_unless(bool worked)
@@ -70,8 +71,7 @@ int crypto_x25519_shared(const uint8_t secret[CRYPTO_KEY], const uint8_t peer[CR
 	bool good = EVP_PKEY_derive(ctx, shared, &len) > 0 && len == CRYPTO_KEY &&
 		    !crypto_equal(shared, zeros, CRYPTO_KEY);
 	if (good)
-		for (size_t i = 0; i < CRYPTO_KEY; i++)
-			out[i] = shared[i];
+		memcpy(out, shared, CRYPTO_KEY);
 	mem_wipe(shared, sizeof(shared));
 	EVP_PKEY_CTX_free(ctx);
 	EVP_PKEY_free(theirs);
@@ -119,8 +119,7 @@ int crypto_open(const uint8_t key[CRYPTO_KEY], const uint8_t nonce[CRYPTO_NONCE]
 	if (len < CRYPTO_TAG)
 		return -1;
 	len -= CRYPTO_TAG;
-	for (size_t i = 0; i < CRYPTO_TAG; i++)
-		tag[i] = in[len + i];
+	memcpy(tag, in + len, CRYPTO_TAG);
 
 	EVP_CIPHER_CTX *ctx = EVP_CIPHER_CTX_new();
 	abort_unless(ctx && EVP_DecryptInit_ex(ctx, EVP_chacha20_poly1305(), NULL, key, nonce) &&
@@ -149,8 +148,7 @@ int crypto_scrypt(const void *passphrase, size_t passphrase_len, const void *sal
 	bool good = EVP_PBE_scrypt(passphrase, passphrase_len, salt, salt_len, n, R, P, room, key,
 				   sizeof(key)) > 0;
 	if (good)
-		for (size_t i = 0; i < CRYPTO_KEY; i++)
-			out[i] = key[i];
+		memcpy(out, key, CRYPTO_KEY);
 	mem_wipe(key, sizeof(key));
 	ERR_clear_error();
 	return good ? 0 : -1;

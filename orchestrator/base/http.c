@@ -433,14 +433,6 @@ static int read_status(struct exchange *x)
 	return 0;
 }
 
-/* Wipes the headers, which may contain credentials. */
-static void free_headers(struct curl_slist *headers)
-{
-	for (struct curl_slist *at = headers; at; at = at->next)
-		mem_wipe(at->data, strlen(at->data));
-	curl_slist_free_all(headers);
-}
-
 int http_do(const struct http_request *request, struct http_answer *answer, struct err *err)
 {
 	struct exchange x = {
@@ -467,7 +459,9 @@ int http_do(const struct http_request *request, struct http_answer *answer, stru
 	}
 	curl_easy_cleanup(x.easy);
 	curl_multi_cleanup(multi);
-	free_headers(x.headers);
+	for (struct curl_slist *at = x.headers; at; at = at->next)
+		mem_wipe(at->data, strlen(at->data)); /* headers may contain credentials */
+	curl_slist_free_all(x.headers);
 	curl_slist_free_all(x.connect_to);
 	return failed ? -1 : 0;
 }

@@ -60,9 +60,13 @@ static void prepare_message(int fd, size_t i)
 	files[i].len = strlen(files[i].line);
 }
 
-static void add_to_list(int fd, const void *data, size_t size)
+const void *mapped_file_open(int fd, size_t size)
 {
 	struct sigaction action = { .sa_sigaction = on_bus_error, .sa_flags = SA_SIGINFO };
+	void *data = mmap(NULL, size, PROT_READ, MAP_PRIVATE, fd, 0);
+
+	if (data == MAP_FAILED)
+		return NULL;
 
 	pthread_mutex_lock(&list_lock);
 	for (size_t i = 0; i < FILES_MAX; i++) {
@@ -75,15 +79,6 @@ static void add_to_list(int fd, const void *data, size_t size)
 	}
 	sigaction(SIGBUS, &action, NULL);
 	pthread_mutex_unlock(&list_lock);
-}
-
-const void *mapped_file_open(int fd, size_t size)
-{
-	void *data = mmap(NULL, size, PROT_READ, MAP_PRIVATE, fd, 0);
-
-	if (data == MAP_FAILED)
-		return NULL;
-	add_to_list(fd, data, size);
 	return data;
 }
 

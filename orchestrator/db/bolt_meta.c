@@ -34,20 +34,6 @@ static const char *find_fault(const uint8_t *page, uint64_t offset)
 	return offset && offset != page_size ? "not one page after the first" : NULL;
 }
 
-static void read_meta(const uint8_t *page, uint64_t offset, struct bolt_meta *out)
-{
-	const uint8_t *m = page + BOLT_HEADER;
-
-	*out = (struct bolt_meta){ .bad = find_fault(page, offset), .offset = offset };
-	if (out->bad)
-		return;
-	out->page_size = bolt_u32(m + 8);
-	out->root = bolt_u64(m + 16);
-	out->freelist = bolt_u64(m + 32);
-	out->pages = bolt_u64(m + 40);
-	out->txid = bolt_u64(m + 48);
-}
-
 void bolt_meta_write(const struct bolt_meta *meta, uint64_t id, uint8_t page[BOLT_META_END])
 {
 	uint8_t *m = page + BOLT_HEADER;
@@ -67,10 +53,21 @@ void bolt_meta_write(const struct bolt_meta *meta, uint64_t id, uint8_t page[BOL
 
 static void read_meta_at(const uint8_t *head, uint64_t len, uint64_t offset, struct bolt_meta *out)
 {
-	if (offset > len || len - offset < BOLT_META_END)
+	if (offset > len || len - offset < BOLT_META_END) {
 		*out = (struct bolt_meta){ .bad = "outside the file", .offset = offset };
-	else
-		read_meta(head + offset, offset, out);
+		return;
+	}
+	const uint8_t *page = head + offset;
+	const uint8_t *m = page + BOLT_HEADER;
+
+	*out = (struct bolt_meta){ .bad = find_fault(page, offset), .offset = offset };
+	if (out->bad)
+		return;
+	out->page_size = bolt_u32(m + 8);
+	out->root = bolt_u64(m + 16);
+	out->freelist = bolt_u64(m + 32);
+	out->pages = bolt_u64(m + 40);
+	out->txid = bolt_u64(m + 48);
 }
 
 const struct bolt_meta *bolt_metas_read(const uint8_t *head, uint64_t len,

@@ -153,21 +153,6 @@ static bool is_page_for_members(const struct bolt_stream *s, const uint8_t *page
 		(bolt_u32(e + 8) <= MEMBER_ID && value < s->page_size && page[value] == '{'));
 }
 
-static void copy_page_to_image(struct bolt_stream *s, const uint8_t *page)
-{
-	if (!s->image || s->page >= s->pages || s->image_pages == IMAGE_MAX ||
-	    !is_page_for_members(s, page))
-		return;
-	memcpy(s->image + s->page * s->page_size, page, s->page_size);
-	s->image_pages++;
-}
-
-static void add_leaf(struct bolt_stream *s, uint64_t page, uint64_t revision)
-{
-	if (revision >= s->min_revision)
-		add_step(&s->leaves, page, revision);
-}
-
 /* Remembers the last key of a leaf, which may be in one of the next pages. */
 static void read_last_key(struct bolt_stream *s, const uint8_t *page, unsigned count,
 			  uint64_t overflow)
@@ -182,7 +167,10 @@ static void read_last_key(struct bolt_stream *s, const uint8_t *page, unsigned c
 	    key + BOLT_REVISION > (overflow + 1) * s->page_size)
 		return;
 	if (key + BOLT_REVISION <= s->page_size) {
-		add_leaf(s, s->page, bolt_big_u64(page + key));
+		uint64_t revision = bolt_big_u64(page + key);
+
+		if (revision >= s->min_revision)
+			add_step(&s->leaves, s->page, revision);
 	} else {
 		if (s->pending_count == PENDING_MAX) /* the oldest must be from a free page */
 			memmove(s->pending, s->pending + 1,
@@ -298,7 +286,11 @@ static void read_page(struct bolt_stream *s, const uint8_t *page)
 {
 	unsigned flags = bolt_u16(page + 8), count = bolt_u16(page + 10);
 
-	copy_page_to_image(s, page);
+	if (s->image && s->page < s->pages && s->image_pages < IMAGE_MAX &&
+	    is_page_for_members(s, page)) {
+		memcpy(s->image + s->page * s->page_size, page, s->page_size);
+		s->image_pages++;
+	}
 	read_pending_keys(s, page);
 	if (s->page < 2 || bolt_u64(page) != s->page || !count)
 		return;

@@ -57,18 +57,14 @@ struct bolt_write *bolt_write_new(int fd, uint64_t page_size)
 	return write;
 }
 
-static void tree_release(struct tree *tree)
-{
-	for (size_t i = 0; i < LAYERS; i++)
-		free(tree->layers[i].items);
-}
-
 void bolt_write_free(struct bolt_write *write)
 {
 	if (!write)
 		return;
-	tree_release(&write->top);
-	tree_release(&write->bucket);
+	for (size_t i = 0; i < LAYERS; i++) {
+		free(write->top.layers[i].items);
+		free(write->bucket.layers[i].items);
+	}
 	mem_wipe(write->out, sizeof(write->out));
 	free(write);
 }

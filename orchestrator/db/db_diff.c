@@ -164,15 +164,6 @@ static void copy_names(struct reading *r, const size_t moved[])
 	}
 }
 
-static void write_result(struct reading *r)
-{
-	size_t *moved = mem_alloc(r->places.count * sizeof(*moved));
-
-	sort_places(r, moved);
-	copy_names(r, moved);
-	free(moved);
-}
-
 static int compare_databases(struct reading *r, struct etcd_db *from, struct etcd_db *to,
 			     struct err *err)
 {
@@ -201,7 +192,11 @@ int db_diff_read(struct etcd_db *from, struct etcd_db *to, const struct diff_opt
 	if (failed) {
 		arena_free(arena);
 	} else {
-		write_result(&r);
+		size_t *moved = mem_alloc(r.places.count * sizeof(*moved));
+
+		sort_places(&r, moved);
+		copy_names(&r, moved);
+		free(moved);
 		*out = r.diff;
 	}
 	object_places_release(&r.places);

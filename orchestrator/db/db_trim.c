@@ -14,11 +14,6 @@ struct trim {
 	size_t marks;                     /* compaction marks written so far */
 };
 
-static struct bolt_slice slice_of_text(const char *text)
-{
-	return (struct bolt_slice){ (const uint8_t *)text, strlen(text) };
-}
-
 static int write_entry(struct trim *t, const struct bolt_entry *entry, struct err *err)
 {
 	return bolt_write_entry(t->write, entry->key, entry->value, err);
@@ -48,7 +43,8 @@ static int write_marks(struct trim *t, const struct bolt_slice *key, bool *repla
 
 	*replaced = false;
 	while (t->marks < sizeof(names) / sizeof(names[0])) {
-		struct bolt_slice name = slice_of_text(names[t->marks]);
+		struct bolt_slice name = { (const uint8_t *)names[t->marks],
+					   strlen(names[t->marks]) };
 		int order = key ? bolt_compare(name, *key) : -1;
 		if (order > 0)
 			return 0;
@@ -102,20 +98,15 @@ static int copy_entry(void *arg, const struct bolt_entry *entry, struct err *err
 	return write_entry(t, entry, err);
 }
 
-static void write_revision(uint8_t out[BOLT_REVISION], uint64_t main_part)
-{
-	memset(out, 0, BOLT_REVISION);
-	bolt_set_u64(out, __builtin_bswap64(main_part));
-	out[sizeof(main_part)] = '_';
-}
-
 int db_trim_write(struct etcd_db *db, const char *prefix, int fd, uint64_t *size, struct err *err)
 {
 	scoped(bolt_write) struct bolt_write *write = bolt_write_new(fd, db->map->page_size);
 	struct trim t = { .write = write, .keys = db->keys, .prefix = prefix };
 	const struct bolt_visitor visitor = { .arg = &t, .entry = copy_entry };
 
-	write_revision(t.compacted, db->revision);
+	/* A revision is: main (big endian), '_', sub (here 0). */
+	bolt_set_u64(t.compacted, __builtin_bswap64(db->revision));
+	t.compacted[sizeof(db->revision)] = '_';
 	if (etcd_db_keys_at(db, db->revision, err) || bolt_walk(db->map, NULL, &visitor, err) ||
 	    end_bucket(&t, err))
 		return -1;

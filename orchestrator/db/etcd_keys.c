@@ -94,10 +94,8 @@ bool etcd_kv_value(const struct etcd_kv *kv, struct bolt_slice *out)
 static uint64_t *new_slots(uint64_t count)
 {
 	size_t size = (size_t)(count * sizeof(uint64_t));
-	void *slots = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	void *slots = mem_map(size);
 
-	if (slots == MAP_FAILED)
-		abort(); /* as mem_alloc */
 #ifdef MADV_HUGEPAGE
 	madvise(slots, size, MADV_HUGEPAGE);
 #endif
@@ -106,7 +104,7 @@ static uint64_t *new_slots(uint64_t count)
 
 static void free_slots(struct etcd_keys *keys)
 {
-	munmap(keys->slots, (size_t)(keys->count * sizeof(*keys->slots)));
+	mem_unmap(keys->slots, (size_t)(keys->count * sizeof(*keys->slots)));
 }
 
 struct etcd_keys *etcd_keys_new(const struct bolt_map *map)

@@ -55,21 +55,16 @@ static bool is_blank(char c)
 	return c == ' ' || c == '\t' || c == '\r' || c == '\n';
 }
 
-/* White space around the armor is ignored, up to a limit. */
-static int skip_blank(struct age_armor *armor, struct err *err)
-{
-	if (++armor->blanks > BLANKS_MAX)
-		return report_damage(armor, "too much white space around the armor", err);
-	return 0;
-}
-
 static int add_char(struct age_armor *armor, char c, struct buf *out, struct err *err)
 {
 	bool outside = armor->place == AGE_ARMOR_AFTER ||
 		       (armor->place == AGE_ARMOR_BEGIN && armor->len == 0);
 
-	if (outside && is_blank(c))
-		return skip_blank(armor, err);
+	if (outside && is_blank(c)) {
+		if (++armor->blanks > BLANKS_MAX)
+			return report_damage(armor, "too much white space around the armor", err);
+		return 0;
+	}
 	if (armor->place == AGE_ARMOR_AFTER)
 		return report_damage(armor, "data after the END line", err);
 	if (c == '\n')

@@ -11,7 +11,6 @@ enum { WRAPPED = AGE_FILE_KEY + CRYPTO_TAG, SALT = 16, TEXT = 128 };
 
 static const char x25519_info[] = "age-encryption.org/v1/X25519";
 static const char scrypt_label[] = "age-encryption.org/v1/scrypt";
-static const char other_copy[] = "fetch the file again, or use another copy";
 static const uint8_t zero_nonce[CRYPTO_NONCE]; /* every wrapping key is used once */
 static const struct crypto_aad nothing;
 
@@ -117,7 +116,7 @@ static int report_stanza(struct err *err, const char *kind, const char *what)
 {
 	err_set(err, ERR_CORRUPT, "the header of the age file is damaged: its %s stanza %s", kind,
 		what);
-	return err_hint(err, "%s", other_copy);
+	return err_hint(err, "fetch the file again, or use another copy");
 }
 
 /* 1: the identity opens this stanza; 0: it does not; -1: the stanza is damaged. */
@@ -183,12 +182,14 @@ static int unwrap_scrypt(const struct age_stanza *stanza, const struct buf *pass
 }
 
 static int report_no_key(const struct age_header *header, const struct age_identities *identities,
-			 size_t x25519_count, const struct age_text *other, struct err *err)
+			 size_t x25519_count, struct err *err)
 {
 	if (!x25519_count) {
+		const struct age_text *type = &header->stanzas[0].args[0];
+
 		err_set(err, ERR_CONFIG,
 			"the age file is encrypted for an unsupported key type (%.*s)",
-			other->len < 40 ? (int)other->len : 40, other->at);
+			type->len < 40 ? (int)type->len : 40, type->at);
 		return err_hint(err, "decrypt the file with age and the matching plugin or key");
 	}
 	if (!identities->count) {
@@ -209,7 +210,6 @@ static int report_no_key(const struct age_header *header, const struct age_ident
 int age_unwrap(const struct age_header *header, const struct age_identities *identities,
 	       const struct buf *passphrase, uint8_t file_key[AGE_FILE_KEY], struct err *err)
 {
-	const struct age_text *other = &header->stanzas[0].args[0];
 	size_t x25519_count = 0;
 
 	for (size_t i = 0; i < header->count; i++) {
@@ -230,5 +230,5 @@ int age_unwrap(const struct age_header *header, const struct age_identities *ide
 				return found < 0 ? -1 : 0;
 		}
 	}
-	return report_no_key(header, identities, x25519_count, other, err);
+	return report_no_key(header, identities, x25519_count, err);
 }

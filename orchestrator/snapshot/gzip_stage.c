@@ -72,14 +72,6 @@ static int pack_end(struct sink *sink, struct err *err)
 	return sink_end(g->next, err);
 }
 
-static struct gzip *gzip_new(struct sink *next)
-{
-	struct gzip *g = mem_zalloc(sizeof(*g));
-
-	g->next = next;
-	return g;
-}
-
 static void pack_free(struct sink *sink)
 {
 	struct gzip *g = (struct gzip *)sink;
@@ -91,8 +83,9 @@ static void pack_free(struct sink *sink)
 
 struct sink *gzip_pack(int level, struct sink *next)
 {
-	struct gzip *g = gzip_new(next);
+	struct gzip *g = mem_zalloc(sizeof(*g));
 
+	g->next = next;
 	g->sink = (struct sink){ pack_write, pack_end, pack_free };
 	if (deflateInit2(&g->z, level, Z_DEFLATED, GZIP_WINDOW, 8, Z_DEFAULT_STRATEGY) != Z_OK)
 		abort(); /* out of memory */
@@ -159,8 +152,9 @@ static void unpack_free(struct sink *sink)
 
 struct sink *gzip_unpack(uint64_t max, struct sink *next)
 {
-	struct gzip *g = gzip_new(next);
+	struct gzip *g = mem_zalloc(sizeof(*g));
 
+	g->next = next;
 	g->sink = (struct sink){ unpack_write, unpack_end, unpack_free };
 	g->max = max;
 	if (inflateInit2(&g->z, GZIP_WINDOW) != Z_OK)

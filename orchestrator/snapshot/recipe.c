@@ -278,8 +278,7 @@ static int get_urls(struct arena *arena, const struct tree *map, const char **ou
 		    strlen(at->text) != at->len || !text_is_printable(at->text) ||
 		    strpbrk(at->text, ", "))
 			return err_set(err, ERR_CONFIG, "recipe: a peer URL is not valid");
-		joined = joined ? arena_printf(arena, "%s,%s", joined, at->text)
-				: arena_strdup(arena, at->text);
+		joined = arena_join_list(arena, joined, ",", at->text);
 	}
 	*out = joined;
 	return 0;

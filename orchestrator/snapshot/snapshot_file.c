@@ -92,20 +92,6 @@ static int read_sums(const char *path, struct snapshot_file *file, uint8_t tail[
 	return 0;
 }
 
-static int check_regular(const char *path, struct snapshot_file *file, struct err *err)
-{
-	struct stat st;
-
-	if (file->fd < 0 || fstat(file->fd, &st))
-		return err_errno(err, ERR_FILE, "cannot open %s", path);
-	if (!S_ISREG(st.st_mode))
-		return err_set(err, ERR_FILE, "%s is %s", path,
-			       S_ISDIR(st.st_mode) ? "a directory, not a snapshot"
-						   : "not a regular file");
-	file->size = (uint64_t)st.st_size;
-	return 0;
-}
-
 /* The error for a file without a hash: part of a snapshot, or a copy of a member's database. */
 static int report_no_hash(const char *path, const struct snapshot_file *file, struct err *err)
 {
@@ -119,14 +105,6 @@ static int report_no_hash(const char *path, const struct snapshot_file *file, st
 				"the file is truncated or not a snapshot: use another snapshot");
 	return err_hint(err, "the file is a copy of a member's database (member/snap/db), which "
 			     "has no hash: --skip-hash-check accepts it if its pages are intact");
-}
-
-static int check_size(const char *path, struct snapshot_file *file, struct err *err)
-{
-	if (file->size < 1024 + HASH_SIZE || file->size % 512 != HASH_SIZE)
-		return report_no_hash(path, file, err);
-	file->db_size = file->size - HASH_SIZE;
-	return 0;
 }
 
 int snapshot_file_check_hash(struct snapshot_file *file, const char *path, struct err *err)
@@ -144,17 +122,28 @@ int snapshot_file_check_hash(struct snapshot_file *file, const char *path, struc
 			"--skip-hash-check, which accepts it if its pages are intact");
 }
 
-static int read_file(const char *path, bool sum, struct snapshot_file *file, struct err *err)
+static int read_file(const char *path, bool check_hash, struct snapshot_file *file, struct err *err)
 {
 	struct err odd = ERR_INIT;
+	struct stat st;
 
-	if (check_regular(path, file, err) || check_size(path, file, err) ||
-	    (sum && snapshot_file_check_hash(file, path, err)))
+	if (file->fd < 0 || fstat(file->fd, &st))
+		return err_errno(err, ERR_FILE, "cannot open %s", path);
+	if (!S_ISREG(st.st_mode))
+		return err_set(err, ERR_FILE, "%s is %s", path,
+			       S_ISDIR(st.st_mode) ? "a directory, not a snapshot"
+						   : "not a regular file");
+	file->size = (uint64_t)st.st_size;
+	if (file->size < 1024 + HASH_SIZE || file->size % 512 != HASH_SIZE)
+		return report_no_hash(path, file, err);
+	file->db_size = file->size - HASH_SIZE;
+
+	if (check_hash && snapshot_file_check_hash(file, path, err))
 		return -1;
 	if (!bolt_facts(file->fd, file->db_size, &file->facts, &odd))
 		return 0;
 	/* A wrong hash explains an invalid database, so report that instead. */
-	if (!sum && snapshot_file_check_hash(file, path, err))
+	if (!check_hash && snapshot_file_check_hash(file, path, err))
 		return -1;
 	*err = odd;
 	return err_in(err, "%s", path);

@@ -90,15 +90,6 @@ static size_t wait_for_room(struct thread_stage *relay, size_t wanted)
 	return n < wanted ? n : wanted;
 }
 
-/* Needs no lock: the thread does not read these bytes before `len` counts them. */
-static void copy_to_ring(struct thread_stage *relay, size_t at, const char *data, size_t n)
-{
-	size_t first = n < THREAD_STAGE_ROOM - at ? n : THREAD_STAGE_ROOM - at;
-
-	memcpy(relay->ring + at, data, first);
-	memcpy(relay->ring, data + first, n - first);
-}
-
 static int relay_write(struct sink *sink, const void *data, size_t len, struct err *err)
 {
 	struct thread_stage *relay = (struct thread_stage *)sink;
@@ -108,8 +99,11 @@ static int relay_write(struct sink *sink, const void *data, size_t len, struct e
 	pthread_mutex_lock(&relay->lock);
 	while (len && (n = wait_for_room(relay, len))) {
 		size_t at = (relay->at + relay->len) % THREAD_STAGE_ROOM;
+		size_t until_wrap = n < THREAD_STAGE_ROOM - at ? n : THREAD_STAGE_ROOM - at;
 		pthread_mutex_unlock(&relay->lock);
-		copy_to_ring(relay, at, from, n);
+		/* The thread does not read these bytes until relay->len includes them. */
+		memcpy(relay->ring + at, from, until_wrap);
+		memcpy(relay->ring, from + until_wrap, n - until_wrap);
 		pthread_mutex_lock(&relay->lock);
 		relay->len += n;
 		if (relay->len >= ENOUGH)

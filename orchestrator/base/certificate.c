@@ -55,9 +55,9 @@ static bool make_unsigned(struct key_pair *pair, const char *name, unsigned hour
 
 static bool make_ca(struct key_pair *ca, const char *name, unsigned hours)
 {
-	scoped(mem) char *own = mem_printf("%s CA", name);
+	scoped(mem) char *ca_name = mem_printf("%s CA", name);
 
-	return make_unsigned(ca, own, hours) &&
+	return make_unsigned(ca, ca_name, hours) &&
 	       X509_set_issuer_name(ca->cert, X509_get_subject_name(ca->cert)) &&
 	       add_extension(ca->cert, ca->cert, NID_basic_constraints,
 			     "critical,CA:TRUE,pathlen:0") &&
@@ -109,12 +109,12 @@ int certificate_make(const char *name, const char *address, unsigned hours, stru
 	if (!make_ca(&ca, name, hours) || !make_leaf(&leaf, &ca, name, address, hours) ||
 	    !write_pem(&texts.ca, &ca, false) || !write_pem(&texts.cert, &leaf, false) ||
 	    !write_pem(&texts.key, &leaf, true)) {
-		unsigned long why = ERR_get_error();
-		const char *words = why ? ERR_reason_error_string(why) : NULL;
+		unsigned long code = ERR_get_error();
+		const char *reason = code ? ERR_reason_error_string(code) : NULL;
 		certificate_release(&texts);
 		ERR_clear_error();
 		return err_set(err, ERR_CONFIG, "cannot create a certificate for %s: %s", address,
-			       words ? words : "unknown OpenSSL error");
+			       reason ? reason : "unknown OpenSSL error");
 	}
 	*out = texts;
 	return 0;
@@ -162,9 +162,9 @@ int certificate_fingerprints(const char *pem, size_t len, char out[FINGERPRINTS_
 bool certificate_fingerprints_share(const char *a, const char *b)
 {
 	for (size_t at = 0; at < strlen(a); at += SHA256_TEXT) {
-		char one[SHA256_TEXT];
-		snprintf(one, sizeof(one), "%s", a + at);
-		if (strstr(b, one))
+		char current[SHA256_TEXT];
+		snprintf(current, sizeof(current), "%s", a + at);
+		if (strstr(b, current))
 			return true;
 	}
 	return false;
@@ -186,13 +186,13 @@ static int read_expiry(const X509 *cert, uint64_t *end)
 int certificate_expiry(const char *pem, size_t len, uint64_t *end)
 {
 	BIO *bio = len <= INT_MAX ? BIO_new_mem_buf(pem, (int)len) : NULL;
-	uint64_t first = UINT64_MAX, one;
+	uint64_t first = UINT64_MAX, current;
 	int failed = 0;
 	X509 *cert;
 
 	while (bio && !failed && (cert = PEM_read_bio_X509(bio, NULL, refuse_password, NULL))) {
-		failed = read_expiry(cert, &one);
-		first = !failed && one < first ? one : first;
+		failed = read_expiry(cert, &current);
+		first = !failed && current < first ? current : first;
 		X509_free(cert);
 	}
 	BIO_free(bio);

@@ -20,7 +20,7 @@ extern char **environ; /* no header declares this on macOS */
 enum { POLL_MS = 5 };
 
 /* Moves a descriptor away from 0, 1 and 2, which are about to be replaced. */
-static int move_away(int fd)
+static int move_above_stdio(int fd)
 {
 	return fd > STDERR_FILENO ? fd : fcntl(fd, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
 }
@@ -34,9 +34,9 @@ _Noreturn static void run_program(const struct child_request *request, pid_t par
 	sigset_t none;
 
 	sigemptyset(&none);
-	in = move_away(in);
-	out = move_away(out);
-	errs = move_away(errs);
+	in = move_above_stdio(in);
+	out = move_above_stdio(out);
+	errs = move_above_stdio(errs);
 	if (in >= 0 && out >= 0 && errs >= 0 &&
 	    (request->no_terminal ? setsid() >= 0 : request->asks_user || !setpgid(0, 0)) &&
 	    !prctl(PR_SET_PDEATHSIG, SIGKILL) && getppid() == parent &&
@@ -46,26 +46,26 @@ _Noreturn static void run_program(const struct child_request *request, pid_t par
 		execve(request->program ? request->program : request->argv[0],
 		       (char *const *)(uintptr_t)request->argv,
 		       request->env ? (char *const *)(uintptr_t)request->env : environ);
-	int why = errno;
-	ssize_t written = write(pipe_end, &why, sizeof(why));
-	_exit(written == sizeof(why) ? 127 : 126);
+	int child_errno = errno;
+	ssize_t written = write(pipe_end, &child_errno, sizeof(child_errno));
+	_exit(written == sizeof(child_errno) ? 127 : 126);
 }
 
 /* Returns -1 with the child's errno in *why, or 0 if a successful exec closed the pipe. */
-static int read_failure(int fd, int *why)
+static int read_exec_errno(int fd, int *child_errno)
 {
 	ssize_t n;
 
 	do
-		n = read(fd, why, sizeof(*why));
+		n = read(fd, child_errno, sizeof(*child_errno));
 	while (n < 0 && errno == EINTR);
-	return n == sizeof(*why) ? -1 : 0;
+	return n == sizeof(*child_errno) ? -1 : 0;
 }
 
 int child_start(const struct child_request *request, struct child *out, struct err *err)
 {
 	pid_t parent = getpid();
-	int ends[2], why = 0;
+	int ends[2], child_errno = 0;
 
 	if (file_pipe(ends))
 		return err_errno(err, ERR_BUG, "pipe");
@@ -77,19 +77,19 @@ int child_start(const struct child_request *request, struct child *out, struct e
 		close(ends[0]);
 		return err_errno(err, ERR_BUG, "fork");
 	}
-	int failed = read_failure(ends[0], &why);
+	int failed = read_exec_errno(ends[0], &child_errno);
 	close(ends[0]);
 	if (failed) {
 		while (waitpid(pid, NULL, 0) < 0 && errno == EINTR)
 			;
-		errno = why;
+		errno = child_errno;
 		return err_errno(err, ERR_REMOTE, "%s", request->argv[0]);
 	}
 	*out = (struct child){ .pid = pid, .asks_user = request->asks_user };
 	return 0;
 }
 
-static void keep_status(struct child *child, int code)
+static void record_exit(struct child *child, int code)
 {
 	child->pid = 0;
 	child->status = WIFEXITED(code) ? WEXITSTATUS(code) : 128 + WTERMSIG(code);
@@ -100,7 +100,7 @@ bool child_ended(struct child *child)
 	int code = 0;
 
 	if (child->pid && waitpid(child->pid, &code, WNOHANG) == child->pid)
-		keep_status(child, code);
+		record_exit(child, code);
 	return child->pid == 0;
 }
 
@@ -119,22 +119,22 @@ int child_wait(struct child *child, uint64_t deadline, int cancel_fd, struct err
 
 void child_stop(struct child *child, uint64_t grace_ms)
 {
-	const pid_t all = child->asks_user ? child->pid : -child->pid;
+	const pid_t target = child->asks_user ? child->pid : -child->pid;
 	struct err ignored = ERR_INIT;
 	int code = 0;
 
 	if (!child->pid)
 		return;
-	kill(all, grace_ms ? SIGTERM : SIGKILL);
+	kill(target, grace_ms ? SIGTERM : SIGKILL);
 	if (!child_wait(child, deadline_in(grace_ms), -1, &ignored))
 		return;
-	kill(all, SIGKILL);
+	kill(target, SIGKILL);
 	while (waitpid(child->pid, &code, 0) < 0 && errno == EINTR)
 		;
-	keep_status(child, code);
+	record_exit(child, code);
 }
 
-static bool is_changed(const char *ours, const char *const changes[])
+static bool is_overridden(const char *ours, const char *const changes[])
 {
 	size_t name = strcspn(ours, "=");
 
@@ -154,7 +154,7 @@ const char *const *child_environment(struct arena *arena, const char *const chan
 		count++;
 	const char **list = arena_alloc(arena, (count + 1) * sizeof(*list));
 	for (size_t i = 0; environ[i]; i++)
-		if (!is_changed(environ[i], changes))
+		if (!is_overridden(environ[i], changes))
 			list[n++] = environ[i];
 	for (size_t i = 0; changes[i]; i++)
 		if (strchr(changes[i], '='))

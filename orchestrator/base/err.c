@@ -64,12 +64,12 @@ int err_in(struct err *err, const char *fmt, ...)
 
 int err_add_last_line(struct err *err, const char *log)
 {
-	enum { WORDS = 300 };
+	enum { TAIL_MAX = 300 };
 	size_t end = strlen(log), at, len = strlen(err->text), room = sizeof(err->text) - 1 - len;
 
 	while (end && strchr("\r\n ", log[end - 1]))
 		end--;
-	for (at = end; at && log[at - 1] != '\n' && end - at < WORDS; at--)
+	for (at = end; at && log[at - 1] != '\n' && end - at < TAIL_MAX; at--)
 		;
 	if (end > at)
 		snprintf(err->text + len, room + 1, ": %.*s", (int)(end - at), log + at);

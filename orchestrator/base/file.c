@@ -98,9 +98,9 @@ static int rename_over_empty(int folder, const char *from, const char *to)
 		return -1;
 	if (!renameat(folder, from, folder, to))
 		return 0;
-	int why = errno;
+	int saved_errno = errno;
 	unlinkat(folder, to, 0);
-	errno = why;
+	errno = saved_errno;
 	return -1;
 }
 

@@ -21,7 +21,7 @@ struct exchange {
 	const struct http_request *request;
 	struct http_answer *answer;
 	struct err *err;
-	bool ended_by_us; /* a callback set err and aborted the transfer */
+	bool aborted; /* a callback set err and aborted the transfer */
 	size_t header_bytes;
 	uint64_t last_byte; /* time when a byte was last received or sent */
 	curl_off_t sent;    /* bytes of the body, at the last call of on_progress */
@@ -43,7 +43,7 @@ void http_answer_release(struct http_answer *answer)
 	buf_release(&answer->body);
 }
 
-static bool goes_to_caller(struct exchange *x)
+static bool is_body_streamed(struct exchange *x)
 {
 	long status = 0;
 
@@ -58,7 +58,7 @@ static size_t on_body(char *data, size_t size, size_t n, void *arg)
 	struct exchange *x = arg;
 	size_t len = size * n;
 
-	if (goes_to_caller(x)) {
+	if (is_body_streamed(x)) {
 		int failed = x->request->on_body(x->request->arg, data, len, x->err);
 		x->last_byte = now_ms(); /* time spent in the callback is not a stall */
 		if (!failed)
@@ -69,7 +69,7 @@ static size_t on_body(char *data, size_t size, size_t n, void *arg)
 		err_set(x->err, ERR_KUBE, "the response is larger than %zu bytes",
 			x->request->body_max);
 	}
-	x->ended_by_us = true;
+	x->aborted = true;
 	return 0;
 }
 
@@ -100,8 +100,8 @@ static int on_progress(void *arg, curl_off_t down, curl_off_t got, curl_off_t up
  * A line that begins with "HTTP/" starts a new answer, after "100 Continue" for example: the
  * headers of the earlier one do not count.
  */
-static void keep_wanted(struct exchange *x, const char *line, size_t name, const char *value,
-			size_t len)
+static void capture_header(struct exchange *x, const char *line, size_t name, const char *value,
+			   size_t len)
 {
 	bool first = name > 5 && strncasecmp(line, "HTTP/", 5) == 0;
 
@@ -128,7 +128,7 @@ static size_t on_header(char *data, size_t size, size_t n, void *arg)
 	if (x->header_bytes > HEADERS_MAX) {
 		err_set(x->err, ERR_KUBE, "the response headers are larger than %d bytes",
 			HEADERS_MAX);
-		x->ended_by_us = true;
+		x->aborted = true;
 		return 0;
 	}
 	while (name < len && data[name] != ':')
@@ -138,7 +138,8 @@ static size_t on_header(char *data, size_t size, size_t n, void *arg)
 		start++;
 	while (end > start && strchr("\r\n ", data[end - 1]))
 		end--;
-	keep_wanted(x, data, name, end > start ? data + start : "", end > start ? end - start : 0);
+	capture_header(x, data, name, end > start ? data + start : "",
+		       end > start ? end - start : 0);
 	if (name == 11 && strncasecmp(data, "grpc-status", 11) == 0 && end > start &&
 	    end - start < 4) {
 		scoped(mem) char *digits = mem_printf("%.*s", (int)(end - start), data + start);
@@ -322,23 +323,23 @@ static int wait_for_any(struct exchange *x, CURLM *multi)
 {
 	const struct http_request *request = x->request;
 	struct curl_waitfd fds[5];
-	struct pollfd own[4];
-	int n = request->carrier ? request->carrier->fds(request->carrier->arg, own) : 0;
+	struct pollfd carrier_fds[4];
+	int n = request->carrier ? request->carrier->fds(request->carrier->arg, carrier_fds) : 0;
 	unsigned count = 0;
 
 	for (int i = 0; i < n; i++) {
 		short events = 0;
-		if (own[i].events & POLLIN)
+		if (carrier_fds[i].events & POLLIN)
 			events |= CURL_WAIT_POLLIN;
-		if (own[i].events & POLLOUT)
+		if (carrier_fds[i].events & POLLOUT)
 			events |= CURL_WAIT_POLLOUT;
-		fds[count++] = (struct curl_waitfd){ own[i].fd, events, 0 };
+		fds[count++] = (struct curl_waitfd){ carrier_fds[i].fd, events, 0 };
 	}
 	const bool can_cancel = request->cancel_fd >= 0 && !x->cancelled_until;
 	if (can_cancel)
 		fds[count++] = (struct curl_waitfd){ request->cancel_fd, CURL_WAIT_POLLIN, 0 };
-	int left = ms_until(request->deadline), most = request->stopped ? STOP_MS : POLL_MS;
-	if (curl_multi_poll(multi, fds, count, left < most ? left : most, NULL))
+	int left = ms_until(request->deadline), max_wait = request->stopped ? STOP_MS : POLL_MS;
+	if (curl_multi_poll(multi, fds, count, left < max_wait ? left : max_wait, NULL))
 		return err_set(x->err, ERR_BUG, "curl_multi_poll failed");
 	if ((can_cancel && fds[count - 1].revents) ||
 	    (request->stopped && *request->stopped && !x->cancelled_until))
@@ -364,7 +365,7 @@ static int run_transfer(struct exchange *x, CURLM *multi, CURLcode *result)
 			return -1;
 		if (curl_multi_perform(multi, &running))
 			return err_set(x->err, ERR_BUG, "curl_multi_perform failed");
-		if (x->ended_by_us)
+		if (x->aborted)
 			return -1;
 		if (!running)
 			break;
@@ -380,7 +381,7 @@ static int run_transfer(struct exchange *x, CURLM *multi, CURLcode *result)
 }
 
 /* Whether the connection was not made or broke; refused certificates are not among these. */
-static bool is_broken(CURLcode result)
+static bool is_connection_error(CURLcode result)
 {
 	static const CURLcode list[] = { CURLE_COULDNT_RESOLVE_HOST, CURLE_COULDNT_CONNECT,
 					 CURLE_PARTIAL_FILE,         CURLE_GOT_NOTHING,
@@ -403,7 +404,7 @@ static int report_error(struct exchange *x, CURLcode result)
 {
 	long number = 0;
 
-	x->answer->broken = is_broken(result);
+	x->answer->broken = is_connection_error(result);
 	/* curl's message quotes the URL, which may contain a password. */
 	if (strncmp(x->error, "Unsupported proxy", 17) == 0)
 		return err_set(

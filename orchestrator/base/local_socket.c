@@ -42,16 +42,16 @@ int local_socket_client(struct local_socket *listening)
 int local_socket_accept(struct local_socket *listening, int *fd, struct err *err)
 {
 	const struct sockaddr_in *client = &listening->client;
-	struct sockaddr_in who;
-	socklen_t len = sizeof(who);
-	int accepted = file_nonblocking(accept(listening->fd, (struct sockaddr *)&who, &len));
+	struct sockaddr_in peer;
+	socklen_t len = sizeof(peer);
+	int accepted = file_nonblocking(accept(listening->fd, (struct sockaddr *)&peer, &len));
 	int on = 1;
 
 	if (accepted < 0)
 		return errno == EAGAIN || errno == EINTR || errno == ECONNABORTED
 			       ? 0
 			       : err_errno(err, ERR_SSH, "cannot accept a connection on 127.0.0.1");
-	if (who.sin_port != client->sin_port || who.sin_addr.s_addr != client->sin_addr.s_addr) {
+	if (peer.sin_port != client->sin_port || peer.sin_addr.s_addr != client->sin_addr.s_addr) {
 		close(accepted); /* somebody else on this machine */
 		return 0;
 	}

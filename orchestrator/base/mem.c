@@ -23,11 +23,11 @@ struct arena {
 
 void fd_scoped(int *fd)
 {
-	int reason = errno;
+	int saved_errno = errno;
 
 	if (*fd >= 0)
 		close(*fd);
-	errno = reason;
+	errno = saved_errno;
 }
 
 void mem_scoped(char **string)
@@ -38,8 +38,8 @@ void mem_scoped(char **string)
 static void *or_abort(void *memory)
 {
 	if (!memory) {
-		static const char words[] = "error: out of memory\n";
-		(void)!write(STDERR_FILENO, words, sizeof(words) - 1);
+		static const char message[] = "error: out of memory\n";
+		(void)!write(STDERR_FILENO, message, sizeof(message) - 1);
 		abort();
 	}
 	return memory;

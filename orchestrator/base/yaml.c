@@ -8,7 +8,7 @@
 #include <strings.h>
 #include <yaml.h>
 
-enum { DEPTH_MAX = 64, NODES_MAX = 100 * 1000, ALIASES_MAX = 4, NAMES_MAX = 1000 };
+enum { DEPTH_MAX = 64, NODES_MAX = 100 * 1000, EXPANSION_MAX = 4, ANCHORS_MAX = 1000 };
 
 struct reader {
 	struct arena *arena;
@@ -194,14 +194,14 @@ static int check_size(const char *text, size_t len, struct err *err)
 {
 	yaml_parser_t parser;
 	yaml_token_t token;
-	int levels = 0, names = 0;
+	int levels = 0, anchors = 0;
 	bool more = true;
 
 	if (!yaml_parser_initialize(&parser))
 		abort();
 	yaml_parser_set_input_string(&parser, (const unsigned char *)text, len);
 	/* DEPTH_MAX + 1, because the deepest level may hold an empty list. */
-	while (more && levels <= DEPTH_MAX + 1 && names <= NAMES_MAX &&
+	while (more && levels <= DEPTH_MAX + 1 && anchors <= ANCHORS_MAX &&
 	       yaml_parser_scan(&parser, &token)) {
 		const yaml_token_type_t type = token.type;
 		levels += type == YAML_BLOCK_SEQUENCE_START_TOKEN ||
@@ -210,14 +210,15 @@ static int check_size(const char *text, size_t len, struct err *err)
 			  type == YAML_FLOW_MAPPING_START_TOKEN;
 		levels -= type == YAML_BLOCK_END_TOKEN || type == YAML_FLOW_SEQUENCE_END_TOKEN ||
 			  type == YAML_FLOW_MAPPING_END_TOKEN;
-		names += type == YAML_ANCHOR_TOKEN || type == YAML_TAG_DIRECTIVE_TOKEN;
+		anchors += type == YAML_ANCHOR_TOKEN || type == YAML_TAG_DIRECTIVE_TOKEN;
 		more = type != YAML_STREAM_END_TOKEN;
 		yaml_token_delete(&token);
 	}
 	yaml_parser_delete(&parser);
-	if (names > NAMES_MAX)
+	if (anchors > ANCHORS_MAX)
 		return err_set(err, ERR_CONFIG,
-			       "YAML document has more than %d anchors and %%TAG lines", NAMES_MAX);
+			       "YAML document has more than %d anchors and %%TAG lines",
+			       ANCHORS_MAX);
 	return levels > DEPTH_MAX + 1 ? refuse_size(err) : 0;
 }
 
@@ -248,7 +249,7 @@ const struct tree *yaml_parse(struct arena *arena, const char *text, size_t len,
 	if (!load_document(&parser, &doc, err)) {
 		struct reader reader = { .arena = arena,
 					 .doc = &doc,
-					 .bytes_max = ALIASES_MAX * (len + 1),
+					 .bytes_max = EXPANSION_MAX * (len + 1),
 					 .err = err };
 		if (yaml_document_get_root_node(&doc))
 			tree = read_node(&reader, 1, 0);

@@ -35,7 +35,7 @@ static int mark_used_pages(struct check *c, uint64_t id, uint64_t pages, struct 
 	return 0;
 }
 
-static int see_page(void *arg, const struct bolt_page *page, struct err *err)
+static int visit_page(void *arg, const struct bolt_page *page, struct err *err)
 {
 	struct check *c = arg;
 
@@ -44,7 +44,7 @@ static int see_page(void *arg, const struct bolt_page *page, struct err *err)
 	return c->also && c->also->page ? c->also->page(c->also->arg, page, err) : 0;
 }
 
-static int see_entry(void *arg, const struct bolt_entry *entry, struct err *err)
+static int visit_entry(void *arg, const struct bolt_entry *entry, struct err *err)
 {
 	struct check *c = arg;
 
@@ -119,7 +119,7 @@ int bolt_check(const struct bolt_map *map, const struct bolt_visitor *also, stru
 	const struct bolt_meta *meta = map->meta;
 	scoped(mem) char *seen = mem_zalloc((size_t)(meta->pages / 8 + 1));
 	struct check c = { .map = map, .also = also, .seen = seen };
-	const struct bolt_visitor visitor = { .arg = &c, .page = see_page, .entry = see_entry };
+	const struct bolt_visitor visitor = { .arg = &c, .page = visit_page, .entry = visit_entry };
 
 	if (meta->pages < 3)
 		return err_set(err, ERR_CORRUPT, "the database has only %llu pages",

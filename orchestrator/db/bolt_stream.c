@@ -22,13 +22,13 @@ enum {
 };
 
 /* Maps a page to another page or to a revision. */
-struct step {
+struct link {
 	uint64_t page, to;
 };
 
 /* Sorted by page. */
-struct steps {
-	struct step *list;
+struct links {
+	struct link *list;
 	size_t count, room;
 };
 
@@ -47,41 +47,41 @@ struct bolt_stream {
 	uint8_t *head;          /* bytes that are not handled yet */
 	size_t held;            /* bytes in head */
 	uint64_t page;          /* number of the first page in head */
-	struct steps last;      /* branch -> its last child */
-	struct steps children;  /* small branch -> each child; also to bucket "meta" */
-	struct steps leaves;    /* leaf -> its last revision */
-	struct steps keys;      /* leaf of the root -> root of bucket "key" */
-	struct steps inlined;   /* leaf of the root -> last revision of an inline bucket "key" */
-	struct steps compacted; /* leaf of bucket "meta" -> revision of a compaction */
-	struct steps finished;  /* leaf of bucket "meta" -> revision of a finished compaction */
+	struct links last;      /* branch -> its last child */
+	struct links children;  /* small branch -> each child; also to bucket "meta" */
+	struct links leaves;    /* leaf -> its last revision */
+	struct links keys;      /* leaf of the root -> root of bucket "key" */
+	struct links inlined;   /* leaf of the root -> last revision of an inline bucket "key" */
+	struct links compacted; /* leaf of bucket "meta" -> revision of a compaction */
+	struct links finished;  /* leaf of bucket "meta" -> revision of a finished compaction */
 	struct pending pending[PENDING_MAX];
 	size_t pending_count;
 	uint8_t *image; /* sparse copy of the database, for the members; may be NULL */
 	size_t image_pages;
 };
 
-static void add_step(struct steps *steps, uint64_t page, uint64_t to)
+static void add_link(struct links *links, uint64_t page, uint64_t to)
 {
-	if (steps->count == steps->room) {
-		steps->room = steps->room ? steps->room * 2 : 64;
-		steps->list = mem_grow(steps->list, steps->room * sizeof(*steps->list));
+	if (links->count == links->room) {
+		links->room = links->room ? links->room * 2 : 64;
+		links->list = mem_grow(links->list, links->room * sizeof(*links->list));
 	}
-	steps->list[steps->count++] = (struct step){ page, to };
+	links->list[links->count++] = (struct link){ page, to };
 }
 
 static int compare_page(const void *a, const void *b)
 {
-	const struct step *one = a, *other = b;
+	const struct link *one = a, *other = b;
 
 	return one->page < other->page ? -1 : one->page > other->page;
 }
 
-static const struct step *find_step(const struct steps *steps, uint64_t page)
+static const struct link *find_link(const struct links *links, uint64_t page)
 {
-	const struct step wanted = { page, 0 };
+	const struct link wanted = { page, 0 };
 
-	return steps->count
-		       ? bsearch(&wanted, steps->list, steps->count, sizeof(wanted), compare_page)
+	return links->count
+		       ? bsearch(&wanted, links->list, links->count, sizeof(wanted), compare_page)
 		       : NULL;
 }
 
@@ -170,7 +170,7 @@ static void read_last_key(struct bolt_stream *s, const uint8_t *page, unsigned c
 		uint64_t revision = bolt_big_u64(page + key);
 
 		if (revision >= s->min_revision)
-			add_step(&s->leaves, s->page, revision);
+			add_link(&s->leaves, s->page, revision);
 	} else {
 		if (s->pending_count == PENDING_MAX) /* the oldest must be from a free page */
 			memmove(s->pending, s->pending + 1,
@@ -205,10 +205,10 @@ static void read_pending_keys(struct bolt_stream *s, const uint8_t *page)
 		if (revision >=
 		    s->min_revision) { /* Keep the list sorted: later pages may already be in it. */
 			size_t at = s->leaves.count;
-			add_step(&s->leaves, p->page, revision);
+			add_link(&s->leaves, p->page, revision);
 			for (; at && s->leaves.list[at - 1].page > p->page; at--)
 				s->leaves.list[at] = s->leaves.list[at - 1];
-			s->leaves.list[at] = (struct step){ p->page, revision };
+			s->leaves.list[at] = (struct link){ p->page, revision };
 		}
 	}
 	s->pending_count = kept;
@@ -229,9 +229,9 @@ static void read_compactions(struct bolt_stream *s, const uint8_t *leaf, uint64_
 				found[k] = bolt_big_u64(leaf + key + size);
 	}
 	if (found[0])
-		add_step(&s->finished, s->page, found[0]);
+		add_link(&s->finished, s->page, found[0]);
 	if (found[0] || found[1])
-		add_step(&s->compacted, s->page, found[0] > found[1] ? found[0] : found[1]);
+		add_link(&s->compacted, s->page, found[0] > found[1] ? found[0] : found[1]);
 }
 
 /* Bucket "key" is inline while it has few keys, as in a new cluster. */
@@ -240,10 +240,10 @@ static void read_inline_keys(struct bolt_stream *s, const uint8_t *in, uint64_t 
 	uint64_t n = bolt_u16(in + 10), last = BOLT_HEADER + (n ? n - 1 : 0) * BOLT_ELEMENT;
 
 	if (!n)
-		add_step(&s->inlined, s->page, 0);
+		add_link(&s->inlined, s->page, 0);
 	else if (last + BOLT_ELEMENT <= len &&
 		 last + bolt_u32(in + last + 4) + BOLT_REVISION <= len)
-		add_step(&s->inlined, s->page, bolt_big_u64(in + last + bolt_u32(in + last + 4)));
+		add_link(&s->inlined, s->page, bolt_big_u64(in + last + bolt_u32(in + last + 4)));
 }
 
 /* Finds the buckets "key" and "meta" in a leaf of the root. */
@@ -263,7 +263,7 @@ static void read_buckets(struct bolt_stream *s, const uint8_t *page, unsigned co
 		if (!keys && (size != 4 || memcmp(page + key, "meta", 4) != 0))
 			continue;
 		if (root)
-			add_step(keys ? &s->keys : &s->children, s->page, root);
+			add_link(keys ? &s->keys : &s->children, s->page, root);
 		else if (len >= BOLT_BUCKET + BOLT_HEADER && value + len <= s->page_size)
 			(keys ? read_inline_keys : read_compactions)(s, page + value + BOLT_BUCKET,
 								     len - BOLT_BUCKET);
@@ -276,9 +276,9 @@ static void read_branch(struct bolt_stream *s, const uint8_t *page, unsigned cou
 
 	if (at + BOLT_ELEMENT > s->page_size)
 		return;
-	add_step(&s->last, s->page, bolt_u64(page + at + 8));
+	add_link(&s->last, s->page, bolt_u64(page + at + 8));
 	for (unsigned i = 0; count <= CHILDREN_MAX && i < count; i++)
-		add_step(&s->children, s->page,
+		add_link(&s->children, s->page,
 			 bolt_u64(page + BOLT_HEADER + (size_t)i * BOLT_ELEMENT + 8));
 }
 
@@ -335,19 +335,19 @@ void bolt_stream_add(struct bolt_stream *s, const void *data, size_t len)
 	}
 }
 
-static const struct step *first_child(const struct bolt_stream *s, uint64_t page, int depth)
+static const struct link *first_child(const struct bolt_stream *s, uint64_t page, int depth)
 {
-	const struct step *step = depth < 4 ? find_step(&s->children, page) : NULL;
+	const struct link *link = depth < 4 ? find_link(&s->children, page) : NULL;
 
-	while (step && step > s->children.list && step[-1].page == page)
-		step--;
-	return step;
+	while (link && link > s->children.list && link[-1].page == page)
+		link--;
+	return link;
 }
 
-static const struct step *next_child(const struct bolt_stream *s, const struct step *step)
+static const struct link *next_child(const struct bolt_stream *s, const struct link *link)
 {
-	return step + 1 < s->children.list + s->children.count && step[1].page == step->page
-		       ? step + 1
+	return link + 1 < s->children.list + s->children.count && link[1].page == link->page
+		       ? link + 1
 		       : NULL;
 }
 
@@ -355,31 +355,31 @@ static const struct step *next_child(const struct bolt_stream *s, const struct s
 static bool find_key_bucket(const struct bolt_stream *s, uint64_t page, int depth, uint64_t *root,
 			    uint64_t *revision)
 {
-	const struct step *step = find_step(&s->keys, page);
+	const struct link *link = find_link(&s->keys, page);
 
-	if (step) {
-		*root = step->to;
+	if (link) {
+		*root = link->to;
 		return true;
 	}
-	step = find_step(&s->inlined, page);
-	if (step) {
-		*revision = step->to;
+	link = find_link(&s->inlined, page);
+	if (link) {
+		*revision = link->to;
 		return true;
 	}
-	for (step = first_child(s, page, depth); step; step = next_child(s, step))
-		if (find_key_bucket(s, step->to, depth + 1, root, revision))
+	for (link = first_child(s, page, depth); link; link = next_child(s, link))
+		if (find_key_bucket(s, link->to, depth + 1, root, revision))
 			return true;
 	return false;
 }
 
-static uint64_t find_compaction(const struct bolt_stream *s, const struct steps *in, uint64_t page,
+static uint64_t find_compaction(const struct bolt_stream *s, const struct links *in, uint64_t page,
 				int depth)
 {
-	const struct step *step = find_step(in, page);
-	uint64_t found = step ? step->to : 0;
+	const struct link *link = find_link(in, page);
+	uint64_t found = link ? link->to : 0;
 
-	for (step = first_child(s, page, depth); step && !found; step = next_child(s, step))
-		found = find_compaction(s, in, step->to, depth + 1);
+	for (link = first_child(s, page, depth); link && !found; link = next_child(s, link))
+		found = find_compaction(s, in, link->to, depth + 1);
 	return found;
 }
 
@@ -387,15 +387,15 @@ static uint64_t find_compaction(const struct bolt_stream *s, const struct steps 
 static bool find_last_revision(const struct bolt_stream *s, uint64_t page, uint64_t *revision)
 {
 	for (int depth = 0; depth < DEPTH_MAX; depth++) {
-		const struct step *step = find_step(&s->leaves, page);
-		if (step) {
-			*revision = step->to;
+		const struct link *link = find_link(&s->leaves, page);
+		if (link) {
+			*revision = link->to;
 			return true;
 		}
-		step = find_step(&s->last, page);
-		if (!step)
+		link = find_link(&s->last, page);
+		if (!link)
 			break;
-		page = step->to;
+		page = link->to;
 	}
 	return false;
 }

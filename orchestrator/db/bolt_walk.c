@@ -16,12 +16,12 @@ struct walk {
 };
 
 /* A position in the tree and its key range: min <= key < max. A bound with NULL data is open. */
-struct place {
+struct position {
 	unsigned depth, level;
 	struct bolt_slice min, max;
 };
 
-static int walk_page(struct walk *w, const struct bolt_page *page, const struct place *place,
+static int walk_page(struct walk *w, const struct bolt_page *page, const struct position *position,
 		     struct err *err);
 
 static int add_bucket_name(const struct walk *w, struct err *err)
@@ -44,7 +44,8 @@ static int set_damage_error(const struct walk *w, const struct bolt_page *page, 
 	return add_bucket_name(w, err);
 }
 
-static int walk_page_number(struct walk *w, uint64_t id, const struct place *place, struct err *err)
+static int walk_page_number(struct walk *w, uint64_t id, const struct position *position,
+			    struct err *err)
 {
 	struct bolt_page page;
 
@@ -63,13 +64,13 @@ static int walk_page_number(struct walk *w, uint64_t id, const struct place *pla
 		w->held = 0;
 	}
 	w->held += page.pages;
-	return walk_page(w, &page, place, err);
+	return walk_page(w, &page, position, err);
 }
 
 static int walk_bucket(struct walk *w, const struct bolt_page *page, unsigned i,
-		       const struct bolt_element *e, const struct place *above, struct err *err)
+		       const struct bolt_element *e, const struct position *parent, struct err *err)
 {
-	const struct place place = { .depth = above->depth + 1, .level = above->level + 1 };
+	const struct position position = { .depth = parent->depth + 1, .level = parent->level + 1 };
 	struct bolt_page inside;
 	uint64_t root;
 
@@ -77,16 +78,17 @@ static int walk_bucket(struct walk *w, const struct bolt_page *page, unsigned i,
 		return set_damage_error(w, page, i, "a bucket's value is too short", err);
 	root = bolt_u64(e->value.data);
 	if (root)
-		return walk_page_number(w, root, &place, err);
+		return walk_page_number(w, root, &position, err);
 	if (bolt_page_inline(w->map, e->value, &inside, err))
 		return add_bucket_name(w, err);
-	return walk_page(w, &inside, &place, err);
+	return walk_page(w, &inside, &position, err);
 }
 
 static int walk_entry(struct walk *w, const struct bolt_page *page, unsigned i,
-		      const struct bolt_element *e, const struct place *place, struct err *err)
+		      const struct bolt_element *e, const struct position *position,
+		      struct err *err)
 {
-	const struct bolt_entry entry = { .level = place->level,
+	const struct bolt_entry entry = { .level = position->level,
 					  .bucket = w->bucket,
 					  .key = e->key,
 					  .value = e->value,
@@ -98,7 +100,7 @@ static int walk_entry(struct walk *w, const struct bolt_page *page, unsigned i,
 		return set_damage_error(w, page, i, "unknown flags", err);
 	if (!e->key.len)
 		return set_damage_error(w, page, i, "the key is empty", err);
-	if (!place->level && w->only && !bolt_is(e->key, w->only))
+	if (!position->level && w->only && !bolt_is(e->key, w->only))
 		return 0;
 	if (w->visitor->entry && w->visitor->entry(w->visitor->arg, &entry, err)) {
 		err_in(err, "page %llu, element %u (byte %llu)",
@@ -108,52 +110,53 @@ static int walk_entry(struct walk *w, const struct bolt_page *page, unsigned i,
 	}
 	if (!entry.is_bucket)
 		return 0;
-	if (!place->level)
+	if (!position->level)
 		w->bucket = e->key;
-	failed = walk_bucket(w, page, i, e, place, err);
-	if (!place->level)
+	failed = walk_bucket(w, page, i, e, position, err);
+	if (!position->level)
 		w->bucket = (struct bolt_slice){ 0 };
 	return failed;
 }
 
 /* A child's keys are at or after its own key in the branch, and before the next one. */
 static int walk_child(struct walk *w, const struct bolt_page *page, unsigned i,
-		      const struct bolt_element *e, const struct place *above, struct err *err)
+		      const struct bolt_element *e, const struct position *parent, struct err *err)
 {
-	struct place place = {
-		.depth = above->depth + 1, .level = above->level, .min = e->key, .max = above->max
-	};
+	struct position position = { .depth = parent->depth + 1,
+				     .level = parent->level,
+				     .min = e->key,
+				     .max = parent->max };
 	struct bolt_element next;
 
 	if (i + 1 < page->count) {
 		if (!bolt_element_get(w->map, page, i + 1, &next))
 			return set_damage_error(w, page, i + 1, "the element lies outside its page",
 						err);
-		place.max = next.key;
+		position.max = next.key;
 	}
-	return walk_page_number(w, e->child, &place, err);
+	return walk_page_number(w, e->child, &position, err);
 }
 
 static const char *find_key_fault(struct bolt_slice key, const struct bolt_slice *before,
-				  const struct place *place)
+				  const struct position *position)
 {
 	if (before && bolt_compare(*before, key) >= 0)
 		return "the key is out of order";
-	if (place->min.data && bolt_compare(key, place->min) < 0)
+	if (position->min.data && bolt_compare(key, position->min) < 0)
 		return "the key is below the range of its parent branch";
-	if (place->max.data && bolt_compare(key, place->max) >= 0)
+	if (position->max.data && bolt_compare(key, position->max) >= 0)
 		return "the key is above the range of its parent branch";
 	return NULL;
 }
 
-static int walk_page(struct walk *w, const struct bolt_page *page, const struct place *place,
+static int walk_page(struct walk *w, const struct bolt_page *page, const struct position *position,
 		     struct err *err)
 {
 	struct bolt_element e = { 0 };
 	uint64_t end = BOLT_HEADER + (uint64_t)page->count * BOLT_ELEMENT;
-	const char *complaint;
+	const char *problem;
 
-	if (place->depth >= DEPTH_MAX)
+	if (position->depth >= DEPTH_MAX)
 		return set_damage_error(w, page, 0, "the tree of pages is too deep", err);
 	if (page->branch && !page->count)
 		return set_damage_error(w, page, 0, "a branch has no element", err);
@@ -165,12 +168,12 @@ static int walk_page(struct walk *w, const struct bolt_page *page, const struct 
 		if (e.start < end)
 			return set_damage_error(w, page, i,
 						"the element overlaps the previous element", err);
-		complaint = find_key_fault(e.key, i ? &before : NULL, place);
-		if (complaint)
-			return set_damage_error(w, page, i, complaint, err);
+		problem = find_key_fault(e.key, i ? &before : NULL, position);
+		if (problem)
+			return set_damage_error(w, page, i, problem, err);
 		end = e.stop;
-		if (page->branch ? walk_child(w, page, i, &e, place, err)
-				 : walk_entry(w, page, i, &e, place, err))
+		if (page->branch ? walk_child(w, page, i, &e, position, err)
+				 : walk_entry(w, page, i, &e, position, err))
 			return -1;
 	}
 	return 0;
@@ -182,7 +185,7 @@ int bolt_walk(const struct bolt_map *map, const char *only, const struct bolt_vi
 	struct walk w = {
 		.map = map, .visitor = visitor, .only = only, .pages_left = map->meta->pages
 	};
-	int failed = walk_page_number(&w, map->meta->root, &(struct place){ 0 }, err);
+	int failed = walk_page_number(&w, map->meta->root, &(struct position){ 0 }, err);
 
 	bolt_map_forget(map);
 	return failed;

@@ -12,7 +12,7 @@
 
 enum {
 	LAYERS = 32, /* ample, with about 100 children per branch */
-	OUT = 256 * 1024,
+	OUT_SIZE = 256 * 1024,
 };
 
 struct item {
@@ -41,7 +41,7 @@ struct bolt_write {
 	bool in_bucket;
 	struct bolt_slice name; /* of the current bucket */
 	size_t out_len;
-	uint8_t out[OUT];
+	uint8_t out[OUT_SIZE];
 };
 
 struct bolt_write *bolt_write_new(int fd, uint64_t page_size)
@@ -84,9 +84,9 @@ static int flush_output(struct bolt_write *write, struct err *err)
 
 static int write_bytes(struct bolt_write *write, const void *data, size_t len, struct err *err)
 {
-	if (len > OUT - write->out_len && flush_output(write, err))
+	if (len > OUT_SIZE - write->out_len && flush_output(write, err))
 		return -1;
-	if (len > OUT)
+	if (len > OUT_SIZE)
 		return file_write(write->fd, data, len)
 			       ? err_errno(err, ERR_FILE, "cannot write the database")
 			       : 0;
@@ -221,7 +221,8 @@ static int tree_add(struct bolt_write *write, struct tree *tree, size_t level, s
 			layer_add(write, layer, &item, bytes);
 			return 0;
 		}
-		const struct item border = { .key = layer->items[0].key, .child = write->pages };
+		const struct item parent_item = { .key = layer->items[0].key,
+						  .child = write->pages };
 		const struct item last = layer->items[layer->count - 1];
 		if (level) {
 			layer->bytes -= item_size(tree, level, &last);
@@ -232,7 +233,7 @@ static int tree_add(struct bolt_write *write, struct tree *tree, size_t level, s
 		if (level)
 			layer_add(write, layer, &last, item_size(tree, level, &last));
 		layer_add(write, layer, &item, bytes);
-		item = border;
+		item = parent_item;
 	}
 	return err_set(err, ERR_BUG, "the tree of pages has more than %d levels", LAYERS);
 }
@@ -243,15 +244,15 @@ static int tree_end(struct bolt_write *write, struct tree *tree, uint64_t *root,
 	for (size_t level = 0;; level++) {
 		const struct layer *layer = &tree->layers[level];
 		bool more = level + 1 < LAYERS && tree->layers[level + 1].count;
-		struct item border = { .child = write->pages };
+		struct item parent_item = { .child = write->pages };
 		if (more)
-			border.key = layer->items[0].key;
+			parent_item.key = layer->items[0].key;
 		*root = write->pages;
 		if (write_page(write, tree, level, err))
 			return -1;
 		if (!more)
 			return 0;
-		if (tree_add(write, tree, level + 1, border, err))
+		if (tree_add(write, tree, level + 1, parent_item, err))
 			return -1;
 	}
 }

@@ -9,39 +9,39 @@
 #include <stdlib.h>
 
 /* A name to return; its bytes are still in the database. */
-struct named {
+struct changed_key {
 	struct bolt_slice key, name;
 	enum diff_change change;
 	size_t place;
 };
 
-struct reading {
+struct comparison {
 	const struct etcd_db *other; /* where to look up the keys */
 	bool backwards;              /* the keys are those of `from` */
 	struct object_places places;
 	struct diff_count *counts; /* indexed by place number */
-	struct diff_options wish;
-	struct named *names; /* a max-heap by key */
+	struct diff_options options;
+	struct changed_key *names; /* a max-heap by key */
 	size_t name_count;
 	struct db_diff diff;
 };
 
 static int compare_by_key(const void *left, const void *right)
 {
-	const struct named *a = left, *b = right;
+	const struct changed_key *a = left, *b = right;
 
 	return bolt_compare(a->key, b->key);
 }
 
-static void swap_names(struct named *a, struct named *b)
+static void swap_names(struct changed_key *a, struct changed_key *b)
 {
-	struct named kept = *a;
+	struct changed_key kept = *a;
 
 	*a = *b;
 	*b = kept;
 }
 
-static void sink_down(struct named *heap, size_t count)
+static void sift_down(struct changed_key *heap, size_t count)
 {
 	for (size_t i = 0, child; (child = 2 * i + 1) < count; i = child) {
 		if (child + 1 < count && compare_by_key(&heap[child], &heap[child + 1]) < 0)
@@ -53,11 +53,11 @@ static void sink_down(struct named *heap, size_t count)
 }
 
 /* Names arrive unsorted; the heap keeps those with the lowest keys. */
-static void keep_name(struct reading *r, const struct named *name)
+static void keep_name(struct comparison *r, const struct changed_key *name)
 {
-	struct named *heap = r->names;
+	struct changed_key *heap = r->names;
 
-	if (r->name_count < r->wish.names) {
+	if (r->name_count < r->options.names) {
 		size_t i = r->name_count++;
 		heap[i] = *name;
 		for (; i && compare_by_key(&heap[(i - 1) / 2], &heap[i]) < 0; i = (i - 1) / 2)
@@ -65,35 +65,35 @@ static void keep_name(struct reading *r, const struct named *name)
 		return;
 	}
 	r->diff.names_left_out++;
-	if (r->wish.names && compare_by_key(name, heap) < 0) {
+	if (r->options.names && compare_by_key(name, heap) < 0) {
 		*heap = *name;
-		sink_down(heap, r->name_count);
+		sift_down(heap, r->name_count);
 	}
 }
 
-static void add_change(struct reading *r, struct bolt_slice key, enum diff_change change)
+static void add_change(struct comparison *r, struct bolt_slice key, enum diff_change change)
 {
 	char resource[OBJECT_RESOURCE_TEXT];
 	struct object_name name;
-	bool itself;
+	bool self_changing;
 	size_t i;
 
 	object_name_of(key, &name);
 	object_resource_text(&name, resource);
-	itself = object_changes_by_itself(&name);
-	(itself ? r->diff.self_changing : r->diff.count)[change]++;
+	self_changing = object_changes_by_itself(&name);
+	(self_changing ? r->diff.self_changing : r->diff.count)[change]++;
 	i = object_places_number(&r->places, resource, name.space);
 	if (i == r->places.max)
 		r->diff.left_out[change]++;
 	else
-		(itself ? r->counts[i].self_changing : r->counts[i].count)[change]++;
-	if (r->wish.names && (!itself || r->wish.also_self_changing))
-		keep_name(r, &(struct named){ key, name.name, change, i });
+		(self_changing ? r->counts[i].self_changing : r->counts[i].count)[change]++;
+	if (r->options.names && (!self_changing || r->options.also_self_changing))
+		keep_name(r, &(struct changed_key){ key, name.name, change, i });
 }
 
 static int compare_key(void *arg, const struct etcd_kv *kv, struct err *err)
 {
-	struct reading *r = arg;
+	struct comparison *r = arg;
 	struct bolt_slice value, before;
 	struct etcd_kv other;
 
@@ -112,42 +112,42 @@ static int compare_key(void *arg, const struct etcd_kv *kv, struct err *err)
 	return 0;
 }
 
-struct placed {
+struct sorted_count {
 	struct diff_count count;
-	size_t was; /* its index before sorting */
+	size_t old_index; /* its index before sorting */
 };
 
 static int compare_by_place(const void *left, const void *right)
 {
-	const struct diff_count *a = &((const struct placed *)left)->count,
-				*b = &((const struct placed *)right)->count;
+	const struct diff_count *a = &((const struct sorted_count *)left)->count,
+				*b = &((const struct sorted_count *)right)->count;
 	int order = strcmp(a->resource, b->resource);
 
 	return order ? order : strcmp(a->namespace_, b->namespace_);
 }
 
 /* Sorts the counts.  moved[i]: the new index of number i. */
-static void sort_places(struct reading *r, size_t moved[])
+static void sort_places(struct comparison *r, size_t moved[])
 {
 	struct db_diff *d = &r->diff;
 	size_t count = d->place_count = r->places.count;
-	struct placed *placed = mem_alloc(count * sizeof(*placed));
+	struct sorted_count *sorted_count = mem_alloc(count * sizeof(*sorted_count));
 
 	for (size_t i = 0; i < count; i++) {
-		placed[i] = (struct placed){ r->counts[i], i };
-		placed[i].count.resource = r->places.list[i].resource;
-		placed[i].count.namespace_ = r->places.list[i].namespace_;
+		sorted_count[i] = (struct sorted_count){ r->counts[i], i };
+		sorted_count[i].count.resource = r->places.list[i].resource;
+		sorted_count[i].count.namespace_ = r->places.list[i].namespace_;
 	}
-	qsort(placed, count, sizeof(*placed), compare_by_place);
+	qsort(sorted_count, count, sizeof(*sorted_count), compare_by_place);
 	d->places = arena_alloc(d->arena, (count + 1) * sizeof(*d->places));
 	for (size_t i = 0; i < count; i++) {
-		d->places[i] = placed[i].count;
-		moved[placed[i].was] = i;
+		d->places[i] = sorted_count[i].count;
+		moved[sorted_count[i].old_index] = i;
 	}
-	free(placed);
+	free(sorted_count);
 }
 
-static void copy_names(struct reading *r, const size_t moved[])
+static void copy_names(struct comparison *r, const size_t moved[])
 {
 	struct db_diff *d = &r->diff;
 
@@ -155,7 +155,7 @@ static void copy_names(struct reading *r, const size_t moved[])
 	d->names = arena_alloc(d->arena, (r->name_count + 1) * sizeof(*d->names));
 	d->name_count = r->name_count;
 	for (size_t i = 0; i < r->name_count; i++) {
-		const struct named *n = &r->names[i];
+		const struct changed_key *n = &r->names[i];
 		size_t len = n->name.len < OBJECT_KEY_SHOWN ? n->name.len : OBJECT_KEY_SHOWN;
 		d->names[i].change = n->change;
 		d->names[i].place = n->place == r->places.max ? NULL : &d->places[moved[n->place]];
@@ -164,7 +164,7 @@ static void copy_names(struct reading *r, const size_t moved[])
 	}
 }
 
-static int compare_databases(struct reading *r, struct etcd_db *from, struct etcd_db *to,
+static int compare_databases(struct comparison *r, struct etcd_db *from, struct etcd_db *to,
 			     struct err *err)
 {
 	if (etcd_db_keys_at(from, from->revision, err) || etcd_db_keys_at(to, to->revision, err))
@@ -177,17 +177,17 @@ static int compare_databases(struct reading *r, struct etcd_db *from, struct etc
 	return etcd_keys_each(from->keys, compare_key, r, err);
 }
 
-int db_diff_read(struct etcd_db *from, struct etcd_db *to, const struct diff_options *wish,
+int db_diff_read(struct etcd_db *from, struct etcd_db *to, const struct diff_options *options,
 		 struct db_diff *out, struct err *err)
 {
 	struct arena *arena = arena_new();
-	struct reading r = { .wish = *wish, .diff.arena = arena };
+	struct comparison r = { .options = *options, .diff.arena = arena };
 
-	if (r.wish.names > DIFF_NAMES_MAX)
-		r.wish.names = DIFF_NAMES_MAX;
+	if (r.options.names > DIFF_NAMES_MAX)
+		r.options.names = DIFF_NAMES_MAX;
 	r.places = object_places_new(arena, DIFF_PLACES_MAX);
 	r.counts = mem_zalloc(DIFF_PLACES_MAX * sizeof(*r.counts));
-	r.names = mem_alloc(r.wish.names * sizeof(*r.names));
+	r.names = mem_alloc(r.options.names * sizeof(*r.names));
 	int failed = compare_databases(&r, from, to, err);
 	if (failed) {
 		arena_free(arena);

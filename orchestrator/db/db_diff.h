@@ -50,7 +50,7 @@ struct diff_options {
  * Compares the databases at their newest revisions. "Added" objects exist only in `to`. The caller
  * releases `out`, which may outlive the databases. -1: CORRUPT, FILE.
  */
-int db_diff_read(struct etcd_db *from, struct etcd_db *to, const struct diff_options *wish,
+int db_diff_read(struct etcd_db *from, struct etcd_db *to, const struct diff_options *options,
 		 struct db_diff *out, struct err *err);
 void db_diff_release(struct db_diff *diff);
 #define db_diff_scoped db_diff_release

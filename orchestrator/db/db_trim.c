@@ -22,10 +22,10 @@ static int write_entry(struct trim *t, const struct bolt_entry *entry, struct er
 static int copy_key(struct trim *t, const struct bolt_entry *entry, struct err *err)
 {
 	struct etcd_kv kv;
-	const char *complaint = etcd_kv_read(entry, &kv);
+	const char *problem = etcd_kv_read(entry, &kv);
 
-	if (complaint)
-		return err_set(err, ERR_CORRUPT, "%s", complaint);
+	if (problem)
+		return err_set(err, ERR_CORRUPT, "%s", problem);
 	t->last = *entry;
 	t->last_written = !kv.tombstone && etcd_key_below(kv.key, t->prefix) &&
 			  etcd_keys_newest(t->keys, &kv, etcd_keys_hash(t->keys, &kv));

@@ -5,25 +5,25 @@
 
 enum { HASH_BATCH = 64, HASH_BYTES = 1024 * 1024 };
 
-typedef int see_entry_fn(struct etcd_db_facts *facts, const struct bolt_entry *entry,
-			 struct err *err);
+typedef int visit_entry_fn(struct etcd_db_facts *facts, const struct bolt_entry *entry,
+			   struct err *err);
 
 struct reading {
 	struct etcd_keys *keys;
 	struct etcd_db_facts facts;
 	uint64_t main, sub; /* of the last entry */
 	bool key_found, meta_found;
-	bool in_keys;            /* the walk is in bucket "key" */
-	see_entry_fn *see_entry; /* for entries of another bucket; NULL: skip them */
+	bool in_keys;                /* the walk is in bucket "key" */
+	visit_entry_fn *visit_entry; /* for entries of another bucket; NULL: skip them */
 };
 
-static int see_key(struct reading *r, const struct bolt_entry *entry, struct err *err)
+static int visit_key(struct reading *r, const struct bolt_entry *entry, struct err *err)
 {
 	struct etcd_kv kv;
-	const char *complaint = etcd_kv_check(entry, &kv);
+	const char *problem = etcd_kv_check(entry, &kv);
 
-	if (complaint)
-		return err_set(err, ERR_CORRUPT, "%s", complaint);
+	if (problem)
+		return err_set(err, ERR_CORRUPT, "%s", problem);
 	if (r->facts.history && (kv.main < r->main || (kv.main == r->main && kv.sub <= r->sub)))
 		return err_set(err, ERR_CORRUPT, "revision %llu.%llu comes after %llu.%llu",
 			       (unsigned long long)kv.main, (unsigned long long)kv.sub,
@@ -34,7 +34,7 @@ static int see_key(struct reading *r, const struct bolt_entry *entry, struct err
 	return etcd_keys_add(r->keys, &kv, err);
 }
 
-static int see_lease(struct etcd_db_facts *facts, const struct bolt_entry *entry, struct err *err)
+static int visit_lease(struct etcd_db_facts *facts, const struct bolt_entry *entry, struct err *err)
 {
 	if (entry->key.len != sizeof(uint64_t))
 		return err_set(err, ERR_CORRUPT, "invalid lease");
@@ -42,43 +42,43 @@ static int see_lease(struct etcd_db_facts *facts, const struct bolt_entry *entry
 	return 0;
 }
 
-static int see_bucket(struct reading *r, const struct bolt_entry *bucket, struct err *err)
+static int visit_bucket(struct reading *r, const struct bolt_entry *bucket, struct err *err)
 {
 	static const struct {
 		const char *name;
-		see_entry_fn *see_entry;
+		visit_entry_fn *visit_entry;
 	} buckets[] = { { "meta", etcd_db_add_meta },
-			{ "lease", see_lease },
+			{ "lease", visit_lease },
 			{ "members", etcd_db_add_member },
 			{ "alarm", etcd_db_add_alarm },
 			{ "auth", etcd_db_add_auth } };
 
 	if (!bucket->is_bucket)
 		return err_set(err, ERR_CORRUPT, "found a key where only buckets are allowed");
-	r->see_entry = NULL;
+	r->visit_entry = NULL;
 	for (size_t i = 0; i < sizeof(buckets) / sizeof(buckets[0]); i++)
 		if (bolt_is(bucket->key, buckets[i].name))
-			r->see_entry = buckets[i].see_entry;
+			r->visit_entry = buckets[i].visit_entry;
 	r->in_keys = bolt_is(bucket->key, "key");
 	r->key_found |= r->in_keys;
-	r->meta_found |= r->see_entry == etcd_db_add_meta;
+	r->meta_found |= r->visit_entry == etcd_db_add_meta;
 	return 0;
 }
 
-static int see_entry(void *arg, const struct bolt_entry *entry, struct err *err)
+static int visit_entry(void *arg, const struct bolt_entry *entry, struct err *err)
 {
 	struct reading *r = arg;
 
 	if (!entry->level)
-		return see_bucket(r, entry, err);
+		return visit_bucket(r, entry, err);
 	if (entry->level > 1)
 		return 0;
 	r->facts.entries++;
-	if (entry->is_bucket && (r->in_keys || r->see_entry))
+	if (entry->is_bucket && (r->in_keys || r->visit_entry))
 		return err_set(err, ERR_CORRUPT, "found a bucket where only keys are allowed");
 	if (r->in_keys)
-		return see_key(r, entry, err);
-	return r->see_entry ? r->see_entry(&r->facts, entry, err) : 0;
+		return visit_key(r, entry, err);
+	return r->visit_entry ? r->visit_entry(&r->facts, entry, err) : 0;
 }
 
 int etcd_db_read(const struct bolt_map *map, struct etcd_db *out, struct etcd_db_facts *facts,
@@ -86,7 +86,7 @@ int etcd_db_read(const struct bolt_map *map, struct etcd_db *out, struct etcd_db
 {
 	scoped(etcd_keys) struct etcd_keys *keys = etcd_keys_new(map);
 	struct reading r = { .keys = keys };
-	const struct bolt_visitor visitor = { .arg = &r, .entry = see_entry };
+	const struct bolt_visitor visitor = { .arg = &r, .entry = visit_entry };
 
 	if (bolt_check(map, &visitor, &r.facts.check, err) || etcd_keys_end(keys, err))
 		return -1;
@@ -143,17 +143,17 @@ struct keys_at {
 	uint64_t revision;
 };
 
-static int see_key_until(void *arg, const struct bolt_entry *entry, struct err *err)
+static int visit_key_until(void *arg, const struct bolt_entry *entry, struct err *err)
 {
 	struct keys_at *at = arg;
 	struct etcd_kv kv;
-	const char *complaint;
+	const char *problem;
 
 	if (entry->level != 1)
 		return 0;
-	complaint = etcd_kv_read(entry, &kv);
-	if (complaint)
-		return err_set(err, ERR_CORRUPT, "%s", complaint);
+	problem = etcd_kv_read(entry, &kv);
+	if (problem)
+		return err_set(err, ERR_CORRUPT, "%s", problem);
 	return kv.main <= at->revision ? etcd_keys_add(at->keys, &kv, err) : 0;
 }
 
@@ -161,7 +161,7 @@ int etcd_db_keys_at(struct etcd_db *db, uint64_t revision, struct err *err)
 {
 	uint64_t want = revision >= db->revision ? UINT64_MAX : revision;
 	struct keys_at at = { .keys = db->keys, .revision = want };
-	const struct bolt_visitor visitor = { .arg = &at, .entry = see_key_until };
+	const struct bolt_visitor visitor = { .arg = &at, .entry = visit_key_until };
 
 	if (db->keys_revision == want)
 		return 0;
@@ -210,17 +210,17 @@ static int hash_key_entry(void *arg, const struct bolt_entry *entry, struct err 
 	struct hashing *h = arg;
 	const struct etcd_db *db = h->db;
 	bool compacted, live = etcd_keys_live(db->keys) > 0;
-	const char *complaint;
+	const char *problem;
 	struct etcd_kv kv;
 
 	if (entry->level != 1)
 		return 0;
-	complaint = etcd_revision_read(entry->key, &kv);
-	compacted = !complaint && kv.main <= db->compact_revision;
+	problem = etcd_revision_read(entry->key, &kv);
+	compacted = !problem && kv.main <= db->compact_revision;
 	if (compacted)
-		complaint = etcd_kv_read(entry, &kv);
-	if (complaint)
-		return err_set(err, ERR_CORRUPT, "%s", complaint);
+		problem = etcd_kv_read(entry, &kv);
+	if (problem)
+		return err_set(err, ERR_CORRUPT, "%s", problem);
 	if (kv.main > h->revision ||
 	    (compacted && kv.tombstone && (live || kv.main == db->compact_revision)))
 		return 0;

@@ -125,14 +125,14 @@ int etcd_db_add_member(struct etcd_db_facts *facts, const struct bolt_entry *ent
 	return 0;
 }
 
-static int see_member(void *arg, const struct bolt_entry *entry, struct err *err)
+static int visit_member(void *arg, const struct bolt_entry *entry, struct err *err)
 {
 	return entry->level == 1 ? etcd_db_add_member(arg, entry, err) : 0;
 }
 
 int etcd_db_read_members(const struct bolt_map *map, struct etcd_db_facts *facts, struct err *err)
 {
-	const struct bolt_visitor visitor = { .arg = facts, .entry = see_member };
+	const struct bolt_visitor visitor = { .arg = facts, .entry = visit_member };
 
 	return bolt_walk(map, "members", &visitor, err);
 }

@@ -12,9 +12,9 @@
 #include <stdlib.h>
 #include <sys/mman.h>
 
-enum { TAG_BITS = 24, BYTES_A_KEY = 24, SLOTS_MIN = 64, BATCH = 64, HELD_BATCHES = 2 };
+enum { TAG_BITS = 24, BYTES_PER_SLOT = 24, SLOTS_MIN = 64, BATCH = 64, HELD_BATCHES = 2 };
 
-#define PLACE_MAX (UINT64_MAX >> TAG_BITS)
+#define OFFSET_MAX (UINT64_MAX >> TAG_BITS)
 
 struct etcd_keys {
 	const struct bolt_map *map;
@@ -45,12 +45,12 @@ const char *etcd_revision_read(struct bolt_slice key, struct etcd_kv *out)
 static const char *read_kv(const struct bolt_entry *entry, bool all, struct etcd_kv *out)
 {
 	struct proto message = proto_of(entry->value.data, entry->value.len);
-	const char *complaint = etcd_revision_read(entry->key, out);
+	const char *problem = etcd_revision_read(entry->key, out);
 	struct proto_field field;
 	bool found = false;
 
-	if (complaint)
-		return complaint;
+	if (problem)
+		return problem;
 	out->stored = entry->value;
 	out->at = entry->at;
 	while ((all || !out->key.len) && proto_next(&message, &field)) {
@@ -113,7 +113,7 @@ struct etcd_keys *etcd_keys_new(const struct bolt_map *map)
 	uint64_t max = ETCD_KEYS_MAX / 7 * 8;
 
 	keys->map = map;
-	keys->count = map->size / BYTES_A_KEY + SLOTS_MIN;
+	keys->count = map->size / BYTES_PER_SLOT + SLOTS_MIN;
 	if (keys->count > max)
 		keys->count = max;
 	keys->slots = new_slots(keys->count);
@@ -190,10 +190,10 @@ static uint64_t *find_slot(const struct etcd_keys *keys, const struct etcd_kv *k
 	struct etcd_kv other;
 
 	for (; keys->slots[i]; i = i + 1 == keys->count ? 0 : i + 1) {
-		uint64_t place = keys->slots[i] & PLACE_MAX;
-		if ((keys->slots[i] & ~PLACE_MAX) == tag &&
-		    (place == kv->at ||
-		     (kv_at(keys, place, &other) && !bolt_compare(other.key, kv->key))))
+		uint64_t offset = keys->slots[i] & OFFSET_MAX;
+		if ((keys->slots[i] & ~OFFSET_MAX) == tag &&
+		    (offset == kv->at ||
+		     (kv_at(keys, offset, &other) && !bolt_compare(other.key, kv->key))))
 			break;
 	}
 	return &keys->slots[i];
@@ -205,15 +205,15 @@ static int add_entry(struct etcd_keys *keys, const struct etcd_kv *kv, uint64_t 
 	uint64_t *slot = find_slot(keys, kv, hash);
 	struct etcd_kv before;
 
-	if (kv->at > PLACE_MAX)
+	if (kv->at > OFFSET_MAX)
 		return err_set(err, ERR_FILE, "the database is too large: over %llu bytes",
-			       (unsigned long long)PLACE_MAX);
+			       (unsigned long long)OFFSET_MAX);
 	if (!*slot && keys->used >= keys->count / 8 * 7)
 		return err_set(err, ERR_FILE, "the database has more than %llu keys",
 			       (unsigned long long)keys->used);
 	if (!*slot)
 		keys->used++;
-	else if (!kv_at(keys, *slot & PLACE_MAX, &before))
+	else if (!kv_at(keys, *slot & OFFSET_MAX, &before))
 		return err_set(err, ERR_CORRUPT, "the database changed while being read");
 	else
 		keys->live -= !before.tombstone;
@@ -263,7 +263,7 @@ uint64_t etcd_keys_named(const struct etcd_keys *keys)
 
 bool etcd_keys_newest(const struct etcd_keys *keys, const struct etcd_kv *kv, uint64_t hash)
 {
-	return (*find_slot(keys, kv, hash) & PLACE_MAX) == kv->at;
+	return (*find_slot(keys, kv, hash) & OFFSET_MAX) == kv->at;
 }
 
 bool etcd_keys_find(const struct etcd_keys *keys, struct bolt_slice key, struct etcd_kv *out)
@@ -271,11 +271,11 @@ bool etcd_keys_find(const struct etcd_keys *keys, struct bolt_slice key, struct 
 	struct etcd_kv wanted = { .key = key }; /* .at is 0, which matches no entry */
 	uint64_t slot = *find_slot(keys, &wanted, hash_key(keys, key));
 
-	return slot && kv_at(keys, slot & PLACE_MAX, out) && !out->tombstone;
+	return slot && kv_at(keys, slot & OFFSET_MAX, out) && !out->tombstone;
 }
 
 /* Collects and prefetches the offsets in the next used slots, advancing *at. Returns the count. */
-static size_t read_batch(const struct etcd_keys *keys, uint64_t *at, uint64_t places[BATCH])
+static size_t read_batch(const struct etcd_keys *keys, uint64_t *at, uint64_t offsets[BATCH])
 {
 	struct bolt_element e;
 	size_t n = 0;
@@ -283,11 +283,11 @@ static size_t read_batch(const struct etcd_keys *keys, uint64_t *at, uint64_t pl
 	for (; *at < keys->count && n < BATCH; (*at)++) {
 		if (!keys->slots[*at])
 			continue;
-		places[n] = keys->slots[*at] & PLACE_MAX;
-		__builtin_prefetch(keys->map->data + places[n++]);
+		offsets[n] = keys->slots[*at] & OFFSET_MAX;
+		__builtin_prefetch(keys->map->data + offsets[n++]);
 	}
 	for (size_t i = 0; i < n; i++)
-		if (bolt_element_at(keys->map, places[i], &e))
+		if (bolt_element_at(keys->map, offsets[i], &e))
 			__builtin_prefetch(e.key.data);
 	return n;
 }
@@ -296,15 +296,15 @@ int etcd_keys_each(const struct etcd_keys *keys,
 		   int (*each)(void *arg, const struct etcd_kv *kv, struct err *err), void *arg,
 		   struct err *err)
 {
-	uint64_t places[BATCH], at = 0;
+	uint64_t offsets[BATCH], at = 0;
 	struct etcd_kv kv;
 	unsigned held = 0;
 	int result = 0;
 	size_t n;
 
-	while (!result && (n = read_batch(keys, &at, places)) > 0) {
+	while (!result && (n = read_batch(keys, &at, offsets)) > 0) {
 		for (size_t i = 0; i < n && !result; i++) {
-			if (!kv_at(keys, places[i], &kv))
+			if (!kv_at(keys, offsets[i], &kv))
 				return err_set(err, ERR_CORRUPT,
 					       "the database changed while being read");
 			if (!kv.tombstone && kv.key.len)

@@ -83,14 +83,14 @@ static bool ends_with(struct bolt_slice key, const char *end)
 	return key.len >= len && memcmp((const char *)key.data + key.len - len, end, len) == 0;
 }
 
-static int see_key(struct reading *r, const struct bolt_entry *entry, struct err *err)
+static int visit_key(struct reading *r, const struct bolt_entry *entry, struct err *err)
 {
 	struct etcd_kv kv;
-	const char *complaint = etcd_kv_read(entry, &kv);
+	const char *problem = etcd_kv_read(entry, &kv);
 	const uint8_t *binding;
 
-	if (complaint)
-		return err_set(err, ERR_CORRUPT, "%s", complaint);
+	if (problem)
+		return err_set(err, ERR_CORRUPT, "%s", problem);
 	if (etcd_key_below(kv.key, KUBE_NODES_BELOW))
 		update_names(r, &r->out->nodes, &kv, strlen(KUBE_NODES_BELOW));
 	else if (etcd_key_below(kv.key, KUBE_APIS_BELOW))
@@ -133,14 +133,14 @@ static void read_downgrade(struct reading *r, const struct bolt_entry *entry)
 		snprintf(r->out->downgrade, sizeof(r->out->downgrade), "%s", target);
 }
 
-static int see_entry(void *arg, const struct bolt_entry *entry, struct err *err)
+static int visit_entry(void *arg, const struct bolt_entry *entry, struct err *err)
 {
 	struct reading *r = arg;
 
 	if (entry->level != 1)
 		return 0;
 	if (bolt_is(entry->bucket, "key"))
-		return see_key(r, entry, err);
+		return visit_key(r, entry, err);
 	if (bolt_is(entry->bucket, "alarm"))
 		return etcd_db_add_alarm(&r->facts, entry, err);
 	if (bolt_is(entry->bucket, "auth"))
@@ -158,7 +158,9 @@ int side_effects_read(const struct bolt_map *map, struct arena *arena, struct si
 {
 	struct side_effects found = { .alarms = 0 };
 	struct reading r = { .arena = arena, .out = &found };
-	const struct bolt_visitor visitor = { .arg = &r, .page = count_pages, .entry = see_entry };
+	const struct bolt_visitor visitor = { .arg = &r,
+					      .page = count_pages,
+					      .entry = visit_entry };
 
 	if (bolt_walk(map, NULL, &visitor, err))
 		return -1;

@@ -20,7 +20,7 @@ static int decode_line(struct age_armor *armor, struct age_text line, struct buf
 		       struct err *err)
 {
 	if (age_text_is(line, end)) {
-		armor->place = AGE_ARMOR_AFTER;
+		armor->state = AGE_ARMOR_AFTER;
 		return 0;
 	}
 	if (armor->last)
@@ -39,12 +39,12 @@ static int end_line(struct age_armor *armor, struct buf *out, struct err *err)
 
 	if (line.len && line.at[line.len - 1] == '\r')
 		line.len--;
-	if (armor->place == AGE_ARMOR_BODY)
+	if (armor->state == AGE_ARMOR_BODY)
 		bad = decode_line(armor, line, out, err);
 	else if (!age_text_is(line, begin))
 		bad = report_damage(armor, "expected the BEGIN AGE ENCRYPTED FILE line", err);
 	else
-		armor->place = AGE_ARMOR_BODY;
+		armor->state = AGE_ARMOR_BODY;
 	armor->len = 0;
 	armor->number++;
 	return bad;
@@ -57,15 +57,15 @@ static bool is_blank(char c)
 
 static int add_char(struct age_armor *armor, char c, struct buf *out, struct err *err)
 {
-	bool outside = armor->place == AGE_ARMOR_AFTER ||
-		       (armor->place == AGE_ARMOR_BEGIN && armor->len == 0);
+	bool outside = armor->state == AGE_ARMOR_AFTER ||
+		       (armor->state == AGE_ARMOR_BEGIN && armor->len == 0);
 
 	if (outside && is_blank(c)) {
 		if (++armor->blanks > BLANKS_MAX)
 			return report_damage(armor, "too much white space around the armor", err);
 		return 0;
 	}
-	if (armor->place == AGE_ARMOR_AFTER)
+	if (armor->state == AGE_ARMOR_AFTER)
 		return report_damage(armor, "data after the END line", err);
 	if (c == '\n')
 		return end_line(armor, out, err);
@@ -80,9 +80,9 @@ int age_armor_add(struct age_armor *armor, const void *data, size_t len, struct 
 {
 	const char *in = data;
 
-	if (armor->place == AGE_ARMOR_UNKNOWN && len)
-		armor->place = in[0] == '-' || is_blank(in[0]) ? AGE_ARMOR_BEGIN : AGE_ARMOR_NONE;
-	if (armor->place == AGE_ARMOR_NONE) {
+	if (armor->state == AGE_ARMOR_UNKNOWN && len)
+		armor->state = in[0] == '-' || is_blank(in[0]) ? AGE_ARMOR_BEGIN : AGE_ARMOR_NONE;
+	if (armor->state == AGE_ARMOR_NONE) {
 		if (buf_add(out, data, len))
 			return err_set(err, ERR_BUG,
 				       "the buffer is too small for %zu bytes of an age file", len);
@@ -96,13 +96,13 @@ int age_armor_add(struct age_armor *armor, const void *data, size_t len, struct 
 
 int age_armor_end(struct age_armor *armor, struct err *err)
 {
-	if (armor->place == AGE_ARMOR_UNKNOWN || armor->place == AGE_ARMOR_NONE ||
-	    armor->place == AGE_ARMOR_AFTER)
+	if (armor->state == AGE_ARMOR_UNKNOWN || armor->state == AGE_ARMOR_NONE ||
+	    armor->state == AGE_ARMOR_AFTER)
 		return 0;
-	if (armor->place == AGE_ARMOR_BODY) { /* the last line needs no newline */
+	if (armor->state == AGE_ARMOR_BODY) { /* the last line needs no newline */
 		struct age_text line = { armor->line, armor->len };
 		if (age_text_is(line, end)) {
-			armor->place = AGE_ARMOR_AFTER;
+			armor->state = AGE_ARMOR_AFTER;
 			return 0;
 		}
 	}

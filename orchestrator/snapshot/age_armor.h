@@ -17,7 +17,7 @@ struct age_armor {
 		AGE_ARMOR_BEGIN,
 		AGE_ARMOR_BODY,
 		AGE_ARMOR_AFTER
-	} place;
+	} state;
 	char line[72]; /* the current line so far */
 	size_t len;
 	size_t blanks;   /* white space around the armor so far */

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-static const struct crypto_aad nothing;
+static const struct crypto_aad no_aad;
 
 void age_chunks_begin(struct age_chunks *chunks, const uint8_t file_key[AGE_FILE_KEY],
 		      const uint8_t nonce[AGE_NONCE])
@@ -26,7 +26,7 @@ void age_chunk_seal(struct age_chunks *chunks, const void *plain, size_t len, bo
 	uint8_t nonce[CRYPTO_NONCE];
 
 	make_nonce(chunks->number++, last, nonce);
-	crypto_seal(chunks->key, nonce, nothing, plain, len, out);
+	crypto_seal(chunks->key, nonce, no_aad, plain, len, out);
 }
 
 int age_chunk_open(struct age_chunks *chunks, const void *sealed, size_t len, bool last,
@@ -35,7 +35,7 @@ int age_chunk_open(struct age_chunks *chunks, const void *sealed, size_t len, bo
 	uint8_t nonce[CRYPTO_NONCE];
 
 	make_nonce(chunks->number, last, nonce);
-	if (crypto_open(chunks->key, nonce, nothing, sealed, len, out))
+	if (crypto_open(chunks->key, nonce, no_aad, sealed, len, out))
 		return -1;
 	chunks->number++;
 	return 0;

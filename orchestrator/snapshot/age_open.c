@@ -13,9 +13,9 @@ enum { SLICE = 32 * 1024 };
 struct age_open {
 	struct sink sink; /* must be first: the callbacks cast it to this struct */
 	struct sink *next;
-	enum { HEADER, NONCE, PAYLOAD } place;
+	enum { HEADER, NONCE, PAYLOAD } state;
 	struct age_armor armor;
-	struct buf bare; /* a slice without its armor */
+	struct buf unarmored; /* a slice without its armor */
 	struct age_identities identities;
 	struct buf passphrase;
 	struct buf header; /* collected until complete */
@@ -31,7 +31,7 @@ static int hint_other_copy(struct err *err)
 	return err_hint(err, "fetch the file again, or use another copy of the backup");
 }
 
-static int report_cut_off(struct err *err, const char *where)
+static int report_truncated(struct err *err, const char *where)
 {
 	err_set(err, ERR_CORRUPT, "the age file is truncated: it ends %s", where);
 	return hint_other_copy(err);
@@ -67,7 +67,7 @@ static int add_to_header(struct age_open *open, const uint8_t *data, size_t len,
 		return 0;
 	*taken = length - before;
 	open->header.len = length;
-	open->place = NONCE;
+	open->state = NONCE;
 	return read_header(open, err);
 }
 
@@ -80,7 +80,7 @@ static size_t add_to_nonce(struct age_open *open, const uint8_t *data, size_t le
 	if (open->len == AGE_NONCE) {
 		age_chunks_begin(&open->chunks, open->file_key, open->sealed);
 		mem_wipe(open->file_key, sizeof(open->file_key));
-		open->place = PAYLOAD;
+		open->state = PAYLOAD;
 		open->len = 0;
 	}
 	return n;
@@ -97,16 +97,16 @@ static unsigned long long chunk_number(const struct age_open *open)
  */
 static int report_chunk(struct age_open *open, bool last, struct err *err)
 {
-	bool other = !age_chunk_open(&open->chunks, open->sealed, open->len, !last, open->plain);
+	bool intact = !age_chunk_open(&open->chunks, open->sealed, open->len, !last, open->plain);
 
-	if (other) /* age_chunk_open() has counted it */
+	if (intact) /* age_chunk_open() has counted it */
 		open->chunks.number--;
 	mem_wipe(open->plain, sizeof(open->plain));
-	if (other && last)
+	if (intact && last)
 		err_set(err, ERR_CORRUPT,
 			"the age file is truncated: it ends with chunk %llu, which is not the last",
 			chunk_number(open));
-	else if (other)
+	else if (intact)
 		err_set(err, ERR_CORRUPT, "the age file has data after its last chunk (chunk %llu)",
 			chunk_number(open));
 	else
@@ -147,8 +147,8 @@ static int add_bytes(struct age_open *open, const uint8_t *data, size_t len, str
 {
 	size_t n = 0;
 
-	while (len && open->place != PAYLOAD) {
-		if (open->place == NONCE)
+	while (len && open->state != PAYLOAD) {
+		if (open->state == NONCE)
 			n = add_to_nonce(open, data, len);
 		else if (add_to_header(open, data, len, &n, err))
 			return -1;
@@ -165,11 +165,12 @@ static int open_write(struct sink *sink, const void *data, size_t len, struct er
 
 	while (len) {
 		size_t n = len < SLICE ? len : SLICE;
-		if (open->armor.place == AGE_ARMOR_NONE)
+		if (open->armor.state == AGE_ARMOR_NONE)
 			return add_bytes(open, in, len, err);
-		buf_clear(&open->bare);
-		if (age_armor_add(&open->armor, in, n, &open->bare, err) ||
-		    add_bytes(open, (const uint8_t *)buf_str(&open->bare), open->bare.len, err))
+		buf_clear(&open->unarmored);
+		if (age_armor_add(&open->armor, in, n, &open->unarmored, err) ||
+		    add_bytes(open, (const uint8_t *)buf_str(&open->unarmored), open->unarmored.len,
+			      err))
 			return -1;
 		in += n;
 		len -= n;
@@ -183,11 +184,11 @@ static int open_end(struct sink *sink, struct err *err)
 
 	if (age_armor_end(&open->armor, err))
 		return -1;
-	if (open->place == HEADER)
-		return report_cut_off(err,
-				      open->header.len ? "in its header" : "before its header");
-	if (open->place == NONCE)
-		return report_cut_off(err, "after its header");
+	if (open->state == HEADER)
+		return report_truncated(err,
+					open->header.len ? "in its header" : "before its header");
+	if (open->state == NONCE)
+		return report_truncated(err, "after its header");
 	if (open->len < CRYPTO_TAG) {
 		err_set(err, ERR_CORRUPT, "the age file is truncated: it ends in chunk %llu",
 			chunk_number(open));
@@ -210,7 +211,7 @@ static void open_free(struct sink *sink)
 {
 	struct age_open *open = (struct age_open *)sink;
 
-	buf_release(&open->bare);
+	buf_release(&open->unarmored);
 	buf_release(&open->passphrase);
 	buf_release(&open->header);
 	mem_wipe(open, sizeof(*open));
@@ -226,7 +227,7 @@ struct sink *age_open_new(const struct age_identities *identities, const struct 
 	struct age_open *open = mem_zalloc(sizeof(*open));
 	open->sink = (struct sink){ open_write, open_end, open_free };
 	open->next = next;
-	open->bare = (struct buf)BUF_INIT(SLICE + 64);
+	open->unarmored = (struct buf)BUF_INIT(SLICE + 64);
 	open->header = (struct buf)BUF_INIT(AGE_HEADER_MAX + 1);
 	open->passphrase = (struct buf)BUF_SECRET(SIZE_MAX / 2);
 	if (identities)

@@ -12,7 +12,7 @@ enum { WRAPPED = AGE_FILE_KEY + CRYPTO_TAG, SALT = 16, TEXT = 128 };
 static const char x25519_info[] = "age-encryption.org/v1/X25519";
 static const char scrypt_label[] = "age-encryption.org/v1/scrypt";
 static const uint8_t zero_nonce[CRYPTO_NONCE]; /* every wrapping key is used once */
-static const struct crypto_aad nothing;
+static const struct crypto_aad no_aad;
 
 /* Derives the wrapping key, bound to both public keys. -1: the peer's key is of low order. */
 static int x25519_key(const uint8_t secret[AGE_KEY], const uint8_t peer[AGE_KEY],
@@ -37,7 +37,7 @@ static int add_stanza(struct buf *header, const struct buf *args, uint8_t key[AG
 {
 	uint8_t body[WRAPPED];
 
-	crypto_seal(key, zero_nonce, nothing, file_key, AGE_FILE_KEY, body);
+	crypto_seal(key, zero_nonce, no_aad, file_key, AGE_FILE_KEY, body);
 	mem_wipe(key, AGE_KEY);
 	if (age_header_stanza(header, buf_str(args), body, WRAPPED))
 		return err_set(err, ERR_CONFIG, "too many recipients for an age file");
@@ -52,7 +52,7 @@ static bool open_stanza(const struct age_stanza *stanza, uint8_t key[AGE_KEY],
 			uint8_t file_key[AGE_FILE_KEY])
 {
 	uint8_t opened[AGE_FILE_KEY];
-	bool ours = !crypto_open(key, zero_nonce, nothing, stanza->body, WRAPPED, opened);
+	bool ours = !crypto_open(key, zero_nonce, no_aad, stanza->body, WRAPPED, opened);
 
 	mem_wipe(key, AGE_KEY);
 	if (ours)

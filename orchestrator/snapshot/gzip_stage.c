@@ -9,15 +9,15 @@
 #include <stdlib.h>
 #include <zlib.h>
 
-enum { ROOM = 64 * 1024, GZIP_WINDOW = 15 + 16 };
+enum { BUFFER_SIZE = 64 * 1024, GZIP_WINDOW = 15 + 16 };
 
 struct gzip {
 	struct sink sink;
 	struct sink *next;
 	z_stream z;
-	uint64_t max, given;
-	bool between; /* unpacking: a member has ended and no other has begun */
-	unsigned char room[ROOM];
+	uint64_t max, total_out;
+	bool at_boundary; /* unpacking: a member has ended and no other has begun */
+	unsigned char buffer[BUFFER_SIZE];
 };
 
 /* Gives zlib the input, or as much of it as its counter can hold. */
@@ -30,20 +30,20 @@ static size_t set_input(struct gzip *g, const unsigned char *data, size_t len)
 	return now;
 }
 
-static int pack_some(struct gzip *g, int how, struct err *err)
+static int pack_some(struct gzip *g, int flush, struct err *err)
 {
 	int rc;
 
 	do {
-		g->z.next_out = g->room;
-		g->z.avail_out = ROOM;
-		rc = deflate(&g->z, how);
+		g->z.next_out = g->buffer;
+		g->z.avail_out = BUFFER_SIZE;
+		rc = deflate(&g->z, flush);
 		if (rc == Z_STREAM_ERROR)
 			return err_set(err, ERR_BUG, "gzip: %s", g->z.msg ? g->z.msg : "bad state");
-		if (g->z.avail_out < ROOM &&
-		    sink_write(g->next, g->room, ROOM - g->z.avail_out, err))
+		if (g->z.avail_out < BUFFER_SIZE &&
+		    sink_write(g->next, g->buffer, BUFFER_SIZE - g->z.avail_out, err))
 			return -1;
-	} while (how == Z_FINISH ? rc != Z_STREAM_END : g->z.avail_in > 0 || !g->z.avail_out);
+	} while (flush == Z_FINISH ? rc != Z_STREAM_END : g->z.avail_in > 0 || !g->z.avail_out);
 	return 0;
 }
 
@@ -77,7 +77,7 @@ static void pack_free(struct sink *sink)
 	struct gzip *g = (struct gzip *)sink;
 
 	deflateEnd(&g->z);
-	mem_wipe(g->room, ROOM);
+	mem_wipe(g->buffer, BUFFER_SIZE);
 	free(g);
 }
 
@@ -95,20 +95,22 @@ struct sink *gzip_pack(int level, struct sink *next)
 /* Calls inflate once and passes on what comes out. */
 static int unpack_some(struct gzip *g, struct err *err)
 {
-	g->z.next_out = g->room;
-	g->z.avail_out = ROOM;
+	g->z.next_out = g->buffer;
+	g->z.avail_out = BUFFER_SIZE;
 	int rc = inflate(&g->z, Z_NO_FLUSH);
 	if (rc != Z_OK && rc != Z_STREAM_END && rc != Z_BUF_ERROR)
 		return err_set(err, ERR_CORRUPT,
 			       "the gzip stream is damaged after %llu bytes of content: %s",
-			       (unsigned long long)g->given, g->z.msg ? g->z.msg : "not gzip");
-	g->between = rc == Z_STREAM_END;
-	g->given += ROOM - g->z.avail_out;
-	if (g->given > g->max)
+			       (unsigned long long)g->total_out, g->z.msg ? g->z.msg : "not gzip");
+	g->at_boundary = rc == Z_STREAM_END;
+	g->total_out += BUFFER_SIZE - g->z.avail_out;
+	if (g->total_out > g->max)
 		return err_set(err, ERR_CORRUPT,
 			       "the gzip stream has more than the %llu bytes expected",
 			       (unsigned long long)g->max);
-	return g->z.avail_out < ROOM ? sink_write(g->next, g->room, ROOM - g->z.avail_out, err) : 0;
+	return g->z.avail_out < BUFFER_SIZE
+		       ? sink_write(g->next, g->buffer, BUFFER_SIZE - g->z.avail_out, err)
+		       : 0;
 }
 
 static int unpack_write(struct sink *sink, const void *data, size_t len, struct err *err)
@@ -119,11 +121,11 @@ static int unpack_write(struct sink *sink, const void *data, size_t len, struct 
 	while (len) {
 		size_t now = set_input(g, at, len);
 		do {
-			if (g->between && g->z.avail_in && inflateReset(&g->z) != Z_OK)
+			if (g->at_boundary && g->z.avail_in && inflateReset(&g->z) != Z_OK)
 				return err_set(err, ERR_BUG, "gzip: cannot reset the decompressor");
 			if (unpack_some(g, err))
 				return -1;
-		} while (g->z.avail_in || (!g->z.avail_out && !g->between));
+		} while (g->z.avail_in || (!g->z.avail_out && !g->at_boundary));
 		at += now;
 		len -= now;
 	}
@@ -134,10 +136,10 @@ static int unpack_end(struct sink *sink, struct err *err)
 {
 	struct gzip *g = (struct gzip *)sink;
 
-	if (!g->between)
+	if (!g->at_boundary)
 		return err_set(err, ERR_CORRUPT,
 			       "the gzip stream is truncated after %llu bytes of content",
-			       (unsigned long long)g->given);
+			       (unsigned long long)g->total_out);
 	return sink_end(g->next, err);
 }
 
@@ -146,7 +148,7 @@ static void unpack_free(struct sink *sink)
 	struct gzip *g = (struct gzip *)sink;
 
 	inflateEnd(&g->z);
-	mem_wipe(g->room, ROOM);
+	mem_wipe(g->buffer, BUFFER_SIZE);
 	free(g);
 }
 

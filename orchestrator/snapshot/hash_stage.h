@@ -16,6 +16,6 @@ struct hash_stage {
 	char sha256[SHA256_TEXT]; /* hex; "" until the end */
 };
 
-void hash_stage_init(struct hash_stage *tap, struct sink *next);
-void hash_stage_init_counting(struct hash_stage *tap, struct sink *next); /* without a SHA-256 */
-void hash_stage_release(struct hash_stage *tap);
+void hash_stage_init(struct hash_stage *stage, struct sink *next);
+void hash_stage_init_counting(struct hash_stage *stage, struct sink *next); /* without a SHA-256 */
+void hash_stage_release(struct hash_stage *stage);

@@ -15,18 +15,18 @@ enum { TEXT_MAX = 2048 };
 struct field {
 	const char *key;
 	enum { TEXT, HEX_8, HEX_16, HEX_64, NUMBER, ID, TIME, BOOL } kind;
-	/* An unknown value is an error (NEEDED), written as null or 0 (USUAL), or omitted. */
-	enum { NEEDED, USUAL, OPTIONAL } when;
+	/* An unknown value is an error (REQUIRED), written as null or 0 (NULLABLE), or omitted. */
+	enum { REQUIRED, NULLABLE, OPTIONAL } when;
 	size_t at;
 };
 
 static const struct field snapshot_fields[] = {
-	{ "takenAt", TIME, NEEDED, offsetof(struct recipe, taken_at) },
-	{ "member", TEXT, NEEDED, offsetof(struct recipe, member) },
-	{ "revision", NUMBER, NEEDED, offsetof(struct recipe, revision) },
-	{ "size", NUMBER, NEEDED, offsetof(struct recipe, size) },
-	{ "dbSize", NUMBER, NEEDED, offsetof(struct recipe, db_size) },
-	{ "sha256", HEX_64, NEEDED, offsetof(struct recipe, sha256) },
+	{ "takenAt", TIME, REQUIRED, offsetof(struct recipe, taken_at) },
+	{ "member", TEXT, REQUIRED, offsetof(struct recipe, member) },
+	{ "revision", NUMBER, REQUIRED, offsetof(struct recipe, revision) },
+	{ "size", NUMBER, REQUIRED, offsetof(struct recipe, size) },
+	{ "dbSize", NUMBER, REQUIRED, offsetof(struct recipe, db_size) },
+	{ "sha256", HEX_64, REQUIRED, offsetof(struct recipe, sha256) },
 	{ "dbSizeInUse", NUMBER, OPTIONAL, offsetof(struct recipe, db_in_use) },
 	{ "term", NUMBER, OPTIONAL, offsetof(struct recipe, term) },
 	{ "compactRevision", NUMBER, OPTIONAL, offsetof(struct recipe, compact_revision) },
@@ -40,27 +40,28 @@ static const struct field snapshot_fields[] = {
 };
 
 static const struct field stored_fields[] = {
-	{ "name", TEXT, NEEDED, offsetof(struct recipe_stored, name) },
-	{ "size", NUMBER, NEEDED, offsetof(struct recipe_stored, size) },
-	{ "sha256", HEX_64, NEEDED, offsetof(struct recipe_stored, sha256) },
-	{ "compression", TEXT, NEEDED, offsetof(struct recipe_stored, compression) },
-	{ "encryption", TEXT, NEEDED, offsetof(struct recipe_stored, encryption) },
+	{ "name", TEXT, REQUIRED, offsetof(struct recipe_stored, name) },
+	{ "size", NUMBER, REQUIRED, offsetof(struct recipe_stored, size) },
+	{ "sha256", HEX_64, REQUIRED, offsetof(struct recipe_stored, sha256) },
+	{ "compression", TEXT, REQUIRED, offsetof(struct recipe_stored, compression) },
+	{ "encryption", TEXT, REQUIRED, offsetof(struct recipe_stored, encryption) },
 	{ 0 },
 };
 
 static const struct field previous_fields[] = {
-	{ "name", TEXT, NEEDED, offsetof(struct recipe, previous) },
-	{ "sha256", HEX_64, NEEDED, offsetof(struct recipe, previous_sha256) },
+	{ "name", TEXT, REQUIRED, offsetof(struct recipe, previous) },
+	{ "sha256", HEX_64, REQUIRED, offsetof(struct recipe, previous_sha256) },
 	{ 0 },
 };
 
 static const struct field cluster_fields[] = {
-	{ "name", TEXT, NEEDED, offsetof(struct recipe, cluster.name) },
-	{ "id", ID, NEEDED, offsetof(struct recipe, cluster.id) },
+	{ "name", TEXT, REQUIRED, offsetof(struct recipe, cluster.name) },
+	{ "id", ID, REQUIRED, offsetof(struct recipe, cluster.id) },
 	{ "uid", TEXT, OPTIONAL, offsetof(struct recipe, cluster_uid) },
-	{ "caFingerprint", HEX_64, USUAL, offsetof(struct recipe, cluster.ca_fingerprint) },
-	{ "kubernetesVersion", TEXT, USUAL, offsetof(struct recipe, cluster.kubernetes_version) },
-	{ "etcdVersion", TEXT, USUAL, offsetof(struct recipe, etcd_version) },
+	{ "caFingerprint", HEX_64, NULLABLE, offsetof(struct recipe, cluster.ca_fingerprint) },
+	{ "kubernetesVersion", TEXT, NULLABLE,
+	  offsetof(struct recipe, cluster.kubernetes_version) },
+	{ "etcdVersion", TEXT, NULLABLE, offsetof(struct recipe, etcd_version) },
 	{ 0 },
 };
 
@@ -77,27 +78,27 @@ static const struct field fingerprint_fields[] = {
 };
 
 static const struct field member_fields[] = {
-	{ "name", TEXT, NEEDED, offsetof(struct member, name) },
+	{ "name", TEXT, REQUIRED, offsetof(struct member, name) },
 	{ "id", ID, OPTIONAL, offsetof(struct member, id) },
 	{ "learner", BOOL, OPTIONAL, offsetof(struct member, learner) },
 	{ "node", TEXT, OPTIONAL, offsetof(struct member, node) },
 	{ "address", TEXT, OPTIONAL, offsetof(struct member, address) },
-	{ "clientURL", TEXT, USUAL, offsetof(struct member, client_url) },
+	{ "clientURL", TEXT, NULLABLE, offsetof(struct member, client_url) },
 	{ 0 },
 };
 
 /* Present only for members whose node was read. */
 static const struct field node_fields[] = {
-	{ "dataDir", TEXT, USUAL, offsetof(struct member, data_dir) },
-	{ "walDir", TEXT, USUAL, offsetof(struct member, wal_dir) },
-	{ "caFile", TEXT, USUAL, offsetof(struct member, ca_file) },
-	{ "certFile", TEXT, USUAL, offsetof(struct member, cert_file) },
-	{ "keyFile", TEXT, USUAL, offsetof(struct member, key_file) },
-	{ "image", TEXT, USUAL, offsetof(struct member, image) },
-	{ "version", TEXT, USUAL, offsetof(struct member, version) },
+	{ "dataDir", TEXT, NULLABLE, offsetof(struct member, data_dir) },
+	{ "walDir", TEXT, NULLABLE, offsetof(struct member, wal_dir) },
+	{ "caFile", TEXT, NULLABLE, offsetof(struct member, ca_file) },
+	{ "certFile", TEXT, NULLABLE, offsetof(struct member, cert_file) },
+	{ "keyFile", TEXT, NULLABLE, offsetof(struct member, key_file) },
+	{ "image", TEXT, NULLABLE, offsetof(struct member, image) },
+	{ "version", TEXT, NULLABLE, offsetof(struct member, version) },
 	{ "imageID", TEXT, OPTIONAL, offsetof(struct member, image_id) },
 	{ "hostKey", TEXT, OPTIONAL, offsetof(struct member, host_key) },
-	{ "quota", NUMBER, USUAL, offsetof(struct member, quota) },
+	{ "quota", NUMBER, NULLABLE, offsetof(struct member, quota) },
 	{ 0 },
 };
 
@@ -258,7 +259,7 @@ static int read_fields(struct arena *arena, const struct field *field, const str
 	for (; field->key; field++) {
 		const struct tree *value = tree_get(map, field->key);
 		const bool missing = !value || (value->kind == TREE_NULL && field->kind != NUMBER);
-		if (missing && field->when == NEEDED)
+		if (missing && field->when == REQUIRED)
 			return err_set(err, ERR_CONFIG, "recipe: %s is missing", field->key);
 		if (!missing && read_value(arena, field, value, (char *)to + field->at, err))
 			return -1;
@@ -266,7 +267,8 @@ static int read_fields(struct arena *arena, const struct field *field, const str
 	return 0;
 }
 
-static int get_urls(struct arena *arena, const struct tree *map, const char **out, struct err *err)
+static int read_peer_urls(struct arena *arena, const struct tree *map, const char **out,
+			  struct err *err)
 {
 	const struct tree *list = tree_get(map, "peerURLs");
 	const char *joined = NULL;
@@ -325,7 +327,7 @@ static int read_cluster(struct arena *arena, const struct tree *map, struct reci
 			return err_set(err, ERR_CONFIG, "recipe: a member is not a map");
 		if (read_fields(arena, member_fields, at, m, err) ||
 		    read_fields(arena, node_fields, at, m, err) ||
-		    get_urls(arena, at, &m->peer_url, err) || check_member(m, err))
+		    read_peer_urls(arena, at, &m->peer_url, err) || check_member(m, err))
 			return -1;
 	}
 	return r->cluster.count ? 0 : err_set(err, ERR_CONFIG, "recipe: no members");
@@ -352,9 +354,9 @@ static int read_tags(struct arena *arena, const struct tree *tags, struct recipe
 		if (r->tag_count == RECIPE_TAGS_MAX)
 			return err_set(err, ERR_CONFIG, "recipe: more than %d tags",
 				       RECIPE_TAGS_MAX);
-		const char *trouble = recipe_tag_error(at->text, at->len);
-		if (trouble)
-			return err_set(err, ERR_CONFIG, "recipe: one of its tags %s", trouble);
+		const char *problem = recipe_tag_error(at->text, at->len);
+		if (problem)
+			return err_set(err, ERR_CONFIG, "recipe: one of its tags %s", problem);
 		r->tags[r->tag_count++] = arena_strdup(arena, at->text);
 	}
 	return 0;

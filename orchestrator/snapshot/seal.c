@@ -6,7 +6,7 @@
 
 static const struct {
 	const char *name, *suffix, *suffix_age;
-	int usual_level;
+	int default_level;
 	unsigned max_level;
 } compressions[] = {
 	[COMPRESS_NONE] = { "none", ".db", ".db.age", 0, 0 },
@@ -29,7 +29,8 @@ int compress_parse(const char *text, struct compress_choice *out, struct err *er
 				       "--compress=%s: expected a level from 1 to %u", text,
 				       compressions[i].max_level);
 		*out = (struct compress_choice){ (enum compress_kind)i,
-						 level ? (int)level : compressions[i].usual_level };
+						 level ? (int)level
+						       : compressions[i].default_level };
 		return 0;
 	}
 	return err_set(err, ERR_USAGE, "--compress=%s: expected none, zstd[:1-19] or gzip[:1-9]",

@@ -13,7 +13,7 @@
 enum { HASH_SIZE = 32, CHUNK = 1024 * 1024 };
 
 /* If the file is an archive, replaces `err` by the advice to unpack it. Always returns -1. */
-static int name_archive(int fd, const char *path, struct err *err)
+static int report_if_archive(int fd, const char *path, struct err *err)
 {
 	static const struct {
 		size_t at;
@@ -49,7 +49,7 @@ int snapshot_file_append_hash(int fd, struct err *err)
 	if (fstat(fd, &st))
 		return err_errno(err, ERR_FILE, "cannot compute the snapshot's hash");
 	if (bolt_map_open(fd, (uint64_t)st.st_size, &map, err))
-		return name_archive(fd, "it", err);
+		return report_if_archive(fd, "it", err);
 	digest_sha256(map.data, map.size, sum);
 	if (ftruncate(fd, (off_t)map.size) || lseek(fd, 0, SEEK_END) != (off_t)map.size ||
 	    file_write(fd, sum, sizeof(sum)))
@@ -122,9 +122,10 @@ int snapshot_file_check_hash(struct snapshot_file *file, const char *path, struc
 			"--skip-hash-check, which accepts it if its pages are intact");
 }
 
-static int read_file(const char *path, bool check_hash, struct snapshot_file *file, struct err *err)
+static int check_file(const char *path, bool check_hash, struct snapshot_file *file,
+		      struct err *err)
 {
-	struct err odd = ERR_INIT;
+	struct err db_err = ERR_INIT;
 	struct stat st;
 
 	if (file->fd < 0 || fstat(file->fd, &st))
@@ -140,12 +141,12 @@ static int read_file(const char *path, bool check_hash, struct snapshot_file *fi
 
 	if (check_hash && snapshot_file_check_hash(file, path, err))
 		return -1;
-	if (!bolt_facts(file->fd, file->db_size, &file->facts, &odd))
+	if (!bolt_facts(file->fd, file->db_size, &file->facts, &db_err))
 		return 0;
 	/* A wrong hash explains an invalid database, so report that instead. */
 	if (!check_hash && snapshot_file_check_hash(file, path, err))
 		return -1;
-	*err = odd;
+	*err = db_err;
 	return err_in(err, "%s", path);
 }
 
@@ -154,9 +155,9 @@ int snapshot_file_open(int fd, const char *name, bool check_hash, struct snapsho
 {
 	struct snapshot_file file = { .fd = fd };
 
-	if (read_file(name, check_hash, &file, err)) {
+	if (check_file(name, check_hash, &file, err)) {
 		if (err->code == ERR_CORRUPT)
-			name_archive(fd, name, err);
+			report_if_archive(fd, name, err);
 		snapshot_file_close(&file);
 		return -1;
 	}

@@ -56,7 +56,7 @@ static int read_octal(const char *text, size_t size, uint64_t *out)
 }
 
 /* Whether the path is relative, and no part of it is "..". */
-static bool is_below(const char *path)
+static bool is_safe_path(const char *path)
 {
 	if (*path == '/' || !*path)
 		return false;
@@ -82,7 +82,7 @@ static int read_header(const struct header *h, enum err_code code, char path[PAT
 	snprintf(path, PATH_ROOM, "%.155s%s%.100s", h->prefix, h->prefix[0] ? "/" : "", h->name);
 	if (h->type != '0' && h->type != '5')
 		return err_set(err, code, "%s is neither a file nor a directory", path);
-	if (!is_below(path))
+	if (!is_safe_path(path))
 		return err_set(err, code, "path \"%s\" points outside the archive", path);
 	return 0;
 }
@@ -94,7 +94,7 @@ static uint64_t padded_size(uint64_t size)
 }
 
 /* Puts the folder in front of the path, in the header's `prefix`. */
-static int move_below(struct header *h, const char *folder, const char *path, struct err *err)
+static int prepend_folder(struct header *h, const char *folder, const char *path, struct err *err)
 {
 	char prefix[sizeof(h->prefix) + 1] = "";
 	int len = snprintf(prefix, sizeof(prefix), "%s%s%.155s", folder, h->prefix[0] ? "/" : "",
@@ -139,7 +139,7 @@ int tar_add_archive(struct sink *to, const char *folder, const void *archive, si
 		memcpy(&h, at, TAR_BLOCK);
 		at += TAR_BLOCK;
 		if (read_header(&h, ERR_REMOTE, path, &size, err) ||
-		    move_below(&h, folder, path, err))
+		    prepend_folder(&h, folder, path, err))
 			return -1;
 		if (size > (uint64_t)(end - at) || padded_size(size) > (uint64_t)(end - at))
 			break;

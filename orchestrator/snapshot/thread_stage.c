@@ -1,5 +1,5 @@
 /*
- * A ring buffer between two threads.  Each wakes the other only when there is ENOUGH to do: bytes
+ * A ring buffer between two threads.  Each wakes the other only for WAKE_BYTES or more: bytes
  * come in pieces of 32 KiB, and a thread switch for each costs more than copying it.
  */
 #include "snapshot/thread_stage.h"
@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { ENOUGH = THREAD_STAGE_ROOM / 8 };
+enum { WAKE_BYTES = THREAD_STAGE_ROOM / 8 };
 
 struct thread_stage {
 	struct sink sink;
@@ -37,12 +37,12 @@ struct thread_stage {
 /* Returns how many bytes to write next, or 0 to stop. The caller holds the lock. */
 static size_t wait_for_bytes(struct thread_stage *relay)
 {
-	while (relay->len < ENOUGH && !relay->ended && !relay->dropped)
+	while (relay->len < WAKE_BYTES && !relay->ended && !relay->dropped)
 		pthread_cond_wait(&relay->filled, &relay->lock);
 	size_t n = relay->dropped ? 0 : relay->len;
 	if (n > THREAD_STAGE_ROOM - relay->at)
 		n = THREAD_STAGE_ROOM - relay->at;
-	return n < ENOUGH ? n : ENOUGH;
+	return n < WAKE_BYTES ? n : WAKE_BYTES;
 }
 
 static int write_to_next(struct thread_stage *relay, struct err *err)
@@ -82,7 +82,7 @@ static void *relay_thread(void *arg)
 /* Returns how many bytes fit, or 0 if the thread has stopped. The caller holds the lock. */
 static size_t wait_for_room(struct thread_stage *relay, size_t wanted)
 {
-	size_t least = wanted < ENOUGH ? wanted : ENOUGH;
+	size_t least = wanted < WAKE_BYTES ? wanted : WAKE_BYTES;
 
 	while (THREAD_STAGE_ROOM - relay->len < least && !relay->stopped)
 		pthread_cond_wait(&relay->drained, &relay->lock);
@@ -106,7 +106,7 @@ static int relay_write(struct sink *sink, const void *data, size_t len, struct e
 		memcpy(relay->ring, from + until_wrap, n - until_wrap);
 		pthread_mutex_lock(&relay->lock);
 		relay->len += n;
-		if (relay->len >= ENOUGH)
+		if (relay->len >= WAKE_BYTES)
 			pthread_cond_signal(&relay->filled);
 		from += n;
 		len -= n;

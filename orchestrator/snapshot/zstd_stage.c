@@ -12,22 +12,22 @@ struct pack {
 	struct sink sink;
 	struct sink *next;
 	ZSTD_CCtx *ctx;
-	char *room;
-	size_t room_size;
+	char *buffer;
+	size_t buffer_size;
 };
 
-static int pack_some(struct pack *pack, ZSTD_inBuffer *in, ZSTD_EndDirective how, struct err *err)
+static int pack_some(struct pack *pack, ZSTD_inBuffer *in, ZSTD_EndDirective flush, struct err *err)
 {
 	size_t left;
 
 	do {
-		ZSTD_outBuffer out = { pack->room, pack->room_size, 0 };
-		left = ZSTD_compressStream2(pack->ctx, &out, in, how);
+		ZSTD_outBuffer out = { pack->buffer, pack->buffer_size, 0 };
+		left = ZSTD_compressStream2(pack->ctx, &out, in, flush);
 		if (ZSTD_isError(left))
 			return err_set(err, ERR_BUG, "zstd: %s", ZSTD_getErrorName(left));
-		if (out.pos && sink_write(pack->next, pack->room, out.pos, err))
+		if (out.pos && sink_write(pack->next, pack->buffer, out.pos, err))
 			return -1;
-	} while (how == ZSTD_e_end ? left != 0 : in->pos < in->size);
+	} while (flush == ZSTD_e_end ? left != 0 : in->pos < in->size);
 	return 0;
 }
 
@@ -53,8 +53,8 @@ static void pack_free(struct sink *sink)
 	struct pack *pack = (struct pack *)sink;
 
 	ZSTD_freeCCtx(pack->ctx);
-	mem_wipe(pack->room, pack->room_size);
-	free(pack->room);
+	mem_wipe(pack->buffer, pack->buffer_size);
+	free(pack->buffer);
 	free(pack);
 }
 
@@ -69,8 +69,8 @@ struct sink *zstd_pack(int level, struct sink *next)
 		abort(); /* out of memory */
 	ZSTD_CCtx_setParameter(pack->ctx, ZSTD_c_compressionLevel, level);
 	ZSTD_CCtx_setParameter(pack->ctx, ZSTD_c_checksumFlag, 1);
-	pack->room_size = ZSTD_CStreamOutSize();
-	pack->room = mem_alloc(pack->room_size);
+	pack->buffer_size = ZSTD_CStreamOutSize();
+	pack->buffer = mem_alloc(pack->buffer_size);
 	return &pack->sink;
 }
 
@@ -78,10 +78,10 @@ struct unpack {
 	struct sink sink;
 	struct sink *next;
 	ZSTD_DCtx *ctx;
-	uint64_t max, given;
-	bool between; /* a frame has ended and no other has begun */
-	char *room;
-	size_t room_size;
+	uint64_t max, total_out;
+	bool at_boundary; /* a frame has ended and no other has begun */
+	char *buffer;
+	size_t buffer_size;
 };
 
 static int unpack_write(struct sink *sink, const void *data, size_t len, struct err *err)
@@ -91,20 +91,20 @@ static int unpack_write(struct sink *sink, const void *data, size_t len, struct 
 	bool full = false;
 
 	while (in.pos < in.size || full) {
-		ZSTD_outBuffer out = { u->room, u->room_size, 0 };
+		ZSTD_outBuffer out = { u->buffer, u->buffer_size, 0 };
 		size_t rc = ZSTD_decompressStream(u->ctx, &out, &in);
 		if (ZSTD_isError(rc))
 			return err_set(err, ERR_CORRUPT,
 				       "the zstd stream is damaged after %llu bytes of content: %s",
-				       (unsigned long long)u->given, ZSTD_getErrorName(rc));
-		u->given += out.pos;
-		if (u->given > u->max)
+				       (unsigned long long)u->total_out, ZSTD_getErrorName(rc));
+		u->total_out += out.pos;
+		if (u->total_out > u->max)
 			return err_set(err, ERR_CORRUPT,
 				       "the zstd stream has more than the %llu bytes expected",
 				       (unsigned long long)u->max);
-		if (out.pos && sink_write(u->next, u->room, out.pos, err))
+		if (out.pos && sink_write(u->next, u->buffer, out.pos, err))
 			return -1;
-		u->between = rc == 0;
+		u->at_boundary = rc == 0;
 		full = out.pos == out.size && rc != 0;
 	}
 	return 0;
@@ -114,10 +114,10 @@ static int unpack_end(struct sink *sink, struct err *err)
 {
 	struct unpack *u = (struct unpack *)sink;
 
-	if (!u->between)
+	if (!u->at_boundary)
 		return err_set(err, ERR_CORRUPT,
 			       "the zstd stream is truncated after %llu bytes of content",
-			       (unsigned long long)u->given);
+			       (unsigned long long)u->total_out);
 	return sink_end(u->next, err);
 }
 
@@ -126,8 +126,8 @@ static void unpack_free(struct sink *sink)
 	struct unpack *u = (struct unpack *)sink;
 
 	ZSTD_freeDCtx(u->ctx);
-	mem_wipe(u->room, u->room_size);
-	free(u->room);
+	mem_wipe(u->buffer, u->buffer_size);
+	free(u->buffer);
 	free(u);
 }
 
@@ -143,7 +143,7 @@ struct sink *zstd_unpack(uint64_t max, struct sink *next)
 	if (!u->ctx)
 		abort(); /* out of memory */
 	ZSTD_DCtx_setParameter(u->ctx, ZSTD_d_windowLogMax, WINDOW_LOG_MAX);
-	u->room_size = ZSTD_DStreamOutSize();
-	u->room = mem_alloc(u->room_size);
+	u->buffer_size = ZSTD_DStreamOutSize();
+	u->buffer = mem_alloc(u->buffer_size);
 	return &u->sink;
 }

@@ -82,7 +82,7 @@ static void write_trimmed(struct etcd_db *db, const struct etcd_db_facts *facts)
 	uint64_t size;
 
 	if (db_trim_write(db, "", fd, &size, &err)) {
-		if (!strstr(err.text, "a bucket stands where"))
+		if (!strstr(err.text, "a bucket where only keys"))
 			abort();
 		return;
 	}

@@ -1,5 +1,7 @@
 #include "snapshot/tar.h"
 
+#include "base/text.h"
+
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
@@ -82,6 +84,9 @@ static int read_header(const struct header *h, enum err_code code, char path[PAT
 	snprintf(path, PATH_ROOM, "%.155s%s%.100s", h->prefix, h->prefix[0] ? "/" : "", h->name);
 	if (h->type != '0' && h->type != '5')
 		return err_set(err, code, "%s is neither a file nor a directory", path);
+	/* tar ignores a directory's size, and would extract its contents as unchecked entries. */
+	if ((h->type == '5' || text_ends(path, "/")) && *size)
+		return err_set(err, code, "directory %s has a non-zero size", path);
 	if (!is_safe_path(path))
 		return err_set(err, code, "path \"%s\" points outside the archive", path);
 	return 0;

@@ -101,6 +101,8 @@ static void test_refused(void)
 		{ 156, "1", 1, "neither a file" },
 		{ 156, "x", 1, "neither a file" },
 		{ 156, "3", 1, "neither a file" },
+		{ 156, "5", 1, "non-zero size" },
+		{ 0, "x/", 3, "non-zero size" },
 		{ 257, "ustar ", 6, "damaged" },
 		{ 124, "99999999999", 11, "damaged" },
 		{ 124, "\x80\0\0\0\0\0\0\0\0\0\0\1", 12, "damaged" },

@@ -23,6 +23,9 @@ int compress_parse(const char *text, struct compress_choice *out, struct err *er
 		if (strlen(compressions[i].name) != len ||
 		    strncmp(compressions[i].name, text, len) != 0)
 			continue;
+		if (text[len] && !compressions[i].max_level)
+			return err_set(err, ERR_USAGE, "--compress=%s takes no level",
+				       compressions[i].name);
 		if (text[len] &&
 		    (parse_uint(text + len + 1, compressions[i].max_level, &level) || !level))
 			return err_set(err, ERR_USAGE,

@@ -195,8 +195,7 @@ enum systemd_unit_killed systemd_unit_killed(struct node *node, const struct pla
 {
 	/* before Linux 5.0 "Task in GROUP killed as a result of limit of GROUP" */
 	static const char script[] = "dmesg 2>/dev/null | grep -E -- \"task_memcg=[^ ,]*/$1,|Task "
-				     "in [^ ]*/$1 killed \" | "
-				     "tail -n 1";
+				     "in [^ ]*/$1 killed \" | tail -n 1";
 	static const char group[] = "oom_memcg=", limit[] = "limit of ";
 	scoped(mem) char *name = unit_name(ctx, program);
 	scoped(mem) char *service = mem_printf("%s.service", name);

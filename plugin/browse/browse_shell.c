@@ -151,11 +151,11 @@ static void setup_fish(struct shell *shell)
 	const char *path = quote_fish(shell, shell->config->path);
 
 	shell->argv[1] = after;
-	shell->argv[2] = arena_printf(shell->arena,
-				      "set -gx KUBECONFIG %s; function fish_prompt; "
-				      "set -gx KUBECONFIG %s; "
-				      "printf '[%s, read-only] %%s> ' (prompt_pwd); end",
-				      path, path, shell->name);
+	shell->argv[2] =
+		arena_printf(shell->arena,
+			     "set -gx KUBECONFIG %s; function fish_prompt; set -gx KUBECONFIG %s; "
+			     "printf '[%s, read-only] %%s> ' (prompt_pwd); end",
+			     path, path, shell->name);
 }
 
 static int setup_shell(struct shell *shell, struct err *err)

@@ -10,8 +10,8 @@
 #include <string.h>
 
 /*
- * Shows what a restore would do.  --dry-run=server makes the checks of a restore, and prints them also when some fail; --dry-run=client asks
- * only the Kubernetes API.
+ * Shows what a restore would do.  --dry-run=server makes the checks of a restore, and prints them
+ * also when some fail; --dry-run=client asks only the Kubernetes API.
  */
 static int dry_run(const struct options *opts, struct plan *plan, struct discovery *discovery,
 		   const struct playbook *book, struct err *err)

@@ -84,7 +84,8 @@ static void show_plan(const struct plan *plan, const struct discovery *discovery
 }
 
 /*
- * The run may still hold its locks: it is past its commit, but no API server gets ready over its data.  It is ended first.
+ * The run may still hold its locks: it is past its commit, but no API server gets ready over its
+ * data.  It is ended first.
  */
 static int end_stopped_run(const struct options *opts, struct err *err)
 {

@@ -1,6 +1,7 @@
 /*
- * after_restore: what a restore changes beside the data, and what is left to do after it: alarms and auth that come with the snapshot,
- * leases, revisions, nodes and rights that the snapshot does not know.  The plan says it before, and the end of the run again.
+ * after_restore: what a restore changes beside the data, and what is left to do after it: alarms
+ * and auth that come with the snapshot, leases, revisions, nodes and rights that the snapshot does
+ * not know.  The plan says it before, and the end of the run again.
  */
 #pragma once
 
@@ -29,28 +30,38 @@ struct after_restore {
 int after_restore_read(const struct options *opts, struct plan *plan, struct err *err);
 
 /*
- * Whether the snapshot may be used in spite of the alarms that come with it.  -1: UNSAFE (an alarm other than NOSPACE, without
- * --force-corrupt; browse and extract only warn); USAGE.
+ * Whether the snapshot may be used in spite of the alarms that come with it.  -1: UNSAFE (an alarm
+ * other than NOSPACE, without --force-corrupt; browse and extract only warn); USAGE.
  */
 int after_restore_check(const struct options *opts, const struct plan *plan, struct err *err);
 
-/* Compares the snapshot with the cluster that was found: asks a live member for the names of its nodes. */
+/*
+ * Compares the snapshot with the cluster that was found: asks a live member for the names of its
+ * nodes.
+ */
 void after_restore_ask(struct plan *plan, struct discovery *discovery);
 
-/* Adds the names of the keys below a prefix, as that member has them now; strings live in the discovery's arena.  -1: it cannot be asked. */
+/*
+ * Adds the names of the keys below a prefix, as that member has them now; strings live in the
+ * discovery's arena.  -1: it cannot be asked.
+ */
 int after_restore_names(struct discovery *discovery, size_t member, const char *prefix,
 			uint64_t deadline, struct name_set *out, struct err *err);
 
 /* Prints its lines of the plan to stderr. */
 void after_restore_show(const struct plan *plan, const struct discovery *discovery);
 
-/* "of etcd to 3.5 was in progress ...": a downgrade that comes with the snapshot, in the arena; NULL: there is none. */
+/*
+ * "of etcd to 3.5 was in progress ...": a downgrade that comes with the snapshot, in the arena;
+ * NULL: there is none.
+ */
 const char *after_restore_downgrade(const struct after_restore *after,
 				    const struct cluster *cluster, struct arena *arena);
 
 /*
- * kubeadm's ClusterRoleBindings that an older snapshot lacks: _ask looks whether the cluster has them now; _show says in the plan, and
- * _end after the run, what does not work without them and how to make them again.
+ * kubeadm's ClusterRoleBindings that an older snapshot lacks: _ask looks whether the cluster has
+ * them now; _show says in the plan, and _end after the run, what does not work without them and how
+ * to make them again.
  */
 void after_restore_rights_ask(struct after_restore *after, struct discovery *discovery,
 			      size_t member, uint64_t deadline);
@@ -58,7 +69,8 @@ void after_restore_rights_show(const struct after_restore *after);
 void after_restore_rights_end(const struct after_restore *after);
 
 /*
- * After a restore or rollback that succeeded: says what could not be compared and what is left to do.  After a restore it first waits, half
- * a minute at most, until API servers that are gone are no longer announced, and restarts the kubelets of --restart-kubelets.
+ * After a restore or rollback that succeeded: says what could not be compared and what is left to
+ * do.  After a restore it first waits, half a minute at most, until API servers that are gone are
+ * no longer announced, and restarts the kubelets of --restart-kubelets.
  */
 void after_restore_end(const struct options *opts, struct plan *plan, struct discovery *discovery);

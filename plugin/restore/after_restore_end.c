@@ -110,7 +110,10 @@ static void say_alarms(const struct play_ctx *ctx)
 	}
 }
 
-/* Waits until etcd has removed the API servers that are gone: their leases began anew with the restored data. */
+/*
+ * Waits until etcd has removed the API servers that are gone: their leases began anew with the
+ * restored data.
+ */
 static void wait_for_leases(const struct name_set *stale, struct discovery *discovery)
 {
 	uint64_t deadline = deadline_in(LEASES_MS);

@@ -1,6 +1,7 @@
 /*
- * kubeadm gives rights to two certificates by ClusterRoleBindings, which its older versions did not make (kubernetes/kubernetes
- * cmd/kubeadm/app/phases: kubeconfig, bootstraptoken/node).  A restore may take the bindings away, and the certificates stay.
+ * kubeadm gives rights to two certificates by ClusterRoleBindings, which its older versions did not
+ * make (kubernetes/kubernetes cmd/kubeadm/app/phases: kubeconfig, bootstraptoken/node).  A restore
+ * may take the bindings away, and the certificates stay.
  */
 #include "etcd/etcd_names.h"
 #include "plugin/cli/output.h"

@@ -75,8 +75,8 @@ static void add_missing(struct missing_list *all, const struct discovery *discov
 }
 
 /*
- * A member that was added and never started has no name in the lists, only its URL.  For a resume it is the one of --without that
- * the lists do not name, if there is one such only.
+ * A member that was added and never started has no name in the lists, only its URL.  For a resume
+ * it is the one of --without that the lists do not name, if there is one such only.
  */
 static const char *name_of_missing(const struct options *opts, const struct discovery *discovery,
 				   const struct member *missing)
@@ -161,8 +161,8 @@ static int check_no_answer(struct node *node, void *arg, struct err *err)
 }
 
 /*
- * On its own node: nothing of the control plane runs, and no kubelet would start it.  *silent: the machine does not answer at all, not even by
- * refusing the connection.
+ * On its own node: nothing of the control plane runs, and no kubelet would start it.  *silent: the
+ * machine does not answer at all, not even by refusing the connection.
  */
 static int check_node_is_down(struct node *node, bool *silent, struct err *err)
 {
@@ -222,7 +222,10 @@ static int check_all_in_without(const struct options *opts, struct arena *arena,
 	return hint_missing(opts, names, unnamed == 1, err);
 }
 
-/* Nothing may answer on its ports.  Its node must show that nothing runs, or not answer at all, or --assume-down says so. */
+/*
+ * Nothing may answer on its ports.  Its node must show that nothing runs, or not answer at all, or
+ * --assume-down says so.
+ */
 static int check_down(const struct options *opts, struct discovery *discovery,
 		      struct missing *missing, struct left_out *left_out, struct err *err)
 {
@@ -406,7 +409,10 @@ int missing_members_named(const struct options *opts, struct discovery *discover
 	return 0;
 }
 
-/* Whether the name is safe in a shell command.  A member that was never started has its URL in place of a name, and no node. */
+/*
+ * Whether the name is safe in a shell command.  A member that was never started has its URL in
+ * place of a name, and no node.
+ */
 static bool is_node_name(const char *name)
 {
 	return *name && !name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789.-")];

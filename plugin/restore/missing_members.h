@@ -1,5 +1,6 @@
 /*
- * missing_members: the members of the cluster that are on none of the nodes.  A run may only leave them out when they do not serve.
+ * missing_members: the members of the cluster that are on none of the nodes.  A run may only leave
+ * them out when they do not serve.
  */
 #pragma once
 
@@ -21,36 +22,40 @@ void left_out_add(struct left_out *left_out, const char *name, const char *words
 bool left_out_has(const struct left_out *left_out, const char *name);
 
 /*
- * Finds the missing members: in the lists of the members that answer, or, when none answers, in the snapshot's recipe (NULL: there is
- * none).  --without must name each of them.  None may answer on its ports, and its node must show over SSH that neither etcd nor the API
- * server nor kubelet runs; or --assume-down says that it is down.  Adds each to *left_out; strings live in the discovery's arena.  -1, with
- * what is wrong with all of them: UNSAFE, REMOTE (a member answers, but none gives the list of members), SSH, TIMEOUT, CANCELLED.
+ * Finds the missing members: in the lists of the members that answer, or, when none answers, in the
+ * snapshot's recipe (NULL: there is none).  --without must name each of them.  None may answer on
+ * its ports, and its node must show over SSH that neither etcd nor the API server nor kubelet runs;
+ * or --assume-down says that it is down.  Adds each to *left_out; strings live in the discovery's
+ * arena.  -1, with what is wrong with all of them: UNSAFE, REMOTE (a member answers, but none gives
+ * the list of members), SSH, TIMEOUT, CANCELLED.
  */
 int missing_members_check(const struct options *opts, struct discovery *discovery,
 			  const struct recipe *recipe, struct left_out *left_out, struct err *err);
 
 /*
- * Call after missing_members_check().  When no member could tell the list of members, a member of --without that was not found needs
- * --assume-down.  -1: UNSAFE.
+ * Call after missing_members_check().  When no member could tell the list of members, a member of
+ * --without that was not found needs --assume-down.  -1: UNSAFE.
  */
 int missing_members_unseen(const struct options *opts, struct discovery *discovery,
 			   struct left_out *left_out, struct err *err);
 
 /*
- * As missing_members_unseen(); also, each name in --without must be a missing member.  -1 also: USAGE, with the known names.
+ * As missing_members_unseen(); also, each name in --without must be a missing member.  -1 also:
+ * USAGE, with the known names.
  */
 int missing_members_named(const struct options *opts, struct discovery *discovery,
 			  const struct recipe *recipe, struct left_out *left_out, struct err *err);
 
 /*
- * The first command on a node that is to become a member again, in the arena.  It takes away what runs have left there, too.  kubeadm must not remove
- * the etcd member itself: it looks for the one at the node's old address, which another node may have by now.
+ * The first command on a node that is to become a member again, in the arena.  It takes away what
+ * runs have left there, too.  kubeadm must not remove the etcd member itself: it looks for the one
+ * at the node's old address, which another node may have by now.
  */
 const char *rejoin_reset(const struct cluster *cluster, struct arena *arena);
 
 /*
- * How the nodes that were left out become members again, by kubeadm: what to type where, in the arena.  NULL: none was left out, or the
- * run changes no data.
+ * How the nodes that were left out become members again, by kubeadm: what to type where, in the
+ * arena.  NULL: none was left out, or the run changes no data.
  */
 const char *rejoin_steps(const struct left_out *left_out, const struct play_ctx *ctx,
 			 struct arena *arena);

@@ -73,8 +73,7 @@ int plan_check_recipe(const struct options *opts, const struct recipe *recipe,
 		return 0;
 	err_set(err, ERR_UNSAFE,
 		"this snapshot is from another cluster: \"%s\", whose etcd CA is %.16s..., and "
-		"here "
-		"it is %.16s...",
+		"here it is %.16s...",
 		recipe->cluster.name, recipe->cluster.ca_fingerprint, now->ca_fingerprint);
 	return err_hint(err, "check --context and --nodes; when the cluster really got a new CA: "
 			     "--force-cluster");
@@ -111,8 +110,7 @@ int plan_check_objects(const struct options *opts, const struct side_effects *sn
 	else if (has_uid && strcmp(uid, snapshot->uid) != 0)
 		err_set(err, ERR_UNSAFE,
 			"this snapshot is from another cluster: its kube-system has the uid %s, "
-			"and "
-			"here it is %s",
+			"and here it is %s",
 			snapshot->uid, uid);
 	else
 		err_set(err, ERR_UNSAFE, "this snapshot is from another cluster: its nodes are %s",
@@ -217,7 +215,10 @@ static void count_lost_changes(struct plan *plan, const struct discovery *discov
 	plan->lost_changes = plan_count_changes(then, now, raises.list, raises.count);
 }
 
-/* By how much the restored revisions must be raised to pass those of the live members, and what is lost. */
+/*
+ * By how much the restored revisions must be raised to pass those of the live members, and what is
+ * lost.
+ */
 static void measure_loss(struct plan *plan, const struct discovery *discovery)
 {
 	struct play_ctx *ctx = &plan->ctx;
@@ -248,7 +249,10 @@ static int front_ready(void *arg, uint64_t deadline, struct err *err)
 	}
 }
 
-/* At the end the address that users have is asked, too, if it is known: as a rule that of a load balancer. */
+/*
+ * At the end the address that users have is asked, too, if it is known: as a rule that of a load
+ * balancer.
+ */
 static void find_front(const struct options *opts, struct play_ctx *ctx,
 		       struct discovery *discovery)
 {

@@ -1,6 +1,7 @@
 /*
- * plan: what a run will do: with which snapshot, to which members, without whom.  What was found on the nodes is a value of its own, struct
- * discovery; the plan's context points into it, so it must live as long.  What happened then is in struct progress and struct report.
+ * plan: what a run will do: with which snapshot, to which members, without whom.  What was found on
+ * the nodes is a value of its own, struct discovery; the plan's context points into it, so it must
+ * live as long.  What happened then is in struct progress and struct report.
  */
 #pragma once
 
@@ -30,7 +31,10 @@ void plan_begin(struct plan *plan);
 void plan_release(struct plan *plan);
 #define plan_scoped plan_release
 
-/* Begins a plan with the snapshot that the user named, and proves it: see snapshot_open and after_restore_read.  Asks no node. */
+/*
+ * Begins a plan with the snapshot that the user named, and proves it: see snapshot_open and
+ * after_restore_read.  Asks no node.
+ */
 int plan_open(const struct options *opts, const char *name, struct plan *plan, struct err *err);
 
 /* The snapshot's recipe; NULL: there is none. */
@@ -40,39 +44,45 @@ static inline const struct recipe *plan_recipe(const struct plan *plan)
 }
 
 /*
- * As discover(), but refuses (UNSAFE) an external etcd; and a node of another cluster, unless allow_all_failures leaves that to the
- * caller.
+ * As discover(), but refuses (UNSAFE) an external etcd; and a node of another cluster, unless
+ * allow_all_failures leaves that to the caller.
  */
 int plan_find_cluster(const struct options *opts, const struct recipe *inventory,
 		      struct discovery *out, struct err *err);
 
-/* -1 (UNSAFE): the recipe is of a cluster with another etcd CA, and --force-cluster is not given.  recipe NULL: 0. */
+/*
+ * -1 (UNSAFE): the recipe is of a cluster with another etcd CA, and --force-cluster is not given.
+ * recipe NULL: 0.
+ */
 int plan_check_recipe(const struct options *opts, const struct recipe *recipe,
 		      const struct cluster *now, struct err *err);
 
 /*
- * For a snapshot without a recipe.  -1 (UNSAFE): its own objects are of another cluster than this one, by the CA, the uid of
- * kube-system and the names of the nodes, and --force-cluster is not given.  ca: see certificate_fingerprints(); ca and uid may
- * be NULL: not known.
+ * For a snapshot without a recipe.  -1 (UNSAFE): its own objects are of another cluster than this
+ * one, by the CA, the uid of kube-system and the names of the nodes, and --force-cluster is not
+ * given.  ca: see certificate_fingerprints(); ca and uid may be NULL: not known.
  */
 int plan_check_objects(const struct options *opts, const struct side_effects *snapshot,
 		       const struct cluster *now, const char *ca, const char *uid, struct err *err);
 
 /*
- * For a run without a snapshot: finds the cluster, and refuses one whose members are not all named, unless discovery->named_nodes_only is set.
- * plan_members comes next.
+ * For a run without a snapshot: finds the cluster, and refuses one whose members are not all named,
+ * unless discovery->named_nodes_only is set.  plan_members comes next.
  */
 int plan_without_snapshot(const struct options *opts, struct plan *plan,
 			  struct discovery *discovery, struct err *err);
 
 /*
- * For a browse, which needs one node: finds the nodes that answer and have both manifests, warns of the others, and completes the
- * context.  -1 also when --node names none of them, or there is none.
+ * For a browse, which needs one node: finds the nodes that answer and have both manifests, warns of
+ * the others, and completes the context.  -1 also when --node names none of them, or there is none.
  */
 int plan_for_browse(const struct options *opts, struct plan *plan, struct discovery *discovery,
 		    struct err *err);
 
-/* For a dry run that asks only the Kubernetes API: what that knows of the cluster.  -1: as discover_api(). */
+/*
+ * For a dry run that asks only the Kubernetes API: what that knows of the cluster.  -1: as
+ * discover_api().
+ */
 int plan_from_api(const struct options *opts, struct plan *plan, struct discovery *discovery,
 		  struct err *err);
 
@@ -83,27 +93,44 @@ void plan_name_holder(struct play_ctx *ctx);
 /* "ops at bastion": who runs this, from where, for lock and journal. */
 const char *plan_operator(struct arena *arena);
 
-/* A restore that the cluster has seen: the revision of its snapshot, and by how much it raised that. */
+/*
+ * A restore that the cluster has seen: the revision of its snapshot, and by how much it raised
+ * that.
+ */
 struct earlier_raise {
 	uint64_t revision, by;
 };
 
-/* How many changes lie between two revisions, without those by which restores (newest first) have raised the numbers. */
+/*
+ * How many changes lie between two revisions, without those by which restores (newest first) have
+ * raised the numbers.
+ */
 uint64_t plan_count_changes(uint64_t then, uint64_t now, const struct earlier_raise raises[],
 			    size_t count);
 
-/* Puts the members that were read into the context, with their --initial-cluster.  -1 (CONFIG): they cannot be one cluster. */
+/*
+ * Puts the members that were read into the context, with their --initial-cluster.  -1 (CONFIG):
+ * they cannot be one cluster.
+ */
 int plan_members_read(struct plan *plan, struct discovery *discovery, struct err *err);
-/* All members, with the ids that the context's token gives them.  -1 also (UNSAFE) for a node without a kube-apiserver manifest. */
+/*
+ * All members, with the ids that the context's token gives them.  -1 also (UNSAFE) for a node
+ * without a kube-apiserver manifest.
+ */
 int plan_members(struct plan *plan, struct discovery *discovery, struct err *err);
-/* What the context has of the snapshot, and what follows from it for this cluster; adds warnings to the discovery. */
+/*
+ * What the context has of the snapshot, and what follows from it for this cluster; adds warnings to
+ * the discovery.
+ */
 void plan_use_snapshot(const struct options *opts, struct plan *plan, struct discovery *discovery);
 
 /* Prints to stderr what a restore will replace, what is lost, what stops, and how to go back. */
 void plan_show(const struct plan *plan, const struct discovery *discovery);
 /* The line of it that says what stops. */
 void plan_show_downtime(const struct cluster *cluster);
-/* The end of "no member ...", when no status is known: "answers", or that etcd's auth refuses it. */
+/*
+ * The end of "no member ...", when no status is known: "answers", or that etcd's auth refuses it.
+ */
 const char *plan_no_answer(const struct discovery *discovery);
 
 /*
@@ -119,7 +146,10 @@ struct tree *plan_header(const struct plan *plan);
 const char *plan_restore_command(const struct plan *plan);
 /* The command that resumes the run, in the plan's arena. */
 const char *plan_resume_command(const struct plan *plan);
-/* Whether a later rollback can work: all voters of the old data, as far as they are known, are among the nodes. */
+/*
+ * Whether a later rollback can work: all voters of the old data, as far as they are known, are
+ * among the nodes.
+ */
 bool plan_can_roll_back(const struct plan *plan);
 
 /* The next steps after this outcome, as sentences for the report; NULL: there are none. */

@@ -1,5 +1,6 @@
 /*
- * plan_document: the plan of a restore as a document, for a change board; and the check that the cluster is still as in that document.
+ * plan_document: the plan of a restore as a document, for a change board; and the check that the
+ * cluster is still as in that document.
  */
 #pragma once
 
@@ -13,8 +14,9 @@ struct tree *plan_document(const struct plan *plan, const struct playbook *book,
 			   const struct preflight *checks);
 
 /*
- * Compares cluster, members, snapshot and playbook with the document in that file.  -1: UNSAFE, with all that differs, or when the
- * document is of a dry run that failed; FILE; CONFIG (it is no plan, or of another version).
+ * Compares cluster, members, snapshot and playbook with the document in that file.  -1: UNSAFE,
+ * with all that differs, or when the document is of a dry run that failed; FILE; CONFIG (it is no
+ * plan, or of another version).
  */
 int plan_compare(const struct plan *plan, const char *path, struct err *err);
 

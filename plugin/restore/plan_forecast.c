@@ -106,7 +106,10 @@ const char *plan_forecast_mismatch(const struct drill_report *drill, const struc
 				    drill->members == 1 ? "" : "s", now->count);
 	for (size_t i = 0; i < now->count; i++) {
 		const struct member *m = &now->members[i];
-		/* with --nodes a node may be called by its address; kubeadm calls the member as the node */
+		/*
+		 * with --nodes a node may be called by its address; kubeadm calls the member as the
+		 * node
+		 */
 		if (!drill_had_node(drill, m->node) && !drill_had_node(drill, m->name))
 			return arena_printf(arena, "%s was not among its nodes",
 					    m->node ? m->node : m->name);

@@ -1,5 +1,6 @@
 /*
- * plan_forecast: how long the API will be down in the planned restore, by the last drill of the same snapshot.
+ * plan_forecast: how long the API will be down in the planned restore, by the last drill of the
+ * same snapshot.
  */
 #pragma once
 
@@ -15,15 +16,23 @@ struct plan_forecast {
 	const char *hint; /* the command that drills the snapshot; only in a dry run */
 };
 
-/* Looks for the report beside the snapshot, for 5 seconds at most; strings go to the arena.  Any failure means that no drill is known. */
+/*
+ * Looks for the report beside the snapshot, for 5 seconds at most; strings go to the arena.  Any
+ * failure means that no drill is known.
+ */
 void plan_forecast_find(const struct options *opts, const struct snapshot *source,
 			struct arena *arena, struct plan_forecast *out);
 
-/* Why the drill's figure does not hold for a restore of that cluster, in the arena; NULL: it does. */
+/*
+ * Why the drill's figure does not hold for a restore of that cluster, in the arena; NULL: it does.
+ */
 const char *plan_forecast_mismatch(const struct drill_report *drill, const struct cluster *now,
 				   struct arena *arena);
 
-/* The forecast for a restore of that cluster, as a sentence in the arena; NULL: there is nothing to say. */
+/*
+ * The forecast for a restore of that cluster, as a sentence in the arena; NULL: there is nothing to
+ * say.
+ */
 const char *plan_forecast_words(const struct plan_forecast *forecast, const struct cluster *cluster,
 				struct arena *arena);
 

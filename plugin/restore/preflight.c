@@ -213,7 +213,9 @@ static void check_origin(const struct options *opts, const struct plan *plan,
 	}
 }
 
-/* Whether each member's etcd reads the snapshot's storage version; one that comes with --etcd does. */
+/*
+ * Whether each member's etcd reads the snapshot's storage version; one that comes with --etcd does.
+ */
 static void check_storage(const struct options *opts, struct discovery *discovery,
 			  const char *version, struct preflight *p)
 {

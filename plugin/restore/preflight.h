@@ -1,6 +1,7 @@
 /*
- * preflight: the checks before a run changes anything.  All are made, whatever fails, so that everything that is wrong is known at
- * once.  A dry run prints them; a run stops when one has failed.
+ * preflight: the checks before a run changes anything.  All are made, whatever fails, so that
+ * everything that is wrong is known at once.  A dry run prints them; a run stops when one has
+ * failed.
  */
 #pragma once
 
@@ -31,8 +32,9 @@ struct preflight {
 };
 
 /*
- * Logs in to every node and checks whether they are one cluster, which can take the snapshot; then the plan's context is complete.
- * What fails is noted in *out.  -1: nothing could be checked (as discover()), or etcd is external (UNSAFE).
+ * Logs in to every node and checks whether they are one cluster, which can take the snapshot; then
+ * the plan's context is complete.  What fails is noted in *out.  -1: nothing could be checked (as
+ * discover()), or etcd is external (UNSAFE).
  */
 int preflight_cluster(const struct options *opts, struct plan *plan, struct discovery *discovery,
 		      struct preflight *out, struct err *err);
@@ -41,18 +43,30 @@ int preflight_cluster(const struct options *opts, struct plan *plan, struct disc
 void preflight_found(const struct options *opts, struct plan *plan, struct discovery *discovery,
 		     struct preflight *out);
 
-/* Plays the looking steps of the playbook on every node that was read, and adds their checks.  Interrupted: *out has no rows. */
+/*
+ * Plays the looking steps of the playbook on every node that was read, and adds their checks.
+ * Interrupted: *out has no rows.
+ */
 void preflight_nodes(struct play_ctx *ctx, struct discovery *discovery, const struct playbook *book,
 		     struct preflight *out);
 
-/* 0, or -1 with the first failure; when there are more, all are printed to stderr, each with its hint. */
+/*
+ * 0, or -1 with the first failure; when there are more, all are printed to stderr, each with its
+ * hint.
+ */
 int preflight_end(const struct preflight *preflight, struct err *err);
 
-/* All checks of a restore: the functions above, and what its flags ask for.  -1: one failed; or nothing could be checked, and *out has no rows. */
+/*
+ * All checks of a restore: the functions above, and what its flags ask for.  -1: one failed; or
+ * nothing could be checked, and *out has no rows.
+ */
 int preflight_restore(const struct options *opts, struct plan *plan, struct discovery *discovery,
 		      const struct playbook *book, struct preflight *out, struct err *err);
 
 /* To stdout: what failed, and how many passed; with -o wide all. */
 void preflight_print(const struct preflight *preflight, const struct options *opts);
-/* A list of node, check, result ("ok", "failed", "not-made"), words, hint; in the preflight's arena. */
+/*
+ * A list of node, check, result ("ok", "failed", "not-made"), words, hint; in the preflight's
+ * arena.
+ */
 struct tree *preflight_document(const struct preflight *preflight);

@@ -27,7 +27,10 @@ static int note_journal(void *arg, const struct journal_story *story, const stru
 	return 0;
 }
 
-/* For --nodes: "node=address,..." of the members in the journal's header, without those of --without; NULL: it has none. */
+/*
+ * For --nodes: "node=address,..." of the members in the journal's header, without those of
+ * --without; NULL: it has none.
+ */
 static const char *journal_nodes(const struct tree *header, const struct options *opts,
 				 struct arena *arena)
 {
@@ -103,8 +106,8 @@ static uint64_t new_cluster_id(const struct earlier_run *earlier)
 }
 
 /*
- * Nodes without the run's folder have finished the run (and were cleaned since) if they serve the cluster that it created, or the same
- * cluster as a node that has noted the commit.
+ * Nodes without the run's folder have finished the run (and were cleaned since) if they serve the
+ * cluster that it created, or the same cluster as a node that has noted the commit.
  */
 static bool others_finished(const struct discovery *discovery, const struct earlier_run *earlier)
 {
@@ -126,7 +129,10 @@ static bool others_finished(const struct discovery *discovery, const struct earl
 	return false;
 }
 
-/* The nodes without the run's folder, when etcd answers on none of them: nothing shows whether they finished the run or undid it. */
+/*
+ * The nodes without the run's folder, when etcd answers on none of them: nothing shows whether they
+ * finished the run or undid it.
+ */
 static const char *undecided_nodes(const struct discovery *discovery,
 				   const struct earlier_run *earlier)
 {
@@ -196,16 +202,20 @@ int find_run_merge(const struct discovery *discovery, const bool asked[],
 			return -1;
 	}
 	/*
-	 * The commit counts when one node has noted it: the process may have died before it reached the others.  But nodes without the
-	 * folder may have undone the run while this one was away; then it is undone here, too.  Older versions noted no commit: for their runs
-	 * the first API server that was started counts.
+	 * The commit counts when one node has noted it: the process may have died before it reached
+	 * the others.  But nodes without the folder may have undone the run while this one was
+	 * away; then it is undone here, too.  Older versions noted no commit: for their runs the
+	 * first API server that was started counts.
 	 */
 	earlier->committed =
 		earlier->phase == PHASE_API_STARTED ||
 		(!earlier->undoing && (gone ? others_finished(discovery, earlier) : noted));
 	if (gone && !earlier->committed) {
 		earlier->undecided = undecided_nodes(discovery, earlier);
-		/* every node had the folder before the first step: one that lacks it now has undone the run */
+		/*
+		 * every node had the folder before the first step: one that lacks it now has undone
+		 * the run
+		 */
 		if (earlier->phase >= PHASE_STAGED)
 			earlier->undoing = true;
 	}

@@ -33,38 +33,56 @@ struct earlier_run {
 };
 
 /*
- * Finds the cluster (by --nodes, by the members in this machine's journal of the run, or by the API) and asks every node what it has of
- * the run.  -1: as discover(); USAGE: `run` cannot be the name of a run; UNSAFE: no node knows it, or the nodes contradict each other.
+ * Finds the cluster (by --nodes, by the members in this machine's journal of the run, or by the
+ * API) and asks every node what it has of the run.  -1: as discover(); USAGE: `run` cannot be the
+ * name of a run; UNSAFE: no node knows it, or the nodes contradict each other.
  */
 int find_run(const struct options *opts, const char *run, struct plan *plan,
 	     struct discovery *discovery, struct earlier_run *out, struct err *err);
 
 /*
- * Fills the plan's context with what the run was begun with, and *book with its playbook.  -1: UNSAFE when the members have changed; CONFIG when this program does not know a step of its playbook.
+ * Fills the plan's context with what the run was begun with, and *book with its playbook.  -1:
+ * UNSAFE when the members have changed; CONFIG when this program does not know a step of its
+ * playbook.
  */
 int find_run_context(const struct options *opts, struct plan *plan, struct discovery *discovery,
 		     struct earlier_run *earlier, struct playbook *book, struct err *err);
 
 /*
- * Checks that the run still has the members it started with.  --without may drop members in an undo, in a clean, or after the commit.  Refuses nodes that the others have since formed a new cluster without.  Sets earlier->left_out and ctx->quorum_lost; also earlier->committed, if only the local journal records the commit.  -1: UNSAFE.
+ * Checks that the run still has the members it started with.  --without may drop members in an
+ * undo, in a clean, or after the commit.  Refuses nodes that the others have since formed a new
+ * cluster without.  Sets earlier->left_out and ctx->quorum_lost; also earlier->committed, if only
+ * the local journal records the commit.  -1: UNSAFE.
  */
 int find_run_check_members(const struct options *opts, struct play_ctx *ctx,
 			   struct discovery *discovery, struct earlier_run *earlier,
 			   struct err *err);
 
-/* Call after find_run_check_members().  Adds the members of --without to *left_out, and warns of unknown names. */
+/*
+ * Call after find_run_check_members().  Adds the members of --without to *left_out, and warns of
+ * unknown names.
+ */
 void find_run_note_without(const struct options *opts, struct discovery *discovery,
 			   const struct earlier_run *earlier, struct left_out *left_out);
 
-/* Before a rollback.  -1 (UNSAFE): the old data has voters that are on none of the nodes, so it may get no quorum. */
+/*
+ * Before a rollback.  -1 (UNSAFE): the old data has voters that are on none of the nodes, so it may
+ * get no quorum.
+ */
 int find_run_check_target(const struct cluster *cluster, const struct earlier_run *target,
 			  struct err *err);
 
-/* Derives the state of the whole run from earlier->states.  asked[i]: node i has answered; NULL: all have.  -1: UNSAFE, as find_run. */
+/*
+ * Derives the state of the whole run from earlier->states.  asked[i]: node i has answered; NULL:
+ * all have.  -1: UNSAFE, as find_run.
+ */
 int find_run_merge(const struct discovery *discovery, const bool asked[],
 		   struct earlier_run *earlier, struct err *err);
 
-/* The id of the cluster whose data a rollback has brought back on that node; 0: none yet, or not known. */
+/*
+ * The id of the cluster whose data a rollback has brought back on that node; 0: none yet, or not
+ * known.
+ */
 uint64_t find_run_restored_cluster(struct node *node, const struct run_state *state);
 
 /* What `resume` does with the run. */
@@ -83,5 +101,8 @@ const char *find_run_why_committed(const struct discovery *discovery,
 /* Prints to stderr how far the run is, a line a node. */
 void find_run_show(const struct discovery *discovery, const struct earlier_run *earlier);
 
-/* The old data of a run on one node: "151Mi, put aside 2026-11-20T10:00:00Z, 2d4h ago"; "4Ki, no old data". */
+/*
+ * The old data of a run on one node: "151Mi, put aside 2026-11-20T10:00:00Z, 2d4h ago"; "4Ki, no
+ * old data".
+ */
 const char *old_data_text(struct arena *arena, const struct play_node *node, uint64_t now);

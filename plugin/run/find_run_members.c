@@ -13,7 +13,10 @@ static bool is_without(const struct options *opts, const struct member *m)
 	return without_has(opts, m->name) || without_has(opts, m->peer_url);
 }
 
-/* The run's members that --without leaves out and that are on none of the nodes: "m2, m3"; *rest has the others. */
+/*
+ * The run's members that --without leaves out and that are on none of the nodes: "m2, m3"; *rest
+ * has the others.
+ */
 static const char *split_left_out(const struct options *opts, struct discovery *discovery,
 				  const struct cluster *then, struct cluster *rest)
 {
@@ -77,7 +80,10 @@ void find_run_note_without(const struct options *opts, struct discovery *discove
 	}
 }
 
-/* Whether the nodes are a quorum of the data that the run ends with; when its voters are not known, of `count` members. */
+/*
+ * Whether the nodes are a quorum of the data that the run ends with; when its voters are not known,
+ * of `count` members.
+ */
 static bool can_serve(const struct options *opts, const struct cluster *cluster,
 		      const struct earlier_run *earlier, size_t count)
 {
@@ -89,7 +95,10 @@ static bool can_serve(const struct options *opts, const struct cluster *cluster,
 	return cluster_has_quorum(cluster, voters, count);
 }
 
-/* Some of `count` members are gone for good: without them a run can be undone before its commit, and finished after it. */
+/*
+ * Some of `count` members are gone for good: without them a run can be undone before its commit,
+ * and finished after it.
+ */
 static int check_left_out(const struct options *opts, struct play_ctx *ctx,
 			  const struct discovery *discovery, size_t count,
 			  struct earlier_run *earlier, struct err *err)
@@ -118,7 +127,10 @@ static int check_left_out(const struct options *opts, struct play_ctx *ctx,
 			without);
 }
 
-/* Who votes now, by a node where this run is over; NULL: there is no such node, or it does not answer. */
+/*
+ * Who votes now, by a node where this run is over; NULL: there is no such node, or it does not
+ * answer.
+ */
 static const char *current_voters(const struct discovery *discovery,
 				  const struct earlier_run *earlier)
 {
@@ -129,8 +141,8 @@ static const char *current_voters(const struct discovery *discovery,
 }
 
 /*
- * Whether the other nodes have become a cluster of their own, without those that still have the run: what it puts in place there would
- * serve old data beside that cluster.
+ * Whether the other nodes have become a cluster of their own, without those that still have the
+ * run: what it puts in place there would serve old data beside that cluster.
  */
 static int check_still_members(const struct play_ctx *ctx, const struct discovery *discovery,
 			       const struct earlier_run *earlier, struct err *err)

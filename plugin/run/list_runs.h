@@ -24,14 +24,15 @@ struct run_list {
 };
 
 /*
- * Asks every node that the discovery reached.  A node that does not answer, and a state.json that is damaged or
- * of another version, are left out with a warning.  -1: CANCELLED, or no node answered.
+ * Asks every node that the discovery reached.  A node that does not answer, and a state.json that
+ * is damaged or of another version, are left out with a warning.  -1: CANCELLED, or no node
+ * answered.
  */
 int list_runs(struct discovery *discovery, struct run_list *out, struct err *err);
 
 /*
- * Finds the cluster and what its nodes know; warns of nodes and runs that cannot be shown.  *out is the discovery's.  -1: as
- * plan_find_cluster(), list_runs().
+ * Finds the cluster and what its nodes know; warns of nodes and runs that cannot be shown.  *out is
+ * the discovery's.  -1: as plan_find_cluster(), list_runs().
  */
 int list_runs_find(const struct options *opts, struct discovery *discovery, struct run_list **out,
 		   struct err *err);

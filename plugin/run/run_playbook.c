@@ -52,7 +52,10 @@ int run_playbook_ask(const struct options *opts, const char *cluster_name, struc
 			 : prompt_typed("Type the cluster's name to continue", cluster_name, err);
 }
 
-/* How long the API was down: from the first API server stopped to the first one, and to the last one, ready again. */
+/*
+ * How long the API was down: from the first API server stopped to the first one, and to the last
+ * one, ready again.
+ */
 static void print_figures(const struct play_ctx *ctx, uint64_t ended)
 {
 	const size_t count = ctx->cluster->count;
@@ -119,7 +122,8 @@ static void say_left_out(const struct plan *plan, const struct discovery *discov
 }
 
 /*
- * An API server is still not ready after a resume.  Finish the run anyway: its locks would keep everyone from restoring another snapshot.
+ * An API server is still not ready after a resume.  Finish the run anyway: its locks would keep
+ * everyone from restoring another snapshot.
  */
 static bool end_unready(struct play *play, struct play_ctx *ctx, const struct err *why)
 {
@@ -206,7 +210,10 @@ struct take_over {
 	bool undo;
 };
 
-/* Whether the run can be taken over there.  An undo may pass a node that another run has locked since: it leaves that lock alone. */
+/*
+ * Whether the run can be taken over there.  An undo may pass a node that another run has locked
+ * since: it leaves that lock alone.
+ */
 static int check_lock_on_node(struct node *node, void *arg, struct err *err)
 {
 	const struct take_over *take_over = arg;
@@ -228,7 +235,9 @@ static int take_run_on_node(struct node *node, void *arg, struct err *err)
 }
 
 /*
- * Takes a run over from the process that began it.  If that process is still alive, it stops at its next command.  So all nodes must answer before the first is taken.  -1: *begun is true when some nodes may have been taken.
+ * Takes a run over from the process that began it.  If that process is still alive, it stops at its
+ * next command.  So all nodes must answer before the first is taken.  -1: *begun is true when some
+ * nodes may have been taken.
  */
 static int take_run_over(struct play_ctx *ctx, struct fleet *fleet, bool undo, bool *begun,
 			 struct err *err)

@@ -1,5 +1,6 @@
 /*
- * run_playbook: plays a playbook for a plan, with journal and progress, and says at the end how it went.
+ * run_playbook: plays a playbook for a plan, with journal and progress, and says at the end how it
+ * went.
  */
 #pragma once
 
@@ -16,16 +17,24 @@ enum run_kind {
 /* Reads a built-in playbook, and notes it in the plan's context.  -1: CONFIG. */
 int run_playbook_read(struct plan *plan, const char *name, struct playbook *book, struct err *err);
 
-/* Makes the checks of the playbook on every node; when more than one fails all are printed.  -1: the first of them. */
+/*
+ * Makes the checks of the playbook on every node; when more than one fails all are printed.  -1:
+ * the first of them.
+ */
 int run_playbook_checks(struct play_ctx *ctx, struct discovery *discovery,
 			const struct playbook *book, struct err *err);
 
-/* Plays it, says how it ended, and writes the report of --report.  Returns the exit status, or -1 when that is err's. */
+/*
+ * Plays it, says how it ended, and writes the report of --report.  Returns the exit status, or -1
+ * when that is err's.
+ */
 int run_playbook(const struct options *opts, struct plan *plan, struct discovery *discovery,
 		 const struct playbook *book, enum run_kind how, struct err *err);
 
 /*
- * Finishes a committed run without waiting for anything: puts the manifests back and releases the locks.  This allows a rollback when no API server starts on the restored data.  -1: a node failed.
+ * Finishes a committed run without waiting for anything: puts the manifests back and releases the
+ * locks.  This allows a rollback when no API server starts on the restored data.  -1: a node
+ * failed.
  */
 int run_playbook_end(struct plan *plan, struct discovery *discovery, const struct playbook *book,
 		     struct err *err);
@@ -37,7 +46,7 @@ int run_playbook_ask(const struct options *opts, const char *cluster_name, struc
 void run_playbook_say_quorum(const struct plan *plan, const struct discovery *discovery);
 
 /*
- * To be called before anything that takes time.  -1: there is neither --yes nor a terminal to ask on (UNSAFE), or the file of --report cannot
- * be written.
+ * To be called before anything that takes time.  -1: there is neither --yes nor a terminal to ask
+ * on (UNSAFE), or the file of --report cannot be written.
  */
 int run_playbook_may_ask(const struct options *opts, struct err *err);

@@ -27,6 +27,12 @@ static struct play_ctx target_ctx(const struct play_ctx *ctx)
  */
 enum { OLD, OLD_WAL, STRAY, STRAY_WAL, RUN, FOLDERS };
 
+/* The run checks whether it could be rolled back later.  No rollback has moved anything yet. */
+static bool asks_about_itself(const struct play_ctx *ctx)
+{
+	return strcmp(ctx->run, ctx->target_run) == 0;
+}
+
 struct left_folders {
 	char *paths[FOLDERS];
 };
@@ -137,7 +143,7 @@ static int read_expected_ids(struct node *node, const struct play_ctx *ctx, uint
 			*err = old_err;
 			return -1;
 		}
-		if (!member->wal_dir)
+		if (!member->wal_dir || asks_about_itself(ctx))
 			return no_old_data(ctx, err);
 	}
 	return probe_wal_ids(node, live_wal, deadline, &self->expected_member,
@@ -196,7 +202,7 @@ int verb_check_old_data(struct node *node, const struct play_ctx *ctx, uint64_t 
 	    probe_exist(node, paths, 3, deadline, there, err))
 		return -1;
 	/* a run may check its own old data while it holds the lock */
-	if (state.locked && strcmp(ctx->run, ctx->target_run) != 0) {
+	if (state.locked && !asks_about_itself(ctx)) {
 		err_set(err, ERR_UNSAFE, "run %s has not finished: %s", ctx->target_run,
 			phase_text(state.phase));
 		return err_hint(err, "kubectl etcd-backup resume %s, or resume %s --undo",
@@ -206,7 +212,7 @@ int verb_check_old_data(struct node *node, const struct play_ctx *ctx, uint64_t 
 		return -1;
 	if (ctx->is_clean_up) /* clean removes whatever there is; the folders must be safe */
 		return probe_safe_member(node, self->member, deadline, err);
-	if (strcmp(own, folder) == 0) /* a run that asks about itself is no resumed rollback */
+	if (asks_about_itself(ctx))
 		there[1] = false;
 	if (!there[0] && !there[1] && there[2])
 		return no_old_data(ctx, err);

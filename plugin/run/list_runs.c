@@ -174,19 +174,22 @@ static void add_run(const struct asking *asking, const char *name, struct run_li
 	*one = (struct found_run){ .earlier.run = arena_strdup(discovery->arena, name) };
 	for (size_t n = 0; n < discovery->cluster.count; n++) {
 		const struct node_runs *own = &asking->nodes[n];
+		uint64_t bytes = 0;
 		asked[n] = asking->answered[n];
 		for (size_t i = 0; asking->answered[n] && i < own->count; i++) {
 			if (strcmp(own->names[i], name) != 0)
 				continue;
 			asked[n] = !own->unread[i];
-			if (own->old_data_bytes[i] > one->old_data_bytes)
-				one->old_data_bytes = own->old_data_bytes[i];
+			bytes = own->old_data_bytes[i];
 			one->earlier.restored_cluster[n] = own->restored_cluster[i];
 			if (asked[n])
 				one->earlier.states[n] = own->states[i];
 			else
 				add_warning(out, own->unread[i]);
 		}
+		one->old_data_missing |= asked[n] && !bytes;
+		if (bytes > one->old_data_bytes)
+			one->old_data_bytes = bytes;
 	}
 	if (find_run_merge(discovery, asked, &one->earlier, &err))
 		one->trouble = arena_strdup(discovery->arena, err.text);

@@ -326,14 +326,14 @@ int run_playbook(const struct options *opts, struct plan *plan, struct discovery
 		print_figures(&plan->ctx, progress.began + report.ended);
 		after_restore_end(opts, plan, discovery);
 	}
+	const bool committed = how == RUN_FINISH || progress.committed;
 	bool can_roll_back = !plan->ctx.is_clean_up && plan_can_roll_back(plan);
-	if (can_roll_back && (outcome == PLAY_DONE || unready))
+	if (can_roll_back && (outcome == PLAY_DONE || (committed && err->code == ERR_KUBE)))
 		can_roll_back = check_rollback(plan, discovery->fleet);
 	if (unready)
 		say_unready(plan, can_roll_back);
 	else
-		say_outcome(outcome, how == RUN_FINISH || progress.committed, can_roll_back, plan,
-			    discovery, journal, err);
+		say_outcome(outcome, committed, can_roll_back, plan, discovery, journal, err);
 	report.next = unready                  ? unready_advice(&plan->ctx)
 		      : err->code == ERR_TAKEN ? NULL
 					       : plan_next(plan, outcome, can_roll_back);

@@ -23,7 +23,7 @@ static void put_object(const char *dir, const char *name)
 	scoped(store) struct store *store = store_open(dir, &settings, &err);
 	scoped(store_put) struct store_put *to = store_put(store, name, &err);
 
-	CHECK_INT(sink_write(store_put_sink(to), "not found", 11, &err), 0);
+	CHECK_INT(sink_write(store_put_sink(to), "no snapshot", 11, &err), 0);
 	CHECK_INT(sink_end(store_put_sink(to), &err), 0);
 }
 

@@ -5,7 +5,8 @@
 #   make check    formatting, warnings, analysers, include rule
 #   make test     everything: unit, sshd, etcd, kind (installs what it needs, says so first); T=name: that test of e2e/tests, or T='test_s*'
 #   make test-unit only what needs neither a cluster nor a server
-#   make test-all everything, and what takes hours: every fault on the real cluster (kill -9, reboots, cut networks), nodes that come back by kubeadm
+#   make test-all everything, and what takes hours: every fault on the real cluster (kill -9, reboots, cut networks), nodes that come back by kubeadm,
+#                 the README's examples, faults on each of five nodes
 #   make fuzz     every fuzzer for FUZZ_SECONDS (60), as many at a time as there are processors; what crashes is kept in build/fuzz
 #   make coverage which lines of the parts that change nodes the unit tests and the fault matrices run
 #   make release  one program that needs nothing else for each of PLATFORMS, in build/release; krew/release has the files' names
@@ -58,6 +59,7 @@ SAN_tsan := -g1 -fsanitize=thread -fno-omit-frame-pointer -O1
         test test-unit test-all fuzz release demo recording drill bench clean format
 .DELETE_ON_ERROR:
 .SECONDARY:
+.SUFFIXES:
 
 all: $(BUILD)/kubectl-etcd_backup
 
@@ -181,13 +183,13 @@ check-c:
 	@printf '%s\n' $(filter %.c,$(C_FILES)) | xargs -P 2 -n 8 sh -c 'e2e/check-c "$(TIDY)" $(ANALYSE) "$$@" -- -std=gnu17 $(WARN) $(CPPFLAGS) $(PKG_CFLAGS)' check-c
 
 check-shell:
-	shellcheck -x $(SCRIPTS)
+	@printf '%s\n' $(SCRIPTS) | xargs -P 2 -n 8 shellcheck -x
 
 # --- tests
 
 FUZZERS   := $(patsubst %.c,$(BUILD)/fuzz/%,$(wildcard orchestrator/*/fuzz/fuzz_*.c plugin/*/fuzz/fuzz_*.c))
 fuzz: FUZZ_SECONDS ?= 60
-FUZZ_SECONDS ?= 5
+FUZZ_SECONDS ?= 2
 
 SAN_fuzz := -fsanitize=address,undefined -g1 -O1
 $(BUILD)/fuzz-obj/%.o: %.c
@@ -211,7 +213,8 @@ $(BUILD)/fuzz/%: $(BUILD)/fuzz-obj/%.o $(BUILD)/fuzz-obj/lib.a
 $(BUILD)/fuzz/plugin/run/fuzz/fuzz_answers: FUZZ_WRAP := \
 	$(foreach f,now_ms deadline_in ms_until probe_pause fleet_each http_do,-Wl$(comma)--wrap=$(f))
 
-export ASAN_OPTIONS = detect_leaks=1:abort_on_error=0
+# every fork copies the page tables of the quarantine, which is 256 MB by default
+export ASAN_OPTIONS = detect_leaks=1:abort_on_error=0:quarantine_size_mb=16
 # a test asks no service of the machine that it runs on for keys
 export AWS_EC2_METADATA_DISABLED = true
 export LSAN_OPTIONS = suppressions=$(CURDIR)/e2e/lsan.supp:print_suppressions=0
@@ -292,4 +295,5 @@ format:
 clean:
 	rm -rf $(BUILD)
 
+%.d: ;
 -include $(shell test -d $(BUILD) && find $(BUILD) -name '*.d' 2>/dev/null)

@@ -47,10 +47,14 @@ static size_t refuser_of(const struct stage *stage)
 	return book->steps[book->commit - 1].on == ON_FIRST ? 0 : stage->matrix->nodes - 1;
 }
 
-/* Of five nodes the first, the middle and the last: the others have nothing of their own. */
+/*
+ * Three nodes already show faults on the first and the last.  Of five, only the middle one gets
+ * faults; `make test-all` sets LONG and hits them all.
+ */
 static bool has_faults(const struct stage *stage, size_t node)
 {
-	return stage->matrix->nodes < FAKE_NODES_MAX || node % 2 == 0;
+	return stage->matrix->nodes < FAKE_NODES_MAX || node == FAKE_NODES_MAX / 2 ||
+	       getenv("LONG");
 }
 
 /* common: what all cases of the matrix have. */

@@ -92,16 +92,19 @@ void print_picture(const char *text)
 	funlockfile(stderr);
 }
 
-/* Returns the length of a leading "error:" or "warning:", or 0. */
+/* Returns the length of a leading word that gets a colour, or 0. */
 static size_t coloured_word(const char *line, const char **colour)
 {
-	static const char error[] = "error:", warning[] = "warning:";
-	const bool is_error = strncmp(line, error, strlen(error)) == 0;
+	static const struct {
+		const char *word, *colour;
+	} words[] = { { "error:", RED }, { "alarm ", RED }, { "warning:", YELLOW } };
 
-	*colour = is_error ? RED : YELLOW;
-	return is_error                                  ? strlen(error)
-	       : strncmp(line, warning, strlen(warning)) ? 0
-							 : strlen(warning);
+	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
+		*colour = words[i].colour;
+		if (strncmp(line, words[i].word, strlen(words[i].word)) == 0)
+			return strlen(words[i].word);
+	}
+	return 0;
 }
 
 __attribute__((format(printf, 2, 0))) static void write_line(FILE *to, const char *fmt, va_list ap)
@@ -112,7 +115,7 @@ __attribute__((format(printf, 2, 0))) static void write_line(FILE *to, const cha
 
 	vsnprintf(line, sizeof(line), fmt, ap);
 	escape_text(line, true, safe, sizeof(safe));
-	size_t word = to == stderr && has_colour(to) ? coloured_word(safe, &colour) : 0;
+	size_t word = has_colour(to) ? coloured_word(safe, &colour) : 0;
 	flockfile(to);
 	if (to == stderr && *picture)
 		fprintf(to, "%s\033[J", cursor_to_picture(up));

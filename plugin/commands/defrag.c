@@ -174,7 +174,7 @@ static int clear_no_space(struct node *node, void *arg, struct err *err)
 	return 0;
 }
 
-static void print_members(const struct defrag *defrag, bool dry_run)
+static int print_members(const struct defrag *defrag, bool dry_run, struct err *err)
 {
 	static const struct column columns[] = { { "NAME", .key = "name" },
 						 { "ROLE", .key = "role" },
@@ -205,7 +205,7 @@ static void print_members(const struct defrag *defrag, bool dry_run)
 		}
 		tree_add(list, row);
 	}
-	print_list(list, columns, defrag->opts);
+	return print_items("DefragList", list, columns, defrag->opts, err);
 }
 
 static int cmd_defrag(const struct options *opts, struct err *err)
@@ -223,10 +223,13 @@ static int cmd_defrag(const struct options *opts, struct err *err)
 	if (check_members(&defrag, err))
 		return -1;
 	memcpy(defrag.before, defrag.now, sizeof(defrag.now));
-	int failed = !dry_run && defragment_all(&defrag, err);
-	print_members(&defrag, dry_run);
-	if (failed || dry_run)
-		return failed ? -1 : 0;
+	if (dry_run)
+		return print_members(&defrag, true, err);
+	int failed = defragment_all(&defrag, err);
+	struct err ignored = ERR_INIT; /* the exit status is about etcd, not about stdout */
+	print_members(&defrag, false, &ignored);
+	if (failed)
+		return -1;
 	return fleet_run(d.fleet, clear_no_space, &defrag, first, err);
 }
 
@@ -249,6 +252,6 @@ const struct command defrag_command = {
 		    "\n"
 		    "  # Every night, after the backup\n"
 		    "  kubectl etcd-backup defrag --ssh-user root\n",
-	.flags = { defrag_flags, cluster_flags, ssh_flags },
+	.flags = { defrag_flags, output_flags, cluster_flags, ssh_flags },
 	.run = cmd_defrag,
 };

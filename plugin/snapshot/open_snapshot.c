@@ -93,6 +93,7 @@ static int hint_name(const struct stored_at *at, const char *url, struct err *er
 	struct suggestion s = { .typed = at->name };
 	struct err ignored = ERR_INIT;
 
+	suggest(&s, "latest");
 	if (!store_list(at->store, "", suggest_recipe, &s, &ignored) && s.best[0])
 		return err_hint(err, "did you mean %s?", s.best);
 	return err_hint(err, "to see the available snapshots: kubectl etcd-backup list --from %s",

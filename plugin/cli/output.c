@@ -135,16 +135,52 @@ void print_line(const char *fmt, ...)
 	va_end(ap);
 }
 
-void print_field(const char *name, const char *fmt, ...)
+size_t wrap_length(const char *text, size_t width)
+{
+	size_t len = strlen(text);
+
+	if (!width || len <= width || strstr(text, "kubectl ") || strstr(text, "etcdctl "))
+		return len;
+	for (len = width; len && text[len] != ' ';)
+		len--;
+	return len ? len : strcspn(text, " ");
+}
+
+__attribute__((format(printf, 4, 0))) static void
+write_field(FILE *to, const char *name, int name_width, const char *fmt, va_list ap)
 {
 	char value[FIELD_SIZE], safe[FIELD_SIZE];
+	const size_t width = terminal_width(to), indent = (size_t)name_width + 1;
+	const char *rest = safe;
+
+	vsnprintf(value, sizeof(value), fmt, ap);
+	escape_text(value, false, safe, sizeof(safe));
+	do {
+		size_t len = wrap_length(rest, width > indent ? width - indent : 0);
+		(to == stdout ? print_line : print_notice)("%-*s %.*s", name_width, name, (int)len,
+							   rest);
+		rest += len + strspn(rest + len, " ");
+		name = "";
+	} while (*rest);
+}
+
+void print_field(const char *name, const char *fmt, ...)
+{
 	va_list ap;
 
 	va_start(ap, fmt);
-	vsnprintf(value, sizeof(value), fmt, ap);
+	write_field(stdout, name, 17, fmt, ap);
 	va_end(ap);
-	escape_text(value, false, safe, sizeof(safe));
-	print_line("%-17s %s", name, safe);
+}
+
+void print_plan_line(const char *name, const char *fmt, ...)
+{
+	scoped(mem) char *indented = mem_printf("  %s", name);
+	va_list ap;
+
+	va_start(ap, fmt);
+	write_field(stderr, indented, 13, fmt, ap);
+	va_end(ap);
 }
 
 void print_raw(const char *text, size_t len)

@@ -20,6 +20,13 @@ void print_line(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
  * line.
  */
 void print_field(const char *name, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* The same for the plan of a run: indented, to stderr.  Both wrap the value on a terminal. */
+void print_plan_line(const char *name, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/*
+ * How many bytes of `text` go on a line of `width` columns (0: unlimited), up to a space.  A word is
+ * never cut.  Neither is a text that contains a command, so that it can be pasted.
+ */
+size_t wrap_length(const char *text, size_t width);
 /* To stdout, without escaping. */
 void print_raw(const char *text, size_t len);
 /* Print a line to stderr.  print_warning() prefixes it with "warning:". */

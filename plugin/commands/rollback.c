@@ -19,17 +19,20 @@ static void show_loss(const struct discovery *discovery, const struct run_state 
 		 now = discover_newest_revision(discovery);
 
 	if (!now)
-		print_notice("  now         no member %s: everything written since that run is put "
-			     "aside",
-			     plan_no_answer(discovery));
+		print_plan_line("now",
+				"no member %s: everything written since that run is put "
+				"aside",
+				plan_no_answer(discovery));
 	else if (restore->snapshot_revision && now >= began)
-		print_notice("  now         revision %llu: what was written since that run, %llu "
-			     "revisions, is put aside",
-			     (unsigned long long)now, (unsigned long long)(now - began));
+		print_plan_line("now",
+				"revision %llu: what was written since that run, %llu "
+				"revisions, is put aside",
+				(unsigned long long)now, (unsigned long long)(now - began));
 	else
-		print_notice("  now         revision %llu: everything written since that run is "
-			     "put aside",
-			     (unsigned long long)now);
+		print_plan_line("now",
+				"revision %llu: everything written since that run is "
+				"put aside",
+				(unsigned long long)now);
 }
 
 struct manifest_changes {
@@ -56,8 +59,8 @@ static int show_manifest_changes(const char *run, struct discovery *discovery, s
 	for (size_t i = 0; i < discovery->cluster.count; i++) {
 		if (!changes.names[i][0])
 			continue;
-		print_notice("  %-11s %s: edits made since that run are lost: %s", label,
-			     discovery->cluster.members[i].node, changes.names[i]);
+		print_plan_line(label, "%s: edits made since that run are lost: %s",
+				discovery->cluster.members[i].node, changes.names[i]);
 		label = "";
 	}
 	return 0;
@@ -75,12 +78,13 @@ static void show_plan(const struct plan *plan, const struct discovery *discovery
 		earlier->record->since ? earlier->record->since : "?");
 	show_loss(discovery, earlier->record);
 	for (size_t i = 0; i < cluster->count; i++)
-		print_notice("  %-11s %s: %s", i ? "" : "old data", cluster->members[i].node,
-			     old_data_text(plan->arena, &plan->nodes[i], now_unix()));
+		print_plan_line(i ? "" : "old data", "%s: %s", cluster->members[i].node,
+				old_data_text(plan->arena, &plan->nodes[i], now_unix()));
 	plan_show_downtime(cluster);
-	print_notice("  way back    the current data stays in %s/.before-%s; a failure is undone "
-		     "until etcd serves again",
-		     cluster->members[0].data_dir, plan->ctx.run);
+	print_plan_line("way back",
+			"the current data stays in %s/.before-%s; a failure is undone "
+			"until etcd serves again",
+			cluster->members[0].data_dir, plan->ctx.run);
 }
 
 /*

@@ -120,15 +120,14 @@ static void show_alarms(const struct play_ctx *ctx, const char *alarm_words)
 {
 	if (!ctx->snapshot_alarms)
 		return;
-	print_notice("  alarms      come with the snapshot: %s", alarm_words);
+	print_plan_line("alarms", "come with the snapshot: %s", alarm_words);
 	if (ctx->keep_alarms)
-		print_notice(
-			"              they are kept: etcd refuses writes until you disarm them");
+		print_plan_line("", "they are kept: etcd refuses writes until you disarm them");
 	else if (ctx->snapshot_alarms & ~(unsigned)ETCD_ALARM_NOSPACE)
-		print_notice("              WARNING: the data may be wrong; they are disarmed "
-			     "before the API servers start, as --force-corrupt says");
+		print_plan_line("", "WARNING: the data may be wrong; they are disarmed "
+				    "before the API servers start, as --force-corrupt says");
 	else
-		print_notice("              it is disarmed if the data fits into the quota");
+		print_plan_line("", "it is disarmed if the data fits into the quota");
 }
 
 const char *after_restore_downgrade(const struct after_restore *after,
@@ -151,23 +150,25 @@ static void show_nodes(const struct after_restore *after, const struct discovery
 {
 	if (!after->nodes_known) {
 		if (discovery->fleet)
-			print_notice("  kubelets    restart them on any node that joined after the "
-				     "snapshot (cannot check: no member %s)",
-				     after->why_unknown[0]
-					     ? arena_printf(discovery->arena, "lists the nodes: %s",
-							    after->why_unknown)
-					     : plan_no_answer(discovery));
+			print_plan_line("kubelets",
+					"restart them on any node that joined after the "
+					"snapshot (cannot check: no member %s)",
+					after->why_unknown[0] ? arena_printf(discovery->arena,
+									     "lists the nodes: %s",
+									     after->why_unknown)
+							      : plan_no_answer(discovery));
 		return;
 	}
 	if (after->new_nodes.count)
-		print_notice("  kubelets    to be restarted on %zu nodes that joined after the "
-			     "snapshot: %s",
-			     after->new_nodes.count,
-			     name_set_words(&after->new_nodes, SHOWN, discovery->arena));
+		print_plan_line("kubelets",
+				"to be restarted on %zu nodes that joined after the "
+				"snapshot: %s",
+				after->new_nodes.count,
+				name_set_words(&after->new_nodes, SHOWN, discovery->arena));
 	if (after->returning_nodes.count)
-		print_notice("  nodes       %zu deleted since the snapshot will reappear: %s",
-			     after->returning_nodes.count,
-			     name_set_words(&after->returning_nodes, SHOWN, discovery->arena));
+		print_plan_line("nodes", "%zu deleted since the snapshot will reappear: %s",
+				after->returning_nodes.count,
+				name_set_words(&after->returning_nodes, SHOWN, discovery->arena));
 }
 
 void after_restore_show(const struct plan *plan, const struct discovery *discovery)
@@ -176,28 +177,30 @@ void after_restore_show(const struct plan *plan, const struct discovery *discove
 	const char *downgrade = after_restore_downgrade(after, plan->ctx.cluster, plan->arena);
 
 	if (plan->ctx.bump_revision)
-		print_notice("  revisions   raised by %llu so that controllers notice the change "
-			     "(if etcdutl supports it)",
-			     (unsigned long long)plan->ctx.bump_revision);
+		print_plan_line("revisions",
+				"raised by %llu so that controllers notice the change "
+				"(if etcdutl supports it)",
+				(unsigned long long)plan->ctx.bump_revision);
 	else if (discovery->fleet)
-		print_notice(
-			"  revisions   NOT raised: controllers may not notice the change until "
-			"they are restarted");
+		print_plan_line("revisions",
+				"NOT raised: controllers may not notice the change until "
+				"they are restarted");
 	if (!after->read)
 		return;
 	show_alarms(&plan->ctx, after->carried.alarm_words);
 	if (after->carried.auth)
-		print_notice("  auth        etcd's auth is on in the snapshot: kube-apiserver's "
-			     "client certificate must name one of its users");
+		print_plan_line("auth", "etcd's auth is on in the snapshot: kube-apiserver's "
+					"client certificate must name one of its users");
 	if (downgrade)
-		print_notice("  downgrade   %s", downgrade);
-	print_notice("  leases      %llu; each restarts with its full TTL",
-		     (unsigned long long)after->carried.leases);
+		print_plan_line("downgrade", "%s", downgrade);
+	print_plan_line("leases", "%llu; each restarts with its full TTL",
+			(unsigned long long)after->carried.leases);
 	if (after->stale_apis.count)
-		print_notice("              %zu of the API servers in the snapshot are on none of "
-			     "these nodes: %s; etcd removes them by itself",
-			     after->stale_apis.count,
-			     name_set_words(&after->stale_apis, SHOWN, plan->arena));
+		print_plan_line("",
+				"%zu of the API servers in the snapshot are on none of "
+				"these nodes: %s; etcd removes them by itself",
+				after->stale_apis.count,
+				name_set_words(&after->stale_apis, SHOWN, plan->arena));
 	show_nodes(after, discovery);
 	after_restore_rights_show(after);
 }

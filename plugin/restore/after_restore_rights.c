@@ -50,12 +50,13 @@ void after_restore_rights_show(const struct after_restore *after)
 	for (size_t i = 0; i < RIGHTS; i++) {
 		if (!may_be_lost(after, &rights[i]))
 			continue;
-		print_notice("  rights      ClusterRoleBinding kubeadm:%s is not in the snapshot: "
-			     "%safterwards %s, until you create it again:",
-			     rights[i].name,
-			     after->bindings_known ? "" : "if the cluster has it now, ",
-			     rights[i].without);
-		print_notice("              %s", rights[i].command);
+		print_plan_line("rights",
+				"ClusterRoleBinding kubeadm:%s is not in the snapshot: "
+				"%safterwards %s, until you create it again:",
+				rights[i].name,
+				after->bindings_known ? "" : "if the cluster has it now, ",
+				rights[i].without);
+		print_plan_line("", "%s", rights[i].command);
 	}
 }
 

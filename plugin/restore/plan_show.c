@@ -26,34 +26,36 @@ static void show_loss(const struct plan *plan, const struct discovery *discovery
 	if (!plan->ctx.nodes) /* no node was asked */
 		return;
 	if (!now)
-		print_notice("  now         no member %s: what was written after the snapshot "
-			     "is lost",
-			     plan_no_answer(discovery));
+		print_plan_line("now",
+				"no member %s: what was written after the snapshot "
+				"is lost",
+				plan_no_answer(discovery));
 	else if (now > then)
-		print_notice(
-			"  now         revision %llu: %llu change%s since the snapshot %s lost",
-			(unsigned long long)now, (unsigned long long)plan->lost_changes,
-			plan->lost_changes == 1 ? "" : "s", plan->lost_changes == 1 ? "is" : "are");
+		print_plan_line("now", "revision %llu: %llu change%s since the snapshot %s lost",
+				(unsigned long long)now, (unsigned long long)plan->lost_changes,
+				plan->lost_changes == 1 ? "" : "s",
+				plan->lost_changes == 1 ? "is" : "are");
 	else
-		print_notice(
-			"  now         revision %llu%s", (unsigned long long)now,
+		print_plan_line(
+			"now", "revision %llu%s", (unsigned long long)now,
 			now == then
 				? ": nothing was written since the snapshot"
 				: ", lower than the snapshot's: etcd has lost its data, or older "
 				  "data was put back");
 	if (now > then && !has_leader(discovery))
-		print_notice(
-			"              to keep them, save the member that has them, and restore "
+		print_plan_line(
+			"",
+			"to keep them, save the member that has them, and restore "
 			"that: kubectl etcd-backup save last.db --allow-degraded --member NAME");
 }
 
 void plan_show_downtime(const struct cluster *cluster)
 {
 	if (cluster->count == 1)
-		print_notice("  downtime    the API server and etcd stop");
+		print_plan_line("downtime", "the API server and etcd stop");
 	else
-		print_notice("  downtime    API servers and etcd stop on all %zu nodes at once",
-			     cluster->count);
+		print_plan_line("downtime", "API servers and etcd stop on all %zu nodes at once",
+				cluster->count);
 }
 
 void plan_show(const struct plan *plan, const struct discovery *discovery)
@@ -69,35 +71,36 @@ void plan_show(const struct plan *plan, const struct discovery *discovery)
 		     "snapshot of %s.",
 		     cluster->name, cluster->count, cluster->count == 1 ? "" : "s", when);
 	size_text(plan->source.file.db_size, size);
-	print_notice("  snapshot    revision %llu, %s",
-		     (unsigned long long)plan->ctx.snapshot_revision, size);
+	print_plan_line("snapshot", "revision %llu, %s",
+			(unsigned long long)plan->ctx.snapshot_revision, size);
 	if (plan->source.has_recipe && plan->source.recipe.degraded)
-		print_notice(
-			"  WARNING     it was taken with --allow-degraded: %s; it may be stale "
-			"or damaged",
-			plan->source.recipe.degraded);
+		print_plan_line("WARNING",
+				"it was taken with --allow-degraded: %s; it may be stale "
+				"or damaged",
+				plan->source.recipe.degraded);
 	show_loss(plan, discovery);
 	for (size_t i = 0; i < cluster->count; i++)
-		print_notice("  %-11s %s on %s, %s", i ? "" : "members", cluster->members[i].name,
-			     cluster->members[i].address, cluster->members[i].peer_url);
+		print_plan_line(i ? "" : "members", "%s on %s, %s", cluster->members[i].name,
+				cluster->members[i].address, cluster->members[i].peer_url);
 	if (plan->source.has_recipe && !plan->left_out.count && /* these are named below */
 	    cluster_same_members(cluster, &plan->source.recipe.cluster, &other))
-		print_notice("  changed     since the snapshot: %s", other.text);
+		print_plan_line("changed", "since the snapshot: %s", other.text);
 	for (size_t i = 0; i < plan->left_out.count; i++)
-		print_notice("  %-11s %s", i ? "" : "left out", plan->left_out.list[i].words);
+		print_plan_line(i ? "" : "left out", "%s", plan->left_out.list[i].words);
 	if (plan->left_out.count && has_leader(discovery))
-		print_notice("  WARNING     etcd still has a quorum.  To lose nothing, do "
-			     "not restore: replace the node");
+		print_plan_line("WARNING", "etcd still has a quorum.  To lose nothing, do "
+					   "not restore: replace the node");
 	after_restore_show(plan, discovery);
 	plan_show_downtime(cluster);
 	if (forecast)
-		print_notice("  forecast    %s", forecast);
-	print_notice("  way back    the old data stays in %s/.before-%s; a failure is undone until "
-		     "etcd serves again",
-		     cluster->members[0].data_dir, plan->ctx.run);
+		print_plan_line("forecast", "%s", forecast);
+	print_plan_line("way back",
+			"the old data stays in %s/.before-%s; a failure is undone until "
+			"etcd serves again",
+			cluster->members[0].data_dir, plan->ctx.run);
 	if (!plan_can_roll_back(plan))
-		print_notice("              no rollback later: the current data has members that "
-			     "are on none of these nodes");
+		print_plan_line("", "no rollback later: the current data has members that "
+				    "are on none of these nodes");
 }
 
 const char *plan_restore_command(const struct plan *plan)

@@ -278,5 +278,15 @@ static void test_ages(void)
 	CHECK_STR(out, "0s");
 }
 
-TESTS(TEST(test_ages), TEST(test_escape), TEST(test_escape_size), TEST(test_size), TEST(test_lines),
-      TEST(test_tree), TEST(test_columns), TEST(test_flush), TEST(test_terminal))
+static void test_wrap(void)
+{
+	CHECK_INT(wrap_length("one two three", 0), 13);
+	CHECK_INT(wrap_length("one two three", 13), 13);
+	CHECK_INT(wrap_length("one two three", 7), 7);
+	CHECK_INT(wrap_length("one two three", 6), 3);
+	CHECK_INT(wrap_length("/a/long/path here", 5), 12);
+	CHECK_INT(wrap_length("run kubectl get pods", 5), 20);
+}
+
+TESTS(TEST(test_wrap), TEST(test_ages), TEST(test_escape), TEST(test_escape_size), TEST(test_size),
+      TEST(test_lines), TEST(test_tree), TEST(test_columns), TEST(test_flush), TEST(test_terminal))

@@ -140,8 +140,8 @@ static int read_service_keys(struct env_reader *r, const struct aws_client *clie
 	if (!absent || r->err->code == ERR_CANCELLED)
 		return -1;
 	err_set(r->err, ERR_CONFIG, "no S3 credentials found");
-	return err_hint(r->err,
-			"set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or use an AWS profile");
+	return err_hint(r->err, "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or use an AWS "
+				"profile; outside AWS, also set AWS_ENDPOINT_URL_S3");
 }
 
 /* Follows the order of the aws CLI, where a profile given by flag overrides the environment. */

@@ -67,8 +67,7 @@ static void set_address(struct s3 *s3, int path_style)
 	}
 	s3->base = arena_printf(arena, "%.*s%s", scheme, endpoint, s3->host);
 	if (strncmp(s3->base, "http://", 7) == 0 && !text_is_loopback(host))
-		log_at(0,
-		       "the connection to %s is not encrypted, and snapshots contain every Secret",
+		log_at(0, "the connection to %s is not encrypted: use https:// if you can",
 		       endpoint);
 }
 

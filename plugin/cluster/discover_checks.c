@@ -77,8 +77,7 @@ static void note_missing(struct discovery *d, const struct etcd_member *m)
 static void note_not_listed(struct discovery *d, const struct member *m, const char *lister)
 {
 	const char *text =
-		arena_printf(d->arena, "%s: its member %s is not in the list of members of %s",
-			     m->node, m->name, lister);
+		arena_printf(d->arena, "etcd on %s does not list %s as a member", lister, m->node);
 
 	if (!d->unlisted_member)
 		d->unlisted_member = text;

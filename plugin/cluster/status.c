@@ -242,7 +242,9 @@ static void judge_job_pod(struct status *s, const struct tree *pod)
 			      text_same(reason, "PodInitializing");
 	if (starting && (!created || parse_time(created, &since) || s->now < since + PENDING_MAX_S))
 		return;
-	alarm_add(s, "a CronJob's pod cannot start (%s): kubectl describe pod -n %s %s",
+	alarm_add(s,
+		  "a CronJob's pod cannot start (%s); fix the cause, then delete its Job.  See: "
+		  "kubectl describe pod -n %s %s",
 		  reason ? reason : "Pending", tree_string(metadata, "namespace"),
 		  tree_string(metadata, "name"));
 }

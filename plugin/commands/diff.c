@@ -242,7 +242,7 @@ static int print_diff(const struct side *from, const struct side *to, const stru
 	print_side("from", from);
 	print_side("to", to);
 	print_map(top, lines);
-	print_field("by themselves",
+	print_field("ignored",
 		    "%llu added, %llu removed, %llu changed (events, leases and the like)",
 		    (unsigned long long)d->self_changing[DIFF_ADDED],
 		    (unsigned long long)d->self_changing[DIFF_REMOVED],

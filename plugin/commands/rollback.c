@@ -82,8 +82,8 @@ static void show_plan(const struct plan *plan, const struct discovery *discovery
 				old_data_text(plan->arena, &plan->nodes[i], now_unix()));
 	plan_show_downtime(cluster);
 	print_plan_line("way back",
-			"the current data stays in %s/.before-%s; a failure is undone "
-			"until etcd serves again",
+			"if etcd fails to start, every node is put back.  The current data stays "
+			"in %s/.before-%s",
 			cluster->members[0].data_dir, plan->ctx.run);
 }
 

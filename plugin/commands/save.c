@@ -151,10 +151,14 @@ static void print_part(const struct save *save, const struct save_part *part)
 	else if (save->opts->output == OUTPUT_NAME)
 		print_line("%s", part->object.shown);
 	else
-		print_line("snapshot %s saved: revision %llu, %s, from %s%s%s", part->object.shown,
-			   (unsigned long long)recipe->revision, size, recipe->member,
-			   recipe->degraded ? "; DEGRADED: " : "",
-			   recipe->degraded ? recipe->degraded : "");
+		print_line(
+			"snapshot %s saved: revision %llu, %s, from %s%s%s%s", part->object.shown,
+			(unsigned long long)recipe->revision, size, recipe->member,
+			recipe->stored.encryption && strcmp(recipe->stored.encryption, "none") != 0
+				? ", encrypted"
+				: "",
+			recipe->degraded ? "; DEGRADED: " : "",
+			recipe->degraded ? recipe->degraded : "");
 }
 
 static int print_recipes(const struct save *save, const bool whole[], struct err *err)

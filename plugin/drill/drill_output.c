@@ -27,10 +27,11 @@ static void print_report(const struct drill_report *r)
 		print_field("age", "%s: later changes are not in this snapshot", age);
 	}
 	if (!r->trouble)
-		print_line("drilled %s: revision %llu, %llu member%s of etcd %s, %llu.%llu s",
-			   r->snapshot, (unsigned long long)r->revision,
-			   (unsigned long long)r->members, r->members == 1 ? "" : "s", r->etcd,
-			   (unsigned long long)all / 1000, (unsigned long long)all % 1000 / 100);
+		print_line(
+			"drilled %s: revision %llu, %llu member%s of etcd %s, %llu.%llu s: passed",
+			r->snapshot, (unsigned long long)r->revision,
+			(unsigned long long)r->members, r->members == 1 ? "" : "s", r->etcd,
+			(unsigned long long)all / 1000, (unsigned long long)all % 1000 / 100);
 }
 
 static int print_results(const struct drill *d, struct err *err)

@@ -66,7 +66,9 @@ static void add_object_proofs(const struct plan *plan, struct drill_report *repo
 	report->unserved = first->unserved;
 	if (first->not_served[0])
 		add_proof(report, "not served",
-			  arena_printf(a, "%s: in the snapshot, but unknown to this API server",
+			  arena_printf(a,
+				       "%s: stored, but unknown to the API server (normal for "
+				       "internal leases and ranges)",
 				       first->not_served));
 	if (first->not_counted[0])
 		add_proof(report, "not counted",
@@ -83,7 +85,7 @@ static void add_object_proofs(const struct plan *plan, struct drill_report *repo
 	add_proof(report, "secrets",
 		  !drill->secret_count ? "none in the snapshot"
 		  : keys               ? arena_printf(a, "one per key read and decrypted: %s", keys)
-				       : "one read; they are not encrypted");
+				       : "one read; this cluster does not encrypt Secrets at rest");
 }
 
 void drill_results_checks(const struct plan *plan, const struct discovery *discovery,

@@ -177,9 +177,7 @@ void after_restore_show(const struct plan *plan, const struct discovery *discove
 	const char *downgrade = after_restore_downgrade(after, plan->ctx.cluster, plan->arena);
 
 	if (plan->ctx.bump_revision)
-		print_plan_line("revisions",
-				"raised by %llu so that controllers notice the change "
-				"(if etcdutl supports it)",
+		print_plan_line("revisions", "raised by %llu so that controllers notice the change",
 				(unsigned long long)plan->ctx.bump_revision);
 	else if (discovery->fleet)
 		print_plan_line("revisions",

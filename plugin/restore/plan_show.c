@@ -31,7 +31,9 @@ static void show_loss(const struct plan *plan, const struct discovery *discovery
 				"is lost",
 				plan_no_answer(discovery));
 	else if (now > then)
-		print_plan_line("now", "revision %llu: %llu change%s since the snapshot %s lost",
+		print_plan_line("now",
+				"revision %llu: %llu change%s since the snapshot %s lost, counting "
+				"leases and events",
 				(unsigned long long)now, (unsigned long long)plan->lost_changes,
 				plan->lost_changes == 1 ? "" : "s",
 				plan->lost_changes == 1 ? "is" : "are");
@@ -95,8 +97,8 @@ void plan_show(const struct plan *plan, const struct discovery *discovery)
 	if (forecast)
 		print_plan_line("forecast", "%s", forecast);
 	print_plan_line("way back",
-			"the old data stays in %s/.before-%s; a failure is undone until "
-			"etcd serves again",
+			"if etcd fails to start, every node is put back.  The old data stays in "
+			"%s/.before-%s; a later rollback needs it intact",
 			cluster->members[0].data_dir, plan->ctx.run);
 	if (!plan_can_roll_back(plan))
 		print_plan_line("", "no rollback later: the current data has members that "

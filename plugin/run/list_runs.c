@@ -187,7 +187,6 @@ static void add_run(const struct asking *asking, const char *name, struct run_li
 			else
 				add_warning(out, own->unread[i]);
 		}
-		one->old_data_missing |= asked[n] && !bytes;
 		if (bytes > one->old_data_bytes)
 			one->old_data_bytes = bytes;
 	}

@@ -11,7 +11,6 @@ struct found_run {
 	struct earlier_run earlier; /* `record` or `leftovers` is set */
 	const char *trouble;        /* why resume would refuse the run; NULL: no known reason */
 	uint64_t old_data_bytes;    /* on the node that keeps the most; 0: none keeps any */
-	bool old_data_missing;      /* on some node, so the run cannot be rolled back */
 };
 
 /* Strings live in the discovery's arena. */

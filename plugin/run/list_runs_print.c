@@ -19,7 +19,7 @@ const char *list_runs_need(struct arena *arena, const struct found_run *run)
 		return arena_printf(arena, "resume, when etcd serves on %s", earlier->undecided);
 	switch (find_run_next(earlier)) {
 	case NEXT_NOTHING:
-		return run->old_data_missing ? "nothing; clean" : "nothing; rollback or clean";
+		return "nothing";
 	case NEXT_RESUME:
 		return strcmp(record->playbook, "clean") == 0 ? "resume: a clean cannot be undone"
 							      : "resume";

@@ -48,8 +48,10 @@ int run_playbook_may_ask(const struct options *opts, struct err *err)
 
 int run_playbook_ask(const struct options *opts, const char *cluster_name, struct err *err)
 {
-	return opts->yes ? 0
-			 : prompt_typed("Type the cluster's name to continue", cluster_name, err);
+	char name[128];
+	escape_text(cluster_name, false, name, sizeof(name));
+	scoped(mem) char *question = mem_printf("Type the cluster's name (%s) to continue", name);
+	return opts->yes ? 0 : prompt_typed(question, cluster_name, err);
 }
 
 /*
@@ -103,7 +105,7 @@ static void say_done(const struct plan *plan, bool can_roll_back)
 		print_line("ended run %s", plan->ctx.run);
 		return;
 	}
-	print_notice("The data from before this run is kept on every node, in %s/.before-%s.",
+	print_notice("Whatever data a node had before this run is kept in %s/.before-%s.",
 		     plan->ctx.cluster->members[0].data_dir, plan->ctx.run);
 	if (can_roll_back)
 		print_notice("To go back to it: kubectl etcd-backup rollback %s", plan->ctx.run);

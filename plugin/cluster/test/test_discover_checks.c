@@ -76,7 +76,7 @@ static void test_list(void)
 	CHECK_INT(d.warning_count, 2);
 	CHECK_STR(d.warnings[0], "member without a name (https://10.0.0.7:2380) is in the list of "
 				 "members but on none of the nodes");
-	CHECK_STR(d.warnings[1], "cp-1: its member cp-1 is not in the list of members of cp-2");
+	CHECK_STR(d.warnings[1], "etcd on cp-2 does not list cp-1 as a member");
 	CHECK_STR(d.unlisted_member, d.warnings[1]);
 
 	/* several URLs, in whatever order; one more or one less is another member */

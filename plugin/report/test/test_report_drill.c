@@ -44,8 +44,8 @@ static void test_drill(void)
 	CHECK_STR(tree_string(drill, "forecastApiDownMs"), "20201");
 	CHECK_STR(tree_string(drill, "snapshotAgeSeconds"), "644");
 	CHECK_STR(tree_text(tree_get(drill, "remarks")->first),
-		  "not served: masterleases (3), ranges (2): in the snapshot, but unknown to "
-		  "this API server");
+		  "not served: masterleases (3), ranges (2): stored, but unknown to the API server "
+		  "(normal for internal leases and ranges)");
 	CHECK_STR(tree_text(tree_get(drill, "remarks")->first->next),
 		  "warning: another minor version");
 	CHECK(proves(top, "snapshot") && proves(top, "put-snapshot") &&

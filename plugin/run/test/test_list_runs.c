@@ -308,11 +308,11 @@ static void test_restore(void)
 	write_run_everywhere(RUN_1, RESTORE, false);
 	check_needs("resume --undo: to tidy up");
 	write_file(0, RUNS_PATH "/" RUN_1 "/originals/kube-apiserver.yaml", "");
-	for (size_t i = 0; i < NODES; i++) {
-		check_needs("nothing; clean"); /* a rollback needs the old data on every node */
-		write_file(i, "data/.before-" RUN_1 "/member/snap/db", "data");
-	}
-	check_needs("nothing; rollback or clean");
+	check_needs("nothing");
+	CHECK_INT(lab.runs->list[0].old_data_bytes, 0);
+	write_file(0, "data/.before-" RUN_1 "/member/snap/db", "data");
+	check_needs("nothing");
+	CHECK(lab.runs->list[0].old_data_bytes > 0);
 	write_file(1, RUNS_PATH "/lock", "run " RUN_1 " since then by me\n");
 	check_needs("resume");
 	lab_close();

@@ -50,10 +50,14 @@ static int read_old_data_size(struct node *node, const char *run, const struct r
 	if (!state->found || state->phase < PHASE_SWAPPED)
 		return 0;
 	memcpy(ctx.run, run, strlen(run) + 1);
-	scoped(mem) char *path = path_beside(&ctx, state->data_dir, "before", "member");
-	if (node_try(node, argv("du", "-sk", "--", path), deadline, &kib, &status, err))
+	scoped(mem) char *data = path_beside(&ctx, state->data_dir, "before", "member");
+	scoped(mem) char *wal =
+		state->wal_dir ? path_beside(&ctx, state->wal_dir, "before", NULL) : NULL;
+	/* without a separate WAL dir, `wal` ends the arguments */
+	if (node_try(node, argv("du", "-sk", "--", data, wal), deadline, &kib, &status, err))
 		return -1;
-	*bytes = strtoull(buf_str(&kib), NULL, 10) * 1024;
+	const char *second = buf_str(&kib) + strcspn(buf_str(&kib), "\n");
+	*bytes = (strtoull(buf_str(&kib), NULL, 10) + strtoull(second, NULL, 10)) * 1024;
 	return 0;
 }
 

@@ -295,6 +295,22 @@ static void test_many(void)
 	lab_close();
 }
 
+/* `clean` deletes the old WAL too, so the size must include it. */
+static void test_old_wal_counts(void)
+{
+	lab_open();
+	write_run_everywhere(RUN_1, STATE(", \"playbook\": \"restore\", \"walDir\": \"/wal\""),
+			     false);
+	write_file(0, RUNS_PATH "/" RUN_1 "/originals/kube-apiserver.yaml", "");
+	write_file(0, "data/.before-" RUN_1 "/member/snap/db", "data");
+	check_needs("nothing");
+	const uint64_t without_wal = lab.runs->list[0].old_data_bytes;
+	write_file(0, "wal/.before-" RUN_1 "/0.wal", "log");
+	check_needs("nothing");
+	CHECK(lab.runs->list[0].old_data_bytes > without_wal);
+	lab_close();
+}
+
 static void test_restore(void)
 {
 	lab_open();
@@ -373,4 +389,4 @@ static void test_older(void)
 
 TESTS(TEST(test_none), TEST(test_silent), TEST(test_damaged), TEST(test_committed),
       TEST(test_left_behind), TEST(test_traces), TEST(test_many), TEST(test_restore),
-      TEST(test_others), TEST(test_older))
+      TEST(test_old_wal_counts), TEST(test_others), TEST(test_older))

@@ -107,21 +107,51 @@ static size_t coloured_word(const char *line, const char **colour)
 	return 0;
 }
 
+/* A quoted text counts as one word: spaces added to it would change its meaning. */
+static size_t word_length(const char *text)
+{
+	size_t len = 0;
+
+	for (; text[len] && text[len] != ' ' && text[len] != '\n'; len++) {
+		const bool opens = strchr("'\"", text[len]) && (!len || text[len - 1] == '=');
+		const char *end = opens ? strchr(text + len + 1, text[len]) : NULL;
+		if (end)
+			len = (size_t)(end - text);
+	}
+	return len;
+}
+
+void soft_wrap(const char *text, size_t width, struct buf *out)
+{
+	for (size_t column = 0, len; *text; text += len) {
+		len = word_length(text);
+		len += !len; /* a space or a newline */
+		if (len <= width && column + len > width) {
+			buf_addf(out, "%*s", (int)(width - column), "");
+			column = 0;
+		}
+		buf_addf(out, "%.*s", (int)len, text);
+		column = *text == '\n' || !width ? 0 : (column + len) % width;
+	}
+}
+
 __attribute__((format(printf, 2, 0))) static void write_line(FILE *to, const char *fmt, va_list ap)
 {
 	char line[LINE_SIZE], safe[LINE_SIZE];
+	scoped(buf) struct buf wrapped = BUF_INIT(2 * LINE_SIZE);
 	const char *colour;
 	char up[32];
 
 	vsnprintf(line, sizeof(line), fmt, ap);
 	escape_text(line, true, safe, sizeof(safe));
+	soft_wrap(safe, to == stderr ? terminal_width(to) : 0, &wrapped);
 	size_t word = has_colour(to) ? coloured_word(safe, &colour) : 0;
 	flockfile(to);
 	if (to == stderr && *picture)
 		fprintf(to, "%s\033[J", cursor_to_picture(up));
 	if (word)
 		fprintf(to, "%s%.*s%s", colour, (int)word, safe, PLAIN);
-	fprintf(to, "%s\n%s", safe + word, to == stderr ? picture : "");
+	fprintf(to, "%s\n%s", buf_str(&wrapped) + word, to == stderr ? picture : "");
 	fflush(to);
 	funlockfile(to);
 }

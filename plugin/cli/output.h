@@ -4,6 +4,7 @@
  */
 #pragma once
 
+#include "base/buf.h"
 #include "base/err.h"
 #include "base/tree.h"
 #include "plugin/cli/options.h"
@@ -27,6 +28,11 @@ void print_plan_line(const char *name, const char *fmt, ...) __attribute__((form
  * never cut.  Neither is a text that contains a command, so that it can be pasted.
  */
 size_t wrap_length(const char *text, size_t width);
+/*
+ * Appends `text` to `out`, with spaces added so that a terminal of `width` columns (0: unlimited)
+ * wraps between words.  Adds no newline, so a command can still be pasted.  At most doubles the size.
+ */
+void soft_wrap(const char *text, size_t width, struct buf *out);
 /* To stdout, without escaping. */
 void print_raw(const char *text, size_t len);
 /* Print a line to stderr.  print_warning() prefixes it with "warning:". */

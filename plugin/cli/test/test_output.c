@@ -288,5 +288,23 @@ static void test_wrap(void)
 	CHECK_INT(wrap_length("run kubectl get pods", 5), 20);
 }
 
-TESTS(TEST(test_wrap), TEST(test_ages), TEST(test_escape), TEST(test_escape_size), TEST(test_size),
-      TEST(test_lines), TEST(test_tree), TEST(test_columns), TEST(test_flush), TEST(test_terminal))
+static void test_soft_wrap(void)
+{
+	static const char *const cases[][2] = {
+		{ "one two three", "one two   three" },
+		{ "one two\nthree four", "one two\nthree four" },
+		{ "rm /a/very/long/path", "rm /a/very/long/path" },
+		{ "--cron='1 22 33'", "--cron='1 22 33'" },
+		{ "it's so etcd's", "it's so   etcd's" },
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		scoped(buf) struct buf out = BUF_INIT(100);
+		soft_wrap(cases[i][0], 10, &out);
+		CHECK_STR(buf_str(&out), cases[i][1]);
+	}
+}
+
+TESTS(TEST(test_wrap), TEST(test_soft_wrap), TEST(test_ages), TEST(test_escape),
+      TEST(test_escape_size), TEST(test_size), TEST(test_lines), TEST(test_tree),
+      TEST(test_columns), TEST(test_flush), TEST(test_terminal))

@@ -107,6 +107,8 @@ static int play_browse(struct browse *browse, const struct playbook *book, brows
 	if (outcome == PLAY_DONE) {
 		status = call_work(browse, work, err);
 		progress.cleaning_up = true;
+		/* A picture would erase what the next command of a pipe prints. */
+		progress.quiet |= picture_possible();
 		if (play_undo(&play, &undo_err) != PLAY_UNDONE) {
 			*err = undo_err;
 			outcome = PLAY_NEEDS_YOU;

@@ -75,8 +75,9 @@ static int check_not_started_empty(const struct discovery *d, size_t picked, str
 			"may have lost its data and started empty",
 			d->nodes[picked].name, d->nodes[i].name);
 		return err_hint(err,
-				"name the member that has the data: save FILE --allow-degraded "
-				"--member %s (or --member %s)",
+				"save a member that has the data: save FILE --allow-degraded "
+				"--member %s.  Use --member %s only if you have made it the only "
+				"member yourself",
 				d->nodes[i].name, d->nodes[picked].name);
 	}
 	return 0;

@@ -136,7 +136,7 @@ static void print_members(struct arena *arena, const struct status *s, const str
 		if (m->certificate_known)
 			tree_set_string(arena, row, "certificateDays",
 					m->certificate_days < 0
-						? "ended"
+						? "expired"
 						: arena_printf(arena, "%lldd",
 							       (long long)m->certificate_days));
 	}

@@ -98,11 +98,11 @@ void plan_show(const struct plan *plan, const struct discovery *discovery)
 		print_plan_line("forecast", "%s", forecast);
 	print_plan_line("way back",
 			"if etcd fails to start, every node is put back.  The old data stays in "
-			"%s/.before-%s; a later rollback needs it intact",
+			"%s/.before-%s",
 			cluster->members[0].data_dir, plan->ctx.run);
 	if (!plan_can_roll_back(plan))
-		print_plan_line("", "no rollback later: the current data has members that "
-				    "are on none of these nodes");
+		print_plan_line("", "A rollback will not be possible: it would need the members "
+				    "that are left out");
 }
 
 const char *plan_restore_command(const struct plan *plan)

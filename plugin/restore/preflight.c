@@ -353,17 +353,19 @@ int preflight_restore(const struct options *opts, struct plan *plan, struct disc
 
 int preflight_end(const struct preflight *p, struct err *err)
 {
-	size_t failed = 0;
+	bool first_seen = false;
 
 	if (!p->first.code)
 		return 0;
 	*err = p->first;
-	for (size_t i = 0; i < p->count; i++)
-		failed += p->rows[i].result == PREFLIGHT_FAILED;
-	for (size_t i = 0; failed > 1 && i < p->count; i++) {
+	for (size_t i = 0; i < p->count; i++) {
 		const struct preflight_row *row = &p->rows[i];
 		if (row->result != PREFLIGHT_FAILED)
 			continue;
+		if (!first_seen && strstr(err->text, row->words)) {
+			first_seen = true; /* the caller prints it, as the error */
+			continue;
+		}
 		print_notice("%s%s%s: %s", row->node ? row->node : "", row->node ? ": " : "",
 			     row->check, row->words);
 		print_notice("hint: %s", row->hint);

@@ -50,10 +50,7 @@ void preflight_found(const struct options *opts, struct plan *plan, struct disco
 void preflight_nodes(struct play_ctx *ctx, struct discovery *discovery, const struct playbook *book,
 		     struct preflight *out);
 
-/*
- * 0, or -1 with the first failure; when there are more, all are printed to stderr, each with its
- * hint.
- */
+/* 0, or -1 with the first failure.  Prints the other failures to stderr, each with its hint. */
 int preflight_end(const struct preflight *preflight, struct err *err);
 
 /*

@@ -97,7 +97,8 @@ static int choose_run(const struct options *opts, run_fits *fits, char out[RUN_I
 			err_set(err, ERR_UNSAFE, "nothing was done: name one of these runs");
 			return err_hint(err, "the newest is %s", fitting.list[0].earlier.run);
 		}
-		if (prompt_line("Which run?  The end of its name is enough", typed, sizeof(typed),
+		print_notice("The newest run is listed first.");
+		if (prompt_line("Type the last four characters of a run", typed, sizeof(typed),
 				err))
 			return -1;
 		run = run_by_suffix(&fitting, typed);

@@ -91,7 +91,8 @@ static bool check_rollback(const struct plan *plan, struct fleet *fleet)
 
 	if (!plan_check_old_data(plan, fleet, &why) || why.code != ERR_UNSAFE)
 		return true;
-	print_notice("This run cannot be rolled back: %s", why.text);
+	print_notice("A rollback is not possible, because the old data is not usable.\n  %s",
+		     why.text);
 	return false;
 }
 
@@ -105,7 +106,7 @@ static void say_done(const struct plan *plan, bool can_roll_back)
 		print_line("ended run %s", plan->ctx.run);
 		return;
 	}
-	print_notice("Whatever data a node had before this run is kept in %s/.before-%s.",
+	print_notice("The nodes keep their old data in %s/.before-%s.",
 		     plan->ctx.cluster->members[0].data_dir, plan->ctx.run);
 	if (can_roll_back)
 		print_notice("To go back to it: kubectl etcd-backup rollback %s", plan->ctx.run);

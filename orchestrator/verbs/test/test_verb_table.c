@@ -1062,9 +1062,9 @@ static void test_no_old_data(void)
 	world.nodes[0].real_commands = true;
 	world.ctx.target_run = "20260101t000000-aaaa";
 	put_old_data(kept);
-	fails("check-kept", ERR_UNSAFE, "there is nothing to go back to");
+	fails("check-kept", ERR_UNSAFE, "no usable data");
 	put_old_data(database);
-	fails("check-kept", ERR_UNSAFE, "there is nothing to go back to");
+	fails("check-kept", ERR_UNSAFE, "no usable data");
 	fake_world_close(&world);
 }
 

@@ -117,7 +117,7 @@ watched() {
 	since=$(date +%s)
 	every_node touch /root/before
 	: >"$file.on"
-	while [ -e "$file.on" ]; do ps axeww -o args; sleep 0.2; done | awk '!seen[$0]++' >"$file" &
+	while [ -e "$file.on" ]; do ps axeww -o args; sleep 0.2; done | LC_ALL=C awk '!seen[$0]++' >"$file" &
 	watcher=$!
 	"$@"
 	status=$?

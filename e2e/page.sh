@@ -31,6 +31,6 @@ play() {
 	[ -s "$work/block" ] || { echo "$page has no block $2 below \"$1\""; return 1; }
 	(cd "$work/at" && HOME=$work/home PATH=$work/bin:$PATH timeout 300 bash -o pipefail "$work/block") >"$work/out" 2>"$work/err" </dev/null
 	local status=$?
-	[ "${3:-0}" != 0 ] || ! grep -iE '^(error|fatal|unable|warning: .*(left|removed))' "$work/err" || return 1
+	[ "${3:-0}" != 0 ] || ! grep -iE '^(error|fatal|unable|warning: .* (left|removed)([ :,;]|$))' "$work/err" || return 1
 	[ $status = "${3:-0}" ] || { echo "exit $status"; return 1; }
 }

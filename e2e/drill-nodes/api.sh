@@ -1,24 +1,6 @@
 # api.sh: a node (e2e/etcd/node.sh, sourced by then) with a real kube-apiserver over its etcd, whose Secrets are encrypted.
 # shellcheck shell=bash disable=SC2034,SC2154
 
-# kubernetes_programs [FOLDER]: $K8S is the folder of Kubernetes' programs; without one they are those of kind/up's cluster
-kubernetes_programs() {
-	local cluster=${XDG_CACHE_HOME:-$HOME/.cache}/kubectl-etcd-backup/run/env
-	K8S=$1
-	if [ -z "$K8S" ]; then
-		[ -e "$cluster" ] || { echo "no Kubernetes given, and none made: kind/up first"; echo "0 passed, 1 failed"; exit 1; }
-		# shellcheck disable=SC1090
-		. "$cluster"
-		K8S=$(dirname "$KUBECTL")
-		# a node has it only while it runs, and another test may have stopped it there
-		until [ -x "$K8S/kube-apiserver" ]; do
-			docker exec "${NODES%%=*}" sh -c 'cat "/proc/$(pgrep -xo kube-apiserver)/exe"' >"$K8S/api.part" 2>/dev/null &&
-				chmod +x "$K8S/api.part" && mv "$K8S/api.part" "$K8S/kube-apiserver" || sleep 1
-		done
-	fi
-	K8S=$(realpath "$K8S")
-}
-
 encryption() {
 	printf 'apiVersion: apiserver.config.k8s.io/v1\nkind: EncryptionConfiguration\nresources:\n- resources: [secrets]\n  providers:\n'
 	printf '  - aescbc: {keys: [{name: key1, secret: %s}]}\n  - identity: {}\n' "$(head -c 32 /dev/urandom | base64)"

@@ -4,6 +4,7 @@
  */
 #pragma once
 
+#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
@@ -47,11 +48,37 @@ static int check_skipped; /* tests */
 		}                                                                                \
 	} while (0)
 
-/* text has part in it */
+static inline bool check_begins(const char *text, const char *part)
+{
+	const char *gap = strstr(part, "...");
+	size_t len = gap ? (size_t)(gap - part) : strlen(part);
+
+	if (strncmp(text, part, len) != 0)
+		return false;
+	if (!gap)
+		return true;
+	for (text += len; !check_begins(text, gap + 3); text++)
+		if (!*text || *text == '\n')
+			return false;
+	return true;
+}
+
+static inline bool check_contains(const char *text, const char *part)
+{
+	for (; !check_begins(text, part); text++)
+		if (!*text)
+			return false;
+	return true;
+}
+
+/*
+ * text has part in it.  "..." in part stands for anything within a line, so that a test can name
+ * the facts of a message without the words between them: "cp-1: ...319 MiB free...320 MiB".
+ */
 #define CHECK_HAS(text, part)                                                                \
 	do {                                                                                 \
 		const char *text_ = (text), *part_ = (part);                                 \
-		if (!text_ || !strstr(text_, part_)) {                                       \
+		if (!text_ || !check_contains(text_, part_)) {                               \
 			check_failures++;                                                    \
 			fprintf(stderr, "%s:%d: \"%s\" has no \"%s\"\n", __FILE__, __LINE__, \
 				text_ ? text_ : "(null)", part_);                            \

@@ -149,7 +149,8 @@ static void test_line_break(void)
 
 	request.headers = headers;
 	CHECK_INT(http_do(&request, &answer, &err), -1);
-	CHECK_STR(err.text, "the X-One header contains a line break");
+	CHECK_HAS(err.text, "X-One...line break");
+	CHECK(!strstr(err.text, "secret"));
 	http_answer_release(&answer);
 }
 

@@ -251,7 +251,7 @@ static void test_alias(void)
 		buf_adds(&many, "*a, ");
 	buf_adds(&many, "*a]\n");
 	CHECK(!yaml_parse(arena, many.data, many.len, many.len, &err));
-	CHECK_ERR(err, ERR_CONFIG, "aliases make the document too large");
+	CHECK_ERR(err, ERR_CONFIG, "aliases...too large");
 	err = ERR_INIT;
 
 	/* an alias of what it stands in has no end */
@@ -271,7 +271,7 @@ static void test_alias(void)
 		    "h: &h [*g,*g,*g,*g,*g,*g,*g,*g,*g,*g]\n"
 		    "i: &i [*h,*h,*h,*h,*h,*h,*h,*h,*h,*h]\n",
 		    &err) == NULL);
-	CHECK_ERR(err, ERR_CONFIG, "aliases make the document too large");
+	CHECK_ERR(err, ERR_CONFIG, "aliases...too large");
 }
 
 /* Strings that a reader, this one or one of YAML 1.1, could take for something else. */

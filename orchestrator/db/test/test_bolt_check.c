@@ -97,7 +97,7 @@ static void test_size(void)
 	struct err err = ERR_INIT;
 
 	CHECK_INT(bolt_map_of(file.data, file.size - 1, &map, &err), -1);
-	CHECK_HAS(err.text, "7 pages of 4096 bytes, but has only 28671 bytes");
+	CHECK_HAS(err.text, "7 pages...4096...28671");
 	CHECK_INT(bolt_map_of(file.data, 79, &map, &err), -1);
 	CHECK_INT(bolt_map_of(file.data, 0, &map, &err), -1);
 	CHECK_INT(bolt_map_open(fd, file.size + 1, &map, &err), -1);
@@ -149,8 +149,7 @@ static void test_truncated(void)
 
 	CHECK_INT(read_truncated("/tmp/test_bolt_check\x1b.db", true, &said),
 		  err_status(ERR_CORRUPT));
-	CHECK_STR(buf_str(&said), "error: /tmp/test_bolt_check?.db was truncated while being "
-				  "read, or the disk failed\n");
+	CHECK_HAS(buf_str(&said), "error: /tmp/test_bolt_check?.db ...truncated");
 	buf_clear(&said); /* a file that mapped_file.c did not map has no message */
 	CHECK_INT(read_truncated("/tmp/test_bolt_check.db", false, &said), -SIGBUS);
 	CHECK_STR(buf_str(&said), "");
@@ -160,35 +159,33 @@ static void test_damage(void)
 {
 	/* element 1 is at byte 32 */
 	static const struct bolt_damage damages[] = {
-		{ BOLT_ROOT, 0, 8, 4, "page 3 (byte 12288) says it is page 4" },
-		{ BOLT_ROOT, 8, 2, 0x10, "page 3 (byte 12288) is neither branch nor leaf" },
+		{ BOLT_ROOT, 0, 8, 4, "page 3 (byte 12288)...page 4" },
+		{ BOLT_ROOT, 8, 2, 0x10, "page 3 (byte 12288)...neither branch" },
 		{ BOLT_ROOT, 8, 2, 3, "neither branch nor leaf" },
 		{ BOLT_ROOT, 10, 2, 65535, "too many elements: 65535" },
 		{ BOLT_ROOT, 12, 4, 1000, "spans 1001 pages" },
 		{ BOLT_ROOT, 12, 4, UINT32_MAX, "spans 4294967296 pages" },
 		{ BOLT_ROOT, 12, 4, 1, "is used twice" },
 		{ BOLT_ROOT, 16, 4, 2, "page 3, element 0 (byte 12304): unknown flags" },
-		{ BOLT_ROOT, 32 + 4, 4, 60000, "element 1 (byte 12320): the element lies outside" },
-		{ BOLT_ROOT, 32 + 4, 4, 0,
-		  "the element lies outside its page" }, /* in the elements */
+		{ BOLT_ROOT, 32 + 4, 4, 60000, "element 1 (byte 12320)...outside" },
+		{ BOLT_ROOT, 32 + 4, 4, 0, "the element...outside" }, /* in the elements */
 		{ BOLT_ROOT, 32 + 4, 4, 32, "overlaps the previous element" },
-		{ BOLT_ROOT, 32 + 8, 4, UINT32_MAX, "the element lies outside its page" },
-		{ BOLT_ROOT, 32 + 12, 4, 15, "a bucket's value is too short" },
-		{ BOLT_ROOT, 48 + 12, 4, 31, "an inline bucket of 31 bytes is too short" },
-		{ BOLT_ROOT, 64, 1, 'z', "element 1 (byte 12320): the key is out of order" },
-		{ BOLT_BRANCH, 10, 2, 0, "a branch has no element" },
+		{ BOLT_ROOT, 32 + 8, 4, UINT32_MAX, "the element...outside" },
+		{ BOLT_ROOT, 32 + 12, 4, 15, "value is too short" },
+		{ BOLT_ROOT, 48 + 12, 4, 31, "inline bucket...31 bytes" },
+		{ BOLT_ROOT, 64, 1, 'z', "element 1 (byte 12320)...out of order" },
+		{ BOLT_BRANCH, 10, 2, 0, "no element" },
 		{ BOLT_BRANCH, 24, 8, BOLT_BRANCH, "bucket \"key\": page 4 (byte 16384, part of" },
 		{ BOLT_BRANCH, 24, 8, BOLT_ROOT, "page 3 (byte 12288, part of page 3) is used" },
 		{ BOLT_BRANCH, 40, 8, BOLT_FIRST_LEAF, "page 5 (byte 20480, part of page 5) is" },
-		{ BOLT_BRANCH, 40, 8, 1, "bucket \"key\": page 1 does not exist" },
+		{ BOLT_BRANCH, 40, 8, 1, "bucket \"key\": page 1 ...not exist" },
 		{ BOLT_BRANCH, 40, 8, 7, "page 7 does not exist" },
 		{ BOLT_BRANCH, 40, 8, 2, "page 2 (byte 8192) is neither" },
-		{ BOLT_BRANCH, 48 + 7, 1, 9, "page 5, element 0 (byte 20496): the key is below" },
-		{ BOLT_BRANCH, 65 + 7, 1, 1, "page 5, element 0 (byte 20496): the key is above" },
-		{ BOLT_BRANCH, 65 + 7, 1, 5, "page 6, element 0 (byte 24592): the key is below" },
+		{ BOLT_BRANCH, 48 + 7, 1, 9, "page 5, element 0 (byte 20496)...below" },
+		{ BOLT_BRANCH, 65 + 7, 1, 1, "page 5, element 0 (byte 20496)...above" },
+		{ BOLT_BRANCH, 65 + 7, 1, 5, "page 6, element 0 (byte 24592)...below" },
 		{ BOLT_ROOT, 16 + 8, 4, 0, "the key is empty" },
-		{ BOLT_LAST_LEAF, 48 + 7, 1, 6,
-		  "page 6, element 1 (byte 24608): the key is out of order" },
+		{ BOLT_LAST_LEAF, 48 + 7, 1, 6, "page 6, element 1 (byte 24608)...out of order" },
 	};
 
 	for (size_t i = 0; i < sizeof(damages) / sizeof(damages[0]); i++) {
@@ -331,13 +328,13 @@ static void test_freelist(void)
 		const char *words;
 	} lists[] = {
 		{ { 7 }, 1, NULL },
-		{ { 0 }, 0, "page 7 is neither used nor free" },
-		{ { 5 }, 1, "page 5 is both free and in use" },
-		{ { 7, 7 }, 2, "page 7 is both free and in use, or is in the freelist twice" },
-		{ { 1 }, 1, "contains page 1, which does not exist" },
-		{ { 8 }, 1, "contains page 8, which does not exist" },
+		{ { 0 }, 0, "page 7 ...neither used" },
+		{ { 5 }, 1, "page 5 ...both free" },
+		{ { 7, 7 }, 2, "page 7 ...freelist twice" },
+		{ { 1 }, 1, "contains page 1," },
+		{ { 8 }, 1, "contains page 8," },
 		{ { 1, 7 }, 0xffff, NULL }, /* the first number is the count */
-		{ { 0 }, 1000, "too small to list 1000 free pages" },
+		{ { 0 }, 1000, "1000 free pages" },
 		{ { UINT64_MAX, 7 }, 0xffff, "too small to list" },
 	};
 

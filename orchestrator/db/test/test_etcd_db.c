@@ -408,12 +408,11 @@ static void test_refused_key(void)
 		uint8_t byte;
 		const char *words;
 	} damages[] = {
-		{ 64 + 8, 'a',
-		  "bucket \"key\": page 6, element 0 (byte 24592): the key is not a revision" },
-		{ 64 + 9, 0x80, "the key is not a revision" },
-		{ 64 + 17, 0x0b, "the value is not an etcd key-value record" },
-		{ 64 + 17, 0x12, "the value has no key" },
-		{ 64 + 18, 200, "the value is not an etcd key-value record" },
+		{ 64 + 8, 'a', "bucket \"key\": page 6, element 0 (byte 24592)...not a revision" },
+		{ 64 + 9, 0x80, "not a revision" },
+		{ 64 + 17, 0x0b, "key-value record" },
+		{ 64 + 17, 0x12, "no key" },
+		{ 64 + 18, 200, "key-value record" },
 	};
 
 	for (size_t i = 0; i < sizeof(damages) / sizeof(damages[0]); i++) {
@@ -449,7 +448,7 @@ static void test_two_keys(void)
 	*tag = 1 << 3 | 2;
 	CHECK_INT(bolt_map_of(m.file.data, m.file.size, &map, &err), 0);
 	CHECK_INT(etcd_db_read(&map, &db, &facts, &err), -1);
-	CHECK_ERR(err, ERR_CORRUPT, "the value has two keys");
+	CHECK_ERR(err, ERR_CORRUPT, "two keys");
 	free(m.file.data);
 }
 

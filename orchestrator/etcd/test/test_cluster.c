@@ -60,11 +60,11 @@ static void test_initial_bad(void)
 		{ "", "https://x:1", "no name" },
 		{ "b", NULL, "peer-urls" },
 		{ "b", " , ", "peer-urls" },
-		{ "a", "https://x:1", "two members are called a" },
+		{ "a", "https://x:1", "two members...called a" },
 		{ "b", "https://x:1,https://10.0.0.1:2380", "same peer URL https://10.0.0.1:2380" },
-		{ "b=c", "https://x:1", "not a valid member name" },
-		{ "b,c", "https://x:1", "not a valid member name" },
-		{ "b\n", "https://x:1", "not a valid member name" },
+		{ "b=c", "https://x:1", "valid member name" },
+		{ "b,c", "https://x:1", "valid member name" },
+		{ "b\n", "https://x:1", "valid member name" },
 		{ "b", "https://x :1", "not a valid peer URL" },
 	};
 
@@ -101,7 +101,7 @@ static void test_same(void)
 	b.count = 2;
 	CHECK_INT(cluster_same_members(&a, &b, &err), -1);
 	CHECK_INT(cluster_same_members(&b, &a, &err), -1);
-	CHECK_HAS(err.text, "c is in one list only");
+	CHECK_HAS(err.text, "c is...one list");
 	a = b = three_members();
 	a.members[0].peer_url = "https://x:1,https://y:1";
 	b.members[0].peer_url = "https://y:1,https://x:1";

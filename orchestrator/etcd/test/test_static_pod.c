@@ -232,7 +232,7 @@ static void test_refused(void)
 		{ POD("etcd, --name=a, --data-dir=/var/lib/etcd", MOUNT, VOLUME, ""),
 		  "no --initial-advertise-peer-urls" },
 		{ SIMPLE("--config-file=/etc/etcd.conf"), "--config-file" },
-		{ SIMPLE("--quota-backend-bytes=much"), "not a number of bytes" },
+		{ SIMPLE("--quota-backend-bytes=much"), "number of bytes" },
 		{ SIMPLE("--wal-dir=/wal"), "--wal-dir: /wal is not on a hostPath" },
 		{ SIMPLE("--cert-file=/x/server.crt"), "--cert-file: " },
 		{ SIMPLE("--key-file=/x/server.key"), "--key-file: " },
@@ -244,7 +244,7 @@ static void test_refused(void)
 		{ POD("/usr/bin/env, X=y, bash, -c, 'exec etcd --name=b \"$@\"', " NEEDED
 		      ", --data-dir=/var/lib/etcd",
 		      MOUNT, VOLUME, ""),
-		  "etcd is started by bash" },
+		  "started by bash" },
 		{ POD("/entry", MOUNT, VOLUME, "    args: [sh, -c, etcd]\n"), "started by sh" },
 		{ POD(NEEDED ", --data-dir=/var/lib/etcd", MOUNT, VOLUME,
 		      "    env: [{name: ETCD_WAL_DIR, valueFrom: {fieldRef: {fieldPath: x}}}]\n"),

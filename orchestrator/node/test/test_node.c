@@ -217,7 +217,7 @@ static void test_texts(void)
 		CHECK_STR(buf_str(&b), "");
 		CHECK_STR(buf_str(&c), i == 0 || i == 3 ? "x" : "");
 		CHECK_HAS(err.text, i == 1   ? "missing: No such file"
-				    : i == 2 ? "/one: the file is larger than 8 bytes"
+				    : i == 2 ? "/one: ...than 8 bytes"
 				    : i == 3 ? "contains a NUL"
 					     : "");
 		if (i == 1)

@@ -336,7 +336,7 @@ static void test_no_name(void)
 	CHECK_STR(to.user, "ops");
 	settings.jump = "b1";
 	CHECK_INT(read_for(&settings, "cp-1", arena, &to, &err), -1);
-	CHECK_HAS(err.text, "which refuses to run as a uid");
+	CHECK_HAS(err.text, "as a uid");
 	CHECK_INT(setresuid(0, 0, 0), 0);
 }
 

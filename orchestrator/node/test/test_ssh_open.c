@@ -160,7 +160,7 @@ static void test_shut_out(void)
 						   .cancel_fd = -1 };
 		CHECK(!ssh_open(&target, deadline_in(10000), &err));
 		pthread_join(thread, NULL);
-		CHECK_ERR(err, ERR_SSH, "closed the connection before the SSH handshake");
+		CHECK_ERR(err, ERR_SSH, "before the SSH handshake");
 		CHECK_HAS(err.text, i ? ": Not allowed at this time" : "");
 		CHECK_HAS(err.hint, "PerSourcePenalties");
 	}

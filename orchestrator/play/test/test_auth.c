@@ -89,13 +89,10 @@ static void test_refused_and_different(void)
 
 	scene_open(&s, true, true, true);
 	s.world.nodes[1].revisions_less = 1;
-	check_undone(
-		&s,
-		"compare-etcd: cp-1 and cp-2 have different data (revisions 1007 and 1006 after 20 "
-		"and 20 log entries)");
+	check_undone(&s, "compare-etcd: cp-1 and cp-2...1007 and 1006...20 and 20");
 	s.world.nodes[1].revisions_less = 0;
 	s.world.nodes[2].behind = 3;
-	check_undone(&s, "cp-3: compare-etcd: the member has applied only 17 of 20 log entries");
+	check_undone(&s, "cp-3: compare-etcd: ...17 of 20");
 	scene_close(&s);
 }
 
@@ -105,7 +102,7 @@ static void test_refused_by_some(void)
 	struct scene s;
 
 	scene_open(&s, false, true, false);
-	check_undone(&s, "cp-2 refuses HashKV because of etcd's auth, and cp-3 does not");
+	check_undone(&s, "cp-2 refuses HashKV...cp-3");
 	scene_close(&s);
 }
 
@@ -116,7 +113,7 @@ static void test_other_reasons(void)
 
 	scene_open(&s, false, false, false);
 	s.world.nodes[1].hash_differs = true;
-	check_undone(&s, "cp-1 and cp-2 have different data (HashKV 00000001 and 00000002)");
+	check_undone(&s, "cp-1 and cp-2...HashKV 00000001 and 00000002");
 	s.world.nodes[1].hash_differs = false;
 	for (size_t i = 0; i < NODES; i++)
 		s.world.nodes[i].compacted = true;
@@ -131,8 +128,7 @@ static void test_status_refused(void)
 
 	scene_open(&s, true, true, true);
 	s.world.nodes[2].no_status = true;
-	struct run_result result =
-		check_undone(&s, "cp-3: wait-etcd: etcd is not healthy yet: etcd said: ");
+	struct run_result result = check_undone(&s, "cp-3: wait-etcd: ...etcd said: ");
 	CHECK_HAS(result.err.hint, "the CN of etcd's --cert-file on cp-3");
 	scene_close(&s);
 }

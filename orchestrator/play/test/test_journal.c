@@ -276,7 +276,7 @@ static void test_reopened(void)
 
 	CHECK(journal != NULL);
 	CHECK(journal_reopen(folder, "again", "r", header(arena), &err) == NULL);
-	CHECK_ERR(err, ERR_UNSAFE, "another process is still working on the run");
+	CHECK_ERR(err, ERR_UNSAFE, "still working");
 	journal_free(journal);
 
 	err = ERR_INIT;

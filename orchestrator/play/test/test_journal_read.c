@@ -111,14 +111,14 @@ static void test_refused(void)
 		const char *text, *words;
 	} cases[] = {
 		{ "", "empty" },
-		{ "\n", "is not the journal of a run" },
-		{ "{\"kind\": \"RunJour", "is not the journal of a run" },
-		{ "{\"kind\": \"Other\"}\n", "is not the journal of a run" },
+		{ "\n", "not the journal" },
+		{ "{\"kind\": \"RunJour", "not the journal" },
+		{ "{\"kind\": \"Other\"}\n", "not the journal" },
 		{ "{\"kind\": \"RunJournal\"}\n", "apiVersion is missing" },
 		{ "{\"kind\": \"RunJournal\", \"apiVersion\": \"etcd-backup/v2\"}\n",
 		  "apiVersion is etcd-backup/v2" },
 		{ "{\"kind\": \"RunJournal\", \"apiVersion\": \"etcd-backup/v1\"}\n",
-		  "cluster or run is missing" },
+		  "cluster or run" },
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {

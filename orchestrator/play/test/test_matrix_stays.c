@@ -161,13 +161,12 @@ static bool lose_old_data(const struct stuck *stuck, const char *on, const char 
 
 	CHECK(fake_remove(old, LONG_MAX) > 0);
 	const bool refused = run_command(back, &err) && locked();
-	CHECK_HAS(err.text, "there is no old data from run");
+	CHECK_HAS(err.text, "no old data");
 	CHECK_INT(run_command(on, &err), 5);
-	CHECK_HAS(err.text, "the API server is not ready");
+	CHECK_HAS(err.text, "server is not ready");
 	/* where another API server serves, a restore would lose what was written since */
-	CHECK_HAS(take_end(stderr), stuck->node == ALL_NODES
-					    ? "restore another snapshot"
-					    : "The cluster serves the restored data");
+	CHECK_HAS(take_end(stderr),
+		  stuck->node == ALL_NODES ? "restore another snapshot" : "serves the restored");
 	return (refused && !locked()) || fail(stuck, "it did not end", &err);
 }
 

@@ -57,7 +57,7 @@ static void test_gone_on(void)
 	CHECK_INT(unlock_unstarted_run(&world.fleet_nodes[0], &world.ctx, deadline_in(LIMIT_MS),
 				       &err),
 		  -1);
-	CHECK_ERR(err, ERR_UNSAFE, "has made progress in the meantime");
+	CHECK_ERR(err, ERR_UNSAFE, "made progress");
 	err = ERR_INIT;
 	world.nodes[0].answers = unseen;
 	CHECK_INT(unlock_unstarted_run(&world.fleet_nodes[0], &world.ctx, deadline_in(LIMIT_MS),

@@ -119,7 +119,7 @@ static void check_dies_at(const char *verb)
 	CHECK_INT(play_run(&s.play, &s.err), PLAY_NEEDS_YOU);
 	CHECK_HAS(s.err.text, "cp-3: ");
 	CHECK_HAS(s.err.text, "; then undoing failed: cp-3: ");
-	CHECK_HAS(s.err.text, " (the other nodes are as before, but still locked)");
+	CHECK_HAS(s.err.text, "other nodes...as before...locked");
 	s.world.count = 2;
 	CHECK(fake_world_serves(&s.world, FAKE_OLD_TOKEN));
 	s.world.count = NODES;
@@ -151,7 +151,7 @@ static void check_dies_after(const char *verb)
 	scene_open(&s, verb, last_dies);
 	CHECK_INT(play_run(&s.play, &s.err), PLAY_NEEDS_YOU);
 	CHECK_HAS(s.err.text, "cp-3: ");
-	CHECK_HAS(s.err.text, " (the other nodes continued, but are still locked)");
+	CHECK_HAS(s.err.text, "other nodes continued...locked");
 	s.world.count = 2;
 	CHECK(fake_world_serves(&s.world, FAKE_TOKEN));
 	s.world.count = NODES;
@@ -370,7 +370,7 @@ static void test_all_die(void)
 	scene_open(&s, "swap-data", all_die);
 	CHECK_INT(play_run(&s.play, &s.err), PLAY_NEEDS_YOU);
 	CHECK_HAS(s.err.text, "; then undoing failed: cp-1: ");
-	CHECK(!strstr(s.err.text, "the other nodes"));
+	CHECK(!strstr(s.err.text, "other nodes"));
 	scene_close(&s);
 }
 

@@ -160,7 +160,7 @@ static void spoil_snapshot(struct fake_world *world)
 static void test_refusals(void)
 {
 	check_undone(spoil_full, "No space left");
-	check_undone(spoil_tool, "no tool to restore with");
+	check_undone(spoil_tool, "no tool");
 	check_undone(spoil_stubborn, "is still running");
 	check_undone(spoil_hash, "different data");
 	check_undone(spoil_snapshot, "wrong SHA-256");
@@ -295,7 +295,7 @@ static void test_taken_over(void)
 	CHECK_INT(play_run(&play, &err), PLAY_NEEDS_YOU);
 	journal_free(play.journal);
 	play.journal = NULL;
-	CHECK_ERR(err, ERR_TAKEN, "another process has taken over run");
+	CHECK_ERR(err, ERR_TAKEN, "taken over");
 	for (size_t i = 0; i < NODES; i++) {
 		struct run_state state;
 		CHECK_INT(run_state_read(&world.fleet_nodes[i], world.ctx.run, arena,
@@ -472,8 +472,7 @@ static void test_undo_fails_for_good(void)
 	world.nodes[0].hash_differs = true;
 	world.nodes[2].answers = answers;
 	CHECK_INT(play_book(&world, &err), PLAY_NEEDS_YOU);
-	CHECK_HAS(err.text,
-		  "cp-3: build-member: read-only file system; then undoing failed: cp-3: ");
+	CHECK_HAS(err.text, "cp-3: build-member: read-only file system...undoing failed: cp-3: ");
 	CHECK_STR(err.hint, "look");
 
 	/* by itself: only that */

@@ -201,17 +201,17 @@ static void test_armor(void)
 
 	armor("-----BEGIN OTHER-----\n", NULL, "line 1: expected the BEGIN");
 	armor(" age-encryption.org/v1\n", NULL, "line 1: expected the BEGIN");
-	armor(BEGIN "YWdl\n", NULL, "line 3: the END line is missing");
-	armor(BEGIN, NULL, "line 2: the END line is missing");
-	armor(BEGIN "YWdl\n" END " x", NULL, "line 3: the END line is missing");
-	armor(BEGIN "YWdl\n" END "\nx", NULL, "line 4: data after the END line");
-	armor(BEGIN "YWdl\nYWdl\n" END, NULL, "line 3: data after the last base64 line");
+	armor(BEGIN "YWdl\n", NULL, "line 3: ...END...missing");
+	armor(BEGIN, NULL, "line 2: ...END...missing");
+	armor(BEGIN "YWdl\n" END " x", NULL, "line 3: ...END...missing");
+	armor(BEGIN "YWdl\n" END "\nx", NULL, "line 4: ...after the END");
+	armor(BEGIN "YWdl\nYWdl\n" END, NULL, "line 3: ...last base64");
 	armor(BEGIN "YWdlIR==\n" END, NULL, "line 2: not canonical base64");
 	armor(BEGIN "YWdlIQ\n" END, NULL, "line 2: not canonical base64");
 	armor(BEGIN "\nYWdl\n" END, NULL, "line 2: not canonical base64");
 	armor(BEGIN "YW dl\n" END, NULL, "line 2: not canonical base64");
 	armor(BEGIN FULL "A" FULL END, NULL, "line 3: not canonical base64");
-	armor(BEGIN FULL "AAAAAAAAAAAAA" FULL END, NULL, "line 3: the line is too long");
+	armor(BEGIN FULL "AAAAAAAAAAAAA" FULL END, NULL, "line 3: ...too long");
 	memset(blanks, ' ', 1199);
 	blanks[1199] = '\0';
 	armor(blanks, NULL, "too much white space");

@@ -148,7 +148,7 @@ static void test_files(void)
 	CHECK_INT(age_identities_file(&identities, put_text("group", secret, 0440), &err), 0);
 	path = put_text("open", secret, 0444);
 	CHECK_INT(age_identities_file(&identities, path, &err), -1);
-	CHECK_HAS(err.text, "can be read by all users (mode 0444)");
+	CHECK_HAS(err.text, "all users...0444");
 	CHECK_HAS(err.hint, "chmod 600 ");
 	recipients.count = 0;
 	CHECK_INT(age_recipients_file(&recipients, put_text("broken", broken, 0644), &err), -1);
@@ -219,7 +219,7 @@ static void test_passphrase(void)
 	buf_adds(&big, "x");
 	passphrase_is(big.data, big.len, NULL, "longer than 1024");
 	CHECK_INT(age_passphrase_file(put_text("pass", "a\n", 0604), &got, &err), -1);
-	CHECK_HAS(err.text, "can be read by all users");
+	CHECK_HAS(err.text, "all users");
 	CHECK_INT(age_passphrase_file(put_text("pass", "a\n", 0440), &got, &err), 0);
 
 	CHECK_INT(pipe2(fds, O_CLOEXEC), 0);

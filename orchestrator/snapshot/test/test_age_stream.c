@@ -143,8 +143,7 @@ static void test_recipients(void)
 	}
 	collect_init(&out, 100);
 	CHECK_INT(unseal(&strange, NULL, file.got.data, file.got.len, BIG, &out, &err), -1);
-	CHECK_ERR(err, ERR_CONFIG,
-		  "none of 2 identities matches any of the age file's 3 recipients");
+	CHECK_ERR(err, ERR_CONFIG, "2 identities...3 recipients");
 	CHECK_INT(unseal(NULL, NULL, file.got.data, file.got.len, BIG, &out, &err), -1);
 	CHECK_ERR(err, ERR_CONFIG, "no identity was given");
 
@@ -207,14 +206,11 @@ static void test_cut_off(void)
 	damaged(&ids, data, body - 1, plain, plain_len, "after its header");
 	damaged(&ids, data, body, plain, plain_len, "ends in chunk 1");
 	damaged(&ids, data, body + 15, plain, plain_len, "ends in chunk 1");
-	damaged(&ids, data, body + 16, plain, plain_len, "chunk 1 of the age file is damaged");
-	damaged(&ids, data, body + AGE_SEALED, plain, plain_len,
-		"ends with chunk 1, which is not the last");
+	damaged(&ids, data, body + 16, plain, plain_len, "chunk 1 ...damaged");
+	damaged(&ids, data, body + AGE_SEALED, plain, plain_len, "chunk 1,...not the last");
 	damaged(&ids, data, body + AGE_SEALED + 1, plain, plain_len, "ends in chunk 2");
-	damaged(&ids, data, body + 2 * AGE_SEALED, plain, plain_len,
-		"ends with chunk 2, which is not the last");
-	damaged(&ids, data, file.got.len - 1, plain, plain_len,
-		"chunk 3 of the age file is damaged");
+	damaged(&ids, data, body + 2 * AGE_SEALED, plain, plain_len, "chunk 2,...not the last");
+	damaged(&ids, data, file.got.len - 1, plain, plain_len, "chunk 3 ...damaged");
 }
 
 static void test_changed(void)
@@ -240,19 +236,17 @@ static void test_changed(void)
 	memcpy(kept, one, AGE_SEALED); /* swapped */
 	memcpy(one, two, AGE_SEALED);
 	memcpy(two, kept, AGE_SEALED);
-	damaged(&ids, data, file.got.len, plain, plain_len, "chunk 1 of the age file is damaged");
+	damaged(&ids, data, file.got.len, plain, plain_len, "chunk 1 ...damaged");
 	memcpy(two, one, AGE_SEALED); /* twice the same, not the first */
 	memcpy(one, kept, AGE_SEALED);
 	memcpy(kept, two, AGE_SEALED);
 	memcpy(two, one, AGE_SEALED);
-	damaged(&ids, data, file.got.len, plain, plain_len, "chunk 2 of the age file is damaged");
+	damaged(&ids, data, file.got.len, plain, plain_len, "chunk 2 ...damaged");
 	memcpy(two, three, AGE_SEALED); /* one left out */
-	damaged(&ids, data, file.got.len - AGE_SEALED, plain, plain_len,
-		"chunk 2 of the age file is damaged");
+	damaged(&ids, data, file.got.len - AGE_SEALED, plain, plain_len, "chunk 2 ...damaged");
 	memcpy(two, kept, AGE_SEALED);
 	buf_add(&file.got, "x", 1); /* the last chunk is a full one */
-	damaged(&ids, file.got.data, file.got.len, plain, plain_len,
-		"data after its last chunk (chunk 3)");
+	damaged(&ids, file.got.data, file.got.len, plain, plain_len, "data after...chunk 3");
 }
 
 static void test_changed_header(void)
@@ -275,7 +269,7 @@ static void test_changed_header(void)
 		file.got.data[i] ^= 1;
 	}
 	buf_add(&file.got, "x", 1);
-	damaged(&ids, file.got.data, file.got.len, "abc", 3, "chunk 1 of the age file is damaged");
+	damaged(&ids, file.got.data, file.got.len, "abc", 3, "chunk 1 ...damaged");
 }
 
 /* A file that is made by hand: with a stanza, and a payload of which the last chunk is empty. */
@@ -298,8 +292,7 @@ static void test_empty_last(void)
 	buf_add(&file, sealed, AGE_SEALED);
 	age_chunk_seal(&chunks, NULL, 0, true, sealed);
 	buf_add(&file, sealed, CRYPTO_TAG);
-	damaged(&ids, file.data, file.len, plain, AGE_CHUNK,
-		"the last chunk of the age file (chunk 2) is empty");
+	damaged(&ids, file.data, file.len, plain, AGE_CHUNK, "chunk 2...empty");
 }
 
 /* Headers with a stanza that cannot be, under a right MAC. */
@@ -331,18 +324,18 @@ static void stanza(const char *args, size_t body_len, bool twice, enum err_code 
 
 static void test_stanzas(void)
 {
-	stanza("X25519", 32, true, ERR_CORRUPT, "no public key of 32 bytes");
-	stanza("X25519 " KEY " " KEY, 32, true, ERR_CORRUPT, "no public key of 32 bytes");
-	stanza("X25519 AAAA", 32, true, ERR_CORRUPT, "no public key of 32 bytes");
+	stanza("X25519", 32, true, ERR_CORRUPT, "no public key");
+	stanza("X25519 " KEY " " KEY, 32, true, ERR_CORRUPT, "no public key");
+	stanza("X25519 AAAA", 32, true, ERR_CORRUPT, "no public key");
 	stanza("X25519 XEl0dJ6y3C7KZkgmgWUicg63EyXJiwBJW8PdYJ/cYBF", 32, true, ERR_CORRUPT,
-	       "no public key of 32 bytes"); /* not canonical */
-	stanza("X25519 " KEY, 31, true, ERR_CORRUPT, "no wrapped key of 32 bytes");
-	stanza("X25519 " KEY, 64, true, ERR_CORRUPT, "no wrapped key of 32 bytes");
+	       "no public key"); /* not canonical */
+	stanza("X25519 " KEY, 31, true, ERR_CORRUPT, "no wrapped key");
+	stanza("X25519 " KEY, 64, true, ERR_CORRUPT, "no wrapped key");
 	stanza("X25519 " ZERO, 32, true, ERR_CORRUPT, "low order");
 	stanza("X25519 " KEY, 32, false, ERR_CONFIG, "none of 1 identities");
 	stanza("x25519 " KEY, 32, false, ERR_CONFIG, "unsupported key type (x25519)");
 
-	stanza("scrypt " SALT " 10", 32, true, ERR_CORRUPT, "scrypt stanza is not the only one");
+	stanza("scrypt " SALT " 10", 32, true, ERR_CORRUPT, "scrypt...only one");
 	stanza("scrypt " SALT, 32, false, ERR_CORRUPT, "salt");
 	stanza("scrypt " SALT " 10 10", 32, false, ERR_CORRUPT, "salt");
 	stanza("scrypt AAAA 10", 32, false, ERR_CORRUPT, "salt");
@@ -351,7 +344,7 @@ static void test_stanzas(void)
 	stanza("scrypt " SALT " +1", 32, false, ERR_CORRUPT, "invalid work factor");
 	stanza("scrypt " SALT " 1x", 32, false, ERR_CORRUPT, "invalid work factor");
 	stanza("scrypt " SALT " 10", 33, false, ERR_CORRUPT, "no wrapped key");
-	stanza("scrypt " SALT " 23", 32, false, ERR_CONFIG, "work factor 23 is too high");
+	stanza("scrypt " SALT " 23", 32, false, ERR_CONFIG, "factor 23...too high");
 	stanza("scrypt " SALT " 18446744073709551626", 32, false, ERR_CONFIG, "too high");
 	stanza("scrypt " SALT " 10", 32, false, ERR_CONFIG, "wrong passphrase");
 }

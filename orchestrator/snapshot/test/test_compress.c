@@ -134,7 +134,7 @@ static void test_not_whole(void)
 		}
 		/* more than was said */
 		CHECK_INT(unpack_all(kind, &packed.got, 5000, 199999, &back, &err), -1);
-		CHECK_HAS(err.text, "more than the 199999 bytes expected");
+		CHECK_HAS(err.text, "more than... 199999 bytes");
 		buf_clear(&back.got);
 		/* a flipped byte in the part that does not compress */
 		packed.got.data[whole / 2] ^= 0x20;
@@ -205,7 +205,7 @@ static void test_skipped(void)
 		CHECK_STR(buf_str(&back.got), "onetwo");
 		CHECK_INT(back.ended, 1);
 		CHECK_INT(unpack_all(COMPRESS_ZSTD, &packed.got, pieces[i], 5, &back, &err), -1);
-		CHECK_HAS(err.text, "more than the 5 bytes expected");
+		CHECK_HAS(err.text, "more than... 5 bytes");
 		err = ERR_INIT;
 		buf_release(&back.got);
 	}

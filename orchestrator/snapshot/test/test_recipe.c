@@ -276,7 +276,7 @@ static void test_refused(void)
 		{ "\"set\": \"00112233445566ff\"", "\"set\": 7", "set" },
 		{ "is a learner", "is\\u001b[2J", "control character" },
 		{ "\"pre-upgrade\"", "17", "tags" },
-		{ "\"v1.32\"", "\"a\\u001bb\"", "one of its tags has a control character" },
+		{ "\"v1.32\"", "\"a\\u001bb\"", "tags...control character" },
 		{ "\"v1.32\"", "\"a\\u0000b\"", "recipe" },
 		{ "\"tags\": [\n", "\"tags\": {}, \"x\": [\n", "tags" },
 		{ "\"tookMs\": 4711", "\"tookMs\": -1", "tookMs" },

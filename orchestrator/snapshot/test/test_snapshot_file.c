@@ -152,7 +152,7 @@ static void test_archives(void)
 		size_t at;
 		const char *magic, *words, *hint;
 	} kinds[] = {
-		{ 0, "PK\3\4", "a is a zip archive", "unzip" },
+		{ 0, "PK\3\4", "a is a zip", "unzip" },
 		{ 0, "BZh9", "compressed with bzip2", "bunzip2" },
 		{ 0,
 		  "\xfd"

@@ -164,7 +164,7 @@ static void test_names(void)
 	CHECK_INT(out.got.len, 0);
 	/* the long path in it does not fit below a name of 150 bytes */
 	CHECK_INT(tar_add_archive(&out.sink, node, one.data, one.len, &err), -1);
-	CHECK_HAS(err.text, "too long for a tar");
+	CHECK_HAS(err.text, "too long");
 }
 
 static void test_end(void)

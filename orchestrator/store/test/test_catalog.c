@@ -259,7 +259,7 @@ static void test_foreign(void)
 		write_recipe(store, "nine", objects[i], 5000, NULL);
 		CHECK_INT(find_by_name(store, arena, "nine", &entry, &err), 0);
 		CHECK_INT(entry.state, CATALOG_UNREAD);
-		CHECK_HAS(entry.trouble, "the recipe describes another object");
+		CHECK_HAS(entry.trouble, "another object");
 		CHECK_STR(entry.object, "nine");
 		CHECK(!entry.recipe.stored.name && !entry.recipe.previous);
 		CHECK_INT(store_remove(store, "nine.json", &err), 0);

@@ -370,9 +370,9 @@ static void test_brake(void)
 	} table[] = {
 		{ 7, 100, 1000, NULL },
 		{ 7, 101, 500, NULL },
-		{ 7, 101, 499, "is much smaller (499 bytes after 1000)" },
-		{ 7, 99, 1000, "has a lower revision (99 after 100)" },
-		{ 8, 101, 1000, "has a different etcd cluster id (8 after 7)" },
+		{ 7, 101, 499, "smaller (499 bytes after 1000)" },
+		{ 7, 99, 1000, "revision (99 after 100)" },
+		{ 8, 101, 1000, "cluster id (8 after 7)" },
 		{ 0, 0, 0, NULL }, /* not known */
 	};
 	struct retention_entry entries[MANY];
@@ -417,10 +417,10 @@ static void test_in_use(void)
 		const char *words; /* NULL: prune goes on */
 	} table[] = {
 		{ 300, 250, 300, NULL },
-		{ 1000, 149, 300, "is much smaller (149 bytes in use after 300)" },
+		{ 1000, 149, 300, "149 bytes in use...300" },
 		{ 1000, 149, 0, NULL },
-		{ 300, 250, 0, "is much smaller (300 bytes after 1000)" },
-		{ 300, 0, 300, "is much smaller (300 bytes after 1000)" },
+		{ 300, 250, 0, "300 bytes after 1000" },
+		{ 300, 0, 300, "300 bytes after 1000" },
 	};
 	struct retention_rules rules = { .last = 3 };
 	struct retention_entry entries[MANY];

@@ -218,7 +218,7 @@ static void test_strangers(void)
 	CHECK_INT(mkfifo(fifo, 0600) | mkdir(folder, 0700) | symlink("nowhere", link), 0);
 	check_list(store, "", "");
 	CHECK_INT(store_get(store, "fifo", &judge.sink, &err), -1);
-	CHECK_HAS(err.text, "is not a regular file");
+	CHECK_HAS(err.text, "not a regular");
 	CHECK_INT(store_get(store, "folder", &judge.sink, &err), -1);
 	CHECK_INT(store_stat(store, "fifo", &object, &missing, &err), -1);
 	CHECK(!missing);

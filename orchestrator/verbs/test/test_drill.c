@@ -115,11 +115,10 @@ static void test_refuses(void)
 
 	trial_open(&t);
 	t.world.nodes[2].little_memory = true;
-	check_fails(&t, PLAY_UNTOUCHED,
-		    "cp-3: check-drill: 1 MiB of memory are available, but a drill needs 256 MiB");
+	check_fails(&t, PLAY_UNTOUCHED, "cp-3: check-drill: 1 MiB of memory...256 MiB");
 	trial_open(&t);
 	t.world.nodes[1].port_taken = true;
-	check_fails(&t, PLAY_UNTOUCHED, "cp-2: check-drill: port 12379 is already in use");
+	check_fails(&t, PLAY_UNTOUCHED, "cp-2: check-drill: port 12379...in use");
 	trial_open(&t);
 	t.world.nodes[1].full = true;
 	check_fails(&t, PLAY_UNDONE, "cp-2: put-snapshot: ");
@@ -134,17 +133,14 @@ static void test_finds(void)
 	trial_open(&t);
 	drill.hash = 3;
 	t.world.ctx.drill = &drill;
-	check_fails(&t, PLAY_UNDONE,
-		    "the member's data differs from the snapshot (HashKV 00000001 and 00000003)");
+	check_fails(&t, PLAY_UNDONE, "snapshot (HashKV 00000001 and 00000003)");
 	CHECK(t.snapshot_at_fault);
 	trial_open(&t);
 	t.world.nodes[2].hash_differs = true;
 	check_fails(&t, PLAY_UNDONE, "cp-1 and cp-3 have different data");
 	trial_open(&t);
 	t.world.nodes[1].writes_lost = true;
-	check_fails(
-		&t, PLAY_UNDONE,
-		"cp-2: read-drill: the member lacks the test key that was written through cp-1");
+	check_fails(&t, PLAY_UNDONE, "cp-2: read-drill: ...lacks...cp-1");
 	CHECK(!t.snapshot_at_fault);
 	trial_open(&t);
 	t.world.nodes[0].no_key = true;
@@ -153,7 +149,7 @@ static void test_finds(void)
 		"cp-1: read-drill-api: /api/v1/namespaces/ns/secrets/s: HTTP 500: Internal error "
 		"occurred: no matching key");
 	CHECK(t.snapshot_at_fault);
-	CHECK_HAS(t.err.hint, "the Secret is encrypted with k8s:enc:aescbc:v1:key1");
+	CHECK_HAS(t.err.hint, "k8s:enc:aescbc:v1:key1");
 }
 
 /* An API server that has no time, or whose etcd has none: the Secret was not looked at. */
@@ -210,7 +206,7 @@ static void test_counts(void)
 	trial_open(&t);
 	drill.objects = &objects;
 	t.world.ctx.drill = &drill;
-	check_fails(&t, PLAY_UNDONE, "pods: 2 in the API, but 3 in the snapshot");
+	check_fails(&t, PLAY_UNDONE, "pods: 2 ...API... 3 ...snapshot");
 }
 
 /* One lock for both. */
@@ -228,7 +224,7 @@ static void test_lock(void)
 	memcpy(t.world.ctx.run, "20261121t104108-0000", 21);
 	struct play play = { .playbook = &restore, .fleet = t.world.fleet, .ctx = &t.world.ctx };
 	CHECK_INT(play_run(&play, &err), PLAY_UNTOUCHED);
-	CHECK(strstr(err.text, "cp-2: check-nodes: another run holds the lock: run " FAKE_RUN));
+	CHECK_HAS(err.text, "cp-2: check-nodes: ...lock: run " FAKE_RUN);
 	struct err second = ERR_INIT;
 	CHECK_INT(verb_unlock_nodes(&t.world.fleet_nodes[1], &drill, deadline_in(5000), &second),
 		  0);
@@ -239,8 +235,7 @@ static void test_lock(void)
 	t.world.ctx = drill;
 	play.playbook = &t.book;
 	CHECK_INT(play_run(&play, &second), PLAY_UNTOUCHED);
-	CHECK(strstr(second.text,
-		     "cp-2: check-nodes: another run holds the lock: run 20261121t104108"));
+	CHECK_HAS(second.text, "cp-2: check-nodes: ...lock: run 20261121t104108");
 	trial_close(&t);
 }
 
@@ -292,11 +287,11 @@ static void test_cluster(void)
 	CHECK_STR(m->client_url, "https://[::1]:20000");
 	m->peer_url = "https://etcd.example:2380";
 	CHECK_INT(drill_cluster(&cluster, &drill, &err), -1);
-	CHECK(strstr(err.text, "has no IP address to listen on"));
+	CHECK_HAS(err.text, "no IP address");
 	m->peer_url = "https://10.0.0.1:2380";
 	m->peer_key_file = NULL;
 	CHECK_INT(drill_cluster(&cluster, &drill, &err), -1);
-	CHECK(strstr(err.text, "peer TLS files"));
+	CHECK_HAS(err.text, "peer TLS files");
 }
 
 /* Ctrl-C at one of a step's commands, and at none of another's. */

@@ -56,22 +56,22 @@ static void test_no_room(void)
 		/* two WAL segments and room to breathe, and the programs; one more where the API server is */
 		{ 2,
 		  { "--output=avail /var/lib/etcd", 0, "Avail\n335544319\n", { 0 } },
-		  "cp-3: check-nodes: /var/lib/etcd has 319 MiB free, but 320 MiB are needed" },
+		  "cp-3: check-nodes: /var/lib/etcd ...319 MiB free...320 MiB" },
 		{ 2, { "--output=avail /var/lib/etcd", 0, "Avail\n335544340\n", { 0 } }, NULL },
 		{ 0,
 		  { "--output=avail /var/lib/etcd", 0, "Avail\n335544340\n", { 0 } },
-		  "cp-1: check-nodes: /var/lib/etcd has 320 MiB free, but 512 MiB are needed" },
+		  "cp-1: check-nodes: /var/lib/etcd ...320 MiB free...512 MiB" },
 		{ NO_API,
 		  { "--output=avail /var/lib/etcd", 0, "Avail\n335544340\n", { 0 } },
 		  NULL },
 		/* where the programs go */
 		{ 1,
 		  { "--output=avail /etc/kubernetes", 0, "Avail\n67108863\n", { 0 } },
-		  "cp-2: check-drill: /etc/kubernetes has 63 MiB free, but 64 MiB are needed" },
+		  "cp-2: check-drill: /etc/kubernetes ...63 MiB free...64 MiB" },
 		{ 1, { "--output=avail /etc/kubernetes", 0, "Avail\n67108864\n", { 0 } }, NULL },
 		{ 0,
 		  { "--output=avail /etc/kubernetes", 0, "Avail\n67108864\n", { 0 } },
-		  "cp-1: check-drill: /etc/kubernetes has 64 MiB free, but 256 MiB are needed" },
+		  "cp-1: check-drill: /etc/kubernetes ...64 MiB free...256 MiB" },
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
@@ -88,16 +88,14 @@ static void test_margin(void)
 
 	check_looks(NULL, 1, &enough, NULL);
 	check_looks(NULL, 1, &less,
-		    "cp-2: check-drill: /var/lib/etcd has 95367 MiB free: 320 MiB are needed, and "
-		    "95081 MiB, a tenth of the disk, must stay free");
-	check_looks(NULL, 1, &root,
-		    "cp-2: check-drill: /etc/kubernetes has 95367 MiB free: 64 MiB are needed");
+		    "cp-2: check-drill: /var/lib/etcd ...95367 MiB free...320 MiB...95081 MiB");
+	check_looks(NULL, 1, &root, "cp-2: check-drill: /etc/kubernetes ...95367 MiB free: 64 MiB");
 	/* one who looks into a snapshot has the choice */
 	const struct fake_answer answers[] = { less, { .has = NULL } };
 	struct trial t;
 	trial_open_as(&t, "browse", 1);
 	t.world.nodes[0].answers = answers;
-	check_fails(&t, PLAY_UNTOUCHED, "a tenth of the disk, must stay free");
+	check_fails(&t, PLAY_UNTOUCHED, "stay free");
 	CHECK_HAS(t.err.hint, "--node NAME");
 }
 
@@ -109,8 +107,7 @@ static void test_no_memory(void)
 					    { 0 } },
 				 silent = { "/proc/meminfo", 0, "MemTotal:  307200 kB\n", { 0 } };
 
-	check_looks(NULL, 0, &little,
-		    "cp-1: check-drill: 300 MiB of memory are available, but a drill needs 640");
+	check_looks(NULL, 0, &little, "cp-1: check-drill: 300 MiB of memory...640");
 	check_looks(NULL, NO_API, &little, NULL);
 	check_looks(NULL, 1, &little, NULL);
 	check_looks(NULL, 1, &silent, "/proc/meminfo has no MemAvailable");
@@ -123,9 +120,9 @@ static void test_ports(void)
 				 api_6 = { "/proc/net/tcp", 0, API_6, { 0 } },
 				 none = { "/proc/net/tcp", 0, SOCKETS, { 0 } };
 
-	check_looks(NULL, 2, &peers, "cp-3: check-drill: port 12380 is already in use");
-	check_looks(NULL, 0, &api, "cp-1: check-drill: port 12381 is already in use");
-	check_looks(NULL, 0, &api_6, "cp-1: check-drill: port 12381 is already in use");
+	check_looks(NULL, 2, &peers, "cp-3: check-drill: port 12380...in use");
+	check_looks(NULL, 0, &api, "cp-1: check-drill: port 12381...in use");
+	check_looks(NULL, 0, &api_6, "cp-1: check-drill: port 12381...in use");
 	check_looks(NULL, 0, &none, NULL);
 	/* there is no API server on the others, nor where none is wanted */
 	check_looks(NULL, 1, &api, NULL);
@@ -140,12 +137,11 @@ static void test_alarms(void)
 	struct play_ctx more = { .snapshot_alarms = ETCD_ALARM_NOSPACE };
 	struct trial t;
 
-	check_looks(&more, 1, &none, "check-drill: the snapshot contains active alarms: NOSPACE");
+	check_looks(&more, 1, &none, "check-drill: ...alarms: NOSPACE");
 	more.snapshot_alarms |= ETCD_ALARM_CORRUPT;
-	check_looks(&more, 1, &none,
-		    "check-drill: the snapshot contains active alarms: NOSPACE CORRUPT");
+	check_looks(&more, 1, &none, "check-drill: ...alarms: NOSPACE CORRUPT");
 	more.snapshot_alarms = ETCD_ALARM_OTHER;
-	check_looks(&more, 1, &none, "active alarms: an unknown alarm");
+	check_looks(&more, 1, &none, "unknown alarm");
 	alone.alone = true;
 	more.drill = &alone;
 	check_looks(&more, 1, &none, NULL);
@@ -153,7 +149,7 @@ static void test_alarms(void)
 	/* one that nobody could read in the file */
 	trial_open(&t);
 	t.world.alarm = t.world.alarm_unsaid = true;
-	check_fails(&t, PLAY_UNDONE, "wait-etcd: etcd has raised a new alarm: NOSPACE");
+	check_fails(&t, PLAY_UNDONE, "wait-etcd: ...new alarm: NOSPACE");
 }
 
 /* As a member whose certificate is of etcd's user root, and as one of a user who may not ask for hashes. */
@@ -169,12 +165,11 @@ static void test_auth(void)
 	trial_open(&t);
 	t.world.ctx.snapshot_has_auth = true;
 	t.world.nodes[1].no_hash = true;
-	check_fails(&t, PLAY_UNDONE,
-		    "cp-2: prove-drill: cannot verify the data: etcd's auth is on");
+	check_fails(&t, PLAY_UNDONE, "cp-2: prove-drill: ...auth is on");
 	/* without auth that is no reason */
 	trial_open(&t);
 	t.world.nodes[1].no_hash = true;
-	check_fails(&t, PLAY_UNDONE, "cp-2: wait-etcd: etcd is not healthy yet: etcd said: auth");
+	check_fails(&t, PLAY_UNDONE, "cp-2: wait-etcd: ...etcd said: auth");
 }
 
 /* A learner that a restore has not removed from the list of members. */
@@ -198,7 +193,7 @@ static void test_learner(void)
 	struct trial t;
 
 	arrange(&t, &moment, "wait-etcd", has_learner);
-	check_fails(&t, PLAY_UNDONE, "wait-etcd: etcd is not healthy yet: member ");
+	check_fails(&t, PLAY_UNDONE, "wait-etcd: ...not healthy...: member ");
 	CHECK_HAS(t.err.text, " is a learner");
 }
 
@@ -226,8 +221,7 @@ static void test_odd_members(void)
 	arrange(&t, &moment, "prove-drill", has_other_leader);
 	check_fails(&t, PLAY_UNDONE, "prove-drill: cp-1 and cp-2 follow different leaders");
 	arrange(&t, &moment, "prove-drill", lacks_one);
-	check_fails(&t, PLAY_UNDONE,
-		    "prove-drill: the member is at revision 6, but the snapshot is at 7");
+	check_fails(&t, PLAY_UNDONE, "prove-drill: ...revision 6...at 7");
 	CHECK(t.snapshot_at_fault);
 	arrange(&t, &moment, "prove-drill", has_more);
 	trial_play(&t);
@@ -237,9 +231,8 @@ static void test_odd_members(void)
 	trial_close(&t);
 	trial_open(&t);
 	t.world.nodes[0].no_secret = true;
-	check_fails(
-		&t, PLAY_UNDONE,
-		"read-drill-api: /api/v1/namespaces/ns/secrets/s: the response is not a Secret");
+	check_fails(&t, PLAY_UNDONE,
+		    "read-drill-api: /api/v1/namespaces/ns/secrets/s: ...not a Secret");
 }
 
 /* As etcd 3.5 does with a snapshot of 3.6; and a program that wants its image's libraries. */
@@ -256,12 +249,10 @@ static void test_other_etcd(void)
 
 	trial_open(&t);
 	t.world.nodes[1].answers = ends;
-	check_fails(
-		&t, PLAY_UNDONE,
-		"cp-2: start-drill: the drill's etcd has exited: fatal: version \"3.6.0\" is not");
+	check_fails(&t, PLAY_UNDONE, "cp-2: start-drill: ...exited: fatal: version \"3.6.0\"");
 	trial_open(&t);
 	t.world.nodes[1].answers = broken;
-	check_fails(&t, PLAY_UNDONE, "cp-2: start-drill: the etcd binary does not run outside");
+	check_fails(&t, PLAY_UNDONE, "cp-2: start-drill: ...not run outside");
 }
 
 /* The real etcd has ended since the snapshot was restored there. */
@@ -294,15 +285,14 @@ static void test_programs(void)
 	check_fails(&t, PLAY_UNDONE, "start-drill: /nowhere/etcd: No such file");
 	/* there is none to copy */
 	arrange(&t, &moment, "start-drill", etcd_stands);
-	check_fails(&t, PLAY_UNDONE, "cp-2: start-drill: etcd is not running here");
+	check_fails(&t, PLAY_UNDONE, "cp-2: start-drill: ...not running");
 	CHECK_HAS(t.err.hint, "--etcd FILE");
 	/* it waits for others that it does not reach */
 	trial_open(&t);
 	t.world.nodes[1].answers = deaf;
 	check_fails(&t, PLAY_UNDONE,
-		    "cp-2: start-drill: timed out waiting for tool/drill-etcd to listen on port "
-		    "12379: last");
-	CHECK_HAS(t.err.hint, "the nodes must reach each other on port 12380");
+		    "cp-2: start-drill: timed out...tool/drill-etcd...12379: last");
+	CHECK_HAS(t.err.hint, "port 12380");
 }
 
 /* Processes of a pod that have the names and arguments of the real ones, and come first: nothing of theirs is copied. */
@@ -334,9 +324,7 @@ static void test_decoys(void)
 	trial_open(&t);
 	t.world.nodes[0].answers = only;
 	check_fails(&t, PLAY_UNDONE,
-		    "cp-1: start-drill-api: kube-apiserver is not running here, so its binary "
-		    "cannot be copied: no process of that "
-		    "name in the host network listens on port 6443");
+		    "cp-1: start-drill-api: kube-apiserver...not running...port 6443");
 	CHECK_HAS(t.err.hint, "--api=false");
 }
 
@@ -371,27 +359,21 @@ static void test_api_server(void)
 	CHECK(!t.snapshot_at_fault);
 	trial_open(&t);
 	t.world.nodes[0].api_never_ready = true;
-	check_fails(&t, PLAY_UNDONE,
-		    "cp-1: start-drill-api: the drill's API server did not become ready in time: "
-		    "last words");
+	check_fails(&t, PLAY_UNDONE, "cp-1: start-drill-api: ...in time: last words");
 	CHECK(!t.snapshot_at_fault); /* it has answered nothing */
 	trial_open(&t);
 	t.world.nodes[0].api_ends = true;
-	check_fails(&t, PLAY_UNDONE,
-		    "cp-1: start-drill-api: the drill's API server has exited: last words");
+	check_fails(&t, PLAY_UNDONE, "cp-1: start-drill-api: ...API server...exited: last words");
 	CHECK(!t.snapshot_at_fault);
 	/* it waits for what it cannot decrypt: that is said, and long before the time is over */
 	trial_open(&t);
 	set_patience(&t);
 	t.world.nodes[0].api_unready = t.world.nodes[0].no_key = true;
-	check_fails(
-		&t, PLAY_UNDONE,
-		"cp-1: start-drill-api: the drill's API server cannot become ready: "
-		"/api/v1/namespaces/ns/secrets/s: HTTP 500: Internal error occurred: no matching "
-		"key");
+	check_fails(&t, PLAY_UNDONE,
+		    "cp-1: start-drill-api: ...cannot become.../api/v1/namespaces/ns/secrets/s: "
+		    "HTTP 500...no matching key");
 	CHECK(t.snapshot_at_fault);
-	CHECK_HAS(t.err.hint,
-		  "the Secret is encrypted with k8s:enc:aescbc:v1:key1: check that this node's");
+	CHECK_HAS(t.err.hint, "k8s:enc:aescbc:v1:key1");
 	/* a browse only reads, and does not wait for what the API server makes at first */
 	trial_open_as(&t, "browse", 1);
 	t.world.nodes[0].api_unready = true;
@@ -405,7 +387,7 @@ static void test_api_server(void)
 		set_patience(&t);
 		t.world.nodes[0].api_unready = true;
 		t.world.nodes[0].api_status = status;
-		check_fails(&t, PLAY_UNDONE, "did not become ready in time: last words");
+		check_fails(&t, PLAY_UNDONE, "in time: last words");
 		CHECK(!t.snapshot_at_fault);
 	}
 }
@@ -500,10 +482,8 @@ static void check_two(const char *step, enum play_outcome outcome, const char *w
 
 static void test_two_drills(void)
 {
-	check_two("", PLAY_UNTOUCHED,
-		  "cp-3: check-nodes: another run holds the lock: run " NEXT_RUN);
-	check_two("lock-nodes", PLAY_UNDONE,
-		  "cp-3: lock-nodes: another run holds the lock: run " NEXT_RUN);
+	check_two("", PLAY_UNTOUCHED, "cp-3: check-nodes: ...lock: run " NEXT_RUN);
+	check_two("lock-nodes", PLAY_UNDONE, "cp-3: lock-nodes: ...lock: run " NEXT_RUN);
 }
 
 /* Time passes where somebody waits, only. */

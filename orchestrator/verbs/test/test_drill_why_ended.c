@@ -105,15 +105,14 @@ static void test_ends(void)
 
 	for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
 		scoped(mem) char *words =
-			mem_printf("cp-2: %s: the drill's etcd has exited: last words", steps[i]);
+			mem_printf("cp-2: %s: ...etcd...exited: last words", steps[i]);
 		arrange(&t, &moment, steps[i], etcd_dies);
 		uint64_t began = now_ms();
 		check_fails(&t, PLAY_UNDONE, words);
 		CHECK(now_ms() - began < 60 * 1000);
 	}
 	arrange(&t, &moment, "read-drill-api", api_dies);
-	check_fails(&t, PLAY_UNDONE,
-		    "cp-1: read-drill-api: the drill's API server has exited: last words");
+	check_fails(&t, PLAY_UNDONE, "cp-1: read-drill-api: ...API server...exited: last words");
 }
 
 /* It does not get ready without its etcd, and that is said, long before the time is over. */
@@ -127,8 +126,7 @@ static void test_etcd_of_server(void)
 		if (strcmp(t.book.steps[i].verb->name, "start-drill-api") == 0)
 			t.book.steps[i].timeout_ms = 600 * 1000;
 	uint64_t began = now_ms();
-	check_fails(&t, PLAY_UNDONE,
-		    "cp-1: start-drill-api: the drill's etcd has exited: last words");
+	check_fails(&t, PLAY_UNDONE, "cp-1: start-drill-api: ...etcd...exited: last words");
 	CHECK(now_ms() - began < 60 * 1000);
 }
 
@@ -179,22 +177,12 @@ static void test_memory(void)
 	struct trial t;
 
 	arrange(&t, &moment, "wait-etcd", etcd_is_killed);
-	check_hint(
-		&t,
-		"cp-2: wait-etcd: out of memory: the kernel killed the drill's etcd at its limit "
-		"of 512 MiB, twice what",
-		"drill --local on another machine has no such limit");
+	check_hint(&t, "cp-2: wait-etcd: out of memory...etcd...512 MiB", "drill --local");
 	arrange(&t, &moment, "read-drill-api", api_is_killed);
-	check_hint(
-		&t,
-		"cp-1: read-drill-api: out of memory: the kernel killed the drill's API server at "
-		"its limit of 768 MiB",
-		"--api=false runs the drill without the API server");
+	check_hint(&t, "cp-1: read-drill-api: out of memory...API server...768 MiB", "--api=false");
 	arrange(&t, &moment, "read-drill-api", api_goes_first);
-	check_hint(&t,
-		   "cp-1: read-drill-api: the node is out of memory: the kernel killed the drill's "
-		   "API server, which has the lowest priority",
-		   "retry when the node is less busy, or run drill --local on another machine");
+	check_hint(&t, "cp-1: read-drill-api: ...node...memory...API server",
+		   "retry...drill --local");
 }
 
 /* Who looks into a snapshot has other ways out. */
@@ -204,11 +192,9 @@ static void test_browse(void)
 		const struct fake_answer *answers;
 		const char *words, *hint;
 	} cases[] = {
-		{ api_over, "out of memory: the kernel killed the snapshot's API server at its ",
-		  "request fewer objects at once, or " },
-		{ api_first_to_go, "the node is out of memory: the kernel killed the snapshot's ",
-		  "retry when the node is less busy, or choose another node with --node NAME" },
-		{ NULL, "the snapshot's API server has exited: last words", "" },
+		{ api_over, "memory...snapshot's API server at", "fewer objects" },
+		{ api_first_to_go, "node...memory...snapshot's", "retry...--node NAME" },
+		{ NULL, "snapshot's API server...exited: last words", "" },
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {

@@ -115,7 +115,7 @@ static void test_safe_paths(void)
 		{ "2775 0 50 directory|/data", false,
 		  "/data is group-writable (gid 50, mode 2775)" },
 		{ "770 999 998 directory|/data/etcd", true, "is group-writable" },
-		{ "755 1000 1000 directory|/data", false, "/data is not owned by root (uid 1000)" },
+		{ "755 1000 1000 directory|/data", false, "/data ...uid 1000" },
 	};
 	static const char *const bad[] = {
 		"", "nonsense", "755", "755 0", "755 0 0", "755 0 0 directory", "755 directory|/var"

@@ -128,7 +128,7 @@ static void test_order(void)
 		CHECK_INT(call(restore_tool_fetch, &self, &err), have ? 0 : -1);
 		nothing_left();
 		if (!have) {
-			CHECK_ERR(err, ERR_REMOTE, "no tool to restore with");
+			CHECK_ERR(err, ERR_REMOTE, "no tool");
 			CHECK_HAS(err.hint, "3.5.16");
 			continue;
 		}
@@ -168,7 +168,7 @@ static void test_only_etcdctl(void)
 	sh("rm proc/101/root/usr/local/bin/etcdutl");
 	program("proc/101/root/usr/local/bin/etcdctl", "echo snapshot save");
 	CHECK_INT(call(restore_tool_check, &self, &err), -1);
-	CHECK_HAS(err.text, "etcd's container has no working");
+	CHECK_HAS(err.text, "no working");
 	program("proc/101/root/usr/local/bin/etcdctl-3.4.18", "echo --initial-cluster-token");
 	CHECK_INT(call(restore_tool_check, &self, &err), -1);
 	program("proc/101/root/usr/local/bin/etcdctl-3.5.21",

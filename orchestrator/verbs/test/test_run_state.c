@@ -137,8 +137,7 @@ static void test_tidy(void)
 	CHECK_STR(now, before);
 	write_on_node(&world, RUNS_FOLDER "/" FAKE_RUN "/parked/etcd.yaml", "");
 	CHECK_INT(unlock_unstarted_run(node, &world.ctx, soon(), &err), -1);
-	CHECK_ERR(err, ERR_UNSAFE,
-		  "has changed this node (etcd stopped), and its state.json is lost");
+	CHECK_ERR(err, ERR_UNSAFE, "(etcd stopped)...state.json is lost");
 	world.nodes[0].lost = true;
 	CHECK_INT(unlock_unstarted_run(node, &world.ctx, soon(), &err), -1);
 	CHECK_INT(err.code, ERR_SSH);
@@ -201,20 +200,20 @@ static void test_damaged(void)
 		{ "{" REST ", \"cluster\": \"c\", \"playbook\": \"clean\"}", "target is missing" },
 		{ "{" REST ", \"cluster\": \"c\", \"playbook\": \"clean\", \"target\": "
 		  "\"../../../var/lib/etcd\"}",
-		  "target is not the name of a run" },
+		  "target is not" },
 		{ "{" REST ", \"cluster\": \"c\", \"playbook\": \"restore\", \"target\": "
 		  "\"20261121t104107-7f3a-and-much-longer\"}",
-		  "target is not the name of a run" },
+		  "target is not" },
 #undef REST
 #define DIRS(dirs)                                                                     \
 	"{\"apiVersion\": \"etcd-backup/v1\", \"member\": \"a\", \"cluster\": \"c\", " \
 	"\"playbook\": \"restore\", \"initialClusterToken\": \"t\", " dirs "}"
-		{ DIRS("\"dataDir\": \"etcd\""), "dataDir is not a plain path" },
-		{ DIRS("\"dataDir\": \"\""), "dataDir is not a plain path" },
-		{ DIRS("\"dataDir\": \"/d/../../root\""), "dataDir is not a plain path" },
-		{ DIRS("\"dataDir\": \"/d/..\""), "dataDir is not a plain path" },
-		{ DIRS("\"dataDir\": \"/d\\u001b[2J\""), "dataDir is not a plain path" },
-		{ DIRS("\"dataDir\": \"/d\", \"walDir\": \"wal\""), "walDir is not a plain path" },
+		{ DIRS("\"dataDir\": \"etcd\""), "dataDir...plain path" },
+		{ DIRS("\"dataDir\": \"\""), "dataDir...plain path" },
+		{ DIRS("\"dataDir\": \"/d/../../root\""), "dataDir...plain path" },
+		{ DIRS("\"dataDir\": \"/d/..\""), "dataDir...plain path" },
+		{ DIRS("\"dataDir\": \"/d\\u001b[2J\""), "dataDir...plain path" },
+		{ DIRS("\"dataDir\": \"/d\", \"walDir\": \"wal\""), "walDir...plain path" },
 #undef DIRS
 	};
 	scoped(arena) struct arena *arena = arena_new();

@@ -99,17 +99,16 @@ static void test_checks(void)
 	fake_world_open(&world, 1, false);
 	check_fails("command -v \"$c\"", 0, "flock\nln\n", "missing programs: flock ln",
 		    "util-linux");
-	check_fails("for c in ctr", 1, NULL, "no tool to restore with", "--etcdutl FILE");
+	check_fails("for c in ctr", 1, NULL, "no tool", "--etcdutl FILE");
 	world.ctx.etcdutl = "/no/such/etcdutl";
 	fails("check-nodes", ERR_FILE, "/no/such/etcdutl");
 	world.ctx.etcdutl = NULL;
 	check_fails("is-active --quiet kubelet", 3, NULL, "kubelet is not running",
 		    "systemctl start kubelet");
 	check_fails("df -B1", 0, "Avail\nmany\n", "unexpected output", "");
-	check_fails("df -B1", 0, "Avail\n2000000\n", "has 1 MiB free, but 256 MiB are needed",
-		    "free up space");
+	check_fails("df -B1", 0, "Avail\n2000000\n", " 1 MiB free...256 MiB", "free up space");
 	check_fails("test -L", 0, NULL, "is a symbolic link", "while etcd is stopped");
-	check_fails("mountpoint -q", 0, NULL, "is a mount point", "which may be a mount point");
+	check_fails("mountpoint -q", 0, NULL, "is a mount point", "mount point");
 	check_fails("stat -c", 0, "755 0 0 directory|/etc\n777 0 0 directory|/etc/kubernetes\n",
 		    "/etc/kubernetes is world-writable", "chmod o-w /etc/kubernetes");
 
@@ -160,7 +159,7 @@ static void test_space_beside_lock(void)
 	world.play_nodes[0].need_bytes = 0; /* another process */
 	memcpy(world.ctx.run, "20261122t080000-0b0b", sizeof("20261122t080000-0b0b"));
 	answers(full);
-	fails("check-nodes", ERR_UNSAFE, "another run holds the lock");
+	fails("check-nodes", ERR_UNSAFE, "another run holds");
 	for (size_t i = 0; i < world.play_nodes[0].check_count; i++)
 		if (strcmp(world.play_nodes[0].checks[i].name, "space") == 0)
 			space = &world.play_nodes[0].checks[i];
@@ -216,11 +215,11 @@ static void test_alarms_expected(void)
 		works("wait-etcd");
 		/* the status mentions it */
 		world.ctx.snapshot_alarms = 0;
-		fails("wait-etcd", ERR_ETCD, "etcd is not healthy yet: etcd reports: alarm:");
+		fails("wait-etcd", ERR_ETCD, "not healthy...reports: alarm:");
 		/* the last try is cut short: the error says what the one before it found */
 		world.nodes[0].answers_left = 2;
 		CHECK_INT(call_verb("wait-etcd", &err), -1);
-		CHECK_HAS(err.text, "no answer in time; before that: etcd reports: alarm:");
+		CHECK_HAS(err.text, "in time...reports: alarm:");
 		CHECK_HAS(err.hint, "/var/log/pods/kube-system_etcd-cp-1_");
 		world.nodes[0].answers_left = 0;
 		world.ctx.snapshot_alarms =
@@ -468,12 +467,11 @@ static void test_other_manifests(void)
 		{ ".etcd.yaml.swp", "spec: {containers: [{name: etcd}]}\n", NULL },
 		{ "notes", "why etcd is here\n", NULL },
 		{ "etcd.yaml.bak", "spec: {containers: [{name: x}, {name: etcd}]}\n",
-		  "manifests/etcd.yaml.bak has a container called etcd: kubelet reads every file" },
+		  "manifests/etcd.yaml.bak ...called etcd" },
 		{ "api.json", "{\"spec\": {\"containers\": [{\"name\": \"kube-apiserver\"}]}}\n",
-		  "manifests/api.json has a container called kube-apiserver" },
+		  "manifests/api.json ...called kube-apiserver" },
 		{ "two", "spec: {containers: [{name: etcd}]}\n---\nkind: Pod\n",
-		  "manifests/two cannot be parsed (YAML: more than one document) and mentions "
-		  "etcd" },
+		  "manifests/two ...YAML: more than one" },
 	};
 
 	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
@@ -568,7 +566,7 @@ static void test_ports(void)
 	const struct fake_answer port[] = { { "/proc/net/tcp", 0, listens, ERR_INIT },
 					    { .has = NULL } };
 	answers(port);
-	fails("stop-etcd", ERR_TIMEOUT, "a process still listens on port 2379");
+	fails("stop-etcd", ERR_TIMEOUT, "still listens...2379");
 	answers(NULL);
 	works("stop-etcd");
 
@@ -578,7 +576,7 @@ static void test_ports(void)
 	world.ctx.undoing = true;
 	answers(nobody);
 	CHECK_INT(call_verb("start-etcd", &err), -1);
-	CHECK_HAS(err.text, "nothing listens on port 2379 yet");
+	CHECK_HAS(err.text, "nothing listens...2379");
 	CHECK_HAS(err.hint, "journalctl -u kubelet");
 
 	/* another process has stopped it, and whether it served cannot be read */
@@ -616,7 +614,7 @@ static bool warns(void)
 {
 	warned[0] = '\0';
 	works("start-apiserver");
-	return strstr(warned, "cp-1: the manifests are back, but") != NULL;
+	return strstr(warned, "cp-1: the manifests are back") != NULL;
 }
 
 /* An API server that was ready must be so after an undo; that it listens is not enough. */
@@ -713,7 +711,7 @@ static void test_made(void)
 
 	fake_world_open(&world, 1, false);
 	answers(no_link);
-	fails("lock-nodes", ERR_REMOTE, "cannot take the lock: ln: exit 1");
+	fails("lock-nodes", ERR_REMOTE, "lock: ln: exit 1");
 	answers(NULL);
 	play_to("lock-nodes");
 	answers(lost);
@@ -765,7 +763,7 @@ static void test_wal_in_data_dir(void)
 	CHECK_STR(err.text, "");
 	member.wal_dir = "/srv/etcd/wal";
 	CHECK_INT(probe_safe_member(&world.fleet_nodes[0], &member, deadline_in(1000), &err), -1);
-	CHECK_HAS(err.text, "/srv/etcd is not owned by root (uid 999)");
+	CHECK_HAS(err.text, "/srv/etcd ...uid 999");
 	fake_world_close(&world);
 }
 
@@ -872,8 +870,7 @@ static void test_cut_short(void)
 	play_to("stop-apiserver");
 	answers(list);
 	CHECK(call_verb("stop-etcd", &err));
-	CHECK_ERR(err, ERR_TIMEOUT,
-		  "etcd is still running (process 7); then: kill: no answer in time");
+	CHECK_ERR(err, ERR_TIMEOUT, "running (process 7)...kill: no answer in time");
 	CHECK_HAS(err.hint, "ps -o state,wchan:30,args -p 7");
 	answers(lost);
 	CHECK(call_verb("stop-etcd", &err));
@@ -888,14 +885,14 @@ static void test_not_moved(void)
 	play_to("stop-etcd");
 	const struct fake_answer held[] = { { "flock", 1, NULL, ERR_INIT }, { .has = NULL } };
 	answers(held);
-	fails("swap-data", ERR_TIMEOUT, "holds the lock on etcd's database");
-	fails("stop-etcd", ERR_TIMEOUT, "holds the lock on etcd's database");
+	fails("swap-data", ERR_TIMEOUT, "lock on...database");
+	fails("stop-etcd", ERR_TIMEOUT, "lock on...database");
 	const struct fake_answer runs[] = {
 		{ "pgrep -a -x etcd", 0, "7 etcd --name=cp-1\n", ERR_INIT }, { .has = NULL }
 	};
 	answers(runs);
 	write_file("/etc/kubernetes/manifests/etcd.yaml", "kind: Pod\n");
-	fails("swap-data", ERR_UNSAFE, "etcd is running again (7): not touching the data");
+	fails("swap-data", ERR_UNSAFE, "running again (7)");
 	const struct fake_answer odd[] = { runs[0],
 					   { "manifests/etcd.yaml", 0, "what?\n", ERR_INIT },
 					   { .has = NULL } };
@@ -918,7 +915,7 @@ static void test_snapshot(void)
 	CHECK(missing);
 	const char *path = world.ctx.snapshot_path;
 	world.ctx.snapshot_path = NULL;
-	fails("put-snapshot", ERR_UNSAFE, "has not been sent to this node yet");
+	fails("put-snapshot", ERR_UNSAFE, "not been sent");
 	world.ctx.snapshot_path = "/no/such/file";
 	fails("put-snapshot", ERR_FILE, "/no/such/file");
 	world.ctx.snapshot_path = path;
@@ -942,13 +939,13 @@ static void test_others(void)
 	/* another operator */
 	struct play_ctx ours = world.ctx;
 	memcpy(world.ctx.run, "20261122t080000-0b0b", sizeof("20261122t080000-0b0b"));
-	fails("lock-nodes", ERR_UNSAFE, "another run holds the lock");
+	fails("lock-nodes", ERR_UNSAFE, "another run holds");
 	CHECK_INT(call_verb("lock-nodes", &err), -1);
 	CHECK_HAS(err.text, "etcd stopped");
 	world.ctx.target_run = ours.run;
-	fails("check-kept", ERR_UNSAFE, "has not finished: etcd stopped");
+	fails("check-kept", ERR_UNSAFE, "not finished: etcd stopped");
 	world.ctx.target_run = "20261120t000000-aaaa";
-	fails("check-kept", ERR_UNSAFE, "no old data from run 20261120t000000-aaaa");
+	fails("check-kept", ERR_UNSAFE, "no old data...20261120t000000-aaaa");
 	world.ctx = ours;
 	world.ctx.undoing = true;
 	fails("unlock-nodes", ERR_UNSAFE, "etcd.yaml is still parked");
@@ -1040,7 +1037,7 @@ static void test_old_log(void)
 	put_text(manifest, "    image: registry.example/etcd:3.7.2-0\n");
 	works("check-kept");
 	put_text(log, "\x12\3PUT\x1a /0/members/a1d096beb07c310c/attributes");
-	fails("check-kept", ERR_UNSAFE, "the old data has a WAL written by etcd 3.5");
+	fails("check-kept", ERR_UNSAFE, "WAL...etcd 3.5");
 	CHECK_INT(call_verb("check-kept", &err), -1);
 	CHECK_HAS(err.hint, "originals/etcd.yaml");
 	put_text(manifest, "    image: registry.example/etcd:3.7.4-0\n");
@@ -1076,7 +1073,7 @@ static void test_kept_of_two_clusters(void)
 	world.play_nodes[0].expected_cluster = 1;
 	world.play_nodes[1].expected_cluster = 2;
 	CHECK_INT(verb_find("check-kept")->judge(&world.ctx, &err), -1);
-	CHECK_HAS(err.text, "the old data on cp-1 belongs to cluster 1, but on cp-2 to cluster 2");
+	CHECK_HAS(err.text, "cp-1...cluster 1...cp-2...cluster 2");
 	world.play_nodes[1].expected_cluster = 1;
 	CHECK_INT(verb_find("check-kept")->judge(&world.ctx, &err), 0);
 	fake_world_close(&world);

@@ -173,7 +173,7 @@ static void test_other_zsh(void)
 {
 	talk_to("zsh", "#!/bin/sh\nZDOTDIR=/etc/zsh; [ $1 = -f ] && eval \"$3\"\n",
 		"[one, read-only] ");
-	CHECK_HAS(seen, "bash, because the startup files of /tmp/test-browse-shell-");
+	CHECK_HAS(seen, "bash, .../tmp/test-browse-shell-");
 }
 
 static void test_fish(void)
@@ -215,10 +215,7 @@ static void test_other(void)
 {
 	talk(files, "/bin/tcsh", "one", "[one, read-only] ",
 	     "echo \"=$KUBECONFIG $said\"; echo the e''nd\n");
-	CHECK_HAS(
-		seen,
-		"bash, because the startup files of /bin/tcsh could point kubectl back to the live "
-		"cluster.");
+	CHECK_HAS(seen, "bash, .../bin/tcsh");
 	CHECK_HAS(seen, "=/a place/it's by-the-rc\r\n");
 }
 

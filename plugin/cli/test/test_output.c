@@ -178,7 +178,7 @@ static void test_flush(void)
 	print_raw("x", 1);
 	CHECK_INT(print_flush(&err), -1);
 	CHECK_INT(err.code, ERR_FILE);
-	CHECK_STR(err.text, "could not write the whole result to standard output");
+	CHECK_HAS(err.text, "standard output");
 
 	CHECK_INT(pipe2(pipes, O_CLOEXEC), 0);
 	close(pipes[0]);

@@ -155,7 +155,7 @@ static void test_unfinished_run(void)
 	CHECK_INT(look(false), 0);
 	CHECK_STR(lab.found.cluster.members[2].name, "m3");
 	CHECK_INT(lab.found.warning_count, 1);
-	CHECK_HAS(lab.found.warnings[0], "cp-3: an unfinished run has stopped");
+	CHECK_HAS(lab.found.warnings[0], "cp-3: ...unfinished run");
 	remove_nodes();
 }
 

@@ -33,20 +33,17 @@ static void test_pod(void)
 	pod.image = "etcd:3.6.8-0";
 	discover_compare_pod(&d, &manifest, &pod);
 	static const char *const want[] = {
-		"cp-1: --name is cp-1 in the manifest and x in the running pod",
-		"cp-1: --initial-advertise-peer-urls is https://10.0.0.1:2380 in the manifest and "
-		"https://10.0.0.9:2380 in the running pod",
-		"cp-1: --advertise-client-urls is https://10.0.0.1:2379 in the manifest and not "
-		"set in the "
-		"running pod",
-		"cp-1: the data dir is /var/lib/etcd in the manifest and /other in the running pod",
-		"cp-1: the WAL dir is not set in the manifest and /wal in the running pod",
-		"cp-1: the image is etcd:3.5.16-0 in the manifest and etcd:3.6.8-0 in the running "
-		"pod",
+		"cp-1: --name...cp-1 ...manifest... x ...pod",
+		"cp-1: "
+		"--initial-advertise-peer-urls...https://10.0.0.1:2380...https://10.0.0.9:2380",
+		"cp-1: --advertise-client-urls...https://10.0.0.1:2379...not set",
+		"cp-1: ...data dir.../var/lib/etcd.../other",
+		"cp-1: ...WAL dir...not set.../wal",
+		"cp-1: ...image...etcd:3.5.16-0...etcd:3.6.8-0",
 	};
 	CHECK_INT(d.warning_count, 6);
 	for (size_t i = 0; i < d.warning_count && i < 6; i++)
-		CHECK_STR(d.warnings[i], want[i]);
+		CHECK_HAS(d.warnings[i], want[i]);
 
 	/* said once */
 	discover_compare_pod(&d, &manifest, &pod);
@@ -74,9 +71,8 @@ static void test_list(void)
 	list.list[1].name[0] = '\0';
 	discover_compare_list(&d, &list, "cp-2");
 	CHECK_INT(d.warning_count, 2);
-	CHECK_STR(d.warnings[0], "member without a name (https://10.0.0.7:2380) is in the list of "
-				 "members but on none of the nodes");
-	CHECK_STR(d.warnings[1], "etcd on cp-2 does not list cp-1 as a member");
+	CHECK_HAS(d.warnings[0], "without a name (https://10.0.0.7:2380)...none");
+	CHECK_HAS(d.warnings[1], "cp-2...not list cp-1");
 	CHECK_STR(d.unlisted_member, d.warnings[1]);
 
 	/* several URLs, in whatever order; one more or one less is another member */

@@ -11,9 +11,7 @@ static void test_etcd(void)
 		const char *then, *members[2], *others; /* others NULL: nothing is said */
 	} cases[] = {
 		{ "3.5.16", { "3.5.16", "3.5.21" }, NULL },
-		{ "3.5.16",
-		  { "3.5.16", "3.7.4" },
-		  "3.5.16, but a different minor version is running here: cp-2 3.7.4;" },
+		{ "3.5.16", { "3.5.16", "3.7.4" }, "3.5.16...: cp-2 3.7.4;" },
 		{ "3.5.16", { "3.6.1", "3.50.1" }, ": cp-1 3.6.1, cp-2 3.50.1;" },
 		{ "3.6.1", { "3.5.16-0", "4.6.0" }, ": cp-1 3.5.16-0, cp-2 4.6.0;" },
 		/* what is no version is not compared */

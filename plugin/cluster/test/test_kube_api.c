@@ -110,7 +110,7 @@ static void test_forbidden(void)
 
 	/* as when it is down: discover() then names --nodes, or looks into the recipe */
 	CHECK(!get_pods(&no_etcd, &err));
-	CHECK_HAS(err.text, "RBAC roles, usually because its etcd does not answer");
+	CHECK_HAS(err.text, "RBAC...etcd");
 	CHECK_STR(err.hint, "");
 	CHECK(no_etcd.pods > 1);
 

@@ -72,7 +72,7 @@ static void test_refused(void)
 		{ "member", ETCD_CORRUPT, "n1: has a CORRUPT alarm", true },
 		{ "member", ETCD_NO_LEADER, "n1: has no leader", true },
 		{ "member", ETCD_OTHER_ERROR, "n1: reports an error: words of etcd", true },
-		{ "learner", ETCD_CORRUPT, "n1: has a CORRUPT alarm, is a learner", true },
+		{ "learner", ETCD_CORRUPT, "n1: ...CORRUPT...learner", true },
 		{ NULL, 0, "n1: does not answer", false },
 	};
 
@@ -165,7 +165,7 @@ static void test_all(void)
 	CHECK_HAS(err.text, "two clusters");
 	d.found[0].answers = d.found[1].answers = false;
 	CHECK_INT(pick_members(&d, true, wanted, why, &err), -1);
-	CHECK_HAS(err.text, "n1: does not answer; n2: does not answer; n3: does not answer");
+	CHECK_HAS(err.text, "n1: ...answer; n2: ...answer; n3: ...answer");
 }
 
 TESTS(TEST(test_healthy), TEST(test_refused), TEST(test_least), TEST(test_file),

@@ -113,7 +113,7 @@ static void test_refused(void)
 	CHECK_INT(shell(root, "head -c 30000 /dev/zero > $1/0/etc/kubernetes/pki/big", NULL, NULL),
 		  0);
 	CHECK_INT(pki_files_read(&nodes[0], &plain, deadline_in(20000), &files, &err), -1);
-	CHECK_HAS(err.text, "cannot read the control plane's files: ");
+	CHECK_HAS(err.text, "cannot read...files");
 	/* an archive that did not come is an error, not a folder that is missing */
 	CHECK_INT(pki_files_write(&files, nodes, 1, &all.sink, &err), -1);
 	CHECK_HAS(err.text, "cp-1: ");

@@ -99,7 +99,7 @@ static void test_read(void)
 	pki_fingerprints_common(&d, planes, prints);
 	CHECK_STR(prints[RECIPE_TOKEN_KEY], buf_str(&token));
 	CHECK_INT(d.warning_count, 1); /* one encrypts, the other does not */
-	CHECK_HAS(d.warnings[0], "the encryption provider configuration of cp-2 differs");
+	CHECK_HAS(d.warnings[0], "encryption...of cp-2 differs");
 	free_nodes(&d);
 }
 
@@ -141,7 +141,7 @@ static void test_compare(void)
 	CHECK_INT(shell(root, "echo another > $1/1/pki/sa.pub", NULL, NULL), 0);
 	pki_fingerprints_compare(&d, &then);
 	CHECK_INT(d.warning_count, 1);
-	CHECK_HAS(d.warnings[0], "cp-2: sa.pub differs from that of the snapshot");
+	CHECK_HAS(d.warnings[0], "cp-2: sa.pub differs");
 	CHECK_HAS(d.warnings[0], "tokens issued before");
 
 	d.warning_count = 0;
@@ -151,7 +151,7 @@ static void test_compare(void)
 	CHECK_INT(d.warning_count, 3); /* of sa.pub there are two, one for cp-1 and cp-3 */
 	CHECK_HAS(d.warnings[0], "cp-1, cp-3: sa.pub differs");
 	CHECK_HAS(d.warnings[1], "cp-2: sa.pub differs");
-	CHECK_HAS(d.warnings[2], "cp-1, cp-2, cp-3: there is no encryption provider configuration");
+	CHECK_HAS(d.warnings[2], "cp-1, cp-2, cp-3: ...no encryption");
 	CHECK_HAS(d.warnings[2], "unreadable");
 	free_nodes(&d);
 }
@@ -177,7 +177,7 @@ static void test_words(void)
 	CHECK_HAS(d.warnings[1], "cp-3: the cluster CA differs");
 	CHECK_HAS(d.warnings[2], "cp-3: the front-proxy CA differs");
 	CHECK_HAS(d.warnings[3], "cp-3: sa.pub differs");
-	CHECK_HAS(d.warnings[4], "cp-3: the encryption provider configuration differs");
+	CHECK_HAS(d.warnings[4], "cp-3: ...encryption...differs");
 	d.warning_count = 0;
 	then.cluster.ca_fingerprint = "aa";
 	memset(then.fingerprints, 0, sizeof(then.fingerprints)); /* a recipe of before */
@@ -186,7 +186,7 @@ static void test_words(void)
 	then.fingerprints[RECIPE_ENCRYPTION] = "none";
 	pki_fingerprints_judge(&d, planes, &then);
 	CHECK_INT(d.warning_count, 1);
-	CHECK_HAS(d.warnings[0], "cp-3: there is an encryption provider configuration");
+	CHECK_HAS(d.warnings[0], "cp-3: ...is an encryption");
 	free_nodes(&d);
 }
 

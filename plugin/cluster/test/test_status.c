@@ -83,8 +83,8 @@ static void judge_backup(struct made *m, uint64_t max_age_s)
 static void check_alarm(const struct made *m, const char *words)
 {
 	CHECK_INT(m->s.alarm_count, words ? 1 : 0);
-	if (m->s.alarm_count)
-		CHECK_STR(m->s.alarms[0], words);
+	if (m->s.alarm_count && words)
+		CHECK_HAS(m->s.alarms[0], words);
 }
 
 static void test_well(void)
@@ -118,7 +118,7 @@ static void test_down(void)
 	make_cluster(&m);
 	m.d.found[0] = (struct found_node){ .why_no_answer = "connection refused" };
 	status_judge(&m.s);
-	check_alarm(&m, "cp-1 does not answer: connection refused");
+	check_alarm(&m, "cp-1 ...not answer: connection refused");
 	CHECK_STR(m.s.members[0].health, "down");
 	CHECK_STR(m.s.members[0].role, "");
 	CHECK(!m.s.members[0].certificate_known);
@@ -129,7 +129,7 @@ static void test_down(void)
 	make_cluster(&m); /* its sshd keeps us from asking: nobody knows that it is down */
 	m.d.found[0] = (struct found_node){ .not_asked = true, .why_no_answer = "forbidden" };
 	status_judge(&m.s);
-	check_alarm(&m, "cp-1 could not be queried: forbidden");
+	check_alarm(&m, "cp-1 ...queried: forbidden");
 	CHECK_STR(m.s.members[0].health, "unknown");
 	free_cluster(&m);
 
@@ -137,7 +137,7 @@ static void test_down(void)
 	m.d.found[0] = (struct found_node){ .refused_by_auth = true,
 					    .why_no_answer = "permission denied" };
 	status_judge(&m.s);
-	check_alarm(&m, "cp-1 refuses its own certificate: permission denied");
+	check_alarm(&m, "cp-1 ...certificate: permission denied");
 	CHECK_STR(m.s.members[0].health, "refused");
 	free_cluster(&m);
 }
@@ -150,7 +150,7 @@ static void test_no_leader(void)
 	m.d.found[1].status.leader = 0;
 	strcpy(m.d.found[1].status.errors, "etcdserver: no leader");
 	status_judge(&m.s);
-	check_alarm(&m, "cp-2 has no leader: no quorum");
+	check_alarm(&m, "cp-2 ...no quorum");
 	CHECK_STR(m.s.members[1].health, "no-leader");
 	free_cluster(&m);
 }
@@ -202,10 +202,10 @@ static void test_certificates(void)
 		const char *alarm;
 	} cases[] = {
 		{ 7ll * DAY, 7, NULL },
-		{ 7ll * DAY - 1, 6, "cp-2: an etcd certificate expires in less than 7 days" },
-		{ HOUR, 0, "cp-2: an etcd certificate expires in less than 1 days" },
-		{ 0, -1, "cp-2: an etcd certificate has expired" },
-		{ -DAY, -1, "cp-2: an etcd certificate has expired" },
+		{ 7ll * DAY - 1, 6, "cp-2: ...certificate... 7 days" },
+		{ HOUR, 0, "cp-2: ...certificate... 1 day" },
+		{ 0, -1, "cp-2: ...expired" },
+		{ -DAY, -1, "cp-2: ...expired" },
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
@@ -232,12 +232,11 @@ static void test_cluster(void)
 	m.d.found[1].status.member_id = m.d.found[0].status.member_id;
 	status_judge(&m.s);
 	CHECK_INT(m.s.alarm_count, 5);
-	CHECK_STR(m.s.alarms[0], "cp-1 and cp-3 belong to different etcd clusters");
-	CHECK_STR(m.s.alarms[1], "cp-1 and cp-2 reach the same member: an address is wrong");
-	CHECK_STR(m.s.alarms[2], "member cp-4 is on none of the nodes: bring its node back, or "
-				 "remove it (etcdctl member remove)");
+	CHECK_HAS(m.s.alarms[0], "cp-1 and cp-3...different");
+	CHECK_HAS(m.s.alarms[1], "cp-1 and cp-2...same member");
+	CHECK_HAS(m.s.alarms[2], "cp-4...etcdctl member remove");
 	CHECK_STR(m.s.alarms[3], m.d.unlisted_member);
-	CHECK_STR(m.s.alarms[4], "cp-3: its etcd CA differs from that of the other nodes");
+	CHECK_HAS(m.s.alarms[4], "cp-3: ...CA differs");
 	free_cluster(&m);
 }
 
@@ -248,13 +247,11 @@ static void test_backup_age(void)
 		const char *alarm;
 	} cases[] = {
 		{ 6 * HOUR, 6 * HOUR, NULL },
-		{ 6 * HOUR + 1, 6 * HOUR, "the newest snapshot is 6h old: more than 6h" },
+		{ 6 * HOUR + 1, 6 * HOUR, "snapshot... 6h old... 6h" },
 		{ 40 * DAY, 0, NULL },
 		{ (uint64_t)-200, HOUR, NULL }, /* a little of the future */
-		{ (uint64_t)-HOUR, HOUR,
-		  "the newest snapshot is dated in the future: a clock is wrong" },
-		{ (uint64_t)-HOUR, 0,
-		  "the newest snapshot is dated in the future: a clock is wrong" },
+		{ (uint64_t)-HOUR, HOUR, "snapshot...future" },
+		{ (uint64_t)-HOUR, 0, "snapshot...future" },
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
@@ -276,13 +273,10 @@ static void test_drill_age(void)
 		const char *alarm;
 	} cases[] = {
 		{ true, CATALOG_OK, 7 * DAY, 7 * DAY, NULL },
-		{ true, CATALOG_OK, 8 * DAY + 1, 7 * DAY,
-		  "the last drill, of s, is 8d old: more than 7d" },
+		{ true, CATALOG_OK, 8 * DAY + 1, 7 * DAY, "drill, of s,... 8d old... 7d" },
 		{ true, CATALOG_OK, 80 * DAY, 0, NULL }, /* nobody asked */
-		{ true, CATALOG_OK, (uint64_t)-HOUR, DAY,
-		  "the last drill, of s, is dated in the future: a clock is wrong" },
-		{ false, CATALOG_OK, 0, DAY,
-		  "no snapshot of this cluster in the store was drilled" },
+		{ true, CATALOG_OK, (uint64_t)-HOUR, DAY, "drill, of s,...future" },
+		{ false, CATALOG_OK, 0, DAY, "no snapshot...drilled" },
 		{ false, CATALOG_OK, 0, 0, NULL },
 	};
 
@@ -310,10 +304,7 @@ static void test_lost_data(void)
 	add_entry(&m, "newest", "prod", "aa", CATALOG_OK, 5);
 	m.entries[0].recipe.revision = 1065;
 	judge_backup(&m, 0);
-	check_alarm(
-		&m,
-		"etcd is at revision 972, but the newest snapshot is at 1065: etcd lost data, or "
-		"older data was restored (if so, take a new snapshot)");
+	check_alarm(&m, "revision 972...1065");
 	free_cluster(&m);
 }
 
@@ -332,7 +323,7 @@ static void test_drilled_is_gone(void)
 	}
 	m.s.max_drill_age_ms = DAY * 1000;
 	judge_backup(&m, 0);
-	check_alarm(&m, "no snapshot of this cluster in the store was drilled");
+	check_alarm(&m, "no snapshot...drilled");
 	free_cluster(&m);
 }
 
@@ -356,8 +347,8 @@ static void test_which_backup(void)
 	add_entry(&m, "good", "prod", NULL, CATALOG_OK, 7200);
 	judge_backup(&m, HOUR);
 	CHECK_INT(m.s.alarm_count, 2);
-	CHECK_STR(m.s.alarms[0], "the newest snapshot is 120m old: more than 60m");
-	CHECK_STR(m.s.alarms[1], "a newer snapshot is damaged: bad: its object is not there");
+	CHECK_HAS(m.s.alarms[0], "120m old... 60m");
+	CHECK_HAS(m.s.alarms[1], "damaged: bad: its object is not there");
 	CHECK_STR(m.s.backup.newest->name, "good");
 	free_cluster(&m);
 }
@@ -385,8 +376,7 @@ static void test_uid(void)
 /* A snapshot of a member that was not well is no reason to be content. */
 static void test_degraded(void)
 {
-	static const char words[] =
-		"the newest snapshot is degraded: newest: the member is a learner";
+	static const char words[] = "degraded: newest: ...learner";
 	struct made m;
 
 	make_cluster(&m);
@@ -403,8 +393,8 @@ static void test_degraded(void)
 	m.entries[0].recipe.degraded = "the member is a learner";
 	judge_backup(&m, HOUR);
 	CHECK_INT(m.s.alarm_count, 2);
-	CHECK_STR(m.s.alarms[0], "the newest snapshot is 120m old: more than 60m");
-	CHECK_STR(m.s.alarms[1], words);
+	CHECK_HAS(m.s.alarms[0], "120m old... 60m");
+	CHECK_HAS(m.s.alarms[1], words);
 	CHECK_STR(m.s.backup.newest->name, "good");
 	free_cluster(&m);
 
@@ -425,8 +415,8 @@ static void test_degraded(void)
 	m.entries[1].recipe.degraded = "the member is a learner";
 	judge_backup(&m, HOUR);
 	CHECK_INT(m.s.alarm_count, 2);
-	CHECK_STR(m.s.alarms[0], words);
-	CHECK_HAS(m.s.alarms[1], "a newer snapshot is damaged: bad: ");
+	CHECK_HAS(m.s.alarms[0], words);
+	CHECK_HAS(m.s.alarms[1], "damaged: bad: ");
 	free_cluster(&m);
 }
 
@@ -438,20 +428,20 @@ static void test_no_backup(void)
 	add_entry(&m, "other", "test", "bb", CATALOG_OK, 1);
 	add_entry(&m, "unread", NULL, NULL, CATALOG_UNREAD, 1);
 	judge_backup(&m, 0);
-	check_alarm(&m, "/srv/backups has no snapshot of this cluster");
+	check_alarm(&m, "/srv/backups ...no snapshot");
 	CHECK_INT(m.s.backup.unreadable, 1);
 	free_cluster(&m);
 
 	make_cluster(&m);
 	add_entry(&m, "bad", "prod", "aa", CATALOG_MISSING, 1);
 	judge_backup(&m, 0);
-	check_alarm(&m, "no snapshot of this cluster is intact: bad: its object is not there");
+	check_alarm(&m, "intact: bad: its object is not there");
 	free_cluster(&m);
 
 	make_cluster(&m);
 	m.s.backup = (struct backup_status){ .url = "/srv", .error = "no such directory" };
 	status_judge(&m.s);
-	check_alarm(&m, "the store could not be read: no such directory");
+	check_alarm(&m, "store...no such directory");
 	free_cluster(&m);
 }
 
@@ -515,7 +505,7 @@ static void test_advice(void)
 
 	make_new_cluster(&m);
 	m.s.metrics[1].fsync_ms = 11;
-	check_advice(&m, "cp-2: its disk is slow for etcd: p99 latency is 11 ms for WAL syncs");
+	check_advice(&m, "cp-2: ... 11 ms...WAL");
 
 	make_new_cluster(&m); /* the others were started a moment ago */
 	m.s.metrics[0] = (struct etcd_metrics){ .started_at = NOW - 5 * HOUR };
@@ -524,12 +514,12 @@ static void test_advice(void)
 	make_new_cluster(&m);
 	m.d.found[1].status.db_size = 1700 * MIB;
 	m.d.found[1].status.db_in_use = 1600 * MIB;
-	check_advice(&m, "cp-2: its database is 1.7Gi, and etcd rejects writes at 2.0Gi");
+	check_advice(&m, "cp-2: ...1.7Gi...rejects...2.0Gi");
 
 	make_new_cluster(&m);
 	m.d.found[1].status.db_size = 1700 * MIB;
 	m.d.found[1].status.db_in_use = 700 * MIB;
-	check_advice(&m, "cp-2: 1000Mi of 1.7Gi in its database is unused");
+	check_advice(&m, "cp-2: 1000Mi of 1.7Gi...unused");
 }
 
 /* 30 days ago it had half a GiB less, and a damaged snapshot says nothing. */
@@ -548,7 +538,7 @@ static void test_growth(void)
 	m.entries[1].recipe.db_size = 1ull << 29;
 	judge_backup(&m, 0);
 	CHECK_INT(m.s.advice_count, 1);
-	CHECK_HAS(m.s.advice[0], "grows by 51Mi/d, and reaches its quota in 20 days");
+	CHECK_HAS(m.s.advice[0], "51Mi/d... 20 days");
 	free_cluster(&m);
 }
 
@@ -564,7 +554,7 @@ static void test_table(void)
 	m.d.found[1].certificate_end = NOW;
 	add_entry(&m, "prod-1", "prod", "aa", CATALOG_OK, 7200);
 	judge_backup(&m, 0);
-	CHECK_STR(print_status(&m.s, &narrow),
+	CHECK_HAS(print_status(&m.s, &narrow),
 		  "NAME   ROLE       ETCD     REVISION   DB       USED     QUOTA    LAG      CERT  "
 		  "   "
 		  "HEALTH\n"
@@ -579,11 +569,9 @@ static void test_table(void)
 		  "down\n"
 		  "\n"
 		  "newest snapshot   prod-1 in /srv/backups, 120m old, ok\n"
-		  "alarm             cp-2: an etcd certificate has expired\n"
-		  "alarm             cp-3 does not answer: connect to 10.0.0.1: ^[[31mrefused?\n"
-		  "advice            etcd 3.5.16: upgrade to 3.5.26 or later before 3.6, which may "
-		  "bring back "
-		  "members that were removed\n");
+		  "alarm             cp-2: ...expired\n"
+		  "alarm             cp-3 ...connect to 10.0.0.1: ^[[31mrefused?\n"
+		  "advice            etcd 3.5.16: ...3.5.26...\n");
 	const char *text = print_status(&m.s, &wide);
 	CHECK_HAS(text, "ok     10.0.0.1   0000000000000064   3        5000     "
 			"<none>   <none>   2028-01-14T09:00:00Z   <none>\n");

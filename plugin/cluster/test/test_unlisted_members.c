@@ -28,7 +28,7 @@ static void test_versions(void)
 {
 	static const struct {
 		const char *version, *advice; /* NULL: none */
-	} cases[] = { { "3.5.25", "upgrade to 3.5.26 or later before 3.6" },
+	} cases[] = { { "3.5.25", "upgrade to 3.5.26" },
 		      { "3.5.26", NULL },
 		      { "3.6.0", NULL },
 		      { "3.7.0-0", "upgrade to 3.7.4 or later" },

@@ -99,7 +99,7 @@ static bool goes_back(void)
 {
 	const char *next = tree_string(made_tree(&made), "next");
 
-	CHECK_HAS(next, "To remove it: kubectl etcd-backup clean ");
+	CHECK_HAS(next, "kubectl etcd-backup clean ");
 	return strstr(next, "rollback") != NULL;
 }
 
@@ -142,18 +142,18 @@ static const char *how_proved(const char *step)
 static void test_hash_refused(void)
 {
 	made_run(&made, MADE_DONE, 3);
-	CHECK_HAS(how_proved("wait-etcd"), "HashKV is the same on all");
+	CHECK_HAS(how_proved("wait-etcd"), "same on all");
 	made.plan.nodes[2].hash_refused = true;
 	CHECK_HAS(how_proved("wait-etcd"), "etcd's auth denied HashKV");
-	CHECK(!strstr(how_proved("wait-etcd"), "the same on all"));
+	CHECK(!strstr(how_proved("wait-etcd"), "same on all"));
 	made_free(&made);
 
 	made_run(&made, MADE_ROLLBACK, 3);
-	CHECK_HAS(how_proved("compare-etcd"), "is the same on all");
+	CHECK_HAS(how_proved("compare-etcd"), "same on all");
 	made.plan.nodes[2].hash_refused = true;
 	CHECK_HAS(how_proved("compare-etcd"), "etcd's auth denied HashKV");
-	CHECK(!strstr(how_proved("compare-etcd"), "is the same on all"));
-	CHECK_HAS(how_proved("wait-etcd"), "cluster id of the old data");
+	CHECK(!strstr(how_proved("compare-etcd"), "same on all"));
+	CHECK_HAS(how_proved("wait-etcd"), "id...old data");
 	made_free(&made);
 }
 

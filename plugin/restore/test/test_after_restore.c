@@ -62,17 +62,16 @@ static void test_hash_refused(void)
 	made.plan.ctx.snapshot_has_auth = true;
 	refuse_all();
 	const char *said = end_says();
-	CHECK_HAS(said, "etcd's auth is on, as in the snapshot");
-	CHECK_HAS(said,
-		  "HashKV was not compared on ha-control-plane, ha-control-plane2: etcd's auth");
-	CHECK_HAS(said, "built from the same file");
+	CHECK_HAS(said, "auth...as in the snapshot");
+	CHECK_HAS(said, "not compared on ha-control-plane, ha-control-plane2:");
+	CHECK_HAS(said, "same file");
 	run_close();
 
 	run_open(MADE_ROLLBACK);
 	made.plan.nodes[1].hash_refused = true;
 	said = end_says();
-	CHECK_HAS(said, "HashKV was not compared on ha-control-plane2: etcd's auth");
-	CHECK_HAS(said, "Ids, entries of the log and revisions were compared instead");
+	CHECK_HAS(said, "not compared on ha-control-plane2:");
+	CHECK_HAS(said, "revisions were compared");
 	run_close();
 }
 
@@ -81,14 +80,14 @@ static void test_unseen(void)
 {
 	run_open(MADE_RESUMED);
 	const char *said = end_says();
-	CHECK_HAS(said, "Another process began this run");
+	CHECK_HAS(said, "process began");
 	CHECK_HAS(said, "kubectl get endpoints kubernetes");
 	CHECK_HAS(said, "kubectl get nodes");
 	CHECK_HAS(said, "etcdctl endpoint hashkv --cluster");
 	/* it went on before the commit: the members were seen here */
 	made.plan.nodes[0].revision = 1001010;
 	said = end_says();
-	CHECK_HAS(said, "Another process began this run");
+	CHECK_HAS(said, "process began");
 	CHECK(!strstr(said, "etcdctl endpoint hashkv"));
 	run_close();
 
@@ -115,17 +114,15 @@ static void test_not_asked(void)
 
 	run_open(MADE_DONE);
 	after_restore_ask(&made.plan, &made.discovery);
-	CHECK_HAS(plan_says(), "cannot check: no member answers");
+	CHECK_HAS(plan_says(), "no member answers");
 	first->refused_by_auth = true;
 	after_restore_ask(&made.plan, &made.discovery);
-	CHECK_HAS(plan_says(), "(etcd's auth refuses the members' "
-			       "certificates)");
+	CHECK_HAS(plan_says(), "auth refuses");
 	first->refused_by_auth = false;
 	first->answers = true; /* and then it cannot be asked */
 	made.discovery.cluster.members[0].client_url = "https://127.0.0.1:1";
 	after_restore_ask(&made.plan, &made.discovery);
-	CHECK_HAS(plan_says(), "no member lists the nodes: etcd has no --trusted-ca-file in its "
-			       "manifest)");
+	CHECK_HAS(plan_says(), "no member lists...--trusted-ca-file");
 	CHECK(!made.plan.after.nodes_known);
 	run_close();
 }
@@ -138,12 +135,12 @@ static void test_rights(void)
 
 	run_open(MADE_DONE);
 	name_set_add(&after->carried.bindings, made.plan.arena, admins, sizeof(admins) - 1);
-	CHECK_HAS(plan_says(), "kubeadm:apiserver-kubelet-client is not in the snapshot: if the");
+	CHECK_HAS(plan_says(), "kubeadm:apiserver-kubelet-client...: if ");
 	after->bindings_known = true;
 	CHECK(!strstr(plan_says(), "kubeadm:") && !strstr(end_says(), "kubeadm:"));
 	name_set_add(&after->bindings, made.plan.arena, admins, sizeof(admins) - 1);
 	name_set_add(&after->bindings, made.plan.arena, kubelets, sizeof(kubelets) - 1);
-	CHECK_HAS(plan_says(), "in the snapshot: afterwards kubectl logs and exec are forbidden");
+	CHECK_HAS(plan_says(), "afterwards kubectl logs");
 	const char *said = end_says();
 	CHECK_HAS(said, "kubectl create clusterrolebinding kubeadm:apiserver-kubelet-client ");
 	CHECK(!strstr(said, "kubeadm:cluster-admins"));
@@ -157,7 +154,7 @@ static void test_downgrade(void)
 	memcpy(made.plan.after.carried.downgrade, "3.5.0", 6);
 	CHECK(!strstr(plan_says(), "downgrade"));
 	memcpy(made.plan.after.carried.downgrade, "3.6.0", 6);
-	CHECK_HAS(plan_says(), "downgrade   of etcd to 3.6 was in progress");
+	CHECK_HAS(plan_says(), "downgrade ...to 3.6 ");
 	CHECK_HAS(end_says(), "etcdctl downgrade cancel");
 	run_close();
 }

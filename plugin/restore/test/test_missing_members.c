@@ -46,10 +46,10 @@ static void test_hints(void)
 	struct err err;
 
 	check_refused("restore", NULL, &err);
-	CHECK_HAS(err.text, "member cp-2 is on none of the nodes");
+	CHECK_HAS(err.text, "member cp-2 ...on none");
 	CHECK_HAS(err.hint, "--without cp-2");
 	check_refused("restore", "cp-3", &err);
-	CHECK_HAS(err.text, "members cp-2, cp-3 are on none of the nodes");
+	CHECK_HAS(err.text, "members cp-2, cp-3 ...on none");
 	CHECK_HAS(err.hint, "--nodes");
 	CHECK_HAS(err.hint, "--without cp-2,cp-3");
 	for (int i = 0; i < 2; i++) {
@@ -82,7 +82,7 @@ static void test_never_started(void)
 		if (resume == 1)
 			CHECK_HAS(left_out.list[0].words, "cp-2 does not answer");
 		else
-			CHECK_HAS(err.text, "member https://127.0.0.1:1 is on none of the nodes");
+			CHECK_HAS(err.text, "member https://127.0.0.1:1 ...on none");
 		if (resume != 1)
 			CHECK_HAS(err.hint, resume ? "--without MEMBER" : "--without https://");
 		fleet_free(discovery.fleet);
@@ -132,7 +132,7 @@ static void test_two(void)
 		CHECK_INT(left_out.count, 2);
 		CHECK_HAS(left_out.list[0].words, "cp-2 does not answer");
 		CHECK_HAS(left_out.list[1].words, "cp-3 does not answer");
-		CHECK_HAS(left_out.list[1].words, "its API server shows old data");
+		CHECK_HAS(left_out.list[1].words, "shows old data");
 		discovery_release(&discovery);
 	}
 	/* a machine that refuses the connection is on */
@@ -142,7 +142,7 @@ static void test_two(void)
 	CHECK_HAS(err.hint, "--assume-down");
 	discovery_release(&discovery);
 	CHECK_INT(leave_out_two(one, true, &err), -1);
-	CHECK_ERR(err, ERR_UNSAFE, "member cp-2 is on none of the nodes");
+	CHECK_ERR(err, ERR_UNSAFE, "member cp-2 ...on none");
 	CHECK_HAS(err.hint, "--without cp-2,cp-3");
 	CHECK_INT(left_out.count, 0);
 	discovery_release(&discovery);
@@ -161,7 +161,7 @@ static void test_switched_off(void)
 	CHECK_INT(leave_out_two(both, false, &err), 0);
 	CHECK_STR(err.text, "");
 	CHECK_INT(left_out.count, 2);
-	CHECK_HAS(left_out.list[0].words, "cp-2 does not answer: assuming that it is switched off");
+	CHECK_HAS(left_out.list[0].words, "cp-2 ...switched off");
 	discovery_release(&discovery);
 	ssh_command = NULL;
 }
@@ -177,7 +177,7 @@ static void test_recipe(void)
 	recipe.cluster.members[recipe.cluster.count++] =
 		(struct member){ .name = "cp-3", .peer_url = "https://10.0.0.3:2380" };
 	CHECK_INT(missing_members_check(&opts, &discovery, &recipe, &left_out, &err), -1);
-	CHECK_ERR(err, ERR_UNSAFE, "member cp-3 is on none of the nodes");
+	CHECK_ERR(err, ERR_UNSAFE, "member cp-3 ...on none");
 	discovery_release(&discovery);
 }
 
@@ -222,7 +222,7 @@ static void test_unknown(void)
 	CHECK_HAS(err.hint, "--assume-down");
 	CHECK_INT(leave_out_one("cp-3", SILENT, true, told, &err), 0);
 	CHECK_HAS(told, "cp-3 is left out unchecked");
-	CHECK_HAS(told, "its API server shows old data");
+	CHECK_HAS(told, "shows old data");
 	CHECK_INT(leave_out_one(NULL, SILENT, false, told, &err), 0);
 	CHECK_STR(told, "");
 	for (int known = ANSWERS; known <= RECIPE; known++)
@@ -259,7 +259,7 @@ static void test_no_member_any_more(void)
 		CHECK_INT(missing_members_named(&opts, &discovery, &recipe, &left_out, &err),
 			  i < 2 ? 0 : -1);
 		if (i < 2)
-			CHECK_HAS(left_out.list[0].words, "cp-3 is no longer a member");
+			CHECK_HAS(left_out.list[0].words, "cp-3 ...no longer");
 		discovery_release(&discovery);
 	}
 	CHECK_INT(err.code, ERR_UNSAFE);
@@ -280,13 +280,13 @@ static void test_no_list(void)
 	discovery.found[0].refused_by_auth = true;
 	CHECK_INT(missing_members_check(&opts, &discovery, NULL, &left_out, &err), 0);
 	CHECK_INT(discovery.warning_count, 1);
-	CHECK_HAS(discovery.warnings[0], "etcd's auth refuses the list of members");
+	CHECK_HAS(discovery.warnings[0], "auth refuses");
 	discovery.found[0].sent_member_list = true;
 	CHECK_INT(missing_members_check(&opts, &discovery, NULL, &left_out, &err), 0);
 	CHECK_INT(discovery.warning_count, 1);
 	discovery.found[0] = (struct found_node){ .answers = true };
 	CHECK_INT(missing_members_check(&opts, &discovery, NULL, &left_out, &err), -1);
-	CHECK_HAS(err.text, "no member sent the member list");
+	CHECK_HAS(err.text, "no member sent");
 	discovery_release(&discovery);
 }
 

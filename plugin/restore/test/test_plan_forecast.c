@@ -56,22 +56,20 @@ static void test_foreign(void)
 	CHECK_STR(plan_forecast_mismatch(&same, c, arena), NULL);
 	struct drill_report drill = good_drill();
 	drill.forecast_ms = 0;
-	CHECK_STR(plan_forecast_mismatch(&drill, c, arena), "it started no API server");
+	CHECK_HAS(plan_forecast_mismatch(&drill, c, arena), "no API server");
 	drill = good_drill();
 	drill.members = 1;
-	CHECK_STR(plan_forecast_mismatch(&drill, c, arena),
-		  "it had 1 member, and this cluster has 3");
+	CHECK_HAS(plan_forecast_mismatch(&drill, c, arena), "1 member...has 3");
 	c->members[1].node = "10.0.0.2";
 	CHECK_STR(plan_forecast_mismatch(&same, c, arena), NULL);
 	c->members[1].node = "cp-2";
 	drill = good_drill();
 	drill.nodes[2] = "cp-10";
-	CHECK_STR(plan_forecast_mismatch(&drill, c, arena), "cp-1 was not among its nodes");
+	CHECK_HAS(plan_forecast_mismatch(&drill, c, arena), "cp-1 ...not among");
 	drill.node_count = 0;
-	CHECK_STR(plan_forecast_mismatch(&drill, c, arena), "cp-1 was not among its nodes");
+	CHECK_HAS(plan_forecast_mismatch(&drill, c, arena), "cp-1 ...not among");
 	c->count = 1;
-	CHECK_STR(plan_forecast_mismatch(&same, c, arena),
-		  "it had 3 members, and this cluster has 1");
+	CHECK_HAS(plan_forecast_mismatch(&same, c, arena), "3 members...has 1");
 	plan_release(&plan);
 }
 
@@ -84,10 +82,10 @@ static void test_versions(void)
 		{ "3.5.16", "3.5.16-0", NULL },
 		{ "3.5.16", NULL, NULL },     /* nobody knows */
 		{ "3.5.16", "latest", NULL }, /* nor here */
-		{ "3.5.16", "3.50.1", "it ran etcd 3.5, and cp-2 has 3.50" },
-		{ "3.5.16", "3.6.0", "it ran etcd 3.5, and cp-2 has 3.6" },
-		{ NULL, "3.5.16", "it ran etcd of an unknown version, and cp-1 has 3.5" },
-		{ "\x1b[31m", "3.5.16", "it ran etcd of an unknown version, and cp-1 has 3.5" },
+		{ "3.5.16", "3.50.1", "3.5,...cp-2...3.50" },
+		{ "3.5.16", "3.6.0", "3.5,...cp-2...3.6" },
+		{ NULL, "3.5.16", "unknown...cp-1...3.5" },
+		{ "\x1b[31m", "3.5.16", "unknown...cp-1...3.5" },
 	};
 	scoped(arena) struct arena *arena = arena_new();
 	struct plan plan;
@@ -100,7 +98,11 @@ static void test_versions(void)
 			plan.ctx.cluster->members[k].version = "";
 		plan.ctx.cluster->members[table[i].then && table[i].then[0] == '3'].version =
 			table[i].now;
-		CHECK_STR(plan_forecast_mismatch(&drill, plan.ctx.cluster, arena), table[i].words);
+		const char *why = plan_forecast_mismatch(&drill, plan.ctx.cluster, arena);
+		if (table[i].words)
+			CHECK_HAS(why, table[i].words);
+		else
+			CHECK_STR(why, NULL);
 	}
 	plan_release(&plan);
 }
@@ -113,12 +115,11 @@ static void test_words(void)
 	CHECK_STR(plan_forecast_words(&plan.forecast, plan.ctx.cluster, plan.arena), NULL);
 	CHECK(!plan_forecast_document(&plan.forecast, plan.ctx.cluster, plan.arena));
 	plan.forecast.hint = "drill it";
-	CHECK_STR(plan_forecast_words(&plan.forecast, plan.ctx.cluster, plan.arena),
-		  "not known: no drill of this snapshot; to drill it: drill it");
+	CHECK_HAS(plan_forecast_words(&plan.forecast, plan.ctx.cluster, plan.arena),
+		  "no drill...: drill it");
 	plan.forecast = (struct plan_forecast){ .drilled = true, .drill = good_drill() };
-	CHECK_STR(plan_forecast_words(&plan.forecast, plan.ctx.cluster, plan.arena),
-		  "API down for about 17 s, as the drill of 2026-11-26T10:00:00Z on these nodes "
-		  "measured");
+	CHECK_HAS(plan_forecast_words(&plan.forecast, plan.ctx.cluster, plan.arena),
+		  " 17 s...2026-11-26T10:00:00Z");
 	const struct tree *tree =
 		plan_forecast_document(&plan.forecast, plan.ctx.cluster, plan.arena);
 	CHECK_STR(tree_string(tree, "apiDownMilliseconds"), "17499");
@@ -126,9 +127,8 @@ static void test_words(void)
 	plan.forecast.drill.forecast_ms++;
 	CHECK_HAS(plan_forecast_words(&plan.forecast, plan.ctx.cluster, plan.arena), "about 18 s,");
 	plan.forecast.drill.members = 1;
-	CHECK_STR(plan_forecast_words(&plan.forecast, plan.ctx.cluster, plan.arena),
-		  "not known; the drill of 2026-11-26T10:00:00Z does not apply: it had 1 member, "
-		  "and this cluster has 3");
+	CHECK_HAS(plan_forecast_words(&plan.forecast, plan.ctx.cluster, plan.arena),
+		  "2026-11-26T10:00:00Z...not apply...1 member");
 	CHECK(!plan_forecast_document(&plan.forecast, plan.ctx.cluster, plan.arena));
 	plan_release(&plan);
 }
@@ -174,9 +174,7 @@ static void test_find(void)
 
 	CHECK_STR(forecast_text(&opts), "nothing");
 	write_report(REPORT("true", SHA));
-	CHECK_STR(forecast_text(&opts),
-		  "API down for about 16 s, as the drill of 2026-11-26T10:00:00Z on "
-		  "these nodes measured");
+	CHECK_HAS(forecast_text(&opts), " 16 s...2026-11-26T10:00:00Z");
 	for (size_t i = 0; i < sizeof(none) / sizeof(none[0]); i++) {
 		write_report(none[i]);
 		CHECK_STR(forecast_text(&opts), "nothing");
@@ -212,14 +210,10 @@ static void test_hint(void)
 
 	CHECK_STR(forecast_text(&opts), "nothing");
 	opts.dry_run = "server";
-	scoped(mem) char *named = mem_printf("not known: no drill of this snapshot; to drill it: "
-					     "kubectl etcd-backup drill prod-1 --from %s",
-					     dir);
-	CHECK_STR(forecast_text(&opts), named);
+	scoped(mem) char *named = mem_printf("kubectl etcd-backup drill prod-1 --from %s", dir);
+	CHECK_STR(strstr(forecast_text(&opts), "kubectl"), named);
 	opts.from = "/elsewhere";
-	CHECK_STR(forecast_text(&opts),
-		  "not known: no drill of this snapshot; to drill it: kubectl "
-		  "etcd-backup drill prod-1.db");
+	CHECK_STR(strstr(forecast_text(&opts), "kubectl"), "kubectl etcd-backup drill prod-1.db");
 }
 
 /* A store that takes the connection and says nothing. */

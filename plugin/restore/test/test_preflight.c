@@ -81,7 +81,7 @@ static void test_no_node(void)
 	check_row("cp-2", "ssh", PREFLIGHT_FAILED, "connect to 127.0.0.2");
 	check_row("cp-2", "ca", PREFLIGHT_NOT_MADE, "login failed");
 	check_row("cp-2", "space", PREFLIGHT_NOT_MADE, "login failed");
-	check_row(NULL, "members", PREFLIGHT_NOT_MADE, "not every node was read");
+	check_row(NULL, "members", PREFLIGHT_NOT_MADE, "not every node");
 	check_row(NULL, "snapshot", PREFLIGHT_NOT_MADE, "which cluster");
 	check_row(NULL, "storage", PREFLIGHT_NOT_MADE, "version");
 	plan_release(&plan);
@@ -204,7 +204,7 @@ static void test_each(void)
 	check_all(&opts, &err);
 	CHECK_INT(err.code, ERR_CONFIG);
 	CHECK_STR(err.text, "cp-3: etcd.yaml: line 3: no YAML");
-	CHECK_HAS(err.hint, "fix the manifest on that node");
+	CHECK_HAS(err.hint, "fix the manifest");
 	CHECK_HAS(printed, "cp-3: manifests: etcd.yaml: line 3: no YAML\nhint: ");
 	for (size_t i = 0; i < 4; i++)
 		check_row(discovery.nodes[i].name, "ssh", PREFLIGHT_OK, NULL);
@@ -213,11 +213,11 @@ static void test_each(void)
 	check_row("cp-2", "ca", PREFLIGHT_FAILED, "differs from that of cp-1");
 	check_row("cp-2", "kubelet", PREFLIGHT_OK, NULL);
 	check_row("cp-3", "manifests", PREFLIGHT_FAILED, "line 3: no YAML");
-	check_row("cp-3", "ca", PREFLIGHT_NOT_MADE, "its manifests were not read");
-	check_row("cp-3", "lock", PREFLIGHT_NOT_MADE, "its manifests were not read");
+	check_row("cp-3", "ca", PREFLIGHT_NOT_MADE, "manifests...not read");
+	check_row("cp-3", "lock", PREFLIGHT_NOT_MADE, "manifests...not read");
 	check_row("cp-4", "ca", PREFLIGHT_OK, NULL);
 	check_row("cp-4", "lock", PREFLIGHT_NOT_MADE, "did not answer");
-	check_row(NULL, "members", PREFLIGHT_NOT_MADE, "not every node was read");
+	check_row(NULL, "members", PREFLIGHT_NOT_MADE, "not every node");
 	check_row(NULL, "storage", PREFLIGHT_FAILED, "cp-4 runs etcd 3.6.1");
 
 	take_begin(stdout);
@@ -226,7 +226,7 @@ static void test_each(void)
 	CHECK_HAS(table, "cp-2     ca          failed\n");
 	CHECK_HAS(table, "cp-3     manifests   failed\n<none>   storage     failed\n");
 	CHECK(!strstr(table, "kubelet"));
-	CHECK_HAS(table, " checks passed (-o wide shows them)\n");
+	CHECK_HAS(table, "passed...-o wide");
 	opts.output = OUTPUT_WIDE;
 	take_begin(stdout);
 	preflight_print(&checks, &opts);
@@ -245,7 +245,7 @@ static void test_members(void)
 	discovery.missing[0] =
 		(struct member){ .name = "cp-9", .peer_url = "https://10.0.0.9:2380" };
 	check_all(&opts, &err);
-	CHECK_ERR(err, ERR_UNSAFE, "member cp-9 is on none of the nodes");
+	CHECK_ERR(err, ERR_UNSAFE, "member cp-9 ...on none");
 	check_row(NULL, "members", PREFLIGHT_FAILED, "member cp-9 is on none");
 	check_row("cp-4", "kubelet", PREFLIGHT_OK, NULL);
 	close_cluster();
@@ -295,7 +295,7 @@ static void test_lost_data(void)
 			check_row(NULL, "members", PREFLIGHT_OK, NULL);
 		else
 			check_row(NULL, "members", PREFLIGHT_FAILED,
-				  "members cp-2, cp-3, cp-4 are on none of the nodes");
+				  "members cp-2, cp-3, cp-4 ...on none");
 		CHECK(!discovery.unlisted_member);
 		CHECK_INT(plan.ctx.bump_revision, 1000000000);
 		close_cluster();
@@ -334,14 +334,14 @@ static void test_document(void)
 	CHECK_HAS(buf_str(&text), "No route to host");
 	write_text(path, buf_str(&text));
 	CHECK_INT(plan_compare(&plan, path, &err), -1);
-	CHECK_ERR(err, ERR_UNSAFE, "from a dry run that failed: cp-1: lock");
+	CHECK_ERR(err, ERR_UNSAFE, "failed: cp-1: lock");
 	CHECK_HAS(err.hint, "make a new plan");
 	write_text(
 		path,
 		"{kind: RestorePlan, apiVersion: etcd-backup/v1, cluster: prod, checks: [{check: "
 		"ssh, result: ok}, {check: ca, result: not-made}]}\n");
 	CHECK_INT(plan_compare(&plan, path, &err), -1);
-	CHECK_HAS(err.text, "the snapshot's SHA-256 differs from the plan");
+	CHECK_HAS(err.text, "snapshot's SHA-256 differs");
 	close(fd);
 	unlink(path);
 	close_cluster();

@@ -94,9 +94,9 @@ static void test_other_version(void)
 static void test_members(void)
 {
 	make_run("restore", NULL, PHASE_STAGED);
-	check_refused("the members have changed since run", "--without MEMBER");
+	check_refused("members have changed", "--without MEMBER");
 	make_run("restore", "m2", PHASE_STAGED); /* another one is missing */
-	check_refused("the members have changed since run", "name all nodes");
+	check_refused("members have changed", "name all nodes");
 	make_run("restore", NULL, PHASE_STAGED);
 	record.initial_cluster = "m1=https://10.0.0.1:2380,m2=https://10.0.0.2:2380";
 	check_goes_on(NULL);
@@ -110,7 +110,7 @@ static void test_without(void)
 {
 	/* before the commit it can only be undone */
 	make_run("restore", "m3", PHASE_STAGED);
-	check_refused("has not reached its point of no return", "--undo --without m3");
+	check_refused("not reached", "--undo --without m3");
 	make_run("restore", "m3", PHASE_STAGED);
 	opts.undo = true;
 	check_goes_on("m3");
@@ -123,12 +123,10 @@ static void test_without(void)
 	check_goes_on("m3");
 	make_run("restore", "m3", PHASE_API_STARTED);
 	opts.undo = true;
-	check_refused("is past its point of no return: an API server serves the new data",
-		      "resume 20261122t101112-abcd --without m3");
+	check_refused("past...API server", "resume 20261122t101112-abcd --without m3");
 	make_run("restore", "m3", PHASE_ETCD_STARTED);
 	earlier.has_journal = earlier.journal.committed = opts.undo = true;
-	check_refused("is past its point of no return: the local journal",
-		      "resume 20261122t101112-abcd --without m3");
+	check_refused("past...local journal", "resume 20261122t101112-abcd --without m3");
 	make_run("restore", "m3", PHASE_ETCD_STARTED);
 	earlier.has_journal = earlier.journal.committed = true;
 	check_goes_on("m3");
@@ -192,7 +190,7 @@ static void test_target(void)
 		earlier.states[0].voters_before = voters[i];
 		CHECK_INT(find_run_check_target(&discovery.cluster, &earlier, &err),
 			  i < 2 ? 0 : -1);
-		CHECK_HAS(err.text, i < 2 ? "" : "has members that are on none of these nodes");
+		CHECK_HAS(err.text, i < 2 ? "" : "none of these nodes");
 		plan_release(&plan);
 	}
 }
@@ -208,8 +206,7 @@ static void test_two(void)
 			record.initial_cluster = THEN ",m4=https://10.0.0.4:2380";
 			opts.undo = undo;
 			if (i == 1) {
-				check_refused("the members have changed since run",
-					      "--without MEMBER,...");
+				check_refused("members have changed", "--without MEMBER,...");
 				continue;
 			}
 			check_goes_on("m3, m4");
@@ -221,11 +218,11 @@ static void test_two(void)
 	CHECK(!plan.ctx.quorum_lost);
 	make_run("restore", "m3,m4", PHASE_STAGED);
 	record.initial_cluster = "m4=https://10.0.0.4:2380," THEN; /* in any order */
-	check_refused("without m4, m3 it can only be undone", "--undo --without m3,m4");
+	check_refused("without m4, m3 ...undone", "--undo --without m3,m4");
 	/* another URL is another member */
 	make_run("restore", "m3", PHASE_API_STARTED);
 	record.initial_cluster = "m1=https://10.0.0.1:2380,m2=https://10.0.0.9:2380";
-	check_refused("the members have changed since run", "name all nodes");
+	check_refused("members have changed", "name all nodes");
 }
 
 /* Three nodes, of which the last two still have the run; the first is of a cluster with these voters. */

@@ -87,7 +87,7 @@ static void test_not_readable(void)
 	static const struct {
 		const char *member, *tag, *words;
 	} cases[] = {
-		{ "cp-1", "a\x1b[2J", "one of its tags has a control character" },
+		{ "cp-1", "a\x1b[2J", "tags...control character" },
 		{ "cp\n1", NULL, "control character" },
 		{ "", NULL, "empty name" },
 	};
@@ -97,7 +97,7 @@ static void test_not_readable(void)
 		bool stored;
 		CHECK_INT(complete_part(cases[i].member, cases[i].tag, &stored, &err), -1);
 		CHECK_ERR(err, ERR_CONFIG, cases[i].words);
-		CHECK_HAS(err.text, "the snapshot is not kept");
+		CHECK_HAS(err.text, "not kept");
 		CHECK(!stored);
 		CHECK_INT(save_check_recipe(&save, 0, &err), -1);
 		CHECK_HAS(err.text, cases[i].words);

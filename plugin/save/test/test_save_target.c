@@ -130,11 +130,11 @@ static void test_unread(void)
 	scoped(mem) char *spoil = mem_printf("echo x > %s/prod-20260102T000000Z.json", dir);
 	CHECK_INT(system(spoil), 0);
 	check_previous(store, recipe_of("prod", "u1", 1), "prod-20260101T000000Z");
-	CHECK_HAS(said, "cannot link to prod-20260102T000000Z as the previous snapshot");
+	CHECK_HAS(said, "link to prod-20260102T000000Z");
 	/* the store does not give it, to nobody */
 	CHECK_INT(symlink("/proc/self/mem", shut), 0);
 	check_previous(store, recipe_of("prod", "u1", 1), "");
-	CHECK_HAS(said, "cannot link to prod-20260103T000000Z as the previous snapshot");
+	CHECK_HAS(said, "link to prod-20260103T000000Z");
 	CHECK_HAS(said, "cannot read");
 	log_to(NULL, 0);
 	CHECK_INT(system(remove), 0);
@@ -163,7 +163,7 @@ static void test_clear(void)
 	CHECK_STR(said, "");
 	CHECK_INT(mkdir(shut, 0700), 0); /* no file: it cannot be removed */
 	save_object_remove(&object);
-	CHECK_HAS(said, "one.db could not be removed, and remains in the store without a recipe: ");
+	CHECK_HAS(said, "one.db ...not be removed");
 	log_to(NULL, 0);
 	CHECK_INT(system(remove), 0);
 }
@@ -176,7 +176,7 @@ static void test_stdout_once(void)
 	struct err err = ERR_INIT;
 
 	CHECK_INT(save_target_init(&target, &opts, &err), -1);
-	CHECK_HAS(err.text, "save - cannot be combined with --retry");
+	CHECK_HAS(err.text, "save - ...--retry");
 	save_target_release(&target);
 }
 

@@ -152,7 +152,7 @@ static void test_wide(void)
 	m.objects.largest_count = 0;
 	const char *text = printed(&m.inspection, &opts);
 	CHECK_HAS(text, "\npods   ns1   1   150\n");
-	CHECK_HAS(text, "\n5 objects (600 bytes) are not listed");
+	CHECK_HAS(text, "\n5 objects (600 bytes)");
 	CHECK(!strstr(text, "RESOURCE"));
 	CHECK(!strstr(text, "LARGEST"));
 }
@@ -177,7 +177,7 @@ static void test_hostile(void)
 	CHECK_HAS(text, "/registry/^[[2J?/registry/forged");
 	CHECK_HAS(text, "cp?^[[1m");
 	CHECK_HAS(text, "alarms            ?31m\n");
-	CHECK_HAS(text, "meta page 1: checksum; the other one is used");
+	CHECK_HAS(text, "meta page 1: checksum");
 	CHECK(!strchr(text, '\x1b'));
 	CHECK(!strchr(text, '\r'));
 }

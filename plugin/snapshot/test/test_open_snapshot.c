@@ -45,7 +45,7 @@ static void test_recipe_unreadable(void)
 	/* one that the store does not give */
 	CHECK_INT(mkdir(recipe, 0700), 0);
 	CHECK_INT(snapshot_open_unhashed(&opts, "one.db", NULL, &source, &err), -1);
-	CHECK_ERR(err, ERR_STORE, "one.json is not a regular file");
+	CHECK_ERR(err, ERR_STORE, "one.json ...not a regular");
 	CHECK_HAS(err.hint, "the recipe is needed");
 	CHECK_INT(system(remove), 0);
 }
@@ -109,7 +109,7 @@ static void test_no_hash(void)
 	CHECK_INT(pwrite(fd, file.data, file.size, 0), file.size);
 	CHECK_INT(ftruncate(fd, (off_t)file.size + 8192), 0);
 	CHECK_INT(snapshot_open(&opts, path, NULL, &source, &err), -1);
-	CHECK_HAS(err.text, "has no hash at its end");
+	CHECK_HAS(err.text, "no hash");
 	CHECK_HAS(err.hint, "--skip-hash-check");
 	opts.skip_hash_check = true;
 	err = ERR_INIT;

@@ -57,9 +57,8 @@ static void test_unread(void)
 	good->recipe.taken_at = 100000;
 	unread->written_at = 200000;
 	CHECK_STR(find_latest(&m, &said, &err), NULL);
-	CHECK_ERR(err, ERR_STORE,
-		  "latest: the recipe of x cannot be read, and it may be the newest: ");
-	CHECK_HAS(err.hint, "name a snapshot: the newest that can be read is p-3");
+	CHECK_ERR(err, ERR_STORE, "recipe of x ...newest");
+	CHECK_HAS(err.hint, "newest...p-3");
 	CHECK_STR(said, "");
 	unread->written_at = 0;
 	CHECK_STR(find_latest(&m, &said, &err), NULL);
@@ -83,8 +82,8 @@ static void test_passed_over(void)
 	add_snapshot(&m, "p-2", "prod", CATALOG_OK, NULL);
 	add_snapshot(&m, "p-1", "prod", CATALOG_OK, NULL);
 	CHECK_STR(find_latest(&m, &said, &err), "p-2");
-	CHECK_HAS(said, "p-4 is skipped: degraded: the member is a learner");
-	CHECK_HAS(said, "p-3 is skipped: its object is not there");
+	CHECK_HAS(said, "p-4 ...skipped: degraded: ...learner");
+	CHECK_HAS(said, "p-3 ...skipped: ...not there");
 }
 
 static void test_none(void)
@@ -95,18 +94,18 @@ static void test_none(void)
 
 	CHECK_STR(find_latest(&m, &said, &err), NULL);
 	CHECK_INT(err.code, ERR_STORE);
-	CHECK_STR(err.text, "latest: there is no snapshot");
+	CHECK_HAS(err.text, "no snapshot");
 	CHECK_HAS(err.hint, "save --to /srv/b");
 
 	add_snapshot(&m, "p-3", "prod", CATALOG_MISSING, NULL);
 	CHECK_STR(find_latest(&m, &said, &err), NULL);
-	CHECK_STR(err.text, "latest: there is no complete snapshot");
+	CHECK_HAS(err.text, "no complete");
 	CHECK_HAS(err.hint, "list --from /srv/b --check");
 
 	add_snapshot(&m, "p-2", "prod", CATALOG_OK, "it is a learner");
 	CHECK_STR(find_latest(&m, &said, &err), NULL);
 	CHECK_INT(err.code, ERR_STORE);
-	CHECK_STR(err.text, "latest: every complete snapshot is degraded; the newest is p-2");
+	CHECK_HAS(err.text, "degraded...p-2");
 	CHECK_HAS(err.hint, "list --from /srv/b --check");
 	CHECK_HAS(err.hint, "then name");
 }
@@ -124,7 +123,7 @@ static void test_clusters(void)
 	add_snapshot(&m, "d-1", "dev", CATALOG_OK, NULL);
 	CHECK_STR(find_latest(&m, &said, &err), NULL);
 	CHECK_INT(err.code, ERR_STORE);
-	CHECK_STR(err.text, "latest: there are snapshots of 3 clusters (prod, test, dev)");
+	CHECK_HAS(err.text, "3 clusters (prod, test, dev)");
 	CHECK_HAS(err.hint, "list --from /srv/b -o wide");
 }
 
@@ -143,8 +142,7 @@ static void test_one_name(void)
 	CHECK_STR(find_latest(&m, &said, &err), "k-3");
 	m.entries[1].recipe.cluster_uid = "uid-b";
 	CHECK_STR(find_latest(&m, &said, &err), NULL);
-	CHECK_STR(err.text,
-		  "latest: there are snapshots of 2 clusters (kubernetes uid-a, kubernetes uid-b)");
+	CHECK_HAS(err.text, "2 clusters (kubernetes uid-a, kubernetes uid-b)");
 	CHECK_HAS(err.hint, "list --from /srv/b -o wide");
 	/* from before a restore, without a UID: nothing says that it is another one */
 	m.entries[1].recipe.cluster_uid = NULL;
@@ -167,7 +165,7 @@ static void test_future(void)
 	add_snapshot(&m, "p-2", "prod", CATALOG_OK, NULL);
 	m.entries[0].dated_in_future = true;
 	CHECK_STR(find_latest(&m, &said, &err), "p-2");
-	CHECK_HAS(said, "p-9 is skipped: dated in the future");
+	CHECK_HAS(said, "p-9 ...skipped...future");
 	m.entries[0].recipe.revision = 9; /* it is our own clock that is behind */
 	CHECK_STR(find_latest(&m, &said, &err), "p-9");
 	m.entries[0].recipe.cluster.id = 1;

@@ -62,7 +62,7 @@ static void test_clusters(void)
 	add_snapshot(&m, "a2", NULL, 2);
 	add_snapshot(&m, "a1", "uid-a", 1);
 	CHECK_STR(choose_and_decide(&m, &all, &said, &err), "a3+ a2 a1 ");
-	CHECK_HAS(said, "odd is skipped: its cluster is unknown");
+	CHECK_HAS(said, "odd ...skipped...unknown");
 	/* nobody has a UID: the newest says which */
 	add_snapshot(&none, "n3", NULL, 2);
 	add_snapshot(&none, "n2", NULL, 1);

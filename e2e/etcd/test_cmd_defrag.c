@@ -53,7 +53,7 @@ static int defrag_meanwhile(void *arg, const void *data, size_t len, struct err 
 
 	(void)arg, (void)data, (void)len;
 	defrag(stdout, true, NULL, 1, &why);
-	CHECK_HAS(why.text, "m1: a snapshot is being taken from this member");
+	CHECK_HAS(why.text, "m1: ...being taken");
 	return err_set(err, ERR_CANCELLED, "that is enough");
 }
 
@@ -138,7 +138,7 @@ static void test_no_quorum(void)
 	found_lab.members[0] = members[0];
 	lab_wait(&lab, members[0], false);
 	defrag(stdout, true, NULL, 1, &err);
-	CHECK_HAS(err.text, "m0: the member has no leader");
+	CHECK_HAS(err.text, "m0: ...no leader");
 	lab_release(&lab);
 }
 

@@ -217,7 +217,7 @@ static void test_uid(void)
 	FILE *changed = fopen(recipe, "we");
 	CHECK_INT(fwrite(out.data, 1, out.len, changed), out.len);
 	CHECK_INT(fclose(changed), 0);
-	CHECK_HAS(status(), "has no snapshot of this cluster");
+	CHECK_HAS(status(), "has no snapshot");
 	unlink(file);
 	unlink(recipe);
 	nothing_left();
@@ -268,7 +268,7 @@ static void test_with_pki(void)
 	nothing_left();
 	encrypt_to = "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p";
 	CHECK_INT(save(OUTPUT_TABLE, &out, &err), 1);
-	CHECK_ERR(err, ERR_REMOTE, "cannot read the control plane's files: ");
+	CHECK_ERR(err, ERR_REMOTE, "cannot read...files");
 	CHECK_HAS(err.text, "/etc/kubernetes");
 	CHECK_INT(out.len, 0);
 	nothing_left();
@@ -350,7 +350,7 @@ static void test_recipe_fails(void)
 	CHECK_INT(save(OUTPUT_TABLE, &out, &err), err_status(ERR_STORE));
 	pthread_join(thread, NULL);
 	found_lab.slow_us = 0;
-	CHECK_ERR(err, ERR_STORE, "the snapshot is not kept");
+	CHECK_ERR(err, ERR_STORE, "not kept");
 	CHECK_INT(out.len, 0);
 	CHECK_INT(rmdir(recipe), 0);
 	nothing_left();

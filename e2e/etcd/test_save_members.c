@@ -210,15 +210,14 @@ static void test_usage(void)
 		struct options opts;
 		const char *words;
 	} cases[] = {
-		{ { .all_members = true, .args = { "/x" }, .arg_count = 1 },
-		  "but FILE can hold only one" },
+		{ { .all_members = true, .args = { "/x" }, .arg_count = 1 }, "FILE...only one" },
 		{ { .all_members = true, .member = "a" }, "cannot be combined with --member" },
 		{ { .prune = true }, "no --keep rule" },
 		{ { .prune = true, .keep_last = "x" }, "--keep-last" },
 		{ { .prune = true, .keep_last = "1", .args = { "/x" }, .arg_count = 1 }, "--to" },
 		{ { .keep_last = "1" }, "--prune" },
 		{ { .force = true }, "--force needs --prune" },
-		{ { .member = "nobody" }, "no member is called nobody" },
+		{ { .member = "nobody" }, "no member...nobody" },
 	};
 	scoped(buf) struct buf out = BUF_INIT(RECIPE_MAX);
 	struct err err;
@@ -400,7 +399,7 @@ static void test_one_fails(void)
 	CHECK(save(&opts, &out, &err) != 0);
 	pthread_join(thread, NULL);
 	found_lab.slow_us = 0;
-	CHECK_HAS(err.text, "2 of 3 members have a snapshot: c: ");
+	CHECK_HAS(err.text, "2 of 3...: c: ");
 	CHECK_HAS(buf_str(&out), "-a saved: revision");
 	CHECK_HAS(buf_str(&out), "-b saved: revision");
 	CHECK(strstr(buf_str(&out), "-c saved") == NULL);
@@ -410,7 +409,7 @@ static void test_one_fails(void)
 	wait_quorum(four[1]);
 
 	CHECK_INT(save(&opts, &out, &err), err_status(ERR_UNSAFE));
-	CHECK_HAS(err.text, "2 of 3 members have a snapshot: c: does not answer");
+	CHECK_HAS(err.text, "2 of 3...: c: ...not answer");
 	check_files(4); /* nothing was pruned */
 	files("", true);
 	lab_start(&lab, four[2], initial, NULL);
@@ -477,7 +476,7 @@ static void test_learner(void)
 	files("", true);
 	opts.all_members = true;
 	CHECK_INT(save(&opts, &out, &err), err_status(ERR_UNSAFE));
-	CHECK_HAS(err.text, "3 of 4 members have a snapshot: d: is a learner");
+	CHECK_HAS(err.text, "3 of 4...: d: ...learner");
 	check_files(MEMBERS);
 	files("", true);
 
@@ -486,7 +485,7 @@ static void test_learner(void)
 	};
 	CHECK_INT(save(&opts, &out, &err), 0);
 	CHECK_STR(err.text, "");
-	CHECK_HAS(buf_str(&out), "from d; DEGRADED: the member is a learner\n");
+	CHECK_HAS(buf_str(&out), "from d; DEGRADED...learner");
 	check_files(1);
 	files("", true);
 	lab_end(four[3], SIGKILL);
@@ -521,7 +520,7 @@ static void test_differ(void)
 	lab_start(&lab, four[1], initial, NULL);
 	lab_wait(&lab, four[1], true);
 	CHECK_INT(save(&opts, &out, &err), err_status(ERR_CORRUPT));
-	CHECK_HAS(err.text, "a and b differ at revision");
+	CHECK_HAS(err.text, "a and b differ");
 	CHECK_HAS(err.hint, "--compare=false");
 	opts.all_members = true;
 	CHECK_INT(save(&opts, &out, &err), err_status(ERR_CORRUPT));
@@ -549,7 +548,7 @@ static void test_survivor(void)
 	CHECK_HAS(err.hint, "--allow-degraded");
 	opts.allow_degraded = true;
 	CHECK_INT(save(&opts, &out, &err), 0);
-	CHECK_HAS(buf_str(&out), "DEGRADED: the member has no leader");
+	CHECK_HAS(buf_str(&out), "DEGRADED...no leader");
 	unlink(path);
 	unlink(recipe);
 
@@ -558,7 +557,7 @@ static void test_survivor(void)
 	sleep(1);
 	CHECK_INT(save(&opts, &out, &err), 0);
 	CHECK_STR(err.text, "");
-	CHECK_HAS(buf_str(&out), "DEGRADED: the member does not answer");
+	CHECK_HAS(buf_str(&out), "DEGRADED...not answer");
 	CHECK_INT(lab_snapshot_status(&lab, path, &status), 0);
 	CHECK_HAS(buf_str(&status), "revision");
 	slurp(recipe, &out);

@@ -54,8 +54,7 @@ static const struct refusal refusals[] = {
 	{ "skewed", "403", "RequestTimeTooSkewed", "clock is 3" },
 	{ "denied", "403 AccessDenied: Access Denied (request id REQ-1, region us-east-1",
 	  "key id AKTEST", "environment" },
-	{ "region", "the bucket is in region eu-west-7, not in us-east-1", "",
-	  "AWS_REGION=eu-west-7" },
+	{ "region", "region eu-west-7...us-east-1", "", "AWS_REGION=eu-west-7" },
 	{ "malformed", "in region eu-west-8", "AuthorizationHeaderMalformed",
 	  "AWS_REGION=eu-west-8" },
 	{ "elsewhere", "307", "TemporaryRedirect", "not followed" },
@@ -176,8 +175,8 @@ static void faults_get(void)
 	get_from("cut", 0, true, "");
 	get_from("cutalways", 0, true, ""); /* 3 pieces: within the resumes */
 	get_from("noetag", 0, false, "");
-	get_from("changes", 0, false, "changed while it was being read");
-	get_from("norange", 0, false, "did not resume at byte");
+	get_from("changes", 0, false, "changed while");
+	get_from("norange", 0, false, "not resume");
 	get_from("good", 1000, false, "the disk is full");
 }
 

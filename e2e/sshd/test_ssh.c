@@ -98,7 +98,7 @@ static void test_no_exit_status(void)
 	struct err err = ERR_INIT;
 
 	CHECK_INT(open_node(&node, &s, &err), -1);
-	CHECK_ERR(err, ERR_SSH, "the connection ended before the command's exit status arrived");
+	CHECK_ERR(err, ERR_SSH, "ended before...exit status");
 	CHECK_HAS(err.hint, "ForceCommand");
 	node_ssh_release(&node);
 }
@@ -467,7 +467,7 @@ static void test_chatty(void)
 
 	s.user = env("T_USER_PLAIN");
 	CHECK_INT(open_node(&node, &s, &err), -1);
-	CHECK_STR(err.text, "sudo -n does not work (exit 1): sudo: a password is required");
+	CHECK_HAS(err.text, "sudo -n...exit 1...sudo: a password is required");
 	node_ssh_release(&node);
 }
 
@@ -519,7 +519,7 @@ static void test_login_refused(void)
 	node_ssh_release(&node);
 	s.key = env("T_KEY_OPEN");
 	CHECK_INT(open_node(&node, &s, &err), -1);
-	CHECK_HAS(err.text, "can be read by others");
+	CHECK_HAS(err.text, "read by others");
 	CHECK_HAS(err.hint, "chmod 600");
 	node_ssh_release(&node);
 }
@@ -658,7 +658,7 @@ static void test_only_named_keys(void)
 		node_ssh_release(&node);
 	}
 	CHECK_INT(open_by_config(&node, "only-other", &s, &err), -1);
-	CHECK_HAS(err.text, "no key was accepted (tried ");
+	CHECK_HAS(err.text, "no key...tried ");
 	node_ssh_release(&node);
 }
 

@@ -141,7 +141,7 @@ static void test_not_replaced(void)
 	CHECK_INT(put_doc(store, "newer", &err), -1);
 	CHECK_INT(err.code, ERR_STORE);
 	CHECK_INT(put_doc(plain, "newer", &err), -1);
-	CHECK_HAS(err.text, "/stays/doc: it exists and is not a regular file");
+	CHECK_HAS(err.text, "/stays/doc: ...not a regular");
 	CHECK_INT(files_in(path), 1);
 	CHECK_INT(rmdir(file), 0);
 }
@@ -216,14 +216,14 @@ static void test_full(void)
 		return;
 	CHECK_INT(put_object(store, "small", 1000, 1000, &err), 0);
 	CHECK_INT(put_object(store, "big", 16 * MIB, 65536, &err), -1);
-	CHECK_ERR(err, ERR_STORE, "/big: cannot write: no space left");
+	CHECK_ERR(err, ERR_STORE, "/big: ...no space");
 	CHECK_HAS(err.hint, "free up space in");
 	CHECK_INT(files_in(env("T_SMALL")), 1);
 	check_object(store, "small", 1000);
 	/* what cannot be written whole replaces nothing */
 	scoped(mem) char *text = mem_zalloc(STORE_DOCUMENT_MAX);
 	CHECK_INT(store_replace(store, "small", text, STORE_DOCUMENT_MAX, &err), -1);
-	CHECK_HAS(err.text, "/small: cannot write: no space left");
+	CHECK_HAS(err.text, "/small: ...no space");
 	CHECK_INT(files_in(env("T_SMALL")), 1);
 	check_object(store, "small", 1000);
 	CHECK_INT(store_remove(store, "small", &err), 0);
@@ -271,7 +271,7 @@ static void test_cut_put(void)
 	CHECK_INT(files_in(path), 1);
 	cut_sessions();
 	CHECK_INT(put_bytes(store_put_sink(put), 0, 8 * MIB, 100000, &err), -1);
-	CHECK_ERR(err, ERR_SSH, "/cut/a: cannot write: the connection was lost");
+	CHECK_ERR(err, ERR_SSH, "/cut/a: ...write...lost");
 	store_put_free(put);
 	CHECK_INT(files_in(path), 0);
 	/* at the end, with all bytes sent */

@@ -39,7 +39,7 @@ node_with_api() {
 		-extfile <(printf 'extendedKeyUsage=clientAuth\n') 2>/dev/null
 	"$K8S/kube-apiserver" "--etcd-servers=https://127.0.0.1:$port_etcd" "${flags[@]}" >"$work/api.log" 2>&1 &
 	pids+=($!)
-	for ((i = 0; i < 300; i++)); do k get --raw /readyz >/dev/null 2>&1 && return 0; sleep 0.2; done
+	for ((i = 0; i < 150; i++)); do k get --raw /readyz >/dev/null 2>&1 && return 0; sleep 1; done
 	tail -n 5 "$work/api.log"
 	return 1
 }

@@ -1,14 +1,14 @@
-# playbooks/browse.yaml: serves a snapshot on one node, by an etcd and an API server of its own.
+# playbooks/browse.yaml: serves a snapshot on one node, with a temporary etcd and API server.
 # The live cluster is not touched.  There is no commit: when the user ends the browse, everything is undone.
 name: browse
 steps:
 - do: check-nodes
 - do: check-drill            # memory, ports; changes nothing
-- do: lock-nodes             # the same lock: no restore and no drill runs on this node meanwhile
+- do: lock-nodes             # blocks restores and drills on this node
   undo: unlock-nodes
 - do: put-snapshot
   undo: drop-snapshot
-- do: build-member           # one member, which is a cluster of its own
+- do: build-member           # a separate single-member cluster
   undo: drop-member
 - do: start-drill
   undo: stop-drill

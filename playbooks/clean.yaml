@@ -1,7 +1,7 @@
 # playbooks/clean.yaml: removes the old data and the files that an earlier run has left on the nodes.
 name: clean
 steps:
-- do: check-kept             # how much there is, and how old; changes nothing
+- do: check-kept             # size and age of the old data; changes nothing
 - do: lock-nodes
   undo: unlock-nodes
 - commit: the old data is removed now, and cannot be brought back.

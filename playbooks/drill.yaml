@@ -1,11 +1,11 @@
-# playbooks/drill.yaml: prove a snapshot by a cluster of its own on the nodes of the real one, which is not touched.
-# It has no commit: whether it goes well or not, everything is undone in the end.
-# drill --local plays it on one machine, without the steps that need a control-plane node.
+# playbooks/drill.yaml: tests a snapshot in a temporary cluster on the live cluster's nodes.  The live cluster is not touched.
+# It has no commit: pass or fail, everything is undone at the end.
+# drill --local runs it on one machine, without the steps that need a control-plane node.
 name: drill
 steps:
-- do: check-nodes            # what would stop a restore, too; changes nothing
+- do: check-nodes            # the same checks as a restore; changes nothing
 - do: check-drill            # memory, ports; changes nothing
-- do: lock-nodes             # the lock of a restore: two runs never work at the same time
+- do: lock-nodes             # the same lock as a restore, so runs never overlap
   undo: unlock-nodes
 - do: put-snapshot
   undo: drop-snapshot
@@ -20,5 +20,5 @@ steps:
 - do: start-drill-api        # unless --api=false
   undo: stop-drill-api
   on: first
-- do: read-drill-api         # every object is there, and a Secret of each key can be decrypted
+- do: read-drill-api         # every object is there, and one Secret per encryption key can be decrypted
   on: first

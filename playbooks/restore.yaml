@@ -9,11 +9,11 @@ steps:
   undo: drop-snapshot
 - do: build-member           # restores it beside the live data, while the cluster still serves
   undo: drop-member
-- do: stop-controllers       # while the API serves: kubelet has less to end later
+- do: stop-controllers       # while the API is up, so kubelet has fewer pods to stop later
   undo: start-controllers
-- do: stop-apiserver         # and etcd
+- do: stop-apiserver         # also stops etcd
   undo: start-apiserver
-- do: stop-etcd              # proves that it is gone
+- do: stop-etcd              # verifies that etcd has stopped
   undo: start-etcd
 - do: swap-data              # the old data is kept
   undo: swap-data-back
@@ -22,12 +22,12 @@ steps:
   on: one-by-one             # only if etcd checks for corruption when it starts; else all at once
 - do: wait-etcd              # every member: the right ids, the same hash, a leader, no new alarm
 - commit: etcd serves the restored data. From here errors are retried, not undone.
-- do: clear-alarms           # those that came with the snapshot: NOSPACE, if there is room now; CORRUPT
+- do: clear-alarms           # alarms from the snapshot: CORRUPT, and NOSPACE if there is room now
 - do: start-apiserver
-  ahead: wait-apiserver      # the first one alone, for some seconds: nodes that share processors start sooner so
-- do: drop-leases            # of controllers that have stopped: the new ones must not wait for them to expire
+  ahead: wait-apiserver      # the first node gets a few seconds' head start, which is faster when nodes share CPUs
+- do: drop-leases            # so the new controllers need not wait for the old leader leases to expire
   on: first
-- do: start-controllers      # one node's are enough until every API server is ready
+- do: start-controllers      # one node's controllers are enough until every API server is ready
   on: first
 - do: wait-apiserver
 - do: wait-controllers

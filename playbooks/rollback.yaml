@@ -3,14 +3,14 @@
 name: rollback
 steps:
 - do: check-nodes            # locks, folders, space, programs, manifests; changes nothing
-- do: check-kept             # every node has the old data, and it is of one cluster
+- do: check-kept             # every node has the old data, all from the same cluster
 - do: lock-nodes
   undo: unlock-nodes
-- do: stop-controllers       # while the API serves: kubelet has less to end later
+- do: stop-controllers       # while the API is up, so kubelet has fewer pods to stop later
   undo: start-controllers
-- do: stop-apiserver         # and etcd
+- do: stop-apiserver         # also stops etcd
   undo: start-apiserver
-- do: stop-etcd              # proves that it is gone
+- do: stop-etcd              # verifies that etcd has stopped
   undo: start-etcd
 - do: swap-data              # the data that is replaced is kept, too
   undo: swap-data-back
@@ -21,10 +21,10 @@ steps:
 - do: compare-etcd           # every member has the same data at the same revision
 - commit: etcd serves the data from before the restore. From here errors are retried, not undone.
 - do: start-apiserver
-  ahead: wait-apiserver      # the first one alone, for some seconds: nodes that share processors start sooner so
-- do: drop-leases            # of controllers that have stopped: the new ones must not wait for them to expire
+  ahead: wait-apiserver      # the first node gets a few seconds' head start, which is faster when nodes share CPUs
+- do: drop-leases            # so the new controllers need not wait for the old leader leases to expire
   on: first
-- do: start-controllers      # one node's are enough until every API server is ready
+- do: start-controllers      # one node's controllers are enough until every API server is ready
   on: first
 - do: wait-apiserver
 - do: wait-controllers

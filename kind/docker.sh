@@ -1,10 +1,10 @@
 # shellcheck shell=bash
-# The docker daemon: the machine's, if one answers, else one of our own beside everything else, with its
-# own data, socket and bridge, so that stopping and deleting it touches nothing of the machine's.
+# Finds a running docker daemon, or starts a private one.  The private daemon has its own data, socket
+# and bridge, so stopping and deleting it does not affect the host.
 
 DOCKER_DIR=$CACHE/docker                # data (the images: this is a cache too), exec, socket, pid, log
 OWN_SOCKET=unix://$DOCKER_DIR/docker.sock
-BRIDGE=etcd-backup0                     # 12 characters; the kernel takes 15
+BRIDGE=etcd-backup0                     # 12 characters; the kernel allows 15
 
 # `docker info` succeeds without a server in some versions; this does not.
 daemon_answers() { timeout 60 docker version --format '{{.Server.Version}}' >/dev/null 2>&1; }
@@ -17,14 +17,14 @@ may_have_sys_resource() {
   (((16#$set >> 24) & 1))
 }
 
-# Prints the process id of our own daemon; the file alone could name a stranger after a restart.
+# Prints the process id of our own daemon.  After a reboot, the pid file may name an unrelated process.
 own_daemon_pid() {
   local pid
   pid=$(cat "$DOCKER_DIR/pid" 2>/dev/null) || return 1
   tr '\0' '\n' 2>/dev/null <"/proc/$pid/cmdline" | grep -qxF "$DOCKER_DIR/pid" && printf '%s\n' "$pid"
 }
 
-# Sets DOCKER_HOST to a daemon that answers, if there is one: ours first, for the images are there.
+# Sets DOCKER_HOST to a daemon that answers, if there is one.  Prefers ours, which has the images.
 find_docker() {
   if own_daemon_answers; then
     export DOCKER_HOST=$OWN_SOCKET
@@ -36,7 +36,7 @@ find_docker() {
   fi
 }
 
-# A bridge of our own and not `--bridge none`: that would delete docker0 of another daemon.
+# Use a private bridge, because `--bridge none` would delete another daemon's docker0.
 make_bridge() {
   ip link show "$BRIDGE" >/dev/null 2>&1 || ip link add name "$BRIDGE" type bridge
   ip address replace 172.29.255.1/24 dev "$BRIDGE"
@@ -45,7 +45,7 @@ make_bridge() {
 
 start_own_dockerd() {
   local runtime=() packages=(iproute2 iptables)
-  need_root "start a docker daemon, for none answers"
+  need_root "start a docker daemon (none is responding)"
   command -v apt-get >/dev/null || die "no docker daemon answers: start one first"
   command -v dockerd >/dev/null || packages+=(docker.io)
   install_packages "${packages[@]}"
@@ -58,7 +58,7 @@ start_own_dockerd() {
     runtime=(--add-runtime "fewer-caps=$DOCKER_DIR/runc-fewer-caps" --default-runtime fewer-caps)
   fi
   own_daemon_pid >/dev/null || rm -f "$DOCKER_DIR/pid"
-  # --config-file: the machine's own daemon.json is not about this one, and may contradict the flags.
+  # --config-file: ignore the host's daemon.json, which may conflict with these flags.
   echo '{}' >"$DOCKER_DIR/daemon.json"
   setsid dockerd --host "$OWN_SOCKET" --data-root "$DOCKER_DIR/data" --exec-root "$DOCKER_DIR/exec" \
     --pidfile "$DOCKER_DIR/pid" --config-file "$DOCKER_DIR/daemon.json" --bridge "$BRIDGE" \
@@ -67,17 +67,17 @@ start_own_dockerd() {
   export DOCKER_HOST=$OWN_SOCKET
   wait_for 60 daemon_answers && return
   tail -n 20 "$DOCKER_DIR/log" >&2
-  die "our dockerd does not answer (all of its output: $DOCKER_DIR/log)"
+  die "our dockerd does not answer (full log: $DOCKER_DIR/log)"
 }
 
-# Ends our own daemon, if it runs, and takes away what it left in the kernel.
+# Stops our own daemon, if it is running, and removes its bridges.
 stop_own_dockerd() {
   local pid
   if pid=$(own_daemon_pid); then
     say "stopping our docker daemon, process $pid"
     DOCKER_HOST=$OWN_SOCKET docker network rm kind >/dev/null 2>&1 || true
     kill "$pid"
-    wait_for 60 test ! -d "/proc/$pid" || die "process $pid does not end"
+    wait_for 60 test ! -d "/proc/$pid" || die "process $pid did not exit"
   fi
   ip link delete "$BRIDGE" 2>/dev/null || true
 }

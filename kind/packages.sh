@@ -1,8 +1,8 @@
 # shellcheck shell=bash
-# What comes from Debian, by apt and from the mirror that this machine already uses.  A cluster whose images are pulled needs none of it where the
-# commands are there already.
+# Installs Debian packages with apt, from the host's configured mirror.  Nothing is installed if the images are pulled and the
+# required commands already exist.
 
-# For each of these the package that has it.
+# Required commands, as COMMAND:PACKAGE.
 HOST_COMMANDS=(flock:util-linux setsid:util-linux pgrep:procps ssh-keygen:openssh-client)
 # For the image of a node; gcc makes the pause program.
 BUILD_PACKAGES=(ca-certificates debian-archive-keyring debootstrap gcc libc6-dev)
@@ -36,7 +36,7 @@ install_host_commands() {
   done
 }
 
-# Once is enough.
+# Runs apt-get update at most once.
 update_lists() {
   [[ -z ${LISTS_UPDATED-} ]] || return 0
   logged apt-update apt-get -o DPkg::Lock::Timeout=600 update
@@ -45,7 +45,7 @@ update_lists() {
 
 bookworm_uri() { apt-get indextargets --format "\$(REPO_URI)" 'Created-By: Packages' 'Codename: bookworm' | sed -n 1p; }
 
-# The URI of the machine's Debian mirror, as its own sources name it.  apt knows which release a source is
+# The URI of the machine's Debian mirror, from its apt sources.  apt knows which release a source is
 # only after it has read the lists, and an image of Debian comes without them.
 mirror() {
   local uri
@@ -54,6 +54,6 @@ mirror() {
     update_lists
     uri=$(bookworm_uri)
   fi
-  [[ -n $uri ]] || die "apt knows no source of Debian bookworm here"
+  [[ -n $uri ]] || die "no apt source for Debian bookworm is configured"
   printf '%s\n' "${uri%/}"
 }

@@ -4,25 +4,25 @@
 #   make deps     install build packages by name (root, or sudo)
 #   make check    formatting, warnings, analysers, include rule
 #   make test     everything: unit, sshd, etcd, kind (installs what it needs, says so first); T=name: that test of e2e/tests, or T='test_s*'
-#   make test-unit only what needs neither a cluster nor a server
-#   make test-all everything, and what takes hours: every fault on the real cluster (kill -9, reboots, cut networks), nodes that come back by kubeadm,
+#   make test-unit only tests that need neither a cluster nor a server
+#   make test-all everything, plus tests that take hours: every fault on the real cluster (kill -9, reboots, cut networks), nodes that rejoin with kubeadm,
 #                 the README's examples, faults on each of five nodes
-#   make fuzz     every fuzzer for FUZZ_SECONDS (60), as many at a time as there are processors; what crashes is kept in build/fuzz
-#   make coverage which lines of the parts that change nodes the unit tests and the fault matrices run
-#   make release  one program that needs nothing else for each of PLATFORMS, in build/release; krew/release has the files' names
+#   make fuzz     every fuzzer for FUZZ_SECONDS (60), as many at a time as there are processors; crashing inputs are kept in build/fuzz
+#   make coverage line coverage of the code that changes nodes, from the unit tests and fault matrices
+#   make release  a self-contained binary for each of PLATFORMS, in build/release; krew/release lists the files
 #   make demo     a real cluster, a snapshot, a disaster, a restore
 #   make recording docs/restore.svg: a restore on that cluster, as a terminal shows it
-#   make packages `make release`, and of its programs all that people install: for Debian, for krew, a container image
+#   make packages `make release`, plus Debian packages, the krew manifest and a container image
 #   make image    a container image of the program, as an OCI archive in build/; IMAGE=name:tag
 #   make drill    SNAPSHOT=...: that snapshot restored into a kind cluster made from its recipe
-#   make bench    restore against BASE, a commit, and against what one would do by hand; save; peak memory of save
+#   make bench    time restore against commit BASE and a manual restore; measure save's time and peak memory
 
 SHELL   := /bin/bash
 CC      ?= gcc
 BUILD   ?= build
 CACHE   := $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/kubectl-etcd-backup
 
-# what was compiled once is taken from the cache, in every clone; debuggers look for the sources where they stand
+# All clones share one ccache, so debug info uses relative source paths.
 export CCACHE_DIR ?= $(CACHE)/ccache
 CCACHE := $(shell mkdir -p $(CCACHE_DIR) 2>/dev/null && [ -w $(CCACHE_DIR) ] && command -v ccache)
 export CCACHE_BASEDIR = $(CURDIR)
@@ -51,7 +51,7 @@ PKG_CFLAGS = $(shell pkg-config --cflags $(PKGS))
 PKG_LIBS   = $(shell pkg-config --libs $(PKGS))
 
 comma := ,
-# One set of objects a flavour: plain, and with sanitizers for the tests.
+# One set of objects per flavour: plain, and with sanitizers for the tests.
 SAN_asan := -g1 -fsanitize=address,undefined -fno-sanitize-recover=undefined -fno-omit-frame-pointer -O1
 SAN_tsan := -g1 -fsanitize=thread -fno-omit-frame-pointer -O1
 
@@ -103,8 +103,8 @@ $(patsubst %.c,$(BUILD)/$(1)/test/%,$(filter-out $(PLAY_TESTS),$(TEST_SRC) $(E2E
 	@mkdir -p $$(@D)
 	$$(CC) $(2) -o $$@ $$^ $(BUILD)/$(1)/lib.a $$(PKG_LIBS) -lpthread
 
-# Plays run on fake nodes: fake_etcd.c stands in for etcd_api.c and apiserver.c, fake_clock.c for time, fake_journal.c for the journal's disk.
-# muldefs: where both have a function, the fake's counts.
+# Playbooks run on fake nodes: fake_etcd.c stands in for etcd_api.c and apiserver.c, fake_clock.c for time, fake_journal.c for the journal's disk.
+# muldefs: if a function is defined twice, the fake wins.
 $(patsubst %.c,$(BUILD)/$(1)/test/%,$(PLAY_TESTS)): $(BUILD)/$(1)/test/%: \
 		$(BUILD)/$(1)/%.o $(FAKES:%.c=$(BUILD)/$(1)/%.o) $(BUILD)/$(1)/orchestrator/node/test/node_dir.o \
 		$(BUILD)/$(1)/plugin.a $(BUILD)/$(1)/lib.a
@@ -132,7 +132,7 @@ DEB_TEST  := ccache libclang-rt-14-dev openssh-server openssh-client openssl jq 
              tar python3-jsonschema chromium systemd sudo zsh fish
 SUDO      := $(shell [ "$$(id -u)" = 0 ] || echo sudo)
 
-# installs those of a list that are missing; says so first
+# announces and installs any listed packages that are missing
 define install
 	@missing=$$(for p in $(1); do dpkg-query -W -f '$${Status}' $$p 2>/dev/null | grep -q 'ok installed' || echo $$p; done); \
 	if [ -n "$$missing" ]; then echo "installing:" $$missing; \
@@ -148,7 +148,7 @@ deps-test: deps
 # --- packages
 
 VERSION := $(shell sed -n 's/^\#define VERSION "\(.*\)"/\1/p' plugin/cli/version.h)
-# nobody can be asked for a name of localhost: a cluster without the image says so, and pulls no stranger's
+# With a localhost name, a cluster that lacks the image fails instead of pulling someone else's.
 IMAGE   ?= localhost/etcd-backup:$(VERSION)
 
 packages: release
@@ -175,9 +175,9 @@ check-cppcheck:
 	cppcheck --cppcheck-build-dir=$(CACHE)/cppcheck --quiet --error-exitcode=1 --std=c11 --inline-suppr -j 2 --enable=warning,portability \
 		--suppress=missingIncludeSystem --suppress=varFuncNullUB --suppress=ctuuninitvar -D_GNU_SOURCE -Iorchestrator -I. orchestrator plugin
 
-# err_set() returns -1, which the analyser cannot see: what it says of values that are unset after it is noise
+# The analyser cannot see that err_set() returns -1, so its warnings about uninitialized values are false positives.
 TIDY := clang-analyzer-core.*,-clang-analyzer-core.CallAndMessage,-clang-analyzer-core.uninitialized.*,-clang-analyzer-core.UndefinedBinaryOperatorResult,clang-analyzer-unix.*,clang-analyzer-deadcode.*,bugprone-*,-bugprone-easily-swappable-parameters,-bugprone-reserved-identifier,-bugprone-narrowing-conversions,-bugprone-assignment-in-if-condition,-bugprone-implicit-widening-of-multiplication-result,-bugprone-branch-clone,-bugprone-suspicious-missing-comma,-bugprone-not-null-terminated-result
-# how far the analyser goes into a function: further takes four times as long (its own 225000)
+# The analyser's budget per function.  Its default, 225000, takes four times as long.
 check-c: ANALYSE ?= 50000
 check-c:
 	@printf '%s\n' $(filter %.c,$(C_FILES)) | xargs -P 2 -n 8 sh -c 'e2e/check-c "$(TIDY)" $(ANALYSE) "$$@" -- -std=gnu17 $(WARN) $(CPPFLAGS) $(PKG_CFLAGS)' check-c
@@ -209,23 +209,23 @@ $(BUILD)/fuzz/%: $(BUILD)/fuzz-obj/%.o $(BUILD)/fuzz-obj/lib.a
 	@mkdir -p $(@D)
 	clang $(SAN_fuzz) $(FUZZ_WRAP) -fsanitize=fuzzer -o $@ $^ $(PKG_LIBS) -lpthread
 
-# its nodes, their etcd and their time come out of the input
+# This fuzzer simulates the nodes, etcd and the clock from its input.
 $(BUILD)/fuzz/plugin/run/fuzz/fuzz_answers: FUZZ_WRAP := \
 	$(foreach f,now_ms deadline_in ms_until probe_pause fleet_each http_do,-Wl$(comma)--wrap=$(f))
 
 # every fork copies the page tables of the quarantine, which is 256 MB by default
 export ASAN_OPTIONS = detect_leaks=1:abort_on_error=0:quarantine_size_mb=16
-# a test asks no service of the machine that it runs on for keys
+# tests must not fetch credentials from the host's metadata service
 export AWS_EC2_METADATA_DISABLED = true
 export LSAN_OPTIONS = suppressions=$(CURDIR)/e2e/lsan.supp:print_suppressions=0
 
-# the etcd that everything is tried on, and the oldest that is served
+# the etcd version that tests use, and the oldest supported minor version
 ETCD     := $(CACHE)/etcd-3.7.4
 OLD_ETCD := $(CACHE)/etcd-3.5.36
-# $(call build,FOLDER): what makes such a folder
+# $(call build,FOLDER): the command that builds one of these folders
 build     = kind/program $(subst -, ,$(notdir $(1)))
 
-# for the lines of e2e/tests
+# used by the commands in e2e/tests
 export B       := $(BUILD)
 export PLUGIN  := $(BUILD)/asan/kubectl-etcd_backup
 export KUBECTL := $(CACHE)/run/kubectl
@@ -240,7 +240,7 @@ test test-all: deps-test
 test-unit:
 	@e2e/run-tests 'test_*'
 
-# of what changes nodes: the player, its journal and verbs, and what they read of manifests and members
+# the code that changes nodes: the playbook runner, journal, verbs, and manifest and member parsing
 COVERED     := $(sort $(wildcard orchestrator/play/play.c orchestrator/play/play_step.c \
                orchestrator/play/play_commit.c orchestrator/verbs/manifests.c orchestrator/verbs/park_manifest.c orchestrator/play/journal*.c orchestrator/verbs/verb*.c \
                orchestrator/etcd/static_pod*.c orchestrator/etcd/cluster*.c))
@@ -275,9 +275,9 @@ drill: deps all
 	$(call install,jq curl procps)
 	@PLUGIN=$(BUILD)/kubectl-etcd_backup e2e/kind-drill "$(SNAPSHOT)" $(FLAGS)
 
-# before kubelet was waited for
+# the baseline: the last commit that did not wait for kubelet
 BASE ?= 7fd0b0a
-# compared with the other in its speed, if there is one
+# the release binary is benchmarked too, if it exists
 RELEASED := $(wildcard $(BUILD)/release/linux-amd64/kubectl-etcd_backup)
 bench: deps all
 	$(call install,jq curl procps bc age zstd openssh-server python3 awscli)

@@ -1,4 +1,4 @@
-# lib.sh: what the scripts here share.
+# lib.sh: settings and helpers shared by these scripts.
 # shellcheck shell=bash
 
 VERSION=${VERSION:-$(sed -n 's/^#define VERSION "\(.*\)"/\1/p' plugin/cli/version.h)}
@@ -6,8 +6,8 @@ CACHE=${XDG_CACHE_HOME:-$HOME/.cache}/kubectl-etcd-backup
 SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct)}
 export SOURCE_DATE_EPOCH
 
-# The project's address, which has the files of a release under releases/download/vVERSION.  It is that of git's remote "origin"; to give another,
-# or where there is none: make packages HOME_PAGE=https://...
+# The project URL.  Release files are under releases/download/vVERSION.  Defaults to the git remote "origin".
+# To set it explicitly: make packages HOME_PAGE=https://...
 HOME_PAGE=${HOME_PAGE-$({ git remote get-url origin 2>/dev/null || true; } |
 	sed -nE 's#^(ssh://)?git@([^:/]+)[:/]#https://\2/#; s#^https://[^/@]*@#https://#; s#(\.git)?/*$##; /^https:/p')}
 
@@ -18,10 +18,10 @@ sums() {
 	(cd "$1" && sha256sum -- "${files[@]}" >SHA256SUMS)
 }
 
-# packed FOLDER: as a tar file to stdout, the same bytes for the same files
+# packed FOLDER: writes a reproducible tar archive to stdout
 packed() { tar --sort=name --mtime="@$SOURCE_DATE_EPOCH" --owner=0 --group=0 --numeric-owner --format=gnu -C "$1" -c .; }
 
-# ca_bundle: the file with Mozilla's certificate authorities, as PyPI has them; this machine's may have been added to
+# ca_bundle: prints the path of Mozilla's CA bundle, from certifi.  The host's bundle may contain extra CAs.
 ca_bundle() {
 	local version=2026.10.19.post1 sum=1324c476b4811eff41a8bc2122cd0bbd4d9c7234c725446d99ab1612b3a7fdd2 dir
 	dir=$CACHE/certifi-$version

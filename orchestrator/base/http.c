@@ -105,7 +105,7 @@ static void capture_header(struct exchange *x, const char *line, size_t name, co
 {
 	bool first = name > 5 && strncasecmp(line, "HTTP/", 5) == 0;
 
-	for (struct http_wanted_header *at = x->request->wanted_headers; at && at->name; at++) {
+	for (struct http_wanted_header *at = x->request->headers_to_keep; at && at->name; at++) {
 		if (first) {
 			at->value[0] = '\0';
 		} else if (strlen(at->name) == name && strncasecmp(line, at->name, name) == 0) {
@@ -442,7 +442,7 @@ int http_do(const struct http_request *request, struct http_answer *answer, stru
 	CURLcode result = CURLE_OK;
 
 	*answer = (struct http_answer){ .grpc_status = -1 };
-	for (struct http_wanted_header *at = request->wanted_headers; at && at->name; at++)
+	for (struct http_wanted_header *at = request->headers_to_keep; at && at->name; at++)
 		at->value[0] = '\0';
 	answer->body.max = request->body_max;
 	answer->body.secret = request->secret;

@@ -64,7 +64,7 @@ struct http_request {
 	/* With a status of 300 or higher, bypass on_body and fill http_answer.body. */
 	bool keep_refusals;
 	/* Filled in before the body arrives. A NULL name ends the array. May be NULL. */
-	struct http_wanted_header *wanted_headers;
+	struct http_wanted_header *headers_to_keep;
 };
 
 struct http_answer {

@@ -159,8 +159,8 @@ static int write_file(struct node *node, const struct node_input *input, bool co
 	return 0;
 }
 
-static int upload(struct node *node, const struct node_input *input, bool compressed,
-		  const char *path, unsigned mode, uint64_t deadline, struct err *err)
+static int upload_file(struct node *node, const struct node_input *input, bool compressed,
+		       const char *path, unsigned mode, uint64_t deadline, struct err *err)
 {
 	node->low_priority = true;
 	int failed = write_file(node, input, compressed, path, mode, deadline, err);
@@ -173,7 +173,7 @@ int node_upload(struct node *node, int fd, uint64_t size, const char *path, unsi
 {
 	struct node_input input = { .fd = fd, .len = size };
 
-	return upload(node, &input, false, path, mode, deadline, err);
+	return upload_file(node, &input, false, path, mode, deadline, err);
 }
 
 int node_upload_zstd(struct node *node, int fd, const char *path, unsigned mode, uint64_t deadline,
@@ -181,7 +181,7 @@ int node_upload_zstd(struct node *node, int fd, const char *path, unsigned mode,
 {
 	struct node_input input = { .fd = fd, .len = UINT64_MAX };
 
-	return upload(node, &input, true, path, mode, deadline, err);
+	return upload_file(node, &input, true, path, mode, deadline, err);
 }
 
 int node_write(struct node *node, const void *data, size_t len, const char *path, unsigned mode,

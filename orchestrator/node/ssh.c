@@ -180,7 +180,7 @@ static ssize_t send_all(libssh2_socket_t fd, const void *data, size_t len, int f
  * libssh2's receive callback.  libssh2 keeps reading while bytes arrive, even if they never form a
  * packet.  An occasional EAGAIN makes it return to ssh_wait(), which checks for timeout and cancel.
  */
-static ssize_t receive(libssh2_socket_t fd, void *to, size_t size, int flags, void **arg)
+static ssize_t receive_bytes(libssh2_socket_t fd, void *to, size_t size, int flags, void **arg)
 {
 	struct ssh *ssh = *arg;
 
@@ -201,7 +201,7 @@ void ssh_start_session(struct ssh *ssh)
 		abort(); /* out of memory */
 	libssh2_session_set_blocking(ssh->session, 0);
 	libssh2_session_callback_set(ssh->session, LIBSSH2_CALLBACK_RECV,
-				     __extension__(void *) receive);
+				     __extension__(void *) receive_bytes);
 	libssh2_session_callback_set(ssh->session, LIBSSH2_CALLBACK_SEND,
 				     __extension__(void *) send_all);
 }

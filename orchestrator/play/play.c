@@ -341,7 +341,7 @@ static bool leave_out_unreachable(const struct play *play, const struct err errs
 	return failed;
 }
 
-int play_look(struct play *play, bool left_out[], struct err *err)
+int play_checks(struct play *play, bool left_out[], struct err *err)
 {
 	const struct playbook *book = play->playbook;
 	struct err errs[FLEET_MAX], first = ERR_INIT;

@@ -67,4 +67,4 @@ enum play_outcome play_undo(struct play *play, struct err *err);
  * play_node.checks shows all problems at once.  Nodes with left_out[i] are skipped; a node that
  * stops answering is added to them.  -1: the first error.
  */
-int play_look(struct play *play, bool left_out[], struct err *err);
+int play_checks(struct play *play, bool left_out[], struct err *err);

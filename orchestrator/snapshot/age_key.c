@@ -17,20 +17,20 @@ void age_identities_release(struct age_identities *identities)
 	mem_wipe(identities, sizeof(*identities));
 }
 
-static bool begins(const char *text, const char *with)
+static bool has_prefix(const char *text, const char *with)
 {
 	return strncasecmp(text, with, strlen(with)) == 0;
 }
 
 static int report_recipient(const char *text, struct err *err)
 {
-	if (begins(text, identity_prefix)) {
+	if (has_prefix(text, identity_prefix)) {
 		err_set(err, ERR_CONFIG, "expected a recipient (public key), but got a secret key");
 		return err_hint(err,
 				"use the public key (age1...); `age-keygen -y FILE` prints it");
 	}
-	if (begins(text, "ssh-") || begins(text, "AGE-PLUGIN-") ||
-	    (begins(text, "age1") && strchr(text + 4, '1'))) {
+	if (has_prefix(text, "ssh-") || has_prefix(text, "AGE-PLUGIN-") ||
+	    (has_prefix(text, "age1") && strchr(text + 4, '1'))) {
 		err_set(err, ERR_CONFIG, "recipient %.40s: only X25519 keys (age1...) can be used",
 			text);
 		return err_hint(
@@ -59,18 +59,19 @@ int age_recipients_add(struct age_recipients *recipients, const char *text, stru
 
 static int report_identity(const char *text, struct err *err)
 {
-	if (begins(text, "age1")) {
+	if (has_prefix(text, "age1")) {
 		err_set(err, ERR_CONFIG, "expected an identity (secret key), but got a recipient");
 		return err_hint(err,
 				"use the file that contains the secret key (AGE-SECRET-KEY-1...)");
 	}
-	if (begins(text, "age-encryption.org/") || begins(text, "-----BEGIN AGE ENCRYPTED")) {
+	if (has_prefix(text, "age-encryption.org/") ||
+	    has_prefix(text, "-----BEGIN AGE ENCRYPTED")) {
 		err_set(err, ERR_CONFIG, "the identity file is itself encrypted");
 		return err_hint(err, "decrypt it first, into a directory that only you can read: "
 				     "age -d -o OUT FILE");
 	}
-	if (begins(text, "-----BEGIN ") || begins(text, "AGE-PLUGIN-") ||
-	    begins(text, "AGE-SECRET-KEY-PQ-")) {
+	if (has_prefix(text, "-----BEGIN ") || has_prefix(text, "AGE-PLUGIN-") ||
+	    has_prefix(text, "AGE-SECRET-KEY-PQ-")) {
 		err_set(err, ERR_CONFIG, "unsupported identity type");
 		return err_hint(err, "only X25519 identities (AGE-SECRET-KEY-1...) can be used");
 	}

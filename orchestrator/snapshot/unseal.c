@@ -32,7 +32,7 @@ struct unseal {
 	const char *compression, *encryption;
 };
 
-static bool begins(const char *head, size_t len, const char *with, size_t size)
+static bool has_prefix(const char *head, size_t len, const char *with, size_t size)
 {
 	return len >= size && memcmp(head, with, size) == 0;
 }
@@ -40,8 +40,8 @@ static bool begins(const char *head, size_t len, const char *with, size_t size)
 /* pzstd starts with a skippable frame: magic 0x184D2A50 to 5F (RFC 8878, 3.1.2). */
 static bool is_zstd(const char *head, size_t len)
 {
-	return begins(head, len, "\x28\xb5\x2f\xfd", 4) ||
-	       (len >= 4 && (head[0] & 0xf0) == 0x50 && begins(head + 1, 3, "\x2a\x4d\x18", 3));
+	return has_prefix(head, len, "\x28\xb5\x2f\xfd", 4) ||
+	       (len >= 4 && (head[0] & 0xf0) == 0x50 && has_prefix(head + 1, 3, "\x2a\x4d\x18", 3));
 }
 
 enum unseal_kind unseal_kind(const char *head, size_t len)
@@ -50,12 +50,12 @@ enum unseal_kind unseal_kind(const char *head, size_t len)
 
 	while (blank < len && memchr(" \t\r\n", head[blank], 4))
 		blank++;
-	if (begins(head, len, AGE_BINARY, sizeof(AGE_BINARY) - 1) ||
-	    begins(head + blank, len - blank, AGE_ARMOR, sizeof(AGE_ARMOR) - 1))
+	if (has_prefix(head, len, AGE_BINARY, sizeof(AGE_BINARY) - 1) ||
+	    has_prefix(head + blank, len - blank, AGE_ARMOR, sizeof(AGE_ARMOR) - 1))
 		return UNSEAL_AGE;
 	if (is_zstd(head, len))
 		return UNSEAL_ZSTD;
-	return begins(head, len, "\x1f\x8b\x08", 3) ? UNSEAL_GZIP : UNSEAL_PLAIN;
+	return has_prefix(head, len, "\x1f\x8b\x08", 3) ? UNSEAL_GZIP : UNSEAL_PLAIN;
 }
 
 static struct sink *open_age(struct layer *layer, struct sink *next, struct err *err)

@@ -20,7 +20,7 @@ struct group {
 	char reasons[RETENTION_REASONS];
 };
 
-struct plan {
+struct removal_plan {
 	const struct retention_entry **sorted; /* by group; without those dated in the future */
 	size_t count;
 	struct group *groups; /* newest first */
@@ -97,7 +97,7 @@ static void add_to_group(struct group *group, const struct retention_entry *entr
 	group->count++;
 }
 
-static void make_groups(struct plan *plan)
+static void make_groups(struct removal_plan *plan)
 {
 	const struct retention_entry *before = NULL;
 	struct group *group = plan->groups;
@@ -130,7 +130,7 @@ static void keep_group(struct group *group, const char *reason)
  * The newest `last` groups, and the newest `last` verified ones: unverified ones must not push
  * those out.
  */
-static void keep_last(const struct plan *plan, int last)
+static void keep_last(const struct removal_plan *plan, int last)
 {
 	char reason[32] = "keep-last -1 (all)";
 	int verified = 0;
@@ -150,7 +150,7 @@ static void keep_last(const struct plan *plan, int last)
  * Returns the index after the period that begins at `first`.  *best: the newest verified group in
  * it, or the newest.
  */
-static size_t find_period_end(const struct plan *plan, size_t first,
+static size_t find_period_end(const struct removal_plan *plan, size_t first,
 			      uint64_t (*period_of)(uint64_t), struct group **best)
 {
 	uint64_t period = period_of(plan->groups[first].newest->taken_at);
@@ -165,7 +165,7 @@ static size_t find_period_end(const struct plan *plan, size_t first,
 }
 
 /* One group of each period.  With fewer periods than wanted, also the oldest group. */
-static void keep_periods(const struct plan *plan, int wanted, const char *name,
+static void keep_periods(const struct removal_plan *plan, int wanted, const char *name,
 			 uint64_t (*period_of)(uint64_t))
 {
 	struct group *best = NULL;
@@ -200,7 +200,7 @@ static void write_span(const struct retention_span *span, char *out, size_t room
 			n += (size_t)snprintf(out + n, room - n, "%u%c", values[i], "ymdh"[i]);
 }
 
-static void keep_within(const struct plan *plan, const struct retention_span *span)
+static void keep_within(const struct removal_plan *plan, const struct retention_span *span)
 {
 	time_t newest = (time_t)plan->groups[0].newest->taken_at;
 	char reason[64];
@@ -239,7 +239,7 @@ static bool has_tags(const struct retention_entry *entry, const char *tags)
 	}
 }
 
-static void keep_tag(const struct plan *plan, const char *tags)
+static void keep_tag(const struct removal_plan *plan, const char *tags)
 {
 	char reason[128];
 
@@ -258,7 +258,7 @@ static void keep_tag(const struct plan *plan, const char *tags)
  * The newest verified group is known to be good.  A newer one may have the only copy of the last
  * hours.
  */
-static void keep_newest(const struct plan *plan)
+static void keep_newest(const struct removal_plan *plan)
 {
 	size_t i = 0;
 
@@ -274,7 +274,7 @@ static void keep_newest(const struct plan *plan)
 }
 
 /* A drilled snapshot is known to restore. */
-static void keep_newest_drilled(const struct plan *plan)
+static void keep_newest_drilled(const struct removal_plan *plan)
 {
 	for (size_t i = 0; i < plan->group_count; i++) {
 		if (plan->groups[i].drilled) {
@@ -321,7 +321,7 @@ static const char *find_break(const struct group *later, const struct group *bef
  * remove the last good one: keep it.  Keep the first one after the loss too: without it we would
  * not find the break again, as the revision grows.
  */
-static void keep_breaks(const struct plan *plan)
+static void keep_breaks(const struct removal_plan *plan)
 {
 	struct group *later = NULL;
 	char words[BREAK_WORDS], reason[64];
@@ -352,7 +352,7 @@ static int refuse_unsafe(const struct group *newest, const struct group *before,
 }
 
 /* If the newest snapshot looks wrong, the older ones may be all that is left of the cluster. */
-static int check_newest(const struct plan *plan, const struct retention_rules *rules,
+static int check_newest(const struct removal_plan *plan, const struct retention_rules *rules,
 			struct err *err)
 {
 	const struct group *newest = &plan->groups[0], *before = &plan->groups[1];
@@ -391,7 +391,7 @@ static int check_rules(const struct retention_rules *rules, struct err *err)
 			     "--keep-tag");
 }
 
-static void apply_rules(const struct plan *plan, const struct retention_rules *rules)
+static void apply_rules(const struct removal_plan *plan, const struct retention_rules *rules)
 {
 	if (plan->group_count == 0)
 		return;
@@ -409,7 +409,7 @@ static void apply_rules(const struct plan *plan, const struct retention_rules *r
 	keep_newest_drilled(plan);
 }
 
-static bool removes_any(const struct plan *plan)
+static bool removes_any(const struct removal_plan *plan)
 {
 	for (size_t i = 0; i < plan->group_count; i++)
 		if (!plan->groups[i].reasons[0])
@@ -417,7 +417,7 @@ static bool removes_any(const struct plan *plan)
 	return false;
 }
 
-static void write_verdicts(const struct plan *plan, const struct retention_entry *entries,
+static void write_verdicts(const struct removal_plan *plan, const struct retention_entry *entries,
 			   size_t count, struct retention_verdict *out)
 {
 	for (size_t i = 0; i < count; i++) /* the default, for entries that are in no group */
@@ -436,7 +436,7 @@ static void write_verdicts(const struct plan *plan, const struct retention_entry
 int retention_decide(const struct retention_rules *rules, const struct retention_entry *entries,
 		     size_t count, struct retention_verdict *out, struct err *err)
 {
-	struct plan plan = { NULL, 0, NULL, 0 };
+	struct removal_plan plan = { NULL, 0, NULL, 0 };
 
 	if (check_rules(rules, err))
 		return -1;

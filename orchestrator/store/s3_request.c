@@ -207,7 +207,7 @@ static int send_once(struct attempt *a, struct err *err)
 					.on_body = call->on_body ? pass_body : NULL,
 					.arg = a,
 					.keep_refusals = true,
-					.wanted_headers = answer->headers };
+					.headers_to_keep = answer->headers };
 	int failed = http_do(&request, &answer->http, err);
 	if (failed && err->code == ERR_KUBE)
 		err->code = ERR_STORE;

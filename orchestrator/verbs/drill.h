@@ -47,7 +47,6 @@ struct play_drill {
 struct drill_node {
 	struct child etcd; /* local: the member's process */
 	uint64_t memory_free, memory_need;
-	bool limited;            /* its processes are in a cgroup of their own */
 	char unlimited[200];     /* why not; "": not known */
 	uint64_t leader;         /* as this member says */
 	uint64_t revision;       /* of a linearizable read, before anything was written */

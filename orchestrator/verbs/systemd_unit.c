@@ -116,7 +116,6 @@ int systemd_unit_start(struct node *node, const struct play_ctx *ctx,
 
 	if (start_by_systemd(node, ctx, unit, deadline, &status, err))
 		return -1;
-	drill->limited = status == 0;
 	if (status == 0)
 		return 0;
 	snprintf(drill->unlimited, sizeof(drill->unlimited), "systemd-run: exit %d", status);

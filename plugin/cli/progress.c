@@ -75,7 +75,7 @@ static void step_ended(void *arg, const struct step *step, uint64_t ms, bool fai
 	p->steps[p->count - 1].failed = failed;
 }
 
-static void committed(void *arg, const char *text)
+static void run_committed(void *arg, const char *text)
 {
 	struct progress *p = arg;
 
@@ -90,7 +90,7 @@ struct play_events progress_events(struct progress *progress)
 				     .step_begins = step_begins,
 				     .node_ended = node_ended,
 				     .step_ended = step_ended,
-				     .committed = committed };
+				     .committed = run_committed };
 }
 
 static void set_seconds(struct arena *arena, struct tree *row, const char *key, uint64_t ms)

@@ -11,7 +11,7 @@ static size_t min_size(size_t a, size_t b)
 }
 
 /* Edit distance: insertions, deletions, substitutions and swaps of adjacent letters. */
-static size_t distance(const char *a, const char *b)
+static size_t edit_distance(const char *a, const char *b)
 {
 	size_t rows[3][WORD_MAX + 1], *above = rows[0], *last = rows[1], *row = rows[2];
 	const size_t width = strlen(b);
@@ -41,8 +41,9 @@ void suggest(struct suggestion *s, const char *word)
 	if (typed > WORD_MAX || strlen(word) > WORD_MAX)
 		return;
 	/* A prefix of a word counts as a close match. */
-	size_t edits =
-		typed >= 3 && strncmp(s->typed, word, typed) == 0 ? 1 : distance(s->typed, word);
+	size_t edits = typed >= 3 && strncmp(s->typed, word, typed) == 0
+			       ? 1
+			       : edit_distance(s->typed, word);
 	if (edits > DISTANCE_MAX || edits >= typed)
 		return;
 	/* On a tie the later name wins: among snapshots, that is the newer one. */

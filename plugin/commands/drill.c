@@ -22,7 +22,7 @@ static void publish_outcome(const struct drill *drill, int status, const struct 
 		.is_drill = true,
 	};
 
-	save_outcome_tell(&outcome, opts);
+	save_outcome_report(&outcome, opts);
 }
 
 static int cmd_drill(const struct options *opts, struct err *err)

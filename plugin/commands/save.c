@@ -294,7 +294,7 @@ static int cmd_save(const struct options *opts, struct err *err)
 	outcome.ended = now_unix();
 	outcome.trouble = failed ? err->text : NULL;
 	if (begun || err->code != ERR_USAGE)
-		save_outcome_tell(&outcome, opts);
+		save_outcome_report(&outcome, opts);
 	return failed ? -1 : 0;
 }
 

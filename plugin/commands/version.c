@@ -18,7 +18,7 @@
 #include <zstd.h>
 
 /* Reports the loaded libraries, which may be newer than those used for the build. */
-static struct tree *libraries(struct arena *arena)
+static struct tree *library_versions(struct arena *arena)
 {
 	const curl_version_info_data *curl = curl_version_info(CURLVERSION_NOW);
 	struct tree *map = tree_map(arena);
@@ -47,7 +47,7 @@ static int cmd_version(const struct options *opts, struct err *err)
 	}
 	tree_set_kind(arena, map, "Version");
 	tree_set_string(arena, map, "version", VERSION);
-	tree_set(arena, map, "libraries", libraries(arena));
+	tree_set(arena, map, "libraries", library_versions(arena));
 	return print_tree(map, opts->output, err);
 }
 

@@ -87,7 +87,7 @@ void drill_results_checks(const struct plan *plan, const struct discovery *disco
 void drill_results_steps(const struct progress *progress, struct drill_report *report);
 
 /* Sets this machine's name, the program's version, and `way`: "local" or "nodes". */
-void drill_results_places(const struct plan *plan, const char *way, struct drill_report *report);
+void drill_results_host(const struct plan *plan, const char *way, struct drill_report *report);
 
 /* Sets the member count, the nodes and the etcd version.  Warns of nodes without a memory limit. */
 void drill_results_nodes(const struct plan *plan, struct drill_report *report);

@@ -265,7 +265,7 @@ int drill_local(struct drill *d, struct err *err)
 	struct err removing = ERR_INIT;
 	struct playbook book;
 
-	drill_results_places(&d->plan, "local", &d->report);
+	drill_results_host(&d->plan, "local", &d->report);
 	if (make_nodes(d, err))
 		return -1;
 	if (temp_dir_make(folder, "drill", &scratch, err))

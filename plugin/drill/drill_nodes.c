@@ -62,7 +62,7 @@ int drill_nodes(struct drill *d, struct err *err)
 	struct preflight checks;
 	scoped(certificate) struct certificate certificate = { .ca = BUF_INIT(1) };
 
-	drill_results_places(plan, "nodes", &d->report);
+	drill_results_host(plan, "nodes", &d->report);
 	plan->ctx.snapshot_path = plan->source.path;
 	plan->after.carried = d->snapshot.side_effects;
 	if (run_playbook_read(plan, "drill", &book, err) ||

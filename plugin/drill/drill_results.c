@@ -143,7 +143,7 @@ void drill_results_steps(const struct progress *progress, struct drill_report *r
 	report->steps[report->step_count++] = (struct drill_step){ "remove", removing };
 }
 
-void drill_results_places(const struct plan *plan, const char *way, struct drill_report *report)
+void drill_results_host(const struct plan *plan, const char *way, struct drill_report *report)
 {
 	char host[256] = "";
 

@@ -98,7 +98,7 @@ static int report_damage(struct drill *d, const struct verification *v, const st
 	if (err->code != ERR_CORRUPT)
 		return -1;
 	name_snapshot(d);
-	drill_results_places(&d->plan, d->opts->local ? "local" : "nodes", &d->report);
+	drill_results_host(&d->plan, d->opts->local ? "local" : "nodes", &d->report);
 	d->report.at = now_unix();
 	d->report.trouble = err->text;
 	if (output_is_document(output)) {

@@ -21,7 +21,7 @@ struct picture {
 	size_t lanes, head;
 };
 
-static double percent(const struct picture *p, uint64_t ms)
+static double percent_of_run(const struct picture *p, uint64_t ms)
 {
 	double at = (double)ms * 100 / p->total_ms;
 
@@ -47,7 +47,7 @@ static void draw_bar(const struct picture *p, size_t lane, const struct tree *st
 {
 	bool failed = tree_string(node, "error") != NULL;
 	uint64_t ms = report_number(node, "ms");
-	double x = percent(p, report_number(node, "startMs")), width = percent(p, ms);
+	double x = percent_of_run(p, report_number(node, "startMs")), width = percent_of_run(p, ms);
 	double min_width = failed ? 1.2 : 0.3; /* a narrower bar cannot be seen */
 	size_t y = p->head + lane * LANE + NAME + 5;
 
@@ -127,8 +127,8 @@ static void draw_api_down(const struct picture *p)
 
 	if (!tree_count(down))
 		return;
-	double from = percent(p, report_number(down, "fromMs"));
-	double to = percent(p, report_number(down, "untilMs"));
+	double from = percent_of_run(p, report_number(down, "fromMs"));
+	double to = percent_of_run(p, report_number(down, "untilMs"));
 	html_rawf(p->html,
 		  "<rect class=\"down\" x=\"%.3f%%\" y=\"18\" width=\"%.3f%%\" height=\"%zu\"/>\n",
 		  from, to - from, floor_y(p) - 18);
@@ -138,7 +138,7 @@ static void draw_api_down(const struct picture *p)
 
 static void draw_commit(const struct picture *p)
 {
-	double x = percent(p, report_number(p->report, "committedMs"));
+	double x = percent_of_run(p, report_number(p->report, "committedMs"));
 
 	if (!tree_get(p->report, "committedMs"))
 		return;
@@ -167,7 +167,7 @@ static void draw_axis(const struct picture *p)
 	html_rawf(p->html, "<line class=\"axis\" x1=\"0\" x2=\"100%%\" y1=\"%zu\" y2=\"%zu\"/>\n",
 		  y, y);
 	for (uint64_t at = 0; (double)at <= p->total_ms; at += step) {
-		double x = percent(p, at);
+		double x = percent_of_run(p, at);
 		html_rawf(p->html,
 			  "<line class=\"axis\" x1=\"%.3f%%\" x2=\"%.3f%%\" y1=\"%zu\" "
 			  "y2=\"%zu\"/><text class=\"tick\" x=\"%.3f%%\" y=\"%zu\" "

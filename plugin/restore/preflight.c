@@ -296,7 +296,7 @@ void preflight_nodes(struct play_ctx *ctx, struct discovery *discovery, const st
 
 	for (size_t n = 0; n < discovery->cluster.count; n++)
 		left_out[n] = discovery->found[n].read_error.code != ERR_NONE;
-	if (play_look(&look, left_out, &err))
+	if (play_checks(&look, left_out, &err))
 		note_first_failure(out, NULL, "check-nodes", &err);
 	if (err.code == ERR_CANCELLED) {
 		out->first = err;
@@ -317,7 +317,7 @@ static void check_unlisted_members(const struct options *opts, const struct disc
 	struct err err = ERR_INIT;
 
 	if (!discovery->listed_count) {
-		skip_cluster_check(p, "strangers", "no member sent the member list");
+		skip_cluster_check(p, "unlisted-members", "no member sent the member list");
 		return;
 	}
 	if (discovery->unlisted_member && !opts->force_cluster) {
@@ -326,7 +326,7 @@ static void check_unlisted_members(const struct options *opts, const struct disc
 		err_hint(&err, "leave its node out of --nodes; or, to make it a member again: "
 			       "--force-cluster");
 	}
-	add_cluster_check(p, "strangers", &err);
+	add_cluster_check(p, "unlisted-members", &err);
 }
 
 int preflight_restore(const struct options *opts, struct plan *plan, struct discovery *discovery,

@@ -237,7 +237,7 @@ struct save_outcome {
 void save_outcome_note(struct save_outcome *outcome, const struct save *save);
 
 /* Reports to --metrics-file, --push-metrics and --cronjob.  Failures are only warnings. */
-void save_outcome_tell(const struct save_outcome *outcome, const struct options *opts);
+void save_outcome_report(const struct save_outcome *outcome, const struct options *opts);
 
 /* For the metrics see docs/schedule.md.  -1: FILE, KUBE (no response), STORE (refused). */
 int save_metrics_write(const struct save_outcome *outcome, const char *path, struct err *err);
@@ -246,5 +246,5 @@ int save_metrics_push(const struct save_outcome *outcome, const char *url, struc
 /* -1 (USAGE): it is not "namespace/name".  NULL is allowed. */
 int save_cronjob_check(const char *cronjob, struct err *err);
 /* Adds an Event to the CronJob and updates the ConfigMap of the same name.  -1: as kube_send. */
-int save_cronjob_tell(const struct save_outcome *outcome, const struct options *opts,
-		      struct err *err);
+int save_cronjob_report(const struct save_outcome *outcome, const struct options *opts,
+			struct err *err);

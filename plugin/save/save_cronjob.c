@@ -111,7 +111,7 @@ int save_cronjob_check(const char *cronjob, struct err *err)
 	return err_set(err, ERR_USAGE, "--cronjob %s: expected NAMESPACE/NAME", cronjob);
 }
 
-int save_cronjob_tell(const struct save_outcome *o, const struct options *opts, struct err *err)
+int save_cronjob_report(const struct save_outcome *o, const struct options *opts, struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	scoped(kube) struct kube *kube = kube_new(opts, err);

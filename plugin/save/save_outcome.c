@@ -36,7 +36,7 @@ void save_outcome_note(struct save_outcome *outcome, const struct save *save)
 		outcome->drilled = last_drill(outcome->arena, part);
 }
 
-void save_outcome_tell(const struct save_outcome *outcome, const struct options *opts)
+void save_outcome_report(const struct save_outcome *outcome, const struct options *opts)
 {
 	struct err err = ERR_INIT;
 
@@ -44,6 +44,6 @@ void save_outcome_tell(const struct save_outcome *outcome, const struct options 
 		log_at(0, "--metrics-file: %s", err.text);
 	if (opts->push_metrics && save_metrics_push(outcome, opts->push_metrics, &err))
 		log_at(0, "--push-metrics: %s", err.text);
-	if (opts->cronjob && save_cronjob_tell(outcome, opts, &err))
+	if (opts->cronjob && save_cronjob_report(outcome, opts, &err))
 		log_at(0, "--cronjob: %s", err.text);
 }

@@ -174,7 +174,7 @@ static void test_wanted(void)
 
 	server_start(&s);
 	struct http_request request = get(s.url);
-	request.wanted_headers = wanted;
+	request.headers_to_keep = wanted;
 	request.on_body = refuse_pieces;
 	request.keep_refusals = true;
 	CHECK_INT(http_do(&request, &answer, &err), 0);
@@ -197,7 +197,7 @@ static void test_head(void)
 	server_start(&s);
 	struct http_request request = get(s.url);
 	request.method = "HEAD";
-	request.wanted_headers = wanted;
+	request.headers_to_keep = wanted;
 	CHECK_INT(http_do(&request, &answer, &err), 0);
 	server_stop(&s);
 	CHECK_STR(wanted[0].value, "99");

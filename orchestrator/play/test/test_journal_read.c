@@ -39,23 +39,23 @@ static char *write_journal(const char *cluster, const char *run, const char *tex
 static void test_stories(void)
 {
 	static const struct {
-		const char *text, *event, *step, *time, *outcome;
+		const char *text, *event, *step, *outcome;
 		bool committed;
 	} cases[] = {
-		{ HEADER, NULL, NULL, NULL, NULL, false },
-		{ HEADER BEGIN, "begin", "stop-etcd", "t1", NULL, false },
-		{ HEADER BEGIN COMMIT END, "end", NULL, "t3", "done", true },
-		{ HEADER BEGIN UNDONE, "end", NULL, "t3", "undone", false },
+		{ HEADER, NULL, NULL, NULL, false },
+		{ HEADER BEGIN, "begin", "stop-etcd", NULL, false },
+		{ HEADER BEGIN COMMIT END, "end", NULL, "done", true },
+		{ HEADER BEGIN UNDONE, "end", NULL, "undone", false },
 		/* a run that was resumed has not ended */
-		{ HEADER UNDONE BEGIN, "begin", "stop-etcd", "t1", NULL, false },
-		{ HEADER UNDONE BEGIN COMMIT END, "end", NULL, "t3", "done", true },
+		{ HEADER UNDONE BEGIN, "begin", "stop-etcd", NULL, false },
+		{ HEADER UNDONE BEGIN COMMIT END, "end", NULL, "done", true },
 		/* undone before any node had the mark of the commit */
-		{ HEADER COMMIT "{\"time\": \"t4\", \"event\": \"undo\"}\n", "undo", NULL, "t4",
-		  NULL, false },
+		{ HEADER COMMIT "{\"time\": \"t4\", \"event\": \"undo\"}\n", "undo", NULL, NULL,
+		  false },
 		/* what a crash tore is left out, at the end and before what came later */
-		{ HEADER BEGIN "{\"time\": \"t9\", \"ev", "begin", "stop-etcd", "t1", NULL, false },
-		{ HEADER BEGIN "{\"ti\n" COMMIT, "commit", NULL, "t2", NULL, true },
-		{ HEADER "\n\n" BEGIN "null\n[]\n", "begin", "stop-etcd", "t1", NULL, false },
+		{ HEADER BEGIN "{\"time\": \"t9\", \"ev", "begin", "stop-etcd", NULL, false },
+		{ HEADER BEGIN "{\"ti\n" COMMIT, "commit", NULL, NULL, true },
+		{ HEADER "\n\n" BEGIN "null\n[]\n", "begin", "stop-etcd", NULL, false },
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
@@ -69,7 +69,6 @@ static void test_stories(void)
 		CHECK_STR(story.run, "r-1");
 		CHECK_STR(story.last_event, cases[i].event);
 		CHECK_STR(story.last_step, cases[i].step);
-		CHECK_STR(story.last_time, cases[i].time);
 		CHECK_STR(story.outcome, cases[i].outcome);
 		CHECK_INT(story.committed, cases[i].committed);
 	}

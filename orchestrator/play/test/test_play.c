@@ -378,7 +378,7 @@ static void test_look(void)
 	struct play play = { .playbook = &book, .fleet = world.fleet, .ctx = &world.ctx };
 	scoped(mem) char *before = fake_world_tree(&world);
 	world.cluster.members[1].name = NULL; /* with it they would not be one cluster */
-	CHECK_INT(play_look(&play, out, &err), 0);
+	CHECK_INT(play_checks(&play, out, &err), 0);
 	CHECK_INT(world.play_nodes[1].check_count, 0);
 	CHECK(world.play_nodes[0].check_count > 5 && world.play_nodes[2].check_count > 5);
 	world.cluster.members[0].quota = 5;
@@ -386,7 +386,7 @@ static void test_look(void)
 	ops.open = cannot_open;
 	world.fleet_nodes[2].ops = &ops;
 	world.play_nodes[2].check_count = 0;
-	CHECK_INT(play_look(&play, out, &err), -1);
+	CHECK_INT(play_checks(&play, out, &err), -1);
 	CHECK_HAS(err.text, "cp-1: check-nodes: ");
 	CHECK_HAS(err.text, "(and 1 more)");
 	CHECK(!out[0] && out[1] && out[2]);
@@ -395,11 +395,11 @@ static void test_look(void)
 	out[1] = false;
 	world.cluster.members[2].name = "cp-1";
 	world.cluster.members[0].quota = 0;
-	CHECK_INT(play_look(&play, out, &err), 0);
+	CHECK_INT(play_checks(&play, out, &err), 0);
 	/* interrupted */
 	ops.open = cancelled_open;
 	world.fleet_nodes[0].ops = &ops;
-	CHECK_INT(play_look(&play, out, &err), -1);
+	CHECK_INT(play_checks(&play, out, &err), -1);
 	CHECK_INT(err.code, ERR_CANCELLED);
 	scoped(mem) char *now = fake_world_tree(&world);
 	CHECK_STR(now, before);

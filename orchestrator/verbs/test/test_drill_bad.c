@@ -37,7 +37,7 @@ static void check_looks(const struct play_ctx *more, size_t node, const struct f
 	}
 	t.world.nodes[node % NODES].answers = answers;
 	struct play play = { .playbook = &t.book, .fleet = t.world.fleet, .ctx = &t.world.ctx };
-	CHECK_INT(play_look(&play, (bool[FLEET_MAX]){ false }, &t.err), words ? -1 : 0);
+	CHECK_INT(play_checks(&play, (bool[FLEET_MAX]){ false }, &t.err), words ? -1 : 0);
 	CHECK_HAS(t.err.text, words ? words : "");
 	if (!words)
 		CHECK_STR(t.err.text, "");

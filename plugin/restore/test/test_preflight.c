@@ -205,7 +205,8 @@ static void test_each(void)
 	CHECK_INT(err.code, ERR_CONFIG);
 	CHECK_STR(err.text, "cp-3: etcd.yaml: line 3: no YAML");
 	CHECK_HAS(err.hint, "fix the manifest");
-	CHECK_HAS(printed, "cp-3: manifests: etcd.yaml: line 3: no YAML\nhint: ");
+	CHECK_HAS(printed, "cp-2: ca: ...\nhint: ");
+	CHECK(!strstr(printed, "no YAML")); /* it is the error, which the caller prints */
 	for (size_t i = 0; i < 4; i++)
 		check_row(discovery.nodes[i].name, "ssh", PREFLIGHT_OK, NULL);
 	check_row("cp-1", "ca", PREFLIGHT_OK, NULL);

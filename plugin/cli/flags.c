@@ -19,7 +19,7 @@ const struct flag cluster_flags[] = {
 	{ GROUP_NODES, "ssh-jump", 0, FLAG_TEXT, OPTION(ssh_jump), "[USER@]HOST[:PORT],...",
 	  "Reach the nodes through these hosts, like ssh -J" },
 	{ GROUP_ACTION, "timeout", 0, FLAG_DURATION, OPTION(timeout_ms), "0",
-	  "Give up after this long, and undo; ignored after the point of no return; 0: no limit" },
+	  "Give up after this long; 0: no limit.  A restore past its point of no return goes on" },
 	{ GROUP_API, "kubeconfig", 0, FLAG_TEXT, OPTION(kubeconfig), "FILE",
 	  "Path to the kubeconfig file to use for CLI requests" },
 	{ GROUP_API, "as", 0, FLAG_TEXT, OPTION(as), "NAME",
@@ -55,10 +55,15 @@ const struct flag output_flags[] = {
 	{ 0 },
 };
 
+const struct flag document_flags[] = {
+	{ GROUP_OUTPUT, "output", 'o', FLAG_OUTPUT, OPTION(output), "json|yaml", "Output format" },
+	{ 0 },
+};
+
 const struct flag change_flags[] = {
 	{ GROUP_ACTION, "yes", 'y', FLAG_BOOL, OPTION(yes), NULL, "Do not ask for confirmation" },
 	{ GROUP_ACTION, "without", 0, FLAG_TEXTS, OPTION(without), "MEMBER,...",
-	  "Members whose nodes will never come back; the others become the cluster" },
+	  "Leave out these members, whose nodes will never come back" },
 	{ GROUP_ACTION, "assume-down", 0, FLAG_BOOL, OPTION(assume_down), NULL,
 	  "Assume that the --without nodes are down, even if this cannot be checked" },
 	{ 0 },
@@ -107,7 +112,7 @@ const struct flag snapshot_flags[] = {
 const struct flag store_flags[] = {
 	{ GROUP_STORE, "from", 0, FLAG_TEXT, OPTION(from), "URL",
 	  "The store: a directory, s3://bucket/prefix or sftp://user@host/dir" },
-	{ GROUP_ACTION, "cluster", 0, FLAG_TEXT, OPTION(cluster_name), "NAME",
+	{ GROUP_STORE, "cluster", 0, FLAG_TEXT, OPTION(cluster_name), "NAME",
 	  "Only this cluster's snapshots; NAME may be a CLUSTER-ID from list -o wide" },
 	{ 0 },
 };

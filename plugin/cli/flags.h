@@ -27,7 +27,7 @@ enum flag_kind {
 	FLAG_CHOICE,   /* enum choice: as FLAG_BOOL, and whether it was given */
 	FLAG_NUMBER,   /* uint64_t */
 	FLAG_DURATION, /* uint64_t of milliseconds */
-	FLAG_OUTPUT,   /* enum output */
+	FLAG_OUTPUT,   /* enum output; only the formats that `value` lists */
 	FLAG_DRY_RUN,  /* const char *: like FLAG_TEXT, but "client" if no value is given */
 };
 
@@ -59,6 +59,7 @@ extern const struct flag global_flags[];     /* every command takes them */
 extern const struct flag cluster_flags[];    /* find the cluster and its nodes */
 extern const struct flag ssh_flags[];        /* log in to nodes, or to an SFTP server */
 extern const struct flag output_flags[];     /* print a table or a document */
+extern const struct flag document_flags[];   /* print a document, but no table or names */
 extern const struct flag change_flags[];     /* change the cluster's nodes */
 extern const struct flag restoring_flags[];  /* put a snapshot back on the nodes */
 extern const struct flag report_flags[];     /* write a report of the run */

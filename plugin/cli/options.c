@@ -250,7 +250,7 @@ static int set_flag(struct options *opts, const struct flag *flag, const char *v
 		failed = lacks_unit(flag, value) || parse_duration(value, field);
 		break;
 	case FLAG_OUTPUT:
-		failed = parse_output(value, field);
+		failed = !strstr(flag->value, value) || parse_output(value, field);
 		break;
 	}
 	return failed ? bad_value(flag, value, err) : 0;

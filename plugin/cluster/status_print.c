@@ -189,8 +189,10 @@ int status_print(const struct status *s, const struct options *opts, struct err 
 	if (output_is_document(opts->output))
 		return print_tree(document, opts->output, err);
 	if (opts->output == OUTPUT_NAME) {
-		for (size_t i = 0; i < s->found->cluster.count; i++)
-			print_line("member/%s", s->found->nodes[i].name);
+		for (size_t i = 0; i < s->found->cluster.count; i++) {
+			const char *name = s->found->cluster.members[i].name;
+			print_line("member/%s", name ? name : s->found->nodes[i].name);
+		}
 		return print_flush(err);
 	}
 	print_members(arena, s, document, opts);

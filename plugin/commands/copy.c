@@ -153,7 +153,10 @@ static int cmd_copy(const struct options *opts, struct err *err)
 	progress_line(&progress, "copying %s", entry.name);
 	if (copy_entry(from, to, &entry, err))
 		return -1;
-	print_line("snapshot %s copied to %s", entry.name, opts->to);
+	if (opts->output == OUTPUT_NAME)
+		print_line("%s", entry.name);
+	else
+		print_line("snapshot %s copied to %s", entry.name, opts->to);
 	return print_flush(err);
 }
 
@@ -163,6 +166,8 @@ static const struct flag copy_flags[] = {
 	{ GROUP_STORE, "from", 0, FLAG_TEXT, OPTION(from), "URL", "The store that holds SNAPSHOT" },
 	{ GROUP_STORE, "plaintext", 0, FLAG_BOOL, OPTION(plaintext), NULL,
 	  "Allow an unencrypted snapshot in a remote store" },
+	{ GROUP_OUTPUT, "output", 'o', FLAG_OUTPUT, OPTION(output), "name",
+	  "Print only the snapshot's name" },
 	{ 0 },
 };
 

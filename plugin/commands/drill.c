@@ -63,7 +63,7 @@ static const struct flag drill_flags[] = {
 	  "memory" },
 	{ GROUP_ACTION, "api", 0, FLAG_CHOICE, OPTION(api), "true|false",
 	  "Also start an API server, on the first node (default: true; not with --local)" },
-	{ GROUP_OUTPUT, "cluster", 0, FLAG_TEXT, OPTION(cluster_name), "NAME",
+	{ GROUP_STORE, "cluster", 0, FLAG_TEXT, OPTION(cluster_name), "NAME",
 	  "The cluster that latest refers to, and its name in metrics (default: the snapshot's)" },
 	{ GROUP_OUTPUT, "no-report", 0, FLAG_BOOL, OPTION(no_report), NULL,
 	  "Do not write NAME.drill.json beside the snapshot" },

@@ -155,7 +155,7 @@ const struct command extract_command = {
 	.examples = "  # Bring one object back\n"
 		    "  kubectl etcd-backup extract prod.db configmap/settings -n shop | "
 		    "kubectl apply -f -\n",
-	.flags = { extract_flags, snapshot_flags, skip_hash_flags, trial_flags, output_flags,
+	.flags = { extract_flags, snapshot_flags, skip_hash_flags, trial_flags, document_flags,
 		   ssh_flags, cluster_flags, s3_flags },
 	.run = cmd_extract,
 };

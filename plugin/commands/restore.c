@@ -97,6 +97,10 @@ static const struct flag restore_flags[] = {
 	{ GROUP_ACTION, "bump-revision", 0, FLAG_CHOICE, OPTION(bump_revision), "true|false",
 	  "Raise revision numbers, so that controllers notice the change (default: true, where "
 	  "etcdutl can)" },
+	{ GROUP_OUTPUT, "output", 'o', FLAG_OUTPUT, OPTION(output), "wide|json|yaml",
+	  "Output format of --dry-run" },
+	{ GROUP_OUTPUT, "no-headers", 0, FLAG_BOOL, OPTION(no_headers), NULL,
+	  "Print the tables of --dry-run without headers" },
 	{ 0 },
 };
 
@@ -129,6 +133,6 @@ const struct command restore_command = {
 		    "  kubectl etcd-backup restore prod.db --dry-run=server -o yaml > plan.yaml\n"
 		    "  kubectl etcd-backup restore prod.db --plan plan.yaml --yes\n",
 	.flags = { change_flags, restore_flags, restoring_flags, snapshot_flags, skip_hash_flags,
-		   output_flags, report_flags, ssh_flags, cluster_flags, s3_flags },
+		   report_flags, ssh_flags, cluster_flags, s3_flags },
 	.run = cmd_restore,
 };

@@ -204,7 +204,7 @@ const struct command schedule_command = {
 		"  # Every 6 hours, to keep the manifest in git\n"
 		"  kubectl etcd-backup schedule --to s3://backups/prod --encrypt-to age1... \\\n"
 		"    --image etcd-backup:1.0 --every 6h > etcd-backup.yaml\n",
-	.flags = { schedule_flags, recipient_flags, keep_flags, output_flags, cluster_flags,
+	.flags = { schedule_flags, recipient_flags, keep_flags, document_flags, cluster_flags,
 		   s3_flags },
 	.run = cmd_schedule,
 };

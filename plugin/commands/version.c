@@ -57,6 +57,6 @@ const struct command version_command = {
 	.details = "Needs no cluster.  -o json also shows the library versions.",
 	.examples = "  # Print the version\n"
 		    "  kubectl etcd-backup version\n",
-	.flags = { output_flags },
+	.flags = { document_flags },
 	.run = cmd_version,
 };

@@ -40,6 +40,11 @@ int run_playbook_may_ask(const struct options *opts, struct err *err)
 {
 	if (report_file_check(opts->report, err))
 		return -1;
+	if (opts->output != OUTPUT_TABLE && opts->output != OUTPUT_WIDE) {
+		err_set(err, ERR_USAGE, "%s prints no document while it changes the cluster",
+			opts->command);
+		return err_hint(err, "replace -o with --report FILE.json");
+	}
 	if (opts->yes || prompt_possible())
 		return 0;
 	return err_set(err, ERR_UNSAFE, "%s needs --yes when standard input is not a terminal",

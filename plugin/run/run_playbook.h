@@ -47,6 +47,6 @@ void run_playbook_say_quorum(const struct plan *plan, const struct discovery *di
 
 /*
  * To be called before anything that takes time.  -1: there is neither --yes nor a terminal to ask
- * on (UNSAFE), or the file of --report cannot be written.
+ * on (UNSAFE), -o asks for a document (USAGE), or the file of --report cannot be written.
  */
 int run_playbook_may_ask(const struct options *opts, struct err *err);

@@ -188,15 +188,15 @@ static const struct verb own_verbs[] = {
 
 const struct verb *verb_drill_local(const char *name)
 {
-	/* these verbs work on this machine as they are */
-	static const char *const same[] = { "check-drill", "wait-etcd", "prove-drill",
-					    "write-drill", "read-drill" };
+	/* These need a control-plane node.  Every other verb also runs on this machine. */
+	static const char *const skipped[] = { "check-nodes", "lock-nodes", "put-snapshot",
+					       "start-drill-api", "read-drill-api" };
 
 	for (size_t i = 0; i < sizeof(own_verbs) / sizeof(own_verbs[0]); i++)
 		if (strcmp(own_verbs[i].name, name) == 0)
 			return &own_verbs[i];
-	for (size_t i = 0; i < sizeof(same) / sizeof(same[0]); i++)
-		if (strcmp(same[i], name) == 0)
-			return verb_find(name);
-	return NULL;
+	for (size_t i = 0; i < sizeof(skipped) / sizeof(skipped[0]); i++)
+		if (strcmp(skipped[i], name) == 0)
+			return NULL;
+	return verb_find(name);
 }

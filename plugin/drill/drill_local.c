@@ -202,7 +202,6 @@ static int configure_members(struct drill *d, const char *folder, struct err *er
 		m->ca_file = m->peer_ca_file = arena_printf(arena, "%s/ca.crt", folder);
 		m->cert_file = m->peer_cert_file = arena_printf(arena, "%s/drill.crt", folder);
 		m->key_file = m->peer_key_file = arena_printf(arena, "%s/drill.key", folder);
-		found->found[i].has_api = true; /* only to satisfy plan_members */
 	}
 	return plan_members(&d->plan, &d->discovery, err);
 }
@@ -252,8 +251,7 @@ static int prepare_local_drill(struct drill *d, const struct temp_dir *scratch,
 	ctx->snapshot_size = source->file.size;
 	ctx->db_size = source->file.db_size;
 	ctx->snapshot_revision = d->snapshot.hash.revision;
-	plan_name_run(ctx);
-	ctx->run[0] = ctx->holder[0] = '\0'; /* only the new token is needed */
+	plan_new_token(ctx);
 	return configure_members(d, scratch->path, err) || read_playbook(d, book, err) ? -1 : 0;
 }
 

@@ -127,19 +127,26 @@ void plan_name_holder(struct play_ctx *ctx)
 	digest_hex(random, sizeof(random), ctx->holder);
 }
 
-void plan_name_run(struct play_ctx *ctx)
+void plan_new_token(struct play_ctx *ctx)
 {
 	uint8_t random[16];
-	char when[21], hex[33];
+	char hex[33];
 
 	random_bytes(random, sizeof(random));
 	digest_hex(random, sizeof(random), hex);
 	snprintf(ctx->token, sizeof(ctx->token), "etcd-backup-%s", hex);
+}
+
+void plan_name_run(struct play_ctx *ctx)
+{
+	char when[21];
+
+	plan_new_token(ctx);
 	plan_name_holder(ctx);
 	time_text(now_unix(), when);
 	/* 2026-11-21T10:41:07Z -> 20261121t104107-7f3a */
 	snprintf(ctx->run, sizeof(ctx->run), "%.4s%.2s%.2st%.2s%.2s%.2s-%.4s", when, when + 5,
-		 when + 8, when + 11, when + 14, when + 17, hex + 28);
+		 when + 8, when + 11, when + 14, when + 17, ctx->token + strlen(ctx->token) - 4);
 }
 
 const char *plan_operator(struct arena *arena)
@@ -305,7 +312,7 @@ int plan_members(struct plan *plan, struct discovery *discovery, struct err *err
 		struct play_node *node = &plan->nodes[i];
 		node->expected_member = member_id(node->member, ctx->token);
 		node->expected_cluster = id;
-		if (node->has_api)
+		if (node->has_api || (ctx->drill && ctx->drill->local))
 			continue;
 		err_set(err, ERR_UNSAFE, "%s: no kube-apiserver manifest", node->member->node);
 		return err_hint(err, "if somebody moved it away, put it back, even if that API "

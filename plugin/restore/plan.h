@@ -88,6 +88,8 @@ int plan_from_api(const struct options *opts, struct plan *plan, struct discover
 
 /* A fresh run id, token and holder. */
 void plan_name_run(struct play_ctx *ctx);
+/* Sets only a random --initial-cluster-token, for a run that needs no name. */
+void plan_new_token(struct play_ctx *ctx);
 /* A fresh name for this process as the holder of a run. */
 void plan_name_holder(struct play_ctx *ctx);
 /* "ops at bastion": who runs this, from where, for lock and journal. */

@@ -164,7 +164,7 @@ static void say_unready(const struct plan *plan, bool can_roll_back)
 
 static void say_outcome(enum play_outcome outcome, bool committed, bool can_roll_back,
 			const struct plan *plan, const struct discovery *discovery,
-			const struct journal *journal, const struct err *err)
+			const struct err *err)
 {
 	switch (outcome) {
 	case PLAY_DONE:
@@ -195,7 +195,6 @@ static void say_outcome(enum play_outcome outcome, bool committed, bool can_roll
 	/* also after an undo that was asked for without them */
 	if (outcome == PLAY_DONE || (outcome == PLAY_UNDONE && plan->left_out.flag))
 		say_left_out(plan, discovery);
-	print_notice("Journal: %s", journal_path(journal));
 }
 
 static enum play_outcome play_by_kind(struct play *play, enum run_kind kind, struct err *err)
@@ -284,6 +283,32 @@ int run_playbook_end(struct plan *plan, struct discovery *discovery, const struc
 	return failed ? -1 : 0;
 }
 
+/* Prints how the run ended, and sets report->next to what the user can do now. */
+static void conclude_run(const struct options *opts, struct plan *plan, struct discovery *discovery,
+			 bool committed, bool unready, struct report *report)
+{
+	const enum play_outcome outcome = report->outcome;
+	const struct err *err = report->err;
+
+	if (outcome == PLAY_DONE && !plan->ctx.is_clean_up && !plan->ctx.quorum_lost) {
+		progress_table(report->progress, plan->ctx.cluster);
+		print_figures(&plan->ctx, report->progress->began + report->ended);
+		after_restore_end(opts, plan, discovery);
+	}
+	bool can_roll_back = !plan->ctx.is_clean_up && plan_can_roll_back(plan);
+	if (can_roll_back && (outcome == PLAY_DONE || (committed && err->code == ERR_KUBE)))
+		can_roll_back = check_rollback(plan, discovery->fleet);
+	if (unready) {
+		say_unready(plan, can_roll_back);
+		report->next = unready_advice(&plan->ctx);
+		return;
+	}
+	say_outcome(outcome, committed, can_roll_back, plan, discovery, err);
+	print_notice("Journal: %s", report->journal);
+	if (err->code != ERR_TAKEN)
+		report->next = plan_next(plan, outcome, can_roll_back);
+}
+
 int run_playbook(const struct options *opts, struct plan *plan, struct discovery *discovery,
 		 const struct playbook *book, enum run_kind how, struct err *err)
 {
@@ -329,23 +354,9 @@ int run_playbook(const struct options *opts, struct plan *plan, struct discovery
 	report.ended = now_ms() - progress.began;
 	report.status = outcome == PLAY_UNDONE && how == RUN_UNDO ? 0 /* the user asked for it */
 								  : play_status(outcome, err);
-	if (outcome == PLAY_DONE && !plan->ctx.is_clean_up && !plan->ctx.quorum_lost) {
-		progress_table(&progress, plan->ctx.cluster);
-		print_figures(&plan->ctx, progress.began + report.ended);
-		after_restore_end(opts, plan, discovery);
-	}
-	const bool committed = how == RUN_FINISH || progress.committed;
-	bool can_roll_back = !plan->ctx.is_clean_up && plan_can_roll_back(plan);
-	if (can_roll_back && (outcome == PLAY_DONE || (committed && err->code == ERR_KUBE)))
-		can_roll_back = check_rollback(plan, discovery->fleet);
-	if (unready)
-		say_unready(plan, can_roll_back);
-	else
-		say_outcome(outcome, committed, can_roll_back, plan, discovery, journal, err);
-	report.next = unready                  ? unready_advice(&plan->ctx)
-		      : err->code == ERR_TAKEN ? NULL
-					       : plan_next(plan, outcome, can_roll_back);
 	report.journal = journal_path(journal);
+	conclude_run(opts, plan, discovery, how == RUN_FINISH || progress.committed, unready,
+		     &report);
 	if (opts->report)
 		report_file_end(opts->report, report_tree(plan->arena, &report));
 	journal_free(journal);

@@ -143,7 +143,7 @@ void etcd_keys_clear(struct etcd_keys *keys)
 }
 
 /* Returns the upper half of the product. */
-static uint64_t crc_multiply(uint64_t a, uint64_t b, uint64_t *low)
+static uint64_t multiply_128(uint64_t a, uint64_t b, uint64_t *low)
 {
 	__extension__ unsigned __int128 product = (unsigned __int128)a * b;
 
@@ -159,10 +159,10 @@ static uint64_t hash_key(const struct etcd_keys *keys, struct bolt_slice key)
 		size_t n = key.len - i < sizeof(word) ? key.len - i : sizeof(word);
 		word = 0;
 		memcpy(&word, key.data + i, n);
-		hash = crc_multiply(word ^ keys->seed[1], hash ^ 0x9e3779b97f4a7c15ull, &low);
+		hash = multiply_128(word ^ keys->seed[1], hash ^ 0x9e3779b97f4a7c15ull, &low);
 		hash ^= low;
 	}
-	hash = crc_multiply(hash ^ keys->seed[0], keys->seed[1] | 1, &low);
+	hash = multiply_128(hash ^ keys->seed[0], keys->seed[1] | 1, &low);
 	return hash ^ low;
 }
 
@@ -180,7 +180,7 @@ static uint64_t first_slot(const struct etcd_keys *keys, uint64_t hash)
 {
 	uint64_t low;
 
-	return crc_multiply(hash, keys->count, &low);
+	return multiply_128(hash, keys->count, &low);
 }
 
 /* The key's slot, or the empty one where it belongs.  The table is never full, so this ends. */

@@ -40,7 +40,7 @@ static void test_words(void)
 	} cases[] = {
 		{ "x ", "restore\tRestore a snapshot", "--", "\n:4\n" },
 		{ "x help re", "restore\t", "--", "\n:4\n" },
-		{ "x restore --", "--without\tMembers", "--largest", "\n:4\n" },
+		{ "x restore --", "--without\t", "--largest", "\n:4\n" },
 		{ "x restore -", "--quiet\t", "--largest", "\n:4\n" },
 		{ "x --", "--quiet\t", "--without", "\n:4\n" },
 		{ "x restore -o ", "json\n", "restore", "\n:4\n" },

@@ -107,7 +107,7 @@ static int play_browse(struct browse *browse, const struct playbook *book, brows
 	if (outcome == PLAY_DONE) {
 		status = call_work(browse, work, err);
 		progress.cleaning_up = true;
-		/* A picture would erase what the next command of a pipe prints. */
+		/* On a terminal, leave the user's result as the last thing on the screen. */
 		progress.quiet |= picture_possible();
 		if (play_undo(&play, &undo_err) != PLAY_UNDONE) {
 			*err = undo_err;

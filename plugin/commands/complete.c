@@ -145,7 +145,7 @@ static enum directive offer_values(const struct options *opts, const struct flag
 {
 	const char *value = flag->value ? flag->value : "";
 
-	if (strchr(value, '|'))
+	if (strchr(value, '|') || flag->kind == FLAG_OUTPUT)
 		return offer_words(value);
 	if (strcmp(flag->name, "context") == 0)
 		return offer_contexts(opts, err);

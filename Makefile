@@ -44,7 +44,7 @@ TEST_SRC   := $(wildcard orchestrator/*/test/test_*.c plugin/*/test/test_*.c)
 E2E_SRC    := $(wildcard e2e/sshd/test_*.c e2e/s3/test_*.c) e2e/age/age_tool.c e2e/report/make_report.c
 PLAY_TESTS := $(wildcard orchestrator/play/test/test_*.c orchestrator/verbs/test/test_*.c)
 FAKES      := $(filter-out $(PLAY_TESTS),$(wildcard orchestrator/play/test/*.c))
-FAKE_TIME  := $(foreach f,now_ms deadline_in ms_until now_unix probe_pause fleet_each journal_add _exit,-Wl,--wrap=$(f))
+FAKE_TIME  := $(foreach f,now_ms deadline_in deadline_sooner ms_until now_unix probe_pause fleet_each journal_add _exit,-Wl,--wrap=$(f))
 PLAYBOOKS  := $(wildcard playbooks/*.yaml)
 
 PKG_CFLAGS = $(shell pkg-config --cflags $(PKGS))

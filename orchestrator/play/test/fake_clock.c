@@ -34,6 +34,11 @@ uint64_t __wrap_deadline_in(uint64_t ms)
 	return __wrap_now_ms() + ms;
 }
 
+uint64_t __wrap_deadline_sooner(uint64_t deadline, uint64_t ms)
+{
+	return __wrap_deadline_in(ms) < deadline ? __wrap_deadline_in(ms) : deadline;
+}
+
 int __wrap_ms_until(uint64_t deadline)
 {
 	uint64_t now = __wrap_now_ms();

@@ -25,6 +25,7 @@ void fake_clock_reach(uint64_t ms);
 uint64_t __real_now_ms(void);
 uint64_t __wrap_now_ms(void);
 uint64_t __wrap_deadline_in(uint64_t ms);
+uint64_t __wrap_deadline_sooner(uint64_t deadline, uint64_t ms);
 int __wrap_ms_until(uint64_t deadline);
 uint64_t __real_now_unix(void);
 uint64_t __wrap_now_unix(void);

@@ -7,7 +7,14 @@
 
 #include <string.h>
 
-enum { POLL_MS = 50, ENDED_MS = 5000, SURE_MS = 1500, STARTED_MS = 2500, ATTEMPTS = 4 };
+enum {
+	POLL_MS = 50,
+	ENDED_MS = 5000,
+	STUCK_MS = 15000,
+	SURE_MS = 1500,
+	STARTED_MS = 2500,
+	ATTEMPTS = 4
+};
 
 /*
  * Prints for each pod name: "NAME c", it has a cgroup: kubelet starts, runs or ends it; "NAME f",
@@ -59,20 +66,60 @@ static bool have_ended(const char *const pods[], const unsigned signs[], uint64_
 	return true;
 }
 
-int kubelet_wait_ended(struct node *node, const char *const pods[], uint64_t since,
-		       uint64_t deadline, struct err *err)
+static int wait_ended(struct node *node, const struct play_node *self, const char *const pods[],
+		      uint64_t wait_ms, uint64_t deadline, bool *ended, struct err *err)
 {
-	const uint64_t limit = deadline_sooner(deadline, ENDED_MS);
+	const uint64_t limit = deadline_sooner(deadline, wait_ms);
 
+	/* the cgroups of forgotten pods stay until kubelet reaches the API */
+	*ended = self->kubelet_forgot_pods;
+	if (self->kubelet_restarted)
+		return 0;
 	for (;;) {
 		unsigned signs[PODS_MAX];
 		if (look_for_pods(node, pods, deadline, signs, err))
 			return -1;
-		if (have_ended(pods, signs, since) || now_ms() >= limit)
+		*ended = have_ended(pods, signs, self->pods_ended_at);
+		if (*ended || now_ms() >= limit)
 			return 0;
 		if (probe_pause(node, POLL_MS, err))
 			return -1;
 	}
+}
+
+int kubelet_wait_ended(struct node *node, const struct play_ctx *ctx, const char *const pods[],
+		       uint64_t deadline, struct err *err)
+{
+	bool ended;
+
+	return wait_ended(node, play_node(ctx, node), pods, ENDED_MS, deadline, &ended, err);
+}
+
+/* A failed restart is no error: the manifests must go back in any case. */
+static int restart_kubelet(struct node *node, struct play_node *self, uint64_t deadline,
+			   struct err *err)
+{
+	int status;
+
+	if (node_try(node, argv("systemctl", "restart", "kubelet"), deadline, NULL, &status, err))
+		return -1;
+	log_at(1, "%s: kubelet ignores its manifests; systemctl restart kubelet: exit %d",
+	       node->name, status);
+	self->kubelet_restarted = self->kubelet_forgot_pods = status == 0;
+	return 0;
+}
+
+int kubelet_release_pods(struct node *node, const struct play_ctx *ctx, const char *const pods[],
+			 uint64_t deadline, struct err *err)
+{
+	struct play_node *self = play_node(ctx, node);
+	const uint64_t wait_ms =
+		self->pods_ended_at ? ms_until(self->pods_ended_at + STUCK_MS) : STUCK_MS;
+	bool ended;
+
+	if (wait_ended(node, self, pods, wait_ms, deadline, &ended, err))
+		return -1;
+	return ended ? 0 : restart_kubelet(node, self, deadline, err);
 }
 
 /* Waits until kubelet is starting all pods, or until limit.  started[i] is for pods[i]. */
@@ -98,13 +145,20 @@ static int wait_begun(struct node *node, const char *const pods[], uint64_t limi
 int kubelet_wait_started(struct node *node, const struct play_ctx *ctx, const char *const pods[],
 			 uint64_t deadline, struct err *err)
 {
+	struct play_node *self = play_node(ctx, node);
+
+	/* it has not reached the API, so a rewritten manifest would block the pod again */
+	if (self->kubelet_restarted)
+		return 0;
 	for (unsigned attempt = 1;; attempt++) {
 		bool started[PODS_MAX], all;
 		if (wait_begun(node, pods, deadline_sooner(deadline, attempt * STARTED_MS),
 			       deadline, started, &all, err))
 			return -1;
-		if (all || attempt == ATTEMPTS || now_ms() >= deadline)
+		if (all || now_ms() >= deadline)
 			return 0;
+		if (attempt == ATTEMPTS)
+			return restart_kubelet(node, self, deadline, err);
 		for (size_t i = 0; pods[i]; i++) {
 			if (started[i])
 				continue;

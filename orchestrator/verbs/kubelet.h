@@ -5,7 +5,11 @@
  * the process exits.  A manifest that returns earlier waits for kubelet's next pass, 10 to 15 s
  * later (kubernetes 1.37, pkg/kubelet/pod_workers.go, allowPodStart).
  *
- * `pods` as in park_manifest.h.  Both functions also return 0 when kubelet is too slow: later steps
+ * A kubelet that has not reached the API since it started never cleans up a pod, so the new pod never
+ * starts (pkg/kubelet/kubelet.go, deletePod).  That is the state after a reboot during an outage.
+ * Only a restart makes it forget the old pod.  Other pods keep running.
+ *
+ * `pods` as in park_manifest.h.  All functions also return 0 when kubelet is too slow: later steps
  * find out whether the pods serve.  Errors are those of node_run.
  */
 #pragma once
@@ -16,16 +20,20 @@
 
 #include <stdint.h>
 
-/*
- * Before manifests go back: waits some seconds at most, until kubelet has finished with the old
- * pods.  since: when their processes ended, in monotonic ms; 0: long ago.
- */
-int kubelet_wait_ended(struct node *node, const char *const pods[], uint64_t since,
+/* Waits up to 5 s until kubelet has finished with the stopped pods. */
+int kubelet_wait_ended(struct node *node, const struct play_ctx *ctx, const char *const pods[],
 		       uint64_t deadline, struct err *err);
 
 /*
+ * Call before the manifests go back.  Waits likewise, and restarts kubelet if it still has the pods
+ * 15 s after they were stopped.
+ */
+int kubelet_release_pods(struct node *node, const struct play_ctx *ctx, const char *const pods[],
+			 uint64_t deadline, struct err *err);
+
+/*
  * Call once the manifests are back: waits until kubelet starts the pods.  A manifest that kubelet
- * ignores for some seconds is rewritten (see renew_manifest).
+ * ignores for some seconds is rewritten (see renew_manifest).  The last resort is a restart.
  */
 int kubelet_wait_started(struct node *node, const struct play_ctx *ctx, const char *const pods[],
 			 uint64_t deadline, struct err *err);

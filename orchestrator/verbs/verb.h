@@ -92,6 +92,8 @@ struct play_node {
 	uint64_t api_stopped_at, api_ready_at; /* monotonic ms; 0: not yet */
 	/* when this process last stopped a static pod; monotonic ms; 0: never */
 	uint64_t pods_ended_at;
+	bool kubelet_restarted;   /* by this process: see kubelet.h */
+	bool kubelet_forgot_pods; /* and no pod has been stopped since */
 };
 
 /* What a run is: the same for all nodes, read-only while a step runs. */

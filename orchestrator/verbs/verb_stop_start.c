@@ -207,6 +207,8 @@ static int end_pods(struct node *node, const struct play_ctx *ctx, const struct 
 		if (served && note_served(node, ctx, target, served, deadline, err))
 			return -1;
 	}
+	if (live)
+		self->kubelet_forgot_pods = false;
 	if (park_manifests(node, ctx, target->pods, at, deadline, err) ||
 	    (live && (find_processes(node, target, deadline, &pids, err) ||
 		      kill_processes(node, &pids, deadline, err))))
@@ -258,8 +260,9 @@ static int start_pods(struct node *node, const struct play_ctx *ctx, const char 
 	if (pods == etcd_pods && at[0].parked && !ctx->undoing &&
 	    check_data_ids(node, ctx, deadline, err))
 		return -1;
-	if (count &&
-	    kubelet_wait_ended(node, stopped, play_node(ctx, node)->pods_ended_at, deadline, err))
+	/* controllers start after the API server: once kubelet reaches it, it cleans up by itself */
+	if (count && (controllers ? kubelet_wait_ended(node, ctx, stopped, deadline, err)
+				  : kubelet_release_pods(node, ctx, stopped, deadline, err)))
 		return -1;
 	if (unpark_manifests(node, ctx, pods, at, deadline, err))
 		return -1;
@@ -282,8 +285,7 @@ int verb_stop_controllers(struct node *node, const struct play_ctx *ctx, uint64_
 	if (apiserver_note_ready(node, ctx, deadline, err) ||
 	    prepare_manifests(node, ctx, controller_pods, deadline, err) ||
 	    stop_pods(node, ctx, &target, NULL, deadline, &ended, err) ||
-	    (ended && kubelet_wait_ended(node, controller_pods, play_node(ctx, node)->pods_ended_at,
-					 deadline, err)))
+	    (ended && kubelet_wait_ended(node, ctx, controller_pods, deadline, err)))
 		return -1;
 	return 0;
 }

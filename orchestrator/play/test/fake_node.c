@@ -119,7 +119,7 @@ static void tick_client(struct fake_node *fake, size_t pod, int *pid, char data[
 {
 	struct fake_machine *machine = fake->machine;
 
-	if (machine->manifests[pod] && !*pid) {
+	if (machine->manifests[pod] && !*pid && !machine->pod_blocked[pod]) {
 		*pid = ++machine->next_pid;
 		data[0] = '\0';
 	}
@@ -136,7 +136,11 @@ static void tick(struct fake_node *fake)
 	struct fake_machine *machine = fake->machine;
 	bool etcd = machine->manifests[0];
 
-	if (etcd && !machine->etcd_pid)
+	for (size_t i = 0; machine->kubelet_offline && i < FAKE_PODS; i++) {
+		machine->pod_blocked[i] |= machine->pod_seen[i] && !machine->manifests[i];
+		machine->pod_seen[i] = machine->manifests[i];
+	}
+	if (etcd && !machine->etcd_pid && !machine->pod_blocked[0])
 		start_etcd(fake);
 	if (!etcd)
 		machine->etcd_pid = 0;
@@ -211,7 +215,8 @@ static int answer_static(const struct fake_node *fake, const char *const names[]
 		snprintf(comm, sizeof(comm), "%s", *names);
 		answer_pgrep(fake, comm, &line, &status);
 		if (kubelet)
-			buf_addf(out, "%s %c\n", *names, line.len ? 'c' : 'f');
+			buf_addf(out, "%s %c\n", *names,
+				 line.len || fake->machine->kubelet_offline ? 'c' : 'f');
 		else if (line.len)
 			buf_adds(out, buf_str(&line));
 	}
@@ -308,6 +313,10 @@ static int answer(struct fake_node *fake, const char *const args[], bool half, s
 	if (strcmp(name, "flock") == 0) {
 		*status = fake->machine->etcd_pid ? 1 : 0;
 		return 1;
+	}
+	if (strcmp(name, "systemctl") == 0 && strcmp(args[1], "restart") == 0) {
+		memset(fake->machine->pod_blocked, 0, sizeof(fake->machine->pod_blocked));
+		fake->machine->kubelet_restarts++;
 	}
 	if (strcmp(name, "mountpoint") == 0) {
 		*status = 1;

@@ -59,6 +59,9 @@ struct fake_machine {
 	bool fault_hit;
 	/* of an etcd on a node that could not be brought back with the others; 0: none */
 	int stray_pid;
+	/* A kubelet that has never seen the API keeps removed pods, which block their successors. */
+	bool kubelet_offline, pod_seen[FAKE_PODS], pod_blocked[FAKE_PODS];
+	int kubelet_restarts;
 };
 
 /* What a command is answered instead of being done: the first one whose words stand in it. */

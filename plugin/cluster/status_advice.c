@@ -105,29 +105,28 @@ static void advise_compaction(struct status *s)
 				age));
 }
 
-static void advise_disk(struct status *s, size_t i)
+static void advise_disks(struct status *s)
 {
-	const struct etcd_metrics *m = &s->metrics[i];
+	const char *slow = NULL;
 
-	if (m->fsync_ms > FSYNC_MS || m->commit_ms > COMMIT_MS)
-		add_advice(s,
-			   arena_printf(s->arena,
-					"%s: its disk is slow for etcd: p99 latency is %llu ms for "
-					"WAL syncs (limit %d) and %llu ms for commits (limit %d)",
-					s->found->nodes[i].name, (unsigned long long)m->fsync_ms,
-					FSYNC_MS, (unsigned long long)m->commit_ms, COMMIT_MS));
+	for (size_t i = 0; i < s->found->cluster.count; i++)
+		if (s->metrics[i].fsync_ms > FSYNC_MS || s->metrics[i].commit_ms > COMMIT_MS)
+			slow = arena_join_list(s->arena, slow, ", ", s->found->nodes[i].name);
+	if (slow)
+		add_advice(s, arena_printf(
+				      s->arena,
+				      "the disk is slower than etcd recommends on %s; see -o wide",
+				      slow));
 }
 
 void status_advise(struct status *s)
 {
 	for (size_t i = 0; i < s->found->cluster.count; i++)
 		advise_upgrade(s, i);
-	for (size_t i = 0; i < s->found->cluster.count; i++) {
-		if (!s->found->found[i].answers)
-			continue;
-		advise_space(s, i);
-		advise_disk(s, i);
-	}
+	for (size_t i = 0; i < s->found->cluster.count; i++)
+		if (s->found->found[i].answers)
+			advise_space(s, i);
+	advise_disks(s);
 	advise_compaction(s);
 	advise_growth(s);
 }

@@ -505,7 +505,7 @@ static void test_advice(void)
 
 	make_new_cluster(&m);
 	m.s.metrics[1].fsync_ms = 11;
-	check_advice(&m, "cp-2: ... 11 ms...WAL");
+	check_advice(&m, "disk... cp-2;");
 
 	make_new_cluster(&m); /* the others were started a moment ago */
 	m.s.metrics[0] = (struct etcd_metrics){ .started_at = NOW - 5 * HOUR };
@@ -556,17 +556,13 @@ static void test_table(void)
 	judge_backup(&m, 0);
 	CHECK_HAS(print_status(&m.s, &narrow),
 		  "NAME   ROLE       ETCD     REVISION   DB       USED     QUOTA    LAG      CERT  "
-		  "   "
-		  "HEALTH\n"
+		  "    HEALTH\n"
 		  "cp-1   leader     3.5.16   972        2Mi      1Mi      2.0Gi    0        364d  "
-		  "   "
-		  "ok\n"
-		  "cp-2   follower   3.5.16   972        2Mi      1Mi      2.0Gi    1        ended "
-		  "   "
-		  "ok\n"
+		  "    ok\n"
+		  "cp-2   follower   3.5.16   972        2Mi      1Mi      2.0Gi    1        "
+		  "expired   ok\n"
 		  "cp-3   <none>     <none>   <none>     <none>   <none>   <none>   <none>   "
-		  "<none>   "
-		  "down\n"
+		  "<none>    down\n"
 		  "\n"
 		  "newest snapshot   prod-1 in /srv/backups, 120m old, ok\n"
 		  "alarm             cp-2: ...expired\n"

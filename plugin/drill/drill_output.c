@@ -6,7 +6,7 @@
 #include "plugin/report/report.h"
 #include "plugin/store/store_options.h"
 
-static void print_report(const struct drill_report *r)
+static void print_report(const struct drill_report *r, bool with_steps)
 {
 	char age[16] = "";
 	uint64_t all = 0;
@@ -14,9 +14,8 @@ static void print_report(const struct drill_report *r)
 	for (size_t i = 0; i < r->proof_count; i++)
 		print_field(r->proofs[i].name, "%s", r->proofs[i].words);
 	for (size_t i = 0; i < r->step_count; i++) {
-		scoped(mem) char *name = mem_printf("%s took", r->steps[i].name);
-		print_field(name, "%llu.%llu s", (unsigned long long)r->steps[i].ms / 1000,
-			    (unsigned long long)r->steps[i].ms % 1000 / 100);
+		if (with_steps)
+			print_field(r->steps[i].name, "took %.1f s", (double)r->steps[i].ms / 1000);
 		all += r->steps[i].ms;
 	}
 	if (r->forecast_ms)
@@ -43,7 +42,7 @@ static int print_results(const struct drill *d, struct err *err)
 	if (output == OUTPUT_NAME)
 		print_line("snapshot/%s", d->report.snapshot);
 	else
-		print_report(&d->report);
+		print_report(&d->report, output == OUTPUT_WIDE);
 	return print_flush(err);
 }
 

@@ -144,7 +144,7 @@ __attribute__((format(printf, 2, 0))) static void write_line(FILE *to, const cha
 
 	vsnprintf(line, sizeof(line), fmt, ap);
 	escape_text(line, true, safe, sizeof(safe));
-	soft_wrap(safe, to == stderr ? terminal_width(to) : 0, &wrapped);
+	soft_wrap(safe, terminal_width(to), &wrapped);
 	size_t word = has_colour(to) ? coloured_word(safe, &colour) : 0;
 	flockfile(to);
 	if (to == stderr && *picture)
@@ -168,9 +168,15 @@ void print_line(const char *fmt, ...)
 size_t wrap_length(const char *text, size_t width)
 {
 	size_t len = strlen(text);
+	const char *kubectl = strstr(text, "kubectl "), *etcdctl = strstr(text, "etcdctl ");
+	const char *command = !kubectl || (etcdctl && etcdctl < kubectl) ? etcdctl : kubectl;
 
-	if (!width || len <= width || strstr(text, "kubectl ") || strstr(text, "etcdctl "))
+	if (!width || len <= width || command == text)
 		return len;
+	if (command && command[-1] != ' ')
+		return len;
+	if (command && (size_t)(command - text) <= width)
+		return (size_t)(command - text) - 1;
 	for (len = width; len && text[len] != ' ';)
 		len--;
 	return len ? len : strcspn(text, " ");

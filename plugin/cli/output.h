@@ -25,7 +25,7 @@ void print_field(const char *name, const char *fmt, ...) __attribute__((format(p
 void print_plan_line(const char *name, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /*
  * How many bytes of `text` go on a line of `width` columns (0: unlimited), up to a space.  A word is
- * never cut.  Neither is a text that contains a command, so that it can be pasted.
+ * never cut.  A command starts a new line and is not cut either, so that it can be pasted.
  */
 size_t wrap_length(const char *text, size_t width);
 /*

@@ -38,6 +38,7 @@ static void step_begins(void *arg, size_t number, size_t of, const struct step *
 						.start = now_ms() - p->began };
 	p->number = number;
 	p->of = of;
+	p->timeout_ms = step->timeout_ms;
 	if (p->picture)
 		return;
 	if (undo)

@@ -29,6 +29,7 @@ struct progress {
 	struct progress_picture *picture; /* NULL: each event is a line */
 	bool cleaning_up;                 /* set by the caller: undo steps follow a success */
 	size_t number, of;                /* of the step that runs */
+	uint64_t timeout_ms;              /* of that step, for each node */
 	size_t count;
 	struct progress_step steps[2 * PLAYBOOK_STEPS_MAX];
 };

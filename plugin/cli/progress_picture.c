@@ -3,7 +3,7 @@
  *
  *   restore of prod: step 3 of 18, 0:12
  *     send the snapshot and find a tool that can restore it
- *     cp-1   ready after 11.2 s
+ *     cp-1   done after 11.2 s
  *     cp-2   [#############-------]  66%  98Mi of 148Mi, 9Mi/s, 5 s left
  *     API    not stopped
  */
@@ -17,7 +17,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { PICTURE_MAX = 16 * 1024, BAR = 20 };
+enum { PICTURE_MAX = 16 * 1024, BAR = 20, SLOW_MS = 10 * 1000 };
 
 struct progress_picture {
 	const struct progress *progress;
@@ -70,11 +70,14 @@ static void add_node(struct buf *text, const struct progress_picture *picture, s
 
 	if (step->node_ran[i])
 		add_line(text, "  %-20s %s after %.1f s", name,
-			 step->node_error[i] ? "failed" : "ready", (double)step->node_ms[i] / 1000);
+			 step->node_error[i] ? "failed" : "done", (double)step->node_ms[i] / 1000);
 	else if (step->first_node_only && i)
 		add_line(text, "  %-20s", name);
 	else if (sent >= 0)
 		add_bar(text, name, (uint64_t)sent, ctx->snapshot_size, ms);
+	else if (ms >= SLOW_MS)
+		add_line(text, "  %-20s ... %llu s (limit per node: %llu s)", name,
+			 (unsigned long long)ms / 1000, (unsigned long long)p->timeout_ms / 1000);
 	else
 		add_line(text, "  %-20s ...", name);
 }

@@ -285,7 +285,8 @@ static void test_wrap(void)
 	CHECK_INT(wrap_length("one two three", 7), 7);
 	CHECK_INT(wrap_length("one two three", 6), 3);
 	CHECK_INT(wrap_length("/a/long/path here", 5), 12);
-	CHECK_INT(wrap_length("run kubectl get pods", 5), 20);
+	CHECK_INT(wrap_length("run kubectl get pods", 15), 3);
+	CHECK_INT(wrap_length("kubectl get pods", 5), 16);
 }
 
 static void test_soft_wrap(void)

@@ -50,7 +50,7 @@ revisions() {
 }
 
 # run_of FILE: the run whose old data the plugin's last lines name
-run_of() { sed -n 's/^To remove it: kubectl etcd-backup clean //p' "$1"; }
+run_of() { sed -n 's/^To .*: kubectl etcd-backup clean //p' "$1"; }
 
 # put NAME VALUE: that ConfigMap with that value, which it may have already, and without the annotation that kubectl's own apply adds
 put() { k create configmap "$1" --from-literal=a="$2" --dry-run=client -o yaml | k apply --server-side --force-conflicts -f -; }

@@ -283,7 +283,8 @@ int fleet_first_error(const struct fleet *fleet, const struct err errs[], struct
 	}
 	if (more) {
 		size_t len = strlen(err->text);
-		snprintf(err->text + len, sizeof(err->text) - len, " (and %zu more)", more);
+		snprintf(err->text + len, sizeof(err->text) - len, " (%zu more node%s failed)",
+			 more, more == 1 ? "" : "s");
 	}
 	return -1;
 }

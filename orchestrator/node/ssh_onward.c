@@ -70,7 +70,7 @@ static LIBSSH2_CHANNEL *connect_by_bash(struct ssh *ssh, const char *host, unsig
 	if (connected > 0)
 		return channel;
 	if (connected == 0)
-		err_set(err, ERR_SSH, "cannot connect to %s port %u through SSH", host, port);
+		err_set(err, ERR_SSH, "cannot connect to %s port %u from the node", host, port);
 	ssh_free_channel(ssh, channel);
 	return NULL;
 }
@@ -95,6 +95,6 @@ LIBSSH2_CHANNEL *ssh_connect_onward(struct ssh *ssh, const char *host, unsigned 
 	libssh2_session_last_error(ssh->session, &message, NULL, 0);
 	if (message && strstr(message, "prohibited"))
 		return connect_by_bash(ssh, host, port, err);
-	err_set(err, ERR_SSH, "cannot connect to %s port %u through SSH", host, port);
+	err_set(err, ERR_SSH, "cannot connect to %s port %u from the node", host, port);
 	return NULL;
 }

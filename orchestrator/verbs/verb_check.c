@@ -80,9 +80,8 @@ static int check_kubelet(struct node *node, const struct play_ctx *ctx, uint64_t
 		     &status, err))
 		return -1;
 	if (status) {
-		err_set(err, ERR_REMOTE,
-			"kubelet is not running: the control plane could not be restarted");
-		return err_hint(err, "systemctl start kubelet; journalctl -u kubelet");
+		err_set(err, ERR_REMOTE, "kubelet is not running; it is needed to start etcd");
+		return err_hint(err, "on that node: systemctl start kubelet");
 	}
 	return 0;
 }

@@ -41,9 +41,7 @@ const struct verb verbs[] = {
 	  VERB_CHANGES, SECONDS(60), SECONDS(600), .run = verb_swap_data },
 	{ "swap-data-back", "swap-data", "put the old data back", VERB_CHANGES, SECONDS(60),
 	  SECONDS(600), .run = verb_swap_data_back },
-	{ "wait-etcd", NULL,
-	  "wait until every member has the right ids, all voters, a leader, the same hash, "
-	  "no new alarm",
+	{ "wait-etcd", NULL, "wait until the members are healthy and agree on their data",
 	  VERB_LOOKS, SECONDS(180), SECONDS(1800), .run = verb_wait_etcd,
 	  .judge = judge_wait_etcd },
 	{ "compare-etcd", NULL, "compare the members' data at the lowest revision that all have",

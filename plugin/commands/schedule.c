@@ -111,9 +111,9 @@ static int apply_manifest(const struct options *opts, const struct schedule *s, 
 				    "--from-file=identity=FILE   # from keygen");
 	hint_old_drill(s, kube);
 	if (!opts->quiet)
-		print_notice(
-			"Try it now: kubectl create job -n %s --from=cronjob/%s test-$(date +%%s)",
-			s->namespace, s->name);
+		print_notice("Try it now:\n  kubectl create job -n %s --from=cronjob/%s "
+			     "test-$(date +%%s)",
+			     s->namespace, s->name);
 	return 0;
 }
 

@@ -417,5 +417,6 @@ void preflight_print(const struct preflight *p, const struct options *opts)
 			tree_add(failed, row_tree(p, &p->rows[i]));
 	}
 	print_list(failed, columns, opts);
-	print_line("%zu of %zu checks passed (-o wide shows them)", passed, p->count);
+	print_line("checks: %zu passed, %zu failed, %zu skipped (-o wide shows them)", passed,
+		   tree_count(failed), p->count - passed - tree_count(failed));
 }

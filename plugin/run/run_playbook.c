@@ -1,5 +1,6 @@
 #include "plugin/run/run_playbook.h"
 
+#include "base/log.h"
 #include "plugin/cli/output.h"
 #include "plugin/cli/progress.h"
 #include "plugin/cli/prompt.h"
@@ -96,8 +97,8 @@ static bool check_rollback(const struct plan *plan, struct fleet *fleet)
 
 	if (!plan_check_old_data(plan, fleet, &why) || why.code != ERR_UNSAFE)
 		return true;
-	print_notice("A rollback is not possible, because the old data is not usable.\n  %s",
-		     why.text);
+	print_notice("A rollback is not possible: the data from before this run is not usable.");
+	log_at(1, "%s", why.text);
 	return false;
 }
 
@@ -111,11 +112,12 @@ static void say_done(const struct plan *plan, bool can_roll_back)
 		print_line("ended run %s", plan->ctx.run);
 		return;
 	}
-	print_notice("The nodes keep their old data in %s/.before-%s.",
+	print_notice("The data that this %s replaced is in %s/.before-%s.", plan->ctx.playbook,
 		     plan->ctx.cluster->members[0].data_dir, plan->ctx.run);
 	if (can_roll_back)
-		print_notice("To go back to it: kubectl etcd-backup rollback %s", plan->ctx.run);
-	print_notice("To remove it: kubectl etcd-backup clean %s", plan->ctx.run);
+		print_notice("To undo this %s: kubectl etcd-backup rollback %s", plan->ctx.playbook,
+			     plan->ctx.run);
+	print_notice("To delete that data: kubectl etcd-backup clean %s", plan->ctx.run);
 }
 
 /* What to do about the nodes that were left out. */

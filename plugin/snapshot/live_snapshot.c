@@ -26,8 +26,7 @@ static int stream_into_memory(const struct options *opts, struct discovery *d, s
 	const struct progress progress = { .quiet = opts->quiet };
 	scoped(memory_file) struct memory_file memory = { .fd = -1 };
 
-	progress_line(&progress, "snapshot of %s (%s), into memory", out->recipe.member,
-		      d->nodes[chosen].name);
+	progress_line(&progress, "reading a snapshot of %s into memory", d->nodes[chosen].name);
 	if (memory_file_open(&memory, MEMORY_MAX, err))
 		return -1;
 	struct member_snapshot stream = { .member = &d->cluster.members[chosen],

@@ -388,7 +388,7 @@ static void test_look(void)
 	world.play_nodes[2].check_count = 0;
 	CHECK_INT(play_checks(&play, out, &err), -1);
 	CHECK_HAS(err.text, "cp-1: check-nodes: ");
-	CHECK_HAS(err.text, "(and 1 more)");
+	CHECK_HAS(err.text, "1 more");
 	CHECK(!out[0] && out[1] && out[2]);
 	CHECK_INT(world.play_nodes[2].check_count, 0);
 	world.cluster.members[1].name = "cp-2";

@@ -103,8 +103,9 @@ static int restart_kubelet(struct node *node, struct play_node *self, uint64_t d
 
 	if (node_try(node, argv("systemctl", "restart", "kubelet"), deadline, NULL, &status, err))
 		return -1;
-	log_at(1, "%s: kubelet ignores its manifests; systemctl restart kubelet: exit %d",
-	       node->name, status);
+	log_at(status ? 0 : 1,
+	       "%s: kubelet ignores its manifests; systemctl restart kubelet: exit %d", node->name,
+	       status);
 	self->kubelet_restarted = self->kubelet_forgot_pods = status == 0;
 	return 0;
 }
@@ -159,6 +160,9 @@ int kubelet_wait_started(struct node *node, const struct play_ctx *ctx, const ch
 			return 0;
 		if (attempt == ATTEMPTS)
 			return restart_kubelet(node, self, deadline, err);
+		/* An undo keeps the original.  Before a resume, the node may have rebooted. */
+		if (ctx->undoing || !self->parked_etcd)
+			continue;
 		for (size_t i = 0; pods[i]; i++) {
 			if (started[i])
 				continue;

@@ -92,6 +92,7 @@ struct play_node {
 	uint64_t api_stopped_at, api_ready_at; /* monotonic ms; 0: not yet */
 	/* when this process last stopped a static pod; monotonic ms; 0: never */
 	uint64_t pods_ended_at;
+	bool parked_etcd;         /* this process, not an earlier one, moved etcd's manifest away */
 	bool kubelet_restarted;   /* by this process: see kubelet.h */
 	bool kubelet_forgot_pods; /* and no pod has been stopped since */
 };

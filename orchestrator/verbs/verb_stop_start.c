@@ -209,6 +209,7 @@ static int end_pods(struct node *node, const struct play_ctx *ctx, const struct 
 	}
 	if (live)
 		self->kubelet_forgot_pods = false;
+	self->parked_etcd |= live && target->member;
 	if (park_manifests(node, ctx, target->pods, at, deadline, err) ||
 	    (live && (find_processes(node, target, deadline, &pids, err) ||
 		      kill_processes(node, &pids, deadline, err))))
@@ -239,6 +240,25 @@ static int check_data_ids(struct node *node, const struct play_ctx *ctx, uint64_
 	return probe_check_ids(node, ctx, member->wal_dir ? member->wal_dir : inner, deadline, err);
 }
 
+/* Waits until neither kubelet nor a process stands in the way of the new pods. */
+static int make_way(struct node *node, const struct play_ctx *ctx, const char *const pods[],
+		    const char *const stopped[], uint64_t deadline, struct err *err)
+{
+	const struct play_node *self = play_node(ctx, node);
+
+	/* controllers start after the API server: once kubelet reaches it, it cleans up by itself */
+	if (pods == controller_pods)
+		return kubelet_wait_ended(node, ctx, stopped, deadline, err);
+	if (kubelet_release_pods(node, ctx, stopped, deadline, err))
+		return -1;
+	if (!self->kubelet_restarted)
+		return 0;
+	/* the old kubelet may have started a container once more, and the new one leaves it alone */
+	const struct stop_target target =
+		pods == etcd_pods ? etcd_target(self->member) : apiserver_target(self);
+	return kill_until_gone(node, &target, deadline, err);
+}
+
 /* Puts the manifests back at a moment when kubelet starts the pods at once. */
 static int start_pods(struct node *node, const struct play_ctx *ctx, const char *const pods[],
 		      uint64_t deadline, struct err *err)
@@ -260,16 +280,12 @@ static int start_pods(struct node *node, const struct play_ctx *ctx, const char 
 	if (pods == etcd_pods && at[0].parked && !ctx->undoing &&
 	    check_data_ids(node, ctx, deadline, err))
 		return -1;
-	/* controllers start after the API server: once kubelet reaches it, it cleans up by itself */
-	if (count && (controllers ? kubelet_wait_ended(node, ctx, stopped, deadline, err)
-				  : kubelet_release_pods(node, ctx, stopped, deadline, err)))
+	if (count && make_way(node, ctx, pods, stopped, deadline, err))
 		return -1;
 	if (unpark_manifests(node, ctx, pods, at, deadline, err))
 		return -1;
-	/* an undo does its own waiting, and wait-controllers waits for the controllers */
-	return count && !ctx->undoing && !controllers
-		       ? kubelet_wait_started(node, ctx, stopped, deadline, err)
-		       : 0;
+	/* wait-controllers waits for the controllers */
+	return count && !controllers ? kubelet_wait_started(node, ctx, stopped, deadline, err) : 0;
 }
 
 int verb_stop_controllers(struct node *node, const struct play_ctx *ctx, uint64_t deadline,

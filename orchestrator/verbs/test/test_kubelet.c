@@ -59,6 +59,8 @@ static void test_undo(void)
 			restore_until_etcd_starts(true, hidden ? no_signs : NULL);
 		CHECK(machine->etcd_pid);
 		world.ctx.undoing = true;
+		if (hidden) /* and another process does the undo */
+			world.play_nodes[0].kubelet_restarted = false;
 		run_verbs(argv("stop-etcd", "swap-data-back", "start-etcd"));
 		check_all_pods_run(machine, FAKE_OLD_TOKEN);
 		fake_world_close(&world);

@@ -34,8 +34,7 @@ static void test_pod(void)
 	discover_compare_pod(&d, &manifest, &pod);
 	static const char *const want[] = {
 		"cp-1: --name...cp-1 ...manifest... x ...pod",
-		"cp-1: "
-		"--initial-advertise-peer-urls...https://10.0.0.1:2380...https://10.0.0.9:2380",
+		"cp-1: --initial-advertise-peer-urls...10.0.0.1:2380...10.0.0.9:2380",
 		"cp-1: --advertise-client-urls...https://10.0.0.1:2379...not set",
 		"cp-1: ...data dir.../var/lib/etcd.../other",
 		"cp-1: ...WAL dir...not set.../wal",

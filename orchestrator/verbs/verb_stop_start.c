@@ -76,6 +76,17 @@ static int kill_processes(struct node *node, const struct pids *pids, uint64_t d
 	return node_try(node, args, deadline, NULL, &status, err); /* 1: it has just ended */
 }
 
+/* Sends SIGKILL to the target's processes, and does not wait for them. */
+static int kill_once(struct node *node, const struct stop_target *target, uint64_t deadline,
+		     struct err *err)
+{
+	struct pids pids = { .count = 0 };
+
+	if (find_processes(node, target, deadline, &pids, err))
+		return -1;
+	return kill_processes(node, &pids, deadline, err);
+}
+
 /* Looks for every sign of life.  *alive says what was found; its code is NONE when all is gone. */
 static int probe_alive(struct node *node, const struct stop_target *target, uint64_t deadline,
 		       struct pids *pids, struct err *alive, struct err *err)
@@ -186,7 +197,6 @@ static int end_pods(struct node *node, const struct play_ctx *ctx, const struct 
 {
 	struct play_node *self = play_node(ctx, node);
 	struct manifest_place at[PODS_MAX];
-	struct pids pids = { .count = 0 };
 	bool touched = false, live = false;
 
 	*ended = false;
@@ -211,8 +221,7 @@ static int end_pods(struct node *node, const struct play_ctx *ctx, const struct 
 		self->kubelet_forgot_pods = false;
 	self->parked_etcd |= live && target->member;
 	if (park_manifests(node, ctx, target->pods, at, deadline, err) ||
-	    (live && (find_processes(node, target, deadline, &pids, err) ||
-		      kill_processes(node, &pids, deadline, err))))
+	    (live && kill_once(node, target, deadline, err)))
 		return -1;
 	if (live || !self->pods_ended_at)
 		self->pods_ended_at = now_ms();
@@ -254,9 +263,14 @@ static int make_way(struct node *node, const struct play_ctx *ctx, const char *c
 	if (!self->kubelet_restarted)
 		return 0;
 	/* the old kubelet may have started a container once more, and the new one leaves it alone */
-	const struct stop_target target =
-		pods == etcd_pods ? etcd_target(self->member) : apiserver_target(self);
-	return kill_until_gone(node, &target, deadline, err);
+	const struct stop_target api = apiserver_target(self), etcd = etcd_target(self->member);
+	/* an undo does not wait: a process that cannot be killed may be the reason for it */
+	if (ctx->undoing)
+		return kill_once(node, pods == etcd_pods ? &etcd : &api, deadline, err);
+	/* an API server must not reach the new data before the point of no return */
+	if (kill_until_gone(node, &api, deadline, err))
+		return -1;
+	return pods == etcd_pods ? kill_until_gone(node, &etcd, deadline, err) : 0;
 }
 
 /* Puts the manifests back at a moment when kubelet starts the pods at once. */

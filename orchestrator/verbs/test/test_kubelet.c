@@ -18,17 +18,24 @@ static void run_verbs(const char *const names[])
 	}
 }
 
-static struct fake_machine *restore_until_etcd_starts(bool offline,
-						      const struct fake_answer *answers)
+static struct fake_machine *restore_until_stop(bool offline, const struct fake_answer *answers)
 {
 	fake_clock_stand_still();
 	fake_world_open(&world, 1, false);
 	world.nodes[0].machine->kubelet_offline = offline;
 	world.nodes[0].answers = answers;
 	run_verbs(argv("check-nodes", "lock-nodes", "put-snapshot", "build-member",
-		       "stop-controllers", "stop-apiserver", "stop-etcd", "swap-data",
-		       "start-etcd"));
+		       "stop-controllers"));
 	return world.nodes[0].machine;
+}
+
+static struct fake_machine *restore_until_etcd_starts(bool offline,
+						      const struct fake_answer *answers)
+{
+	struct fake_machine *machine = restore_until_stop(offline, answers);
+
+	run_verbs(argv("stop-apiserver", "stop-etcd", "swap-data", "start-etcd"));
+	return machine;
 }
 
 static void check_all_pods_run(const struct fake_machine *machine, const char *token)
@@ -67,4 +74,33 @@ static void test_undo(void)
 	}
 }
 
-TESTS(TEST(test_restarted_only_if_offline), TEST(test_undo))
+/* It would take writes before the point of no return. */
+static void test_late_apiserver_is_killed(void)
+{
+	struct fake_machine *machine = restore_until_stop(true, NULL);
+
+	run_verbs(argv("stop-apiserver", "stop-etcd", "swap-data"));
+	machine->api_pid = ++machine->next_pid;
+	machine->api_data[0] = '\0';
+	run_verbs(argv("start-etcd"));
+	CHECK(machine->etcd_pid && !machine->api_pid);
+	fake_world_close(&world);
+}
+
+/* A process that cannot be killed is a reason for an undo, so it must not block the undo. */
+static void test_undo_with_unkillable_process(void)
+{
+	const struct fake_machine *machine = restore_until_stop(false, NULL);
+	struct err err = ERR_INIT;
+
+	world.nodes[0].stubborn = true;
+	verb_stop_apiserver(&world.fleet_nodes[0], &world.ctx, deadline_in(60000), &err);
+	CHECK_INT(err.code, ERR_TIMEOUT);
+	world.ctx.undoing = true;
+	run_verbs(argv("start-apiserver"));
+	CHECK(machine->manifests[0] && machine->manifests[1]);
+	fake_world_close(&world);
+}
+
+TESTS(TEST(test_restarted_only_if_offline), TEST(test_undo), TEST(test_late_apiserver_is_killed),
+      TEST(test_undo_with_unkillable_process))

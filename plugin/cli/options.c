@@ -156,20 +156,16 @@ static int parse_duration(const char *text, uint64_t *out)
 	return 0;
 }
 
+static const char *const output_names[] = {
+	[OUTPUT_TABLE] = "",    [OUTPUT_WIDE] = "wide", [OUTPUT_JSON] = "json",
+	[OUTPUT_YAML] = "yaml", [OUTPUT_NAME] = "name",
+};
+
 static int parse_output(const char *text, enum output *out)
 {
-	static const struct {
-		const char *name;
-		enum output output;
-	} known[] = { { "", OUTPUT_TABLE },
-		      { "wide", OUTPUT_WIDE },
-		      { "json", OUTPUT_JSON },
-		      { "yaml", OUTPUT_YAML },
-		      { "name", OUTPUT_NAME } };
-
-	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++)
-		if (strcmp(text, known[i].name) == 0) {
-			*out = known[i].output;
+	for (size_t i = 0; i < sizeof(output_names) / sizeof(output_names[0]); i++)
+		if (strcmp(text, output_names[i]) == 0) {
+			*out = (enum output)i;
 			return 0;
 		}
 	return -1;
@@ -202,6 +198,9 @@ static int check_allowed_value(const struct options *opts, const struct flag *fl
 			     strchr(flag->value, '|') && !strchr(flag->value, '[');
 	const char *text =
 		is_enum ? *(const char *const *)((const char *)opts + flag->field) : NULL;
+
+	if (flag->kind == FLAG_OUTPUT && opts->output != OUTPUT_TABLE)
+		text = output_names[opts->output];
 	scoped(mem) char *all = mem_printf("|%s|", flag->value ? flag->value : "");
 	scoped(mem) char *one = mem_printf("|%s|", text ? text : "");
 
@@ -250,7 +249,7 @@ static int set_flag(struct options *opts, const struct flag *flag, const char *v
 		failed = lacks_unit(flag, value) || parse_duration(value, field);
 		break;
 	case FLAG_OUTPUT:
-		failed = !strstr(flag->value, value) || parse_output(value, field);
+		failed = parse_output(value, field);
 		break;
 	}
 	return failed ? bad_value(flag, value, err) : 0;

@@ -27,6 +27,8 @@ static int read_flags(const struct options *opts, struct schedule *s, struct tim
 			err, ERR_USAGE,
 			"--systemd takes only --to, --every, --at, --time-zone, --keep rules, "
 			"--encrypt-to and the S3 flags; set the rest in /etc/etcd-backup/env");
+	if (opts->output != OUTPUT_TABLE && (opts->systemd || opts->apply))
+		return err_set(err, ERR_USAGE, "-o cannot be used with --systemd or --apply");
 	if (!opts->systemd && (!opts->to || strncmp(opts->to, "s3://", 5) != 0))
 		return err_set(err, ERR_USAGE,
 			       "schedule needs --to s3://bucket/prefix; for other stores, use "

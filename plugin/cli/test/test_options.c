@@ -238,6 +238,7 @@ static void test_bad(void)
 		{ "x browse f --without a", "unknown flag: --without", "'x browse --help'" },
 		{ "x rollback f -ojson", "unknown flag: --output", "'x rollback --help'" },
 		{ "x extract f secret/s -o name", "\"name\" for --output", "" },
+		{ "x -o name extract f secret/s", "\"name\" for --output", "" },
 		{ "x version --nodes a", "unknown flag: --nodes", "'x version --help'" },
 		{ "x status --yes", "unknown flag: --yes", "'x status --help'" },
 		{ "x restore f --max-age 6h", "unknown flag: --max-age", "" },

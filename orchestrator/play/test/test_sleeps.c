@@ -85,7 +85,7 @@ static bool sleeps_before(const struct playbook *book, size_t nodes, size_t node
 		CHECK_INT(outcome, PLAY_NEEDS_YOU);
 		CHECK_INT(err.code, ERR_TAKEN);
 		CHECK_INT(play_status(outcome, &err), 5);
-		CHECK_HAS(err.text, "taken over" FAKE_RUN);
+		CHECK_HAS(err.text, "taken over..." FAKE_RUN);
 		CHECK_STR(now, other.tree);
 	}
 	CHECK_STR(fake_world_broken(&world), NULL);

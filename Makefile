@@ -51,6 +51,8 @@ PKG_CFLAGS = $(shell pkg-config --cflags $(PKGS))
 PKG_LIBS   = $(shell pkg-config --libs $(PKGS))
 
 comma := ,
+# About a hundred test programs are linked, and gold does that in a third of the time.
+FAST_LD := $(shell command -v ld.gold >/dev/null && echo -fuse-ld=gold)
 # One set of objects per flavour: plain, and with sanitizers for the tests.
 SAN_asan := -g1 -fsanitize=address,undefined -fno-sanitize-recover=undefined -fno-omit-frame-pointer -O1
 SAN_tsan := -g1 -fsanitize=thread -fno-omit-frame-pointer -O1
@@ -101,7 +103,7 @@ $(BUILD)/$(1)/plugin.a: $(patsubst %.c,$(BUILD)/$(1)/%.o,$(filter-out plugin/mai
 $(patsubst %.c,$(BUILD)/$(1)/test/%,$(filter-out $(PLAY_TESTS),$(TEST_SRC) $(E2E_SRC))): $(BUILD)/$(1)/test/%: \
 		$(BUILD)/$(1)/%.o $(BUILD)/$(1)/orchestrator/node/test/node_dir.o $(BUILD)/$(1)/plugin.a $(BUILD)/$(1)/lib.a
 	@mkdir -p $$(@D)
-	$$(CC) $(2) -o $$@ $$^ $(BUILD)/$(1)/lib.a $$(PKG_LIBS) -lpthread
+	$$(CC) $(2) $(FAST_LD) -o $$@ $$^ $(BUILD)/$(1)/lib.a $$(PKG_LIBS) -lpthread
 
 # Playbooks run on fake nodes: fake_etcd.c stands in for etcd_api.c and apiserver.c, fake_clock.c for time, fake_journal.c for the journal's disk.
 # muldefs: if a function is defined twice, the fake wins.
@@ -109,7 +111,7 @@ $(patsubst %.c,$(BUILD)/$(1)/test/%,$(PLAY_TESTS)): $(BUILD)/$(1)/test/%: \
 		$(BUILD)/$(1)/%.o $(FAKES:%.c=$(BUILD)/$(1)/%.o) $(BUILD)/$(1)/orchestrator/node/test/node_dir.o \
 		$(BUILD)/$(1)/plugin.a $(BUILD)/$(1)/lib.a
 	@mkdir -p $$(@D)
-	$$(CC) $(2) $(FAKE_TIME) -Wl,-z,muldefs -o $$@ $$^ $(BUILD)/$(1)/lib.a $$(PKG_LIBS) -lpthread
+	$$(CC) $(2) $(FAST_LD) $(FAKE_TIME) -Wl,-z,muldefs -o $$@ $$^ $(BUILD)/$(1)/lib.a $$(PKG_LIBS) -lpthread
 endef
 $(eval $(call flavour,plain,$(HARDEN)))
 $(eval $(call flavour,asan,$(SAN_asan)))
@@ -122,6 +124,11 @@ $(BUILD)/kubectl-etcd_backup: $(BUILD)/plain/plugin/main.o $(BUILD)/plain/plugin
 # The same program with ASan and UBSan, for the end-to-end tests.
 $(BUILD)/asan/kubectl-etcd_backup: $(BUILD)/asan/plugin/main.o $(BUILD)/asan/plugin.a $(BUILD)/asan/lib.a
 	$(CC) $(SAN_asan) -o $@ $^ $(BUILD)/asan/lib.a $(PKG_LIBS) -lpthread
+
+# Tests against real etcd members.  found.c stands in for the discovery.
+$(BUILD)/asan/test/e2e/etcd/%: $(BUILD)/asan/e2e/etcd/%.o $(addprefix $(BUILD)/asan/,e2e/etcd/lab.o e2e/etcd/tcp_node.o e2e/etcd/found.o plugin.a lib.a)
+	@mkdir -p $(@D)
+	$(CC) $(SAN_asan) $(FAST_LD) -Wl,--wrap=discover,--wrap=discovery_release -o $@ $^ $(PKG_LIBS) -lpthread
 
 # --- install what is needed, by name
 

@@ -81,9 +81,13 @@ static void *open_place(const struct place *place)
 /* Bytes that are no pattern, the same each time. */
 static void fill(uint8_t *data, size_t len, uint64_t *state)
 {
-	for (size_t i = 0; i < len; i++) {
+	/* a word at a time: TSan checks each write */
+	for (size_t i = 0; i < len; i += sizeof(*state)) {
 		*state = *state * 6364136223846793005u + 1442695040888963407u;
-		data[i] = (uint8_t)(*state >> 56);
+		if (len - i >= sizeof(*state))
+			memcpy(data + i, state, sizeof(*state));
+		else
+			memcpy(data + i, state, len - i);
 	}
 }
 

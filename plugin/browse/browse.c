@@ -66,7 +66,7 @@ static int call_work(struct browse *browse, browse_fn *work, struct err *err)
 	struct err died = ERR_INIT;
 
 	browse->port = plan->ctx.drill->port + DRILL_API;
-	browse->name = plan->source.name;
+	browse->name = plan->snapshot.name;
 	int status = fleet_catch_signals(browse->discovery->fleet, NULL, NULL, err)
 			     ? -1
 			     : work(browse, err);

@@ -13,7 +13,7 @@ enum { TRIM_MIN_BYTES = 8 * 1024 * 1024 };
 static int trimmed_copy(const struct plan *plan, const char *prefix, struct snapshot *out,
 			struct err *err)
 {
-	const struct snapshot_file *whole = &plan->source.file;
+	const struct snapshot_file *whole = &plan->snapshot.file;
 	scoped(bolt_map) struct bolt_map map = { 0 };
 	scoped(etcd_db) struct etcd_db db = { 0 };
 	scoped(memory_file) struct memory_file memory = { .fd = -1 };
@@ -47,29 +47,29 @@ void browse_trim(struct plan *plan)
 {
 	const char *prefix = arena_printf(
 		plan->arena, "%s/", kube_key_prefix(plan->arena, plan->nodes[0].api.etcd_prefix));
-	struct snapshot *source = &plan->source;
+	struct snapshot *snapshot = &plan->snapshot;
 	struct snapshot trimmed = {
-		.arena = plan->arena, .file.fd = -1, .hash_later = true, .shown = source->shown
+		.arena = plan->arena, .file.fd = -1, .hash_later = true, .shown = snapshot->shown
 	};
 	struct play_ctx *ctx = &plan->ctx;
 	struct err err = ERR_INIT;
 
-	if (source->file.db_size < TRIM_MIN_BYTES)
+	if (snapshot->file.db_size < TRIM_MIN_BYTES)
 		return;
 	if (trimmed_copy(plan, prefix, &trimmed, &err))
-		log_at(4, "%s: the whole snapshot is sent: %s", source->shown, err.text);
+		log_at(4, "%s: the whole snapshot is sent: %s", snapshot->shown, err.text);
 	if (trimmed.file.fd < 0) {
 		temp_dir_scoped(&trimmed.folder);
 		return;
 	}
-	log_at(4, "%s: trimmed from %llu MiB to %llu MiB for the upload", source->shown,
-	       (unsigned long long)(source->file.db_size >> 20),
+	log_at(4, "%s: trimmed from %llu MiB to %llu MiB for the upload", snapshot->shown,
+	       (unsigned long long)(snapshot->file.db_size >> 20),
 	       (unsigned long long)(trimmed.file.db_size >> 20));
-	snapshot_file_close(&source->file);
-	temp_dir_scoped(&source->folder);
-	source->file = trimmed.file;
-	source->folder = trimmed.folder;
-	source->path = ctx->snapshot_path = trimmed.path;
+	snapshot_file_close(&snapshot->file);
+	temp_dir_scoped(&snapshot->folder);
+	snapshot->file = trimmed.file;
+	snapshot->folder = trimmed.folder;
+	snapshot->path = ctx->snapshot_path = trimmed.path;
 	ctx->snapshot_size = trimmed.file.size;
 	ctx->db_size = ctx->snapshot_in_use = trimmed.file.db_size;
 }

@@ -22,7 +22,7 @@ static int start_child(const struct browse *browse, const struct browse_kubeconf
 		char *const changes[] = { kubeconfig, NULL };
 		return browse_process_start(command, changes, child, err);
 	}
-	print_notice("The kubeconfig for %s (read-only): %s", browse->plan->source.shown,
+	print_notice("The kubeconfig for %s (read-only): %s", browse->plan->snapshot.shown,
 		     config->path);
 	if (browse->opts->write_kubeconfig || !isatty(STDIN_FILENO)) {
 		print_notice("Press Ctrl-C to stop and clean up.");

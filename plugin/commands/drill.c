@@ -8,14 +8,14 @@
 static void publish_outcome(const struct drill *drill, int status, const struct err *err)
 {
 	const struct options *opts = drill->opts;
-	const struct snapshot *source = &drill->plan.source;
+	const struct snapshot *snapshot = &drill->plan.snapshot;
 	const struct save_outcome outcome = {
 		.arena = drill->plan.arena,
-		.cluster = opts->cluster_name   ? opts->cluster_name
-			   : source->has_recipe ? source->recipe.cluster.name
-						: "kubernetes",
+		.cluster = opts->cluster_name     ? opts->cluster_name
+			   : snapshot->has_recipe ? snapshot->recipe.cluster.name
+						  : "kubernetes",
 		.ended = now_unix(),
-		.snapshot = status ? NULL : source->name,
+		.snapshot = status ? NULL : snapshot->name,
 		.revision = drill->report.revision,
 		.drilled = status ? 0 : now_unix(),
 		.trouble = status ? err->text : NULL,

@@ -50,20 +50,20 @@ static int key_matches(void *arg, const struct etcd_kv *kv, struct err *err)
 /* Fails early for a missing object: starting the API server takes a minute. */
 static int check_object_exists(struct browse *browse, struct err *err)
 {
-	const struct snapshot *source = &browse->plan->source;
+	const struct snapshot *snapshot = &browse->plan->snapshot;
 	scoped(bolt_map) struct bolt_map map = { 0 };
 	scoped(etcd_db) struct etcd_db db = { 0 };
 	struct etcd_db_facts facts;
 	struct object_argument wanted;
 
 	if (parse_arguments(browse->opts, &wanted, err) ||
-	    bolt_map_hold(source->file.fd, source->file.db_size, &map, err) ||
+	    bolt_map_hold(snapshot->file.fd, snapshot->file.db_size, &map, err) ||
 	    etcd_db_read(&map, &db, &facts, err))
 		return -1;
 	int found = etcd_keys_each(db.keys, key_matches, &wanted, err);
 	if (found)
 		return found < 0 ? -1 : 0;
-	err_set(err, ERR_KUBE, "%s has no \"%s\" in namespace %s", source->shown, wanted.name,
+	err_set(err, ERR_KUBE, "%s has no \"%s\" in namespace %s", snapshot->shown, wanted.name,
 		wanted.space);
 	return hint_other_snapshot(err);
 }

@@ -26,7 +26,7 @@ static int dry_run(const struct options *opts, struct plan *plan, struct discove
 		return -1;
 	if (!failed) {
 		discover_print_warnings(discovery);
-		plan_forecast_find(opts, &plan->source, plan->arena, &plan->forecast);
+		plan_forecast_find(opts, &plan->snapshot, plan->arena, &plan->forecast);
 	}
 	if (output_is_document(opts->output)) {
 		struct err ignored = ERR_INIT; /* the check that failed is the error */
@@ -73,7 +73,7 @@ static int cmd_restore(const struct options *opts, struct err *err)
 
 	/* Show what will be replaced, and ask. */
 	discover_print_warnings(&discovery);
-	plan_forecast_find(opts, &plan.source, plan.arena, &plan.forecast);
+	plan_forecast_find(opts, &plan.snapshot, plan.arena, &plan.forecast);
 	plan_show(&plan, &discovery);
 	if (run_playbook_ask(opts, discovery.cluster.name, err))
 		return -1;

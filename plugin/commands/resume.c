@@ -48,13 +48,13 @@ static int find_snapshot(const struct options *opts, struct plan *plan, struct f
 		return 0;
 	if (!named && !journalled)
 		return check_snapshot_on_nodes(&plan->ctx, fleet, err);
-	if (snapshot_open(opts, named ? named : journalled, NULL, &plan->source,
+	if (snapshot_open(opts, named ? named : journalled, NULL, &plan->snapshot,
 			  named ? err : &ignored)) {
-		plan->source.file.fd = -1;
+		plan->snapshot.file.fd = -1;
 		return named ? -1 : check_snapshot_on_nodes(&plan->ctx, fleet, err);
 	}
-	if (strcmp(plan->source.file.sha256, earlier->record->snapshot_sha256) == 0)
-		plan->ctx.snapshot_path = plan->source.path;
+	if (strcmp(plan->snapshot.file.sha256, earlier->record->snapshot_sha256) == 0)
+		plan->ctx.snapshot_path = plan->snapshot.path;
 	else if (named)
 		return err_set(err, ERR_UNSAFE, "%s is not the snapshot of run %s", named,
 			       earlier->run);

@@ -31,7 +31,7 @@ static const char *need_words(size_t members)
 static int check_folder(const struct drill *d, const char *folder, uint64_t room, struct err *err)
 {
 	const size_t members = d->report.members;
-	uint64_t need = members * (d->plan.source.file.db_size + WAL_BYTES);
+	uint64_t need = members * (d->plan.snapshot.file.db_size + WAL_BYTES);
 	char has[16], needs[16];
 
 	if (room >= need)
@@ -50,7 +50,8 @@ static int check_folder(const struct drill *d, const char *folder, uint64_t room
 static int check_memory(const struct drill *d, const char *folder, bool in_memory, struct err *err)
 {
 	const size_t members = d->report.members;
-	uint64_t one = drill_etcd_memory(d->plan.source.file.db_size) + (in_memory ? WAL_BYTES : 0);
+	uint64_t one =
+		drill_etcd_memory(d->plan.snapshot.file.db_size) + (in_memory ? WAL_BYTES : 0);
 	uint64_t room = memory_file_room(""), need = members * one;
 	char has[16], needs[16];
 
@@ -137,10 +138,10 @@ static const char *find_program(struct drill *d, const char *file, const char *n
 /* The drill only tests this machine's etcd: warns if the cluster ran another minor version. */
 static void compare_versions(struct drill *d)
 {
-	const struct snapshot *source = &d->plan.source;
+	const struct snapshot *snapshot = &d->plan.snapshot;
 	const char *agreed = d->snapshot.side_effects.version;
-	const char *then = source->has_recipe && text_minor_len(source->recipe.etcd_version)
-				   ? source->recipe.etcd_version
+	const char *then = snapshot->has_recipe && text_minor_len(snapshot->recipe.etcd_version)
+				   ? snapshot->recipe.etcd_version
 				   : arena_strndup(d->plan.arena, agreed, text_minor_len(agreed));
 
 	if (text_minor_differs(then, d->report.etcd))
@@ -165,17 +166,18 @@ static int write_certificate(const struct temp_dir *scratch, struct err *err)
 /* Creates a node per member, and catches Ctrl-C so that the scratch folder is always removed. */
 static int make_nodes(struct drill *d, struct err *err)
 {
-	const struct snapshot *source = &d->plan.source;
+	const struct snapshot *snapshot = &d->plan.snapshot;
 	struct discovery *found = &d->discovery;
-	const size_t count = d->opts->members     ? d->opts->members
-			     : source->has_recipe ? source->recipe.cluster.count
-						  : 1;
+	const size_t count = d->opts->members       ? d->opts->members
+			     : snapshot->has_recipe ? snapshot->recipe.cluster.count
+						    : 1;
 
 	found->arena = arena_new();
-	found->cluster = (struct cluster){ .arena = found->arena,
-					   .name = source->has_recipe ? source->recipe.cluster.name
-								      : source->name,
-					   .count = count };
+	found->cluster =
+		(struct cluster){ .arena = found->arena,
+				  .name = snapshot->has_recipe ? snapshot->recipe.cluster.name
+							       : snapshot->name,
+				  .count = count };
 	for (size_t i = 0; i < count; i++) {
 		found->cluster.members[i].name = arena_printf(found->arena, "drill-%zu", i + 1);
 		node_local_init(&found->nodes[i], found->cluster.members[i].name);
@@ -227,7 +229,7 @@ static int read_playbook(struct drill *d, struct playbook *book, struct err *err
 static int prepare_local_drill(struct drill *d, const struct temp_dir *scratch,
 			       struct playbook *book, struct err *err)
 {
-	const struct snapshot *source = &d->plan.source;
+	const struct snapshot *snapshot = &d->plan.snapshot;
 	struct play_drill *drill = arena_alloc(d->plan.arena, sizeof(*drill));
 	struct play_ctx *ctx = &d->plan.ctx;
 	const char *tool_version;
@@ -246,10 +248,10 @@ static int prepare_local_drill(struct drill *d, const struct temp_dir *scratch,
 	drill_snapshot_expect(d, ctx, drill);
 	ctx->drill = drill;
 	ctx->operator= plan_operator(d->plan.arena);
-	ctx->snapshot_path = source->path;
-	ctx->snapshot_sha256 = source->file.sha256;
-	ctx->snapshot_size = source->file.size;
-	ctx->db_size = source->file.db_size;
+	ctx->snapshot_path = snapshot->path;
+	ctx->snapshot_sha256 = snapshot->file.sha256;
+	ctx->snapshot_size = snapshot->file.size;
+	ctx->db_size = snapshot->file.db_size;
 	ctx->snapshot_revision = d->snapshot.hash.revision;
 	plan_new_token(ctx);
 	return configure_members(d, scratch->path, err) || read_playbook(d, book, err) ? -1 : 0;

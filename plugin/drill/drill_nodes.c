@@ -63,7 +63,7 @@ int drill_nodes(struct drill *d, struct err *err)
 	scoped(certificate) struct certificate certificate = { .ca = BUF_INIT(1) };
 
 	drill_results_host(plan, "nodes", &d->report);
-	plan->ctx.snapshot_path = plan->source.path;
+	plan->ctx.snapshot_path = plan->snapshot.path;
 	plan->after.carried = d->snapshot.side_effects;
 	if (run_playbook_read(plan, "drill", &book, err) ||
 	    preflight_cluster(d->opts, plan, discovery, &checks, err) ||

@@ -48,33 +48,33 @@ static int print_results(const struct drill *d, struct err *err)
 
 int drill_output_keep(const struct drill *d, struct err *err)
 {
-	const struct snapshot *source = &d->plan.source;
+	const struct snapshot *snapshot = &d->plan.snapshot;
 	scoped(store) struct store *store = NULL;
 	scoped(buf) struct buf text = BUF_INIT(DRILL_REPORT_MAX);
-	const char *name = arena_printf(d->plan.arena, "%s" DRILL_REPORT_ENDING, source->name);
+	const char *name = arena_printf(d->plan.arena, "%s" DRILL_REPORT_ENDING, snapshot->name);
 
 	if (d->opts->no_report ||
 	    (!json_write(drill_report_tree(d->plan.arena, &d->report), false, &text, err) &&
-	     !store_options_open(d->opts, source->location, -1, &store, err) &&
+	     !store_options_open(d->opts, snapshot->location, -1, &store, err) &&
 	     !store_replace(store, name, text.data, text.len, err)))
 		return 0;
 	err->code = ERR_ALARM;
 	err_in(err, "the drill %s; its report %s could not be saved in %s",
-	       d->report.trouble ? "failed" : "passed", name, source->location);
+	       d->report.trouble ? "failed" : "passed", name, snapshot->location);
 	return err_hint(err, "--no-report skips saving the report; -o json prints it");
 }
 
 void drill_output_find_last(struct drill *d)
 {
-	const struct snapshot *source = &d->plan.source;
+	const struct snapshot *snapshot = &d->plan.snapshot;
 	scoped(store) struct store *store = NULL;
 	struct err err = ERR_INIT;
 
 	if (!d->opts->report)
 		return;
-	if (store_options_open(d->opts, source->location, -1, &store, &err) ||
-	    last_drill_find(store, d->plan.arena, source->name,
-			    source->has_recipe ? &source->recipe : NULL, &d->last, &err))
+	if (store_options_open(d->opts, snapshot->location, -1, &store, &err) ||
+	    last_drill_find(store, d->plan.arena, snapshot->name,
+			    snapshot->has_recipe ? &snapshot->recipe : NULL, &d->last, &err))
 		print_warning("the report will not show the changes since the last drill: %s",
 			      err.text);
 	else
@@ -102,7 +102,7 @@ int drill_output(struct drill *d, int status, struct err *err)
 	d->shown.at = d->report.at;
 	d->shown.trouble = d->report.trouble;
 	d->page.ctx = &d->plan.ctx;
-	d->page.source = &d->plan.source;
+	d->page.snapshot = &d->plan.snapshot;
 	d->page.revision_before = discover_newest_revision(&d->discovery);
 	if (err->code != ERR_TAKEN && !d->opts->local)
 		d->page.next = plan_next(&d->plan, d->page.outcome, false);

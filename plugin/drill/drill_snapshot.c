@@ -80,12 +80,12 @@ static int read_database(void *arg, struct etcd_db *db, struct err *err)
 
 static void name_snapshot(struct drill *d)
 {
-	const struct snapshot *source = &d->plan.source;
-	const char *sha256 = source->has_recipe ? source->recipe.sha256 : source->file.sha256;
+	const struct snapshot *snapshot = &d->plan.snapshot;
+	const char *sha256 = snapshot->has_recipe ? snapshot->recipe.sha256 : snapshot->file.sha256;
 
-	d->report.snapshot = arena_strdup(d->plan.arena, source->shown);
+	d->report.snapshot = arena_strdup(d->plan.arena, snapshot->shown);
 	d->report.sha256 = *sha256 ? sha256 : NULL;
-	d->report.taken_at = source->has_recipe ? source->recipe.taken_at : 0;
+	d->report.taken_at = snapshot->has_recipe ? snapshot->recipe.taken_at : 0;
 }
 
 /* No drill has started, but a damaged snapshot still gets a report, with verify's findings. */
@@ -107,7 +107,7 @@ static int report_damage(struct drill *d, const struct verification *v, const st
 		print_tree(tree, output, &output_err);
 	}
 	/* without a recipe it may be no snapshot at all */
-	if (d->plan.source.has_recipe && drill_output_keep(d, &output_err))
+	if (d->plan.snapshot.has_recipe && drill_output_keep(d, &output_err))
 		print_warning("%s", output_err.text);
 	return -1;
 }
@@ -115,16 +115,16 @@ static int report_damage(struct drill *d, const struct verification *v, const st
 int drill_snapshot_read(struct drill *d, struct err *err)
 {
 	const struct progress progress = { .quiet = d->opts->quiet };
-	struct snapshot *source = &d->plan.source;
+	struct snapshot *snapshot = &d->plan.snapshot;
 	struct verification v = { .arena = d->plan.arena };
 	uint64_t began = now_ms();
 
 	progress_line(&progress, "reading %s", d->report.snapshot);
-	int failed = snapshot_open_known(d->opts, d->report.snapshot, source, err);
-	v.shown = source->shown;
+	int failed = snapshot_open_known(d->opts, d->report.snapshot, snapshot, err);
+	v.shown = snapshot->shown;
 	if (failed)
 		verify_add(&v, false, "stored object", "%s", err->text);
-	if (failed || verify_snapshot(&v, source, read_database, d, err))
+	if (failed || verify_snapshot(&v, snapshot, read_database, d, err))
 		return report_damage(d, &v, err);
 	name_snapshot(d);
 	d->report.revision = d->snapshot.hash.revision;

@@ -101,25 +101,25 @@ static struct tree *cluster_tree(struct arena *arena, const struct report *r)
 }
 
 static struct tree *snapshot_tree(struct arena *arena, const struct play_ctx *ctx,
-				  const struct snapshot *source)
+				  const struct snapshot *snapshot)
 {
 	struct tree *map = tree_map(arena);
 
 	if (!ctx->snapshot_sha256)
 		return tree_new_string(arena, NULL);
-	tree_set_string(arena, map, "name", source->shown);
+	tree_set_string(arena, map, "name", snapshot->shown);
 	tree_set_string(arena, map, "sha256", ctx->snapshot_sha256);
 	tree_set_known(arena, map, "size", ctx->snapshot_size);
 	tree_set_known(arena, map, "revision", ctx->snapshot_revision);
 	if (build_raises_revision(ctx))
 		tree_set_number(arena, map, "revisionRaisedBy", ctx->bump_revision);
-	if (source->shown && source->stored_sha256[0]) {
-		tree_set_string(arena, map, "storedSHA256", source->stored_sha256);
-		tree_set_string(arena, map, "compression", source->compression);
-		tree_set_string(arena, map, "encryption", source->encryption);
+	if (snapshot->shown && snapshot->stored_sha256[0]) {
+		tree_set_string(arena, map, "storedSHA256", snapshot->stored_sha256);
+		tree_set_string(arena, map, "compression", snapshot->compression);
+		tree_set_string(arena, map, "encryption", snapshot->encryption);
 	}
-	if (source->has_recipe) {
-		const struct recipe *recipe = &source->recipe;
+	if (snapshot->has_recipe) {
+		const struct recipe *recipe = &snapshot->recipe;
 		tree_set_time(arena, map, "takenAt", recipe->taken_at);
 		tree_set_string(arena, map, "cluster", recipe->cluster.name);
 		tree_set_string(arena, map, "member", recipe->member);
@@ -275,7 +275,7 @@ struct tree *report_tree(struct arena *arena, const struct report *r)
 		tree_set_string(arena, top, "committed", r->progress->commit_text);
 	}
 	tree_set(arena, top, "cluster", cluster_tree(arena, r));
-	tree_set(arena, top, "snapshot", snapshot_tree(arena, r->ctx, r->source));
+	tree_set(arena, top, "snapshot", snapshot_tree(arena, r->ctx, r->snapshot));
 	for (size_t i = 0; i < r->ctx->cluster->count; i++)
 		tree_add(members, member_tree(arena, r->ctx, i));
 	tree_set(arena, top, "members", members);

@@ -17,9 +17,9 @@
 /* All pointers are borrowed. */
 struct report {
 	const struct play_ctx *ctx;
-	const struct snapshot *source; /* what was restored; empty for a run without a snapshot */
-	uint64_t revision_before;      /* of the live cluster; 0: not known */
-	const char *next;              /* what the user may want to do now; NULL: nothing */
+	const struct snapshot *snapshot; /* what was restored; empty for a run without a snapshot */
+	uint64_t revision_before;        /* of the live cluster; 0: not known */
+	const char *next;                /* what the user may want to do now; NULL: nothing */
 	const struct progress *progress;
 	bool earlier; /* an earlier process began the run */
 	bool undo;    /* the user asked to undo the run */

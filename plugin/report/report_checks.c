@@ -201,7 +201,7 @@ static const char *how_snapshot_was_read(const struct report *r)
 	if (!r->drill)
 		return "Checked before the first step: the SHA-256 at the end of the file, and "
 		       "that the database's recorded size matches the file.";
-	return r->source->has_recipe
+	return r->snapshot->has_recipe
 		       ? "Checked before the first step: the SHA-256 at the end of the file, every "
 			 "page and key of the database, and that the snapshot matches its recipe."
 		       : "Checked before the first step: the SHA-256 at the end of the file, and "
@@ -212,7 +212,7 @@ struct tree *report_checks(struct arena *arena, const struct report *r)
 {
 	struct tree *list = tree_list(arena);
 
-	if (r->source->file.sha256[0])
+	if (r->snapshot->file.sha256[0])
 		add_check(arena, list, "snapshot", "The snapshot is intact.",
 			  how_snapshot_was_read(r));
 	add_step_checks(arena, list, r, false);

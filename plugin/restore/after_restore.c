@@ -27,13 +27,13 @@ int after_restore_check(const struct options *opts, const struct plan *plan, str
 	if (!options_takes(opts, "force-corrupt")) { /* it changes no cluster */
 		print_warning("%s: the cluster had an alarm when this was saved: %s; its members' "
 			      "data differed, so this data may be wrong",
-			      plan->source.shown, carried->alarm_words);
+			      plan->snapshot.shown, carried->alarm_words);
 		return 0;
 	}
 	err_set(err, ERR_UNSAFE,
 		"%s: the cluster had an alarm when this was saved: %s; its members' data differed, "
 		"so this data may be wrong",
-		plan->source.shown, carried->alarm_words);
+		plan->snapshot.shown, carried->alarm_words);
 	return err_hint(err, "use a snapshot from before the alarm; when there is none, and the "
 			     "data looks good (inspect, diff): --force-corrupt");
 }
@@ -44,9 +44,9 @@ int after_restore_read(const struct options *opts, struct plan *plan, struct err
 	struct after_restore *after = &plan->after;
 	struct play_ctx *ctx = &plan->ctx;
 
-	if (bolt_map_open(plan->source.file.fd, plan->source.file.db_size, &map, err) ||
+	if (bolt_map_open(plan->snapshot.file.fd, plan->snapshot.file.db_size, &map, err) ||
 	    side_effects_read(&map, plan->arena, &after->carried, err))
-		return err_in(err, "%s", plan->source.shown);
+		return err_in(err, "%s", plan->snapshot.shown);
 	after->read = true;
 	ctx->snapshot_alarms = after->carried.alarms;
 	ctx->snapshot_has_auth = after->carried.auth;

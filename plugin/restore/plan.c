@@ -25,14 +25,14 @@ static const uint64_t BUMP_MARGIN = 1000000;
 
 void plan_begin(struct plan *plan)
 {
-	*plan = (struct plan){ .arena = arena_new(), .source.file.fd = -1 };
+	*plan = (struct plan){ .arena = arena_new(), .snapshot.file.fd = -1 };
 }
 
 void plan_release(struct plan *plan)
 {
 	if (!plan->arena)
 		return;
-	snapshot_release(&plan->source);
+	snapshot_release(&plan->snapshot);
 	arena_free(plan->arena);
 	plan->arena = NULL;
 }
@@ -43,7 +43,7 @@ static int read_source(const struct options *opts, struct plan *plan, struct err
 	struct snapshot_hashing hashing;
 	struct err unreadable = ERR_INIT;
 
-	snapshot_hash_begin(&hashing, &plan->source);
+	snapshot_hash_begin(&hashing, &plan->snapshot);
 	int failed = after_restore_read(opts, plan, &unreadable);
 	if (snapshot_hash_end(&hashing, err))
 		return -1;
@@ -55,12 +55,12 @@ static int read_source(const struct options *opts, struct plan *plan, struct err
 int plan_open(const struct options *opts, const char *name, struct plan *plan, struct err *err)
 {
 	plan_begin(plan);
-	if (snapshot_open_unhashed(opts, name, NULL, &plan->source, err) ||
-	    verify_pages(&plan->source, err) || read_source(opts, plan, err)) {
+	if (snapshot_open_unhashed(opts, name, NULL, &plan->snapshot, err) ||
+	    verify_pages(&plan->snapshot, err) || read_source(opts, plan, err)) {
 		plan_release(plan);
 		return -1;
 	}
-	plan->ctx.snapshot_path = plan->source.path;
+	plan->ctx.snapshot_path = plan->snapshot.path;
 	return 0;
 }
 
@@ -330,10 +330,10 @@ void plan_use_snapshot(const struct options *opts, struct plan *plan, struct dis
 		pki_fingerprints_compare(discovery, recipe);
 	etcd_versions_compare(discovery,
 			      recipe ? recipe->etcd_version : plan->after.carried.version);
-	ctx->snapshot_size = plan->source.file.size;
-	ctx->db_size = plan->source.file.db_size;
-	ctx->snapshot_sha256 = plan->source.file.sha256;
-	ctx->snapshot_revision = plan->source.file.facts.revision;
+	ctx->snapshot_size = plan->snapshot.file.size;
+	ctx->db_size = plan->snapshot.file.db_size;
+	ctx->snapshot_sha256 = plan->snapshot.file.sha256;
+	ctx->snapshot_revision = plan->snapshot.file.facts.revision;
 	ctx->etcdutl = opts->etcdutl;
 	ctx->operator= plan_operator(plan->arena);
 	measure_loss(plan, discovery);
@@ -412,8 +412,8 @@ int plan_for_browse(const struct options *opts, struct plan *plan, struct discov
 	    keep_answering(opts, discovery, err) ||
 	    cluster_members_check(&discovery->cluster, err) ||
 	    plan_check_recipe(opts, plan_recipe(plan), &discovery->cluster, err) ||
-	    (!opts->etcd &&
-	     etcd_versions_check_storage(discovery, plan->source.file.facts.storage_version, err)))
+	    (!opts->etcd && etcd_versions_check_storage(
+				    discovery, plan->snapshot.file.facts.storage_version, err)))
 		return -1;
 	plan_name_run(&plan->ctx);
 	if (plan_members(plan, discovery, err))
@@ -428,8 +428,8 @@ int plan_from_api(const struct options *opts, struct plan *plan, struct discover
 	if (discover_api(opts, discovery, err))
 		return -1;
 	plan->ctx.cluster = &discovery->cluster;
-	plan->ctx.snapshot_revision = plan->source.file.facts.revision;
-	plan->ctx.snapshot_sha256 = plan->source.file.sha256;
+	plan->ctx.snapshot_revision = plan->snapshot.file.facts.revision;
+	plan->ctx.snapshot_sha256 = plan->snapshot.file.sha256;
 	memcpy(plan->ctx.run, "RUN", sizeof("RUN"));
 	return 0;
 }
@@ -466,8 +466,8 @@ struct tree *plan_header(const struct plan *plan)
 	tree_set_string(arena, header, "run", ctx->run);
 	tree_set_string(arena, header, "operator", ctx->operator);
 	tree_set_string(arena, header, "cluster", ctx->cluster->name);
-	if (plan->source.shown)
-		tree_set_string(arena, header, "snapshot", plan->source.shown);
+	if (plan->snapshot.shown)
+		tree_set_string(arena, header, "snapshot", plan->snapshot.shown);
 	if (ctx->snapshot_sha256)
 		tree_set_string(arena, header, "snapshotSHA256", ctx->snapshot_sha256);
 	if (ctx->target_run)

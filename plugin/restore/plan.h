@@ -15,8 +15,8 @@
 #include "verbs/verb.h"
 
 struct plan {
-	struct arena *arena;    /* of all texts here */
-	struct snapshot source; /* empty for a run without a snapshot */
+	struct arena *arena;      /* of all texts here */
+	struct snapshot snapshot; /* empty for a run without a snapshot */
 	struct play_ctx ctx;
 	struct play_node nodes[CLUSTER_MEMBERS_MAX];
 	struct left_out left_out;
@@ -40,7 +40,7 @@ int plan_open(const struct options *opts, const char *name, struct plan *plan, s
 /* The snapshot's recipe; NULL: there is none. */
 static inline const struct recipe *plan_recipe(const struct plan *plan)
 {
-	return plan->source.has_recipe ? &plan->source.recipe : NULL;
+	return plan->snapshot.has_recipe ? &plan->snapshot.recipe : NULL;
 }
 
 /*

@@ -62,9 +62,9 @@ struct tree *plan_document(const struct plan *plan, const struct playbook *book,
 
 	tree_set_kind(arena, doc, KIND);
 	tree_set_string(arena, doc, "cluster", plan->ctx.cluster->name);
-	tree_set_string(arena, snapshot, "name", plan->source.shown);
-	tree_set_string(arena, snapshot, "sha256", plan->source.file.sha256);
-	tree_set_number(arena, snapshot, "revision", plan->source.file.facts.revision);
+	tree_set_string(arena, snapshot, "name", plan->snapshot.shown);
+	tree_set_string(arena, snapshot, "sha256", plan->snapshot.file.sha256);
+	tree_set_number(arena, snapshot, "revision", plan->snapshot.file.facts.revision);
 	if (plan->ctx.snapshot_alarms)
 		tree_set_string(arena, snapshot, "alarms", plan->after.carried.alarm_words);
 	tree_set_bool(arena, snapshot, "auth", plan->ctx.snapshot_has_auth);
@@ -166,7 +166,7 @@ int plan_compare(const struct plan *plan, const char *path, struct err *err)
 	compare_value(NULL, "the cluster", tree_string(doc, "cluster"), plan->ctx.cluster->name,
 		      err);
 	compare_value(NULL, "the snapshot's SHA-256", tree_string(snapshot, "sha256"),
-		      plan->source.file.sha256, err);
+		      plan->snapshot.file.sha256, err);
 	compare_value(NULL, "the playbook", tree_string(doc, "playbookSHA256"),
 		      plan->ctx.playbook_sha256, err);
 	compare_members(plan->ctx.cluster, tree_get(doc, "members"), err);

@@ -36,29 +36,30 @@ static int timer_open(void)
 	return -1;
 }
 
-static int read_drill_report(const struct options *opts, const struct snapshot *source,
+static int read_drill_report(const struct options *opts, const struct snapshot *snapshot,
 			     struct arena *arena, int cancel_fd, struct plan_forecast *out,
 			     struct err *err)
 {
 	scoped(store) struct store *store = NULL;
 
-	if (store_options_open(opts, source->location, cancel_fd, &store, err))
+	if (store_options_open(opts, snapshot->location, cancel_fd, &store, err))
 		return -1;
-	return catalog_report(store, arena, source->name, source->file.sha256, &out->drill,
+	return catalog_report(store, arena, snapshot->name, snapshot->file.sha256, &out->drill,
 			      &out->drilled, err);
 }
 
-static const char *drill_command(const struct options *opts, const struct snapshot *source,
+static const char *drill_command(const struct options *opts, const struct snapshot *snapshot,
 				 struct arena *arena)
 {
-	bool named = opts->from && source->location && strcmp(opts->from, source->location) == 0;
+	bool named =
+		opts->from && snapshot->location && strcmp(opts->from, snapshot->location) == 0;
 
-	return named ? arena_printf(arena, "kubectl etcd-backup drill %s --from %s", source->name,
+	return named ? arena_printf(arena, "kubectl etcd-backup drill %s --from %s", snapshot->name,
 				    opts->from)
-		     : arena_printf(arena, "kubectl etcd-backup drill %s", source->shown);
+		     : arena_printf(arena, "kubectl etcd-backup drill %s", snapshot->shown);
 }
 
-void plan_forecast_find(const struct options *opts, const struct snapshot *source,
+void plan_forecast_find(const struct options *opts, const struct snapshot *snapshot,
 			struct arena *arena, struct plan_forecast *out)
 {
 	scoped(fd) int limit = timer_open();
@@ -67,9 +68,9 @@ void plan_forecast_find(const struct options *opts, const struct snapshot *sourc
 	*out = (struct plan_forecast){ .drilled = false };
 	/* in a disaster there is no time for a drill, and perhaps no etcd to drill beside */
 	if (options_is_dry_run(opts))
-		out->hint = drill_command(opts, source, arena);
-	if (limit >= 0 && source->location && source->name &&
-	    read_drill_report(opts, source, arena, limit, out, &err))
+		out->hint = drill_command(opts, snapshot, arena);
+	if (limit >= 0 && snapshot->location && snapshot->name &&
+	    read_drill_report(opts, snapshot, arena, limit, out, &err))
 		log_at(2, "no report of a drill: %s", err.text);
 }
 

@@ -20,7 +20,7 @@ struct plan_forecast {
  * Looks for the report beside the snapshot, for 5 seconds at most; strings go to the arena.  Any
  * failure means that no drill is known.
  */
-void plan_forecast_find(const struct options *opts, const struct snapshot *source,
+void plan_forecast_find(const struct options *opts, const struct snapshot *snapshot,
 			struct arena *arena, struct plan_forecast *out);
 
 /*

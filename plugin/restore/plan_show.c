@@ -67,25 +67,25 @@ void plan_show(const struct plan *plan, const struct discovery *discovery)
 	char when[21] = "an unknown time", size[16];
 	struct err other = ERR_INIT;
 
-	if (plan->source.has_recipe)
-		time_text(plan->source.recipe.taken_at, when);
+	if (plan->snapshot.has_recipe)
+		time_text(plan->snapshot.recipe.taken_at, when);
 	print_notice("This replaces all data of cluster \"%s\" (%zu etcd member%s) with the "
 		     "snapshot of %s.",
 		     cluster->name, cluster->count, cluster->count == 1 ? "" : "s", when);
-	size_text(plan->source.file.db_size, size);
+	size_text(plan->snapshot.file.db_size, size);
 	print_plan_line("snapshot", "revision %llu, %s",
 			(unsigned long long)plan->ctx.snapshot_revision, size);
-	if (plan->source.has_recipe && plan->source.recipe.degraded)
+	if (plan->snapshot.has_recipe && plan->snapshot.recipe.degraded)
 		print_plan_line("WARNING",
 				"it was taken with --allow-degraded: %s; it may be stale "
 				"or damaged",
-				plan->source.recipe.degraded);
+				plan->snapshot.recipe.degraded);
 	show_loss(plan, discovery);
 	for (size_t i = 0; i < cluster->count; i++)
 		print_plan_line(i ? "" : "members", "%s on %s, %s", cluster->members[i].name,
 				cluster->members[i].address, cluster->members[i].peer_url);
-	if (plan->source.has_recipe && !plan->left_out.count && /* these are named below */
-	    cluster_same_members(cluster, &plan->source.recipe.cluster, &other))
+	if (plan->snapshot.has_recipe && !plan->left_out.count && /* these are named below */
+	    cluster_same_members(cluster, &plan->snapshot.recipe.cluster, &other))
 		print_plan_line("changed", "since the snapshot: %s", other.text);
 	for (size_t i = 0; i < plan->left_out.count; i++)
 		print_plan_line(i ? "" : "left out", "%s", plan->left_out.list[i].words);

@@ -239,15 +239,15 @@ void preflight_found(const struct options *opts, struct plan *plan, struct disco
 	const struct recipe *recipe = plan_recipe(plan);
 	const uint64_t now = discover_newest_revision(discovery);
 
-	if (recipe && now < plan->source.file.facts.revision &&
+	if (recipe && now < plan->snapshot.file.facts.revision &&
 	    text_same(recipe->cluster.ca_fingerprint, discovery->cluster.ca_fingerprint))
-		discover_distrust_lists(discovery, &plan->source.recipe.cluster);
+		discover_distrust_lists(discovery, &plan->snapshot.recipe.cluster);
 	*out = (struct preflight){ .arena = plan->arena };
 	plan_name_run(&plan->ctx);
 	check_all_nodes(out, discovery);
 	check_members(opts, plan, discovery, out);
 	check_origin(opts, plan, discovery, out);
-	check_storage(opts, discovery, plan->source.file.facts.storage_version, out);
+	check_storage(opts, discovery, plan->snapshot.file.facts.storage_version, out);
 	plan_use_snapshot(opts, plan, discovery);
 }
 

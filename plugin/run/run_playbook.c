@@ -316,7 +316,7 @@ int run_playbook(const struct options *opts, struct plan *plan, struct discovery
 {
 	struct progress progress;
 	struct report report = { .ctx = &plan->ctx,
-				 .source = &plan->source,
+				 .snapshot = &plan->snapshot,
 				 .revision_before = discover_newest_revision(discovery),
 				 .drilled = plan->forecast.drilled ? &plan->forecast.drill : NULL,
 				 .progress = &progress,

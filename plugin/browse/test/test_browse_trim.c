@@ -69,8 +69,8 @@ static void leaves(const char *prefix, bool smaller, uint64_t keys)
 	struct etcd_db_facts facts = { 0 };
 
 	plan_begin(&plan);
-	make_snapshot(&plan.source.file);
-	const struct snapshot_file *file = &plan.source.file;
+	make_snapshot(&plan.snapshot.file);
+	const struct snapshot_file *file = &plan.snapshot.file;
 	uint64_t whole = file->size;
 	plan.ctx.snapshot_path = "as it was";
 	plan.nodes[0].api.etcd_prefix = prefix;

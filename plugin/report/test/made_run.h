@@ -106,20 +106,20 @@ static inline void made_cluster(struct made_run *made, size_t count)
 
 static inline void made_snapshot(struct plan *plan)
 {
-	struct snapshot *source = &plan->source;
+	struct snapshot *snapshot = &plan->snapshot;
 
-	source->shown = "s3://backups/prod/prod-20261121T062512Z";
-	source->has_recipe = true;
-	source->recipe = (struct recipe){ .taken_at = 1795242312,
-					  .member = "ha-control-plane2",
-					  .etcd_version = "3.5.16",
-					  .cluster.name = "kind-ha",
-					  .hashkv = "5d2c11aa" };
-	memset(source->file.sha256, 'a', 64);
-	memset(source->stored_sha256, 'b', 64);
-	source->compression = "zstd";
-	source->encryption = "age";
-	plan->ctx.snapshot_sha256 = source->file.sha256;
+	snapshot->shown = "s3://backups/prod/prod-20261121T062512Z";
+	snapshot->has_recipe = true;
+	snapshot->recipe = (struct recipe){ .taken_at = 1795242312,
+					    .member = "ha-control-plane2",
+					    .etcd_version = "3.5.16",
+					    .cluster.name = "kind-ha",
+					    .hashkv = "5d2c11aa" };
+	memset(snapshot->file.sha256, 'a', 64);
+	memset(snapshot->stored_sha256, 'b', 64);
+	snapshot->compression = "zstd";
+	snapshot->encryption = "age";
+	plan->ctx.snapshot_sha256 = snapshot->file.sha256;
 	plan->ctx.snapshot_size = 2101280;
 	plan->ctx.snapshot_revision = 972;
 	plan->ctx.bump_revision = 1000038;
@@ -276,11 +276,11 @@ static inline void made_drill(struct made_run *made, enum made_kind kind)
 {
 	struct drill_report *drill = &made->drill;
 
-	*drill = (struct drill_report){ .snapshot = made->plan.source.shown,
-					.sha256 = made->plan.source.file.sha256,
+	*drill = (struct drill_report){ .snapshot = made->plan.snapshot.shown,
+					.sha256 = made->plan.snapshot.file.sha256,
 					.revision = 972,
-					.taken_at = made->plan.source.recipe.taken_at,
-					.at = made->plan.source.recipe.taken_at + 644,
+					.taken_at = made->plan.snapshot.recipe.taken_at,
+					.at = made->plan.snapshot.recipe.taken_at + 644,
 					.host = "bastion",
 					.way = "nodes",
 					.program = "0.1.0" };
@@ -324,7 +324,7 @@ static inline void made_drill(struct made_run *made, enum made_kind kind)
 /* Free it with made_free().  `made` is too large for the stack. */
 static inline void made_run(struct made_run *made, enum made_kind kind, size_t members)
 {
-	*made = (struct made_run){ .progress.began = 1000, .plan.source.file.fd = -1 };
+	*made = (struct made_run){ .progress.began = 1000, .plan.snapshot.file.fd = -1 };
 	made->plan.arena = made->discovery.arena = arena_new();
 	made_cluster(made, members);
 	snprintf(made->plan.ctx.run, RUN_ID_SIZE, "20261121t062536-f346");
@@ -336,7 +336,7 @@ static inline void made_run(struct made_run *made, enum made_kind kind, size_t m
 	made->plan.ctx.playbook_sha256 =
 		"9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08";
 	made->report = (struct report){ .ctx = &made->plan.ctx,
-					.source = &made->plan.source,
+					.snapshot = &made->plan.snapshot,
 					.progress = &made->progress,
 					.began_at = 1795242336,
 					.err = &made->err,

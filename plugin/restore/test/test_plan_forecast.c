@@ -23,10 +23,10 @@ static void make_plan(struct plan *plan)
 	plan_begin(plan);
 	struct cluster *c = arena_alloc(plan->arena, sizeof(*c));
 	plan->ctx.cluster = c;
-	plan->source.location = dir;
-	plan->source.name = "prod-1";
-	plan->source.shown = "prod-1.db";
-	memcpy(plan->source.file.sha256, SHA, sizeof(SHA));
+	plan->snapshot.location = dir;
+	plan->snapshot.name = "prod-1";
+	plan->snapshot.shown = "prod-1.db";
+	memcpy(plan->snapshot.file.sha256, SHA, sizeof(SHA));
 	for (c->count = 0; c->count < 3; c->count++)
 		c->members[c->count] = (struct member){ .name = nodes[c->count],
 							.node = nodes[c->count],
@@ -152,7 +152,7 @@ static const char *forecast_text(const struct options *opts)
 
 	make_plan(&plan);
 	plan.forecast.drilled = true; /* of an earlier look, which does not count */
-	plan_forecast_find(opts, &plan.source, plan.arena, &plan.forecast);
+	plan_forecast_find(opts, &plan.snapshot, plan.arena, &plan.forecast);
 	const char *now = plan_forecast_words(&plan.forecast, plan.ctx.cluster, plan.arena);
 	snprintf(words, sizeof(words), "%s", now ? now : "nothing");
 	plan_release(&plan);
@@ -235,9 +235,9 @@ static void test_silent_store(void)
 	setenv("AWS_ACCESS_KEY_ID", "a", 1);
 	setenv("AWS_SECRET_ACCESS_KEY", "b", 1);
 	make_plan(&plan);
-	plan.source.location = "s3://bucket/prefix";
+	plan.snapshot.location = "s3://bucket/prefix";
 	uint64_t began = now_ms();
-	plan_forecast_find(&opts, &plan.source, plan.arena, &plan.forecast);
+	plan_forecast_find(&opts, &plan.snapshot, plan.arena, &plan.forecast);
 	uint64_t took = now_ms() - began;
 	CHECK(took >= 4000 && took < 15000);
 	CHECK(!plan.forecast.drilled);

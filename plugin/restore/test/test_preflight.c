@@ -199,8 +199,8 @@ static void test_each(void)
 	fail_node(2, true, ERR_CONFIG, "etcd.yaml: line 3: no YAML");
 	discovery.nodes[3].ops = &silent;
 	discovery.cluster.members[3].version = "3.6.1";
-	snprintf(plan.source.file.facts.storage_version,
-		 sizeof(plan.source.file.facts.storage_version), "3.7.0");
+	snprintf(plan.snapshot.file.facts.storage_version,
+		 sizeof(plan.snapshot.file.facts.storage_version), "3.7.0");
 	check_all(&opts, &err);
 	CHECK_INT(err.code, ERR_CONFIG);
 	CHECK_STR(err.text, "cp-3: etcd.yaml: line 3: no YAML");
@@ -279,9 +279,9 @@ static void test_lost_data(void)
 		open_cluster("restore");
 		struct cluster *here = &discovery.cluster;
 		here->ca_fingerprint = "aa";
-		plan.source.has_recipe = true;
-		plan.source.recipe.cluster = *here;
-		plan.source.file.facts.revision = 1065;
+		plan.snapshot.has_recipe = true;
+		plan.snapshot.recipe.cluster = *here;
+		plan.snapshot.file.facts.revision = 1065;
 		discovery.found[0].answers = true;
 		discovery.found[0].status.revision = 38;
 		for (size_t i = 1; i < 4; i++)
@@ -320,7 +320,7 @@ static void test_document(void)
 	int fd = mkstemp(path);
 
 	open_cluster("restore");
-	plan.source.shown = "s.db";
+	plan.snapshot.shown = "s.db";
 	discovery.cluster.name = "prod";
 	fail_node(1, false, ERR_SSH, "connect: No route to host");
 	check_all(&opts, &err);

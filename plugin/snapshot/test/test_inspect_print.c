@@ -10,7 +10,7 @@
 enum { MANY = 1000 };
 
 struct made {
-	struct snapshot source;
+	struct snapshot snapshot;
 	struct etcd_db_facts facts;
 	struct inspect_hashes hashes;
 	struct object_counts objects;
@@ -22,11 +22,11 @@ struct made {
 static void make_inspection(struct made *m)
 {
 	memset(m, 0, sizeof(*m));
-	m->source.shown = "prod.db";
-	m->source.compression = "zstd";
-	m->source.encryption = "age";
-	m->source.stored_size = 1000;
-	strcpy(m->source.file.sha256, "abcd");
+	m->snapshot.shown = "prod.db";
+	m->snapshot.compression = "zstd";
+	m->snapshot.encryption = "age";
+	m->snapshot.stored_size = 1000;
+	strcpy(m->snapshot.file.sha256, "abcd");
 	m->facts = (struct etcd_db_facts){ .revision = 8812093,
 					   .compact_revision = 8800000,
 					   .keys = 3,
@@ -53,7 +53,8 @@ static void make_inspection(struct made *m)
 					     .largest = m->largest,
 					     .largest_count = 2,
 					     .all = { .count = 3, .bytes = 320 } };
-	m->inspection = (struct inspection){ &m->source, &m->facts, &m->objects, &m->hashes, NULL };
+	m->inspection =
+		(struct inspection){ &m->snapshot, &m->facts, &m->objects, &m->hashes, NULL };
 }
 
 static void make_recipe(struct recipe *r)
@@ -121,8 +122,8 @@ static void test_recipe(void)
 	const struct options opts = { 0 };
 
 	make_inspection(&m);
-	m.source.has_recipe = true;
-	make_recipe(&m.source.recipe);
+	m.snapshot.has_recipe = true;
+	make_recipe(&m.snapshot.recipe);
 	const char *text = printed(&m.inspection, &opts);
 	CHECK_HAS(text, "cluster           prod (000000000000feed)\n"
 			"taken at          2023-11-14T22:13:20Z\n"
@@ -133,9 +134,9 @@ static void test_recipe(void)
 			"Kubernetes        unknown\n"
 			"etcd              3.5.16\n"
 			"tags              a, before upgrade\n");
-	m.source.recipe.degraded = "the member is a learner";
-	m.source.recipe.set = "00000000000000a1";
-	m.source.recipe.term = 7;
+	m.snapshot.recipe.degraded = "the member is a learner";
+	m.snapshot.recipe.set = "00000000000000a1";
+	m.snapshot.recipe.term = 7;
 	CHECK_HAS(printed(&m.inspection, &opts), "degraded          the member is a learner\n"
 						 "set               00000000000000a1\n"
 						 "term              7\n");
@@ -164,7 +165,7 @@ static void test_hostile(void)
 	const struct options opts = { 0 };
 
 	make_inspection(&m);
-	m.source.shown = "x\nauth              off";
+	m.snapshot.shown = "x\nauth              off";
 	m.largest[0].key = "/registry/\x1b[2J\n/registry/forged";
 	m.resources[0].resource = "\x1b]0;title\x07\r";
 	strcpy(m.facts.members.list[0].name, "cp\n\x1b[1m");
@@ -204,17 +205,17 @@ static void test_document(void)
 	CHECK_STR(tree_text(tree_at(top, "objects", "all", "bytes", NULL)), "320");
 	CHECK_STR(tree_string(tree_get(top, "members")->first, "id"), "0000000000001a2b");
 
-	m.source.has_recipe = true;
-	make_recipe(&m.source.recipe);
+	m.snapshot.has_recipe = true;
+	make_recipe(&m.snapshot.recipe);
 	top = printed_json(arena, &m.inspection);
 	CHECK_STR(tree_text(tree_at(top, "recipe", "cluster", "id", NULL)), "000000000000feed");
 	CHECK_INT(tree_count(tree_at(top, "recipe", "tags", NULL)), 2);
 	CHECK_INT(tree_at(top, "recipe", "term", NULL)->kind, TREE_NULL);
 	CHECK_INT(tree_at(top, "recipe", "degraded", NULL)->kind, TREE_NULL);
-	m.source.recipe.degraded = "the member is a learner";
-	m.source.recipe.set = "00000000000000a1";
-	m.source.recipe.term = 7;
-	m.source.recipe.compact_revision = 8800000;
+	m.snapshot.recipe.degraded = "the member is a learner";
+	m.snapshot.recipe.set = "00000000000000a1";
+	m.snapshot.recipe.term = 7;
+	m.snapshot.recipe.compact_revision = 8800000;
 	top = printed_json(arena, &m.inspection);
 	CHECK_STR(tree_text(tree_at(top, "recipe", "degraded", NULL)), "the member is a learner");
 	CHECK_STR(tree_text(tree_at(top, "recipe", "set", NULL)), "00000000000000a1");

@@ -29,8 +29,8 @@ static void put_object(const char *dir, const char *name)
 
 static void test_recipe_unreadable(void)
 {
-	char dir[] = "/tmp/test_source.XXXXXX";
-	struct snapshot source;
+	char dir[] = "/tmp/test_snapshot.XXXXXX";
+	struct snapshot snapshot;
 	struct err err = ERR_INIT;
 
 	if (!mkdtemp(dir))
@@ -40,11 +40,11 @@ static void test_recipe_unreadable(void)
 	const struct options opts = { .from = dir };
 	put_object(dir, "one.db");
 	/* none: the object is taken as it is, and looked into */
-	CHECK_INT(snapshot_open_unhashed(&opts, "one.db", NULL, &source, &err), -1);
+	CHECK_INT(snapshot_open_unhashed(&opts, "one.db", NULL, &snapshot, &err), -1);
 	CHECK_INT(err.code, ERR_CORRUPT);
 	/* one that the store does not give */
 	CHECK_INT(mkdir(recipe, 0700), 0);
-	CHECK_INT(snapshot_open_unhashed(&opts, "one.db", NULL, &source, &err), -1);
+	CHECK_INT(snapshot_open_unhashed(&opts, "one.db", NULL, &snapshot, &err), -1);
 	CHECK_ERR(err, ERR_STORE, "one.json ...not a regular");
 	CHECK_HAS(err.hint, "the recipe is needed");
 	CHECK_INT(system(remove), 0);
@@ -63,32 +63,32 @@ int memfd_create(const char *name, unsigned flags)
 static void test_no_memory_file(const struct options *opts, const char *path, const char *dir)
 {
 	struct err err = ERR_INIT;
-	struct snapshot source;
+	struct snapshot snapshot;
 	struct stat there, again;
 
 	like_macos = true;
 	CHECK_INT(setenv("TMPDIR", dir, 1), 0);
-	CHECK_INT(snapshot_open(opts, path, NULL, &source, &err), 0);
-	scoped(mem) char *unpacked = mem_strdup(source.path);
+	CHECK_INT(snapshot_open(opts, path, NULL, &snapshot, &err), 0);
+	scoped(mem) char *unpacked = mem_strdup(snapshot.path);
 	CHECK_HAS(unpacked, dir);
-	CHECK(!fstat(source.file.fd, &there) && !stat(unpacked, &again));
+	CHECK(!fstat(snapshot.file.fd, &there) && !stat(unpacked, &again));
 	CHECK_INT(again.st_ino, there.st_ino);
 	CHECK_INT(again.st_mode & 0777, 0600);
-	snapshot_release(&source);
+	snapshot_release(&snapshot);
 	CHECK_INT(stat(unpacked, &again), -1);
 
 	/* Ctrl-C leaves the folder, without the snapshot; the next command removes it */
 	pid_t pid = fork();
 	if (pid == 0) {
-		snapshot_open(opts, path, NULL, &source, &err);
+		snapshot_open(opts, path, NULL, &snapshot, &err);
 		raise(SIGINT);
 		_exit(1);
 	}
 	int status;
 	CHECK_INT(waitpid(pid, &status, 0), pid);
 	CHECK_INT(WEXITSTATUS(status), 130);
-	CHECK_INT(snapshot_open(opts, path, NULL, &source, &err), 0);
-	snapshot_release(&source);
+	CHECK_INT(snapshot_open(opts, path, NULL, &snapshot, &err), 0);
+	snapshot_release(&snapshot);
 	like_macos = false;
 }
 
@@ -97,10 +97,10 @@ static void test_no_hash(void)
 {
 	struct bolt_want want = { .revision = 42 };
 	struct bolt_file file = make_bolt(&want);
-	char dir[] = "/tmp/test_source.XXXXXX";
+	char dir[] = "/tmp/test_snapshot.XXXXXX";
 	struct options opts = { .command = "restore" };
 	struct err err = ERR_INIT;
-	struct snapshot source;
+	struct snapshot snapshot;
 
 	if (!mkdtemp(dir))
 		abort();
@@ -108,18 +108,18 @@ static void test_no_hash(void)
 	scoped(fd) int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	CHECK_INT(pwrite(fd, file.data, file.size, 0), file.size);
 	CHECK_INT(ftruncate(fd, (off_t)file.size + 8192), 0);
-	CHECK_INT(snapshot_open(&opts, path, NULL, &source, &err), -1);
+	CHECK_INT(snapshot_open(&opts, path, NULL, &snapshot, &err), -1);
 	CHECK_HAS(err.text, "no hash");
 	CHECK_HAS(err.hint, "--skip-hash-check");
 	opts.skip_hash_check = true;
 	err = ERR_INIT;
-	CHECK_INT(snapshot_open(&opts, path, NULL, &source, &err), 0);
-	CHECK_INT(source.file.db_size, file.size);
-	CHECK_INT(source.file.facts.revision, 42);
-	snapshot_release(&source);
+	CHECK_INT(snapshot_open(&opts, path, NULL, &snapshot, &err), 0);
+	CHECK_INT(snapshot.file.db_size, file.size);
+	CHECK_INT(snapshot.file.facts.revision, 42);
+	snapshot_release(&snapshot);
 	test_no_memory_file(&opts, path, dir);
 	CHECK_INT(ftruncate(fd, (off_t)file.size - 4096), 0);
-	CHECK_INT(snapshot_open(&opts, path, NULL, &source, &err), -1);
+	CHECK_INT(snapshot_open(&opts, path, NULL, &snapshot, &err), -1);
 	CHECK_HAS(err.text, "but has only");
 	CHECK_INT(unlink(path), 0);
 	CHECK_INT(rmdir(dir), 0);

@@ -14,7 +14,7 @@
 #define SHA_A "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
 #define SHA_B "bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb"
 
-static struct snapshot make_source(void)
+static struct snapshot make_snapshot(void)
 {
 	return (struct snapshot){
 		.shown = "prod.db",
@@ -28,17 +28,17 @@ static struct snapshot make_source(void)
 	};
 }
 
-static void add_checks(struct verification *v, const struct snapshot *source)
+static void add_checks(struct verification *v, const struct snapshot *snapshot)
 {
 	const struct etcd_db_facts facts = { .revision = 77,
 					     .compact_revision = 50,
 					     .check = { .pages = 10, .used = 8, .meta = 0 } };
 	const struct etcd_hash hashkv = { .hash = 0xbeef, .revision = 77 };
 
-	v->shown = source->shown;
+	v->shown = snapshot->shown;
 	v->count = 0;
-	verify_add_file(v, source);
-	verify_add_db(v, source, &facts, &hashkv);
+	verify_add_file(v, snapshot);
+	verify_add_db(v, snapshot, &facts, &hashkv);
 }
 
 /* The words of one check; "!" in front when it is not ok; "" when there is none. */
@@ -55,10 +55,10 @@ static void test_holds(void)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	struct verification v = { .arena = arena };
-	struct snapshot source = make_source();
+	struct snapshot snapshot = make_snapshot();
 	struct err err = ERR_INIT;
 
-	add_checks(&v, &source);
+	add_checks(&v, &snapshot);
 	CHECK_STR(check_text(&v, "stored object"), "4128 bytes, sha256 ok (recipe)");
 	CHECK_STR(check_text(&v, "file in it"), "");
 	CHECK_STR(check_text(&v, "hash at the end"), "ok");
@@ -69,19 +69,19 @@ static void test_holds(void)
 	CHECK_STR(check_text(&v, "storage version"), "before 3.6");
 	CHECK_INT(verify_verdict(&v, &err), 0);
 
-	source.recipe.compact_revision = 40;
-	add_checks(&v, &source);
+	snapshot.recipe.compact_revision = 40;
+	add_checks(&v, &snapshot);
 	CHECK_STR(check_text(&v, "compact revision"), "40 ok (recipe)");
-	source.recipe.compact_revision = 50;
-	add_checks(&v, &source);
+	snapshot.recipe.compact_revision = 50;
+	add_checks(&v, &snapshot);
 	CHECK_STR(check_text(&v, "compact revision"), "50 ok (recipe)");
 	CHECK_INT(verify_verdict(&v, &err), 0);
-	source.recipe.compact_revision = 77; /* the member compacted before it was asked */
-	add_checks(&v, &source);
+	snapshot.recipe.compact_revision = 77; /* the member compacted before it was asked */
+	add_checks(&v, &snapshot);
 	CHECK_HAS(check_text(&v, "compact revision"), "50 ok...compacted to 77");
 	CHECK_INT(verify_verdict(&v, &err), 0);
-	source.recipe.compact_revision = 78; /* and then it could not have told */
-	add_checks(&v, &source);
+	snapshot.recipe.compact_revision = 78; /* and then it could not have told */
+	add_checks(&v, &snapshot);
 	CHECK_STR(check_text(&v, "compact revision"), "!50, but the recipe says 78");
 	CHECK_INT(verify_verdict(&v, &err), -1);
 }
@@ -90,11 +90,11 @@ static void test_no_recipe(void)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	struct verification v = { .arena = arena };
-	struct snapshot source = make_source();
+	struct snapshot snapshot = make_snapshot();
 	struct err err = ERR_INIT;
 
-	source.has_recipe = false;
-	add_checks(&v, &source);
+	snapshot.has_recipe = false;
+	add_checks(&v, &snapshot);
 	CHECK_STR(check_text(&v, "stored object"), "4128 bytes, sha256 " SHA_A " (no recipe)");
 	CHECK_STR(check_text(&v, "revision"), "77 (no recipe)");
 	CHECK_STR(check_text(&v, "HashKV"), "0000beef (no recipe)");
@@ -105,23 +105,23 @@ static void test_stored(void)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	struct verification v = { .arena = arena };
-	struct snapshot source = make_source();
+	struct snapshot snapshot = make_snapshot();
 
-	source.compression = "zstd";
-	source.encryption = "age";
-	source.recipe.stored = (struct recipe_stored){ .name = "x.zst.age", .sha256 = SHA_B };
-	source.stored_size = 99;
-	memcpy(source.stored_sha256, SHA_B, sizeof(SHA_B));
-	add_checks(&v, &source);
+	snapshot.compression = "zstd";
+	snapshot.encryption = "age";
+	snapshot.recipe.stored = (struct recipe_stored){ .name = "x.zst.age", .sha256 = SHA_B };
+	snapshot.stored_size = 99;
+	memcpy(snapshot.stored_sha256, SHA_B, sizeof(SHA_B));
+	add_checks(&v, &snapshot);
 	CHECK_STR(check_text(&v, "stored object"),
 		  "compression zstd, encryption age, 99 bytes, sha256 ok (recipe)");
 	CHECK_STR(check_text(&v, "file in it"), "4128 bytes, sha256 ok (recipe)");
 
 	/* the same, unpacked beside the recipe */
-	source.compression = source.encryption = "none";
-	source.stored_size = 4128;
-	memcpy(source.stored_sha256, SHA_A, sizeof(SHA_A));
-	add_checks(&v, &source);
+	snapshot.compression = snapshot.encryption = "none";
+	snapshot.stored_size = 4128;
+	memcpy(snapshot.stored_sha256, SHA_A, sizeof(SHA_A));
+	add_checks(&v, &snapshot);
 	CHECK_STR(check_text(&v, "stored object"), "4128 bytes, sha256 ok (recipe)");
 	CHECK_STR(check_text(&v, "file in it"), "");
 }
@@ -130,16 +130,16 @@ static void test_lies(void)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	struct verification v = { .arena = arena };
-	struct snapshot source = make_source();
+	struct snapshot snapshot = make_snapshot();
 	struct err err = ERR_INIT;
 
-	source.recipe.revision = 78;
-	source.recipe.hashkv = "0000dead";
-	source.recipe.sha256 = SHA_B;
-	source.recipe.size = 4640;
-	source.recipe.compact_revision = 45;
-	source.recipe.storage_version = "3.5.0"; /* this one does not */
-	add_checks(&v, &source);
+	snapshot.recipe.revision = 78;
+	snapshot.recipe.hashkv = "0000dead";
+	snapshot.recipe.sha256 = SHA_B;
+	snapshot.recipe.size = 4640;
+	snapshot.recipe.compact_revision = 45;
+	snapshot.recipe.storage_version = "3.5.0"; /* this one does not */
+	add_checks(&v, &snapshot);
 	CHECK_STR(check_text(&v, "revision"), "!77, but the recipe says 78");
 	CHECK_STR(check_text(&v, "HashKV"), "!0000beef, but the recipe says 0000dead");
 	CHECK_STR(check_text(&v, "stored object"),
@@ -161,12 +161,12 @@ static void test_meta(void)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	struct verification v = { .arena = arena };
-	struct snapshot source = make_source();
+	struct snapshot snapshot = make_snapshot();
 	struct etcd_db_facts facts = { .check = { .pages = 10, .used = 8, .meta = 1 } };
 	const struct etcd_hash hashkv = { 0 };
 
 	facts.check.meta_bad[0] = "its checksum is wrong";
-	verify_add_db(&v, &source, &facts, &hashkv);
+	verify_add_db(&v, &snapshot, &facts, &hashkv);
 	CHECK_HAS(check_text(&v, "bbolt"),
 		  "10 pages, 8 used, meta 0 ...bad: its checksum is wrong");
 }
@@ -226,17 +226,17 @@ static int verify_file(const struct bolt_file *file, struct verification *v, str
 	char path[] = "/tmp/test_verify.XXXXXX";
 	scoped(fd) int fd = mkstemp(path);
 	const struct options opts = { .command = "verify" };
-	struct snapshot source;
+	struct snapshot snapshot;
 
 	CHECK_INT(write(fd, file->data, file->size + 32), file->size + 32);
 	*err = ERR_INIT;
-	if (snapshot_open_unhashed(&opts, path, NULL, &source, err)) {
+	if (snapshot_open_unhashed(&opts, path, NULL, &snapshot, err)) {
 		unlink(path);
 		return -1;
 	}
-	v->shown = source.shown;
-	int failed = verify_snapshot(v, &source, NULL, NULL, err);
-	snapshot_release(&source);
+	v->shown = snapshot.shown;
+	int failed = verify_snapshot(v, &snapshot, NULL, NULL, err);
+	snapshot_release(&snapshot);
 	unlink(path);
 	return failed;
 }

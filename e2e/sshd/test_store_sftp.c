@@ -4,11 +4,19 @@
  */
 #include "e2e/sshd/place.h"
 
+#include "base/log.h"
 #include "node/ssh.h"
 #include "node/ssh_sftp.h"
 
 #include <sys/stat.h>
 #include <time.h>
+
+static int warnings;
+
+static void count_warning(int level, const char *line)
+{
+	warnings += !level && strstr(line, "/round");
+}
 
 static void test_round_trip(void)
 {
@@ -22,8 +30,11 @@ static void test_round_trip(void)
 	CHECK_INT(store_list(store, "", add_name, NULL, &err), -1);
 	CHECK_ERR(err, ERR_STORE, "no such file or directory");
 	err = ERR_INIT;
+	log_to(count_warning, 0);
 	CHECK_INT(put_object(store, "a.db", 1000003, 4096, &err), 0);
 	CHECK_INT(put_object(store, "empty", 0, 1, &err), 0);
+	log_to(NULL, 0);
+	CHECK_INT(warnings, 1); /* the directory was created */
 	CHECK_STR(err.text, "");
 	check_object(store, "a.db", 1000003);
 	check_object(store, "empty", 0);

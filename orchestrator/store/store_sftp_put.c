@@ -55,8 +55,10 @@ static int create_folder(struct sftp_store *store, struct ssh_sftp *sftp, struct
 	}
 	if (!sftp_is_missing(sftp, err))
 		return sftp_set_error(store, NULL, err);
-	if (!ssh_sftp_mkdir(sftp, store->url.path, 0700, err))
+	if (!ssh_sftp_mkdir(sftp, store->url.path, 0700, err)) {
+		log_at(0, "created %s; if it should already exist, check the path", store->label);
 		return 0;
+	}
 	bool no_parent = sftp_is_missing(sftp, err);
 	sftp_set_error(store, NULL, err);
 	return no_parent ? err_hint(err,

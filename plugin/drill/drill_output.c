@@ -40,7 +40,7 @@ static int print_results(const struct drill *d, struct err *err)
 	if (output_is_document(output))
 		return print_tree(drill_report_tree(d->plan.arena, &d->report), output, err);
 	if (output == OUTPUT_NAME)
-		print_line("snapshot/%s", d->report.snapshot);
+		print_line("%s", d->report.snapshot);
 	else
 		print_report(&d->report, output == OUTPUT_WIDE);
 	return print_flush(err);

@@ -291,7 +291,7 @@ int inspect_print(const struct inspection *in, const struct options *opts, struc
 	if (output_is_document(opts->output))
 		return print_tree(inspection_tree(arena, in), opts->output, err);
 	if (opts->output == OUTPUT_NAME) {
-		print_line("snapshot/%s", s->shown);
+		print_line("%s", s->shown);
 		return print_flush(err);
 	}
 	print_field("snapshot", "%s", s->shown);

@@ -275,7 +275,7 @@ int verify_print(const struct verification *v, const struct options *opts, struc
 	if (output_is_document(opts->output))
 		return print_tree(verify_document(v->arena, v), opts->output, err);
 	if (opts->output == OUTPUT_NAME) {
-		print_line("snapshot/%s", v->shown);
+		print_line("%s", v->shown);
 		return print_flush(err);
 	}
 	for (size_t i = 0; i < v->count; i++)

@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "base/text.h"
+#include "plugin/cli/progress.h"
 #include "plugin/cli/suggest.h"
 #include "plugin/store/latest_snapshot.h"
 #include "plugin/store/list_print.h"
@@ -204,11 +205,16 @@ static int unpack_stream(const struct stored_at *at, const char *path,
 			 struct memory_file *memory, struct err *err)
 {
 	struct unseal *unseal = unseal_new(keys, &memory->sink);
+	struct progress_meter meter;
 	struct hash_stage tap;
 
 	hash_stage_init(&tap, unseal_sink(unseal));
-	int failed = at->store ? store_get(at->store, at->name, &tap.sink, err)
-			       : stream_file(path, &tap.sink, err);
+	struct sink *first =
+		progress_meter_begin(&meter, out->has_recipe ? out->recipe.stored.size : 0,
+				     !out->shows_progress, &tap.sink);
+	int failed = at->store ? store_get(at->store, at->name, first, err)
+			       : stream_file(path, first, err);
+	progress_meter_end(&meter);
 	out->stored_size = tap.size;
 	memcpy(out->stored_sha256, tap.sha256, sizeof(out->stored_sha256));
 	out->compression = unseal_compression(unseal);
@@ -400,6 +406,7 @@ static int open_named(const struct options *opts, const char *name,
 	scoped(stored_at) struct stored_at at = { .store = NULL };
 
 	out->hash_skipped = opts->skip_hash_check;
+	out->shows_progress = !opts->quiet;
 	if (find_store(opts, name, out, &at, err))
 		return -1;
 	if (at.store && find_stored_recipe(&at, out, err))

@@ -26,6 +26,7 @@ struct snapshot {
 	struct recipe recipe;
 	bool hash_later;        /* opened by snapshot_open_unhashed */
 	bool hash_skipped;      /* --skip-hash-check */
+	bool shows_progress;    /* a bar on the terminal while it is unpacked */
 	bool plain_file;        /* a local file that is neither compressed nor encrypted */
 	char stored_sha256[65]; /* of the object as it is stored; "" until it is known */
 	uint64_t stored_size;

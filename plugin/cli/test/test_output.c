@@ -3,8 +3,11 @@
  */
 #include "base/mem.h"
 #include "base/test/check.h"
+#include "base/text.h"
 #include "plugin/cli/output.h"
+#include "plugin/cli/progress.h"
 #include "plugin/cli/test/captured.h"
+#include "snapshot/hash_stage.h"
 
 #include <fcntl.h>
 #include <signal.h>
@@ -196,27 +199,68 @@ static void test_flush(void)
 	close(old);
 }
 
+/* Puts a terminal of that width behind `stream`, until terminal_end.  Returns its other side. */
+static int terminal_begin(FILE *stream, unsigned short width)
+{
+	const struct winsize size = { .ws_col = width };
+	int ours = posix_openpt(O_RDWR | O_NOCTTY);
+
+	CHECK(!grantpt(ours) && !unlockpt(ours) && !ioctl(ours, TIOCSWINSZ, &size));
+	int theirs = open(ptsname(ours), O_RDWR | O_NOCTTY);
+	fflush(stream);
+	old_fd = dup(fileno(stream));
+	dup2(theirs, fileno(stream));
+	close(theirs);
+	return ours;
+}
+
+/* Returns what the terminal has shown. */
+static const char *terminal_end(FILE *stream, int ours)
+{
+	size_t len = 0;
+
+	dup2(old_fd, fileno(stream));
+	close(old_fd);
+	for (ssize_t n; (n = read(ours, taken + len, sizeof(taken) - 1 - len)) > 0;)
+		len += (size_t)n;
+	taken[len] = '\0';
+	close(ours);
+	return taken;
+}
+
 /* What the list prints on a terminal of that width. */
 static const char *on_terminal(const struct tree *list, const struct column columns[],
 			       unsigned short width)
 {
-	static char text[2000];
 	const struct options opts = { .output = OUTPUT_TABLE };
-	const struct winsize size = { .ws_col = width };
-	int ours = posix_openpt(O_RDWR | O_NOCTTY), old = dup(STDOUT_FILENO);
+	int terminal = terminal_begin(stdout, width);
 
-	CHECK(!grantpt(ours) && !unlockpt(ours) && !ioctl(ours, TIOCSWINSZ, &size));
-	int theirs = open(ptsname(ours), O_RDWR | O_NOCTTY);
-	fflush(stdout);
-	dup2(theirs, STDOUT_FILENO);
-	close(theirs);
 	print_list(list, columns, &opts);
-	dup2(old, STDOUT_FILENO);
-	close(old);
-	ssize_t n = read(ours, text, sizeof(text) - 1);
-	text[n > 0 ? n : 0] = '\0';
-	close(ours);
-	return text;
+	return terminal_end(stdout, terminal);
+}
+
+static void test_meter(void)
+{
+	static const char data[2048];
+	struct err err = ERR_INIT;
+
+	setenv("TERM", "xterm", 1);
+	for (int quiet = 0; quiet < 2; quiet++) {
+		struct progress_meter meter;
+		struct hash_stage next;
+		int terminal = terminal_begin(stderr, 80);
+		hash_stage_init_counting(&next, &(struct sink){ 0 });
+		struct sink *first = progress_meter_begin(&meter, 4096, quiet, &next.sink);
+		meter.due = 0; /* a second has passed */
+		int failed = sink_write(first, data, sizeof(data), &err) || sink_end(first, &err);
+		progress_meter_end(&meter);
+		const char *shown = terminal_end(stderr, terminal);
+		CHECK(!failed && next.size == sizeof(data));
+		if (quiet)
+			CHECK_STR(shown, "");
+		else
+			CHECK(strstr(shown, "2Ki of 4Ki") && text_ends(shown, "\033[1A\033[J"));
+	}
 }
 
 /* Only a terminal has a width and colours. */
@@ -308,4 +352,4 @@ static void test_soft_wrap(void)
 
 TESTS(TEST(test_wrap), TEST(test_soft_wrap), TEST(test_ages), TEST(test_escape),
       TEST(test_escape_size), TEST(test_size), TEST(test_lines), TEST(test_tree),
-      TEST(test_columns), TEST(test_flush), TEST(test_terminal))
+      TEST(test_columns), TEST(test_flush), TEST(test_terminal), TEST(test_meter))

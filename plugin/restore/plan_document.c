@@ -187,7 +187,7 @@ void plan_print_steps(const struct cluster *cluster, const struct playbook *book
 	for (size_t i = 0; i < book->count; i++) {
 		const struct step *step = &book->steps[i];
 		struct tree *row = tree_map(arena);
-		if (step->verb->kind != VERB_CHANGES)
+		if (step->verb->kind != VERB_CHANGES && opts->output != OUTPUT_WIDE)
 			continue;
 		tree_set_string(arena, row, "do", step->verb->name);
 		tree_set_string(arena, row, "about", step->verb->about);

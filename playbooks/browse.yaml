@@ -1,5 +1,7 @@
 # playbooks/browse.yaml: serves a snapshot on one node, with a temporary etcd and API server.
 # The live cluster is not touched.  There is no commit: when the user ends the browse, everything is undone.
+apiVersion: etcd-backup/v1
+kind: Playbook
 name: browse
 steps:
 - do: check-nodes

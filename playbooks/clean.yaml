@@ -1,4 +1,6 @@
 # playbooks/clean.yaml: removes the old data and the files that an earlier run has left on the nodes.
+apiVersion: etcd-backup/v1
+kind: Playbook
 name: clean
 steps:
 - do: check-kept             # size and age of the old data; changes nothing

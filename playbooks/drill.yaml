@@ -1,6 +1,8 @@
 # playbooks/drill.yaml: tests a snapshot in a temporary cluster on the live cluster's nodes.  The live cluster is not touched.
 # It has no commit: pass or fail, everything is undone at the end.
 # drill --local runs it on one machine, without the steps that need a control-plane node.
+apiVersion: etcd-backup/v1
+kind: Playbook
 name: drill
 steps:
 - do: check-nodes            # the same checks as a restore; changes nothing

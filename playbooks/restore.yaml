@@ -1,5 +1,7 @@
 # playbooks/restore.yaml: restores one snapshot on every etcd member at once.
-# Each step runs on all nodes at the same time.  The next one begins when all have ended.
+# A step runs on all nodes at the same time, unless `on` says otherwise.  The next one begins when all have ended.
+apiVersion: etcd-backup/v1
+kind: Playbook
 name: restore
 steps:
 - do: check-nodes            # locks, folders, space, tools, manifests; changes nothing

@@ -1,5 +1,7 @@
 # playbooks/rollback.yaml: puts the data from before an earlier restore back on every etcd member at once.
-# Each step runs on all nodes at the same time.  The next one begins when all have ended.
+# A step runs on all nodes at the same time, unless `on` says otherwise.  The next one begins when all have ended.
+apiVersion: etcd-backup/v1
+kind: Playbook
 name: rollback
 steps:
 - do: check-nodes            # locks, folders, space, programs, manifests; changes nothing

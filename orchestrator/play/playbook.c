@@ -156,7 +156,7 @@ static int read_steps(const struct tree *list, struct playbook *out, struct err 
 int playbook_read(struct arena *arena, const char *text, size_t len, struct playbook *out,
 		  struct err *err)
 {
-	static const char *const known[] = { "name", "steps", NULL };
+	static const char *const known[] = { "apiVersion", "kind", "name", "steps", NULL };
 	uint8_t sum[SHA256_SIZE];
 	const struct tree *tree = yaml_parse(arena, text, len, PLAYBOOK_MAX, err);
 

@@ -51,7 +51,7 @@ static int cmd_runs(const struct options *opts, struct err *err)
 	journal_each(NULL, NULL, arena, add_journal, &listing);
 	if (!listing.list->first)
 		print_notice("No journals on this machine.");
-	return print_items("RunList", listing.list, columns, opts, err);
+	return print_items("JournalList", listing.list, columns, opts, err);
 }
 
 const struct command runs_command = {

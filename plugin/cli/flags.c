@@ -19,7 +19,7 @@ const struct flag cluster_flags[] = {
 	{ GROUP_NODES, "ssh-jump", 0, FLAG_TEXT, OPTION(ssh_jump), "[USER@]HOST[:PORT],...",
 	  "Reach the nodes through these hosts, like ssh -J" },
 	{ GROUP_ACTION, "timeout", 0, FLAG_DURATION, OPTION(timeout_ms), "0",
-	  "Give up after this long; 0: no limit.  A restore past its point of no return goes on" },
+	  "Give up after this long; 0: no limit" },
 	{ GROUP_API, "kubeconfig", 0, FLAG_TEXT, OPTION(kubeconfig), "FILE",
 	  "Path to the kubeconfig file to use for CLI requests" },
 	{ GROUP_API, "as", 0, FLAG_TEXT, OPTION(as), "NAME",

@@ -101,6 +101,8 @@ static int unknown_flag(const struct options *opts, const char *name, size_t len
 	struct suggestion s = { .typed = typed };
 
 	err_set(err, ERR_USAGE, "unknown flag: --%s", typed);
+	for (const struct flag *flag = global_flags; flag->name; flag++)
+		suggest(&s, flag->name);
 	for (size_t i = 0; command && command->flags[i]; i++)
 		for (const struct flag *flag = command->flags[i]; flag->name; flag++)
 			suggest(&s, flag->name);

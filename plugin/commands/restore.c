@@ -110,15 +110,16 @@ const struct command restore_command = {
 	.args_min = 1,
 	.args_max = 1,
 	.about = "Restore a snapshot on all etcd members at once",
-	.details = "Checks every node, and restores the snapshot beside the live data while the\n"
-		   "cluster serves.  Then stops all API servers and etcd members, swaps the data,\n"
-		   "starts everything again and checks that the members agree.\n"
-		   "\n"
-		   "Until etcd serves the restored data, a failure or Ctrl-C undoes all changes.\n"
-		   "The old data is kept: rollback returns to it.\n"
-		   "\n"
-		   "SNAPSHOT is a file, a URL, or a name in the store of --from, where latest is\n"
-		   "the newest.  It may be compressed and encrypted.",
+	.details =
+		"Checks every node, and restores the snapshot beside the live data while the\n"
+		"cluster serves.  Then stops all API servers and etcd members, swaps the data,\n"
+		"starts everything again and checks that the members agree.\n"
+		"\n"
+		"Until etcd serves the restored data, a failure, Ctrl-C or --timeout undoes all\n"
+		"changes.  The old data is kept: rollback returns to it.\n"
+		"\n"
+		"SNAPSHOT is a file, a URL, or a name in the store of --from, where latest is\n"
+		"the newest.  It may be compressed and encrypted.",
 	.examples = "  # Restore; asks for the cluster's name\n"
 		    "  kubectl etcd-backup restore prod.db --ssh-user root\n"
 		    "\n"

@@ -562,6 +562,7 @@ static void test_suggestions(void)
 		{ "x snapshot save f", "did you mean save?" },
 		{ "x snapshot status f", "did you mean inspect?" },
 		{ "x save f --shh-user a", "did you mean --ssh-user?" },
+		{ "x list --qiuet", "did you mean --quiet?" },
 		{ "x drill f --membres=3", "did you mean --members?" },
 		{ "x elephant", "see 'x --help'" },
 		{ "x save f --elephant", "see 'x save --help'" },

@@ -6,7 +6,7 @@
 #   make test     everything: unit, sshd, etcd, kind (installs what it needs, says so first); T=name: that test of e2e/tests, or T='test_s*'
 #   make test-unit only tests that need neither a cluster nor a server
 #   make test-all everything, plus tests that take hours: every fault on the real cluster (kill -9, reboots, cut networks), nodes that rejoin with kubeadm,
-#                 the README's examples, faults on each of five nodes
+#                 the README's examples, faults on every node of the matrices
 #   make fuzz     every fuzzer for FUZZ_SECONDS (60), as many at a time as there are processors; crashing inputs are kept in build/fuzz
 #   make coverage line coverage of the code that changes nodes, from the unit tests and fault matrices
 #   make release  a self-contained binary for each of PLATFORMS, in build/release; krew/release lists the files

@@ -48,13 +48,16 @@ static size_t refuser_of(const struct stage *stage)
 }
 
 /*
- * Three nodes already show faults on the first and the last.  Of five, only the middle one gets
- * faults; `make test-all` sets LONG and hits them all.
+ * Of three nodes, the first and the last get faults; of five, the middle one.  `make test-all` sets
+ * LONG and hits them all.
  */
 static bool has_faults(const struct stage *stage, size_t node)
 {
-	return stage->matrix->nodes < FAKE_NODES_MAX || node == FAKE_NODES_MAX / 2 ||
-	       getenv("LONG");
+	const size_t nodes = stage->matrix->nodes;
+
+	if (getenv("LONG"))
+		return true;
+	return nodes == FAKE_NODES_MAX ? node == nodes / 2 : node == 0 || node == nodes - 1;
 }
 
 /* common: what all cases of the matrix have. */

@@ -45,12 +45,14 @@ __attribute__((format(printf, 2, 3))) static void add_line(struct buf *text, con
 static void add_bar(struct buf *text, const char *name, uint64_t sent, uint64_t size, uint64_t ms)
 {
 	char bar[BAR + 1], done[16], all[16], rate[16];
+	const size_t length =
+		terminal_width(stderr) < 90 ? BAR / 2 : BAR; /* room for the numbers */
 	const uint64_t bytes_per_second = sent * 1000 / (ms + 1) + 1;
 
 	sent = sent < size ? sent : size;
-	for (size_t i = 0; i < BAR; i++)
-		bar[i] = i < sent * BAR / (size + 1) ? '#' : '-';
-	bar[BAR] = '\0';
+	for (size_t i = 0; i < length; i++)
+		bar[i] = i < sent * length / (size + 1) ? '#' : '-';
+	bar[length] = '\0';
 	size_text(sent, done);
 	size_text(size, all);
 	size_text(bytes_per_second, rate);

@@ -250,7 +250,7 @@ static void test_meter(void)
 		struct hash_stage next;
 		int terminal = terminal_begin(stderr, 80);
 		hash_stage_init_counting(&next, &(struct sink){ 0 });
-		struct sink *first = progress_meter_begin(&meter, 4096, quiet, &next.sink);
+		struct sink *first = progress_meter_begin(&meter, 400 * 1024, quiet, &next.sink);
 		meter.due = 0; /* a second has passed */
 		int failed = sink_write(first, data, sizeof(data), &err) || sink_end(first, &err);
 		progress_meter_end(&meter);
@@ -259,7 +259,8 @@ static void test_meter(void)
 		if (quiet)
 			CHECK_STR(shown, "");
 		else
-			CHECK(strstr(shown, "2Ki of 4Ki") && text_ends(shown, "\033[1A\033[J"));
+			CHECK(check_contains(shown, "2Ki of 400Ki... s left") &&
+			      text_ends(shown, "\033[1A\033[J"));
 	}
 }
 

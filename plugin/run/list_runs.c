@@ -1,11 +1,18 @@
 #include "plugin/run/list_runs.h"
 
 #include "verbs/paths.h"
+#include "verbs/probe.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 enum { ASK_MS = 60 * 1000 };
+
+/* What one run keeps on one node. */
+struct old_data {
+	uint64_t bytes;
+	bool unusable; /* its log is missing or damaged */
+};
 
 /* What one node says; written by its worker. */
 struct node_runs {
@@ -13,7 +20,7 @@ struct node_runs {
 	char names[RUNS_MAX][RUN_ID_SIZE];
 	struct run_state states[RUNS_MAX];
 	uint64_t restored_cluster[RUNS_MAX]; /* see struct earlier_run; only for locked runs */
-	uint64_t old_data_bytes[RUNS_MAX];
+	struct old_data old_data[RUNS_MAX];
 	const char *unread[RUNS_MAX]; /* why its state is not known; NULL: it is */
 };
 
@@ -40,11 +47,13 @@ static void add_locking_run(struct node_runs *own, const struct lock *lock)
 }
 
 /* du prints nothing for a directory that does not exist: that is 0 bytes. */
-static int read_old_data_size(struct node *node, const char *run, const struct run_state *state,
-			      uint64_t deadline, uint64_t *bytes, struct err *err)
+static int read_old_data(struct node *node, const char *run, const struct run_state *state,
+			 uint64_t deadline, struct old_data *out, struct err *err)
 {
 	struct play_ctx ctx = { .run = "" };
 	scoped(buf) struct buf kib = BUF_INIT(4096);
+	struct err why = ERR_INIT;
+	uint64_t member_id, cluster_id;
 	int status;
 
 	if (!state->found || state->phase < PHASE_SWAPPED)
@@ -57,8 +66,15 @@ static int read_old_data_size(struct node *node, const char *run, const struct r
 	if (node_try(node, argv("du", "-sk", "--", data, wal), deadline, &kib, &status, err))
 		return -1;
 	const char *second = buf_str(&kib) + strcspn(buf_str(&kib), "\n");
-	*bytes = (strtoull(buf_str(&kib), NULL, 10) + strtoull(second, NULL, 10)) * 1024;
-	return 0;
+	out->bytes = (strtoull(buf_str(&kib), NULL, 10) + strtoull(second, NULL, 10)) * 1024;
+
+	scoped(mem) char *inner_wal = mem_printf("%s/wal", data);
+	out->unusable =
+		probe_wal_ids(node, wal ? wal : inner_wal, deadline, &member_id, &cluster_id, &why);
+	if (!node_is_lost(&why))
+		return 0;
+	*err = why;
+	return -1;
 }
 
 static int list_runs_on_node(struct node *node, void *arg, struct err *err)
@@ -79,8 +95,7 @@ static int list_runs_on_node(struct node *node, void *arg, struct err *err)
 		struct err bad = ERR_INIT;
 		struct run_state *state = &own->states[i];
 		if (!run_state_read(node, own->names[i], arena, deadline, state, &bad) &&
-		    !read_old_data_size(node, own->names[i], state, deadline,
-					&own->old_data_bytes[i], &bad)) {
+		    !read_old_data(node, own->names[i], state, deadline, &own->old_data[i], &bad)) {
 			own->restored_cluster[i] =
 				state->locked ? find_run_restored_cluster(node, state) : 0;
 			continue;
@@ -184,7 +199,8 @@ static void add_run(const struct asking *asking, const char *name, struct run_li
 			if (strcmp(own->names[i], name) != 0)
 				continue;
 			asked[n] = !own->unread[i];
-			bytes = own->old_data_bytes[i];
+			bytes = own->old_data[i].bytes;
+			one->old_data_unusable |= own->old_data[i].unusable;
 			one->earlier.restored_cluster[n] = own->restored_cluster[i];
 			if (asked[n])
 				one->earlier.states[n] = own->states[i];

@@ -11,6 +11,7 @@ struct found_run {
 	struct earlier_run earlier; /* `record` or `leftovers` is set */
 	const char *trouble;        /* why resume would refuse the run; NULL: no known reason */
 	uint64_t old_data_bytes;    /* on the node that keeps the most; 0: none keeps any */
+	bool old_data_unusable;     /* on some node, so a rollback would be refused */
 };
 
 /* Strings live in the discovery's arena. */

@@ -41,7 +41,7 @@ static struct tree *run_tree(struct arena *arena, const struct found_run *run)
 	struct tree *map = tree_map(arena);
 
 	if (run->earlier.record && find_run_next(&run->earlier) == NEXT_NOTHING)
-		state = "done";
+		state = run->old_data_unusable ? "done, no rollback" : "done";
 	else if (run->earlier.committed && run->earlier.phase < PHASE_API_STARTED)
 		state = arena_printf(arena, "%s, past the point of no return", state);
 	tree_set_string(arena, map, "run", run->earlier.run);

@@ -97,7 +97,8 @@ static bool check_rollback(const struct plan *plan, struct fleet *fleet)
 
 	if (!plan_check_old_data(plan, fleet, &why) || why.code != ERR_UNSAFE)
 		return true;
-	print_notice("A rollback is not possible: the data from before this run is not usable.");
+	print_notice("This %s cannot be undone: not every node had usable data before it.",
+		     plan->ctx.playbook);
 	log_at(1, "%s", why.text);
 	return false;
 }

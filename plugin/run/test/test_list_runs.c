@@ -306,6 +306,7 @@ static void test_old_wal_counts(void)
 	write_file(0, "wal/.before-" RUN_1 "/0.wal", "log");
 	check_needs("nothing");
 	CHECK(lab.runs->list[0].old_data_bytes > without_wal);
+	CHECK(lab.runs->list[0].old_data_unusable); /* "log" is no WAL */
 	lab_close();
 }
 

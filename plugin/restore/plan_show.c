@@ -19,6 +19,19 @@ static bool has_leader(const struct discovery *discovery)
 	return false;
 }
 
+/* The value of --nodes that names the plan's nodes. */
+static const char *nodes_flag(const struct plan *plan)
+{
+	const struct cluster *cluster = plan->ctx.cluster;
+	const char *nodes = NULL;
+
+	for (size_t i = 0; i < cluster->count; i++)
+		nodes = arena_join_list(plan->arena, nodes, ",",
+					arena_printf(plan->arena, "%s=%s", cluster->members[i].node,
+						     cluster->members[i].address));
+	return nodes;
+}
+
 static void show_loss(const struct plan *plan, const struct discovery *discovery)
 {
 	uint64_t then = plan->ctx.snapshot_revision, now = discover_newest_revision(discovery);
@@ -44,11 +57,39 @@ static void show_loss(const struct plan *plan, const struct discovery *discovery
 				? ": nothing was written since the snapshot"
 				: ", lower than the snapshot's: etcd has lost its data, or older "
 				  "data was put back");
-	if (now > then && !has_leader(discovery))
-		print_plan_line(
-			"",
-			"to keep them, save the member that has them, and restore "
-			"that: kubectl etcd-backup save last.db --allow-degraded --member NAME");
+	if (now <= then || has_leader(discovery))
+		return;
+	size_t newest = 0;
+	while (discovery->found[newest].status.revision != now)
+		newest++;
+	print_plan_line(
+		"",
+		"To lose nothing, stop here.  Take a new snapshot, and restore that: kubectl "
+		"etcd-backup save last.db --allow-degraded --member %s --nodes %s",
+		discovery->cluster.members[newest].name, nodes_flag(plan));
+}
+
+static void show_way_back(const struct plan *plan, const struct discovery *discovery)
+{
+	const struct cluster *cluster = &discovery->cluster;
+	const char *silent = NULL;
+
+	print_plan_line("way back",
+			"if etcd fails to start, every node is put back.  The old data stays in "
+			"%s/.before-%s",
+			cluster->members[0].data_dir, plan->ctx.run);
+	for (size_t i = 0; plan->ctx.nodes && i < cluster->count; i++)
+		if (!discovery->found[i].answers && !discovery->found[i].refused_by_auth)
+			silent = arena_join_list(plan->arena, silent, ", ",
+						 cluster->members[i].node);
+	if (!plan_can_roll_back(plan))
+		print_plan_line("", "A rollback will not be possible: it would need the members "
+				    "that are left out");
+	else if (silent)
+		print_plan_line("",
+				"etcd does not answer on %s.  If its data is damaged, a rollback "
+				"will not be possible",
+				silent);
 }
 
 void plan_show_downtime(const struct cluster *cluster)
@@ -96,27 +137,14 @@ void plan_show(const struct plan *plan, const struct discovery *discovery)
 	plan_show_downtime(cluster);
 	if (forecast)
 		print_plan_line("forecast", "%s", forecast);
-	print_plan_line("way back",
-			"if etcd fails to start, every node is put back.  The old data stays in "
-			"%s/.before-%s",
-			cluster->members[0].data_dir, plan->ctx.run);
-	if (!plan_can_roll_back(plan))
-		print_plan_line("", "A rollback will not be possible: it would need the members "
-				    "that are left out");
+	show_way_back(plan, discovery);
 }
 
 const char *plan_restore_command(const struct plan *plan)
 {
-	const struct cluster *cluster = plan->ctx.cluster;
-	const char *nodes = NULL;
-
-	for (size_t i = 0; i < cluster->count; i++)
-		nodes = arena_join_list(plan->arena, nodes, ",",
-					arena_printf(plan->arena, "%s=%s", cluster->members[i].node,
-						     cluster->members[i].address));
-	return arena_printf(plan->arena,
-			    "kubectl etcd-backup restore SNAPSHOT --nodes %s --without %s", nodes,
-			    plan->left_out.flag ? plan->left_out.flag : "MEMBER,...");
+	return arena_printf(
+		plan->arena, "kubectl etcd-backup restore SNAPSHOT --nodes %s --without %s",
+		nodes_flag(plan), plan->left_out.flag ? plan->left_out.flag : "MEMBER,...");
 }
 
 bool plan_can_roll_back(const struct plan *plan)

@@ -108,15 +108,23 @@ static void advise_compaction(struct status *s)
 static void advise_disks(struct status *s)
 {
 	const char *slow = NULL;
+	uint64_t fsync_ms = 0, commit_ms = 0;
 
-	for (size_t i = 0; i < s->found->cluster.count; i++)
-		if (s->metrics[i].fsync_ms > FSYNC_MS || s->metrics[i].commit_ms > COMMIT_MS)
+	for (size_t i = 0; i < s->found->cluster.count; i++) {
+		const struct etcd_metrics *m = &s->metrics[i];
+		if (m->fsync_ms > FSYNC_MS || m->commit_ms > COMMIT_MS)
 			slow = arena_join_list(s->arena, slow, ", ", s->found->nodes[i].name);
+		fsync_ms = m->fsync_ms > fsync_ms ? m->fsync_ms : fsync_ms;
+		commit_ms = m->commit_ms > commit_ms ? m->commit_ms : commit_ms;
+	}
 	if (slow)
-		add_advice(s, arena_printf(
-				      s->arena,
-				      "the disk is slower than etcd recommends on %s; see -o wide",
-				      slow));
+		add_advice(s,
+			   arena_printf(
+				   s->arena,
+				   "the disk is slow on %s; the worst p99 is %llu ms for WAL syncs "
+				   "(limit %d) and %llu ms for commits (limit %d)",
+				   slow, (unsigned long long)fsync_ms, FSYNC_MS,
+				   (unsigned long long)commit_ms, COMMIT_MS));
 }
 
 void status_advise(struct status *s)
@@ -129,4 +137,43 @@ void status_advise(struct status *s)
 	advise_disks(s);
 	advise_compaction(s);
 	advise_growth(s);
+}
+
+/* An emptied member leads a cluster of its own, so it is not enough to count answers. */
+static bool majority_has_leader(const struct discovery *d, size_t all)
+{
+	for (size_t i = 0; i < d->cluster.count; i++) {
+		const uint64_t leader = d->found[i].status.leader;
+		size_t same = 0;
+		for (size_t k = 0; leader && k < d->cluster.count; k++)
+			same += d->found[k].answers && d->found[k].status.leader == leader;
+		if (2 * same > all)
+			return true;
+	}
+	return false;
+}
+
+const char *status_next_step(const struct status *s)
+{
+	const struct discovery *d = s->found;
+	const size_t all = d->cluster.count + d->missing_count;
+	size_t answering = 0;
+
+	for (size_t i = 0; i < d->cluster.count; i++) {
+		if (d->found[i].refused_by_auth || d->found[i].not_asked) /* it may be healthy */
+			return NULL;
+		answering += d->found[i].answers;
+	}
+	if (answering == all)
+		return NULL;
+	if (majority_has_leader(d, all))
+		return arena_printf(s->arena,
+				    "%zu of %zu members answer, which is enough: do not restore.  "
+				    "Repair or replace what is down",
+				    answering, all);
+	return arena_printf(s->arena,
+			    "no quorum: %zu of %zu members answered.  Bring the "
+			    "others back if you can.  If "
+			    "their data is lost, see kubectl etcd-backup restore --help",
+			    answering, all);
 }

@@ -129,12 +129,14 @@ static int cmd_status(const struct options *opts, struct err *err)
 	status_judge(&s);
 	if (status_print(&s, opts, err))
 		return -1;
+	if (!s.alarm_count)
+		return 0;
 	if (s.alarm_count == 1)
-		return err_set(err, ERR_ALARM, "%s", s.alarms[0]);
-	if (s.alarm_count)
-		return err_set(err, ERR_ALARM, "%.400s; and %zu more", s.alarms[0],
-			       s.alarm_count - 1);
-	return 0;
+		err_set(err, ERR_ALARM, "%s", s.alarms[0]);
+	else
+		err_set(err, ERR_ALARM, "%.400s; and %zu more", s.alarms[0], s.alarm_count - 1);
+	const char *next = status_next_step(&s);
+	return next ? err_hint(err, "%s", next) : -1;
 }
 
 static const struct flag status_flags[] = {

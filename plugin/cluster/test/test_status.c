@@ -493,6 +493,23 @@ static void check_advice(struct made *m, const char *words)
 	free_cluster(m);
 }
 
+static void test_next_step(void)
+{
+	struct made m;
+
+	make_cluster(&m);
+	CHECK_STR(status_next_step(&m.s), NULL);
+	m.d.found[2].answers = false;
+	CHECK_HAS(status_next_step(&m.s), "2 of 3...do not restore");
+	m.d.found[1].status.leader = 0; /* the first was emptied, and leads only itself */
+	CHECK_HAS(status_next_step(&m.s), "2 of 3...restore --help");
+	m.d.found[1].answers = false;
+	CHECK_HAS(status_next_step(&m.s), "1 of 3...restore --help");
+	m.d.found[1].refused_by_auth = true;
+	CHECK_STR(status_next_step(&m.s), NULL);
+	free_cluster(&m);
+}
+
 static void test_advice(void)
 {
 	static const uint64_t MIB = 1 << 20;
@@ -505,7 +522,7 @@ static void test_advice(void)
 
 	make_new_cluster(&m);
 	m.s.metrics[1].fsync_ms = 11;
-	check_advice(&m, "disk... cp-2;");
+	check_advice(&m, "disk... cp-2;... 11 ms");
 
 	make_new_cluster(&m); /* the others were started a moment ago */
 	m.s.metrics[0] = (struct etcd_metrics){ .started_at = NOW - 5 * HOUR };
@@ -606,5 +623,5 @@ TESTS(TEST(test_well), TEST(test_down), TEST(test_no_leader), TEST(test_alarms),
       TEST(test_other_errors), TEST(test_certificates), TEST(test_cluster), TEST(test_backup_age),
       TEST(test_drill_age), TEST(test_lost_data), TEST(test_drilled_is_gone),
       TEST(test_which_backup), TEST(test_uid), TEST(test_degraded), TEST(test_no_backup),
-      TEST(test_many_alarms), TEST(test_advice), TEST(test_growth), TEST(test_table),
-      TEST(test_document))
+      TEST(test_many_alarms), TEST(test_advice), TEST(test_next_step), TEST(test_growth),
+      TEST(test_table), TEST(test_document))

@@ -1,6 +1,7 @@
 #include "plugin/cli/help.h"
 
 #include "base/mem.h"
+#include "plugin/cli/output.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -21,11 +22,13 @@ static const char *const titles[GROUP_COUNT] = {
 /* Word-wraps `text`, indented to `column`.  The cursor must already be in that column. */
 static void print_wrapped(const char *text, int column)
 {
+	const size_t terminal = terminal_width(stdout);
+	const int width = terminal && terminal < WIDTH ? (int)terminal : WIDTH;
 	int at = column;
 
 	while (*text) {
 		int len = (int)strcspn(text, " ");
-		if (at > column && at + 1 + len > WIDTH) {
+		if (at > column && at + 1 + len > width) {
 			printf("\n%*s", column, "");
 			at = column;
 		}

@@ -63,5 +63,5 @@ void status_judge(struct status *status);
 /* The last part of status_judge: in status_advice.c. */
 void status_advise(struct status *status);
 
-/* What to do about members that do not answer, in the status's arena.  NULL: all answer, or it is not known. */
+/* What to do about members that do not answer.  NULL: all answer, or the case is not clear. */
 const char *status_next_step(const struct status *status);

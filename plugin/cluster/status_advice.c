@@ -139,41 +139,26 @@ void status_advise(struct status *s)
 	advise_growth(s);
 }
 
-/* An emptied member leads a cluster of its own, so it is not enough to count answers. */
-static bool majority_has_leader(const struct discovery *d, size_t all)
-{
-	for (size_t i = 0; i < d->cluster.count; i++) {
-		const uint64_t leader = d->found[i].status.leader;
-		size_t same = 0;
-		for (size_t k = 0; leader && k < d->cluster.count; k++)
-			same += d->found[k].answers && d->found[k].status.leader == leader;
-		if (2 * same > all)
-			return true;
-	}
-	return false;
-}
-
 const char *status_next_step(const struct status *s)
 {
 	const struct discovery *d = s->found;
-	const size_t all = d->cluster.count + d->missing_count;
+	bool has_quorum = false, unclear = false;
 	size_t answering = 0;
 
 	for (size_t i = 0; i < d->cluster.count; i++) {
-		if (d->found[i].refused_by_auth || d->found[i].not_asked) /* it may be healthy */
-			return NULL;
-		answering += d->found[i].answers;
+		const struct found_node *f = &d->found[i];
+		const bool has_leader = f->answers && f->status.leader;
+		/* an emptied member leads a cluster of its own, in which it is the only voter */
+		has_quorum |= has_leader && f->listed_voters && strchr(f->listed_voters, ' ');
+		unclear |= has_leader || f->refused_by_auth || f->not_asked;
+		answering += f->answers;
 	}
-	if (answering == all)
+	if (answering == d->cluster.count)
 		return NULL;
-	if (majority_has_leader(d, all))
-		return arena_printf(s->arena,
-				    "%zu of %zu members answer, which is enough: do not restore.  "
-				    "Repair or replace what is down",
-				    answering, all);
-	return arena_printf(s->arena,
-			    "no quorum: %zu of %zu members answered.  Bring the "
-			    "others back if you can.  If "
-			    "their data is lost, see kubectl etcd-backup restore --help",
-			    answering, all);
+	if (has_quorum)
+		return "etcd still has a quorum: do not restore.  Repair or replace what is down";
+	if (unclear)
+		return NULL;
+	return "no member reports a leader.  Bring the missing members back if you can.  If their "
+	       "data is lost, see kubectl etcd-backup restore --help";
 }

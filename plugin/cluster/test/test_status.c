@@ -498,13 +498,14 @@ static void test_next_step(void)
 	struct made m;
 
 	make_cluster(&m);
+	m.d.found[0].listed_voters = "a b c";
 	CHECK_STR(status_next_step(&m.s), NULL);
-	m.d.found[2].answers = false;
-	CHECK_HAS(status_next_step(&m.s), "2 of 3...do not restore");
-	m.d.found[1].status.leader = 0; /* the first was emptied, and leads only itself */
-	CHECK_HAS(status_next_step(&m.s), "2 of 3...restore --help");
-	m.d.found[1].answers = false;
-	CHECK_HAS(status_next_step(&m.s), "1 of 3...restore --help");
+	m.d.found[1].answers = m.d.found[2].answers = false; /* only we cannot reach them */
+	CHECK_HAS(status_next_step(&m.s), "do not restore");
+	m.d.found[0].listed_voters = "a"; /* it was emptied, or the others are learners */
+	CHECK_STR(status_next_step(&m.s), NULL);
+	m.d.found[0].status.leader = 0;
+	CHECK_HAS(status_next_step(&m.s), "restore --help");
 	m.d.found[1].refused_by_auth = true;
 	CHECK_STR(status_next_step(&m.s), NULL);
 	free_cluster(&m);

@@ -62,11 +62,11 @@ static void show_loss(const struct plan *plan, const struct discovery *discovery
 	size_t newest = 0;
 	while (discovery->found[newest].status.revision != now)
 		newest++;
-	print_plan_line(
-		"",
-		"To lose nothing, stop here.  Take a new snapshot, and restore that: kubectl "
-		"etcd-backup save last.db --allow-degraded --member %s --nodes %s",
-		discovery->cluster.members[newest].name, nodes_flag(plan));
+	print_plan_line("",
+			"To keep them, stop here.  A member that is down may have even more.  Save "
+			"the newest member, and restore that snapshot: kubectl etcd-backup save "
+			"last.db --allow-degraded --member %s --nodes %s",
+			discovery->cluster.members[newest].name, nodes_flag(plan));
 }
 
 static void show_way_back(const struct plan *plan, const struct discovery *discovery)

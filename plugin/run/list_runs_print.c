@@ -33,7 +33,7 @@ const char *list_runs_need(struct arena *arena, const struct found_run *run)
 	return "resume or resume --undo";
 }
 
-static struct tree *run_tree(struct arena *arena, const struct found_run *run)
+static struct tree *run_tree(struct arena *arena, const struct found_run *run, bool for_table)
 {
 	static const struct run_state unknown;
 	const struct run_state *record = run->earlier.record ? run->earlier.record : &unknown;
@@ -41,7 +41,7 @@ static struct tree *run_tree(struct arena *arena, const struct found_run *run)
 	struct tree *map = tree_map(arena);
 
 	if (run->earlier.record && find_run_next(&run->earlier) == NEXT_NOTHING)
-		state = run->old_data_unusable ? "done, no rollback" : "done";
+		state = for_table && run->old_data_unusable ? "done, no rollback" : "done";
 	else if (run->earlier.committed && run->earlier.phase < PHASE_API_STARTED)
 		state = arena_printf(arena, "%s, past the point of no return", state);
 	tree_set_string(arena, map, "run", run->earlier.run);
@@ -51,6 +51,7 @@ static struct tree *run_tree(struct arena *arena, const struct found_run *run)
 	tree_set_string(arena, map, "state", state);
 	tree_set_string(arena, map, "needs", list_runs_need(arena, run));
 	tree_set_number(arena, map, "oldDataBytes", run->old_data_bytes);
+	tree_set_bool(arena, map, "oldDataUnusable", run->old_data_unusable);
 	tree_set_bool(arena, map, "locked", run->earlier.locked);
 	return map;
 }
@@ -70,7 +71,7 @@ int list_runs_print(const struct options *opts, struct arena *arena, const struc
 	struct tree *list = tree_list(arena);
 
 	for (size_t i = 0; i < runs->count; i++)
-		tree_add(list, run_tree(arena, &runs->list[i]));
+		tree_add(list, run_tree(arena, &runs->list[i], !output_is_document(opts->output)));
 	if (!runs->count)
 		print_notice(runs->partial || runs->warning_count
 				     ? "The nodes that answered have no other runs."

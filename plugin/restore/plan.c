@@ -38,7 +38,7 @@ void plan_release(struct plan *plan)
 }
 
 /* Hashes the file while it is read.  A wrong hash explains any read error, so it comes first. */
-static int read_source(const struct options *opts, struct plan *plan, struct err *err)
+static int read_snapshot(const struct options *opts, struct plan *plan, struct err *err)
 {
 	struct snapshot_hashing hashing;
 	struct err unreadable = ERR_INIT;
@@ -56,7 +56,7 @@ int plan_open(const struct options *opts, const char *name, struct plan *plan, s
 {
 	plan_begin(plan);
 	if (snapshot_open_unhashed(opts, name, NULL, &plan->snapshot, err) ||
-	    verify_pages(&plan->snapshot, err) || read_source(opts, plan, err)) {
+	    verify_pages(&plan->snapshot, err) || read_snapshot(opts, plan, err)) {
 		plan_release(plan);
 		return -1;
 	}

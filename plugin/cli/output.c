@@ -125,8 +125,9 @@ void soft_wrap(const char *text, size_t width, struct buf *out)
 {
 	for (size_t column = 0, len; *text; text += len) {
 		len = word_length(text);
-		len += !len; /* a space or a newline */
-		if (len <= width && column + len > width) {
+		len += !len;                           /* a space or a newline */
+		const size_t space = text[len] == ' '; /* must not begin the next line */
+		if (column && len < width && column + len + space > width && *text != ' ') {
 			buf_addf(out, "%*s", (int)(width - column), "");
 			column = 0;
 		}

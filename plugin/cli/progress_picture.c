@@ -50,14 +50,15 @@ static void add_bar(struct buf *text, const char *name, uint64_t sent, uint64_t 
 	const uint64_t bytes_per_second = sent * 1000 / (ms + 1) + 1;
 
 	sent = sent < size ? sent : size;
+	const uint64_t percent = size ? sent * 100 / size : 100;
 	for (size_t i = 0; i < length; i++)
-		bar[i] = i < sent * length / (size + 1) ? '#' : '-';
+		bar[i] = i < percent * length / 100 ? '#' : '-';
 	bar[length] = '\0';
 	size_text(sent, done);
 	size_text(size, all);
 	size_text(bytes_per_second, rate);
 	add_line(text, "  %-20s [%s] %3llu%%  %s of %s, %s/s, %llu s left", name, bar,
-		 (unsigned long long)(sent * 100 / (size + 1)), done, all, rate,
+		 (unsigned long long)percent, done, all, rate,
 		 (unsigned long long)((size - sent) / bytes_per_second));
 }
 

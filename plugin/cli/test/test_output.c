@@ -338,6 +338,7 @@ static void test_soft_wrap(void)
 {
 	static const char *const cases[][2] = {
 		{ "one two three", "one two   three" },
+		{ "three four x", "three     four x" },
 		{ "one two\nthree four", "one two\nthree four" },
 		{ "rm /a/very/long/path", "rm /a/very/long/path" },
 		{ "--cron='1 22 33'", "--cron='1 22 33'" },

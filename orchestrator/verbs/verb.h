@@ -163,6 +163,7 @@ struct verb {
 	 * another first node.
 	 */
 	bool everywhere;
+	bool minor; /* bookkeeping: a dry run lists it only with -o wide */
 };
 
 /* The table; ends with a NULL name. */

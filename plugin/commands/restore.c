@@ -35,7 +35,7 @@ static int dry_run(const struct options *opts, struct plan *plan, struct discove
 		return failed || unprinted ? -1 : 0;
 	}
 	if (!failed)
-		plan_show(plan, discovery);
+		plan_show(plan, discovery, opts->output == OUTPUT_WIDE);
 	if (checked)
 		preflight_print(&checks, opts);
 	if (failed)
@@ -74,7 +74,7 @@ static int cmd_restore(const struct options *opts, struct err *err)
 	/* Show what will be replaced, and ask. */
 	discover_print_warnings(&discovery);
 	plan_forecast_find(opts, &plan.snapshot, plan.arena, &plan.forecast);
-	plan_show(&plan, &discovery);
+	plan_show(&plan, &discovery, opts->output == OUTPUT_WIDE);
 	if (run_playbook_ask(opts, discovery.cluster.name, err))
 		return -1;
 
@@ -98,7 +98,7 @@ static const struct flag restore_flags[] = {
 	  "Raise revision numbers, so that controllers notice the change (default: true, where "
 	  "etcdutl can)" },
 	{ GROUP_OUTPUT, "output", 'o', FLAG_OUTPUT, OPTION(output), "wide|json|yaml",
-	  "Output format of --dry-run" },
+	  "wide: more detail; json, yaml: the plan of --dry-run" },
 	{ GROUP_OUTPUT, "no-headers", 0, FLAG_BOOL, OPTION(no_headers), NULL,
 	  "Print the tables of --dry-run without headers" },
 	{ 0 },

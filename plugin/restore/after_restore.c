@@ -171,15 +171,15 @@ static void show_nodes(const struct after_restore *after, const struct discovery
 				name_set_words(&after->returning_nodes, SHOWN, discovery->arena));
 }
 
-void after_restore_show(const struct plan *plan, const struct discovery *discovery)
+void after_restore_show(const struct plan *plan, const struct discovery *discovery, bool wide)
 {
 	const struct after_restore *after = &plan->after;
 	const char *downgrade = after_restore_downgrade(after, plan->ctx.cluster, plan->arena);
 
-	if (plan->ctx.bump_revision)
+	if (plan->ctx.bump_revision && wide)
 		print_plan_line("revisions", "raised by %llu so that controllers notice the change",
 				(unsigned long long)plan->ctx.bump_revision);
-	else if (discovery->fleet)
+	if (!plan->ctx.bump_revision && discovery->fleet)
 		print_plan_line("revisions",
 				"NOT raised: controllers may not notice the change until "
 				"they are restarted");
@@ -191,12 +191,13 @@ void after_restore_show(const struct plan *plan, const struct discovery *discove
 					"client certificate must name one of its users");
 	if (downgrade)
 		print_plan_line("downgrade", "%s", downgrade);
-	print_plan_line("leases", "%llu; each restarts with its full TTL",
-			(unsigned long long)after->carried.leases);
+	if (wide)
+		print_plan_line("leases", "%llu; each restarts with its full TTL",
+				(unsigned long long)after->carried.leases);
 	if (after->stale_apis.count)
-		print_plan_line("",
-				"%zu of the API servers in the snapshot are on none of "
-				"these nodes: %s; etcd removes them by itself",
+		print_plan_line("endpoints",
+				"%zu of the snapshot's API servers no longer exist: %s; their "
+				"endpoints will expire",
 				after->stale_apis.count,
 				name_set_words(&after->stale_apis, SHOWN, plan->arena));
 	show_nodes(after, discovery);

@@ -48,8 +48,8 @@ void after_restore_ask(struct plan *plan, struct discovery *discovery);
 int after_restore_names(struct discovery *discovery, size_t member, const char *prefix,
 			uint64_t deadline, struct name_set *out, struct err *err);
 
-/* Prints its lines of the plan to stderr. */
-void after_restore_show(const struct plan *plan, const struct discovery *discovery);
+/* Prints its lines of the plan to stderr.  wide: see plan_show(). */
+void after_restore_show(const struct plan *plan, const struct discovery *discovery, bool wide);
 
 /*
  * "of etcd to 3.5 was in progress ...": a downgrade that comes with the snapshot, in the arena;

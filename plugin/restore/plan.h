@@ -126,8 +126,11 @@ int plan_members(struct plan *plan, struct discovery *discovery, struct err *err
  */
 void plan_use_snapshot(const struct options *opts, struct plan *plan, struct discovery *discovery);
 
-/* Prints to stderr what a restore will replace, what is lost, what stops, and how to go back. */
-void plan_show(const struct plan *plan, const struct discovery *discovery);
+/*
+ * Prints to stderr what a restore will replace, what is lost, what stops, and how to go back.
+ * `wide` adds what needs no decision: peer URLs, leases, raised revisions.
+ */
+void plan_show(const struct plan *plan, const struct discovery *discovery, bool wide);
 /* The line of it that says what stops. */
 void plan_show_downtime(const struct cluster *cluster);
 /*

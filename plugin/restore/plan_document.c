@@ -173,28 +173,38 @@ int plan_compare(const struct plan *plan, const char *path, struct err *err)
 	return err->code ? -1 : 0;
 }
 
+static void add_step_row(struct arena *arena, struct tree *steps, const char *name,
+			 const char *nodes, const char *about)
+{
+	struct tree *row = tree_map(arena);
+
+	tree_set_string(arena, row, "do", name);
+	tree_set_string(arena, row, "nodes", nodes);
+	tree_set_string(arena, row, "about", about);
+	tree_add(steps, row);
+}
+
 void plan_print_steps(const struct cluster *cluster, const struct playbook *book,
 		      const struct options *opts)
 {
 	static const struct column columns[] = { { "STEP", .key = "do" },
-						 { "NODES", .key = "nodes", .keep = true },
-						 { "ON-FAILURE", .key = "failure", .keep = true },
-						 { "WHAT", .key = "about", .wide = true },
+						 { "NODES", .key = "nodes", .wide = true },
+						 { "WHAT", .key = "about", .keep = true },
 						 { 0 } };
 	scoped(arena) struct arena *arena = arena_new();
 	struct tree *steps = tree_list(arena);
 
 	for (size_t i = 0; i < book->count; i++) {
 		const struct step *step = &book->steps[i];
-		struct tree *row = tree_map(arena);
-		if (step->verb->kind != VERB_CHANGES && opts->output != OUTPUT_WIDE)
-			continue;
-		tree_set_string(arena, row, "do", step->verb->name);
-		tree_set_string(arena, row, "about", step->verb->about);
-		tree_set_string(arena, row, "nodes",
-				step->on == ON_FIRST ? cluster->members[0].node : "all");
-		tree_set_string(arena, row, "failure", i < book->commit ? "undone" : "tried again");
-		tree_add(steps, row);
+		const bool major = step->verb->kind == VERB_CHANGES && !step->verb->minor &&
+				   step->on != ON_FIRST;
+		if (i == book->commit)
+			add_step_row(arena, steps, "commit", "all",
+				     "point of no return: later errors are retried, not undone");
+		if (major || opts->output == OUTPUT_WIDE)
+			add_step_row(arena, steps, step->verb->name,
+				     step->on == ON_FIRST ? cluster->members[0].node : "all",
+				     step->verb->about);
 	}
 	print_list(steps, columns, opts);
 }

@@ -131,15 +131,13 @@ const char *plan_forecast_words(const struct plan_forecast *forecast, const stru
 	if (!forecast->drilled && !forecast->hint)
 		return NULL;
 	if (!forecast->drilled)
-		return arena_printf(arena, "not known: no drill of this snapshot; to drill it: %s",
-				    forecast->hint);
+		return arena_printf(arena, "not known; to measure it: %s", forecast->hint);
 	time_text(drill->at, when);
 	const char *mismatch = plan_forecast_mismatch(drill, cluster, arena);
 	if (mismatch)
 		return arena_printf(arena, "not known; the drill of %s does not apply: %s", when,
 				    mismatch);
-	return arena_printf(arena,
-			    "API down for about %llu s, as the drill of %s on these nodes measured",
+	return arena_printf(arena, "API down for about %llu s (from the drill of %s)",
 			    (unsigned long long)(drill->forecast_ms + 500) / 1000, when);
 }
 

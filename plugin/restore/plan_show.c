@@ -40,16 +40,14 @@ static void show_loss(const struct plan *plan, const struct discovery *discovery
 		return;
 	if (!now)
 		print_plan_line("now",
-				"no member %s: what was written after the snapshot "
-				"is lost",
+				"no member %s; everything written since the snapshot will be lost",
 				plan_no_answer(discovery));
 	else if (now > then)
 		print_plan_line("now",
-				"revision %llu: %llu change%s since the snapshot %s lost, counting "
-				"leases and events",
+				"revision %llu: %llu change%s since the snapshot will be lost "
+				"(leases and events included)",
 				(unsigned long long)now, (unsigned long long)plan->lost_changes,
-				plan->lost_changes == 1 ? "" : "s",
-				plan->lost_changes == 1 ? "is" : "are");
+				plan->lost_changes == 1 ? "" : "s");
 	else
 		print_plan_line(
 			"now", "revision %llu%s", (unsigned long long)now,
@@ -101,7 +99,24 @@ void plan_show_downtime(const struct cluster *cluster)
 				cluster->count);
 }
 
-void plan_show(const struct plan *plan, const struct discovery *discovery)
+static void show_members(const struct plan *plan, bool wide)
+{
+	const struct cluster *cluster = plan->ctx.cluster;
+	const char *all = NULL;
+
+	for (size_t i = 0; i < cluster->count; i++) {
+		const struct member *m = &cluster->members[i];
+		if (wide)
+			print_plan_line(i ? "" : "members", "%s on %s, %s", m->name, m->address,
+					m->peer_url);
+		all = arena_join_list(plan->arena, all, ", ",
+				      arena_printf(plan->arena, "%s=%s", m->name, m->address));
+	}
+	if (!wide)
+		print_plan_line("members", "%s", all);
+}
+
+void plan_show(const struct plan *plan, const struct discovery *discovery, bool wide)
 {
 	const struct cluster *cluster = &discovery->cluster;
 	const char *forecast = plan_forecast_words(&plan->forecast, cluster, plan->arena);
@@ -122,9 +137,7 @@ void plan_show(const struct plan *plan, const struct discovery *discovery)
 				"or damaged",
 				plan->snapshot.recipe.degraded);
 	show_loss(plan, discovery);
-	for (size_t i = 0; i < cluster->count; i++)
-		print_plan_line(i ? "" : "members", "%s on %s, %s", cluster->members[i].name,
-				cluster->members[i].address, cluster->members[i].peer_url);
+	show_members(plan, wide);
 	if (plan->snapshot.has_recipe && !plan->left_out.count && /* these are named below */
 	    cluster_same_members(cluster, &plan->snapshot.recipe.cluster, &other))
 		print_plan_line("changed", "since the snapshot: %s", other.text);
@@ -133,7 +146,7 @@ void plan_show(const struct plan *plan, const struct discovery *discovery)
 	if (plan->left_out.count && has_leader(discovery))
 		print_plan_line("WARNING", "etcd still has a quorum.  To lose nothing, do "
 					   "not restore: replace the node");
-	after_restore_show(plan, discovery);
+	after_restore_show(plan, discovery, wide);
 	plan_show_downtime(cluster);
 	if (forecast)
 		print_plan_line("forecast", "%s", forecast);

@@ -103,7 +103,7 @@ static void test_unseen(void)
 static const char *plan_says(void)
 {
 	take_begin(stderr);
-	after_restore_show(&made.plan, &made.discovery);
+	after_restore_show(&made.plan, &made.discovery, false);
 	return take_end(stderr);
 }
 

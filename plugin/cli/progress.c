@@ -101,27 +101,15 @@ static void set_seconds(struct arena *arena, struct tree *row, const char *key, 
 
 void progress_table(const struct progress *p, const struct cluster *cluster)
 {
-	static const struct options plain;
+	static const struct options wide = { .output = OUTPUT_WIDE };
 	struct column columns[CLUSTER_MEMBERS_MAX + 3] = { { "STEP", .key = "STEP" } };
 	scoped(arena) struct arena *arena = arena_new();
 	struct tree *rows = tree_list(arena);
 
-	/* Show all nodes or none: a missing column would look like a node that was skipped. */
-	size_t needed = 0;
-	for (size_t s = 0; s < p->count; s++)
-		if (strlen(p->steps[s].verb->name) > needed)
-			needed = strlen(p->steps[s].verb->name);
-	needed += strlen("   SECONDS");
-	for (size_t i = 0; i < cluster->count; i++) {
-		const size_t len = strlen(cluster->members[i].node);
-		needed += strlen("   ") + (len > strlen("<none>") ? len : strlen("<none>"));
-	}
-	const size_t width = terminal_width(stdout);
 	for (size_t i = 0; i < cluster->count; i++)
-		columns[i + 1] =
-			(struct column){ cluster->members[i].node, .key = cluster->members[i].node,
-					 .wide = width && needed > width };
-	columns[cluster->count + 1] = (struct column){ "SECONDS", .key = "SECONDS", .keep = true };
+		columns[i + 1] = (struct column){ cluster->members[i].node,
+						  .key = cluster->members[i].node };
+	columns[cluster->count + 1] = (struct column){ "SECONDS", .key = "SECONDS" };
 	for (size_t s = 0; s < p->count; s++) {
 		const struct progress_step *step = &p->steps[s];
 		struct tree *row = tree_map(arena);
@@ -134,7 +122,7 @@ void progress_table(const struct progress *p, const struct cluster *cluster)
 		set_seconds(arena, row, "SECONDS", step->ms);
 		tree_add(rows, row);
 	}
-	print_list(rows, columns, &plain);
+	print_list(rows, columns, &wide);
 }
 
 /* All nodes take part in the first steps. */

@@ -37,8 +37,9 @@ static void say_revisions(const struct play_ctx *ctx)
 	if (!revision) /* another process waited for etcd */
 		return;
 	if (ctx->bump_revision && revision >= ctx->snapshot_revision + ctx->bump_revision)
-		print_notice("Revisions were raised by %llu: controllers notice the change.",
-			     (unsigned long long)ctx->bump_revision);
+		print_notice(
+			"Revisions were raised by %llu, so that controllers reload their data.",
+			(unsigned long long)ctx->bump_revision);
 	else
 		print_notice("Revisions were not raised: controllers that were running before the "
 			     "restore may not notice changes.  Restart those that do not.");

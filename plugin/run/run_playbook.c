@@ -294,7 +294,9 @@ static void conclude_run(const struct options *opts, struct plan *plan, struct d
 	const struct err *err = report->err;
 
 	if (outcome == PLAY_DONE && !plan->ctx.is_clean_up && !plan->ctx.quorum_lost) {
-		progress_table(report->progress, plan->ctx.cluster);
+		/* a terminal has shown the steps live */
+		if (!picture_possible() || opts->output == OUTPUT_WIDE)
+			progress_table(report->progress, plan->ctx.cluster);
 		print_figures(&plan->ctx, report->progress->began + report->ended);
 		after_restore_end(opts, plan, discovery);
 	}

@@ -18,21 +18,16 @@ static void show_loss(const struct discovery *discovery, const struct run_state 
 	uint64_t began = restore->snapshot_revision + restore->bump_revision,
 		 now = discover_newest_revision(discovery);
 
-	if (!now)
+	if (now && restore->snapshot_revision && now >= began)
 		print_plan_line("now",
-				"no member %s: everything written since that run is put "
-				"aside",
-				plan_no_answer(discovery));
-	else if (restore->snapshot_revision && now >= began)
-		print_plan_line("now",
-				"revision %llu: what was written since that run, %llu "
-				"revisions, is put aside",
+				"revision %llu: %llu changes since that restore will be undone",
 				(unsigned long long)now, (unsigned long long)(now - began));
+	else if (now)
+		print_plan_line("now", "revision %llu: all changes since that %s will be undone",
+				(unsigned long long)now, restore->playbook);
 	else
-		print_plan_line("now",
-				"revision %llu: everything written since that run is "
-				"put aside",
-				(unsigned long long)now);
+		print_plan_line("now", "no member %s; all changes since that %s will be undone",
+				plan_no_answer(discovery), restore->playbook);
 }
 
 struct manifest_changes {
@@ -71,11 +66,11 @@ static void show_plan(const struct plan *plan, const struct discovery *discovery
 {
 	const struct cluster *cluster = &discovery->cluster;
 
-	print_notice(
-		"This puts back the data of cluster \"%s\" (%zu etcd members) from before run %s "
-		"(%s, %s).",
-		cluster->name, cluster->count, earlier->run, earlier->record->playbook,
-		earlier->record->since ? earlier->record->since : "?");
+	print_notice("This returns cluster \"%s\" (%zu etcd member%s) to its data from before the "
+		     "%s of %s (run %s).",
+		     cluster->name, cluster->count, cluster->count == 1 ? "" : "s",
+		     earlier->record->playbook,
+		     earlier->record->since ? earlier->record->since : "?", earlier->run);
 	show_loss(discovery, earlier->record);
 	for (size_t i = 0; i < cluster->count; i++)
 		print_plan_line(i ? "" : "old data", "%s: %s", cluster->members[i].node,

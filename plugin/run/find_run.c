@@ -402,5 +402,5 @@ const char *old_data_text(struct arena *arena, const struct play_node *node, uin
 		return arena_printf(arena, "%s, no old data", size);
 	time_text(node->old_data_time, when);
 	time_ago(now, node->old_data_time, age);
-	return arena_printf(arena, "%s, put aside %s, %s ago", size, when, age);
+	return arena_printf(arena, "%s, replaced %s ago (%s)", size, age, when);
 }

@@ -72,7 +72,7 @@ static int clean_run(const struct options *opts, struct err *err)
 static int cmd_clean(const struct options *opts, struct err *err)
 {
 	if (!opts->older_than_ms)
-		return with_run(opts, run_has_ended, clean_run, err);
+		return with_run(opts, run_has_ended, "finished run to clean", clean_run, err);
 	if (!opts->arg_count)
 		return with_old_runs(opts, run_has_ended, clean_run, err);
 	return err_set(err, ERR_USAGE, "clean takes RUN or --older-than, not both");

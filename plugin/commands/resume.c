@@ -156,7 +156,7 @@ static int resume_run(const struct options *opts, struct err *err)
 
 static int cmd_resume(const struct options *opts, struct err *err)
 {
-	return with_run(opts, run_is_unfinished, resume_run, err);
+	return with_run(opts, run_is_unfinished, "unfinished run", resume_run, err);
 }
 
 static const struct flag resume_flags[] = {

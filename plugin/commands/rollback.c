@@ -150,7 +150,7 @@ static int roll_run_back(const struct options *opts, struct err *err)
 
 static int cmd_rollback(const struct options *opts, struct err *err)
 {
-	return with_run(opts, run_keeps_data, roll_run_back, err);
+	return with_run(opts, run_keeps_data, "restore to roll back", roll_run_back, err);
 }
 
 const struct command rollback_command = {

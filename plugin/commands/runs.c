@@ -14,12 +14,14 @@ static int add_journal(void *arg, const struct journal_story *story, const struc
 	const struct listing *listing = arg;
 	struct arena *arena = listing->arena;
 	struct tree *one = tree_map(arena);
-	const char *outcome = story->outcome;
 
 	if (bad) {
 		print_warning("%s", bad->text);
 		return 0;
 	}
+	const char *outcome = story->outcome;
+	const char *playbook = tree_string(story->header, "playbook"),
+		   *command = tree_string(story->header, "command");
 	if (!outcome)
 		outcome = arena_printf(arena, "unfinished: %s%s%s",
 				       story->last_event ? story->last_event : "nothing done yet",
@@ -27,7 +29,8 @@ static int add_journal(void *arg, const struct journal_story *story, const struc
 				       story->last_step ? story->last_step : "");
 	tree_set_string(arena, one, "run", story->run);
 	tree_set_string(arena, one, "cluster", story->cluster);
-	tree_set_string(arena, one, "playbook", tree_string(story->header, "playbook"));
+	tree_set_string(arena, one, "playbook", playbook);
+	tree_set_string(arena, one, "command", command ? command : playbook);
 	tree_set_string(arena, one, "time", tree_string(story->header, "time"));
 	tree_set_string(arena, one, "outcome", outcome);
 	tree_set_bool(arena, one, "committed", story->committed);
@@ -40,7 +43,7 @@ static int cmd_runs(const struct options *opts, struct err *err)
 {
 	static const struct column columns[] = { { "RUN", .key = "run" },
 						 { "CLUSTER", .key = "cluster" },
-						 { "PLAYBOOK", .key = "playbook", .keep = true },
+						 { "COMMAND", .key = "command", .keep = true },
 						 { "BEGUN", .key = "time" },
 						 { "OUTCOME", .key = "outcome", .keep = true },
 						 { "JOURNAL", .key = "journal", .wide = true },

@@ -67,11 +67,11 @@ static const char *run_by_suffix(const struct run_list *runs, const char *typed)
 }
 
 /* Leaves `out` empty if the runs were only listed. */
-static int choose_run(const struct options *opts, run_fits *fits, char out[RUN_ID_SIZE],
-		      struct err *err)
+static int choose_run(const struct options *opts, run_fits *fits, const char *what,
+		      char out[RUN_ID_SIZE], struct err *err)
 {
 	scoped(discovery) struct discovery discovery = { .arena = NULL };
-	const bool may_ask = prompt_possible() && opts->output == OUTPUT_TABLE;
+	const bool may_ask = prompt_possible() && opts->output == OUTPUT_TABLE && !opts->yes;
 	struct run_list *runs;
 	char typed[100];
 
@@ -80,25 +80,24 @@ static int choose_run(const struct options *opts, run_fits *fits, char out[RUN_I
 	struct run_list fitting;
 	choose_fitting_runs(runs, fits, 0, &fitting);
 	const char *run = fitting.count == 1 ? fitting.list[0].earlier.run : NULL;
-	if (!run && opts->yes)
-		return err_set(err, ERR_UNSAFE, "%s",
-			       fitting.count ? "there are several runs: name one"
-					     : "there is no matching run");
+	if (!run && opts->yes && !fitting.count)
+		return err_set(err, ERR_UNSAFE, "there is no %s", what);
 	if (!run || (!may_ask && !opts->yes)) {
 		if (list_runs_print(opts, discovery.arena, fitting.count ? &fitting : runs, err))
 			return -1;
-		const bool only_shows = fits == run_is_unfinished && !opts->undo;
+		const bool only_shows = fits == run_is_unfinished && !opts->undo && !opts->yes;
+		if (only_shows && !fitting.count && runs->count)
+			print_notice("All these runs have finished: there is nothing to resume.");
 		if (only_shows && (!fitting.count || !may_ask))
 			return 0;
 		if (!fitting.count) /* a script sees only the exit status */
-			return err_set(err, ERR_UNSAFE,
-				       "nothing was done: there is no matching run");
+			return err_set(err, ERR_UNSAFE, "there is no %s", what);
 		if (!may_ask) {
 			err_set(err, ERR_UNSAFE, "nothing was done: name one of these runs");
 			return err_hint(err, "the newest is %s", fitting.list[0].earlier.run);
 		}
-		print_notice("The newest run is listed first.");
-		if (prompt_line("Type the last four characters of a run", typed, sizeof(typed),
+		print_notice("Which run?  The newest is at the top.");
+		if (prompt_line("Type the last four characters of its name", typed, sizeof(typed),
 				err))
 			return -1;
 		run = run_by_suffix(&fitting, typed);
@@ -109,13 +108,14 @@ static int choose_run(const struct options *opts, run_fits *fits, char out[RUN_I
 	return 0;
 }
 
-int with_run(const struct options *opts, run_fits *fits, run_command *command, struct err *err)
+int with_run(const struct options *opts, run_fits *fits, const char *what, run_command *command,
+	     struct err *err)
 {
 	char run[RUN_ID_SIZE] = "";
 
 	if (opts->arg_count)
 		return command(opts, err);
-	if (choose_run(opts, fits, run, err))
+	if (choose_run(opts, fits, what, run, err))
 		return -1;
 	return run[0] ? run_named(opts, run, command, err) : 0;
 }

@@ -19,9 +19,11 @@ void choose_fitting_runs(const struct run_list *all, run_fits *fits, uint64_t ol
 
 /*
  * Calls the command with the named run, or with the only run that fits.  If several fit, it asks
- * the user, or lists them when there is no terminal.  Returns the command's result.
+ * the user, or lists them when there is no terminal.  `what` completes the error
+ * "there is no ...".  Returns the command's result.
  */
-int with_run(const struct options *opts, run_fits *fits, run_command *command, struct err *err);
+int with_run(const struct options *opts, run_fits *fits, const char *what, run_command *command,
+	     struct err *err);
 
 /*
  * Asks once, then calls the command with each run that fits --older-than, oldest first.  Stops at

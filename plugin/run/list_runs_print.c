@@ -39,9 +39,11 @@ static struct tree *run_tree(struct arena *arena, const struct found_run *run, b
 	const struct run_state *record = run->earlier.record ? run->earlier.record : &unknown;
 	const char *state = phase_text(run->earlier.phase);
 	struct tree *map = tree_map(arena);
+	uint64_t since;
+	char age[16];
 
 	if (run->earlier.record && find_run_next(&run->earlier) == NEXT_NOTHING)
-		state = for_table && run->old_data_unusable ? "done, no rollback" : "done";
+		state = for_table && run->old_data_unusable ? "done, cannot be undone" : "done";
 	else if (run->earlier.committed && run->earlier.phase < PHASE_API_STARTED)
 		state = arena_printf(arena, "%s, past the point of no return", state);
 	tree_set_string(arena, map, "run", run->earlier.run);
@@ -53,25 +55,34 @@ static struct tree *run_tree(struct arena *arena, const struct found_run *run, b
 	tree_set_number(arena, map, "oldDataBytes", run->old_data_bytes);
 	tree_set_bool(arena, map, "oldDataUnusable", run->old_data_unusable);
 	tree_set_bool(arena, map, "locked", run->earlier.locked);
+	if (for_table && record->since && !parse_time(record->since, &since)) {
+		time_ago(now_unix(), since, age);
+		tree_set_string(arena, map, "age", age);
+	}
 	return map;
 }
 
 int list_runs_print(const struct options *opts, struct arena *arena, const struct run_list *runs,
 		    struct err *err)
 {
-	static const struct column columns[] = { { "RUN", .key = "run" },
-						 { "PLAYBOOK", .key = "playbook", .keep = true },
-						 { "STATE", .key = "state" },
-						 { "OLD-DATA", .key = "oldDataBytes",
-						   .size = true },
-						 { "NEEDS", .key = "needs", .keep = true },
-						 { "SINCE", .key = "since", .wide = true },
-						 { "BY", .key = "operator", .wide = true },
-						 { 0 } };
 	struct tree *list = tree_list(arena);
+	bool all_ended = true;
 
-	for (size_t i = 0; i < runs->count; i++)
-		tree_add(list, run_tree(arena, &runs->list[i], !output_is_document(opts->output)));
+	for (size_t i = 0; i < runs->count; i++) {
+		const struct found_run *run = &runs->list[i];
+		tree_add(list, run_tree(arena, run, !output_is_document(opts->output)));
+		all_ended &= strcmp(list_runs_need(arena, run), "nothing") == 0;
+	}
+	const struct column columns[] = { { "RUN", .key = "run" },
+					  { "COMMAND", .key = "playbook", .keep = true },
+					  { "STATE", .key = "state" },
+					  { "OLD-DATA", .key = "oldDataBytes", .size = true },
+					  { "NEEDS", .key = "needs", .keep = true,
+					    .wide = all_ended },
+					  { "AGE", .key = "age" },
+					  { "SINCE", .key = "since", .wide = true },
+					  { "BY", .key = "operator", .wide = true },
+					  { 0 } };
 	if (!runs->count)
 		print_notice(runs->partial || runs->warning_count
 				     ? "The nodes that answered have no other runs."

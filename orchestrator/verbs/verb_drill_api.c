@@ -231,6 +231,13 @@ static void add_unknown(struct drill_node *drill, const struct api_resources *re
 	add_uncounted(drill, unanswered ? drill->unanswered : drill->not_served, what);
 }
 
+/* kube-apiserver keeps these records for itself.  They are no API objects. */
+static bool is_internal(const char *resource)
+{
+	return text_same(resource, "masterleases") || text_same(resource, "peerserverleases") ||
+	       text_same(resource, "ranges");
+}
+
 /* Counts at the snapshot's revision, to ignore objects that the API server has created since. */
 static int count_objects(struct node *node, const struct play_ctx *ctx,
 			 struct apiserver_client *client, uint64_t deadline, struct err *err)
@@ -249,7 +256,7 @@ static int count_objects(struct node *node, const struct play_ctx *ctx,
 		const struct api_resource *resource =
 			api_resources_find(&resources, want->resource);
 		uint64_t count;
-		if (!want->resource[0])
+		if (!want->resource[0] || is_internal(want->resource))
 			continue;
 		if (!resource) {
 			add_unknown(drill, &resources, want);

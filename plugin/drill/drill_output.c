@@ -6,24 +6,37 @@
 #include "plugin/report/report.h"
 #include "plugin/store/store_options.h"
 
-static void print_report(const struct drill_report *r, bool with_steps)
+#include <string.h>
+
+/* These proofs mean little to anyone who does not know etcd; one line sums them up. */
+static bool is_etcd_proof(const struct drill_proof *proof)
+{
+	scoped(mem) char *word = mem_printf(" %s ", proof->name);
+
+	return strstr(" alarms ids voters leader HashKV read write ", word) != NULL;
+}
+
+static void print_report(const struct drill_report *r, bool wide)
 {
 	char age[16] = "";
 	uint64_t all = 0;
 
+	if (!wide && !r->trouble)
+		print_field("etcd", "every member has the snapshot's data, and can read and write");
 	for (size_t i = 0; i < r->proof_count; i++)
-		print_field(r->proofs[i].name, "%s", r->proofs[i].words);
+		if (wide || !is_etcd_proof(&r->proofs[i]))
+			print_field(r->proofs[i].name, "%s", r->proofs[i].words);
 	for (size_t i = 0; i < r->step_count; i++) {
-		if (with_steps)
+		if (wide)
 			print_field(r->steps[i].name, "took %.1f s", (double)r->steps[i].ms / 1000);
 		all += r->steps[i].ms;
 	}
 	if (r->forecast_ms)
-		print_field("forecast", "%llu s of API downtime in a restore",
+		print_field("forecast", "a real restore would stop the API for about %llu s",
 			    (unsigned long long)(r->forecast_ms + 500) / 1000);
-	if (r->taken_at) {
+	if (r->taken_at && !r->trouble) {
 		time_ago(r->at, r->taken_at, age);
-		print_field("age", "%s: later changes are not in this snapshot", age);
+		print_field("age", "the snapshot is %s old", age);
 	}
 	if (!r->trouble)
 		print_line(

@@ -24,8 +24,7 @@ static void add_etcd_proofs(const struct plan *plan, const struct progress *prog
 		add_proof(report, "alarms", "none");
 		add_proof(report, "ids",
 			  arena_printf(a,
-				       "cluster %llx, and all members serve under the "
-				       "predicted ids",
+				       "cluster %llx, and every member has the id it should have",
 				       (unsigned long long)first->expected_cluster));
 		add_proof(report, "voters", arena_printf(a, "%zu, and no other member", count));
 	}
@@ -66,10 +65,10 @@ static void add_object_proofs(const struct plan *plan, struct drill_report *repo
 	report->unserved = first->unserved;
 	if (first->not_served[0])
 		add_proof(report, "not served",
-			  arena_printf(a,
-				       "%s: stored, but unknown to the API server (normal for "
-				       "internal leases and ranges)",
-				       first->not_served));
+			  arena_printf(
+				  a,
+				  "%s: in the snapshot, but this API server has no such resource",
+				  first->not_served));
 	if (first->not_counted[0])
 		add_proof(report, "not counted",
 			  arena_printf(
@@ -84,8 +83,8 @@ static void add_object_proofs(const struct plan *plan, struct drill_report *repo
 			keys = arena_join_list(a, keys, ", ", drill->secrets[i].key);
 	add_proof(report, "secrets",
 		  !drill->secret_count ? "none in the snapshot"
-		  : keys               ? arena_printf(a, "one per key read and decrypted: %s", keys)
-				       : "one read; this cluster does not encrypt Secrets at rest");
+		  : keys               ? arena_printf(a, "decrypted one for each key: %s", keys)
+				       : "readable; this cluster does not encrypt them at rest");
 }
 
 void drill_results_checks(const struct plan *plan, const struct discovery *discovery,

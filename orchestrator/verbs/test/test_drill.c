@@ -22,8 +22,8 @@ static void test_good(void)
 		CHECK_INT(drill->written, 8 + i);
 		CHECK_INT(drill->api_objects, i ? 0 : 2);
 	}
-	CHECK_STR(t.world.play_nodes[0].drill.not_served, "ranges (1)");
-	CHECK_INT(t.world.play_nodes[0].drill.unserved, 1);
+	CHECK_STR(t.world.play_nodes[0].drill.not_served, ""); /* "ranges" is internal */
+	CHECK_INT(t.world.play_nodes[0].drill.unserved, 0);
 	trial_close(&t);
 }
 
@@ -38,7 +38,7 @@ static void test_not_counted(void)
 	CHECK_INT(t.outcome, PLAY_DONE);
 	CHECK_STR(t.err.text, "");
 	CHECK_STR(t.world.play_nodes[0].drill.not_counted, "pods (2)");
-	CHECK_INT(t.world.play_nodes[0].drill.unserved, 3);
+	CHECK_INT(t.world.play_nodes[0].drill.unserved, 2);
 	CHECK_INT(t.world.play_nodes[0].drill.api_objects, 0);
 	trial_close(&t);
 }
@@ -48,7 +48,7 @@ static void test_unanswered(void)
 {
 	static struct object_count counts[] = { { .resource = "pods", .count = 2 },
 						{ .resource = "widgets.example.com", .count = 3 },
-						{ .resource = "ranges", .count = 1 } };
+						{ .resource = "podpresets", .count = 1 } };
 	const struct object_counts objects = { .resources = counts, .resource_count = 3 };
 	struct play_drill drill = fake_drill;
 	struct trial t;
@@ -61,7 +61,7 @@ static void test_unanswered(void)
 	CHECK_STR(t.err.text, "");
 	CHECK_STR(t.world.play_nodes[0].drill.unanswered, "widgets.example.com (3)");
 	CHECK_STR(t.world.play_nodes[0].drill.silent_groups, "metrics.k8s.io, example.com");
-	CHECK_STR(t.world.play_nodes[0].drill.not_served, "ranges (1)");
+	CHECK_STR(t.world.play_nodes[0].drill.not_served, "podpresets (1)");
 	CHECK_INT(t.world.play_nodes[0].drill.unserved, 4);
 	trial_close(&t);
 }

@@ -268,7 +268,7 @@ static inline void made_drill_nodes(struct made_run *made)
 	made->plan.nodes[0].drill.api_started_ms = 7300;
 	made->plan.nodes[0].drill.api_objects = 953;
 	made->plan.nodes[0].drill.api_resources = 26;
-	snprintf(made->plan.nodes[0].drill.not_served, 200, "masterleases (3), ranges (2)");
+	snprintf(made->plan.nodes[0].drill.not_served, 200, "podsecuritypolicies (5)");
 	made->plan.nodes[0].drill.unserved = 5;
 }
 

@@ -44,7 +44,7 @@ static void test_drill(void)
 	CHECK_STR(tree_string(drill, "forecastApiDownMs"), "20201");
 	CHECK_STR(tree_string(drill, "snapshotAgeSeconds"), "644");
 	CHECK_HAS(tree_text(tree_get(drill, "remarks")->first),
-		  "not served: masterleases (3), ranges (2)");
+		  "not served: podsecuritypolicies (5)");
 	CHECK_STR(tree_text(tree_get(drill, "remarks")->first->next),
 		  "warning: another minor version");
 	CHECK(proves(top, "snapshot") && proves(top, "put-snapshot") &&

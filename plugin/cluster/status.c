@@ -183,7 +183,7 @@ static void judge_age(struct status *s, const char *what, uint64_t then, uint64_
 	} else if (limit && then + limit < s->now) {
 		time_ago(s->now, then, age);
 		time_ago(limit, 0, limit_text);
-		alarm_add(s, "%s is %s old: more than %s", what, age, limit_text);
+		alarm_add(s, "%s is %s old; the limit is %s", what, age, limit_text);
 	}
 }
 

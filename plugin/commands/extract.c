@@ -35,8 +35,8 @@ static int parse_arguments(const struct options *opts, struct object_argument *o
 
 static int hint_other_snapshot(struct err *err)
 {
-	return err_hint(err, "another snapshot may have the object: `list` shows all snapshots, "
-			     "and `diff SNAPSHOT --live --names` shows what was deleted since");
+	return err_hint(err, "check the namespace (-n), or try an older snapshot: `list` shows "
+			     "their names and times");
 }
 
 static int key_matches(void *arg, const struct etcd_kv *kv, struct err *err)
@@ -63,8 +63,8 @@ static int check_object_exists(struct browse *browse, struct err *err)
 	int found = etcd_keys_each(db.keys, key_matches, &wanted, err);
 	if (found)
 		return found < 0 ? -1 : 0;
-	err_set(err, ERR_KUBE, "%s has no \"%s\" in namespace %s", snapshot->shown, wanted.name,
-		wanted.space);
+	err_set(err, ERR_KUBE, "%s has no %s \"%s\" in namespace %s", snapshot->shown,
+		wanted.resource, wanted.name, wanted.space);
 	return hint_other_snapshot(err);
 }
 

@@ -46,7 +46,7 @@ static int cmd_inspect(const struct options *opts, struct err *err)
 	if ((opts->hashes ? snapshot_open : snapshot_open_unhashed)(opts, opts->args[0], NULL,
 								    &snapshot, err))
 		return -1;
-	progress_line(&progress, "walking the database");
+	progress_line(&progress, "reading the objects");
 	return inspect_snapshot(&snapshot, opts, err);
 }
 

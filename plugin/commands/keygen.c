@@ -19,8 +19,8 @@ static int cmd_keygen(const struct options *opts, struct err *err)
 	else
 		print_line("%s", recipient);
 	if (!opts->quiet && !to_stdout)
-		print_notice("%s is needed to restore snapshots encrypted with this key: keep the "
-			     "file and a copy outside the cluster.",
+		print_notice("The secret key is in %s.  Keep a copy outside the cluster: without "
+			     "it, the snapshots cannot be restored.",
 			     opts->args[0]);
 	return print_flush(err);
 }

@@ -131,7 +131,11 @@ static int cmd_status(const struct options *opts, struct err *err)
 		return -1;
 	if (!s.alarm_count)
 		return 0;
-	if (s.alarm_count == 1)
+	if (!output_is_document(opts->output) && opts->output != OUTPUT_NAME &&
+	    terminal_width(stdout) && terminal_width(stderr))
+		err_set(err, ERR_ALARM, "%zu alarm%s, shown above", s.alarm_count,
+			s.alarm_count == 1 ? "" : "s");
+	else if (s.alarm_count == 1)
 		err_set(err, ERR_ALARM, "%s", s.alarms[0]);
 	else
 		err_set(err, ERR_ALARM, "%.400s; and %zu more", s.alarms[0], s.alarm_count - 1);

@@ -40,7 +40,7 @@ static int verify_named(const struct options *opts, struct verification *v, stru
 		return -1;
 	}
 	v->shown = arena_strdup(v->arena, snapshot.shown);
-	progress_line(&progress, "walking the database");
+	progress_line(&progress, "checking the database");
 	if (verify_snapshot(v, &snapshot, NULL, NULL, err))
 		return -1;
 	return verify_pki_beside(opts, &snapshot, &keys, v, err);

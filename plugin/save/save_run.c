@@ -222,7 +222,7 @@ int save_run(struct save *save, struct err *err)
 		return fail_all(save, err);
 	for (size_t i = 0; i < save->found->cluster.count; i++)
 		if (save->chosen[i])
-			progress_line(&progress, "snapshot of the member on %s",
+			progress_line(&progress, "taking a snapshot on %s",
 				      save->found->nodes[i].name);
 	save_at(save, SAVE_BEGUN, begun);
 	if (run_on_parts(save, stream_part, begun, SAVE_BEGUN, err))

@@ -20,7 +20,7 @@ static void ask(struct discovery *d, size_t i)
 	found->answers = true;
 	found->status = s;
 	found->cluster_id = s.cluster_id;
-	found->role = s.learner ? "learner" : s.leader == s.member_id ? "leader" : "member";
+	found->role = s.learner ? "learner" : s.leader == s.member_id ? "leader" : "follower";
 	snprintf(found->reported_problem, sizeof(found->reported_problem), "%.120s", s.errors);
 	d->cluster.id = s.cluster_id;
 	d->cluster.ca_fingerprint = arena_strdup(d->arena, etcd_client_ca_fingerprint(client));

@@ -102,7 +102,7 @@ static void set_status(struct found_node *found, const struct etcd_status *statu
 	found->cluster_id = status->cluster_id;
 	found->role = status->learner                       ? "learner"
 		      : status->leader == status->member_id ? "leader"
-							    : "member";
+							    : "follower";
 	snprintf(found->reported_problem, sizeof(found->reported_problem), "%.120s", trouble);
 }
 

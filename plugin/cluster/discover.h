@@ -33,7 +33,7 @@ struct found_node {
 
 	bool answers;               /* its member answered a Status request */
 	struct etcd_status status;  /* the answer; all 0 without one */
-	const char *role;           /* "leader", "member", "learner"; NULL: no answer */
+	const char *role;           /* "leader", "follower", "learner"; NULL: no answer */
 	char reported_problem[128]; /* the problem that the answer reports; "": none */
 	char why_no_answer[256];    /* why there is no answer; "": there is one */
 	bool refused_by_auth;       /* no answer because etcd's auth does not allow the request */

@@ -76,7 +76,7 @@ static void judge_member(struct status *s, size_t i, const struct found_node *le
 			  f->why_no_answer);
 		return;
 	}
-	m->role = strcmp(f->role, "member") == 0 ? "follower" : f->role;
+	m->role = f->role;
 	if (f->status.quota)
 		m->quota = f->status.quota;
 	if (leader) {

@@ -42,11 +42,11 @@ static void test_healthy(void)
 
 	add_member(&d, "leader", 0, 900);
 	CHECK_INT(picked(&d, NULL, false, &err), 1); /* when there is no other */
-	add_member(&d, "member", 0, 100);
+	add_member(&d, "follower", 0, 100);
 	CHECK_INT(picked(&d, NULL, false, &err), 2);
-	add_member(&d, "member", ETCD_NO_SPACE | ETCD_CORRUPT_ELSEWHERE, 200);
+	add_member(&d, "follower", ETCD_NO_SPACE | ETCD_CORRUPT_ELSEWHERE, 200);
 	CHECK_INT(picked(&d, NULL, false, &err), 3); /* the furthest follower */
-	add_member(&d, "member", 0, 150);
+	add_member(&d, "follower", 0, 150);
 	CHECK_INT(picked(&d, NULL, false, &err), 3);
 	CHECK_INT(picked(&d, "m4", false, &err), 4);
 	CHECK_INT(picked(&d, "n1", false, &err), 1);
@@ -69,9 +69,9 @@ static void test_refused(void)
 		bool allowed;
 	} cases[] = {
 		{ "learner", 0, "n1: is a learner", true },
-		{ "member", ETCD_CORRUPT, "n1: has a CORRUPT alarm", true },
-		{ "member", ETCD_NO_LEADER, "n1: has no leader", true },
-		{ "member", ETCD_OTHER_ERROR, "n1: reports an error: words of etcd", true },
+		{ "follower", ETCD_CORRUPT, "n1: has a CORRUPT alarm", true },
+		{ "follower", ETCD_NO_LEADER, "n1: has no leader", true },
+		{ "follower", ETCD_OTHER_ERROR, "n1: reports an error: words of etcd", true },
 		{ "learner", ETCD_CORRUPT, "n1: ...CORRUPT...learner", true },
 		{ NULL, 0, "n1: does not answer", false },
 	};
@@ -98,12 +98,12 @@ static void test_least(void)
 	struct discovery d = { .arena = NULL };
 	struct err err;
 
-	add_member(&d, "member", ETCD_CORRUPT, 900);
+	add_member(&d, "follower", ETCD_CORRUPT, 900);
 	add_member(&d, "learner", 0, 800);
 	CHECK_INT(picked(&d, NULL, true, &err), 2);
-	add_member(&d, "member", ETCD_NO_LEADER, 10);
+	add_member(&d, "follower", ETCD_NO_LEADER, 10);
 	CHECK_INT(picked(&d, NULL, true, &err), 3);
-	add_member(&d, "member", ETCD_NO_LEADER, 11);
+	add_member(&d, "follower", ETCD_NO_LEADER, 11);
 	CHECK_INT(picked(&d, NULL, true, &err), 4);
 }
 
@@ -120,7 +120,7 @@ static void test_file(void)
 	CHECK_INT(picked(&d, NULL, false, &err), 0);
 	CHECK_HAS(err.hint, "--allow-degraded");
 	CHECK_INT(picked(&d, NULL, true, &err), 2);
-	add_member(&d, "member", ETCD_NO_LEADER, 1);
+	add_member(&d, "follower", ETCD_NO_LEADER, 1);
 	CHECK_INT(picked(&d, NULL, true, &err), 3);
 }
 

@@ -36,7 +36,7 @@ static void make_cluster(struct made *m)
 		m->d.cluster.members[i].version = "3.5.16";
 		*f = (struct found_node){ .answers = true,
 					  .cluster_id = 7,
-					  .role = i ? "member" : "leader",
+					  .role = i ? "follower" : "leader",
 					  .certificate_end = NOW + 364ull * DAY + HOUR };
 		f->status = (struct etcd_status){ .member_id = 100 + i,
 						  .leader = 100,
@@ -455,7 +455,7 @@ static void test_many_alarms(void)
 		struct found_node *f = &m.d.found[i];
 		m.d.nodes[i].name = "a";
 		f->answers = true;
-		f->role = "member";
+		f->role = "follower";
 		f->status.leader = 1;
 		for (size_t k = 0, len = 0; k < 9; k++)
 			len += (size_t)snprintf(f->status.errors + len, 20, "e%zu%zu; ", i, k);

@@ -75,8 +75,15 @@ $(BUILD)/gen/playbooks.c: $(PLAYBOOKS) Makefile
 	     echo "{ \"$$n\", text_$$(echo $$n | tr - _), sizeof(text_$$(echo $$n | tr - _)) - 1 },"; done; \
 	   echo '{ 0, 0, 0 } };'; } > $@
 
+# the pages that `help PAGE` prints: commands indented, no markup
+$(BUILD)/gen/%.txt: docs/%.md Makefile
+	@mkdir -p $(@D)
+	@sed -E -e '/^```/,/^```/{' -e '/^```/d' -e 's/^/    /' -e b -e '}' -e 's/\*\*//g' \
+	   -e 's/\[([^]]*)\]\((disaster|replace-node)\.md[^)]*\)/\1 (`kubectl etcd-backup help \2`)/g' -e 's/\[([^]]*)\]\([^)]*\)/\1/g' $< > $@
+
 # files that the program writes or fills in: cronjob.yaml is text_cronjob_yaml[]
 TEXTS := plugin/report/report.css plugin/schedule/cronjob.yaml plugin/schedule/drill.yaml \
+         $(BUILD)/gen/disaster.txt $(BUILD)/gen/replace-node.txt \
          $(addprefix krew/systemd/,env etcd-backup-save.service etcd-backup-save.timer etcd-backup-.service.d/common.conf)
 $(BUILD)/gen/texts.c: $(TEXTS) Makefile
 	@mkdir -p $(@D)

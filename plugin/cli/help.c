@@ -1,6 +1,7 @@
 #include "plugin/cli/help.h"
 
 #include "base/mem.h"
+#include "base/text.h"
 #include "plugin/cli/output.h"
 
 #include <stdio.h>
@@ -18,6 +19,33 @@ static const char *const titles[GROUP_COUNT] = {
 	[GROUP_S3] = "S3",
 	[GROUP_GENERAL] = "Every command",
 };
+
+extern const char text_disaster_txt[], text_replace_node_txt[]; /* from docs/, by the Makefile */
+
+/* In an emergency the program may be all that the user has, so it carries these pages. */
+static const struct page {
+	const char *name, *about, *text;
+} pages[] = {
+	{ "disaster", "The control plane is dead", text_disaster_txt },
+	{ "replace-node", "One node is gone", text_replace_node_txt },
+	{ 0 },
+};
+
+const char *help_page(const char *name)
+{
+	for (const struct page *page = pages; page->name; page++)
+		if (text_same(page->name, name))
+			return page->text;
+	return NULL;
+}
+
+static void print_page(const char *text)
+{
+	for (size_t len; *text; text += len + (text[len] == '\n')) {
+		len = strcspn(text, "\n");
+		print_line("%.*s", (int)len, text);
+	}
+}
 
 /* Word-wraps `text`, indented to `column`.  The cursor must already be in that column. */
 static void print_wrapped(const char *text, int column)
@@ -85,8 +113,7 @@ static void print_command(const struct options *opts, const struct command *comm
 	       command->details, command->examples, opts->program, command->name,
 	       command->usage ? " " : "", command->usage ? command->usage : "");
 	help_print_flags(command, GROUP_ACTION, GROUP_API);
-	printf("\nUse \"%s options\" for the flags that many commands share: API, SSH, S3.\n",
-	       opts->program);
+	printf("\nUse \"%s options\" for more flags: Kubernetes API, SSH, S3.\n", opts->program);
 }
 
 static const char exit_codes[] = "\n"
@@ -96,8 +123,8 @@ static const char exit_codes[] = "\n"
 				 "  2    invalid arguments\n"
 				 "  3    done, but a problem was found\n"
 				 "  4    failed and undone: the cluster is as it was\n"
-				 "  5    stopped half-way: manual action is required\n"
-				 "  6    the snapshot is damaged\n"
+				 "  5    stopped half-way: run resume\n"
+				 "  6    the snapshot is damaged, or the members' data differs\n"
 				 "  70   a bug in this program\n"
 				 "  130  interrupted; no node was changed\n";
 
@@ -109,12 +136,19 @@ void help_print(const struct options *opts, const char *name)
 		print_command(opts, command);
 		return;
 	}
+	if (help_page(name)) {
+		print_page(help_page(name));
+		return;
+	}
 	printf("Back up the etcd of kubeadm clusters, and restore all members at once.\n"
-	       "Works over SSH, even when the API is down.\n"
-	       "\n"
-	       "Commands:\n");
-	for (const struct command *const *c = commands; *c; c++)
+	       "Works over SSH, even when the API is down.\n");
+	for (const struct command *const *c = commands; *c; c++) {
+		if (command_heading(*c))
+			printf("\n%s:\n", command_heading(*c));
 		printf("  %-12s %s\n", (*c)->name, (*c)->about);
-	printf("%s\nUse \"%s COMMAND --help\" for more about a command.\n", exit_codes,
-	       opts->program);
+	}
+	printf("%s\nIn an emergency:\n", exit_codes);
+	for (const struct page *page = pages; page->name; page++)
+		printf("  %s help %-14s %s\n", opts->program, page->name, page->about);
+	printf("\nUse \"%s COMMAND --help\" for more about a command.\n", opts->program);
 }

@@ -5,7 +5,10 @@
 
 #include "plugin/cli/options.h"
 
-/* The help of a command; or of the program, when name is NULL. */
+/* The text of a page that `help NAME` prints, such as "disaster"; NULL: there is no such page. */
+const char *help_page(const char *name);
+
+/* The help of a command, or a page; or the help of the program, when name is NULL. */
 void help_print(const struct options *opts, const char *name);
 
 /* Prints the command's flags in the groups [first, end), one paragraph per group. */

@@ -3,6 +3,7 @@
 
 #include "base/mem.h"
 #include "base/text.h"
+#include "plugin/cli/help.h"
 #include "plugin/cli/output.h"
 #include "plugin/cli/suggest.h"
 
@@ -464,7 +465,9 @@ static int check_command(struct parser *p, struct err *err)
 		opts->command = opts->arg_count ? opts->args[0] : NULL;
 	}
 	const struct command *command = command_find(opts->command);
-	if (opts->command && !command)
+	if (help_page(opts->command))
+		opts->help = true;
+	else if (opts->command && !command)
 		return unknown_command(opts, err);
 	if (!command || opts->help)
 		return 0;

@@ -174,5 +174,8 @@ struct command {
 /* All commands in help order, terminated by NULL. */
 extern const struct command *const commands[];
 
+/* The heading above this command in the help; NULL: it is not the first of its group. */
+const char *command_heading(const struct command *command);
+
 /* Returns NULL if `name` is NULL or unknown. */
 const struct command *command_find(const char *name);

@@ -156,9 +156,10 @@ const char *status_next_step(const struct status *s)
 	if (answering == d->cluster.count)
 		return NULL;
 	if (has_quorum)
-		return "etcd still has a quorum: do not restore.  Repair or replace what is down";
+		return "etcd still has a quorum: do not restore.  Repair the node.  If it is lost "
+		       "for good, see: kubectl etcd-backup help replace-node";
 	if (unclear)
 		return NULL;
 	return "no member reports a leader.  Bring the missing members back if you can.  If their "
-	       "data is lost, see kubectl etcd-backup restore --help";
+	       "data is lost, see: kubectl etcd-backup help disaster";
 }

@@ -24,3 +24,20 @@ const struct command *const commands[] = {
 	&completion_command, &options_command,
 	&version_command,    NULL,
 };
+
+const char *command_heading(const struct command *command)
+{
+	static const struct {
+		const struct command *first;
+		const char *heading;
+	} groups[] = { { &save_command, "Back up" },
+		       { &restore_command, "Restore" },
+		       { &inspect_command, "Look into a snapshot" },
+		       { &discover_command, "Look after the cluster" },
+		       { &playbook_command, "Other" } };
+
+	for (size_t i = 0; i < sizeof(groups) / sizeof(groups[0]); i++)
+		if (groups[i].first == command)
+			return groups[i].heading;
+	return NULL;
+}

@@ -144,8 +144,9 @@ void plan_show(const struct plan *plan, const struct discovery *discovery, bool 
 	for (size_t i = 0; i < plan->left_out.count; i++)
 		print_plan_line(i ? "" : "left out", "%s", plan->left_out.list[i].words);
 	if (plan->left_out.count && has_leader(discovery))
-		print_plan_line("WARNING", "etcd still has a quorum.  To lose nothing, do "
-					   "not restore: replace the node");
+		print_plan_line("WARNING",
+				"etcd still has a quorum.  To lose nothing, do not restore, but "
+				"replace the node: kubectl etcd-backup help replace-node");
 	after_restore_show(plan, discovery, wide);
 	plan_show_downtime(cluster);
 	if (forecast)

@@ -371,6 +371,11 @@ static void test_help(void)
 	CHECK_HAS(text, "-o, --output=wide|json|yaml|name");
 	CHECK(!strstr(text, "--force-cluster"));
 
+	CHECK_INT(parse("kubectl-etcd_backup help disaster", &opts, &err), 0);
+	text = help_text(&opts, opts.command);
+	CHECK_HAS(text, "help replace-node...\n    kubectl etcd-backup restore ");
+	CHECK(!strstr(text, "```") && !strstr(text, "]("));
+
 	text = help_text(&opts, "version");
 	CHECK(!strstr(text, "--nodes"));
 }

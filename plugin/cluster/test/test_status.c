@@ -505,7 +505,7 @@ static void test_next_step(void)
 	m.d.found[0].listed_voters = "a"; /* it was emptied, or the others are learners */
 	CHECK_STR(status_next_step(&m.s), NULL);
 	m.d.found[0].status.leader = 0;
-	CHECK_HAS(status_next_step(&m.s), "restore --help");
+	CHECK_HAS(status_next_step(&m.s), "help disaster");
 	m.d.found[1].refused_by_auth = true;
 	CHECK_STR(status_next_step(&m.s), NULL);
 	free_cluster(&m);

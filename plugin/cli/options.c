@@ -465,9 +465,7 @@ static int check_command(struct parser *p, struct err *err)
 		opts->command = opts->arg_count ? opts->args[0] : NULL;
 	}
 	const struct command *command = command_find(opts->command);
-	if (help_page(opts->command))
-		opts->help = true;
-	else if (opts->command && !command)
+	if (opts->command && !command && !(opts->help && help_page(opts->command)))
 		return unknown_command(opts, err);
 	if (!command || opts->help)
 		return 0;

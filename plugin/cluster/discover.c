@@ -334,9 +334,10 @@ static int hint_if_down(const struct options *opts, struct err *err)
 	if (!discover_is_unreachable(err) || (opts->nodes && !without))
 		return -1;
 	if (text_same(opts->command, "restore"))
-		return err_hint(err, "a restore needs every node.  If most nodes work, do not "
-				     "restore.  If most are gone for good, use --without.  Both "
-				     "cases are in: kubectl etcd-backup help disaster");
+		return err_hint(
+			err, "a restore needs every node.  If most nodes work, do not "
+			     "restore.  If most are gone for good, leave them out of --nodes and "
+			     "add --without MEMBER.  See: kubectl etcd-backup help disaster");
 	if (opts->nodes)
 		return err_hint(err, "bring the node back; if it will never return, leave it out "
 				     "of --nodes and add --without MEMBER");

@@ -20,8 +20,9 @@ static void show_loss(const struct discovery *discovery, const struct run_state 
 
 	if (now && restore->snapshot_revision && now >= began)
 		print_plan_line("now",
-				"revision %llu: %llu changes since that restore will be undone",
-				(unsigned long long)now, (unsigned long long)(now - began));
+				"revision %llu: %llu change%s since that restore will be undone",
+				(unsigned long long)now, (unsigned long long)(now - began),
+				now - began == 1 ? "" : "s");
 	else if (now)
 		print_plan_line("now", "revision %llu: all changes since that %s will be undone",
 				(unsigned long long)now, restore->playbook);

@@ -294,8 +294,8 @@ static void conclude_run(const struct options *opts, struct plan *plan, struct d
 	const struct err *err = report->err;
 
 	if (outcome == PLAY_DONE && !plan->ctx.is_clean_up && !plan->ctx.quorum_lost) {
-		/* a terminal has shown the steps live */
-		if (!picture_possible() || opts->output == OUTPUT_WIDE)
+		/* for logs: on a terminal it would push the plan off the screen */
+		if (!terminal_width(stdout) || opts->output == OUTPUT_WIDE)
 			progress_table(report->progress, plan->ctx.cluster);
 		print_figures(&plan->ctx, report->progress->began + report->ended);
 		after_restore_end(opts, plan, discovery);

@@ -65,6 +65,35 @@ static int ask_for_members(struct member *own, const char *url, struct etcd_memb
 	return client && !etcd_members(client, deadline, list, err) ? 0 : err_in(err, "%s", url);
 }
 
+/*
+ * kubeadm's first control plane starts an empty cluster of one member when it loses its data.  Its
+ * snapshot would become `latest`.  So the other endpoints that answer must list the same member.
+ */
+static int check_only_member(struct arena *arena, struct member own, const char *urls,
+			     const struct etcd_member *only, struct err *err)
+{
+	const char *asked = first_url(arena, urls);
+	struct etcd_members list;
+
+	while ((urls = strchr(urls, ','))) {
+		const char *url = first_url(arena, ++urls);
+		struct err silent = ERR_INIT;
+		if (!*url || strcmp(url, asked) == 0 ||
+		    ask_for_members(&own, url, &list, &silent) ||
+		    (list.count == 1 && list.list[0].id == only->id))
+			continue;
+		err_set(err, ERR_UNSAFE,
+			"etcd at %s lists no other member, but %s does: it may have lost its data "
+			"and started empty",
+			asked, url);
+		return err_hint(err,
+				"kubectl etcd-backup status shows each member.  Add --member %s "
+				"only if you have made it the only member yourself",
+				only->name);
+	}
+	return 0;
+}
+
 /* All members accept the local member's client certificate. */
 static void add_member(struct arena *arena, const struct member *own,
 		       const struct etcd_member *listed, struct cluster *where)
@@ -106,6 +135,9 @@ int discover_direct(const struct options *opts, struct discovery *d, struct clus
 		*err = ERR_INIT;
 		if (ask_for_members(&own, first_url(arena, urls), &list, err))
 			continue;
+		if (list.count == 1 && !opts->member &&
+		    check_only_member(arena, own, urls, &list.list[0], err))
+			return -1;
 		for (size_t i = 0; i < list.count; i++)
 			add_member(arena, &own, &list.list[i], where);
 		return 0;

@@ -55,7 +55,7 @@ static int read_etcd_pod(const struct options *opts, struct arena *arena, struct
 	if (!m->address)
 		m->address = kube_node_address(kube, arena, m->node, request_deadline(opts), err);
 	if (!m->address)
-		return err_in(err, "pod %s has no host IP yet", name ? name : "?");
+		return err_in(err, "node %s", m->node);
 	m->pod = arena_strdup(arena, name);
 	return 0;
 }
@@ -198,7 +198,8 @@ int discover_nodes(const struct options *opts, const struct recipe *inventory, s
 	*where = (struct cluster){ 0 };
 	const char *source = find_earlier(opts, inventory, d, &earlier);
 	if (source) {
-		print_warning("%s; using the nodes from %s", api_err.text, source);
+		print_warning("the Kubernetes API did not list the etcd nodes: %s", api_err.text);
+		print_notice("Using the node addresses that %s recorded.", source);
 		d->earlier_nodes = true;
 		return use_inventory(opts, &earlier, d, where, err);
 	}

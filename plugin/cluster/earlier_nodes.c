@@ -51,7 +51,7 @@ static const char *find_recipe(const struct options *opts, const char *url,
 		if (entry->state == CATALOG_UNREAD || !belongs_to_cluster(&entry->recipe, config))
 			continue;
 		copy_members(arena, &entry->recipe.cluster, out);
-		return arena_printf(arena, "the last snapshot, %s", entry->name);
+		return arena_printf(arena, "snapshot %s", entry->name);
 	}
 	return NULL;
 }

@@ -119,12 +119,11 @@ static void advise_disks(struct status *s)
 	}
 	if (slow)
 		add_advice(s,
-			   arena_printf(
-				   s->arena,
-				   "the disk is slow on %s; the worst p99 is %llu ms for WAL syncs "
-				   "(limit %d) and %llu ms for commits (limit %d)",
-				   slow, (unsigned long long)fsync_ms, FSYNC_MS,
-				   (unsigned long long)commit_ms, COMMIT_MS));
+			   arena_printf(s->arena,
+					"use a faster disk on %s: WAL syncs take %llu ms and "
+					"commits %llu ms (p99); etcd recommends at most %d and %d",
+					slow, (unsigned long long)fsync_ms,
+					(unsigned long long)commit_ms, FSYNC_MS, COMMIT_MS));
 }
 
 void status_advise(struct status *s)

@@ -202,9 +202,9 @@ int status_print(const struct status *s, const struct options *opts, struct err 
 	if (s->backup.url)
 		print_backup(s);
 	print_cronjobs(s);
-	for (size_t i = 0; i < s->alarm_count && i < STATUS_ALARMS_MAX; i++)
-		print_field("alarm", "%s", s->alarms[i]);
 	for (size_t i = 0; i < s->advice_count; i++)
 		print_field("advice", "%s", s->advice[i]);
+	for (size_t i = 0; i < s->alarm_count && i < STATUS_ALARMS_MAX; i++)
+		print_field("alarm", "%s", s->alarms[i]);
 	return print_flush(err);
 }

@@ -61,8 +61,9 @@ static void show_loss(const struct plan *plan, const struct discovery *discovery
 	while (discovery->found[newest].status.revision != now)
 		newest++;
 	print_plan_line("",
-			"To keep them, stop here.  A member that is down may have even more.  Save "
-			"the newest member, and restore that snapshot: kubectl etcd-backup save "
+			"You can keep these changes: save the member that has them, and restore "
+			"that snapshot instead.  A member that is down may be newer still.  To "
+			"save: kubectl etcd-backup save "
 			"last.db --allow-degraded --member %s --nodes %s",
 			discovery->cluster.members[newest].name, nodes_flag(plan));
 }

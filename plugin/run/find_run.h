@@ -102,7 +102,7 @@ const char *find_run_why_committed(const struct discovery *discovery,
 void find_run_show(const struct discovery *discovery, const struct earlier_run *earlier);
 
 /*
- * The old data of a run on one node: "151Mi, replaced 2d4h ago (2026-11-20T10:00:00Z)"; "4Ki, no
+ * The old data of a run on one node: "151Mi, replaced 2d4h ago"; "4Ki, no
  * old data".
  */
 const char *old_data_text(struct arena *arena, const struct play_node *node, uint64_t now);

@@ -262,7 +262,7 @@ static void test_old_data_text(void)
 	struct play_node node = { .old_data_bytes = 151 << 20, .old_data_time = 1795257600 };
 
 	CHECK_STR(old_data_text(arena, &node, node.old_data_time + (52 * 3600)),
-		  "151Mi, replaced 2d4h ago (2026-11-21T10:40:00Z)");
+		  "151Mi, replaced 2d4h ago");
 	node = (struct play_node){ .old_data_bytes = 8 << 10 };
 	CHECK_STR(old_data_text(arena, &node, 1795257600), "8Ki, no old data");
 }

@@ -310,9 +310,10 @@ int probe_wal_ids(struct node *node, const char *wal_folder, uint64_t deadline, 
 		  uint64_t *cluster_id, struct err *err)
 {
 	/* the oldest file: its beginning has the ids */
-	static const char script[] = "for f in \"$1\"/*.wal; do [ -e \"$f\" ] || { echo no "
-				     "write-ahead log >&2; exit 1; }; "
-				     "exec head -c 4096 \"$f\"; done";
+	static const char script[] =
+		"for f in \"$1\"/*.wal; do [ -e \"$f\" ] || { echo " PROBE_NO_WAL
+		" >&2; exit 1; }; "
+		"exec head -c 4096 \"$f\"; done";
 	scoped(buf) struct buf head = BUF_INIT(WAL_HEAD);
 
 	if (node_run(node, argv("sh", "-c", script, "sh", wal_folder), deadline, &head, err) ||

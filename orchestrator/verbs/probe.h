@@ -82,8 +82,10 @@ int probe_db_held(struct node *node, const struct member *member, uint64_t deadl
 		  struct err *err);
 
 /*
- * Reads the ids from a WAL folder.  -1: CORRUPT; REMOTE, also when there is no WAL; SSH, TIMEOUT.
+ * Reads the ids from a WAL folder.  -1: CORRUPT; REMOTE, with PROBE_NO_WAL in the text if
+ * there is none; SSH, TIMEOUT.
  */
+#define PROBE_NO_WAL "no write-ahead log"
 int probe_wal_ids(struct node *node, const char *wal_folder, uint64_t deadline, uint64_t *member_id,
 		  uint64_t *cluster_id, struct err *err);
 

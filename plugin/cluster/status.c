@@ -53,6 +53,25 @@ static void judge_certificate(struct status *s, size_t i)
 			  (long long)m->certificate_days + 1);
 }
 
+static void alarm_no_answer(struct status *s, size_t i)
+{
+	const struct found_node *f = &s->found->found[i];
+	const char *node = s->found->nodes[i].name;
+
+	if (f->not_asked)
+		alarm_add(s, "%s could not be queried: %s", node, f->why_no_answer);
+	else if (s->data_fault[i])
+		alarm_add(s, "%s does not answer: the node is up, but etcd's data is %s", node,
+			  s->data_fault[i]);
+	else if (f->read)
+		alarm_add(s,
+			  "%s does not answer: %s.  The node is up; etcd's log is in "
+			  "/var/log/pods/kube-system_etcd-*/etcd",
+			  node, f->why_no_answer);
+	else
+		alarm_add(s, "%s does not answer: %s", node, f->why_no_answer);
+}
+
 static void judge_member(struct status *s, size_t i, const struct found_node *leader)
 {
 	const struct found_node *f = &s->found->found[i];
@@ -71,9 +90,7 @@ static void judge_member(struct status *s, size_t i, const struct found_node *le
 	}
 	if (!f->answers) {
 		health_add(m, f->not_asked ? "unknown" : "down");
-		alarm_add(s, "%s %s: %s", node,
-			  f->not_asked ? "could not be queried" : "does not answer",
-			  f->why_no_answer);
+		alarm_no_answer(s, i);
 		return;
 	}
 	m->role = f->role;

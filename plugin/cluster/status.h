@@ -45,6 +45,8 @@ struct status {
 	const struct tree *cronjobs;
 	const struct tree *job_pods; /* their pods, as the API lists them; both may be NULL */
 	struct etcd_metrics metrics[CLUSTER_MEMBERS_MAX]; /* all 0: not known */
+	/* of a member that is down: "damaged" or "missing"; NULL: no fault was found in its data */
+	const char *data_fault[CLUSTER_MEMBERS_MAX];
 
 	/* filled by status_judge() */
 	struct member_status members[CLUSTER_MEMBERS_MAX];

@@ -9,6 +9,9 @@
 #include "plugin/cluster/kube_api.h"
 #include "plugin/cluster/status_print.h"
 #include "plugin/store/store_options.h"
+#include "verbs/probe.h"
+
+#include <string.h>
 
 enum { METRICS_MS = 10 * 1000, REQUEST_MS = 10 * 1000 };
 
@@ -74,6 +77,36 @@ static void find_metrics(struct status *s)
 			log_at(1, "%s: no metrics: %s", d->nodes[i].name, errs[i].text);
 }
 
+/* Reads only the start of the write-ahead log: damage elsewhere shows in etcd's own log. */
+static int read_data_fault(struct node *node, void *arg, struct err *err)
+{
+	struct status *s = arg;
+	const struct member *m = &s->found->cluster.members[node->index];
+	scoped(mem) char *inner = mem_printf("%s/member/wal", m->data_dir);
+	uint64_t member_id, cluster_id;
+
+	if (!probe_wal_ids(node, m->wal_dir ? m->wal_dir : inner, deadline_in(REQUEST_MS),
+			   &member_id, &cluster_id, err))
+		return 0;
+	if (err->code == ERR_CORRUPT)
+		s->data_fault[node->index] = "damaged";
+	else if (err->code == ERR_REMOTE && strstr(err->text, PROBE_NO_WAL))
+		s->data_fault[node->index] = "missing";
+	return -1;
+}
+
+/* Whether a member that is down has lost its data decides between a repair and a restore. */
+static void find_data_faults(struct status *s)
+{
+	const struct discovery *d = s->found;
+	bool only[CLUSTER_MEMBERS_MAX];
+	struct err ignored[CLUSTER_MEMBERS_MAX];
+
+	for (size_t i = 0; i < d->cluster.count; i++) /* a run may be swapping the data right now */
+		only[i] = d->found[i].read && !d->found[i].answers && !d->found[i].unfinished_run;
+	fleet_each(d->fleet, read_data_fault, s, only, ignored, NULL, NULL);
+}
+
 /* An unreadable store becomes an alarm.  Only a failure to open it is an error. */
 static int read_store(const struct options *opts, struct discovery *d, struct catalog *catalog,
 		      struct status *s, struct err *err)
@@ -122,6 +155,7 @@ static int cmd_status(const struct options *opts, struct err *err)
 			       "etcd is external (%s): use etcdctl on the etcd hosts",
 			       d.cluster.external);
 	find_metrics(&s);
+	find_data_faults(&s);
 	if (opts->from && read_store(opts, &d, &catalog, &s, err))
 		return -1;
 	read_cronjobs(opts, &s);

@@ -154,8 +154,10 @@ static void print_backup(const struct status *s)
 		return;
 	}
 	time_ago(s->now, b->newest->recipe.taken_at, age);
-	print_field("newest snapshot", "%s in %s, %s old, %s", b->newest->name, b->url, age,
-		    list_state(b->newest));
+	const char *state = list_state(b->newest);
+	const bool ok = text_same(state, "ok"); /* "ok" would read as a verdict on the age */
+	print_field("newest snapshot", "%s in %s, %s old%s%s", b->newest->name, b->url, age,
+		    ok ? "" : ", ", ok ? "" : state);
 	if (!b->drilled)
 		return;
 	time_ago(s->now, b->drilled->drill.at, age);

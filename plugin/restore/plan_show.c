@@ -82,12 +82,12 @@ static void show_way_back(const struct plan *plan, const struct discovery *disco
 			silent = arena_join_list(plan->arena, silent, ", ",
 						 cluster->members[i].node);
 	if (!plan_can_roll_back(plan))
-		print_plan_line("", "A rollback will not be possible: it would need the members "
-				    "that are left out");
+		print_plan_line("rollback", "you cannot undo this restore later: that would need "
+					    "the members that are left out");
 	else if (silent)
-		print_plan_line("",
-				"etcd does not answer on %s.  If its data is damaged, a rollback "
-				"will not be possible",
+		print_plan_line("rollback",
+				"etcd is down on %s.  If the data there is damaged, you cannot "
+				"undo this restore later",
 				silent);
 }
 

@@ -582,7 +582,7 @@ static void test_table(void)
 		  "cp-3   <none>     <none>   <none>     <none>   <none>   <none>   <none>   "
 		  "<none>    down\n"
 		  "\n"
-		  "newest snapshot   prod-1 in /srv/backups, 120m old, ok\n"
+		  "newest snapshot   prod-1 in /srv/backups, 120m old\n"
 		  "alarm             cp-2: ...expired\n"
 		  "alarm             cp-3 ...connect to 10.0.0.1: ^[[31mrefused?\n"
 		  "advice            etcd 3.5.16: ...3.5.26...\n");

@@ -27,14 +27,15 @@ static void log_line(int level, const char *line)
 
 /*
  * A job may start with stdin, stdout or stderr closed.  The next file opened would reuse that
- * descriptor and receive our output.
+ * descriptor and receive our output.  They are opened for reading only, so that `save -` fails
+ * instead of losing the snapshot.
  */
 static void open_missing_descriptors(void)
 {
 	int fd;
 
 	do
-		fd = open("/dev/null", O_RDWR);
+		fd = open("/dev/null", O_RDONLY);
 	while (fd >= 0 && fd <= STDERR_FILENO);
 	close(fd);
 }

@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "base/yaml.h"
 
+#include <fcntl.h>
 #include <poll.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -253,11 +254,13 @@ void print_error(const struct err *err)
 		print_notice("hint: %s", err->hint);
 }
 
-/* errno may be that of an earlier write, so ask the pipe itself. */
+/* errno may be that of an earlier write, so ask the descriptor itself.  See main.c for a closed one. */
 static bool reader_is_gone(void)
 {
 	struct pollfd out = { STDOUT_FILENO, POLLOUT, 0 };
 
+	if ((fcntl(STDOUT_FILENO, F_GETFL) & O_ACCMODE) == O_RDONLY)
+		return true;
 	return poll(&out, 1, 0) > 0 && (out.revents & (POLLERR | POLLHUP));
 }
 

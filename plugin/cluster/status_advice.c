@@ -155,8 +155,8 @@ const char *status_next_step(const struct status *s)
 	if (answering == d->cluster.count)
 		return NULL;
 	if (has_quorum)
-		return "etcd still has a quorum: do not restore.  Repair the node.  If it is lost "
-		       "for good, see: kubectl etcd-backup help replace-node";
+		return "etcd still has a quorum: do not restore.  Repair the node.  If the node or "
+		       "its data is lost, see: kubectl etcd-backup help replace-node";
 	if (unclear)
 		return NULL;
 	return "no member reports a leader.  Bring the missing members back if you can.  If their "

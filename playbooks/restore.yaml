@@ -23,7 +23,7 @@ steps:
   undo: stop-etcd
   on: one-by-one             # only if etcd checks for corruption when it starts; else all at once
 - do: wait-etcd              # every member: the right ids, the same hash, a leader, no new alarm
-- commit: etcd serves the restored data. From here errors are retried, not undone.
+- commit: etcd serves the restored data. From here a failed step is retried.
 - do: clear-alarms           # alarms from the snapshot: CORRUPT, and NOSPACE if there is room now
 - do: start-apiserver
   ahead: wait-apiserver      # the first node gets a few seconds' head start, which is faster when nodes share CPUs

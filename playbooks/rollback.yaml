@@ -21,7 +21,7 @@ steps:
   on: one-by-one             # only if etcd checks for corruption when it starts; else all at once
 - do: wait-etcd              # every member: the ids of the old data, a leader
 - do: compare-etcd           # every member has the same data at the same revision
-- commit: etcd serves the data from before the restore. From here errors are retried, not undone.
+- commit: etcd serves the data from before the restore. From here a failed step is retried.
 - do: start-apiserver
   ahead: wait-apiserver      # the first node gets a few seconds' head start, which is faster when nodes share CPUs
 - do: drop-leases            # so the new controllers need not wait for the old leader leases to expire

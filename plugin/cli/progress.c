@@ -82,7 +82,8 @@ static void run_committed(void *arg, const char *text)
 
 	p->committed = now_ms() - p->began;
 	p->commit_text = text;
-	progress_line(p, "point of no return: %s", text);
+	/* people read the term as "no rollback"; logs keep it as a mark to search for */
+	progress_line(p, "%s%s", p->picture ? "" : "point of no return: ", text);
 }
 
 struct play_events progress_events(struct progress *progress)

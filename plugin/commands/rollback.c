@@ -77,10 +77,9 @@ static void show_plan(const struct plan *plan, const struct discovery *discovery
 		print_plan_line(i ? "" : "old data", "%s: %s", cluster->members[i].node,
 				old_data_text(plan->arena, &plan->nodes[i], now_unix()));
 	plan_show_downtime(cluster);
-	print_plan_line("way back",
-			"if etcd fails to start, every node is put back.  The current data stays "
-			"in %s/.before-%s",
-			cluster->members[0].data_dir, plan->ctx.run);
+	print_plan_line("on failure", PLAN_ON_FAILURE);
+	print_plan_line("undo later",
+			"with another rollback: the current data is kept on every node");
 }
 
 /*

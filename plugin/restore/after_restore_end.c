@@ -207,7 +207,8 @@ void after_restore_end(const struct options *opts, struct plan *plan, struct dis
 	if (plan->ctx.target_run) {
 		say_hash(&plan->ctx, plan->arena);
 		say_alarms(&plan->ctx);
-		print_notice("Now run this on every worker node: systemctl restart kubelet");
+		print_notice("If you have worker nodes, run this on each, so that it notices the "
+			     "change: systemctl restart kubelet");
 		return;
 	}
 	say_revisions(&plan->ctx);

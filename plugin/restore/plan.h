@@ -131,6 +131,7 @@ void plan_use_snapshot(const struct options *opts, struct plan *plan, struct dis
  * `wide` adds what needs no decision: peer URLs, leases, raised revisions.
  */
 void plan_show(const struct plan *plan, const struct discovery *discovery, bool wide);
+#define PLAN_ON_FAILURE "if etcd does not start, every node is put back automatically"
 /* The line of it that says what stops. */
 void plan_show_downtime(const struct cluster *cluster);
 /*

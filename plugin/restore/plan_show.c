@@ -68,27 +68,25 @@ static void show_loss(const struct plan *plan, const struct discovery *discovery
 			discovery->cluster.members[newest].name, nodes_flag(plan));
 }
 
-static void show_way_back(const struct plan *plan, const struct discovery *discovery)
+static void show_rollback(const struct plan *plan, const struct discovery *discovery)
 {
 	const struct cluster *cluster = &discovery->cluster;
 	const char *silent = NULL;
 
-	print_plan_line("way back",
-			"if etcd fails to start, every node is put back.  The old data stays in "
-			"%s/.before-%s",
-			cluster->members[0].data_dir, plan->ctx.run);
 	for (size_t i = 0; plan->ctx.nodes && i < cluster->count; i++)
 		if (!discovery->found[i].answers && !discovery->found[i].refused_by_auth)
 			silent = arena_join_list(plan->arena, silent, ", ",
 						 cluster->members[i].node);
 	if (!plan_can_roll_back(plan))
-		print_plan_line("rollback", "you cannot undo this restore later: that would need "
-					    "the members that are left out");
+		print_plan_line("undo later", "not possible, because members are left out");
 	else if (silent)
-		print_plan_line("rollback",
-				"etcd is down on %s.  If the data there is damaged, you cannot "
-				"undo this restore later",
-				silent);
+		print_plan_line(
+			"undo later",
+			"probably not possible: etcd is down on %s, so the old data may be damaged",
+			silent);
+	else
+		print_plan_line("undo later",
+				"possible with rollback: the old data is kept on every node");
 }
 
 void plan_show_downtime(const struct cluster *cluster)
@@ -152,7 +150,8 @@ void plan_show(const struct plan *plan, const struct discovery *discovery, bool 
 	plan_show_downtime(cluster);
 	if (forecast)
 		print_plan_line("forecast", "%s", forecast);
-	show_way_back(plan, discovery);
+	print_plan_line("on failure", PLAN_ON_FAILURE);
+	show_rollback(plan, discovery);
 }
 
 const char *plan_restore_command(const struct plan *plan)

@@ -107,7 +107,7 @@ static int apply_manifest(const struct options *opts, const struct schedule *s, 
 		return -1;
 	/* Missing credentials are not an error: the job may have an IAM role. */
 	hint_missing_secret(s, kube, s->secret, argv("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"),
-			    "--from-env-file=FILE   # lines NAME=VALUE");
+			    "--from-env-file=s3.env   # lines NAME=VALUE");
 	if (s->drill_cron && !opts->plaintext)
 		hint_missing_secret(s, kube, s->drill_secret, argv("identity"),
 				    "--from-file=identity=FILE   # from keygen");

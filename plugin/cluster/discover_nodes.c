@@ -198,7 +198,7 @@ int discover_nodes(const struct options *opts, const struct recipe *inventory, s
 	*where = (struct cluster){ 0 };
 	const char *source = find_earlier(opts, inventory, d, &earlier);
 	if (source) {
-		print_warning("the Kubernetes API did not list the etcd nodes: %s", api_err.text);
+		print_warning("a request to the Kubernetes API failed: %s", api_err.text);
 		print_notice("Using the node addresses that %s recorded.", source);
 		d->earlier_nodes = true;
 		return use_inventory(opts, &earlier, d, where, err);

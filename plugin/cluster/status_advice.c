@@ -112,6 +112,8 @@ static void advise_disks(struct status *s)
 
 	for (size_t i = 0; i < s->found->cluster.count; i++) {
 		const struct etcd_metrics *m = &s->metrics[i];
+		if (!s->found->found[i].answers) /* in an outage this advice only distracts */
+			return;
 		if (m->fsync_ms > FSYNC_MS || m->commit_ms > COMMIT_MS)
 			slow = arena_join_list(s->arena, slow, ", ", s->found->nodes[i].name);
 		fsync_ms = m->fsync_ms > fsync_ms ? m->fsync_ms : fsync_ms;

@@ -20,8 +20,6 @@ enum { FRONT_SLICE_MS = 3000, ASK_MS = 10 * 1000, OLD_DATA_MS = 60 * 1000, RAISE
 
 /* More than anybody can have written since the snapshot: a week at 1,500 writes a second. */
 static const uint64_t BUMP_UNKNOWN = 1000000000;
-/* Room for what is written between a member's answer and the stop of everything. */
-static const uint64_t BUMP_MARGIN = 1000000;
 
 void plan_begin(struct plan *plan)
 {

@@ -14,6 +14,9 @@
 #include "plugin/snapshot/open_snapshot.h"
 #include "verbs/verb.h"
 
+/* Room for what is written between a member's answer and the stop of everything. */
+enum { BUMP_MARGIN = 1000000 };
+
 struct plan {
 	struct arena *arena;      /* of all texts here */
 	struct snapshot snapshot; /* empty for a run without a snapshot */

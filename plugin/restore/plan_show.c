@@ -43,11 +43,14 @@ static void show_loss(const struct plan *plan, const struct discovery *discovery
 				"no member %s; everything written since the snapshot will be lost",
 				plan_no_answer(discovery));
 	else if (now > then)
-		print_plan_line("now",
-				"revision %llu: %llu change%s since the snapshot will be lost "
-				"(leases and events included)",
-				(unsigned long long)now, (unsigned long long)plan->lost_changes,
-				plan->lost_changes == 1 ? "" : "s");
+		print_plan_line(
+			"now",
+			"revision %llu: %s%llu change%s since the snapshot will be lost "
+			"(leases and events included)",
+			(unsigned long long)now,
+			/* after a clean, nobody knows which numbers a restore has skipped */
+			plan->lost_changes >= BUMP_MARGIN ? "up to " : "",
+			(unsigned long long)plan->lost_changes, plan->lost_changes == 1 ? "" : "s");
 	else
 		print_plan_line(
 			"now", "revision %llu%s", (unsigned long long)now,

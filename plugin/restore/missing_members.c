@@ -452,8 +452,9 @@ const char *rejoin_steps(const struct left_out *left_out, const struct play_ctx 
 		"  on %s, as root:\n"
 		"    export KUBECONFIG=/etc/kubernetes/admin.conf pki=/etc/kubernetes/pki/etcd\n"
 		"    kubectl delete node %s\n"
-		"    etcdctl=\"kubectl -n kube-system exec etcd-%s -- etcdctl --cacert $pki/ca.crt "
-		"--cert $pki/server.crt --key $pki/server.key\"\n"
+		/* not kubectl exec: after a restore, the API may lack etcd's pod for minutes */
+		"    etcdctl=\"/proc/$(pgrep -xo etcd)/root/usr/local/bin/etcdctl --cacert "
+		"$pki/ca.crt --cert $pki/server.crt --key $pki/server.key\"\n"
 		"    for id in $($etcdctl member list | grep ', %s, ' | cut -d , -f 1); do "
 		"$etcdctl "
 		"member remove $id; done\n"
@@ -462,7 +463,7 @@ const char *rejoin_steps(const struct left_out *left_out, const struct play_ctx 
 		"    kubeadm token create --print-join-command --certificate-key $key\n"
 		"  on %s, as root: the command that the last one printed%s%s%s",
 		first, first, rejoin_reset(ctx->cluster, arena), ctx->cluster->members[0].node,
-		first, ctx->cluster->members[0].node, first, first,
-		rest ? "\nThen the same with " : "", rest ? rest : "",
-		rest ? ", one at a time; switched on together they would serve the old data." : "");
+		first, first, first, rest ? "\nThen the same with " : "", rest ? rest : "",
+		rest ? ".  Switch on one node at a time: together they would serve the old data."
+		     : "");
 }

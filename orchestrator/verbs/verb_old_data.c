@@ -101,7 +101,8 @@ static int measure_old_data(struct node *node, const struct play_ctx *ctx, uint6
 /* The error for a node that had already lost its data before the restore. */
 static int no_old_data(const struct play_ctx *ctx, struct err *err)
 {
-	err_set(err, ERR_UNSAFE, "etcd had no usable data here before run %s", ctx->target_run);
+	err_set(err, ERR_UNSAFE, "run %s cannot be undone: this node had no usable data before it",
+		ctx->target_run);
 	return err_hint(err,
 			"restore a snapshot from that time; or copy the database from a node that "
 			"had one, %s/.before-%s/member/snap/db, and restore that with "

@@ -136,9 +136,12 @@ static int roll_run_back(const struct options *opts, struct err *err)
 	plan_name_run(&plan.ctx);
 	plan.ctx.target_run = opts->args[0];
 	if (run_playbook_read(&plan, "rollback", &book, err) ||
-	    plan_members(&plan, &discovery, err) ||
-	    run_playbook_checks(&plan.ctx, &discovery, &book, err))
+	    plan_members(&plan, &discovery, err))
 		return -1;
+	if (run_playbook_checks(&plan.ctx, &discovery, &book, err)) {
+		print_notice("The rollback was not started.");
+		return -1;
+	}
 
 	discover_print_warnings(&discovery);
 	show_plan(&plan, &discovery, &target);

@@ -77,10 +77,11 @@ static void hint_missing_secret(const struct schedule *s, struct kube *kube, con
 				: !strstr(err.text, "(NotFound)")))
 		keys++;
 	if (*keys)
-		print_notice("The Secret %s/%s has no %s yet.  %s:\n"
+		print_notice("The Secret %s/%s %s %s.  %s:\n"
 			     "  kubectl create secret generic -n %s %s %s",
-			     s->namespace, name, *keys, secret ? "Delete it, then" : "Create it",
-			     s->namespace, name, from);
+			     s->namespace, name, secret ? "has no" : "does not exist yet; it needs",
+			     *keys, secret ? "Delete it, then" : "Create it", s->namespace, name,
+			     from);
 	arena_wipe(arena); /* it holds the Secret's data */
 }
 

@@ -200,7 +200,7 @@ void plan_print_steps(const struct cluster *cluster, const struct playbook *book
 				   step->on != ON_FIRST;
 		if (i == book->commit)
 			add_step_row(arena, steps, "commit", "all",
-				     "from here a failed step is retried; before, all is undone");
+				     "an error above undoes everything; one below is retried");
 		if (major || opts->output == OUTPUT_WIDE)
 			add_step_row(arena, steps, step->verb->name,
 				     step->on == ON_FIRST ? cluster->members[0].node : "all",

@@ -523,7 +523,7 @@ static void test_advice(void)
 
 	make_new_cluster(&m);
 	m.s.metrics[1].fsync_ms = 11;
-	check_advice(&m, "disk... cp-2;... 11 ms");
+	check_advice(&m, "disk... cp-2:... 11 ms");
 
 	make_new_cluster(&m); /* the others were started a moment ago */
 	m.s.metrics[0] = (struct etcd_metrics){ .started_at = NOW - 5 * HOUR };
@@ -583,9 +583,9 @@ static void test_table(void)
 		  "<none>    down\n"
 		  "\n"
 		  "newest snapshot   prod-1 in /srv/backups, 120m old\n"
+		  "advice            etcd 3.5.16: ...3.5.26...\n"
 		  "alarm             cp-2: ...expired\n"
-		  "alarm             cp-3 ...connect to 10.0.0.1: ^[[31mrefused?\n"
-		  "advice            etcd 3.5.16: ...3.5.26...\n");
+		  "alarm             cp-3 ...connect to 10.0.0.1: ^[[31mrefused?\n");
 	const char *text = print_status(&m.s, &wide);
 	CHECK_HAS(text, "ok     10.0.0.1   0000000000000064   3        5000     "
 			"<none>   <none>   2028-01-14T09:00:00Z   <none>\n");

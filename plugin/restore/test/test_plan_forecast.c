@@ -116,7 +116,7 @@ static void test_words(void)
 	CHECK(!plan_forecast_document(&plan.forecast, plan.ctx.cluster, plan.arena));
 	plan.forecast.hint = "drill it";
 	CHECK_HAS(plan_forecast_words(&plan.forecast, plan.ctx.cluster, plan.arena),
-		  "no drill...: drill it");
+		  "not known...: drill it");
 	plan.forecast = (struct plan_forecast){ .drilled = true, .drill = good_drill() };
 	CHECK_HAS(plan_forecast_words(&plan.forecast, plan.ctx.cluster, plan.arena),
 		  " 17 s...2026-11-26T10:00:00Z");
@@ -125,7 +125,7 @@ static void test_words(void)
 	CHECK_STR(tree_string(tree, "apiDownMilliseconds"), "17499");
 	CHECK_STR(tree_string(tree, "drilledAt"), "2026-11-26T10:00:00Z");
 	plan.forecast.drill.forecast_ms++;
-	CHECK_HAS(plan_forecast_words(&plan.forecast, plan.ctx.cluster, plan.arena), "about 18 s,");
+	CHECK_HAS(plan_forecast_words(&plan.forecast, plan.ctx.cluster, plan.arena), "about 18 s ");
 	plan.forecast.drill.members = 1;
 	CHECK_HAS(plan_forecast_words(&plan.forecast, plan.ctx.cluster, plan.arena),
 		  "2026-11-26T10:00:00Z...not apply...1 member");

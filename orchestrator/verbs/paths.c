@@ -32,6 +32,11 @@ char *path_original(const struct play_ctx *ctx, const char *pod)
 	return path_of_run(ctx->run, "originals", pod);
 }
 
+char *path_wal(const char *data_dir, const char *wal_dir)
+{
+	return wal_dir ? mem_strdup(wal_dir) : mem_printf("%s/member/wal", data_dir);
+}
+
 char *path_beside(const struct play_ctx *ctx, const char *dir, const char *kind, const char *name)
 {
 	return mem_printf("%s/.%s-%s%s%s", dir, kind, ctx->run, name ? "/" : "", name ? name : "");

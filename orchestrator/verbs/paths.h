@@ -29,6 +29,9 @@ char *path_manifest(const char *pod); /* MANIFESTS/POD.yaml */
 char *path_parked(const struct play_ctx *ctx, const char *pod);
 char *path_original(const struct play_ctx *ctx, const char *pod);
 
+/* The folder of the live write-ahead log: wal_dir, or DATA-DIR/member/wal if that is NULL. */
+char *path_wal(const char *data_dir, const char *wal_dir);
+
 /*
  * DIR/.KIND-RUN/name for a data or WAL dir.  kind: "snapshot", "restoring", "before" or "stray";
  * name NULL: the folder.

@@ -123,9 +123,7 @@ static int read_expected_ids(struct node *node, const struct play_ctx *ctx, uint
 	scoped(mem) char *old_wal = member->wal_dir
 					    ? path_new_data(ctx, member->wal_dir, NULL)
 					    : path_new_data(ctx, member->data_dir, "member/wal");
-	scoped(mem) char *live_wal = member->wal_dir
-					     ? mem_strdup(member->wal_dir)
-					     : mem_printf("%s/member/wal", member->data_dir);
+	scoped(mem) char *live_wal = path_wal(member->data_dir, member->wal_dir);
 	struct err old_err = ERR_INIT;
 	bool unswapped;
 

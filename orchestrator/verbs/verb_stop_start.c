@@ -244,9 +244,9 @@ static int check_data_ids(struct node *node, const struct play_ctx *ctx, uint64_
 			  struct err *err)
 {
 	const struct member *member = play_node(ctx, node)->member;
-	scoped(mem) char *inner = mem_printf("%s/member/wal", member->data_dir);
+	scoped(mem) char *wal = path_wal(member->data_dir, member->wal_dir);
 
-	return probe_check_ids(node, ctx, member->wal_dir ? member->wal_dir : inner, deadline, err);
+	return probe_check_ids(node, ctx, wal, deadline, err);
 }
 
 /* Waits until neither kubelet nor a process stands in the way of the new pods. */

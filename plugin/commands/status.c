@@ -9,6 +9,7 @@
 #include "plugin/cluster/kube_api.h"
 #include "plugin/cluster/status_print.h"
 #include "plugin/store/store_options.h"
+#include "verbs/paths.h"
 #include "verbs/probe.h"
 
 #include <string.h>
@@ -82,11 +83,10 @@ static int read_data_fault(struct node *node, void *arg, struct err *err)
 {
 	struct status *s = arg;
 	const struct member *m = &s->found->cluster.members[node->index];
-	scoped(mem) char *inner = mem_printf("%s/member/wal", m->data_dir);
+	scoped(mem) char *wal = path_wal(m->data_dir, m->wal_dir);
 	uint64_t member_id, cluster_id;
 
-	if (!probe_wal_ids(node, m->wal_dir ? m->wal_dir : inner, deadline_in(REQUEST_MS),
-			   &member_id, &cluster_id, err))
+	if (!probe_wal_ids(node, wal, deadline_in(REQUEST_MS), &member_id, &cluster_id, err))
 		return 0;
 	if (err->code == ERR_CORRUPT)
 		s->data_fault[node->index] = "damaged";

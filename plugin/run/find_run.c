@@ -5,6 +5,7 @@
 #include "plugin/cluster/earlier_nodes.h"
 #include "plugin/cluster/without.h"
 #include "plugin/run/run_playbook.h"
+#include "verbs/paths.h"
 #include "verbs/probe.h"
 
 #include <string.h>
@@ -54,7 +55,7 @@ struct asking {
 
 uint64_t find_run_restored_cluster(struct node *node, const struct run_state *state)
 {
-	scoped(mem) char *inner = mem_printf("%s/member/wal", state->data_dir);
+	scoped(mem) char *wal = path_wal(state->data_dir, state->wal_dir);
 	struct err ignored = ERR_INIT;
 	uint64_t member, cluster = 0;
 
@@ -62,10 +63,8 @@ uint64_t find_run_restored_cluster(struct node *node, const struct run_state *st
 	if (!state->found || strcmp(state->playbook, "rollback") != 0 ||
 	    state->phase < PHASE_ETCD_STARTED)
 		return 0;
-	return probe_wal_ids(node, state->wal_dir ? state->wal_dir : inner, deadline_in(ASK_MS),
-			     &member, &cluster, &ignored)
-		       ? 0
-		       : cluster;
+	return probe_wal_ids(node, wal, deadline_in(ASK_MS), &member, &cluster, &ignored) ? 0
+											  : cluster;
 }
 
 static int read_run_on_node(struct node *node, void *arg, struct err *err)

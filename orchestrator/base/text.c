@@ -7,6 +7,13 @@ bool text_same(const char *a, const char *b)
 	return a && b ? strcmp(a, b) == 0 : a == b;
 }
 
+bool text_among(const char *word, const char *words)
+{
+	scoped(mem) char *spaced = mem_printf(" %s ", word);
+
+	return strstr(words, spaced) != NULL;
+}
+
 bool text_ends(const char *text, const char *with)
 {
 	size_t len = strlen(text), size = strlen(with);

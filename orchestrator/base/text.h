@@ -11,6 +11,8 @@
 bool text_same(const char *a, const char *b);
 
 bool text_ends(const char *text, const char *with);
+/* Whether `word` is in `words`, which has a space before and after each: " ok drilled ". */
+bool text_among(const char *word, const char *words);
 
 /* Whether the text is free of ASCII control characters. */
 bool text_is_printable(const char *text);

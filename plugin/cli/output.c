@@ -4,6 +4,7 @@
 #include "base/buf.h"
 #include "base/json.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "base/yaml.h"
 
 #include <fcntl.h>
@@ -342,10 +343,7 @@ static void fit_grid(struct grid *grid, size_t max_width)
 
 static bool is_good(const struct column *column, const char *text)
 {
-	if (!column->good)
-		return true;
-	scoped(mem) char *word = mem_printf(" %s ", text);
-	return strstr(column->good, word) != NULL;
+	return !column->good || text_among(text, column->good);
 }
 
 static void print_row(const struct grid *grid, size_t row)

@@ -2,18 +2,15 @@
 #include "plugin/cli/output.h"
 
 #include "base/json.h"
+#include "base/text.h"
 #include "plugin/drill/drill.h"
 #include "plugin/report/report.h"
 #include "plugin/store/store_options.h"
 
-#include <string.h>
-
 /* These proofs mean little to anyone who does not know etcd; one line sums them up. */
 static bool is_etcd_proof(const struct drill_proof *proof)
 {
-	scoped(mem) char *word = mem_printf(" %s ", proof->name);
-
-	return strstr(" alarms ids voters leader HashKV read write ", word) != NULL;
+	return text_among(proof->name, " alarms ids voters leader HashKV read write ");
 }
 
 static void print_report(const struct drill_report *r, bool wide)

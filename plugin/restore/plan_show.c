@@ -111,8 +111,10 @@ static void show_members(const struct plan *plan, bool wide)
 		if (wide)
 			print_plan_line(i ? "" : "members", "%s on %s, %s", m->name, m->address,
 					m->peer_url);
-		all = arena_join_list(plan->arena, all, ", ",
-				      arena_printf(plan->arena, "%s=%s", m->name, m->address));
+		else
+			all = arena_join_list(
+				plan->arena, all, ", ",
+				arena_printf(plan->arena, "%s=%s", m->name, m->address));
 	}
 	if (!wide)
 		print_plan_line("members", "%s", all);

@@ -69,9 +69,10 @@ int list_runs_print(const struct options *opts, struct arena *arena, const struc
 	bool all_ended = true;
 
 	for (size_t i = 0; i < runs->count; i++) {
-		const struct found_run *run = &runs->list[i];
-		tree_add(list, run_tree(arena, run, !output_is_document(opts->output)));
-		all_ended &= strcmp(list_runs_need(arena, run), "nothing") == 0;
+		struct tree *row =
+			run_tree(arena, &runs->list[i], !output_is_document(opts->output));
+		tree_add(list, row);
+		all_ended &= text_same(tree_string(row, "needs"), "nothing");
 	}
 	const struct column columns[] = { { "RUN", .key = "run" },
 					  { "COMMAND", .key = "playbook", .keep = true },

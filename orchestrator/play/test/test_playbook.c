@@ -28,7 +28,7 @@ static void test_restore(void)
 	CHECK_STR(book.steps[0].verb->name, "check-nodes");
 	CHECK(book.commit > 0 && book.commit < book.count);
 	CHECK_STR(book.steps[book.commit - 1].verb->name, "wait-etcd");
-	CHECK_HAS(book.commit_text, "retried");
+	CHECK_HAS(book.commit_text, "a failed step is retried");
 	CHECK_STR(book.steps[book.count - 1].verb->name, "unlock-nodes");
 	for (size_t i = 0; i < book.count; i++) {
 		const struct step *step = &book.steps[i];

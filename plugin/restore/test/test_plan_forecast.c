@@ -116,7 +116,7 @@ static void test_words(void)
 	CHECK(!plan_forecast_document(&plan.forecast, plan.ctx.cluster, plan.arena));
 	plan.forecast.hint = "drill it";
 	CHECK_HAS(plan_forecast_words(&plan.forecast, plan.ctx.cluster, plan.arena),
-		  "not known...: drill it");
+		  "not known; to measure it: drill it");
 	plan.forecast = (struct plan_forecast){ .drilled = true, .drill = good_drill() };
 	CHECK_HAS(plan_forecast_words(&plan.forecast, plan.ctx.cluster, plan.arena),
 		  " 17 s...2026-11-26T10:00:00Z");

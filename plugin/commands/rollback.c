@@ -78,8 +78,7 @@ static void show_plan(const struct plan *plan, const struct discovery *discovery
 				old_data_text(plan->arena, &plan->nodes[i], now_unix()));
 	plan_show_downtime(cluster);
 	print_plan_line("on failure", PLAN_ON_FAILURE);
-	print_plan_line("undo later",
-			"with another rollback: the current data is kept on every node");
+	print_plan_line("undo later", "with another rollback, if the current data is intact");
 }
 
 /*

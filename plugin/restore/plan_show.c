@@ -89,7 +89,7 @@ static void show_rollback(const struct plan *plan, const struct discovery *disco
 			silent);
 	else
 		print_plan_line("undo later",
-				"possible with rollback: the old data is kept on every node");
+				"with rollback, if the old data is intact; every node keeps it");
 }
 
 void plan_show_downtime(const struct cluster *cluster)

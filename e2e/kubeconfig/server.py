@@ -57,6 +57,19 @@ class Server(http.server.ThreadingHTTPServer):
         pass
 
 
+class Balanced(Server):
+    """A load balancer that sends its first client to a dead node: it accepts the connection and stays silent."""
+
+    first = True
+
+    def finish_request(self, request, client_address):
+        first, self.first = self.first, False
+        while first and request.recv(4096):
+            pass
+        if not first:
+            super().finish_request(request, client_address)
+
+
 def pipe(one, other):
     try:
         while data := one.recv(65536):
@@ -115,7 +128,7 @@ context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
 context.load_cert_chain(folder + "/server.crt", folder + "/server.key")
 context.load_verify_locations(folder + "/ca.crt")
 context.verify_mode = ssl.CERT_OPTIONAL
-servers = {"HTTP": Server(), "HTTPS": Server(context), "PROXY": ProxyServer(("127.0.0.1", 0), Proxy)}
+servers = {"HTTP": Server(), "HTTPS": Server(context), "BALANCED": Balanced(context), "PROXY": ProxyServer(("127.0.0.1", 0), Proxy)}
 for server in servers.values():
     threading.Thread(target=server.serve_forever, daemon=True).start()
 with open(folder + "/ports.new", "w", encoding="utf-8") as ports:

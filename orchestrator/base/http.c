@@ -21,8 +21,10 @@ struct exchange {
 	const struct http_request *request;
 	struct http_answer *answer;
 	struct err *err;
-	bool aborted; /* a callback set err and aborted the transfer */
+	bool aborted;   /* a callback set err and aborted the transfer */
+	bool connected; /* the TCP and TLS handshakes are done */
 	size_t header_bytes;
+	uint64_t began;
 	uint64_t last_byte; /* time when a byte was last received or sent */
 	curl_off_t sent;    /* bytes of the body, at the last call of on_progress */
 	/* End of the grace period after a cancel; 0: not cancelled. */
@@ -94,6 +96,15 @@ static int on_progress(void *arg, curl_off_t down, curl_off_t got, curl_off_t up
 		x->last_byte = now_ms();
 	x->sent = sent;
 	return 0;
+}
+
+static int on_connected(void *arg, char *address, char *own_address, int port, int own_port)
+{
+	struct exchange *x = arg;
+
+	(void)address, (void)own_address, (void)port, (void)own_port;
+	x->connected = true;
+	return CURL_PREREQFUNC_OK;
 }
 
 /*
@@ -304,6 +315,8 @@ static int set_request(struct exchange *x)
 	curl_easy_setopt(easy, CURLOPT_XFERINFOFUNCTION, on_progress);
 	curl_easy_setopt(easy, CURLOPT_XFERINFODATA, x);
 	curl_easy_setopt(easy, CURLOPT_NOPROGRESS, 0L);
+	curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, on_connected);
+	curl_easy_setopt(easy, CURLOPT_PREREQDATA, x);
 	curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, x->error);
 	curl_easy_setopt(easy, CURLOPT_BUFFERSIZE, 64 * 1024L);
 	if (request->proxy) {
@@ -316,6 +329,17 @@ static int set_request(struct exchange *x)
 		curl_easy_setopt(easy, CURLOPT_OPENSOCKETDATA, request->carrier->local);
 	}
 	return 0;
+}
+
+/* CURLOPT_CONNECTTIMEOUT would also count DNS, which a new connection does not make faster. */
+static bool is_connect_late(const struct exchange *x)
+{
+	curl_off_t dns_us = 0;
+
+	if (!x->request->connect_ms || x->connected)
+		return false;
+	curl_easy_getinfo(x->easy, CURLINFO_NAMELOOKUP_TIME_T, &dns_us);
+	return dns_us && now_ms() >= x->began + (uint64_t)dns_us / 1000 + x->request->connect_ms;
 }
 
 /* Waits for curl's sockets, the carrier's and the cancel pipe; checks all limits. */
@@ -348,6 +372,9 @@ static int wait_for_any(struct exchange *x, CURLM *multi)
 		return err_set(x->err, ERR_CANCELLED, "interrupted");
 	if (now_ms() >= request->deadline)
 		return err_set(x->err, ERR_TIMEOUT, "no answer in time");
+	x->answer->connect_timed_out = is_connect_late(x);
+	if (x->answer->connect_timed_out)
+		return err_set(x->err, ERR_TIMEOUT, "no connection in time");
 	if (request->stall_ms && now_ms() - x->last_byte > request->stall_ms)
 		return err_set(x->err, ERR_TIMEOUT, "the server sent nothing for %llu s",
 			       (unsigned long long)request->stall_ms / 1000);
@@ -436,9 +463,11 @@ static int read_status(struct exchange *x)
 
 int http_do(const struct http_request *request, struct http_answer *answer, struct err *err)
 {
-	struct exchange x = {
-		.request = request, .answer = answer, .err = err, .last_byte = now_ms()
-	};
+	struct exchange x = { .request = request,
+			      .answer = answer,
+			      .err = err,
+			      .began = now_ms(),
+			      .last_byte = now_ms() };
 	CURLcode result = CURLE_OK;
 
 	*answer = (struct http_answer){ .grpc_status = -1 };

@@ -199,11 +199,7 @@ int discover_nodes(const struct options *opts, const struct recipe *inventory, s
 	const char *source = find_earlier(opts, inventory, d, &earlier);
 	if (source) {
 		print_warning("a request to the Kubernetes API failed: %s", api_err.text);
-		print_notice("%sGoing on over SSH, with the node addresses from %s.",
-			     strstr(api_err.text, " in time")
-				     ? "A single dead node can cause this.  "
-				     : "",
-			     source);
+		print_notice("Going on over SSH, with the node addresses from %s.", source);
 		d->earlier_nodes = true;
 		return use_inventory(opts, &earlier, d, where, err);
 	}

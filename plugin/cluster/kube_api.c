@@ -2,6 +2,7 @@
 
 #include "base/http.h"
 #include "base/json.h"
+#include "base/log.h"
 #include "plugin/cluster/exec_plugin.h"
 #include "plugin/cluster/proxy.h"
 
@@ -122,6 +123,27 @@ static int log_in(struct kube *kube, uint64_t *deadline, struct err *err)
 	return 0;
 }
 
+/*
+ * For some seconds after a node has died, a load balancer still sends connections to it, and they
+ * hang.  A new connection usually gets another node.  The last try has all the time that is left.
+ */
+static int send_with_reconnects(struct http_request *request, struct http_answer *answer,
+				struct err *err)
+{
+	enum { RECONNECTS = 2, CONNECT_MS = 2000 };
+
+	for (int tries = 0;; tries++) {
+		request->connect_ms = tries < RECONNECTS ? CONNECT_MS : 0;
+		if (!http_do(request, answer, err))
+			return 0;
+		if (!answer->connect_timed_out)
+			return -1;
+		log_at(1, "the API server: %s; connecting again", err->text);
+		http_answer_release(answer);
+		*err = ERR_INIT;
+	}
+}
+
 /* as_self turns impersonation off. */
 static int send_request(struct kube *kube, const char *path, const struct kube_body *body,
 			bool as_self, uint64_t deadline, struct http_answer *answer,
@@ -151,7 +173,7 @@ static int send_request(struct kube *kube, const char *path, const struct kube_b
 			 .server_name = c->tls_server_name,
 			 .skip_verify = c->skip_verify },
 	};
-	return http_do(&request, answer, err) ? explain_connection(kube, err) : 0;
+	return send_with_reconnects(&request, answer, err) ? explain_connection(kube, err) : 0;
 }
 
 /*

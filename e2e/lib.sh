@@ -88,12 +88,12 @@ without_etcd() {
 	docker exec "$1" sh -c 'mv /etc/kubernetes/manifests/etcd.yaml /root/etcd.yaml; while pgrep -x etcd >/dev/null; do sleep 0.2; done; '"$2"'
 		mv /root/etcd.yaml /etc/kubernetes/manifests/etcd.yaml'
 }
-# damaged NODE...: their etcd cannot start again.  One without any data would come back by itself, and with it the quorum.
+# damaged NODE...: their etcd refuses to start, because a checksum in its log is wrong.  One without any data would come back by itself, and with it the quorum.
 damaged() {
 	local node
 	for node; do
 		docker exec "$node" sh -c 'for log in /var/lib/etcd/member/wal/*.wal; do
-			head -c 4096 /dev/urandom | dd of="$log" conv=notrunc status=none; done; pkill -KILL -x etcd'
+			printf damage | dd of="$log" bs=1 seek=40 conv=notrunc status=none; done; pkill -KILL -x etcd'
 	done
 }
 # data_mounted NODE: its data dir becomes a mount point, with 900 MiB of its own; data_unmounted NODE: and a plain folder again.  All that is in it goes along.

@@ -60,6 +60,12 @@ const struct flag document_flags[] = {
 	{ 0 },
 };
 
+const struct flag run_name_flags[] = {
+	{ GROUP_OUTPUT, "output", 'o', FLAG_OUTPUT, OPTION(output), "name",
+	  "Print only the run's name to stdout, for scripts" },
+	{ 0 },
+};
+
 const struct flag change_flags[] = {
 	{ GROUP_ACTION, "yes", 'y', FLAG_BOOL, OPTION(yes), NULL, "Do not ask for confirmation" },
 	{ GROUP_ACTION, "without", 0, FLAG_TEXTS, OPTION(without), "MEMBER,...",

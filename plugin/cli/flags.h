@@ -60,6 +60,7 @@ extern const struct flag cluster_flags[];    /* find the cluster and its nodes *
 extern const struct flag ssh_flags[];        /* log in to nodes, or to an SFTP server */
 extern const struct flag output_flags[];     /* print a table or a document */
 extern const struct flag document_flags[];   /* print a document, but no table or names */
+extern const struct flag run_name_flags[];   /* print the name of a run */
 extern const struct flag change_flags[];     /* change the cluster's nodes */
 extern const struct flag restoring_flags[];  /* put a snapshot back on the nodes */
 extern const struct flag report_flags[];     /* write a report of the run */

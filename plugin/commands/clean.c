@@ -98,6 +98,6 @@ const struct command clean_command = {
 		    "\n"
 		    "  # Every night\n"
 		    "  kubectl etcd-backup clean --older-than 7d --yes\n",
-	.flags = { clean_flags, change_flags, ssh_flags, cluster_flags },
+	.flags = { clean_flags, change_flags, run_name_flags, ssh_flags, cluster_flags },
 	.run = cmd_clean,
 };

@@ -56,6 +56,8 @@ static int cmd_restore(const struct options *opts, struct err *err)
 	/* Refuse bad flags before anything takes time. */
 	if (!options_is_dry_run(opts) && run_playbook_may_ask(opts, err))
 		return -1;
+	if (options_is_dry_run(opts) && opts->output == OUTPUT_NAME)
+		return err_set(err, ERR_USAGE, "a dry run has no name: use -o json or -o yaml");
 
 	/* Prove the snapshot before anything is sent to a node. */
 	progress_line(&progress, "reading %s", opts->args[0]);
@@ -97,8 +99,8 @@ static const struct flag restore_flags[] = {
 	{ GROUP_ACTION, "bump-revision", 0, FLAG_CHOICE, OPTION(bump_revision), "true|false",
 	  "Raise revision numbers, so that controllers notice the change (default: true, where "
 	  "etcdutl can)" },
-	{ GROUP_OUTPUT, "output", 'o', FLAG_OUTPUT, OPTION(output), "wide|json|yaml",
-	  "wide: more detail; json, yaml: the plan of --dry-run" },
+	{ GROUP_OUTPUT, "output", 'o', FLAG_OUTPUT, OPTION(output), "wide|json|yaml|name",
+	  "wide: more detail; json, yaml: the plan of --dry-run; name: only the run's name" },
 	{ GROUP_OUTPUT, "no-headers", 0, FLAG_BOOL, OPTION(no_headers), NULL,
 	  "Print the tables of --dry-run without headers" },
 	{ 0 },

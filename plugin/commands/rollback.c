@@ -165,6 +165,6 @@ const struct command rollback_command = {
 		   "restore is kept, too.  Without RUN it takes the only restore, or asks which.",
 	.examples = "  # Undo yesterday's restore\n"
 		    "  kubectl etcd-backup rollback 20261121t104107-7f3a\n",
-	.flags = { change_flags, report_flags, ssh_flags, cluster_flags },
+	.flags = { change_flags, run_name_flags, report_flags, ssh_flags, cluster_flags },
 	.run = cmd_rollback,
 };

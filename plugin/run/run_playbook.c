@@ -41,7 +41,7 @@ int run_playbook_may_ask(const struct options *opts, struct err *err)
 {
 	if (report_file_check(opts->report, err))
 		return -1;
-	if (opts->output != OUTPUT_TABLE && opts->output != OUTPUT_WIDE) {
+	if (output_is_document(opts->output)) {
 		err_set(err, ERR_USAGE, "%s prints no document while it changes the cluster",
 			opts->command);
 		return err_hint(err, "replace -o with --report FILE.json");
@@ -103,16 +103,28 @@ static bool check_rollback(const struct plan *plan, struct fleet *fleet)
 	return false;
 }
 
+/* The result of a run that is done: all that goes to stdout. */
+static void print_result(const struct options *opts, const struct play_ctx *ctx,
+			 const struct report *report)
+{
+	if (opts->output == OUTPUT_NAME) {
+		print_line("%s", ctx->is_clean_up ? ctx->target_run : ctx->run);
+	} else if (ctx->is_clean_up) {
+		print_line("cleaned run %s", ctx->target_run);
+	} else if (ctx->quorum_lost) {
+		print_line("ended run %s", ctx->run);
+	} else {
+		/* for logs: on a terminal it would push the plan off the screen */
+		if (!terminal_width(stdout) || opts->output == OUTPUT_WIDE)
+			progress_table(report->progress, ctx->cluster);
+		print_figures(ctx, report->progress->began + report->ended);
+	}
+}
+
 static void say_done(const struct plan *plan, bool can_roll_back)
 {
-	if (plan->ctx.is_clean_up) {
-		print_line("cleaned run %s", plan->ctx.target_run);
+	if (plan->ctx.is_clean_up || plan->ctx.quorum_lost)
 		return;
-	}
-	if (plan->ctx.quorum_lost) {
-		print_line("ended run %s", plan->ctx.run);
-		return;
-	}
 	print_notice("The data that this %s replaced is in %s/.before-%s.", plan->ctx.playbook,
 		     plan->ctx.cluster->members[0].data_dir, plan->ctx.run);
 	if (can_roll_back)
@@ -293,13 +305,10 @@ static void conclude_run(const struct options *opts, struct plan *plan, struct d
 	const enum play_outcome outcome = report->outcome;
 	const struct err *err = report->err;
 
-	if (outcome == PLAY_DONE && !plan->ctx.is_clean_up && !plan->ctx.quorum_lost) {
-		/* for logs: on a terminal it would push the plan off the screen */
-		if (!terminal_width(stdout) || opts->output == OUTPUT_WIDE)
-			progress_table(report->progress, plan->ctx.cluster);
-		print_figures(&plan->ctx, report->progress->began + report->ended);
+	if (outcome == PLAY_DONE)
+		print_result(opts, &plan->ctx, report);
+	if (outcome == PLAY_DONE && !plan->ctx.is_clean_up && !plan->ctx.quorum_lost)
 		after_restore_end(opts, plan, discovery);
-	}
 	bool can_roll_back = !plan->ctx.is_clean_up && plan_can_roll_back(plan);
 	if (can_roll_back && (outcome == PLAY_DONE || (committed && err->code == ERR_KUBE)))
 		can_roll_back = check_rollback(plan, discovery->fleet);

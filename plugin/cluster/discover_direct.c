@@ -83,13 +83,15 @@ static int check_only_member(struct arena *arena, struct member own, const char 
 		    (list.count == 1 && list.list[0].id == only->id))
 			continue;
 		err_set(err, ERR_UNSAFE,
-			"etcd at %s lists no other member, but %s does: it may have lost its data "
-			"and started empty",
+			"etcd at %s says that it is the only member, but %s disagrees: the first "
+			"may "
+			"have lost its data and started empty",
 			asked, url);
-		return err_hint(err,
-				"kubectl etcd-backup status shows each member.  Add --member %s "
-				"only if you have made it the only member yourself",
-				only->name);
+		return err_hint(
+			err,
+			"kubectl etcd-backup status shows each member.  If you made it the only "
+			"member yourself, stop the etcd at %s, or use save --member %s",
+			url, only->name);
 	}
 	return 0;
 }

@@ -41,7 +41,8 @@ static int dry_run(const struct options *opts, struct plan *plan, struct discove
 	if (failed)
 		return -1;
 	plan_print_steps(plan->ctx.cluster, book, opts);
-	print_notice("Dry run: nothing was changed.");
+	print_notice("Dry run: nothing was changed.%s",
+		     opts->output == OUTPUT_WIDE ? "" : "  -o wide also shows the minor steps.");
 	return print_flush(err);
 }
 

@@ -207,8 +207,9 @@ void after_restore_end(const struct options *opts, struct plan *plan, struct dis
 	if (plan->ctx.target_run) {
 		say_hash(&plan->ctx, plan->arena);
 		say_alarms(&plan->ctx);
-		print_notice("If you have worker nodes, run this on each, so that it notices the "
-			     "change: systemctl restart kubelet");
+		print_notice(
+			"A rollback lowers the revision numbers, so kubelets can miss changes.  "
+			"Run this on each worker node, if you have any: systemctl restart kubelet");
 		return;
 	}
 	say_revisions(&plan->ctx);

@@ -525,6 +525,11 @@ static void test_advice(void)
 	m.s.metrics[1].fsync_ms = 11;
 	check_advice(&m, "disk... cp-2:... 11 ms");
 
+	make_new_cluster(&m); /* in an outage it would distract */
+	m.s.metrics[1].fsync_ms = 11;
+	m.d.found[2].answers = false;
+	check_advice(&m, NULL);
+
 	make_new_cluster(&m); /* the others were started a moment ago */
 	m.s.metrics[0] = (struct etcd_metrics){ .started_at = NOW - 5 * HOUR };
 	check_advice(&m, "not been compacted for 5h");

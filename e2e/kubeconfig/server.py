@@ -9,6 +9,7 @@ import socketserver
 import ssl
 import sys
 import threading
+import time
 
 folder = sys.argv[1]
 lock = threading.Lock()
@@ -70,6 +71,14 @@ class Balanced(Server):
             super().finish_request(request, client_address)
 
 
+class Slow(Server):
+    """Every TLS handshake takes three seconds."""
+
+    def finish_request(self, request, client_address):
+        time.sleep(3)
+        super().finish_request(request, client_address)
+
+
 def pipe(one, other):
     try:
         while data := one.recv(65536):
@@ -128,7 +137,8 @@ context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
 context.load_cert_chain(folder + "/server.crt", folder + "/server.key")
 context.load_verify_locations(folder + "/ca.crt")
 context.verify_mode = ssl.CERT_OPTIONAL
-servers = {"HTTP": Server(), "HTTPS": Server(context), "BALANCED": Balanced(context), "PROXY": ProxyServer(("127.0.0.1", 0), Proxy)}
+servers = {"HTTP": Server(), "HTTPS": Server(context), "BALANCED": Balanced(context), "SLOW": Slow(context),
+           "PROXY": ProxyServer(("127.0.0.1", 0), Proxy)}
 for server in servers.values():
     threading.Thread(target=server.serve_forever, daemon=True).start()
 with open(folder + "/ports.new", "w", encoding="utf-8") as ports:

@@ -15,23 +15,33 @@
 #include <strings.h>
 #include <unistd.h>
 
-enum { POLL_MS = 1000, STOP_MS = 100, HEADERS_MAX = 256 * 1024 };
+enum { POLL_MS = 1000, STOP_MS = 100, HEADERS_MAX = 256 * 1024, ATTEMPTS_MAX = 3 };
+
+/* One connection that may get to carry the request: see http_request.reconnect_ms. */
+struct attempt {
+	struct exchange *exchange;
+	CURL *easy;
+	char error[CURL_ERROR_SIZE];
+};
 
 struct exchange {
 	const struct http_request *request;
 	struct http_answer *answer;
 	struct err *err;
-	bool aborted;   /* a callback set err and aborted the transfer */
-	bool connected; /* the TCP and TLS handshakes are done */
+	bool aborted; /* a callback set err and aborted the transfer */
 	size_t header_bytes;
-	uint64_t began;
 	uint64_t last_byte; /* time when a byte was last received or sent */
 	curl_off_t sent;    /* bytes of the body, at the last call of on_progress */
 	/* End of the grace period after a cancel; 0: not cancelled. */
 	uint64_t cancelled_until;
+	struct attempt attempts[ATTEMPTS_MAX];
+	size_t attempt_count;
+	uint64_t began;
+	bool connected; /* an attempt has finished its handshakes */
+	/* Those of the attempt that has connected; until then, of the first. */
 	CURL *easy;
+	const char *error;
 	struct curl_slist *headers, *connect_to;
-	char error[CURL_ERROR_SIZE];
 };
 
 void http_init(void)
@@ -96,15 +106,6 @@ static int on_progress(void *arg, curl_off_t down, curl_off_t got, curl_off_t up
 		x->last_byte = now_ms();
 	x->sent = sent;
 	return 0;
-}
-
-static int on_connected(void *arg, char *address, char *own_address, int port, int own_port)
-{
-	struct exchange *x = arg;
-
-	(void)address, (void)own_address, (void)port, (void)own_port;
-	x->connected = true;
-	return CURL_PREREQFUNC_OK;
 }
 
 /*
@@ -315,9 +316,6 @@ static int set_request(struct exchange *x)
 	curl_easy_setopt(easy, CURLOPT_XFERINFOFUNCTION, on_progress);
 	curl_easy_setopt(easy, CURLOPT_XFERINFODATA, x);
 	curl_easy_setopt(easy, CURLOPT_NOPROGRESS, 0L);
-	curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, on_connected);
-	curl_easy_setopt(easy, CURLOPT_PREREQDATA, x);
-	curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, x->error);
 	curl_easy_setopt(easy, CURLOPT_BUFFERSIZE, 64 * 1024L);
 	if (request->proxy) {
 		curl_easy_setopt(easy, CURLOPT_PROXY, request->proxy);
@@ -331,15 +329,59 @@ static int set_request(struct exchange *x)
 	return 0;
 }
 
-/* CURLOPT_CONNECTTIMEOUT would also count DNS, which a new connection does not make faster. */
-static bool is_connect_late(const struct exchange *x)
+/* curl calls this just before it sends the request.  Only one attempt may. */
+static int on_connected(void *arg, char *address, char *own_address, int port, int own_port)
+{
+	const struct attempt *attempt = arg;
+	struct exchange *x = attempt->exchange;
+
+	(void)address, (void)own_address, (void)port, (void)own_port;
+	if (x->connected && x->easy != attempt->easy)
+		return CURL_PREREQFUNC_ABORT;
+	x->connected = true;
+	x->easy = attempt->easy;
+	x->error = attempt->error;
+	return CURL_PREREQFUNC_OK;
+}
+
+/* Takes over `easy`. */
+static struct attempt *add_attempt(struct exchange *x, CURL *easy)
+{
+	struct attempt *attempt = &x->attempts[x->attempt_count++];
+
+	if (!easy)
+		abort();
+	*attempt = (struct attempt){ .exchange = x, .easy = easy };
+	curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, attempt->error);
+	curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, on_connected);
+	curl_easy_setopt(easy, CURLOPT_PREREQDATA, attempt);
+	return attempt;
+}
+
+/* The time for DNS does not count: another connection would not make it faster. */
+static bool needs_another_attempt(const struct exchange *x)
 {
 	curl_off_t dns_us = 0;
 
-	if (!x->request->connect_ms || x->connected)
+	if (!x->request->reconnect_ms || x->connected || x->attempt_count == ATTEMPTS_MAX)
 		return false;
 	curl_easy_getinfo(x->easy, CURLINFO_NAMELOOKUP_TIME_T, &dns_us);
-	return dns_us && now_ms() >= x->began + (uint64_t)dns_us / 1000 + x->request->connect_ms;
+	return dns_us && now_ms() >= x->began + (uint64_t)dns_us / 1000 +
+					     x->attempt_count * x->request->reconnect_ms;
+}
+
+/* Whether the transfer of x->easy has ended.  The other attempts' results do not matter. */
+static bool has_ended(const struct exchange *x, CURLM *multi, CURLcode *result)
+{
+	const CURLMsg *message;
+	int queued;
+
+	while ((message = curl_multi_info_read(multi, &queued))) {
+		*result = message->data.result;
+		if (message->easy_handle == x->easy)
+			return true;
+	}
+	return false;
 }
 
 /* Waits for curl's sockets, the carrier's and the cancel pipe; checks all limits. */
@@ -372,9 +414,6 @@ static int wait_for_any(struct exchange *x, CURLM *multi)
 		return err_set(x->err, ERR_CANCELLED, "interrupted");
 	if (now_ms() >= request->deadline)
 		return err_set(x->err, ERR_TIMEOUT, "no answer in time");
-	x->answer->connect_timed_out = is_connect_late(x);
-	if (x->answer->connect_timed_out)
-		return err_set(x->err, ERR_TIMEOUT, "no connection in time");
 	if (request->stall_ms && now_ms() - x->last_byte > request->stall_ms)
 		return err_set(x->err, ERR_TIMEOUT, "the server sent nothing for %llu s",
 			       (unsigned long long)request->stall_ms / 1000);
@@ -385,26 +424,26 @@ static int wait_for_any(struct exchange *x, CURLM *multi)
 static int run_transfer(struct exchange *x, CURLM *multi, CURLcode *result)
 {
 	const struct http_carrier *carrier = x->request->carrier;
-	int running = 1, queued;
+	int running;
 
 	for (;;) {
 		if (carrier && carrier->step(carrier->arg, x->err))
 			return -1;
+		if (needs_another_attempt(x))
+			curl_multi_add_handle(multi,
+					      add_attempt(x, curl_easy_duphandle(x->easy))->easy);
 		if (curl_multi_perform(multi, &running))
 			return err_set(x->err, ERR_BUG, "curl_multi_perform failed");
 		if (x->aborted)
 			return -1;
-		if (!running)
-			break;
+		if (has_ended(x, multi, result))
+			return 0;
 		/* pass on what curl has just written before we wait */
 		if (carrier && carrier->step(carrier->arg, x->err))
 			return -1;
 		if (wait_for_any(x, multi))
 			return -1;
 	}
-	CURLMsg *message = curl_multi_info_read(multi, &queued);
-	*result = message ? message->data.result : CURLE_RECV_ERROR;
-	return 0;
 }
 
 /* Whether the connection was not made or broke; refused certificates are not among these. */
@@ -475,9 +514,10 @@ int http_do(const struct http_request *request, struct http_answer *answer, stru
 		at->value[0] = '\0';
 	answer->body.max = request->body_max;
 	answer->body.secret = request->secret;
-	x.easy = curl_easy_init();
+	x.easy = add_attempt(&x, curl_easy_init())->easy;
+	x.error = x.attempts[0].error;
 	CURLM *multi = curl_multi_init();
-	if (!x.easy || !multi)
+	if (!multi)
 		abort();
 	int failed = set_request(&x);
 	if (!failed) {
@@ -485,9 +525,11 @@ int http_do(const struct http_request *request, struct http_answer *answer, stru
 		failed = run_transfer(&x, multi, &result);
 		if (!failed)
 			failed = result != CURLE_OK ? report_error(&x, result) : read_status(&x);
-		curl_multi_remove_handle(multi, x.easy);
 	}
-	curl_easy_cleanup(x.easy);
+	for (size_t i = 0; i < x.attempt_count; i++) {
+		curl_multi_remove_handle(multi, x.attempts[i].easy);
+		curl_easy_cleanup(x.attempts[i].easy);
+	}
 	curl_multi_cleanup(multi);
 	for (struct curl_slist *at = x.headers; at; at = at->next)
 		mem_wipe(at->data, strlen(at->data)); /* headers may contain credentials */

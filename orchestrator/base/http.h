@@ -53,7 +53,11 @@ struct http_request {
 	const struct http_carrier *carrier; /* NULL: connect to the URL's host */
 	uint64_t deadline;                  /* see clock.h */
 	uint64_t stall_ms;                  /* fail after this long without traffic; 0: never */
-	uint64_t connect_ms;        /* limit for TCP and TLS handshakes, without DNS; 0: none */
+	/*
+	 * While the TCP and TLS handshakes hang, opens another connection after this long, twice at
+	 * most.  The request is sent only on the first that gets ready.  0: never.  Not with a carrier.
+	 */
+	uint64_t reconnect_ms;
 	int cancel_fd;              /* cancels the request when readable; -1: none */
 	const atomic_bool *stopped; /* cancels within 100 ms when true; NULL: none */
 	uint64_t cancel_ms; /* grace period after a cancel, to learn what the request created */
@@ -75,8 +79,6 @@ struct http_answer {
 	char grpc_message[256]; /* decoded; "" when missing */
 	/* After -1: the connection failed or was lost, so a retry may help. */
 	bool broken;
-	/* After -1: connect_ms ran out.  Nothing was sent, so any request may be repeated. */
-	bool connect_timed_out;
 };
 
 /* Call once, before any thread starts. */

@@ -2,7 +2,6 @@
 
 #include "base/http.h"
 #include "base/json.h"
-#include "base/log.h"
 #include "plugin/cluster/exec_plugin.h"
 #include "plugin/cluster/proxy.h"
 
@@ -12,6 +11,8 @@
 #include <string.h>
 
 enum { ANSWER_MAX = 32 * 1024 * 1024, READYZ_MS = 3000, ROLES_MS = 5000, PAUSE_MS = 500 };
+/* For some seconds after a node has died, a load balancer still sends connections to it. */
+enum { RECONNECT_MS = 2000 };
 
 struct kube {
 	struct kubeconfig config;
@@ -123,27 +124,6 @@ static int log_in(struct kube *kube, uint64_t *deadline, struct err *err)
 	return 0;
 }
 
-/*
- * For some seconds after a node has died, a load balancer still sends connections to it, and they
- * hang.  A new connection usually gets another node.  The last try has all the time that is left.
- */
-static int send_with_reconnects(struct http_request *request, struct http_answer *answer,
-				struct err *err)
-{
-	enum { RECONNECTS = 2, CONNECT_MS = 2000 };
-
-	for (int tries = 0;; tries++) {
-		request->connect_ms = tries < RECONNECTS ? CONNECT_MS : 0;
-		if (!http_do(request, answer, err))
-			return 0;
-		if (!answer->connect_timed_out)
-			return -1;
-		log_at(1, "the API server: %s; connecting again", err->text);
-		http_answer_release(answer);
-		*err = ERR_INIT;
-	}
-}
-
 /* as_self turns impersonation off. */
 static int send_request(struct kube *kube, const char *path, const struct kube_body *body,
 			bool as_self, uint64_t deadline, struct http_answer *answer,
@@ -164,6 +144,7 @@ static int send_request(struct kube *kube, const char *path, const struct kube_b
 		.body = body ? body->text : NULL,
 		.body_len = body ? body->len : 0,
 		.deadline = deadline,
+		.reconnect_ms = RECONNECT_MS,
 		.cancel_fd = kube->cancel_fd,
 		.body_max = ANSWER_MAX,
 		.proxy = proxy_find(arena, c),
@@ -173,7 +154,7 @@ static int send_request(struct kube *kube, const char *path, const struct kube_b
 			 .server_name = c->tls_server_name,
 			 .skip_verify = c->skip_verify },
 	};
-	return send_with_reconnects(&request, answer, err) ? explain_connection(kube, err) : 0;
+	return http_do(&request, answer, err) ? explain_connection(kube, err) : 0;
 }
 
 /*

@@ -27,7 +27,7 @@ struct kube_body {
 	size_t len;
 };
 
-/* Creates or updates an object and returns the result.  Never retries.  NULL: as kube_get(). */
+/* Creates or updates an object and returns the result.  Sends it only once.  NULL: as kube_get(). */
 const struct tree *kube_send(struct kube *kube, struct arena *arena, const char *path,
 			     const struct kube_body *body, uint64_t deadline, struct err *err);
 

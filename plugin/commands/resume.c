@@ -154,9 +154,19 @@ static int resume_run(const struct options *opts, struct err *err)
 			    earlier.committed ? RUN_FINISH : RUN_RESUME, err);
 }
 
+/* -o name names the run in every case: finished now, finished before, or undone. */
+static int resume_and_name(const struct options *opts, struct err *err)
+{
+	const int status = resume_run(opts, err);
+
+	if (!status && opts->output == OUTPUT_NAME)
+		print_line("%s", opts->args[0]);
+	return status;
+}
+
 static int cmd_resume(const struct options *opts, struct err *err)
 {
-	return with_run(opts, run_is_unfinished, "unfinished run", resume_run, err);
+	return with_run(opts, run_is_unfinished, "unfinished run", resume_and_name, err);
 }
 
 static const struct flag resume_flags[] = {
@@ -175,9 +185,11 @@ const struct command resume_command = {
 		"any machine.  --undo puts every node back instead; that is possible until the\n"
 		"point of no return.  If the run was already being undone, the undo continues.\n"
 		"\n"
-		"Without RUN it takes the only unfinished run, or asks which.  Without a terminal\n"
-		"and without --yes it only lists the runs.  SNAPSHOT is needed only if it has not\n"
-		"reached every node.",
+		"Without RUN it takes the only unfinished run, or asks which.  With -o, or "
+		"without\n"
+		"a terminal, it then only lists the runs, unless you add --yes.  SNAPSHOT is "
+		"needed\n"
+		"only if it has not reached every node.",
 	.examples = "  # Continue the run that stopped\n"
 		    "  kubectl etcd-backup resume\n"
 		    "\n"

@@ -66,17 +66,6 @@ static const char *run_by_suffix(const struct run_list *runs, const char *typed)
 	return found;
 }
 
-/* With -o name, stdout is only for the runs that the command has acted on. */
-static int show_candidates(const struct options *opts, struct arena *arena,
-			   const struct run_list *runs, struct err *err)
-{
-	if (opts->output != OUTPUT_NAME)
-		return list_runs_print(opts, arena, runs, err);
-	for (size_t i = 0; i < runs->count; i++)
-		print_notice("run %s", runs->list[i].earlier.run);
-	return 0;
-}
-
 /* Leaves `out` empty if the runs were only listed. */
 static int choose_run(const struct options *opts, run_fits *fits, const char *what,
 		      char out[RUN_ID_SIZE], struct err *err)
@@ -99,7 +88,7 @@ static int choose_run(const struct options *opts, run_fits *fits, const char *wh
 	if (!run || (!may_ask && !opts->yes)) {
 		const struct run_list *shown = fitting.count ? &fitting : runs;
 		if (only_shows ? list_runs_print(opts, discovery.arena, shown, err)
-			       : show_candidates(opts, discovery.arena, shown, err))
+			       : list_runs_offer(opts, discovery.arena, shown, err))
 			return -1;
 		if (only_shows && !fitting.count && runs->count)
 			print_notice("All these runs have finished: there is nothing to resume.");
@@ -152,7 +141,7 @@ static int agree_on_old_runs(const struct options *opts, run_fits *fits,
 	}
 	for (size_t i = 0; i < old.count; i++)
 		memcpy(names[i], old.list[i].earlier.run, strlen(old.list[i].earlier.run) + 1);
-	if (show_candidates(opts, discovery.arena, &old, err))
+	if (list_runs_offer(opts, discovery.arena, &old, err))
 		return -1;
 	return run_playbook_ask(opts, discovery.cluster.name, err);
 }

@@ -40,5 +40,8 @@ int list_runs_find(const struct options *opts, struct discovery *discovery, stru
 /* Prints the runs and what each needs, as a table or a document.  -1: FILE (stdout). */
 int list_runs_print(const struct options *opts, struct arena *arena, const struct run_list *runs,
 		    struct err *err);
+/* The same, before the user chooses or agrees.  With -o name it leaves stdout to the result. */
+int list_runs_offer(const struct options *opts, struct arena *arena, const struct run_list *runs,
+		    struct err *err);
 /* "resume or resume --undo": what `resume` would do with the run. */
 const char *list_runs_need(struct arena *arena, const struct found_run *run);

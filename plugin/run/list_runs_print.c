@@ -91,6 +91,23 @@ int list_runs_print(const struct options *opts, struct arena *arena, const struc
 	return print_items("RunList", list, columns, opts, err);
 }
 
+int list_runs_offer(const struct options *opts, struct arena *arena, const struct run_list *runs,
+		    struct err *err)
+{
+	if (opts->output != OUTPUT_NAME)
+		return list_runs_print(opts, arena, runs, err);
+	for (size_t i = 0; i < runs->count; i++) {
+		const struct tree *row = run_tree(arena, &runs->list[i], true);
+		const char *command = tree_string(row, "playbook"), *age = tree_string(row, "age");
+		char size[16];
+		size_text(runs->list[i].old_data_bytes, size);
+		print_notice("%s: %s, %s; old data %s; age %s", runs->list[i].earlier.run,
+			     command ? command : "?", tree_string(row, "state"), size,
+			     age ? age : "?");
+	}
+	return 0;
+}
+
 /* What the list may lack. */
 static void print_warnings(const struct discovery *discovery, const struct run_list *runs)
 {

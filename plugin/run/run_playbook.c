@@ -108,7 +108,8 @@ static void print_result(const struct options *opts, const struct play_ctx *ctx,
 			 const struct report *report)
 {
 	if (opts->output == OUTPUT_NAME) {
-		print_line("%s", ctx->is_clean_up ? ctx->target_run : ctx->run);
+		if (!report->earlier) /* resume prints the name itself */
+			print_line("%s", ctx->is_clean_up ? ctx->target_run : ctx->run);
 	} else if (ctx->is_clean_up) {
 		print_line("cleaned run %s", ctx->target_run);
 	} else if (ctx->quorum_lost) {

@@ -25,11 +25,16 @@ block() {
 has_blocks() { [ "$(blocks "$1")" = "$2" ] || { echo "\"$1\" has $(blocks "$1") blocks, and $2 are played here"; return 1; }; }
 
 # play HEADING N [STATUS]: that block, in a shell, ends with that status (0); whatever kubectl or the plugin calls an error is one.  $change is a sed script
-# for what stands for something else on the page.
+# for what stands for something else on the page.  $answers, if set, is typed at a terminal.
 play() {
 	block "$1" "$2" | sed "${change:-}" >"$work/block"
 	[ -s "$work/block" ] || { echo "$page has no block $2 below \"$1\""; return 1; }
-	(cd "$work/at" && HOME=$work/home PATH=$work/bin:$PATH timeout 300 bash -o pipefail "$work/block") >"$work/out" 2>"$work/err" </dev/null
+	(
+		cd "$work/at" || exit
+		export HOME=$work/home PATH=$work/bin:$PATH
+		[ "${answers:-}" ] || exec timeout 300 bash -o pipefail "$work/block" >"$work/out" 2>"$work/err" </dev/null
+		timeout 300 script -qec "bash -o pipefail '$work/block' >'$work/out'" /dev/null <<<"$answers" | tr -d '\r' >"$work/err"
+	)
 	local status=$?
 	[ "${3:-0}" != 0 ] || ! grep -iE '^(error|fatal|unable|warning: .* (left|removed)([ :,;]|$))' "$work/err" || return 1
 	[ $status = "${3:-0}" ] || { echo "exit $status"; return 1; }

@@ -210,6 +210,8 @@ void after_restore_end(const struct options *opts, struct plan *plan, struct dis
 		print_notice(
 			"A rollback lowers the revision numbers, so kubelets can miss changes.  "
 			"Run this on each worker node, if you have any: systemctl restart kubelet");
+		print_notice("Save a new snapshot now: your newest one may hold what you have just "
+			     "undone.");
 		return;
 	}
 	say_revisions(&plan->ctx);

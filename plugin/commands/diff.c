@@ -49,7 +49,7 @@ static int open_side(const struct options *opts, const char *name, struct side *
 	if (name ? snapshot_open(opts, name, NULL, snapshot, err)
 		 : live_snapshot_open(opts, snapshot, err))
 		return -1;
-	progress_line(&progress, "reading the objects");
+	progress_line(&progress, "reading the objects of %s", name ? name : "the live cluster");
 	if (bolt_map_hold(snapshot->file.fd, snapshot->file.db_size, &side->map, err) ||
 	    etcd_db_read(&side->map, &side->db, &side->facts, err)) {
 		err_in(err, "%s", snapshot->shown);

@@ -77,11 +77,11 @@ static void hint_missing_secret(const struct schedule *s, struct kube *kube, con
 				: !strstr(err.text, "(NotFound)")))
 		keys++;
 	if (*keys)
-		print_notice("The Secret %s/%s %s %s.  %s:\n"
+		print_notice("The Secret %s/%s %s%s.  %s:\n"
 			     "  kubectl create secret generic -n %s %s %s",
-			     s->namespace, name, secret ? "has no" : "does not exist yet; it needs",
-			     *keys, secret ? "Delete it, then" : "Create it", s->namespace, name,
-			     from);
+			     s->namespace, name, secret ? "has no " : "does not exist yet",
+			     secret ? *keys : "", secret ? "Delete it, then" : "Create it",
+			     s->namespace, name, from);
 	arena_wipe(arena); /* it holds the Secret's data */
 }
 
@@ -108,7 +108,7 @@ static int apply_manifest(const struct options *opts, const struct schedule *s, 
 		return -1;
 	/* Missing credentials are not an error: the job may have an IAM role. */
 	hint_missing_secret(s, kube, s->secret, argv("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"),
-			    "--from-env-file=s3.env   # lines NAME=VALUE");
+			    "--from-env-file=s3.env   # lines such as AWS_ACCESS_KEY_ID=...");
 	if (s->drill_cron && !opts->plaintext)
 		hint_missing_secret(s, kube, s->drill_secret, argv("identity"),
 				    "--from-file=identity=FILE   # from keygen");

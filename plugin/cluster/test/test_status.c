@@ -528,7 +528,8 @@ static void test_advice(void)
 	make_new_cluster(&m); /* in an outage it would distract */
 	m.s.metrics[1].fsync_ms = 11;
 	m.d.found[2].answers = false;
-	check_advice(&m, NULL);
+	status_judge(&m.s);
+	CHECK_INT(m.s.advice_count, 0);
 
 	make_new_cluster(&m); /* the others were started a moment ago */
 	m.s.metrics[0] = (struct etcd_metrics){ .started_at = NOW - 5 * HOUR };

@@ -530,6 +530,7 @@ static void test_advice(void)
 	m.d.found[2].answers = false;
 	status_judge(&m.s);
 	CHECK_INT(m.s.advice_count, 0);
+	free_cluster(&m);
 
 	make_new_cluster(&m); /* the others were started a moment ago */
 	m.s.metrics[0] = (struct etcd_metrics){ .started_at = NOW - 5 * HOUR };

@@ -84,8 +84,7 @@ static int check_only_member(struct arena *arena, struct member own, const char 
 			continue;
 		err_set(err, ERR_UNSAFE,
 			"etcd at %s says that it is the only member, but %s disagrees: the first "
-			"may "
-			"have lost its data and started empty",
+			"may have lost its data and started empty",
 			asked, url);
 		return err_hint(
 			err,

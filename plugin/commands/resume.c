@@ -185,11 +185,9 @@ const struct command resume_command = {
 		"any machine.  --undo puts every node back instead; that is possible until the\n"
 		"point of no return.  If the run was already being undone, the undo continues.\n"
 		"\n"
-		"Without RUN it takes the only unfinished run, or asks which.  With -o, or "
-		"without\n"
-		"a terminal, it then only lists the runs, unless you add --yes.  SNAPSHOT is "
-		"needed\n"
-		"only if it has not reached every node.",
+		"Without RUN it takes the only unfinished run, or asks which.  With -o, or\n"
+		"without a terminal, it then only lists the runs, unless you add --yes.\n"
+		"SNAPSHOT is needed only if it has not reached every node.",
 	.examples = "  # Continue the run that stopped\n"
 		    "  kubectl etcd-backup resume\n"
 		    "\n"

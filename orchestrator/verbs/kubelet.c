@@ -22,7 +22,8 @@ enum {
  * elsewhere). A static pod's UID has 32 characters, that of a pod from the API has 36.
  */
 static const char signs_script[] =
-	"for n; do pgrep -x \"$(printf %.15s \"$n\")\" >/dev/null && echo \"$n p\"; for d in "
+	"for n; do for p in $(pgrep -x \"$(printf %.15s \"$n\")\"); do "
+	"grep -qs \"/containers/$n/\" /proc/$p/mountinfo && echo \"$n p\"; done; for d in "
 	"/var/lib/kubelet/pods/*/containers/\"$n\"; do "
 	"u=${d%/containers/*}; u=${u##*/}; [ ${#u} = 32 ] || continue; "
 	"find /sys/fs/cgroup -maxdepth 7 -type d -name \"*pod$u*\" -print -quit 2>/dev/null | "

@@ -62,36 +62,49 @@ int probe_processes(struct node *node, const char *program, const char *flag, co
 	return 0;
 }
 
-int probe_static_pod(struct node *node, const char *const programs[], uint64_t deadline,
-		     struct pids *out, struct err *err)
+/* database: also counts the processes that have this file open; "": none. */
+static int find_in_containers(struct node *node, const char *database, const char *program,
+			      const char *const containers[], uint64_t deadline, struct pids *out,
+			      struct err *err)
 {
 	/*
-	 * a static pod's UID has 32 digits, that of a pod from the API has dashes; the control
-	 * plane's pods are in the node's own network
+	 * A static pod's UID has 32 digits, that of a pod from the API has dashes.  kubelet mounts
+	 * each container's termination log from a folder that has the container's name.  A user who
+	 * is not root could make up both.  The kernel keeps 15 bytes of a process name.
 	 */
 	static const char script[] =
-		"for n; do l=$(pgrep -x \"$n\"); [ $? -le 1 ] || exit 2; for p in $l; do "
-		"[ /proc/$p/ns/net -ef /proc/self/ns/net ] && "
-		"grep -q 'pod[0-9a-f]\\{32\\}' /proc/$p/cgroup && echo \"$p $n\"; done; done; "
-		"true";
-	const char *args[PIDS_MAX + 5] = { "sh", "-c", script, "sh" };
-	char names[PIDS_MAX][16]; /* the kernel keeps 15 bytes of a process name */
+		"d=$1 e=$2; shift 2; for n; do l=$(pgrep -x \"$(printf %.15s \"${e:-$n}\")\"); "
+		"[ $? -le 1 ] || exit 2; for p in $l; do c=/proc/$p; "
+		"if [ $c/ns/net -ef /proc/self/ns/net ] && [ $c/ns/user -ef /proc/self/ns/user ] "
+		"&& "
+		"grep -qs 'pod[0-9a-f]\\{32\\}' $c/cgroup && "
+		"grep -qs \"/[0-9a-f]\\{32\\}/containers/$n/\" $c/mountinfo || "
+		"{ [ \"$d\" ] && find -L $c/fd -maxdepth 1 -samefile \"$d\" 2>/dev/null | grep -q "
+		".; }; "
+		"then echo \"$p $n\"; fi; done; done";
+	const char *args[PIDS_MAX + 7] = { "sh", "-c", script, "sh", database, program };
 	scoped(buf) struct buf text = BUF_INIT(PGREP_MAX);
 
-	for (size_t i = 0; i < PIDS_MAX && programs[i]; i++) {
-		snprintf(names[i], sizeof(names[i]), "%s", programs[i]);
-		args[4 + i] = names[i];
-	}
+	for (size_t i = 0; i < PIDS_MAX && containers[i]; i++)
+		args[6 + i] = containers[i];
 	if (node_run(node, args, deadline, &text, err))
 		return -1;
 	probe_parse_pids(buf_str(&text), NULL, NULL, out);
 	return 0;
 }
 
+int probe_static_pod(struct node *node, const char *program, const char *const containers[],
+		     uint64_t deadline, struct pids *out, struct err *err)
+{
+	return find_in_containers(node, "", program ? program : "", containers, deadline, out, err);
+}
+
 int probe_etcd(struct node *node, const struct member *member, uint64_t deadline, struct pids *out,
 	       struct err *err)
 {
-	return probe_processes(node, "etcd", "--name", member->name, deadline, out, err);
+	scoped(mem) char *database = mem_printf("%s/member/snap/db", member->data_dir);
+
+	return find_in_containers(node, database, "", argv("etcd"), deadline, out, err);
 }
 
 int probe_control_plane(struct node *node, uint64_t deadline, bool *runs, struct err *err)

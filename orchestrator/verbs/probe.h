@@ -28,13 +28,17 @@ int probe_processes(struct node *node, const char *program, const char *flag, co
 		    uint64_t deadline, struct pids *out, struct err *err);
 
 /*
- * Finds processes of these names (ends with NULL) in the node's static pods.  Other pods and
- * containers may run an etcd of their own: theirs are left out.
+ * Finds the processes in these containers (ends with NULL) of the node's static pods.  They are
+ * called `program`; NULL: as their container.  Other pods and containers may run programs of the
+ * same names and arguments: theirs are left out.
  */
-int probe_static_pod(struct node *node, const char *const programs[], uint64_t deadline,
-		     struct pids *out, struct err *err);
-
-/* Finds the etcd that runs as this member. */
+int probe_static_pod(struct node *node, const char *program, const char *const containers[],
+		     uint64_t deadline, struct pids *out, struct err *err);
+/*
+ * Finds the etcd that runs as this member: it has the member's database open.  One in the member's
+ * own container counts, too: it is about to open the database, or somebody has deleted that.  A
+ * --name proves nothing.
+ */
 int probe_etcd(struct node *node, const struct member *member, uint64_t deadline, struct pids *out,
 	       struct err *err);
 

@@ -66,10 +66,9 @@ int probe_own_process(struct node *node, const struct play_ctx *ctx, const char 
 	if (strcmp(program, "etcd") == 0) {
 		proof = (struct proof){ .links = "-L", .test = "-samefile", .count = 1 };
 		proof.files[0] = arena_printf(arena, "%s/member/snap/db", self->member->data_dir);
-		if (probe_etcd(node, self->member, deadline, &named, err))
-			return -1;
-	} else if (probe_processes(node, program, NULL, NULL, deadline, &named, err) ||
-		   prove_apiserver(node, arena, self->api.port, deadline, &proof, err))
+	} else if (prove_apiserver(node, arena, self->api.port, deadline, &proof, err))
+		return -1;
+	if (probe_processes(node, program, NULL, NULL, deadline, &named, err))
 		return -1;
 	out->count = 0;
 	for (size_t i = 0; i < named.count; i++) {

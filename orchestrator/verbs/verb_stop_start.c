@@ -59,7 +59,7 @@ static int find_processes(struct node *node, const struct stop_target *target, u
 			  struct pids *pids, struct err *err)
 {
 	return target->member ? probe_etcd(node, target->member, deadline, pids, err)
-			      : probe_static_pod(node, target->pods, deadline, pids, err);
+			      : probe_static_pod(node, NULL, target->pods, deadline, pids, err);
 }
 
 static int kill_processes(struct node *node, const struct pids *pids, uint64_t deadline,

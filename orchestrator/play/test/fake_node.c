@@ -204,9 +204,10 @@ static int answer_pgrep(const struct fake_node *fake, const char *name, struct b
 }
 
 /* probe_static_pod's script, and kubelet's: it forgets a pod with its process. */
-static int answer_static(const struct fake_node *fake, const char *const names[], struct buf *out)
+static int answer_static(const struct fake_node *fake, const char *const args[], struct buf *out)
 {
-	bool kubelet = strstr(names[-2], "kubelet") != NULL;
+	const bool kubelet = strstr(args[2], "kubelet") != NULL;
+	const char *const *names = args + (kubelet ? 4 : 6);
 	int status;
 
 	for (; *names; names++) {
@@ -299,7 +300,7 @@ static int answer(struct fake_node *fake, const char *const args[], bool half, s
 		return answer_pgrep(fake, args[3], out, status);
 	if (strcmp(name, "sh") == 0 &&
 	    (strstr(args[2], "pgrep -x") || strstr(args[2], "/var/lib/kubelet/pods")))
-		return answer_static(fake, args + 4, out);
+		return answer_static(fake, args, out);
 	if (strcmp(name, "sh") == 0 && strstr(args[2], "/ns/net"))
 		return answer_own(fake, args, status);
 	if (strcmp(name, "kill") == 0)

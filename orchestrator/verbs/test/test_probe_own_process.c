@@ -101,6 +101,22 @@ static void test_etcd(void)
 		pclose(decoys[i]);
 }
 
+/* What probe_etcd finds gets SIGKILL.  Another etcd may have the member's name. */
+static void test_only_the_member_is_stopped(void)
+{
+	FILE *other = begin("exec %s/etcd" WAITS " 3<%s/other/db", folder, folder);
+	FILE *own = begin("exec %s/etcd" WAITS " own 3<%s/data/member/snap/db", folder, folder);
+	struct pids found = { .count = 0 };
+	struct err err = ERR_INIT;
+
+	check_own("etcd", 2, "own");
+	CHECK_INT(probe_etcd(&node, &member, deadline_in(SOON_MS), &found, &err), 0);
+	CHECK_INT(found.count, 1);
+	CHECK(has_argument(found.list[0], "own"));
+	pclose(own);
+	pclose(other);
+}
+
 /* A socket that listens on a port of its own; a child inherits it. */
 static int listens(unsigned *port)
 {
@@ -136,9 +152,21 @@ static void test_apiserver(void)
 	pclose(silent);
 }
 
+/* A process in that cgroup, with what kubelet mounts into a container of that name. */
+static FILE *begin_container(const char *cgroup, const char *container, const char *unshare,
+			     const char *word)
+{
+	scoped(mem) char *log = mem_printf("%s/%032d/containers/%s/log", folder, 0, container);
+
+	pclose(begin("mkdir -p %s", log));
+	return begin("echo $$ >%s/cgroup.procs; exec unshare --mount %s sh -c \"mount --bind %s "
+		     "%s/other && exec %s/look-own-pod" WAITS " %s\"",
+		     cgroup, unshare, log, folder, folder, word);
+}
+
 /*
- * An API server of another cluster may run here as a pod: only a static pod in the node's own
- * network is the node's.
+ * An API server of another cluster may run here as a pod, and a second scheduler as a static pod.
+ * Only that container of a static pod in the node's own network is the node's.
  */
 static void test_static_pod(void)
 {
@@ -156,19 +184,19 @@ static void test_static_pod(void)
 	pclose(begin("cp /bin/sh %s/%s", folder, program[0]));
 	FILE *processes[] = {
 		begin("exec %s/%s" WAITS, folder, program[0]),
-		begin("echo $$ >%s/cgroup.procs; exec %s/%s" WAITS, other, folder, program[0]),
-		begin("echo $$ >%s/cgroup.procs; exec unshare --net %s/%s" WAITS, own, folder,
-		      program[0]),
-		begin("echo $$ >%s/cgroup.procs; exec %s/%s" WAITS " own", own, folder, program[0]),
+		begin_container(other, program[0], "", ""),
+		begin_container(own, program[0], "--net", ""),
+		begin_container(own, "second", "", ""),
+		begin_container(own, program[0], "", "own"),
 	};
-	while (named.count < 4 && now_ms() < deadline && !probe_pause(&node, 20, &err))
+	while (named.count < 5 && now_ms() < deadline && !probe_pause(&node, 20, &err))
 		probe_processes(&node, program[0], NULL, NULL, deadline, &named, &err);
-	CHECK_INT(named.count, 4);
-	CHECK_INT(probe_static_pod(&node, program, deadline, &found, &err), 0);
+	CHECK_INT(named.count, 5);
+	CHECK_INT(probe_static_pod(&node, NULL, program, deadline, &found, &err), 0);
 	CHECK_STR(err.text, "");
 	CHECK_INT(found.count, 1);
 	CHECK(has_argument(found.list[0], "own"));
-	for (size_t i = 0; i < 4; i++)
+	for (size_t i = 0; i < 5; i++)
 		pclose(processes[i]);
 	rmdir(own);
 	rmdir(other);
@@ -217,5 +245,5 @@ static void clean_up(void)
 	free((char *)(uintptr_t)member.data_dir);
 }
 
-TESTS(TEST(prepare), TEST(test_etcd), TEST(test_apiserver), TEST(test_static_pod),
-      TEST(test_only_listeners), TEST(test_no_pgrep), TEST(clean_up))
+TESTS(TEST(prepare), TEST(test_etcd), TEST(test_only_the_member_is_stopped), TEST(test_apiserver),
+      TEST(test_static_pod), TEST(test_only_listeners), TEST(test_no_pgrep), TEST(clean_up))

@@ -69,8 +69,8 @@ static int find_in_containers(struct node *node, const char *database, const cha
 {
 	/*
 	 * A static pod's UID has 32 digits, that of a pod from the API has dashes.  kubelet mounts
-	 * each container's termination log from a folder that has the container's name.  A user who
-	 * is not root could make up both.  The kernel keeps 15 bytes of a process name.
+	 * each container's termination log from a folder that has the container's name.  In a user
+	 * namespace anybody could make up both.  The kernel keeps 15 bytes of a process name.
 	 */
 	static const char script[] =
 		"d=$1 e=$2; shift 2; for n; do l=$(pgrep -x \"$(printf %.15s \"${e:-$n}\")\"); "

@@ -4,8 +4,10 @@
  */
 #include "verbs/restore_tool.h"
 
+#include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "verbs/paths.h"
 #include "verbs/probe_own_process.h"
 #include "verbs/upload.h"
@@ -16,7 +18,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { HELP_MAX = 64 * 1024 };
+enum { HELP_MAX = 64 * 1024, POD_MS = 90 * 1000, POLL_MS = 50 };
 
 /*
  * A shell loop over all tools below the root $1, each as $p; end it with two `done`.  The image of
@@ -27,6 +29,9 @@ enum { HELP_MAX = 64 * 1024 };
 	"for d in /usr/local/bin /usr/bin /bin ''; do "     \
 	"for p in \"$1$d\"/etcdutl \"$1$d\"/etcdctl-3.5.* " \
 	"\"$1$d\"/etcdctl; do "
+
+#define NO_TOOL \
+	"no tool to restore with: neither etcd's image nor the node's PATH has one that works"
 
 char *restore_tool_path(const struct play_ctx *ctx, const struct play_node *self)
 {
@@ -94,117 +99,79 @@ static int copy_from_root(struct node *node, const struct play_ctx *ctx, const c
 	return node_run(node, argv("sh", "-c", script, "sh", root, folder), deadline, NULL, err);
 }
 
-static int from_process(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-			bool *works, struct err *err)
+static char *pod_manifest_path(const struct play_ctx *ctx)
 {
-	struct pids pids;
-
-	if (probe_own_process(node, ctx, "etcd", deadline, &pids, err))
-		return -1;
-	for (size_t i = 0; i < pids.count && !*works; i++) {
-		scoped(mem) char *root = mem_printf("/proc/%s/root", pids.list[i]);
-		if (copy_from_root(node, ctx, root, deadline, err) ||
-		    try_tools(node, ctx, "the running etcd's own files", deadline, works, err))
-			return -1;
-	}
-	return 0;
+	return mem_printf(MANIFESTS "/etcd-backup-%s.yaml", ctx->run);
 }
 
-static int from_ctr(struct node *node, const struct play_ctx *ctx, const char *image,
-		    uint64_t deadline, bool *works, struct err *err)
+/*
+ * A pod of etcd's image that only waits, for ten minutes at most, and is not restarted.
+ *
+ * Its priority class must not exist.  kubelet starts a static pod only when the API server has
+ * answered about the mirror pod, which takes a minute without a quorum (kubernetes 1.37,
+ * pkg/kubelet/kubelet.go, tryReconcileMirrorPods).  An unknown class is refused at once, without
+ * etcd.  So the pod never shows in the cluster, either.
+ */
+static int start_pod(struct node *node, const struct play_ctx *ctx, const char *name,
+		     uint64_t deadline, struct err *err)
 {
-	scoped(mem) char *mount = path_run(ctx, "image");
-	int status;
+	static const char pod[] =
+		"{\"apiVersion\": \"v1\", \"kind\": \"Pod\",\n"
+		" \"metadata\": {\"name\": \"%s\", \"namespace\": \"kube-system\"},\n"
+		" \"spec\": {\"hostNetwork\": true, \"restartPolicy\": \"Never\",\n"
+		"  \"terminationGracePeriodSeconds\": 1, \"securityContext\": {\"runAsUser\": 0},\n"
+		"  \"priorityClassName\": \"etcd-backup-none\", \"priority\": 2000001000,\n"
+		"  \"containers\": [{\"name\": \"%s\", \"imagePullPolicy\": \"IfNotPresent\",\n"
+		"   \"command\": [\"etcdctl\", \"--endpoints=unix:///nowhere\",\n"
+		"    \"--dial-timeout=10m\", \"--command-timeout=10m\", \"get\", \"nothing\"],\n"
+		"   \"image\": \"%s\"}]}}\n";
+	const char *image = play_node(ctx, node)->member->image;
+	scoped(mem) char *draft = path_run(ctx, "tool/pod.yaml");
+	scoped(mem) char *manifest = pod_manifest_path(ctx);
 
-	if (node_run(node, argv("install", "-d", "-m", "0700", mount), deadline, NULL, err) ||
-	    node_try(node, argv("ctr", "-n", "k8s.io", "images", "mount", image, mount), deadline,
-		     NULL, &status, err))
+	if (!image || !text_is_printable(image) || strpbrk(image, "\"\\"))
+		return err_set(err, ERR_REMOTE, "etcd's manifest names no valid image");
+	scoped(mem) char *text = mem_printf(pod, name, name, image);
+	if (node_write(node, text, strlen(text), draft, 0600, deadline, err))
 		return -1;
-	if (status == 0 && (copy_from_root(node, ctx, mount, deadline, err) ||
-			    try_tools(node, ctx, "its image (ctr)", deadline, works, err)))
-		return -1;
-	return restore_tool_unmount(node, ctx, deadline, err);
-}
-
-int restore_tool_unmount(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-			 struct err *err)
-{
-	scoped(mem) char *mount = path_run(ctx, "image");
-	bool found;
-	int status, mounted;
-
-	if (node_exists(node, mount, deadline, &found, err))
-		return -1;
-	if (!found)
-		return 0;
-	if (node_try(node, argv("mountpoint", "-q", mount), deadline, NULL, &mounted, err))
-		return -1;
-	if (mounted == 0 &&
-	    node_run(node, argv("ctr", "-n", "k8s.io", "images", "unmount", "--rm", mount),
-		     deadline, NULL, err))
-		return -1;
-	return node_try(node, argv("rmdir", mount), deadline, NULL, &status, err);
-}
-
-static int from_podman(struct node *node, const struct play_ctx *ctx, const char *image,
-		       uint64_t deadline, bool *works, struct err *err)
-{
-	scoped(buf) struct buf root = BUF_INIT(4096);
-	int status;
-
-	if (node_try(node, argv("podman", "image", "mount", image), deadline, &root, &status, err))
-		return -1;
-	buf_trim(&root);
-	if (status || !path_is_plain(buf_str(&root)))
-		return 0;
-	if (copy_from_root(node, ctx, buf_str(&root), deadline, err) ||
-	    try_tools(node, ctx, "its image (podman)", deadline, works, err))
-		return -1;
-	return node_try(node, argv("podman", "image", "unmount", image), deadline, NULL, &status,
-			err);
-}
-
-static int from_docker(struct node *node, const struct play_ctx *ctx, const char *image,
-		       uint64_t deadline, bool *works, struct err *err)
-{
-	static const char *const tools[] = { "etcdutl", "etcdctl", "etcdctl-3.5.21" };
-	scoped(mem) char *name = mem_printf("etcd-backup-%s", ctx->run);
-	int status, ignored;
-
-	if (node_try(node, argv("docker", "create", "--pull=never", "--name", name, image, "true"),
-		     deadline, NULL, &status, err))
-		return -1;
-	for (size_t i = 0; status == 0 && i < sizeof(tools) / sizeof(tools[0]); i++) {
-		scoped(mem) char *from = mem_printf("%s:/usr/local/bin/%s", name, tools[i]);
-		scoped(mem) char *to = path_run(ctx, i ? "tool/etcdctl" : "tool/etcdutl");
-		if (node_try(node, argv("docker", "cp", "-L", from, to), deadline, NULL, &ignored,
-			     err))
-			return -1;
-	}
-	if (node_try(node, argv("docker", "rm", name), deadline, NULL, &ignored, err))
-		return -1;
-	return status ? 0 : try_tools(node, ctx, "its image (docker)", deadline, works, err);
+	return node_run(node, argv("mv", "-T", draft, manifest), deadline, NULL, err);
 }
 
 static int from_image(struct node *node, const struct play_ctx *ctx, uint64_t deadline, bool *works,
 		      struct err *err)
 {
-	static const struct {
-		const char *program;
-		int (*fetch)(struct node *, const struct play_ctx *, const char *, uint64_t, bool *,
-			     struct err *);
-	} ways[] = { { "ctr", from_ctr }, { "podman", from_podman }, { "docker", from_docker } };
-	const char *image = play_node(ctx, node)->member->image;
+	/* a new name each time: kubelet may never forget the last pod, see kubelet.h */
+	scoped(mem) char *name = mem_printf("etcd-backup-tool%.8s", ctx->holder);
+	const uint64_t limit = deadline_sooner(deadline, POD_MS);
+	struct pids pids = { .count = 0 };
 
-	for (size_t i = 0; image && !*works && i < sizeof(ways) / sizeof(ways[0]); i++) {
-		int missing;
-		if (node_try(node, argv("sh", "-c", "command -v \"$1\"", "sh", ways[i].program),
-			     deadline, NULL, &missing, err))
+	if (start_pod(node, ctx, name, deadline, err))
+		return -1;
+	while (!pids.count && now_ms() < limit)
+		if (probe_pause(node, POLL_MS, err) ||
+		    probe_static_pod(node, "etcdctl", argv(name), deadline, &pids, err))
 			return -1;
-		if (!missing && ways[i].fetch(node, ctx, image, deadline, works, err))
-			return -1;
+	if (!pids.count) {
+		err_set(err, ERR_REMOTE, "kubelet does not start a pod of etcd's image %s",
+			play_node(ctx, node)->member->image);
+		return err_hint(
+			err,
+			"it might not start etcd either; on that node: journalctl -u kubelet "
+			"| grep %s.  If the image only lacks etcdctl, pass --etcdutl FILE",
+			name);
 	}
-	return 0;
+	scoped(mem) char *root = mem_printf("/proc/%s/root", pids.list[0]);
+	if (copy_from_root(node, ctx, root, deadline, err))
+		return -1;
+	return try_tools(node, ctx, "etcd's image", deadline, works, err);
+}
+
+int restore_tool_end_pod(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+			 struct err *err)
+{
+	scoped(mem) char *manifest = pod_manifest_path(ctx);
+
+	return node_run(node, argv("rm", "-f", manifest), deadline, NULL, err);
 }
 
 static int from_path(struct node *node, const struct play_ctx *ctx, uint64_t deadline, bool *works,
@@ -245,10 +212,8 @@ int restore_tool_check(struct node *node, const struct play_ctx *ctx, uint64_t d
 	static const char script[] =
 		"t() { [ -x \"$1\" ] && case $(\"$1\" snapshot restore --help 2>/dev/null) in "
 		"*--initial-cluster-token*) exit 0 ;; esac; }; "
-		"t \"$(command -v etcdutl)\"; t \"$2/etcdutl\"; t \"$2/etcdctl\"; "
-		"if [ \"$1\" ]; then " EACH_TOOL "t \"$p\"; done; done; "
-		"else for c in ctr podman docker; do command -v \"$c\" >/dev/null && exit 0; done; "
-		"fi; exit 1";
+		"t \"$(command -v etcdutl)\"; t \"$2/etcdutl\"; t \"$2/etcdctl\"; " EACH_TOOL
+		"t \"$p\"; done; done; exit 1";
 	scoped(mem) char *folder = path_run(ctx, "tool");
 	struct pids pids;
 	int status;
@@ -258,17 +223,16 @@ int restore_tool_check(struct node *node, const struct play_ctx *ctx, uint64_t d
 						  : 0;
 	if (probe_own_process(node, ctx, "etcd", deadline, &pids, err))
 		return -1;
+	if (!pids.count) /* to look into the image, a pod must be started */
+		return 0;
 	/* at most one process can have the database open */
-	scoped(mem) char *root =
-		pids.count ? mem_printf("/proc/%s/root", pids.list[0]) : mem_strdup("");
+	scoped(mem) char *root = mem_printf("/proc/%s/root", pids.list[0]);
 	if (node_try(node, argv("sh", "-c", script, "sh", root, folder), deadline, NULL, &status,
 		     err))
 		return -1;
 	if (!status)
 		return 0;
-	err_set(err, ERR_REMOTE, "no tool to restore with: %s, and no etcdutl is on the PATH",
-		pids.count ? "etcd's container has no working etcdutl or etcdctl"
-			   : "etcd is not running, there is no ctr, podman or docker");
+	err_set(err, ERR_REMOTE, NO_TOOL);
 	return err_hint(err, "pass --etcdutl FILE; it must match etcd's minor version");
 }
 
@@ -282,15 +246,15 @@ int restore_tool_fetch(struct node *node, const struct play_ctx *ctx, uint64_t d
 		return -1;
 	if (ctx->etcdutl)
 		return from_user(node, ctx, deadline, &works, err);
-	if (from_process(node, ctx, deadline, &works, err) ||
+	/* a run that is resumed may have a tool already, or half of one */
+	if (try_tools(node, ctx, "etcd's image", deadline, &works, err) ||
 	    (!works && from_image(node, ctx, deadline, &works, err)) ||
+	    restore_tool_end_pod(node, ctx, deadline, err) ||
 	    (!works && from_path(node, ctx, deadline, &works, err)))
 		return -1;
 	if (works)
 		return 0;
-	err_set(err, ERR_REMOTE,
-		"no tool to restore with: none in the running etcd, its image (ctr, podman, "
-		"docker) or on the PATH");
+	err_set(err, ERR_REMOTE, NO_TOOL);
 	return err_hint(err, "pass --etcdutl FILE; it must match etcd's minor version (here %s)",
 			play_node(ctx, node)->member->version
 				? play_node(ctx, node)->member->version

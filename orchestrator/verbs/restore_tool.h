@@ -10,22 +10,23 @@
 #include <stdint.h>
 
 /*
- * Copies a tool into the run's folder and tries it.  Search order: --etcdutl; the running etcd's
- * files, through /proc; etcd's image, with ctr, podman or docker; the node's PATH.  Sets
- * tool_is_etcdutl, tool_can_bump and tool_source.  -1 (REMOTE): no tool works.
+ * Copies a tool into the run's folder and tries it.  Search order: --etcdutl; etcd's image, of
+ * which kubelet starts a pod for a moment; the node's PATH.  None of these needs a running etcd, so
+ * a drill finds the tool as the real night will.  Sets tool_is_etcdutl, tool_can_bump and
+ * tool_source.  -1 (REMOTE): no tool works, or kubelet does not start the pod.
  */
 int restore_tool_fetch(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		       struct err *err);
 
 /*
  * Checks, without changing anything, that restore_tool_fetch will find a tool.  While etcd is down,
- * a program that can read images is enough.  -1: REMOTE (no tool), FILE (unreadable --etcdutl).
+ * its image is assumed to have one.  -1: REMOTE (no tool), FILE (unreadable --etcdutl).
  */
 int restore_tool_check(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		       struct err *err);
 
-/* Unmounts etcd's image, if restore_tool_fetch was cut off while it was mounted. */
-int restore_tool_unmount(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+/* Removes the manifest of that pod, if restore_tool_fetch has failed or was cut off. */
+int restore_tool_end_pod(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			 struct err *err);
 
 /* The tool's path on the node; a new string. */

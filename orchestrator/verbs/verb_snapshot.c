@@ -103,7 +103,7 @@ int verb_drop_snapshot(struct node *node, const struct play_ctx *ctx, uint64_t d
 	scoped(mem) char *tool = path_run(ctx, "tool");
 	int ignored;
 
-	if (restore_tool_unmount(node, ctx, deadline, err) ||
+	if (restore_tool_end_pod(node, ctx, deadline, err) ||
 	    node_run(node, argv("rm", "-rf", "--", folder, tool), deadline, NULL, err))
 		return -1;
 	if (!ctx->undoing) /* after a restore: the empty folder that the new data came from */

@@ -203,6 +203,23 @@ static int answer_pgrep(const struct fake_node *fake, const char *name, struct b
 	return 1;
 }
 
+/* The pod of etcd's image, which has the tool. */
+static int answer_tool_pod(const struct fake_node *fake, struct buf *out)
+{
+	static const char help[] = "#!/bin/sh\necho --initial-cluster-token\n";
+	scoped(mem) char *manifest = mem_printf("%s/etc/kubernetes/manifests/etcd-backup-%s.yaml",
+						fake->root, fake->world->ctx.run);
+	scoped(mem) char *bin = mem_printf("%s/proc/9/root", fake->root);
+	scoped(mem) char *tool = mem_printf("%s/etcdutl", bin);
+
+	if (!fake_exists(manifest))
+		return 1;
+	fake_make_folders(bin);
+	fake_write(tool, help, sizeof(help) - 1, 0755);
+	buf_adds(out, "9 etcdctl\n");
+	return 1;
+}
+
 /* probe_static_pod's script, and kubelet's: it forgets a pod with its process. */
 static int answer_static(const struct fake_node *fake, const char *const args[], struct buf *out)
 {
@@ -210,6 +227,8 @@ static int answer_static(const struct fake_node *fake, const char *const args[],
 	const char *const *names = args + (kubelet ? 4 : 6);
 	int status;
 
+	if (!kubelet && strcmp(args[5], "etcdctl") == 0)
+		return answer_tool_pod(fake, out);
 	for (; *names; names++) {
 		scoped(buf) struct buf line = BUF_INIT(4096);
 		char comm[16];
@@ -307,10 +326,6 @@ static int answer(struct fake_node *fake, const char *const args[], bool half, s
 		return answer_kill(fake, args);
 	if (strcmp(name, "grep") == 0 && strcmp(args[3], "/proc/net/tcp") == 0)
 		return answer_sockets(fake, out);
-	if (strcmp(name, "sh") == 0 && strstr(args[2], "command -v \"$1\"")) {
-		*status = 1; /* no ctr, podman or docker */
-		return 1;
-	}
 	if (strcmp(name, "flock") == 0) {
 		*status = fake->machine->etcd_pid ? 1 : 0;
 		return 1;
@@ -380,8 +395,9 @@ static void guard_drill(struct fake_node *fake, const char *const args[])
 	    (fake->machine->drill_etcd || fake->machine->drill_api))
 		broken(fake, "data of a drill is removed while it is served");
 	for (size_t i = 1; fake->world->ctx.drill && args[i]; i++)
-		if (strcmp(args[0], "mv") == 0 && strstr(args[i], "/manifests/"))
-			broken(fake, "a drill touches a manifest");
+		if (strcmp(args[0], "mv") == 0 && strstr(args[i], "/manifests/") &&
+		    !strstr(args[i], "/manifests/etcd-backup-"))
+			broken(fake, "a drill touches a manifest of the cluster");
 }
 
 /*

@@ -1,8 +1,6 @@
 /*
- * test_restore_tool: where the tool comes from when several have one, and when what the first has
- * does not run: the running etcd, its image by ctr, podman or docker, the PATH; with programs that
- * are scripts, on a PATH that has nothing else.  A process that only goes by etcd's name and
- * arguments is there always, and has a tool, too: nobody may touch it.
+ * test_restore_tool: where the tool comes from, with programs that are scripts, on a PATH that has
+ * nothing else: no ctr, podman or docker.  etcd runs only where a test says so.
  */
 #include "base/mem.h"
 #include "base/test/check.h"
@@ -14,13 +12,9 @@
 #include <unistd.h>
 
 #define RUN "20261121t104107-7f3a"
-
-enum { WAYS = 5, SOON_MS = 20 * 1000 };
-
-/* in the order that is promised */
-static const char *const sources[WAYS] = { "the running etcd's own files", "its image (ctr)",
-					   "its image (podman)", "its image (docker)",
-					   "the node's PATH" };
+#define POD_MANIFEST "etc/kubernetes/manifests/etcd-backup-" RUN ".yaml"
+#define IMAGE "proc/7/root/usr/local/bin/"
+#define GOOD "echo --initial-cluster-token --bump-revision --mark-compacted"
 
 static char root[] = "/tmp/test_tool.XXXXXX";
 
@@ -49,50 +43,40 @@ static void prepare(void)
 	if (!mkdtemp(root))
 		abort();
 	scoped(mem) char *path = mem_printf("%s/bin:%s/sys", root, root);
-	sh("mkdir bin sys all && for p in sh env install rm rmdir test mkdir cp cat find grep; do "
+	sh("mkdir sys && for p in sh env install rm mv dd test find grep; do "
 	   "ln -s /usr/bin/$p sys/$p; done");
-	program("all/pgrep", "echo 99 etcd --name=cp-1; "
-			     "[ ! -d $R/proc/101 ] || echo 101 etcd --name=cp-1");
-	program("all/mountpoint", "[ -e \"$2/usr\" ]");
-	program("all/ctr", "case \"$4\" in mount) mkdir -p \"$6/usr/local/bin\" && "
-			   "cp $R/tool-ctr \"$6/usr/local/bin/etcdutl\" ;; "
-			   "unmount) rm -r \"$6/usr\"; echo ctr >>$R/left ;; esac");
-	program("all/podman",
-		"case \"$2\" in mount) echo /merged ;; unmount) echo podman >>$R/left ;; esac");
-	program("all/docker", "case \"$1\" in cp) cp $R/tool-docker \"$4\" ;; "
-			      "rm) echo docker >>$R/left ;; esac");
 	setenv("PATH", path, 1);
 }
 
-/* Each way is there when its bit is in `have`, and its tool runs when it is in `runs`. */
-static void make_node(unsigned have, unsigned runs)
-{
-	static const char *const places[WAYS] = { "proc/101/root/usr/local/bin/etcdutl", "tool-ctr",
-						  "merged/usr/bin/etcdutl", "tool-docker",
-						  "bin/etcdutl" };
-	static const char *const programs[WAYS] = { NULL, "ctr", "podman", "docker", NULL };
+static bool kubelet_works;
 
-	sh("rm -rf bin proc merged etc left tool-*; mkdir -p bin merged/usr/bin etc/kubernetes && "
-	   "ln -s ../all/pgrep ../all/mountpoint bin/; "
-	   "mkdir -p data/member/snap && touch data/member/snap/db && "
-	   "mkdir -p proc/99/root/usr/bin proc/99/ns proc/99/fd && "
-	   "ln -s /proc/self/ns/net proc/99/ns/");
-	program("proc/99/root/usr/bin/etcdutl", "echo taken >>$R/taken");
-	for (size_t i = 0; i < WAYS; i++) {
-		if (!(have & 1u << i))
-			continue;
-		if (i == 0)
-			sh("mkdir -p proc/101/root/usr/local/bin proc/101/ns proc/101/fd && "
-			   "ln -s /proc/self/ns/net proc/101/ns/ && "
-			   "ln -s $PWD/data/member/snap/db proc/101/fd/7");
-		program(places[i], runs & 1u << i ? "echo --initial-cluster-token --bump-revision "
-						    "--mark-compacted"
-						  : "exit 127");
-		if (programs[i]) {
-			scoped(mem) char *link = mem_printf("ln -s ../all/%s bin/", programs[i]);
-			sh(link);
-		}
-	}
+/* kubelet: while the manifest is there, process 7 runs in etcd's image. */
+static int kubelet(struct node *node, const char *const args[], const struct node_input *input,
+		   uint64_t deadline, struct buf *out, struct buf *errs, int *status,
+		   struct err *err)
+{
+	scoped(mem) char *manifest = mem_printf("%s/" POD_MANIFEST, root);
+
+	(void)node, (void)input, (void)deadline, (void)errs, (void)err;
+	if (strcmp(args[0], "sh") != 0 || !strstr(args[2], "/containers/"))
+		return 0;
+	if (kubelet_works && access(manifest, F_OK) == 0)
+		buf_adds(out, "7 etcdctl\n");
+	*status = 0;
+	return 1;
+}
+
+static void make_node(void)
+{
+	sh("rm -rf bin proc etc; mkdir -p bin etc/kubernetes/manifests " IMAGE);
+	program("bin/pgrep", "[ -d $R/proc/7/fd ] && echo 7 etcd");
+	kubelet_works = true;
+}
+
+static void start_etcd(void)
+{
+	sh("mkdir -p data/member/snap proc/7/ns proc/7/fd && touch data/member/snap/db && "
+	   "ln -s /proc/self/ns/net proc/7/ns/ && ln -s $PWD/data/member/snap/db proc/7/fd/7");
 }
 
 typedef int tool_fn(struct node *, const struct play_ctx *, uint64_t, struct err *);
@@ -102,57 +86,57 @@ static int call(tool_fn *run, struct play_node *self, struct err *err)
 	static struct member member = {
 		.name = "cp-1", .data_dir = "/data", .image = "etcd:3.5.16", .version = "3.5.16"
 	};
-	struct node_dir dir = { .root = root };
+	struct node_dir dir = { .root = root, .hook = kubelet };
 	struct play_ctx ctx = { .run = RUN, .nodes = self };
 	struct node node;
 
 	*self = (struct play_node){ .member = &member };
 	*err = ERR_INIT;
 	node_dir_init(&node, "cp-1", &dir);
-	return run(&node, &ctx, deadline_in(SOON_MS), err);
+	return run(&node, &ctx, deadline_in(kubelet_works ? 60 * 1000 : 3000), err);
 }
 
-/* What was mounted or made for it is gone again. */
-static void nothing_left(void)
+static void test_from_the_image_while_etcd_is_down(void)
 {
-	sh("! [ -e etc/kubernetes/etcd-backup/" RUN "/image ] && ! [ -e taken ]");
+	struct play_node self;
+	struct err err;
+
+	make_node();
+	program(IMAGE "etcdutl", GOOD);
+	program("bin/etcdutl", "echo --initial-cluster-token"); /* maybe of another version */
+	CHECK_INT(call(restore_tool_check, &self, &err), 0);
+	CHECK_INT(call(restore_tool_fetch, &self, &err), 0);
+	CHECK(self.tool_is_etcdutl && self.tool_can_bump);
+	sh("! [ -e " POD_MANIFEST " ]");
 }
 
-static void test_order(void)
+/* A drill must not pass by the running etcd, which the real night takes away. */
+static void test_not_from_the_running_etcd(void)
 {
-	for (unsigned have = 0; have < 1u << WAYS; have++) {
-		struct play_node self;
-		struct err err;
-		make_node(have, have);
-		CHECK_INT(call(restore_tool_check, &self, &err), have ? 0 : -1);
-		CHECK_INT(call(restore_tool_fetch, &self, &err), have ? 0 : -1);
-		nothing_left();
-		if (!have) {
-			CHECK_ERR(err, ERR_REMOTE, "no tool");
-			CHECK_HAS(err.hint, "3.5.16");
-			continue;
-		}
-		CHECK_STR(self.tool_source, sources[__builtin_ctz(have)]);
-		CHECK(self.tool_is_etcdutl && self.tool_can_bump);
-	}
+	struct play_node self;
+	struct err err;
+
+	make_node();
+	start_etcd();
+	program(IMAGE "etcdutl", GOOD);
+	kubelet_works = false;
+	CHECK_INT(call(restore_tool_fetch, &self, &err), -1);
+	CHECK_INT(call(restore_tool_end_pod, &self, &err), 0);
+	sh("! [ -e " POD_MANIFEST " ]");
 }
 
-/*
- * What does not run on this host is passed over, wherever it was, and does not stay in the next
- * one's place.
- */
-static void test_does_not_run(void)
+static void test_the_path_when_the_image_has_none_that_runs(void)
 {
-	for (unsigned good = 0; good <= WAYS; good++) {
-		struct play_node self;
-		struct err err;
-		make_node((1u << WAYS) - 1, good < WAYS ? 1u << good : 0);
-		CHECK_INT(call(restore_tool_fetch, &self, &err), good < WAYS ? 0 : -1);
-		CHECK_STR(self.tool_source, good < WAYS ? sources[good] : "");
-		nothing_left();
-	}
-	/* all three images were taken away again */
-	sh("[ \"$(cat left | tr '\\n' ' ')\" = 'ctr podman docker ' ]");
+	struct play_node self;
+	struct err err;
+
+	make_node();
+	program(IMAGE "etcdutl", "exit 127");
+	CHECK_INT(call(restore_tool_fetch, &self, &err), -1);
+	CHECK_HAS(err.hint, "--etcdutl...3.5.16");
+	program("bin/etcdutl", GOOD);
+	CHECK_INT(call(restore_tool_fetch, &self, &err), 0);
+	CHECK(self.tool_is_etcdutl && self.tool_can_bump);
 }
 
 /*
@@ -164,15 +148,12 @@ static void test_only_etcdctl(void)
 	struct play_node self;
 	struct err err;
 
-	make_node(1, 0);
-	sh("rm proc/101/root/usr/local/bin/etcdutl");
-	program("proc/101/root/usr/local/bin/etcdctl", "echo snapshot save");
+	make_node();
+	start_etcd();
+	program(IMAGE "etcdctl", "echo snapshot save");
+	program(IMAGE "etcdctl-3.4.18", "echo --initial-cluster-token");
 	CHECK_INT(call(restore_tool_check, &self, &err), -1);
-	CHECK_HAS(err.text, "no working");
-	program("proc/101/root/usr/local/bin/etcdctl-3.4.18", "echo --initial-cluster-token");
-	CHECK_INT(call(restore_tool_check, &self, &err), -1);
-	program("proc/101/root/usr/local/bin/etcdctl-3.5.21",
-		"echo --initial-cluster-token --bump-revision --mark-compacted");
+	program(IMAGE "etcdctl-3.5.21", GOOD);
 	CHECK_INT(call(restore_tool_check, &self, &err), 0);
 	CHECK_INT(call(restore_tool_fetch, &self, &err), 0);
 	CHECK(!self.tool_is_etcdutl && self.tool_can_bump);
@@ -183,5 +164,6 @@ static void clean_up(void)
 	sh("rm -rf \"$PWD\"");
 }
 
-TESTS(TEST(prepare), TEST(test_order), TEST(test_does_not_run), TEST(test_only_etcdctl),
-      TEST(clean_up))
+TESTS(TEST(prepare), TEST(test_from_the_image_while_etcd_is_down),
+      TEST(test_not_from_the_running_etcd), TEST(test_the_path_when_the_image_has_none_that_runs),
+      TEST(test_only_etcdctl), TEST(clean_up))

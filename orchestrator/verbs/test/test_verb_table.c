@@ -99,7 +99,7 @@ static void test_checks(void)
 	fake_world_open(&world, 1, false);
 	check_fails("command -v \"$c\"", 0, "flock\nln\n", "missing programs: flock ln",
 		    "util-linux");
-	check_fails("for c in ctr", 1, NULL, "no tool", "--etcdutl FILE");
+	check_fails("snapshot restore --help", 1, NULL, "no tool", "--etcdutl FILE");
 	world.ctx.etcdutl = "/no/such/etcdutl";
 	fails("check-nodes", ERR_FILE, "/no/such/etcdutl");
 	world.ctx.etcdutl = NULL;
@@ -803,8 +803,8 @@ static void test_come_back(void)
 	static const struct {
 		const char *has, *out, *words;
 	} signs[] = {
-		{ "pgrep -a -x etcd", "7 etcd --name=cp-1\n", "etcd is still running (process 7)" },
-		{ "sh kube-apiserver", "8 \n", "kube-apiserver is still running (process 8)" }
+		{ "snap/db  etcd", "7 etcd --name=cp-1\n", "etcd is still running (process 7)" },
+		{ "sh   kube-apiserver", "8 \n", "kube-apiserver is still running (process 8)" }
 	};
 
 	for (size_t i = 0; i < 2; i++) {
@@ -858,12 +858,11 @@ static void test_stray(void)
 static void test_cut_short(void)
 {
 	const struct err late = { .code = ERR_TIMEOUT, .text = "kill: no answer in time" };
-	const struct fake_answer list[] = { { "pgrep -a -x etcd", 0, "7 etcd --name=cp-1\n",
+	const struct fake_answer list[] = { { "snap/db  etcd", 0, "7 etcd --name=cp-1\n",
 					      ERR_INIT },
 					    { "kill -KILL", -1, NULL, late },
 					    { .has = NULL } };
-	const struct fake_answer lost[] = { { "pgrep -a -x etcd", -1, NULL, late },
-					    { .has = NULL } };
+	const struct fake_answer lost[] = { { "snap/db  etcd", -1, NULL, late }, { .has = NULL } };
 	struct err err;
 
 	fake_world_open(&world, 1, false);
@@ -888,7 +887,7 @@ static void test_not_moved(void)
 	fails("swap-data", ERR_TIMEOUT, "lock on...database");
 	fails("stop-etcd", ERR_TIMEOUT, "lock on...database");
 	const struct fake_answer runs[] = {
-		{ "pgrep -a -x etcd", 0, "7 etcd --name=cp-1\n", ERR_INIT }, { .has = NULL }
+		{ "snap/db  etcd", 0, "7 etcd --name=cp-1\n", ERR_INIT }, { .has = NULL }
 	};
 	answers(runs);
 	write_file("/etc/kubernetes/manifests/etcd.yaml", "kind: Pod\n");

@@ -78,8 +78,8 @@ static void test_names(void)
 	struct name_set names = { .count = 0 };
 	struct err err = ERR_INIT;
 
-	CHECK_INT(etcd_names_read(client, KUBE_NODES_BELOW, deadline_in(CALL_MS), arena, &names,
-				  &err),
+	CHECK_INT(etcd_names_read(client, "/registry" KUBE_NODES_BELOW, deadline_in(CALL_MS), arena,
+				  &names, &err),
 		  0);
 	CHECK_INT(names.count, 0);
 	for (int from = 0; from < NAMES; from += 100) { /* a transaction has 128 at most */
@@ -95,8 +95,8 @@ static void test_names(void)
 	}
 	CHECK_INT(lab_etcdctl(&lab, etcd, argv("put", "/registry/minionsx/a", "x"), NULL, &out), 0);
 	CHECK_INT(lab_etcdctl(&lab, etcd, argv("put", "/registry/minions0", "x"), NULL, &out), 0);
-	CHECK_INT(etcd_names_read(client, KUBE_NODES_BELOW, deadline_in(CALL_MS), arena, &names,
-				  &err),
+	CHECK_INT(etcd_names_read(client, "/registry" KUBE_NODES_BELOW, deadline_in(CALL_MS), arena,
+				  &names, &err),
 		  0);
 	CHECK_INT(names.count, NAMES);
 	CHECK(!names.incomplete);

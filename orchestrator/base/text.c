@@ -104,3 +104,8 @@ char *url_host(const char *url)
 	host++;
 	return mem_printf("%.*s", (int)strcspn(host, "]"), host);
 }
+
+bool text_is_address(const char *host)
+{
+	return strchr(host, ':') || (*host && !host[strspn(host, "0123456789.")]);
+}

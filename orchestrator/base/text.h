@@ -23,6 +23,9 @@ const char *text_last(const char *text, size_t len, char c);
 /* Whether the host of "host[:port][/path]" is this machine's loopback; no resolver is asked. */
 bool text_is_loopback(const char *place);
 
+/* Whether a host, without brackets, is an IPv4 or IPv6 address rather than a name. */
+bool text_is_address(const char *host);
+
 /* The length of "3.5" in "3.5.16"; 0 when the text is not a version, or NULL. */
 size_t text_minor_len(const char *version);
 

@@ -18,6 +18,7 @@ struct changed_key {
 struct comparison {
 	const struct etcd_db *other; /* where to look up the keys */
 	bool backwards;              /* the keys are those of `from` */
+	const char *prefix;          /* of those keys */
 	struct object_places places;
 	struct diff_count *counts; /* indexed by place number */
 	struct diff_options options;
@@ -78,7 +79,7 @@ static void add_change(struct comparison *r, struct bolt_slice key, enum diff_ch
 	bool self_changing;
 	size_t i;
 
-	object_name_of(key, &name);
+	object_name_of(r->prefix, key, &name);
 	object_resource_text(&name, resource);
 	self_changing = object_changes_by_itself(&name);
 	(self_changing ? r->diff.self_changing : r->diff.count)[change]++;
@@ -170,9 +171,11 @@ static int compare_databases(struct comparison *r, struct etcd_db *from, struct 
 	if (etcd_db_keys_at(from, from->revision, err) || etcd_db_keys_at(to, to->revision, err))
 		return -1;
 	r->other = from;
+	r->prefix = to->prefix;
 	if (etcd_keys_each(to->keys, compare_key, r, err))
 		return -1;
 	r->other = to;
+	r->prefix = from->prefix;
 	r->backwards = true;
 	return etcd_keys_each(from->keys, compare_key, r, err);
 }

@@ -12,7 +12,8 @@ struct reading {
 	struct etcd_keys *keys;
 	struct etcd_db_facts facts;
 	uint64_t main, sub; /* of the last entry */
-	bool key_found, meta_found;
+	bool key_found, meta_found, prefix_found;
+	char prefix[OBJECT_PREFIX_SIZE];
 	bool in_keys;                /* the walk is in bucket "key" */
 	visit_entry_fn *visit_entry; /* for entries of another bucket; NULL: skip them */
 };
@@ -31,6 +32,7 @@ static int visit_key(struct reading *r, const struct bolt_entry *entry, struct e
 	r->main = kv.main;
 	r->sub = kv.sub;
 	r->facts.history++;
+	r->prefix_found = r->prefix_found || object_prefix_of(kv.key, r->prefix);
 	return etcd_keys_add(r->keys, &kv, err);
 }
 
@@ -85,7 +87,7 @@ int etcd_db_read(const struct bolt_map *map, struct etcd_db *out, struct etcd_db
 		 struct err *err)
 {
 	scoped(etcd_keys) struct etcd_keys *keys = etcd_keys_new(map);
-	struct reading r = { .keys = keys };
+	struct reading r = { .keys = keys, .prefix = OBJECT_PREFIX_DEFAULT };
 	const struct bolt_visitor visitor = { .arg = &r, .entry = visit_entry };
 
 	if (bolt_check(map, &visitor, &r.facts.check, err) || etcd_keys_end(keys, err))
@@ -103,6 +105,7 @@ int etcd_db_read(const struct bolt_map *map, struct etcd_db *out, struct etcd_db
 				 .keys_revision = UINT64_MAX,
 				 .revision = r.facts.revision,
 				 .compact_revision = r.facts.compact_revision };
+	memcpy(out->prefix, r.prefix, sizeof(r.prefix));
 	keys = NULL;
 	*facts = r.facts;
 	return 0;

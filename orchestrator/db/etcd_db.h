@@ -9,6 +9,7 @@
 
 #include "db/bolt_check.h"
 #include "db/etcd_keys.h"
+#include "db/object_name.h"
 #include "etcd/etcd_api.h"
 
 struct etcd_db_facts {
@@ -38,8 +39,9 @@ struct etcd_db {
 	const struct bolt_map *map;
 	struct etcd_keys *keys; /* as they were at keys_revision */
 	uint64_t keys_revision;
-	uint64_t revision;         /* the newest */
-	uint64_t compact_revision; /* raise it to hash as if compacted later */
+	uint64_t revision;               /* the newest */
+	uint64_t compact_revision;       /* raise it to hash as if compacted later */
+	char prefix[OBJECT_PREFIX_SIZE]; /* of Kubernetes' keys, see object_prefix_of() */
 };
 
 /*

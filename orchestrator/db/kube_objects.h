@@ -14,9 +14,9 @@
 
 enum { KUBE_STORED_MAX = 2 * 1024 * 1024, KUBE_UID_SIZE = 64 };
 
-/* etcd keys, assuming the default --etcd-prefix. */
-#define KUBE_SYSTEM_KEY "/registry/namespaces/kube-system"
-#define KUBEADM_CONFIG_KEY "/registry/configmaps/kube-system/kubeadm-config"
+/* etcd keys, after the --etcd-prefix. */
+#define KUBE_SYSTEM_KEY "/namespaces/kube-system"
+#define KUBEADM_CONFIG_KEY "/configmaps/kube-system/kubeadm-config"
 
 /*
  * Reads metadata.uid.  -1 (CONFIG): the object is encrypted or damaged, or has no uid of letters,

@@ -12,6 +12,7 @@ struct table {
 
 struct reading {
 	struct arena *arena;
+	const char *prefix;
 	struct table resources, places;
 	struct object_large *largest; /* the largest first */
 	size_t largest_count, largest_max;
@@ -81,7 +82,7 @@ static int count_object(void *arg, const struct etcd_kv *kv, struct err *err)
 	struct object_name name;
 
 	(void)err;
-	object_name_of(kv->key, &name);
+	object_name_of(r->prefix, kv->key, &name);
 	object_resource_text(&name, resource);
 	add_object(&r->all, bytes);
 	row = table_row(&r->resources, resource, (struct bolt_slice){ 0 });
@@ -142,7 +143,8 @@ int object_counts_read(struct etcd_db *db, size_t largest, struct object_counts 
 		       struct err *err)
 {
 	struct object_large large[OBJECT_LARGEST_MAX];
-	struct reading r = { .largest = large,
+	struct reading r = { .prefix = db->prefix,
+			     .largest = large,
 			     .largest_max =
 				     largest < OBJECT_LARGEST_MAX ? largest : OBJECT_LARGEST_MAX };
 	int failed = etcd_db_keys_at(db, db->revision, err);

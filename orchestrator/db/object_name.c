@@ -37,15 +37,31 @@ static struct bolt_slice current_resource_name(struct bolt_slice resource)
 	return resource;
 }
 
-void object_name_of(struct bolt_slice key, struct object_name *out)
+bool object_prefix_of(struct bolt_slice key, char prefix[OBJECT_PREFIX_SIZE])
 {
-	static const char prefix[] = "/registry/";
+	static const char *const firsts[] = { "/namespaces/kube-system", "/namespaces/kube-public",
+					      "/priorityclasses/system-node-critical" };
+
+	for (size_t i = 0; i < sizeof(firsts) / sizeof(firsts[0]); i++) {
+		const size_t len = strlen(firsts[i]), before = key.len - len;
+		if (key.len < len || before >= OBJECT_PREFIX_SIZE ||
+		    memcmp(key.data + before, firsts[i], len) != 0 || memchr(key.data, 0, before))
+			continue;
+		memcpy(prefix, key.data, before);
+		prefix[before] = '\0';
+		return true;
+	}
+	return false;
+}
+
+void object_name_of(const char *prefix, struct bolt_slice key, struct object_name *out)
+{
 	struct bolt_slice words[WORDS], *word = words;
-	size_t skip = sizeof(prefix) - 1, n;
+	size_t skip = strlen(prefix) + 1, n;
 	bool grouped;
 
 	*out = (struct object_name){ .name = key };
-	if (key.len <= skip || memcmp(key.data, prefix, skip) != 0)
+	if (key.len <= skip || memcmp(key.data, prefix, skip - 1) != 0 || key.data[skip - 1] != '/')
 		return;
 	n = split_words((struct bolt_slice){ key.data + skip, key.len - skip }, words);
 	grouped = n > 2 && memchr(words[0].data, '.', words[0].len);

@@ -1,7 +1,7 @@
 /*
  * object_name: finds out which Kubernetes object a key of etcd is.  Keys are
- * /registry/RESOURCE/[NAMESPACE/]NAME, or /registry/GROUP/RESOURCE/[NAMESPACE/]NAME, where GROUP
- * has a dot.  Also numbers the places (a resource in a namespace), to count objects by them.
+ * PREFIX/RESOURCE/[NAMESPACE/]NAME, or PREFIX/GROUP/RESOURCE/[NAMESPACE/]NAME, where GROUP has a
+ * dot.  Also numbers the places (a resource in a namespace), to count objects by them.
  */
 #pragma once
 
@@ -19,7 +19,16 @@ struct object_name {
 	struct bolt_slice resource, group, space, name;
 };
 
-void object_name_of(struct bolt_slice key, struct object_name *out);
+/* prefix: kube-apiserver's --etcd-prefix, without a slash at its end: "/registry". */
+void object_name_of(const char *prefix, struct bolt_slice key, struct object_name *out);
+
+/*
+ * Finds a database's prefix by the objects that every API server writes at its first start.  Pass
+ * the keys oldest first, until it returns true.  Till then `prefix` stays as it was.
+ */
+#define OBJECT_PREFIX_DEFAULT "/registry"
+enum { OBJECT_PREFIX_SIZE = 200 };
+bool object_prefix_of(struct bolt_slice key, char prefix[OBJECT_PREFIX_SIZE]);
 
 /* The name that kubectl uses: "pods", "widgets.example.com"; "": no Kubernetes object. */
 void object_resource_text(const struct object_name *name, char out[OBJECT_RESOURCE_TEXT]);

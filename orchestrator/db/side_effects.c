@@ -76,34 +76,37 @@ static void read_uid(struct reading *r, const struct etcd_kv *kv)
 		kube_object_uid(value.data, value.len, r->out->uid, &ignored);
 }
 
-static bool ends_with(struct bolt_slice key, const char *end)
-{
-	const size_t len = strlen(end);
-
-	return key.len >= len && memcmp((const char *)key.data + key.len - len, end, len) == 0;
-}
-
 static int visit_key(struct reading *r, const struct bolt_entry *entry, struct err *err)
 {
 	struct etcd_kv kv;
 	const char *problem = etcd_kv_read(entry, &kv);
-	const uint8_t *binding;
+	const size_t skip = strlen(r->out->prefix);
 
 	if (problem)
 		return err_set(err, ERR_CORRUPT, "%s", problem);
+	if (!etcd_key_below(kv.key, r->out->prefix))
+		return 0;
+	kv.key = (struct bolt_slice){ kv.key.data + skip, kv.key.len - skip };
 	if (etcd_key_below(kv.key, KUBE_NODES_BELOW))
 		update_names(r, &r->out->nodes, &kv, strlen(KUBE_NODES_BELOW));
 	else if (etcd_key_below(kv.key, KUBE_APIS_BELOW))
 		update_names(r, &r->out->api_servers, &kv, strlen(KUBE_APIS_BELOW));
-	else if (ends_with(kv.key, CLUSTER_INFO))
+	else if (etcd_key_below(kv.key, KUBEADM_BINDINGS))
+		update_names(r, &r->out->bindings, &kv, strlen(KUBEADM_BINDINGS));
+	else if (bolt_is(kv.key, CLUSTER_INFO))
 		read_cluster_ca(r, &kv);
 	else if (bolt_is(kv.key, KUBE_SYSTEM_KEY))
 		read_uid(r, &kv);
-	else if ((binding = memmem(kv.key.data, kv.key.len, KUBEADM_BINDINGS,
-				   strlen(KUBEADM_BINDINGS))))
-		update_names(r, &r->out->bindings, &kv,
-			     (size_t)(binding - kv.key.data) + strlen(KUBEADM_BINDINGS));
 	return 0;
+}
+
+/* Stops the walk at the first key that shows the prefix. */
+static int find_prefix(void *arg, const struct bolt_entry *entry, struct err *err)
+{
+	struct etcd_kv kv;
+
+	(void)err;
+	return entry->level == 1 && !etcd_kv_read(entry, &kv) && object_prefix_of(kv.key, arg);
 }
 
 /* See server/storage/schema/membership.go in etcd 3.5 to 3.7. */
@@ -156,12 +159,15 @@ static int visit_entry(void *arg, const struct bolt_entry *entry, struct err *er
 int side_effects_read(const struct bolt_map *map, struct arena *arena, struct side_effects *out,
 		      struct err *err)
 {
-	struct side_effects found = { .alarms = 0 };
+	struct side_effects found = { .prefix = OBJECT_PREFIX_DEFAULT };
+	struct err stopped = ERR_INIT; /* the second walk reports any damage */
 	struct reading r = { .arena = arena, .out = &found };
 	const struct bolt_visitor visitor = { .arg = &r,
 					      .page = count_pages,
 					      .entry = visit_entry };
 
+	bolt_walk(map, "key", &(struct bolt_visitor){ .arg = found.prefix, .entry = find_prefix },
+		  &stopped);
 	if (bolt_walk(map, NULL, &visitor, err))
 		return -1;
 	found.alarms = r.facts.alarm_kinds;

@@ -7,14 +7,16 @@
 #include "base/certificate.h"
 #include "db/bolt_map.h"
 #include "db/kube_objects.h"
+#include "db/object_name.h"
 #include "etcd/name_set.h"
 
 struct side_effects {
-	unsigned alarms;       /* ETCD_ALARM_ flags */
-	char alarm_words[256]; /* "NOSPACE on 1a2b; ..." */
-	bool auth;             /* authentication is enabled */
-	char version[32];      /* etcd's cluster version: "3.5.0"; "": missing */
-	char downgrade[32];    /* target of an unfinished downgrade: "3.6.0"; "": none */
+	unsigned alarms;                 /* ETCD_ALARM_ flags */
+	char alarm_words[256];           /* "NOSPACE on 1a2b; ..." */
+	bool auth;                       /* authentication is enabled */
+	char version[32];                /* etcd's cluster version: "3.5.0"; "": missing */
+	char downgrade[32];              /* target of an unfinished downgrade: "3.6.0"; "": none */
+	char prefix[OBJECT_PREFIX_SIZE]; /* of Kubernetes' keys, see object_prefix_of() */
 	uint64_t leases;
 	uint64_t in_use; /* bytes of pages that are not free */
 	/* certificate_fingerprints() of the CA in kube-public/cluster-info; "": missing */

@@ -27,6 +27,7 @@ struct member {
 	const char *peer_url;       /* --initial-advertise-peer-urls: may be several, with commas */
 	const char *client_url;     /* the first of --advertise-client-urls */
 	const char *listen_client;  /* the first of --listen-client-urls */
+	const char *listen_peer;    /* the first of --listen-peer-urls */
 	const char *metrics_url;    /* the first of --listen-metrics-urls */
 	const char *ca_file;        /* --trusted-ca-file, as a path on the node */
 	const char *cert_file;      /* --cert-file, as a path on the node */

@@ -36,7 +36,7 @@ size_t etcd_flags(struct arena *arena, const struct member *m, const struct etcd
 		{ "wal-dir", m->wal_dir },
 		{ "listen-client-urls", m->client_url },
 		{ "advertise-client-urls", m->client_url },
-		{ "listen-peer-urls", m->peer_url },
+		{ "listen-peer-urls", m->listen_peer ? m->listen_peer : m->peer_url },
 		{ "initial-advertise-peer-urls", m->peer_url },
 		{ "initial-cluster", scratch->initial_cluster },
 		{ "initial-cluster-token", scratch->token },

@@ -6,12 +6,9 @@
 #include "etcd/etcd_api.h"
 #include "etcd/name_set.h"
 
-/*
- * Where kube-apiserver keeps Nodes, and the addresses of API servers, with the default
- * --etcd-prefix.
- */
-#define KUBE_NODES_BELOW "/registry/minions/"
-#define KUBE_APIS_BELOW "/registry/masterleases/"
+/* Where kube-apiserver keeps Nodes and the addresses of API servers, after the --etcd-prefix. */
+#define KUBE_NODES_BELOW "/minions/"
+#define KUBE_APIS_BELOW "/masterleases/"
 /* kubeadm's ClusterRoleBindings, after any --etcd-prefix. */
 #define KUBEADM_BINDINGS "/clusterrolebindings/kubeadm:"
 

@@ -293,6 +293,7 @@ static int read_settings(const struct pod *pod, struct member *m, struct err *er
 
 	m->client_url = first_in_list(pod->arena, get_flag(pod, "advertise-client-urls"));
 	m->listen_client = first_in_list(pod->arena, get_flag(pod, "listen-client-urls"));
+	m->listen_peer = first_in_list(pod->arena, get_flag(pod, "listen-peer-urls"));
 	m->metrics_url = first_in_list(pod->arena, get_flag(pod, "listen-metrics-urls"));
 	m->initial_cluster = get_flag(pod, "initial-cluster");
 	m->token = get_flag(pod, "initial-cluster-token");
@@ -410,7 +411,8 @@ static bool url_is_local(const char *url, const struct cluster *cluster)
 	for (size_t i = 0; i < cluster->count; i++) {
 		const struct member *m = &cluster->members[i];
 		scoped(mem) char *other = m->client_url ? url_host(m->client_url) : NULL;
-		if (text_same(host, m->address) || text_same(host, other))
+		if (text_same(host, m->address) || text_same(host, m->node) ||
+		    text_same(host, other))
 			return true;
 	}
 	return false;

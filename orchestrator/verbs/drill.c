@@ -29,15 +29,13 @@ uint64_t drill_program_space(bool api)
 	return (api ? 64 + 192 : 64) * MIB;
 }
 
-/* Returns "10.0.0.1" or "[::1]" for "https://10.0.0.1:2380,..."; NULL if the host is no IP. */
-static const char *host_of(struct arena *arena, const char *url)
+/* The host of "https://10.0.0.1:2380,..." as it stands in a URL: "10.0.0.1", "[::1]", "cp-1". */
+static const char *host_of(struct arena *arena, const char *url, bool *is_address)
 {
 	scoped(mem) char *host = url ? url_host(url) : mem_strdup("");
 
-	if (strchr(host, ':'))
-		return arena_printf(arena, "[%s]", host);
-	return *host && strspn(host, "0123456789.") == strlen(host) ? arena_strdup(arena, host)
-								    : NULL;
+	*is_address = text_is_address(host);
+	return strchr(host, ':') ? arena_printf(arena, "[%s]", host) : arena_strdup(arena, host);
 }
 
 static bool is_tls(const char *url)
@@ -48,18 +46,23 @@ static bool is_tls(const char *url)
 static int drill_member(struct arena *arena, struct member *m, const struct play_drill *drill,
 			struct err *err)
 {
-	const char *peers = host_of(arena, m->peer_url);
-	const char *clients = host_of(arena, m->listen_client);
-	bool v6 = clients && strcmp(clients, "[::1]") == 0;
+	const char *scheme = is_tls(m->peer_url) ? "https" : "http";
+	bool is_address;
+	const bool v6 = strcmp(host_of(arena, m->listen_client, &is_address), "[::1]") == 0;
+	const char *peers =
+		host_of(arena, drill->alone ? "http://127.0.0.1" : m->peer_url, &is_address);
+	/* etcd cannot listen on a name */
+	const char *listens = is_address ? peers : host_of(arena, m->listen_peer, &is_address);
 
-	if (!peers)
+	if (!is_address)
 		return err_set(err, ERR_CONFIG, "%s: peer URL %s has no IP address to listen on",
 			       m->name, m->peer_url);
 	if (is_tls(m->peer_url) && (!m->peer_ca_file || !m->peer_cert_file || !m->peer_key_file))
 		return err_set(err, ERR_CONFIG,
 			       "%s: etcd's manifest does not name the peer TLS files", m->name);
-	m->peer_url = arena_printf(arena, "%s://%s:%u", is_tls(m->peer_url) ? "https" : "http",
-				   drill->alone ? "127.0.0.1" : peers, drill->port + DRILL_PEERS);
+	m->peer_url = arena_printf(arena, "%s://%s:%u", scheme, peers, drill->port + DRILL_PEERS);
+	m->listen_peer =
+		arena_printf(arena, "%s://%s:%u", scheme, listens, drill->port + DRILL_PEERS);
 	m->client_url =
 		arena_printf(arena, "%s://%s:%u", is_tls(m->listen_client) ? "https" : "http",
 			     v6 ? "[::1]" : "127.0.0.1", drill->port + DRILL_CLIENTS);

@@ -65,8 +65,8 @@ struct drill_node {
 
 /*
  * Replaces every member's URLs with those for a drill on the nodes: clients on loopback, peers on
- * the real peer address, TLS where the real member uses it.  -1 (CONFIG): a peer URL has no IP
- * address, or the peer TLS files are unknown.
+ * the real peer address, TLS where the real member uses it.  -1 (CONFIG): no IP address to listen
+ * on is known, or the peer TLS files are unknown.
  */
 int drill_cluster(struct cluster *cluster, const struct play_drill *drill, struct err *err);
 

@@ -58,7 +58,7 @@ bool extract_parse(const char *text, char *resource, char *name, size_t size)
 	return true;
 }
 
-bool extract_may_be(struct bolt_slice key, const char *space, const char *name)
+bool extract_may_be(const char *prefix, struct bolt_slice key, const char *space, const char *name)
 {
 	const size_t len = strlen(name);
 	struct object_name object;
@@ -66,7 +66,7 @@ bool extract_may_be(struct bolt_slice key, const char *space, const char *name)
 	if (key.len <= len || key.data[key.len - len - 1] != '/' ||
 	    memcmp(key.data + key.len - len, name, len) != 0)
 		return false;
-	object_name_of(key, &object);
-	/* with another --etcd-prefix the namespace is not known */
+	object_name_of(prefix, key, &object);
+	/* of a key that is not understood, the namespace is not known */
 	return !object.resource.len || !object.space.len || bolt_is(object.space, space);
 }

@@ -7,6 +7,7 @@ enum { ASK_MS = 5 * 1000 };
 
 struct request {
 	const struct discovery *d;
+	const char *key;
 	char uid[KUBE_UID_SIZE];
 };
 
@@ -19,14 +20,16 @@ static int read_uid(struct node *node, void *arg, struct err *err)
 		etcd_client_new(node, &request->d->cluster.members[node->index], deadline, err);
 	bool exists = false;
 
-	if (!client || etcd_get_value(client, KUBE_SYSTEM_KEY, deadline, &value, &exists, err))
+	if (!client || etcd_get_value(client, request->key, deadline, &value, &exists, err))
 		return -1;
 	return exists ? kube_object_uid(value.data, value.len, request->uid, err) : 0;
 }
 
 const char *cluster_uid(struct discovery *d)
 {
-	struct request request = { .d = d };
+	struct request request = {
+		.d = d, .key = arena_printf(d->arena, "%s" KUBE_SYSTEM_KEY, discover_key_prefix(d))
+	};
 	struct err err = ERR_INIT;
 	size_t i = 0;
 

@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/yaml.h"
 #include "etcd/etcd_api.h"
+#include "etcd/etcd_names.h"
 #include "node/node_local.h"
 #include "plugin/cli/output.h"
 #include "plugin/cluster/discover_parts.h"
@@ -448,6 +449,15 @@ void discovery_release(struct discovery *d)
 	kube_free(d->front);
 	arena_free(d->arena);
 	d->arena = NULL;
+}
+
+const char *discover_key_prefix(const struct discovery *d)
+{
+	const char *given = NULL;
+
+	for (size_t i = 0; i < d->cluster.count && !given; i++)
+		given = d->found[i].api.etcd_prefix;
+	return kube_key_prefix(d->arena, given);
 }
 
 uint64_t discover_newest_revision(const struct discovery *d)

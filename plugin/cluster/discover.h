@@ -113,6 +113,9 @@ void discover_warn(struct discovery *d, const char *fmt, ...) __attribute__((for
 /* Prints the recorded warnings to stderr. */
 void discover_print_warnings(const struct discovery *d);
 
+/* The API servers' --etcd-prefix as keys begin with it, "/registry" if not known; in d's arena. */
+const char *discover_key_prefix(const struct discovery *d);
+
 /* The highest revision of the members that answered; 0: none did. */
 uint64_t discover_newest_revision(const struct discovery *d);
 

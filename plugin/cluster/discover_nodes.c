@@ -239,7 +239,7 @@ static const char *find_node_address(const struct options *opts, struct arena *a
 	const char *address =
 		kube ? kube_node_address(kube, arena, m->name, request_deadline(opts), &err) : NULL;
 
-	return address && text_same(address, host) ? address : NULL;
+	return !text_is_address(host) || text_same(address, host) ? address : NULL;
 }
 
 bool discover_nodes_missing(const struct options *opts, struct discovery *d, struct cluster *where)

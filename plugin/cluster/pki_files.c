@@ -127,16 +127,17 @@ int pki_files_read(struct node *node, const struct found_node *found, uint64_t d
 	return 0;
 }
 
-int pki_files_kubeadm(struct etcd_client *client, uint64_t deadline, struct pki_files *files,
-		      struct err *err)
+int pki_files_kubeadm(struct etcd_client *client, const char *prefix, uint64_t deadline,
+		      struct pki_files *files, struct err *err)
 {
 	scoped(buf) struct buf value = BUF_INIT(KUBE_STORED_MAX);
+	scoped(mem) char *key = mem_printf("%s" KUBEADM_CONFIG_KEY, prefix);
 	bool found = false;
 
-	if (etcd_get_value(client, KUBEADM_CONFIG_KEY, deadline, &value, &found, err))
+	if (etcd_get_value(client, key, deadline, &value, &found, err))
 		return -1;
 	if (!found)
-		return err_set(err, ERR_ETCD, "%s does not exist", KUBEADM_CONFIG_KEY);
+		return err_set(err, ERR_ETCD, "%s does not exist", key);
 	return kube_object_config(value.data, value.len, "ClusterConfiguration", &files->kubeadm,
 				  err);
 }

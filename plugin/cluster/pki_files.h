@@ -29,11 +29,11 @@ int pki_files_read(struct node *node, const struct found_node *found, uint64_t d
 		   struct pki_files *files, struct err *err);
 
 /*
- * Reads ClusterConfiguration from etcd, because the API server may be down.  -1: it does not exist,
- * or is encrypted.
+ * Reads ClusterConfiguration from etcd, because the API server may be down.  prefix: see
+ * discover_key_prefix().  -1: it does not exist, or is encrypted.
  */
-int pki_files_kubeadm(struct etcd_client *client, uint64_t deadline, struct pki_files *files,
-		      struct err *err);
+int pki_files_kubeadm(struct etcd_client *client, const char *prefix, uint64_t deadline,
+		      struct pki_files *files, struct err *err);
 
 /*
  * Writes everything as one tar archive, with a folder for each node that is not left out, and ends

@@ -13,6 +13,7 @@
 enum { REQUESTS_MS = 60 * 1000, WORD_MAX = 256, OBJECT_MAX = 4 * 1024 * 1024 };
 
 struct object_argument {
+	const char *prefix; /* of the snapshot's keys */
 	char resource[WORD_MAX], name[WORD_MAX];
 	const char *space; /* its namespace */
 };
@@ -44,7 +45,7 @@ static int key_matches(void *arg, const struct etcd_kv *kv, struct err *err)
 	const struct object_argument *wanted = arg;
 
 	(void)err;
-	return extract_may_be(kv->key, wanted->space, wanted->name);
+	return extract_may_be(wanted->prefix, kv->key, wanted->space, wanted->name);
 }
 
 /* Fails early for a missing object: starting the API server takes a minute. */
@@ -60,6 +61,7 @@ static int check_object_exists(struct browse *browse, struct err *err)
 	    bolt_map_hold(snapshot->file.fd, snapshot->file.db_size, &map, err) ||
 	    etcd_db_read(&map, &db, &facts, err))
 		return -1;
+	wanted.prefix = db.prefix;
 	int found = etcd_keys_each(db.keys, key_matches, &wanted, err);
 	if (found)
 		return found < 0 ? -1 : 0;

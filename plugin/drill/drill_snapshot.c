@@ -46,7 +46,7 @@ static int note_secret(void *arg, const struct etcd_kv *kv, struct err *err)
 	struct bolt_slice value;
 
 	(void)err;
-	object_name_of(kv->key, &name);
+	object_name_of(s->side_effects.prefix, kv->key, &name);
 	if (s->secret_count == DRILL_SECRETS_MAX || !bolt_is(name.resource, "secrets") ||
 	    name.group.len || !is_url_safe(name.space) || !is_url_safe(name.name) ||
 	    !etcd_kv_value(kv, &value))

@@ -81,11 +81,14 @@ static const char *comma_list(const struct name_set *names, struct arena *arena)
 	return text.len ? arena_strdup(arena, buf_str(&text)) : NULL;
 }
 
-int after_restore_names(struct discovery *discovery, size_t member, const char *prefix,
+int after_restore_names(struct discovery *discovery, size_t member, const char *below,
 			uint64_t deadline, struct name_set *out, struct err *err)
 {
 	scoped(etcd_client) struct etcd_client *client = etcd_client_new(
 		&discovery->nodes[member], &discovery->cluster.members[member], deadline, err);
+
+	const char *prefix =
+		arena_printf(discovery->arena, "%s%s", discover_key_prefix(discovery), below);
 
 	return client ? etcd_names_read(client, prefix, deadline, discovery->arena, out, err) : -1;
 }
@@ -185,6 +188,12 @@ void after_restore_show(const struct plan *plan, const struct discovery *discove
 				"they are restarted");
 	if (!after->read)
 		return;
+	if (discovery->fleet && after->carried.uid[0] &&
+	    strcmp(after->carried.prefix, discover_key_prefix(discovery)) != 0)
+		print_plan_line("WARNING",
+				"the API servers will not see the snapshot's objects: those need "
+				"--etcd-prefix=%s",
+				after->carried.prefix);
 	show_alarms(&plan->ctx, after->carried.alarm_words);
 	if (after->carried.auth)
 		print_plan_line("auth", "etcd's auth is on in the snapshot: kube-apiserver's "

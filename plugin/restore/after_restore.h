@@ -42,10 +42,10 @@ int after_restore_check(const struct options *opts, const struct plan *plan, str
 void after_restore_ask(struct plan *plan, struct discovery *discovery);
 
 /*
- * Adds the names of the keys below a prefix, as that member has them now; strings live in the
+ * Adds the names of the keys `below` ("/minions/"), as that member has them now; they live in the
  * discovery's arena.  -1: it cannot be asked.
  */
-int after_restore_names(struct discovery *discovery, size_t member, const char *prefix,
+int after_restore_names(struct discovery *discovery, size_t member, const char *below,
 			uint64_t deadline, struct name_set *out, struct err *err);
 
 /* Prints its lines of the plan to stderr.  wide: see plan_show(). */

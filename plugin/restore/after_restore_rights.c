@@ -34,15 +34,12 @@ static bool may_be_lost(const struct after_restore *after, const struct right *r
 void after_restore_rights_ask(struct after_restore *after, struct discovery *discovery,
 			      size_t member, uint64_t deadline)
 {
-	const char *prefix =
-		kube_key_prefix(discovery->arena, discovery->found[member].api.etcd_prefix);
-	const char *bindings = arena_printf(discovery->arena, "%s" KUBEADM_BINDINGS, prefix);
 	struct err ignored = ERR_INIT;
 
 	for (size_t i = 0; i < RIGHTS && !after->bindings_known; i++)
 		after->bindings_known = may_be_lost(after, &rights[i]) &&
-					!after_restore_names(discovery, member, bindings, deadline,
-							     &after->bindings, &ignored);
+					!after_restore_names(discovery, member, KUBEADM_BINDINGS,
+							     deadline, &after->bindings, &ignored);
 }
 
 void after_restore_rights_show(const struct after_restore *after)

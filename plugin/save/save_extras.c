@@ -12,17 +12,19 @@ struct extras_job {
 	struct save_extras *extras;
 	struct discovery *found;
 	size_t chosen;
+	const char *prefix; /* of etcd's keys */
 };
 
 /* A snapshot without kubeadm-config is still a snapshot: only Ctrl-C is an error. */
-static int read_kubeadm(struct node *node, const struct member *member, struct save_extras *extras,
-			struct err *err)
+static int read_kubeadm(struct node *node, const struct extras_job *job, struct err *err)
 {
+	const struct member *member = &job->found->cluster.members[node->index];
+	struct save_extras *extras = job->extras;
 	uint64_t deadline = deadline_in(ETCD_MS);
 	scoped(etcd_client) struct etcd_client *client =
 		etcd_client_new(node, member, deadline, err);
 
-	if (client && !pki_files_kubeadm(client, deadline, &extras->pki, err))
+	if (client && !pki_files_kubeadm(client, job->prefix, deadline, &extras->pki, err))
 		return 0;
 	if (err->code == ERR_CANCELLED)
 		return -1;
@@ -43,15 +45,13 @@ static int read_node(struct node *node, void *arg, struct err *err)
 	if (extras->with_pki && found->read &&
 	    pki_files_read(node, found, deadline_in(PKI_MS), &extras->pki, err))
 		return -1;
-	return extras->with_pki && node->index == job->chosen
-		       ? read_kubeadm(node, &job->found->cluster.members[job->chosen], extras, err)
-		       : 0;
+	return extras->with_pki && node->index == job->chosen ? read_kubeadm(node, job, err) : 0;
 }
 
 int save_extras_read(struct save_extras *extras, const struct options *opts,
 		     struct discovery *found, size_t chosen, struct err *err)
 {
-	struct extras_job job = { extras, found, chosen };
+	struct extras_job job = { extras, found, chosen, discover_key_prefix(found) };
 	bool read[CLUSTER_MEMBERS_MAX] = { false };
 	size_t old_warnings = found->warning_count;
 	const char *prints[RECIPE_FINGERPRINTS];

@@ -256,7 +256,7 @@ static void test_object_names(void)
 						strlen(cases[i].key) };
 		char resource[OBJECT_RESOURCE_TEXT];
 		struct object_name name;
-		object_name_of(key, &name);
+		object_name_of("/registry", key, &name);
 		object_resource_text(&name, resource);
 		CHECK_STR(resource, cases[i].resource);
 		CHECK(name.space.len ? bolt_is(name.space, cases[i].space) : !*cases[i].space);

@@ -24,8 +24,8 @@ static const struct db_change changes[] = {
 	{ 12, 0, "/registry/pods/default/minions", "x" },
 	{ 13, 0, "/registry/masterleases/10.9.9.8", "x" },
 	{ 14, 0, "/registry/masterleases/10.9.9.8", NULL },
-	{ 15, 0, "/k8s/prod/clusterrolebindings/kubeadm:cluster-admins", "x" },
-	{ 16, 0, "/k8s/prod/clusterrolebindings/cluster-admin", "x" },
+	{ 15, 0, "/registry/clusterrolebindings/kubeadm:cluster-admins", "x" },
+	{ 16, 0, "/registry/clusterrolebindings/cluster-admin", "x" },
 };
 
 static size_t alarm_of(uint64_t member, uint64_t kind, uint8_t out[16])
@@ -70,6 +70,25 @@ static void test_names(void)
 	CHECK_INT(carried.leases, 0);
 	/* two metas, the root, a branch and five leaves, but no free page */
 	CHECK_INT(carried.in_use, 9 * 4096);
+}
+
+/* Another cluster's keys in the same etcd come later, and are left out. */
+static void test_prefix(void)
+{
+	static const struct db_change prefixed[] = {
+		{ 2, 0, "/k8s/prod/minions/cp-1", "x" },
+		{ 3, 0, "/k8s/prod/namespaces/kube-system", "x" },
+		{ 4, 0, "/registry/namespaces/kube-system", "x" },
+		{ 5, 0, "/registry/minions/other", "x" },
+	};
+	scoped(arena) struct arena *arena = arena_new();
+	struct db_want want = { .changes = prefixed, .change_count = 4 };
+	struct side_effects carried;
+	struct err err;
+
+	CHECK_INT(read_made(&want, arena, &carried, &err), 0);
+	CHECK_STR(carried.prefix, "/k8s/prod");
+	CHECK_STR(name_set_words(&carried.nodes, 9, arena), "cp-1");
 }
 
 /* The CA that kubeadm publishes, which tells of which cluster a snapshot is. */
@@ -192,5 +211,5 @@ static void test_damaged(void)
 	CHECK_INT(carried.leases, 77); /* untouched */
 }
 
-TESTS(TEST(test_names), TEST(test_cluster_ca), TEST(test_alarms), TEST(test_version),
-      TEST(test_damaged))
+TESTS(TEST(test_names), TEST(test_prefix), TEST(test_cluster_ca), TEST(test_alarms),
+      TEST(test_version), TEST(test_damaged))

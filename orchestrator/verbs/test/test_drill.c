@@ -286,6 +286,11 @@ static void test_cluster(void)
 	CHECK_STR(m->peer_url, "http://[fd00::1]:20001");
 	CHECK_STR(m->client_url, "https://[::1]:20000");
 	m->peer_url = "https://etcd.example:2380";
+	m->listen_peer = "https://[::]:2380";
+	CHECK_INT(drill_cluster(&cluster, &drill, &err), 0);
+	CHECK_STR(m->peer_url, "https://etcd.example:20001");
+	CHECK_STR(m->listen_peer, "https://[::]:20001");
+	m->listen_peer = NULL;
 	CHECK_INT(drill_cluster(&cluster, &drill, &err), -1);
 	CHECK_HAS(err.text, "no IP address");
 	m->peer_url = "https://10.0.0.1:2380";

@@ -49,8 +49,8 @@ static void test_parse(void)
 
 static bool may_be(const char *key)
 {
-	return extract_may_be((struct bolt_slice){ (const uint8_t *)key, strlen(key) }, "shop",
-			      "settings");
+	return extract_may_be("/registry", (struct bolt_slice){ (const uint8_t *)key, strlen(key) },
+			      "shop", "settings");
 }
 
 static void test_may_be(void)

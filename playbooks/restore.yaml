@@ -22,7 +22,7 @@ steps:
 - do: start-etcd
   undo: stop-etcd
   on: one-by-one             # only if etcd checks for corruption when it starts; else all at once
-- do: wait-etcd              # every member: the right ids, the same hash, a leader, no new alarm
+- do: wait-etcd              # every member: the right ids, the snapshot's hash, a leader, no new alarm
 - commit: etcd serves the restored data. From here a failed step is retried.
 - do: clear-alarms           # alarms from the snapshot: CORRUPT, and NOSPACE if there is room now
 - do: start-apiserver

@@ -180,6 +180,7 @@ int etcd_db_keys_at(struct etcd_db *db, uint64_t revision, struct err *err)
 struct hashing {
 	const struct etcd_db *db;
 	uint64_t revision;
+	bool raised; /* as after a restore that raises the revision */
 	uint32_t sum;
 	struct {
 		struct etcd_kv kv;
@@ -212,19 +213,19 @@ static int hash_key_entry(void *arg, const struct bolt_entry *entry, struct err 
 {
 	struct hashing *h = arg;
 	const struct etcd_db *db = h->db;
-	bool compacted, live = etcd_keys_live(db->keys) > 0;
+	bool compacted, live = h->raised || etcd_keys_live(db->keys) > 0;
 	const char *problem;
 	struct etcd_kv kv;
 
 	if (entry->level != 1)
 		return 0;
 	problem = etcd_revision_read(entry->key, &kv);
-	compacted = !problem && kv.main <= db->compact_revision;
+	compacted = !problem && (h->raised || kv.main <= db->compact_revision);
 	if (compacted)
 		problem = etcd_kv_read(entry, &kv);
 	if (problem)
 		return err_set(err, ERR_CORRUPT, "%s", problem);
-	if (kv.main > h->revision ||
+	if (kv.main > h->revision || (h->raised && !kv.key.len) ||
 	    (compacted && kv.tombstone && (live || kv.main == db->compact_revision)))
 		return 0;
 	kv.stored = entry->value;
@@ -238,10 +239,20 @@ static int hash_key_entry(void *arg, const struct bolt_entry *entry, struct err 
 	return 0;
 }
 
+static int hash_keys(struct hashing *h, struct err *err)
+{
+	const struct bolt_visitor visitor = { .arg = h, .entry = hash_key_entry };
+
+	h->sum = crc32c(0, "key", 3);
+	if (bolt_walk(h->db->map, "key", &visitor, err))
+		return -1;
+	hash_waiting(h);
+	return 0;
+}
+
 int etcd_db_hashkv(struct etcd_db *db, uint64_t revision, struct etcd_hash *out, struct err *err)
 {
 	struct hashing h = { .db = db, .revision = revision ? revision : db->revision };
-	const struct bolt_visitor visitor = { .arg = &h, .entry = hash_key_entry };
 
 	if (h.revision < db->compact_revision || h.revision > db->revision)
 		return err_set(
@@ -251,12 +262,40 @@ int etcd_db_hashkv(struct etcd_db *db, uint64_t revision, struct etcd_hash *out,
 			(unsigned long long)db->revision);
 	if (db->compact_revision && etcd_db_keys_at(db, h.revision, err))
 		return -1;
-	h.sum = crc32c(0, "key", 3);
-	if (bolt_walk(db->map, "key", &visitor, err))
+	if (hash_keys(&h, err))
 		return -1;
-	hash_waiting(&h);
 	*out = (struct etcd_hash){ .hash = h.sum,
 				   .compact_revision = db->compact_revision,
 				   .revision = h.revision };
 	return 0;
+}
+
+int etcd_db_restored_hash(struct etcd_db *db, struct etcd_restored_hash *out, struct err *err)
+{
+	struct hashing raised = { .db = db, .revision = db->revision, .raised = true };
+	struct etcd_hash plain;
+
+	if (etcd_db_hashkv(db, 0, &plain, err) || etcd_db_keys_at(db, db->revision, err) ||
+	    hash_keys(&raised, err))
+		return -1;
+	*out = (struct etcd_restored_hash){ true, plain, raised.sum };
+	return 0;
+}
+
+bool etcd_restored_hash_at(const struct etcd_restored_hash *restored,
+			   const struct etcd_hash *answer, uint32_t *want)
+{
+	const struct etcd_hash *plain = &restored->plain;
+	uint8_t added[17] = { [8] = '_' }; /* its key in the file, see struct etcd_kv */
+
+	if (!restored->known)
+		return false;
+	if (answer->revision == plain->revision) {
+		*want = plain->hash;
+		return answer->compact_revision == plain->compact_revision;
+	}
+	for (size_t i = 0; i < 8; i++)
+		added[i] = (uint8_t)(answer->revision >> (56 - 8 * i));
+	*want = crc32c(restored->compacted, added, sizeof(added));
+	return answer->revision > plain->revision && answer->compact_revision == answer->revision;
 }

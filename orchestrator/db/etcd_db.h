@@ -70,5 +70,26 @@ int etcd_db_hash(const struct etcd_db *db, uint32_t *out, struct err *err);
  */
 int etcd_db_hashkv(struct etcd_db *db, uint64_t revision, struct etcd_hash *out, struct err *err);
 
+/*
+ * What members must answer to HashKV after a restore of a database.  A restore with --bump-revision
+ * and --mark-compacted adds an entry without a key at the raised revision, and compacts all before
+ * it (etcdutl/snapshot/v3_snapshot.go).
+ */
+struct etcd_restored_hash {
+	bool known;
+	struct etcd_hash plain; /* without --bump-revision */
+	uint32_t compacted;     /* the sum up to that added entry */
+};
+
+/* Computes both, in two walks over bucket "key".  -1: as etcd_db_hashkv. */
+int etcd_db_restored_hash(struct etcd_db *db, struct etcd_restored_hash *out, struct err *err);
+
+/*
+ * Sets *want to the hash that belongs to the revision and compact revision of a member's answer.
+ * False: it cannot be derived, because the member has written or compacted since the restore.
+ */
+bool etcd_restored_hash_at(const struct etcd_restored_hash *restored,
+			   const struct etcd_hash *answer, uint32_t *want);
+
 /* Loads db->keys as of a revision. Costs one walk unless already loaded. -1: CORRUPT, FILE. */
 int etcd_db_keys_at(struct etcd_db *db, uint64_t revision, struct err *err);

@@ -27,11 +27,15 @@ static bool find_bytes(const void *data, size_t len, unsigned number, struct pro
 	return found && !p.bad;
 }
 
-/* Unwraps the runtime.Unknown envelope. False: the value is not valid protobuf. */
-static bool find_object_message(const char *value, size_t len, struct proto_field *raw)
+bool kube_field(const struct proto_field *in, unsigned number, struct proto_field *out)
+{
+	return in->type == 2 && find_bytes(in->data, in->len, number, out);
+}
+
+bool kube_object_message(const void *value, size_t len, struct proto_field *raw)
 {
 	return len > sizeof(magic) && memcmp(value, magic, sizeof(magic)) == 0 &&
-	       find_bytes(value + sizeof(magic), len - sizeof(magic), 2, raw);
+	       find_bytes((const char *)value + sizeof(magic), len - sizeof(magic), 2, raw);
 }
 
 static const struct tree *parse_json_object(struct arena *arena, const char *value, size_t len,
@@ -68,7 +72,7 @@ int kube_object_uid(const void *value, size_t len, char out[KUBE_UID_SIZE], stru
 	scoped(arena) struct arena *arena = arena_new();
 	struct proto_field raw, meta, uid;
 
-	if (find_object_message(value, len, &raw))
+	if (kube_object_message(value, len, &raw))
 		return find_bytes(raw.data, raw.len, 1, &meta) &&
 				       find_bytes(meta.data, meta.len, 5, &uid)
 			       ? copy_uid(uid.data, uid.len, out, err)
@@ -101,7 +105,7 @@ int kube_object_config(const void *value, size_t len, const char *key, struct bu
 	scoped(arena) struct arena *arena = arena_new();
 	struct proto_field raw, text;
 
-	if (find_object_message(value, len, &raw)) {
+	if (kube_object_message(value, len, &raw)) {
 		if (find_map_value(&raw, key, &text))
 			return err_set(err, ERR_CONFIG, "the ConfigMap has no %s", key);
 		return buf_add(out, text.data, text.len) ? refuse_object(err) : 0;

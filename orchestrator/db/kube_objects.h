@@ -8,6 +8,7 @@
 
 #include "base/buf.h"
 #include "base/err.h"
+#include "etcd/proto.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -27,3 +28,9 @@ int kube_object_uid(const void *value, size_t len, char out[KUBE_UID_SIZE], stru
 /* Appends the text of one key of a ConfigMap.  -1 (CONFIG): as above, or there is no such key. */
 int kube_object_config(const void *value, size_t len, const char *key, struct buf *out,
 		       struct err *err);
+
+/* Finds the object's own message in a stored value.  False: it is not a protocol buffer. */
+bool kube_object_message(const void *value, size_t len, struct proto_field *raw);
+
+/* Finds a text or message in the message `in`, by its field number.  False: there is none. */
+bool kube_field(const struct proto_field *in, unsigned number, struct proto_field *out);

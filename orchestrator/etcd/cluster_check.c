@@ -41,8 +41,10 @@ int cluster_check_members(const struct cluster_ids *want, const struct etcd_memb
 int cluster_check_hash(struct etcd_client *client, uint64_t revision, uint64_t deadline,
 		       struct etcd_hash *out, struct err *err)
 {
-	if (!etcd_hashkv(client, revision, deadline, out, err))
+	if (!etcd_hashkv(client, revision, deadline, out, err)) {
+		out->revision = revision;
 		return 0;
+	}
 	if (!strstr(err->text, "compacted"))
 		return -1;
 	return etcd_hashkv(client, 0, deadline, out, err);

@@ -25,7 +25,8 @@ int cluster_check_members(const struct cluster_ids *want, const struct etcd_memb
 
 /*
  * HashKV at `revision`, which must be the newest.  Some versions of etcd refuse a revision that is
- * also the compacted one: then it asks for the newest without naming it.
+ * also the compacted one: then it asks for the newest without naming it.  out->revision is the
+ * revision that was hashed.
  */
 int cluster_check_hash(struct etcd_client *client, uint64_t revision, uint64_t deadline,
 		       struct etcd_hash *out, struct err *err);

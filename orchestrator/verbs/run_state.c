@@ -69,6 +69,13 @@ static struct tree *state_to_json(struct node *node, const struct play_ctx *ctx,
 	tree_set_string(arena, state, "unknownNodes", ctx->nodes_joined_later);
 	tree_set_string(arena, state, "votersBefore", self->voters_before);
 	tree_set_bool(arena, state, "dataDirExisted", self->data_existed);
+	if (ctx->snapshot_hash.known) {
+		const struct etcd_restored_hash *hash = &ctx->snapshot_hash;
+		tree_set_number(arena, state, "snapshotHashKV", hash->plain.hash);
+		tree_set_number(arena, state, "snapshotCompactRevision",
+				hash->plain.compact_revision);
+		tree_set_number(arena, state, "snapshotCompactedSum", hash->compacted);
+	}
 	if (ctx->drill) {
 		tree_set_number(arena, state, "drillPort", ctx->drill->port);
 		tree_set_number(arena, state, "drillLimitSeconds", ctx->drill->limit_s);
@@ -94,6 +101,36 @@ static uint64_t get_number(const struct tree *state, const char *key)
 	uint64_t value;
 
 	return text && !parse_uint(text, UINT64_MAX, &value) ? value : 0;
+}
+
+int run_state_update_bump(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+			  struct err *err)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	scoped(buf) struct buf text = BUF_INIT(STATE_MAX);
+	scoped(mem) char *folder = path_run(ctx, NULL), *built = path_run(ctx, MARK_BUILT);
+	scoped(mem) char *path = path_run(ctx, "state.json");
+
+	if (!ctx->bump_revision)
+		return 0;
+	if (node_read(node, path, deadline, &text, err))
+		return -1;
+	const struct tree *state = json_parse(arena, buf_str(&text), text.len, STATE_MAX, err);
+	if (!state)
+		return err_in(err, "%s", path);
+	if (get_number(state, "bumpRevision") == ctx->bump_revision)
+		return 0;
+	for (struct tree *at = state->first; at; at = at->next)
+		if (text_same(at->key, "bumpRevision")) {
+			at->text = tree_new_number(arena, ctx->bump_revision)->text;
+			at->len = strlen(at->text);
+		}
+	buf_clear(&text);
+	if (json_write(state, false, &text, err) ||
+	    node_run(node, argv("rm", "-f", built), deadline, NULL, err) ||
+	    node_run(node, argv("sync", "-d", folder), deadline, NULL, err))
+		return -1;
+	return node_write(node, text.data, text.len, path, 0600, deadline, err);
 }
 
 /* state.json is untrusted, and these fields become parts of paths. */
@@ -140,6 +177,13 @@ static int state_from_json(const struct tree *state, struct run_state *out, stru
 	out->snapshot_revision = get_number(state, "snapshotRevision");
 	out->bump_revision = get_number(state, "bumpRevision");
 	out->snapshot_in_use = get_number(state, "snapshotInUse");
+	out->snapshot_hash = (struct etcd_restored_hash){
+		.known = tree_get(state, "snapshotHashKV") != NULL,
+		.plain = { .hash = (uint32_t)get_number(state, "snapshotHashKV"),
+			   .compact_revision = get_number(state, "snapshotCompactRevision"),
+			   .revision = out->snapshot_revision },
+		.compacted = (uint32_t)get_number(state, "snapshotCompactedSum"),
+	};
 	out->snapshot_alarms = (unsigned)get_number(state, "carriedAlarms");
 	out->snapshot_has_auth = tree_is_true(state, "carriedAuth");
 	out->keep_alarms = tree_is_true(state, "keepAlarms");

@@ -7,6 +7,7 @@
 
 #include "base/err.h"
 #include "base/mem.h"
+#include "db/etcd_db.h"
 #include "node/node.h"
 #include "verbs/verb.h"
 
@@ -38,6 +39,7 @@ struct run_state {
 	const char *playbook, *playbook_sha256, *playbook_text, *target_run;
 	const char *initial_cluster, *token, *snapshot_sha256;
 	uint64_t snapshot_size, db_size, snapshot_revision, bump_revision, snapshot_in_use;
+	struct etcd_restored_hash snapshot_hash;
 	unsigned snapshot_alarms;
 	bool snapshot_has_auth, keep_alarms;
 	const char *nodes_joined_later;
@@ -57,6 +59,14 @@ int run_state_write(struct node *node, const struct play_ctx *ctx, uint64_t dead
 int run_state_read(struct node *node, const char *run, struct arena *arena, uint64_t deadline,
 		   struct run_state *out, struct err *err);
 
+/*
+ * For a resume, which may have raised ctx->bump_revision: writes that to state.json.  A member that
+ * was built with the old value loses its mark first, so that it is built again.  -1: as
+ * run_state_read.
+ */
+int run_state_update_bump(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+			  struct err *err);
+
 /* Sets phase, undoing and committed.  out->data_dir and wal_dir must be set. */
 int run_state_probe(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		    struct run_state *out, struct err *err);
@@ -74,6 +84,8 @@ int run_state_marked(struct node *node, const struct play_ctx *ctx, const char *
 
 /* The mark of the commit.  Every node gets it before the first step after the commit begins. */
 #define MARK_COMMITTED "committed"
+/* Marks a complete staged member.  The WAL's ids cannot: they are written early in the restore. */
+#define MARK_BUILT "built"
 
 /*
  * Two processes must not play one run.  The file `holder` in the run's folder names the process

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "base/err.h"
+#include "db/etcd_db.h"
 #include "etcd/cluster.h"
 #include "etcd/static_pod.h"
 #include "node/node.h"
@@ -63,6 +64,7 @@ struct play_node {
 	/* set by wait-etcd: what the running member reports; ids 0: this process has not seen it */
 	uint64_t found_member, found_cluster;
 	uint32_t hash;
+	bool hash_proved; /* it is the snapshot's */
 	uint64_t revision, raft_index;
 
 	/* set by clear-alarms */
@@ -111,8 +113,9 @@ struct play_ctx {
 	uint64_t db_size;
 	const char *snapshot_sha256; /* of the whole file, hex */
 	uint64_t snapshot_revision;
-	uint64_t bump_revision;   /* for --bump-revision */
-	uint64_t snapshot_in_use; /* bytes of its pages that are not free */
+	struct etcd_restored_hash snapshot_hash; /* not known in a drill, which has its own proof */
+	uint64_t bump_revision;                  /* for --bump-revision */
+	uint64_t snapshot_in_use;                /* bytes of its pages that are not free */
 	unsigned snapshot_alarms; /* ETCD_ALARM_ flags that are set in the snapshot */
 	bool snapshot_has_auth;   /* etcd's auth is on in the snapshot */
 	bool keep_alarms;         /* clear-alarms clears none */

@@ -1,6 +1,6 @@
 /*
  * verb_etcd: proves that etcd serves the right data.  Every member must report the expected ids,
- * all members as voters, a leader, the same hash as the others, and no new alarm.
+ * all members as voters, a leader, the snapshot's hash, and no new alarm.
  */
 #include "base/log.h"
 #include "base/mem.h"
@@ -54,6 +54,22 @@ static int check_alarms(struct etcd_client *client, const struct play_ctx *ctx, 
 	return err_hint(err, "etcd's log on the nodes says why; try another snapshot");
 }
 
+static int compare_with_snapshot(struct play_node *self, const struct play_ctx *ctx,
+				 const struct etcd_hash *hash, struct err *err)
+{
+	uint32_t want;
+
+	if (!etcd_restored_hash_at(&ctx->snapshot_hash, hash, &want))
+		return 0;
+	self->hash_proved = hash->hash == want;
+	if (self->hash_proved)
+		return 0;
+	err_set(err, ERR_UNSAFE,
+		"the member's data differs from the snapshot (HashKV %08x and %08x)", hash->hash,
+		want);
+	return err_hint(err, "check this node's disk and memory; then restore again");
+}
+
 /* Requests are limited to ASK_MS, except HashKV, for which etcd reads the whole database. */
 static int check_member(struct etcd_client *client, struct play_node *self,
 			const struct play_ctx *ctx, uint64_t step_deadline, struct err *err)
@@ -79,9 +95,9 @@ static int check_member(struct etcd_client *client, struct play_node *self,
 		return 0;
 	if (check_alarms(client, ctx, deadline, err))
 		return -1;
-	/* the restored revision is the same on all members, so the hash must be, too */
-	uint64_t revision =
-		ctx->snapshot_revision + (build_raises_revision(ctx) ? ctx->bump_revision : 0);
+	/* the revision shows whether the tool could raise it */
+	const uint64_t raised = ctx->snapshot_revision + ctx->bump_revision;
+	const uint64_t revision = status.revision >= raised ? raised : ctx->snapshot_revision;
 	if (cluster_check_hash(client, revision, step_deadline, &hash, err)) {
 		if (!ctx->snapshot_has_auth || !etcd_refused_by_auth(err))
 			return -1;
@@ -90,7 +106,7 @@ static int check_member(struct etcd_client *client, struct play_node *self,
 		return 0;
 	}
 	self->hash = hash.hash;
-	return 0;
+	return compare_with_snapshot(self, ctx, &hash, err);
 }
 
 static int explain_timeout(const struct node *node, const struct play_ctx *ctx,

@@ -49,7 +49,7 @@ int verb_lock_nodes(struct node *node, const struct play_ctx *ctx, uint64_t dead
 	if (probe_lock(node, ctx, deadline, &ours, err))
 		return -1;
 	if (ours)
-		return 0;
+		return run_state_update_bump(node, ctx, deadline, err);
 	if (node_run(node,
 		     argv("install", "-d", "-m", "0700", RUNS, run, parked, originals, annotated),
 		     deadline, NULL, err))

@@ -15,9 +15,6 @@
 
 enum { ARGS_MAX = 40 };
 
-/* Marks a complete staged member.  The WAL's ids cannot: they are written early in the restore. */
-#define MARK_BUILT "built"
-
 struct args {
 	const char *list[ARGS_MAX];
 	size_t count;

@@ -62,7 +62,7 @@ static int cmd_restore(const struct options *opts, struct err *err)
 
 	/* Prove the snapshot before anything is sent to a node. */
 	progress_line(&progress, "reading %s", opts->args[0]);
-	if (plan_open(opts, opts->args[0], &plan, err) ||
+	if (plan_open(opts, opts->args[0], &plan, err) || plan_read_keys(&plan, err) ||
 	    run_playbook_read(&plan, "restore", &book, err))
 		return -1;
 

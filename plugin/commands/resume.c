@@ -61,20 +61,54 @@ static int find_snapshot(const struct options *opts, struct plan *plan, struct f
 	return plan->ctx.snapshot_path ? 0 : check_snapshot_on_nodes(&plan->ctx, fleet, err);
 }
 
+/*
+ * Until etcd is stopped everywhere the cluster serves on, maybe for days.  To go on then is a new
+ * decision, and it needs the figures of today.
+ */
+static void show_what_is_lost(struct plan *plan, const struct discovery *discovery,
+			      const struct earlier_run *earlier)
+{
+	const struct play_ctx *ctx = &plan->ctx;
+	bool served_on = discover_newest_revision(discovery) != 0;
+
+	for (size_t i = 0; i < discovery->cluster.count; i++)
+		served_on |= earlier->states[i].phase < PHASE_ETCD_STOPPED;
+	if (!served_on || earlier->phase >= PHASE_SWAPPED || earlier->committed ||
+	    ctx->is_clean_up) {
+		print_notice("The run continues from there.");
+		return;
+	}
+	print_notice("The run has replaced nothing yet.  Going on replaces all data of cluster "
+		     "\"%s\", also what was written since the run stopped.",
+		     discovery->cluster.name);
+	if (ctx->target_run) {
+		print_plan_line("old data", "from before run %s; all changes since will be undone",
+				ctx->target_run);
+	} else {
+		plan_measure_again(plan, discovery);
+		print_plan_line("snapshot", "revision %llu",
+				(unsigned long long)ctx->snapshot_revision);
+		plan_show_loss(plan, discovery);
+	}
+	plan_show_downtime(ctx->cluster);
+	print_plan_line("instead", "to keep the data as it is: %s --undo",
+			plan_resume_command(plan));
+}
+
 static int undo_run(const struct options *opts, struct plan *plan, struct discovery *discovery,
 		    struct earlier_run *earlier, const struct playbook *book, struct err *err)
 {
+	if (plan->ctx.is_clean_up) {
+		err_set(err, ERR_UNSAFE, "run %s removes old data: that cannot be undone",
+			earlier->run);
+		err_hint(err, "kubectl etcd-backup resume %s finishes it", earlier->run);
+		return -1;
+	}
 	if (earlier->committed) {
 		err_set(err, ERR_UNSAFE, "run %s is past its point of no return: %s", earlier->run,
 			find_run_why_committed(discovery, earlier));
 		err_hint(err, "to go back to the old data: kubectl etcd-backup rollback %s",
 			 earlier->run);
-		return -1;
-	}
-	if (plan->ctx.is_clean_up) {
-		err_set(err, ERR_UNSAFE, "run %s removes old data: that cannot be undone",
-			earlier->run);
-		err_hint(err, "kubectl etcd-backup resume %s finishes it", earlier->run);
 		return -1;
 	}
 	print_notice("This undoes the run: every node returns to its state from before.");
@@ -137,7 +171,7 @@ static int resume_run(const struct options *opts, struct err *err)
 	find_run_show(&discovery, &earlier);
 
 	enum find_run_next next = find_run_next(&earlier);
-	if (next == NEXT_NOTHING) {
+	if (next == NEXT_NOTHING && !opts->undo) {
 		print_notice("This run has finished: nothing is left to do.");
 		return 0;
 	}
@@ -146,7 +180,7 @@ static int resume_run(const struct options *opts, struct err *err)
 
 	if (find_snapshot(opts, &plan, discovery.fleet, &earlier, err))
 		return -1;
-	print_notice("The run continues from there.");
+	show_what_is_lost(&plan, &discovery, &earlier);
 	run_playbook_say_quorum(&plan, &discovery);
 	if (run_playbook_ask(opts, discovery.cluster.name, err))
 		return -1;

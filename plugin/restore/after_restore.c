@@ -149,6 +149,45 @@ const char *after_restore_downgrade(const struct after_restore *after,
 	return NULL;
 }
 
+const char *after_restore_kubeadm(const struct after_restore *after, const struct cluster *cluster,
+				  struct arena *arena)
+{
+	const char *then = after->hazards.kubeadm_version, *now = cluster->kubernetes_version;
+
+	if (!now || *then != 'v' || *now != 'v' || !text_minor_differs(then + 1, now + 1))
+		return NULL;
+	return arena_printf(
+		arena,
+		"kubeadm-config names %s, but the nodes run %s: that stops kubeadm upgrade.  After "
+		"the restore, "
+		"set kubernetesVersion to %s: kubectl -n kube-system edit configmap kubeadm-config",
+		then, now, now);
+}
+
+static void show_hazard(const char *label, const char *what, const struct hazard_list *list)
+{
+	if (list->count > HAZARDS_SHOWN)
+		print_plan_line(label, "%s: %s and %zu more", what, list->names,
+				list->count - HAZARDS_SHOWN);
+	else if (list->count)
+		print_plan_line(label, "%s: %s", what, list->names);
+}
+
+static void show_hazards(const struct plan *plan)
+{
+	const struct kube_hazards *hazards = &plan->after.hazards;
+	const char *kubeadm = after_restore_kubeadm(&plan->after, plan->ctx.cluster, plan->arena);
+
+	show_hazard("WARNING",
+		    "these webhooks have no backend in the snapshot, and will refuse writes",
+		    &hazards->webhooks);
+	show_hazard("APIServices", "without a backend, so deleted namespaces will hang",
+		    &hazards->api_services);
+	show_hazard("Jobs", "unfinished in the snapshot, so they may run again", &hazards->jobs);
+	if (kubeadm)
+		print_plan_line("kubeadm", "%s", kubeadm);
+}
+
 static void show_nodes(const struct after_restore *after, const struct discovery *discovery)
 {
 	if (!after->nodes_known) {
@@ -209,6 +248,7 @@ void after_restore_show(const struct plan *plan, const struct discovery *discove
 				"endpoints will expire",
 				after->stale_apis.count,
 				name_set_words(&after->stale_apis, SHOWN, plan->arena));
+	show_hazards(plan);
 	show_nodes(after, discovery);
 	after_restore_rights_show(after);
 }

@@ -5,6 +5,7 @@
  */
 #pragma once
 
+#include "db/kube_hazards.h"
 #include "db/side_effects.h"
 #include "plugin/cli/options.h"
 
@@ -15,6 +16,7 @@ struct plan;
 struct after_restore {
 	bool read;                   /* this process has read the snapshot: `carried` is set */
 	struct side_effects carried; /* alarms, auth, leases and nodes in the snapshot */
+	struct kube_hazards hazards; /* in the snapshot */
 	struct name_set stale_apis;  /* API servers in the snapshot that are on none of the nodes */
 
 	bool nodes_known;          /* a live member named the current nodes; the next two are set */
@@ -57,6 +59,13 @@ void after_restore_show(const struct plan *plan, const struct discovery *discove
  */
 const char *after_restore_downgrade(const struct after_restore *after,
 				    const struct cluster *cluster, struct arena *arena);
+
+/*
+ * What to do when the snapshot's kubeadm-config is of another minor version than the API servers,
+ * as a sentence in the arena; NULL: it is not.
+ */
+const char *after_restore_kubeadm(const struct after_restore *after, const struct cluster *cluster,
+				  struct arena *arena);
 
 /*
  * kubeadm's ClusterRoleBindings that an older snapshot lacks: _ask looks whether the cluster has

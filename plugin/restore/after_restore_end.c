@@ -49,10 +49,17 @@ static void say_revisions(const struct play_ctx *ctx)
 static void say_hash(const struct play_ctx *ctx, struct arena *arena)
 {
 	const char *where = NULL;
+	bool unproved = false;
 
-	for (size_t i = 0; i < ctx->cluster->count; i++)
-		if (ctx->nodes[i].hash_refused)
-			where = arena_join_list(arena, where, ", ", ctx->cluster->members[i].node);
+	for (size_t i = 0; i < ctx->cluster->count; i++) {
+		const struct play_node *node = &ctx->nodes[i];
+		if (node->hash_refused)
+			where = arena_join_list(arena, where, ", ", node->member->node);
+		unproved |= node->revision && !node->hash_refused && !node->hash_proved;
+	}
+	if (unproved && !ctx->target_run)
+		print_notice("The members' HashKV was compared with each other, but not with the "
+			     "snapshot's.  Every member was built from it, by its SHA-256.");
 	if (!where)
 		return;
 	print_notice("HashKV was not compared on %s: etcd's auth is on, and the member's "
@@ -199,6 +206,7 @@ void after_restore_end(const struct options *opts, struct plan *plan, struct dis
 {
 	const struct after_restore *after = &plan->after;
 	const char *downgrade = after_restore_downgrade(after, plan->ctx.cluster, plan->arena);
+	const char *kubeadm = after_restore_kubeadm(after, plan->ctx.cluster, plan->arena);
 	struct err ignored = ERR_INIT;
 
 	/* the run has ended: a second Ctrl-C ends only the waiting here */
@@ -221,6 +229,8 @@ void after_restore_end(const struct options *opts, struct plan *plan, struct dis
 			     "save each need an etcd user.");
 	if (downgrade)
 		print_notice("A downgrade %s.", downgrade);
+	if (kubeadm)
+		print_warning("%s", kubeadm);
 	say_hash(&plan->ctx, plan->arena);
 	wait_for_leases(&after->stale_apis, discovery);
 	register_new_nodes(opts, plan->ctx.nodes_joined_later, discovery);

@@ -62,6 +62,22 @@ int plan_open(const struct options *opts, const char *name, struct plan *plan, s
 	return 0;
 }
 
+int plan_read_keys(struct plan *plan, struct err *err)
+{
+	const struct snapshot_file *file = &plan->snapshot.file;
+	scoped(bolt_map) struct bolt_map map = { 0 };
+	scoped(etcd_db) struct etcd_db db = { 0 };
+	struct etcd_db_facts facts;
+
+	if (!bolt_map_open(file->fd, file->db_size, &map, err) &&
+	    !etcd_db_read(&map, &db, &facts, err) &&
+	    !etcd_db_restored_hash(&db, &plan->ctx.snapshot_hash, err) &&
+	    !kube_hazards_read(&db, plan->arena, &plan->after.hazards, err))
+		return 0;
+	err_in(err, "%s", plan->snapshot.shown);
+	return snapshot_hint_damaged(err);
+}
+
 int plan_check_recipe(const struct options *opts, const struct recipe *recipe,
 		      const struct cluster *now, struct err *err)
 {
@@ -237,6 +253,16 @@ static void measure_loss(struct plan *plan, const struct discovery *discovery)
 		ctx->bump_revision = BUMP_MARGIN + now - then;
 	if (now)
 		count_lost_changes(plan, discovery);
+}
+
+void plan_measure_again(struct plan *plan, const struct discovery *discovery)
+{
+	const uint64_t before = plan->ctx.bump_revision;
+
+	measure_loss(plan, discovery);
+	/* a new value means that the members are built again: half of the margin will do */
+	if (!before || before + BUMP_MARGIN / 2 >= plan->ctx.bump_revision)
+		plan->ctx.bump_revision = before;
 }
 
 /* In slices: a second Ctrl-C, which stops at once, is noticed between them. */

@@ -40,6 +40,12 @@ void plan_release(struct plan *plan);
  */
 int plan_open(const struct options *opts, const char *name, struct plan *plan, struct err *err);
 
+/*
+ * For a restore, after plan_open: checks every page of the snapshot, and reads the hash that the
+ * members must have, and the objects that may hurt afterwards.  -1: CORRUPT, FILE.
+ */
+int plan_read_keys(struct plan *plan, struct err *err);
+
 /* The snapshot's recipe; NULL: there is none. */
 static inline const struct recipe *plan_recipe(const struct plan *plan)
 {
@@ -134,6 +140,15 @@ void plan_use_snapshot(const struct options *opts, struct plan *plan, struct dis
  * `wide` adds what needs no decision: peer URLs, leases, raised revisions.
  */
 void plan_show(const struct plan *plan, const struct discovery *discovery, bool wide);
+/* The lines of it that say what is written since the snapshot, and will be lost. */
+void plan_show_loss(const struct plan *plan, const struct discovery *discovery);
+
+/*
+ * For a restore that is resumed before it has swapped any data: counts again what will be lost, and
+ * raises the revisions further if the cluster has used up the margin.
+ */
+void plan_measure_again(struct plan *plan, const struct discovery *discovery);
+
 #define PLAN_ON_FAILURE "if etcd does not start, every node is put back automatically"
 /* The line of it that says what stops. */
 void plan_show_downtime(const struct cluster *cluster);

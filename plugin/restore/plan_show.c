@@ -32,7 +32,7 @@ static const char *nodes_flag(const struct plan *plan)
 	return nodes;
 }
 
-static void show_loss(const struct plan *plan, const struct discovery *discovery)
+void plan_show_loss(const struct plan *plan, const struct discovery *discovery)
 {
 	uint64_t then = plan->ctx.snapshot_revision, now = discover_newest_revision(discovery);
 
@@ -140,7 +140,7 @@ void plan_show(const struct plan *plan, const struct discovery *discovery, bool 
 				"it was taken with --allow-degraded: %s; it may be stale "
 				"or damaged",
 				plan->snapshot.recipe.degraded);
-	show_loss(plan, discovery);
+	plan_show_loss(plan, discovery);
 	show_members(plan, wide);
 	if (plan->snapshot.has_recipe && !plan->left_out.count && /* these are named below */
 	    cluster_same_members(cluster, &plan->snapshot.recipe.cluster, &other))

@@ -348,7 +348,8 @@ int find_run_context(const struct options *opts, struct plan *plan, struct disco
 	ctx->db_size = record->db_size;
 	ctx->snapshot_sha256 = record->snapshot_sha256;
 	ctx->snapshot_revision = record->snapshot_revision;
-	ctx->bump_revision = record->bump_revision;
+	ctx->snapshot_hash = record->snapshot_hash;
+	ctx->bump_revision = 0; /* the highest: a resume that raised it may have been cut off */
 	ctx->snapshot_in_use = record->snapshot_in_use;
 	ctx->snapshot_alarms = record->snapshot_alarms;
 	ctx->snapshot_has_auth = record->snapshot_has_auth;
@@ -356,6 +357,8 @@ int find_run_context(const struct options *opts, struct plan *plan, struct disco
 	ctx->nodes_joined_later = record->nodes_joined_later;
 	for (size_t i = 0; i < ctx->cluster->count; i++) {
 		const struct run_state *state = &earlier->states[i];
+		if (state->bump_revision > ctx->bump_revision)
+			ctx->bump_revision = state->bump_revision;
 		plan->nodes[i].data_existed = !state->found || state->data_existed;
 		plan->nodes[i].voters_before = state->found ? state->voters_before : NULL;
 	}

@@ -3,6 +3,7 @@
  */
 #include "plugin/cli/output.h"
 #include "plugin/restore/missing_members.h"
+#include "plugin/restore/plan_document.h"
 #include "plugin/run/choose_run.h"
 #include "plugin/run/find_run.h"
 #include "plugin/run/run_playbook.h"
@@ -105,6 +106,10 @@ static int end_stopped_run(const struct options *opts, struct err *err)
 	find_run_show(&discovery, &stopped);
 	print_notice("This run is unfinished, and past its point of no return.  It must be "
 		     "finished first; then you confirm the rollback.");
+	if (options_is_dry_run(opts))
+		return err_set(err, ERR_UNSAFE,
+			       "a dry run cannot check more while run %s is unfinished",
+			       stopped.run);
 	if (run_playbook_ask(opts, discovery.cluster.name, err))
 		return -1;
 	return run_playbook_end(&plan, &discovery, &book, err);
@@ -117,7 +122,7 @@ static int roll_run_back(const struct options *opts, struct err *err)
 	struct earlier_run target;
 	struct playbook book;
 
-	if (run_playbook_may_ask(opts, err))
+	if (!options_is_dry_run(opts) && run_playbook_may_ask(opts, err))
 		return -1;
 	if (end_stopped_run(opts, err))
 		return -1;
@@ -144,8 +149,14 @@ static int roll_run_back(const struct options *opts, struct err *err)
 
 	discover_print_warnings(&discovery);
 	show_plan(&plan, &discovery, &target);
-	if (show_manifest_changes(opts->args[0], &discovery, err) ||
-	    run_playbook_ask(opts, discovery.cluster.name, err))
+	if (show_manifest_changes(opts->args[0], &discovery, err))
+		return -1;
+	if (options_is_dry_run(opts)) {
+		plan_print_steps(plan.ctx.cluster, &book, opts);
+		print_notice("Dry run: nothing was changed.");
+		return print_flush(err);
+	}
+	if (run_playbook_ask(opts, discovery.cluster.name, err))
 		return -1;
 	return run_playbook(opts, &plan, &discovery, &book, RUN_PLAYBOOK, err);
 }
@@ -154,6 +165,13 @@ static int cmd_rollback(const struct options *opts, struct err *err)
 {
 	return with_run(opts, run_keeps_data, "restore to roll back", roll_run_back, err);
 }
+
+static const struct flag rollback_flags[] = {
+	{ GROUP_ACTION, "dry-run", 0, FLAG_DRY_RUN, OPTION(dry_run), "none|client|server",
+	  "Check every node and show the plan, but change nothing; client and server are the "
+	  "same" },
+	{ 0 },
+};
 
 const struct command rollback_command = {
 	.name = "rollback",
@@ -165,6 +183,7 @@ const struct command rollback_command = {
 		   "restore is kept, too.  Without RUN it takes the only restore, or asks which.",
 	.examples = "  # Undo yesterday's restore\n"
 		    "  kubectl etcd-backup rollback 20261121t104107-7f3a\n",
-	.flags = { change_flags, run_name_flags, report_flags, ssh_flags, cluster_flags },
+	.flags = { change_flags, rollback_flags, run_name_flags, report_flags, ssh_flags,
+		   cluster_flags },
 	.run = cmd_rollback,
 };

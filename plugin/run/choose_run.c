@@ -85,7 +85,7 @@ static int choose_run(const struct options *opts, run_fits *fits, const char *wh
 	const char *run = fitting.count == 1 ? fitting.list[0].earlier.run : NULL;
 	if (!run && opts->yes && !fitting.count)
 		return err_set(err, ERR_UNSAFE, "there is no %s", what);
-	if (!run || (!may_ask && !opts->yes)) {
+	if (!run || (!may_ask && !opts->yes && !options_is_dry_run(opts))) {
 		const struct run_list *shown = fitting.count ? &fitting : runs;
 		if (only_shows ? list_runs_print(opts, discovery.arena, shown, err)
 			       : list_runs_offer(opts, discovery.arena, shown, err))

@@ -102,17 +102,24 @@ int probe_check_ids(struct node *node, const struct play_ctx *ctx, const char *w
 
 /*
  * Root will work in the member's folders: nobody else may be able to replace a part of their paths
- * meanwhile.  -1: UNSAFE, for a symbolic link on the way, a folder that others may write to, or one
+ * meanwhile.  -1: UNSAFE, for a folder that others may write to, or a symbolic link or a folder
  * above the data dir that is not root's.  Folders that do not exist yet are no error.
  */
 int probe_safe_member(struct node *node, const struct member *member, uint64_t deadline,
 		      struct err *err);
 
-/*
- * Checks one line of `stat -c '%a %u %g %F|%n'` for probe_safe_member.  last: the line describes
- * the data dir or WAL dir itself, which may belong to etcd's user.
- */
-int probe_parse_safe(const char *line, bool last, struct err *err);
+enum folder_role {
+	FOLDER_OF_ROOT,
+	FOLDER_OF_ETCD, /* the data dir or WAL dir itself: it may belong to etcd's user */
+	/*
+	 * On the way to the manifests: any owner and group will do, as kubespray's user "kube".  Who
+	 * can write a manifest is root already.
+	 */
+	FOLDER_OF_KUBELET,
+};
+
+/* Checks one line of `stat -c '%a %u %g %F|%n'` for probe_safe_member. */
+int probe_parse_safe(const char *line, enum folder_role role, bool *is_link, struct err *err);
 
 /* Waits for ms.  -1: CANCELLED. */
 int probe_pause(struct node *node, unsigned ms, struct err *err);

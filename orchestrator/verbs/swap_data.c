@@ -137,8 +137,10 @@ static int swap_member_out(struct node *node, const struct member_paths *at, uin
 static int move_files(struct node *node, const char *from, const char *how, const char *to,
 		      uint64_t deadline, struct err *err)
 {
+	scoped(mem) char *inside = mem_printf("%s/", from); /* it may be a symbolic link */
+
 	return node_run(node,
-			argv("find", from, "-mindepth", "1", "-maxdepth", "1", "-type", "f", "!",
+			argv("find", inside, "-mindepth", "1", "-maxdepth", "1", "-type", "f", "!",
 			     "-name", SWAP_MARK, "-exec", "mv", how, "-t", to, "--", "{}", "+"),
 			deadline, NULL, err);
 }

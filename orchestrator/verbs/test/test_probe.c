@@ -1,9 +1,15 @@
 /*
  * test_probe: what is read out of pgrep, /proc/net/tcp and URLs.
  */
+#include "base/clock.h"
 #include "base/mem.h"
 #include "base/test/check.h"
+#include "node/node_local.h"
 #include "verbs/probe.h"
+
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 static const char pgrep[] = "101 etcd --name=cp-1 --data-dir=/var/lib/etcd\n"
 			    "102 etcd --data-dir /var/lib/etcd --name cp-1\n"
@@ -103,28 +109,32 @@ static void test_safe_paths(void)
 {
 	static const struct {
 		const char *line;
-		bool last;
+		enum folder_role role;
 		const char *wrong; /* NULL: nothing */
 	} cases[] = {
-		{ "755 0 0 directory|/var/lib", false, NULL },
-		{ "775 0 0 directory|/var/lib", false, NULL },
-		{ "700 0 0 directory|/var/lib/etcd", true, NULL },
-		{ "700 999 998 directory|/var/lib/etcd", true, NULL },
-		{ "777 0 0 symbolic link|/var/lib/etcd", true, "/var/lib/etcd is a symbolic link" },
-		{ "1777 0 0 directory|/tmp", false, "/tmp is world-writable (mode 1777)" },
-		{ "2775 0 50 directory|/data", false,
+		{ "755 0 0 directory|/var/lib", FOLDER_OF_ROOT, NULL },
+		{ "775 0 0 directory|/var/lib", FOLDER_OF_ROOT, NULL },
+		{ "700 0 0 directory|/var/lib/etcd", FOLDER_OF_ETCD, NULL },
+		{ "700 999 998 directory|/var/lib/etcd", FOLDER_OF_ETCD, NULL },
+		{ "777 0 0 symbolic link|/var/lib/etcd", FOLDER_OF_ETCD, NULL },
+		{ "777 999 0 symbolic link|/var/lib/etcd/wal", FOLDER_OF_ETCD, "symbolic link" },
+		{ "775 997 997 directory|/etc/kubernetes", FOLDER_OF_KUBELET, NULL },
+		{ "777 997 997 directory|/etc/kubernetes", FOLDER_OF_KUBELET, "world-writable" },
+		{ "1777 0 0 directory|/tmp", FOLDER_OF_ROOT, "/tmp is world-writable (mode 1777)" },
+		{ "2775 0 50 directory|/data", FOLDER_OF_ROOT,
 		  "/data is group-writable (gid 50, mode 2775)" },
-		{ "770 999 998 directory|/data/etcd", true, "is group-writable" },
-		{ "755 1000 1000 directory|/data", false, "/data ...uid 1000" },
+		{ "770 999 998 directory|/data/etcd", FOLDER_OF_ETCD, "is group-writable" },
+		{ "755 1000 1000 directory|/data", FOLDER_OF_ROOT, "/data ...uid 1000" },
 	};
 	static const char *const bad[] = {
 		"", "nonsense", "755", "755 0", "755 0 0", "755 0 0 directory", "755 directory|/var"
 	};
+	bool is_link;
 	struct err err = ERR_INIT;
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		err = ERR_INIT;
-		CHECK_INT(probe_parse_safe(cases[i].line, cases[i].last, &err),
+		CHECK_INT(probe_parse_safe(cases[i].line, cases[i].role, &is_link, &err),
 			  cases[i].wrong ? -1 : 0);
 		if (!cases[i].wrong)
 			continue;
@@ -132,9 +142,31 @@ static void test_safe_paths(void)
 		CHECK(err.hint[0] != 0);
 	}
 	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
-		CHECK_INT(probe_parse_safe(bad[i], false, &err), -1);
+		CHECK_INT(probe_parse_safe(bad[i], FOLDER_OF_ROOT, &is_link, &err), -1);
 		CHECK_INT(err.code, ERR_REMOTE);
 	}
 }
 
-TESTS(TEST(test_safe_paths), TEST(test_pids), TEST(test_pids_max), TEST(test_listening))
+/* Root's own link is followed, and all folders on that way count, too. */
+static void test_linked_data_dir(void)
+{
+	char folder[] = "/var/lib/test_probe.XXXXXX";
+	struct err err = ERR_INIT;
+	struct node node;
+
+	if (geteuid() || !mkdtemp(folder))
+		SKIP("only root can make a folder that root trusts");
+	scoped(mem) char *link = mem_printf("%s/etcd", folder),
+			 *disk = mem_printf("%s/disk", folder);
+	const struct member member = { .data_dir = link };
+	node_local_init(&node, "here");
+	CHECK(!mkdir(disk, 0755) && !symlink("disk/etcd/", link));
+	CHECK_INT(probe_safe_member(&node, &member, deadline_in(20000), &err), 0);
+	CHECK(!chown(disk, 1000, 0));
+	CHECK_INT(probe_safe_member(&node, &member, deadline_in(20000), &err), -1);
+	CHECK_ERR(err, ERR_UNSAFE, "/disk ...uid 1000");
+	CHECK(!unlink(link) && !rmdir(disk) && !rmdir(folder));
+}
+
+TESTS(TEST(test_safe_paths), TEST(test_linked_data_dir), TEST(test_pids), TEST(test_pids_max),
+      TEST(test_listening))

@@ -6,6 +6,7 @@ kind: Playbook
 name: drill
 steps:
 - do: check-nodes            # the same checks as a restore; changes nothing
+- do: check-start            # the same, too
 - do: check-drill            # memory, ports; changes nothing
 - do: lock-nodes             # the same lock as a restore, so runs never overlap
   undo: unlock-nodes

@@ -5,8 +5,11 @@ kind: Playbook
 name: restore
 steps:
 - do: check-nodes            # locks, folders, space, tools, manifests; changes nothing
+- do: check-start            # what would keep etcd or an API server from starting: certificates, files, flags
 - do: lock-nodes
   undo: unlock-nodes
+- do: note-health            # an undo ends by comparing the cluster with this
+  undo: compare-health
 - do: put-snapshot           # sends the snapshot, and finds a tool that can restore it
   undo: drop-snapshot
 - do: build-member           # restores it beside the live data, while the cluster still serves
@@ -35,5 +38,7 @@ steps:
 - do: wait-controllers
   on: first
 - do: start-controllers
+- do: check-cluster          # a write is accepted, and the controllers lead
+  on: first
 - do: drop-snapshot
 - do: unlock-nodes

@@ -6,8 +6,11 @@ name: rollback
 steps:
 - do: check-nodes            # locks, folders, space, programs, manifests; changes nothing
 - do: check-kept             # every node has the old data, all from the same cluster
+- do: check-start            # what would keep etcd or an API server from starting: certificates, files, flags
 - do: lock-nodes
   undo: unlock-nodes
+- do: note-health            # an undo ends by comparing the cluster with this
+  undo: compare-health
 - do: stop-controllers       # while the API is up, so kubelet has fewer pods to stop later
   undo: start-controllers
 - do: stop-apiserver         # also stops etcd
@@ -32,6 +35,8 @@ steps:
 - do: wait-controllers
   on: first
 - do: start-controllers
+- do: check-cluster          # a write is accepted, and the controllers lead
+  on: first
 - do: restart-kubelets       # revision numbers went back: a kubelet's old watches would miss changes for minutes
 - do: drop-emptied           # the empty folders that the old data came from
 - do: unlock-nodes

@@ -100,3 +100,8 @@ void buf_release(struct buf *buf)
 	buf->len = 0;
 	buf->room = 0;
 }
+
+bool buf_same(const struct buf *a, const struct buf *b)
+{
+	return a->len == b->len && memcmp(buf_str(a), buf_str(b), a->len) == 0;
+}

@@ -32,6 +32,9 @@ int buf_addf(struct buf *buf, const char *fmt, ...) __attribute__((format(printf
 /* The contents as a string, "" when empty.  Valid until the buffer changes. */
 const char *buf_str(const struct buf *buf);
 
+/* Whether both have the same bytes.  Unlike strcmp() it does not stop at a zero byte. */
+bool buf_same(const struct buf *a, const struct buf *b);
+
 void buf_clear(struct buf *buf);          /* empties it and keeps the memory, wiped if secret */
 void buf_drop(struct buf *buf, size_t n); /* removes the first n bytes */
 void buf_trim(struct buf *buf);           /* removes white space at the end */

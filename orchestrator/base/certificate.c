@@ -170,35 +170,38 @@ bool certificate_fingerprints_share(const char *a, const char *b)
 	return false;
 }
 
-/* A date before 1970 is returned as 0. */
-static int read_expiry(const X509 *cert, uint64_t *end)
+static int read_time(const ASN1_TIME *time, uint64_t *out)
 {
 	struct tm tm;
 	time_t at;
 
-	if (!ASN1_TIME_to_tm(X509_get0_notAfter(cert), &tm))
+	if (!ASN1_TIME_to_tm(time, &tm))
 		return -1;
 	at = timegm(&tm);
-	*end = at > 0 ? (uint64_t)at : 0;
+	*out = at > 0 ? (uint64_t)at : 0;
 	return 0;
 }
 
-int certificate_expiry(const char *pem, size_t len, uint64_t *end)
+int certificate_validity(const char *pem, size_t len, bool bundle, struct validity *out)
 {
 	BIO *bio = len <= INT_MAX ? BIO_new_mem_buf(pem, (int)len) : NULL;
-	uint64_t first = UINT64_MAX, current;
+	struct validity all = { 0 }, one = { 0 };
+	size_t count = 0;
 	int failed = 0;
 	X509 *cert;
 
-	while (bio && !failed && (cert = PEM_read_bio_X509(bio, NULL, refuse_password, NULL))) {
-		failed = read_expiry(cert, &current);
-		first = !failed && current < first ? current : first;
+	while (bio && !failed && (bundle || !count) &&
+	       (cert = PEM_read_bio_X509(bio, NULL, refuse_password, NULL))) {
+		failed = read_time(X509_get0_notBefore(cert), &one.from) ||
+			 read_time(X509_get0_notAfter(cert), &one.until);
+		all.from = !count++ || one.from < all.from ? one.from : all.from;
+		all.until = one.until > all.until ? one.until : all.until;
 		X509_free(cert);
 	}
 	BIO_free(bio);
 	ERR_clear_error(); /* OpenSSL queues an error at the end of the text */
-	if (failed || first == UINT64_MAX)
+	if (failed || !count)
 		return -1;
-	*end = first;
+	*out = all;
 	return 0;
 }

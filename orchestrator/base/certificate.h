@@ -36,8 +36,12 @@ int certificate_fingerprints(const char *pem, size_t len, char out[FINGERPRINTS_
 /* Whether two results of certificate_fingerprints() have a certificate in common. */
 bool certificate_fingerprints_share(const char *a, const char *b);
 
+struct validity {
+	uint64_t from, until; /* seconds since 1970 */
+};
+
 /*
- * Sets *end to the earliest expiry of the certificates in a PEM text, in seconds since 1970.
- * -1: no certificate was found, or an expiry date is invalid.
+ * When the first certificate in a PEM text is valid.  In a `bundle` of CAs any of them will do, as
+ * during a rotation.  -1: no certificate was found, or a date is invalid.
  */
-int certificate_expiry(const char *pem, size_t len, uint64_t *end);
+int certificate_validity(const char *pem, size_t len, bool bundle, struct validity *out);

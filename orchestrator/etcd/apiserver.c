@@ -1,11 +1,13 @@
 #include "etcd/apiserver.h"
 
+#include "base/base64.h"
 #include "base/mem.h"
+#include "base/yaml.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-enum { PEM_MAX = 64 * 1024, ANSWER_MAX = 4 * 1024 * 1024 };
+enum { PEM_MAX = 64 * 1024, KUBECONFIG_MAX = 256 * 1024, ANSWER_MAX = 4 * 1024 * 1024 };
 
 struct apiserver_client {
 	struct node *node;
@@ -49,6 +51,33 @@ struct apiserver_client *apiserver_client_new(struct node *node, const struct ap
 	return NULL;
 }
 
+int apiserver_client_login(struct apiserver_client *c, const char *kubeconfig, uint64_t deadline,
+			   struct err *err)
+{
+	scoped(buf) struct buf text = BUF_SECRET(KUBECONFIG_MAX);
+	struct err unquoted = ERR_INIT; /* a parser's error may quote the key */
+
+	buf_clear(&c->cert);
+	buf_clear(&c->key);
+	if (node_read(c->node, kubeconfig, deadline, &text, err))
+		return -1;
+	struct arena *arena = arena_new();
+	const struct tree *users = tree_get(
+		yaml_parse(arena, buf_str(&text), text.len, KUBECONFIG_MAX, &unquoted), "users");
+	const struct tree *user = tree_get(users ? users->first : NULL, "user");
+	const char *cert = tree_string(user, "client-certificate-data"),
+		   *key = tree_string(user, "client-key-data");
+	const bool read = cert && key && !base64_decode(cert, strlen(cert), &c->cert) &&
+			  !base64_decode(key, strlen(key), &c->key);
+
+	arena_wipe(arena);
+	if (read)
+		return 0;
+	buf_clear(&c->cert);
+	buf_clear(&c->key);
+	return err_set(err, ERR_CONFIG, "%s holds no client certificate", kubeconfig);
+}
+
 void apiserver_client_free(struct apiserver_client *c)
 {
 	if (!c)
@@ -66,8 +95,10 @@ void apiserver_client_scoped(struct apiserver_client **client)
 	apiserver_client_free(*client);
 }
 
-static int send_get(struct apiserver_client *c, const char *path, const char *const headers[],
-		    uint64_t deadline, struct http_answer *answer, struct err *err)
+/* body: to POST; NULL: a GET. */
+static int send_request(struct apiserver_client *c, const char *path, const char *const headers[],
+			const char *body, uint64_t deadline, struct http_answer *answer,
+			struct err *err)
 {
 	scoped(mem) char *url = mem_printf("%s%s", c->url, path);
 	struct http_carrier carrier;
@@ -76,7 +107,9 @@ static int send_get(struct apiserver_client *c, const char *path, const char *co
 	if (node_tunnel(c->node, c->host, c->port, deadline, &carrier, err))
 		return -1;
 	struct http_request request = {
-		.method = "GET",
+		.method = body ? "POST" : "GET",
+		.body = body,
+		.body_len = body ? strlen(body) : 0,
 		.url = url,
 		.headers = headers,
 		.carrier = carrier.local ? &carrier : NULL,
@@ -96,7 +129,7 @@ static int send_get(struct apiserver_client *c, const char *path, const char *co
 int apiserver_get(struct apiserver_client *c, const char *path, uint64_t deadline,
 		  struct http_answer *answer, struct err *err)
 {
-	return send_get(c, path, NULL, deadline, answer, err);
+	return send_request(c, path, NULL, NULL, deadline, answer, err);
 }
 
 int apiserver_list(struct apiserver_client *c, const char *path, uint64_t deadline,
@@ -106,5 +139,12 @@ int apiserver_list(struct apiserver_client *c, const char *path, uint64_t deadli
 		"accept: application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1", NULL
 	};
 
-	return send_get(c, path, headers, deadline, answer, err);
+	return send_request(c, path, headers, NULL, deadline, answer, err);
+}
+
+int apiserver_post(struct apiserver_client *c, const char *path, const char *object,
+		   uint64_t deadline, struct http_answer *answer, struct err *err)
+{
+	return send_request(c, path, argv("content-type: application/json"), object, deadline,
+			    answer, err);
 }

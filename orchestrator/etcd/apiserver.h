@@ -19,6 +19,13 @@ struct apiserver_client;
 struct apiserver_client *apiserver_client_new(struct node *node, const struct apiserver *api,
 					      const char *address, uint64_t deadline,
 					      struct err *err);
+/*
+ * From now on the client is the user of a kubeconfig on the node, which must hold certificate and
+ * key itself, as kubeadm's do.  -1: CONFIG, or as node_read; the client is then anonymous.
+ */
+int apiserver_client_login(struct apiserver_client *client, const char *kubeconfig,
+			   uint64_t deadline, struct err *err);
+
 void apiserver_client_free(struct apiserver_client *client); /* wipes the key; NULL is allowed */
 void apiserver_client_scoped(struct apiserver_client **client);
 
@@ -29,3 +36,7 @@ int apiserver_get(struct apiserver_client *client, const char *path, uint64_t de
 /* The same for a path that lists objects; the API server sends only their metadata. */
 int apiserver_list(struct apiserver_client *client, const char *path, uint64_t deadline,
 		   struct http_answer *answer, struct err *err);
+
+/* POSTs an object in JSON.  Result and answer as in http_do. */
+int apiserver_post(struct apiserver_client *client, const char *path, const char *object,
+		   uint64_t deadline, struct http_answer *answer, struct err *err);

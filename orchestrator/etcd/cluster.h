@@ -47,6 +47,7 @@ struct member {
 	uint64_t quota;              /* --quota-backend-bytes; 0: not given, which means 2 GiB */
 	uint64_t id;                 /* from etcd's list of members; 0: not known */
 	bool learner;                /* from etcd's list of members */
+	bool by_kubeadm;             /* its manifest has kubeadm's annotation */
 	bool corrupt_check;          /* InitialCorruptCheck is on, by flag or feature gate */
 };
 

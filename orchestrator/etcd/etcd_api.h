@@ -30,13 +30,6 @@ void etcd_client_scoped(struct etcd_client **client);
 /* SHA-256 of the member's CA certificate in hex; valid as long as the client. */
 const char *etcd_client_ca_fingerprint(const struct etcd_client *client);
 
-/*
- * When the first of its CA, server and peer certificates expires, seconds since 1970; 0: not known.
- * Reads the files on the node.
- */
-uint64_t etcd_client_certificate_end(struct etcd_client *client, const struct member *member,
-				     uint64_t deadline);
-
 /* Errors that a member reports in its status, as flags. */
 enum {
 	ETCD_NO_SPACE = 1 << 0,          /* alarm NOSPACE: its snapshot is still valid */

@@ -222,9 +222,10 @@ static const char *image_version(struct arena *arena, const char *image)
 	return len ? arena_strndup(arena, tag, len + (tag[0] == 'v')) : NULL;
 }
 
-static bool is_true(const char *value)
+bool static_pod_is_true(const char *value)
 {
-	return value && (strcasecmp(value, "true") == 0 || strcmp(value, "1") == 0);
+	return value && (strcasecmp(value, "true") == 0 || strcasecmp(value, "t") == 0 ||
+			 strcmp(value, "1") == 0);
 }
 
 /* Whether a feature gate is on in "A=true,B=false"; the last one counts. */
@@ -236,7 +237,8 @@ static bool has_gate(struct arena *arena, const char *gates, const char *wanted)
 	for (const char *at = gates ? gates : ""; *at;) {
 		size_t len = strcspn(at, ",");
 		if (len > name && at[name] == '=' && strncmp(at, wanted, name) == 0)
-			on = is_true(arena_strndup(arena, at + name + 1, len - name - 1));
+			on = static_pod_is_true(
+				arena_strndup(arena, at + name + 1, len - name - 1));
 		at += len + (at[len] == ',');
 	}
 	return on;
@@ -249,6 +251,25 @@ static const char *try_resolve_flag(const struct pod *pod, const char *flag)
 	const char *path = NULL;
 
 	return resolve_path(pod, get_flag(pod, flag), &path, &ignored) ? NULL : path;
+}
+
+const char *static_pod_flag(struct arena *arena, const struct tree *tree, const char *container,
+			    const char *flag)
+{
+	struct err ignored = ERR_INIT;
+	struct pod pod;
+
+	return open_pod(arena, tree, container, &pod, &ignored) ? NULL : get_flag(&pod, flag);
+}
+
+const char *static_pod_flag_path(struct arena *arena, const struct tree *tree,
+				 const char *container, const char *flag)
+{
+	struct err ignored = ERR_INIT;
+	struct pod pod;
+
+	return open_pod(arena, tree, container, &pod, &ignored) ? NULL
+								: try_resolve_flag(&pod, flag);
 }
 
 static int read_paths(const struct pod *pod, struct member *m, struct err *err)
@@ -302,7 +323,7 @@ static int read_settings(const struct pod *pod, struct member *m, struct err *er
 	if (m->version && m->version[0] == 'v')
 		m->version++;
 	m->corrupt_check =
-		is_true(get_flag(pod, "experimental-initial-corrupt-check")) ||
+		static_pod_is_true(get_flag(pod, "experimental-initial-corrupt-check")) ||
 		has_gate(pod->arena, get_flag(pod, "feature-gates"), "InitialCorruptCheck");
 	m->quota = 0;
 	if (quota && quota[0] == '-')
@@ -355,6 +376,8 @@ int static_pod_member(struct arena *arena, const struct tree *tree, struct membe
 		m.node = arena_strdup(arena, node);
 	if (address)
 		m.address = arena_strdup(arena, address);
+	m.by_kubeadm = tree_at(tree, "metadata", "annotations",
+			       "kubeadm.kubernetes.io/etcd.advertise-client-urls", NULL) != NULL;
 	const char *image_id = find_running_image(arena, tree);
 	if (image_id)
 		m.image_id = image_id;

@@ -28,6 +28,18 @@ int static_pod_member(struct arena *arena, const struct tree *pod, struct member
 /* Whether the pod has a container with that name. */
 bool static_pod_has_container(const struct tree *pod, const char *container);
 
+/*
+ * The value of any flag of that container, in the arena; "true" if it has none.  NULL: it is not
+ * given.  static_pod_flag_path() gives it as a path on the node; NULL also if it is on no hostPath.
+ */
+const char *static_pod_flag(struct arena *arena, const struct tree *pod, const char *container,
+			    const char *flag);
+const char *static_pod_flag_path(struct arena *arena, const struct tree *pod, const char *container,
+				 const char *flag);
+
+/* Whether a boolean flag's value is true, as Go parses it.  NULL is false. */
+bool static_pod_is_true(const char *value);
+
 /* What a restore needs of an API server. */
 struct apiserver {
 	const char *etcd_servers;      /* --etcd-servers */

@@ -27,6 +27,14 @@ bool clusters_same(const struct recipe *a, const struct recipe *b)
 	       (a->cluster.id == b->cluster.id && text_same(a->cluster.name, b->cluster.name));
 }
 
+bool clusters_replaced(const struct recipe *now, const struct recipe *then)
+{
+	return now->cluster_uid && then->cluster_uid &&
+	       !text_same(now->cluster_uid, then->cluster_uid) && now->cluster.ca_fingerprint &&
+	       text_same(now->cluster.ca_fingerprint, then->cluster.ca_fingerprint) &&
+	       text_same(now->cluster.name, then->cluster.name);
+}
+
 static bool has_uid(const struct catalog *catalog, size_t at)
 {
 	return catalog->entries[at].state != CATALOG_UNREAD &&

@@ -24,6 +24,12 @@ bool clusters_differ(const struct recipe *a, const struct recipe *b);
 bool clusters_same(const struct recipe *a, const struct recipe *b);
 
 /*
+ * True if `now` has the name and the etcd CA of `then`, but another UID.  That cluster has lost its
+ * data and begun anew.
+ */
+bool clusters_replaced(const struct recipe *now, const struct recipe *then);
+
+/*
  * Groups the entries by cluster: for each entry the index of the entry that represents its cluster,
  * or catalog->count if its recipe cannot be read.  An entry without a UID joins a cluster that has
  * one, unless it would fit several.  The array is in the arena.

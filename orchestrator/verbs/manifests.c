@@ -83,12 +83,12 @@ static bool is_unchanged(const struct buf *then, const struct buf *now)
 	const char *run = tree_text(
 		tree ? tree_at(tree, "metadata", "annotations", RUN_ANNOTATION, NULL) : NULL);
 
-	if (strcmp(buf_str(then), buf_str(now)) == 0)
+	if (buf_same(then, now))
 		return true;
 	return run &&
 	       !static_pod_annotate(buf_str(then), then->len, RUN_ANNOTATION, run, &marked,
 				    &ignored) &&
-	       strcmp(buf_str(&marked), buf_str(now)) == 0;
+	       buf_same(&marked, now);
 }
 
 int manifests_changed(struct node *node, const char *run, uint64_t deadline,

@@ -106,12 +106,9 @@ static int write_copy(struct node *node, const struct play_ctx *ctx, const char 
 	return node_write(node, out.data, out.len, copy, 0600, deadline, err);
 }
 
-/*
- * *path: the manifest to copy.  A rollback uses the etcd and API server manifests from before the
- * restore, if they were kept.  The controllers do not depend on the data, and keep theirs.
- */
-static int pick_manifest(struct node *node, const struct play_ctx *ctx, const char *pod,
-			 bool parked, uint64_t deadline, char **path, struct err *err)
+/* The controllers do not depend on the data, and keep theirs. */
+int pick_manifest(struct node *node, const struct play_ctx *ctx, const char *pod, bool parked,
+		  uint64_t deadline, char **path, struct err *err)
 {
 	bool kept = false;
 

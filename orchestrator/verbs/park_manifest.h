@@ -34,6 +34,13 @@ int park_manifests(struct node *node, const struct play_ctx *ctx, const char *co
 		   const struct manifest_place at[PODS_MAX], uint64_t deadline, struct err *err);
 
 /*
+ * *path: the manifest that the run will start the pod with, as a new string.  A rollback uses the
+ * etcd and API server manifests from before the restore, if they were kept.
+ */
+int pick_manifest(struct node *node, const struct play_ctx *ctx, const char *pod, bool parked,
+		  uint64_t deadline, char **path, struct err *err);
+
+/*
  * Writes the copies that will go back, before anything is stopped.  A rollback takes the manifests
  * from before the restore, where that run has kept them.
  */

@@ -21,6 +21,7 @@ enum { RUN_ID_SIZE = 24, TOKEN_SIZE = 64, HOLDER_SIZE = 33 };
 struct check {
 	const char *name; /* "space" */
 	struct err err;   /* code NONE: passed */
+	bool of_start;    /* it is one of check-start */
 };
 enum { CHECKS_MAX = 16 };
 
@@ -43,7 +44,8 @@ struct play_node {
 	size_t check_count;
 	bool data_existed; /* the data dir was there before the run */
 	uint64_t free_bytes, need_bytes;
-	char tool_source[200]; /* where the restore tool was found, in words */
+	uint64_t certificate_end; /* set by check-start: the first to expire; 0: not known */
+	char tool_source[200];    /* where the restore tool was found, in words */
 
 	/*
 	 * set by check-kept: disk usage of what rollback or clean will touch, and when the old data
@@ -82,6 +84,13 @@ struct play_node {
 	bool leases_dropped;   /* set by drop-leases: no lease from before the run is left */
 	bool controllers_work; /* set by wait-controllers: each was seen to hold its lease */
 
+	/*
+	 * set by check-cluster, wait-apiserver and compare-health: their step has ended, but the cluster
+	 * is not well.  code NONE: it is
+	 */
+	struct err trouble;
+	bool write_accepted; /* set by check-cluster */
+
 	bool holder_written; /* the run's `holder` file on the node names this process */
 
 	/* failed in an undo or after the commit, so later steps skip it; written between steps */
@@ -90,7 +99,6 @@ struct play_node {
 	struct drill_node drill; /* of a drill */
 
 	bool etcd_served, api_served;          /* its port was open when it was stopped */
-	bool api_was_ready;                    /* /readyz succeeded before the stop */
 	uint64_t api_stopped_at, api_ready_at; /* monotonic ms; 0: not yet */
 	/* when this process last stopped a static pod; monotonic ms; 0: never */
 	uint64_t pods_ended_at;
@@ -181,10 +189,20 @@ static inline struct play_node *play_node(const struct play_ctx *ctx, const stru
 	return &ctx->nodes[node->index];
 }
 
+/* Whether a node has failed in an undo or after the commit. */
+bool play_any_left_out(const struct play_ctx *ctx);
+
+/* The first node's `trouble`; NULL: no node has any. */
+const struct err *play_trouble(const struct play_ctx *ctx);
+
 /* verb_check.c */
 int verb_check_nodes(struct node *, const struct play_ctx *, uint64_t, struct err *);
 int judge_check_nodes(const struct play_ctx *, struct err *);
-const char *check_nodes_name(size_t index);
+int verb_check_start(struct node *, const struct play_ctx *, uint64_t, struct err *);
+
+/* verb_health.c */
+int verb_note_health(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_compare_health(struct node *, const struct play_ctx *, uint64_t, struct err *);
 
 /* verb_lock.c */
 int verb_lock_nodes(struct node *, const struct play_ctx *, uint64_t, struct err *);
@@ -261,20 +279,15 @@ unsigned play_alarms_left(const struct play_ctx *ctx); /* after clear-alarms, as
 /* verb_wait_apiserver.c */
 int verb_wait_apiserver(struct node *, const struct play_ctx *, uint64_t, struct err *);
 int judge_wait_apiserver(const struct play_ctx *, struct err *);
-/* Call before stopping the API server: if /readyz succeeds, records that in a mark on the node. */
-int apiserver_note_ready(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-			 struct err *err);
-/*
- * In an undo: waits until an API server that was ready before is ready again.  A timeout is only a
- * warning, because the remaining undo steps may be the fix, for example by freeing disk space.
- */
-int apiserver_wait_ready_again(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-			       struct err *err);
+/* Asks once for /readyz, for 3 s at most.  -1: KUBE (it is not ready), or as apiserver_get. */
+int apiserver_ask_ready(struct node *node, const struct play_node *self, uint64_t deadline,
+			struct err *err);
 
 /* verb_controllers.c */
 int verb_drop_leases(struct node *, const struct play_ctx *, uint64_t, struct err *);
 int verb_restart_kubelets(struct node *, const struct play_ctx *, uint64_t, struct err *);
 int verb_wait_controllers(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_check_cluster(struct node *, const struct play_ctx *, uint64_t, struct err *);
 
 /* verb_drill.c */
 int verb_check_drill(struct node *, const struct play_ctx *, uint64_t, struct err *);

@@ -1,11 +1,13 @@
 /*
- * verb_check: check-nodes, which looks at a node before anything changes.
+ * verb_check: check-nodes and check-start, which look at a node before anything changes.
  */
 #include "base/mem.h"
 #include "verbs/manifests.h"
+#include "verbs/park_manifest.h"
 #include "verbs/paths.h"
 #include "verbs/probe.h"
 #include "verbs/restore_tool.h"
+#include "verbs/start_check.h"
 #include "verbs/verb.h"
 
 #include <stdio.h>
@@ -24,7 +26,8 @@ static int check_programs(struct node *node, const struct play_ctx *ctx, uint64_
 	if (node_run(node,
 		     argv("sh", "-c", script, "sh", "pgrep", "flock", "timeout", "dd", "install",
 			  "sync", "df", "stat", "sha256sum", "find", "kill", "chown", "head",
-			  "mountpoint", "ln", "cp", "rm", "mv", "chmod", "nice", "grep"),
+			  "mountpoint", "ln", "cp", "rm", "mv", "chmod", "nice", "grep", "readlink",
+			  "date"),
 		     deadline, &out, err))
 		return -1;
 	if (!out.len)
@@ -195,36 +198,76 @@ static int check_priority(struct node *node, const struct play_ctx *ctx, uint64_
 	return 0;
 }
 
+static int check_pod_starts(struct node *node, const struct play_ctx *ctx, const char *pod,
+			    uint64_t deadline, struct err *err)
+{
+	struct play_node *self = play_node(ctx, node);
+	struct manifest_place at[PODS_MAX];
+	scoped(mem) char *path = NULL;
+	uint64_t end = 0;
+
+	if (find_manifests(node, ctx, argv(pod), deadline, at, err))
+		return -1;
+	if (!at[0].live && !at[0].parked) /* check-nodes says so */
+		return 0;
+	int failed = pick_manifest(node, ctx, pod, !at[0].live, deadline, &path, err) ||
+		     start_check(node, pod == api_pods[0] ? NULL : self->member, path, deadline,
+				 &end, err);
+	if (end && (!self->certificate_end || end < self->certificate_end))
+		self->certificate_end = end;
+	return failed ? -1 : 0;
+}
+
+static int check_etcd_starts(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+			     struct err *err)
+{
+	return check_pod_starts(node, ctx, "etcd", deadline, err);
+}
+
+static int check_apiserver_starts(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+				  struct err *err)
+{
+	return check_pod_starts(node, ctx, api_pods[0], deadline, err);
+}
+
+/* Those of check-nodes, then those of check-start.  play_node.checks has them in this order. */
 static const struct {
 	const char *name;
-	int (*run)(struct node *, const struct play_ctx *, uint64_t, struct err *);
+	verb_fn *run;
 } checks[] = {
 	{ "lock", check_lock },           { "programs", check_programs },
 	{ "tool", check_tool },           { "paths", check_paths },
 	{ "manifests", check_manifests }, { "kubelet", check_kubelet },
 	{ "quota", check_quota },         { "data-dir", check_data_dir },
 	{ "space", check_space },         { "priority", check_priority },
+	{ "etcd", check_etcd_starts },    { "apiserver", check_apiserver_starts },
 };
-_Static_assert(sizeof(checks) / sizeof(checks[0]) <= CHECKS_MAX, "CHECKS_MAX is too small");
 
-const char *check_nodes_name(size_t index)
+enum { CHECKS = sizeof(checks) / sizeof(checks[0]), FIRST_OF_START = CHECKS - 2 };
+_Static_assert((int)CHECKS <= (int)CHECKS_MAX, "CHECKS_MAX is too small");
+
+const char *verb_check_name(const struct verb *verb, size_t index)
 {
-	return index < sizeof(checks) / sizeof(checks[0]) ? checks[index].name : NULL;
+	if (verb->run == verb_check_start)
+		return index < CHECKS - FIRST_OF_START ? checks[FIRST_OF_START + index].name : NULL;
+	return verb->run == verb_check_nodes && index < FIRST_OF_START ? checks[index].name : NULL;
 }
 
 /* Continues after a failed check, so that the user sees all problems at once. */
-int verb_check_nodes(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-		     struct err *err)
+static int run_checks(struct node *node, const struct play_ctx *ctx, size_t first, size_t end,
+		      uint64_t deadline, struct err *err)
 {
 	struct play_node *self = play_node(ctx, node);
 	size_t failed = 0;
 
-	self->check_count = 0;
 	if (node_open(node, deadline, err))
 		return -1;
-	for (size_t i = 0; i < sizeof(checks) / sizeof(checks[0]); i++) {
-		struct check *check = &self->checks[self->check_count++];
-		*check = (struct check){ .name = checks[i].name, .err = ERR_INIT };
+	for (size_t i = first; i < end; i++) {
+		struct check *check = &self->checks[i];
+		*check = (struct check){ .name = checks[i].name,
+					 .err = ERR_INIT,
+					 .of_start = i >= FIRST_OF_START };
+		self->check_count = i + 1;
 		if (!checks[i].run(node, ctx, deadline, &check->err))
 			continue;
 		if (!failed++)
@@ -239,6 +282,19 @@ int verb_check_nodes(struct node *node, const struct play_ctx *ctx, uint64_t dea
 			 failed - 1);
 	}
 	return failed ? -1 : 0;
+}
+
+int verb_check_nodes(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		     struct err *err)
+{
+	play_node(ctx, node)->check_count = 0;
+	return run_checks(node, ctx, 0, FIRST_OF_START, deadline, err);
+}
+
+int verb_check_start(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		     struct err *err)
+{
+	return run_checks(node, ctx, FIRST_OF_START, CHECKS, deadline, err);
 }
 
 int judge_check_nodes(const struct play_ctx *ctx, struct err *err)

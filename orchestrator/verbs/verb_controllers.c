@@ -4,19 +4,22 @@
  * until they expire.
  *
  * Leases are read from etcd, because kubeadm's API server certificates may not read them.  The data
- * is restored by now, so nothing here fails the run: troubles become warnings.
+ * is restored by now, so nothing here fails the run: check-cluster notes what is wrong.
  */
 #include "base/log.h"
 #include "base/mem.h"
 #include "etcd/etcd_alarm.h"
 #include "etcd/etcd_names.h"
+#include "etcd/write_trial.h"
 #include "verbs/paths.h"
+#include "verbs/pod_log.h"
 #include "verbs/probe.h"
 #include "verbs/verb.h"
 
 #include <string.h>
 
-enum { ASK_MS = 3000, POLL_MS = 200 };
+/* WEBHOOK_MS: a webhook's own pod may need a moment after a restore. */
+enum { ASK_MS = 3000, POLL_MS = 200, WEBHOOK_MS = 20 * 1000, AGAIN_MS = 2000 };
 
 static char *lease_key(const struct play_node *self, const char *name)
 {
@@ -73,59 +76,135 @@ static int list_alarms(struct etcd_client *client, const struct play_ctx *ctx, u
 	return 0;
 }
 
+enum lease { LEASE_UNKNOWN /* etcd does not tell us */, LEASE_IDLE, LEASE_HELD };
+
 /*
- * Waits until a controller holds the lease: *held.  is_new: no restored lease is left, so any lease
- * will do; else it must change, which a holder does every 2 s.
+ * Waits until a controller holds the lease.  is_new: no restored lease is left, so any lease will
+ * do; else it must change, which a holder does every 2 s.
  */
 static int wait_lease(struct node *node, struct etcd_client *client, const char *key, bool is_new,
-		      uint64_t deadline, bool *held, struct err *err)
+		      uint64_t deadline, enum lease *out, struct err *err)
 {
 	scoped(buf) struct buf first = BUF_INIT(64 * 1024);
 
+	*out = LEASE_UNKNOWN;
 	for (;;) {
 		scoped(buf) struct buf value = BUF_INIT(64 * 1024);
 		bool there = false;
-		int failed = etcd_get_value(client, key, deadline_sooner(deadline, ASK_MS), &value,
-					    &there, err);
+		int failed = etcd_get_value(client, key, deadline_in(ASK_MS), &value, &there, err);
+		const bool refused = failed && etcd_refused_by_auth(err);
 		if (failed && log_and_continue(node, key, err))
 			return -1;
 		is_new |= !failed && !there;
-		*held = there &&
-			(is_new || (first.len && strcmp(buf_str(&first), buf_str(&value)) != 0));
+		if (!failed)
+			*out = there && (is_new || (first.len && !buf_same(&first, &value)))
+				       ? LEASE_HELD
+				       : LEASE_IDLE;
 		if (there && !first.len)
 			buf_add(&first, value.data, value.len);
-		if (*held || now_ms() >= deadline)
+		if (*out == LEASE_HELD || refused || now_ms() >= deadline)
 			return 0;
 		if (probe_pause(node, POLL_MS, err))
 			return -1;
 	}
 }
 
-int verb_wait_controllers(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-			  struct err *err)
+/* *idle: the first controller that does not lead by the deadline; NULL: none, or not known. */
+static int wait_leases(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		       const char **idle, struct err *err)
 {
 	struct play_node *self = play_node(ctx, node);
 	scoped(etcd_client) struct etcd_client *client =
-		etcd_client_new(node, self->member, deadline, err);
+		etcd_client_new(node, self->member, deadline_in(ASK_MS), err);
+	size_t seen = 0;
 
-	if (!client || (ctx->target_run && list_alarms(client, ctx, deadline, err)))
+	*idle = NULL;
+	if (!client || (ctx->target_run && list_alarms(client, ctx, deadline_in(ASK_MS), err)))
 		return log_and_continue(node, "reading the leases", err);
-	if (play_alarms_left(ctx)) /* nobody can write */
-		return 0;
-	self->controllers_work = true;
-	for (size_t i = 1; api_pods[i]; i++) {
+	for (size_t i = 1; api_pods[i] && !*idle && !play_alarms_left(ctx); i++) {
 		scoped(mem) char *key = lease_key(self, api_pods[i]);
-		bool held = false;
-		if (wait_lease(node, client, key, self->leases_dropped, deadline, &held, err))
-			return -1;
-		if (held)
+		scoped(mem) char *manifest = path_manifest(api_pods[i]);
+		enum lease lease;
+		int elects;
+		if (node_try(node, argv("grep", "-q", "leader-elect=false", manifest),
+			     deadline_in(ASK_MS), NULL, &elects, err))
+			return log_and_continue(node, manifest, err);
+		if (!elects)
 			continue;
-		self->controllers_work = false;
-		log_at(0,
-		       "the data is restored, but no %s has taken its lease yet; see kubectl -n "
-		       "kube-system get pods",
-		       api_pods[i]);
+		if (wait_lease(node, client, key, self->leases_dropped, deadline, &lease, err))
+			return -1;
+		seen += lease == LEASE_HELD;
+		*idle = lease == LEASE_IDLE ? api_pods[i] : NULL;
 	}
+	self->controllers_work = seen == 2;
+	return 0;
+}
+
+int verb_wait_controllers(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+			  struct err *err)
+{
+	const char *idle;
+
+	return wait_leases(node, ctx, deadline, &idle, err);
+}
+
+static int check_writes(struct node *node, struct play_node *self, struct err *err)
+{
+	const uint64_t limit = deadline_in(WEBHOOK_MS);
+	struct write_trial trial;
+	int failed;
+
+	while (((failed = write_trial(node, &self->api, self->member->address, &trial, err))
+			? err->code == ERR_KUBE
+			: trial.refused.code != ERR_NONE) &&
+	       now_ms() < limit)
+		if (probe_pause(node, AGAIN_MS, err))
+			return -1;
+	if (failed && err_is_final(err))
+		return -1;
+	if (failed)
+		log_at(0,
+		       "%s: no write could be tried: %s.  Try one: kubectl create configmap trial "
+		       "--dry-run=server",
+		       node->name, err->text);
+	else if (trial.dead_services[0])
+		log_at(0, "%s", trial.dead_services);
+	if (!failed && trial.refused.code)
+		self->trouble = trial.refused;
+	self->write_accepted = !failed && !trial.refused.code;
+	*err = ERR_INIT;
+	return 0;
+}
+
+int verb_check_cluster(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		       struct err *err)
+{
+	struct play_node *self = play_node(ctx, node);
+	struct pod_end end = { .line = "" };
+	const char *idle = NULL;
+
+	if (play_alarms_left(ctx)) {
+		err_set(&self->trouble, ERR_ALARM,
+			"an alarm of etcd is still active, so it refuses writes");
+		err_hint(&self->trouble,
+			 "kubectl etcd-backup status shows it; docs/maintenance.md has the steps");
+		return 0;
+	}
+	if (check_writes(node, self, err))
+		return -1;
+	if (self->controllers_work || (self->trouble.code && !self->write_accepted))
+		return 0;
+	if (wait_leases(node, ctx, deadline, &idle, err))
+		return -1;
+	if (!idle)
+		return 0;
+	const bool ended = pod_log_last_end(node, idle, NULL, deadline_in(ASK_MS), &end);
+	err_set(&self->trouble, ERR_ALARM, "no %s leads%s%s", idle, ended ? ": it has ended: " : "",
+		end.line);
+	err_hint(&self->trouble,
+		 "its log is on %s, in /var/log/pods/kube-system_%s-*/.  If that says "
+		 "Unauthorized: kubeadm certs check-expiration",
+		 node->name, idle);
 	return 0;
 }
 

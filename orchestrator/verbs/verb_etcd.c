@@ -7,6 +7,7 @@
 #include "etcd/cluster_check.h"
 #include "etcd/etcd_alarm.h"
 #include "verbs/drill.h"
+#include "verbs/pod_log.h"
 #include "verbs/probe.h"
 #include "verbs/verb.h"
 
@@ -133,6 +134,7 @@ int verb_wait_etcd(struct node *node, const struct play_ctx *ctx, uint64_t deadl
 {
 	struct play_node *self = play_node(ctx, node);
 	struct err before = ERR_INIT;
+	uint64_t next_look = 0;
 	scoped(etcd_client) struct etcd_client *client =
 		etcd_client_new(node, self->member, deadline, err);
 
@@ -144,7 +146,8 @@ int verb_wait_etcd(struct node *node, const struct play_ctx *ctx, uint64_t deadl
 		if (err->code == ERR_UNSAFE || err_is_final(err))
 			return -1;
 		log_at(4, "%s: %s", node->name, err->text);
-		if (ctx->drill && drill_why_ended(node, ctx, false, err))
+		if (ctx->drill ? drill_why_ended(node, ctx, false, err)
+			       : pod_log_gave_up(node, ctx, "etcd", ERR_ETCD, &next_look, err))
 			return -1;
 		if (now_ms() >= deadline)
 			return explain_timeout(node, ctx, &before, err);

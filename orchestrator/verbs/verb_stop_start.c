@@ -8,6 +8,7 @@
 #include "verbs/kubelet.h"
 #include "verbs/park_manifest.h"
 #include "verbs/paths.h"
+#include "verbs/pod_log.h"
 #include "verbs/probe.h"
 #include "verbs/run_state.h"
 #include "verbs/verb.h"
@@ -15,7 +16,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { POLL_MS = 50, RESTARTS_MAX = 4 };
+enum { POLL_MS = 50, RESTARTS_MAX = 4, LOG_MS = 5000 };
 
 static const char *const etcd_pods[] = { "etcd", NULL };
 static const char *const apiserver_pod[] = { "kube-apiserver", NULL };
@@ -167,6 +168,7 @@ static int wait_serves_again(struct node *node, const struct play_ctx *ctx,
 			     struct err *err)
 {
 	scoped(mem) char *mark = mem_printf("served-%s", target->pods[0]);
+	struct pod_end end;
 	unsigned port = 0;
 
 	if (ctx->quorum_lost)
@@ -178,6 +180,9 @@ static int wait_serves_again(struct node *node, const struct play_ctx *ctx,
 			err_set(err, ERR_TIMEOUT,
 				"the manifest is back, but nothing listens on port %u yet",
 				target->client_ports[0]);
+			if (pod_log_last_end(node, target->pods[0], NULL, deadline_in(LOG_MS),
+					     &end))
+				err_add_last_line(err, end.line);
 			return err_hint(err,
 					"kubelet may be waiting (back-off): journalctl -u kubelet");
 		}
@@ -308,12 +313,7 @@ int verb_stop_controllers(struct node *node, const struct play_ctx *ctx, uint64_
 	const struct stop_target target = { .pods = controller_pods };
 	bool ended;
 
-	/*
-	 * This is the last chance to see the API server ready: in the next step other nodes may
-	 * stop their etcd first, and no API server is ready without a quorum.
-	 */
-	if (apiserver_note_ready(node, ctx, deadline, err) ||
-	    prepare_manifests(node, ctx, controller_pods, deadline, err) ||
+	if (prepare_manifests(node, ctx, controller_pods, deadline, err) ||
 	    stop_pods(node, ctx, &target, NULL, deadline, &ended, err) ||
 	    (ended && kubelet_wait_ended(node, ctx, controller_pods, deadline, err)))
 		return -1;
@@ -349,10 +349,9 @@ int verb_start_apiserver(struct node *node, const struct play_ctx *ctx, uint64_t
 		return start_pods(node, ctx, apiserver_pod, deadline, err);
 	/* stop-apiserver may have failed after it had ended etcd */
 	if (verb_start_etcd(node, ctx, deadline, err) ||
-	    start_pods(node, ctx, apiserver_pod, deadline, err) ||
-	    wait_serves_again(node, ctx, &target, self->api_served, deadline, err))
+	    start_pods(node, ctx, apiserver_pod, deadline, err))
 		return -1;
-	return apiserver_wait_ready_again(node, ctx, deadline, err);
+	return wait_serves_again(node, ctx, &target, self->api_served, deadline, err);
 }
 
 int verb_start_controllers(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
@@ -381,16 +380,19 @@ bool etcd_starts_one_by_one(const struct play_ctx *ctx)
 }
 
 /* Waits until the next member may start.  wait-etcd checks this member's health later. */
-static int wait_port_open(struct node *node, const struct member *member, uint64_t deadline,
+static int wait_port_open(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			  struct err *err)
 {
+	const struct member *member = play_node(ctx, node)->member;
 	const unsigned metrics = url_port(member->metrics_url);
 	const unsigned ports[] = { metrics ? metrics : url_port(member->client_url), 0 };
 	const uint64_t limit = deadline_sooner(deadline, 30 * 1000);
+	uint64_t next_look = 0;
 	unsigned port = 0;
 
 	while (!port && now_ms() < limit)
 		if (probe_listening(node, ports, deadline, &port, err) ||
+		    (!port && pod_log_gave_up(node, ctx, "etcd", ERR_ETCD, &next_look, err)) ||
 		    (!port && probe_pause(node, POLL_MS, err)))
 			return -1;
 	return 0;
@@ -406,7 +408,7 @@ int verb_start_etcd(struct node *node, const struct play_ctx *ctx, uint64_t dead
 		return -1;
 	if (ctx->undoing)
 		return wait_serves_again(node, ctx, &target, self->etcd_served, deadline, err);
-	return etcd_starts_one_by_one(ctx) ? wait_port_open(node, self->member, deadline, err) : 0;
+	return etcd_starts_one_by_one(ctx) ? wait_port_open(node, ctx, deadline, err) : 0;
 }
 
 /* *running: the first stopped target that is running again, or NULL.  sign: the evidence. */

@@ -11,6 +11,12 @@ const struct verb verbs[] = {
 	{ "check-nodes", NULL,
 	  "check locks, directories, space, tools and manifests; changes nothing", VERB_LOOKS,
 	  SECONDS(60), SECONDS(600), .run = verb_check_nodes, .judge = judge_check_nodes },
+	{ "check-start", NULL, "check that etcd and the API server can start; changes nothing",
+	  VERB_LOOKS, SECONDS(60), SECONDS(600), .run = verb_check_start },
+	{ "note-health", "compare-health", "note how etcd and the API server are, for an undo",
+	  VERB_CHANGES, SECONDS(30), SECONDS(120), .run = verb_note_health, .minor = true },
+	{ "compare-health", "note-health", "wait until etcd and the API server are as they were",
+	  VERB_CHANGES, SECONDS(90), SECONDS(600), .run = verb_compare_health, .serves = true },
 	{ "lock-nodes", "unlock-nodes", "lock the node and create the run's directory",
 	  VERB_CHANGES, SECONDS(30), SECONDS(120), .run = verb_lock_nodes, .minor = true },
 	{ "unlock-nodes", "lock-nodes", "unlock the node", VERB_CHANGES, SECONDS(30), SECONDS(120),
@@ -54,7 +60,9 @@ const struct verb verbs[] = {
 	{ "start-controllers", "stop-controllers", "start controller-manager and scheduler",
 	  VERB_CHANGES, SECONDS(60), SECONDS(600), .run = verb_start_controllers },
 	{ "wait-controllers", NULL, "wait until controller-manager and scheduler hold their leases",
-	  VERB_LOOKS, SECONDS(60), SECONDS(600), .run = verb_wait_controllers, .serves = true },
+	  VERB_LOOKS, SECONDS(20), SECONDS(600), .run = verb_wait_controllers, .serves = true },
+	{ "check-cluster", NULL, "check that a write is accepted, and that the controllers lead",
+	  VERB_LOOKS, SECONDS(90), SECONDS(600), .run = verb_check_cluster, .serves = true },
 	{ "restart-kubelets", NULL,
 	  "restart kubelet, so that it reloads all objects; pods keep running", VERB_CHANGES,
 	  SECONDS(60), SECONDS(600), .run = verb_restart_kubelets },
@@ -94,9 +102,4 @@ const struct verb *verb_find(const char *name)
 		if (strcmp(verb->name, name) == 0)
 			return verb;
 	return NULL;
-}
-
-const char *verb_check_name(const struct verb *verb, size_t index)
-{
-	return verb->run == verb_check_nodes ? check_nodes_name(index) : NULL;
 }

@@ -33,11 +33,58 @@ const char *cluster_uid(struct discovery *d)
 	struct err err = ERR_INIT;
 	size_t i = 0;
 
-	while (i < d->cluster.count && !d->found[i].answers)
+	while (i < d->cluster.count && (!d->found[i].answers || d->found[i].emptied))
 		i++;
 	if (i == d->cluster.count)
 		return NULL;
 	if (fleet_run_on(d->fleet, i, read_uid, &request, &err))
 		log_at(1, "%s: cannot read the UID of kube-system: %s", d->nodes[i].name, err.text);
 	return request.uid[0] ? arena_strdup(d->arena, request.uid) : NULL;
+}
+
+struct emptied_request {
+	struct discovery *d;
+	const char *key;
+};
+
+static int ask_emptied(struct node *node, void *arg, struct err *err)
+{
+	const struct emptied_request *request = arg;
+	const uint64_t deadline = deadline_in(ASK_MS);
+	scoped(buf) struct buf value = BUF_SECRET(KUBE_STORED_MAX);
+	scoped(etcd_client) struct etcd_client *client =
+		etcd_client_new(node, &request->d->cluster.members[node->index], deadline, err);
+	bool exists = false;
+
+	if (!client || etcd_get_value(client, request->key, deadline, &value, &exists, err))
+		return -1;
+	request->d->found[node->index].emptied = !exists;
+	return 0;
+}
+
+void cluster_find_emptied(struct discovery *d)
+{
+	struct emptied_request request = { d, arena_printf(d->arena, "%s" KUBEADM_CONFIG_KEY,
+							   discover_key_prefix(d)) };
+	bool only[CLUSTER_MEMBERS_MAX], prefix_known = false;
+	struct err err = ERR_INIT;
+
+	for (size_t i = 0; i < d->cluster.count; i++) {
+		only[i] = d->found[i].answers && d->cluster.members[i].by_kubeadm;
+		prefix_known |= d->found[i].has_api;
+	}
+	if (prefix_known && fleet_run(d->fleet, ask_emptied, &request, only, &err))
+		log_at(1, "cannot look for kubeadm-config: %s", err.text);
+}
+
+bool cluster_is_emptied(const struct discovery *d)
+{
+	bool emptied = false;
+
+	for (size_t i = 0; i < d->cluster.count; i++) {
+		if (d->found[i].answers && !d->found[i].emptied)
+			return false;
+		emptied |= d->found[i].answers;
+	}
+	return emptied;
 }

@@ -29,8 +29,8 @@ enum { MANIFESTS_MS = 20 * 1000, MEMBER_MS = 5 * 1000 };
 /* Shared by the workers.  Each writes only to the array slots of its own node. */
 struct survey {
 	struct discovery *d;
-	uint64_t end;                                          /* of --timeout */
-	const struct etcd_members *lists[CLUSTER_MEMBERS_MAX]; /* NULL: that member sent none */
+	uint64_t end;                                    /* of --timeout */
+	struct etcd_members *lists[CLUSTER_MEMBERS_MAX]; /* NULL: that member sent none */
 };
 
 /* *pod: NULL if there is no manifest.  *parked: an unfinished run has moved it away. */
@@ -124,8 +124,6 @@ static int query_member(struct node *node, void *arg, struct err *err)
 		set_no_answer(found, err);
 		return 0;
 	}
-	if (survey->d->allow_failed_nodes)
-		found->certificate_end = etcd_client_certificate_end(client, m, deadline);
 	const char *ca = etcd_client_ca_fingerprint(client);
 	found->ca_fingerprint = *ca ? arena_strdup(arena, ca) : NULL;
 	if (!etcd_status(client, deadline, &status, err)) {
@@ -251,6 +249,7 @@ static void compare_answers(struct discovery *d, const struct survey *survey,
 				      "see: kubectl etcd-backup resume",
 				      d->nodes[i].name);
 		if (found->sent_member_list) {
+			discover_match_list(d, survey->lists[i]);
 			found->listed_voters = discover_voters(d->arena, survey->lists[i]);
 			discover_compare_list(d, survey->lists[i], d->nodes[i].name);
 		}

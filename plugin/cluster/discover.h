@@ -28,8 +28,6 @@ struct found_node {
 	uint64_t cluster_id;         /* as the member says; 0: not known */
 	const char *ca_fingerprint;  /* SHA-256 of its etcd CA, hex; NULL: not known */
 	const char *ca_differs_from; /* the node with a different etcd CA, or NULL */
-	/* earliest certificate expiry, or 0 if unknown; only read with allow_failed_nodes */
-	uint64_t certificate_end;
 
 	bool answers;               /* its member answered a Status request */
 	struct etcd_status status;  /* the answer; all 0 without one */
@@ -39,7 +37,12 @@ struct found_node {
 	bool refused_by_auth;       /* no answer because etcd's auth does not allow the request */
 	bool not_asked;             /* we could not query the member, so it may be healthy */
 
-	bool sent_member_list;     /* its member sent the list of members */
+	bool sent_member_list;       /* its member sent the list of members */
+	const char *listed_peer_url; /* etcd lists it with this URL, not the manifest's; or NULL */
+	bool emptied; /* it has lost its data and started empty: see cluster_find_emptied() */
+	/* of a member that does not answer, see database_files_survey() */
+	uint64_t file_revision;    /* 0: not known */
+	const char *file_fault;    /* why its database file is of no use; NULL: none is known */
 	const char *listed_voters; /* for cluster_has_quorum(); NULL: no list */
 };
 
@@ -122,7 +125,7 @@ uint64_t discover_newest_revision(const struct discovery *d);
 /*
  * When kubeadm's first control-plane node loses its data, its etcd starts a new one-member cluster.
  * Detects this by comparing with `then`, the members in the snapshot's recipe, and discards the
- * live member lists.  Call it when the live revision is behind the snapshot's.
+ * live member lists.  Call it when the live revision is behind the snapshot's, or the cluster is emptied.
  */
 void discover_distrust_lists(struct discovery *d, struct cluster *then);
 

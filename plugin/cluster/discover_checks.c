@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 
+#include <stdio.h>
 #include <string.h>
 
 bool discover_tolerates(const struct discovery *d, const struct err errs[])
@@ -82,6 +83,21 @@ static void note_not_listed(struct discovery *d, const struct member *m, const c
 	if (!d->unlisted_member)
 		d->unlisted_member = text;
 	discover_warn(d, "%s", text);
+}
+
+void discover_match_list(struct discovery *d, struct etcd_members *list)
+{
+	for (struct etcd_member *m = list->list; m < list->list + list->count; m++)
+		for (size_t k = 0; k < d->cluster.count; k++) {
+			const struct member *own = &d->cluster.members[k];
+			/* the name, too: a wrong address in the manifest may lead to another node's member */
+			if (!d->found[k].answers || d->found[k].status.member_id != m->id ||
+			    !text_same(own->name, m->name) ||
+			    cluster_same_urls(own->peer_url, m->peer_urls))
+				continue;
+			d->found[k].listed_peer_url = arena_strdup(d->arena, m->peer_urls);
+			snprintf(m->peer_urls, sizeof(m->peer_urls), "%s", own->peer_url);
+		}
 }
 
 /* A node whose manifest was not read could host any member, so it matches all of them. */

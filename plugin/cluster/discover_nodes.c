@@ -86,8 +86,8 @@ static int find_etcd_pods(const struct options *opts, struct discovery *d, struc
 	if (pods->count)
 		return 0;
 	err_set(err, ERR_KUBE, "no pods with component=etcd in kube-system");
-	return err_hint(err, "etcd is external, or this is not a kubeadm cluster; to check the "
-			     "nodes directly, use --nodes name=address,...");
+	return err_hint(err, "kubelets may be unable to report them, or etcd is external; name the "
+			     "nodes: --nodes name=address,...");
 }
 
 /* If etcd is external there are no etcd pods, but the API servers' manifests say where it is. */
@@ -174,7 +174,7 @@ static const char *find_earlier(const struct options *opts, const struct recipe 
 		*out = inventory->cluster;
 		return "the recipe";
 	}
-	if (!d->use_earlier_nodes || d->api_answered)
+	if (!d->use_earlier_nodes)
 		return NULL;
 	scoped(kube) struct kube *kube = kube_new(opts, &ignored);
 	return kube ? earlier_nodes_find(opts, kube_config(kube), d->arena, out) : NULL;
@@ -198,7 +198,9 @@ int discover_nodes(const struct options *opts, const struct recipe *inventory, s
 	*where = (struct cluster){ 0 };
 	const char *source = find_earlier(opts, inventory, d, &earlier);
 	if (source) {
-		print_warning("a request to the Kubernetes API failed: %s", api_err.text);
+		print_warning("%s%s",
+			      d->api_answered ? "" : "a request to the Kubernetes API failed: ",
+			      api_err.text);
 		print_notice("Going on over SSH, with the node addresses from %s.", source);
 		d->earlier_nodes = true;
 		return use_inventory(opts, &earlier, d, where, err);

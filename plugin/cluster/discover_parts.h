@@ -55,6 +55,13 @@ bool discover_tolerates(const struct discovery *d, const struct err errs[]);
 void discover_compare_pod(struct discovery *d, const struct member *manifest,
 			  const struct member *pod);
 
+/*
+ * A member that answers on a node is that node's, whatever peer URL the list has for it: a restore
+ * by hand often leaves http://localhost:2380 there.  Puts the manifest's URL into the list, by which
+ * all else matches members, and notes the other in listed_peer_url.
+ */
+void discover_match_list(struct discovery *d, struct etcd_members *list);
+
 /* Records the member list sent by `node`, and warns where it does not match the nodes. */
 void discover_compare_list(struct discovery *d, const struct etcd_members *list, const char *node);
 

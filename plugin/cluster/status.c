@@ -1,6 +1,7 @@
 #include "plugin/cluster/status.h"
 
 #include "plugin/cli/output.h"
+#include "plugin/cluster/cluster_uid.h"
 #include "plugin/store/growth.h"
 #include "store/clusters.h"
 
@@ -36,21 +37,84 @@ static void health_add(struct member_status *m, const char *word)
 		snprintf(m->health + len, sizeof(m->health) - len, "%s%s", len ? "," : "", word);
 }
 
-static void judge_certificate(struct status *s, size_t i)
+static bool cannot_start(const struct node_status *node)
 {
+	for (size_t k = 0; k < node->checked.check_count; k++)
+		if (node->checked.checks[k].of_start &&
+		    node->checked.checks[k].err.code == ERR_UNSAFE)
+			return true;
+	return false;
+}
+
+/* What the next start of etcd or the API server will meet. */
+static void judge_start(struct status *s, size_t i)
+{
+	const struct play_node *checked = &s->nodes[i].checked;
 	struct member_status *m = &s->members[i];
-	uint64_t end = s->found->found[i].certificate_end;
+	const uint64_t end = checked->certificate_end;
 	const char *node = s->found->nodes[i].name;
 
+	for (size_t k = 0; k < checked->check_count; k++) {
+		const struct err *why = &checked->checks[k].err;
+		if (checked->checks[k].of_start && why->code)
+			alarm_add(s, "%s: %s%s%s", node, why->text, why->hint[0] ? "; " : "",
+				  why->hint);
+	}
 	m->certificate_known = end != 0;
-	if (!end)
-		return;
 	m->certificate_days = end > s->now ? (int64_t)((end - s->now) / DAY) : -1;
+	if (!end || cannot_start(&s->nodes[i]))
+		return;
 	if (m->certificate_days < 0)
-		alarm_add(s, "%s: an etcd certificate has expired", node);
+		alarm_add(s, "%s: a certificate has expired, by this machine's clock", node);
 	else if (m->certificate_days < CERTIFICATE_DAYS)
-		alarm_add(s, "%s: an etcd certificate expires in less than %lld days", node,
-			  (long long)m->certificate_days + 1);
+		alarm_add(s,
+			  "%s: a certificate expires in less than %lld days; see: kubeadm certs "
+			  "check-expiration",
+			  node, (long long)m->certificate_days + 1);
+}
+
+static void judge_apiservers(struct status *s)
+{
+	const struct discovery *d = s->found;
+	size_t ready = 0, first_down = d->cluster.count;
+
+	for (size_t i = d->cluster.count; i-- > 0;) {
+		ready += s->nodes[i].has_api_role && !s->nodes[i].api_err.code;
+		if (s->nodes[i].has_api_role && s->nodes[i].api_err.code)
+			first_down = i;
+	}
+	if (!ready && first_down < d->cluster.count)
+		alarm_add(s, "no API server is ready: %s: %s", d->nodes[first_down].name,
+			  s->nodes[first_down].api_err.text);
+	for (size_t i = first_down; ready && i < d->cluster.count; i++)
+		if (s->nodes[i].has_api_role && s->nodes[i].api_err.code)
+			alarm_add(s, "%s: the API server is not ready: %s", d->nodes[i].name,
+				  s->nodes[i].api_err.text);
+	if (s->trial.refused.code)
+		alarm_add(s, "%s; %s", s->trial.refused.text, s->trial.refused.hint);
+}
+
+static bool has_lost_data(const struct status *s)
+{
+	return s->backup.replaced || cluster_is_emptied(s->found);
+}
+
+static void judge_lost_data(struct status *s)
+{
+	const struct catalog_entry *last = s->backup.newest;
+	const char *sign = cluster_is_emptied(s->found)
+				   ? "etcd has no kubeadm-config"
+				   : "it has the CA of its snapshots, but another kube-system";
+
+	if (!has_lost_data(s))
+		return;
+	if (last && last->state == CATALOG_OK)
+		alarm_add(s, "this cluster has lost its data: %s.  The last good snapshot is %s",
+			  sign, last->name);
+	else
+		alarm_add(s, "this cluster has lost its data: %s.  %s", sign,
+			  s->backup.url ? "The store has no good snapshot of it"
+					: "With --from STORE this names the last good snapshot");
 }
 
 static void alarm_no_answer(struct status *s, size_t i)
@@ -63,6 +127,8 @@ static void alarm_no_answer(struct status *s, size_t i)
 	else if (s->data_fault[i])
 		alarm_add(s, "%s does not answer: the node is up, but etcd's data is %s", node,
 			  s->data_fault[i]);
+	else if (s->nodes[i].etcd_log[0])
+		alarm_add(s, "%s does not answer: etcd has ended: %s", node, s->nodes[i].etcd_log);
 	else if (f->read)
 		alarm_add(s,
 			  "%s does not answer: %s.  The node is up; etcd's log is in "
@@ -79,7 +145,7 @@ static void judge_member(struct status *s, size_t i, const struct found_node *le
 	struct member_status *m = &s->members[i];
 	const char *node = s->found->nodes[i].name;
 
-	judge_certificate(s, i);
+	judge_start(s, i);
 	m->role = "";
 	if (manifest->name)
 		m->quota = manifest->quota ? manifest->quota : ETCD_DEFAULT_QUOTA;
@@ -94,6 +160,10 @@ static void judge_member(struct status *s, size_t i, const struct found_node *le
 		return;
 	}
 	m->role = f->role;
+	if (f->emptied || s->backup.replaced)
+		health_add(m, "empty");
+	if (f->emptied && !has_lost_data(s))
+		alarm_add(s, "%s has lost its data and started empty", node);
 	if (f->status.quota)
 		m->quota = f->status.quota;
 	if (leader) {
@@ -222,7 +292,7 @@ static void judge_backup(struct status *s)
 			  b->newest->trouble);
 	else
 		judge_age(s, "the newest snapshot", b->newest->recipe.taken_at, s->max_age_ms);
-	if (b->newest && b->newest->state == CATALOG_OK && newest_revision &&
+	if (b->newest && b->newest->state == CATALOG_OK && newest_revision && !has_lost_data(s) &&
 	    newest_revision < b->newest->recipe.revision)
 		alarm_add(s,
 			  "etcd is at revision %llu, but the newest snapshot is at %llu: etcd lost "
@@ -286,6 +356,7 @@ void status_judge(struct status *s)
 	for (size_t i = 0; i < d->cluster.count; i++)
 		if (!leader && d->found[i].answers && strcmp(d->found[i].role, "leader") == 0)
 			leader = &d->found[i];
+	judge_lost_data(s);
 	for (size_t i = 0; i < d->cluster.count; i++)
 		judge_member(s, i, leader);
 	for (size_t i = 0; i < d->cluster.count; i++)
@@ -295,13 +366,14 @@ void status_judge(struct status *s)
 		if (!s->members[i].health[0])
 			health_add(&s->members[i], "ok");
 	judge_cluster(s);
+	judge_apiservers(s);
 	judge_backup(s);
 	judge_cronjobs(s);
 	status_advise(s);
 }
 
-void status_find_backup(const struct recipe *own, const struct catalog *catalog,
-			struct backup_status *out)
+static void find_snapshots(const struct recipe *own, const struct catalog *catalog,
+			   struct backup_status *out)
 {
 	const struct catalog_entry *good = NULL, *degraded = NULL, *bad = NULL;
 
@@ -337,4 +409,56 @@ void status_find_backup(const struct recipe *own, const struct catalog *catalog,
 		out->degraded = degraded;
 	if (bad && bad < out->newest)
 		out->newer_damaged = bad;
+}
+
+void status_find_backup(const struct recipe *own, bool emptied, const struct catalog *catalog,
+			struct backup_status *out)
+{
+	const struct recipe *former = NULL;
+	bool has_own = false;
+
+	for (size_t i = 0; i < catalog->count; i++) {
+		const struct catalog_entry *entry = &catalog->entries[i];
+		if (entry->state != CATALOG_OK)
+			continue;
+		has_own |=
+			own->cluster_uid && text_same(own->cluster_uid, entry->recipe.cluster_uid);
+		if (!former && clusters_replaced(own, &entry->recipe))
+			former = &entry->recipe;
+	}
+	out->replaced = former && (emptied || !has_own);
+	find_snapshots(out->replaced ? former : own, catalog, out);
+}
+
+const char *status_next_step(const struct status *s)
+{
+	const struct discovery *d = s->found;
+	bool has_quorum = false, unclear = false, blocked = false;
+	size_t answering = 0;
+
+	for (size_t i = 0; i < d->cluster.count; i++) {
+		const struct found_node *f = &d->found[i];
+		const bool has_leader = f->answers && f->status.leader && !f->emptied;
+		/* an emptied member leads a cluster of its own, in which it is the only voter */
+		has_quorum |= has_leader && f->listed_voters && strchr(f->listed_voters, ' ');
+		unclear |= has_leader || f->refused_by_auth || f->not_asked;
+		answering += f->answers && !f->emptied;
+		blocked |= cannot_start(&s->nodes[i]);
+	}
+	if (has_lost_data(s))
+		return "restore it; see: kubectl etcd-backup help disaster.  If it is a new "
+		       "cluster on "
+		       "purpose, see: kubectl etcd-backup save --help, --force-cluster";
+	if (blocked)
+		return "first mend what keeps etcd or the API server from starting: a restore does "
+		       "not";
+	if (answering == d->cluster.count)
+		return NULL;
+	if (has_quorum)
+		return "etcd still has a quorum: do not restore.  Repair the node.  If the node or "
+		       "its data is lost, see: kubectl etcd-backup help replace-node";
+	if (unclear)
+		return NULL;
+	return "no member reports a leader.  Bring the missing members back if you can.  If their "
+	       "data is lost, see: kubectl etcd-backup help disaster";
 }

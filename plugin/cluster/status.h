@@ -1,12 +1,14 @@
 /*
  * status: derives member health, the newest snapshot and the alarms from the results of discover()
- * and a store's catalog.  It does no I/O.
+ * and a store's catalog.  Only status_ask() does I/O.
  */
 #pragma once
 
 #include "etcd/etcd_metrics.h"
+#include "etcd/write_trial.h"
 #include "plugin/cluster/discover.h"
 #include "store/catalog.h"
+#include "verbs/verb.h"
 
 enum { STATUS_ALARMS_MAX = 64, STATUS_ADVICE_MAX = 32, CERTIFICATE_DAYS = 7 };
 
@@ -20,10 +22,19 @@ struct member_status {
 	int64_t certificate_days; /* until its first certificate expires; -1: it has expired */
 };
 
+/* What a node says beside etcd's status.  All 0: it was not asked. */
+struct node_status {
+	struct play_node checked; /* the checks of a restore, and certificate_end */
+	bool has_api_role;        /* it is a control plane, whether it has the manifest or not */
+	struct err api_err;       /* why its API server is not ready */
+	char etcd_log[320];       /* of an etcd that has ended: its fatal line */
+};
+
 /* The snapshots of this cluster in the store of --from; all NULL without --from. */
 struct backup_status {
 	const char *url;
 	const char *error; /* why the store could not be read */
+	bool replaced; /* the cluster has a new identity: the entries below are of its old one */
 	size_t unreadable; /* recipes that could not be read: they may be of this cluster */
 	/* the newest good one; without one, the newest degraded one; else the newest damaged one */
 	const struct catalog_entry *newest;
@@ -48,6 +59,8 @@ struct status {
 	/* of a member that is down: "damaged" or "missing"; NULL: no fault was found in its data */
 	const char *data_fault[CLUSTER_MEMBERS_MAX];
 
+	struct node_status nodes[CLUSTER_MEMBERS_MAX];
+	struct write_trial trial; /* on the first API server that is ready */
 	/* filled by status_judge() */
 	struct member_status members[CLUSTER_MEMBERS_MAX];
 	const char *alarms[STATUS_ALARMS_MAX];
@@ -56,9 +69,15 @@ struct status {
 	size_t advice_count;
 };
 
-/* Finds the snapshots of the cluster that `own` describes, as clusters_differ() compares them. */
-void status_find_backup(const struct recipe *own, const struct catalog *catalog,
+/*
+ * Finds the snapshots of the cluster that `own` describes, as clusters_differ() compares them.
+ * If the cluster is `emptied`, or has only snapshots of an earlier identity, it finds those.
+ */
+void status_find_backup(const struct recipe *own, bool emptied, const struct catalog *catalog,
 			struct backup_status *out);
+
+/* Fills metrics, data_fault, nodes and trial.  Changes no node; failures are logged.  status_ask.c */
+void status_ask(struct status *status);
 
 void status_judge(struct status *status);
 

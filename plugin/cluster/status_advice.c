@@ -1,6 +1,8 @@
 /*
- * status_advice: problems that are not alarms yet: upgrades, quota, compaction, slow disks.
+ * status_advice: problems that are not alarms yet: what a restore would refuse, upgrades,
+ * quota, compaction, slow disks.
  */
+#include "base/text.h"
 #include "plugin/cli/output.h"
 #include "plugin/cluster/member_health.h"
 #include "plugin/cluster/status.h"
@@ -128,8 +130,58 @@ static void advise_disks(struct status *s)
 					(unsigned long long)commit_ms, FSYNC_MS, COMMIT_MS));
 }
 
+static void advise_refusal(struct status *s, const char *where, const struct err *why)
+{
+	add_advice(s, arena_printf(s->arena, "a restore would be refused: %s: %s%s%s", where,
+				   why->text, why->hint[0] ? "; " : "", why->hint));
+}
+
+/* Nodes are often alike: what several say is said once. */
+static void advise_check(struct status *s, size_t k)
+{
+	const struct discovery *d = s->found;
+
+	for (size_t i = 0; i < d->cluster.count; i++) {
+		const struct check *check = &s->nodes[i].checked.checks[k];
+		const char *nodes = NULL;
+		for (size_t n = 0; check->err.code && !check->of_start && n < d->cluster.count; n++)
+			if (text_same(s->nodes[n].checked.checks[k].err.text, check->err.text))
+				nodes = arena_join_list(s->arena, nodes, ", ", d->nodes[n].name);
+		if (nodes)
+			advise_refusal(s, nodes, &check->err);
+	}
+}
+
+static void advise_restore(struct status *s)
+{
+	const struct discovery *d = s->found;
+	const struct catalog_entry *newest = s->backup.newest;
+	const char *ca = newest ? newest->recipe.cluster.ca_fingerprint : NULL;
+
+	for (size_t k = 0; k < CHECKS_MAX; k++)
+		advise_check(s, k);
+	if (ca && d->cluster.ca_fingerprint && !text_same(ca, d->cluster.ca_fingerprint))
+		add_advice(s, arena_printf(s->arena,
+					   "a restore would be refused: etcd's CA has changed "
+					   "since %s; take a new snapshot",
+					   newest->name));
+	for (size_t i = 0; i < d->cluster.count; i++)
+		if (d->found[i].listed_peer_url)
+			add_advice(s,
+				   arena_printf(s->arena,
+						"%s: etcd has the peer URL %s for it, so no other "
+						"member can join.  A restore mends that, and so "
+						"does: etcdctl member update %llx --peer-urls=%s",
+						d->nodes[i].name, d->found[i].listed_peer_url,
+						(unsigned long long)d->found[i].status.member_id,
+						d->cluster.members[i].peer_url));
+	if (s->trial.dead_services[0])
+		add_advice(s, s->trial.dead_services);
+}
+
 void status_advise(struct status *s)
 {
+	advise_restore(s);
 	for (size_t i = 0; i < s->found->cluster.count; i++)
 		advise_upgrade(s, i);
 	for (size_t i = 0; i < s->found->cluster.count; i++)
@@ -138,29 +190,4 @@ void status_advise(struct status *s)
 	advise_disks(s);
 	advise_compaction(s);
 	advise_growth(s);
-}
-
-const char *status_next_step(const struct status *s)
-{
-	const struct discovery *d = s->found;
-	bool has_quorum = false, unclear = false;
-	size_t answering = 0;
-
-	for (size_t i = 0; i < d->cluster.count; i++) {
-		const struct found_node *f = &d->found[i];
-		const bool has_leader = f->answers && f->status.leader;
-		/* an emptied member leads a cluster of its own, in which it is the only voter */
-		has_quorum |= has_leader && f->listed_voters && strchr(f->listed_voters, ' ');
-		unclear |= has_leader || f->refused_by_auth || f->not_asked;
-		answering += f->answers;
-	}
-	if (answering == d->cluster.count)
-		return NULL;
-	if (has_quorum)
-		return "etcd still has a quorum: do not restore.  Repair the node.  If the node or "
-		       "its data is lost, see: kubectl etcd-backup help replace-node";
-	if (unclear)
-		return NULL;
-	return "no member reports a leader.  Bring the missing members back if you can.  If their "
-	       "data is lost, see: kubectl etcd-backup help disaster";
 }

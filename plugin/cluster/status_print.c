@@ -7,6 +7,7 @@ static struct tree *member_tree(struct arena *arena, const struct status *s, siz
 {
 	const struct found_node *f = &s->found->found[i];
 	const struct member_status *m = &s->members[i];
+	const struct node_status *node = &s->nodes[i];
 	struct tree *map = tree_map(arena);
 
 	tree_set_string(arena, map, "name", s->found->cluster.members[i].name);
@@ -18,7 +19,9 @@ static struct tree *member_tree(struct arena *arena, const struct status *s, siz
 	tree_set_string(arena, map, "version", f->answers ? f->status.version : NULL);
 	if (m->quota)
 		tree_set_number(arena, map, "quota", m->quota);
-	tree_set_time(arena, map, "certificateEnd", f->certificate_end);
+	tree_set_time(arena, map, "certificateEnd", node->checked.certificate_end);
+	if (node->has_api_role)
+		tree_set_string(arena, map, "apiServer", node->api_err.code ? "down" : "ready");
 	if (!f->answers)
 		return map;
 	tree_set_string(arena, map, "role", m->role);
@@ -117,6 +120,7 @@ static void print_members(struct arena *arena, const struct status *s, const str
 		{ "QUOTA", .key = "quota", .size = true },
 		{ "LAG", .key = "lag" },
 		{ "CERT", .key = "certificateDays" },
+		{ "API", .key = "apiServer", .good = " ready " },
 		{ "HEALTH", .key = "health", .good = " ok " },
 		{ "ADDRESS", .key = "address", .wide = true },
 		{ "MEMBER", .key = "id", .wide = true },

@@ -9,12 +9,10 @@
 #include "plugin/cluster/kube_api.h"
 #include "plugin/cluster/status_print.h"
 #include "plugin/store/store_options.h"
-#include "verbs/paths.h"
-#include "verbs/probe.h"
 
 #include <string.h>
 
-enum { METRICS_MS = 10 * 1000, REQUEST_MS = 10 * 1000 };
+enum { REQUEST_MS = 10 * 1000 };
 
 #define OUR_LABEL "?labelSelector=app.kubernetes.io%2Fname%3Detcd-backup"
 
@@ -53,60 +51,6 @@ static void read_cronjobs(const struct options *opts, struct status *s)
 	s->cronjobs = out;
 }
 
-static int read_metrics(struct node *node, void *arg, struct err *err)
-{
-	struct status *s = arg;
-	const uint64_t deadline = deadline_in(METRICS_MS);
-	scoped(etcd_client) struct etcd_client *client =
-		etcd_client_new(node, &s->found->cluster.members[node->index], deadline, err);
-
-	return client ? etcd_metrics(client, deadline, &s->metrics[node->index], err) : -1;
-}
-
-/* Metrics only feed the advice, so failures are just logged. */
-static void find_metrics(struct status *s)
-{
-	const struct discovery *d = s->found;
-	bool only[CLUSTER_MEMBERS_MAX];
-	struct err errs[CLUSTER_MEMBERS_MAX];
-
-	for (size_t i = 0; i < d->cluster.count; i++)
-		only[i] = d->found[i].answers;
-	fleet_each(d->fleet, read_metrics, s, only, errs, NULL, NULL);
-	for (size_t i = 0; i < d->cluster.count; i++)
-		if (only[i] && errs[i].code)
-			log_at(1, "%s: no metrics: %s", d->nodes[i].name, errs[i].text);
-}
-
-/* Reads only the start of the write-ahead log: damage elsewhere shows in etcd's own log. */
-static int read_data_fault(struct node *node, void *arg, struct err *err)
-{
-	struct status *s = arg;
-	const struct member *m = &s->found->cluster.members[node->index];
-	scoped(mem) char *wal = path_wal(m->data_dir, m->wal_dir);
-	uint64_t member_id, cluster_id;
-
-	if (!probe_wal_ids(node, wal, deadline_in(REQUEST_MS), &member_id, &cluster_id, err))
-		return 0;
-	if (err->code == ERR_CORRUPT)
-		s->data_fault[node->index] = "damaged";
-	else if (err->code == ERR_REMOTE && strstr(err->text, PROBE_NO_WAL))
-		s->data_fault[node->index] = "missing";
-	return -1;
-}
-
-/* Whether a member that is down has lost its data decides between a repair and a restore. */
-static void find_data_faults(struct status *s)
-{
-	const struct discovery *d = s->found;
-	bool only[CLUSTER_MEMBERS_MAX];
-	struct err ignored[CLUSTER_MEMBERS_MAX];
-
-	for (size_t i = 0; i < d->cluster.count; i++) /* a run may be swapping the data right now */
-		only[i] = d->found[i].read && !d->found[i].answers && !d->found[i].unfinished_run;
-	fleet_each(d->fleet, read_data_fault, s, only, ignored, NULL, NULL);
-}
-
 /* An unreadable store becomes an alarm.  Only a failure to open it is an error. */
 static int read_store(const struct options *opts, struct discovery *d, struct catalog *catalog,
 		      struct status *s, struct err *err)
@@ -122,7 +66,7 @@ static int read_store(const struct options *opts, struct discovery *d, struct ca
 		return 0;
 	}
 	const struct recipe own = { .cluster = d->cluster, .cluster_uid = cluster_uid(d) };
-	status_find_backup(&own, catalog, &s->backup);
+	status_find_backup(&own, cluster_is_emptied(d), catalog, &s->backup);
 	if (s->backup.unreadable)
 		print_warning("%zu recipes in %s cannot be read; some may belong to this cluster",
 			      s->backup.unreadable, opts->from);
@@ -154,8 +98,8 @@ static int cmd_status(const struct options *opts, struct err *err)
 		return err_set(err, ERR_CONFIG,
 			       "etcd is external (%s): use etcdctl on the etcd hosts",
 			       d.cluster.external);
-	find_metrics(&s);
-	find_data_faults(&s);
+	cluster_find_emptied(&d);
+	status_ask(&s);
 	if (opts->from && read_store(opts, &d, &catalog, &s, err))
 		return -1;
 	read_cronjobs(opts, &s);
@@ -193,7 +137,8 @@ const struct command status_command = {
 	.about = "Show the members' health and the newest snapshot",
 	.details = "Shows each member's role, revision, size and alarms, how far it is behind the\n"
 		   "leader, and when its certificates expire.  With --from it also shows this\n"
-		   "cluster's newest snapshot.  Exits with 3 when something is wrong.",
+		   "cluster's newest snapshot.  It asks the API servers, too, and makes the\n"
+		   "checks of a restore.  Exits with 3 when something is wrong.",
 	.examples = "  # Are the members healthy?\n"
 		    "  kubectl etcd-backup status --ssh-user root\n"
 		    "\n"

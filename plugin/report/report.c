@@ -51,6 +51,10 @@ static const char *outcome_text(struct arena *arena, const struct report *r)
 	if (ctx->quorum_lost && (r->outcome == PLAY_DONE || r->outcome == PLAY_UNDONE))
 		return "The run ended on the remaining nodes, but they have no quorum: etcd is not "
 		       "serving.";
+	if (play_trouble(ctx) && (r->outcome == PLAY_DONE || r->outcome == PLAY_UNDONE))
+		return r->outcome == PLAY_DONE
+			       ? "The data is in place, but the cluster needs your attention."
+			       : "All changes were undone, but the cluster is not as it was.";
 	switch (r->outcome) {
 	case PLAY_DONE:
 		if (ctx->is_clean_up)
@@ -214,7 +218,7 @@ static struct tree *api_down_tree(struct arena *arena, const struct report *r)
 	tree_set_string(arena, map, "until", !until ? NULL : down.until ? "ready" : "listening");
 	tree_set_number(arena, map, "untilMs", until ? until : r->ended);
 	tree_set_number(arena, map, "ms", (until ? until : r->ended) - from);
-	if (r->outcome == PLAY_DONE)
+	if (r->outcome == PLAY_DONE && !play_trouble(r->ctx))
 		tree_set_number(arena, map, "allReadyAfterMs", r->ended - from);
 	return map;
 }

@@ -47,6 +47,8 @@ static const struct step_check step_checks[] = {
 	{ "wait-controllers", false, true, NULL,
 	  "The controller manager and the scheduler are working.",
 	  "etcd shows that both have acquired their leases again." },
+	{ "check-cluster", false, true, NULL, "The API accepts writes.",
+	  "A ConfigMap and a Pod went through admission, with dryRun=All." },
 	{ "swap-data-back", true, true, NULL, "The data from before the run is back in place.",
 	  "The renames were undone on every node that had reached this step." },
 	{ "start-etcd", true, true, NULL, "etcd is running as before.",
@@ -54,6 +56,9 @@ static const struct step_check step_checks[] = {
 	{ "start-apiserver", true, true, NULL, "The API servers are running as before.",
 	  "The original manifests are back, and the API servers are listening wherever they were "
 	  "before." },
+	{ "compare-health", true, true, NULL, "What was well before the run is well again.",
+	  "Each member has the ids, number of members and leader that it had, and each API server "
+	  "that was ready is ready." },
 	{ "stop-drill-api", true, true, "drill", "The drill's API servers have stopped.",
 	  "Every node was searched for processes running their executable; none was left." },
 	{ "stop-drill", true, true, "drill", "The drill's etcd members have stopped.",
@@ -113,6 +118,14 @@ static bool any_hash_refused(const struct play_ctx *ctx)
 	return false;
 }
 
+static bool all_hashes_proved(const struct play_ctx *ctx)
+{
+	for (size_t i = 0; i < ctx->cluster->count; i++)
+		if (!ctx->nodes[i].hash_proved)
+			return false;
+	return ctx->cluster->count != 0;
+}
+
 static void add_check(struct arena *arena, struct tree *list, const char *step, const char *what,
 		      const char *how)
 {
@@ -129,6 +142,10 @@ static bool checked_nothing(const struct play_ctx *ctx, const char *step)
 {
 	if (strcmp(step, "clear-alarms") == 0)
 		return !ctx->snapshot_alarms || play_alarms_left(ctx);
+	if (strcmp(step, "check-cluster") == 0)
+		return !ctx->nodes[0].write_accepted;
+	if (strcmp(step, "compare-health") == 0)
+		return play_trouble(ctx) || play_any_left_out(ctx);
 	return strcmp(step, "wait-controllers") == 0 && !ctx->nodes[0].controllers_work;
 }
 
@@ -195,10 +212,9 @@ struct tree *report_drill_remarks(struct arena *arena, const struct drill_report
 	return list;
 }
 
-/* A drill checks the whole snapshot.  A restore checks less, because the API may be down. */
 static const char *how_snapshot_was_read(const struct report *r)
 {
-	if (!r->drill)
+	if (!r->drill && r->earlier)
 		return "Checked before the first step: the SHA-256 at the end of the file, and "
 		       "that the database's recorded size matches the file.";
 	return r->snapshot->has_recipe
@@ -219,7 +235,11 @@ struct tree *report_checks(struct arena *arena, const struct report *r)
 	if (r->drill)
 		add_drill_checks(arena, list, r->drill);
 	add_step_checks(arena, list, r, true);
-	if (r->ctx->endpoint_ready && progress_ended_well(r->progress, "wait-apiserver", false))
+	if (all_hashes_proved(r->ctx) && progress_ended_well(r->progress, "wait-etcd", false))
+		add_check(arena, list, "wait-etcd", "Every member has the snapshot's data.",
+			  "Each member's HashKV was compared with the one computed from the file.");
+	if (r->ctx->endpoint_ready && !play_trouble(r->ctx) && !play_any_left_out(r->ctx) &&
+	    progress_ended_well(r->progress, "wait-apiserver", false))
 		add_check(arena, list, "wait-apiserver",
 			  "The API is ready at the address that clients use.",
 			  "/readyz at the kubeconfig's address returned 200.");

@@ -2,6 +2,7 @@
 #include "plugin/restore/plan.h"
 
 #include "plugin/cli/output.h"
+#include "plugin/cluster/cluster_uid.h"
 
 const char *plan_no_answer(const struct discovery *discovery)
 {
@@ -42,6 +43,8 @@ void plan_show_loss(const struct plan *plan, const struct discovery *discovery)
 		print_plan_line("now",
 				"no member %s; everything written since the snapshot will be lost",
 				plan_no_answer(discovery));
+	else if (cluster_is_emptied(discovery))
+		print_plan_line("now", "etcd has lost its data and started empty");
 	else if (now > then)
 		print_plan_line(
 			"now",
@@ -60,15 +63,12 @@ void plan_show_loss(const struct plan *plan, const struct discovery *discovery)
 				  "data was put back");
 	if (now <= then || has_leader(discovery))
 		return;
-	size_t newest = 0;
-	while (discovery->found[newest].status.revision != now)
-		newest++;
 	print_plan_line("",
 			"You can keep these changes: save the member that has them, and restore "
-			"that snapshot instead.  A member that is down may be newer still.  To "
+			"that snapshot instead.  To "
 			"save: kubectl etcd-backup save "
-			"last.db --allow-degraded --member %s --nodes %s",
-			discovery->cluster.members[newest].name, nodes_flag(plan));
+			"last.db --allow-degraded --nodes %s",
+			nodes_flag(plan));
 }
 
 static void show_rollback(const struct plan *plan, const struct discovery *discovery)

@@ -239,7 +239,8 @@ void preflight_found(const struct options *opts, struct plan *plan, struct disco
 	const struct recipe *recipe = plan_recipe(plan);
 	const uint64_t now = discover_newest_revision(discovery);
 
-	if (recipe && now < plan->snapshot.file.facts.revision &&
+	cluster_find_emptied(discovery);
+	if (recipe && (now < plan->snapshot.file.facts.revision || cluster_is_emptied(discovery)) &&
 	    text_same(recipe->cluster.ca_fingerprint, discovery->cluster.ca_fingerprint))
 		discover_distrust_lists(discovery, &plan->snapshot.recipe.cluster);
 	*out = (struct preflight){ .arena = plan->arena };
@@ -265,7 +266,7 @@ int preflight_cluster(const struct options *opts, struct plan *plan, struct disc
 static const struct check *find_check(const struct play_node *node, const char *name)
 {
 	for (size_t i = 0; i < node->check_count; i++)
-		if (strcmp(node->checks[i].name, name) == 0)
+		if (text_same(node->checks[i].name, name))
 			return &node->checks[i];
 	return NULL;
 }

@@ -71,7 +71,9 @@ static void print_figures(const struct play_ctx *ctx, uint64_t ended)
 	struct api_down down = progress_api_down(ctx);
 	const char *done = strcmp(ctx->playbook, "rollback") == 0 ? "rolled back" : "restored";
 
-	if (!down.from || !down.until) /* another process stopped or started them */
+	if (play_trouble(ctx))
+		print_line("%s %zu member%s, but the cluster needs attention", done, count, more);
+	else if (!down.from || !down.until) /* another process stopped or started them */
 		print_line("%s %zu member%s", done, count, more);
 	else
 		print_line("%s %zu member%s; API down %.1f s; all ready after %.1f s", done, count,
@@ -190,8 +192,12 @@ static void say_outcome(enum play_outcome outcome, bool committed, bool can_roll
 		print_notice("Nothing was changed.");
 		break;
 	case PLAY_UNDONE:
-		print_notice("All changes were undone: %s as it was.",
-			     plan->ctx.quorum_lost ? "each remaining node is" : "the cluster is");
+		if (play_trouble(&plan->ctx))
+			print_notice("All changes were undone, but the cluster is NOT as it was.");
+		else
+			print_notice("All changes were undone: %s as it was.",
+				     plan->ctx.quorum_lost ? "each remaining node is"
+							   : "the cluster is");
 		break;
 	case PLAY_NEEDS_YOU:
 		if (err->code == ERR_TAKEN)
@@ -299,6 +305,31 @@ int run_playbook_end(struct plan *plan, struct discovery *discovery, const struc
 	return failed ? -1 : 0;
 }
 
+/*
+ * The exit status.  All steps may have ended while the cluster is not well: then that becomes the
+ * error, and whatever else is wrong is printed.
+ */
+static int final_status(const struct play_ctx *ctx, enum play_outcome outcome, enum run_kind how,
+			struct err *err)
+{
+	const struct err *trouble = play_trouble(ctx);
+
+	if (!trouble || (outcome != PLAY_DONE && outcome != PLAY_UNDONE))
+		return outcome == PLAY_UNDONE && how == RUN_UNDO ? 0 /* the user asked for it */
+								 : play_status(outcome, err);
+	for (size_t i = 0; i < ctx->cluster->count; i++)
+		if (ctx->nodes[i].trouble.code && &ctx->nodes[i].trouble != trouble)
+			print_warning("%s", ctx->nodes[i].trouble.text);
+	if (outcome == PLAY_DONE || !err->code) {
+		*err = *trouble;
+	} else {
+		const struct err cause = *err;
+		*err = *trouble;
+		err_in(err, "%.300s; after the undo", cause.text);
+	}
+	return outcome == PLAY_DONE ? err_status(ERR_ALARM) : play_status(PLAY_NEEDS_YOU, err);
+}
+
 /* Prints how the run ended, and sets report->next to what the user can do now. */
 static void conclude_run(const struct options *opts, struct plan *plan, struct discovery *discovery,
 			 bool committed, bool unready, struct report *report)
@@ -367,8 +398,7 @@ int run_playbook(const struct options *opts, struct plan *plan, struct discovery
 	}
 	report.outcome = outcome;
 	report.ended = now_ms() - progress.began;
-	report.status = outcome == PLAY_UNDONE && how == RUN_UNDO ? 0 /* the user asked for it */
-								  : play_status(outcome, err);
+	report.status = final_status(&plan->ctx, outcome, how, err);
 	report.journal = journal_path(journal);
 	conclude_run(opts, plan, discovery, how == RUN_FINISH || progress.committed, unready,
 		     &report);

@@ -31,7 +31,7 @@ static void test_made(void)
 	scoped(buf) struct buf words = BUF_INIT(16 * 1024);
 	scoped(buf) struct buf of_key = BUF_INIT(16 * 1024);
 	scoped(buf) struct buf of_cert = BUF_INIT(16 * 1024);
-	uint64_t end = 0;
+	struct validity valid = { 0 };
 
 	CHECK_INT(certificate_make("root", "127.0.0.1", 25, &one, &err), 0);
 	CHECK_INT(certificate_make("root", "127.0.0.1", 25, &two, &err), 0);
@@ -58,8 +58,9 @@ static void test_made(void)
 	CHECK_INT(run_tool(key_of, NULL, &of_key), 0);
 	CHECK_INT(run_tool(cert_of, NULL, &of_cert), 0);
 	CHECK_STR(buf_str(&of_key), buf_str(&of_cert));
-	CHECK_INT(certificate_expiry(buf_str(&one.cert), one.cert.len, &end), 0);
-	CHECK(end > now_unix() + 24 * 3600 && end <= now_unix() + 25 * 3600);
+	CHECK_INT(certificate_validity(buf_str(&one.cert), one.cert.len, false, &valid), 0);
+	CHECK(valid.from < now_unix() && valid.until > now_unix() + 24 * 3600 &&
+	      valid.until <= now_unix() + 25 * 3600);
 	unlink(ca);
 	unlink(cert);
 	unlink(key);
@@ -139,21 +140,16 @@ static void test_bundle(void)
 
 static void test_expiry(void)
 {
-	scoped(mem) char *both = mem_printf("words in front\n%s%s", certificate, short_lived);
-	scoped(mem) char *other = mem_printf("%s%s", short_lived, certificate);
-	uint64_t end = 7;
+	scoped(mem) char *both = mem_printf("words in front\n%s%s", short_lived, certificate);
+	struct validity valid = { .until = 7 };
 
-	CHECK_INT(certificate_expiry("", 0, &end), -1);
-	CHECK_INT(certificate_expiry("nothing", 7, &end), -1);
-	CHECK_INT(certificate_expiry(certificate, sizeof(certificate) / 2, &end), -1);
-	CHECK_INT(end, 7);
-	CHECK_INT(certificate_expiry(certificate, sizeof(certificate) - 1, &end), 0);
-	CHECK_INT(end, 4948841569); /* openssl x509 -enddate: Oct 28 06:12:49 2126 GMT */
-	CHECK_INT(certificate_expiry(both, strlen(both), &end), 0);
-	CHECK_INT(end, 1795435635);
-	end = 7;
-	CHECK_INT(certificate_expiry(other, strlen(other), &end), 0);
-	CHECK_INT(end, 1795435635);
+	CHECK_INT(certificate_validity("", 0, false, &valid), -1);
+	CHECK_INT(certificate_validity(certificate, sizeof(certificate) / 2, false, &valid), -1);
+	CHECK_INT(valid.until, 7);
+	CHECK_INT(certificate_validity(both, strlen(both), false, &valid), 0);
+	CHECK_INT(valid.until, 1795435635);
+	CHECK_INT(certificate_validity(both, strlen(both), true, &valid), 0);
+	CHECK_INT(valid.until, 4948841569); /* openssl x509 -enddate: Oct 28 06:12:49 2126 GMT */
 }
 
 TESTS(TEST(test_made), TEST(test_bad_address), TEST(test_fingerprints), TEST(test_bundle),

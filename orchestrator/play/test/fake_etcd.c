@@ -176,7 +176,8 @@ int etcd_hashkv(struct etcd_client *client, uint64_t revision, uint64_t deadline
 		return err_set(err, ERR_ETCD, "required revision has been compacted");
 	if (fake_of(client->node)->no_hash)
 		return err_set(err, ERR_ETCD, "etcd said: auth: user not found (code 2)");
-	*out = (struct etcd_hash){ .hash = fake_of(client->node)->hash_differs ? 2 : 1 };
+	*out = (struct etcd_hash){ .hash = fake_of(client->node)->hash_differs ? 2 : 1,
+				   .revision = revision };
 	return 0;
 }
 
@@ -280,8 +281,10 @@ int etcd_get_value(struct etcd_client *client, const char *key, uint64_t deadlin
 	if (serving(client, deadline, &data, err))
 		return -1;
 	*found = !lease || lease_held(fake->world);
-	if (lease && !fake->no_renewals)
+	if (lease && !fake->no_renewals) {
+		buf_add(out, "k8s", 4); /* with its zero byte, as the API server stores it */
 		buf_addf(out, "%u ", ++fake->renewals);
+	}
 	return buf_adds(out, fake->writes_lost ? "" : data.token);
 }
 
@@ -303,6 +306,13 @@ struct apiserver_client *apiserver_client_new(struct node *node, const struct ap
 	struct apiserver_client *client = mem_zalloc(sizeof(*client));
 	client->node = node;
 	return client;
+}
+
+int apiserver_client_login(struct apiserver_client *client, const char *kubeconfig,
+			   uint64_t deadline, struct err *err)
+{
+	(void)client, (void)kubeconfig, (void)deadline, (void)err;
+	return 0;
 }
 
 void apiserver_client_free(struct apiserver_client *client)
@@ -388,5 +398,22 @@ int apiserver_get(struct apiserver_client *client, const char *path, uint64_t de
 	if (strcmp(path, "/readyz") == 0 && !fake_data_read(fake->root, fake->member, &data) &&
 	    !has_quorum(fake, &data))
 		answer->status = 500;
-	return 0;
+	if (strstr(path, "/validatingwebhookconfigurations"))
+		return buf_adds(&answer->body, "{\"items\":[{\"metadata\":{\"name\":\"policy\"},"
+					       "\"webhooks\":[{\"name\":\"a.example\"}]}]}");
+	return buf_adds(&answer->body, "{\"items\":[]}");
+}
+
+int apiserver_post(struct apiserver_client *client, const char *path, const char *object,
+		   uint64_t deadline, struct http_answer *answer, struct err *err)
+{
+	const int status = fake_of(client->node)->write_status;
+
+	(void)object;
+	if (apiserver_get(client, path, deadline, answer, err))
+		return -1;
+	answer->status = status ? status : 201;
+	buf_clear(&answer->body);
+	return buf_adds(&answer->body,
+			"{\"message\":\"failed calling webhook \\\"a.example\\\"\"}");
 }

@@ -94,6 +94,7 @@ struct fake_node {
 	enum err_code disarm_error; /* NONE: it does not */
 	bool no_client;             /* certificates cannot be read */
 	int api_status;             /* of its answers, in a drill of those about Secrets; 0: 200 */
+	int write_status;           /* of its answers to a POST; 0: 201 */
 	bool no_leader_election;    /* nobody takes a lease */
 	bool no_renewals;           /* leases stay as they are */
 	unsigned renewals;

@@ -252,7 +252,7 @@ static void cancel(void *arg, size_t number, size_t of, const struct step *step,
 
 	(void)of;
 	(void)step;
-	if (number == 6 && !undo)
+	if (number == 8 && !undo)
 		fleet_cancel(world->fleet);
 }
 
@@ -268,7 +268,7 @@ static void take_over(void *arg, size_t number, size_t of, const struct step *st
 
 	(void)of;
 	(void)step;
-	if (number != 6 || undo)
+	if (number != 8 || undo)
 		return;
 	snprintf(other.holder, sizeof(other.holder), "another");
 	for (size_t i = 0; i < NODES; i++)

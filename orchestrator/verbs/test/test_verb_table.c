@@ -589,74 +589,126 @@ static void test_ports(void)
 	fake_world_close(&world);
 }
 
-/* The API server has been stopped on two nodes; that of the first had answered with this. */
-static void stop_ready(int status)
+/* What compare-health says of a node that was well, after `change`; "": it is as it was. */
+static const char *compared(void (*change)(struct fake_node *))
 {
-	fake_world_open(&world, 2, false);
-	world.nodes[0].api_status = status;
-	play_to("stop-controllers");
-	world.nodes[0].api_status = 500; /* the other node is faster, and has ended its etcd */
-	works("stop-apiserver");
-	world.nodes[0].api_status = status;
-	world.ctx.undoing = true;
+	static struct err trouble;
+
+	fake_world_open(&world, 3, false);
+	play_to("lock-nodes");
+	works("note-health");
+	change(&world.nodes[0]);
+	works("note-health"); /* a resume does not take the damage for normal */
+	works("compare-health");
+	trouble = world.play_nodes[0].trouble;
+	fake_world_close(&world);
+	return trouble.text;
 }
 
-static char warned[480];
-
-static void take_warning(int level, const char *line)
+static void change_nothing(struct fake_node *fake)
 {
-	(void)level;
-	snprintf(warned, sizeof(warned), "%s", line);
+	(void)fake;
 }
 
-/* Whether the undo says of the first node that its API server is not as it was. */
-static bool warns(void)
+static void break_api(struct fake_node *fake)
 {
-	warned[0] = '\0';
-	works("start-apiserver");
-	return strstr(warned, "cp-1: the manifests are back") != NULL;
+	fake->api_status = 500;
 }
 
-/* An API server that was ready must be so after an undo; that it listens is not enough. */
+static void lose_leader(struct fake_node *fake)
+{
+	fake->leaderless = true;
+}
+
+static void drop_members(struct fake_node *fake)
+{
+	struct fake_data data;
+
+	CHECK_INT(fake_data_read(fake->root, fake->member, &data), 0);
+	fake_data_members(fake->root, fake->member, &data, "cp-1=https://10.0.0.1:2380");
+}
+
+/* After an undo it is not enough that something listens. */
 static void test_ready_again(void)
 {
-	struct err gone = { .code = ERR_SSH, .text = "gone" };
-	struct err cut = { .code = ERR_CANCELLED, .text = "interrupted" };
-	const struct fake_answer lost[] = { { "ready-", -1, NULL, gone }, { .has = NULL } };
-	const struct fake_answer ends[] = { { "pgrep", -1, NULL, cut }, { .has = NULL } };
+	CHECK_STR(compared(change_nothing), "");
+	CHECK_HAS(compared(break_api), "cp-1...kube-apiserver");
+	CHECK_HAS(compared(lose_leader), "leader");
+	CHECK_HAS(compared(drop_members), "3 members");
 
-	log_to(take_warning, 0);
-	stop_ready(200);
-	CHECK(!warns());
-	world.nodes[0].api_status = 500;
-	CHECK(warns());
-	CHECK_HAS(warned, "/readyz: HTTP 500");
-	world.play_nodes[0].api_was_ready = false; /* for another process the node remembers it */
-	CHECK(warns());
-	answers(lost);
-	fails("start-apiserver", ERR_SSH, "gone");
-	answers(ends);
-	fails("start-apiserver", ERR_CANCELLED, "interrupted");
-	answers(NULL);
-	/* what is left may be no quorum */
-	world.play_nodes[1].left_out = true;
-	CHECK(!warns());
-	world.play_nodes[1].left_out = false;
-	world.ctx.quorum_lost = true;
-	CHECK(!warns());
+	fake_world_open(&world, 1, false); /* what was broken before need not be well */
+	play_to("lock-nodes");
+	break_api(&world.nodes[0]);
+	works("note-health");
+	works("compare-health");
+	CHECK(!play_trouble(&world.ctx));
 	fake_world_close(&world);
+}
 
-	stop_ready(500); /* broken before */
-	CHECK(!warns());
+static void test_restored_and_nothing_works(void)
+{
+	struct play_node *self = &world.play_nodes[0];
+
+	open_started(0, 0);
+	works("start-apiserver");
+	works("start-controllers");
+	world.nodes[0].write_status = 403; /* a policy that works */
+	works("check-cluster");
+	CHECK(self->write_accepted && self->controllers_work && !self->trouble.code);
+	self->controllers_work = false;
+	world.nodes[0].no_leader_election = true;
+	works("check-cluster");
+	CHECK_ERR(self->trouble, ERR_ALARM, "kube-controller-manager");
+	write_file("/etc/kubernetes/manifests/kube-controller-manager.yaml",
+		   "--leader-elect=false");
+	works("check-cluster");
+	CHECK_ERR(self->trouble, ERR_ALARM, "kube-scheduler");
+	fake_clock_stand_still(); /* for good, so this is the last test */
+	world.nodes[0].write_status = 500;
+	works("check-cluster");
+	CHECK_ERR(self->trouble, ERR_ALARM, "a.example");
+	CHECK_HAS(self->trouble.hint, "kubectl delete validatingwebhookconfiguration policy");
 	fake_world_close(&world);
+}
+
+/* One member has nobody to be compared with but the snapshot. */
+static void test_hash_of_snapshot(void)
+{
+	open_started(0, 0);
+	world.ctx.bump_revision = 0;
+	world.ctx.snapshot_hash =
+		(struct etcd_restored_hash){ true, { .hash = 1, .revision = 7 }, 0 };
+	works("wait-etcd");
+	CHECK(world.play_nodes[0].hash_proved);
+	world.nodes[0].hash_differs = true;
+	fails("wait-etcd", ERR_UNSAFE, "snapshot");
+	fake_world_close(&world);
+}
+
+/* Members with different raises would become one cluster with two revisions. */
+static void test_resume_with_higher_bump(void)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	struct node *node = &world.fleet_nodes[0];
+	struct err err = ERR_INIT;
+	struct run_state state;
+	bool built;
 
 	fake_world_open(&world, 1, false);
 	play_to("build-member");
-	answers(ends);
-	fails("stop-controllers", ERR_CANCELLED, "interrupted");
-	answers(NULL);
+	for (uint64_t more = 0; more < 2; more++) {
+		world.ctx.bump_revision += more;
+		works("lock-nodes");
+		CHECK_INT(run_state_marked(node, &world.ctx, MARK_BUILT, deadline_in(LIMIT_MS),
+					   &built, &err),
+			  0);
+		CHECK_INT(built, !more);
+		CHECK_INT(
+			run_state_read(node, FAKE_RUN, arena, deadline_in(LIMIT_MS), &state, &err),
+			0);
+		CHECK_INT(state.bump_revision, 1000 + more);
+	}
 	fake_world_close(&world);
-	log_to(NULL, 0);
 }
 
 /* Without an address for metrics its clients' port tells whether it is there. */
@@ -1129,7 +1181,8 @@ TESTS(TEST(test_checks), TEST(test_space_beside_lock), TEST(test_quota), TEST(te
       TEST(test_cut_short), TEST(test_not_moved), TEST(test_snapshot), TEST(test_others),
       TEST(test_kept_size), TEST(test_old_log), TEST(test_no_old_data),
       TEST(test_kept_of_two_clusters), TEST(test_no_bump), TEST(test_cluster_check),
-      TEST(test_no_client), TEST(test_waits_end), TEST(test_unreachable),
-      TEST(test_other_manifests), TEST(test_changed_manifests), TEST(test_no_annotation),
-      TEST(test_ports), TEST(test_ready_again), TEST(test_turns), TEST(test_selinux),
-      TEST(test_made))
+      TEST(test_restored_and_nothing_works), TEST(test_no_client), TEST(test_waits_end),
+      TEST(test_unreachable), TEST(test_other_manifests), TEST(test_changed_manifests),
+      TEST(test_no_annotation), TEST(test_ports), TEST(test_ready_again),
+      TEST(test_hash_of_snapshot), TEST(test_resume_with_higher_bump), TEST(test_turns),
+      TEST(test_selinux), TEST(test_made))

@@ -49,6 +49,27 @@ static void test_pod(void)
 	CHECK_INT(d.warning_count, 6);
 }
 
+/* After a restore without --initial-advertise-peer-urls. */
+static void test_member_with_other_peer_url(void)
+{
+	for (int same_name = 0; same_name < 2; same_name++) {
+		scoped(arena) struct arena *arena = arena_new();
+		struct discovery d = { .arena = arena, .cluster = { .count = 1 } };
+		static struct etcd_members list;
+		list = (struct etcd_members){ .count = 1,
+					      .list = {
+						      { .id = 5,
+							.name = "cp-1",
+							.peer_urls = "http://localhost:2380" } } };
+		d.cluster.members[0] = make_member(same_name ? "cp-1" : "cp-2");
+		d.found[0] = (struct found_node){ .answers = true, .status.member_id = 5 };
+		discover_match_list(&d, &list);
+		discover_compare_list(&d, &list, "cp-1");
+		CHECK_INT(d.missing_count, !same_name);
+		CHECK_STR(d.found[0].listed_peer_url, same_name ? "http://localhost:2380" : NULL);
+	}
+}
+
 static void test_list(void)
 {
 	scoped(arena) struct arena *arena = arena_new();
@@ -251,5 +272,5 @@ static void test_listed(void)
 	CHECK_STR(discover_voters(d.arena, &list), "https://10.0.0.1:2380 https://10.0.0.2:2380");
 }
 
-TESTS(TEST(test_pod), TEST(test_list), TEST(test_count), TEST(test_silent), TEST(test_goes_on),
-      TEST(test_ca), TEST(test_listed))
+TESTS(TEST(test_pod), TEST(test_list), TEST(test_member_with_other_peer_url), TEST(test_count),
+      TEST(test_silent), TEST(test_goes_on), TEST(test_ca), TEST(test_listed))

@@ -36,8 +36,9 @@ static void make_cluster(struct made *m)
 		m->d.cluster.members[i].version = "3.5.16";
 		*f = (struct found_node){ .answers = true,
 					  .cluster_id = 7,
-					  .role = i ? "follower" : "leader",
-					  .certificate_end = NOW + 364ull * DAY + HOUR };
+					  .role = i ? "follower" : "leader" };
+		m->s.nodes[i].checked.certificate_end = NOW + 364ull * DAY + HOUR;
+		m->s.nodes[i].has_api_role = true;
 		f->status = (struct etcd_status){ .member_id = 100 + i,
 						  .leader = 100,
 						  .revision = 972,
@@ -75,7 +76,7 @@ static void judge_backup(struct made *m, uint64_t max_age_s)
 
 	m->s.max_age_ms = max_age_s * 1000;
 	m->s.backup.url = "/srv/backups";
-	status_find_backup(&own, &m->catalog, &m->s.backup);
+	status_find_backup(&own, m->d.found[0].emptied, &m->catalog, &m->s.backup);
 	status_judge(&m->s);
 }
 
@@ -121,7 +122,6 @@ static void test_down(void)
 	check_alarm(&m, "cp-1 ...not answer: connection refused");
 	CHECK_STR(m.s.members[0].health, "down");
 	CHECK_STR(m.s.members[0].role, "");
-	CHECK(!m.s.members[0].certificate_known);
 	CHECK(!m.s.members[1].lag_known); /* it was the leader */
 	CHECK_STR(m.s.members[1].health, "ok");
 	free_cluster(&m);
@@ -211,7 +211,7 @@ static void test_certificates(void)
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		struct made m;
 		make_cluster(&m);
-		m.d.found[1].certificate_end = (uint64_t)(NOW + cases[i].left);
+		m.s.nodes[1].checked.certificate_end = (uint64_t)(NOW + cases[i].left);
 		status_judge(&m.s);
 		check_alarm(&m, cases[i].alarm);
 		CHECK_INT(m.s.members[1].certificate_days, cases[i].days);
@@ -576,18 +576,18 @@ static void test_table(void)
 	m.d.cluster.members[2] = (struct member){ 0 };
 	m.d.found[2] =
 		(struct found_node){ .why_no_answer = "connect to 10.0.0.1: \x1b[31mrefused\n" };
-	m.d.found[1].certificate_end = NOW;
+	m.s.nodes[1].checked.certificate_end = NOW;
 	add_entry(&m, "prod-1", "prod", "aa", CATALOG_OK, 7200);
 	judge_backup(&m, 0);
 	CHECK_HAS(print_status(&m.s, &narrow),
 		  "NAME   ROLE       ETCD     REVISION   DB       USED     QUOTA    LAG      CERT  "
-		  "    HEALTH\n"
+		  "    API     HEALTH\n"
 		  "cp-1   leader     3.5.16   972        2Mi      1Mi      2.0Gi    0        364d  "
-		  "    ok\n"
+		  "    ready   ok\n"
 		  "cp-2   follower   3.5.16   972        2Mi      1Mi      2.0Gi    1        "
-		  "expired   ok\n"
+		  "expired   ready   ok\n"
 		  "cp-3   <none>     <none>   <none>     <none>   <none>   <none>   <none>   "
-		  "<none>    down\n"
+		  "364d      ready   down\n"
 		  "\n"
 		  "newest snapshot   prod-1 in /srv/backups, 120m old\n"
 		  "advice            etcd 3.5.16: ...3.5.26...\n"
@@ -598,6 +598,71 @@ static void test_table(void)
 			"<none>   <none>   2028-01-14T09:00:00Z   <none>\n");
 	CHECK_HAS(text, "connect to 10.0.0.1: ^[[31mrefused?\n");
 	CHECK(!strstr(text, "HEALTH"));
+	free_cluster(&m);
+}
+
+static void test_began_anew(void)
+{
+	struct made m;
+
+	for (int emptied = 0; emptied < 2; emptied++) {
+		make_cluster(&m);
+		m.uid = "new";
+		if (emptied) { /* an older version has saved the empty cluster */
+			add_entry(&m, "prod-2", "prod", "aa", CATALOG_OK, 60);
+			m.entries[0].recipe.cluster_uid = "new";
+		}
+		add_entry(&m, "prod-1", "prod", "aa", CATALOG_OK, HOUR);
+		m.entries[emptied].recipe.cluster_uid = "old";
+		for (size_t i = 0; i < 3; i++)
+			m.d.found[i].emptied = emptied;
+		judge_backup(&m, 0);
+		check_alarm(&m, "lost its data...prod-1");
+		CHECK_STR(m.s.members[0].health, "empty");
+		free_cluster(&m);
+	}
+
+	make_cluster(&m); /* a new cluster that was saved on purpose */
+	m.uid = "new";
+	add_entry(&m, "prod-2", "prod", "aa", CATALOG_OK, 60);
+	add_entry(&m, "prod-1", "prod", "aa", CATALOG_OK, HOUR);
+	m.entries[0].recipe.cluster_uid = "new";
+	m.entries[1].recipe.cluster_uid = "old";
+	judge_backup(&m, 0);
+	check_alarm(&m, NULL);
+	free_cluster(&m);
+}
+
+static void test_apiservers(void)
+{
+	struct made m;
+
+	for (size_t down = 1; down <= 3; down += 2) {
+		make_cluster(&m);
+		for (size_t i = 0; i < down; i++)
+			err_set(&m.s.nodes[i].api_err, ERR_KUBE, "refused");
+		status_judge(&m.s);
+		check_alarm(&m, down == 3 ? "no API server...refused" : "cp-1...refused");
+		free_cluster(&m);
+	}
+}
+
+/* What a restore would refuse is advice; what keeps a process from starting is an alarm. */
+static void test_checks_of_a_restore(void)
+{
+	struct made m;
+
+	make_cluster(&m);
+	for (size_t i = 0; i < 3; i++) {
+		m.s.nodes[i].checked.check_count = 2;
+		err_set(&m.s.nodes[i].checked.checks[0].err, ERR_UNSAFE, "etcd.yaml.bak");
+	}
+	m.s.nodes[1].checked.checks[1].of_start = true;
+	err_set(&m.s.nodes[1].checked.checks[1].err, ERR_UNSAFE, "--force-new-cluster");
+	status_judge(&m.s);
+	check_alarm(&m, "cp-2: --force-new-cluster");
+	CHECK_HAS(m.s.advice[0], "cp-1, cp-2, cp-3: etcd.yaml.bak");
+	CHECK(!strstr(m.s.advice[1], "etcd.yaml.bak"));
 	free_cluster(&m);
 }
 
@@ -632,4 +697,5 @@ TESTS(TEST(test_well), TEST(test_down), TEST(test_no_leader), TEST(test_alarms),
       TEST(test_drill_age), TEST(test_lost_data), TEST(test_drilled_is_gone),
       TEST(test_which_backup), TEST(test_uid), TEST(test_degraded), TEST(test_no_backup),
       TEST(test_many_alarms), TEST(test_advice), TEST(test_next_step), TEST(test_growth),
-      TEST(test_table), TEST(test_document))
+      TEST(test_table), TEST(test_began_anew), TEST(test_apiservers),
+      TEST(test_checks_of_a_restore), TEST(test_document))

@@ -1,0 +1,147 @@
+#include "etcd/write_trial.h"
+
+#include "base/clock.h"
+#include "base/json.h"
+#include "base/mem.h"
+#include "base/text.h"
+#include "etcd/api_resources.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* A webhook has 30 s at most. */
+enum { ASK_MS = 10 * 1000, WRITE_MS = 35 * 1000 };
+
+static const struct tree *parse_answer(struct arena *arena, const struct http_answer *answer,
+				       struct err *err)
+{
+	return json_parse(arena, buf_str(&answer->body), answer->body.len, answer->body.max, err);
+}
+
+static const struct tree *get_list(struct apiserver_client *client, struct arena *arena,
+				   const char *path, struct err *err)
+{
+	scoped(http_answer) struct http_answer answer = { 0 };
+
+	if (apiserver_get(client, path, deadline_in(ASK_MS), &answer, err) ||
+	    (answer.status != 200 && api_resources_refused(path, &answer, err)))
+		return NULL;
+	return parse_answer(arena, &answer, err);
+}
+
+static const struct tree *first_of(const struct tree *map, const char *key)
+{
+	const struct tree *list = tree_get(map, key);
+
+	return list ? list->first : NULL;
+}
+
+static void note_dead_services(struct arena *arena, const struct tree *list,
+			       struct write_trial *out)
+{
+	const char *names = NULL;
+
+	for (const struct tree *at = first_of(list, "items"); at; at = at->next) {
+		const char *name = tree_text(tree_at(at, "metadata", "name", NULL));
+		for (const struct tree *is = first_of(tree_get(at, "status"), "conditions"); is;
+		     is = is->next)
+			if (name && text_same(tree_string(is, "type"), "Available") &&
+			    text_same(tree_string(is, "status"), "False"))
+				names = arena_join_list(arena, names, " ", name);
+	}
+	if (names)
+		snprintf(out->dead_services, sizeof(out->dead_services),
+			 "deleted namespaces hang while an APIService is not available.  If its "
+			 "server is gone for good: kubectl delete apiservice %.250s",
+			 names);
+}
+
+/* The API server's message names the webhook, but kubectl needs the name of its configuration. */
+static void hint_webhook(struct apiserver_client *client, struct arena *arena, struct err *refused)
+{
+	static const char *const kinds[] = { "mutating", "validating" };
+
+	for (size_t i = 0; i < 2; i++) {
+		struct err ignored = ERR_INIT;
+		const char *path = arena_printf(
+			arena, "/apis/admissionregistration.k8s.io/v1/%swebhookconfigurations",
+			kinds[i]);
+		for (const struct tree *at =
+			     first_of(get_list(client, arena, path, &ignored), "items");
+		     at; at = at->next)
+			for (const struct tree *hook = first_of(at, "webhooks"); hook;
+			     hook = hook->next) {
+				const char *name = tree_string(hook, "name"),
+					   *owner =
+						   tree_text(tree_at(at, "metadata", "name", NULL));
+				if (!name || !owner ||
+				    !strstr(refused->text, arena_printf(arena, "\"%s\"", name)))
+					continue;
+				err_hint(refused,
+					 "start the webhook's server; or, until that runs again: "
+					 "kubectl delete %swebhookconfiguration %s",
+					 kinds[i], owner);
+				return;
+			}
+	}
+}
+
+/* A 4xx is a verdict on this object, so admission works. */
+static int try_object(struct apiserver_client *client, struct arena *arena, const char *resource,
+		      const char *kind_and_spec, struct err *refused, struct err *err)
+{
+	const char *path =
+		arena_printf(arena, "/api/v1/namespaces/default/%s?dryRun=All", resource);
+	const char *object = arena_printf(
+		arena,
+		"{\"apiVersion\":\"v1\",\"metadata\":{\"generateName\":\"etcd-backup-\"},%s}",
+		kind_and_spec);
+	scoped(http_answer) struct http_answer answer = { 0 };
+	struct err ignored = ERR_INIT;
+
+	if (apiserver_post(client, path, object, deadline_in(WRITE_MS), &answer, err))
+		return -1;
+	if (answer.status < 500)
+		return 0;
+	const char *message = tree_string(parse_answer(arena, &answer, &ignored), "message");
+	err_set(refused, ERR_ALARM, "the API server refuses to create %s: %s", resource,
+		message ? message : arena_printf(arena, "HTTP %ld", answer.status));
+	err_hint(refused, "its log is on the node, in /var/log/pods/kube-system_kube-apiserver-*/");
+	hint_webhook(client, arena, refused);
+	return 0;
+}
+
+int write_trial(struct node *node, const struct apiserver *api, const char *address,
+		struct write_trial *out, struct err *err)
+{
+	static const char *const users[] = { "/etc/kubernetes/admin.conf",
+					     "/etc/kubernetes/super-admin.conf" };
+	scoped(arena) struct arena *arena = arena_new();
+	scoped(apiserver_client) struct apiserver_client *client =
+		apiserver_client_new(node, api, address, deadline_in(ASK_MS), err);
+	const struct tree *services = NULL;
+	struct write_trial trial = { .refused = ERR_INIT };
+
+	/* only an administrator may read this list */
+	for (size_t i = 0; client && !services && i < 2; i++) {
+		struct err why = ERR_INIT;
+		if (!apiserver_client_login(client, users[i], deadline_in(ASK_MS), &why))
+			services = get_list(client, arena,
+					    "/apis/apiregistration.k8s.io/v1/apiservices", &why);
+		if (!i || err_is_final(&why))
+			*err = why;
+	}
+	if (!services)
+		return -1;
+	*err = ERR_INIT;
+	note_dead_services(arena, services, &trial);
+	if (try_object(client, arena, "configmaps", "\"kind\":\"ConfigMap\"", &trial.refused,
+		       err) ||
+	    (!trial.refused.code && try_object(client, arena, "pods",
+					       "\"kind\":\"Pod\",\"spec\":{\"containers\":[{"
+					       "\"name\":\"trial\",\"image\":\"trial\"}]}",
+					       &trial.refused, err)))
+		return -1;
+	*out = trial;
+	return 0;
+}

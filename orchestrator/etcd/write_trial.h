@@ -1,0 +1,21 @@
+/*
+ * write_trial: whether an API server that is ready also accepts writes.  /readyz does not call the
+ * admission webhooks, and one that fails closed can refuse everything.  Nothing is written: the
+ * requests have dryRun=All.
+ */
+#pragma once
+
+#include "etcd/apiserver.h"
+
+struct write_trial {
+	struct err refused;      /* ALARM, with the cause and its cure; code NONE: accepted */
+	char dead_services[400]; /* a sentence about APIServices that are not available; "": none */
+};
+
+/*
+ * Tries a ConfigMap and a Pod as the node's admin.conf, or else its super-admin.conf.  An object
+ * that a working policy denies counts as accepted.  Takes up to a minute.  -1: nothing could be
+ * tried: CONFIG or REMOTE (no such user), KUBE, TIMEOUT, CANCELLED, SSH, TAKEN.
+ */
+int write_trial(struct node *node, const struct apiserver *api, const char *address,
+		struct write_trial *out, struct err *err);

@@ -1,0 +1,292 @@
+#include "verbs/start_check.h"
+
+#include "base/certificate.h"
+#include "base/clock.h"
+#include "base/mem.h"
+#include "base/text.h"
+#include "base/yaml.h"
+#include "etcd/static_pod.h"
+#include "verbs/paths.h"
+#include "verbs/pod_log.h"
+#include "verbs/probe.h"
+
+#include <arpa/inet.h>
+#include <string.h>
+
+enum { PEM_MAX = 256 * 1024, ADDRESSES_MAX = 1024 * 1024 };
+
+/* The flags of etcd and kube-apiserver that name a file.  No name is used by both. */
+static const struct {
+	const char *flag;
+	enum { PLAIN, LEAF, CA } kind;
+} file_flags[] = {
+	{ "trusted-ca-file", CA },
+	{ "peer-trusted-ca-file", CA },
+	{ "client-ca-file", CA },
+	{ "etcd-cafile", CA },
+	{ "cert-file", LEAF },
+	{ "peer-cert-file", LEAF },
+	{ "tls-cert-file", LEAF },
+	{ "etcd-certfile", LEAF },
+	{ "kubelet-client-certificate", LEAF }, /* with it we ask for /readyz */
+	{ "key-file", PLAIN },
+	{ "peer-key-file", PLAIN },
+	{ "tls-private-key-file", PLAIN },
+	{ "etcd-keyfile", PLAIN },
+	{ "kubelet-client-key", PLAIN },
+	{ "requestheader-client-ca-file", PLAIN },
+	{ "proxy-client-cert-file", PLAIN },
+	{ "proxy-client-key-file", PLAIN },
+	{ "service-account-key-file", PLAIN },
+	{ "service-account-signing-key-file", PLAIN },
+	{ "encryption-provider-config", PLAIN },
+	{ "audit-policy-file", PLAIN },
+	{ "admission-control-config-file", PLAIN },
+	{ "authentication-config", PLAIN },
+	{ "authorization-config", PLAIN },
+};
+
+enum { FILE_FLAGS = sizeof(file_flags) / sizeof(file_flags[0]) };
+
+struct start {
+	struct node *node;
+	struct arena *arena;
+	const struct member *member; /* NULL: the pod is the API server */
+	const char *pod, *path;
+	const struct tree *manifest;
+	uint64_t deadline;
+};
+
+static const char *flag_of(const struct start *s, const char *flag)
+{
+	return static_pod_flag(s->arena, s->manifest, s->pod, flag);
+}
+
+static int check_flags(const struct start *s, struct err *err)
+{
+	struct pod_end end;
+
+	if (static_pod_is_true(flag_of(s, "force-new-cluster"))) {
+		err_set(err, ERR_UNSAFE,
+			"%s has --force-new-cluster: at its next start this etcd drops all other "
+			"members",
+			s->path);
+		return err_hint(err, "on that node: sed -i /force-new-cluster/d %s", s->path);
+	}
+	/* only the program knows its flags; its log is about the manifest that kubelet has */
+	if (strncmp(s->path, MANIFESTS "/", strlen(MANIFESTS "/")) != 0 ||
+	    !pod_log_last_end(s->node, s->pod, NULL, s->deadline, &end) ||
+	    (!strstr(end.line, "flag provided but not defined") &&
+	     !strstr(end.line, "unknown flag")))
+		return 0;
+	err_set(err, ERR_UNSAFE, "%s does not start: %s", s->pod, end.line);
+	return err_hint(err, "on that node, remove the flag from %s", s->path);
+}
+
+/* kubelet creates only the volumes whose type says so. */
+static size_t add_volumes(const struct start *s, const char *paths[PROBE_PATHS_MAX], size_t count)
+{
+	const struct tree *volumes = tree_at(s->manifest, "spec", "volumes", NULL);
+
+	for (const struct tree *at = volumes ? volumes->first : NULL; at && count < PROBE_PATHS_MAX;
+	     at = at->next) {
+		const char *path = tree_string(tree_get(at, "hostPath"), "path");
+		const char *type = tree_string(tree_get(at, "hostPath"), "type");
+		if (path && type && text_among(type, " File Directory Socket "))
+			paths[count++] = path;
+	}
+	return count;
+}
+
+static int check_files(const struct start *s, struct err *err)
+{
+	const char *paths[PROBE_PATHS_MAX], *missing = NULL;
+	bool there[PROBE_PATHS_MAX];
+	size_t count = 0;
+
+	for (size_t i = 0; i < FILE_FLAGS; i++) {
+		paths[count] =
+			static_pod_flag_path(s->arena, s->manifest, s->pod, file_flags[i].flag);
+		count += paths[count] != NULL;
+	}
+	count = add_volumes(s, paths, count);
+	if (count && probe_exist(s->node, paths, count, s->deadline, there, err))
+		return -1;
+	for (size_t i = 0; i < count; i++)
+		if (!there[i] && (!missing || !strstr(missing, paths[i])))
+			missing = arena_join_list(s->arena, missing, ", ", paths[i]);
+	if (!missing)
+		return 0;
+	err_set(err, ERR_UNSAFE, "%s cannot start without %s", s->pod, missing);
+	return err_hint(err,
+			"put back what is missing, from a backup or another control plane; or take "
+			"it out of %s",
+			s->path);
+}
+
+static int read_clock(const struct start *s, uint64_t *now, struct err *err)
+{
+	scoped(buf) struct buf text = BUF_INIT(64);
+
+	if (node_run(s->node, argv("date", "+%s"), s->deadline, &text, err))
+		return -1;
+	buf_trim(&text);
+	return parse_uint(buf_str(&text), INT64_MAX, now)
+		       ? err_set(err, ERR_REMOTE, "date: unexpected output: %s", buf_str(&text))
+		       : 0;
+}
+
+static int judge_certificate(const char *path, bool is_ca, const struct validity *valid,
+			     uint64_t now, struct err *err)
+{
+	char when[21];
+
+	time_text(now < valid->from ? valid->from : valid->until, when);
+	if (now < valid->from) {
+		err_set(err, ERR_UNSAFE, "%s is not valid before %s", path, when);
+		return err_hint(err, "check that node's clock: timedatectl");
+	}
+	if (now <= valid->until)
+		return 0;
+	err_set(err, ERR_UNSAFE, "%s has expired on %s", path, when);
+	if (is_ca) /* it would warn, and report success */
+		return err_hint(err, "kubeadm certs renew cannot renew a CA: see \"Manual Rotation "
+				     "of CA Certificates\" in the documentation of Kubernetes");
+	return err_hint(err, "on that node: kubeadm certs renew all --config FILE, with the "
+			     "cluster's kubeadm file; "
+			     "then restart the static pods or the node.  Without --config and with "
+			     "the API down, "
+			     "it makes RSA keys for one year, whatever you had");
+}
+
+/* Reads all of them, for *end.  The first that is wrong is the error: the CAs come first. */
+static int check_certificates(const struct start *s, uint64_t *end, struct err *err)
+{
+	struct err first = ERR_INIT;
+	uint64_t now = 0;
+
+	for (size_t i = 0; file_flags[i].kind != PLAIN; i++) {
+		const char *path =
+			static_pod_flag_path(s->arena, s->manifest, s->pod, file_flags[i].flag);
+		const bool is_ca = file_flags[i].kind == CA;
+		scoped(buf) struct buf pem = BUF_SECRET(PEM_MAX); /* it may have the key, too */
+		struct validity valid;
+		if (!path)
+			continue;
+		if ((!now && read_clock(s, &now, err)) ||
+		    node_read(s->node, path, s->deadline, &pem, err))
+			return -1;
+		if (certificate_validity(buf_str(&pem), pem.len, is_ca, &valid)) {
+			err_set(err, ERR_UNSAFE, "%s contains no certificate", path);
+			return err_hint(err, "put it back from a backup; or remove it and its key, "
+					     "and run: kubeadm init phase certs all --config FILE");
+		}
+		*end = !*end || valid.until < *end ? valid.until : *end;
+		if (!first.code)
+			judge_certificate(path, is_ca, &valid, now, &first);
+	}
+	if (!first.code)
+		return 0;
+	*err = first;
+	return -1;
+}
+
+/* `list` is what `ip -o address` prints: "2: eth0 inet 10.0.0.1/24 ...". */
+static bool can_listen_on(const char *host, const char *list)
+{
+	const int family = strchr(host, ':') ? AF_INET6 : AF_INET;
+	char text[INET6_ADDRSTRLEN];
+	struct in6_addr address = IN6ADDR_ANY_INIT;
+
+	if (inet_pton(family, host, &address) != 1 || IN6_IS_ADDR_UNSPECIFIED(&address) ||
+	    !inet_ntop(family, &address, text, sizeof(text)) || text_is_loopback(text))
+		return true;
+	scoped(mem) char *with_mask = mem_printf(" %s/", text),
+			 *with_peer = mem_printf(" %s peer ", text);
+	return strstr(list, with_mask) || strstr(list, with_peer);
+}
+
+/* A node that has got another address, as by DHCP, serves on until its next start. */
+static int check_addresses(const struct start *s, struct err *err)
+{
+	static const char script[] =
+		"! grep -qs 1 /proc/sys/net/ipv[46]/ip_nonlocal_bind && ip -o address";
+	static const char *const flags[] = { "listen-client-urls", "listen-peer-urls",
+					     "listen-metrics-urls", "bind-address" };
+	scoped(buf) struct buf list = BUF_INIT(ADDRESSES_MAX);
+	int unknown = 0;
+
+	for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++)
+		for (const char *at = flag_of(s, flags[i]); at;
+		     at = strchr(at, ',') ? strchr(at, ',') + 1 : NULL) {
+			scoped(mem) char *host = strstr(at, "://") ? url_host(at) : mem_strdup(at);
+			if (!list.len && !unknown &&
+			    node_try(s->node, argv("sh", "-c", script), s->deadline, &list,
+				     &unknown, err))
+				return -1;
+			if (unknown || can_listen_on(host, buf_str(&list)))
+				continue;
+			err_set(err, ERR_UNSAFE,
+				"%s cannot listen on %s (--%s): the node does not have that "
+				"address",
+				s->pod, host, flags[i]);
+			return err_hint(err,
+					"give the node that address again; or replace it in %s and "
+					"in the certificates",
+					s->path);
+		}
+	return 0;
+}
+
+/* Looks twice: a process that keeps ending has its port for a moment. */
+static int check_ports(const struct start *s, struct err *err)
+{
+	const char *secure = flag_of(s, "secure-port");
+	unsigned wanted[3] = { 0 }, port = 0;
+	uint64_t number;
+	struct pids own;
+
+	if (secure && !parse_uint(secure, 65535, &number)) {
+		wanted[0] = (unsigned)number;
+	} else {
+		wanted[0] = url_port(flag_of(s, "listen-client-urls"));
+		wanted[1] = url_port(flag_of(s, "listen-peer-urls"));
+	}
+	for (int look = 0; look < 2 && wanted[0]; look++) {
+		if (probe_listening(s->node, wanted, s->deadline, &port, err) ||
+		    (port && (s->member ? probe_etcd(s->node, s->member, s->deadline, &own, err)
+					: probe_processes(s->node, s->pod, NULL, NULL, s->deadline,
+							  &own, err))))
+			return -1;
+		if (!port || own.count)
+			return 0;
+	}
+	if (!port)
+		return 0;
+	err_set(err, ERR_UNSAFE, "%s cannot start: another process listens on its port %u", s->pod,
+		port);
+	return err_hint(err, "stop that process; on that node: ss -ltnp sport = :%u", port);
+}
+
+int start_check(struct node *node, const struct member *member, const char *path, uint64_t deadline,
+		uint64_t *certificate_end, struct err *err)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	scoped(buf) struct buf text = BUF_INIT(MANIFEST_MAX);
+	struct start s = { node, arena, member,  member ? "etcd" : "kube-apiserver",
+			   path, NULL,  deadline };
+
+	*certificate_end = 0;
+	if (node_read(node, path, deadline, &text, err))
+		return -1;
+	s.manifest = yaml_parse(arena, buf_str(&text), text.len, MANIFEST_MAX, err);
+	if (!s.manifest) {
+		err->code = ERR_UNSAFE;
+		return err_in(err, "%s", path);
+	}
+	return check_files(&s, err) || check_certificates(&s, certificate_end, err) ||
+			       check_flags(&s, err) || check_addresses(&s, err) ||
+			       check_ports(&s, err)
+		       ? -1
+		       : 0;
+}

@@ -65,7 +65,7 @@ static void judge_start(struct status *s, size_t i)
 	if (!end || cannot_start(&s->nodes[i]))
 		return;
 	if (m->certificate_days < 0)
-		alarm_add(s, "%s: a certificate has expired, by this machine's clock", node);
+		alarm_add(s, "%s: by this machine's clock, a certificate has expired", node);
 	else if (m->certificate_days < CERTIFICATE_DAYS)
 		alarm_add(s,
 			  "%s: a certificate expires in less than %lld days; see: kubeadm certs "

@@ -31,29 +31,48 @@ static uint64_t read_number(const char *root, const char *path, const char *key,
 
 /* The memory accounting files of cgroup v2 and v1. */
 struct cgroup_files {
-	const char *limit, *used, *stat, *cache;
+	const char *line; /* what precedes our own group in /proc/self/cgroup */
+	const char *top, *limit, *used, *cache;
 };
 
 static const struct cgroup_files cgroups[] = {
-	{ "/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory.current",
-	  "/sys/fs/cgroup/memory.stat", "\ninactive_file " },
-	{ "/sys/fs/cgroup/memory/memory.limit_in_bytes",
-	  "/sys/fs/cgroup/memory/memory.usage_in_bytes", "/sys/fs/cgroup/memory/memory.stat",
+	{ "0::", "/sys/fs/cgroup", "/memory.max", "/memory.current", "\ninactive_file " },
+	{ ":memory:", "/sys/fs/cgroup/memory", "/memory.limit_in_bytes", "/memory.usage_in_bytes",
 	  "\ntotal_inactive_file " },
 };
 
 /* UINT64_MAX: the control group has no limit. */
-static uint64_t cgroup_room(const char *root, const struct cgroup_files *group)
+static uint64_t cgroup_room(const char *dir, const struct cgroup_files *group)
 {
 	static const uint64_t HUGE_LIMIT = 1ull << 62; /* v1 reports "no limit" as almost 2^63 */
-	uint64_t limit = read_number(root, group->limit, NULL, UINT64_MAX);
-	uint64_t used = read_number(root, group->used, NULL, 0);
-	uint64_t cache = read_number(root, group->stat, group->cache, 0); /* reclaimable */
+	uint64_t limit = read_number(dir, group->limit, NULL, UINT64_MAX);
+	uint64_t used = read_number(dir, group->used, NULL, 0);
+	uint64_t cache = read_number(dir, "/memory.stat", group->cache, 0); /* reclaimable */
 
 	if (limit >= HUGE_LIMIT)
 		return UINT64_MAX;
 	used = used > cache ? used - cache : 0;
 	return limit > used ? limit - used : 0;
+}
+
+/* A container sees its own group at the top.  A systemd unit has it further down. */
+static uint64_t own_cgroups_room(const char *root, const struct cgroup_files *group)
+{
+	scoped(mem) char *list = mem_printf("%s/proc/self/cgroup", root);
+	scoped(buf) struct buf text = BUF_INIT(64 * 1024);
+	const char *line =
+		file_read_path(list, 0, &text) ? NULL : strstr(buf_str(&text), group->line);
+	const char *own = line ? line + strlen(group->line) : "";
+	scoped(mem) char *dir =
+		mem_printf("%s%s%.*s/", root, group->top, (int)strcspn(own, "\n"), own);
+	uint64_t room = UINT64_MAX;
+
+	for (char *slash; (slash = strrchr(dir + strlen(root) + strlen(group->top), '/'));) {
+		*slash = '\0';
+		uint64_t here = cgroup_room(dir, group);
+		room = here < room ? here : room;
+	}
+	return room;
 }
 
 uint64_t memory_file_room(const char *root)
@@ -63,7 +82,7 @@ uint64_t memory_file_room(const char *root)
 	uint64_t room = kib < UINT64_MAX / 1024 ? kib * 1024 : UINT64_MAX;
 
 	for (size_t i = 0; i < sizeof(cgroups) / sizeof(cgroups[0]); i++) {
-		uint64_t in_cgroup = cgroup_room(root, &cgroups[i]);
+		uint64_t in_cgroup = own_cgroups_room(root, &cgroups[i]);
 		if (in_cgroup < room)
 			room = in_cgroup;
 	}

@@ -24,7 +24,8 @@ static uint64_t room(const struct said files[], size_t count)
 
 	if (!mkdtemp(root))
 		abort();
-	scoped(mem) char *make = mem_printf("mkdir -p %s/proc %s" V1, root, root);
+	scoped(mem) char *make =
+		mem_printf("cd %s && mkdir -p proc/self ." V1 "/a ." V2 "/a/b", root);
 	scoped(mem) char *clean = mem_printf("rm -rf %s", root);
 	CHECK_INT(system(make), 0);
 	for (size_t i = 0; i < count && files[i].path; i++) {
@@ -69,6 +70,17 @@ static void test_room(void)
 		  896 * MIB - KEPT },
 		{ { { V2 "/memory.max", "1073741824\n" } }, 1024 * MIB - KEPT },
 		{ { { V2 "/memory.max", "1048576\n" }, { V2 "/memory.current", "2097152\n" } }, 0 },
+		/* a systemd unit with MemoryMax, and one in a slice with a lower limit */
+		{ { { "/proc/self/cgroup", "0::/a/b\n" },
+		    { V2 "/a/b/memory.max", "1073741824\n" } },
+		  1024 * MIB - KEPT },
+		{ { { "/proc/self/cgroup", "0::/a/b\n" },
+		    { V2 "/a/b/memory.max", "1073741824\n" },
+		    { V2 "/a/memory.max", "536870912\n" } },
+		  512 * MIB - KEPT },
+		{ { { "/proc/self/cgroup", "5:pids:/\n4:memory:/a\n0::/\n" },
+		    { V1 "/a/memory.limit_in_bytes", "536870912\n" } },
+		  512 * MIB - KEPT },
 		/* more than the machine has */
 		{ { MACHINE, { V2 "/memory.max", "99999999999\n" } }, 4096 * MIB - KEPT },
 		{ { MACHINE,

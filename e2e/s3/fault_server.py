@@ -316,7 +316,7 @@ class Handler(BaseHTTPRequestHandler):
             return self.refuse(404, "NoSuchKey", "The specified key does not exist.")
         data, meta, etag = found
         n = self.times()
-        if self.bucket == "rotpki" and self.key.endswith(".pki.tar.zst.age"):
+        if self.bucket == "rotpki" and self.key.endswith(".pki.tar.zst.age") or self.bucket == "rot" and self.key.endswith(".db"):
             data = data[:-1] + bytes([data[-1] ^ 1])
         if self.bucket == "changes" and n > 1:
             etag = '"other"'

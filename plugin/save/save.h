@@ -189,17 +189,19 @@ void save_recipe_members(const struct discovery *found, struct cluster *out);
 
 enum save_proof {
 	SAVE_PROVE_NOT,
-	SAVE_PROVE_BYTES, /* the stored bytes are those that were sent */
-	SAVE_PROVE_ALL,   /* as `verify` */
+	SAVE_PROVE_BYTES,  /* the stored bytes are those that were sent */
+	SAVE_PROVE_STREAM, /* and they unpack to the file that etcd sent */
+	SAVE_PROVE_ALL,    /* as `verify` */
 };
 
 /*
  * How thoroughly to verify a stored snapshot.  With --prune or --compare it is always read back; by
  * default only if it is local and below 2 GiB.  SAVE_PROVE_ALL needs the keys and, without those
- * flags, a snapshot that needs at most 256 MiB of memory.
+ * flags, a snapshot that needs at most 256 MiB of memory.  If it does not fit into `room`, the bytes
+ * of free memory, SAVE_PROVE_STREAM takes its place.
  */
 enum save_proof save_proof(const struct options *opts, const struct save_target *target,
-			   uint64_t db_size);
+			   uint64_t db_size, uint64_t room);
 
 /*
  * For fleet_each: verifies the snapshot (see save_proof), stores and verifies the --with-pki

@@ -2,6 +2,7 @@
 
 #include "base/digest.h"
 #include "base/text.h"
+#include "plugin/cli/output.h"
 #include "plugin/cluster/unlisted_members.h"
 #include "plugin/snapshot/verify.h"
 #include "plugin/snapshot/verify_pki.h"
@@ -196,16 +197,45 @@ static bool is_plain_file(const struct save_target *target)
 }
 
 enum save_proof save_proof(const struct options *opts, const struct save_target *target,
-			   uint64_t db_size)
+			   uint64_t db_size, uint64_t room)
 {
 	bool asked = opts->prune || opts->compare == CHOICE_TRUE;
 	bool has_keys = !target->recipients.count || target->identities.count;
 
 	if (!asked && (!save_compares(opts->compare, db_size) || store_is_remote(target->url)))
 		return SAVE_PROVE_NOT;
-	return has_keys && (asked || is_plain_file(target) || db_size <= UNPACK_MAX)
-		       ? SAVE_PROVE_ALL
-		       : SAVE_PROVE_BYTES;
+	if (is_plain_file(target))
+		return SAVE_PROVE_ALL;
+	if (!has_keys || (!asked && db_size > UNPACK_MAX))
+		return SAVE_PROVE_BYTES;
+	/* the index of the keys takes up to a third of the database's size */
+	return db_size + db_size / 3 <= room ? SAVE_PROVE_ALL : SAVE_PROVE_STREAM;
+}
+
+static int prove_snapshot(const struct save_target *target, const struct save_part *part,
+			  enum save_proof proof, struct err *err)
+{
+	const struct snapshot_keys keys = { &target->identities, &target->passphrase };
+	const char *in_place = is_plain_file(target) ? target->file : NULL;
+	struct store *store = part->object.store;
+
+	if (proof == SAVE_PROVE_BYTES)
+		return store_check_hash(store, part->object.snapshot, part->recipe.stored.sha256,
+					err);
+	if (proof == SAVE_PROVE_ALL) {
+		if (!verify_stored(store, in_place, &part->recipe, &keys, err))
+			return 0;
+		if (in_place || err->code != ERR_FILE) /* FILE: there was no room after all */
+			return -1;
+		*err = ERR_INIT;
+	}
+	if (verify_stored_stream(store, &part->recipe, &keys, err))
+		return -1;
+	print_notice(
+		"%s was read back and its SHA-256 is right; there is too little memory to also "
+		"check its pages and keys, as verify does",
+		part->object.shown);
+	return 0;
 }
 
 /*
@@ -218,22 +248,14 @@ static int read_back(const struct save *save, const struct save_part *part, bool
 	const struct save_target *target = save->target;
 	const struct snapshot_keys keys = { &target->identities, &target->passphrase };
 	const struct recipe *recipe = &part->recipe;
-	enum save_proof proof = save_proof(save->opts, target, recipe->db_size);
+	enum save_proof proof =
+		save_proof(save->opts, target, recipe->db_size, memory_file_room(""));
 	struct err why = ERR_INIT;
-	int failed = 0;
 
 	if (proof == SAVE_PROVE_NOT)
 		return 0;
-	if (pki)
-		failed = verify_stored_pki(part->object.store, recipe, &keys, &why);
-	else if (proof == SAVE_PROVE_ALL)
-		failed = verify_stored(part->object.store,
-				       is_plain_file(target) ? target->file : NULL, recipe, &keys,
-				       &why);
-	else
-		failed = store_check_hash(part->object.store, part->object.snapshot,
-					  recipe->stored.sha256, &why);
-	if (!failed)
+	if (pki ? !verify_stored_pki(part->object.store, recipe, &keys, &why)
+		: !prove_snapshot(target, part, proof, &why))
 		return 0;
 	err_in(&why, "verifying the stored copy of %s", part->object.shown);
 	if (why.code == ERR_CORRUPT)

@@ -2,6 +2,8 @@
 
 #include "base/buf.h"
 #include "plugin/cli/output.h"
+#include "snapshot/hash_stage.h"
+#include "snapshot/unseal.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -242,6 +244,29 @@ int verify_stored(struct store *store, const char *path, const struct recipe *re
 	if (snapshot_open_stored(store, path, recipe, keys, &opened, err))
 		return -1;
 	return verify_snapshot(&v, &opened, NULL, NULL, err);
+}
+
+int verify_stored_stream(struct store *store, const struct recipe *recipe,
+			 const struct snapshot_keys *keys, struct err *err)
+{
+	const struct unseal_settings settings = { keys->identities, keys->passphrase,
+						  recipe->size };
+	struct sink nothing = { .write = NULL };
+	struct hash_stage stored, file;
+
+	hash_stage_init(&file, &nothing);
+	struct unseal *unseal = unseal_new(&settings, &file.sink);
+	hash_stage_init(&stored, unseal_sink(unseal));
+	int failed = store_get(store, recipe->stored.name, &stored.sink, err);
+	hash_stage_release(&stored);
+	unseal_free(unseal);
+	hash_stage_release(&file);
+	if (failed)
+		return -1;
+	if (!text_same(stored.sha256, recipe->stored.sha256) ||
+	    !text_same(file.sha256, recipe->sha256))
+		return err_set(err, ERR_CORRUPT, "its SHA-256 does not match the recipe");
+	return 0;
 }
 
 static bool is_intact(const struct verification *v)

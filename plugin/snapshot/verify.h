@@ -38,6 +38,13 @@ int verify_stored(struct store *store, const char *path, const struct recipe *re
 		  const struct snapshot_keys *keys, struct err *err);
 
 /*
+ * Unpacks a new snapshot as a stream, in constant memory, and compares the SHA-256 of etcd's file
+ * with the recipe.  Walks no pages.  -1: as verify_stored.
+ */
+int verify_stored_stream(struct store *store, const struct recipe *recipe,
+			 const struct snapshot_keys *keys, struct err *err);
+
+/*
  * With --skip-hash-check, walks the pages and keys instead, and warns that values may be damaged.
  * Without that flag it does nothing.  -1: CORRUPT.
  */

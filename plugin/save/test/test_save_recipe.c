@@ -247,7 +247,11 @@ static void test_proof(void)
 			.recipients.count = p == DIR_AGE || p == DIR_AGE_KEY || p == S3_AGE,
 			.identities.count = p == DIR_AGE_KEY,
 		};
-		CHECK_INT(save_proof(&flags, &to, cases[i].mib << 20), cases[i].want);
+		const uint64_t size = cases[i].mib << 20;
+		const bool unpacks = cases[i].want == SAVE_PROVE_ALL && p != FILE_PLAIN;
+		CHECK_INT(save_proof(&flags, &to, size, 2 * size), cases[i].want);
+		CHECK_INT(save_proof(&flags, &to, size, size),
+			  unpacks ? SAVE_PROVE_STREAM : cases[i].want);
 	}
 }
 

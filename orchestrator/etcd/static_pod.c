@@ -47,7 +47,8 @@ static int open_pod(struct arena *arena, const struct tree *tree, const char *na
  */
 static bool is_cumulative(const char *flag)
 {
-	static const char *const flags[] = { "etcd-servers", "feature-gates", "runtime-config" };
+	static const char *const flags[] = { "etcd-servers", "etcd-servers-overrides",
+					     "feature-gates", "runtime-config" };
 
 	for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++)
 		if (strcmp(flag, flags[i]) == 0)
@@ -398,6 +399,7 @@ int static_pod_apiserver(struct arena *arena, const struct tree *tree, struct ap
 	api.etcd_servers = get_flag(&pod, "etcd-servers");
 	if (static_pod_check_value(api.etcd_servers, err))
 		return -1;
+	api.etcd_overrides = get_flag(&pod, "etcd-servers-overrides");
 	api.advertise_address = get_flag(&pod, "advertise-address");
 	const char *text = get_flag(&pod, "secure-port");
 	if (text && (parse_uint(text, 65535, &port) || !port))

@@ -43,6 +43,7 @@ bool static_pod_is_true(const char *value);
 /* What a restore needs of an API server. */
 struct apiserver {
 	const char *etcd_servers;      /* --etcd-servers */
+	const char *etcd_overrides;    /* --etcd-servers-overrides; NULL: not given */
 	const char *advertise_address; /* --advertise-address; NULL: not given */
 	unsigned port;                 /* --secure-port, 6443 by default */
 	const char *version;           /* from the image's tag: "v1.37.2" */

@@ -36,6 +36,7 @@ static const struct field snapshot_fields[] = {
 	{ "set", HEX_16, OPTIONAL, offsetof(struct recipe, set) },
 	{ "degraded", TEXT, OPTIONAL, offsetof(struct recipe, degraded) },
 	{ "unlistedMembers", TEXT, OPTIONAL, offsetof(struct recipe, unlisted_members) },
+	{ "missingResources", TEXT, OPTIONAL, offsetof(struct recipe, missing_resources) },
 	{ 0 },
 };
 

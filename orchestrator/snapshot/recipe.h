@@ -61,6 +61,8 @@ struct recipe {
 	const char *degraded; /* why the snapshot may be stale or damaged; NULL: healthy */
 	/* in the database, but not listed by etcd: "cp-9 (https://10.0.0.9:2380)"; NULL: none */
 	const char *unlisted_members;
+	/* kept in another etcd: "events, leases.coordination.k8s.io"; NULL: none is known */
+	const char *missing_resources;
 	const char *tags[RECIPE_TAGS_MAX + 1]; /* NULL-terminated */
 	size_t tag_count;
 	const char *previous;        /* name of the previous snapshot in the store; NULL: none */

@@ -2,6 +2,7 @@
 
 #include "plugin/cli/output.h"
 #include "plugin/cluster/cluster_uid.h"
+#include "plugin/cluster/other_etcd.h"
 #include "plugin/store/growth.h"
 #include "store/clusters.h"
 
@@ -259,6 +260,17 @@ static void judge_cluster(struct status *s)
 			  d->node_with_other_ca);
 }
 
+static void judge_other_etcd(struct status *s)
+{
+	const char *missing = other_etcd_resources(s->found, NULL);
+
+	if (other_etcd_matters(missing))
+		alarm_add(s,
+			  "no snapshot has %s: kube-apiserver keeps them in another etcd "
+			  "(--etcd-servers-overrides)",
+			  missing);
+}
+
 /* `what`: "the newest snapshot", "the last drill".  limit_ms 0: any age will do. */
 static void judge_age(struct status *s, const char *what, uint64_t then, uint64_t limit_ms)
 {
@@ -367,6 +379,7 @@ void status_judge(struct status *s)
 			health_add(&s->members[i], "ok");
 	judge_cluster(s);
 	judge_apiservers(s);
+	judge_other_etcd(s);
 	judge_backup(s);
 	judge_cronjobs(s);
 	status_advise(s);

@@ -6,6 +6,7 @@
 #include "base/json.h"
 #include "base/mem.h"
 #include "plugin/cli/output.h"
+#include "plugin/cluster/other_etcd.h"
 #include "plugin/cluster/pick_member.h"
 #include "plugin/cluster/unlisted_members.h"
 #include "plugin/store/prune.h"
@@ -121,6 +122,18 @@ static void warn_alarms(const struct save *save)
 			"another member has a CORRUPT alarm: the snapshot has that alarm, too");
 }
 
+static void warn_missing_resources(const struct save *save)
+{
+	const char *missing = other_etcd_resources(save->found, NULL);
+
+	if (other_etcd_matters(missing))
+		print_warning("the snapshot lacks %s: kube-apiserver keeps them in another etcd "
+			      "(--etcd-servers-overrides), which needs a backup of its own",
+			      missing);
+	else if (missing && !save->opts->quiet)
+		print_notice("Events are kept in another etcd, and are not in the snapshot.");
+}
+
 static void warn_about_snapshots(const struct save *save)
 {
 	const char *unlisted = NULL; /* the same in all snapshots */
@@ -214,6 +227,7 @@ static int save_cluster(struct save *save, struct err *err)
 	if (choose_members(save, why, err))
 		return -1;
 	warn_alarms(save);
+	warn_missing_resources(save);
 	int failed = save_run(save, err);
 	warn_about_snapshots(save);
 	if (print_snapshots(save, &print_err) && !failed) {

@@ -3,6 +3,7 @@
 
 #include "plugin/cli/output.h"
 #include "plugin/cluster/cluster_uid.h"
+#include "plugin/cluster/other_etcd.h"
 
 const char *plan_no_answer(const struct discovery *discovery)
 {
@@ -69,6 +70,20 @@ void plan_show_loss(const struct plan *plan, const struct discovery *discovery)
 			"save: kubectl etcd-backup save "
 			"last.db --allow-degraded --nodes %s",
 			nodes_flag(plan));
+}
+
+/* What was in another etcd then is not in the snapshot.  What is there now is not replaced. */
+static void show_missing_resources(const struct plan *plan, const struct discovery *discovery)
+{
+	const struct recipe *recipe = plan_recipe(plan);
+	const char *missing =
+		other_etcd_resources(discovery, recipe ? recipe->missing_resources : NULL);
+
+	if (missing)
+		print_plan_line(
+			other_etcd_matters(missing) ? "WARNING" : "note",
+			"not restored: %s (kept in another etcd by --etcd-servers-overrides)",
+			missing);
 }
 
 static void show_rollback(const struct plan *plan, const struct discovery *discovery)
@@ -140,6 +155,7 @@ void plan_show(const struct plan *plan, const struct discovery *discovery, bool 
 				"it was taken with --allow-degraded: %s; it may be stale "
 				"or damaged",
 				plan->snapshot.recipe.degraded);
+	show_missing_resources(plan, discovery);
 	plan_show_loss(plan, discovery);
 	show_members(plan, wide);
 	if (plan->snapshot.has_recipe && !plan->left_out.count && /* these are named below */

@@ -3,6 +3,7 @@
 #include "base/digest.h"
 #include "base/text.h"
 #include "plugin/cli/output.h"
+#include "plugin/cluster/other_etcd.h"
 #include "plugin/cluster/unlisted_members.h"
 #include "plugin/snapshot/verify.h"
 #include "plugin/snapshot/verify_pki.h"
@@ -128,6 +129,7 @@ void save_fill_recipe(struct save *save, size_t member)
 			*stream->status.storage_version ? stream->status.storage_version : NULL,
 		.taken_at = save->taken_at,
 		.set = save->set[0] ? save->set : NULL,
+		.missing_resources = other_etcd_resources(save->found, NULL),
 		.previous = save->previous,
 		.previous_sha256 = save->previous_sha256,
 		.stored = { .name = part->object.snapshot,

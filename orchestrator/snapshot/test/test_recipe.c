@@ -64,6 +64,7 @@ static struct recipe example(void)
 		.set = "00112233445566ff",
 		.degraded = "the member is a learner",
 		.unlisted_members = "cp-9 (https://10.0.0.9:2380)",
+		.missing_resources = "events, pods",
 		.tags = { "pre-upgrade", "v1.32" },
 		.tag_count = 2,
 		.previous = "prod-0",
@@ -146,6 +147,7 @@ static void test_round(void)
 	CHECK_STR(got.stored.encryption, "age");
 	CHECK_STR(got.cluster_uid, want.cluster_uid);
 	CHECK_STR(got.storage_version, "3.6.0");
+	CHECK_STR(got.missing_resources, want.missing_resources);
 	CHECK_INT(got.term, 7);
 	CHECK_INT(got.compact_revision, 8800000);
 	CHECK_STR(got.hashkv, "9e0751b4");

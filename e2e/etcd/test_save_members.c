@@ -257,8 +257,8 @@ static void test_prune(void)
 	files("", true);
 }
 
-/* No room to unpack it: it is kept, and the command fails, and prunes nothing. */
-static void test_unread(void)
+/* No room to unpack it: it is read back as a stream, and the older one is pruned. */
+static void test_no_room(void)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	scoped(mem) char *zeros = lab_path(&lab, "zeros");
@@ -283,12 +283,10 @@ static void test_unread(void)
 	tight = (struct rlimit){ size + (1 << 20), usual.rlim_max };
 	setrlimit(RLIMIT_FSIZE, &tight);
 	opts.output = OUTPUT_TABLE;
-	CHECK_INT(save(&opts, &out, &err), err_status(ERR_FILE));
+	CHECK_INT(save(&opts, &out, &err), 0);
 	setrlimit(RLIMIT_FSIZE, &usual);
-	CHECK_HAS(err.text, "verifying the stored copy");
-	CHECK_HAS(err.hint, "the snapshot was kept");
 	CHECK_HAS(buf_str(&out), " saved: revision");
-	check_files(2);
+	check_files(1);
 	files("", true);
 }
 
@@ -572,6 +570,6 @@ static void test_end(void)
 	free(output);
 }
 
-TESTS(TEST(test_start), TEST(test_all), TEST(test_usage), TEST(test_prune), TEST(test_unread),
+TESTS(TEST(test_start), TEST(test_all), TEST(test_usage), TEST(test_prune), TEST(test_no_room),
       TEST(test_compacted_since), TEST(test_one_fails), TEST(test_corrupt), TEST(test_learner),
       TEST(test_differ), TEST(test_survivor), TEST(test_end))

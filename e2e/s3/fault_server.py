@@ -318,6 +318,8 @@ class Handler(BaseHTTPRequestHandler):
         n = self.times()
         if self.bucket == "rotpki" and self.key.endswith(".pki.tar.zst.age") or self.bucket == "rot" and self.key.endswith(".db"):
             data = data[:-1] + bytes([data[-1] ^ 1])
+        if self.bucket == "unread" and self.command == "GET" and self.key.endswith(".db.zst"):
+            return self.refuse(403, "AccessDenied", "Access Denied")
         if self.bucket == "changes" and n > 1:
             etag = '"other"'
         start = 0

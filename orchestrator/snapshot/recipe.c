@@ -3,6 +3,7 @@
 
 #include "base/json.h"
 #include "base/tree.h"
+#include "snapshot/recipe_signature.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -171,6 +172,12 @@ static struct tree *write_member(struct arena *arena, const struct member *m)
 
 int recipe_write(const struct recipe *r, struct buf *out, struct err *err)
 {
+	return recipe_write_signed(r, NULL, out, err);
+}
+
+int recipe_write_signed(const struct recipe *r, const struct certificate *by, struct buf *out,
+			struct err *err)
+{
 	scoped(arena) struct arena *arena = arena_new();
 	struct tree *top = tree_map(arena), *members = tree_list(arena), *tags = tree_list(arena);
 	struct tree *snapshot = write_map(arena, snapshot_fields, r);
@@ -197,6 +204,8 @@ int recipe_write(const struct recipe *r, struct buf *out, struct err *err)
 	if (r->previous)
 		tree_set(arena, top, "previous", write_map(arena, previous_fields, r));
 	tree_set(arena, top, "cluster", cluster);
+	if (by && recipe_signature_add(arena, top, by, err))
+		return -1;
 	return json_write(top, false, out, err);
 }
 
@@ -405,6 +414,7 @@ int recipe_read(struct arena *arena, const char *text, size_t len, struct recipe
 		return -1;
 	if (r.size < r.db_size || r.size - r.db_size != 32)
 		return err_set(err, ERR_CONFIG, "recipe: size is not dbSize + 32 bytes");
+	r.wrong_signature = recipe_signature_check(arena, top, &r.signer) != 0;
 	*out = r;
 	return 0;
 }

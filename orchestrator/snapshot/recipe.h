@@ -4,6 +4,7 @@
 #pragma once
 
 #include "base/err.h"
+#include "base/signature.h"
 #include "etcd/cluster.h"
 
 #include <stdint.h>
@@ -70,7 +71,12 @@ struct recipe {
 	uint64_t took_ms;            /* duration of the save; 0: unknown */
 	const char *fingerprints[RECIPE_FINGERPRINTS]; /* SHA-256 in hex; NULL: not known */
 	struct recipe_stored control_plane_files;      /* name is NULL if they were not saved */
+	/* These two are set by recipe_read, and ignored by recipe_write. */
+	struct signer signer; /* all NULL: it is not signed, or the signature is wrong */
+	bool wrong_signature; /* it was changed after it was signed: believe nothing of it */
 };
+
+#define RECIPE_WRONG_SIGNATURE "the signature of its recipe is wrong"
 
 /* Returns NULL for a valid tag, otherwise a phrase such as "has a control character". */
 const char *recipe_tag_error(const char *text, size_t len);
@@ -78,6 +84,13 @@ const char *recipe_tag_error(const char *text, size_t len);
 /* Writes the recipe as JSON: kind SnapshotRecipe, apiVersion etcd-backup/v1. */
 int recipe_write(const struct recipe *recipe, struct buf *out, struct err *err);
 
-/* Parses and validates an untrusted recipe. Its strings live in the arena. -1: CONFIG. */
+/* As recipe_write, and signs it unless `by` is NULL.  -1: also CONFIG, `by` cannot sign. */
+int recipe_write_signed(const struct recipe *recipe, const struct certificate *by, struct buf *out,
+			struct err *err);
+
+/*
+ * Parses and validates an untrusted recipe. Its strings live in the arena. -1: CONFIG.  A wrong
+ * signature is no error here: the caller must look at out->wrong_signature.
+ */
 int recipe_read(struct arena *arena, const char *text, size_t len, struct recipe *out,
 		struct err *err);

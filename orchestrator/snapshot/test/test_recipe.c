@@ -167,7 +167,6 @@ static void test_round(void)
 	CHECK_STR(got.control_plane_files.sha256, SHA);
 	CHECK_INT(got.control_plane_files.size, 4567);
 	CHECK_STR(got.control_plane_files.encryption, "age");
-	write_example(&text);
 }
 
 /*
@@ -347,5 +346,59 @@ static void test_sizes(void)
 	CHECK_INT(got.cluster.count, CLUSTER_MEMBERS_MAX);
 }
 
-TESTS(TEST(test_round), TEST(test_other_fields), TEST(test_refused), TEST(test_unread),
-      TEST(test_sizes))
+/* Reads the text with `from` replaced by `to`.  Returns who has signed it, "wrong" or "none". */
+static const char *signer_after(struct arena *arena, const char *text, const char *from,
+				const char *to)
+{
+	const char *at = strstr(text, from);
+	struct err err = ERR_INIT;
+	struct recipe got;
+
+	if (!at)
+		return "no such text";
+	text = arena_printf(arena, "%.*s%s%s", (int)(at - text), text, to, at + strlen(from));
+	if (recipe_read(arena, text, strlen(text), &got, &err))
+		return "unreadable";
+	CHECK(!got.wrong_signature || !got.signer.ca);
+	return got.wrong_signature ? "wrong" : got.signer.ca ? got.signer.name : "none";
+}
+
+static void test_signed(void)
+{
+	static const char *const cases[][3] = {
+		{ "{", "{", "/CN=cp-1" },
+		{ "\"prod\"", "\n \"\\u0070rod\"", "/CN=cp-1" }, /* the same, spelled otherwise */
+		{ "2026-08-21", "2026-08-22", "wrong" },
+		{ "10.0.0.11", "10.0.0.66", "wrong" },
+		{ "{", "{\"unknown\": 1,", "wrong" },
+		{ "\"term\"", "\"unknown\": 1, \"term\"", "wrong" },
+		{ "\"certificates\"", "\"other\"", "wrong" },
+		{ "BEGIN CERTIFICATE", "BEGIN NOTHING", "wrong" },
+		{ "\"signature\": \"", "\"signature\": \"AAAA", "wrong" },
+		{ "\"signature\":", "\"signature\": null, \"other\":", "wrong" },
+		{ "\"signature\"", "\"other\"", "none" },
+	};
+	scoped(arena) struct arena *arena = arena_new();
+	scoped(buf) struct buf text = BUF_INIT(RECIPE_MAX);
+	scoped(certificate) struct certificate by = { .ca.len = 0 }, other = by;
+	const struct recipe recipe = example();
+	struct err err = ERR_INIT;
+
+	CHECK_INT(certificate_make("cp-1", "10.0.0.11", 1, &by, &err), 0);
+	CHECK_INT(certificate_make("cp-1", "10.0.0.11", 1, &other, &err), 0);
+	CHECK_INT(recipe_write_signed(&recipe, &by, &text, &err), 0);
+	write_example(&text);
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
+		CHECK_STR(signer_after(arena, buf_str(&text), cases[i][0], cases[i][1]),
+			  cases[i][2]);
+	/* no signature is made that would be refused later */
+	CHECK_INT(recipe_write_signed(&recipe, &(struct certificate){ by.ca, by.cert, other.key },
+				      &text, &err),
+		  -1);
+	CHECK_INT(recipe_write_signed(&recipe, &(struct certificate){ other.ca, by.cert, by.key },
+				      &text, &err),
+		  -1);
+}
+
+TESTS(TEST(test_round), TEST(test_signed), TEST(test_other_fields), TEST(test_refused),
+      TEST(test_unread), TEST(test_sizes))

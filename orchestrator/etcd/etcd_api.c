@@ -33,9 +33,9 @@ static int read_pems(struct etcd_client *client, const struct member *member, ui
 		     struct err *err)
 {
 	static const char *const flags[] = { "--trusted-ca-file", "--cert-file", "--key-file" };
-	const struct node_text files[] = { { member->ca_file, &client->ca },
-					   { member->cert_file, &client->cert },
-					   { member->key_file, &client->key } };
+	const struct node_text files[] = { { member->ca_file, &client->pems.ca },
+					   { member->cert_file, &client->pems.cert },
+					   { member->key_file, &client->pems.key } };
 
 	for (size_t i = 0; i < 3; i++)
 		if (!files[i].path)
@@ -47,12 +47,11 @@ struct etcd_client *etcd_client_new(struct node *node, const struct member *memb
 				    uint64_t deadline, struct err *err)
 {
 	struct etcd_client *client = mem_zalloc(sizeof(*client));
-	char fingerprints[FINGERPRINTS_SIZE];
 
 	client->node = node;
-	client->ca = (struct buf)BUF_INIT(PEM_MAX);
-	client->cert = (struct buf)BUF_INIT(PEM_MAX);
-	client->key = (struct buf)BUF_SECRET(PEM_MAX);
+	client->pems.ca = (struct buf)BUF_INIT(PEM_MAX);
+	client->pems.cert = (struct buf)BUF_INIT(PEM_MAX);
+	client->pems.key = (struct buf)BUF_SECRET(PEM_MAX);
 	if (set_client_url(client, member->client_url ? member->client_url : member->listen_client,
 			   err))
 		goto failed;
@@ -60,11 +59,11 @@ struct etcd_client *etcd_client_new(struct node *node, const struct member *memb
 		return client;
 	if (read_pems(client, member, deadline, err))
 		goto failed;
-	if (certificate_fingerprints(buf_str(&client->ca), client->ca.len, fingerprints)) {
+	if (certificate_fingerprints(buf_str(&client->pems.ca), client->pems.ca.len,
+				     client->fingerprints)) {
 		err_set(err, ERR_CONFIG, "%s contains no certificate", member->ca_file);
 		goto failed;
 	}
-	snprintf(client->fingerprint, sizeof(client->fingerprint), "%.64s", fingerprints);
 	return client;
 failed:
 	etcd_client_free(client);
@@ -75,9 +74,7 @@ void etcd_client_free(struct etcd_client *client)
 {
 	if (!client)
 		return;
-	buf_release(&client->ca);
-	buf_release(&client->cert);
-	buf_release(&client->key);
+	certificate_release(&client->pems);
 	free(client);
 }
 
@@ -88,7 +85,12 @@ void etcd_client_scoped(struct etcd_client **client)
 
 const char *etcd_client_ca_fingerprint(const struct etcd_client *client)
 {
-	return client->fingerprint;
+	return client->fingerprints;
+}
+
+const struct certificate *etcd_client_certificate(const struct etcd_client *client)
+{
+	return client->pems.ca.len ? &client->pems : NULL;
 }
 
 struct header {

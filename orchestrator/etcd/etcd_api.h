@@ -7,6 +7,7 @@
  */
 #pragma once
 
+#include "base/certificate.h"
 #include "base/digest.h"
 #include "base/err.h"
 #include "etcd/cluster.h"
@@ -27,8 +28,11 @@ struct etcd_client *etcd_client_new(struct node *node, const struct member *memb
 void etcd_client_free(struct etcd_client *client); /* wipes the key; NULL is allowed */
 void etcd_client_scoped(struct etcd_client **client);
 
-/* SHA-256 of the member's CA certificate in hex; valid as long as the client. */
+/* Of the member's CA file, as certificate_fingerprints(); valid as long as the client. */
 const char *etcd_client_ca_fingerprint(const struct etcd_client *client);
+
+/* Its CA, certificate and key; valid as long as the client.  NULL: plain http. */
+const struct certificate *etcd_client_certificate(const struct etcd_client *client);
 
 /* Errors that a member reports in its status, as flags. */
 enum {

@@ -109,11 +109,12 @@ int etcd_client_do(struct etcd_client *client, const char *path, struct http_req
 	request->carrier = carrier.local ? &carrier : NULL;
 	request->proxy = carrier.local ? NULL : ""; /* a member is never behind a proxy */
 	request->cancel_fd = client->node->cancel_fd;
-	if (client->ca.len)
-		request->tls =
-			(struct http_tls){ .ca = buf_str(&client->ca),
-					   .cert = client->cert.len ? buf_str(&client->cert) : NULL,
-					   .key = client->key.len ? buf_str(&client->key) : NULL };
+	if (client->pems.ca.len)
+		request->tls = (struct http_tls){
+			.ca = buf_str(&client->pems.ca),
+			.cert = client->pems.cert.len ? buf_str(&client->pems.cert) : NULL,
+			.key = client->pems.key.len ? buf_str(&client->pems.key) : NULL
+		};
 	int failed = http_do(request, answer, err);
 	if (failed && err->code == ERR_KUBE) /* http.c sets it when a server does not answer */
 		err->code = ERR_ETCD;

@@ -12,10 +12,10 @@ enum { GRPC_MESSAGE_MAX = 4 * 1024 * 1024 };
 
 struct etcd_client {
 	struct node *node;
-	struct buf ca, cert, key; /* PEM; ca empty: plain http */
+	struct certificate pems;  /* all empty: plain http */
 	char url[300], host[256]; /* https://host:port */
 	unsigned port;
-	char fingerprint[65];
+	char fingerprints[FINGERPRINTS_SIZE];
 };
 
 /*

@@ -125,7 +125,8 @@ static int query_member(struct node *node, void *arg, struct err *err)
 		return 0;
 	}
 	const char *ca = etcd_client_ca_fingerprint(client);
-	found->ca_fingerprint = *ca ? arena_strdup(arena, ca) : NULL;
+	found->ca_fingerprint = *ca ? arena_printf(arena, "%.64s", ca) : NULL;
+	found->ca_bundle = *ca ? arena_strdup(arena, ca) : NULL;
 	if (!etcd_status(client, deadline, &status, err)) {
 		set_status(found, &status);
 	} else {

@@ -27,6 +27,7 @@ struct found_node {
 	struct err read_error;       /* why the manifests were not read; kept for a dry run only */
 	uint64_t cluster_id;         /* as the member says; 0: not known */
 	const char *ca_fingerprint;  /* SHA-256 of its etcd CA, hex; NULL: not known */
+	const char *ca_bundle;       /* the same of every CA in that file, with spaces */
 	const char *ca_differs_from; /* the node with a different etcd CA, or NULL */
 
 	bool answers;               /* its member answered a Status request */

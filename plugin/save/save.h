@@ -124,6 +124,7 @@ struct save_part {
 	struct etcd_hash hashes[CLUSTER_MEMBERS_MAX]; /* each member's HashKV at that revision */
 	bool compared[CLUSTER_MEMBERS_MAX];           /* hashes[i] is known */
 	bool ask_hash[CLUSTER_MEMBERS_MAX];           /* ask that member (again) */
+	struct etcd_client *signer; /* has the key that signs the recipe; NULL: it was not read */
 	struct recipe recipe;
 	char hashkv[9], degraded[HEALTH_WORDS + 16]; /* texts of the recipe */
 	struct buf recipe_text;                      /* as it was stored */
@@ -187,6 +188,9 @@ int save_check_recipe(struct save *save, size_t member, struct err *err);
  */
 void save_recipe_members(const struct discovery *found, struct cluster *out);
 
+/* Warns that the snapshot will have no signature, and why. */
+void save_warn_unsigned(const struct save_part *part, const struct err *why);
+
 enum save_proof {
 	SAVE_PROVE_NOT,
 	SAVE_PROVE_BYTES,  /* the stored bytes are those that were sent */
@@ -205,7 +209,7 @@ enum save_proof save_proof(const struct options *opts, const struct save_target 
 
 /*
  * For fleet_each: verifies the snapshot (see save_proof), stores and verifies the --with-pki
- * archive, and writes the recipe.  A mere read error does not stop it, and is left in part->err.
+ * archive, and writes and signs the recipe.  A mere read error does not stop it, and is left in part->err.
  * -1: CORRUPT, CANCELLED, or the store's error.
  */
 int save_complete(struct node *node, void *save, struct err *err);

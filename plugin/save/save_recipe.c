@@ -271,6 +271,27 @@ static int read_back(const struct save *save, const struct save_part *part, bool
 	return keep ? 0 : -1;
 }
 
+void save_warn_unsigned(const struct save_part *part, const struct err *why)
+{
+	print_warning("%s is not signed, so latest will skip it if others are: %s",
+		      part->object.shown, why->text);
+}
+
+/* An unsigned snapshot is better than none. */
+static void sign_recipe_text(struct save_part *part)
+{
+	const struct certificate *by = part->signer ? etcd_client_certificate(part->signer) : NULL;
+	scoped(buf) struct buf text = BUF_INIT(RECIPE_MAX);
+	struct err why = ERR_INIT;
+
+	if (recipe_write_signed(&part->recipe, by, &text, &why)) {
+		save_warn_unsigned(part, &why);
+		return;
+	}
+	buf_clear(&part->recipe_text);
+	buf_add(&part->recipe_text, text.data, text.len);
+}
+
 static int store_recipe(struct save_part *part, struct err *err)
 {
 	scoped(store_put) struct store_put *put = NULL;
@@ -278,6 +299,7 @@ static int store_recipe(struct save_part *part, struct err *err)
 
 	*text = (struct buf)BUF_INIT(RECIPE_MAX);
 	if (!write_recipe_text(&part->recipe, text, err)) {
+		sign_recipe_text(part);
 		put = store_put(part->object.store, part->object.recipe, err);
 		if (put && !sink_write(store_put_sink(put), text->data, text->len, err) &&
 		    !sink_end(store_put_sink(put), err))

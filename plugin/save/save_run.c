@@ -6,6 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
+enum { KEY_MS = 60 * 1000 };
+
 size_t save_at(const struct save *save, enum save_stage stage, bool which[])
 {
 	size_t count = 0;
@@ -147,6 +149,21 @@ static int open_seals(struct save *save, struct err *err)
 	return 0;
 }
 
+/* A member that is down may have lost its key, and its data must be saved all the same. */
+static int read_signer(struct node *node, struct save_part *part, struct err *err)
+{
+	const uint64_t deadline = deadline_sooner(part->stream.deadline, KEY_MS);
+
+	part->signer = etcd_client_new(node, part->stream.member, deadline, err);
+	if (part->signer)
+		return 0;
+	if (!part->stream.from_file || err->code == ERR_CANCELLED)
+		return -1;
+	save_warn_unsigned(part, err);
+	*err = ERR_INIT;
+	return 0;
+}
+
 /* Streams the member's snapshot into its seal.  The object has no name in the store yet. */
 static int stream_part(struct node *node, void *arg, struct err *err)
 {
@@ -159,7 +176,9 @@ static int stream_part(struct node *node, void *arg, struct err *err)
 					  .deadline = save->deadline,
 					  .allow_degraded = save->opts->allow_degraded,
 					  .from_file = !save->found->found[node->index].answers };
-	return member_snapshot_stream(node, &part->stream, err) ? err_in(err, "%s", node->name) : 0;
+	if (read_signer(node, part, err) || member_snapshot_stream(node, &part->stream, err))
+		return err_in(err, "%s", node->name);
+	return 0;
 }
 
 /* Ending the stream gives the object its name. */
@@ -249,5 +268,6 @@ void save_release(struct save *save)
 		store_put_free(part->put);
 		save_object_release(&part->object);
 		buf_release(&part->recipe_text);
+		etcd_client_free(part->signer);
 	}
 }

@@ -327,8 +327,8 @@ int save_target_previous(struct save_target *target, struct store *store, const 
 		}
 		if (entry.state == CATALOG_UNREAD)
 			warn_no_previous(name, entry.trouble);
-		if (entry.state == CATALOG_UNREAD || entry.dated_in_future ||
-		    !clusters_same(own, &entry.recipe))
+		if (entry.state == CATALOG_UNREAD || entry.recipe.wrong_signature ||
+		    entry.dated_in_future || !clusters_same(own, &entry.recipe))
 			continue;
 		recipe->previous = name;
 		recipe->previous_sha256 = entry.recipe.sha256;

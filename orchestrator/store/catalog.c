@@ -134,6 +134,9 @@ static int read_recipe(struct store *store, struct arena *arena, const char *rec
 		entry.trouble = arena_strdup(arena, err->text);
 		entry.recipe = (struct recipe){ .taken_at = 0 };
 		*err = ERR_INIT;
+	} else if (entry.recipe.wrong_signature) {
+		entry.state = CATALOG_UNTRUSTED;
+		entry.trouble = RECIPE_WRONG_SIGNATURE;
 	}
 	entry.dated_in_future = entry.recipe.taken_at > now_unix() + CLOCK_SKEW_MAX;
 	entry.object = entry.recipe.stored.name ? entry.recipe.stored.name : entry.name;

@@ -16,10 +16,11 @@ enum {
 };
 
 enum catalog_state {
-	CATALOG_OK,      /* its objects are there, with the sizes in the recipe */
-	CATALOG_MISSING, /* an object is missing */
-	CATALOG_SIZE,    /* an object has another size */
-	CATALOG_UNREAD,  /* the recipe cannot be read: only name and trouble are set */
+	CATALOG_OK,        /* its objects are there, with the sizes in the recipe */
+	CATALOG_MISSING,   /* an object is missing */
+	CATALOG_SIZE,      /* an object has another size */
+	CATALOG_UNTRUSTED, /* its signature is wrong; or see signers_distrust */
+	CATALOG_UNREAD,    /* the recipe cannot be read: only name and trouble are set */
 };
 
 struct catalog_entry {

@@ -48,7 +48,8 @@ static const char *find_recipe(const struct options *opts, const char *url,
 	}
 	for (size_t i = 0; i < catalog.count; i++) {
 		const struct catalog_entry *entry = &catalog.entries[i];
-		if (entry->state == CATALOG_UNREAD || !belongs_to_cluster(&entry->recipe, config))
+		if (entry->state == CATALOG_UNREAD || entry->state == CATALOG_UNTRUSTED ||
+		    !belongs_to_cluster(&entry->recipe, config))
 			continue;
 		copy_members(arena, &entry->recipe.cluster, out);
 		return arena_printf(arena, "snapshot %s", entry->name);

@@ -228,3 +228,13 @@ const char *pki_fingerprints_cluster_ca(struct discovery *d)
 			return arena_strdup(d->arena, r.found[i]);
 	return NULL;
 }
+
+const char *pki_fingerprints_etcd_cas(const struct discovery *d)
+{
+	const char *all = NULL;
+
+	for (size_t i = 0; i < d->cluster.count; i++)
+		if (d->found[i].ca_bundle && !d->found[i].ca_differs_from)
+			all = arena_join_list(d->arena, all, " ", d->found[i].ca_bundle);
+	return all;
+}

@@ -42,3 +42,9 @@ void pki_fingerprints_compare(struct discovery *d, const struct recipe *then);
 /* Like pki_fingerprints_compare(), for fingerprints that were already read. */
 void pki_fingerprints_judge(struct discovery *d, const struct pki_fingerprints of_nodes[],
 			    const struct recipe *then);
+
+/*
+ * The CAs that the members trust, as certificate_fingerprints(), in the discovery's arena.  Asks no
+ * node.  NULL: none was read.
+ */
+const char *pki_fingerprints_etcd_cas(const struct discovery *d);

@@ -195,8 +195,8 @@ static int cmd_list(const struct options *opts, struct err *err)
 
 static const struct flag list_flags[] = {
 	{ GROUP_ACTION, "check", 0, FLAG_BOOL, OPTION(check), NULL,
-	  "Exit with 6 when a snapshot is missing or has the wrong size, a recipe is unreadable, "
-	  "or an earlier snapshot was replaced" },
+	  "Exit with 6 when a snapshot is missing or has the wrong size, a recipe is unreadable "
+	  "or wrongly signed, or an earlier snapshot was replaced" },
 	{ GROUP_ACTION, "all-clusters", 0, FLAG_BOOL, OPTION(all_clusters), NULL,
 	  "One line per cluster in the store and its subdirectories: last save and drill, size, "
 	  "growth, and whether a save or drill is late" },

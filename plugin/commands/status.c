@@ -7,8 +7,10 @@
 #include "plugin/cli/options.h"
 #include "plugin/cluster/cluster_uid.h"
 #include "plugin/cluster/kube_api.h"
+#include "plugin/cluster/pki_fingerprints.h"
 #include "plugin/cluster/status_print.h"
 #include "plugin/store/store_options.h"
+#include "store/signers.h"
 
 #include <string.h>
 
@@ -65,6 +67,7 @@ static int read_store(const struct options *opts, struct discovery *d, struct ca
 		*err = ERR_INIT;
 		return 0;
 	}
+	signers_distrust(catalog, pki_fingerprints_etcd_cas(d), false);
 	const struct recipe own = { .cluster = d->cluster, .cluster_uid = cluster_uid(d) };
 	status_find_backup(&own, cluster_is_emptied(d), catalog, &s->backup);
 	if (s->backup.unreadable)

@@ -23,6 +23,19 @@ static int verify_pki_beside(const struct options *opts, const struct snapshot *
 		       : 0;
 }
 
+/* Without the nodes there is no CA to compare with. */
+static void add_signature(const struct snapshot *snapshot, struct verification *v)
+{
+	const struct signer *signer = &snapshot->recipe.signer;
+
+	if (snapshot->has_recipe && signer->ca)
+		verify_add(v, true, "signature",
+			   "by %s, under the CA %s; restore checks whether that is the cluster's",
+			   signer->name, signer->ca);
+	else
+		verify_add(v, true, "signature", "none: nothing shows who has made this snapshot");
+}
+
 static int verify_named(const struct options *opts, struct verification *v, struct err *err)
 {
 	scoped(age_identities) struct age_identities identities = { .count = 0 };
@@ -43,6 +56,7 @@ static int verify_named(const struct options *opts, struct verification *v, stru
 	progress_line(&progress, "checking the database");
 	if (verify_snapshot(v, &snapshot, NULL, NULL, err))
 		return -1;
+	add_signature(&snapshot, v);
 	return verify_pki_beside(opts, &snapshot, &keys, v, err);
 }
 

@@ -5,7 +5,6 @@
 #include "plugin/cli/progress.h"
 #include "plugin/cli/suggest.h"
 #include "plugin/store/latest_snapshot.h"
-#include "plugin/store/list_print.h"
 #include "plugin/store/store_options.h"
 #include "snapshot/age_keyfile.h"
 #include "snapshot/drill_report.h"
@@ -32,25 +31,6 @@ static void stored_at_scoped(struct stored_at *at)
 	store_close(at->store);
 }
 
-static int find_latest(const struct options *opts, struct store *store, const char *url,
-		       struct snapshot *out, struct stored_at *at, struct err *err)
-{
-	scoped(catalog) struct catalog catalog = { .arena = NULL };
-
-	if (catalog_read(store, &catalog, err))
-		return -1;
-	const size_t all = catalog.count;
-	catalog.count = 0;
-	for (size_t i = 0; i < all; i++)
-		if (list_wants(opts, &catalog.entries[i]))
-			catalog.entries[catalog.count++] = catalog.entries[i];
-	const struct catalog_entry *newest = latest_snapshot_find(&catalog, url, err);
-	if (!newest)
-		return -1;
-	at->name = out->name = arena_strdup(out->arena, newest->name);
-	return 0;
-}
-
 static int find_store(const struct options *opts, const char *name, struct snapshot *out,
 		      struct stored_at *at, struct err *err)
 {
@@ -71,8 +51,10 @@ static int find_store(const struct options *opts, const char *name, struct snaps
 		return -1;
 	if (strcmp(at->name, "latest") != 0)
 		return 0;
-	if (find_latest(opts, at->store, url, out, at, err))
+	const char *latest = latest_snapshot_name(opts, at->store, url, out->arena, err);
+	if (!latest)
 		return err_in(err, "%s", url);
+	at->name = out->name = latest;
 	out->shown = arena_printf(out->arena, "%s/%s", url, at->name);
 	return 0;
 }
@@ -323,6 +305,7 @@ static int use_new_hash(struct snapshot *out, struct err *err)
 		return 0;
 	if (compute_hash(out, err))
 		return -1;
+	out->hash_differs = strcmp(r->sha256, out->file.sha256) != 0;
 	r->sha256 = arena_strdup(out->arena, out->file.sha256);
 	r->size = out->file.size;
 	r->stored.sha256 = arena_strdup(out->arena, out->stored_sha256);
@@ -353,6 +336,8 @@ static int check_recipe(const struct snapshot *s, struct err *err)
 
 	if (!s->has_recipe)
 		return 0;
+	if (r->wrong_signature)
+		return err_recipe_mismatch(s, err, RECIPE_WRONG_SIGNATURE);
 	if (s->file.sha256[0] && strcmp(r->sha256, s->file.sha256) != 0)
 		return err_recipe_mismatch(s, err, "its SHA-256 does not match the recipe");
 	if (r->revision != s->file.facts.revision)

@@ -26,6 +26,7 @@ struct snapshot {
 	struct recipe recipe;
 	bool hash_later;        /* opened by snapshot_open_unhashed */
 	bool hash_skipped;      /* --skip-hash-check */
+	bool hash_differs;      /* with that flag: the recipe was written for other data */
 	bool shows_progress;    /* a bar on the terminal while it is unpacked */
 	bool plain_file;        /* a local file that is neither compressed nor encrypted */
 	char stored_sha256[65]; /* of the object as it is stored; "" until it is known */
@@ -47,7 +48,7 @@ int snapshot_keys_read(const struct options *opts, struct age_identities *identi
 /*
  * Opens a snapshot, checks its hash and compares it with its recipe.  If `keys` is NULL they are
  * read from the flags when needed.  On success the caller releases *out.  -1: FILE, STORE, USAGE,
- * CONFIG (wrong key), CORRUPT (damaged, or does not match its recipe).
+ * CONFIG (wrong key), CORRUPT (damaged, or does not match its recipe, or that has a wrong signature).
  */
 int snapshot_open(const struct options *opts, const char *name, const struct snapshot_keys *keys,
 		  struct snapshot *out, struct err *err);

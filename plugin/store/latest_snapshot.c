@@ -2,10 +2,21 @@
 
 #include "base/mem.h"
 #include "plugin/cli/output.h"
+#include "plugin/store/list_print.h"
 #include "store/clusters.h"
 
 #include <stdio.h>
 #include <string.h>
+
+/* A wrong signature counts: damaging the signed ones must not make way for an unsigned one. */
+static bool has_signed(const struct catalog *catalog)
+{
+	for (size_t i = 0; i < catalog->count; i++)
+		if (catalog->entries[i].recipe.signer.ca ||
+		    catalog->entries[i].recipe.wrong_signature)
+			return true;
+	return false;
+}
 
 /*
  * Returns the newest complete, non-degraded entry whose dated_in_future equals `future`, or
@@ -14,11 +25,13 @@
 static size_t newest_usable(const struct catalog *catalog, bool future)
 {
 	const struct catalog_entry *entries = catalog->entries;
+	const bool must_be_signed = has_signed(catalog);
 	size_t at = 0;
 
 	while (at < catalog->count &&
 	       (entries[at].state != CATALOG_OK || entries[at].recipe.degraded ||
-		entries[at].dated_in_future != future))
+		entries[at].dated_in_future != future ||
+		(must_be_signed && !entries[at].recipe.signer.ca)))
 		at++;
 	return at;
 }
@@ -29,9 +42,10 @@ static void warn_skipped(const struct catalog_entry *entry, const char *latest)
 	bool complete = entry->state == CATALOG_OK;
 	print_warning("latest is %s: %s is skipped: %s%s", latest, entry->name,
 		      complete && degraded ? "degraded: " : "",
-		      !complete  ? entry->trouble
-		      : degraded ? degraded
-				 : "dated in the future: a clock was wrong");
+		      !complete                ? entry->trouble
+		      : degraded               ? degraded
+		      : entry->dated_in_future ? "dated in the future: a clock was wrong"
+					       : "it is not signed");
 }
 
 /* Whether two clusters have that name, so that the error has to show their ids. */
@@ -82,7 +96,8 @@ static int err_no_snapshot(const struct catalog *catalog, const char *url, struc
 	for (size_t i = 0; i < catalog->count; i++)
 		if (catalog->entries[i].state == CATALOG_OK) {
 			err_set(err, ERR_STORE,
-				"latest: every complete snapshot is degraded; the newest is %s",
+				"latest: every complete snapshot is degraded%s; the newest is %s",
+				has_signed(catalog) ? " or not signed" : "",
 				catalog->entries[i].name);
 			return err_hint(
 				err,
@@ -144,6 +159,18 @@ static int check_unread(const struct catalog *catalog, const struct catalog_entr
 	return 0;
 }
 
+/* The newest snapshot that is signed under another CA than `latest`; NULL: there is none. */
+static const struct catalog_entry *find_rival(const struct catalog *catalog,
+					      const struct catalog_entry *latest)
+{
+	for (size_t i = 0; i < catalog->count; i++) {
+		const char *ca = catalog->entries[i].recipe.signer.ca;
+		if (ca && !text_same(ca, latest->recipe.signer.ca))
+			return &catalog->entries[i];
+	}
+	return NULL;
+}
+
 const struct catalog_entry *latest_snapshot_find(const struct catalog *catalog, const char *url,
 						 struct err *err)
 {
@@ -161,5 +188,34 @@ const struct catalog_entry *latest_snapshot_find(const struct catalog *catalog, 
 	for (size_t i = 0; i < catalog->count; i++)
 		if (i < at || catalog->entries[i].state == CATALOG_UNREAD)
 			warn_skipped(&catalog->entries[i], catalog->entries[at].name);
+	const struct catalog_entry *rival = find_rival(catalog, &catalog->entries[at]);
+	if (rival)
+		print_warning(
+			"latest is %s, but it is signed under another etcd CA than %s: the CA was "
+			"replaced, or one of them is forged",
+			catalog->entries[at].name, rival->name);
 	return &catalog->entries[at];
+}
+
+const char *latest_snapshot_name(const struct options *opts, struct store *store, const char *url,
+				 struct arena *arena, struct err *err)
+{
+	scoped(catalog) struct catalog catalog = { .arena = NULL };
+
+	if (catalog_read(store, &catalog, err))
+		return NULL;
+	const size_t all = catalog.count;
+	catalog.count = 0;
+	for (size_t i = 0; i < all; i++)
+		if (list_wants(opts, &catalog.entries[i]))
+			catalog.entries[catalog.count++] = catalog.entries[i];
+	const struct catalog_entry *latest = latest_snapshot_find(&catalog, url, err);
+	if (!latest)
+		return NULL;
+	if (!opts->force_cluster || !find_rival(&catalog, latest))
+		return arena_strdup(arena, latest->name);
+	err_set(err, ERR_UNSAFE,
+		"latest: with --force-cluster nothing tells which of these CAs was yours");
+	err_hint(err, "name a snapshot: list --from %s -o json shows the signerCA of each", url);
+	return NULL;
 }

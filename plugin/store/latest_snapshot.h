@@ -3,13 +3,22 @@
  */
 #pragma once
 
+#include "plugin/cli/options.h"
 #include "store/catalog.h"
 
 /*
  * Returns the newest complete snapshot that is not degraded, and warns of newer ones that it skips.
+ * If any snapshot is signed, it must be signed, too.
  * A snapshot dated in the future wins only if there is no other, or if it has a higher revision of
  * the same etcd cluster.  NULL (STORE): there is none, the catalog has several clusters, or an
  * unreadable recipe may belong to a newer snapshot.
  */
 const struct catalog_entry *latest_snapshot_find(const struct catalog *catalog, const char *url,
 						 struct err *err);
+
+/*
+ * The name of that snapshot, in the arena, among those of --cluster.  NULL: as above; the store's
+ * error; or UNSAFE: there are signatures of several CAs, and --force-cluster would accept any.
+ */
+const char *latest_snapshot_name(const struct options *opts, struct store *store, const char *url,
+				 struct arena *arena, struct err *err);

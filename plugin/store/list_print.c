@@ -22,6 +22,8 @@ const char *list_state(const struct catalog_entry *entry)
 		return "missing";
 	case CATALOG_SIZE:
 		return "size";
+	case CATALOG_UNTRUSTED:
+		return "untrusted";
 	case CATALOG_UNREAD:
 		return "unreadable";
 	case CATALOG_OK:
@@ -47,6 +49,8 @@ static struct tree *entry_tree(struct arena *arena, const struct catalog_entry *
 	tree_set_string(arena, map, "cluster", r->cluster.name);
 	tree_set_string(arena, map, "clusterUID", r->cluster_uid);
 	tree_set_string(arena, map, "member", r->member);
+	tree_set_string(arena, map, "signedBy", r->signer.name);
+	tree_set_string(arena, map, "signerCA", r->signer.ca);
 	tree_set_number(arena, map, "members", r->cluster.count);
 	if (r->set)
 		tree_set_string(arena, map, "set", r->set);
@@ -99,6 +103,7 @@ int list_print(const struct catalog *catalog, const struct options *opts, struct
 		{ "ETCD", .key = "etcdVersion", .wide = true },
 		{ "STORED", .key = "storedSize", .size = true, .wide = true },
 		{ "ENCRYPTION", .key = "encryption", .wide = true },
+		{ "SIGNED-BY", .key = "signedBy", .wide = true },
 		{ "AGE", .key = "age" },
 		{ 0 },
 	};

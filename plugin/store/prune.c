@@ -3,6 +3,7 @@
 #include "plugin/cli/output.h"
 #include "plugin/store/list_print.h"
 #include "store/clusters.h"
+#include "store/signers.h"
 #include "store/store.h"
 
 #include <stdlib.h>
@@ -100,7 +101,7 @@ static int choose_cluster(const struct options *opts, struct catalog *catalog, s
 	return 0;
 }
 
-int prune_choose(const struct options *opts, struct catalog *catalog, struct err *err)
+static void keep_complete(const struct options *opts, struct catalog *catalog)
 {
 	size_t kept = 0;
 
@@ -115,7 +116,62 @@ int prune_choose(const struct options *opts, struct catalog *catalog, struct err
 		catalog->entries[kept++] = *entry;
 	}
 	catalog->count = kept;
-	return choose_cluster(opts, catalog, err);
+}
+
+/*
+ * Only a save knows which CA is the cluster's.  Otherwise the newest snapshot may be forged, and
+ * then it must push out none but those of its own CA.
+ */
+static void distrust_other_signers(struct catalog *catalog, const char *saved)
+{
+	const char *newest = NULL, *own = NULL;
+
+	for (size_t i = 0; i < catalog->count; i++) {
+		const struct catalog_entry *entry = &catalog->entries[i];
+		if (!newest && !entry->dated_in_future)
+			newest = entry->recipe.signer.ca;
+		if (text_same(entry->name, saved))
+			own = entry->recipe.signer.ca;
+	}
+	signers_distrust(catalog, own ? own : newest, own != NULL);
+}
+
+/* Whether `object` (may be NULL) is one of the entry's own. */
+static bool has_object(const struct catalog_entry *entry, const char *object)
+{
+	const size_t len = strlen(entry->name);
+
+	return object && strncmp(object, entry->name, len) == 0 &&
+	       (text_same(object, entry->object) || text_same(object + len, ".json") ||
+		text_same(object, entry->recipe.control_plane_files.name));
+}
+
+/* NAME.db.json may name the objects of NAME.json: removing the one would destroy the other. */
+static void distrust_shared_objects(struct catalog *catalog)
+{
+	for (size_t i = 0; i < catalog->count; i++) {
+		struct catalog_entry *entry = &catalog->entries[i];
+		for (size_t k = 0; k < catalog->count && entry->state == CATALOG_OK; k++) {
+			const struct catalog_entry *other = &catalog->entries[k];
+			if (k == i || (!has_object(other, entry->object) &&
+				       !has_object(other, entry->recipe.control_plane_files.name)))
+				continue;
+			entry->state = CATALOG_UNTRUSTED;
+			entry->trouble = "another snapshot has the same object";
+		}
+	}
+}
+
+int prune_choose(const struct options *opts, struct catalog *catalog, const char *saved,
+		 struct err *err)
+{
+	distrust_shared_objects(catalog);
+	keep_complete(opts, catalog);
+	if (choose_cluster(opts, catalog, err))
+		return -1;
+	distrust_other_signers(catalog, saved);
+	keep_complete(opts, catalog);
+	return 0;
 }
 
 int prune_check(const struct options *opts, struct err *err)
@@ -244,7 +300,8 @@ int prune_store(const struct options *opts, struct store *store, const char *con
 	scoped(catalog) struct catalog catalog = { .arena = NULL };
 	bool removes = false;
 
-	if (catalog_read(store, &catalog, err) || prune_choose(opts, &catalog, err))
+	if (catalog_read(store, &catalog, err) ||
+	    prune_choose(opts, &catalog, proved ? proved[0] : NULL, err))
 		return -1;
 	struct retention_verdict *verdicts =
 		arena_alloc(catalog.arena, (catalog.count + 1) * sizeof(*verdicts));

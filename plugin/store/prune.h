@@ -22,10 +22,12 @@ int prune_store(const struct options *opts, struct store *store, const char *con
 int prune_check(const struct options *opts, struct err *err);
 
 /*
- * First step: reduces the catalog to the complete snapshots of one cluster, and warns of those it
- * skips.  -1 (UNSAFE): there are several clusters, and --cluster does not select one.
+ * First step: reduces the catalog to the complete snapshots of one cluster that count by their
+ * signatures (see signers.h), and warns of those it skips.  `saved` names the snapshot that this
+ * process has just saved, or is NULL.  -1 (UNSAFE): there are several clusters, and --cluster does not select one.
  */
-int prune_choose(const struct options *opts, struct catalog *catalog, struct err *err);
+int prune_choose(const struct options *opts, struct catalog *catalog, const char *saved,
+		 struct err *err);
 
 /* Second step: applies the --keep flags, one verdict per entry.  -1: as retention_decide. */
 int prune_decide(const struct options *opts, const struct catalog *catalog,

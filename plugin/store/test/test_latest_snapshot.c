@@ -175,5 +175,26 @@ static void test_future(void)
 	CHECK_STR(said, "");
 }
 
-TESTS(TEST(test_good), TEST(test_unread), TEST(test_passed_over), TEST(test_none),
-      TEST(test_clusters), TEST(test_one_name), TEST(test_future))
+static void test_unsigned(void)
+{
+	struct made m = { .catalog.count = 0 };
+	const char *said;
+	struct err err;
+
+	add_snapshot(&m, "p-3", "prod", CATALOG_OK, NULL);
+	add_snapshot(&m, "p-2", "prod", CATALOG_OK, NULL);
+	add_snapshot(&m, "p-1", "prod", CATALOG_OK, NULL);
+	m.entries[1].recipe.signer.ca = "aa";
+	CHECK_STR(find_latest(&m, &said, &err), "p-2");
+	CHECK_HAS(said, "p-3 ");
+	m.entries[0].dated_in_future = true;
+	m.entries[0].recipe.revision = 9;
+	CHECK_STR(find_latest(&m, &said, &err), "p-2");
+	m.entries[1].state = CATALOG_UNTRUSTED;
+	m.entries[1].recipe.signer.ca = NULL;
+	m.entries[1].recipe.wrong_signature = true;
+	CHECK_STR(find_latest(&m, &said, &err), NULL);
+}
+
+TESTS(TEST(test_good), TEST(test_unsigned), TEST(test_unread), TEST(test_passed_over),
+      TEST(test_none), TEST(test_clusters), TEST(test_one_name), TEST(test_future))

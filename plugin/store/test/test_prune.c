@@ -10,6 +10,7 @@
 struct made {
 	struct catalog_entry entries[8];
 	struct catalog catalog;
+	const char *saved;
 };
 
 /* Each a day older than the one before. */
@@ -39,7 +40,7 @@ static const char *choose_and_decide(struct made *m, const struct options *more,
 	opts.keep_last = "1";
 	*err = ERR_INIT;
 	take_begin(stderr);
-	int failed = prune_choose(&opts, &m->catalog, err);
+	int failed = prune_choose(&opts, &m->catalog, m->saved, err);
 	*said = take_end(stderr);
 	if (failed || prune_decide(&opts, &m->catalog, verdicts, err))
 		return "error";
@@ -136,4 +137,30 @@ static void test_copy(void)
 	CHECK_STR(choose_and_decide(&again, &force, &said, &err), "copy+ own ");
 }
 
-TESTS(TEST(test_clusters), TEST(test_many_tags), TEST(test_future), TEST(test_copy))
+/* Snapshots 0 to 3, newest first; a letter is the CA of that one, '-' is none. */
+static void test_signers(void)
+{
+	static const char *const cases[][3] = {
+		{ "aa--", NULL, "0+ 1 2 3 " }, /* from before there were signatures */
+		{ "-a-a", NULL, "1+ 3 " },
+		{ "xaaa", NULL, "0+ " }, /* either may be forged */
+		{ "xaaa", "1", "1+ 2 3 " },
+		{ "axax", "0", "0+ 2 3 " }, /* 3 is from before the CA was replaced */
+	};
+	static const char *const names[] = { "0", "1", "2", "3" };
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		struct made m = { .saved = cases[i][1] };
+		const char *said, *ca = cases[i][0];
+		struct err err;
+		for (size_t k = 0; k < 4; k++)
+			add_snapshot(&m, names[k], "uid-a", 1)->signer.ca = ca[k] == '-'   ? NULL
+									    : ca[k] == 'a' ? "aa"
+											   : "xx";
+		CHECK_STR(choose_and_decide(&m, &(struct options){ .force = true }, &said, &err),
+			  cases[i][2]);
+	}
+}
+
+TESTS(TEST(test_clusters), TEST(test_signers), TEST(test_many_tags), TEST(test_future),
+      TEST(test_copy))

@@ -8,6 +8,7 @@
 #include "plugin/cluster/kube_api.h"
 #include "plugin/cluster/pki_fingerprints.h"
 #include "plugin/restore/missing_members.h"
+#include "plugin/restore/plan_signature.h"
 #include "plugin/snapshot/verify.h"
 #include "verbs/run_state.h"
 
@@ -89,8 +90,9 @@ int plan_check_recipe(const struct options *opts, const struct recipe *recipe,
 		"this snapshot is from another cluster: \"%s\", whose etcd CA is %.16s..., and "
 		"here it is %.16s...",
 		recipe->cluster.name, recipe->cluster.ca_fingerprint, now->ca_fingerprint);
-	return err_hint(err, "check --context and --nodes; when the cluster really got a new CA: "
-			     "--force-cluster");
+	return err_hint(err,
+			"check --context and --nodes; if the cluster really got a new CA, and you "
+			"know who has made this snapshot: --force-cluster");
 }
 
 /* Whether the snapshot has one of these nodes, or does not tell its own. */
@@ -435,6 +437,7 @@ int plan_for_browse(const struct options *opts, struct plan *plan, struct discov
 	if (plan_find_cluster(opts, plan_recipe(plan), discovery, err) ||
 	    keep_answering(opts, discovery, err) ||
 	    cluster_members_check(&discovery->cluster, err) ||
+	    plan_signature_check(opts, plan, discovery, err) ||
 	    plan_check_recipe(opts, plan_recipe(plan), &discovery->cluster, err) ||
 	    (!opts->etcd && etcd_versions_check_storage(
 				    discovery, plan->snapshot.file.facts.storage_version, err)))

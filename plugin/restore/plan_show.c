@@ -4,6 +4,7 @@
 #include "plugin/cli/output.h"
 #include "plugin/cluster/cluster_uid.h"
 #include "plugin/cluster/other_etcd.h"
+#include "plugin/restore/plan_signature.h"
 
 const char *plan_no_answer(const struct discovery *discovery)
 {
@@ -139,6 +140,7 @@ void plan_show(const struct plan *plan, const struct discovery *discovery, bool 
 {
 	const struct cluster *cluster = &discovery->cluster;
 	const char *forecast = plan_forecast_words(&plan->forecast, cluster, plan->arena);
+	const char *doubt = plan_signature_doubt(plan, discovery);
 	char when[21] = "an unknown time", size[16];
 	struct err other = ERR_INIT;
 
@@ -155,6 +157,8 @@ void plan_show(const struct plan *plan, const struct discovery *discovery, bool 
 				"it was taken with --allow-degraded: %s; it may be stale "
 				"or damaged",
 				plan->snapshot.recipe.degraded);
+	if (doubt)
+		print_plan_line("origin", "NOT proved: %s", doubt);
 	show_missing_resources(plan, discovery);
 	plan_show_loss(plan, discovery);
 	show_members(plan, wide);

@@ -9,6 +9,7 @@
 #include "plugin/cluster/pki_fingerprints.h"
 #include "plugin/restore/missing_members.h"
 #include "plugin/restore/plan_document.h"
+#include "plugin/restore/plan_signature.h"
 #include "plugin/restore/restart_kubelets.h"
 
 #include <string.h>
@@ -162,6 +163,18 @@ static void check_all_nodes(struct preflight *p, const struct discovery *discove
 	}
 }
 
+static void check_signature(const struct options *opts, const struct plan *plan,
+			    const struct discovery *discovery, struct preflight *p)
+{
+	const char *doubt = plan_signature_doubt(plan, discovery);
+	struct err err = ERR_INIT;
+
+	if (!plan_signature_check(opts, plan, discovery, &err) && doubt)
+		skip_cluster_check(p, "signature", doubt);
+	else
+		add_cluster_check(p, "signature", &err);
+}
+
 /* Each member has a name and URLs of its own, and none is missing but for those of --without. */
 static void check_members(const struct options *opts, struct plan *plan,
 			  struct discovery *discovery, struct preflight *p)
@@ -246,6 +259,7 @@ void preflight_found(const struct options *opts, struct plan *plan, struct disco
 	*out = (struct preflight){ .arena = plan->arena };
 	plan_name_run(&plan->ctx);
 	check_all_nodes(out, discovery);
+	check_signature(opts, plan, discovery, out); /* before all that believes the recipe */
 	check_members(opts, plan, discovery, out);
 	check_origin(opts, plan, discovery, out);
 	check_storage(opts, discovery, plan->snapshot.file.facts.storage_version, out);

@@ -1,0 +1,43 @@
+#include "plugin/restore/plan_signature.h"
+
+#include "plugin/cluster/pki_fingerprints.h"
+#include "store/signers.h"
+
+const char *plan_signature_doubt(const struct plan *plan, const struct discovery *discovery)
+{
+	const struct recipe *recipe = plan_recipe(plan);
+	const char *cas = pki_fingerprints_etcd_cas(discovery);
+
+	if (!recipe || !recipe->signer.ca)
+		return "the snapshot is not signed";
+	if (plan->snapshot.hash_differs)
+		return "the snapshot was changed after it was signed";
+	if (!cas)
+		return "the etcd CA of no node was read";
+	return signers_trust(recipe, cas) ? NULL : "it is signed under another etcd CA";
+}
+
+int plan_signature_check(const struct options *opts, const struct plan *plan,
+			 const struct discovery *discovery, struct err *err)
+{
+	const struct recipe *recipe = plan_recipe(plan);
+	const char *cas = pki_fingerprints_etcd_cas(discovery);
+
+	if (!recipe || !recipe->signer.ca || signers_trust(recipe, cas))
+		return 0;
+	const bool lies =
+		text_same(recipe->cluster.ca_fingerprint, discovery->cluster.ca_fingerprint);
+	if (opts->force_cluster && !lies)
+		return 0;
+	err_set(err, ERR_CORRUPT,
+		"%s was not signed by this cluster, and may be forged: it is signed under the CA "
+		"%s, and the etcd CA here is %.16s...",
+		plan->snapshot.shown, recipe->signer.ca, cas);
+	if (lies)
+		return err_hint(err,
+				"name another snapshot, and find out who can write to the store");
+	return err_hint(err,
+			"check --context and --nodes, or name another snapshot.  Whoever can write "
+			"to the store can make such a one: use --force-cluster only if you know "
+			"that this CA was yours");
+}

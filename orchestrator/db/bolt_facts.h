@@ -6,6 +6,7 @@
 
 #include "base/err.h"
 
+#include <stddef.h>
 #include <stdint.h>
 
 struct bolt_facts {
@@ -19,3 +20,13 @@ struct bolt_facts {
  * (not a database of etcd, damaged pages, another size), FILE.
  */
 int bolt_facts(int fd, uint64_t db_size, struct bolt_facts *out, struct err *err);
+
+/* Reads `len` bytes at `offset` into `to`; what lies past the file's end stays.  0, or -1 with err. */
+typedef int bolt_read_fn(void *arg, uint64_t offset, size_t len, uint8_t *to, struct err *err);
+
+/*
+ * The same for a file of file_size bytes that is elsewhere, and may be longer than its database.
+ * Calls `read` about ten times.  -1: CORRUPT, or the error of `read`.
+ */
+int bolt_facts_fetch(bolt_read_fn *read, void *arg, uint64_t file_size, struct bolt_facts *out,
+		     struct err *err);

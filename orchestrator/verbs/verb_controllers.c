@@ -187,7 +187,7 @@ int verb_check_cluster(struct node *node, const struct play_ctx *ctx, uint64_t d
 		err_set(&self->trouble, ERR_ALARM,
 			"an alarm of etcd is still active, so it refuses writes");
 		err_hint(&self->trouble,
-			 "kubectl etcd-backup status shows it; docs/maintenance.md has the steps");
+			 "make room if the alarm is NOSPACE; then: etcdctl alarm disarm");
 		return 0;
 	}
 	if (check_writes(node, self, err))

@@ -103,11 +103,11 @@ static int no_old_data(const struct play_ctx *ctx, struct err *err)
 {
 	err_set(err, ERR_UNSAFE, "run %s cannot be undone: this node had no usable data before it",
 		ctx->target_run);
-	return err_hint(err,
-			"restore a snapshot from that time; or copy the database from a node that "
-			"had one, %s/.before-%s/member/snap/db, and restore that with "
-			"--skip-hash-check",
-			ctx->cluster->members[0].data_dir, ctx->target_run);
+	return err_hint(
+		err,
+		"restore a snapshot from that time; or make one from a node that had its data: "
+		"save old.db --member NODE --database %s/.before-%s/member/snap/db",
+		ctx->cluster->members[0].data_dir, ctx->target_run);
 }
 
 /*

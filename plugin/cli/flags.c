@@ -77,7 +77,7 @@ const struct flag change_flags[] = {
 
 const struct flag restoring_flags[] = {
 	{ GROUP_ACTION, "etcdutl", 0, FLAG_TEXT, OPTION(etcdutl), "FILE",
-	  "Copy this etcdutl to the nodes (default: use the running etcd's, or search the node's "
+	  "Copy this etcdutl to the nodes (default: take it from etcd's image, or from the node's "
 	  "PATH)" },
 	{ GROUP_ACTION, "restart-kubelets", 0, FLAG_TEXT, OPTION(restart_kubelets),
 	  "NAME=ADDRESS,...",
@@ -97,7 +97,7 @@ const struct flag trial_flags[] = {
 	{ GROUP_ACTION, "etcd", 0, FLAG_TEXT, OPTION(etcd), "FILE",
 	  "Copy this etcd to the nodes (default: use the running etcd's binary)" },
 	{ GROUP_ACTION, "etcdutl", 0, FLAG_TEXT, OPTION(etcdutl), "FILE",
-	  "Copy this etcdutl to the nodes (default: use the running etcd's, or search the node's "
+	  "Copy this etcdutl to the nodes (default: take it from etcd's image, or from the node's "
 	  "PATH)" },
 	{ GROUP_ACTION, "force-cluster", 0, FLAG_BOOL, OPTION(force_cluster), NULL,
 	  "Accept a snapshot from a different cluster" },

@@ -65,6 +65,7 @@ struct options {
 	/* save */
 	const char *to;                  /* --to URL */
 	const char *member;              /* --member NAME */
+	const char *database;            /* --database PATH */
 	bool all_members;                /* --all-members */
 	bool direct;                     /* --direct */
 	const char *endpoints;           /* --endpoints URL,... */

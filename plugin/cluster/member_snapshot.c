@@ -96,7 +96,7 @@ static uint64_t read_txid(const struct buf *part, uint64_t *size)
 static int stream_file(struct node *node, const struct member_snapshot *job, struct stream *to,
 		       struct snapshot_stream *sent, struct err *err)
 {
-	scoped(mem) char *path = mem_printf("%s/member/snap/db", job->member->data_dir);
+	const char *path = job->file;
 	scoped(buf) struct buf part = BUF_INIT(PART_MAX);
 	uint64_t before = 0, size;
 
@@ -144,22 +144,23 @@ int member_snapshot_stream(struct node *node, void *arg, struct err *err)
 	struct bolt_map map;
 	uint64_t least_revision = 0;
 	scoped(etcd_client) struct etcd_client *client =
-		job->from_file ? NULL
-			       : etcd_client_new(node, job->member, deadline_in(ASK_MS), err);
+		job->file ? NULL : etcd_client_new(node, job->member, deadline_in(ASK_MS), err);
 
-	if (job->from_file)
+	if (job->file)
 		job->health = HEALTH_DOWN;
 	else if (!client || check_member(job, client, &least_revision, err))
 		return -1;
 	scoped(bolt_stream) struct bolt_stream *bolt = bolt_stream_new(least_revision);
 	struct stream stream = { .to = job->to, .bolt = bolt };
-	int failed = job->from_file ? copy_file(node, job, &stream, err)
-				    : etcd_snapshot(client, !job->health, job->deadline, STALL_MS,
-						    stream_write, &stream, &job->snapshot, err);
+	int failed = job->file ? copy_file(node, job, &stream, err)
+			       : etcd_snapshot(client, !job->health, job->deadline, STALL_MS,
+					       stream_write, &stream, &job->snapshot, err);
 	if (failed || bolt_stream_age(bolt, job->snapshot.size, &job->age, err)) {
-		bool by_etcd = err->code == ERR_ETCD || err->code == ERR_TIMEOUT ||
-			       err->code == ERR_CORRUPT;
-		if (by_etcd && !stream.sink_failed && !err->hint[0])
+		bool by_etcd = err->code == ERR_ETCD || err->code == ERR_TIMEOUT;
+		if (err->code == ERR_CORRUPT && !stream.sink_failed && !err->hint[0])
+			err_hint(err, "check the disk of this node, and choose another member with "
+				      "--member");
+		else if (by_etcd && !stream.sink_failed && !err->hint[0])
 			err_hint(err, "check etcd's log (crictl logs) and the disk on this node; "
 				      "then try again, or choose another member with --member");
 		return -1;

@@ -13,7 +13,7 @@ struct member_snapshot {
 	struct sink *to; /* the caller ends it */
 	uint64_t deadline;
 	bool allow_degraded; /* accept an unhealthy member */
-	bool from_file;      /* its etcd does not answer: copy the database file */
+	const char *file;    /* copy this database file on the node; NULL: ask etcd */
 	/* the result */
 	struct bolt_age age;
 	unsigned health; /* the member's problems: see member_health.h; 0 without allow_degraded */
@@ -24,8 +24,8 @@ struct member_snapshot {
 
 /*
  * A job for fleet_each(); `job` is a struct member_snapshot.  Checks that the member is healthy and
- * has a quorum, then writes its snapshot (database and hash) to job->to.  With from_file, copies
- * the database file instead.  On failure the caller must discard the output.  -1: UNSAFE (unhealthy
+ * has a quorum, then writes its snapshot (database and hash) to job->to.  With `file`, copies
+ * that instead.  On failure the caller must discard the output.  -1: UNSAFE (unhealthy
  * member), CORRUPT (incomplete or stale snapshot), ETCD, TIMEOUT, CANCELLED, SSH, or the error of
  * job->to.
  */

@@ -1,6 +1,7 @@
 #include "plugin/cluster/pick_member.h"
 
 #include "base/text.h"
+#include "plugin/cluster/cluster_uid.h"
 #include "plugin/cluster/member_health.h"
 
 #include <string.h>
@@ -25,6 +26,14 @@ static bool is_usable(const struct discovery *d, size_t i, bool degraded, struct
 	bool other_error = health & HEALTH_OTHER_ERROR;
 	char words[HEALTH_WORDS];
 
+	if (f->emptied || f->file_fault) {
+		err_set(err, ERR_UNSAFE, "%s: %s%s", d->nodes[i].name,
+			f->emptied ? "it has lost its data and started empty: etcd has no "
+				     "kubeadm-config"
+				   : "its database file: ",
+			f->emptied ? "" : f->file_fault);
+		return false;
+	}
 	if (!health || (degraded && (f->answers || f->read)))
 		return true;
 	member_health_text(health, words);
@@ -36,11 +45,20 @@ static bool is_usable(const struct discovery *d, size_t i, bool degraded, struct
 	return false;
 }
 
+static uint64_t revision_of(const struct found_node *found)
+{
+	return found->answers ? found->status.revision : found->file_revision;
+}
+
 static bool is_better(const struct found_node *one, const struct found_node *best)
 {
 	unsigned health = health_of(one), best_health = health_of(best);
 	bool leads = text_same(one->role, "leader"), best_leads = text_same(best->role, "leader");
 
+	/* without a healthy member the newest data counts, unless etcd has found it corrupt */
+	if (health && best_health && !((health ^ best_health) & HEALTH_CORRUPT) &&
+	    revision_of(one) != revision_of(best))
+		return revision_of(one) > revision_of(best);
 	if (health != best_health)
 		return health < best_health;
 	if (leads != best_leads)
@@ -67,6 +85,8 @@ static int refuse_two_clusters(const struct discovery *d, size_t one, size_t oth
  */
 static int check_not_started_empty(const struct discovery *d, size_t picked, struct err *err)
 {
+	if (!d->found[picked].answers) /* then the list is not its own */
+		return 0;
 	for (size_t i = 0; d->listed_count == 1 && i < d->cluster.count; i++) {
 		if (i == picked || !d->found[i].read)
 			continue;
@@ -94,15 +114,22 @@ static int refuse_all(const struct discovery *d, const char *name, bool degraded
 			continue;
 		if (!is_usable(d, i, degraded, &why))
 			buf_addf(&reasons, "%s%s", reasons.len ? "; " : "", why.text);
-		one_is_there |= d->found[i].answers || d->found[i].read;
+		one_is_there |= !degraded && is_usable(d, i, true, &why);
 	}
 	err_set(err, ERR_UNSAFE, "no healthy member to take a snapshot from: %s",
 		buf_str(&reasons));
-	return err_hint(err, "kubectl etcd-backup discover shows the health of each member%s",
-			one_is_there
-				? "; --allow-degraded takes the snapshot anyway, and notes the "
-				  "problem in its recipe"
-				: "");
+	if (one_is_there)
+		return err_hint(err,
+				"kubectl etcd-backup discover shows the health of each member; "
+				"--allow-degraded takes the snapshot anyway, and notes the problem "
+				"in its recipe");
+	if (!cluster_is_emptied(d))
+		return err_hint(err,
+				"kubectl etcd-backup discover shows the health of each member");
+	err->lasts = true;
+	return err_hint(err,
+			"restore a snapshot: kubectl etcd-backup help disaster.  If the cluster is "
+			"meant to be like this: save --force-cluster");
 }
 
 int pick_member(const struct discovery *d, const char *name, bool degraded, size_t *chosen,

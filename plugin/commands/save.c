@@ -5,7 +5,10 @@
 #include "base/digest.h"
 #include "base/json.h"
 #include "base/mem.h"
+#include "db/object_name.h"
 #include "plugin/cli/output.h"
+#include "plugin/cluster/cluster_uid.h"
+#include "plugin/cluster/database_files.h"
 #include "plugin/cluster/other_etcd.h"
 #include "plugin/cluster/pick_member.h"
 #include "plugin/cluster/unlisted_members.h"
@@ -19,6 +22,41 @@
 
 enum { DAY_MS = 24 * 3600 * 1000, RETRY_FIRST_MS = 10 * 1000, RETRY_LAST_MS = 5 * 60 * 1000 };
 
+/*
+ * Under an --etcd-prefix of its own, the cluster's data may lie under an earlier prefix.  A FILE of
+ * that is worth having, and takes no other snapshot's place.
+ */
+static void find_emptied(const struct options *opts, struct discovery *d)
+{
+	if (opts->force_cluster)
+		return;
+	cluster_find_emptied(d);
+	if (opts->to || !cluster_is_emptied(d) ||
+	    text_same(discover_key_prefix(d), OBJECT_PREFIX_DEFAULT))
+		return;
+	print_warning("etcd has no kubeadm-config under %s: has this cluster lost its data?",
+		      discover_key_prefix(d));
+	for (size_t i = 0; i < d->cluster.count; i++)
+		d->found[i].emptied = false;
+}
+
+/* Finds out which members have this cluster's data. */
+static void examine_members(const struct options *opts, struct discovery *d)
+{
+	struct err ignored = ERR_INIT;
+	size_t healthy;
+
+	if (opts->database) { /* what runs there now says nothing about that file */
+		for (size_t i = 0; i < d->cluster.count; i++)
+			d->found[i].answers = false;
+		return;
+	}
+	find_emptied(opts, d);
+	if (opts->allow_degraded &&
+	    (opts->all_members || pick_member(d, opts->member, false, &healthy, &ignored)))
+		database_files_survey(d, opts->force_cluster);
+}
+
 /* Sets save->chosen.  With --all-members why[i] says why a member cannot be saved. */
 static int choose_members(struct save *save, struct err why[], struct err *err)
 {
@@ -31,7 +69,8 @@ static int choose_members(struct save *save, struct err why[], struct err *err)
 		digest_hex(id, sizeof(id), save->set);
 		return pick_members(save->found, opts->allow_degraded, save->chosen, why, err);
 	}
-	if (pick_member(save->found, opts->member, opts->allow_degraded, &chosen, err))
+	if (pick_member(save->found, opts->member, opts->allow_degraded || opts->database, &chosen,
+			err))
 		return -1;
 	save->chosen[chosen] = true;
 	return 0;
@@ -219,11 +258,6 @@ static int save_cluster(struct save *save, struct err *err)
 
 	for (size_t i = 0; i < CLUSTER_MEMBERS_MAX; i++)
 		why[i] = ERR_INIT;
-	if (save->found->cluster.external)
-		return err_set(err, ERR_UNSAFE,
-			       "etcd is external (%s): take the snapshot on the etcd hosts",
-			       save->found->cluster.external);
-	warn_unreachable(save->found);
 	if (choose_members(save, why, err))
 		return -1;
 	warn_alarms(save);
@@ -239,6 +273,52 @@ static int save_cluster(struct save *save, struct err *err)
 	return save->opts->prune ? prune_after_save(save, err) : 0;
 }
 
+/*
+ * The damage of a database file may show only while it is copied.  True: it is noted as a fault of
+ * that member, and the next best can be tried.
+ */
+static bool give_up_file(const struct save *save, struct err *err)
+{
+	struct discovery *d = save->found;
+
+	if (err->code != ERR_CORRUPT || save->opts->member || save->set[0] ||
+	    save->target->to_stdout)
+		return false;
+	for (size_t i = 0; i < d->cluster.count; i++) {
+		if (!save->chosen[i] || !save->parts[i].stream.file)
+			continue;
+		print_warning("%s; trying another member", err->text);
+		d->found[i].file_fault = "it is damaged";
+		*err = ERR_INIT;
+		return true;
+	}
+	return false;
+}
+
+static int save_found(const struct save *settings, struct save_outcome *outcome, struct err *err)
+{
+	const struct options *opts = settings->opts;
+	struct discovery *d = settings->found;
+	struct save *save = mem_alloc(sizeof(*save));
+	bool again = true;
+	int failed = 0;
+
+	while (again) {
+		*save = *settings;
+		failed = save_cluster(save, err);
+		again = failed && give_up_file(save, err);
+		save_outcome_note(outcome, save);
+		save_release(save);
+	}
+	free(save);
+	if (failed && !outcome->snapshot && !d->no_ssh && !opts->database &&
+	    (err->code == ERR_CORRUPT ||
+	     (err->code == ERR_UNSAFE && (opts->allow_degraded || cluster_is_emptied(d)))) &&
+	    !database_files_print(d, opts->nodes))
+		print_notice("No other database of this cluster is left on the nodes.");
+	return failed;
+}
+
 /* Sets *begun once the flags have passed validation. */
 static int save_once(const struct options *opts, struct save_outcome *outcome, bool *begun,
 		     struct err *err)
@@ -247,25 +327,29 @@ static int save_once(const struct options *opts, struct save_outcome *outcome, b
 						 .use_earlier_nodes = true,
 						 .direct = opts->direct };
 	scoped(save_target) struct save_target target = { .arena = NULL };
-	struct save *save = mem_zalloc(sizeof(*save));
-	uint64_t limit = opts->timeout_ms ? opts->timeout_ms : DAY_MS;
+	const struct save settings = { .opts = opts,
+				       .found = &d,
+				       .target = &target,
+				       .deadline = deadline_in(opts->timeout_ms ? opts->timeout_ms
+										: DAY_MS) };
 
-	save->opts = opts;
-	save->found = &d;
-	save->target = &target;
-	save->deadline = deadline_in(limit);
-	int failed = save_options_check(opts, err) || save_target_init(&target, opts, err);
-	if (!failed) {
-		*begun = true;
-		failed = discover(opts, NULL, &d, err);
-		if (opts->cluster_name)
-			d.cluster.name = opts->cluster_name;
-		failed = failed || save_cluster(save, err);
-		save_outcome_note(outcome, save);
+	if (save_options_check(opts, err) || save_target_init(&target, opts, err))
+		return -1;
+	*begun = true;
+	int failed = discover(opts, NULL, &d, err);
+	if (opts->cluster_name)
+		d.cluster.name = opts->cluster_name;
+	if (!failed && d.cluster.external)
+		failed = err_set(err, ERR_UNSAFE,
+				 "etcd is external (%s): take the snapshot on the etcd hosts",
+				 d.cluster.external);
+	if (failed) {
+		save_outcome_note(outcome, &settings);
+		return -1;
 	}
-	save_release(save);
-	free(save);
-	return failed;
+	warn_unreachable(&d);
+	examine_members(opts, &d);
+	return save_found(&settings, outcome, err);
 }
 
 /* An outage of the store or of etcd may end, but wrong settings stay wrong. */
@@ -320,7 +404,11 @@ static const struct flag save_flags[] = {
 	{ GROUP_ACTION, "all-members", 0, FLAG_BOOL, OPTION(all_members), NULL,
 	  "Take one snapshot of each member, at the same time; needs --to" },
 	{ GROUP_ACTION, "allow-degraded", 0, FLAG_BOOL, OPTION(allow_degraded), NULL,
-	  "Accept a learner, a member without quorum, or one with a CORRUPT alarm" },
+	  "Without a healthy member take the one with the newest data, even if it is down" },
+	{ GROUP_ACTION, "database", 0, FLAG_TEXT, OPTION(database), "PATH",
+	  "Copy this database file on the node of --member, such as one that kubeadm has kept" },
+	{ GROUP_ACTION, "force-cluster", 0, FLAG_BOOL, OPTION(force_cluster), NULL,
+	  "Save a cluster that seems to have lost its data" },
 	{ GROUP_NODES, "direct", 0, FLAG_BOOL, OPTION(direct), NULL,
 	  "Connect to etcd's client URL; on a control-plane node, or with --endpoints, without "
 	  "any SSH" },

@@ -20,8 +20,8 @@ struct preflight_row {
 	const char *hint;  /* FAILED: what to do; else NULL */
 };
 
-/* Of each node: ssh, ca, and what the looking steps check; and at most 8 of the whole cluster. */
-enum { PREFLIGHT_ROWS_MAX = CLUSTER_MEMBERS_MAX * (CHECKS_MAX + 2) + 8 };
+/* Of each node: ssh, ca, and what the looking steps check; and at most 10 of the whole cluster. */
+enum { PREFLIGHT_ROWS_MAX = CLUSTER_MEMBERS_MAX * (CHECKS_MAX + 2) + 10 };
 
 /* Texts live in the plan's arena. */
 struct preflight {

@@ -66,10 +66,11 @@ void save_object_remove(struct save_object *object);
 
 /*
  * Sets recipe->previous to the newest snapshot of the cluster in `own`, if any.  Reads recipes,
- * because other clusters may have the same name.  -1: the store cannot be listed.
+ * because other clusters may have the same name.  If there is none, *former names the newest from
+ * before the cluster began anew (see clusters_replaced), if any.  -1: the store cannot be listed.
  */
 int save_target_previous(struct save_target *target, struct store *store, const struct recipe *own,
-			 struct recipe *recipe, struct err *err);
+			 struct recipe *recipe, const char **former, struct err *err);
 
 /*
  * --- save_extras.c: what a save keeps besides the database: certificate fingerprints, the

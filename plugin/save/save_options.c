@@ -79,6 +79,12 @@ int save_options_check(const struct options *opts, struct err *err)
 		return -1;
 	if (opts->all_members && check_all_members(opts, err))
 		return -1;
+	if (opts->database && (!opts->member || opts->database[0] != '/' || opts->direct)) {
+		err_set(err, ERR_USAGE, "--database needs an absolute path, --member, and SSH");
+		return err_hint(
+			err,
+			"save FILE --member NODE --database /path/on/that/node/member/snap/db");
+	}
 	if (check_tags(&opts->tags, err))
 		return -1;
 	if (opts->prune || opts->force || has_rules(opts))

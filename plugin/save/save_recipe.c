@@ -140,7 +140,7 @@ void save_fill_recipe(struct save *save, size_t member)
 			    .encryption = seal_encryption(seal) },
 	};
 	save_recipe_members(save->found, &part->recipe.cluster);
-	if (!save->found->listed_count)
+	if (!save->found->listed_count || stream->file)
 		add_members_of_database(save->found, &stream->members, &part->recipe.cluster);
 	part->recipe.unlisted_members =
 		unlisted_members(save->found->arena, &stream->members, save->found->listed,

@@ -112,10 +112,21 @@ static int read_previous(struct node *node, void *arg, struct err *err)
 	struct save *save = arg;
 	struct recipe before = { .taken_at = 0 },
 		      own = { .cluster = save->found->cluster, .cluster_uid = save->extras.uid };
+	const char *former = NULL;
 
 	if (save_target_previous(save->target, save->parts[node->index].object.store, &own, &before,
-				 err))
+				 &former, err))
 		return -1;
+	if (former && !save->opts->force_cluster) {
+		err_set(err, ERR_UNSAFE,
+			"this cluster has lost its data: it has the CA of snapshot %s, but another "
+			"kube-system",
+			former);
+		err->lasts = true;
+		return err_hint(err, "restore that snapshot: kubectl etcd-backup help disaster.  "
+				     "If this is a new cluster, "
+				     "save it to another store, or add --force-cluster");
+	}
 	save->previous = before.previous;
 	save->previous_sha256 = before.previous_sha256;
 	return 0;
@@ -157,11 +168,22 @@ static int read_signer(struct node *node, struct save_part *part, struct err *er
 	part->signer = etcd_client_new(node, part->stream.member, deadline, err);
 	if (part->signer)
 		return 0;
-	if (!part->stream.from_file || err->code == ERR_CANCELLED)
+	if (!part->stream.file || err->code == ERR_CANCELLED)
 		return -1;
 	save_warn_unsigned(part, err);
 	*err = ERR_INIT;
 	return 0;
+}
+
+/* NULL: its etcd is asked.  Runs on the member's worker. */
+static const char *save_database_file(const struct save *save, size_t member)
+{
+	const struct discovery *d = save->found;
+
+	if (save->opts->database || d->found[member].answers)
+		return save->opts->database;
+	return arena_printf(d->arenas[member], "%s/member/snap/db",
+			    d->cluster.members[member].data_dir);
 }
 
 /* Streams the member's snapshot into its seal.  The object has no name in the store yet. */
@@ -175,7 +197,7 @@ static int stream_part(struct node *node, void *arg, struct err *err)
 					  .to = part->seal.first,
 					  .deadline = save->deadline,
 					  .allow_degraded = save->opts->allow_degraded,
-					  .from_file = !save->found->found[node->index].answers };
+					  .file = save_database_file(save, node->index) };
 	if (read_signer(node, part, err) || member_snapshot_stream(node, &part->stream, err))
 		return err_in(err, "%s", node->name);
 	return 0;

@@ -302,7 +302,7 @@ static void warn_no_previous(const char *name, const char *why)
 }
 
 int save_target_previous(struct save_target *target, struct store *store, const struct recipe *own,
-			 struct recipe *recipe, struct err *err)
+			 struct recipe *recipe, const char **former, struct err *err)
 {
 	struct arena *arena = target->arena;
 	const char *prefix = arena_printf(arena, "%s-", safe_name(arena, own->cluster.name));
@@ -327,9 +327,13 @@ int save_target_previous(struct save_target *target, struct store *store, const 
 		}
 		if (entry.state == CATALOG_UNREAD)
 			warn_no_previous(name, entry.trouble);
+		if (!*former && entry.state == CATALOG_OK && clusters_replaced(own, &entry.recipe))
+			*former = name;
 		if (entry.state == CATALOG_UNREAD || entry.recipe.wrong_signature ||
 		    entry.dated_in_future || !clusters_same(own, &entry.recipe))
 			continue;
+		if (entry.recipe.cluster_uid)
+			*former = NULL;
 		recipe->previous = name;
 		recipe->previous_sha256 = entry.recipe.sha256;
 		return 0;

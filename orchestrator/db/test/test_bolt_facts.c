@@ -5,6 +5,15 @@
 #include "db/bolt_facts.h"
 #include "db/test/make_bolt.h"
 
+static int read_made(void *arg, uint64_t offset, size_t len, uint8_t *to, struct err *err)
+{
+	const struct bolt_file *file = arg;
+
+	(void)err;
+	memcpy(to, file->data + offset, len < file->size - offset ? len : file->size - offset);
+	return 0;
+}
+
 static int facts_of(const struct bolt_file *file, struct bolt_facts *facts, struct err *err)
 {
 	scoped(fd) int fd = bolt_fd(file);
@@ -30,6 +39,9 @@ static void test_good(void)
 		CHECK_INT(facts.revision, 8812093);
 		CHECK_INT(facts.compact_revision, 8800000);
 		CHECK_STR(facts.storage_version, "3.6.0");
+		facts.revision = 0;
+		CHECK_INT(bolt_facts_fetch(read_made, &file, file.size, &facts, &err), 0);
+		CHECK_INT(facts.revision, 8812093);
 		free(file.data);
 	}
 }

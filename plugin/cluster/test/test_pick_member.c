@@ -168,5 +168,30 @@ static void test_all(void)
 	CHECK_HAS(err.text, "n1: ...answer; n2: ...answer; n3: ...answer");
 }
 
-TESTS(TEST(test_healthy), TEST(test_refused), TEST(test_least), TEST(test_file),
-      TEST(test_started_empty), TEST(test_all))
+/* Not the first member, and not one that has started empty, however healthy that is. */
+static void test_newest_data(void)
+{
+	struct discovery d = { .arena = NULL };
+	struct err err;
+
+	for (size_t i = 0; i < 3; i++) {
+		add_member(&d, NULL, 0, 0);
+		d.found[i].read = true;
+		d.found[i].file_revision = i == 1 ? 900 : 800;
+	}
+	CHECK_INT(picked(&d, NULL, true, &err), 2);
+	d.found[1].file_fault = "damaged";
+	d.found[2].file_revision = 850;
+	CHECK_INT(picked(&d, NULL, true, &err), 3);
+	add_member(&d, "leader", 0, 5000);
+	d.found[3].status.revision = 5000;
+	d.found[3].cluster_id = 8;
+	d.found[3].emptied = true;
+	d.listed_count = 1;
+	CHECK_INT(picked(&d, NULL, true, &err), 3);
+	CHECK_INT(picked(&d, NULL, false, &err), 0);
+	CHECK_INT(picked(&d, "n4", true, &err), 0);
+}
+
+TESTS(TEST(test_healthy), TEST(test_newest_data), TEST(test_refused), TEST(test_least),
+      TEST(test_file), TEST(test_started_empty), TEST(test_all))

@@ -18,6 +18,7 @@ static struct recipe recipe_of(const char *cluster, const char *uid, uint64_t id
 	return (struct recipe){
 		.cluster = { .name = cluster,
 			     .id = id,
+			     .ca_fingerprint = SHA,
 			     .count = 1,
 			     .members = { { .name = "a", .peer_url = "https://a:2380" } } },
 		.cluster_uid = uid,
@@ -41,6 +42,8 @@ static void put_recipe(struct store *store, const char *name, struct recipe reci
 	CHECK_INT(sink_end(store_put_sink(to), &err), 0);
 }
 
+static const char *former; /* of the last check_previous(); only whether it is NULL counts */
+
 /* The name of the predecessor of a snapshot of that cluster; "": none. */
 static void check_previous(struct store *store, struct recipe own, const char *want)
 {
@@ -48,7 +51,8 @@ static void check_previous(struct store *store, struct recipe own, const char *w
 	struct recipe out = { .taken_at = 0 };
 	struct err err = ERR_INIT;
 
-	CHECK_INT(save_target_previous(&target, store, &own, &out, &err), 0);
+	former = NULL;
+	CHECK_INT(save_target_previous(&target, store, &own, &out, &former, &err), 0);
 	CHECK_STR(out.previous ? out.previous : "", want);
 	CHECK_STR(out.previous ? out.previous_sha256 : SHA, SHA);
 	arena_free(target.arena);
@@ -74,6 +78,14 @@ static void test_previous(void)
 	put_recipe(store, "prod-2eu", recipe_of("prod", "u1", 1));
 	check_previous(store, recipe_of("prod", "u1", 1), "prod-20260102T000000Z-cp-1");
 	check_previous(store, recipe_of("prod-2", "u2", 2), "prod-2-20260103T000000Z");
+	CHECK(!former);
+	/* the same name and CA, and none of its own snapshots: it has begun anew */
+	scoped(store_put) struct store_put *object =
+		store_put(store, "prod-20260101T000000Z", &err);
+	CHECK(!sink_write(store_put_sink(object), SHA, 39, &err) &&
+	      !sink_end(store_put_sink(object), &err));
+	check_previous(store, recipe_of("prod", "u3", 1), "");
+	CHECK(former);
 	/* another cluster of the same name; after a restore etcd has another id */
 	put_recipe(store, "prod-20260104T000000Z", recipe_of("prod", "u3", 3));
 	check_previous(store, recipe_of("prod", "u1", 9), "prod-20260102T000000Z-cp-1");

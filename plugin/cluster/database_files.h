@@ -1,0 +1,19 @@
+/*
+ * database_files: etcd's database files as they lie on the nodes: those of members that are down,
+ * and the copies that restores, kubeadm and people have left.  Only a few pages of each are read.
+ */
+#pragma once
+
+#include "plugin/cluster/discover.h"
+
+/*
+ * Sets file_revision, file_fault and cluster_id of each member that does not answer, and whose node
+ * was read.  A database without kubeadm-config is a fault, unless `empty_will_do`.
+ */
+void database_files_survey(struct discovery *d, bool empty_will_do);
+
+/*
+ * Prints to stderr the databases that are left on the nodes and have a cluster's data, with a
+ * command that saves the newest.  `nodes`: the value of --nodes, or NULL.  Returns how many.
+ */
+size_t database_files_print(struct discovery *d, const char *nodes);

@@ -27,7 +27,7 @@ node_with_api() {
 		"--etcd-keyfile=$work/pki/server.key" "--client-ca-file=$work/pki/ca.crt" "--service-account-key-file=$work/pki/server.crt"
 		"--service-account-signing-key-file=$work/pki/server.key" --service-account-issuer=https://x --service-cluster-ip-range=10.96.0.0/16
 		"--tls-cert-file=$work/pki/server.crt" "--tls-private-key-file=$work/pki/server.key" "--encryption-provider-config=$work/encryption.yaml"
-		--authorization-mode=RBAC --endpoint-reconciler-type=none --bind-address=127.0.0.1 --advertise-address=127.0.0.1)
+		--authorization-mode=RBAC --endpoint-reconciler-type=none --bind-address=127.0.0.1 --advertise-address=127.0.0.1 "--etcd-prefix=${etcd_prefix:-/registry}")
 	# the manifest is there before the node is: its /etc lies below an overlay
 	mkdir -p "$work/etc/kubernetes/manifests"
 	api_manifest "${flags[@]}" >"$work/etc/kubernetes/manifests/kube-apiserver.yaml"

@@ -87,7 +87,7 @@ node_start() {
 	read -r port_etcd port_peer port_ssh < <(free_ports 3)
 	etcd_flags=("--name=cp-1" "--data-dir=$work/etcd-data" "--advertise-client-urls=https://127.0.0.1:$port_etcd"
 		"--listen-client-urls=https://127.0.0.1:$port_etcd" "--listen-peer-urls=http://127.0.0.1:$port_peer"
-		"--initial-advertise-peer-urls=http://127.0.0.1:$port_peer" "--initial-cluster=cp-1=http://127.0.0.1:$port_peer"
+		"--initial-advertise-peer-urls=http://${peer_host:=127.0.0.1}:$port_peer" "--initial-cluster=cp-1=http://$peer_host:$port_peer"
 		"--cert-file=$work/pki/server.crt" "--key-file=$work/pki/server.key" "--trusted-ca-file=$work/pki/ca.crt"
 		"--client-cert-auth=true" "$@")
 	make_pki

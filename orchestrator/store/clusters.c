@@ -27,12 +27,22 @@ bool clusters_same(const struct recipe *a, const struct recipe *b)
 	       (a->cluster.id == b->cluster.id && text_same(a->cluster.name, b->cluster.name));
 }
 
+static bool share_a_member(const struct cluster *a, const struct cluster *b)
+{
+	for (size_t i = 0; i < a->count; i++)
+		for (size_t k = 0; a->members[i].peer_url && k < b->count; k++)
+			if (text_same(a->members[i].peer_url, b->members[k].peer_url))
+				return true;
+	return false;
+}
+
 bool clusters_replaced(const struct recipe *now, const struct recipe *then)
 {
 	return now->cluster_uid && then->cluster_uid &&
 	       !text_same(now->cluster_uid, then->cluster_uid) && now->cluster.ca_fingerprint &&
 	       text_same(now->cluster.ca_fingerprint, then->cluster.ca_fingerprint) &&
-	       text_same(now->cluster.name, then->cluster.name);
+	       (text_same(now->cluster.name, then->cluster.name) ||
+		share_a_member(&now->cluster, &then->cluster));
 }
 
 static bool has_uid(const struct catalog *catalog, size_t at)

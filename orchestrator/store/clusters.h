@@ -24,8 +24,8 @@ bool clusters_differ(const struct recipe *a, const struct recipe *b);
 bool clusters_same(const struct recipe *a, const struct recipe *b);
 
 /*
- * True if `now` has the name and the etcd CA of `then`, but another UID.  That cluster has lost its
- * data and begun anew.
+ * True if `now` has the etcd CA of `then`, and its name or a member's address, but another UID.
+ * That cluster has lost its data and begun anew.
  */
 bool clusters_replaced(const struct recipe *now, const struct recipe *then);
 

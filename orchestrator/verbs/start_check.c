@@ -152,11 +152,10 @@ static int judge_certificate(const char *path, bool is_ca, const struct validity
 	if (is_ca) /* it would warn, and report success */
 		return err_hint(err, "kubeadm certs renew cannot renew a CA: see \"Manual Rotation "
 				     "of CA Certificates\" in the documentation of Kubernetes");
-	return err_hint(err, "on that node: kubeadm certs renew all --config FILE, with the "
-			     "cluster's kubeadm file; "
-			     "then restart the static pods or the node.  Without --config and with "
-			     "the API down, "
-			     "it makes RSA keys for one year, whatever you had");
+	return err_hint(err, "on that node: kubeadm certs renew all; then restart its static pods, "
+			     "or the node.  "
+			     "With the API down, add --config and your kubeadm file, or the new "
+			     "keys are RSA and last a year");
 }
 
 /* Reads all of them, for *end.  The first that is wrong is the error: the CAs come first. */

@@ -116,17 +116,18 @@ static void print_command(const struct options *opts, const struct command *comm
 	printf("\nUse \"%s options\" for more flags: Kubernetes API, SSH, S3.\n", opts->program);
 }
 
-static const char exit_codes[] = "\n"
-				 "Exit status:\n"
-				 "  0    done\n"
-				 "  1    failed; no node was changed\n"
-				 "  2    invalid arguments\n"
-				 "  3    done, but a problem was found\n"
-				 "  4    failed and undone: the cluster is as it was\n"
-				 "  5    stopped half-way: run resume\n"
-				 "  6    the snapshot is damaged, or the members' data differs\n"
-				 "  70   a bug in this program\n"
-				 "  130  interrupted; no node was changed\n";
+static const char exit_codes[] =
+	"\n"
+	"Exit status:\n"
+	"  0    done\n"
+	"  1    failed; no node was changed\n"
+	"  2    invalid arguments\n"
+	"  3    done, but a problem was found\n"
+	"  4    failed and undone: the cluster is as it was\n"
+	"  5    stopped half-way: run resume; or undone, but not as it was\n"
+	"  6    the snapshot is damaged, or the members' data differs\n"
+	"  70   a bug in this program\n"
+	"  130  interrupted; no node was changed\n";
 
 void help_print(const struct options *opts, const char *name)
 {

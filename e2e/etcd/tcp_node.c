@@ -134,14 +134,22 @@ static int tcp_run(struct node *node, const char *const args[], const struct nod
 	return proc_run(&request, out, errs, status, err);
 }
 
+static int tcp_open(struct node *node, uint64_t deadline, struct err *err)
+{
+	(void)node, (void)deadline, (void)err;
+	return 0;
+}
+
 static void tcp_close(struct node *node)
 {
 	(void)node;
 }
 
-static const struct node_ops tcp_ops = {
-	.run = tcp_run, .close = tcp_close, .tunnel = tcp_tunnel, .tunnel_close = tcp_tunnel_close
-};
+static const struct node_ops tcp_ops = { .open = tcp_open,
+					 .run = tcp_run,
+					 .close = tcp_close,
+					 .tunnel = tcp_tunnel,
+					 .tunnel_close = tcp_tunnel_close };
 
 struct node tcp_node_new(void)
 {

@@ -49,15 +49,20 @@ static int add_etcd_facts(struct node *node, const struct member *member, struct
 	return 0;
 }
 
-/* What does not answer adds no fact.  -1: CANCELLED, TAKEN. */
+/* What does not answer twice adds no fact; once may be chance.  -1: CANCELLED, TAKEN. */
 static int read_facts(struct node *node, const struct play_node *self, struct buf *facts,
 		      struct err *err)
 {
 	struct err etcd = ERR_INIT, api = ERR_INIT;
 
-	add_etcd_facts(node, self->member, facts, &etcd);
-	if (!err_is_final(&etcd) && !apiserver_ask_ready(node, self, deadline_in(ASK_MS), &api))
-		buf_adds(facts, "kube-apiserver was ready\n");
+	for (int attempt = 0; attempt < 2 && !err_is_final(&etcd); attempt++)
+		if (!add_etcd_facts(node, self->member, facts, &etcd))
+			break;
+	for (int attempt = 0; attempt < 2 && !err_is_final(&etcd) && !err_is_final(&api); attempt++)
+		if (!apiserver_ask_ready(node, self, deadline_in(ASK_MS), &api)) {
+			buf_adds(facts, "kube-apiserver was ready\n");
+			break;
+		}
 	if (!err_is_final(&etcd) && !err_is_final(&api))
 		return 0;
 	*err = err_is_final(&etcd) ? etcd : api;

@@ -372,6 +372,7 @@ static const struct known scripts[] = {
 	{ "exec sha256sum", script_sha256 },
 	{ "exec head -c 4096", script_wal_head },
 	{ "/0/members/", do_nothing },
+	{ "ip -o address", do_nothing },
 	{ "/var/log/pods/", do_nothing },
 	{ "snapshot restore --help", do_nothing },
 	{ "for d in /usr/local/bin", script_copy_tool },

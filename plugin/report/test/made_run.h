@@ -139,6 +139,7 @@ static inline void made_served(struct made_run *made, uint64_t stopped, uint64_t
 		node->hash = 0x5d2c11aa;
 		node->controllers_work = true;
 		node->revision = 1001010;
+		node->hash_proved = true;
 		node->api_ready_at = made->progress.began + ready + 400 * i;
 	}
 }

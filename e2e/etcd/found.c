@@ -46,6 +46,7 @@ int __wrap_discover(const struct options *opts, const struct recipe *inventory, 
 		d->cluster.members[i].node = etcd->name;
 		d->cluster.members[i].address = "127.0.0.1";
 		d->found[i].read = true;
+		d->arenas[i] = arena_new();
 		ask(d, i);
 		d->nodes[i] = tcp_node_new();
 		d->nodes[i].name = etcd->name;
@@ -62,8 +63,10 @@ void __wrap_discovery_release(struct discovery *d)
 	if (!d->arena)
 		return;
 	fleet_free(d->fleet);
-	for (size_t i = 0; i < d->node_count; i++)
+	for (size_t i = 0; i < d->node_count; i++) {
 		tcp_node_free(&d->nodes[i]);
+		arena_free(d->arenas[i]);
+	}
 	arena_free(d->arena);
 	d->arena = NULL;
 }

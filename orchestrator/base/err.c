@@ -69,6 +69,13 @@ int err_add_last_line(struct err *err, const char *log)
 
 	while (end && strchr("\r\n ", log[end - 1]))
 		end--;
+	if (end >= 3 && strncmp(log + end - 3, "\n >", 3) == 0) {
+		const char *value = NULL;
+		for (const char *next = log; (next = strstr(next, "=<\n\t")); next++)
+			value = next + strlen("=<\n\t");
+		log = value ? value : log;
+		end = value ? strcspn(value, "\n") : end;
+	}
 	for (at = end; at && log[at - 1] != '\n' && end - at < TAIL_MAX; at--)
 		;
 	if (end > at)

@@ -58,7 +58,8 @@ int err_in(struct err *err, const char *fmt, ...) __attribute__((format(printf, 
 
 /*
  * Appends ": " and the last non-empty line of a program's log. Keeps the end of a long line, where
- * JSON logs have the message. Returns -1.
+ * JSON logs have the message. If the log ends with a value of several lines, which Kubernetes' klog
+ * puts between "=<" and " >", it appends the first line of that. Returns -1.
  */
 int err_add_last_line(struct err *err, const char *log);
 

@@ -82,7 +82,8 @@ static void test_log(void)
 	} logs[] = { { "", "it ended" },
 		     { "\n \r\n", "it ended" },
 		     { "one", "it ended: one" },
-		     { "one\ntwo \n\n", "it ended: two" } };
+		     { "one\ntwo \n\n", "it ended: two" },
+		     { "one\nfailed err=<\n\twhy\n\tmore\n >\n", "it ended: why" } };
 	struct err err;
 
 	for (size_t i = 0; i < sizeof(logs) / sizeof(logs[0]); i++) {

@@ -187,7 +187,8 @@ static bool play_stuck(const struct stuck *stuck)
 	int status = play(stuck, stuck->playbook, &err);
 	scoped(mem) char *said = mem_strdup(take_end(stderr));
 	if (stuck->kind != NO_API_SERVER)
-		return (!status && !locked() && fake_world_serves(&world, after)) ||
+		return (status && err.code == ERR_ALARM && !locked() &&
+			fake_world_serves(&world, after)) ||
 		       fail(stuck, "it did not end", &err);
 	if (status != 5)
 		return fail(stuck, "it did not stop", &err);

@@ -175,6 +175,10 @@ static void test_fatal_line(void)
 		  "more\n");
 	CHECK(pod_log_last_end(&node, "etcd", NULL, deadline_in(SOON_MS), &end) && end.twice);
 	CHECK_STR(end.line, "no: why");
+	put_later(LOGS "/1.log",
+		  "T stderr F \"command failed\" err=<\nT stderr F \twhy\nT stderr F  >\n");
+	CHECK(pod_log_last_end(&node, "etcd", NULL, deadline_in(SOON_MS), &end));
+	CHECK_STR(end.line, "\"command failed\" err=why");
 	put_manifest("--name=cp-1"); /* the log is of the pod before */
 	CHECK(!pod_log_last_end(&node, "etcd", NULL, deadline_in(SOON_MS), &end));
 }

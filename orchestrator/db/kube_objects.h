@@ -18,6 +18,7 @@ enum { KUBE_STORED_MAX = 2 * 1024 * 1024, KUBE_UID_SIZE = 64 };
 /* etcd keys, after the --etcd-prefix. */
 #define KUBE_SYSTEM_KEY "/namespaces/kube-system"
 #define KUBEADM_CONFIG_KEY "/configmaps/kube-system/kubeadm-config"
+#define KUBELET_CONFIG_KEY "/configmaps/kube-system/kubelet-config"
 
 /*
  * Reads metadata.uid.  -1 (CONFIG): the object is encrypted or damaged, or has no uid of letters,

@@ -401,6 +401,7 @@ int static_pod_apiserver(struct arena *arena, const struct tree *tree, struct ap
 		return -1;
 	api.etcd_overrides = get_flag(&pod, "etcd-servers-overrides");
 	api.advertise_address = get_flag(&pod, "advertise-address");
+	api.bind_address = get_flag(&pod, "bind-address");
 	const char *text = get_flag(&pod, "secure-port");
 	if (text && (parse_uint(text, 65535, &port) || !port))
 		return err_set(err, ERR_CONFIG, "kube-apiserver --secure-port=%s: not a port",

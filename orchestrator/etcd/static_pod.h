@@ -45,6 +45,7 @@ struct apiserver {
 	const char *etcd_servers;      /* --etcd-servers */
 	const char *etcd_overrides;    /* --etcd-servers-overrides; NULL: not given */
 	const char *advertise_address; /* --advertise-address; NULL: not given */
+	const char *bind_address;      /* --bind-address; NULL: not given */
 	unsigned port;                 /* --secure-port, 6443 by default */
 	const char *version;           /* from the image's tag: "v1.37.2" */
 	const char *ca_file;     /* --client-ca-file as a path on the node; kubeadm's ca.crt */

@@ -86,10 +86,11 @@ static void hint_webhook(struct apiserver_client *client, struct arena *arena, s
 	}
 }
 
-/* A 4xx is a verdict on this object, so admission works. */
+/* A 4xx is a verdict on this object, unless the server is overloaded or a policy is broken. */
 static int try_object(struct apiserver_client *client, struct arena *arena, const char *resource,
-		      const char *kind_and_spec, struct err *refused, struct err *err)
+		      const char *kind_and_spec, struct write_trial *out, struct err *err)
 {
+	struct err *refused = &out->refused;
 	const char *path =
 		arena_printf(arena, "/api/v1/namespaces/default/%s?dryRun=All", resource);
 	const char *object = arena_printf(
@@ -101,11 +102,17 @@ static int try_object(struct apiserver_client *client, struct arena *arena, cons
 
 	if (apiserver_post(client, path, object, deadline_in(WRITE_MS), &answer, err))
 		return -1;
-	if (answer.status < 500)
+	out->accepted |= answer.status < 300;
+	if (answer.status < 300)
 		return 0;
 	const char *message = tree_string(parse_answer(arena, &answer, &ignored), "message");
-	err_set(refused, ERR_ALARM, "the API server refuses to create %s: %s", resource,
-		message ? message : arena_printf(arena, "HTTP %ld", answer.status));
+	message = message ? message : arena_printf(arena, "HTTP %ld", answer.status);
+	if (answer.status < 500 && answer.status != 429 &&
+	    !strstr(message, "failed to configure")) {
+		snprintf(out->denial, sizeof(out->denial), "%s", message);
+		return 0;
+	}
+	err_set(refused, ERR_ALARM, "the API server refuses to create %s: %s", resource, message);
 	err_hint(refused, "its log is on the node, in /var/log/pods/kube-system_kube-apiserver-*/");
 	hint_webhook(client, arena, refused);
 	return 0;
@@ -114,6 +121,13 @@ static int try_object(struct apiserver_client *client, struct arena *arena, cons
 int write_trial(struct node *node, const struct apiserver *api, const char *address,
 		struct write_trial *out, struct err *err)
 {
+	/* it fits Pod Security's level "restricted", which judges before the webhooks are called */
+	static const char pod[] =
+		"\"kind\":\"Pod\",\"spec\":{\"containers\":[{\"name\":\"trial\",\"image\":"
+		"\"trial\","
+		"\"securityContext\":{\"runAsNonRoot\":true,\"allowPrivilegeEscalation\":false,"
+		"\"capabilities\":{\"drop\":[\"ALL\"]},"
+		"\"seccompProfile\":{\"type\":\"RuntimeDefault\"}}}]}";
 	static const char *const users[] = { "/etc/kubernetes/admin.conf",
 					     "/etc/kubernetes/super-admin.conf" };
 	scoped(arena) struct arena *arena = arena_new();
@@ -135,12 +149,8 @@ int write_trial(struct node *node, const struct apiserver *api, const char *addr
 		return -1;
 	*err = ERR_INIT;
 	note_dead_services(arena, services, &trial);
-	if (try_object(client, arena, "configmaps", "\"kind\":\"ConfigMap\"", &trial.refused,
-		       err) ||
-	    (!trial.refused.code && try_object(client, arena, "pods",
-					       "\"kind\":\"Pod\",\"spec\":{\"containers\":[{"
-					       "\"name\":\"trial\",\"image\":\"trial\"}]}",
-					       &trial.refused, err)))
+	if (try_object(client, arena, "configmaps", "\"kind\":\"ConfigMap\"", &trial, err) ||
+	    (!trial.refused.code && try_object(client, arena, "pods", pod, &trial, err)))
 		return -1;
 	*out = trial;
 	return 0;

@@ -8,13 +8,15 @@
 #include "etcd/apiserver.h"
 
 struct write_trial {
-	struct err refused;      /* ALARM, with the cause and its cure; code NONE: accepted */
+	struct err refused; /* ALARM, with the cause and its cure; code NONE: admission works */
+	bool accepted;      /* at least one object was */
+	char denial[300];   /* the last verdict of a policy against an object; "": none */
 	char dead_services[400]; /* a sentence about APIServices that are not available; "": none */
 };
 
 /*
- * Tries a ConfigMap and a Pod as the node's admin.conf, or else its super-admin.conf.  An object
- * that a working policy denies counts as accepted.  Takes up to a minute.  -1: nothing could be
+ * Tries a ConfigMap and a Pod as the node's admin.conf, or else its super-admin.conf.
+ * Takes up to a minute.  -1: nothing could be
  * tried: CONFIG or REMOTE (no such user), KUBE, TIMEOUT, CANCELLED, SSH, TAKEN.
  */
 int write_trial(struct node *node, const struct apiserver *api, const char *address,

@@ -404,10 +404,10 @@ void catalog_release(struct catalog *catalog)
 
 /*
  * Accepts "x" as well as "x.db.zst.age".  Extensions are stripped one at a time, because a snapshot
- * may itself be called "x.db".
+ * may itself be called "x.db".  The name of an object finds only a recipe of that object.
  */
-static const char *find_recipe_name(struct store *store, struct arena *arena, const char *name,
-				    bool *none, struct err *err)
+static int find_recipe(struct store *store, struct arena *arena, const char *name,
+		       struct catalog_entry *out, bool *none, struct err *err)
 {
 	static const char *const endings[] = { "", ".age", ".zst", ".gz", ".db" };
 	char *stem = arena_strdup(arena, name);
@@ -416,29 +416,31 @@ static const char *find_recipe_name(struct store *store, struct arena *arena, co
 	for (size_t i = 0; i < 5; i++) {
 		size_t len = strlen(stem), size = strlen(endings[i]);
 		struct store_object object;
-		bool found;
+		bool found, is_another = false;
 		if (len <= size || strcmp(stem + len - size, endings[i]) != 0)
 			continue;
 		stem[len - size] = '\0';
 		char *recipe = arena_printf(arena, "%s.json", stem);
-		if (store_find(store, recipe, &object, &found, err))
-			return NULL;
-		if (found)
-			return recipe;
+		if (store_find(store, recipe, &object, &found, err) ||
+		    (found && read_recipe(store, arena, recipe, out, err)) ||
+		    (found && out->state != CATALOG_UNREAD && strchr(name, '.') &&
+		     !text_same(out->object, name) &&
+		     store_find(store, name, &object, &is_another, err)))
+			return -1;
+		if (found && !is_another)
+			return 0;
 	}
 	*none = true;
 	err_set(err, ERR_STORE, "snapshot %s not found", name);
-	err_hint(err, "to see the available snapshots: kubectl etcd-backup list");
-	return NULL;
+	return err_hint(err, "to see the available snapshots: kubectl etcd-backup list");
 }
 
 int catalog_find(struct store *store, struct arena *arena, const char *name,
 		 struct catalog_entry *out, bool *none, struct err *err)
 {
-	const char *recipe = find_recipe_name(store, arena, name, none, err);
 	struct catalog_entry entry;
 
-	if (!recipe || read_recipe(store, arena, recipe, &entry, err))
+	if (find_recipe(store, arena, name, &entry, none, err))
 		return -1;
 	if (entry.state != CATALOG_UNREAD) {
 		const char *pki_name = entry.recipe.control_plane_files.name;

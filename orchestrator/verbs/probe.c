@@ -1,9 +1,11 @@
 #include "verbs/probe.h"
 
+#include "base/digest.h"
 #include "base/mem.h"
 #include "db/wal.h"
 #include "verbs/paths.h"
 
+#include <arpa/inet.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -181,14 +183,37 @@ int probe_sockets(struct node *node, uint64_t deadline, struct buf *out, struct 
 	return status <= 2 ? 0 : err_set(err, ERR_REMOTE, "grep: exit %d", status);
 }
 
-int probe_listening(struct node *node, const unsigned wanted[], uint64_t deadline, unsigned *port,
-		    struct err *err)
+/* Whether a socket, as "0100007F:094B", may take what is sent to `address`.  Nodes print each word
+ * of 4 bytes in their own byte order. */
+static bool covers_address(const char *socket, const char *address)
 {
+	const size_t len = strcspn(socket, ":");
+	uint8_t bytes[16] = { 0 }, swapped[16];
+	char big[33], little[33];
+
+	if (strspn(socket, "0") >= len ||
+	    inet_pton(len == 8 ? AF_INET : AF_INET6, address, bytes) != 1)
+		return strspn(socket, "0") >= len;
+	for (size_t i = 0; i < sizeof(bytes); i++)
+		swapped[i] = bytes[i ^ 3];
+	digest_hex(bytes, sizeof(bytes), big);
+	digest_hex(swapped, sizeof(bytes), little);
+	return !strncasecmp(socket, big, len) || !strncasecmp(socket, little, len);
+}
+
+int probe_listening(struct node *node, const char *address, const unsigned wanted[],
+		    uint64_t deadline, unsigned *port, struct err *err)
+{
+	const bool is_any = !address || !address[strspn(address, "0.:")];
 	scoped(buf) struct buf text = BUF_INIT(SOCKETS_MAX);
 
 	if (probe_sockets(node, deadline, &text, err))
 		return -1;
-	*port = probe_parse_listening(buf_str(&text), wanted);
+	*port = 0;
+	for (char *rest = text.data, *line; !*port && (line = strsep(&rest, "\n"));)
+		if (is_any ||
+		    (strstr(line, ": ") && covers_address(strstr(line, ": ") + 2, address)))
+			*port = probe_parse_listening(line, wanted);
 	return 0;
 }
 

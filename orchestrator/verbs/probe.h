@@ -56,9 +56,12 @@ int probe_exist(struct node *node, const char *const paths[], size_t count, uint
  */
 int probe_control_plane(struct node *node, uint64_t deadline, bool *runs, struct err *err);
 
-/* *port: the first of the wanted ports (0 ends the list) on which a process listens; 0: none. */
-int probe_listening(struct node *node, const unsigned wanted[], uint64_t deadline, unsigned *port,
-		    struct err *err);
+/*
+ * *port: one of the wanted ports (0 ends the list) on which a process listens; 0: none.  With an IP
+ * `address`, those that listen on another one only do not count; NULL: all count.
+ */
+int probe_listening(struct node *node, const char *address, const unsigned wanted[],
+		    uint64_t deadline, unsigned *port, struct err *err);
 
 /*
  * The two halves of probe_listening: the first appends the listening sockets of /proc/net/tcp and

@@ -58,6 +58,7 @@ static int check_path(struct walk *w, const char *path, enum folder_role role, s
 static int check_link(struct walk *w, const char *link, enum folder_role role, struct err *err)
 {
 	scoped(buf) struct buf target = BUF_INIT(4096);
+	bool there;
 
 	if (++w->links > LINKS_MAX)
 		return err_set(err, ERR_UNSAFE, "%s: more than %d symbolic links", link, LINKS_MAX);
@@ -67,7 +68,12 @@ static int check_link(struct walk *w, const char *link, enum folder_role role, s
 		target.data[--target.len] = '\0';
 	const int folder = *buf_str(&target) == '/' ? 0 : (int)(strrchr(link, '/') + 1 - link);
 	scoped(mem) char *path = mem_printf("%.*s%s", folder, link, buf_str(&target));
-	return check_path(w, path, role, err);
+	if (check_path(w, path, role, err) || node_exists(w->node, link, w->deadline, &there, err))
+		return -1;
+	if (there)
+		return 0;
+	err_set(err, ERR_UNSAFE, "%s is a link to %s, which does not exist", link, path);
+	return err_hint(err, "mount its disk; or, on that node: mkdir -p -m 700 %s", path);
 }
 
 static enum folder_role role_of(const struct walk *w, const char *folder, const char *path,

@@ -62,17 +62,40 @@ static const char *flag_of(const struct start *s, const char *flag)
 	return static_pod_flag(s->arena, s->manifest, s->pod, flag);
 }
 
+static int check_not_forced(const struct start *s, struct err *err)
+{
+	if (!static_pod_is_true(flag_of(s, "force-new-cluster")))
+		return 0;
+	err_set(err, ERR_UNSAFE,
+		"%s has --force-new-cluster: at its next start this etcd drops all other members",
+		s->path);
+	return err_hint(err, "on that node: sed -i /force-new-cluster/d %s", s->path);
+}
+
+/* A rollback starts an earlier manifest, but its undo starts today's again. */
+static int check_live_not_forced(struct start s, struct err *err)
+{
+	scoped(buf) struct buf text = BUF_INIT(MANIFEST_MAX);
+	struct err ignored = ERR_INIT;
+	int missing;
+
+	if (!s.member || text_same(s.path, MANIFESTS "/etcd.yaml"))
+		return 0;
+	s.path = MANIFESTS "/etcd.yaml";
+	if (node_try(s.node, argv("cat", "--", s.path), s.deadline, &text, &missing, err))
+		return -1;
+	s.manifest =
+		missing ? NULL
+			: yaml_parse(s.arena, buf_str(&text), text.len, MANIFEST_MAX, &ignored);
+	return s.manifest ? check_not_forced(&s, err) : 0;
+}
+
 static int check_flags(const struct start *s, struct err *err)
 {
 	struct pod_end end;
 
-	if (static_pod_is_true(flag_of(s, "force-new-cluster"))) {
-		err_set(err, ERR_UNSAFE,
-			"%s has --force-new-cluster: at its next start this etcd drops all other "
-			"members",
-			s->path);
-		return err_hint(err, "on that node: sed -i /force-new-cluster/d %s", s->path);
-	}
+	if (check_not_forced(s, err) || check_live_not_forced(*s, err))
+		return -1;
 	/* only the program knows its flags; its log is about the manifest that kubelet has */
 	if (strncmp(s->path, MANIFESTS "/", strlen(MANIFESTS "/")) != 0 ||
 	    !pod_log_last_end(s->node, s->pod, NULL, s->deadline, &end) ||
@@ -252,7 +275,8 @@ static int check_ports(const struct start *s, struct err *err)
 		wanted[1] = url_port(flag_of(s, "listen-peer-urls"));
 	}
 	for (int look = 0; look < 2 && wanted[0]; look++) {
-		if (probe_listening(s->node, wanted, s->deadline, &port, err) ||
+		if (probe_listening(s->node, flag_of(s, "bind-address"), wanted, s->deadline, &port,
+				    err) ||
 		    (port && (s->member ? probe_etcd(s->node, s->member, s->deadline, &own, err)
 					: probe_processes(s->node, s->pod, NULL, NULL, s->deadline,
 							  &own, err))))

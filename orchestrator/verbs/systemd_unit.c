@@ -171,7 +171,7 @@ int systemd_unit_wait(struct node *node, const struct play_ctx *ctx, const char 
 
 	for (;;) {
 		if (systemd_unit_probe(node, ctx, program, deadline, &pids, err) ||
-		    probe_listening(node, wanted, deadline, &found, err))
+		    probe_listening(node, NULL, wanted, deadline, &found, err))
 			return -1;
 		/* systemd-run returns a moment before the process exists */
 		if (!pids.count && ++unseen > START_POLLS)

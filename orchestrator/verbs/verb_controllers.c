@@ -21,6 +21,9 @@
 /* WEBHOOK_MS: a webhook's own pod may need a moment after a restore. */
 enum { ASK_MS = 3000, POLL_MS = 200, WEBHOOK_MS = 20 * 1000, AGAIN_MS = 2000 };
 
+/* With one of these flags a controller may hold no lease, or one of another name. */
+#define NO_KNOWN_LEASE "leader-elect=false\\|leader-elect-resource-name\\|--config"
+
 static char *lease_key(const struct play_node *self, const char *name)
 {
 	scoped(arena) struct arena *arena = arena_new();
@@ -119,6 +122,8 @@ static int wait_leases(struct node *node, const struct play_ctx *ctx, uint64_t d
 	size_t seen = 0;
 
 	*idle = NULL;
+	if (self->api.etcd_overrides && strstr(self->api.etcd_overrides, "/leases#"))
+		return 0;
 	if (!client || (ctx->target_run && list_alarms(client, ctx, deadline_in(ASK_MS), err)))
 		return log_and_continue(node, "reading the leases", err);
 	for (size_t i = 1; api_pods[i] && !*idle && !play_alarms_left(ctx); i++) {
@@ -126,7 +131,7 @@ static int wait_leases(struct node *node, const struct play_ctx *ctx, uint64_t d
 		scoped(mem) char *manifest = path_manifest(api_pods[i]);
 		enum lease lease;
 		int elects;
-		if (node_try(node, argv("grep", "-q", "leader-elect=false", manifest),
+		if (node_try(node, argv("grep", "-q", NO_KNOWN_LEASE, manifest),
 			     deadline_in(ASK_MS), NULL, &elects, err))
 			return log_and_continue(node, manifest, err);
 		if (!elects)
@@ -171,7 +176,9 @@ static int check_writes(struct node *node, struct play_node *self, struct err *e
 		log_at(0, "%s", trial.dead_services);
 	if (!failed && trial.refused.code)
 		self->trouble = trial.refused;
-	self->write_accepted = !failed && !trial.refused.code;
+	else if (!failed && !trial.accepted)
+		log_at(0, "no write was accepted, maybe by your policy: %s", trial.denial);
+	self->write_accepted = !failed && !trial.refused.code && trial.accepted;
 	*err = ERR_INIT;
 	return 0;
 }

@@ -61,7 +61,7 @@ static int check_ports(struct node *node, const struct play_ctx *ctx, uint64_t d
 				    ctx->drill->api && node->index == 0 ? base + DRILL_API : 0, 0 };
 	unsigned port = ctx->drill->local ? verb_drill_local_busy_port(wanted) : 0;
 
-	if (!ctx->drill->local && probe_listening(node, wanted, deadline, &port, err))
+	if (!ctx->drill->local && probe_listening(node, NULL, wanted, deadline, &port, err))
 		return -1;
 	if (!port)
 		return 0;

@@ -26,6 +26,7 @@ static const char *const *const controller_pods = api_pods + 1;
 struct stop_target {
 	const char *const *pods;     /* static pods that stop together */
 	const struct member *member; /* NULL unless the target is etcd */
+	const char *address;         /* that it listens on; NULL: any */
 	unsigned ports[8];           /* nobody may listen there at the end; 0 ends the list */
 	unsigned client_ports[4];    /* it serves when something listens there */
 };
@@ -33,6 +34,7 @@ struct stop_target {
 static struct stop_target apiserver_target(const struct play_node *self)
 {
 	return (struct stop_target){ .pods = apiserver_pod,
+				     .address = self->api.bind_address,
 				     .ports = { self->api.port },
 				     .client_ports = { self->api.port } };
 }
@@ -96,7 +98,7 @@ static int probe_alive(struct node *node, const struct stop_target *target, uint
 	unsigned port;
 
 	if (find_processes(node, target, deadline, pids, err) ||
-	    probe_listening(node, target->ports, deadline, &port, err))
+	    probe_listening(node, target->address, target->ports, deadline, &port, err))
 		return -1;
 	if (!pids->count && !port && target->member &&
 	    probe_db_held(node, target->member, deadline, &locked, err))
@@ -154,7 +156,7 @@ static int note_served(struct node *node, const struct play_ctx *ctx,
 	scoped(mem) char *mark = mem_printf("served-%s", target->pods[0]);
 	unsigned port;
 
-	if (probe_listening(node, target->client_ports, deadline, &port, err))
+	if (probe_listening(node, target->address, target->client_ports, deadline, &port, err))
 		return -1;
 	if (!port || *served)
 		return 0;
@@ -186,7 +188,8 @@ static int wait_serves_again(struct node *node, const struct play_ctx *ctx,
 			return err_hint(err,
 					"kubelet may be waiting (back-off): journalctl -u kubelet");
 		}
-		if (probe_listening(node, target->client_ports, deadline, &port, err) ||
+		if (probe_listening(node, target->address, target->client_ports, deadline, &port,
+				    err) ||
 		    (!port && probe_pause(node, POLL_MS, err)))
 			return -1;
 	}
@@ -391,7 +394,7 @@ static int wait_port_open(struct node *node, const struct play_ctx *ctx, uint64_
 	unsigned port = 0;
 
 	while (!port && now_ms() < limit)
-		if (probe_listening(node, ports, deadline, &port, err) ||
+		if (probe_listening(node, NULL, ports, deadline, &port, err) ||
 		    (!port && pod_log_gave_up(node, ctx, "etcd", ERR_ETCD, &next_look, err)) ||
 		    (!port && probe_pause(node, POLL_MS, err)))
 			return -1;

@@ -25,7 +25,7 @@ static int read_uid(struct node *node, void *arg, struct err *err)
 	return exists ? kube_object_uid(value.data, value.len, request->uid, err) : 0;
 }
 
-const char *cluster_uid(struct discovery *d)
+const char *cluster_uid(struct discovery *d, bool of_emptied)
 {
 	struct request request = {
 		.d = d, .key = arena_printf(d->arena, "%s" KUBE_SYSTEM_KEY, discover_key_prefix(d))
@@ -33,7 +33,7 @@ const char *cluster_uid(struct discovery *d)
 	struct err err = ERR_INIT;
 	size_t i = 0;
 
-	while (i < d->cluster.count && (!d->found[i].answers || d->found[i].emptied))
+	while (i < d->cluster.count && (!d->found[i].answers || d->found[i].emptied != of_emptied))
 		i++;
 	if (i == d->cluster.count)
 		return NULL;
@@ -44,7 +44,7 @@ const char *cluster_uid(struct discovery *d)
 
 struct emptied_request {
 	struct discovery *d;
-	const char *key;
+	const char *keys[2];
 };
 
 static int ask_emptied(struct node *node, void *arg, struct err *err)
@@ -56,16 +56,22 @@ static int ask_emptied(struct node *node, void *arg, struct err *err)
 		etcd_client_new(node, &request->d->cluster.members[node->index], deadline, err);
 	bool exists = false;
 
-	if (!client || etcd_get_value(client, request->key, deadline, &value, &exists, err))
-		return -1;
+	for (size_t i = 0; i < 2 && !exists; i++)
+		if (!client ||
+		    etcd_get_value(client, request->keys[i], deadline, &value, &exists, err))
+			return -1;
 	request->d->found[node->index].emptied = !exists;
 	return 0;
 }
 
 void cluster_find_emptied(struct discovery *d)
 {
-	struct emptied_request request = { d, arena_printf(d->arena, "%s" KUBEADM_CONFIG_KEY,
-							   discover_key_prefix(d)) };
+	const char *prefix = discover_key_prefix(d);
+	struct emptied_request request = {
+		d,
+		{ arena_printf(d->arena, "%s" KUBEADM_CONFIG_KEY, prefix),
+		  arena_printf(d->arena, "%s" KUBELET_CONFIG_KEY, prefix) }
+	};
 	bool only[CLUSTER_MEMBERS_MAX], prefix_known = false;
 	struct err err = ERR_INIT;
 

@@ -6,11 +6,12 @@
 
 #include "plugin/cluster/discover.h"
 
-/* Asks the first member that answers and is not emptied.  The UID in d's arena; NULL: unknown. */
-const char *cluster_uid(struct discovery *d);
+/* Asks the first member that answers and is, or is not, emptied.  In d's arena; NULL: unknown. */
+const char *cluster_uid(struct discovery *d, bool of_emptied);
 
 /*
- * Sets `emptied` for each member that has kubeadm's manifest, but no ConfigMap kubeadm-config.
+ * Sets `emptied` for each member that has kubeadm's manifest, but neither of its ConfigMaps
+ * kubeadm-config and kubelet-config: somebody may have deleted one.
  * kubeadm's first etcd starts without complaint on an empty folder, and an API server fills it.
  */
 void cluster_find_emptied(struct discovery *d);

@@ -49,9 +49,10 @@ static int look_at(struct database_file *file, bool needs_kubeadm, struct err *e
 	file->size = strtoull(buf_str(&text), &rest, 10);
 	file->written_at = strtoull(rest, NULL, 10);
 	if (bolt_facts_fetch(read_bytes, file, file->size, &facts, err) ||
-	    (needs_kubeadm &&
-	     node_try(file->node, argv("grep", "-qF", KUBEADM_CONFIG_KEY, file->path),
-		      deadline_in(LOOK_MS), NULL, &lacks, err)))
+	    (needs_kubeadm && node_try(file->node,
+				       argv("grep", "-qF", "-e", KUBEADM_CONFIG_KEY, "-e",
+					    KUBELET_CONFIG_KEY, file->path),
+				       deadline_in(LOOK_MS), NULL, &lacks, err)))
 		return -1;
 	file->revision = facts.revision;
 	return lacks == 1 ? err_set(err, ERR_UNSAFE,

@@ -76,6 +76,13 @@ static void show_what_is_lost(struct plan *plan, const struct discovery *discove
 	if (!served_on || earlier->phase >= PHASE_SWAPPED || earlier->committed ||
 	    ctx->is_clean_up) {
 		print_notice("The run continues from there.");
+		for (size_t i = 0; !ctx->is_clean_up && i < discovery->cluster.count; i++)
+			if (discovery->found[i].answers && earlier->states[i].phase < PHASE_SWAPPED)
+				print_warning(
+					"%s still serves the old data, at revision %llu: all that "
+					"was written to it since the run stopped will be lost, too",
+					discovery->nodes[i].name,
+					(unsigned long long)discovery->found[i].status.revision);
 		return;
 	}
 	print_notice("The run has replaced nothing yet.  Going on replaces all data of cluster "

@@ -68,7 +68,8 @@ static int read_store(const struct options *opts, struct discovery *d, struct ca
 		return 0;
 	}
 	signers_distrust(catalog, pki_fingerprints_etcd_cas(d), false);
-	const struct recipe own = { .cluster = d->cluster, .cluster_uid = cluster_uid(d) };
+	const struct recipe own = { .cluster = d->cluster,
+				    .cluster_uid = cluster_uid(d, cluster_is_emptied(d)) };
 	status_find_backup(&own, cluster_is_emptied(d), catalog, &s->backup);
 	if (s->backup.unreadable)
 		print_warning("%zu recipes in %s cannot be read; some may belong to this cluster",

@@ -45,7 +45,7 @@ void plan_show_loss(const struct plan *plan, const struct discovery *discovery)
 		print_plan_line("now",
 				"no member %s; everything written since the snapshot will be lost",
 				plan_no_answer(discovery));
-	else if (cluster_is_emptied(discovery))
+	else if (cluster_is_emptied(discovery) && now <= then)
 		print_plan_line("now", "etcd has lost its data and started empty");
 	else if (now > then)
 		print_plan_line(

@@ -215,8 +215,8 @@ static void check_origin(const struct options *opts, const struct plan *plan,
 				   "nothing shows which cluster the snapshot is from");
 	} else if (!recipe || !recipe->cluster.ca_fingerprint) {
 		plan_check_objects(opts, &plan->after.carried, now,
-				   pki_fingerprints_cluster_ca(discovery), cluster_uid(discovery),
-				   &err);
+				   pki_fingerprints_cluster_ca(discovery),
+				   cluster_uid(discovery, false), &err);
 		add_cluster_check(p, "snapshot", &err);
 	} else if (!now->ca_fingerprint) {
 		skip_cluster_check(p, "snapshot", "the etcd CA of no node was read");

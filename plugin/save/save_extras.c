@@ -70,7 +70,7 @@ int save_extras_read(struct save_extras *extras, const struct options *opts,
 	}
 	if (fleet_run(found->fleet, read_node, &job, read, err))
 		return -1;
-	extras->uid = cluster_uid(found);
+	extras->uid = cluster_uid(found, false);
 	pki_fingerprints_common(found, extras->fingerprints, prints);
 	for (size_t i = old_warnings; i < found->warning_count; i++)
 		print_warning("%s", found->warnings[i]);

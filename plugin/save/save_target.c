@@ -7,6 +7,7 @@
 #include "snapshot/age_keyfile.h"
 #include "snapshot/drill_report.h"
 #include "store/clusters.h"
+#include "store/signers.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -327,7 +328,9 @@ int save_target_previous(struct save_target *target, struct store *store, const 
 		}
 		if (entry.state == CATALOG_UNREAD)
 			warn_no_previous(name, entry.trouble);
-		if (!*former && entry.state == CATALOG_OK && clusters_replaced(own, &entry.recipe))
+		if (!*former && entry.state == CATALOG_OK &&
+		    clusters_replaced(own, &entry.recipe) &&
+		    signers_trust(&entry.recipe, own->cluster.ca_fingerprint))
 			*former = name;
 		if (entry.state == CATALOG_UNREAD || entry.recipe.wrong_signature ||
 		    entry.dated_in_future || !clusters_same(own, &entry.recipe))

@@ -152,8 +152,10 @@ static void do_cat(const struct command *c)
 static void do_grep(const struct command *c)
 {
 	scoped(buf) struct buf text = BUF_INIT(FILE_MAX);
+	/* of "a\|b" only the first */
+	scoped(mem) char *first = mem_printf("%.*s", (int)strcspn(c->words[2], "\\"), c->words[2]);
 
-	*c->status = fake_read(c->words[3], &text) ? !strstr(buf_str(&text), c->words[2]) : 2;
+	*c->status = fake_read(c->words[3], &text) ? !strstr(buf_str(&text), first) : 2;
 }
 
 /* find FROM ... ! -name MARK -exec mv -n|--backup=numbered -t TO -- {} + */

@@ -127,6 +127,21 @@ static void test_read(void)
 	CHECK(entry_of(&catalog, "bad")->trouble != NULL);
 }
 
+/* The name of an object means that object, whatever recipe somebody adds. */
+static void test_find_by_object(void)
+{
+	scoped(store) struct store *store = open_store();
+	scoped(arena) struct arena *arena = arena_new();
+	struct catalog_entry entry;
+	struct err err = ERR_INIT;
+
+	write_object(store, "real.db", "1234567", 7);
+	write_recipe(store, "real", "real.db", 1000, NULL);
+	write_recipe(store, "real.db", "real.db.x", 1000, NULL);
+	CHECK_INT(find_by_name(store, arena, "real.db", &entry, &err), 0);
+	CHECK_STR(entry.object, "real.db");
+}
+
 /* A clock may be a little ahead. */
 static void test_future(void)
 {
@@ -455,4 +470,4 @@ static void drop_dir(void)
 TESTS(TEST(make_dir), TEST(test_all_shut), TEST(test_report_shut), TEST(test_strays),
       TEST(test_read), TEST(test_find), TEST(test_none), TEST(test_future), TEST(test_replaced),
       TEST(test_files), TEST(test_drilled), TEST(test_shut), TEST(test_report), TEST(test_foreign),
-      TEST(drop_dir))
+      TEST(test_find_by_object), TEST(drop_dir))

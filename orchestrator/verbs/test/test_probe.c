@@ -157,15 +157,18 @@ static void test_linked_data_dir(void)
 	if (geteuid() || !mkdtemp(folder))
 		SKIP("only root can make a folder that root trusts");
 	scoped(mem) char *link = mem_printf("%s/etcd", folder),
-			 *disk = mem_printf("%s/disk", folder);
+			 *disk = mem_printf("%s/disk", folder), *data = mem_printf("%s/etcd", disk);
 	const struct member member = { .data_dir = link };
 	node_local_init(&node, "here");
 	CHECK(!mkdir(disk, 0755) && !symlink("disk/etcd/", link));
+	CHECK_INT(probe_safe_member(&node, &member, deadline_in(20000), &err), -1);
+	CHECK_ERR(err, ERR_UNSAFE, "does not exist");
+	CHECK(!mkdir(data, 0700));
 	CHECK_INT(probe_safe_member(&node, &member, deadline_in(20000), &err), 0);
 	CHECK(!chown(disk, 1000, 0));
 	CHECK_INT(probe_safe_member(&node, &member, deadline_in(20000), &err), -1);
 	CHECK_ERR(err, ERR_UNSAFE, "/disk ...uid 1000");
-	CHECK(!unlink(link) && !rmdir(disk) && !rmdir(folder));
+	CHECK(!unlink(link) && !rmdir(data) && !rmdir(disk) && !rmdir(folder));
 }
 
 TESTS(TEST(test_safe_paths), TEST(test_linked_data_dir), TEST(test_pids), TEST(test_pids_max),

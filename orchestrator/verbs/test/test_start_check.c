@@ -147,11 +147,27 @@ static void test_addresses(void)
 		  ERR_UNSAFE);
 }
 
+static void test_force_new_cluster_before_a_rollback(void)
+{
+	const struct member member = { .data_dir = "/data" };
+	struct err err = ERR_INIT;
+
+	put("/run/earlier.yaml", "spec: {containers: [{name: etcd, command: [etcd]}]}");
+	put_manifest("--force-new-cluster");
+	start_check(&node, &member, "/run/earlier.yaml", deadline_in(SOON_MS), &certificate_end,
+		    &err);
+	CHECK_ERR(err, ERR_UNSAFE, "--force-new-cluster");
+}
+
 static void test_port_of_another_process(void)
 {
 	put("/proc/net/tcp", "   0: 0100007F:094B 00000000:0000 0A 0\n");
 	CHECK_INT(with_flag("--listen-client-urls=https://127.0.0.1:2379").code, ERR_UNSAFE);
 	CHECK_INT(with_flag("--listen-client-urls=https://127.0.0.1:2479").code, ERR_NONE);
+	/* as a load balancer beside an API server */
+	CHECK_INT(with_flag("--secure-port=2379\", \"--bind-address=10.0.0.1").code, ERR_NONE);
+	CHECK_INT(with_flag("--secure-port=2379\", \"--bind-address=127.0.0.1").code, ERR_UNSAFE);
+	CHECK_INT(with_flag("--secure-port=2379\", \"--bind-address=0.0.0.0").code, ERR_UNSAFE);
 }
 
 /* Files get their times in steps of some milliseconds. */
@@ -200,5 +216,6 @@ static void clean_up(void)
 }
 
 TESTS(TEST(prepare), TEST(test_force_new_cluster), TEST(test_certificates_by_the_clock_of_the_node),
-      TEST(test_missing_file), TEST(test_addresses), TEST(test_port_of_another_process),
-      TEST(test_fatal_line), TEST(test_flag_that_etcd_does_not_know), TEST(clean_up))
+      TEST(test_force_new_cluster_before_a_rollback), TEST(test_missing_file), TEST(test_addresses),
+      TEST(test_port_of_another_process), TEST(test_fatal_line),
+      TEST(test_flag_that_etcd_does_not_know), TEST(clean_up))

@@ -654,9 +654,14 @@ static void test_restored_and_nothing_works(void)
 	works("start-controllers");
 	world.nodes[0].write_status = 403; /* a policy that works */
 	works("check-cluster");
-	CHECK(self->write_accepted && self->controllers_work && !self->trouble.code);
+	CHECK(!self->write_accepted && self->controllers_work && !self->trouble.code);
 	self->controllers_work = false;
+	world.nodes[0].write_status = 0;
 	world.nodes[0].no_leader_election = true;
+	self->api.etcd_overrides = "coordination.k8s.io/leases#https://10.0.0.9:2379";
+	works("check-cluster");
+	CHECK(self->write_accepted && !self->controllers_work && !self->trouble.code);
+	self->api.etcd_overrides = NULL;
 	works("check-cluster");
 	CHECK_ERR(self->trouble, ERR_ALARM, "kube-controller-manager");
 	write_file("/etc/kubernetes/manifests/kube-controller-manager.yaml",

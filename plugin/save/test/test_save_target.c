@@ -79,13 +79,13 @@ static void test_previous(void)
 	check_previous(store, recipe_of("prod", "u1", 1), "prod-20260102T000000Z-cp-1");
 	check_previous(store, recipe_of("prod-2", "u2", 2), "prod-2-20260103T000000Z");
 	CHECK(!former);
-	/* the same name and CA, and none of its own snapshots: it has begun anew */
+	/* the same name and CA; but anybody may have written a recipe that is not signed */
 	scoped(store_put) struct store_put *object =
 		store_put(store, "prod-20260101T000000Z", &err);
 	CHECK(!sink_write(store_put_sink(object), SHA, 39, &err) &&
 	      !sink_end(store_put_sink(object), &err));
 	check_previous(store, recipe_of("prod", "u3", 1), "");
-	CHECK(former);
+	CHECK(!former);
 	/* another cluster of the same name; after a restore etcd has another id */
 	put_recipe(store, "prod-20260104T000000Z", recipe_of("prod", "u3", 3));
 	check_previous(store, recipe_of("prod", "u1", 9), "prod-20260102T000000Z-cp-1");

@@ -3,7 +3,7 @@
 #   make          build/kubectl-etcd_backup
 #   make deps     install build packages by name (root, or sudo)
 #   make check    formatting, warnings, analysers, include rule
-#   make test     everything: unit, sshd, etcd, kind (installs what it needs, says so first); T=name: that test of e2e/tests, or T='test_s*'
+#   make test     everything: unit, sshd, etcd, kind (installs what it needs, says so first); T=NAME: e2e/NAME.bats or a unit test; T='NAME:words': one test of it
 #   make test-unit only tests that need neither a cluster nor a server
 #   make test-all everything, plus tests that take hours: every fault on the real cluster (kill -9, reboots, cut networks), nodes that rejoin with kubeadm,
 #                 the README's examples, faults on every node of the matrices
@@ -41,7 +41,7 @@ LDHARD   := -pie -Wl,-z,relro,-z,now
 LIB_SRC    := $(wildcard orchestrator/*/*.c)
 PLUGIN_SRC := plugin/main.c $(wildcard plugin/*/*.c)
 TEST_SRC   := $(wildcard orchestrator/*/test/test_*.c plugin/*/test/test_*.c)
-E2E_SRC    := $(wildcard e2e/sshd/test_*.c e2e/s3/test_*.c) e2e/age/age_tool.c e2e/report/make_report.c
+E2E_SRC    := $(wildcard $(addprefix e2e/programs/,sshd/*.c s3/*.c age/*.c report/*.c kubeconfig/*.c))
 PLAY_TESTS := $(wildcard orchestrator/play/test/test_*.c orchestrator/verbs/test/test_*.c)
 FAKES      := $(filter-out $(PLAY_TESTS),$(wildcard orchestrator/play/test/*.c))
 FAKE_TIME  := $(foreach f,now_ms deadline_in deadline_sooner ms_until now_unix probe_pause fleet_each journal_add _exit,-Wl,--wrap=$(f))
@@ -133,7 +133,8 @@ $(BUILD)/asan/kubectl-etcd_backup: $(BUILD)/asan/plugin/main.o $(BUILD)/asan/plu
 	$(CC) $(SAN_asan) -o $@ $^ $(BUILD)/asan/lib.a $(PKG_LIBS) -lpthread
 
 # Tests against real etcd members.  found.c stands in for the discovery.
-$(BUILD)/asan/test/e2e/etcd/%: $(BUILD)/asan/e2e/etcd/%.o $(addprefix $(BUILD)/asan/,e2e/etcd/lab.o e2e/etcd/tcp_node.o e2e/etcd/found.o plugin.a lib.a)
+$(BUILD)/asan/test/e2e/programs/etcd/%: $(addprefix $(BUILD)/asan/, \
+		$(addprefix e2e/programs/etcd/,%.o lab.o tcp_node.o found.o) plugin.a lib.a)
 	@mkdir -p $(@D)
 	$(CC) $(SAN_asan) $(FAST_LD) -Wl,--wrap=discover,--wrap=discovery_release -o $@ $^ $(PKG_LIBS) -lpthread
 
@@ -142,7 +143,7 @@ $(BUILD)/asan/test/e2e/etcd/%: $(BUILD)/asan/e2e/etcd/%.o $(addprefix $(BUILD)/a
 DEB_BUILD := gcc make pkg-config libssh2-1-dev libuv1-dev libcurl4-openssl-dev libjansson-dev \
              libyaml-dev libssl-dev libzstd-dev zlib1g-dev libexpat1-dev libc6-dev
 DEB_CHECK := clang clang-format clang-tidy cppcheck shellcheck
-DEB_TEST  := ccache libclang-rt-14-dev openssh-server openssh-client openssl jq python3 curl procps git age zstd \
+DEB_TEST  := bats bats-assert bats-support ccache libclang-rt-14-dev openssh-server openssh-client openssl jq python3 curl procps git age zstd \
              tar python3-jsonschema chromium systemd sudo zsh fish
 SUDO      := $(shell [ "$$(id -u)" = 0 ] || echo sudo)
 
@@ -173,8 +174,8 @@ image: all
 
 # --- checks
 
-C_FILES := $(wildcard orchestrator/*/*.[ch] orchestrator/*/*/*.[ch] plugin/*.[ch] plugin/*/*.[ch] plugin/*/*/*.[ch] e2e/*/*.[ch])
-SCRIPTS := .ci/run $(shell grep -lE '^\#!/bin/(ba)?sh' $(wildcard kind/* krew/* e2e/* e2e/*/*) 2>/dev/null)
+C_FILES := $(wildcard orchestrator/*/*.[ch] orchestrator/*/*/*.[ch] plugin/*.[ch] plugin/*/*.[ch] plugin/*/*/*.[ch] e2e/programs/*/*.[ch])
+SCRIPTS := .ci/run $(wildcard e2e/*.bats e2e/*/*.bash) $(shell grep -lE '^\#!/bin/(ba)?sh' $(wildcard kind/* krew/* e2e/* e2e/*/*) 2>/dev/null)
 
 check: check-format check-layers check-c check-cppcheck check-shell
 
@@ -197,7 +198,9 @@ check-c:
 	@printf '%s\n' $(filter %.c,$(C_FILES)) | xargs -P 2 -n 8 sh -c 'e2e/check-c "$(TIDY)" $(ANALYSE) "$$@" -- -std=gnu17 $(WARN) $(CPPFLAGS) $(PKG_CFLAGS)' check-c
 
 check-shell:
-	@printf '%s\n' $(SCRIPTS) | xargs -P 2 -n 8 shellcheck -x
+	@printf '%s\n' $(SCRIPTS) | xargs -P 2 -n 8 shellcheck -x -s bash
+	@for f in $(wildcard e2e/*.bats e2e/*/*.bash); do \
+		expand -t 4 $$f | grep -nE '.{101}|\beval\b' | sed "s#^#$$f: too long, or eval: #"; done | { ! grep .; }
 
 # --- tests
 
@@ -239,17 +242,13 @@ OLD_ETCD := $(CACHE)/etcd-3.5.36
 # $(call build,FOLDER): the command that builds one of these folders
 build     = kind/program $(subst -, ,$(notdir $(1)))
 
-# used by the commands in e2e/tests
-export B       := $(BUILD)
-export PLUGIN  := $(BUILD)/asan/kubectl-etcd_backup
-export KUBECTL := $(CACHE)/run/kubectl
-export ETCD OLD_ETCD FUZZ_SECONDS
+export BUILD CACHE FUZZ_SECONDS
 
 test-all: export LONG = yes
 test test-all: deps-test
 	@mkdir -p $(BUILD)
-	@$(MAKE) --no-print-directory -j2 $(BUILD)/kubectl-etcd_backup $(PLUGIN) > $(BUILD)/build.log 2>&1 || { tail -n 40 $(BUILD)/build.log; exit 1; }
-	@e2e/run-tests $(T)
+	@$(MAKE) --no-print-directory -j2 all $(BUILD)/asan/kubectl-etcd_backup > $(BUILD)/build.log 2>&1 || { tail -n 40 $(BUILD)/build.log; exit 1; }
+	@e2e/run-tests $${T:+"$$T"}
 
 test-unit:
 	@e2e/run-tests 'test_*'

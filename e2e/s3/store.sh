@@ -12,9 +12,9 @@ s3_curl() { s3_read "$@" >/dev/null; }
 
 # store_start GB: with so much room in the S3 server; afterwards $node, $endpoint and $recipient are set
 store_start() {
-	trap 'e2e/s3/ceph-up down "$work/ceph" || true; node_clean' EXIT
+	trap 'e2e/servers/ceph down "$work/ceph" || true; node_clean' EXIT
 	node_start --quota-backend-bytes=8589934592 >/dev/null || { echo "no etcd, or no sshd" >&2; exit 1; }
-	CEPH_GB=$1 e2e/s3/ceph-up "$work/ceph" >"$work/endpoint" 2>"$work/ceph.log" </dev/null || { tail "$work/ceph.log" >&2; exit 1; }
+	CEPH_GB=$1 e2e/servers/ceph "$work/ceph" >"$work/endpoint" 2>"$work/ceph.log" </dev/null || { tail "$work/ceph.log" >&2; exit 1; }
 	endpoint=$(tail -n 1 "$work/endpoint")
 	export AWS_ACCESS_KEY_ID=AKTEST AWS_SECRET_ACCESS_KEY=SKTEST AWS_REGION=us-east-1 HOME=$work # no profile of ours
 	s3_curl -X PUT "$endpoint/bench"

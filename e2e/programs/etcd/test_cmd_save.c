@@ -4,7 +4,7 @@
  */
 #include "base/mem.h"
 #include "base/test/check.h"
-#include "e2e/etcd/found.h"
+#include "e2e/programs/etcd/found.h"
 #include "plugin/cli/options.h"
 #include "plugin/cli/test/captured.h"
 #include "snapshot/recipe.h"

@@ -1,10 +1,10 @@
-#include "e2e/etcd/lab.h"
+#include "e2e/programs/etcd/lab.h"
 
 #include "base/digest.h"
 #include "base/mem.h"
 #include "base/proc.h"
 #include "base/test/free_port.h"
-#include "e2e/etcd/tcp_node.h"
+#include "e2e/programs/etcd/tcp_node.h"
 
 #include <fcntl.h>
 #include <signal.h>

@@ -3,8 +3,8 @@
  */
 #include "base/mem.h"
 #include "base/test/check.h"
-#include "e2e/etcd/found.h"
-#include "e2e/etcd/tcp_node.h"
+#include "e2e/programs/etcd/found.h"
+#include "e2e/programs/etcd/tcp_node.h"
 #include "plugin/cli/options.h"
 #include "plugin/cli/test/captured.h"
 

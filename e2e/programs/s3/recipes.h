@@ -3,7 +3,7 @@
  */
 #pragma once
 
-#include "e2e/s3/replacing.h"
+#include "e2e/programs/s3/replacing.h"
 #include "store/catalog.h"
 
 /* One that was removed since the listing is none; one that is refused is told beside the others. */

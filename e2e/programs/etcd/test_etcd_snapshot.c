@@ -6,8 +6,8 @@
 #include "base/mem.h"
 #include "base/test/check.h"
 #include "db/bolt_stream.h"
-#include "e2e/etcd/lab.h"
-#include "e2e/etcd/tcp_node.h"
+#include "e2e/programs/etcd/lab.h"
+#include "e2e/programs/etcd/tcp_node.h"
 #include "snapshot/snapshot_file.h"
 
 #include <fcntl.h>

@@ -2,9 +2,9 @@
  * test_store_s3: the driver of s3:// against a server that misbehaves by the name of the bucket (fault_server.py,
  * T_FAULTS; T_FAULTS_TLS with T_CA) and against a real one that checks signatures (Ceph's radosgw, T_REAL).
  */
-#include "e2e/s3/place.h"
-#include "e2e/s3/recipes.h"
-#include "e2e/s3/replacing.h"
+#include "e2e/programs/s3/place.h"
+#include "e2e/programs/s3/recipes.h"
+#include "e2e/programs/s3/replacing.h"
 
 #include <signal.h>
 

@@ -8,7 +8,7 @@
 #include "base/test/check.h"
 #include "db/db_trim.h"
 #include "db/object_counts.h"
-#include "e2e/etcd/lab.h"
+#include "e2e/programs/etcd/lab.h"
 
 #include <fcntl.h>
 #include <signal.h>

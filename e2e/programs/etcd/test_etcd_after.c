@@ -3,7 +3,7 @@
  */
 #include "base/mem.h"
 #include "base/test/check.h"
-#include "e2e/etcd/lab.h"
+#include "e2e/programs/etcd/lab.h"
 #include "etcd/etcd_alarm.h"
 #include "etcd/etcd_names.h"
 

@@ -6,7 +6,7 @@
 #include "base/mem.h"
 #include "base/test/check.h"
 #include "db/etcd_db.h"
-#include "e2e/etcd/found.h"
+#include "e2e/programs/etcd/found.h"
 #include "etcd/grpc.h"
 #include "etcd/proto.h"
 #include "plugin/cli/options.h"

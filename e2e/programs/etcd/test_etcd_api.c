@@ -4,8 +4,8 @@
 #include "base/mem.h"
 #include "base/test/check.h"
 #include "db/wal.h"
-#include "e2e/etcd/lab.h"
-#include "e2e/etcd/tcp_node.h"
+#include "e2e/programs/etcd/lab.h"
+#include "e2e/programs/etcd/tcp_node.h"
 #include "etcd/etcd_alarm.h"
 
 #include <fcntl.h>

@@ -1,6 +1,6 @@
-#include "e2e/etcd/found.h"
+#include "e2e/programs/etcd/found.h"
 
-#include "e2e/etcd/tcp_node.h"
+#include "e2e/programs/etcd/tcp_node.h"
 #include "plugin/cluster/discover.h"
 
 #include <stdio.h>

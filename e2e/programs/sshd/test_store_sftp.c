@@ -2,7 +2,7 @@
  * test_store_sftp: the store on an SFTP server, against real sshd on loopback.  Started by e2e/sshd/run, which says
  * where things are in the environment.
  */
-#include "e2e/sshd/place.h"
+#include "e2e/programs/sshd/place.h"
 
 #include "base/log.h"
 #include "node/ssh.h"

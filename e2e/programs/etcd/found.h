@@ -3,7 +3,7 @@
  */
 #pragma once
 
-#include "e2e/etcd/lab.h"
+#include "e2e/programs/etcd/lab.h"
 
 struct found_lab {
 	struct lab *lab;

@@ -1,4 +1,4 @@
-#include "e2e/etcd/tcp_node.h"
+#include "e2e/programs/etcd/tcp_node.h"
 
 #include "base/local_socket.h"
 #include "base/mem.h"

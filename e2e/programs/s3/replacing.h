@@ -3,7 +3,7 @@
  */
 #pragma once
 
-#include "e2e/s3/place.h"
+#include "e2e/programs/s3/place.h"
 
 static struct store *open_store(const struct place *place)
 {

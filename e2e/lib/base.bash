@@ -1,0 +1,44 @@
+# Helpers that need neither bats nor a server.  The demo and the benchmarks use them, too.
+
+# wait_for SECONDS WHAT COMMAND...: runs the command until it succeeds.  On a timeout it prints
+# the last output, and fails.  Only a file is polled fast: each request slows a server's start.
+wait_for() {
+	local end=$((SECONDS + $1)) what=$2 pause=1 seen
+	shift 2
+	[[ $1 != grep && $1 != test ]] || pause=0.1
+	until seen=$("$@" 2>&1); do
+		if ((SECONDS >= end)); then
+			printf 'gave up waiting for %s\n%s\n' "$what" "$seen" >&2
+			return 1
+		fi
+		sleep $pause
+	done
+}
+
+# free_port [N]: prints the first of N (1) free TCP ports in a row.  They lie below the kernel's
+# range of ephemeral ports, where a connection could take one before its server has started.
+free_port() {
+	local first port
+	while :; do
+		first=$((20000 + SRANDOM % 10000))
+		for ((port = first; port < first + ${1:-1}; port++)); do
+			! grep -qs ":$(printf %04X $port) " /proc/net/tcp{,6} || continue 2
+		done
+		echo $first
+		return
+	done
+}
+
+# listens PORT: a server on loopback accepts connections there.
+listens() { (: <>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
+
+# flip_bit FILE OFFSET: changes that byte.  Writing a fixed value would now and then change nothing.
+flip_bit() {
+	local byte
+	byte=$(od -An -tu1 -j "$2" -N 1 "$1")
+	printf '%b' "\\0$(printf %o $((byte ^ 1)))" |
+		dd of="$1" bs=1 seek="$2" conv=notrunc status=none
+}
+
+# sha256 [FILE]: prints the hash alone.
+sha256() { sha256sum "$@" | cut -c 1-64; }

@@ -1,0 +1,50 @@
+# For tests on the real cluster.  e2e/run-tests runs the files that load this one at a time.
+# A test leaves the cluster working, and defers the undoing of whatever it breaks.
+# shellcheck disable=SC2154 # kind_up sets $NODES
+
+load lib/kind
+
+# need_cluster: for setup_file.  A working cluster, without the traces of earlier runs.
+need_cluster() {
+	kind_up
+	forget_runs
+	cluster_settles
+}
+
+forget_runs() {
+	on_all 'rm -rf /etc/kubernetes/etcd-backup /etc/kubernetes/manifests/etcd-backup-* \
+		/var/lib/etcd/.{before,stray,restoring,snapshot}-*'
+}
+
+cluster_settles() {
+	wait_for 300 "the API servers" api_ready
+	wait_for 120 "etcd's pods in the API" etcd_pods_listed
+}
+
+# on_nodes COMMAND ARGUMENT...: the plugin, which need not ask the API where the nodes are.
+on_nodes() { plugin "$1" --nodes "$NODES" "${@:2}"; }
+
+# change_on NODE SCRIPT UNDO: runs SCRIPT there now, and UNDO when the test ends.
+change_on() {
+	defer on "$1" "$3"
+	on "$1" "$2"
+}
+
+# change_file NODE FILE SCRIPT: runs SCRIPT there; the file is put back when the test ends.
+change_file() {
+	on "$1" "cp -a $2 /root/kept-${2##*/}"
+	change_on "$1" "$3" "cp -a /root/kept-${2##*/} $2"
+}
+
+# run_of: prints the run whose old data the plugin's last lines, in $output, offer to clean.
+run_of() { sed -n 's/^To .*: kubectl etcd-backup clean //p' <<<"$output" | grep .; }
+
+assert_nothing_left() { assert_equal "$(leftovers)" ''; }
+
+# assert_new_pods_run: schedulers, controllers and kubelets all work.
+assert_new_pods_run() {
+	local name=new-$SRANDOM
+	put_deployment "$name"
+	wait_for 300 "new pods" pods_run "$name" || fail "$(k get pods -A)"
+	delete "deployment/$name"
+}

@@ -1,0 +1,130 @@
+# What every test file loads first.  CONTRIBUTING.md says how to write a test.
+#
+#   $ROOT     the repository; it is the working directory
+#   $BUILD    the build folder
+#   $PLUGIN   the program under test: built with ASan and UBSan, unless the caller names another
+#   $SHARED   a folder for what setup_file makes; tests only read it
+#   $WORK     the test's own folder; in setup_file it is $SHARED
+# shellcheck disable=SC2154 # `run` sets $output and $stderr
+
+bats_require_minimum_version 1.5.0
+bats_load_library bats-support
+bats_load_library bats-assert
+load lib/base
+
+ROOT=$(realpath "$BATS_TEST_DIRNAME/..")
+cd "$ROOT" || exit
+BUILD=$(realpath -m "${BUILD:-build}")
+PLUGIN=$(realpath -m "${PLUGIN:-$BUILD/asan/kubectl-etcd_backup}")
+SHARED=$BATS_FILE_TMPDIR
+WORK=${BATS_TEST_TMPDIR:-$SHARED}
+
+# Programs that kind/program builds once, and keeps.
+export CACHE=${CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/kubectl-etcd-backup}
+ETCD=$CACHE/etcd-3.7.4
+OLD_ETCD=$CACHE/etcd-3.5.36 # the oldest supported minor version
+
+# Nothing of the user's reaches a test, and nothing that a test does stays with the user.
+export XDG_STATE_HOME=$WORK/state XDG_CONFIG_HOME=$WORK/config XDG_RUNTIME_DIR=$WORK
+if [[ $WORK = "$SHARED" ]]; then
+	unset "${!ETCD_BACKUP_@}" "${!AWS_@}" SSH_AUTH_SOCK {http,https,no}_proxy {HTTP,HTTPS,NO}_PROXY
+	export KUBECONFIG=/nowhere AWS_EC2_METADATA_DISABLED=true
+fi
+
+# plugin ARGUMENT...: the program, without a terminal.  A hang ends with status 124.
+plugin() { timeout 400 "$PLUGIN" "$@" </dev/null 3>&-; }
+
+# at_terminal ANSWER ARGUMENT...: the program on a terminal, at which ANSWER is typed.
+at_terminal() {
+	local command=("$PLUGIN" "${@:2}")
+	timeout 400 script -qec "${command[*]@Q}" /dev/null <<<"$1" 3>&- | tr -d '\r'
+	return "${PIPESTATUS[0]}"
+}
+
+# --- what a test needs; call these in setup_file
+
+# need_built PATH...: programs below the build folder, such as asan/test/e2e/programs/age_tool.
+need_built() {
+	local build=${BUILD#"$ROOT"/}
+	flock "$BUILD/.lock" make -s -j2 BUILD="$build" "${@/#/$build/}"
+}
+
+# need_etcd [FOLDER...]: $ETCD, or those.
+need_etcd() {
+	local folder
+	for folder in "${@:-$ETCD}"; do
+		[[ -d $folder ]] || kind/program etcd "${folder##*-}"
+	done
+}
+
+# need_kubernetes: $KUBECTL, and kube-apiserver beside it.  kind/up keeps those of its cluster.
+need_kubernetes() {
+	export KUBECTL=$CACHE/run/kubectl
+	[[ -x $CACHE/run/kube-apiserver ]] || kind/up >/dev/null 3>&-
+}
+
+# --- cleaning up
+
+# defer COMMAND...: runs when the test ends, however it ends; the last one first.  In setup_file:
+# when the file's last test has ended.  If it fails, the test fails.
+defer() {
+	mkdir -p "$WORK/.deferred"
+	printf '%s\0' "$@" >"$WORK/.deferred/$(date +%s%N)"
+}
+
+run_deferred() {
+	local files=("$WORK"/.deferred/*) i command failed=0
+	[[ -e ${files[0]} ]] || return 0
+	for ((i = ${#files[@]} - 1; i >= 0; i--)); do
+		mapfile -d '' command <"${files[i]}"
+		rm "${files[i]}"
+		"${command[@]}" || { echo "deferred, and failed: ${command[*]}" && failed=1; }
+	done
+	return $failed
+}
+teardown() { run_deferred; }
+teardown_file() { run_deferred; }
+
+# background LOG PROGRAM...: starts it, with both outputs in LOG, and sets $PID.  It is killed
+# when the test (or the file) ends.
+background() {
+	: >>"$1"
+	"${@:2}" >>"$1" 2>&1 </dev/null 3>&- &
+	PID=$!
+	defer end_process $PID
+}
+
+# end_process PID: kills it, and waits until it is gone.
+end_process() {
+	kill -KILL "$1" 2>/dev/null || return 0
+	wait "$1" 2>/dev/null || true
+	while [[ $(ps -o state= -p "$1") = [^Z] ]]; do sleep 0.05; done
+}
+
+# await PID LOG: like `run`, for a process of `background`: sets $status and $output.
+await() {
+	status=0
+	wait "$1" 2>/dev/null || status=$?
+	output=$(<"$2")
+	mapfile -t lines <"$2"
+}
+
+# --- assertions beyond those of bats-assert
+
+# assert_json FILTER [FILE]: jq's filter gives true for $output, or for the file.
+assert_json() {
+	local json=${output:-}
+	[[ $# = 1 ]] || json=$(<"$2")
+	[[ $(jq "$1" <<<"$json") = true ]] || fail "not true: $1"$'\n'"$json"
+}
+
+# assert_stderr, refute_stderr: assert_output and refute_output after `run --separate-stderr`.
+assert_stderr() { output=$stderr assert_output "$@"; }
+refute_stderr() { output=$stderr refute_output "$@"; }
+
+# assert_count N REGEX: so many lines of $output match.
+assert_count() {
+	local count
+	count=$(grep -Ec -- "$2" <<<"$output") || true
+	[[ $count = "$1" ]] || fail "$count lines, not $1, match: $2"$'\n'"$output"
+}

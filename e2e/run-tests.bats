@@ -1,0 +1,19 @@
+# The gate itself: e2e/run-tests must not pass what did not run.
+
+load lib/test
+
+setup() { export BUILD=$WORK; }
+
+@test "a test that had no time has failed" {
+	TEST_ENDS=1 run -1 e2e/run-tests test_buf
+	assert_line '0 passed, 1 failed, 0 skipped'
+}
+
+@test "a file in which no test ran has failed" {
+	run -1 e2e/run-tests 'run-tests:this is not the name of a test'
+	assert_line '0 passed, 1 failed, 0 skipped'
+}
+
+@test "a name that no test has is an error" {
+	run -1 e2e/run-tests no-such-test
+}

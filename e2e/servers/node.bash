@@ -1,0 +1,112 @@
+# A node without Kubernetes: a real etcd of one member, and an sshd on loopback.  That sshd sees an
+# /etc of its own, which holds the manifest of that etcd.  Needs root.
+#
+# node_start in setup_file gives all tests one node; in a test, the test has its own.  It exports:
+#   $NODE                  the node's folder: etc/, pki/, etcd-data/, bin/ (first in its PATH), logs
+#   $ETCD_PORT, $SSH_PORT
+#   ETCD_BACKUP_SSH_*      the login
+# shellcheck disable=SC2154 # lib/test sets $WORK and $ETCD
+
+# on_node COMMAND ARGUMENT...: the plugin, which is told where the node is.
+on_node() { plugin "$1" --nodes cp-1=127.0.0.1 "${@:2}"; }
+
+etcdctl() {
+	"$NODE_ETCD/etcdctl" --endpoints "https://127.0.0.1:$ETCD_PORT" --cacert "$NODE/pki/ca.crt" \
+		--cert "$NODE/pki/server.crt" --key "$NODE/pki/server.key" "$@"
+}
+
+# node_issue NAME SUBJECT [EXTENSION...]: pki/NAME.crt and pki/NAME.key, signed by the node's CA.
+node_issue() {
+	local pki=$NODE/pki
+	openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj "$2" \
+		-keyout "$pki/$1.key" 2>/dev/null |
+		openssl x509 -req -CA "$pki/ca.crt" -CAkey "$pki/ca.key" -days 2 -out "$pki/$1.crt" \
+			-extfile <(printf '%s\n' "${@:3}") 2>/dev/null
+}
+
+# node_manifest NAME VERSION FLAG...: the static pod of that program.  After node_start, only for a
+# NAME that the node has not looked for yet: its overlay remembers what it has seen.
+node_manifest() {
+	cat >"$NODE/etc/kubernetes/manifests/$1.yaml" <<-Y
+		apiVersion: v1
+		kind: Pod
+		metadata: {name: $1, namespace: kube-system}
+		spec:
+		  hostNetwork: true
+		  containers:
+		  - name: $1
+		    image: registry.example/$1:$2
+		    command:
+		$(printf -- '    - %s\n' "$1" "${@:3}")
+		    volumeMounts: [{name: all, mountPath: $NODE}]
+		  volumes: [{name: all, hostPath: {path: $NODE}}]
+	Y
+}
+
+etcd_start() {
+	local flags
+	mapfile -t flags <"$NODE/etcd.flags"
+	background "$NODE/etcd.log" "$NODE_ETCD/etcd" "${flags[@]}"
+	echo "$PID" >"$NODE/etcd.pid"
+	wait_for 30 etcd etcdctl endpoint health || fail "$(tail -n 5 "$NODE/etcd.log")"
+}
+etcd_stop() { end_process "$(<"$NODE/etcd.pid")"; }
+
+# node_known PORT: the node's host key is accepted at that port of loopback, too.
+node_known() { echo "[127.0.0.1]:$1 $(cut -d ' ' -f 1,2 "$NODE/host.pub")" >>"$NODE/known_hosts"; }
+
+sshd_start() {
+	ssh-keygen -q -t ed25519 -N '' -f "$NODE/host"
+	ssh-keygen -q -t ed25519 -N '' -f "$NODE/user"
+	node_known "$SSH_PORT"
+	cat >"$NODE/sshd_config" <<-C
+		Subsystem sftp internal-sftp
+		ListenAddress 127.0.0.1:$SSH_PORT
+		HostKey $NODE/host
+		AuthorizedKeysFile $NODE/user.pub
+		StrictModes no
+		PasswordAuthentication no
+		KbdInteractiveAuthentication no
+		PermitRootLogin prohibit-password
+		MaxStartups 100
+		PidFile none
+		UsePAM no
+		SetEnv PATH=$NODE/bin:/usr/sbin:/usr/bin:/sbin:/bin HOME=$NODE
+	C
+	mkdir -p /run/sshd
+	background "$NODE/sshd.log" unshare -m sh -ec '
+		mount -t overlay -o "lowerdir=/etc,upperdir=$0/etc,workdir=$0/etc-work" overlay /etc
+		exec /usr/sbin/sshd -D -e -f "$0/sshd_config"' "$NODE"
+	echo "$PID" >"$NODE/sshd.pid"
+	wait_for 10 sshd grep -q 'Server listening' "$NODE/sshd.log"
+	export ETCD_BACKUP_SSH_USER=root ETCD_BACKUP_SSH_KEY=$NODE/user ETCD_BACKUP_SSH_PORT=$SSH_PORT
+	export ETCD_BACKUP_SSH_KNOWN_HOSTS=$NODE/known_hosts
+}
+
+# node_prepare [ETCD-FLAG...]: the node's files, and no process yet.  $NODE_ETCD is the folder of
+# etcd's programs ($ETCD), and $PEER_HOST the host of its peer URL (127.0.0.1).
+node_prepare() {
+	local port peer flags
+	port=$(free_port 3)
+	export NODE=$WORK/node NODE_ETCD=${NODE_ETCD:-$ETCD} ETCD_PORT=$port SSH_PORT=$((port + 1))
+	peer=http://${PEER_HOST:-127.0.0.1}:$((port + 2))
+	need_etcd "$NODE_ETCD"
+	mkdir -p "$NODE"/{pki,bin,etc/kubernetes/manifests,etc-work}
+	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=etcd-ca \
+		-keyout "$NODE/pki/ca.key" -out "$NODE/pki/ca.crt" 2>/dev/null
+	node_issue server /CN=etcd subjectAltName=IP:127.0.0.1 extendedKeyUsage=serverAuth,clientAuth
+	flags=(--name=cp-1 "--data-dir=$NODE/etcd-data" --client-cert-auth=true
+		--{advertise,listen}-client-urls="https://127.0.0.1:$ETCD_PORT"
+		"--listen-peer-urls=http://127.0.0.1:$((port + 2))" "--initial-advertise-peer-urls=$peer"
+		"--initial-cluster=cp-1=$peer" "--cert-file=$NODE/pki/server.crt"
+		"--key-file=$NODE/pki/server.key" "--trusted-ca-file=$NODE/pki/ca.crt" "$@")
+	printf '%s\n' "${flags[@]}" >"$NODE/etcd.flags"
+	node_manifest etcd "${NODE_ETCD##*-}-0" "${flags[@]}"
+}
+
+# node_start [ETCD-FLAG...]
+node_start() {
+	node_prepare "$@"
+	etcd_start
+	sshd_start
+}

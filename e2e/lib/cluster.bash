@@ -36,6 +36,13 @@ change_file() {
 	change_on "$1" "$3" "cp -a /root/kept-${2##*/} $2"
 }
 
+# expire_certificate NODE NAME: until the test ends.
+expire_certificate() {
+	change_file "$1" "/etc/kubernetes/pki/$2.crt" "cd /etc/kubernetes/pki
+		openssl req -new -key $2.key -subj /CN=expired |
+			openssl x509 -req -CA ca.crt -CAkey ca.key -days -1 -out $2.crt"
+}
+
 # run_of: prints the run whose old data the plugin's last lines, in $output, offer to clean.
 run_of() { sed -n 's/^To .*: kubectl etcd-backup clean //p' <<<"$output" | grep .; }
 

@@ -1,0 +1,76 @@
+# `discover` on the real cluster: who the members are, and how their nodes are reached.
+
+load lib/test
+load lib/cluster
+
+setup_file() { need_cluster; }
+
+@test "discover shows the members whose pods the API lists" {
+	run -0 --separate-stderr plugin discover -o json
+	assert_json '[.members[].dataDir] == ["/var/lib/etcd", "/var/lib/etcd", "/var/lib/etcd"]'
+	assert_equal "$(jq -r '.members[].name' <<<"$output" | sort)" "$(node_names | sort)"
+	refute_stderr
+}
+
+@test "--nodes finds the same without the API" {
+	local members='[.members[] | {name, clientURL, peerURLs, dataDir, image}] | sort' by_api
+	by_api=$(plugin discover -o json | jq -c "$members")
+	KUBECONFIG=/nowhere run -0 --separate-stderr on_nodes discover -o json
+	assert_json "($members) == $by_api"
+}
+
+@test "without the API and without --nodes, the hint names --nodes" {
+	KUBECONFIG=/nowhere run -1 plugin discover
+	assert_line --regexp '^hint: .*--nodes'
+}
+
+@test "a member that is on none of the nodes is a warning" {
+	run -0 plugin discover --nodes "${NODES%,*}"
+	assert_line --regexp "^warning: .*$THIRD_NODE.* on none of the nodes"
+}
+
+third_pod_goes() {
+	k -n kube-system delete pod "etcd-$THIRD_NODE" --force --grace-period=0 --ignore-not-found
+	! etcd_pods_listed
+}
+
+@test "a member whose pod the API does not list is found all the same" {
+	defer cluster_settles
+	change_on "$THIRD_NODE" 'systemctl stop kubelet' 'systemctl start kubelet'
+	wait_for 60 "the pod to go" third_pod_goes
+	run -0 plugin discover
+	assert_count 3 ' ok '
+}
+
+@test "a node that does not answer is named" {
+	run -0 plugin discover --nodes "$NODES,dead=127.0.0.77"
+	assert_count 3 ' ok '
+	assert_output --partial 'dead: connect to 127.0.0.77'
+}
+
+@test "a host key that has changed is refused" {
+	ssh-keygen -q -t ed25519 -N '' -f "$WORK/other"
+	cut -d ' ' -f 1 "$KNOWN_HOSTS" | sed "s#\$# $(<"$WORK/other.pub")#" >"$WORK/known_hosts"
+	run -1 plugin discover --ssh-known-hosts "$WORK/known_hosts"
+	assert_output --partial 'has CHANGED'
+}
+
+@test "ssh's configuration gives the login, a node's address, and a jump host" {
+	printf '%s\n' 'User ops' "IdentityFile $SSH_KEY" "UserKnownHostsFile $KNOWN_HOSTS" \
+		'Host third' "HostName $(address_of "$THIRD_NODE")" >"$WORK/ssh_config"
+	unset "${!ETCD_BACKUP_@}"
+	run -0 plugin discover --ssh-config "$WORK/ssh_config" --ssh-jump third \
+		--nodes "${NODES%,*},third"
+	assert_count 3 ' ok '
+}
+
+@test "a jump host that is down is named as the reason" {
+	run -1 plugin discover --ssh-jump 127.0.0.77
+	assert_output --partial '127.0.0.77 port 22: Connection refused'
+}
+
+@test "sudo that wants a password is refused, and the node is named" {
+	change_on "$FIRST_NODE" 'mv /etc/sudoers.d /root/' 'mv /root/sudoers.d /etc/'
+	run -1 plugin discover
+	assert_output --partial "$FIRST_NODE: sudo -n does not work"
+}

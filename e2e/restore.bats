@@ -1,0 +1,65 @@
+# The whole thing, as `make demo` shows it: a lost quorum, and its restore.  One data directory is
+# a file system of its own, which is also made to fill up.
+
+load lib/test
+load lib/cluster
+
+setup_file() {
+	need_cluster
+	defer cluster_settles
+	defer without_etcd "$THIRD_NODE" 'cp -a /var/lib/etcd /root/data && umount /var/lib/etcd &&
+		rm -rf /var/lib/etcd && mv /root/data /var/lib/etcd'
+	without_etcd "$THIRD_NODE" 'mv /var/lib/etcd /root/data && mkdir /var/lib/etcd &&
+		mount -t tmpfs -o size=900m,mode=0700 tmpfs /var/lib/etcd &&
+		cp -a /root/data/. /var/lib/etcd/ && rm -r /root/data'
+	wait_for 300 "three members" members_agree
+	export REPORT=$SHARED/report.json
+	PLUGIN=$PLUGIN e2e/demo 3>&-
+	plugin save "$SHARED/after.db"
+}
+
+@test "the report has the downtime, the members as they were predicted, and each proof" {
+	assert_json '.outcome == "done" and .apiDown.ms > 1000 and .committedMs > .apiDown.fromMs and
+		.apiDown.allReadyAfterMs >= .apiDown.ms' "$REPORT"
+	assert_json '.members | length == 3 and all(.foundID and .foundID == .expectedID and
+		.foundClusterID == .expectedClusterID and .hashKV)' "$REPORT"
+	assert_json '["snapshot", "put-snapshot", "build-member", "stop-etcd", "wait-etcd",
+		"wait-apiserver", "wait-controllers"] - [.proved[].step] == []' "$REPORT"
+}
+
+@test "the old data is kept on every node, also inside a mount point" {
+	run -0 old_data
+	assert_count 3 /member
+	on "$THIRD_NODE" 'mountpoint /var/lib/etcd'
+}
+
+@test "the journal here and the files on the nodes both know the run as finished" {
+	XDG_STATE_HOME=$SHARED/state run -0 --separate-stderr plugin runs -o json
+	assert_json '.items | map([.outcome, .committed]) == [["done", true]]'
+	run -0 --separate-stderr plugin resume -o json
+	assert_json '.items | map([.needs, .oldDataBytes > 0]) == [["nothing", true]]'
+}
+
+# etcdutl marks the raised revision with an empty key
+@test "a snapshot of the restored cluster has the HashKV of its members" {
+	run -0 plugin verify "$SHARED/after.db"
+	assert_line --regexp 'HashKV.*ok \(recipe\)'
+}
+
+@test "a disk without room for the restore is refused" {
+	change_on "$THIRD_NODE" 'cd /var/lib/etcd &&
+		fallocate -l $(($(df -m --output=avail . | tail -n 1) - 70))M ballast' \
+		'rm /var/lib/etcd/ballast'
+	run -1 plugin restore "$SHARED/after.db" --yes
+	assert_line --regexp "^error: $THIRD_NODE: .*MiB are needed"
+}
+
+@test "a disk that fills up while the snapshot is sent undoes the run" {
+	defer on "$THIRD_NODE" 'mount -o remount,size=900m /var/lib/etcd'
+	background "$WORK/filler" docker exec "$THIRD_NODE" timeout 60 sh -c 'cd /var/lib/etcd
+		until [ -e /etc/kubernetes/etcd-backup/lock ]; do sleep 0.02; done
+		mount -o remount,size=$(($(df -k --output=used . | tail -n 1) + 256))k /var/lib/etcd'
+	run -4 plugin restore "$SHARED/after.db" --yes
+	assert_line --regexp "^error: $THIRD_NODE: put-snapshot: .*No space left on device"
+	assert_nothing_left
+}

@@ -1,0 +1,74 @@
+# A restore over intact data on the real cluster, and its rollback as docs/disaster.md gives it.
+
+load lib/test
+load lib/cluster
+load lib/page
+load lib/secrets
+
+PAGE=docs/disaster.md
+
+setup_file() {
+	export RESTORE ROLLBACK
+	need_cluster
+	plant_secret
+	defer delete configmap/settings
+	put_configmap settings saved
+	age-keygen -o "$SHARED/key" 2>/dev/null
+	plugin save "$SHARED/s.db.age" --encrypt-to "$(age-keygen -y "$SHARED/key")"
+	put_configmap settings later
+
+	run -0 at_terminal "kind-$CLUSTER" restore "$SHARED/s.db.age" --identity "$SHARED/key"
+	echo "$output" >"$SHARED/restore"
+	RESTORE=$(run_of)
+	assert_equal "$(configmap settings)" saved
+
+	# from a machine that has no journal of the restore
+	ANSWERS=$(printf '%s\n' "${RESTORE: -4}" "kind-$CLUSTER") XDG_STATE_HOME=$SHARED/elsewhere \
+		run -0 watched play 'The restored state is the wrong one' 1 's/$/ -v 9 --report r.json/'
+	echo "$output" >"$SHARED/rollback"
+	ROLLBACK=$(run_of)
+}
+
+@test "a restore over intact data names its rollback, and shows each node's times" {
+	run cat "$SHARED/restore"
+	assert_output --partial "etcd-backup rollback $RESTORE"
+	assert_line --regexp '^swap-data( +[0-9]+\.[0-9]){4}$'
+}
+
+@test "the data from before the restore is back on every member" {
+	assert_equal "$(configmap settings)" later
+	wait_for 30 "members that agree" members_agree
+	assert_nothing_left
+}
+
+@test "the rollback does not count the raise of revisions as changes that are lost" {
+	run cat "$SHARED/rollback"
+	assert_line --regexp ' [0-9]{1,5} change'
+}
+
+@test "the rollback shows no secret" {
+	cp "$SHARED/watched" "$WORK/"
+	run cat "$SHARED/rollback"
+	assert_no_secret "$SHARED/r.json" "$SHARED/elsewhere"
+}
+
+@test "kubelets start new pods, although the revisions went down" {
+	assert_new_pods_run
+}
+
+@test "the same rollback again is refused" {
+	run -1 on_nodes rollback "$RESTORE" --yes
+	assert_output --partial 'no old data'
+}
+
+@test "resume has nothing to do for a run that has finished" {
+	run -0 --separate-stderr on_nodes resume "$ROLLBACK" --yes -o name
+	assert_output "$ROLLBACK"
+}
+
+# Last, whatever the order of the tests: they need the runs.
+teardown_file() {
+	on_nodes clean --older-than 1s --yes &&
+		assert_equal "$(old_data)$(on_all 'ls -d /etc/kubernetes/etcd-backup 2>/dev/null; true')" '' &&
+		run_deferred
+}

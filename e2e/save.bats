@@ -1,0 +1,102 @@
+# `save` on the real cluster.  Other people's programs judge what it writes.
+
+load lib/test
+load lib/cluster
+
+setup_file() {
+	need_cluster
+	need_etcd
+	age-keygen -o "$SHARED/key" 2>/dev/null
+	export RECIPIENT RECIPE
+	RECIPIENT=$(age-keygen -y "$SHARED/key")
+	mkdir "$SHARED/store"
+	plugin save --to "$SHARED/store" --with-pki --encrypt-to "$RECIPIENT"
+	RECIPE=$(ls "$SHARED"/store/*.json)
+}
+
+recipe() { jq -r "$1" "$RECIPE"; }
+# unsealed FIELD: prints the content of the file that this part of the recipe names.
+unsealed() { age -d -i "$SHARED/key" "$SHARED/store/$(recipe "$1.name")" | zstd -dq; }
+
+@test "only their owner can read the snapshot, its recipe and the keys" {
+	run -0 stat -c %a "$SHARED"/store/*
+	assert_output $'600\n600\n600'
+}
+
+@test "age, zstd and etcdutl read the snapshot, and find what its recipe says" {
+	unsealed .stored >"$WORK/s.db"
+	assert_equal "$(sha256 "$WORK/s.db")" "$(recipe .snapshot.sha256)"
+	assert_equal "$(sha256 "$SHARED/store/$(recipe .stored.name)")" "$(recipe .stored.sha256)"
+	run -0 --separate-stderr "$ETCD/etcdutl" snapshot status "$WORK/s.db" -w json
+	assert_json ".revision == $(recipe .snapshot.revision)"
+	assert_json ".totalSize == $(recipe .snapshot.dbSize)"
+}
+
+@test "the recipe identifies the cluster as the API and the nodes do" {
+	local pki=/etc/kubernetes/pki
+	assert_equal "$(recipe .cluster.uid)" "$(k get ns kube-system -o 'jsonpath={.metadata.uid}')"
+	assert_equal "$(recipe .cluster.fingerprints.serviceAccountKey)" \
+		"$(on "$FIRST_NODE" "cat $pki/sa.pub" | sha256)"
+	assert_equal "$(recipe .cluster.fingerprints.clusterCA)" \
+		"$(on "$FIRST_NODE" "openssl x509 -in $pki/ca.crt -outform DER" | sha256)"
+	assert_equal "$(recipe '.cluster.members[0].imageID')" \
+		"$(k -n kube-system get pod "etcd-$(recipe '.cluster.members[0].node')" \
+			-o 'jsonpath={.status.containerStatuses[0].imageID}')"
+}
+
+@test "the recipe fits its schema" {
+	e2e/lib/check-recipe "$RECIPE"
+}
+
+@test "the host keys in the recipe are enough to log in" {
+	recipe '.cluster.members[] | "\(.address) \(.hostKey)"' >"$WORK/known_hosts"
+	run -0 plugin discover --ssh-known-hosts "$WORK/known_hosts"
+	assert_count 3 ' ok '
+}
+
+@test "--with-pki keeps each node's own files, and kubeadm's configuration" {
+	local node hashes='sha256sum etc/kubernetes/{admin.conf,manifests/etcd.yaml} \
+		var/lib/kubelet/config.yaml $(find etc/kubernetes/pki -type f | LC_ALL=C sort)'
+	unsealed .controlPlane | tar -xf - -C "$WORK"
+	for node in $(node_names); do
+		assert_equal "$(env -C "$WORK/$node" bash -c "$hashes")" "$(on "$node" "cd /; $hashes")"
+	done
+	k -n kube-system get configmap kubeadm-config -o 'jsonpath={.data.ClusterConfiguration}' |
+		diff - "$WORK/kubeadm-config.yaml"
+}
+
+@test "list --check misses the keys when they are gone" {
+	cp -r "$SHARED/store" "$WORK/"
+	run -0 plugin list --from "$WORK/store" --check
+	rm "$WORK/store/$(recipe .controlPlane.name)"
+	run ! plugin list --from "$WORK/store" --check
+	assert_output --partial 'pki.tar.zst.age is missing'
+}
+
+@test "when a node's files cannot be read, nothing is saved and the node is named" {
+	change_on "$FIRST_NODE" 'ln -s /nowhere /etc/kubernetes/away.conf' 'rm /etc/kubernetes/away.conf'
+	mkdir "$WORK/store"
+	run -1 plugin save --to "$WORK/store" --with-pki --encrypt-to "$RECIPIENT"
+	assert_line --regexp "^error: .*$FIRST_NODE: .*away.conf"
+	assert_equal "$(ls -A "$WORK/store")" ''
+}
+
+@test "--all-members takes one whole snapshot of each member, as one set" {
+	local file
+	mkdir "$WORK/set"
+	plugin save --to "$WORK/set" --all-members --compare
+	assert_equal "$(jq -r .snapshot.member "$WORK"/set/*.json | sort)" "$(node_names | sort)"
+	assert_equal "$(jq -r .snapshot.set "$WORK"/set/*.json | sort -u | wc -l)" 1
+	for file in "$WORK"/set/*.json; do
+		plugin verify --from "$WORK/set" "$(basename "$file" .json)"
+	done
+}
+
+@test "diff --live names a Secret that is new since the snapshot, and never its value" {
+	defer delete secret/new
+	put_secret new no-output-has-this
+	run -3 --separate-stderr plugin diff latest --from "$SHARED/store" --identity "$SHARED/key" \
+		--live --names --exit-code -o json
+	assert_json 'any(.names[]; [.change, .resource, .name] == ["added", "secrets", "new"])'
+	output+=$stderr refute_output --regexp "no-output|$(printf no-output | base64)"
+}

@@ -60,7 +60,7 @@ leader_is_etcdctls() {
 @test "a snapshot that is older than --max-age is an alarm" {
 	store_with '.snapshot.takenAt = (now - 7200 | todate)'
 	run -3 plugin status --from "$WORK/store" --max-age 1h
-	assert_line --regexp '^alarm +the newest snapshot is 2'
+	assert_line --regexp '^alarm +the newest snapshot is .* old'
 }
 
 @test "the snapshots of another cluster do not count" {

@@ -1,7 +1,8 @@
 # A node without Kubernetes: a real etcd of one member, and an sshd on loopback.  That sshd sees an
 # /etc of its own, which holds the manifest of that etcd.  Needs root.
 #
-# node_start in setup_file gives all tests one node; in a test, the test has its own.  It exports:
+# node_start in setup_file gives all tests one node; in a test, the test has its own, which it
+# needs if it stops or damages etcd.  It exports:
 #   $NODE                  the node's folder: etc/, pki/, etcd-data/, bin/ (first in its PATH), logs
 #   $ETCD_PORT, $SSH_PORT
 #   ETCD_BACKUP_SSH_*      the login
@@ -20,7 +21,7 @@ node_issue() {
 	local pki=$NODE/pki
 	openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj "$2" \
 		-keyout "$pki/$1.key" 2>/dev/null |
-		openssl x509 -req -CA "$pki/ca.crt" -CAkey "$pki/ca.key" -days 2 -out "$pki/$1.crt" \
+		openssl x509 -req -CA "$pki/ca.crt" -CAkey "$pki/ca.key" -days 99 -out "$pki/$1.crt" \
 			-extfile <(printf '%s\n' "${@:3}") 2>/dev/null
 }
 
@@ -88,12 +89,14 @@ sshd_start() {
 node_prepare() {
 	local port peer flags
 	port=$(free_port 3)
-	export NODE=$WORK/node NODE_ETCD=${NODE_ETCD:-$ETCD} ETCD_PORT=$port SSH_PORT=$((port + 1))
+	NODE=$(mktemp -d /var/lib/etcd-backup-test.XXXXXX) # a restore refuses what lies below /tmp
+	defer rm -rf "$NODE"
+	export NODE NODE_ETCD=${NODE_ETCD:-$ETCD} ETCD_PORT=$port SSH_PORT=$((port + 1))
 	peer=http://${PEER_HOST:-127.0.0.1}:$((port + 2))
 	need_etcd "$NODE_ETCD"
 	mkdir -p "$NODE"/{pki,bin,etc/kubernetes/manifests,etc-work}
-	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=etcd-ca \
-		-keyout "$NODE/pki/ca.key" -out "$NODE/pki/ca.crt" 2>/dev/null
+	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 99 \
+		-subj /CN=etcd-ca -keyout "$NODE/pki/ca.key" -out "$NODE/pki/ca.crt" 2>/dev/null
 	node_issue server /CN=etcd subjectAltName=IP:127.0.0.1 extendedKeyUsage=serverAuth,clientAuth
 	flags=(--name=cp-1 "--data-dir=$NODE/etcd-data" --client-cert-auth=true
 		--{advertise,listen}-client-urls="https://127.0.0.1:$ETCD_PORT"

@@ -278,7 +278,7 @@ demo: deps
 	$(call install,jq curl procps)
 	@mkdir -p $(BUILD)
 	@$(MAKE) --no-print-directory -j2 all > $(BUILD)/build.log 2>&1 || { tail -n 40 $(BUILD)/build.log; exit 1; }
-	@PLUGIN=$(BUILD)/kubectl-etcd_backup e2e/demo
+	@KIND_PREFER_PACKAGES=yes PLUGIN=$(BUILD)/kubectl-etcd_backup e2e/demo
 
 recording: all
 	@e2e/record $(BUILD)/kubectl-etcd_backup docs/restore.svg

@@ -1,5 +1,5 @@
 /*
- * test_ssh: the node layer against real sshd on loopback.  Started by e2e/sshd/run, which says where things are in the
+ * test_ssh: the node layer against real sshd on loopback.  Started by e2e/ssh.bats, which says where things are in the
  * environment.
  */
 #include "base/digest.h"
@@ -424,8 +424,6 @@ static void fill_disk(const char *port)
 	struct node node;
 	struct err err = ERR_INIT;
 
-	if (!*env("T_SMALL"))
-		return;
 	CHECK_INT(open_node(&node, &s, &err), 0);
 	CHECK_INT(node_upload(&node, fd, MUCH, path, 0600, deadline_in(30000), &err), -1);
 	CHECK_HAS(err.text, "No space left");
@@ -560,7 +558,7 @@ static void test_silent_agent(void)
 	setenv("SSH_AUTH_SOCK", real, 1);
 }
 
-/* Hosts that ~/.ssh/config alone knows how to reach: see e2e/sshd/run. */
+/* Hosts that ~/.ssh/config alone knows how to reach: see e2e/data/ssh_config. */
 static int open_by_config(struct node *node, const char *host, struct ssh_settings *s,
 			  struct err *err)
 {

@@ -1,5 +1,5 @@
 /*
- * test_store_sftp: the store on an SFTP server, against real sshd on loopback.  Started by e2e/sshd/run, which says
+ * test_store_sftp: the store on an SFTP server, against real sshd on loopback.  Started by e2e/store-sftp-driver.bats, which says
  * where things are in the environment.
  */
 #include "e2e/programs/sshd/place.h"
@@ -223,8 +223,6 @@ static void test_full(void)
 	scoped(store) struct store *store = open_at("T_PORT", env("T_SMALL"), "T_KNOWN", -1);
 	struct err err = ERR_INIT;
 
-	if (!*env("T_SMALL"))
-		return;
 	CHECK_INT(put_object(store, "small", 1000, 1000, &err), 0);
 	CHECK_INT(put_object(store, "big", 16 * MIB, 65536, &err), -1);
 	CHECK_ERR(err, ERR_STORE, "/big: ...no space");

@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""An SFTP server without posix-rename@openssh.com that ends before its third rename (the one that gives a new file its name, after the older one was put aside)."""
+"""An SFTP server without posix-rename@openssh.com that ends before its third rename.
+
+That rename gives a new file its name, after the older one was put aside.
+"""
 import os
 import struct
 import subprocess
@@ -7,7 +10,8 @@ import sys
 
 RENAME = 18
 
-server = subprocess.Popen(["/usr/lib/openssh/sftp-server", "-P", "posix-rename"], stdin=subprocess.PIPE)
+server = subprocess.Popen(["/usr/lib/openssh/sftp-server", "-P", "posix-rename"],
+                          stdin=subprocess.PIPE)
 renames = 0
 while True:
     head = sys.stdin.buffer.read(5)

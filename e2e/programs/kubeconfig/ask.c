@@ -1,6 +1,6 @@
 /*
  * ask: asks the API server for the pods of etcd as the plugin does, with the plugin's flags: `ask --kubeconfig FILE`.  For
- * e2e/kubeconfig/requests, which compares what is sent with what kubectl sends.
+ * e2e/kubeconfig.bats, which compares what is sent with what kubectl sends.
  */
 #include "base/http.h"
 #include "plugin/cluster/kube_api.h"
@@ -16,7 +16,7 @@ int main(int argc, char *argv[])
 	http_init();
 	if (!options_parse(argc, argv, &opts, &err)) {
 		scoped(kube) struct kube *kube = kube_new(&opts, &err);
-		if (kube && kube_pods(kube, arena, "component=etcd", deadline_in(10000), &err))
+		if (kube && kube_pods(kube, arena, "component=etcd", deadline_in(30000), &err))
 			return 0;
 	}
 	fprintf(stderr, "%s\n", err.text);

@@ -1,5 +1,5 @@
 /*
- * test_proxy: entries of NO_PROXY that a server fits, or not.  e2e/kubeconfig/requests compares the
+ * test_proxy: entries of NO_PROXY that a server fits, or not.  e2e/kubeconfig.bats compares the
  * rest with kubectl.
  */
 #include "base/test/check.h"

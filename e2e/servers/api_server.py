@@ -1,22 +1,24 @@
 #!/usr/bin/env python3
-"""server.py FOLDER: an API server that knows no pods, and proxies to it, on loopback.  Writes into FOLDER/log what it was sent,
-one line a request, without what every client calls differently; and its ports into FOLDER/ports, as shell variables.  FOLDER has
-server.crt, server.key and ca.crt.  Each name that a proxy is asked for is the API server."""
+"""An API server that knows no pods, and a proxy to it, on loopback.
+
+It reads server.crt, server.key and ca.crt in the working directory, and writes there:
+  ports   those of HTTP, HTTPS, the classes Balanced and Slow, and the proxy
+  log     a line for each request, without the headers in which all clients differ
+Each name that the proxy is asked for is the API server.
+"""
 import http.server
+import itertools
 import os
 import socket
 import socketserver
 import ssl
-import sys
 import threading
-import time
 
-folder = sys.argv[1]
 lock = threading.Lock()
 
 
 def log(line):
-    with lock, open(folder + "/log", "a", encoding="utf-8") as out:
+    with lock, open("log", "a", encoding="utf-8") as out:
         out.write(line + "\n")
 
 
@@ -31,6 +33,7 @@ class Api(http.server.BaseHTTPRequestHandler):
             if name == "authorization" or name.startswith("impersonate-"):
                 words.append(f"{name}={value}")
         log(" ".join(words))
+        self.server.before_answer()
         body = b'{"kind":"PodList","apiVersion":"v1","metadata":{},"items":[]}'
         self.send_response(200)
         self.send_header("Content-Type", "application/json")
@@ -54,12 +57,15 @@ class Server(http.server.ThreadingHTTPServer):
             request = self.tls.wrap_socket(request, server_side=True)
         self.RequestHandlerClass(request, client_address, self)
 
+    def before_answer(self):
+        pass
+
     def handle_error(self, *_):
         pass
 
 
 class Balanced(Server):
-    """A load balancer that sends its first client to a dead node: it accepts the connection and stays silent."""
+    """A load balancer that sends its first client to a dead node, which stays silent."""
 
     first = True
 
@@ -72,11 +78,34 @@ class Balanced(Server):
 
 
 class Slow(Server):
-    """Every TLS handshake takes three seconds."""
+    """The first handshake takes until the client has opened a second connection.
+
+    The second handshake follows the first request, whose answer waits for the second connection's
+    end.  So a client that drops the first connection gets nowhere, and one that would send its
+    request twice has the time for it.
+    """
+
+    numbers = itertools.count(1)
+    second_came, first_asked, second_ended = (threading.Event() for _ in range(3))
 
     def finish_request(self, request, client_address):
-        time.sleep(3)
-        super().finish_request(request, client_address)
+        number = next(self.numbers)
+        if number == 1:
+            self.second_came.wait()
+            super().finish_request(request, client_address)
+        elif number == 2:
+            self.second_came.set()
+            self.first_asked.wait()
+            try:
+                super().finish_request(request, client_address)
+            finally:
+                log("the second connection has ended")
+                self.second_ended.set()
+
+    def before_answer(self):
+        if not self.first_asked.is_set():
+            self.first_asked.set()
+            self.second_ended.wait()
 
 
 def pipe(one, other):
@@ -111,7 +140,7 @@ class Proxy(socketserver.StreamRequestHandler):
         if kind == 3:
             host = self.rfile.read(self.rfile.read(1)[0]).decode()
         else:
-            host = socket.inet_ntop(*((socket.AF_INET, self.rfile.read(4)) if kind == 1 else (socket.AF_INET6, self.rfile.read(16))))
+            host = socket.inet_ntoa(self.rfile.read(4))
         port = int.from_bytes(self.rfile.read(2), "big")
         log(f"socks5 {host}:{port}")
         return port, b"\5\0\0\1\0\0\0\0\0\0"
@@ -134,14 +163,14 @@ class ProxyServer(socketserver.ThreadingTCPServer):
 
 
 context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-context.load_cert_chain(folder + "/server.crt", folder + "/server.key")
-context.load_verify_locations(folder + "/ca.crt")
+context.load_cert_chain("server.crt", "server.key")
+context.load_verify_locations("ca.crt")
 context.verify_mode = ssl.CERT_OPTIONAL
-servers = {"HTTP": Server(), "HTTPS": Server(context), "BALANCED": Balanced(context), "SLOW": Slow(context),
-           "PROXY": ProxyServer(("127.0.0.1", 0), Proxy)}
-for server in servers.values():
-    threading.Thread(target=server.serve_forever, daemon=True).start()
-with open(folder + "/ports.new", "w", encoding="utf-8") as ports:
-    ports.writelines(f"{name}={server.server_address[1]}\n" for name, server in servers.items())
-os.rename(folder + "/ports.new", folder + "/ports")
-sys.stdin.read()  # ends with whoever started it
+servers = [Server(), Server(context), Balanced(context), Slow(context),
+           ProxyServer(("127.0.0.1", 0), Proxy)]
+for server in servers:
+    threading.Thread(target=server.serve_forever).start()
+with open("ports.new", "w", encoding="utf-8") as ports:
+    print(*(server.server_address[1] for server in servers), file=ports)
+os.rename("ports.new", "ports")
+threading.Event().wait()  # once the main thread has ended, Python starts no other

@@ -1,7 +1,6 @@
 /*
- * age_tool: the age stages as a filter from stdin to stdout, for e2e/age/run, which compares them with age.
+ * age_tool: the age stages as a filter from stdin to stdout, for e2e/age.bats.
  *
- *   age_tool keygen FILE                              prints the recipient
  *   age_tool seal (-r RECIPIENT | -R FILE)... | -p FILE
  *   age_tool open (-i FILE)... [-p FILE]
  *
@@ -83,16 +82,6 @@ static int unseal(const struct keys *keys, struct err *err)
 	return bad;
 }
 
-static int keygen(const char *path, struct err *err)
-{
-	char recipient[AGE_RECIPIENT_TEXT];
-
-	if (age_keygen(path, recipient, err))
-		return -1;
-	puts(recipient);
-	return 0;
-}
-
 int main(int argc, char *argv[])
 {
 	struct keys keys = { .passphrase = BUF_SECRET(AGE_PASSPHRASE_MAX) };
@@ -100,14 +89,12 @@ int main(int argc, char *argv[])
 	struct err err = ERR_INIT;
 	int bad = -1;
 
-	if (strcmp(command, "keygen") == 0)
-		bad = keygen(argv[2], &err);
-	else if (strcmp(command, "seal") == 0)
+	if (strcmp(command, "seal") == 0)
 		bad = read_keys(argc - 2, argv + 2, &keys, &err) || seal(&keys, &err);
 	else if (strcmp(command, "open") == 0)
 		bad = read_keys(argc - 2, argv + 2, &keys, &err) || unseal(&keys, &err);
 	else
-		err_set(&err, ERR_USAGE, "keygen, seal or open");
+		err_set(&err, ERR_USAGE, "seal or open");
 	age_identities_release(&keys.identities);
 	buf_release(&keys.passphrase);
 	if (bad)

@@ -100,7 +100,7 @@ static void check_member(const struct member *got, const struct member *want)
 	CHECK_INT(got->learner, want->learner);
 }
 
-/* For e2e/recipe/run, which holds the schema against it. */
+/* For e2e/recipe-schema.bats, which holds the schema against it. */
 static void write_example(const struct buf *text)
 {
 	const char *path = getenv("RECIPE_EXAMPLE");

@@ -1,5 +1,5 @@
 /*
- * made_run: made-up runs and drills, as if they had been played, for tests of the report and for e2e/report/make_report.
+ * made_run: made-up runs and drills, as if they had been played, for tests of the report and for e2e/programs/report.
  */
 #pragma once
 

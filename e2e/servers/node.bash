@@ -11,9 +11,23 @@
 # on_node COMMAND ARGUMENT...: the plugin, which is told where the node is.
 on_node() { plugin "$1" --nodes cp-1=127.0.0.1 "${@:2}"; }
 
+# in_node PROGRAM...: runs it with the node's /etc, in the folder /.
+in_node() { nsenter -m -t "$(<"$NODE/sshd.pid")" "$@" 3>&-; }
+
 etcdctl() {
 	"$NODE_ETCD/etcdctl" --endpoints "https://127.0.0.1:$ETCD_PORT" --cacert "$NODE/pki/ca.crt" \
 		--cert "$NODE/pki/server.crt" --key "$NODE/pki/server.key" "$@"
+}
+
+# etcd_write: one transaction.  Each line of the input is "put KEY VALUE" or "del KEY".
+etcd_write() { { echo && cat && printf '\n\n'; } | etcdctl txn >/dev/null; }
+
+# etcd_fill MB: values that do not compress.
+etcd_fill() {
+	local i
+	for ((i = 0; i < $1; i++)); do
+		head -c 1000000 /dev/urandom | etcdctl put "/registry/events/ns/fill-$i" >/dev/null
+	done
 }
 
 # node_issue NAME SUBJECT [EXTENSION...]: pki/NAME.crt and pki/NAME.key, signed by the node's CA.
@@ -112,4 +126,21 @@ node_start() {
 	node_prepare "$@"
 	etcd_start
 	sshd_start
+}
+
+# node_restorable [API-SERVER-FLAG...]: after node_start; what else a restore's checks ask for.
+node_restorable() {
+	ln -s /bin/true "$NODE/bin/systemctl" # a kubelet that runs
+	ln -s "$NODE_ETCD/etcdutl" "$NODE/bin/"
+	node_manifest kube-apiserver v1.37.2 --advertise-address=10.0.0.1 \
+		"--etcd-servers=https://127.0.0.1:$ETCD_PORT" "$@"
+}
+
+# node_door BYTES cut|hang: sets $DOOR, a port that leads to the node's sshd until so many bytes
+# have passed.  $WORK/door.log then says "reached".
+node_door() {
+	DOOR=$(free_port)
+	node_known "$DOOR"
+	background "$WORK/door.log" e2e/servers/door.py "$DOOR" "$SSH_PORT" "$@"
+	wait_for 30 "the door" grep -q listening "$WORK/door.log"
 }

@@ -23,7 +23,7 @@ void lab_init(struct lab *lab)
 {
 	*lab = (struct lab){ .bin = getenv("ETCD_BIN"), .work = getenv("ETCD_WORK") };
 	if (!lab->bin || !lab->work) {
-		fprintf(stderr, "ETCD_BIN and ETCD_WORK are not set: start e2e/etcd/run\n");
+		fprintf(stderr, "ETCD_BIN and ETCD_WORK are not set: run e2e/etcd.bats\n");
 		exit(2);
 	}
 	signal(SIGPIPE, SIG_IGN); /* as the program does */

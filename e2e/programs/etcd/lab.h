@@ -1,5 +1,5 @@
 /*
- * lab: etcd processes for tests, with certificates that ./run makes, asked through a tcp_node.
+ * lab: etcd processes for tests, with the certificates of etcd.bats, asked through a tcp_node.
  */
 #pragma once
 

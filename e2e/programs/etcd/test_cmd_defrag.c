@@ -1,5 +1,6 @@
 /*
- * test_cmd_defrag: `defrag` on three members of a real etcd, and on one.  Started by ./run.
+ * test_cmd_defrag: `defrag` on three members of a real etcd, and on one.
+ * Started by e2e/etcd.bats.
  */
 #include "base/mem.h"
 #include "base/test/check.h"

@@ -1,5 +1,6 @@
 /*
- * test_etcd_after: what ends alarms, and what is asked after a restore, against a real etcd.  Started by ./run.
+ * test_etcd_after: what ends alarms, and what is asked after a restore, against a real etcd.
+ * Started by e2e/etcd.bats.
  */
 #include "base/mem.h"
 #include "base/test/check.h"

@@ -1,5 +1,6 @@
 /*
- * test_etcd_api: the calls of etcd_api against a real etcd with client certificates.  Started by ./run.
+ * test_etcd_api: the calls of etcd_api against a real etcd with client certificates.
+ * Started by e2e/etcd.bats.
  */
 #include "base/mem.h"
 #include "base/test/check.h"

@@ -1,7 +1,7 @@
 /*
  * test_etcd_db: what we read out of a database against what real etcd says of it: `snapshot status` (hash, revision,
  * keys, size) and the member's own HashKV at several revisions; fresh, filled, compacted, deleted, defragmented.
- * Started by ./run.
+ * Started by e2e/etcd.bats.
  */
 #include "base/json.h"
 #include "base/mem.h"

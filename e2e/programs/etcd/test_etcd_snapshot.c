@@ -1,6 +1,6 @@
 /*
  * test_etcd_snapshot: the snapshot stream of a real etcd, into a file that is proved; and each way in which it may
- * end too early.  Every one of them must be an error.  Started by ./run.
+ * end too early.  Every one of them must be an error.  Started by e2e/etcd.bats.
  */
 #include "base/json.h"
 #include "base/mem.h"

@@ -1,6 +1,6 @@
 /*
  * test_save_members: which members of a real etcd a snapshot is taken from: each of them at once, learners, members with
- * an alarm or with other data; and --prune behind it.  Started by ./run.
+ * an alarm or with other data; and --prune behind it.  Started by e2e/etcd.bats.
  */
 #include "base/json.h"
 #include "base/mem.h"

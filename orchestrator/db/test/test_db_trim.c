@@ -1,6 +1,6 @@
 /*
- * test_db_trim: only current keys stay, with the revision and the other buckets.  e2e/etcd compares
- * the result with that of a real etcd.
+ * test_db_trim: only current keys stay, with the revision and the other buckets.  e2e/etcd.bats
+ * compares the result with that of a real etcd.
  */
 #include "db/db_trim.h"
 

@@ -1,0 +1,54 @@
+# `resume` and `clean` on a node where earlier runs have left something.
+
+load lib/test
+load servers/node
+
+RUN=20200101t000000-aaaa
+
+setup() { node_start; }
+
+# state_of RUN JSON: as a run leaves it on the node.
+state_of() {
+	in_node install -D -m 600 <(echo "$2") "/etc/kubernetes/etcd-backup/$1/state.json"
+}
+
+unfinished_run() {
+	state_of $RUN '{"apiVersion": "etcd-backup/v1", "member": "cp-1", "cluster": "c",
+		"dataDir": "/nowhere", "playbook": "restore", "initialClusterToken": "t"}'
+}
+
+@test "resume lists the runs that it can read, and warns of a silent node and of a newer format" {
+	unfinished_run
+	state_of 20200102t000000-bbbb '{"apiVersion": "etcd-backup/v9"}'
+	run -0 --separate-stderr plugin resume --nodes cp-1=127.0.0.1,cp-2=127.0.0.77 -o json
+	assert_json "[.items[].run] == [\"$RUN\"]"
+	assert_stderr --partial 'warning: cp-2 does not answer'
+	assert_stderr --partial 'bbbb/state.json: apiVersion is etcd-backup/v9'
+}
+
+@test "without a terminal and a run's name, nothing is undone or removed" {
+	unfinished_run
+	run -1 on_node resume --undo
+	assert_line --regexp "^hint: .* $RUN"
+	run -1 on_node clean
+	assert in_node test -e /etc/kubernetes/etcd-backup/$RUN/state.json
+}
+
+@test "a journal of another version is left alone, with a warning" {
+	local journal=$XDG_STATE_HOME/kubectl-etcd-backup/c/$RUN.jsonl
+	local line='{"kind": "RunJournal", "apiVersion": "etcd-backup/v9"}'
+	unfinished_run
+	install -D -m 600 <(echo "$line") "$journal"
+	run -1 on_node resume $RUN --yes
+	assert_line --regexp '^warning: .*-aaaa.jsonl: apiVersion is etcd-backup/v9'
+	assert_equal "$(cat "${journal%/*}"/*)" "$line"
+}
+
+@test "clean removes the stray data of an undone run, and leaves the member's" {
+	node_restorable
+	mkdir -p "$NODE/etcd-data/.stray-$RUN/1"
+	run -0 on_node clean $RUN --yes
+	assert_equal "$(ls -A "$NODE/etcd-data")" member
+	run -1 on_node clean $RUN --yes
+	assert_output --partial "no node knows run $RUN"
+}

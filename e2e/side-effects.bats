@@ -1,0 +1,136 @@
+# What a snapshot brings along: alarms, auth, leases, nodes.  The plan of a restore tells it.
+
+load lib/test
+load servers/node
+
+# alarm ACTION KIND: by etcd's gateway, since etcdctl can only end alarms.
+alarm() {
+	curl -fsS --cacert "$NODE/pki/ca.crt" --cert "$NODE/pki/server.crt" \
+		--key "$NODE/pki/server.key" "https://127.0.0.1:$ETCD_PORT/v3/maintenance/alarm" \
+		-d "{\"action\": \"$1\", \"memberID\": \"7\", \"alarm\": \"$2\"}"
+}
+
+setup_file() {
+	local kind lease
+	node_start
+	node_restorable
+	printf 'put /registry/minions/%s x\n' cp-1 worker-1 | etcd_write
+	lease=$(etcdctl lease grant 3600 | cut -d ' ' -f 2)
+	etcdctl put /registry/masterleases/10.0.0.1 x --lease "$lease"
+	etcdctl put /registry/masterleases/10.9.9.9 x --lease "$lease"
+	etcdctl snapshot save "$SHARED/s.db"
+	for kind in NOSPACE CORRUPT; do
+		alarm ACTIVATE $kind
+		etcdctl snapshot save "$SHARED/$kind.db"
+		alarm DEACTIVATE $kind
+	done
+	printf '%s\n' 'put /registry/minions/worker-'{8,9}' x' 'del /registry/minions/worker-1' |
+		etcd_write
+}
+
+plan() { on_node restore "$@" --dry-run=server; }
+
+@test "the plan names nodes that have joined, nodes that come back, and API servers that are gone" {
+	run -0 plan "$SHARED/s.db" -o wide
+	assert_line --regexp 'kubelets .* 2 nodes .*: worker-8, worker-9'
+	assert_line --regexp 'nodes +1 .*reappear: worker-1'
+	assert_line --regexp '1 .*API servers.*: 10.9.9.9;'
+	assert_line --regexp 'leases +1;'
+	assert_line --regexp 'revisions +raised by [0-9]+'
+	refute_line --regexp '^  (alarms|auth) |taken from etcd'
+}
+
+@test "the plan tells what --keep-alarms and --bump-revision=false lead to" {
+	run -0 plan "$SHARED/NOSPACE.db" --keep-alarms --bump-revision=false
+	assert_line --regexp 'alarms .*NOSPACE on 7'
+	assert_output --partial 'etcd refuses writes'
+	assert_line --regexp 'revisions +NOT raised'
+}
+
+@test "a snapshot with a CORRUPT alarm is refused before any node is asked, unless it is forced" {
+	run -1 plugin restore "$SHARED/CORRUPT.db" --yes --nodes cp-1=127.0.0.77
+	assert_line --regexp '^error: .*CORRUPT on 7'
+	refute_output --partial 127.0.0.77
+	run -0 plan "$SHARED/CORRUPT.db" --force-corrupt
+	assert_output --partial WARNING
+	run -2 plan "$SHARED/CORRUPT.db" --force-corrupt --keep-alarms
+}
+
+@test "etcd's auth is told, and the plan is made though etcd denies listing the nodes" {
+	node_start
+	node_restorable
+	etcdctl user add root:x
+	etcdctl user grant-role root root
+	etcdctl auth enable
+	etcdctl --user root:x snapshot save "$WORK/auth.db"
+	run -0 plan "$WORK/auth.db"
+	assert_line --regexp 'auth  .* is on'
+	assert_line --regexp 'nodes: .*permission denied'
+}
+
+@test "a snapshot of an older etcd is a warning, also without a recipe and a member that answers" {
+	NODE_ETCD=$OLD_ETCD
+	node_prepare
+	etcd_start
+	wait_for 30 "its version" grep -q 'set initial cluster version' "$NODE/etcd.log"
+	etcdctl snapshot save "$WORK/old.db"
+	NODE_ETCD=$ETCD
+	node_prepare
+	sshd_start
+	node_restorable
+	run -0 plan "$WORK/old.db"
+	assert_line --regexp '^warning: .*taken from etcd 3\.[0-9]'
+	assert_output --partial 'no member answers'
+}
+
+@test "the plan has the forecast of the snapshot's drill, and --plan does not insist on it" {
+	cp "$SHARED/s.db" "$WORK/"
+	jq -n --arg sum "$(sha256 "$WORK/s.db")" --arg version "${ETCD##*-}" '{kind: "DrillReport",
+		apiVersion: "etcd-backup/v1", ok: true, at: "2026-11-20T10:00:00Z", way: "nodes",
+		members: 1, nodes: ["cp-1"], etcdVersion: $version, snapshot: {sha256: $sum},
+		forecastApiDownMilliseconds: 23400}' >"$WORK/s.db.drill.json"
+	plan "$WORK/s.db" -o json >"$WORK/plan"
+	assert_json '.forecast.apiDownMilliseconds == 23400' "$WORK/plan"
+	rm "$WORK/s.db.drill.json"
+	run -0 plan "$WORK/s.db" --plan "$WORK/plan"
+}
+
+@test "resources in another etcd are a warning of save, an alarm of status, and in the plan" {
+	node_start
+	node_restorable '--etcd-servers-overrides=apps/deployments#https://127.0.0.1:1'
+	run -0 on_node save "$WORK/part.db"
+	assert_line --regexp '^warning: .*deployments.apps'
+	assert_json '.snapshot.missingResources == "deployments.apps"' "$WORK/part.db.json"
+	run -3 on_node status
+	assert_line --regexp '^alarm .*deployments.apps'
+	in_node sed -i /overrides/d /etc/kubernetes/manifests/kube-apiserver.yaml
+	run -0 plan "$WORK/part.db"
+	assert_line --regexp 'WARNING .*deployments.apps'
+}
+
+@test "a dry run reaches the nodes of --restart-kubelets, and restarts nothing" {
+	node_start
+	node_restorable
+	rm "$NODE/bin/systemctl"
+	printf '#!/bin/sh\necho "$*" >>%s\n' "$WORK/asked" >"$NODE/bin/systemctl"
+	chmod +x "$NODE/bin/systemctl"
+	run -0 plan "$SHARED/s.db" --restart-kubelets worker-9=127.0.0.1
+	run -0 cat "$WORK/asked"
+	refute_output --partial restart
+}
+
+@test "nodes of --restart-kubelets that do not answer are all named, and stop the restore" {
+	run -1 on_node restore "$SHARED/s.db" --yes \
+		--restart-kubelets worker-9=127.0.0.77,worker-8=127.0.0.78
+	assert_line --regexp '^error: worker-9: connect to 127.0.0.77'
+	assert_output --partial 'worker-8: connect to 127.0.0.78'
+	refute in_node test -e /etc/kubernetes/etcd-backup
+}
+
+@test "--restart-kubelets takes only NAME=ADDRESS" {
+	local list
+	for list in worker-9 '=1.2.3.4' worker-9= a=b,,c=d; do
+		run -2 on_node restore "$SHARED/s.db" --yes --restart-kubelets "$list"
+		assert_output --partial 'is not NAME=ADDRESS'
+	done
+}

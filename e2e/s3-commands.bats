@@ -1,0 +1,90 @@
+# The commands as a user gives them, with a real S3 server that checks signatures.
+
+load lib/test
+load servers/node
+
+FIRST=s3://bucket/first # setup_file's snapshot
+STORE=s3://bucket/test-${BATS_TEST_NUMBER:-}
+
+# s3 PATH [CURL-FLAG...]: a signed request, without our code.
+s3() {
+	curl -fsS --aws-sigv4 aws:amz:us-east-1:s3 --user AKTEST:SKTEST "${@:2}" \
+		-H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' "$AWS_ENDPOINT_URL_S3/bucket$1"
+}
+# objects URL: prints the keys below it.
+objects() { s3 "?list-type=2&prefix=${1##*/}%2F" | { grep -oP '<Key>\K[^<]*' || true; }; }
+upload_is_open() { s3 '?uploads=' | grep '<UploadId>'; }
+
+save() { on_node save --encrypt-to "$RECIPIENT" -o name --to "$@"; }
+
+setup_file() {
+	export AWS_ACCESS_KEY_ID=AKTEST AWS_SECRET_ACCESS_KEY=SKTEST AWS_REGION=us-east-1
+	export AWS_ENDPOINT_URL_S3 RECIPIENT
+	defer e2e/servers/ceph down "$SHARED/ceph"
+	AWS_ENDPOINT_URL_S3=$(CEPH_GB=1 e2e/servers/ceph "$SHARED/ceph" 3>&-)
+	s3 '' -X PUT
+	node_start
+	in_node install -D <(echo planted-key) /etc/kubernetes/pki/sa.key
+	etcd_fill 22 # more than one part of an upload, which has 16 MiB
+	RECIPIENT=$(plugin keygen "$SHARED/key")
+	save $FIRST --with-pki --compress none --s3-sse AES256
+}
+
+@test "a snapshot of several parts is read back whole" {
+	run -0 plugin verify latest --from $FIRST --identity "$SHARED/key"
+	refute upload_is_open
+}
+
+@test "the store has the snapshot, its recipe and the keys, and can read no secret of them" {
+	local key
+	run -0 objects $FIRST
+	assert_count 3 .
+	for key in "${lines[@]}"; do s3 "/$key"; done >"$WORK/all"
+	assert grep -aq age-encryption.org "$WORK/all"
+	run -1 grep -aoE 'planted-key|PRIVATE KEY|/registry/' "$WORK/all"
+}
+
+@test "a drill's report is stored beside its snapshot, and prune removes all of an older one" {
+	local old new
+	node_start # a small one
+	in_node install -D <(echo key) /etc/kubernetes/pki/sa.key
+	old=$(save "$STORE" --with-pki)
+	sleep 1 # snapshots are named by the second
+	new=$(save "$STORE" --compress gzip --s3-sse aws:kms --s3-kms-key-id testkey-1)
+	PATH=$ETCD:$PATH plugin drill latest --from "$STORE" --local --members 1 --scratch "$WORK" \
+		--port-base "$(free_port 2)" --identity "$SHARED/key"
+	run -0 --separate-stderr plugin list --from "$STORE" -o json
+	assert_json "[.items[] | select(.state == \"drilled\").name] == [\"$new\"]"
+	plugin prune --from "$STORE" --keep-last 1
+	run -0 objects "$STORE"
+	refute_output --partial "$old"
+	assert_count 3 "$new"
+}
+
+@test "Ctrl-C in the middle of an upload leaves no object and no part" {
+	node_door 20000000 hang
+	background "$WORK/log" env --default-signal=INT "$PLUGIN" save --nodes cp-1=127.0.0.1 \
+		--ssh-port "$DOOR" --to "$STORE" --encrypt-to "$RECIPIENT" --compress none
+	wait_for 120 "the upload" upload_is_open
+	kill -INT "$PID"
+	await "$PID" "$WORK/log"
+	assert_failure 130
+	refute upload_is_open
+	assert_equal "$(objects "$STORE")" ''
+}
+
+@test "a node that is cut off in the middle of an upload leaves no object and no part" {
+	node_door 20000000 cut
+	run -1 save "$STORE" --ssh-port "$DOOR" --compress none
+	assert_line --regexp '^error: cp-1: '
+	refute upload_is_open
+	assert_equal "$(objects "$STORE")" ''
+}
+
+@test "an endpoint without TLS is a warning, except on loopback" {
+	run -0 plugin list --from $FIRST
+	refute_output --partial warning
+	# 0.0.0.0 reaches this machine, but is not a loopback address
+	run -0 plugin list --from $FIRST --s3-endpoint "http://0.0.0.0:${AWS_ENDPOINT_URL_S3##*:}"
+	assert_count 1 '^warning: .*not encrypted'
+}

@@ -1,0 +1,119 @@
+# Damage to what `save` has stored.  `verify` finds it, and `restore` does not go on.
+
+load lib/test
+load servers/node
+
+STORE=$WORK/store
+CHUNK=$((65536 + 16)) # of age
+
+setup_file() {
+	export NAME RECIPIENT
+	node_start
+	in_node install -D <(echo key) /etc/kubernetes/pki/sa.key
+	head -c 300000 /dev/urandom | etcdctl put /registry/pods/ns/p
+	RECIPIENT=$(plugin keygen "$SHARED/key")
+	NAME=$(on_node save --to "$STORE" --encrypt-to "$RECIPIENT" --with-pki -o name)
+}
+
+setup() {
+	cp -a "$SHARED/store" "$WORK/"
+	OBJECT=$STORE/$NAME.db.zst.age PKI=$STORE/$NAME.pki.tar.zst.age
+	HEADER=$(($(grep -abo -m 1 -- '^---' "$OBJECT" | cut -d : -f 1) + 48)) # its size
+}
+
+verify() { plugin verify "$NAME" --from "$STORE" --identity "$SHARED/key" "$@"; }
+
+# recipe_with FILTER: as jq's filter changes it.
+recipe_with() { jq "del(.signature) | $1" "$SHARED/store/$NAME.json" >"$STORE/$NAME.json"; }
+
+# assert_damaged REGEX: both commands give that reason.
+assert_damaged() {
+	run -6 verify
+	assert_line --regexp "^error: .*($1)"
+	run -6 on_node restore "$NAME" --from "$STORE" --identity "$SHARED/key" --dry-run=server
+	assert_line --regexp "^error: .*($1)"
+}
+
+@test "an intact snapshot and its keys pass, with an identity that can be read only once" {
+	run -0 plugin verify "$NAME" --from "$STORE" --identity <(cat "$SHARED/key")
+	assert_line --regexp '^control plane .*sha256 ok .* files from all 1 nodes'
+}
+
+@test "a flipped bit is damage" {
+	flip_bit "$OBJECT" $((HEADER + 16 + CHUNK + 7))
+	assert_damaged 'chunk 2'
+}
+
+@test "an object that ends between two chunks is damage, which list --check sees without a key" {
+	truncate -s $((HEADER + 16 + CHUNK)) "$OBJECT"
+	assert_damaged last
+	run -6 plugin list --from "$STORE" --check
+}
+
+@test "an empty object is damage" {
+	: >"$OBJECT"
+	assert_damaged 'no hash at its end'
+}
+
+@test "a wrong key, or none, is not damage" {
+	plugin keygen "$WORK/other"
+	run -1 plugin verify "$NAME" --from "$STORE" --identity "$WORK/other"
+	assert_output --partial 'none of 1 identities'
+	run -1 plugin verify "$NAME" --from "$STORE"
+	assert_line --regexp '^hint: .*--identity'
+}
+
+@test "a flipped bit in the control plane's files is found, and blamed on them alone" {
+	flip_bit "$PKI" 300
+	run -6 --separate-stderr verify -o json
+	assert_json '[.ok, (.checks[] | select(.ok | not).name)] == [false, "control plane"]'
+}
+
+@test "a recipe with another hash of the object or of the snapshot is damage" {
+	recipe_with '.stored.sha256 = "0" * 64'
+	assert_damaged SHA-256
+	recipe_with '.snapshot.sha256 = "0" * 64'
+	assert_damaged 'its SHA-256.*recipe'
+}
+
+@test "a recipe with another revision is damage" {
+	recipe_with '.snapshot.revision = 99'
+	assert_damaged 'revision .*recipe.* 99'
+}
+
+@test "unpacking ends at the size that the recipe gives" {
+	recipe_with '.snapshot.size -= 4096 | .snapshot.dbSize -= 4096'
+	assert_damaged 'more than the [0-9]+ bytes'
+}
+
+@test "a recipe cannot name the object of another snapshot" {
+	cp "$OBJECT" "$STORE/other.db.zst.age"
+	recipe_with '.stored.name = "other.db.zst.age"'
+	run -1 verify
+	assert_output --partial 'another object'
+}
+
+@test "a snapshot's name cannot lead out of the store" {
+	mkdir "$STORE/below"
+	run -2 plugin verify "../$NAME" --from "$STORE/below" --identity "$SHARED/key"
+	assert_output --partial 'is not a valid name'
+}
+
+# cramped ARGUMENT...: the plugin on a machine that has no memory for a snapshot.
+cramped() {
+	sed 's/^MemAvailable:.*/MemAvailable: 100 kB/' /proc/meminfo >"$WORK/meminfo"
+	unshare -m sh -c 'mount --bind "$0" /proc/meminfo && exec "$@"' "$WORK/meminfo" "$PLUGIN" "$@"
+}
+
+@test "without a recipe, unpacking ends at the memory that is free" {
+	rm "$STORE/$NAME.json"
+	run -1 cramped verify "$OBJECT" --identity "$SHARED/key"
+	assert_line --regexp '^error: .* of memory'
+}
+
+@test "save --prune reads its snapshot back without memory for it" {
+	sleep 1 # snapshots are named by the second
+	cramped save --nodes cp-1=127.0.0.1 --to "$STORE" --prune --keep-last 1 \
+		--encrypt-to "$RECIPIENT" --identity "$SHARED/key"
+	assert [ ! -e "$OBJECT" ]
+}

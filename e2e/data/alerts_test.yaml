@@ -1,4 +1,4 @@
-# promtool test rules e2e/schedule/alerts_test.yaml
+# What docs/alerts.yaml must do.  e2e/metrics.bats gives this file to promtool.
 rule_files: [../../docs/alerts.yaml]
 evaluation_interval: 10m
 tests:

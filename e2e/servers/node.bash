@@ -67,6 +67,13 @@ etcd_start() {
 }
 etcd_stop() { end_process "$(<"$NODE/etcd.pid")"; }
 
+# raise_alarm NOSPACE|CORRUPT: by etcd's own API; etcdctl has no command for it.
+raise_alarm() {
+	curl -fsS --cacert "$NODE/pki/ca.crt" --cert "$NODE/pki/server.crt" \
+		--key "$NODE/pki/server.key" "https://127.0.0.1:$ETCD_PORT/v3/maintenance/alarm" \
+		-d "{\"action\": \"ACTIVATE\", \"memberID\": \"7\", \"alarm\": \"$1\"}"
+}
+
 # node_known PORT: the node's host key is accepted at that port of loopback, too.
 node_known() { echo "[127.0.0.1]:$1 $(cut -d ' ' -f 1,2 "$NODE/host.pub")" >>"$NODE/known_hosts"; }
 

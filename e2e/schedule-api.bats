@@ -1,0 +1,152 @@
+# `schedule` against a real API server.  There is no kubelet, so the tests run a job's command
+# themselves, with the rights of its ServiceAccount.
+
+load lib/test
+load servers/node
+load servers/apiserver
+
+setup_file() {
+	node_with_api
+	k create -f - <<<'{"apiVersion": "v1", "kind": "Node", "metadata": {"name": "cp-1"},
+		"spec": {"taints": [{"key": "backup", "value": "no", "effect": "NoSchedule"}]}}'
+	mirror_pod etcd
+	mirror_pod kube-apiserver
+	k create namespace etcd-backup
+	background "$SHARED/s3.log" python3 e2e/s3/fault_server.py
+	wait_for 30 "the S3 server" test -s "$SHARED/s3.log"
+	RECIPIENT=$(plugin keygen "$SHARED/key")
+	S3=http://127.0.0.1:$(head -n 1 "$SHARED/s3.log")
+	export RECIPIENT S3 KUBECONFIG=$ADMIN
+	export AWS_ACCESS_KEY_ID=AKTEST AWS_SECRET_ACCESS_KEY=SKTEST AWS_REGION=us-east-1
+}
+
+setup() { defer k delete -n etcd-backup cronjobs,configmaps,secrets,pods,events --all; }
+
+schedule() {
+	plugin schedule --to "s3://good/$BATS_TEST_NUMBER" --s3-endpoint "$S3" --image test \
+		--encrypt-to "$RECIPIENT" "$@"
+}
+
+# pod_of CRONJOB: prints the spec of its pods, from the list in $WORK/list.
+pod_of() {
+	jq --arg name "$1" '.items[] | select(.kind == "CronJob" and .metadata.name == $name) |
+		.spec.jobTemplate.spec.template.spec' "$WORK/list"
+}
+
+# job CRONJOB [FLAG...]: runs its command on the node.
+job() {
+	local args
+	kubeconfig_for "token: $(k create token -n etcd-backup etcd-backup)" >"$WORK/job.conf"
+	k get cronjobs -n etcd-backup -o json >"$WORK/list"
+	mapfile -t args < <(pod_of "$1" | jq -r '.containers[0].args[]' |
+		sed "s#=/etcd/usr/local/bin#=$ETCD#; s#=/scratch#=$WORK#; s#=/keys/identity#=$SHARED/key#")
+	in_node "$PLUGIN" "${args[@]}" --kubeconfig "$WORK/job.conf" "${@:2}"
+}
+
+restrict() {
+	defer k label namespace etcd-backup pod-security.kubernetes.io/enforce-
+	k label --overwrite namespace etcd-backup pod-security.kubernetes.io/enforce=restricted
+}
+
+# admit CRONJOB: asks the API server whether it would take a pod of it.
+admit() {
+	pod_of "$1" | jq '{apiVersion: "v1", kind: "Pod", metadata: {name: "a"}, spec: .}' |
+		k create -n etcd-backup --dry-run=server -f -
+}
+
+# pod_waits REASON: as kubelet would report it.
+pod_waits() {
+	k patch pod -n etcd-backup stuck --subresource=status \
+		-p "status: {containerStatuses: [{name: stuck, state: {waiting: {reason: $1}}}]}"
+}
+
+@test "a node without a label is named, and its taint is tolerated" {
+	schedule -o json >"$WORK/list"
+	run -0 pod_of etcd-backup
+	assert_json '[.affinity.nodeAffinity[].nodeSelectorTerms[].matchFields[].values] == [["cp-1"]]'
+	assert_json 'any(.tolerations[]; .key == "backup")'
+}
+
+@test "the drill's pod meets Pod Security's level restricted, which refuses the save's" {
+	schedule --drill weekly --apply
+	k get cronjobs -n etcd-backup -o json >"$WORK/list"
+	restrict
+	run -0 admit etcd-backup-drill
+	run -1 admit etcd-backup
+	assert_output --partial 'violates PodSecurity'
+}
+
+@test "a namespace that somebody has restricted stays so" {
+	restrict
+	run -1 schedule --apply
+	assert_output --partial conflict
+	assert_equal "$(k get cronjobs -A -o name)" ''
+}
+
+@test "a Secret that is missing, or lacks a key, is named" {
+	run -0 schedule --apply
+	assert_output --partial 'kubectl create secret generic -n etcd-backup etcd-backup '
+	k create secret generic -n etcd-backup etcd-backup --from-literal=AWS_ACCESS_KEY_ID=AKTEST
+	run -0 schedule --apply
+	assert_output --partial 'has no AWS_SECRET_ACCESS_KEY'
+}
+
+@test "the save's Secret cannot be the drill's, which has the private key" {
+	run -2 schedule --drill weekly --drill-secret etcd-backup
+	assert_output --regexp 'differ.*--secret'
+}
+
+@test "a second --apply updates the schedule, and names a drill that it leaves out" {
+	schedule --drill weekly --apply
+	run -0 schedule --keep-last 3 --apply
+	assert_output --partial 'kubectl delete cronjob,configmap -n etcd-backup etcd-backup-drill'
+	run -0 k get cronjobs -n etcd-backup etcd-backup etcd-backup-drill -o yaml
+	assert_output --partial -- --keep-last=3
+}
+
+@test "a second schedule for the same store is refused" {
+	schedule --apply
+	run -1 schedule --name second --apply
+	assert_output --regexp 'etcd-backup/etcd-backup .*s3://good/'
+}
+
+@test "the jobs save and drill with their own rights, and record it" {
+	schedule --drill weekly --apply
+	run -0 job etcd-backup
+	run -0 job etcd-backup-drill --port-base "$(free_port 2)"
+	run -0 k describe cronjob -n etcd-backup etcd-backup
+	assert_line --regexp 'Saved .* snapshot prod-'
+	run -0 k describe cronjob -n etcd-backup etcd-backup-drill
+	assert_line --regexp 'Drilled .* snapshot prod-'
+	run -0 plugin status
+	assert_output --regexp 'etcd-backup: saved prod-.*etcd-backup-drill: drilled prod-'
+}
+
+@test "the jobs have no rights to Secrets or pods" {
+	schedule --drill weekly --apply
+	run -0 k auth can-i --list -n etcd-backup --as system:serviceaccount:etcd-backup:etcd-backup
+	assert_line --regexp '^configmaps '
+	refute_output --regexp 'secrets|pods|\*\.\*'
+}
+
+@test "a store that refuses is not asked again; status alarms, and knows the last good save" {
+	schedule --apply
+	job etcd-backup
+	run -1 job etcd-backup --to s3://denied/prod
+	assert_line --regexp '^error: .*403 AccessDenied'
+	refute_output --partial 'trying again'
+	run -3 plugin status
+	assert_line --regexp '^alarm .*CronJob etcd-backup/etcd-backup failed'
+	assert_output --partial 'etcd-backup/etcd-backup: saved prod-'
+}
+
+@test "an image that cannot be pulled is an alarm, and a pod that is starting is none" {
+	schedule --apply
+	k run stuck -n etcd-backup --image=test -l app.kubernetes.io/name=etcd-backup \
+		--overrides='{"spec": {"serviceAccountName": "etcd-backup"}}'
+	pod_waits ContainerCreating
+	run -0 plugin status
+	pod_waits ImagePullBackOff
+	run -3 plugin status
+	assert_line --regexp '^alarm .*pod -n etcd-backup stuck'
+}

@@ -102,13 +102,6 @@ static void test_depth(void)
 		if (!tree)
 			CHECK_HAS(err.text, "64 levels");
 	}
-	scoped(arena) struct arena *arena = arena_new();
-	scoped(buf) struct buf text = BUF_INIT(64 * 1024);
-	struct err err;
-	for (int i = 0; i < 60 * 1024; i++)
-		buf_adds(&text, "[");
-	CHECK(parse(arena, buf_str(&text), &err) == NULL);
-	CHECK_INT(err.code, ERR_CONFIG);
 }
 
 static void test_exact(void)

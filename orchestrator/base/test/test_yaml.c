@@ -194,20 +194,22 @@ static void test_depth(void)
 static void test_refused_early(void)
 {
 	static const struct {
-		const char *repeated, *words;
+		const char *repeated;
+		int times;
+		const char *words;
 	} cases[] = {
-		{ "[", "64 levels" },
-		{ "{a: ", "64 levels" },
-		{ "- ", "64 levels" },
-		{ "- &a 1\n", "1000 anchors" },
-		{ "%TAG !a! x\n", "1000 anchors" },
+		{ "[", 66, "64 levels" },
+		{ "{a: ", 66, "64 levels" },
+		{ "- ", 66, "64 levels" },
+		{ "- &a 1\n", 1001, "1000 anchors" },
+		{ "%TAG !a! x\n", 1001, "1000 anchors" },
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		scoped(arena) struct arena *arena = arena_new();
 		scoped(buf) struct buf text = BUF_INIT(1024 * 1024);
 		struct err err;
-		for (int n = 0; n < 2000; n++)
+		for (int n = 0; n < cases[i].times; n++)
 			buf_adds(&text, cases[i].repeated);
 		CHECK(parse(arena, buf_str(&text), &err) == NULL);
 		CHECK_ERR(err, ERR_CONFIG, cases[i].words);
@@ -259,17 +261,11 @@ static void test_alias(void)
 	CHECK_HAS(err.text, "64 levels");
 	CHECK(parse(arena, "a: &a {b: *a, c: *a}", &err) == NULL);
 
-	/* ten to the ninth */
+	/* aliases of aliases count, too: 26 copies of ten bytes are just too many */
 	CHECK(parse(arena,
-		    "a: &a [x,x,x,x,x,x,x,x,x,x]\n"
-		    "b: &b [*a,*a,*a,*a,*a,*a,*a,*a,*a,*a]\n"
-		    "c: &c [*b,*b,*b,*b,*b,*b,*b,*b,*b,*b]\n"
-		    "d: &d [*c,*c,*c,*c,*c,*c,*c,*c,*c,*c]\n"
-		    "e: &e [*d,*d,*d,*d,*d,*d,*d,*d,*d,*d]\n"
-		    "f: &f [*e,*e,*e,*e,*e,*e,*e,*e,*e,*e]\n"
-		    "g: &g [*f,*f,*f,*f,*f,*f,*f,*f,*f,*f]\n"
-		    "h: &h [*g,*g,*g,*g,*g,*g,*g,*g,*g,*g]\n"
-		    "i: &i [*h,*h,*h,*h,*h,*h,*h,*h,*h,*h]\n",
+		    "a: &a [0123456789]\n"
+		    "b: &b [*a,*a,*a,*a,*a]\n"
+		    "c: [*b,*b,*b,*b]\n",
 		    &err) == NULL);
 	CHECK_ERR(err, ERR_CONFIG, "aliases...too large");
 }

@@ -4,7 +4,7 @@
  */
 #include "base/mem.h"
 #include "base/test/check.h"
-#include "node/ssh.h"
+#include "node/ssh_session.h"
 
 #include <errno.h>
 #include <glob.h>
@@ -44,18 +44,39 @@ static void test_start(void)
 	ssh_init();
 }
 
-/* Text without end where the version should be: the deadline ends it, and so does a cancel. */
-static void test_endless(void)
+/* While data flows, libssh2 must come back to us, or nobody would look at the deadline. */
+static void test_comes_back(void)
+{
+	enum { LINES = 33 }; /* it reads them byte by byte: just over READS of ssh.c */
+	struct ssh ssh = { .unsent = BUF_INIT(SSH_CHUNK) };
+	int ends[2];
+	char unread;
+
+	CHECK_INT(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends), 0);
+	for (int i = 0; i < LINES; i++)
+		CHECK_INT(write(ends[1], "x\n", 2), 2);
+	ssh.fd = ends[0];
+	ssh_start_session(&ssh);
+	CHECK_INT(libssh2_session_handshake(ssh.session, ssh.fd), LIBSSH2_ERROR_EAGAIN);
+	CHECK_INT(read(ssh.fd, &unread, 1), 1);
+	libssh2_session_free(ssh.session);
+	buf_release(&ssh.unsent);
+	close(ends[0]);
+	close(ends[1]);
+}
+
+/* A host that never says its version: the deadline ends it, and so does a cancel. */
+static void test_silent(void)
 {
 	struct err err;
 	int ends[2];
 
 	alarm(60); /* a host that cannot be given up keeps us here */
 	CHECK_INT(pipe(ends), 0);
-	open_host("exec yes", 300, ends[0], &err);
+	open_host("exec sleep 61", 300, ends[0], &err);
 	CHECK_ERR(err, ERR_TIMEOUT, "cp-1 port 22");
 	CHECK_INT(write(ends[1], "x", 1), 1);
-	open_host("exec yes", 30000, ends[0], &err);
+	open_host("exec sleep 61", 30000, ends[0], &err);
 	CHECK_INT(err.code, ERR_CANCELLED);
 	close(ends[0]);
 	close(ends[1]);
@@ -207,5 +228,5 @@ static void test_silent_name_server(void)
 	CHECK(WEXITSTATUS(status) == 0 || WEXITSTATUS(status) == SKIPPED); /* only root can try */
 }
 
-TESTS(TEST(test_silent_name_server), TEST(test_start), TEST(test_endless),
+TESTS(TEST(test_silent_name_server), TEST(test_start), TEST(test_comes_back), TEST(test_silent),
       TEST(test_endless_program), TEST(test_program_fails), TEST(test_shut_out))

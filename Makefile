@@ -2,6 +2,7 @@
 #
 #   make          build/kubectl-etcd_backup
 #   make deps     install build packages by name (root, or sudo)
+#   make install  the program, man pages and completion, under DESTDIR and PREFIX (/usr/local); make uninstall
 #   make check    formatting, warnings, analysers, include rule
 #   make test     everything: unit, sshd, etcd, kind (installs what it needs, says so first); T=NAME: e2e/NAME.bats or a unit test; T='NAME:words': one test of it
 #   make test-unit only tests that need neither a cluster nor a server
@@ -20,6 +21,7 @@
 SHELL   := /bin/bash
 CC      ?= gcc
 BUILD   ?= build
+PREFIX  ?= /usr/local
 CACHE   := $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/kubectl-etcd-backup
 
 # All clones share one ccache, so debug info uses relative source paths.
@@ -47,7 +49,9 @@ FAKES      := $(filter-out $(PLAY_TESTS),$(wildcard orchestrator/play/test/*.c))
 FAKE_TIME  := $(foreach f,now_ms deadline_in deadline_sooner ms_until now_unix probe_pause fleet_each journal_add _exit,-Wl,--wrap=$(f))
 PLAYBOOKS  := $(wildcard playbooks/*.yaml)
 
-PKG_CFLAGS = $(shell pkg-config --cflags $(PKGS))
+MISSING    = $(shell for p in $(PKGS); do pkg-config --exists $$p || echo $$p; done)
+PKG_CFLAGS = $(shell pkg-config --silence-errors --cflags $(PKGS))$(if $(filter-out 0,$(.SHELLSTATUS)), \
+             $(error pkg-config does not find: $(MISSING).  Install these libraries with their headers; with apt, `make deps` does))
 PKG_LIBS   = $(shell pkg-config --libs $(PKGS))
 
 comma := ,
@@ -57,7 +61,7 @@ FAST_LD := $(shell command -v ld.gold >/dev/null && echo -fuse-ld=gold)
 SAN_asan := -g1 -fsanitize=address,undefined -fno-sanitize-recover=undefined -fno-omit-frame-pointer -O1
 SAN_tsan := -g1 -fsanitize=thread -fno-omit-frame-pointer -O1
 
-.PHONY: all image packages coverage deps deps-test check check-format check-layers check-c check-cppcheck check-shell \
+.PHONY: all install uninstall image packages coverage deps deps-test check check-format check-layers check-c check-cppcheck check-shell \
         test test-unit test-all fuzz release demo recording drill bench clean format
 .DELETE_ON_ERROR:
 .SECONDARY:
@@ -149,7 +153,8 @@ SUDO      := $(shell [ "$$(id -u)" = 0 ] || echo sudo)
 
 # announces and installs any listed packages that are missing
 define install
-	@missing=$$(for p in $(1); do dpkg-query -W -f '$${Status}' $$p 2>/dev/null | grep -q 'ok installed' || echo $$p; done); \
+	@command -v apt-get >/dev/null || { echo "there is no apt, so nothing is installed.  On Debian this needs: $(1)"; exit 0; }; \
+	missing=$$(for p in $(1); do dpkg-query -W -f '$${Status}' $$p 2>/dev/null | grep -q 'ok installed' || echo $$p; done); \
 	if [ -n "$$missing" ]; then echo "installing:" $$missing; \
 		$(SUDO) apt-get update -qq && DEBIAN_FRONTEND=noninteractive $(SUDO) apt-get install -y -qq --no-install-recommends $$missing >/dev/null; fi
 endef
@@ -161,6 +166,13 @@ deps-test: deps
 	$(call install,$(DEB_CHECK) $(DEB_TEST))
 
 # --- packages
+
+install: all
+	krew/install "$(DESTDIR)$(PREFIX)" $(BUILD)/kubectl-etcd_backup
+
+uninstall:
+	rm -f "$(DESTDIR)$(PREFIX)"/{bin/kubectl{,_complete}-etcd_backup,share/man/man1/kubectl-etcd_backup{,-*}.1} \
+		"$(DESTDIR)$(PREFIX)"/share/{bash-completion/completions/kubectl-etcd_backup,fish/vendor_completions.d/kubectl-etcd_backup.fish}
 
 VERSION := $(shell sed -n 's/^\#define VERSION "\(.*\)"/\1/p' plugin/cli/version.h)
 # With a localhost name, a cluster that lacks the image fails instead of pulling someone else's.

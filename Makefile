@@ -11,6 +11,7 @@
 #   make fuzz     every fuzzer for FUZZ_SECONDS (60), as many at a time as there are processors; crashing inputs are kept in build/fuzz
 #   make coverage line coverage of the code that changes nodes, from the unit tests and fault matrices
 #   make release  a self-contained binary for each of PLATFORMS, in build/release; krew/release lists the files
+#   make test-release  SSH logins, an empty root and a restore with this machine's release; part of test-all
 #   make demo     a real cluster, a snapshot, a disaster, a restore
 #   make recording docs/restore.svg: a restore on that cluster, as a terminal shows it
 #   make packages `make release`, plus Debian packages, the krew manifest and a container image
@@ -62,7 +63,7 @@ SAN_asan := -g1 -fsanitize=address,undefined -fno-sanitize-recover=undefined -fn
 SAN_tsan := -g1 -fsanitize=thread -fno-omit-frame-pointer -O1
 
 .PHONY: all install uninstall image packages coverage deps deps-test check check-format check-layers check-c check-cppcheck check-shell \
-        test test-unit test-all fuzz release demo recording drill bench clean format
+        check-workflows publish test test-unit test-all test-release test-archive fuzz release demo recording drill bench clean format
 .DELETE_ON_ERROR:
 .SECONDARY:
 .SUFFIXES:
@@ -181,6 +182,9 @@ IMAGE   ?= localhost/etcd-backup:$(VERSION)
 packages: release
 	@krew/packages $(BUILD)/release $(IMAGE)
 
+publish:
+	@krew/publish $(BUILD)/release "$$TAG"
+
 image: all
 	krew/image $(BUILD)/etcd-backup-image.tar $(IMAGE) amd64=$(BUILD)/kubectl-etcd_backup
 
@@ -213,6 +217,9 @@ check-shell:
 	@printf '%s\n' $(SCRIPTS) | xargs -P 2 -n 8 shellcheck -x -s bash
 	@for f in $(wildcard e2e/*.bats e2e/*/*.bash); do \
 		expand -t 4 $$f | grep -nE '.{101}|\beval\b' | sed "s#^#$$f: too long, or eval: #"; done | { ! grep .; }
+
+check-workflows:
+	go run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 
 # --- tests
 
@@ -256,11 +263,24 @@ build     = kind/program $(subst -, ,$(notdir $(1)))
 
 export BUILD CACHE FUZZ_SECONDS
 
-test-all: export LONG = yes
-test test-all: deps-test
+test: deps-test
 	@mkdir -p $(BUILD)
 	@$(MAKE) --no-print-directory -j2 all $(BUILD)/asan/kubectl-etcd_backup > $(BUILD)/build.log 2>&1 || { tail -n 40 $(BUILD)/build.log; exit 1; }
 	@e2e/run-tests $${T:+"$$T"}
+
+test-all: export LONG = yes
+test-all: test
+	@[ -n "$$T" ] || $(MAKE) --no-print-directory test-release
+
+# krew/release always builds this machine's program.  `make packages test-release` builds all, once, and tests that one.
+test-release: PLATFORMS =
+test-release: deps-test release
+	@$(MAKE) --no-print-directory test-archive
+	@PLUGIN=$(BUILD)/release/linux-$$(dpkg --print-architecture)/kubectl-etcd_backup e2e/run-tests ssh-login empty-root restore
+
+# builds nothing, so that it runs on a Mac
+test-archive:
+	@e2e/archive $(BUILD)/release $(VERSION)
 
 test-unit:
 	@e2e/run-tests 'test_*'

@@ -17,6 +17,7 @@ setup_file() {
 }
 
 setup() {
+	forget_runs
 	cluster_settles
 	export STORE=$WORK/store
 	mkdir "$STORE"
@@ -71,8 +72,6 @@ has_begun_anew() { on_nodes discover | grep ' leader '; }
 	# a kubelet that has never seen the API would not report its pods
 	assert_not_equal "$(on "$SECOND_NODE" 'systemctl show kubelet -P MainPID')" "$kubelet"
 
-	local id
-	id=$(run_of)
-	ANSWERS=$(printf '%s\n' "${id: -4}" "kind-$CLUSTER") run -0 play 'It works again' 1
-	assert_output --partial "cleaned run $id"
+	ANSWERS=kind-$CLUSTER run -0 play 'It works again' 1
+	assert_equal "$(old_data)" ''
 }

@@ -23,7 +23,7 @@ setup_file() {
 	assert_equal "$(configmap settings)" saved
 
 	# from a machine that has no journal of the restore
-	ANSWERS=$(printf '%s\n' "${RESTORE: -4}" "kind-$CLUSTER") XDG_STATE_HOME=$SHARED/elsewhere \
+	ANSWERS=kind-$CLUSTER XDG_STATE_HOME=$SHARED/elsewhere \
 		run -0 watched play 'The restored state is the wrong one' 1 's/$/ -v 9 --report r.json/'
 	echo "$output" >"$SHARED/rollback"
 	ROLLBACK=$(run_of)
@@ -68,6 +68,7 @@ setup_file() {
 
 # Last, whatever the order of the tests: they need the runs.
 teardown_file() {
+	echo "$output"
 	on_nodes clean --older-than 1s --yes &&
 		assert_equal "$(old_data)$(on_all 'ls -d /etc/kubernetes/etcd-backup 2>/dev/null; true')" '' &&
 		run_deferred

@@ -15,5 +15,6 @@ setup() { export BUILD=$WORK; }
 }
 
 @test "a name that no test has is an error" {
-	run -1 e2e/run-tests no-such-test
+	run -1 e2e/run-tests test_buf no-such-test
+	assert_output 'no test is called no-such-test'
 }

@@ -16,7 +16,7 @@ setup_file() {
 	etcdctl put /registry/secrets/default/canary "$CANARY"
 	RECIPIENT=$(plugin keygen "$SHARED/key")
 	# this server misbehaves by the name of the bucket
-	background "$SHARED/s3.log" python3 e2e/s3/fault_server.py
+	background "$SHARED/s3.log" python3 e2e/servers/s3_faults.py
 	wait_for 30 "the S3 server" test -s "$SHARED/s3.log"
 	AWS_ENDPOINT_URL_S3=http://127.0.0.1:$(head -n 1 "$SHARED/s3.log")
 }

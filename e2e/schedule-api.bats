@@ -12,7 +12,7 @@ setup_file() {
 	mirror_pod etcd
 	mirror_pod kube-apiserver
 	k create namespace etcd-backup
-	background "$SHARED/s3.log" python3 e2e/s3/fault_server.py
+	background "$SHARED/s3.log" python3 e2e/servers/s3_faults.py
 	wait_for 30 "the S3 server" test -s "$SHARED/s3.log"
 	RECIPIENT=$(plugin keygen "$SHARED/key")
 	S3=http://127.0.0.1:$(head -n 1 "$SHARED/s3.log")

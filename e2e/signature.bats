@@ -197,3 +197,13 @@ node_with() {
 	assert_line --regexp '^warning: .*sign'
 	assert_json '.signature == null' "$STORE"/*.json
 }
+
+# as after `kubeadm init` with the old CA
+@test "another kube-system under the CA of signed snapshots is not saved" {
+	rm -r "$STORE" && mkdir "$STORE"
+	cluster_start
+	save
+	etcdctl put /registry/namespaces/kube-system '{"metadata": {"uid": "77777777"}}'
+	run -1 save
+	assert_line --regexp '^error: .*lost its data'
+}

@@ -20,8 +20,8 @@ store_with() {
 leader_is_etcdctls() {
 	local leader
 	leader=$(etcdctl_on "$FIRST_NODE" endpoint status -w fields | sed -n 's/^"Leader" : //p')
-	plugin status -o json |
-		jq -e --arg id "$(printf %016x "$leader")" '[.members[] | select(.role == "leader").id] == [$id]'
+	[[ $(plugin status -o json | jq -r '.members[] | select(.role == "leader").id') = \
+		$(printf %016x "$leader") ]]
 }
 
 @test "a healthy cluster with a fresh snapshot has no alarm" {

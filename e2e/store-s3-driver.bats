@@ -5,7 +5,7 @@ load lib/test
 
 # start_faulty VARIABLE SCHEME [CERTIFICATE KEY]: exports its URL as VARIABLE.
 start_faulty() {
-	background "$WORK/$1" python3 e2e/s3/fault_server.py "${@:3}"
+	background "$WORK/$1" python3 e2e/servers/s3_faults.py "${@:3}"
 	wait_for 30 "the server's port" grep -qx '[0-9]\+' "$WORK/$1"
 	export "$1=$2://127.0.0.1:$(<"$WORK/$1")"
 }

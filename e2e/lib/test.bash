@@ -83,7 +83,8 @@ run_deferred() {
 	return $failed
 }
 teardown() { run_deferred; }
-teardown_file() { run_deferred; }
+# bats shows this only if setup_file has failed, where it does not print the last output itself
+teardown_file() { echo "${output:-}" && run_deferred; }
 
 # background LOG PROGRAM...: starts it, with both outputs in LOG, and sets $PID.  It is killed
 # when the test (or the file) ends.

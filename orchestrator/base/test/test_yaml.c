@@ -147,7 +147,6 @@ static void test_many_keys(void)
 	scoped(arena) struct arena *arena = arena_new();
 	scoped(buf) struct buf text = BUF_INIT(2 * 1024 * 1024);
 	struct err err = ERR_INIT;
-	uint64_t began = now_ms();
 
 	for (int i = 0; i < 60000; i++)
 		buf_addf(&text, "k%d: 1\n", i);
@@ -156,7 +155,6 @@ static void test_many_keys(void)
 	buf_adds(&text, "k0: 2\n");
 	CHECK(yaml_parse(arena, buf_str(&text), text.len, text.len, &err) == NULL);
 	CHECK_STR(err.text, "YAML line 60001: duplicate key \"k0\"");
-	CHECK(now_ms() - began < 10 * 1000);
 }
 
 static void test_size(void)

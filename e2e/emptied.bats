@@ -1,0 +1,36 @@
+# A member of kubeadm's that has started empty, and one that only looks like it.
+
+load lib/test
+load servers/node
+
+CONFIGMAPS=/registry/configmaps/kube-system
+
+put_uid() { etcdctl put /registry/namespaces/kube-system "{\"metadata\": {\"uid\": \"$1\"}}"; }
+
+setup() {
+	node_prepare
+	sed -i 's#^metadata: {#&annotations: {kubeadm.kubernetes.io/etcd.advertise-client-urls: x}, #' \
+		"$NODE/etc/kubernetes/manifests/etcd.yaml"
+	etcd_start
+	sshd_start
+	node_restorable
+	put_uid 11111111
+	etcdctl put $CONFIGMAPS/kubeadm-config x
+	etcdctl put $CONFIGMAPS/kubelet-config x
+	mkdir "$WORK/store"
+	GOOD=$(on_node save --to "$WORK/store" -o name)
+}
+
+@test "one deleted ConfigMap is no loss of all data" {
+	etcdctl del $CONFIGMAPS/kubeadm-config
+	run -0 on_node save "$WORK/s.db"
+}
+
+@test "the last good snapshot is not one that was taken of the emptied cluster" {
+	etcdctl del --prefix /registry
+	put_uid 22222222
+	sleep 1 # times are in whole seconds
+	on_node save --to "$WORK/store" --force-cluster
+	run -3 on_node status --from "$WORK/store"
+	assert_line --regexp "^alarm .*lost its data.*last good snapshot is $GOOD"
+}

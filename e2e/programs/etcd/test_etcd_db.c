@@ -9,11 +9,13 @@
 #include "db/db_trim.h"
 #include "db/object_counts.h"
 #include "e2e/programs/etcd/lab.h"
+#include "etcd/cluster_check.h"
 
 #include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 enum { KEYS = 3000, TXN_KEYS = 120, HASH_SIZE = 32 };
 
@@ -341,6 +343,51 @@ static void test_all_deleted(void)
 	same("empty-compacted.db", &facts);
 }
 
+/* A restore of that snapshot with a raised revision has the HashKV that we predict. */
+static void same_restored(const char *name)
+{
+	struct etcd *etcd = lab_member(&lab, name, false);
+	scoped(mem) char *peers = lab_initial(&etcd, 1), *file = mem_printf("%s.db", name);
+	scoped(mem) char *path = lab_path(&lab, file);
+	scoped(mem) char *restore = mem_printf(
+		"%s/etcdutl snapshot restore %s --data-dir %s --name %s --initial-cluster %s "
+		"--initial-advertise-peer-urls %s --bump-revision 1000 --mark-compacted >%s.log "
+		"2>&1",
+		lab.bin, path, etcd->dir, etcd->name, peers, etcd->peer, path);
+	scoped(bolt_map) struct bolt_map map;
+	scoped(etcd_db) struct etcd_db db = { 0 };
+	struct etcd_restored_hash restored;
+	struct etcd_db_facts facts;
+	struct etcd_hash theirs;
+	struct err err = ERR_INIT;
+	uint32_t ours = 0;
+
+	open_map(path, HASH_SIZE, &map);
+	CHECK(!etcd_db_read(&map, &db, &facts, &err) &&
+	      !etcd_db_restored_hash(&db, &restored, &err));
+	CHECK_INT(system(restore), 0);
+	lab_start(&lab, etcd, peers, NULL);
+	const uint64_t raised = lab_wait(&lab, etcd, true).revision;
+	scoped(etcd_client) struct etcd_client *client = lab_client(&lab, etcd);
+	for (int i = 0; i < 100; i++) { /* it ends the compaction in the background */
+		CHECK_INT(cluster_check_hash(client, raised, deadline_in(CALL_MS), &theirs, &err),
+			  0);
+		if (etcd_restored_hash_at(&restored, &theirs, &ours))
+			break;
+		usleep(100 * 1000);
+	}
+	CHECK_INT(ours, theirs.hash);
+	lab_end(etcd, SIGKILL);
+}
+
+static void test_restored(void)
+{
+	static const char *const names[] = { "filled", "after", "deleted", "gone", "empty" };
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+		same_restored(names[i]);
+}
+
 /* The member's own file, after its end, with authentication on: larger than its pages say. */
 static void test_data_dir(void)
 {
@@ -366,4 +413,5 @@ static void test_data_dir(void)
 }
 
 TESTS(TEST(test_fresh), TEST(test_filled), TEST(test_compacted), TEST(test_last_deleted),
-      TEST(test_objects), TEST(test_present), TEST(test_all_deleted), TEST(test_data_dir))
+      TEST(test_objects), TEST(test_present), TEST(test_all_deleted), TEST(test_restored),
+      TEST(test_data_dir))

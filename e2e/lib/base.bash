@@ -42,3 +42,39 @@ flip_bit() {
 
 # sha256 [FILE]: prints the hash alone.
 sha256() { sha256sum "$@" | cut -c 1-64; }
+
+# --- cleaning up; these need a folder in $WORK
+
+# defer COMMAND...: runs when the test ends, however it ends; the last one first.  In setup_file:
+# when the file's last test has ended.  If it fails, the test fails.
+defer() {
+	mkdir -p "$WORK/.deferred"
+	printf '%s\0' "$@" >"$WORK/.deferred/$(date +%s%N)"
+}
+
+run_deferred() {
+	local files=("$WORK"/.deferred/*) i command failed=0
+	[[ -e ${files[0]} ]] || return 0
+	for ((i = ${#files[@]} - 1; i >= 0; i--)); do
+		mapfile -d '' command <"${files[i]}"
+		rm "${files[i]}"
+		"${command[@]}" || { echo "deferred, and failed: ${command[*]}" && failed=1; }
+	done
+	return $failed
+}
+
+# background LOG PROGRAM...: starts it, with both outputs in LOG, and sets $PID.  It is killed
+# when the test (or the file) ends.
+background() {
+	: >>"$1"
+	"${@:2}" >>"$1" 2>&1 </dev/null 3>&- &
+	PID=$!
+	defer end_process $PID
+}
+
+# end_process PID: kills it, and waits until it is gone.
+end_process() {
+	kill -KILL "$1" 2>/dev/null || return 0
+	wait "$1" 2>/dev/null || true
+	while [[ $(ps -o state= -p "$1") = [^Z] ]]; do sleep 0.05; done
+}

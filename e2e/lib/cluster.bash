@@ -21,6 +21,14 @@ cluster_settles() {
 	wait_for 120 "etcd's pods in the API" etcd_pods_listed
 }
 
+# drop_broken_cluster: to be deferred by a test that cannot undo its harm if it fails half-way.
+# The next need_cluster then makes a new cluster.
+drop_broken_cluster() {
+	[[ -z ${BATS_TEST_COMPLETED:-} ]] || return 0
+	on_all 'hostname; find /var/lib/etcd /etc/kubernetes/{manifests,etcd-backup} -maxdepth 2; true'
+	if [[ -n $(leftovers) ]] || ! wait_for 60 "the API servers" api_ready; then kind/down 3>&-; fi
+}
+
 # on_nodes COMMAND ARGUMENT...: the plugin, which need not ask the API where the nodes are.
 on_nodes() { plugin "$1" --nodes "$NODES" "${@:2}"; }
 
@@ -45,6 +53,16 @@ expire_certificate() {
 
 # run_of: prints the run whose old data the plugin's last lines, in $output, offer to clean.
 run_of() { sed -n 's/^To .*: kubectl etcd-backup clean //p' <<<"$output" | grep .; }
+
+# reach STEP: the plugin that writes $WORK/log has begun that step.
+reach() {
+	wait_for 300 "step $1" grep -q " step [0-9/]* $1\$" "$WORK/log" || fail "$(<"$WORK/log")"
+}
+
+# locking_run: prints the run that holds the lock of a node.
+locking_run() {
+	on_all 'cut -d " " -f 2 /etc/kubernetes/etcd-backup/lock 2>/dev/null; true' | sort -u | grep .
+}
 
 assert_nothing_left() { assert_equal "$(leftovers)" ''; }
 

@@ -6,7 +6,7 @@ kind_up() {
 	local exports
 	exports=$(kind/up 3>&-) || return
 	# shellcheck disable=SC1090
-	. <(echo "$exports")
+	. <(grep -v ' ETCD_VERSION=' <<<"$exports") # the next kind/up would take that as an order
 	export ETCD_BACKUP_SSH_USER=ops ETCD_BACKUP_SSH_KEY=$SSH_KEY
 	export ETCD_BACKUP_SSH_KNOWN_HOSTS=$KNOWN_HOSTS
 	read -r FIRST_NODE SECOND_NODE THIRD_NODE _ <<<"$(node_names | xargs)"
@@ -121,6 +121,13 @@ without_etcd() {
 		trap 'mv /root/etcd.yaml /etc/kubernetes/manifests/' EXIT
 		while pgrep -x etcd >/dev/null; do sleep 0.2; done
 		$2"
+}
+
+# switch_off NODE, switch_on NODE.  A paused node's kernel would still accept connections.
+switch_off() { on "$1" 'iptables -I INPUT ! -i lo -j DROP' && docker pause "$1" >/dev/null; }
+switch_on() {
+	[[ $(docker inspect -f '{{.State.Paused}}' "$1") = true ]] || return 0
+	docker unpause "$1" >/dev/null && on "$1" 'iptables -D INPUT ! -i lo -j DROP'
 }
 
 # damage_log NODE...: etcd there refuses to start, because a checksum in its log is wrong.

@@ -36,19 +36,31 @@ secret_words() {
 		"$(sed -n 5p "$SSH_KEY")" "$(base64 -d <<<"$key" | sed -n 3p)" "${key:80:60}"
 }
 
-# assert_no_secret [FILE|FOLDER...]: $WORK/more-secrets may hold more words to look for.
+# write_words: into $WORK/words.  $WORK/more-secrets may hold more words to look for.
+write_words() {
+	secret_words >"$WORK/words"
+	[[ ! -e $WORK/more-secrets ]] || cat "$WORK/more-secrets" >>"$WORK/words"
+	refute grep -Eq '^.{0,20}$' "$WORK/words"
+}
+
+# assert_no_secret [FILE|FOLDER...]
 # Each search must find a copy of the words, or it would prove nothing.
 assert_no_secret() {
-	local words=$WORK/words word node found
+	local words=$WORK/words word found
 	for word in 'sudo -n ' COMMAND=/usr/bin/env PATH= kubectl-etcd_backup; do
 		grep -qF "$word" "$WORK/watched" || fail "the watch has not seen: $word"
 	done
-	secret_words >"$words"
-	[[ ! -e $WORK/more-secrets ]] || cat "$WORK/more-secrets" >>"$words"
-	refute grep -Eq '^.{0,20}$' "$words"
+	write_words
 	echo "$output${stderr:-}" >>"$WORK/watched"
 	found=$(grep -lrF -f "$words" "$WORK/watched" "$@" "$words")
 	assert_equal "$found" "$words"
+	assert_no_open_secret
+}
+
+# assert_no_open_secret: in no file on a node that is younger than the watch, and open to others.
+assert_no_open_secret() {
+	local words=$WORK/words node found
+	write_words
 	for node in $(node_names); do
 		found=$(docker exec -i "$node" sh -c 'umask 077; cat >/root/words
 			install -m 644 /root/words /root/planted

@@ -1,0 +1,298 @@
+# Faults in the middle of a restore on the real cluster.  The fault matrices try every step on fake
+# nodes.  These are the moments at which a real kubelet, etcd or network can behave otherwise.
+
+load lib/test
+load lib/cluster
+load lib/page
+load lib/secrets
+
+PAGE=docs/disaster.md
+
+setup() {
+	need_cluster
+	defer drop_broken_cluster
+	defer delete configmap/fault
+}
+
+# prepare: $WORK/s.db has "saved" where the cluster has "later".
+prepare() {
+	cluster_settles
+	forget_runs
+	rm -f "$WORK"/{log,s.db,s.db.json}
+	put_configmap fault saved
+	on_nodes save "$WORK/s.db" -q
+	put_configmap fault later
+}
+
+begin() { background "$WORK/log" "$PLUGIN" restore "$WORK/s.db" --yes --nodes "$NODES"; }
+
+# restore_until STEP: a new restore, $PID, has begun that step.
+restore_until() {
+	echo "at $1:"
+	prepare
+	begin
+	reach "$1"
+}
+
+# resume ARGUMENT...: on a machine that has no journal of the run.
+resume() { XDG_STATE_HOME=$(mktemp -d -p "$WORK") on_nodes resume --yes "$@"; }
+
+assert_works_with() {
+	wait_for 300 "the API servers" api_ready
+	assert_equal "$(configmap fault)" "$1"
+	wait_for 60 "members that agree" members_agree
+	assert_nothing_left
+	assert_new_pods_run
+}
+
+assert_restored() {
+	assert_works_with saved
+	assert_equal "$(old_data | wc -l)" 3
+}
+
+assert_undone() {
+	assert_works_with later
+	run -0 on_all 'ls -d /var/lib/etcd/.before-* /etc/kubernetes/etcd-backup/* 2>/dev/null; true'
+	assert_output ''
+}
+
+# assert_ends_well [COMMAND...]: the restore finishes, or undoes itself, or resume finishes it.
+# The command runs as soon as the restore has ended.
+assert_ends_well() {
+	await "$PID" "$WORK/log"
+	echo "$output"
+	"$@"
+	case $status in
+	0) assert_restored ;;
+	4) assert_undone ;;
+	5) run -0 resume "$(locking_run)" "$WORK/s.db" && assert_restored ;;
+	*) fail "exit status $status" ;;
+	esac
+}
+
+# --- the process ends
+
+@test "kill -9 after the swap: resume --undo brings the old data back" {
+	restore_until start-etcd
+	end_process "$PID"
+	assert_equal "$(old_data | wc -l)" 3
+	run -0 resume --undo
+	assert_undone
+}
+
+@test "kill -9 after the commit: the page's command finishes it elsewhere, and shows no secret" {
+	plant_secret
+	restore_until start-apiserver
+	end_process "$PID"
+	run -1 resume "$(locking_run)" --undo
+	assert_output --partial 'point of no return'
+	ANSWERS=kind-$CLUSTER XDG_STATE_HOME=$WORK/elsewhere run -0 watched \
+		play 'The restore stopped half-way, or my terminal is gone' 1 's/$/ -v 9/'
+	assert_no_secret "$WORK/log" "$XDG_STATE_HOME" "$WORK/elsewhere"
+	assert_restored
+}
+
+# bats test_tags=long
+@test "kill -9 at other steps: resume finishes the restore" {
+	for step in put-snapshot stop-apiserver swap-data wait-etcd wait-apiserver; do
+		restore_until $step
+		end_process "$PID"
+		run -0 resume "$(locking_run)" "$WORK/s.db"
+		assert_restored
+	done
+}
+
+# bats test_tags=long
+@test "kill -9 at other steps: resume --undo puts everything back" {
+	for step in put-snapshot stop-apiserver swap-data; do
+		restore_until $step
+		end_process "$PID"
+		run -0 resume "$(locking_run)" --undo
+		assert_undone
+	done
+}
+
+# bats test_tags=long
+@test "SIGTERM after the commit stops the restore, and resume finishes it" {
+	restore_until start-apiserver
+	kill -TERM "$PID"
+	await "$PID" "$WORK/log"
+	assert_failure 5
+	run -0 resume
+	assert_restored
+}
+
+# bats test_tags=long
+@test "a terminal that is closed before the commit: the restore undoes itself" {
+	local restore=("$PLUGIN" restore "$WORK/s.db" --yes) pid
+	prepare
+	background "$WORK/log" script -qec "exec ${restore[*]@Q}" /dev/null
+	on "$FIRST_NODE" 'timeout 300 sh -c "until [ -e /etc/kubernetes/etcd-backup/*/parked/etcd.yaml ]
+		do sleep 0.05; done"'
+	pid=$(pgrep -P "$PID")
+	end_process "$PID"
+	timeout 400 tail --pid "$pid" -f /dev/null
+	run -0 --separate-stderr plugin runs -o json
+	assert_json '.items | map(.outcome) == ["undone"]'
+	assert_undone
+}
+
+# bats test_tags=long
+@test "a restore that sleeps while another machine undoes it changes nothing when it wakes" {
+	restore_until stop-etcd
+	kill -STOP "$PID"
+	XDG_STATE_HOME=$WORK/elsewhere run -0 unshare --uts sh -c 'hostname elsewhere && exec "$@"' \
+		sh timeout 400 "$PLUGIN" resume "$(locking_run)" --undo --yes --nodes "$NODES"
+	kill -CONT "$PID"
+	await "$PID" "$WORK/log"
+	assert_failure 5
+	assert_line --regexp '^error: .*another process has taken over'
+	assert_undone
+}
+
+# --- a node fails
+
+reboot_node() {
+	docker restart -t 1 "$1"
+	wait_for 180 sshd on "$1" 'pgrep -x sshd'
+}
+
+# bats test_tags=long
+@test "a node reboots" {
+	for step in build-member stop-etcd start-etcd; do
+		restore_until $step
+		reboot_node "$SECOND_NODE"
+		assert_ends_well
+	done
+}
+
+# bats test_tags=long
+@test "the node whose API server starts ahead of the others reboots" {
+	restore_until start-apiserver
+	reboot_node "$FIRST_NODE"
+	assert_ends_well
+}
+
+# bats test_tags=long
+@test "a node's network is cut for a while" {
+	for step in stop-apiserver start-etcd start-apiserver; do
+		restore_until $step
+		on "$SECOND_NODE" 'iptables -I INPUT ! -i lo -j DROP; iptables -I OUTPUT ! -o lo -j DROP
+			sleep 8; iptables -D INPUT ! -i lo -j DROP; iptables -D OUTPUT ! -o lo -j DROP'
+		assert_ends_well
+	done
+}
+
+# bats test_tags=long
+@test "a kubelet restarts" {
+	for step in put-snapshot stop-apiserver start-etcd; do
+		restore_until $step
+		on "$SECOND_NODE" 'systemctl restart kubelet'
+		assert_ends_well
+	done
+}
+
+# bats test_tags=long
+@test "a disk fills up at the swap" {
+	defer cluster_settles
+	defer without_etcd "$SECOND_NODE" 'rm -f /var/lib/etcd/ballast
+		cp -a /var/lib/etcd /root/data && umount /var/lib/etcd &&
+		rm -rf /var/lib/etcd && mv /root/data /var/lib/etcd'
+	without_etcd "$SECOND_NODE" 'mv /var/lib/etcd /root/data && mkdir /var/lib/etcd &&
+		mount -t tmpfs -o size=900m,mode=0700 tmpfs /var/lib/etcd &&
+		cp -a /root/data/. /var/lib/etcd/ && rm -r /root/data'
+	wait_for 300 "three members" members_agree
+	restore_until swap-data
+	kill -STOP "$PID"
+	run -1 on "$SECOND_NODE" 'cat /dev/zero >/var/lib/etcd/ballast'
+	kill -CONT "$PID"
+	assert_ends_well on "$SECOND_NODE" 'rm /var/lib/etcd/ballast'
+}
+
+# lose_node_at STEP [--undo]: the run is ended on the others, which then serve.  The node returns,
+# and the run is ended there, too.
+lose_node_at() {
+	local id node
+	restore_until "$1"
+	kill -STOP "$PID"
+	id=$(locking_run)
+	defer switch_on "$THIRD_NODE"
+	switch_off "$THIRD_NODE"
+	kill -CONT "$PID"
+	await "$PID" "$WORK/log"
+	assert_failure 5
+	NODES=${NODES%,*} run -0 resume "$id" "${@:2}" --without "$THIRD_NODE" --assume-down
+	for node in "$FIRST_NODE" "$SECOND_NODE"; do
+		wait_for 120 "the API on $node" curl -fsk -m 5 "https://$(address_of "$node"):6443/readyz"
+	done
+	switch_on "$THIRD_NODE"
+	run -0 resume "$id" "${@:2}"
+}
+
+# bats test_tags=long
+@test "a node is lost before the commit: the others go back without it, and it follows later" {
+	lose_node_at start-etcd --undo
+	assert_works_with later
+}
+
+# bats test_tags=long
+@test "a node is lost after the commit: the others go on without it, and it follows later" {
+	lose_node_at start-apiserver
+	assert_works_with saved
+}
+
+# A frozen process takes no SIGTERM, a frozen kubelet does not kill it, and neither does this kill.
+# bats test_tags=long
+@test "an API server that does not die undoes the restore" {
+	local thaw='pkill -CONT -x "kubelet|kube-apiserver"'
+	prepare
+	change_file "$SECOND_NODE" /usr/bin/kill 'cp /bin/true /usr/bin/kill'
+	change_on "$SECOND_NODE" "${thaw/CONT/STOP}" "$thaw"
+	run -4 on_nodes restore "$WORK/s.db" --yes
+	assert_line --regexp "^error: $SECOND_NODE: "
+	on "$SECOND_NODE" "$thaw"
+	assert_undone
+}
+
+# --- a node has other data than the rest
+
+# bats test_tags=long
+@test "a member whose staged log is damaged undoes the restore" {
+	restore_until stop-controllers
+	kill -STOP "$PID"
+	on "$SECOND_NODE" 'printf damage | dd bs=1 seek=40 conv=notrunc status=none \
+		of="$(ls /var/lib/etcd/.restoring-*/member/wal/*.wal)"'
+	kill -CONT "$PID"
+	await "$PID" "$WORK/log"
+	assert_failure 4
+	assert_line --regexp "^error: $SECOND_NODE: "
+	assert_undone
+}
+
+# stage NODE SNAPSHOT: replaces the member that the run has built there by one with the same ids.
+stage() {
+	local members token bump
+	read -r members token bump < <(on "$1" 'cat /etc/kubernetes/etcd-backup/*/state.json' |
+		jq -r '"\(.initialCluster) \(.initialClusterToken) \(.bumpRevision)"')
+	"$ETCD/etcdutl" snapshot restore "$2" --data-dir "$WORK/other" --name "$1" --mark-compacted \
+		--initial-cluster "$members" --initial-cluster-token "$token" --bump-revision "$bump" \
+		--initial-advertise-peer-urls "https://$(address_of "$1"):2380"
+	tar -C "$WORK/other" -c member |
+		docker exec -i "$1" sh -c 'cd /var/lib/etcd/.restoring-* && rm -r member && tar -x'
+}
+
+# bats test_tags=long
+@test "a member with the right ids and another snapshot is found by its hash" {
+	need_etcd
+	prepare
+	on_nodes save "$WORK/other.db" -q
+	begin
+	reach stop-controllers
+	kill -STOP "$PID"
+	stage "$SECOND_NODE" "$WORK/other.db"
+	kill -CONT "$PID"
+	await "$PID" "$WORK/log"
+	assert_failure 4
+	assert_line --regexp '^error: .*HashKV'
+	assert_undone
+}

@@ -1,0 +1,151 @@
+# browse and extract on the real cluster, and the commands of docs/browse.md as they stand there.
+
+load lib/test
+load lib/cluster
+load lib/beside
+load lib/page
+load lib/secrets
+
+PAGE=docs/browse.md
+SHOP=configmaps,secrets,serviceaccounts,rolebindings,persistentvolumeclaims,services,deployments
+
+setup_file() {
+	need_cluster
+	plant_secret
+	k delete namespace/shop crd/widgets.example.com --ignore-not-found
+	defer delete namespace/shop crd/widgets.example.com
+	put "$(<e2e/data/shop.yaml)"
+	wait_for 60 "the controllers" k -n shop get serviceaccount/default configmap/kube-root-ca.crt
+	k -n shop rollout status deployment/web
+	on_nodes save "$SHARED/prod.db"
+	live_state >"$SHARED/live"
+}
+
+setup() { cp "$SHARED"/prod.db* "$WORK/"; }
+teardown() { run_deferred && assert_no_trace; }
+
+# objects ARGUMENT...: prints what kubectl gets, without what the cluster assigns.
+objects() {
+	k get "$@" -o json | jq -S '(.items // [.])[] | del(.status,
+		.metadata["uid", "resourceVersion", "generation", "creationTimestamp"],
+		.metadata.annotations["kubectl.kubernetes.io/last-applied-configuration"],
+		(.spec | select(.clusterIP != "None") | .clusterIP, .clusterIPs)) |
+		.metadata.annotations //= {}'
+}
+
+# remember ARGUMENT...: notes those objects.  assert_back: they are as they were.
+remember() {
+	REMEMBERED=("$@")
+	objects "$@" >"$WORK/remembered"
+	assert [ -s "$WORK/remembered" ]
+	defer put_shop_after_failure
+}
+assert_back() { objects "${REMEMBERED[@]}" | diff "$WORK/remembered" -; }
+put_shop_after_failure() { [[ -n ${BATS_TEST_COMPLETED:-} ]] || put "$(<e2e/data/shop.yaml)"; }
+
+@test "one object comes back by extract" {
+	remember -n shop configmap/settings
+	k -n shop delete configmap/settings
+	# kubectl diff ends with 1 when it finds a difference
+	run -0 play 'One object comes back' 1 '/kubectl diff/s/$/ || [ $? = 1 ]/'
+	assert_line --regexp '^\+ +currency: EUR'
+	refute_output --regexp 'managedFields|resourceVersion'
+	assert_back
+}
+
+# bats test_tags=long
+@test "one object comes back by browse and jq" {
+	remember -n shop configmap/settings
+	k -n shop delete configmap/settings
+	run -0 play 'One object comes back' 2
+	assert_back
+}
+
+@test "a namespace comes back" {
+	remember -n shop $SHOP
+	timeout 120 "$KUBECTL" delete namespace shop
+	run -0 play 'A namespace' 1
+	assert [ ! -e "$WORK/past.yaml" ]
+	run -1 play 'A namespace' 2
+	assert_line --regexp '^\+ +currency: EUR'
+	run -0 play 'A namespace' 3
+	wait_for 30 "the same objects" assert_back
+}
+
+@test "a custom resource definition comes back with its objects" {
+	remember widgets.example.com -A
+	k delete crd/widgets.example.com
+	run -0 play 'A custom resource definition with its objects' 1
+	assert_back
+}
+
+past() { KUBECONFIG=$WORK/past k "$@"; }
+
+# browse_open FLAG...: a browse, $PID, serves; $WORK/past is its kubeconfig.  When $WORK/open is
+# removed, its command asks once more, and ends with 7.
+browse_open() {
+	TMPDIR=$WORK background "$WORK/log" "$PLUGIN" browse "$WORK/prod.db" --nodes "$NODES" "$@" -- \
+		sh -c 'cp -p "$KUBECONFIG" "$0/past"; touch "$0/open"
+			while [ -e "$0/open" ]; do sleep 0.2; done
+			"$1" get ns default; exit 7' "$WORK" "$KUBECTL"
+	defer rm -f "$WORK/open"
+	wait_for 120 "the browse" test -e "$WORK/open" || fail "$(<"$WORK/log")"
+}
+
+browse_close() {
+	rm "$WORK/open"
+	await "$PID" "$WORK/log"
+}
+
+# The Secret is read, and the files on the nodes are searched while the servers run.
+examined_browse() {
+	browse_open -v 9 || return
+	past get secret planted -o 'jsonpath={.data.v}' | base64 -d >"$WORK/read"
+	past config view --raw -o 'jsonpath={.users[0].user.client-key-data}' >"$WORK/key"
+	{ base64 -d "$WORK/key" | sed -n 3p && cut -c 81-140 "$WORK/key"; } >"$WORK/more-secrets"
+	assert_no_open_secret &>"$WORK/open-secrets"
+	browse_close
+	echo "$output"
+	return "$status"
+}
+
+@test "a browse serves a Secret, and shows neither that nor its own key" {
+	run -7 watched examined_browse
+	assert_equal "$(<"$WORK/read")" "$(<"$SHARED/canary")"
+	assert_equal "$(stat -c %a "$WORK/past")" 600
+	assert_equal "$(<"$WORK/open-secrets")" ''
+	grep -q tool/drill-apiserver "$WORK/watched"
+	assert_no_secret
+	assert_equal "$(find "$WORK" -name 'etcd-backup-browse-*')" ''
+}
+
+@test "a browse refuses writes and the cluster's administrator; after kill -9 an undo removes it" {
+	local server
+	browse_open
+	run -1 past -n shop delete configmap settings
+	assert_output --partial Forbidden
+	server=$(past config view -o 'jsonpath={.clusters[0].cluster.server}')
+	run -1 k --server "$server" --insecure-skip-tls-verify get --raw /api/v1/namespaces
+	assert_output --regexp 'Unauthorized|must be logged in'
+
+	end_process "$PID"
+	assert_equal "$(drill_processes | wc -l)" 2
+	XDG_STATE_HOME=$WORK/elsewhere run -0 on_nodes resume "$(locking_run)" --undo --yes
+}
+
+# bats test_tags=long
+@test "extract says what the snapshot lacks" {
+	run -1 on_nodes extract "$WORK/prod.db" secret/settings -n shop
+	assert_output --regexp 'settings. not found.*hint: .*older snapshot'
+	run -1 on_nodes extract "$WORK/prod.db" gadgets/settings -n shop
+	assert_output --partial 'has no resource'
+}
+
+# bats test_tags=long
+@test "at its memory limit the kernel kills the browse's API server, and that is said" {
+	browse_open --node "$FIRST_NODE"
+	while [[ -e $WORK/open ]] && past get pods -A -o json; do :; done &>/dev/null 3>&- &
+	squeeze drill-apiserver
+	browse_close
+	assert_line --regexp "^warning: out of memory: .* the snapshot's API server at its limit"
+}

@@ -1,0 +1,139 @@
+# Drills on the three nodes of the real cluster.  None may leave a trace, or touch the live one.
+
+load lib/test
+load lib/cluster
+load lib/beside
+load lib/secrets
+
+PORT=23790
+
+setup_file() {
+	need_cluster
+	plant_secret
+	age-keygen -o "$SHARED/key" 2>/dev/null
+	export ETCD_BACKUP_STORE=$SHARED/store ETCD_BACKUP_IDENTITY=$SHARED/key
+	mkdir "$SHARED/store"
+	on_nodes save --encrypt-to "$(age-keygen -y "$SHARED/key")"
+	grep AGE-SECRET-KEY "$SHARED/key" >"$SHARED/more-secrets"
+	live_state >"$SHARED/live"
+	watched examined_drill
+	assert_equal "$(<"$SHARED/status")" 0 || fail "$(tail -n 30 "$SHARED/log")"
+}
+
+teardown() { run_deferred && assert_no_trace; }
+
+drill() { on_nodes drill latest --port-base $PORT --no-report "$@"; }
+
+# drill_until STEP FLAG...: a new drill, $PID, has begun that step.
+drill_until() {
+	background "$WORK/log" "$PLUGIN" drill latest --nodes "$NODES" --port-base $PORT "${@:2}"
+	reach "$1"
+}
+
+# The drill is stopped while its servers run, and what they are like is written down.
+examined_drill() {
+	drill_until read-drill-api --report "$SHARED/report.json" -o wide -v 9 || return
+	kill -STOP "$PID"
+	on "$FIRST_NODE" 'pid=$(pgrep -x drill-etcd)
+		systemctl show -p MemoryMax,RuntimeMaxUSec "$(ps -o unit= $pid)"
+		echo nice $(ps -o nice= $pid), oom $(cat /proc/$pid/oom_score_adj)' >"$SHARED/limits"
+	on_all 'ss -Hltnp | grep \"drill- | tr -s " " | cut -d " " -f 4' >"$SHARED/listening"
+	assert_no_open_secret &>"$SHARED/open-secrets"
+	on_nodes restore latest --dry-run=server &>"$SHARED/restore"
+	kill -CONT "$PID"
+	wait "$PID"
+	echo $? >"$SHARED/status"
+}
+
+@test "a drill proves the snapshot on every member, and through an API server" {
+	local hash
+	hash=$(jq -r '.snapshot.hashKV // empty' "$SHARED"/store/*Z.json)
+	run cat "$SHARED/log"
+	assert_line --regexp "^HashKV +$hash at revision .* on all members$"
+	assert_line --regexp '^objects +[0-9]+ in .* as many as in the snapshot$'
+	assert_line --regexp '^secrets +readable'
+	refute_line --regexp '^warning'
+	assert_json '.outcome == "done" and .apiDown == null and
+		(.members | length == 3 and all(.foundID and .foundID == .expectedID))' \
+		"$SHARED/report.json"
+}
+
+@test "a drill's report in the store counts for status, and for the plan of a restore" {
+	assert_json '.ok and .way == "nodes" and .members == 3' "$SHARED"/store/*.drill.json
+	run -0 on_nodes status --max-drill-age 1h
+	run -3 on_nodes status --max-drill-age 1s
+	assert_output --partial 'the last drill'
+	run -0 on_nodes restore latest --dry-run=server
+	assert_line --regexp '^  forecast .* [0-9]+ s'
+}
+
+@test "a drill's etcd is limited, is the first to be killed, and serves clients on loopback only" {
+	run cat "$SHARED/limits"
+	assert_line --regexp '^MemoryMax=[0-9]'
+	assert_line --regexp '^RuntimeMaxUSec=[0-9]'
+	assert_line 'nice 19, oom 1000'
+	run grep -v ":$((PORT + 1))$" "$SHARED/listening" # that is the peers' port
+	assert_count 3 ":$PORT$"
+	assert_count ${#lines[@]} '^127\.0\.0\.1:'
+}
+
+@test "a drill shows no secret" {
+	assert_equal "$(<"$SHARED/open-secrets")" ''
+	cp "$SHARED"/{watched,more-secrets} "$WORK/"
+	grep -q tool/drill-apiserver "$WORK/watched"
+	run cat "$SHARED/log"
+	assert_no_secret "$SHARED"/{report.json,state,store}
+}
+
+@test "no restore can begin beside a drill" {
+	run cat "$SHARED/restore"
+	assert_line --regexp '^error: .*holds the lock'
+}
+
+@test "a port that is taken on one node is refused" {
+	change_on "$SECOND_NODE" \
+		"systemd-run --collect -u taken socat TCP-LISTEN:$PORT,reuseaddr,fork /dev/null" \
+		'systemctl stop taken'
+	wait_for 30 "the listener" on "$SECOND_NODE" ": </dev/tcp/127.0.0.1/$PORT"
+	run -1 drill
+	assert_output --partial "$SECOND_NODE: check-drill: port $PORT is already in use"
+}
+
+@test "Ctrl-C while the members start removes them" {
+	drill_until start-drill --no-report
+	kill -INT "$PID"
+	await "$PID" "$WORK/log"
+	assert_failure 130
+}
+
+@test "the next drill removes what a killed one has left" {
+	local id
+	drill_until wait-etcd --no-report
+	end_process "$PID"
+	id=$(locking_run)
+	assert_equal "$(drill_processes | wc -l)" 3
+	run -0 drill --api=false
+	assert_output --partial "$id is dead"
+}
+
+# bats test_tags=long
+@test "members that die in the middle fail the drill" {
+	drill_until start-drill-api --no-report
+	on_all 'pkill -KILL -x drill-etcd'
+	await "$PID" "$WORK/log"
+	assert_failure 1
+	assert_line --regexp "the drill's (etcd|API server) has exited"
+}
+
+# bats test_tags=long
+@test "at its memory limit the kernel kills the drill's server, and not the live one" {
+	local -A name=([etcd]=etcd [apiserver]='API server')
+	for server in etcd apiserver; do
+		rm -f "$WORK/log"
+		drill_until start-drill-api --no-report
+		squeeze drill-$server
+		await "$PID" "$WORK/log"
+		assert_failure 1
+		assert_line --regexp "^error: $FIRST_NODE: .*the drill's ${name[$server]} at its limit"
+	done
+}

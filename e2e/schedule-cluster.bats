@@ -1,0 +1,113 @@
+# The CronJobs of `schedule` on the real cluster, with our image, saving to Ceph's S3 server.
+# bats file_tags=long
+
+load lib/test
+load lib/cluster
+
+IMAGE=localhost/etcd-backup:test
+NAMESPACE=etcd-backup-test
+
+setup_file() {
+	local node settings
+	need_cluster
+	need_built kubectl-etcd_backup # the image has no sanitizers
+	krew/image "$SHARED/image.tar" $IMAGE "amd64=$BUILD/kubectl-etcd_backup"
+	for node in $(node_names); do
+		docker exec -i "$node" ctr -n k8s.io images import - <"$SHARED/image.tar"
+	done
+	defer kind/s3 down
+	kind/s3 >"$SHARED/s3.env" 3>&-
+	mapfile -t settings <"$SHARED/s3.env"
+	export "${settings[@]}"
+	plugin keygen "$SHARED/key" >"$SHARED/recipient"
+}
+
+setup() {
+	cluster_settles
+	STORE=s3://backups/test-$BATS_TEST_NUMBER
+	remove_namespace
+	defer remove_namespace
+}
+
+kn() { k -n $NAMESPACE "$@"; }
+remove_namespace() { timeout 300 "$KUBECTL" delete namespace $NAMESPACE --ignore-not-found; }
+
+schedule() {
+	plugin schedule --apply -n $NAMESPACE --image $IMAGE --to "$STORE" --keep-last 3 \
+		--s3-endpoint "$AWS_ENDPOINT_URL_S3" --encrypt-to "$(<"$SHARED/recipient")" "$@"
+}
+give_keys() { kn create secret generic etcd-backup --from-env-file "$SHARED/s3.env"; }
+
+# start_job NAME [CRONJOB]
+start_job() { wait_for 60 "the API" kn create job "$1" --from "cronjob/${2:-etcd-backup}"; }
+job_end() { kn get job "$1" -o 'jsonpath={..conditions[*].type}' | grep -owE 'Complete|Failed'; }
+
+# assert_job_ends NAME Complete|Failed
+assert_job_ends() {
+	wait_for 240 "the job's end" job_end "$1" || true
+	[[ $(job_end "$1") = "$2" ]] || fail "$(kn get pods -o wide && kn logs -l "job-name=$1")"
+}
+
+has_saved() { kn get events --field-selector reason=Saved -o name | grep .; }
+
+@test "a job without keys fails, and says why where people look" {
+	schedule
+	start_job no-keys
+	assert_job_ends no-keys Failed
+	run -0 kn get pods -o 'jsonpath={..terminated.message}'
+	assert_output --partial 'no S3 credentials'
+	run -0 kn describe cronjob etcd-backup
+	assert_line --regexp 'SaveFailed.*no S3 credentials'
+	run -3 plugin status
+	assert_output --partial "$NAMESPACE/etcd-backup failed: no S3 credentials"
+}
+
+@test "the CronJob saves by itself, the drill's job proves that snapshot, and it is restored" {
+	defer delete configmap/scheduled
+	put_configmap scheduled saved
+	schedule --every 1m --drill weekly
+	give_keys
+	kn create secret generic etcd-backup-drill --from-file "identity=$SHARED/key"
+	wait_for 180 "a save" has_saved
+	kn patch cronjob etcd-backup -p '{"spec": {"suspend": true}}'
+	start_job drill etcd-backup-drill
+	assert_job_ends drill Complete
+	run -0 plugin status --from "$STORE" --max-age 1h --max-drill-age 1h
+	assert_output --partial "$NAMESPACE/etcd-backup: saved kind"
+	assert_output --partial "$NAMESPACE/etcd-backup-drill: drilled kind"
+
+	put_configmap scheduled later
+	run -0 plugin restore latest --from "$STORE" --identity "$SHARED/key" --yes
+	assert_equal "$(configmap scheduled)" saved
+}
+
+@test "a job saves although a member has just been killed" {
+	schedule
+	give_keys
+	on "$FIRST_NODE" 'pkill -KILL -x etcd'
+	start_job killed
+	assert_job_ends killed Complete
+}
+
+tries_again() { kn logs -l "job-name=$1" | grep 'trying again'; }
+start_store() {
+	curl -so /dev/null "$AWS_ENDPOINT_URL_S3" ||
+		radosgw -n client.rgw -c "${KUBECONFIG%/*}/s3/ceph.conf" &>/dev/null 3>&-
+}
+
+@test "a job waits for a store that is away, and ends on another node when its own is drained" {
+	local node
+	schedule
+	give_keys
+	defer start_store
+	end_process "$(<"${KUBECONFIG%/*}/s3/run/client.rgw.pid")"
+	start_job away
+	wait_for 130 "a second try" tries_again away
+	node=$(kn get pods -l job-name=away -o 'jsonpath={.items[0].spec.nodeName}')
+	defer k uncordon "$node"
+	timeout 90 "$KUBECTL" drain "$node" --pod-selector job-name=away --force
+	start_store
+	assert_job_ends away Complete
+	run -0 kn get pods --field-selector status.phase=Succeeded -o 'jsonpath={..nodeName}'
+	refute_output "$node"
+}

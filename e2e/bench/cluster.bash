@@ -1,0 +1,70 @@
+# What the benchmarks on a real cluster share.  Sourced at the top of the repository, with $PLUGIN.
+# shellcheck disable=SC2154
+
+. e2e/lib/base.bash
+. e2e/lib/kind.bash
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+export XDG_STATE_HOME=$work/state
+
+controllers_lead() {
+	local renewed
+	renewed=$(k -n kube-system get lease kube-controller-manager -o 'jsonpath={.spec.renewTime}')
+	[[ $renewed > $(date -u -d '-5 sec' +%FT%T) ]]
+}
+
+settle() {
+	wait_for 300 "the API" api_ready
+	wait_for 300 "the controllers" controllers_lead
+	sleep 15 # kubelet's housekeeping and a quiet processor
+}
+
+# fill MB: keys that Kubernetes does not look at, 10 KB each, 100 a transaction
+fill() {
+	docker exec -i "$FIRST_NODE" bash -es "$1" <<'B'
+pki=/etc/kubernetes/pki/etcd etcdctl=/proc/$(pgrep -xo etcd)/root/usr/local/bin/etcdctl
+for ((i = 0; i < $1; i++)); do
+	head -c 780000 /dev/urandom | base64 -w 10400 |
+		awk -v i=$i 'NR == 1 { print "" } { print "put /bench/" i "/" NR, $0 } END { print "\n" }' |
+		$etcdctl --cacert $pki/ca.crt --cert $pki/server.crt --key $pki/server.key txn >/dev/null
+done
+B
+}
+
+# measure NAME COMMAND...: prints how long the API was down, the whole time, and the peak memory
+measure() {
+	local name=$1 probe from whole
+	shift
+	e2e/bench/probe >"$work/down" &
+	probe=$!
+	sleep 3
+	from=$EPOCHREALTIME
+	python3 - "$work" "$@" >"$work/rss" <<'P' || { tail -n 5 "$work/err"; kill $probe; return 1; }
+import resource, subprocess, sys
+out, err = (open(f"{sys.argv[1]}/{name}", "w") for name in ("out", "err"))
+status = subprocess.call(sys.argv[2:], stdin=subprocess.DEVNULL, stdout=out, stderr=err)
+print(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss // 1024)
+sys.exit(status)
+P
+	whole=$(bc <<<"$EPOCHREALTIME - $from")
+	sleep 2
+	kill $probe
+	wait $probe || true
+	printf '%-16s API down %6s s   whole %6.1f s   peak memory %4s MiB\n' \
+		"$name" "$(<"$work/down")" "$whole" "$(<"$work/rss")"
+	grep -hE '^ +[0-9.]+ |^restored' "$work/err" "$work/out" | sed 's/^/      /' || true
+	cat "$work/down" >>"$work/down-$name"
+	echo "$whole" >>"$work/whole-$name"
+}
+
+forget_runs() { on_all 'rm -rf /var/lib/etcd/.before-* /etc/kubernetes/etcd-backup'; }
+
+# ours LABEL: a restore of $work/LABEL.db
+ours() {
+	measure "ours-$1" "$PLUGIN" restore "$work/$1.db" --yes
+	forget_runs
+}
+
+ratio() { bc <<<"scale=2; $1 / $2"; }
+# median KIND NAME: of the figures in $work/KIND-NAME
+median() { sort -n "$work/$1-$2" | awk '{ v[NR] = $1 } END { print v[int((NR + 1) / 2)] }'; }

@@ -31,6 +31,17 @@ int apiserver_ask_ready(struct node *node, const struct play_node *self, uint64_
 	return client ? ask_ready(client, deadline, err) : -1;
 }
 
+/* An API server that etcd refuses logs only that something has timed out. */
+static int hint_at_log(const struct play_ctx *ctx, struct err *err)
+{
+	return err_hint(err,
+			"on the node: crictl ps -a, /var/log/pods/kube-system_kube-apiserver-*%s",
+			ctx->snapshot_has_auth ? "; etcd's auth is on: add the CN of its "
+						 "client certificate as a user "
+						 "(etcdctl user add), then resume"
+					       : "");
+}
+
 static int wait_ready(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		      struct err *err)
 {
@@ -46,21 +57,14 @@ static int wait_ready(struct node *node, const struct play_ctx *ctx, uint64_t de
 			return -1;
 		log_at(4, "%s: %s", node->name, err->text);
 		if (pod_log_gave_up(node, ctx, api_pods[0], ERR_KUBE, &next_look, err))
-			return -1;
+			return ctx->snapshot_has_auth ? hint_at_log(ctx, err) : -1;
 		if (now_ms() >= deadline) {
 			struct err silent = ERR_INIT;
 			/* the node is reachable: ERR_KUBE tells play.c not to retry */
 			if (!node_run(node, argv("true"), deadline_in(ASK_MS), NULL, &silent))
 				err->code = ERR_KUBE;
 			err_in(err, "the API server is not ready");
-			return err_hint(err,
-					"on the node: crictl ps -a, "
-					"/var/log/pods/kube-system_kube-apiserver-*%s",
-					ctx->snapshot_has_auth
-						? "; etcd's auth is on: add the CN of its "
-						  "client certificate as a user "
-						  "(etcdctl user add), then resume"
-						: "");
+			return hint_at_log(ctx, err);
 		}
 		if (probe_pause(node, POLL_MS, err))
 			return -1;

@@ -91,7 +91,8 @@ assert_serves_with_auth() {
 	local id
 	save_with_auth
 	run -5 timeout 900 "$PLUGIN" restore "$WORK/changed.db" --yes
-	assert_output --regexp 'error: [^:]*: wait-apiserver: .*auth'
+	assert_line --regexp '^error: [^:]*: wait-apiserver: '
+	assert_line --regexp '^hint: .*etcdctl user add'
 	id=$(locking_run)
 	add_api_user etcdctl_on "$FIRST_NODE" --user root:secret
 	run -0 on_nodes resume "$id" --yes

@@ -98,5 +98,5 @@ unsealed() { age -d -i "$SHARED/key" "$SHARED/store/$(recipe "$1.name")" | zstd 
 	run -3 --separate-stderr plugin diff latest --from "$SHARED/store" --identity "$SHARED/key" \
 		--live --names --exit-code -o json
 	assert_json 'any(.names[]; [.change, .resource, .name] == ["added", "secrets", "new"])'
-	output+=$stderr refute_output --regexp "no-output|$(printf no-output | base64)"
+	output+=${stderr?} refute_output --regexp "no-output|$(printf no-output | base64)"
 }

@@ -66,10 +66,9 @@ setup_file() {
 	assert_output "$ROLLBACK"
 }
 
-# Last, whatever the order of the tests: they need the runs.
+# clean removes all that both runs have kept.  It comes last, because the tests need the runs.
 teardown_file() {
 	echo "$output"
-	on_nodes clean --older-than 1s --yes &&
-		assert_equal "$(old_data)$(on_all 'ls -d /etc/kubernetes/etcd-backup 2>/dev/null; true')" '' &&
-		run_deferred
+	run_deferred && on_nodes clean --older-than 1s --yes && assert_equal "$(old_data)" '' &&
+		on_all 'test ! -e /etc/kubernetes/etcd-backup'
 }

@@ -74,7 +74,8 @@ unsealed() { age -d -i "$SHARED/key" "$SHARED/store/$(recipe "$1.name")" | zstd 
 }
 
 @test "when a node's files cannot be read, nothing is saved and the node is named" {
-	change_on "$FIRST_NODE" 'ln -s /nowhere /etc/kubernetes/away.conf' 'rm /etc/kubernetes/away.conf'
+	local link=/etc/kubernetes/away.conf
+	change_on "$FIRST_NODE" "ln -s /nowhere $link" "rm $link"
 	mkdir "$WORK/store"
 	run -1 plugin save --to "$WORK/store" --with-pki --encrypt-to "$RECIPIENT"
 	assert_line --regexp "^error: .*$FIRST_NODE: .*away.conf"

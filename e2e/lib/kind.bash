@@ -61,7 +61,7 @@ members_agree() {
 	local node revision hashes
 	revision=$(revisions | sort -n | head -n 1)
 	hashes=$(for node in $(node_names); do
-		etcdctl_on "$node" endpoint hashkv --rev "$revision" | cut -d , -f 2 | grep . || echo "$node"
+		etcdctl_on "$node" endpoint hashkv --rev "$revision" | cut -d , -f 2 | grep . || echo none
 	done)
 	[[ $(sort -u <<<"$hashes") =~ ^\ [0-9]+$ ]]
 }

@@ -72,6 +72,7 @@ put_shop_after_failure() { [[ -n ${BATS_TEST_COMPLETED:-} ]] || put "$(<e2e/data
 	wait_for 30 "the same objects" assert_back
 }
 
+# bats test_tags=long
 @test "a custom resource definition comes back with its objects" {
 	remember widgets.example.com -A
 	k delete crd/widgets.example.com

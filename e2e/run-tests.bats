@@ -18,3 +18,12 @@ setup() { export BUILD=$WORK; }
 	run -1 e2e/run-tests test_buf no-such-test
 	assert_output 'no test is called no-such-test'
 }
+
+@test "the daemon that kind/up starts keeps no descriptor of its caller" {
+	. kind/lib.sh
+	detach "$WORK/log" sleep 60 7>/dev/null
+	local pid=$!
+	defer kill $pid
+	until [[ $(<"/proc/$pid/comm") = sleep ]]; do sleep 0.05; done
+	assert_equal "$(cd "/proc/$pid/fd" && echo *)" '0 1 2'
+}

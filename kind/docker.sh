@@ -60,10 +60,9 @@ start_own_dockerd() {
   own_daemon_pid >/dev/null || rm -f "$DOCKER_DIR/pid"
   # --config-file: ignore the host's daemon.json, which may conflict with these flags.
   echo '{}' >"$DOCKER_DIR/daemon.json"
-  setsid dockerd --host "$OWN_SOCKET" --data-root "$DOCKER_DIR/data" --exec-root "$DOCKER_DIR/exec" \
+  detach "$DOCKER_DIR/log" dockerd --host "$OWN_SOCKET" --data-root "$DOCKER_DIR/data" --exec-root "$DOCKER_DIR/exec" \
     --pidfile "$DOCKER_DIR/pid" --config-file "$DOCKER_DIR/daemon.json" --bridge "$BRIDGE" \
-    --default-address-pool base=172.29.0.0/16,size=24 "${runtime[@]}" \
-    >"$DOCKER_DIR/log" 2>&1 </dev/null 9>&- &
+    --default-address-pool base=172.29.0.0/16,size=24 "${runtime[@]}"
   export DOCKER_HOST=$OWN_SOCKET
   wait_for 60 daemon_answers && return
   tail -n 20 "$DOCKER_DIR/log" >&2

@@ -41,7 +41,7 @@ CPPFLAGS += -D_GNU_SOURCE -Iorchestrator -I.
 CFLAGS   ?= -O2 -g
 LDHARD   := -pie -Wl,-z,relro,-z,now
 
-LIB_SRC    := $(wildcard orchestrator/*/*.c)
+LIB_SRC    := $(shell find orchestrator -name "*.c" -not -path "*/test/*" -not -path "*/fuzz/*" | sort)
 PLUGIN_SRC := plugin/main.c $(wildcard plugin/*/*.c)
 TEST_SRC   := $(wildcard orchestrator/*/test/test_*.c plugin/*/test/test_*.c)
 E2E_SRC    := $(wildcard $(addprefix e2e/programs/,sshd/*.c s3/*.c age/*.c report/*.c kubeconfig/*.c))
@@ -288,8 +288,8 @@ test-unit:
 # the code that changes nodes: the playbook runner, journal, verbs, and manifest and member parsing
 COVERED     := $(sort $(wildcard orchestrator/play/play.c orchestrator/play/play_step.c \
                orchestrator/play/play_commit.c orchestrator/verbs/manifests.c orchestrator/verbs/park_manifest.c orchestrator/play/journal*.c orchestrator/verbs/verb*.c \
-               orchestrator/etcd/static_pod*.c orchestrator/etcd/cluster*.c))
-COVER_TESTS := $(patsubst %.c,$(BUILD)/cov/test/%,$(PLAY_TESTS) $(wildcard orchestrator/etcd/test/test_static_pod*.c \
+               orchestrator/kube/static_pod*.c orchestrator/etcd/cluster*.c))
+COVER_TESTS := $(patsubst %.c,$(BUILD)/cov/test/%,$(PLAY_TESTS) $(wildcard orchestrator/kube/test/test_static_pod*.c \
                orchestrator/etcd/test/test_cluster*.c))
 coverage: deps
 	@mkdir -p $(BUILD)

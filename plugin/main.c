@@ -5,7 +5,7 @@
 #include "base/linux.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "node/ssh.h"
+#include "node/ssh/ssh.h"
 #include "plugin/cli/help.h"
 #include "plugin/cli/options.h"
 #include "plugin/cli/output.h"

@@ -4,7 +4,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "node/quote.h"
-#include "node/ssh.h"
+#include "node/ssh/ssh.h"
 
 #include <poll.h>
 #include <stdlib.h>

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "node/node.h"
-#include "node/ssh_config.h"
+#include "node/ssh/ssh_config.h"
 
 /*
  * Name, address and the settings' strings are borrowed.  Nothing is sent before node_open.

@@ -1,7 +1,7 @@
 #include "snapshot/seal.h"
 
 #include "base/text.h"
-#include "snapshot/age_seal.h"
+#include "snapshot/age/age_seal.h"
 #include "snapshot/thread_stage.h"
 
 static const struct {

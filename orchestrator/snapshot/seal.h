@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "snapshot/age_key.h"
+#include "snapshot/age/age_key.h"
 #include "snapshot/compress.h"
 #include "snapshot/hash_stage.h"
 

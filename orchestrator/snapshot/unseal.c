@@ -5,7 +5,7 @@
 #include "snapshot/unseal.h"
 
 #include "base/mem.h"
-#include "snapshot/age_open.h"
+#include "snapshot/age/age_open.h"
 #include "snapshot/compress.h"
 
 #include <stdlib.h>

@@ -10,7 +10,7 @@
 #include "etcd/cluster.h"
 #include "etcd/static_pod.h"
 #include "node/node.h"
-#include "verbs/drill.h"
+#include "verbs/drill/drill.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -6,7 +6,7 @@
 #include "base/mem.h"
 #include "etcd/cluster_check.h"
 #include "etcd/etcd_alarm.h"
-#include "verbs/drill.h"
+#include "verbs/drill/drill.h"
 #include "verbs/pod_log.h"
 #include "verbs/probe.h"
 #include "verbs/verb.h"

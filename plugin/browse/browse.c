@@ -5,7 +5,7 @@
 #include "plugin/cli/progress.h"
 #include "plugin/drill/drill.h"
 #include "plugin/run/run_playbook.h"
-#include "verbs/drill.h"
+#include "verbs/drill/drill.h"
 
 #include <string.h>
 

@@ -6,7 +6,7 @@
 #include "etcd/api_resources.h"
 #include "plugin/browse/browse.h"
 #include "plugin/cli/output.h"
-#include "verbs/drill.h"
+#include "verbs/drill/drill.h"
 
 #include <string.h>
 

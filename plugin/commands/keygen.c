@@ -3,7 +3,7 @@
  */
 #include "plugin/cli/options.h"
 #include "plugin/cli/output.h"
-#include "snapshot/age_keyfile.h"
+#include "snapshot/age/age_keyfile.h"
 
 #include <string.h>
 

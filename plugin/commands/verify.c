@@ -6,7 +6,7 @@
 #include "plugin/cli/progress.h"
 #include "plugin/snapshot/verify_pki.h"
 #include "plugin/store/store_options.h"
-#include "snapshot/age_keyfile.h"
+#include "snapshot/age/age_keyfile.h"
 
 /* The files of `save --with-pki`, if the recipe names any. */
 static int verify_pki_beside(const struct options *opts, const struct snapshot *snapshot,

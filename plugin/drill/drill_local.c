@@ -1,7 +1,7 @@
 /*
  * All members run on this machine, listen only on 127.0.0.1, and require the drill's certificate.
  */
-#include "verbs/verb_drill_local.h"
+#include "verbs/drill/verb_drill_local.h"
 
 #include "base/mapped_file.h"
 #include "base/text.h"

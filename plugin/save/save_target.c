@@ -4,7 +4,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "plugin/store/store_options.h"
-#include "snapshot/age_keyfile.h"
+#include "snapshot/age/age_keyfile.h"
 #include "snapshot/drill_report.h"
 #include "store/clusters.h"
 #include "store/signers.h"

@@ -6,7 +6,7 @@
 #include "plugin/cli/suggest.h"
 #include "plugin/store/latest_snapshot.h"
 #include "plugin/store/store_options.h"
-#include "snapshot/age_keyfile.h"
+#include "snapshot/age/age_keyfile.h"
 #include "snapshot/drill_report.h"
 #include "snapshot/hash_stage.h"
 #include "snapshot/unseal.h"

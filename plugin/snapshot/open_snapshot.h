@@ -7,7 +7,7 @@
 
 #include "plugin/cli/options.h"
 #include "plugin/snapshot/memory_file.h"
-#include "snapshot/age_key.h"
+#include "snapshot/age/age_key.h"
 #include "snapshot/recipe.h"
 #include "snapshot/snapshot_file.h"
 #include "store/store.h"

@@ -6,9 +6,9 @@
  *
  * Exit status 1 with code and words on stderr.
  */
-#include "snapshot/age_keyfile.h"
-#include "snapshot/age_open.h"
-#include "snapshot/age_seal.h"
+#include "snapshot/age/age_keyfile.h"
+#include "snapshot/age/age_open.h"
+#include "snapshot/age/age_seal.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "base/test/check.h"
-#include "store/s3_request.h"
+#include "store/s3/s3_request.h"
 #include "store/store.h"
 
 #include "base/digest.h"

@@ -10,7 +10,7 @@
 #include "base/test/check.h"
 #include "node/fleet.h"
 #include "node/node_ssh.h"
-#include "node/ssh.h"
+#include "node/ssh/ssh.h"
 #include "verbs/upload.h"
 
 #include <poll.h>

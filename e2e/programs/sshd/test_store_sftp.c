@@ -5,8 +5,8 @@
 #include "e2e/programs/sshd/place.h"
 
 #include "base/log.h"
-#include "node/ssh.h"
-#include "node/ssh_sftp.h"
+#include "node/ssh/ssh.h"
+#include "node/ssh/ssh_sftp.h"
 
 #include <sys/stat.h>
 #include <time.h>

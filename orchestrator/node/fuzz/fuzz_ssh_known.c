@@ -1,7 +1,7 @@
 /*
  * fuzz_ssh_known: text as known_hosts, asked for a host on the usual port and on another.
  */
-#include "node/ssh_known.h"
+#include "node/ssh/ssh_known.h"
 
 #include <stdint.h>
 #include <stdlib.h>

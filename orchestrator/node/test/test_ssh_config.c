@@ -4,7 +4,7 @@
  */
 #include "base/file.h"
 #include "base/test/check.h"
-#include "node/ssh_config.h"
+#include "node/ssh/ssh_config.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,7 +3,7 @@
  * revoked.
  */
 #include "base/test/check.h"
-#include "node/ssh_known.h"
+#include "node/ssh/ssh_known.h"
 
 #define KEY_A "QUFB" /* AAA */
 #define KEY_B "QkJC"

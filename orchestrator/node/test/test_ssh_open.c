@@ -4,7 +4,7 @@
  */
 #include "base/mem.h"
 #include "base/test/check.h"
-#include "node/ssh_session.h"
+#include "node/ssh/ssh_session.h"
 
 #include <errno.h>
 #include <glob.h>

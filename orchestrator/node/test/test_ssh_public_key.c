@@ -3,7 +3,7 @@
  */
 #include "base/mem.h"
 #include "base/test/check.h"
-#include "node/ssh_public_key.h"
+#include "node/ssh/ssh_public_key.h"
 
 #include <stdlib.h>
 #include <unistd.h>

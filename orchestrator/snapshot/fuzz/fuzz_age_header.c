@@ -4,8 +4,8 @@
  * it (age_header.c, age_armor.c).
  */
 #include "base/mem.h"
-#include "snapshot/age_armor.h"
-#include "snapshot/age_header.h"
+#include "snapshot/age/age_armor.h"
+#include "snapshot/age/age_header.h"
 
 #include <stdlib.h>
 #include <string.h>

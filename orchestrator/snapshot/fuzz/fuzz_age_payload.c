@@ -5,9 +5,9 @@
  * which chunks, rightly encrypted, stand in the file.
  */
 #include "base/mem.h"
-#include "snapshot/age_chunk.h"
-#include "snapshot/age_open.h"
-#include "snapshot/age_wrap.h"
+#include "snapshot/age/age_chunk.h"
+#include "snapshot/age/age_open.h"
+#include "snapshot/age/age_wrap.h"
 #include "snapshot/test/collect.h"
 
 #include <stdlib.h>

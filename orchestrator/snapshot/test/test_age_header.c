@@ -3,8 +3,8 @@
  */
 #include "base/mem.h"
 #include "base/test/check.h"
-#include "snapshot/age_armor.h"
-#include "snapshot/age_header.h"
+#include "snapshot/age/age_armor.h"
+#include "snapshot/age/age_header.h"
 
 #define V1 "age-encryption.org/v1\n"
 #define X "-> X25519 XEl0dJ6y3C7KZkgmgWUicg63EyXJiwBJW8PdYJ/cYBE\n"

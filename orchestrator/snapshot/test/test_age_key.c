@@ -4,8 +4,8 @@
  */
 #include "base/mem.h"
 #include "base/test/check.h"
-#include "snapshot/age_bech32.h"
-#include "snapshot/age_keyfile.h"
+#include "snapshot/age/age_bech32.h"
+#include "snapshot/age/age_keyfile.h"
 
 #include <fcntl.h>
 #include <stdlib.h>

@@ -4,10 +4,10 @@
  */
 #include "base/mem.h"
 #include "base/test/check.h"
-#include "snapshot/age_chunk.h"
-#include "snapshot/age_open.h"
-#include "snapshot/age_seal.h"
-#include "snapshot/age_wrap.h"
+#include "snapshot/age/age_chunk.h"
+#include "snapshot/age/age_open.h"
+#include "snapshot/age/age_seal.h"
+#include "snapshot/age/age_wrap.h"
 #include "snapshot/test/collect.h"
 
 enum { BIG = 8 * 1024 * 1024 };

@@ -1,7 +1,7 @@
 /*
  * fuzz_aws_profile: the input as both kinds of profile file, and as a command (aws_profile.c).
  */
-#include "store/aws_env.h"
+#include "store/s3/aws_env.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,8 +2,8 @@
  * fuzz_s3_xml: the input as every answer of S3 and STS (s3_xml.c), and as keys in JSON
  * (aws_service.c).
  */
-#include "store/aws_service.h"
-#include "store/s3_xml.h"
+#include "store/s3/aws_service.h"
+#include "store/s3/s3_xml.h"
 
 #include <stdlib.h>
 #include <string.h>

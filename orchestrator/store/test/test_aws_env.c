@@ -2,7 +2,7 @@
  * test_aws_env: where keys, region, endpoint and CA come from, and in which order.
  */
 #include "base/test/check.h"
-#include "store/aws_env.h"
+#include "store/s3/aws_env.h"
 #include "store/test/aws_clean.h"
 
 #include <signal.h>

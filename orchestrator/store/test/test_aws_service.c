@@ -5,8 +5,8 @@
 #include "base/http.h"
 #include "base/mem.h"
 #include "base/test/check.h"
-#include "store/aws_env.h"
-#include "store/s3_keys.h"
+#include "store/s3/aws_env.h"
+#include "store/s3/s3_keys.h"
 #include "store/test/aws_clean.h"
 
 #include <netinet/in.h>

@@ -2,7 +2,7 @@
  * test_s3_xml: answers of S3, and invalid ones.
  */
 #include "base/test/check.h"
-#include "store/s3_xml.h"
+#include "store/s3/s3_xml.h"
 
 #include "base/buf.h"
 

@@ -3,7 +3,7 @@
  * examples of the S3 documentation.
  */
 #include "base/test/check.h"
-#include "store/sigv4.h"
+#include "store/s3/sigv4.h"
 
 #include "base/mem.h"
 

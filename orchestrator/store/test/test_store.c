@@ -3,8 +3,8 @@
  */
 #include "base/mem.h"
 #include "base/test/check.h"
+#include "store/sftp/store_sftp.h"
 #include "store/store.h"
-#include "store/store_sftp.h"
 #include "store/test/no_s3.h"
 
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* test_drill_forecast: what a drill has measured, and what it cannot, make a restore's time without an API. */
 #include "base/test/check.h"
-#include "verbs/drill.h"
+#include "verbs/drill/drill.h"
 
 /* What no drill measures. */
 enum { FIXED = 2000 + 800 + 4000 + 1700 };

@@ -5,8 +5,8 @@
 #include "drill_trial.h"
 #include "play/test/fake_clock.h"
 #include "play/test/fake_files.h"
-#include "verbs/drill.h"
-#include "verbs/systemd_unit.h"
+#include "verbs/drill/drill.h"
+#include "verbs/drill/systemd_unit.h"
 
 #define ETCD_UNIT "kubectl-etcd-backup-" FAKE_RUN "-drill-etcd.service"
 #define API_UNIT "kubectl-etcd-backup-" FAKE_RUN "-drill-apiserver.service"

@@ -1,0 +1,358 @@
+/*
+ * Opens, keeps alive and closes a session; ssh_session.h explains how libssh2 is called.
+ * ssh_run.c, ssh_shell.c, ssh_tunnel.c and ssh_sftp.c use the session.
+ */
+#include "node/ssh/ssh.h"
+
+#include "base/file.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "node/ssh/ssh_session.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+#include <unistd.h>
+#include <uv.h>
+
+#ifndef MSG_NOSIGNAL
+#define MSG_NOSIGNAL 0 /* macOS: there the program ignores SIGPIPE */
+#endif
+
+enum {
+	READS = 64, /* libssh2 must return to us after this many reads */
+	/* sshd may close a session that is idle for a few seconds (ClientAliveInterval) */
+	ALIVE_MS = 1000,
+	ALIVE_S = 2,
+	POLL_MS = 250, /* retry this often: libssh2 may have buffered what we wait for */
+	/* sshd refuses a new channel until it has noticed that the last program exited */
+	CHANNEL_WAIT_MS = 2000,
+	WINDOW = 2 * 1024 * 1024, /* bytes that sshd may send before we have read them */
+	PACKET = 32 * 1024,
+	UNSENT_MAX = 64 * 1024 * 1024, /* never reached: see SSH_BACKLOG_LIMIT */
+};
+
+void ssh_init(void)
+{
+	libssh2_init(0);
+}
+
+/*
+ * This thread keeps an idle session open while we wait for the user, another node or a slow store.
+ */
+static void *keep_alive(void *arg)
+{
+	struct ssh *ssh = arg;
+	struct pollfd closing = { ssh->stop_read_fd, POLLIN, 0 };
+	sigset_t all;
+
+	sigfillset(&all); /* other threads handle signals */
+	pthread_sigmask(SIG_BLOCK, &all, NULL);
+	while (poll(&closing, 1, ALIVE_MS) <= 0) {
+		int next;
+		pthread_mutex_lock(&ssh->in_use);
+		if (!ssh->broken && !ssh_flush(ssh) && !ssh->unsent.len) {
+			if (ssh->by_command)
+				ssh_master_keep_alive(ssh);
+			else
+				libssh2_keepalive_send(ssh->session, &next);
+		}
+		pthread_mutex_unlock(&ssh->in_use);
+	}
+	return NULL;
+}
+
+static void start_keepalive(struct ssh *ssh)
+{
+	int ends[2];
+
+	libssh2_keepalive_config(ssh->session, 0, ALIVE_S);
+	if (file_pipe(ends))
+		return;
+	ssh->stop_read_fd = ends[0];
+	ssh->stop_write_fd = ends[1];
+	if (!pthread_create(&ssh->keepalive_thread, NULL, keep_alive, ssh))
+		return;
+	close(ssh->stop_read_fd); /* not fatal: most sshds need no keepalives */
+	close(ssh->stop_write_fd);
+	ssh->stop_read_fd = -1;
+}
+
+static void stop_keepalive(struct ssh *ssh)
+{
+	if (ssh->stop_read_fd < 0)
+		return;
+	close(ssh->stop_write_fd);
+	pthread_join(ssh->keepalive_thread, NULL);
+	close(ssh->stop_read_fd);
+	ssh->stop_read_fd = -1;
+}
+
+/* One login attempt.  On failure *unsupported names the feature libssh2 lacks, or is NULL. */
+static struct ssh *try_to_open(const struct ssh_target *target, bool by_command, uint64_t deadline,
+			       const char **unsupported, struct err *err)
+{
+	struct ssh *ssh = mem_zalloc(sizeof(*ssh));
+
+	ssh->fd = ssh->proxy_errors = ssh->stop_read_fd = -1;
+	ssh->unsent = (struct buf)BUF_SECRET(UNSENT_MAX);
+	uv_mutex_init_recursive(&ssh->in_use);
+	ssh->cancel_fd = target->cancel_fd;
+	ssh->deadline = deadline;
+	ssh->by_command = by_command;
+	*err = ERR_INIT;
+	int failed = by_command ? ssh_login_by_command(ssh, target, err)
+				: ssh_dial(ssh, target, err) || ssh_handshake(ssh, target, err) ||
+					  ssh_login(ssh, target, err);
+	if (!failed) {
+		start_keepalive(ssh);
+		return ssh;
+	}
+	*unsupported =
+		err->code == ERR_TIMEOUT || err->code == ERR_CANCELLED ? NULL : ssh->unsupported;
+	ssh->broken = true;
+	ssh_close(ssh);
+	return NULL;
+}
+
+struct ssh *ssh_open(const struct ssh_target *target, uint64_t deadline, struct err *err)
+{
+	static atomic_flag warned = ATOMIC_FLAG_INIT;
+	const char *unsupported = target->unsupported;
+	struct ssh *ssh =
+		unsupported ? NULL : try_to_open(target, false, deadline, &unsupported, err);
+
+	if (ssh || !unsupported || !target->master)
+		return ssh;
+	if (*unsupported) /* warn only once: the reason is the same on all nodes */
+		log_at(atomic_flag_test_and_set(&warned) ? 2 : 0,
+		       "%s: logging in with the ssh program, because libssh2 %s does not support "
+		       "%s (--ssh-command ssh hides this warning)",
+		       target->host, LIBSSH2_VERSION, unsupported);
+	return try_to_open(target, true, deadline, &unsupported, err);
+}
+
+/* The agent may be prompting its user, so the wait honours the deadline and cancel. */
+static bool agent_answers(const struct ssh *ssh, int fd)
+{
+	struct pollfd fds[] = { { fd, POLLIN, 0 }, { ssh->cancel_fd, POLLIN, 0 } };
+
+	while (poll(fds, 2, ms_until(ssh->deadline)) < 0 && errno == EINTR)
+		;
+	return fds[0].revents;
+}
+
+int ssh_flush(struct ssh *ssh)
+{
+	while (ssh->unsent.len) {
+		ssize_t n = send(ssh->fd, ssh->unsent.data, ssh->unsent.len, MSG_NOSIGNAL);
+		if (n < 0 && errno != EINTR)
+			return errno == EAGAIN ? 0 : -errno;
+		if (n > 0)
+			buf_drop(&ssh->unsent, (size_t)n);
+	}
+	return 0;
+}
+
+ssize_t ssh_send(struct ssh *ssh, const void *data, size_t len)
+{
+	if (buf_add(&ssh->unsent, data, len))
+		return -ENOBUFS;
+	int failed = ssh_flush(ssh);
+	return failed ? failed : (ssize_t)len;
+}
+
+/* libssh2's send callback, for both the host and the agent. */
+static ssize_t send_all(libssh2_socket_t fd, const void *data, size_t len, int flags, void **arg)
+{
+	struct ssh *ssh = *arg;
+
+	if (fd == ssh->fd)
+		return ssh_send(ssh, data, len);
+	ssize_t n = send(fd, data, len, flags);
+	return n >= 0 ? n : errno == EINTR ? -EAGAIN : -errno;
+}
+
+/*
+ * libssh2's receive callback.  libssh2 keeps reading while bytes arrive, even if they never form a
+ * packet.  An occasional EAGAIN makes it return to ssh_wait(), which checks for timeout and cancel.
+ */
+static ssize_t receive_bytes(libssh2_socket_t fd, void *to, size_t size, int flags, void **arg)
+{
+	struct ssh *ssh = *arg;
+
+	if (fd == ssh->fd)
+		ssh_flush(ssh); /* the request may still be queued */
+	if (fd != ssh->fd ? !agent_answers(ssh, fd) : ++ssh->reads % READS == 0)
+		return -EAGAIN;
+	ssize_t n = recv(fd, to, size, flags);
+	if (n == 0 && fd != ssh->fd)
+		return -ECONNRESET; /* libssh2 would retry forever */
+	return n >= 0 ? n : errno == EINTR ? -EAGAIN : -errno;
+}
+
+void ssh_start_session(struct ssh *ssh)
+{
+	ssh->session = libssh2_session_init_ex(NULL, NULL, NULL, ssh);
+	if (!ssh->session)
+		abort(); /* out of memory */
+	libssh2_session_set_blocking(ssh->session, 0);
+	libssh2_session_callback_set(ssh->session, LIBSSH2_CALLBACK_RECV,
+				     __extension__(void *) receive_bytes);
+	libssh2_session_callback_set(ssh->session, LIBSSH2_CALLBACK_SEND,
+				     __extension__(void *) send_all);
+}
+
+struct ssh *ssh_begin_call(struct ssh *ssh, uint64_t deadline, struct err *err)
+{
+	pthread_mutex_lock(&ssh->in_use);
+	ssh->deadline = deadline;
+	err->code = ERR_NONE;
+	return ssh;
+}
+
+void ssh_call_scoped(struct ssh *const *call)
+{
+	pthread_mutex_unlock(&(*call)->in_use);
+}
+
+bool ssh_wait(struct ssh *ssh, long rc, struct err *err)
+{
+	if (rc != LIBSSH2_ERROR_EAGAIN)
+		return false;
+	struct pollfd fds[] = { { ssh->fd, ssh_events(ssh), 0 }, { ssh->cancel_fd, POLLIN, 0 } };
+	int left = ms_until(ssh->deadline);
+	int n = poll(fds, 2, left < POLL_MS ? left : POLL_MS);
+	if (n < 0 && errno != EINTR)
+		return err_errno(err, ERR_SSH, "poll"), false;
+	if (fds[1].revents)
+		return err_set(err, ERR_CANCELLED, "interrupted"), false;
+	/* time out even if bytes keep arriving: they may never form the answer */
+	if (!ms_until(ssh->deadline))
+		return err_set(err, ERR_TIMEOUT, "no answer in time"), false;
+	return true;
+}
+
+int ssh_check_limits(const struct ssh *ssh, struct err *err)
+{
+	struct pollfd cancel = { ssh->cancel_fd, POLLIN, 0 };
+
+	if (poll(&cancel, 1, 0) > 0)
+		return err_set(err, ERR_CANCELLED, "interrupted");
+	return ms_until(ssh->deadline) ? 0 : err_set(err, ERR_TIMEOUT, "not done in time");
+}
+
+int ssh_next_round(struct ssh *ssh, bool moved, struct err *err)
+{
+	bool go_on = moved ? !ssh_check_limits(ssh, err) : ssh_wait(ssh, LIBSSH2_ERROR_EAGAIN, err);
+
+	return go_on ? 0 : ssh_fail(ssh, err, "running a command");
+}
+
+int ssh_fail(struct ssh *ssh, struct err *err, const char *what)
+{
+	char *message = NULL;
+
+	ssh->broken = true;
+	if (err->code != ERR_NONE)
+		return err_in(err, "%s", what);
+	int rc = libssh2_session_last_error(ssh->session, &message, NULL, 0);
+	if (rc == LIBSSH2_ERROR_SOCKET_SEND || rc == LIBSSH2_ERROR_SOCKET_RECV ||
+	    rc == LIBSSH2_ERROR_SOCKET_DISCONNECT) {
+		err_set(err, ERR_SSH, "%s: the connection was lost", what);
+		if (ssh->by_command) /* the ssh program may have printed the reason */
+			ssh_add_proxy_error(ssh, err);
+		return -1;
+	}
+	return err_set(err, ERR_SSH, "%s: %s (libssh2 %d)", what,
+		       message && *message ? message : "the connection was closed", rc);
+}
+
+const char *ssh_host_key(const struct ssh *ssh)
+{
+	return buf_str(&ssh->host_key);
+}
+
+bool ssh_by_command(const struct ssh *ssh)
+{
+	return ssh->by_command;
+}
+
+bool ssh_broken(const struct ssh *ssh)
+{
+	return ssh->broken;
+}
+
+LIBSSH2_CHANNEL *ssh_open_channel(struct ssh *ssh, struct err *err)
+{
+	uint64_t retry_until = deadline_in(CHANNEL_WAIT_MS);
+
+	for (;;) {
+		LIBSSH2_CHANNEL *channel;
+		long rc;
+		SSH(ssh, err, rc,
+		    ssh_rc(ssh, channel = libssh2_channel_open_ex(ssh->session, "session", 7,
+								  WINDOW, PACKET, NULL, 0)));
+		if (channel)
+			return channel;
+		if (err->code || rc != LIBSSH2_ERROR_CHANNEL_FAILURE)
+			break;
+		if (ssh->shell) {
+			ssh_shell_close(ssh);
+			retry_until = deadline_in(CHANNEL_WAIT_MS);
+		} else if (!ms_until(retry_until)) {
+			break;
+		}
+		poll(NULL, 0, CHANNEL_WAIT_MS / 100);
+	}
+	ssh_fail(ssh, err, "opening a channel");
+	return NULL;
+}
+
+void ssh_free_channel(struct ssh *ssh, LIBSSH2_CHANNEL *channel)
+{
+	struct err err = ERR_INIT;
+	long rc;
+
+	if (ssh->broken)
+		return;
+	SSH(ssh, &err, rc, libssh2_channel_free(channel));
+	ssh->broken = err.code != ERR_NONE;
+}
+
+void ssh_shut_down(struct ssh *ssh)
+{
+	libssh2_session_set_blocking(ssh->session, 1);
+	libssh2_session_set_timeout(ssh->session, 500);
+	if (ssh->fd >= 0)
+		shutdown(ssh->fd, SHUT_RDWR);
+}
+
+void ssh_close(struct ssh *ssh)
+{
+	if (!ssh)
+		return;
+	stop_keepalive(ssh);
+	ssh_tunnel_close(ssh);
+	if (ssh->session) {
+		struct err ignored = ERR_INIT;
+		long rc;
+		if (!ssh->broken) {
+			ssh->deadline = deadline_in(1000);
+			SSH(ssh, &ignored, rc,
+			    libssh2_session_disconnect_ex(
+				    ssh->session, SSH_DISCONNECT_BY_APPLICATION, "done", ""));
+		}
+		ssh_shut_down(ssh);
+		libssh2_session_free(ssh->session);
+	}
+	/* close the socket last: freeing the session reads from it, and its fd could be reused */
+	ssh_disconnect(ssh);
+	free(ssh->shell); /* its channel was freed with the session */
+	buf_release(&ssh->host_key);
+	buf_release(&ssh->unsent);
+	free(ssh);
+}

@@ -1,0 +1,302 @@
+/* Lines that cannot be read are skipped, as ssh does. */
+#include "node/ssh/ssh_known.h"
+
+#include "base/base64.h"
+#include "base/digest.h"
+#include "base/mem.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum { LINE_MAX_BYTES = 64 * 1024, HOST_MAX = 300, NEW_LINE_MAX = 4096 };
+
+struct field {
+	const char *text;
+	size_t len;
+};
+
+/* [@revoked | @cert-authority] HOSTS TYPE KEY */
+struct known_line {
+	bool revoked, authority;
+	struct field hosts, type, key;
+};
+
+static struct field next_field(const char **at, const char *end)
+{
+	const char *p = *at;
+
+	while (p < end && (*p == ' ' || *p == '\t'))
+		p++;
+	struct field field = { .text = p };
+	while (p < end && *p != ' ' && *p != '\t' && *p != '\r')
+		p++;
+	field.len = (size_t)(p - field.text);
+	*at = p;
+	return field;
+}
+
+static bool field_is(struct field field, const char *text)
+{
+	return field.len == strlen(text) && memcmp(field.text, text, field.len) == 0;
+}
+
+static bool parse_line(const char *start, const char *end, struct known_line *out)
+{
+	const char *at = start;
+	struct field first = next_field(&at, end);
+
+	*out = (struct known_line){ 0 };
+	if (!first.len || first.text[0] == '#' || end - start > LINE_MAX_BYTES)
+		return false;
+	if (first.text[0] == '@') {
+		out->revoked = field_is(first, "@revoked");
+		out->authority = field_is(first, "@cert-authority");
+		if (!out->revoked && !out->authority)
+			return false;
+		first = next_field(&at, end);
+	}
+	out->hosts = first;
+	out->type = next_field(&at, end);
+	out->key = next_field(&at, end);
+	return out->key.len > 0;
+}
+
+/* |1|base64(salt)|base64(HMAC-SHA1(salt, host)) */
+static bool hashed_matches(struct field pattern, const char *host)
+{
+	char text[128];
+	scoped(buf) struct buf salt = BUF_INIT(64), want = BUF_INIT(64);
+	uint8_t got[SHA1_SIZE];
+
+	if (pattern.len >= sizeof(text))
+		return false;
+	memcpy(text, pattern.text, pattern.len);
+	text[pattern.len] = '\0';
+	char *bar = strchr(text + 3, '|');
+	if (!bar)
+		return false;
+	if (base64_decode(text + 3, (size_t)(bar - text - 3), &salt) ||
+	    base64_decode(bar + 1, strlen(bar + 1), &want) || !salt.len || want.len != sizeof(got))
+		return false;
+	hmac_sha1(salt.data, salt.len, host, strlen(host), got);
+	return memcmp(got, want.data, sizeof(got)) == 0;
+}
+
+static bool pattern_matches(struct field pattern, const char *host)
+{
+	char text[HOST_MAX];
+
+	if (pattern.len >= sizeof(text))
+		return false;
+	memcpy(text, pattern.text, pattern.len);
+	text[pattern.len] = '\0';
+	if (!strpbrk(text, "*?"))
+		return strcasecmp(text, host) == 0;
+	/* fnmatch() treats brackets as a character class, but in [host]:port they are literal */
+	char escaped[2 * HOST_MAX];
+	size_t n = 0;
+	for (const char *p = text; *p; p++) {
+		if (*p == '[' || *p == ']' || *p == '\\')
+			escaped[n++] = '\\';
+		escaped[n++] = *p;
+	}
+	escaped[n] = '\0';
+	return fnmatch(escaped, host, FNM_CASEFOLD) == 0;
+}
+
+/* A negated pattern (!name) that matches decides against the whole line. */
+static bool hosts_match(struct field hosts, const char *host)
+{
+	const char *at = hosts.text, *end = hosts.text + hosts.len;
+	bool match = false;
+
+	while (at < end) {
+		const char *comma = memchr(at, ',', (size_t)(end - at));
+		struct field one = { at, (size_t)((comma ? comma : end) - at) };
+		at = comma ? comma + 1 : end;
+		if (one.len > 3 && memcmp(one.text, "|1|", 3) == 0) {
+			match |= hashed_matches(one, host);
+		} else if (one.len > 1 && one.text[0] == '!') {
+			struct field rest = { one.text + 1, one.len - 1 };
+			if (pattern_matches(rest, host))
+				return false;
+		} else if (one.len) {
+			match |= pattern_matches(one, host);
+		}
+	}
+	return match;
+}
+
+/* Calls fn for each line of the host, until it returns true. */
+static void each_line(const char *text, size_t len, const char *host, unsigned port,
+		      bool (*fn)(void *arg, const struct known_line *line, size_t number),
+		      void *arg)
+{
+	const char *at = text, *end = text + len;
+	char name[HOST_MAX];
+
+	if (port == 22 || port == 0)
+		snprintf(name, sizeof(name), "%s", host);
+	else
+		snprintf(name, sizeof(name), "[%s]:%u", host, port);
+	for (size_t number = 1; at < end; number++) {
+		const char *newline = memchr(at, '\n', (size_t)(end - at));
+		const char *stop = newline ? newline : end;
+		struct known_line line;
+		if (parse_line(at, stop, &line) && hosts_match(line.hosts, name) &&
+		    fn(arg, &line, number))
+			return;
+		at = newline ? newline + 1 : end;
+	}
+}
+
+struct check {
+	const char *type;
+	const void *blob;
+	size_t blob_len;
+	enum ssh_known answer;
+	size_t line;
+};
+
+static bool check_line(void *arg, const struct known_line *line, size_t number)
+{
+	struct check *check = arg;
+	scoped(buf) struct buf key = BUF_INIT(LINE_MAX_BYTES);
+
+	if (base64_decode(line->key.text, line->key.len, &key)) /* an old or broken line */
+		return false;
+	bool same = key.len == check->blob_len && memcmp(key.data, check->blob, key.len) == 0;
+
+	if (line->revoked) {
+		if (!same)
+			return false;
+		check->answer = SSH_KNOWN_REVOKED;
+		check->line = number;
+		return true;
+	}
+	if (line->authority) {
+		if (check->answer != SSH_KNOWN_YES) {
+			check->answer = SSH_KNOWN_AUTHORITY;
+			check->line = number;
+		}
+	} else if (same && field_is(line->type, check->type)) {
+		check->answer = SSH_KNOWN_YES;
+		check->line = number;
+	} else if (check->answer == SSH_KNOWN_NO) {
+		check->answer = SSH_KNOWN_CHANGED;
+		check->line = number;
+	}
+	return false; /* a later line may still revoke */
+}
+
+enum ssh_known ssh_known_check(const char *text, size_t len, const char *host, unsigned port,
+			       const char *key_type, const void *blob, size_t blob_len,
+			       size_t *line)
+{
+	struct check check = { key_type, blob, blob_len, SSH_KNOWN_NO, 0 };
+
+	each_line(text, len, host, port, check_line, &check);
+	*line = check.line;
+	return check.answer;
+}
+
+struct types {
+	char *out;
+	size_t size;
+};
+
+static bool is_in_list(const char *list, struct field type)
+{
+	const char *at = list;
+
+	while ((at = memmem(at, strlen(at), type.text, type.len))) {
+		bool starts = at == list || at[-1] == ',';
+		if (starts && (at[type.len] == ',' || at[type.len] == '\0'))
+			return true;
+		at++;
+	}
+	return false;
+}
+
+static bool add_type(void *arg, const struct known_line *line, size_t number)
+{
+	struct types *types = arg;
+	size_t used = strlen(types->out);
+
+	(void)number;
+	if (line->revoked || line->authority || is_in_list(types->out, line->type) ||
+	    used + line->type.len + 2 > types->size)
+		return false;
+	snprintf(types->out + used, types->size - used, "%s%.*s", used ? "," : "",
+		 (int)line->type.len, line->type.text);
+	return false;
+}
+
+void ssh_known_types(const char *text, size_t len, const char *host, unsigned port, char *out,
+		     size_t size)
+{
+	struct types types = { out, size };
+
+	out[0] = '\0';
+	each_line(text, len, host, port, add_type, &types);
+}
+
+/* |1|base64(salt)|base64(HMAC-SHA1(salt, name)) */
+static int add_hashed_name(struct buf *line, const char *name)
+{
+	uint8_t salt[SHA1_SIZE], sum[SHA1_SIZE];
+
+	random_bytes(salt, sizeof(salt));
+	hmac_sha1(salt, sizeof(salt), name, strlen(name), sum);
+	return buf_adds(line, "|1|") || base64_encode(salt, sizeof(salt), true, line) ||
+	       buf_adds(line, "|") || base64_encode(sum, sizeof(sum), true, line);
+}
+
+/* A last line without a newline would swallow ours. */
+static bool lacks_newline(int fd)
+{
+	char last = '\n';
+	off_t size = lseek(fd, 0, SEEK_END);
+
+	return size > 0 && pread(fd, &last, 1, size - 1) == 1 && last != '\n';
+}
+
+/* If this fails, opening the file says why. */
+static void make_folder_of(const char *path)
+{
+	scoped(mem) char *folder = mem_strdup(path);
+	char *slash = strrchr(folder, '/');
+
+	if (slash && slash != folder) {
+		*slash = '\0';
+		mkdir(folder, 0700);
+	}
+}
+
+int ssh_known_add(const char *path, const char *name, bool hashed, const char *key, struct err *err)
+{
+	scoped(buf) struct buf line = BUF_INIT(NEW_LINE_MAX);
+
+	make_folder_of(path);
+	scoped(fd) int fd = open(path, O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC, 0600);
+	if (fd < 0)
+		return err_errno(err, ERR_CONFIG, "%s", path);
+	if ((lacks_newline(fd) && buf_adds(&line, "\n")) ||
+	    (hashed ? add_hashed_name(&line, name) : buf_adds(&line, name)) ||
+	    buf_addf(&line, " %s\n", key))
+		return err_set(err, ERR_CONFIG, "%s: the new entry is too long", path);
+	/* one write: another process may add a line at the same time */
+	ssize_t n = write(fd, line.data, line.len);
+	if (n != (ssize_t)line.len) {
+		errno = n < 0 ? errno : ENOSPC;
+		return err_errno(err, ERR_CONFIG, "%s", path);
+	}
+	return 0;
+}

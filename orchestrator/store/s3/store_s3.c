@@ -1,0 +1,384 @@
+/*
+ * store_s3: the driver of s3://bucket/prefix (store.h).  store_s3_put.c writes objects.
+ */
+#include "store/s3/store_s3.h"
+
+#include "base/log.h"
+#include "store/s3/sigv4.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { PREFIX_MAX = 512, QUERY_MAX = 32 * 1024, PAGES_MAX = 4096, RESUMES_MAX = 3 };
+
+/* Rejects empty, "." and ".." segments, which an HTTP library would normalise away. */
+static bool is_clean_path(const char *path)
+{
+	while (*path) {
+		size_t len = strcspn(path, "/");
+		if (len == 0 || (len == 1 && path[0] == '.') ||
+		    (len == 2 && path[0] == '.' && path[1] == '.'))
+			return false;
+		path += len;
+		path += *path == '/';
+	}
+	return true;
+}
+
+char *store_s3_key(const struct store_s3 *store, const char *name)
+{
+	return mem_printf("%s%s", store->prefix, name);
+}
+
+static int check_settings(const struct store_s3_settings *s3, struct err *err)
+{
+	if (s3->sse && strcmp(s3->sse, "AES256") != 0 && strcmp(s3->sse, "aws:kms") != 0)
+		return err_set(err, ERR_USAGE,
+			       "invalid server-side encryption \"%.40s\": use AES256 or aws:kms",
+			       s3->sse);
+	if (s3->kms_key_id && (!s3->sse || strcmp(s3->sse, "aws:kms") != 0))
+		return err_set(err, ERR_USAGE, "a KMS key id requires aws:kms");
+	if (s3->kms_key_id && (!text_is_printable(s3->kms_key_id) || strlen(s3->kms_key_id) > 2048))
+		return err_set(err, ERR_USAGE, "invalid KMS key id");
+	return 0;
+}
+
+static void *store_s3_open(const char *url, const struct store_settings *settings, struct err *err)
+{
+	struct store_s3 store = { .prefix = "" };
+
+	if (strncmp(url, "s3://", 5) != 0) {
+		err_set(err, ERR_USAGE, "\"%.200s\" is not s3://bucket/prefix", url);
+		return NULL;
+	}
+	const char *bucket = url + 5, *slash = strchr(bucket, '/');
+	scoped(mem) char *name =
+		slash ? mem_printf("%.*s", (int)(slash - bucket), bucket) : mem_strdup(bucket);
+	scoped(mem) char *prefix = mem_strdup(slash ? slash + 1 : "");
+	size_t len = strlen(prefix);
+	while (len && prefix[len - 1] == '/')
+		prefix[--len] = '\0';
+	if (len > PREFIX_MAX || !is_clean_path(prefix) || !text_is_printable(prefix)) {
+		err_set(err, ERR_USAGE, "\"%.200s\" has an invalid prefix", url);
+		return NULL;
+	}
+	if (check_settings(&settings->s3, err) || s3_open(name, settings, &store.s3, err))
+		return NULL;
+	struct arena *arena = store.s3.env.arena;
+	if (len)
+		store.prefix = arena_printf(arena, "%s/", prefix);
+	store.sse = arena_strdup(arena, settings->s3.sse);
+	store.kms_key_id = arena_strdup(arena, settings->s3.kms_key_id);
+	store.part_size = settings->shares_memory ? S3_PART_LEAST : S3_PART_SIZE;
+	store.in_flight = settings->shares_memory ? 1 : S3_PARTS_AT_ONCE;
+	struct store_s3 *out = mem_alloc(sizeof(*out));
+	*out = store;
+	return out;
+}
+
+static void store_s3_close(void *impl)
+{
+	struct store_s3 *store = impl;
+
+	s3_release(&store->s3);
+	free(store);
+}
+
+int store_s3_hint_not_s3(struct err *err)
+{
+	return err_hint(err, "check that this is the address of an S3 service (--s3-endpoint, "
+			     "AWS_ENDPOINT_URL_S3), and that no proxy answers instead");
+}
+
+/* --- HEAD */
+
+static int drop_body(void *arg, const struct http_wanted_header *headers, const void *data,
+		     size_t len, struct err *err)
+{
+	(void)arg, (void)headers, (void)data, (void)len, (void)err;
+	return 0;
+}
+
+/*
+ * A HEAD response has no body to explain a refusal, so this repeats the request as a GET.  That
+ * also tells a missing object from a missing bucket.
+ */
+static void explain_refused_head(const struct s3 *s3, const char *key, long status, bool *missing,
+				 struct err *err)
+{
+	static const char *const headers[] = { "Range: bytes=0-0", NULL };
+	struct s3_call call = {
+		.method = "GET", .key = key, .headers = headers, .on_body = drop_body
+	};
+	scoped(s3_answer) struct s3_answer answer;
+	struct err reason = ERR_INIT;
+
+	if (!s3_do(s3, &call, &answer, &reason) || answer.http.status != status)
+		return;
+	*err = reason;
+	*missing = status == 404 && strcmp(answer.refusal.code, "NoSuchBucket") != 0;
+}
+
+int store_s3_head(const struct s3 *s3, const char *key, struct s3_answer *answer, uint64_t *size,
+		  bool *missing, struct err *err)
+{
+	struct s3_call call = { .method = "HEAD", .key = key };
+
+	*missing = false;
+	if (!s3_do(s3, &call, answer, err))
+		return parse_uint(s3_header(answer, S3_LENGTH), UINT64_MAX / 2, size)
+			       ? err_set(err, ERR_STORE,
+					 "s3://%s/%s: the server sent no valid Content-Length",
+					 s3->bucket, key)
+			       : 0;
+	long status = answer->http.status;
+	*missing = status == 404;
+	if (status >= 300 && status < 500)
+		explain_refused_head(s3, key, status, missing, err);
+	return -1;
+}
+
+static int store_s3_stat(void *impl, const char *name, struct store_object *out, bool *missing,
+			 struct err *err)
+{
+	struct store_s3 *store = impl;
+	struct store_object object = { .name = name };
+	scoped(mem) char *key = store_s3_key(store, name);
+	scoped(s3_answer) struct s3_answer answer = { .sent = 0 };
+
+	if (store_s3_head(&store->s3, key, &answer, &object.size, missing, err))
+		return -1;
+	if (s3_time_http(s3_header(&answer, S3_MODIFIED), &object.at))
+		object.at = 0;
+	*out = object;
+	return 0;
+}
+
+/* --- GET */
+
+struct download {
+	struct sink *to;
+	uint64_t got, size;
+	bool size_known;
+	bool sink_failed; /* pass its error on as it is */
+	char etag[256];
+};
+
+/* The first response gives the size.  Later ones must resume where the previous one stopped. */
+static int check_first_piece(struct download *d, const struct http_wanted_header *headers,
+			     struct err *err)
+{
+	scoped(mem) char *range = mem_printf("bytes %llu-", (unsigned long long)d->got);
+
+	if (d->size_known)
+		return strncmp(headers[S3_RANGE].value, range, strlen(range)) == 0
+			       ? 0
+			       : err_set(err, ERR_STORE, "the server did not resume at byte %llu",
+					 (unsigned long long)d->got);
+	if (parse_uint(headers[S3_LENGTH].value, UINT64_MAX / 2, &d->size))
+		return err_set(err, ERR_STORE, "the server sent no valid Content-Length");
+	memcpy(d->etag, headers[S3_ETAG].value, sizeof(d->etag));
+	d->size_known = true;
+	return 0;
+}
+
+struct answer_body {
+	struct download *d;
+	bool started;
+};
+
+static int receive_piece(void *arg, const struct http_wanted_header *headers, const void *data,
+			 size_t len, struct err *err)
+{
+	struct answer_body *body = arg;
+	struct download *d = body->d;
+
+	if (!body->started && check_first_piece(d, headers, err))
+		return -1;
+	body->started = true;
+	if (len > d->size - d->got)
+		return err_set(err, ERR_STORE, "the server sent more bytes than it had announced");
+	d->got += len;
+	d->sink_failed = sink_write(d->to, data, len, err) != 0;
+	return d->sink_failed ? -1 : 0;
+}
+
+/* Sends one request.  1: the connection broke, and the download can be resumed. */
+static int get_rest(const struct store_s3 *store, const char *key, struct download *d,
+		    struct err *err)
+{
+	scoped(mem) char *range = mem_printf("Range: bytes=%llu-", (unsigned long long)d->got);
+	scoped(mem) char *match = mem_printf("If-Match: %s", d->etag);
+	const char *const headers[] = { range, match, NULL };
+	struct answer_body body = { .d = d };
+	struct s3_call call = { .method = "GET",
+				.key = key,
+				.headers = d->size_known ? headers : NULL,
+				.on_body = receive_piece,
+				.arg = &body };
+	scoped(s3_answer) struct s3_answer answer;
+
+	if (!s3_do(&store->s3, &call, &answer, err)) {
+		if (!body.started && check_first_piece(d, answer.headers, err))
+			return err_in(err, "s3://%s/%s", store->s3.bucket, key);
+		return 0;
+	}
+	if (d->sink_failed)
+		return -1;
+	if (d->size_known && answer.http.status == 412)
+		return err_set(err, ERR_STORE, "s3://%s/%s changed while it was being read",
+			       store->s3.bucket, key);
+	return d->size_known && answer.http.broken && d->etag[0] == '"' ? 1 : -1;
+}
+
+static int store_s3_get(void *impl, const char *name, struct sink *to, struct err *err)
+{
+	struct store_s3 *store = impl;
+	scoped(mem) char *key = store_s3_key(store, name);
+	struct download d = { .to = to };
+
+	for (unsigned resumed = 0;;) {
+		int result = get_rest(store, key, &d, err);
+		if (result < 0 || (result > 0 && resumed++ == RESUMES_MAX))
+			return -1;
+		if (result == 0)
+			break;
+		log_at(4, "s3://%s/%s: download interrupted at byte %llu: %s", store->s3.bucket,
+		       key, (unsigned long long)d.got, err->text);
+		if (s3_wait_before_retry(&store->s3, resumed, err))
+			return -1;
+	}
+	if (d.got != d.size)
+		return err_set(err, ERR_STORE, "s3://%s/%s: received %llu of %llu bytes",
+			       store->s3.bucket, key, (unsigned long long)d.got,
+			       (unsigned long long)d.size);
+	*err = ERR_INIT;
+	return sink_end(to, err);
+}
+
+/* --- list */
+
+struct listing {
+	const struct store_s3 *store;
+	const char *prefix; /* of the keys */
+	bool below;
+	store_each_fn *each;
+	void *arg;
+	size_t count, pages;
+	char *token; /* of the next page; NULL: the first */
+};
+
+static int write_page_query(const struct listing *l, struct buf *out, struct err *err)
+{
+	if ((l->token && (buf_adds(out, "continuation-token=") ||
+			  sigv4_encode(out, l->token, false) || buf_adds(out, "&"))) ||
+	    buf_adds(out, l->below ? "" : "delimiter=%2F&") ||
+	    buf_adds(out, "encoding-type=url&list-type=2&max-keys=1000&prefix=") ||
+	    sigv4_encode(out, l->prefix, false))
+		return err_set(err, ERR_STORE, "the listing's continuation token is too long");
+	return 0;
+}
+
+static int list_page_objects(struct listing *l, const struct s3_list *page, struct err *err)
+{
+	size_t skip = strlen(l->store->prefix);
+
+	for (size_t i = 0; i < page->count; i++) {
+		const struct s3_object *from = &page->objects[i];
+		if (strncmp(from->key, l->prefix, strlen(l->prefix)) != 0)
+			return err_set(err, ERR_STORE,
+				       "the listing contains \"%.100s\", which is outside the "
+				       "requested prefix",
+				       from->key);
+		struct store_object object = { from->key + skip, from->size, from->at };
+		if (l->count++ == STORE_OBJECTS_MAX)
+			return err_set(err, ERR_STORE, "the listing has more than %d objects",
+				       STORE_OBJECTS_MAX);
+		if (l->each(l->arg, &object, err))
+			return -1;
+	}
+	return 0;
+}
+
+/* 1: there is another page.  *each_failed: the caller must pass the error on unchanged. */
+static int list_page(struct listing *l, bool *each_failed, struct err *err)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	scoped(buf) struct buf query = BUF_INIT(QUERY_MAX);
+	scoped(s3_answer) struct s3_answer answer = { .sent = 0 };
+	struct s3_call call = { .method = "GET" };
+	struct s3_list page;
+
+	if (write_page_query(l, &query, err))
+		return -1;
+	call.query = buf_str(&query);
+	if (s3_do(&l->store->s3, &call, &answer, err))
+		return -1;
+	if (s3_xml_list(arena, answer.http.body.data, answer.http.body.len, &page, err))
+		return store_s3_hint_not_s3(err);
+	*each_failed = list_page_objects(l, &page, err);
+	if (*each_failed)
+		return -1;
+	if (!page.truncated)
+		return 0;
+	if (!page.next || (l->token && strcmp(page.next, l->token) == 0) || ++l->pages == PAGES_MAX)
+		return err_set(err, ERR_STORE, "the listing does not end: %s",
+			       !page.next              ? "no token for the next page"
+			       : l->pages == PAGES_MAX ? "too many pages"
+						       : "the same token again");
+	free(l->token);
+	l->token = mem_strdup(page.next);
+	return 1;
+}
+
+static int store_s3_list(void *impl, const char *prefix, bool below, store_each_fn *each, void *arg,
+			 struct err *err)
+{
+	struct store_s3 *store = impl;
+	scoped(mem) char *whole = store_s3_key(store, prefix);
+	struct listing l = {
+		.store = store, .prefix = whole, .below = below, .each = each, .arg = arg
+	};
+	bool each_failed = false;
+	int more;
+
+	do {
+		more = list_page(&l, &each_failed, err);
+	} while (more > 0);
+	free(l.token);
+	return more && !each_failed ? err_in(err, "s3://%s/%s", store->s3.bucket, store->prefix)
+				    : more;
+}
+
+/* --- remove */
+
+static int store_s3_remove(void *impl, const char *name, struct err *err)
+{
+	struct store_s3 *store = impl;
+	scoped(mem) char *key = store_s3_key(store, name);
+	struct s3_call call = { .method = "DELETE", .key = key };
+	scoped(s3_answer) struct s3_answer answer = { .sent = 0 };
+
+	if (!s3_do(&store->s3, &call, &answer, err))
+		return 0;
+	if (answer.http.status == 404 && strcmp(answer.refusal.code, "NoSuchKey") == 0) {
+		*err = ERR_INIT;
+		return 0;
+	}
+	return -1;
+}
+
+const struct store_driver store_s3_driver = {
+	.scheme = "s3",
+	.open = store_s3_open,
+	.close = store_s3_close,
+	.put_begin = store_s3_put_begin,
+	.put_write = store_s3_put_write,
+	.put_end = store_s3_put_end,
+	.put_stop = store_s3_put_stop,
+	.put_free = store_s3_put_free,
+	.get = store_s3_get,
+	.list = store_s3_list,
+	.stat = store_s3_stat,
+	.remove = store_s3_remove,
+};

@@ -1,0 +1,51 @@
+/*
+ * store_s3: shared by the files of the S3 driver: store_s3.c reads, lists and removes,
+ * store_s3_put.c writes, store_s3_abort.c removes unfinished uploads.
+ */
+#pragma once
+
+#include "store/s3/s3_request.h"
+
+/*
+ * All parts but the last have at least S3_PART_LEAST bytes: AWS, "Amazon S3 multipart upload
+ * limits".
+ */
+enum { S3_PART_SIZE = 16 * 1024 * 1024, S3_PART_LEAST = 5 * 1024 * 1024, S3_PARTS_AT_ONCE = 2 };
+
+struct store_s3 {
+	struct s3 s3;
+	const char *prefix; /* of every key: "" or "a/b/" */
+	const char *sse, *kms_key_id;
+	size_t part_size; /* bytes */
+	size_t in_flight; /* parts that are sent at once */
+};
+
+/* The key of an object; the caller frees it. */
+char *store_s3_key(const struct store_s3 *store, const char *name);
+
+/*
+ * HEAD: the headers of an object, and its size.  -1, with *missing true when there is no such
+ * object.  The caller always releases the answer.
+ */
+int store_s3_head(const struct s3 *s3, const char *key, struct s3_answer *answer, uint64_t *size,
+		  bool *missing, struct err *err);
+
+/* Adds the hint for an answer that no S3 server sends.  Returns -1. */
+int store_s3_hint_not_s3(struct err *err);
+
+/* Aborts a multipart upload.  A failure is only a warning. */
+void store_s3_abort(const struct s3 *s3, const char *key, const char *upload_id);
+
+/*
+ * Removes what killed runs left of earlier snapshots of the same cluster: uploads that are older
+ * than STORE_PART_OLD_S, and whose key differs from this one in its digits only.  The key begins
+ * with the store's prefix.  A server that cannot list them is no error.
+ */
+void store_s3_abort_stale(const struct s3 *s3, const char *key, size_t prefix_len);
+
+/* The put functions of struct store_driver. */
+void *store_s3_put_begin(void *impl, const char *name, bool replaces, struct err *err);
+int store_s3_put_write(void *put, const void *data, size_t len, struct err *err);
+int store_s3_put_end(void *put, struct err *err);
+void store_s3_put_stop(void *put);
+void store_s3_put_free(void *put);

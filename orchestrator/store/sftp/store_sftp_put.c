@@ -1,0 +1,344 @@
+/*
+ * store_sftp_put: writes an object to an SFTP server, as store_dir does: under a temporary name,
+ * synced if the server supports that, then renamed.  A failed put is cleaned up, over a new session
+ * if its own is broken.
+ */
+#include "base/log.h"
+#include "base/mem.h"
+#include "store/sftp/store_sftp.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+	CLEANUP_MS = 10 * 1000,    /* for cleaning up after a failed put, also when cancelled */
+	BUFFER_SIZE = 1024 * 1024, /* bytes that may wait for the server's answer */
+	FULL_BELOW = 64 * 1024,    /* a disk with less free than this counts as full */
+	STALE_MAX = 100,           /* unfinished files that one put removes */
+};
+
+struct sftp_put {
+	struct sftp_store *store;
+	struct sftp_link *link;
+	struct ssh_sftp_file *file; /* NULL: closed */
+	char *name;
+	char *path, *part; /* on the server: the object, and the file that is written first */
+	char *old;         /* rename_in_steps: where the replaced object may be; NULL: not moved */
+	char *buffer;      /* the server has not confirmed the bytes from head to tail */
+	size_t head, tail;
+	uint64_t sent;
+	bool replaces;
+	bool created;  /* there may be a part on the server */
+	bool renaming; /* a rename was sent, and its answer may be lost */
+	bool done;
+};
+
+static int check_name_is_free(const struct sftp_put *put, struct err *err)
+{
+	struct ssh_sftp *sftp = put->link->sftp;
+	struct ssh_sftp_facts facts;
+
+	if (!ssh_sftp_stat(sftp, put->path, &facts, err))
+		return store_exists_already(put->store->label, put->name, err);
+	return sftp_is_missing(sftp, err) ? 0 : sftp_set_error(put->store, put->name, err);
+}
+
+/* Creates the store's directory, but not its parent. */
+static int create_folder(struct sftp_store *store, struct ssh_sftp *sftp, struct err *err)
+{
+	struct ssh_sftp_facts facts;
+
+	if (!ssh_sftp_stat(sftp, store->url.path, &facts, err)) {
+		if (facts.regular)
+			return err_set(err, ERR_STORE, "store %s is not a directory", store->label);
+		return 0;
+	}
+	if (!sftp_is_missing(sftp, err))
+		return sftp_set_error(store, NULL, err);
+	if (!ssh_sftp_mkdir(sftp, store->url.path, 0700, err)) {
+		log_at(0, "created %s; if it should already exist, check the path", store->label);
+		return 0;
+	}
+	bool no_parent = sftp_is_missing(sftp, err);
+	sftp_set_error(store, NULL, err);
+	return no_parent ? err_hint(err,
+				    "its parent directory does not exist either: check the path, "
+				    "or create it on the server; a path relative to the home "
+				    "directory begins with /~/")
+			 : -1;
+}
+
+struct stale_parts {
+	uint64_t now; /* by the server's clock */
+	char *names[STALE_MAX];
+	size_t count;
+};
+
+static int collect_stale_part(void *arg, const char *name, const struct ssh_sftp_facts *facts,
+			      struct err *err)
+{
+	struct stale_parts *stale = arg;
+
+	(void)err;
+	if (facts->regular && stale->count < STALE_MAX &&
+	    store_part_is_stale(name, facts->at, stale->now))
+		stale->names[stale->count++] = mem_strdup(name);
+	return 0;
+}
+
+/* Removes unfinished files of dead runs, as far as it can. */
+static void remove_stale_parts(struct sftp_put *put, struct ssh_sftp *sftp)
+{
+	const struct sftp_store *store = put->store;
+	struct stale_parts stale = { .count = 0 };
+	struct ssh_sftp_facts ours;
+	struct err ignored = ERR_INIT;
+
+	put->store->cleaned = true;
+	/* Our new file gives the server's current time. */
+	if (ssh_sftp_stat(sftp, put->part, &ours, &ignored))
+		return;
+	stale.now = ours.at;
+	int failed = ssh_sftp_list(sftp, store->url.path, collect_stale_part, &stale, &ignored);
+	for (size_t i = 0; i < stale.count; i++) {
+		scoped(mem) char *path = sftp_path_in(store, stale.names[i]);
+		failed = failed || ssh_sftp_unlink(sftp, path, &ignored);
+		log_at(1, "%s: %s, left by a run that was killed, %s", store->label, stale.names[i],
+		       failed ? "cannot be removed" : "was removed");
+		free(stale.names[i]);
+	}
+}
+
+static int open_part(struct sftp_put *put, struct err *err)
+{
+	struct sftp_store *store = put->store;
+	struct ssh_sftp *sftp = sftp_session(store, err);
+
+	if (!sftp || create_folder(store, sftp, err))
+		return -1;
+	put->link = store->link;
+	put->link->users++;
+	if (!put->replaces && check_name_is_free(put, err))
+		return -1;
+	put->file = ssh_sftp_create(sftp, put->part, 0600, err);
+	put->created = put->file || err->code != ERR_REMOTE;
+	if (!put->file)
+		return sftp_set_error(store, put->name, err);
+	if (!store->cleaned)
+		remove_stale_parts(put, sftp);
+	*err = ERR_INIT;
+	return 0;
+}
+
+/*
+ * Removes what a failed put wrote.  If our part is gone and the rename had no answer, then the
+ * rename was done: the object of that name is ours, as the name was free before.
+ */
+static void undo_put(struct sftp_put *put, struct ssh_sftp *sftp)
+{
+	struct err err = ERR_INIT;
+
+	/* The server refuses this if our rename succeeded, or the old object was never moved. */
+	if (put->old && ssh_sftp_rename(sftp, put->old, put->path, &err) && err.code != ERR_REMOTE)
+		return;
+	if (ssh_sftp_unlink(sftp, put->part, &err) && put->renaming && sftp_is_missing(sftp, &err))
+		ssh_sftp_unlink(sftp, put->path, &err);
+	if (err.code != ERR_NONE)
+		log_at(2, "%s: cleanup after a failed upload: %s", put->store->label, err.text);
+}
+
+void sftp_put_free(void *arg)
+{
+	struct sftp_put *put = arg;
+	struct err ignored = ERR_INIT;
+
+	ssh_sftp_file_close(put->file);
+	if (put->created && !put->done) {
+		if (!ssh_broken(put->link->ssh))
+			undo_put(put, put->link->sftp);
+		if (ssh_broken(put->link->ssh)) { /* the cleanup is short, so it ignores Ctrl-C */
+			struct sftp_link *link = sftp_connect(put->store, -1, CLEANUP_MS, &ignored);
+			if (link)
+				undo_put(put, link->sftp);
+			sftp_link_release(link);
+		}
+	}
+	sftp_link_release(put->link);
+	free(put->name);
+	free(put->path);
+	free(put->part);
+	free(put->old);
+	free(put->buffer);
+	free(put);
+}
+
+void *sftp_put_begin(void *impl, const char *name, bool replaces, struct err *err)
+{
+	struct sftp_put *put = mem_zalloc(sizeof(*put));
+	scoped(mem) char *part = store_part_name(name);
+
+	put->store = impl;
+	put->name = mem_strdup(name);
+	put->path = sftp_path_in(put->store, name);
+	put->part = sftp_path_in(put->store, part);
+	put->buffer = mem_alloc(BUFFER_SIZE);
+	put->replaces = replaces;
+	if (!open_part(put, err))
+		return put;
+	sftp_put_free(put);
+	return NULL;
+}
+
+/* OpenSSH only says "failure" when the disk is full: ask for the free space. */
+static int write_failed(struct sftp_put *put, struct err *err)
+{
+	struct ssh_sftp *sftp = put->link->sftp;
+	struct err ignored = ERR_INIT;
+	uint64_t free_bytes = UINT64_MAX;
+
+	if (err->code != ERR_REMOTE)
+		return sftp_set_error(put->store, put->name, err);
+	bool full = ssh_sftp_answer(sftp) == SSH_SFTP_FULL;
+	if (!full && ssh_sftp_answer(sftp) == SSH_SFTP_REFUSED &&
+	    !ssh_sftp_room(sftp, put->store->url.path, &free_bytes, &ignored))
+		full = free_bytes < FULL_BELOW;
+	if (full)
+		err_set(err, ERR_STORE,
+			"cannot write: no space left on the server, or quota exceeded");
+	sftp_set_error(put->store, put->name, err);
+	return err_hint(err, "%s: free up space in %s on %s, or choose another store",
+			full ? "the disk is full" : "the disk may be full or a quota exceeded",
+			put->store->url.path, put->store->url.host);
+}
+
+/* Sends until the server has confirmed all but `rest` bytes. */
+static int send_until(struct sftp_put *put, size_t rest, struct err *err)
+{
+	if (ssh_broken(put->link->ssh)) { /* by another call on the same store */
+		err_set(err, ERR_SSH, "cannot write");
+		return sftp_set_error(put->store, put->name, err);
+	}
+	while (put->tail - put->head > rest) {
+		size_t taken;
+		if (ssh_sftp_write(put->file, put->buffer + put->head, put->tail - put->head,
+				   &taken, err))
+			return write_failed(put, err);
+		put->head += taken;
+		put->sent += taken;
+	}
+	return 0;
+}
+
+int sftp_put_write(void *arg, const void *data, size_t len, struct err *err)
+{
+	struct sftp_put *put = arg;
+
+	put->link->used = now_ms();
+	for (size_t at = 0; at < len;) {
+		size_t n = len - at < BUFFER_SIZE - put->tail ? len - at : BUFFER_SIZE - put->tail;
+		if (!n) { /* keep half in flight, so that the connection is never idle */
+			if (send_until(put, BUFFER_SIZE / 2, err))
+				return -1;
+			memmove(put->buffer, put->buffer + put->head, put->tail - put->head);
+			put->tail -= put->head;
+			put->head = 0;
+			continue;
+		}
+		memcpy(put->buffer + put->tail, (const char *)data + at, n);
+		put->tail += n;
+		at += n;
+	}
+	return 0;
+}
+
+static int check_size(struct sftp_put *put, struct err *err)
+{
+	struct ssh_sftp_facts facts;
+
+	if (ssh_sftp_stat(put->link->sftp, put->part, &facts, err))
+		return sftp_set_error(put->store, put->name, err);
+	if (facts.size == put->sent)
+		return 0;
+	return err_set(err, ERR_STORE, "%s/%s: the server has %llu bytes, but %llu were sent",
+		       put->store->label, put->name, (unsigned long long)facts.size,
+		       (unsigned long long)put->sent);
+}
+
+static int rename_to_new(struct sftp_put *put, struct err *err)
+{
+	struct ssh_sftp *sftp = put->link->sftp;
+	struct ssh_sftp_facts facts;
+	struct err other = ERR_INIT;
+
+	/* Some servers violate the protocol and rename over an existing file. */
+	if (check_name_is_free(put, err))
+		return -1;
+	put->renaming = true;
+	if (!ssh_sftp_rename(sftp, put->part, put->path, err))
+		return 0;
+	if (err->code != ERR_REMOTE)
+		return sftp_set_error(put->store, put->name, err);
+	put->renaming = false; /* refused, so it was not done */
+	if (!ssh_sftp_stat(sftp, put->path, &facts, &other))
+		return store_exists_already(put->store->label, put->name, err);
+	return sftp_set_error(put->store, put->name, err);
+}
+
+/*
+ * For servers that cannot replace a file: moves the old one away first.  undo_put() moves it
+ * back on failure.
+ */
+static int rename_in_steps(struct sftp_put *put, struct err *err)
+{
+	struct ssh_sftp *sftp = put->link->sftp;
+	scoped(mem) char *name = store_part_name(put->name);
+	struct ssh_sftp_facts facts;
+	struct err ignored = ERR_INIT;
+
+	if (ssh_sftp_stat(sftp, put->path, &facts, err))
+		return -1;
+	if (!facts.regular)
+		return err_set(err, ERR_STORE, "it exists and is not a regular file");
+	put->old = sftp_path_in(put->store, name);
+	if (ssh_sftp_rename(sftp, put->path, put->old, err) ||
+	    ssh_sftp_rename(sftp, put->part, put->path, err))
+		return -1;
+	if (ssh_sftp_unlink(sftp, put->old, &ignored))
+		log_at(1, "%s: cannot remove %s: %s", put->store->label, name, ignored.text);
+	return 0;
+}
+
+/* Plain rename first: if the name is free, every server can do that. */
+static int rename_over(struct sftp_put *put, struct err *err)
+{
+	struct ssh_sftp *sftp = put->link->sftp;
+
+	if (!ssh_sftp_rename(sftp, put->part, put->path, err) ||
+	    (err->code == ERR_REMOTE && !ssh_sftp_replace(sftp, put->part, put->path, err)) ||
+	    (err->code == ERR_REMOTE && !rename_in_steps(put, err)))
+		return 0;
+	return sftp_set_error(put->store, put->name, err);
+}
+
+int sftp_put_end(void *arg, struct err *err)
+{
+	struct sftp_put *put = arg;
+	bool durable;
+
+	put->link->used = now_ms();
+	if (send_until(put, 0, err))
+		return -1;
+	if (ssh_sftp_sync(put->file, &durable, err))
+		return write_failed(put, err);
+	if (!durable)
+		log_at(2, "%s: the server cannot sync files to disk (no fsync@openssh.com)",
+		       put->store->label);
+	ssh_sftp_file_close(put->file);
+	put->file = NULL;
+	if (check_size(put, err) ||
+	    (put->replaces ? rename_over(put, err) : rename_to_new(put, err)))
+		return -1;
+	put->done = true;
+	*err = ERR_INIT;
+	return 0;
+}

@@ -2,7 +2,7 @@
 
 #include "base/mem.h"
 #include "base/yaml.h"
-#include "etcd/static_pod.h"
+#include "kube/static_pod.h"
 #include "verbs/paths.h"
 #include "verbs/probe.h"
 

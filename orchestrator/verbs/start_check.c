@@ -5,7 +5,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "base/yaml.h"
-#include "etcd/static_pod.h"
+#include "kube/static_pod.h"
 #include "verbs/paths.h"
 #include "verbs/pod_log.h"
 #include "verbs/probe.h"

@@ -8,7 +8,7 @@
 #include "base/err.h"
 #include "db/etcd_db.h"
 #include "etcd/cluster.h"
-#include "etcd/static_pod.h"
+#include "kube/static_pod.h"
 #include "node/node.h"
 #include "verbs/drill/drill.h"
 

@@ -10,7 +10,7 @@
 #include "base/mem.h"
 #include "etcd/etcd_alarm.h"
 #include "etcd/etcd_names.h"
-#include "etcd/write_trial.h"
+#include "kube/write_trial.h"
 #include "verbs/paths.h"
 #include "verbs/pod_log.h"
 #include "verbs/probe.h"

@@ -1,7 +1,7 @@
 /* verb_wait_apiserver: waits for an API server's /readyz, which needs an etcd with a leader. */
 #include "base/log.h"
 #include "base/mem.h"
-#include "etcd/apiserver.h"
+#include "kube/apiserver.h"
 #include "verbs/paths.h"
 #include "verbs/pod_log.h"
 #include "verbs/probe.h"

@@ -1,6 +1,6 @@
 #include "plugin/browse/browse.h"
 
-#include "etcd/apiserver_flags.h"
+#include "kube/apiserver_flags.h"
 #include "plugin/cli/output.h"
 #include "plugin/cli/progress.h"
 #include "plugin/drill/drill.h"

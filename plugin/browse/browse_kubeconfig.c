@@ -3,7 +3,7 @@
 #include "base/base64.h"
 #include "base/file.h"
 #include "base/json.h"
-#include "etcd/apiserver_flags.h"
+#include "kube/apiserver_flags.h"
 
 #include <fcntl.h>
 #include <stdlib.h>

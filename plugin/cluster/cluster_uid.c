@@ -1,7 +1,7 @@
 #include "plugin/cluster/cluster_uid.h"
 
 #include "base/log.h"
-#include "db/kube_objects.h"
+#include "kube/kube_objects.h"
 
 enum { ASK_MS = 5 * 1000 };
 

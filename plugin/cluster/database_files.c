@@ -4,7 +4,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "db/bolt_facts.h"
-#include "db/kube_objects.h"
+#include "kube/kube_objects.h"
 #include "plugin/cli/output.h"
 #include "verbs/paths.h"
 #include "verbs/probe.h"

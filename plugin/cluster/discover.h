@@ -7,7 +7,7 @@
 #include "base/err.h"
 #include "etcd/cluster.h"
 #include "etcd/etcd_api.h"
-#include "etcd/static_pod.h"
+#include "kube/static_pod.h"
 #include "node/fleet.h"
 #include "node/node_ssh.h"
 #include "plugin/cli/options.h"

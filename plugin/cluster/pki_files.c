@@ -1,7 +1,7 @@
 #include "plugin/cluster/pki_files.h"
 
 #include "base/text.h"
-#include "db/kube_objects.h"
+#include "kube/kube_objects.h"
 #include "snapshot/tar.h"
 
 #include <string.h>

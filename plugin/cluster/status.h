@@ -5,7 +5,7 @@
 #pragma once
 
 #include "etcd/etcd_metrics.h"
-#include "etcd/write_trial.h"
+#include "kube/write_trial.h"
 #include "plugin/cluster/discover.h"
 #include "store/catalog.h"
 #include "verbs/verb.h"

@@ -3,7 +3,7 @@
  */
 #include "base/json.h"
 #include "db/etcd_db.h"
-#include "etcd/api_resources.h"
+#include "kube/api_resources.h"
 #include "plugin/browse/browse.h"
 #include "plugin/cli/output.h"
 #include "verbs/drill/drill.h"

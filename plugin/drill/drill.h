@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "db/side_effects.h"
+#include "kube/side_effects.h"
 #include "play/playbook.h"
 #include "plugin/cli/progress.h"
 #include "plugin/report/report.h"

@@ -1,6 +1,6 @@
 #include "plugin/drill/drill.h"
 
-#include "etcd/apiserver_flags.h"
+#include "kube/apiserver_flags.h"
 #include "plugin/restore/preflight.h"
 #include "plugin/run/run_playbook.h"
 

@@ -5,8 +5,8 @@
  */
 #pragma once
 
-#include "db/kube_hazards.h"
-#include "db/side_effects.h"
+#include "kube/kube_hazards.h"
+#include "kube/side_effects.h"
 #include "plugin/cli/options.h"
 
 struct cluster;

@@ -1,6 +1,6 @@
 #include "plugin/schedule/manifest.h"
 
-#include "etcd/static_pod.h"
+#include "kube/static_pod.h"
 #include "plugin/cluster/discover.h"
 #include "plugin/save/save.h"
 #include "plugin/schedule/template.h"

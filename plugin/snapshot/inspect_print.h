@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "db/object_counts.h"
+#include "kube/object_counts.h"
 #include "plugin/cli/output.h"
 #include "plugin/snapshot/open_snapshot.h"
 

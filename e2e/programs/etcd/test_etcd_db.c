@@ -7,9 +7,9 @@
 #include "base/mem.h"
 #include "base/test/check.h"
 #include "db/db_trim.h"
-#include "db/object_counts.h"
 #include "e2e/programs/etcd/lab.h"
 #include "etcd/cluster_check.h"
+#include "kube/object_counts.h"
 
 #include <fcntl.h>
 #include <signal.h>

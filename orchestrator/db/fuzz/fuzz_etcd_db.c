@@ -4,9 +4,9 @@
  * its pages.  The checksums of the metas are always set right.
  */
 #include "db/db_trim.h"
-#include "db/object_counts.h"
-#include "db/side_effects.h"
 #include "db/test/make_db.h"
+#include "kube/object_counts.h"
+#include "kube/side_effects.h"
 
 enum { PAGE = 1024, CHANGE = 3 };
 

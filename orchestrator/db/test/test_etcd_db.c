@@ -6,8 +6,8 @@
 #include "base/test/check.h"
 #include "db/bolt_stream.h"
 #include "db/etcd_db_meta.h"
-#include "db/object_counts.h"
 #include "db/test/make_db.h"
+#include "kube/object_counts.h"
 
 /* /registry/a: put 2, 4, deleted 6, put 9; b: put 3; c: put 5, deleted 7; one transaction at 8 */
 static const struct db_change changes[] = {

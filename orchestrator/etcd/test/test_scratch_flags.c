@@ -4,8 +4,8 @@
  */
 #include "base/test/check.h"
 #include "base/yaml.h"
-#include "etcd/apiserver_flags.h"
 #include "etcd/etcd_flags.h"
+#include "kube/apiserver_flags.h"
 
 static bool has_flag(const char *const flags[], const char *flag)
 {

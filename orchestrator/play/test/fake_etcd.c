@@ -3,11 +3,11 @@
  * Linked in place of etcd_api.c and apiserver.c.
  */
 #include "base/mem.h"
-#include "etcd/apiserver.h"
 #include "etcd/etcd_alarm.h"
 #include "etcd/etcd_api.h"
 #include "fake_data.h"
 #include "fake_node.h"
+#include "kube/apiserver.h"
 #include "verbs/probe.h"
 
 #include <stdio.h>

@@ -1,8 +1,8 @@
 #include "verbs/drill/drill.h"
 
 #include "base/mem.h"
-#include "etcd/apiserver.h"
-#include "etcd/apiserver_flags.h"
+#include "kube/apiserver.h"
+#include "kube/apiserver_flags.h"
 #include "verbs/drill/systemd_unit.h"
 #include "verbs/drill/verb_drill_local.h"
 #include "verbs/paths.h"

@@ -8,7 +8,7 @@
 #include "base/certificate.h"
 #include "base/child.h"
 #include "base/err.h"
-#include "db/object_counts.h"
+#include "kube/object_counts.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -4,8 +4,8 @@
  * our certificate.
  */
 #include "base/mem.h"
-#include "etcd/api_resources.h"
-#include "etcd/apiserver_flags.h"
+#include "kube/api_resources.h"
+#include "kube/apiserver_flags.h"
 #include "verbs/drill/drill.h"
 #include "verbs/drill/systemd_unit.h"
 #include "verbs/paths.h"

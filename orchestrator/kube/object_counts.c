@@ -1,4 +1,4 @@
-#include "db/object_counts.h"
+#include "kube/object_counts.h"
 
 #include "base/mem.h"
 

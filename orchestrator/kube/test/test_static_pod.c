@@ -3,7 +3,7 @@
  */
 #include "base/test/check.h"
 #include "base/yaml.h"
-#include "etcd/static_pod.h"
+#include "kube/static_pod.h"
 
 /* A pod with this command, volumeMounts and volumes, in flow style. */
 #define POD(words, mounts, volumes, more)                                                       \

@@ -1,11 +1,11 @@
 /* Field numbers are those of generated.proto in k8s.io/api: admissionregistration, batch, core. */
-#include "db/kube_hazards.h"
+#include "kube/kube_hazards.h"
 
 #include "base/json.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "base/yaml.h"
-#include "db/kube_objects.h"
+#include "kube/kube_objects.h"
 
 #include <stdio.h>
 

@@ -1,4 +1,4 @@
-#include "etcd/apiserver.h"
+#include "kube/apiserver.h"
 
 #include "base/base64.h"
 #include "base/mem.h"

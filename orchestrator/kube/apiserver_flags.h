@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "etcd/static_pod.h"
+#include "kube/static_pod.h"
 
 enum { APISERVER_FLAGS_MAX = 40 };
 

@@ -3,8 +3,8 @@
  */
 #include "base/mem.h"
 #include "base/test/check.h"
-#include "db/kube_objects.h"
 #include "etcd/proto.h"
+#include "kube/kube_objects.h"
 
 #define UID "0b83b2c2-83f1-4e61-b080-4dfd3ed4790e"
 

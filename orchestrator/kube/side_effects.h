@@ -6,9 +6,9 @@
 
 #include "base/certificate.h"
 #include "db/bolt_map.h"
-#include "db/kube_objects.h"
 #include "db/object_name.h"
 #include "etcd/name_set.h"
+#include "kube/kube_objects.h"
 
 struct side_effects {
 	unsigned alarms;                 /* ETCD_ALARM_ flags */

@@ -5,7 +5,7 @@
  */
 #include "base/text.h"
 #include "base/yaml.h"
-#include "etcd/static_pod.h"
+#include "kube/static_pod.h"
 
 #include <string.h>
 

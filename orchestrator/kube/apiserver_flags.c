@@ -1,5 +1,5 @@
 /* Kubernetes 1.22 and later has all of these flags. */
-#include "etcd/apiserver_flags.h"
+#include "kube/apiserver_flags.h"
 
 #include <string.h>
 

@@ -1,10 +1,10 @@
-#include "etcd/write_trial.h"
+#include "kube/write_trial.h"
 
 #include "base/clock.h"
 #include "base/json.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "etcd/api_resources.h"
+#include "kube/api_resources.h"
 
 #include <stdio.h>
 #include <string.h>

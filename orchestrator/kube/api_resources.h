@@ -4,7 +4,7 @@
 #pragma once
 
 #include "base/mem.h"
-#include "etcd/apiserver.h"
+#include "kube/apiserver.h"
 
 enum { API_RESOURCES_MAX = 4096 };
 

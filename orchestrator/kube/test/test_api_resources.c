@@ -1,7 +1,7 @@
 /*
  * test_api_resources: reads the discovery documents of a fake API server.  Replaces apiserver.c.
  */
-#include "etcd/api_resources.h"
+#include "kube/api_resources.h"
 
 #include "base/test/check.h"
 

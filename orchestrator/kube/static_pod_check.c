@@ -1,4 +1,4 @@
-#include "etcd/static_pod_check.h"
+#include "kube/static_pod_check.h"
 
 #include <string.h>
 

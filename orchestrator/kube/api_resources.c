@@ -1,4 +1,4 @@
-#include "etcd/api_resources.h"
+#include "kube/api_resources.h"
 
 #include "base/json.h"
 

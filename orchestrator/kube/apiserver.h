@@ -5,7 +5,7 @@
 
 #include "base/err.h"
 #include "base/http.h"
-#include "etcd/static_pod.h"
+#include "kube/static_pod.h"
 #include "node/node.h"
 
 /* A connection to an API server: its node and the certificates, in memory. */

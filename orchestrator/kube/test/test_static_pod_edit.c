@@ -3,7 +3,7 @@
  */
 #include "base/test/check.h"
 #include "base/yaml.h"
-#include "etcd/static_pod.h"
+#include "kube/static_pod.h"
 
 #define KEY "etcd-backup/run"
 #define END "spec:\n  containers:\n  - name: etcd # here\n"

@@ -1,7 +1,7 @@
 /* static_pod_edit.c adds the annotations. */
-#include "etcd/static_pod.h"
+#include "kube/static_pod.h"
 
-#include "etcd/static_pod_check.h"
+#include "kube/static_pod_check.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -4,9 +4,9 @@
 #include "base/base64.h"
 #include "base/certificate.h"
 #include "base/test/check.h"
-#include "db/side_effects.h"
 #include "db/test/make_db.h"
 #include "etcd/etcd_alarm.h"
+#include "kube/side_effects.h"
 
 #include <stdlib.h>
 

@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "etcd/apiserver.h"
+#include "kube/apiserver.h"
 
 struct write_trial {
 	struct err refused; /* ALARM, with the cause and its cure; code NONE: admission works */

@@ -2,7 +2,7 @@
  * fuzz_kube_objects: the input as a stored Kubernetes object (kube_objects.c).
  */
 #include "base/mem.h"
-#include "db/kube_objects.h"
+#include "kube/kube_objects.h"
 
 #include <stdint.h>
 #include <stdlib.h>

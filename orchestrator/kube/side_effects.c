@@ -1,13 +1,13 @@
 /* Bucket "key" is sorted by revision, so a key's later entries override its earlier ones. */
-#include "db/side_effects.h"
+#include "kube/side_effects.h"
 
 #include "base/base64.h"
 #include "base/json.h"
 #include "base/yaml.h"
 #include "db/bolt_walk.h"
 #include "db/etcd_db_meta.h"
-#include "db/kube_objects.h"
 #include "etcd/etcd_names.h"
+#include "kube/kube_objects.h"
 
 #include <stdio.h>
 

@@ -3,7 +3,7 @@
  * gets an annotation (static_pod_edit.c).
  */
 #include "base/yaml.h"
-#include "etcd/static_pod.h"
+#include "kube/static_pod.h"
 
 #include <stdlib.h>
 #include <string.h>

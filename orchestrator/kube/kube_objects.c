@@ -1,4 +1,4 @@
-#include "db/kube_objects.h"
+#include "kube/kube_objects.h"
 
 #include "base/json.h"
 #include "etcd/proto.h"

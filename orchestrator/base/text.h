@@ -7,6 +7,14 @@
 #include <string.h>
 #include <strings.h>
 
+enum { TEXTS_MAX = 32 };
+
+/* The values of a flag that may be given several times. */
+struct texts {
+	const char *items[TEXTS_MAX];
+	size_t count;
+};
+
 /* Whether both are the same text, or both NULL. */
 bool text_same(const char *a, const char *b);
 

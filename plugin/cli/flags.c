@@ -12,7 +12,7 @@ const struct flag global_flags[] = {
 };
 
 const struct flag cluster_flags[] = {
-	{ GROUP_NODES, "context", 0, FLAG_TEXT, OPTION(context), "NAME",
+	{ GROUP_NODES, "context", 0, FLAG_TEXT, OPTION(kube.context), "NAME",
 	  "The name of the kubeconfig context to use" },
 	{ GROUP_NODES, "nodes", 0, FLAG_TEXT, OPTION(nodes), "NAME=ADDRESS,...",
 	  "Use these control-plane nodes instead of asking the API server, e.g. when it is down" },
@@ -20,14 +20,14 @@ const struct flag cluster_flags[] = {
 	  "Reach the nodes through these hosts, like ssh -J" },
 	{ GROUP_ACTION, "timeout", 0, FLAG_DURATION, OPTION(timeout_ms), "0",
 	  "Give up after this long; 0: no limit" },
-	{ GROUP_API, "kubeconfig", 0, FLAG_TEXT, OPTION(kubeconfig), "FILE",
+	{ GROUP_API, "kubeconfig", 0, FLAG_TEXT, OPTION(kube.kubeconfig), "FILE",
 	  "Path to the kubeconfig file to use for CLI requests" },
-	{ GROUP_API, "as", 0, FLAG_TEXT, OPTION(as), "NAME",
+	{ GROUP_API, "as", 0, FLAG_TEXT, OPTION(kube.as), "NAME",
 	  "Username to impersonate at the API server" },
-	{ GROUP_API, "as-group", 0, FLAG_TEXTS, OPTION(as_groups), "NAME",
+	{ GROUP_API, "as-group", 0, FLAG_TEXTS, OPTION(kube.as_groups), "NAME",
 	  "Group to impersonate; may be repeated" },
-	{ GROUP_API, "as-uid", 0, FLAG_TEXT, OPTION(as_uid), "UID", "UID to impersonate" },
-	{ GROUP_API, "request-timeout", 0, FLAG_DURATION, OPTION(request_timeout_ms), "10s",
+	{ GROUP_API, "as-uid", 0, FLAG_TEXT, OPTION(kube.as_uid), "UID", "UID to impersonate" },
+	{ GROUP_API, "request-timeout", 0, FLAG_DURATION, OPTION(kube.request_timeout_ms), "10s",
 	  "How long to wait for one request to the API server" },
 	{ 0 },
 };

@@ -494,7 +494,7 @@ int options_parse(int argc, char *const argv[], struct options *opts, struct err
 	base = base ? base + 1 : argv[0];
 	*opts = (struct options){
 		.program = strncmp(base, "kubectl-", 8) == 0 ? "kubectl etcd-backup" : base,
-		.request_timeout_ms = 10 * 1000,
+		.kube.request_timeout_ms = 10 * 1000,
 		.largest = 10,
 		.port_base = 12379,
 	};

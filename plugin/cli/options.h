@@ -4,6 +4,8 @@
 #pragma once
 
 #include "base/err.h"
+#include "base/text.h"
+#include "kube/kube_settings.h"
 #include "plugin/cli/flags.h"
 
 #include <stdbool.h>
@@ -20,14 +22,6 @@ static inline bool output_is_document(enum output output)
 /* A boolean flag whose default depends on the situation. */
 enum choice { CHOICE_DEFAULT, CHOICE_TRUE, CHOICE_FALSE };
 
-enum { TEXTS_MAX = 32 };
-
-/* A flag that may be given several times. */
-struct texts {
-	const char *items[TEXTS_MAX];
-	size_t count;
-};
-
 struct options {
 	const char *program; /* "kubectl etcd-backup" or the plain name */
 	const char *command; /* "save"; NULL: none */
@@ -36,11 +30,8 @@ struct options {
 	const struct flag *incomplete; /* the last word is this flag, and its value is missing */
 	char *const *program_args; /* browse: the program after --, and its arguments; NULL: none */
 
-	const char *kubeconfig, *context; /* --kubeconfig --context */
-	const char *as, *as_uid;          /* --as NAME, --as-uid UID */
-	struct texts as_groups;           /* --as-group NAME */
-	uint64_t request_timeout_ms;      /* --request-timeout, 10 s by default */
-	const char *nodes;                /* --nodes name=address,... */
+	struct kube_settings kube;
+	const char *nodes; /* --nodes name=address,... */
 	const char *ssh_user, *ssh_key, *ssh_known_hosts, *ssh_config, *ssh_jump, *ssh_command;
 	uint64_t ssh_port;
 	enum output output;

@@ -366,7 +366,7 @@ static int check_earlier_nodes(const struct options *opts, struct discovery *d, 
 	struct err ignored = ERR_INIT;
 	char wanted[FINGERPRINTS_SIZE];
 	const char *nodes = NULL, *found;
-	scoped(kube) struct kube *kube = kube_new(opts, &ignored);
+	scoped(kube) struct kube *kube = kube_new(&opts->kube, &ignored);
 
 	if (has_ca_of(kube, d, &found, wanted) != CHOICE_FALSE)
 		return 0;
@@ -390,7 +390,7 @@ static void use_kubeconfig_name(const struct options *opts, struct discovery *d)
 	struct err ignored = ERR_INIT;
 	char theirs[FINGERPRINTS_SIZE];
 	const char *ours;
-	scoped(kube) struct kube *kube = kube_new(opts, &ignored);
+	scoped(kube) struct kube *kube = kube_new(&opts->kube, &ignored);
 
 	if (has_ca_of(kube, d, &ours, theirs) == CHOICE_TRUE)
 		d->cluster.name = arena_strdup(d->arena, kube_config(kube)->cluster);

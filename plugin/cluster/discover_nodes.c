@@ -40,7 +40,7 @@ int discover_parse_nodes(const char *text, struct arena *arena, struct cluster *
 
 static uint64_t request_deadline(const struct options *opts)
 {
-	return deadline_in(opts->request_timeout_ms ? opts->request_timeout_ms : DAY_MS);
+	return deadline_in(opts->kube.request_timeout_ms ? opts->kube.request_timeout_ms : DAY_MS);
 }
 
 static int read_etcd_pod(const struct options *opts, struct arena *arena, struct kube *kube,
@@ -65,7 +65,7 @@ static int find_etcd_pods(const struct options *opts, struct discovery *d, struc
 			  struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	scoped(kube) struct kube *kube = kube_new(opts, err);
+	scoped(kube) struct kube *kube = kube_new(&opts->kube, err);
 
 	if (!kube)
 		return -1;
@@ -96,7 +96,7 @@ static int find_apiserver_pods(const struct options *opts, struct arena *strings
 {
 	struct err ignored = ERR_INIT;
 	scoped(arena) struct arena *arena = arena_new();
-	scoped(kube) struct kube *kube = kube_new(opts, &ignored);
+	scoped(kube) struct kube *kube = kube_new(&opts->kube, &ignored);
 	const struct tree *list = kube ? kube_pods(kube, arena, "component=kube-apiserver",
 						   request_deadline(opts), &ignored)
 				       : NULL;
@@ -156,7 +156,7 @@ static int use_inventory(const struct options *opts, const struct cluster *inven
 static void set_cluster_name(const struct options *opts, struct discovery *d)
 {
 	struct err err = ERR_INIT;
-	scoped(kube) struct kube *kube = kube_new(opts, &err);
+	scoped(kube) struct kube *kube = kube_new(&opts->kube, &err);
 
 	if (kube)
 		d->cluster.name = arena_strdup(d->arena, kube_config(kube)->cluster);
@@ -176,7 +176,7 @@ static const char *find_earlier(const struct options *opts, const struct recipe 
 	}
 	if (!d->use_earlier_nodes)
 		return NULL;
-	scoped(kube) struct kube *kube = kube_new(opts, &ignored);
+	scoped(kube) struct kube *kube = kube_new(&opts->kube, &ignored);
 	return kube ? earlier_nodes_find(opts, kube_config(kube), d->arena, out) : NULL;
 }
 
@@ -187,7 +187,7 @@ int discover_nodes(const struct options *opts, const struct recipe *inventory, s
 	struct cluster earlier;
 
 	if (opts->nodes) {
-		if (opts->kubeconfig || opts->context)
+		if (opts->kube.kubeconfig || opts->kube.context)
 			set_cluster_name(opts, d);
 		if (discover_parse_nodes(opts->nodes, d->arena, where, err))
 			return -1;
@@ -236,7 +236,7 @@ static const char *find_node_address(const struct options *opts, struct arena *a
 				     const struct member *m)
 {
 	struct err err = ERR_INIT;
-	scoped(kube) struct kube *kube = kube_new(opts, &err);
+	scoped(kube) struct kube *kube = kube_new(&opts->kube, &err);
 	scoped(mem) char *host = url_host(m->peer_url);
 	const char *address =
 		kube ? kube_node_address(kube, arena, m->name, request_deadline(opts), &err) : NULL;

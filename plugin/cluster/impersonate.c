@@ -54,12 +54,13 @@ static int check_kinds(const struct tree *user, const struct tree *groups, const
 			      "map of lists");
 }
 
-int impersonate_headers(struct arena *arena, const struct tree *user, const struct options *opts,
-			const char *const **out, struct err *err)
+int impersonate_headers(struct arena *arena, const struct tree *user,
+			const struct kube_settings *settings, const char *const **out,
+			struct err *err)
 {
 	const struct tree *groups = tree_get(user, "as-groups");
 	const struct tree *extra = tree_get(user, "as-user-extra");
-	size_t max = tree_count(groups) + opts->as_groups.count + 3;
+	size_t max = tree_count(groups) + settings->as_groups.count + 3;
 
 	if (check_kinds(user, groups, extra, err))
 		return -1;
@@ -68,14 +69,16 @@ int impersonate_headers(struct arena *arena, const struct tree *user, const stru
 	struct headers headers = { arena, arena_alloc(arena, max * sizeof(char *)), 0 };
 	for (const struct tree *at = extra ? extra->first : NULL; at; at = at->next)
 		add_extra(&headers, at);
-	for (size_t i = 0; i < opts->as_groups.count; i++)
-		add_header(&headers, "Group", opts->as_groups.items[i]);
-	for (const struct tree *at = groups && !opts->as_groups.count ? groups->first : NULL; at;
-	     at = at->next)
+	for (size_t i = 0; i < settings->as_groups.count; i++)
+		add_header(&headers, "Group", settings->as_groups.items[i]);
+	for (const struct tree *at = groups && !settings->as_groups.count ? groups->first : NULL;
+	     at; at = at->next)
 		add_header(&headers, "Group", tree_text(at));
-	add_header(&headers, "Uid", opts->as_uid ? opts->as_uid : tree_string(user, "as-uid"));
+	add_header(&headers, "Uid",
+		   settings->as_uid ? settings->as_uid : tree_string(user, "as-uid"));
 	size_t others = headers.count;
-	add_header(&headers, "User", opts->as && *opts->as ? opts->as : tree_string(user, "as"));
+	add_header(&headers, "User",
+		   settings->as && *settings->as ? settings->as : tree_string(user, "as"));
 	if (others && headers.count == others) {
 		err_set(err, ERR_CONFIG, "cannot impersonate a group or UID without a user");
 		return err_hint(err, "add --as NAME");

@@ -6,11 +6,12 @@
 
 #include "base/err.h"
 #include "base/tree.h"
-#include "plugin/cli/options.h"
+#include "kube/kube_settings.h"
 
 /*
  * Sets *out to a NULL-terminated list such as "Impersonate-User: admin", in the arena.  `user` is
  * the kubeconfig's user entry, or NULL; flags override it.  -1: CONFIG.
  */
-int impersonate_headers(struct arena *arena, const struct tree *user, const struct options *opts,
-			const char *const **out, struct err *err);
+int impersonate_headers(struct arena *arena, const struct tree *user,
+			const struct kube_settings *settings, const char *const **out,
+			struct err *err);

@@ -20,12 +20,12 @@ struct kube {
 	bool logged_in; /* by a credential plugin */
 };
 
-struct kube *kube_new(const struct options *opts, struct err *err)
+struct kube *kube_new(const struct kube_settings *settings, struct err *err)
 {
 	struct kube *kube = mem_zalloc(sizeof(*kube));
 
 	kube->cancel_fd = -1;
-	if (!kubeconfig_load(opts, &kube->config, err))
+	if (!kubeconfig_load(settings, &kube->config, err))
 		return kube;
 	free(kube);
 	return NULL;

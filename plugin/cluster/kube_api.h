@@ -5,13 +5,12 @@
 
 #include "base/err.h"
 #include "base/tree.h"
-#include "plugin/cli/options.h"
 #include "plugin/cluster/kubeconfig.h"
 
 struct kube;
 
 /* Reads the kubeconfig; sends nothing yet.  NULL: CONFIG. */
-struct kube *kube_new(const struct options *opts, struct err *err);
+struct kube *kube_new(const struct kube_settings *settings, struct err *err);
 void kube_free(struct kube *kube); /* NULL is allowed */
 void kube_scoped(struct kube **kube);
 const struct kubeconfig *kube_config(const struct kube *kube);

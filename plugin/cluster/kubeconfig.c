@@ -205,13 +205,14 @@ static const char *find_current(const struct files *files)
 	return context;
 }
 
-static int read_context(struct files *files, const struct options *opts, struct kubeconfig *c,
-			struct err *err)
+static int read_context(struct files *files, const struct kube_settings *settings,
+			struct kubeconfig *c, struct err *err)
 {
-	const char *context = opts->context && *opts->context ? opts->context : find_current(files);
+	const char *context =
+		settings->context && *settings->context ? settings->context : find_current(files);
 	size_t file = 0;
 
-	if (!context && (!opts->kubeconfig || !*opts->kubeconfig)) {
+	if (!context && (!settings->kubeconfig || !*settings->kubeconfig)) {
 		if (use_service_account(files, err))
 			return -1;
 		context = find_current(files);
@@ -349,15 +350,15 @@ static int read_auth_provider(const struct tree *provider, struct kubeconfig *c,
 				  program);
 }
 
-static int read_user(const struct files *files, const struct options *opts, struct kubeconfig *c,
-		     struct err *err)
+static int read_user(const struct files *files, const struct kube_settings *settings,
+		     struct kubeconfig *c, struct err *err)
 {
 	size_t file = 0;
 	/* Credentials are never sent without TLS, so `kubectl proxy` needs no user entry. */
 	const struct tree *map =
 		find_entry(files, "users", "user", c->user, c->tls && *c->user, &file, err);
 
-	if (!map || impersonate_headers(c->arena, map, opts, &c->act_as, err))
+	if (!map || impersonate_headers(c->arena, map, settings, &c->act_as, err))
 		return -1;
 	if (read_secret(files, file, map, "client-certificate-data", "client-certificate", &c->cert,
 			err) ||
@@ -380,7 +381,7 @@ static int read_user(const struct files *files, const struct options *opts, stru
 	return 0;
 }
 
-int kubeconfig_load(const struct options *opts, struct kubeconfig *out, struct err *err)
+int kubeconfig_load(const struct kube_settings *settings, struct kubeconfig *out, struct err *err)
 {
 	struct kubeconfig c = { .arena = arena_new(),
 				.ca = BUF_INIT(PEM_MAX),
@@ -389,9 +390,9 @@ int kubeconfig_load(const struct options *opts, struct kubeconfig *out, struct e
 				.token = BUF_SECRET(PEM_MAX),
 				.password = BUF_SECRET(2 * PEM_MAX) };
 	struct files files = { .arena = arena_new() };
-	int failed = add_files(&files, opts->kubeconfig, err) ||
-		     read_context(&files, opts, &c, err) || read_cluster(&files, &c, err) ||
-		     read_user(&files, opts, &c, err);
+	int failed = add_files(&files, settings->kubeconfig, err) ||
+		     read_context(&files, settings, &c, err) || read_cluster(&files, &c, err) ||
+		     read_user(&files, settings, &c, err);
 
 	c.files = files.arena;
 	if (failed) {
@@ -402,12 +403,12 @@ int kubeconfig_load(const struct options *opts, struct kubeconfig *out, struct e
 	return 0;
 }
 
-const struct tree *kubeconfig_contexts(const struct options *opts, struct arena *arena,
+const struct tree *kubeconfig_contexts(const struct kube_settings *settings, struct arena *arena,
 				       struct err *err)
 {
 	struct files files = { .arena = arena_new() };
 	struct tree *names = tree_list(arena);
-	int failed = add_files(&files, opts->kubeconfig, err);
+	int failed = add_files(&files, settings->kubeconfig, err);
 
 	for (size_t i = 0; !failed && i < files.count; i++) {
 		const struct tree *all = tree_get(files.trees[i], "contexts");

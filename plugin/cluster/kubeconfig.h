@@ -7,7 +7,7 @@
 #include "base/buf.h"
 #include "base/err.h"
 #include "base/mem.h"
-#include "plugin/cli/options.h"
+#include "kube/kube_settings.h"
 
 #include <stdbool.h>
 
@@ -37,9 +37,9 @@ struct kubeconfig {
  * Reads the file of --kubeconfig, which must exist; without the flag the files in $KUBECONFIG, or
  * ~/.kube/config.  -1 (CONFIG): a file or an entry is missing or wrong.
  */
-int kubeconfig_load(const struct options *opts, struct kubeconfig *out, struct err *err);
+int kubeconfig_load(const struct kube_settings *settings, struct kubeconfig *out, struct err *err);
 /* The names of all contexts in those files, as a list.  NULL: as kubeconfig_load(). */
-const struct tree *kubeconfig_contexts(const struct options *opts, struct arena *arena,
+const struct tree *kubeconfig_contexts(const struct kube_settings *settings, struct arena *arena,
 				       struct err *err);
 void kubeconfig_release(struct kubeconfig *config); /* wipes what is secret */
 #define kubeconfig_scoped kubeconfig_release

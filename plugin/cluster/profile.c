@@ -24,10 +24,11 @@ static const char *used_context(const struct options *opts, struct arena *arena)
 	scoped(kubeconfig) struct kubeconfig config = { .arena = NULL };
 	struct err ignored = ERR_INIT;
 
-	if (opts->context)
-		return opts->context;
-	return kubeconfig_load(opts, &config, &ignored) ? NULL
-							: arena_strdup(arena, config.context);
+	if (opts->kube.context)
+		return opts->kube.context;
+	return kubeconfig_load(&opts->kube, &config, &ignored)
+		       ? NULL
+		       : arena_strdup(arena, config.context);
 }
 
 int profile_apply(struct options *opts, struct arena *arena, struct err *err)

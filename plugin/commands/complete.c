@@ -133,7 +133,7 @@ static enum directive offer_playbooks(void)
 static enum directive offer_contexts(const struct options *opts, struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	const struct tree *names = kubeconfig_contexts(opts, arena, err);
+	const struct tree *names = kubeconfig_contexts(&opts->kube, arena, err);
 
 	for (const struct tree *at = names ? names->first : NULL; at; at = at->next)
 		print_line("%s", tree_text(at));

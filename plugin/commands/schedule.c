@@ -151,7 +151,7 @@ static int cmd_schedule(const struct options *opts, struct err *err)
 		units_print(opts, times.calendar);
 		return print_flush(err);
 	}
-	kube = kube_new(opts, err);
+	kube = kube_new(&opts->kube, err);
 	if (!kube || manifest_write(opts, &s, kube, &text, err))
 		return -1;
 	objects = manifest_read(arena, buf_str(&text), err);

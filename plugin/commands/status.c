@@ -30,7 +30,7 @@ static void read_cronjobs(const struct options *opts, struct status *s)
 	struct arena *arena = s->arena;
 	struct tree *out = tree_list(arena);
 	struct err err = ERR_INIT;
-	scoped(kube) struct kube *kube = opts->nodes ? NULL : kube_new(opts, &err);
+	scoped(kube) struct kube *kube = opts->nodes ? NULL : kube_new(&opts->kube, &err);
 	const struct tree *items =
 		kube ? list_items(kube, arena, "/api/v1/configmaps" OUR_LABEL, &err) : NULL;
 

@@ -291,9 +291,9 @@ static void find_front(const struct options *opts, struct play_ctx *ctx,
 {
 	struct err ignored = ERR_INIT;
 
-	if (opts->nodes && !opts->kubeconfig && !opts->context)
+	if (opts->nodes && !opts->kube.kubeconfig && !opts->kube.context)
 		return;
-	discovery->front = kube_new(opts, &ignored);
+	discovery->front = kube_new(&opts->kube, &ignored);
 	if (!discovery->front)
 		return;
 	kube_set_cancel_fd(discovery->front, discovery->nodes[0].cancel_fd);

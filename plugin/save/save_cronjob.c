@@ -114,7 +114,7 @@ int save_cronjob_check(const char *cronjob, struct err *err)
 int save_cronjob_report(const struct save_outcome *o, const struct options *opts, struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	scoped(kube) struct kube *kube = kube_new(opts, err);
+	scoped(kube) struct kube *kube = kube_new(&opts->kube, err);
 	const char *slash = strchr(opts->cronjob, '/');
 	struct cronjob job = { .kube = kube, .arena = arena };
 	char when[21];

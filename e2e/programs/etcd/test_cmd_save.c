@@ -71,7 +71,7 @@ static struct options usual(enum output kind)
 	return (struct options){ .command = "save",
 				 .args = { file },
 				 .arg_count = 1,
-				 .request_timeout_ms = CALL_MS,
+				 .kube.request_timeout_ms = CALL_MS,
 				 .output = kind,
 				 .quiet = true,
 				 .with_pki = with_pki,

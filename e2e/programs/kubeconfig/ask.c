@@ -3,6 +3,7 @@
  * e2e/kubeconfig.bats, which compares what is sent with what kubectl sends.
  */
 #include "base/http.h"
+#include "plugin/cli/options.h"
 #include "plugin/cluster/kube_api.h"
 
 #include <stdio.h>
@@ -15,7 +16,7 @@ int main(int argc, char *argv[])
 
 	http_init();
 	if (!options_parse(argc, argv, &opts, &err)) {
-		scoped(kube) struct kube *kube = kube_new(&opts, &err);
+		scoped(kube) struct kube *kube = kube_new(&opts.kube, &err);
 		if (kube && kube_pods(kube, arena, "component=etcd", deadline_in(30000), &err))
 			return 0;
 	}

@@ -128,14 +128,14 @@ static void test_all_flags(void)
 			"--ssh-known-hosts h --ssh-port 2222 -v=4",
 			&opts, &err),
 		  0);
-	CHECK_STR(opts.kubeconfig, "k");
-	CHECK_STR(opts.context, "c");
+	CHECK_STR(opts.kube.kubeconfig, "k");
+	CHECK_STR(opts.kube.context, "c");
 	CHECK_STR(opts.ssh_user, "u");
 	CHECK_STR(opts.ssh_key, "y");
 	CHECK_STR(opts.ssh_known_hosts, "h");
 	CHECK_INT(opts.ssh_port, 2222);
 	CHECK_INT(opts.verbose, 4);
-	CHECK_INT(opts.request_timeout_ms, 10 * 1000);
+	CHECK_INT(opts.kube.request_timeout_ms, 10 * 1000);
 	CHECK_INT(opts.timeout_ms, 0);
 	CHECK(!opts.force_cluster);
 	CHECK_INT(parse("x restore f --etcdutl e --force-cluster -v6 --timeout 1h", &opts, &err),

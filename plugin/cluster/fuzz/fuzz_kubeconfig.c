@@ -17,7 +17,7 @@ static void load(const char *path, const char *context)
 	struct kubeconfig c = { .server = "untouched" };
 	struct err err = ERR_INIT;
 
-	if (kubeconfig_load(&(struct options){ .kubeconfig = path, .context = context }, &c,
+	if (kubeconfig_load(&(struct kube_settings){ .kubeconfig = path, .context = context }, &c,
 			    &err)) {
 		if (err.code != ERR_CONFIG || !err.text[0] || strcmp(c.server, "untouched") != 0)
 			abort();

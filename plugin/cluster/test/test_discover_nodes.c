@@ -78,7 +78,7 @@ static void test_where_without(void)
 
 	for (size_t i = 0; i < sizeof(out) / sizeof(out[0]); i++) {
 		struct discovery d = { .arena = arena_new() };
-		struct options opts = { .kubeconfig = "/nowhere", .without = out[i] };
+		struct options opts = { .kube.kubeconfig = "/nowhere", .without = out[i] };
 		struct cluster where = { 0 };
 		struct err err = ERR_INIT;
 		bool left = i == 1 || i == 2;
@@ -88,7 +88,7 @@ static void test_where_without(void)
 		CHECK_STR(where.members[1].node, left ? "cp-3" : "cp-2");
 		/* the same with --nodes, which knows no names of members */
 		opts.nodes = "cp-1=10.0.0.1,cp-2=10.0.0.2";
-		opts.kubeconfig = NULL;
+		opts.kube.kubeconfig = NULL;
 		where = (struct cluster){ 0 };
 		CHECK_INT(discover_nodes(&opts, &three_nodes, &d, &where, &err), 0);
 		CHECK_INT(where.count, i == 2 ? 1 : 2);
@@ -105,7 +105,7 @@ static void test_where_without_two(void)
 
 	for (size_t i = 0; i < sizeof(out) / sizeof(out[0]); i++) {
 		struct discovery d = { .arena = arena_new() };
-		struct options opts = { .kubeconfig = "/nowhere", .without = out[i] };
+		struct options opts = { .kube.kubeconfig = "/nowhere", .without = out[i] };
 		struct cluster where = { 0 };
 		struct err err = ERR_INIT;
 		CHECK_INT(discover_nodes(&opts, &three_nodes, &d, &where, &err), i < 2 ? 0 : -1);
@@ -138,7 +138,7 @@ static void test_where_unread(void)
 					       { "m2", "fd00::2" },
 					       { "n3", "10.0.0.3" } };
 	struct discovery d = { .arena = arena_new() };
-	struct options opts = { .kubeconfig = "/nowhere" };
+	struct options opts = { .kube.kubeconfig = "/nowhere" };
 	struct cluster where = { 0 };
 	struct err err = ERR_INIT;
 
@@ -208,7 +208,7 @@ static void test_earlier(void)
 	char folder[] = "/tmp/test-nodes-XXXXXX";
 	CHECK(mkdtemp(folder) != NULL);
 	scoped(mem) char *config = mem_printf("%s/config", folder);
-	struct options opts = { .kubeconfig = config, .to = folder };
+	struct options opts = { .kube.kubeconfig = config, .to = folder };
 	struct err err = ERR_INIT;
 
 	setenv("XDG_STATE_HOME", folder, 1);

@@ -69,7 +69,7 @@ static void start(struct server *s)
 		"{current-context: c, contexts: [{name: c, context: {cluster: k}}], "
 		"clusters: [{name: k, cluster: {server: 'http://127.0.0.1:%u'}}]}",
 		ntohs(in.sin_port));
-	s->kube = kube_new(&(struct options){ .kubeconfig = path, .as = "admin" }, &err);
+	s->kube = kube_new(&(struct kube_settings){ .kubeconfig = path, .as = "admin" }, &err);
 	CHECK_STR(err.text, "");
 	unlink(path);
 }

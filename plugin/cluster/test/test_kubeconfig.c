@@ -28,8 +28,8 @@ static int load(const char *name, const char *context, struct kubeconfig *out, s
 	scoped(mem) char *path = mem_printf("%s/%s", folder, name);
 
 	*err = ERR_INIT;
-	return kubeconfig_load(&(struct options){ .kubeconfig = path, .context = context }, out,
-			       err);
+	return kubeconfig_load(&(struct kube_settings){ .kubeconfig = path, .context = context },
+			       out, err);
 }
 
 /* KUBECONFIG from names in the folder, "one:two". */
@@ -48,7 +48,7 @@ static int load_list(const char *names, const char *context, struct kubeconfig *
 	}
 	setenv("KUBECONFIG", buf_str(&list), 1);
 	*err = ERR_INIT;
-	int failed = kubeconfig_load(&(struct options){ .context = context }, out, err);
+	int failed = kubeconfig_load(&(struct kube_settings){ .context = context }, out, err);
 	unsetenv("KUBECONFIG");
 	return failed;
 }
@@ -136,11 +136,12 @@ static void test_paths(void)
 	kubeconfig_release(&c);
 
 	CHECK_INT(chdir(folder), 0);
-	CHECK_INT(kubeconfig_load(&(struct options){ .kubeconfig = "sub/paths" }, &c, &err), 0);
+	CHECK_INT(kubeconfig_load(&(struct kube_settings){ .kubeconfig = "sub/paths" }, &c, &err),
+		  0);
 	CHECK_STR(buf_str(&c.ca), "the ca\n");
 	kubeconfig_release(&c);
 	CHECK_INT(chdir("sub"), 0);
-	CHECK_INT(kubeconfig_load(&(struct options){ .kubeconfig = "paths" }, &c, &err), 0);
+	CHECK_INT(kubeconfig_load(&(struct kube_settings){ .kubeconfig = "paths" }, &c, &err), 0);
 	CHECK_STR(buf_str(&c.key), "the key\n");
 	kubeconfig_release(&c);
 	CHECK_INT(chdir("/"), 0);
@@ -279,17 +280,17 @@ static void test_where(void)
 	CHECK_INT(mkdir(kube, 0700), 0);
 	setenv("HOME", home, 1);
 	unsetenv("KUBECONFIG");
-	CHECK_INT(kubeconfig_load(&(struct options){ 0 }, &c, &err), -1);
+	CHECK_INT(kubeconfig_load(&(struct kube_settings){ 0 }, &c, &err), -1);
 	CHECK_ERR(err, ERR_CONFIG, "no kubeconfig was found");
 
 	write_text("home/.kube/config",
 		   "current-context: c\ncontexts:\n" CONTEXT("c", "k", "u") "clusters:\n" CLUSTER(
 			   "k", SERVER("home")) "users:\n" USER("u", "token: t"));
-	CHECK_INT(kubeconfig_load(&(struct options){ 0 }, &c, &err), 0);
+	CHECK_INT(kubeconfig_load(&(struct kube_settings){ 0 }, &c, &err), 0);
 	CHECK_STR(c.server, "https://home:6443");
 	kubeconfig_release(&c);
 	setenv("KUBECONFIG", "", 1);
-	CHECK_INT(kubeconfig_load(&(struct options){ 0 }, &c, &err), 0);
+	CHECK_INT(kubeconfig_load(&(struct kube_settings){ 0 }, &c, &err), 0);
 	CHECK_STR(c.server, "https://home:6443");
 	kubeconfig_release(&c);
 

@@ -2,9 +2,9 @@
 
 #include "base/log.h"
 #include "base/text.h"
+#include "kube/kube_api.h"
 #include "plugin/cli/output.h"
 #include "plugin/cluster/earlier_nodes.h"
-#include "plugin/cluster/kube_api.h"
 #include "plugin/cluster/without.h"
 #include "verbs/run_state.h"
 

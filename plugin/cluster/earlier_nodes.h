@@ -5,8 +5,8 @@
 
 #include "base/tree.h"
 #include "etcd/cluster.h"
+#include "kube/kubeconfig.h"
 #include "plugin/cli/options.h"
-#include "plugin/cluster/kubeconfig.h"
 
 /*
  * Fills `out` with member names and addresses (in `arena`) from the newest recipe of the

@@ -2,7 +2,7 @@
 
 #include "base/file.h"
 #include "base/yaml.h"
-#include "plugin/cluster/kubeconfig.h"
+#include "kube/kubeconfig.h"
 
 #include <stdlib.h>
 

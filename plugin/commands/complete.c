@@ -1,10 +1,10 @@
 #include "plugin/commands/complete.h"
 
 #include "base/http.h"
+#include "kube/kubeconfig.h"
 #include "play/journal.h"
 #include "play/playbook.h"
 #include "plugin/cli/output.h"
-#include "plugin/cluster/kubeconfig.h"
 #include "plugin/cluster/profile.h"
 #include "plugin/store/store_options.h"
 

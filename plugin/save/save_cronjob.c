@@ -4,7 +4,7 @@
  * CronJob or any other object.
  */
 #include "base/json.h"
-#include "plugin/cluster/kube_api.h"
+#include "kube/kube_api.h"
 #include "plugin/save/save.h"
 
 #include <string.h>

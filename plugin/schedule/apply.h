@@ -3,7 +3,7 @@
  */
 #pragma once
 
-#include "plugin/cluster/kube_api.h"
+#include "kube/kube_api.h"
 
 /* Parses a multi-document manifest into a list, in the arena.  NULL: CONFIG. */
 const struct tree *manifest_read(struct arena *arena, const char *text, struct err *err);

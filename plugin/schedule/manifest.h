@@ -3,8 +3,8 @@
  */
 #pragma once
 
+#include "kube/kube_api.h"
 #include "plugin/cli/options.h"
-#include "plugin/cluster/kube_api.h"
 
 struct schedule {
 	const char *namespace, *name;

@@ -3,8 +3,8 @@
  * e2e/kubeconfig.bats, which compares what is sent with what kubectl sends.
  */
 #include "base/http.h"
+#include "kube/kube_api.h"
 #include "plugin/cli/options.h"
-#include "plugin/cluster/kube_api.h"
 
 #include <stdio.h>
 

@@ -1,9 +1,9 @@
-#include "plugin/cluster/kube_api.h"
+#include "kube/kube_api.h"
 
 #include "base/http.h"
 #include "base/json.h"
-#include "plugin/cluster/exec_plugin.h"
-#include "plugin/cluster/proxy.h"
+#include "kube/exec_plugin.h"
+#include "kube/proxy.h"
 
 #include <poll.h>
 #include <stdio.h>

@@ -1,4 +1,4 @@
-#include "plugin/cluster/exec_plugin.h"
+#include "kube/exec_plugin.h"
 
 #include "base/base64.h"
 #include "base/child.h"

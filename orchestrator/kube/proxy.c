@@ -1,5 +1,5 @@
 /* The rules are those of Go's golang.org/x/net/http/httpproxy. */
-#include "plugin/cluster/proxy.h"
+#include "kube/proxy.h"
 
 #include "base/text.h"
 

@@ -1,4 +1,4 @@
-#include "plugin/cluster/impersonate.h"
+#include "kube/impersonate.h"
 
 #include "base/buf.h"
 

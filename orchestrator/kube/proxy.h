@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "plugin/cluster/kubeconfig.h"
+#include "kube/kubeconfig.h"
 
 /* For struct http_request; "": none.  Lives in the arena, the kubeconfig or the environment. */
 const char *proxy_find(struct arena *arena, const struct kubeconfig *config);

@@ -3,7 +3,7 @@
  * word said when something is missing.
  */
 #include "base/test/check.h"
-#include "plugin/cluster/kubeconfig.h"
+#include "kube/kubeconfig.h"
 
 #include <stdlib.h>
 #include <sys/stat.h>

@@ -3,14 +3,14 @@
  * that has one of that name; the first current-context counts; a relative path starts at the file
  * that has it.
  */
-#include "plugin/cluster/kubeconfig.h"
+#include "kube/kubeconfig.h"
 
 #include "base/base64.h"
 #include "base/file.h"
 #include "base/text.h"
 #include "base/tree.h"
 #include "base/yaml.h"
-#include "plugin/cluster/impersonate.h"
+#include "kube/impersonate.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -3,7 +3,7 @@
  */
 #include "base/http.h"
 #include "base/test/check.h"
-#include "plugin/cluster/kube_api.h"
+#include "kube/kube_api.h"
 
 #include <arpa/inet.h>
 #include <pthread.h>

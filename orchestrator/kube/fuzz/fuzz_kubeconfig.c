@@ -2,7 +2,7 @@
  * fuzz_kubeconfig: a file in memory as a kubeconfig (kubeconfig.c), with the context that it names and with another.  On
  * failure nothing is given out; on success everything that a request needs.
  */
-#include "plugin/cluster/kubeconfig.h"
+#include "kube/kubeconfig.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "plugin/cluster/kubeconfig.h"
+#include "kube/kubeconfig.h"
 
 /*
  * Runs config->exec and fills in token, cert and key.  The plugin may prompt on the terminal, so it

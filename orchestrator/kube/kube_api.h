@@ -5,7 +5,7 @@
 
 #include "base/err.h"
 #include "base/tree.h"
-#include "plugin/cluster/kubeconfig.h"
+#include "kube/kubeconfig.h"
 
 struct kube;
 

@@ -3,7 +3,7 @@
  * rest with kubectl.
  */
 #include "base/test/check.h"
-#include "plugin/cluster/proxy.h"
+#include "kube/proxy.h"
 
 static void test_excepted(void)
 {

@@ -14,6 +14,7 @@ int err_set(struct err *err, enum err_code code, const char *fmt, ...)
 	vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
 	err->code = code;
+	err->cause = CAUSE_NONE;
 	err->lasts = false;
 	err->hint[0] = '\0';
 	memcpy(err->text, text, sizeof(text));
@@ -38,6 +39,7 @@ void err_add_earlier(struct err *err, const struct err *before)
 
 	if (last.code == ERR_TIMEOUT && before->code)
 		err_set(err, last.code, "%.200s; before that: %.200s", last.text, before->text);
+	err->cause = last.cause;
 }
 
 int err_in(struct err *err, const char *fmt, ...)

@@ -36,8 +36,30 @@ enum err_code {
 #undef X
 };
 
+/*
+ * Finer than the code, for callers that decide by it.  Whoever reads the outside world's answer
+ * sets it.  No decision may read the text or the hint.
+ */
+enum err_cause {
+	CAUSE_NONE,
+	/*
+	 * The host did not take the connection.  With TIMEOUT nothing answered at all, and the host
+	 * counts as switched off.  So never set it once the host has answered, nor for a bad setting.
+	 */
+	CAUSE_UNREACHABLE,
+	/* A connection broke or stalled, or a name server or proxy failed.  The host may be on. */
+	CAUSE_NO_ANSWER,
+	CAUSE_DENIED,     /* we lack the permission */
+	CAUSE_MISSING,    /* what was asked for does not exist */
+	CAUSE_NO_SPACE,   /* a disk is too full */
+	CAUSE_COMPACTED,  /* etcd no longer has that revision */
+	CAUSE_UNREADABLE, /* the API server cannot decrypt or decode what is stored */
+	CAUSE_CONVERSION, /* the API server needs a conversion webhook, and that failed */
+};
+
 struct err {
 	enum err_code code;
+	enum err_cause cause;
 	bool lasts; /* permanent: retries fail until settings or permissions change */
 	char text[640];
 	char hint[400];
@@ -45,7 +67,7 @@ struct err {
 
 #define ERR_INIT ((struct err){ .code = ERR_NONE })
 
-/* Sets code and text, and clears the hint.  Returns -1, for `return err_set(...)`. */
+/* Sets code and text, and clears cause and hint.  Returns -1, for `return err_set(...)`. */
 int err_set(struct err *err, enum err_code code, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
 
@@ -53,7 +75,7 @@ int err_set(struct err *err, enum err_code code, const char *fmt, ...)
 int err_errno(struct err *err, enum err_code code, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
 
-/* Puts "fmt: " in front of the text; code and hint stay.  Returns -1. */
+/* Puts "fmt: " in front of the text; code, cause and hint stay.  Returns -1. */
 int err_in(struct err *err, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
 /*
@@ -71,6 +93,13 @@ void err_add_earlier(struct err *err, const struct err *before);
 
 /* Sets or replaces the hint, which tells the user what to do next. Returns -1. */
 int err_hint(struct err *err, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+
+/* Sets the cause, after err_set().  Returns -1. */
+static inline int err_because(struct err *err, enum err_cause cause)
+{
+	err->cause = cause;
+	return -1;
+}
 
 /* Whether trying again is useless: the user has cancelled, or another process has taken over. */
 static inline bool err_is_final(const struct err *err)

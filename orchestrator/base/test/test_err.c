@@ -19,9 +19,14 @@ static void test_set(void)
 	CHECK_INT(err_hint(&err, "try %d", 2), -1);
 	CHECK_STR(err.hint, "try 2");
 
-	/* a new error takes no old hint along, and may be made of the old words */
+	CHECK_INT(err_because(&err, CAUSE_UNREACHABLE), -1);
+	err_in(&err, "cp-1");
+	CHECK_INT(err.cause, CAUSE_UNREACHABLE);
+
+	/* a new error takes no old hint or cause along, and may be made of the old words */
 	err_set(&err, ERR_ETCD, "%s at all", err.text);
-	CHECK_STR(err.text, "no way at all");
+	CHECK_STR(err.text, "cp-1: no way at all");
+	CHECK_INT(err.cause, CAUSE_NONE);
 	CHECK_STR(err.hint, "");
 }
 

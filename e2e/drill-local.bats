@@ -91,13 +91,6 @@ assert_status() {
 	assert_status ok
 }
 
-@test "--report names what differs from the cluster's last drill" {
-	drill --members 1
-	run -0 drill --members 2 --report "$WORK/run.json"
-	assert_json '[.lastDrill.rows[] | select(.what == "members" or .what == "HashKV").differs] |
-		sort == [false, true]' "$WORK/run.json"
-}
-
 @test "--report replaces no file" {
 	echo mine >"$WORK/run.json"
 	run -1 drill --report "$WORK/run.json"
@@ -169,7 +162,7 @@ assert_status() {
 }
 
 @test "a snapshot that rots after its drill starts no member, and is no longer drilled" {
-	drill
+	run -0 drill
 	flip_bit "$SNAPSHOT" $(($(stat -c %s "$SNAPSHOT") - 1))
 	run -6 drill
 	refute_output --partial 'step 1/'

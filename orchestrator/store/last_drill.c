@@ -1,6 +1,5 @@
 #include "store/last_drill.h"
 
-#include "base/json.h"
 #include "snapshot/drill_report.h"
 #include "store/clusters.h"
 
@@ -60,48 +59,36 @@ static int is_same_cluster(struct store *store, struct arena *arena, const char 
 	return 0;
 }
 
-/* NULL: the report is invalid, or the store failed; only the latter sets err. */
-static const struct tree *read_report(struct store *store, struct arena *arena, const char *name,
-				      struct err *err)
-{
-	scoped(buf) struct buf text = BUF_INIT(DRILL_REPORT_MAX);
-	struct drill_report report;
-
-	if (!store_read(store, name, &text, err) &&
-	    !drill_report_read(arena, buf_str(&text), text.len, &report, err))
-		return json_parse(arena, buf_str(&text), text.len, DRILL_REPORT_MAX, err);
-	if (err->code == ERR_CONFIG)
-		*err = ERR_INIT;
-	return NULL;
-}
-
-/* Sets *out if the report `object` belongs to the cluster. */
+/* *found: the report `object` is valid and belongs to the cluster. */
 static int try_report(struct store *store, struct arena *arena, const char *object,
-		      const char *name, const struct recipe *recipe, struct last_drill *out,
+		      const struct recipe *recipe, struct drill_report *out, bool *found,
 		      struct err *err)
 {
+	scoped(buf) struct buf text = BUF_INIT(DRILL_REPORT_MAX);
 	size_t len = strlen(object) - (sizeof(DRILL_REPORT_ENDING) - 1);
-	const char *drilled = arena_strndup(arena, object, len);
-	bool same = strcmp(drilled, name) == 0;
 
-	if (!same && recipe && is_same_cluster(store, arena, drilled, recipe, &same, err))
+	if (is_same_cluster(store, arena, arena_strndup(arena, object, len), recipe, found, err))
 		return -1;
-	const struct tree *report = same ? read_report(store, arena, object, err) : NULL;
-	if (report)
-		*out = (struct last_drill){ drilled, report };
+	*found = *found && !store_read(store, object, &text, err) &&
+		 !drill_report_read(arena, buf_str(&text), text.len, out, err);
+	if (err->code == ERR_CONFIG)
+		*err = ERR_INIT;
 	return err->code ? -1 : 0;
 }
 
-int last_drill_find(struct store *store, struct arena *arena, const char *name,
-		    const struct recipe *recipe, struct last_drill *out, struct err *err)
+int last_drill_find(struct store *store, const struct recipe *recipe, uint64_t *at, struct err *err)
 {
+	scoped(arena) struct arena *arena = arena_new();
 	struct newest newest = { .arena = arena };
+	struct drill_report report = { .at = 0 };
+	bool found = false;
 
-	*out = (struct last_drill){ NULL, NULL };
-	if (store_list(store, recipe ? "" : name, keep_newest_report, &newest, err))
+	*at = 0;
+	if (store_list(store, "", keep_newest_report, &newest, err))
 		return -1;
-	for (size_t i = 0; i < newest.count && !out->report; i++)
-		if (try_report(store, arena, newest.list[i].name, name, recipe, out, err))
+	for (size_t i = 0; i < newest.count && !found; i++)
+		if (try_report(store, arena, newest.list[i].name, recipe, &report, &found, err))
 			return err_in(err, "%s", newest.list[i].name);
+	*at = report.trouble ? 0 : report.at;
 	return 0;
 }

@@ -41,7 +41,6 @@ static int cmd_drill(const struct options *opts, struct err *err)
 	plan_begin(&drill.plan);
 	int status = drill_snapshot_read(&drill, err);
 	if (!status) {
-		drill_output_find_last(&drill);
 		status = opts->local ? drill_local(&drill, err) : drill_nodes(&drill, err);
 		status = drill_output(&drill, status, err);
 	}

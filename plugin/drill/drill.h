@@ -32,7 +32,6 @@ struct drill {
 	struct report page; /* began_at is 0 until something is played */
 	struct progress progress;
 	struct drill_report shown; /* `report`, plus the checks that a failed drill had passed */
-	struct last_drill last;
 };
 
 /*
@@ -54,9 +53,10 @@ int drill_local(struct drill *drill, struct err *err);
  */
 int drill_play(struct drill *drill, const struct playbook *book, struct err *err);
 
-/* drill_output.c.  With --report, finds the cluster's last drill.  Store errors are warnings. */
-void drill_output_find_last(struct drill *drill);
-/* Keeps the report beside the snapshot, unless --no-report.  -1: ALARM, which is exit status 3. */
+/*
+ * drill_output.c.  Keeps the report beside the snapshot, unless --no-report.  -1: ALARM, which is
+ * exit status 3.
+ */
 int drill_output_keep(const struct drill *drill, struct err *err);
 /*
  * Prints the report, saves it if the drill passed or the snapshot is at fault, and writes the

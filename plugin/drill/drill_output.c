@@ -74,23 +74,6 @@ int drill_output_keep(const struct drill *d, struct err *err)
 	return err_hint(err, "--no-report skips saving the report; -o json prints it");
 }
 
-void drill_output_find_last(struct drill *d)
-{
-	const struct snapshot *snapshot = &d->plan.snapshot;
-	scoped(store) struct store *store = NULL;
-	struct err err = ERR_INIT;
-
-	if (!d->opts->report)
-		return;
-	if (store_options_open(d->opts, snapshot->location, -1, &store, &err) ||
-	    last_drill_find(store, d->plan.arena, snapshot->name,
-			    snapshot->has_recipe ? &snapshot->recipe : NULL, &d->last, &err))
-		print_warning("the report will not show the changes since the last drill: %s",
-			      err.text);
-	else
-		d->page.last = &d->last;
-}
-
 int drill_output(struct drill *d, int status, struct err *err)
 {
 	struct err output_err = ERR_INIT;

@@ -261,11 +261,7 @@ static void add_drill(struct arena *arena, struct tree *top, const struct report
 	else
 		tree_set_string(arena, map, "snapshotAgeSeconds", NULL);
 	tree_set(arena, map, "remarks", report_drill_remarks(arena, d));
-	tree_set_bool(arena, map, "lastSought", r->last != NULL);
 	tree_set(arena, top, "drill", map);
-	tree_set(arena, top, "lastDrill",
-		 r->last && r->last->report ? report_compare(arena, r->last, d)
-					    : tree_new_string(arena, NULL));
 }
 
 struct tree *report_tree(struct arena *arena, const struct report *r)
@@ -289,11 +285,6 @@ struct tree *report_tree(struct arena *arena, const struct report *r)
 	for (size_t i = 0; i < r->progress->count; i++)
 		tree_add(steps, step_tree(arena, r, i));
 	tree_set(arena, top, "steps", steps);
-	if (!r->drill)
-		tree_set(arena, top, "lastDrill",
-			 r->drilled && r->outcome == PLAY_DONE
-				 ? report_compare_restore(arena, r->drilled, top)
-				 : tree_new_string(arena, NULL));
 	return top;
 }
 

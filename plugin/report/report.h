@@ -12,7 +12,6 @@
 #include "plugin/report/html.h"
 #include "plugin/snapshot/open_snapshot.h"
 #include "snapshot/drill_report.h"
-#include "store/last_drill.h"
 
 /* All pointers are borrowed. */
 struct report {
@@ -24,14 +23,12 @@ struct report {
 	bool earlier; /* an earlier process began the run */
 	bool undo;    /* the user asked to undo the run */
 	enum play_outcome outcome;
-	int status;                         /* exit status */
-	const struct err *err;              /* NULL or code NONE: nothing failed */
-	uint64_t began_at;                  /* seconds since 1970 */
-	uint64_t ended;                     /* ms since progress->began */
-	const char *journal;                /* path; NULL: no journal */
-	const struct drill_report *drill;   /* NULL: not a drill */
-	const struct last_drill *last;      /* the previous drill; NULL: not looked up */
-	const struct drill_report *drilled; /* the restored snapshot's last drill, or NULL */
+	int status;                       /* exit status */
+	const struct err *err;            /* NULL or code NONE: nothing failed */
+	uint64_t began_at;                /* seconds since 1970 */
+	uint64_t ended;                   /* ms since progress->began */
+	const char *journal;              /* path; NULL: no journal */
+	const struct drill_report *drill; /* NULL: not a drill */
 };
 
 /* Builds the report document in the arena. */
@@ -50,23 +47,6 @@ struct tree *report_checks(struct arena *arena, const struct report *report);
 
 /* Returns a drill's notes that are not checks, as a list of strings. */
 struct tree *report_drill_remarks(struct arena *arena, const struct drill_report *drill);
-
-/* --- report_compare.c: compares a drill or a restore with the last drill. */
-
-/*
- * Returns a map with the last drill's snapshot and time, sameSnapshot, and rows.  A row has what,
- * unit ("ms", "s", "": text), then, now (null: not known) and differs.  Times differ if they are at
- * least a factor of 1.5 and one second apart.
- */
-struct tree *report_compare(struct arena *arena, const struct last_drill *last,
-			    const struct drill_report *now);
-
-/*
- * The same for a restore and the last drill of its snapshot.  `now` is the restore's report; it
- * needs apiDown, members and steps.
- */
-struct tree *report_compare_restore(struct arena *arena, const struct drill_report *drill,
-				    const struct tree *now);
 
 /* --- report_html.c: one page without scripts or external resources, safe to mail or archive. */
 

@@ -229,61 +229,6 @@ static void write_proved(struct html *html, const struct tree *report)
 	html_raw(html, "</ul></section>\n");
 }
 
-static void write_drill_cell(struct html *html, const struct tree *pair, const char *key)
-{
-	const char *text = tree_string(pair, key), *unit = tree_string(pair, "unit");
-	char words[24];
-
-	if (text && strcmp(unit, "ms") == 0) {
-		seconds_text(words, report_number(pair, key));
-		text = words;
-	} else if (text && strcmp(unit, "s") == 0) {
-		time_ago(report_number(pair, key), 0, words);
-		text = words;
-	}
-	if (text)
-		html_print(html, "<td>%s</td>", text);
-	else
-		html_raw(html, "<td class=\"faint\">unknown</td>");
-}
-
-/* Writes nothing for a run without a drill to compare with. */
-static void write_last_drill(struct html *html, const struct tree *report)
-{
-	const struct tree *last = tree_get(report, "lastDrill");
-	bool drill = is_drill(report);
-
-	if (!drill && !tree_count(last))
-		return;
-	html_raw(html, "<section><h2>What differs from the last drill</h2>\n");
-	if (!tree_count(last)) {
-		html_raw(html,
-			 tree_is_true(tree_get(report, "drill"), "lastSought")
-				 ? "<p>No report of an earlier drill of this cluster was "
-				   "found.</p></section>\n"
-				 : "<p>Earlier drills could not be looked up.</p></section>\n");
-		return;
-	}
-	html_print(html,
-		   "<p class=\"faint\">The last drill used %s snapshot, %s, and ended at %s.  "
-		   "Differences are highlighted; times only if they differ by at least a factor of "
-		   "1.5 and one second.</p>\n",
-		   tree_is_true(last, "sameSnapshot") ? "the same" : "another",
-		   tree_string(last, "snapshot"), tree_string(last, "at"));
-	html_print(
-		html,
-		"<table><thead><tr><th></th><th>last drill</th><th>%s</th></tr></thead><tbody>\n",
-		drill ? "this one" : "this run");
-	for (const struct tree *one = tree_get(last, "rows")->first; one; one = one->next) {
-		html_raw(html, tree_is_true(one, "differs") ? "<tr class=\"differs\">" : "<tr>");
-		html_print(html, "<td>%s</td>", tree_string(one, "what"));
-		write_drill_cell(html, one, "then");
-		write_drill_cell(html, one, "now");
-		html_raw(html, "</tr>\n");
-	}
-	html_raw(html, "</tbody></table>\n</section>\n");
-}
-
 static void write_snapshot(struct html *html, const struct tree *report)
 {
 	const struct tree *s = tree_get(report, "snapshot");
@@ -454,7 +399,6 @@ int report_html(const struct tree *report, struct buf *out, struct err *err)
 	write_trouble(&html, report);
 	write_timeline(&html, report);
 	write_proved(&html, report);
-	write_last_drill(&html, report);
 	write_snapshot(&html, report);
 	write_members(&html, report);
 	write_steps(&html, report);

@@ -362,7 +362,6 @@ int run_playbook(const struct options *opts, struct plan *plan, struct discovery
 	struct report report = { .ctx = &plan->ctx,
 				 .snapshot = &plan->snapshot,
 				 .revision_before = discover_newest_revision(discovery),
-				 .drilled = plan->forecast.drilled ? &plan->forecast.drill : NULL,
 				 .progress = &progress,
 				 .earlier = how != RUN_PLAYBOOK,
 				 .undo = how == RUN_UNDO,

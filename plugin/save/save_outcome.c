@@ -3,23 +3,10 @@
 #include "base/log.h"
 #include "store/last_drill.h"
 
-/* A drill that failed does not count. */
-static uint64_t last_drill(struct arena *arena, const struct save_part *part)
-{
-	struct last_drill drill = { .name = NULL };
-	struct err err = ERR_INIT;
-	uint64_t at = 0;
-
-	if (last_drill_find(part->object.store, arena, part->object.shown, &part->recipe, &drill,
-			    &err))
-		log_at(1, "cannot find the last drill: %s", err.text);
-	const char *when = tree_string(drill.report, "at");
-	return tree_is_true(drill.report, "ok") && when && !parse_time(when, &at) ? at : 0;
-}
-
 void save_outcome_note(struct save_outcome *outcome, const struct save *save)
 {
 	const struct options *opts = save->opts;
+	struct err err = ERR_INIT;
 	size_t i = 0;
 
 	outcome->cluster = arena_strdup(outcome->arena, save->found->cluster.name);
@@ -32,8 +19,9 @@ void save_outcome_note(struct save_outcome *outcome, const struct save *save)
 	outcome->size = part->recipe.db_size;
 	outcome->stored = part->recipe.stored.size;
 	outcome->revision = part->recipe.revision;
-	if (part->object.store && (opts->metrics_file || opts->push_metrics))
-		outcome->drilled = last_drill(outcome->arena, part);
+	if (part->object.store && (opts->metrics_file || opts->push_metrics) &&
+	    last_drill_find(part->object.store, &part->recipe, &outcome->drilled, &err))
+		log_at(1, "cannot find the last drill: %s", err.text);
 }
 
 void save_outcome_report(const struct save_outcome *outcome, const struct options *opts)

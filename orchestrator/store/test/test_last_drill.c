@@ -1,5 +1,5 @@
 /*
- * test_last_drill: finds the report of a cluster's last drill in a directory.
+ * test_last_drill: finds the time of a cluster's last drill in a directory.
  */
 #include "base/test/check.h"
 #include "store/last_drill.h"
@@ -26,15 +26,21 @@ static void put_at(const char *name, const char *ending, const char *text, size_
 	CHECK_INT(utimensat(AT_FDCWD, path, times, 0), 0);
 }
 
+static void put_result(const char *name, time_t at, const char *ok)
+{
+	char when[21];
+
+	time_text((uint64_t)at, when);
+	scoped(mem) char *text = mem_printf(
+		"{\"kind\": \"DrillReport\", \"apiVersion\": \"etcd-backup/v1\", \"ok\": %s, "
+		"\"members\": 3, \"at\": \"%s\", \"snapshot\": {\"sha256\": \"" SHA "\"}}",
+		ok, when);
+	put_at(name, ".drill.json", text, strlen(text), at);
+}
+
 static void put_report(const char *name, time_t at)
 {
-	scoped(mem) char *text = mem_printf(
-		"{\"kind\": \"DrillReport\", \"apiVersion\": \"etcd-backup/v1\", \"ok\": true, "
-		"\"members\": 3, \"at\": \"2026-11-21T10:00:00Z\", \"milliseconds\": %lld, "
-		"\"snapshot\": {\"sha256\": \"" SHA "\"}}",
-		(long long)at);
-
-	put_at(name, ".drill.json", text, strlen(text), at);
+	put_result(name, at, "true");
 }
 
 static struct recipe recipe_of(const char *cluster, const char *ca)
@@ -67,56 +73,37 @@ static void put_recipe(const char *name, const char *cluster, const char *ca)
 	put_at(name, ".json", text.data, text.len, 1000);
 }
 
-/* The field "ms" of the report that is found for the snapshot "mine"; "": none. */
-static const char *find_report_ms(const struct recipe *recipe)
+static uint64_t drilled_at(const struct recipe *recipe)
 {
-	static char ms[32];
 	struct store_settings settings = { .cancel_fd = -1 };
 	struct err err = ERR_INIT;
-	scoped(arena) struct arena *arena = arena_new();
 	scoped(store) struct store *store = store_open(dir, &settings, &err);
-	struct last_drill last = { "x", NULL };
+	uint64_t at = 1;
 
-	CHECK_INT(last_drill_find(store, arena, "mine", recipe, &last, &err), 0);
+	CHECK_INT(last_drill_find(store, recipe, &at, &err), 0);
 	CHECK_STR(err.text, "");
-	CHECK_INT(!last.name, !last.report);
-	snprintf(ms, sizeof(ms), "%s", last.report ? tree_string(last.report, "milliseconds") : "");
-	return ms;
-}
-
-static void test_own(void)
-{
-	const struct recipe prod = recipe_of("prod", CA_1);
-
-	CHECK_STR(find_report_ms(NULL), "");
-	CHECK_STR(find_report_ms(&prod), "");
-	put_report("mine", 100);
-	CHECK_STR(find_report_ms(NULL), "100");
-	CHECK_STR(find_report_ms(&prod), "100");
-	/* another name begins with "mine" too */
-	put_report("mine.db", 200);
-	CHECK_STR(find_report_ms(NULL), "100");
+	return at;
 }
 
 static void test_cluster(void)
 {
 	const struct recipe prod = recipe_of("prod", CA_1), nameless = recipe_of("prod", NULL);
 
+	CHECK_INT(drilled_at(&prod), 0);
 	put_report("same", 300);
 	put_recipe("same", "renamed", CA_1);
-	CHECK_STR(find_report_ms(&prod), "300");
-	CHECK_STR(find_report_ms(NULL), "100");
-	CHECK_STR(find_report_ms(&nameless), "100");
+	CHECK_INT(drilled_at(&prod), 300);
+	CHECK_INT(drilled_at(&nameless), 0);
 	/* the newest of this cluster, not of another one with the same name */
 	put_report("other", 400);
 	put_recipe("other", "prod", CA_2);
-	CHECK_STR(find_report_ms(&prod), "300");
-	CHECK_STR(find_report_ms(&nameless), "400");
+	CHECK_INT(drilled_at(&prod), 300);
+	CHECK_INT(drilled_at(&nameless), 400);
 	put_report("no-recipe", 500);
-	CHECK_STR(find_report_ms(&prod), "300");
+	CHECK_INT(drilled_at(&prod), 300);
 	put_report("older", 50);
 	put_recipe("older", "prod", CA_1);
-	CHECK_STR(find_report_ms(&prod), "300");
+	CHECK_INT(drilled_at(&prod), 300);
 }
 
 /* Invalid reports and recipes are skipped. */
@@ -132,28 +119,36 @@ static void test_odd(void)
 	memset(large, ' ', 100 * 1024);
 	put_at("large", ".drill.json", large, 100 * 1024, 800);
 	put_recipe("large", "prod", CA_1);
-	CHECK_STR(find_report_ms(&prod), "300");
+	CHECK_INT(drilled_at(&prod), 300);
 	for (int i = 0; i < 40; i++) {
 		char name[24];
 		snprintf(name, sizeof(name), "many-%d", i);
 		put_report(name, 1000 + i);
 	}
-	CHECK_STR(find_report_ms(&prod), "");
-	CHECK_STR(find_report_ms(NULL), "100");
+	CHECK_INT(drilled_at(&prod), 0);
 	put_recipe("many-20", "prod", CA_1);
-	CHECK_STR(find_report_ms(&prod), "1020");
+	CHECK_INT(drilled_at(&prod), 1020);
+}
+
+static void test_failed(void)
+{
+	const struct recipe prod = recipe_of("prod", CA_1);
+
+	put_result("failed", 2000, "false");
+	put_recipe("failed", "prod", CA_1);
+	CHECK_INT(drilled_at(&prod), 0);
 }
 
 static void test_no_store(void)
 {
 	struct store_settings settings = { .cancel_fd = -1 };
 	struct err err = ERR_INIT;
-	scoped(arena) struct arena *arena = arena_new();
 	scoped(store) struct store *store = store_open("/nowhere/at/all", &settings, &err);
-	struct last_drill last;
+	const struct recipe prod = recipe_of("prod", CA_1);
+	uint64_t at = 1;
 
-	CHECK_INT(last_drill_find(store, arena, "mine", NULL, &last, &err), -1);
-	CHECK(!last.report);
+	CHECK_INT(last_drill_find(store, &prod, &at, &err), -1);
+	CHECK_INT(at, 0);
 }
 
 static void make_dir(void)
@@ -169,5 +164,5 @@ static void drop_dir(void)
 	CHECK_INT(system(cmd), 0);
 }
 
-TESTS(TEST(make_dir), TEST(test_own), TEST(test_cluster), TEST(test_odd), TEST(test_no_store),
+TESTS(TEST(make_dir), TEST(test_cluster), TEST(test_odd), TEST(test_failed), TEST(test_no_store),
       TEST(drop_dir))

@@ -29,7 +29,6 @@ struct made_run {
 	struct report report;
 	struct play_drill play_drill;
 	struct drill_report drill;
-	struct last_drill last;
 };
 
 /* The error text of a hostile node. */
@@ -231,27 +230,6 @@ static inline void made_drill_undos(struct made_run *made)
 	made_step(made, "unlock-nodes", 80, true);
 }
 
-/* The last drill: of another snapshot, with another etcd, and slower. */
-static inline void made_last(struct made_run *made)
-{
-	struct drill_report then = made->drill;
-
-	then.snapshot = "s3://backups/prod/prod-<b>20261114T062512Z</b>";
-	then.sha256 = "cccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccc";
-	then.revision = 640;
-	then.trouble = NULL;
-	then.at -= 7ull * 86400;
-	then.taken_at -= 7ull * 86400;
-	then.etcd = "3.5.12";
-	then.forecast_ms += 40000;
-	for (size_t i = 0; i < then.step_count; i++)
-		if (strcmp(then.steps[i].name, "start-drill") == 0)
-			then.steps[i].ms *= 3;
-	made->last.name = "prod-20261114T062512Z";
-	made->last.report = drill_report_tree(made->plan.arena, &then);
-	made->report.last = &made->last;
-}
-
 static inline void made_drill_nodes(struct made_run *made)
 {
 	for (size_t i = 0; i < made->discovery.cluster.count; i++) {
@@ -318,8 +296,6 @@ static inline void made_drill(struct made_run *made, enum made_kind kind)
 	drill_results_nodes(&made->plan, drill);
 	drill_results_checks(&made->plan, &made->discovery, &made->progress, drill);
 	drill_results_steps(&made->progress, drill);
-	if (kind != MADE_DRILL_LEFT)
-		made_last(made);
 }
 
 /* Free it with made_free().  `made` is too large for the stack. */
@@ -373,7 +349,6 @@ static inline struct tree *made_tree(struct made_run *made)
 	const bool local = report->drill && strcmp(report->drill->way, "local") == 0;
 
 	report->revision_before = 1010;
-	report->drilled = plan->forecast.drilled ? &plan->forecast.drill : NULL;
 	report->next = report->err->code == ERR_TAKEN || local
 			       ? NULL
 			       : plan_next(plan, report->outcome, plan_can_roll_back(plan));

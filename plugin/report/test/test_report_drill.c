@@ -1,6 +1,5 @@
 /*
- * test_report_drill: reports of made-up drills: what was proved and by which step, what failed, and what differs from the last
- * drill.
+ * test_report_drill: reports of made-up drills: what was proved and by which step, and what failed.
  */
 #include "base/test/check.h"
 #include "plugin/report/report.h"
@@ -12,16 +11,6 @@ static struct tree *make_report(enum made_kind kind)
 {
 	made_run(&made, kind, 3);
 	return made_tree(&made);
-}
-
-static const char *last_says(const struct tree *top, const char *what, const char *key)
-{
-	const struct tree *rows = tree_get(tree_get(top, "lastDrill"), "rows");
-
-	for (const struct tree *row = rows ? rows->first : NULL; row; row = row->next)
-		if (strcmp(tree_string(row, "what"), what) == 0)
-			return tree_string(row, key);
-	return "no such row";
 }
 
 static const char *how_proved(const struct tree *top, const char *what)
@@ -69,7 +58,7 @@ static void test_drill(void)
 
 	/* a restore has none of this */
 	top = make_report(MADE_DONE);
-	CHECK(!tree_get(top, "drill") && tree_get(top, "lastDrill")->kind == TREE_NULL &&
+	CHECK(!tree_get(top, "drill") &&
 	      !tree_get(tree_get(top, "members")->first, "etcdServedAfterMs"));
 	made_free(&made);
 }
@@ -83,8 +72,6 @@ static void test_drill_failed(void)
 	CHECK_INT(tree_get(tree_get(top, "drill"), "forecastApiDownMs")->kind, TREE_NULL);
 	CHECK(proves(top, "wait-etcd") && proves(top, "prove-drill") && !proves(top, "read-drill"));
 	CHECK(!proves(top, "start-drill-api") && proves(top, "undo:stop-drill"));
-	CHECK_HAS(last_says(top, "result", "now"), "read-drill");
-	CHECK_STR(last_says(top, "result", "differs"), "true");
 	made_free(&made);
 
 	top = make_report(MADE_DRILL_LEFT);
@@ -93,51 +80,9 @@ static void test_drill_failed(void)
 	CHECK_HAS(tree_string(top, "next"),
 		  "kubectl etcd-backup resume 20261121t062536-f346 --undo");
 	CHECK(proves(top, "read-drill-api") && !proves(top, "undo:stop-drill"));
-	CHECK_INT(tree_get(top, "lastDrill")->kind, TREE_NULL);
 	made.report.err = &(struct err){ .code = ERR_TAKEN };
 	top = made_tree(&made);
 	CHECK(!tree_string(top, "next"));
-	made_free(&made);
-}
-
-static void test_drill_last(void)
-{
-	const struct tree *top = make_report(MADE_DRILL), *last = tree_get(top, "lastDrill");
-
-	CHECK_STR(tree_string(last, "sameSnapshot"), "false");
-	CHECK_STR(tree_string(last, "at"), "2026-11-14T06:35:56Z");
-	CHECK_STR(last_says(top, "etcd", "then"), "3.5.12");
-	CHECK_STR(last_says(top, "etcd", "now"), "3.5.16");
-	CHECK_STR(last_says(top, "etcd", "differs"), "true");
-	CHECK_STR(last_says(top, "revision", "differs"), "true");
-	CHECK_STR(last_says(top, "members", "differs"), "false");
-	CHECK_STR(last_says(top, "result", "then"), "went well");
-	CHECK_STR(last_says(top, "age of the snapshot", "differs"), "false");
-	CHECK_STR(last_says(top, "step start-drill", "then"), "7803");
-	CHECK_STR(last_says(top, "step start-drill", "now"), "2601");
-	CHECK_STR(last_says(top, "step start-drill", "differs"), "true");
-	CHECK_STR(last_says(top, "step put-snapshot", "differs"), "false");
-	CHECK_STR(last_says(top, "forecast of API down", "differs"), "true");
-	made_free(&made);
-
-	/* steps and proofs that only one of the two has, and small differences in time */
-	made_run(&made, MADE_DRILL, 3);
-	struct drill_report then = made.drill;
-	then.sha256 = made.drill.sha256;
-	then.proof_count = 0;
-	then.step_count = 2;
-	then.steps[0].ms += 999;
-	then.steps[1].ms = 2 * then.steps[1].ms + 999;
-	then.forecast_ms = 13535;
-	made.last.report = drill_report_tree(made.plan.arena, &then);
-	top = made_tree(&made);
-	CHECK_STR(tree_string(tree_get(top, "lastDrill"), "sameSnapshot"), "true");
-	CHECK_STR(last_says(top, "step check-nodes", "differs"), "false");
-	CHECK_STR(last_says(top, "step check-drill", "differs"), "true");
-	CHECK_STR(last_says(top, "forecast of API down", "differs"), "false"); /* 20.2 s now */
-	CHECK(!last_says(top, "step read-drill", "then"));
-	CHECK_STR(last_says(top, "step read-drill", "differs"), "true");
-	CHECK(!last_says(top, "HashKV", "then"));
 	made_free(&made);
 }
 
@@ -153,11 +98,6 @@ static void test_drill_page(void)
 		  "<b>20.2 s</b><span class=\"faint\">forecast: API down in a restore</span>");
 	CHECK(!strstr(buf_str(&done), "class=\"down\"") &&
 	      !strstr(buf_str(&done), "class=\"commit\""));
-	CHECK_HAS(buf_str(&done), "<tr class=\"differs\"><td>etcd</td><td>3.5.12</td>"
-				  "<td>3.5.16</td></tr>");
-	CHECK_HAS(buf_str(&done), "<tr><td>members</td><td>3</td><td>3</td></tr>");
-	CHECK_HAS(buf_str(&done), "prod-&lt;b&gt;20261114T062512Z&lt;/b&gt;");
-	CHECK_HAS(buf_str(&done), "<td>age of the snapshot</td><td>10m</td><td>10m</td>");
 	made_free(&made);
 	report_html(make_report(MADE_DRILL_FAILED), &failed, &err);
 	CHECK_HAS(buf_str(&failed), "<span class=\"pill failed\">failed</span>");
@@ -168,13 +108,6 @@ static void test_drill_page(void)
 	CHECK_HAS(buf_str(&left), "<span class=\"pill failed\">cleanup needed</span>");
 	CHECK_HAS(buf_str(&left), "In step 14, the undo stop-drill, on ha-control-plane3.");
 	CHECK_HAS(buf_str(&left), "resume 20261121t062536-f346 --undo");
-	CHECK_HAS(buf_str(&left), "not be looked up");
-	made_free(&made);
-	buf_clear(&left);
-	made_run(&made, MADE_DRILL_LEFT, 3);
-	made.report.last = &made.last;
-	report_html(made_tree(&made), &left, &err);
-	CHECK_HAS(buf_str(&left), "No report");
 	made_free(&made);
 }
 
@@ -199,5 +132,4 @@ static void test_drill_local(void)
 	made_free(&made);
 }
 
-TESTS(TEST(test_drill), TEST(test_drill_failed), TEST(test_drill_last), TEST(test_drill_page),
-      TEST(test_drill_local))
+TESTS(TEST(test_drill), TEST(test_drill_failed), TEST(test_drill_page), TEST(test_drill_local))

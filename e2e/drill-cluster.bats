@@ -58,13 +58,11 @@ examined_drill() {
 		"$SHARED/report.json"
 }
 
-@test "a drill's report in the store counts for status, and for the plan of a restore" {
+@test "a drill's report in the store counts for status" {
 	assert_json '.ok and .way == "nodes" and .members == 3' "$SHARED"/store/*.drill.json
 	run -0 on_nodes status --max-drill-age 1h
 	run -3 on_nodes status --max-drill-age 1s
 	assert_output --partial 'the last drill'
-	run -0 on_nodes restore latest --dry-run=server
-	assert_line --regexp '^  forecast .* [0-9]+ s'
 }
 
 @test "a drill's etcd is limited, is the first to be killed, and serves clients on loopback only" {

@@ -100,16 +100,14 @@ drill_is_killed() {
 	assert [ -n "$(processes)" ]
 }
 
-@test "a drill reads the objects, decrypts a Secret, and gives a restore its forecast" {
+@test "a drill reads the objects, decrypts a Secret, and forecasts the downtime" {
 	run -0 try drill -o wide
 	assert_line --regexp '^secrets +.*decrypted.* k8s:enc:aescbc:v1:key1$'
 	assert_line --regexp '^objects +[1-9][0-9]+ in '
 	assert_line --regexp '^not counted +gadgets.example.com \(1\): .*webhook'
 	assert_line --regexp '^warning: cp-1: .*without a cgroup'
 	refute_output --regexp "$SECRET|$(printf %s $SECRET | base64)"
-	seconds=$(sed -n 's/^forecast .* \([0-9]*\) s$/\1/p' <<<"$output")
-	run -0 on_node restore "$SNAPSHOT" --etcdutl "$ETCD/etcdutl" --dry-run=server
-	assert_line --regexp "^  forecast .* $seconds s "
+	assert_line --regexp '^forecast .* [0-9]+ s$'
 }
 
 @test "another encryption key fails the drill" {

@@ -83,18 +83,6 @@ plan() { on_node restore "$@" --dry-run=server; }
 	assert_output --partial 'no member answers'
 }
 
-@test "the plan has the forecast of the snapshot's drill, and --plan does not insist on it" {
-	cp "$SHARED/s.db" "$WORK/"
-	jq -n --arg sum "$(sha256 "$WORK/s.db")" --arg version "${ETCD##*-}" '{kind: "DrillReport",
-		apiVersion: "etcd-backup/v1", ok: true, at: "2026-11-20T10:00:00Z", way: "nodes",
-		members: 1, nodes: ["cp-1"], etcdVersion: $version, snapshot: {sha256: $sum},
-		forecastApiDownMilliseconds: 23400}' >"$WORK/s.db.drill.json"
-	plan "$WORK/s.db" -o json >"$WORK/plan"
-	assert_json '.forecast.apiDownMilliseconds == 23400' "$WORK/plan"
-	rm "$WORK/s.db.drill.json"
-	run -0 plan "$WORK/s.db" --plan "$WORK/plan"
-}
-
 @test "resources in another etcd are a warning of save, an alarm of status, and in the plan" {
 	node_start
 	node_restorable '--etcd-servers-overrides=apps/deployments#https://127.0.0.1:1'

@@ -56,12 +56,3 @@ drills() {
 	echo "$label: p99 of the live API during a drill, by that before:" \
 		"$(ratio "$(median p99 "drill-$label")" "$(median p99 "before-$label")")"
 }
-
-# forecast LABEL: what the plan of the restore that was just measured said, and what it was
-forecast() {
-	local said down
-	said=$(sed -n 's/^ *forecast .* about \([0-9]*\) s.*/\1/p' "$work/err" "$work/out" | head -n 1)
-	down=$(tail -n 1 "$work/down-ours-$1")
-	[ -z "$said" ] ||
-		echo "      forecast $said s, API down $down s: $(bc <<<"100 * ($said - $down) / $down") %"
-}

@@ -61,14 +61,6 @@ struct tree *drill_report_tree(struct arena *arena, const struct drill_report *r
 	return top;
 }
 
-/* More than DRILL_NODES_MAX are ignored. */
-static void read_nodes(const struct tree *nodes, struct drill_report *out)
-{
-	for (const struct tree *at = nodes ? nodes->first : NULL; at; at = at->next)
-		if (out->node_count < DRILL_NODES_MAX && tree_text(at))
-			out->nodes[out->node_count++] = tree_text(at);
-}
-
 int drill_report_read(struct arena *arena, const char *text, size_t len, struct drill_report *out,
 		      struct err *err)
 {
@@ -76,8 +68,7 @@ int drill_report_read(struct arena *arena, const char *text, size_t len, struct 
 	const char *kind = tree_string(top, "kind"), *version = tree_string(top, "apiVersion"),
 		   *members = tree_string(top, "members");
 	struct drill_report r = { .sha256 = tree_string(tree_get(top, "snapshot"), "sha256"),
-				  .trouble = tree_string(top, "trouble"),
-				  .etcd = tree_string(top, "etcdVersion") };
+				  .trouble = tree_string(top, "trouble") };
 
 	if (!top)
 		return err_in(err, "drill report");
@@ -88,14 +79,10 @@ int drill_report_read(struct arena *arena, const char *text, size_t len, struct 
 			       "drill report: its apiVersion is not etcd-backup/v1");
 	if (!r.sha256 || !members || parse_uint(members, UINT32_MAX, &r.members))
 		return err_set(err, ERR_CONFIG, "drill report: sha256 or members is missing");
-	const char *forecast = tree_string(top, "forecastApiDownMilliseconds");
-	if (forecast && parse_uint(forecast, UINT32_MAX, &r.forecast_ms))
-		r.forecast_ms = 0;
 	const char *at = tree_string(top, "at");
 	if (!at || parse_time(at, &r.at) || !r.at)
 		return err_set(err, ERR_CONFIG, "drill report: invalid time \"%.40s\"",
 			       at ? at : "");
-	read_nodes(tree_get(top, "nodes"), &r);
 	if (!r.trouble && !tree_is_true(top, "ok"))
 		r.trouble = "the report does not say that the drill succeeded";
 	*out = r;

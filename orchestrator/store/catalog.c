@@ -230,24 +230,19 @@ static bool is_recipe(const char *name)
 	return text_ends(name, ".json") && !drill_report_is_name(name);
 }
 
-int catalog_report(struct store *store, struct arena *arena, const char *name, const char *sha256,
-		   struct drill_report *out, bool *drilled, struct err *err)
+/* Only a valid report of a successful drill of this very file counts.  -1: the store's error. */
+static int read_drill(struct store *store, struct arena *arena, const char *object,
+		      struct catalog_entry *entry, struct err *err)
 {
-	const char *object = arena_printf(arena, "%s" DRILL_REPORT_ENDING, name);
 	scoped(buf) struct buf text = BUF_INIT(DRILL_REPORT_MAX);
-	struct drill_report report;
-	int failed = store_read(store, object, &text, err);
 
-	*drilled = false;
-	if (!failed)
-		failed = drill_report_read(arena, buf_str(&text), text.len, &report, err);
-	if (failed && err->code != ERR_CONFIG)
+	if (!store_read(store, object, &text, err) &&
+	    !drill_report_read(arena, buf_str(&text), text.len, &entry->drill, err))
+		entry->drilled = !entry->drill.trouble &&
+				 strcmp(entry->drill.sha256, entry->recipe.sha256) == 0;
+	else if (err->code != ERR_CONFIG)
 		return err_in(err, "%s", object);
 	*err = ERR_INIT;
-	if (failed || report.trouble || strcmp(report.sha256, sha256) != 0)
-		return 0;
-	*out = report;
-	*drilled = true;
 	return 0;
 }
 
@@ -290,8 +285,7 @@ static int read_report(struct store *store, struct arena *arena, const struct na
 	claim_object(names, report);
 	if (!entry->has_report || entry->state == CATALOG_UNREAD)
 		return 0;
-	if (!catalog_report(store, arena, entry->name, entry->recipe.sha256, &entry->drill,
-			    &entry->drilled, err))
+	if (!read_drill(store, arena, name, entry, err))
 		return 0;
 	entry->has_report = !is_gone(store, name, err);
 	if (!entry->has_report)

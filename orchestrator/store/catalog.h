@@ -35,7 +35,7 @@ struct catalog_entry {
 	bool has_report;            /* NAME.drill.json exists */
 	bool drilled;               /* the report shows a successful drill of this file */
 	const char *report_trouble; /* why the report cannot be read; NULL: it was read */
-	struct drill_report drill;
+	struct drill_report drill;  /* counts only if `drilled` */
 	struct recipe recipe;
 };
 
@@ -74,11 +74,3 @@ void catalog_release(struct catalog *catalog);
  */
 int catalog_find(struct store *store, struct arena *arena, const char *name,
 		 struct catalog_entry *out, bool *none, struct err *err);
-
-/*
- * Reads the report of the last drill of the snapshot `name`.  *drilled: the report is about the
- * file with this SHA-256 (etcd's file, not compressed), and all went well; else *out is untouched.
- * -1: the store's error, also when there is no report.
- */
-int catalog_report(struct store *store, struct arena *arena, const char *name, const char *sha256,
-		   struct drill_report *out, bool *drilled, struct err *err);

@@ -24,10 +24,8 @@ static int dry_run(const struct options *opts, struct plan *plan, struct discove
 
 	if (failed && !checks.count)
 		return -1;
-	if (!failed) {
+	if (!failed)
 		discover_print_warnings(discovery);
-		plan_forecast_find(opts, &plan->snapshot, plan->arena, &plan->forecast);
-	}
 	if (output_is_document(opts->output)) {
 		struct err ignored = ERR_INIT; /* the check that failed is the error */
 		const struct tree *document = plan_document(plan, book, checked ? &checks : NULL);
@@ -76,7 +74,6 @@ static int cmd_restore(const struct options *opts, struct err *err)
 
 	/* Show what will be replaced, and ask. */
 	discover_print_warnings(&discovery);
-	plan_forecast_find(opts, &plan.snapshot, plan.arena, &plan.forecast);
 	plan_show(&plan, &discovery, opts->output == OUTPUT_WIDE);
 	if (run_playbook_ask(opts, discovery.cluster.name, err))
 		return -1;

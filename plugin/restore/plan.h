@@ -10,7 +10,6 @@
 #include "plugin/cluster/discover.h"
 #include "plugin/restore/after_restore.h"
 #include "plugin/restore/missing_members.h"
-#include "plugin/restore/plan_forecast.h"
 #include "plugin/snapshot/open_snapshot.h"
 #include "verbs/verb.h"
 
@@ -25,7 +24,6 @@ struct plan {
 	struct left_out left_out;
 	uint64_t lost_changes; /* written since the snapshot */
 	struct after_restore after;
-	struct plan_forecast forecast;
 };
 
 /* An empty plan with an arena; plan_release frees it. */

@@ -57,8 +57,7 @@ struct tree *plan_document(const struct plan *plan, const struct playbook *book,
 {
 	struct arena *arena = plan->arena;
 	struct tree *doc = tree_map(arena), *snapshot = tree_map(arena),
-		    *members = tree_list(arena),
-		    *forecast = plan_forecast_document(&plan->forecast, plan->ctx.cluster, arena);
+		    *members = tree_list(arena);
 
 	tree_set_kind(arena, doc, KIND);
 	tree_set_string(arena, doc, "cluster", plan->ctx.cluster->name);
@@ -79,8 +78,6 @@ struct tree *plan_document(const struct plan *plan, const struct playbook *book,
 	tree_set(arena, doc, "members", members);
 	if (plan->left_out.count)
 		tree_set_string(arena, doc, "leftOut", left_out_text(arena, &plan->left_out));
-	if (forecast)
-		tree_set(arena, doc, "forecast", forecast);
 	tree_set_string(arena, doc, "playbook", book->name);
 	tree_set_string(arena, doc, "playbookSHA256", book->sha256);
 	tree_set(arena, doc, "steps", steps_list(arena, book));

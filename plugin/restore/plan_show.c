@@ -139,7 +139,6 @@ static void show_members(const struct plan *plan, bool wide)
 void plan_show(const struct plan *plan, const struct discovery *discovery, bool wide)
 {
 	const struct cluster *cluster = &discovery->cluster;
-	const char *forecast = plan_forecast_words(&plan->forecast, cluster, plan->arena);
 	const char *doubt = plan_signature_doubt(plan, discovery);
 	char when[21] = "an unknown time", size[16];
 	struct err other = ERR_INIT;
@@ -173,8 +172,6 @@ void plan_show(const struct plan *plan, const struct discovery *discovery, bool 
 				"replace the node: kubectl etcd-backup help replace-node");
 	after_restore_show(plan, discovery, wide);
 	plan_show_downtime(cluster);
-	if (forecast)
-		print_plan_line("forecast", "%s", forecast);
 	print_plan_line("on failure", PLAN_ON_FAILURE);
 	show_rollback(plan, discovery);
 }

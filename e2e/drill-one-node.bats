@@ -223,7 +223,7 @@ browse_sleeps() {
 
 # bats test_tags=long
 @test "without a command, browse opens a shell that sees the snapshot" {
-	HOME=$WORK SHELL=/bin/bash run -0 at_terminal "$KUBECTL get cm c1 -o name; exit" \
+	HOME=$WORK run -0 at_terminal "$KUBECTL get cm c1 -o name; exit" \
 		browse "$SNAPSHOT" "${FLAGS[@]}"
 	assert_output --partial configmap/c1
 }

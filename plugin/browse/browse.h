@@ -89,16 +89,12 @@ bool browse_process_ended(struct browse_process *child, int *status);
 void browse_process_stop(struct browse_process *child);
 
 /*
- * --- browse_shell.c: a shell whose kubectl sees the snapshot and whose prompt says so, whatever
- * the user's startup files set: nobody should mistake the live cluster for the snapshot.  Only a
- * startup file that never returns defeats this, such as a ~/.bashrc with `exec zsh`.
+ * --- browse_shell.c: a shell whose kubectl sees the snapshot and whose prompt says so.  It reads
+ * no startup files: they often set another KUBECONFIG, and nobody should mistake the live cluster
+ * for the snapshot.
  */
 
-/*
- * Starts $SHELL; or bash or sh, with a notice, if we cannot override its startup files.  Writes our
- * own startup files into the folder of `config`.  `shown` appears in the prompt.  -1: FILE; REMOTE
- * (the shell cannot be started).
- */
+/* Starts bash, or else sh.  `shown` appears in the prompt.  -1 (REMOTE): it cannot be started. */
 int browse_shell_start(const struct browse_kubeconfig *config, const char *shown,
 		       struct browse_process *out, struct err *err);
 

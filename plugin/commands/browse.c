@@ -28,7 +28,8 @@ static int start_child(const struct browse *browse, const struct browse_kubeconf
 		print_notice("Press Ctrl-C to stop and clean up.");
 		return 0;
 	}
-	print_notice("kubectl in this shell sees the snapshot.  Type 'exit' to stop and clean up.");
+	print_notice("kubectl in this shell sees the snapshot.  Your startup files are not read.");
+	print_notice("Type 'exit' to stop and clean up.");
 	return browse_shell_start(config, browse->name, child, err);
 }
 

@@ -1,7 +1,6 @@
 /*
  * test_browse_shell: the shell of a browse at a terminal: its prompt says what it is, and it sees
- * the snapshot, whatever the user's own start files set.  What zsh and fish are given is looked at
- * with bash in their place, and then with themselves.
+ * the snapshot, whatever the user's own start files set.
  */
 #include "base/mem.h"
 #include "base/test/check.h"
@@ -12,7 +11,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -28,26 +26,26 @@ static void write_text(const char *path, const char *text)
 	CHECK(file && fputs(text, file) >= 0 && fclose(file) == 0);
 }
 
-/* In the child of a forkpty: as cmd_browse does. */
-static int run_shell(const char *home, const char *rc, const char *shell, const char *name)
+/* In the child of a forkpty.  `path`: where to look for bash. */
+static int run_shell(const char *home, const char *rc, const char *path, const char *name)
 {
-	struct browse_kubeconfig config = { .path = mem_strdup("/a place/it's") };
+	static char file[] = "/a place/it's";
+	struct browse_kubeconfig config = { .path = file };
 	struct err err = ERR_INIT;
 	struct browse_process child;
 	int status = BAD;
 
 	setenv("HOME", home, 1);
-	setenv("SHELL", shell, 1);
+	setenv("PATH", path, 1);
+	setenv("PROMPT_COMMAND", "KUBECONFIG=/of/the/hook", 1);
 	setenv("ENV", rc, 1); /* what sh reads */
 	setenv("KUBECONFIG", "/of/the/user", 1);
 	setenv("TERM", "dumb", 1);
-	setenv("HISTFILE", "", 1);
-	if (temp_dir_make(home, "browse", &config.scratch, &err) ||
-	    browse_shell_start(&config, name, &child, &err))
+	unsetenv("HISTFILE");
+	if (browse_shell_start(&config, name, &child, &err))
 		return BAD;
 	while (!browse_process_ended(&child, &status))
 		poll(NULL, 0, 20);
-	browse_kubeconfig_remove(&config);
 	return status;
 }
 
@@ -72,12 +70,8 @@ static bool read_until(int fd, const char *words)
 	return strstr(seen, words) != NULL;
 }
 
-/*
- * Types a line at the prompt of a shell that was started with that file in the home folder; what it
- * says stands in `seen`.
- */
-static void talk_at(const char *rcfile, const char *rc, const char *shell, const char *name,
-		    const char *prompt, const char *line)
+/* Types a line at the prompt; what the shell says stands in `seen`. */
+static void talk(const char *path, const char *name, const char *prompt, const char *line)
 {
 	char home[] = "/tmp/test-browse-shell-XXXXXX";
 	int fd, status = 0;
@@ -85,15 +79,12 @@ static void talk_at(const char *rcfile, const char *rc, const char *shell, const
 	memset(seen, 0, sizeof(seen));
 	len = 0;
 	CHECK(mkdtemp(home));
-	scoped(mem) char *path = mem_printf("%s/%s", home, rcfile);
-	scoped(mem) char *make = mem_printf("mkdir -p $(dirname %s)", path);
-	scoped(mem) char *clear = mem_printf("rm -r %s", home);
-	CHECK(!system(make));
-	write_text(path, rc);
+	scoped(mem) char *rc = mem_printf("%s/.bashrc", home);
+	write_text(rc, "PS1='mine> '\nexport KUBECONFIG=/of/the/rc\n");
 	fflush(NULL);
 	pid_t pid = forkpty(&fd, NULL, NULL, NULL);
 	if (pid == 0)
-		_exit(run_shell(home, path, shell, name));
+		_exit(run_shell(home, rc, path, name));
 	CHECK(pid > 0);
 	CHECK(read_until(fd, prompt));
 	CHECK(write(fd, line, strlen(line)) == (ssize_t)strlen(line));
@@ -103,121 +94,27 @@ static void talk_at(const char *rcfile, const char *rc, const char *shell, const
 	CHECK(waitpid(pid, &status, 0) == pid && WIFEXITED(status));
 	CHECK_INT(WEXITSTATUS(status), 7);
 	close(fd);
-	CHECK(!system(clear));
+	CHECK(!unlink(rc) && !rmdir(home)); /* it has written no history */
 }
 
-static void talk(const char *rc, const char *shell, const char *name, const char *prompt,
-		 const char *line)
-{
-	talk_at(".bashrc", rc, shell, name, prompt, line);
-}
-
-static const char files[] = "PS1='mine> '\nPROMPT_COMMAND='PS1=\"again> \"'\nexport "
-			    "KUBECONFIG=/of/the/rc\nsaid=by-the-rc\n";
+static const char ask[] = "echo \"=$KUBECONFIG $0\"; echo the e''nd\n";
 
 static void test_bash(void)
 {
-	talk(files, "/bin/bash", "20261122-one", "[20261122-one, read-only] ",
-	     "sh -c 'echo \"$KUBECONFIG $0\"' $said; ls -l /proc/$$/fd; echo the e''nd\n");
-	CHECK_HAS(seen, "/a place/it's by-the-rc");
-	CHECK(!strstr(seen, "mine> "));
-	CHECK(!strstr(seen, "again> "));
-	CHECK(!strstr(seen, "/etcd-backup-browse-")); /* nothing of ours stays open in it */
+	talk("/bin", "20261122-one", "[20261122-one, read-only] $ ", ask);
+	CHECK_HAS(seen, "=/a place/it's /bin/bash\r\n");
+}
+
+static void test_no_bash(void)
+{
+	talk("/nowhere", "one", "[one, read-only] $ ", ask);
+	CHECK_HAS(seen, "=/a place/it's /bin/sh\r\n");
 }
 
 /* A name is not run. */
 static void test_name(void)
 {
-	talk("", "/bin/bash", "a'$(echo x)`b`", "[a???echo?x??b?, read-only] ", "echo the e''nd\n");
+	talk("/bin", "a'$(echo x)`b`", "[a???echo?x??b?, read-only] ", ask);
 }
 
-static void test_sh(void)
-{
-	talk(files, "/bin/sh", "one", "[one, read-only] $ ",
-	     "echo \"=$KUBECONFIG$said\"; echo the e''nd\n");
-	CHECK_HAS(seen, "=/a place/it's\r\n");
-}
-
-/* With a script for a shell, which is called so. */
-static void talk_to(const char *called, const char *script, const char *prompt)
-{
-	char folder[] = "/tmp/test-browse-shell-XXXXXX";
-
-	CHECK(mkdtemp(folder));
-	scoped(mem) char *path = mem_printf("%s/%s", folder, called);
-	write_text(path, script);
-	CHECK(!chmod(path, 0700));
-	talk(files, path, "one", prompt, "echo \"=$KUBECONFIG\"; echo the e''nd\n");
-	CHECK_HAS(seen, "=/a place/it's\r\n");
-	CHECK(!unlink(path) && !rmdir(folder));
-}
-
-/* The user's .zshenv sends it to the user's .zshrc, which is our .bashrc here. */
-static void test_zsh(void)
-{
-	talk_to("zsh",
-		"#!/bin/bash\n"
-		"[ \"$1\" != -f ] || exec bash \"${@:2}\"\n"
-		"emulate() { :; }\n"
-		"mkdir ~/dot; echo 'ZDOTDIR=~/dot' >~/.zshenv; cp ~/.bashrc ~/dot/.zshrc\n"
-		". \"$ZDOTDIR/.zshenv\"; . \"$ZDOTDIR/.zshrc\"\n"
-		"echo \"$said, then ${ZDOTDIR#\"$HOME\"}, ${precmd_functions[*]}\"\n"
-		"rm -r ~/dot ~/.zshenv\n"
-		"PS1=$PROMPT exec bash --norc -i\n",
-		"[one, read-only] %~ %# ");
-	CHECK_HAS(seen, "by-the-rc, then /dot, etcd_backup_browse\r\n");
-}
-
-/* One whose /etc/zshenv sets ZDOTDIR never comes to our files. */
-static void test_other_zsh(void)
-{
-	talk_to("zsh", "#!/bin/sh\nZDOTDIR=/etc/zsh; [ $1 = -f ] && eval \"$3\"\n",
-		"[one, read-only] ");
-	CHECK_HAS(seen, "bash, .../tmp/test-browse-shell-");
-}
-
-static void test_fish(void)
-{
-	talk_to("fish", "#!/bin/sh\necho \"$1 $2\"\nexec bash --norc -i\n", "[one, read-only] $ ");
-	CHECK_HAS(seen, "-C set -gx KUBECONFIG '/a place/it\\'s'; function fish_prompt; ");
-}
-
-/* Its start file sets all that we set; zsh's has it set again before each prompt. */
-static void talk_real(const char *shell, const char *rcfile, const char *rc)
-{
-	scoped(mem) char *missing = mem_printf("there is no %s", shell);
-
-	if (access(shell, X_OK))
-		SKIP(missing);
-	talk_at(rcfile, rc, shell, "one", "[one, read-only] ",
-		"echo \"=$KUBECONFIG $said\"; echo the e''nd\n");
-	CHECK_HAS(seen, "=/a place/it's by-the-rc\r\n");
-	CHECK(!strstr(seen, "mine> ") && !strstr(seen, "again> "));
-}
-
-static void test_real_zsh(void)
-{
-	talk_real("/usr/bin/zsh", ".zshrc",
-		  "PROMPT='mine> '\nexport KUBECONFIG=/of/the/rc\nsaid=by-the-rc\n"
-		  "precmd() { PROMPT='again> '; export KUBECONFIG=/again }\n");
-}
-
-/* With that folder fish makes no completions of all manual pages, beside us. */
-static void test_real_fish(void)
-{
-	talk_real("/usr/bin/fish", ".config/fish/config.fish",
-		  "mkdir -p ~/.local/share/fish/generated_completions\n"
-		  "set -gx KUBECONFIG /of/the/rc\nset -g said by-the-rc\n"
-		  "function fish_prompt; echo 'mine> '; end\n");
-}
-
-static void test_other(void)
-{
-	talk(files, "/bin/tcsh", "one", "[one, read-only] ",
-	     "echo \"=$KUBECONFIG $said\"; echo the e''nd\n");
-	CHECK_HAS(seen, "bash, .../bin/tcsh");
-	CHECK_HAS(seen, "=/a place/it's by-the-rc\r\n");
-}
-
-TESTS(TEST(test_bash), TEST(test_name), TEST(test_sh), TEST(test_zsh), TEST(test_other_zsh),
-      TEST(test_fish), TEST(test_other), TEST(test_real_zsh), TEST(test_real_fish))
+TESTS(TEST(test_bash), TEST(test_no_bash), TEST(test_name))

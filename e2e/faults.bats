@@ -132,8 +132,8 @@ assert_ends_well() {
 	pid=$(pgrep -P "$PID")
 	end_process "$PID"
 	timeout 400 tail --pid "$pid" -f /dev/null
-	run -0 --separate-stderr plugin runs -o json
-	assert_json '.items | map(.outcome) == ["undone"]'
+	run -0 tail -qn 1 "$XDG_STATE_HOME"/*/*/*.jsonl
+	assert_json '.event == "end" and .error == "undone"'
 	assert_undone
 }
 

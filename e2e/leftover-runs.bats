@@ -26,6 +26,18 @@ unfinished_run() {
 	assert_stderr --partial 'bbbb/state.json: apiVersion is etcd-backup/v9'
 }
 
+@test "resume -o wide lists finished runs beside an unfinished one, and asks nothing" {
+	local finished=20190101t000000-cccc
+	unfinished_run
+	in_node cp -a /etc/kubernetes/etcd-backup/{$RUN,$finished}
+	in_node touch /etc/kubernetes/etcd-backup/$finished/committed
+	run -0 at_terminal '' resume --nodes cp-1=127.0.0.1 -o wide
+	assert_line --regexp "$RUN .* resume"
+	assert_line --regexp "$finished .* done"
+	run -0 --separate-stderr on_node resume -o name
+	assert_output $RUN
+}
+
 @test "without a terminal and a run's name, nothing is undone or removed" {
 	unfinished_run
 	run -1 on_node resume --undo

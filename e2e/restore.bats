@@ -34,8 +34,8 @@ setup_file() {
 }
 
 @test "the journal here and the files on the nodes both know the run as finished" {
-	XDG_STATE_HOME=$SHARED/state run -0 --separate-stderr plugin runs -o json
-	assert_json '.items | map([.outcome, .committed]) == [["done", true]]'
+	run -0 jq -s . "$SHARED"/state/*/*/*.jsonl
+	assert_json 'any(.event == "commit") and (last | .event == "end" and .error == null)'
 	run -0 --separate-stderr plugin resume -o json
 	assert_json '.items | map([.needs, .oldDataBytes > 0]) == [["nothing", true]]'
 }

@@ -48,7 +48,6 @@ enum journal_use journal_use(const char *folder, const char *run);
 struct journal_story {
 	const char *path, *cluster, *run;
 	const struct tree *header;
-	const char *last_event, *last_step; /* NULL: only the header is there */
 	/* "done", "undone", "untouched", or an error's text; NULL: the run has not ended */
 	const char *outcome;
 	bool committed;

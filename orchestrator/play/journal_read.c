@@ -24,8 +24,6 @@ static void read_event(const struct tree *line, struct journal_story *out)
 
 	if (!event)
 		return;
-	out->last_event = event;
-	out->last_step = tree_string(line, "step");
 	/* an undo after the commit: no node had the mark of the commit yet */
 	out->committed =
 		strcmp(event, "commit") == 0 || (out->committed && strncmp(event, "undo", 4) != 0);

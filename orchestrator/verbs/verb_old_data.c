@@ -216,7 +216,7 @@ int verb_check_old_data(struct node *node, const struct play_ctx *ctx, uint64_t 
 	if (!there[0] && !there[1]) {
 		err_set(err, ERR_UNSAFE, "there is no old data from run %s", ctx->target_run);
 		return err_hint(err, "the run was rolled back or cleaned, or the node is new; see "
-				     "kubectl etcd-backup runs");
+				     "kubectl etcd-backup resume -o wide");
 	}
 	if (read_expected_ids(node, ctx, deadline, err))
 		return -1;

@@ -88,8 +88,6 @@ static int play_browse(struct browse *browse, const struct playbook *book, brows
 	struct err undo_err = ERR_INIT;
 	struct tree *header = plan_header(plan);
 
-	/* extract plays this playbook, too */
-	tree_set_string(plan->arena, header, "command", browse->opts->command);
 	struct journal *journal =
 		journal_new(NULL, plan->ctx.cluster->name, plan->ctx.run, header, err);
 	struct play play = { .playbook = book,

@@ -120,6 +120,8 @@ static int unknown_command(struct options *opts, struct err *err)
 
 	err_set(err, ERR_USAGE, "unknown command \"%s\" for \"%s\"", opts->command, opts->program);
 	opts->command = NULL;
+	if (strcmp(typed, "runs") == 0)
+		return err_hint(err, "to list the runs: %s resume -o wide", opts->program);
 	for (const struct command *const *c = commands; *c; c++)
 		suggest(&s, (*c)->name);
 	return hint_suggestion(opts, &s, "", err);

@@ -228,9 +228,13 @@ const struct command resume_command = {
 		"\n"
 		"Without RUN it takes the only unfinished run, or asks which.  With -o, or\n"
 		"without a terminal, it then only lists the runs, unless you add --yes.\n"
+		"-o wide, json and yaml list the finished runs, too.\n"
 		"SNAPSHOT is needed only if it has not reached every node.",
 	.examples = "  # Continue the run that stopped\n"
 		    "  kubectl etcd-backup resume\n"
+		    "\n"
+		    "  # List all runs, and change nothing\n"
+		    "  kubectl etcd-backup resume -o wide\n"
 		    "\n"
 		    "  # Continue from another machine while the API is down\n"
 		    "  kubectl etcd-backup resume 20261121t104107-7f3a --nodes "

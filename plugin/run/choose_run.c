@@ -74,6 +74,8 @@ static int choose_run(const struct options *opts, run_fits *fits, const char *wh
 	const bool only_shows = fits == run_is_unfinished && !opts->undo && !opts->yes;
 	const bool wants_list =
 		opts->output == OUTPUT_NAME ? only_shows : opts->output != OUTPUT_TABLE;
+	/* -o name stays with the runs that a script would pass on to resume */
+	const bool shows_all = only_shows && wants_list && opts->output != OUTPUT_NAME;
 	const bool may_ask = prompt_possible() && !wants_list && !opts->yes;
 	struct run_list *runs;
 	char typed[100];
@@ -86,7 +88,7 @@ static int choose_run(const struct options *opts, run_fits *fits, const char *wh
 	if (!run && opts->yes && !fitting.count)
 		return err_set(err, ERR_UNSAFE, "there is no %s", what);
 	if (!run || (!may_ask && !opts->yes && !options_is_dry_run(opts))) {
-		const struct run_list *shown = fitting.count ? &fitting : runs;
+		const struct run_list *shown = fitting.count && !shows_all ? &fitting : runs;
 		if (only_shows ? list_runs_print(opts, discovery.arena, shown, err)
 			       : list_runs_offer(opts, discovery.arena, shown, err))
 			return -1;

@@ -241,7 +241,6 @@ static void test_half_a_line(void)
 		keeps_all = false;
 		CHECK_INT(journal_add(journal, "end", NULL, NULL, NULL, &err), 0);
 		CHECK_INT(journal_read(journal_path(journal), arena, &story, &err), 0);
-		CHECK_STR(story.last_event, "end");
 		CHECK_STR(story.outcome, "done");
 		journal_free(journal);
 	}

@@ -39,23 +39,22 @@ static char *write_journal(const char *cluster, const char *run, const char *tex
 static void test_stories(void)
 {
 	static const struct {
-		const char *text, *event, *step, *outcome;
+		const char *text, *outcome;
 		bool committed;
 	} cases[] = {
-		{ HEADER, NULL, NULL, NULL, false },
-		{ HEADER BEGIN, "begin", "stop-etcd", NULL, false },
-		{ HEADER BEGIN COMMIT END, "end", NULL, "done", true },
-		{ HEADER BEGIN UNDONE, "end", NULL, "undone", false },
+		{ HEADER, NULL, false },
+		{ HEADER BEGIN, NULL, false },
+		{ HEADER BEGIN COMMIT END, "done", true },
+		{ HEADER BEGIN UNDONE, "undone", false },
 		/* a run that was resumed has not ended */
-		{ HEADER UNDONE BEGIN, "begin", "stop-etcd", NULL, false },
-		{ HEADER UNDONE BEGIN COMMIT END, "end", NULL, "done", true },
+		{ HEADER UNDONE BEGIN, NULL, false },
+		{ HEADER UNDONE BEGIN COMMIT END, "done", true },
 		/* undone before any node had the mark of the commit */
-		{ HEADER COMMIT "{\"time\": \"t4\", \"event\": \"undo\"}\n", "undo", NULL, NULL,
-		  false },
+		{ HEADER COMMIT "{\"time\": \"t4\", \"event\": \"undo\"}\n", NULL, false },
 		/* what a crash tore is left out, at the end and before what came later */
-		{ HEADER BEGIN "{\"time\": \"t9\", \"ev", "begin", "stop-etcd", NULL, false },
-		{ HEADER BEGIN "{\"ti\n" COMMIT, "commit", NULL, NULL, true },
-		{ HEADER "\n\n" BEGIN "null\n[]\n", "begin", "stop-etcd", NULL, false },
+		{ HEADER BEGIN "{\"time\": \"t9\", \"ev", NULL, false },
+		{ HEADER BEGIN "{\"ti\n" COMMIT, NULL, true },
+		{ HEADER "\n\n" BEGIN "null\n[]\n", NULL, false },
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
@@ -67,8 +66,6 @@ static void test_stories(void)
 		CHECK_STR(story.path, path);
 		CHECK_STR(story.cluster, "c");
 		CHECK_STR(story.run, "r-1");
-		CHECK_STR(story.last_event, cases[i].event);
-		CHECK_STR(story.last_step, cases[i].step);
 		CHECK_STR(story.outcome, cases[i].outcome);
 		CHECK_INT(story.committed, cases[i].committed);
 	}
@@ -96,7 +93,7 @@ static void test_zeros(void)
 	CHECK_INT(journal_add(journal, "undo", "start-etcd", NULL, NULL, &err), 0);
 	journal_free(journal);
 	CHECK_INT(journal_read(path, arena, &story, &err), 0);
-	CHECK_STR(story.last_event, "undo");
+	CHECK_STR(story.outcome, NULL);
 	/* nothing else has arrived */
 	fake_write(path, "\0\0\0\0", 4, 0600);
 	CHECK_INT(journal_read(path, arena, &story, &err), -1);
@@ -157,8 +154,7 @@ static void test_reopened(void)
 	CHECK_STR(journal_path(journal), path);
 	CHECK_INT(journal_add(journal, "undo", "start-etcd", NULL, NULL, &err), 0);
 	CHECK_INT(journal_read(path, arena, &story, &err), 0);
-	CHECK_STR(story.last_event, "undo");
-	CHECK_STR(story.last_step, "start-etcd");
+	CHECK_STR(story.outcome, NULL);
 	CHECK_INT(journal_add(journal, "end", NULL, NULL, "undone", &err), 0);
 	journal_free(journal);
 	CHECK_INT(journal_read(path, arena, &story, &err), 0);
@@ -176,7 +172,6 @@ static void test_reopened(void)
 	CHECK(stat(journal_path(journal), &st) == 0 && (st.st_mode & 0777) == 0600);
 	CHECK_INT(journal_read(journal_path(journal), arena, &story, &err), 0);
 	CHECK_STR(story.run, "r-3");
-	CHECK_STR(story.last_event, NULL);
 	journal_free(journal);
 }
 
@@ -259,13 +254,13 @@ static void test_beside(void)
 			if (!journal)
 				return;
 			CHECK_INT(journal_use(folder, "r-5"), JOURNAL_HELD);
-			CHECK_INT(journal_add(journal, "begin", "x", NULL, NULL, &err), 0);
+			CHECK_INT(journal_add(journal, "end", NULL, NULL, NULL, &err), 0);
 			journal_free(journal);
 			CHECK_INT(journal_use(folder, "r-5"), JOURNAL_IDLE);
 		}
 		CHECK(stat(path, &after) == 0 && before.st_size == after.st_size);
 		CHECK_INT(journal_read(second, arena, &story, &err), 0);
-		CHECK_STR(story.last_event, "begin");
+		CHECK_STR(story.outcome, "done");
 		count_good("r-5", i == 1 ? 2 : 1, i == 1 ? 0 : 1);
 		CHECK_INT(unlink(second), 0);
 	}

@@ -570,6 +570,8 @@ static void test_suggestions(void)
 		{ "x save f --shh-user a", "did you mean --ssh-user?" },
 		{ "x list --qiuet", "did you mean --quiet?" },
 		{ "x drill f --membres=3", "did you mean --members?" },
+		{ "x runs", "x resume -o wide" },
+		{ "x runs -o json", "x resume -o wide" },
 		{ "x elephant", "see 'x --help'" },
 		{ "x save f --elephant", "see 'x save --help'" },
 	};

@@ -1,42 +1,8 @@
 #include "kube/api_resources.h"
 
-#include "base/json.h"
-
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
-
-enum { DOCUMENT_MAX = 4 * 1024 * 1024 };
-
-int api_resources_refused(const char *path, const struct http_answer *answer, struct err *err)
-{
-	scoped(arena) struct arena *arena = arena_new();
-	struct err ignored = ERR_INIT;
-	const struct tree *status =
-		json_parse(arena, buf_str(&answer->body), answer->body.len, DOCUMENT_MAX, &ignored);
-	/* never show the text of any other object */
-	bool is_status = text_same(tree_string(status, "kind"), "Status");
-	const char *message = is_status ? tree_string(status, "message") : NULL;
-
-	return err_set(err, ERR_KUBE, "%s: HTTP %ld%s%.300s", path, answer->status,
-		       message ? ": " : "", message ? message : "");
-}
-
-static const struct tree *get_document(struct apiserver_client *client, struct arena *arena,
-				       const char *path, bool list, uint64_t deadline,
-				       struct err *err)
-{
-	scoped(http_answer) struct http_answer answer = { 0 };
-
-	if (list ? apiserver_list(client, path, deadline, &answer, err)
-		 : apiserver_get(client, path, deadline, &answer, err))
-		return NULL;
-	if (answer.status != 200) {
-		api_resources_refused(path, &answer, err);
-		return NULL;
-	}
-	return json_parse(arena, buf_str(&answer.body), answer.body.len, DOCUMENT_MAX, err);
-}
 
 static bool can_list(const struct tree *resource)
 {
@@ -65,11 +31,11 @@ static bool has_resource(const struct api_resources *resources, const char *grou
 }
 
 /* path: "/api/v1" or "/apis/GROUP/VERSION". */
-static int read_version(struct apiserver_client *client, struct arena *arena, const char *group,
+static int read_version(struct kube *client, struct arena *arena, const char *group,
 			const char *path, uint64_t deadline, struct api_resources *out,
 			struct err *err)
 {
-	const struct tree *top = get_document(client, arena, path, false, deadline, err);
+	const struct tree *top = kube_get(client, arena, path, deadline, err);
 	const struct tree *list = tree_get(top, "resources");
 
 	if (!top)
@@ -119,7 +85,7 @@ bool api_resources_may_have(const struct api_resources *resources, const char *n
 }
 
 /* Skips a version that does not answer. */
-static int try_version(struct apiserver_client *client, struct arena *arena, const char *group,
+static int try_version(struct kube *client, struct arena *arena, const char *group,
 		       const char *version, uint64_t deadline, struct api_resources *out,
 		       struct err *err)
 {
@@ -139,9 +105,8 @@ static int try_version(struct apiserver_client *client, struct arena *arena, con
 }
 
 /* Another version may have resources that the preferred one lacks. */
-static int read_group(struct apiserver_client *client, struct arena *arena,
-		      const struct tree *group, uint64_t deadline, struct api_resources *out,
-		      struct err *err)
+static int read_group(struct kube *client, struct arena *arena, const struct tree *group,
+		      uint64_t deadline, struct api_resources *out, struct err *err)
 {
 	const char *name = tree_string(group, "name");
 	const char *preferred = tree_text(tree_at(group, "preferredVersion", "groupVersion", NULL));
@@ -160,7 +125,7 @@ static int read_group(struct apiserver_client *client, struct arena *arena,
 	return 0;
 }
 
-int api_resources_read(struct apiserver_client *client, struct arena *arena, uint64_t deadline,
+int api_resources_read(struct kube *client, struct arena *arena, uint64_t deadline,
 		       struct api_resources *out, struct err *err)
 {
 	*out = (struct api_resources){
@@ -168,7 +133,7 @@ int api_resources_read(struct apiserver_client *client, struct arena *arena, uin
 	};
 	const struct tree *top = NULL;
 	if (!read_version(client, arena, "", "/api/v1", deadline, out, err))
-		top = get_document(client, arena, "/apis", false, deadline, err);
+		top = kube_get(client, arena, "/apis", deadline, err);
 	const struct tree *groups = tree_get(top, "groups");
 	for (const struct tree *at = groups ? groups->first : NULL; at; at = at->next)
 		if (read_group(client, arena, at, deadline, out, err))
@@ -216,14 +181,17 @@ char *api_resources_path(const struct api_resource *resource, const char *space,
 			  name);
 }
 
-int api_resources_count(struct apiserver_client *client, const struct api_resource *resource,
-			uint64_t revision, uint64_t deadline, uint64_t *count, struct err *err)
+int api_resources_count(struct kube *client, const struct api_resource *resource, uint64_t revision,
+			uint64_t deadline, uint64_t *count, struct err *err)
 {
+	static const struct kube_request only_metadata = {
+		.accept = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1"
+	};
 	scoped(arena) struct arena *arena = arena_new();
 	scoped(mem) char *path =
 		mem_printf("%s?limit=1&resourceVersion=%llu&resourceVersionMatch=Exact",
 			   resource->path, (unsigned long long)revision);
-	const struct tree *top = get_document(client, arena, path, true, deadline, err);
+	const struct tree *top = kube_send(client, arena, path, &only_metadata, deadline, err);
 	const struct tree *metadata = tree_get(top, "metadata"), *items = tree_get(top, "items");
 	/* excludes the first item */
 	const char *rest = tree_string(metadata, "remainingItemCount");

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "base/mem.h"
-#include "kube/apiserver.h"
+#include "kube/kube_api.h"
 
 enum { API_RESOURCES_MAX = 4096 };
 
@@ -32,7 +32,7 @@ struct api_resources {
  * group prefers, or in the first one that has it.  Versions that do not answer are skipped; see
  * unanswered_groups.  -1: KUBE, TIMEOUT, CANCELLED, SSH.
  */
-int api_resources_read(struct apiserver_client *client, struct arena *arena, uint64_t deadline,
+int api_resources_read(struct kube *client, struct arena *arena, uint64_t deadline,
 		       struct api_resources *out, struct err *err);
 
 /*
@@ -60,8 +60,5 @@ char *api_resources_path(const struct api_resource *resource, const char *space,
  * Counts the objects of a resource at a revision of etcd.  -1: KUBE with the API server's message,
  * TIMEOUT, CANCELLED, SSH.
  */
-int api_resources_count(struct apiserver_client *client, const struct api_resource *resource,
-			uint64_t revision, uint64_t deadline, uint64_t *count, struct err *err);
-
-/* Sets the error (KUBE) for an answer with another status than 200.  Returns -1. */
-int api_resources_refused(const char *path, const struct http_answer *answer, struct err *err);
+int api_resources_count(struct kube *client, const struct api_resource *resource, uint64_t revision,
+			uint64_t deadline, uint64_t *count, struct err *err);

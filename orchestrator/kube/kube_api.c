@@ -1,113 +1,43 @@
 #include "kube/kube_api.h"
 
-#include "base/http.h"
 #include "base/json.h"
 #include "kube/exec_plugin.h"
-#include "kube/proxy.h"
 
 #include <poll.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-enum { ANSWER_MAX = 32 * 1024 * 1024, READYZ_MS = 3000, ROLES_MS = 5000, PAUSE_MS = 500 };
-/* For some seconds after a node has died, a load balancer still sends connections to it. */
-enum { RECONNECT_MS = 2000 };
+enum { READYZ_MS = 3000, ROLES_MS = 5000, PAUSE_MS = 500 };
 
-struct kube {
-	struct kubeconfig config;
-	int cancel_fd;  /* see kube_set_cancel_fd() */
-	bool logged_in; /* by a credential plugin */
-};
-
-struct kube *kube_new(const struct kube_settings *settings, struct err *err)
+int kube_check_answer(const struct kube *kube, const char *path, const struct http_answer *answer,
+		      struct err *err)
 {
-	struct kube *kube = mem_zalloc(sizeof(*kube));
-
-	kube->cancel_fd = -1;
-	if (!kubeconfig_load(settings, &kube->config, err))
-		return kube;
-	free(kube);
-	return NULL;
-}
-
-void kube_free(struct kube *kube)
-{
-	if (!kube)
-		return;
-	kubeconfig_release(&kube->config);
-	free(kube);
-}
-
-void kube_scoped(struct kube **kube)
-{
-	kube_free(*kube);
-}
-
-const struct kubeconfig *kube_config(const struct kube *kube)
-{
-	return &kube->config;
-}
-
-/* In kubectl's words, because people search for them. */
-static int explain_http(struct kube *kube, const struct http_answer *answer, struct err *err)
-{
+	if (answer->status >= 200 && answer->status <= 299)
+		return 0;
 	scoped(arena) struct arena *arena = arena_new();
 	struct err ignored = ERR_INIT;
-	const struct tree *status =
-		json_parse(arena, buf_str(&answer->body), answer->body.len, ANSWER_MAX, &ignored);
-	const char *reason = tree_string(status, "reason"),
-		   *message = tree_string(status, "message");
+	const struct tree *status = json_parse(arena, buf_str(&answer->body), answer->body.len,
+					       answer->body.max, &ignored);
+	const char *reason = tree_string(status, "reason");
+	/* never show the text of any other object */
+	const bool is_status = reason || text_same(tree_string(status, "kind"), "Status");
+	const char *message = is_status ? tree_string(status, "message") : NULL;
 
-	if (answer->status == 401) {
+	/* with the user's kubeconfig in kubectl's words, because people search for them */
+	if (kube->node)
+		err_set(err, ERR_KUBE, "%s: HTTP %ld%s%.300s", path, answer->status,
+			message ? ": " : "", message ? message : "");
+	else if (answer->status == 401)
 		err_set(err, ERR_KUBE, "You must be logged in to the server (%s)",
 			kube->config.server);
-		return kube->config.oidc ? err_hint(err, "any kubectl command renews the OpenID "
-							 "Connect token in the kubeconfig")
-					 : -1;
-	}
-	if (reason && message)
+	else if (reason && message)
 		err_set(err, ERR_KUBE, "Error from server (%s): %s", reason, message);
 	else
 		err_set(err, ERR_KUBE, "Error from server (HTTP %ld): no reason was given",
 			answer->status);
-	return -1;
-}
-
-static int explain_connection(struct kube *kube, struct err *err)
-{
-	char text[300];
-
-	if (err->code == ERR_CANCELLED)
-		return -1;
-	if (strcasestr(err->text, "connection refused"))
-		return err_set(err, ERR_KUBE,
-			       "The connection to the server %s was refused - did you specify the "
-			       "right host or port?",
-			       strstr(kube->config.server, "//") + 2);
-	snprintf(text, sizeof(text), "%.299s", err->text);
-	return err_set(err, err->code, "Unable to connect to the server: %s", text);
-}
-
-/* The headers live in the arena, except for Authorization: `login` holds it and gets wiped. */
-static const char *const *make_headers(struct arena *arena, const struct kubeconfig *c,
-				       bool as_self, const char *type, struct buf *login)
-{
-	size_t count = 0;
-
-	/* Never send credentials without TLS. */
-	if (c->tls && (c->token.len || c->password.len))
-		buf_addf(login, "Authorization: %s %s", c->token.len ? "Bearer" : "Basic",
-			 buf_str(c->token.len ? &c->token : &c->password));
-	while (!as_self && c->act_as[count])
-		count++;
-	const char **list = arena_alloc(arena, (count + 4) * sizeof(*list));
-	memcpy(list, c->act_as, count * sizeof(*list));
-	list[count++] = "Accept: application/json";
-	if (type)
-		list[count++] = arena_printf(arena, "Content-Type: %s", type);
-	list[count] = login->len ? login->data : NULL;
-	return list;
+	if (answer->status == 401 && kube->config.oidc)
+		err_hint(err,
+			 "any kubectl command renews the OpenID Connect token in the kubeconfig");
+	return err_because(err, answer->status == 404 ? CAUSE_MISSING : CAUSE_NONE);
 }
 
 /* Extends the deadline by the time that the user spends logging in. */
@@ -124,39 +54,6 @@ static int log_in(struct kube *kube, uint64_t *deadline, struct err *err)
 	return 0;
 }
 
-/* as_self turns impersonation off. */
-static int send_request(struct kube *kube, const char *path, const struct kube_body *body,
-			bool as_self, uint64_t deadline, struct http_answer *answer,
-			struct err *err)
-{
-	const struct kubeconfig *c = &kube->config;
-	scoped(arena) struct arena *arena = arena_new();
-	scoped(buf) struct buf login = BUF_SECRET(2 * 1024 * 1024 + 64);
-	size_t len = strlen(c->server);
-	while (len && c->server[len - 1] == '/')
-		len--;
-	scoped(mem) char *url = mem_printf("%.*s%s", (int)len, c->server, path);
-
-	struct http_request request = {
-		.method = body ? body->method : "GET",
-		.url = url,
-		.headers = make_headers(arena, c, as_self, body ? body->type : NULL, &login),
-		.body = body ? body->text : NULL,
-		.body_len = body ? body->len : 0,
-		.deadline = deadline,
-		.reconnect_ms = RECONNECT_MS,
-		.cancel_fd = kube->cancel_fd,
-		.body_max = ANSWER_MAX,
-		.proxy = proxy_find(arena, c),
-		.tls = { .ca = c->ca.len ? buf_str(&c->ca) : NULL,
-			 .cert = c->cert.len ? buf_str(&c->cert) : NULL,
-			 .key = c->key.len ? buf_str(&c->key) : NULL,
-			 .server_name = c->tls_server_name,
-			 .skip_verify = c->skip_verify },
-	};
-	return http_do(&request, answer, err) ? explain_connection(kube, err) : 0;
-}
-
 /*
  * Retries a 403 while the API server has no RBAC roles, because it has just started or has no etcd.
  * That state is recognised by a 403 for /version, which is normally public.
@@ -164,16 +61,17 @@ static int send_request(struct kube *kube, const char *path, const struct kube_b
 static int get_waiting_for_rbac(struct kube *kube, const char *path, uint64_t deadline,
 				struct http_answer *answer, struct err *err)
 {
+	static const struct kube_request as_self = { .as_self = true };
 	const uint64_t end = deadline_sooner(deadline, ROLES_MS);
 
 	for (;;) {
 		struct pollfd cancel = { kube->cancel_fd, POLLIN, 0 };
 		scoped(http_answer) struct http_answer version = { 0 };
 		struct err ignored = ERR_INIT;
-		if (send_request(kube, path, NULL, false, deadline, answer, err))
+		if (kube_do(kube, path, NULL, deadline, answer, err))
 			return -1;
 		if (answer->status != 403 ||
-		    (!send_request(kube, "/version", NULL, true, end, &version, &ignored) &&
+		    (!kube_do(kube, "/version", &as_self, end, &version, &ignored) &&
 		     version.status != 403))
 			return 0;
 		if (now_ms() + PAUSE_MS >= end)
@@ -188,15 +86,18 @@ static int get_waiting_for_rbac(struct kube *kube, const char *path, uint64_t de
 	}
 }
 
-static const struct tree *read_object(struct kube *kube, struct arena *arena, const char *path,
-				      const struct http_answer *answer, struct err *err)
+const struct tree *kube_send(struct kube *kube, struct arena *arena, const char *path,
+			     const struct kube_request *request, uint64_t deadline, struct err *err)
 {
-	if (answer->status < 200 || answer->status > 299) {
-		explain_http(kube, answer, err);
+	scoped(http_answer) struct http_answer answer = { 0 };
+
+	if (log_in(kube, &deadline, err) ||
+	    (request || kube->node ? kube_do(kube, path, request, deadline, &answer, err)
+				   : get_waiting_for_rbac(kube, path, deadline, &answer, err)) ||
+	    kube_check_answer(kube, path, &answer, err))
 		return NULL;
-	}
 	const struct tree *object =
-		json_parse(arena, buf_str(&answer->body), answer->body.len, ANSWER_MAX, err);
+		json_parse(arena, buf_str(&answer.body), answer.body.len, answer.body.max, err);
 	if (!object)
 		err_in(err, "the API server's answer to %.200s", path);
 	return object;
@@ -205,23 +106,7 @@ static const struct tree *read_object(struct kube *kube, struct arena *arena, co
 const struct tree *kube_get(struct kube *kube, struct arena *arena, const char *path,
 			    uint64_t deadline, struct err *err)
 {
-	scoped(http_answer) struct http_answer answer = { 0 };
-
-	if (log_in(kube, &deadline, err) ||
-	    get_waiting_for_rbac(kube, path, deadline, &answer, err))
-		return NULL;
-	return read_object(kube, arena, path, &answer, err);
-}
-
-const struct tree *kube_send(struct kube *kube, struct arena *arena, const char *path,
-			     const struct kube_body *body, uint64_t deadline, struct err *err)
-{
-	scoped(http_answer) struct http_answer answer = { 0 };
-
-	if (log_in(kube, &deadline, err) ||
-	    send_request(kube, path, body, false, deadline, &answer, err))
-		return NULL;
-	return read_object(kube, arena, path, &answer, err);
+	return kube_send(kube, arena, path, NULL, deadline, err);
 }
 
 const struct tree *kube_pods(struct kube *kube, struct arena *arena, const char *label,
@@ -263,11 +148,6 @@ const char *kube_node_address(struct kube *kube, struct arena *arena, const char
 	if (object)
 		err_set(err, ERR_KUBE, "node %s has no InternalIP", node);
 	return NULL;
-}
-
-void kube_set_cancel_fd(struct kube *kube, int fd)
-{
-	kube->cancel_fd = fd;
 }
 
 int kube_wait_ready(struct kube *kube, uint64_t deadline, struct err *err)

@@ -1,34 +1,27 @@
 /*
- * kube_api: the few requests that we send to the Kubernetes API, with the user's kubeconfig.
+ * kube_api: the few things that we ask of the Kubernetes API, and what its answers mean.
  */
 #pragma once
 
-#include "base/err.h"
 #include "base/tree.h"
-#include "kube/kubeconfig.h"
+#include "kube/kube_client.h"
 
-struct kube;
+/* -1 (KUBE, with the API server's message) unless the status is 2xx. */
+int kube_check_answer(const struct kube *kube, const char *path, const struct http_answer *answer,
+		      struct err *err);
 
-/* Reads the kubeconfig; sends nothing yet.  NULL: CONFIG. */
-struct kube *kube_new(const struct kube_settings *settings, struct err *err);
-void kube_free(struct kube *kube); /* NULL is allowed */
-void kube_scoped(struct kube **kube);
-const struct kubeconfig *kube_config(const struct kube *kube);
-
-/* The object at this path, in the arena.  NULL: KUBE, in kubectl's words; TIMEOUT. */
+/*
+ * The object at this path, in the arena.  A client from a kubeconfig first runs its credential
+ * plugin, and waits up to 5 s for an API server without RBAC roles.  NULL: as kube_do() and
+ * kube_check_answer(); CONFIG.
+ */
 const struct tree *kube_get(struct kube *kube, struct arena *arena, const char *path,
 			    uint64_t deadline, struct err *err);
 
-struct kube_body {
-	const char *method; /* "POST", "PATCH" */
-	const char *type;   /* "application/json" */
-	const char *text;
-	size_t len;
-};
-
-/* Creates or updates an object and returns the result.  Sends it only once.  NULL: as kube_get(). */
+/* The same for any other request, which is sent only once. */
 const struct tree *kube_send(struct kube *kube, struct arena *arena, const char *path,
-			     const struct kube_body *body, uint64_t deadline, struct err *err);
+			     const struct kube_request *request, uint64_t deadline,
+			     struct err *err);
 
 /*
  * The pods in kube-system with a label ("component=etcd"): the items of the PodList, in the arena.
@@ -44,8 +37,5 @@ const struct tree *kube_pods(struct kube *kube, struct arena *arena, const char 
 const char *kube_node_address(struct kube *kube, struct arena *arena, const char *node,
 			      uint64_t deadline, struct err *err);
 
-/* Later requests end (CANCELLED) when fd becomes readable; -1: never.  The caller closes fd. */
-void kube_set_cancel_fd(struct kube *kube, int fd);
-
-/* Waits until the API server is ready, by its /readyz. */
+/* Waits until the API server of a kubeconfig is ready, by its /readyz. */
 int kube_wait_ready(struct kube *kube, uint64_t deadline, struct err *err);

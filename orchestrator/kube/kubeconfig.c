@@ -381,14 +381,22 @@ static int read_user(const struct files *files, const struct kube_settings *sett
 	return 0;
 }
 
+struct kubeconfig kubeconfig_empty(void)
+{
+	static const char *const nobody[] = { NULL };
+
+	return (struct kubeconfig){ .arena = arena_new(),
+				    .act_as = nobody,
+				    .ca = BUF_INIT(PEM_MAX),
+				    .cert = BUF_INIT(PEM_MAX),
+				    .key = BUF_SECRET(PEM_MAX),
+				    .token = BUF_SECRET(PEM_MAX),
+				    .password = BUF_SECRET(2 * PEM_MAX) };
+}
+
 int kubeconfig_load(const struct kube_settings *settings, struct kubeconfig *out, struct err *err)
 {
-	struct kubeconfig c = { .arena = arena_new(),
-				.ca = BUF_INIT(PEM_MAX),
-				.cert = BUF_INIT(PEM_MAX),
-				.key = BUF_SECRET(PEM_MAX),
-				.token = BUF_SECRET(PEM_MAX),
-				.password = BUF_SECRET(2 * PEM_MAX) };
+	struct kubeconfig c = kubeconfig_empty();
 	struct files files = { .arena = arena_new() };
 	int failed = add_files(&files, settings->kubeconfig, err) ||
 		     read_context(&files, settings, &c, err) || read_cluster(&files, &c, err) ||

@@ -33,6 +33,9 @@ struct kubeconfig {
 	struct buf password; /* "name:password" in base64, for an Authorization: Basic */
 };
 
+/* Without server and credentials, for the caller to fill in and to release. */
+struct kubeconfig kubeconfig_empty(void);
+
 /*
  * Reads the file of --kubeconfig, which must exist; without the flag the files in $KUBECONFIG, or
  * ~/.kube/config.  -1 (CONFIG): a file or an entry is missing or wrong.

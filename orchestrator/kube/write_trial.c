@@ -4,30 +4,12 @@
 #include "base/json.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "kube/api_resources.h"
 
 #include <stdio.h>
 #include <string.h>
 
 /* A webhook has 30 s at most. */
 enum { ASK_MS = 10 * 1000, WRITE_MS = 35 * 1000 };
-
-static const struct tree *parse_answer(struct arena *arena, const struct http_answer *answer,
-				       struct err *err)
-{
-	return json_parse(arena, buf_str(&answer->body), answer->body.len, answer->body.max, err);
-}
-
-static const struct tree *get_list(struct apiserver_client *client, struct arena *arena,
-				   const char *path, struct err *err)
-{
-	scoped(http_answer) struct http_answer answer = { 0 };
-
-	if (apiserver_get(client, path, deadline_in(ASK_MS), &answer, err) ||
-	    (answer.status != 200 && api_resources_refused(path, &answer, err)))
-		return NULL;
-	return parse_answer(arena, &answer, err);
-}
 
 static const struct tree *first_of(const struct tree *map, const char *key)
 {
@@ -57,7 +39,7 @@ static void note_dead_services(struct arena *arena, const struct tree *list,
 }
 
 /* The API server's message names the webhook, but kubectl needs the name of its configuration. */
-static void hint_webhook(struct apiserver_client *client, struct arena *arena, struct err *refused)
+static void hint_webhook(struct kube *client, struct arena *arena, struct err *refused)
 {
 	static const char *const kinds[] = { "mutating", "validating" };
 
@@ -66,8 +48,8 @@ static void hint_webhook(struct apiserver_client *client, struct arena *arena, s
 		const char *path = arena_printf(
 			arena, "/apis/admissionregistration.k8s.io/v1/%swebhookconfigurations",
 			kinds[i]);
-		for (const struct tree *at =
-			     first_of(get_list(client, arena, path, &ignored), "items");
+		for (const struct tree *at = first_of(
+			     kube_get(client, arena, path, deadline_in(ASK_MS), &ignored), "items");
 		     at; at = at->next)
 			for (const struct tree *hook = first_of(at, "webhooks"); hook;
 			     hook = hook->next) {
@@ -87,7 +69,7 @@ static void hint_webhook(struct apiserver_client *client, struct arena *arena, s
 }
 
 /* A 4xx is a verdict on this object, unless the server is overloaded or a policy is broken. */
-static int try_object(struct apiserver_client *client, struct arena *arena, const char *resource,
+static int try_object(struct kube *client, struct arena *arena, const char *resource,
 		      const char *kind_and_spec, struct write_trial *out, struct err *err)
 {
 	struct err *refused = &out->refused;
@@ -97,15 +79,20 @@ static int try_object(struct apiserver_client *client, struct arena *arena, cons
 		arena,
 		"{\"apiVersion\":\"v1\",\"metadata\":{\"generateName\":\"etcd-backup-\"},%s}",
 		kind_and_spec);
+	const struct kube_request post = { .method = "POST",
+					   .type = "application/json",
+					   .body = object };
 	scoped(http_answer) struct http_answer answer = { 0 };
 	struct err ignored = ERR_INIT;
 
-	if (apiserver_post(client, path, object, deadline_in(WRITE_MS), &answer, err))
+	if (kube_do(client, path, &post, deadline_in(WRITE_MS), &answer, err))
 		return -1;
 	out->accepted |= answer.status < 300;
 	if (answer.status < 300)
 		return 0;
-	const char *message = tree_string(parse_answer(arena, &answer, &ignored), "message");
+	const struct tree *status = json_parse(arena, buf_str(&answer.body), answer.body.len,
+					       answer.body.max, &ignored);
+	const char *message = tree_string(status, "message");
 	message = message ? message : arena_printf(arena, "HTTP %ld", answer.status);
 	if (answer.status < 500 && answer.status != 429 &&
 	    !strstr(message, "failed to configure")) {
@@ -131,17 +118,18 @@ int write_trial(struct node *node, const struct apiserver *api, const char *addr
 	static const char *const users[] = { "/etc/kubernetes/admin.conf",
 					     "/etc/kubernetes/super-admin.conf" };
 	scoped(arena) struct arena *arena = arena_new();
-	scoped(apiserver_client) struct apiserver_client *client =
-		apiserver_client_new(node, api, address, deadline_in(ASK_MS), err);
+	scoped(kube) struct kube *client =
+		kube_through_node(node, api, address, deadline_in(ASK_MS), err);
 	const struct tree *services = NULL;
 	struct write_trial trial = { .refused = ERR_INIT };
 
 	/* only an administrator may read this list */
 	for (size_t i = 0; client && !services && i < 2; i++) {
 		struct err why = ERR_INIT;
-		if (!apiserver_client_login(client, users[i], deadline_in(ASK_MS), &why))
-			services = get_list(client, arena,
-					    "/apis/apiregistration.k8s.io/v1/apiservices", &why);
+		if (!kube_login_on_node(client, users[i], deadline_in(ASK_MS), &why))
+			services = kube_get(client, arena,
+					    "/apis/apiregistration.k8s.io/v1/apiservices",
+					    deadline_in(ASK_MS), &why);
 		if (!i || err_is_final(&why))
 			*err = why;
 	}

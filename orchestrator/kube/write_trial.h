@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "kube/apiserver.h"
+#include "kube/kube_api.h"
 
 struct write_trial {
 	struct err refused; /* ALARM, with the cause and its cure; code NONE: admission works */

@@ -279,7 +279,7 @@ unsigned play_alarms_left(const struct play_ctx *ctx); /* after clear-alarms, as
 /* verb_wait_apiserver.c */
 int verb_wait_apiserver(struct node *, const struct play_ctx *, uint64_t, struct err *);
 int judge_wait_apiserver(const struct play_ctx *, struct err *);
-/* Asks once for /readyz, for 3 s at most.  -1: KUBE (it is not ready), or as apiserver_get. */
+/* Asks once for /readyz, for 3 s at most.  -1: KUBE (it is not ready), or as kube_do. */
 int apiserver_ask_ready(struct node *node, const struct play_node *self, uint64_t deadline,
 			struct err *err);
 

@@ -1,7 +1,7 @@
 /* verb_wait_apiserver: waits for an API server's /readyz, which needs an etcd with a leader. */
 #include "base/log.h"
 #include "base/mem.h"
-#include "kube/apiserver.h"
+#include "kube/kube_api.h"
 #include "verbs/paths.h"
 #include "verbs/pod_log.h"
 #include "verbs/probe.h"
@@ -11,11 +11,11 @@
 
 enum { ASK_MS = 3000, POLL_MS = 100 };
 
-static int ask_ready(struct apiserver_client *client, uint64_t deadline, struct err *err)
+static int ask_ready(struct kube *client, uint64_t deadline, struct err *err)
 {
 	scoped(http_answer) struct http_answer answer = { 0 };
 
-	if (apiserver_get(client, "/readyz", deadline_sooner(deadline, ASK_MS), &answer, err))
+	if (kube_do(client, "/readyz", NULL, deadline_sooner(deadline, ASK_MS), &answer, err))
 		return -1;
 	if (answer.status != 200)
 		return err_set(err, ERR_KUBE, "/readyz: HTTP %ld", answer.status);
@@ -25,8 +25,8 @@ static int ask_ready(struct apiserver_client *client, uint64_t deadline, struct 
 int apiserver_ask_ready(struct node *node, const struct play_node *self, uint64_t deadline,
 			struct err *err)
 {
-	scoped(apiserver_client) struct apiserver_client *client =
-		apiserver_client_new(node, &self->api, self->member->address, deadline, err);
+	scoped(kube) struct kube *client =
+		kube_through_node(node, &self->api, self->member->address, deadline, err);
 
 	return client ? ask_ready(client, deadline, err) : -1;
 }
@@ -46,8 +46,8 @@ static int wait_ready(struct node *node, const struct play_ctx *ctx, uint64_t de
 		      struct err *err)
 {
 	const struct play_node *self = play_node(ctx, node);
-	scoped(apiserver_client) struct apiserver_client *client =
-		apiserver_client_new(node, &self->api, self->member->address, deadline, err);
+	scoped(kube) struct kube *client =
+		kube_through_node(node, &self->api, self->member->address, deadline, err);
 	uint64_t next_look = 0;
 
 	if (!client)

@@ -350,7 +350,7 @@ static int hint_if_down(const struct options *opts, struct err *err)
 static enum choice has_ca_of(const struct kube *kube, struct discovery *d, const char **found,
 			     char wanted[FINGERPRINTS_SIZE])
 {
-	const struct buf *ca = kube ? &kube_config(kube)->ca : NULL;
+	const struct buf *ca = kube ? &kube->config.ca : NULL;
 
 	if (!ca || certificate_fingerprints(buf_str(ca), ca->len, wanted))
 		return CHOICE_DEFAULT;
@@ -377,7 +377,7 @@ static int check_earlier_nodes(const struct options *opts, struct discovery *d, 
 	err_set(err, ERR_UNSAFE,
 		"these nodes do not belong to the kubeconfig's cluster \"%s\": their CA is "
 		"%.16s..., but the kubeconfig has %.16s...",
-		kube_config(kube)->cluster, found, wanted);
+		kube->config.cluster, found, wanted);
 	return err_hint(err, "check --context; to use these nodes anyway: --nodes %s", nodes);
 }
 
@@ -393,7 +393,7 @@ static void use_kubeconfig_name(const struct options *opts, struct discovery *d)
 	scoped(kube) struct kube *kube = kube_new(&opts->kube, &ignored);
 
 	if (has_ca_of(kube, d, &ours, theirs) == CHOICE_TRUE)
-		d->cluster.name = arena_strdup(d->arena, kube_config(kube)->cluster);
+		d->cluster.name = arena_strdup(d->arena, kube->config.cluster);
 }
 
 int discover(const struct options *opts, const struct recipe *inventory, struct discovery *d,

@@ -69,7 +69,7 @@ static int find_etcd_pods(const struct options *opts, struct discovery *d, struc
 
 	if (!kube)
 		return -1;
-	d->cluster.name = arena_strdup(d->arena, kube_config(kube)->cluster);
+	d->cluster.name = arena_strdup(d->arena, kube->config.cluster);
 	const struct tree *list =
 		kube_pods(kube, arena, "component=etcd", request_deadline(opts), err);
 	if (!list)
@@ -159,7 +159,7 @@ static void set_cluster_name(const struct options *opts, struct discovery *d)
 	scoped(kube) struct kube *kube = kube_new(&opts->kube, &err);
 
 	if (kube)
-		d->cluster.name = arena_strdup(d->arena, kube_config(kube)->cluster);
+		d->cluster.name = arena_strdup(d->arena, kube->config.cluster);
 	else
 		discover_warn(d, "cannot read the cluster name from the kubeconfig: %s", err.text);
 }
@@ -177,7 +177,7 @@ static const char *find_earlier(const struct options *opts, const struct recipe 
 	if (!d->use_earlier_nodes)
 		return NULL;
 	scoped(kube) struct kube *kube = kube_new(&opts->kube, &ignored);
-	return kube ? earlier_nodes_find(opts, kube_config(kube), d->arena, out) : NULL;
+	return kube ? earlier_nodes_find(opts, &kube->config, d->arena, out) : NULL;
 }
 
 int discover_nodes(const struct options *opts, const struct recipe *inventory, struct discovery *d,

@@ -1,7 +1,6 @@
 /*
  * extract: prints one object of a snapshot, ready for kubectl apply.
  */
-#include "base/json.h"
 #include "db/etcd_db.h"
 #include "kube/api_resources.h"
 #include "plugin/browse/browse.h"
@@ -10,7 +9,7 @@
 
 #include <string.h>
 
-enum { REQUESTS_MS = 60 * 1000, WORD_MAX = 256, OBJECT_MAX = 4 * 1024 * 1024 };
+enum { REQUESTS_MS = 60 * 1000, WORD_MAX = 256 };
 
 struct object_argument {
 	const char *prefix; /* of the snapshot's keys */
@@ -71,11 +70,9 @@ static int check_object_exists(struct browse *browse, struct err *err)
 }
 
 /* NULL: KUBE: no such resource, or no such object; or the error of the connection. */
-static struct tree *fetch_object(struct apiserver_client *client,
-				 const struct object_argument *wanted, struct arena *arena,
-				 uint64_t deadline, struct err *err)
+static struct tree *fetch_object(struct kube *client, const struct object_argument *wanted,
+				 struct arena *arena, uint64_t deadline, struct err *err)
 {
-	scoped(http_answer) struct http_answer answer = { 0 };
 	struct api_resources resources;
 
 	if (api_resources_read(client, arena, deadline, &resources, err))
@@ -89,17 +86,9 @@ static struct tree *fetch_object(struct apiserver_client *client,
 		return NULL;
 	}
 	scoped(mem) char *path = api_resources_path(resource, wanted->space, wanted->name);
-	if (apiserver_get(client, path, deadline, &answer, err))
-		return NULL;
-	if (answer.status != 200) {
-		api_resources_refused(path, &answer, err);
-		if (answer.status == 404)
-			hint_other_snapshot(err);
-		return NULL;
-	}
-	const struct tree *object =
-		json_parse(arena, buf_str(&answer.body), answer.body.len, OBJECT_MAX, err);
-	mem_wipe(answer.body.data, answer.body.len); /* it may be a Secret */
+	const struct tree *object = kube_get(client, arena, path, deadline, err);
+	if (!object && err->cause == CAUSE_MISSING)
+		hint_other_snapshot(err);
 	if (object && object->kind != TREE_MAP) {
 		err_set(err, ERR_KUBE, "%s: the answer is not an object", path);
 		return NULL;
@@ -112,7 +101,7 @@ static int print_object(struct browse *browse, struct err *err)
 	struct arena *arena = arena_new();
 	uint64_t deadline = deadline_sooner(browse->deadline, REQUESTS_MS);
 	struct object_argument wanted;
-	scoped(apiserver_client) struct apiserver_client *client =
+	scoped(kube) struct kube *client =
 		drill_api_client(&browse->discovery->nodes[0], &browse->plan->ctx, deadline, err);
 	enum output output = browse->opts->output == OUTPUT_JSON ? OUTPUT_JSON : OUTPUT_YAML;
 	struct tree *object = client && !parse_arguments(browse->opts, &wanted, err)

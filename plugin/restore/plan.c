@@ -296,7 +296,7 @@ static void find_front(const struct options *opts, struct play_ctx *ctx,
 	discovery->front = kube_new(&opts->kube, &ignored);
 	if (!discovery->front)
 		return;
-	kube_set_cancel_fd(discovery->front, discovery->nodes[0].cancel_fd);
+	discovery->front->cancel_fd = discovery->nodes[0].cancel_fd;
 	ctx->endpoint_ready = front_ready;
 	ctx->endpoint_arg = discovery;
 }

@@ -25,8 +25,10 @@ static const struct tree *send_object(const struct cronjob *job, const char *met
 
 	if (json_write(object, true, &text, err))
 		return NULL;
-	const struct kube_body body = { method, type, buf_str(&text), text.len };
-	return kube_send(job->kube, job->arena, path, &body, deadline_in(REQUEST_MS), err);
+	const struct kube_request request = { .method = method,
+					      .type = type,
+					      .body = buf_str(&text) };
+	return kube_send(job->kube, job->arena, path, &request, deadline_in(REQUEST_MS), err);
 }
 
 /* A merge patch keeps the details of the last good save when this one has failed. */

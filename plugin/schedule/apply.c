@@ -96,9 +96,10 @@ int apply_objects(struct kube *kube, const struct tree *objects, struct err *err
 			arena_printf(arena, "%s?fieldManager=kubectl-etcd-backup", path);
 		if (json_write(object, true, &text, err)) /* JSON is YAML */
 			return -1;
-		const struct kube_body body = { "PATCH", "application/apply-patch+yaml",
-						buf_str(&text), text.len };
-		if (!kube_send(kube, arena, query, &body, deadline_in(REQUEST_MS), err))
+		const struct kube_request request = { .method = "PATCH",
+						      .type = "application/apply-patch+yaml",
+						      .body = buf_str(&text) };
+		if (!kube_send(kube, arena, query, &request, deadline_in(REQUEST_MS), err))
 			return err_in(err, "%s/%s", plural, name);
 		print_line("%s/%s applied", plural, name);
 	}

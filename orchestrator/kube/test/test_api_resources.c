@@ -1,5 +1,5 @@
 /*
- * test_api_resources: reads the discovery documents of a fake API server.  Replaces apiserver.c.
+ * test_api_resources: reads the discovery documents of a fake API server.  Replaces kube_do().
  */
 #include "kube/api_resources.h"
 
@@ -29,10 +29,13 @@ static const struct {
 	{ "/apis/example.com/v1", "{\"resources\":[{\"name\":\"jobs\"" LISTED "]}" },
 };
 
-int apiserver_get(struct apiserver_client *client, const char *path, uint64_t deadline,
-		  struct http_answer *answer, struct err *err)
+static struct kube kube;
+
+int kube_do(struct kube *client, const char *path, const struct kube_request *request,
+	    uint64_t deadline, struct http_answer *answer, struct err *err)
 {
 	(void)client;
+	(void)request;
 	(void)deadline;
 	(void)err;
 	*answer = (struct http_answer){ .status = 503, .body = BUF_INIT(4096) };
@@ -42,12 +45,6 @@ int apiserver_get(struct apiserver_client *client, const char *path, uint64_t de
 			return buf_adds(&answer->body, served[i].text);
 		}
 	return 0;
-}
-
-int apiserver_list(struct apiserver_client *client, const char *path, uint64_t deadline,
-		   struct http_answer *answer, struct err *err)
-{
-	return apiserver_get(client, path, deadline, answer, err);
 }
 
 static const char *path_of(const struct api_resources *resources, const char *name)
@@ -63,7 +60,7 @@ static void test_versions(void)
 	struct api_resources resources;
 	struct err err = ERR_INIT;
 
-	CHECK_INT(api_resources_read(NULL, arena, 0, &resources, &err), 0);
+	CHECK_INT(api_resources_read(&kube, arena, 0, &resources, &err), 0);
 	CHECK_STR(err.text, "");
 	CHECK_STR(path_of(&resources, "cronjob"), "/apis/batch/v1beta1/cronjobs");
 	/* in the preferred version, though another comes first; once in each group */
@@ -80,7 +77,7 @@ static void test_silent(void)
 	struct api_resources resources;
 	struct err err = ERR_INIT;
 
-	CHECK_INT(api_resources_read(NULL, arena, 0, &resources, &err), 0);
+	CHECK_INT(api_resources_read(&kube, arena, 0, &resources, &err), 0);
 	CHECK_STR(resources.unanswered_groups,
 		  "gone.example, batch"); /* the latter in one version of three */
 	CHECK(api_resources_may_have(&resources, "widgets.gone.example"));

@@ -1,13 +1,13 @@
 /*
  * fake_etcd: etcd's API and kube-apiserver's, answered from the files of a fake node.
- * Linked in place of etcd_api.c and apiserver.c.
+ * Linked in place of etcd_api.c and kube_client.c.
  */
 #include "base/mem.h"
 #include "etcd/etcd_alarm.h"
 #include "etcd/etcd_api.h"
 #include "fake_data.h"
 #include "fake_node.h"
-#include "kube/apiserver.h"
+#include "kube/kube_api.h"
 #include "verbs/probe.h"
 
 #include <stdio.h>
@@ -288,13 +288,8 @@ int etcd_get_value(struct etcd_client *client, const char *key, uint64_t deadlin
 	return buf_adds(out, fake->writes_lost ? "" : data.token);
 }
 
-struct apiserver_client {
-	struct node *node;
-};
-
-struct apiserver_client *apiserver_client_new(struct node *node, const struct apiserver *api,
-					      const char *address, uint64_t deadline,
-					      struct err *err)
+struct kube *kube_through_node(struct node *node, const struct apiserver *api, const char *address,
+			       uint64_t deadline, struct err *err)
 {
 	(void)api;
 	(void)address;
@@ -303,26 +298,16 @@ struct apiserver_client *apiserver_client_new(struct node *node, const struct ap
 		err_set(err, ERR_REMOTE, "no certificate");
 		return NULL;
 	}
-	struct apiserver_client *client = mem_zalloc(sizeof(*client));
+	struct kube *client = mem_zalloc(sizeof(*client));
 	client->node = node;
 	return client;
 }
 
-int apiserver_client_login(struct apiserver_client *client, const char *kubeconfig,
-			   uint64_t deadline, struct err *err)
+int kube_login_on_node(struct kube *client, const char *kubeconfig, uint64_t deadline,
+		       struct err *err)
 {
 	(void)client, (void)kubeconfig, (void)deadline, (void)err;
 	return 0;
-}
-
-void apiserver_client_free(struct apiserver_client *client)
-{
-	free(client);
-}
-
-void apiserver_client_scoped(struct apiserver_client **client)
-{
-	free(*client);
 }
 
 /* An API server of a drill: two pods, one Secret. */
@@ -373,14 +358,8 @@ static int answer_drill(struct fake_node *fake, const char *path, struct http_an
 	return 0;
 }
 
-int apiserver_list(struct apiserver_client *client, const char *path, uint64_t deadline,
-		   struct http_answer *answer, struct err *err)
-{
-	return apiserver_get(client, path, deadline, answer, err);
-}
-
-int apiserver_get(struct apiserver_client *client, const char *path, uint64_t deadline,
-		  struct http_answer *answer, struct err *err)
+static int answer_get(struct kube *client, const char *path, uint64_t deadline,
+		      struct http_answer *answer, struct err *err)
 {
 	struct fake_node *fake = fake_of(client->node);
 	struct fake_data data;
@@ -404,14 +383,15 @@ int apiserver_get(struct apiserver_client *client, const char *path, uint64_t de
 	return buf_adds(&answer->body, "{\"items\":[]}");
 }
 
-int apiserver_post(struct apiserver_client *client, const char *path, const char *object,
-		   uint64_t deadline, struct http_answer *answer, struct err *err)
+int kube_do(struct kube *client, const char *path, const struct kube_request *request,
+	    uint64_t deadline, struct http_answer *answer, struct err *err)
 {
 	const int status = fake_of(client->node)->write_status;
 
-	(void)object;
-	if (apiserver_get(client, path, deadline, answer, err))
+	if (answer_get(client, path, deadline, answer, err))
 		return -1;
+	if (!request || !request->body)
+		return 0;
 	answer->status = status ? status : 201;
 	buf_clear(&answer->body);
 	return buf_adds(&answer->body,

@@ -1,8 +1,8 @@
 #include "verbs/drill/drill.h"
 
 #include "base/mem.h"
-#include "kube/apiserver.h"
 #include "kube/apiserver_flags.h"
+#include "kube/kube_api.h"
 #include "verbs/drill/systemd_unit.h"
 #include "verbs/drill/verb_drill_local.h"
 #include "verbs/paths.h"
@@ -79,8 +79,8 @@ int drill_cluster(struct cluster *cluster, const struct play_drill *drill, struc
 	return 0;
 }
 
-struct apiserver_client *drill_api_client(struct node *node, const struct play_ctx *ctx,
-					  uint64_t deadline, struct err *err)
+struct kube *drill_api_client(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+			      struct err *err)
 {
 	scoped(mem) char *folder = path_run(ctx, DRILL_API_FOLDER);
 	scoped(mem) char *ca = mem_printf("%s/" APISERVER_CA, folder);
@@ -92,7 +92,7 @@ struct apiserver_client *drill_api_client(struct node *node, const struct play_c
 				       .client_cert = cert,
 				       .client_key = key };
 
-	return apiserver_client_new(node, &own, NULL, deadline, err);
+	return kube_through_node(node, &own, NULL, deadline, err);
 }
 
 /* The terms follow playbooks/restore.yaml; docs/drill.md explains them. */

@@ -13,7 +13,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct apiserver_client;
+struct kube;
 struct cluster;
 struct node;
 struct play_ctx;
@@ -82,10 +82,10 @@ uint64_t drill_program_space(bool api);
 
 /*
  * Returns a client for the drill's API server, with the certificate in DRILL_API_FOLDER.  The
- * caller frees it.  NULL: as apiserver_client_new.
+ * caller frees it.  NULL: as kube_through_node.
  */
-struct apiserver_client *drill_api_client(struct node *node, const struct play_ctx *ctx,
-					  uint64_t deadline, struct err *err);
+struct kube *drill_api_client(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+			      struct err *err);
 
 /*
  * Durations of the parts of a restore that a drill skips.  They were measured on the rather slow

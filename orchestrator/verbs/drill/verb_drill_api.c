@@ -73,24 +73,20 @@ static bool cannot_decrypt(const struct err *err)
 }
 
 /* Reading one Secret shows that the API server has the key it was encrypted with. */
-static int read_secret(struct drill_node *drill, struct apiserver_client *client,
+static int read_secret(struct drill_node *drill, struct kube *client,
 		       const struct drill_secret *secret, uint64_t deadline, struct err *err)
 {
 	scoped(http_answer) struct http_answer answer = { 0 };
 	scoped(mem) char *path =
 		mem_printf("/api/v1/namespaces/%s/secrets/%s", secret->namespace_, secret->name);
-	int failed = apiserver_get(client, path, deadline, &answer, err);
-	bool refused = !failed && answer.status != 200;
 
-	if (refused)
-		api_resources_refused(path, &answer, err);
-	else if (!failed && !memmem(answer.body.data, answer.body.len, "\"Secret\"", 8))
-		failed = err_set(err, ERR_KUBE, "%s: the response is not a Secret", path);
-	if (answer.body.data)
-		mem_wipe(answer.body.data, answer.body.len);
-	if (!failed && !refused)
-		return 0;
-	drill->snapshot_at_fault = refused && cannot_decrypt(err);
+	if (!kube_do(client, path, NULL, deadline, &answer, err) &&
+	    !kube_check_answer(client, path, &answer, err)) {
+		if (memmem(answer.body.data, answer.body.len, "\"Secret\"", 8))
+			return 0;
+		err_set(err, ERR_KUBE, "%s: the response is not a Secret", path);
+	}
+	drill->snapshot_at_fault = cannot_decrypt(err);
 	if (drill->snapshot_at_fault && secret->key[0])
 		err_hint(err,
 			 "the Secret is encrypted with %s: check that this node's encryption "
@@ -99,8 +95,8 @@ static int read_secret(struct drill_node *drill, struct apiserver_client *client
 	return -1;
 }
 
-static int read_secrets(struct node *node, const struct play_ctx *ctx,
-			struct apiserver_client *client, uint64_t deadline, struct err *err)
+static int read_secrets(struct node *node, const struct play_ctx *ctx, struct kube *client,
+			uint64_t deadline, struct err *err)
 {
 	for (size_t i = 0; i < ctx->drill->secret_count; i++)
 		if (read_secret(&play_node(ctx, node)->drill, client, &ctx->drill->secrets[i],
@@ -110,9 +106,8 @@ static int read_secrets(struct node *node, const struct play_ctx *ctx,
 }
 
 /* Fails if waiting is pointless: the API server or etcd has exited, or decryption fails. */
-static int check_may_get_ready(struct node *node, const struct play_ctx *ctx,
-			       struct apiserver_client *client, const struct http_answer *answer,
-			       bool late, struct err *err)
+static int check_may_get_ready(struct node *node, const struct play_ctx *ctx, struct kube *client,
+			       const struct http_answer *answer, bool late, struct err *err)
 {
 	uint64_t soon = deadline_in(ASK_MS);
 	struct err why = ERR_INIT;
@@ -140,8 +135,7 @@ static const char *ready_path(const struct play_ctx *ctx)
 static int wait_ready(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		      struct err *err)
 {
-	scoped(apiserver_client) struct apiserver_client *client =
-		drill_api_client(node, ctx, deadline, err);
+	scoped(kube) struct kube *client = drill_api_client(node, ctx, deadline, err);
 	uint64_t diagnose_at = deadline_in(DIAGNOSE_MS);
 
 	while (client) {
@@ -149,7 +143,7 @@ static int wait_ready(struct node *node, const struct play_ctx *ctx, uint64_t de
 		struct err why = ERR_INIT;
 		bool late = now_ms() >= diagnose_at;
 		int failed =
-			apiserver_get(client, ready_path(ctx), deadline_in(ASK_MS), &answer, &why);
+			kube_do(client, ready_path(ctx), NULL, deadline_in(ASK_MS), &answer, &why);
 		if (!failed && answer.status == 200)
 			return 0;
 		if (failed && err_is_final(&why)) {
@@ -239,8 +233,8 @@ static bool is_internal(const char *resource)
 }
 
 /* Counts at the snapshot's revision, to ignore objects that the API server has created since. */
-static int count_objects(struct node *node, const struct play_ctx *ctx,
-			 struct apiserver_client *client, uint64_t deadline, struct err *err)
+static int count_objects(struct node *node, const struct play_ctx *ctx, struct kube *client,
+			 uint64_t deadline, struct err *err)
 {
 	struct drill_node *drill = &play_node(ctx, node)->drill;
 	const struct object_counts *objects = ctx->drill->objects;
@@ -289,8 +283,7 @@ int verb_read_drill_api(struct node *node, const struct play_ctx *ctx, uint64_t 
 
 	if (!ctx->drill->api)
 		return 0;
-	scoped(apiserver_client) struct apiserver_client *client =
-		drill_api_client(node, ctx, deadline, err);
+	scoped(kube) struct kube *client = drill_api_client(node, ctx, deadline, err);
 	/* read Secrets first: a decryption failure would also break the count */
 	if (client && !read_secrets(node, ctx, client, deadline, err) &&
 	    !count_objects(node, ctx, client, deadline, err))

@@ -413,11 +413,13 @@ static int wait_for_any(struct exchange *x, CURLM *multi)
 	if (x->cancelled_until && now_ms() >= x->cancelled_until)
 		return err_set(x->err, ERR_CANCELLED, "interrupted");
 	if (now_ms() >= request->deadline)
-		return err_set(x->err, ERR_TIMEOUT, "no answer in time");
-	if (request->stall_ms && now_ms() - x->last_byte > request->stall_ms)
-		return err_set(x->err, ERR_TIMEOUT, "the server sent nothing for %llu s",
-			       (unsigned long long)request->stall_ms / 1000);
-	return 0;
+		err_set(x->err, ERR_TIMEOUT, "no answer in time");
+	else if (request->stall_ms && now_ms() - x->last_byte > request->stall_ms)
+		err_set(x->err, ERR_TIMEOUT, "the server sent nothing for %llu s",
+			(unsigned long long)request->stall_ms / 1000);
+	else
+		return 0;
+	return err_because(x->err, CAUSE_NO_ANSWER);
 }
 
 /* Serves curl and the carrier until the transfer has ended. */
@@ -478,6 +480,7 @@ static int report_error(struct exchange *x, CURLcode result)
 			"invalid proxy URL: expected http://host:port or socks5://host:port");
 	if (result == CURLE_COULDNT_CONNECT &&
 	    !curl_easy_getinfo(x->easy, CURLINFO_OS_ERRNO, &number) && number) {
+		x->answer->refused = number == ECONNREFUSED;
 		errno = (int)number;
 		return err_errno(x->err, ERR_KUBE, "%s",
 				 x->error[0] ? x->error : curl_easy_strerror(result));
@@ -486,7 +489,7 @@ static int report_error(struct exchange *x, CURLcode result)
 		x->error[0] ? x->error : curl_easy_strerror(result));
 	if (result == CURLE_PEER_FAILED_VERIFICATION && !x->request->tls.ca && !find_system_cas())
 		err_hint(x->err, "no CA bundle found on this machine: set SSL_CERT_FILE=FILE");
-	return -1;
+	return err_because(x->err, x->err->code == ERR_TIMEOUT ? CAUSE_NO_ANSWER : CAUSE_NONE);
 }
 
 static int read_status(struct exchange *x)

@@ -79,6 +79,7 @@ struct http_answer {
 	char grpc_message[256]; /* decoded; "" when missing */
 	/* After -1: the connection failed or was lost, so a retry may help. */
 	bool broken;
+	bool refused; /* after -1: nothing listens on that port */
 };
 
 /* Call once, before any thread starts. */
@@ -86,9 +87,9 @@ void http_init(void);
 
 /*
  * Sends a request and waits for the answer.  0 when an answer came, whatever its status.  -1: KUBE
- * (the connection or TLS failed), CONFIG (a certificate or name cannot be used), TIMEOUT,
- * CANCELLED, the carrier's error, or on_body's.  Initialises the answer, which has to be released
- * in either case.
+ * (the connection or TLS failed), CONFIG (a certificate or name cannot be used), TIMEOUT (with
+ * CAUSE_NO_ANSWER), CANCELLED, the carrier's error, or on_body's.  Initialises the answer, which
+ * has to be released in either case.
  */
 int http_do(const struct http_request *request, struct http_answer *answer, struct err *err);
 void http_answer_release(struct http_answer *answer);

@@ -1,7 +1,5 @@
 #include "etcd/cluster_check.h"
 
-#include <string.h>
-
 int cluster_check_status(const struct cluster_ids *want, size_t index,
 			 const struct etcd_status *status, bool need_healthy, struct err *err)
 {
@@ -45,7 +43,7 @@ int cluster_check_hash(struct etcd_client *client, uint64_t revision, uint64_t d
 		out->revision = revision;
 		return 0;
 	}
-	if (!strstr(err->text, "compacted"))
+	if (err->cause != CAUSE_COMPACTED)
 		return -1;
 	return etcd_hashkv(client, 0, deadline, out, err);
 }

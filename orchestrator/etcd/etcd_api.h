@@ -134,7 +134,10 @@ int etcd_snapshot(struct etcd_client *client, bool has_leader, uint64_t deadline
  * Whether a call failed because etcd's auth refused our certificate: it belongs to no user, or to
  * one without the permission.  Other errors never look like this.
  */
-bool etcd_refused_by_auth(const struct err *err);
+static inline bool etcd_refused_by_auth(const struct err *err)
+{
+	return err->code == ERR_ETCD && err->cause == CAUSE_DENIED;
+}
 
 /*
  * Maintenance/Defragment.  The member first waits for its snapshot streams to finish, and answers

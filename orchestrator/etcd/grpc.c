@@ -66,6 +66,23 @@ static int on_body(void *arg, const void *data, size_t len, struct err *err)
 	return grpc_frames_add(arg, data, len, err);
 }
 
+/* The messages come from server/auth/store.go and api/v3rpc/rpctypes in etcd 3.5 to 3.7. */
+enum err_cause grpc_cause(const char *message)
+{
+	static const char *const starts[] = { "auth: ", "etcdserver: " };
+	static const char *const words[] = { "user name is empty", "user name not found",
+					     "user not found", "permission denied" };
+
+	for (size_t i = 0; i < 2; i++) {
+		const size_t len = strlen(starts[i]);
+		for (size_t k = 0; k < sizeof(words) / sizeof(words[0]); k++)
+			if (strncmp(message, starts[i], len) == 0 &&
+			    strncmp(message + len, words[k], strlen(words[k])) == 0)
+				return CAUSE_DENIED;
+	}
+	return strstr(message, "compacted") ? CAUSE_COMPACTED : CAUSE_NONE;
+}
+
 static int check_answer(const char *name, const struct http_answer *answer,
 			const struct grpc_frames *frames, struct err *err)
 {
@@ -73,10 +90,12 @@ static int check_answer(const char *name, const struct http_answer *answer,
 		return err_set(err, ERR_ETCD, "%s: HTTP %ld", name, answer->status);
 	if (answer->grpc_status < 0)
 		return err_set(err, ERR_ETCD, "%s: the response from etcd is incomplete", name);
-	if (answer->grpc_status)
-		return err_set(err, ERR_ETCD, "%s: etcd said: %s (code %d)", name,
-			       answer->grpc_message[0] ? answer->grpc_message : "nothing",
-			       answer->grpc_status);
+	if (answer->grpc_status) {
+		err_set(err, ERR_ETCD, "%s: etcd said: %s (code %d)", name,
+			answer->grpc_message[0] ? answer->grpc_message : "nothing",
+			answer->grpc_status);
+		return err_because(err, grpc_cause(answer->grpc_message));
+	}
 	if (frames->partial.len)
 		return err_set(err, ERR_ETCD, "%s: the last message is truncated", name);
 	return 0;
@@ -183,20 +202,4 @@ int grpc_unary(struct etcd_client *client, const char *method, const struct buf 
 	if (grpc_do(client, &one, err))
 		return -1;
 	return unary.count ? 0 : err_set(err, ERR_ETCD, "%s: empty response", short_name(method));
-}
-
-/* The messages come from server/auth/store.go and api/v3rpc/rpctypes in etcd 3.5 to 3.7. */
-bool etcd_refused_by_auth(const struct err *err)
-{
-	static const char *const starts[] = { "etcd said: auth: ", "etcd said: etcdserver: " };
-	static const char *const words[] = { "user name is empty", "user name not found",
-					     "user not found", "permission denied" };
-
-	for (size_t i = 0; err->code == ERR_ETCD && i < 2; i++) {
-		const char *at = strstr(err->text, starts[i]);
-		for (size_t k = 0; at && k < sizeof(words) / sizeof(words[0]); k++)
-			if (strncmp(at + strlen(starts[i]), words[k], strlen(words[k])) == 0)
-				return true;
-	}
-	return false;
 }

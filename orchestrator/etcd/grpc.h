@@ -35,6 +35,9 @@ struct grpc_frames {
 int grpc_frames_add(struct grpc_frames *frames, const void *data, size_t len, struct err *err);
 void grpc_frames_release(struct grpc_frames *frames);
 
+/* What etcd's error message means: DENIED, COMPACTED or NONE.  Its status codes do not tell. */
+enum err_cause grpc_cause(const char *message);
+
 struct grpc_call {
 	const char *method; /* "/etcdserverpb.Maintenance/Status" */
 	const struct buf *message;

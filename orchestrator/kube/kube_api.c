@@ -8,6 +8,23 @@
 
 enum { READYZ_MS = 3000, ROLES_MS = 5000, PAUSE_MS = 500 };
 
+static enum err_cause find_cause(long status, const char *reason, const char *message)
+{
+	static const char internal[] = "Internal error occurred: ";
+
+	if (status == 404)
+		return CAUSE_MISSING;
+	if (text_same(reason, "Forbidden"))
+		return CAUSE_DENIED;
+	if (strstr(message, "conversion webhook for "))
+		return CAUSE_CONVERSION;
+	/* a timeout or an unreachable KMS provider is not the fault of what is stored */
+	if (status == 500 && strncmp(message, internal, strlen(internal)) == 0 &&
+	    !strstr(message, "code = Unavailable") && !strstr(message, "code = DeadlineExceeded"))
+		return CAUSE_UNREADABLE;
+	return CAUSE_NONE;
+}
+
 int kube_check_answer(const struct kube *kube, const char *path, const struct http_answer *answer,
 		      struct err *err)
 {
@@ -37,7 +54,7 @@ int kube_check_answer(const struct kube *kube, const char *path, const struct ht
 	if (answer->status == 401 && kube->config.oidc)
 		err_hint(err,
 			 "any kubectl command renews the OpenID Connect token in the kubeconfig");
-	return err_because(err, answer->status == 404 ? CAUSE_MISSING : CAUSE_NONE);
+	return err_because(err, find_cause(answer->status, reason, message ? message : ""));
 }
 
 /* Extends the deadline by the time that the user spends logging in. */
@@ -118,7 +135,7 @@ const struct tree *kube_pods(struct kube *kube, struct arena *arena, const char 
 	for (const char *at = label; *at; at++)
 		buf_addf(&path, *at == '=' ? "%%3D" : "%c", *at);
 	const struct tree *list = kube_get(kube, arena, buf_str(&path), deadline, err);
-	if (!list && strstr(err->text, "(Forbidden)"))
+	if (!list && err->cause == CAUSE_DENIED)
 		err_hint(err, "you need permission to get and list pods in kube-system; see "
 			      "docs/discover.md");
 	const struct tree *items = tree_get(list, "items");

@@ -6,7 +6,10 @@
 #include "base/tree.h"
 #include "kube/kube_client.h"
 
-/* -1 (KUBE, with the API server's message) unless the status is 2xx. */
+/*
+ * -1 unless the status is 2xx: KUBE, with the API server's message.  The cause may be MISSING,
+ * DENIED, CONVERSION or UNREADABLE.
+ */
 int kube_check_answer(const struct kube *kube, const char *path, const struct http_answer *answer,
 		      struct err *err);
 

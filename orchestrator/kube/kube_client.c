@@ -128,11 +128,11 @@ static int send_through_node(const struct kube *kube, struct http_request reques
 }
 
 /* In kubectl's words, because people search for them. */
-static int explain_connection(const char *server, struct err *err)
+static int explain_connection(const char *server, bool refused, struct err *err)
 {
 	if (err->code == ERR_CANCELLED)
 		return -1;
-	if (strcasestr(err->text, "connection refused"))
+	if (refused)
 		return err_set(err, ERR_KUBE,
 			       "The connection to the server %s was refused - did you specify the "
 			       "right host or port?",
@@ -172,5 +172,6 @@ int kube_do(struct kube *kube, const char *path, const struct kube_request *requ
 	http.proxy = proxy_find(arena, c);
 	http.cancel_fd = kube->cancel_fd;
 	http.reconnect_ms = RECONNECT_MS;
-	return http_do(&http, answer, err) ? explain_connection(c->server, err) : 0;
+	return http_do(&http, answer, err) ? explain_connection(c->server, answer->refused, err)
+					   : 0;
 }

@@ -39,7 +39,8 @@ static void note_dead_services(struct arena *arena, const struct tree *list,
 }
 
 /* The API server's message names the webhook, but kubectl needs the name of its configuration. */
-static void hint_webhook(struct kube *client, struct arena *arena, struct err *refused)
+static void hint_webhook(struct kube *client, struct arena *arena, const char *message,
+			 struct err *refused)
 {
 	static const char *const kinds[] = { "mutating", "validating" };
 
@@ -57,7 +58,7 @@ static void hint_webhook(struct kube *client, struct arena *arena, struct err *r
 					   *owner =
 						   tree_text(tree_at(at, "metadata", "name", NULL));
 				if (!name || !owner ||
-				    !strstr(refused->text, arena_printf(arena, "\"%s\"", name)))
+				    !strstr(message, arena_printf(arena, "\"%s\"", name)))
 					continue;
 				err_hint(refused,
 					 "start the webhook's server; or, until that runs again: "
@@ -101,7 +102,7 @@ static int try_object(struct kube *client, struct arena *arena, const char *reso
 	}
 	err_set(refused, ERR_ALARM, "the API server refuses to create %s: %s", resource, message);
 	err_hint(refused, "its log is on the node, in /var/log/pods/kube-system_kube-apiserver-*/");
-	hint_webhook(client, arena, refused);
+	hint_webhook(client, arena, message, refused);
 	return 0;
 }
 

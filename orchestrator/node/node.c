@@ -89,8 +89,10 @@ static int run_successfully(struct node *node, const char *const args[],
 		return -1;
 	if (status == 0)
 		return 0;
-	if (status == 124) /* timeout(1) */
-		return err_set(err, ERR_TIMEOUT, "%s: not done in time", args[0]);
+	if (status == 124) { /* timeout(1) */
+		err_set(err, ERR_TIMEOUT, "%s: not done in time", args[0]);
+		return err_because(err, CAUSE_NO_ANSWER);
+	}
 	int line = (int)strcspn(buf_str(&errs), "\r\n");
 	return err_set(err, ERR_REMOTE, "%s: exit %d%s%.*s", args[0], status, line ? ": " : "",
 		       line, buf_str(&errs));

@@ -78,6 +78,8 @@ struct node {
 /*
  * Logs in, unless that is done, and finds out once whether commands need sudo.  -1: SSH, HOSTKEY,
  * TIMEOUT, CANCELLED, REMOTE (sudo wants a password; the hint says what to add to sudoers).
+ * Here and in all other calls a driver sets CAUSE_UNREACHABLE and CAUSE_NO_ANSWER as err.h says;
+ * a refused login, a bad host key and a bad setting have neither.
  */
 int node_open(struct node *node, uint64_t deadline, struct err *err);
 

@@ -269,6 +269,7 @@ int probe_space(struct node *node, const char *folder, uint64_t need, uint64_t d
 	if (*avail < need) {
 		err_set(err, ERR_REMOTE, "%s has %llu MiB free, but %llu MiB are needed", path,
 			(unsigned long long)(*avail >> 20), (unsigned long long)(need >> 20));
+		err_because(err, CAUSE_NO_SPACE);
 		return err_hint(err, "free up space on that file system; kubectl etcd-backup clean "
 				     "removes the old data of earlier runs");
 	}
@@ -290,6 +291,7 @@ int probe_margin(struct node *node, const char *folder, uint64_t avail, uint64_t
 		"must stay free",
 		path, (unsigned long long)(avail >> 20), (unsigned long long)(need >> 20),
 		(unsigned long long)(size / 10 >> 20));
+	err_because(err, CAUSE_NO_SPACE);
 	return err_hint(err, "free up space on that file system: the live etcd writes there, and "
 			     "kubelet evicts pods when less than a tenth is free");
 }

@@ -75,12 +75,12 @@ size_t probe_parse_inodes(const char *text, unsigned port, uint64_t out[], size_
 
 /*
  * *avail: free bytes on the file system of that folder, which need not exist yet.  -1: REMOTE, also
- * when there is less than `need`.
+ * when there is less than `need` (CAUSE_NO_SPACE).
  */
 int probe_space(struct node *node, const char *folder, uint64_t need, uint64_t deadline,
 		uint64_t *avail, struct err *err);
 
-/* -1: REMOTE, when less than a tenth of that file system would stay free after `need` bytes. */
+/* -1: REMOTE, CAUSE_NO_SPACE: less than a tenth of that file system stays free after `need`. */
 int probe_margin(struct node *node, const char *folder, uint64_t avail, uint64_t need,
 		 uint64_t deadline, struct err *err);
 

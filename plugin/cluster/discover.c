@@ -536,6 +536,5 @@ const char *discover_missing_names(const struct discovery *d)
 
 bool discover_is_unreachable(const struct err *err)
 {
-	/* A node that rejects the login is up; only such errors carry a hint. */
-	return (err->code == ERR_SSH || err->code == ERR_TIMEOUT) && !err->hint[0];
+	return err->cause == CAUSE_UNREACHABLE || err->cause == CAUSE_NO_ANSWER;
 }

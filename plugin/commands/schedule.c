@@ -73,8 +73,8 @@ static void hint_missing_secret(const struct schedule *s, struct kube *kube, con
 		arena_printf(arena, "/api/v1/namespaces/%s/secrets/%s", s->namespace, name);
 	const struct tree *secret = kube_get(kube, arena, path, deadline_in(REQUEST_MS), &err);
 
-	while (*keys && (secret ? tree_at(secret, "data", *keys, NULL) != NULL
-				: !strstr(err.text, "(NotFound)")))
+	while (*keys &&
+	       (secret ? tree_at(secret, "data", *keys, NULL) != NULL : err.cause != CAUSE_MISSING))
 		keys++;
 	if (*keys)
 		print_notice("The Secret %s/%s %s%s.  %s:\n"

@@ -170,7 +170,7 @@ static int check_node_is_down(struct node *node, bool *silent, struct err *err)
 
 	*silent = false;
 	if (node_open(node, deadline_in(LOGIN_MS), err)) {
-		*silent = err->code == ERR_TIMEOUT && !err->hint[0] && !node->host_key;
+		*silent = err->code == ERR_TIMEOUT && err->cause == CAUSE_UNREACHABLE;
 		return -1;
 	}
 	if (probe_control_plane(node, deadline_in(LOGIN_MS), &runs, err))

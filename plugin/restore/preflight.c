@@ -64,6 +64,8 @@ static void note_first_failure(struct preflight *p, const struct node *node, con
 	if (p->first.code || !err->code)
 		return;
 	p->first = *err;
+	p->first_node = node ? node->name : NULL;
+	p->first_check = check;
 	const char *hint = err->hint[0] ? NULL : hint_for(p->arena, check, node, err);
 	if (hint)
 		err_hint(&p->first, "%s", hint);
@@ -311,6 +313,7 @@ void preflight_nodes(struct play_ctx *ctx, struct discovery *discovery, const st
 
 	for (size_t n = 0; n < discovery->cluster.count; n++)
 		left_out[n] = discovery->found[n].read_error.code != ERR_NONE;
+	bool find_row = !out->first.code;
 	if (play_checks(&look, left_out, &err))
 		note_first_failure(out, NULL, "check-nodes", &err);
 	if (err.code == ERR_CANCELLED) {
@@ -318,11 +321,21 @@ void preflight_nodes(struct play_ctx *ctx, struct discovery *discovery, const st
 		out->count = 0;
 		return;
 	}
-	for (size_t n = 0; n < discovery->cluster.count; n++)
-		for (size_t i = 0; i < book->count && book->steps[i].verb->kind == VERB_LOOKS; i++)
-			for (size_t k = 0; (name = verb_check_name(book->steps[i].verb, k)); k++)
+	/* in the order in which they were played, so the first that has failed made the error */
+	for (size_t i = 0; i < book->count && book->steps[i].verb->kind == VERB_LOOKS; i++)
+		for (size_t n = 0; n < discovery->cluster.count; n++)
+			for (size_t k = 0; (name = verb_check_name(book->steps[i].verb, k)); k++) {
+				const struct check *check = find_check(&ctx->nodes[n], name);
 				add_row(out, step_row(out, &discovery->nodes[n],
 						      &discovery->found[n], &ctx->nodes[n], name));
+				if (!find_row || !check || !check->err.code)
+					continue;
+				find_row = false;
+				if (check->err.code == err.code) {
+					out->first_node = discovery->nodes[n].name;
+					out->first_check = name;
+				}
+			}
 }
 
 /* Whether the nodes found are one cluster already: a restore would make them one. */
@@ -368,8 +381,6 @@ int preflight_restore(const struct options *opts, struct plan *plan, struct disc
 
 int preflight_end(const struct preflight *p, struct err *err)
 {
-	bool first_seen = false;
-
 	if (!p->first.code)
 		return 0;
 	*err = p->first;
@@ -377,10 +388,8 @@ int preflight_end(const struct preflight *p, struct err *err)
 		const struct preflight_row *row = &p->rows[i];
 		if (row->result != PREFLIGHT_FAILED)
 			continue;
-		if (!first_seen && strstr(err->text, row->words)) {
-			first_seen = true; /* the caller prints it, as the error */
-			continue;
-		}
+		if (text_same(row->node, p->first_node) && text_same(row->check, p->first_check))
+			continue; /* the caller prints it, as the error */
 		print_notice("%s%s%s: %s", row->node ? row->node : "", row->node ? ": " : "",
 			     row->check, row->words);
 		print_notice("hint: %s", row->hint);

@@ -28,7 +28,8 @@ struct preflight {
 	struct arena *arena;
 	struct preflight_row rows[PREFLIGHT_ROWS_MAX]; /* node by node, then of the cluster */
 	size_t count;
-	struct err first; /* the first failure; code NONE: all is well */
+	struct err first;                     /* the first failure; code NONE: all is well */
+	const char *first_node, *first_check; /* its row, if it has one */
 };
 
 /*

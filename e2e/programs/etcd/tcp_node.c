@@ -104,7 +104,8 @@ static int tcp_tunnel(struct node *node, const char *host, unsigned port, uint64
 	    connect(tcp->remote, (struct sockaddr *)&in, sizeof(in)) ||
 	    local_socket_open(&tcp->door, err)) {
 		close(tcp->remote);
-		return err_set(err, ERR_SSH, "no connection to %s port %u", host, port);
+		err_set(err, ERR_SSH, "no connection to %s port %u", host, port);
+		return err_because(err, CAUSE_UNREACHABLE);
 	}
 	tcp->busy = true;
 	*carrier = (struct http_carrier){ &tcp->door, tcp, tcp_step, tcp_fds };

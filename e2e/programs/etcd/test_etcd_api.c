@@ -94,7 +94,7 @@ static void test_hash(void)
 	CHECK_INT(etcd_hashkv(client, 0, deadline_in(CALL_MS), &now, &err), 0);
 	CHECK_INT(now.compact_revision, 3);
 	CHECK_INT(etcd_hashkv(client, 2, deadline_in(CALL_MS), &then, &err), -1);
-	CHECK_HAS(err.text, "compacted");
+	CHECK_INT(err.cause, CAUSE_COMPACTED);
 }
 
 /* The log's first record has the ids that the member tells. */

@@ -177,39 +177,20 @@ static void test_status_errors(void)
 		CHECK_INT(etcd_error_flag(cases[i].text, 17), cases[i].want);
 }
 
-static bool is_refused_by_auth(enum err_code code, const char *text)
+static void test_causes(void)
 {
-	struct err err = ERR_INIT;
-
-	err_set(&err, code, "%s", text);
-	return etcd_refused_by_auth(&err);
-}
-
-static void test_refused_by_auth(void)
-{
-	CHECK(is_refused_by_auth(ERR_ETCD,
-				 "Maintenance/HashKV: etcd said: auth: user not found (code 2)"));
-	CHECK(is_refused_by_auth(
-		ERR_ETCD, "Maintenance/HashKV: etcd said: auth: user name is empty (code 2)"));
-	CHECK(is_refused_by_auth(ERR_ETCD,
-				 "KV/Range: etcd said: etcdserver: user name is empty (code 3)"));
-	CHECK(is_refused_by_auth(ERR_ETCD,
-				 "KV/Range: etcd said: etcdserver: permission denied (code 7)"));
-	CHECK(is_refused_by_auth(ERR_ETCD,
-				 "KV/Range: etcd said: etcdserver: user name not found (code 9)"));
-}
-
-static void test_not_refused_by_auth(void)
-{
-	CHECK(!is_refused_by_auth(ERR_NONE, ""));
-	CHECK(!is_refused_by_auth(ERR_SSH, "etcd said: auth: user not found (code 2)"));
-	CHECK(!is_refused_by_auth(ERR_ETCD,
-				  "Maintenance/HashKV: etcd said: open db: permission denied"));
-	CHECK(!is_refused_by_auth(
-		ERR_ETCD, "Maintenance/HashKV: etcd said: etcdserver: no leader (code 14)"));
-	CHECK(!is_refused_by_auth(ERR_ETCD, "permission denied"));
+	CHECK_INT(grpc_cause("auth: user not found"), CAUSE_DENIED);
+	CHECK_INT(grpc_cause("auth: user name is empty"), CAUSE_DENIED);
+	CHECK_INT(grpc_cause("etcdserver: user name is empty"), CAUSE_DENIED);
+	CHECK_INT(grpc_cause("etcdserver: permission denied"), CAUSE_DENIED);
+	CHECK_INT(grpc_cause("etcdserver: user name not found"), CAUSE_DENIED);
+	CHECK_INT(grpc_cause("etcdserver: mvcc: required revision has been compacted"),
+		  CAUSE_COMPACTED);
+	CHECK_INT(grpc_cause(""), CAUSE_NONE);
+	CHECK_INT(grpc_cause("open db: permission denied"), CAUSE_NONE);
+	CHECK_INT(grpc_cause("etcdserver: no leader"), CAUSE_NONE);
+	CHECK_INT(grpc_cause("permission denied"), CAUSE_NONE);
 }
 
 TESTS(TEST(test_direct_in_the_clear), TEST(test_status), TEST(test_members), TEST(test_hash),
-      TEST(test_alarms), TEST(test_status_errors), TEST(test_refused_by_auth),
-      TEST(test_not_refused_by_auth))
+      TEST(test_alarms), TEST(test_status_errors), TEST(test_causes))

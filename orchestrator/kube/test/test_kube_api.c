@@ -133,4 +133,27 @@ static void test_ready(void)
 	stop(&no_etcd);
 }
 
-TESTS(TEST(test_forbidden), TEST(test_ready))
+static enum err_cause cause_of(long status, const char *message)
+{
+	scoped(http_answer) struct http_answer answer = { .status = status,
+							  .body = BUF_INIT(1000) };
+	struct err err = ERR_INIT;
+
+	buf_addf(&answer.body, "{\"kind\": \"Status\", \"message\": \"%s\"}", message);
+	CHECK_INT(kube_check_answer(&(struct kube){ .node = NULL }, "/", &answer, &err), -1);
+	return err.cause;
+}
+
+static void test_causes(void)
+{
+	CHECK_INT(cause_of(404, "not found"), CAUSE_MISSING);
+	CHECK_INT(cause_of(403, "not by RBAC"), CAUSE_NONE);
+	CHECK_INT(cause_of(500, "conversion webhook for a/v1, Kind=B failed"), CAUSE_CONVERSION);
+	CHECK_INT(cause_of(500, "Internal error occurred: no matching key"), CAUSE_UNREADABLE);
+	CHECK_INT(cause_of(500, "Internal error occurred: rpc error: code = Unavailable"),
+		  CAUSE_NONE);
+	CHECK_INT(cause_of(500, "Internal error occurred: code = DeadlineExceeded"), CAUSE_NONE);
+	CHECK_INT(cause_of(503, "Internal error occurred: no matching key"), CAUSE_NONE);
+}
+
+TESTS(TEST(test_causes), TEST(test_forbidden), TEST(test_ready))

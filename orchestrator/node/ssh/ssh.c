@@ -231,9 +231,10 @@ bool ssh_wait(struct ssh *ssh, long rc, struct err *err)
 	if (fds[1].revents)
 		return err_set(err, ERR_CANCELLED, "interrupted"), false;
 	/* time out even if bytes keep arriving: they may never form the answer */
-	if (!ms_until(ssh->deadline))
-		return err_set(err, ERR_TIMEOUT, "no answer in time"), false;
-	return true;
+	if (ms_until(ssh->deadline))
+		return true;
+	err_set(err, ERR_TIMEOUT, "no answer in time");
+	return err_because(err, CAUSE_NO_ANSWER), false;
 }
 
 int ssh_check_limits(const struct ssh *ssh, struct err *err)
@@ -257,18 +258,22 @@ int ssh_fail(struct ssh *ssh, struct err *err, const char *what)
 	char *message = NULL;
 
 	ssh->broken = true;
+	if (err->code == ERR_TIMEOUT)
+		err_because(err, CAUSE_NO_ANSWER);
 	if (err->code != ERR_NONE)
 		return err_in(err, "%s", what);
 	int rc = libssh2_session_last_error(ssh->session, &message, NULL, 0);
 	if (rc == LIBSSH2_ERROR_SOCKET_SEND || rc == LIBSSH2_ERROR_SOCKET_RECV ||
 	    rc == LIBSSH2_ERROR_SOCKET_DISCONNECT) {
 		err_set(err, ERR_SSH, "%s: the connection was lost", what);
+		err_because(err, CAUSE_NO_ANSWER);
 		if (ssh->by_command) /* the ssh program may have printed the reason */
 			ssh_add_proxy_error(ssh, err);
 		return -1;
 	}
-	return err_set(err, ERR_SSH, "%s: %s (libssh2 %d)", what,
-		       message && *message ? message : "the connection was closed", rc);
+	err_set(err, ERR_SSH, "%s: %s (libssh2 %d)", what,
+		message && *message ? message : "the connection was closed", rc);
+	return rc == LIBSSH2_ERROR_KEX_FAILURE ? -1 : err_because(err, CAUSE_NO_ANSWER);
 }
 
 const char *ssh_host_key(const struct ssh *ssh)

@@ -65,7 +65,7 @@ static int connect_to_address(const struct addrinfo *ai, const struct ssh_target
 		err_errno(err, is_unreachable(errno) ? ERR_TIMEOUT : ERR_SSH,
 			  "connect to %s port %u", target->host, target->port);
 		close(fd);
-		return -1;
+		return err_because(err, CAUSE_UNREACHABLE);
 	}
 	struct pollfd fds[] = { { fd, POLLOUT, 0 }, { target->cancel_fd, POLLIN, 0 } };
 	int n;
@@ -87,7 +87,7 @@ static int connect_to_address(const struct addrinfo *ai, const struct ssh_target
 		return fd;
 	}
 	close(fd);
-	return -1;
+	return err->code == ERR_CANCELLED ? -1 : err_because(err, CAUSE_UNREACHABLE);
 }
 
 /* A DNS lookup, shared by the caller and the resolver thread.  The last user frees it. */
@@ -167,6 +167,8 @@ static struct addrinfo *resolve_host(const struct ssh *ssh, const struct ssh_tar
 		list = lookup->list;
 		lookup->list = NULL;
 	}
+	if (!list && err->code != ERR_CANCELLED) /* that says nothing about the host itself */
+		err_because(err, CAUSE_NO_ANSWER);
 	lookup_unref(lookup);
 	return list;
 }
@@ -227,17 +229,18 @@ int ssh_dial(struct ssh *ssh, const struct ssh_target *target, struct err *err)
 	return ssh->fd < 0 ? -1 : 0;
 }
 
+/* Whether ssh says that a login or a host key was refused. */
+static bool is_refusal(const char *text, size_t len)
+{
+	return memmem(text, len, "Permission denied", 17) ||
+	       memmem(text, len, "verification failed", 19);
+}
+
 /* Whether ssh says in this line why it could not connect. */
 static bool is_reason(const char *line, size_t len)
 {
-	static const char *const begins[] = { "ssh: ", "channel " };
-	static const char *const words[] = { "Permission denied", "verification failed" };
-
-	for (size_t i = 0; i < 2; i++)
-		if ((len > strlen(begins[i]) && strncmp(line, begins[i], strlen(begins[i])) == 0) ||
-		    memmem(line, len, words[i], strlen(words[i])))
-			return true;
-	return false;
+	return strncmp(line, "ssh: ", 5) == 0 || strncmp(line, "channel ", 8) == 0 ||
+	       is_refusal(line, len);
 }
 
 /* Drops what ssh prints after the last reason, so that this is the last line. */
@@ -266,6 +269,8 @@ void ssh_add_proxy_error(const struct ssh *ssh, struct err *err)
 	file_read(ssh->proxy_errors, &errors);
 	cut_after_reason(&errors);
 	err_add_last_line(err, buf_str(&errors));
+	if (is_refusal(buf_str(&errors), errors.len))
+		err_because(err, CAUSE_DENIED);
 }
 
 void ssh_disconnect(struct ssh *ssh)

@@ -253,11 +253,14 @@ static int explain_no_version(const struct ssh *ssh, const struct ssh_target *ta
 {
 	const char *line = libssh2_session_banner_get(ssh->session);
 
+	/* a proxy is silent while it waits for the host to take the connection */
+	if (err->code == ERR_TIMEOUT && target->proxy && !line)
+		return err_because(err, CAUSE_UNREACHABLE);
 	if (err->code != ERR_SSH || (line && strncmp(line, "SSH-", 4) == 0))
 		return -1;
 	err_set(err, ERR_SSH, "the server closed the connection before the SSH handshake%s%s",
 		line ? ": " : "", line ? line : "");
-	return target->proxy ? -1 : err_hint(err, SSH_HINT_BLOCKED);
+	return target->proxy ? err_because(err, CAUSE_NO_ANSWER) : err_hint(err, SSH_HINT_BLOCKED);
 }
 
 int ssh_handshake(struct ssh *ssh, const struct ssh_target *target, struct err *err)

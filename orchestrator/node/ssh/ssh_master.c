@@ -39,7 +39,7 @@ static int explain_exit(const struct ssh *ssh, const struct ssh_target *target, 
 		if (strstr(why, silence[i]))
 			err->code = ERR_TIMEOUT;
 	if (why)
-		return -1;
+		return err_because(err, CAUSE_UNREACHABLE);
 	if (strstr(err->text, ": Connection reset by ") ||
 	    strstr(err->text, ": Connection closed by "))
 		return err_hint(err, SSH_HINT_BLOCKED);

@@ -58,6 +58,12 @@ static int start_bash(struct ssh *ssh, LIBSSH2_CHANNEL *channel, const char *hos
 	return err->code || rc ? ssh_fail(ssh, err, "opening a tunnel") : 0;
 }
 
+static void cannot_connect(const char *host, unsigned port, struct err *err)
+{
+	err_set(err, ERR_SSH, "cannot connect to %s port %u from the node", host, port);
+	err_because(err, CAUSE_UNREACHABLE);
+}
+
 static LIBSSH2_CHANNEL *connect_by_bash(struct ssh *ssh, const char *host, unsigned port,
 					struct err *err)
 {
@@ -70,7 +76,7 @@ static LIBSSH2_CHANNEL *connect_by_bash(struct ssh *ssh, const char *host, unsig
 	if (connected > 0)
 		return channel;
 	if (connected == 0)
-		err_set(err, ERR_SSH, "cannot connect to %s port %u from the node", host, port);
+		cannot_connect(host, port, err);
 	ssh_free_channel(ssh, channel);
 	return NULL;
 }
@@ -95,6 +101,6 @@ LIBSSH2_CHANNEL *ssh_connect_onward(struct ssh *ssh, const char *host, unsigned 
 	libssh2_session_last_error(ssh->session, &message, NULL, 0);
 	if (message && strstr(message, "prohibited"))
 		return connect_by_bash(ssh, host, port, err);
-	err_set(err, ERR_SSH, "cannot connect to %s port %u from the node", host, port);
+	cannot_connect(host, port, err);
 	return NULL;
 }

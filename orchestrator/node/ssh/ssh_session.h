@@ -177,7 +177,7 @@ void ssh_master_keep_alive(struct ssh *ssh);
  */
 int ssh_start_program(struct ssh *ssh, const char *const *argv, struct err *err);
 
-/* Appends the proxy program's error message, if it printed one, to err. */
+/* Appends the proxy program's error message, if any, to err.  A refusal is CAUSE_DENIED. */
 void ssh_add_proxy_error(const struct ssh *ssh, struct err *err);
 
 /* Closes the socket and ends the proxy program. */

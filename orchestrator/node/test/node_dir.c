@@ -59,8 +59,9 @@ static int dir_tunnel(struct node *node, const char *host, unsigned port, uint64
 	(void)node;
 	(void)deadline;
 	(void)carrier;
-	return err_set(err, ERR_SSH, "no connection to %s port %u: a directory has no network",
-		       host, port);
+	err_set(err, ERR_SSH, "no connection to %s port %u: a directory has no network", host,
+		port);
+	return err_because(err, CAUSE_UNREACHABLE);
 }
 
 static void dir_nothing(struct node *node)

@@ -75,12 +75,51 @@ static void test_silent(void)
 	CHECK_INT(pipe(ends), 0);
 	open_host("exec sleep 61", 300, ends[0], &err);
 	CHECK_ERR(err, ERR_TIMEOUT, "cp-1 port 22");
+	CHECK_INT(err.cause, CAUSE_UNREACHABLE);
 	CHECK_INT(write(ends[1], "x", 1), 1);
 	open_host("exec sleep 61", 30000, ends[0], &err);
 	CHECK_INT(err.code, ERR_CANCELLED);
 	close(ends[0]);
 	close(ends[1]);
 	alarm(0);
+}
+
+/* A proxy that ends says nothing about the host.  One that is refused is not even that. */
+static void test_proxy_fails(void)
+{
+	struct err err;
+
+	open_host("echo 'channel 0: open failed: connect failed: No route to host' >&2", 30000, -1,
+		  &err);
+	CHECK_INT(err.cause, CAUSE_NO_ANSWER);
+	open_host("echo 'ops@jump: Permission denied (publickey).' >&2", 30000, -1, &err);
+	CHECK_INT(err.cause, CAUSE_DENIED);
+	open_host("echo 'Host key verification failed.' >&2", 30000, -1, &err);
+	CHECK_INT(err.cause, CAUSE_DENIED);
+}
+
+/* Neither a host that refuses the connection nor one that takes it and is silent is off. */
+static void test_host_is_on(void)
+{
+	scoped(fd) int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	struct sockaddr_in address = { .sin_family = AF_INET,
+				       .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
+	socklen_t len = sizeof(address);
+	struct err err = ERR_INIT;
+
+	CHECK_INT(bind(fd, (struct sockaddr *)&address, len), 0);
+	CHECK_INT(getsockname(fd, (struct sockaddr *)&address, &len), 0);
+	const struct ssh_target target = { .host = "127.0.0.1",
+					   .port = ntohs(address.sin_port),
+					   .known_hosts = no_files,
+					   .cancel_fd = -1 };
+	CHECK(!ssh_open(&target, deadline_in(10000), &err));
+	CHECK_INT(err.code, ERR_SSH);
+	CHECK_INT(err.cause, CAUSE_UNREACHABLE);
+	CHECK_INT(listen(fd, 1), 0);
+	CHECK(!ssh_open(&target, deadline_in(300), &err));
+	CHECK_INT(err.code, ERR_TIMEOUT);
+	CHECK_INT(err.cause, CAUSE_NO_ANSWER);
 }
 
 static void open_by_command(const char *program, uint64_t ms, int cancel_fd, struct err *err)
@@ -115,7 +154,7 @@ static void test_endless_program(void)
 	close(ends[1]);
 }
 
-/* Only a node that does not answer itself may count as down: then the error has no hint. */
+/* Only a node that does not answer itself may count as down. */
 static void test_program_fails(void)
 {
 	static const struct {
@@ -138,7 +177,7 @@ static void test_program_fails(void)
 		struct err err;
 		open_by_command(program, 30000, -1, &err);
 		CHECK_INT(err.code, cases[i].code);
-		CHECK_INT(err.hint[0] != 0, cases[i].hint != NULL);
+		CHECK_INT(err.cause == CAUSE_UNREACHABLE, !cases[i].hint);
 		CHECK_HAS(err.hint, cases[i].hint ? cases[i].hint : "");
 	}
 }
@@ -184,6 +223,7 @@ static void test_shut_out(void)
 		CHECK_ERR(err, ERR_SSH, "before the SSH handshake");
 		CHECK_HAS(err.text, i ? ": Not allowed at this time" : "");
 		CHECK_HAS(err.hint, "PerSourcePenalties");
+		CHECK_INT(err.cause, CAUSE_NONE);
 	}
 }
 
@@ -211,7 +251,7 @@ static int look_up_in_vain(int name_server)
 		return SKIPPED;
 	alarm(20);
 	ssh_open(&target, deadline_in(300), &err);
-	return err.code == ERR_TIMEOUT && strstr(err.text, "looking up cp-1.example") ? 0 : 1;
+	return err.code == ERR_TIMEOUT && err.cause == CAUSE_NO_ANSWER ? 0 : 1;
 }
 
 /* A name server that does not answer. */
@@ -229,4 +269,5 @@ static void test_silent_name_server(void)
 }
 
 TESTS(TEST(test_silent_name_server), TEST(test_start), TEST(test_comes_back), TEST(test_silent),
-      TEST(test_endless_program), TEST(test_program_fails), TEST(test_shut_out))
+      TEST(test_proxy_fails), TEST(test_host_is_on), TEST(test_endless_program),
+      TEST(test_program_fails), TEST(test_shut_out))

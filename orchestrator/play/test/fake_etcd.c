@@ -120,6 +120,12 @@ static unsigned trouble_of(const struct etcd_client *client)
 	return kind == 1 ? ETCD_NO_SPACE : kind == 2 ? ETCD_CORRUPT_ELSEWHERE : ETCD_OTHER_ERROR;
 }
 
+static int refuse(struct err *err, enum err_cause cause, const char *text)
+{
+	err_set(err, ERR_ETCD, "%s", text);
+	return err_because(err, cause);
+}
+
 int etcd_status(struct etcd_client *client, uint64_t deadline, struct etcd_status *out,
 		struct err *err)
 {
@@ -129,11 +135,12 @@ int etcd_status(struct etcd_client *client, uint64_t deadline, struct etcd_statu
 	if (fake->answers_left > 1)
 		fake->answers_left--;
 	else if (fake->answers_left)
-		return err_set(err, ERR_TIMEOUT, "no answer in time");
+		return err_set(err, ERR_TIMEOUT, "no answer in time"),
+		       err_because(err, CAUSE_NO_ANSWER);
 	if (serving(client, deadline, &data, err))
 		return -1;
 	if (fake->no_status)
-		return err_set(err, ERR_ETCD, "etcd said: etcdserver: permission denied (code 7)");
+		return refuse(err, CAUSE_DENIED, "etcd said: etcdserver: permission denied");
 	*out = (struct etcd_status){ .leader = !fake->leaderless && has_quorum(fake, &data),
 				     .revision = 1007 - fake->revisions_less,
 				     .raft_index = 20,
@@ -173,9 +180,9 @@ int etcd_hashkv(struct etcd_client *client, uint64_t revision, uint64_t deadline
 	if (serving(client, deadline, &data, err))
 		return -1;
 	if (fake_of(client->node)->compacted && revision)
-		return err_set(err, ERR_ETCD, "required revision has been compacted");
+		return refuse(err, CAUSE_COMPACTED, "required revision has been compacted");
 	if (fake_of(client->node)->no_hash)
-		return err_set(err, ERR_ETCD, "etcd said: auth: user not found (code 2)");
+		return refuse(err, CAUSE_DENIED, "etcd said: auth: user not found");
 	*out = (struct etcd_hash){ .hash = fake_of(client->node)->hash_differs ? 2 : 1,
 				   .revision = revision };
 	return 0;
@@ -231,7 +238,7 @@ int etcd_linearizable_revision(struct etcd_client *client, uint64_t deadline, ui
 	if (serving(client, deadline, &data, err))
 		return -1;
 	if (fake_of(client->node)->no_read)
-		return err_set(err, ERR_ETCD, "etcd said: etcdserver: permission denied (code 7)");
+		return refuse(err, CAUSE_DENIED, "etcd said: etcdserver: permission denied");
 	if (!world->ctx.drill) {
 		*revision = 1007;
 		return 0;

@@ -449,14 +449,16 @@ static int strike(struct fake_node *fake, const char *const args[], const struct
 		_exit(FAKE_KILLED);
 	if (fault == FAULT_HANG_BEFORE || fault == FAULT_HANG_AFTER) {
 		fake_clock_reach(deadline);
-		return err_set(err, ERR_TIMEOUT, "fault: no answer in time");
+		err_set(err, ERR_TIMEOUT, "fault: no answer in time");
+		return err_because(err, CAUSE_NO_ANSWER);
 	}
 	if (fault == FAULT_REFUSED)
 		return err_set(err, ERR_UNSAFE, "fault: refused");
 	if (fault == FAULT_CANCELLED)
 		return err_set(err, ERR_CANCELLED, "fault: interrupted");
 	fake->lost = fault == FAULT_LOST_BEFORE || fault == FAULT_LOST_AFTER;
-	return err_set(err, fake->lost ? ERR_SSH : ERR_REMOTE, "fault: %s", args[0]);
+	err_set(err, fake->lost ? ERR_SSH : ERR_REMOTE, "fault: %s", args[0]);
+	return err_because(err, fake->lost ? CAUSE_NO_ANSWER : CAUSE_NONE);
 }
 
 static void note_halves(struct fake_node *fake, const char *const args[])
@@ -521,8 +523,10 @@ int fake_hook(struct node *node, const char *const args[], const struct node_inp
 		fake->sleeps = NULL;
 		sleeps(fake->world);
 	}
-	if (fake->lost)
-		return err_set(err, ERR_SSH, "fault: the connection is lost");
+	if (fake->lost) {
+		err_set(err, ERR_SSH, "fault: the connection is lost");
+		return err_because(err, CAUSE_NO_ANSWER);
+	}
 	if (!pass_guard(node, fake, &args)) {
 		*status = 93;
 		return 1;

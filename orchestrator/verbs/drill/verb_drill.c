@@ -82,8 +82,7 @@ static int check_disk_margin(struct node *node, const struct play_ctx *ctx, uint
 	    !probe_margin(node, self->member->data_dir, self->free_bytes, self->need_bytes,
 			  deadline, err))
 		return 0;
-	/* only the errors for a full disk have a hint */
-	return ctx->drill->alone && err->code == ERR_REMOTE && err->hint[0]
+	return ctx->drill->alone && err->cause == CAUSE_NO_SPACE
 		       ? err_hint(err,
 				  "free up space there, or choose another node with --node NAME")
 		       : -1;

@@ -61,17 +61,6 @@ static int start_server(struct node *node, const struct play_ctx *ctx, uint64_t 
 		       : -1;
 }
 
-/*
- * Whether err is kube-apiserver's answer for a Secret that it cannot decrypt.  Timeouts and an
- * unreachable KMS provider do not count: they are not the snapshot's fault.
- */
-static bool cannot_decrypt(const struct err *err)
-{
-	return strstr(err->text, ": HTTP 500: Internal error occurred: ") &&
-	       !strstr(err->text, "code = Unavailable") &&
-	       !strstr(err->text, "code = DeadlineExceeded");
-}
-
 /* Reading one Secret shows that the API server has the key it was encrypted with. */
 static int read_secret(struct drill_node *drill, struct kube *client,
 		       const struct drill_secret *secret, uint64_t deadline, struct err *err)
@@ -86,7 +75,7 @@ static int read_secret(struct drill_node *drill, struct kube *client,
 			return 0;
 		err_set(err, ERR_KUBE, "%s: the response is not a Secret", path);
 	}
-	drill->snapshot_at_fault = cannot_decrypt(err);
+	drill->snapshot_at_fault = err->cause == CAUSE_UNREADABLE;
 	if (drill->snapshot_at_fault && secret->key[0])
 		err_hint(err,
 			 "the Secret is encrypted with %s: check that this node's encryption "
@@ -259,7 +248,7 @@ static int count_objects(struct node *node, const struct play_ctx *ctx, struct k
 		if (api_resources_count(client, resource, ctx->snapshot_revision, deadline, &count,
 					err)) {
 			/* conversion webhooks run in the real cluster, out of our reach */
-			if (err->code != ERR_KUBE || !strstr(err->text, "conversion webhook for "))
+			if (err->cause != CAUSE_CONVERSION)
 				return -1;
 			*err = ERR_INIT;
 			add_uncounted(drill, drill->not_counted, want);

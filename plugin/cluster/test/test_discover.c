@@ -23,7 +23,8 @@ static struct {
 static int refuse_login(struct node *node, uint64_t deadline, struct err *err)
 {
 	(void)deadline;
-	return err_set(err, ERR_SSH, "connect to %s: Connection refused", node->address);
+	err_set(err, ERR_SSH, "connect to %s: Connection refused", node->address);
+	return err_because(err, CAUSE_UNREACHABLE);
 }
 
 static void do_nothing(struct node *node)

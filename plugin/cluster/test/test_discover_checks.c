@@ -175,24 +175,22 @@ static void test_goes_on(void)
 {
 	static const struct {
 		enum err_code code;
-		const char *hint;
+		enum err_cause cause;
 		bool passed_over;
 	} cases[] = {
-		{ ERR_SSH, "", true },
-		{ ERR_TIMEOUT, "", true },
-		{ ERR_SSH, "no key was accepted: check with ssh", false },
-		{ ERR_HOSTKEY, "", false },
-		{ ERR_REMOTE, "sudo", false },
-		{ ERR_CONFIG, "", false },
-		{ ERR_CANCELLED, "", false },
+		{ ERR_SSH, CAUSE_UNREACHABLE, true },   { ERR_TIMEOUT, CAUSE_UNREACHABLE, true },
+		{ ERR_TIMEOUT, CAUSE_NO_ANSWER, true }, { ERR_TIMEOUT, CAUSE_NONE, false },
+		{ ERR_SSH, CAUSE_NONE, false },         { ERR_SSH, CAUSE_DENIED, false },
+		{ ERR_HOSTKEY, CAUSE_NONE, false },     { ERR_REMOTE, CAUSE_NONE, false },
+		{ ERR_CONFIG, CAUSE_NONE, false },      { ERR_CANCELLED, CAUSE_NONE, false },
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		struct discovery d = { .cluster.count = 3 };
 		struct err errs[3] = { ERR_INIT, ERR_INIT, ERR_INIT };
 		err_set(&errs[2], cases[i].code, "words");
-		if (*cases[i].hint)
-			err_hint(&errs[2], "%s", cases[i].hint);
+		err_because(&errs[2], cases[i].cause);
+		err_hint(&errs[2], "a hint changes nothing");
 		CHECK(!discover_tolerates(&d, errs));
 		d.allow_unreachable_nodes = true;
 		CHECK_INT(discover_tolerates(&d, errs), cases[i].passed_over);

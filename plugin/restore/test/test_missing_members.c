@@ -163,6 +163,14 @@ static void test_switched_off(void)
 	CHECK_INT(left_out.count, 2);
 	CHECK_HAS(left_out.list[0].words, "cp-2 ...switched off");
 	discovery_release(&discovery);
+	/* a machine that refuses the login or has another key is on */
+	for (int i = 0; i < 2; i++) {
+		ssh_command = i ? "sh -c 'echo root@127.0.0.1: Permission denied >&2; exit 255'"
+				: "sh -c 'echo Host key verification failed. >&2; exit 255'";
+		CHECK_INT(leave_out_two(both, false, &err), -1);
+		CHECK_INT(left_out.count, 0);
+		discovery_release(&discovery);
+	}
 	ssh_command = NULL;
 }
 

@@ -100,7 +100,8 @@ static int times_out(struct node *node, uint64_t deadline, struct err *err)
 {
 	(void)node;
 	(void)deadline;
-	return err_set(err, ERR_TIMEOUT, "no answer in time");
+	err_set(err, ERR_TIMEOUT, "no answer in time");
+	return err_because(err, CAUSE_NO_ANSWER);
 }
 
 /* Whatever is asked: nothing, and all is well. */

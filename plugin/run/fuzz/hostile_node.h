@@ -111,7 +111,8 @@ static int ask(uint64_t deadline, struct err *err)
 	}
 	if (++the.late > LATE_MAX)
 		abort();
-	return err_set(err, ERR_TIMEOUT, "no answer in time");
+	err_set(err, ERR_TIMEOUT, "no answer in time");
+	return err_because(err, CAUSE_NO_ANSWER);
 }
 
 /* --- commands */
@@ -311,8 +312,10 @@ static int node_runs(struct node *node, const char *const args[], const struct n
 	if (ask(deadline, err))
 		return -1;
 	uint8_t how = take_byte();
-	if (how == 0xff)
-		return err_set(err, ERR_SSH, "the connection is gone");
+	if (how == 0xff) {
+		err_set(err, ERR_SSH, "the connection is gone");
+		return err_because(err, CAUSE_NO_ANSWER);
+	}
 	if (how & 0x80) {
 		take_text(&text);
 		*status = statuses[how & 3];

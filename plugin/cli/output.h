@@ -7,7 +7,7 @@
 #include "base/buf.h"
 #include "base/err.h"
 #include "base/tree.h"
-#include "plugin/cli/options.h"
+#include "plugin/commands/options.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -10,7 +10,7 @@
 #include "kube/static_pod.h"
 #include "node/fleet.h"
 #include "node/node_ssh.h"
-#include "plugin/cli/options.h"
+#include "plugin/commands/options.h"
 #include "snapshot/recipe.h"
 
 struct kube;

@@ -6,7 +6,7 @@
 #include "base/tree.h"
 #include "etcd/cluster.h"
 #include "kube/kubeconfig.h"
-#include "plugin/cli/options.h"
+#include "plugin/commands/options.h"
 
 /*
  * Fills `out` with member names and addresses (in `arena`) from the newest recipe of the

@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "plugin/cli/options.h"
+#include "plugin/commands/options.h"
 
 #include <stdbool.h>
 

@@ -2,7 +2,7 @@
  * clean: removes the old data and the state files that an earlier run kept.
  */
 #include "plugin/cli/output.h"
-#include "plugin/run/choose_run.h"
+#include "plugin/commands/choose_run.h"
 #include "plugin/run/find_run.h"
 #include "plugin/run/run_playbook.h"
 

@@ -1,7 +1,7 @@
 /*
  * command_table: all commands, in help order.  Each is defined at the end of its own file.
  */
-#include "plugin/cli/options.h"
+#include "plugin/commands/options.h"
 
 extern const struct command save_command, list_command, copy_command, prune_command, keygen_command,
 	restore_command, resume_command, rollback_command, clean_command, inspect_command,

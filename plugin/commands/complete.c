@@ -5,7 +5,7 @@
 #include "play/journal.h"
 #include "play/playbook.h"
 #include "plugin/cli/output.h"
-#include "plugin/cluster/profile.h"
+#include "plugin/commands/profile.h"
 #include "plugin/store/store_options.h"
 
 #include <ctype.h>

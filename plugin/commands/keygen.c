@@ -1,8 +1,8 @@
 /*
  * keygen: generates a key for encrypting snapshots.
  */
-#include "plugin/cli/options.h"
 #include "plugin/cli/output.h"
+#include "plugin/commands/options.h"
 #include "snapshot/age/age_keyfile.h"
 
 #include <string.h>

@@ -2,8 +2,8 @@
  * list: the snapshots of a store, newest first.
  */
 #include "base/mem.h"
-#include "plugin/cli/options.h"
 #include "plugin/cli/output.h"
+#include "plugin/commands/options.h"
 #include "plugin/store/growth.h"
 #include "plugin/store/list_print.h"
 #include "plugin/store/store_options.h"

@@ -4,8 +4,8 @@
 #include "play/playbook.h"
 #include "base/buf.h"
 #include "base/mem.h"
-#include "plugin/cli/options.h"
 #include "plugin/cli/output.h"
+#include "plugin/commands/options.h"
 
 #include <string.h>
 

@@ -3,7 +3,7 @@
  */
 #include "play/journal.h"
 #include "plugin/cli/output.h"
-#include "plugin/run/choose_run.h"
+#include "plugin/commands/choose_run.h"
 #include "plugin/run/find_run.h"
 #include "plugin/run/run_playbook.h"
 #include "verbs/verb.h"

@@ -2,9 +2,9 @@
  * rollback: puts the data from before an earlier run back on every member.
  */
 #include "plugin/cli/output.h"
+#include "plugin/commands/choose_run.h"
 #include "plugin/restore/missing_members.h"
 #include "plugin/restore/plan_document.h"
-#include "plugin/run/choose_run.h"
 #include "plugin/run/find_run.h"
 #include "plugin/run/run_playbook.h"
 #include "verbs/manifests.h"

@@ -5,10 +5,10 @@
 #include "base/mem.h"
 #include "base/tree.h"
 #include "kube/kube_api.h"
-#include "plugin/cli/options.h"
 #include "plugin/cluster/cluster_uid.h"
 #include "plugin/cluster/pki_fingerprints.h"
 #include "plugin/cluster/status_print.h"
+#include "plugin/commands/options.h"
 #include "plugin/store/store_options.h"
 #include "store/signers.h"
 

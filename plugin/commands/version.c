@@ -3,8 +3,8 @@
  */
 #include "plugin/cli/version.h"
 #include "base/mem.h"
-#include "plugin/cli/options.h"
 #include "plugin/cli/output.h"
+#include "plugin/commands/options.h"
 
 #include <curl/curl.h>
 #include <expat.h>

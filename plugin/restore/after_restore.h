@@ -7,7 +7,7 @@
 
 #include "kube/kube_hazards.h"
 #include "kube/side_effects.h"
-#include "plugin/cli/options.h"
+#include "plugin/commands/options.h"
 
 struct cluster;
 struct discovery;

@@ -3,12 +3,12 @@
  */
 #pragma once
 
-#include "plugin/cli/options.h"
 #include "plugin/cluster/discover.h"
 #include "plugin/cluster/member_health.h"
 #include "plugin/cluster/member_snapshot.h"
 #include "plugin/cluster/pki_files.h"
 #include "plugin/cluster/pki_fingerprints.h"
+#include "plugin/commands/options.h"
 #include "snapshot/recipe.h"
 #include "snapshot/seal.h"
 #include "store/store.h"

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "kube/kube_api.h"
-#include "plugin/cli/options.h"
+#include "plugin/commands/options.h"
 
 struct schedule {
 	const char *namespace, *name;

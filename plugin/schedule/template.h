@@ -7,7 +7,7 @@
 #include "base/buf.h"
 #include "base/err.h"
 #include "base/mem.h"
-#include "plugin/cli/options.h"
+#include "plugin/commands/options.h"
 
 enum { TEMPLATE_ITEMS_MAX = 96 };
 

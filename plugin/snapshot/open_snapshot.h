@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "plugin/cli/options.h"
+#include "plugin/commands/options.h"
 #include "plugin/snapshot/memory_file.h"
 #include "snapshot/age/age_key.h"
 #include "snapshot/recipe.h"

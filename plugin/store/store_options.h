@@ -3,7 +3,7 @@
  */
 #pragma once
 
-#include "plugin/cli/options.h"
+#include "plugin/commands/options.h"
 #include "store/store.h"
 
 /*

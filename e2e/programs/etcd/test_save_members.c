@@ -9,7 +9,7 @@
 #include "e2e/programs/etcd/found.h"
 #include "etcd/grpc.h"
 #include "etcd/proto.h"
-#include "plugin/cli/options.h"
+#include "plugin/commands/options.h"
 #include "snapshot/recipe.h"
 #include "snapshot/snapshot_file.h"
 

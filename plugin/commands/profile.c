@@ -1,4 +1,4 @@
-#include "plugin/cluster/profile.h"
+#include "plugin/commands/profile.h"
 
 #include "base/file.h"
 #include "base/yaml.h"

@@ -3,7 +3,7 @@
  */
 #pragma once
 
-#include "plugin/cli/options.h"
+#include "plugin/commands/options.h"
 
 /* The text of a page that `help NAME` prints, such as "disaster"; NULL: there is no such page. */
 const char *help_page(const char *name);

@@ -1,6 +1,6 @@
-#include "plugin/cli/flags.h"
+#include "plugin/commands/flags.h"
 
-#include "plugin/cli/options.h"
+#include "plugin/commands/options.h"
 
 const struct flag global_flags[] = {
 	{ GROUP_OUTPUT, "quiet", 'q', FLAG_BOOL, OPTION(quiet), NULL,

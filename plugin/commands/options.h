@@ -6,7 +6,7 @@
 #include "base/err.h"
 #include "base/text.h"
 #include "kube/kube_settings.h"
-#include "plugin/cli/flags.h"
+#include "plugin/commands/flags.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,4 +1,4 @@
-#include "plugin/cli/help.h"
+#include "plugin/commands/help.h"
 
 #include "base/mem.h"
 #include "base/text.h"

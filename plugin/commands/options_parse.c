@@ -1,11 +1,11 @@
 /* Parses as pflag does. */
-#include "plugin/cli/options.h"
+#include "plugin/commands/options.h"
 
 #include "base/mem.h"
 #include "base/text.h"
-#include "plugin/cli/help.h"
 #include "plugin/cli/output.h"
 #include "plugin/cli/suggest.h"
+#include "plugin/commands/help.h"
 
 #include <ctype.h>
 #include <stdio.h>

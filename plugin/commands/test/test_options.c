@@ -3,9 +3,9 @@
  */
 #include "base/mem.h"
 #include "base/test/check.h"
-#include "plugin/cli/help.h"
-#include "plugin/cli/options.h"
 #include "plugin/cli/test/captured.h"
+#include "plugin/commands/help.h"
+#include "plugin/commands/options.h"
 
 #include <stdlib.h>
 

@@ -1,4 +1,4 @@
-#include "plugin/run/choose_run.h"
+#include "plugin/commands/choose_run.h"
 
 #include "plugin/cli/output.h"
 #include "plugin/cli/prompt.h"

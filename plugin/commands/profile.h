@@ -8,7 +8,7 @@
  */
 #pragma once
 
-#include "plugin/cli/options.h"
+#include "plugin/commands/options.h"
 
 struct arena;
 

@@ -3,7 +3,6 @@
 #include "kube/apiserver_flags.h"
 #include "plugin/cli/output.h"
 #include "plugin/cli/progress.h"
-#include "plugin/drill/drill.h"
 #include "plugin/run/run_playbook.h"
 #include "verbs/drill/drill.h"
 
@@ -13,44 +12,46 @@
 enum { LIMIT_S = 12 * 3600, MARGIN_S = 60, HOUR_S = 3600, STATUS_LEFT = 5 };
 
 /* --node, or the first node that has an API server. */
-static int pick_node(const struct options *opts, const struct discovery *discovery, size_t *out,
-		     struct err *err)
+static int pick_node(const struct browse_settings *settings, const struct discovery *discovery,
+		     size_t *out, struct err *err)
 {
 	const struct cluster *cluster = &discovery->cluster;
 
 	for (size_t i = 0; i < cluster->count; i++)
-		if (opts->node ? strcmp(cluster->members[i].node, opts->node) == 0
-			       : discovery->found[i].has_api) {
+		if (settings->node ? strcmp(cluster->members[i].node, settings->node) == 0
+				   : discovery->found[i].has_api) {
 			*out = i;
 			return 0;
 		}
-	return opts->node ? err_set(err, ERR_USAGE,
-				    "--node=%s: no control-plane node has that name", opts->node)
-			  : err_set(err, ERR_UNSAFE, "no node has a kube-apiserver manifest");
+	return settings->node
+		       ? err_set(err, ERR_USAGE, "--node=%s: no control-plane node has that name",
+				 settings->node)
+		       : err_set(err, ERR_UNSAFE, "no node has a kube-apiserver manifest");
 }
 
 /* Plans a one-member cluster on one node, and runs the checks there. */
 static int prepare_plan(const struct browse *browse, struct certificate *certificate,
 			struct playbook *book, struct err *err)
 {
-	const struct options *opts = browse->opts;
+	const struct browse_settings *settings = browse->settings;
 	struct plan *plan = browse->plan;
 	struct discovery *discovery = browse->discovery;
 	struct play_drill *drill = arena_alloc(plan->arena, sizeof(*drill));
-	unsigned hours = (unsigned)((opts->timeout_ms / 1000 + LIMIT_S) / HOUR_S) + 1;
+	unsigned hours = (unsigned)((settings->drill->timeout_ms / 1000 + LIMIT_S) / HOUR_S) + 1;
 	bool keep[CLUSTER_MEMBERS_MAX] = { false };
 	size_t node = 0;
 
 	if (run_playbook_read(plan, "browse", book, err) ||
-	    plan_for_browse(opts, plan, discovery, err) || drill_cleanup(opts, discovery, err) ||
+	    plan_for_browse(settings->drill->plan, settings->node, plan, discovery, err) ||
+	    drill_cleanup(settings->drill, discovery, err) ||
 	    certificate_make(APISERVER_USER, "127.0.0.1", hours, certificate, err) ||
-	    pick_node(opts, discovery, &node, err))
+	    pick_node(settings, discovery, &node, err))
 		return -1;
 	keep[node] = true;
 	discover_keep_nodes(discovery, keep);
 	drill->alone = drill->api = true;
 	drill->certificate = certificate;
-	if (drill_nodes_settle(opts, plan, discovery, drill, LIMIT_S, err))
+	if (drill_nodes_settle(settings->drill, plan, discovery, drill, LIMIT_S, err))
 		return -1;
 	browse_trim(plan);
 	if (run_playbook_checks(&plan->ctx, discovery, book, err))
@@ -98,7 +99,7 @@ static int play_browse(struct browse *browse, const struct playbook *book, brows
 			     .deadline = browse->deadline };
 	int status = -1;
 
-	progress_begin(&progress, plan->arena, browse->opts->quiet);
+	progress_begin(&progress, plan->arena, browse->settings->drill->print->quiet);
 	if (!journal)
 		return -1;
 	if (!browse->deadline)
@@ -123,27 +124,32 @@ static int play_browse(struct browse *browse, const struct playbook *book, brows
 	return STATUS_LEFT;
 }
 
-int browse_run(const struct options *opts, browse_fn *look, browse_fn *work, struct err *err)
+int browse_run(const struct browse_settings *settings, const char *name, browse_fn *look,
+	       browse_fn *work, const void *arg, struct err *err)
 {
 	scoped(certificate) struct certificate certificate = { .ca = BUF_INIT(1) };
 	scoped(discovery) struct discovery discovery = { .arena = NULL };
 	scoped(plan) struct plan plan = { .arena = NULL };
 	struct playbook book;
-	struct browse browse = { .opts = opts,
+	struct browse browse = { .settings = settings,
+				 .arg = arg,
 				 .plan = &plan,
 				 .discovery = &discovery,
 				 .certificate = &certificate,
-				 .deadline = opts->timeout_ms ? deadline_in(opts->timeout_ms) : 0 };
+				 .deadline = settings->drill->timeout_ms
+						     ? deadline_in(settings->drill->timeout_ms)
+						     : 0 };
 
-	if (drill_nodes_check_flags(opts, err) || plan_open(opts, opts->args[0], &plan, err) ||
-	    (look && look(&browse, err)) || prepare_plan(&browse, &certificate, &book, err))
+	if (drill_nodes_check_flags(settings->drill, err) ||
+	    plan_open(settings->drill->plan, name, &plan, err) || (look && look(&browse, err)) ||
+	    prepare_plan(&browse, &certificate, &book, err))
 		return -1;
 	return play_browse(&browse, &book, work, err);
 }
 
 int browse_timed_out(const struct browse *browse, struct err *err)
 {
-	if (browse->opts->timeout_ms)
+	if (browse->settings->drill->timeout_ms)
 		return err_set(err, ERR_TIMEOUT,
 			       "the run's --timeout expired: removing everything");
 	err_set(err, ERR_TIMEOUT, "a browse ends after %d hours", LIMIT_S / HOUR_S);

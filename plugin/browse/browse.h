@@ -10,15 +10,21 @@
 #include "db/bolt_map.h"
 #include "node/node_ssh.h"
 #include "plugin/cli/temp_dir.h"
-#include "plugin/restore/plan.h"
+#include "plugin/drill/drill.h"
 
 #include <poll.h>
 #include <stdbool.h>
 #include <sys/types.h>
 
+struct browse_settings {
+	const struct drill_settings *drill;
+	const char *node, *write_kubeconfig;
+};
+
 /* The snapshot while its API server runs. */
 struct browse {
-	const struct options *opts;
+	const struct browse_settings *settings;
+	const void *arg; /* of browse_run() */
 	struct plan *plan;
 	/* has one node; signals do not cancel its fleet, see fleet_take_signal() */
 	struct discovery *discovery;
@@ -33,12 +39,13 @@ struct browse {
 typedef int browse_fn(struct browse *browse, struct err *err);
 
 /*
- * Restores the snapshot that the first argument names, calls `work`, and cleans up the node, also
- * after an error, Ctrl-C or --timeout.  Returns the result of `work`, or 5 if the cleanup failed.
+ * Restores the snapshot of that name, calls `work`, and cleans up the node, also after an error,
+ * Ctrl-C or --timeout.  Returns the result of `work`, or 5 if the cleanup failed.
  * `look` (may be NULL) is called once the snapshot is open, before any node is contacted; it can
  * return -1 to stop there.
  */
-int browse_run(const struct options *opts, browse_fn *look, browse_fn *work, struct err *err);
+int browse_run(const struct browse_settings *settings, const char *name, browse_fn *look,
+	       browse_fn *work, const void *arg, struct err *err);
 
 /* The error for a passed deadline.  Returns -1 (TIMEOUT). */
 int browse_timed_out(const struct browse *browse, struct err *err);

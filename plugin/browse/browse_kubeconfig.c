@@ -91,7 +91,7 @@ int browse_kubeconfig_write(const struct browse *browse, unsigned port,
 	static const char name[] = "kubeconfig";
 	scoped(buf) struct buf text = BUF_SECRET(TEXT_MAX);
 	scoped(temp_dir) struct temp_dir scratch = { .fd = -1 };
-	const char *given = browse->opts->write_kubeconfig;
+	const char *given = browse->settings->write_kubeconfig;
 
 	if (build_text(browse, port, &text, err) ||
 	    (given ? write_given_path(given, &text, err)

@@ -361,10 +361,11 @@ static void print_row(const struct grid *grid, size_t row)
 	printf("\n");
 }
 
-void print_list(const struct tree *list, const struct column columns[], const struct options *opts)
+void print_list(const struct tree *list, const struct column columns[],
+		const struct print_settings *print)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	const bool wide = opts->output == OUTPUT_WIDE;
+	const bool wide = print->output == OUTPUT_WIDE;
 	struct grid grid = { .columns = columns, .rows = 1 + tree_count(list) };
 	const struct tree *row = NULL;
 
@@ -379,30 +380,30 @@ void print_list(const struct tree *list, const struct column columns[], const st
 				r ? cell_text(arena, row, &columns[c]) : columns[c].heading;
 			grid.cells[r * grid.count + c] = text;
 			grid.shown[c] = wide || !columns[c].wide;
-			if (strlen(text) > grid.width[c] && (r || !opts->no_headers))
+			if (strlen(text) > grid.width[c] && (r || !print->no_headers))
 				grid.width[c] = strlen(text);
 		}
 	fit_grid(&grid, wide ? 0 : terminal_width(stdout));
-	for (size_t r = opts->no_headers; r < grid.rows; r++)
+	for (size_t r = print->no_headers; r < grid.rows; r++)
 		print_row(&grid, r);
 	fflush(stdout);
 }
 
 int print_items(const char *kind, struct tree *items, const struct column columns[],
-		const struct options *opts, struct err *err)
+		const struct print_settings *print, struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	struct tree *top = tree_map(arena);
 	char text[FIELD_SIZE];
 
-	if (output_is_document(opts->output)) {
+	if (output_is_document(print->output)) {
 		tree_set_kind(arena, top, kind);
 		tree_set(arena, top, "items", items);
-		return print_tree(top, opts->output, err);
+		return print_tree(top, print->output, err);
 	}
-	if (opts->output != OUTPUT_NAME)
-		print_list(items, columns, opts);
-	for (const struct tree *at = items->first; at && opts->output == OUTPUT_NAME;
+	if (print->output != OUTPUT_NAME)
+		print_list(items, columns, print);
+	for (const struct tree *at = items->first; at && print->output == OUTPUT_NAME;
 	     at = at->next) {
 		column_text(at, &columns[0], ",", text);
 		print_line("%s", text);

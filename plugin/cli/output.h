@@ -6,13 +6,28 @@
 
 #include "base/buf.h"
 #include "base/err.h"
+#include "base/text.h"
 #include "base/tree.h"
-#include "plugin/commands/options.h"
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
+
+enum output { OUTPUT_TABLE, OUTPUT_WIDE, OUTPUT_JSON, OUTPUT_YAML, OUTPUT_NAME };
+
+static inline bool output_is_document(enum output output)
+{
+	return output == OUTPUT_JSON || output == OUTPUT_YAML;
+}
+
+/* A boolean flag whose default depends on the situation. */
+enum choice { CHOICE_DEFAULT, CHOICE_TRUE, CHOICE_FALSE };
+
+struct print_settings {
+	enum output output;
+	bool no_headers, quiet;
+};
 
 /* A line of a result, to stdout. */
 void print_line(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
@@ -70,14 +85,15 @@ enum { COLUMNS_MAX = 32 };
  * Prints a table with one row per map in `list`, or nothing if the list is empty.  Missing or empty
  * values show as "<none>".  A narrow terminal hides the last columns, except with -o wide.
  */
-void print_list(const struct tree *list, const struct column columns[], const struct options *opts);
+void print_list(const struct tree *list, const struct column columns[],
+		const struct print_settings *print);
 
 /*
  * Prints `items` in the format of -o: a document of this kind, the first column only (-o name), or
  * a table.  Returns as print_flush().
  */
 int print_items(const char *kind, struct tree *items, const struct column columns[],
-		const struct options *opts, struct err *err);
+		const struct print_settings *print, struct err *err);
 
 /* Calls print_field() for each column that has a value or a `none` text. */
 void print_map(const struct tree *map, const struct column columns[]);

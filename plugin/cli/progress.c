@@ -102,7 +102,7 @@ static void set_seconds(struct arena *arena, struct tree *row, const char *key, 
 
 void progress_table(const struct progress *p, const struct cluster *cluster)
 {
-	static const struct options wide = { .output = OUTPUT_WIDE };
+	static const struct print_settings wide = { .output = OUTPUT_WIDE };
 	struct column columns[CLUSTER_MEMBERS_MAX + 3] = { { "STEP", .key = "STEP" } };
 	scoped(arena) struct arena *arena = arena_new();
 	struct tree *rows = tree_list(arena);

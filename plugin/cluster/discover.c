@@ -328,18 +328,19 @@ static int survey_nodes(struct discovery *d, const struct cluster *where, uint64
 }
 
 /* If the error is that a node is down: adds the flags that leave this node out.  Returns -1. */
-static int hint_if_down(const struct options *opts, struct err *err)
+static int hint_if_down(const struct discover_settings *settings, const struct discovery *d,
+			struct err *err)
 {
-	const bool without = options_takes(opts, "without");
+	const bool without = settings->without->offered;
 
-	if (!discover_is_unreachable(err) || (opts->nodes && !without))
+	if (!discover_is_unreachable(err) || (d->named_nodes && !without))
 		return -1;
-	if (text_same(opts->command, "restore"))
+	if (settings->warns_of_restore)
 		return err_hint(
 			err, "a restore needs every node.  If most nodes work, do not "
 			     "restore.  If most are gone for good, leave them out of --nodes and "
 			     "add --without MEMBER.  See: kubectl etcd-backup help disaster");
-	if (opts->nodes)
+	if (d->named_nodes)
 		return err_hint(err, "bring the node back; if it will never return, leave it out "
 				     "of --nodes and add --without MEMBER");
 	return err_hint(err, "if the node is down, name the others: --nodes name=address,...%s",
@@ -361,12 +362,13 @@ static enum choice has_ca_of(const struct kube *kube, struct discovery *d, const
 }
 
 /* Nodes taken from a recipe or journal may belong to a different cluster with the same name. */
-static int check_earlier_nodes(const struct options *opts, struct discovery *d, struct err *err)
+static int check_earlier_nodes(const struct discover_settings *settings, struct discovery *d,
+			       struct err *err)
 {
 	struct err ignored = ERR_INIT;
 	char wanted[FINGERPRINTS_SIZE];
 	const char *nodes = NULL, *found;
-	scoped(kube) struct kube *kube = kube_new(&opts->kube, &ignored);
+	scoped(kube) struct kube *kube = kube_new(settings->kube, &ignored);
 
 	if (has_ca_of(kube, d, &found, wanted) != CHOICE_FALSE)
 		return 0;
@@ -385,21 +387,21 @@ static int check_earlier_nodes(const struct options *opts, struct discovery *d, 
  * With --nodes, uses the kubeconfig's cluster name if the CA matches, so that a cluster has the
  * same name with and without --nodes.
  */
-static void use_kubeconfig_name(const struct options *opts, struct discovery *d)
+static void use_kubeconfig_name(const struct discover_settings *settings, struct discovery *d)
 {
 	struct err ignored = ERR_INIT;
 	char theirs[FINGERPRINTS_SIZE];
 	const char *ours;
-	scoped(kube) struct kube *kube = kube_new(&opts->kube, &ignored);
+	scoped(kube) struct kube *kube = kube_new(settings->kube, &ignored);
 
 	if (has_ca_of(kube, d, &ours, theirs) == CHOICE_TRUE)
 		d->cluster.name = arena_strdup(d->arena, kube->config.cluster);
 }
 
-int discover(const struct options *opts, const struct recipe *inventory, struct discovery *d,
-	     struct err *err)
+int discover(const struct discover_settings *settings, const struct recipe *inventory,
+	     struct discovery *d, struct err *err)
 {
-	uint64_t end = opts->timeout_ms ? deadline_in(opts->timeout_ms) : UINT64_MAX;
+	uint64_t end = settings->timeout_ms ? deadline_in(settings->timeout_ms) : UINT64_MAX;
 	struct cluster where = { 0 };
 
 	*d = (struct discovery){ .arena = arena_new(),
@@ -409,18 +411,13 @@ int discover(const struct options *opts, const struct recipe *inventory, struct 
 				 .use_earlier_nodes = d->use_earlier_nodes,
 				 .named_nodes_only = d->named_nodes_only,
 				 .direct = d->direct,
-				 .no_ssh = discover_is_direct(opts) };
+				 .named_nodes = d->named_nodes ? d->named_nodes : settings->nodes,
+				 .ssh = *settings->ssh,
+				 .no_ssh = discover_is_direct(settings) };
 	d->cluster.arena = d->arena;
-	d->ssh = (struct ssh_settings){ .user = opts->ssh_user,
-					.key = opts->ssh_key,
-					.port = (unsigned)opts->ssh_port,
-					.known_hosts = opts->ssh_known_hosts,
-					.config = opts->ssh_config,
-					.jump = opts->ssh_jump,
-					.command = opts->ssh_command };
-	int failed = d->no_ssh ? discover_direct(opts, d, &where, err)
-			       : discover_nodes(opts, inventory, d, &where, err);
-	const bool unnamed = opts->nodes && !d->cluster.name && !inventory;
+	int failed = d->no_ssh ? discover_direct(settings, d, &where, err)
+			       : discover_nodes(settings, inventory, d, &where, err);
+	const bool unnamed = d->named_nodes && !d->cluster.name && !inventory;
 	if (!d->cluster.name)
 		d->cluster.name =
 			arena_strdup(d->arena, inventory ? inventory->cluster.name : "kubernetes");
@@ -430,14 +427,14 @@ int discover(const struct options *opts, const struct recipe *inventory, struct 
 	/* etcd may list a member that has no pod in the API: add its node and repeat. */
 	do {
 		if (survey_nodes(d, &where, end, err))
-			return hint_if_down(opts, err);
-	} while (discover_nodes_missing(opts, d, &where));
-	if (d->earlier_nodes && check_earlier_nodes(opts, d, err))
+			return hint_if_down(settings, d, err);
+	} while (discover_nodes_missing(settings, d, &where));
+	if (d->earlier_nodes && check_earlier_nodes(settings, d, err))
 		return -1;
 	for (size_t i = 0; i < d->cluster.count; i++)
-		hint_if_down(opts, &d->found[i].read_error);
+		hint_if_down(settings, d, &d->found[i].read_error);
 	if (unnamed)
-		use_kubeconfig_name(opts, d);
+		use_kubeconfig_name(settings, d);
 	return 0;
 }
 

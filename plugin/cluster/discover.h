@@ -7,15 +7,29 @@
 #include "base/err.h"
 #include "etcd/cluster.h"
 #include "etcd/etcd_api.h"
+#include "kube/kube_settings.h"
 #include "kube/static_pod.h"
 #include "node/fleet.h"
 #include "node/node_ssh.h"
-#include "plugin/commands/options.h"
+#include "plugin/cli/output.h"
+#include "plugin/cluster/without.h"
 #include "snapshot/recipe.h"
 
 struct kube;
 
 enum { WARNINGS_MAX = 32 };
+
+struct discover_settings {
+	const struct kube_settings *kube;
+	const struct ssh_settings *ssh;
+	const struct without_settings *without;
+	const struct store_options *store; /* this and `file` (or NULL): see earlier_nodes.h */
+	const char *file;
+	const char *nodes, *member, *endpoints, *cacert, *cert, *key;
+	bool direct;
+	uint64_t timeout_ms;   /* 0: none */
+	bool warns_of_restore; /* if a node is down, the hint says that a restore may be wrong */
+};
 
 /* What one node and its member said. */
 struct found_node {
@@ -55,6 +69,7 @@ struct discovery {
 	bool use_earlier_nodes;       /* if the API is down, see earlier_nodes.h */
 	bool named_nodes_only;        /* ignore members on nodes outside --nodes */
 	bool direct;                  /* see struct node */
+	const char *named_nodes;      /* replaces --nodes; if NULL, it is set to that */
 
 	bool no_ssh; /* see discover_is_direct(): only the local node can be `read` */
 
@@ -100,11 +115,11 @@ struct discovery {
  * -1: *err is the error of the last failed node; the others have been printed.  Always call
  * discovery_release(), which closes the SSH sessions.
  */
-int discover(const struct options *opts, const struct recipe *inventory, struct discovery *out,
-	     struct err *err);
+int discover(const struct discover_settings *settings, const struct recipe *inventory,
+	     struct discovery *out, struct err *err);
 
 /* Fills only cluster.members, from the etcd pods in the Kubernetes API, without SSH. */
-int discover_api(const struct options *opts, struct discovery *out, struct err *err);
+int discover_api(const struct discover_settings *settings, struct discovery *out, struct err *err);
 
 void discovery_release(struct discovery *discovery);
 #define discovery_scoped discovery_release

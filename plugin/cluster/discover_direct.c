@@ -12,10 +12,10 @@
 
 enum { ASK_MS = 5 * 1000 };
 
-bool discover_is_direct(const struct options *opts)
+bool discover_is_direct(const struct discover_settings *settings)
 {
-	return opts->direct &&
-	       (opts->endpoints || (!opts->nodes && !access(MANIFESTS "/etcd.yaml", F_OK)));
+	return settings->direct &&
+	       (settings->endpoints || (!settings->nodes && !access(MANIFESTS "/etcd.yaml", F_OK)));
 }
 
 /* *pod: NULL if this machine has no such manifest. */
@@ -33,8 +33,8 @@ static int read_manifest(struct arena *arena, const char *name, const struct tre
 }
 
 /* Reads the local member; flags override its manifest.  Without a manifest, its name is NULL. */
-static int read_own_member(const struct options *opts, struct arena *arena, struct member *own,
-			   struct err *err)
+static int read_own_member(const struct discover_settings *settings, struct arena *arena,
+			   struct member *own, struct err *err)
 {
 	const struct tree *pod;
 
@@ -42,9 +42,9 @@ static int read_own_member(const struct options *opts, struct arena *arena, stru
 		return -1;
 	if (pod && static_pod_member(arena, pod, own, err))
 		return err_in(err, MANIFESTS "/etcd.yaml");
-	own->ca_file = opts->cacert ? opts->cacert : own->ca_file;
-	own->cert_file = opts->cert ? opts->cert : own->cert_file;
-	own->key_file = opts->key ? opts->key : own->key_file;
+	own->ca_file = settings->cacert ? settings->cacert : own->ca_file;
+	own->cert_file = settings->cert ? settings->cert : own->cert_file;
+	own->key_file = settings->key ? settings->key : own->key_file;
 	return 0;
 }
 
@@ -117,17 +117,17 @@ static void add_member(struct arena *arena, const struct member *own,
 	where->count++;
 }
 
-int discover_direct(const struct options *opts, struct discovery *d, struct cluster *where,
-		    struct err *err)
+int discover_direct(const struct discover_settings *settings, struct discovery *d,
+		    struct cluster *where, struct err *err)
 {
 	struct arena *arena = d->arena;
 	struct member own = { .name = NULL };
 	struct etcd_members list;
 
-	if (read_own_member(opts, arena, &own, err))
+	if (read_own_member(settings, arena, &own, err))
 		return -1;
-	const char *urls =
-		arena_join_list(arena, own.client_url, ",", opts->endpoints ? opts->endpoints : "");
+	const char *urls = arena_join_list(arena, own.client_url, ",",
+					   settings->endpoints ? settings->endpoints : "");
 	for (; *urls; urls += strcspn(urls, ","), urls += *urls == ',') {
 		if (!strcspn(urls, ","))
 			continue;
@@ -136,7 +136,7 @@ int discover_direct(const struct options *opts, struct discovery *d, struct clus
 		*err = ERR_INIT;
 		if (ask_for_members(&own, first_url(arena, urls), &list, err))
 			continue;
-		if (list.count == 1 && !opts->member &&
+		if (list.count == 1 && !settings->member &&
 		    check_only_member(arena, own, urls, &list.list[0], err))
 			return -1;
 		for (size_t i = 0; i < list.count; i++)

@@ -38,13 +38,15 @@ int discover_parse_nodes(const char *text, struct arena *arena, struct cluster *
 	return out->count ? 0 : err_set(err, ERR_USAGE, "--nodes is empty");
 }
 
-static uint64_t request_deadline(const struct options *opts)
+static uint64_t request_deadline(const struct discover_settings *settings)
 {
-	return deadline_in(opts->kube.request_timeout_ms ? opts->kube.request_timeout_ms : DAY_MS);
+	return deadline_in(settings->kube->request_timeout_ms ? settings->kube->request_timeout_ms
+							      : DAY_MS);
 }
 
-static int read_etcd_pod(const struct options *opts, struct arena *arena, struct kube *kube,
-			 const struct tree *pod, struct member *m, struct err *err)
+static int read_etcd_pod(const struct discover_settings *settings, struct arena *arena,
+			 struct kube *kube, const struct tree *pod, struct member *m,
+			 struct err *err)
 {
 	const char *name = tree_text(tree_at(pod, "metadata", "name", NULL));
 
@@ -53,7 +55,8 @@ static int read_etcd_pod(const struct options *opts, struct arena *arena, struct
 	if (!m->node)
 		return err_set(err, ERR_KUBE, "pod %s has no node", name ? name : "?");
 	if (!m->address)
-		m->address = kube_node_address(kube, arena, m->node, request_deadline(opts), err);
+		m->address =
+			kube_node_address(kube, arena, m->node, request_deadline(settings), err);
 	if (!m->address)
 		return err_in(err, "node %s", m->node);
 	m->pod = arena_strdup(arena, name);
@@ -61,24 +64,24 @@ static int read_etcd_pod(const struct options *opts, struct arena *arena, struct
 }
 
 /* -1: also when the API answered, but has no etcd pods. */
-static int find_etcd_pods(const struct options *opts, struct discovery *d, struct cluster *pods,
-			  struct err *err)
+static int find_etcd_pods(const struct discover_settings *settings, struct discovery *d,
+			  struct cluster *pods, struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	scoped(kube) struct kube *kube = kube_new(&opts->kube, err);
+	scoped(kube) struct kube *kube = kube_new(settings->kube, err);
 
 	if (!kube)
 		return -1;
 	d->cluster.name = arena_strdup(d->arena, kube->config.cluster);
 	const struct tree *list =
-		kube_pods(kube, arena, "component=etcd", request_deadline(opts), err);
+		kube_pods(kube, arena, "component=etcd", request_deadline(settings), err);
 	if (!list)
 		return -1;
 	for (const struct tree *pod = list->first; pod; pod = pod->next) {
 		if (pods->count == CLUSTER_MEMBERS_MAX)
 			return err_set(err, ERR_KUBE, "more than %d etcd pods",
 				       CLUSTER_MEMBERS_MAX);
-		if (read_etcd_pod(opts, d->arena, kube, pod, &pods->members[pods->count], err))
+		if (read_etcd_pod(settings, d->arena, kube, pod, &pods->members[pods->count], err))
 			return -1;
 		pods->count++;
 	}
@@ -91,14 +94,14 @@ static int find_etcd_pods(const struct options *opts, struct discovery *d, struc
 }
 
 /* If etcd is external there are no etcd pods, but the API servers' manifests say where it is. */
-static int find_apiserver_pods(const struct options *opts, struct arena *strings,
+static int find_apiserver_pods(const struct discover_settings *settings, struct arena *strings,
 			       struct cluster *where)
 {
 	struct err ignored = ERR_INIT;
 	scoped(arena) struct arena *arena = arena_new();
-	scoped(kube) struct kube *kube = kube_new(&opts->kube, &ignored);
+	scoped(kube) struct kube *kube = kube_new(settings->kube, &ignored);
 	const struct tree *list = kube ? kube_pods(kube, arena, "component=kube-apiserver",
-						   request_deadline(opts), &ignored)
+						   request_deadline(settings), &ignored)
 				       : NULL;
 
 	for (const struct tree *pod = list ? list->first : NULL;
@@ -114,15 +117,15 @@ static int find_apiserver_pods(const struct options *opts, struct arena *strings
 }
 
 /* Moves the --without members to d->left_out, so that we never log in to their nodes. */
-static int leave_out_members(const struct options *opts, struct discovery *d, struct cluster *where,
-			     struct err *err)
+static int leave_out_members(const struct without_settings *without, struct discovery *d,
+			     struct cluster *where, struct err *err)
 {
 	size_t kept = 0;
 
 	d->left_out.count = 0;
 	for (size_t i = 0; i < where->count; i++) {
 		const struct member *m = &where->members[i];
-		if (without_has(opts, m->name) || without_has(opts, m->node))
+		if (without_has(without, m->name) || without_has(without, m->node))
 			d->left_out.members[d->left_out.count++] = *m;
 		else
 			where->members[kept++] = *m;
@@ -130,16 +133,16 @@ static int leave_out_members(const struct options *opts, struct discovery *d, st
 	where->count = kept;
 	return kept ? 0
 		    : err_set(err, ERR_USAGE, "--without %s leaves no member",
-			      without_text(opts, d->arena));
+			      without_text(without, d->arena));
 }
 
 /* Only names and addresses: all else in the recipe may have changed since. */
-static int use_inventory(const struct options *opts, const struct cluster *inventory,
+static int use_inventory(const struct discover_settings *settings, const struct cluster *inventory,
 			 struct discovery *d, struct cluster *where, struct err *err)
 {
 	where->count = inventory->count;
 	memcpy(where->members, inventory->members, sizeof(where->members));
-	int failed = leave_out_members(opts, d, where, err);
+	int failed = leave_out_members(settings->without, d, where, err);
 
 	for (size_t i = 0; i < where->count; i++) {
 		const struct member *m = &where->members[i];
@@ -153,10 +156,10 @@ static int use_inventory(const struct options *opts, const struct cluster *inven
 	return failed;
 }
 
-static void set_cluster_name(const struct options *opts, struct discovery *d)
+static void set_cluster_name(const struct discover_settings *settings, struct discovery *d)
 {
 	struct err err = ERR_INIT;
-	scoped(kube) struct kube *kube = kube_new(&opts->kube, &err);
+	scoped(kube) struct kube *kube = kube_new(settings->kube, &err);
 
 	if (kube)
 		d->cluster.name = arena_strdup(d->arena, kube->config.cluster);
@@ -165,8 +168,9 @@ static void set_cluster_name(const struct options *opts, struct discovery *d)
 }
 
 /* Fills `out` with previously known nodes.  Returns a description of the source, or NULL. */
-static const char *find_earlier(const struct options *opts, const struct recipe *inventory,
-				struct discovery *d, struct cluster *out)
+static const char *find_earlier(const struct discover_settings *settings,
+				const struct recipe *inventory, struct discovery *d,
+				struct cluster *out)
 {
 	struct err ignored = ERR_INIT;
 
@@ -176,38 +180,38 @@ static const char *find_earlier(const struct options *opts, const struct recipe 
 	}
 	if (!d->use_earlier_nodes)
 		return NULL;
-	scoped(kube) struct kube *kube = kube_new(&opts->kube, &ignored);
-	return kube ? earlier_nodes_find(opts, &kube->config, d->arena, out) : NULL;
+	scoped(kube) struct kube *kube = kube_new(settings->kube, &ignored);
+	return kube ? earlier_nodes_find(settings, &kube->config, d->arena, out) : NULL;
 }
 
-int discover_nodes(const struct options *opts, const struct recipe *inventory, struct discovery *d,
-		   struct cluster *where, struct err *err)
+int discover_nodes(const struct discover_settings *settings, const struct recipe *inventory,
+		   struct discovery *d, struct cluster *where, struct err *err)
 {
 	struct err api_err = ERR_INIT;
 	struct cluster earlier;
 
-	if (opts->nodes) {
-		if (opts->kube.kubeconfig || opts->kube.context)
-			set_cluster_name(opts, d);
-		if (discover_parse_nodes(opts->nodes, d->arena, where, err))
+	if (d->named_nodes) {
+		if (settings->kube->kubeconfig || settings->kube->context)
+			set_cluster_name(settings, d);
+		if (discover_parse_nodes(d->named_nodes, d->arena, where, err))
 			return -1;
-		return leave_out_members(opts, d, where, err);
+		return leave_out_members(settings->without, d, where, err);
 	}
-	if (!find_etcd_pods(opts, d, where, &api_err))
-		return leave_out_members(opts, d, where, err);
+	if (!find_etcd_pods(settings, d, where, &api_err))
+		return leave_out_members(settings->without, d, where, err);
 	*where = (struct cluster){ 0 };
-	const char *source = find_earlier(opts, inventory, d, &earlier);
+	const char *source = find_earlier(settings, inventory, d, &earlier);
 	if (source) {
 		print_warning("%s%s",
 			      d->api_answered ? "" : "a request to the Kubernetes API failed: ",
 			      api_err.text);
 		print_notice("Going on over SSH, with the node addresses from %s.", source);
 		d->earlier_nodes = true;
-		return use_inventory(opts, &earlier, d, where, err);
+		return use_inventory(settings, &earlier, d, where, err);
 	}
-	if (d->api_answered && !find_apiserver_pods(opts, d->arena, where)) {
+	if (d->api_answered && !find_apiserver_pods(settings, d->arena, where)) {
 		print_warning("%s; using the nodes of the API server pods", api_err.text);
-		return leave_out_members(opts, d, where, err);
+		return leave_out_members(settings->without, d, where, err);
 	}
 	*err = api_err;
 	if (!err->hint[0])
@@ -232,26 +236,29 @@ static bool has_etcd_manifest(const struct discovery *d, const char *name, const
 }
 
 /* The address of the node with this member's name and host; NULL: the API has none. */
-static const char *find_node_address(const struct options *opts, struct arena *arena,
+static const char *find_node_address(const struct discover_settings *settings, struct arena *arena,
 				     const struct member *m)
 {
 	struct err err = ERR_INIT;
-	scoped(kube) struct kube *kube = kube_new(&opts->kube, &err);
+	scoped(kube) struct kube *kube = kube_new(settings->kube, &err);
 	scoped(mem) char *host = url_host(m->peer_url);
 	const char *address =
-		kube ? kube_node_address(kube, arena, m->name, request_deadline(opts), &err) : NULL;
+		kube ? kube_node_address(kube, arena, m->name, request_deadline(settings), &err)
+		     : NULL;
 
 	return !text_is_address(host) || text_same(address, host) ? address : NULL;
 }
 
-bool discover_nodes_missing(const struct options *opts, struct discovery *d, struct cluster *where)
+bool discover_nodes_missing(const struct discover_settings *settings, struct discovery *d,
+			    struct cluster *where)
 {
 	for (size_t i = 0; d->api_answered && i < d->missing_count; i++) {
 		const struct member *m = &d->missing[i];
-		bool known = without_has(opts, m->name) || where->count == CLUSTER_MEMBERS_MAX;
+		bool known = without_has(settings->without, m->name) ||
+			     where->count == CLUSTER_MEMBERS_MAX;
 		for (size_t k = 0; k < where->count; k++)
 			known |= strcmp(where->members[k].node, m->name) == 0;
-		const char *address = known ? NULL : find_node_address(opts, d->arena, m);
+		const char *address = known ? NULL : find_node_address(settings, d->arena, m);
 		if (!address || !has_etcd_manifest(d, m->name, address))
 			continue;
 		log_at(1, "%s: the API has the node, but no etcd pod on it", m->name);
@@ -262,9 +269,9 @@ bool discover_nodes_missing(const struct options *opts, struct discovery *d, str
 	return false;
 }
 
-int discover_api(const struct options *opts, struct discovery *d, struct err *err)
+int discover_api(const struct discover_settings *settings, struct discovery *d, struct err *err)
 {
 	*d = (struct discovery){ .arena = arena_new() };
 	d->cluster.arena = d->arena;
-	return find_etcd_pods(opts, d, &d->cluster, err);
+	return find_etcd_pods(settings, d, &d->cluster, err);
 }

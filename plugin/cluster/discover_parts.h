@@ -8,13 +8,13 @@
 /* --- discover_nodes.c: on which nodes to look for members of etcd. */
 
 /*
- * Fills `where` with each node's name and address from the first available source: --nodes, the
+ * Fills `where` with each node's name and address from the first source of: d->named_nodes, the
  * etcd pods (with their member settings), `inventory` (may be NULL), earlier_nodes.h, the API
  * server pods.  Omits the --without members.  Sets the cluster's name if a kubeconfig has it.
  * Strings live in d->arena.  -1: USAGE, KUBE, CONFIG, TIMEOUT.
  */
-int discover_nodes(const struct options *opts, const struct recipe *inventory, struct discovery *d,
-		   struct cluster *where, struct err *err);
+int discover_nodes(const struct discover_settings *settings, const struct recipe *inventory,
+		   struct discovery *d, struct cluster *where, struct err *err);
 
 /*
  * After a restore of older data the API may lack an etcd pod for half a minute.  So, for each
@@ -22,7 +22,8 @@ int discover_nodes(const struct options *opts, const struct recipe *inventory, s
  * member's peer URL as its address, and there is an etcd manifest on it, adds the node to `where`.
  * Returns whether it added one; call it again for more.
  */
-bool discover_nodes_missing(const struct options *opts, struct discovery *d, struct cluster *where);
+bool discover_nodes_missing(const struct discover_settings *settings, struct discovery *d,
+			    struct cluster *where);
 
 /* Reads --nodes: "name=address,...".  An address alone is also the name.  -1: USAGE. */
 int discover_parse_nodes(const char *text, struct arena *arena, struct cluster *out,
@@ -34,14 +35,14 @@ int discover_parse_nodes(const char *text, struct arena *arena, struct cluster *
  */
 
 /* Whether --direct needs no SSH: there are --endpoints, or a local manifest and no --nodes. */
-bool discover_is_direct(const struct options *opts);
+bool discover_is_direct(const struct discover_settings *settings);
 
 /*
  * Fills `where` with the members that etcd lists, and how to ask each.  The first member or
  * endpoint that answers is enough.  -1: CONFIG (manifest, flags), ETCD (none answers).
  */
-int discover_direct(const struct options *opts, struct discovery *d, struct cluster *where,
-		    struct err *err);
+int discover_direct(const struct discover_settings *settings, struct discovery *d,
+		    struct cluster *where, struct err *err);
 
 /* Copies the members from `where`, and reads the local API server manifest if there is one. */
 int discover_direct_read(struct discovery *d, const struct cluster *where, struct err *err);

@@ -33,7 +33,7 @@ static bool belongs_to_cluster(const struct recipe *recipe, const struct kubecon
 	return text_same(recipe->cluster.name, config->cluster);
 }
 
-static const char *find_recipe(const struct options *opts, const char *url,
+static const char *find_recipe(const struct store_options *settings, const char *url,
 			       const struct kubeconfig *config, struct arena *arena,
 			       struct cluster *out)
 {
@@ -41,7 +41,7 @@ static const char *find_recipe(const struct options *opts, const char *url,
 	scoped(catalog) struct catalog catalog = { .arena = NULL };
 	struct err err = ERR_INIT;
 
-	if (store_options_open(opts, url, -1, &store, &err) ||
+	if (store_options_open(settings, url, -1, &store, &err) ||
 	    catalog_read(store, &catalog, &err)) {
 		log_at(1, "%s: %s", url, err.text);
 		return NULL;
@@ -96,20 +96,22 @@ static int note_run(void *arg, const struct journal_story *story, const struct e
 	return 0;
 }
 
-const char *earlier_nodes_find(const struct options *opts, const struct kubeconfig *config,
-			       struct arena *arena, struct cluster *out)
+const char *earlier_nodes_find(const struct discover_settings *settings,
+			       const struct kubeconfig *config, struct arena *arena,
+			       struct cluster *out)
 {
 	scoped(arena) struct arena *journals = arena_new();
 	struct last_run last = { .cluster = config->cluster };
-	const char *file = opts->arg_count ? opts->args[0] : "", *slash = strrchr(file, '/');
+	const char *file = settings->file ? settings->file : "", *slash = strrchr(file, '/');
 	const char *const places[] = {
-		opts->to, opts->from,
+		settings->store->to, settings->store->from,
 		slash ? arena_strndup(arena, file, (size_t)(slash + 1 - file)) : NULL, "."
 	};
 
 	for (size_t i = 0; i < sizeof(places) / sizeof(places[0]); i++) {
 		const char *source =
-			places[i] ? find_recipe(opts, places[i], config, arena, out) : NULL;
+			places[i] ? find_recipe(settings->store, places[i], config, arena, out)
+				  : NULL;
 		if (source)
 			return source;
 	}

@@ -4,9 +4,8 @@
 #pragma once
 
 #include "base/tree.h"
-#include "etcd/cluster.h"
 #include "kube/kubeconfig.h"
-#include "plugin/commands/options.h"
+#include "plugin/cluster/discover.h"
 
 /*
  * Fills `out` with member names and addresses (in `arena`) from the newest recipe of the
@@ -14,8 +13,9 @@
  * falls back to the last local journal.  Returns a description of the source, or NULL.  Cluster
  * names are not unique, so the caller must check the CA on the nodes.
  */
-const char *earlier_nodes_find(const struct options *opts, const struct kubeconfig *config,
-			       struct arena *arena, struct cluster *out);
+const char *earlier_nodes_find(const struct discover_settings *settings,
+			       const struct kubeconfig *config, struct arena *arena,
+			       struct cluster *out);
 
 /*
  * Fills `out` with the name, node and address of each member in a journal header.  The strings

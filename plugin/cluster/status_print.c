@@ -108,7 +108,7 @@ struct tree *status_document(struct arena *arena, const struct status *s)
 }
 
 static void print_members(struct arena *arena, const struct status *s, const struct tree *document,
-			  const struct options *opts)
+			  const struct print_settings *print)
 {
 	static const struct column columns[] = {
 		{ "NAME", .key = "node" },
@@ -144,7 +144,7 @@ static void print_members(struct arena *arena, const struct status *s, const str
 						: arena_printf(arena, "%lldd",
 							       (long long)m->certificate_days));
 	}
-	print_list(members, columns, opts);
+	print_list(members, columns, print);
 }
 
 static void print_backup(const struct status *s)
@@ -187,21 +187,21 @@ static void print_cronjobs(const struct status *s)
 	}
 }
 
-int status_print(const struct status *s, const struct options *opts, struct err *err)
+int status_print(const struct status *s, const struct print_settings *print, struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	const struct tree *document = status_document(arena, s);
 
-	if (output_is_document(opts->output))
-		return print_tree(document, opts->output, err);
-	if (opts->output == OUTPUT_NAME) {
+	if (output_is_document(print->output))
+		return print_tree(document, print->output, err);
+	if (print->output == OUTPUT_NAME) {
 		for (size_t i = 0; i < s->found->cluster.count; i++) {
 			const char *name = s->found->cluster.members[i].name;
 			print_line("member/%s", name ? name : s->found->nodes[i].name);
 		}
 		return print_flush(err);
 	}
-	print_members(arena, s, document, opts);
+	print_members(arena, s, document, print);
 	bool has_cronjobs = s->cronjobs && s->cronjobs->first;
 	if (s->backup.url || s->alarm_count || s->advice_count || has_cronjobs)
 		print_line("%s", "");

@@ -10,7 +10,7 @@
  * To stdout, in the format of --output.  For people: a table with a row for each member, then the
  * newest snapshot if a store was asked, the alarms, and advice.  -1: as print_flush.
  */
-int status_print(const struct status *status, const struct options *opts, struct err *err);
+int status_print(const struct status *status, const struct print_settings *print, struct err *err);
 
 /*
  * What -o json and -o yaml print: kind ClusterStatus, apiVersion etcd-backup/v1.  Without a store

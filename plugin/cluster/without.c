@@ -3,35 +3,35 @@
 #include "base/mem.h"
 #include "base/text.h"
 
-/* One name in opts->without. */
+/* One name in without->names. */
 struct cursor {
 	const char *at; /* NULL: before the first */
 	size_t len;
-	size_t item; /* the index in opts->without of the text that `at` points into */
+	size_t item; /* the index in without->names of the text that `at` points into */
 };
 
-static bool next_name(const struct options *opts, struct cursor *cursor)
+static bool next_name(const struct without_settings *without, struct cursor *cursor)
 {
 	if (cursor->at && cursor->at[cursor->len] == ',') {
 		cursor->at += cursor->len + 1;
 	} else {
 		cursor->item += cursor->at != NULL;
-		if (cursor->item >= opts->without.count)
+		if (cursor->item >= without->names.count)
 			return false;
-		cursor->at = opts->without.items[cursor->item];
+		cursor->at = without->names.items[cursor->item];
 	}
 	cursor->len = strcspn(cursor->at, ",");
 	return true;
 }
 
-bool without_any(const struct options *opts)
+bool without_any(const struct without_settings *without)
 {
-	return opts->without.count > 0;
+	return without->names.count > 0;
 }
 
-bool without_has(const struct options *opts, const char *name)
+bool without_has(const struct without_settings *without, const char *name)
 {
-	for (struct cursor cursor = { 0 }; name && next_name(opts, &cursor);)
+	for (struct cursor cursor = { 0 }; name && next_name(without, &cursor);)
 		if (strlen(name) == cursor.len && strncmp(cursor.at, name, cursor.len) == 0)
 			return true;
 	return false;
@@ -45,11 +45,12 @@ static bool has_text(const char *const names[], size_t count, const char *name)
 	return false;
 }
 
-size_t without_list(const struct options *opts, struct arena *arena, const char *names[WITHOUT_MAX])
+size_t without_list(const struct without_settings *without, struct arena *arena,
+		    const char *names[WITHOUT_MAX])
 {
 	size_t count = 0;
 
-	for (struct cursor cursor = { 0 }; count < WITHOUT_MAX && next_name(opts, &cursor);) {
+	for (struct cursor cursor = { 0 }; count < WITHOUT_MAX && next_name(without, &cursor);) {
 		const char *name = arena_strndup(arena, cursor.at, cursor.len);
 		if (!has_text(names, count, name))
 			names[count++] = name;
@@ -57,10 +58,10 @@ size_t without_list(const struct options *opts, struct arena *arena, const char 
 	return count;
 }
 
-const char *without_text(const struct options *opts, struct arena *arena)
+const char *without_text(const struct without_settings *without, struct arena *arena)
 {
 	const char *names[WITHOUT_MAX], *text = "";
-	size_t count = without_list(opts, arena, names);
+	size_t count = without_list(without, arena, names);
 
 	for (size_t i = 0; i < count; i++)
 		text = arena_join_list(arena, text, ",", names[i]);

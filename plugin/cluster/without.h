@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "plugin/commands/options.h"
+#include "base/text.h"
 
 #include <stdbool.h>
 
@@ -12,15 +12,22 @@ struct arena;
 
 enum { WITHOUT_MAX = 64 };
 
+struct without_settings {
+	struct texts names;
+	bool assume_down;
+	bool offered;         /* hints may suggest --without */
+	bool names_unstarted; /* a name that etcd does not list may mean its member without a name */
+};
+
 /* Whether --without lists `name`.  False for NULL. */
-bool without_has(const struct options *opts, const char *name);
-bool without_any(const struct options *opts);
+bool without_has(const struct without_settings *without, const char *name);
+bool without_any(const struct without_settings *without);
 
 /*
  * All names, each once, in the order that they were given; at most WITHOUT_MAX.  Returns how many.
  */
-size_t without_list(const struct options *opts, struct arena *arena,
+size_t without_list(const struct without_settings *without, struct arena *arena,
 		    const char *names[WITHOUT_MAX]);
 
 /* All names as one argument: "cp-2,cp-3". */
-const char *without_text(const struct options *opts, struct arena *arena);
+const char *without_text(const struct without_settings *without, struct arena *arena);

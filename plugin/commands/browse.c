@@ -4,7 +4,7 @@
  */
 #include "plugin/browse/browse.h"
 #include "base/mem.h"
-#include "plugin/cli/output.h"
+#include "plugin/commands/options.h"
 
 #include <signal.h>
 #include <unistd.h>
@@ -15,7 +15,7 @@ enum { WAIT_MS = 1000, POLL_CHILD_MS = 50 };
 static int start_child(const struct browse *browse, const struct browse_kubeconfig *config,
 		       struct browse_process *child, struct err *err)
 {
-	char *const *command = browse->opts->program_args;
+	char *const *command = browse->arg;
 
 	if (command) {
 		scoped(mem) char *kubeconfig = mem_printf("KUBECONFIG=%s", config->path);
@@ -24,7 +24,7 @@ static int start_child(const struct browse *browse, const struct browse_kubeconf
 	}
 	print_notice("The kubeconfig for %s (read-only): %s", browse->plan->snapshot.shown,
 		     config->path);
-	if (browse->opts->write_kubeconfig || !isatty(STDIN_FILENO)) {
+	if (browse->settings->write_kubeconfig || !isatty(STDIN_FILENO)) {
 		print_notice("Press Ctrl-C to stop and clean up.");
 		return 0;
 	}
@@ -85,13 +85,14 @@ static int browse_with_kubectl(struct browse *browse, struct err *err)
 
 static int cmd_browse(const struct options *opts, struct err *err)
 {
-	return browse_run(opts, NULL, browse_with_kubectl, err);
+	return browse_run(&opts->browse, opts->args[0], NULL, browse_with_kubectl,
+			  opts->program_args, err);
 }
 
 static const struct flag browse_flags[] = {
-	{ GROUP_ACTION, "node", 0, FLAG_TEXT, OPTION(node), "NAME",
+	{ GROUP_ACTION, "node", 0, FLAG_TEXT, OPTION(browse.node), "NAME",
 	  "Use this control-plane node (default: the first)" },
-	{ GROUP_OUTPUT, "write-kubeconfig", 0, FLAG_TEXT, OPTION(write_kubeconfig), "FILE",
+	{ GROUP_OUTPUT, "write-kubeconfig", 0, FLAG_TEXT, OPTION(browse.write_kubeconfig), "FILE",
 	  "Write the kubeconfig here (default: a temporary file); it is removed at the end" },
 	{ 0 },
 };

@@ -1,8 +1,6 @@
 #include "plugin/commands/choose_run.h"
 
-#include "plugin/cli/output.h"
 #include "plugin/cli/prompt.h"
-#include "plugin/run/run_playbook.h"
 
 #include <string.h>
 
@@ -41,16 +39,6 @@ void choose_fitting_runs(const struct run_list *all, run_fits *fits, uint64_t ol
 			out->list[out->count++] = all->list[i];
 }
 
-static int run_named(const struct options *opts, const char *run, run_command *command,
-		     struct err *err)
-{
-	struct options named = *opts;
-
-	named.args[0] = run;
-	named.arg_count = 1;
-	return command(&named, err);
-}
-
 /* The run whose name ends in `typed`.  NULL: none does, or several. */
 static const char *run_by_suffix(const struct run_list *runs, const char *typed)
 {
@@ -71,26 +59,26 @@ static int choose_run(const struct options *opts, run_fits *fits, const char *wh
 		      char out[RUN_ID_SIZE], struct err *err)
 {
 	scoped(discovery) struct discovery discovery = { .arena = NULL };
-	const bool only_shows = fits == run_is_unfinished && !opts->undo && !opts->yes;
+	const bool only_shows = fits == run_is_unfinished && !opts->run.undo && !opts->run.yes;
 	const bool wants_list =
-		opts->output == OUTPUT_NAME ? only_shows : opts->output != OUTPUT_TABLE;
+		opts->print.output == OUTPUT_NAME ? only_shows : opts->print.output != OUTPUT_TABLE;
 	/* -o name stays with the runs that a script would pass on to resume */
-	const bool shows_all = only_shows && wants_list && opts->output != OUTPUT_NAME;
-	const bool may_ask = prompt_possible() && !wants_list && !opts->yes;
+	const bool shows_all = only_shows && wants_list && opts->print.output != OUTPUT_NAME;
+	const bool may_ask = prompt_possible() && !wants_list && !opts->run.yes;
 	struct run_list *runs;
 	char typed[100];
 
-	if (list_runs_find(opts, &discovery, &runs, err))
+	if (list_runs_find(&opts->discover, &discovery, &runs, err))
 		return -1;
 	struct run_list fitting;
 	choose_fitting_runs(runs, fits, 0, &fitting);
 	const char *run = fitting.count == 1 ? fitting.list[0].earlier.run : NULL;
-	if (!run && opts->yes && !fitting.count)
+	if (!run && opts->run.yes && !fitting.count)
 		return err_set(err, ERR_UNSAFE, "there is no %s", what);
-	if (!run || (!may_ask && !opts->yes && !options_is_dry_run(opts))) {
+	if (!run || (!may_ask && !opts->run.yes && !options_is_dry_run(opts))) {
 		const struct run_list *shown = fitting.count && !shows_all ? &fitting : runs;
-		if (only_shows ? list_runs_print(opts, discovery.arena, shown, err)
-			       : list_runs_offer(opts, discovery.arena, shown, err))
+		if (only_shows ? list_runs_print(&opts->print, discovery.arena, shown, err)
+			       : list_runs_offer(&opts->print, discovery.arena, shown, err))
 			return -1;
 		if (only_shows && !fitting.count && runs->count)
 			print_notice("All these runs have finished: there is nothing to resume.");
@@ -120,10 +108,10 @@ int with_run(const struct options *opts, run_fits *fits, const char *what, run_c
 	char run[RUN_ID_SIZE] = "";
 
 	if (opts->arg_count)
-		return command(opts, err);
+		return command(opts, opts->args[0], err);
 	if (choose_run(opts, fits, what, run, err))
 		return -1;
-	return run[0] ? run_named(opts, run, command, err) : 0;
+	return run[0] ? command(opts, run, err) : 0;
 }
 
 /* Copies the names of the runs that the user agreed to, newest first; *count 0: there are none. */
@@ -133,7 +121,8 @@ static int agree_on_old_runs(const struct options *opts, run_fits *fits,
 	scoped(discovery) struct discovery discovery = { .arena = NULL };
 	struct run_list *runs, old;
 
-	if (run_playbook_may_ask(opts, err) || list_runs_find(opts, &discovery, &runs, err))
+	if (run_playbook_may_ask(&opts->run, err) ||
+	    list_runs_find(&opts->discover, &discovery, &runs, err))
 		return -1;
 	choose_fitting_runs(runs, fits, opts->older_than_ms, &old);
 	*count = old.count;
@@ -143,22 +132,20 @@ static int agree_on_old_runs(const struct options *opts, run_fits *fits,
 	}
 	for (size_t i = 0; i < old.count; i++)
 		memcpy(names[i], old.list[i].earlier.run, strlen(old.list[i].earlier.run) + 1);
-	if (list_runs_offer(opts, discovery.arena, &old, err))
+	if (list_runs_offer(&opts->print, discovery.arena, &old, err))
 		return -1;
-	return run_playbook_ask(opts, discovery.cluster.name, err);
+	return run_playbook_ask(&opts->run, discovery.cluster.name, err);
 }
 
 int with_old_runs(const struct options *opts, run_fits *fits, run_command *command, struct err *err)
 {
 	char names[RUNS_MAX][RUN_ID_SIZE];
-	struct options agreed = *opts;
 	size_t count;
 	int status = 0;
 
 	if (agree_on_old_runs(opts, fits, names, &count, err))
 		return -1;
-	agreed.yes = true;
 	while (!status && count--)
-		status = run_named(&agreed, names[count], command, err);
+		status = command(opts, names[count], err);
 	return status;
 }

@@ -3,9 +3,10 @@
  */
 #pragma once
 
+#include "plugin/commands/options.h"
 #include "plugin/run/list_runs.h"
 
-typedef int run_command(const struct options *opts, struct err *err);
+typedef int run_command(const struct options *opts, const char *run, struct err *err);
 
 /* Whether a command can do something with that run. */
 typedef bool run_fits(const struct earlier_run *run);
@@ -27,7 +28,7 @@ int with_run(const struct options *opts, run_fits *fits, const char *what, run_c
 
 /*
  * Asks once, then calls the command with each run that fits --older-than, oldest first.  Stops at
- * the first failure and returns it.
+ * the first failure and returns it.  The command must not ask again.
  */
 int with_old_runs(const struct options *opts, run_fits *fits, run_command *command,
 		  struct err *err);

@@ -1,10 +1,8 @@
 /*
  * clean: removes the old data and the state files that an earlier run kept.
  */
-#include "plugin/cli/output.h"
 #include "plugin/commands/choose_run.h"
 #include "plugin/run/find_run.h"
-#include "plugin/run/run_playbook.h"
 
 static void show_plan(const struct plan *plan, const struct earlier_run *earlier)
 {
@@ -36,7 +34,7 @@ static bool any_kept(const struct play_ctx *ctx)
 	return false;
 }
 
-static int clean_run(const struct options *opts, struct err *err)
+static int clean_run(const struct options *opts, const char *run, struct err *err)
 {
 	scoped(discovery) struct discovery discovery = { .arena = NULL };
 	scoped(plan) struct plan plan = { .arena = NULL };
@@ -44,17 +42,17 @@ static int clean_run(const struct options *opts, struct err *err)
 	struct earlier_run target;
 	struct playbook book;
 
-	if (run_playbook_may_ask(opts, err))
+	if (run_playbook_may_ask(&opts->run, err))
 		return -1;
 	plan_begin(&plan);
-	if (find_run(opts, opts->args[0], &plan, &discovery, &target, err)) {
+	if (find_run(&opts->plan, run, &plan, &discovery, &target, err)) {
 		if (!is_forgotten(&target, err))
 			return -1;
 		unknown = *err;
 		*err = ERR_INIT;
 	}
 	plan_name_run(&plan.ctx);
-	plan.ctx.target_run = opts->args[0];
+	plan.ctx.target_run = run;
 	plan.ctx.is_clean_up = true;
 	if (run_playbook_read(&plan, "clean", &book, err) || plan_members(&plan, &discovery, err) ||
 	    run_playbook_checks(&plan.ctx, &discovery, &book, err))
@@ -64,9 +62,9 @@ static int clean_run(const struct options *opts, struct err *err)
 		return -1;
 	}
 	show_plan(&plan, &target);
-	if (run_playbook_ask(opts, discovery.cluster.name, err))
+	if (!opts->older_than_ms && run_playbook_ask(&opts->run, discovery.cluster.name, err))
 		return -1;
-	return run_playbook(opts, &plan, &discovery, &book, RUN_PLAYBOOK, err);
+	return run_playbook(&opts->run, &plan, &discovery, &book, RUN_PLAYBOOK, err);
 }
 
 static int cmd_clean(const struct options *opts, struct err *err)

@@ -4,9 +4,7 @@
 #include "kube/kubeconfig.h"
 #include "play/journal.h"
 #include "play/playbook.h"
-#include "plugin/cli/output.h"
 #include "plugin/commands/profile.h"
-#include "plugin/store/store_options.h"
 
 #include <ctype.h>
 #include <fcntl.h>
@@ -96,12 +94,12 @@ static enum directive offer_snapshots(struct options *opts, struct err *err)
 	scoped(arena) struct arena *arena = arena_new();
 	scoped(store) struct store *store = NULL;
 
-	if (profile_apply(opts, arena, err) || !opts->from)
+	if (profile_apply(opts, arena, err) || !opts->store.from)
 		return FILES_TOO;
 	print_line("latest\tThe newest snapshot");
 	http_init();
-	if (strncmp(opts->from, "sftp:", 5) != 0 &&
-	    !store_options_open(opts, opts->from, -1, &store, err))
+	if (strncmp(opts->store.from, "sftp:", 5) != 0 &&
+	    !store_options_open(&opts->store, opts->store.from, -1, &store, err))
 		store_list(store, "", print_snapshot, NULL, err);
 	return FILES_TOO;
 }

@@ -2,7 +2,6 @@
  * completion: makes shells complete the command line; complete.c answers them.
  */
 #include "base/child.h"
-#include "plugin/cli/output.h"
 #include "plugin/commands/options.h"
 
 #include <errno.h>

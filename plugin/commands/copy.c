@@ -2,10 +2,9 @@
  * copy: copies a snapshot and its companion files to another store, unchanged.
  */
 #include "base/mem.h"
-#include "plugin/cli/output.h"
 #include "plugin/cli/progress.h"
+#include "plugin/commands/options.h"
 #include "plugin/store/latest_snapshot.h"
-#include "plugin/store/store_options.h"
 #include "snapshot/drill_report.h"
 #include "snapshot/hash_stage.h"
 
@@ -16,9 +15,10 @@
 static const char *split_name(const struct options *opts, struct arena *arena, const char **url)
 {
 	const char *named = opts->args[0], *slash = strrchr(named, '/');
-	const bool local = access(named, F_OK) == 0 && (opts->store_by_default || !opts->from);
+	const bool local =
+		access(named, F_OK) == 0 && (opts->store.by_default || !opts->store.from);
 
-	*url = slash ? arena_strndup(arena, named, (size_t)(slash - named)) : opts->from;
+	*url = slash ? arena_strndup(arena, named, (size_t)(slash - named)) : opts->store.from;
 	if (!slash && (local || !*url))
 		*url = ".";
 	return slash ? slash + 1 : named;
@@ -126,47 +126,48 @@ static int copy_entry(struct store *from, struct store *to, const struct catalog
 
 static int cmd_copy(const struct options *opts, struct err *err)
 {
-	const struct progress progress = { .quiet = opts->quiet };
+	const struct progress progress = { .quiet = opts->print.quiet };
 	scoped(arena) struct arena *arena = arena_new();
 	scoped(catalog) struct catalog catalog = { .arena = NULL };
 	scoped(store) struct store *from = NULL, *to = NULL;
 	struct catalog_entry entry;
 	const char *url, *name = split_name(opts, arena, &url);
 
-	if (!opts->to)
+	if (!opts->store.to)
 		return err_set(err, ERR_USAGE, "copy needs --to URL");
-	if (store_options_open(opts, url, -1, &from, err) ||
-	    store_options_open(opts, opts->to, -1, &to, err))
+	if (store_options_open(&opts->store, url, -1, &from, err) ||
+	    store_options_open(&opts->store, opts->store.to, -1, &to, err))
 		return -1;
 	if (find_entry(from, url, name, arena, &catalog, &entry, err))
 		return err_in(err, "%s", url);
 	const char *encryption = entry.recipe.stored.encryption;
-	if (store_is_remote(opts->to) && !opts->plaintext &&
+	if (store_is_remote(opts->store.to) && !opts->save.plaintext &&
 	    (!encryption || strcmp(encryption, "none") == 0)) {
 		err_set(err, ERR_UNSAFE,
 			"%s is not encrypted, and holds every Secret of the cluster", entry.name);
 		return err_hint(
 			err,
 			"add --plaintext only if everyone who can read %s may see these Secrets",
-			opts->to);
+			opts->store.to);
 	}
 	progress_line(&progress, "copying %s", entry.name);
 	if (copy_entry(from, to, &entry, err))
 		return -1;
-	if (opts->output == OUTPUT_NAME)
+	if (opts->print.output == OUTPUT_NAME)
 		print_line("%s", entry.name);
 	else
-		print_line("snapshot %s copied to %s", entry.name, opts->to);
+		print_line("snapshot %s copied to %s", entry.name, opts->store.to);
 	return print_flush(err);
 }
 
 static const struct flag copy_flags[] = {
-	{ GROUP_STORE, "to", 0, FLAG_TEXT, OPTION(to), "URL",
+	{ GROUP_STORE, "to", 0, FLAG_TEXT, OPTION(store.to), "URL",
 	  "Destination store: a directory, s3://bucket/prefix or sftp://user@host/dir" },
-	{ GROUP_STORE, "from", 0, FLAG_TEXT, OPTION(from), "URL", "The store that holds SNAPSHOT" },
-	{ GROUP_STORE, "plaintext", 0, FLAG_BOOL, OPTION(plaintext), NULL,
+	{ GROUP_STORE, "from", 0, FLAG_TEXT, OPTION(store.from), "URL",
+	  "The store that holds SNAPSHOT" },
+	{ GROUP_STORE, "plaintext", 0, FLAG_BOOL, OPTION(save.plaintext), NULL,
 	  "Allow an unencrypted snapshot in a remote store" },
-	{ GROUP_OUTPUT, "output", 'o', FLAG_OUTPUT, OPTION(output), "name",
+	{ GROUP_OUTPUT, "output", 'o', FLAG_OUTPUT, OPTION(print.output), "name",
 	  "Print only the snapshot's name" },
 	{ 0 },
 };

@@ -5,11 +5,11 @@
 #include "etcd/etcd_alarm.h"
 #include "etcd/etcd_api.h"
 #include "etcd/etcd_metrics.h"
-#include "plugin/cli/output.h"
 #include "plugin/cli/progress.h"
 #include "plugin/cluster/discover.h"
 #include "plugin/cluster/etcd_versions.h"
 #include "plugin/cluster/member_health.h"
+#include "plugin/commands/options.h"
 #include "verbs/run_state.h"
 
 #include <string.h>
@@ -123,7 +123,7 @@ static int defragment(struct node *node, void *arg, struct err *err)
 
 static int defragment_member(struct defrag *defrag, size_t i, struct err *err)
 {
-	const struct progress progress = { .quiet = defrag->opts->quiet };
+	const struct progress progress = { .quiet = defrag->opts->print.quiet };
 	struct fleet *fleet = defrag->found->fleet;
 	bool only[CLUSTER_MEMBERS_MAX] = { false };
 	const uint64_t begun = now_ms();
@@ -205,7 +205,7 @@ static int print_members(const struct defrag *defrag, bool dry_run, struct err *
 		}
 		tree_add(list, row);
 	}
-	return print_items("DefragList", list, columns, defrag->opts, err);
+	return print_items("DefragList", list, columns, &defrag->opts->print, err);
 }
 
 static int cmd_defrag(const struct options *opts, struct err *err)
@@ -214,7 +214,7 @@ static int cmd_defrag(const struct options *opts, struct err *err)
 	struct defrag defrag = { .opts = opts, .found = &d };
 	const bool dry_run = options_is_dry_run(opts), first[CLUSTER_MEMBERS_MAX] = { true };
 
-	if (discover(opts, NULL, &d, err))
+	if (discover(&opts->discover, NULL, &d, err))
 		return -1;
 	if (d.cluster.external)
 		return err_set(err, ERR_CONFIG,

@@ -3,8 +3,8 @@
  */
 #include "base/mem.h"
 #include "db/db_diff.h"
-#include "plugin/cli/output.h"
 #include "plugin/cli/progress.h"
+#include "plugin/commands/options.h"
 #include "plugin/snapshot/live_snapshot.h"
 #include "plugin/snapshot/open_snapshot.h"
 #include "store/clusters.h"
@@ -41,13 +41,13 @@ static struct side *side_new(void)
 static int open_side(const struct options *opts, const char *name, struct side *side,
 		     struct err *err)
 {
-	const struct progress progress = { .quiet = opts->quiet };
+	const struct progress progress = { .quiet = opts->print.quiet };
 	struct snapshot *snapshot = &side->snapshot;
 
 	if (name)
 		progress_line(&progress, "reading %s", name);
-	if (name ? snapshot_open(opts, name, NULL, snapshot, err)
-		 : live_snapshot_open(opts, snapshot, err))
+	if (name ? snapshot_open(&opts->snapshot, name, NULL, snapshot, err)
+		 : live_snapshot_open(&opts->discover, opts->print.quiet, snapshot, err))
 		return -1;
 	progress_line(&progress, "reading the objects of %s", name ? name : "the live cluster");
 	if (bolt_map_hold(snapshot->file.fd, snapshot->file.db_size, &side->map, err) ||
@@ -183,11 +183,11 @@ static void print_tables(struct arena *arena, const struct tree *top, const stru
 					       { "NAMESPACE", .key = "namespace" },
 					       { "NAME", .key = "name" },
 					       { 0 } };
-	const struct tree *rows = places_tree(arena, d, true, opts->output == OUTPUT_WIDE);
+	const struct tree *rows = places_tree(arena, d, true, opts->print.output == OUTPUT_WIDE);
 
 	if (rows->first) {
 		print_line("%s", "");
-		print_list(rows, places, opts);
+		print_list(rows, places, &opts->print);
 	}
 	if (any_change(d->left_out))
 		print_line("%llu added, %llu removed, %llu changed are not counted by namespace: "
@@ -197,7 +197,7 @@ static void print_tables(struct arena *arena, const struct tree *top, const stru
 			   (unsigned long long)d->left_out[DIFF_CHANGED]);
 	if (d->name_count) {
 		print_line("%s", "");
-		print_list(tree_get(top, "names"), names, opts);
+		print_list(tree_get(top, "names"), names, &opts->print);
 	}
 	if (d->names_left_out)
 		print_line("%llu more objects are not listed",
@@ -233,9 +233,9 @@ static int print_diff(const struct side *from, const struct side *to, const stru
 	scoped(arena) struct arena *arena = arena_new();
 	const struct tree *top = diff_tree(arena, from, to, d, opts->names);
 
-	if (output_is_document(opts->output))
-		return print_tree(top, opts->output, err);
-	if (opts->output == OUTPUT_NAME) {
+	if (output_is_document(opts->print.output))
+		return print_tree(top, opts->print.output, err);
+	if (opts->print.output == OUTPUT_NAME) {
 		print_names(d);
 		return print_flush(err);
 	}
@@ -256,8 +256,8 @@ static int cmd_diff(const struct options *opts, struct err *err)
 	scoped(side) struct side *from = side_new(), *to = side_new();
 	scoped(db_diff) struct db_diff d = { 0 };
 	const struct diff_options diff_options = {
-		.names = opts->names || opts->output == OUTPUT_NAME ? DIFF_NAMES_MAX : 0,
-		.also_self_changing = opts->output == OUTPUT_WIDE
+		.names = opts->names || opts->print.output == OUTPUT_NAME ? DIFF_NAMES_MAX : 0,
+		.also_self_changing = opts->print.output == OUTPUT_WIDE
 	};
 
 	if (opts->live != (opts->arg_count == 1))
@@ -280,7 +280,7 @@ static int cmd_diff(const struct options *opts, struct err *err)
 static const struct flag diff_flags[] = {
 	{ GROUP_ACTION, "live", 0, FLAG_BOOL, OPTION(live), NULL,
 	  "Compare with the live cluster, using a new snapshot held in memory" },
-	{ GROUP_ACTION, "member", 0, FLAG_TEXT, OPTION(member), "NAME",
+	{ GROUP_ACTION, "member", 0, FLAG_TEXT, OPTION(discover.member), "NAME",
 	  "With --live: take the new snapshot from this member (default: the healthiest "
 	  "follower)" },
 	{ GROUP_OUTPUT, "names", 0, FLAG_BOOL, OPTION(names), NULL,

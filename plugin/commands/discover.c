@@ -2,7 +2,7 @@
  * discover: shows the members and where their data is.
  */
 #include "plugin/cluster/discover.h"
-#include "plugin/cli/output.h"
+#include "plugin/commands/options.h"
 
 static struct tree *member_tree(struct arena *arena, const struct member *m,
 				const struct found_node *f)
@@ -60,7 +60,7 @@ static int print_document(struct arena *arena, const struct discovery *d,
 	tree_set_string(arena, top, "externalEtcd", c->external);
 	tree_set(arena, top, "members", members_tree(arena, d));
 	tree_set(arena, top, "warnings", warnings);
-	return print_tree(top, opts->output, err);
+	return print_tree(top, opts->print.output, err);
 }
 
 static void print_members(struct arena *arena, const struct discovery *d,
@@ -93,7 +93,7 @@ static void print_members(struct arena *arena, const struct discovery *d,
 				: f->reported_problem[0] ? f->reported_problem
 							 : "ok");
 	}
-	print_list(members, columns, opts);
+	print_list(members, columns, &opts->print);
 }
 
 static int cmd_discover(const struct options *opts, struct err *err)
@@ -102,15 +102,15 @@ static int cmd_discover(const struct options *opts, struct err *err)
 						 .use_earlier_nodes = true };
 	scoped(arena) struct arena *arena = arena_new();
 
-	if (discover(opts, NULL, &d, err))
+	if (discover(&opts->discover, NULL, &d, err))
 		return -1;
 	discover_print_warnings(&d);
 	for (size_t i = 0; i < d.cluster.count; i++)
 		if (!d.found[i].read)
 			print_warning("%s: %s", d.nodes[i].name, d.found[i].why_no_answer);
-	if (output_is_document(opts->output))
+	if (output_is_document(opts->print.output))
 		return print_document(arena, &d, opts, err);
-	if (opts->output == OUTPUT_NAME)
+	if (opts->print.output == OUTPUT_NAME)
 		for (size_t i = 0; i < d.cluster.count; i++)
 			print_line("member/%s", d.cluster.members[i].name
 							? d.cluster.members[i].name

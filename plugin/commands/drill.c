@@ -2,18 +2,19 @@
  * drill: restores a snapshot into a temporary cluster, tests it, removes it and writes a report.
  */
 #include "plugin/drill/drill.h"
+#include "plugin/commands/options.h"
 #include "plugin/report/report.h"
 #include "plugin/save/save.h"
 
-static void publish_outcome(const struct drill *drill, int status, const struct err *err)
+static void publish_outcome(const struct options *opts, const struct drill *drill, int status,
+			    const struct err *err)
 {
-	const struct options *opts = drill->opts;
 	const struct snapshot *snapshot = &drill->plan.snapshot;
 	const struct save_outcome outcome = {
 		.arena = drill->plan.arena,
-		.cluster = opts->cluster_name     ? opts->cluster_name
-			   : snapshot->has_recipe ? snapshot->recipe.cluster.name
-						  : "kubernetes",
+		.cluster = opts->store.cluster_name ? opts->store.cluster_name
+			   : snapshot->has_recipe   ? snapshot->recipe.cluster.name
+						    : "kubernetes",
 		.ended = now_unix(),
 		.snapshot = status ? NULL : snapshot->name,
 		.revision = drill->report.revision,
@@ -22,29 +23,29 @@ static void publish_outcome(const struct drill *drill, int status, const struct 
 		.is_drill = true,
 	};
 
-	save_outcome_report(&outcome, opts);
+	save_outcome_report(&outcome, &opts->monitoring);
 }
 
 static int cmd_drill(const struct options *opts, struct err *err)
 {
-	struct drill drill = { .opts = opts,
+	struct drill drill = { .settings = &opts->drill,
 			       .report.snapshot = opts->arg_count ? opts->args[0] : "latest" };
 
-	if (!opts->arg_count && !opts->from)
+	if (!opts->arg_count && !opts->store.from)
 		return err_set(
 			err, ERR_USAGE,
 			"%s takes SNAPSHOT, or --from URL for the latest snapshot in that store",
 			opts->command);
-	if (drill_nodes_check_flags(opts, err) || report_file_check(opts->report, err) ||
-	    save_cronjob_check(opts->cronjob, err))
+	if (drill_nodes_check_flags(&opts->drill, err) || report_file_check(opts->report, err) ||
+	    save_cronjob_check(opts->monitoring.cronjob, err))
 		return -1;
 	plan_begin(&drill.plan);
 	int status = drill_snapshot_read(&drill, err);
 	if (!status) {
-		status = opts->local ? drill_local(&drill, err) : drill_nodes(&drill, err);
+		status = opts->drill.local ? drill_local(&drill, err) : drill_nodes(&drill, err);
 		status = drill_output(&drill, status, err);
 	}
-	publish_outcome(&drill, status, err);
+	publish_outcome(opts, &drill, status, err);
 	object_counts_release(&drill.snapshot.objects);
 	discovery_release(&drill.discovery);
 	plan_release(&drill.plan);
@@ -52,19 +53,19 @@ static int cmd_drill(const struct options *opts, struct err *err)
 }
 
 static const struct flag drill_flags[] = {
-	{ GROUP_ACTION, "local", 0, FLAG_BOOL, OPTION(local), NULL,
+	{ GROUP_ACTION, "local", 0, FLAG_BOOL, OPTION(drill.local), NULL,
 	  "Run the members on this machine, with --etcd and --etcdutl or those on its PATH; needs "
 	  "no node" },
-	{ GROUP_ACTION, "members", 0, FLAG_NUMBER, OPTION(members), "N",
+	{ GROUP_ACTION, "members", 0, FLAG_NUMBER, OPTION(drill.members), "N",
 	  "With --local: how many members (default: as many as the recipe names, else 1)" },
-	{ GROUP_ACTION, "scratch", 0, FLAG_TEXT, OPTION(scratch), "DIR",
+	{ GROUP_ACTION, "scratch", 0, FLAG_TEXT, OPTION(drill.scratch), "DIR",
 	  "With --local: directory for the members' data (default: TMPDIR); /dev/shm keeps it in "
 	  "memory" },
-	{ GROUP_ACTION, "api", 0, FLAG_CHOICE, OPTION(api), "true|false",
+	{ GROUP_ACTION, "api", 0, FLAG_CHOICE, OPTION(drill.api), "true|false",
 	  "Also start an API server, on the first node (default: true; not with --local)" },
-	{ GROUP_STORE, "cluster", 0, FLAG_TEXT, OPTION(cluster_name), "NAME",
+	{ GROUP_STORE, "cluster", 0, FLAG_TEXT, OPTION(store.cluster_name), "NAME",
 	  "The cluster that latest refers to, and its name in metrics (default: the snapshot's)" },
-	{ GROUP_OUTPUT, "no-report", 0, FLAG_BOOL, OPTION(no_report), NULL,
+	{ GROUP_OUTPUT, "no-report", 0, FLAG_BOOL, OPTION(drill.no_report), NULL,
 	  "Do not write NAME.drill.json beside the snapshot" },
 	{ 0 },
 };

@@ -1,10 +1,9 @@
 /*
  * estimate: forecasts the growth of the database and the store from the stored recipes.
  */
-#include "plugin/cli/output.h"
+#include "plugin/commands/options.h"
 #include "plugin/store/growth.h"
 #include "plugin/store/list_print.h"
-#include "plugin/store/store_options.h"
 #include "store/clusters.h"
 
 /* The intact snapshots of one cluster. */
@@ -99,20 +98,20 @@ static int print_estimates(const struct options *opts, const struct catalog *cat
 	};
 	scoped(arena) struct arena *arena = arena_new();
 	const size_t *first = clusters_group(arena, catalog);
-	const bool document = output_is_document(opts->output);
+	const bool document = output_is_document(opts->print.output);
 	struct tree *items = tree_list(arena);
 
 	for (size_t i = 0; i < catalog->count; i++) {
 		const struct kept kept = find_kept(catalog, first, i);
-		if (!kept.newest || !list_wants(opts, &catalog->entries[i]))
+		if (!kept.newest || !list_wants(opts->store.cluster_name, &catalog->entries[i]))
 			continue;
 		tree_add(items, cluster_tree(arena, &kept));
 		if (!document)
 			add_table_values(arena, items->last, &kept);
 	}
 	return items->first || document
-		       ? print_items("EstimateList", items, columns, opts, err)
-		       : err_set(err, ERR_STORE, "no intact snapshot in %s", opts->from);
+		       ? print_items("EstimateList", items, columns, &opts->print, err)
+		       : err_set(err, ERR_STORE, "no intact snapshot in %s", opts->store.from);
 }
 
 static int cmd_estimate(const struct options *opts, struct err *err)
@@ -120,7 +119,7 @@ static int cmd_estimate(const struct options *opts, struct err *err)
 	scoped(store) struct store *store = NULL;
 	scoped(catalog) struct catalog catalog = { .arena = NULL };
 
-	if (store_options_open(opts, opts->from, -1, &store, err) ||
+	if (store_options_open(&opts->store, opts->store.from, -1, &store, err) ||
 	    catalog_read(store, &catalog, err))
 		return -1;
 	return print_estimates(opts, &catalog, err);

@@ -4,7 +4,7 @@
 #include "db/etcd_db.h"
 #include "kube/api_resources.h"
 #include "plugin/browse/browse.h"
-#include "plugin/cli/output.h"
+#include "plugin/commands/options.h"
 #include "verbs/drill/drill.h"
 
 #include <string.h>
@@ -56,7 +56,7 @@ static int check_object_exists(struct browse *browse, struct err *err)
 	struct etcd_db_facts facts;
 	struct object_argument wanted;
 
-	if (parse_arguments(browse->opts, &wanted, err) ||
+	if (parse_arguments(browse->arg, &wanted, err) ||
 	    bolt_map_hold(snapshot->file.fd, snapshot->file.db_size, &map, err) ||
 	    etcd_db_read(&map, &db, &facts, err))
 		return -1;
@@ -98,13 +98,14 @@ static struct tree *fetch_object(struct kube *client, const struct object_argume
 
 static int print_object(struct browse *browse, struct err *err)
 {
+	const struct options *opts = browse->arg;
 	struct arena *arena = arena_new();
 	uint64_t deadline = deadline_sooner(browse->deadline, REQUESTS_MS);
 	struct object_argument wanted;
 	scoped(kube) struct kube *client =
 		drill_api_client(&browse->discovery->nodes[0], &browse->plan->ctx, deadline, err);
-	enum output output = browse->opts->output == OUTPUT_JSON ? OUTPUT_JSON : OUTPUT_YAML;
-	struct tree *object = client && !parse_arguments(browse->opts, &wanted, err)
+	enum output output = opts->print.output == OUTPUT_JSON ? OUTPUT_JSON : OUTPUT_YAML;
+	struct tree *object = client && !parse_arguments(opts, &wanted, err)
 				      ? fetch_object(client, &wanted, arena, deadline, err)
 				      : NULL;
 
@@ -122,11 +123,12 @@ static int cmd_extract(const struct options *opts, struct err *err)
 	/* a typing error should show before the snapshot is restored */
 	if (parse_arguments(opts, &ignored, err))
 		return -1;
-	return browse_run(opts, check_object_exists, print_object, err);
+	return browse_run(&opts->browse, opts->args[0], check_object_exists, print_object, opts,
+			  err);
 }
 
 static const struct flag extract_flags[] = {
-	{ GROUP_ACTION, "node", 0, FLAG_TEXT, OPTION(node), "NAME",
+	{ GROUP_ACTION, "node", 0, FLAG_TEXT, OPTION(browse.node), "NAME",
 	  "Use this control-plane node (default: the first)" },
 	{ GROUP_ACTION, "namespace", 'n', FLAG_TEXT, OPTION(namespace_), "NAMESPACE",
 	  "The object's namespace (default: default)" },

@@ -25,7 +25,7 @@ enum flag_kind {
 	FLAG_TEXTS, /* struct texts: may be given several times */
 	FLAG_BOOL,
 	FLAG_CHOICE,   /* enum choice: as FLAG_BOOL, and whether it was given */
-	FLAG_NUMBER,   /* uint64_t */
+	FLAG_NUMBER,   /* unsigned */
 	FLAG_DURATION, /* uint64_t of milliseconds */
 	FLAG_OUTPUT,   /* enum output; only the formats that `value` lists */
 	FLAG_DRY_RUN,  /* const char *: like FLAG_TEXT, but "client" if no value is given */

@@ -2,7 +2,6 @@
 
 #include "base/mem.h"
 #include "base/text.h"
-#include "plugin/cli/output.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "plugin/cli/progress.h"
 #include "plugin/cluster/unlisted_members.h"
+#include "plugin/commands/options.h"
 #include "plugin/snapshot/inspect_print.h"
 
 static int inspect_snapshot(const struct snapshot *snapshot, const struct options *opts,
@@ -19,7 +20,7 @@ static int inspect_snapshot(const struct snapshot *snapshot, const struct option
 	    etcd_db_read(&map, &db, &facts, err) ||
 	    (opts->hashes && (etcd_db_hashkv(&db, 0, &hashes.hashkv, err) ||
 			      etcd_db_hash(&db, &hashes.etcdutl, err))) ||
-	    object_counts_read(&db, (size_t)opts->largest, &objects, err)) {
+	    object_counts_read(&db, opts->largest, &objects, err)) {
 		err_in(err, "%s", snapshot->shown);
 		return snapshot_hint_damaged(err);
 	}
@@ -32,19 +33,19 @@ static int inspect_snapshot(const struct snapshot *snapshot, const struct option
 		.unlisted = unlisted_members(snapshot->arena, &facts.members, r->cluster.members,
 					     r->cluster.count, r->etcd_version),
 	};
-	return inspect_print(&all, opts, err);
+	return inspect_print(&all, &opts->print, err);
 }
 
 static int cmd_inspect(const struct options *opts, struct err *err)
 {
 	scoped(snapshot) struct snapshot snapshot = { .file.fd = -1 };
-	const struct progress progress = { .quiet = opts->quiet };
+	const struct progress progress = { .quiet = opts->print.quiet };
 
 	if (opts->largest > OBJECT_LARGEST_MAX)
 		return err_set(err, ERR_USAGE, "--largest must be at most %d", OBJECT_LARGEST_MAX);
 	progress_line(&progress, "reading %s", opts->args[0]);
-	if ((opts->hashes ? snapshot_open : snapshot_open_unhashed)(opts, opts->args[0], NULL,
-								    &snapshot, err))
+	if ((opts->hashes ? snapshot_open : snapshot_open_unhashed)(&opts->snapshot, opts->args[0],
+								    NULL, &snapshot, err))
 		return -1;
 	progress_line(&progress, "reading the objects");
 	return inspect_snapshot(&snapshot, opts, err);

@@ -1,7 +1,6 @@
 /*
  * keygen: generates a key for encrypting snapshots.
  */
-#include "plugin/cli/output.h"
 #include "plugin/commands/options.h"
 #include "snapshot/age/age_keyfile.h"
 
@@ -18,7 +17,7 @@ static int cmd_keygen(const struct options *opts, struct err *err)
 		print_notice("Public key: %s", recipient);
 	else
 		print_line("%s", recipient);
-	if (!opts->quiet && !to_stdout)
+	if (!opts->print.quiet && !to_stdout)
 		print_notice("The secret key is in %s.  Keep a copy outside the cluster: without "
 			     "it, the snapshots cannot be restored.",
 			     opts->args[0]);

@@ -2,11 +2,9 @@
  * list: the snapshots of a store, newest first.
  */
 #include "base/mem.h"
-#include "plugin/cli/output.h"
 #include "plugin/commands/options.h"
 #include "plugin/store/growth.h"
 #include "plugin/store/list_print.h"
-#include "plugin/store/store_options.h"
 #include "store/overview.h"
 #include "store/store.h"
 
@@ -61,7 +59,7 @@ static void add_table_values(const struct options *opts, struct arena *arena, st
 {
 	char growth[GROWTH_TEXT];
 
-	if (output_is_document(opts->output))
+	if (output_is_document(opts->print.output))
 		return;
 	set_ago(arena, map, "saveAge", now, c->last_save);
 	set_ago(arena, map, "drillAge", now, c->last_drill);
@@ -84,9 +82,9 @@ static int print_clusters(const struct options *opts, struct tree *items, struct
 						 { "LATE", .key = "late", .good = " <none> " },
 						 { 0 } };
 
-	if (!items->first && !output_is_document(opts->output))
-		print_notice("No clusters found in %s.", opts->from);
-	return print_items("ClusterList", items, columns, opts, err);
+	if (!items->first && !output_is_document(opts->print.output))
+		print_notice("No clusters found in %s.", opts->store.from);
+	return print_items("ClusterList", items, columns, &opts->print, err);
 }
 
 /*
@@ -155,7 +153,7 @@ static int check_catalog(const struct catalog *catalog, const struct options *op
 	size_t bad = 0;
 
 	for (size_t i = 0; i < catalog->count; i++)
-		if (list_wants(opts, &catalog->entries[i]))
+		if (list_wants(opts->store.cluster_name, &catalog->entries[i]))
 			bad += check_snapshot(&catalog->entries[i]);
 	for (size_t i = 0; i < catalog->stray_count; i++) {
 		const struct store_object *stray = &catalog->strays[i];
@@ -176,7 +174,7 @@ static int cmd_list(const struct options *opts, struct err *err)
 	scoped(store) struct store *store = NULL;
 	scoped(catalog) struct catalog catalog = { .arena = NULL };
 
-	if (opts->all_clusters && (opts->check || opts->cluster_name))
+	if (opts->all_clusters && (opts->check || opts->store.cluster_name))
 		return err_set(err, ERR_USAGE,
 			       "--all-clusters does not read recipes, so it cannot be used with %s",
 			       opts->check ? "--check" : "--cluster");
@@ -184,11 +182,12 @@ static int cmd_list(const struct options *opts, struct err *err)
 		return err_set(err, ERR_USAGE,
 			       "%s needs --all-clusters; for a single cluster, use status",
 			       opts->max_age_ms ? "--max-age" : "--max-drill-age");
-	if (store_options_open(opts, opts->from, -1, &store, err))
+	if (store_options_open(&opts->store, opts->store.from, -1, &store, err))
 		return -1;
 	if (opts->all_clusters)
 		return list_clusters(opts, store, err);
-	if (catalog_read(store, &catalog, err) || list_print(&catalog, opts, err))
+	if (catalog_read(store, &catalog, err) ||
+	    list_print(&catalog, &opts->store, &opts->print, err))
 		return -1;
 	return opts->check ? check_catalog(&catalog, opts, err) : 0;
 }

@@ -1,7 +1,6 @@
 /*
  * options: the flags that many commands share, as `kubectl options`.
  */
-#include "plugin/cli/output.h"
 #include "plugin/commands/help.h"
 
 static int cmd_options(const struct options *opts, struct err *err)

@@ -1,26 +1,15 @@
 /*
- * options: parses the command line.  The commands themselves are defined in plugin/commands.
+ * options: the parsed command line.  It stops at the commands: they hand the folders below them
+ * only the settings of those.
  */
 #pragma once
 
-#include "base/err.h"
-#include "base/text.h"
-#include "kube/kube_settings.h"
+#include "plugin/browse/browse.h"
 #include "plugin/commands/flags.h"
-
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-
-enum output { OUTPUT_TABLE, OUTPUT_WIDE, OUTPUT_JSON, OUTPUT_YAML, OUTPUT_NAME };
-
-static inline bool output_is_document(enum output output)
-{
-	return output == OUTPUT_JSON || output == OUTPUT_YAML;
-}
-
-/* A boolean flag whose default depends on the situation. */
-enum choice { CHOICE_DEFAULT, CHOICE_TRUE, CHOICE_FALSE };
+#include "plugin/drill/drill.h"
+#include "plugin/run/run_playbook.h"
+#include "plugin/save/save.h"
+#include "plugin/store/prune.h"
 
 struct options {
 	const char *program; /* "kubectl etcd-backup" or the plain name */
@@ -30,100 +19,43 @@ struct options {
 	const struct flag *incomplete; /* the last word is this flag, and its value is missing */
 	char *const *program_args; /* browse: the program after --, and its arguments; NULL: none */
 
+	struct print_settings print;
 	struct kube_settings kube;
-	const char *nodes; /* --nodes name=address,... */
-	const char *ssh_user, *ssh_key, *ssh_known_hosts, *ssh_config, *ssh_jump, *ssh_command;
-	uint64_t ssh_port;
-	enum output output;
-	bool no_headers, quiet, yes, help, version;
-	uint64_t verbose;
-	uint64_t timeout_ms; /* --timeout: the whole run; 0: none */
+	struct ssh_settings ssh;
+	struct store_options store;
+	struct without_settings without;
+	struct discover_settings discover;
+	struct snapshot_settings snapshot;
+	struct prune_settings prune;
+	struct save_settings save;
+	struct monitoring_settings monitoring;
+	struct plan_settings plan;
+	struct run_settings run;
+	struct drill_settings drill;
+	struct browse_settings browse;
 
-	/* restore */
-	const char *etcdutl;          /* --etcdutl FILE */
-	bool force_cluster;           /* --force-cluster */
-	bool force_corrupt;           /* --force-corrupt */
-	bool keep_alarms;             /* --keep-alarms */
-	enum choice bump_revision;    /* --bump-revision[=true|false] */
-	const char *restart_kubelets; /* --restart-kubelets NAME=ADDRESS,... */
-	const char *plan;             /* --plan FILE */
-	struct texts without;         /* --without MEMBER,...: see without.h */
-	bool assume_down;             /* --assume-down */
-	bool undo;                    /* resume --undo */
-	uint64_t older_than_ms;       /* clean --older-than; 0: it is not given */
-	const char *report;           /* --report FILE; NULL: none */
+	/* options_link() hands these to the settings that need them */
+	uint64_t timeout_ms; /* the whole run; 0: none */
+	const char *report;
+	const char *dry_run; /* "none", "client", "server"; --dry-run without a value is client */
+	bool force, force_cluster;
 
-	/* save */
-	const char *to;                  /* --to URL */
-	const char *member;              /* --member NAME */
-	const char *database;            /* --database PATH */
-	bool all_members;                /* --all-members */
-	bool direct;                     /* --direct */
-	const char *endpoints;           /* --endpoints URL,... */
-	const char *cacert, *cert, *key; /* --cacert, --cert, --key FILE */
-	uint64_t retry_ms;               /* --retry; 0: one try */
-	const char *metrics_file;        /* --metrics-file FILE */
-	const char *push_metrics;        /* --push-metrics URL */
-	const char *cronjob;             /* --cronjob NAMESPACE/NAME */
-	bool allow_degraded;             /* --allow-degraded */
-	enum choice compare;             /* --compare[=true|false] */
-	bool prune;                      /* --prune: with the --keep flags */
-	const char *compress;            /* --compress */
-	struct texts encrypt_to;         /* --encrypt-to age1... */
-	const char *recipients_file;     /* --recipients-file FILE */
-	bool plaintext;                  /* --plaintext */
-	struct texts tags;               /* --tag */
-	bool with_pki;                   /* --with-pki */
+	/* only the commands read the rest; a duration of 0 is not given */
+	bool help, version;
+	unsigned verbose;
+	uint64_t older_than_ms;                /* clean */
+	uint64_t max_age_ms, max_drill_age_ms; /* status, list */
+	bool check, all_clusters;              /* list */
+	bool live, names, exit_code;           /* diff */
+	bool hashes;                           /* inspect */
+	unsigned largest;                      /* inspect */
+	bool install, uninstall;               /* completion */
+	const char *namespace_;                /* extract, schedule */
 
 	/* schedule */
-	uint64_t every_ms;                 /* --every */
-	const char *at, *cron, *time_zone; /* --at HH:MM, --cron, --time-zone */
-	const char *image, *name, *secret; /* --image, --name, --secret NAME */
-	const char *drill, *drill_secret;  /* --drill weekly|CRON, --drill-secret NAME */
+	uint64_t every_ms;
+	const char *at, *cron, *time_zone, *image, *name, *secret, *drill_cron, *drill_secret;
 	bool apply, systemd;
-
-	/* stores */
-	const char *from;      /* --from URL */
-	bool store_by_default; /* --from was not typed, so a local file takes precedence */
-	const char *s3_endpoint, *s3_region, *s3_profile, *s3_ca_file, *s3_sse, *s3_kms_key_id;
-	const char *s3_path_style; /* "true", "false"; NULL: true if an endpoint is set */
-
-	bool skip_hash_check; /* --skip-hash-check */
-
-	/* keys for decryption; save also encrypts with the passphrase */
-	struct texts identities;     /* --identity FILE */
-	const char *passphrase_file; /* --passphrase-file FILE, or /dev/fd/N */
-
-	/* prune, save --prune: the counts are strings, because -1 means "all" */
-	const char *keep_last, *keep_hourly, *keep_daily, *keep_weekly, *keep_monthly, *keep_yearly;
-	const char *keep_within;
-	struct texts keep_tags;
-	const char *dry_run; /* "none", "client", "server"; --dry-run without a value is client */
-	bool force;
-	bool check;               /* list --check */
-	bool all_clusters;        /* list --all-clusters */
-	const char *cluster_name; /* --cluster NAME: of the snapshots in the store */
-
-	bool live, names, exit_code; /* diff */
-	bool hashes;                 /* inspect */
-	uint64_t max_age_ms;         /* status, list: --max-age; 0: none */
-	uint64_t max_drill_age_ms;   /* status, list: --max-drill-age; 0: none */
-
-	uint64_t largest; /* inspect: --largest N, 10 by default */
-
-	bool install, uninstall; /* completion */
-
-	/* drill */
-	bool local, no_report;
-	uint64_t members;   /* --members; 0: as many as the recipe names, else 1 */
-	uint64_t port_base; /* --port-base, 12379 by default */
-	const char *scratch, *etcd;
-	enum choice api; /* --api=false: without an API server */
-
-	/* browse, extract */
-	const char *write_kubeconfig;
-	const char *node;       /* --node NAME */
-	const char *namespace_; /* -n NS */
 };
 
 /*
@@ -140,8 +72,17 @@ int options_parse(int argc, char *const argv[], struct options *opts, struct err
 int options_set_default(struct options *opts, const char *setting, const char *value,
 			struct err *err);
 
+/*
+ * Points the settings at those that they build on, and sets what follows from the command.  *opts
+ * must stay where it is afterwards.  options_parse() calls it, even if it fails.  Returns opts.
+ */
+struct options *options_link(struct options *opts);
+
 /* Whether the command that was typed takes this flag ("without"). */
 bool options_takes(const struct options *opts, const char *flag);
+
+/* For `save`.  -1 (USAGE): conflicting flags, one without the one it needs, or an invalid --tag. */
+int save_options_check(const struct options *opts, struct err *err);
 
 /* Adds a "see --help" hint to a USAGE error that has no hint yet. */
 void options_hint_help(const struct options *opts, struct err *err);

@@ -3,7 +3,6 @@
 
 #include "base/mem.h"
 #include "base/text.h"
-#include "plugin/cli/output.h"
 #include "plugin/cli/suggest.h"
 #include "plugin/commands/help.h"
 
@@ -204,8 +203,8 @@ static int check_allowed_value(const struct options *opts, const struct flag *fl
 	const char *text =
 		is_enum ? *(const char *const *)((const char *)opts + flag->field) : NULL;
 
-	if (flag->kind == FLAG_OUTPUT && opts->output != OUTPUT_TABLE)
-		text = output_names[opts->output];
+	if (flag->kind == FLAG_OUTPUT && opts->print.output != OUTPUT_TABLE)
+		text = output_names[opts->print.output];
 	scoped(mem) char *all = mem_printf("|%s|", flag->value ? flag->value : "");
 	scoped(mem) char *one = mem_printf("|%s|", text ? text : "");
 
@@ -247,9 +246,12 @@ static int set_flag(struct options *opts, const struct flag *flag, const char *v
 		*(enum choice *)field = on ? CHOICE_TRUE : CHOICE_FALSE;
 		break;
 	}
-	case FLAG_NUMBER:
-		failed = parse_uint(value, 65535, field);
+	case FLAG_NUMBER: {
+		uint64_t number = 0;
+		failed = parse_uint(value, 65535, &number);
+		*(unsigned *)field = (unsigned)number;
 		break;
+	}
 	case FLAG_DURATION:
 		failed = lacks_unit(flag, value) || parse_duration(value, field);
 		break;
@@ -380,7 +382,7 @@ static bool is_set(const struct options *opts, const struct flag *flag)
 
 	return flag->kind == FLAG_TEXT    ? *(const char *const *)field != NULL
 	       : flag->kind == FLAG_TEXTS ? ((const struct texts *)field)->count != 0
-					  : *(const uint64_t *)field != 0;
+					  : *(const unsigned *)field != 0;
 }
 
 /* An explicit FILE argument overrides the default store and its keys. */
@@ -395,7 +397,7 @@ static int set_default(struct options *opts, const struct flag *flag, const char
 {
 	if (is_set(opts, flag) || is_overridden_by_file(opts, flag))
 		return 0;
-	opts->store_by_default |= strcmp(flag->name, "from") == 0;
+	opts->store.by_default |= strcmp(flag->name, "from") == 0;
 	return set_flag(opts, flag, value, err) ? -1 : check_allowed_value(opts, flag, err);
 }
 
@@ -440,7 +442,7 @@ static int wrong_argument_count(const struct parser *p, const struct command *co
 
 	err_set(err, ERR_USAGE, "%s takes %s", command->name,
 		command->usage ? command->usage : "no arguments");
-	if (!command->usage && options_takes(opts, "from") && !opts->from)
+	if (!command->usage && options_takes(opts, "from") && !opts->store.from)
 		return err_hint(err, "did you mean --from %s?", opts->args[0]);
 	/* in `--compare false` the second word is an argument */
 	for (size_t i = 0; i < opts->arg_count; i++)
@@ -487,7 +489,7 @@ static int check_command(struct parser *p, struct err *err)
 	return 0;
 }
 
-int options_parse(int argc, char *const argv[], struct options *opts, struct err *err)
+static int parse_words(int argc, char *const argv[], struct options *opts, struct err *err)
 {
 	struct parser p = { .opts = opts, .argc = argc, .argv = argv };
 	const char *base = strrchr(argv[0], '/');
@@ -498,7 +500,7 @@ int options_parse(int argc, char *const argv[], struct options *opts, struct err
 		.program = strncmp(base, "kubectl-", 8) == 0 ? "kubectl etcd-backup" : base,
 		.kube.request_timeout_ms = 10 * 1000,
 		.largest = 10,
-		.port_base = 12379,
+		.drill.port_base = 12379,
 	};
 	for (p.at = 1; p.at < argc; p.at++) {
 		const char *word = argv[p.at];
@@ -521,7 +523,10 @@ int options_parse(int argc, char *const argv[], struct options *opts, struct err
 	return check_command(&p, err);
 }
 
-bool options_is_dry_run(const struct options *opts)
+int options_parse(int argc, char *const argv[], struct options *opts, struct err *err)
 {
-	return opts->dry_run && strcmp(opts->dry_run, "none") != 0;
+	int failed = parse_words(argc, argv, opts, err);
+
+	options_link(opts);
+	return failed;
 }

@@ -4,7 +4,6 @@
 #include "play/playbook.h"
 #include "base/buf.h"
 #include "base/mem.h"
-#include "plugin/cli/output.h"
 #include "plugin/commands/options.h"
 
 #include <string.h>

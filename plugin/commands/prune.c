@@ -3,7 +3,7 @@
  */
 #include "plugin/store/prune.h"
 #include "base/mem.h"
-#include "plugin/store/store_options.h"
+#include "plugin/commands/options.h"
 
 #include <string.h>
 
@@ -11,9 +11,9 @@ static int cmd_prune(const struct options *opts, struct err *err)
 {
 	scoped(store) struct store *store = NULL;
 
-	if (store_options_open(opts, opts->from, -1, &store, err))
+	if (store_options_open(&opts->store, opts->store.from, -1, &store, err))
 		return -1;
-	return prune_store(opts, store, NULL, err);
+	return prune_store(&opts->prune, store, opts->store.cluster_name, NULL, err);
 }
 
 static const struct flag prune_flags[] = {

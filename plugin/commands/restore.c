@@ -1,8 +1,8 @@
 /*
  * restore: puts one snapshot back on every member at once.  cmd_restore() is the recipe.
  */
-#include "plugin/cli/output.h"
 #include "plugin/cli/progress.h"
+#include "plugin/commands/options.h"
 #include "plugin/restore/plan_document.h"
 #include "plugin/restore/preflight.h"
 #include "plugin/run/run_playbook.h"
@@ -18,29 +18,31 @@ static int dry_run(const struct options *opts, struct plan *plan, struct discove
 {
 	const bool checked = strcmp(opts->dry_run, "server") == 0;
 	struct preflight checks = { .count = 0 };
-	bool failed = checked ? preflight_restore(opts, plan, discovery, book, &checks, err) != 0
-			      : plan_from_api(opts, plan, discovery, err) ||
-					(opts->plan && plan_compare(plan, opts->plan, err));
+	bool failed =
+		checked ? preflight_restore(&opts->plan, plan, discovery, book, &checks, err) != 0
+			: plan_from_api(&opts->discover, plan, discovery, err) ||
+				  (opts->plan.file && plan_compare(plan, opts->plan.file, err));
 
 	if (failed && !checks.count)
 		return -1;
 	if (!failed)
 		discover_print_warnings(discovery);
-	if (output_is_document(opts->output)) {
+	if (output_is_document(opts->print.output)) {
 		struct err ignored = ERR_INIT; /* the check that failed is the error */
 		const struct tree *document = plan_document(plan, book, checked ? &checks : NULL);
-		int unprinted = print_tree(document, opts->output, failed ? &ignored : err);
+		int unprinted = print_tree(document, opts->print.output, failed ? &ignored : err);
 		return failed || unprinted ? -1 : 0;
 	}
 	if (!failed)
-		plan_show(plan, discovery, opts->output == OUTPUT_WIDE);
+		plan_show(plan, discovery, opts->print.output == OUTPUT_WIDE);
 	if (checked)
-		preflight_print(&checks, opts);
+		preflight_print(&checks, &opts->print);
 	if (failed)
 		return -1;
-	plan_print_steps(plan->ctx.cluster, book, opts);
+	plan_print_steps(plan->ctx.cluster, book, &opts->print);
 	print_notice("Dry run: nothing was changed.%s",
-		     opts->output == OUTPUT_WIDE ? "" : "  -o wide also shows the minor steps.");
+		     opts->print.output == OUTPUT_WIDE ? ""
+						       : "  -o wide also shows the minor steps.");
 	return print_flush(err);
 }
 
@@ -48,19 +50,19 @@ static int cmd_restore(const struct options *opts, struct err *err)
 {
 	scoped(discovery) struct discovery discovery = { .arena = NULL };
 	scoped(plan) struct plan plan = { .arena = NULL };
-	const struct progress progress = { .quiet = opts->quiet };
+	const struct progress progress = { .quiet = opts->print.quiet };
 	struct preflight checks;
 	struct playbook book;
 
 	/* Refuse bad flags before anything takes time. */
-	if (!options_is_dry_run(opts) && run_playbook_may_ask(opts, err))
+	if (!options_is_dry_run(opts) && run_playbook_may_ask(&opts->run, err))
 		return -1;
-	if (options_is_dry_run(opts) && opts->output == OUTPUT_NAME)
+	if (options_is_dry_run(opts) && opts->print.output == OUTPUT_NAME)
 		return err_set(err, ERR_USAGE, "a dry run has no name: use -o json or -o yaml");
 
 	/* Prove the snapshot before anything is sent to a node. */
 	progress_line(&progress, "reading %s", opts->args[0]);
-	if (plan_open(opts, opts->args[0], &plan, err) || plan_read_keys(&plan, err) ||
+	if (plan_open(&opts->plan, opts->args[0], &plan, err) || plan_read_keys(&plan, err) ||
 	    run_playbook_read(&plan, "restore", &book, err))
 		return -1;
 
@@ -69,37 +71,37 @@ static int cmd_restore(const struct options *opts, struct err *err)
 		return dry_run(opts, &plan, &discovery, &book, err);
 
 	/* Find the cluster and make every check on every node. */
-	if (preflight_restore(opts, &plan, &discovery, &book, &checks, err))
+	if (preflight_restore(&opts->plan, &plan, &discovery, &book, &checks, err))
 		return -1;
 
 	/* Show what will be replaced, and ask. */
 	discover_print_warnings(&discovery);
-	plan_show(&plan, &discovery, opts->output == OUTPUT_WIDE);
-	if (run_playbook_ask(opts, discovery.cluster.name, err))
+	plan_show(&plan, &discovery, opts->print.output == OUTPUT_WIDE);
+	if (run_playbook_ask(&opts->run, discovery.cluster.name, err))
 		return -1;
 
 	/* From here on the cluster changes. */
-	return run_playbook(opts, &plan, &discovery, &book, RUN_PLAYBOOK, err);
+	return run_playbook(&opts->run, &plan, &discovery, &book, RUN_PLAYBOOK, err);
 }
 
 static const struct flag restore_flags[] = {
 	{ GROUP_ACTION, "dry-run", 0, FLAG_DRY_RUN, OPTION(dry_run), "none|client|server",
 	  "Show what would be done, and change nothing; client asks only the API, server also "
 	  "looks at every node" },
-	{ GROUP_ACTION, "plan", 0, FLAG_TEXT, OPTION(plan), "FILE",
+	{ GROUP_ACTION, "plan", 0, FLAG_TEXT, OPTION(plan.file), "FILE",
 	  "Stop unless cluster and snapshot are as in this plan, made by --dry-run -o yaml" },
 	{ GROUP_ACTION, "force-cluster", 0, FLAG_BOOL, OPTION(force_cluster), NULL,
 	  "Accept a snapshot of another cluster, and a member that the others do not list" },
-	{ GROUP_ACTION, "force-corrupt", 0, FLAG_BOOL, OPTION(force_corrupt), NULL,
+	{ GROUP_ACTION, "force-corrupt", 0, FLAG_BOOL, OPTION(plan.force_corrupt), NULL,
 	  "Accept a snapshot with a CORRUPT alarm, and clear the alarm" },
-	{ GROUP_ACTION, "keep-alarms", 0, FLAG_BOOL, OPTION(keep_alarms), NULL,
+	{ GROUP_ACTION, "keep-alarms", 0, FLAG_BOOL, OPTION(plan.keep_alarms), NULL,
 	  "Keep a NOSPACE alarm of the snapshot (default: clear it when there is room)" },
-	{ GROUP_ACTION, "bump-revision", 0, FLAG_CHOICE, OPTION(bump_revision), "true|false",
+	{ GROUP_ACTION, "bump-revision", 0, FLAG_CHOICE, OPTION(plan.bump_revision), "true|false",
 	  "Raise revision numbers, so that controllers notice the change (default: true, where "
 	  "etcdutl can)" },
-	{ GROUP_OUTPUT, "output", 'o', FLAG_OUTPUT, OPTION(output), "wide|json|yaml|name",
+	{ GROUP_OUTPUT, "output", 'o', FLAG_OUTPUT, OPTION(print.output), "wide|json|yaml|name",
 	  "wide: more detail; json, yaml: the plan of --dry-run; name: only the run's name" },
-	{ GROUP_OUTPUT, "no-headers", 0, FLAG_BOOL, OPTION(no_headers), NULL,
+	{ GROUP_OUTPUT, "no-headers", 0, FLAG_BOOL, OPTION(print.no_headers), NULL,
 	  "Print the tables of --dry-run without headers" },
 	{ 0 },
 };

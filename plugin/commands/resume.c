@@ -2,10 +2,8 @@
  * resume: finishes a run that stopped half-way, or undoes it.
  */
 #include "play/journal.h"
-#include "plugin/cli/output.h"
 #include "plugin/commands/choose_run.h"
 #include "plugin/run/find_run.h"
-#include "plugin/run/run_playbook.h"
 #include "verbs/verb.h"
 
 #include <string.h>
@@ -48,7 +46,7 @@ static int find_snapshot(const struct options *opts, struct plan *plan, struct f
 		return 0;
 	if (!named && !journalled)
 		return check_snapshot_on_nodes(&plan->ctx, fleet, err);
-	if (snapshot_open(opts, named ? named : journalled, NULL, &plan->snapshot,
+	if (snapshot_open(&opts->snapshot, named ? named : journalled, NULL, &plan->snapshot,
 			  named ? err : &ignored)) {
 		plan->snapshot.file.fd = -1;
 		return named ? -1 : check_snapshot_on_nodes(&plan->ctx, fleet, err);
@@ -120,9 +118,9 @@ static int undo_run(const struct options *opts, struct plan *plan, struct discov
 	}
 	print_notice("This undoes the run: every node returns to its state from before.");
 	run_playbook_say_quorum(plan, discovery);
-	if (run_playbook_ask(opts, discovery->cluster.name, err))
+	if (run_playbook_ask(&opts->run, discovery->cluster.name, err))
 		return -1;
-	return run_playbook(opts, plan, discovery, book, RUN_UNDO, err);
+	return run_playbook(&opts->run, plan, discovery, book, RUN_UNDO, err);
 }
 
 static int remove_lock_on_node(struct node *node, void *arg, struct err *err)
@@ -150,7 +148,7 @@ static int remove_leftovers(const struct options *opts, struct plan *plan,
 		     "directory on %s.",
 		     earlier->run, earlier->leftovers);
 	if (plan_members(plan, discovery, err) ||
-	    run_playbook_ask(opts, discovery->cluster.name, err))
+	    run_playbook_ask(&opts->run, discovery->cluster.name, err))
 		return -1;
 	if (fleet_run(discovery->fleet, remove_lock_on_node, &plan->ctx, NULL, err))
 		return -1;
@@ -158,50 +156,50 @@ static int remove_leftovers(const struct options *opts, struct plan *plan,
 	return 0;
 }
 
-static int resume_run(const struct options *opts, struct err *err)
+static int resume_run(const struct options *opts, const char *run, struct err *err)
 {
 	scoped(discovery) struct discovery discovery = { .arena = NULL };
 	scoped(plan) struct plan plan = { .arena = NULL };
 	struct earlier_run earlier;
 	struct playbook book;
 
-	if (run_playbook_may_ask(opts, err))
+	if (run_playbook_may_ask(&opts->run, err))
 		return -1;
 	plan_begin(&plan);
 
 	/* Find the run on the nodes, and plan it as it was begun. */
-	if (find_run(opts, opts->args[0], &plan, &discovery, &earlier, err))
+	if (find_run(&opts->plan, run, &plan, &discovery, &earlier, err))
 		return earlier.leftovers ? remove_leftovers(opts, &plan, &discovery, &earlier, err)
 					 : -1;
-	if (find_run_context(opts, &plan, &discovery, &earlier, &book, err))
+	if (find_run_context(&opts->run, &plan, &discovery, &earlier, &book, err))
 		return -1;
 	find_run_show(&discovery, &earlier);
 
 	enum find_run_next next = find_run_next(&earlier);
-	if (next == NEXT_NOTHING && !opts->undo) {
+	if (next == NEXT_NOTHING && !opts->run.undo) {
 		print_notice("This run has finished: nothing is left to do.");
 		return 0;
 	}
-	if (opts->undo || next == NEXT_UNDO)
+	if (opts->run.undo || next == NEXT_UNDO)
 		return undo_run(opts, &plan, &discovery, &earlier, &book, err);
 
 	if (find_snapshot(opts, &plan, discovery.fleet, &earlier, err))
 		return -1;
 	show_what_is_lost(&plan, &discovery, &earlier);
 	run_playbook_say_quorum(&plan, &discovery);
-	if (run_playbook_ask(opts, discovery.cluster.name, err))
+	if (run_playbook_ask(&opts->run, discovery.cluster.name, err))
 		return -1;
-	return run_playbook(opts, &plan, &discovery, &book,
+	return run_playbook(&opts->run, &plan, &discovery, &book,
 			    earlier.committed ? RUN_FINISH : RUN_RESUME, err);
 }
 
 /* -o name names the run in every case: finished now, finished before, or undone. */
-static int resume_and_name(const struct options *opts, struct err *err)
+static int resume_and_name(const struct options *opts, const char *run, struct err *err)
 {
-	const int status = resume_run(opts, err);
+	const int status = resume_run(opts, run, err);
 
-	if (!status && opts->output == OUTPUT_NAME)
-		print_line("%s", opts->args[0]);
+	if (!status && opts->print.output == OUTPUT_NAME)
+		print_line("%s", run);
 	return status;
 }
 
@@ -211,7 +209,7 @@ static int cmd_resume(const struct options *opts, struct err *err)
 }
 
 static const struct flag resume_flags[] = {
-	{ GROUP_ACTION, "undo", 0, FLAG_BOOL, OPTION(undo), NULL,
+	{ GROUP_ACTION, "undo", 0, FLAG_BOOL, OPTION(run.undo), NULL,
 	  "Undo the run: every node will be as it was before" },
 	{ 0 },
 };

@@ -1,12 +1,10 @@
 /*
  * rollback: puts the data from before an earlier run back on every member.
  */
-#include "plugin/cli/output.h"
 #include "plugin/commands/choose_run.h"
 #include "plugin/restore/missing_members.h"
 #include "plugin/restore/plan_document.h"
 #include "plugin/run/find_run.h"
-#include "plugin/run/run_playbook.h"
 #include "verbs/manifests.h"
 
 enum { LOOK_MS = 60 * 1000 };
@@ -86,7 +84,7 @@ static void show_plan(const struct plan *plan, const struct discovery *discovery
  * The run may still hold its locks: it is past its commit, but no API server gets ready over its
  * data.  It is ended first.
  */
-static int end_stopped_run(const struct options *opts, struct err *err)
+static int end_stopped_run(const struct options *opts, const char *run, struct err *err)
 {
 	scoped(discovery) struct discovery discovery = { .arena = NULL };
 	scoped(plan) struct plan plan = { .arena = NULL };
@@ -94,12 +92,12 @@ static int end_stopped_run(const struct options *opts, struct err *err)
 	struct playbook book;
 
 	plan_begin(&plan);
-	if (find_run(opts, opts->args[0], &plan, &discovery, &stopped, err))
+	if (find_run(&opts->plan, run, &plan, &discovery, &stopped, err))
 		return -1;
 	if (!stopped.locked ||
 	    !stopped.committed) /* check-kept refuses a run that is not committed */
 		return 0;
-	if (find_run_context(opts, &plan, &discovery, &stopped, &book, err) ||
+	if (find_run_context(&opts->run, &plan, &discovery, &stopped, &book, err) ||
 	    find_run_check_target(&discovery.cluster, &stopped, err) ||
 	    plan_check_old_data(&plan, discovery.fleet, err))
 		return -1;
@@ -110,27 +108,27 @@ static int end_stopped_run(const struct options *opts, struct err *err)
 		return err_set(err, ERR_UNSAFE,
 			       "a dry run cannot check more while run %s is unfinished",
 			       stopped.run);
-	if (run_playbook_ask(opts, discovery.cluster.name, err))
+	if (run_playbook_ask(&opts->run, discovery.cluster.name, err))
 		return -1;
 	return run_playbook_end(&plan, &discovery, &book, err);
 }
 
-static int roll_run_back(const struct options *opts, struct err *err)
+static int roll_run_back(const struct options *opts, const char *run, struct err *err)
 {
 	scoped(discovery) struct discovery discovery = { .arena = NULL };
 	scoped(plan) struct plan plan = { .arena = NULL };
 	struct earlier_run target;
 	struct playbook book;
 
-	if (!options_is_dry_run(opts) && run_playbook_may_ask(opts, err))
+	if (!options_is_dry_run(opts) && run_playbook_may_ask(&opts->run, err))
 		return -1;
-	if (end_stopped_run(opts, err))
+	if (end_stopped_run(opts, run, err))
 		return -1;
 	plan_begin(&plan);
 
 	/* Find the run that kept the data, and its cluster. */
-	if (find_run(opts, opts->args[0], &plan, &discovery, &target, err) ||
-	    missing_members_unseen(opts, &discovery, &plan.left_out, err) ||
+	if (find_run(&opts->plan, run, &plan, &discovery, &target, err) ||
+	    missing_members_unseen(&opts->without, &discovery, &plan.left_out, err) ||
 	    find_run_check_target(&discovery.cluster, &target, err))
 		return -1;
 	if (target.record->cluster)
@@ -138,7 +136,7 @@ static int roll_run_back(const struct options *opts, struct err *err)
 
 	/* Plan a new run that puts the data back, and check every node. */
 	plan_name_run(&plan.ctx);
-	plan.ctx.target_run = opts->args[0];
+	plan.ctx.target_run = run;
 	if (run_playbook_read(&plan, "rollback", &book, err) ||
 	    plan_members(&plan, &discovery, err))
 		return -1;
@@ -149,16 +147,16 @@ static int roll_run_back(const struct options *opts, struct err *err)
 
 	discover_print_warnings(&discovery);
 	show_plan(&plan, &discovery, &target);
-	if (show_manifest_changes(opts->args[0], &discovery, err))
+	if (show_manifest_changes(run, &discovery, err))
 		return -1;
 	if (options_is_dry_run(opts)) {
-		plan_print_steps(plan.ctx.cluster, &book, opts);
+		plan_print_steps(plan.ctx.cluster, &book, &opts->print);
 		print_notice("Dry run: nothing was changed.");
 		return print_flush(err);
 	}
-	if (run_playbook_ask(opts, discovery.cluster.name, err))
+	if (run_playbook_ask(&opts->run, discovery.cluster.name, err))
 		return -1;
-	return run_playbook(opts, &plan, &discovery, &book, RUN_PLAYBOOK, err);
+	return run_playbook(&opts->run, &plan, &discovery, &book, RUN_PLAYBOOK, err);
 }
 
 static int cmd_rollback(const struct options *opts, struct err *err)

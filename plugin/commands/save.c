@@ -6,12 +6,12 @@
 #include "base/json.h"
 #include "base/mem.h"
 #include "db/object_name.h"
-#include "plugin/cli/output.h"
 #include "plugin/cluster/cluster_uid.h"
 #include "plugin/cluster/database_files.h"
 #include "plugin/cluster/other_etcd.h"
 #include "plugin/cluster/pick_member.h"
 #include "plugin/cluster/unlisted_members.h"
+#include "plugin/commands/options.h"
 #include "plugin/store/prune.h"
 
 #include <poll.h>
@@ -31,7 +31,7 @@ static void find_emptied(const struct options *opts, struct discovery *d)
 	if (opts->force_cluster)
 		return;
 	cluster_find_emptied(d);
-	if (opts->to || !cluster_is_emptied(d) ||
+	if (opts->store.to || !cluster_is_emptied(d) ||
 	    text_same(discover_key_prefix(d), OBJECT_PREFIX_DEFAULT))
 		return;
 	print_warning("etcd has no kubeadm-config under %s: has this cluster lost its data?",
@@ -46,31 +46,32 @@ static void examine_members(const struct options *opts, struct discovery *d)
 	struct err ignored = ERR_INIT;
 	size_t healthy;
 
-	if (opts->database) { /* what runs there now says nothing about that file */
+	if (opts->save.database) { /* what runs there now says nothing about that file */
 		for (size_t i = 0; i < d->cluster.count; i++)
 			d->found[i].answers = false;
 		return;
 	}
 	find_emptied(opts, d);
-	if (opts->allow_degraded &&
-	    (opts->all_members || pick_member(d, opts->member, false, &healthy, &ignored)))
+	if (opts->save.allow_degraded &&
+	    (opts->save.all_members ||
+	     pick_member(d, opts->discover.member, false, &healthy, &ignored)))
 		database_files_survey(d, opts->force_cluster);
 }
 
 /* Sets save->chosen.  With --all-members why[i] says why a member cannot be saved. */
-static int choose_members(struct save *save, struct err why[], struct err *err)
+static int choose_members(const struct options *opts, struct save *save, struct err why[],
+			  struct err *err)
 {
-	const struct options *opts = save->opts;
 	uint8_t id[8];
 	size_t chosen;
 
-	if (opts->all_members) {
+	if (opts->save.all_members) {
 		random_bytes(id, sizeof(id));
 		digest_hex(id, sizeof(id), save->set);
-		return pick_members(save->found, opts->allow_degraded, save->chosen, why, err);
+		return pick_members(save->found, opts->save.allow_degraded, save->chosen, why, err);
 	}
-	if (pick_member(save->found, opts->member, opts->allow_degraded || opts->database, &chosen,
-			err))
+	if (pick_member(save->found, opts->discover.member,
+			opts->save.allow_degraded || opts->save.database, &chosen, err))
 		return -1;
 	save->chosen[chosen] = true;
 	return 0;
@@ -82,7 +83,7 @@ static int report_failures(const struct save *save, const struct err why[], stru
 	size_t count = save->found->cluster.count, whole = save_at(save, SAVE_WHOLE, NULL);
 	const struct err *last = NULL;
 
-	if (!save->opts->all_members)
+	if (!save->settings->all_members)
 		return whole ? 0 : -1;
 	for (size_t i = 0; i < count; i++) {
 		const struct err *one = save->chosen[i] ? &save->parts[i].err : &why[i];
@@ -99,7 +100,8 @@ static int report_failures(const struct save *save, const struct err why[], stru
 }
 
 struct prune_job {
-	struct options opts;
+	const struct prune_settings *settings;
+	const char *cluster;
 	struct store *store;
 	const char *proved[CLUSTER_MEMBERS_MAX + 1]; /* names, ended by NULL */
 };
@@ -110,13 +112,13 @@ static int run_prune(struct node *node, void *arg, struct err *err)
 	const struct prune_job *p = arg;
 
 	(void)node;
-	return prune_store(&p->opts, p->store, p->proved, err);
+	return prune_store(p->settings, p->store, p->cluster, p->proved, err);
 }
 
 /* Prunes this cluster's snapshots only, and nothing if the new one is degraded. */
-static int prune_after_save(const struct save *save, struct err *err)
+static int prune_after_save(const struct options *opts, const struct save *save, struct err *err)
 {
-	struct prune_job p = { .opts = *save->opts, .proved = { NULL } };
+	struct prune_job p = { .settings = &opts->prune, .cluster = save->found->cluster.name };
 	size_t count = 0;
 
 	for (size_t i = 0; i < save->found->cluster.count; i++) {
@@ -130,7 +132,6 @@ static int prune_after_save(const struct save *save, struct err *err)
 		p.proved[count++] = part->object.shown;
 		p.store = part->object.store;
 	}
-	p.opts.cluster_name = save->found->cluster.name;
 	if (!fleet_run_on(save->found->fleet, 0, run_prune, &p, err))
 		return 0;
 	return err_in(err, "the snapshot is saved, but pruning failed");
@@ -169,7 +170,7 @@ static void warn_missing_resources(const struct save *save)
 		print_warning("the snapshot lacks %s: kube-apiserver keeps them in another etcd "
 			      "(--etcd-servers-overrides), which needs a backup of its own",
 			      missing);
-	else if (missing && !save->opts->quiet)
+	else if (missing && !save->settings->print->quiet)
 		print_notice("Events are kept in another etcd, and are not in the snapshot.");
 }
 
@@ -200,7 +201,7 @@ static void print_part(const struct save *save, const struct save_part *part)
 	if (save->target->to_stdout)
 		print_notice("%s written: revision %llu, from %s", size,
 			     (unsigned long long)recipe->revision, recipe->member);
-	else if (save->opts->output == OUTPUT_NAME)
+	else if (save->settings->print->output == OUTPUT_NAME)
 		print_line("%s", part->object.shown);
 	else
 		print_line(
@@ -227,14 +228,14 @@ static int print_recipes(const struct save *save, const bool whole[], struct err
 		if (!recipe)
 			return -1;
 		if (!save->set[0])
-			return print_tree(recipe, save->opts->output, err);
+			return print_tree(recipe, save->settings->print->output, err);
 		struct tree *item = tree_map(arena);
 		item->first = recipe->first;
 		tree_add(items, item);
 	}
 	tree_set_kind(arena, top, "SnapshotRecipeList");
 	tree_set(arena, top, "items", items);
-	return print_tree(top, save->opts->output, err);
+	return print_tree(top, save->settings->print->output, err);
 }
 
 /* Prints each completed snapshot in the format of -o.  -1: as print_flush(). */
@@ -244,7 +245,7 @@ static int print_snapshots(const struct save *save, struct err *err)
 
 	if (!save_at(save, SAVE_WHOLE, whole))
 		return 0;
-	if (output_is_document(save->opts->output))
+	if (output_is_document(save->settings->print->output))
 		return print_recipes(save, whole, err);
 	for (size_t i = 0; i < CLUSTER_MEMBERS_MAX; i++)
 		if (whole[i])
@@ -252,13 +253,13 @@ static int print_snapshots(const struct save *save, struct err *err)
 	return print_flush(err);
 }
 
-static int save_cluster(struct save *save, struct err *err)
+static int save_cluster(const struct options *opts, struct save *save, struct err *err)
 {
 	struct err why[CLUSTER_MEMBERS_MAX], print_err = ERR_INIT;
 
 	for (size_t i = 0; i < CLUSTER_MEMBERS_MAX; i++)
 		why[i] = ERR_INIT;
-	if (choose_members(save, why, err))
+	if (choose_members(opts, save, why, err))
 		return -1;
 	warn_alarms(save);
 	warn_missing_resources(save);
@@ -270,7 +271,7 @@ static int save_cluster(struct save *save, struct err *err)
 	}
 	if (report_failures(save, why, err) || failed)
 		return -1;
-	return save->opts->prune ? prune_after_save(save, err) : 0;
+	return save->settings->prune ? prune_after_save(opts, save, err) : 0;
 }
 
 /*
@@ -281,8 +282,7 @@ static bool give_up_file(const struct save *save, struct err *err)
 {
 	struct discovery *d = save->found;
 
-	if (err->code != ERR_CORRUPT || save->opts->member || save->set[0] ||
-	    save->target->to_stdout)
+	if (err->code != ERR_CORRUPT || save->set[0] || save->target->to_stdout)
 		return false;
 	for (size_t i = 0; i < d->cluster.count; i++) {
 		if (!save->chosen[i] || !save->parts[i].stream.file)
@@ -295,26 +295,26 @@ static bool give_up_file(const struct save *save, struct err *err)
 	return false;
 }
 
-static int save_found(const struct save *settings, struct save_outcome *outcome, struct err *err)
+static int save_found(const struct options *opts, const struct save *fresh,
+		      struct save_outcome *outcome, struct err *err)
 {
-	const struct options *opts = settings->opts;
-	struct discovery *d = settings->found;
+	struct discovery *d = fresh->found;
 	struct save *save = mem_alloc(sizeof(*save));
 	bool again = true;
 	int failed = 0;
 
 	while (again) {
-		*save = *settings;
-		failed = save_cluster(save, err);
-		again = failed && give_up_file(save, err);
-		save_outcome_note(outcome, save);
+		*save = *fresh;
+		failed = save_cluster(opts, save, err);
+		again = failed && !opts->discover.member && give_up_file(save, err);
+		save_outcome_note(outcome, save, &opts->monitoring);
 		save_release(save);
 	}
 	free(save);
-	if (failed && !outcome->snapshot && !d->no_ssh && !opts->database &&
+	if (failed && !outcome->snapshot && !d->no_ssh && !opts->save.database &&
 	    (err->code == ERR_CORRUPT ||
-	     (err->code == ERR_UNSAFE && (opts->allow_degraded || cluster_is_emptied(d)))) &&
-	    !database_files_print(d, opts->nodes))
+	     (err->code == ERR_UNSAFE && (opts->save.allow_degraded || cluster_is_emptied(d)))) &&
+	    !database_files_print(d, opts->discover.nodes))
 		print_notice("No other database of this cluster is left on the nodes.");
 	return failed;
 }
@@ -325,31 +325,31 @@ static int save_once(const struct options *opts, struct save_outcome *outcome, b
 {
 	scoped(discovery) struct discovery d = { .allow_unreachable_nodes = true,
 						 .use_earlier_nodes = true,
-						 .direct = opts->direct };
+						 .direct = opts->discover.direct };
 	scoped(save_target) struct save_target target = { .arena = NULL };
-	const struct save settings = { .opts = opts,
-				       .found = &d,
-				       .target = &target,
-				       .deadline = deadline_in(opts->timeout_ms ? opts->timeout_ms
-										: DAY_MS) };
+	const struct save fresh = { .settings = &opts->save,
+				    .found = &d,
+				    .target = &target,
+				    .deadline = deadline_in(opts->timeout_ms ? opts->timeout_ms
+									     : DAY_MS) };
 
-	if (save_options_check(opts, err) || save_target_init(&target, opts, err))
+	if (save_options_check(opts, err) || save_target_init(&target, &opts->save, err))
 		return -1;
 	*begun = true;
-	int failed = discover(opts, NULL, &d, err);
-	if (opts->cluster_name)
-		d.cluster.name = opts->cluster_name;
+	int failed = discover(&opts->discover, NULL, &d, err);
+	if (opts->store.cluster_name)
+		d.cluster.name = opts->store.cluster_name;
 	if (!failed && d.cluster.external)
 		failed = err_set(err, ERR_UNSAFE,
 				 "etcd is external (%s): take the snapshot on the etcd hosts",
 				 d.cluster.external);
 	if (failed) {
-		save_outcome_note(outcome, &settings);
+		save_outcome_note(outcome, &fresh, &opts->monitoring);
 		return -1;
 	}
 	warn_unreachable(&d);
 	examine_members(opts, &d);
-	return save_found(&settings, outcome, err);
+	return save_found(opts, &fresh, outcome, err);
 }
 
 /* An outage of the store or of etcd may end, but wrong settings stay wrong. */
@@ -370,10 +370,11 @@ static int cmd_save(const struct options *opts, struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	struct save_outcome outcome = { .arena = arena,
-					.cluster = opts->cluster_name ? opts->cluster_name
-								      : "kubernetes",
+					.cluster = opts->store.cluster_name
+							   ? opts->store.cluster_name
+							   : "kubernetes",
 					.began = now_ms() };
-	const uint64_t end = deadline_in(opts->retry_ms);
+	const uint64_t end = deadline_in(opts->save.retry_ms);
 	uint64_t pause = RETRY_FIRST_MS;
 	bool begun = false;
 
@@ -392,52 +393,52 @@ static int cmd_save(const struct options *opts, struct err *err)
 	outcome.ended = now_unix();
 	outcome.trouble = failed ? err->text : NULL;
 	if (begun || err->code != ERR_USAGE)
-		save_outcome_report(&outcome, opts);
+		save_outcome_report(&outcome, &opts->monitoring);
 	return failed ? -1 : 0;
 }
 
 static const struct flag save_flags[] = {
-	{ GROUP_STORE, "to", 0, FLAG_TEXT, OPTION(to), "URL",
+	{ GROUP_STORE, "to", 0, FLAG_TEXT, OPTION(store.to), "URL",
 	  "Store to save to: a directory, s3://bucket/prefix or sftp://user@host/dir" },
-	{ GROUP_ACTION, "member", 0, FLAG_TEXT, OPTION(member), "NAME",
+	{ GROUP_ACTION, "member", 0, FLAG_TEXT, OPTION(discover.member), "NAME",
 	  "Take the snapshot from this member (default: the healthiest follower)" },
-	{ GROUP_ACTION, "all-members", 0, FLAG_BOOL, OPTION(all_members), NULL,
+	{ GROUP_ACTION, "all-members", 0, FLAG_BOOL, OPTION(save.all_members), NULL,
 	  "Take one snapshot of each member, at the same time; needs --to" },
-	{ GROUP_ACTION, "allow-degraded", 0, FLAG_BOOL, OPTION(allow_degraded), NULL,
+	{ GROUP_ACTION, "allow-degraded", 0, FLAG_BOOL, OPTION(save.allow_degraded), NULL,
 	  "Without a healthy member take the one with the newest data, even if it is down" },
-	{ GROUP_ACTION, "database", 0, FLAG_TEXT, OPTION(database), "PATH",
+	{ GROUP_ACTION, "database", 0, FLAG_TEXT, OPTION(save.database), "PATH",
 	  "Copy this database file on the node of --member, such as one that kubeadm has kept" },
 	{ GROUP_ACTION, "force-cluster", 0, FLAG_BOOL, OPTION(force_cluster), NULL,
 	  "Save a cluster that seems to have lost its data" },
-	{ GROUP_NODES, "direct", 0, FLAG_BOOL, OPTION(direct), NULL,
+	{ GROUP_NODES, "direct", 0, FLAG_BOOL, OPTION(discover.direct), NULL,
 	  "Connect to etcd's client URL; on a control-plane node, or with --endpoints, without "
 	  "any SSH" },
-	{ GROUP_NODES, "endpoints", 0, FLAG_TEXT, OPTION(endpoints), "URL,...",
+	{ GROUP_NODES, "endpoints", 0, FLAG_TEXT, OPTION(discover.endpoints), "URL,...",
 	  "With --direct: get the member list from these members (the local member is tried "
 	  "first)" },
-	{ GROUP_NODES, "cacert", 0, FLAG_TEXT, OPTION(cacert), "FILE",
+	{ GROUP_NODES, "cacert", 0, FLAG_TEXT, OPTION(discover.cacert), "FILE",
 	  "With --direct: etcd's CA (default: from etcd's manifest)" },
-	{ GROUP_NODES, "cert", 0, FLAG_TEXT, OPTION(cert), "FILE",
+	{ GROUP_NODES, "cert", 0, FLAG_TEXT, OPTION(discover.cert), "FILE",
 	  "With --direct: client certificate (default: from etcd's manifest)" },
-	{ GROUP_NODES, "key", 0, FLAG_TEXT, OPTION(key), "FILE",
+	{ GROUP_NODES, "key", 0, FLAG_TEXT, OPTION(discover.key), "FILE",
 	  "With --direct: client key (default: from etcd's manifest)" },
-	{ GROUP_ACTION, "retry", 0, FLAG_DURATION, OPTION(retry_ms), "0",
+	{ GROUP_ACTION, "retry", 0, FLAG_DURATION, OPTION(save.retry_ms), "0",
 	  "Try again for this long when the store or the cluster does not answer" },
-	{ GROUP_ACTION, "compare", 0, FLAG_CHOICE, OPTION(compare), "true|false",
+	{ GROUP_ACTION, "compare", 0, FLAG_CHOICE, OPTION(save.compare), "true|false",
 	  "Compare the members' data, and read the stored snapshot back (default: below 2 GiB; "
 	  "S3 and SFTP are read back only with --prune)" },
-	{ GROUP_ACTION, "prune", 0, FLAG_BOOL, OPTION(prune), NULL,
+	{ GROUP_ACTION, "prune", 0, FLAG_BOOL, OPTION(save.prune), NULL,
 	  "After verifying the new snapshot, remove snapshots that no --keep rule keeps" },
-	{ GROUP_STORE, "compress", 0, FLAG_TEXT, OPTION(compress), "none|zstd[:N]|gzip[:N]",
+	{ GROUP_STORE, "compress", 0, FLAG_TEXT, OPTION(save.compress), "none|zstd[:N]|gzip[:N]",
 	  "Compression (default: zstd in a store; for a FILE, by its extension)" },
-	{ GROUP_STORE, "passphrase-file", 0, FLAG_TEXT, OPTION(passphrase_file), "FILE",
+	{ GROUP_STORE, "passphrase-file", 0, FLAG_TEXT, OPTION(snapshot.passphrase_file), "FILE",
 	  "Encrypt with the passphrase in this file; /dev/fd/N is an open descriptor" },
-	{ GROUP_STORE, "identity", 0, FLAG_TEXTS, OPTION(identities), "FILE",
+	{ GROUP_STORE, "identity", 0, FLAG_TEXTS, OPTION(snapshot.identities), "FILE",
 	  "File with age identities, to read the snapshot back; may be repeated" },
-	{ GROUP_ACTION, "with-pki", 0, FLAG_BOOL, OPTION(with_pki), NULL,
+	{ GROUP_ACTION, "with-pki", 0, FLAG_BOOL, OPTION(save.with_pki), NULL,
 	  "Also keep the control plane's keys, certificates, manifests and settings; must be "
 	  "encrypted" },
-	{ GROUP_ACTION, "tag", 0, FLAG_TEXTS, OPTION(tags), "TEXT",
+	{ GROUP_ACTION, "tag", 0, FLAG_TEXTS, OPTION(save.tags), "TEXT",
 	  "Tag for the snapshot, without commas; may be repeated" },
 	{ 0 },
 };

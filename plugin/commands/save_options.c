@@ -1,7 +1,4 @@
-#include "plugin/save/save.h"
-
-#include "plugin/store/prune.h"
-#include "snapshot/recipe.h"
+#include "plugin/commands/options.h"
 
 #include <string.h>
 
@@ -29,31 +26,31 @@ static int check_all_members(const struct options *opts, struct err *err)
 			"--all-members takes several snapshots, but FILE can hold only one");
 		return err_hint(err, "use --to URL: each snapshot is named after its member there");
 	}
-	if (opts->member) {
+	if (opts->discover.member) {
 		err_set(err, ERR_USAGE, "--all-members cannot be combined with --member");
 		return err_hint(err, "remove one of the two flags");
 	}
 	return 0;
 }
 
-static bool has_rules(const struct options *o)
+static bool has_rules(const struct prune_settings *keep)
 {
-	return o->keep_last || o->keep_hourly || o->keep_daily || o->keep_weekly ||
-	       o->keep_monthly || o->keep_yearly || o->keep_within || o->keep_tags.count;
+	return keep->last || keep->hourly || keep->daily || keep->weekly || keep->monthly ||
+	       keep->yearly || keep->within || keep->tags.count;
 }
 
 static int check_prune(const struct options *opts, struct err *err)
 {
-	if (!opts->prune) {
+	if (!opts->save.prune) {
 		err_set(err, ERR_USAGE, "%s needs --prune",
 			opts->force ? "--force" : "a --keep rule");
 		return err_hint(err, "add --prune, or remove the flag");
 	}
-	if (!opts->to) {
+	if (!opts->store.to) {
 		err_set(err, ERR_USAGE, "--prune needs --to URL");
 		return err_hint(err, "only a store has older snapshots to prune");
 	}
-	return prune_check(opts, err) ? err_in(err, "--prune") : 0;
+	return prune_check(&opts->prune, err) ? err_in(err, "--prune") : 0;
 }
 
 /* `--compare false` would write a snapshot to the file "false". */
@@ -61,7 +58,7 @@ static int check_compare(const struct options *opts, struct err *err)
 {
 	const char *file = opts->arg_count ? opts->args[0] : "";
 
-	if (opts->compare != CHOICE_TRUE ||
+	if (opts->save.compare != CHOICE_TRUE ||
 	    (strcmp(file, "false") != 0 && strcmp(file, "true") != 0))
 		return 0;
 	err_set(err, ERR_USAGE, "--compare %s: \"%s\" would be taken as the file name", file, file);
@@ -71,23 +68,25 @@ static int check_compare(const struct options *opts, struct err *err)
 
 int save_options_check(const struct options *opts, struct err *err)
 {
-	if (!opts->direct && (opts->endpoints || opts->cacert || opts->cert || opts->key)) {
+	if (!opts->discover.direct && (opts->discover.endpoints || opts->discover.cacert ||
+				       opts->discover.cert || opts->discover.key)) {
 		err_set(err, ERR_USAGE, "--endpoints, --cacert, --cert and --key need --direct");
 		return err_hint(err, "add --direct to connect to etcd without SSH");
 	}
-	if (save_cronjob_check(opts->cronjob, err) || check_compare(opts, err))
+	if (save_cronjob_check(opts->monitoring.cronjob, err) || check_compare(opts, err))
 		return -1;
-	if (opts->all_members && check_all_members(opts, err))
+	if (opts->save.all_members && check_all_members(opts, err))
 		return -1;
-	if (opts->database && (!opts->member || opts->database[0] != '/' || opts->direct)) {
+	if (opts->save.database &&
+	    (!opts->discover.member || opts->save.database[0] != '/' || opts->discover.direct)) {
 		err_set(err, ERR_USAGE, "--database needs an absolute path, --member, and SSH");
 		return err_hint(
 			err,
 			"save FILE --member NODE --database /path/on/that/node/member/snap/db");
 	}
-	if (check_tags(&opts->tags, err))
+	if (check_tags(&opts->save.tags, err))
 		return -1;
-	if (opts->prune || opts->force || has_rules(opts))
+	if (opts->save.prune || opts->force || has_rules(&opts->prune))
 		return check_prune(opts, err);
 	return 0;
 }

@@ -3,7 +3,7 @@
  */
 #include "base/mem.h"
 #include "node/node.h"
-#include "plugin/cli/output.h"
+#include "plugin/commands/options.h"
 #include "plugin/schedule/apply.h"
 #include "plugin/schedule/manifest.h"
 #include "plugin/schedule/times.h"
@@ -13,23 +13,43 @@
 
 enum { MANIFEST_TEXT_MAX = 512 * 1024, REQUEST_MS = 10 * 1000 };
 
+/* Adds the table's string and bool flags that are set, as --name=value. */
+static void add_flags(struct template_value *value, struct arena *arena, const struct options *opts,
+		      const struct flag *flag)
+{
+	for (; flag->name; flag++) {
+		const void *field = (const char *)opts + flag->field;
+		const struct texts *texts = flag->kind == FLAG_TEXTS ? field : NULL;
+		const char *text = flag->kind == FLAG_TEXT   ? *(const char *const *)field
+				   : flag->kind != FLAG_BOOL ? NULL
+				   : *(const bool *)field    ? "true"
+							     : NULL;
+		if (text)
+			template_add(value, arena_printf(arena, "--%s=%s", flag->name, text));
+		for (size_t i = 0; texts && i < texts->count; i++)
+			template_add(value,
+				     arena_printf(arena, "--%s=%s", flag->name, texts->items[i]));
+	}
+}
+
 static int read_flags(const struct options *opts, struct schedule *s, struct times *times,
 		      struct err *err)
 {
-	if (opts->systemd && (!opts->to || !strstr(opts->to, "://")))
+	if (opts->systemd && (!opts->store.to || !strstr(opts->store.to, "://")))
 		return err_set(err, ERR_USAGE,
 			       "--systemd needs --to s3://... or sftp://...; for a local "
 			       "directory, run `save --to DIR` from cron");
-	if (opts->systemd && (opts->cron || opts->apply || opts->image || opts->name ||
-			      opts->nodes || opts->cluster_name || opts->push_metrics ||
-			      opts->drill || opts->plaintext || opts->recipients_file))
+	if (opts->systemd &&
+	    (opts->cron || opts->apply || opts->image || opts->name || opts->discover.nodes ||
+	     opts->store.cluster_name || opts->monitoring.push_metrics || opts->drill_cron ||
+	     opts->save.plaintext || opts->save.recipients_file))
 		return err_set(
 			err, ERR_USAGE,
 			"--systemd takes only --to, --every, --at, --time-zone, --keep rules, "
 			"--encrypt-to and the S3 flags; set the rest in /etc/etcd-backup/env");
-	if (opts->output != OUTPUT_TABLE && (opts->systemd || opts->apply))
+	if (opts->print.output != OUTPUT_TABLE && (opts->systemd || opts->apply))
 		return err_set(err, ERR_USAGE, "-o cannot be used with --systemd or --apply");
-	if (!opts->systemd && (!opts->to || strncmp(opts->to, "s3://", 5) != 0))
+	if (!opts->systemd && (!opts->store.to || strncmp(opts->store.to, "s3://", 5) != 0))
 		return err_set(err, ERR_USAGE,
 			       "schedule needs --to s3://bucket/prefix; for other stores, use "
 			       "--systemd on a machine outside the cluster");
@@ -37,11 +57,12 @@ static int read_flags(const struct options *opts, struct schedule *s, struct tim
 		return err_set(err, ERR_USAGE,
 			       "schedule needs --image NAME, an image of this program in your "
 			       "registry; build it with `make image`");
-	if (opts->drill && strcmp(opts->drill, "weekly") != 0 && !strpbrk(opts->drill, " @"))
+	if (opts->drill_cron && strcmp(opts->drill_cron, "weekly") != 0 &&
+	    !strpbrk(opts->drill_cron, " @"))
 		return err_set(err, ERR_USAGE, "--drill takes weekly or a cron expression");
 	if (opts->cron && (opts->every_ms || opts->at))
 		return err_set(err, ERR_USAGE, "--cron cannot be used with --every or --at");
-	if (opts->push_metrics && strchr(opts->push_metrics, '@'))
+	if (opts->monitoring.push_metrics && strchr(opts->monitoring.push_metrics, '@'))
 		return err_set(err, ERR_USAGE,
 			       "--push-metrics must not contain a password: anyone who can read "
 			       "the CronJob would see it");
@@ -51,10 +72,15 @@ static int read_flags(const struct options *opts, struct schedule *s, struct tim
 		.namespace = opts->namespace_ ? opts->namespace_ : "etcd-backup",
 		.name = opts->name ? opts->name : "etcd-backup",
 		.cron = opts->cron ? opts->cron : times->cron,
+		.time_zone = opts->time_zone,
+		.push_metrics = opts->monitoring.push_metrics,
+		.save = &opts->save,
+		.prune = &opts->prune,
 		.image = opts->image,
 		.secret = opts->secret ? opts->secret : "etcd-backup",
-		.drill_cron = text_same(opts->drill, "weekly") ? "15 4 * * 1" : opts->drill,
-		.drill_secret = opts->drill_secret ? opts->drill_secret : "etcd-backup-drill"
+		.drill_cron =
+			text_same(opts->drill_cron, "weekly") ? "15 4 * * 1" : opts->drill_cron,
+		.drill_secret = opts->drill_secret ? opts->drill_secret : "etcd-backup-drill",
 	};
 	if (s->drill_cron && strcmp(s->secret, s->drill_secret) == 0)
 		return err_set(err, ERR_USAGE,
@@ -103,17 +129,17 @@ static void hint_old_drill(const struct schedule *s, struct kube *kube)
 static int apply_manifest(const struct options *opts, const struct schedule *s, struct kube *kube,
 			  const struct tree *objects, struct err *err)
 {
-	if (apply_check_others(kube, s->namespace, s->name, opts->to, err) ||
+	if (apply_check_others(kube, s->namespace, s->name, opts->store.to, err) ||
 	    apply_objects(kube, objects, err) || print_flush(err))
 		return -1;
 	/* Missing credentials are not an error: the job may have an IAM role. */
 	hint_missing_secret(s, kube, s->secret, argv("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"),
 			    "--from-env-file=s3.env   # lines such as AWS_ACCESS_KEY_ID=...");
-	if (s->drill_cron && !opts->plaintext)
+	if (s->drill_cron && !opts->save.plaintext)
 		hint_missing_secret(s, kube, s->drill_secret, argv("identity"),
 				    "--from-file=identity=FILE   # from keygen");
 	hint_old_drill(s, kube);
-	if (!opts->quiet)
+	if (!opts->print.quiet)
 		print_notice("Try it now:\n  kubectl create job -n %s --from=cronjob/%s "
 			     "test-$(date +%%s)",
 			     s->namespace, s->name);
@@ -125,7 +151,7 @@ static int show_manifest(const struct options *opts, struct arena *arena, const 
 {
 	struct tree *list = tree_map(arena), *items = tree_list(arena);
 
-	if (opts->output != OUTPUT_JSON) {
+	if (opts->print.output != OUTPUT_JSON) {
 		print_raw(buf_str(text), text->len);
 		return print_flush(err);
 	}
@@ -147,12 +173,14 @@ static int cmd_schedule(const struct options *opts, struct err *err)
 
 	if (read_flags(opts, &s, &times, err))
 		return -1;
+	add_flags(&s.keep, arena, opts, keep_flags);
+	add_flags(&s.s3, arena, opts, s3_flags);
 	if (opts->systemd) {
-		units_print(opts, times.calendar);
+		units_print(&s, times.calendar);
 		return print_flush(err);
 	}
 	kube = kube_new(&opts->kube, err);
-	if (!kube || manifest_write(opts, &s, kube, &text, err))
+	if (!kube || manifest_write(&opts->discover, &s, kube, &text, err))
 		return -1;
 	objects = manifest_read(arena, buf_str(&text), err);
 	if (!objects || (opts->apply ? apply_manifest(opts, &s, kube, objects, err)
@@ -162,7 +190,7 @@ static int cmd_schedule(const struct options *opts, struct err *err)
 }
 
 static const struct flag schedule_flags[] = {
-	{ GROUP_STORE, "to", 0, FLAG_TEXT, OPTION(to), "s3://BUCKET/PREFIX",
+	{ GROUP_STORE, "to", 0, FLAG_TEXT, OPTION(store.to), "s3://BUCKET/PREFIX",
 	  "Store for the snapshots" },
 	{ GROUP_ACTION, "every", 0, FLAG_DURATION, OPTION(every_ms), "1d",
 	  "Interval between snapshots: must divide an hour or a day evenly, or be 1d or 7d" },
@@ -174,7 +202,7 @@ static const struct flag schedule_flags[] = {
 	  "Time zone of the schedule (default: kube-controller-manager's, usually UTC)" },
 	{ GROUP_ACTION, "image", 0, FLAG_TEXT, OPTION(image), "NAME",
 	  "Container image of this program" },
-	{ GROUP_ACTION, "drill", 0, FLAG_TEXT, OPTION(drill), "weekly",
+	{ GROUP_ACTION, "drill", 0, FLAG_TEXT, OPTION(drill_cron), "weekly",
 	  "Also drill the newest snapshot in a pod: weekly (Mondays), or a cron expression" },
 	{ GROUP_ACTION, "apply", 0, FLAG_BOOL, OPTION(apply), NULL,
 	  "Apply the manifest to the cluster instead of printing it" },
@@ -187,7 +215,7 @@ static const struct flag schedule_flags[] = {
 	  "Secret in --namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and the like" },
 	{ GROUP_STORE, "drill-secret", 0, FLAG_TEXT, OPTION(drill_secret), "etcd-backup-drill",
 	  "Secret in --namespace whose `identity` decrypts the snapshots, for the drill only" },
-	{ GROUP_OUTPUT, "push-metrics", 0, FLAG_TEXT, OPTION(push_metrics), "URL",
+	{ GROUP_OUTPUT, "push-metrics", 0, FLAG_TEXT, OPTION(monitoring.push_metrics), "URL",
 	  "Send metrics to this Pushgateway" },
 	{ 0 },
 };

@@ -9,7 +9,6 @@
 #include "plugin/cluster/pki_fingerprints.h"
 #include "plugin/cluster/status_print.h"
 #include "plugin/commands/options.h"
-#include "plugin/store/store_options.h"
 #include "store/signers.h"
 
 #include <string.h>
@@ -30,7 +29,7 @@ static void read_cronjobs(const struct options *opts, struct status *s)
 	struct arena *arena = s->arena;
 	struct tree *out = tree_list(arena);
 	struct err err = ERR_INIT;
-	scoped(kube) struct kube *kube = opts->nodes ? NULL : kube_new(&opts->kube, &err);
+	scoped(kube) struct kube *kube = opts->discover.nodes ? NULL : kube_new(&opts->kube, &err);
 	const struct tree *items =
 		kube ? list_items(kube, arena, "/api/v1/configmaps" OUR_LABEL, &err) : NULL;
 
@@ -59,8 +58,8 @@ static int read_store(const struct options *opts, struct discovery *d, struct ca
 {
 	scoped(store) struct store *store = NULL;
 
-	s->backup.url = opts->from;
-	if (store_options_open(opts, opts->from, -1, &store, err))
+	s->backup.url = opts->store.from;
+	if (store_options_open(&opts->store, opts->store.from, -1, &store, err))
 		return -1;
 	if (catalog_read(store, catalog, err)) {
 		s->backup.error = arena_strdup(s->arena, err->text);
@@ -73,7 +72,7 @@ static int read_store(const struct options *opts, struct discovery *d, struct ca
 	status_find_backup(&own, cluster_is_emptied(d), catalog, &s->backup);
 	if (s->backup.unreadable)
 		print_warning("%zu recipes in %s cannot be read; some may belong to this cluster",
-			      s->backup.unreadable, opts->from);
+			      s->backup.unreadable, opts->store.from);
 	if (s->backup.report_unreadable)
 		print_warning("cannot tell whether %s was drilled: %s",
 			      s->backup.report_unreadable->name,
@@ -92,10 +91,10 @@ static int cmd_status(const struct options *opts, struct err *err)
 			    .max_age_ms = opts->max_age_ms,
 			    .max_drill_age_ms = opts->max_drill_age_ms };
 
-	if ((opts->max_age_ms || opts->max_drill_age_ms) && !opts->from)
+	if ((opts->max_age_ms || opts->max_drill_age_ms) && !opts->store.from)
 		return err_set(err, ERR_USAGE, "%s needs --from URL",
 			       opts->max_age_ms ? "--max-age" : "--max-drill-age");
-	if (discover(opts, NULL, &d, err))
+	if (discover(&opts->discover, NULL, &d, err))
 		return -1;
 	discover_print_warnings(&d);
 	if (d.cluster.external)
@@ -104,16 +103,16 @@ static int cmd_status(const struct options *opts, struct err *err)
 			       d.cluster.external);
 	cluster_find_emptied(&d);
 	status_ask(&s);
-	if (opts->from && read_store(opts, &d, &catalog, &s, err))
+	if (opts->store.from && read_store(opts, &d, &catalog, &s, err))
 		return -1;
 	read_cronjobs(opts, &s);
 	s.now = now_unix();
 	status_judge(&s);
-	if (status_print(&s, opts, err))
+	if (status_print(&s, &opts->print, err))
 		return -1;
 	if (!s.alarm_count)
 		return 0;
-	if (!output_is_document(opts->output) && opts->output != OUTPUT_NAME &&
+	if (!output_is_document(opts->print.output) && opts->print.output != OUTPUT_NAME &&
 	    terminal_width(stdout) && terminal_width(stderr))
 		err_set(err, ERR_ALARM, "%zu alarm%s, shown above", s.alarm_count,
 			s.alarm_count == 1 ? "" : "s");
@@ -126,7 +125,7 @@ static int cmd_status(const struct options *opts, struct err *err)
 }
 
 static const struct flag status_flags[] = {
-	{ GROUP_STORE, "from", 0, FLAG_TEXT, OPTION(from), "URL",
+	{ GROUP_STORE, "from", 0, FLAG_TEXT, OPTION(store.from), "URL",
 	  "The store: a directory, s3://bucket/prefix or sftp://user@host/dir" },
 	{ GROUP_ACTION, "max-age", 0, FLAG_DURATION, OPTION(max_age_ms), "6h",
 	  "Exit with 3 when this cluster's newest snapshot in --from is older, or there is none" },

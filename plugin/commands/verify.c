@@ -4,8 +4,8 @@
 #include "plugin/snapshot/verify.h"
 #include "base/mem.h"
 #include "plugin/cli/progress.h"
+#include "plugin/commands/options.h"
 #include "plugin/snapshot/verify_pki.h"
-#include "plugin/store/store_options.h"
 #include "snapshot/age/age_keyfile.h"
 
 /* The files of `save --with-pki`, if the recipe names any. */
@@ -17,7 +17,7 @@ static int verify_pki_beside(const struct options *opts, const struct snapshot *
 
 	if (!snapshot->has_recipe || !snapshot->recipe.control_plane_files.name)
 		return 0;
-	return store_options_open(opts, snapshot->location, -1, &store, err) ||
+	return store_options_open(&opts->store, snapshot->location, -1, &store, err) ||
 			       verify_pki(v, store, &snapshot->recipe, keys, err)
 		       ? err_in(err, "%s", snapshot->shown)
 		       : 0;
@@ -42,13 +42,13 @@ static int verify_named(const struct options *opts, struct verification *v, stru
 	scoped(buf) struct buf passphrase = BUF_SECRET(AGE_PASSPHRASE_MAX);
 	scoped(snapshot) struct snapshot snapshot = { .file.fd = -1 };
 	const struct snapshot_keys keys = { &identities, &passphrase };
-	const struct progress progress = { .quiet = opts->quiet };
+	const struct progress progress = { .quiet = opts->print.quiet };
 
-	if (snapshot_keys_read(opts, &identities, &passphrase, err))
+	if (snapshot_keys_read(&opts->snapshot, &identities, &passphrase, err))
 		return -1;
 
 	progress_line(&progress, "reading %s", opts->args[0]);
-	if (snapshot_open_unhashed(opts, opts->args[0], &keys, &snapshot, err)) {
+	if (snapshot_open_unhashed(&opts->snapshot, opts->args[0], &keys, &snapshot, err)) {
 		verify_add(v, false, "stored object", "%s", err->text);
 		return -1;
 	}
@@ -67,10 +67,10 @@ static int cmd_verify(const struct options *opts, struct err *err)
 	struct err ignored = ERR_INIT;
 
 	if (!verify_named(opts, &v, err))
-		return verify_print(&v, opts, err);
+		return verify_print(&v, &opts->print, err);
 	/* Only damage is a result: a snapshot that could not be opened may be intact. */
 	if (err->code == ERR_CORRUPT)
-		verify_print(&v, opts, &ignored);
+		verify_print(&v, &opts->print, &ignored);
 	return -1;
 }
 

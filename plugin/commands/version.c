@@ -3,7 +3,6 @@
  */
 #include "plugin/cli/version.h"
 #include "base/mem.h"
-#include "plugin/cli/output.h"
 #include "plugin/commands/options.h"
 
 #include <curl/curl.h>
@@ -41,14 +40,14 @@ static int cmd_version(const struct options *opts, struct err *err)
 	scoped(arena) struct arena *arena = arena_new();
 	struct tree *map = tree_map(arena);
 
-	if (!output_is_document(opts->output)) {
+	if (!output_is_document(opts->print.output)) {
 		print_line("kubectl-etcd_backup " VERSION);
 		return print_flush(err);
 	}
 	tree_set_kind(arena, map, "Version");
 	tree_set_string(arena, map, "version", VERSION);
 	tree_set(arena, map, "libraries", library_versions(arena));
-	return print_tree(map, opts->output, err);
+	return print_tree(map, opts->print.output, err);
 }
 
 const struct command version_command = {

@@ -11,6 +11,17 @@
 #include "plugin/restore/plan.h"
 #include "snapshot/drill_report.h"
 
+struct drill_settings {
+	const struct plan_settings *plan;
+	const struct print_settings *print;
+	const char *report, *scratch;
+	uint64_t timeout_ms; /* 0: none */
+	unsigned members;    /* 0: as many as the recipe names, else 1 */
+	unsigned port_base;
+	enum choice api;
+	bool local, no_report;
+};
+
 /* What the restored cluster must contain, read from the snapshot file. */
 struct drill_snapshot {
 	struct etcd_hash hash;            /* HashKV at the newest revision */
@@ -22,7 +33,7 @@ struct drill_snapshot {
 
 /* A large structure.  Its strings are in the plan's arena. */
 struct drill {
-	const struct options *opts;
+	const struct drill_settings *settings;
 	struct plan plan;
 	struct discovery discovery; /* the real cluster; with --local the members on this machine */
 	struct drill_snapshot snapshot;
@@ -67,15 +78,16 @@ int drill_output(struct drill *drill, int status, struct err *err);
 /* --- drill_nodes.c: setting up a temporary cluster on the nodes, for both drill and browse. */
 
 /* Validates --members, --scratch and --port-base.  -1: USAGE. */
-int drill_nodes_check_flags(const struct options *opts, struct err *err);
+int drill_nodes_check_flags(const struct drill_settings *settings, struct err *err);
 
 /*
  * Turns the plan for the real cluster into one for the temporary cluster.  Ports, time limit and
  * etcd binary come from the flags; limit_s (seconds) applies without --timeout.  The plan borrows
  * `drill`; the caller sets its other fields.  -1: as drill_cluster and plan_members.
  */
-int drill_nodes_settle(const struct options *opts, struct plan *plan, struct discovery *discovery,
-		       struct play_drill *drill, uint64_t limit_s, struct err *err);
+int drill_nodes_settle(const struct drill_settings *settings, struct plan *plan,
+		       struct discovery *discovery, struct play_drill *drill, uint64_t limit_s,
+		       struct err *err);
 
 /* --- drill_results.c: what a drill has proved and measured, put into its report. */
 
@@ -101,7 +113,8 @@ uint64_t drill_results_forecast(const struct plan *plan, const struct progress *
  * Undoes the drills and browses that are certainly dead: their process on this machine is gone, or
  * they are well past their time limit.  -1: as find_run and run_playbook.
  */
-int drill_cleanup(const struct options *opts, const struct discovery *discovery, struct err *err);
+int drill_cleanup(const struct drill_settings *settings, const struct discovery *discovery,
+		  struct err *err);
 
 /* Tells how to remove what this drill or browse itself could not remove. */
 void drill_cleanup_hint(const struct plan *plan);

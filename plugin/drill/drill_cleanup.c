@@ -96,29 +96,27 @@ static int check_own_steps(const struct plan *plan, const struct earlier_run *ea
 }
 
 /* node: the run's only node, so that the others may be down; NULL: the run may be on all. */
-static int remove_run(const struct options *opts, const char *run, const struct node *node,
-		      struct err *err)
+static int remove_run(const struct drill_settings *settings, const char *run,
+		      const struct node *node, struct err *err)
 {
 	scoped(discovery) struct discovery discovery = { .arena = NULL };
 	scoped(plan) struct plan plan = { .arena = NULL };
 	struct playbook book;
 	struct earlier_run earlier;
-	struct options yes = *opts;
-
+	const struct run_settings undo = { .plan = settings->plan,
+					   .print = settings->print,
+					   .timeout_ms = settings->timeout_ms };
 	scoped(mem) char *where = node ? mem_printf("%s=%s", node->name, node->address) : NULL;
 
-	yes.yes = true;
-	yes.report = NULL;
-	if (where)
-		yes.nodes = where;
+	discovery.named_nodes = where;
 	plan_begin(&plan);
 	discovery.named_nodes_only = where != NULL;
 	print_notice("Drill %s is dead: removing what it left.", run);
-	int failed = find_run(&yes, run, &plan, &discovery, &earlier, err) ||
+	int failed = find_run(settings->plan, run, &plan, &discovery, &earlier, err) ||
 		     check_is_drill(&earlier, err) ||
-		     find_run_context(&yes, &plan, &discovery, &earlier, &book, err) ||
+		     find_run_context(&undo, &plan, &discovery, &earlier, &book, err) ||
 		     check_own_steps(&plan, &earlier, err) ||
-		     run_playbook(&yes, &plan, &discovery, &book, RUN_UNDO, err);
+		     run_playbook(&undo, &plan, &discovery, &book, RUN_UNDO, err);
 	/* Ctrl-C does not stop an undo, but nothing may start after it */
 	if (!failed && fleet_cancelled(discovery.fleet))
 		return err_set(err, ERR_CANCELLED, "interrupted after cleaning up drill %s", run);
@@ -146,7 +144,8 @@ static void add_runs(const struct dead_runs *from, const struct node *node, stru
 	}
 }
 
-int drill_cleanup(const struct options *opts, const struct discovery *discovery, struct err *err)
+int drill_cleanup(const struct drill_settings *settings, const struct discovery *discovery,
+		  struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	struct search *search = arena_alloc(arena, sizeof(*search));
@@ -160,7 +159,7 @@ int drill_cleanup(const struct options *opts, const struct discovery *discovery,
 	for (size_t i = 0; i < fleet_count(fleet); i++)
 		add_runs(&search->nodes[i], fleet_node(fleet, i), &all, on);
 	for (size_t i = 0; i < all.count; i++) {
-		if (!remove_run(opts, all.names[i], on[i], err))
+		if (!remove_run(settings, all.names[i], on[i], err))
 			continue;
 		if (err->code == ERR_CANCELLED && i + 1 < all.count)
 			err_hint(err,

@@ -77,7 +77,7 @@ static int check_space(const struct drill *d, const struct temp_dir *scratch, st
 	    check_folder(d, scratch->path, room, err) ||
 	    check_memory(d, scratch->path, in_memory, err))
 		return -1;
-	if (!in_memory && !d->opts->quiet)
+	if (!in_memory && !d->settings->print->quiet)
 		print_warning("until the drill ends, the cluster's data is stored in plain text on "
 			      "the disk of %s; --scratch /dev/shm keeps it in memory",
 			      scratch->path);
@@ -168,7 +168,7 @@ static int make_nodes(struct drill *d, struct err *err)
 {
 	const struct snapshot *snapshot = &d->plan.snapshot;
 	struct discovery *found = &d->discovery;
-	const size_t count = d->opts->members       ? d->opts->members
+	const size_t count = d->settings->members   ? d->settings->members
 			     : snapshot->has_recipe ? snapshot->recipe.cluster.count
 						    : 1;
 
@@ -194,7 +194,7 @@ static int configure_members(struct drill *d, const char *folder, struct err *er
 
 	for (size_t i = 0; i < found->cluster.count; i++) {
 		struct member *m = &found->cluster.members[i];
-		unsigned port = (unsigned)d->opts->port_base + 2 * (unsigned)i;
+		unsigned port = d->settings->port_base + 2 * (unsigned)i;
 		m->node = d->report.host;
 		m->address = "127.0.0.1";
 		m->version = d->report.etcd;
@@ -234,17 +234,17 @@ static int prepare_local_drill(struct drill *d, const struct temp_dir *scratch,
 	struct play_ctx *ctx = &d->plan.ctx;
 	const char *tool_version;
 
-	drill->etcd =
-		find_program(d, d->opts->etcd, "etcd", "--version", scratch, &d->report.etcd, err);
-	ctx->etcdutl = drill->etcd ? find_program(d, d->opts->etcdutl, "etcdutl", "version",
-						  scratch, &tool_version, err)
+	drill->etcd = find_program(d, d->settings->plan->etcd, "etcd", "--version", scratch,
+				   &d->report.etcd, err);
+	ctx->etcdutl = drill->etcd ? find_program(d, d->settings->plan->etcdutl, "etcdutl",
+						  "version", scratch, &tool_version, err)
 				   : NULL;
 	if (!ctx->etcdutl || check_space(d, scratch, err) || write_certificate(scratch, err))
 		return -1;
 	d->report.restored_by = arena_printf(d->plan.arena, "etcdutl %s", tool_version);
 	compare_versions(d);
 	drill->local = true;
-	drill->port = (unsigned)d->opts->port_base;
+	drill->port = d->settings->port_base;
 	drill_snapshot_expect(d, ctx, drill);
 	ctx->drill = drill;
 	ctx->operator= plan_operator(d->plan.arena);
@@ -261,7 +261,9 @@ int drill_local(struct drill *d, struct err *err)
 {
 	scoped(temp_dir) struct temp_dir scratch = { .fd = -1 };
 	const char *tmp = getenv("TMPDIR");
-	const char *folder = d->opts->scratch ? d->opts->scratch : tmp && *tmp ? tmp : "/tmp";
+	const char *folder = d->settings->scratch ? d->settings->scratch
+			     : tmp && *tmp        ? tmp
+						  : "/tmp";
 	struct err removing = ERR_INIT;
 	struct playbook book;
 

@@ -45,7 +45,7 @@ static void print_report(const struct drill_report *r, bool wide)
 
 static int print_results(const struct drill *d, struct err *err)
 {
-	const enum output output = d->opts->output;
+	const enum output output = d->settings->print->output;
 
 	if (output_is_document(output))
 		return print_tree(drill_report_tree(d->plan.arena, &d->report), output, err);
@@ -63,9 +63,10 @@ int drill_output_keep(const struct drill *d, struct err *err)
 	scoped(buf) struct buf text = BUF_INIT(DRILL_REPORT_MAX);
 	const char *name = arena_printf(d->plan.arena, "%s" DRILL_REPORT_ENDING, snapshot->name);
 
-	if (d->opts->no_report ||
+	if (d->settings->no_report ||
 	    (!json_write(drill_report_tree(d->plan.arena, &d->report), false, &text, err) &&
-	     !store_options_open(d->opts, snapshot->location, -1, &store, err) &&
+	     !store_options_open(d->settings->plan->snapshot->store, snapshot->location, -1, &store,
+				 err) &&
 	     !store_replace(store, name, text.data, text.len, err)))
 		return 0;
 	err->code = ERR_ALARM;
@@ -90,19 +91,19 @@ int drill_output(struct drill *d, int status, struct err *err)
 	} else if (print_results(d, err) || drill_output_keep(d, err)) {
 		status = -1;
 	}
-	if (!d->opts->report || !d->page.began_at)
+	if (!d->settings->report || !d->page.began_at)
 		return status;
 	d->shown.at = d->report.at;
 	d->shown.trouble = d->report.trouble;
 	d->page.ctx = &d->plan.ctx;
 	d->page.snapshot = &d->plan.snapshot;
 	d->page.revision_before = discover_newest_revision(&d->discovery);
-	if (err->code != ERR_TAKEN && !d->opts->local)
+	if (err->code != ERR_TAKEN && !d->settings->local)
 		d->page.next = plan_next(&d->plan, d->page.outcome, false);
 	d->page.progress = &d->progress;
 	d->page.drill = &d->shown;
 	d->page.status = status < 0 ? err_status(err->code) : status;
 	d->page.err = err;
-	report_file_end(d->opts->report, report_tree(d->plan.arena, &d->page));
+	report_file_end(d->settings->report, report_tree(d->plan.arena, &d->page));
 	return status;
 }

@@ -19,14 +19,15 @@ static void fill_reports(struct drill *d, bool good)
 
 int drill_play(struct drill *d, const struct playbook *book, struct err *err)
 {
-	const struct options *opts = d->opts;
+	const struct drill_settings *settings = d->settings;
 	struct play_ctx *ctx = &d->plan.ctx;
 	struct err undo_err = ERR_INIT;
 	struct play play = { .playbook = book,
 			     .fleet = d->discovery.fleet,
 			     .ctx = ctx,
 			     .events = progress_events(&d->progress),
-			     .deadline = opts->timeout_ms ? deadline_in(opts->timeout_ms) : 0 };
+			     .deadline =
+				     settings->timeout_ms ? deadline_in(settings->timeout_ms) : 0 };
 
 	if (ctx->run[0]) {
 		play.journal =
@@ -35,7 +36,7 @@ int drill_play(struct drill *d, const struct playbook *book, struct err *err)
 			return -1;
 		d->page.journal = arena_strdup(d->plan.arena, journal_path(play.journal));
 	}
-	progress_begin(&d->progress, d->plan.arena, opts->quiet);
+	progress_begin(&d->progress, d->plan.arena, settings->print->quiet);
 	d->page.began_at = now_unix();
 	progress_show(&d->progress, ctx, d->discovery.fleet);
 	enum play_outcome outcome = play_run(&play, err);

@@ -71,7 +71,7 @@ static int read_database(void *arg, struct etcd_db *db, struct err *err)
 	if (etcd_db_hashkv(db, 0, &d->snapshot.hash, err) ||
 	    side_effects_read(db->map, d->plan.arena, &d->snapshot.side_effects, err))
 		return -1;
-	if (d->opts->local || d->opts->api == CHOICE_FALSE)
+	if (d->settings->local || d->settings->api == CHOICE_FALSE)
 		return 0;
 	if (object_counts_read(db, 0, &d->snapshot.objects, err))
 		return -1;
@@ -92,13 +92,13 @@ static void name_snapshot(struct drill *d)
 static int report_damage(struct drill *d, const struct verification *v, const struct err *err)
 {
 	struct arena *arena = d->plan.arena;
-	const enum output output = d->opts->output;
+	const enum output output = d->settings->print->output;
 	struct err output_err = ERR_INIT; /* err must keep the damage, for the exit status */
 
 	if (err->code != ERR_CORRUPT)
 		return -1;
 	name_snapshot(d);
-	drill_results_host(&d->plan, d->opts->local ? "local" : "nodes", &d->report);
+	drill_results_host(&d->plan, d->settings->local ? "local" : "nodes", &d->report);
 	d->report.at = now_unix();
 	d->report.trouble = err->text;
 	if (output_is_document(output)) {
@@ -114,13 +114,14 @@ static int report_damage(struct drill *d, const struct verification *v, const st
 
 int drill_snapshot_read(struct drill *d, struct err *err)
 {
-	const struct progress progress = { .quiet = d->opts->quiet };
+	const struct progress progress = { .quiet = d->settings->print->quiet };
 	struct snapshot *snapshot = &d->plan.snapshot;
 	struct verification v = { .arena = d->plan.arena };
 	uint64_t began = now_ms();
 
 	progress_line(&progress, "reading %s", d->report.snapshot);
-	int failed = snapshot_open_known(d->opts, d->report.snapshot, snapshot, err);
+	int failed =
+		snapshot_open_known(d->settings->plan->snapshot, d->report.snapshot, snapshot, err);
 	v.shown = snapshot->shown;
 	if (failed)
 		verify_add(&v, false, "stored object", "%s", err->text);

@@ -12,19 +12,20 @@
 
 enum { ASK_MS = 15 * 1000, SHOWN = 5, UNKNOWN_TEXT_MAX = 16 * 1024 };
 
-int after_restore_check(const struct options *opts, const struct plan *plan, struct err *err)
+int after_restore_check(const struct plan_settings *settings, const struct plan *plan,
+			struct err *err)
 {
 	const struct side_effects *carried = &plan->after.carried;
 
 	if (!(carried->alarms & ~(unsigned)ETCD_ALARM_NOSPACE))
 		return 0;
-	if (opts->force_corrupt && opts->keep_alarms)
+	if (settings->force_corrupt && settings->keep_alarms)
 		return err_set(err, ERR_USAGE,
 			       "--force-corrupt cannot be used with --keep-alarms: etcd would "
 			       "refuse all reads");
-	if (opts->force_corrupt)
+	if (settings->force_corrupt)
 		return 0;
-	if (!options_takes(opts, "force-corrupt")) { /* it changes no cluster */
+	if (!settings->refuses_corrupt) { /* it changes no cluster */
 		print_warning("%s: the cluster had an alarm when this was saved: %s; its members' "
 			      "data differed, so this data may be wrong",
 			      plan->snapshot.shown, carried->alarm_words);
@@ -38,7 +39,7 @@ int after_restore_check(const struct options *opts, const struct plan *plan, str
 			     "data looks good (inspect, diff): --force-corrupt");
 }
 
-int after_restore_read(const struct options *opts, struct plan *plan, struct err *err)
+int after_restore_read(const struct plan_settings *settings, struct plan *plan, struct err *err)
 {
 	scoped(bolt_map) struct bolt_map map = { 0 };
 	struct after_restore *after = &plan->after;
@@ -51,7 +52,7 @@ int after_restore_read(const struct options *opts, struct plan *plan, struct err
 	ctx->snapshot_alarms = after->carried.alarms;
 	ctx->snapshot_has_auth = after->carried.auth;
 	ctx->snapshot_in_use = after->carried.in_use;
-	ctx->keep_alarms = opts->keep_alarms;
+	ctx->keep_alarms = settings->keep_alarms;
 	return 0;
 }
 

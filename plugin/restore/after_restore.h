@@ -7,11 +7,11 @@
 
 #include "kube/kube_hazards.h"
 #include "kube/side_effects.h"
-#include "plugin/commands/options.h"
 
 struct cluster;
 struct discovery;
 struct plan;
+struct plan_settings;
 
 struct after_restore {
 	bool read;                   /* this process has read the snapshot: `carried` is set */
@@ -29,13 +29,14 @@ struct after_restore {
 };
 
 /* Reads what the snapshot brings along into the plan and its context.  -1: CORRUPT. */
-int after_restore_read(const struct options *opts, struct plan *plan, struct err *err);
+int after_restore_read(const struct plan_settings *settings, struct plan *plan, struct err *err);
 
 /*
  * Whether the snapshot may be used in spite of the alarms that come with it.  -1: UNSAFE (an alarm
  * other than NOSPACE, without --force-corrupt; browse and extract only warn); USAGE.
  */
-int after_restore_check(const struct options *opts, const struct plan *plan, struct err *err);
+int after_restore_check(const struct plan_settings *settings, const struct plan *plan,
+			struct err *err);
 
 /*
  * Compares the snapshot with the cluster that was found: asks a live member for the names of its
@@ -82,4 +83,5 @@ void after_restore_rights_end(const struct after_restore *after);
  * do.  After a restore it first waits, half a minute at most, until API servers that are gone are
  * no longer announced, and restarts the kubelets of --restart-kubelets.
  */
-void after_restore_end(const struct options *opts, struct plan *plan, struct discovery *discovery);
+void after_restore_end(const struct plan_settings *settings, struct plan *plan,
+		       struct discovery *discovery);

@@ -180,14 +180,14 @@ static struct name_set read_names(const char *list, struct arena *arena)
 	return set;
 }
 
-static void register_new_nodes(const struct options *opts, const char *unknown_nodes,
+static void register_new_nodes(const struct plan_settings *settings, const char *unknown_nodes,
 			       struct discovery *discovery)
 {
 	struct arena *arena = discovery->arena;
 	struct name_set done = { .count = 0 }, all = read_names(unknown_nodes, arena);
 	struct err err = ERR_INIT;
 
-	if (restart_kubelets(opts->restart_kubelets, discovery, &done, &err))
+	if (restart_kubelets(settings->restart_kubelets, discovery, &done, &err))
 		print_warning("%s", err.text);
 	if (done.count)
 		wait_for_nodes(&done, discovery);
@@ -202,7 +202,8 @@ static void register_new_nodes(const struct options *opts, const char *unknown_n
 			left.count - SHOWN);
 }
 
-void after_restore_end(const struct options *opts, struct plan *plan, struct discovery *discovery)
+void after_restore_end(const struct plan_settings *settings, struct plan *plan,
+		       struct discovery *discovery)
 {
 	const struct after_restore *after = &plan->after;
 	const char *downgrade = after_restore_downgrade(after, plan->ctx.cluster, plan->arena);
@@ -233,7 +234,7 @@ void after_restore_end(const struct options *opts, struct plan *plan, struct dis
 		print_warning("%s", kubeadm);
 	say_hash(&plan->ctx, plan->arena);
 	wait_for_leases(&after->stale_apis, discovery);
-	register_new_nodes(opts, plan->ctx.nodes_joined_later, discovery);
+	register_new_nodes(settings, plan->ctx.nodes_joined_later, discovery);
 	after_restore_rights_end(after);
 	if (after->returning_nodes.count)
 		print_notice(

@@ -78,15 +78,15 @@ static void add_missing(struct missing_list *all, const struct discovery *discov
  * A member that was added and never started has no name in the lists, only its URL.  For a resume
  * it is the one of --without that the lists do not name, if there is one such only.
  */
-static const char *name_of_missing(const struct options *opts, const struct discovery *discovery,
-				   const struct member *missing)
+static const char *name_of_missing(const struct without_settings *without,
+				   const struct discovery *discovery, const struct member *missing)
 {
 	const char *names[WITHOUT_MAX], *unlisted = NULL;
 	const bool nameless = text_same(missing->name, missing->peer_url);
 
-	if (!nameless || !text_same(opts->command, "resume"))
+	if (!nameless || !without->names_unstarted)
 		return missing->name;
-	for (size_t i = 0, count = without_list(opts, discovery->arena, names); i < count; i++) {
+	for (size_t i = 0, count = without_list(without, discovery->arena, names); i < count; i++) {
 		if (discover_is_listed(discovery, names[i]))
 			continue;
 		if (unlisted)
@@ -97,7 +97,7 @@ static const char *name_of_missing(const struct options *opts, const struct disc
 }
 
 /* -1: a member answers, but neither it nor a recipe names the members. */
-static int find_missing(const struct options *opts, struct discovery *discovery,
+static int find_missing(const struct without_settings *without, struct discovery *discovery,
 			const struct recipe *recipe, struct missing_list *all, struct err *err)
 {
 	bool answers = false, refused = false, listed = discover_has_member_list(discovery);
@@ -109,7 +109,7 @@ static int find_missing(const struct options *opts, struct discovery *discovery,
 	}
 	for (size_t i = 0; i < discovery->missing_count; i++) {
 		const struct member *m = &discovery->missing[i];
-		add_missing(all, discovery, name_of_missing(opts, discovery, m), m->peer_url);
+		add_missing(all, discovery, name_of_missing(without, discovery, m), m->peer_url);
 	}
 	if (listed)
 		return 0;
@@ -182,18 +182,19 @@ static int check_node_is_down(struct node *node, bool *silent, struct err *err)
 			     "node to --nodes");
 }
 
-static int hint_missing(const struct options *opts, const char *names, bool one, struct err *err)
+static int hint_missing(const struct without_settings *without, const char *names, bool one,
+			struct err *err)
 {
-	if (!options_takes(opts, "without"))
+	if (!without->offered)
 		return err_hint(err, HINT_ALL);
-	const bool nameless = strstr(names, "://") && text_same(opts->command, "resume");
+	const bool nameless = strstr(names, "://") && without->names_unstarted;
 	return err_hint(err, "add %s to --nodes; if %s never return: --without %s",
 			one ? "its node" : "their nodes", one ? "it will" : "they will",
 			nameless ? "MEMBER" : names);
 }
 
 /* --without must name all of them.  One error names those that it does not. */
-static int check_all_in_without(const struct options *opts, struct arena *arena,
+static int check_all_in_without(const struct without_settings *without, struct arena *arena,
 				const struct missing_list *all, struct err *err)
 {
 	const char *shown = NULL, *names = NULL;
@@ -202,7 +203,7 @@ static int check_all_in_without(const struct options *opts, struct arena *arena,
 	for (size_t i = 0; i < all->count; i++) {
 		const char *name = all->list[i].name;
 		names = arena_join_list(arena, names, ",", name);
-		if (without_has(opts, name))
+		if (without_has(without, name))
 			continue;
 		shown = arena_join_list(arena, shown, ", ", name);
 		unnamed++;
@@ -219,14 +220,14 @@ static int check_all_in_without(const struct options *opts, struct arena *arena,
 			"members %s are on none of the nodes: they and their API servers would "
 			"keep serving the old data",
 			shown);
-	return hint_missing(opts, names, unnamed == 1, err);
+	return hint_missing(without, names, unnamed == 1, err);
 }
 
 /*
  * Nothing may answer on its ports.  Its node must show that nothing runs, or not answer at all, or
  * --assume-down says so.
  */
-static int check_down(const struct options *opts, struct discovery *discovery,
+static int check_down(const struct without_settings *without, struct discovery *discovery,
 		      struct missing *missing, struct left_out *left_out, struct err *err)
 {
 	struct node node;
@@ -246,7 +247,7 @@ static int check_down(const struct options *opts, struct discovery *discovery,
 	}
 	if (err->code == ERR_UNSAFE || err->code == ERR_CANCELLED)
 		return err_in(err, "%s", missing->name);
-	if (opts->assume_down || silent) {
+	if (without->assume_down || silent) {
 		*err = ERR_INIT;
 		left_out_add(left_out, missing->name,
 			     arena_printf(discovery->arena,
@@ -263,7 +264,7 @@ static int check_down(const struct options *opts, struct discovery *discovery,
 }
 
 /* Without a member list: checks the --without members at their address in --nodes or the recipe. */
-static int check_left_out_nodes(const struct options *opts, struct discovery *discovery,
+static int check_left_out_nodes(const struct without_settings *without, struct discovery *discovery,
 				struct left_out *left_out, struct err *err)
 {
 	const struct found_node *found = &discovery->found[0];
@@ -276,7 +277,7 @@ static int check_left_out_nodes(const struct options *opts, struct discovery *di
 					   { url_port(first->peer_url), url_port(first->client_url),
 					     found->has_api ? found->api.port : 6443 } };
 		if (m->address && !left_out_has(left_out, missing.name) &&
-		    check_down(opts, discovery, &missing, left_out, err))
+		    check_down(without, discovery, &missing, left_out, err))
 			return -1;
 	}
 	return 0;
@@ -292,19 +293,19 @@ static void add_failure(struct err *first, const struct err *own)
 	snprintf(first->text, sizeof(first->text), "%.310s; %.310s", a.text, b.text);
 }
 
-int missing_members_check(const struct options *opts, struct discovery *discovery,
+int missing_members_check(const struct without_settings *without, struct discovery *discovery,
 			  const struct recipe *recipe, struct left_out *left_out, struct err *err)
 {
 	struct missing_list all;
 	struct err first = ERR_INIT;
 
-	if (find_missing(opts, discovery, recipe, &all, err) ||
-	    check_all_in_without(opts, discovery->arena, &all, err))
+	if (find_missing(without, discovery, recipe, &all, err) ||
+	    check_all_in_without(without, discovery->arena, &all, err))
 		return -1;
 	for (size_t i = 0; i < all.count && first.code != ERR_CANCELLED; i++) {
 		struct err own = ERR_INIT;
 		print_notice("Checking that %s is down (up to 20 s).", all.list[i].name);
-		if (!check_down(opts, discovery, &all.list[i], left_out, &own))
+		if (!check_down(without, discovery, &all.list[i], left_out, &own))
 			continue;
 		if (first.code && own.code != ERR_CANCELLED)
 			add_failure(&first, &own);
@@ -314,16 +315,16 @@ int missing_members_check(const struct options *opts, struct discovery *discover
 	if (!first.code)
 		return discover_has_member_list(discovery)
 			       ? 0
-			       : check_left_out_nodes(opts, discovery, left_out, err);
+			       : check_left_out_nodes(without, discovery, left_out, err);
 	*err = first;
 	return -1;
 }
 
 /* For a member whose node is not known, so that nobody could look there. */
-static int check_assumed_down(const struct options *opts, struct arena *arena, const char *name,
-			      struct left_out *left_out, struct err *err)
+static int check_assumed_down(const struct without_settings *without, struct arena *arena,
+			      const char *name, struct left_out *left_out, struct err *err)
 {
-	if (opts->assume_down) {
+	if (without->assume_down) {
 		left_out_add(left_out, name,
 			     arena_printf(arena,
 					  "%s is left out unchecked (--assume-down): its address "
@@ -340,17 +341,17 @@ static int check_assumed_down(const struct options *opts, struct arena *arena, c
 		if_it_runs);
 }
 
-int missing_members_unseen(const struct options *opts, struct discovery *discovery,
+int missing_members_unseen(const struct without_settings *without, struct discovery *discovery,
 			   struct left_out *left_out, struct err *err)
 {
 	const char *names[WITHOUT_MAX];
 
 	if (discover_has_member_list(discovery))
 		return 0;
-	for (size_t i = 0, count = without_list(opts, discovery->arena, names); i < count; i++)
+	for (size_t i = 0, count = without_list(without, discovery->arena, names); i < count; i++)
 		if (!left_out_has(left_out, names[i]) &&
 		    !cluster_has(&discovery->cluster, names[i]) &&
-		    check_assumed_down(opts, discovery->arena, names[i], left_out, err))
+		    check_assumed_down(without, discovery->arena, names[i], left_out, err))
 			return -1;
 	return 0;
 }
@@ -365,7 +366,7 @@ static void add_names(const struct cluster *cluster, const struct cluster *but, 
 }
 
 /* A name of --without that is none of the missing members. */
-static int check_name(const struct options *opts, struct discovery *discovery,
+static int check_name(const struct without_settings *without, struct discovery *discovery,
 		      const struct recipe *recipe, const char *name, struct left_out *left_out,
 		      struct err *err)
 {
@@ -380,7 +381,7 @@ static int check_name(const struct options *opts, struct discovery *discovery,
 	const bool known =
 		cluster_has(&discovery->left_out, name) || (then && cluster_has(then, name));
 	if (!discover_has_member_list(discovery) && (known || !then))
-		return check_assumed_down(opts, discovery->arena, name, left_out, err);
+		return check_assumed_down(without, discovery->arena, name, left_out, err);
 	if (known) {
 		left_out_add(left_out, name,
 			     arena_printf(discovery->arena,
@@ -397,14 +398,14 @@ static int check_name(const struct options *opts, struct discovery *discovery,
 			"use one of these names if its node will never return; or omit --without");
 }
 
-int missing_members_named(const struct options *opts, struct discovery *discovery,
+int missing_members_named(const struct without_settings *without, struct discovery *discovery,
 			  const struct recipe *recipe, struct left_out *left_out, struct err *err)
 {
 	const char *names[WITHOUT_MAX];
 
-	for (size_t i = 0, count = without_list(opts, discovery->arena, names); i < count; i++)
+	for (size_t i = 0, count = without_list(without, discovery->arena, names); i < count; i++)
 		if (!left_out_has(left_out, names[i]) &&
-		    check_name(opts, discovery, recipe, names[i], left_out, err))
+		    check_name(without, discovery, recipe, names[i], left_out, err))
 			return -1;
 	return 0;
 }

@@ -29,21 +29,21 @@ bool left_out_has(const struct left_out *left_out, const char *name);
  * arena.  -1, with what is wrong with all of them: UNSAFE, REMOTE (a member answers, but none gives
  * the list of members), SSH, TIMEOUT, CANCELLED.
  */
-int missing_members_check(const struct options *opts, struct discovery *discovery,
+int missing_members_check(const struct without_settings *without, struct discovery *discovery,
 			  const struct recipe *recipe, struct left_out *left_out, struct err *err);
 
 /*
  * Call after missing_members_check().  When no member could tell the list of members, a member of
  * --without that was not found needs --assume-down.  -1: UNSAFE.
  */
-int missing_members_unseen(const struct options *opts, struct discovery *discovery,
+int missing_members_unseen(const struct without_settings *without, struct discovery *discovery,
 			   struct left_out *left_out, struct err *err);
 
 /*
  * As missing_members_unseen(); also, each name in --without must be a missing member.  -1 also:
  * USAGE, with the known names.
  */
-int missing_members_named(const struct options *opts, struct discovery *discovery,
+int missing_members_named(const struct without_settings *without, struct discovery *discovery,
 			  const struct recipe *recipe, struct left_out *left_out, struct err *err);
 
 /*

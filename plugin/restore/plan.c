@@ -37,25 +37,26 @@ void plan_release(struct plan *plan)
 }
 
 /* Hashes the file while it is read.  A wrong hash explains any read error, so it comes first. */
-static int read_snapshot(const struct options *opts, struct plan *plan, struct err *err)
+static int read_snapshot(const struct plan_settings *settings, struct plan *plan, struct err *err)
 {
 	struct snapshot_hashing hashing;
 	struct err unreadable = ERR_INIT;
 
 	snapshot_hash_begin(&hashing, &plan->snapshot);
-	int failed = after_restore_read(opts, plan, &unreadable);
+	int failed = after_restore_read(settings, plan, &unreadable);
 	if (snapshot_hash_end(&hashing, err))
 		return -1;
 	if (failed)
 		*err = unreadable;
-	return failed ? -1 : after_restore_check(opts, plan, err);
+	return failed ? -1 : after_restore_check(settings, plan, err);
 }
 
-int plan_open(const struct options *opts, const char *name, struct plan *plan, struct err *err)
+int plan_open(const struct plan_settings *settings, const char *name, struct plan *plan,
+	      struct err *err)
 {
 	plan_begin(plan);
-	if (snapshot_open_unhashed(opts, name, NULL, &plan->snapshot, err) ||
-	    verify_pages(&plan->snapshot, err) || read_snapshot(opts, plan, err)) {
+	if (snapshot_open_unhashed(settings->snapshot, name, NULL, &plan->snapshot, err) ||
+	    verify_pages(&plan->snapshot, err) || read_snapshot(settings, plan, err)) {
 		plan_release(plan);
 		return -1;
 	}
@@ -79,10 +80,10 @@ int plan_read_keys(struct plan *plan, struct err *err)
 	return snapshot_hint_damaged(err);
 }
 
-int plan_check_recipe(const struct options *opts, const struct recipe *recipe,
+int plan_check_recipe(const struct plan_settings *settings, const struct recipe *recipe,
 		      const struct cluster *now, struct err *err)
 {
-	if (!recipe || opts->force_cluster || !recipe->cluster.ca_fingerprint ||
+	if (!recipe || settings->force_cluster || !recipe->cluster.ca_fingerprint ||
 	    !now->ca_fingerprint ||
 	    strcmp(recipe->cluster.ca_fingerprint, now->ca_fingerprint) == 0)
 		return 0;
@@ -105,14 +106,14 @@ static bool has_a_node(const struct name_set *nodes, const struct cluster *now)
 	return !nodes->count || nodes->incomplete;
 }
 
-int plan_check_objects(const struct options *opts, const struct side_effects *snapshot,
+int plan_check_objects(const struct plan_settings *settings, const struct side_effects *snapshot,
 		       const struct cluster *now, const char *ca, const char *uid, struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	const bool has_ca = ca && snapshot->cluster_ca[0], has_uid = uid && snapshot->uid[0];
 
 	/* a rebuilt cluster has a new uid, and a CA can be rotated: either one may differ */
-	if (opts->force_cluster ||
+	if (settings->force_cluster ||
 	    (has_ca && certificate_fingerprints_share(ca, snapshot->cluster_ca)))
 		return 0;
 	if (has_a_node(&snapshot->nodes, now) &&
@@ -286,14 +287,14 @@ static int front_ready(void *arg, uint64_t deadline, struct err *err)
  * At the end the address that users have is asked, too, if it is known: as a rule that of a load
  * balancer.
  */
-static void find_front(const struct options *opts, struct play_ctx *ctx,
+static void find_front(const struct kube_settings *kube, struct play_ctx *ctx,
 		       struct discovery *discovery)
 {
 	struct err ignored = ERR_INIT;
 
-	if (opts->nodes && !opts->kube.kubeconfig && !opts->kube.context)
+	if (discovery->named_nodes && !kube->kubeconfig && !kube->context)
 		return;
-	discovery->front = kube_new(&opts->kube, &ignored);
+	discovery->front = kube_new(kube, &ignored);
 	if (!discovery->front)
 		return;
 	discovery->front->cancel_fd = discovery->nodes[0].cancel_fd;
@@ -347,7 +348,8 @@ int plan_members(struct plan *plan, struct discovery *discovery, struct err *err
 	return 0;
 }
 
-void plan_use_snapshot(const struct options *opts, struct plan *plan, struct discovery *discovery)
+void plan_use_snapshot(const struct plan_settings *settings, struct plan *plan,
+		       struct discovery *discovery)
 {
 	struct play_ctx *ctx = &plan->ctx;
 	const struct recipe *recipe = plan_recipe(plan);
@@ -360,19 +362,19 @@ void plan_use_snapshot(const struct options *opts, struct plan *plan, struct dis
 	ctx->db_size = plan->snapshot.file.db_size;
 	ctx->snapshot_sha256 = plan->snapshot.file.sha256;
 	ctx->snapshot_revision = plan->snapshot.file.facts.revision;
-	ctx->etcdutl = opts->etcdutl;
+	ctx->etcdutl = settings->etcdutl;
 	ctx->operator= plan_operator(plan->arena);
 	measure_loss(plan, discovery);
-	if (opts->bump_revision == CHOICE_FALSE)
+	if (settings->bump_revision == CHOICE_FALSE)
 		ctx->bump_revision = 0;
-	find_front(opts, &plan->ctx, discovery);
+	find_front(settings->discover->kube, &plan->ctx, discovery);
 	after_restore_ask(plan, discovery);
 }
 
-int plan_find_cluster(const struct options *opts, const struct recipe *inventory,
+int plan_find_cluster(const struct discover_settings *settings, const struct recipe *inventory,
 		      struct discovery *out, struct err *err)
 {
-	if (discover(opts, inventory, out, err))
+	if (discover(settings, inventory, out, err))
 		return -1;
 	if (out->cluster.external) {
 		err_set(err, ERR_UNSAFE, "etcd is external (%s): this program cannot restore it",
@@ -388,22 +390,22 @@ int plan_find_cluster(const struct options *opts, const struct recipe *inventory
 	return 0;
 }
 
-int plan_without_snapshot(const struct options *opts, struct plan *plan,
+int plan_without_snapshot(const struct plan_settings *settings, struct plan *plan,
 			  struct discovery *discovery, struct err *err)
 {
-	if (plan_find_cluster(opts, NULL, discovery, err) ||
+	if (plan_find_cluster(settings->discover, NULL, discovery, err) ||
 	    (!discovery->named_nodes_only &&
-	     missing_members_check(opts, discovery, NULL, &plan->left_out, err)))
+	     missing_members_check(settings->without, discovery, NULL, &plan->left_out, err)))
 		return -1;
-	plan->ctx.etcdutl = opts->etcdutl;
+	plan->ctx.etcdutl = settings->etcdutl;
 	plan->ctx.operator= plan_operator(plan->arena);
 	measure_loss(plan, discovery);
-	find_front(opts, &plan->ctx, discovery);
+	find_front(settings->discover->kube, &plan->ctx, discovery);
 	return 0;
 }
 
 /* Leaves out the nodes that cannot be used. */
-static int keep_answering(const struct options *opts, struct discovery *d, struct err *err)
+static int keep_answering(const char *node, struct discovery *d, struct err *err)
 {
 	bool keep[CLUSTER_MEMBERS_MAX];
 	size_t kept = 0;
@@ -417,7 +419,7 @@ static int keep_answering(const struct options *opts, struct discovery *d, struc
 		kept += keep[i];
 		if (keep[i])
 			continue;
-		if (opts->node && strcmp(name, opts->node) == 0) {
+		if (node && strcmp(name, node) == 0) {
 			err_set(err, ERR_REMOTE, "--node=%s: %s", name, why);
 			return err_hint(err, "choose another --node, or omit it to use the first "
 					     "node that answers");
@@ -430,29 +432,29 @@ static int keep_answering(const struct options *opts, struct discovery *d, struc
 	return 0;
 }
 
-int plan_for_browse(const struct options *opts, struct plan *plan, struct discovery *discovery,
-		    struct err *err)
+int plan_for_browse(const struct plan_settings *settings, const char *node, struct plan *plan,
+		    struct discovery *discovery, struct err *err)
 {
 	discovery->allow_failed_nodes = true;
-	if (plan_find_cluster(opts, plan_recipe(plan), discovery, err) ||
-	    keep_answering(opts, discovery, err) ||
+	if (plan_find_cluster(settings->discover, plan_recipe(plan), discovery, err) ||
+	    keep_answering(node, discovery, err) ||
 	    cluster_members_check(&discovery->cluster, err) ||
-	    plan_signature_check(opts, plan, discovery, err) ||
-	    plan_check_recipe(opts, plan_recipe(plan), &discovery->cluster, err) ||
-	    (!opts->etcd && etcd_versions_check_storage(
-				    discovery, plan->snapshot.file.facts.storage_version, err)))
+	    plan_signature_check(settings, plan, discovery, err) ||
+	    plan_check_recipe(settings, plan_recipe(plan), &discovery->cluster, err) ||
+	    (!settings->etcd && etcd_versions_check_storage(
+					discovery, plan->snapshot.file.facts.storage_version, err)))
 		return -1;
 	plan_name_run(&plan->ctx);
 	if (plan_members(plan, discovery, err))
 		return -1;
-	plan_use_snapshot(opts, plan, discovery);
+	plan_use_snapshot(settings, plan, discovery);
 	return 0;
 }
 
-int plan_from_api(const struct options *opts, struct plan *plan, struct discovery *discovery,
-		  struct err *err)
+int plan_from_api(const struct discover_settings *settings, struct plan *plan,
+		  struct discovery *discovery, struct err *err)
 {
-	if (discover_api(opts, discovery, err))
+	if (discover_api(settings, discovery, err))
 		return -1;
 	plan->ctx.cluster = &discovery->cluster;
 	plan->ctx.snapshot_revision = plan->snapshot.file.facts.revision;

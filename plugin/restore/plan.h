@@ -16,6 +16,17 @@
 /* Room for what is written between a member's answer and the stop of everything. */
 enum { BUMP_MARGIN = 1000000 };
 
+struct plan_settings {
+	const struct discover_settings *discover;
+	const struct without_settings *without;
+	const struct snapshot_settings *snapshot;
+	const char *etcdutl, *etcd, *restart_kubelets;
+	const char *file; /* --plan */
+	enum choice bump_revision;
+	bool force_cluster, force_corrupt, keep_alarms;
+	bool refuses_corrupt; /* without --force-corrupt; false: a CORRUPT alarm is only a warning */
+};
+
 struct plan {
 	struct arena *arena;      /* of all texts here */
 	struct snapshot snapshot; /* empty for a run without a snapshot */
@@ -36,7 +47,8 @@ void plan_release(struct plan *plan);
  * Begins a plan with the snapshot that the user named, and proves it: see snapshot_open and
  * after_restore_read.  Asks no node.
  */
-int plan_open(const struct options *opts, const char *name, struct plan *plan, struct err *err);
+int plan_open(const struct plan_settings *settings, const char *name, struct plan *plan,
+	      struct err *err);
 
 /*
  * For a restore, after plan_open: checks every page of the snapshot, and reads the hash that the
@@ -54,14 +66,14 @@ static inline const struct recipe *plan_recipe(const struct plan *plan)
  * As discover(), but refuses (UNSAFE) an external etcd; and a node of another cluster, unless
  * allow_all_failures leaves that to the caller.
  */
-int plan_find_cluster(const struct options *opts, const struct recipe *inventory,
+int plan_find_cluster(const struct discover_settings *settings, const struct recipe *inventory,
 		      struct discovery *out, struct err *err);
 
 /*
  * -1 (UNSAFE): the recipe is of a cluster with another etcd CA, and --force-cluster is not given.
  * recipe NULL: 0.
  */
-int plan_check_recipe(const struct options *opts, const struct recipe *recipe,
+int plan_check_recipe(const struct plan_settings *settings, const struct recipe *recipe,
 		      const struct cluster *now, struct err *err);
 
 /*
@@ -69,29 +81,29 @@ int plan_check_recipe(const struct options *opts, const struct recipe *recipe,
  * one, by the CA, the uid of kube-system and the names of the nodes, and --force-cluster is not
  * given.  ca: see certificate_fingerprints(); ca and uid may be NULL: not known.
  */
-int plan_check_objects(const struct options *opts, const struct side_effects *snapshot,
+int plan_check_objects(const struct plan_settings *settings, const struct side_effects *snapshot,
 		       const struct cluster *now, const char *ca, const char *uid, struct err *err);
 
 /*
  * For a run without a snapshot: finds the cluster, and refuses one whose members are not all named,
  * unless discovery->named_nodes_only is set.  plan_members comes next.
  */
-int plan_without_snapshot(const struct options *opts, struct plan *plan,
+int plan_without_snapshot(const struct plan_settings *settings, struct plan *plan,
 			  struct discovery *discovery, struct err *err);
 
 /*
  * For a browse, which needs one node: finds the nodes that answer and have both manifests, warns of
- * the others, and completes the context.  -1 also when --node names none of them, or there is none.
+ * the others, and completes the context.  -1 also when `node` (may be NULL) is left out, or all are.
  */
-int plan_for_browse(const struct options *opts, struct plan *plan, struct discovery *discovery,
-		    struct err *err);
+int plan_for_browse(const struct plan_settings *settings, const char *node, struct plan *plan,
+		    struct discovery *discovery, struct err *err);
 
 /*
  * For a dry run that asks only the Kubernetes API: what that knows of the cluster.  -1: as
  * discover_api().
  */
-int plan_from_api(const struct options *opts, struct plan *plan, struct discovery *discovery,
-		  struct err *err);
+int plan_from_api(const struct discover_settings *settings, struct plan *plan,
+		  struct discovery *discovery, struct err *err);
 
 /* A fresh run id, token and holder. */
 void plan_name_run(struct play_ctx *ctx);
@@ -131,7 +143,8 @@ int plan_members(struct plan *plan, struct discovery *discovery, struct err *err
  * What the context has of the snapshot, and what follows from it for this cluster; adds warnings to
  * the discovery.
  */
-void plan_use_snapshot(const struct options *opts, struct plan *plan, struct discovery *discovery);
+void plan_use_snapshot(const struct plan_settings *settings, struct plan *plan,
+		       struct discovery *discovery);
 
 /*
  * Prints to stderr what a restore will replace, what is lost, what stops, and how to go back.

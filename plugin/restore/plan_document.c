@@ -182,7 +182,7 @@ static void add_step_row(struct arena *arena, struct tree *steps, const char *na
 }
 
 void plan_print_steps(const struct cluster *cluster, const struct playbook *book,
-		      const struct options *opts)
+		      const struct print_settings *print)
 {
 	static const struct column columns[] = { { "STEP", .key = "do" },
 						 { "NODES", .key = "nodes", .wide = true },
@@ -198,10 +198,10 @@ void plan_print_steps(const struct cluster *cluster, const struct playbook *book
 		if (i == book->commit)
 			add_step_row(arena, steps, "commit", "all",
 				     "an error above undoes everything; one below is retried");
-		if (major || opts->output == OUTPUT_WIDE)
+		if (major || print->output == OUTPUT_WIDE)
 			add_step_row(arena, steps, step->verb->name,
 				     step->on == ON_FIRST ? cluster->members[0].node : "all",
 				     step->verb->about);
 	}
-	print_list(steps, columns, opts);
+	print_list(steps, columns, print);
 }

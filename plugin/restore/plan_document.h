@@ -22,4 +22,4 @@ int plan_compare(const struct plan *plan, const char *path, struct err *err);
 
 /* Prints to stdout the main steps, or all with -o wide, in their order. */
 void plan_print_steps(const struct cluster *cluster, const struct playbook *book,
-		      const struct options *opts);
+		      const struct print_settings *print);

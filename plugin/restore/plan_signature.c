@@ -17,7 +17,7 @@ const char *plan_signature_doubt(const struct plan *plan, const struct discovery
 	return signers_trust(recipe, cas) ? NULL : "it is signed under another etcd CA";
 }
 
-int plan_signature_check(const struct options *opts, const struct plan *plan,
+int plan_signature_check(const struct plan_settings *settings, const struct plan *plan,
 			 const struct discovery *discovery, struct err *err)
 {
 	const struct recipe *recipe = plan_recipe(plan);
@@ -27,7 +27,7 @@ int plan_signature_check(const struct options *opts, const struct plan *plan,
 		return 0;
 	const bool lies =
 		text_same(recipe->cluster.ca_fingerprint, discovery->cluster.ca_fingerprint);
-	if (opts->force_cluster && !lies)
+	if (settings->force_cluster && !lies)
 		return 0;
 	err_set(err, ERR_CORRUPT,
 		"%s was not signed by this cluster, and may be forged: it is signed under the CA "

@@ -165,20 +165,20 @@ static void check_all_nodes(struct preflight *p, const struct discovery *discove
 	}
 }
 
-static void check_signature(const struct options *opts, const struct plan *plan,
+static void check_signature(const struct plan_settings *settings, const struct plan *plan,
 			    const struct discovery *discovery, struct preflight *p)
 {
 	const char *doubt = plan_signature_doubt(plan, discovery);
 	struct err err = ERR_INIT;
 
-	if (!plan_signature_check(opts, plan, discovery, &err) && doubt)
+	if (!plan_signature_check(settings, plan, discovery, &err) && doubt)
 		skip_cluster_check(p, "signature", doubt);
 	else
 		add_cluster_check(p, "signature", &err);
 }
 
 /* Each member has a name and URLs of its own, and none is missing but for those of --without. */
-static void check_members(const struct options *opts, struct plan *plan,
+static void check_members(const struct plan_settings *settings, struct plan *plan,
 			  struct discovery *discovery, struct preflight *p)
 {
 	const struct recipe *recipe = plan_recipe(plan);
@@ -192,8 +192,10 @@ static void check_members(const struct options *opts, struct plan *plan,
 			skip_cluster_check(p, "members", "not every node was read");
 			return;
 		}
-		if (!missing_members_check(opts, discovery, recipe, &plan->left_out, &err) &&
-		    !missing_members_named(opts, discovery, recipe, &plan->left_out, &err) &&
+		if (!missing_members_check(settings->without, discovery, recipe, &plan->left_out,
+					   &err) &&
+		    !missing_members_named(settings->without, discovery, recipe, &plan->left_out,
+					   &err) &&
 		    all_nodes_were_read(discovery))
 			plan_members(plan, discovery, &err);
 	}
@@ -205,7 +207,7 @@ static void check_members(const struct options *opts, struct plan *plan,
 }
 
 /* Whether the snapshot is of this cluster: by its recipe, or else by its objects. */
-static void check_origin(const struct options *opts, const struct plan *plan,
+static void check_origin(const struct plan_settings *settings, const struct plan *plan,
 			 struct discovery *discovery, struct preflight *p)
 {
 	const struct recipe *recipe = plan_recipe(plan);
@@ -216,14 +218,14 @@ static void check_origin(const struct options *opts, const struct plan *plan,
 		skip_cluster_check(p, "snapshot",
 				   "nothing shows which cluster the snapshot is from");
 	} else if (!recipe || !recipe->cluster.ca_fingerprint) {
-		plan_check_objects(opts, &plan->after.carried, now,
+		plan_check_objects(settings, &plan->after.carried, now,
 				   pki_fingerprints_cluster_ca(discovery),
 				   cluster_uid(discovery, false), &err);
 		add_cluster_check(p, "snapshot", &err);
 	} else if (!now->ca_fingerprint) {
 		skip_cluster_check(p, "snapshot", "the etcd CA of no node was read");
 	} else {
-		plan_check_recipe(opts, recipe, now, &err);
+		plan_check_recipe(settings, recipe, now, &err);
 		add_cluster_check(p, "snapshot", &err);
 	}
 }
@@ -231,7 +233,7 @@ static void check_origin(const struct options *opts, const struct plan *plan,
 /*
  * Whether each member's etcd reads the snapshot's storage version; one that comes with --etcd does.
  */
-static void check_storage(const struct options *opts, struct discovery *discovery,
+static void check_storage(const struct plan_settings *settings, struct discovery *discovery,
 			  const char *version, struct preflight *p)
 {
 	struct err err = ERR_INIT;
@@ -243,13 +245,13 @@ static void check_storage(const struct options *opts, struct discovery *discover
 		skip_cluster_check(p, "storage", "no member's version is known");
 		return;
 	}
-	if (!opts->etcd)
+	if (!settings->etcd)
 		etcd_versions_check_storage(discovery, version, &err);
 	add_cluster_check(p, "storage", &err);
 }
 
-void preflight_found(const struct options *opts, struct plan *plan, struct discovery *discovery,
-		     struct preflight *out)
+void preflight_found(const struct plan_settings *settings, struct plan *plan,
+		     struct discovery *discovery, struct preflight *out)
 {
 	const struct recipe *recipe = plan_recipe(plan);
 	const uint64_t now = discover_newest_revision(discovery);
@@ -261,21 +263,21 @@ void preflight_found(const struct options *opts, struct plan *plan, struct disco
 	*out = (struct preflight){ .arena = plan->arena };
 	plan_name_run(&plan->ctx);
 	check_all_nodes(out, discovery);
-	check_signature(opts, plan, discovery, out); /* before all that believes the recipe */
-	check_members(opts, plan, discovery, out);
-	check_origin(opts, plan, discovery, out);
-	check_storage(opts, discovery, plan->snapshot.file.facts.storage_version, out);
-	plan_use_snapshot(opts, plan, discovery);
+	check_signature(settings, plan, discovery, out); /* before all that believes the recipe */
+	check_members(settings, plan, discovery, out);
+	check_origin(settings, plan, discovery, out);
+	check_storage(settings, discovery, plan->snapshot.file.facts.storage_version, out);
+	plan_use_snapshot(settings, plan, discovery);
 }
 
-int preflight_cluster(const struct options *opts, struct plan *plan, struct discovery *discovery,
-		      struct preflight *out, struct err *err)
+int preflight_cluster(const struct plan_settings *settings, struct plan *plan,
+		      struct discovery *discovery, struct preflight *out, struct err *err)
 {
 	*out = (struct preflight){ .arena = plan->arena };
 	discovery->allow_all_failures = true;
-	if (plan_find_cluster(opts, plan_recipe(plan), discovery, err))
+	if (plan_find_cluster(settings->discover, plan_recipe(plan), discovery, err))
 		return -1;
-	preflight_found(opts, plan, discovery, out);
+	preflight_found(settings, plan, discovery, out);
 	return 0;
 }
 
@@ -339,8 +341,8 @@ void preflight_nodes(struct play_ctx *ctx, struct discovery *discovery, const st
 }
 
 /* Whether the nodes found are one cluster already: a restore would make them one. */
-static void check_unlisted_members(const struct options *opts, const struct discovery *discovery,
-				   struct preflight *p)
+static void check_unlisted_members(const struct plan_settings *settings,
+				   const struct discovery *discovery, struct preflight *p)
 {
 	struct err err = ERR_INIT;
 
@@ -348,7 +350,7 @@ static void check_unlisted_members(const struct options *opts, const struct disc
 		skip_cluster_check(p, "unlisted-members", "no member sent the member list");
 		return;
 	}
-	if (discovery->unlisted_member && !opts->force_cluster) {
+	if (discovery->unlisted_member && !settings->force_cluster) {
 		err_set(&err, ERR_UNSAFE, "%s; a restore would add it to the cluster",
 			discovery->unlisted_member);
 		err_hint(&err, "leave its node out of --nodes; or, to make it a member again: "
@@ -357,22 +359,23 @@ static void check_unlisted_members(const struct options *opts, const struct disc
 	add_cluster_check(p, "unlisted-members", &err);
 }
 
-int preflight_restore(const struct options *opts, struct plan *plan, struct discovery *discovery,
-		      const struct playbook *book, struct preflight *out, struct err *err)
+int preflight_restore(const struct plan_settings *settings, struct plan *plan,
+		      struct discovery *discovery, const struct playbook *book,
+		      struct preflight *out, struct err *err)
 {
-	if (preflight_cluster(opts, plan, discovery, out, err))
+	if (preflight_cluster(settings, plan, discovery, out, err))
 		return -1;
-	check_unlisted_members(opts, discovery, out);
-	if (opts->restart_kubelets) {
+	check_unlisted_members(settings, discovery, out);
+	if (settings->restart_kubelets) {
 		struct err kubelets = ERR_INIT;
-		restart_kubelets_check(opts->restart_kubelets, discovery, &kubelets);
+		restart_kubelets_check(settings->restart_kubelets, discovery, &kubelets);
 		add_cluster_check(out, "kubelets", &kubelets);
 	}
-	if (opts->plan && !all_nodes_were_read(discovery)) {
+	if (settings->file && !all_nodes_were_read(discovery)) {
 		skip_cluster_check(out, "plan", "not every node was read");
-	} else if (opts->plan) {
+	} else if (settings->file) {
 		struct err differs = ERR_INIT;
-		plan_compare(plan, opts->plan, &differs);
+		plan_compare(plan, settings->file, &differs);
 		add_cluster_check(out, "plan", &differs);
 	}
 	preflight_nodes(&plan->ctx, discovery, book, out);
@@ -421,7 +424,7 @@ struct tree *preflight_document(const struct preflight *p)
 	return list;
 }
 
-void preflight_print(const struct preflight *p, const struct options *opts)
+void preflight_print(const struct preflight *p, const struct print_settings *print)
 {
 	static const struct column columns[] = { { "NODE", .key = "node" },
 						 { "CHECK", .key = "check", .keep = true },
@@ -431,8 +434,8 @@ void preflight_print(const struct preflight *p, const struct options *opts)
 	struct tree *failed = tree_list(p->arena);
 	size_t passed = 0;
 
-	if (opts->output == OUTPUT_WIDE) {
-		print_list(preflight_document(p), columns, opts);
+	if (print->output == OUTPUT_WIDE) {
+		print_list(preflight_document(p), columns, print);
 		return;
 	}
 	for (size_t i = 0; i < p->count; i++) {
@@ -440,7 +443,7 @@ void preflight_print(const struct preflight *p, const struct options *opts)
 		if (p->rows[i].result == PREFLIGHT_FAILED)
 			tree_add(failed, row_tree(p, &p->rows[i]));
 	}
-	print_list(failed, columns, opts);
+	print_list(failed, columns, print);
 	print_line("checks: %zu passed, %zu failed, %zu skipped (-o wide shows them)", passed,
 		   tree_count(failed), p->count - passed - tree_count(failed));
 }

@@ -37,12 +37,12 @@ struct preflight {
  * the plan's context is complete.  What fails is noted in *out.  -1: nothing could be checked (as
  * discover()), or etcd is external (UNSAFE).
  */
-int preflight_cluster(const struct options *opts, struct plan *plan, struct discovery *discovery,
-		      struct preflight *out, struct err *err);
+int preflight_cluster(const struct plan_settings *settings, struct plan *plan,
+		      struct discovery *discovery, struct preflight *out, struct err *err);
 
 /* The same for a cluster that was found already, with allow_all_failures. */
-void preflight_found(const struct options *opts, struct plan *plan, struct discovery *discovery,
-		     struct preflight *out);
+void preflight_found(const struct plan_settings *settings, struct plan *plan,
+		     struct discovery *discovery, struct preflight *out);
 
 /*
  * Plays the looking steps of the playbook on every node that was read, and adds their checks.
@@ -58,11 +58,12 @@ int preflight_end(const struct preflight *preflight, struct err *err);
  * All checks of a restore: the functions above, and what its flags ask for.  -1: one failed; or
  * nothing could be checked, and *out has no rows.
  */
-int preflight_restore(const struct options *opts, struct plan *plan, struct discovery *discovery,
-		      const struct playbook *book, struct preflight *out, struct err *err);
+int preflight_restore(const struct plan_settings *settings, struct plan *plan,
+		      struct discovery *discovery, const struct playbook *book,
+		      struct preflight *out, struct err *err);
 
 /* To stdout: what failed, and how many passed; with -o wide all. */
-void preflight_print(const struct preflight *preflight, const struct options *opts);
+void preflight_print(const struct preflight *preflight, const struct print_settings *print);
 /*
  * A list of node, check, result ("ok", "failed", "not-made"), words, hint; in the preflight's
  * arena.

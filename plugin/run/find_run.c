@@ -4,7 +4,6 @@
 #include "plugin/cli/output.h"
 #include "plugin/cluster/earlier_nodes.h"
 #include "plugin/cluster/without.h"
-#include "plugin/run/run_playbook.h"
 #include "verbs/paths.h"
 #include "verbs/probe.h"
 
@@ -32,7 +31,7 @@ static int note_journal(void *arg, const struct journal_story *story, const stru
  * For --nodes: "node=address,..." of the members in the journal's header, without those of
  * --without; NULL: it has none.
  */
-static const char *journal_nodes(const struct tree *header, const struct options *opts,
+static const char *journal_nodes(const struct tree *header, const struct without_settings *without,
 				 struct arena *arena)
 {
 	struct cluster members;
@@ -41,7 +40,7 @@ static const char *journal_nodes(const struct tree *header, const struct options
 	earlier_nodes_of_run(header, &members);
 	for (size_t i = 0; i < members.count; i++) {
 		const struct member *m = &members.members[i];
-		if (!without_has(opts, m->name))
+		if (!without_has(without, m->name))
 			list = arena_join_list(arena, list, ",",
 					       arena_printf(arena, "%s=%s", m->node, m->address));
 	}
@@ -237,28 +236,31 @@ enum find_run_next find_run_next(const struct earlier_run *earlier)
 	return earlier->committed ? NEXT_RESUME : NEXT_RESUME_OR_UNDO;
 }
 
-int find_run(const struct options *opts, const char *run, struct plan *plan,
+int find_run(const struct plan_settings *settings, const char *run, struct plan *plan,
 	     struct discovery *discovery, struct earlier_run *out, struct err *err)
 {
-	struct options where = *opts;
+	const bool named = discovery->named_nodes || settings->discover->nodes;
 	struct asking asking = { discovery->arenas, out };
 
 	*out = (struct earlier_run){ .run = run };
-	plan->left_out.flag = without_any(opts) ? without_text(opts, plan->arena) : NULL;
+	plan->left_out.flag = without_any(settings->without)
+				      ? without_text(settings->without, plan->arena)
+				      : NULL;
 	if (!is_run_name(run))
 		return err_set(err, ERR_USAGE, "\"%.40s\" is not a valid run name", run);
 	journal_each(NULL, run, plan->arena, note_journal, out);
-	if (!where.nodes && out->has_journal)
-		where.nodes = journal_nodes(out->journal.header, opts, plan->arena);
-	int failed = plan_without_snapshot(&where, plan, discovery, err);
-	if (failed && where.nodes != opts->nodes && discovery->missing_count) {
+	if (!named && out->has_journal)
+		discovery->named_nodes =
+			journal_nodes(out->journal.header, settings->without, plan->arena);
+	int failed = plan_without_snapshot(settings, plan, discovery, err);
+	if (failed && !named && discovery->named_nodes && discovery->missing_count) {
 		/* a node has become a member since the run was begun, and the API knows it */
 		const struct err first = *err;
 		discovery_release(discovery);
 		plan->left_out.count = 0;
-		where.nodes = NULL;
+		discovery->named_nodes = NULL;
 		*err = ERR_INIT;
-		failed = plan_without_snapshot(&where, plan, discovery, err);
+		failed = plan_without_snapshot(settings, plan, discovery, err);
 		if (failed && !discovery->api_answered) /* then that error helps nobody */
 			*err = first;
 	}
@@ -323,8 +325,9 @@ static int read_playbook_of_run(struct plan *plan, const struct earlier_run *ear
 	return err_hint(err, "use the version of this program that started the run");
 }
 
-int find_run_context(const struct options *opts, struct plan *plan, struct discovery *discovery,
-		     struct earlier_run *earlier, struct playbook *book, struct err *err)
+int find_run_context(const struct run_settings *settings, struct plan *plan,
+		     struct discovery *discovery, struct earlier_run *earlier,
+		     struct playbook *book, struct err *err)
 {
 	const struct run_state *record = earlier->record;
 	struct play_ctx *ctx = &plan->ctx;
@@ -338,10 +341,10 @@ int find_run_context(const struct options *opts, struct plan *plan, struct disco
 	memcpy(ctx->run, earlier->run, strlen(earlier->run) + 1);
 	memcpy(ctx->token, record->token, strlen(record->token) + 1);
 	if (plan_members(plan, discovery, err) ||
-	    find_run_check_members(opts, &plan->ctx, discovery, earlier, err))
+	    find_run_check_members(settings, &plan->ctx, discovery, earlier, err))
 		return -1;
 	discovery->cluster.name = arena_strdup(plan->arena, record->cluster);
-	find_run_note_without(opts, discovery, earlier, &plan->left_out);
+	find_run_note_without(settings->plan->without, discovery, earlier, &plan->left_out);
 	ctx->target_run = record->target_run;
 	ctx->is_clean_up = strcmp(record->playbook, "clean") == 0;
 	ctx->snapshot_size = record->snapshot_size;

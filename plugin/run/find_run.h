@@ -5,7 +5,7 @@
 
 #include "play/journal.h"
 #include "play/playbook.h"
-#include "plugin/restore/plan.h"
+#include "plugin/run/run_playbook.h"
 #include "verbs/run_state.h"
 
 /* Names of nodes and members are lists for people: "cp-2, cp-3". */
@@ -33,11 +33,11 @@ struct earlier_run {
 };
 
 /*
- * Finds the cluster (by --nodes, by the members in this machine's journal of the run, or by the
+ * Finds the cluster (by discovery->named_nodes, --nodes, this machine's journal of the run, or the
  * API) and asks every node what it has of the run.  -1: as discover(); USAGE: `run` cannot be the
  * name of a run; UNSAFE: no node knows it, or the nodes contradict each other.
  */
-int find_run(const struct options *opts, const char *run, struct plan *plan,
+int find_run(const struct plan_settings *settings, const char *run, struct plan *plan,
 	     struct discovery *discovery, struct earlier_run *out, struct err *err);
 
 /*
@@ -45,8 +45,9 @@ int find_run(const struct options *opts, const char *run, struct plan *plan,
  * UNSAFE when the members have changed; CONFIG when this program does not know a step of its
  * playbook.
  */
-int find_run_context(const struct options *opts, struct plan *plan, struct discovery *discovery,
-		     struct earlier_run *earlier, struct playbook *book, struct err *err);
+int find_run_context(const struct run_settings *settings, struct plan *plan,
+		     struct discovery *discovery, struct earlier_run *earlier,
+		     struct playbook *book, struct err *err);
 
 /*
  * Checks that the run still has the members it started with.  --without may drop members in an
@@ -54,7 +55,7 @@ int find_run_context(const struct options *opts, struct plan *plan, struct disco
  * cluster without.  Sets earlier->left_out and ctx->quorum_lost; also earlier->committed, if only
  * the local journal records the commit.  -1: UNSAFE.
  */
-int find_run_check_members(const struct options *opts, struct play_ctx *ctx,
+int find_run_check_members(const struct run_settings *settings, struct play_ctx *ctx,
 			   struct discovery *discovery, struct earlier_run *earlier,
 			   struct err *err);
 
@@ -62,7 +63,7 @@ int find_run_check_members(const struct options *opts, struct play_ctx *ctx,
  * Call after find_run_check_members().  Adds the members of --without to *left_out, and warns of
  * unknown names.
  */
-void find_run_note_without(const struct options *opts, struct discovery *discovery,
+void find_run_note_without(const struct without_settings *without, struct discovery *discovery,
 			   const struct earlier_run *earlier, struct left_out *left_out);
 
 /*

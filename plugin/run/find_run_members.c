@@ -8,24 +8,25 @@
 #include <string.h>
 
 /* By its name; or by its peer URL: a member that was never started has no other name. */
-static bool is_without(const struct options *opts, const struct member *m)
+static bool is_without(const struct without_settings *without, const struct member *m)
 {
-	return without_has(opts, m->name) || without_has(opts, m->peer_url);
+	return without_has(without, m->name) || without_has(without, m->peer_url);
 }
 
 /*
  * The run's members that --without leaves out and that are on none of the nodes: "m2, m3"; *rest
  * has the others.
  */
-static const char *split_left_out(const struct options *opts, struct discovery *discovery,
-				  const struct cluster *then, struct cluster *rest)
+static const char *split_left_out(const struct without_settings *without,
+				  struct discovery *discovery, const struct cluster *then,
+				  struct cluster *rest)
 {
 	const char *names = NULL;
 
 	*rest = (struct cluster){ .count = 0 };
 	for (size_t i = 0; i < then->count; i++) {
 		const struct member *m = &then->members[i];
-		if (!is_without(opts, m) || cluster_by_name(&discovery->cluster, m->name))
+		if (!is_without(without, m) || cluster_by_name(&discovery->cluster, m->name))
 			rest->members[rest->count++] = *m;
 		else
 			names = arena_join_list(discovery->arena, names, ", ", m->name);
@@ -52,7 +53,7 @@ static const char *why_not_left_out(struct discovery *discovery, const struct ea
 			    earlier->record->initial_cluster);
 }
 
-void find_run_note_without(const struct options *opts, struct discovery *discovery,
+void find_run_note_without(const struct without_settings *without, struct discovery *discovery,
 			   const struct earlier_run *earlier, struct left_out *left_out)
 {
 	const char *names[WITHOUT_MAX];
@@ -63,7 +64,7 @@ void find_run_note_without(const struct options *opts, struct discovery *discove
 	    cluster_read_initial(earlier->record->initial_cluster, discovery->arena, &then,
 				 &ignored))
 		return;
-	for (size_t i = 0, count = without_list(opts, discovery->arena, names); i < count; i++) {
+	for (size_t i = 0, count = without_list(without, discovery->arena, names); i < count; i++) {
 		const char *name = member_name(&then, names[i]);
 		if (left_out_has(left_out, names[i]))
 			continue;
@@ -84,10 +85,10 @@ void find_run_note_without(const struct options *opts, struct discovery *discove
  * Whether the nodes are a quorum of the data that the run ends with; when its voters are not known,
  * of `count` members.
  */
-static bool can_serve(const struct options *opts, const struct cluster *cluster,
+static bool can_serve(const struct run_settings *settings, const struct cluster *cluster,
 		      const struct earlier_run *earlier, size_t count)
 {
-	const bool back = opts->undo || earlier->undoing;
+	const bool back = settings->undo || earlier->undoing;
 	const char *voters[CLUSTER_MEMBERS_MAX];
 
 	for (size_t i = 0; i < cluster->count; i++)
@@ -99,26 +100,26 @@ static bool can_serve(const struct options *opts, const struct cluster *cluster,
  * Some of `count` members are gone for good: without them a run can be undone before its commit,
  * and finished after it.
  */
-static int check_left_out(const struct options *opts, struct play_ctx *ctx,
+static int check_left_out(const struct run_settings *settings, struct play_ctx *ctx,
 			  const struct discovery *discovery, size_t count,
 			  struct earlier_run *earlier, struct err *err)
 {
-	const char *without = without_text(opts, discovery->arena);
+	const char *without = without_text(settings->plan->without, discovery->arena);
 
 	if (strcmp(earlier->record->playbook, "clean") == 0) /* a clean needs no quorum */
 		return 0;
-	ctx->quorum_lost = !ctx->drill && !can_serve(opts, ctx->cluster, earlier, count);
+	ctx->quorum_lost = !ctx->drill && !can_serve(settings, ctx->cluster, earlier, count);
 	/* the journal may not know that the run was being undone, but the nodes do */
 	bool past = earlier->committed ||
 		    (!earlier->undoing && earlier->has_journal && earlier->journal.committed);
-	if (past && opts->undo && !ctx->drill) {
+	if (past && settings->undo && !ctx->drill) {
 		err_set(err, ERR_UNSAFE, "run %s is past its point of no return: %s", earlier->run,
 			find_run_why_committed(discovery, earlier));
 		return err_hint(err, "kubectl etcd-backup resume %s --without %s", earlier->run,
 				without);
 	}
 	earlier->committed = past;
-	if (opts->undo || earlier->undoing || past || ctx->drill)
+	if (settings->undo || earlier->undoing || past || ctx->drill)
 		return 0;
 	err_set(err, ERR_UNSAFE,
 		"run %s has not reached its point of no return: without %s it can only be undone",
@@ -167,7 +168,7 @@ static int check_still_members(const struct play_ctx *ctx, const struct discover
 			rejoin_reset(ctx->cluster, discovery->arena));
 }
 
-int find_run_check_members(const struct options *opts, struct play_ctx *ctx,
+int find_run_check_members(const struct run_settings *settings, struct play_ctx *ctx,
 			   struct discovery *discovery, struct earlier_run *earlier,
 			   struct err *err)
 {
@@ -177,10 +178,11 @@ int find_run_check_members(const struct options *opts, struct play_ctx *ctx,
 	struct err other = ERR_INIT;
 
 	if (text && !cluster_read_initial(text, discovery->arena, &then, &other)) {
-		earlier->left_out = split_left_out(opts, discovery, &then, &rest);
+		earlier->left_out =
+			split_left_out(settings->plan->without, discovery, &then, &rest);
 		if (!cluster_same_members(&rest, now, &other)) {
 			if (earlier->left_out &&
-			    check_left_out(opts, ctx, discovery, then.count, earlier, err))
+			    check_left_out(settings, ctx, discovery, then.count, earlier, err))
 				return -1;
 			return check_still_members(ctx, discovery, earlier, err);
 		}

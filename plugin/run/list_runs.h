@@ -35,13 +35,13 @@ int list_runs(struct discovery *discovery, struct run_list *out, struct err *err
  * Finds the cluster and what its nodes know; warns of nodes and runs that cannot be shown.  *out is
  * the discovery's.  -1: as plan_find_cluster(), list_runs().
  */
-int list_runs_find(const struct options *opts, struct discovery *discovery, struct run_list **out,
-		   struct err *err);
+int list_runs_find(const struct discover_settings *settings, struct discovery *discovery,
+		   struct run_list **out, struct err *err);
 /* Prints the runs and what each needs, as a table or a document.  -1: FILE (stdout). */
-int list_runs_print(const struct options *opts, struct arena *arena, const struct run_list *runs,
-		    struct err *err);
+int list_runs_print(const struct print_settings *print, struct arena *arena,
+		    const struct run_list *runs, struct err *err);
 /* The same, before the user chooses or agrees.  With -o name it leaves stdout to the result. */
-int list_runs_offer(const struct options *opts, struct arena *arena, const struct run_list *runs,
-		    struct err *err);
+int list_runs_offer(const struct print_settings *print, struct arena *arena,
+		    const struct run_list *runs, struct err *err);
 /* "resume or resume --undo": what `resume` would do with the run. */
 const char *list_runs_need(struct arena *arena, const struct found_run *run);

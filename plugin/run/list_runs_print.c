@@ -62,15 +62,15 @@ static struct tree *run_tree(struct arena *arena, const struct found_run *run, b
 	return map;
 }
 
-int list_runs_print(const struct options *opts, struct arena *arena, const struct run_list *runs,
-		    struct err *err)
+int list_runs_print(const struct print_settings *print, struct arena *arena,
+		    const struct run_list *runs, struct err *err)
 {
 	struct tree *list = tree_list(arena);
 	bool all_ended = true;
 
 	for (size_t i = 0; i < runs->count; i++) {
 		struct tree *row =
-			run_tree(arena, &runs->list[i], !output_is_document(opts->output));
+			run_tree(arena, &runs->list[i], !output_is_document(print->output));
 		tree_add(list, row);
 		all_ended &= text_same(tree_string(row, "needs"), "nothing");
 	}
@@ -88,14 +88,14 @@ int list_runs_print(const struct options *opts, struct arena *arena, const struc
 		print_notice(runs->partial || runs->warning_count
 				     ? "The nodes that answered have no other runs."
 				     : "The nodes have no runs.");
-	return print_items("RunList", list, columns, opts, err);
+	return print_items("RunList", list, columns, print, err);
 }
 
-int list_runs_offer(const struct options *opts, struct arena *arena, const struct run_list *runs,
-		    struct err *err)
+int list_runs_offer(const struct print_settings *print, struct arena *arena,
+		    const struct run_list *runs, struct err *err)
 {
-	if (opts->output != OUTPUT_NAME)
-		return list_runs_print(opts, arena, runs, err);
+	if (print->output != OUTPUT_NAME)
+		return list_runs_print(print, arena, runs, err);
 	for (size_t i = 0; i < runs->count; i++) {
 		const struct tree *row = run_tree(arena, &runs->list[i], true);
 		const char *command = tree_string(row, "playbook"), *age = tree_string(row, "age");
@@ -122,11 +122,11 @@ static void print_warnings(const struct discovery *discovery, const struct run_l
 			      runs->count);
 }
 
-int list_runs_find(const struct options *opts, struct discovery *discovery, struct run_list **out,
-		   struct err *err)
+int list_runs_find(const struct discover_settings *settings, struct discovery *discovery,
+		   struct run_list **out, struct err *err)
 {
 	discovery->allow_failed_nodes = discovery->use_earlier_nodes = true;
-	if (plan_find_cluster(opts, NULL, discovery, err))
+	if (plan_find_cluster(settings, NULL, discovery, err))
 		return -1;
 	*out = arena_alloc(discovery->arena, sizeof(**out));
 	if (list_runs(discovery, *out, err))

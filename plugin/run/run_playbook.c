@@ -37,27 +37,27 @@ int run_playbook_checks(struct play_ctx *ctx, struct discovery *discovery,
 	return preflight_end(&checks, err);
 }
 
-int run_playbook_may_ask(const struct options *opts, struct err *err)
+int run_playbook_may_ask(const struct run_settings *settings, struct err *err)
 {
-	if (report_file_check(opts->report, err))
+	if (report_file_check(settings->report, err))
 		return -1;
-	if (output_is_document(opts->output)) {
+	if (output_is_document(settings->print->output)) {
 		err_set(err, ERR_USAGE, "%s prints no document while it changes the cluster",
-			opts->command);
+			settings->title);
 		return err_hint(err, "replace -o with --report FILE.json");
 	}
-	if (opts->yes || prompt_possible())
+	if (settings->yes || prompt_possible())
 		return 0;
 	return err_set(err, ERR_UNSAFE, "%s needs --yes when standard input is not a terminal",
-		       opts->command);
+		       settings->title);
 }
 
-int run_playbook_ask(const struct options *opts, const char *cluster_name, struct err *err)
+int run_playbook_ask(const struct run_settings *settings, const char *cluster_name, struct err *err)
 {
 	char name[128];
 	escape_text(cluster_name, false, name, sizeof(name));
 	scoped(mem) char *question = mem_printf("Type the cluster's name (%s) to continue", name);
-	return opts->yes ? 0 : prompt_typed(question, cluster_name, err);
+	return settings->yes ? 0 : prompt_typed(question, cluster_name, err);
 }
 
 /*
@@ -106,10 +106,10 @@ static bool check_rollback(const struct plan *plan, struct fleet *fleet)
 }
 
 /* The result of a run that is done: all that goes to stdout. */
-static void print_result(const struct options *opts, const struct play_ctx *ctx,
+static void print_result(const struct print_settings *print, const struct play_ctx *ctx,
 			 const struct report *report)
 {
-	if (opts->output == OUTPUT_NAME) {
+	if (print->output == OUTPUT_NAME) {
 		if (!report->earlier) /* resume prints the name itself */
 			print_line("%s", ctx->is_clean_up ? ctx->target_run : ctx->run);
 	} else if (ctx->is_clean_up) {
@@ -118,7 +118,7 @@ static void print_result(const struct options *opts, const struct play_ctx *ctx,
 		print_line("ended run %s", ctx->run);
 	} else {
 		/* for logs: on a terminal it would push the plan off the screen */
-		if (!terminal_width(stdout) || opts->output == OUTPUT_WIDE)
+		if (!terminal_width(stdout) || print->output == OUTPUT_WIDE)
 			progress_table(report->progress, ctx->cluster);
 		print_figures(ctx, report->progress->began + report->ended);
 	}
@@ -331,16 +331,17 @@ static int final_status(const struct play_ctx *ctx, enum play_outcome outcome, e
 }
 
 /* Prints how the run ended, and sets report->next to what the user can do now. */
-static void conclude_run(const struct options *opts, struct plan *plan, struct discovery *discovery,
-			 bool committed, bool unready, struct report *report)
+static void conclude_run(const struct run_settings *settings, struct plan *plan,
+			 struct discovery *discovery, bool committed, bool unready,
+			 struct report *report)
 {
 	const enum play_outcome outcome = report->outcome;
 	const struct err *err = report->err;
 
 	if (outcome == PLAY_DONE)
-		print_result(opts, &plan->ctx, report);
+		print_result(settings->print, &plan->ctx, report);
 	if (outcome == PLAY_DONE && !plan->ctx.is_clean_up && !plan->ctx.quorum_lost)
-		after_restore_end(opts, plan, discovery);
+		after_restore_end(settings->plan, plan, discovery);
 	bool can_roll_back = !plan->ctx.is_clean_up && plan_can_roll_back(plan);
 	if (can_roll_back && (outcome == PLAY_DONE || (committed && err->code == ERR_KUBE)))
 		can_roll_back = check_rollback(plan, discovery->fleet);
@@ -355,8 +356,9 @@ static void conclude_run(const struct options *opts, struct plan *plan, struct d
 		report->next = plan_next(plan, outcome, can_roll_back);
 }
 
-int run_playbook(const struct options *opts, struct plan *plan, struct discovery *discovery,
-		 const struct playbook *book, enum run_kind how, struct err *err)
+int run_playbook(const struct run_settings *settings, struct plan *plan,
+		 struct discovery *discovery, const struct playbook *book, enum run_kind how,
+		 struct err *err)
 {
 	struct progress progress;
 	struct report report = { .ctx = &plan->ctx,
@@ -377,9 +379,10 @@ int run_playbook(const struct options *opts, struct plan *plan, struct discovery
 			     .ctx = &plan->ctx,
 			     .journal = journal,
 			     .events = progress_events(&progress),
-			     .deadline = opts->timeout_ms ? deadline_in(opts->timeout_ms) : 0 };
+			     .deadline =
+				     settings->timeout_ms ? deadline_in(settings->timeout_ms) : 0 };
 
-	progress_begin(&progress, plan->arena, opts->quiet);
+	progress_begin(&progress, plan->arena, settings->print->quiet);
 	if (!journal)
 		return -1;
 	progress_show(&progress, &plan->ctx, discovery->fleet);
@@ -399,10 +402,10 @@ int run_playbook(const struct options *opts, struct plan *plan, struct discovery
 	report.ended = now_ms() - progress.began;
 	report.status = final_status(&plan->ctx, outcome, how, err);
 	report.journal = journal_path(journal);
-	conclude_run(opts, plan, discovery, how == RUN_FINISH || progress.committed, unready,
+	conclude_run(settings, plan, discovery, how == RUN_FINISH || progress.committed, unready,
 		     &report);
-	if (opts->report)
-		report_file_end(opts->report, report_tree(plan->arena, &report));
+	if (settings->report)
+		report_file_end(settings->report, report_tree(plan->arena, &report));
 	journal_free(journal);
 	return report.status;
 }

@@ -7,6 +7,15 @@
 #include "play/play.h"
 #include "plugin/restore/plan.h"
 
+struct run_settings {
+	const struct plan_settings *plan;
+	const struct print_settings *print;
+	const char *title;   /* for messages: "restore" */
+	const char *report;  /* a file; NULL: none */
+	uint64_t timeout_ms; /* 0: none */
+	bool yes, undo;
+};
+
 enum run_kind {
 	RUN_PLAYBOOK, /* from the beginning */
 	RUN_RESUME,   /* finish one that another process began */
@@ -28,8 +37,9 @@ int run_playbook_checks(struct play_ctx *ctx, struct discovery *discovery,
  * Plays it, says how it ended, and writes the report of --report.  Returns the exit status, or -1
  * when that is err's.
  */
-int run_playbook(const struct options *opts, struct plan *plan, struct discovery *discovery,
-		 const struct playbook *book, enum run_kind how, struct err *err);
+int run_playbook(const struct run_settings *settings, struct plan *plan,
+		 struct discovery *discovery, const struct playbook *book, enum run_kind how,
+		 struct err *err);
 
 /*
  * Finishes a committed run without waiting for anything: puts the manifests back and releases the
@@ -40,7 +50,8 @@ int run_playbook_end(struct plan *plan, struct discovery *discovery, const struc
 		     struct err *err);
 
 /* Asks the user to type the cluster's name, unless --yes is given.  -1: not confirmed. */
-int run_playbook_ask(const struct options *opts, const char *cluster_name, struct err *err);
+int run_playbook_ask(const struct run_settings *settings, const char *cluster_name,
+		     struct err *err);
 
 /* If the remaining nodes have no quorum, says so and prints the restore command. */
 void run_playbook_say_quorum(const struct plan *plan, const struct discovery *discovery);
@@ -49,4 +60,4 @@ void run_playbook_say_quorum(const struct plan *plan, const struct discovery *di
  * To be called before anything that takes time.  -1: there is neither --yes nor a terminal to ask
  * on (UNSAFE), -o asks for a document (USAGE), or the file of --report cannot be written.
  */
-int run_playbook_may_ask(const struct options *opts, struct err *err);
+int run_playbook_may_ask(const struct run_settings *settings, struct err *err);

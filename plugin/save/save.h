@@ -8,15 +8,21 @@
 #include "plugin/cluster/member_snapshot.h"
 #include "plugin/cluster/pki_files.h"
 #include "plugin/cluster/pki_fingerprints.h"
-#include "plugin/commands/options.h"
+#include "plugin/snapshot/open_snapshot.h"
 #include "snapshot/recipe.h"
 #include "snapshot/seal.h"
-#include "store/store.h"
 
-/* --- save_options.c: which flags of `save` go together. */
-
-/* -1 (USAGE): conflicting flags, a flag without the one it needs, or an invalid --tag. */
-int save_options_check(const struct options *opts, struct err *err);
+struct save_settings {
+	const struct print_settings *print;
+	const struct store_options *store;
+	const struct snapshot_settings *keys; /* to read back; its passphrase also encrypts */
+	const char *file;                     /* FILE; NULL: --to */
+	const char *database, *compress, *recipients_file;
+	struct texts encrypt_to, tags;
+	enum choice compare;
+	uint64_t retry_ms; /* 0: one try */
+	bool all_members, allow_degraded, force_cluster, prune, plaintext, with_pki;
+};
 
 /* --- save_target.c: the destination, names, compression and encryption of new snapshots. */
 
@@ -45,7 +51,8 @@ struct save_object {
  * even on failure.  -1: USAGE, CONFIG (bad key), FILE (it exists), UNSAFE (encryption is required,
  * but no key was given).
  */
-int save_target_init(struct save_target *target, const struct options *opts, struct err *err);
+int save_target_init(struct save_target *target, const struct save_settings *settings,
+		     struct err *err);
 void save_target_release(struct save_target *target);
 #define save_target_scoped save_target_release
 
@@ -57,7 +64,7 @@ void save_target_name(struct save_target *target, const char *cluster);
  * even on failure.  -1: STORE (a name already exists), or the store's error.
  */
 int save_object_open(struct save_object *object, struct save_target *target,
-		     const struct options *opts, const char *member, int cancel_fd,
+		     const struct save_settings *settings, const char *member, int cancel_fd,
 		     struct err *err);
 void save_object_release(struct save_object *object);
 
@@ -90,7 +97,7 @@ struct save_extras {
  * Reads the extras from all nodes whose manifests were read, and from the etcd of node `chosen`.
  * Warns of what is missing.  -1: as pki_files_read, or CANCELLED.
  */
-int save_extras_read(struct save_extras *extras, const struct options *opts,
+int save_extras_read(struct save_extras *extras, const struct save_settings *settings,
 		     struct discovery *found, size_t chosen, struct err *err);
 
 /* Stores the --with-pki archive, if any; `seal` gets its size and hash.  -1: as store_put. */
@@ -132,7 +139,7 @@ struct save_part {
 };
 
 struct save {
-	const struct options *opts;
+	const struct save_settings *settings;
 	struct discovery *found;
 	struct save_target *target;
 	uint64_t deadline;
@@ -205,7 +212,7 @@ enum save_proof {
  * flags, a snapshot that needs at most 256 MiB of memory.  If it does not fit into `room`, the bytes
  * of free memory, SAVE_PROVE_STREAM takes its place.
  */
-enum save_proof save_proof(const struct options *opts, const struct save_target *target,
+enum save_proof save_proof(const struct save_settings *settings, const struct save_target *target,
 			   uint64_t db_size, uint64_t room);
 
 /*
@@ -227,6 +234,12 @@ void save_release(struct save *save);
 
 /* --- save_outcome.c: reports a save or a drill as metrics, and as a CronJob's status. */
 
+struct monitoring_settings {
+	const struct kube_settings *kube;
+	const struct store_options *store;
+	const char *metrics_file, *push_metrics, *cronjob;
+};
+
 struct save_outcome {
 	struct arena *arena;
 	const char *cluster;   /* its name; NULL: the save ended before it was known */
@@ -241,10 +254,12 @@ struct save_outcome {
 };
 
 /* Records the result of a save.  Call it while the store is still open. */
-void save_outcome_note(struct save_outcome *outcome, const struct save *save);
+void save_outcome_note(struct save_outcome *outcome, const struct save *save,
+		       const struct monitoring_settings *settings);
 
 /* Reports to --metrics-file, --push-metrics and --cronjob.  Failures are only warnings. */
-void save_outcome_report(const struct save_outcome *outcome, const struct options *opts);
+void save_outcome_report(const struct save_outcome *outcome,
+			 const struct monitoring_settings *settings);
 
 /* For the metrics see docs/schedule.md.  -1: FILE, KUBE (no response), STORE (refused). */
 int save_metrics_write(const struct save_outcome *outcome, const char *path, struct err *err);
@@ -253,5 +268,5 @@ int save_metrics_push(const struct save_outcome *outcome, const char *url, struc
 /* -1 (USAGE): it is not "namespace/name".  NULL is allowed. */
 int save_cronjob_check(const char *cronjob, struct err *err);
 /* Adds an Event to the CronJob and updates the ConfigMap of the same name.  -1: as kube_send. */
-int save_cronjob_report(const struct save_outcome *outcome, const struct options *opts,
-			struct err *err);
+int save_cronjob_report(const struct save_outcome *outcome,
+			const struct monitoring_settings *settings, struct err *err);

@@ -125,7 +125,8 @@ static void warn_not_compared(const struct save *save)
 {
 	for (size_t i = 0; i < save->found->cluster.count; i++) {
 		bool answers = save->found->found[i].answers;
-		if (save->opts->compare == CHOICE_TRUE && (save->not_compared[i][0] || !answers))
+		if (save->settings->compare == CHOICE_TRUE &&
+		    (save->not_compared[i][0] || !answers))
 			print_warning("%s was not compared: %s", save->found->nodes[i].name,
 				      answers ? save->not_compared[i] : "it does not answer");
 	}

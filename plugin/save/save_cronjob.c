@@ -113,20 +113,23 @@ int save_cronjob_check(const char *cronjob, struct err *err)
 	return err_set(err, ERR_USAGE, "--cronjob %s: expected NAMESPACE/NAME", cronjob);
 }
 
-int save_cronjob_report(const struct save_outcome *o, const struct options *opts, struct err *err)
+int save_cronjob_report(const struct save_outcome *o, const struct monitoring_settings *settings,
+			struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	scoped(kube) struct kube *kube = kube_new(&opts->kube, err);
-	const char *slash = strchr(opts->cronjob, '/');
+	scoped(kube) struct kube *kube = kube_new(settings->kube, err);
+	const char *slash = strchr(settings->cronjob, '/');
 	struct cronjob job = { .kube = kube, .arena = arena };
 	char when[21];
 
 	if (!kube)
 		return -1;
-	job.namespace = arena_strndup(arena, opts->cronjob, (size_t)(slash - opts->cronjob));
+	job.namespace =
+		arena_strndup(arena, settings->cronjob, (size_t)(slash - settings->cronjob));
 	job.name = slash + 1;
 	time_text(o->ended, when);
-	if (set_status(&job, o, when, opts->to ? opts->to : opts->from, err))
+	if (set_status(&job, o, when,
+		       settings->store->to ? settings->store->to : settings->store->from, err))
 		return -1;
 	return add_event(&job, o, when, err);
 }

@@ -48,7 +48,7 @@ static int read_node(struct node *node, void *arg, struct err *err)
 	return extras->with_pki && node->index == job->chosen ? read_kubeadm(node, job, err) : 0;
 }
 
-int save_extras_read(struct save_extras *extras, const struct options *opts,
+int save_extras_read(struct save_extras *extras, const struct save_settings *settings,
 		     struct discovery *found, size_t chosen, struct err *err)
 {
 	struct extras_job job = { extras, found, chosen, discover_key_prefix(found) };
@@ -57,7 +57,7 @@ int save_extras_read(struct save_extras *extras, const struct options *opts,
 	const char *prints[RECIPE_FINGERPRINTS];
 
 	extras->began = now_ms();
-	extras->with_pki = opts->with_pki;
+	extras->with_pki = settings->with_pki;
 	pki_files_init(&extras->pki);
 	for (size_t i = 0; i < found->cluster.count; i++) {
 		read[i] = found->found[i].read || i == chosen;

@@ -3,9 +3,9 @@
 #include "base/log.h"
 #include "store/last_drill.h"
 
-void save_outcome_note(struct save_outcome *outcome, const struct save *save)
+void save_outcome_note(struct save_outcome *outcome, const struct save *save,
+		       const struct monitoring_settings *settings)
 {
-	const struct options *opts = save->opts;
 	struct err err = ERR_INIT;
 	size_t i = 0;
 
@@ -19,19 +19,20 @@ void save_outcome_note(struct save_outcome *outcome, const struct save *save)
 	outcome->size = part->recipe.db_size;
 	outcome->stored = part->recipe.stored.size;
 	outcome->revision = part->recipe.revision;
-	if (part->object.store && (opts->metrics_file || opts->push_metrics) &&
+	if (part->object.store && (settings->metrics_file || settings->push_metrics) &&
 	    last_drill_find(part->object.store, &part->recipe, &outcome->drilled, &err))
 		log_at(1, "cannot find the last drill: %s", err.text);
 }
 
-void save_outcome_report(const struct save_outcome *outcome, const struct options *opts)
+void save_outcome_report(const struct save_outcome *outcome,
+			 const struct monitoring_settings *settings)
 {
 	struct err err = ERR_INIT;
 
-	if (opts->metrics_file && save_metrics_write(outcome, opts->metrics_file, &err))
+	if (settings->metrics_file && save_metrics_write(outcome, settings->metrics_file, &err))
 		log_at(0, "--metrics-file: %s", err.text);
-	if (opts->push_metrics && save_metrics_push(outcome, opts->push_metrics, &err))
+	if (settings->push_metrics && save_metrics_push(outcome, settings->push_metrics, &err))
 		log_at(0, "--push-metrics: %s", err.text);
-	if (opts->cronjob && save_cronjob_report(outcome, opts, &err))
+	if (settings->cronjob && save_cronjob_report(outcome, settings, &err))
 		log_at(0, "--cronjob: %s", err.text);
 }

@@ -112,7 +112,7 @@ void save_fill_recipe(struct save *save, size_t member)
 	const struct seal_settings *seal = &save->target->seal;
 	const struct cluster *cluster = &save->found->cluster;
 	const struct etcd_hash *hash = own_hash(part, member);
-	const struct texts *tags = &save->opts->tags;
+	const struct texts *tags = &save->settings->tags;
 	char health[HEALTH_WORDS];
 
 	part->recipe = (struct recipe){
@@ -198,13 +198,13 @@ static bool is_plain_file(const struct save_target *target)
 	return target->file && seal_is_plain(&target->seal);
 }
 
-enum save_proof save_proof(const struct options *opts, const struct save_target *target,
+enum save_proof save_proof(const struct save_settings *settings, const struct save_target *target,
 			   uint64_t db_size, uint64_t room)
 {
-	bool asked = opts->prune || opts->compare == CHOICE_TRUE;
+	bool asked = settings->prune || settings->compare == CHOICE_TRUE;
 	bool has_keys = !target->recipients.count || target->identities.count;
 
-	if (!asked && (!save_compares(opts->compare, db_size) || store_is_remote(target->url)))
+	if (!asked && (!save_compares(settings->compare, db_size) || store_is_remote(target->url)))
 		return SAVE_PROVE_NOT;
 	if (is_plain_file(target))
 		return SAVE_PROVE_ALL;
@@ -251,7 +251,7 @@ static int read_back(const struct save *save, const struct save_part *part, bool
 	const struct snapshot_keys keys = { &target->identities, &target->passphrase };
 	const struct recipe *recipe = &part->recipe;
 	enum save_proof proof =
-		save_proof(save->opts, target, recipe->db_size, memory_file_room(""));
+		save_proof(save->settings, target, recipe->db_size, memory_file_room(""));
 	struct err why = ERR_INIT;
 
 	if (proof == SAVE_PROVE_NOT)

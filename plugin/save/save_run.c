@@ -89,7 +89,7 @@ static int open_objects(struct save *save, struct err *err)
 		struct save_part *part = &save->parts[i];
 		if (!save->chosen[i])
 			continue;
-		if (save_object_open(&part->object, save->target, save->opts,
+		if (save_object_open(&part->object, save->target, save->settings,
 				     save->set[0] ? d->cluster.members[i].name : NULL,
 				     d->nodes[0].cancel_fd, err))
 			return -1;
@@ -117,7 +117,7 @@ static int read_previous(struct node *node, void *arg, struct err *err)
 	if (save_target_previous(save->target, save->parts[node->index].object.store, &own, &before,
 				 &former, err))
 		return -1;
-	if (former && !save->opts->force_cluster) {
+	if (former && !save->settings->force_cluster) {
 		err_set(err, ERR_UNSAFE,
 			"this cluster has lost its data: it has the CA of snapshot %s, but another "
 			"kube-system",
@@ -180,8 +180,8 @@ static const char *save_database_file(const struct save *save, size_t member)
 {
 	const struct discovery *d = save->found;
 
-	if (save->opts->database || d->found[member].answers)
-		return save->opts->database;
+	if (save->settings->database || d->found[member].answers)
+		return save->settings->database;
 	return arena_printf(d->arenas[member], "%s/member/snap/db",
 			    d->cluster.members[member].data_dir);
 }
@@ -196,7 +196,7 @@ static int stream_part(struct node *node, void *arg, struct err *err)
 		(struct member_snapshot){ .member = &save->found->cluster.members[node->index],
 					  .to = part->seal.first,
 					  .deadline = save->deadline,
-					  .allow_degraded = save->opts->allow_degraded,
+					  .allow_degraded = save->settings->allow_degraded,
 					  .file = save_database_file(save, node->index) };
 	if (read_signer(node, part, err) || member_snapshot_stream(node, &part->stream, err))
 		return err_in(err, "%s", node->name);
@@ -221,7 +221,7 @@ static int compare_members(struct save *save, struct err *err)
 	for (size_t i = 0; i < d->cluster.count; i++)
 		if (begun[i] && save->parts[i].stream.snapshot.size > largest)
 			largest = save->parts[i].stream.snapshot.size;
-	if (!save_compares(save->opts->compare, largest))
+	if (!save_compares(save->settings->compare, largest))
 		return 0;
 	if (save_ask_hashes(save, save_ask_hash, err))
 		return -1;
@@ -251,13 +251,13 @@ static int complete_parts(struct save *save, struct err *err)
 
 int save_run(struct save *save, struct err *err)
 {
-	const struct progress progress = { .quiet = save->opts->quiet };
+	const struct progress progress = { .quiet = save->settings->print->quiet };
 	bool begun[CLUSTER_MEMBERS_MAX];
 
 	save_target_name(save->target, save->found->cluster.name);
 	/* Fail early if possible, before a snapshot is taken. */
 	if (open_objects(save, err) ||
-	    save_extras_read(&save->extras, save->opts, save->found, first_chosen(save), err) ||
+	    save_extras_read(&save->extras, save->settings, save->found, first_chosen(save), err) ||
 	    fleet_run_on(save->found->fleet, first_chosen(save), read_previous, save, err) ||
 	    open_seals(save, err))
 		return fail_all(save, err);

@@ -3,7 +3,6 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "plugin/store/store_options.h"
 #include "snapshot/age/age_keyfile.h"
 #include "snapshot/drill_report.h"
 #include "store/clusters.h"
@@ -42,19 +41,20 @@ static int check_identities(const struct save_target *target, struct err *err)
 			     "--identity, or add its recipient with --encrypt-to");
 }
 
-static int read_keys(struct save_target *target, const struct options *opts, struct err *err)
+static int read_keys(struct save_target *target, const struct save_settings *settings,
+		     struct err *err)
 {
-	for (size_t i = 0; i < opts->encrypt_to.count; i++)
-		if (age_recipients_add(&target->recipients, opts->encrypt_to.items[i], err))
+	for (size_t i = 0; i < settings->encrypt_to.count; i++)
+		if (age_recipients_add(&target->recipients, settings->encrypt_to.items[i], err))
 			return err_in(err, "--encrypt-to");
-	if (opts->recipients_file &&
-	    age_recipients_file(&target->recipients, opts->recipients_file, err))
+	if (settings->recipients_file &&
+	    age_recipients_file(&target->recipients, settings->recipients_file, err))
 		return err_in(err, "--recipients-file");
-	if (opts->passphrase_file &&
-	    age_passphrase_file(opts->passphrase_file, &target->passphrase, err))
+	if (settings->keys->passphrase_file &&
+	    age_passphrase_file(settings->keys->passphrase_file, &target->passphrase, err))
 		return err_in(err, "--passphrase-file");
-	if (age_identities_files(&target->identities, opts->identities.items,
-				 opts->identities.count, err))
+	if (age_identities_files(&target->identities, settings->keys->identities.items,
+				 settings->keys->identities.count, err))
 		return err_in(err, "--identity");
 	if (target->recipients.count && target->passphrase.len)
 		return err_set(err, ERR_USAGE,
@@ -64,24 +64,24 @@ static int read_keys(struct save_target *target, const struct options *opts, str
 	return check_identities(target, err);
 }
 
-static int check_encryption(const struct save_target *target, const struct options *opts,
+static int check_encryption(const struct save_target *target, const struct save_settings *settings,
 			    const char *file, struct err *err)
 {
 	bool encrypted = target->recipients.count || target->passphrase.len;
 
-	if (opts->with_pki && !encrypted) {
+	if (settings->with_pki && !encrypted) {
 		err_set(err, ERR_UNSAFE,
 			"--with-pki saves the private keys of the cluster, so it needs encryption");
 		return err_hint(err, "add --encrypt-to age1... (kubectl etcd-backup keygen creates "
 				     "a key), --recipients-file or --passphrase-file");
 	}
-	if (encrypted && opts->plaintext)
+	if (encrypted && settings->plaintext)
 		return err_set(err, ERR_USAGE,
 			       "--plaintext cannot be combined with an encryption key");
 	if (!encrypted && file && text_ends(file, ".age"))
 		return err_set(err, ERR_USAGE, "%s: encryption needs a key: --encrypt-to age1...",
 			       file);
-	if (encrypted || opts->plaintext || !store_is_remote(target->url))
+	if (encrypted || settings->plaintext || !store_is_remote(target->url))
 		return 0;
 	err_set(err, ERR_UNSAFE,
 		"%s: a snapshot holds every Secret of the cluster, and no encryption key was given",
@@ -101,15 +101,17 @@ static int check_no_file(const char *path, struct err *err)
 	return err_hint(err, "a snapshot is never overwritten: choose another name");
 }
 
-static int use_stdout(struct save_target *target, const struct options *opts, struct err *err)
+static int use_stdout(struct save_target *target, const struct save_settings *settings,
+		      struct err *err)
 {
 	target->to_stdout = true;
 	target->url = target->file = "-";
-	if (opts->with_pki || opts->compare == CHOICE_TRUE || opts->output != OUTPUT_TABLE)
+	if (settings->with_pki || settings->compare == CHOICE_TRUE ||
+	    settings->print->output != OUTPUT_TABLE)
 		return err_set(err, ERR_USAGE,
 			       "save - cannot be combined with --with-pki, --compare or -o: only "
 			       "the snapshot goes to standard output");
-	if (opts->retry_ms)
+	if (settings->retry_ms)
 		return err_set(err, ERR_USAGE,
 			       "save - cannot be combined with --retry: data already written to "
 			       "standard output cannot be taken back");
@@ -134,25 +136,26 @@ static int use_file(struct save_target *target, const char *file, struct err *er
 	return store_name_check(slash ? slash + 1 : file, err);
 }
 
-int save_target_init(struct save_target *target, const struct options *opts, struct err *err)
+int save_target_init(struct save_target *target, const struct save_settings *settings,
+		     struct err *err)
 {
-	const char *file = opts->arg_count ? opts->args[0] : NULL;
+	const char *file = settings->file;
 
 	*target = (struct save_target){ .arena = arena_new(),
 					.passphrase = BUF_SECRET(AGE_PASSPHRASE_MAX) };
-	if (!file == !opts->to) {
+	if (!file == !settings->store->to) {
 		return err_set(err, ERR_USAGE, "save needs FILE or --to URL%s",
 			       file ? ", not both" : "");
 	}
-	target->url = opts->to;
-	if (file &&
-	    (strcmp(file, "-") == 0 ? use_stdout(target, opts, err) : use_file(target, file, err)))
+	target->url = settings->store->to;
+	if (file && (strcmp(file, "-") == 0 ? use_stdout(target, settings, err)
+					    : use_file(target, file, err)))
 		return -1;
-	if (compress_parse(opts->compress ? opts->compress : default_compression(file),
+	if (compress_parse(settings->compress ? settings->compress : default_compression(file),
 			   &target->seal.compress, err) ||
-	    read_keys(target, opts, err))
+	    read_keys(target, settings, err))
 		return -1;
-	return check_encryption(target, opts, file, err);
+	return check_encryption(target, settings, file, err);
 }
 
 /* Replaces unsafe characters with '-', and strips a leading '-', which would look like a flag. */
@@ -194,7 +197,8 @@ static int check_no_object(const struct save_target *target, struct store *store
 }
 
 int save_object_open(struct save_object *object, struct save_target *target,
-		     const struct options *opts, const char *member, int cancel_fd, struct err *err)
+		     const struct save_settings *settings, const char *member, int cancel_fd,
+		     struct err *err)
 {
 	struct arena *arena = target->arena;
 	const char *slash = target->file ? strrchr(target->file, '/') : NULL;
@@ -203,7 +207,7 @@ int save_object_open(struct save_object *object, struct save_target *target,
 		object->shown = object->snapshot = target->file;
 		return 0;
 	}
-	if (store_options_open(opts, target->url, cancel_fd, &object->store, err))
+	if (store_options_open(settings->store, target->url, cancel_fd, &object->store, err))
 		return -1;
 	if (target->file) {
 		object->shown = target->file;
@@ -217,7 +221,7 @@ int save_object_open(struct save_object *object, struct save_target *target,
 			arena_printf(arena, "%s%s", object->shown, seal_suffix(&target->seal));
 		object->recipe = arena_printf(arena, "%s.json", object->shown);
 	}
-	if (opts->with_pki) /* the snapshot's ending without ".db" */
+	if (settings->with_pki) /* the snapshot's ending without ".db" */
 		object->pki = arena_printf(arena, "%s.pki.tar%s",
 					   target->file ? object->snapshot : object->shown,
 					   seal_suffix(&target->seal) + strlen(".db"));

@@ -1,9 +1,6 @@
 #include "plugin/schedule/manifest.h"
 
 #include "kube/static_pod.h"
-#include "plugin/cluster/discover.h"
-#include "plugin/save/save.h"
-#include "plugin/schedule/template.h"
 #include "verbs/paths.h"
 
 #include <stdlib.h>
@@ -60,32 +57,33 @@ static void add_flag(struct filling *f, const char *name, const char *value)
 }
 
 /* Validates the arguments as `save` does, so that a mistake shows now and not every night. */
-static int add_args(struct filling *f, const struct options *given, const char *cluster,
-		    const struct cluster *members, const struct schedule *s, struct err *err)
+static int add_args(struct filling *f, const char *cluster, const struct cluster *members,
+		    const struct schedule *s, struct err *err)
 {
 	scoped(save_target) struct save_target target = { .arena = NULL };
-	struct options opts = *given;
 	const char *endpoints = NULL;
 
-	add_flag(f, "to", opts.to);
+	add_flag(f, "to", s->save->store->to);
 	add_flag(f, "cluster", cluster);
 	for (size_t i = 0; i < members->count; i++)
 		endpoints =
 			arena_join_list(f->arena, endpoints, ",", members->members[i].client_url);
 	add_flag(f, "endpoints", endpoints);
 	add_flag(f, "cronjob", arena_printf(f->arena, "%s/%s", s->namespace, s->name));
-	add_flag(f, "push-metrics", opts.push_metrics);
-	template_add_flags(&f->values[ARG], f->arena, &opts, s3_flags);
-	opts.prune = template_add_flags(&f->values[ARG], f->arena, &opts, keep_flags) > 0;
-	add_flag(f, "prune", opts.prune ? "true" : NULL);
-	if (save_options_check(&opts, err) || save_target_init(&target, &opts, err))
+	add_flag(f, "push-metrics", s->push_metrics);
+	template_add_all(&f->values[ARG], &s->s3);
+	template_add_all(&f->values[ARG], &s->keep);
+	add_flag(f, "prune", s->keep.count ? "true" : NULL);
+	if (s->keep.count && prune_check(s->prune, err))
+		return err_in(err, "--prune");
+	if (save_target_init(&target, s->save, err))
 		return -1;
 	for (size_t i = 0; i < target.recipients.count; i++) {
 		char text[AGE_RECIPIENT_TEXT];
 		age_recipient_text(target.recipients.items[i], text);
 		add_flag(f, "encrypt-to", text);
 	}
-	add_flag(f, "plaintext", opts.plaintext ? "true" : NULL);
+	add_flag(f, "plaintext", s->save->plaintext ? "true" : NULL);
 	return 0;
 }
 
@@ -184,9 +182,8 @@ static int check_image_volumes(struct filling *f, struct kube *kube, struct err 
 }
 
 /* The drill runs etcd's own programs, out of the image that the nodes have. */
-static int add_drill(struct filling *f, const struct options *opts, const char *cluster,
-		     const struct member *m, const struct schedule *s, struct kube *kube,
-		     struct err *err)
+static int add_drill(struct filling *f, const char *cluster, const struct member *m,
+		     const struct schedule *s, struct kube *kube, struct err *err)
 {
 	const char *name = arena_printf(f->arena, "%s-drill", s->name);
 
@@ -194,17 +191,17 @@ static int add_drill(struct filling *f, const struct options *opts, const char *
 	fill_in(f, DRILL_CRON, s->drill_cron);
 	fill_in(f, DRILL_SECRET, s->drill_secret);
 	fill_in(f, ETCD_IMAGE, m->image);
-	add_flag_to(f, DRILL_ARG, "from", opts->to);
+	add_flag_to(f, DRILL_ARG, "from", s->save->store->to);
 	add_flag_to(f, DRILL_ARG, "cluster", cluster);
 	add_flag_to(f, DRILL_ARG, "cronjob", arena_printf(f->arena, "%s/%s", s->namespace, name));
-	add_flag_to(f, DRILL_ARG, "push-metrics", opts->push_metrics);
-	add_flag_to(f, DRILL_ARG, "identity", opts->plaintext ? NULL : "/keys/identity");
-	template_add_flags(&f->values[DRILL_ARG], f->arena, opts, s3_flags);
+	add_flag_to(f, DRILL_ARG, "push-metrics", s->push_metrics);
+	add_flag_to(f, DRILL_ARG, "identity", s->save->plaintext ? NULL : "/keys/identity");
+	template_add_all(&f->values[DRILL_ARG], &s->s3);
 	return check_image_volumes(f, kube, err);
 }
 
-int manifest_write(const struct options *opts, const struct schedule *s, struct kube *kube,
-		   struct buf *out, struct err *err)
+int manifest_write(const struct discover_settings *settings, const struct schedule *s,
+		   struct kube *kube, struct buf *out, struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	scoped(discovery) struct discovery d = { .arena = NULL };
@@ -232,16 +229,17 @@ int manifest_write(const struct options *opts, const struct schedule *s, struct 
 	fill_in(&f, NAME, s->name);
 	fill_in(&f, CRONJOB, s->name);
 	fill_in(&f, CRON, s->cron);
-	fill_in(&f, TIME_ZONE, opts->time_zone);
+	fill_in(&f, TIME_ZONE, s->time_zone);
 	fill_in(&f, IMAGE, s->image);
 	fill_in(&f, SECRET, s->secret);
-	if (discover_api(opts, &d, err))
+	if (discover_api(settings, &d, err))
 		return -1;
-	const char *cluster = opts->cluster_name ? opts->cluster_name : d.cluster.name;
-	if (add_args(&f, opts, cluster, &d.cluster, s, err) ||
+	const char *cluster =
+		s->save->store->cluster_name ? s->save->store->cluster_name : d.cluster.name;
+	if (add_args(&f, cluster, &d.cluster, s, err) ||
 	    add_files(&f, &d.cluster.members[0], kube, err) ||
 	    add_nodes(&f, &d.cluster, kube, err) ||
-	    (s->drill_cron && add_drill(&f, opts, cluster, &d.cluster.members[0], s, kube, err)) ||
+	    (s->drill_cron && add_drill(&f, cluster, &d.cluster.members[0], s, kube, err)) ||
 	    template_fill(text_cronjob_yaml, f.values, out, err))
 		return -1;
 	return s->drill_cron ? template_fill(text_drill_yaml, f.values, out, err) : 0;

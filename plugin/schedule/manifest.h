@@ -4,15 +4,21 @@
 #pragma once
 
 #include "kube/kube_api.h"
-#include "plugin/commands/options.h"
+#include "plugin/save/save.h"
+#include "plugin/schedule/template.h"
+#include "plugin/store/prune.h"
 
 struct schedule {
 	const char *namespace, *name;
-	const char *cron;
+	const char *cron, *time_zone;
 	const char *image;
 	const char *secret;       /* holds the store's credentials */
 	const char *drill_cron;   /* NULL: no drill */
 	const char *drill_secret; /* holds the decryption key, as "identity" */
+	const char *push_metrics;
+	const struct save_settings *save;
+	const struct prune_settings *prune;
+	struct template_value keep, s3; /* those flags as they were given: "--keep-last=7" */
 };
 
 /*
@@ -20,5 +26,5 @@ struct schedule {
  * -1: USAGE (flags that `save` would reject), UNSAFE (no encryption key, or Kubernetes is too old
  * for a drill), KUBE, CONFIG.
  */
-int manifest_write(const struct options *opts, const struct schedule *schedule, struct kube *kube,
-		   struct buf *out, struct err *err);
+int manifest_write(const struct discover_settings *settings, const struct schedule *schedule,
+		   struct kube *kube, struct buf *out, struct err *err);

@@ -9,25 +9,10 @@ void template_add(struct template_value *value, const char *item)
 		value->items[value->count++] = item;
 }
 
-size_t template_add_flags(struct template_value *value, struct arena *arena,
-			  const struct options *opts, const struct flag *flag)
+void template_add_all(struct template_value *value, const struct template_value *more)
 {
-	size_t before = value->count;
-
-	for (; flag->name; flag++) {
-		const void *field = (const char *)opts + flag->field;
-		const struct texts *texts = flag->kind == FLAG_TEXTS ? field : NULL;
-		const char *text = flag->kind == FLAG_TEXT   ? *(const char *const *)field
-				   : flag->kind != FLAG_BOOL ? NULL
-				   : *(const bool *)field    ? "true"
-							     : NULL;
-		if (text)
-			template_add(value, arena_printf(arena, "--%s=%s", flag->name, text));
-		for (size_t i = 0; texts && i < texts->count; i++)
-			template_add(value,
-				     arena_printf(arena, "--%s=%s", flag->name, texts->items[i]));
-	}
-	return value->count - before;
+	for (size_t i = 0; i < more->count; i++)
+		template_add(value, more->items[i]);
 }
 
 /* If a known @name@ starts at `at`, returns its value and sets *end past it.  Otherwise NULL. */

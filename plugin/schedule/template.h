@@ -7,7 +7,6 @@
 #include "base/buf.h"
 #include "base/err.h"
 #include "base/mem.h"
-#include "plugin/commands/options.h"
 
 enum { TEMPLATE_ITEMS_MAX = 96 };
 
@@ -20,9 +19,7 @@ struct template_value {
 /* Adds an item without copying it.  Ignores NULL and items beyond TEMPLATE_ITEMS_MAX. */
 void template_add(struct template_value *value, const char *item);
 
-/* Adds the table's string and bool flags that are set, as --name=value.  Returns how many. */
-size_t template_add_flags(struct template_value *value, struct arena *arena,
-			  const struct options *opts, const struct flag *flag);
+void template_add_all(struct template_value *value, const struct template_value *more);
 
 /*
  * Appends the filled text to `out`, with items escaped for a double-quoted YAML string.  Lists on

@@ -1,9 +1,5 @@
 #include "plugin/schedule/units.h"
 
-#include "base/mem.h"
-#include "plugin/cli/output.h"
-#include "plugin/schedule/template.h"
-
 #include <string.h>
 
 #define UNITS "/etc/systemd/system/"
@@ -34,36 +30,33 @@ static void print_file(const char *path, const char *text, const struct setting 
 	print_line("%s", "");
 }
 
-/* The flags of a table that were given, in one line; NULL: none. */
-static const char *given_flags(const struct options *opts, const struct flag *flags,
-			       struct arena *arena)
+/* NULL: there are none. */
+static const char *in_one_line(const struct template_value *flags, struct arena *arena)
 {
-	struct template_value given = { .name = NULL };
 	const char *line = NULL;
 
-	template_add_flags(&given, arena, opts, flags);
-	for (size_t i = 0; i < given.count; i++)
-		line = arena_join_list(arena, line, " ", given.items[i]);
+	for (size_t i = 0; i < flags->count; i++)
+		line = arena_join_list(arena, line, " ", flags->items[i]);
 	return line;
 }
 
-void units_print(const struct options *opts, const char *calendar)
+void units_print(const struct schedule *s, const char *calendar)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	const struct setting settings[] = {
-		{ "STORE=", opts->to },
-		{ "KEEP=", given_flags(opts, keep_flags, arena) },
-		{ "FLAGS=", given_flags(opts, s3_flags, arena) },
-		{ "OnCalendar=", arena_printf(arena, "%s%s%s", calendar, opts->time_zone ? " " : "",
-					      opts->time_zone ? opts->time_zone : "") },
+		{ "STORE=", s->save->store->to },
+		{ "KEEP=", in_one_line(&s->keep, arena) },
+		{ "FLAGS=", in_one_line(&s->s3, arena) },
+		{ "OnCalendar=", arena_printf(arena, "%s%s%s", calendar, s->time_zone ? " " : "",
+					      s->time_zone ? s->time_zone : "") },
 		{ 0 }
 	};
 	print_file("/etc/etcd-backup/env", text_env, settings);
-	if (opts->encrypt_to.count)
+	if (s->save->encrypt_to.count)
 		print_line("# /etc/etcd-backup/recipients");
-	for (size_t i = 0; i < opts->encrypt_to.count; i++)
-		print_line("%s%s", opts->encrypt_to.items[i],
-			   i + 1 == opts->encrypt_to.count ? "\n" : "");
+	for (size_t i = 0; i < s->save->encrypt_to.count; i++)
+		print_line("%s%s", s->save->encrypt_to.items[i],
+			   i + 1 == s->save->encrypt_to.count ? "\n" : "");
 	print_file(UNITS "etcd-backup-.service.d/common.conf", text_common_conf, settings);
 	print_file(UNITS "etcd-backup-save.service", text_etcd_backup_save_service, settings);
 	print_file(UNITS "etcd-backup-save.timer", text_etcd_backup_save_timer, settings);

@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "plugin/commands/options.h"
+#include "plugin/schedule/manifest.h"
 
 /* Prints each file under its path, with the store, --keep rules and schedule filled in. */
-void units_print(const struct options *opts, const char *calendar);
+void units_print(const struct schedule *s, const char *calendar);

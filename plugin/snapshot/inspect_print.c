@@ -242,7 +242,7 @@ static void print_database(struct arena *arena, const struct inspection *in)
 }
 
 static void print_objects(struct arena *arena, const struct object_counts *objects,
-			  const struct options *opts)
+			  const struct print_settings *print)
 {
 	static const struct column counts[] = { { "RESOURCE", .key = "resource" },
 						{ "NAMESPACE", .key = "namespace", .wide = true },
@@ -255,8 +255,8 @@ static void print_objects(struct arena *arena, const struct object_counts *objec
 	const struct tree *map = objects_tree(arena, objects);
 
 	print_line("%s", "");
-	print_list(tree_get(map, opts->output == OUTPUT_WIDE ? "namespaces" : "resources"), counts,
-		   opts);
+	print_list(tree_get(map, print->output == OUTPUT_WIDE ? "namespaces" : "resources"), counts,
+		   print);
 	if (objects->left_out.count)
 		print_line("%llu objects (%llu bytes) are not listed: too many distinct names",
 			   (unsigned long long)objects->left_out.count,
@@ -264,11 +264,11 @@ static void print_objects(struct arena *arena, const struct object_counts *objec
 	if (!objects->largest_count)
 		return;
 	print_line("%s", "");
-	print_list(tree_get(map, "largest"), largest, opts);
+	print_list(tree_get(map, "largest"), largest, print);
 }
 
 static void print_members(struct arena *arena, const struct etcd_db_facts *facts,
-			  const struct options *opts)
+			  const struct print_settings *print)
 {
 	static const struct column columns[] = {
 		{ "MEMBER", .key = "name" },        { "ID", .key = "id" },
@@ -277,20 +277,20 @@ static void print_members(struct arena *arena, const struct etcd_db_facts *facts
 	};
 
 	print_line("%s", "");
-	print_list(members_tree(arena, facts), columns, opts);
+	print_list(members_tree(arena, facts), columns, print);
 	if (facts->members_all > facts->members.count)
 		print_line("%zu more members are not shown",
 			   facts->members_all - facts->members.count);
 }
 
-int inspect_print(const struct inspection *in, const struct options *opts, struct err *err)
+int inspect_print(const struct inspection *in, const struct print_settings *print, struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	const struct snapshot *s = in->snapshot;
 
-	if (output_is_document(opts->output))
-		return print_tree(inspection_tree(arena, in), opts->output, err);
-	if (opts->output == OUTPUT_NAME) {
+	if (output_is_document(print->output))
+		return print_tree(inspection_tree(arena, in), print->output, err);
+	if (print->output == OUTPUT_NAME) {
 		print_line("%s", s->shown);
 		return print_flush(err);
 	}
@@ -304,9 +304,9 @@ int inspect_print(const struct inspection *in, const struct options *opts, struc
 	else
 		print_field("recipe", "none");
 	print_database(arena, in);
-	print_members(arena, in->facts, opts);
+	print_members(arena, in->facts, print);
 	if (in->unlisted)
 		print_field("advice", "%s", unlisted_advice(arena, in->unlisted));
-	print_objects(arena, in->objects, opts);
+	print_objects(arena, in->objects, print);
 	return print_flush(err);
 }

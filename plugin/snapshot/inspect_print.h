@@ -27,4 +27,5 @@ struct inspection {
  * name.  Otherwise a summary and tables of members, resources (by namespace with -o wide) and the
  * largest objects.  -1: as print_flush.
  */
-int inspect_print(const struct inspection *inspection, const struct options *opts, struct err *err);
+int inspect_print(const struct inspection *inspection, const struct print_settings *print,
+		  struct err *err);

@@ -1,6 +1,5 @@
 #include "plugin/snapshot/live_snapshot.h"
 
-#include "plugin/cli/output.h"
 #include "plugin/cli/progress.h"
 #include "plugin/cluster/member_snapshot.h"
 #include "plugin/cluster/pick_member.h"
@@ -20,50 +19,55 @@ static void fill_recipe(struct snapshot *out, const struct discovery *d, size_t 
 	r->cluster.ca_fingerprint = arena_strdup(out->arena, d->cluster.ca_fingerprint);
 }
 
-static int stream_into_memory(const struct options *opts, struct discovery *d, size_t chosen,
-			      struct snapshot *out, struct err *err)
+static int stream_into_memory(const struct discover_settings *settings, struct discovery *d,
+			      size_t chosen, struct snapshot *out, struct err *err)
 {
-	const struct progress progress = { .quiet = opts->quiet };
+	const struct progress progress = { .quiet = !out->shows_progress };
 	scoped(memory_file) struct memory_file memory = { .fd = -1 };
 
 	progress_line(&progress, "reading a snapshot of %s into memory", d->nodes[chosen].name);
 	if (memory_file_open(&memory, MEMORY_MAX, err))
 		return -1;
-	struct member_snapshot stream = { .member = &d->cluster.members[chosen],
-					  .to = &memory.sink,
-					  .deadline = deadline_in(
-						  opts->timeout_ms ? opts->timeout_ms : DAY_MS) };
+	struct member_snapshot stream = {
+		.member = &d->cluster.members[chosen],
+		.to = &memory.sink,
+		.deadline = deadline_in(settings->timeout_ms ? settings->timeout_ms : DAY_MS)
+	};
 	if (fleet_run_on(d->fleet, chosen, member_snapshot_stream, &stream, err))
 		return err_in(err, "%s", d->nodes[chosen].name);
 	out->stored_size = memory.size;
 	return snapshot_from_memory(&memory, out, err);
 }
 
-static int open_live(const struct options *opts, struct snapshot *out, struct err *err)
+static int open_live(const struct discover_settings *settings, struct snapshot *out,
+		     struct err *err)
 {
 	scoped(discovery) struct discovery d = { 0 };
 	size_t chosen;
 
-	if (discover(opts, NULL, &d, err))
+	if (discover(settings, NULL, &d, err))
 		return -1;
 	discover_print_warnings(&d);
 	if (d.cluster.external)
 		return err_set(err, ERR_UNSAFE,
 			       "etcd is external (%s): take a snapshot on its own hosts",
 			       d.cluster.external);
-	if (pick_member(&d, opts->member, false, &chosen, err))
+	if (pick_member(&d, settings->member, false, &chosen, err))
 		return -1;
 	fill_recipe(out, &d, chosen);
-	return stream_into_memory(opts, &d, chosen, out, err);
+	return stream_into_memory(settings, &d, chosen, out, err);
 }
 
-int live_snapshot_open(const struct options *opts, struct snapshot *out, struct err *err)
+int live_snapshot_open(const struct discover_settings *settings, bool quiet, struct snapshot *out,
+		       struct err *err)
 {
-	struct snapshot opened = {
-		.arena = arena_new(), .file.fd = -1, .compression = "none", .encryption = "none"
-	};
+	struct snapshot opened = { .arena = arena_new(),
+				   .file.fd = -1,
+				   .compression = "none",
+				   .encryption = "none",
+				   .shows_progress = !quiet };
 
-	if (open_live(opts, &opened, err)) {
+	if (open_live(settings, &opened, err)) {
 		snapshot_release(&opened);
 		return -1;
 	}

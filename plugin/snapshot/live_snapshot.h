@@ -3,6 +3,7 @@
  */
 #pragma once
 
+#include "plugin/cluster/discover.h"
 #include "plugin/snapshot/open_snapshot.h"
 
 /*
@@ -10,4 +11,5 @@
  * recipe has only the cluster's name and CA fingerprint, the member and the time.  Prints warnings;
  * the caller releases *out.  -1: as discover, pick_member and member_snapshot_stream.
  */
-int live_snapshot_open(const struct options *opts, struct snapshot *out, struct err *err);
+int live_snapshot_open(const struct discover_settings *settings, bool quiet, struct snapshot *out,
+		       struct err *err);

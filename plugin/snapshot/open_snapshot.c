@@ -5,7 +5,6 @@
 #include "plugin/cli/progress.h"
 #include "plugin/cli/suggest.h"
 #include "plugin/store/latest_snapshot.h"
-#include "plugin/store/store_options.h"
 #include "snapshot/age/age_keyfile.h"
 #include "snapshot/drill_report.h"
 #include "snapshot/hash_stage.h"
@@ -31,15 +30,15 @@ static void stored_at_scoped(struct stored_at *at)
 	store_close(at->store);
 }
 
-static int find_store(const struct options *opts, const char *name, struct snapshot *out,
-		      struct stored_at *at, struct err *err)
+static int find_store(const struct snapshot_settings *settings, const char *name,
+		      struct snapshot *out, struct stored_at *at, struct err *err)
 {
-	const char *slash = strrchr(name, '/'), *url = opts->from;
+	const char *slash = strrchr(name, '/'), *url = settings->store->from;
 
 	if (strstr(name, "://")) {
 		url = arena_printf(out->arena, "%.*s", (int)(slash - name), name);
 		at->name = slash + 1;
-	} else if (url && !(opts->store_by_default && access(name, F_OK) == 0)) {
+	} else if (url && !(settings->store->by_default && access(name, F_OK) == 0)) {
 		at->name = name;
 	} else {
 		return 0;
@@ -47,11 +46,12 @@ static int find_store(const struct options *opts, const char *name, struct snaps
 	out->shown = arena_printf(out->arena, "%s/%s", url, at->name);
 	out->location = arena_strdup(out->arena, url);
 	out->name = at->name;
-	if (store_options_open(opts, url, -1, &at->store, err))
+	if (store_options_open(settings->store, url, -1, &at->store, err))
 		return -1;
 	if (strcmp(at->name, "latest") != 0)
 		return 0;
-	const char *latest = latest_snapshot_name(opts, at->store, url, out->arena, err);
+	const char *latest = latest_snapshot_name(at->store, url, settings->store->cluster_name,
+						  settings->force_cluster, out->arena, err);
 	if (!latest)
 		return err_in(err, "%s", url);
 	at->name = out->name = latest;
@@ -206,12 +206,14 @@ static int unpack_stream(const struct stored_at *at, const char *path,
 	return failed ? -1 : 0;
 }
 
-int snapshot_keys_read(const struct options *opts, struct age_identities *identities,
+int snapshot_keys_read(const struct snapshot_settings *settings, struct age_identities *identities,
 		       struct buf *passphrase, struct err *err)
 {
-	if (age_identities_files(identities, opts->identities.items, opts->identities.count, err))
+	if (age_identities_files(identities, settings->identities.items, settings->identities.count,
+				 err))
 		return err_in(err, "--identity");
-	if (opts->passphrase_file && age_passphrase_file(opts->passphrase_file, passphrase, err))
+	if (settings->passphrase_file &&
+	    age_passphrase_file(settings->passphrase_file, passphrase, err))
 		return err_in(err, "--passphrase-file");
 	return 0;
 }
@@ -241,15 +243,15 @@ static int unpack_snapshot(const struct stored_at *at, const char *path,
 	return snapshot_from_memory(&memory, out, err);
 }
 
-static int unpack_with_flags(const struct options *opts, const struct snapshot_keys *read,
-			     const struct stored_at *at, const char *path, struct snapshot *out,
-			     struct err *err)
+static int unpack_with_flags(const struct snapshot_settings *settings,
+			     const struct snapshot_keys *read, const struct stored_at *at,
+			     const char *path, struct snapshot *out, struct err *err)
 {
 	scoped(age_identities) struct age_identities identities = { .count = 0 };
 	scoped(buf) struct buf passphrase = BUF_SECRET(AGE_PASSPHRASE_MAX);
 	struct snapshot_keys keys = { &identities, &passphrase };
 
-	if (!read && snapshot_keys_read(opts, &identities, &passphrase, err))
+	if (!read && snapshot_keys_read(settings, &identities, &passphrase, err))
 		return -1;
 	return unpack_snapshot(at, path, read ? read : &keys, out, err);
 }
@@ -360,7 +362,7 @@ static int check_recipe(const struct snapshot *s, struct err *err)
 	return 0;
 }
 
-static int open_local(const struct options *opts, const char *path,
+static int open_local(const struct snapshot_settings *settings, const char *path,
 		      const struct snapshot_keys *keys, struct snapshot *out, struct err *err)
 {
 	const struct stored_at at = { .store = NULL };
@@ -382,22 +384,22 @@ static int open_local(const struct options *opts, const char *path,
 		*err = no_recipe;
 		return -1;
 	}
-	return out->plain_file ? 0 : unpack_with_flags(opts, keys, &at, path, out, err);
+	return out->plain_file ? 0 : unpack_with_flags(settings, keys, &at, path, out, err);
 }
 
-static int open_named(const struct options *opts, const char *name,
+static int open_named(const struct snapshot_settings *settings, const char *name,
 		      const struct snapshot_keys *keys, struct snapshot *out, struct err *err)
 {
 	scoped(stored_at) struct stored_at at = { .store = NULL };
 
-	out->hash_skipped = opts->skip_hash_check;
-	out->shows_progress = !opts->quiet;
-	if (find_store(opts, name, out, &at, err))
+	out->hash_skipped = settings->skip_hash_check;
+	out->shows_progress = !settings->quiet;
+	if (find_store(settings, name, out, &at, err))
 		return -1;
 	if (at.store && find_stored_recipe(&at, out, err))
 		return err_in(err, "%s", out->shown);
-	if (at.store ? unpack_with_flags(opts, keys, &at, NULL, out, err)
-		     : open_local(opts, name, keys, out, err))
+	if (at.store ? unpack_with_flags(settings, keys, &at, NULL, out, err)
+		     : open_local(settings, name, keys, out, err))
 		return -1;
 	return (out->hash_skipped && use_new_hash(out, err)) || check_recipe(out, err) ? -1 : 0;
 }
@@ -447,12 +449,13 @@ int snapshot_hash_end(struct snapshot_hashing *hashing, struct err *err)
 	return snapshot_hint_damaged(err);
 }
 
-static int open_new(const struct options *opts, const char *name, const struct snapshot_keys *keys,
-		    bool hash_later, struct snapshot *out, struct err *err)
+static int open_new(const struct snapshot_settings *settings, const char *name,
+		    const struct snapshot_keys *keys, bool hash_later, struct snapshot *out,
+		    struct err *err)
 {
 	struct snapshot opened = snapshot_new(name, hash_later);
 
-	if (open_named(opts, name, keys, &opened, err)) {
+	if (open_named(settings, name, keys, &opened, err)) {
 		snapshot_release(&opened);
 		return snapshot_hint_damaged(err);
 	}
@@ -460,23 +463,23 @@ static int open_new(const struct options *opts, const char *name, const struct s
 	return 0;
 }
 
-int snapshot_open(const struct options *opts, const char *name, const struct snapshot_keys *keys,
-		  struct snapshot *out, struct err *err)
+int snapshot_open(const struct snapshot_settings *settings, const char *name,
+		  const struct snapshot_keys *keys, struct snapshot *out, struct err *err)
 {
-	return open_new(opts, name, keys, false, out, err);
+	return open_new(settings, name, keys, false, out, err);
 }
 
-int snapshot_open_known(const struct options *opts, const char *name, struct snapshot *out,
-			struct err *err)
+int snapshot_open_known(const struct snapshot_settings *settings, const char *name,
+			struct snapshot *out, struct err *err)
 {
 	*out = snapshot_new(name, false);
-	return open_named(opts, name, NULL, out, err) ? snapshot_hint_damaged(err) : 0;
+	return open_named(settings, name, NULL, out, err) ? snapshot_hint_damaged(err) : 0;
 }
 
-int snapshot_open_unhashed(const struct options *opts, const char *name,
+int snapshot_open_unhashed(const struct snapshot_settings *settings, const char *name,
 			   const struct snapshot_keys *keys, struct snapshot *out, struct err *err)
 {
-	return open_new(opts, name, keys, true, out, err);
+	return open_new(settings, name, keys, true, out, err);
 }
 
 int snapshot_open_stored(struct store *store, const char *path, const struct recipe *recipe,

@@ -5,14 +5,21 @@
  */
 #pragma once
 
-#include "plugin/commands/options.h"
+#include "plugin/cli/output.h"
 #include "plugin/snapshot/memory_file.h"
+#include "plugin/store/store_options.h"
 #include "snapshot/age/age_key.h"
 #include "snapshot/recipe.h"
 #include "snapshot/snapshot_file.h"
-#include "store/store.h"
 
 #include <pthread.h>
+
+struct snapshot_settings {
+	const struct store_options *store;
+	struct texts identities;
+	const char *passphrase_file;
+	bool skip_hash_check, force_cluster, quiet;
+};
 
 struct snapshot {
 	struct arena *arena;
@@ -42,7 +49,7 @@ struct snapshot_keys {
 };
 
 /* Reads --identity and --passphrase-file.  Call it once: they may be pipes.  -1: FILE, CONFIG. */
-int snapshot_keys_read(const struct options *opts, struct age_identities *identities,
+int snapshot_keys_read(const struct snapshot_settings *settings, struct age_identities *identities,
 		       struct buf *passphrase, struct err *err);
 
 /*
@@ -50,18 +57,18 @@ int snapshot_keys_read(const struct options *opts, struct age_identities *identi
  * read from the flags when needed.  On success the caller releases *out.  -1: FILE, STORE, USAGE,
  * CONFIG (wrong key), CORRUPT (damaged, or does not match its recipe, or that has a wrong signature).
  */
-int snapshot_open(const struct options *opts, const char *name, const struct snapshot_keys *keys,
-		  struct snapshot *out, struct err *err);
+int snapshot_open(const struct snapshot_settings *settings, const char *name,
+		  const struct snapshot_keys *keys, struct snapshot *out, struct err *err);
 
 /*
  * As snapshot_open with the keys from the flags, but *out keeps what is known (shown, location,
  * name, recipe) even on failure.  The caller always releases it.
  */
-int snapshot_open_known(const struct options *opts, const char *name, struct snapshot *out,
-			struct err *err);
+int snapshot_open_known(const struct snapshot_settings *settings, const char *name,
+			struct snapshot *out, struct err *err);
 
 /* As snapshot_open, but leaves the slow hash check to snapshot_hash_begin and _end. */
-int snapshot_open_unhashed(const struct options *opts, const char *name,
+int snapshot_open_unhashed(const struct snapshot_settings *settings, const char *name,
 			   const struct snapshot_keys *keys, struct snapshot *out, struct err *err);
 
 /*

@@ -295,11 +295,11 @@ struct tree *verify_document(struct arena *arena, const struct verification *v)
 	return top;
 }
 
-int verify_print(const struct verification *v, const struct options *opts, struct err *err)
+int verify_print(const struct verification *v, const struct print_settings *print, struct err *err)
 {
-	if (output_is_document(opts->output))
-		return print_tree(verify_document(v->arena, v), opts->output, err);
-	if (opts->output == OUTPUT_NAME) {
+	if (output_is_document(print->output))
+		return print_tree(verify_document(v->arena, v), print->output, err);
+	if (print->output == OUTPUT_NAME) {
 		print_line("%s", v->shown);
 		return print_flush(err);
 	}

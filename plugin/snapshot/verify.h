@@ -66,4 +66,4 @@ int verify_verdict(const struct verification *v, struct err *err);
 struct tree *verify_document(struct arena *arena, const struct verification *v);
 
 /* Prints the checks, the name or the document to stdout, according to -o.  -1: as print_flush. */
-int verify_print(const struct verification *v, const struct options *opts, struct err *err);
+int verify_print(const struct verification *v, const struct print_settings *print, struct err *err);

@@ -197,8 +197,8 @@ const struct catalog_entry *latest_snapshot_find(const struct catalog *catalog, 
 	return &catalog->entries[at];
 }
 
-const char *latest_snapshot_name(const struct options *opts, struct store *store, const char *url,
-				 struct arena *arena, struct err *err)
+const char *latest_snapshot_name(struct store *store, const char *url, const char *cluster,
+				 bool force_cluster, struct arena *arena, struct err *err)
 {
 	scoped(catalog) struct catalog catalog = { .arena = NULL };
 
@@ -207,12 +207,12 @@ const char *latest_snapshot_name(const struct options *opts, struct store *store
 	const size_t all = catalog.count;
 	catalog.count = 0;
 	for (size_t i = 0; i < all; i++)
-		if (list_wants(opts, &catalog.entries[i]))
+		if (list_wants(cluster, &catalog.entries[i]))
 			catalog.entries[catalog.count++] = catalog.entries[i];
 	const struct catalog_entry *latest = latest_snapshot_find(&catalog, url, err);
 	if (!latest)
 		return NULL;
-	if (!opts->force_cluster || !find_rival(&catalog, latest))
+	if (!force_cluster || !find_rival(&catalog, latest))
 		return arena_strdup(arena, latest->name);
 	err_set(err, ERR_UNSAFE,
 		"latest: with --force-cluster nothing tells which of these CAs was yours");

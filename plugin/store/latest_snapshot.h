@@ -3,7 +3,6 @@
  */
 #pragma once
 
-#include "plugin/commands/options.h"
 #include "store/catalog.h"
 
 /*
@@ -17,8 +16,8 @@ const struct catalog_entry *latest_snapshot_find(const struct catalog *catalog, 
 						 struct err *err);
 
 /*
- * The name of that snapshot, in the arena, among those of --cluster.  NULL: as above; the store's
+ * The name of that snapshot, in the arena, among those of `cluster`.  NULL: as above; the store's
  * error; or UNSAFE: there are signatures of several CAs, and --force-cluster would accept any.
  */
-const char *latest_snapshot_name(const struct options *opts, struct store *store, const char *url,
-				 struct arena *arena, struct err *err);
+const char *latest_snapshot_name(struct store *store, const char *url, const char *cluster,
+				 bool force_cluster, struct arena *arena, struct err *err);

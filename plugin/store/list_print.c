@@ -1,18 +1,16 @@
 #include "plugin/store/list_print.h"
 
-#include "plugin/cli/output.h"
 #include "store/clusters.h"
 
 #include <string.h>
 
-bool list_wants(const struct options *opts, const struct catalog_entry *entry)
+bool list_wants(const char *cluster, const struct catalog_entry *entry)
 {
-	const char *wanted = opts->cluster_name;
 	char label[CLUSTERS_ID];
 
-	return !wanted || entry->state == CATALOG_UNREAD ||
-	       strcmp(entry->recipe.cluster.name, wanted) == 0 ||
-	       strcmp(clusters_label(&entry->recipe, label), wanted) == 0;
+	return !cluster || entry->state == CATALOG_UNREAD ||
+	       strcmp(entry->recipe.cluster.name, cluster) == 0 ||
+	       strcmp(clusters_label(&entry->recipe, label), cluster) == 0;
 }
 
 const char *list_state(const struct catalog_entry *entry)
@@ -86,7 +84,8 @@ static void add_table_values(struct arena *arena, struct tree *map, const struct
 	tree_set_string(arena, map, "clusterID", clusters_label(r, label));
 }
 
-int list_print(const struct catalog *catalog, const struct options *opts, struct err *err)
+int list_print(const struct catalog *catalog, const struct store_options *store,
+	       const struct print_settings *print, struct err *err)
 {
 	static const struct column columns[] = {
 		{ "NAME", .key = "name" },
@@ -109,11 +108,11 @@ int list_print(const struct catalog *catalog, const struct options *opts, struct
 	};
 	scoped(arena) struct arena *arena = arena_new();
 	struct tree *items = tree_list(arena);
-	bool document = output_is_document(opts->output);
+	bool document = output_is_document(print->output);
 
 	for (size_t i = 0; i < catalog->count; i++) {
 		const struct catalog_entry *entry = &catalog->entries[i];
-		if (!list_wants(opts, entry))
+		if (!list_wants(store->cluster_name, entry))
 			continue;
 		tree_add(items, entry_tree(arena, entry));
 		if (!document && entry->state != CATALOG_UNREAD)
@@ -122,6 +121,6 @@ int list_print(const struct catalog *catalog, const struct options *opts, struct
 	if (!items->first && !document)
 		print_notice(
 			"No snapshots found in %s.  To include subdirectories: list --all-clusters",
-			opts->from);
-	return print_items("SnapshotList", items, columns, opts, err);
+			store->from);
+	return print_items("SnapshotList", items, columns, print, err);
 }

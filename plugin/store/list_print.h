@@ -3,11 +3,12 @@
  */
 #pragma once
 
-#include "plugin/commands/options.h"
+#include "plugin/cli/output.h"
+#include "plugin/store/store_options.h"
 #include "store/catalog.h"
 
-/* Whether --cluster (a name or an id) selects the entry.  Always true for unreadable recipes. */
-bool list_wants(const struct options *opts, const struct catalog_entry *entry);
+/* Whether `cluster` (a name, an id, or NULL) selects the entry.  True for unreadable recipes. */
+bool list_wants(const char *cluster, const struct catalog_entry *entry);
 
 /* "ok", "drilled", "degraded", "missing" (object), "size" (mismatch) or "unreadable" (recipe). */
 const char *list_state(const struct catalog_entry *entry);
@@ -16,4 +17,5 @@ const char *list_state(const struct catalog_entry *entry);
  * Prints a table, names or a SnapshotList document to stdout, according to -o.  In place of an
  * empty table it prints a notice to stderr.  -1: as print_flush.
  */
-int list_print(const struct catalog *catalog, const struct options *opts, struct err *err);
+int list_print(const struct catalog *catalog, const struct store_options *store,
+	       const struct print_settings *print, struct err *err);

@@ -1,6 +1,5 @@
 #include "plugin/store/prune.h"
 
-#include "plugin/cli/output.h"
 #include "plugin/store/list_print.h"
 #include "store/clusters.h"
 #include "store/signers.h"
@@ -9,25 +8,26 @@
 #include <stdlib.h>
 #include <string.h>
 
-static int read_rules(const struct options *opts, struct retention_rules *rules, struct err *err)
+static int read_rules(const struct prune_settings *settings, struct retention_rules *rules,
+		      struct err *err)
 {
 	const struct {
 		const char *name, *text;
 		int *out;
-	} counts[] = { { "last", opts->keep_last, &rules->last },
-		       { "hourly", opts->keep_hourly, &rules->hourly },
-		       { "daily", opts->keep_daily, &rules->daily },
-		       { "weekly", opts->keep_weekly, &rules->weekly },
-		       { "monthly", opts->keep_monthly, &rules->monthly },
-		       { "yearly", opts->keep_yearly, &rules->yearly } };
+	} counts[] = { { "last", settings->last, &rules->last },
+		       { "hourly", settings->hourly, &rules->hourly },
+		       { "daily", settings->daily, &rules->daily },
+		       { "weekly", settings->weekly, &rules->weekly },
+		       { "monthly", settings->monthly, &rules->monthly },
+		       { "yearly", settings->yearly, &rules->yearly } };
 
-	*rules = (struct retention_rules){ .tags = opts->keep_tags.items,
-					   .tag_count = opts->keep_tags.count,
-					   .force = opts->force };
+	*rules = (struct retention_rules){ .tags = settings->tags.items,
+					   .tag_count = settings->tags.count,
+					   .force = settings->force };
 	for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++)
 		if (counts[i].text && retention_count_parse(counts[i].text, counts[i].out, err))
 			return err_in(err, "--keep-%s", counts[i].name);
-	if (opts->keep_within && retention_span_parse(opts->keep_within, &rules->within, err))
+	if (settings->within && retention_span_parse(settings->within, &rules->within, err))
 		return err_in(err, "--keep-within");
 	return 0;
 }
@@ -75,7 +75,8 @@ static bool may_be_copy(const struct recipe *a, const struct recipe *b)
 }
 
 /* Reduces the catalog to one cluster.  A snapshot of an unknown cluster is never pruned. */
-static int choose_cluster(const struct options *opts, struct catalog *catalog, struct err *err)
+static int choose_cluster(const struct prune_settings *settings, struct catalog *catalog,
+			  struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	const size_t *first = clusters_group(arena, catalog);
@@ -85,7 +86,7 @@ static int choose_cluster(const struct options *opts, struct catalog *catalog, s
 	for (size_t i = 0; i < count; i++)
 		if ((first[i] != own &&
 		     clusters_differ(&entries[own].recipe, &entries[i].recipe)) ||
-		    (first[i] == own && !opts->force &&
+		    (first[i] == own && !settings->force &&
 		     may_be_copy(&entries[own].recipe, &entries[i].recipe)))
 			return err_several_clusters(&entries[own].recipe, &entries[i].recipe, err);
 	catalog->count = 0;
@@ -101,13 +102,13 @@ static int choose_cluster(const struct options *opts, struct catalog *catalog, s
 	return 0;
 }
 
-static void keep_complete(const struct options *opts, struct catalog *catalog)
+static void keep_complete(const char *cluster, struct catalog *catalog)
 {
 	size_t kept = 0;
 
 	for (size_t i = 0; i < catalog->count; i++) {
 		const struct catalog_entry *entry = &catalog->entries[i];
-		if (!list_wants(opts, entry))
+		if (!list_wants(cluster, entry))
 			continue;
 		if (entry->state != CATALOG_OK) {
 			print_warning("%s is skipped: %s", entry->name, entry->trouble);
@@ -162,32 +163,32 @@ static void distrust_shared_objects(struct catalog *catalog)
 	}
 }
 
-int prune_choose(const struct options *opts, struct catalog *catalog, const char *saved,
-		 struct err *err)
+int prune_choose(const struct prune_settings *settings, struct catalog *catalog,
+		 const char *cluster, const char *saved, struct err *err)
 {
 	distrust_shared_objects(catalog);
-	keep_complete(opts, catalog);
-	if (choose_cluster(opts, catalog, err))
+	keep_complete(cluster, catalog);
+	if (choose_cluster(settings, catalog, err))
 		return -1;
 	distrust_other_signers(catalog, saved);
-	keep_complete(opts, catalog);
+	keep_complete(cluster, catalog);
 	return 0;
 }
 
-int prune_check(const struct options *opts, struct err *err)
+int prune_check(const struct prune_settings *settings, struct err *err)
 {
 	const struct catalog nothing = { .count = 0 };
 	struct retention_verdict none;
 
-	return prune_decide(opts, &nothing, &none, err);
+	return prune_decide(settings, &nothing, &none, err);
 }
 
-int prune_decide(const struct options *opts, const struct catalog *catalog,
+int prune_decide(const struct prune_settings *settings, const struct catalog *catalog,
 		 struct retention_verdict *verdicts, struct err *err)
 {
 	struct retention_entry *entries = mem_zalloc((catalog->count + 1) * sizeof(*entries));
 	struct retention_rules rules;
-	int failed = read_rules(opts, &rules, err);
+	int failed = read_rules(settings, &rules, err);
 
 	for (size_t i = 0; i < catalog->count; i++) {
 		const struct catalog_entry *entry = &catalog->entries[i];
@@ -250,7 +251,7 @@ static int check_newest(struct store *store, const struct catalog_entry *newest,
 	return err_hint(err, "nothing was removed; take a new snapshot first");
 }
 
-static int print_verdicts(const struct options *opts, const struct catalog *catalog,
+static int print_verdicts(const struct prune_settings *settings, const struct catalog *catalog,
 			  const struct retention_verdict *verdicts, struct err *err)
 {
 	static const struct column columns[] = { { "NAME", .key = "name" },
@@ -264,7 +265,7 @@ static int print_verdicts(const struct options *opts, const struct catalog *cata
 	for (size_t i = 0; i < catalog->count; i++) {
 		struct tree *row = tree_map(arena);
 		char when[21];
-		if (opts->output == OUTPUT_NAME && verdicts[i].keep)
+		if (settings->print->output == OUTPUT_NAME && verdicts[i].keep)
 			continue;
 		time_text(catalog->entries[i].recipe.taken_at, when);
 		tree_set_string(arena, row, "name", catalog->entries[i].name);
@@ -273,7 +274,7 @@ static int print_verdicts(const struct options *opts, const struct catalog *cata
 		tree_set_string(arena, row, "reasons", verdicts[i].reasons);
 		tree_add(list, row);
 	}
-	return print_items("PruneList", list, columns, opts, err);
+	return print_items("PruneList", list, columns, settings->print, err);
 }
 
 /* The recipe goes first, so that a half-removed snapshot is not listed. */
@@ -294,26 +295,27 @@ static int remove_snapshots(struct store *store, const struct catalog *catalog,
 	return 0;
 }
 
-int prune_store(const struct options *opts, struct store *store, const char *const proved[],
-		struct err *err)
+int prune_store(const struct prune_settings *settings, struct store *store, const char *cluster,
+		const char *const proved[], struct err *err)
 {
 	scoped(catalog) struct catalog catalog = { .arena = NULL };
 	bool removes = false;
 
 	if (catalog_read(store, &catalog, err) ||
-	    prune_choose(opts, &catalog, proved ? proved[0] : NULL, err))
+	    prune_choose(settings, &catalog, cluster, proved ? proved[0] : NULL, err))
 		return -1;
 	struct retention_verdict *verdicts =
 		arena_alloc(catalog.arena, (catalog.count + 1) * sizeof(*verdicts));
-	if (prune_decide(opts, &catalog, verdicts, err))
+	if (prune_decide(settings, &catalog, verdicts, err))
 		return -1;
 	for (size_t i = 0; i < catalog.count; i++)
 		removes |= !verdicts[i].keep;
 	/* `save --prune -o json` has printed its own document */
-	if ((!proved || opts->output == OUTPUT_TABLE || opts->output == OUTPUT_WIDE) &&
-	    print_verdicts(opts, &catalog, verdicts, err))
+	if ((!proved || settings->print->output == OUTPUT_TABLE ||
+	     settings->print->output == OUTPUT_WIDE) &&
+	    print_verdicts(settings, &catalog, verdicts, err))
 		return -1;
-	if (!removes || options_is_dry_run(opts))
+	if (!removes || settings->dry_run)
 		return 0;
 	if (check_newest(store, newest_good(&catalog), proved, err))
 		return -1;

@@ -28,14 +28,14 @@ static void ask(struct discovery *d, size_t i)
 }
 
 /* The linker puts these in place of the plugin's own: see run. */
-int __wrap_discover(const struct options *opts, const struct recipe *inventory, struct discovery *d,
-		    struct err *err);
+int __wrap_discover(const struct discover_settings *settings, const struct recipe *inventory,
+		    struct discovery *d, struct err *err);
 void __wrap_discovery_release(struct discovery *d);
 
-int __wrap_discover(const struct options *opts, const struct recipe *inventory, struct discovery *d,
-		    struct err *err)
+int __wrap_discover(const struct discover_settings *settings, const struct recipe *inventory,
+		    struct discovery *d, struct err *err)
 {
-	(void)opts;
+	(void)settings;
 	(void)inventory;
 	(void)err;
 	*d = (struct discovery){ .arena = arena_new(), .cluster.name = "lab" };

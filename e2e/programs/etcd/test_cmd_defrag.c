@@ -38,11 +38,11 @@ static void start_members(void)
 /* Returns what it printed to that stream. */
 static const char *defrag(FILE *stream, bool force, const char *dry_run, int want, struct err *err)
 {
-	const struct options opts = { .command = "defrag", .force = force, .dry_run = dry_run };
+	struct options opts = { .command = "defrag", .force = force, .dry_run = dry_run };
 
 	*err = ERR_INIT;
 	take_begin(stream);
-	int status = defrag_command.run(&opts, err);
+	int status = defrag_command.run(options_link(&opts), err);
 	const char *out = take_end(stream);
 	CHECK_INT(status < 0 ? err_status(err->code) : status, want);
 	return out;

@@ -56,7 +56,7 @@ static int save_with(const struct options *flags, struct buf *out, struct err *e
 	fflush(stdout);
 	dup2(fd, 1);
 	opts.program = "kubectl etcd-backup";
-	int status = save_command.run(&opts, err);
+	int status = save_command.run(options_link(&opts), err);
 	fflush(stdout);
 	dup2(old, 1);
 	close(old);
@@ -72,10 +72,10 @@ static struct options usual(enum output kind)
 				 .args = { file },
 				 .arg_count = 1,
 				 .kube.request_timeout_ms = CALL_MS,
-				 .output = kind,
-				 .quiet = true,
-				 .with_pki = with_pki,
-				 .encrypt_to = { { encrypt_to }, encrypt_to != NULL } };
+				 .print.output = kind,
+				 .print.quiet = true,
+				 .save.with_pki = with_pki,
+				 .save.encrypt_to = { { encrypt_to }, encrypt_to != NULL } };
 }
 
 static int save(enum output kind, struct buf *out, struct err *err)
@@ -185,11 +185,13 @@ static void test_saved(void)
 /* What status tells of the folder as a store. */
 static const char *status(void)
 {
-	const struct options opts = { .command = "status", .from = folder, .output = OUTPUT_JSON };
+	struct options opts = { .command = "status",
+				.store.from = folder,
+				.print.output = OUTPUT_JSON };
 	struct err err = ERR_INIT;
 
 	take_begin(stdout);
-	status_command.run(&opts, &err);
+	status_command.run(options_link(&opts), &err);
 	return take_end(stdout);
 }
 
@@ -232,7 +234,7 @@ static void test_compacted(void)
 	struct recipe read;
 	struct err err;
 
-	opts.compare = CHOICE_TRUE; /* read back, too */
+	opts.save.compare = CHOICE_TRUE; /* read back, too */
 	for (size_t i = 0; i < 2; i++) {
 		scoped(buf) struct buf out = BUF_INIT(RECIPE_MAX), said = BUF_INIT(RECIPE_MAX);
 		char revision[24];
@@ -383,12 +385,12 @@ static void test_read_back(void)
 	CHECK_INT(out.len, 0);
 	nothing_left();
 
-	opts.compare = CHOICE_TRUE;
+	opts.save.compare = CHOICE_TRUE;
 	CHECK_INT(save_with(&opts, &out, &err), 0);
 	unlink(file);
 	unlink(recipe);
-	opts.compare = CHOICE_FALSE;
-	opts.output = OUTPUT_JSON;
+	opts.save.compare = CHOICE_FALSE;
+	opts.print.output = OUTPUT_JSON;
 	CHECK_INT(save_with(&opts, &out, &err), 0);
 	CHECK(strstr(buf_str(&out), "hashKV") == NULL);
 	unlink(file);
@@ -446,7 +448,7 @@ static void test_no_quorum(void)
 	nothing_left();
 
 	struct options opts = usual(OUTPUT_JSON);
-	opts.allow_degraded = true;
+	opts.save.allow_degraded = true;
 	CHECK_INT(save_with(&opts, &out, &err), 0);
 	CHECK_HAS(buf_str(&out), "\"degraded\": \"the member has no leader\"");
 	CHECK_HAS(buf_str(&out), "\"member\": \"b\"");

@@ -50,12 +50,12 @@ static int save(const struct options *flags, struct buf *out, struct err *err)
 
 	opts.command = "save";
 	opts.program = "kubectl etcd-backup";
-	opts.to = opts.arg_count ? NULL : store;
-	opts.quiet = true;
+	opts.store.to = opts.arg_count ? NULL : store;
+	opts.print.quiet = true;
 	*err = ERR_INIT;
 	fflush(stdout);
 	dup2(fd, 1);
-	int status = save_command.run(&opts, err);
+	int status = save_command.run(options_link(&opts), err);
 	fflush(stdout);
 	dup2(old, 1);
 	close(old);
@@ -163,9 +163,9 @@ static void test_all(void)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	scoped(buf) struct buf out = BUF_INIT(4 * RECIPE_MAX);
-	struct options opts = { .all_members = true,
-				.compare = CHOICE_TRUE,
-				.output = OUTPUT_JSON };
+	struct options opts = { .save.all_members = true,
+				.save.compare = CHOICE_TRUE,
+				.print.output = OUTPUT_JSON };
 	const char *set = NULL, *at = NULL;
 	struct err err;
 	size_t i = 0;
@@ -195,7 +195,7 @@ static void test_all(void)
 	CHECK_INT(set ? strlen(set) : 0, 16);
 	files("", true);
 
-	opts.output = OUTPUT_NAME;
+	opts.print.output = OUTPUT_NAME;
 	CHECK_INT(save(&opts, &out, &err), 0);
 	size_t lines = 0;
 	for (const char *end = buf_str(&out); (end = strchr(end, '\n')); end++)
@@ -210,14 +210,17 @@ static void test_usage(void)
 		struct options opts;
 		const char *words;
 	} cases[] = {
-		{ { .all_members = true, .args = { "/x" }, .arg_count = 1 }, "FILE...only one" },
-		{ { .all_members = true, .member = "a" }, "cannot be combined with --member" },
-		{ { .prune = true }, "no --keep rule" },
-		{ { .prune = true, .keep_last = "x" }, "--keep-last" },
-		{ { .prune = true, .keep_last = "1", .args = { "/x" }, .arg_count = 1 }, "--to" },
-		{ { .keep_last = "1" }, "--prune" },
+		{ { .save.all_members = true, .args = { "/x" }, .arg_count = 1 },
+		  "FILE...only one" },
+		{ { .save.all_members = true, .discover.member = "a" },
+		  "cannot be combined with --member" },
+		{ { .save.prune = true }, "no --keep rule" },
+		{ { .save.prune = true, .prune.last = "x" }, "--keep-last" },
+		{ { .save.prune = true, .prune.last = "1", .args = { "/x" }, .arg_count = 1 },
+		  "--to" },
+		{ { .prune.last = "1" }, "--prune" },
 		{ { .force = true }, "--force needs --prune" },
-		{ { .member = "nobody" }, "no member...nobody" },
+		{ { .discover.member = "nobody" }, "no member...nobody" },
 	};
 	scoped(buf) struct buf out = BUF_INIT(RECIPE_MAX);
 	struct err err;
@@ -234,7 +237,7 @@ static void test_usage(void)
 static void test_prune(void)
 {
 	scoped(buf) struct buf out = BUF_INIT(RECIPE_MAX);
-	struct options opts = { .all_members = true };
+	struct options opts = { .save.all_members = true };
 	struct err err;
 
 	for (size_t i = 0; i < 2; i++) {
@@ -242,15 +245,15 @@ static void test_prune(void)
 		wait_second();
 	}
 	check_files(2 * MEMBERS);
-	opts.prune = true;
-	opts.keep_last = "2";
+	opts.save.prune = true;
+	opts.prune.last = "2";
 	CHECK_INT(save(&opts, &out, &err), 0);
 	CHECK_STR(err.text, "");
 	check_files(2 * MEMBERS);
 	wait_second();
-	opts.all_members = false;
-	opts.keep_last = "1";
-	opts.output = OUTPUT_JSON;
+	opts.save.all_members = false;
+	opts.prune.last = "1";
+	opts.print.output = OUTPUT_JSON;
 	CHECK_INT(save(&opts, &out, &err), 0);
 	CHECK_HAS(buf_str(&out), "\"previous\": {");
 	check_files(1);
@@ -263,7 +266,9 @@ static void test_no_room(void)
 	scoped(arena) struct arena *arena = arena_new();
 	scoped(mem) char *zeros = lab_path(&lab, "zeros");
 	scoped(buf) struct buf out = BUF_INIT(RECIPE_MAX);
-	struct options opts = { .prune = true, .keep_last = "1", .output = OUTPUT_JSON };
+	struct options opts = { .save.prune = true,
+				.prune.last = "1",
+				.print.output = OUTPUT_JSON };
 	struct rlimit usual, tight;
 	struct err err;
 	uint64_t size = 0;
@@ -282,7 +287,7 @@ static void test_no_room(void)
 	getrlimit(RLIMIT_FSIZE, &usual);
 	tight = (struct rlimit){ size + (1 << 20), usual.rlim_max };
 	setrlimit(RLIMIT_FSIZE, &tight);
-	opts.output = OUTPUT_TABLE;
+	opts.print.output = OUTPUT_TABLE;
 	CHECK_INT(save(&opts, &out, &err), 0);
 	setrlimit(RLIMIT_FSIZE, &usual);
 	CHECK_HAS(buf_str(&out), " saved: revision");
@@ -313,11 +318,11 @@ static void say_hash(const char *path, const struct etcd_hash *hash)
 static int verify(const char *file, struct err *err)
 {
 	struct options opts = {
-		.args = { file }, .arg_count = 1, .quiet = true, .output = OUTPUT_NAME
+		.args = { file }, .arg_count = 1, .print.quiet = true, .print.output = OUTPUT_NAME
 	};
 
 	*err = ERR_INIT;
-	return verify_command.run(&opts, err) ? err_status(err->code) : 0;
+	return verify_command.run(options_link(&opts), err) ? err_status(err->code) : 0;
 }
 
 /* A member that compacts between its snapshot and its HashKV is told from one that differs. */
@@ -330,7 +335,7 @@ static void test_compacted_since(void)
 	scoped(bolt_map) struct bolt_map map = { 0 };
 	scoped(etcd_db) struct etcd_db db = { 0 };
 	scoped(etcd_client) struct etcd_client *client = lab_client(&lab, four[0]);
-	struct options opts = { .args = { file }, .arg_count = 1, .member = "a" };
+	struct options opts = { .args = { file }, .arg_count = 1, .discover.member = "a" };
 	struct etcd_hash then, now, computed;
 	struct etcd_db_facts facts;
 	char at[24];
@@ -388,7 +393,7 @@ static void *kill_last(void *arg)
 static void test_one_fails(void)
 {
 	scoped(buf) struct buf out = BUF_INIT(RECIPE_MAX);
-	struct options opts = { .all_members = true, .prune = true, .keep_last = "1" };
+	struct options opts = { .save.all_members = true, .save.prune = true, .prune.last = "1" };
 	struct err err;
 	pthread_t thread;
 
@@ -417,7 +422,7 @@ static void test_one_fails(void)
 static void test_corrupt(void)
 {
 	scoped(buf) struct buf out = BUF_INIT(RECIPE_MAX);
-	struct options opts = { .member = "a", .output = OUTPUT_JSON };
+	struct options opts = { .discover.member = "a", .print.output = OUTPUT_JSON };
 	struct etcd_status a = lab_wait(&lab, four[0], true);
 	struct err err;
 
@@ -426,14 +431,14 @@ static void test_corrupt(void)
 	CHECK_HAS(err.text, "a: has a CORRUPT alarm");
 	CHECK_HAS(err.hint, "--allow-degraded");
 	check_files(0);
-	opts.allow_degraded = true;
+	opts.save.allow_degraded = true;
 	CHECK_INT(save(&opts, &out, &err), 0);
 	CHECK_STR(err.text, "");
 	CHECK_HAS(buf_str(&out), "\"degraded\": \"the member has a CORRUPT alarm");
 	files("", true);
 
 	/* the alarm is not the others' */
-	opts = (struct options){ .output = OUTPUT_JSON, .allow_degraded = true };
+	opts = (struct options){ .print.output = OUTPUT_JSON, .save.allow_degraded = true };
 	CHECK_INT(save(&opts, &out, &err), 0);
 	CHECK(strstr(buf_str(&out), "\"degraded\"") == NULL);
 	CHECK(strstr(buf_str(&out), "\"member\": \"a\"") == NULL);
@@ -461,26 +466,27 @@ static void add_learner(void)
 static void test_learner(void)
 {
 	scoped(buf) struct buf out = BUF_INIT(RECIPE_MAX);
-	struct options opts = { .member = "d" };
+	struct options opts = { .discover.member = "d" };
 	struct err err;
 
 	add_learner();
 	found_lab.count = MEMBERS + 1;
 	CHECK_INT(save(&opts, &out, &err), err_status(ERR_UNSAFE));
 	CHECK_HAS(err.text, "d: is a learner");
-	opts.member = NULL;
+	opts.discover.member = NULL;
 	CHECK_INT(save(&opts, &out, &err), 0);
 	CHECK(strstr(buf_str(&out), "from d") == NULL);
 	files("", true);
-	opts.all_members = true;
+	opts.save.all_members = true;
 	CHECK_INT(save(&opts, &out, &err), err_status(ERR_UNSAFE));
 	CHECK_HAS(err.text, "3 of 4...: d: ...learner");
 	check_files(MEMBERS);
 	files("", true);
 
-	opts = (struct options){
-		.member = "d", .allow_degraded = true, .prune = true, .keep_last = "1"
-	};
+	opts = (struct options){ .discover.member = "d",
+				 .save.allow_degraded = true,
+				 .save.prune = true,
+				 .prune.last = "1" };
 	CHECK_INT(save(&opts, &out, &err), 0);
 	CHECK_STR(err.text, "");
 	CHECK_HAS(buf_str(&out), "from d; DEGRADED...learner");
@@ -510,7 +516,7 @@ static void falsify(struct etcd *etcd)
 static void test_differ(void)
 {
 	scoped(buf) struct buf out = BUF_INIT(RECIPE_MAX);
-	struct options opts = { .quiet = true };
+	struct options opts = { .print.quiet = true };
 	struct err err;
 
 	lab_end(four[1], SIGTERM);
@@ -520,11 +526,11 @@ static void test_differ(void)
 	CHECK_INT(save(&opts, &out, &err), err_status(ERR_CORRUPT));
 	CHECK_HAS(err.text, "a and b differ");
 	CHECK_HAS(err.hint, "--compare=false");
-	opts.all_members = true;
+	opts.save.all_members = true;
 	CHECK_INT(save(&opts, &out, &err), err_status(ERR_CORRUPT));
 	CHECK_INT(out.len, 0);
 	check_files(0);
-	opts.compare = CHOICE_FALSE;
+	opts.save.compare = CHOICE_FALSE;
 	CHECK_INT(save(&opts, &out, &err), 0);
 	check_files(MEMBERS);
 	files("", true);
@@ -544,7 +550,7 @@ static void test_survivor(void)
 	lab_wait(&lab, four[0], false);
 	CHECK_INT(save(&opts, &out, &err), err_status(ERR_UNSAFE));
 	CHECK_HAS(err.hint, "--allow-degraded");
-	opts.allow_degraded = true;
+	opts.save.allow_degraded = true;
 	CHECK_INT(save(&opts, &out, &err), 0);
 	CHECK_HAS(buf_str(&out), "DEGRADED...no leader");
 	unlink(path);

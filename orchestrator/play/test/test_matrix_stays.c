@@ -8,6 +8,7 @@
 #include "matrix.h"
 #include "matrix_run.h"
 #include "plugin/cli/test/captured.h"
+#include "plugin/commands/options.h"
 #include "plugin/run/run_playbook.h"
 
 #include <limits.h>
@@ -99,7 +100,7 @@ static int play(const struct stuck *stuck, const char *playbook, struct err *err
 	plan_begin(&plan);
 	matrix_book(plan.arena, playbook, &book);
 	matrix_context(&world, &book);
-	if (discover(&opts, NULL, &discovery, err))
+	if (discover(&options_link(&opts)->discover, NULL, &discovery, err))
 		return -1;
 	plan.ctx = world.ctx;
 	if (run_playbook_read(&plan, playbook, &book, err) || plan_members(&plan, &discovery, err))
@@ -108,14 +109,14 @@ static int play(const struct stuck *stuck, const char *playbook, struct err *err
 		plan.ctx.endpoint_ready = never_answers;
 	world.nodes[0].sleeps = pass_time;
 	world.nodes[0].sleeps_after = 0;
-	return run_playbook(&opts, &plan, &discovery, &book, RUN_PLAYBOOK, err);
+	return run_playbook(&options_link(&opts)->run, &plan, &discovery, &book, RUN_PLAYBOOK, err);
 }
 
 /* Runs a command as it stands in a message. */
 static int run_command(const char *words, struct err *err)
 {
 	scoped(mem) char *copy = mem_printf("%.*s", (int)strcspn(words, "\n"), words);
-	scoped(mem) char *nodes = mem_printf("--nodes=%s", opts.nodes);
+	scoped(mem) char *nodes = mem_printf("--nodes=%s", opts.discover.nodes);
 	char program[] = "kubectl-etcd_backup", yes[] = "--yes";
 	char *argv[16] = { program }, *rest = copy;
 	struct options given;
@@ -220,7 +221,9 @@ static bool play_case(const struct stuck *stuck, size_t nodes)
 	for (size_t i = 0; i < nodes; i++)
 		buf_addf(&list, "%s%s=10.0.0.%zu", i ? "," : "", world.cluster.members[i].node,
 			 i + 1);
-	opts = (struct options){ .command = "restore", .nodes = buf_str(&list), .yes = true };
+	opts = (struct options){ .command = "restore",
+				 .discover.nodes = buf_str(&list),
+				 .run.yes = true };
 	take_begin(stderr);
 	if (strcmp(stuck->playbook, "rollback") == 0 && play(NULL, "restore", &err))
 		well = false;

@@ -30,8 +30,10 @@ static int write_config(const char *given, struct browse_kubeconfig *out, struct
 	struct certificate certificate = { .ca = BUF_INIT(10),
 					   .cert = BUF_INIT(10),
 					   .key = BUF_INIT(10) };
-	struct options opts = { .write_kubeconfig = given };
-	struct browse browse = { .opts = &opts, .certificate = &certificate, .name = "one" };
+	struct browse_settings settings = { .write_kubeconfig = given };
+	struct browse browse = { .settings = &settings,
+				 .certificate = &certificate,
+				 .name = "one" };
 
 	return browse_kubeconfig_write(&browse, 7, out, err);
 }

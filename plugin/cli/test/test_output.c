@@ -135,7 +135,7 @@ static void test_columns(void)
 						 { 0 } };
 	scoped(arena) struct arena *arena = arena_new();
 	struct tree *list = tree_list(arena), *tags = tree_list(arena), *one = tree_map(arena);
-	struct options opts = { .output = OUTPUT_TABLE };
+	struct print_settings print = { .output = OUTPUT_TABLE };
 
 	tree_set_string(arena, one, "id", "a1");
 	tree_set_string(arena, one, "name", "\x1b[2J x");
@@ -146,13 +146,13 @@ static void test_columns(void)
 	tree_add(list, one);
 	tree_add(list, tree_map(arena));
 	take_begin(stdout);
-	print_list(list, columns, &opts);
+	print_list(list, columns, &print);
 	CHECK_STR(take_end(stdout), "NAME      SIZE     TAGS\n"
 				    "^[[2J x   2Ki      a,b\n"
 				    "<none>    <none>   <none>\n");
-	opts = (struct options){ .output = OUTPUT_WIDE, .no_headers = true };
+	print = (struct print_settings){ .output = OUTPUT_WIDE, .no_headers = true };
 	take_begin(stdout);
-	print_list(list, columns, &opts);
+	print_list(list, columns, &print);
 	CHECK_HAS(take_end(stdout), "^[[2J x   2Ki      a,b      a1\n");
 	take_begin(stdout);
 	print_map(one, columns);
@@ -232,10 +232,10 @@ static const char *terminal_end(FILE *stream, int ours)
 static const char *on_terminal(const struct tree *list, const struct column columns[],
 			       unsigned short width)
 {
-	const struct options opts = { .output = OUTPUT_TABLE };
+	const struct print_settings print = { .output = OUTPUT_TABLE };
 	int terminal = terminal_begin(stdout, width);
 
-	print_list(list, columns, &opts);
+	print_list(list, columns, &print);
 	return terminal_end(stdout, terminal);
 }
 

@@ -4,6 +4,7 @@
 #include "base/test/tool.h"
 #include "node/test/node_dir.h"
 #include "plugin/cluster/discover.h"
+#include "plugin/commands/options.h"
 #include "verbs/paths.h"
 
 #include <stdlib.h>
@@ -85,13 +86,13 @@ static void remove_nodes(void)
 
 static int look(bool may_fail)
 {
-	const struct options opts = { .command = "restore",
-				      .nodes = "cp-1=10.0.0.1,cp-2=10.0.0.2,cp-3=10.0.0.3" };
+	struct options opts = { .command = "restore",
+				.discover.nodes = "cp-1=10.0.0.1,cp-2=10.0.0.2,cp-3=10.0.0.3" };
 
 	discovery_release(&lab.found);
 	lab.found = (struct discovery){ .allow_failed_nodes = may_fail };
 	lab.err = ERR_INIT;
-	return discover(&opts, NULL, &lab.found, &lab.err);
+	return discover(&options_link(&opts)->discover, NULL, &lab.found, &lab.err);
 }
 
 static void test_all_read(void)

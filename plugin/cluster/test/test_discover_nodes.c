@@ -4,6 +4,7 @@
 #include "base/test/tool.h"
 #include "play/journal.h"
 #include "plugin/cluster/discover_parts.h"
+#include "plugin/commands/options.h"
 
 #include <stdlib.h>
 
@@ -78,19 +79,23 @@ static void test_where_without(void)
 
 	for (size_t i = 0; i < sizeof(out) / sizeof(out[0]); i++) {
 		struct discovery d = { .arena = arena_new() };
-		struct options opts = { .kube.kubeconfig = "/nowhere", .without = out[i] };
+		struct options opts = { .kube.kubeconfig = "/nowhere", .without.names = out[i] };
 		struct cluster where = { 0 };
 		struct err err = ERR_INIT;
 		bool left = i == 1 || i == 2;
-		CHECK_INT(discover_nodes(&opts, &three_nodes, &d, &where, &err), 0);
+		CHECK_INT(discover_nodes(&options_link(&opts)->discover, &three_nodes, &d, &where,
+					 &err),
+			  0);
 		CHECK_INT(where.count, left ? 2 : 3);
 		CHECK_INT(d.left_out.count, left);
 		CHECK_STR(where.members[1].node, left ? "cp-3" : "cp-2");
 		/* the same with --nodes, which knows no names of members */
-		opts.nodes = "cp-1=10.0.0.1,cp-2=10.0.0.2";
+		d.named_nodes = "cp-1=10.0.0.1,cp-2=10.0.0.2";
 		opts.kube.kubeconfig = NULL;
 		where = (struct cluster){ 0 };
-		CHECK_INT(discover_nodes(&opts, &three_nodes, &d, &where, &err), 0);
+		CHECK_INT(discover_nodes(&options_link(&opts)->discover, &three_nodes, &d, &where,
+					 &err),
+			  0);
 		CHECK_INT(where.count, i == 2 ? 1 : 2);
 		arena_free(d.arena);
 	}
@@ -105,10 +110,12 @@ static void test_where_without_two(void)
 
 	for (size_t i = 0; i < sizeof(out) / sizeof(out[0]); i++) {
 		struct discovery d = { .arena = arena_new() };
-		struct options opts = { .kube.kubeconfig = "/nowhere", .without = out[i] };
+		struct options opts = { .kube.kubeconfig = "/nowhere", .without.names = out[i] };
 		struct cluster where = { 0 };
 		struct err err = ERR_INIT;
-		CHECK_INT(discover_nodes(&opts, &three_nodes, &d, &where, &err), i < 2 ? 0 : -1);
+		CHECK_INT(discover_nodes(&options_link(&opts)->discover, &three_nodes, &d, &where,
+					 &err),
+			  i < 2 ? 0 : -1);
 		if (i < 2) {
 			CHECK_INT(where.count, 1);
 			CHECK_STR(where.members[0].node, "cp-2");
@@ -142,7 +149,7 @@ static void test_where_unread(void)
 	struct cluster where = { 0 };
 	struct err err = ERR_INIT;
 
-	CHECK_INT(discover_nodes(&opts, &recipe, &d, &where, &err), 0);
+	CHECK_INT(discover_nodes(&options_link(&opts)->discover, &recipe, &d, &where, &err), 0);
 	CHECK_INT(where.count, 3);
 	for (size_t i = 0; i < 3; i++) {
 		CHECK_STR(where.members[i].node, want[i][0]);
@@ -188,7 +195,7 @@ static void write_recipe(const char *folder, const char *name, const char *clust
 	write_text(path, buf_str(&text));
 }
 
-static const char *address_found(const struct options *opts, bool earlier, struct err *err)
+static const char *address_found(struct options *opts, bool earlier, struct err *err)
 {
 	static char address[64];
 	struct discovery d = { .arena = arena_new(), .use_earlier_nodes = earlier };
@@ -196,7 +203,7 @@ static const char *address_found(const struct options *opts, bool earlier, struc
 
 	*err = ERR_INIT;
 	address[0] = '\0';
-	if (!discover_nodes(opts, NULL, &d, &where, err))
+	if (!discover_nodes(&options_link(opts)->discover, NULL, &d, &where, err))
 		snprintf(address, sizeof(address), "%s", where.members[0].address);
 	arena_free(d.arena);
 	return address;
@@ -208,7 +215,7 @@ static void test_earlier(void)
 	char folder[] = "/tmp/test-nodes-XXXXXX";
 	CHECK(mkdtemp(folder) != NULL);
 	scoped(mem) char *config = mem_printf("%s/config", folder);
-	struct options opts = { .kube.kubeconfig = config, .to = folder };
+	struct options opts = { .kube.kubeconfig = config, .store.to = folder };
 	struct err err = ERR_INIT;
 
 	setenv("XDG_STATE_HOME", folder, 1);

@@ -466,12 +466,12 @@ static void test_many_alarms(void)
 }
 
 /* What status_print wrote; valid until the next call. */
-static const char *print_status(const struct status *s, const struct options *opts)
+static const char *print_status(const struct status *s, const struct print_settings *print)
 {
 	struct err err = ERR_INIT;
 
 	take_begin(stdout);
-	CHECK_INT(status_print(s, opts, &err), 0);
+	CHECK_INT(status_print(s, print, &err), 0);
 	return take_end(stdout);
 }
 
@@ -569,7 +569,8 @@ static void test_growth(void)
 
 static void test_table(void)
 {
-	const struct options narrow = { 0 }, wide = { .output = OUTPUT_WIDE, .no_headers = true };
+	const struct print_settings narrow = { 0 },
+				    wide = { .output = OUTPUT_WIDE, .no_headers = true };
 	struct made m;
 
 	make_cluster(&m);

@@ -111,11 +111,11 @@ static void test_forms(void)
 		CHECK_STR(opts.command, cases[i].command);
 		CHECK_INT(opts.arg_count, cases[i].arg ? 1 : 0);
 		CHECK_STR(opts.args[0], cases[i].arg);
-		CHECK_STR(opts.nodes, cases[i].nodes);
-		CHECK_INT(opts.output, cases[i].output);
-		CHECK_INT(opts.quiet, cases[i].quiet);
-		CHECK_INT(opts.yes, cases[i].yes);
-		CHECK_INT(opts.no_headers, cases[i].no_headers);
+		CHECK_STR(opts.discover.nodes, cases[i].nodes);
+		CHECK_INT(opts.print.output, cases[i].output);
+		CHECK_INT(opts.print.quiet, cases[i].quiet);
+		CHECK_INT(opts.run.yes, cases[i].yes);
+		CHECK_INT(opts.print.no_headers, cases[i].no_headers);
 	}
 }
 
@@ -130,23 +130,23 @@ static void test_all_flags(void)
 		  0);
 	CHECK_STR(opts.kube.kubeconfig, "k");
 	CHECK_STR(opts.kube.context, "c");
-	CHECK_STR(opts.ssh_user, "u");
-	CHECK_STR(opts.ssh_key, "y");
-	CHECK_STR(opts.ssh_known_hosts, "h");
-	CHECK_INT(opts.ssh_port, 2222);
+	CHECK_STR(opts.ssh.user, "u");
+	CHECK_STR(opts.ssh.key, "y");
+	CHECK_STR(opts.ssh.known_hosts, "h");
+	CHECK_INT(opts.ssh.port, 2222);
 	CHECK_INT(opts.verbose, 4);
 	CHECK_INT(opts.kube.request_timeout_ms, 10 * 1000);
 	CHECK_INT(opts.timeout_ms, 0);
 	CHECK(!opts.force_cluster);
 	CHECK_INT(parse("x restore f --etcdutl e --force-cluster -v6 --timeout 1h", &opts, &err),
 		  0);
-	CHECK_STR(opts.etcdutl, "e");
+	CHECK_STR(opts.plan.etcdutl, "e");
 	CHECK(opts.force_cluster);
 	CHECK_INT(opts.verbose, 6);
 	CHECK_INT(opts.timeout_ms, 3600 * 1000);
 	CHECK_INT(parse("x drill f --local --report r.html --no-report", &opts, &err), 0);
 	CHECK_STR(opts.report, "r.html");
-	CHECK(opts.local && opts.no_report);
+	CHECK(opts.drill.local && opts.drill.no_report);
 	CHECK_INT(parse("x drill --from d", &opts, &err), 0);
 	CHECK_INT(opts.arg_count, 0);
 	CHECK_INT(parse("x playbook show restore", &opts, &err), 0);
@@ -165,12 +165,12 @@ static void test_environment(void)
 	setenv("ETCD_BACKUP_SSH_KEY", "", 1);
 	setenv("ETCD_BACKUP_SSH_PORT", "2222", 1);
 	CHECK_INT(parse("x save f --ssh-port 22", &opts, &err), 0);
-	CHECK_STR(opts.ssh_user, "job");
-	CHECK_STR(opts.ssh_known_hosts, "/k");
-	CHECK_STR(opts.ssh_key, NULL);
-	CHECK_INT(opts.ssh_port, 22);
+	CHECK_STR(opts.ssh.user, "job");
+	CHECK_STR(opts.ssh.known_hosts, "/k");
+	CHECK_STR(opts.ssh.key, NULL);
+	CHECK_INT(opts.ssh.port, 22);
 	CHECK_INT(parse("x keygen f", &opts, &err), 0); /* uses no SSH */
-	CHECK_STR(opts.ssh_user, NULL);
+	CHECK_STR(opts.ssh.user, NULL);
 	setenv("ETCD_BACKUP_SSH_PORT", "ssh", 1);
 	CHECK_INT(parse("x save f", &opts, &err), -1);
 	CHECK_HAS(err.text, "ETCD_BACKUP_SSH_PORT: invalid value \"ssh\"");
@@ -440,12 +440,12 @@ static void test_many(void)
 	for (size_t i = 3; i < TEXTS_MAX + 4; i++)
 		words[i] = tag;
 	CHECK_INT(options_parse(TEXTS_MAX + 3, words, &opts, &err), 0);
-	CHECK_INT(opts.tags.count, TEXTS_MAX);
+	CHECK_INT(opts.save.tags.count, TEXTS_MAX);
 	CHECK_INT(options_parse(TEXTS_MAX + 4, words, &opts, &err), -1);
 	CHECK_INT(err.code, ERR_USAGE);
 	CHECK_HAS(err.text, "--tag...32 times");
 	CHECK_INT(parse("x list --from d --cluster prod", &opts, &err), 0);
-	CHECK_STR(opts.cluster_name, "prod");
+	CHECK_STR(opts.store.cluster_name, "prod");
 }
 
 static void test_inspect(void)
@@ -457,9 +457,9 @@ static void test_inspect(void)
 	CHECK_INT(opts.largest, 10);
 	CHECK_INT(parse("x inspect f --largest=0 --from dir -o wide", &opts, &err), 0);
 	CHECK_INT(opts.largest, 0);
-	CHECK_STR(opts.from, "dir");
+	CHECK_STR(opts.store.from, "dir");
 	CHECK_INT(parse("x verify f --identity a -o json", &opts, &err), 0);
-	CHECK_INT(opts.identities.count, 1);
+	CHECK_INT(opts.snapshot.identities.count, 1);
 	CHECK_INT(parse("x verify f --largest 3", &opts, &err), -1);
 	CHECK_INT(err.code, ERR_USAGE);
 	CHECK_INT(parse("x verify", &opts, &err), -1);
@@ -485,7 +485,7 @@ static void test_save(void)
 
 	for (size_t i = 0; i < sizeof(compare) / sizeof(compare[0]); i++) {
 		CHECK_INT(parse(compare[i].line, &opts, &err), 0);
-		CHECK_INT(opts.compare, compare[i].want);
+		CHECK_INT(opts.save.compare, compare[i].want);
 		CHECK_STR(opts.args[0], "f");
 	}
 	CHECK_INT(parse("x save f --compare=often", &opts, &err), -1);
@@ -493,8 +493,8 @@ static void test_save(void)
 	CHECK_INT(parse("x save --to d --all-members --allow-degraded --prune --keep-daily 7",
 			&opts, &err),
 		  0);
-	CHECK(opts.all_members && opts.allow_degraded && opts.prune);
-	CHECK_STR(opts.keep_daily, "7");
+	CHECK(opts.save.all_members && opts.save.allow_degraded && opts.save.prune);
+	CHECK_STR(opts.prune.daily, "7");
 	CHECK_INT(parse("x save f --dry-run client", &opts, &err), -1);
 	CHECK_INT(parse("x prune --from d --prune", &opts, &err), -1);
 	CHECK_INT(parse("x restore f --all-members", &opts, &err), -1);
@@ -593,26 +593,26 @@ static void test_defaults(void)
 	setenv("ETCD_BACKUP_STORE", "/env", 1);
 	setenv("KUBECTL_ETCD_BACKUP_IDENTITY", "key", 1);
 	CHECK_INT(parse("x list", &opts, &err), 0);
-	CHECK_STR(opts.from, "/env");
-	CHECK(opts.store_by_default);
+	CHECK_STR(opts.store.from, "/env");
+	CHECK(opts.store.by_default);
 	CHECK_INT(parse("x save", &opts, &err), 0);
-	CHECK_STR(opts.to, "/env");
-	CHECK_STR(opts.identities.items[0], "key");
+	CHECK_STR(opts.store.to, "/env");
+	CHECK_STR(opts.snapshot.identities.items[0], "key");
 	CHECK_INT(parse("x save f", &opts, &err), 0);
-	CHECK_STR(opts.to, NULL);
-	CHECK_INT(opts.identities.count, 0);
+	CHECK_STR(opts.store.to, NULL);
+	CHECK_INT(opts.snapshot.identities.count, 0);
 	CHECK_INT(parse("x copy latest --to /flag", &opts, &err), 0);
-	CHECK_STR(opts.from, "/env");
-	CHECK_STR(opts.to, "/flag");
+	CHECK_STR(opts.store.from, "/env");
+	CHECK_STR(opts.store.to, "/flag");
 	CHECK_INT(parse("x restore latest --from /flag", &opts, &err), 0);
-	CHECK_STR(opts.from, "/flag");
-	CHECK(!opts.store_by_default);
+	CHECK_STR(opts.store.from, "/flag");
+	CHECK(!opts.store.by_default);
 	CHECK_INT(options_set_default(&opts, "store", "/profile", &err), 0);
 	CHECK_INT(options_set_default(&opts, "ssh-user", "ops", &err), 0);
 	CHECK_INT(options_set_default(&opts, "identity", "other", &err), 0);
-	CHECK_STR(opts.from, "/flag");
-	CHECK_STR(opts.ssh_user, "ops");
-	CHECK_INT(opts.identities.count, 1);
+	CHECK_STR(opts.store.from, "/flag");
+	CHECK_STR(opts.ssh.user, "ops");
+	CHECK_INT(opts.snapshot.identities.count, 1);
 	CHECK_INT(options_set_default(&opts, "yes", "true", &err), -1);
 	CHECK_HAS(err.text, "unknown setting \"yes\"");
 	unsetenv("ETCD_BACKUP_STORE");
@@ -629,7 +629,7 @@ static void test_tail(void)
 
 	CHECK_INT(options_parse(9, (char *const *)(uintptr_t)words, &opts, &err), 0);
 	CHECK_INT(opts.arg_count, 1);
-	CHECK(opts.quiet);
+	CHECK(opts.print.quiet);
 	CHECK(opts.program_args == (char *const *)(uintptr_t)(words + 5));
 	CHECK_INT(parse("x browse s.db --", &opts, &err), 0);
 	CHECK(!opts.program_args);

@@ -3,7 +3,7 @@
  */
 #include "base/mem.h"
 #include "base/test/check.h"
-#include "plugin/save/save.h"
+#include "plugin/commands/options.h"
 
 #include <string.h>
 
@@ -11,8 +11,8 @@ static int check_tag(const char *tag, struct err *err)
 {
 	struct options opts = { .arg_count = 1, .args = { "f" } };
 
-	opts.tags.items[opts.tags.count++] = "good";
-	opts.tags.items[opts.tags.count++] = tag;
+	opts.save.tags.items[opts.save.tags.count++] = "good";
+	opts.save.tags.items[opts.save.tags.count++] = tag;
 	*err = ERR_INIT;
 	return save_options_check(&opts, err);
 }
@@ -58,7 +58,7 @@ static void test_tags(void)
 
 static void test_compare(void)
 {
-	struct options opts = { .arg_count = 1, .args = { "false" }, .compare = CHOICE_TRUE };
+	struct options opts = { .arg_count = 1, .args = { "false" }, .save.compare = CHOICE_TRUE };
 	struct err err = ERR_INIT;
 
 	CHECK_INT(save_options_check(&opts, &err), -1);
@@ -67,7 +67,7 @@ static void test_compare(void)
 	opts.args[0] = "./false";
 	CHECK_INT(save_options_check(&opts, &err), 0);
 	opts.args[0] = "false";
-	opts.compare = CHOICE_DEFAULT;
+	opts.save.compare = CHOICE_DEFAULT;
 	CHECK_INT(save_options_check(&opts, &err), 0);
 }
 

@@ -34,7 +34,8 @@ static void run_close(void)
 static const char *end_says(void)
 {
 	take_begin(stderr);
-	after_restore_end(&(struct options){ .command = "restore" }, &made.plan, &made.discovery);
+	after_restore_end(&(struct plan_settings){ .restart_kubelets = NULL }, &made.plan,
+			  &made.discovery);
 	return take_end(stderr);
 }
 

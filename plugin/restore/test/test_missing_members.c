@@ -3,6 +3,7 @@
  */
 #include "base/test/check.h"
 #include "node/test/node_dir.h"
+#include "plugin/commands/options.h"
 #include "plugin/restore/missing_members.h"
 
 static struct discovery discovery;
@@ -35,7 +36,9 @@ static void check_refused(const char *command, const char *other, struct err *er
 	if (other)
 		add_missing(other, "https://10.0.0.3:2380");
 	*err = ERR_INIT;
-	CHECK_INT(missing_members_check(&opts, &discovery, NULL, &left_out, err), -1);
+	CHECK_INT(missing_members_check(&options_link(&opts)->without, &discovery, NULL, &left_out,
+					err),
+		  -1);
 	CHECK_INT(err->code, ERR_UNSAFE);
 	discovery_release(&discovery);
 }
@@ -63,13 +66,13 @@ static void test_hints(void)
 /* A member that was never started has no name: only resume takes it for the one that --without names. */
 static void test_never_started(void)
 {
-	struct options opts = { .assume_down = true };
+	struct options opts = { .without.assume_down = true };
 	struct node_dir dir = { .root = "/nonexistent" };
 	struct err err;
 
 	for (int resume = 0; resume < 3; resume++) {
 		err = ERR_INIT;
-		opts.without = (struct texts){ { "cp-2" }, resume < 2 };
+		opts.without.names = (struct texts){ { "cp-2" }, resume < 2 };
 		opts.command = resume ? "resume" : "restore";
 		begin();
 		discovery.found[0].answers = discovery.found[0].sent_member_list = true;
@@ -77,7 +80,8 @@ static void test_never_started(void)
 		node_dir_init(&discovery.nodes[0], "cp-1", &dir);
 		discovery.fleet = fleet_new(discovery.nodes, 1);
 		discovery.ssh.port = 1; /* nobody listens there */
-		CHECK_INT(missing_members_check(&opts, &discovery, NULL, &left_out, &err),
+		CHECK_INT(missing_members_check(&options_link(&opts)->without, &discovery, NULL,
+						&left_out, &err),
 			  resume == 1 ? 0 : -1);
 		if (resume == 1)
 			CHECK_HAS(left_out.list[0].words, "cp-2 does not answer");
@@ -97,8 +101,8 @@ static const char *ssh_command; /* that logs in; NULL: libssh2 */
 static int leave_out_two(const char *const names[2], bool assume, struct err *err)
 {
 	struct options opts = { .command = "restore",
-				.without = { { names[0], names[1] }, names[1] ? 2 : 1 },
-				.assume_down = assume };
+				.without.names = { { names[0], names[1] }, names[1] ? 2 : 1 },
+				.without.assume_down = assume };
 	struct node_dir dir = { .root = "/nonexistent" };
 
 	*err = ERR_INIT;
@@ -110,9 +114,11 @@ static int leave_out_two(const char *const names[2], bool assume, struct err *er
 	discovery.fleet = fleet_new(discovery.nodes, 1);
 	discovery.ssh.port = 1;
 	discovery.ssh.command = ssh_command;
-	int failed = missing_members_check(&opts, &discovery, NULL, &left_out, err);
+	int failed = missing_members_check(&options_link(&opts)->without, &discovery, NULL,
+					   &left_out, err);
 	if (!failed)
-		failed = missing_members_named(&opts, &discovery, NULL, &left_out, err);
+		failed = missing_members_named(&options_link(&opts)->without, &discovery, NULL,
+					       &left_out, err);
 	fleet_free(discovery.fleet);
 	discovery.fleet = NULL;
 	return failed;
@@ -184,7 +190,9 @@ static void test_recipe(void)
 	recipe.cluster = discovery.cluster;
 	recipe.cluster.members[recipe.cluster.count++] =
 		(struct member){ .name = "cp-3", .peer_url = "https://10.0.0.3:2380" };
-	CHECK_INT(missing_members_check(&opts, &discovery, &recipe, &left_out, &err), -1);
+	CHECK_INT(missing_members_check(&options_link(&opts)->without, &discovery, &recipe,
+					&left_out, &err),
+		  -1);
 	CHECK_ERR(err, ERR_UNSAFE, "member cp-3 ...on none");
 	discovery_release(&discovery);
 }
@@ -197,8 +205,8 @@ static int leave_out_one(const char *name, int known, bool assume, char told[TOL
 			 struct err *err)
 {
 	struct options opts = { .command = "restore",
-				.without = { { name }, name != NULL },
-				.assume_down = assume };
+				.without.names = { { name }, name != NULL },
+				.without.assume_down = assume };
 
 	begin();
 	discovery.cluster.count = 2;
@@ -208,11 +216,11 @@ static int leave_out_one(const char *name, int known, bool assume, char told[TOL
 	if (known == RECIPE)
 		recipe.cluster = discovery.cluster;
 	*err = ERR_INIT;
-	CHECK_INT(missing_members_check(&opts, &discovery, known == RECIPE ? &recipe : NULL,
-					&left_out, err),
+	CHECK_INT(missing_members_check(&options_link(&opts)->without, &discovery,
+					known == RECIPE ? &recipe : NULL, &left_out, err),
 		  0);
-	int failed = missing_members_named(&opts, &discovery, known == RECIPE ? &recipe : NULL,
-					   &left_out, err);
+	int failed = missing_members_named(&options_link(&opts)->without, &discovery,
+					   known == RECIPE ? &recipe : NULL, &left_out, err);
 	snprintf(told, TOLD_MAX, "%s", left_out.count ? left_out.list[0].words : "");
 	discovery_release(&discovery);
 	return failed;
@@ -251,7 +259,7 @@ static void test_unknown(void)
 /* The recipe or the API still names it, and those that answer do not; or nobody answers. */
 static void test_no_member_any_more(void)
 {
-	struct options opts = { .command = "restore", .without = { { "cp-3" }, 1 } };
+	struct options opts = { .command = "restore", .without.names = { { "cp-3" }, 1 } };
 	struct err err = ERR_INIT;
 
 	for (int i = 0; i < 3; i++) {
@@ -264,7 +272,8 @@ static void test_no_member_any_more(void)
 		recipe.cluster.count = i == 0;
 		recipe.cluster.members[0] =
 			(struct member){ .name = "cp-3", .peer_url = "https://10.0.0.3:2380" };
-		CHECK_INT(missing_members_named(&opts, &discovery, &recipe, &left_out, &err),
+		CHECK_INT(missing_members_named(&options_link(&opts)->without, &discovery, &recipe,
+						&left_out, &err),
 			  i < 2 ? 0 : -1);
 		if (i < 2)
 			CHECK_HAS(left_out.list[0].words, "cp-3 ...no longer");
@@ -282,18 +291,25 @@ static void test_no_list(void)
 	begin();
 	discovery.cluster.count = 1;
 	discovery.cluster.members[0] = (struct member){ .name = "cp-1" };
-	CHECK_INT(missing_members_check(&opts, &discovery, NULL, &left_out, &err),
+	CHECK_INT(missing_members_check(&options_link(&opts)->without, &discovery, NULL, &left_out,
+					&err),
 		  0); /* none answers */
 	CHECK_INT(discovery.warning_count, 0);
 	discovery.found[0].refused_by_auth = true;
-	CHECK_INT(missing_members_check(&opts, &discovery, NULL, &left_out, &err), 0);
+	CHECK_INT(missing_members_check(&options_link(&opts)->without, &discovery, NULL, &left_out,
+					&err),
+		  0);
 	CHECK_INT(discovery.warning_count, 1);
 	CHECK_HAS(discovery.warnings[0], "auth refuses");
 	discovery.found[0].sent_member_list = true;
-	CHECK_INT(missing_members_check(&opts, &discovery, NULL, &left_out, &err), 0);
+	CHECK_INT(missing_members_check(&options_link(&opts)->without, &discovery, NULL, &left_out,
+					&err),
+		  0);
 	CHECK_INT(discovery.warning_count, 1);
 	discovery.found[0] = (struct found_node){ .answers = true };
-	CHECK_INT(missing_members_check(&opts, &discovery, NULL, &left_out, &err), -1);
+	CHECK_INT(missing_members_check(&options_link(&opts)->without, &discovery, NULL, &left_out,
+					&err),
+		  -1);
 	CHECK_HAS(err.text, "no member sent");
 	discovery_release(&discovery);
 }

@@ -27,29 +27,29 @@ static void test_objects(void)
 	static const char *names[] = { "cp-1", "worker-1" };
 	struct side_effects snapshot = { .nodes = { names, 2, 2, false } };
 	struct cluster now = { .count = 1, .members = { { .node = "10.0.0.1", .name = "cp-1" } } };
-	struct options opts = { .command = "restore" };
+	struct plan_settings settings = { .force_cluster = false };
 	struct err err = ERR_INIT;
 
-	CHECK_INT(plan_check_objects(&opts, &snapshot, &now, NULL, NULL, &err), 0);
+	CHECK_INT(plan_check_objects(&settings, &snapshot, &now, NULL, NULL, &err), 0);
 	now.members[0].name = "other-1";
-	CHECK_INT(plan_check_objects(&opts, &snapshot, &now, NULL, NULL, &err), -1);
+	CHECK_INT(plan_check_objects(&settings, &snapshot, &now, NULL, NULL, &err), -1);
 	CHECK_ERR(err, ERR_UNSAFE, "its nodes are cp-1, worker-1");
 	/* the CA counts more than names, which two clusters may share */
 	memcpy(snapshot.cluster_ca, "aa11", 5);
-	CHECK_INT(plan_check_objects(&opts, &snapshot, &now, "aa11", NULL, &err), 0);
+	CHECK_INT(plan_check_objects(&settings, &snapshot, &now, "aa11", NULL, &err), 0);
 	now.members[0].name = "cp-1";
-	CHECK_INT(plan_check_objects(&opts, &snapshot, &now, "bb22", NULL, &err), -1);
+	CHECK_INT(plan_check_objects(&settings, &snapshot, &now, "bb22", NULL, &err), -1);
 	CHECK_HAS(err.text, "its CA is aa11");
 	/* this cluster got a new CA since; another one may have the same names */
 	memcpy(snapshot.uid, "1-2", 4);
-	CHECK_INT(plan_check_objects(&opts, &snapshot, &now, "bb22", "1-2", &err), 0);
-	CHECK_INT(plan_check_objects(&opts, &snapshot, &now, NULL, "3-4", &err), -1);
+	CHECK_INT(plan_check_objects(&settings, &snapshot, &now, "bb22", "1-2", &err), 0);
+	CHECK_INT(plan_check_objects(&settings, &snapshot, &now, NULL, "3-4", &err), -1);
 	CHECK_HAS(err.text, "has the uid 1-2");
 	now.members[0].name = "other-1";
-	CHECK_INT(plan_check_objects(&opts, &snapshot, &now, NULL, "1-2", &err), -1);
+	CHECK_INT(plan_check_objects(&settings, &snapshot, &now, NULL, "1-2", &err), -1);
 	CHECK_HAS(err.text, "its nodes are cp-1, worker-1");
-	opts.force_cluster = true;
-	CHECK_INT(plan_check_objects(&opts, &snapshot, &now, "bb22", NULL, &err), 0);
+	settings.force_cluster = true;
+	CHECK_INT(plan_check_objects(&settings, &snapshot, &now, "bb22", NULL, &err), 0);
 }
 
 TESTS(TEST(test_changes), TEST(test_objects))

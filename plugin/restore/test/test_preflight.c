@@ -5,6 +5,7 @@
 #include "base/test/check.h"
 #include "base/yaml.h"
 #include "plugin/cli/test/captured.h"
+#include "plugin/commands/options.h"
 #include "plugin/restore/plan_document.h"
 #include "plugin/restore/preflight.h"
 #include "plugin/run/run_playbook.h"
@@ -66,15 +67,17 @@ static void test_no_node(void)
 {
 	struct options opts = { .command = "restore",
 				.dry_run = "server",
-				.nodes = "cp-1=127.0.0.1,cp-2=127.0.0.2",
-				.ssh_user = "root",
-				.ssh_known_hosts = "/dev/null",
-				.ssh_port = (unsigned long)closed_port() };
+				.discover.nodes = "cp-1=127.0.0.1,cp-2=127.0.0.2",
+				.ssh.user = "root",
+				.ssh.known_hosts = "/dev/null",
+				.ssh.port = (unsigned)closed_port() };
 	struct err err = ERR_INIT;
 
 	plan_begin(&plan);
 	CHECK_INT(run_playbook_read(&plan, "restore", &book, &err), 0);
-	CHECK_INT(preflight_restore(&opts, &plan, &discovery, &book, &checks, &err), -1);
+	CHECK_INT(preflight_restore(&options_link(&opts)->plan, &plan, &discovery, &book, &checks,
+				    &err),
+		  -1);
 	CHECK_ERR(err, ERR_SSH, "cp-1: connect to 127.0.0.1 port");
 	CHECK_HAS(err.hint, "--without MEMBER");
 	check_row("cp-1", "ssh", PREFLIGHT_FAILED, "connect to 127.0.0.1");
@@ -179,9 +182,9 @@ static void close_cluster(void)
 	discovery_release(&discovery);
 }
 
-static void check_all(const struct options *opts, struct err *err)
+static void check_all(struct options *opts, struct err *err)
 {
-	preflight_found(opts, &plan, &discovery, &checks);
+	preflight_found(&options_link(opts)->plan, &plan, &discovery, &checks);
 	preflight_nodes(&plan.ctx, &discovery, &book, &checks);
 	take_begin(stderr);
 	preflight_end(&checks, err);
@@ -223,15 +226,15 @@ static void test_each(void)
 	check_row(NULL, "storage", PREFLIGHT_FAILED, "cp-4 runs etcd 3.6.1");
 
 	take_begin(stdout);
-	preflight_print(&checks, &opts);
+	preflight_print(&checks, &opts.print);
 	const char *table = take_end(stdout);
 	CHECK_HAS(table, "cp-2     ca          failed\n");
 	CHECK_HAS(table, "cp-3     manifests   failed\n<none>   storage     failed\n");
 	CHECK(!strstr(table, "kubelet"));
 	CHECK_HAS(table, "passed...-o wide");
-	opts.output = OUTPUT_WIDE;
+	opts.print.output = OUTPUT_WIDE;
 	take_begin(stdout);
-	preflight_print(&checks, &opts);
+	preflight_print(&checks, &opts.print);
 	CHECK_HAS(take_end(stdout), "cp-1     kubelet     ok         <none>\n");
 	close_cluster();
 }

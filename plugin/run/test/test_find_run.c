@@ -3,6 +3,7 @@
  * direction that is still possible.
  */
 #include "base/test/check.h"
+#include "plugin/commands/options.h"
 #include "plugin/run/find_run.h"
 #include "plugin/run/run_playbook.h"
 
@@ -44,7 +45,8 @@ static void make_run(const char *playbook, const char *without, enum run_phase p
 					.phase = phase,
 					.locked = true,
 					.committed = phase == PHASE_API_STARTED };
-	opts = (struct options){ .command = "resume", .without = { { without }, without != NULL } };
+	opts = (struct options){ .command = "resume",
+				 .without.names = { { without }, without != NULL } };
 }
 
 static void check_goes_on(const char *left_out)
@@ -52,7 +54,9 @@ static void check_goes_on(const char *left_out)
 	struct playbook book;
 	struct err err = ERR_INIT;
 
-	CHECK_INT(find_run_context(&opts, &plan, &discovery, &earlier, &book, &err), 0);
+	CHECK_INT(find_run_context(&options_link(&opts)->run, &plan, &discovery, &earlier, &book,
+				   &err),
+		  0);
 	CHECK_STR(err.text, "");
 	CHECK_STR(earlier.left_out, left_out);
 	plan_release(&plan);
@@ -63,7 +67,9 @@ static void check_refused(const char *words, const char *hint)
 	struct playbook book;
 	struct err err = ERR_INIT;
 
-	CHECK_INT(find_run_context(&opts, &plan, &discovery, &earlier, &book, &err), -1);
+	CHECK_INT(find_run_context(&options_link(&opts)->run, &plan, &discovery, &earlier, &book,
+				   &err),
+		  -1);
 	CHECK_ERR(err, ERR_UNSAFE, words);
 	CHECK_HAS(err.hint, hint);
 	plan_release(&plan);
@@ -80,12 +86,16 @@ static void test_other_version(void)
 	const char *text = "name: restore\nsteps:\n- {do: lock-nodes, undo: unlock-nodes}\n";
 	CHECK_INT(playbook_read(plan.arena, text, strlen(text), &book, &err), 0);
 	record.playbook_sha256 = arena_strdup(plan.arena, book.sha256);
-	CHECK_INT(find_run_context(&opts, &plan, &discovery, &earlier, &book, &err), -1);
+	CHECK_INT(find_run_context(&options_link(&opts)->run, &plan, &discovery, &earlier, &book,
+				   &err),
+		  -1);
 	CHECK_ERR(err, ERR_CONFIG, "another version of playbook");
 
 	err = ERR_INIT;
 	record.playbook_text = text;
-	CHECK_INT(find_run_context(&opts, &plan, &discovery, &earlier, &book, &err), 0);
+	CHECK_INT(find_run_context(&options_link(&opts)->run, &plan, &discovery, &earlier, &book,
+				   &err),
+		  0);
 	CHECK_INT(book.count, 1);
 	CHECK_STR(plan.ctx.playbook_sha256, record.playbook_sha256);
 	plan_release(&plan);
@@ -112,7 +122,7 @@ static void test_without(void)
 	make_run("restore", "m3", PHASE_STAGED);
 	check_refused("not reached", "--undo --without m3");
 	make_run("restore", "m3", PHASE_STAGED);
-	opts.undo = true;
+	opts.run.undo = true;
 	check_goes_on("m3");
 	CHECK(!plan.ctx.quorum_lost);
 	make_run("restore", "m3", PHASE_STAGED);
@@ -122,22 +132,22 @@ static void test_without(void)
 	make_run("restore", "m3", PHASE_API_STARTED);
 	check_goes_on("m3");
 	make_run("restore", "m3", PHASE_API_STARTED);
-	opts.undo = true;
+	opts.run.undo = true;
 	check_refused("past...API server", "resume 20261122t101112-abcd --without m3");
 	make_run("restore", "m3", PHASE_ETCD_STARTED);
-	earlier.has_journal = earlier.journal.committed = opts.undo = true;
+	earlier.has_journal = earlier.journal.committed = opts.run.undo = true;
 	check_refused("past...local journal", "resume 20261122t101112-abcd --without m3");
 	make_run("restore", "m3", PHASE_ETCD_STARTED);
 	earlier.has_journal = earlier.journal.committed = true;
 	check_goes_on("m3");
 	/* which had it noted nowhere, and went back: another node dies, and that is led to its end */
 	make_run("restore", "m3", PHASE_ETCD_STARTED);
-	earlier.has_journal = earlier.journal.committed = earlier.undoing = opts.undo = true;
+	earlier.has_journal = earlier.journal.committed = earlier.undoing = opts.run.undo = true;
 	check_goes_on("m3");
 	CHECK(!earlier.committed);
 	/* one that was never started has no name in the lists */
 	make_run("restore", "https://10.0.0.3:2380", PHASE_STAGED);
-	opts.undo = true;
+	opts.run.undo = true;
 	check_goes_on("m3");
 	/* a clean builds nothing with it */
 	make_run("clean", "m3", PHASE_LOCKED);
@@ -169,7 +179,7 @@ static void test_voters(void)
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		make_run(cases[i].playbook, "m3", cases[i].back ? PHASE_STAGED : PHASE_API_STARTED);
-		opts.undo = cases[i].back;
+		opts.run.undo = cases[i].back;
 		earlier.states[1].voters_before = cases[i].before;
 		earlier.states[1].found = true;
 		earlier.target_voters[1] = cases[i].target;
@@ -204,7 +214,7 @@ static void test_two(void)
 		for (int undo = 0; undo < 2; undo++) {
 			make_run("restore", without[i], undo ? PHASE_STAGED : PHASE_API_STARTED);
 			record.initial_cluster = THEN ",m4=https://10.0.0.4:2380";
-			opts.undo = undo;
+			opts.run.undo = undo;
 			if (i == 1) {
 				check_refused("members have changed", "--without MEMBER,...");
 				continue;

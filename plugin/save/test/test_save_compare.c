@@ -108,14 +108,14 @@ static int answer_from_script(struct node *node, void *arg, struct err *err)
 static void play_script(const struct script *script)
 {
 	static struct node_dir dirs[MEMBERS];
-	const struct options opts = { .compare = script->compare };
+	const struct save_settings settings = { .compare = script->compare };
 	struct discovery *d = mem_zalloc(sizeof(*d));
 	struct save *save = mem_zalloc(sizeof(*save));
 	struct err err = ERR_INIT;
 
 	playing = script;
 	memset(asked, 0, sizeof(asked));
-	save->opts = &opts;
+	save->settings = &settings;
 	save->found = d;
 	save->chosen[1] = true;
 	d->cluster.count = d->node_count = MEMBERS;

@@ -11,7 +11,7 @@
 #define SHA "00000000000000000000000000000000000000000000000000000000000000aa"
 
 static struct save save;
-static struct options opts;
+static struct save_settings given;
 static struct discovery found;
 static struct save_target target;
 
@@ -27,9 +27,9 @@ static int complete_part(const char *member, const char *tag, bool *stored, stru
 		abort();
 	scoped(mem) char *recipe = mem_printf("%s/s.json", dir);
 	*err = ERR_INIT;
-	opts = (struct options){ .compare = CHOICE_FALSE };
+	given = (struct save_settings){ .compare = CHOICE_FALSE };
 	target = (struct save_target){ .url = dir };
-	save = (struct save){ .opts = &opts, .found = &found, .target = &target };
+	save = (struct save){ .settings = &given, .found = &found, .target = &target };
 	found.cluster = (struct cluster){ .name = "prod", .count = 1 };
 	found.found[0].read = true;
 	found.cluster.members[0] = (struct member){ .name = member,
@@ -38,8 +38,8 @@ static int complete_part(const char *member, const char *tag, bool *stored, stru
 						    .peer_url = "https://10.0.0.1:2380",
 						    .data_dir = "/var/lib/etcd",
 						    .version = "3.6.4" };
-	opts.tags.items[0] = tag;
-	opts.tags.count = tag ? 1 : 0;
+	given.tags.items[0] = tag;
+	given.tags.count = tag ? 1 : 0;
 	strcpy(part->stream.status.storage_version, "3.6.0");
 	part->stream.status.db_in_use = 60;
 	strcpy(part->stream.snapshot.file_sha256, SHA);
@@ -111,7 +111,7 @@ static void test_packed(void)
 	struct save_part *part = &save.parts[0];
 
 	target = (struct save_target){ .seal.compress.kind = COMPRESS_ZSTD };
-	save = (struct save){ .opts = &opts, .found = &found, .target = &target };
+	save = (struct save){ .settings = &given, .found = &found, .target = &target };
 	strcpy(part->stream.snapshot.file_sha256, SHA);
 	part->stream.snapshot.size = 100;
 	strcpy(part->seal.stored.sha256, "5e");
@@ -129,7 +129,7 @@ static void test_hash(void)
 	struct save_part *part = &save.parts[0];
 
 	target = (struct save_target){ .url = "/" };
-	save = (struct save){ .opts = &opts, .found = &found, .target = &target };
+	save = (struct save){ .settings = &given, .found = &found, .target = &target };
 	found.cluster.count = 2;
 	part->compared[1] = true;
 	part->hashes[1] = (struct etcd_hash){ .hash = 0xbad, .compact_revision = 6 };
@@ -238,8 +238,8 @@ static void test_proof(void)
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		int p = cases[i].where;
-		const struct options flags = { .compare = cases[i].compare,
-					       .prune = cases[i].prune };
+		const struct save_settings flags = { .compare = cases[i].compare,
+						     .prune = cases[i].prune };
 		const struct save_target to = {
 			.url = p >= S3 ? "s3://b/p" : "/dir",
 			.file = p <= FILE_ZSTD ? "f" : NULL,

@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/test/check.h"
+#include "plugin/commands/options.h"
 #include "plugin/save/save.h"
 
 #include <stdio.h>
@@ -183,11 +184,11 @@ static void test_clear(void)
 /* A second try would write behind what the first one has written. */
 static void test_stdout_once(void)
 {
-	const struct options opts = { .args = { "-" }, .arg_count = 1, .retry_ms = 1000 };
+	struct options opts = { .args = { "-" }, .arg_count = 1, .save.retry_ms = 1000 };
 	struct save_target target = { .arena = NULL };
 	struct err err = ERR_INIT;
 
-	CHECK_INT(save_target_init(&target, &opts, &err), -1);
+	CHECK_INT(save_target_init(&target, &options_link(&opts)->save, &err), -1);
 	CHECK_HAS(err.text, "save - ...--retry");
 	save_target_release(&target);
 }

@@ -69,20 +69,20 @@ static void make_recipe(struct recipe *r)
 }
 
 /* What inspect_print wrote; valid until the next call. */
-static const char *printed(const struct inspection *inspection, const struct options *opts)
+static const char *printed(const struct inspection *inspection, const struct print_settings *print)
 {
 	struct err err = ERR_INIT;
 
 	take_begin(stdout);
-	CHECK_INT(inspect_print(inspection, opts, &err), 0);
+	CHECK_INT(inspect_print(inspection, print, &err), 0);
 	return take_end(stdout);
 }
 
 static const struct tree *printed_json(struct arena *arena, const struct inspection *inspection)
 {
-	const struct options opts = { .output = OUTPUT_JSON };
+	const struct print_settings print = { .output = OUTPUT_JSON };
 	struct err err = ERR_INIT;
-	const char *text = printed(inspection, &opts);
+	const char *text = printed(inspection, &print);
 
 	return json_parse(arena, text, strlen(text), 1024 * 1024, &err);
 }
@@ -90,10 +90,10 @@ static const struct tree *printed_json(struct arena *arena, const struct inspect
 static void test_lines(void)
 {
 	static struct made m;
-	const struct options opts = { 0 };
+	const struct print_settings print = { 0 };
 
 	make_inspection(&m);
-	const char *text = printed(&m.inspection, &opts);
+	const char *text = printed(&m.inspection, &print);
 	CHECK_HAS(text, "snapshot          prod.db\n"
 			"stored as         compression zstd, encryption age, 1000 bytes\n"
 			"sha256            abcd\n"
@@ -119,12 +119,12 @@ static void test_lines(void)
 static void test_recipe(void)
 {
 	static struct made m;
-	const struct options opts = { 0 };
+	const struct print_settings print = { 0 };
 
 	make_inspection(&m);
 	m.snapshot.has_recipe = true;
 	make_recipe(&m.snapshot.recipe);
-	const char *text = printed(&m.inspection, &opts);
+	const char *text = printed(&m.inspection, &print);
 	CHECK_HAS(text, "cluster           prod (000000000000feed)\n"
 			"taken at          2023-11-14T22:13:20Z\n"
 			"taken from        cp-1\n"
@@ -137,21 +137,21 @@ static void test_recipe(void)
 	m.snapshot.recipe.degraded = "the member is a learner";
 	m.snapshot.recipe.set = "00000000000000a1";
 	m.snapshot.recipe.term = 7;
-	CHECK_HAS(printed(&m.inspection, &opts), "degraded          the member is a learner\n"
-						 "set               00000000000000a1\n"
-						 "term              7\n");
+	CHECK_HAS(printed(&m.inspection, &print), "degraded          the member is a learner\n"
+						  "set               00000000000000a1\n"
+						  "term              7\n");
 }
 
 static void test_wide(void)
 {
 	static struct made m;
-	const struct options opts = { .output = OUTPUT_WIDE, .no_headers = true };
+	const struct print_settings print = { .output = OUTPUT_WIDE, .no_headers = true };
 
 	make_inspection(&m);
 	m.objects.place_count = MANY;
 	m.objects.left_out = (struct object_count){ "", "", 5, 600 };
 	m.objects.largest_count = 0;
-	const char *text = printed(&m.inspection, &opts);
+	const char *text = printed(&m.inspection, &print);
 	CHECK_HAS(text, "\npods   ns1   1   150\n");
 	CHECK_HAS(text, "\n5 objects (600 bytes)");
 	CHECK(!strstr(text, "RESOURCE"));
@@ -162,7 +162,7 @@ static void test_wide(void)
 static void test_hostile(void)
 {
 	static struct made m;
-	const struct options opts = { 0 };
+	const struct print_settings print = { 0 };
 
 	make_inspection(&m);
 	m.snapshot.shown = "x\nauth              off";
@@ -173,7 +173,7 @@ static void test_hostile(void)
 	strcpy(m.facts.alarm_words, "\xc2\x9b"
 				    "31m");
 	m.facts.check.meta_bad[1] = "checksum";
-	const char *text = printed(&m.inspection, &opts);
+	const char *text = printed(&m.inspection, &print);
 	CHECK_HAS(text, "snapshot          x?auth              off\n");
 	CHECK_HAS(text, "/registry/^[[2J?/registry/forged");
 	CHECK_HAS(text, "cp?^[[1m");

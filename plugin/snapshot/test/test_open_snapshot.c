@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "base/test/check.h"
 #include "db/test/make_bolt.h"
+#include "plugin/commands/options.h"
 #include "plugin/snapshot/open_snapshot.h"
 
 #include <errno.h>
@@ -37,14 +38,18 @@ static void test_recipe_unreadable(void)
 		abort();
 	scoped(mem) char *recipe = mem_printf("%s/one.json", dir);
 	scoped(mem) char *remove = mem_printf("rm -r %s", dir);
-	const struct options opts = { .from = dir };
+	struct options opts = { .store.from = dir };
 	put_object(dir, "one.db");
 	/* none: the object is taken as it is, and looked into */
-	CHECK_INT(snapshot_open_unhashed(&opts, "one.db", NULL, &snapshot, &err), -1);
+	CHECK_INT(snapshot_open_unhashed(&options_link(&opts)->snapshot, "one.db", NULL, &snapshot,
+					 &err),
+		  -1);
 	CHECK_INT(err.code, ERR_CORRUPT);
 	/* one that the store does not give */
 	CHECK_INT(mkdir(recipe, 0700), 0);
-	CHECK_INT(snapshot_open_unhashed(&opts, "one.db", NULL, &snapshot, &err), -1);
+	CHECK_INT(snapshot_open_unhashed(&options_link(&opts)->snapshot, "one.db", NULL, &snapshot,
+					 &err),
+		  -1);
 	CHECK_ERR(err, ERR_STORE, "one.json ...not a regular");
 	CHECK_HAS(err.hint, "the recipe is needed");
 	CHECK_INT(system(remove), 0);
@@ -60,7 +65,7 @@ int memfd_create(const char *name, unsigned flags)
 }
 
 /* Nothing is left of a snapshot that is unpacked to a disk; until then it can be opened again. */
-static void test_no_memory_file(const struct options *opts, const char *path, const char *dir)
+static void test_no_memory_file(struct options *opts, const char *path, const char *dir)
 {
 	struct err err = ERR_INIT;
 	struct snapshot snapshot;
@@ -68,7 +73,7 @@ static void test_no_memory_file(const struct options *opts, const char *path, co
 
 	like_macos = true;
 	CHECK_INT(setenv("TMPDIR", dir, 1), 0);
-	CHECK_INT(snapshot_open(opts, path, NULL, &snapshot, &err), 0);
+	CHECK_INT(snapshot_open(&options_link(opts)->snapshot, path, NULL, &snapshot, &err), 0);
 	scoped(mem) char *unpacked = mem_strdup(snapshot.path);
 	CHECK_HAS(unpacked, dir);
 	CHECK(!fstat(snapshot.file.fd, &there) && !stat(unpacked, &again));
@@ -80,14 +85,14 @@ static void test_no_memory_file(const struct options *opts, const char *path, co
 	/* Ctrl-C leaves the folder, without the snapshot; the next command removes it */
 	pid_t pid = fork();
 	if (pid == 0) {
-		snapshot_open(opts, path, NULL, &snapshot, &err);
+		snapshot_open(&options_link(opts)->snapshot, path, NULL, &snapshot, &err);
 		raise(SIGINT);
 		_exit(1);
 	}
 	int status;
 	CHECK_INT(waitpid(pid, &status, 0), pid);
 	CHECK_INT(WEXITSTATUS(status), 130);
-	CHECK_INT(snapshot_open(opts, path, NULL, &snapshot, &err), 0);
+	CHECK_INT(snapshot_open(&options_link(opts)->snapshot, path, NULL, &snapshot, &err), 0);
 	snapshot_release(&snapshot);
 	like_macos = false;
 }
@@ -108,18 +113,18 @@ static void test_no_hash(void)
 	scoped(fd) int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	CHECK_INT(pwrite(fd, file.data, file.size, 0), file.size);
 	CHECK_INT(ftruncate(fd, (off_t)file.size + 8192), 0);
-	CHECK_INT(snapshot_open(&opts, path, NULL, &snapshot, &err), -1);
+	CHECK_INT(snapshot_open(&options_link(&opts)->snapshot, path, NULL, &snapshot, &err), -1);
 	CHECK_HAS(err.text, "no hash");
 	CHECK_HAS(err.hint, "--skip-hash-check");
-	opts.skip_hash_check = true;
+	opts.snapshot.skip_hash_check = true;
 	err = ERR_INIT;
-	CHECK_INT(snapshot_open(&opts, path, NULL, &snapshot, &err), 0);
+	CHECK_INT(snapshot_open(&options_link(&opts)->snapshot, path, NULL, &snapshot, &err), 0);
 	CHECK_INT(snapshot.file.db_size, file.size);
 	CHECK_INT(snapshot.file.facts.revision, 42);
 	snapshot_release(&snapshot);
 	test_no_memory_file(&opts, path, dir);
 	CHECK_INT(ftruncate(fd, (off_t)file.size - 4096), 0);
-	CHECK_INT(snapshot_open(&opts, path, NULL, &snapshot, &err), -1);
+	CHECK_INT(snapshot_open(&options_link(&opts)->snapshot, path, NULL, &snapshot, &err), -1);
 	CHECK_HAS(err.text, "but has only");
 	CHECK_INT(unlink(path), 0);
 	CHECK_INT(rmdir(dir), 0);

@@ -7,6 +7,7 @@
 #include "base/test/check.h"
 #include "db/test/make_db.h"
 #include "plugin/cli/test/captured.h"
+#include "plugin/commands/options.h"
 #include "plugin/snapshot/verify.h"
 
 #include <unistd.h>
@@ -175,13 +176,13 @@ static void test_print(void)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	struct verification v = { .arena = arena, .shown = "prod.db" };
-	const struct options opts = { .output = OUTPUT_TABLE };
+	struct options opts = { .print.output = OUTPUT_TABLE };
 	struct err err = ERR_INIT;
 
 	verify_add(&v, true, "bbolt", "%s", "fine\x1b[2J");
 	verify_add(&v, false, "revision", "%s", "7\nHashKV ok");
 	take_begin(stdout);
-	CHECK_INT(verify_print(&v, &opts, &err), 0);
+	CHECK_INT(verify_print(&v, &opts.print, &err), 0);
 	CHECK_STR(take_end(stdout),
 		  "bbolt             fine^[[2J\nrevision          DAMAGED: 7?HashKV ok\n"
 		  "prod.db is DAMAGED\n");
@@ -225,12 +226,12 @@ static int verify_file(const struct bolt_file *file, struct verification *v, str
 {
 	char path[] = "/tmp/test_verify.XXXXXX";
 	scoped(fd) int fd = mkstemp(path);
-	const struct options opts = { .command = "verify" };
+	struct options opts = { .command = "verify" };
 	struct snapshot snapshot;
 
 	CHECK_INT(write(fd, file->data, file->size + 32), file->size + 32);
 	*err = ERR_INIT;
-	if (snapshot_open_unhashed(&opts, path, NULL, &snapshot, err)) {
+	if (snapshot_open_unhashed(&options_link(&opts)->snapshot, path, NULL, &snapshot, err)) {
 		unlink(path);
 		return -1;
 	}

@@ -10,7 +10,7 @@
 struct made {
 	struct catalog_entry entries[8];
 	struct catalog catalog;
-	const char *saved;
+	const char *saved, *cluster;
 };
 
 /* Each a day older than the one before. */
@@ -29,20 +29,20 @@ static struct recipe *add_snapshot(struct made *m, const char *name, const char 
 }
 
 /* Which are left, and a '+' behind those that --keep-last 1 and the tags keep. */
-static const char *choose_and_decide(struct made *m, const struct options *more, const char **said,
-				     struct err *err)
+static const char *choose_and_decide(struct made *m, const struct prune_settings *more,
+				     const char **said, struct err *err)
 {
 	static char text[100];
 	struct retention_verdict verdicts[8];
-	struct options opts = *more;
+	struct prune_settings settings = *more;
 	size_t len = 0;
 
-	opts.keep_last = "1";
+	settings.last = "1";
 	*err = ERR_INIT;
 	take_begin(stderr);
-	int failed = prune_choose(&opts, &m->catalog, m->saved, err);
+	int failed = prune_choose(&settings, &m->catalog, m->cluster, m->saved, err);
 	*said = take_end(stderr);
-	if (failed || prune_decide(&opts, &m->catalog, verdicts, err))
+	if (failed || prune_decide(&settings, &m->catalog, verdicts, err))
 		return "error";
 	text[0] = '\0';
 	for (size_t i = 0; i < m->catalog.count; i++)
@@ -54,7 +54,7 @@ static const char *choose_and_decide(struct made *m, const struct options *more,
 static void test_clusters(void)
 {
 	struct made m = { .catalog.count = 0 }, two = m, none = m;
-	const struct options all = { .force = true };
+	const struct prune_settings all = { .force = true };
 	const char *said;
 	struct err err;
 
@@ -81,9 +81,10 @@ static void test_clusters(void)
 	CHECK_ERR(err, ERR_UNSAFE, "several clusters: \"kubernetes\" (uid-a) and ");
 	CHECK_HAS(err.text, "(uid-b)");
 	CHECK_HAS(err.hint, "--cluster");
-	CHECK_STR(choose_and_decide(&again, &(struct options){ .cluster_name = "uid-a" }, &said,
-				    &err),
-		  "a1+ a0 ");
+	again.cluster = "uid-a";
+	CHECK_STR(
+		choose_and_decide(&again, &(struct prune_settings){ .force = false }, &said, &err),
+		"a1+ a0 ");
 	CHECK_STR(said, "");
 }
 
@@ -91,7 +92,7 @@ static void test_clusters(void)
 static void test_many_tags(void)
 {
 	struct made m = { .catalog.count = 0 };
-	struct options opts = { .keep_tags = { .items = { "t,x" }, .count = 1 } };
+	struct prune_settings settings = { .tags = { .items = { "t,x" }, .count = 1 } };
 	const char *said;
 	struct err err;
 
@@ -99,10 +100,10 @@ static void test_many_tags(void)
 	struct recipe *recipe = add_snapshot(&m, "a1", "uid-a", 1);
 	while (recipe->tag_count < RECIPE_TAGS_MAX)
 		recipe->tags[recipe->tag_count++] = "t";
-	CHECK_STR(choose_and_decide(&m, &opts, &said, &err), "a2+ a1 ");
+	CHECK_STR(choose_and_decide(&m, &settings, &said, &err), "a2+ a1 ");
 	recipe->tags[RECIPE_TAGS_MAX - 1] = "x";
 	m.catalog.count = 2;
-	CHECK_STR(choose_and_decide(&m, &opts, &said, &err), "a2+ a1+ ");
+	CHECK_STR(choose_and_decide(&m, &settings, &said, &err), "a2+ a1+ ");
 }
 
 static void test_future(void)
@@ -115,7 +116,7 @@ static void test_future(void)
 	add_snapshot(&m, "a2", NULL, 1);
 	add_snapshot(&m, "a1", NULL, 1);
 	m.entries[0].dated_in_future = true;
-	CHECK_STR(choose_and_decide(&m, &(struct options){ .force = true }, &said, &err),
+	CHECK_STR(choose_and_decide(&m, &(struct prune_settings){ .force = true }, &said, &err),
 		  "a2+ a1 ");
 	CHECK_HAS(said, "late is skipped");
 }
@@ -124,7 +125,7 @@ static void test_future(void)
 static void test_copy(void)
 {
 	struct made m = { .catalog.count = 0 }, again;
-	const struct options careful = { .force = false }, force = { .force = true };
+	const struct prune_settings careful = { .force = false }, force = { .force = true };
 	const char *said;
 	struct err err;
 
@@ -157,7 +158,8 @@ static void test_signers(void)
 			add_snapshot(&m, names[k], "uid-a", 1)->signer.ca = ca[k] == '-'   ? NULL
 									    : ca[k] == 'a' ? "aa"
 											   : "xx";
-		CHECK_STR(choose_and_decide(&m, &(struct options){ .force = true }, &said, &err),
+		CHECK_STR(choose_and_decide(&m, &(struct prune_settings){ .force = true }, &said,
+					    &err),
 			  cases[i][2]);
 	}
 }

@@ -63,7 +63,7 @@ sshd_for_programs() {
 	new_key other
 	sshd_serve T_PORT "HostKey $SSHD/host_ecdsa"
 	export T_SSHD=$PID
-	sshd_serve T_PORT_ONE 'MaxSessions 1'
+	sshd_serve T_PORT_ONE 'MaxSessions 1' 'AllowTcpForwarding no'
 	echo "[127.0.0.1]:$T_PORT $(public_key host_ecdsa)" >>"$T_KNOWN"
 	echo "elsewhere $(public_key host)" >"$T_KNOWN_NONE"
 	echo "[127.0.0.1]:$T_PORT $(public_key other)" >"$T_KNOWN_OTHER"

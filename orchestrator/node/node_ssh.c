@@ -12,10 +12,9 @@
 
 enum { COMMAND_MAX = 128 * 1024, ERRORS_MAX = 4096, RETRIES = 5, RETRY_MS = 500 };
 
-#define ROOT_SHELL "env LC_ALL=C sh"
-
-/* The line before a command's own errors; see drop_greeting(). */
-#define ERRORS_BEGIN "etcd-backup: errors begin"
+/* LC_ALL=C makes the messages of commands the same everywhere. */
+static const char plain_shell[] = "exec env LC_ALL=C sh";
+static const char sudo_shell[] = "exec sudo -n -- env LC_ALL=C sh";
 
 struct node_ssh {
 	struct ssh_settings settings;
@@ -59,24 +58,14 @@ static int connect_session(struct node *node, uint64_t deadline, struct err *err
 	return 0;
 }
 
-static int run_line(struct node *node, const char *line, const struct node_input *input,
-		    uint64_t deadline, struct buf *out, struct buf *errs, int *status,
-		    struct err *err)
-{
-	struct node_ssh *impl = node->impl;
-
-	if (connect_session(node, deadline, err))
-		return -1;
-	return ssh_run(impl->ssh, line, input, deadline, out, errs, status, err);
-}
-
 static int probe_sudo(struct node *node, uint64_t deadline, struct err *err)
 {
 	struct node_ssh *impl = node->impl;
 	scoped(buf) struct buf errs = BUF_INIT(ERRORS_MAX);
 	int status;
 
-	if (run_line(node, "sudo -n -- true", NULL, deadline, NULL, &errs, &status, err))
+	if (ssh_run(impl->ssh, plain_shell, "sudo -n -- true", NULL, true, deadline, NULL, &errs,
+		    &status, err))
 		return -1;
 	if (status == 0)
 		return 0;
@@ -93,16 +82,14 @@ static int probe_user(struct node *node, uint64_t deadline, struct err *err)
 {
 	struct node_ssh *impl = node->impl;
 	scoped(buf) struct buf out = BUF_INIT(ERRORS_MAX);
-	scoped(buf) struct buf errs = BUF_INIT(ERRORS_MAX);
 	int status;
 
-	if (run_line(node, "id -u", NULL, deadline, &out, &errs, &status, err))
+	if (ssh_run(impl->ssh, plain_shell, "id -u", NULL, true, deadline, &out, NULL, &status,
+		    err))
 		return -1;
 	if (status)
 		return err_set(err, ERR_REMOTE, "id -u: exit %d", status);
-	buf_trim(&out);
-	const char *last = strrchr(buf_str(&out), '\n'); /* .bashrc may have printed lines first */
-	impl->sudo = strcmp(last ? last + 1 : buf_str(&out), "0") != 0;
+	impl->sudo = strcmp(buf_str(&out), "0\n") != 0;
 	if (impl->sudo && probe_sudo(node, deadline, err))
 		return -1;
 	impl->logged_in_before = true;
@@ -119,35 +106,6 @@ static int ssh_node_open(struct node *node, uint64_t deadline, struct err *err)
 	return impl->logged_in_before ? 0 : probe_user(node, deadline, err);
 }
 
-/*
- * Drops what was printed before the command began: sudo's warnings, a line of .bashrc, a locale
- * that is not installed.
- */
-static void drop_greeting(struct buf *errs)
-{
-	static const char line[] = ERRORS_BEGIN "\n";
-	const char *found = errs->len ? memmem(errs->data, errs->len, line, strlen(line)) : NULL;
-
-	if (found)
-		buf_drop(errs, (size_t)(found - errs->data) + strlen(line));
-}
-
-/* A command with input needs its own channel: the root shell's input carries commands. */
-static int run_with_input(struct node *node, const char *command, const struct node_input *input,
-			  uint64_t deadline, struct buf *out, struct buf *errs, int *status,
-			  struct err *err)
-{
-	struct node_ssh *impl = node->impl;
-	scoped(buf) struct buf line = BUF_INIT(COMMAND_MAX);
-
-	if (buf_addf(&line, "%ssh -c 'echo " ERRORS_BEGIN " >&2; exec \"$@\"' sh %s",
-		     impl->sudo ? "sudo -n -- " : "", command))
-		return err_set(err, ERR_BUG, "the command is too long");
-	int failed = run_line(node, buf_str(&line), input, deadline, out, errs, status, err);
-	drop_greeting(errs);
-	return failed;
-}
-
 static int ssh_node_run(struct node *node, const char *const args[], const struct node_input *input,
 			uint64_t deadline, struct buf *out, struct buf *errs, int *status,
 			struct err *err)
@@ -157,18 +115,13 @@ static int ssh_node_run(struct node *node, const char *const args[], const struc
 
 	if (ssh_node_open(node, deadline, err))
 		return -1;
-	const struct quote_how how = { .shell = !input,
-				       .nice = node->low_priority,
+	const struct quote_how how = { .nice = node->low_priority,
 				       .ionice = node->low_priority && node->ionice,
 				       .seconds = (unsigned)ms_until(deadline) / 1000 + 1 };
 	if (quote_command(args, &how, &line, err))
 		return -1;
-	if (input)
-		return run_with_input(node, buf_str(&line), input, deadline, out, errs, status,
-				      err);
-	return ssh_shell_run(impl->ssh,
-			     impl->sudo ? "exec sudo -n -- " ROOT_SHELL : "exec " ROOT_SHELL,
-			     buf_str(&line), node->read_only, deadline, out, errs, status, err);
+	return ssh_run(impl->ssh, impl->sudo ? sudo_shell : plain_shell, buf_str(&line), input,
+		       node->read_only, deadline, out, errs, status, err);
 }
 
 static int ssh_node_tunnel(struct node *node, const char *host, unsigned port, uint64_t deadline,

@@ -30,9 +30,8 @@ int quote_command(const char *const argv[], const struct quote_how *how, struct 
 {
 	if (!argv[0])
 		return err_set(err, ERR_BUG, "the command is empty");
-	int failed = buf_addf(out, "%stimeout -k 5 %u%s%s", how->shell ? "" : "env LC_ALL=C ",
-			      how->seconds ? how->seconds : 1, how->nice ? " nice -n19" : "",
-			      how->ionice ? " ionice -c3" : "");
+	int failed = buf_addf(out, "timeout -k 5 %u%s%s", how->seconds ? how->seconds : 1,
+			      how->nice ? " nice -n19" : "", how->ionice ? " ionice -c3" : "");
 	for (size_t i = 0; argv[i] && !failed; i++)
 		failed = buf_adds(out, " ") || quote_word(argv[i], out);
 	if (failed)
@@ -40,8 +39,16 @@ int quote_command(const char *const argv[], const struct quote_how *how, struct 
 	return 0;
 }
 
+/* The line itself has no colon after the mark, so its echo is not taken for the end. */
+#define MARKS "s=$?; printf %%s:%%03d %s $s; printf %%s:%%03d %s $s >&2"
+
 int quote_line(const char *command, const char *mark, struct buf *out)
 {
-	return buf_addf(out, "{ %s </dev/null; s=$?; printf %s%%03d $s; printf %s%%03d $s >&2; }\n",
+	return buf_addf(out, "{ %s </dev/null; " MARKS "; }\n", command, mark, mark);
+}
+
+int quote_last_line(const char *command, const char *mark, struct buf *out)
+{
+	return buf_addf(out, "{ :; " MARKS "; read -r s && %s; " MARKS "; exit; }\n", mark, mark,
 			command, mark, mark);
 }

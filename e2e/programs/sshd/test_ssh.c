@@ -19,6 +19,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -156,6 +157,53 @@ static void test_outputs(void)
 		  -1);
 	CHECK_STR(err.text, "sh: exit 3: 1");
 	CHECK_INT(node_run(&node, argv("cat"), deadline_in(30000), NULL, &err), 0);
+	node_ssh_release(&node);
+}
+
+/* A script of several lines arrives as it is, with an input or without. */
+static void test_lines(void)
+{
+	static const char script[] = "# it's a comment\n\nprintf '%s|' 'a\n}\n' \\\n\t\"$1\"\n"
+				     "cat - /dev/fd/3 3<<E\nend\nE\nexit 255\n";
+	const struct node_input input = { .fd = -1, .data = "\nin\n", .len = 4 };
+	struct ssh_settings s = settings("T_PORT", "T_KNOWN");
+	struct node node;
+	struct err err = ERR_INIT;
+
+	CHECK_INT(open_node(&node, &s, &err), 0);
+	for (int i = 0; i < 3; i++) {
+		scoped(buf) struct buf out = BUF_INIT(100), errs = BUF_INIT(100);
+		int status = -1;
+		CHECK_INT(node.ops->run(&node, argv("sh", "-c", script, "sh", "\n"),
+					i == 1 ? &input : NULL, deadline_in(30000), &out, &errs,
+					&status, &err),
+			  0);
+		CHECK_STR(buf_str(&out), i == 1 ? "a\n}\n|\n|\nin\nend\n" : "a\n}\n|\n|end\n");
+		CHECK_STR(buf_str(&errs), "");
+		CHECK_INT(status, 255);
+	}
+	node_ssh_release(&node);
+}
+
+/* An input comes the same way as the commands.  What a command leaves of it must not be run. */
+static void test_input_is_no_command(void)
+{
+	struct ssh_settings s = settings("T_PORT", "T_KNOWN");
+	scoped(mem) char *path = mem_printf("%s/never", env("T_DIR"));
+	scoped(mem) char *text = mem_printf("\ntouch %s\n", path);
+	const struct node_input input = { .fd = -1, .data = text, .len = strlen(text) };
+	scoped(buf) struct buf errs = BUF_INIT(100);
+	struct node node;
+	struct err err = ERR_INIT;
+	int status = -1;
+	bool found = true;
+
+	CHECK_INT(open_node(&node, &s, &err), 0);
+	CHECK_INT(node.ops->run(&node, argv("true"), &input, deadline_in(30000), NULL, &errs,
+				&status, &err),
+		  0);
+	CHECK_INT(node_exists(&node, path, deadline_in(30000), &found, &err), 0);
+	CHECK(!found);
 	node_ssh_release(&node);
 }
 
@@ -479,6 +527,8 @@ static void refused(const char *port, const char *known, enum err_code code, con
 	CHECK_INT(open_node(&node, &s, &err), -1);
 	CHECK_ERR(err, code, s.command ? "" : words);
 	CHECK_HAS(err.hint, s.command ? "" : hint);
+	CHECK_INT(err.cause == CAUSE_UNREACHABLE, code != ERR_HOSTKEY);
+	CHECK(err.cause != CAUSE_NO_ANSWER);
 	node_ssh_release(&node);
 }
 
@@ -508,13 +558,14 @@ static void test_login_refused(void)
 	struct node node;
 	struct err err = ERR_INIT;
 
-	if (by_ssh())
-		return;
 	setenv("SSH_AUTH_SOCK", "/nowhere", 1); /* the agent's key would be accepted */
 	s.key = env("T_KEY_OTHER");
 	CHECK_INT(open_node(&node, &s, &err), -1);
-	CHECK_HAS(err.text, "no key was accepted");
+	CHECK_ERR(err, ERR_SSH, by_ssh() ? "Permission denied" : "no key was accepted");
+	CHECK(err.cause != CAUSE_UNREACHABLE && err.cause != CAUSE_NO_ANSWER);
 	node_ssh_release(&node);
+	if (by_ssh())
+		return;
 	s.key = env("T_KEY_OPEN");
 	CHECK_INT(open_node(&node, &s, &err), -1);
 	CHECK_HAS(err.text, "read by others");
@@ -805,6 +856,7 @@ static void test_no_forwarding(void)
 	struct node node;
 	struct err err = ERR_INIT;
 
+	use_tunnel("T_PORT_ONE");
 	use_tunnel("T_PORT_CHATTY");
 	CHECK_INT(open_node(&node, &s, &err), 0);
 	CHECK_INT(node_write(&node, "", 0, path, 0600, deadline_in(30000), &err), 0);
@@ -812,6 +864,76 @@ static void test_no_forwarding(void)
 	CHECK_ERR(err, ERR_CONFIG, "AllowTcpForwarding local");
 	CHECK_INT(unlink(path), 0);
 	node_ssh_release(&node);
+}
+
+/* How many logins the usual sshd has seen. */
+static int logins(void)
+{
+	scoped(mem) char *path = mem_printf("%s/%s.log", env("SSHD"), env("T_PORT"));
+	scoped(buf) struct buf log = BUF_INIT(MUCH);
+	int count = 0;
+
+	CHECK_INT(file_read_path(path, 0, &log), 0);
+	for (const char *at = buf_str(&log); (at = strstr(at, "Accepted publickey")); at++)
+		count++;
+	return count;
+}
+
+/* Each login may want a touch of the user's key. */
+static void test_one_login(void)
+{
+	struct ssh_settings s = settings("T_PORT", "T_KNOWN");
+	scoped(mem) char *path = mem_printf("%s/once", env("T_DIR"));
+	const int before = logins();
+	struct node node;
+	struct err err = ERR_INIT;
+
+	use_tunnel("T_PORT");
+	CHECK_INT(logins(), before + 1);
+	CHECK_INT(open_node(&node, &s, &err), 0);
+	for (int i = 0; i < 3; i++)
+		CHECK_INT(node_write(&node, "x", 1, path, 0600, deadline_in(30000), &err), 0);
+	node_ssh_release(&node);
+	CHECK_INT(logins(), before + 2);
+}
+
+/* The ssh that holds the connection is killed or stopped. */
+static void test_program_ends(void)
+{
+	struct ssh_settings s = settings("T_PORT", "T_KNOWN");
+	scoped(mem) char *kills = mem_printf("pkill -KILL -P %d -f '[-]MNT'", (int)getpid());
+	scoped(mem) char *stops = mem_printf("pkill -STOP -P %d -f '[-]MNT'", (int)getpid());
+	struct http_carrier carrier;
+	struct node node;
+	struct err err = ERR_INIT;
+
+	if (!by_ssh())
+		return;
+	CHECK_INT(open_node(&node, &s, &err), 0);
+	CHECK_INT(node_run(&node, argv("sh", "-c", kills), deadline_in(30000), NULL, &err), -1);
+	CHECK_INT(err.code, ERR_SSH);
+	CHECK_INT(err.cause, CAUSE_NO_ANSWER);
+	CHECK_INT(node_run(&node, argv("true"), deadline_in(30000), NULL, &err), 0);
+
+	/* between two commands that is no error */
+	CHECK_INT(system(kills), 0);
+	poll(NULL, 0, 1000);
+	CHECK_INT(node_run(&node, argv("true"), deadline_in(30000), NULL, &err), 0);
+
+	CHECK_INT(system(stops), 0);
+	CHECK_INT(node_tunnel(&node, "127.0.0.1", 1, deadline_in(500), &carrier, &err), -1);
+	CHECK_INT(err.code, ERR_TIMEOUT);
+	CHECK_INT(err.cause, CAUSE_NO_ANSWER);
+	CHECK_INT(node_run(&node, argv("true"), deadline_in(30000), NULL, &err), 0);
+	node_ssh_release(&node);
+}
+
+/* After all that, no ssh is left: no child of ours, and no orphan, for they would come to us. */
+static void test_nothing_left(void)
+{
+	scoped(mem) char *finds = mem_printf("! pgrep -a -P %d -r D,R,S,T -x ssh", (int)getpid());
+
+	CHECK_INT(system(finds), 0);
 }
 
 enum { QUIET_MS = 8000 };
@@ -891,16 +1013,19 @@ static void see_line(int level, const char *line)
 static void init_once(void)
 {
 	signal(SIGPIPE, SIG_IGN); /* as the program does */
+	prctl(PR_SET_CHILD_SUBREAPER, 1);
 	log_to(see_line, 6);
 	ssh_init();
 	http_init();
 }
 
 TESTS(TEST(init_once), TEST(test_runs), TEST(test_no_exit_status), TEST(test_statuses),
-      TEST(test_outputs), TEST(test_shell_ends), TEST(test_node_sleeps), TEST(test_one_session),
-      TEST(test_host_key), TEST(test_deadline), TEST(test_endless), TEST(test_files),
-      TEST(test_packed), TEST(test_both_ways), TEST(test_disk_full), TEST(test_chatty),
-      TEST(test_host_keys), TEST(test_key_type), TEST(test_ways), TEST(test_beyond),
-      TEST(test_way_cut), TEST(test_no_way), TEST(test_only_named_keys), TEST(test_new_host),
-      TEST(test_agent), TEST(test_silent_agent), TEST(test_login_refused), TEST(test_sudo_refused),
-      TEST(test_fleet), TEST(test_tunnel), TEST(test_no_forwarding), TEST(test_waiting))
+      TEST(test_outputs), TEST(test_lines), TEST(test_input_is_no_command), TEST(test_shell_ends),
+      TEST(test_node_sleeps), TEST(test_one_session), TEST(test_host_key), TEST(test_deadline),
+      TEST(test_endless), TEST(test_files), TEST(test_packed), TEST(test_both_ways),
+      TEST(test_disk_full), TEST(test_chatty), TEST(test_host_keys), TEST(test_key_type),
+      TEST(test_ways), TEST(test_beyond), TEST(test_way_cut), TEST(test_no_way),
+      TEST(test_only_named_keys), TEST(test_new_host), TEST(test_agent), TEST(test_silent_agent),
+      TEST(test_login_refused), TEST(test_sudo_refused), TEST(test_fleet), TEST(test_tunnel),
+      TEST(test_no_forwarding), TEST(test_one_login), TEST(test_program_ends), TEST(test_waiting),
+      TEST(test_nothing_left))

@@ -410,8 +410,8 @@ static void refused(const char *port, const char *path, const char *known, enum 
 
 static void test_refused(void)
 {
-	refused("T_PORT_NOSFTP", "/tmp", "T_KNOWN", ERR_SSH, "has no SFTP subsystem",
-		"Subsystem sftp");
+	refused("T_PORT_NOSFTP", "/tmp", "T_KNOWN", ERR_SSH,
+		getenv("T_COMMAND") ? "SFTP" : "has no SFTP subsystem", "Subsystem sftp");
 	refused("T_PORT_BADSFTP", "/tmp", "T_KNOWN", ERR_SSH, "the SFTP server has exited",
 		"Subsystem sftp");
 	refused("T_PORT", "/tmp", "T_KNOWN_NONE", ERR_HOSTKEY, "is not known", "ssh-keyscan");

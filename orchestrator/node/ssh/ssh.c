@@ -1,13 +1,13 @@
 /*
  * Opens, keeps alive and closes a session; ssh_session.h explains how libssh2 is called.
- * ssh_run.c, ssh_shell.c, ssh_tunnel.c and ssh_sftp.c use the session.
+ * ssh_shell.c, ssh_tunnel.c and ssh_sftp.c use the session, through ssh_channel.h.
  */
 #include "node/ssh/ssh.h"
 
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "node/ssh/ssh_session.h"
+#include "node/ssh/ssh_channel.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -18,20 +18,12 @@
 #include <unistd.h>
 #include <uv.h>
 
-#ifndef MSG_NOSIGNAL
-#define MSG_NOSIGNAL 0 /* macOS: there the program ignores SIGPIPE */
-#endif
-
 enum {
 	READS = 64, /* libssh2 must return to us after this many reads */
 	/* sshd may close a session that is idle for a few seconds (ClientAliveInterval) */
 	ALIVE_MS = 1000,
 	ALIVE_S = 2,
 	POLL_MS = 250, /* retry this often: libssh2 may have buffered what we wait for */
-	/* sshd refuses a new channel until it has noticed that the last program exited */
-	CHANNEL_WAIT_MS = 2000,
-	WINDOW = 2 * 1024 * 1024, /* bytes that sshd may send before we have read them */
-	PACKET = 32 * 1024,
 	UNSENT_MAX = 64 * 1024 * 1024, /* never reached: see SSH_BACKLOG_LIMIT */
 };
 
@@ -54,12 +46,8 @@ static void *keep_alive(void *arg)
 	while (poll(&closing, 1, ALIVE_MS) <= 0) {
 		int next;
 		pthread_mutex_lock(&ssh->in_use);
-		if (!ssh->broken && !ssh_flush(ssh) && !ssh->unsent.len) {
-			if (ssh->by_command)
-				ssh_master_keep_alive(ssh);
-			else
-				libssh2_keepalive_send(ssh->session, &next);
-		}
+		if (!ssh->broken && !ssh_flush(ssh) && !ssh->unsent.len)
+			libssh2_keepalive_send(ssh->session, &next);
 		pthread_mutex_unlock(&ssh->in_use);
 	}
 	return NULL;
@@ -102,13 +90,14 @@ static struct ssh *try_to_open(const struct ssh_target *target, bool by_command,
 	uv_mutex_init_recursive(&ssh->in_use);
 	ssh->cancel_fd = target->cancel_fd;
 	ssh->deadline = deadline;
-	ssh->by_command = by_command;
+	ssh->driver = by_command ? &ssh_program_driver : &ssh_builtin_driver;
 	*err = ERR_INIT;
-	int failed = by_command ? ssh_login_by_command(ssh, target, err)
+	int failed = by_command ? ssh_login_by_program(ssh, target, err)
 				: ssh_dial(ssh, target, err) || ssh_handshake(ssh, target, err) ||
 					  ssh_login(ssh, target, err);
 	if (!failed) {
-		start_keepalive(ssh);
+		if (!by_command)
+			start_keepalive(ssh);
 		return ssh;
 	}
 	*unsupported =
@@ -157,21 +146,19 @@ int ssh_flush(struct ssh *ssh)
 	return 0;
 }
 
-ssize_t ssh_send(struct ssh *ssh, const void *data, size_t len)
-{
-	if (buf_add(&ssh->unsent, data, len))
-		return -ENOBUFS;
-	int failed = ssh_flush(ssh);
-	return failed ? failed : (ssize_t)len;
-}
-
-/* libssh2's send callback, for both the host and the agent. */
+/*
+ * libssh2's send callback, for both the host and the agent.  Whatever the host's socket does not take
+ * at once is queued, so libssh2 never sees a half-sent packet.  After one it accepts only a repeat of
+ * the same call, yet it replies to sshd's keepalives (ClientAliveInterval) in the middle of others.
+ */
 static ssize_t send_all(libssh2_socket_t fd, const void *data, size_t len, int flags, void **arg)
 {
 	struct ssh *ssh = *arg;
 
-	if (fd == ssh->fd)
-		return ssh_send(ssh, data, len);
+	if (fd == ssh->fd) {
+		int failed = buf_add(&ssh->unsent, data, len) ? -ENOBUFS : ssh_flush(ssh);
+		return failed ? failed : (ssize_t)len;
+	}
 	ssize_t n = send(fd, data, len, flags);
 	return n >= 0 ? n : errno == EINTR ? -EAGAIN : -errno;
 }
@@ -219,22 +206,27 @@ void ssh_call_scoped(struct ssh *const *call)
 	pthread_mutex_unlock(&(*call)->in_use);
 }
 
-bool ssh_wait(struct ssh *ssh, long rc, struct err *err)
+int ssh_poll(const struct ssh *ssh, struct pollfd fds[], nfds_t count, struct err *err)
 {
-	if (rc != LIBSSH2_ERROR_EAGAIN)
-		return false;
-	struct pollfd fds[] = { { ssh->fd, ssh_events(ssh), 0 }, { ssh->cancel_fd, POLLIN, 0 } };
-	int left = ms_until(ssh->deadline);
-	int n = poll(fds, 2, left < POLL_MS ? left : POLL_MS);
-	if (n < 0 && errno != EINTR)
-		return err_errno(err, ERR_SSH, "poll"), false;
-	if (fds[1].revents)
-		return err_set(err, ERR_CANCELLED, "interrupted"), false;
+	int ms = fds[0].revents ? 0 : ms_until(deadline_sooner(ssh->deadline, POLL_MS));
+
+	if (poll(fds, count, ms) < 0 && errno != EINTR)
+		return err_errno(err, ERR_SSH, "poll");
+	if (fds[count - 1].revents)
+		return err_set(err, ERR_CANCELLED, "interrupted");
 	/* time out even if bytes keep arriving: they may never form the answer */
 	if (ms_until(ssh->deadline))
-		return true;
+		return 0;
 	err_set(err, ERR_TIMEOUT, "no answer in time");
-	return err_because(err, CAUSE_NO_ANSWER), false;
+	return err_because(err, CAUSE_NO_ANSWER);
+}
+
+bool ssh_wait(struct ssh *ssh, long rc, struct err *err)
+{
+	struct pollfd fds[] = { { ssh->fd, ssh->unsent.len ? POLLIN | POLLOUT : POLLIN, 0 },
+				{ ssh->cancel_fd, POLLIN, 0 } };
+
+	return rc == LIBSSH2_ERROR_EAGAIN && !ssh_poll(ssh, fds, 2, err);
 }
 
 int ssh_check_limits(const struct ssh *ssh, struct err *err)
@@ -244,13 +236,6 @@ int ssh_check_limits(const struct ssh *ssh, struct err *err)
 	if (poll(&cancel, 1, 0) > 0)
 		return err_set(err, ERR_CANCELLED, "interrupted");
 	return ms_until(ssh->deadline) ? 0 : err_set(err, ERR_TIMEOUT, "not done in time");
-}
-
-int ssh_next_round(struct ssh *ssh, bool moved, struct err *err)
-{
-	bool go_on = moved ? !ssh_check_limits(ssh, err) : ssh_wait(ssh, LIBSSH2_ERROR_EAGAIN, err);
-
-	return go_on ? 0 : ssh_fail(ssh, err, "running a command");
 }
 
 int ssh_fail(struct ssh *ssh, struct err *err, const char *what)
@@ -266,10 +251,7 @@ int ssh_fail(struct ssh *ssh, struct err *err, const char *what)
 	if (rc == LIBSSH2_ERROR_SOCKET_SEND || rc == LIBSSH2_ERROR_SOCKET_RECV ||
 	    rc == LIBSSH2_ERROR_SOCKET_DISCONNECT) {
 		err_set(err, ERR_SSH, "%s: the connection was lost", what);
-		err_because(err, CAUSE_NO_ANSWER);
-		if (ssh->by_command) /* the ssh program may have printed the reason */
-			ssh_add_proxy_error(ssh, err);
-		return -1;
+		return err_because(err, CAUSE_NO_ANSWER);
 	}
 	err_set(err, ERR_SSH, "%s: %s (libssh2 %d)", what,
 		message && *message ? message : "the connection was closed", rc);
@@ -283,57 +265,12 @@ const char *ssh_host_key(const struct ssh *ssh)
 
 bool ssh_by_command(const struct ssh *ssh)
 {
-	return ssh->by_command;
+	return ssh->driver == &ssh_program_driver;
 }
 
-bool ssh_broken(const struct ssh *ssh)
+bool ssh_broken(struct ssh *ssh)
 {
-	return ssh->broken;
-}
-
-LIBSSH2_CHANNEL *ssh_open_channel(struct ssh *ssh, struct err *err)
-{
-	uint64_t retry_until = deadline_in(CHANNEL_WAIT_MS);
-
-	for (;;) {
-		LIBSSH2_CHANNEL *channel;
-		long rc;
-		SSH(ssh, err, rc,
-		    ssh_rc(ssh, channel = libssh2_channel_open_ex(ssh->session, "session", 7,
-								  WINDOW, PACKET, NULL, 0)));
-		if (channel)
-			return channel;
-		if (err->code || rc != LIBSSH2_ERROR_CHANNEL_FAILURE)
-			break;
-		if (ssh->shell) {
-			ssh_shell_close(ssh);
-			retry_until = deadline_in(CHANNEL_WAIT_MS);
-		} else if (!ms_until(retry_until)) {
-			break;
-		}
-		poll(NULL, 0, CHANNEL_WAIT_MS / 100);
-	}
-	ssh_fail(ssh, err, "opening a channel");
-	return NULL;
-}
-
-void ssh_free_channel(struct ssh *ssh, LIBSSH2_CHANNEL *channel)
-{
-	struct err err = ERR_INIT;
-	long rc;
-
-	if (ssh->broken)
-		return;
-	SSH(ssh, &err, rc, libssh2_channel_free(channel));
-	ssh->broken = err.code != ERR_NONE;
-}
-
-void ssh_shut_down(struct ssh *ssh)
-{
-	libssh2_session_set_blocking(ssh->session, 1);
-	libssh2_session_set_timeout(ssh->session, 500);
-	if (ssh->fd >= 0)
-		shutdown(ssh->fd, SHUT_RDWR);
+	return ssh->broken || (ssh_by_command(ssh) && child_ended(&ssh->proxy));
 }
 
 void ssh_close(struct ssh *ssh)
@@ -351,12 +288,16 @@ void ssh_close(struct ssh *ssh)
 			    libssh2_session_disconnect_ex(
 				    ssh->session, SSH_DISCONNECT_BY_APPLICATION, "done", ""));
 		}
-		ssh_shut_down(ssh);
+		/* so that freeing libssh2's objects neither sends nor waits */
+		libssh2_session_set_blocking(ssh->session, 1);
+		libssh2_session_set_timeout(ssh->session, 500);
+		shutdown(ssh->fd, SHUT_RDWR);
 		libssh2_session_free(ssh->session);
 	}
+	ssh->broken = true;
+	ssh_channel_close(&ssh->shell);
 	/* close the socket last: freeing the session reads from it, and its fd could be reused */
 	ssh_disconnect(ssh);
-	free(ssh->shell); /* its channel was freed with the session */
 	buf_release(&ssh->host_key);
 	buf_release(&ssh->unsent);
 	free(ssh);

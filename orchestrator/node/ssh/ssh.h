@@ -1,7 +1,7 @@
 /*
- * ssh: one SSH session to a host (libssh2): open it, run commands, open tunnels, close it.  Every
- * call has a deadline, and ends when the user cancels.  After an error that leaves the session
- * broken (ssh_broken) it can only be closed.
+ * ssh: one SSH session to a host, by libssh2 or the user's ssh: open it, run commands, open tunnels,
+ * close it.  Every call has a deadline, and ends when the user cancels.  After an error that leaves
+ * the session broken (ssh_broken) it can only be closed.
  */
 #pragma once
 
@@ -34,7 +34,8 @@ struct ssh_target {
 	/* argv of a program whose standard input and output lead to the host; NULL: TCP */
 	const char *const *proxy;
 	const char *ssh_command; /* the ssh command that logs in the same way, for hints */
-	/* a shell line that starts ssh as control master on socket $0; NULL: no ssh program */
+	const char *program;     /* the user's ssh with its own arguments, as words for a shell */
+	/* a shell line that starts it as control master on socket $0; NULL: no ssh program */
 	const char *master;
 	/* a feature libssh2 lacks ("": --ssh-command), so `master` logs in; NULL: try libssh2 */
 	const char *unsupported;
@@ -47,30 +48,27 @@ void ssh_init(void);
 /*
  * Connects, checks the host's key against known_hosts, and logs in by public key.  An unknown key
  * is refused, with its fingerprint, unless accept_new.  What libssh2 cannot do, such as
- * certificates, is done by the ssh program (ssh_master.c), with a warning.  NULL: SSH, HOSTKEY,
+ * certificates, is done by the ssh program (ssh_program.c), with a warning.  NULL: SSH, HOSTKEY,
  * CONFIG (a key or known_hosts file), TIMEOUT, CANCELLED.
  */
 struct ssh *ssh_open(const struct ssh_target *target, uint64_t deadline, struct err *err);
 
 /*
- * Runs a command line in the user's shell on the host.  Its output is added to out (NULL: thrown
- * away), its errors to errs.  More than out->max is an error; errs is silently truncated.  0 with
- * *status: the exit code, or 143 when a signal ended it.  -1: SSH (also when the exit status does
- * not arrive), REMOTE, FILE (the input cannot be read), TIMEOUT, CANCELLED.
+ * Runs a command line on the host; it may have several lines.  Its output is added to out (NULL:
+ * thrown away), its errors to errs.  More than out->max is an error; errs is silently truncated.
+ *
+ * One shell runs all commands, until one has an input or names another `program`.  That is a line
+ * for the user's shell, borrowed for the session, that becomes a POSIX shell reading commands from its
+ * standard input.  A command must leave no process behind that has its outputs open.  read_only: it
+ * changes nothing on the host.  That saves a round trip: before any other command the host is asked
+ * whether it still answers.
+ *
+ * 0 with *status, as the shell's $?.  -1: SSH (also when the exit status does not arrive), REMOTE,
+ * FILE (the input cannot be read), TIMEOUT, CANCELLED.
  */
-int ssh_run(struct ssh *ssh, const char *command, const struct node_input *input, uint64_t deadline,
-	    struct buf *out, struct buf *errs, int *status, struct err *err);
-
-/*
- * As ssh_run without an input, but much cheaper: one shell runs all these commands, until the
- * session is closed.  `program` starts it: a command line for the user's shell that becomes a POSIX
- * shell reading commands from its standard input.  A command must leave no process behind that has
- * its outputs open.  read_only: it changes nothing on the host.  That saves a round trip: before
- * any other command the host is asked whether it still answers.
- */
-int ssh_shell_run(struct ssh *ssh, const char *program, const char *command, bool read_only,
-		  uint64_t deadline, struct buf *out, struct buf *errs, int *status,
-		  struct err *err);
+int ssh_run(struct ssh *ssh, const char *program, const char *command,
+	    const struct node_input *input, bool read_only, uint64_t deadline, struct buf *out,
+	    struct buf *errs, int *status, struct err *err);
 
 /* A connection from the host to host:port; one at a time.  See node_tunnel. */
 int ssh_tunnel(struct ssh *ssh, const char *host, unsigned port, uint64_t deadline,
@@ -86,8 +84,8 @@ const char *ssh_host_key(const struct ssh *ssh);
 /* Whether the ssh program logged in, rather than libssh2. */
 bool ssh_by_command(const struct ssh *ssh);
 
-/* Whether an error has made the session unusable. */
-bool ssh_broken(const struct ssh *ssh);
+/* Whether an error has made the session unusable, or the ssh program has exited. */
+bool ssh_broken(struct ssh *ssh);
 
 /* Ends the session and frees it, within a second or two; NULL is allowed. */
 void ssh_close(struct ssh *ssh);

@@ -320,18 +320,18 @@ static const char *ssh_command(const char *program, const struct ssh_settings *s
 
 /*
  * Builds ssh_target.master.  It never prompts, and detects a dead node after two minutes.  These
- * options override the user's configuration files.
+ * options override the user's configuration files.  Below INFO it would not log why a tunnel fails.
  */
 static const char *master_command(const struct ssh_settings *settings, const char *host,
-				  bool accept_new, struct arena *arena)
+				  const struct ssh_target *to, struct arena *arena)
 {
-	const char *program = arena_printf(
-		arena,
-		"exec %s -MNT -S \"$0\" -oControlPersist=no -oClearAllForwardings=yes "
-		"-oBatchMode=yes -oStrictHostKeyChecking=%s -oConnectTimeout=10 "
-		"-oServerAliveInterval=15 -oServerAliveCountMax=8%s",
-		settings->command ? settings->command : "ssh", accept_new ? "accept-new" : "yes",
-		settings->known_hosts ? " -oGlobalKnownHostsFile=/dev/null" : "");
+	const char *program =
+		arena_printf(arena,
+			     "exec %s -MNT -S \"$0\" -oControlPersist=no -oClearAllForwardings=yes "
+			     "-oBatchMode=yes -oStrictHostKeyChecking=%s -oConnectTimeout=10 "
+			     "-oServerAliveInterval=15 -oServerAliveCountMax=8 -oLogLevel=INFO%s",
+			     to->program, to->accept_new ? "accept-new" : "yes",
+			     settings->known_hosts ? " -oGlobalKnownHostsFile=/dev/null" : "");
 
 	return ssh_command(program, settings, host, arena);
 }
@@ -379,8 +379,9 @@ static int make_target(const struct ssh_settings *settings, const char *host,
 	to->identities_only = options->identities_only && !settings->key;
 	to->known_hosts = make_list(arena, known);
 	to->accept_new = options->accept_new;
+	to->program = settings->command ? settings->command : "ssh";
 	if (ssh || settings->command)
-		to->master = master_command(settings, host, to->accept_new, arena);
+		to->master = master_command(settings, host, to, arena);
 	/* without the ssh program, libssh2 tries anyway: the key alone may be accepted */
 	to->unsupported = !to->master                                      ? NULL
 			  : settings->command                              ? ""

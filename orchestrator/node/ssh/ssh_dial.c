@@ -191,8 +191,7 @@ static int connect_by_tcp(const struct ssh *ssh, const struct ssh_target *target
 	return fd;
 }
 
-/* Standard error goes to a pipe that is only read after a failure; any overflow is lost. */
-int ssh_start_program(struct ssh *ssh, const char *const *argv, struct err *err)
+int ssh_start_program(const char *const *argv, struct child *child, int *errors_fd, struct err *err)
 {
 	static const char *const no_dialog[] = { "SSH_ASKPASS_REQUIRE=never",
 						 "SSH_ASKPASS=/bin/false", NULL };
@@ -201,7 +200,7 @@ int ssh_start_program(struct ssh *ssh, const char *const *argv, struct err *err)
 
 	if (uv_pipe(errors, UV_NONBLOCK_PIPE, UV_NONBLOCK_PIPE))
 		return err_errno(err, ERR_BUG, "pipe");
-	ssh->proxy_errors = errors[0];
+	*errors_fd = errors[0];
 	/* programs expect an input and output that block */
 	if (uv_socketpair(SOCK_STREAM, 0, ends, UV_NONBLOCK_PIPE, 0)) {
 		close(errors[1]);
@@ -213,7 +212,7 @@ int ssh_start_program(struct ssh *ssh, const char *const *argv, struct err *err)
 					 .input_fd = ends[1],
 					 .output_fd = ends[1],
 					 .error_fd = errors[1] };
-	int failed = child_start(&request, &ssh->proxy, err);
+	int failed = child_start(&request, child, err);
 	close(ends[1]);
 	close(errors[1]);
 	if (!failed)
@@ -224,8 +223,9 @@ int ssh_start_program(struct ssh *ssh, const char *const *argv, struct err *err)
 
 int ssh_dial(struct ssh *ssh, const struct ssh_target *target, struct err *err)
 {
-	ssh->fd = target->proxy ? ssh_start_program(ssh, target->proxy, err)
-				: connect_by_tcp(ssh, target, err);
+	ssh->fd = target->proxy
+			  ? ssh_start_program(target->proxy, &ssh->proxy, &ssh->proxy_errors, err)
+			  : connect_by_tcp(ssh, target, err);
 	return ssh->fd < 0 ? -1 : 0;
 }
 
@@ -280,4 +280,9 @@ void ssh_disconnect(struct ssh *ssh)
 	child_stop(&ssh->proxy, GRACE_MS);
 	if (ssh->proxy_errors >= 0)
 		close(ssh->proxy_errors);
+	if (ssh->folder)
+		file_remove_tree(ssh->folder);
+	free(ssh->folder);
+	free(ssh->socket);
+	free(ssh->share);
 }

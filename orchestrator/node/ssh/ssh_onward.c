@@ -4,7 +4,7 @@
  */
 #include "base/mem.h"
 #include "node/quote.h"
-#include "node/ssh/ssh_session.h"
+#include "node/ssh/ssh_channel.h"
 
 #include <string.h>
 
@@ -18,89 +18,52 @@ static const char script[] = "[ $((BASH_VERSINFO[0] * 100 + BASH_VERSINFO[1])) -
 			     "exec 3<>\"/dev/tcp/$0/$1\" 4<&0; s=$?; echo -n \"" MARK "$s\"; "
 			     "[ $s = 0 ] || exit; cat <&4 >&3 & cat <&3 & wait -n; kill $(jobs -p)";
 
-/* 1: connected, 0: nobody listens there, -1: err. */
-static int read_outcome(struct ssh *ssh, LIBSSH2_CHANNEL *channel, struct err *err)
+static enum ssh_opened read_outcome(struct ssh_channel *channel, struct err *err)
 {
-	for (size_t found = 0; found <= strlen(MARK);) {
+	for (size_t found = 0;;) {
 		char c;
-		long rc;
-		SSH(ssh, err, rc,
-		    ssh_again_unless_ended(channel, libssh2_channel_read(channel, &c, 1)));
-		if (err->code || rc < 0)
-			return ssh_fail(ssh, err, "opening a tunnel");
-		if (rc == 0)
+		ssize_t n = ssh_channel_read(channel, &c, 1, err);
+		if (n == SSH_ENDED)
 			return err_set(
 				err, ERR_CONFIG,
 				"sshd on the node forbids TCP forwarding, and the fallback through "
 				"bash failed: set 'AllowTcpForwarding local' in its sshd_config");
-		if (found == strlen(MARK))
-			return c == '0';
-		found = c == MARK[found] ? found + 1 : c == MARK[0];
+		if (n > 0 && found == strlen(MARK))
+			return c == '0' ? SSH_OPENED : SSH_NOBODY;
+		if (n > 0)
+			found = c == MARK[found] ? found + 1 : c == MARK[0];
+		if (n < 0 || (n ? ssh_check_limits(channel->ssh, err)
+				: ssh_channel_wait(channel, false, -1, err)))
+			return ssh_fail(channel->ssh, err, "opening a tunnel");
 	}
-	return -1;
 }
 
-static int start_bash(struct ssh *ssh, LIBSSH2_CHANNEL *channel, const char *host, unsigned port,
-		      struct err *err)
+static enum ssh_opened connect_by_bash(struct ssh *ssh, const char *host, unsigned port,
+				       struct ssh_channel **out, struct err *err)
 {
 	scoped(buf) struct buf line = BUF_INIT(COMMAND_MAX);
-	long rc;
 
 	if (buf_adds(&line, "exec bash -c ") || quote_word(script, &line) || buf_adds(&line, " ") ||
 	    quote_word(host, &line) || buf_addf(&line, " %u", port))
 		return err_set(err, ERR_BUG, "the host name is too long");
-	SSH(ssh, err, rc,
-	    libssh2_channel_process_startup(channel, "exec", 4, line.data, (unsigned)line.len));
-	if (!err->code && !rc) /* unread stderr data would hide the channel's EOF */
-		SSH(ssh, err, rc,
-		    libssh2_channel_handle_extended_data2(channel,
-							  LIBSSH2_CHANNEL_EXTENDED_DATA_IGNORE));
-	return err->code || rc ? ssh_fail(ssh, err, "opening a tunnel") : 0;
+	if (ssh_channel_open(ssh, SSH_COMMAND, line.data, 0, out, err))
+		return SSH_FAILED;
+	return read_outcome(*out, err);
 }
 
-static void cannot_connect(const char *host, unsigned port, struct err *err)
+struct ssh_channel *ssh_connect_onward(struct ssh *ssh, const char *host, unsigned port,
+				       struct err *err)
 {
-	err_set(err, ERR_SSH, "cannot connect to %s port %u from the node", host, port);
-	err_because(err, CAUSE_UNREACHABLE);
-}
+	struct ssh_channel *channel = NULL;
+	enum ssh_opened opened = ssh_channel_open(ssh, SSH_TCP, host, port, &channel, err);
 
-static LIBSSH2_CHANNEL *connect_by_bash(struct ssh *ssh, const char *host, unsigned port,
-					struct err *err)
-{
-	LIBSSH2_CHANNEL *channel = ssh_open_channel(ssh, err);
-
-	if (!channel)
-		return NULL;
-	int connected =
-		start_bash(ssh, channel, host, port, err) ? -1 : read_outcome(ssh, channel, err);
-	if (connected > 0)
-		return channel;
-	if (connected == 0)
-		cannot_connect(host, port, err);
-	ssh_free_channel(ssh, channel);
-	return NULL;
-}
-
-LIBSSH2_CHANNEL *ssh_connect_onward(struct ssh *ssh, const char *host, unsigned port,
-				    struct err *err)
-{
-	LIBSSH2_CHANNEL *channel;
-	char *message = NULL;
-	long rc;
-
-	SSH(ssh, err, rc,
-	    ssh_rc(ssh, channel = libssh2_channel_direct_tcpip_ex(ssh->session, host, (int)port,
-								  "127.0.0.1", 22)));
-	if (channel)
-		return channel;
-	if (err->code || rc != LIBSSH2_ERROR_CHANNEL_FAILURE) {
-		ssh_fail(ssh, err, "opening a tunnel");
-		return NULL;
+	if (opened == SSH_REFUSED)
+		opened = connect_by_bash(ssh, host, port, &channel, err);
+	if (opened == SSH_NOBODY) {
+		err_set(err, ERR_SSH, "cannot connect to %s port %u from the node", host, port);
+		err_because(err, CAUSE_UNREACHABLE);
 	}
-	/* the session itself is good */
-	libssh2_session_last_error(ssh->session, &message, NULL, 0);
-	if (message && strstr(message, "prohibited"))
-		return connect_by_bash(ssh, host, port, err);
-	cannot_connect(host, port, err);
-	return NULL;
+	if (opened != SSH_OPENED)
+		ssh_channel_close(&channel);
+	return channel;
 }

@@ -25,11 +25,15 @@
 #include "node/ssh/ssh.h"
 
 #include <libssh2.h>
-#include <libssh2_sftp.h>
 #include <poll.h>
 #include <pthread.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/socket.h>
+
+#ifndef MSG_NOSIGNAL
+#define MSG_NOSIGNAL 0 /* macOS: there the program ignores SIGPIPE */
+#endif
 
 enum {
 	SSH_CHUNK = 64 * 1024,            /* bytes that are read or sent at a time */
@@ -37,11 +41,12 @@ enum {
 };
 
 struct ssh_tunnel;
-struct ssh_shell;
+struct ssh_channel;
 
 struct ssh {
-	LIBSSH2_SESSION *session;
-	int fd;             /* the socket to the host, or to `proxy` */
+	const struct ssh_driver *driver;
+	LIBSSH2_SESSION *session; /* NULL with the ssh program */
+	int fd;                   /* the socket to the host, or to `proxy` */
 	struct child proxy; /* the program that connects us: ProxyJump, ProxyCommand, or `master` */
 	/* a pipe from the proxy's standard error; -1: no proxy */
 	int proxy_errors;
@@ -54,11 +59,13 @@ struct ssh {
 	unsigned reads;             /* counts reads from the socket */
 	bool broken;                /* a call failed half-way: the session can only be closed */
 	struct ssh_tunnel *tunnel;  /* NULL: none is open */
-	struct ssh_shell *shell;    /* NULL: none is open */
+	struct ssh_channel *shell;  /* NULL: none is open */
+	const char *shell_program;  /* what has started it */
 	struct buf host_key;        /* "ssh-ed25519 AAAA..." */
 	const char *unsupported;    /* the feature libssh2 lacks, if the login failed on one */
-	bool by_command;            /* see ssh_master.c */
-	struct buf unsent;          /* bytes the socket has not taken yet; see ssh_send() */
+	struct buf unsent;          /* bytes the socket has not taken yet; see send_all() */
+	/* with the ssh program: a private folder, the master's socket in it, a shell line to use that */
+	char *folder, *socket, *share;
 };
 
 #define SSH_HINT_BLOCKED                                                             \
@@ -68,21 +75,8 @@ struct ssh {
 /* Makes ssh->session, which never blocks.  Nothing is sent. */
 void ssh_start_session(struct ssh *ssh);
 
-/*
- * Queues whatever the socket does not take at once in ssh->unsent, so libssh2 never sees a
- * half-sent packet.  After one it accepts only a repeat of the same call, yet it replies to sshd's
- * keepalives (ClientAliveInterval) in the middle of other calls.  Returns len, or -errno.
- */
-ssize_t ssh_send(struct ssh *ssh, const void *data, size_t len);
-
 /* Sends as much of ssh->unsent as the socket takes without blocking.  0 or -errno. */
 int ssh_flush(struct ssh *ssh);
-
-/* What to wait for at the socket, for poll(2). */
-static inline short ssh_events(const struct ssh *ssh)
-{
-	return ssh->unsent.len ? POLLIN | POLLOUT : POLLIN;
-}
 
 /*
  * Begins a call: sets its deadline and clears err->code.  This is a declaration; it locks the
@@ -106,15 +100,15 @@ static inline int ssh_rc(const struct ssh *ssh, const void *returned)
 	return returned ? 0 : libssh2_session_last_errno(ssh->session);
 }
 
-/* libssh2 answers 0 at the end of a channel, but also when nothing can be read or written now. */
-static inline long ssh_again_unless_ended(LIBSSH2_CHANNEL *channel, long rc)
-{
-	return rc == 0 && !libssh2_channel_eof(channel) ? LIBSSH2_ERROR_EAGAIN : rc;
-}
+/*
+ * Waits a moment for these descriptors, unless the first has revents already.  The last is cancel_fd.
+ * -1: TIMEOUT, CANCELLED, SSH.
+ */
+int ssh_poll(const struct ssh *ssh, struct pollfd fds[], nfds_t count, struct err *err);
 
 /*
- * The one place that waits.  True: call libssh2 again.  False: the call has ended and rc is its
- * answer; or err is set (TIMEOUT, CANCELLED, SSH).
+ * True: call libssh2 again.  False: the call has ended and rc is its answer; or err is set, as by
+ * ssh_poll().
  */
 bool ssh_wait(struct ssh *ssh, long rc, struct err *err);
 
@@ -122,28 +116,10 @@ bool ssh_wait(struct ssh *ssh, long rc, struct err *err);
 int ssh_check_limits(const struct ssh *ssh, struct err *err);
 
 /*
- * Between two rounds of a loop that sends and receives: waits for the socket if this round has
- * `moved` nothing.  -1: TIMEOUT, CANCELLED, SSH; the session is broken.
- */
-int ssh_next_round(struct ssh *ssh, bool moved, struct err *err);
-
-/*
  * After a call that failed: marks the session as broken, and puts `what` and libssh2's last error
  * into err, or `what` before the reason that err has.  Returns -1.
  */
 int ssh_fail(struct ssh *ssh, struct err *err, const char *what);
-
-/*
- * Opens a channel for a program.  If sshd allows only one (MaxSessions), the root shell is closed
- * first.  NULL: SSH, TIMEOUT, CANCELLED.
- */
-LIBSSH2_CHANNEL *ssh_open_channel(struct ssh *ssh, struct err *err);
-
-/* Frees a channel.  On a broken session it does nothing: ssh_close() frees the channel then. */
-void ssh_free_channel(struct ssh *ssh, LIBSSH2_CHANNEL *channel);
-
-/* Shuts the socket down, so that freeing libssh2's objects neither sends nor waits. */
-void ssh_shut_down(struct ssh *ssh);
 
 /* --- the steps of ssh_open, in their order; 0 or -1 */
 
@@ -163,51 +139,21 @@ int ssh_handshake(struct ssh *ssh, const struct ssh_target *target, struct err *
 int ssh_login(struct ssh *ssh, const struct ssh_target *target, struct err *err);
 
 /*
- * Replaces the three steps above: the ssh program (target->master) logs in, and ssh->session speaks
- * through it.  SSH, HOSTKEY, TIMEOUT, CANCELLED, REMOTE (no program).
+ * Replaces the three steps above: the ssh program (target->master) logs in.  SSH, HOSTKEY, TIMEOUT,
+ * CANCELLED, REMOTE (no program).
  */
-int ssh_login_by_command(struct ssh *ssh, const struct ssh_target *target, struct err *err);
-
-/* Sends a packet that sshd ignores, to keep the ssh program's session open. */
-void ssh_master_keep_alive(struct ssh *ssh);
+int ssh_login_by_program(struct ssh *ssh, const struct ssh_target *target, struct err *err);
 
 /*
- * Starts a proxy program, with prompts disabled.  Returns our end of its standard input and output;
- * its errors go to ssh->proxy_errors.  -1: REMOTE, BUG.
+ * Starts a program, with prompts disabled.  Returns our end of its standard input and output.  Its
+ * errors go to the pipe *errors_fd, which the caller closes even after a failure; what does not fit
+ * there is lost.  Neither blocks.  -1: REMOTE, BUG.
  */
-int ssh_start_program(struct ssh *ssh, const char *const *argv, struct err *err);
+int ssh_start_program(const char *const *argv, struct child *child, int *errors_fd,
+		      struct err *err);
 
 /* Appends the proxy program's error message, if any, to err.  A refusal is CAUSE_DENIED. */
 void ssh_add_proxy_error(const struct ssh *ssh, struct err *err);
 
 /* Closes the socket and ends the proxy program. */
 void ssh_disconnect(struct ssh *ssh);
-
-/* --- running commands */
-
-/*
- * Adds what a command printed to `to` (NULL: thrown away).  What does not fit is thrown away if
- * `cut` is set; else it is an error (REMOTE).
- */
-int ssh_keep_output(struct buf *to, bool cut, const char *data, size_t len, struct err *err);
-
-/* Fails (-1) for a channel that closed without an exit status; marks the session as broken. */
-int ssh_no_exit_status(struct ssh *ssh, struct err *err);
-
-/*
- * Opens a channel that connects from the host to host:port.  NULL: SSH (nobody listens there),
- * CONFIG (the host forbids it), TIMEOUT, CANCELLED.
- */
-LIBSSH2_CHANNEL *ssh_connect_onward(struct ssh *ssh, const char *host, unsigned port,
-				    struct err *err);
-
-/* Ends the root shell. */
-void ssh_shell_close(struct ssh *ssh);
-
-/*
- * Renames a file over an existing one (posix-rename@openssh.com).  0 with *status: the server's
- * answer, LIBSSH2_FX_OK or why not.  If `from` is NULL, it only checks that the server responds.
- * -1: SSH, TIMEOUT, CANCELLED, and the session is broken.
- */
-int ssh_posix_rename(struct ssh *ssh, const char *from, const char *to, unsigned long *status,
-		     struct err *err);

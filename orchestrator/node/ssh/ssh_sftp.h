@@ -1,6 +1,6 @@
 /*
  * ssh_sftp: files on the host of an SSH session, by its SFTP subsystem.  A call ends with TIMEOUT
- * when nothing has moved for stall_ms.
+ * when an answer takes longer than stall_ms.
  *
  * Errors: REMOTE when the server refused; ssh_sftp_answer() says why, and the session is still
  * good.  After SSH, TIMEOUT and CANCELLED the session is broken and can only be closed.  The texts
@@ -15,8 +15,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Read and write at least this much at a time: then libssh2 sends several requests at once. */
-enum { SSH_SFTP_CHUNK = 256 * 1024 };
+/* Bytes in one request.  With its head that fits into one SSH packet, and every server takes it. */
+enum { SSH_SFTP_CHUNK = 32000 };
 
 struct ssh_sftp;
 struct ssh_sftp_file;
@@ -63,28 +63,31 @@ int ssh_sftp_room(struct ssh_sftp *sftp, const char *path, uint64_t *out, struct
  * Calls `each` for every entry of a directory, including "." and "..".  `each` must not use this
  * sftp; if it returns -1, the listing stops and fails.
  */
-int ssh_sftp_list(struct ssh_sftp *sftp, const char *path,
-		  int (*each)(void *arg, const char *name, const struct ssh_sftp_facts *facts,
-			      struct err *err),
-		  void *arg, struct err *err);
+typedef int ssh_sftp_each(void *arg, const char *name, const struct ssh_sftp_facts *facts,
+			  struct err *err);
+int ssh_sftp_list(struct ssh_sftp *sftp, const char *path, ssh_sftp_each *each, void *arg,
+		  struct err *err);
 
 /* Open a new file for writing, which must not exist, or an existing one for reading. */
 struct ssh_sftp_file *ssh_sftp_create(struct ssh_sftp *sftp, const char *path, unsigned mode,
 				      struct err *err);
 struct ssh_sftp_file *ssh_sftp_read_open(struct ssh_sftp *sftp, const char *path, struct err *err);
 
+/* Appends, without waiting for the server.  So a later call may report that it has failed. */
+int ssh_sftp_write(struct ssh_sftp_file *file, const void *data, size_t len, struct err *err);
+
 /*
- * Writes a prefix of data: *taken bytes (at least 1) were acknowledged.  The rest may already be in
- * flight, so the next call must begin with the same bytes.
+ * Completes all writes, and syncs the file to the server's disk.  0 with *done false: it is written,
+ * but the server cannot sync.
  */
-int ssh_sftp_write(struct ssh_sftp_file *file, const void *data, size_t len, size_t *taken,
-		   struct err *err);
-
-/* Reads up to `size` bytes; *got is 0 at the end. */
-int ssh_sftp_read(struct ssh_sftp_file *file, void *out, size_t size, size_t *got, struct err *err);
-
-/* Syncs the file to the server's disk.  0 with *done false: the server cannot do that. */
 int ssh_sftp_sync(struct ssh_sftp_file *file, bool *done, struct err *err);
 
-/* Closes and frees it, within two seconds; NULL is allowed. */
+/*
+ * Reads the next piece of a file that should have `size` bytes; *got is 0 at the end.  Of a longer
+ * file it reads more than that, but maybe not all.
+ */
+int ssh_sftp_read(struct ssh_sftp_file *file, uint64_t size, char out[SSH_SFTP_CHUNK], size_t *got,
+		  struct err *err);
+
+/* Closes and frees it; waits at most two seconds for each answer.  NULL is allowed. */
 void ssh_sftp_file_close(struct ssh_sftp_file *file);

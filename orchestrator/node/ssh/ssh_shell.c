@@ -1,234 +1,216 @@
 /*
- * ssh_shell: a root shell that stays open and gets one command after the other on its standard
- * input.  A channel for each command would start seven programs on the node, two of them sshd and
- * sudo, and take three round trips.  This way it is three programs and at most two round trips.
+ * ssh_shell: a shell that stays open and gets one command after the other on its standard input.
+ * A channel for each command would start seven programs on the node, two of them sshd and sudo, and
+ * take three round trips.  This way it is three programs and at most two round trips.  And the
+ * user's login shell, which may not be a POSIX shell, never sees a command.
  *
  * The shell ends each of a command's two outputs with a random mark and the exit status; see
- * quote_line().
+ * quote_line().  A command with input gets the rest of the shell's input, and so is its last.
  */
 #include "base/digest.h"
 #include "base/mem.h"
+#include "node/node.h"
 #include "node/quote.h"
-#include "node/ssh/ssh_session.h"
+#include "node/ssh/ssh_channel.h"
 
-#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 enum {
 	MARK_BYTES = 16,
-	MARK = 2 * MARK_BYTES,
+	MARK = 2 * MARK_BYTES + 1, /* in hex, and a colon */
 	END = MARK + 3,
+	READ_MAX = 16 * 1024,
 	LINE_MAX_BYTES = 512 * 1024,
-	ERRORS_MAX = 4096
 };
 
-struct ssh_shell {
-	LIBSSH2_CHANNEL *channel;
-	char mark[MARK + 1];
-};
-
-/* One of a command's outputs.  Its last bytes are held back: they may be the mark. */
+/* One of a command's outputs.  Its last bytes are held back: they may begin the mark. */
 struct output {
 	struct buf *to; /* NULL: thrown away */
-	bool cut;       /* truncate excess output instead of failing */
-	char held[END];
-	size_t held_len;
-	bool ended;
+	bool begun, ended;
+	int status;
+	size_t len;
+	char held[END + READ_MAX];
 };
 
-enum outcome { FAILED = -1, SHELL_ENDED, COMMAND_ENDED };
+/* What is sent to the shell, and what comes back until the next marks. */
+struct exchange {
+	char mark[MARK + 1];
+	const char *unsent;
+	size_t unsent_len;
+	const struct node_input *input; /* follows `unsent`; NULL: nothing more does */
+	uint64_t left;                  /* of the input */
+	struct output outputs[2];
+	char chunk[SSH_CHUNK];
+};
 
-static int output_add(struct output *output, const char *data, size_t len, struct err *err)
+enum outcome { FAILED = -1, SHELL_ENDED, MARKED };
+
+static int read_input(struct exchange *x, struct err *err)
 {
-	size_t all = output->held_len + len, keep = all < END ? all : END;
-	size_t of_held = all - keep < output->held_len ? all - keep : output->held_len;
-	size_t of_data = all - keep - of_held;
+	struct pollfd ready = { x->input->fd, POLLIN, 0 };
+	ssize_t n = (ssize_t)x->left;
 
-	if (ssh_keep_output(output->to, output->cut, output->held, of_held, err) ||
-	    ssh_keep_output(output->to, output->cut, data, of_data, err))
-		return -1;
-	memmove(output->held, output->held + of_held, output->held_len - of_held);
-	memcpy(output->held + output->held_len - of_held, data + of_data, len - of_data);
-	output->held_len = keep;
+	x->unsent = ready.fd < 0 ? x->input->data : x->chunk;
+	if (ready.fd >= 0 && poll(&ready, 1, 0) <= 0)
+		return 0;
+	if (ready.fd >= 0)
+		n = read(ready.fd, x->chunk, x->left < SSH_CHUNK ? (size_t)x->left : SSH_CHUNK);
+	if (n < 0)
+		return err_errno(err, ERR_FILE, "cannot read the data to upload");
+	if (n == 0 && x->input->len != UINT64_MAX)
+		return err_set(err, ERR_FILE, "the data to upload ended early");
+	x->unsent_len = (size_t)n;
+	x->left = n ? x->left - (size_t)n : 0;
 	return 0;
 }
 
-static bool ends_with_mark(const struct output *output, const char *mark)
+/* Positive: something was sent, 0: nothing now, -1: err. */
+static ssize_t send_some(struct ssh *ssh, struct exchange *x, struct err *err)
 {
-	const char *status = output->held + MARK;
+	ssize_t n = 0;
 
-	return output->held_len == END && memcmp(output->held, mark, MARK) == 0 &&
-	       isdigit((unsigned char)status[0]) && isdigit((unsigned char)status[1]) &&
-	       isdigit((unsigned char)status[2]);
+	if (!x->unsent_len && x->left && read_input(x, err))
+		return -1;
+	if (x->unsent_len) {
+		n = ssh->driver->write(ssh->shell, x->unsent, x->unsent_len);
+		x->unsent += n > 0 ? n : 0;
+		x->unsent_len -= n > 0 ? (size_t)n : 0;
+	} else if (x->input && !x->left) {
+		x->input = NULL;
+		n = ssh->driver->end_input(ssh->shell, err);
+	}
+	return n < 0 ? ssh_fail(ssh, err, "sending a command") : n;
 }
 
-/* 1: got some, 0: nothing now, -1: err. */
-static int read_output(struct ssh *ssh, int stream, struct output *output, struct err *err)
+/* As the driver's `read`.  Too many errors are cut, for their beginning has the reason. */
+static ssize_t read_output(struct ssh *ssh, struct exchange *x, int stream, struct err *err)
 {
-	char chunk[16 * 1024];
+	struct output *o = &x->outputs[stream];
+	ssize_t n = ssh->driver->read(ssh->shell, stream, o->held + o->len, READ_MAX, err);
 
-	if (output->ended)
-		return 0;
-	ssize_t n = libssh2_channel_read_ex(ssh->shell->channel, stream, chunk, sizeof(chunk));
-	if (n == LIBSSH2_ERROR_EAGAIN || n == 0)
-		return 0;
-	if (n < 0)
+	if (n == -1)
 		return ssh_fail(ssh, err, "reading the command's output");
-	int failed = output_add(output, chunk, (size_t)n, err);
-	mem_wipe(chunk, (size_t)n); /* the output may be a private key */
-	output->ended = !failed && ends_with_mark(output, ssh->shell->mark);
-	return failed ? -1 : 1;
+	if (n <= 0 || o->ended)
+		return n;
+	o->begun = true;
+	o->len += (size_t)n;
+	const char *mark = memmem(o->held, o->len, x->mark, MARK);
+	size_t done = mark ? (size_t)(mark - o->held) : o->len > END ? o->len - END : 0;
+	size_t room = o->to ? o->to->max - o->to->len : 0;
+	if (o->to && done && buf_add(o->to, o->held, stream && done > room ? room : done))
+		return err_set(err, ERR_REMOTE, "the command printed more than %zu bytes",
+			       o->to->max);
+	memmove(o->held, o->held + done, o->len - done);
+	o->len -= done;
+	o->ended = mark && o->len >= END;
+	if (o->ended) {
+		o->held[END] = '\0';
+		o->status = atoi(o->held + MARK);
+		o->len = 0;
+	}
+	return n;
 }
 
-static enum outcome read_outputs(struct ssh *ssh, struct output outputs[2], struct err *err)
+/* Sends the text and then the input (NULL: none), and reads both outputs up to their marks. */
+static enum outcome exchange(struct ssh *ssh, struct exchange *x, const char *text,
+			     const struct node_input *input, struct buf *out, struct buf *errs,
+			     struct err *err)
 {
-	LIBSSH2_CHANNEL *channel = ssh->shell->channel;
-
-	while (!outputs[0].ended || !outputs[1].ended) {
-		bool moved = false;
-		for (int i = 0; i < 2; i++) {
-			int n = read_output(ssh, i, &outputs[i], err);
-			if (n < 0)
-				return FAILED;
-			moved |= n > 0;
-		}
-		if (!moved && libssh2_channel_eof(channel))
-			return SHELL_ENDED;
-		/* reading one stream may have buffered the other's last bytes */
-		for (int i = 0; i < 2; i++)
-			moved |= !outputs[i].ended && libssh2_poll_channel_read(channel, i) > 0;
-		if (ssh_next_round(ssh, moved, err))
+	x->unsent = text;
+	x->unsent_len = strlen(text);
+	x->input = input;
+	x->left = input ? input->len : 0;
+	x->outputs[0] = (struct output){ .to = out };
+	x->outputs[1] = (struct output){ .to = errs };
+	for (;;) {
+		ssize_t got = read_output(ssh, x, 0, err);
+		ssize_t got_errors = got == -1 ? -1 : read_output(ssh, x, 1, err);
+		if (got_errors == -1)
 			return FAILED;
-	}
-	return COMMAND_ENDED;
-}
-
-static enum outcome run_in_shell(struct ssh *ssh, const char *command, struct output outputs[2],
-				 struct err *err)
-{
-	scoped(buf) struct buf line = BUF_INIT(LINE_MAX_BYTES);
-
-	if (quote_line(command, ssh->shell->mark, &line))
-		return err_set(err, ERR_BUG, "the command is too long");
-	for (size_t sent = 0; sent < line.len;) {
-		long n;
-		SSH(ssh, err, n,
-		    libssh2_channel_write_ex(ssh->shell->channel, 0, line.data + sent,
-					     line.len - sent));
-		if (!err->code && n < 0 && libssh2_channel_eof(ssh->shell->channel))
+		if (x->outputs[0].ended && x->outputs[1].ended)
+			return MARKED;
+		if (got == SSH_ENDED && got_errors <= 0)
 			return SHELL_ENDED;
-		if (err->code || n < 0)
-			return ssh_fail(ssh, err, "sending a command");
-		sent += (size_t)n;
+		ssize_t sent = send_some(ssh, x, err);
+		if (sent < 0)
+			return FAILED;
+		int input_fd = input && x->left && !x->unsent_len ? input->fd : -1;
+		if (got > 0 || got_errors > 0 || sent
+			    ? ssh_check_limits(ssh, err)
+			    : ssh_channel_wait(ssh->shell, x->unsent_len, input_fd, err))
+			return ssh_fail(ssh, err, "running a command");
 	}
-	return read_outputs(ssh, outputs, err);
+}
+
+static int no_exit_status(struct err *err)
+{
+	err_set(err, ERR_SSH, "the connection ended before the command's exit status arrived");
+	return err_hint(err, "sshd closed the channel early, or ran something else: look for "
+			     "ForceCommand in its sshd_config and command= in "
+			     "authorized_keys");
 }
 
 /*
- * A command that changes something is only sent to a node that has just answered.  A node that
- * slept or was cut off would otherwise run it when it is back, long after we gave it up.
+ * Starts a shell, replacing the old one, and skips what is printed before it answers the ping: sudo's
+ * warnings, a line of .bashrc, a missing locale.  If it does not start, the last line has the reason.
  */
-static enum outcome ping_shell(struct ssh *ssh, struct buf *errs, struct err *err)
+static int start_shell(struct ssh *ssh, const char *program, struct exchange *x, const char *ping,
+		       struct err *err)
 {
-	struct output outputs[2] = { { .to = NULL }, { .to = errs, .cut = true } };
-	enum outcome outcome = run_in_shell(ssh, ":", outputs, err);
-
-	if (outcome == SHELL_ENDED) /* the held bytes are output, not the mark */
-		ssh_keep_output(errs, true, outputs[1].held, outputs[1].held_len, err);
-	return outcome;
+	ssh_channel_close(&ssh->shell);
+	if (ssh_channel_open(ssh, SSH_COMMAND, program, 0, &ssh->shell, err))
+		return -1;
+	ssh->shell_program = program;
+	struct buf *errs = &ssh->shell->errors;
+	enum outcome outcome = exchange(ssh, x, ping, NULL, NULL, errs, err);
+	if (outcome != SHELL_ENDED)
+		return outcome == FAILED ? -1 : 0;
+	buf_add(errs, x->outputs[1].held, x->outputs[1].len);
+	no_exit_status(err);
+	return err_add_last_line(err, buf_str(errs));
 }
 
-/*
- * Skips the shell's startup output: sudo's warnings, a line of .bashrc, a missing locale.  If the
- * shell fails to start, the last line has the reason.
- */
-static int read_greeting(struct ssh *ssh, struct err *err)
+int ssh_run(struct ssh *ssh, const char *program, const char *command,
+	    const struct node_input *input, bool read_only, uint64_t deadline, struct buf *out,
+	    struct buf *errs, int *status, struct err *err)
 {
-	scoped(buf) struct buf errs = BUF_INIT(ERRORS_MAX);
-	enum outcome outcome = ping_shell(ssh, &errs, err);
-
-	if (outcome == SHELL_ENDED) {
-		ssh_no_exit_status(ssh, err);
-		err_add_last_line(err, buf_str(&errs));
-	}
-	return outcome == COMMAND_ENDED ? 0 : -1;
-}
-
-/* Starts a shell, replacing one that has exited. */
-static int start_shell(struct ssh *ssh, const char *program, struct err *err)
-{
+	scoped(buf) struct buf ping = BUF_INIT(LINE_MAX_BYTES), line = BUF_INIT(LINE_MAX_BYTES);
+	struct exchange x = { .input = NULL };
 	uint8_t random[MARK_BYTES];
-	long rc;
-
-	if (ssh->shell)
-		ssh_shell_close(ssh);
-	LIBSSH2_CHANNEL *channel = ssh_open_channel(ssh, err);
-	if (!channel)
-		return -1;
-	ssh->shell = mem_zalloc(sizeof(*ssh->shell));
-	ssh->shell->channel = channel;
-	random_bytes(random, sizeof(random));
-	digest_hex(random, sizeof(random), ssh->shell->mark);
-	SSH(ssh, err, rc,
-	    libssh2_channel_process_startup(channel, "exec", 4, program,
-					    (unsigned)strlen(program)));
-	return err->code || rc ? ssh_fail(ssh, err, "starting a shell") : read_greeting(ssh, err);
-}
-
-int ssh_shell_run(struct ssh *ssh, const char *program, const char *command, bool read_only,
-		  uint64_t deadline, struct buf *out, struct buf *errs, int *status,
-		  struct err *err)
-{
-	struct output outputs[] = { { .to = out }, { .to = errs, .cut = true } };
-	const size_t len_before = out ? out->len : 0;
 	SSH_CALL(ssh, deadline, err);
-	enum outcome outcome = ssh->shell ? COMMAND_ENDED : SHELL_ENDED;
 
-	if (ssh->shell && !read_only)
-		outcome = ping_shell(ssh, NULL, err);
-	const bool reused = outcome == COMMAND_ENDED;
-	if (outcome == FAILED || (!reused && start_shell(ssh, program, err))) {
-		ssh->broken = true;
-		return -1;
+	random_bytes(random, sizeof(random));
+	digest_hex(random, sizeof(random), x.mark);
+	if (input ? quote_last_line(command, x.mark, &ping) || buf_adds(&line, "\n")
+		  : quote_line(":", x.mark, &ping) || quote_line(command, x.mark, &line))
+		return err_set(err, ERR_BUG, "the command is too long");
+	x.mark[MARK - 1] = ':';
+
+	/*
+	 * A command that changes something is only started on a node that has just answered.  A node
+	 * that slept or was cut off would otherwise run it when it is back, long after we gave it up.
+	 */
+	enum outcome outcome = SHELL_ENDED;
+	bool done = false;
+	if (ssh->shell && strcmp(ssh->shell_program, program) == 0) {
+		const bool at_once = read_only && !input;
+		outcome = at_once ? exchange(ssh, &x, line.data, NULL, out, errs, err)
+				  : exchange(ssh, &x, ping.data, NULL, NULL, NULL, err);
+		done = at_once && x.outputs[0].begun;
 	}
-	outcome = run_in_shell(ssh, command, outputs, err);
-	/* the shell had already exited, so nothing ran: retry in a new shell */
-	if (outcome == SHELL_ENDED && read_only && reused && !outputs[0].held_len &&
-	    (!out || out->len == len_before)) {
-		outputs[1].held_len = 0;
-		outcome = start_shell(ssh, program, err) ? FAILED
-							 : run_in_shell(ssh, command, outputs, err);
-	}
+	if (!done && outcome == SHELL_ENDED) /* nothing has run yet */
+		outcome = start_shell(ssh, program, &x, ping.data, err) ? FAILED : MARKED;
+	if (!done && outcome == MARKED)
+		outcome = exchange(ssh, &x, line.data, input, out, errs, err);
+
 	if (outcome == SHELL_ENDED)
-		ssh_no_exit_status(ssh, err);
-	else if (outcome == FAILED)
-		ssh->broken = true;
-	else
-		*status = atoi((char[]){ outputs[0].held[MARK], outputs[0].held[MARK + 1],
-					 outputs[0].held[MARK + 2], '\0' });
-	mem_wipe(outputs, sizeof(outputs));
-	return outcome == COMMAND_ENDED ? 0 : -1;
-}
-
-/* Waits for the shell to exit: until then it counts towards sshd's MaxSessions. */
-void ssh_shell_close(struct ssh *ssh)
-{
-	struct ssh_shell *shell = ssh->shell;
-	struct err err = ERR_INIT;
-	long rc;
-
-	ssh->shell = NULL;
-	SSH(ssh, &err, rc, libssh2_channel_send_eof(shell->channel));
-	if (!err.code)
-		SSH(ssh, &err, rc, libssh2_channel_wait_eof(shell->channel));
-	if (!err.code)
-		SSH(ssh, &err, rc, libssh2_channel_close(shell->channel));
-	if (!err.code)
-		SSH(ssh, &err, rc, libssh2_channel_wait_closed(shell->channel));
-	if (!err.code)
-		SSH(ssh, &err, rc, libssh2_channel_free(shell->channel));
-	if (err.code)
-		ssh->broken = true;
-	free(shell);
+		no_exit_status(err);
+	*status = x.outputs[0].status;
+	mem_wipe(&x, sizeof(x)); /* input and output may be a private key */
+	ssh->broken |= outcome != MARKED;
+	if (input)
+		ssh_channel_close(&ssh->shell);
+	return outcome == MARKED ? 0 : -1;
 }

@@ -5,7 +5,7 @@
  */
 #include "base/local_socket.h"
 #include "base/mem.h"
-#include "node/ssh/ssh_session.h"
+#include "node/ssh/ssh_channel.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -24,13 +24,13 @@ struct pipe_buf {
 
 struct ssh_tunnel {
 	struct ssh *ssh;
-	LIBSSH2_CHANNEL *channel;
+	struct ssh_channel *channel;
 	struct local_socket listener;   /* where curl connects */
 	int local;                      /* the connection to curl; -1 until it connects */
 	struct pipe_buf down, up;       /* to curl, to the host */
 	bool remote_ended, local_ended; /* that side has sent EOF */
 	bool end_passed_on;             /* the host's EOF was passed on to curl */
-	bool unsent;                    /* bytes for the host are still queued */
+	struct pollfd remote;           /* what the last step left to wait for at the channel */
 };
 
 /* channel -> down.  1: moved, 0: not now, -1: err. */
@@ -38,15 +38,12 @@ static int read_channel(struct ssh_tunnel *t, struct err *err)
 {
 	if (t->remote_ended || t->down.at != t->down.end)
 		return 0;
-	ssize_t n = libssh2_channel_read_ex(t->channel, 0, t->down.data, sizeof(t->down.data));
-	if (n == LIBSSH2_ERROR_EAGAIN)
-		return 0;
-	if (n < 0)
+	ssize_t n = ssh_channel_read(t->channel, t->down.data, sizeof(t->down.data), err);
+	if (n == -1)
 		return ssh_fail(t->ssh, err, "the tunnel");
-	if (n == 0) {
-		t->remote_ended = libssh2_channel_eof(t->channel);
+	t->remote_ended = n == SSH_ENDED;
+	if (n <= 0)
 		return t->remote_ended;
-	}
 	t->down.at = 0;
 	t->down.end = (size_t)n;
 	return 1;
@@ -55,21 +52,13 @@ static int read_channel(struct ssh_tunnel *t, struct err *err)
 /* up -> channel.  As read_channel. */
 static int write_channel(struct ssh_tunnel *t, struct err *err)
 {
-	if (t->up.at == t->up.end || t->ssh->unsent.len > SSH_BACKLOG_LIMIT)
+	if (t->remote_ended || t->up.at == t->up.end)
 		return 0;
-	ssize_t n = libssh2_channel_write_ex(t->channel, 0, t->up.data + t->up.at,
-					     t->up.end - t->up.at);
-	if (n == LIBSSH2_ERROR_EAGAIN)
-		return 0;
-	if (n < 0 && !libssh2_channel_eof(t->channel))
+	ssize_t n = t->ssh->driver->write(t->channel, t->up.data + t->up.at, t->up.end - t->up.at);
+	if (n < 0)
 		return ssh_fail(t->ssh, err, "the tunnel");
-	if (n < 0) { /* the other side has closed: read_channel finds out */
-		t->up.at = t->up.end;
-		t->local_ended = true;
-		return 1;
-	}
 	t->up.at += (size_t)n;
-	return 1;
+	return n > 0;
 }
 
 /* down -> curl.  Whether something moved. */
@@ -130,32 +119,31 @@ static int tunnel_step(void *arg, struct err *err)
 		if (!moved)
 			break;
 	}
-	t->unsent = t->ssh->unsent.len > 0;
+	t->remote =
+		t->ssh->driver->events(t->channel, !t->remote_ended && t->down.at == t->down.end,
+				       !t->remote_ended && t->up.at != t->up.end);
 	return 0;
 }
 
 static int tunnel_fds(void *arg, struct pollfd fds[4])
 {
 	struct ssh_tunnel *t = arg;
-	short ssh_events = 0, local_events = 0;
+	short local_events = 0;
+	int count = 0;
 
 	if (t->local < 0) {
 		fds[0] = (struct pollfd){ t->listener.fd, POLLIN, 0 };
 		return 1;
 	}
-	if (!t->remote_ended && t->down.at == t->down.end)
-		ssh_events |= POLLIN;
-	if (t->up.at != t->up.end)
-		ssh_events |= POLLIN; /* we may be waiting for a window adjustment */
-	if (t->unsent)
-		ssh_events |= POLLOUT;
 	if (t->down.at != t->down.end)
 		local_events |= POLLOUT;
 	if (!t->local_ended && t->up.at == t->up.end)
 		local_events |= POLLIN;
-	fds[0] = (struct pollfd){ t->ssh->fd, ssh_events, 0 };
-	fds[1] = (struct pollfd){ t->local, local_events, 0 };
-	return local_events ? 2 : 1;
+	if (t->remote.events)
+		fds[count++] = t->remote;
+	if (local_events)
+		fds[count++] = (struct pollfd){ t->local, local_events, 0 };
+	return count;
 }
 
 int ssh_tunnel(struct ssh *ssh, const char *host, unsigned port, uint64_t deadline,
@@ -166,11 +154,11 @@ int ssh_tunnel(struct ssh *ssh, const char *host, unsigned port, uint64_t deadli
 
 	if (ssh->tunnel)
 		return err_set(err, ERR_BUG, "a tunnel is already open");
-	LIBSSH2_CHANNEL *channel = ssh_connect_onward(ssh, host, port, err);
+	struct ssh_channel *channel = ssh_connect_onward(ssh, host, port, err);
 	if (!channel)
 		return -1;
 	if (local_socket_open(&listener, err)) {
-		ssh->broken = true; /* closing the session frees the channel */
+		ssh_channel_close(&channel);
 		return -1;
 	}
 	struct ssh_tunnel *t = mem_zalloc(sizeof(*t));
@@ -195,12 +183,7 @@ void ssh_tunnel_close(struct ssh *ssh)
 	local_socket_close(&t->listener);
 	if (t->local >= 0)
 		close(t->local);
-	if (!ssh->broken) {
-		long rc;
-		SSH(ssh, &err, rc, libssh2_channel_free(t->channel));
-		if (err.code || rc)
-			ssh->broken = true;
-	}
+	ssh_channel_close(&t->channel);
 	mem_wipe(&t->down, sizeof(t->down));
 	mem_wipe(&t->up, sizeof(t->up));
 	free(t);

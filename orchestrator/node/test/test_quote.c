@@ -43,30 +43,30 @@ static void test_text(void)
 		CHECK_INT(
 			quote_command(argv("rm", cases[i].word, "end"), &half_a_minute, &out, &err),
 			0);
-		buf_addf(&want, "env LC_ALL=C timeout -k 5 30 rm %s end", cases[i].want);
+		buf_addf(&want, "timeout -k 5 30 rm %s end", cases[i].want);
 		CHECK_STR(buf_str(&out), buf_str(&want));
 	}
 }
 
 static void test_prefix(void)
 {
-	static const struct quote_how in_shell = { .shell = true, .seconds = 90 };
+	static const struct quote_how long_time = { .seconds = 90 };
 	static const struct quote_how at_once = { .seconds = 0 };
 	static const struct quote_how gentle = { .nice = true, .ionice = true, .seconds = 9 };
 	scoped(buf) struct buf out = BUF_INIT(1000);
 	struct err err = ERR_INIT;
 
-	CHECK_INT(quote_command(argv("id", "-u"), &in_shell, &out, &err), 0);
+	CHECK_INT(quote_command(argv("id", "-u"), &long_time, &out, &err), 0);
 	CHECK_STR(buf_str(&out), "timeout -k 5 90 id -u");
 
 	/* timeout takes 0 for no limit at all */
 	buf_clear(&out);
 	CHECK_INT(quote_command(argv("id"), &at_once, &out, &err), 0);
-	CHECK_STR(buf_str(&out), "env LC_ALL=C timeout -k 5 1 id");
+	CHECK_STR(buf_str(&out), "timeout -k 5 1 id");
 
 	buf_clear(&out);
 	CHECK_INT(quote_command(argv("dd"), &gentle, &out, &err), 0);
-	CHECK_STR(buf_str(&out), "env LC_ALL=C timeout -k 5 9 nice -n19 ionice -c3 dd");
+	CHECK_STR(buf_str(&out), "timeout -k 5 9 nice -n19 ionice -c3 dd");
 }
 
 static void test_bad(void)
@@ -77,7 +77,7 @@ static void test_bad(void)
 
 	CHECK_INT(quote_command(none, &half_a_minute, &out, &err), -1);
 	CHECK_INT(err.code, ERR_BUG);
-	for (size_t max = 0; max < strlen("env LC_ALL=C timeout -k 5 30 rm 'it'\\''s'"); max++) {
+	for (size_t max = 0; max < strlen("timeout -k 5 30 rm 'it'\\''s'"); max++) {
 		scoped(buf) struct buf small = BUF_INIT(max);
 		err = ERR_INIT;
 		CHECK_INT(quote_command(argv("rm", "it's"), &half_a_minute, &small, &err), -1);
@@ -143,7 +143,7 @@ static void test_cut_line(void)
 	}
 	CHECK_STR(buf_str(&out), "");
 	tell_shell(&line, line.len, &out);
-	CHECK_STR(buf_str(&out), "MARK000");
+	CHECK_STR(buf_str(&out), "MARK:000");
 	CHECK_INT(unlink(path), 0);
 	CHECK_INT(rmdir(folder), 0);
 }

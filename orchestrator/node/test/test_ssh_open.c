@@ -2,12 +2,12 @@
  * test_ssh_open: hosts that do not speak SSH.  The program that is to lead to a host (ProxyCommand)
  * plays the host.
  */
+#include "base/file.h"
 #include "base/mem.h"
 #include "base/test/check.h"
 #include "node/ssh/ssh_session.h"
 
 #include <errno.h>
-#include <glob.h>
 #include <netinet/in.h>
 #include <pthread.h>
 #include <sched.h>
@@ -124,18 +124,23 @@ static void test_host_is_on(void)
 
 static void open_by_command(const char *program, uint64_t ms, int cancel_fd, struct err *err)
 {
+	char note[] = "/tmp/test_ssh_open-XXXXXX";
+	scoped(fd) int fd = mkstemp(note);
+	scoped(mem) char *master = mem_printf("printf %%s \"${0%%/*}\" >>%s; %s", note, program);
+	scoped(buf) struct buf folder = BUF_INIT(200);
 	const struct ssh_target target = { .host = "cp-1",
 					   .port = 22,
-					   .master = program,
+					   .program = "ssh",
+					   .master = master,
 					   .unsupported = "",
 					   .ssh_command = "ssh cp-1",
 					   .cancel_fd = cancel_fd };
-	glob_t left;
 
 	*err = ERR_INIT;
 	CHECK(!ssh_open(&target, deadline_in(ms), err));
 	CHECK(waitpid(-1, NULL, WNOHANG) < 0 && errno == ECHILD);
-	CHECK_INT(glob("/tmp/etcd-backup-*/ssh", 0, NULL, &left), GLOB_NOMATCH);
+	CHECK_INT(file_read(fd, &folder) | unlink(note), 0);
+	CHECK_INT(access(buf_str(&folder), F_OK), -1); /* where the control socket was to be */
 }
 
 /* The user's ssh logs in and never ends: it goes with us. */

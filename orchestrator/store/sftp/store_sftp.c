@@ -166,12 +166,12 @@ static int sftp_stat(void *impl, const char *name, struct store_object *out, boo
 static int send_object(struct sftp_store *store, struct ssh_sftp_file *file, const char *name,
 		       uint64_t size, struct sink *to, struct err *err)
 {
-	scoped(mem) char *chunk = mem_alloc(2 * (size_t)SSH_SFTP_CHUNK);
+	scoped(mem) char *chunk = mem_alloc(SSH_SFTP_CHUNK);
 	uint64_t total = 0;
 	size_t got;
 
 	do {
-		if (ssh_sftp_read(file, chunk, 2 * (size_t)SSH_SFTP_CHUNK, &got, err))
+		if (ssh_sftp_read(file, size, chunk, &got, err))
 			return sftp_set_error(store, name, err);
 		if (got && sink_write(to, chunk, got, err))
 			return -1;

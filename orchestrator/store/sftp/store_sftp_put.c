@@ -11,10 +11,9 @@
 #include <string.h>
 
 enum {
-	CLEANUP_MS = 10 * 1000,    /* for cleaning up after a failed put, also when cancelled */
-	BUFFER_SIZE = 1024 * 1024, /* bytes that may wait for the server's answer */
-	FULL_BELOW = 64 * 1024,    /* a disk with less free than this counts as full */
-	STALE_MAX = 100,           /* unfinished files that one put removes */
+	CLEANUP_MS = 10 * 1000, /* for cleaning up after a failed put, also when cancelled */
+	FULL_BELOW = 64 * 1024, /* a disk with less free than this counts as full */
+	STALE_MAX = 100,        /* unfinished files that one put removes */
 };
 
 struct sftp_put {
@@ -24,8 +23,6 @@ struct sftp_put {
 	char *name;
 	char *path, *part; /* on the server: the object, and the file that is written first */
 	char *old;         /* rename_in_steps: where the replaced object may be; NULL: not moved */
-	char *buffer;      /* the server has not confirmed the bytes from head to tail */
-	size_t head, tail;
 	uint64_t sent;
 	bool replaces;
 	bool created;  /* there may be a part on the server */
@@ -168,7 +165,6 @@ void sftp_put_free(void *arg)
 	free(put->path);
 	free(put->part);
 	free(put->old);
-	free(put->buffer);
 	free(put);
 }
 
@@ -181,7 +177,6 @@ void *sftp_put_begin(void *impl, const char *name, bool replaces, struct err *er
 	put->name = mem_strdup(name);
 	put->path = sftp_path_in(put->store, name);
 	put->part = sftp_path_in(put->store, part);
-	put->buffer = mem_alloc(BUFFER_SIZE);
 	put->replaces = replaces;
 	if (!open_part(put, err))
 		return put;
@@ -211,44 +206,13 @@ static int write_failed(struct sftp_put *put, struct err *err)
 			put->store->url.path, put->store->url.host);
 }
 
-/* Sends until the server has confirmed all but `rest` bytes. */
-static int send_until(struct sftp_put *put, size_t rest, struct err *err)
-{
-	if (ssh_broken(put->link->ssh)) { /* by another call on the same store */
-		err_set(err, ERR_SSH, "cannot write");
-		return sftp_set_error(put->store, put->name, err);
-	}
-	while (put->tail - put->head > rest) {
-		size_t taken;
-		if (ssh_sftp_write(put->file, put->buffer + put->head, put->tail - put->head,
-				   &taken, err))
-			return write_failed(put, err);
-		put->head += taken;
-		put->sent += taken;
-	}
-	return 0;
-}
-
 int sftp_put_write(void *arg, const void *data, size_t len, struct err *err)
 {
 	struct sftp_put *put = arg;
 
 	put->link->used = now_ms();
-	for (size_t at = 0; at < len;) {
-		size_t n = len - at < BUFFER_SIZE - put->tail ? len - at : BUFFER_SIZE - put->tail;
-		if (!n) { /* keep half in flight, so that the connection is never idle */
-			if (send_until(put, BUFFER_SIZE / 2, err))
-				return -1;
-			memmove(put->buffer, put->buffer + put->head, put->tail - put->head);
-			put->tail -= put->head;
-			put->head = 0;
-			continue;
-		}
-		memcpy(put->buffer + put->tail, (const char *)data + at, n);
-		put->tail += n;
-		at += n;
-	}
-	return 0;
+	put->sent += len;
+	return ssh_sftp_write(put->file, data, len, err) ? write_failed(put, err) : 0;
 }
 
 static int check_size(struct sftp_put *put, struct err *err)
@@ -326,8 +290,6 @@ int sftp_put_end(void *arg, struct err *err)
 	bool durable;
 
 	put->link->used = now_ms();
-	if (send_until(put, 0, err))
-		return -1;
 	if (ssh_sftp_sync(put->file, &durable, err))
 		return write_failed(put, err);
 	if (!durable)

@@ -48,6 +48,7 @@ E2E_SRC    := $(wildcard $(addprefix e2e/programs/,sshd/*.c s3/*.c age/*.c repor
 PLAY_TESTS := $(wildcard orchestrator/play/test/test_*.c orchestrator/verbs/test/test_*.c)
 FAKES      := $(filter-out $(PLAY_TESTS),$(wildcard orchestrator/play/test/*.c))
 FAKE_TIME  := $(foreach f,now_ms deadline_in deadline_sooner ms_until now_unix probe_pause fleet_each journal_add _exit,-Wl,--wrap=$(f))
+NODE_SCRIPTS := $(wildcard orchestrator/node/scripts/*.sh)
 PLAYBOOKS  := $(wildcard playbooks/*.yaml)
 
 MISSING    = $(shell for p in $(PKGS); do pkg-config --exists $$p || echo $$p; done)
@@ -90,10 +91,12 @@ $(BUILD)/gen/%.txt: docs/%.md Makefile
 TEXTS := plugin/report/report.css plugin/schedule/cronjob.yaml plugin/schedule/drill.yaml \
          $(BUILD)/gen/disaster.txt $(BUILD)/gen/replace-node.txt \
          $(addprefix krew/systemd/,env etcd-backup-save.service etcd-backup-save.timer etcd-backup-.service.d/common.conf)
-$(BUILD)/gen/texts.c: $(TEXTS) Makefile
+$(BUILD)/gen/texts.c: $(TEXTS) $(NODE_SCRIPTS) Makefile
 	@mkdir -p $(@D)
 	@for f in $(TEXTS); do \
 	   echo "const char text_$$(basename $$f | tr -c 'a-z\n' _)[] = {"; od -An -v -tx1 $$f | sed 's/ \(..\)/0x\1,/g'; echo '0};'; done > $@
+	@for f in $(NODE_SCRIPTS); do \
+	   echo "const char script_$$(basename $$f .sh)[] = {"; printf %s "$$(sed -E '/^\s*#/d; s/^\s+//' $$f)" | od -An -v -tx1 | sed 's/ \(..\)/0x\1,/g'; echo '0};'; done >> $@
 
 define flavour
 $(BUILD)/$(1)/%.o: %.c
@@ -215,6 +218,7 @@ check-c:
 
 check-shell:
 	@printf '%s\n' $(SCRIPTS) | xargs -P 2 -n 8 shellcheck -x -s bash
+	@shellcheck $(NODE_SCRIPTS)
 	@for f in $(wildcard e2e/*.bats e2e/*/*.bash); do \
 		expand -t 4 $$f | grep -nE '.{101}|\beval\b' | sed "s#^#$$f: too long, or eval: #"; done | { ! grep .; }
 

@@ -3,15 +3,13 @@
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "node/scripts.h"
 
 #include <stdio.h>
 #include <string.h>
 
 enum { ERRORS_MAX = 4096, SUM_MAX = 64 + 2 * 4096, GUARDED_MAX = 128, GUARD_STATUS = 93 };
 
-/* $1: the guard file, $2: its expected text, $3: the text assumed if missing; then the command */
-static const char guard_script[] = "h=$3; [ ! -e \"$1\" ] || { h=; read -r h <\"$1\"; }; "
-				   "[ \"$h\" = \"$2\" ] || exit 93; shift 3; exec \"$@\"";
 
 int node_open(struct node *node, uint64_t deadline, struct err *err)
 {
@@ -27,10 +25,7 @@ static int run_guarded(struct node *node, const char *const args[], const struct
 		       struct err *err)
 {
 	const struct node_guard *guard = node->guard;
-	const char *all[GUARDED_MAX] = { "sh",
-					 "-c",
-					 guard_script,
-					 "sh",
+	const char *all[GUARDED_MAX] = { SH(guard),
 					 guard->path,
 					 guard->text,
 					 guard->may_be_missing ? guard->text : "" };
@@ -137,7 +132,6 @@ static char *folder_of(const char *path)
 static int write_file(struct node *node, const struct node_input *input, bool compressed,
 		      const char *path, unsigned mode, uint64_t deadline, struct err *err)
 {
-	static const char unpack[] = "exec zstd -dcq >\"$1\"";
 	const char *sync = input->fd < 0 ? "conv=fsync" : NULL;
 	scoped(mem) char *temporary = temporary_name(path);
 	scoped(mem) char *of = mem_printf("of=%s", temporary);
@@ -148,7 +142,7 @@ static int write_file(struct node *node, const struct node_input *input, bool co
 		     err) ||
 	    run_successfully(
 		    node,
-		    compressed ? argv("sh", "-c", unpack, "sh", temporary)
+		    compressed ? argv(SH(unpack), temporary)
 			       : argv("dd", of, "bs=1M", "iflag=fullblock", "status=none", sync),
 		    input, deadline, NULL, err) ||
 	    node_run(node, argv("mv", "-T", temporary, path), deadline, NULL, err)) {
@@ -243,8 +237,7 @@ static int find_unreadable(struct node *node, const struct node_text texts[], si
 int node_read_texts(struct node *node, const struct node_text texts[], size_t count,
 		    uint64_t deadline, struct err *err)
 {
-	static const char script[] = "for f; do cat -- \"$f\" && printf '\\0' || exit; done";
-	const char *args[4 + NODE_TEXTS_MAX + 1] = { "sh", "-c", script, "sh" };
+	const char *args[4 + NODE_TEXTS_MAX + 1] = { SH(read_texts) };
 	size_t room = count;
 
 	if (count > NODE_TEXTS_MAX)
@@ -270,12 +263,10 @@ int node_read_texts(struct node *node, const struct node_text texts[], size_t co
 int node_sha256(struct node *node, const char *path, uint64_t deadline, char out[65],
 		struct err *err)
 {
-	static const char script[] =
-		"openssl dgst -sha256 -r \"$1\" 2>/dev/null || exec sha256sum -- \"$1\"";
 	scoped(buf) struct buf text = BUF_INIT(SUM_MAX);
 
 	node->low_priority = node->read_only = true;
-	int failed = node_run(node, argv("sh", "-c", script, "sh", path), deadline, &text, err);
+	int failed = node_run(node, argv(SH(sha256), path), deadline, &text, err);
 	node->low_priority = node->read_only = false;
 	if (failed)
 		return err_in(err, "%s", path);

@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "verbs/park_manifest.h"
 #include "verbs/probe.h"
+#include "node/scripts.h"
 
 #include <string.h>
 
@@ -16,18 +17,6 @@ enum {
 	ATTEMPTS = 4
 };
 
-/*
- * Prints for each pod name: "NAME c", it has a cgroup: kubelet starts, runs or ends it; "NAME f",
- * it has only its folder; "NAME p", its process runs (for a kubelet that keeps its folders
- * elsewhere). A static pod's UID has 32 characters, that of a pod from the API has 36.
- */
-static const char signs_script[] =
-	"for n; do for p in $(pgrep -x \"$(printf %.15s \"$n\")\"); do "
-	"grep -qs \"/containers/$n/\" /proc/$p/mountinfo && echo \"$n p\"; done; for d in "
-	"/var/lib/kubelet/pods/*/containers/\"$n\"; do "
-	"u=${d%/containers/*}; u=${u##*/}; [ ${#u} = 32 ] || continue; "
-	"find /sys/fs/cgroup -maxdepth 7 -type d -name \"*pod$u*\" -print -quit 2>/dev/null | "
-	"grep -q . && echo \"$n c\" || echo \"$n f\"; done; done; true";
 
 enum { HAS_FOLDER = 1 << 0, HAS_CGROUP = 1 << 1, HAS_PROCESS = 1 << 2 };
 
@@ -36,7 +25,7 @@ static int look_for_pods(struct node *node, const char *const pods[], uint64_t d
 			 unsigned signs[PODS_MAX], struct err *err)
 {
 	static const char letters[] = "fcp"; /* in the order of the flags */
-	const char *args[PODS_MAX + 5] = { "sh", "-c", signs_script, "sh" };
+	const char *args[PODS_MAX + 5] = { SH(pod_signs) };
 	scoped(buf) struct buf text = BUF_INIT(64 * 1024);
 
 	for (size_t i = 0; pods[i]; i++)

@@ -5,6 +5,7 @@
 #include "kube/static_pod.h"
 #include "verbs/paths.h"
 #include "verbs/probe.h"
+#include "node/scripts.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -55,13 +56,9 @@ static int check_file(struct node *node, const char *name, uint64_t deadline, st
 
 int manifests_check(struct node *node, uint64_t deadline, struct err *err)
 {
-	static const char script[] =
-		"cd \"$1\" || exit; for f in *; do for c in etcd kube-apiserver; do "
-		"[ ! -f \"$f\" ] || [ \"$f\" = $c.yaml ] || ! grep -q $c -- \"$f\" || "
-		"{ echo \"$f\"; break; }; done; done";
 	scoped(buf) struct buf names = BUF_INIT(NAMES_MAX);
 
-	if (node_run(node, argv("sh", "-c", script, "sh", MANIFESTS), deadline, &names, err))
+	if (node_run(node, argv(SH(other_manifests), MANIFESTS), deadline, &names, err))
 		return -1;
 	for (const char *at = buf_str(&names); *at;) {
 		size_t len = strcspn(at, "\n");

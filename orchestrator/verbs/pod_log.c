@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "verbs/paths.h"
 #include "verbs/probe.h"
+#include "node/scripts.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -28,27 +29,13 @@ static void copy_message(const char *line, char *out, size_t size)
 bool pod_log_last_end(struct node *node, const char *pod, const char *since, uint64_t deadline,
 		      struct pod_end *out)
 {
-	/*
-	 * Prints the log's name, which is the number of restarts, and a line of it.  A static pod's
-	 * UID has 32 digits.  A rename changes only a file's ctime.  klog begins a long error with "=<",
-	 * and goes on after a tab in the next line.
-	 */
-	static const char script[] =
-		"u=????????????????????????????????; "
-		"f=$(ls -t /var/log/pods/kube-system_$1-*_$u/$1/*.log 2>/dev/null | head -n 1); "
-		"[ -s \"$f\" ] && [ \"$(find \"$f\" -newermc \"$2\" -newermc \"$3\")\" ] || exit "
-		"0; "
-		"echo \"${f##*/}\"; { tail -n 1 \"$f\"; tail -n 2000 \"$f\" | "
-		"sed '/=<$/{N;s/<\\n[^\t]*\t//;}' | grep -aE "
-		"'\"level\":\"(fatal|panic)\"|\"command failed\"| F (panic: |Error: |F[0-9]{4} |"
-		"flag provided but not defined)'; } | tail -n 1 | head -c 16000";
 	scoped(mem) char *manifest = path_manifest(pod);
 	scoped(buf) struct buf text = BUF_INIT(LINE_BYTES);
 	struct err ignored = ERR_INIT;
 	struct pids pids;
 
 	/* the log first: a process that starts in between must not count as ended */
-	if (node_run(node, argv("sh", "-c", script, "sh", pod, manifest, since ? since : manifest),
+	if (node_run(node, argv(SH(pod_log), pod, manifest, since ? since : manifest),
 		     deadline, &text, &ignored))
 		return false;
 	buf_trim(&text);

@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "db/wal.h"
 #include "verbs/paths.h"
+#include "node/scripts.h"
 
 #include <arpa/inet.h>
 #include <poll.h>
@@ -69,22 +70,7 @@ static int find_in_containers(struct node *node, const char *database, const cha
 			      const char *const containers[], uint64_t deadline, struct pids *out,
 			      struct err *err)
 {
-	/*
-	 * A static pod's UID has 32 digits, that of a pod from the API has dashes.  kubelet mounts
-	 * each container's termination log from a folder that has the container's name.  In a user
-	 * namespace anybody could make up both.  The kernel keeps 15 bytes of a process name.
-	 */
-	static const char script[] =
-		"d=$1 e=$2; shift 2; for n; do l=$(pgrep -x \"$(printf %.15s \"${e:-$n}\")\"); "
-		"[ $? -le 1 ] || exit 2; for p in $l; do c=/proc/$p; "
-		"if [ $c/ns/net -ef /proc/self/ns/net ] && [ $c/ns/user -ef /proc/self/ns/user ] "
-		"&& "
-		"grep -qs 'pod[0-9a-f]\\{32\\}' $c/cgroup && "
-		"grep -qs \"/[0-9a-f]\\{32\\}/containers/$n/\" $c/mountinfo || "
-		"{ [ \"$d\" ] && find -L $c/fd -maxdepth 1 -samefile \"$d\" 2>/dev/null | grep -q "
-		".; }; "
-		"then echo \"$p $n\"; fi; done; done";
-	const char *args[PIDS_MAX + 7] = { "sh", "-c", script, "sh", database, program };
+	const char *args[PIDS_MAX + 7] = { SH(find_processes), database, program };
 	scoped(buf) struct buf text = BUF_INIT(PGREP_MAX);
 
 	for (size_t i = 0; i < PIDS_MAX && containers[i]; i++)
@@ -111,13 +97,9 @@ int probe_etcd(struct node *node, const struct member *member, uint64_t deadline
 
 int probe_control_plane(struct node *node, uint64_t deadline, bool *runs, struct err *err)
 {
-	static const char script[] =
-		"for n in etcd kube-apiserver; do pgrep -x $n; [ $? -le 1 ] || exit 2; done; "
-		"systemctl is-active --quiet kubelet; s=$?; [ $s != 0 ] || echo kubelet; "
-		"[ $s -lt 126 ]";
 	scoped(buf) struct buf out = BUF_INIT(4096);
 
-	if (node_run(node, argv("sh", "-c", script), deadline, &out, err))
+	if (node_run(node, argv(SH(control_plane)), deadline, &out, err))
 		return -1;
 	buf_trim(&out);
 	*runs = out.len > 0;
@@ -319,9 +301,7 @@ int probe_db_held(struct node *node, const struct member *member, uint64_t deadl
 int probe_exist(struct node *node, const char *const paths[], size_t count, uint64_t deadline,
 		bool there[], struct err *err)
 {
-	static const char script[] =
-		"i=0; for p; do [ ! -e \"$p\" ] || echo $i; i=$((i + 1)); done; echo end";
-	const char *args[PROBE_PATHS_MAX + 5] = { "sh", "-c", script, "sh" };
+	const char *args[PROBE_PATHS_MAX + 5] = { SH(exist) };
 	scoped(buf) struct buf out = BUF_INIT(4096);
 	size_t seen = 0;
 
@@ -349,14 +329,9 @@ int probe_exist(struct node *node, const char *const paths[], size_t count, uint
 int probe_wal_ids(struct node *node, const char *wal_folder, uint64_t deadline, uint64_t *member_id,
 		  uint64_t *cluster_id, struct err *err)
 {
-	/* the oldest file: its beginning has the ids */
-	static const char script[] =
-		"for f in \"$1\"/*.wal; do [ -e \"$f\" ] || { echo " PROBE_NO_WAL
-		" >&2; exit 1; }; "
-		"exec head -c 4096 \"$f\"; done";
 	scoped(buf) struct buf head = BUF_INIT(WAL_HEAD);
 
-	if (node_run(node, argv("sh", "-c", script, "sh", wal_folder), deadline, &head, err) ||
+	if (node_run(node, argv(SH(wal_head), wal_folder), deadline, &head, err) ||
 	    wal_read_ids(buf_str(&head), head.len, member_id, cluster_id, err))
 		return err_in(err, "%s", wal_folder);
 	return 0;

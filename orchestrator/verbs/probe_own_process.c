@@ -3,6 +3,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "verbs/paths.h"
+#include "node/scripts.h"
 
 #include <string.h>
 
@@ -35,8 +36,6 @@ static int prove_apiserver(struct node *node, struct arena *arena, unsigned port
 static int is_own(struct node *node, const char *pid, const struct proof *proof, uint64_t deadline,
 		  bool *own, struct err *err)
 {
-	static const char script[] = "[ \"$1\" -ef /proc/self/ns/net ] && shift && "
-				     "find \"$@\" 2>/dev/null | grep -q .";
 	scoped(mem) char *network = mem_printf("/proc/%s/ns/net", pid);
 	scoped(mem) char *open = mem_printf("/proc/%s/fd", pid);
 	int status;
@@ -44,7 +43,7 @@ static int is_own(struct node *node, const char *pid, const struct proof *proof,
 	*own = false;
 	for (size_t i = 0; i < proof->count && !*own; i++) {
 		if (node_try(node,
-			     argv("sh", "-c", script, "sh", network, proof->links, open,
+			     argv(SH(has_open), network, proof->links, open,
 				  "-maxdepth", "1", proof->test, proof->files[i]),
 			     deadline, NULL, &status, err))
 			return -1;

@@ -9,6 +9,7 @@
 #include "verbs/paths.h"
 #include "verbs/pod_log.h"
 #include "verbs/probe.h"
+#include "node/scripts.h"
 
 #include <arpa/inet.h>
 #include <string.h>
@@ -231,8 +232,6 @@ static bool can_listen_on(const char *host, const char *list)
 /* A node that has got another address, as by DHCP, serves on until its next start. */
 static int check_addresses(const struct start *s, struct err *err)
 {
-	static const char script[] =
-		"! grep -qs 1 /proc/sys/net/ipv[46]/ip_nonlocal_bind && ip -o address";
 	static const char *const flags[] = { "listen-client-urls", "listen-peer-urls",
 					     "listen-metrics-urls", "bind-address" };
 	scoped(buf) struct buf list = BUF_INIT(ADDRESSES_MAX);
@@ -243,7 +242,7 @@ static int check_addresses(const struct start *s, struct err *err)
 		     at = strchr(at, ',') ? strchr(at, ',') + 1 : NULL) {
 			scoped(mem) char *host = strstr(at, "://") ? url_host(at) : mem_strdup(at);
 			if (!list.len && !unknown &&
-			    node_try(s->node, argv("sh", "-c", script), s->deadline, &list,
+			    node_try(s->node, argv(SH(addresses)), s->deadline, &list,
 				     &unknown, err))
 				return -1;
 			if (unknown || can_listen_on(host, buf_str(&list)))

@@ -9,6 +9,7 @@
 #include "verbs/restore_tool.h"
 #include "verbs/start_check.h"
 #include "verbs/verb.h"
+#include "node/scripts.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -19,12 +20,10 @@ static int check_programs(struct node *node, const struct play_ctx *ctx, uint64_
 			  struct err *err)
 {
 	(void)ctx;
-	static const char script[] =
-		"for c in \"$@\"; do command -v \"$c\" >/dev/null || echo \"$c\"; done";
 	scoped(buf) struct buf out = BUF_INIT(4096);
 
 	if (node_run(node,
-		     argv("sh", "-c", script, "sh", "pgrep", "flock", "timeout", "dd", "install",
+		     argv(SH(missing_programs), "pgrep", "flock", "timeout", "dd", "install",
 			  "sync", "df", "stat", "sha256sum", "find", "kill", "chown", "head",
 			  "mountpoint", "ln", "cp", "rm", "mv", "chmod", "nice", "grep", "readlink",
 			  "date"),

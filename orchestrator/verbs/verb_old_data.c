@@ -8,6 +8,7 @@
 #include "verbs/run_state.h"
 #include "verbs/swap_data.h"
 #include "verbs/verb.h"
+#include "node/scripts.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -155,10 +156,6 @@ static int read_expected_ids(struct node *node, const struct play_ctx *ctx, uint
 static int check_old_wal(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			 struct err *err)
 {
-	static const char script[] =
-		"f=$1; [ -e \"$f\" ] || f=$2; [ \"$f\" = \"$2\" ] || [ ! -e \"$3\" ] || exit 0; "
-		"grep -Eq 'image:.*:v?3[.]7[.][0-3]([^0-9]|$)' \"$f\" && "
-		"LC_ALL=C grep -qs /0/members/ \"$4\"/*.wal && echo \"$f\"; exit 0";
 	const struct member *member = play_node(ctx, node)->member;
 	struct play_ctx target = target_ctx(ctx);
 	scoped(mem) char *original = path_of_run(ctx->target_run, "originals", "etcd");
@@ -169,7 +166,7 @@ static int check_old_wal(struct node *node, const struct play_ctx *ctx, uint64_t
 				: path_beside(&target, member->data_dir, "before", "member/wal");
 	scoped(buf) struct buf manifest = BUF_INIT(4096);
 
-	if (node_run(node, argv("sh", "-c", script, "sh", original, live, served, log), deadline,
+	if (node_run(node, argv(SH(old_wal), original, live, served, log), deadline,
 		     &manifest, err))
 		return -1;
 	if (!manifest.len)

@@ -8,6 +8,7 @@
 #include "plugin/cli/output.h"
 #include "verbs/paths.h"
 #include "verbs/probe.h"
+#include "node/scripts.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -96,14 +97,8 @@ void database_files_survey(struct discovery *d, bool empty_will_do)
 	fleet_run(d->fleet, survey_member, &survey, NULL, &ignored);
 }
 
-/* kubeadm upgrade copies the data dir (cmd/kubeadm/app/phases/upgrade/staticpods.go). */
 static int find_files(struct node *node, void *arg, struct err *err)
 {
-	static const char script[] = "for f in \"$1\"/*/snap/db \"$1\"/member/snap/*.snap.db "
-				     "\"$1\"/.before-*/member/snap/db "
-				     "\"$1\"?*/member/snap/db "
-				     "/etc/kubernetes/tmp/kubeadm-backup-etcd-*/*/member/snap/db; "
-				     "do [ ! -f \"$f\" ] || echo \"$f\"; done";
 	struct survey *survey = arg;
 	const struct member *m = &survey->d->cluster.members[node->index];
 	const struct found_node *found = &survey->d->found[node->index];
@@ -113,7 +108,7 @@ static int find_files(struct node *node, void *arg, struct err *err)
 
 	if (!found->read)
 		return 0;
-	if (node_run(node, argv("sh", "-c", script, "sh", m->data_dir), deadline_in(LOOK_MS), &list,
+	if (node_run(node, argv(SH(databases), m->data_dir), deadline_in(LOOK_MS), &list,
 		     err))
 		return -1;
 	scoped(mem) char *live = mem_printf("%s/member/snap/db", m->data_dir);

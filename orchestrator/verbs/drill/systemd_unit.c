@@ -3,6 +3,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "verbs/paths.h"
+#include "node/scripts.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -36,11 +37,8 @@ static char *unit_name(const struct play_ctx *ctx, const char *program)
 static void add_program(struct args *args, const struct systemd_unit *unit, const struct node *node,
 			const char *path, const char *log)
 {
-	static const char script[] = "umask 077; log=$1; shift; "
-				     "echo 1000 2>/dev/null >/proc/self/oom_score_adj; "
-				     "exec \"$@\" </dev/null >>\"$log\" 2>&1";
 
-	add_args(args, argv("sh", "-c", script, "sh", log));
+	add_args(args, argv(SH(logged), log));
 	if (node->ionice)
 		add_args(args, argv("ionice", "-c3"));
 	add_args(args, argv("nice", "-n19", path));
@@ -97,13 +95,12 @@ static int start_by_systemd(struct node *node, const struct play_ctx *ctx,
 static int start_by_setsid(struct node *node, const struct play_ctx *ctx,
 			   const struct systemd_unit *unit, uint64_t deadline, struct err *err)
 {
-	static const char script[] = "setsid \"$@\" </dev/null >/dev/null 2>&1 &";
 	scoped(mem) char *path = path_run(ctx, unit->program);
 	scoped(mem) char *log = mem_printf("%s.log", path);
 	scoped(mem) char *limit = mem_printf("%llu", (unsigned long long)unit->limit_s);
 	struct args args = { .count = 0 };
 
-	add_args(&args, argv("sh", "-c", script, "sh", "timeout", "-s", "KILL", limit));
+	add_args(&args, argv(SH(detach), "timeout", "-s", "KILL", limit));
 	add_program(&args, unit, node, path, log);
 	return node_run(node, args.list, deadline, NULL, err);
 }
@@ -127,16 +124,13 @@ int systemd_unit_start(struct node *node, const struct play_ctx *ctx,
 int systemd_unit_probe(struct node *node, const struct play_ctx *ctx, const char *program,
 		       uint64_t deadline, struct pids *out, struct err *err)
 {
-	/* find exits with 1 when a process vanishes during the search */
-	static const char script[] =
-		"find /proc/[0-9]*/exe -maxdepth 0 -lname \"$1\" 2>/dev/null | cut -d / -f 3; true";
 	scoped(mem) char *path = path_run(ctx, program);
 	/* the kernel adds " (deleted)" when the file is gone */
 	scoped(mem) char *pattern = mem_printf("%s*", path);
 	scoped(buf) struct buf text = BUF_INIT(LOG_TAIL);
 
 	out->count = 0;
-	if (node_run(node, argv("sh", "-c", script, "sh", pattern), deadline, &text, err))
+	if (node_run(node, argv(SH(find_program), pattern), deadline, &text, err))
 		return -1;
 	for (const char *at = buf_str(&text); *at && out->count < PIDS_MAX;) {
 		size_t len = strcspn(at, "\n");
@@ -192,16 +186,13 @@ int systemd_unit_wait(struct node *node, const struct play_ctx *ctx, const char 
 enum systemd_unit_killed systemd_unit_killed(struct node *node, const struct play_ctx *ctx,
 					     const char *program)
 {
-	/* before Linux 5.0 "Task in GROUP killed as a result of limit of GROUP" */
-	static const char script[] = "dmesg 2>/dev/null | grep -E -- \"task_memcg=[^ ,]*/$1,|Task "
-				     "in [^ ]*/$1 killed \" | tail -n 1";
 	static const char group[] = "oom_memcg=", limit[] = "limit of ";
 	scoped(mem) char *name = unit_name(ctx, program);
 	scoped(mem) char *service = mem_printf("%s.service", name);
 	scoped(buf) struct buf line = BUF_INIT(LOG_TAIL);
 	struct err ignored = ERR_INIT;
 
-	if (node_run(node, argv("sh", "-c", script, "sh", service), deadline_in(READ_LOG_MS), &line,
+	if (node_run(node, argv(SH(oom_kill), service), deadline_in(READ_LOG_MS), &line,
 		     &ignored) ||
 	    !line.len)
 		return UNIT_NOT_KILLED;

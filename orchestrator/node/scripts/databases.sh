@@ -1,0 +1,7 @@
+#!/bin/sh
+# databases DATA-DIR: prints the files in and beside it that may be databases of etcd.
+# kubeadm upgrade copies the data dir (cmd/kubeadm/app/phases/upgrade/staticpods.go).
+for f in "$1"/*/snap/db "$1"/member/snap/*.snap.db "$1"/.before-*/member/snap/db \
+	"$1"?*/member/snap/db /etc/kubernetes/tmp/kubeadm-backup-etcd-*/*/member/snap/db; do
+	[ ! -f "$f" ] || echo "$f"
+done

@@ -1,0 +1,3 @@
+#!/bin/sh
+# unpack FILE: writes the zstd stream of the standard input there.
+exec zstd -dcq >"$1"

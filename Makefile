@@ -291,7 +291,7 @@ test-unit:
 
 # the code that changes nodes: the playbook runner, journal, verbs, and manifest and member parsing
 COVERED     := $(sort $(wildcard orchestrator/play/play.c orchestrator/play/play_step.c \
-               orchestrator/play/play_commit.c orchestrator/verbs/manifests.c orchestrator/verbs/park_manifest.c orchestrator/play/journal*.c orchestrator/verbs/verb*.c \
+               orchestrator/play/play_commit.c orchestrator/service/manifests.c orchestrator/service/park_manifest.c orchestrator/play/journal*.c orchestrator/verbs/verb*.c \
                orchestrator/kube/static_pod*.c orchestrator/etcd/cluster*.c))
 COVER_TESTS := $(patsubst %.c,$(BUILD)/cov/test/%,$(PLAY_TESTS) $(wildcard orchestrator/kube/test/test_static_pod*.c \
                orchestrator/etcd/test/test_cluster*.c))

@@ -7,7 +7,7 @@
 #include "base/mem.h"
 #include "play/play_step.h"
 #include "verbs/paths.h"
-#include "verbs/probe.h"
+#include "service/probe.h"
 #include "verbs/run_state.h"
 
 enum { ATTEMPTS = 3, NOTE_MS = 10 * 1000 };

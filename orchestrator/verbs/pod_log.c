@@ -4,7 +4,7 @@
 #include "base/json.h"
 #include "base/mem.h"
 #include "verbs/paths.h"
-#include "verbs/probe.h"
+#include "service/probe.h"
 #include "node/scripts.h"
 
 #include <stdio.h>

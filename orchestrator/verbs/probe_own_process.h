@@ -7,7 +7,7 @@
 
 #include "base/err.h"
 #include "node/node.h"
-#include "verbs/probe.h"
+#include "service/probe.h"
 #include "verbs/verb.h"
 
 #include <stdint.h>

@@ -3,7 +3,7 @@
 #include "base/json.h"
 #include "base/tree.h"
 #include "verbs/paths.h"
-#include "verbs/probe.h"
+#include "service/probe.h"
 
 #include <ctype.h>
 #include <stdio.h>

@@ -7,7 +7,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "verbs/paths.h"
-#include "verbs/probe.h"
+#include "service/probe.h"
 
 #include <stddef.h>
 #include <stdlib.h>

@@ -2,12 +2,12 @@
  * verb_check: check-nodes and check-start, which look at a node before anything changes.
  */
 #include "base/mem.h"
-#include "verbs/manifests.h"
-#include "verbs/park_manifest.h"
+#include "service/manifests.h"
+#include "service/park_manifest.h"
 #include "verbs/paths.h"
-#include "verbs/probe.h"
+#include "service/probe.h"
 #include "verbs/restore_tool.h"
-#include "verbs/start_check.h"
+#include "service/start_check.h"
 #include "verbs/verb.h"
 #include "node/scripts.h"
 

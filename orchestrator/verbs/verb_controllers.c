@@ -13,7 +13,7 @@
 #include "kube/write_trial.h"
 #include "verbs/paths.h"
 #include "verbs/pod_log.h"
-#include "verbs/probe.h"
+#include "service/probe.h"
 #include "verbs/verb.h"
 
 #include <string.h>

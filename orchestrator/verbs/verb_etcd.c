@@ -8,7 +8,7 @@
 #include "etcd/etcd_alarm.h"
 #include "verbs/drill/drill.h"
 #include "verbs/pod_log.h"
-#include "verbs/probe.h"
+#include "service/probe.h"
 #include "verbs/verb.h"
 
 enum { ASK_MS = 5000, POLL_MS = 100 };

@@ -7,7 +7,7 @@
 #include "etcd/etcd_api.h"
 #include "verbs/paths.h"
 #include "verbs/pod_log.h"
-#include "verbs/probe.h"
+#include "service/probe.h"
 #include "verbs/verb.h"
 
 #include <string.h>

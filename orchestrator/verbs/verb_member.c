@@ -4,7 +4,7 @@
  */
 #include "base/mem.h"
 #include "verbs/paths.h"
-#include "verbs/probe.h"
+#include "service/probe.h"
 #include "verbs/restore_tool.h"
 #include "verbs/run_state.h"
 #include "verbs/swap_data.h"

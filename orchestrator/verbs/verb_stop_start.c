@@ -5,11 +5,11 @@
  */
 #include "base/log.h"
 #include "base/mem.h"
-#include "verbs/kubelet.h"
-#include "verbs/park_manifest.h"
+#include "service/kubelet.h"
+#include "service/park_manifest.h"
 #include "verbs/paths.h"
 #include "verbs/pod_log.h"
-#include "verbs/probe.h"
+#include "service/probe.h"
 #include "verbs/run_state.h"
 #include "verbs/verb.h"
 

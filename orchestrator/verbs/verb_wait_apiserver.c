@@ -4,7 +4,7 @@
 #include "kube/kube_api.h"
 #include "verbs/paths.h"
 #include "verbs/pod_log.h"
-#include "verbs/probe.h"
+#include "service/probe.h"
 #include "verbs/verb.h"
 
 #include <string.h>

@@ -7,7 +7,7 @@
 #include "kube/kube_objects.h"
 #include "plugin/cli/output.h"
 #include "verbs/paths.h"
-#include "verbs/probe.h"
+#include "service/probe.h"
 #include "node/scripts.h"
 
 #include <stdlib.h>

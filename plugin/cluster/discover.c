@@ -15,7 +15,7 @@
 #include "plugin/cluster/discover_parts.h"
 #include "plugin/cluster/etcd_versions.h"
 #include "plugin/cluster/pki_fingerprints.h"
-#include "verbs/manifests.h"
+#include "service/manifests.h"
 #include "verbs/paths.h"
 #include "verbs/run_state.h"
 

@@ -5,7 +5,7 @@
 #include "plugin/cluster/status.h"
 #include "verbs/paths.h"
 #include "verbs/pod_log.h"
-#include "verbs/probe.h"
+#include "service/probe.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -5,7 +5,7 @@
 #include "plugin/restore/missing_members.h"
 #include "plugin/restore/plan_document.h"
 #include "plugin/run/find_run.h"
-#include "verbs/manifests.h"
+#include "service/manifests.h"
 
 enum { LOOK_MS = 60 * 1000 };
 

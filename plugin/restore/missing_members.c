@@ -5,7 +5,7 @@
 #include "plugin/cli/output.h"
 #include "plugin/cluster/discover.h"
 #include "plugin/cluster/without.h"
-#include "verbs/probe.h"
+#include "service/probe.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -5,7 +5,7 @@
 #include "plugin/cluster/earlier_nodes.h"
 #include "plugin/cluster/without.h"
 #include "verbs/paths.h"
-#include "verbs/probe.h"
+#include "service/probe.h"
 
 #include <string.h>
 

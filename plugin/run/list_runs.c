@@ -1,7 +1,7 @@
 #include "plugin/run/list_runs.h"
 
 #include "verbs/paths.h"
-#include "verbs/probe.h"
+#include "service/probe.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -8,7 +8,7 @@
 #include "fake_data.h"
 #include "fake_node.h"
 #include "kube/kube_api.h"
-#include "verbs/probe.h"
+#include "service/probe.h"
 
 #include <stdio.h>
 #include <stdlib.h>

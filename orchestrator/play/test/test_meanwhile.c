@@ -6,7 +6,7 @@
 #include "fake_files.h"
 #include "fake_node.h"
 #include "play/play_commit.h"
-#include "verbs/manifests.h"
+#include "service/manifests.h"
 #include "verbs/paths.h"
 #include "verbs/verb.h"
 

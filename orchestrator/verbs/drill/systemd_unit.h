@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "verbs/probe.h"
+#include "service/probe.h"
 #include "verbs/verb.h"
 
 struct systemd_unit {

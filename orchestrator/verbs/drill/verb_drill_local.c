@@ -5,7 +5,7 @@
 #include "base/mem.h"
 #include "db/wal.h"
 #include "etcd/etcd_flags.h"
-#include "verbs/probe.h"
+#include "service/probe.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

@@ -10,8 +10,8 @@
 #include "play/test/fake_data.h"
 #include "play/test/fake_files.h"
 #include "play/test/fake_node.h"
-#include "verbs/manifests.h"
-#include "verbs/probe.h"
+#include "service/manifests.h"
+#include "service/probe.h"
 #include "verbs/run_state.h"
 
 #include <fcntl.h>

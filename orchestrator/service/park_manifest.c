@@ -1,10 +1,10 @@
-#include "verbs/park_manifest.h"
+#include "service/park_manifest.h"
 
 #include "base/log.h"
 #include "base/mem.h"
-#include "verbs/manifests.h"
+#include "service/manifests.h"
 #include "verbs/paths.h"
-#include "verbs/probe.h"
+#include "service/probe.h"
 
 #include <stdlib.h>
 #include <string.h>

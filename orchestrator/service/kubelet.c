@@ -1,9 +1,9 @@
-#include "verbs/kubelet.h"
+#include "service/kubelet.h"
 
 #include "base/log.h"
 #include "base/mem.h"
-#include "verbs/park_manifest.h"
-#include "verbs/probe.h"
+#include "service/park_manifest.h"
+#include "service/probe.h"
 #include "node/scripts.h"
 
 #include <string.h>

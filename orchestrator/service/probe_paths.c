@@ -2,7 +2,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "verbs/paths.h"
-#include "verbs/probe.h"
+#include "service/probe.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -5,7 +5,7 @@
 #include "base/mem.h"
 #include "base/test/check.h"
 #include "node/node_local.h"
-#include "verbs/probe.h"
+#include "service/probe.h"
 
 #include <stdlib.h>
 #include <sys/stat.h>

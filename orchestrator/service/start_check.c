@@ -1,4 +1,4 @@
-#include "verbs/start_check.h"
+#include "service/start_check.h"
 
 #include "base/certificate.h"
 #include "base/clock.h"
@@ -8,7 +8,7 @@
 #include "kube/static_pod.h"
 #include "verbs/paths.h"
 #include "verbs/pod_log.h"
-#include "verbs/probe.h"
+#include "service/probe.h"
 #include "node/scripts.h"
 
 #include <arpa/inet.h>

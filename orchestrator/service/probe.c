@@ -1,4 +1,4 @@
-#include "verbs/probe.h"
+#include "service/probe.h"
 
 #include "base/digest.h"
 #include "base/mem.h"

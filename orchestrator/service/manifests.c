@@ -1,10 +1,10 @@
-#include "verbs/manifests.h"
+#include "service/manifests.h"
 
 #include "base/mem.h"
 #include "base/yaml.h"
 #include "kube/static_pod.h"
 #include "verbs/paths.h"
-#include "verbs/probe.h"
+#include "service/probe.h"
 #include "node/scripts.h"
 
 #include <stdio.h>

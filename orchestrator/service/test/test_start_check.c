@@ -9,7 +9,7 @@
 #include "node/test/node_dir.h"
 #include "verbs/paths.h"
 #include "verbs/pod_log.h"
-#include "verbs/start_check.h"
+#include "service/start_check.h"
 
 #include <stdlib.h>
 #include <unistd.h>

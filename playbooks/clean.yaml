@@ -3,9 +3,13 @@ apiVersion: etcd-backup/v1
 kind: Playbook
 name: clean
 steps:
-- do: check-kept             # size and age of the old data; changes nothing
+- do: measure-kept           # size and age of the old data; changes nothing
+  on: all
 - do: lock-nodes
   undo: unlock-nodes
+  on: all
 - commit: the old data is removed now, and cannot be brought back.
 - do: drop-kept
-- do: unlock-nodes
+  on: all
+- do: drop-run
+  on: all

@@ -15,13 +15,13 @@
 enum { CLUSTER_MEMBERS_MAX = 15 };
 
 /*
- * One member, from the flags of its static pod.  Strings live in the cluster's arena; NULL: not
+ * One member, from the settings of its service.  Strings live in the cluster's arena; NULL: not
  * given.  In a recipe there may be members whose node was not read: they have only what etcd's list
  * of members says (recipe.h).
  */
 struct member {
 	const char *name;           /* --name */
-	const char *node;           /* name of the Kubernetes node */
+	const char *node;           /* name of its host */
 	const char *address;        /* of the node, for SSH */
 	const char *pod;            /* name of the mirror pod; NULL without the API */
 	const char *peer_url;       /* --initial-advertise-peer-urls: may be several, with commas */
@@ -38,6 +38,9 @@ struct member {
 	const char *data_flag;      /* --data-dir, as etcd sees it */
 	const char *data_dir; /* the same as a path on the node, through volumeMount and hostPath */
 	const char *wal_dir;  /* --wal-dir as a path on the node */
+	const char *unit;     /* the systemd unit that runs it; NULL: a static pod does */
+	const char *program;  /* that the unit starts */
+	const char *user;     /* as which the unit runs; NULL: root */
 	const char *image;
 	const char *image_id; /* of the running container; NULL without the API */
 	const char *host_key; /* of the node's sshd, after it was checked: "ssh-ed25519 AAAA..." */
@@ -47,10 +50,17 @@ struct member {
 	uint64_t quota;              /* --quota-backend-bytes; 0: not given, which means 2 GiB */
 	uint64_t id;                 /* from etcd's list of members; 0: not known */
 	bool learner;                /* from etcd's list of members */
-	bool by_kubeadm;             /* its manifest has kubeadm's annotation */
+	bool by_kubeadm;             /* kubeadm made it, or the API servers that use it */
 	bool corrupt_check;          /* InitialCorruptCheck is on, by flag or feature gate */
 };
 
+/* A machine that we log in to. */
+struct host {
+	const char *name, *address;
+	const struct member *member; /* NULL: it does not have the role etcd */
+};
+
+/* Its hosts are numbered: first those of the members, in their order, then the others. */
 struct cluster {
 	struct arena *arena;
 	const char *name;               /* the user's name for it */
@@ -59,8 +69,23 @@ struct cluster {
 	uint64_t id;                /* from the running members; 0: not known */
 	struct member members[CLUSTER_MEMBERS_MAX];
 	size_t count;
-	const char *external; /* kube-apiserver's --etcd-servers when etcd is not on the nodes */
+	/* hosts with an API server and no member; with the members at most CLUSTER_MEMBERS_MAX */
+	struct host others[CLUSTER_MEMBERS_MAX];
+	size_t other_count;
 };
+
+static inline size_t cluster_host_count(const struct cluster *cluster)
+{
+	return cluster->count + cluster->other_count;
+}
+
+static inline struct host cluster_host(const struct cluster *cluster, size_t index)
+{
+	if (index >= cluster->count)
+		return cluster->others[index - cluster->count];
+	const struct member *member = &cluster->members[index];
+	return (struct host){ member->node, member->address, member };
+}
 
 /*
  * Validates the members.  -1 (CONFIG): there are none, or a name or peer URL is missing, invalid or

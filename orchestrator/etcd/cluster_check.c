@@ -1,7 +1,7 @@
 #include "etcd/cluster_check.h"
 
 int cluster_check_status(const struct cluster_ids *want, size_t index,
-			 const struct etcd_status *status, bool need_healthy, struct err *err)
+			 const struct etcd_status *status, struct err *err)
 {
 	if (status->member_id != want->members[index] || status->cluster_id != want->cluster)
 		return err_set(
@@ -13,8 +13,6 @@ int cluster_check_status(const struct cluster_ids *want, size_t index,
 			(unsigned long long)want->cluster);
 	if (!status->leader)
 		return err_set(err, ERR_ETCD, "no leader yet");
-	if (status->errors[0] && need_healthy)
-		return err_set(err, ERR_ETCD, "etcd reports: %s", status->errors);
 	return 0;
 }
 

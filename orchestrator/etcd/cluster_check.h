@@ -13,11 +13,11 @@ struct cluster_ids {
 };
 
 /*
- * 0: member `index` has the expected ids and a leader and, with `need_healthy`, reports no error.
+ * 0: member `index` has the expected ids and a leader.
  * -1: ETCD (may still change), UNSAFE (other ids: do not wait).
  */
 int cluster_check_status(const struct cluster_ids *want, size_t index,
-			 const struct etcd_status *status, bool need_healthy, struct err *err);
+			 const struct etcd_status *status, struct err *err);
 
 /* 0: exactly these members, and all of them vote.  -1: ETCD. */
 int cluster_check_members(const struct cluster_ids *want, const struct etcd_members *members,

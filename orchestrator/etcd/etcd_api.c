@@ -39,7 +39,7 @@ static int read_pems(struct etcd_client *client, const struct member *member, ui
 
 	for (size_t i = 0; i < 3; i++)
 		if (!files[i].path)
-			return err_set(err, ERR_CONFIG, "etcd has no %s in its manifest", flags[i]);
+			return err_set(err, ERR_CONFIG, "etcd has no %s", flags[i]);
 	return node_read_texts(client->node, files, 3, deadline, err);
 }
 

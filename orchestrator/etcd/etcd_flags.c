@@ -34,7 +34,7 @@ size_t etcd_flags(struct arena *arena, const struct member *m, const struct etcd
 		{ "name", m->name },
 		{ "data-dir", m->data_dir },
 		{ "wal-dir", m->wal_dir },
-		{ "listen-client-urls", m->client_url },
+		{ "listen-client-urls", m->listen_client ? m->listen_client : m->client_url },
 		{ "advertise-client-urls", m->client_url },
 		{ "listen-peer-urls", m->listen_peer ? m->listen_peer : m->peer_url },
 		{ "initial-advertise-peer-urls", m->peer_url },

@@ -15,7 +15,7 @@ struct etcd_scratch {
 
 /*
  * Writes the flags and a NULL to `out`; returns their number.  Strings live in the arena.  The
- * member listens on its client_url, and on listen_peer or else peer_url.  For https it uses the member's certificate files,
+ * member listens on listen_client or else client_url, and on listen_peer or else peer_url.  For https it uses the member's certificate files,
  * and clients need a certificate of the same CA.  It logs warnings only.
  */
 size_t etcd_flags(struct arena *arena, const struct member *member,

@@ -8,6 +8,9 @@
 #include "base/err.h"
 #include "base/tree.h"
 #include "etcd/cluster.h"
+#include "etcd/settings.h"
+
+#define MANIFESTS "/etc/kubernetes/manifests"
 
 enum { MANIFEST_MAX = 256 * 1024 };
 
@@ -29,16 +32,11 @@ int static_pod_member(struct arena *arena, const struct tree *pod, struct member
 bool static_pod_has_container(const struct tree *pod, const char *container);
 
 /*
- * The value of any flag of that container, in the arena; "true" if it has none.  NULL: it is not
- * given.  static_pod_flag_path() gives it as a path on the node; NULL also if it is on no hostPath.
+ * What the container of that name is started with; nothing if the pod has none.  They borrow `pod`.
+ * source: its file, for messages.
  */
-const char *static_pod_flag(struct arena *arena, const struct tree *pod, const char *container,
-			    const char *flag);
-const char *static_pod_flag_path(struct arena *arena, const struct tree *pod, const char *container,
-				 const char *flag);
-
-/* Whether a boolean flag's value is true, as Go parses it.  NULL is false. */
-bool static_pod_is_true(const char *value);
+struct settings static_pod_settings(struct arena *arena, const struct tree *pod, const char *name,
+				    const char *source);
 
 /* What a restore needs of an API server. */
 struct apiserver {
@@ -51,6 +49,7 @@ struct apiserver {
 	const char *ca_file;     /* --client-ca-file as a path on the node; kubeadm's ca.crt */
 	const char *client_cert; /* --kubelet-client-certificate as a path on the node */
 	const char *client_key;  /* --kubelet-client-key as a path on the node */
+	bool by_kubeadm;
 	/* the next three are also NULL if the path is not on a hostPath volume */
 	const char *front_proxy_ca;    /* --requestheader-client-ca-file as a path on the node */
 	const char *token_key;         /* --service-account-key-file, the last one */

@@ -10,7 +10,6 @@
 
 enum { ERRORS_MAX = 4096, SUM_MAX = 64 + 2 * 4096, GUARDED_MAX = 128, GUARD_STATUS = 93 };
 
-
 int node_open(struct node *node, uint64_t deadline, struct err *err)
 {
 	return node->ops->open(node, deadline, err);
@@ -25,9 +24,7 @@ static int run_guarded(struct node *node, const char *const args[], const struct
 		       struct err *err)
 {
 	const struct node_guard *guard = node->guard;
-	const char *all[GUARDED_MAX] = { SH(guard),
-					 guard->path,
-					 guard->text,
+	const char *all[GUARDED_MAX] = { SH(guard), guard->path, guard->text,
 					 guard->may_be_missing ? guard->text : "" };
 	size_t count = 7;
 

@@ -62,7 +62,7 @@ static bool only_unready(const struct err errs[], size_t count)
 static int step_leaving_out(struct play *play, size_t index, bool undo, bool left_out[],
 			    bool *can_continue, struct err *err)
 {
-	const bool one_by_one = !undo && play->playbook->steps[index].on == ON_ONE_BY_ONE;
+	const bool one_by_one = !undo && play->playbook->steps[index].one_by_one;
 	const size_t count = fleet_count(play->fleet);
 	struct err errs[FLEET_MAX];
 	bool done[FLEET_MAX], any_failed = false, any_left = false;
@@ -218,7 +218,6 @@ static int step_before_commit(struct play *play, size_t i, size_t *begun, struct
 static int steps_after_commit(struct play *play, struct err *err)
 {
 	const struct playbook *book = play->playbook;
-	const struct verb *unlock = book->steps[lock_step(play)].undo;
 	bool left_out[FLEET_MAX] = { false }, still_locked = false;
 	struct err first = ERR_INIT;
 	bool can_continue = play_note_commit(play, left_out, &first);
@@ -226,7 +225,7 @@ static int steps_after_commit(struct play *play, struct err *err)
 	note_left_out(play, left_out);
 	for (size_t i = book->commit; can_continue && i < book->count; i++) {
 		struct err step_err = ERR_INIT;
-		if (first.code && book->steps[i].verb == unlock) {
+		if (first.code && i + 1 == book->count) { /* the last step unlocks */
 			still_locked = true;
 			continue;
 		}

@@ -40,6 +40,7 @@ struct play {
 	struct journal *journal; /* borrowed */
 	struct play_events events;
 	uint64_t deadline; /* of the whole run up to the commit; 0: none */
+	bool no_waiting;   /* only end the run: skip the steps that need a cluster that serves */
 	bool done;         /* all steps succeeded: a later play_undo() is cleanup, not failure */
 };
 

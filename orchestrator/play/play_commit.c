@@ -6,8 +6,8 @@
 
 #include "base/mem.h"
 #include "play/play_step.h"
-#include "verbs/paths.h"
 #include "service/probe.h"
+#include "verbs/paths.h"
 #include "verbs/run_state.h"
 
 enum { ATTEMPTS = 3, NOTE_MS = 10 * 1000 };
@@ -56,10 +56,12 @@ bool play_note_commit(struct play *play, bool left_out[], struct err *err)
 	const size_t count = fleet_count(play->fleet);
 	struct err errs[FLEET_MAX];
 	bool unmarked[FLEET_MAX];
-	size_t marked = 0;
+	size_t marked = 0, undos = 0;
 
-	/* a clean cannot be undone in any case, and a drill has no commit */
-	if (play->ctx->is_clean_up || play->playbook->commit == play->playbook->count)
+	for (size_t i = 0; i < play->playbook->commit; i++)
+		undos += play->playbook->steps[i].undo != NULL;
+	/* with nothing to undo but the lock, or without a commit, nobody needs the mark */
+	if (undos <= 1 || play->playbook->commit == play->playbook->count)
 		return true;
 	for (size_t n = 0; n < count; n++)
 		unmarked[n] = !left_out[n];
@@ -76,7 +78,7 @@ bool play_note_commit(struct play *play, bool left_out[], struct err *err)
 	}
 	for (size_t n = 0; n < count; n++) {
 		left_out[n] |= unmarked[n];
-		marked += !left_out[n];
+		marked += n < play->ctx->cluster->count && !left_out[n];
 	}
-	return 2 * marked > count;
+	return 2 * marked > play->ctx->cluster->count;
 }

@@ -101,21 +101,28 @@ static int run_one_by_one(struct running *running, const bool only[], struct err
 static int run_first_ahead(struct running *running, const bool only[], struct err errs[])
 {
 	struct play *play = running->play;
-	bool first[FLEET_MAX] = { only[0] }, others[FLEET_MAX];
+	const size_t lead = play_first(play->ctx, running->step->role);
+	bool first[FLEET_MAX] = { false }, others[FLEET_MAX];
 	struct err other_errs[FLEET_MAX], ignored[FLEET_MAX];
 	size_t count = fleet_count(play->fleet);
 
 	memcpy(others, only, sizeof(others));
-	others[0] = false;
+	first[lead] = true;
+	others[lead] = false;
 	int failed = run_at_once(running, first, errs);
 	if (!failed && count > 1)
 		play_each(play, running->step->ahead->run, deadline_in(AHEAD_MS), first, ignored,
 			  NULL, NULL);
 	if (run_at_once(running, others, other_errs))
 		failed = -1;
-	for (size_t i = 1; i < count; i++)
-		errs[i] = other_errs[i];
+	for (size_t i = 0; i < count; i++)
+		errs[i] = i == lead ? errs[i] : other_errs[i];
 	return failed;
+}
+
+static bool skips_waits(const struct play *play)
+{
+	return play->no_waiting || play->ctx->quorum_lost;
 }
 
 static int run_on_nodes(struct running *running, const bool done[], struct err errs[])
@@ -125,10 +132,11 @@ static int run_on_nodes(struct running *running, const bool done[], struct err e
 	bool only[FLEET_MAX] = { false };
 
 	for (size_t i = 0; i < fleet_count(running->play->fleet); i++)
-		only[i] = !(done && done[i]) && (step->on != ON_FIRST || i == 0);
-	if (!ctx->undoing && step->ahead && !ctx->quorum_lost && only[0])
+		only[i] = !(done && done[i]) && step_runs_on(step, ctx, i);
+	if (!ctx->undoing && step->ahead && !skips_waits(running->play) &&
+	    only[play_first(ctx, step->role)])
 		return run_first_ahead(running, only, errs);
-	if (!ctx->undoing && step->on == ON_ONE_BY_ONE &&
+	if (!ctx->undoing && step->one_by_one &&
 	    (!step->verb->needs_turns || step->verb->needs_turns(ctx)))
 		return run_one_by_one(running, only, errs);
 	return run_at_once(running, only, errs);
@@ -145,11 +153,11 @@ int play_step(struct play *play, size_t index, bool undo, const bool done[], str
 
 	for (size_t i = 0; i < fleet_count(play->fleet); i++)
 		errs[i] = ERR_INIT;
-	if (verb->serves && play->ctx->quorum_lost)
+	if (verb->serves && skips_waits(play))
 		return 0;
 	step.verb = verb;
 	if (undo && verb->everywhere)
-		step.on = ON_ALL;
+		step.first_only = false;
 	if (undo && step.timeout_ms < verb->timeout_ms)
 		step.timeout_ms = verb->timeout_ms;
 	/*

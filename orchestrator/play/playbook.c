@@ -1,6 +1,7 @@
 #include "play/playbook.h"
 
 #include "base/digest.h"
+#include "base/text.h"
 #include "base/yaml.h"
 
 #include <stdio.h>
@@ -53,21 +54,30 @@ static int read_timeout(const struct tree *map, const struct verb *verb, uint64_
 	return 0;
 }
 
-static int read_on(const struct tree *map, enum step_on *out, struct err *err)
+bool step_runs_on(const struct step *step, const struct play_ctx *ctx, size_t host)
 {
-	const char *on = tree_string(map, "on");
+	return play_has_role(&ctx->nodes[host], step->role) &&
+	       (!step->first_only || host == play_first(ctx, step->role));
+}
 
-	*out = ON_ALL;
-	if (!on || strcmp(on, "all") == 0)
-		return 0;
-	if (strcmp(on, "first") == 0)
-		*out = ON_FIRST;
-	else if (strcmp(on, "one-by-one") == 0)
-		*out = ON_ONE_BY_ONE;
-	else
+static int read_on(const struct tree *map, struct step *step, struct err *err)
+{
+	const char *on = tree_string(map, "on"), *order = tree_string(map, "order");
+
+	step->first_only = on && strncmp(on, "first ", 6) == 0;
+	const char *role = !on ? "all" : step->first_only ? on + 6 : on;
+	step->role = text_same(role, "etcd")        ? ROLE_ETCD
+		     : text_same(role, "apiserver") ? ROLE_APISERVER
+						    : ROLE_ANY;
+	step->one_by_one = order != NULL;
+	if (step->role == ROLE_ANY && (step->first_only || !text_same(role, "all")))
 		return err_set(err, ERR_CONFIG,
-			       "playbook line %zu: on: \"%s\": want all, first or one-by-one",
+			       "playbook line %zu: on: \"%s\": want all, [first] etcd or [first] "
+			       "apiserver",
 			       map->line + 1, on);
+	if (order && !text_same(order, "one-by-one"))
+		return err_set(err, ERR_CONFIG, "playbook line %zu: order: \"%s\": want one-by-one",
+			       map->line + 1, order);
 	return 0;
 }
 
@@ -76,7 +86,8 @@ static int read_ahead(const struct tree *map, struct step *step, struct err *err
 	const char *name = tree_string(map, "ahead");
 
 	step->ahead = name ? verb_find(name) : NULL;
-	if (!name || (step->ahead && step->ahead->kind == VERB_LOOKS && step->on == ON_ALL))
+	if (!name || (step->ahead && step->ahead->kind == VERB_LOOKS && !step->first_only &&
+		      !step->one_by_one))
 		return 0;
 	return err_set(err, ERR_CONFIG,
 		       "playbook line %zu: ahead: \"%s\": want a read-only verb, in a step that "
@@ -86,7 +97,9 @@ static int read_ahead(const struct tree *map, struct step *step, struct err *err
 
 static int read_step(const struct tree *map, struct step *step, struct err *err)
 {
-	static const char *const known[] = { "do", "undo", "on", "ahead", "timeout", NULL };
+	static const char *const known[] = {
+		"do", "undo", "on", "order", "ahead", "timeout", NULL
+	};
 	const char *name = tree_string(map, "do"), *undo = tree_string(map, "undo");
 
 	if (map->kind != TREE_MAP || !name)
@@ -110,7 +123,7 @@ static int read_step(const struct tree *map, struct step *step, struct err *err)
 				       step->verb->inverse ? step->verb->inverse : "nothing", undo);
 		step->undo = verb_find(undo);
 	}
-	if (read_on(map, &step->on, err) || read_ahead(map, step, err))
+	if (read_on(map, step, err) || read_ahead(map, step, err))
 		return -1;
 	return read_timeout(map, step->verb, &step->timeout_ms, err);
 }

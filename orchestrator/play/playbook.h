@@ -1,6 +1,6 @@
 /*
- * playbook: reads a playbook from YAML and checks it.  The keys of a step are do, undo, on, ahead
- * and timeout; `commit` stands once between two steps.  There is nothing else.
+ * playbook: reads a playbook from YAML and checks it.  The keys of a step are do, undo, on, order,
+ * ahead and timeout; `commit` stands once between two steps.  There is nothing else.
  */
 #pragma once
 
@@ -12,12 +12,12 @@
 
 enum { PLAYBOOK_MAX = 64 * 1024, PLAYBOOK_STEPS_MAX = 64 };
 
-enum step_on { ON_ALL, ON_FIRST, ON_ONE_BY_ONE };
-
 struct step {
 	const struct verb *verb;
 	const struct verb *undo; /* NULL: nothing to undo, or after the commit */
-	enum step_on on;
+	enum role role;          /* `on: etcd`, `on: apiserver`; ROLE_ANY: `on: all`, the default */
+	bool first_only;         /* `on: first etcd`: only the first host that has the role */
+	bool one_by_one;         /* `order: one-by-one` */
 	/*
 	 * The first node goes ahead: the others follow when this verb succeeds there, or after some
 	 * seconds.  NULL: all at once.
@@ -25,6 +25,9 @@ struct step {
 	const struct verb *ahead;
 	uint64_t timeout_ms;
 };
+
+/* Whether the step runs on the host of that index. */
+bool step_runs_on(const struct step *step, const struct play_ctx *ctx, size_t host);
 
 struct playbook {
 	const char *name;

@@ -1,10 +1,11 @@
 #include "service/kubelet.h"
 
+#include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "node/scripts.h"
 #include "service/park_manifest.h"
 #include "service/probe.h"
-#include "node/scripts.h"
 
 #include <string.h>
 
@@ -16,7 +17,6 @@ enum {
 	STARTED_MS = 2500,
 	ATTEMPTS = 4
 };
-
 
 enum { HAS_FOLDER = 1 << 0, HAS_CGROUP = 1 << 1, HAS_PROCESS = 1 << 2 };
 
@@ -56,8 +56,9 @@ static bool have_ended(const char *const pods[], const unsigned signs[], uint64_
 	return true;
 }
 
-static int wait_ended(struct node *node, const struct play_node *self, const char *const pods[],
-		      uint64_t wait_ms, uint64_t deadline, bool *ended, struct err *err)
+static int wait_ended(struct node *node, const struct service_memory *self,
+		      const char *const pods[], uint64_t wait_ms, uint64_t deadline, bool *ended,
+		      struct err *err)
 {
 	const uint64_t limit = deadline_sooner(deadline, wait_ms);
 
@@ -69,7 +70,7 @@ static int wait_ended(struct node *node, const struct play_node *self, const cha
 		unsigned signs[PODS_MAX];
 		if (look_for_pods(node, pods, deadline, signs, err))
 			return -1;
-		*ended = have_ended(pods, signs, self->pods_ended_at);
+		*ended = have_ended(pods, signs, self->stopped_at);
 		if (*ended || now_ms() >= limit)
 			return 0;
 		if (probe_pause(node, POLL_MS, err))
@@ -77,16 +78,16 @@ static int wait_ended(struct node *node, const struct play_node *self, const cha
 	}
 }
 
-int kubelet_wait_ended(struct node *node, const struct play_ctx *ctx, const char *const pods[],
-		       uint64_t deadline, struct err *err)
+int kubelet_wait_ended(const struct service *s, const char *const pods[], uint64_t deadline,
+		       struct err *err)
 {
 	bool ended;
 
-	return wait_ended(node, play_node(ctx, node), pods, ENDED_MS, deadline, &ended, err);
+	return wait_ended(s->node, s->memory, pods, ENDED_MS, deadline, &ended, err);
 }
 
 /* A failed restart is no error: the manifests must go back in any case. */
-static int restart_kubelet(struct node *node, struct play_node *self, uint64_t deadline,
+static int restart_kubelet(struct node *node, struct service_memory *self, uint64_t deadline,
 			   struct err *err)
 {
 	int status;
@@ -100,12 +101,13 @@ static int restart_kubelet(struct node *node, struct play_node *self, uint64_t d
 	return 0;
 }
 
-int kubelet_release_pods(struct node *node, const struct play_ctx *ctx, const char *const pods[],
-			 uint64_t deadline, struct err *err)
+int kubelet_release_pods(const struct service *s, const char *const pods[], uint64_t deadline,
+			 struct err *err)
 {
-	struct play_node *self = play_node(ctx, node);
+	struct service_memory *self = s->memory;
+	struct node *node = s->node;
 	const uint64_t wait_ms =
-		self->pods_ended_at ? ms_until(self->pods_ended_at + STUCK_MS) : STUCK_MS;
+		self->stopped_at ? ms_until(self->stopped_at + STUCK_MS) : STUCK_MS;
 	bool ended;
 
 	if (wait_ended(node, self, pods, wait_ms, deadline, &ended, err))
@@ -133,10 +135,11 @@ static int wait_begun(struct node *node, const char *const pods[], uint64_t limi
 	}
 }
 
-int kubelet_wait_started(struct node *node, const struct play_ctx *ctx, const char *const pods[],
-			 uint64_t deadline, struct err *err)
+int kubelet_wait_started(const struct service *s, const char *const pods[], uint64_t deadline,
+			 struct err *err)
 {
-	struct play_node *self = play_node(ctx, node);
+	struct service_memory *self = s->memory;
+	struct node *node = s->node;
 
 	/* it has not reached the API, so a rewritten manifest would block the pod again */
 	if (self->kubelet_restarted)
@@ -151,14 +154,14 @@ int kubelet_wait_started(struct node *node, const struct play_ctx *ctx, const ch
 		if (attempt == ATTEMPTS)
 			return restart_kubelet(node, self, deadline, err);
 		/* An undo keeps the original.  Before a resume, the node may have rebooted. */
-		if (ctx->undoing || !self->parked_etcd)
+		if (s->undoing || !self->parked)
 			continue;
 		for (size_t i = 0; pods[i]; i++) {
 			if (started[i])
 				continue;
 			log_at(2, "%s: kubelet has not started %s: rewriting its manifest",
 			       node->name, pods[i]);
-			if (renew_manifest(node, ctx, pods[i], attempt, deadline, err))
+			if (renew_manifest(s, pods[i], attempt, deadline, err))
 				return -1;
 		}
 	}

@@ -3,9 +3,9 @@
 #include "base/mem.h"
 #include "base/yaml.h"
 #include "kube/static_pod.h"
-#include "verbs/paths.h"
-#include "service/probe.h"
 #include "node/scripts.h"
+#include "service/park_manifest.h"
+#include "service/probe.h"
 
 #include <stdio.h>
 #include <string.h>

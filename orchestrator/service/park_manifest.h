@@ -6,7 +6,7 @@
  * UID.  With its old UID kubelet would remember its back-off, and a pod that was stopped a few
  * times lately would start after minutes.
  *
- * `pods` are names of manifests without ".yaml", ended by NULL; a node may lack some.  They are
+ * The service's programs are the names of manifests without ".yaml".  They are
  * moved by one command, so that kubelet sees them together.  Every function can be called again
  * after it was cut off.  Errors are those of node_run.
  */
@@ -14,9 +14,13 @@
 
 #include "base/err.h"
 #include "node/node.h"
-#include "verbs/verb.h"
+#include "service/service.h"
 
 enum { PODS_MAX = 3 };
+
+/* New strings: MANIFESTS/POD.yaml, and RUNS/RUN/FOLDER/POD.yaml. */
+char *path_manifest(const char *pod);
+char *path_of_run(const char *run, const char *folder, const char *pod);
 
 /* Where the files of one manifest exist. */
 struct manifest_place {
@@ -26,36 +30,35 @@ struct manifest_place {
 	bool copy_ready; /* the copy that will go back */
 };
 
-int find_manifests(struct node *node, const struct play_ctx *ctx, const char *const pods[],
-		   uint64_t deadline, struct manifest_place out[PODS_MAX], struct err *err);
+int find_manifests(const struct service *s, uint64_t deadline, struct manifest_place out[PODS_MAX],
+		   struct err *err);
 
 /* Moves the manifests out of kubelet's folder.  `at` comes from find_manifests, here and below. */
-int park_manifests(struct node *node, const struct play_ctx *ctx, const char *const pods[],
-		   const struct manifest_place at[PODS_MAX], uint64_t deadline, struct err *err);
+int park_manifests(const struct service *s, const struct manifest_place at[PODS_MAX],
+		   uint64_t deadline, struct err *err);
 
 /*
  * *path: the manifest that the run will start the pod with, as a new string.  A rollback uses the
  * etcd and API server manifests from before the restore, if they were kept.
  */
-int pick_manifest(struct node *node, const struct play_ctx *ctx, const char *pod, bool parked,
-		  uint64_t deadline, char **path, struct err *err);
+int pick_manifest(const struct service *s, const char *pod, bool parked, uint64_t deadline,
+		  char **path, struct err *err);
 
 /*
  * Writes the copies that will go back, before anything is stopped.  A rollback takes the manifests
  * from before the restore, where that run has kept them.
  */
-int prepare_manifests(struct node *node, const struct play_ctx *ctx, const char *const pods[],
-		      uint64_t deadline, struct err *err);
+int prepare_manifests(const struct service *s, uint64_t deadline, struct err *err);
 
 /*
  * Puts the copies into place and writes those that are missing; in an undo the originals go back.
  */
-int unpark_manifests(struct node *node, const struct play_ctx *ctx, const char *const pods[],
-		     struct manifest_place at[PODS_MAX], uint64_t deadline, struct err *err);
+int unpark_manifests(const struct service *s, struct manifest_place at[PODS_MAX], uint64_t deadline,
+		     struct err *err);
 
 /*
  * For a pod that kubelet does not start: writes its manifest once more with another annotation.  To
  * kubelet that is a new pod.  attempt: from 1, different each time.
  */
-int renew_manifest(struct node *node, const struct play_ctx *ctx, const char *pod, unsigned attempt,
-		   uint64_t deadline, struct err *err);
+int renew_manifest(const struct service *s, const char *pod, unsigned attempt, uint64_t deadline,
+		   struct err *err);

@@ -2,8 +2,8 @@
 
 #include "base/digest.h"
 #include "base/mem.h"
+#include "base/text.h"
 #include "db/wal.h"
-#include "verbs/paths.h"
 #include "node/scripts.h"
 
 #include <arpa/inet.h>
@@ -65,16 +65,16 @@ int probe_processes(struct node *node, const char *program, const char *flag, co
 	return 0;
 }
 
-/* database: also counts the processes that have this file open; "": none. */
-static int find_in_containers(struct node *node, const char *database, const char *program,
-			      const char *const containers[], uint64_t deadline, struct pids *out,
-			      struct err *err)
+/* The arguments are those of scripts/find_processes.sh. */
+static int find_processes(struct node *node, const char *database, const char *program,
+			  const char *unit, const char *const containers[], uint64_t deadline,
+			  struct pids *out, struct err *err)
 {
-	const char *args[PIDS_MAX + 7] = { SH(find_processes), database, program };
+	const char *args[PIDS_MAX + 8] = { SH(find_processes), database, program, unit };
 	scoped(buf) struct buf text = BUF_INIT(PGREP_MAX);
 
 	for (size_t i = 0; i < PIDS_MAX && containers[i]; i++)
-		args[6 + i] = containers[i];
+		args[7 + i] = containers[i];
 	if (node_run(node, args, deadline, &text, err))
 		return -1;
 	probe_parse_pids(buf_str(&text), NULL, NULL, out);
@@ -84,7 +84,7 @@ static int find_in_containers(struct node *node, const char *database, const cha
 int probe_static_pod(struct node *node, const char *program, const char *const containers[],
 		     uint64_t deadline, struct pids *out, struct err *err)
 {
-	return find_in_containers(node, "", program ? program : "", containers, deadline, out, err);
+	return find_processes(node, "", program ? program : "", "", containers, deadline, out, err);
 }
 
 int probe_etcd(struct node *node, const struct member *member, uint64_t deadline, struct pids *out,
@@ -92,7 +92,8 @@ int probe_etcd(struct node *node, const struct member *member, uint64_t deadline
 {
 	scoped(mem) char *database = mem_printf("%s/member/snap/db", member->data_dir);
 
-	return find_in_containers(node, database, "", argv("etcd"), deadline, out, err);
+	return find_processes(node, database, "", member->unit ? member->unit : "", argv("etcd"),
+			      deadline, out, err);
 }
 
 int probe_control_plane(struct node *node, uint64_t deadline, bool *runs, struct err *err)
@@ -331,31 +332,18 @@ int probe_wal_ids(struct node *node, const char *wal_folder, uint64_t deadline, 
 {
 	scoped(buf) struct buf head = BUF_INIT(WAL_HEAD);
 
-	if (node_run(node, argv(SH(wal_head), wal_folder), deadline, &head, err) ||
-	    wal_read_ids(buf_str(&head), head.len, member_id, cluster_id, err))
+	int status;
+
+	if (node_try(node, argv(SH(wal_head), wal_folder), deadline, &head, &status, err))
 		return err_in(err, "%s", wal_folder);
-	return 0;
-}
-
-int probe_compare_ids(const struct play_node *self, const char *wal_folder, uint64_t member_id,
-		      uint64_t cluster_id, struct err *err)
-{
-	if (member_id == self->expected_member && cluster_id == self->expected_cluster)
-		return 0;
-	return err_set(err, ERR_UNSAFE, "%s: member %llx of cluster %llx, expected %llx of %llx",
-		       wal_folder, (unsigned long long)member_id, (unsigned long long)cluster_id,
-		       (unsigned long long)self->expected_member,
-		       (unsigned long long)self->expected_cluster);
-}
-
-int probe_check_ids(struct node *node, const struct play_ctx *ctx, const char *wal_folder,
-		    uint64_t deadline, struct err *err)
-{
-	uint64_t id, cluster;
-
-	if (probe_wal_ids(node, wal_folder, deadline, &id, &cluster, err))
-		return -1;
-	return probe_compare_ids(play_node(ctx, node), wal_folder, id, cluster, err);
+	if (status) {
+		err_set(err, ERR_REMOTE, "%s: %s", wal_folder,
+			status == 3 ? "no write-ahead log" : "cannot read the write-ahead log");
+		return err_because(err, status == 3 ? CAUSE_MISSING : CAUSE_NONE);
+	}
+	return wal_read_ids(buf_str(&head), head.len, member_id, cluster_id, err)
+		       ? err_in(err, "%s", wal_folder)
+		       : 0;
 }
 
 int probe_pause(struct node *node, unsigned ms, struct err *err)

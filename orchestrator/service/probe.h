@@ -6,8 +6,8 @@
 #pragma once
 
 #include "base/err.h"
+#include "etcd/cluster.h"
 #include "node/node.h"
-#include "verbs/verb.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -36,7 +36,7 @@ int probe_static_pod(struct node *node, const char *program, const char *const c
 		     uint64_t deadline, struct pids *out, struct err *err);
 /*
  * Finds the etcd that runs as this member: it has the member's database open.  One in the member's
- * own container counts, too: it is about to open the database, or somebody has deleted that.  A
+ * own container or unit counts, too: it is about to open the database, or somebody has deleted that.  A
  * --name proves nothing.
  */
 int probe_etcd(struct node *node, const struct member *member, uint64_t deadline, struct pids *out,
@@ -89,24 +89,17 @@ int probe_db_held(struct node *node, const struct member *member, uint64_t deadl
 		  struct err *err);
 
 /*
- * Reads the ids from a WAL folder.  -1: CORRUPT; REMOTE, with PROBE_NO_WAL in the text if
- * there is none; SSH, TIMEOUT.
+ * Reads the ids from a WAL folder.  -1: CORRUPT; REMOTE, with CAUSE_MISSING if there is
+ * none; SSH, TIMEOUT.
  */
-#define PROBE_NO_WAL "no write-ahead log"
 int probe_wal_ids(struct node *node, const char *wal_folder, uint64_t deadline, uint64_t *member_id,
 		  uint64_t *cluster_id, struct err *err);
-
-/* -1 (UNSAFE): the ids differ from those that this run expects on the node. */
-int probe_compare_ids(const struct play_node *self, const char *wal_folder, uint64_t member_id,
-		      uint64_t cluster_id, struct err *err);
-/* probe_wal_ids, then probe_compare_ids. */
-int probe_check_ids(struct node *node, const struct play_ctx *ctx, const char *wal_folder,
-		    uint64_t deadline, struct err *err);
 
 /*
  * Root will work in the member's folders: nobody else may be able to replace a part of their paths
  * meanwhile.  -1: UNSAFE, for a folder that others may write to, or a symbolic link or a folder
- * above the data dir that is not root's.  Folders that do not exist yet are no error.
+ * above the data dir that is not root's.  Folders that do not exist yet are no error.  member NULL:
+ * the host has none.
  */
 int probe_safe_member(struct node *node, const struct member *member, uint64_t deadline,
 		      struct err *err);

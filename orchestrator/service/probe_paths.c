@@ -1,8 +1,8 @@
 /* probe_paths: the part of probe.h that looks whether root can safely work in a folder. */
 #include "base/mem.h"
 #include "base/text.h"
-#include "verbs/paths.h"
 #include "service/probe.h"
+#include "service/service.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -83,7 +83,8 @@ static enum folder_role role_of(const struct walk *w, const char *folder, const 
 		return role;
 	if (text_same(folder, "/etc/kubernetes"))
 		return FOLDER_OF_KUBELET;
-	return text_same(folder, w->member->data_dir) ? FOLDER_OF_ETCD : FOLDER_OF_ROOT;
+	return w->member && text_same(folder, w->member->data_dir) ? FOLDER_OF_ETCD
+								   : FOLDER_OF_ROOT;
 }
 
 /* Checks each folder on the way; `role` is that of the last. */
@@ -121,7 +122,7 @@ int probe_safe_member(struct node *node, const struct member *member, uint64_t d
 
 	if (check_path(&w, MANIFESTS, FOLDER_OF_KUBELET, err) ||
 	    check_path(&w, RUNS, FOLDER_OF_ETCD, err) ||
-	    check_path(&w, member->data_dir, FOLDER_OF_ETCD, err))
+	    (member && check_path(&w, member->data_dir, FOLDER_OF_ETCD, err)))
 		return -1;
-	return member->wal_dir ? check_path(&w, member->wal_dir, FOLDER_OF_ETCD, err) : 0;
+	return member && member->wal_dir ? check_path(&w, member->wal_dir, FOLDER_OF_ETCD, err) : 0;
 }

@@ -4,11 +4,6 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "base/yaml.h"
-#include "kube/static_pod.h"
-#include "verbs/paths.h"
-#include "verbs/pod_log.h"
-#include "service/probe.h"
 #include "node/scripts.h"
 
 #include <arpa/inet.h>
@@ -50,76 +45,48 @@ static const struct {
 enum { FILE_FLAGS = sizeof(file_flags) / sizeof(file_flags[0]) };
 
 struct start {
+	const struct service *service;
 	struct node *node;
-	struct arena *arena;
-	const struct member *member; /* NULL: the pod is the API server */
-	const char *pod, *path;
-	const struct tree *manifest;
+	const char *program;
+	struct settings settings;
 	uint64_t deadline;
 };
 
-static const char *flag_of(const struct start *s, const char *flag)
+static int check_not_forced(const struct settings *settings, struct err *err)
 {
-	return static_pod_flag(s->arena, s->manifest, s->pod, flag);
-}
-
-static int check_not_forced(const struct start *s, struct err *err)
-{
-	if (!static_pod_is_true(flag_of(s, "force-new-cluster")))
+	if (!settings_is_true(settings_get(settings, "force-new-cluster")))
 		return 0;
 	err_set(err, ERR_UNSAFE,
 		"%s has --force-new-cluster: at its next start this etcd drops all other members",
-		s->path);
-	return err_hint(err, "on that node: sed -i /force-new-cluster/d %s", s->path);
-}
-
-/* A rollback starts an earlier manifest, but its undo starts today's again. */
-static int check_live_not_forced(struct start s, struct err *err)
-{
-	scoped(buf) struct buf text = BUF_INIT(MANIFEST_MAX);
-	struct err ignored = ERR_INIT;
-	int missing;
-
-	if (!s.member || text_same(s.path, MANIFESTS "/etcd.yaml"))
-		return 0;
-	s.path = MANIFESTS "/etcd.yaml";
-	if (node_try(s.node, argv("cat", "--", s.path), s.deadline, &text, &missing, err))
-		return -1;
-	s.manifest =
-		missing ? NULL
-			: yaml_parse(s.arena, buf_str(&text), text.len, MANIFEST_MAX, &ignored);
-	return s.manifest ? check_not_forced(&s, err) : 0;
+		settings->source);
+	if (!text_ends(settings->source, "/etcd.yaml"))
+		return err_hint(err, "on that host, remove it there");
+	return err_hint(err, "on that node: sed -i /force-new-cluster/d %s", settings->source);
 }
 
 static int check_flags(const struct start *s, struct err *err)
 {
-	struct pod_end end;
+	struct service today = *s->service;
+	struct settings now = s->settings;
+	struct service_end end;
 
-	if (check_not_forced(s, err) || check_live_not_forced(*s, err))
+	/* a rollback starts with earlier settings, but its undo with today's again */
+	today.earlier_run = NULL;
+	if (s->service->earlier_run &&
+	    today.driver->settings(&today, s->settings.arena, s->deadline, &now, err) &&
+	    err->code != ERR_CONFIG)
 		return -1;
-	/* only the program knows its flags; its log is about the manifest that kubelet has */
-	if (strncmp(s->path, MANIFESTS "/", strlen(MANIFESTS "/")) != 0 ||
-	    !pod_log_last_end(s->node, s->pod, NULL, s->deadline, &end) ||
+	*err = ERR_INIT;
+	if (check_not_forced(&s->settings, err) || (now.source && check_not_forced(&now, err)))
+		return -1;
+	/* only the program knows its flags; its log is about today's */
+	if (!text_same(now.source, s->settings.source) ||
+	    !service_last_end(s->service, NULL, s->deadline, &end) ||
 	    (!strstr(end.line, "flag provided but not defined") &&
 	     !strstr(end.line, "unknown flag")))
 		return 0;
-	err_set(err, ERR_UNSAFE, "%s does not start: %s", s->pod, end.line);
-	return err_hint(err, "on that node, remove the flag from %s", s->path);
-}
-
-/* kubelet creates only the volumes whose type says so. */
-static size_t add_volumes(const struct start *s, const char *paths[PROBE_PATHS_MAX], size_t count)
-{
-	const struct tree *volumes = tree_at(s->manifest, "spec", "volumes", NULL);
-
-	for (const struct tree *at = volumes ? volumes->first : NULL; at && count < PROBE_PATHS_MAX;
-	     at = at->next) {
-		const char *path = tree_string(tree_get(at, "hostPath"), "path");
-		const char *type = tree_string(tree_get(at, "hostPath"), "type");
-		if (path && type && text_among(type, " File Directory Socket "))
-			paths[count++] = path;
-	}
-	return count;
+	err_set(err, ERR_UNSAFE, "%s does not start: %s", s->program, end.line);
+	return err_hint(err, "on that node, remove the flag from %s", s->settings.source);
 }
 
 static int check_files(const struct start *s, struct err *err)
@@ -129,23 +96,24 @@ static int check_files(const struct start *s, struct err *err)
 	size_t count = 0;
 
 	for (size_t i = 0; i < FILE_FLAGS; i++) {
-		paths[count] =
-			static_pod_flag_path(s->arena, s->manifest, s->pod, file_flags[i].flag);
+		paths[count] = settings_try_path(&s->settings, file_flags[i].flag);
 		count += paths[count] != NULL;
 	}
-	count = add_volumes(s, paths, count);
+	for (const struct tree *at = s->settings.needs->first; at && count < PROBE_PATHS_MAX;
+	     at = at->next)
+		paths[count++] = at->text;
 	if (count && probe_exist(s->node, paths, count, s->deadline, there, err))
 		return -1;
 	for (size_t i = 0; i < count; i++)
 		if (!there[i] && (!missing || !strstr(missing, paths[i])))
-			missing = arena_join_list(s->arena, missing, ", ", paths[i]);
+			missing = arena_join_list(s->settings.arena, missing, ", ", paths[i]);
 	if (!missing)
 		return 0;
-	err_set(err, ERR_UNSAFE, "%s cannot start without %s", s->pod, missing);
+	err_set(err, ERR_UNSAFE, "%s cannot start without %s", s->program, missing);
 	return err_hint(err,
 			"put back what is missing, from a backup or another control plane; or take "
 			"it out of %s",
-			s->path);
+			s->settings.source);
 }
 
 static int read_clock(const struct start *s, uint64_t *now, struct err *err)
@@ -160,8 +128,8 @@ static int read_clock(const struct start *s, uint64_t *now, struct err *err)
 		       : 0;
 }
 
-static int judge_certificate(const char *path, bool is_ca, const struct validity *valid,
-			     uint64_t now, struct err *err)
+static int judge_certificate(const struct start *s, const char *path, bool is_ca,
+			     const struct validity *valid, uint64_t now, struct err *err)
 {
 	char when[21];
 
@@ -173,6 +141,9 @@ static int judge_certificate(const char *path, bool is_ca, const struct validity
 	if (now <= valid->until)
 		return 0;
 	err_set(err, ERR_UNSAFE, "%s has expired on %s", path, when);
+	if (s->service->member && !s->service->member->image)
+		return err_hint(
+			err, "renew it with the tool that has installed etcd; then restart etcd");
 	if (is_ca) /* it would warn, and report success */
 		return err_hint(err, "kubeadm certs renew cannot renew a CA: see \"Manual Rotation "
 				     "of CA Certificates\" in the documentation of Kubernetes");
@@ -189,8 +160,7 @@ static int check_certificates(const struct start *s, uint64_t *end, struct err *
 	uint64_t now = 0;
 
 	for (size_t i = 0; file_flags[i].kind != PLAIN; i++) {
-		const char *path =
-			static_pod_flag_path(s->arena, s->manifest, s->pod, file_flags[i].flag);
+		const char *path = settings_try_path(&s->settings, file_flags[i].flag);
 		const bool is_ca = file_flags[i].kind == CA;
 		scoped(buf) struct buf pem = BUF_SECRET(PEM_MAX); /* it may have the key, too */
 		struct validity valid;
@@ -206,7 +176,7 @@ static int check_certificates(const struct start *s, uint64_t *end, struct err *
 		}
 		*end = !*end || valid.until < *end ? valid.until : *end;
 		if (!first.code)
-			judge_certificate(path, is_ca, &valid, now, &first);
+			judge_certificate(s, path, is_ca, &valid, now, &first);
 	}
 	if (!first.code)
 		return 0;
@@ -238,23 +208,23 @@ static int check_addresses(const struct start *s, struct err *err)
 	int unknown = 0;
 
 	for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++)
-		for (const char *at = flag_of(s, flags[i]); at;
+		for (const char *at = settings_get(&s->settings, flags[i]); at;
 		     at = strchr(at, ',') ? strchr(at, ',') + 1 : NULL) {
 			scoped(mem) char *host = strstr(at, "://") ? url_host(at) : mem_strdup(at);
 			if (!list.len && !unknown &&
-			    node_try(s->node, argv(SH(addresses)), s->deadline, &list,
-				     &unknown, err))
+			    node_try(s->node, argv(SH(addresses)), s->deadline, &list, &unknown,
+				     err))
 				return -1;
 			if (unknown || can_listen_on(host, buf_str(&list)))
 				continue;
 			err_set(err, ERR_UNSAFE,
 				"%s cannot listen on %s (--%s): the node does not have that "
 				"address",
-				s->pod, host, flags[i]);
+				s->program, host, flags[i]);
 			return err_hint(err,
 					"give the node that address again; or replace it in %s and "
 					"in the certificates",
-					s->path);
+					s->settings.source);
 		}
 	return 0;
 }
@@ -262,7 +232,7 @@ static int check_addresses(const struct start *s, struct err *err)
 /* Looks twice: a process that keeps ending has its port for a moment. */
 static int check_ports(const struct start *s, struct err *err)
 {
-	const char *secure = flag_of(s, "secure-port");
+	const char *secure = settings_get(&s->settings, "secure-port");
 	unsigned wanted[3] = { 0 }, port = 0;
 	uint64_t number;
 	struct pids own;
@@ -270,42 +240,40 @@ static int check_ports(const struct start *s, struct err *err)
 	if (secure && !parse_uint(secure, 65535, &number)) {
 		wanted[0] = (unsigned)number;
 	} else {
-		wanted[0] = url_port(flag_of(s, "listen-client-urls"));
-		wanted[1] = url_port(flag_of(s, "listen-peer-urls"));
+		wanted[0] = url_port(settings_get(&s->settings, "listen-client-urls"));
+		wanted[1] = url_port(settings_get(&s->settings, "listen-peer-urls"));
 	}
 	for (int look = 0; look < 2 && wanted[0]; look++) {
-		if (probe_listening(s->node, flag_of(s, "bind-address"), wanted, s->deadline, &port,
-				    err) ||
-		    (port && (s->member ? probe_etcd(s->node, s->member, s->deadline, &own, err)
-					: probe_processes(s->node, s->pod, NULL, NULL, s->deadline,
-							  &own, err))))
+		if (probe_listening(s->node, settings_get(&s->settings, "bind-address"), wanted,
+				    s->deadline, &port, err) ||
+		    (port && (s->service->member ? probe_etcd(s->node, s->service->member,
+							      s->deadline, &own, err)
+						 : probe_processes(s->node, s->program, NULL, NULL,
+								   s->deadline, &own, err))))
 			return -1;
 		if (!port || own.count)
 			return 0;
 	}
 	if (!port)
 		return 0;
-	err_set(err, ERR_UNSAFE, "%s cannot start: another process listens on its port %u", s->pod,
-		port);
+	err_set(err, ERR_UNSAFE, "%s cannot start: another process listens on its port %u",
+		s->program, port);
 	return err_hint(err, "stop that process; on that node: ss -ltnp sport = :%u", port);
 }
 
-int start_check(struct node *node, const struct member *member, const char *path, uint64_t deadline,
-		uint64_t *certificate_end, struct err *err)
+int start_check(const struct service *service, uint64_t deadline, uint64_t *certificate_end,
+		struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	scoped(buf) struct buf text = BUF_INIT(MANIFEST_MAX);
-	struct start s = { node, arena, member,  member ? "etcd" : "kube-apiserver",
-			   path, NULL,  deadline };
+	struct start s = { service, service->node, service->programs[0], .deadline = deadline };
 
 	*certificate_end = 0;
-	if (node_read(node, path, deadline, &text, err))
+	if (service->driver->settings(service, arena, deadline, &s.settings, err)) {
+		err->code = err->code == ERR_CONFIG ? ERR_UNSAFE : err->code;
 		return -1;
-	s.manifest = yaml_parse(arena, buf_str(&text), text.len, MANIFEST_MAX, err);
-	if (!s.manifest) {
-		err->code = ERR_UNSAFE;
-		return err_in(err, "%s", path);
 	}
+	if (!s.settings.source) /* the driver's own checks say so */
+		return 0;
 	return check_files(&s, err) || check_certificates(&s, certificate_end, err) ||
 			       check_flags(&s, err) || check_addresses(&s, err) ||
 			       check_ports(&s, err)

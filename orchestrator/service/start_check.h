@@ -4,16 +4,15 @@
  */
 #pragma once
 
-#include "etcd/cluster.h"
-#include "node/node.h"
+#include "service/service.h"
 
 /*
- * Checks the manifest at `path`, of that member or (NULL) the API server, and changes nothing: flags
+ * Checks the settings of its next start, and changes nothing: flags
  * that act at a start or are refused, missing files, the certificates by the node's clock, and the
  * addresses and ports to listen on.  *certificate_end: when the first of its certificates expires,
  * in seconds since 1970; 0: not known.  It is set also on failure.
  *
  * -1: UNSAFE, with the cure as its hint; or as node_run.
  */
-int start_check(struct node *node, const struct member *member, const char *path, uint64_t deadline,
-		uint64_t *certificate_end, struct err *err);
+int start_check(const struct service *service, uint64_t deadline, uint64_t *certificate_end,
+		struct err *err);

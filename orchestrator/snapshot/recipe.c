@@ -98,9 +98,16 @@ static const struct field node_fields[] = {
 	{ "keyFile", TEXT, NULLABLE, offsetof(struct member, key_file) },
 	{ "image", TEXT, NULLABLE, offsetof(struct member, image) },
 	{ "version", TEXT, NULLABLE, offsetof(struct member, version) },
+	{ "unit", TEXT, OPTIONAL, offsetof(struct member, unit) },
 	{ "imageID", TEXT, OPTIONAL, offsetof(struct member, image_id) },
 	{ "hostKey", TEXT, OPTIONAL, offsetof(struct member, host_key) },
 	{ "quota", NUMBER, NULLABLE, offsetof(struct member, quota) },
+	{ 0 },
+};
+
+static const struct field host_fields[] = {
+	{ "node", TEXT, REQUIRED, offsetof(struct host, name) },
+	{ "address", TEXT, REQUIRED, offsetof(struct host, address) },
 	{ 0 },
 };
 
@@ -180,7 +187,7 @@ int recipe_write_signed(const struct recipe *r, const struct certificate *by, st
 {
 	scoped(arena) struct arena *arena = arena_new();
 	struct tree *top = tree_map(arena), *members = tree_list(arena), *tags = tree_list(arena);
-	struct tree *snapshot = write_map(arena, snapshot_fields, r);
+	struct tree *snapshot = write_map(arena, snapshot_fields, r), *others = tree_list(arena);
 	struct tree *cluster = write_map(arena, cluster_fields, r);
 	struct tree *fingerprints = write_map(arena, fingerprint_fields, r);
 
@@ -193,6 +200,10 @@ int recipe_write_signed(const struct recipe *r, const struct certificate *by, st
 	for (size_t i = 0; i < r->cluster.count; i++)
 		tree_add(members, write_member(arena, &r->cluster.members[i]));
 	tree_set(arena, cluster, "members", members);
+	for (size_t i = 0; i < r->cluster.other_count; i++)
+		tree_add(others, write_map(arena, host_fields, &r->cluster.others[i]));
+	if (others->first)
+		tree_set(arena, cluster, "apiServerHosts", others);
 
 	tree_set_kind(arena, top, "SnapshotRecipe");
 	tree_set(arena, top, "snapshot", snapshot);
@@ -338,6 +349,15 @@ static int read_cluster(struct arena *arena, const struct tree *map, struct reci
 		if (read_fields(arena, member_fields, at, m, err) ||
 		    read_fields(arena, node_fields, at, m, err) ||
 		    read_peer_urls(arena, at, &m->peer_url, err) || check_member(m, err))
+			return -1;
+	}
+	const struct tree *others = tree_get(map, "apiServerHosts");
+	for (const struct tree *at = others ? others->first : NULL; at; at = at->next) {
+		if (cluster_host_count(&r->cluster) == CLUSTER_MEMBERS_MAX)
+			return err_set(err, ERR_CONFIG, "recipe: more than %d hosts",
+				       CLUSTER_MEMBERS_MAX);
+		if (read_fields(arena, host_fields, at,
+				&r->cluster.others[r->cluster.other_count++], err))
 			return -1;
 	}
 	return r->cluster.count ? 0 : err_set(err, ERR_CONFIG, "recipe: no members");

@@ -4,32 +4,9 @@
 
 #include <string.h>
 
-const char *const api_pods[] = { "kube-apiserver", "kube-controller-manager", "kube-scheduler",
-				 NULL };
-
 char *path_run(const struct play_ctx *ctx, const char *name)
 {
-	return mem_printf(RUNS "/%s%s%s", ctx->run, name ? "/" : "", name ? name : "");
-}
-
-char *path_manifest(const char *pod)
-{
-	return mem_printf(MANIFESTS "/%s.yaml", pod);
-}
-
-char *path_of_run(const char *run, const char *folder, const char *pod)
-{
-	return mem_printf(RUNS "/%s/%s/%s.yaml", run, folder, pod);
-}
-
-char *path_parked(const struct play_ctx *ctx, const char *pod)
-{
-	return path_of_run(ctx->run, "parked", pod);
-}
-
-char *path_original(const struct play_ctx *ctx, const char *pod)
-{
-	return path_of_run(ctx->run, "originals", pod);
+	return service_path(ctx->run, name);
 }
 
 char *path_wal(const char *data_dir, const char *wal_dir)

@@ -2,7 +2,7 @@
  * paths: where a run keeps its files on a node.  Every function returns a new string.
  *
  *   /etc/kubernetes/etcd-backup/lock           which run holds the node
- *   /etc/kubernetes/etcd-backup/RUN/           state.json, parked/, originals/, annotated/, tool/
+ *   /etc/kubernetes/etcd-backup/RUN/           state.json, marks, parked/, originals/, annotated/, tool/
  *   DATA/.snapshot-RUN/snapshot.db             the snapshot as it was sent
  *   DATA/.restoring-RUN/                       the new member, before the swap
  *   DATA/.before-RUN/                          the old data, after the swap
@@ -12,22 +12,7 @@
 
 #include "verbs/verb.h"
 
-#define MANIFESTS "/etc/kubernetes/manifests"
-#define RUNS "/etc/kubernetes/etcd-backup"
-#define LOCK_FILE RUNS "/lock"
-
-/*
- * The API server, then the controllers, which stop with it and start after it; ends with NULL.  A
- * node may lack the controllers.
- */
-extern const char *const api_pods[];
-
 char *path_run(const struct play_ctx *ctx, const char *name); /* RUNS/RUN/name; NULL: the folder */
-/* RUNS/RUN/FOLDER/POD.yaml */
-char *path_of_run(const char *run, const char *folder, const char *pod);
-char *path_manifest(const char *pod); /* MANIFESTS/POD.yaml */
-char *path_parked(const struct play_ctx *ctx, const char *pod);
-char *path_original(const struct play_ctx *ctx, const char *pod);
 
 /* The folder of the live write-ahead log: wal_dir, or DATA-DIR/member/wal if that is NULL. */
 char *path_wal(const char *data_dir, const char *wal_dir);

@@ -2,8 +2,8 @@
 
 #include "base/log.h"
 #include "base/mem.h"
-#include "verbs/paths.h"
 #include "node/scripts.h"
+#include "verbs/paths.h"
 
 #include <string.h>
 
@@ -43,8 +43,8 @@ static int is_own(struct node *node, const char *pid, const struct proof *proof,
 	*own = false;
 	for (size_t i = 0; i < proof->count && !*own; i++) {
 		if (node_try(node,
-			     argv(SH(has_open), network, proof->links, open,
-				  "-maxdepth", "1", proof->test, proof->files[i]),
+			     argv(SH(has_open), network, proof->links, open, "-maxdepth", "1",
+				  proof->test, proof->files[i]),
 			     deadline, NULL, &status, err))
 			return -1;
 		if (status > 1)
@@ -81,37 +81,4 @@ int probe_own_process(struct node *node, const struct play_ctx *ctx, const char 
 			       node->name, named.list[i], program);
 	}
 	return 0;
-}
-
-static int set_not_running(const struct play_ctx *ctx, const struct play_node *self,
-			   const char *name, struct err *err)
-{
-	bool etcd = strcmp(name, "etcd") == 0;
-	scoped(mem) char *proof =
-		etcd ? mem_printf("has %s/member/snap/db open", self->member->data_dir)
-		     : mem_printf("listens on port %u", self->api.port);
-
-	err_set(err, ERR_REMOTE,
-		"%s is not running here, so its binary cannot be copied: no process of that name "
-		"in the host network %s",
-		name, proof);
-	return etcd ? -1
-		    : err_hint(err, "retry when the API server is running, or %s",
-			       ctx->drill->alone ? "choose another node with --node"
-						 : "skip it with --api=false");
-}
-
-int own_program_fetch(struct node *node, const struct play_ctx *ctx, const char *name,
-		      const char *path, uint64_t deadline, struct err *err)
-{
-	scoped(mem) char *to = path_run(ctx, path);
-	struct pids pids;
-
-	if (probe_own_process(node, ctx, name, deadline, &pids, err))
-		return -1;
-	if (!pids.count)
-		return set_not_running(ctx, play_node(ctx, node), name, err);
-	/* /proc/PID/exe leads to the file itself, also in a container */
-	scoped(mem) char *exe = mem_printf("/proc/%s/exe", pids.list[0]);
-	return node_run(node, argv("install", "-m", "0700", exe, to), deadline, NULL, err);
 }

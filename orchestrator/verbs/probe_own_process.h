@@ -18,10 +18,3 @@
  */
 int probe_own_process(struct node *node, const struct play_ctx *ctx, const char *program,
 		      uint64_t deadline, struct pids *out, struct err *err);
-
-/*
- * Copies the binary of the process that probe_own_process finds for `name` to `path` in the run's
- * folder.  -1: REMOTE (no such process), SSH.
- */
-int own_program_fetch(struct node *node, const struct play_ctx *ctx, const char *name,
-		      const char *path, uint64_t deadline, struct err *err);

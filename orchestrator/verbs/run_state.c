@@ -2,8 +2,9 @@
 
 #include "base/json.h"
 #include "base/tree.h"
-#include "verbs/paths.h"
+#include "service/park_manifest.h"
 #include "service/probe.h"
+#include "verbs/paths.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -40,10 +41,12 @@ static struct tree *state_to_json(struct node *node, const struct play_ctx *ctx,
 {
 	const struct play_node *self = play_node(ctx, node);
 	struct tree *state = tree_map(arena);
+	const char *others = NULL;
 	char when[21];
 
 	time_text(now_unix(), when);
 	tree_set_kind(arena, state, "RunState");
+	tree_set_number(arena, state, "format", RUN_FORMAT);
 	tree_set_string(arena, state, "run", ctx->run);
 	tree_set_string(arena, state, "since", when);
 	tree_set_string(arena, state, "operator", ctx->operator);
@@ -52,9 +55,17 @@ static struct tree *state_to_json(struct node *node, const struct play_ctx *ctx,
 	tree_set_string(arena, state, "playbookSHA256", ctx->playbook_sha256);
 	tree_set_string(arena, state, "playbookText", ctx->playbook_text);
 	tree_set_string(arena, state, "target", ctx->target_run);
-	tree_set_string(arena, state, "member", self->member->name);
-	tree_set_string(arena, state, "dataDir", self->member->data_dir);
-	tree_set_string(arena, state, "walDir", self->member->wal_dir);
+	if (self->member) {
+		tree_set_string(arena, state, "member", self->member->name);
+		tree_set_string(arena, state, "dataDir", self->member->data_dir);
+		tree_set_string(arena, state, "walDir", self->member->wal_dir);
+	}
+	for (size_t i = 0; i < ctx->cluster->other_count; i++) {
+		const struct host *host = &ctx->cluster->others[i];
+		others = arena_join_list(arena, others, ",",
+					 arena_printf(arena, "%s=%s", host->name, host->address));
+	}
+	tree_set_string(arena, state, "otherHosts", others);
 	tree_set_string(arena, state, "initialCluster", ctx->initial_cluster);
 	tree_set_string(arena, state, "initialClusterToken", ctx->token);
 	tree_set_string(arena, state, "snapshotSHA256", ctx->snapshot_sha256);
@@ -145,7 +156,7 @@ static int check_paths(const struct run_state *state, struct err *err)
 	if (state->target_run ? !is_run_name(state->target_run) : needed)
 		return err_set(err, ERR_CONFIG, "target is %s",
 			       state->target_run ? "not the name of a run" : "missing");
-	if (!path_is_plain(state->data_dir) || (wal && !path_is_plain(wal)))
+	if (state->data_dir && (!path_is_plain(state->data_dir) || (wal && !path_is_plain(wal))))
 		return err_set(err, ERR_CONFIG, "%s is not a plain path",
 			       path_is_plain(state->data_dir) ? "walDir" : "dataDir");
 	return 0;
@@ -166,6 +177,8 @@ static int state_from_json(const struct tree *state, struct run_state *out, stru
 	out->playbook_sha256 = tree_string(state, "playbookSHA256");
 	out->playbook_text = tree_string(state, "playbookText");
 	out->target_run = tree_string(state, "target");
+	out->format = tree_get(state, "format") ? get_number(state, "format") : 1;
+	out->other_hosts = tree_string(state, "otherHosts");
 	out->member = tree_string(state, "member");
 	out->data_dir = tree_string(state, "dataDir");
 	out->wal_dir = tree_string(state, "walDir");
@@ -192,82 +205,51 @@ static int state_from_json(const struct tree *state, struct run_state *out, stru
 	out->drill_port = get_number(state, "drillPort");
 	out->drill_limit_s = get_number(state, "drillLimitSeconds");
 	out->data_existed = !existed || strcmp(existed, "true") == 0;
-	if (!out->member || !out->data_dir || !out->playbook || !out->token)
+	if ((!out->other_hosts && !out->member) || !out->member != !out->data_dir ||
+	    !out->playbook || !out->token)
 		return err_set(err, ERR_CONFIG, "member, dataDir, playbook or token is missing");
 	return check_paths(out, err);
-}
-
-/* Files and folders on a node that show how far a run came. */
-enum {
-	SNAPSHOT,
-	STAGED,
-	STAGED_WAL,
-	OLD,
-	OLD_WAL,
-	ETCD_PARKED,
-	ETCD_STARTED,
-	API_PARKED,
-	MANAGER_PARKED,
-	SCHEDULER_PARKED,
-	API_STARTED,
-	API_LIVE,
-	UNDOING,
-	COMMITTED,
-	SIGNS
-};
-
-/* The last phase that has left its files.  A finished run keeps the old data and the originals. */
-static enum run_phase last_phase(const bool there[SIGNS])
-{
-	/*
-	 * A manifest is both parked and live when the run put the copy back and was cut off before
-	 * it moved the original.  If etcd was not started yet, a person put it back.
-	 */
-	if (there[API_STARTED] || (there[API_PARKED] && there[API_LIVE] && there[ETCD_STARTED]))
-		return PHASE_API_STARTED;
-	if (there[ETCD_STARTED])
-		return PHASE_ETCD_STARTED;
-	if (there[OLD] || there[OLD_WAL])
-		return PHASE_SWAPPED;
-	if (there[ETCD_PARKED])
-		return PHASE_ETCD_STOPPED;
-	if (there[API_PARKED] || there[MANAGER_PARKED] || there[SCHEDULER_PARKED])
-		return PHASE_API_STOPPED;
-	if (there[SNAPSHOT] || there[STAGED] || there[STAGED_WAL])
-		return PHASE_STAGED;
-	return PHASE_LOCKED;
 }
 
 int run_state_probe(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		    struct run_state *out, struct err *err)
 {
-	const char *wal = out->wal_dir ? out->wal_dir : out->data_dir;
-	char *paths[SIGNS] = {
-		[SNAPSHOT] = path_beside(ctx, out->data_dir, "snapshot", NULL),
-		[STAGED] = path_beside(ctx, out->data_dir, "restoring", NULL),
-		[STAGED_WAL] = path_beside(ctx, wal, "restoring", NULL),
-		[OLD] = path_beside(ctx, out->data_dir, "before", NULL),
-		[OLD_WAL] = path_beside(ctx, wal, "before", NULL),
-		[ETCD_PARKED] = path_parked(ctx, "etcd"),
-		[ETCD_STARTED] = path_original(ctx, "etcd"),
-		[API_PARKED] = path_parked(ctx, api_pods[0]),
-		[MANAGER_PARKED] = path_parked(ctx, api_pods[1]),
-		[SCHEDULER_PARKED] = path_parked(ctx, api_pods[2]),
-		[API_STARTED] = path_original(ctx, api_pods[0]),
-		[API_LIVE] = path_manifest(api_pods[0]),
-		[UNDOING] = path_run(ctx, "undoing"),
-		[COMMITTED] = path_run(ctx, MARK_COMMITTED),
+	const char *data = out->data_dir ? out->data_dir : RUNS; /* which has no such folders */
+	const char *wal = out->wal_dir ? out->wal_dir : data;
+	const struct {
+		char *path;
+		enum run_phase phase;
+	} signs[] = {
+		{ path_run(ctx, "undoing"), PHASE_LOCKED },
+		{ path_run(ctx, MARK_COMMITTED), PHASE_LOCKED },
+		{ path_beside(ctx, data, "snapshot", NULL), PHASE_STAGED },
+		{ path_beside(ctx, data, "restoring", NULL), PHASE_STAGED },
+		{ path_beside(ctx, wal, "restoring", NULL), PHASE_STAGED },
+		{ path_run(ctx, MARK_STOPPED "kube-controller-manager"), PHASE_API_STOPPED },
+		{ path_run(ctx, MARK_STOPPED "kube-apiserver"), PHASE_API_STOPPED },
+		{ path_run(ctx, MARK_STOPPED "etcd"), PHASE_ETCD_STOPPED },
+		{ path_beside(ctx, data, "before", NULL), PHASE_SWAPPED },
+		{ path_beside(ctx, wal, "before", NULL), PHASE_SWAPPED },
+		{ path_run(ctx, MARK_STARTED "etcd"), PHASE_ETCD_STARTED },
+		{ path_run(ctx, MARK_STARTED "kube-apiserver"), PHASE_API_STARTED },
 	};
+	enum { SIGNS = sizeof(signs) / sizeof(signs[0]) };
+	const char *paths[SIGNS];
 	bool there[SIGNS];
 
-	int failed = probe_exist(node, (const char *const *)paths, SIGNS, deadline, there, err);
 	for (size_t i = 0; i < SIGNS; i++)
-		free(paths[i]);
+		paths[i] = signs[i].path;
+	int failed = probe_exist(node, paths, SIGNS, deadline, there, err);
+	for (size_t i = 0; i < SIGNS; i++)
+		free(signs[i].path);
 	if (failed)
 		return -1;
-	out->undoing = there[UNDOING];
-	out->committed = there[COMMITTED];
-	out->phase = last_phase(there);
+	out->undoing = there[0];
+	out->committed = there[1];
+	out->phase = out->committed && out->format == 1 ? PHASE_API_STARTED : PHASE_LOCKED;
+	for (size_t i = 0; i < SIGNS; i++)
+		if (there[i] && signs[i].phase > out->phase)
+			out->phase = signs[i].phase;
 	return 0;
 }
 

@@ -14,17 +14,20 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* How far a run came on one node, judged by the files there.  In the order of the playbooks. */
+/* How far a run came on one host, by its marks and data folders.  In the order of the playbooks. */
 enum run_phase {
 	PHASE_NOTHING,      /* no trace of it */
 	PHASE_LOCKED,       /* its folder is there, nothing else */
 	PHASE_STAGED,       /* a snapshot or a restored member lies beside the live data */
-	PHASE_API_STOPPED,  /* a manifest is parked, but not etcd's */
-	PHASE_ETCD_STOPPED, /* etcd's manifest is parked */
+	PHASE_API_STOPPED,  /* the controllers are stopped, and maybe the API server */
+	PHASE_ETCD_STOPPED, /* etcd is stopped */
 	PHASE_SWAPPED,      /* the old data is put aside */
-	PHASE_ETCD_STARTED, /* etcd's manifest is back over the new data */
-	PHASE_API_STARTED,  /* the API server's, too: the run has passed its commit */
+	PHASE_ETCD_STARTED, /* etcd is started over the new data */
+	PHASE_API_STARTED,  /* the API server, too: the run has passed its commit */
 };
+
+/* Of state.json and the marks.  Format 1 had no marks of its progress, and no roles. */
+enum { RUN_FORMAT = 2 };
 const char *phase_text(enum run_phase phase); /* "etcd stopped" */
 
 /* What a node knows of one run.  Strings are in the caller's arena; NULL: not in the file. */
@@ -35,7 +38,10 @@ struct run_state {
 	bool undoing;   /* an undo has begun */
 	bool committed; /* the run has passed its commit */
 	enum run_phase phase;
-	const char *operator, * since, *cluster, *member, *data_dir, *wal_dir;
+	uint64_t format;
+	const char *operator, * since, *cluster;
+	const char *member, *data_dir, *wal_dir; /* NULL on a host without the role etcd */
+	const char *other_hosts; /* "name=address,...": those of the run that have no member */
 	const char *playbook, *playbook_sha256, *playbook_text, *target_run;
 	const char *initial_cluster, *token, *snapshot_sha256;
 	uint64_t snapshot_size, db_size, snapshot_revision, bump_revision, snapshot_in_use;
@@ -82,6 +88,10 @@ int run_state_mark_durable(struct node *node, const struct play_ctx *ctx, const 
 int run_state_marked(struct node *node, const struct play_ctx *ctx, const char *mark,
 		     uint64_t deadline, bool *marked, struct err *err);
 
+/* Each is followed by the name of a service's first program. */
+#define MARK_SERVED "served-"
+#define MARK_STOPPED "stopped-"
+#define MARK_STARTED "started-"
 /* The mark of the commit.  Every node gets it before the first step after the commit begins. */
 #define MARK_COMMITTED "committed"
 /* Marks a complete staged member.  The WAL's ids cannot: they are written early in the restore. */

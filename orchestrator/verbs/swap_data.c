@@ -6,8 +6,8 @@
 
 #include "base/log.h"
 #include "base/mem.h"
-#include "verbs/paths.h"
 #include "service/probe.h"
+#include "verbs/paths.h"
 
 #include <stddef.h>
 #include <stdlib.h>
@@ -265,7 +265,7 @@ static int swap_stopped(struct node *node, const struct play_ctx *ctx, swap_fn *
 	for (int more = 2;; more--) {
 		struct err ignored = ERR_INIT;
 		bool stray = false;
-		if (pods_ensure_stopped(node, ctx, deadline, err))
+		if (services_ensure_stopped(node, ctx, deadline, err))
 			return -1;
 		if (!swap(node, ctx, deadline, err))
 			return 0;

@@ -1,15 +1,15 @@
 /*
  * verb: what one step of a playbook does on one node.  Every verb first looks whether its work is
  * done already, so that retry, resume and undo need no code of their own.  A verb changes its own
- * node only.
+ * node only.  It never asks which playbook it is in, nor which driver runs a service.
  */
 #pragma once
 
 #include "base/err.h"
 #include "db/etcd_db.h"
 #include "etcd/cluster.h"
-#include "kube/static_pod.h"
 #include "node/node.h"
+#include "service/service.h"
 #include "verbs/drill/drill.h"
 
 #include <stdbool.h>
@@ -25,11 +25,13 @@ struct check {
 };
 enum { CHECKS_MAX = 16 };
 
-/* What a run knows of one node.  While a step runs, only that node's worker writes it. */
+enum role { ROLE_ANY, ROLE_ETCD, ROLE_APISERVER };
+
+/* What a run knows of one host.  While a step runs, only that host's worker writes it. */
 struct play_node {
-	const struct member *member;
+	const struct member *member; /* of the target; NULL: it does not have the role etcd */
 	struct apiserver api;
-	bool has_api;
+	bool has_api; /* it has the role apiserver */
 	/* in the data from before the run, as cluster_has_quorum takes them; NULL: not known */
 	const char *voters_before;
 
@@ -98,13 +100,8 @@ struct play_node {
 
 	struct drill_node drill; /* of a drill */
 
-	bool etcd_served, api_served;          /* its port was open when it was stopped */
 	uint64_t api_stopped_at, api_ready_at; /* monotonic ms; 0: not yet */
-	/* when this process last stopped a static pod; monotonic ms; 0: never */
-	uint64_t pods_ended_at;
-	bool parked_etcd;         /* this process, not an earlier one, moved etcd's manifest away */
-	bool kubelet_restarted;   /* by this process: see kubelet.h */
-	bool kubelet_forgot_pods; /* and no pod has been stopped since */
+	struct service_memory services;
 };
 
 /* What a run is: the same for all nodes, read-only while a step runs. */
@@ -113,8 +110,9 @@ struct play_ctx {
 	char token[TOKEN_SIZE]; /* --initial-cluster-token of this run */
 	/* random id of this process, see run_state_write_holder; "": not checked */
 	char holder[HOLDER_SIZE];
-	struct cluster *cluster;
-	struct play_node *nodes; /* by node->index */
+	struct cluster *cluster;     /* the target: what shall run in the end */
+	const struct cluster *found; /* what runs now, on the same hosts */
+	struct play_node *nodes;     /* one for each host, by node->index */
 
 	const char *snapshot_path; /* a local file; each worker opens it for itself */
 	uint64_t snapshot_size;    /* of the whole file, with the hash at its end */
@@ -137,7 +135,7 @@ struct play_ctx {
 	const char *playbook_text; /* its YAML, for whoever resumes the run with another version */
 	/* rollback, clean: the earlier run whose old data they work on; else NULL */
 	const char *target_run;
-	const struct play_drill *drill; /* NULL: no drill */
+	const struct play_drill *drill; /* for the verbs of drill/; NULL: no drill */
 	/*
 	 * Asks for /readyz at the kubeconfig's address, where users reach the API; NULL: not known.
 	 */
@@ -145,7 +143,7 @@ struct play_ctx {
 	void *endpoint_arg;
 	/* too many members are lost for a quorum: skip every step that waits for etcd */
 	bool quorum_lost;
-	bool is_clean_up; /* a clean, which also removes its own run folder */
+	bool is_clean_up; /* a clean; for plans and reports */
 	bool undoing;     /* the step that runs is an undo */
 };
 
@@ -168,7 +166,7 @@ struct verb {
 	int (*judge)(const struct play_ctx *ctx, struct err *err);
 	/* For `on: one-by-one`: whether this cluster needs it.  NULL: always. */
 	bool (*needs_turns)(const struct play_ctx *ctx);
-	bool serves; /* needs a serving cluster: skipped when ctx->quorum_lost */
+	bool serves; /* needs a serving cluster: skipped when ctx->quorum_lost, or play.no_waiting */
 	/*
 	 * The undo of an `on: first` step runs on all nodes: an earlier process may have had
 	 * another first node.
@@ -180,14 +178,29 @@ struct verb {
 /* The table; ends with a NULL name. */
 extern const struct verb verbs[];
 const struct verb *verb_find(const char *name); /* NULL: unknown verb */
-/* The name of the verb's check number `index`, from 0; NULL: there are no more. */
-const char *verb_check_name(const struct verb *verb, size_t index);
+/* The name of the verb's check number `index` on that host, from 0; NULL: there are no more. */
+const char *verb_check_name(const struct verb *verb, const struct play_node *host, size_t index);
 
 /* What this run knows of the node. */
 static inline struct play_node *play_node(const struct play_ctx *ctx, const struct node *node)
 {
 	return &ctx->nodes[node->index];
 }
+
+/* --- hosts.c */
+
+bool play_has_role(const struct play_node *host, enum role role);
+
+/* The index of the first host that has the role; 0 if none has. */
+size_t play_first(const struct play_ctx *ctx, enum role role);
+
+/* The node's services, as this run handles them.  The node must have the role. */
+struct service play_etcd(struct node *node, const struct play_ctx *ctx);
+struct service play_apiserver(struct node *node, const struct play_ctx *ctx);
+struct service play_controllers(struct node *node, const struct play_ctx *ctx);
+
+/* Those of etcd and the API server that the node has, in this order.  Returns how many. */
+size_t play_services(struct node *node, const struct play_ctx *ctx, struct service out[2]);
 
 /* Whether a node has failed in an undo or after the commit. */
 bool play_any_left_out(const struct play_ctx *ctx);
@@ -199,6 +212,7 @@ const struct err *play_trouble(const struct play_ctx *ctx);
 int verb_check_nodes(struct node *, const struct play_ctx *, uint64_t, struct err *);
 int judge_check_nodes(const struct play_ctx *, struct err *);
 int verb_check_start(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_check_build(struct node *, const struct play_ctx *, uint64_t, struct err *);
 
 /* verb_health.c */
 int verb_note_health(struct node *, const struct play_ctx *, uint64_t, struct err *);
@@ -207,6 +221,7 @@ int verb_compare_health(struct node *, const struct play_ctx *, uint64_t, struct
 /* verb_lock.c */
 int verb_lock_nodes(struct node *, const struct play_ctx *, uint64_t, struct err *);
 int verb_unlock_nodes(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_drop_run(struct node *, const struct play_ctx *, uint64_t, struct err *);
 /*
  * *ours: this run holds the node's lock; else nobody does.  -1: UNSAFE, when another run holds it;
  * the text says who, since when, and how far that run is.
@@ -232,20 +247,30 @@ int verb_swap_data_back(struct node *, const struct play_ctx *, uint64_t, struct
 
 /* verb_old_data.c */
 int verb_check_old_data(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_measure_old_data(struct node *, const struct play_ctx *, uint64_t, struct err *);
 int judge_check_old_data(const struct play_ctx *, struct err *);
 int verb_drop_old_data(struct node *, const struct play_ctx *, uint64_t, struct err *);
 int verb_drop_emptied(struct node *, const struct play_ctx *, uint64_t, struct err *);
 
 /* verb_member.c */
 int verb_build_member(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_sync_member(struct node *, const struct play_ctx *, uint64_t, struct err *);
 int verb_drop_member(struct node *, const struct play_ctx *, uint64_t, struct err *);
 /*
  * Whether revisions are raised: only if every node's tool can do it, since members must not differ.
  */
 bool build_raises_revision(const struct play_ctx *);
+/* -1 (UNSAFE): the ids of a WAL folder differ from those that this run expects on the node. */
+int probe_compare_ids(const struct play_node *self, const char *wal_folder, uint64_t member_id,
+		      uint64_t cluster_id, struct err *err);
+/* probe_wal_ids, then probe_compare_ids. */
+int probe_check_ids(struct node *node, const struct play_ctx *ctx, const char *wal_folder,
+		    uint64_t deadline, struct err *err);
 
 /* verb_stop_start.c */
 int verb_stop_controllers(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_prepare_stop(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_check_stopped(struct node *, const struct play_ctx *, uint64_t, struct err *);
 int verb_stop_apiserver(struct node *, const struct play_ctx *, uint64_t, struct err *);
 int verb_start_apiserver(struct node *, const struct play_ctx *, uint64_t, struct err *);
 int verb_start_controllers(struct node *, const struct play_ctx *, uint64_t, struct err *);
@@ -255,20 +280,35 @@ bool etcd_starts_one_by_one(const struct play_ctx *);
 /*
  * Call just before data is moved: etcd must not have it open, and an API server that lived on would
  * remember the old data.  A kubelet that is slow to see that a manifest is gone may start a stopped
- * pod once more: it is stopped again, a few times.  -1: UNSAFE, when it keeps coming back or its
- * manifest is in place again; TIMEOUT, when it does not end.
+ * pod once more: it is stopped again, a few times.  -1: UNSAFE, when it keeps coming back or
+ * somebody has released it; TIMEOUT, when it does not end.
  */
-int pods_ensure_stopped(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-			struct err *err);
+int services_ensure_stopped(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+			    struct err *err);
 
 /* verb_etcd.c */
 int verb_wait_etcd(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_wait_old_etcd(struct node *, const struct play_ctx *, uint64_t, struct err *);
+/*
+ * The loop of these: waits until the member has the expected ids, voters and a leader, and passes
+ * `check` (NULL: nothing more).  gave_up is asked after each failure; true ends the wait with err.
+ */
+struct etcd_client;
+struct etcd_status;
+typedef int member_check(struct etcd_client *, struct play_node *, const struct play_ctx *,
+			 const struct etcd_status *, uint64_t deadline, struct err *);
+typedef bool member_gave_up(struct node *, const struct play_ctx *, uint64_t *next_look,
+			    struct err *);
+int wait_member(struct node *node, const struct play_ctx *ctx, member_check *check,
+		member_gave_up *gave_up, uint64_t deadline, struct err *err);
+member_check member_has_snapshot; /* its data and its alarms are the snapshot's */
 int judge_wait_etcd(const struct play_ctx *, struct err *);
 int verb_compare_etcd(struct node *, const struct play_ctx *, uint64_t, struct err *);
 int judge_compare_etcd(const struct play_ctx *, struct err *);
 
 /* verb_alarms.c */
 int verb_clear_alarms(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_list_alarms(struct node *, const struct play_ctx *, uint64_t, struct err *);
 uint64_t etcd_quota(const struct member *member); /* --quota-backend-bytes, or etcd's default */
 /* Whether a database of so many bytes leaves a sixteenth of the quota free. */
 bool quota_has_room(const struct member *member, uint64_t bytes);
@@ -292,6 +332,7 @@ int verb_check_cluster(struct node *, const struct play_ctx *, uint64_t, struct 
 /* verb_drill.c */
 int verb_check_drill(struct node *, const struct play_ctx *, uint64_t, struct err *);
 int verb_start_drill(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_wait_drill(struct node *, const struct play_ctx *, uint64_t, struct err *);
 int verb_stop_drill(struct node *, const struct play_ctx *, uint64_t, struct err *);
 int verb_prove_drill(struct node *, const struct play_ctx *, uint64_t, struct err *);
 int judge_prove_drill(const struct play_ctx *, struct err *);

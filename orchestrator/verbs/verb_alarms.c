@@ -27,7 +27,7 @@ bool quota_has_room(const struct member *member, uint64_t bytes)
 
 bool build_defragments(const struct play_ctx *ctx, const struct member *member)
 {
-	return !ctx->drill && !quota_has_room(member, ctx->db_size);
+	return !quota_has_room(member, ctx->db_size);
 }
 
 /* Without room NOSPACE would be raised again at once. */
@@ -95,4 +95,20 @@ unsigned play_alarms_left(const struct play_ctx *ctx)
 	while (last && ctx->nodes[last].left_out)
 		last--;
 	return ctx->nodes[last].alarms_left;
+}
+
+int verb_list_alarms(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		     struct err *err)
+{
+	struct play_node *self = play_node(ctx, node);
+	scoped(etcd_client) struct etcd_client *client =
+		etcd_client_new(node, self->member, deadline, err);
+	struct etcd_alarm_list alarms;
+
+	if (client && !etcd_alarm_list(client, deadline, &alarms, err))
+		self->alarms_left = alarms.kinds;
+	else if (err_is_final(err))
+		return -1;
+	*err = ERR_INIT; /* check-cluster tries a write in any case */
+	return 0;
 }

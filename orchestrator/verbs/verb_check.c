@@ -1,15 +1,14 @@
 /*
- * verb_check: check-nodes and check-start, which look at a node before anything changes.
+ * verb_check: check-nodes, check-build and check-start, which look at a node before anything changes.
  */
 #include "base/mem.h"
-#include "service/manifests.h"
-#include "service/park_manifest.h"
-#include "verbs/paths.h"
-#include "service/probe.h"
-#include "verbs/restore_tool.h"
-#include "service/start_check.h"
-#include "verbs/verb.h"
+#include "base/text.h"
 #include "node/scripts.h"
+#include "service/probe.h"
+#include "service/start_check.h"
+#include "verbs/paths.h"
+#include "verbs/restore_tool.h"
+#include "verbs/verb.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -39,55 +38,6 @@ static int check_programs(struct node *node, const struct play_ctx *ctx, uint64_
 	return err_hint(err, "they come with coreutils, util-linux, procps and findutils");
 }
 
-/* Only checks that a restore tool exists: put-snapshot tests it, while the cluster still serves. */
-static int check_tool(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-		      struct err *err)
-{
-	bool builds = !ctx->target_run && !ctx->is_clean_up;
-
-	return builds ? restore_tool_check(node, ctx, deadline, err) : 0;
-}
-
-/* Each manifest is in its place, or parked by this very run when it is resumed. */
-static int check_manifests(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-			   struct err *err)
-{
-	static const char *const pods[] = { "etcd", "kube-apiserver" };
-	bool there[2];
-
-	for (size_t i = 0; i < 2; i++) {
-		scoped(mem) char *path = path_manifest(pods[i]);
-		scoped(mem) char *parked = path_parked(ctx, pods[i]);
-		const char *const paths[] = { path, parked };
-		if (probe_exist(node, paths, 2, deadline, there, err))
-			return -1;
-		if (there[0] || there[1])
-			continue;
-		err_set(err, ERR_REMOTE, "%s does not exist", path);
-		return err_hint(
-			err,
-			"an unfinished run may have moved it: kubectl etcd-backup resume, without "
-			"arguments, lists such runs; otherwise put the manifest back first");
-	}
-	return manifests_check(node, deadline, err);
-}
-
-static int check_kubelet(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-			 struct err *err)
-{
-	int status;
-
-	(void)ctx;
-	if (node_try(node, argv("systemctl", "is-active", "--quiet", "kubelet"), deadline, NULL,
-		     &status, err))
-		return -1;
-	if (status) {
-		err_set(err, ERR_REMOTE, "kubelet is not running; it is needed to start etcd");
-		return err_hint(err, "on that node: systemctl start kubelet");
-	}
-	return 0;
-}
-
 /*
  * The swap renames the member folder, so it must not be a link or mount point, or hold --wal-dir.
  */
@@ -105,7 +55,7 @@ static int check_data_dir(struct node *node, const struct play_ctx *ctx, uint64_
 	    (member->wal_dir[strlen(dir)] == '/' || !member->wal_dir[strlen(dir)])) {
 		err_set(err, ERR_UNSAFE, "--wal-dir %s is inside %s, which is swapped as a whole",
 			member->wal_dir, dir);
-		return err_hint(err, "drop --wal-dir from the manifest, or move it elsewhere");
+		return err_hint(err, "drop --wal-dir from etcd's settings, or move it elsewhere");
 	}
 	if (link && mount)
 		return 0;
@@ -120,7 +70,8 @@ static int check_data_dir(struct node *node, const struct play_ctx *ctx, uint64_
 static int check_quota(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		       struct err *err)
 {
-	const struct member *member = play_node(ctx, node)->member;
+	const struct member *member = &ctx->found->members[node->index];
+
 	(void)deadline;
 	uint64_t quota = etcd_quota(member);
 
@@ -132,8 +83,8 @@ static int check_quota(struct node *node, const struct play_ctx *ctx, uint64_t d
 		"the snapshot's database is %llu MiB, over etcd's quota of %llu MiB: etcd would "
 		"refuse every write",
 		(unsigned long long)(ctx->db_size >> 20), (unsigned long long)(quota >> 20));
-	return err_hint(err, "raise --quota-backend-bytes in /etc/kubernetes/manifests/etcd.yaml "
-			     "on every node first");
+	return err_hint(err, "raise --quota-backend-bytes in %s on every node first",
+			member->unit ? member->unit : MANIFESTS "/etcd.yaml");
 }
 
 /* Root works in the member's folders: nobody else may be able to replace them. */
@@ -153,8 +104,6 @@ static uint64_t needed_space(const struct node *node, const struct play_ctx *ctx
 	need += 2 * ctx->snapshot_size;
 	if (build_defragments(ctx, play_node(ctx, node)->member)) /* defrag makes a copy */
 		need += ctx->snapshot_in_use;
-	if (ctx->drill) /* the drill's binaries usually land on the same file system */
-		need += drill_program_space(ctx->drill->api && node->index == 0);
 	return need;
 }
 
@@ -165,8 +114,8 @@ static int check_lock(struct node *node, const struct play_ctx *ctx, uint64_t de
 	bool ours = false;
 	int failed = probe_lock(node, ctx, deadline, &ours, err);
 
-	self->need_bytes = needed_space(node, ctx, ours);
-	if (failed || ours)
+	self->need_bytes = self->member ? needed_space(node, ctx, ours) : 0;
+	if (failed || ours || !self->member)
 		return failed;
 	return node_exists(node, self->member->data_dir, deadline, &self->data_existed, err);
 }
@@ -197,63 +146,105 @@ static int check_priority(struct node *node, const struct play_ctx *ctx, uint64_
 	return 0;
 }
 
-static int check_pod_starts(struct node *node, const struct play_ctx *ctx, const char *pod,
-			    uint64_t deadline, struct err *err)
+static int check_starts(struct service service, struct play_node *self, uint64_t deadline,
+			struct err *err)
 {
-	struct play_node *self = play_node(ctx, node);
-	struct manifest_place at[PODS_MAX];
-	scoped(mem) char *path = NULL;
 	uint64_t end = 0;
+	int failed = start_check(&service, deadline, &end, err);
 
-	if (find_manifests(node, ctx, argv(pod), deadline, at, err))
-		return -1;
-	if (!at[0].live && !at[0].parked) /* check-nodes says so */
-		return 0;
-	int failed = pick_manifest(node, ctx, pod, !at[0].live, deadline, &path, err) ||
-		     start_check(node, pod == api_pods[0] ? NULL : self->member, path, deadline,
-				 &end, err);
 	if (end && (!self->certificate_end || end < self->certificate_end))
 		self->certificate_end = end;
-	return failed ? -1 : 0;
+	return failed;
 }
 
 static int check_etcd_starts(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			     struct err *err)
 {
-	return check_pod_starts(node, ctx, "etcd", deadline, err);
+	return check_starts(play_etcd(node, ctx), play_node(ctx, node), deadline, err);
 }
 
 static int check_apiserver_starts(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 				  struct err *err)
 {
-	return check_pod_starts(node, ctx, api_pods[0], deadline, err);
+	return check_starts(play_apiserver(node, ctx), play_node(ctx, node), deadline, err);
 }
 
-/* Those of check-nodes, then those of check-start.  play_node.checks has them in this order. */
-static const struct {
+static const struct check_kind {
 	const char *name;
-	verb_fn *run;
+	verb_fn *verb; /* that makes it */
+	enum role role;
+	verb_fn *run; /* NULL: the drivers' checks of that name */
 } checks[] = {
-	{ "lock", check_lock },           { "programs", check_programs },
-	{ "tool", check_tool },           { "paths", check_paths },
-	{ "manifests", check_manifests }, { "kubelet", check_kubelet },
-	{ "quota", check_quota },         { "data-dir", check_data_dir },
-	{ "space", check_space },         { "priority", check_priority },
-	{ "etcd", check_etcd_starts },    { "apiserver", check_apiserver_starts },
+	{ "lock", verb_check_nodes, ROLE_ANY, check_lock },
+	{ "programs", verb_check_nodes, ROLE_ANY, check_programs },
+	{ "paths", verb_check_nodes, ROLE_ANY, check_paths },
+	{ "manifests", verb_check_nodes, ROLE_ANY, NULL },
+	{ "kubelet", verb_check_nodes, ROLE_ANY, NULL },
+	{ "unit", verb_check_nodes, ROLE_ANY, NULL },
+	{ "data-dir", verb_check_nodes, ROLE_ETCD, check_data_dir },
+	{ "space", verb_check_nodes, ROLE_ETCD, check_space },
+	{ "priority", verb_check_nodes, ROLE_ANY, check_priority },
+	/* put-snapshot tests the tool itself, while the cluster still serves */
+	{ "tool", verb_check_build, ROLE_ETCD, restore_tool_check },
+	{ "quota", verb_check_build, ROLE_ETCD, check_quota },
+	{ "etcd", verb_check_start, ROLE_ETCD, check_etcd_starts },
+	{ "apiserver", verb_check_start, ROLE_APISERVER, check_apiserver_starts },
 };
-
-enum { CHECKS = sizeof(checks) / sizeof(checks[0]), FIRST_OF_START = CHECKS - 2 };
+enum { CHECKS = sizeof(checks) / sizeof(checks[0]) };
 _Static_assert((int)CHECKS <= (int)CHECKS_MAX, "CHECKS_MAX is too small");
 
-const char *verb_check_name(const struct verb *verb, size_t index)
+static service_fn *driver_check(struct service service, const char *name)
 {
-	if (verb->run == verb_check_start)
-		return index < CHECKS - FIRST_OF_START ? checks[FIRST_OF_START + index].name : NULL;
-	return verb->run == verb_check_nodes && index < FIRST_OF_START ? checks[index].name : NULL;
+	for (size_t i = 0; i < 2; i++)
+		if (text_same(service.driver->checks[i].name, name))
+			return service.driver->checks[i].run;
+	return NULL;
+}
+
+static bool applies(const struct check_kind *kind, verb_fn *verb, const struct play_node *host)
+{
+	if (kind->verb != verb || kind->run)
+		return kind->verb == verb && play_has_role(host, kind->role);
+	return (host->member && driver_check(service_etcd(NULL, host->member), kind->name)) ||
+	       (host->has_api && driver_check(service_apiserver(NULL, &host->api), kind->name));
+}
+
+const char *verb_check_name(const struct verb *verb, const struct play_node *host, size_t index)
+{
+	for (size_t i = 0; i < CHECKS; i++)
+		if (applies(&checks[i], verb->run, host) && !index--)
+			return checks[i].name;
+	return NULL;
+}
+
+static int run_check(struct node *node, const struct play_ctx *ctx, const struct check_kind *kind,
+		     uint64_t deadline, struct err *err)
+{
+	struct service services[2];
+	service_fn *run;
+
+	if (kind->run)
+		return kind->run(node, ctx, deadline, err);
+	for (size_t i = 0, count = play_services(node, ctx, services); i < count; i++)
+		if ((run = driver_check(services[i], kind->name)) &&
+		    run(&services[i], deadline, err))
+			return -1;
+	return 0;
+}
+
+/* The place of that check in play_node.checks: where it was made before, or at the end. */
+static struct check *place_of(struct play_node *self, const char *name)
+{
+	size_t i = 0;
+
+	while (i < self->check_count && !text_same(self->checks[i].name, name))
+		i++;
+	self->check_count += i == self->check_count;
+	return &self->checks[i];
 }
 
 /* Continues after a failed check, so that the user sees all problems at once. */
-static int run_checks(struct node *node, const struct play_ctx *ctx, size_t first, size_t end,
+static int run_checks(struct node *node, const struct play_ctx *ctx, verb_fn *verb,
 		      uint64_t deadline, struct err *err)
 {
 	struct play_node *self = play_node(ctx, node);
@@ -261,13 +252,13 @@ static int run_checks(struct node *node, const struct play_ctx *ctx, size_t firs
 
 	if (node_open(node, deadline, err))
 		return -1;
-	for (size_t i = first; i < end; i++) {
-		struct check *check = &self->checks[i];
-		*check = (struct check){ .name = checks[i].name,
-					 .err = ERR_INIT,
-					 .of_start = i >= FIRST_OF_START };
-		self->check_count = i + 1;
-		if (!checks[i].run(node, ctx, deadline, &check->err))
+	for (const struct check_kind *kind = checks; kind < checks + CHECKS; kind++) {
+		if (!applies(kind, verb, self))
+			continue;
+		struct check *check = place_of(self, kind->name);
+		*check = (struct check){ kind->name, ERR_INIT,
+					 .of_start = verb == verb_check_start };
+		if (!run_check(node, ctx, kind, deadline, &check->err))
 			continue;
 		if (!failed++)
 			*err = check->err;
@@ -287,13 +278,19 @@ int verb_check_nodes(struct node *node, const struct play_ctx *ctx, uint64_t dea
 		     struct err *err)
 {
 	play_node(ctx, node)->check_count = 0;
-	return run_checks(node, ctx, 0, FIRST_OF_START, deadline, err);
+	return run_checks(node, ctx, verb_check_nodes, deadline, err);
+}
+
+int verb_check_build(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		     struct err *err)
+{
+	return run_checks(node, ctx, verb_check_build, deadline, err);
 }
 
 int verb_check_start(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		     struct err *err)
 {
-	return run_checks(node, ctx, FIRST_OF_START, CHECKS, deadline, err);
+	return run_checks(node, ctx, verb_check_start, deadline, err);
 }
 
 int judge_check_nodes(const struct play_ctx *ctx, struct err *err)

@@ -8,12 +8,11 @@
  */
 #include "base/log.h"
 #include "base/mem.h"
-#include "etcd/etcd_alarm.h"
 #include "etcd/etcd_names.h"
 #include "kube/write_trial.h"
-#include "verbs/paths.h"
-#include "verbs/pod_log.h"
+#include "service/park_manifest.h"
 #include "service/probe.h"
+#include "verbs/paths.h"
 #include "verbs/verb.h"
 
 #include <string.h>
@@ -30,6 +29,21 @@ static char *lease_key(const struct play_node *self, const char *name)
 
 	return mem_printf("%s/leases/kube-system/%s", kube_key_prefix(arena, self->api.etcd_prefix),
 			  name);
+}
+
+/* A host without a member asks one of the others, as its API server does. */
+static struct etcd_client *lease_client(struct node *node, const struct play_ctx *ctx,
+					uint64_t deadline, struct err *err)
+{
+	const struct play_node *self = play_node(ctx, node);
+	struct member remote = { .ca_file = self->api.etcd_ca,
+				 .cert_file = self->api.etcd_cert,
+				 .key_file = self->api.etcd_key };
+
+	for (size_t i = ctx->cluster->count; i-- > 0;)
+		if (!ctx->nodes[i].left_out)
+			remote.client_url = ctx->cluster->members[i].client_url;
+	return etcd_client_new(node, self->member ? self->member : &remote, deadline, err);
 }
 
 /* Logs the error and clears it, unless the run must end. */
@@ -52,10 +66,9 @@ int verb_drop_leases(struct node *node, const struct play_ctx *ctx, uint64_t dea
 	 * under an alarm nobody can write; and in a resumed run controllers of other nodes may hold
 	 * the leases already
 	 */
-	if (play_alarms_left(ctx) || !self->pods_ended_at)
+	if (play_alarms_left(ctx) || !self->services.stopped_at)
 		return 0;
-	scoped(etcd_client) struct etcd_client *client =
-		etcd_client_new(node, self->member, soon, err);
+	scoped(etcd_client) struct etcd_client *client = lease_client(node, ctx, soon, err);
 	for (size_t i = 1; api_pods[i]; i++) {
 		scoped(mem) char *key = lease_key(self, api_pods[i]);
 		if (!client || node_check_guard(node, deadline, err) ||
@@ -63,19 +76,6 @@ int verb_drop_leases(struct node *node, const struct play_ctx *ctx, uint64_t dea
 			return log_and_continue(node, "removing the old leases", err);
 	}
 	self->leases_dropped = true;
-	return 0;
-}
-
-/* For a rollback: the old data may have alarms, which no step clears. */
-static int list_alarms(struct etcd_client *client, const struct play_ctx *ctx, uint64_t deadline,
-		       struct err *err)
-{
-	struct etcd_alarm_list alarms;
-
-	if (etcd_alarm_list(client, deadline, &alarms, err))
-		return -1;
-	for (size_t i = 0; i < ctx->cluster->count; i++) /* play_alarms_left reads one of them */
-		ctx->nodes[i].alarms_left = alarms.kinds;
 	return 0;
 }
 
@@ -118,13 +118,13 @@ static int wait_leases(struct node *node, const struct play_ctx *ctx, uint64_t d
 {
 	struct play_node *self = play_node(ctx, node);
 	scoped(etcd_client) struct etcd_client *client =
-		etcd_client_new(node, self->member, deadline_in(ASK_MS), err);
+		lease_client(node, ctx, deadline_in(ASK_MS), err);
 	size_t seen = 0;
 
 	*idle = NULL;
 	if (self->api.etcd_overrides && strstr(self->api.etcd_overrides, "/leases#"))
 		return 0;
-	if (!client || (ctx->target_run && list_alarms(client, ctx, deadline_in(ASK_MS), err)))
+	if (!client)
 		return log_and_continue(node, "reading the leases", err);
 	for (size_t i = 1; api_pods[i] && !*idle && !play_alarms_left(ctx); i++) {
 		scoped(mem) char *key = lease_key(self, api_pods[i]);
@@ -159,7 +159,7 @@ static int check_writes(struct node *node, struct play_node *self, struct err *e
 	struct write_trial trial;
 	int failed;
 
-	while (((failed = write_trial(node, &self->api, self->member->address, &trial, err))
+	while (((failed = write_trial(node, &self->api, node->address, &trial, err))
 			? err->code == ERR_KUBE
 			: trial.refused.code != ERR_NONE) &&
 	       now_ms() < limit)
@@ -187,7 +187,8 @@ int verb_check_cluster(struct node *node, const struct play_ctx *ctx, uint64_t d
 		       struct err *err)
 {
 	struct play_node *self = play_node(ctx, node);
-	struct pod_end end = { .line = "" };
+	struct service controller = play_controllers(node, ctx);
+	struct service_end end = { .line = "" };
 	const char *idle = NULL;
 
 	if (play_alarms_left(ctx)) {
@@ -205,13 +206,13 @@ int verb_check_cluster(struct node *node, const struct play_ctx *ctx, uint64_t d
 		return -1;
 	if (!idle)
 		return 0;
-	const bool ended = pod_log_last_end(node, idle, NULL, deadline_in(ASK_MS), &end);
+	controller.programs = argv(idle);
+	const bool ended = service_last_end(&controller, NULL, deadline_in(ASK_MS), &end);
 	err_set(&self->trouble, ERR_ALARM, "no %s leads%s%s", idle, ended ? ": it has ended: " : "",
 		end.line);
-	err_hint(&self->trouble,
-		 "its log is on %s, in /var/log/pods/kube-system_%s-*/.  If that says "
-		 "Unauthorized: kubeadm certs check-expiration",
-		 node->name, idle);
+	service_hint_log(&controller,
+			 ".  If that says Unauthorized: kubeadm certs check-expiration",
+			 &self->trouble);
 	return 0;
 }
 

@@ -6,9 +6,8 @@
 #include "base/mem.h"
 #include "etcd/cluster_check.h"
 #include "etcd/etcd_alarm.h"
-#include "verbs/drill/drill.h"
-#include "verbs/pod_log.h"
 #include "service/probe.h"
+#include "verbs/drill/drill.h"
 #include "verbs/verb.h"
 
 enum { ASK_MS = 5000, POLL_MS = 100 };
@@ -23,7 +22,7 @@ static struct cluster_ids expected_ids(const struct play_ctx *ctx, const struct 
 	return ids;
 }
 
-/* Whether etcd reports only errors that were already in the old data or the snapshot. */
+/* Whether etcd reports only errors that were already in the snapshot. */
 static bool errors_expected(const struct play_ctx *ctx, const struct etcd_status *status)
 {
 	unsigned expected = 0;
@@ -34,7 +33,7 @@ static bool errors_expected(const struct play_ctx *ctx, const struct etcd_status
 		expected |= ETCD_CORRUPT | ETCD_CORRUPT_ELSEWHERE;
 	if (ctx->snapshot_alarms & ETCD_ALARM_OTHER)
 		expected |= ETCD_OTHER_ERROR;
-	return ctx->target_run || (status->error_flags && !(status->error_flags & ~expected));
+	return status->error_flags && !(status->error_flags & ~expected);
 }
 
 /* Alarms from the snapshot are expected: clear-alarms comes later. */
@@ -72,34 +71,20 @@ static int compare_with_snapshot(struct play_node *self, const struct play_ctx *
 }
 
 /* Requests are limited to ASK_MS, except HashKV, for which etcd reads the whole database. */
-static int check_member(struct etcd_client *client, struct play_node *self,
-			const struct play_ctx *ctx, uint64_t step_deadline, struct err *err)
+int member_has_snapshot(struct etcd_client *client, struct play_node *self,
+			const struct play_ctx *ctx, const struct etcd_status *status,
+			uint64_t deadline, struct err *err)
 {
-	uint64_t deadline = deadline_sooner(step_deadline, ASK_MS);
-	const struct cluster_ids ids = expected_ids(ctx, self);
-	struct etcd_status status;
-	struct etcd_members members;
-	struct etcd_hash hash;
-
-	if (etcd_status(client, deadline, &status, err))
-		return -1;
-	self->found_member = status.member_id;
-	self->found_cluster = status.cluster_id;
-	if (cluster_check_status(&ids, (size_t)(self - ctx->nodes), &status,
-				 !errors_expected(ctx, &status), err) ||
-	    etcd_members(client, deadline, &members, err) ||
-	    cluster_check_members(&ids, &members, err))
-		return -1;
-	self->revision = status.revision;
-	self->raft_index = status.raft_index;
-	if (ctx->target_run) /* revisions may still differ: compare-etcd checks the data */
-		return 0;
-	if (check_alarms(client, ctx, deadline, err))
-		return -1;
 	/* the revision shows whether the tool could raise it */
 	const uint64_t raised = ctx->snapshot_revision + ctx->bump_revision;
-	const uint64_t revision = status.revision >= raised ? raised : ctx->snapshot_revision;
-	if (cluster_check_hash(client, revision, step_deadline, &hash, err)) {
+	const uint64_t revision = status->revision >= raised ? raised : ctx->snapshot_revision;
+	struct etcd_hash hash;
+
+	if (status->errors[0] && !errors_expected(ctx, status))
+		return err_set(err, ERR_ETCD, "etcd reports: %s", status->errors);
+	if (check_alarms(client, ctx, deadline_sooner(deadline, ASK_MS), err))
+		return -1;
+	if (cluster_check_hash(client, revision, deadline, &hash, err)) {
 		if (!ctx->snapshot_has_auth || !etcd_refused_by_auth(err))
 			return -1;
 		*err = ERR_INIT;
@@ -110,27 +95,30 @@ static int check_member(struct etcd_client *client, struct play_node *self,
 	return compare_with_snapshot(self, ctx, &hash, err);
 }
 
-static int explain_timeout(const struct node *node, const struct play_ctx *ctx,
-			   const struct err *before, struct err *err)
+static int check_member(struct etcd_client *client, struct play_node *self,
+			const struct play_ctx *ctx, member_check *check, uint64_t step_deadline,
+			struct err *err)
 {
-	const bool refused = etcd_refused_by_auth(err) || etcd_refused_by_auth(before);
+	uint64_t deadline = deadline_sooner(step_deadline, ASK_MS);
+	const struct cluster_ids ids = expected_ids(ctx, self);
+	struct etcd_status status;
+	struct etcd_members members;
 
-	err_add_earlier(err, before);
-	err_in(err, "etcd is not healthy yet");
-	if (refused && !ctx->drill)
-		return err_hint(err,
-				"etcd's auth is on in this data: the CN of etcd's --cert-file on "
-				"%s must be a user with the role root",
-				node->name);
-	return err->hint[0] || ctx->drill ? -1
-					  : err_hint(err,
-						     "etcd's log is on the node, in "
-						     "/var/log/pods/kube-system_etcd-%s_*/etcd/",
-						     node->name);
+	if (etcd_status(client, deadline, &status, err))
+		return -1;
+	self->found_member = status.member_id;
+	self->found_cluster = status.cluster_id;
+	if (cluster_check_status(&ids, (size_t)(self - ctx->nodes), &status, err) ||
+	    etcd_members(client, deadline, &members, err) ||
+	    cluster_check_members(&ids, &members, err))
+		return -1;
+	self->revision = status.revision;
+	self->raft_index = status.raft_index;
+	return check ? check(client, self, ctx, &status, step_deadline, err) : 0;
 }
 
-int verb_wait_etcd(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-		   struct err *err)
+int wait_member(struct node *node, const struct play_ctx *ctx, member_check *check,
+		member_gave_up *gave_up, uint64_t deadline, struct err *err)
 {
 	struct play_node *self = play_node(ctx, node);
 	struct err before = ERR_INIT;
@@ -138,24 +126,62 @@ int verb_wait_etcd(struct node *node, const struct play_ctx *ctx, uint64_t deadl
 	scoped(etcd_client) struct etcd_client *client =
 		etcd_client_new(node, self->member, deadline, err);
 
-	if (!client)
-		return -1;
-	for (;;) {
-		if (!check_member(client, self, ctx, deadline, err))
+	while (client) {
+		if (!check_member(client, self, ctx, check, deadline, err))
 			return 0;
 		if (err->code == ERR_UNSAFE || err_is_final(err))
 			return -1;
 		log_at(4, "%s: %s", node->name, err->text);
-		if (ctx->drill ? drill_why_ended(node, ctx, false, err)
-			       : pod_log_gave_up(node, ctx, "etcd", ERR_ETCD, &next_look, err))
+		if (gave_up(node, ctx, &next_look, err))
 			return -1;
-		if (now_ms() >= deadline)
-			return explain_timeout(node, ctx, &before, err);
+		if (now_ms() >= deadline) {
+			err_add_earlier(err, &before);
+			if (etcd_refused_by_auth(&before))
+				err_because(err, CAUSE_DENIED);
+			return err_in(err, "etcd is not healthy yet");
+		}
 		if (err->code != ERR_TIMEOUT)
 			before = *err;
 		if (probe_pause(node, POLL_MS, err))
 			return -1;
 	}
+	return -1;
+}
+
+static bool etcd_gave_up(struct node *node, const struct play_ctx *ctx, uint64_t *next_look,
+			 struct err *err)
+{
+	const struct service etcd = play_etcd(node, ctx);
+
+	return service_gave_up(&etcd, ERR_ETCD, next_look, err);
+}
+
+static int wait_service(struct node *node, const struct play_ctx *ctx, member_check *check,
+			uint64_t deadline, struct err *err)
+{
+	const struct service etcd = play_etcd(node, ctx);
+
+	if (!wait_member(node, ctx, check, etcd_gave_up, deadline, err))
+		return 0;
+	if (err->cause == CAUSE_DENIED)
+		return err_hint(err,
+				"etcd's auth is on in this data: the CN of etcd's --cert-file on "
+				"%s must be a user with the role root",
+				node->name);
+	return err->hint[0] || err_is_final(err) ? -1 : service_hint_log(&etcd, "", err);
+}
+
+int verb_wait_etcd(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		   struct err *err)
+{
+	return wait_service(node, ctx, member_has_snapshot, deadline, err);
+}
+
+/* Old data may have alarms, and its revisions may still differ: compare-etcd checks it. */
+int verb_wait_old_etcd(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		       struct err *err)
+{
+	return wait_service(node, ctx, NULL, deadline, err);
 }
 
 /* A member that refused HashKV or was left out has no hash. */

@@ -5,9 +5,8 @@
 #include "base/clock.h"
 #include "base/mem.h"
 #include "etcd/etcd_api.h"
-#include "verbs/paths.h"
-#include "verbs/pod_log.h"
 #include "service/probe.h"
+#include "verbs/paths.h"
 #include "verbs/verb.h"
 
 #include <string.h>
@@ -15,22 +14,6 @@
 enum { ASK_MS = 3000, POLL_MS = 500, FACTS_MAX = 1024 };
 
 #define HEALTH_FILE "health"
-
-bool play_any_left_out(const struct play_ctx *ctx)
-{
-	for (size_t i = 0; i < ctx->cluster->count; i++)
-		if (ctx->nodes[i].left_out)
-			return true;
-	return false;
-}
-
-const struct err *play_trouble(const struct play_ctx *ctx)
-{
-	for (size_t i = 0; i < ctx->cluster->count; i++)
-		if (ctx->nodes[i].trouble.code)
-			return &ctx->nodes[i].trouble;
-	return NULL;
-}
 
 static int add_etcd_facts(struct node *node, const struct member *member, struct buf *facts,
 			  struct err *err)
@@ -55,10 +38,11 @@ static int read_facts(struct node *node, const struct play_node *self, struct bu
 {
 	struct err etcd = ERR_INIT, api = ERR_INIT;
 
-	for (int attempt = 0; attempt < 2 && !err_is_final(&etcd); attempt++)
+	for (int left = self->member ? 2 : 0; left && !err_is_final(&etcd); left--)
 		if (!add_etcd_facts(node, self->member, facts, &etcd))
 			break;
-	for (int attempt = 0; attempt < 2 && !err_is_final(&etcd) && !err_is_final(&api); attempt++)
+	for (int left = self->has_api ? 2 : 0; left && !err_is_final(&etcd) && !err_is_final(&api);
+	     left--)
 		if (!apiserver_ask_ready(node, self, deadline_in(ASK_MS), &api)) {
 			buf_adds(facts, "kube-apiserver was ready\n");
 			break;
@@ -96,11 +80,14 @@ static char *find_lost_fact(const char *before, const char *now)
 	return NULL;
 }
 
-static void note_trouble(struct node *node, struct play_node *self, const char *fact)
+static void note_trouble(struct node *node, const struct play_ctx *ctx, const char *fact)
 {
-	const char *pod = strncmp(fact, "etcd", 4) == 0 ? "etcd" : api_pods[0];
-	struct pod_end end = { .line = "" };
-	const bool ended = pod_log_last_end(node, pod, NULL, deadline_in(ASK_MS), &end);
+	struct play_node *self = play_node(ctx, node);
+	const struct service lost = self->member && strncmp(fact, "etcd", 4) == 0
+					    ? play_etcd(node, ctx)
+					    : play_apiserver(node, ctx);
+	struct service_end end = { .line = "" };
+	const bool ended = service_last_end(&lost, NULL, deadline_in(ASK_MS), &end);
 
 	err_set(&self->trouble, ERR_ALARM, "%s: before the run %s, but not now%s%s", node->name,
 		fact, ended ? ": " : "", end.line);
@@ -132,7 +119,7 @@ int verb_compare_health(struct node *node, const struct play_ctx *ctx, uint64_t 
 		if (last && node_run(node, argv("true"), deadline_in(ASK_MS), NULL, err))
 			return -1; /* it is the node that does not answer */
 		if (last) {
-			note_trouble(node, self, lost);
+			note_trouble(node, ctx, lost);
 			break;
 		}
 		if (probe_pause(node, POLL_MS, err))

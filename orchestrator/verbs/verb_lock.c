@@ -75,19 +75,15 @@ int verb_lock_nodes(struct node *node, const struct play_ctx *ctx, uint64_t dead
 static int remove_run_folder(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			     struct err *err)
 {
-	const char *const pods[] = { "etcd", api_pods[0], api_pods[1], api_pods[2] };
-	scoped(mem) char *run = path_run(ctx, NULL);
-	bool found;
+	scoped(mem) char *run = path_run(ctx, NULL), *parked = path_run(ctx, "parked");
+	scoped(buf) struct buf names = BUF_INIT(4096);
 	int ignored;
 
-	for (size_t i = 0; i < 4; i++) {
-		scoped(mem) char *parked = path_parked(ctx, pods[i]);
-		if (node_exists(node, parked, deadline, &found, err))
-			return -1;
-		if (found)
-			return err_set(err, ERR_UNSAFE, "%s is still parked: not removing %s",
-				       parked, run);
-	}
+	if (node_try(node, argv("ls", "-1", parked), deadline, &names, &ignored, err))
+		return -1;
+	if (names.len)
+		return err_set(err, ERR_UNSAFE, "%s/%.*s is still parked: not removing %s", parked,
+			       (int)strcspn(names.data, "\n"), names.data, run);
 	run_state_forget_holder(node, ctx);
 	if (node_run(node, argv("rm", "-rf", "--", run), deadline, NULL, err))
 		return -1;
@@ -97,8 +93,13 @@ static int remove_run_folder(struct node *node, const struct play_ctx *ctx, uint
 int verb_unlock_nodes(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		      struct err *err)
 {
+	struct service services[2];
 	bool ours;
 
+	for (size_t i = play_services(node, ctx, services); i-- > 0;)
+		if (services[i].driver->finish &&
+		    services[i].driver->finish(&services[i], deadline, err))
+			return -1;
 	/* in an undo another run may hold the lock by now: leave it, but remove our folder */
 	if (probe_lock(node, ctx, deadline, &ours, err))
 		return ctx->undoing && err->code == ERR_UNSAFE
@@ -106,14 +107,22 @@ int verb_unlock_nodes(struct node *node, const struct play_ctx *ctx, uint64_t de
 			       : -1;
 	if (ours && node_run(node, argv("rm", "-f", LOCK_FILE), deadline, NULL, err))
 		return -1;
-	return ctx->undoing || ctx->is_clean_up ? remove_run_folder(node, ctx, deadline, err) : 0;
+	return ctx->undoing ? remove_run_folder(node, ctx, deadline, err) : 0;
+}
+
+int verb_drop_run(struct node *node, const struct play_ctx *ctx, uint64_t deadline, struct err *err)
+{
+	if (verb_unlock_nodes(node, ctx, deadline, err))
+		return -1;
+	return remove_run_folder(node, ctx, deadline, err);
 }
 
 int unlock_unstarted_run(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			 struct err *err)
 {
 	const struct member *member = play_node(ctx, node)->member;
-	struct run_state at = { .data_dir = member->data_dir, .wal_dir = member->wal_dir };
+	struct run_state at = { .data_dir = member ? member->data_dir : NULL,
+				.wal_dir = member ? member->wal_dir : NULL };
 	scoped(mem) char *state_path = path_run(ctx, "state.json");
 	bool there;
 

@@ -3,8 +3,8 @@
  * serves, and compares the ids of the result with the predicted ones.
  */
 #include "base/mem.h"
-#include "verbs/paths.h"
 #include "service/probe.h"
+#include "verbs/paths.h"
 #include "verbs/restore_tool.h"
 #include "verbs/run_state.h"
 #include "verbs/swap_data.h"
@@ -39,6 +39,27 @@ static struct args tool_args(const struct node *node, const char *tool)
 	args_add(&args, "nice", "-n19");
 	args_add(&args, tool, NULL);
 	return args;
+}
+
+int probe_compare_ids(const struct play_node *self, const char *wal_folder, uint64_t member_id,
+		      uint64_t cluster_id, struct err *err)
+{
+	if (member_id == self->expected_member && cluster_id == self->expected_cluster)
+		return 0;
+	return err_set(err, ERR_UNSAFE, "%s: member %llx of cluster %llx, expected %llx of %llx",
+		       wal_folder, (unsigned long long)member_id, (unsigned long long)cluster_id,
+		       (unsigned long long)self->expected_member,
+		       (unsigned long long)self->expected_cluster);
+}
+
+int probe_check_ids(struct node *node, const struct play_ctx *ctx, const char *wal_folder,
+		    uint64_t deadline, struct err *err)
+{
+	uint64_t id, cluster;
+
+	if (probe_wal_ids(node, wal_folder, deadline, &id, &cluster, err))
+		return -1;
+	return probe_compare_ids(play_node(ctx, node), wal_folder, id, cluster, err);
 }
 
 bool build_raises_revision(const struct play_ctx *ctx)
@@ -93,7 +114,11 @@ static int copy_owner(struct node *node, const struct member *member, const char
 	    node_exists(node, "/sys/fs/selinux/enforce", deadline, &selinux, err))
 		return -1;
 	scoped(mem) char *like = mem_printf("--reference=%s", found ? live : member->data_dir);
-	if (node_run(node, argv("chown", "-R", like, folder), deadline, NULL, err) ||
+	/* without live data, the data dir may be one that this run has made */
+	scoped(mem) char *user = !found && member->user ? mem_printf("%s:", member->user) : NULL;
+	if ((user &&
+	     node_run(node, argv("chown", "--", user, member->data_dir), deadline, NULL, err)) ||
+	    node_run(node, argv("chown", "-R", like, folder), deadline, NULL, err) ||
 	    (found && node_run(node, argv("chmod", like, folder), deadline, NULL, err)) ||
 	    (selinux && node_run(node, argv("chcon", "-R", like, folder), deadline, NULL, err)))
 		return -1;
@@ -185,13 +210,15 @@ int verb_build_member(struct node *node, const struct play_ctx *ctx, uint64_t de
 	    copy_owner(node, member, inner, deadline, err) ||
 	    (wal_staged && copy_owner(node, member, wal_staged, deadline, err)))
 		return -1;
-	/*
-	 * the tool syncs files but not their folders; a drill's data need not survive, and a sync
-	 * slows down the live etcd
-	 */
-	if (!ctx->drill && node_run(node, argv("sync", "-f", staged), deadline, NULL, err))
-		return -1;
-	if (probe_check_ids(node, ctx, wal, deadline, err))
+	return probe_check_ids(node, ctx, wal, deadline, err);
+}
+
+/* The tool syncs files but not their folders.  Only then does the member count as built. */
+int verb_sync_member(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		     struct err *err)
+{
+	if (node_run(node, argv("sync", "-f", play_node(ctx, node)->member->data_dir), deadline,
+		     NULL, err))
 		return -1;
 	return run_state_mark(node, ctx, MARK_BUILT, deadline, err);
 }

@@ -3,12 +3,13 @@
  * puts back and clean removes, and the run's folder.
  */
 #include "base/mem.h"
-#include "verbs/paths.h"
+#include "node/scripts.h"
+#include "service/park_manifest.h"
 #include "service/probe.h"
+#include "verbs/paths.h"
 #include "verbs/run_state.h"
 #include "verbs/swap_data.h"
 #include "verbs/verb.h"
-#include "node/scripts.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -46,7 +47,8 @@ static void left_folders_scoped(struct left_folders *left)
 
 static struct left_folders left_folders(const struct play_ctx *ctx, const struct member *member)
 {
-	const char *data = member->data_dir, *wal = member->wal_dir ? member->wal_dir : data;
+	const char *data = member ? member->data_dir : RUNS; /* which has no such folders */
+	const char *wal = member && member->wal_dir ? member->wal_dir : data;
 	struct play_ctx target = target_ctx(ctx);
 
 	return (struct left_folders){ { [OLD] = path_beside(&target, data, "before", NULL),
@@ -68,20 +70,19 @@ static int ask_number(struct node *node, const char *const args[], uint64_t dead
 	return 0;
 }
 
-/* Sets the node's old_data_bytes and old_data_time. */
-static int measure_old_data(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-			    struct err *err)
+/* Sets the node's old_data_bytes and old_data_time, by the first `count` of the folders. */
+static int measure_old_data(struct node *node, const struct play_ctx *ctx, size_t count,
+			    uint64_t deadline, struct err *err)
 {
 	struct play_node *self = play_node(ctx, node);
 	scoped(left_folders) struct left_folders left = left_folders(ctx, self->member);
 	const char *const *folders = (const char *const *)left.paths;
-	const size_t count = ctx->is_clean_up ? FOLDERS : STRAY;
 	bool there[FOLDERS] = { false };
 
 	self->old_data_bytes = self->old_data_time = 0;
 	if (probe_exist(node, folders, count, deadline, there, err))
 		return -1;
-	if (!self->member->wal_dir) /* they are the same folders */
+	if (!self->member || !self->member->wal_dir) /* they are the same folders */
 		there[OLD_WAL] = there[STRAY_WAL] = false;
 	for (size_t i = 0; i < count; i++) {
 		uint64_t kib;
@@ -160,14 +161,14 @@ static int check_old_wal(struct node *node, const struct play_ctx *ctx, uint64_t
 	struct play_ctx target = target_ctx(ctx);
 	scoped(mem) char *original = path_of_run(ctx->target_run, "originals", "etcd");
 	scoped(mem) char *live = path_manifest("etcd");
-	scoped(mem) char *served = path_run(&target, "served-etcd");
+	scoped(mem) char *served = path_run(&target, MARK_SERVED "etcd");
 	scoped(mem) char *log =
 		member->wal_dir ? path_beside(&target, member->wal_dir, "before", NULL)
 				: path_beside(&target, member->data_dir, "before", "member/wal");
 	scoped(buf) struct buf manifest = BUF_INIT(4096);
 
-	if (node_run(node, argv(SH(old_wal), original, live, served, log), deadline,
-		     &manifest, err))
+	if (node_run(node, argv(SH(old_wal), original, live, served, log), deadline, &manifest,
+		     err))
 		return -1;
 	if (!manifest.len)
 		return 0;
@@ -179,33 +180,48 @@ static int check_old_wal(struct node *node, const struct play_ctx *ctx, uint64_t
 			buf_str(&manifest));
 }
 
+/* A run may check its own old data while it holds the lock. */
+static int check_finished(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+			  struct err *err)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	struct run_state state;
+
+	if (run_state_read(node, ctx->target_run, arena, deadline, &state, err))
+		return -1;
+	if (!state.locked || asks_about_itself(ctx))
+		return 0;
+	err_set(err, ERR_UNSAFE, "run %s has not finished: %s", ctx->target_run,
+		phase_text(state.phase));
+	return err_hint(err, "kubectl etcd-backup resume %s, or resume %s --undo", ctx->target_run,
+			ctx->target_run);
+}
+
+/* Whatever there is will be removed: the folders must be safe. */
+int verb_measure_old_data(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+			  struct err *err)
+{
+	if (check_finished(node, ctx, deadline, err) ||
+	    measure_old_data(node, ctx, FOLDERS, deadline, err))
+		return -1;
+	return probe_safe_member(node, play_node(ctx, node)->member, deadline, err);
+}
+
 int verb_check_old_data(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			struct err *err)
 {
 	struct play_node *self = play_node(ctx, node);
-	scoped(arena) struct arena *arena = arena_new();
 	struct play_ctx target = target_ctx(ctx);
 	scoped(mem) char *old = path_beside(&target, self->member->data_dir, "before", "member");
 	scoped(mem) char *own = path_beside(ctx, self->member->data_dir, "before", NULL);
 	scoped(mem) char *folder = path_beside(&target, self->member->data_dir, "before", NULL);
 	const char *const paths[] = { old, own, folder };
-	struct run_state state;
 	bool there[3];
 
-	if (run_state_read(node, ctx->target_run, arena, deadline, &state, err) ||
-	    probe_exist(node, paths, 3, deadline, there, err))
+	if (check_finished(node, ctx, deadline, err) ||
+	    probe_exist(node, paths, 3, deadline, there, err) ||
+	    measure_old_data(node, ctx, STRAY, deadline, err))
 		return -1;
-	/* a run may check its own old data while it holds the lock */
-	if (state.locked && !asks_about_itself(ctx)) {
-		err_set(err, ERR_UNSAFE, "run %s has not finished: %s", ctx->target_run,
-			phase_text(state.phase));
-		return err_hint(err, "kubectl etcd-backup resume %s, or resume %s --undo",
-				ctx->target_run, ctx->target_run);
-	}
-	if (measure_old_data(node, ctx, deadline, err))
-		return -1;
-	if (ctx->is_clean_up) /* clean removes whatever there is; the folders must be safe */
-		return probe_safe_member(node, self->member, deadline, err);
 	if (asks_about_itself(ctx))
 		there[1] = false;
 	if (!there[0] && !there[1] && there[2])
@@ -222,7 +238,7 @@ int verb_check_old_data(struct node *node, const struct play_ctx *ctx, uint64_t 
 
 int judge_check_old_data(const struct play_ctx *ctx, struct err *err)
 {
-	for (size_t i = 1; i < ctx->cluster->count && !ctx->is_clean_up; i++)
+	for (size_t i = 1; i < ctx->cluster->count; i++)
 		if (ctx->nodes[i].expected_cluster != ctx->nodes[0].expected_cluster)
 			return err_set(err, ERR_UNSAFE,
 				       "the old data on %s belongs to cluster %llx, but on %s to "

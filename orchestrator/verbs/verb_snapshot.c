@@ -47,9 +47,6 @@ static int send_snapshot(struct node *node, const struct play_ctx *ctx, const ch
 	play_node(ctx, node)->sending = 0;
 	if (failed)
 		return -1;
-	/* for browse the restore tool's own check of the hash at the file's end is enough */
-	if (ctx->drill && ctx->drill->alone)
-		return 0;
 	if (is_snapshot(node, ctx, path, deadline, &same, err))
 		return -1;
 	return same ? 0
@@ -103,7 +100,7 @@ int verb_drop_snapshot(struct node *node, const struct play_ctx *ctx, uint64_t d
 	scoped(mem) char *tool = path_run(ctx, "tool");
 	int ignored;
 
-	if (restore_tool_end_pod(node, ctx, deadline, err) ||
+	if (restore_tool_return(node, ctx, deadline, err) ||
 	    node_run(node, argv("rm", "-rf", "--", folder, tool), deadline, NULL, err))
 		return -1;
 	if (!ctx->undoing) /* after a restore: the empty folder that the new data came from */

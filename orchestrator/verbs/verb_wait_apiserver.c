@@ -2,9 +2,8 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "kube/kube_api.h"
-#include "verbs/paths.h"
-#include "verbs/pod_log.h"
 #include "service/probe.h"
+#include "verbs/paths.h"
 #include "verbs/verb.h"
 
 #include <string.h>
@@ -26,20 +25,21 @@ int apiserver_ask_ready(struct node *node, const struct play_node *self, uint64_
 			struct err *err)
 {
 	scoped(kube) struct kube *client =
-		kube_through_node(node, &self->api, self->member->address, deadline, err);
+		kube_through_node(node, &self->api, node->address, deadline, err);
 
 	return client ? ask_ready(client, deadline, err) : -1;
 }
 
 /* An API server that etcd refuses logs only that something has timed out. */
-static int hint_at_log(const struct play_ctx *ctx, struct err *err)
+static int hint_at_log(const struct service *api, const struct play_ctx *ctx, struct err *err)
 {
-	return err_hint(err,
-			"on the node: crictl ps -a, /var/log/pods/kube-system_kube-apiserver-*%s",
-			ctx->snapshot_has_auth ? "; etcd's auth is on: add the CN of its "
-						 "client certificate as a user "
-						 "(etcdctl user add), then resume"
-					       : "");
+	return service_hint_log(
+		api,
+		ctx->snapshot_has_auth
+			? "; etcd's auth is on: add the CN of its client certificate "
+			  "as a user (etcdctl user add), then resume"
+			: "",
+		err);
 }
 
 static int wait_ready(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
@@ -47,7 +47,8 @@ static int wait_ready(struct node *node, const struct play_ctx *ctx, uint64_t de
 {
 	const struct play_node *self = play_node(ctx, node);
 	scoped(kube) struct kube *client =
-		kube_through_node(node, &self->api, self->member->address, deadline, err);
+		kube_through_node(node, &self->api, node->address, deadline, err);
+	const struct service api = play_apiserver(node, ctx);
 	uint64_t next_look = 0;
 
 	if (!client)
@@ -56,15 +57,15 @@ static int wait_ready(struct node *node, const struct play_ctx *ctx, uint64_t de
 		if (err_is_final(err))
 			return -1;
 		log_at(4, "%s: %s", node->name, err->text);
-		if (pod_log_gave_up(node, ctx, api_pods[0], ERR_KUBE, &next_look, err))
-			return ctx->snapshot_has_auth ? hint_at_log(ctx, err) : -1;
+		if (service_gave_up(&api, ERR_KUBE, &next_look, err))
+			return hint_at_log(&api, ctx, err);
 		if (now_ms() >= deadline) {
 			struct err silent = ERR_INIT;
 			/* the node is reachable: ERR_KUBE tells play.c not to retry */
 			if (!node_run(node, argv("true"), deadline_in(ASK_MS), NULL, &silent))
 				err->code = ERR_KUBE;
 			err_in(err, "the API server is not ready");
-			return hint_at_log(ctx, err);
+			return hint_at_log(&api, ctx, err);
 		}
 		if (probe_pause(node, POLL_MS, err))
 			return -1;

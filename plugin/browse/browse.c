@@ -11,22 +11,29 @@
 /* The node kills the browse's processes after LIMIT_S, even if this program is gone. */
 enum { LIMIT_S = 12 * 3600, MARGIN_S = 60, HOUR_S = 3600, STATUS_LEFT = 5 };
 
-/* --node, or the first node that has an API server. */
-static int pick_node(const struct browse_settings *settings, const struct discovery *discovery,
-		     size_t *out, struct err *err)
+/* One host of each role: --node for the roles that it has, else the first; the same one if possible. */
+static int pick_hosts(const char *node, const struct discovery *d, bool keep[], struct err *err)
 {
-	const struct cluster *cluster = &discovery->cluster;
+	const size_t count = cluster_host_count(&d->cluster);
+	size_t first = 0, api = 0;
 
-	for (size_t i = 0; i < cluster->count; i++)
-		if (settings->node ? strcmp(cluster->members[i].node, settings->node) == 0
-				   : discovery->found[i].has_api) {
-			*out = i;
-			return 0;
-		}
-	return settings->node
-		       ? err_set(err, ERR_USAGE, "--node=%s: no control-plane node has that name",
-				 settings->node)
-		       : err_set(err, ERR_UNSAFE, "no node has a kube-apiserver manifest");
+	while (first < count &&
+	       !(node ? text_same(d->nodes[first].name, node) : d->found[first].has_api))
+		first++;
+	while (api < count && !d->found[api].has_api)
+		api++;
+	if (api == count)
+		return err_set(err, ERR_UNSAFE, "no node has a kube-apiserver manifest");
+	if (first == count)
+		return err_set(err, ERR_USAGE, "--node=%s: no control-plane node has that name",
+			       node);
+	if (!d->found[first].has_api && !d->found[api].no_member)
+		return err_set(err, ERR_USAGE, "--node=%s has no API server: take %s", node,
+			       d->nodes[api].name);
+	keep[first] = true;
+	keep[api] |= !d->found[first].has_api;
+	keep[0] |= d->found[first].no_member;
+	return 0;
 }
 
 /* Plans a one-member cluster on one node, and runs the checks there. */
@@ -39,15 +46,13 @@ static int prepare_plan(const struct browse *browse, struct certificate *certifi
 	struct play_drill *drill = arena_alloc(plan->arena, sizeof(*drill));
 	unsigned hours = (unsigned)((settings->drill->timeout_ms / 1000 + LIMIT_S) / HOUR_S) + 1;
 	bool keep[CLUSTER_MEMBERS_MAX] = { false };
-	size_t node = 0;
 
 	if (run_playbook_read(plan, "browse", book, err) ||
 	    plan_for_browse(settings->drill->plan, settings->node, plan, discovery, err) ||
 	    drill_cleanup(settings->drill, discovery, err) ||
 	    certificate_make(APISERVER_USER, "127.0.0.1", hours, certificate, err) ||
-	    pick_node(settings, discovery, &node, err))
+	    pick_hosts(settings->node, discovery, keep, err))
 		return -1;
-	keep[node] = true;
 	discover_keep_nodes(discovery, keep);
 	drill->alone = drill->api = true;
 	drill->certificate = certificate;
@@ -72,7 +77,9 @@ static int call_work(struct browse *browse, browse_fn *work, struct err *err)
 			     ? -1
 			     : work(browse, err);
 	/* if its etcd or API server has crashed, the user only saw that nothing answers */
-	if (drill_why_ended(&browse->discovery->nodes[0], &plan->ctx, true, &died)) {
+	if (drill_why_ended(browse_node(browse), &plan->ctx, true, &died) ||
+	    (plan->target.other_count &&
+	     drill_why_ended(browse->discovery->nodes, &plan->ctx, false, &died))) {
 		print_warning("%s", died.text);
 		if (died.hint[0])
 			print_notice("hint: %s", died.hint);

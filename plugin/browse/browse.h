@@ -35,6 +35,12 @@ struct browse {
 	uint64_t deadline; /* of --timeout, or a minute before the node ends the API server */
 };
 
+/* The host of its API server: the last of its one or two. */
+static inline struct node *browse_node(const struct browse *browse)
+{
+	return &browse->discovery->nodes[browse->discovery->cluster.other_count];
+}
+
 /* Returns as a command's run(): see options.h. */
 typedef int browse_fn(struct browse *browse, struct err *err);
 

@@ -46,7 +46,10 @@ static int trimmed_copy(const struct plan *plan, const char *prefix, struct snap
 void browse_trim(struct plan *plan)
 {
 	const char *prefix = arena_printf(
-		plan->arena, "%s/", kube_key_prefix(plan->arena, plan->nodes[0].api.etcd_prefix));
+		plan->arena, "%s/",
+		kube_key_prefix(
+			plan->arena,
+			plan->nodes[play_first(&plan->ctx, ROLE_APISERVER)].api.etcd_prefix));
 	struct snapshot *snapshot = &plan->snapshot;
 	struct snapshot trimmed = {
 		.arena = plan->arena, .file.fd = -1, .hash_later = true, .shown = snapshot->shown

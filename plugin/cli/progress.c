@@ -31,11 +31,11 @@ static void step_begins(void *arg, size_t number, size_t of, const struct step *
 	struct progress *p = arg;
 
 	if (p->count < sizeof(p->steps) / sizeof(p->steps[0]))
-		p->steps[p->count++] =
-			(struct progress_step){ .verb = step->verb,
-						.undo = undo,
-						.first_node_only = step->on == ON_FIRST,
-						.start = now_ms() - p->began };
+		p->steps[p->count++] = (struct progress_step){ .verb = step->verb,
+							       .undo = undo,
+							       .start = now_ms() - p->began };
+	for (size_t i = 0; p->ctx && i < cluster_host_count(p->ctx->cluster); i++)
+		p->steps[p->count - 1].node_skipped[i] = !step_runs_on(step, p->ctx, i);
 	p->number = number;
 	p->of = of;
 	p->timeout_ms = step->timeout_ms;
@@ -107,19 +107,20 @@ void progress_table(const struct progress *p, const struct cluster *cluster)
 	scoped(arena) struct arena *arena = arena_new();
 	struct tree *rows = tree_list(arena);
 
-	for (size_t i = 0; i < cluster->count; i++)
-		columns[i + 1] = (struct column){ cluster->members[i].node,
-						  .key = cluster->members[i].node };
-	columns[cluster->count + 1] = (struct column){ "SECONDS", .key = "SECONDS" };
+	for (size_t i = 0; i < cluster_host_count(cluster); i++)
+		columns[i + 1] = (struct column){ cluster_host(cluster, i).name,
+						  .key = cluster_host(cluster, i).name };
+	columns[cluster_host_count(cluster) + 1] = (struct column){ "SECONDS", .key = "SECONDS" };
 	for (size_t s = 0; s < p->count; s++) {
 		const struct progress_step *step = &p->steps[s];
 		struct tree *row = tree_map(arena);
 		tree_set_string(
 			arena, row, "STEP",
 			arena_printf(arena, "%s%s", step->undo ? "undo " : "", step->verb->name));
-		for (size_t i = 0; i < cluster->count; i++)
+		for (size_t i = 0; i < cluster_host_count(cluster); i++)
 			if (step->node_ran[i])
-				set_seconds(arena, row, cluster->members[i].node, step->node_ms[i]);
+				set_seconds(arena, row, cluster_host(cluster, i).name,
+					    step->node_ms[i]);
 		set_seconds(arena, row, "SECONDS", step->ms);
 		tree_add(rows, row);
 	}
@@ -148,9 +149,9 @@ bool progress_ended_well(const struct progress *progress, const char *verb, bool
 		if (step->undo != undo || strcmp(step->verb->name, verb) != 0)
 			continue;
 		all = !step->failed; /* only the last attempt counts */
-		for (size_t n = 0; n < (step->first_node_only ? 1 : count); n++) {
+		for (size_t n = 0; n < count; n++) {
 			succeeded[n] |= step->node_ran[n] && !step->node_error[n];
-			all &= succeeded[n];
+			all &= succeeded[n] || step->node_skipped[n];
 		}
 	}
 	return all;
@@ -160,7 +161,7 @@ struct api_down progress_api_down(const struct play_ctx *ctx)
 {
 	struct api_down down = { 0 };
 
-	for (size_t i = 0; i < ctx->cluster->count; i++) {
+	for (size_t i = 0; i < cluster_host_count(ctx->cluster); i++) {
 		const struct play_node *node = &ctx->nodes[i];
 		if (node->api_stopped_at && (!down.from || node->api_stopped_at < down.from))
 			down.from = node->api_stopped_at;

@@ -15,8 +15,8 @@
 struct progress_step {
 	const struct verb *verb;
 	bool undo, failed;
-	bool first_node_only;
-	uint64_t start, ms; /* of the whole step */
+	bool node_skipped[CLUSTER_MEMBERS_MAX]; /* the step is not for that host */
+	uint64_t start, ms;                     /* of the whole step */
 	uint64_t node_start[CLUSTER_MEMBERS_MAX], node_ms[CLUSTER_MEMBERS_MAX];
 	bool node_ran[CLUSTER_MEMBERS_MAX];
 	const char *node_error[CLUSTER_MEMBERS_MAX]; /* NULL: none */
@@ -24,9 +24,10 @@ struct progress_step {
 
 struct progress {
 	bool quiet;
-	struct arena *arena; /* keeps the errors; NULL: they are not kept */
-	uint64_t began;      /* now_ms() */
-	uint64_t committed;  /* ms since then; 0: the run has not passed the point of no return */
+	const struct play_ctx *ctx; /* set by progress_show */
+	struct arena *arena;        /* keeps the errors; NULL: they are not kept */
+	uint64_t began;             /* now_ms() */
+	uint64_t committed; /* ms since then; 0: the run has not passed the point of no return */
 	const char *commit_text;
 	struct progress_picture *picture; /* NULL: each event is a line */
 	bool cleaning_up;                 /* set by the caller: undo steps follow a success */

@@ -68,14 +68,14 @@ static void add_node(struct buf *text, const struct progress_picture *picture, s
 	const struct progress *p = picture->progress;
 	const struct progress_step *step = &p->steps[p->count - 1];
 	const struct play_ctx *ctx = picture->ctx;
-	const char *name = ctx->cluster->members[i].node;
+	const char *name = cluster_host(ctx->cluster, i).name;
 	const int upload_fd = ctx->nodes[i].sending;
 	const off_t sent = upload_fd ? lseek(upload_fd, 0, SEEK_CUR) : -1;
 
 	if (step->node_ran[i])
 		add_line(text, "  %-20s %s after %.1f s", name,
 			 step->node_error[i] ? "failed" : "done", (double)step->node_ms[i] / 1000);
-	else if (step->first_node_only && i)
+	else if (step->node_skipped[i])
 		add_line(text, "  %-20s", name);
 	else if (sent >= 0)
 		add_bar(text, name, (uint64_t)sent, ctx->snapshot_size, ms);
@@ -119,7 +119,7 @@ static void draw_picture(void *arg)
 				: "",
 		 p->number, p->of, (unsigned long long)s / 60, (unsigned long long)s % 60);
 	add_line(text, "  %s", step->verb->about);
-	for (size_t i = 0; i < ctx->cluster->count; i++)
+	for (size_t i = 0; i < cluster_host_count(ctx->cluster); i++)
 		add_node(text, picture, i, all - step->start);
 	add_api(text, ctx);
 	print_picture(buf_str(text));
@@ -128,6 +128,7 @@ static void draw_picture(void *arg)
 
 void progress_show(struct progress *progress, const struct play_ctx *ctx, struct fleet *fleet)
 {
+	progress->ctx = ctx;
 	if (progress->quiet || !picture_possible())
 		return;
 	struct progress_picture *picture = mem_zalloc(sizeof(*picture));

@@ -75,7 +75,7 @@ void cluster_find_emptied(struct discovery *d)
 	bool only[CLUSTER_MEMBERS_MAX], prefix_known = false;
 	struct err err = ERR_INIT;
 
-	for (size_t i = 0; i < d->cluster.count; i++) {
+	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++) {
 		only[i] = d->found[i].answers && d->cluster.members[i].by_kubeadm;
 		prefix_known |= d->found[i].has_api;
 	}

@@ -5,10 +5,10 @@
 #include "base/text.h"
 #include "db/bolt_facts.h"
 #include "kube/kube_objects.h"
-#include "plugin/cli/output.h"
-#include "verbs/paths.h"
-#include "service/probe.h"
 #include "node/scripts.h"
+#include "plugin/cli/output.h"
+#include "service/probe.h"
+#include "verbs/paths.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -108,8 +108,7 @@ static int find_files(struct node *node, void *arg, struct err *err)
 
 	if (!found->read)
 		return 0;
-	if (node_run(node, argv(SH(databases), m->data_dir), deadline_in(LOOK_MS), &list,
-		     err))
+	if (node_run(node, argv(SH(databases), m->data_dir), deadline_in(LOOK_MS), &list, err))
 		return -1;
 	scoped(mem) char *live = mem_printf("%s/member/snap/db", m->data_dir);
 	for (const char *at = buf_str(&list), *end; (end = strchr(at, '\n')) && count < FILES_MAX;

@@ -1,12 +1,11 @@
 /*
- * This file logs in to the nodes and asks them.  discover_nodes.c says which nodes these are;
+ * This file asks the members.  discover_nodes.c says where to look; discover_roles.c reads the hosts;
  * discover_checks.c compares the answers.
  */
 #include "plugin/cluster/discover.h"
 
 #include "base/certificate.h"
 #include "base/log.h"
-#include "base/yaml.h"
 #include "etcd/etcd_api.h"
 #include "etcd/etcd_names.h"
 #include "kube/kube_api.h"
@@ -15,16 +14,11 @@
 #include "plugin/cluster/discover_parts.h"
 #include "plugin/cluster/etcd_versions.h"
 #include "plugin/cluster/pki_fingerprints.h"
-#include "service/manifests.h"
-#include "verbs/paths.h"
-#include "verbs/run_state.h"
 
 #include <stdio.h>
 #include <string.h>
 
-enum { MANIFESTS_MS = 20 * 1000, MEMBER_MS = 5 * 1000 };
-
-#define NO_ETCD_MANIFEST MANIFESTS "/etcd.yaml does not exist"
+enum { MEMBER_MS = 5 * 1000 };
 
 /* Shared by the workers.  Each writes only to the array slots of its own node. */
 struct survey {
@@ -33,60 +27,7 @@ struct survey {
 	struct etcd_members *lists[CLUSTER_MEMBERS_MAX]; /* NULL: that member sent none */
 };
 
-/* *pod: NULL if there is no manifest.  *parked: an unfinished run has moved it away. */
-static int read_manifest(struct node *node, struct arena *arena, const char *name, bool *parked,
-			 uint64_t deadline, const struct tree **pod, struct err *err)
-{
-	scoped(buf) struct buf text = BUF_INIT(MANIFEST_MAX);
-	scoped(mem) char *path = NULL;
-
-	*pod = NULL;
-	if (run_state_find_manifest(node, name, deadline, &path, err))
-		return -1;
-	if (!path)
-		return 0;
-	*parked |= strncmp(path, RUNS "/", strlen(RUNS) + 1) == 0;
-	if (node_read(node, path, deadline, &text, err))
-		return -1;
-	*pod = yaml_parse(arena, buf_str(&text), text.len, MANIFEST_MAX, err);
-	return *pod ? 0 : err_in(err, "%s", path);
-}
-
-static int read_node(struct node *node, void *arg, struct err *err)
-{
-	struct survey *survey = arg;
-	struct member *m = &survey->d->cluster.members[node->index];
-	struct found_node *found = &survey->d->found[node->index];
-	struct arena *arena = survey->d->arenas[node->index];
-	uint64_t deadline = deadline_sooner(survey->end, MANIFESTS_MS);
-	const struct tree *api, *etcd;
-
-	if (node_open(node, deadline, err))
-		return -1;
-	found->reached = true;
-	if (read_manifest(node, arena, "kube-apiserver", &found->unfinished_run, deadline, &api,
-			  err) ||
-	    (api && static_pod_apiserver(arena, api, &found->api, err)))
-		return -1;
-	found->has_api = api != NULL;
-	if (read_manifest(node, arena, "etcd", &found->unfinished_run, deadline, &etcd, err))
-		return -1;
-	if (!etcd) {
-		/* A renamed manifest fails here, a missing one in check_etcd_manifests(). */
-		if (manifests_check(node, deadline, err))
-			return -1;
-		return api ? 0 : err_set(err, ERR_REMOTE, NO_ETCD_MANIFEST);
-	}
-	if (static_pod_member(arena, etcd, m, err))
-		return err_in(err, MANIFESTS "/etcd.yaml");
-	/* the names that the user knows, not those in the manifest */
-	m->node = node->name;
-	m->address = node->address;
-	found->read = true;
-	return 0;
-}
-
-static void set_no_answer(struct found_node *found, const struct err *err)
+void discover_set_no_answer(struct found_node *found, const struct err *err)
 {
 	snprintf(found->why_no_answer, sizeof(found->why_no_answer), "%.250s", err->text);
 	found->not_asked = err->code != ERR_ETCD && !discover_is_unreachable(err);
@@ -117,11 +58,11 @@ static int query_member(struct node *node, void *arg, struct err *err)
 	uint64_t deadline = deadline_sooner(survey->end, MEMBER_MS);
 	struct etcd_status status;
 
-	if (!m->name || found->why_no_answer[0])
+	if (found->no_member || !m->name || found->why_no_answer[0])
 		return 0;
 	scoped(etcd_client) struct etcd_client *client = etcd_client_new(node, m, deadline, err);
 	if (!client) {
-		set_no_answer(found, err);
+		discover_set_no_answer(found, err);
 		return 0;
 	}
 	const char *ca = etcd_client_ca_fingerprint(client);
@@ -131,7 +72,7 @@ static int query_member(struct node *node, void *arg, struct err *err)
 		set_status(found, &status);
 	} else {
 		log_at(2, "%s: %s", node->name, err->text);
-		set_no_answer(found, err);
+		discover_set_no_answer(found, err);
 		found->refused_by_auth = etcd_refused_by_auth(err);
 		if (!found->refused_by_auth)
 			return 0;
@@ -145,71 +86,10 @@ static int query_member(struct node *node, void *arg, struct err *err)
 	return 0;
 }
 
-/* -1: more nodes failed than the caller allows.  Prints all errors but the last, which is *err. */
-static int read_all_nodes(struct discovery *d, struct survey *survey, struct err *err)
-{
-	struct err errs[CLUSTER_MEMBERS_MAX], *last = NULL;
-
-	if (!fleet_each(d->fleet, read_node, survey, NULL, errs, NULL, NULL))
-		return 0;
-	bool tolerated = discover_tolerates(d, errs);
-	for (size_t i = 0; i < d->cluster.count; i++) {
-		if (!errs[i].code)
-			continue;
-		if (tolerated) {
-			set_no_answer(&d->found[i], &errs[i]);
-			if (d->allow_all_failures)
-				d->found[i].read_error = errs[i];
-			/* Without the address, find_external_etcd() would call it external. */
-			d->cluster.members[i].address = d->nodes[i].address;
-			continue;
-		}
-		if (last)
-			print_error(last);
-		last = &errs[i];
-		err_in(last, "%s", d->nodes[i].name);
-	}
-	if (last)
-		*err = *last;
-	return last ? -1 : 0;
-}
-
-/* Returns an API server's --etcd-servers if it points outside these nodes, otherwise NULL. */
-static const char *find_external_etcd(const struct discovery *d)
-{
-	for (size_t i = 0; i < d->cluster.count; i++) {
-		const char *servers = d->found[i].has_api ? d->found[i].api.etcd_servers : NULL;
-		if (servers && !static_pod_etcd_is_local(servers, &d->cluster))
-			return servers;
-	}
-	return NULL;
-}
-
-/* Treats a node without an etcd manifest like a node that could not be read. */
-static int check_etcd_manifests(struct discovery *d, struct err *err)
-{
-	const char *without = NULL;
-	bool one_has_etcd = false;
-
-	for (size_t i = 0; i < d->cluster.count; i++) {
-		one_has_etcd |= d->cluster.members[i].name != NULL;
-		if (d->cluster.members[i].name || d->found[i].why_no_answer[0])
-			continue;
-		without = arena_join_list(d->arena, without, ", ", d->nodes[i].name);
-		snprintf(d->found[i].why_no_answer, sizeof(d->found[i].why_no_answer),
-			 NO_ETCD_MANIFEST);
-		if (d->allow_all_failures)
-			err_set(&d->found[i].read_error, ERR_CONFIG, NO_ETCD_MANIFEST);
-	}
-	if (!without || d->allow_all_failures || (d->allow_failed_nodes && one_has_etcd))
-		return 0;
-	return err_set(err, ERR_CONFIG, "%s: " NO_ETCD_MANIFEST, without);
-}
-
 /* Takes each cluster-wide fact from the first node that reports it. */
 static void set_cluster_facts(struct discovery *d)
 {
-	for (size_t i = 0; i < d->cluster.count; i++) {
+	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++) {
 		const struct found_node *found = &d->found[i];
 		if (found->answers)
 			d->cluster.members[i].version =
@@ -230,7 +110,7 @@ static void use_etcd_pods(struct discovery *d, const struct cluster *pods)
 		struct member *m = &d->cluster.members[i];
 		if (m->name)
 			continue;
-		if (d->api_answered)
+		if (pods->members[i].pod)
 			*m = pods->members[i];
 		m->node = d->nodes[i].name;
 		m->address = d->nodes[i].address;
@@ -240,9 +120,9 @@ static void use_etcd_pods(struct discovery *d, const struct cluster *pods)
 static void compare_answers(struct discovery *d, const struct survey *survey,
 			    const struct cluster *pods)
 {
-	for (size_t i = 0; i < d->cluster.count; i++) {
+	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++) {
 		struct found_node *found = &d->found[i];
-		if (d->api_answered && pods->members[i].pod && !found->why_no_answer[0])
+		if (found->read && pods->members[i].pod && !found->why_no_answer[0])
 			discover_compare_pod(d, &d->cluster.members[i], &pods->members[i]);
 		if (found->unfinished_run)
 			discover_warn(d,
@@ -300,31 +180,45 @@ static void reset_nodes(struct discovery *d, const struct cluster *where)
 	d->fleet = fleet_new(d->nodes, where->count);
 }
 
-static int survey_nodes(struct discovery *d, const struct cluster *where, uint64_t end,
-			struct err *err)
+/* Reads the hosts; and again with those that the API servers name, if any were not among them. */
+static int read_hosts(const struct discover_settings *settings, const struct recipe *inventory,
+		      struct discovery *d, struct cluster *where, struct cluster *pods,
+		      uint64_t end, struct err *err)
+{
+	const struct cluster *then = inventory ? &inventory->cluster : NULL;
+
+	do {
+		*pods = *where;
+		for (size_t i = 0; i < where->other_count; i++)
+			pods->members[pods->count++] =
+				(struct member){ .node = where->others[i].name,
+						 .address = where->others[i].address };
+		reset_nodes(d, pods);
+		if (d->no_ssh)
+			return discover_direct_read(d, pods, err);
+		if (discover_roles(d, then, where->count, pods, end, err))
+			return -1;
+	} while (discover_add_etcd_hosts(settings->without, then, d, where));
+	return 0;
+}
+
+static int survey_nodes(const struct discover_settings *settings, const struct recipe *inventory,
+			struct discovery *d, struct cluster *where, uint64_t end, struct err *err)
 {
 	struct survey survey = { .d = d, .end = end };
 	struct err ignored[CLUSTER_MEMBERS_MAX];
 
-	reset_nodes(d, where);
-	if (d->no_ssh ? discover_direct_read(d, where, err) : read_all_nodes(d, &survey, err))
-		return -1;
-	d->cluster.external = find_external_etcd(d);
-	if (d->cluster.external) {
-		d->cluster.count = 0;
-		discover_warn(d, "etcd is external: kube-apiserver's --etcd-servers is %s",
-			      d->cluster.external);
-		return 0;
-	}
-	if (check_etcd_manifests(d, err))
+	struct cluster pods;
+
+	if (read_hosts(settings, inventory, d, where, &pods, end, err))
 		return -1;
 	fleet_each(d->fleet, query_member, &survey, NULL, ignored, NULL, NULL);
 	set_cluster_facts(d);
 	if (etcd_versions_check_supported(d, err))
 		return -1;
-	use_etcd_pods(d, where);
-	compare_answers(d, &survey, where);
-	return 0;
+	use_etcd_pods(d, &pods);
+	compare_answers(d, &survey, &pods);
+	return discover_check_servers(settings->without, d, err);
 }
 
 /* If the error is that a node is down: adds the flags that leave this node out.  Returns -1. */
@@ -372,7 +266,7 @@ static int check_earlier_nodes(const struct discover_settings *settings, struct 
 
 	if (has_ca_of(kube, d, &found, wanted) != CHOICE_FALSE)
 		return 0;
-	for (size_t i = 0; i < d->node_count; i++)
+	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++)
 		nodes = arena_join_list(
 			d->arena, nodes, ",",
 			arena_printf(d->arena, "%s=%s", d->nodes[i].name, d->nodes[i].address));
@@ -426,12 +320,20 @@ int discover(const struct discover_settings *settings, const struct recipe *inve
 		return -1;
 	/* etcd may list a member that has no pod in the API: add its node and repeat. */
 	do {
-		if (survey_nodes(d, &where, end, err))
-			return hint_if_down(settings, d, err);
+		if (!survey_nodes(settings, inventory, d, &where, end, err))
+			continue;
+		if (d->etcd_hosts && (err->code == ERR_SSH || err->code == ERR_HOSTKEY ||
+				      discover_is_unreachable(err)))
+			print_notice("The API servers' --etcd-servers name %s.  To log in there by "
+				     "other addresses, name all hosts in --nodes.  Without SSH "
+				     "there, only this works: save --direct --endpoints URL "
+				     "--cacert FILE --cert FILE --key FILE",
+				     d->etcd_hosts);
+		return hint_if_down(settings, d, err);
 	} while (discover_nodes_missing(settings, d, &where));
 	if (d->earlier_nodes && check_earlier_nodes(settings, d, err))
 		return -1;
-	for (size_t i = 0; i < d->cluster.count; i++)
+	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++)
 		hint_if_down(settings, d, &d->found[i].read_error);
 	if (unnamed)
 		use_kubeconfig_name(settings, d);
@@ -452,7 +354,7 @@ const char *discover_key_prefix(const struct discovery *d)
 {
 	const char *given = NULL;
 
-	for (size_t i = 0; i < d->cluster.count && !given; i++)
+	for (size_t i = 0; i < cluster_host_count(&d->cluster) && !given; i++)
 		given = d->found[i].api.etcd_prefix;
 	return kube_key_prefix(d->arena, given);
 }
@@ -465,32 +367,6 @@ uint64_t discover_newest_revision(const struct discovery *d)
 		if (d->found[i].answers && d->found[i].status.revision > newest)
 			newest = d->found[i].status.revision;
 	return newest;
-}
-
-#define MOVE_UP(list, from, to)                             \
-	do {                                                \
-		__typeof__((list)[0]) moved = (list)[from]; \
-		for (size_t i = (from); i > (to); i--)      \
-			(list)[i] = (list)[i - 1];          \
-		(list)[to] = moved;                         \
-	} while (0)
-
-void discover_keep_nodes(struct discovery *d, const bool keep[])
-{
-	size_t kept = 0;
-
-	/* the others move behind those that stay: discovery_release() still needs them */
-	for (size_t node = 0; node < d->cluster.count; node++) {
-		if (!keep[node])
-			continue;
-		MOVE_UP(d->cluster.members, node, kept);
-		MOVE_UP(d->found, node, kept);
-		MOVE_UP(d->nodes, node, kept);
-		MOVE_UP(d->arenas, node, kept);
-		kept++;
-	}
-	d->cluster.count = kept;
-	fleet_keep_first(d->fleet, kept);
 }
 
 void discover_warn(struct discovery *d, const char *fmt, ...)

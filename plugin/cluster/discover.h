@@ -1,6 +1,7 @@
 /*
  * discover: finds the cluster.  The Kubernetes API, --nodes or a snapshot's recipe says on which
- * nodes to look; the manifests on these nodes, read over SSH, say what is there.
+ * nodes to look; the manifests and units on these hosts, read over SSH, say what is there.  The
+ * API servers' --etcd-servers name further hosts.
  */
 #pragma once
 
@@ -33,10 +34,12 @@ struct discover_settings {
 
 /* What one node and its member said. */
 struct found_node {
-	bool reached;                /* the SSH login worked */
-	bool has_api;                /* its kube-apiserver manifest was read into `api` */
-	bool read;                   /* its etcd manifest was found and read */
-	bool unfinished_run;         /* an unfinished run has moved one of the manifests away */
+	bool reached;        /* the SSH login worked */
+	bool has_api;        /* its kube-apiserver manifest was read into `api` */
+	bool read;           /* the settings of its member were found and read */
+	bool no_member;      /* it does not have the role etcd */
+	bool lacks_api;      /* kubeadm has made it a control plane, but that manifest is missing */
+	bool unfinished_run; /* an unfinished run has moved one of the manifests away */
 	struct apiserver api;        /* from the manifest */
 	struct err read_error;       /* why the manifests were not read; kept for a dry run only */
 	uint64_t cluster_id;         /* as the member says; 0: not known */
@@ -78,7 +81,7 @@ struct discovery {
 	bool api_answered;  /* the Kubernetes API named the nodes */
 	bool earlier_nodes; /* the nodes come from a recipe or a journal */
 
-	/* Parallel arrays.  The member of an unread node may have only node and address. */
+	/* By host, see cluster_host().  The member of an unread host may have only node and address. */
 	struct cluster cluster;
 	struct found_node found[CLUSTER_MEMBERS_MAX];
 	struct node nodes[CLUSTER_MEMBERS_MAX];
@@ -101,6 +104,8 @@ struct discovery {
 	/* Members that --without names, where the API or the recipe has them. */
 	struct cluster left_out;
 
+	const char *etcd_hosts; /* that only --etcd-servers has named: "a, b"; NULL: none */
+	const char *aliases;    /* those of them that are another host's second name: " a b " */
 	const char *warnings[WARNINGS_MAX];
 	size_t warning_count;
 	size_t warnings_before_login; /* these survive another pass over the nodes */
@@ -109,8 +114,8 @@ struct discovery {
 /*
  * Finds the nodes, logs in to each, reads its manifests, and queries each member's status.  A
  * member that does not answer is not an error.  If the Kubernetes API is down, the nodes come from
- * `inventory` (may be NULL) and must have the kubeconfig's CA (else UNSAFE).  If etcd is external,
- * cluster.external is set and cluster.count is 0.  docs/discover.md lists the warnings.
+ * `inventory` (may be NULL) and must have the kubeconfig's CA (else UNSAFE).  An API server that uses
+ * another etcd is an error (UNSAFE).  docs/discover.md lists the warnings.
  *
  * -1: *err is the error of the last failed node; the others have been printed.  Always call
  * discovery_release(), which closes the SSH sessions.
@@ -124,7 +129,7 @@ int discover_api(const struct discover_settings *settings, struct discovery *out
 void discovery_release(struct discovery *discovery);
 #define discovery_scoped discovery_release
 
-/* Drops the nodes whose keep[] is false, and closes their sessions.  At least one must stay. */
+/* Drops the nodes whose keep[] is false, and closes their sessions.  At least one member must stay. */
 void discover_keep_nodes(struct discovery *discovery, const bool keep[]);
 
 /* Records a warning, ignoring duplicates. */

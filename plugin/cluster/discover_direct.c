@@ -4,7 +4,7 @@
 #include "base/log.h"
 #include "base/yaml.h"
 #include "node/node_local.h"
-#include "verbs/paths.h"
+#include "service/park_manifest.h"
 
 #include <errno.h>
 #include <string.h>

@@ -93,9 +93,17 @@ static int find_etcd_pods(const struct discover_settings *settings, struct disco
 			     "nodes: --nodes name=address,...");
 }
 
-/* If etcd is external there are no etcd pods, but the API servers' manifests say where it is. */
-static int find_apiserver_pods(const struct discover_settings *settings, struct arena *strings,
-			       struct cluster *where)
+static bool has_node(const struct cluster *where, const char *node)
+{
+	for (size_t i = 0; i < cluster_host_count(where); i++)
+		if (text_same(cluster_host(where, i).name, node))
+			return true;
+	return false;
+}
+
+/* Adds the nodes of the API server pods; with `external`, of those only that name etcd's hosts. */
+static void add_apiserver_pods(const struct discover_settings *settings, bool external,
+			       struct arena *strings, struct cluster *where)
 {
 	struct err ignored = ERR_INIT;
 	scoped(arena) struct arena *arena = arena_new();
@@ -105,15 +113,26 @@ static int find_apiserver_pods(const struct discover_settings *settings, struct 
 				       : NULL;
 
 	for (const struct tree *pod = list ? list->first : NULL;
-	     pod && where->count < CLUSTER_MEMBERS_MAX; pod = pod->next) {
+	     pod && cluster_host_count(where) < CLUSTER_MEMBERS_MAX; pod = pod->next) {
 		const char *node = tree_text(tree_at(pod, "spec", "nodeName", NULL));
 		const char *address = tree_text(tree_at(pod, "status", "hostIP", NULL));
-		if (node && address)
+		const struct settings flags =
+			static_pod_settings(arena, pod, "kube-apiserver", NULL);
+		const bool local = static_pod_etcd_is_local(settings_get(&flags, "etcd-servers"),
+							    &(struct cluster){ .count = 0 });
+		if (!node || has_node(where, node) || (external && local))
+			continue;
+		address = address ? address
+				  : kube_node_address(kube, arena, node, request_deadline(settings),
+						      &ignored);
+		const struct host host = { .name = arena_strdup(strings, node),
+					   .address = arena_strdup(strings, address) };
+		if (address && external)
+			where->others[where->other_count++] = host;
+		else if (address)
 			where->members[where->count++] =
-				(struct member){ .node = arena_strdup(strings, node),
-						 .address = arena_strdup(strings, address) };
+				(struct member){ .node = host.name, .address = host.address };
 	}
-	return where->count ? 0 : -1;
 }
 
 /* Moves the --without members to d->left_out, so that we never log in to their nodes. */
@@ -131,17 +150,23 @@ static int leave_out_members(const struct without_settings *without, struct disc
 			where->members[kept++] = *m;
 	}
 	where->count = kept;
-	return kept ? 0
-		    : err_set(err, ERR_USAGE, "--without %s leaves no member",
-			      without_text(without, d->arena));
+	d->left_out.other_count = kept = 0;
+	for (size_t i = 0; i < where->other_count; i++)
+		if (without_has(without, where->others[i].name))
+			d->left_out.others[d->left_out.other_count++] = where->others[i];
+		else
+			where->others[kept++] = where->others[i];
+	where->other_count = kept;
+	return cluster_host_count(where) ? 0
+					 : err_set(err, ERR_USAGE, "--without %s leaves no member",
+						   without_text(without, d->arena));
 }
 
 /* Only names and addresses: all else in the recipe may have changed since. */
 static int use_inventory(const struct discover_settings *settings, const struct cluster *inventory,
 			 struct discovery *d, struct cluster *where, struct err *err)
 {
-	where->count = inventory->count;
-	memcpy(where->members, inventory->members, sizeof(where->members));
+	*where = *inventory;
 	int failed = leave_out_members(settings->without, d, where, err);
 
 	for (size_t i = 0; i < where->count; i++) {
@@ -188,7 +213,7 @@ int discover_nodes(const struct discover_settings *settings, const struct recipe
 		   struct discovery *d, struct cluster *where, struct err *err)
 {
 	struct err api_err = ERR_INIT;
-	struct cluster earlier;
+	struct cluster earlier = { .count = 0 };
 
 	if (d->named_nodes) {
 		if (settings->kube->kubeconfig || settings->kube->context)
@@ -197,9 +222,12 @@ int discover_nodes(const struct discover_settings *settings, const struct recipe
 			return -1;
 		return leave_out_members(settings->without, d, where, err);
 	}
-	if (!find_etcd_pods(settings, d, where, &api_err))
+	if (find_etcd_pods(settings, d, where, &api_err))
+		*where = (struct cluster){ 0 };
+	if (d->api_answered)
+		add_apiserver_pods(settings, true, d->arena, where);
+	if (cluster_host_count(where))
 		return leave_out_members(settings->without, d, where, err);
-	*where = (struct cluster){ 0 };
 	const char *source = find_earlier(settings, inventory, d, &earlier);
 	if (source) {
 		print_warning("%s%s",
@@ -209,7 +237,9 @@ int discover_nodes(const struct discover_settings *settings, const struct recipe
 		d->earlier_nodes = true;
 		return use_inventory(settings, &earlier, d, where, err);
 	}
-	if (d->api_answered && !find_apiserver_pods(settings, d->arena, where)) {
+	if (d->api_answered)
+		add_apiserver_pods(settings, false, d->arena, where);
+	if (where->count) {
 		print_warning("%s; using the nodes of the API server pods", api_err.text);
 		return leave_out_members(settings->without, d, where, err);
 	}
@@ -255,9 +285,8 @@ bool discover_nodes_missing(const struct discover_settings *settings, struct dis
 	for (size_t i = 0; d->api_answered && i < d->missing_count; i++) {
 		const struct member *m = &d->missing[i];
 		bool known = without_has(settings->without, m->name) ||
-			     where->count == CLUSTER_MEMBERS_MAX;
-		for (size_t k = 0; k < where->count; k++)
-			known |= strcmp(where->members[k].node, m->name) == 0;
+			     cluster_host_count(where) == CLUSTER_MEMBERS_MAX ||
+			     has_node(where, m->name);
 		const char *address = known ? NULL : find_node_address(settings, d->arena, m);
 		if (!address || !has_etcd_manifest(d, m->name, address))
 			continue;

@@ -29,6 +29,30 @@ bool discover_nodes_missing(const struct discover_settings *settings, struct dis
 int discover_parse_nodes(const char *text, struct arena *arena, struct cluster *out,
 			 struct err *err);
 
+/* --- discover_roles.c: what runs on which host. */
+
+/*
+ * Logs in to the hosts of d, reads their manifests and units, and sorts them by role: `pods`, which
+ * has an entry for each, too.  Hosts from `first_other` on are known to have had no member.  then:
+ * the cluster of a recipe, or NULL.  end: of --timeout.  -1: as discover().
+ */
+int discover_roles(struct discovery *d, const struct cluster *then, size_t first_other,
+		   struct cluster *pods, uint64_t end, struct err *err);
+
+/*
+ * Adds the hosts of the API servers' --etcd-servers to `where`, unless the user or a recipe has named
+ * the members.  Returns whether it added any.
+ */
+bool discover_add_etcd_hosts(const struct without_settings *without, const struct cluster *then,
+			     struct discovery *d, struct cluster *where);
+
+/* -1: UNSAFE, an API server uses another etcd than that of the members; CONFIG, there is none. */
+int discover_check_servers(const struct without_settings *without, const struct discovery *d,
+			   struct err *err);
+
+/* In discover.c: notes why a host or its member does not answer. */
+void discover_set_no_answer(struct found_node *found, const struct err *err);
+
 /*
  * --- discover_direct.c: gets the members from etcd itself, without SSH or the Kubernetes API.
  * Connection settings come from the local etcd manifest or from flags.

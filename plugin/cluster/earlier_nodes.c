@@ -20,6 +20,12 @@ static void copy_members(struct arena *arena, const struct cluster *from, struct
 			.peer_url = arena_strdup(arena, m->peer_url),
 		};
 	}
+	for (out->other_count = 0; out->other_count < from->other_count; out->other_count++) {
+		const struct host *host = &from->others[out->other_count];
+		out->others[out->other_count] =
+			(struct host){ .name = arena_strdup(arena, host->name),
+				       .address = arena_strdup(arena, host->address) };
+	}
 }
 
 /* Compares the CAs if both are known, otherwise the cluster names. */
@@ -61,7 +67,7 @@ void earlier_nodes_of_run(const struct tree *header, struct cluster *out)
 {
 	const struct tree *members = tree_get(header, "members");
 
-	out->count = 0;
+	*out = (struct cluster){ .count = 0 };
 	for (const struct tree *at = members ? members->first : NULL;
 	     at && out->count < CLUSTER_MEMBERS_MAX; at = at->next) {
 		struct member *m = &out->members[out->count++];

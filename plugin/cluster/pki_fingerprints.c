@@ -223,7 +223,7 @@ const char *pki_fingerprints_cluster_ca(struct discovery *d)
 	struct err errs[CLUSTER_MEMBERS_MAX];
 
 	fleet_each(d->fleet, read_cluster_ca, &r, NULL, errs, NULL, NULL);
-	for (size_t i = 0; i < d->cluster.count; i++)
+	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++)
 		if (r.found[i][0])
 			return arena_strdup(d->arena, r.found[i]);
 	return NULL;

@@ -77,17 +77,17 @@ static void judge_start(struct status *s, size_t i)
 static void judge_apiservers(struct status *s)
 {
 	const struct discovery *d = s->found;
-	size_t ready = 0, first_down = d->cluster.count;
+	size_t ready = 0, first_down = cluster_host_count(&d->cluster);
 
-	for (size_t i = d->cluster.count; i-- > 0;) {
+	for (size_t i = cluster_host_count(&d->cluster); i-- > 0;) {
 		ready += s->nodes[i].has_api_role && !s->nodes[i].api_err.code;
 		if (s->nodes[i].has_api_role && s->nodes[i].api_err.code)
 			first_down = i;
 	}
-	if (!ready && first_down < d->cluster.count)
+	if (!ready && first_down < cluster_host_count(&d->cluster))
 		alarm_add(s, "no API server is ready: %s: %s", d->nodes[first_down].name,
 			  s->nodes[first_down].api_err.text);
-	for (size_t i = first_down; ready && i < d->cluster.count; i++)
+	for (size_t i = first_down; ready && i < cluster_host_count(&d->cluster); i++)
 		if (s->nodes[i].has_api_role && s->nodes[i].api_err.code)
 			alarm_add(s, "%s: the API server is not ready: %s", d->nodes[i].name,
 				  s->nodes[i].api_err.text);
@@ -122,6 +122,8 @@ static void alarm_no_answer(struct status *s, size_t i)
 {
 	const struct found_node *f = &s->found->found[i];
 	const char *node = s->found->nodes[i].name;
+	const struct service etcd = service_etcd(NULL, &s->found->cluster.members[i]);
+	scoped(mem) char *log = etcd.driver->log_place(&etcd);
 
 	if (f->not_asked)
 		alarm_add(s, "%s could not be queried: %s", node, f->why_no_answer);
@@ -131,10 +133,8 @@ static void alarm_no_answer(struct status *s, size_t i)
 	else if (s->nodes[i].etcd_log[0])
 		alarm_add(s, "%s does not answer: etcd has ended: %s", node, s->nodes[i].etcd_log);
 	else if (f->read)
-		alarm_add(s,
-			  "%s does not answer: %s.  The node is up; etcd's log is in "
-			  "/var/log/pods/kube-system_etcd-*/etcd",
-			  node, f->why_no_answer);
+		alarm_add(s, "%s does not answer: %s.  The node is up; etcd's log: %s", node,
+			  f->why_no_answer, log);
 	else
 		alarm_add(s, "%s does not answer: %s", node, f->why_no_answer);
 }
@@ -377,6 +377,8 @@ void status_judge(struct status *s)
 	for (size_t i = 0; i < d->cluster.count; i++)
 		if (!s->members[i].health[0])
 			health_add(&s->members[i], "ok");
+	for (size_t i = d->cluster.count; i < cluster_host_count(&d->cluster); i++)
+		judge_start(s, i);
 	judge_cluster(s);
 	judge_apiservers(s);
 	judge_other_etcd(s);
@@ -456,8 +458,9 @@ const char *status_next_step(const struct status *s)
 		has_quorum |= has_leader && f->listed_voters && strchr(f->listed_voters, ' ');
 		unclear |= has_leader || f->refused_by_auth || f->not_asked;
 		answering += f->answers && !f->emptied;
-		blocked |= cannot_start(&s->nodes[i]);
 	}
+	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++)
+		blocked |= cannot_start(&s->nodes[i]);
 	if (has_lost_data(s))
 		return "restore it; see: kubectl etcd-backup help disaster.  If it is a new "
 		       "cluster on "

@@ -141,12 +141,19 @@ static void advise_check(struct status *s, size_t k)
 {
 	const struct discovery *d = s->found;
 
-	for (size_t i = 0; i < d->cluster.count; i++) {
+	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++) {
 		const struct check *check = &s->nodes[i].checked.checks[k];
 		const char *nodes = NULL;
-		for (size_t n = 0; check->err.code && !check->of_start && n < d->cluster.count; n++)
-			if (text_same(s->nodes[n].checked.checks[k].err.text, check->err.text))
-				nodes = arena_join_list(s->arena, nodes, ", ", d->nodes[n].name);
+		for (size_t n = 0;
+		     check->err.code && !check->of_start && n < cluster_host_count(&d->cluster);
+		     n++)
+			for (size_t c = 0; c < CHECKS_MAX; c++)
+				if (text_same(s->nodes[n].checked.checks[c].err.text,
+					      check->err.text)) {
+					nodes = arena_join_list(s->arena, nodes, ", ",
+								d->nodes[n].name);
+					break;
+				}
 		if (nodes)
 			advise_refusal(s, nodes, &check->err);
 	}

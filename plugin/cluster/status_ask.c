@@ -3,9 +3,8 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "plugin/cluster/status.h"
-#include "verbs/paths.h"
-#include "verbs/pod_log.h"
 #include "service/probe.h"
+#include "verbs/paths.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -33,14 +32,15 @@ static void read_why_down(struct node *node, struct status *s)
 	scoped(mem) char *wal = path_wal(m->data_dir, m->wal_dir);
 	uint64_t member_id, cluster_id;
 	struct err err = ERR_INIT;
-	struct pod_end end;
+	const struct service etcd = service_etcd(node, m);
+	struct service_end end;
 
 	probe_wal_ids(node, wal, deadline_in(ASK_MS), &member_id, &cluster_id, &err);
 	if (err.code == ERR_CORRUPT)
 		s->data_fault[node->index] = "damaged";
-	else if (err.code == ERR_REMOTE && strstr(err.text, PROBE_NO_WAL))
+	else if (err.cause == CAUSE_MISSING)
 		s->data_fault[node->index] = "missing";
-	else if (pod_log_last_end(node, "etcd", NULL, deadline_in(ASK_MS), &end))
+	else if (service_last_end(&etcd, NULL, deadline_in(ASK_MS), &end))
 		memcpy(s->nodes[node->index].etcd_log, end.line, sizeof(end.line));
 }
 
@@ -48,7 +48,7 @@ static void read_why_down(struct node *node, struct status *s)
 static void make_restore_checks(struct node *node, const struct discovery *d, struct play_node *out)
 {
 	struct play_node nodes[CLUSTER_MEMBERS_MAX] = { 0 };
-	struct play_ctx ctx = { .run = "status", .nodes = nodes };
+	struct play_ctx ctx = { .run = "status", .found = &d->cluster, .nodes = nodes };
 	struct err err = ERR_INIT;
 
 	for (size_t i = 0; i < d->cluster.count; i++)
@@ -58,18 +58,19 @@ static void make_restore_checks(struct node *node, const struct discovery *d, st
 		}
 	nodes[node->index] = *out;
 	verb_check_nodes(node, &ctx, deadline_in(CHECKS_MS), &err);
+	verb_check_build(node, &ctx, deadline_in(CHECKS_MS), &err);
 	verb_check_start(node, &ctx, deadline_in(CHECKS_MS), &err);
 	*out = nodes[node->index];
 }
 
-static void ask_apiserver(struct node *node, struct node_status *out)
+static void ask_apiserver(struct node *node, const struct found_node *found,
+			  struct node_status *out)
 {
-	struct pod_end end;
-	struct err ignored = ERR_INIT;
+	const struct service api = service_apiserver(node, &found->api);
+	struct service_end end;
 
-	if (!out->checked.has_api) { /* a host of an external etcd has no admin.conf */
-		node_exists(node, "/etc/kubernetes/admin.conf", deadline_in(ASK_MS),
-			    &out->has_api_role, &ignored);
+	if (!found->has_api) {
+		out->has_api_role = found->lacks_api;
 		err_set(&out->api_err, ERR_KUBE, "it has no manifest in " MANIFESTS);
 		return;
 	}
@@ -79,7 +80,7 @@ static void ask_apiserver(struct node *node, struct node_status *out)
 		if (!apiserver_ask_ready(node, &out->checked, deadline_in(ASK_MS), &out->api_err))
 			return;
 	}
-	if (pod_log_last_end(node, api_pods[0], NULL, deadline_in(ASK_MS), &end))
+	if (service_last_end(&api, NULL, deadline_in(ASK_MS), &end))
 		err_set(&out->api_err, ERR_KUBE, "it has ended: %s", end.line);
 }
 
@@ -92,16 +93,21 @@ static int ask_node(struct node *node, void *arg, struct err *err)
 	(void)err;
 	if (found->answers)
 		read_metrics(node, s);
-	if (!found->read)
+	if (!found->read && !found->has_api) {
+		own->has_api_role = found->no_member;
+		err_set(&own->api_err, ERR_KUBE, "%s", found->why_no_answer);
 		return 0;
-	if (!found->answers &&
+	}
+	if (found->read && !found->answers &&
 	    !found->unfinished_run) /* a run may be swapping the data right now */
 		read_why_down(node, s);
-	own->checked = (struct play_node){ .member = &s->found->cluster.members[node->index],
-					   .api = found->api,
-					   .has_api = found->has_api };
+	own->checked =
+		(struct play_node){ .member = found->read ? &s->found->cluster.members[node->index]
+							  : NULL,
+				    .api = found->api,
+				    .has_api = found->has_api };
 	make_restore_checks(node, s->found, &own->checked);
-	ask_apiserver(node, own);
+	ask_apiserver(node, found, own);
 	return 0;
 }
 
@@ -110,7 +116,7 @@ static int try_write(struct node *node, void *arg, struct err *err)
 	struct status *s = arg;
 	const struct play_node *self = &s->nodes[node->index].checked;
 
-	return write_trial(node, &self->api, self->member->address, &s->trial, err);
+	return write_trial(node, &self->api, node->address, &s->trial, err);
 }
 
 void status_ask(struct status *s)
@@ -120,8 +126,9 @@ void status_ask(struct status *s)
 	size_t i = 0;
 
 	fleet_run(d->fleet, ask_node, s, NULL, &err);
-	while (i < d->cluster.count && (!s->nodes[i].has_api_role || s->nodes[i].api_err.code))
+	while (i < cluster_host_count(&d->cluster) &&
+	       (!s->nodes[i].has_api_role || s->nodes[i].api_err.code))
 		i++;
-	if (i < d->cluster.count && fleet_run_on(d->fleet, i, try_write, s, &err))
+	if (i < cluster_host_count(&d->cluster) && fleet_run_on(d->fleet, i, try_write, s, &err))
 		log_at(1, "%s: no write could be tried: %s", d->nodes[i].name, err.text);
 }

@@ -65,8 +65,8 @@ static int serve_kubectl(const struct browse *browse, struct browse_proxy *proxy
 
 static int browse_with_kubectl(struct browse *browse, struct err *err)
 {
-	const struct member *member = &browse->discovery->cluster.members[0];
-	struct browse_proxy *proxy = browse_proxy_open(member->node, member->address,
+	const struct node *node = browse_node(browse);
+	struct browse_proxy *proxy = browse_proxy_open(node->name, node->address,
 						       &browse->discovery->ssh, browse->port, err);
 	struct browse_kubeconfig config;
 	struct browse_process child = { .pid = 0 };

@@ -14,8 +14,8 @@ static void show_plan(const struct plan *plan, const struct earlier_run *earlier
 		print_notice(
 			"No node has a record of run %s.  This permanently deletes what it left:",
 			earlier->run);
-	for (size_t i = 0; i < plan->ctx.cluster->count; i++)
-		print_notice("  %-20s %s", plan->ctx.cluster->members[i].node,
+	for (size_t i = 0; i < cluster_host_count(plan->ctx.cluster); i++)
+		print_notice("  %-20s %s", cluster_host(plan->ctx.cluster, i).name,
 			     old_data_text(plan->arena, &plan->nodes[i], now_unix()));
 }
 
@@ -28,7 +28,7 @@ static bool is_forgotten(const struct earlier_run *earlier, const struct err *er
 
 static bool any_kept(const struct play_ctx *ctx)
 {
-	for (size_t i = 0; i < ctx->cluster->count; i++)
+	for (size_t i = 0; i < cluster_host_count(ctx->cluster); i++)
 		if (ctx->nodes[i].old_data_bytes)
 			return true;
 	return false;

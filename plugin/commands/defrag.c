@@ -73,7 +73,11 @@ static int check_members(struct defrag *defrag, struct err *err)
 	if (d->missing_count)
 		return err_set(err, ERR_UNSAFE, "member %s is on none of the nodes",
 			       d->missing[0].name);
-	return fleet_run(d->fleet, check_member, defrag, NULL, err);
+	bool members[CLUSTER_MEMBERS_MAX];
+
+	for (size_t i = 0; i < CLUSTER_MEMBERS_MAX; i++)
+		members[i] = i < d->cluster.count;
+	return fleet_run(d->fleet, check_member, defrag, members, err);
 }
 
 static bool needs_defrag(const struct defrag *defrag, size_t i)
@@ -216,10 +220,6 @@ static int cmd_defrag(const struct options *opts, struct err *err)
 
 	if (discover(&opts->discover, NULL, &d, err))
 		return -1;
-	if (d.cluster.external)
-		return err_set(err, ERR_CONFIG,
-			       "etcd is external (%s): use etcdctl on the etcd hosts",
-			       d.cluster.external);
 	if (check_members(&defrag, err))
 		return -1;
 	memcpy(defrag.before, defrag.now, sizeof(defrag.now));

@@ -103,7 +103,7 @@ static int print_object(struct browse *browse, struct err *err)
 	uint64_t deadline = deadline_sooner(browse->deadline, REQUESTS_MS);
 	struct object_argument wanted;
 	scoped(kube) struct kube *client =
-		drill_api_client(&browse->discovery->nodes[0], &browse->plan->ctx, deadline, err);
+		drill_api_client(browse_node(browse), &browse->plan->ctx, deadline, err);
 	enum output output = opts->print.output == OUTPUT_JSON ? OUTPUT_JSON : OUTPUT_YAML;
 	struct tree *object = client && !parse_arguments(opts, &wanted, err)
 				      ? fetch_object(client, &wanted, arena, deadline, err)

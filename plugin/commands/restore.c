@@ -39,7 +39,7 @@ static int dry_run(const struct options *opts, struct plan *plan, struct discove
 		preflight_print(&checks, &opts->print);
 	if (failed)
 		return -1;
-	plan_print_steps(plan->ctx.cluster, book, &opts->print);
+	plan_print_steps(book, &opts->print);
 	print_notice("Dry run: nothing was changed.%s",
 		     opts->print.output == OUTPUT_WIDE ? ""
 						       : "  -o wide also shows the minor steps.");

@@ -15,7 +15,8 @@ static int check_snapshot_on_node(struct node *node, void *arg, struct err *err)
 	const struct play_ctx *ctx = arg;
 	bool missing = false;
 
-	if (snapshot_missing(node, ctx, deadline_in(LOOK_MS), &missing, err))
+	if (play_node(ctx, node)->member &&
+	    snapshot_missing(node, ctx, deadline_in(LOOK_MS), &missing, err))
 		return -1;
 	return missing ? err_set(err, ERR_UNSAFE, "the snapshot has not reached this node yet") : 0;
 }
@@ -171,15 +172,16 @@ static int resume_run(const struct options *opts, const char *run, struct err *e
 	if (find_run(&opts->plan, run, &plan, &discovery, &earlier, err))
 		return earlier.leftovers ? remove_leftovers(opts, &plan, &discovery, &earlier, err)
 					 : -1;
+	if (find_run_next(&earlier) == NEXT_NOTHING && !opts->run.undo) {
+		find_run_show(&discovery, &earlier);
+		print_notice("This run has finished: nothing is left to do.");
+		return 0;
+	}
 	if (find_run_context(&opts->run, &plan, &discovery, &earlier, &book, err))
 		return -1;
 	find_run_show(&discovery, &earlier);
 
-	enum find_run_next next = find_run_next(&earlier);
-	if (next == NEXT_NOTHING && !opts->run.undo) {
-		print_notice("This run has finished: nothing is left to do.");
-		return 0;
-	}
+	const enum find_run_next next = find_run_next(&earlier);
 	if (opts->run.undo || next == NEXT_UNDO)
 		return undo_run(opts, &plan, &discovery, &earlier, &book, err);
 

@@ -51,11 +51,11 @@ static int show_manifest_changes(const char *run, struct discovery *discovery, s
 
 	if (fleet_run(discovery->fleet, find_manifest_changes, &changes, NULL, err))
 		return -1;
-	for (size_t i = 0; i < discovery->cluster.count; i++) {
+	for (size_t i = 0; i < cluster_host_count(&discovery->cluster); i++) {
 		if (!changes.names[i][0])
 			continue;
 		print_plan_line(label, "%s: edits made since that run are lost: %s",
-				discovery->cluster.members[i].node, changes.names[i]);
+				cluster_host(&discovery->cluster, i).name, changes.names[i]);
 		label = "";
 	}
 	return 0;
@@ -150,7 +150,7 @@ static int roll_run_back(const struct options *opts, const char *run, struct err
 	if (show_manifest_changes(run, &discovery, err))
 		return -1;
 	if (options_is_dry_run(opts)) {
-		plan_print_steps(plan.ctx.cluster, &book, &opts->print);
+		plan_print_steps(&book, &opts->print);
 		print_notice("Dry run: nothing was changed.");
 		return print_flush(err);
 	}

@@ -241,7 +241,7 @@ static int print_recipes(const struct save *save, const bool whole[], struct err
 /* Prints each completed snapshot in the format of -o.  -1: as print_flush(). */
 static int print_snapshots(const struct save *save, struct err *err)
 {
-	bool whole[CLUSTER_MEMBERS_MAX];
+	bool whole[CLUSTER_MEMBERS_MAX] = { false };
 
 	if (!save_at(save, SAVE_WHOLE, whole))
 		return 0;
@@ -339,10 +339,6 @@ static int save_once(const struct options *opts, struct save_outcome *outcome, b
 	int failed = discover(&opts->discover, NULL, &d, err);
 	if (opts->store.cluster_name)
 		d.cluster.name = opts->store.cluster_name;
-	if (!failed && d.cluster.external)
-		failed = err_set(err, ERR_UNSAFE,
-				 "etcd is external (%s): take the snapshot on the etcd hosts",
-				 d.cluster.external);
 	if (failed) {
 		save_outcome_note(outcome, &fresh, &opts->monitoring);
 		return -1;

@@ -97,10 +97,6 @@ static int cmd_status(const struct options *opts, struct err *err)
 	if (discover(&opts->discover, NULL, &d, err))
 		return -1;
 	discover_print_warnings(&d);
-	if (d.cluster.external)
-		return err_set(err, ERR_CONFIG,
-			       "etcd is external (%s): use etcdctl on the etcd hosts",
-			       d.cluster.external);
 	cluster_find_emptied(&d);
 	status_ask(&s);
 	if (opts->store.from && read_store(opts, &d, &catalog, &s, err))

@@ -11,7 +11,7 @@ enum { ASK_MS = 30 * 1000, RUNS_MAX = 64, GRACE_MINUTES = 3 * 60 };
 
 struct dead_runs {
 	char names[RUNS_MAX][RUN_ID_SIZE];
-	bool one_node[RUNS_MAX]; /* a browse: it is on that node only */
+	bool one_node[RUNS_MAX]; /* a browse: it is on one host of each role only */
 	size_t count;
 };
 
@@ -95,9 +95,9 @@ static int check_own_steps(const struct plan *plan, const struct earlier_run *ea
 	return err_set(err, ERR_UNSAFE, "it was started by another version of this program");
 }
 
-/* node: the run's only node, so that the others may be down; NULL: the run may be on all. */
-static int remove_run(const struct drill_settings *settings, const char *run,
-		      const struct node *node, struct err *err)
+/* where: the run's only hosts, so that the others may be down; NULL: the run may be on all. */
+static int remove_run(const struct drill_settings *settings, const char *run, const char *where,
+		      struct err *err)
 {
 	scoped(discovery) struct discovery discovery = { .arena = NULL };
 	scoped(plan) struct plan plan = { .arena = NULL };
@@ -106,7 +106,6 @@ static int remove_run(const struct drill_settings *settings, const char *run,
 	const struct run_settings undo = { .plan = settings->plan,
 					   .print = settings->print,
 					   .timeout_ms = settings->timeout_ms };
-	scoped(mem) char *where = node ? mem_printf("%s=%s", node->name, node->address) : NULL;
 
 	discovery.named_nodes = where;
 	plan_begin(&plan);
@@ -129,18 +128,22 @@ static int remove_run(const struct drill_settings *settings, const char *run,
 			run);
 }
 
-/* Merges one node's dead runs into `all`, without duplicates. */
-static void add_runs(const struct dead_runs *from, const struct node *node, struct dead_runs *all,
-		     const struct node *on[])
+/* Merges one node's dead runs into `all`, without duplicates.  on: the hosts of each browse. */
+static void add_runs(const struct dead_runs *from, const struct node *node, struct arena *arena,
+		     struct dead_runs *all, const char *on[])
 {
 	for (size_t k = 0; k < from->count; k++) {
-		bool known = all->count == RUNS_MAX;
-		for (size_t n = 0; n < all->count; n++)
-			known |= strcmp(all->names[n], from->names[k]) == 0;
-		if (known)
+		size_t n = 0;
+		while (n < all->count && strcmp(all->names[n], from->names[k]) != 0)
+			n++;
+		if (n == RUNS_MAX)
 			continue;
-		on[all->count] = from->one_node[k] ? node : NULL;
-		memcpy(all->names[all->count++], from->names[k], RUN_ID_SIZE);
+		if (n == all->count)
+			memcpy(all->names[all->count++], from->names[k], RUN_ID_SIZE);
+		if (from->one_node[k])
+			on[n] = arena_join_list(
+				arena, on[n], ",",
+				arena_printf(arena, "%s=%s", node->name, node->address));
 	}
 }
 
@@ -151,13 +154,13 @@ int drill_cleanup(const struct drill_settings *settings, const struct discovery 
 	struct search *search = arena_alloc(arena, sizeof(*search));
 	struct fleet *fleet = discovery->fleet;
 	struct dead_runs all = { .count = 0 };
-	const struct node *on[RUNS_MAX];
+	const char *on[RUNS_MAX] = { NULL };
 
 	search->arenas = discovery->arenas;
 	if (fleet_run(fleet, find_dead_runs, search, NULL, err))
 		return -1;
 	for (size_t i = 0; i < fleet_count(fleet); i++)
-		add_runs(&search->nodes[i], fleet_node(fleet, i), &all, on);
+		add_runs(&search->nodes[i], fleet_node(fleet, i), arena, &all, on);
 	for (size_t i = 0; i < all.count; i++) {
 		if (!remove_run(settings, all.names[i], on[i], err))
 			continue;

@@ -37,8 +37,9 @@ int drill_nodes_settle(const struct drill_settings *settings, struct plan *plan,
 	plan->ctx.drill = drill;
 	plan->ctx.bump_revision = 0;
 	plan->ctx.endpoint_ready = NULL;
-	if (drill_cluster(&discovery->cluster, drill, err))
-		return -1;
+	drill->remote_api = drill->api;
+	for (size_t i = 0; i < discovery->cluster.count; i++)
+		drill->remote_api &= !discovery->found[i].has_api;
 	return plan_members(plan, discovery, err);
 }
 

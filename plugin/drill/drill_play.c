@@ -49,7 +49,7 @@ int drill_play(struct drill *d, const struct playbook *book, struct err *err)
 	journal_free(play.journal);
 	d->page.outcome = outcome;
 	d->page.ended = now_ms() - d->progress.began;
-	for (size_t i = 0; i < ctx->cluster->count; i++)
+	for (size_t i = 0; i < cluster_host_count(ctx->cluster); i++)
 		d->report.snapshot_at_fault |= d->plan.nodes[i].drill.snapshot_at_fault;
 	fill_reports(d, good);
 	if (outcome != PLAY_NEEDS_YOU)

@@ -20,7 +20,7 @@ static void add_etcd_proofs(const struct plan *plan, const struct progress *prog
 	struct arena *a = plan->arena;
 	uint64_t written = 0;
 
-	if (progress_ended_well(progress, "wait-etcd", false)) {
+	if (progress_ended_well(progress, "wait-drill", false)) {
 		add_proof(report, "alarms", "none");
 		add_proof(report, "ids",
 			  arena_printf(a,
@@ -51,11 +51,16 @@ static void add_etcd_proofs(const struct plan *plan, const struct progress *prog
 				       (unsigned long long)written));
 }
 
+static size_t api_host(const struct plan *plan)
+{
+	return play_first(&plan->ctx, ROLE_APISERVER);
+}
+
 static void add_object_proofs(const struct plan *plan, struct drill_report *report)
 {
 	struct arena *a = plan->arena;
 	const struct play_drill *drill = plan->ctx.drill;
-	const struct drill_node *first = &plan->nodes[0].drill;
+	const struct drill_node *first = &plan->nodes[api_host(plan)].drill;
 	const char *keys = NULL;
 
 	add_proof(report, "objects",
@@ -96,8 +101,9 @@ void drill_results_checks(const struct plan *plan, const struct discovery *disco
 	if (api && progress_ended_well(progress, "start-drill-api", false))
 		add_proof(report, "API server",
 			  arena_printf(plan->arena, "ready after %.1f s on %s",
-				       (double)plan->nodes[0].drill.api_started_ms / 1000,
-				       plan->ctx.cluster->members[0].node));
+				       (double)plan->nodes[api_host(plan)].drill.api_started_ms /
+					       1000,
+				       cluster_host(plan->ctx.cluster, api_host(plan)).name));
 	if (api && progress_ended_well(progress, "read-drill-api", false))
 		add_object_proofs(plan, report);
 	for (size_t i = 0; i < discovery->warning_count; i++)
@@ -116,8 +122,8 @@ static uint64_t step_ms(const struct progress *progress, const char *verb)
 uint64_t drill_results_forecast(const struct plan *plan, const struct progress *progress)
 {
 	struct drill_measured measured = {
-		.etcd_healthy = step_ms(progress, "wait-etcd"),
-		.api_start = plan->nodes[0].drill.api_started_ms,
+		.etcd_healthy = step_ms(progress, "wait-drill"),
+		.api_start = plan->nodes[api_host(plan)].drill.api_started_ms,
 		.turns = etcd_starts_one_by_one(&plan->ctx) ? plan->ctx.cluster->count : 1,
 	};
 

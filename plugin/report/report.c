@@ -176,11 +176,11 @@ static struct tree *step_tree(struct arena *arena, const struct report *r, size_
 	tree_set_bool(arena, map, "failed", step->failed);
 	tree_set_number(arena, map, "startMs", step->start);
 	tree_set_number(arena, map, "ms", step->ms);
-	for (size_t i = 0; i < r->ctx->cluster->count; i++) {
+	for (size_t i = 0; i < cluster_host_count(r->ctx->cluster); i++) {
 		struct tree *one = tree_map(arena);
 		if (!step->node_ran[i])
 			continue;
-		tree_set_string(arena, one, "node", r->ctx->cluster->members[i].node);
+		tree_set_string(arena, one, "node", cluster_host(r->ctx->cluster, i).name);
 		tree_set_number(arena, one, "startMs", step->node_start[i]);
 		tree_set_number(arena, one, "ms", step->node_ms[i]);
 		tree_set_string(arena, one, "error", step->node_error[i]);
@@ -279,6 +279,14 @@ struct tree *report_tree(struct arena *arena, const struct report *r)
 	for (size_t i = 0; i < r->ctx->cluster->count; i++)
 		tree_add(members, member_tree(arena, r->ctx, i));
 	tree_set(arena, top, "members", members);
+	struct tree *others = tree_list(arena);
+	for (size_t i = 0; i < r->ctx->cluster->other_count; i++) {
+		struct tree *host = tree_map(arena);
+		tree_set_string(arena, host, "node", r->ctx->cluster->others[i].name);
+		tree_add(others, host);
+	}
+	if (others->first)
+		tree_set(arena, top, "apiServerHosts", others);
 	if (r->drill)
 		add_drill(arena, top, r);
 	tree_set(arena, top, "proved", report_checks(arena, r));

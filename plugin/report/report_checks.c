@@ -35,7 +35,8 @@ static const struct step_check step_checks[] = {
 	  "All members serve the same data, as one new cluster.",
 	  "Each member reported the expected member id, cluster id and voters, a leader, and no "
 	  "alarms or errors except those from the snapshot.  HashKV is the same on all members." },
-	{ "wait-etcd", false, true, "rollback", "All members are serving as the original cluster.",
+	{ "wait-old-etcd", false, true, "rollback",
+	  "All members are serving as the original cluster.",
 	  "Each member reported the member id and cluster id of the old data, the expected voters, "
 	  "and a leader." },
 	{ "compare-etcd", false, true, NULL, "All members have the same data.",
@@ -90,11 +91,11 @@ struct drill_check {
 };
 
 static const struct drill_check drill_checks[] = {
-	{ "alarms", "wait-etcd", "No alarm came with the snapshot.", "Each member was asked" },
-	{ "ids", "wait-etcd", "All members are serving as the expected cluster.",
+	{ "alarms", "wait-drill", "No alarm came with the snapshot.", "Each member was asked" },
+	{ "ids", "wait-drill", "All members are serving as the expected cluster.",
 	  "Each member's id and cluster id were compared with those derived from the peer URLs and "
 	  "the drill's token" },
-	{ "voters", "wait-etcd", "Every member is a voter.",
+	{ "voters", "wait-drill", "Every member is a voter.",
 	  "Each member's list of members was checked" },
 	{ "leader", "prove-drill", "The members agree on one leader.",
 	  "Each member was asked for its leader" },
@@ -143,10 +144,11 @@ static bool checked_nothing(const struct play_ctx *ctx, const char *step)
 	if (strcmp(step, "clear-alarms") == 0)
 		return !ctx->snapshot_alarms || play_alarms_left(ctx);
 	if (strcmp(step, "check-cluster") == 0)
-		return !ctx->nodes[0].write_accepted;
+		return !ctx->nodes[play_first(ctx, ROLE_APISERVER)].write_accepted;
 	if (strcmp(step, "compare-health") == 0)
 		return play_trouble(ctx) || play_any_left_out(ctx);
-	return strcmp(step, "wait-controllers") == 0 && !ctx->nodes[0].controllers_work;
+	return strcmp(step, "wait-controllers") == 0 &&
+	       !ctx->nodes[play_first(ctx, ROLE_APISERVER)].controllers_work;
 }
 
 /* Adds the checks of the forward steps or, with `undo`, of the undo steps. */

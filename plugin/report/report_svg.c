@@ -185,8 +185,10 @@ void report_svg(struct html *html, const struct tree *report)
 	const struct tree *members = tree_get(report, "members");
 	uint64_t ms = report_number(report, "ms");
 	struct picture p = { .html = html, .report = report, .total_ms = ms ? (double)ms : 1 };
+	const struct tree *others = tree_get(report, "apiServerHosts");
 	size_t lane = 0;
 
+	p.lanes = tree_count(others);
 	for (const struct tree *m = members->first; m; m = m->next)
 		p.lanes += has_lane(members, m);
 	if (tree_count(tree_get(report, "apiDown")) || tree_get(report, "committedMs"))
@@ -198,11 +200,15 @@ void report_svg(struct html *html, const struct tree *report)
 	for (const struct tree *m = members->first; m; m = m->next)
 		if (has_lane(members, m))
 			draw_lane(&p, lane++, m);
+	for (const struct tree *m = others ? others->first : NULL; m; m = m->next)
+		draw_lane(&p, lane++, m);
 	draw_api_down(&p); /* over the lanes, but under the bars, whose colours must stay */
 	lane = 0;
 	for (const struct tree *m = members->first; m; m = m->next)
 		if (has_lane(members, m))
 			draw_bars(&p, lane++, m);
+	for (const struct tree *m = others ? others->first : NULL; m; m = m->next)
+		draw_bars(&p, lane++, m);
 	draw_commit(&p);
 	draw_axis(&p);
 	html_raw(html, "</svg>\n");

@@ -62,9 +62,9 @@ static struct name_set find_stale_apis(const struct name_set *apis,
 {
 	struct name_set here = { .count = 0 };
 
-	for (size_t i = 0; i < discovery->cluster.count; i++) {
+	for (size_t i = 0; i < cluster_host_count(&discovery->cluster); i++) {
 		const char *given = discovery->found[i].api.advertise_address;
-		const char *address = given ? given : discovery->cluster.members[i].address;
+		const char *address = given ? given : cluster_host(&discovery->cluster, i).address;
 		if (address)
 			name_set_add(&here, discovery->arena, address, strlen(address));
 	}

@@ -2,9 +2,11 @@
 
 #include "base/mem.h"
 #include "base/text.h"
+#include "etcd/etcd_names.h"
 #include "plugin/cli/output.h"
 #include "plugin/cluster/discover.h"
 #include "plugin/cluster/without.h"
+#include "plugin/restore/after_restore.h"
 #include "service/probe.h"
 
 #include <stdio.h>
@@ -150,7 +152,7 @@ static int check_no_answer(struct node *node, void *arg, struct err *err)
 		}
 		node_tunnel_close(node);
 		err_set(err, ERR_UNSAFE,
-			"%s still answers on port %u of %s: it and its API server would keep "
+			"%s still answers on port %u of %s: what runs there would keep "
 			"serving the old data",
 			missing->name, missing->ports[i], missing->host);
 		return err_hint(err,
@@ -283,6 +285,62 @@ static int check_left_out_nodes(const struct without_settings *without, struct d
 	return 0;
 }
 
+/* Whether it is one of the run's hosts, or of a missing member. */
+static bool is_known_host(const struct discovery *d, const struct missing_list *all,
+			  const char *address)
+{
+	bool known = false;
+
+	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++)
+		known |= text_same(address, d->nodes[i].address) ||
+			 text_same(address, d->found[i].api.advertise_address);
+	for (size_t i = 0; i < all->count; i++)
+		known |= text_same(address, all->list[i].host);
+	return known;
+}
+
+static void add_api_host(const struct discovery *d, struct host host, struct missing_list *all)
+{
+	unsigned port = 6443;
+
+	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++)
+		port = d->found[i].has_api ? d->found[i].api.port : port;
+	if (all->count < CLUSTER_MEMBERS_MAX && !is_known_host(d, all, host.address))
+		all->list[all->count++] = (struct missing){ host.name, host.address, { port } };
+}
+
+/*
+ * etcd's list of members does not show an API server on a host of its own.  The recipe does, and its
+ * lease in etcd.  One that runs on would serve what it remembers of the old data.
+ */
+static int check_other_apiservers(const struct without_settings *without, struct discovery *d,
+				  const struct recipe *recipe, struct missing_list *all,
+				  struct left_out *left_out, struct err *err)
+{
+	struct name_set leases = { .count = 0 };
+	const size_t members = all->count;
+	struct err ignored = ERR_INIT;
+
+	for (size_t i = 0; i < d->left_out.other_count; i++)
+		add_api_host(d, d->left_out.others[i], all);
+	for (size_t i = 0; recipe && i < recipe->cluster.other_count; i++)
+		add_api_host(d, recipe->cluster.others[i], all);
+	for (size_t i = 0; i < d->cluster.count; i++)
+		if (d->found[i].answers &&
+		    !after_restore_names(d, i, KUBE_APIS_BELOW, deadline_in(KNOCK_MS), &leases,
+					 &ignored))
+			break;
+	for (size_t i = 0; i < leases.count; i++)
+		add_api_host(d, (struct host){ .name = leases.list[i], .address = leases.list[i] },
+			     all);
+	for (struct missing *api = all->list + members; api < all->list + all->count; api++)
+		if (without_has(without, api->name)
+			    ? check_down(without, d, api, left_out, err)
+			    : fleet_run(d->fleet, check_no_answer, api, NULL, err))
+			return -1;
+	return 0;
+}
+
 /* Joins both texts.  The code and hint of a member that still serves win. */
 static void add_failure(struct err *first, const struct err *own)
 {
@@ -312,6 +370,8 @@ int missing_members_check(const struct without_settings *without, struct discove
 		else
 			first = own;
 	}
+	if (!first.code && check_other_apiservers(without, discovery, recipe, &all, left_out, err))
+		return -1;
 	if (!first.code)
 		return discover_has_member_list(discovery)
 			       ? 0
@@ -408,63 +468,4 @@ int missing_members_named(const struct without_settings *without, struct discove
 		    check_name(without, discovery, recipe, names[i], left_out, err))
 			return -1;
 	return 0;
-}
-
-/*
- * Whether the name is safe in a shell command.  A member that was never started has its URL in
- * place of a name, and no node.
- */
-static bool is_node_name(const char *name)
-{
-	return *name && !name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789.-")];
-}
-
-const char *rejoin_reset(const struct cluster *cluster, struct arena *arena)
-{
-	const struct member *m = &cluster->members[0]; /* kubeadm gives all the same folders */
-
-	return arena_printf(arena,
-			    "kubeadm reset -f --skip-phases remove-etcd-member; rm -rf %s%s%s "
-			    "/etc/kubernetes/etcd-backup",
-			    m->data_dir, m->wal_dir ? " " : "", m->wal_dir ? m->wal_dir : "");
-}
-
-const char *rejoin_steps(const struct left_out *left_out, const struct play_ctx *ctx,
-			 struct arena *arena)
-{
-	const char *first = NULL, *rest = NULL;
-
-	for (size_t i = 0; i < left_out->count; i++) {
-		const char *name = left_out->list[i].name;
-		if (!is_node_name(name))
-			continue;
-		if (first)
-			rest = arena_join_list(arena, rest, ", ", name);
-		else
-			first = name;
-	}
-	if (!first || ctx->is_clean_up || ctx->drill)
-		return NULL;
-	return arena_printf(
-		arena,
-		"To make %s a member again:\n"
-		"  on %s, as root:\n"
-		"    %s\n"
-		"  on %s, as root:\n"
-		"    export KUBECONFIG=/etc/kubernetes/admin.conf pki=/etc/kubernetes/pki/etcd\n"
-		"    kubectl delete node %s\n"
-		/* not kubectl exec: after a restore, the API may lack etcd's pod for minutes */
-		"    etcdctl=\"/proc/$(pgrep -xo etcd)/root/usr/local/bin/etcdctl --cacert "
-		"$pki/ca.crt --cert $pki/server.crt --key $pki/server.key\"\n"
-		"    for id in $($etcdctl member list | grep ', %s, ' | cut -d , -f 1); do "
-		"$etcdctl "
-		"member remove $id; done\n"
-		"    key=$(kubeadm certs certificate-key)\n"
-		"    kubeadm init phase upload-certs --upload-certs --certificate-key $key\n"
-		"    kubeadm token create --print-join-command --certificate-key $key\n"
-		"  on %s, as root: the command that the last one printed%s%s%s",
-		first, first, rejoin_reset(ctx->cluster, arena), ctx->cluster->members[0].node,
-		first, first, first, rest ? "\nThen the same with " : "", rest ? rest : "",
-		rest ? ".  Switch on one node at a time: together they would serve the old data."
-		     : "");
 }

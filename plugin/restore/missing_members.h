@@ -25,7 +25,8 @@ bool left_out_has(const struct left_out *left_out, const char *name);
  * Finds the missing members: in the lists of the members that answer, or, when none answers, in the
  * snapshot's recipe (NULL: there is none).  --without must name each of them.  None may answer on
  * its ports, and its node must show over SSH that neither etcd nor the API server nor kubelet runs;
- * or --assume-down says that it is down.  Adds each to *left_out; strings live in the discovery's
+ * or --assume-down says that it is down.  Nor may an API server on another host
+ * answer.  Adds each to *left_out; strings live in the discovery's
  * arena.  -1, with what is wrong with all of them: UNSAFE, REMOTE (a member answers, but none gives
  * the list of members), SSH, TIMEOUT, CANCELLED.
  */

@@ -80,62 +80,6 @@ int plan_read_keys(struct plan *plan, struct err *err)
 	return snapshot_hint_damaged(err);
 }
 
-int plan_check_recipe(const struct plan_settings *settings, const struct recipe *recipe,
-		      const struct cluster *now, struct err *err)
-{
-	if (!recipe || settings->force_cluster || !recipe->cluster.ca_fingerprint ||
-	    !now->ca_fingerprint ||
-	    strcmp(recipe->cluster.ca_fingerprint, now->ca_fingerprint) == 0)
-		return 0;
-	err_set(err, ERR_UNSAFE,
-		"this snapshot is from another cluster: \"%s\", whose etcd CA is %.16s..., and "
-		"here it is %.16s...",
-		recipe->cluster.name, recipe->cluster.ca_fingerprint, now->ca_fingerprint);
-	return err_hint(err,
-			"check --context and --nodes; if the cluster really got a new CA, and you "
-			"know who has made this snapshot: --force-cluster");
-}
-
-/* Whether the snapshot has one of these nodes, or does not tell its own. */
-static bool has_a_node(const struct name_set *nodes, const struct cluster *now)
-{
-	for (size_t i = 0; i < now->count; i++)
-		if (name_set_has(nodes, now->members[i].node) ||
-		    (now->members[i].name && name_set_has(nodes, now->members[i].name)))
-			return true;
-	return !nodes->count || nodes->incomplete;
-}
-
-int plan_check_objects(const struct plan_settings *settings, const struct side_effects *snapshot,
-		       const struct cluster *now, const char *ca, const char *uid, struct err *err)
-{
-	scoped(arena) struct arena *arena = arena_new();
-	const bool has_ca = ca && snapshot->cluster_ca[0], has_uid = uid && snapshot->uid[0];
-
-	/* a rebuilt cluster has a new uid, and a CA can be rotated: either one may differ */
-	if (settings->force_cluster ||
-	    (has_ca && certificate_fingerprints_share(ca, snapshot->cluster_ca)))
-		return 0;
-	if (has_a_node(&snapshot->nodes, now) &&
-	    (has_uid ? strcmp(uid, snapshot->uid) == 0 : !has_ca))
-		return 0;
-	if (has_ca)
-		err_set(err, ERR_UNSAFE,
-			"this snapshot is from another cluster: its CA is %.16s..., and here it is "
-			"%.16s...",
-			snapshot->cluster_ca, ca);
-	else if (has_uid && strcmp(uid, snapshot->uid) != 0)
-		err_set(err, ERR_UNSAFE,
-			"this snapshot is from another cluster: its kube-system has the uid %s, "
-			"and here it is %s",
-			snapshot->uid, uid);
-	else
-		err_set(err, ERR_UNSAFE, "this snapshot is from another cluster: its nodes are %s",
-			name_set_words(&snapshot->nodes, 5, arena));
-	return err_hint(err, "if this cluster was rebuilt, with new nodes or a new CA: "
-			     "--force-cluster");
-}
-
 void plan_name_holder(struct play_ctx *ctx)
 {
 	uint8_t random[16];
@@ -304,20 +248,25 @@ static void find_front(const struct kube_settings *kube, struct play_ctx *ctx,
 
 int plan_members_read(struct plan *plan, struct discovery *discovery, struct err *err)
 {
-	struct cluster *cluster = &discovery->cluster;
+	struct cluster *cluster = &plan->target;
+	const struct play_drill *drill = plan->ctx.drill;
 	scoped(buf) struct buf initial = BUF_INIT(64 * 1024);
 	struct cluster read = { .count = 0 };
 
+	*cluster = discovery->cluster;
+	if (drill && !drill->local && drill_cluster(cluster, drill, err))
+		return -1;
 	plan->ctx.cluster = cluster;
+	plan->ctx.found = &discovery->cluster;
 	plan->ctx.nodes = plan->nodes;
 	plan->ctx.initial_cluster = "";
-	for (size_t i = 0; i < cluster->count; i++) {
+	for (size_t i = 0; i < cluster_host_count(cluster); i++) {
 		const struct found_node *found = &discovery->found[i];
-		plan->nodes[i] = (struct play_node){ .member = &cluster->members[i],
+		plan->nodes[i] = (struct play_node){ .member = cluster_host(cluster, i).member,
 						     .api = found->api,
 						     .has_api = found->has_api,
 						     .voters_before = found->listed_voters };
-		if (!found->read_error.code)
+		if (i < cluster->count && !found->read_error.code)
 			read.members[read.count++] = cluster->members[i];
 	}
 	if (cluster->count && !read.count) /* each node reports its own error */
@@ -339,13 +288,17 @@ int plan_members(struct plan *plan, struct discovery *discovery, struct err *err
 		struct play_node *node = &plan->nodes[i];
 		node->expected_member = member_id(node->member, ctx->token);
 		node->expected_cluster = id;
-		if (node->has_api || (ctx->drill && ctx->drill->local))
+		if (!discovery->found[i].lacks_api)
 			continue;
 		err_set(err, ERR_UNSAFE, "%s: no kube-apiserver manifest", node->member->node);
 		return err_hint(err, "if somebody moved it away, put it back, even if that API "
 				     "server does not work: the run stops and starts it");
 	}
-	return 0;
+	if (plan->nodes[play_first(ctx, ROLE_APISERVER)].has_api ||
+	    (ctx->drill && !ctx->drill->api))
+		return 0;
+	err_set(err, ERR_UNSAFE, "no kube-apiserver manifest on any of the hosts");
+	return err_hint(err, "add the control planes to --nodes: their API servers must stop, too");
 }
 
 void plan_use_snapshot(const struct plan_settings *settings, struct plan *plan,
@@ -376,13 +329,6 @@ int plan_find_cluster(const struct discover_settings *settings, const struct rec
 {
 	if (discover(settings, inventory, out, err))
 		return -1;
-	if (out->cluster.external) {
-		err_set(err, ERR_UNSAFE, "etcd is external (%s): this program cannot restore it",
-			out->cluster.external);
-		return err_hint(
-			err,
-			"stop all API servers, restore etcd on its own hosts, start them again");
-	}
 	if (out->node_with_other_ca && !out->allow_all_failures)
 		return err_set(err, ERR_UNSAFE,
 			       "%s belongs to another cluster: its etcd CA differs",
@@ -410,13 +356,13 @@ static int keep_answering(const char *node, struct discovery *d, struct err *err
 	bool keep[CLUSTER_MEMBERS_MAX];
 	size_t kept = 0;
 
-	for (size_t i = 0; i < d->cluster.count; i++) {
+	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++) {
 		const struct found_node *found = &d->found[i];
 		const char *name = d->nodes[i].name;
-		const char *why = found->read && !found->has_api ? "no kube-apiserver manifest"
-								 : found->why_no_answer;
-		keep[i] = found->read && found->has_api;
-		kept += keep[i];
+		const char *why = found->read && found->lacks_api ? "no kube-apiserver manifest"
+								  : found->why_no_answer;
+		keep[i] = found->no_member ? found->has_api : found->read && !found->lacks_api;
+		kept += keep[i] && found->read;
 		if (keep[i])
 			continue;
 		if (node && strcmp(name, node) == 0) {
@@ -427,7 +373,7 @@ static int keep_answering(const char *node, struct discovery *d, struct err *err
 		discover_warn(d, "%s is left out: %s", name, why);
 	}
 	if (!kept)
-		return err_set(err, ERR_UNSAFE, "no node has a kube-apiserver manifest");
+		return err_set(err, ERR_UNSAFE, "no node with etcd can be used");
 	discover_keep_nodes(d, keep);
 	return 0;
 }
@@ -465,7 +411,9 @@ int plan_from_api(const struct discover_settings *settings, struct plan *plan,
 
 static int check_old_data_on_node(struct node *node, void *arg, struct err *err)
 {
-	return verb_check_old_data(node, arg, deadline_in(OLD_DATA_MS), err);
+	return play_node(arg, node)->member
+		       ? verb_check_old_data(node, arg, deadline_in(OLD_DATA_MS), err)
+		       : 0;
 }
 
 int plan_check_old_data(const struct plan *plan, struct fleet *fleet, struct err *err)
@@ -505,13 +453,13 @@ struct tree *plan_header(const struct plan *plan)
 	tree_set_string(arena, header, "playbookSHA256", ctx->playbook_sha256);
 	tree_set_string(arena, header, "initialCluster", ctx->initial_cluster);
 	tree_set_string(arena, header, "initialClusterToken", ctx->token);
-	for (size_t i = 0; i < ctx->cluster->count; i++) {
+	for (size_t i = 0; i < cluster_host_count(ctx->cluster); i++) {
 		struct tree *one = tree_map(arena);
-		const struct member *m = &ctx->cluster->members[i];
-		tree_set_string(arena, one, "name", m->name);
-		tree_set_string(arena, one, "node", m->node);
-		tree_set_string(arena, one, "address", m->address);
-		tree_set_string(arena, one, "dataDir", m->data_dir);
+		const struct host host = cluster_host(ctx->cluster, i);
+		tree_set_string(arena, one, "name", host.member ? host.member->name : NULL);
+		tree_set_string(arena, one, "node", host.name);
+		tree_set_string(arena, one, "address", host.address);
+		tree_set_string(arena, one, "dataDir", host.member ? host.member->data_dir : NULL);
 		tree_add(members, one);
 	}
 	tree_set(arena, header, "members", members);

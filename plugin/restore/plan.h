@@ -30,6 +30,7 @@ struct plan_settings {
 struct plan {
 	struct arena *arena;      /* of all texts here */
 	struct snapshot snapshot; /* empty for a run without a snapshot */
+	struct cluster target;    /* what shall run; the discovery has what was found */
 	struct play_ctx ctx;
 	struct play_node nodes[CLUSTER_MEMBERS_MAX];
 	struct left_out left_out;
@@ -63,7 +64,7 @@ static inline const struct recipe *plan_recipe(const struct plan *plan)
 }
 
 /*
- * As discover(), but refuses (UNSAFE) an external etcd; and a node of another cluster, unless
+ * As discover(), but refuses (UNSAFE) a node of another cluster, unless
  * allow_all_failures leaves that to the caller.
  */
 int plan_find_cluster(const struct discover_settings *settings, const struct recipe *inventory,
@@ -135,8 +136,8 @@ uint64_t plan_count_changes(uint64_t then, uint64_t now, const struct earlier_ra
  */
 int plan_members_read(struct plan *plan, struct discovery *discovery, struct err *err);
 /*
- * All members, with the ids that the context's token gives them.  -1 also (UNSAFE) for a node
- * without a kube-apiserver manifest.
+ * All members, with the ids that the context's token gives them.  -1 also (UNSAFE) if a control
+ * plane lacks its kube-apiserver manifest, or no host has one.
  */
 int plan_members(struct plan *plan, struct discovery *discovery, struct err *err);
 /*

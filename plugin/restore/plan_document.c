@@ -181,26 +181,29 @@ static void add_step_row(struct arena *arena, struct tree *steps, const char *na
 	tree_add(steps, row);
 }
 
-void plan_print_steps(const struct cluster *cluster, const struct playbook *book,
-		      const struct print_settings *print)
+void plan_print_steps(const struct playbook *book, const struct print_settings *print)
 {
 	static const struct column columns[] = { { "STEP", .key = "do" },
 						 { "NODES", .key = "nodes", .wide = true },
 						 { "WHAT", .key = "about", .keep = true },
 						 { 0 } };
 	scoped(arena) struct arena *arena = arena_new();
+	static const char *const roles[] = {
+		[ROLE_ANY] = "all", [ROLE_ETCD] = "etcd", [ROLE_APISERVER] = "apiserver"
+	};
 	struct tree *steps = tree_list(arena);
 
 	for (size_t i = 0; i < book->count; i++) {
 		const struct step *step = &book->steps[i];
-		const bool major = step->verb->kind == VERB_CHANGES && !step->verb->minor &&
-				   step->on != ON_FIRST;
+		const bool major =
+			step->verb->kind == VERB_CHANGES && !step->verb->minor && !step->first_only;
 		if (i == book->commit)
 			add_step_row(arena, steps, "commit", "all",
 				     "an error above undoes everything; one below is retried");
 		if (major || print->output == OUTPUT_WIDE)
 			add_step_row(arena, steps, step->verb->name,
-				     step->on == ON_FIRST ? cluster->members[0].node : "all",
+				     arena_printf(arena, "%s%s", step->first_only ? "first " : "",
+						  roles[step->role]),
 				     step->verb->about);
 	}
 	print_list(steps, columns, print);

@@ -21,5 +21,4 @@ struct tree *plan_document(const struct plan *plan, const struct playbook *book,
 int plan_compare(const struct plan *plan, const char *path, struct err *err);
 
 /* Prints to stdout the main steps, or all with -o wide, in their order. */
-void plan_print_steps(const struct cluster *cluster, const struct playbook *book,
-		      const struct print_settings *print);
+void plan_print_steps(const struct playbook *book, const struct print_settings *print);

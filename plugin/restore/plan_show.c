@@ -28,10 +28,11 @@ static const char *nodes_flag(const struct plan *plan)
 	const struct cluster *cluster = plan->ctx.cluster;
 	const char *nodes = NULL;
 
-	for (size_t i = 0; i < cluster->count; i++)
+	for (size_t i = 0; i < cluster_host_count(cluster); i++)
 		nodes = arena_join_list(plan->arena, nodes, ",",
-					arena_printf(plan->arena, "%s=%s", cluster->members[i].node,
-						     cluster->members[i].address));
+					arena_printf(plan->arena, "%s=%s",
+						     cluster_host(cluster, i).name,
+						     cluster_host(cluster, i).address));
 	return nodes;
 }
 
@@ -110,7 +111,9 @@ static void show_rollback(const struct plan *plan, const struct discovery *disco
 
 void plan_show_downtime(const struct cluster *cluster)
 {
-	if (cluster->count == 1)
+	if (cluster->other_count)
+		print_plan_line("downtime", "all API servers stop, then all members of etcd");
+	else if (cluster->count == 1)
 		print_plan_line("downtime", "the API server and etcd stop");
 	else
 		print_plan_line("downtime", "API servers and etcd stop on all %zu nodes at once",
@@ -134,6 +137,9 @@ static void show_members(const struct plan *plan, bool wide)
 	}
 	if (!wide)
 		print_plan_line("members", "%s", all);
+	for (size_t i = 0; i < cluster->other_count; i++)
+		print_plan_line(i ? "" : "API servers", "%s=%s", cluster->others[i].name,
+				cluster->others[i].address);
 }
 
 void plan_show(const struct plan *plan, const struct discovery *discovery, bool wide)

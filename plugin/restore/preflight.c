@@ -115,7 +115,7 @@ static struct err other_ca_error(const struct found_node *found)
 
 static bool all_nodes_were_read(const struct discovery *discovery)
 {
-	for (size_t i = 0; i < discovery->cluster.count; i++)
+	for (size_t i = 0; i < cluster_host_count(&discovery->cluster); i++)
 		if (discovery->found[i].read_error.code)
 			return false;
 	return true;
@@ -142,6 +142,8 @@ static void check_node(struct preflight *p, const struct node *node, const struc
 	const struct err other_ca = other_ca_error(found);
 
 	add_row(p, result_row(p, node, "ssh", found->reached ? &none : &found->read_error));
+	if (found->no_member)
+		return;
 	if (found->ca_fingerprint)
 		add_row(p, result_row(p, node, "ca", &other_ca));
 	else
@@ -153,13 +155,13 @@ static void check_node(struct preflight *p, const struct node *node, const struc
 
 static void check_all_nodes(struct preflight *p, const struct discovery *discovery)
 {
-	for (size_t i = 0; i < discovery->cluster.count; i++) {
+	for (size_t i = 0; i < cluster_host_count(&discovery->cluster); i++) {
 		check_node(p, &discovery->nodes[i], &discovery->found[i]);
 		note_first_failure(p, &discovery->nodes[i],
 				   discovery->found[i].reached ? "manifests" : "ssh",
 				   &discovery->found[i].read_error);
 	}
-	for (size_t i = 0; i < discovery->cluster.count; i++) {
+	for (size_t i = 0; i < cluster_host_count(&discovery->cluster); i++) {
 		const struct err other_ca = other_ca_error(&discovery->found[i]);
 		note_first_failure(p, &discovery->nodes[i], "ca", &other_ca);
 	}
@@ -313,7 +315,7 @@ void preflight_nodes(struct play_ctx *ctx, struct discovery *discovery, const st
 	struct err err = ERR_INIT;
 	const char *name;
 
-	for (size_t n = 0; n < discovery->cluster.count; n++)
+	for (size_t n = 0; n < cluster_host_count(&discovery->cluster); n++)
 		left_out[n] = discovery->found[n].read_error.code != ERR_NONE;
 	bool find_row = !out->first.code;
 	if (play_checks(&look, left_out, &err))
@@ -325,8 +327,10 @@ void preflight_nodes(struct play_ctx *ctx, struct discovery *discovery, const st
 	}
 	/* in the order in which they were played, so the first that has failed made the error */
 	for (size_t i = 0; i < book->count && book->steps[i].verb->kind == VERB_LOOKS; i++)
-		for (size_t n = 0; n < discovery->cluster.count; n++)
-			for (size_t k = 0; (name = verb_check_name(book->steps[i].verb, k)); k++) {
+		for (size_t n = 0; n < cluster_host_count(&discovery->cluster); n++)
+			for (size_t k = 0;
+			     (name = verb_check_name(book->steps[i].verb, &ctx->nodes[n], k));
+			     k++) {
 				const struct check *check = find_check(&ctx->nodes[n], name);
 				add_row(out, step_row(out, &discovery->nodes[n],
 						      &discovery->found[n], &ctx->nodes[n], name));

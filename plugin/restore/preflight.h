@@ -35,7 +35,7 @@ struct preflight {
 /*
  * Logs in to every node and checks whether they are one cluster, which can take the snapshot; then
  * the plan's context is complete.  What fails is noted in *out.  -1: nothing could be checked (as
- * discover()), or etcd is external (UNSAFE).
+ * discover()).
  */
 int preflight_cluster(const struct plan_settings *settings, struct plan *plan,
 		      struct discovery *discovery, struct preflight *out, struct err *err);

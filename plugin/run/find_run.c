@@ -4,8 +4,8 @@
 #include "plugin/cli/output.h"
 #include "plugin/cluster/earlier_nodes.h"
 #include "plugin/cluster/without.h"
-#include "verbs/paths.h"
 #include "service/probe.h"
+#include "verbs/paths.h"
 
 #include <string.h>
 
@@ -40,7 +40,7 @@ static const char *journal_nodes(const struct tree *header, const struct without
 	earlier_nodes_of_run(header, &members);
 	for (size_t i = 0; i < members.count; i++) {
 		const struct member *m = &members.members[i];
-		if (!without_has(without, m->name))
+		if (!without_has(without, m->name ? m->name : m->node))
 			list = arena_join_list(arena, list, ",",
 					       arena_printf(arena, "%s=%s", m->node, m->address));
 	}
@@ -54,12 +54,12 @@ struct asking {
 
 uint64_t find_run_restored_cluster(struct node *node, const struct run_state *state)
 {
-	scoped(mem) char *wal = path_wal(state->data_dir, state->wal_dir);
+	scoped(mem) char *wal = state->data_dir ? path_wal(state->data_dir, state->wal_dir) : NULL;
 	struct err ignored = ERR_INIT;
 	uint64_t member, cluster = 0;
 
 	/* before that the data in place may still be that from before the rollback */
-	if (!state->found || strcmp(state->playbook, "rollback") != 0 ||
+	if (!state->found || !wal || strcmp(state->playbook, "rollback") != 0 ||
 	    state->phase < PHASE_ETCD_STARTED)
 		return 0;
 	return probe_wal_ids(node, wal, deadline_in(ASK_MS), &member, &cluster, &ignored) ? 0
@@ -173,7 +173,7 @@ static int merge_state(const struct run_state *state, const char *node, struct e
 static int no_record_error(const struct discovery *discovery, struct earlier_run *earlier,
 			   struct err *err)
 {
-	for (size_t i = 0; i < discovery->cluster.count; i++)
+	for (size_t i = 0; i < cluster_host_count(&discovery->cluster); i++)
 		if (earlier->states[i].locked || earlier->states[i].begun)
 			earlier->leftovers = arena_join_list(discovery->arena, earlier->leftovers,
 							     ", ", discovery->nodes[i].name);
@@ -189,21 +189,20 @@ static int no_record_error(const struct discovery *discovery, struct earlier_run
 int find_run_merge(const struct discovery *discovery, const bool asked[],
 		   struct earlier_run *earlier, struct err *err)
 {
-	bool gone = false; /* from a node that has answered */
+	bool gone = false; /* from a member's host that has answered */
 	bool noted = false;
 
-	for (size_t i = 0; i < discovery->cluster.count; i++) {
+	for (size_t i = 0; i < cluster_host_count(&discovery->cluster); i++) {
 		const struct run_state *state = &earlier->states[i];
 		noted |= state->committed;
-		gone |= !state->found && (!asked || asked[i]);
+		gone |= i < discovery->cluster.count && !state->found && (!asked || asked[i]);
 		if (merge_state(state, discovery->nodes[i].name, earlier, err))
 			return -1;
 	}
 	/*
 	 * The commit counts when one node has noted it: the process may have died before it reached
 	 * the others.  But nodes without the folder may have undone the run while this one was
-	 * away; then it is undone here, too.  Older versions noted no commit: for their runs the
-	 * first API server that was started counts.
+	 * away; then it is undone here, too.  An API server is started only after it.
 	 */
 	earlier->committed =
 		earlier->phase == PHASE_API_STARTED ||
@@ -281,26 +280,37 @@ int find_run(const struct plan_settings *settings, const char *run, struct plan 
 			     "--without MEMBER,...");
 }
 
-/* A drill's members have ports of their own; a browse has one member only. */
-static int drill_context(struct plan *plan, struct discovery *discovery,
-			 struct earlier_run *earlier, struct err *err)
+/* A drill's members have ports of their own; a browse has one host of each role only. */
+static void drill_context(struct plan *plan, struct discovery *discovery,
+			  struct earlier_run *earlier)
 {
 	const struct run_state *record = earlier->record;
 	struct play_drill *drill = arena_alloc(plan->arena, sizeof(*drill));
+	struct run_state *kept = arena_alloc(plan->arena, sizeof(*kept));
+	bool keep[CLUSTER_MEMBERS_MAX] = { false };
+	struct err ignored = ERR_INIT;
+	struct cluster then = { .count = 0 };
+	size_t count = 0;
 
 	drill->port = (unsigned)record->drill_port;
 	drill->alone = strcmp(record->playbook, "browse") == 0;
 	drill->limit_s = record->drill_limit_s;
 	plan->ctx.drill = drill;
-	for (size_t i = 0; drill->alone && i < discovery->cluster.count; i++)
-		if (earlier->states[i].found) {
-			bool keep[CLUSTER_MEMBERS_MAX] = { false };
-			keep[i] = true;
-			discover_keep_nodes(discovery, keep);
-			earlier->states[0] = earlier->states[i];
-			break;
-		}
-	return drill_cluster(&discovery->cluster, drill, err);
+	if (!drill->alone || !record->initial_cluster ||
+	    cluster_read_initial(record->initial_cluster, plan->arena, &then, &ignored) ||
+	    !cluster_by_name(&discovery->cluster, then.members[0].name))
+		return;
+	*kept = *record; /* the states move */
+	earlier->record = kept;
+	for (size_t i = 0; i < cluster_host_count(&discovery->cluster); i++) {
+		keep[i] = i < discovery->cluster.count
+				  ? text_same(discovery->cluster.members[i].name,
+					      then.members[0].name)
+				  : earlier->states[i].found;
+		if (keep[i])
+			earlier->states[count++] = earlier->states[i];
+	}
+	discover_keep_nodes(discovery, keep);
 }
 
 /* The steps that the run was begun with.  After an upgrade they come from the nodes. */
@@ -310,6 +320,14 @@ static int read_playbook_of_run(struct plan *plan, const struct earlier_run *ear
 	const struct run_state *record = earlier->record;
 	const char *text = record->playbook_text;
 
+	if (record->format != RUN_FORMAT) {
+		err_set(err, ERR_CONFIG,
+			"run %s was started by %s version, which notes its progress "
+			"in another way",
+			earlier->run, record->format < RUN_FORMAT ? "an earlier" : "a later");
+		return err_hint(err, "finish or undo it with that version; or see \"By hand\" in "
+				     "docs/resume.md");
+	}
 	if (run_playbook_read(plan, record->playbook, book, err))
 		return -1;
 	if (text_same(record->playbook_sha256, book->sha256))
@@ -336,14 +354,15 @@ int find_run_context(const struct run_settings *settings, struct plan *plan,
 		return -1;
 	if (strlen(record->token) >= TOKEN_SIZE)
 		return err_set(err, ERR_CONFIG, "the token of run %s is too long", earlier->run);
-	if (record->drill_port && drill_context(plan, discovery, earlier, err))
-		return -1;
+	if (record->drill_port)
+		drill_context(plan, discovery, earlier);
+	record = earlier->record;
+	discovery->cluster.name = arena_strdup(plan->arena, record->cluster);
 	memcpy(ctx->run, earlier->run, strlen(earlier->run) + 1);
 	memcpy(ctx->token, record->token, strlen(record->token) + 1);
 	if (plan_members(plan, discovery, err) ||
 	    find_run_check_members(settings, &plan->ctx, discovery, earlier, err))
 		return -1;
-	discovery->cluster.name = arena_strdup(plan->arena, record->cluster);
 	find_run_note_without(settings->plan->without, discovery, earlier, &plan->left_out);
 	ctx->target_run = record->target_run;
 	ctx->is_clean_up = strcmp(record->playbook, "clean") == 0;
@@ -358,7 +377,7 @@ int find_run_context(const struct run_settings *settings, struct plan *plan,
 	ctx->snapshot_has_auth = record->snapshot_has_auth;
 	ctx->keep_alarms = record->keep_alarms;
 	ctx->nodes_joined_later = record->nodes_joined_later;
-	for (size_t i = 0; i < ctx->cluster->count; i++) {
+	for (size_t i = 0; i < cluster_host_count(ctx->cluster); i++) {
 		const struct run_state *state = &earlier->states[i];
 		if (state->bump_revision > ctx->bump_revision)
 			ctx->bump_revision = state->bump_revision;
@@ -373,7 +392,7 @@ const char *find_run_why_committed(const struct discovery *discovery,
 {
 	if (earlier->phase == PHASE_API_STARTED)
 		return "an API server serves the new data";
-	for (size_t i = 0; i < discovery->cluster.count; i++)
+	for (size_t i = 0; i < cluster_host_count(&discovery->cluster); i++)
 		if (earlier->states[i].committed)
 			return arena_printf(discovery->arena, "%s has recorded it",
 					    discovery->nodes[i].name);
@@ -390,7 +409,7 @@ void find_run_show(const struct discovery *discovery, const struct earlier_run *
 		     record->cluster ? record->cluster : "?", record->since ? record->since : "?",
 		     record->operator? record->operator: "?",
 		     earlier->undoing ? "; its undo has started" : "");
-	for (size_t i = 0; i < discovery->cluster.count; i++) {
+	for (size_t i = 0; i < cluster_host_count(&discovery->cluster); i++) {
 		const struct run_state *state = &earlier->states[i];
 		print_notice("  %-20s %s%s%s", discovery->nodes[i].name, phase_text(state->phase),
 			     state->committed ? ", past the point of no return" : "",

@@ -53,11 +53,23 @@ static const char *why_not_left_out(struct discovery *discovery, const struct ea
 			    earlier->record->initial_cluster);
 }
 
+/* The run's hosts without a member, as members that have the address for a peer URL. */
+static struct cluster other_hosts(const struct earlier_run *earlier, struct arena *arena)
+{
+	struct err ignored = ERR_INIT;
+	struct cluster hosts;
+
+	if (!earlier->record->other_hosts ||
+	    cluster_read_initial(earlier->record->other_hosts, arena, &hosts, &ignored))
+		hosts.count = 0;
+	return hosts;
+}
+
 void find_run_note_without(const struct without_settings *without, struct discovery *discovery,
 			   const struct earlier_run *earlier, struct left_out *left_out)
 {
 	const char *names[WITHOUT_MAX];
-	struct cluster then;
+	struct cluster then, hosts = other_hosts(earlier, discovery->arena);
 	struct err ignored = ERR_INIT;
 
 	if (!earlier->record->initial_cluster ||
@@ -66,7 +78,7 @@ void find_run_note_without(const struct without_settings *without, struct discov
 		return;
 	for (size_t i = 0, count = without_list(without, discovery->arena, names); i < count; i++) {
 		const char *name = member_name(&then, names[i]);
-		if (left_out_has(left_out, names[i]))
+		if (left_out_has(left_out, names[i]) || member_name(&hosts, names[i]))
 			continue;
 		if (earlier->left_out && name)
 			left_out_add(
@@ -168,15 +180,39 @@ static int check_still_members(const struct play_ctx *ctx, const struct discover
 			rejoin_reset(ctx->cluster, discovery->arena));
 }
 
+/* An API server that the run has stopped must not be forgotten. */
+static int check_other_hosts(const struct without_settings *without, const struct discovery *d,
+			     const struct earlier_run *earlier, struct err *err)
+{
+	const struct cluster hosts = other_hosts(earlier, d->arena);
+
+	for (const struct member *host = hosts.members; host < hosts.members + hosts.count;
+	     host++) {
+		bool here = is_without(without, host);
+		for (size_t i = 0; i < cluster_host_count(&d->cluster); i++)
+			here |= text_same(d->nodes[i].name, host->name) ||
+				text_same(d->nodes[i].address, host->peer_url);
+		if (here)
+			continue;
+		err_set(err, ERR_UNSAFE, "run %s is also on %s, which has an API server",
+			earlier->run, host->name);
+		return err_hint(err, "add %s=%s to --nodes; if it will never return: --without %s",
+				host->name, host->peer_url, host->name);
+	}
+	return 0;
+}
+
 int find_run_check_members(const struct run_settings *settings, struct play_ctx *ctx,
 			   struct discovery *discovery, struct earlier_run *earlier,
 			   struct err *err)
 {
 	const char *text = earlier->record->initial_cluster;
-	const struct cluster *now = &discovery->cluster;
+	const struct cluster *now = ctx->cluster;
 	struct cluster then, rest;
 	struct err other = ERR_INIT;
 
+	if (check_other_hosts(settings->plan->without, discovery, earlier, err))
+		return -1;
 	if (text && !cluster_read_initial(text, discovery->arena, &then, &other)) {
 		earlier->left_out =
 			split_left_out(settings->plan->without, discovery, &then, &rest);

@@ -1,7 +1,7 @@
 #include "plugin/run/list_runs.h"
 
-#include "verbs/paths.h"
 #include "service/probe.h"
+#include "verbs/paths.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -56,7 +56,7 @@ static int read_old_data(struct node *node, const char *run, const struct run_st
 	uint64_t member_id, cluster_id;
 	int status;
 
-	if (!state->found || state->phase < PHASE_SWAPPED)
+	if (!state->found || !state->data_dir || state->phase < PHASE_SWAPPED)
 		return 0;
 	memcpy(ctx.run, run, strlen(run) + 1);
 	scoped(mem) char *data = path_beside(&ctx, state->data_dir, "before", "member");
@@ -134,10 +134,10 @@ static int ask_all_nodes(struct asking *asking, struct run_list *out, struct err
 	struct err errs[CLUSTER_MEMBERS_MAX] = { 0 };
 	bool reached[CLUSTER_MEMBERS_MAX], some = false;
 
-	for (size_t i = 0; i < discovery->cluster.count; i++)
+	for (size_t i = 0; i < cluster_host_count(&discovery->cluster); i++)
 		reached[i] = discovery->found[i].reached;
 	fleet_each(discovery->fleet, list_runs_on_node, asking, reached, errs, NULL, NULL);
-	for (size_t i = 0; i < discovery->cluster.count; i++) {
+	for (size_t i = 0; i < cluster_host_count(&discovery->cluster); i++) {
 		if (errs[i].code == ERR_CANCELLED)
 			return fleet_first_error(discovery->fleet, errs, err);
 		asking->answered[i] = reached[i] && !errs[i].code;
@@ -191,7 +191,7 @@ static void add_run(const struct asking *asking, const char *name, struct run_li
 	struct err err = ERR_INIT;
 
 	*one = (struct found_run){ .earlier.run = arena_strdup(discovery->arena, name) };
-	for (size_t n = 0; n < discovery->cluster.count; n++) {
+	for (size_t n = 0; n < cluster_host_count(&discovery->cluster); n++) {
 		const struct node_runs *own = &asking->nodes[n];
 		uint64_t bytes = 0;
 		asked[n] = asking->answered[n];

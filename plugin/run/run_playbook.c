@@ -157,15 +157,13 @@ static bool end_unready(struct play *play, struct play_ctx *ctx, const struct er
 
 	if (why->code != ERR_KUBE || ctx->quorum_lost)
 		return false;
-	ctx->quorum_lost = true; /* what waits for a cluster that serves is skipped */
-	bool ended = play_resume(play, true, &ignored) == PLAY_DONE;
-	ctx->quorum_lost = false;
-	return ended;
+	play->no_waiting = true;
+	return play_resume(play, true, &ignored) == PLAY_DONE;
 }
 
 static const char *unready_advice(const struct play_ctx *ctx)
 {
-	for (size_t i = 0; i < ctx->cluster->count; i++)
+	for (size_t i = 0; i < cluster_host_count(ctx->cluster); i++)
 		if (ctx->nodes[i].api_ready_at)
 			return "The cluster serves the restored data: repair the API server that "
 			       "is not ready.";
@@ -293,12 +291,12 @@ int run_playbook_end(struct plan *plan, struct discovery *discovery, const struc
 			     .fleet = discovery->fleet,
 			     .ctx = &plan->ctx,
 			     .journal = journal,
-			     .events = progress_events(&silent) };
+			     .events = progress_events(&silent),
+			     .no_waiting = true };
 	bool begun;
 
 	if (!journal)
 		return -1;
-	plan->ctx.quorum_lost = true; /* what waits for a cluster that serves is skipped */
 	int failed = take_run_over(&plan->ctx, discovery->fleet, false, &begun, err) ||
 		     play_resume(&play, true, err) != PLAY_DONE;
 	journal_free(journal);
@@ -317,7 +315,7 @@ static int final_status(const struct play_ctx *ctx, enum play_outcome outcome, e
 	if (!trouble || (outcome != PLAY_DONE && outcome != PLAY_UNDONE))
 		return outcome == PLAY_UNDONE && how == RUN_UNDO ? 0 /* the user asked for it */
 								 : play_status(outcome, err);
-	for (size_t i = 0; i < ctx->cluster->count; i++)
+	for (size_t i = 0; i < cluster_host_count(ctx->cluster); i++)
 		if (ctx->nodes[i].trouble.code && &ctx->nodes[i].trouble != trouble)
 			print_warning("%s", ctx->nodes[i].trouble.text);
 	if (outcome == PLAY_DONE || !err->code) {

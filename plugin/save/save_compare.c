@@ -141,7 +141,7 @@ static void warn_lagging(const struct save *save)
 	save_at(save, SAVE_BEGUN, begun);
 	for (size_t i = 0; i < count; i++) {
 		const struct save_part *part = &save->parts[i];
-		bool lagging[CLUSTER_MEMBERS_MAX];
+		bool lagging[CLUSTER_MEMBERS_MAX] = { false };
 		if (!begun[i] || !save_lagging(part, count, lagging, &furthest))
 			continue;
 		for (size_t k = 0; k < count; k++) {

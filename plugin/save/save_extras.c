@@ -42,7 +42,7 @@ static int read_node(struct node *node, void *arg, struct err *err)
 	if (pki_fingerprints_read(node, found, deadline_in(FINGERPRINTS_MS),
 				  &extras->fingerprints[node->index], err))
 		return -1;
-	if (extras->with_pki && found->read &&
+	if (extras->with_pki && !extras->pki.left_out[node->index] &&
 	    pki_files_read(node, found, deadline_in(PKI_MS), &extras->pki, err))
 		return -1;
 	return extras->with_pki && node->index == job->chosen ? read_kubeadm(node, job, err) : 0;
@@ -59,9 +59,9 @@ int save_extras_read(struct save_extras *extras, const struct save_settings *set
 	extras->began = now_ms();
 	extras->with_pki = settings->with_pki;
 	pki_files_init(&extras->pki);
-	for (size_t i = 0; i < found->cluster.count; i++) {
-		read[i] = found->found[i].read || i == chosen;
-		extras->pki.left_out[i] = !found->found[i].read;
+	for (size_t i = 0; i < cluster_host_count(&found->cluster); i++) {
+		extras->pki.left_out[i] = !found->found[i].read && !found->found[i].has_api;
+		read[i] = !extras->pki.left_out[i] || i == chosen;
 		if (extras->pki.left_out[i] && extras->with_pki)
 			discover_warn(
 				found,
@@ -87,7 +87,8 @@ int save_extras_put(const struct save_extras *extras, const struct discovery *fo
 		return 0;
 	scoped(store_put) struct store_put *put = store_put(object->store, object->pki, err);
 	if (put && !seal_init(seal, &target->seal, store_put_sink(put), err) &&
-	    !pki_files_write(&extras->pki, found->nodes, found->node_count, seal->first, err))
+	    !pki_files_write(&extras->pki, found->nodes, cluster_host_count(&found->cluster),
+			     seal->first, err))
 		return 0;
 	store_put_stop(put);
 	seal_release(seal); /* before `put`, to which it writes */

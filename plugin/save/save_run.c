@@ -214,7 +214,7 @@ static int name_part(struct node *node, void *arg, struct err *err)
 static int compare_members(struct save *save, struct err *err)
 {
 	struct discovery *d = save->found;
-	bool begun[CLUSTER_MEMBERS_MAX];
+	bool begun[CLUSTER_MEMBERS_MAX] = { false };
 	uint64_t largest = 0;
 
 	save_at(save, SAVE_BEGUN, begun);
@@ -234,7 +234,7 @@ static int compare_members(struct save *save, struct err *err)
 /* Handles one part at a time, because each may need memory for a whole database. */
 static int complete_parts(struct save *save, struct err *err)
 {
-	bool named[CLUSTER_MEMBERS_MAX];
+	bool named[CLUSTER_MEMBERS_MAX] = { false };
 
 	save_at(save, SAVE_NAMED, named);
 	for (size_t i = 0; i < save->found->cluster.count; i++) {
@@ -252,7 +252,7 @@ static int complete_parts(struct save *save, struct err *err)
 int save_run(struct save *save, struct err *err)
 {
 	const struct progress progress = { .quiet = save->settings->print->quiet };
-	bool begun[CLUSTER_MEMBERS_MAX];
+	bool begun[CLUSTER_MEMBERS_MAX] = { false };
 
 	save_target_name(save->target, save->found->cluster.name);
 	/* Fail early if possible, before a snapshot is taken. */

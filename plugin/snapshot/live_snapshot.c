@@ -48,10 +48,6 @@ static int open_live(const struct discover_settings *settings, struct snapshot *
 	if (discover(settings, NULL, &d, err))
 		return -1;
 	discover_print_warnings(&d);
-	if (d.cluster.external)
-		return err_set(err, ERR_UNSAFE,
-			       "etcd is external (%s): take a snapshot on its own hosts",
-			       d.cluster.external);
 	if (pick_member(&d, settings->member, false, &chosen, err))
 		return -1;
 	fill_recipe(out, &d, chosen);

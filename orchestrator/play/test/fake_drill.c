@@ -84,20 +84,18 @@ static int stop(struct fake_node *fake, const char *service)
 int fake_drill_answer(struct fake_node *fake, const char *const args[], struct buf *out,
 		      int *status)
 {
-	bool script = strcmp(args[0], "sh") == 0 && strcmp(args[1], "-c") == 0;
-
 	*status = 0;
 	if (strcmp(args[0], "systemd-run") == 0 && fake->no_systemd) {
 		*status = 1;
 		return 1;
 	}
-	if (strcmp(args[0], "systemd-run") == 0 || (script && strstr(args[2], "setsid")))
+	if (strcmp(args[0], "systemd-run") == 0 || (fake_is_script(args, script_detach)))
 		return start(fake, args, status);
-	if (script && strstr(args[2], "-lname"))
+	if (fake_is_script(args, script_find_program))
 		return look(fake, args[4], out);
-	if (script && strstr(args[2], "dmesg") && !fake->real_commands)
+	if (fake_is_script(args, script_oom_kill) && !fake->real_commands)
 		return 1;
-	if (strcmp(args[0], "systemctl") == 0 && strcmp(args[1], "stop") == 0)
+	if (strcmp(args[0], "systemctl") == 0 && strcmp(args[1], "stop") == 0 && args[2][0] != '-')
 		return stop(fake, args[2]);
 	if (ends_with(args[0], "/tool/drill-etcd") && strcmp(args[1], "--version") == 0)
 		return buf_adds(out, "etcd Version: 3.5.16\n"), 1;

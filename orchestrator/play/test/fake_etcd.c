@@ -83,8 +83,10 @@ static int serving(struct etcd_client *client, uint64_t deadline, struct fake_da
 	 * a request is a command, too: it makes the fake kubelet tick, and gives a fault a place to
 	 * strike
 	 */
-	if (probe_etcd(client->node, fake->member, deadline, &pids, err))
+	if (probe_processes(client->node, "etcd", NULL, NULL, deadline, &pids, err))
 		return -1;
+	if (!fake->member) /* it asks the first member */
+		fake = &fake->world->nodes[0];
 	if (!fake->machine->etcd_pid || fake_data_read(fake->root, fake->member, data))
 		return err_set(err, ERR_ETCD, "not serving");
 	return 0;
@@ -93,7 +95,7 @@ static int serving(struct etcd_client *client, uint64_t deadline, struct fake_da
 /* By as many of its members as there are nodes. */
 static bool has_quorum(const struct fake_node *fake, const struct fake_data *data)
 {
-	return data->cluster.count < 2 * fake->world->count;
+	return data->cluster.count < 2 * fake->world->cluster.count;
 }
 
 /* It is in the snapshot's data only. */
@@ -381,8 +383,8 @@ static int answer_get(struct kube *client, const char *path, uint64_t deadline,
 	if (!pids.count || fake_never_ready(fake))
 		return err_set(err, ERR_KUBE, "connection refused");
 	answer->status = fake->api_status ? fake->api_status : 200;
-	if (strcmp(path, "/readyz") == 0 && !fake_data_read(fake->root, fake->member, &data) &&
-	    !has_quorum(fake, &data))
+	if (strcmp(path, "/readyz") == 0 && fake->member &&
+	    !fake_data_read(fake->root, fake->member, &data) && !has_quorum(fake, &data))
 		answer->status = 500;
 	if (strstr(path, "/validatingwebhookconfigurations"))
 		return buf_adds(&answer->body, "{\"items\":[{\"metadata\":{\"name\":\"policy\"},"

@@ -84,7 +84,8 @@ static void compare_nodes(struct fake_node *fake)
 	for (size_t i = 0; i < world->count && fake_clock_stands(); i++) {
 		const struct fake_machine *a = fake->machine, *b = &world->machines[i];
 		struct fake_node *other = &world->nodes[i];
-		if (a->api_pid && b->api_pid && strcmp(a->api_data, b->api_data) != 0)
+		if (a->api_pid && b->api_pid && a->api_data[0] && b->api_data[0] &&
+		    strcmp(a->api_data, b->api_data) != 0)
 			broken(fake, "two API servers serve different data");
 		if (a->etcd_pid && b->etcd_pid && strcmp(a->etcd_data, b->etcd_data) != 0 &&
 		    !is_stray(fake) && !is_stray(other))
@@ -112,6 +113,24 @@ static void start_etcd(struct fake_node *fake)
 		fake->machine->disarmed = false;
 }
 
+/* What its API server reaches: its own member, or else what most members serve.  NULL: nothing. */
+static const char *served_data(const struct fake_node *fake)
+{
+	const struct fake_world *world = fake->world;
+
+	if (fake->member)
+		return fake->machine->etcd_pid ? fake->machine->etcd_data : NULL;
+	for (size_t i = 0; i < world->cluster.count; i++) {
+		size_t same = 0;
+		for (size_t k = 0; k < world->cluster.count; k++)
+			same += world->machines[k].etcd_pid &&
+				!strcmp(world->machines[k].etcd_data, world->machines[i].etcd_data);
+		if (2 * same > world->cluster.count)
+			return world->machines[i].etcd_data;
+	}
+	return NULL;
+}
+
 /*
  * Those that remember data go only when they are killed, and must not live through a change of it.
  */
@@ -123,18 +142,20 @@ static void tick_client(struct fake_node *fake, size_t pod, int *pid, char data[
 		*pid = ++machine->next_pid;
 		data[0] = '\0';
 	}
-	if (!*pid || !machine->etcd_pid)
+	const char *served = served_data(fake);
+	if (!*pid || !served)
 		return;
 	if (!data[0])
-		memcpy(data, machine->etcd_data, sizeof(machine->etcd_data));
-	else if (strcmp(data, machine->etcd_data) != 0)
+		memcpy(data, served, sizeof(machine->etcd_data));
+	else if (strcmp(data, served) != 0)
 		broken(fake, "an API server or a controller lived through the change of its data");
 }
 
 static void tick(struct fake_node *fake)
 {
 	struct fake_machine *machine = fake->machine;
-	bool etcd = machine->manifests[0];
+	const bool unit = fake->member && fake->member->unit;
+	const bool etcd = unit ? !machine->unit_stopped : machine->manifests[0];
 
 	for (size_t i = 0; machine->kubelet_offline && i < FAKE_PODS; i++) {
 		machine->pod_blocked[i] |= machine->pod_seen[i] && !machine->manifests[i];
@@ -142,7 +163,7 @@ static void tick(struct fake_node *fake)
 	}
 	if (etcd && !machine->etcd_pid && !machine->pod_blocked[0])
 		start_etcd(fake);
-	if (!etcd)
+	if (!etcd && !unit)
 		machine->etcd_pid = 0;
 	tick_client(fake, 1, &machine->api_pid, machine->api_data);
 	for (size_t i = 0; i < 2; i++)
@@ -198,7 +219,8 @@ static int answer_pgrep(const struct fake_node *fake, const char *name, struct b
 		buf_addf(out, "%d etcdutl snapshot restore --data-dir %s\n", pid,
 			 fake->machine->tool_dir);
 	else if (pid && out)
-		buf_addf(out, "%d %s --name=%s\n", pid, name, fake->member->name);
+		buf_addf(out, "%d %s --name=%s\n", pid, name,
+			 fake->member ? fake->member->name : "");
 	*status = pid ? 0 : 1;
 	return 1;
 }
@@ -223,8 +245,8 @@ static int answer_tool_pod(const struct fake_node *fake, struct buf *out)
 /* probe_static_pod's script, and kubelet's: it forgets a pod with its process. */
 static int answer_static(const struct fake_node *fake, const char *const args[], struct buf *out)
 {
-	const bool kubelet = strstr(args[2], "kubelet") != NULL;
-	const char *const *names = args + (kubelet ? 4 : 6);
+	const bool kubelet = fake_is_script(args, script_pod_signs);
+	const char *const *names = args + (kubelet ? 4 : 7);
 	int status;
 
 	if (!kubelet && strcmp(args[5], "etcdctl") == 0)
@@ -250,7 +272,8 @@ static int answer_static(const struct fake_node *fake, const char *const args[],
 static int answer_own(const struct fake_node *fake, const char *const args[], int *status)
 {
 	int pid = atoi(args[4] + strlen("/proc/"));
-	scoped(mem) char *db = mem_printf("%s/member/snap/db", fake->member->data_dir);
+	scoped(mem) char *db =
+		mem_printf("%s/member/snap/db", fake->member ? fake->member->data_dir : "");
 
 	*status = (has_word(args, db) && pid == fake->machine->etcd_pid) ||
 				  (has_word(args, API_SOCKET) && pid == fake->machine->api_pid)
@@ -263,10 +286,11 @@ static int answer_kill(struct fake_node *fake, const char *const args[])
 {
 	int *const processes[] = { &fake->machine->api_pid,        &fake->machine->drill_etcd,
 				   &fake->machine->drill_api,      &fake->machine->tool_pid,
-				   &fake->machine->controllers[0], &fake->machine->controllers[1] };
+				   &fake->machine->controllers[0], &fake->machine->controllers[1],
+				   &fake->machine->etcd_pid };
 
 	for (size_t i = 2; args[i]; i++)
-		for (size_t p = 0; p < 6; p++)
+		for (size_t p = 0; p < 7; p++)
 			if ((p || !fake->stubborn) && atoi(args[i]) == *processes[p])
 				*processes[p] = 0;
 	return 1;
@@ -313,14 +337,13 @@ static int answer(struct fake_node *fake, const char *const args[], bool half, s
 	const char *name = args[0];
 
 	*status = 0;
-	if (fake_drill_answer(fake, args, out, status))
+	if (fake_drill_answer(fake, args, out, status) || fake_unit_answer(fake, args, out))
 		return 1;
 	if (strcmp(name, "pgrep") == 0)
 		return answer_pgrep(fake, args[3], out, status);
-	if (strcmp(name, "sh") == 0 &&
-	    (strstr(args[2], "pgrep -x") || strstr(args[2], "/var/lib/kubelet/pods")))
+	if (fake_is_script(args, script_find_processes) || fake_is_script(args, script_pod_signs))
 		return answer_static(fake, args, out);
-	if (strcmp(name, "sh") == 0 && strstr(args[2], "/ns/net"))
+	if (fake_is_script(args, script_has_open))
 		return answer_own(fake, args, status);
 	if (strcmp(name, "kill") == 0)
 		return answer_kill(fake, args);
@@ -338,7 +361,7 @@ static int answer(struct fake_node *fake, const char *const args[], bool half, s
 		*status = 1;
 		return 1;
 	}
-	if ((fake->no_tool && strcmp(name, "sh") == 0 && strstr(args[2], "etcdutl")) ||
+	if ((fake->no_tool && fake_is_script(args, script_list_tools)) ||
 	    strcmp(name, "systemctl") == 0 ||
 	    (strcmp(name, "ionice") == 0 && strcmp(args[2], "true") == 0))
 		return 1;
@@ -358,6 +381,8 @@ static int answer(struct fake_node *fake, const char *const args[], bool half, s
 /* Nobody may have data open that moves. */
 static void guard_data(struct fake_node *fake, const char *const args[])
 {
+	if (!fake->member)
+		return;
 	scoped(mem) char *live = mem_printf("%s/member", fake->member->data_dir);
 	bool moves = (strcmp(args[0], "mv") == 0 &&
 		      (strcmp(args[2], live) == 0 || strcmp(args[3], live) == 0)) ||
@@ -366,6 +391,19 @@ static void guard_data(struct fake_node *fake, const char *const args[])
 
 	if (moves && (fake->machine->etcd_pid || fake->machine->api_pid))
 		broken(fake, "data moves while somebody has it open");
+	if (moves && fake->member->unit && !fake_unit_is_held(fake))
+		broken(fake, "data moves while a reboot would start etcd");
+}
+
+static void guard_order(struct fake_node *fake, const char *const args[])
+{
+	const bool stops = (has_word(args, "stop") && has_word(args, FAKE_UNIT)) ||
+			   (strcmp(args[0], "mv") == 0 && has_word(args, MANIFESTS "/etcd.yaml") &&
+			    strcmp(args[1], "-t") == 0);
+
+	for (size_t i = 0; stops && !fake->world->ctx.undoing && i < fake->world->count; i++)
+		if (fake_clock_stands() && fake->world->machines[i].api_pid)
+			broken(fake, "a member stops before all API servers have");
 }
 
 /* A restore that we did not see the end of goes on, and would write into what is removed. */
@@ -413,6 +451,7 @@ static int act(struct fake_node *fake, const char *const args[], const struct no
 	       bool half, struct buf *out, struct buf *errs, int *status, struct err *err)
 {
 	guard_data(fake, args);
+	guard_order(fake, args);
 	guard_drill(fake, args);
 	guard_tool(fake, args);
 	guard_sync(fake, args);

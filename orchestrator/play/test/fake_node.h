@@ -6,14 +6,22 @@
 
 #include "etcd/cluster.h"
 #include "node/fleet.h"
+#include "node/scripts.h"
 #include "node/test/node_dir.h"
 #include "play/play.h"
+
+#include <string.h>
 
 enum { FAKE_PODS = 4, FAKE_NODES_MAX = 5, FAKE_KILLED = 99 };
 
 #define FAKE_RUN "20261121t104107-7f3a"
 #define FAKE_TOKEN "etcd-backup-test"
 #define FAKE_OLD_TOKEN "etcd-cluster-old"
+
+#define FAKE_UNIT "etcd.service"
+
+/* Without FAKE_SPLIT every host has both roles; without FAKE_UNITS etcd is a static pod. */
+enum fake_layout { FAKE_STACKED = 0, FAKE_UNITS = 1 << 0, FAKE_SPLIT = 1 << 1 };
 
 /* name, does it act (0 no, 1 yes, 2 by half), words */
 #define FAULT_LIST(X)                                   \
@@ -62,6 +70,8 @@ struct fake_machine {
 	/* A kubelet that has never seen the API keeps removed pods, which block their successors. */
 	bool kubelet_offline, pod_seen[FAKE_PODS], pod_blocked[FAKE_PODS];
 	int kubelet_restarts;
+	bool unit_stopped;   /* by systemctl: else it is restarted whenever it ends */
+	char unit_held[128]; /* the file of the condition that systemd has loaded; "": none */
 };
 
 /* What a command is answered instead of being done: the first one whose words stand in it. */
@@ -76,7 +86,8 @@ struct fake_node {
 	struct node_dir dir;
 	struct fake_machine *machine;
 	struct fake_world *world;
-	const struct member *member;
+	const struct member *member; /* NULL: it has none */
+	bool has_api;
 	char *root;
 	bool full;     /* dd says that the disk is full */
 	bool no_tool;  /* etcd's image has none */
@@ -128,7 +139,7 @@ struct fake_node {
 
 struct fake_world {
 	char *folder, *nodes_folder;
-	size_t count;
+	size_t count; /* of hosts */
 	struct fake_machine *machines;
 	struct fake_node nodes[FAKE_NODES_MAX];
 	struct node fleet_nodes[FAKE_NODES_MAX];
@@ -150,6 +161,12 @@ struct fake_world {
  * wanted.
  */
 void fake_world_open(struct fake_world *world, size_t count, bool wal_dir);
+
+/* The same with `count` hosts in that layout.  Of split ones, the smaller half are API servers. */
+void fake_world_open_as(struct fake_world *world, unsigned layout, size_t count, bool wal_dir);
+
+/* What a new run knows of that host. */
+struct play_node fake_play_node(const struct fake_world *world, size_t index);
 /*
  * Its one node is what is left of three: etcd has no leader there, and the API server is not ready.
  */
@@ -196,6 +213,17 @@ extern const struct apiserver fake_api; /* what every node's manifest says */
 int fake_drill_answer(struct fake_node *fake, const char *const args[], struct buf *out,
 		      int *status);
 void fake_drill_sockets(const struct fake_node *fake, struct buf *out);
+
+/* fake_unit.c: systemd's answers about etcd's unit, as fake_drill_answer's. */
+int fake_unit_answer(struct fake_node *fake, const char *const args[], struct buf *out);
+/* Whether no reboot would start the unit. */
+bool fake_unit_is_held(const struct fake_node *fake);
+
+/* Whether the command runs that script. */
+static inline bool fake_is_script(const char *const args[], const char *script)
+{
+	return strcmp(args[0], "sh") == 0 && strcmp(args[2], script) == 0;
+}
 
 /* The nodes' hook. */
 int fake_hook(struct node *node, const char *const args[], const struct node_input *input,

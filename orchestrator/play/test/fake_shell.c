@@ -3,6 +3,7 @@
 #include "base/digest.h"
 #include "base/mem.h"
 #include "fake_files.h"
+#include "node/scripts.h"
 #include "node/test/node_dir.h"
 
 #include <errno.h>
@@ -18,6 +19,7 @@ enum { WORDS_MAX = 64, FILE_MAX = 1024 * 1024 };
 struct command {
 	char *words[WORDS_MAX + 1];
 	size_t count, first; /* first: the first that is no option */
+	const char *root;
 	const struct node_input *input;
 	bool half;
 	struct buf *out, *errs;
@@ -275,7 +277,7 @@ static void do_nothing(const struct command *c)
 }
 
 /* Scripts: $1 is words[4]. */
-static void script_exist(const struct command *c)
+static void do_exist(const struct command *c)
 {
 	for (size_t i = 4; i < c->count; i++)
 		if (fake_exists(c->words[i]))
@@ -283,15 +285,7 @@ static void script_exist(const struct command *c)
 	buf_adds(c->out, "end\n");
 }
 
-static void script_cat_if_there(const struct command *c)
-{
-	scoped(buf) struct buf text = BUF_INIT(FILE_MAX);
-
-	if (fake_read(c->words[4], &text))
-		buf_add(c->out, text.data ? text.data : "", text.len);
-}
-
-static void script_wal_head(const struct command *c)
+static void do_wal_head(const struct command *c)
 {
 	scoped(fake_names) struct fake_names names = fake_list(c->words[4]);
 
@@ -305,11 +299,10 @@ static void script_wal_head(const struct command *c)
 		buf_add(c->out, text.data, text.len < 4096 ? text.len : 4096);
 		return;
 	}
-	errno = ENOENT;
-	fail(c, c->words[4]);
+	*c->status = 3;
 }
 
-static void script_sha256(const struct command *c)
+static void do_sha256(const struct command *c)
 {
 	scoped(buf) struct buf text = BUF_INIT(FILE_MAX);
 	uint8_t digest[SHA256_SIZE];
@@ -324,7 +317,7 @@ static void script_sha256(const struct command *c)
 	buf_addf(c->out, "%s  %s\n", hex, c->words[4]);
 }
 
-static void script_texts(const struct command *c)
+static void do_texts(const struct command *c)
 {
 	for (size_t i = 4; c->words[i]; i++) {
 		if (!fake_read(c->words[i], c->out)) {
@@ -336,7 +329,7 @@ static void script_texts(const struct command *c)
 }
 
 /* Files of a folder that mention a pod, but for its own manifest. */
-static void script_mentions(const struct command *c)
+static void do_mentions(const struct command *c)
 {
 	scoped(fake_names) struct fake_names names = fake_list(c->words[4]);
 
@@ -352,36 +345,31 @@ static void script_mentions(const struct command *c)
 	}
 }
 
-static void script_copy_tool(const struct command *c)
+static void do_list_tools(const struct command *c)
 {
-	scoped(mem) char *from = mem_printf("%s/etcdutl", c->words[4]);
-	scoped(mem) char *to = mem_printf("%s/etcdutl", c->words[5]);
+	scoped(mem) char *tool = mem_printf("%s/etcdutl", c->count > 4 ? c->words[4] : "/nowhere");
 
-	if (fake_exists(from) && !fake_exists(to)) {
-		fake_copy(from, to);
-		chmod(to, 0700);
-	}
+	if (fake_exists(tool))
+		buf_addf(c->out, "%s\n", tool + strlen(c->root));
 }
 
 struct known {
-	const char *word; /* the program, or a part of the script */
+	const char *word; /* the program, or the script */
 	void (*run)(const struct command *command);
 };
 
 static const struct known scripts[] = {
-	{ "echo end", script_exist },
-	{ "|| cat \"$1\"", script_cat_if_there },
-	{ "exec sha256sum", script_sha256 },
-	{ "exec head -c 4096", script_wal_head },
-	{ "/0/members/", do_nothing },
-	{ "ip -o address", do_nothing },
-	{ "/var/log/pods/", do_nothing },
-	{ "snapshot restore --help", do_nothing },
-	{ "for d in /usr/local/bin", script_copy_tool },
-	{ "command -v etcdutl", do_nothing },
-	{ "command -v \"$c\"", do_nothing },
-	{ "grep -q $c", script_mentions },
-	{ "for f; do cat", script_texts },
+	{ script_exist, do_exist },
+	{ script_sha256, do_sha256 },
+	{ script_wal_head, do_wal_head },
+	{ script_old_wal, do_nothing },
+	{ script_addresses, do_nothing },
+	{ script_pod_log, do_nothing },
+	{ script_unit_log, do_nothing },
+	{ script_list_tools, do_list_tools },
+	{ script_missing_programs, do_nothing },
+	{ script_other_manifests, do_mentions },
+	{ script_read_texts, do_texts },
 };
 
 static const struct known programs[] = {
@@ -401,8 +389,7 @@ static const struct known *find_known(const char *const args[])
 			      : sizeof(programs) / sizeof(programs[0]);
 
 	for (size_t i = 0; i < count; i++)
-		if (script ? strstr(args[2], list[i].word) != NULL
-			   : strcmp(args[0], list[i].word) == 0)
+		if (strcmp(args[script ? 2 : 0], list[i].word) == 0)
 			return &list[i];
 	return NULL;
 }
@@ -422,6 +409,7 @@ int fake_shell(const char *root, const char *const args[], const struct node_inp
 	const struct known *known = find_known(args);
 	scoped(buf) struct buf sink = BUF_INIT(FILE_MAX);
 	scoped(command) struct command command = { .first = 1,
+						   .root = root,
 						   .input = input,
 						   .half = half,
 						   .out = out ? out : &sink,

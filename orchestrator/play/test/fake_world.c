@@ -29,7 +29,7 @@ static void write_text(const char *root, const char *path, const char *text)
 	fake_write(whole, text, strlen(text), 0600);
 }
 
-static void make_member(struct fake_world *world, size_t i, bool wal_dir)
+static void make_member(struct fake_world *world, size_t i, bool is_unit, bool wal_dir)
 {
 	struct member *m = &world->cluster.members[i];
 
@@ -39,41 +39,70 @@ static void make_member(struct fake_world *world, size_t i, bool wal_dir)
 			      .data_dir = "/var/lib/etcd",
 			      .data_flag = "/var/lib/etcd",
 			      .wal_dir = wal_dir ? "/var/lib/wal" : NULL,
-			      .image = "etcd:3.5.16",
+			      .unit = is_unit ? FAKE_UNIT : NULL,
+			      .program = is_unit ? "/opt/etcd" : NULL,
+			      .image = is_unit ? NULL : "etcd:3.5.16",
 			      .version = "3.5.16",
 			      .corrupt_check = world->count == FAKE_NODES_MAX };
 	m->name = m->node = arena_printf(world->cluster.arena, "cp-%zu", i + 1);
 	m->peer_url = arena_printf(world->cluster.arena, "https://10.0.0.%zu:2380", i + 1);
 }
 
+static void make_member_files(const char *root, const struct member *m, const char *initial)
+{
+	scoped(mem) char *units = mem_printf("%s/etc/systemd/system", root);
+	scoped(mem) char *tools = mem_printf("%s/opt", root);
+
+	if (m->unit) {
+		fake_make_folders(units);
+		fake_make_folders(tools);
+		write_text(root, "/opt/etcdutl", "");
+	} else {
+		write_text(root, MANIFESTS "/etcd.yaml", etcd_yaml);
+	}
+	fake_data_write(root, m->data_dir, m->wal_dir, FAKE_OLD_TOKEN, initial, m->name, false);
+	if (m->wal_dir) {
+		write_text(root, "/var/lib/wal/1.wal", "older");
+		write_text(root, "/var/lib/wal/0.tmp", "x");
+	}
+}
+
 static void make_node(struct fake_world *world, size_t i)
 {
 	struct fake_node *fake = &world->nodes[i];
-	const struct member *m = &world->cluster.members[i];
+	const struct host host = cluster_host(&world->cluster, i);
 
 	world->machines[i] = (struct fake_machine){ .next_pid = 100 };
-	*fake = (struct fake_node){ .root = mem_printf("%s/%s", world->nodes_folder, m->name),
+	*fake = (struct fake_node){ .root = mem_printf("%s/%s", world->nodes_folder, host.name),
 				    .world = world,
-				    .member = m,
+				    .member = host.member,
+				    .has_api = !host.member || !world->cluster.other_count,
 				    .machine = &world->machines[i] };
-	scoped(mem) char *manifests = mem_printf("%s/etc/kubernetes/manifests", fake->root);
+	scoped(mem) char *manifests = mem_printf("%s" MANIFESTS, fake->root);
 	fake_make_folders(manifests);
-	write_text(fake->root, "/etc/kubernetes/manifests/etcd.yaml", etcd_yaml);
-	write_text(fake->root, "/etc/kubernetes/manifests/kube-apiserver.yaml", other_yaml);
-	write_text(fake->root, "/etc/kubernetes/manifests/kube-scheduler.yaml", other_yaml);
-	write_text(fake->root, "/etc/kubernetes/manifests/kube-controller-manager.yaml",
-		   other_yaml);
-	fake_data_write(fake->root, m->data_dir, m->wal_dir, FAKE_OLD_TOKEN, world->initial,
-			m->name, false);
-	if (m->wal_dir) {
-		write_text(fake->root, "/var/lib/wal/1.wal", "older");
-		write_text(fake->root, "/var/lib/wal/0.tmp", "x");
+	for (size_t k = 0; fake->has_api && api_pods[k]; k++) {
+		scoped(mem) char *path = mem_printf(MANIFESTS "/%s.yaml", api_pods[k]);
+		write_text(fake->root, path, other_yaml);
 	}
+	if (host.member)
+		make_member_files(fake->root, host.member, world->initial);
 	fake->dir = (struct node_dir){ .root = fake->root, .hook = fake_hook, .arg = fake };
-	node_dir_init(&world->fleet_nodes[i], m->name, &fake->dir);
+	node_dir_init(&world->fleet_nodes[i], host.name, &fake->dir);
 	world->fleet_nodes[i].index = i;
 	fake_tick(fake);
-	world->play_nodes[i] = (struct play_node){ .member = m, .api = fake_api, .has_api = true };
+}
+
+struct play_node fake_play_node(const struct fake_world *world, size_t index)
+{
+	const struct fake_node *fake = &world->nodes[index];
+	struct play_node node = { .member = fake->member,
+				  .api = fake_api,
+				  .has_api = fake->has_api };
+
+	node.api.etcd_servers = fake->member ? NULL : "https://10.0.0.1:2379";
+	node.expected_member = fake->member ? member_id(fake->member, world->ctx.token) : 0;
+	node.expected_cluster = cluster_id(&world->cluster, world->ctx.token);
+	return node;
 }
 
 static void make_context(struct fake_world *world)
@@ -87,6 +116,7 @@ static void make_context(struct fake_world *world)
 	world->ctx = (struct play_ctx){ .run = FAKE_RUN,
 					.token = FAKE_TOKEN,
 					.cluster = &world->cluster,
+					.found = &world->cluster,
 					.nodes = world->play_nodes,
 					.snapshot_path = world->snapshot,
 					.snapshot_size = 10,
@@ -98,15 +128,16 @@ static void make_context(struct fake_world *world)
 					.operator= "test",
 					.initial_cluster = world->initial,
 					.playbook = "restore" };
-	for (size_t i = 0; i < world->count; i++) {
-		world->play_nodes[i].expected_member =
-			member_id(&world->cluster.members[i], world->ctx.token);
-		world->play_nodes[i].expected_cluster =
-			cluster_id(&world->cluster, world->ctx.token);
-	}
+	for (size_t i = 0; i < world->count; i++)
+		world->play_nodes[i] = fake_play_node(world, i);
 }
 
 void fake_world_open(struct fake_world *world, size_t count, bool wal_dir)
+{
+	fake_world_open_as(world, FAKE_STACKED, count, wal_dir);
+}
+
+void fake_world_open_as(struct fake_world *world, unsigned layout, size_t count, bool wal_dir)
 {
 	scoped(buf) struct buf initial = BUF_INIT(500);
 	size_t size = FAKE_NODES_MAX * sizeof(struct fake_machine);
@@ -120,9 +151,14 @@ void fake_world_open(struct fake_world *world, size_t count, bool wal_dir)
 		abort();
 	world->cluster.arena = arena_new();
 	world->cluster.name = "test";
-	world->cluster.count = count;
-	for (size_t i = 0; i < count; i++)
-		make_member(world, i, wal_dir);
+	world->cluster.other_count = layout & FAKE_SPLIT ? count / 2 : 0;
+	world->cluster.count = count - world->cluster.other_count;
+	for (size_t i = 0; i < world->cluster.count; i++)
+		make_member(world, i, layout & FAKE_UNITS, wal_dir);
+	for (size_t i = 0; i < world->cluster.other_count; i++)
+		world->cluster.others[i] =
+			(struct host){ .name = arena_printf(world->cluster.arena, "api-%zu", i + 1),
+				       .address = "127.0.0.1" };
 	if (cluster_write_initial(&world->cluster, &initial, &err))
 		abort();
 	snprintf(world->initial, sizeof(world->initial), "%s", buf_str(&initial));
@@ -188,8 +224,10 @@ bool fake_world_serves(struct fake_world *world, const char *token)
 	for (size_t i = 0; i < world->count; i++) {
 		fake_tick(&world->nodes[i]);
 		const struct fake_machine *machine = &world->machines[i];
-		if (!machine->etcd_pid || !machine->api_pid ||
-		    strcmp(machine->etcd_data, token) != 0 || strcmp(machine->api_data, token) != 0)
+		if ((world->nodes[i].member &&
+		     (!machine->etcd_pid || strcmp(machine->etcd_data, token) != 0)) ||
+		    (world->nodes[i].has_api &&
+		     (!machine->api_pid || strcmp(machine->api_data, token) != 0)))
 			return false;
 	}
 	return true;

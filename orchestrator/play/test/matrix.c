@@ -44,7 +44,11 @@ static size_t refuser_of(const struct stage *stage)
 {
 	const struct playbook *book = &stage->book;
 
-	return book->steps[book->commit - 1].on == ON_FIRST ? 0 : stage->matrix->nodes - 1;
+	size_t node = stage->matrix->nodes - 1;
+
+	while (!step_runs_on(&book->steps[book->commit - 1], &stage->world.ctx, node))
+		node--;
+	return node;
 }
 
 /*
@@ -57,7 +61,8 @@ static bool has_faults(const struct stage *stage, size_t node)
 
 	if (getenv("LONG"))
 		return true;
-	return nodes == FAKE_NODES_MAX ? node == nodes / 2 : node == 0 || node == nodes - 1;
+	return nodes == FAKE_NODES_MAX && !stage->matrix->layout ? node == nodes / 2
+								 : node == 0 || node == nodes - 1;
 }
 
 /* common: what all cases of the matrix have. */
@@ -142,11 +147,11 @@ static size_t count_without(const struct stage *stage)
 
 	for (size_t i = 0; i < (matrix->undo ? book->commit : book->count); i++) {
 		const struct step *step = &book->steps[i];
-		size_t nodes = step->on == ON_FIRST ? 1 : matrix->nodes;
 		size_t slot = i + (matrix->undo ? (size_t)SLOT_UNDO : (size_t)SLOT_STEP);
 		const struct verb *verb = matrix->undo ? step->undo : step->verb;
-		for (size_t node = 0; node < nodes; node++) {
-			if (!verb || !has_faults(stage, node) || has_case(stage, slot, node))
+		for (size_t node = 0; node < matrix->nodes; node++) {
+			if (!verb || !step_runs_on(step, &stage->world.ctx, node) ||
+			    !has_faults(stage, node) || has_case(stage, slot, node))
 				continue;
 			fprintf(stderr, "%s, %zu nodes: %s%s on node %zu has no case\n", book->name,
 				matrix->nodes, matrix->undo ? "undo of " : "", step->verb->name,
@@ -213,11 +218,11 @@ static void must_play(struct stage *stage, const char *playbook, const char *tok
 static void stage_open(struct stage *stage, const struct matrix *matrix)
 {
 	*stage = (struct stage){ .matrix = matrix, .arena = arena_new() };
-	fake_world_open(&stage->world, matrix->nodes, matrix->wal_dir);
+	fake_world_open_as(&stage->world, matrix->layout, matrix->nodes, matrix->wal_dir);
 	if (matrix->survivor)
 		fake_world_survivor(&stage->world);
 	stage->world.alarm = matrix->alarm;
-	for (size_t i = 0; i < matrix->nodes && matrix->alarm; i++)
+	for (size_t i = 0; i < stage->world.cluster.count && matrix->alarm; i++)
 		stage->world.cluster.members[i].quota = QUOTA;
 	matrix_book(stage->arena, matrix->playbook, &stage->book);
 	bool drill = matrix_is_drill(stage->matrix->playbook);
@@ -293,7 +298,9 @@ static size_t play_all(struct stage *plan, struct tally *out)
 static void print_matrix(const struct matrix *m, size_t count, const struct tally *tally,
 			 size_t failed)
 {
-	printf("%s%s%s%s%s%s%s, %zu node%s: %zu cases, stride %zu", m->playbook,
+	printf("%s%s%s%s%s%s%s%s%s, %zu node%s: %zu cases, stride %zu", m->playbook,
+	       m->layout & FAKE_UNITS ? " of units" : "",
+	       m->layout & FAKE_SPLIT ? " with split roles" : "",
 	       m->wal_dir ? " with a WAL folder" : "", m->survivor ? " on one of three" : "",
 	       m->alarm ? " with an alarm" : "", m->undo ? ", undo" : "",
 	       m->taken ? ", taken over" : "", m->journal ? ", journal's disk full" : "", m->nodes,

@@ -12,7 +12,8 @@
 struct matrix {
 	const char *playbook;
 	size_t nodes;
-	bool wal_dir; /* a WAL folder of its own */
+	unsigned layout; /* see enum fake_layout */
+	bool wal_dir;    /* a WAL folder of its own */
 	bool undo; /* the last step before the commit is refused, and the faults are in the undo */
 	bool survivor; /* its one node is what is left of three */
 	bool alarm;    /* the snapshot has a NOSPACE alarm */

@@ -1,6 +1,7 @@
 /*
  * matrix_all: see matrix.h: which matrices a playbook has.
  */
+#include "fake_node.h"
 #include "matrix.h"
 
 #include <stdio.h>
@@ -29,6 +30,32 @@ size_t matrix_play_all(const char *playbook, const struct matrix_strides *stride
 		  .again = 4 * AGAIN },
 		{ .nodes = 3, .undo = true, .stride = strides->undo, .again = AGAIN },
 		{ .nodes = 5, .undo = true, .stride = strides->five, .again = AGAIN * AGAIN },
+		/* the other driver, and hosts that have one role: of five, three are members */
+		{ .nodes = 1,
+		  .layout = FAKE_UNITS,
+		  .stride = strides->few,
+		  .again = AGAIN,
+		  .alarm = restore },
+		{ .nodes = 2,
+		  .layout = FAKE_UNITS | FAKE_SPLIT,
+		  .undo = true,
+		  .stride = strides->few,
+		  .again = AGAIN },
+		{ .nodes = 2,
+		  .layout = FAKE_SPLIT,
+		  .stride = strides->three,
+		  .again = AGAIN,
+		  .alarm = restore },
+		{ .nodes = 5,
+		  .layout = FAKE_UNITS | FAKE_SPLIT,
+		  .stride = strides->five,
+		  .again = AGAIN * AGAIN,
+		  .alarm = restore },
+		{ .nodes = 5,
+		  .layout = FAKE_SPLIT,
+		  .undo = true,
+		  .stride = strides->five,
+		  .again = AGAIN * AGAIN },
 		{ .nodes = 1, .taken = true, .stride = 1 },
 		{ .nodes = 3, .taken = true, .stride = 100 },
 		{ .nodes = 1, .journal = true, .stride = 1 },
@@ -38,7 +65,8 @@ size_t matrix_play_all(const char *playbook, const struct matrix_strides *stride
 
 	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
 		struct matrix matrix = all[i];
-		if ((alone && matrix.nodes > 1) || !matrix_is_wanted(matrix.nodes))
+		if ((alone && matrix.nodes > (matrix.layout & FAKE_SPLIT ? 2u : 1u)) ||
+		    !matrix_is_wanted(matrix.nodes))
 			continue;
 		matrix.playbook = playbook;
 		failed += matrix_play(&matrix, &cases);

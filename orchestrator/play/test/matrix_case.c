@@ -97,7 +97,7 @@ static bool kept_is_there(const struct stage *stage)
 		scoped(mem) char *state =
 			mem_printf("%s/etc/kubernetes/etcd-backup/" FAKE_RUN "/state.json",
 				   stage->world.nodes[i].root);
-		if (!fake_exists(db) || !fake_exists(state))
+		if ((stage->world.nodes[i].member && !fake_exists(db)) || !fake_exists(state))
 			return false;
 	}
 	return true;
@@ -175,7 +175,7 @@ static bool any_missing(struct fake_world *world)
 {
 	bool any = false;
 
-	for (size_t i = 0; i < world->count; i++) {
+	for (size_t i = 0; i < world->cluster.count; i++) {
 		struct err err = ERR_INIT;
 		bool missing = true;
 		if (snapshot_missing(&world->fleet_nodes[i], &world->ctx, deadline_in(SHORT_MS),

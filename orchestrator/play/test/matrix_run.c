@@ -43,13 +43,7 @@ void matrix_book(struct arena *arena, const char *name, struct playbook *book)
 static void reset_play_nodes(struct fake_world *world)
 {
 	for (size_t i = 0; i < world->count; i++)
-		world->play_nodes[i] = (struct play_node){
-			.member = &world->cluster.members[i],
-			.api = fake_api,
-			.has_api = true,
-			.expected_member = member_id(&world->cluster.members[i], world->ctx.token),
-			.expected_cluster = cluster_id(&world->cluster, world->ctx.token),
-		};
+		world->play_nodes[i] = fake_play_node(world, i);
 }
 
 /* Each process has its own. */
@@ -69,6 +63,7 @@ void matrix_context(struct fake_world *world, const struct playbook *book)
 								: CLEAN_RUN;
 
 	*ctx = (struct play_ctx){ .cluster = &world->cluster,
+				  .found = &world->cluster,
 				  .nodes = world->play_nodes,
 				  .operator= "test",
 				  .initial_cluster = world->initial,
@@ -331,6 +326,7 @@ int matrix_find(struct fake_world *world, const struct playbook *book, const cha
 
 	*out = (struct found){ .known = false };
 	world->ctx = (struct play_ctx){ .cluster = &world->cluster,
+					.found = &world->cluster,
 					.nodes = world->play_nodes,
 					.operator= "test",
 					.initial_cluster = world->initial,
@@ -348,7 +344,7 @@ int matrix_find(struct fake_world *world, const struct playbook *book, const cha
 		out->phases[i] = state->phase;
 		out->committed |= state->phase == PHASE_API_STARTED;
 		noted |= state->committed;
-		unknown |= !state->found;
+		unknown |= !state->found && world->nodes[i].member;
 		if (state->found && !out->known)
 			context_from_state(world, book, state);
 		out->known |= state->found;

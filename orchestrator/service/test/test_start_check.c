@@ -7,9 +7,9 @@
 #include "base/mem.h"
 #include "base/test/check.h"
 #include "node/test/node_dir.h"
+#include "service/start_check.h"
 #include "verbs/paths.h"
 #include "verbs/pod_log.h"
-#include "service/start_check.h"
 
 #include <stdlib.h>
 #include <unistd.h>

@@ -6,6 +6,7 @@
 #include "verbs/drill/systemd_unit.h"
 #include "verbs/drill/verb_drill_local.h"
 #include "verbs/paths.h"
+#include "verbs/probe_own_process.h"
 
 #include <string.h>
 
@@ -47,6 +48,7 @@ static int drill_member(struct arena *arena, struct member *m, const struct play
 			struct err *err)
 {
 	const char *scheme = is_tls(m->peer_url) ? "https" : "http";
+	const char *client_url = m->client_url, *listen_peer = m->listen_peer;
 	bool is_address;
 	const bool v6 = strcmp(host_of(arena, m->listen_client, &is_address), "[::1]") == 0;
 	const char *peers =
@@ -59,7 +61,7 @@ static int drill_member(struct arena *arena, struct member *m, const struct play
 			       m->name, m->peer_url);
 	if (is_tls(m->peer_url) && (!m->peer_ca_file || !m->peer_cert_file || !m->peer_key_file))
 		return err_set(err, ERR_CONFIG,
-			       "%s: etcd's manifest does not name the peer TLS files", m->name);
+			       "%s: etcd's settings do not name the peer TLS files", m->name);
 	m->peer_url = arena_printf(arena, "%s://%s:%u", scheme, peers, drill->port + DRILL_PEERS);
 	m->listen_peer =
 		arena_printf(arena, "%s://%s:%u", scheme, listens, drill->port + DRILL_PEERS);
@@ -68,6 +70,18 @@ static int drill_member(struct arena *arena, struct member *m, const struct play
 			     v6 ? "[::1]" : "127.0.0.1", drill->port + DRILL_CLIENTS);
 	m->listen_client = m->client_url;
 	m->metrics_url = NULL;
+	m->quota = INT64_MAX; /* see etcd_flags(): nothing needs to be defragmented */
+	if (!drill->remote_api)
+		return 0;
+	/* as the live member, it serves the API server under a name that its certificate has */
+	const char *clients = host_of(arena, client_url, &is_address);
+	scheme = is_tls(client_url) ? "https" : "http";
+	m->client_url =
+		arena_printf(arena, "%s://%s:%u", scheme, clients, drill->port + DRILL_CLIENTS);
+	m->listen_client = is_address ? m->client_url
+				      : arena_printf(arena, "%s://%s:%u", scheme,
+						     host_of(arena, listen_peer, &is_address),
+						     drill->port + DRILL_CLIENTS);
 	return 0;
 }
 
@@ -164,7 +178,7 @@ bool drill_why_ended(struct node *node, const struct play_ctx *ctx, bool server,
 	if (ctx->drill->local)
 		return verb_drill_local_died(ctx, err);
 	/* check etcd first: the API server exits when etcd does */
-	for (size_t i = 0; i < (server ? 2 : 1); i++) {
+	for (size_t i = !play_node(ctx, node)->member; i < (server ? 2 : 1); i++) {
 		struct err ignored = ERR_INIT;
 		struct pids pids;
 		if (systemd_unit_probe(node, ctx, programs[i], deadline_in(LOOK_MS), &pids,
@@ -176,4 +190,37 @@ bool drill_why_ended(struct node *node, const struct play_ctx *ctx, bool server,
 		}
 	}
 	return false;
+}
+
+static int set_not_running(const struct play_ctx *ctx, const struct play_node *self,
+			   const char *name, struct err *err)
+{
+	bool etcd = strcmp(name, "etcd") == 0;
+	scoped(mem) char *proof =
+		etcd ? mem_printf("has %s/member/snap/db open", self->member->data_dir)
+		     : mem_printf("listens on port %u", self->api.port);
+
+	err_set(err, ERR_REMOTE,
+		"%s is not running here, so its binary cannot be copied: no process of that name "
+		"in the host network %s",
+		name, proof);
+	return etcd ? -1
+		    : err_hint(err, "retry when the API server is running, or %s",
+			       ctx->drill->alone ? "choose another node with --node"
+						 : "skip it with --api=false");
+}
+
+int own_program_fetch(struct node *node, const struct play_ctx *ctx, const char *name,
+		      const char *path, uint64_t deadline, struct err *err)
+{
+	scoped(mem) char *to = path_run(ctx, path);
+	struct pids pids;
+
+	if (probe_own_process(node, ctx, name, deadline, &pids, err))
+		return -1;
+	if (!pids.count)
+		return set_not_running(ctx, play_node(ctx, node), name, err);
+	/* /proc/PID/exe leads to the file itself, also in a container */
+	scoped(mem) char *exe = mem_printf("/proc/%s/exe", pids.list[0]);
+	return node_run(node, argv("install", "-m", "0700", exe, to), deadline, NULL, err);
 }

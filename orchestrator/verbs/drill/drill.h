@@ -32,8 +32,9 @@ struct play_drill {
 	unsigned port; /* the first port; a node uses three, a local member two */
 	bool local;    /* drill --local: all members are on this machine, see verb_drill_local.h */
 	bool alone;    /* a browse: one member, whose port for peers is on loopback, too */
-	bool api;      /* with an API server, on the first node */
-	uint32_t hash; /* HashKV of the snapshot at its newest revision */
+	bool api;      /* with an API server, on the first host that has one */
+	bool remote_api;  /* that node has no member: members listen for clients on the network */
+	uint32_t hash;    /* HashKV of the snapshot at its newest revision */
 	uint64_t limit_s; /* seconds until the node kills the drill, even if we are gone */
 	const char *etcd; /* local path of an etcd binary; NULL: copy the running etcd's */
 	/* for the API server: its only client certificate, and the objects it must serve */
@@ -120,3 +121,10 @@ uint64_t drill_forecast_api_down(const struct drill_measured *measured);
  * leaves err alone if they are running or the node cannot tell.
  */
 bool drill_why_ended(struct node *node, const struct play_ctx *ctx, bool server, struct err *err);
+
+/*
+ * Copies the binary of the process that probe_own_process finds for `name` to `path` in the run's
+ * folder.  -1: REMOTE (no such process), SSH.
+ */
+int own_program_fetch(struct node *node, const struct play_ctx *ctx, const char *name,
+		      const char *path, uint64_t deadline, struct err *err);

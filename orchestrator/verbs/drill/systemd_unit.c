@@ -2,8 +2,8 @@
 
 #include "base/log.h"
 #include "base/mem.h"
-#include "verbs/paths.h"
 #include "node/scripts.h"
+#include "verbs/paths.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -76,6 +76,8 @@ static int start_by_systemd(struct node *node, const struct play_ctx *ctx,
 		mem_printf("MemoryMax=%llu", (unsigned long long)unit->memory_max);
 	scoped(mem) char *limit =
 		mem_printf("RuntimeMaxSec=%llu", (unsigned long long)unit->limit_s);
+	scoped(mem) char *allow = mem_printf("IPAddressAllow=localhost%s%s", unit->peer ? " " : "",
+					     unit->peer ? unit->peer : "");
 	struct args args = { .count = 0 };
 	bool unified;
 
@@ -85,7 +87,7 @@ static int start_by_systemd(struct node *node, const struct play_ctx *ctx,
 	if (unified)
 		add_args(&args, argv("--slice=-.slice", "-p", "CPUWeight=20"));
 	if (unified && unit->loopback)
-		add_args(&args, argv("-p", "IPAddressDeny=any", "-p", "IPAddressAllow=localhost"));
+		add_args(&args, argv("-p", "IPAddressDeny=any", "-p", allow));
 	add_args(&args, argv(as, "-p", memory, "-p", limit));
 	add_program(&args, unit, node, path, log);
 	return node_try(node, args.list, deadline, NULL, status, err);

@@ -13,6 +13,7 @@ struct systemd_unit {
 	uint64_t memory_max;     /* bytes */
 	uint64_t limit_s;        /* seconds until it is killed */
 	bool loopback;           /* allow only loopback traffic (needs cgroup v2) */
+	const char *peer;        /* and with this IP address; may be NULL */
 };
 
 enum { UNIT_ARGS_MAX = 40 };

@@ -23,6 +23,11 @@ enum { MEMINFO_MAX = 64 * 1024, HELP_MAX = 64 * 1024 };
 
 static const uint64_t MIB = 1024 * 1024;
 
+static bool runs_api(const struct node *node, const struct play_ctx *ctx)
+{
+	return ctx->drill->api && node->index == play_first(ctx, ROLE_APISERVER);
+}
+
 static int check_memory(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			struct err *err)
 {
@@ -39,8 +44,8 @@ static int check_memory(struct node *node, const struct play_ctx *ctx, uint64_t 
 	if (parse_uint(digits, UINT64_MAX / 1024, &kib))
 		return err_set(err, ERR_REMOTE, "/proc/meminfo has no MemAvailable");
 	drill->memory_free = kib * 1024;
-	drill->memory_need = drill_etcd_memory(ctx->db_size);
-	if (ctx->drill->api && node->index == 0)
+	drill->memory_need = play_node(ctx, node)->member ? drill_etcd_memory(ctx->db_size) : 0;
+	if (runs_api(node, ctx))
 		drill->memory_need += drill_api_memory(ctx->db_size);
 	if (drill->memory_free >= drill->memory_need)
 		return 0;
@@ -58,7 +63,7 @@ static int check_ports(struct node *node, const struct play_ctx *ctx, uint64_t d
 	const unsigned base =
 		ctx->drill->port + (ctx->drill->local ? 2 * (unsigned)node->index : 0);
 	const unsigned wanted[] = { base + DRILL_CLIENTS, base + DRILL_PEERS,
-				    ctx->drill->api && node->index == 0 ? base + DRILL_API : 0, 0 };
+				    runs_api(node, ctx) ? base + DRILL_API : 0, 0 };
 	unsigned port = ctx->drill->local ? verb_drill_local_busy_port(wanted) : 0;
 
 	if (!ctx->drill->local && probe_listening(node, NULL, wanted, deadline, &port, err))
@@ -75,12 +80,13 @@ static int check_disk_margin(struct node *node, const struct play_ctx *ctx, uint
 			     struct err *err)
 {
 	const struct play_node *self = play_node(ctx, node);
-	uint64_t need = drill_program_space(ctx->drill->api && node->index == 0), avail;
+	uint64_t need = drill_program_space(runs_api(node, ctx)), avail;
 
 	if (!probe_space(node, RUNS, need, deadline, &avail, err) &&
 	    !probe_margin(node, RUNS, avail, need, deadline, err) &&
-	    !probe_margin(node, self->member->data_dir, self->free_bytes, self->need_bytes,
-			  deadline, err))
+	    /* the programs usually land on the same file system as the data */
+	    (!self->member || !probe_margin(node, self->member->data_dir, self->free_bytes,
+					    self->need_bytes + need, deadline, err)))
 		return 0;
 	return ctx->drill->alone && err->cause == CAUSE_NO_SPACE
 		       ? err_hint(err,
@@ -215,6 +221,19 @@ int verb_start_drill(struct node *node, const struct play_ctx *ctx, uint64_t dea
 	return 0;
 }
 
+static bool drill_gave_up(struct node *node, const struct play_ctx *ctx, uint64_t *next_look,
+			  struct err *err)
+{
+	(void)next_look;
+	return drill_why_ended(node, ctx, false, err);
+}
+
+int verb_wait_drill(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		    struct err *err)
+{
+	return wait_member(node, ctx, member_has_snapshot, drill_gave_up, deadline, err);
+}
+
 int verb_stop_drill(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		    struct err *err)
 {
@@ -237,7 +256,7 @@ static int compare_with_snapshot(const struct play_node *self, const struct play
 	return 0;
 }
 
-/* wait-etcd has seen that ids, voters and alarms are right, and HashKV the same on all. */
+/* wait-drill has seen that ids, voters and alarms are right, and HashKV the same on all. */
 int verb_prove_drill(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		     struct err *err)
 {

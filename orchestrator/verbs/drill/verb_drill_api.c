@@ -4,6 +4,7 @@
  * our certificate.
  */
 #include "base/mem.h"
+#include "base/text.h"
 #include "kube/api_resources.h"
 #include "kube/apiserver_flags.h"
 #include "verbs/drill/drill.h"
@@ -47,14 +48,19 @@ static int start_server(struct node *node, const struct play_ctx *ctx, uint64_t 
 	const struct play_node *self = play_node(ctx, node);
 	scoped(arena) struct arena *arena = arena_new();
 	scoped(mem) char *folder = path_run(ctx, DRILL_API_FOLDER);
-	const struct apiserver_scratch scratch = { self->member->client_url, folder,
+	const struct member *member = self->member ? self->member : &ctx->cluster->members[0];
+	scoped(mem) char *peer = self->member ? NULL : url_host(member->listen_client);
+	const struct apiserver_scratch scratch = { member->client_url, folder,
 						   ctx->drill->port + DRILL_API };
 	const char *flags[APISERVER_FLAGS_MAX];
 	const struct systemd_unit unit = { .program = DRILL_SERVER,
 					   .argv = flags,
 					   .memory_max = 2 * drill_api_memory(ctx->db_size),
 					   .limit_s = ctx->drill->limit_s,
-					   .loopback = true };
+					   /* a name would have to be looked up */
+					   .loopback = !peer || text_same(member->client_url,
+									  member->listen_client),
+					   .peer = peer };
 
 	return apiserver_flags(arena, &self->api, &scratch, flags, err)
 		       ? systemd_unit_start(node, ctx, &unit, deadline, err)

@@ -112,7 +112,7 @@ static int drop_member(struct node *node, const struct play_ctx *ctx, uint64_t d
 	return 0;
 }
 
-/* Returns at once: wait-etcd does the waiting. */
+/* Returns at once: wait-drill does the waiting. */
 static int start_etcd(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		      struct err *err)
 {
@@ -189,10 +189,9 @@ static const struct verb own_verbs[] = {
 const struct verb *verb_drill_local(const char *name)
 {
 	/* These need a control-plane node.  Every other verb also runs on this machine. */
-	static const char *const skipped[] = {
-		"check-nodes",  "check-start",     "lock-nodes",
-		"put-snapshot", "start-drill-api", "read-drill-api"
-	};
+	static const char *const skipped[] = { "check-nodes",   "check-build",  "check-start",
+					       "lock-nodes",    "put-snapshot", "start-drill-api",
+					       "read-drill-api" };
 
 	for (size_t i = 0; i < sizeof(own_verbs) / sizeof(own_verbs[0]); i++)
 		if (strcmp(own_verbs[i].name, name) == 0)

@@ -1,0 +1,221 @@
+/*
+ * systemd: the driver for an etcd that is a unit.  For the length of a run the unit has a drop-in,
+ * with a condition: it does not start while the file HELD is in the run's folder.  So neither
+ * Restart= nor a reboot, a timer or an installer starts it over half-swapped data.  Without that
+ * file the drop-in does nothing.  The unit's own files are never touched.
+ */
+#include "base/clock.h"
+#include "base/mem.h"
+#include "node/scripts.h"
+#include "service/service.h"
+#include "service/unit.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* In the run's folder. */
+#define HELD "parked/etcd.unit"
+#define GUARDED "unit-guarded"   /* the drop-in may exist */
+#define WAS_DOWN "unit-was-down" /* systemd did not run it before the run */
+
+static char *drop_in_folder(const struct service *s)
+{
+	return mem_printf("/etc/systemd/system/%s.d", s->member->unit);
+}
+
+/* Its name sorts last: an empty ConditionPathExists= in a later file would cancel it. */
+static char *drop_in(const struct service *s)
+{
+	return mem_printf("/etc/systemd/system/%s.d/zz-etcd-backup-%s.conf", s->member->unit,
+			  s->run);
+}
+
+static int has_file(const struct service *s, const char *name, uint64_t deadline, bool *there,
+		    struct err *err)
+{
+	scoped(mem) char *path = service_path(s->run, name);
+
+	return node_exists(s->node, path, deadline, there, err);
+}
+
+static int make_file(const struct service *s, const char *name, uint64_t deadline, struct err *err)
+{
+	scoped(mem) char *path = service_path(s->run, name);
+
+	if (node_run(s->node, argv("install", "-m", "0600", "/dev/null", path), deadline, NULL,
+		     err))
+		return -1;
+	*strrchr(path, '/') = '\0';
+	return node_run(s->node, argv("sync", "-d", path), deadline, NULL, err);
+}
+
+static int check_unit(const struct service *s, uint64_t deadline, struct err *err)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	struct unit unit;
+	bool ours;
+
+	if (unit_read(s->node, s->member->unit, arena, deadline, &unit, err) ||
+	    has_file(s, GUARDED, deadline, &ours, err)) {
+		err->code = err->code == ERR_CONFIG ? ERR_UNSAFE : err->code;
+		return -1;
+	}
+	if (unit.unfit.code)
+		return *err = unit.unfit, -1;
+	if (!unit.needs_reload || ours)
+		return 0;
+	err_set(err, ERR_UNSAFE, "the files of %s have changed, and systemd has not read them yet",
+		unit.name);
+	return err_hint(err, "on that host: systemctl daemon-reload");
+}
+
+static int read_settings(const struct service *s, struct arena *arena, uint64_t deadline,
+			 struct settings *out, struct err *err)
+{
+	struct unit unit;
+
+	if (unit_read(s->node, s->member->unit, arena, deadline, &unit, err))
+		return -1;
+	*out = unit.settings;
+	return 0;
+}
+
+/* A unit that waits for its next restart is "activating". */
+static int note_if_down(const struct service *s, uint64_t deadline, struct err *err)
+{
+	scoped(buf) struct buf state = BUF_INIT(256);
+	scoped(mem) char *path = service_path(s->run, WAS_DOWN);
+	int ignored;
+
+	if (node_try(s->node, argv("systemctl", "is-active", "--", s->member->unit), deadline,
+		     &state, &ignored, err))
+		return -1;
+	if (!strcmp(buf_str(&state), "inactive\n") || !strcmp(buf_str(&state), "failed\n"))
+		return make_file(s, WAS_DOWN, deadline, err);
+	return node_run(s->node, argv("rm", "-f", path), deadline, NULL, err);
+}
+
+static int prepare(const struct service *s, uint64_t deadline, struct err *err)
+{
+	scoped(mem) char *folder = drop_in_folder(s), *path = drop_in(s);
+	scoped(mem) char *text = mem_printf("# kubectl etcd-backup removes this when run %s ends.\n"
+					    "[Unit]\nConditionPathExists=!" RUNS "/%s/" HELD "\n",
+					    s->run, s->run);
+	bool guarded, has_folder;
+
+	if (has_file(s, GUARDED, deadline, &guarded, err) ||
+	    (!guarded &&
+	     (note_if_down(s, deadline, err) || make_file(s, GUARDED, deadline, err))) ||
+	    node_exists(s->node, folder, deadline, &has_folder, err) ||
+	    (!has_folder &&
+	     node_run(s->node, argv("install", "-d", "-m", "0755", folder), deadline, NULL, err)) ||
+	    node_write(s->node, text, strlen(text), path, 0644, deadline, err) ||
+	    node_run(s->node, argv("sync", "-d", folder, "/etc/systemd/system"), deadline, NULL,
+		     err))
+		return -1;
+	return node_run(s->node, argv("systemctl", "daemon-reload"), deadline, NULL, err);
+}
+
+/* Units that require etcd's would stop with it, and nobody would start them again. */
+static int stop(const struct service *s, uint64_t deadline, struct err *err)
+{
+	if (make_file(s, HELD, deadline, err) ||
+	    node_run(s->node,
+		     argv("systemctl", "stop", "--no-block", "--job-mode=ignore-dependencies", "--",
+			  s->member->unit),
+		     deadline, NULL, err))
+		return -1;
+	s->memory->stopped_at = s->memory->stopped_at ? s->memory->stopped_at : now_ms();
+	return 0;
+}
+
+static int is_held(const struct service *s, uint64_t deadline, bool *held, struct err *err)
+{
+	return has_file(s, HELD, deadline, held, err);
+}
+
+/* With Type=notify, systemctl would wait for a quorum.  A unit that failed too often needs a reset. */
+static int start(const struct service *s, uint64_t deadline, struct err *err)
+{
+	scoped(mem) char *held = service_path(s->run, HELD),
+			 *parked = service_path(s->run, "parked");
+	const char *unit = s->member->unit;
+	bool guarded = true, was_down = false;
+	int ignored;
+
+	if (s->undoing && (has_file(s, GUARDED, deadline, &guarded, err) ||
+			   has_file(s, WAS_DOWN, deadline, &was_down, err)))
+		return -1;
+	if (!guarded) /* this run has not stopped it */
+		return 0;
+	if (node_run(s->node, argv("rm", "-f", held), deadline, NULL, err) ||
+	    node_run(s->node, argv("sync", "-d", parked), deadline, NULL, err) ||
+	    node_try(s->node, argv("systemctl", "reset-failed", "--", unit), deadline, NULL,
+		     &ignored, err))
+		return -1;
+	return was_down ? 0
+			: node_run(s->node, argv("systemctl", "start", "--no-block", "--", unit),
+				   deadline, NULL, err);
+}
+
+static int finish(const struct service *s, uint64_t deadline, struct err *err)
+{
+	scoped(mem) char *folder = drop_in_folder(s), *path = drop_in(s);
+	scoped(mem) char *draft = mem_printf("%s/.%s.new", folder, strrchr(path, '/') + 1);
+	scoped(mem) char *mark = service_path(s->run, GUARDED);
+	bool guarded;
+	int ignored;
+
+	if (node_exists(s->node, mark, deadline, &guarded, err))
+		return -1;
+	if (!guarded)
+		return 0;
+	if (node_run(s->node, argv("rm", "-f", path, draft), deadline, NULL, err) ||
+	    node_try(s->node, argv("rmdir", folder), deadline, NULL, &ignored, err) ||
+	    node_run(s->node, argv("systemctl", "daemon-reload"), deadline, NULL, err))
+		return -1;
+	return node_run(s->node, argv("rm", "-f", mark), deadline, NULL, err);
+}
+
+static int read_end(const struct service *s, const char *since, uint64_t deadline, struct buf *out,
+		    struct err *err)
+{
+	scoped(buf) struct buf text = BUF_INIT(out->max);
+	char *line;
+
+	if (node_run(s->node, argv(SH(unit_log), s->member->unit, since ? since : ""), deadline,
+		     &text, err))
+		return -1;
+	const unsigned long ends = strtoul(buf_str(&text), &line, 10);
+	if (ends)
+		buf_addf(out, "%lu%s", ends - 1, line);
+	return 0;
+}
+
+static char *log_place(const struct service *s)
+{
+	return mem_printf("journalctl -u %s", s->member->unit);
+}
+
+static int lend_tools(const struct service *s, uint64_t deadline, char **root, struct err *err)
+{
+	const char *program = s->member->program, *slash = strrchr(program, '/');
+
+	(void)deadline;
+	(void)err;
+	*root = mem_printf("%.*s", slash ? (int)(slash - program) : 0, program);
+	return 0;
+}
+
+const struct service_driver systemd_driver = {
+	.checks = { { "unit", check_unit } },
+	.settings = read_settings,
+	.prepare = prepare,
+	.stop = stop,
+	.is_held = is_held,
+	.start = start,
+	.finish = finish,
+	.read_end = read_end,
+	.log_place = log_place,
+	.lend_tools = lend_tools,
+};

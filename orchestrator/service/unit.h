@@ -1,0 +1,38 @@
+/*
+ * unit: what a systemd unit starts etcd with.  Nothing here changes the host.  An environment may
+ * hold secrets: no error quotes it.
+ */
+#pragma once
+
+#include "etcd/settings.h"
+#include "node/node.h"
+
+struct unit {
+	const char *name;    /* "etcd.service", also if it was asked for by an alias */
+	const char *program; /* of ExecStart */
+	const char *user;    /* NULL: root */
+	bool runs;           /* it has a main process */
+	bool needs_reload;   /* its files have changed since systemd read them */
+	/*
+	 * Those of its next start: from ExecStart, Environment, EnvironmentFile and --config-file.  If
+	 * the unit does not tell them: those of its main process, if that is etcd.
+	 */
+	struct settings settings;
+	struct err unfit; /* why a run cannot stop and start it, with a hint; code NONE: it can */
+};
+
+/* Strings are in the arena.  -1: CONFIG (no such unit; an unreadable --config-file), as node_run. */
+int unit_read(struct node *node, const char *name, struct arena *arena, uint64_t deadline,
+	      struct unit *out, struct err *err);
+
+/*
+ * Looks for the unit of the cluster's member among those of the host, and fills in *member.  port:
+ * on which it serves clients; 0: not known.  known: a unit that has run it before; or NULL.
+ * member->unit stays NULL if there is none.  -1: CONFIG (its settings are not known; there are
+ * several), or as node_run.
+ */
+int unit_find_member(struct node *node, unsigned port, const char *known, struct arena *arena,
+		     uint64_t deadline, struct member *member, struct err *err);
+
+/* Adds the variables of an EnvironmentFile's text, in the syntax of systemd.exec(5). */
+void unit_add_variables(struct settings *settings, const char *text);

@@ -1,0 +1,72 @@
+/* rejoin: the part of missing_members.h that says how a node becomes a member again. */
+#include "base/mem.h"
+#include "plugin/restore/missing_members.h"
+
+#include <string.h>
+
+/*
+ * Whether the name is safe in a shell command.  A member that was never started has its URL in
+ * place of a name, and no node.
+ */
+static bool is_node_name(const char *name)
+{
+	return *name && !name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789.-")];
+}
+
+const char *rejoin_reset(const struct cluster *cluster, struct arena *arena)
+{
+	const struct member *m = &cluster->members[0]; /* kubeadm gives all the same folders */
+
+	return arena_printf(arena, "%s%s; rm -rf %s%s%s /etc/kubernetes/etcd-backup",
+			    m->unit ? "systemctl disable --now "
+				    : "kubeadm reset -f --skip-phases ",
+			    m->unit ? m->unit : "remove-etcd-member", m->data_dir,
+			    m->wal_dir ? " " : "", m->wal_dir ? m->wal_dir : "");
+}
+
+const char *rejoin_steps(const struct left_out *left_out, const struct play_ctx *ctx,
+			 struct arena *arena)
+{
+	const char *first = NULL, *rest = NULL;
+
+	for (size_t i = 0; i < left_out->count; i++) {
+		const char *name = left_out->list[i].name;
+		if (!is_node_name(name))
+			continue;
+		if (first)
+			rest = arena_join_list(arena, rest, ", ", name);
+		else
+			first = name;
+	}
+	if (!first || ctx->is_clean_up || ctx->drill)
+		return NULL;
+	if (ctx->cluster->other_count || ctx->cluster->members[0].unit)
+		return arena_printf(
+			arena,
+			"Add %s%s%s again with the tool that has installed the cluster.  "
+			"First disable etcd there and empty its data dir: the old data must "
+			"not serve.",
+			first, rest ? ", " : "", rest ? rest : "");
+	return arena_printf(
+		arena,
+		"To make %s a member again:\n"
+		"  on %s, as root:\n"
+		"    %s\n"
+		"  on %s, as root:\n"
+		"    export KUBECONFIG=/etc/kubernetes/admin.conf pki=/etc/kubernetes/pki/etcd\n"
+		"    kubectl delete node %s\n"
+		/* not kubectl exec: after a restore, the API may lack etcd's pod for minutes */
+		"    etcdctl=\"/proc/$(pgrep -xo etcd)/root/usr/local/bin/etcdctl --cacert "
+		"$pki/ca.crt --cert $pki/server.crt --key $pki/server.key\"\n"
+		"    for id in $($etcdctl member list | grep ', %s, ' | cut -d , -f 1); do "
+		"$etcdctl "
+		"member remove $id; done\n"
+		"    key=$(kubeadm certs certificate-key)\n"
+		"    kubeadm init phase upload-certs --upload-certs --certificate-key $key\n"
+		"    kubeadm token create --print-join-command --certificate-key $key\n"
+		"  on %s, as root: the command that the last one printed%s%s%s",
+		first, first, rejoin_reset(ctx->cluster, arena), ctx->cluster->members[0].node,
+		first, first, first, rest ? "\nThen the same with " : "", rest ? rest : "",
+		rest ? ".  Switch on one node at a time: together they would serve the old data."
+		     : "");
+}

@@ -11,9 +11,10 @@
 
 enum { TEXT_MAX = 256 * 1024, UNITS_MAX = 16 };
 
-#define PROPERTIES                                                                  \
-	"Id,LoadState,MainPID,NeedDaemonReload,FragmentPath,ExecStart,Environment," \
-	"EnvironmentFiles,WorkingDirectory,User,RootDirectory,RootImage,DynamicUser,BoundBy"
+#define PROPERTIES                                                                            \
+	"Id,LoadState,MainPID,NeedDaemonReload,FragmentPath,ExecStart,Environment,"           \
+	"EnvironmentFiles,WorkingDirectory,User,RootDirectory,RootImage,DynamicUser,BoundBy," \
+	"DropInPaths"
 
 struct reading {
 	struct node *node;
@@ -40,6 +41,12 @@ static const char *property(const struct reading *r, const char *name)
 	const char *at = r->shown;
 
 	return next_property(r, &at, name);
+}
+
+static void add_file(const struct reading *r, const char *path)
+{
+	if (path)
+		tree_add(r->unit->files, tree_new_string(r->arena, path));
 }
 
 /* The first reason counts. */
@@ -107,6 +114,7 @@ static int read_environment(const struct reading *r, struct err *err)
 		int status;
 		if (node_try(r->node, argv("cat", "--", path), r->deadline, &text, &status, err))
 			return -1;
+		add_file(r, path);
 		if (!status)
 			s->source = path;
 		else if (!text_ends(file, "=yes)"))
@@ -220,6 +228,7 @@ static int read_config_file(const struct reading *r, struct err *err)
 		return -1;
 	if (!path)
 		return 0;
+	add_file(r, path);
 	s->source = path;
 	s->config =
 		status ? NULL : yaml_parse(r->arena, buf_str(&text), text.len, TEXT_MAX, &unquoted);
@@ -263,6 +272,7 @@ int unit_read(struct node *node, const char *name, struct arena *arena, uint64_t
 		.user = text_same(user, "root") ? NULL : user,
 		.runs = pid && !text_same(pid, "0"),
 		.needs_reload = text_same(property(&r, "NeedDaemonReload"), "yes"),
+		.files = tree_list(arena),
 		.settings = settings_new(arena, file ? file : name,
 					 directory ? directory + (*directory == '!') : "/"),
 	};
@@ -272,6 +282,9 @@ int unit_read(struct node *node, const char *name, struct arena *arena, uint64_t
 		return err_hint(err, "on that host: systemctl %s %s",
 				text_same(state, "masked") ? "unmask" : "status", name);
 	}
+	add_file(&r, file);
+	for (char *rest = arena_strdup(arena, property(&r, "DropInPaths")); rest;)
+		add_file(&r, strsep(&rest, " "));
 	if (read_environment(&r, err) || read_command(&r, err) ||
 	    (out->unfit.code && out->runs && read_process(&r, err)))
 		return -1;

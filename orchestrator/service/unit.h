@@ -18,7 +18,8 @@ struct unit {
 	 * the unit does not tell them: those of its main process, if that is etcd.
 	 */
 	struct settings settings;
-	struct err unfit; /* why a run cannot stop and start it, with a hint; code NONE: it can */
+	struct tree *files; /* list: its file and drop-ins, EnvironmentFiles and --config-file */
+	struct err unfit;   /* why a run cannot stop and start it, with a hint; code NONE: it can */
 };
 
 /* Strings are in the arena.  -1: CONFIG (no such unit; an unreadable --config-file), as node_run. */

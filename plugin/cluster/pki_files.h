@@ -1,6 +1,7 @@
 /*
  * pki_files: the control plane's own files, for `save --with-pki`: certificates and keys, static
- * pods, kubeconfigs, the encryption provider configuration, the settings of kubelet and kubeadm.
+ * pods, kubeconfigs, the encryption provider configuration, the settings of kubelet and kubeadm;
+ * etcd's certificates and the files of its unit, wherever they lie.
  * Without its keys a snapshot is often useless.  The files are only held in memory, which is wiped;
  * the caller must encrypt them before they leave this machine.
  */
@@ -22,11 +23,12 @@ void pki_files_init(struct pki_files *files);
 void pki_files_release(struct pki_files *files); /* a zeroed struct is allowed */
 
 /*
- * Reads the files of one node into its archive; runs on its worker.  -1: REMOTE also if there is no
- * /etc/kubernetes/pki, or the files have more than CONTROL_FILES_MAX bytes.
+ * Reads the files of one node into its archive; runs on its worker.  member: used if found->read.
+ * -1: REMOTE also if a host with an API server has no /etc/kubernetes/pki, or the files have more than
+ * CONTROL_FILES_MAX bytes; as unit_read.
  */
-int pki_files_read(struct node *node, const struct found_node *found, uint64_t deadline,
-		   struct pki_files *files, struct err *err);
+int pki_files_read(struct node *node, const struct found_node *found, const struct member *member,
+		   uint64_t deadline, struct pki_files *files, struct err *err);
 
 /*
  * Reads ClusterConfiguration from etcd, because the API server may be down.  prefix: see

@@ -43,7 +43,8 @@ static int read_node(struct node *node, void *arg, struct err *err)
 				  &extras->fingerprints[node->index], err))
 		return -1;
 	if (extras->with_pki && !extras->pki.left_out[node->index] &&
-	    pki_files_read(node, found, deadline_in(PKI_MS), &extras->pki, err))
+	    pki_files_read(node, found, &job->found->cluster.members[node->index],
+			   deadline_in(PKI_MS), &extras->pki, err))
 		return -1;
 	return extras->with_pki && node->index == job->chosen ? read_kubeadm(node, job, err) : 0;
 }

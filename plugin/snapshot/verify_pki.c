@@ -36,38 +36,28 @@ static int tolerant_end(struct sink *sink, struct err *err)
 
 struct pki_contents {
 	const struct cluster *cluster;
-	bool has_pki[CLUSTER_MEMBERS_MAX]; /* of that member's node */
+	bool has_files[CLUSTER_MEMBERS_MAX]; /* of that host */
 	size_t files;
 };
 
-/* The archive has files only of nodes that answered. */
-static bool was_read(const struct member *m)
-{
-	return m->node && m->data_dir;
-}
-
 static void note_file(void *arg, const char *path)
 {
-	static const char pki[] = "/etc/kubernetes/pki/";
 	struct pki_contents *c = arg;
 
 	c->files++;
-	for (size_t i = 0; i < c->cluster->count; i++) {
-		const char *node = c->cluster->members[i].node;
-		if (!was_read(&c->cluster->members[i]))
-			continue;
-		size_t len = strlen(node);
-		if (strncmp(path, node, len) == 0 && strncmp(path + len, pki, sizeof(pki) - 1) == 0)
-			c->has_pki[i] = true;
+	for (size_t i = 0; i < cluster_host_count(c->cluster); i++) {
+		const char *node = cluster_host(c->cluster, i).name;
+		const size_t len = node ? strlen(node) : 0;
+		c->has_files[i] |= len && strncmp(path, node, len) == 0 && path[len] == '/';
 	}
 }
 
+/* The archive has files only of hosts that answered.  The recipe tells that only of members. */
 static int check_contents(const struct pki_contents *c, struct err *err)
 {
 	for (size_t i = 0; i < c->cluster->count; i++)
-		if (!c->has_pki[i] && was_read(&c->cluster->members[i]))
-			return err_set(err, ERR_CORRUPT,
-				       "the archive has no files from /etc/kubernetes/pki of %s",
+		if (!c->has_files[i] && c->cluster->members[i].data_dir)
+			return err_set(err, ERR_CORRUPT, "the archive has no files of %s",
 				       c->cluster->members[i].node);
 	return 0;
 }
@@ -99,10 +89,11 @@ static int read_object(struct store *store, const char *name, struct sink *to, s
 static int check_pki(struct verification *v, struct store *store, const struct recipe *recipe,
 		     const struct snapshot_keys *keys, const char **result, struct err *err)
 {
+	const size_t hosts = cluster_host_count(&recipe->cluster);
 	const struct unseal_settings settings = {
 		.identities = keys->identities,
 		.passphrase = keys->passphrase,
-		.max = (recipe->cluster.count + 1) * (uint64_t)CONTROL_FILES_MAX,
+		.max = (hosts + 1) * (uint64_t)CONTROL_FILES_MAX,
 	};
 	struct pki_contents contents = { .cluster = &recipe->cluster };
 	struct tolerant_sink unpacker = { .sink = { .write = tolerant_write,
@@ -129,10 +120,10 @@ static int check_pki(struct verification *v, struct store *store, const struct r
 		return -1;
 	}
 	size_t nodes = 0;
-	for (size_t i = 0; i < recipe->cluster.count; i++)
-		nodes += was_read(&recipe->cluster.members[i]);
+	for (size_t i = 0; i < hosts; i++)
+		nodes += contents.has_files[i];
 	*result = arena_printf(v->arena, "%zu files from %s%zu nodes", contents.files,
-			       nodes == recipe->cluster.count ? "all " : "", nodes);
+			       nodes == hosts ? "all " : "", nodes);
 	return 0;
 }
 

@@ -8,7 +8,7 @@
 
 /*
  * Adds a check to v: the archive matches the recipe's size and SHA-256, decrypts, and has files
- * from /etc/kubernetes/pki of every node that was read.  Without a key it checks only size and
+ * of every member whose host was read.  Without a key it checks only size and
  * SHA-256, and says so.  Does nothing if the recipe has no archive.  -1: CORRUPT (also if the
  * archive is missing), CONFIG (no key matches), or the store's error.
  */

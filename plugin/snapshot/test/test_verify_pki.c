@@ -83,10 +83,7 @@ static void test_start(void)
 	CHECK_INT(shell(root,
 			"cd $1; for n in cp-1 cp-2; do mkdir -p $n/etc/kubernetes/pki; echo key > "
 			"$n/etc/kubernetes/pki/sa.key; echo conf > $n/etc/kubernetes/admin.conf; "
-			"done; "
-			"mkdir -p bare/cp-1/etc/kubernetes/pki bare/cp-2/etc/kubernetes; cp "
-			"cp-1/etc/kubernetes/pki/sa.key bare/cp-1/etc/kubernetes/pki; echo conf > "
-			"bare/cp-2/etc/kubernetes/pki.conf",
+			"done; mkdir -p etcd-1/etc; echo env > etcd-1/etc/etcd.env",
 			NULL, NULL),
 		  0);
 }
@@ -108,6 +105,24 @@ static void test_whole(void)
 	CHECK_INT(err.code, ERR_CONFIG);
 	CHECK_INT(verify_archive(&nothing, &ours, &said, &err), 0);
 	CHECK_STR(buf_str(&said), "");
+}
+
+static void test_split_roles(void)
+{
+	scoped(buf) struct buf archive = BUF_INIT(MAX), said = BUF_INIT(MAX);
+	struct err err;
+
+	CHECK_INT(shell(root, "tar -c --format=ustar -C $1 etcd-1 cp-1", NULL, &archive), 0);
+	struct recipe recipe = store_archive(&archive);
+	recipe.cluster = (struct cluster){ .members = { { .node = "etcd-1", .data_dir = "/d" } },
+					   .count = 1,
+					   .others = { { .name = "cp-1" }, { .name = "cp-2" } },
+					   .other_count = 1 };
+	CHECK_INT(verify_archive(&recipe, &ours, &said, &err), 0);
+	CHECK_HAS(buf_str(&said), "3 files from all 2 nodes");
+	recipe.cluster.other_count = 2; /* it was not read */
+	CHECK_INT(verify_archive(&recipe, &ours, &said, &err), 0);
+	CHECK_HAS(buf_str(&said), "3 files from 2 nodes");
 }
 
 static void check_damaged(const struct recipe *recipe, const struct age_identities *with,
@@ -151,9 +166,7 @@ static void test_contents(void)
 	static const struct {
 		const char *script, *words;
 	} cases[] = {
-		{ "tar -c --format=ustar -C $1 cp-1", "no files from /etc/kubernetes/pki of cp-2" },
-		{ "tar -c --format=ustar -C $1/bare cp-1 cp-2",
-		  "no files from /etc/kubernetes/pki of cp-2" },
+		{ "tar -c --format=ustar -C $1 cp-1", "no files of cp-2" },
 		{ "tar -c --format=ustar -C $1 cp-1 cp-2 | head -c 3000", "truncated" },
 		{ "printf not-a-tar", "truncated" },
 		{ "head -c 4096 /dev/zero | tr '\\0' x", "damaged" },
@@ -173,4 +186,5 @@ static void test_end(void)
 	CHECK_INT(shell(root, "rm -r $1", NULL, NULL), 0);
 }
 
-TESTS(TEST(test_start), TEST(test_whole), TEST(test_damaged), TEST(test_contents), TEST(test_end))
+TESTS(TEST(test_start), TEST(test_whole), TEST(test_split_roles), TEST(test_damaged),
+      TEST(test_contents), TEST(test_end))

@@ -39,6 +39,42 @@ retrying() {
 	assert_line --regexp '^hint: .*--endpoints'
 }
 
+# external [FLAG...]: saves s.db where the only manifest is that of an API server with these flags.
+external() {
+	local manifests=/etc/kubernetes/manifests
+	node_issue client /CN=api-client extendedKeyUsage=clientAuth
+	node_manifest external v1.37.2 "--etcd-cafile=$NODE/pki/ca.crt" \
+		"--etcd-certfile=$NODE/pki/client.crt" "--etcd-keyfile=$NODE/pki/client.key" \
+		"--etcd-servers=https://127.0.0.1:1,https://127.0.0.1:$ETCD_PORT" "$@"
+	mkdir "$WORK/manifests"
+	sed s/external/kube-apiserver/ "$NODE$manifests/external.yaml" \
+		>"$WORK/manifests/kube-apiserver.yaml"
+	rm "$NODE$manifests/external.yaml"
+	in_node unshare -m sh -ec "mount --bind $WORK/manifests $manifests"' && exec "$@"' sh \
+		"${JOB[@]}" "$WORK/s.db"
+}
+
+@test "without etcd's manifest the API server's does, and the recipe has all API servers" {
+	defer etcdctl del --prefix /registry/masterleases/
+	printf 'put /registry/masterleases/%s x\n' 10.0.0.1 10.0.0.2 127.0.0.1 | etcd_write
+	external --advertise-address=10.0.0.2
+	assert_json '.cluster | [.kubernetesVersion, .members[].address, .apiServerHosts[].address] ==
+		["v1.37.2", "127.0.0.1", "10.0.0.2", "10.0.0.1"]' "$WORK/s.db.json"
+}
+
+@test "a restore finds the hosts in such a recipe, and trusts the API server's signature" {
+	node_start
+	node_restorable
+	etcdctl put /registry/a b
+	external --advertise-address=127.0.0.1
+	assert_json '.cluster | .kubernetesVersion == "v1.37.2" and .apiServerHosts == null' \
+		"$WORK/s.db.json"
+	run -0 plugin verify "$WORK/s.db"
+	assert_line --regexp '^signature .*CN=api-client'
+	run -0 --separate-stderr plugin restore "$WORK/s.db" --dry-run=server -o json
+	assert_json '[.checks[] | select(.check == "signature").result] == ["ok"]'
+}
+
 @test "a member that has started empty, as a cluster of its own, is not saved" {
 	local flags port first=$ETCD_PORT
 	port=$(free_port 2)

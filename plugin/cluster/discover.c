@@ -195,7 +195,7 @@ static int read_hosts(const struct discover_settings *settings, const struct rec
 						 .address = where->others[i].address };
 		reset_nodes(d, pods);
 		if (d->no_ssh)
-			return discover_direct_read(d, pods, err);
+			return discover_direct_read(settings, d, where, err);
 		if (discover_roles(d, then, where->count, pods, end, err))
 			return -1;
 	} while (discover_add_etcd_hosts(settings->without, then, d, where));

@@ -55,7 +55,7 @@ void discover_set_no_answer(struct found_node *found, const struct err *err);
 
 /*
  * --- discover_direct.c: gets the members from etcd itself, without SSH or the Kubernetes API.
- * Connection settings come from the local etcd manifest or from flags.
+ * Connection settings come from flags, or the local manifest of etcd, or else of the API server.
  */
 
 /* Whether --direct needs no SSH: there are --endpoints, or a local manifest and no --nodes. */
@@ -63,13 +63,15 @@ bool discover_is_direct(const struct discover_settings *settings);
 
 /*
  * Fills `where` with the members that etcd lists, and how to ask each.  The first member or
- * endpoint that answers is enough.  -1: CONFIG (manifest, flags), ETCD (none answers).
+ * endpoint that answers is enough.  Without etcd's manifest, it adds the hosts of the API servers.
+ * -1: CONFIG (manifest, flags), ETCD (none answers).
  */
 int discover_direct(const struct discover_settings *settings, struct discovery *d,
 		    struct cluster *where, struct err *err);
 
-/* Copies the members from `where`, and reads the local API server manifest if there is one. */
-int discover_direct_read(struct discovery *d, const struct cluster *where, struct err *err);
+/* Copies the hosts from `where`, and gives the local API server to the one that is this machine. */
+int discover_direct_read(const struct discover_settings *settings, struct discovery *d,
+			 const struct cluster *where, struct err *err);
 
 /* --- discover_checks.c: warns where manifests, pods and member lists disagree. */
 

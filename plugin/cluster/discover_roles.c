@@ -217,12 +217,17 @@ void discover_keep_nodes(struct discovery *d, const bool keep[])
 	sort_hosts(d, keep, NULL);
 }
 
-/* --etcd-servers may call a host by another name than we do. */
-static bool is_alias(const struct discovery *d, size_t i)
+/*
+ * --etcd-servers may call a host by another name than we do.  And a save without SSH cannot tell that
+ * an API server's address and a member's peer address belong to one host.
+ */
+static bool is_alias(const struct discovery *d, size_t i, size_t first_other)
 {
 	const struct member *m = &d->cluster.members[i];
+	const bool may_be = (d->etcd_hosts && strstr(d->etcd_hosts, m->node)) ||
+			    (d->earlier_nodes && i >= first_other);
 
-	for (size_t k = 0; d->etcd_hosts && strstr(d->etcd_hosts, m->node) && k < i; k++)
+	for (size_t k = 0; may_be && k < i; k++)
 		if (m->name && text_same(m->name, d->cluster.members[k].name) &&
 		    text_same(m->peer_url, d->cluster.members[k].peer_url))
 			return true;
@@ -244,7 +249,7 @@ static void assign_roles(struct reading *r, size_t first_other, struct cluster *
 		struct found_node *found = &d->found[i];
 		struct member *m = &d->cluster.members[i];
 		const bool unused = r->servers && !stacked && !is_expected(r, i);
-		keep[i] = !is_alias(d, i);
+		keep[i] = !is_alias(d, i, first_other);
 		if (!keep[i])
 			d->aliases = arena_printf(d->arena, "%s%s ", d->aliases ? d->aliases : " ",
 						  m->address);
@@ -349,6 +354,8 @@ int discover_check_servers(const struct without_settings *without, const struct 
 {
 	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++) {
 		const char *servers = d->found[i].api.etcd_servers;
+		if (d->no_ssh && !d->found[i].read) /* those servers have listed the members */
+			continue;
 		/* it may have named only members that are gone */
 		if (!servers || (d->cluster.count && (uses_this_etcd(d, servers) ||
 						      (without_any(without) && !d->listed_count))))

@@ -67,6 +67,44 @@ pod_waits() {
 	assert_json 'any(.tolerations[]; .key == "backup")'
 }
 
+@test "without etcd's pods the job gets the API server's client certificate, and no drill" {
+	defer mirror_pod etcd
+	k delete pod -n kube-system etcd --force
+	schedule -o json >"$WORK/list"
+	run -0 pod_of etcd-backup
+	assert_json '[.volumes[].hostPath | .type + " " + (.path | sub(".*/"; ""))] ==
+		["File server.key", "File server.crt", "File ca.crt", "File kube-apiserver.yaml"]'
+	assert_json '.containers[0] | .securityContext.capabilities.add == ["DAC_OVERRIDE"]'
+	refute_output --partial -- --endpoints
+	run -1 schedule --drill weekly
+	assert_line --regexp '^hint: .*drill --local'
+}
+
+# api_pod NAME FOLDER: an API server's pod, whose client certificate is named after it.
+api_pod() {
+	defer k delete pod -n kube-system "$1" --force --ignore-not-found
+	k create --dry-run=client -o json -f "$NODE/etc/kubernetes/manifests/kube-apiserver.yaml" |
+		jq --arg name "$1" --arg file "$2/$1" '.spec.nodeName = "cp-1" |
+			.metadata += {name: $name, labels: {component: "kube-apiserver"},
+				annotations: {"kubernetes.io/config.mirror": "x"}} |
+			.spec.containers[0].command += ["--etcd-\("cert", "key")file=\($file).pem"]' |
+		k create -f -
+}
+
+@test "client certificates that are named after their nodes are mounted by their folder" {
+	defer mirror_pod etcd
+	defer mirror_pod kube-apiserver
+	k delete pod -n kube-system etcd kube-apiserver --force
+	api_pod one "$NODE/ssl"
+	api_pod two "$NODE/ssl"
+	schedule -o json >"$WORK/list"
+	run -0 pod_of etcd-backup
+	assert_json "[.volumes[].hostPath | select(.type == \"Directory\").path] == [\"$NODE/ssl\"]"
+	api_pod three "$NODE/elsewhere"
+	run -1 schedule
+	assert_line --regexp '^error: .*--etcd-keyfile'
+}
+
 @test "the drill's pod meets Pod Security's level restricted, which refuses the save's" {
 	schedule --drill weekly --apply
 	k get cronjobs -n etcd-backup -o json >"$WORK/list"

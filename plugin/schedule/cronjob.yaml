@@ -100,9 +100,11 @@ spec:
               runAsGroup: 0
               allowPrivilegeEscalation: false
               readOnlyRootFilesystem: true
-              capabilities: {drop: [ALL]}
+              capabilities:
+                drop: [ALL]
+                add: ["@capability@"]   # the key may belong to etcd's user
               seccompProfile: {type: RuntimeDefault}
             volumeMounts:
             - {name: "@volume@", mountPath: "@file@", readOnly: true}
           volumes:
-          - {name: "@volume@", hostPath: {path: "@file@", type: File}}
+          - {name: "@volume@", hostPath: {path: "@file@", type: "@file-type@"}}

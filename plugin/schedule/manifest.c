@@ -27,6 +27,8 @@ enum value {
 	ARG,
 	VOLUME,
 	FILE_,
+	FILE_TYPE,
+	CAPABILITY,
 	CRONJOB,
 	DRILL_CRON,
 	DRILL_ARG,
@@ -38,6 +40,11 @@ enum value {
 struct filling {
 	struct arena *arena;
 	struct template_value values[VALUES + 1];
+	struct apiserver apis[CLUSTER_MEMBERS_MAX];
+	size_t api_count;
+	const char *nodes[CLUSTER_MEMBERS_MAX]; /* where the jobs may run */
+	size_t node_count;
+	bool stacked; /* etcd's static pods run there; else the job acts as the API server does */
 };
 
 static void fill_in(struct filling *f, enum value value, const char *item)
@@ -65,7 +72,7 @@ static int add_args(struct filling *f, const char *cluster, const struct cluster
 
 	add_flag(f, "to", s->save->store->to);
 	add_flag(f, "cluster", cluster);
-	for (size_t i = 0; i < members->count; i++)
+	for (size_t i = 0; f->stacked && i < members->count; i++)
 		endpoints =
 			arena_join_list(f->arena, endpoints, ",", members->members[i].client_url);
 	add_flag(f, "endpoints", endpoints);
@@ -87,40 +94,106 @@ static int add_args(struct filling *f, const char *cluster, const struct cluster
 	return 0;
 }
 
-static void add_file(struct filling *f, const char *path)
+/* members: the etcd pods; there may be none. */
+static int find_nodes(struct filling *f, const struct cluster *members, struct kube *kube,
+		      struct err *err)
+{
+	const struct tree *pods =
+		kube_pods(kube, f->arena, "component=kube-apiserver", deadline_in(REQUEST_MS), err);
+
+	if (!pods)
+		return -1;
+	f->stacked = !pods->first;
+	for (const struct tree *pod = pods->first; pod && f->api_count < CLUSTER_MEMBERS_MAX;
+	     pod = pod->next) {
+		const char *node = tree_text(tree_at(pod, "spec", "nodeName", NULL));
+		if (static_pod_apiserver(f->arena, pod, &f->apis[f->api_count++], err))
+			return -1;
+		if (node)
+			f->nodes[f->node_count++] = node;
+		for (size_t i = 0; i < members->count; i++)
+			f->stacked |= text_same(members->members[i].node, node);
+	}
+	for (size_t i = 0; f->stacked && i < members->count; i++)
+		f->nodes[i] = members->members[i].node;
+	f->node_count = f->stacked ? members->count : f->node_count;
+	return f->node_count ? 0
+			     : err_set(err, ERR_KUBE,
+				       "kube-system has no pods of etcd or kube-apiserver");
+}
+
+static bool is_within(const char *path, const char *place)
+{
+	const size_t len = strlen(place);
+
+	return path && strncmp(path, place, len) == 0 && (!path[len] || path[len] == '/');
+}
+
+static void add_mount(struct filling *f, const char *path, const char *type)
 {
 	if (!path)
 		return;
 	for (size_t i = 0; i < f->values[FILE_].count; i++)
-		if (strcmp(f->values[FILE_].items[i], path) == 0)
+		if (is_within(path, f->values[FILE_].items[i]))
 			return;
 	fill_in(f, FILE_, path);
+	fill_in(f, FILE_TYPE, type);
 	fill_in(f, VOLUME, arena_printf(f->arena, "file-%zu", f->values[FILE_].count));
 }
 
-/*
- * Mounts the host files that the job reads: etcd's manifest and client certificate and, for the
- * recipe, the API server's manifest and public keys.
- */
-static int add_files(struct filling *f, const struct member *m, struct kube *kube, struct err *err)
+static const char *client_file(const struct apiserver *api, size_t which)
 {
-	struct apiserver api = { .etcd_servers = NULL };
-	const struct tree *pods =
-		kube_pods(kube, f->arena, "component=kube-apiserver", deadline_in(REQUEST_MS), err);
+	return argv(api->etcd_key, api->etcd_cert, api->etcd_ca)[which];
+}
 
-	if (!pods || (pods->first && static_pod_apiserver(f->arena, pods->first, &api, err)))
-		return -1;
-	add_file(f, MANIFESTS "/etcd.yaml");
-	add_file(f, m->ca_file);
-	add_file(f, m->cert_file);
-	add_file(f, m->key_file);
-	if (!pods->first)
+/* kubespray names these files after each node.  One pod's spec must fit all: it gets their folder. */
+static int add_client_file(struct filling *f, size_t which, struct err *err)
+{
+	const char *file = client_file(&f->apis[0], which);
+	const char *folder =
+		file ? arena_strndup(f->arena, file, (size_t)(strrchr(file, '/') - file)) : "";
+	bool same = true, fits = *folder;
+
+	for (size_t i = 0; i < f->api_count; i++) {
+		const char *own = client_file(&f->apis[i], which);
+		same &= text_same(own, file);
+		fits &= is_within(own, folder) && !is_within(f->apis[i].ca_file, folder);
+	}
+	if (same || fits) {
+		add_mount(f, same ? file : folder, same ? "File" : "Directory");
 		return 0;
-	add_file(f, MANIFESTS "/kube-apiserver.yaml");
-	add_file(f, api.ca_file);
-	add_file(f, api.front_proxy_ca);
-	if (api.token_key && text_ends(api.token_key, ".pub")) /* it may be a private key */
-		add_file(f, api.token_key);
+	}
+	err_set(err, ERR_CONFIG,
+		"the API servers have different paths in --etcd-%sfile, and these share no folder "
+		"without the cluster's CA",
+		argv("key", "cert", "ca")[which]);
+	return err_hint(err, "use the same path on all control planes; or schedule --systemd");
+}
+
+/*
+ * Mounts the host files that the job reads: a client certificate for etcd, the manifest that names
+ * it and, for the recipe, the API server's manifest and public keys.
+ */
+static int add_files(struct filling *f, const struct member *m, struct err *err)
+{
+	const struct apiserver *api = &f->apis[0];
+
+	if (f->stacked) {
+		add_mount(f, MANIFESTS "/etcd.yaml", "File");
+		add_mount(f, m->ca_file, "File");
+		add_mount(f, m->cert_file, "File");
+		add_mount(f, m->key_file, "File");
+	} else {
+		fill_in(f, CAPABILITY, "DAC_OVERRIDE");
+		for (size_t which = 0; which < 3; which++)
+			if (add_client_file(f, which, err))
+				return -1;
+	}
+	add_mount(f, f->api_count ? MANIFESTS "/kube-apiserver.yaml" : NULL, "File");
+	add_mount(f, api->ca_file, "File");
+	add_mount(f, api->front_proxy_ca, "File");
+	if (api->token_key && text_ends(api->token_key, ".pub")) /* it may be a private key */
+		add_mount(f, api->token_key, "File");
 	return 0;
 }
 
@@ -142,14 +215,12 @@ static void add_taints(struct filling *f, const struct tree *taints)
 }
 
 /* Selects nodes by label, which covers future nodes, or by name if any node lacks the label. */
-static int add_nodes(struct filling *f, const struct cluster *members, struct kube *kube,
-		     struct err *err)
+static int add_nodes(struct filling *f, struct kube *kube, struct err *err)
 {
 	bool labelled = true;
 
-	for (size_t i = 0; i < members->count; i++) {
-		const char *path =
-			arena_printf(f->arena, "/api/v1/nodes/%s", members->members[i].node);
+	for (size_t i = 0; i < f->node_count; i++) {
+		const char *path = arena_printf(f->arena, "/api/v1/nodes/%s", f->nodes[i]);
 		const struct tree *node =
 			kube_get(kube, f->arena, path, deadline_in(REQUEST_MS), err);
 		if (!node)
@@ -159,8 +230,8 @@ static int add_nodes(struct filling *f, const struct cluster *members, struct ku
 	}
 	if (labelled)
 		fill_in(f, NODE_LABEL, CONTROL_PLANE);
-	for (size_t i = 0; !labelled && i < members->count; i++)
-		fill_in(f, NODE, members->members[i].node);
+	for (size_t i = 0; !labelled && i < f->node_count; i++)
+		fill_in(f, NODE, f->nodes[i]);
 	return 0;
 }
 
@@ -187,6 +258,12 @@ static int add_drill(struct filling *f, const char *cluster, const struct member
 {
 	const char *name = arena_printf(f->arena, "%s-drill", s->name);
 
+	if (!m->image) {
+		err_set(err, ERR_UNSAFE,
+			"--drill takes etcd from the image of its pods, but this "
+			"cluster's etcd has no pods");
+		return err_hint(err, "omit --drill, and run drill --local on another machine");
+	}
 	fill_in(f, CRONJOB, name);
 	fill_in(f, DRILL_CRON, s->drill_cron);
 	fill_in(f, DRILL_SECRET, s->drill_secret);
@@ -219,6 +296,8 @@ int manifest_write(const struct discover_settings *settings, const struct schedu
 					 [ARG] = { .name = "arg" },
 					 [VOLUME] = { .name = "volume" },
 					 [FILE_] = { .name = "file" },
+					 [FILE_TYPE] = { .name = "file-type" },
+					 [CAPABILITY] = { .name = "capability" },
 					 [CRONJOB] = { .name = "cronjob" },
 					 [DRILL_CRON] = { .name = "drill-cron" },
 					 [DRILL_ARG] = { .name = "drill-arg" },
@@ -232,13 +311,13 @@ int manifest_write(const struct discover_settings *settings, const struct schedu
 	fill_in(&f, TIME_ZONE, s->time_zone);
 	fill_in(&f, IMAGE, s->image);
 	fill_in(&f, SECRET, s->secret);
-	if (discover_api(settings, &d, err))
+	if (discover_api(settings, &d, err) && !d.api_answered) /* else etcd has no pods */
 		return -1;
+	*err = ERR_INIT;
 	const char *cluster =
 		s->save->store->cluster_name ? s->save->store->cluster_name : d.cluster.name;
-	if (add_args(&f, cluster, &d.cluster, s, err) ||
-	    add_files(&f, &d.cluster.members[0], kube, err) ||
-	    add_nodes(&f, &d.cluster, kube, err) ||
+	if (find_nodes(&f, &d.cluster, kube, err) || add_args(&f, cluster, &d.cluster, s, err) ||
+	    add_files(&f, &d.cluster.members[0], err) || add_nodes(&f, kube, err) ||
 	    (s->drill_cron && add_drill(&f, cluster, &d.cluster.members[0], s, kube, err)) ||
 	    template_fill(text_cronjob_yaml, f.values, out, err))
 		return -1;

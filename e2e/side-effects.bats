@@ -96,6 +96,32 @@ plan() { on_node restore "$@" --dry-run=server; }
 	assert_line --regexp 'WARNING .*deployments.apps'
 }
 
+@test "the plan names others' prefixes, of the snapshot and of the live etcd" {
+	node_start
+	node_restorable
+	printf 'put %s x\n' /registry/a /registry/b/c compact_rev_key /deleted/a | etcd_write
+	etcdctl del /deleted/a
+	etcdctl snapshot save "$WORK/alone.db"
+	run -0 plan "$WORK/alone.db"
+	refute_output --partial WARNING
+	etcdctl put /then/a x
+	etcdctl snapshot save "$WORK/shared.db"
+	printf '%s\n' 'del /then/a' 'put '{/calico/a,/calico/b/c,/registry2/a,flat}' x' | etcd_write
+	run -0 plan "$WORK/shared.db"
+	assert_line --regexp 'WARNING .*: /calico/, /registry2/, flat, /then/$'
+}
+
+@test "the second cluster in an etcd is told of the first, not that it has the wrong prefix" {
+	node_start
+	node_restorable --etcd-prefix=/k8s/prod
+	etcdctl put /registry/namespaces/kube-system '{"metadata": {"uid": "1"}}'
+	printf 'put /k8s/%s/namespaces/kube-system x\n' prod test | etcd_write
+	on_node save "$WORK/s.db"
+	run -0 plan "$WORK/s.db"
+	assert_line --regexp 'WARNING .*: /k8s/test/, /registry/$'
+	refute_output --partial -- --etcd-prefix
+}
+
 @test "a dry run reaches the nodes of --restart-kubelets, and restarts nothing" {
 	node_start
 	node_restorable

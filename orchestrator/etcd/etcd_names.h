@@ -24,3 +24,22 @@ const char *kube_key_prefix(struct arena *arena, const char *etcd_prefix);
  */
 int etcd_names_read(struct etcd_client *client, const char *prefix, uint64_t deadline,
 		    struct arena *arena, struct name_set *out, struct err *err);
+
+/* Where others than our API servers keep keys: "/calico/", or a whole key that has no such part. */
+enum { OTHER_PREFIXES_MAX = 8, OTHER_PREFIX_SIZE = 64 };
+struct other_prefixes {
+	char list[OTHER_PREFIXES_MAX][OTHER_PREFIX_SIZE]; /* cut, and printable */
+	size_t count;
+	bool more; /* the list is full, and there are more */
+};
+
+/*
+ * Notes a key's prefix, unless the key is below `own` (see kube_key_prefix), or is one that
+ * kube-apiserver or a restore writes elsewhere.  The prefix ends at the first slash after the key
+ * departs from `own`.  Returns its length, also if it is not noted.
+ */
+size_t other_prefixes_add(struct other_prefixes *set, const char *own, const char *key, size_t len);
+
+/* Adds those of a member, with one request for each.  Works without quorum.  -1: as above. */
+int other_prefixes_read(struct etcd_client *client, const char *own, uint64_t deadline,
+			struct other_prefixes *out, struct err *err);

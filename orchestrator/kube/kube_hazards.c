@@ -118,6 +118,7 @@ static int visit_object(void *arg, const struct etcd_kv *kv, struct err *err)
 	struct bolt_slice value;
 
 	(void)err;
+	other_prefixes_add(&r->out->others, r->db->prefix, (const char *)kv->key.data, kv->key.len);
 	object_name_of(r->db->prefix, kv->key, &object);
 	const bool job = bolt_is(object.resource, "jobs") && !object.group.len;
 	const bool api_service = bolt_is(object.resource, "apiservices");

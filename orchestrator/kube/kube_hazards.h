@@ -5,6 +5,7 @@
 #pragma once
 
 #include "db/etcd_db.h"
+#include "etcd/etcd_names.h"
 
 enum { HAZARDS_SHOWN = 5 };
 
@@ -20,6 +21,7 @@ struct kube_hazards {
 	struct hazard_list api_services; /* have no backend: "v1beta1.metrics.k8s.io" */
 	struct hazard_list jobs;         /* have not ended, and are not suspended: "shop/import" */
 	char kubeadm_version[32];        /* kubernetesVersion in kubeadm-config; "": not known */
+	struct other_prefixes others;    /* of keys that are not below the database's prefix */
 };
 
 /* Reads the current objects; strings go to the arena.  -1: CORRUPT, FILE. */

@@ -75,6 +75,7 @@ static void show_plan(const struct plan *plan, const struct discovery *discovery
 	for (size_t i = 0; i < cluster->count; i++)
 		print_plan_line(i ? "" : "old data", "%s: %s", cluster->members[i].node,
 				old_data_text(plan->arena, &plan->nodes[i], now_unix()));
+	after_restore_others_show(&plan->after, discovery);
 	plan_show_downtime(cluster);
 	print_plan_line("on failure", PLAN_ON_FAILURE);
 	print_plan_line("undo later", "with another rollback, if the current data is intact");
@@ -145,6 +146,7 @@ static int roll_run_back(const struct options *opts, const char *run, struct err
 		return -1;
 	}
 
+	after_restore_others_ask(&plan.after, &discovery);
 	discover_print_warnings(&discovery);
 	show_plan(&plan, &discovery, &target);
 	if (show_manifest_changes(run, &discovery, err))

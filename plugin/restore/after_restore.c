@@ -101,6 +101,7 @@ void after_restore_ask(struct plan *plan, struct discovery *discovery)
 
 	if (!after->read)
 		return;
+	after_restore_others_ask(after, discovery);
 	after->stale_apis = find_stale_apis(&after->carried.api_servers, discovery);
 	for (size_t i = 0; i < discovery->cluster.count && !after->nodes_known; i++) {
 		struct err err = ERR_INIT;
@@ -228,12 +229,7 @@ void after_restore_show(const struct plan *plan, const struct discovery *discove
 				"they are restarted");
 	if (!after->read)
 		return;
-	if (discovery->fleet && after->carried.uid[0] &&
-	    strcmp(after->carried.prefix, discover_key_prefix(discovery)) != 0)
-		print_plan_line("WARNING",
-				"the API servers will not see the snapshot's objects: those need "
-				"--etcd-prefix=%s",
-				after->carried.prefix);
+	after_restore_others_show(after, discovery);
 	show_alarms(&plan->ctx, after->carried.alarm_words);
 	if (after->carried.auth)
 		print_plan_line("auth", "etcd's auth is on in the snapshot: kube-apiserver's "

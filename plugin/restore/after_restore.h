@@ -24,6 +24,8 @@ struct after_restore {
 	struct name_set new_nodes; /* joined after the snapshot was taken */
 	struct name_set returning_nodes; /* removed since: they come back */
 
+	struct other_prefixes others; /* in the live etcd */
+
 	bool bindings_known;      /* a live member answered: `bindings` is set */
 	struct name_set bindings; /* kubeadm's current ClusterRoleBindings, named as in `carried` */
 };
@@ -50,6 +52,14 @@ void after_restore_ask(struct plan *plan, struct discovery *discovery);
  */
 int after_restore_names(struct discovery *discovery, size_t member, const char *below,
 			uint64_t deadline, struct name_set *out, struct err *err);
+
+/*
+ * Others that keep keys in this etcd go back in time with it.  _ask asks a live member for their
+ * prefixes.  _show prints the plan's warning, with those of the snapshot if it was read.
+ */
+void after_restore_others_ask(struct after_restore *after, struct discovery *discovery);
+void after_restore_others_show(const struct after_restore *after,
+			       const struct discovery *discovery);
 
 /* Prints its lines of the plan to stderr.  wide: see plan_show(). */
 void after_restore_show(const struct plan *plan, const struct discovery *discovery, bool wide);

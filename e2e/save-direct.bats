@@ -75,6 +75,17 @@ external() {
 	assert_json '[.checks[] | select(.check == "signature").result] == ["ok"]'
 }
 
+@test "a host that such a recipe has by two addresses is one host to a restore" {
+	node_start
+	node_restorable
+	etcdctl put /registry/a b
+	echo "[localhost]:$SSH_PORT $(<"$NODE/host.pub")" >>"$NODE/known_hosts"
+	external --advertise-address=localhost
+	assert_json '.cluster.apiServerHosts[0].address == "localhost"' "$WORK/s.db.json"
+	run -0 plugin restore "$WORK/s.db" --dry-run=server
+	refute_output --partial localhost
+}
+
 @test "a member that has started empty, as a cluster of its own, is not saved" {
 	local flags port first=$ETCD_PORT
 	port=$(free_port 2)

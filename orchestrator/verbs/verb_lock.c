@@ -71,19 +71,29 @@ int verb_lock_nodes(struct node *node, const struct play_ctx *ctx, uint64_t dead
 	return node_run(node, argv("sync", "-d", RUNS, run), deadline, NULL, err);
 }
 
-/* After an undo nothing of the run stays.  After a success its folder stays: rollback needs it. */
-static int remove_run_folder(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-			     struct err *err)
+/* The marks may not tell: a service is stopped before it gets its mark. */
+static int check_nothing_parked(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+				struct err *err)
 {
-	scoped(mem) char *run = path_run(ctx, NULL), *parked = path_run(ctx, "parked");
+	scoped(mem) char *parked = path_run(ctx, "parked");
 	scoped(buf) struct buf names = BUF_INIT(4096);
 	int ignored;
 
 	if (node_try(node, argv("ls", "-1", parked), deadline, &names, &ignored, err))
 		return -1;
-	if (names.len)
-		return err_set(err, ERR_UNSAFE, "%s/%.*s is still parked: not removing %s", parked,
-			       (int)strcspn(names.data, "\n"), names.data, run);
+	return names.len
+		       ? err_set(err, ERR_UNSAFE, "%s/%.*s is still parked: the node stays locked",
+				 parked, (int)strcspn(names.data, "\n"), names.data)
+		       : 0;
+}
+
+/* After an undo nothing of the run stays.  After a success its folder stays: rollback needs it. */
+static int remove_run_folder(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+			     struct err *err)
+{
+	scoped(mem) char *run = path_run(ctx, NULL);
+	int ignored;
+
 	run_state_forget_holder(node, ctx);
 	if (node_run(node, argv("rm", "-rf", "--", run), deadline, NULL, err))
 		return -1;
@@ -96,6 +106,8 @@ int verb_unlock_nodes(struct node *node, const struct play_ctx *ctx, uint64_t de
 	struct service services[2];
 	bool ours;
 
+	if (check_nothing_parked(node, ctx, deadline, err))
+		return -1;
 	for (size_t i = play_services(node, ctx, services); i-- > 0;)
 		if (services[i].driver->finish &&
 		    services[i].driver->finish(&services[i], deadline, err))

@@ -1,6 +1,6 @@
 /*
  * verb_stop_start: a service counts as stopped when its driver holds it, and no process, no open
- * port and no lock on the database is left.  Each verb ends by writing a mark.
+ * port and no lock on the database is left.  A mark follows a stop, and precedes a start.
  */
 #include "base/clock.h"
 #include "base/log.h"
@@ -144,11 +144,15 @@ static int start_service(const struct service *s, const struct play_ctx *ctx, ui
 			return -1;
 		return marks.served && !ctx->quorum_lost ? wait_serves_again(s, deadline, err) : 0;
 	}
-	if ((s->member && !marks.started && check_data_ids(s, ctx, deadline, err)) ||
-	    s->driver->start(s, deadline, err))
+	if (s->member && !marks.started && check_data_ids(s, ctx, deadline, err))
 		return -1;
-	/* without that mark the run has finished here, and its folder is gone */
-	return marks.stopped ? run_state_mark(s->node, ctx, marks.started_name, deadline, err) : 0;
+	/*
+	 * First the mark: an API server that may have served rules out an undo.  If it was not
+	 * stopped, the run has finished here, and its folder is gone.
+	 */
+	if (marks.stopped && run_state_mark(s->node, ctx, marks.started_name, deadline, err))
+		return -1;
+	return s->driver->start(s, deadline, err);
 }
 
 int verb_stop_controllers(struct node *node, const struct play_ctx *ctx, uint64_t deadline,

@@ -114,10 +114,10 @@ static int copy_owner(struct node *node, const struct member *member, const char
 	    node_exists(node, "/sys/fs/selinux/enforce", deadline, &selinux, err))
 		return -1;
 	scoped(mem) char *like = mem_printf("--reference=%s", found ? live : member->data_dir);
-	/* without live data, the data dir may be one that this run has made */
+	/* without live data, the data dir and the WAL dir may be ones that this run has made */
 	scoped(mem) char *user = !found && member->user ? mem_printf("%s:", member->user) : NULL;
-	if ((user &&
-	     node_run(node, argv("chown", "--", user, member->data_dir), deadline, NULL, err)) ||
+	if ((user && node_run(node, argv("chown", "--", user, member->data_dir, member->wal_dir),
+			      deadline, NULL, err)) ||
 	    node_run(node, argv("chown", "-R", like, folder), deadline, NULL, err) ||
 	    (found && node_run(node, argv("chmod", like, folder), deadline, NULL, err)) ||
 	    (selinux && node_run(node, argv("chcon", "-R", like, folder), deadline, NULL, err)))

@@ -156,10 +156,10 @@ static int check_paths(const struct run_state *state, struct err *err)
 	if (state->target_run ? !is_run_name(state->target_run) : needed)
 		return err_set(err, ERR_CONFIG, "target is %s",
 			       state->target_run ? "not the name of a run" : "missing");
-	if (state->data_dir && (!path_is_plain(state->data_dir) || (wal && !path_is_plain(wal))))
-		return err_set(err, ERR_CONFIG, "%s is not a plain path",
-			       path_is_plain(state->data_dir) ? "walDir" : "dataDir");
-	return 0;
+	if (state->data_dir && !path_is_plain(state->data_dir))
+		return err_set(err, ERR_CONFIG, "dataDir is not a plain path");
+	return wal && !path_is_plain(wal) ? err_set(err, ERR_CONFIG, "walDir is not a plain path")
+					  : 0;
 }
 
 static int state_from_json(const struct tree *state, struct run_state *out, struct err *err)

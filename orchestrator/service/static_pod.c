@@ -87,7 +87,8 @@ static int stop(const struct service *s, uint64_t deadline, struct err *err)
 		live |= at[i].live;
 	s->memory->kubelet_forgot_pods &= !live;
 	s->memory->parked |= live && !s->optional;
-	if (park_manifests(s, at, deadline, err) || (live && service_kill_once(s, deadline, err)))
+	if (park_manifests(s, at, deadline, err) ||
+	    ((live || s->optional) && service_kill_once(s, deadline, err)))
 		return -1;
 	if (live || !s->memory->stopped_at)
 		s->memory->stopped_at = now_ms();

@@ -94,7 +94,10 @@ const char *settings_variable(const struct settings *s, const char *name)
 	return value;
 }
 
-/* ETCD_DATA_DIR for data-dir.  To etcd an empty variable is none. */
+/*
+ * ETCD_DATA_DIR for data-dir.  To etcd an empty variable is none.  No setting has several lines: a
+ * quote was not closed, and the rest may be secrets.  The newline stays, so that it is not valid.
+ */
 static const char *value_from_variable(const struct settings *s, const char *flag)
 {
 	char *name = arena_printf(s->arena, "ETCD_%s", flag);
@@ -102,7 +105,7 @@ static const char *value_from_variable(const struct settings *s, const char *fla
 	for (char *at = name; *at; at++)
 		*at = (char)(*at == '-' ? '_' : toupper((unsigned char)*at));
 	const char *value = settings_variable(s, name);
-	return value && *value ? value : NULL;
+	return value && *value ? arena_strndup(s->arena, value, strcspn(value, "\n") + 1) : NULL;
 }
 
 /* The file has the flags' names, but those of TLS stand in two sections (server/embed/config.go). */

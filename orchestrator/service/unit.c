@@ -70,7 +70,8 @@ static const char *add_variable(struct settings *s, const char *at, const char *
 
 	for (; *at && (quote || !strchr(ends, *at)); at++) {
 		const bool blank = !quote && strchr(" \t\r", *at);
-		if (quote ? *at == quote : may_quote && strchr("'\"", *at)) {
+		if (quote ? *at == quote
+			  : may_quote && (in_value || *ends == ' ') && strchr("'\"", *at)) {
 			quote = quote ? '\0' : *at;
 			continue;
 		}

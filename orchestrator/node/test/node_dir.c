@@ -20,7 +20,8 @@ char *node_dir_path(const char *root, const char *word)
 {
 	const char *equals = strchr(word, '=');
 
-	if (strcmp(word, "/dev/null") == 0)
+	/* a real program prints paths with the root, and they come back in later commands */
+	if (strcmp(word, "/dev/null") == 0 || strncmp(word, root, strlen(root)) == 0)
 		return mem_strdup(word);
 	if (word[0] == '/')
 		return mem_printf("%s%s", root, word);

@@ -128,7 +128,7 @@ static void test_status_refused(void)
 
 	scene_open(&s, true, true, true);
 	s.world.nodes[2].no_status = true;
-	struct run_result result = check_undone(&s, "cp-3: wait-etcd: ...etcd said: ");
+	struct run_result result = check_undone(&s, "cp-3: wait-old-etcd: ...etcd said: ");
 	CHECK_HAS(result.err.hint, "the CN of etcd's --cert-file on cp-3");
 	scene_close(&s);
 }

@@ -246,18 +246,8 @@ static void test_after_the_commit(void)
 	fake_world_close(&world);
 }
 
-static void cancel(void *arg, size_t number, size_t of, const struct step *step, bool undo)
-{
-	struct fake_world *world = arg;
-
-	(void)of;
-	(void)step;
-	if (number == 8 && !undo)
-		fleet_cancel(world->fleet);
-}
-
 /*
- * Somebody else goes on with the run, at the stop of etcd: this process makes no change more, and
+ * Somebody else goes on with the run, as the API servers stop: this process makes no change more, and
  * undoes nothing.
  */
 static void take_over(void *arg, size_t number, size_t of, const struct step *step, bool undo)
@@ -266,9 +256,9 @@ static void take_over(void *arg, size_t number, size_t of, const struct step *st
 	struct play_ctx other = world->ctx;
 	struct err err = ERR_INIT;
 
+	(void)number;
 	(void)of;
-	(void)step;
-	if (number != 8 || undo)
+	if (undo || strcmp(step->verb->name, "stop-apiserver") != 0)
 		return;
 	snprintf(other.holder, sizeof(other.holder), "another");
 	for (size_t i = 0; i < NODES; i++)
@@ -317,7 +307,8 @@ static void take_over_and_cancel(void *arg, size_t number, size_t of, const stru
 				 bool undo)
 {
 	take_over(arg, number, of, step, undo);
-	cancel(arg, number, of, step, undo);
+	if (!undo && strcmp(step->verb->name, "stop-apiserver") == 0)
+		fleet_cancel(((struct fake_world *)arg)->fleet);
 }
 
 /*
@@ -381,7 +372,7 @@ static void test_look(void)
 	CHECK_INT(play_checks(&play, out, &err), 0);
 	CHECK_INT(world.play_nodes[1].check_count, 0);
 	CHECK(world.play_nodes[0].check_count > 5 && world.play_nodes[2].check_count > 5);
-	world.cluster.members[0].quota = 5;
+	world.cluster.members[0].wal_dir = "/var/lib/etcd/member/wal";
 	struct node_ops ops = *world.fleet_nodes[2].ops;
 	ops.open = cannot_open;
 	world.fleet_nodes[2].ops = &ops;
@@ -394,7 +385,7 @@ static void test_look(void)
 	world.cluster.members[1].name = "cp-2";
 	out[1] = false;
 	world.cluster.members[2].name = "cp-1";
-	world.cluster.members[0].quota = 0;
+	world.cluster.members[0].wal_dir = NULL;
 	CHECK_INT(play_checks(&play, out, &err), 0);
 	/* interrupted */
 	ops.open = cancelled_open;

@@ -53,9 +53,10 @@ static void test_read(void)
 			    "- do: check-nodes\n"
 			    "  timeout: 90s\n"
 			    "  on: all\n"
-			    "- {do: stop-etcd, undo: start-etcd, timeout: 3m, on: one-by-one}\n"
+			    "- {do: stop-etcd, undo: start-etcd, timeout: 3m, on: etcd,\n"
+			    "   order: one-by-one}\n"
 			    "- do: wait-etcd\n"
-			    "  on: first\n"
+			    "  on: first apiserver\n"
 			    "  timeout: 1800s\n",
 			    &book, &err),
 		  0);
@@ -64,12 +65,14 @@ static void test_read(void)
 	CHECK_INT(book.commit, 3); /* there is none: all is undone */
 	CHECK(book.commit_text == NULL);
 	CHECK_INT(book.steps[0].timeout_ms, 90 * 1000);
-	CHECK_INT(book.steps[0].on, ON_ALL);
+	CHECK_INT(book.steps[0].role, ROLE_ANY);
 	CHECK(book.steps[0].undo == NULL);
 	CHECK_INT(book.steps[1].timeout_ms, 180 * 1000);
-	CHECK_INT(book.steps[1].on, ON_ONE_BY_ONE);
+	CHECK(book.steps[1].role == ROLE_ETCD && book.steps[1].one_by_one &&
+	      !book.steps[1].first_only);
 	CHECK_STR(book.steps[1].undo->name, "start-etcd");
-	CHECK_INT(book.steps[2].on, ON_FIRST);
+	CHECK(book.steps[2].role == ROLE_APISERVER && book.steps[2].first_only &&
+	      !book.steps[2].one_by_one);
 	CHECK_INT(book.steps[2].timeout_ms, 1800 * 1000);
 
 	/* the sum is of the text, as sha256sum gives it */
@@ -129,13 +132,15 @@ static const struct {
 	{ CHECKS "- commit: here\n  do: check-nodes\n", "line 5: unknown key \"do\"" },
 	{ CHECKS "- commit:\n", "line 4: ...do: VERB" },
 	/* on */
-	{ CHECKS "  on: last\n", "want all, first or one-by-one" },
-	{ CHECKS "  on: true\n", "on: \"true\"...one-by-one" },
+	{ CHECKS "  on: last\n", "line 3: on: \"last\"" },
+	{ CHECKS "  on: first\n", "line 3: on: \"first\"" },
+	{ CHECKS "  on: first all\n", "line 3: on: \"first all\"" },
+	{ CHECKS "  order: any\n", "line 3: order: \"any\"" },
 	{ CHECKS "  on: [first]\n", "line 4: on: ...one word" },
 	/* ahead */
 	{ CHECKS "  ahead: nothing\n", "ahead: \"nothing\": want a read-only verb" },
 	{ CHECKS "  ahead: stop-etcd\n", "line 3: ahead: \"stop-etcd\"...read-only" },
-	{ CHECKS "  on: first\n  ahead: wait-etcd\n", "runs on all nodes" },
+	{ CHECKS "  on: first etcd\n  ahead: wait-etcd\n", "runs on all nodes" },
 	{ CHECKS "  ahead: [wait-etcd]\n", "line 4: ahead: ...one word" },
 	/* timeout: at most 600 s here */
 	{ CHECKS "  timeout: 90\n", "line 3: timeout \"90\": want 90s or 3m" },

@@ -1,5 +1,5 @@
 /*
- * test_start_check: start_check and pod_log on a directory that stands for a node, with the real
+ * test_start_check: start_check and last_end on a directory that stands for a node, with the real
  * shell and programs.  No etcd runs: the guards are tried on manifests alone.
  */
 #include "base/certificate.h"
@@ -8,8 +8,6 @@
 #include "base/test/check.h"
 #include "node/test/node_dir.h"
 #include "service/start_check.h"
-#include "verbs/paths.h"
-#include "verbs/pod_log.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -48,6 +46,7 @@ static int node_programs(struct node *node, const char *const args[],
 
 static struct node_dir dir = { .root = root, .hook = node_programs };
 static struct node node;
+static struct service etcd;
 
 static void put(const char *path, const char *text)
 {
@@ -61,12 +60,15 @@ static void put(const char *path, const char *text)
 
 static void prepare(void)
 {
+	static const struct member member = { .data_dir = "/data", .image = "etcd:3.5.16" };
 	scoped(certificate) struct certificate made = { .ca = BUF_INIT(1) };
 	struct err err = ERR_INIT;
 
 	if (!mkdtemp(root))
 		abort();
 	node_dir_init(&node, "cp-1", &dir);
+	etcd = service_etcd(&node, &member);
+	etcd.run = "now";
 	CHECK_INT(certificate_make("etcd", "10.0.0.1", 2, &made, &err), 0);
 	put("/pki/server.crt", buf_str(&made.cert));
 	put("/pki/ca.crt", buf_str(&made.ca));
@@ -86,11 +88,9 @@ static void put_manifest(const char *flag)
 
 static struct err check_manifest(void)
 {
-	const struct member member = { .data_dir = "/data" };
 	struct err err = ERR_INIT;
 
-	start_check(&node, &member, MANIFESTS "/etcd.yaml", deadline_in(SOON_MS), &certificate_end,
-		    &err);
+	start_check(&etcd, deadline_in(SOON_MS), &certificate_end, &err);
 	CHECK(!err.code || (err.code == ERR_UNSAFE && err.hint[0]));
 	return err;
 }
@@ -149,14 +149,15 @@ static void test_addresses(void)
 
 static void test_force_new_cluster_before_a_rollback(void)
 {
-	const struct member member = { .data_dir = "/data" };
 	struct err err = ERR_INIT;
 
-	put("/run/earlier.yaml", "spec: {containers: [{name: etcd, command: [etcd]}]}");
+	etcd.earlier_run = "earlier";
+	put(RUNS "/earlier/originals/etcd.yaml",
+	    "spec: {containers: [{name: etcd, command: [etcd]}]}");
 	put_manifest("--force-new-cluster");
-	start_check(&node, &member, "/run/earlier.yaml", deadline_in(SOON_MS), &certificate_end,
-		    &err);
+	start_check(&etcd, deadline_in(SOON_MS), &certificate_end, &err);
 	CHECK_ERR(err, ERR_UNSAFE, "--force-new-cluster");
+	etcd.earlier_run = NULL;
 }
 
 static void test_port_of_another_process(void)
@@ -180,23 +181,23 @@ static void put_later(const char *path, const char *text)
 
 static void test_fatal_line(void)
 {
-	struct pod_end end;
+	struct service_end end;
 
 	put_manifest("--name=cp-1");
 	put_later(LOGS "/0.log", "T stderr F the last line\n");
-	CHECK(pod_log_last_end(&node, "etcd", NULL, deadline_in(SOON_MS), &end) && !end.twice);
+	CHECK(service_last_end(&etcd, NULL, deadline_in(SOON_MS), &end) && !end.twice);
 	CHECK_STR(end.line, "the last line");
 	put_later(LOGS "/1.log",
 		  "T stderr F {\"level\":\"fatal\",\"msg\":\"no\",\"error\":\"why\"}\nT stderr F "
 		  "more\n");
-	CHECK(pod_log_last_end(&node, "etcd", NULL, deadline_in(SOON_MS), &end) && end.twice);
+	CHECK(service_last_end(&etcd, NULL, deadline_in(SOON_MS), &end) && end.twice);
 	CHECK_STR(end.line, "no: why");
 	put_later(LOGS "/1.log",
 		  "T stderr F \"command failed\" err=<\nT stderr F \twhy\nT stderr F  >\n");
-	CHECK(pod_log_last_end(&node, "etcd", NULL, deadline_in(SOON_MS), &end));
+	CHECK(service_last_end(&etcd, NULL, deadline_in(SOON_MS), &end));
 	CHECK_STR(end.line, "\"command failed\" err=why");
 	put_manifest("--name=cp-1"); /* the log is of the pod before */
-	CHECK(!pod_log_last_end(&node, "etcd", NULL, deadline_in(SOON_MS), &end));
+	CHECK(!service_last_end(&etcd, NULL, deadline_in(SOON_MS), &end));
 }
 
 static void test_flag_that_etcd_does_not_know(void)

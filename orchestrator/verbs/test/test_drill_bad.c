@@ -56,11 +56,11 @@ static void test_no_room(void)
 		/* two WAL segments and room to breathe, and the programs; one more where the API server is */
 		{ 2,
 		  { "--output=avail /var/lib/etcd", 0, "Avail\n335544319\n", { 0 } },
-		  "cp-3: check-nodes: /var/lib/etcd ...319 MiB free...320 MiB" },
+		  "cp-3: check-drill: /var/lib/etcd ...319 MiB free...320 MiB" },
 		{ 2, { "--output=avail /var/lib/etcd", 0, "Avail\n335544340\n", { 0 } }, NULL },
 		{ 0,
 		  { "--output=avail /var/lib/etcd", 0, "Avail\n335544340\n", { 0 } },
-		  "cp-1: check-nodes: /var/lib/etcd ...320 MiB free...512 MiB" },
+		  "cp-1: check-drill: /var/lib/etcd ...320 MiB free...512 MiB" },
 		{ NO_API,
 		  { "--output=avail /var/lib/etcd", 0, "Avail\n335544340\n", { 0 } },
 		  NULL },
@@ -149,7 +149,7 @@ static void test_alarms(void)
 	/* one that nobody could read in the file */
 	trial_open(&t);
 	t.world.alarm = t.world.alarm_unsaid = true;
-	check_fails(&t, PLAY_UNDONE, "wait-etcd: ...new alarm: NOSPACE");
+	check_fails(&t, PLAY_UNDONE, "wait-drill: ...new alarm: NOSPACE");
 }
 
 /* As a member whose certificate is of etcd's user root, and as one of a user who may not ask for hashes. */
@@ -169,7 +169,7 @@ static void test_auth(void)
 	/* without auth that is no reason */
 	trial_open(&t);
 	t.world.nodes[1].no_hash = true;
-	check_fails(&t, PLAY_UNDONE, "cp-2: wait-etcd: ...etcd said: auth");
+	check_fails(&t, PLAY_UNDONE, "cp-2: wait-drill: ...etcd said: auth");
 }
 
 /* A learner that a restore has not removed from the list of members. */
@@ -192,8 +192,8 @@ static void test_learner(void)
 	struct moment moment;
 	struct trial t;
 
-	arrange(&t, &moment, "wait-etcd", has_learner);
-	check_fails(&t, PLAY_UNDONE, "wait-etcd: ...not healthy...: member ");
+	arrange(&t, &moment, "wait-drill", has_learner);
+	check_fails(&t, PLAY_UNDONE, "wait-drill: ...not healthy...: member ");
 	CHECK_HAS(t.err.text, " is a learner");
 }
 

@@ -98,7 +98,7 @@ static void api_dies(struct fake_world *world)
 
 static void test_ends(void)
 {
-	static const char *const steps[] = { "wait-etcd", "prove-drill", "write-drill",
+	static const char *const steps[] = { "wait-drill", "prove-drill", "write-drill",
 					     "read-drill" };
 	struct moment moment;
 	struct trial t;
@@ -176,8 +176,8 @@ static void test_memory(void)
 	struct moment moment;
 	struct trial t;
 
-	arrange(&t, &moment, "wait-etcd", etcd_is_killed);
-	check_hint(&t, "cp-2: wait-etcd: out of memory...etcd...512 MiB", "drill --local");
+	arrange(&t, &moment, "wait-drill", etcd_is_killed);
+	check_hint(&t, "cp-2: wait-drill: out of memory...etcd...512 MiB", "drill --local");
 	arrange(&t, &moment, "read-drill-api", api_is_killed);
 	check_hint(&t, "cp-1: read-drill-api: out of memory...API server...768 MiB", "--api=false");
 	arrange(&t, &moment, "read-drill-api", api_goes_first);

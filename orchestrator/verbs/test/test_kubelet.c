@@ -24,7 +24,7 @@ static struct fake_machine *restore_until_stop(bool offline, const struct fake_a
 	fake_world_open(&world, 1, false);
 	world.nodes[0].machine->kubelet_offline = offline;
 	world.nodes[0].answers = answers;
-	run_verbs(argv("check-nodes", "lock-nodes", "put-snapshot", "build-member",
+	run_verbs(argv("check-nodes", "lock-nodes", "put-snapshot", "build-member", "prepare-stop",
 		       "stop-controllers"));
 	return world.nodes[0].machine;
 }
@@ -67,7 +67,7 @@ static void test_undo(void)
 		CHECK(machine->etcd_pid);
 		world.ctx.undoing = true;
 		if (hidden) /* and another process does the undo */
-			world.play_nodes[0].kubelet_restarted = false;
+			world.play_nodes[0].services.kubelet_restarted = false;
 		run_verbs(argv("stop-etcd", "swap-data-back", "start-etcd"));
 		check_all_pods_run(machine, FAKE_OLD_TOKEN);
 		fake_world_close(&world);

@@ -121,7 +121,7 @@ static void test_not_from_the_running_etcd(void)
 	program(IMAGE "etcdutl", GOOD);
 	kubelet_works = false;
 	CHECK_INT(call(restore_tool_fetch, &self, &err), -1);
-	CHECK_INT(call(restore_tool_end_pod, &self, &err), 0);
+	CHECK_INT(call(restore_tool_return, &self, &err), 0);
 	sh("! [ -e " POD_MANIFEST " ]");
 }
 

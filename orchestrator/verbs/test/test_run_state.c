@@ -79,6 +79,26 @@ static void test_round_trip(void)
 	fake_world_close(&world);
 }
 
+static void test_host_without_member(void)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	struct fake_world world;
+	struct run_state state;
+	struct err err = ERR_INIT;
+
+	fake_world_open_as(&world, FAKE_SPLIT, 4, true);
+	struct node *node = &world.fleet_nodes[3];
+	CHECK_INT(verb_lock_nodes(node, &world.ctx, soon(), &err), 0);
+	CHECK_INT(verb_stop_apiserver(node, &world.ctx, soon(), &err), 0);
+	CHECK_INT(run_state_read(node, FAKE_RUN, arena, soon(), &state, &err), 0);
+	CHECK(state.found && state.locked && !state.member && !state.data_dir && !state.wal_dir);
+	CHECK_INT(state.format, RUN_FORMAT);
+	CHECK_INT(state.phase, PHASE_API_STOPPED);
+	CHECK_STR(state.other_hosts, "api-1=127.0.0.1,api-2=127.0.0.1");
+	CHECK_STR(state.initial_cluster, world.initial);
+	fake_world_close(&world);
+}
+
 /* Each path that appears takes the run one phase further. */
 static void test_phases(void)
 {
@@ -89,13 +109,12 @@ static void test_phases(void)
 		{ RUNS_FOLDER "/" FAKE_RUN "/tool", PHASE_LOCKED },
 		{ "/var/lib/etcd/.snapshot-" FAKE_RUN "/snapshot.db", PHASE_STAGED },
 		{ "/var/lib/wal/.restoring-" FAKE_RUN "/0.wal", PHASE_STAGED },
-		{ RUNS_FOLDER "/" FAKE_RUN "/parked/etcd.yaml", PHASE_ETCD_STOPPED },
+		{ RUNS_FOLDER "/" FAKE_RUN "/stopped-kube-controller-manager", PHASE_API_STOPPED },
+		{ RUNS_FOLDER "/" FAKE_RUN "/stopped-etcd", PHASE_ETCD_STOPPED },
 		{ "/var/lib/wal/.before-" FAKE_RUN "/0.wal", PHASE_SWAPPED },
 		{ "/var/lib/etcd/.before-" FAKE_RUN "/member/x", PHASE_SWAPPED },
-		{ RUNS_FOLDER "/" FAKE_RUN "/originals/etcd.yaml", PHASE_ETCD_STARTED },
-		/* parked and live: the copy is in place already */
-		{ RUNS_FOLDER "/" FAKE_RUN "/parked/kube-apiserver.yaml", PHASE_API_STARTED },
-		{ RUNS_FOLDER "/" FAKE_RUN "/originals/kube-apiserver.yaml", PHASE_API_STARTED },
+		{ RUNS_FOLDER "/" FAKE_RUN "/started-etcd", PHASE_ETCD_STARTED },
+		{ RUNS_FOLDER "/" FAKE_RUN "/started-kube-apiserver", PHASE_API_STARTED },
 	};
 	scoped(arena) struct arena *arena = arena_new();
 	struct fake_world world;
@@ -135,7 +154,15 @@ static void test_tidy(void)
 	CHECK_INT(unlock_unstarted_run(node, &world.ctx, soon(), &err), 0);
 	scoped(mem) char *now = fake_world_tree(&world);
 	CHECK_STR(now, before);
+	/* parked, and not yet marked: only the lock leads to the manifest */
+	write_on_node(&world, RUNS_FOLDER "/lock", "run " FAKE_RUN " since x by y\n");
 	write_on_node(&world, RUNS_FOLDER "/" FAKE_RUN "/parked/etcd.yaml", "");
+	scoped(mem) char *parked = fake_world_tree(&world);
+	CHECK_INT(unlock_unstarted_run(node, &world.ctx, soon(), &err), -1);
+	CHECK_INT(err.code, ERR_UNSAFE);
+	scoped(mem) char *refused = fake_world_tree(&world);
+	CHECK_STR(refused, parked);
+	write_on_node(&world, RUNS_FOLDER "/" FAKE_RUN "/stopped-etcd", "");
 	CHECK_INT(unlock_unstarted_run(node, &world.ctx, soon(), &err), -1);
 	CHECK_ERR(err, ERR_UNSAFE, "(etcd stopped)...state.json is lost");
 	world.nodes[0].lost = true;
@@ -215,6 +242,10 @@ static void test_damaged(void)
 		{ DIRS("\"dataDir\": \"/d\\u001b[2J\""), "dataDir...plain path" },
 		{ DIRS("\"dataDir\": \"/d\", \"walDir\": \"wal\""), "walDir...plain path" },
 #undef DIRS
+		{ "{\"apiVersion\": \"etcd-backup/v1\", \"otherHosts\": \"a=b\", \"cluster\": "
+		  "\"c\", "
+		  "\"playbook\": \"restore\", \"initialClusterToken\": \"t\", \"walDir\": \"wal\"}",
+		  "walDir...plain path" },
 	};
 	scoped(arena) struct arena *arena = arena_new();
 	struct fake_world world;
@@ -360,5 +391,6 @@ static void test_manifest(void)
 	fake_world_close(&world);
 }
 
-TESTS(TEST(test_round_trip), TEST(test_phases), TEST(test_tidy), TEST(test_take_over),
-      TEST(test_damaged), TEST(test_lock), TEST(test_names), TEST(test_runs), TEST(test_manifest))
+TESTS(TEST(test_round_trip), TEST(test_host_without_member), TEST(test_phases), TEST(test_tidy),
+      TEST(test_take_over), TEST(test_damaged), TEST(test_lock), TEST(test_names), TEST(test_runs),
+      TEST(test_manifest))

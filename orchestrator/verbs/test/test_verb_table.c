@@ -40,10 +40,10 @@ static void works(const char *verb)
 
 static void play_to(const char *last)
 {
-	static const char *const steps[] = {
-		"check-nodes",    "lock-nodes", "put-snapshot", "build-member", "stop-controllers",
-		"stop-apiserver", "stop-etcd",  "swap-data",    "start-etcd",   NULL
-	};
+	static const char *const steps[] = { "check-nodes",      "lock-nodes",     "put-snapshot",
+					     "build-member",     "sync-member",    "prepare-stop",
+					     "stop-controllers", "stop-apiserver", "stop-etcd",
+					     "swap-data",        "start-etcd",     NULL };
 
 	for (size_t i = 0; steps[i]; i++) {
 		works(steps[i]);
@@ -99,9 +99,8 @@ static void test_checks(void)
 	fake_world_open(&world, 1, false);
 	check_fails("command -v \"$c\"", 0, "flock\nln\n", "missing programs: flock ln",
 		    "util-linux");
-	check_fails("snapshot restore --help", 1, NULL, "no tool", "--etcdutl FILE");
 	world.ctx.etcdutl = "/no/such/etcdutl";
-	fails("check-nodes", ERR_FILE, "/no/such/etcdutl");
+	fails("check-build", ERR_FILE, "/no/such/etcdutl");
 	world.ctx.etcdutl = NULL;
 	check_fails("is-active --quiet kubelet", 3, NULL, "kubelet is not running",
 		    "systemctl start kubelet");
@@ -177,9 +176,10 @@ static void test_quota(void)
 	world.cluster.members[0].quota = QUOTA;
 	world.ctx.db_size = QUOTA;
 	world.ctx.snapshot_in_use = QUOTA - QUOTA / 17; /* less than a sixteenth is free */
-	fails("check-nodes", ERR_UNSAFE, "over etcd's quota");
+	fails("check-build", ERR_UNSAFE, "over etcd's quota");
 	world.ctx.snapshot_in_use = QUOTA / 2;
 	works("check-nodes");
+	works("check-build");
 	CHECK_INT(world.play_nodes[0].need_bytes, SPARE + 2 * world.ctx.snapshot_size + QUOTA / 2);
 	play_to("start-etcd");
 	CHECK_INT(fake_data_read(world.nodes[0].root, &world.cluster.members[0], &data), 0);
@@ -220,7 +220,7 @@ static void test_alarms_expected(void)
 		world.nodes[0].answers_left = 2;
 		CHECK_INT(call_verb("wait-etcd", &err), -1);
 		CHECK_HAS(err.text, "in time...reports: alarm:");
-		CHECK_HAS(err.hint, "/var/log/pods/kube-system_etcd-cp-1_");
+		CHECK_HAS(err.hint, "/var/log/pods/kube-system_etcd-");
 		world.nodes[0].answers_left = 0;
 		world.ctx.snapshot_alarms =
 			ETCD_ALARM_NOSPACE | ETCD_ALARM_CORRUPT | ETCD_ALARM_OTHER;
@@ -282,7 +282,7 @@ static void test_clear_full(void)
 static void test_alarm_of_old_data(void)
 {
 	open_started(1, 0);
-	world.ctx.target_run = "20200101t000000-beef";
+	works("list-alarms");
 	works("wait-controllers");
 	CHECK_INT(play_alarms_left(&world.ctx), ETCD_ALARM_NOSPACE);
 	fake_world_close(&world);
@@ -579,10 +579,9 @@ static void test_ports(void)
 	CHECK_HAS(err.text, "nothing listens...2379");
 	CHECK_HAS(err.hint, "journalctl -u kubelet");
 
-	/* another process has stopped it, and whether it served cannot be read */
+	/* whether it served cannot be read */
 	struct err gone = { .code = ERR_SSH, .text = "gone" };
 	const struct fake_answer lost[] = { { "served-etcd", -1, NULL, gone }, { .has = NULL } };
-	world.play_nodes[0].etcd_served = false;
 	answers(lost);
 	fails("start-etcd", ERR_SSH, "gone");
 	answers(NULL);
@@ -700,7 +699,7 @@ static void test_resume_with_higher_bump(void)
 	bool built;
 
 	fake_world_open(&world, 1, false);
-	play_to("build-member");
+	play_to("sync-member");
 	for (uint64_t more = 0; more < 2; more++) {
 		world.ctx.bump_revision += more;
 		works("lock-nodes");
@@ -746,11 +745,11 @@ static void test_selinux(void)
 	fails("build-member", ERR_REMOTE, "chcon: exit 1");
 	answers(list);
 	works("build-member");
+	works("sync-member");
 
 	/* built, and the node goes away while that is looked at: nothing is thrown away */
 	struct err gone = { .code = ERR_SSH, .text = "gone" };
-	const struct fake_answer lost[] = { { "exec head -c 4096", -1, NULL, gone },
-					    { .has = NULL } };
+	const struct fake_answer lost[] = { { "head -c 4096", -1, NULL, gone }, { .has = NULL } };
 	answers(lost);
 	fails("build-member", ERR_SSH, "gone");
 	answers(NULL);
@@ -860,8 +859,8 @@ static void test_come_back(void)
 	static const struct {
 		const char *has, *out, *words;
 	} signs[] = {
-		{ "snap/db  etcd", "7 etcd --name=cp-1\n", "etcd is still running (process 7)" },
-		{ "sh   kube-apiserver", "8 \n", "kube-apiserver is still running (process 8)" }
+		{ "snap/db   etcd", "7 etcd --name=cp-1\n", "etcd is still running (process 7)" },
+		{ "sh    kube-apiserver", "8 \n", "kube-apiserver is still running (process 8)" }
 	};
 
 	for (size_t i = 0; i < 2; i++) {
@@ -915,15 +914,15 @@ static void test_stray(void)
 static void test_cut_short(void)
 {
 	const struct err late = { .code = ERR_TIMEOUT, .text = "kill: no answer in time" };
-	const struct fake_answer list[] = { { "snap/db  etcd", 0, "7 etcd --name=cp-1\n",
+	const struct fake_answer list[] = { { "snap/db   etcd", 0, "7 etcd --name=cp-1\n",
 					      ERR_INIT },
 					    { "kill -KILL", -1, NULL, late },
 					    { .has = NULL } };
-	const struct fake_answer lost[] = { { "snap/db  etcd", -1, NULL, late }, { .has = NULL } };
+	const struct fake_answer lost[] = { { "snap/db   etcd", -1, NULL, late }, { .has = NULL } };
 	struct err err;
 
 	fake_world_open(&world, 1, false);
-	play_to("stop-apiserver");
+	play_to("stop-etcd");
 	answers(list);
 	CHECK(call_verb("stop-etcd", &err));
 	CHECK_ERR(err, ERR_TIMEOUT, "running (process 7)...kill: no answer in time");
@@ -944,7 +943,7 @@ static void test_not_moved(void)
 	fails("swap-data", ERR_TIMEOUT, "lock on...database");
 	fails("stop-etcd", ERR_TIMEOUT, "lock on...database");
 	const struct fake_answer runs[] = {
-		{ "snap/db  etcd", 0, "7 etcd --name=cp-1\n", ERR_INIT }, { .has = NULL }
+		{ "snap/db   etcd", 0, "7 etcd --name=cp-1\n", ERR_INIT }, { .has = NULL }
 	};
 	answers(runs);
 	write_file("/etc/kubernetes/manifests/etcd.yaml", "kind: Pod\n");
@@ -991,7 +990,7 @@ static void test_others(void)
 	struct err err;
 
 	fake_world_open(&world, 1, false);
-	play_to("stop-apiserver");
+	play_to("stop-etcd");
 	/* another operator */
 	struct play_ctx ours = world.ctx;
 	memcpy(world.ctx.run, "20261122t080000-0b0b", sizeof("20261122t080000-0b0b"));
@@ -1027,40 +1026,37 @@ static void test_kept_size(void)
 
 	fake_world_open(&world, 1, true);
 	world.ctx.target_run = target;
-	world.ctx.is_clean_up = true;
 	self->old_data_bytes = self->old_data_time = 1;
-	works("check-kept");
+	works("measure-kept");
 	CHECK_INT(self->old_data_bytes, 0);
 	CHECK_INT(self->old_data_time, 0);
 	put_old_data("/var/lib/wal/.stray-20260101t000000-aaaa");
-	works("check-kept");
+	works("measure-kept");
 	CHECK_INT(self->old_data_bytes, 8 << 10);
 	CHECK_INT(self->old_data_time, 1795257600);
 	put_old_data("/var/lib/etcd/.stray-20260101t000000-aaaa/1");
-	works("check-kept");
+	works("measure-kept");
 	CHECK_INT(self->old_data_bytes, 16 << 10);
 	works("drop-kept");
-	works("check-kept");
+	works("measure-kept");
 	CHECK_INT(self->old_data_bytes, 0);
 	CHECK_INT(self->old_data_time, 0);
 	put_old_data("/etc/kubernetes/etcd-backup/20260101t000000-aaaa");
-	works("check-kept");
+	works("measure-kept");
 	CHECK_INT(self->old_data_bytes, 8 << 10);
 	CHECK_INT(self->old_data_time, 0);
 	put_old_data("/var/lib/wal/.before-20260101t000000-aaaa");
-	works("check-kept");
+	works("measure-kept");
 	CHECK_INT(self->old_data_bytes, 16 << 10);
 	CHECK_INT(self->old_data_time, 1795257600);
 	put_old_data("/var/lib/etcd/.before-20260101t000000-aaaa/member");
-	works("check-kept");
+	works("measure-kept");
 	CHECK_INT(self->old_data_bytes, 24 << 10);
-	world.ctx.is_clean_up = false;
 	call_verb("check-kept", &err); /* there are no ids in it */
 	CHECK_INT(self->old_data_bytes, 16 << 10);
 	/* where the WAL is with the data it is not counted twice */
-	world.ctx.is_clean_up = true;
 	world.cluster.members[0].wal_dir = NULL;
-	works("check-kept");
+	works("measure-kept");
 	CHECK_INT(self->old_data_bytes, 16 << 10);
 	fake_world_close(&world);
 }
@@ -1157,17 +1153,12 @@ static void test_cluster_check(void)
 	struct etcd_members members = { .count = 2, .list = { { .id = 2 }, { .id = 1 } } };
 	struct err err = ERR_INIT;
 
-	CHECK_INT(cluster_check_status(&want, 0, &status, true, &err), 0);
-	CHECK_INT(cluster_check_status(&want, 1, &status, true, &err), -1);
+	CHECK_INT(cluster_check_status(&want, 0, &status, &err), 0);
+	CHECK_INT(cluster_check_status(&want, 1, &status, &err), -1);
 	CHECK_INT(err.code, ERR_UNSAFE);
 	status.leader = 0;
-	CHECK_INT(cluster_check_status(&want, 0, &status, true, &err), -1);
+	CHECK_INT(cluster_check_status(&want, 0, &status, &err), -1);
 	CHECK_HAS(err.text, "no leader yet");
-	status.leader = 2;
-	snprintf(status.errors, sizeof(status.errors), "alarm");
-	CHECK_INT(cluster_check_status(&want, 0, &status, false, &err), 0);
-	CHECK_INT(cluster_check_status(&want, 0, &status, true, &err), -1);
-	CHECK_HAS(err.text, "etcd reports: alarm");
 
 	CHECK_INT(cluster_check_members(&want, &members, &err), 0);
 	members.list[1].learner = true;

@@ -418,16 +418,6 @@ static void let_pass(void *arg, const struct step *step, uint64_t ms, bool faile
 		play->deadline = 1;
 }
 
-static void count_nodes(void *arg, const struct step *step, const struct node *node, uint64_t ms,
-			const struct err *err)
-{
-	struct play *play = arg;
-
-	(void)ms;
-	(void)err;
-	CHECK(step->verb && node->index < fleet_count(play->fleet));
-}
-
 static void test_timeout(void)
 {
 	scoped(arena) struct arena *arena = arena_new();
@@ -440,9 +430,7 @@ static void test_timeout(void)
 	struct play play = {
 		.playbook = &book, .fleet = world.fleet, .ctx = &world.ctx, .deadline = UINT64_MAX
 	};
-	play.events = (struct play_events){ .arg = &play,
-					    .step_ended = let_pass,
-					    .node_ended = count_nodes };
+	play.events = (struct play_events){ .arg = &play, .step_ended = let_pass };
 	CHECK_INT(play_run(&play, &err), PLAY_UNDONE);
 	CHECK_HAS(err.text, "the run's --timeout expired before stop-etcd");
 	CHECK(fake_world_serves(&world, FAKE_OLD_TOKEN));

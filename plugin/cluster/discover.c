@@ -218,7 +218,8 @@ static int survey_nodes(const struct discover_settings *settings, const struct r
 		return -1;
 	use_etcd_pods(d, &pods);
 	compare_answers(d, &survey, &pods);
-	return discover_check_servers(settings->without, d, err);
+	/* without SSH nothing is stopped, and the members are what etcd itself lists */
+	return d->no_ssh ? 0 : discover_check_servers(settings->without, d, err);
 }
 
 /* If the error is that a node is down: adds the flags that leave this node out.  Returns -1. */

@@ -16,7 +16,8 @@ bool discover_tolerates(const struct discovery *d, const struct err errs[])
 								 discover_is_unreachable(&errs[i]));
 		if (errs[i].code && !may_fail)
 			return false;
-		one_was_read |= !errs[i].code;
+		/* once the API servers have named etcd's hosts, one of those must be read */
+		one_was_read |= !errs[i].code && (d->found[i].read || !d->etcd_hosts);
 	}
 	return one_was_read || d->allow_all_failures;
 }

@@ -178,6 +178,9 @@ static int use_inventory(const struct discover_settings *settings, const struct 
 			.address = arena_strdup(d->arena, host ? host : m->address),
 		};
 	}
+	for (struct host *host = where->others; host < where->others + where->other_count; host++)
+		*host = (struct host){ .name = arena_strdup(d->arena, host->name),
+				       .address = arena_strdup(d->arena, host->address) };
 	return failed;
 }
 

@@ -140,6 +140,10 @@ static int read_unit(struct node *node, void *arg, struct err *err)
 	if (node_exists(node, MANIFESTS, deadline, &has_manifests, err) ||
 	    (has_manifests && manifests_check(node, deadline, err)))
 		return -1;
+	if (found->lacks_api && r->servers && !is_expected(r, node->index))
+		return err_set(err, ERR_REMOTE,
+			       MANIFESTS
+			       "/kube-apiserver.yaml does not exist, and it runs no etcd");
 	return err_set(err, ERR_REMOTE,
 		       MANIFESTS "/etcd.yaml does not exist, and no systemd unit runs its etcd");
 }
@@ -217,18 +221,25 @@ void discover_keep_nodes(struct discovery *d, const bool keep[])
 	sort_hosts(d, keep, NULL);
 }
 
+/* Whether only --etcd-servers has named that host. */
+static bool was_added(const struct discovery *d, size_t i)
+{
+	return d->etcd_hosts && text_among(arena_printf(d->arena, "%s,", d->nodes[i].name),
+					   arena_printf(d->arena, " %s, ", d->etcd_hosts));
+}
+
 /*
- * --etcd-servers may call a host by another name than we do.  And a save without SSH cannot tell that
- * an API server's address and a member's peer address belong to one host.
+ * --etcd-servers may call a host by another name than we do: ours stays, wherever it stands.  And a
+ * save without SSH cannot tell that an API server's address and a member's belong to one host.
  */
 static bool is_alias(const struct discovery *d, size_t i, size_t first_other)
 {
 	const struct member *m = &d->cluster.members[i];
-	const bool may_be = (d->etcd_hosts && strstr(d->etcd_hosts, m->node)) ||
-			    (d->earlier_nodes && i >= first_other);
+	const bool added = was_added(d, i), other = d->earlier_nodes && i >= first_other;
 
-	for (size_t k = 0; may_be && k < i; k++)
-		if (m->name && text_same(m->name, d->cluster.members[k].name) &&
+	for (size_t k = 0; m->name && k < d->cluster.count; k++)
+		if ((was_added(d, k) ? added && k < i : added || (other && k < i)) &&
+		    text_same(m->name, d->cluster.members[k].name) &&
 		    text_same(m->peer_url, d->cluster.members[k].peer_url))
 			return true;
 	return false;
@@ -313,8 +324,9 @@ static void add_etcd_host(const struct without_settings *without, const struct c
 	    cluster_is_at(&d->left_out, host) || without_has(without, add.name) ||
 	    without_has(without, host) || cluster_host_count(where) == CLUSTER_MEMBERS_MAX)
 		return;
+	add.node = arena_strdup(d->arena, add.node ? add.node : add.name);
 	where->members[where->count++] =
-		(struct member){ .node = add.node, .address = add.address };
+		(struct member){ .node = add.node, .address = arena_strdup(d->arena, add.address) };
 	d->etcd_hosts = arena_join_list(d->arena, d->etcd_hosts, ", ", add.node);
 }
 

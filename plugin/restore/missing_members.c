@@ -285,15 +285,18 @@ static int check_left_out_nodes(const struct without_settings *without, struct d
 	return 0;
 }
 
-/* Whether it is one of the run's hosts, or of a missing member. */
+/* Whether the run stops an API server there, or it is the host of a missing member. */
 static bool is_known_host(const struct discovery *d, const struct missing_list *all,
 			  const char *address)
 {
 	bool known = false;
 
-	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++)
-		known |= text_same(address, d->nodes[i].address) ||
-			 text_same(address, d->found[i].api.advertise_address);
+	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++) {
+		const struct found_node *f = &d->found[i];
+		const bool only_etcd = f->read && !f->has_api && !f->lacks_api;
+		known |= (!only_etcd && text_same(address, d->nodes[i].address)) ||
+			 text_same(address, f->api.advertise_address);
+	}
 	for (size_t i = 0; i < all->count; i++)
 		known |= text_same(address, all->list[i].host);
 	return known;

@@ -314,6 +314,56 @@ static void test_no_list(void)
 	discovery_release(&discovery);
 }
 
+static bool api_answers;
+
+static int knock(struct node *node, const char *host, unsigned port, uint64_t deadline,
+		 struct http_carrier *carrier, struct err *err)
+{
+	(void)node;
+	(void)deadline;
+	(void)carrier;
+	return api_answers && text_same(host, "10.0.0.9") && port == 6443
+		       ? 0
+		       : err_set(err, ERR_SSH, "connection refused");
+}
+
+/* The recipe has an API server at 10.0.0.9.  The run's one host is at `address`. */
+static int check_beside_api(const char *address, bool has_api, struct err *err)
+{
+	struct options opts = { .command = "restore" };
+	struct node_dir dir = { .root = "/nonexistent" };
+
+	begin();
+	recipe.cluster.others[recipe.cluster.other_count++] =
+		(struct host){ .name = "api-1", .address = "10.0.0.9" };
+	discovery.found[0] = (struct found_node){ .read = true, .has_api = has_api };
+	discovery.found[0].api.port = 6443;
+	node_dir_init(&discovery.nodes[0], "cp-1", &dir);
+	struct node_ops ops = *discovery.nodes[0].ops;
+	ops.tunnel = knock;
+	discovery.nodes[0].ops = &ops;
+	discovery.nodes[0].address = address;
+	discovery.fleet = fleet_new(discovery.nodes, 1);
+	*err = ERR_INIT;
+	int failed = missing_members_check(&options_link(&opts)->without, &discovery, &recipe,
+					   &left_out, err);
+	discovery_release(&discovery);
+	return failed;
+}
+
+/* One that the run does not stop would go on serving the old data. */
+static void test_other_apiserver(void)
+{
+	struct err err;
+
+	CHECK_INT(check_beside_api("10.0.0.1", true, &err), 0);
+	api_answers = true;
+	CHECK_INT(check_beside_api("10.0.0.1", true, &err), -1);
+	CHECK_ERR(err, ERR_UNSAFE, "api-1 ...6443");
+	CHECK_INT(check_beside_api("10.0.0.9", true, &err), 0);
+	CHECK_INT(check_beside_api("10.0.0.9", false, &err), -1); /* it has no manifest to move */
+}
+
 static void test_keep(void)
 {
 	static const char *const names[] = { "cp-1", "cp-2", "cp-3", "cp-4" };
@@ -347,4 +397,4 @@ static void test_keep(void)
 
 TESTS(TEST(test_hints), TEST(test_never_started), TEST(test_two), TEST(test_switched_off),
       TEST(test_recipe), TEST(test_unknown), TEST(test_no_member_any_more), TEST(test_no_list),
-      TEST(test_keep))
+      TEST(test_other_apiserver), TEST(test_keep))

@@ -30,6 +30,9 @@ static int pick_hosts(const char *node, const struct discovery *d, bool keep[], 
 	if (!d->found[first].has_api && !d->found[api].no_member)
 		return err_set(err, ERR_USAGE, "--node=%s has no API server: take %s", node,
 			       d->nodes[api].name);
+	if (d->found[first].no_member && d->found[0].has_api)
+		return err_set(err, ERR_USAGE, "--node=%s has no member of etcd: take %s", node,
+			       d->nodes[0].name);
 	keep[first] = true;
 	keep[api] |= !d->found[first].has_api;
 	keep[0] |= d->found[first].no_member;

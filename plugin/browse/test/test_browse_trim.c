@@ -73,7 +73,10 @@ static void leaves(const char *prefix, bool smaller, uint64_t keys)
 	const struct snapshot_file *file = &plan.snapshot.file;
 	uint64_t whole = file->size;
 	plan.ctx.snapshot_path = "as it was";
-	plan.nodes[0].api.etcd_prefix = prefix;
+	plan.target = (struct cluster){ .count = 1, .other_count = 1 };
+	plan.ctx.cluster = &plan.target;
+	plan.ctx.nodes = plan.nodes;
+	plan.nodes[1] = (struct play_node){ .has_api = true, .api.etcd_prefix = prefix };
 	browse_trim(&plan);
 	CHECK(smaller == (file->size < whole / 2));
 	CHECK(smaller == (strncmp(plan.ctx.snapshot_path, "/proc/self/fd/", 14) == 0));

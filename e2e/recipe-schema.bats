@@ -20,16 +20,17 @@ check_edited() {
 
 @test "a recipe without the optional fields is valid" {
 	check_edited 'del(.snapshot["hashKV", "tookMs"], .stored, .controlPlane, .previous,
-		.cluster["fingerprints", "uid"], .cluster.members[]["imageID", "hostKey"])'
+		.cluster["fingerprints", "uid", "apiServerHosts"],
+		.cluster.members[]["imageID", "hostKey", "unit"])'
 }
 
 @test "the schema names each field that is wrong, missing or unknown" {
 	run -1 check_edited '.apiVersion = "etcd-backup/v2" | .snapshot.sha256 |= ascii_upcase
 		| .snapshot.revision = -1 | .snapshot.takenAt = "yesterday" | .stored.name = "../x"
 		| .stored.encryption = "rot13" | .cluster.members[0].peerURLs = []
-		| del(.cluster.members[0].dataDir) | .unknown = 1'
+		| del(.cluster.members[0].dataDir, .cluster.apiServerHosts[0].address) | .unknown = 1'
 	for field in apiVersion snapshot.{sha256,revision,takenAt} stored.{name,encryption} \
-		'cluster.members[0]'{,.peerURLs}; do
+		'cluster.members[0]'{,.peerURLs} 'cluster.apiServerHosts[0]'; do
 		assert_line --partial "\$.$field: "
 	done
 	assert_line '.unknown is not in the schema'

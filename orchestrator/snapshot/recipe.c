@@ -356,9 +356,12 @@ static int read_cluster(struct arena *arena, const struct tree *map, struct reci
 		if (cluster_host_count(&r->cluster) == CLUSTER_MEMBERS_MAX)
 			return err_set(err, ERR_CONFIG, "recipe: more than %d hosts",
 				       CLUSTER_MEMBERS_MAX);
-		if (read_fields(arena, host_fields, at,
-				&r->cluster.others[r->cluster.other_count++], err))
+		struct host *host = &r->cluster.others[r->cluster.other_count++];
+		if (read_fields(arena, host_fields, at, host, err))
 			return -1;
+		if (!*host->name || !*host->address)
+			return err_set(err, ERR_CONFIG,
+				       "recipe: a host has an empty node or address");
 	}
 	return r->cluster.count ? 0 : err_set(err, ERR_CONFIG, "recipe: no members");
 }

@@ -17,6 +17,8 @@ static struct recipe example(void)
 			     .ca_fingerprint = SHA,
 			     .id = 0x0e8f62e9af41c9c6,
 			     .count = 3,
+			     .other_count = 1,
+			     .others = { { .name = "api-1", .address = "10.0.0.21" } },
 			     .members = { { .name = "cp-1",
 					    .node = "cp-1",
 					    .address = "10.0.0.11",
@@ -36,6 +38,7 @@ static struct recipe example(void)
 					    .node = "n\"2\"",
 					    .address = "10.0.0.12",
 					    .peer_url = "https://10.0.0.12:2380",
+					    .unit = "etcd.service",
 					    .data_dir = "/var/lib/etcd" },
 					  /* its node was not read */
 					  { .name = "cp-3",
@@ -92,6 +95,7 @@ static void check_member(const struct member *got, const struct member *want)
 	CHECK_STR(got->cert_file, want->cert_file);
 	CHECK_STR(got->key_file, want->key_file);
 	CHECK_STR(got->image, want->image);
+	CHECK_STR(got->unit, want->unit);
 	CHECK_STR(got->version, want->version);
 	CHECK_STR(got->image_id, want->image_id);
 	CHECK_STR(got->host_key, want->host_key);
@@ -132,6 +136,9 @@ static void test_round(void)
 	CHECK_INT(got.cluster.count, 3);
 	for (size_t i = 0; i < 3; i++)
 		check_member(&got.cluster.members[i], &want.cluster.members[i]);
+	CHECK_INT(got.cluster.other_count, 1);
+	CHECK_STR(got.cluster.others[0].name, "api-1");
+	CHECK_STR(got.cluster.others[0].address, "10.0.0.21");
 	CHECK_STR(got.etcd_version, want.etcd_version);
 	CHECK_STR(got.member, want.member);
 	CHECK_STR(got.sha256, want.sha256);
@@ -339,6 +346,7 @@ static void test_sizes(void)
 	struct recipe large = example();
 	scoped(buf) struct buf text = BUF_INIT(RECIPE_MAX);
 	large.cluster.count = CLUSTER_MEMBERS_MAX;
+	large.cluster.other_count = 0;
 	for (size_t i = 2; i < CLUSTER_MEMBERS_MAX; i++)
 		large.cluster.members[i] = large.cluster.members[1];
 	CHECK_INT(recipe_write(&large, &text, &err), 0);
@@ -400,5 +408,33 @@ static void test_signed(void)
 		  -1);
 }
 
-TESTS(TEST(test_round), TEST(test_signed), TEST(test_other_fields), TEST(test_refused),
-      TEST(test_unread), TEST(test_sizes))
+static void test_apiserver_hosts(void)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	const struct {
+		size_t count;
+		const char *address;
+		int result;
+	} cases[] = { { 0, "a", 0 },
+		      { CLUSTER_MEMBERS_MAX - 3, "a", 0 },
+		      { CLUSTER_MEMBERS_MAX - 2, "a", -1 },
+		      { 1, "", -1 },
+		      { 1, "a\nb", -1 } };
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		scoped(buf) struct buf text = BUF_INIT(RECIPE_MAX);
+		struct recipe recipe = example(), got;
+		struct err err = ERR_INIT;
+		recipe.cluster.other_count = cases[i].count;
+		for (size_t k = 0; k < cases[i].count; k++)
+			recipe.cluster.others[k] =
+				(struct host){ .name = "api", .address = cases[i].address };
+		CHECK_INT(recipe_write(&recipe, &text, &err), 0);
+		CHECK_INT(strstr(buf_str(&text), "apiServerHosts") != NULL, cases[i].count != 0);
+		CHECK_INT(recipe_read(arena, buf_str(&text), text.len, &got, &err),
+			  cases[i].result);
+	}
+}
+
+TESTS(TEST(test_round), TEST(test_apiserver_hosts), TEST(test_signed), TEST(test_other_fields),
+      TEST(test_refused), TEST(test_unread), TEST(test_sizes))

@@ -1,5 +1,6 @@
 # What earlier versions saved must stay readable.  e2e/recorded/record made these stores.  If a
 # test fails, mend the program, and leave the files alone.  Their certificates have expired.
+# The runs in e2e/recorded/run-format-* are read by test_recorded.c and test_list_runs.c.
 
 load lib/test
 

@@ -35,6 +35,7 @@ static void make_run(const char *playbook, const char *without, enum run_phase p
 	CHECK_INT(run_playbook_read(&plan, playbook, &book, &err), 0);
 	record = (struct run_state){ .found = true,
 				     .locked = true,
+				     .format = RUN_FORMAT,
 				     .playbook = playbook,
 				     .playbook_sha256 = plan.ctx.playbook_sha256,
 				     .cluster = "prod",
@@ -266,6 +267,25 @@ static void test_outside(void)
 	check_goes_on(NULL);
 }
 
+/* Else its API server would stay stopped for good, or go on with the old data. */
+static void test_host_without_member(void)
+{
+	enum { FORGOTTEN, BY_NAME, BY_ADDRESS, GONE };
+
+	for (int how = FORGOTTEN; how <= GONE; how++) {
+		make_run("restore", how == GONE ? "api-1" : NULL, PHASE_API_STARTED);
+		record.initial_cluster = "m1=https://10.0.0.1:2380,m2=https://10.0.0.2:2380";
+		record.other_hosts = "api-1=fd00::9";
+		discovery.cluster.other_count = how == BY_NAME || how == BY_ADDRESS;
+		discovery.nodes[2] = how == BY_NAME ? (struct node){ .name = "api-1" }
+						    : (struct node){ .address = "fd00::9" };
+		if (how == FORGOTTEN)
+			check_refused("api-1", "api-1=fd00::9...--without api-1");
+		else
+			check_goes_on(NULL);
+	}
+}
+
 static void test_old_data_text(void)
 {
 	scoped(arena) struct arena *arena = arena_new();
@@ -278,4 +298,5 @@ static void test_old_data_text(void)
 }
 
 TESTS(TEST(test_old_data_text), TEST(test_members), TEST(test_other_version), TEST(test_without),
-      TEST(test_two), TEST(test_voters), TEST(test_target), TEST(test_outside))
+      TEST(test_two), TEST(test_voters), TEST(test_target), TEST(test_outside),
+      TEST(test_host_without_member))

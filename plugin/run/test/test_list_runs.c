@@ -89,7 +89,7 @@ static void write_file(size_t node, const char *path, const char *text)
 
 #define STATE(more)                                                                   \
 	"{\"apiVersion\": \"etcd-backup/v1\", \"member\": \"m\", \"cluster\": \"c\"," \
-	" \"dataDir\": \"/data\", \"initialClusterToken\": \"t\"" more "}"
+	" \"format\": 2, \"dataDir\": \"/data\", \"initialClusterToken\": \"t\"" more "}"
 #define RESTORE STATE(", \"playbook\": \"restore\"")
 
 static void write_run(size_t node, const char *run, const char *state, bool locked)
@@ -139,7 +139,7 @@ static void test_silent(void)
 	lab_open();
 	write_run_everywhere(RUN_1, RESTORE, false);
 	write_run_everywhere(RUN_2, RESTORE, true);
-	write_file(0, RUNS_PATH "/" RUN_2 "/parked/etcd.yaml", "");
+	write_file(0, RUNS_PATH "/" RUN_2 "/stopped-etcd", "");
 	lab.silent[1] = true;
 	lab.discovery.found[2].reached = false;
 	snprintf(lab.discovery.found[2].why_no_answer, 256, "no route to host");
@@ -188,7 +188,7 @@ static void test_committed(void)
 	lab_open();
 	write_run_everywhere(RUN_1, RESTORE, true);
 	for (size_t i = 0; i < NODES; i++)
-		write_file(i, RUNS_PATH "/" RUN_1 "/originals/etcd.yaml", "");
+		write_file(i, RUNS_PATH "/" RUN_1 "/started-etcd", "");
 	check_needs("resume or resume --undo");
 	write_file(1, RUNS_PATH "/" RUN_1 "/committed", "");
 	check_needs("resume");
@@ -200,7 +200,7 @@ static void test_committed(void)
 	lab_close();
 	lab_open();
 	write_run(0, RUN_1, RESTORE, true);
-	write_file(0, RUNS_PATH "/" RUN_1 "/originals/etcd.yaml", "");
+	write_file(0, RUNS_PATH "/" RUN_1 "/started-etcd", "");
 	write_file(0, RUNS_PATH "/" RUN_1 "/committed", "");
 	check_needs("resume: finishes the undo");
 	/* or they ended it without that node, and were cleaned: they serve the same data */
@@ -233,7 +233,7 @@ static void test_left_behind(void)
 	lab.discovery.found[2].cluster_id = cluster_id(&made, "t");
 	check_needs("resume: finishes the undo");
 	lab.discovery.found[2].cluster_id = 0;
-	write_file(0, RUNS_PATH "/" RUN_1 "/originals/etcd.yaml", "");
+	write_file(0, RUNS_PATH "/" RUN_1 "/started-etcd", "");
 	check_needs("resume, when etcd serves on cp-2, cp-3");
 	lab.discovery.found[2].cluster_id = 7; /* another: they went back */
 	check_needs("resume: finishes the undo");
@@ -299,7 +299,7 @@ static void test_old_wal_counts(void)
 	lab_open();
 	write_run_everywhere(RUN_1, STATE(", \"playbook\": \"restore\", \"walDir\": \"/wal\""),
 			     false);
-	write_file(0, RUNS_PATH "/" RUN_1 "/originals/kube-apiserver.yaml", "");
+	write_file(0, RUNS_PATH "/" RUN_1 "/started-kube-apiserver", "");
 	write_file(0, "data/.before-" RUN_1 "/member/snap/db", "data");
 	check_needs("nothing");
 	const uint64_t without_wal = lab.runs->list[0].old_data_bytes;
@@ -322,7 +322,7 @@ static void test_restore(void)
 	lab_open();
 	write_run_everywhere(RUN_1, RESTORE, false);
 	check_needs("resume --undo: to tidy up");
-	write_file(0, RUNS_PATH "/" RUN_1 "/originals/kube-apiserver.yaml", "");
+	write_file(0, RUNS_PATH "/" RUN_1 "/started-kube-apiserver", "");
 	check_needs("nothing");
 	CHECK_INT(lab.runs->list[0].old_data_bytes, 0);
 	write_file(0, "data/.before-" RUN_1 "/member/snap/db", "data");
@@ -337,12 +337,79 @@ static void test_restore(void)
 	write_run(0, RUN_1, RESTORE, true);
 	write_run(1, RUN_1, RESTORE, true);
 	check_needs("resume or resume --undo");
-	write_file(0, RUNS_PATH "/" RUN_1 "/parked/etcd.yaml", "");
+	write_file(0, RUNS_PATH "/" RUN_1 "/stopped-etcd", "");
 	check_needs("resume: finishes the undo");
 	/* a node whose record has another snapshot */
 	write_run(1, RUN_1, STATE(", \"playbook\": \"restore\", \"snapshotSHA256\": \"00\""), true);
 	check_needs(
 		"by hand, resume refuses it: cp-2 disagrees with the other nodes about run " RUN_1);
+	lab_close();
+}
+
+/* Recorded runs were played on the fake nodes, and copied just after the swap and at the end. */
+static struct earlier_run *list_recorded(const char *folder, size_t hosts, const char *needs)
+{
+	struct discovery *d = &lab.discovery;
+
+	lab_open();
+	d->cluster = (struct cluster){ .count = 1, .other_count = hosts - 1 };
+	d->cluster.members[0] =
+		(struct member){ .name = "cp-1", .peer_url = "https://10.0.0.1:2380" };
+	d->nodes[1].name = "api-1";
+	d->found[hosts - 1].has_api = true;
+	fleet_keep_first(d->fleet, hosts);
+	for (size_t i = 0; i < hosts; i++) {
+		const char *root = lab.dirs[i].root;
+		CHECK_INT(system(arena_printf(d->arena,
+					      "mkdir -p %s/etc/kubernetes && cp -r "
+					      "e2e/recorded/%s/%s %s/" RUNS_PATH,
+					      root, folder, d->nodes[i].name, root)),
+			  0);
+	}
+	write_file(0, "var/lib/etcd/.before-20261121t104107-7f3a/member/snap/db", "data");
+	check_needs(needs);
+	CHECK_INT(lab.runs->warning_count, 0);
+	CHECK(lab.runs->list[0].old_data_bytes > 0);
+	return &lab.runs->list[0].earlier;
+}
+
+static int plan_resume(struct earlier_run *run)
+{
+	struct options opts = { .command = "resume" };
+	scoped(plan) struct plan plan = { .arena = NULL };
+	struct playbook book;
+
+	plan_begin(&plan);
+	return find_run_context(&options_link(&opts)->run, &plan, &lab.discovery, run, &book,
+				&lab.err);
+}
+
+static void test_recorded_format_1(void)
+{
+	CHECK_INT(plan_resume(list_recorded("run-format-1/half", 1, "resume or resume --undo")),
+		  -1);
+	CHECK_ERR(lab.err, ERR_CONFIG, "earlier version");
+	CHECK_HAS(lab.err.hint, "that version...docs/resume.md");
+	lab_close();
+	list_recorded("run-format-1/done", 1, "nothing");
+	CHECK(run_has_ended(&lab.runs->list[0].earlier));
+	lab_close();
+}
+
+static void test_recorded_format_2(void)
+{
+	struct earlier_run *run = list_recorded("run-format-2/half", 2, "resume or resume --undo");
+
+	CHECK_INT(run->states[0].phase, PHASE_SWAPPED);
+	CHECK_STR(run->states[0].data_dir, "/var/lib/etcd");
+	CHECK_INT(run->states[1].phase, PHASE_API_STOPPED);
+	CHECK_STR(run->states[1].member, NULL);
+	CHECK_STR(run->states[1].other_hosts, "api-1=127.0.0.1");
+	CHECK_INT(plan_resume(run), 0);
+	lab_close();
+	run = list_recorded("run-format-2/done", 2, "nothing");
+	CHECK_INT(run->states[0].phase, PHASE_ETCD_STARTED);
+	CHECK_INT(run->states[1].phase, PHASE_API_STARTED);
 	lab_close();
 }
 
@@ -388,4 +455,5 @@ static void test_older(void)
 
 TESTS(TEST(test_none), TEST(test_silent), TEST(test_damaged), TEST(test_committed),
       TEST(test_left_behind), TEST(test_traces), TEST(test_many), TEST(test_restore),
-      TEST(test_old_wal_counts), TEST(test_others), TEST(test_older))
+      TEST(test_old_wal_counts), TEST(test_others), TEST(test_older), TEST(test_recorded_format_1),
+      TEST(test_recorded_format_2))

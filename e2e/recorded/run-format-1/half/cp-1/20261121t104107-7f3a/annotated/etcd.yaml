@@ -1,0 +1,14 @@
+apiVersion: v1
+kind: Pod
+metadata:
+  annotations:
+    etcd-backup/run: "20261121t104107-7f3a"
+    kubeadm.kubernetes.io/etcd: x
+  name: etcd
+spec:
+  containers:
+  - name: etcd
+    command:
+    - etcd
+    - --initial-cluster=x=https://10.0.0.9:2380
+    - --snapshot-count=10000

@@ -1,0 +1,223 @@
+# The scripts that run on nodes, with dash, as the program embeds them: without comments and
+# indentation.  Needs root.
+#
+# Unit tests run these for real: guard, read_texts and sha256 (test_node.c), unpack (test_upload.c).
+# etcd_units and unit_log need systemd: they are tested on the cluster.
+# shellcheck disable=SC2016 # for inner shells
+
+load lib/test
+
+POD=0123456789abcdef0123456789abcdef # the UID of a static pod
+
+setup_file() {
+	need_built gen/texts.c
+	python3 - "$BUILD/gen/texts.c" "$SHARED" <<-'P'
+		import re, sys
+		for name, data in re.findall(r'script_(\w+)\[\] = {(.*?)0};', open(sys.argv[1]).read(), re.S):
+		    open(f'{sys.argv[2]}/{name}', 'wb').write(bytes.fromhex(re.sub('0x|,', '', data)))
+	P
+}
+
+setup() {
+	cd "$WORK" || return
+	mkdir bin
+	PATH=$WORK/bin:$PATH
+}
+
+# on_node NAME ARGUMENT...; with $OVER, that folder has the contents of $WORK/over.
+on_node() {
+	local command=(dash -c "$(<"$SHARED/$1")" sh "${@:2}")
+	[[ -z ${OVER:-} ]] || command=(unshare -m sh -c 'mount --bind "$0" "$1" && shift && exec "$@"'
+		"$WORK/over" "$OVER" "${command[@]}")
+	"${command[@]}" 3>&-
+}
+
+# stub PROGRAM SCRIPT
+stub() { install /dev/stdin "bin/$1" <<<"#!/bin/sh"$'\n'"$2"; }
+
+# put FILE [TEXT]
+put() { install -D -m 644 /dev/stdin "$1" <<<"${2:-}"; }
+
+# sleeper NAME FILE: a process of that name, $PID, which has the file open.
+sleeper() {
+	cp /bin/sleep "$1"
+	background /dev/null sh -c 'exec "$0" 100 <"$1"' "$WORK/$1" "$2"
+	wait_for 10 "$1" test "/proc/$PID/exe" -ef "$1"
+}
+
+# bash prints a function as it has parsed it, without comments, and with its own indentation.
+@test "each embedded script parses to the same commands as its file" {
+	local file
+	parsed() { bash -c "f() { $(<"$1")"$'\n}; declare -f f' | sed -E '/fatal = |last/s/^\s+//'; }
+	for file in "$ROOT"/orchestrator/node/scripts/*.sh; do
+		dash -n "$SHARED/$(basename "$file" .sh)"
+		assert_equal "$(parsed "$SHARED/$(basename "$file" .sh)")" "$(parsed "$file")"
+	done
+}
+
+@test "addresses lists them, unless a program may listen on any" {
+	put over/ipv4/ip_nonlocal_bind 0
+	OVER=/proc/sys/net run -0 on_node addresses
+	assert_output --partial ' 127.0.0.1/'
+	put over/ipv6/ip_nonlocal_bind 1
+	OVER=/proc/sys/net run -1 on_node addresses
+}
+
+@test "control_plane names what runs, and fails if it cannot tell" {
+	stub pgrep 'exit 1'
+	stub systemctl 'exit 3'
+	run -0 on_node control_plane
+	assert_output ''
+	stub pgrep '[ "$2" = kube-apiserver ] && echo 7'
+	stub systemctl true
+	run -0 on_node control_plane
+	assert_output $'7\nkubelet'
+	stub systemctl 'exit 127'
+	run -1 on_node control_plane
+	stub pgrep 'exit 3'
+	run -2 on_node control_plane
+}
+
+@test "databases finds them in and beside the data dir" {
+	local file files=(d/member/snap/{db,1.snap.db} d/.before-1/member/snap/db 'd old/member/snap/db')
+	for file in "${files[@]}" other/member/snap/db; do put "$file"; done
+	run -0 on_node databases d
+	assert_equal "$(grep -v ^/etc/ <<<"$output")" "$(printf '%s\n' "${files[@]}")"
+}
+
+@test "detach returns while its command runs, in a session of its own" {
+	run -0 on_node detach sh -c 'echo $$ >pid; exec sleep 100'
+	wait_for 10 "the command" test -s pid
+	defer end_process "$(<pid)"
+	assert [ "$(ps -o sid= -p "$(<pid)")" -eq "$(<pid)" ]
+}
+
+@test "exist numbers the paths that are there" {
+	put 'a b'
+	run -0 on_node exist no 'a b' '' bin
+	assert_output $'1\n3\nend'
+}
+
+@test "find_processes takes a process by its database, and not by its name alone" {
+	put db
+	sleeper "e$$" /dev/null
+	sleeper "f$$" db
+	run -0 on_node find_processes "$WORK/db" '' '' "e$$" "f$$"
+	assert_output "$PID f$$"
+}
+
+@test "find_processes takes a static pod's container, or a unit's process" {
+	stub pgrep '[ "$2" = kube-controller ] && seq 3'
+	put over/1/cgroup "0::/kubepods/pod$POD/a"
+	put over/2/cgroup 0::/kubepods/pod01234567-89ab-cdef-0123-456789abcdef/a
+	put over/3/cgroup 0::/system.slice/etcd.service
+	put over/self/ns/net
+	put over/self/ns/user
+	for pid in 1 2 3; do
+		put over/$pid/mountinfo "/pods/$POD/containers/kube-controller-manager/1"
+		ln -s ../self/ns over/$pid/
+	done
+	OVER=/proc run -0 on_node find_processes '' '' '' kube-controller-manager
+	assert_output '1 kube-controller-manager'
+	OVER=/proc run -0 on_node find_processes '' kube-controller etcd.service etcd
+	assert_output '3 etcd'
+	stub pgrep 'exit 3'
+	run -2 on_node find_processes '' '' '' etcd
+}
+
+@test "find_program finds a process by its executable" {
+	sleeper program /dev/null
+	run -0 on_node find_program "$WORK/prog*"
+	assert_output "$PID"
+	run -0 on_node find_program "$WORK/other"
+	assert_output ''
+}
+
+@test "has_open wants the file, and our network" {
+	put db
+	sleeper program db
+	on_node has_open "/proc/$PID/ns/net" -L "/proc/$PID/fd" -maxdepth 1 -samefile db
+	run -1 on_node has_open "/proc/$PID/ns/net" -L "/proc/$PID/fd" -maxdepth 1 -samefile bin
+	run -1 on_node has_open /dev/null -L "/proc/$PID/fd" -maxdepth 1 -samefile db
+}
+
+@test "list_tools has the best first, and no etcdctl of the PATH" {
+	put r/usr/local/bin/etcdctl
+	put r/bin/etcdctl-3.5.21
+	put r/etcdutl
+	run -0 on_node list_tools r
+	assert_output $'r/etcdutl\nr/bin/etcdctl-3.5.21\nr/usr/local/bin/etcdctl'
+	stub etcdutl true
+	stub etcdctl true
+	run -0 on_node list_tools
+	assert_output "$WORK/bin/etcdutl"
+}
+
+@test "logged keeps both outputs private, and passes the status on" {
+	run -7 on_node logged log sh -c 'cat /proc/self/oom_score_adj; echo bad >&2; exit 7'
+	assert_equal "$(stat -c %a log) $(xargs <log)" '600 1000 bad'
+}
+
+@test "missing_programs names those that are missing" {
+	run -0 on_node missing_programs sh no-such-1 cat no-such-2
+	assert_output $'no-such-1\nno-such-2'
+}
+
+@test "old_wal names the manifest of an etcd that cannot start over that log" {
+	put live 'image: etcd:3.7.3-0'
+	put wal/0.wal /0/members/1
+	run -0 on_node old_wal kept live served wal
+	assert_output live
+	put kept 'image: etcd:3.7.30'
+	assert_equal "$(on_node old_wal kept live served wal)" ''
+	cp live kept
+	assert_equal "$(on_node old_wal kept live served wal)" kept
+	assert_equal "$(on_node old_wal kept live served bin)" ''
+	put served
+	assert_equal "$(on_node old_wal kept live served wal)" ''
+}
+
+@test "oom_kill prints the last kill in that unit" {
+	stub dmesg 'printf "%s\n" "task_memcg=/s/u,pid=1" "Task in /s/u killed as" task_memcg=/s/u2,'
+	run -0 on_node oom_kill u
+	assert_output 'Task in /s/u killed as'
+}
+
+@test "other_manifests lists copies, and not the two manifests themselves" {
+	put m/etcd.yaml etcd
+	put m/kube-apiserver.yaml kube-apiserver
+	put m/other.yaml x
+	put 'm/a copy' 'etcd kube-apiserver'
+	run -0 on_node other_manifests m
+	assert_output 'a copy'
+	run ! on_node other_manifests nowhere
+}
+
+@test "pod_log prints the fatal line, also a long one, of a log that is new enough" {
+	local log=over/pods/kube-system_etcd-cp_$POD/etcd/2.log
+	put since
+	put "$log" $'t stderr F "command failed" err=<\nt stderr F \twhy\nt stderr F bye'
+	touch -d tomorrow "$log"
+	OVER=/var/log run -0 on_node pod_log etcd "$WORK/since" "$WORK/since"
+	assert_output $'2.log\nt stderr F "command failed" err=why'
+	touch -d yesterday "$log"
+	OVER=/var/log run -0 on_node pod_log etcd "$WORK/since" "$WORK/since"
+	assert_output ''
+}
+
+@test "pod_signs tells a static pod's folder from its cgroup, and ignores other pods" {
+	mkdir -p over/kubelet/pods/{$POD/containers/a$$,$POD-api/containers/b$$}
+	OVER=/var/lib run -0 on_node pod_signs "a$$" "b$$"
+	assert_output "a$$ f"
+	stub find 'echo a-cgroup'
+	OVER=/var/lib run -0 on_node pod_signs "a$$"
+	assert_output "a$$ c"
+}
+
+@test "wal_head prints the start of the oldest file" {
+	run -3 on_node wal_head bin
+	put wal/0.wal "$(printf %05000d 0)"
+	put wal/1.wal newer
+	run -0 on_node wal_head wal
+	assert_output "$(printf %04096d 0)"
+}

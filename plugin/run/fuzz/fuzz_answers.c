@@ -76,6 +76,7 @@ static void run_verb(const struct verb *verb, uint8_t how)
 				.token = "token",
 				.holder = "me",
 				.cluster = cluster,
+				.found = cluster,
 				.nodes = nodes,
 				.snapshot_path = "/dev/null",
 				.snapshot_sha256 = SHA,

@@ -13,6 +13,7 @@
 #include "base/json.h"
 #include "etcd/proto.h"
 #include "node/fleet.h"
+#include "node/scripts.h"
 #include "verbs/paths.h"
 
 #include <limits.h>
@@ -117,6 +118,11 @@ static int ask(uint64_t deadline, struct err *err)
 
 /* --- commands */
 
+static bool is_script(const char *const args[], const char *script)
+{
+	return strcmp(args[0], "sh") == 0 && strcmp(args[2], script) == 0;
+}
+
 static bool is_below(const char *path, const char *folder)
 {
 	size_t len = strlen(folder);
@@ -146,8 +152,8 @@ static void check_path(const char *path, bool changes, bool removes)
 }
 
 /*
- * Looking may go wherever the node says that its data is; but a path is a plain one.  What changes something stays in the run's folders; a script
- * that copies has its source first.
+ * Looking may go wherever the node says that its data is; but a path is a plain one.  What changes something stays in the run's folders; only
+ * the last word of `install` is changed.
  */
 static void check_words(const char *const args[])
 {
@@ -156,7 +162,8 @@ static void check_words(const char *const args[])
 		"chown", "chmod", "chcon",   "rmdir", "find", "sync"
 	};
 	bool shell = strcmp(args[0], "sh") == 0 && args[1] && args[2];
-	bool copies = shell && strstr(args[2], "install "), changes = copies;
+	bool copies = strcmp(args[0], "install") == 0 && strcmp(args[1], "-d") != 0;
+	bool changes = is_script(args, script_unpack);
 
 	for (size_t i = 0; i < sizeof(changing) / sizeof(changing[0]); i++)
 		changes |= strcmp(args[0], changing[i]) == 0;
@@ -189,6 +196,8 @@ static void say_state(uint8_t how, struct buf *out)
 		{ "since", "now" },
 		{ "operator", "me" },
 		{ "apiVersion", "etcd-backup/v1" },
+		{ "format", "2" },
+		{ "otherHosts", "api-1=10.0.0.9" },
 	};
 	scoped(arena) struct arena *arena = arena_new();
 	scoped(buf) struct buf text = BUF_INIT(64 * 1024);
@@ -253,12 +262,10 @@ static int say_honestly(const char *const args[], uint8_t how, struct buf *out)
 	const struct {
 		const char *has, *says;
 	} answers[] = {
-		{ "command -v", "" },
 		{ "cat /proc/net/tcp", "  0: 0100007F:094B 00000000:0000 0A\n" },
 		{ "cat /proc/meminfo", "MemAvailable:   99999999 kB\n" },
 		{ "cat -- " MANIFESTS, "apiVersion: v1\nkind: Pod\nmetadata:\n  name: x\nspec:\n" },
 		{ "cat -- ", buf_str(&certificate()->ca) },
-		{ "openssl dgst", SHA " *x\n" },
 		{ "stat -f", "cgroup2fs\n" },
 		{ "stat -c %Y", "1767225600\n" },
 		{ "stat -c", "755 0 0 directory|/etc\n" },
@@ -267,24 +274,31 @@ static int say_honestly(const char *const args[], uint8_t how, struct buf *out)
 		{ "ls -1", "lock\n" RUN "\n" OTHER "\n" },
 		{ "--version", "etcd Version: 3.5.16\n" },
 		{ "restore --help", "--initial-cluster-token --bump-revision --mark-compacted\n" },
-		{ "podman image mount", "/var/lib/containers/storage/overlay/1/merged\n" },
 		{ "pgrep -a -x etcd",
 		  "17 etcd --name cp-1 --data-dir " DATA "/.restoring-" RUN "\n" },
 		{ "pgrep -a", "18 kube-apiserver " RUNS "/" RUN "/x\n" },
 	};
 	scoped(buf) struct buf words = BUF_INIT(64 * 1024);
 
-	for (size_t i = 0; args[i]; i++)
+	for (size_t i = 0; strcmp(args[0], "sh") != 0 && args[i]; i++)
 		buf_addf(&words, "%s ", args[i]);
-	if (strstr(buf_str(&words), "for f; do cat"))
+	if (is_script(args, script_missing_programs))
+		return 0;
+	if (is_script(args, script_sha256))
+		return buf_adds(out, SHA " *x\n");
+	if (is_script(args, script_list_tools))
+		return buf_adds(out, "/usr/bin/etcdutl\n");
+	if (is_script(args, script_find_processes))
+		return buf_adds(out, how & 1 ? "17 etcd\n" : "");
+	if (is_script(args, script_read_texts))
 		return say_texts(args + 4, out);
-	if (strstr(buf_str(&words), "for p; do"))
+	if (is_script(args, script_exist))
 		say_places(args + 4, how, out);
 	else if (strstr(buf_str(&words), "/state.json") && strcmp(args[0], "cat") == 0)
 		say_state(how, out);
 	else if (strstr(buf_str(&words), "cat -- " LOCK_FILE))
 		buf_addf(out, "run %s since then by me\n", how & 1 ? OTHER : RUN);
-	else if (strstr(buf_str(&words), "*.wal"))
+	else if (is_script(args, script_wal_head))
 		say_wal(out);
 	else
 		for (size_t i = 0; i < sizeof(answers) / sizeof(answers[0]); i++)

@@ -1,42 +1,70 @@
+# playbooks/restore.yaml: restores one snapshot on every etcd member at once.
+# A step runs at the same time on all hosts that have the role of `on`.  The next one begins when all have ended.
 apiVersion: etcd-backup/v1
 kind: Playbook
 name: restore
 steps:
-- do: check-nodes            # locks, folders, space, tools, manifests; changes nothing
+- do: check-nodes            # locks, folders, space, programs, services; changes nothing
+  on: all
+- do: check-build            # a restore tool, the quota
+  on: etcd
 - do: check-start            # what would keep etcd or an API server from starting: certificates, files, flags
+  on: all
 - do: lock-nodes
   undo: unlock-nodes
+  on: all
 - do: note-health            # an undo ends by comparing the cluster with this
   undo: compare-health
+  on: all
 - do: put-snapshot           # sends the snapshot, and finds a tool that can restore it
   undo: drop-snapshot
+  on: etcd
 - do: build-member           # restores it beside the live data, while the cluster still serves
   undo: drop-member
+  on: etcd
+- do: sync-member
+  on: etcd
+- do: prepare-stop           # what is slow about the next steps, while the cluster still serves
+  on: all
 - do: stop-controllers       # while the API is up, so kubelet has fewer pods to stop later
   undo: start-controllers
-- do: stop-apiserver         # also stops etcd
+  on: apiserver
+- do: stop-apiserver         # all of them, before any member
   undo: start-apiserver
-- do: stop-etcd              # verifies that etcd has stopped
+  on: apiserver
+- do: stop-etcd
   undo: start-etcd
+  on: etcd
 - do: swap-data              # the old data is kept
   undo: swap-data-back
+  on: etcd
+- do: check-stopped          # a slow kubelet may have started one once more
+  on: apiserver
 - do: start-etcd
   undo: stop-etcd
-  on: one-by-one             # only if etcd checks for corruption when it starts; else all at once
+  on: etcd
+  order: one-by-one          # only if etcd checks for corruption when it starts; else all at once
 - do: wait-etcd              # every member: the right ids, the snapshot's hash, a leader, no new alarm
+  on: etcd
 - commit: etcd serves the restored data. From here a failed step is retried.
 - do: clear-alarms           # alarms from the snapshot: CORRUPT, and NOSPACE if there is room now
+  on: etcd
 - do: start-apiserver
-  ahead: wait-apiserver      # the first node gets a few seconds' head start, which is faster when nodes share CPUs
+  on: apiserver
+  ahead: wait-apiserver      # the first host gets a few seconds' head start, which is faster when hosts share CPUs
 - do: drop-leases            # so the new controllers need not wait for the old leader leases to expire
-  on: first
-- do: start-controllers      # one node's controllers are enough until every API server is ready
-  on: first
+  on: first apiserver
+- do: start-controllers      # one host's controllers are enough until every API server is ready
+  on: first apiserver
 - do: wait-apiserver
+  on: apiserver
 - do: wait-controllers
-  on: first
+  on: first apiserver
 - do: start-controllers
+  on: apiserver
 - do: check-cluster          # a write is accepted, and the controllers lead
-  on: first
+  on: first apiserver
 - do: drop-snapshot
+  on: etcd
 - do: unlock-nodes
+  on: all

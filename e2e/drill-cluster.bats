@@ -106,7 +106,7 @@ examined_drill() {
 
 @test "the next drill removes what a killed one has left" {
 	local id
-	drill_until wait-etcd --no-report
+	drill_until wait-drill --no-report
 	end_process "$PID"
 	id=$(locking_run)
 	assert_equal "$(drill_processes | wc -l)" 3

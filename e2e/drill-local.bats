@@ -45,7 +45,7 @@ drill_stalls() {
 	stall drill-3
 	background "$WORK/log" env --default-signal=INT "$PLUGIN" drill "$SNAPSHOT" "${FLAGS[@]}" \
 		--members 3
-	wait_for 60 "the members" grep -q ' wait-etcd$' "$WORK/log"
+	wait_for 60 "the members" grep -q ' wait-drill$' "$WORK/log"
 	wait_for 10 "three members" members_are 3
 }
 
@@ -186,16 +186,16 @@ assert_status() {
 	# shellcheck disable=SC2016 # for the wrapper
 	wrap etcd '[[ $1 = --version ]] || set -- "$@" --heartbeat-interval=0'
 	run -1 drill --report "$WORK/run.json"
-	assert_line --regexp '^error: .*wait-etcd: .*heartbeat-interval'
-	assert_json '.outcome == "undone" and [.steps[] | select(.failed).name] == ["wait-etcd"]' \
-		"$WORK/run.json"
+	assert_line --regexp '^error: .*wait-drill: .*heartbeat-interval'
+	assert_json '.outcome == "undone" and
+		[.steps[] | select(.failed).name] == ["wait-drill"]' "$WORK/run.json"
 	assert [ ! -e "$SNAPSHOT.drill.json" ]
 }
 
 @test "--timeout ends a drill whose member never answers" {
 	stall drill-1
 	run -1 drill --timeout 10s
-	assert_line --regexp '^error: .*wait-etcd: .*not healthy'
+	assert_line --regexp '^error: .*wait-drill: .*not healthy'
 }
 
 @test "a good drill whose report cannot be kept exits with 3" {

@@ -95,7 +95,7 @@ edit_snapshot() (
 # drill_is_killed: leaves its lock and its etcd on the node.
 drill_is_killed() {
 	start drill --api=false
-	wait_for 60 "its etcd" grep -q ' wait-etcd$' "$WORK/log"
+	wait_for 60 "its etcd" grep -q ' wait-drill$' "$WORK/log"
 	end_process "$PID"
 	assert [ -n "$(processes)" ]
 }
@@ -229,14 +229,14 @@ browse_sleeps() {
 }
 
 # It is in this file because an API server is slow to start.
-@test "an external etcd is found in the API server's manifest, and save refuses it" {
+@test "save looks for etcd where the API server uses it, and not in a manifest beside it" {
 	manifest=/etc/kubernetes/manifests/kube-apiserver.yaml
 	defer k delete pod -n kube-system kube-apiserver --force
 	mirror_pod kube-apiserver
 	in_node cp $manifest "$WORK/manifest"
 	defer in_node cp "$WORK/manifest" $manifest
-	in_node sed -i 's#--etcd-servers=.*#--etcd-servers=https://192.0.2.1:2379#' $manifest
+	in_node sed -i 's#--etcd-servers=.*#--etcd-servers=https://etcd.invalid:2379#' $manifest
 	run -1 plugin save "$WORK/no.db" --kubeconfig "$ADMIN"
-	assert_line --regexp '^error: .*external.*https://192.0.2.1:2379'
+	assert_output --partial etcd.invalid
 	assert [ ! -e "$WORK/no.db" ]
 }

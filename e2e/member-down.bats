@@ -53,7 +53,7 @@ assert_row() { assert_line --regexp "^$1 +$2 +$3( |$)"; }
 @test "a dry run checks the node that it reaches, and shows every failure" {
 	run -1 plugin restore "$SHARED/s.db" --dry-run=server -o wide --nodes $BOTH,cp-3=localhost
 	assert_row cp-1 ca ok
-	assert_row cp-1 manifests failed # it has no API server
+	assert_row cp-1 kubelet failed # it has none
 	assert_row cp-2 ssh failed
 	assert_row cp-2 ca not-made
 	assert_row cp-3 ssh failed
@@ -61,7 +61,7 @@ assert_row() { assert_line --regexp "^$1 +$2 +$3( |$)"; }
 
 @test "a restore itself names every failure" {
 	run -1 plugin restore "$SHARED/s.db" --yes --nodes $BOTH,cp-3=localhost
-	assert_line --regexp '^cp-1: manifests: .*kube-apiserver.yaml'
+	assert_line --regexp '^cp-1: kubelet: '
 	assert_line --regexp '^error: cp-2: connect'
 	assert_line --regexp '^cp-3: ssh: the host key'
 }

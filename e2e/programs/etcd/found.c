@@ -39,7 +39,6 @@ int __wrap_discover(const struct discover_settings *settings, const struct recip
 	(void)inventory;
 	(void)err;
 	*d = (struct discovery){ .arena = arena_new(), .cluster.name = "lab" };
-	d->cluster.external = found_lab.external;
 	for (size_t i = 0; i < found_lab.count; i++) {
 		const struct etcd *etcd = found_lab.members[i];
 		d->cluster.members[i] = etcd->member;
@@ -52,7 +51,7 @@ int __wrap_discover(const struct discover_settings *settings, const struct recip
 		d->nodes[i].name = etcd->name;
 		tcp_node_slow(&d->nodes[i], found_lab.slow_us);
 	}
-	d->cluster.count = found_lab.external ? 0 : found_lab.count;
+	d->cluster.count = found_lab.count;
 	d->node_count = found_lab.count;
 	d->fleet = fleet_new(d->nodes, found_lab.count);
 	return 0;

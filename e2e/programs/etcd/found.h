@@ -9,8 +9,7 @@ struct found_lab {
 	struct lab *lab;
 	struct etcd *members[8];
 	size_t count;
-	const char *external; /* what discover() finds, when not NULL */
-	unsigned slow_us;     /* of every tunnel, see tcp_node_slow */
+	unsigned slow_us; /* of every tunnel, see tcp_node_slow */
 };
 
 /* What the next discover() finds. */

@@ -397,18 +397,6 @@ static void test_read_back(void)
 	unlink(recipe);
 }
 
-static void test_external(void)
-{
-	scoped(buf) struct buf out = BUF_INIT(RECIPE_MAX);
-	struct err err;
-
-	found_lab.external = "https://etcd.example:2379";
-	CHECK_INT(save(OUTPUT_TABLE, &out, &err), err_status(ERR_UNSAFE));
-	CHECK_ERR(err, ERR_UNSAFE, "https://etcd.example:2379");
-	found_lab.external = NULL;
-	nothing_left();
-}
-
 /* A full etcd is backed up: that is needed before anything is done about it. */
 static void test_full(void)
 {
@@ -468,4 +456,4 @@ static void test_end(void)
 
 TESTS(TEST(test_start), TEST(test_saved), TEST(test_uid), TEST(test_compacted), TEST(test_with_pki),
       TEST(test_output), TEST(test_signals), TEST(test_recipe_fails), TEST(test_read_back),
-      TEST(test_external), TEST(test_full), TEST(test_no_quorum), TEST(test_end))
+      TEST(test_full), TEST(test_no_quorum), TEST(test_end))

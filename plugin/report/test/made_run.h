@@ -47,9 +47,10 @@ static inline void made_step(struct made_run *made, const char *verb, uint64_t m
 
 	*step = (struct progress_step){ .verb = verb_find(verb),
 					.undo = undo,
-					.first_node_only = first,
 					.start = last ? last->start + last->ms + 2 : 1,
 					.ms = ms + 1 };
+	for (size_t i = 1; i < count; i++)
+		step->node_skipped[i] = first;
 	for (size_t i = 0; i < (first ? 1 : count); i++) {
 		step->node_ran[i] = true;
 		step->node_ms[i] = i + 1 == count ? ms / 2 : ms - i * ms / 20;
@@ -92,6 +93,7 @@ static inline void made_cluster(struct made_run *made, size_t count)
 		plan->nodes[i] =
 			(struct play_node){ .member = &c->members[i],
 					    .api.version = "v1.31.2",
+					    .has_api = true,
 					    .expected_cluster = 0xcafe000000000001,
 					    .expected_member = 0xbeef000000000000 + i,
 					    .tool_source = "the running etcd's own etcdutl" };
@@ -153,7 +155,7 @@ static inline void made_steps_before(struct made_run *made)
 	made_step(made, "stop-etcd", 1800, false);
 	made_step(made, "swap-data", 220, false);
 	made_step(made, "start-etcd", 2600, false);
-	made_step(made, "wait-etcd", 1900, false);
+	made_step(made, made->plan.ctx.target_run ? "wait-old-etcd" : "wait-etcd", 1900, false);
 }
 
 static inline void made_steps_after(struct made_run *made)
@@ -215,7 +217,7 @@ static inline void made_drill_steps(struct made_run *made)
 	made_step(made, "put-snapshot", 1000, false);
 	made_step(made, "build-member", 1100, false);
 	made_step(made, "start-drill", 2600, false);
-	made_step(made, "wait-etcd", 1900, false);
+	made_step(made, "wait-drill", 1900, false);
 	made_step(made, "prove-drill", 300, false);
 	made_step(made, "write-drill", 210, false);
 	made_step(made, "read-drill", 260, false);

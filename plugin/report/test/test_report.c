@@ -153,7 +153,7 @@ static void test_hash_refused(void)
 	made.plan.nodes[2].hash_refused = true;
 	CHECK_HAS(how_proved("compare-etcd"), "etcd's auth denied HashKV");
 	CHECK(!strstr(how_proved("compare-etcd"), "same on all"));
-	CHECK_HAS(how_proved("wait-etcd"), "id...old data");
+	CHECK_HAS(how_proved("wait-old-etcd"), "id...old data");
 	made_free(&made);
 }
 

@@ -70,7 +70,8 @@ static void test_drill_failed(void)
 	CHECK_STR(tree_string(top, "outcome"), "undone");
 	CHECK_HAS(tree_string(top, "outcomeText"), "created was removed");
 	CHECK_INT(tree_get(tree_get(top, "drill"), "forecastApiDownMs")->kind, TREE_NULL);
-	CHECK(proves(top, "wait-etcd") && proves(top, "prove-drill") && !proves(top, "read-drill"));
+	CHECK(proves(top, "wait-drill") && proves(top, "prove-drill") &&
+	      !proves(top, "read-drill"));
 	CHECK(!proves(top, "start-drill-api") && proves(top, "undo:stop-drill"));
 	made_free(&made);
 

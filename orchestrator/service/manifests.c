@@ -1,12 +1,14 @@
 #include "service/manifests.h"
 
 #include "base/mem.h"
+#include "base/text.h"
 #include "base/yaml.h"
 #include "kube/static_pod.h"
 #include "node/scripts.h"
 #include "service/park_manifest.h"
 #include "service/probe.h"
 
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -35,6 +37,10 @@ static int check_file(struct node *node, const char *name, uint64_t deadline, st
 	scoped(mem) char *path = mem_printf(MANIFESTS "/%s", name);
 	struct err unread = ERR_INIT;
 
+	if (!text_is_printable(name) || strchr(name, '/') || *name == '.' ||
+	    strlen(name) > NAME_MAX)
+		return err_set(err, ERR_UNSAFE, "a file in " MANIFESTS " has an odd name: %.100s",
+			       name);
 	if (node_read(node, path, deadline, &text, err))
 		return -1;
 	const struct tree *tree =

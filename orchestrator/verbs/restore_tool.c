@@ -93,6 +93,16 @@ static int list_tools(struct node *node, const char *root, uint64_t deadline, st
 	return node_run(node, argv(SH(list_tools), root), deadline, out, err);
 }
 
+/* The next plain path of such a list; NULL: there is none. */
+static char *next_tool(char **rest)
+{
+	char *line;
+
+	while ((line = strsep(rest, "\n")) && !path_is_plain(line))
+		continue;
+	return line;
+}
+
 static int from_root(struct node *node, const struct play_ctx *ctx, const char *root,
 		     const char *source, uint64_t deadline, bool *works, struct err *err)
 {
@@ -100,7 +110,7 @@ static int from_root(struct node *node, const struct play_ctx *ctx, const char *
 
 	if (list_tools(node, root, deadline, &list, err))
 		return -1;
-	for (char *rest = list.data, *tool; !*works && (tool = strsep(&rest, "\n")) && *tool;) {
+	for (char *rest = list.data, *tool; !*works && (tool = next_tool(&rest));) {
 		scoped(mem) char *to =
 			path_run(ctx, text_ends(tool, "etcdutl") ? "tool/etcdutl" : "tool/etcdctl");
 		if (node_run(node, argv("install", "-m", "0700", tool, to), deadline, NULL, err) ||
@@ -160,7 +170,7 @@ int restore_tool_check(struct node *node, const struct play_ctx *ctx, uint64_t d
 	    list_tools(node, NULL, deadline, &list, err) ||
 	    list_tools(node, own, deadline, &list, err))
 		return -1;
-	for (char *rest = list.data, *tool; (tool = strsep(&rest, "\n")) && *tool;) {
+	for (char *rest = list.data, *tool; (tool = next_tool(&rest));) {
 		scoped(buf) struct buf help = BUF_INIT(HELP_MAX);
 		bool works;
 		if (ask_tool(node, tool, deadline, &help, &works, err))

@@ -59,6 +59,7 @@ static struct tree *state_to_json(struct node *node, const struct play_ctx *ctx,
 		tree_set_string(arena, state, "member", self->member->name);
 		tree_set_string(arena, state, "dataDir", self->member->data_dir);
 		tree_set_string(arena, state, "walDir", self->member->wal_dir);
+		tree_set_bool(arena, state, "dataDirExisted", self->data_existed);
 	}
 	for (size_t i = 0; i < ctx->cluster->other_count; i++) {
 		const struct host *host = &ctx->cluster->others[i];
@@ -79,7 +80,6 @@ static struct tree *state_to_json(struct node *node, const struct play_ctx *ctx,
 	tree_set_bool(arena, state, "keepAlarms", ctx->keep_alarms);
 	tree_set_string(arena, state, "unknownNodes", ctx->nodes_joined_later);
 	tree_set_string(arena, state, "votersBefore", self->voters_before);
-	tree_set_bool(arena, state, "dataDirExisted", self->data_existed);
 	if (ctx->snapshot_hash.known) {
 		const struct etcd_restored_hash *hash = &ctx->snapshot_hash;
 		tree_set_number(arena, state, "snapshotHashKV", hash->plain.hash);

@@ -1,0 +1,37 @@
+# etcd is a systemd unit on three hosts of its own, as kubespray can make it.
+# bats file_tags=long
+
+load lib/test
+load lib/cluster
+load lib/external
+load lib/external-hosts
+
+setup_file() { move_etcd install_unit; }
+
+@test "the API servers' --etcd-servers lead to the members" { assert_roles_are_found; }
+
+@test "restore, rollback and clean" { assert_restore_and_rollback; }
+
+@test "a run that was killed in the swap is finished from another machine" {
+	assert_resume_after_kill
+}
+
+@test "drill, browse and defrag" {
+	run -0 plugin drill "$SHARED/prod.db"
+	run -0 plugin browse "$SHARED/prod.db" -- "$KUBECTL" get configmap hosts -o yaml
+	assert_line '  a: saved'
+	run -0 plugin defrag
+	assert_hosts_clean
+}
+
+@test "an API server that --nodes does not name is not left running" {
+	run -1 plugin restore "$SHARED/prod.db" --yes --nodes "${NODES%,*}"
+	assert_line --regexp "^error: .*$SECOND_NODE still answers"
+}
+
+@test "with a quorum lost, the recipe knows all hosts" {
+	put_configmap hosts later
+	damage_log etcd-2 etcd-3
+	run -0 plugin restore "$SHARED/prod.db" --yes
+	assert_equal "$(configmap hosts)" saved
+}

@@ -1,0 +1,83 @@
+# etcd is a systemd unit on the control planes, as kubespray and KubeKey make it.
+
+load lib/test
+load lib/cluster
+load lib/external
+
+installed_files() {
+	on_all 'find /etc/etcd.env /etc/systemd/system/etcd* /etc/ssl/etcd -type f -exec sha256sum {} +
+		ls /etc/systemd/system; systemctl show -p DropInPaths,UnitFileState,ActiveState etcd'
+}
+
+setup_file() {
+	need_cluster
+	defer forget_runs
+	defer etcd_to_pods
+	etcd_to_units
+	put_configmap unit saved
+	plugin save "$SHARED/prod.db"
+	installed_files >"$SHARED/installed"
+}
+
+assert_as_installed() {
+	assert_equal "$(installed_files)" "$(<"$SHARED/installed")"
+	assert_equal "$(on_all 'find /var/lib/etcd/member ! -user etcd')" ''
+	assert_nothing_left
+}
+
+@test "discover and status find the units, with no flag" {
+	run -0 --separate-stderr plugin discover -o json
+	assert_json '[.members[] | select(.unit == "etcd.service" and .answers)] | length == 3'
+	assert_json '[.hosts[].roles] == [range(3) | "etcd,apiserver"] and .warnings == []'
+	run -0 plugin status
+}
+
+@test "a restore brings the data back, and leaves the installer's files as they were" {
+	put_configmap unit later
+	run -0 plugin restore "$SHARED/prod.db" --yes
+	assert_equal "$(configmap unit)" saved
+	assert_as_installed
+}
+
+@test "a unit that starts a script is refused before anything is touched" {
+	change_on "$SECOND_NODE" 'printf "#!/bin/sh\nexec /opt/etcd/etcd\n" >/opt/etcd/start
+		mkdir /etc/systemd/system/etcd.service.d && cd $_
+		printf "[Service]\nExecStart=\nExecStart=/opt/etcd/start\n" >start.conf
+		systemctl daemon-reload' \
+		'rm -r /opt/etcd/start /etc/systemd/system/etcd.service.d; systemctl daemon-reload'
+	run -1 plugin restore "$SHARED/prod.db" --yes --nodes "$NODES"
+	assert_line --regexp "^error: $SECOND_NODE: .*/opt/etcd/start"
+	assert_nothing_left
+}
+
+# bats test_tags=long
+@test "a unit that a killed run has stopped does not start, and the undo starts it" {
+	put_configmap unit later
+	background "$WORK/log" "$PLUGIN" restore "$SHARED/prod.db" --yes --nodes "$NODES"
+	reach swap-data
+	end_process "$PID"
+	on_all 'systemctl daemon-reexec; systemctl restart etcd; ! pgrep -x etcd'
+	run -0 plugin resume "$(locking_run)" --undo --yes
+	assert_equal "$(configmap unit)" later
+	assert_as_installed
+}
+
+# bats test_tags=long
+@test "status quotes the journal of a unit that does not start" {
+	defer wait_for 60 "the API servers" api_ready
+	defer on "$THIRD_NODE" 'systemctl reset-failed etcd; systemctl restart etcd'
+	change_file "$THIRD_NODE" /etc/etcd.env 'echo ETCD_ELECTION_TIMEOUT=1 >>/etc/etcd.env
+		systemctl restart etcd; systemctl stop etcd'
+	run -3 on_nodes status
+	assert_output --regexp "$THIRD_NODE.*election-timeout"
+}
+
+# bats test_tags=long
+@test "a drill, and a rollback" {
+	run -0 on_nodes drill "$SHARED/prod.db"
+	put_configmap unit later
+	run -0 on_nodes restore "$SHARED/prod.db" --yes
+	run -0 on_nodes rollback "$(run_of)" --yes
+	assert_equal "$(configmap unit)" later
+	assert_as_installed
+}

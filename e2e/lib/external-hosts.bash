@@ -1,0 +1,50 @@
+# What must hold for etcd on three hosts of its own, beside two control planes, whatever runs it.
+# shellcheck disable=SC2154 # `run` sets $output
+
+# move_etcd INSTALL: for setup_file; see etcd_to_hosts.
+move_etcd() {
+	need_cluster
+	defer kind/down
+	defer remove_etcd_hosts
+	etcd_to_hosts "$1"
+	put_configmap hosts saved
+	plugin save "$SHARED/prod.db"
+}
+
+assert_hosts_clean() {
+	local host
+	assert_nothing_left
+	for host in "${ETCD_HOSTS[@]}"; do
+		assert_equal "$(NODES=$host=$host leftovers)" ''
+		assert_equal "$(on "$host" 'find /etc/systemd/system -name "*etcd-backup*"')" ''
+	done
+}
+
+assert_roles_are_found() {
+	run -0 --separate-stderr plugin discover -o json
+	assert_json '[.hosts[].roles] == ["etcd", "etcd", "etcd", "apiserver", "apiserver"]'
+	run -0 on_nodes status
+}
+
+assert_restore_and_rollback() {
+	local restore
+	put_configmap hosts later
+	run -0 plugin restore "$SHARED/prod.db" --yes
+	restore=$(run_of)
+	assert_equal "$(configmap hosts)" saved
+	run -0 plugin rollback "$restore" --yes
+	assert_equal "$(configmap hosts)" later
+	run -0 plugin clean "$(run_of)" --yes
+	assert_hosts_clean
+}
+
+# The other machine has no journal, and the API is down: the control planes are all that it names.
+assert_resume_after_kill() {
+	put_configmap hosts later
+	background "$WORK/log" "$PLUGIN" restore "$SHARED/prod.db" --yes
+	reach swap-data
+	end_process "$PID"
+	XDG_STATE_HOME=$WORK/elsewhere run -0 on_nodes resume "$(locking_run)" --yes
+	assert_equal "$(configmap hosts)" saved
+	assert_hosts_clean
+}

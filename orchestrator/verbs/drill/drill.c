@@ -222,5 +222,8 @@ int own_program_fetch(struct node *node, const struct play_ctx *ctx, const char 
 		return set_not_running(ctx, play_node(ctx, node), name, err);
 	/* /proc/PID/exe leads to the file itself, also in a container */
 	scoped(mem) char *exe = mem_printf("/proc/%s/exe", pids.list[0]);
+	scoped(mem) char *folder = path_run(ctx, "tool"); /* only a member's host has it already */
+	if (node_run(node, argv("install", "-d", "-m", "0700", folder), deadline, NULL, err))
+		return -1;
 	return node_run(node, argv("install", "-m", "0700", exe, to), deadline, NULL, err);
 }

@@ -108,15 +108,26 @@ static const char *value_from_variable(const struct settings *s, const char *fla
 	return value && *value ? arena_strndup(s->arena, value, strcspn(value, "\n") + 1) : NULL;
 }
 
+/* In its file etcd takes a key in any case of letters (seen in 3.5.36, 3.6.17 and 3.7.4). */
+static const struct tree *config_get(const struct tree *map, const char *key)
+{
+	const struct tree *found = NULL;
+
+	for (const struct tree *at = map && map->kind == TREE_MAP ? map->first : NULL; at; at = at->next)
+		if (strcasecmp(at->key, key) == 0)
+			found = at;
+	return found;
+}
+
 /* The file has the flags' names, but those of TLS stand in two sections (server/embed/config.go). */
 static const char *value_from_config(const struct tree *config, const char *flag)
 {
 	const bool peer = strncmp(flag, "peer-", 5) == 0;
 	const struct tree *tls =
-		tree_get(config, peer ? "peer-transport-security" : "client-transport-security");
-	const char *value = tree_string(tls, flag + (peer ? 5 : 0));
+		config_get(config, peer ? "peer-transport-security" : "client-transport-security");
+	const char *value = tree_text(config_get(tls, flag + (peer ? 5 : 0)));
 
-	value = value ? value : tree_string(config, flag);
+	value = value ? value : tree_text(config_get(config, flag));
 	return value && *value ? value : NULL;
 }
 

@@ -146,7 +146,7 @@ static void test_config_file_replaces_flags(void)
 
 	CHECK(!find(0,
 		    argv("etcd.service", unit, "/etcd.yml",
-			 "name: c\ndata-dir: /data\ninitial-advertise-peer-urls: https://a:2380\n"
+			 "name: c\nData-Dir: /data\ninitial-advertise-peer-urls: https://a:2380\n"
 			 "client-transport-security: {cert-file: /client.crt}\n"
 			 "peer-transport-security: {cert-file: /peer.crt}\n")));
 	CHECK_STR(member.data_dir, "/data");

@@ -401,7 +401,10 @@ int plan_from_api(const struct discover_settings *settings, struct plan *plan,
 		  struct discovery *discovery, struct err *err)
 {
 	if (discover_api(settings, discovery, err))
-		return -1;
+		return discovery->api_answered
+			       ? err_hint(err,
+					  "only the hosts know such an etcd: use --dry-run=server")
+			       : -1;
 	plan->ctx.cluster = &discovery->cluster;
 	plan->ctx.snapshot_revision = plan->snapshot.file.facts.revision;
 	plan->ctx.snapshot_sha256 = plan->snapshot.file.sha256;

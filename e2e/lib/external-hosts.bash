@@ -23,7 +23,8 @@ assert_hosts_clean() {
 assert_roles_are_found() {
 	run -0 --separate-stderr plugin discover -o json
 	assert_json '[.hosts[].roles] == ["etcd", "etcd", "etcd", "apiserver", "apiserver"]'
-	run -0 on_nodes status
+	run -0 --separate-stderr on_nodes status -o json
+	assert_json '[.otherHosts[].apiServer] == ["ready", "ready"]'
 }
 
 assert_restore_and_rollback() {

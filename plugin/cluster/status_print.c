@@ -3,25 +3,27 @@
 #include "plugin/cli/output.h"
 #include "plugin/store/list_print.h"
 
-static struct tree *member_tree(struct arena *arena, const struct status *s, size_t i)
+static struct tree *host_tree(struct arena *arena, const struct status *s, size_t i)
 {
 	const struct found_node *f = &s->found->found[i];
 	const struct member_status *m = &s->members[i];
 	const struct node_status *node = &s->nodes[i];
 	struct tree *map = tree_map(arena);
 
-	tree_set_string(arena, map, "name", s->found->cluster.members[i].name);
 	tree_set_string(arena, map, "node", s->found->nodes[i].name);
 	tree_set_string(arena, map, "address", s->found->nodes[i].address);
+	tree_set_time(arena, map, "certificateEnd", node->checked.certificate_end);
+	if (node->has_api_role)
+		tree_set_string(arena, map, "apiServer", node->api_err.code ? "down" : "ready");
+	if (i >= s->found->cluster.count)
+		return map;
+	tree_set_string(arena, map, "name", s->found->cluster.members[i].name);
 	tree_set_string(arena, map, "health", m->health);
 	tree_set_bool(arena, map, "answers", f->answers);
 	tree_set_string(arena, map, "trouble", f->answers ? NULL : f->why_no_answer);
 	tree_set_string(arena, map, "version", f->answers ? f->status.version : NULL);
 	if (m->quota)
 		tree_set_number(arena, map, "quota", m->quota);
-	tree_set_time(arena, map, "certificateEnd", node->checked.certificate_end);
-	if (node->has_api_role)
-		tree_set_string(arena, map, "apiServer", node->api_err.code ? "down" : "ready");
 	if (!f->answers)
 		return map;
 	tree_set_string(arena, map, "role", m->role);
@@ -82,11 +84,11 @@ static struct tree *backup_tree(struct arena *arena, const struct status *s)
 struct tree *status_document(struct arena *arena, const struct status *s)
 {
 	struct tree *top = tree_map(arena), *members = tree_list(arena), *alarms = tree_list(arena),
-		    *advice = tree_list(arena);
+		    *advice = tree_list(arena), *others = tree_list(arena);
 	const struct cluster *c = &s->found->cluster;
 
-	for (size_t i = 0; i < c->count; i++)
-		tree_add(members, member_tree(arena, s, i));
+	for (size_t i = 0; i < cluster_host_count(c); i++)
+		tree_add(i < c->count ? members : others, host_tree(arena, s, i));
 	for (size_t i = 0; i < s->alarm_count && i < STATUS_ALARMS_MAX; i++)
 		tree_add(alarms, tree_new_string(arena, s->alarms[i]));
 	for (size_t i = 0; i < s->advice_count; i++)
@@ -96,6 +98,7 @@ struct tree *status_document(struct arena *arena, const struct status *s)
 	tree_set_id(arena, top, "id", c->id);
 	tree_set_bool(arena, top, "ok", !s->alarm_count);
 	tree_set(arena, top, "members", members);
+	tree_set(arena, top, "otherHosts", others);
 	tree_set(arena, top, "backup", backup_tree(arena, s));
 	if (s->cronjobs && s->cronjobs->first) {
 		struct tree *jobs = tree_list(arena);
@@ -107,8 +110,8 @@ struct tree *status_document(struct arena *arena, const struct status *s)
 	return top;
 }
 
-static void print_members(struct arena *arena, const struct status *s, const struct tree *document,
-			  const struct print_settings *print)
+static void print_hosts(struct arena *arena, const struct status *s,
+			const struct print_settings *print)
 {
 	static const struct column columns[] = {
 		{ "NAME", .key = "node" },
@@ -132,11 +135,12 @@ static void print_members(struct arena *arena, const struct status *s, const str
 		{ "WHY", .key = "trouble", .wide = true },
 		{ 0 },
 	};
-	const struct tree *members = tree_get(document, "members");
-	struct tree *row = members->first;
+	struct tree *rows = tree_list(arena);
 
-	for (size_t i = 0; row; row = row->next, i++) {
+	for (size_t i = 0; i < cluster_host_count(&s->found->cluster); i++) {
 		const struct member_status *m = &s->members[i];
+		struct tree *row = host_tree(arena, s, i);
+		tree_add(rows, row);
 		if (m->certificate_known)
 			tree_set_string(arena, row, "certificateDays",
 					m->certificate_days < 0
@@ -144,7 +148,7 @@ static void print_members(struct arena *arena, const struct status *s, const str
 						: arena_printf(arena, "%lldd",
 							       (long long)m->certificate_days));
 	}
-	print_list(members, columns, print);
+	print_list(rows, columns, print);
 }
 
 static void print_backup(const struct status *s)
@@ -190,10 +194,9 @@ static void print_cronjobs(const struct status *s)
 int status_print(const struct status *s, const struct print_settings *print, struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	const struct tree *document = status_document(arena, s);
 
 	if (output_is_document(print->output))
-		return print_tree(document, print->output, err);
+		return print_tree(status_document(arena, s), print->output, err);
 	if (print->output == OUTPUT_NAME) {
 		for (size_t i = 0; i < s->found->cluster.count; i++) {
 			const char *name = s->found->cluster.members[i].name;
@@ -201,7 +204,7 @@ int status_print(const struct status *s, const struct print_settings *print, str
 		}
 		return print_flush(err);
 	}
-	print_members(arena, s, document, print);
+	print_hosts(arena, s, print);
 	bool has_cronjobs = s->cronjobs && s->cronjobs->first;
 	if (s->backup.url || s->alarm_count || s->advice_count || has_cronjobs)
 		print_line("%s", "");

@@ -113,7 +113,8 @@ static const struct tree *config_get(const struct tree *map, const char *key)
 {
 	const struct tree *found = NULL;
 
-	for (const struct tree *at = map && map->kind == TREE_MAP ? map->first : NULL; at; at = at->next)
+	for (const struct tree *at = map && map->kind == TREE_MAP ? map->first : NULL; at;
+	     at = at->next)
 		if (strcasecmp(at->key, key) == 0)
 			found = at;
 	return found;

@@ -347,10 +347,27 @@ bool discover_add_etcd_hosts(const struct without_settings *without, const struc
 	return where->count > before;
 }
 
+/* Another etcd may run on the same hosts.  True also if no member has told its port. */
+static bool may_serve_on(const struct cluster *cluster, unsigned port)
+{
+	bool known = false;
+
+	for (const struct member *m = cluster->members; m < cluster->members + cluster->count;
+	     m++) {
+		if (url_port(m->client_url) == port || url_port(m->listen_client) == port)
+			return true;
+		known |= m->client_url != NULL;
+	}
+	return !known;
+}
+
 static bool uses_this_etcd(const struct discovery *d, const char *servers)
 {
 	for (const char *url; (url = next_url(&servers));) {
 		scoped(mem) char *host = url_host(url);
+		scoped(mem) char *one = mem_printf("%.*s", (int)strcspn(url, ","), url);
+		if (!text_is_loopback(host) && !may_serve_on(&d->cluster, url_port(one)))
+			continue;
 		if (text_is_loopback(host) || cluster_is_at(&d->cluster, host) ||
 		    (d->aliases && text_among(host, d->aliases)))
 			return true;

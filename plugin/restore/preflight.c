@@ -227,7 +227,13 @@ static void check_origin(const struct plan_settings *settings, const struct plan
 	} else if (!now->ca_fingerprint) {
 		skip_cluster_check(p, "snapshot", "the etcd CA of no node was read");
 	} else {
-		plan_check_recipe(settings, recipe, now, &err);
+		/* clusters whose etcd is external may share its CA */
+		const char *ca = now->other_count || now->members[0].unit
+					 ? pki_fingerprints_cluster_ca(discovery)
+					 : NULL;
+		if (!plan_check_recipe(settings, recipe, now, &err) && ca &&
+		    plan->after.carried.cluster_ca[0])
+			plan_check_objects(settings, &plan->after.carried, now, ca, NULL, &err);
 		add_cluster_check(p, "snapshot", &err);
 	}
 }

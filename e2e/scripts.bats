@@ -72,6 +72,9 @@ sleeper() {
 	stub systemctl true
 	run -0 on_node control_plane
 	assert_output $'7\nkubelet'
+	stub systemctl '[ "$*" = "is-active etcd.service" ] && echo activating; exit 3'
+	run -0 on_node control_plane
+	assert_line etcd.service
 	stub systemctl 'exit 127'
 	run -1 on_node control_plane
 	stub pgrep 'exit 3'

@@ -179,9 +179,9 @@ static int check_node_is_down(struct node *node, bool *silent, struct err *err)
 		return -1;
 	if (!runs)
 		return 0;
-	err_set(err, ERR_UNSAFE, "etcd, kube-apiserver or kubelet runs there");
-	return err_hint(err, "systemctl disable --now kubelet, and kill the other two; or add that "
-			     "node to --nodes");
+	err_set(err, ERR_UNSAFE, "etcd, kube-apiserver or kubelet runs there, or will start");
+	return err_hint(err, "systemctl disable --now kubelet, and etcd if it is a unit; then kill "
+			     "what is left.  Or add that node to --nodes");
 }
 
 static int hint_missing(const struct without_settings *without, const char *names, bool one,

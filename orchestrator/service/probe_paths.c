@@ -40,7 +40,9 @@ int probe_parse_safe(const char *line, enum folder_role role, bool *is_link, str
 	}
 	if (user && role == FOLDER_OF_ROOT) {
 		err_set(err, ERR_UNSAFE, "%s is not owned by root (uid %lu)", name, user);
-		return err_hint(err, "chown root %s", name);
+		/* etcd's user may have to pass, as through Debian's /var/lib/etcd */
+		return err_hint(err, "chown root %s%s%s", name, mode & 0001 ? "" : " && chmod a+x ",
+				mode & 0001 ? "" : name);
 	}
 	return 0;
 }

@@ -17,11 +17,10 @@ const char *rejoin_reset(const struct cluster *cluster, struct arena *arena)
 {
 	const struct member *m = &cluster->members[0]; /* kubeadm gives all the same folders */
 
-	return arena_printf(arena, "%s%s; rm -rf %s%s%s /etc/kubernetes/etcd-backup",
-			    m->unit ? "systemctl disable --now "
-				    : "kubeadm reset -f --skip-phases ",
-			    m->unit ? m->unit : "remove-etcd-member", m->data_dir,
-			    m->wal_dir ? " " : "", m->wal_dir ? m->wal_dir : "");
+	return arena_printf(arena,
+			    "kubeadm reset -f --skip-phases remove-etcd-member; rm -rf %s%s%s "
+			    "/etc/kubernetes/etcd-backup",
+			    m->data_dir, m->wal_dir ? " " : "", m->wal_dir ? m->wal_dir : "");
 }
 
 const char *rejoin_steps(const struct left_out *left_out, const struct play_ctx *ctx,

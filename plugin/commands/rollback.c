@@ -130,6 +130,7 @@ static int roll_run_back(const struct options *opts, const char *run, struct err
 	/* Find the run that kept the data, and its cluster. */
 	if (find_run(&opts->plan, run, &plan, &discovery, &target, err) ||
 	    missing_members_unseen(&opts->without, &discovery, &plan.left_out, err) ||
+	    find_run_check_other_hosts(&opts->without, &discovery, &target, err) ||
 	    find_run_check_target(&discovery.cluster, &target, err))
 		return -1;
 	if (target.record->cluster)

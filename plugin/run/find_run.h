@@ -59,6 +59,11 @@ int find_run_check_members(const struct run_settings *settings, struct play_ctx 
 			   struct discovery *discovery, struct earlier_run *earlier,
 			   struct err *err);
 
+/* -1 (UNSAFE): a host of the run that has only an API server is neither here nor in --without. */
+int find_run_check_other_hosts(const struct without_settings *without,
+			       const struct discovery *discovery, const struct earlier_run *earlier,
+			       struct err *err);
+
 /*
  * Call after find_run_check_members().  Adds the members of --without to *left_out, and warns of
  * unknown names.

@@ -183,9 +183,8 @@ static int check_still_members(const struct play_ctx *ctx, const struct discover
 			rejoin_reset(ctx->cluster, discovery->arena));
 }
 
-/* An API server that the run has stopped must not be forgotten. */
-static int check_other_hosts(const struct without_settings *without, const struct discovery *d,
-			     const struct earlier_run *earlier, struct err *err)
+int find_run_check_other_hosts(const struct without_settings *without, const struct discovery *d,
+			       const struct earlier_run *earlier, struct err *err)
 {
 	const struct cluster hosts = other_hosts(earlier, d->arena);
 
@@ -214,7 +213,7 @@ int find_run_check_members(const struct run_settings *settings, struct play_ctx 
 	struct cluster then, rest;
 	struct err other = ERR_INIT;
 
-	if (check_other_hosts(settings->plan->without, discovery, earlier, err))
+	if (find_run_check_other_hosts(settings->plan->without, discovery, earlier, err))
 		return -1;
 	if (text && !cluster_read_initial(text, discovery->arena, &then, &other)) {
 		earlier->left_out =

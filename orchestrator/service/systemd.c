@@ -181,9 +181,11 @@ static int read_end(const struct service *s, const char *since, uint64_t deadlin
 		    struct err *err)
 {
 	scoped(buf) struct buf text = BUF_INIT(out->max);
+	/* the start has changed this folder: the run's own kill, and all before it, do not count */
+	scoped(mem) char *started = since ? service_path(s->run, "parked") : NULL;
 	char *line;
 
-	if (node_run(s->node, argv(SH(unit_log), s->member->unit, since ? since : ""), deadline,
+	if (node_run(s->node, argv(SH(unit_log), s->member->unit, since ? started : ""), deadline,
 		     &text, err))
 		return -1;
 	const unsigned long ends = strtoul(buf_str(&text), &line, 10);

@@ -99,15 +99,24 @@ void unit_add_variables(struct settings *s, const char *text)
 					   : add_variable(s, text, "\n");
 }
 
+static void set_no_environment(struct unit *unit, const char *path)
+{
+	set_unfit(unit, "cannot start: cannot read its EnvironmentFile ", path,
+		  "put the file back: from a backup, by your installer, or from another member "
+		  "with this one's name and addresses");
+}
+
 /* A property's value is "PATH (ignore_errors=yes)".  A later file overrides an earlier one. */
 static int read_environment(const struct reading *r, struct err *err)
 {
 	struct settings *s = &r->unit->settings;
 	const char *at = r->shown, *file;
+	/* an old systemd prints the name without the s */
+	const char *key = property(r, "EnvironmentFile") ? "EnvironmentFile" : "EnvironmentFiles";
 
 	for (const char *word = property(r, "Environment"); word && *word;)
 		word = add_variable(s, word, " ");
-	while ((file = next_property(r, &at, "EnvironmentFiles"))) {
+	while ((file = next_property(r, &at, key))) {
 		scoped(buf) struct buf text = BUF_SECRET(TEXT_MAX);
 		const char *note = strstr(file, " (ignore_errors=");
 		const char *path =
@@ -119,10 +128,9 @@ static int read_environment(const struct reading *r, struct err *err)
 		if (!status)
 			s->source = path;
 		else if (!text_ends(file, "=yes)"))
-			set_unfit(r->unit, "cannot start: cannot read its EnvironmentFile ", path,
-				  "put the file back: from a backup, by your installer, or from "
-				  "another "
-				  "member with this one's name and addresses");
+			set_no_environment(r->unit, path);
+		else
+			r->unit->missing_file = path;
 		unit_add_variables(s, buf_str(&text));
 	}
 	return 0;
@@ -286,8 +294,12 @@ int unit_read(struct node *node, const char *name, struct arena *arena, uint64_t
 	add_file(&r, file);
 	for (char *rest = arena_strdup(arena, property(&r, "DropInPaths")); rest;)
 		add_file(&r, strsep(&rest, " "));
-	if (read_environment(&r, err) || read_command(&r, err) ||
-	    (out->unfit.code && out->runs && read_process(&r, err)))
+	if (read_environment(&r, err) || read_command(&r, err))
+		return -1;
+	if (out->missing_file && !settings_get(&out->settings, "config-file") &&
+	    !settings_get(&out->settings, "initial-advertise-peer-urls"))
+		set_no_environment(out, out->missing_file);
+	if (out->unfit.code && out->runs && read_process(&r, err))
 		return -1;
 	judge_properties(&r);
 	return read_config_file(&r, err);

@@ -19,7 +19,8 @@ struct unit {
 	 */
 	struct settings settings;
 	struct tree *files; /* list: its file and drop-ins, EnvironmentFiles and --config-file */
-	struct err unfit;   /* why a run cannot stop and start it, with a hint; code NONE: it can */
+	const char *missing_file; /* an optional EnvironmentFile that cannot be read; NULL: none */
+	struct err unfit; /* why a run cannot stop and start it, with a hint; code NONE: it can */
 };
 
 /* Strings are in the arena.  -1: CONFIG (no such unit; an unreadable --config-file), as node_run. */

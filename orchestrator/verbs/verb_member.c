@@ -10,6 +10,7 @@
 #include "verbs/swap_data.h"
 #include "verbs/verb.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -115,7 +116,11 @@ static int copy_owner(struct node *node, const struct member *member, const char
 		return -1;
 	scoped(mem) char *like = mem_printf("--reference=%s", found ? live : member->data_dir);
 	/* without live data, the data dir and the WAL dir may be ones that this run has made */
-	scoped(mem) char *user = !found && member->user ? mem_printf("%s:", member->user) : NULL;
+	scoped(mem) char *user =
+		!found && member->user
+			? mem_printf("%s%s", member->user,
+				     isdigit((unsigned char)*member->user) ? "" : ":")
+			: NULL;
 	if ((user && node_run(node, argv("chown", "--", user, member->data_dir, member->wal_dir),
 			      deadline, NULL, err)) ||
 	    node_run(node, argv("chown", "-R", like, folder), deadline, NULL, err) ||

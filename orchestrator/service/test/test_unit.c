@@ -158,6 +158,14 @@ static void test_config_file_replaces_flags(void)
 	CHECK_HAS(err.text, "/etcd.yml");
 }
 
+static void test_optional_file_is_gone(void)
+{
+	CHECK(!find(0, argv("etcd.service", ETCD("") FILE_OF("/gone", "yes") "MainPID=7\n",
+			    "/proc/7/cmdline", "/bin/etcd|--name=a|" PEERS "|", "/proc/7/environ",
+			    "ETCD_DATA_DIR=/d|")));
+	CHECK_STR(member.data_dir, "/d");
+}
+
 static void test_relative_and_empty_paths(void)
 {
 	CHECK(!find(0, argv("etcd.service",
@@ -241,6 +249,6 @@ static void test_no_error_quotes_the_environment(void)
 
 TESTS(TEST(test_syntax_of_an_environment_file), TEST(test_later_variables_override_earlier_ones),
       TEST(test_variables_in_flags), TEST(test_config_file_replaces_flags),
-      TEST(test_relative_and_empty_paths), TEST(test_script),
+      TEST(test_optional_file_is_gone), TEST(test_relative_and_empty_paths), TEST(test_script),
       TEST(test_unreadable_environment_file), TEST(test_two_units),
       TEST(test_no_error_quotes_the_environment))

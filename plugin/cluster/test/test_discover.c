@@ -306,6 +306,14 @@ static void test_other_etcd(void)
 	remove_nodes();
 }
 
+static void test_other_etcd_on_these_hosts(void)
+{
+	make_nodes("https://10.0.0.1:2479,https://10.0.0.2:2479,https://10.0.0.3:2479");
+	CHECK_INT(look(true), -1);
+	CHECK_ERR(lab.err, ERR_UNSAFE, "https://10.0.0.1:2479");
+	remove_nodes();
+}
+
 static void test_unfinished_run(void)
 {
 	static const char script[] =
@@ -341,4 +349,5 @@ static void test_warn(void)
 TESTS(TEST(test_all_read), TEST(test_one_down), TEST(test_no_etcd), TEST(test_unfinished_run),
       TEST(test_hosts_of_etcd_servers), TEST(test_hosts_of_recipe), TEST(test_second_name),
       TEST(test_three_members_two_apiservers), TEST(test_no_api_manifest),
-      TEST(test_role_of_a_dead_host), TEST(test_other_etcd), TEST(test_warn))
+      TEST(test_role_of_a_dead_host), TEST(test_other_etcd), TEST(test_other_etcd_on_these_hosts),
+      TEST(test_warn))

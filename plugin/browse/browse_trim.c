@@ -35,12 +35,7 @@ static int trimmed_copy(const struct plan *plan, const char *prefix, struct snap
 		return 0;
 	if (snapshot_file_append_hash(memory.fd, err))
 		return -1;
-	if (snapshot_from_memory(&memory, out, err))
-		return -1;
-	/* journals and reports name the user's file */
-	memcpy(out->file.sha256, whole->sha256, sizeof(whole->sha256));
-	memcpy(out->file.db_sha256, whole->db_sha256, sizeof(whole->db_sha256));
-	return 0;
+	return snapshot_from_memory(&memory, out, err);
 }
 
 void browse_trim(struct plan *plan)
@@ -51,9 +46,7 @@ void browse_trim(struct plan *plan)
 			plan->arena,
 			plan->nodes[play_first(&plan->ctx, ROLE_APISERVER)].api.etcd_prefix));
 	struct snapshot *snapshot = &plan->snapshot;
-	struct snapshot trimmed = {
-		.arena = plan->arena, .file.fd = -1, .hash_later = true, .shown = snapshot->shown
-	};
+	struct snapshot trimmed = { .arena = plan->arena, .file.fd = -1, .shown = snapshot->shown };
 	struct play_ctx *ctx = &plan->ctx;
 	struct err err = ERR_INIT;
 
@@ -73,6 +66,7 @@ void browse_trim(struct plan *plan)
 	snapshot->file = trimmed.file;
 	snapshot->folder = trimmed.folder;
 	snapshot->path = ctx->snapshot_path = trimmed.path;
+	ctx->snapshot_sha256 = snapshot->file.sha256;
 	ctx->snapshot_size = trimmed.file.size;
 	ctx->db_size = ctx->snapshot_in_use = trimmed.file.db_size;
 }

@@ -356,7 +356,7 @@ static bool may_serve_on(const struct cluster *cluster, unsigned port)
 	     m++) {
 		if (url_port(m->client_url) == port || url_port(m->listen_client) == port)
 			return true;
-		known |= m->client_url != NULL;
+		known |= m->client_url || m->listen_client;
 	}
 	return !known;
 }

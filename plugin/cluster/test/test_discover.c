@@ -72,7 +72,7 @@ static void make_nodes(const char *etcd_servers)
 		"servers=$(cat); for i in 1 2 3 4 5; do m=$1/$i/etc/kubernetes/manifests; mkdir -p "
 		"$m; "
 		"printf 'spec: {containers: [{name: etcd, image: etcd:3.5.16-0, command: [etcd, "
-		"--name=m%s, --data-dir=/data, "
+		"--name=m%s, --data-dir=/data, \"--listen-client-urls=https://0.0.0.0:2379\", "
 		"\"--initial-advertise-peer-urls=https://10.0.0.%s:2380\"], "
 		"volumeMounts: [{name: d, mountPath: /data}]}], "
 		"volumes: [{name: d, hostPath: {path: /var/lib/etcd}}]}' $i $i >$m/etcd.yaml; "

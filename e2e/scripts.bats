@@ -13,7 +13,8 @@ setup_file() {
 	need_built gen/texts.c
 	python3 - "$BUILD/gen/texts.c" "$SHARED" <<-'P'
 		import re, sys
-		for name, data in re.findall(r'script_(\w+)\[\] = {(.*?)0};', open(sys.argv[1]).read(), re.S):
+		text = open(sys.argv[1]).read()
+		for name, data in re.findall(r'script_(\w+)\[\] = {(.*?)0};', text, re.S):
 		    open(f'{sys.argv[2]}/{name}', 'wb').write(bytes.fromhex(re.sub('0x|,', '', data)))
 	P
 }
@@ -82,7 +83,7 @@ sleeper() {
 }
 
 @test "databases finds them in and beside the data dir" {
-	local file files=(d/member/snap/{db,1.snap.db} d/.before-1/member/snap/db 'd old/member/snap/db')
+	local file files=(d/member/snap/{db,1.snap.db} {d/.before-1,'d old'}/member/snap/db)
 	for file in "${files[@]}" other/member/snap/db; do put "$file"; done
 	run -0 on_node databases d
 	assert_equal "$(grep -v ^/etc/ <<<"$output")" "$(printf '%s\n' "${files[@]}")"

@@ -10,7 +10,8 @@ install_unit() {
 	docker cp "$ETCD_BIN" "$1:/opt/etcd" >/dev/null
 	docker exec -i "$1" bash -e <<-'SCRIPT'
 		id etcd &>/dev/null || useradd --system --no-create-home etcd
-		mkdir -p /etc/ssl/etcd && cp /etc/kubernetes/pki/etcd/{ca.crt,server.*,peer.*} /etc/ssl/etcd/
+		mkdir -p /etc/ssl/etcd
+		cp /etc/kubernetes/pki/etcd/{ca.crt,server.*,peer.*} /etc/ssl/etcd/
 		sed -n 's|/etc/kubernetes/pki|/etc/ssl|; s/^    - --\([a-z-]*\)=/\1 /p' /root/etcd.yaml |
 			while read -r flag value; do
 				flag=${flag//-/_}

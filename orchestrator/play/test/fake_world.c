@@ -35,6 +35,7 @@ static void make_member(struct fake_world *world, size_t i, bool is_unit, bool w
 
 	*m = (struct member){ .address = "127.0.0.1",
 			      .client_url = "https://127.0.0.1:2379",
+			      .listen_client = "https://127.0.0.1:2379",
 			      .metrics_url = "http://127.0.0.1:2381",
 			      .data_dir = "/var/lib/etcd",
 			      .data_flag = "/var/lib/etcd",

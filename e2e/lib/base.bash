@@ -17,17 +17,21 @@ wait_for() {
 
 # free_port [N]: prints the first of N (1) free TCP ports in a row.  They lie below the kernel's
 # range of ephemeral ports, where a connection could take one before its server has started.
-free_port() {
-	local first port
+# Tests run side by side, so a counter sees to it that no two get the same ports.
+free_port() (
+	counter=${XDG_CACHE_HOME:-$HOME/.cache}/kubectl-etcd-backup/next-port
+	mkdir -p "${counter%/*}" && exec 8>>"$counter" && flock 8 || exit
+	next=$(<"$counter")
 	while :; do
-		first=$((20000 + SRANDOM % 10000))
-		for ((port = first; port < first + ${1:-1}; port++)); do
+		first=$((next >= 24000 && next < 32000 ? next : 24000)) next=$((first + ${1:-1}))
+		for ((port = first; port < next; port++)); do
 			! grep -qs ":$(printf %04X $port) " /proc/net/tcp{,6} || continue 2
 		done
+		echo $((next + 4)) >"$counter" # a drill takes a few more than it is told
 		echo $first
-		return
+		exit
 	done
-}
+)
 
 # listens PORT: a server on loopback accepts connections there.
 listens() { (: <>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }

@@ -162,6 +162,20 @@ sleeper() {
 	assert_equal "$(stat -c %a log) $(xargs <log)" '600 1000 bad'
 }
 
+@test "hang_up closes the connections to its URLs, and no other" {
+	[[ $(on_node can_hang_up) = yes ]] || skip "this kernel cannot close sockets"
+	run -0 unshare -n python3 - "$(<"$SHARED/hang_up")" <<-'P'
+		import select, socket, subprocess, sys
+		subprocess.check_call("ip link set lo up".split())
+		servers = [socket.create_server(("", port)) for port in (1, 2, 3)]
+		clients = [socket.create_connection(("127.0.0.1", port)) for port in (1, 2, 3)]
+		urls = ["http://127.0.0.1,https://127.0.0.1:1/", "https://localhost:3", "http://", ""]
+		subprocess.check_call(["dash", "-c", sys.argv[1], "sh", *urls])
+		print([client in select.select(clients, [], [], 0)[0] for client in clients])
+	P
+	assert_output '[True, False, True]'
+}
+
 @test "missing_programs names those that are missing" {
 	run -0 on_node missing_programs sh no-such-1 cat no-such-2
 	assert_output $'no-such-1\nno-such-2'

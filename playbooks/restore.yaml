@@ -43,7 +43,7 @@ steps:
 - do: start-etcd
   undo: stop-etcd
   on: etcd
-  order: one-by-one          # only if etcd checks for corruption when it starts; else all at once
+  order: one-by-one          # only if members that start together would wait for each other
 - do: wait-etcd              # every member: the right ids, the snapshot's hash, a leader, no new alarm
   on: etcd
 - commit: etcd serves the restored data. From here a failed step is retried.

@@ -35,7 +35,7 @@ steps:
 - do: start-etcd             # a static pod with its manifest from before the restore
   undo: stop-etcd
   on: etcd
-  order: one-by-one          # only if etcd checks for corruption when it starts; else all at once
+  order: one-by-one          # only if members that start together would wait for each other
 - do: wait-old-etcd          # every member: the ids of the old data, a leader
   on: etcd
 - do: compare-etcd           # every member has the same data at the same revision

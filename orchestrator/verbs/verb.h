@@ -47,6 +47,7 @@ struct play_node {
 	bool data_existed; /* the data dir was there before the run */
 	uint64_t free_bytes, need_bytes;
 	uint64_t certificate_end; /* set by check-start: the first to expire; 0: not known */
+	bool can_hang_up;         /* set by check-start, if needed: see etcd_starts_one_by_one() */
 	char tool_source[200];    /* where the restore tool was found, in words */
 
 	/*

@@ -160,7 +160,15 @@ static int check_starts(struct service service, struct play_node *self, uint64_t
 static int check_etcd_starts(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			     struct err *err)
 {
-	return check_starts(play_etcd(node, ctx), play_node(ctx, node), deadline, err);
+	struct play_node *self = play_node(ctx, node);
+	scoped(buf) struct buf answer = BUF_INIT(4096);
+	int status;
+
+	if (self->member->corrupt_check &&
+	    node_try(node, argv(SH(can_hang_up)), deadline, &answer, &status, err))
+		return -1;
+	self->can_hang_up = text_same(buf_str(&answer), "yes\n");
+	return check_starts(play_etcd(node, ctx), self, deadline, err);
 }
 
 static int check_apiserver_starts(struct node *node, const struct play_ctx *ctx, uint64_t deadline,

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/text.h"
+#include "node/scripts.h"
 #include "verbs/paths.h"
 #include "verbs/run_state.h"
 #include "verbs/verb.h"
@@ -213,17 +214,42 @@ int verb_stop_etcd(struct node *node, const struct play_ctx *ctx, uint64_t deadl
 	return stop_service(&etcd, ctx, deadline, err);
 }
 
-/* With etcd's InitialCorruptCheck members that start together wait 7 s for each other. */
+/*
+ * With InitialCorruptCheck a starting member asks each peer for its hash.  A peer that is starting
+ * too has its port open, but answers only after its own check.  So they wait 7 s for each other
+ * (etcd 3.5 to 3.7, server/etcdserver/corrupt.go).  A peer that is down costs no time.
+ *
+ * Members can still load their databases side by side, if their hosts close those connections:
+ * to the member the peer is then down, as it would be if they took turns.  wait-etcd and
+ * compare-etcd compare the hashes.  A member has passed its check when it serves metrics.
+ */
 bool etcd_starts_one_by_one(const struct play_ctx *ctx)
 {
-	for (size_t i = 0; i < ctx->cluster->count; i++)
-		if (ctx->cluster->members[i].corrupt_check)
+	for (size_t i = 0; i < ctx->cluster->count; i++) {
+		const struct member *m = &ctx->cluster->members[i];
+		if (m->corrupt_check && !(m->metrics_url && ctx->nodes[i].can_hang_up))
 			return ctx->cluster->count > 1;
+	}
 	return false;
 }
 
-/* Waits until the next member may start, and not for a quorum.  wait-etcd checks the health. */
-static int wait_port_open(const struct service *s, uint64_t deadline, struct err *err)
+static int hang_up_on_peers(const struct service *s, const struct cluster *cluster,
+			    uint64_t deadline, struct err *err)
+{
+	const char *args[CLUSTER_MEMBERS_MAX + 5] = { SH(hang_up) };
+
+	for (size_t i = 0, count = 4; i < cluster->count; i++)
+		if (i != s->node->index)
+			args[count++] = cluster->members[i].peer_url;
+	return node_run(s->node, args, deadline, NULL, err);
+}
+
+/*
+ * Waits until the member has passed its check, and not for a quorum.  wait-etcd checks the health.
+ * starting: the members that start at the same time; NULL: they take turns.
+ */
+static int wait_port_open(const struct service *s, const struct cluster *starting,
+			  uint64_t deadline, struct err *err)
 {
 	const unsigned metrics = url_port(s->member->metrics_url);
 	const unsigned ports[] = { metrics ? metrics : url_port(s->member->client_url), 0 };
@@ -233,8 +259,9 @@ static int wait_port_open(const struct service *s, uint64_t deadline, struct err
 
 	while (!port && now_ms() < limit)
 		if (probe_listening(s->node, NULL, ports, deadline, &port, err) ||
+		    (!port && starting && hang_up_on_peers(s, starting, deadline, err)) ||
 		    (!port && service_gave_up(s, ERR_ETCD, &next_look, err)) ||
-		    (!port && probe_pause(s->node, POLL_MS, err)))
+		    (!port && probe_pause(s->node, starting ? 2 * POLL_MS : POLL_MS, err)))
 			return -1;
 	return 0;
 }
@@ -246,8 +273,11 @@ int verb_start_etcd(struct node *node, const struct play_ctx *ctx, uint64_t dead
 
 	if (start_service(&etcd, ctx, deadline, err))
 		return -1;
-	return !ctx->undoing && etcd_starts_one_by_one(ctx) ? wait_port_open(&etcd, deadline, err)
-							    : 0;
+	if (ctx->undoing || ctx->cluster->count == 1)
+		return 0;
+	if (etcd_starts_one_by_one(ctx))
+		return wait_port_open(&etcd, NULL, deadline, err);
+	return etcd.member->corrupt_check ? wait_port_open(&etcd, ctx->cluster, deadline, err) : 0;
 }
 
 static int ensure_stopped(const struct service *s, uint64_t deadline, struct err *err)

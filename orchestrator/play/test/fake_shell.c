@@ -364,6 +364,8 @@ static const struct known scripts[] = {
 	{ script_wal_head, do_wal_head },
 	{ script_old_wal, do_nothing },
 	{ script_addresses, do_nothing },
+	{ script_can_hang_up, do_nothing },
+	{ script_hang_up, do_nothing },
 	{ script_pod_log, do_nothing },
 	{ script_unit_log, do_nothing },
 	{ script_list_tools, do_list_tools },

@@ -733,6 +733,25 @@ static void test_turns(void)
 	fake_world_close(&world);
 }
 
+/* Turns are needed unless each member that checks for corruption can be helped over the check. */
+static void test_side_by_side(void)
+{
+	const struct fake_answer yes[] = { { "CONFIG_INET_DIAG_DESTROY", 0, "yes\n", ERR_INIT },
+					   { .has = NULL } };
+
+	fake_world_open(&world, 2, false);
+	world.cluster.members[0].corrupt_check = true;
+	works("check-start");
+	CHECK(etcd_starts_one_by_one(&world.ctx));
+	answers(yes);
+	works("check-start");
+	CHECK(!etcd_starts_one_by_one(&world.ctx));
+	world.cluster.members[0].metrics_url = NULL;
+	CHECK(etcd_starts_one_by_one(&world.ctx));
+	answers(NULL);
+	fake_world_close(&world);
+}
+
 static void test_selinux(void)
 {
 	const struct fake_answer list[] = { { "chcon -R", 0, NULL, ERR_INIT }, { .has = NULL } };
@@ -1181,4 +1200,4 @@ TESTS(TEST(test_checks), TEST(test_space_beside_lock), TEST(test_quota), TEST(te
       TEST(test_unreachable), TEST(test_other_manifests), TEST(test_changed_manifests),
       TEST(test_no_annotation), TEST(test_ports), TEST(test_ready_again),
       TEST(test_hash_of_snapshot), TEST(test_resume_with_higher_bump), TEST(test_turns),
-      TEST(test_selinux), TEST(test_made))
+      TEST(test_side_by_side), TEST(test_selinux), TEST(test_made))

@@ -324,14 +324,15 @@ drill: deps all
 	$(call install,jq curl procps)
 	@PLUGIN=$(BUILD)/kubectl-etcd_backup e2e/kind-drill "$(SNAPSHOT)" $(FLAGS)
 
-# the baseline: the last commit that did not wait for kubelet
-BASE ?= 7fd0b0a
+# the baseline: before hosts had roles, and before anything was packed on a node
+BASE ?= ccf77bc
 # the release binary is benchmarked too, if it exists
 RELEASED := $(wildcard $(BUILD)/release/linux-amd64/kubectl-etcd_backup)
 bench: deps all
-	$(call install,jq curl procps bc age zstd openssh-server python3 awscli)
+	$(call install,jq curl procps bc age zstd iproute2 openssh-server python3 awscli)
 	$(call build,$(ETCD))
 	e2e/bench/against $(BUILD)/kubectl-etcd_backup $(BASE) $(RELEASED)
+	e2e/bench/thin-line $(BUILD)/kubectl-etcd_backup $(BASE)
 	e2e/bench/run $(BUILD)/kubectl-etcd_backup
 	e2e/bench/members $(BUILD)/kubectl-etcd_backup
 	e2e/bench/save $(BUILD)/kubectl-etcd_backup $(ETCD) $(RELEASED)

@@ -68,3 +68,23 @@ ours() {
 ratio() { bc <<<"scale=2; $1 / $2"; }
 # median KIND NAME: of the figures in $work/KIND-NAME
 median() { sort -n "$work/$1-$2" | awk '{ v[NR] = $1 } END { print v[int((NR + 1) / 2)] }'; }
+
+# compare KIND NAME OTHER: prints their medians, and the ratio
+compare() {
+	local one other
+	one=$(median "$1" "$2") other=$(median "$1" "$3")
+	printf '%s: %s %.1f, %s %.1f, ratio %s\n' "$1" "$2" "$one" "$3" "$other" "$(ratio "$one" "$other")"
+}
+
+# build_of COMMIT: prints the path of its program, which is built once
+build_of() {
+	local folder
+	folder=$CACHE/bench-$(git rev-parse --short "$1^{commit}") || return
+	if [ ! -x "$folder/build/kubectl-etcd_backup" ]; then
+		mkdir -p "$folder"
+		git archive "$1" | tar -x -C "$folder"
+		make -C "$folder" --no-print-directory -j2 all >"$work/build.log" 2>&1 ||
+			{ tail -n 20 "$work/build.log" >&2; return 1; }
+	fi
+	echo "$folder/build/kubectl-etcd_backup"
+}

@@ -3,6 +3,7 @@
 
 . e2e/lib/base.bash
 . e2e/lib/kind.bash
+CACHE=${XDG_CACHE_HOME:-$HOME/.cache}/kubectl-etcd-backup
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 export XDG_STATE_HOME=$work/state

@@ -105,10 +105,16 @@ cramped() {
 	unshare -m sh -c 'mount --bind "$0" /proc/meminfo && exec "$@"' "$WORK/meminfo" "$PLUGIN" "$@"
 }
 
-@test "without a recipe, unpacking ends at the memory that is free" {
+@test "without memory for it, a snapshot is unpacked into TMPDIR, and one line says so" {
+	TMPDIR=/var/tmp run -0 cramped verify "$OBJECT" --identity "$SHARED/key"
+	assert_count 1 '^warning: .* /var/tmp$'
+}
+
+@test "a TMPDIR in memory is of no use when memory is short" {
 	rm "$STORE/$NAME.json"
-	run -1 cramped verify "$OBJECT" --identity "$SHARED/key"
-	assert_line --regexp '^error: .* of memory'
+	TMPDIR=/dev/shm run -1 cramped verify "$OBJECT" --identity "$SHARED/key"
+	assert_line --regexp '^error: .* /dev/shm '
+	assert_line --regexp '^hint: .*TMPDIR='
 }
 
 @test "save --prune reads its snapshot back without memory for it" {

@@ -14,5 +14,7 @@
 #include <errno.h>
 #define prctl(...) 0
 #define memfd_create(...) (errno = ENOSYS, -1)
+#define sync_file_range(...) 0
+#define O_TMPFILE 0 /* opening the directory for writing then fails */
 #define MADV_POPULATE_READ MADV_WILLNEED
 #endif

@@ -84,14 +84,13 @@ int temp_dir_make(const char *parent, const char *kind, struct temp_dir *out, st
 		    : 0;
 }
 
-int temp_dir_free_space(const struct temp_dir *dir, uint64_t *free_bytes, bool *memory,
-			struct err *err)
+int temp_dir_free_space(const char *path, uint64_t *free_bytes, bool *memory, struct err *err)
 {
 	uv_fs_t request;
 
-	errno = -uv_fs_statfs(NULL, &request, dir->path, NULL);
+	errno = -uv_fs_statfs(NULL, &request, path, NULL);
 	if (errno)
-		return err_errno(err, ERR_FILE, "%s", dir->path);
+		return err_errno(err, ERR_FILE, "cannot use %s", path);
 	const uv_statfs_t *st = request.ptr;
 	*free_bytes = st->f_bavail * st->f_bsize;
 	*memory = st->f_type == TMPFS || st->f_type == RAMFS;

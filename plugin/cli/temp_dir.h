@@ -21,9 +21,8 @@ struct temp_dir {
  */
 int temp_dir_make(const char *parent, const char *kind, struct temp_dir *out, struct err *err);
 
-/* Free bytes on its filesystem, and whether that is in memory (tmpfs).  -1: FILE. */
-int temp_dir_free_space(const struct temp_dir *dir, uint64_t *free_bytes, bool *memory,
-			struct err *err);
+/* Free bytes on the filesystem of `path`, and whether that is in memory (tmpfs).  -1: FILE. */
+int temp_dir_free_space(const char *path, uint64_t *free_bytes, bool *memory, struct err *err);
 
 /* Writes a new file in it, mode 0600.  -1: FILE. */
 int temp_dir_write(const struct temp_dir *dir, const char *name, const void *data, size_t len,

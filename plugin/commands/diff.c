@@ -279,7 +279,7 @@ static int cmd_diff(const struct options *opts, struct err *err)
 
 static const struct flag diff_flags[] = {
 	{ GROUP_ACTION, "live", 0, FLAG_BOOL, OPTION(live), NULL,
-	  "Compare with the live cluster, using a new snapshot held in memory" },
+	  "Compare with the live cluster, using a new snapshot that is not kept" },
 	{ GROUP_ACTION, "member", 0, FLAG_TEXT, OPTION(discover.member), "NAME",
 	  "With --live: take the new snapshot from this member (default: the healthiest "
 	  "follower)" },

@@ -4,6 +4,7 @@
 #include "verbs/drill/verb_drill_local.h"
 
 #include "base/mapped_file.h"
+#include "base/memory_room.h"
 #include "base/text.h"
 #include "node/node_local.h"
 #include "plugin/cli/output.h"
@@ -52,7 +53,7 @@ static int check_memory(const struct drill *d, const char *folder, bool in_memor
 	const size_t members = d->report.members;
 	uint64_t one =
 		drill_etcd_memory(d->plan.snapshot.file.db_size) + (in_memory ? WAL_BYTES : 0);
-	uint64_t room = memory_file_room(""), need = members * one;
+	uint64_t room = memory_room(""), need = members * one;
 	char has[16], needs[16];
 
 	if (room >= need)
@@ -73,7 +74,7 @@ static int check_space(const struct drill *d, const struct temp_dir *scratch, st
 	uint64_t room;
 	bool in_memory;
 
-	if (temp_dir_free_space(scratch, &room, &in_memory, err) ||
+	if (temp_dir_free_space(scratch->path, &room, &in_memory, err) ||
 	    check_folder(d, scratch->path, room, err) ||
 	    check_memory(d, scratch->path, in_memory, err))
 		return -1;

@@ -1,6 +1,7 @@
 #include "plugin/save/save.h"
 
 #include "base/digest.h"
+#include "base/memory_room.h"
 #include "base/text.h"
 #include "plugin/cli/output.h"
 #include "plugin/cluster/other_etcd.h"
@@ -251,7 +252,7 @@ static int read_back(const struct save *save, const struct save_part *part, bool
 	const struct snapshot_keys keys = { &target->identities, &target->passphrase };
 	const struct recipe *recipe = &part->recipe;
 	enum save_proof proof =
-		save_proof(save->settings, target, recipe->db_size, memory_file_room(""));
+		save_proof(save->settings, target, recipe->db_size, memory_room(""));
 	struct err why = ERR_INIT;
 
 	if (proof == SAVE_PROVE_NOT)

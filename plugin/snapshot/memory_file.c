@@ -2,6 +2,7 @@
 
 #include "base/file.h"
 #include "base/linux.h"
+#include "base/memory_room.h"
 #include "plugin/cli/output.h"
 
 #include <errno.h>
@@ -12,83 +13,114 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Returns the number after `key` (NULL: at the start of the file), or `none` if there is none. */
-static uint64_t read_number(const char *root, const char *path, const char *key, uint64_t none)
-{
-	scoped(mem) char *name = mem_printf("%s%s", root, path);
-	scoped(fd) int fd = open(name, O_RDONLY | O_CLOEXEC);
-	char text[4096] = "", *end;
-	const char *at = text;
+enum { PIECE = 256 * 1024, UNWRITTEN_MAX = 8 * 1024 * 1024 };
 
-	if (fd < 0 || read(fd, text, sizeof(text) - 1) <= 0)
-		return none;
-	if (key && !(at = strstr(text, key)))
-		return none;
-	at += key ? strlen(key) : 0;
-	uint64_t number = strtoull(at, &end, 10); /* a cgroup may say "max" */
-	return end == at ? none : number;
+static unsigned long long mib(uint64_t bytes)
+{
+	return (bytes + (1 << 20) - 1) >> 20;
 }
 
-/* The memory accounting files of cgroup v2 and v1. */
-struct cgroup_files {
-	const char *line; /* what precedes our own group in /proc/self/cgroup */
-	const char *top, *limit, *used, *cache;
-};
-
-static const struct cgroup_files cgroups[] = {
-	{ "0::", "/sys/fs/cgroup", "/memory.max", "/memory.current", "\ninactive_file " },
-	{ ":memory:", "/sys/fs/cgroup/memory", "/memory.limit_in_bytes", "/memory.usage_in_bytes",
-	  "\ntotal_inactive_file " },
-};
-
-/* UINT64_MAX: the control group has no limit. */
-static uint64_t cgroup_room(const char *dir, const struct cgroup_files *group)
+static int hint_tmpdir(struct err *err)
 {
-	static const uint64_t HUGE_LIMIT = 1ull << 62; /* v1 reports "no limit" as almost 2^63 */
-	uint64_t limit = read_number(dir, group->limit, NULL, UINT64_MAX);
-	uint64_t used = read_number(dir, group->used, NULL, 0);
-	uint64_t cache = read_number(dir, "/memory.stat", group->cache, 0); /* reclaimable */
-
-	if (limit >= HUGE_LIMIT)
-		return UINT64_MAX;
-	used = used > cache ? used - cache : 0;
-	return limit > used ? limit - used : 0;
+	return err_hint(err, "name a writable directory on a disk with room for the unpacked "
+			     "snapshot: TMPDIR=DIR kubectl etcd-backup ...");
 }
 
-/* A container sees its own group at the top.  A systemd unit has it further down. */
-static uint64_t own_cgroups_room(const char *root, const struct cgroup_files *group)
+static int err_full(const char *dir, uint64_t room, uint64_t need, struct err *err)
 {
-	scoped(mem) char *list = mem_printf("%s/proc/self/cgroup", root);
-	scoped(buf) struct buf text = BUF_INIT(64 * 1024);
-	const char *line =
-		file_read_path(list, 0, &text) ? NULL : strstr(buf_str(&text), group->line);
-	const char *own = line ? line + strlen(group->line) : "";
-	scoped(mem) char *dir =
-		mem_printf("%s%s%.*s/", root, group->top, (int)strcspn(own, "\n"), own);
-	uint64_t room = UINT64_MAX;
+	err_set(err, ERR_FILE, "%s has room for %llu MiB, but the snapshot needs at least %llu MiB",
+		dir, (unsigned long long)(room >> 20), mib(need));
+	return hint_tmpdir(err);
+}
 
-	for (char *slash; (slash = strrchr(dir + strlen(root) + strlen(group->top), '/'));) {
-		*slash = '\0';
-		uint64_t here = cgroup_room(dir, group);
-		room = here < room ? here : room;
+static int append(struct memory_file *m, const void *data, size_t len, struct err *err)
+{
+	if (file_write(m->fd, data, len)) {
+		err_errno(err, ERR_FILE, "cannot keep the snapshot in %s",
+			  m->dir ? m->dir : "memory");
+		return m->dir ? hint_tmpdir(err) : -1;
 	}
-	return room;
+	m->size += len;
+	/* Pages count as our memory until the disk has them, and cgroup v1 does not slow us down. */
+	if (m->dir && m->size % UNWRITTEN_MAX < len)
+		(void)sync_file_range(m->fd, 0, 0,
+				      SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE);
+	return 0;
 }
 
-uint64_t memory_file_room(const char *root)
+/* Some file systems lack O_TMPFILE.  There the file loses its name while it is still empty. */
+static int open_nameless(const char *dir)
 {
-	enum { KEEP = 128 * 1024 * 1024 }; /* for other needs of this process and of the machine */
-	uint64_t kib = read_number(root, "/proc/meminfo", "MemAvailable:", UINT64_MAX);
-	uint64_t room = kib < UINT64_MAX / 1024 ? kib * 1024 : UINT64_MAX;
+	scoped(mem) char *path = mem_printf("%s/etcd-backup-XXXXXX", dir);
+	int fd = open(dir, O_TMPFILE | O_EXCL | O_RDWR | O_CLOEXEC, 0600);
 
-	for (size_t i = 0; i < sizeof(cgroups) / sizeof(cgroups[0]); i++) {
-		uint64_t in_cgroup = own_cgroups_room(root, &cgroups[i]);
-		if (in_cgroup < room)
-			room = in_cgroup;
+	if (fd < 0 && (fd = mkostemp(path, O_CLOEXEC)) >= 0 && unlink(path)) {
+		close(fd);
+		return -1;
 	}
-	if (room == UINT64_MAX)
-		return room;
-	return room > KEEP ? room - KEEP : 0;
+	return fd;
+}
+
+/* Gives `m` a new, empty file in `dir`.  The old descriptor is the caller's. */
+static int open_on_disk(struct memory_file *m, const char *dir, uint64_t need, struct err *err)
+{
+	uint64_t room;
+	bool in_memory;
+
+	if (temp_dir_free_space(dir, &room, &in_memory, err))
+		return -1;
+	if (in_memory)
+		return err_set(err, ERR_FILE, "%s is in memory, too", dir);
+	room -= room / 10; /* others need that disk, perhaps etcd */
+	if (need > room)
+		return err_full(dir, room, need, err);
+	int fd = open_nameless(dir);
+	if (fd < 0)
+		return err_errno(err, ERR_FILE, "cannot create a file in %s", dir);
+	*m = (struct memory_file){
+		.sink = m->sink, .fd = fd, .max = m->max, .room = room, .dir = dir
+	};
+	return 0;
+}
+
+static int copy_from(struct memory_file *m, int from, uint64_t size, struct err *err)
+{
+	scoped(mem) char *piece = mem_alloc(PIECE);
+	int failed = 0;
+
+	while (!failed && m->size < size) {
+		ssize_t n = pread(from, piece, PIECE, (off_t)m->size);
+		failed = n > 0 ? append(m, piece, (size_t)n, err)
+			       : err_errno(err, ERR_FILE, "cannot move the snapshot to %s", m->dir);
+	}
+	mem_wipe(piece, PIECE);
+	return failed;
+}
+
+int memory_file_expect(struct memory_file *memory, uint64_t size, struct err *err)
+{
+	const struct memory_file before = *memory;
+	const char *tmp = getenv("TMPDIR");
+	const bool chosen = tmp && *tmp;
+	struct err ignored = ERR_INIT, why = ERR_INIT;
+
+	if (size <= memory->room)
+		return 0;
+	if (memory->dir)
+		return err_full(memory->dir, memory->room, size, err);
+	/* /tmp comes last, as it is often in memory */
+	if (open_on_disk(memory, chosen ? tmp : "/var/tmp", size, &why) &&
+	    (chosen || open_on_disk(memory, "/tmp", size, &ignored))) {
+		err_set(err, ERR_FILE, "the unpacked snapshot does not fit into memory, and %s",
+			why.text);
+		return hint_tmpdir(err);
+	}
+	scoped(fd) int in_memory = before.fd;
+	print_warning(
+		"memory is short: until this command ends, the snapshot is kept in plain text "
+		"in a private file without a name in %s",
+		memory->dir);
+	return copy_from(memory, in_memory, before.size, err);
 }
 
 static int memory_write(struct sink *sink, const void *data, size_t len, struct err *err)
@@ -99,16 +131,7 @@ static int memory_write(struct sink *sink, const void *data, size_t len, struct 
 		return err_set(err, ERR_CORRUPT,
 			       "the snapshot has more than the %llu bytes expected",
 			       (unsigned long long)m->max);
-	if (len > m->room - m->size) { /* else the kernel would kill this process */
-		err_set(err, ERR_FILE,
-			"the unpacked snapshot needs more than the %llu MiB%s available",
-			(unsigned long long)(m->room >> 20), m->folder.path ? "" : " of memory");
-		return err_hint(err, "unpack it to a disk with enough space and use that file: "
-				     "age -d -i KEY SNAPSHOT | zstd -d > FILE");
-	}
-	m->size += len;
-	return file_write(m->fd, data, len) ? err_errno(err, ERR_FILE, "no space for the snapshot")
-					    : 0;
+	return memory_file_expect(m, m->size + len, err) ? -1 : append(m, data, len, err);
 }
 
 static const char name[] = "snapshot.db";
@@ -132,17 +155,19 @@ static void remove_when_interrupted(const char *folder)
 	signal(SIGTERM, remove_unpacked);
 }
 
+/* The file needs a name: without /proc, readers could not each have their own offset. */
 static int open_in_folder(struct memory_file *memory, struct err *err)
 {
 	const char *tmp = getenv("TMPDIR");
 	bool in_memory;
 
 	if (temp_dir_make(tmp && *tmp ? tmp : "/tmp", "snapshot", &memory->folder, err) ||
-	    temp_dir_free_space(&memory->folder, &memory->room, &in_memory, err))
+	    temp_dir_free_space(memory->folder.path, &memory->room, &in_memory, err))
 		return -1;
 	memory->fd = openat(memory->folder.fd, name, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (memory->fd < 0)
 		return err_errno(err, ERR_FILE, "%s/%s", memory->folder.path, name);
+	memory->dir = memory->folder.path;
 	remove_when_interrupted(memory->folder.path);
 	if (!in_memory)
 		print_warning("this system has no in-memory files: the snapshot is kept in plain "
@@ -155,15 +180,13 @@ int memory_file_open(struct memory_file *memory, uint64_t max, struct err *err)
 {
 	*memory = (struct memory_file){ .sink = { .write = memory_write },
 					.max = max,
-					.room = memory_file_room("") };
+					.room = memory_room("") };
 	memory->fd = memfd_create("snapshot", MFD_CLOEXEC);
 	if (memory->fd >= 0)
 		return 0;
 	if (errno != ENOSYS)
 		return err_errno(err, ERR_FILE, "cannot allocate memory for the snapshot");
-	if (!open_in_folder(memory, err))
-		return 0;
-	return err_hint(err, "set TMPDIR to a writable directory with enough free space");
+	return open_in_folder(memory, err) ? hint_tmpdir(err) : 0;
 }
 
 int memory_file_take(struct memory_file *memory, struct arena *arena, const char **path,

@@ -1,6 +1,7 @@
 /*
- * memory_file: an in-memory file, which keeps the plaintext of a snapshot off the disk.  Systems
- * without such files (macOS) use a private directory instead, with a warning.
+ * memory_file: an in-memory file, which keeps the plaintext of a snapshot off the disk.  When memory
+ * is short it moves, with a warning, to a private file without a name: in TMPDIR, or if that is not
+ * set in /var/tmp or /tmp.  Systems without in-memory files (macOS) always use a private directory.
  */
 #pragma once
 
@@ -15,22 +16,24 @@
 
 struct memory_file {
 	struct sink sink;
-	int fd; /* -1: not open, or taken */
-	uint64_t size, max, room;
-	struct temp_dir folder; /* path NULL: it is in memory */
+	int fd; /* -1: not open, or taken.  It changes when the file moves */
+	uint64_t size, max;
+	uint64_t room;          /* the size that it may reach where it is now */
+	const char *dir;        /* NULL: it is in memory */
+	struct temp_dir folder; /* only without in-memory files */
 };
 
 /*
  * Opens an empty file; release it even on failure.  -1: FILE.  Its sink fails with CORRUPT beyond
- * `max` bytes, and with FILE when free memory runs out.
+ * `max` bytes, and as memory_file_expect.
  */
 int memory_file_open(struct memory_file *memory, uint64_t max, struct err *err);
 
 /*
- * Usable memory in bytes, respecting a cgroup limit; UINT64_MAX if unknown.  `root` is a prefix for
- * /proc and /sys: "" except in tests.
+ * Makes room for `size` bytes in all.  The sink does so too; call it early to spare a copy, or a
+ * late error.  -1: FILE (neither memory nor the disk has room, or the directory is in memory).
  */
-uint64_t memory_file_room(const char *root);
+int memory_file_expect(struct memory_file *memory, uint64_t size, struct err *err);
 
 /* Hands the descriptor (returned) and *folder over to the caller.  *path reopens the file. */
 int memory_file_take(struct memory_file *memory, struct arena *arena, const char **path,

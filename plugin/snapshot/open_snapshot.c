@@ -228,14 +228,13 @@ int snapshot_from_memory(struct memory_file *memory, struct snapshot *out, struc
 static int unpack_snapshot(const struct stored_at *at, const char *path,
 			   const struct snapshot_keys *keys, struct snapshot *out, struct err *err)
 {
-	struct unseal_settings settings = { .identities = keys->identities,
-					    .passphrase = keys->passphrase,
-					    .max = out->has_recipe && !out->hash_skipped
-							   ? out->recipe.size
-							   : MEMORY_MAX };
+	const uint64_t size = out->has_recipe && !out->hash_skipped ? out->recipe.size : 0;
+	struct unseal_settings settings = { keys->identities, keys->passphrase,
+					    size ? size : MEMORY_MAX };
 	scoped(memory_file) struct memory_file memory = { .fd = -1 };
 
 	if (memory_file_open(&memory, settings.max, err) ||
+	    memory_file_expect(&memory, size, err) ||
 	    unpack_stream(at, path, &settings, out, &memory, err))
 		return err_in(err, "%s", out->shown);
 	if (out->hash_skipped && snapshot_file_append_hash(memory.fd, err))

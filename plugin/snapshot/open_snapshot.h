@@ -1,7 +1,7 @@
 /*
  * open_snapshot: opens the snapshot that the user named: a local file, a URL
  * (s3://bucket/prefix/NAME, sftp://...), or a name in the store of --from, where "latest" is the
- * newest good one.  A compressed or encrypted snapshot is unpacked into memory (memory_file.h).
+ * newest good one.  A compressed or encrypted snapshot is unpacked into a memory_file.
  */
 #pragma once
 
@@ -25,7 +25,7 @@ struct snapshot {
 	struct arena *arena;
 	struct snapshot_file file; /* etcd's own file, plain and open */
 	const char *path;          /* to open it again: the file, or /proc/self/fd/N */
-	struct temp_dir folder;    /* path is NULL unless it was unpacked to disk */
+	struct temp_dir folder;    /* see struct memory_file */
 	const char *shown;         /* its name in messages */
 	const char *location;      /* URL of the store, or the folder of a local file */
 	const char *name;          /* within `location`; the recipe is NAME.json */

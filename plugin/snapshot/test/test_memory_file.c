@@ -1,123 +1,97 @@
 /*
- * test_memory_file: how much memory is there for a snapshot, as a machine and a container say it; and that no more is taken.
+ * test_memory_file: a snapshot stays in memory while it fits, then moves to a file without a name.
  */
 #include "base/mem.h"
 #include "base/test/check.h"
 #include "plugin/snapshot/memory_file.h"
 
-#include <stdio.h>
+#include <fcntl.h>
 #include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
-#define V2 "/sys/fs/cgroup"
-#define V1 "/sys/fs/cgroup/memory"
-
-static const uint64_t MIB = 1 << 20, KEPT = 128 << 20;
-
-struct said {
-	const char *path, *text;
-};
-
-/* The room in a root folder with those files. */
-static uint64_t room(const struct said files[], size_t count)
+/* Five bytes, in a memory that has room for six. */
+static void begin(struct memory_file *memory, uint64_t max, const char *tmpdir)
 {
-	char root[] = "/tmp/test_memory.XXXXXX";
+	struct err err = ERR_INIT;
 
-	if (!mkdtemp(root))
-		abort();
-	scoped(mem) char *make =
-		mem_printf("cd %s && mkdir -p proc/self ." V1 "/a ." V2 "/a/b", root);
-	scoped(mem) char *clean = mem_printf("rm -rf %s", root);
-	CHECK_INT(system(make), 0);
-	for (size_t i = 0; i < count && files[i].path; i++) {
-		scoped(mem) char *path = mem_printf("%s%s", root, files[i].path);
-		FILE *file = fopen(path, "we");
-		if (!file)
-			abort();
-		CHECK(fputs(files[i].text, file) >= 0);
-		CHECK_INT(fclose(file), 0);
-	}
-	uint64_t found = memory_file_room(root);
-	CHECK_INT(system(clean), 0);
-	return found;
+	CHECK_INT(tmpdir ? setenv("TMPDIR", tmpdir, 1) : unsetenv("TMPDIR"), 0);
+	CHECK_INT(memory_file_open(memory, max, &err), 0);
+	memory->room = 6;
+	CHECK_INT(sink_write(&memory->sink, "12345", 5, &err), 0);
+	CHECK(!memory->dir);
 }
 
-#define MACHINE                                                                                 \
-	{                                                                                       \
-		"/proc/meminfo", "MemTotal: 8388608 kB\nMemAvailable:    4194304 kB\nX: 1 kB\n" \
-	}
-
-static void test_room(void)
-{
-	const struct {
-		struct said files[4];
-		uint64_t want;
-	} cases[] = {
-		{ { { NULL, NULL } }, UINT64_MAX },
-		{ { MACHINE }, 4096 * MIB - KEPT },
-		{ { { "/proc/meminfo", "MemTotal: 8388608 kB\n" } }, UINT64_MAX },
-		{ { MACHINE, { V2 "/memory.max", "max\n" }, { V2 "/memory.current", "99\n" } },
-		  4096 * MIB - KEPT },
-		/* 1 GiB, of which 256 MiB are taken */
-		{ { MACHINE,
-		    { V2 "/memory.max", "1073741824\n" },
-		    { V2 "/memory.current", "268435456\n" } },
-		  768 * MIB - KEPT },
-		/* 128 MiB of them a cache that is given back */
-		{ { MACHINE,
-		    { V2 "/memory.max", "1073741824\n" },
-		    { V2 "/memory.current", "268435456\n" },
-		    { V2 "/memory.stat", "anon 1\ninactive_file 134217728\nactive_file 7\n" } },
-		  896 * MIB - KEPT },
-		{ { { V2 "/memory.max", "1073741824\n" } }, 1024 * MIB - KEPT },
-		{ { { V2 "/memory.max", "1048576\n" }, { V2 "/memory.current", "2097152\n" } }, 0 },
-		/* a systemd unit with MemoryMax, and one in a slice with a lower limit */
-		{ { { "/proc/self/cgroup", "0::/a/b\n" },
-		    { V2 "/a/b/memory.max", "1073741824\n" } },
-		  1024 * MIB - KEPT },
-		{ { { "/proc/self/cgroup", "0::/a/b\n" },
-		    { V2 "/a/b/memory.max", "1073741824\n" },
-		    { V2 "/a/memory.max", "536870912\n" } },
-		  512 * MIB - KEPT },
-		{ { { "/proc/self/cgroup", "5:pids:/\n4:memory:/a\n0::/\n" },
-		    { V1 "/a/memory.limit_in_bytes", "536870912\n" } },
-		  512 * MIB - KEPT },
-		/* more than the machine has */
-		{ { MACHINE, { V2 "/memory.max", "99999999999\n" } }, 4096 * MIB - KEPT },
-		{ { MACHINE,
-		    { V1 "/memory.limit_in_bytes", "536870912\n" },
-		    { V1 "/memory.usage_in_bytes", "134217728\n" },
-		    { V1 "/memory.stat",
-		      "cache 1\ninactive_file 3\ntotal_inactive_file 67108864\n" } },
-		  448 * MIB - KEPT },
-		{ { MACHINE,
-		    { V1 "/memory.limit_in_bytes", "9223372036854771712\n" },
-		    { V1 "/memory.usage_in_bytes", "134217728\n" } },
-		  4096 * MIB - KEPT },
-	};
-
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		uint64_t found = room(cases[i].files, 4);
-		CHECK(found == cases[i].want);
-		if (found != cases[i].want)
-			fprintf(stderr, "case %zu: %llu, not %llu\n", i, (unsigned long long)found,
-				(unsigned long long)cases[i].want);
-	}
-}
-
-static void test_limits(void)
+static void test_more_than_expected(void)
 {
 	scoped(memory_file) struct memory_file memory = { .fd = -1 };
 	struct err err = ERR_INIT;
 
-	CHECK_INT(memory_file_open(&memory, 8, &err), 0);
-	memory.room = 100; /* whatever this machine has */
-	CHECK_INT(sink_write(&memory.sink, "12345", 5, &err), 0);
+	begin(&memory, 8, NULL);
 	CHECK_INT(sink_write(&memory.sink, "6789", 4, &err), -1);
 	CHECK_INT(err.code, ERR_CORRUPT);
-	memory.room = 6;
-	CHECK_INT(sink_write(&memory.sink, "67", 2, &err), -1);
-	CHECK_ERR(err, ERR_FILE, "available");
-	CHECK_INT(sink_write(&memory.sink, "6", 1, &err), 0);
 }
 
-TESTS(TEST(test_room), TEST(test_limits))
+static void test_moves_to_disk(void)
+{
+	scoped(memory_file) struct memory_file memory = { .fd = -1 };
+	scoped(arena) struct arena *arena = arena_new();
+	struct err err = ERR_INIT;
+	struct temp_dir folder;
+	const char *path;
+	char text[16] = "";
+	struct stat st;
+
+	begin(&memory, 8, NULL);
+	CHECK_INT(sink_write(&memory.sink, "67", 2, &err), 0);
+	CHECK_STR(memory.dir, "/var/tmp");
+	scoped(fd) int fd = memory_file_take(&memory, arena, &path, &folder);
+	CHECK_INT(fstat(fd, &st), 0);
+	CHECK_INT(st.st_nlink, 0);
+	CHECK_INT(st.st_mode & 0777, 0600);
+	scoped(fd) int again = open(path, O_RDONLY | O_CLOEXEC);
+	CHECK_INT(read(again, text, sizeof(text) - 1), 7);
+	CHECK_STR(text, "1234567");
+}
+
+/* No other directory is tried: the user has said where plaintext may go. */
+static void test_tmpdir_is_no_use(void)
+{
+	static const struct {
+		const char *dir;
+		uint64_t size;
+	} cases[] = { { "/dev/shm", 7 }, { "/no/such", 7 }, { "/var/tmp", 1ull << 60 } };
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		scoped(memory_file) struct memory_file memory = { .fd = -1 };
+		struct err err = ERR_INIT;
+
+		begin(&memory, UINT64_MAX, cases[i].dir);
+		CHECK_INT(memory_file_expect(&memory, cases[i].size, &err), -1);
+		CHECK_ERR(err, ERR_FILE, cases[i].dir);
+		CHECK_HAS(err.hint, "TMPDIR=");
+		CHECK(!memory.dir);
+	}
+}
+
+static void test_disk_fills_up(void)
+{
+	scoped(memory_file) struct memory_file memory = { .fd = -1 };
+	scoped(fd) int full = open("/dev/full", O_WRONLY | O_CLOEXEC);
+	struct err ours = ERR_INIT, theirs = ERR_INIT;
+
+	begin(&memory, 100, "/var/tmp");
+	CHECK_INT(memory_file_expect(&memory, 7, &ours), 0);
+	memory.room = 7;
+	CHECK_INT(sink_write(&memory.sink, "678", 3, &ours), -1);
+	CHECK_ERR(ours, ERR_FILE, "/var/tmp");
+	CHECK_HAS(ours.hint, "TMPDIR=");
+	/* another program has taken the space */
+	CHECK_INT(dup2(full, memory.fd), memory.fd);
+	CHECK_INT(sink_write(&memory.sink, "6", 1, &theirs), -1);
+	CHECK_ERR(theirs, ERR_FILE, "/var/tmp");
+	CHECK_HAS(theirs.hint, "TMPDIR=");
+}
+
+TESTS(TEST(test_more_than_expected), TEST(test_moves_to_disk), TEST(test_tmpdir_is_no_use),
+      TEST(test_disk_fills_up))

@@ -2,6 +2,7 @@
 
 #include "base/linux.h"
 #include "base/mapped_file.h"
+#include "base/memory_room.h"
 
 #include <sys/mman.h>
 #include <sys/stat.h>
@@ -66,7 +67,7 @@ int bolt_map_hold(int fd, uint64_t size, struct bolt_map *out, struct err *err)
 
 	if (bolt_map_open(fd, size, out, err))
 		return -1;
-	if (pages <= 0 || size / (uint64_t)page > (uint64_t)pages / 2)
+	if (pages <= 0 || size / (uint64_t)page > (uint64_t)pages / 2 || size > memory_room(""))
 		return 0;
 	out->held = true;
 	/* kernels before 5.14 refuse this, and map each page when it is read */

@@ -58,8 +58,8 @@ int bolt_map_open(int fd, uint64_t size, struct bolt_map *out, struct err *err);
 
 /*
  * Like bolt_map_open(), but keeps the file resident unless it exceeds half of this machine's
- * memory. Walks are much faster. The process appears to grow by the size of the file, but the
- * kernel can reclaim that memory.
+ * memory, or memory_room(). Walks are much faster. The process appears to grow by the size of the
+ * file, but the kernel can reclaim that memory.
  */
 int bolt_map_hold(int fd, uint64_t size, struct bolt_map *out, struct err *err);
 

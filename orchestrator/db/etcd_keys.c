@@ -12,9 +12,14 @@
 #include <stdlib.h>
 #include <sys/mman.h>
 
-enum { TAG_BITS = 24, BYTES_PER_SLOT = 24, SLOTS_MIN = 64, BATCH = 64, HELD_BATCHES = 2 };
+enum { TAG_BITS = 24, BYTES_PER_SLOT = 24, SLOTS_MIN = 64, BATCH = 64 };
 
 #define OFFSET_MAX (UINT64_MAX >> TAG_BITS)
+
+struct pending {
+	struct etcd_kv kv;
+	uint64_t hash;
+};
 
 struct etcd_keys {
 	const struct bolt_map *map;
@@ -22,10 +27,7 @@ struct etcd_keys {
 	uint64_t count;  /* number of slots */
 	uint64_t used, live;
 	uint64_t seed[2];
-	struct pending {
-		struct etcd_kv kv;
-		uint64_t hash;
-	} pending[BATCH];
+	struct pending pending[BATCH];
 	size_t waiting; /* entries in `pending` */
 };
 
@@ -261,9 +263,14 @@ uint64_t etcd_keys_named(const struct etcd_keys *keys)
 	       etcd_keys_find(keys, (struct bolt_slice){ (const uint8_t *)"", 0 }, &mark);
 }
 
+/* Compares offsets and no keys: the other entry may be far away on a disk. */
 bool etcd_keys_newest(const struct etcd_keys *keys, const struct etcd_kv *kv, uint64_t hash)
 {
-	return (*find_slot(keys, kv, hash) & OFFSET_MAX) == kv->at;
+	uint64_t i = first_slot(keys, hash);
+
+	while (keys->slots[i] && (keys->slots[i] & OFFSET_MAX) != kv->at)
+		i = i + 1 == keys->count ? 0 : i + 1;
+	return keys->slots[i] != 0;
 }
 
 bool etcd_keys_find(const struct etcd_keys *keys, struct bolt_slice key, struct etcd_kv *out)
@@ -274,44 +281,51 @@ bool etcd_keys_find(const struct etcd_keys *keys, struct bolt_slice key, struct 
 	return slot && kv_at(keys, slot & OFFSET_MAX, out) && !out->tombstone;
 }
 
-/* Collects and prefetches the offsets in the next used slots, advancing *at. Returns the count. */
-static size_t read_batch(const struct etcd_keys *keys, uint64_t *at, uint64_t offsets[BATCH])
-{
-	struct bolt_element e;
-	size_t n = 0;
+struct listing {
+	const struct etcd_keys *keys;
+	int (*each)(void *arg, const struct etcd_kv *kv, struct err *err);
+	void *arg;
+	struct err *err;
+	int result; /* of `each` */
+	struct pending pending[BATCH];
+	size_t waiting;
+};
 
-	for (; *at < keys->count && n < BATCH; (*at)++) {
-		if (!keys->slots[*at])
-			continue;
-		offsets[n] = keys->slots[*at] & OFFSET_MAX;
-		__builtin_prefetch(keys->map->data + offsets[n++]);
-	}
-	for (size_t i = 0; i < n; i++)
-		if (bolt_element_at(keys->map, offsets[i], &e))
-			__builtin_prefetch(e.key.data);
-	return n;
+static int list_waiting(struct listing *l)
+{
+	for (size_t i = 0; i < l->waiting && !l->result; i++)
+		if (etcd_keys_newest(l->keys, &l->pending[i].kv, l->pending[i].hash))
+			l->result = l->each(l->arg, &l->pending[i].kv, l->err);
+	l->waiting = 0;
+	return l->result;
 }
 
+static int list_entry(void *arg, const struct bolt_entry *entry, struct err *err)
+{
+	struct listing *l = arg;
+	struct etcd_kv kv;
+
+	if (entry->level != 1)
+		return 0;
+	if (etcd_kv_read(entry, &kv))
+		return err_set(err, ERR_CORRUPT, "the database changed while being read");
+	if (kv.tombstone || !kv.key.len)
+		return 0;
+	l->pending[l->waiting++] = (struct pending){ kv, etcd_keys_hash(l->keys, &kv) };
+	return l->waiting == BATCH && list_waiting(l) ? -1 : 0;
+}
+
+/* Walks the file.  The order of the table would cost a read from the disk for each key. */
 int etcd_keys_each(const struct etcd_keys *keys,
 		   int (*each)(void *arg, const struct etcd_kv *kv, struct err *err), void *arg,
 		   struct err *err)
 {
-	uint64_t offsets[BATCH], at = 0;
-	struct etcd_kv kv;
-	unsigned held = 0;
-	int result = 0;
-	size_t n;
+	struct listing l = { .keys = keys, .each = each, .arg = arg, .err = err };
+	const struct bolt_visitor visitor = { .arg = &l, .entry = list_entry };
+	struct err damage = ERR_INIT;
 
-	while (!result && (n = read_batch(keys, &at, offsets)) > 0) {
-		for (size_t i = 0; i < n && !result; i++) {
-			if (!kv_at(keys, offsets[i], &kv))
-				return err_set(err, ERR_CORRUPT,
-					       "the database changed while being read");
-			if (!kv.tombstone && kv.key.len)
-				result = each(arg, &kv, err);
-		}
-		if (++held % HELD_BATCHES == 0)
-			bolt_map_forget(keys->map);
-	}
-	return result;
+	if (!bolt_walk(keys->map, "key", &visitor, &damage) || l.result)
+		return list_waiting(&l);
+	*err = damage;
+	return -1;
 }

@@ -75,7 +75,7 @@ bool etcd_keys_newest(const struct etcd_keys *keys, const struct etcd_kv *kv, ui
 bool etcd_keys_find(const struct etcd_keys *keys, struct bolt_slice key, struct etcd_kv *out);
 
 /*
- * Calls `each` with the newest entry of every live, non-empty key, in no particular order. A
+ * Calls `each` with the newest entry of every live, non-empty key, in one walk. A
  * non-zero result stops the loop and is returned. -1 (CORRUPT) also if the file changes.
  */
 int etcd_keys_each(const struct etcd_keys *keys,

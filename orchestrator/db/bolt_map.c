@@ -8,6 +8,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+enum { ALWAYS_FITS = 16 * 1024 * 1024, ASK_MAX = 128 * 1024 /* Linux reads no more at a call */ };
+
 static int read_metas(struct bolt_map *map, struct err *err)
 {
 	const struct bolt_meta *meta = bolt_metas_read(map->data, map->given, map->metas);
@@ -52,8 +54,11 @@ int bolt_map_open(int fd, uint64_t size, struct bolt_map *out, struct err *err)
 	data = mapped_file_open(fd, (size_t)size);
 	if (!data)
 		return err_errno(err, ERR_FILE, "cannot map the database");
-	madvise((void *)(uintptr_t)data, (size_t)size, MADV_WILLNEED); /* only for speed */
 	*out = (struct bolt_map){ .data = data, .given = size, .mapped = true };
+	out->too_large = size > ALWAYS_FITS && size > memory_room("");
+	/* Only for speed.  What the kernel reads around a page would be dropped before its turn. */
+	madvise((void *)(uintptr_t)data, (size_t)size,
+		out->too_large ? MADV_RANDOM : MADV_WILLNEED);
 	if (read_metas(out, err)) {
 		bolt_map_release(out);
 		return -1;
@@ -67,12 +72,22 @@ int bolt_map_hold(int fd, uint64_t size, struct bolt_map *out, struct err *err)
 
 	if (bolt_map_open(fd, size, out, err))
 		return -1;
-	if (pages <= 0 || size / (uint64_t)page > (uint64_t)pages / 2 || size > memory_room(""))
+	if (pages <= 0 || size / (uint64_t)page > (uint64_t)pages / 2 || out->too_large)
 		return 0;
 	out->held = true;
 	/* kernels before 5.14 refuse this, and map each page when it is read */
 	madvise((void *)(uintptr_t)out->data, (size_t)size, MADV_POPULATE_READ);
 	return 0;
+}
+
+void bolt_map_ask(const struct bolt_map *map, uint64_t id, uint64_t pages)
+{
+	if (!map->too_large || id >= map->meta->pages || pages > map->meta->pages - id)
+		return;
+	uint64_t at = id * map->page_size, end = at + pages * map->page_size;
+	for (at -= at % (uint64_t)sysconf(_SC_PAGESIZE); at < end; at += ASK_MAX)
+		madvise((void *)(uintptr_t)(map->data + at),
+			(size_t)(end - at < ASK_MAX ? end - at : ASK_MAX), MADV_WILLNEED);
 }
 
 void bolt_map_forget(const struct bolt_map *map)

@@ -24,6 +24,7 @@ struct bolt_map {
 	uint64_t given; /* bytes at `data`; at least `size` */
 	bool mapped;    /* `data` is our file mapping, not the caller's memory */
 	bool held;      /* kept resident, see bolt_map_hold() */
+	bool too_large; /* for the free memory: pages are read one by one, see bolt_map_ask() */
 	uint64_t page_size;
 	struct bolt_meta metas[2];
 	const struct bolt_meta *meta; /* the active element of `metas` */
@@ -58,13 +59,16 @@ int bolt_map_open(int fd, uint64_t size, struct bolt_map *out, struct err *err);
 
 /*
  * Like bolt_map_open(), but keeps the file resident unless it exceeds half of this machine's
- * memory, or memory_room(). Walks are much faster. The process appears to grow by the size of the
+ * memory, or is too_large. Walks are much faster. The process appears to grow by the size of the
  * file, but the kernel can reclaim that memory.
  */
 int bolt_map_hold(int fd, uint64_t size, struct bolt_map *out, struct err *err);
 
 /* Like bolt_map_open(), for bytes in memory, which must outlive the map. */
 int bolt_map_of(const void *data, uint64_t size, struct bolt_map *out, struct err *err);
+
+/* Begins to read these pages from the disk, if the map is too_large.  Any numbers are allowed. */
+void bolt_map_ask(const struct bolt_map *map, uint64_t id, uint64_t pages);
 
 /*
  * Drops the map's resident pages to save memory; they are reloaded on the next access. Does nothing

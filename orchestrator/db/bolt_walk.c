@@ -4,6 +4,7 @@ enum {
 	DEPTH_MAX = 32,
 	NAME_SHOWN = 32,
 	HELD_PAGES = 256, /* pages to read before giving memory back */
+	AHEAD_PAGES = 32, /* of each child of a branch, at most */
 };
 
 struct walk {
@@ -44,6 +45,30 @@ static int set_damage_error(const struct walk *w, const struct bolt_page *page, 
 	return add_bucket_name(w, err);
 }
 
+/*
+ * In a database that has been in use, a branch's children lie anywhere.  Asks for all of them at
+ * once: first where they begin, neighbours in one piece; then for the rest, as their headers tell.
+ */
+static void ask_for_children(const struct bolt_map *map, const struct bolt_page *branch)
+{
+	struct err ignored = ERR_INIT; /* the walk will find it again */
+	struct bolt_element e;
+	struct bolt_page child;
+	uint64_t first = 0, last = 0;
+
+	for (unsigned i = 0; i < branch->count && bolt_element_get(map, branch, i, &e); i++) {
+		if (e.child - last > AHEAD_PAGES) {
+			bolt_map_ask(map, first, last - first + 1);
+			first = e.child;
+		}
+		last = e.child;
+	}
+	bolt_map_ask(map, first, last - first + 1);
+	for (unsigned i = 0; i < branch->count && bolt_element_get(map, branch, i, &e); i++)
+		if (!bolt_page_get(map, e.child, &child, &ignored) && child.pages <= AHEAD_PAGES)
+			bolt_map_ask(map, child.id + 1, child.pages - 1);
+}
+
 static int walk_page_number(struct walk *w, uint64_t id, const struct position *position,
 			    struct err *err)
 {
@@ -64,6 +89,10 @@ static int walk_page_number(struct walk *w, uint64_t id, const struct position *
 		w->held = 0;
 	}
 	w->held += page.pages;
+	if (page.pages > AHEAD_PAGES)
+		bolt_map_ask(w->map, id, page.pages);
+	if (page.branch && w->map->too_large)
+		ask_for_children(w->map, &page);
 	return walk_page(w, &page, position, err);
 }
 

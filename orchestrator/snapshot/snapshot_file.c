@@ -7,6 +7,7 @@
 
 #include <fcntl.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -50,6 +51,8 @@ int snapshot_file_append_hash(int fd, struct err *err)
 		return err_errno(err, ERR_FILE, "cannot compute the snapshot's hash");
 	if (bolt_map_open(fd, (uint64_t)st.st_size, &map, err))
 		return report_if_archive(fd, "it", err);
+	madvise((void *)(uintptr_t)map.data, (size_t)map.size,
+		MADV_SEQUENTIAL); /* only for speed */
 	digest_sha256(map.data, map.size, sum);
 	if (ftruncate(fd, (off_t)map.size) || lseek(fd, 0, SEEK_END) != (off_t)map.size ||
 	    file_write(fd, sum, sizeof(sum)))

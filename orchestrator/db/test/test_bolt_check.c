@@ -14,12 +14,19 @@
 static int check_of(const struct bolt_file *file, struct bolt_check *out, struct err *err)
 {
 	scoped(bolt_map) struct bolt_map map = { 0 };
+	struct err same = ERR_INIT;
+	struct bolt_check again;
 
 	*err = ERR_INIT;
 	*out = (struct bolt_check){ 0 };
-	return bolt_map_of(file->data, file->size, &map, err) || bolt_check(&map, NULL, out, err)
-		       ? -1
-		       : 0;
+	if (bolt_map_of(file->data, file->size, &map, err))
+		return -1;
+	int failed = bolt_check(&map, NULL, out, err);
+	/* reading ahead sees the damage first, and must not change the result */
+	map.too_large = true;
+	CHECK_INT(bolt_check(&map, NULL, &again, &same), failed);
+	CHECK_STR(same.text, err->text);
+	return failed;
 }
 
 static struct bolt_file make_db_file(size_t page_size)

@@ -104,6 +104,12 @@ int node_run(struct node *node, const char *const args[], uint64_t deadline, str
 	return run_successfully(node, args, NULL, deadline, out, err);
 }
 
+int node_feed(struct node *node, const char *const args[], const struct node_input *input,
+	      uint64_t deadline, struct err *err)
+{
+	return run_successfully(node, args, input, deadline, NULL, err);
+}
+
 int node_check_guard(struct node *node, uint64_t deadline, struct err *err)
 {
 	return node->guard ? node_run(node, argv("true"), deadline, NULL, err) : 0;
@@ -125,22 +131,31 @@ static char *folder_of(const char *path)
 	return mem_printf("%.*s", slash && slash != path ? (int)(slash - path) : 1, path);
 }
 
-/* Writes to a temporary file in the same folder, then renames it. */
-static int write_file(struct node *node, const struct node_input *input, bool compressed,
-		      const char *path, unsigned mode, uint64_t deadline, struct err *err)
+/* Writes to a temporary file in the same folder, then renames it.  command NULL: dd writes it. */
+static int write_file(struct node *node, const char *const command[],
+		      const struct node_input *input, const char *path, unsigned mode,
+		      uint64_t deadline, struct err *err)
 {
-	const char *sync = input->fd < 0 ? "conv=fsync" : NULL;
+	const char *sync = input && input->fd < 0 ? "conv=fsync" : NULL;
 	scoped(mem) char *temporary = temporary_name(path);
 	scoped(mem) char *of = mem_printf("of=%s", temporary);
+	const char *words[GUARDED_MAX] = { NULL };
+	size_t count = 0;
 	char octal[8];
 
+	for (; command && command[count]; count++) {
+		if (count + 2 == GUARDED_MAX)
+			return err_set(err, ERR_BUG, "too many arguments for %s", command[0]);
+		words[count] = command[count];
+	}
+	words[count] = temporary;
 	snprintf(octal, sizeof(octal), "%04o", mode & 07777);
 	if (node_run(node, argv("install", "-m", octal, "/dev/null", temporary), deadline, NULL,
 		     err) ||
 	    run_successfully(
 		    node,
-		    compressed ? argv(SH(unpack), temporary)
-			       : argv("dd", of, "bs=1M", "iflag=fullblock", "status=none", sync),
+		    command ? words
+			    : argv("dd", of, "bs=1M", "iflag=fullblock", "status=none", sync),
 		    input, deadline, NULL, err) ||
 	    node_run(node, argv("mv", "-T", temporary, path), deadline, NULL, err)) {
 		struct err ignored = ERR_INIT;
@@ -152,11 +167,11 @@ static int write_file(struct node *node, const struct node_input *input, bool co
 	return 0;
 }
 
-static int upload_file(struct node *node, const struct node_input *input, bool compressed,
-		       const char *path, unsigned mode, uint64_t deadline, struct err *err)
+int node_upload_by(struct node *node, const char *const command[], const struct node_input *input,
+		   const char *path, unsigned mode, uint64_t deadline, struct err *err)
 {
 	node->low_priority = true;
-	int failed = write_file(node, input, compressed, path, mode, deadline, err);
+	int failed = write_file(node, command, input, path, mode, deadline, err);
 	node->low_priority = false;
 	return failed;
 }
@@ -166,15 +181,7 @@ int node_upload(struct node *node, int fd, uint64_t size, const char *path, unsi
 {
 	struct node_input input = { .fd = fd, .len = size };
 
-	return upload_file(node, &input, false, path, mode, deadline, err);
-}
-
-int node_upload_zstd(struct node *node, int fd, const char *path, unsigned mode, uint64_t deadline,
-		     struct err *err)
-{
-	struct node_input input = { .fd = fd, .len = UINT64_MAX };
-
-	return upload_file(node, &input, true, path, mode, deadline, err);
+	return node_upload_by(node, NULL, &input, path, mode, deadline, err);
 }
 
 int node_write(struct node *node, const void *data, size_t len, const char *path, unsigned mode,
@@ -182,7 +189,7 @@ int node_write(struct node *node, const void *data, size_t len, const char *path
 {
 	struct node_input input = { .fd = -1, .data = data, .len = len };
 
-	return write_file(node, &input, false, path, mode, deadline, err);
+	return write_file(node, NULL, &input, path, mode, deadline, err);
 }
 
 int node_read(struct node *node, const char *path, uint64_t deadline, struct buf *out,

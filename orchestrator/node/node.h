@@ -96,6 +96,10 @@ int node_run(struct node *node, const char *const argv[], uint64_t deadline, str
 int node_try(struct node *node, const char *const argv[], uint64_t deadline, struct buf *out,
 	     int *status, struct err *err);
 
+/* As node_run, with a standard input.  The output is thrown away. */
+int node_feed(struct node *node, const char *const argv[], const struct node_input *input,
+	      uint64_t deadline, struct err *err);
+
 /* Checks only the guard; call it before a change that is not a command.  -1: as node_run. */
 int node_check_guard(struct node *node, uint64_t deadline, struct err *err);
 
@@ -107,9 +111,12 @@ int node_check_guard(struct node *node, uint64_t deadline, struct err *err);
 int node_upload(struct node *node, int fd, uint64_t size, const char *path, unsigned mode,
 		uint64_t deadline, struct err *err);
 
-/* As node_upload, but reads a zstd stream from fd to its end.  The node's zstd unpacks it. */
-int node_upload_zstd(struct node *node, int fd, const char *path, unsigned mode, uint64_t deadline,
-		     struct err *err);
+/*
+ * As node_upload, but a command writes the file.  It gets the input (NULL: none), and the name of an
+ * empty file as a further argument.
+ */
+int node_upload_by(struct node *node, const char *const command[], const struct node_input *input,
+		   const char *path, unsigned mode, uint64_t deadline, struct err *err);
 
 /* As node_upload, but from memory, synced, and at normal priority. */
 int node_write(struct node *node, const void *data, size_t len, const char *path, unsigned mode,

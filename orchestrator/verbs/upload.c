@@ -1,123 +1,107 @@
 #include "verbs/upload.h"
 
-#include "base/file.h"
+#include "base/log.h"
 #include "base/mem.h"
-#include "snapshot/compress.h"
+#include "node/scripts.h"
 #include "snapshot/hash_stage.h"
+#include "verbs/packing.h"
 
-#include <errno.h>
-#include <pthread.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
-/* LEVEL 1 costs less processor time than encrypting the bytes that it saves. */
-enum { SMALL = 8 * 1024 * 1024, PIECE = 128 * 1024, PIECES = 8, LEVEL = 1 };
+enum { SMALL = 8 * 1024 * 1024, PIECE = 128 * 1024, PIECES = 8, WRAPPER_MAX = 16 };
 
-/* Tries pieces from all over the file: do they get smaller by a third? */
-static bool gets_smaller(int fd, uint64_t size)
+static const char *const unpackers[] = {
+	[COMPRESS_NONE] = "cat", [COMPRESS_ZSTD] = "zstd", [COMPRESS_GZIP] = "gzip"
+};
+
+/* Tries pieces from all over the file.  They must get smaller by a third. */
+uint64_t upload_estimate(int fd, uint64_t size)
 {
 	struct sink nothing = { .write = NULL };
 	struct err ignored = ERR_INIT;
 	uint64_t in = 0;
 	struct hash_stage out;
 
+	if (size < SMALL)
+		return size;
 	hash_stage_init_counting(&out, &nothing);
-	struct sink *zstd = zstd_pack(LEVEL, &out.sink);
+	struct sink *zstd = zstd_pack(1, &out.sink);
 	char *piece = mem_alloc(PIECE);
 	for (uint64_t i = 0; i < PIECES; i++) {
 		ssize_t n = pread(fd, piece, PIECE, (off_t)(size / PIECES * i));
 		if (n > 0 && !sink_write(zstd, piece, (size_t)n, &ignored))
 			in += (uint64_t)n;
 	}
-	bool smaller = !sink_end(zstd, &ignored) && out.size < in / 3 * 2;
+	if (!sink_end(zstd, &ignored) && in && out.size < in / 3 * 2)
+		size = size / in * out.size;
 	sink_free(zstd);
 	hash_stage_release(&out);
 	mem_wipe(piece, PIECE);
 	free(piece);
-	return smaller;
+	return size;
 }
 
-/* State of the thread that compresses the file `from` into the pipe `to`. */
-struct compression {
-	struct sink sink;
-	int from, to;
-	uint64_t size;
-	bool closed; /* nobody reads the pipe any more */
-	int failed;
-	struct err err;
-};
-
-static int write_pipe(struct sink *sink, const void *data, size_t len, struct err *err)
+int upload_choose(struct node *node, int fd, uint64_t size, uint64_t deadline,
+		  enum compress_kind *kind, struct err *err)
 {
-	struct compression *compression = (struct compression *)sink;
+	scoped(buf) struct buf name = BUF_INIT(4096);
 
-	compression->closed = file_write(compression->to, data, len) != 0;
-	return compression->closed ? err_errno(err, ERR_FILE, "pipe") : 0;
+	*kind = COMPRESS_NONE;
+	if (upload_estimate(fd, size) == size)
+		return 0;
+	if (node_run(node, argv(SH(unpacker)), deadline, &name, err))
+		return -1;
+	if (strcmp(buf_str(&name), "zstd\n") == 0)
+		*kind = COMPRESS_ZSTD;
+	if (strcmp(buf_str(&name), "gzip\n") == 0)
+		*kind = COMPRESS_GZIP;
+	return 0;
 }
 
-static int compress_file(struct compression *compression, struct sink *zstd, char *piece,
-			 struct err *err)
+int upload_send(struct node *node, const struct upload *upload, const char *path, unsigned mode,
+		uint64_t deadline, struct err *err)
 {
-	for (uint64_t left = compression->size; left;) {
-		ssize_t n = read(compression->from, piece, left < PIECE ? (size_t)left : PIECE);
-		if (n < 0)
-			return err_errno(err, ERR_FILE, "cannot read the file to send");
-		if (n == 0)
-			return err_set(err, ERR_FILE, "the file shrank during the upload");
-		if (sink_write(zstd, piece, (size_t)n, err))
+	scoped(mem) char *size = mem_printf("%llu", (unsigned long long)upload->size);
+	const char *const unpack[] = { SH(unpack), unpackers[upload->kind], size, NULL };
+	const char *command[WRAPPER_MAX + sizeof(unpack) / sizeof(unpack[0])];
+	struct node_input input = { .fd = upload->fd, .len = upload->size };
+	struct packed *packed = NULL;
+	size_t count = 0;
+
+	for (; upload->wrapper && upload->wrapper[count]; count++)
+		command[count] = upload->wrapper[count];
+	memcpy(command + count, unpack, sizeof(unpack));
+	if (upload->fd < 0)
+		return node_upload_by(node, command, NULL, path, mode, deadline, err);
+	lseek(upload->fd, 0, SEEK_SET);
+	if (upload->kind != COMPRESS_NONE) {
+		log_at(2, "%s: sending %s with %s", node->name, path, unpackers[upload->kind]);
+		packed = packed_open(upload->fd, upload->size, upload->kind, &input.fd, err);
+		if (!packed)
 			return -1;
-		left -= (uint64_t)n;
+		input.len = UINT64_MAX;
 	}
-	return sink_end(zstd, err);
-}
-
-static void *compress_thread(void *arg)
-{
-	struct compression *compression = arg;
-	struct sink *zstd = zstd_pack(LEVEL, &compression->sink);
-	char *piece = mem_alloc(PIECE);
-
-	compression->failed = compress_file(compression, zstd, piece, &compression->err);
-	close(compression->to);
-	mem_wipe(piece, PIECE);
-	free(piece);
-	sink_free(zstd);
-	return NULL;
-}
-
-static int send_compressed(struct node *node, int fd, uint64_t size, const char *path,
-			   unsigned mode, uint64_t deadline, struct err *err)
-{
-	struct compression compression = { { .write = write_pipe }, .from = fd, .size = size };
-	pthread_t thread;
-	int ends[2];
-
-	if (file_pipe(ends))
-		return err_errno(err, ERR_FILE, "pipe");
-	compression.to = ends[1];
-	errno = pthread_create(&thread, NULL, compress_thread, &compression);
-	if (errno) {
-		close(ends[0]);
-		close(ends[1]);
-		return err_errno(err, ERR_FILE, "cannot start a thread to compress");
-	}
-	int failed = node_upload_zstd(node, ends[0], path, mode, deadline, err);
-	close(ends[0]); /* ends the thread, if it still writes */
-	pthread_join(thread, NULL);
-	if (compression.failed && !compression.closed)
-		*err = compression.err;
-	return failed || compression.failed ? -1 : 0;
+	int failed = node_upload_by(node, command, &input, path, mode, deadline, err);
+	return packed && packed_close(packed, err) ? -1 : failed;
 }
 
 int upload_file(struct node *node, int fd, uint64_t size, const char *path, unsigned mode,
 		uint64_t deadline, struct err *err)
 {
-	int status = -1;
+	struct upload upload = { .fd = fd, .size = size };
 
-	if (size < SMALL || !gets_smaller(fd, size))
-		return node_upload(node, fd, size, path, mode, deadline, err);
-	if (node_try(node, argv("zstd", "-qV"), deadline, NULL, &status, err))
+	if (upload_choose(node, fd, size, deadline, &upload.kind, err))
 		return -1;
-	return status ? node_upload(node, fd, size, path, mode, deadline, err)
-		      : send_compressed(node, fd, size, path, mode, deadline, err);
+	if (upload.kind == COMPRESS_NONE) {
+		lseek(fd, 0, SEEK_SET);
+		return node_upload(node, fd, size, path, mode, deadline, err);
+	}
+	if (!upload_send(node, &upload, path, mode, deadline, err))
+		return 0;
+	if (err->code == ERR_REMOTE)
+		err_hint(err, "if the node's disk has room, repair or remove its %s",
+			 unpackers[upload.kind]);
+	return -1;
 }

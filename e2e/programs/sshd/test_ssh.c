@@ -1004,7 +1004,7 @@ static void test_waiting(void)
 /* The commands that ran, from any thread. */
 static void see_line(int level, const char *line)
 {
-	if (strstr(line, "exec zstd -dcq"))
+	if (strstr(line, "ulimit -f"))
 		unpacked = true;
 	if (!level && strstr(line, "with the ssh program"))
 		warnings++;

@@ -1,7 +1,8 @@
 # The scripts that run on nodes, with dash, as the program embeds them: without comments and
 # indentation.  Needs root.
 #
-# Unit tests run these for real: guard, read_texts and sha256 (test_node.c), unpack (test_upload.c).
+# Unit tests run these for real: guard, read_texts and sha256 (test_node.c), unpack and unpacker
+# (test_upload.c), relay_offer and relay_fetch (test_relay.c).
 # etcd_units and unit_log need systemd: they are tested on the cluster.
 # shellcheck disable=SC2016 # for inner shells
 

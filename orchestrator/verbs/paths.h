@@ -4,6 +4,7 @@
  *   /etc/kubernetes/etcd-backup/lock           which run holds the node
  *   /etc/kubernetes/etcd-backup/RUN/           state.json, marks, parked/, originals/, annotated/, tool/
  *   DATA/.snapshot-RUN/snapshot.db             the snapshot as it was sent
+ *   DATA/.snapshot-RUN/.snapshot.db.new*       the same on its way, and the files of relay.h
  *   DATA/.restoring-RUN/                       the new member, before the swap
  *   DATA/.before-RUN/                          the old data, after the swap
  *   DATA/.stray-RUN/                           what etcd wrote during the swap (see swap_data.h)

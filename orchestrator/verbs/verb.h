@@ -11,6 +11,7 @@
 #include "node/node.h"
 #include "service/service.h"
 #include "verbs/drill/drill.h"
+#include "verbs/relay.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -62,6 +63,7 @@ struct play_node {
 	 * show progress
 	 */
 	_Atomic int sending;
+	struct relay relay; /* the other workers read it */
 	/* set by put-snapshot */
 	bool tool_is_etcdutl; /* else etcdctl */
 	bool tool_can_bump;   /* knows --bump-revision and --mark-compacted */

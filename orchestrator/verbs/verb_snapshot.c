@@ -27,11 +27,27 @@ static int is_snapshot(struct node *node, const struct play_ctx *ctx, const char
 	return 0;
 }
 
+/* By way of the first member, or else straight from here. */
+static int send_and_check(struct node *node, const struct play_ctx *ctx, int fd, const char *path,
+			  uint64_t deadline, struct err *err)
+{
+	bool arrived, same = false;
+
+	if (relay_snapshot(node, ctx, fd, path, deadline, &arrived, err) ||
+	    (arrived && is_snapshot(node, ctx, path, deadline, &same, err)))
+		return -1;
+	if (same)
+		return 0;
+	if (upload_file(node, fd, ctx->snapshot_size, path, 0600, deadline, err) ||
+	    is_snapshot(node, ctx, path, deadline, &same, err))
+		return -1;
+	return same ? 0
+		    : err_set(err, ERR_CORRUPT, "%s has the wrong SHA-256 after the upload", path);
+}
+
 static int send_snapshot(struct node *node, const struct play_ctx *ctx, const char *path,
 			 uint64_t deadline, struct err *err)
 {
-	bool same;
-
 	if (!ctx->snapshot_path) {
 		err_set(err, ERR_UNSAFE, "the snapshot has not been sent to this node yet");
 		return err_hint(err,
@@ -43,14 +59,9 @@ static int send_snapshot(struct node *node, const struct play_ctx *ctx, const ch
 	if (fd < 0)
 		return err_errno(err, ERR_FILE, "%s", ctx->snapshot_path);
 	play_node(ctx, node)->sending = fd;
-	int failed = upload_file(node, fd, ctx->snapshot_size, path, 0600, deadline, err);
+	int failed = send_and_check(node, ctx, fd, path, deadline, err);
 	play_node(ctx, node)->sending = 0;
-	if (failed)
-		return -1;
-	if (is_snapshot(node, ctx, path, deadline, &same, err))
-		return -1;
-	return same ? 0
-		    : err_set(err, ERR_CORRUPT, "%s has the wrong SHA-256 after the upload", path);
+	return failed;
 }
 
 int verb_put_snapshot(struct node *node, const struct play_ctx *ctx, uint64_t deadline,

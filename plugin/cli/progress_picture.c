@@ -69,7 +69,9 @@ static void add_node(struct buf *text, const struct progress_picture *picture, s
 	const struct progress_step *step = &p->steps[p->count - 1];
 	const struct play_ctx *ctx = picture->ctx;
 	const char *name = cluster_host(ctx->cluster, i).name;
-	const int upload_fd = ctx->nodes[i].sending;
+	/* a node that fetches from the first member is as far as that one */
+	const int upload_fd =
+		ctx->nodes[ctx->nodes[i].relay.state == RELAY_FETCHES ? 0 : i].sending;
 	const off_t sent = upload_fd ? lseek(upload_fd, 0, SEEK_CUR) : -1;
 
 	if (step->node_ran[i])

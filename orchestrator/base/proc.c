@@ -86,7 +86,7 @@ static void write_input(const struct proc_request *request, struct process *proc
 	}
 }
 
-static int read_output(int *fd, struct buf *out, const char *name, struct err *err)
+static int read_output(int *fd, struct buf *out, struct sink *to, const char *name, struct err *err)
 {
 	char chunk[16 * 1024];
 	ssize_t n = read(*fd, chunk, sizeof(chunk));
@@ -96,10 +96,19 @@ static int read_output(int *fd, struct buf *out, const char *name, struct err *e
 			close_fd(fd);
 		return 0;
 	}
-	int full = out ? buf_add(out, chunk, (size_t)n) : 0;
+	int failed = 0;
+	if (to)
+		failed = sink_write(to, chunk, (size_t)n, err);
+	else if (out && buf_add(out, chunk, (size_t)n))
+		failed = err_set(err, ERR_REMOTE, "%s printed more than %zu bytes", name, out->max);
 	mem_wipe(chunk, (size_t)n); /* the output may contain a secret */
-	return full ? err_set(err, ERR_REMOTE, "%s printed more than %zu bytes", name, out->max)
-		    : 0;
+	return failed;
+}
+
+static uint64_t next_deadline(const struct proc_request *request)
+{
+	return request->stall_ms ? deadline_sooner(request->deadline, request->stall_ms)
+				 : request->deadline;
 }
 
 static int exchange_bytes(const struct proc_request *request, struct process *process,
@@ -110,7 +119,7 @@ static int exchange_bytes(const struct proc_request *request, struct process *pr
 					{ process->out, POLLIN, 0 },
 					{ process->errs, POLLIN, 0 },
 					{ request->cancel_fd, POLLIN, 0 } };
-		int n = poll(fds, 4, ms_until(request->deadline));
+		int n = poll(fds, 4, ms_until(next_deadline(request)));
 		if (n < 0 && errno != EINTR)
 			return err_errno(err, ERR_BUG, "poll");
 		if (fds[3].revents)
@@ -120,10 +129,10 @@ static int exchange_bytes(const struct proc_request *request, struct process *pr
 		if (n > 0 && fds[0].revents)
 			write_input(request, process);
 		if (n > 0 && fds[1].revents &&
-		    read_output(&process->out, out, request->argv[0], err))
+		    read_output(&process->out, out, request->to, request->argv[0], err))
 			return -1;
 		if (n > 0 && fds[2].revents &&
-		    read_output(&process->errs, errs, request->argv[0], err))
+		    read_output(&process->errs, errs, NULL, request->argv[0], err))
 			return -1;
 	}
 	return 0;
@@ -140,7 +149,8 @@ int proc_run(const struct proc_request *request, struct buf *out, struct buf *er
 	close_fd(&process.out);
 	close_fd(&process.errs);
 	/* The child may still be running after it has closed its output. */
-	failed = failed || child_wait(&process.child, request->deadline, request->cancel_fd, err);
+	failed = failed ||
+		 child_wait(&process.child, next_deadline(request), request->cancel_fd, err);
 	child_stop(&process.child, 0);
 	if (!failed)
 		*status = process.child.status;

@@ -6,6 +6,7 @@
 
 #include "base/buf.h"
 #include "base/err.h"
+#include "base/sink.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -20,13 +21,15 @@ struct proc_request {
 	int cancel_fd; /* -1: none */
 	/* The command may prompt on the terminal: it shares our process group and stderr. */
 	bool asks_user;
+	struct sink *to;   /* gets its standard output instead of `out`; it is not ended */
+	uint64_t stall_ms; /* TIMEOUT after this long without any output; 0: never */
 };
 
 /*
  * Runs the command to completion. Appends its stdout to `out` and its stderr to `errs` (NULL:
  * discard). Returns 0 and sets *status to the exit code, or 128 + signal.
- * -1: REMOTE (cannot be run, or overflows a buffer), TIMEOUT, CANCELLED; the command and its
- * process group are then killed.
+ * -1: REMOTE (cannot be run, or overflows a buffer), TIMEOUT, CANCELLED, or the error of `to`; the
+ * command and its process group are then killed.
  */
 int proc_run(const struct proc_request *request, struct buf *out, struct buf *errs, int *status,
 	     struct err *err);

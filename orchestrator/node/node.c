@@ -110,6 +110,19 @@ int node_feed(struct node *node, const char *const args[], const struct node_inp
 	return run_successfully(node, args, input, deadline, NULL, err);
 }
 
+int node_stream(struct node *node, const char *const args[], uint64_t deadline, uint64_t stall_ms,
+		struct sink *to, struct err *err)
+{
+	scoped(buf) struct buf of_fake = BUF_INIT(INT32_MAX);
+
+	node->output = (struct node_output){ to, stall_ms };
+	node->read_only = true;
+	int failed = node_run(node, args, deadline, &of_fake, err);
+	node->read_only = false;
+	node->output = (struct node_output){ NULL, 0 };
+	return failed || !of_fake.len ? failed : sink_write(to, of_fake.data, of_fake.len, err);
+}
+
 int node_check_guard(struct node *node, uint64_t deadline, struct err *err)
 {
 	return node->guard ? node_run(node, argv("true"), deadline, NULL, err) : 0;

@@ -10,6 +10,7 @@
 #include "base/buf.h"
 #include "base/err.h"
 #include "base/http.h"
+#include "base/sink.h"
 
 #include <stddef.h>
 #include <stdint.h>
@@ -29,9 +30,16 @@ struct node_input {
 	uint64_t len;
 };
 
+/* Where a command's standard output goes while it runs; see node_stream(). */
+struct node_output {
+	struct sink *to; /* NULL: it is not streamed */
+	uint64_t stall_ms;
+};
+
 /*
  * What each kind of node implements; see the functions of the same names.  `run` adds to out (NULL:
- * thrown away) and errs, and any exit status is a success; input may be NULL.
+ * thrown away) and errs, and any exit status is a success; input may be NULL.  If node->output.to is
+ * set, it should write there instead of to out; only a fake may ignore that.
  */
 struct node_ops {
 	int (*open)(struct node *node, uint64_t deadline, struct err *err);
@@ -68,7 +76,8 @@ struct node {
 	bool ionice;       /* `ionice -c3` works there.  Set by the caller */
 	bool low_priority; /* the running command is niced.  Set by node.c */
 	bool read_only;    /* the running command changes nothing.  Set by node.c */
-	struct node_guard *guard; /* NULL: none.  Set by the caller */
+	struct node_output output; /* of the running command.  Set by node.c */
+	struct node_guard *guard;  /* NULL: none.  Set by the caller */
 	const char *host_key; /* verified at the last login, "ssh-ed25519 AAAA..."; NULL: none */
 };
 
@@ -99,6 +108,15 @@ int node_try(struct node *node, const char *const argv[], uint64_t deadline, str
 /* As node_run, with a standard input.  The output is thrown away. */
 int node_feed(struct node *node, const char *const argv[], const struct node_input *input,
 	      uint64_t deadline, struct err *err);
+
+/*
+ * As node_run, for a command that changes nothing: its standard output, of any size, is written to
+ * `to` as it comes.  The caller ends that sink.  -1 also with the sink's error, and TIMEOUT after
+ * stall_ms without output; time in the sink does not count.  After any error, and when the
+ * connection is closed, the command is ended on the node with all that it has started.
+ */
+int node_stream(struct node *node, const char *const argv[], uint64_t deadline, uint64_t stall_ms,
+		struct sink *to, struct err *err);
 
 /* Checks only the guard; call it before a change that is not a command.  -1: as node_run. */
 int node_check_guard(struct node *node, uint64_t deadline, struct err *err);

@@ -24,6 +24,8 @@ static int local_run(struct node *node, const char *const args[], const struct n
 		.input_fd = input ? input->fd : -1,
 		.deadline = deadline,
 		.cancel_fd = node->cancel_fd,
+		.to = node->output.to,
+		.stall_ms = node->output.stall_ms,
 	};
 
 	return proc_run(&request, out, errs, status, err);

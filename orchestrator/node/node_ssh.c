@@ -118,10 +118,14 @@ static int ssh_node_run(struct node *node, const char *const args[], const struc
 	const struct quote_how how = { .nice = node->low_priority,
 				       .ionice = node->low_priority && node->ionice,
 				       .seconds = (unsigned)ms_until(deadline) / 1000 + 1 };
+	const char *shell = impl->sudo ? sudo_shell : plain_shell;
 	if (quote_command(args, &how, &line, err))
 		return -1;
-	return ssh_run(impl->ssh, impl->sudo ? sudo_shell : plain_shell, buf_str(&line), input,
-		       node->read_only, deadline, out, errs, status, err);
+	if (node->output.to)
+		return ssh_stream(impl->ssh, shell, buf_str(&line), &node->output, deadline, errs,
+				  status, err);
+	return ssh_run(impl->ssh, shell, buf_str(&line), input, node->read_only, deadline, out,
+		       errs, status, err);
 }
 
 static int ssh_node_tunnel(struct node *node, const char *host, unsigned port, uint64_t deadline,

@@ -52,3 +52,11 @@ int quote_last_line(const char *command, const char *mark, struct buf *out)
 	return buf_addf(out, "{ :; " MARKS "; read -r s && %s; " MARKS "; exit; }\n", mark, mark,
 			command, mark, mark);
 }
+
+int quote_watched(const char *command, struct buf *out)
+{
+	return buf_addf(out,
+			"(%s 3<&- & c=$!; { read -r s <&3; kill $c; } >/dev/null 2>&1 & w=$!; "
+			"wait $c; s=$?; { kill -9 $w; wait $w; } 2>/dev/null; exit $s) 3<&0",
+			command);
+}

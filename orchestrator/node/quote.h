@@ -36,5 +36,11 @@ int quote_line(const char *command, const char *mark, struct buf *out);
  */
 int quote_last_line(const char *command, const char *mark, struct buf *out);
 
+/*
+ * Adds a command for quote_line(), which runs `command` and sends it SIGTERM if the shell's input
+ * ends first.  A command that hangs never gets SIGPIPE.  Nothing may be sent to the shell meanwhile.
+ */
+int quote_watched(const char *command, struct buf *out);
+
 /* Adds one word, in single quotes if it needs them.  -1: it does not fit. */
 int quote_word(const char *word, struct buf *out);

@@ -5,34 +5,4 @@
  */
 #pragma once
 
-#include "base/err.h"
-
-#include <stddef.h>
-
-/*
- * One stage; the first member of the stage's own struct.  `end` is called once, after the last
- * byte, and calls the next stage's.  What was written counts only when `end` has returned 0.  After
- * -1 from either function a stage can only be freed.  A function that is NULL has nothing to do.
- */
-struct sink {
-	int (*write)(struct sink *sink, const void *data, size_t len, struct err *err);
-	int (*end)(struct sink *sink, struct err *err);
-	void (*free)(struct sink *sink);
-};
-
-static inline int sink_write(struct sink *sink, const void *data, size_t len, struct err *err)
-{
-	return sink->write ? sink->write(sink, data, len, err) : 0;
-}
-
-static inline int sink_end(struct sink *sink, struct err *err)
-{
-	return sink->end ? sink->end(sink, err) : 0;
-}
-
-/* Wipes and frees this stage only, not the next. NULL is allowed. */
-static inline void sink_free(struct sink *sink)
-{
-	if (sink && sink->free)
-		sink->free(sink);
-}
+#include "base/sink.h"

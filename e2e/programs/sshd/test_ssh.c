@@ -11,6 +11,7 @@
 #include "node/fleet.h"
 #include "node/node_ssh.h"
 #include "node/ssh/ssh.h"
+#include "node/test/stream_checks.h"
 #include "verbs/upload.h"
 
 #include <poll.h>
@@ -317,6 +318,17 @@ static void test_deadline(void)
 			   &status, &err),
 		  0);
 	CHECK_INT(status, 1);
+	node_ssh_release(&node);
+}
+
+static void test_stream(void)
+{
+	struct ssh_settings s = settings("T_PORT", "T_KNOWN");
+	struct node node;
+	struct err err = ERR_INIT;
+
+	CHECK_INT(open_node(&node, &s, &err), 0);
+	check_streams(&node);
 	node_ssh_release(&node);
 }
 
@@ -1022,10 +1034,10 @@ static void init_once(void)
 TESTS(TEST(init_once), TEST(test_runs), TEST(test_no_exit_status), TEST(test_statuses),
       TEST(test_outputs), TEST(test_lines), TEST(test_input_is_no_command), TEST(test_shell_ends),
       TEST(test_node_sleeps), TEST(test_one_session), TEST(test_host_key), TEST(test_deadline),
-      TEST(test_endless), TEST(test_files), TEST(test_packed), TEST(test_both_ways),
-      TEST(test_disk_full), TEST(test_chatty), TEST(test_host_keys), TEST(test_key_type),
-      TEST(test_ways), TEST(test_beyond), TEST(test_way_cut), TEST(test_no_way),
-      TEST(test_only_named_keys), TEST(test_new_host), TEST(test_agent), TEST(test_silent_agent),
-      TEST(test_login_refused), TEST(test_sudo_refused), TEST(test_fleet), TEST(test_tunnel),
-      TEST(test_no_forwarding), TEST(test_one_login), TEST(test_program_ends), TEST(test_waiting),
-      TEST(test_nothing_left))
+      TEST(test_stream), TEST(test_endless), TEST(test_files), TEST(test_packed),
+      TEST(test_both_ways), TEST(test_disk_full), TEST(test_chatty), TEST(test_host_keys),
+      TEST(test_key_type), TEST(test_ways), TEST(test_beyond), TEST(test_way_cut),
+      TEST(test_no_way), TEST(test_only_named_keys), TEST(test_new_host), TEST(test_agent),
+      TEST(test_silent_agent), TEST(test_login_refused), TEST(test_sudo_refused), TEST(test_fleet),
+      TEST(test_tunnel), TEST(test_no_forwarding), TEST(test_one_login), TEST(test_program_ends),
+      TEST(test_waiting), TEST(test_nothing_left))

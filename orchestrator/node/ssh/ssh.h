@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 struct node_input;
+struct node_output;
 struct ssh;
 
 /*
@@ -69,6 +70,14 @@ struct ssh *ssh_open(const struct ssh_target *target, uint64_t deadline, struct 
 int ssh_run(struct ssh *ssh, const char *program, const char *command,
 	    const struct node_input *input, bool read_only, uint64_t deadline, struct buf *out,
 	    struct buf *errs, int *status, struct err *err);
+
+/*
+ * As ssh_run, for a read-only command whose output is streamed; see node_stream.  The command gets
+ * SIGTERM when the session ends.
+ */
+int ssh_stream(struct ssh *ssh, const char *program, const char *command,
+	       const struct node_output *output, uint64_t deadline, struct buf *errs, int *status,
+	       struct err *err);
 
 /* A connection from the host to host:port; one at a time.  See node_tunnel. */
 int ssh_tunnel(struct ssh *ssh, const char *host, unsigned port, uint64_t deadline,

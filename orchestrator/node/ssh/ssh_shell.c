@@ -39,8 +39,10 @@ struct exchange {
 	char mark[MARK + 1];
 	const char *unsent;
 	size_t unsent_len;
-	const struct node_input *input; /* follows `unsent`; NULL: nothing more does */
-	uint64_t left;                  /* of the input */
+	const struct node_input *input;   /* follows `unsent`; NULL: nothing more does */
+	uint64_t left;                    /* of the input */
+	const struct node_output *stream; /* for the command, not for a ping; NULL: none */
+	uint64_t deadline;                /* of the whole command */
 	struct output outputs[2];
 	char chunk[SSH_CHUNK];
 };
@@ -84,6 +86,16 @@ static ssize_t send_some(struct ssh *ssh, struct exchange *x, struct err *err)
 	return n < 0 ? ssh_fail(ssh, err, "sending a command") : n;
 }
 
+/* The session is unlocked meanwhile, so that it is kept alive while a slow store blocks the sink. */
+static int stream_output(struct ssh *ssh, const struct exchange *x, size_t len, struct err *err)
+{
+	pthread_mutex_unlock(&ssh->in_use);
+	int failed = len ? sink_write(x->stream->to, x->outputs[0].held, len, err) : 0;
+	pthread_mutex_lock(&ssh->in_use);
+	ssh->deadline = deadline_sooner(x->deadline, x->stream->stall_ms);
+	return failed;
+}
+
 /* As the driver's `read`.  Too many errors are cut, for their beginning has the reason. */
 static ssize_t read_output(struct ssh *ssh, struct exchange *x, int stream, struct err *err)
 {
@@ -98,6 +110,8 @@ static ssize_t read_output(struct ssh *ssh, struct exchange *x, int stream, stru
 	o->len += (size_t)n;
 	const char *mark = memmem(o->held, o->len, x->mark, MARK);
 	size_t done = mark ? (size_t)(mark - o->held) : o->len > END ? o->len - END : 0;
+	if (!stream && x->stream && stream_output(ssh, x, done, err))
+		return -1;
 	size_t room = o->to ? o->to->max - o->to->len : 0;
 	if (o->to && done && buf_add(o->to, o->held, stream && done > room ? room : done))
 		return err_set(err, ERR_REMOTE, "the command printed more than %zu bytes",
@@ -172,14 +186,15 @@ static int start_shell(struct ssh *ssh, const char *program, struct exchange *x,
 	return err_add_last_line(err, buf_str(errs));
 }
 
-int ssh_run(struct ssh *ssh, const char *program, const char *command,
-	    const struct node_input *input, bool read_only, uint64_t deadline, struct buf *out,
-	    struct buf *errs, int *status, struct err *err)
+static int run_in_shell(struct ssh *ssh, const char *program, const char *command,
+			const struct node_input *input, const struct node_output *stream,
+			bool read_only, uint64_t deadline, struct buf *out, struct buf *errs,
+			int *status, struct err *err)
 {
 	scoped(buf) struct buf ping = BUF_INIT(LINE_MAX_BYTES), line = BUF_INIT(LINE_MAX_BYTES);
-	struct exchange x = { .input = NULL };
+	struct exchange x = { .stream = stream, .deadline = deadline };
 	uint8_t random[MARK_BYTES];
-	SSH_CALL(ssh, deadline, err);
+	SSH_CALL(ssh, stream ? deadline_sooner(deadline, stream->stall_ms) : deadline, err);
 
 	random_bytes(random, sizeof(random));
 	digest_hex(random, sizeof(random), x.mark);
@@ -200,8 +215,10 @@ int ssh_run(struct ssh *ssh, const char *program, const char *command,
 				  : exchange(ssh, &x, ping.data, NULL, NULL, NULL, err);
 		done = at_once && x.outputs[0].begun;
 	}
+	x.stream = NULL;
 	if (!done && outcome == SHELL_ENDED) /* nothing has run yet */
 		outcome = start_shell(ssh, program, &x, ping.data, err) ? FAILED : MARKED;
+	x.stream = stream;
 	if (!done && outcome == MARKED)
 		outcome = exchange(ssh, &x, line.data, input, out, errs, err);
 
@@ -213,4 +230,24 @@ int ssh_run(struct ssh *ssh, const char *program, const char *command,
 	if (input)
 		ssh_channel_close(&ssh->shell);
 	return outcome == MARKED ? 0 : -1;
+}
+
+int ssh_run(struct ssh *ssh, const char *program, const char *command,
+	    const struct node_input *input, bool read_only, uint64_t deadline, struct buf *out,
+	    struct buf *errs, int *status, struct err *err)
+{
+	return run_in_shell(ssh, program, command, input, NULL, read_only, deadline, out, errs,
+			    status, err);
+}
+
+int ssh_stream(struct ssh *ssh, const char *program, const char *command,
+	       const struct node_output *output, uint64_t deadline, struct buf *errs, int *status,
+	       struct err *err)
+{
+	scoped(buf) struct buf watched = BUF_INIT(LINE_MAX_BYTES);
+
+	if (quote_watched(command, &watched))
+		return err_set(err, ERR_BUG, "the command is too long");
+	return run_in_shell(ssh, program, watched.data, NULL, output, true, deadline, NULL, errs,
+			    status, err);
 }

@@ -47,6 +47,7 @@ static int dir_run(struct node *node, const char *const args[], const struct nod
 	struct node here;
 	node_local_init(&here, node->name);
 	here.cancel_fd = node->cancel_fd;
+	here.output = node->output;
 	int failed = here.ops->run(&here, (const char *const *)(uintptr_t)mapped, input, deadline,
 				   out, errs, status, err);
 	for (size_t i = 0; i < count; i++)

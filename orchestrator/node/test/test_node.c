@@ -6,6 +6,7 @@
 #include "base/test/check.h"
 #include "node/node.h"
 #include "node/node_local.h"
+#include "node/test/stream_checks.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -226,5 +227,13 @@ static void test_texts(void)
 	node_close(&node);
 }
 
-TESTS(TEST(test_start), TEST(test_sum), TEST(test_openssl_comes_first), TEST(test_low_priority),
-      TEST(test_guard), TEST(test_texts), TEST(test_end))
+static void test_stream(void)
+{
+	struct node node;
+
+	node_local_init(&node, "here");
+	check_streams(&node);
+}
+
+TESTS(TEST(test_start), TEST(test_stream), TEST(test_sum), TEST(test_openssl_comes_first),
+      TEST(test_low_priority), TEST(test_guard), TEST(test_texts), TEST(test_end))

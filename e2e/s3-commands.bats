@@ -25,7 +25,7 @@ setup_file() {
 	s3 '' -X PUT
 	node_start
 	in_node install -D <(echo planted-key) /etc/kubernetes/pki/sa.key
-	etcd_fill 22 # more than one part of an upload, which has 16 MiB
+	etcd_fill 26 # more than one part of an upload (16 MiB), and what a thin line sends twice
 	RECIPIENT=$(plugin keygen "$SHARED/key")
 	save $FIRST --with-pki --compress none --s3-sse AES256
 }
@@ -62,7 +62,7 @@ setup_file() {
 }
 
 @test "Ctrl-C in the middle of an upload leaves no object and no part" {
-	node_door 20000000 hang
+	node_door 25000000 hang
 	background "$WORK/log" env --default-signal=INT "$PLUGIN" save --nodes cp-1=127.0.0.1 \
 		--ssh-port "$DOOR" --to "$STORE" --encrypt-to "$RECIPIENT" --compress none
 	wait_for 120 "the upload" upload_is_open

@@ -3,6 +3,7 @@
 #
 # Unit tests run these for real: guard, read_texts and sha256 (test_node.c), unpack and unpacker
 # (test_upload.c), relay_offer and relay_fetch (test_relay.c).
+# save-thin-line.bats runs packed_grpc and file_through.
 # etcd_units and unit_log need systemd: they are tested on the cluster.
 # shellcheck disable=SC2016 # for inner shells
 

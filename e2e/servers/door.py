@@ -1,13 +1,15 @@
 #!/usr/bin/env python3
-"""door.py PORT TARGET-PORT BYTES cut|hang: a TCP port of loopback in front of another one.
+"""door.py PORT TARGET-PORT BYTES cut|hang [RATE]: a TCP port of loopback in front of another one.
 
 When so many bytes have passed on a connection, both ways together, it prints "reached".  Then it
-ends that connection (cut), or keeps it and passes nothing on any more (hang)."""
+ends that connection (cut), or keeps it and passes nothing on any more (hang).  With RATE it
+is a thin line, of so many bytes a second."""
 
 import asyncio
 import sys
 
 PORT, TARGET, LIMIT = map(int, sys.argv[1:4])
+RATE = float(sys.argv[5] if sys.argv[5:] else "inf")
 
 
 async def serve(client_reader, client):
@@ -25,6 +27,7 @@ async def serve(client_reader, client):
                 break
             drain.write(data)
             await drain.drain()
+            await asyncio.sleep(len(data) / RATE)
         client.close()
         target.close()
 

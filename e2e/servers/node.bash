@@ -143,8 +143,8 @@ node_restorable() {
 		"--etcd-servers=https://127.0.0.1:$ETCD_PORT" "$@"
 }
 
-# node_door BYTES cut|hang: sets $DOOR, a port that leads to the node's sshd until so many bytes
-# have passed.  $WORK/door.log then says "reached".
+# node_door BYTES cut|hang [RATE]: sets $DOOR, a port that leads to the node's sshd until so many
+# bytes have passed.  $WORK/door.log then says "reached".  RATE: bytes a second.
 node_door() {
 	DOOR=$(free_port)
 	node_known "$DOOR"

@@ -6,6 +6,7 @@
 #include "base/err.h"
 
 #include <stddef.h>
+#include <stdint.h>
 
 /*
  * One stage; the first member of the stage's own struct.  `end` is called once, after the last
@@ -17,6 +18,9 @@ struct sink {
 	int (*end)(struct sink *sink, struct err *err);
 	void (*free)(struct sink *sink);
 };
+
+/* Makes a stage that unpacks at most `max` bytes into `next`, such as zstd_unpack(). */
+typedef struct sink *unpack_fn(uint64_t max, struct sink *next);
 
 static inline int sink_write(struct sink *sink, const void *data, size_t len, struct err *err)
 {

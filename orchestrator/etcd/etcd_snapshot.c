@@ -4,10 +4,14 @@
  */
 #include "etcd/etcd_snapshot.h"
 
+#include "base/mem.h"
 #include "etcd/grpc.h"
 #include "etcd/proto.h"
+#include "node/scripts.h"
 
 #include <string.h>
+
+#define METHOD "/etcdserverpb.Maintenance/Snapshot"
 
 /*
  * First come the bytes of the database, each message with the number that remain; then one message
@@ -94,21 +98,62 @@ void snapshot_stream_release(struct snapshot_stream *s)
 	s->digest = NULL;
 }
 
+int etcd_snapshot_gzip(struct etcd_client *client, const struct snapshot_call *call,
+		       unpack_fn *gunzip, struct etcd_snapshot *out, struct err *err)
+{
+	struct buf nothing = BUF_INIT(1);
+	struct snapshot_stream stream = { .on_data = call->on_data, .arg = call->arg };
+	struct grpc_call grpc = { .method = METHOD,
+				  .message = &nothing,
+				  .has_leader = call->has_leader,
+				  .deadline = call->deadline,
+				  .stall_ms = call->stall_ms,
+				  .gunzip = gunzip,
+				  .on_message = snapshot_stream_message,
+				  .arg = &stream };
+	int failed = grpc_do(client, &grpc, err) || snapshot_stream_check(&stream, out, err);
+
+	snapshot_stream_release(&stream);
+	return failed ? -1 : 0;
+}
+
 int etcd_snapshot(struct etcd_client *client, bool has_leader, uint64_t deadline, uint64_t stall_ms,
 		  int (*on_data)(void *arg, const void *data, size_t len, struct err *err),
 		  void *arg, struct etcd_snapshot *out, struct err *err)
 {
-	struct buf nothing = BUF_INIT(1);
-	struct snapshot_stream stream = { .on_data = on_data, .arg = arg };
-	struct grpc_call call = { .method = "/etcdserverpb.Maintenance/Snapshot",
-				  .message = &nothing,
-				  .has_leader = has_leader,
-				  .deadline = deadline,
-				  .stall_ms = stall_ms,
-				  .on_message = snapshot_stream_message,
-				  .arg = &stream };
-	int failed = grpc_do(client, &call, err) || snapshot_stream_check(&stream, out, err);
+	const struct snapshot_call call = { has_leader, deadline, stall_ms, on_data, arg };
 
+	return etcd_snapshot_gzip(client, &call, NULL, out, err);
+}
+
+struct frames_sink {
+	struct sink sink;
+	struct grpc_frames frames;
+};
+
+static int add_frames(struct sink *sink, const void *data, size_t len, struct err *err)
+{
+	return grpc_frames_add(&((struct frames_sink *)sink)->frames, data, len, err);
+}
+
+int etcd_snapshot_zstd(struct etcd_client *client, const struct member *member,
+		       const struct snapshot_call *call, unpack_fn *unzstd, uint64_t max,
+		       struct etcd_snapshot *out, struct err *err)
+{
+	scoped(mem) char *url = mem_printf("%s" METHOD, client->url);
+	struct snapshot_stream stream = { .on_data = call->on_data, .arg = call->arg };
+	struct frames_sink to = { { .write = add_frames },
+				  { .on_message = snapshot_stream_message, .arg = &stream } };
+	/* curl omits a header without a value.  Without TLS the arguments end before the files. */
+	const char *const *args = argv(SH(packed_grpc), url, "-H",
+				       call->has_leader ? "hasleader: true" : "hasleader:",
+				       client->pems.ca.len ? "--cacert" : NULL, member->ca_file,
+				       "--cert", member->cert_file, "--key", member->key_file);
+	int failed = node_stream_packed(client->node, args, call->deadline, call->stall_ms, unzstd,
+					max, &to.sink, err) ||
+		     snapshot_stream_check(&stream, out, err);
+
+	grpc_frames_release(&to.frames);
 	snapshot_stream_release(&stream);
 	return failed ? -1 : 0;
 }

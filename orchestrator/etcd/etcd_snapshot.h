@@ -31,3 +31,26 @@ int snapshot_stream_check(struct snapshot_stream *stream, struct etcd_snapshot *
 			  struct err *err);
 
 void snapshot_stream_release(struct snapshot_stream *stream);
+
+struct snapshot_call {
+	bool has_leader;
+	uint64_t deadline, stall_ms;
+	int (*on_data)(void *arg, const void *data, size_t len, struct err *err);
+	void *arg;
+};
+
+/*
+ * As etcd_snapshot(), but etcd packs each message with gzip; `gunzip` is gzip_unpack, or NULL for
+ * no packing.  -1 (ETCD) also if that etcd has no gzip.
+ */
+int etcd_snapshot_gzip(struct etcd_client *client, const struct snapshot_call *call,
+		       unpack_fn *gunzip, struct etcd_snapshot *out, struct err *err);
+
+/*
+ * As etcd_snapshot(), but the node's curl makes the call with the member's certificate, and its zstd
+ * packs the answer; `unzstd` is zstd_unpack.  -1 also with REMOTE (a program is missing or failed),
+ * and CORRUPT after `max` bytes, packed or not.  If etcd refuses, the reason is lost.
+ */
+int etcd_snapshot_zstd(struct etcd_client *client, const struct member *member,
+		       const struct snapshot_call *call, unpack_fn *unzstd, uint64_t max,
+		       struct etcd_snapshot *out, struct err *err);

@@ -12,6 +12,31 @@ static size_t frame_len(const unsigned char *head)
 	return (size_t)head[1] << 24 | (size_t)head[2] << 16 | (size_t)head[3] << 8 | head[4];
 }
 
+struct unpacked {
+	struct sink sink;
+	struct buf *message;
+};
+
+static int keep_unpacked(struct sink *sink, const void *data, size_t len, struct err *err)
+{
+	return buf_add(((struct unpacked *)sink)->message, data, len)
+		       ? err_set(err, ERR_ETCD, "etcd sent a message that is too long")
+		       : 0;
+}
+
+/* Each compressed message is a gzip stream of its own. */
+static int use_compressed(const struct grpc_frames *frames, const void *data, size_t len,
+			  struct err *err)
+{
+	scoped(buf) struct buf message = BUF_SECRET(GRPC_MESSAGE_MAX);
+	struct unpacked unpacked = { { .write = keep_unpacked }, &message };
+	struct sink *gunzip = frames->gunzip(GRPC_MESSAGE_MAX, &unpacked.sink);
+	int failed = sink_write(gunzip, data, len, err) || sink_end(gunzip, err);
+
+	sink_free(gunzip);
+	return failed ? -1 : frames->on_message(frames->arg, buf_str(&message), message.len, err);
+}
+
 /* Handles the complete frames at the start of data.  Returns the bytes consumed, or -1. */
 static ssize_t use_frames(struct grpc_frames *frames, const unsigned char *data, size_t len,
 			  struct err *err)
@@ -20,14 +45,15 @@ static ssize_t use_frames(struct grpc_frames *frames, const unsigned char *data,
 
 	while (len - at >= HEAD) {
 		size_t size = frame_len(data + at);
-		if (data[at] != 0)
+		if (data[at] > (frames->gunzip ? 1 : 0))
 			return err_set(err, ERR_ETCD, "etcd sent an unexpected compressed message");
 		if (size > GRPC_MESSAGE_MAX)
 			return err_set(err, ERR_ETCD,
 				       "etcd sent a message that is too long (%zu bytes)", size);
 		if (len - at - HEAD < size)
 			break;
-		if (frames->on_message(frames->arg, data + at + HEAD, size, err))
+		if (data[at] ? use_compressed(frames, data + at + HEAD, size, err)
+			     : frames->on_message(frames->arg, data + at + HEAD, size, err))
 			return -1;
 		at += HEAD + size;
 	}
@@ -143,13 +169,19 @@ int etcd_client_do(struct etcd_client *client, const char *path, struct http_req
 
 int grpc_do(struct etcd_client *client, const struct grpc_call *call, struct err *err)
 {
-	const char *const headers[] = { "content-type: application/grpc", "te: trailers",
-					call->has_leader ? "hasleader: true" : NULL, NULL };
+	const char *headers[5] = { "content-type: application/grpc", "te: trailers" };
+	size_t count = 2;
 	scoped(buf) struct buf body = BUF_INIT(64 * 1024);
-	struct grpc_frames frames = { .on_message = call->on_message, .arg = call->arg };
+	struct grpc_frames frames = { .gunzip = call->gunzip,
+				      .on_message = call->on_message,
+				      .arg = call->arg };
 	size_t len = call->message->len;
 	char head[HEAD] = { 0, (char)(len >> 24), (char)(len >> 16), (char)(len >> 8), (char)len };
 
+	if (call->has_leader)
+		headers[count++] = "hasleader: true";
+	if (call->gunzip) /* etcd answers in the request's encoding, and ignores what we accept */
+		headers[count] = "grpc-encoding: gzip";
 	buf_add(&body, head, HEAD);
 	buf_add(&body, buf_str(call->message), len);
 	struct http_request request = {

@@ -123,6 +123,36 @@ int node_stream(struct node *node, const char *const args[], uint64_t deadline, 
 	return failed || !of_fake.len ? failed : sink_write(to, of_fake.data, of_fake.len, err);
 }
 
+/* A packer can print without end what unpacks to nothing. */
+struct limited {
+	struct sink sink;
+	struct sink *next;
+	uint64_t left;
+};
+
+static int limited_write(struct sink *sink, const void *data, size_t len, struct err *err)
+{
+	struct limited *limited = (struct limited *)sink;
+
+	if (len > limited->left)
+		return err_set(err, ERR_CORRUPT,
+			       "the packed stream is longer than its contents can be");
+	limited->left -= len;
+	return sink_write(limited->next, data, len, err);
+}
+
+int node_stream_packed(struct node *node, const char *const args[], uint64_t deadline,
+		       uint64_t stall_ms, unpack_fn *unpack, uint64_t max, struct sink *to,
+		       struct err *err)
+{
+	struct limited packed = { { .write = limited_write }, unpack(max, to), max };
+	int failed = node_stream(node, args, deadline, stall_ms, &packed.sink, err) ||
+		     sink_end(packed.next, err);
+
+	sink_free(packed.next);
+	return failed ? -1 : 0;
+}
+
 int node_check_guard(struct node *node, uint64_t deadline, struct err *err)
 {
 	return node->guard ? node_run(node, argv("true"), deadline, NULL, err) : 0;

@@ -118,6 +118,14 @@ int node_feed(struct node *node, const char *const argv[], const struct node_inp
 int node_stream(struct node *node, const char *const argv[], uint64_t deadline, uint64_t stall_ms,
 		struct sink *to, struct err *err);
 
+/*
+ * As node_stream, for a command that prints a packed stream.  `to` gets the contents, and is ended.
+ * -1 also with CORRUPT: the stream is damaged, or has more than `max` bytes, packed or unpacked.
+ */
+int node_stream_packed(struct node *node, const char *const argv[], uint64_t deadline,
+		       uint64_t stall_ms, unpack_fn *unpack, uint64_t max, struct sink *to,
+		       struct err *err);
+
 /* Checks only the guard; call it before a change that is not a command.  -1: as node_run. */
 int node_check_guard(struct node *node, uint64_t deadline, struct err *err);
 

@@ -1,5 +1,6 @@
 /*
- * member_snapshot: streams a fresh snapshot out of one member.
+ * member_snapshot: streams a fresh snapshot out of one member.  On a thin line it is packed on the
+ * node; docs/save.md lists the ways.
  */
 #pragma once
 
@@ -11,6 +12,13 @@ struct member_snapshot {
 	/* set by the caller */
 	const struct member *member;
 	struct sink *to; /* the caller ends it */
+	/*
+	 * Throws away what `to` got, so that another way can begin, and returns the new sink (NULL:
+	 * err).  Without it, a way that fails in the middle is an error.
+	 */
+	struct sink *(*begin_again)(void *arg, struct err *err);
+	void *arg;
+	bool shows_progress; /* a bar on a terminal; only one job at a time may */
 	uint64_t deadline;
 	bool allow_degraded; /* accept an unhealthy member */
 	const char *file;    /* copy this database file on the node; NULL: ask etcd */

@@ -139,10 +139,19 @@ static int write_stdout(struct sink *sink, const void *data, size_t len, struct 
 						    : 0;
 }
 
-static int open_seals(struct save *save, struct err *err)
+static int open_seal(const struct save *save, struct save_part *part, struct err *err)
 {
 	static struct sink to_stdout = { .write = write_stdout };
 
+	if (part->object.store &&
+	    !(part->put = store_put(part->object.store, part->object.snapshot, err)))
+		return -1;
+	return seal_init(&part->seal, &save->target->seal,
+			 part->put ? store_put_sink(part->put) : &to_stdout, err);
+}
+
+static int open_seals(struct save *save, struct err *err)
+{
 	for (size_t i = 0; i < save->found->cluster.count; i++) {
 		struct save_part *part = &save->parts[i];
 		if (!save->chosen[i])
@@ -150,11 +159,7 @@ static int open_seals(struct save *save, struct err *err)
 		if (save_check_recipe(save, i, err))
 			return err_in(err, "the recipe of %s",
 				      save->found->cluster.members[i].name);
-		if (part->object.store)
-			part->put = store_put(part->object.store, part->object.snapshot, err);
-		if ((part->object.store && !part->put) ||
-		    seal_init(&part->seal, &save->target->seal,
-			      part->put ? store_put_sink(part->put) : &to_stdout, err))
+		if (open_seal(save, part, err))
 			return -1;
 	}
 	return 0;
@@ -186,15 +191,36 @@ static const char *save_database_file(const struct save *save, size_t member)
 			    d->cluster.members[member].data_dir);
 }
 
+struct part_of {
+	const struct save *save;
+	struct save_part *part;
+};
+
+static struct sink *begin_part_again(void *arg, struct err *err)
+{
+	const struct part_of *of = arg;
+	struct save_part *part = of->part;
+
+	seal_release(&part->seal);
+	store_put_free(part->put);
+	part->put = NULL;
+	return open_seal(of->save, part, err) ? NULL : part->seal.first;
+}
+
 /* Streams the member's snapshot into its seal.  The object has no name in the store yet. */
 static int stream_part(struct node *node, void *arg, struct err *err)
 {
 	struct save *save = arg;
 	struct save_part *part = &save->parts[node->index];
+	struct part_of of = { save, part };
 
 	part->stream =
 		(struct member_snapshot){ .member = &save->found->cluster.members[node->index],
 					  .to = part->seal.first,
+					  .begin_again = part->put ? begin_part_again : NULL,
+					  .arg = &of,
+					  .shows_progress = !save->settings->print->quiet &&
+							    node->index == first_chosen(save),
 					  .deadline = save->deadline,
 					  .allow_degraded = save->settings->allow_degraded,
 					  .file = save_database_file(save, node->index) };

@@ -19,6 +19,14 @@ static void fill_recipe(struct snapshot *out, const struct discovery *d, size_t 
 	r->cluster.ca_fingerprint = arena_strdup(out->arena, d->cluster.ca_fingerprint);
 }
 
+static struct sink *empty_memory(void *arg, struct err *err)
+{
+	struct memory_file *memory = arg;
+
+	memory_file_release(memory);
+	return memory_file_open(memory, MEMORY_MAX, err) ? NULL : &memory->sink;
+}
+
 static int stream_into_memory(const struct discover_settings *settings, struct discovery *d,
 			      size_t chosen, struct snapshot *out, struct err *err)
 {
@@ -31,6 +39,9 @@ static int stream_into_memory(const struct discover_settings *settings, struct d
 	struct member_snapshot stream = {
 		.member = &d->cluster.members[chosen],
 		.to = &memory.sink,
+		.begin_again = empty_memory,
+		.arg = &memory,
+		.shows_progress = out->shows_progress,
 		.deadline = deadline_in(settings->timeout_ms ? settings->timeout_ms : DAY_MS)
 	};
 	if (fleet_run_on(d->fleet, chosen, member_snapshot_stream, &stream, err))

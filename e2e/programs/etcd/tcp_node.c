@@ -132,6 +132,8 @@ static int tcp_run(struct node *node, const char *const args[], const struct nod
 	};
 
 	(void)input;
+	if (node->output.to && ((struct tcp_node *)node->impl)->slow_us)
+		return err_set(err, ERR_REMOTE, "a stream would pass by the slow tunnel");
 	return proc_run(&request, out, errs, status, err);
 }
 

@@ -1,0 +1,80 @@
+# On a thin line the snapshot is packed on the node.  test_member_snapshot.c has more bad streams.
+# shellcheck disable=SC2016,SC2154 # for inner shells; `run` sets $stderr
+
+load lib/test
+load servers/node
+
+RATE=2000000 # bytes a second
+
+setup_file() {
+	local i
+	node_start
+	etcd_fill 1
+	for i in {1..24}; do
+		yes "value $i" | head -c 1000000 | etcdctl put "/registry/events/ns/text-$i" >/dev/null
+	done
+}
+
+setup() { mkdir "$WORK/store"; }
+
+# stub PROGRAM SCRIPT: on the node, for this test.
+stub() {
+	install /dev/stdin "$NODE/bin/$1" <<<"#!/bin/sh"$'\n'"$2"
+	defer rm "$NODE/bin/$1"
+}
+
+# saves_by PACKER [FLAG...]: a whole snapshot is saved, and the line is cut before an unpacked one.
+saves_by() {
+	node_door 10000000 cut $RATE
+	run -0 on_node save "$WORK/store/s.db" --ssh-port "$DOOR" -v 1 "${@:2}"
+	assert_line --partial "came packed by $1"
+	assert_equal "$(ls -A "$WORK/store")" $'s.db\ns.db.json'
+	plugin verify "$WORK/store/s.db"
+}
+
+copies_by() { saves_by "$1" --member cp-1 --database "$NODE/etcd-data/member/snap/db"; }
+
+@test "the node's zstd packs the snapshot" { saves_by zstd; }
+
+@test "etcd's gzip packs it if the node's curl is of no use" {
+	stub curl 'echo "no HTTP/2" >&2; exit 4'
+	saves_by gzip
+	assert_line --partial 'exit 4: no HTTP/2'
+}
+
+@test "after a packer has died in the middle, the save begins again" {
+	stub zstd 'head -c 6000000 | /usr/bin/zstd -c; kill -9 $$'
+	saves_by gzip
+}
+
+@test "standard output cannot begin again: that is an error" {
+	stub zstd 'head -c 6000000 | /usr/bin/zstd -c'
+	node_door 10000000 cut $RATE
+	run -1 sh -c '"$@" >/dev/null' sh "$PLUGIN" save - --nodes cp-1=127.0.0.1 --ssh-port "$DOOR"
+	assert_line --regexp '^error: cp-1: .*zstd'
+}
+
+@test "diff --live begins again, too" {
+	on_node save "$WORK/s.db"
+	stub zstd 'head -c 6000000 | /usr/bin/zstd -c'
+	node_door 10000000 cut $RATE
+	run -0 on_node diff "$WORK/s.db" --live --ssh-port "$DOOR" -v 1
+	assert_line --partial 'came packed by gzip'
+}
+
+@test "a line that breaks under the packed stream is an error, and nothing stays" {
+	# a frame of 8 MiB that unpacks to nothing comes first
+	stub zstd 'printf "P*M\30\0\0\200\0"; head -c 8388608 /dev/zero; exec /usr/bin/zstd -c'
+	node_door 5000000 cut $RATE
+	run -1 on_node save "$WORK/store/s.db" --ssh-port "$DOOR"
+	assert_line --regexp '^error: cp-1: .*zstd'
+	assert_equal "$(ls -A "$WORK/store")" ''
+}
+
+@test "the copy of a database file is packed" { copies_by zstd; }
+
+@test "a packer that changes the copy of a database file is found out" {
+	stub zstd 'sed "s/value 7/value 8/" | /usr/bin/zstd -c'
+	copies_by gzip
+	assert_line --regexp 'zstd: .*SHA-256'
+}

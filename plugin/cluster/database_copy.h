@@ -1,0 +1,26 @@
+/*
+ * database_copy: makes a snapshot of a database file on a node, without its etcd.
+ */
+#pragma once
+
+#include "etcd/etcd_snapshot.h"
+#include "snapshot/compress.h"
+
+struct database_copy {
+	const char *path;
+	uint64_t size, txid; /* of the database, by its meta pages; the file may be longer */
+	bool changed;        /* etcd has written to it since: no further copy can succeed */
+};
+
+/* Reads the meta pages of copy->path.  -1: CORRUPT (it is no database), or the node's error. */
+int database_copy_begin(struct node *node, struct database_copy *copy, uint64_t deadline,
+			struct err *err);
+
+/*
+ * Passes the database and its hash to call->on_data, as etcd_snapshot() does.  The node's zstd or
+ * gzip packs it for the line, as `packer` says.  -1: CORRUPT (the file is too short, etcd has
+ * changed it, or the packer has), the node's error, or that of on_data.
+ */
+int database_copy_stream(struct node *node, struct database_copy *copy, enum compress_kind packer,
+			 const struct snapshot_call *call, struct etcd_snapshot *out,
+			 struct err *err);

@@ -172,7 +172,7 @@ int pki_files_read(struct node *node, const struct found_node *found, const stru
 	scoped(arena) struct arena *arena = arena_new();
 	struct paths paths = { .arena = arena };
 
-	if (find_in_folder(node, found->has_api, deadline, &paths, err) ||
+	if (find_in_folder(node, found->has_api || found->lacks_api, deadline, &paths, err) ||
 	    find_etcd_files(node, found->read ? member : &(struct member){ .unit = NULL },
 			    &found->api, deadline, &paths, err) ||
 	    find_outside_folder(node, &found->api, deadline, &paths, err) ||

@@ -33,17 +33,28 @@ static int read_kubeadm(struct node *node, const struct extras_job *job, struct 
 	return 0;
 }
 
+/* Whether one of the hosts is a control plane, or could be. */
+static bool has_control_plane(const struct discovery *d)
+{
+	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++)
+		if (d->found[i].has_api || d->found[i].lacks_api || !d->found[i].read)
+			return true;
+	return false;
+}
+
 static int read_node(struct node *node, void *arg, struct err *err)
 {
 	struct extras_job *job = arg;
 	struct save_extras *extras = job->extras;
-	const struct found_node *found = &job->found->found[node->index];
+	struct found_node found = job->found->found[node->index];
 
-	if (pki_fingerprints_read(node, found, deadline_in(FINGERPRINTS_MS),
+	/* an archive without the cluster's keys must not pass for one */
+	found.lacks_api |= !has_control_plane(job->found);
+	if (pki_fingerprints_read(node, &found, deadline_in(FINGERPRINTS_MS),
 				  &extras->fingerprints[node->index], err))
 		return -1;
 	if (extras->with_pki && !extras->pki.left_out[node->index] &&
-	    pki_files_read(node, found, &job->found->cluster.members[node->index],
+	    pki_files_read(node, &found, &job->found->cluster.members[node->index],
 			   deadline_in(PKI_MS), &extras->pki, err))
 		return -1;
 	return extras->with_pki && node->index == job->chosen ? read_kubeadm(node, job, err) : 0;

@@ -24,6 +24,7 @@ setup_file() {
 		etcdctl snapshot save "$SHARED/$kind.db"
 		alarm DEACTIVATE $kind
 	done
+	etcdctl del /registry/masterleases/10.9.9.9
 	printf '%s\n' 'put /registry/minions/worker-'{8,9}' x' 'del /registry/minions/worker-1' |
 		etcd_write
 }

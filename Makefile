@@ -47,7 +47,7 @@ TEST_SRC   := $(wildcard orchestrator/*/test/test_*.c plugin/*/test/test_*.c)
 E2E_SRC    := $(wildcard $(addprefix e2e/programs/,sshd/*.c s3/*.c age/*.c report/*.c kubeconfig/*.c))
 PLAY_TESTS := $(wildcard orchestrator/play/test/test_*.c orchestrator/verbs/test/test_*.c)
 FAKES      := $(filter-out $(PLAY_TESTS),$(wildcard orchestrator/play/test/*.c))
-FAKE_TIME  := $(foreach f,now_ms deadline_in deadline_sooner ms_until now_unix probe_pause fleet_each journal_add _exit,-Wl,--wrap=$(f))
+FAKE_TIME  := $(foreach f,now_ms deadline_in deadline_sooner ms_until now_unix probe_pause fleet_each journal_add _exit grpc_unary,-Wl,--wrap=$(f))
 NODE_SCRIPTS := $(wildcard orchestrator/node/scripts/*.sh)
 PLAYBOOKS  := $(wildcard playbooks/*.yaml)
 

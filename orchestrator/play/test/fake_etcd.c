@@ -406,3 +406,13 @@ int kube_do(struct kube *client, const char *path, const struct kube_request *re
 	return buf_adds(&answer->body,
 			"{\"message\":\"failed calling webhook \\\"a.example\\\"\"}");
 }
+
+/* The real one must never get our kind of client. */
+int __wrap_grpc_unary(struct etcd_client *client, const char *method, const struct buf *message,
+		      bool has_leader, uint64_t deadline, struct buf *answer, struct err *err);
+int __wrap_grpc_unary(struct etcd_client *client, const char *method, const struct buf *message,
+		      bool has_leader, uint64_t deadline, struct buf *answer, struct err *err)
+{
+	(void)client, (void)method, (void)message, (void)has_leader, (void)deadline, (void)answer;
+	return err_set(err, ERR_ETCD, "the fake etcd has no such call");
+}

@@ -15,7 +15,7 @@ while [ $((ticks -= 1)) -ge 0 ]; do
 		# The server may not listen yet.
 		printf 'GET /%s HTTP/1.0\r\n\r\n' "$port" |
 			openssl s_client -quiet -connect "$host:$port" -cert "$cert" -key "$key" \
-				-CAfile "$file.trusted" -partial_chain -verify 9 -verify_return_error |
+				-CAfile "$file.trusted" -no-CApath -partial_chain -verify 9 -verify_return_error |
 			"$@" &
 		job=$!
 	fi >/dev/null 2>&1

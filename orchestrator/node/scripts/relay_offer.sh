@@ -20,8 +20,9 @@ tee=$! count=0 latest=$(($(date +%s) + 5))
 for port in $ports; do
 	mkfifo "$port" || exit
 	# -partial_chain: trust these very certificates, and not all that their CA has signed.
+	# -no-CApath: an openssl before 1.1, which is not fit for this, refuses it and ends.
 	openssl s_server -quiet -HTTP -naccept 1 -accept "$host:$port" -cert "$cert" -key "$key" \
-		-CAfile trusted -partial_chain -Verify 9 -verify_return_error >/dev/null 2>&1 &
+		-CAfile trusted -no-CApath -partial_chain -Verify 9 -verify_return_error >/dev/null 2>&1 &
 	server=$! count=$((count + 1))
 	# This opens when the server does, after a trusted request.
 	(

@@ -33,11 +33,11 @@ static int read_kubeadm(struct node *node, const struct extras_job *job, struct 
 	return 0;
 }
 
-/* Whether one of the hosts is a control plane, or could be. */
+/* Whether one of the hosts that were read is a control plane. */
 static bool has_control_plane(const struct discovery *d)
 {
 	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++)
-		if (d->found[i].has_api || d->found[i].lacks_api || !d->found[i].read)
+		if (d->found[i].has_api || d->found[i].lacks_api)
 			return true;
 	return false;
 }

@@ -359,7 +359,7 @@ static int read_cluster(struct arena *arena, const struct tree *map, struct reci
 		struct host *host = &r->cluster.others[r->cluster.other_count++];
 		if (read_fields(arena, host_fields, at, host, err))
 			return -1;
-		if (!*host->name || !*host->address)
+		if (!host->name || !*host->name || !host->address || !*host->address)
 			return err_set(err, ERR_CONFIG,
 				       "recipe: a host has an empty node or address");
 	}

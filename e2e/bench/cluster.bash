@@ -74,7 +74,8 @@ median() { sort -n "$work/$1-$2" | awk '{ v[NR] = $1 } END { print v[int((NR + 1
 compare() {
 	local one other
 	one=$(median "$1" "$2") other=$(median "$1" "$3")
-	printf '%s: %s %.1f, %s %.1f, ratio %s\n' "$1" "$2" "$one" "$3" "$other" "$(ratio "$one" "$other")"
+	printf '%s: %s %.1f, %s %.1f, ratio %s\n' "$1" "$2" "$one" "$3" "$other" \
+		"$(ratio "$one" "$other")"
 }
 
 # build_of COMMIT: prints the path of its program, which is built once

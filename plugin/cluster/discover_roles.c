@@ -249,7 +249,7 @@ static bool is_alias(const struct discovery *d, size_t i, size_t first_other)
 static void assign_roles(struct reading *r, size_t first_other, struct cluster *pods)
 {
 	struct discovery *d = r->d;
-	bool keep[CLUSTER_MEMBERS_MAX], stacked = false, by_kubeadm = false;
+	bool keep[CLUSTER_MEMBERS_MAX] = { false }, stacked = false, by_kubeadm = false;
 
 	for (size_t i = 0; i < d->cluster.count; i++) {
 		stacked |=

@@ -277,8 +277,9 @@ static void test_host_without_member(void)
 		record.initial_cluster = "m1=https://10.0.0.1:2380,m2=https://10.0.0.2:2380";
 		record.other_hosts = "api-1=fd00::9";
 		discovery.cluster.other_count = how == BY_NAME || how == BY_ADDRESS;
-		discovery.nodes[2] = how == BY_NAME ? (struct node){ .name = "api-1" }
-						    : (struct node){ .address = "fd00::9" };
+		discovery.nodes[2] = (struct node){ .address = "fd00::9" };
+		if (how == BY_NAME)
+			discovery.nodes[2] = (struct node){ .name = "api-1" };
 		if (how == FORGOTTEN)
 			check_refused("api-1", "api-1=fd00::9...--without api-1");
 		else

@@ -204,6 +204,7 @@ node_with() {
 	cluster_start
 	save
 	etcdctl put /registry/namespaces/kube-system '{"metadata": {"uid": "77777777"}}'
+	sleep 1 # snapshots are named by the second
 	run -1 save
 	assert_line --regexp '^error: .*lost its data'
 }

@@ -37,6 +37,12 @@ struct catalog_entry {
 	const char *report_trouble; /* why the report cannot be read; NULL: it was read */
 	struct drill_report drill;  /* counts only if `drilled` */
 	struct recipe recipe;
+	/*
+	 * Set by log_archive_mark(): any moment between these times can be restored, from this
+	 * snapshot or its neighbours, and the log.  0: no log goes on from it.
+	 */
+	uint64_t log_since, log_until;
+	bool log_broken; /* a piece is missing at log_until */
 };
 
 struct catalog {

@@ -15,6 +15,8 @@ enum { PART_STEM_MAX = 200 }; /* bytes of NAME in a part's name: file systems ta
 struct store {
 	const struct store_driver *driver;
 	void *impl;
+	char *url;
+	struct store_settings settings;
 };
 
 struct store_put {
@@ -67,7 +69,17 @@ struct store *store_open(const char *url, const struct store_settings *settings,
 	struct store *store = mem_zalloc(sizeof(*store));
 	store->driver = driver;
 	store->impl = impl;
+	store->url = mem_strdup(url);
+	store->settings = *settings;
 	return store;
+}
+
+struct store *store_open_below(const struct store *store, const char *name, struct err *err)
+{
+	scoped(mem) char *url =
+		mem_printf("%s%s%s", store->url, text_ends(store->url, "/") ? "" : "/", name);
+
+	return store_open(url, &store->settings, err);
 }
 
 void store_close(struct store *store)
@@ -75,6 +87,7 @@ void store_close(struct store *store)
 	if (!store)
 		return;
 	store->driver->close(store->impl);
+	free(store->url);
 	free(store);
 }
 
@@ -258,6 +271,11 @@ struct listing {
 	size_t count;
 };
 
+bool store_name_counts(const char *name)
+{
+	return !text_ends(name, ".log");
+}
+
 static int list_good_name(void *arg, const struct store_object *object, struct err *err)
 {
 	struct listing *listing = arg;
@@ -266,7 +284,7 @@ static int list_good_name(void *arg, const struct store_object *object, struct e
 	if (name_fault(slash ? slash + 1 : object->name) ||
 	    strncmp(object->name, listing->prefix, strlen(listing->prefix)) != 0)
 		return 0;
-	if (++listing->count > STORE_OBJECTS_MAX)
+	if (store_name_counts(object->name) && ++listing->count > STORE_OBJECTS_MAX)
 		return err_set(err, ERR_STORE, "the store has more than %d objects",
 			       STORE_OBJECTS_MAX);
 	return listing->each(listing->arg, object, err);

@@ -54,6 +54,8 @@ struct store;
  * of a store), CONFIG.
  */
 struct store *store_open(const char *url, const struct store_settings *settings, struct err *err);
+/* Opens the subdirectory `name` of a store, as a store of its own with the same settings. */
+struct store *store_open_below(const struct store *store, const char *name, struct err *err);
 void store_close(struct store *store); /* NULL is allowed */
 void store_scoped(struct store **store);
 
@@ -107,7 +109,8 @@ typedef int store_each_fn(void *arg, const struct store_object *object, struct e
 
 /*
  * Lists the complete objects whose names begin with prefix ("": all), in no order.  -1: STORE, also
- * for more than STORE_OBJECTS_MAX objects, or the error of `each`.
+ * for more than STORE_OBJECTS_MAX objects that count, and with CAUSE_MISSING if the store's
+ * directory does not exist; or the error of `each`.
  */
 int store_list(struct store *store, const char *prefix, store_each_fn *each, void *arg,
 	       struct err *err);
@@ -156,6 +159,9 @@ extern const struct store_driver store_s3_driver;
 extern const struct store_driver store_sftp_driver;
 
 /* --- for the drivers */
+
+/* Whether it counts towards STORE_OBJECTS_MAX.  Pieces of etcd's log have a limit of their own. */
+bool store_name_counts(const char *name);
 
 /*
  * A new object is written under this name first: ".NAME.part-0123456789abcdef", with random digits,

@@ -118,9 +118,11 @@ static int open_folder(const struct dir_store *store, struct err *err)
 	if (fd >= 0)
 		return fd;
 	err_errno(err, ERR_STORE, "store %s", store->path);
-	if (why == ENOENT)
+	if (why == ENOENT) {
+		err_because(err, CAUSE_MISSING);
 		err_hint(err, "check the path and that the disk is mounted; the first save creates "
 			      "the directory");
+	}
 	errno = why;
 	return -1;
 }

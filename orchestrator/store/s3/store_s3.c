@@ -291,7 +291,7 @@ static int list_page_objects(struct listing *l, const struct s3_list *page, stru
 				       "requested prefix",
 				       from->key);
 		struct store_object object = { from->key + skip, from->size, from->at };
-		if (l->count++ == STORE_OBJECTS_MAX)
+		if (store_name_counts(object.name) && l->count++ == STORE_OBJECTS_MAX)
 			return err_set(err, ERR_STORE, "the listing has more than %d objects",
 				       STORE_OBJECTS_MAX);
 		if (l->each(l->arg, &object, err))

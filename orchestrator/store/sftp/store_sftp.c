@@ -241,8 +241,11 @@ static int sftp_list(void *impl, const char *prefix, bool below, store_each_fn *
 	(void)prefix; /* SFTP cannot filter, so store.c does */
 	if (!sftp)
 		return -1;
-	if (ssh_sftp_list(sftp, store->url.path, list_entry, &l, err))
+	if (ssh_sftp_list(sftp, store->url.path, list_entry, &l, err)) {
+		if (!l.stopped && sftp_is_missing(sftp, err))
+			err_because(err, CAUSE_MISSING);
 		return l.stopped ? -1 : sftp_set_error(store, NULL, err);
+	}
 	for (const struct tree *at = l.folders->first; at; at = at->next) {
 		scoped(mem) char *path = sftp_path_in(store, at->text);
 		l.path = at->text;

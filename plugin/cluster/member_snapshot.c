@@ -77,7 +77,8 @@ struct attempt {
 	uint64_t size, max;       /* bytes so far, and their limit */
 	/* While the line is measured, all bytes wait here: two snapshots cannot be joined. */
 	char *held;
-	uint64_t first_byte; /* now_ms() */
+	uint64_t first_byte, last_byte; /* now_ms() */
+	uint64_t pause;                 /* the longest so far, in ms.  One alone is no thin line. */
 	bool thin, passed_on, sink_failed;
 };
 
@@ -108,9 +109,14 @@ static int pass_on_held(struct attempt *a, struct err *err)
 /* Holds the bytes back, or passes on those that are held, or fails because the line is thin. */
 static int probe_line(struct attempt *a, const void *data, size_t len, struct err *err)
 {
+	const uint64_t now = now_ms();
+
 	if (!a->size)
-		a->first_byte = now_ms();
-	const uint64_t ms = now_ms() - a->first_byte, got = a->size + len;
+		a->first_byte = now;
+	else if (now - a->last_byte > a->pause)
+		a->pause = now - a->last_byte;
+	a->last_byte = now;
+	const uint64_t ms = now - a->first_byte - a->pause, got = a->size + len;
 
 	if (got > PROBE_BYTES)
 		return pass_on_held(a, err);

@@ -1,6 +1,6 @@
 /*
  * test_member_snapshot: which way is taken when packers misbehave.  http_do() below is etcd, behind a
- * line that pauses after the first message.  e2e/save-thin-line.bats has the real programs.
+ * line that pauses after the first messages.  e2e/save-thin-line.bats has the real programs.
  */
 #include "base/test/check.h"
 #include "db/test/make_db.h"
@@ -14,6 +14,7 @@ enum { PART = 4096, SAID_SIZE = 9 << 20, TOO_MUCH = 40 << 20 };
 enum fault { WORKS, FAILS, LIES, TOO_LARGE, ENDLESS };
 
 static enum fault zstd_fault, gzip_fault;
+static size_t pauses = 2;
 static struct bolt_file db;
 static struct buf tried = BUF_INIT(64), got = BUF_INIT(2 * TOO_MUCH);
 
@@ -69,7 +70,7 @@ static int send_snapshot(struct sink *to, enum fault fault, bool gzip, struct er
 	for (size_t at = 0; at < db.size; at += PART) {
 		if (send_blob(to, db.size - at - PART, db.data + at, PART, gzip, err))
 			return -1;
-		if (!at && tried.len == 1)
+		if (at < pauses * PART && tried.len == 1)
 			poll(NULL, 0, 300);
 	}
 	digest_sha256(db.data, db.size, sum);
@@ -217,5 +218,13 @@ static void test_packer_never_ends(void)
 	CHECK_STR(ways(ENDLESS, WORKS, false), "-zg");
 }
 
-TESTS(TEST(test_direct_runs_no_command), TEST(test_etcd_refuses_gzip), TEST(test_packers_lie),
-      TEST(test_too_large), TEST(test_packer_never_ends))
+static void test_one_pause_is_no_thin_line(void)
+{
+	pauses = 1;
+	CHECK_STR(ways(WORKS, WORKS, true), "-");
+	pauses = 2;
+}
+
+TESTS(TEST(test_one_pause_is_no_thin_line), TEST(test_direct_runs_no_command),
+      TEST(test_etcd_refuses_gzip), TEST(test_packers_lie), TEST(test_too_large),
+      TEST(test_packer_never_ends))

@@ -67,19 +67,16 @@ static int read_database(struct node *node, const struct database_copy *copy, co
 }
 
 /* No etcd sends a hash here, so the node makes one, past the packer. */
-static int check_packer(struct node *node, const char *path, const char *bytes,
-			const uint8_t sum[SHA256_SIZE], uint64_t deadline, struct err *err)
+static int hash_on_node(struct node *node, const struct database_copy *copy, const char *bytes,
+			const struct snapshot_call *call, struct buf *hash, struct err *err)
 {
-	scoped(buf) struct buf theirs = BUF_INIT(4096);
-	char ours[SHA256_TEXT];
+	enum {
+		SLOWEST = 5000
+	}; /* bytes a millisecond; nothing shows that the program still works */
 
-	if (node_run(node, argv(SH(file_through), path, bytes, "sha256sum"), deadline, &theirs,
-		     err))
-		return -1;
-	digest_hex(sum, SHA256_SIZE, ours);
-	if (strncmp(buf_str(&theirs), ours, strlen(ours)) != 0)
-		return err_set(err, ERR_CORRUPT, "the copy does not match the SHA-256 of %s", path);
-	return 0;
+	return node_run(node, argv(SH(file_through), copy->path, bytes, "sha256sum"),
+			deadline_sooner(call->deadline, call->stall_ms + copy->size / SLOWEST),
+			hash, err);
 }
 
 static int copy_database(struct node *node, struct database_copy *copy, enum compress_kind packer,
@@ -88,12 +85,15 @@ static int copy_database(struct node *node, struct database_copy *copy, enum com
 	scoped(mem) char *bytes = mem_printf("%llu", (unsigned long long)copy->size);
 	struct database_copy after = { .path = copy->path };
 	struct snapshot_stream *s = &to->stream;
+	scoped(buf) struct buf theirs = BUF_INIT(4096);
+	char ours[SHA256_TEXT];
 
 	if (read_database(node, copy, bytes, packer, call, &to->sink, err))
 		return -1;
 	if (s->size < s->total)
 		return incomplete(copy, err);
-	if (database_copy_begin(node, &after, deadline_sooner(call->deadline, call->stall_ms), err))
+	if ((packer != COMPRESS_NONE && hash_on_node(node, copy, bytes, call, &theirs, err)) ||
+	    database_copy_begin(node, &after, deadline_sooner(call->deadline, call->stall_ms), err))
 		return -1;
 	copy->changed = after.txid != copy->txid;
 	if (copy->changed) {
@@ -102,9 +102,10 @@ static int copy_database(struct node *node, struct database_copy *copy, enum com
 	}
 	digest_end(digest_copy(s->digest), s->sent);
 	s->ended = true;
-	if (packer != COMPRESS_NONE &&
-	    check_packer(node, copy->path, bytes, s->sent, call->deadline, err))
-		return -1;
+	digest_hex(s->sent, SHA256_SIZE, ours);
+	if (packer != COMPRESS_NONE && strncmp(buf_str(&theirs), ours, strlen(ours)) != 0)
+		return err_set(err, ERR_CORRUPT, "the copy does not match the SHA-256 of %s",
+			       copy->path);
 	return s->on_data(s->arg, s->sent, sizeof(s->sent), err);
 }
 

@@ -53,7 +53,7 @@ P
 	wait $probe || true
 	printf '%-16s API down %6s s   whole %6.1f s   peak memory %4s MiB\n' \
 		"$name" "$(<"$work/down")" "$whole" "$(<"$work/rss")"
-	grep -hE '^ +[0-9.]+ |^restored' "$work/err" "$work/out" | sed 's/^/      /' || true
+	grep -IhE '^ +[0-9.]+ |^restored' "$work/err" "$work/out" | sed 's/^/      /' || true
 	cat "$work/down" >>"$work/down-$name"
 	echo "$whole" >>"$work/whole-$name"
 }

@@ -1,5 +1,7 @@
 #include "base/clock.h"
 
+#include "base/mem.h"
+
 #include <limits.h>
 #include <string.h>
 #include <time.h>
@@ -57,5 +59,38 @@ int parse_time(const char *text, uint64_t *unix_seconds)
 	if (seconds < 0)
 		return -1;
 	*unix_seconds = (uint64_t)seconds;
+	return 0;
+}
+
+int parse_duration(const char *text, uint64_t *out)
+{
+	static const struct {
+		const char *unit;
+		uint64_t ms;
+	} units[] = {
+		{ "ms", 1 }, { "d", 86400000 }, { "h", 3600000 }, { "m", 60000 }, { "s", 1000 }
+	};
+	uint64_t total = 0, n;
+
+	if (!parse_uint(text, UINT64_MAX / 1000000, out)) {
+		*out *= 1000;
+		return 0;
+	}
+	if (!*text)
+		return -1;
+	while (*text) {
+		size_t len = strspn(text, "0123456789"), i = 0;
+		scoped(mem) char *digits = mem_printf("%.*s", (int)len, text);
+		if (parse_uint(digits, UINT32_MAX, &n))
+			return -1;
+		text += len;
+		while (i < 5 && strncmp(text, units[i].unit, strlen(units[i].unit)) != 0)
+			i++;
+		if (i == 5)
+			return -1;
+		text += strlen(units[i].unit);
+		total += n * units[i].ms;
+	}
+	*out = total;
 	return 0;
 }

@@ -21,3 +21,6 @@ void time_text(uint64_t unix_seconds, char out[21]);
 
 /* Parses the format of time_text(). -1: invalid, or before 1970. */
 int parse_time(const char *text, uint64_t *unix_seconds);
+
+/* Parses "500ms", "2s", "1m30s", "1h", "2d", "90" (seconds) into milliseconds.  -1: invalid. */
+int parse_duration(const char *text, uint64_t *out);

@@ -100,6 +100,17 @@ static int read_revision(const struct source *from, const char *key, uint64_t *o
 	return 0;
 }
 
+static int read_number(const struct source *from, const char *key, uint64_t *out, struct err *err)
+{
+	struct bolt_element e;
+	bool found;
+
+	if (find_in_bucket(from, "meta", key, &e, &found, err))
+		return -1;
+	*out = found && e.value.len == sizeof(*out) ? bolt_big_u64(e.value.data) : 0;
+	return 0;
+}
+
 static int read_facts(const struct source *from, struct bolt_facts *out, struct err *err)
 {
 	struct bolt_facts facts = { 0 };
@@ -110,6 +121,8 @@ static int read_facts(const struct source *from, struct bolt_facts *out, struct 
 	if (read_revision(from, NULL, &last, err) ||
 	    read_revision(from, "finishedCompactRev", &facts.compact_revision, err) ||
 	    read_revision(from, "scheduledCompactRev", &scheduled, err) ||
+	    read_number(from, "consistent_index", &facts.consistent_index, err) ||
+	    read_number(from, "term", &facts.term, err) ||
 	    find_in_bucket(from, "meta", "storageVersion", &version, &found, err))
 		return -1;
 	facts.revision = bolt_newest(

@@ -3,8 +3,8 @@
 #include "base/digest.h"
 #include "base/mem.h"
 #include "base/text.h"
-#include "db/wal.h"
 #include "node/scripts.h"
+#include "wal/record.h"
 
 #include <arpa/inet.h>
 #include <poll.h>

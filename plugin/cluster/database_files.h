@@ -12,6 +12,10 @@
  */
 void database_files_survey(struct discovery *d, bool empty_will_do);
 
+/* The last entry that the database in a data dir has applied; both 0 if that cannot be read. */
+void database_files_applied(struct node *node, const char *data_dir, uint64_t *index,
+			    uint64_t *term);
+
 /*
  * Prints to stderr the databases that are left on the nodes and have a cluster's data, with a
  * command that saves the newest.  `nodes`: the value of --nodes, or NULL.  Returns how many.

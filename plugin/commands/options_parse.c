@@ -126,40 +126,6 @@ static int unknown_command(struct options *opts, struct err *err)
 	return hint_suggestion(opts, &s, "", err);
 }
 
-/* "500ms", "2s", "1m30s", "1h", "90" (seconds) */
-static int parse_duration(const char *text, uint64_t *out)
-{
-	static const struct {
-		const char *unit;
-		uint64_t ms;
-	} units[] = {
-		{ "ms", 1 }, { "d", 86400000 }, { "h", 3600000 }, { "m", 60000 }, { "s", 1000 }
-	};
-	uint64_t total = 0, n;
-
-	if (!parse_uint(text, UINT64_MAX / 1000000, out)) {
-		*out *= 1000;
-		return 0;
-	}
-	if (!*text)
-		return -1;
-	while (*text) {
-		size_t len = strspn(text, "0123456789"), i = 0;
-		scoped(mem) char *digits = mem_printf("%.*s", (int)len, text);
-		if (parse_uint(digits, UINT32_MAX, &n))
-			return -1;
-		text += len;
-		while (i < 5 && strncmp(text, units[i].unit, strlen(units[i].unit)) != 0)
-			i++;
-		if (i == 5)
-			return -1;
-		text += strlen(units[i].unit);
-		total += n * units[i].ms;
-	}
-	*out = total;
-	return 0;
-}
-
 static const char *const output_names[] = {
 	[OUTPUT_TABLE] = "",    [OUTPUT_WIDE] = "wide", [OUTPUT_JSON] = "json",
 	[OUTPUT_YAML] = "yaml", [OUTPUT_NAME] = "name",

@@ -4,10 +4,10 @@
  */
 #include "base/mem.h"
 #include "base/test/check.h"
-#include "db/wal.h"
 #include "e2e/programs/etcd/lab.h"
 #include "e2e/programs/etcd/tcp_node.h"
 #include "etcd/etcd_alarm.h"
+#include "wal/record.h"
 
 #include <fcntl.h>
 #include <signal.h>

@@ -3,8 +3,8 @@
 #include "base/buf.h"
 #include "base/crc32c.h"
 #include "base/mem.h"
-#include "db/wal.h"
 #include "fake_files.h"
+#include "wal/record.h"
 
 #include <stdio.h>
 #include <stdlib.h>

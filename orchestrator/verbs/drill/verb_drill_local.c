@@ -3,9 +3,9 @@
 
 #include "base/file.h"
 #include "base/mem.h"
-#include "db/wal.h"
 #include "etcd/etcd_flags.h"
 #include "service/probe.h"
+#include "wal/record.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

@@ -1,7 +1,7 @@
 /*
  * fuzz_wal: the input as the start of a write-ahead log (wal.c).
  */
-#include "db/wal.h"
+#include "wal/record.h"
 
 #include <stdlib.h>
 

@@ -1,8 +1,8 @@
 /*
- * test_wal: the start of a log that etcdutl 3.5.16 wrote for a restored member, also damaged.
+ * test_record: the start of a log that etcdutl 3.5.16 wrote for a restored member, also damaged.
  */
 #include "base/test/check.h"
-#include "db/wal.h"
+#include "wal/record.h"
 
 /* Restored with the token "tok"; etcdutl printed these ids. */
 static const uint8_t head[] = {

@@ -1,0 +1,29 @@
+/*
+ * folder: the files of a member's log, on a node or on this machine.
+ */
+#pragma once
+
+#include "node/node.h"
+
+/* Its name is SEQ-INDEX.wal, both in 16 hex digits. */
+struct wal_file {
+	uint64_t seq;
+	uint64_t index; /* of the entry after the last one that was written before it began */
+};
+
+enum { WAL_FILE_NAME = 38 };
+void wal_file_name(struct wal_file file, char out[WAL_FILE_NAME]);
+
+struct wal_folder {
+	struct node *node; /* NULL: this machine, whose image may have no programs */
+	char *path;
+	struct wal_file *files; /* by seq; the owner frees both */
+	size_t count;
+};
+
+/* Lists the files anew.  -1: FILE or the node's error; with CAUSE_MISSING if there are none. */
+int wal_folder_list(struct wal_folder *folder, struct err *err);
+
+/* Adds `len` bytes from `offset` on, or fewer at the file's end.  -1: FILE or the node's error. */
+int wal_folder_read(const struct wal_folder *folder, struct wal_file file, uint64_t offset,
+		    size_t len, struct buf *out, struct err *err);

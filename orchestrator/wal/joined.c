@@ -1,0 +1,477 @@
+#include "wal/joined.h"
+
+#include "base/crc32c.h"
+#include "base/log.h"
+#include "wal/request.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+enum { WINDOW = 1000 }; /* entries up to a snapshot, among which its newest put is looked for */
+
+struct slot {
+	struct wal_source *source;
+	struct wal_reader *reader; /* NULL: it is not a member's folder */
+	uint64_t cluster_id;
+	uint64_t db_index, db_term;
+	bool foreign; /* of another timeline, in spite of its id */
+	/* since the last wal_joined_seek() */
+	bool ended;        /* it has given all that it has */
+	uint64_t stuck_at; /* it has failed to give this entry */
+	uint64_t resumes;  /* it has nothing from there to this entry; 0: not known */
+	char trouble[300]; /* why it is stuck; "": it only has a gap */
+};
+
+struct mark {
+	uint64_t index, term;
+	uint32_t crc;
+};
+
+struct wal_joined {
+	struct slot slots[WAL_SOURCES_MAX], *current;
+	size_t count;
+	size_t members; /* as the caller says, or as many as `ids` if those are more */
+	size_t said_members;
+	uint64_t ids
+		[CLUSTER_MEMBERS_MAX]; /* of the members, by the snapshot and the entries since */
+	size_t id_count;
+	uint64_t cluster_id;
+	uint64_t next;
+	bool from_oldest;
+	struct mark last; /* the entry that was given last */
+	struct mark base; /* the entry at the snapshot's consistent index */
+	struct wal_end end;
+};
+
+struct wal_joined *wal_joined_new(size_t members)
+{
+	struct wal_joined *log = mem_zalloc(sizeof(*log));
+
+	log->members = log->said_members = members;
+	return log;
+}
+
+void wal_joined_free(struct wal_joined *log)
+{
+	for (size_t i = 0; log && i < log->count; i++)
+		log->slots[i].source->free(log->slots[i].source);
+	free(log);
+}
+
+void wal_joined_scoped(struct wal_joined **log)
+{
+	wal_joined_free(*log);
+}
+
+static void add(struct wal_joined *log, struct slot slot)
+{
+	const size_t place = slot.reader ? log->count : 0;
+
+	if (log->count == WAL_SOURCES_MAX) {
+		slot.source->free(slot.source);
+		return;
+	}
+	memmove(log->slots + place + 1, log->slots + place, (log->count++ - place) * sizeof(slot));
+	log->slots[place] = slot;
+}
+
+void wal_joined_add(struct wal_joined *log, struct wal_source *source, uint64_t cluster_id)
+{
+	add(log, (struct slot){ .source = source, .cluster_id = cluster_id });
+}
+
+void wal_joined_add_member(struct wal_joined *log, struct wal_reader *reader, uint64_t index,
+			   uint64_t term)
+{
+	add(log, (struct slot){ .source = &reader->source,
+				.reader = reader,
+				.cluster_id = reader->cluster_id,
+				.db_index = index,
+				.db_term = term });
+}
+
+static struct mark mark_of(const struct wal_entry *entry)
+{
+	return (struct mark){ entry->index, entry->term, crc32c(0, entry->data, entry->len) };
+}
+
+static bool is_ours(const struct wal_joined *log, const struct slot *slot)
+{
+	return slot->cluster_id == log->cluster_id && !slot->foreign;
+}
+
+/* As the source's next(), but goes on after one damaged file, and keeps the first error's text. */
+static int slot_next(struct slot *slot, struct wal_entry *out, struct err *err)
+{
+	int got = slot->source->next(slot->source, out, err);
+
+	if (got >= 0)
+		return got;
+	log_at(1, "%s: %s", slot->source->name, err->text);
+	snprintf(slot->trouble, sizeof(slot->trouble), "%.100s: %.190s", slot->source->name,
+		 err->text);
+	if (!slot->reader || err->code != ERR_CORRUPT)
+		return -1;
+	return slot->source->next(slot->source, out, err) == 1 ? 1 : -1;
+}
+
+/* 1: the current source has the next entry.  0: it has not.  -1: CANCELLED. */
+static int read_current(struct wal_joined *log, struct wal_entry *out, struct err *err)
+{
+	struct slot *slot = log->current;
+	struct err why = ERR_INIT;
+	int got;
+
+	while ((got = slot_next(slot, out, &why)) == 1 && out->index < log->next) {
+		const struct mark mark = mark_of(out);
+		if (mark.index == log->last.index &&
+		    (mark.term != log->last.term || mark.crc != log->last.crc)) {
+			log_at(1, "%s is of another timeline", slot->source->name);
+			slot->foreign = true;
+			return 0;
+		}
+	}
+	if (got == 1 && out->index == log->next) {
+		slot->trouble[0] = '\0';
+		return 1;
+	}
+	slot->ended = !got;
+	slot->stuck_at = log->next;
+	slot->resumes = got == 1 ? out->index : 0;
+	if (got >= 0 || !err_is_final(&why))
+		return 0;
+	*err = why;
+	return -1;
+}
+
+/* Finds a source that may have the next entry.  It begins one earlier, so that the two are compared. */
+static bool choose_source(struct wal_joined *log)
+{
+	for (struct slot *slot = log->slots; slot < log->slots + log->count; slot++) {
+		if (!is_ours(log, slot) || slot->ended || slot->stuck_at == log->next ||
+		    slot->resumes > log->next)
+			continue;
+		slot->source->seek(slot->source, log->next - (log->last.index != 0));
+		slot->resumes = 0;
+		slot->trouble[0] = '\0';
+		log->current = slot;
+		return true;
+	}
+	return false;
+}
+
+static bool has_ended(const struct wal_joined *log, const struct slot *slot)
+{
+	return is_ours(log, slot) && slot->reader && slot->ended;
+}
+
+/* Members whose log was read to its end; with `entry`, only those that have it there, unsure. */
+static size_t count_members(const struct wal_joined *log, const struct wal_entry *entry)
+{
+	uint64_t ids[WAL_SOURCES_MAX];
+	struct wal_entry own;
+	size_t count = 0;
+
+	for (const struct slot *slot = log->slots; slot < log->slots + log->count; slot++) {
+		if (!has_ended(log, slot) ||
+		    (entry && (!wal_reader_unsure(slot->reader, entry->index, &own) ||
+			       own.term != entry->term)))
+			continue;
+		size_t i = 0;
+		for (ids[count] = slot->reader->member_id; ids[i] != ids[count];)
+			i++;
+		count += i == count;
+	}
+	return count;
+}
+
+/* Of the members that have the next entry unsure, the one that would win an election; or NULL. */
+static const struct wal_reader *best_unsure(const struct wal_joined *log, struct wal_entry *out)
+{
+	const struct wal_reader *best = NULL;
+	struct wal_entry entry, last, best_last = { 0 };
+
+	for (const struct slot *slot = log->slots; slot < log->slots + log->count; slot++) {
+		if (!has_ended(log, slot) || !wal_reader_unsure(slot->reader, log->next, &entry) ||
+		    entry.term < log->last.term ||
+		    !wal_reader_unsure(slot->reader, wal_reader_last_unsure(slot->reader), &last))
+			continue;
+		if (last.term > best_last.term ||
+		    (last.term == best_last.term && last.index > best_last.index)) {
+			best = slot->reader;
+			best_last = last;
+			*out = entry;
+		}
+	}
+	return best;
+}
+
+/*
+ * The commit index in the files lags, so the last acknowledged write has none.  It was committed if a
+ * database has applied it or a later one, or if most members have it and none has a newer rival.
+ */
+static bool prove_unsure(const struct wal_joined *log, struct wal_entry *out)
+{
+	const struct wal_reader *best = best_unsure(log, out);
+	struct wal_entry applied;
+
+	if (!best)
+		return false;
+	for (const struct slot *slot = log->slots; slot < log->slots + log->count; slot++)
+		if (is_ours(log, slot) && slot->db_index >= log->next &&
+		    wal_reader_unsure(best, slot->db_index, &applied) &&
+		    applied.term == slot->db_term)
+			return true;
+	return 2 * count_members(log, out) > log->members;
+}
+
+static void explain_end(struct wal_joined *log)
+{
+	const unsigned long long next = log->next;
+	const size_t read = count_members(log, NULL);
+	const size_t unread = read < log->members ? log->members - read : 0;
+	struct wal_end *end = &log->end;
+	const char *trouble = "", *further = NULL;
+	struct wal_entry unsure;
+
+	*end = (struct wal_end){ .kind = WAL_BROKEN, .index = next - 1 };
+	for (const struct slot *slot = log->slots; slot < log->slots + log->count; slot++) {
+		if (!is_ours(log, slot))
+			continue;
+		if (slot->resumes && (!end->resumes || slot->resumes < end->resumes))
+			end->resumes = slot->resumes;
+		trouble = *trouble ? trouble : slot->trouble;
+		further = slot->db_index >= next ? slot->source->name : further;
+	}
+	if (end->resumes) {
+		snprintf(end->why, sizeof(end->why), "no log has the entries %llu to %llu%s%s",
+			 next, (unsigned long long)end->resumes - 1, *trouble ? "; " : "", trouble);
+	} else if (*trouble && 2 * read <= log->members) {
+		snprintf(end->why, sizeof(end->why), "%s", trouble);
+	} else if (further) {
+		snprintf(end->why, sizeof(end->why),
+			 "the database beside %.200s has later entries than any log", further);
+	} else if (best_unsure(log, &unsure) &&
+		   2 * (count_members(log, &unsure) + unread) > log->members) {
+		end->kind = WAL_UNSURE;
+		snprintf(end->why, sizeof(end->why),
+			 "entry %llu may have been committed, but only the logs of %zu of %zu "
+			 "members "
+			 "were read",
+			 next, read, log->members);
+	} else {
+		end->kind = WAL_COMPLETE;
+		if (read)
+			snprintf(end->why, sizeof(end->why),
+				 "the logs of %zu of %zu members end there", read, read + unread);
+		else
+			snprintf(end->why, sizeof(end->why), "the log in the store ends there");
+	}
+}
+
+static void set_member(struct wal_joined *log, uint64_t id, bool is_member)
+{
+	for (size_t i = 0; i < log->id_count; i++)
+		if (log->ids[i] == id)
+			log->ids[i] = log->ids[--log->id_count];
+	if (is_member && log->id_count < CLUSTER_MEMBERS_MAX)
+		log->ids[log->id_count++] = id;
+	log->members = log->id_count > log->said_members ? log->id_count : log->said_members;
+}
+
+/* A ConfChange is {2 type, 3 member id}. */
+static void note_members(struct wal_joined *log, const struct wal_entry *entry)
+{
+	enum { CONF_CHANGE = 1, REMOVE = 1 };
+	struct wal_fields f;
+
+	if (entry->type == CONF_CHANGE &&
+	    wal_fields_read((struct bolt_slice){ entry->data, entry->len }, &f))
+		set_member(log, f.number[3], f.number[2] != REMOVE);
+}
+
+int wal_joined_next(struct wal_joined *log, struct wal_entry *out, struct err *err)
+{
+	for (;;) {
+		int got = log->current ? read_current(log, out, err) : 0;
+		if (got < 0)
+			return -1;
+		if (!got)
+			log->current = NULL;
+		if (!got && choose_source(log))
+			continue;
+		if (got || prove_unsure(log, out))
+			break;
+		explain_end(log);
+		if (!log->from_oldest || !log->end.resumes)
+			return 0;
+		wal_joined_seek(log, log->end.resumes);
+	}
+	log->from_oldest = false;
+	log->last = mark_of(out);
+	log->next++;
+	note_members(log, out);
+	return 1;
+}
+
+void wal_joined_seek(struct wal_joined *log, uint64_t index)
+{
+	for (struct slot *slot = log->slots; slot < log->slots + log->count; slot++) {
+		slot->ended = false;
+		slot->stuck_at = slot->resumes = 0;
+		slot->trouble[0] = '\0';
+	}
+	log->current = NULL;
+	log->from_oldest = !index;
+	log->next = index ? index : 1;
+	if (log->last.index != log->next - 1)
+		log->last = log->base.index == log->next - 1 ? log->base : (struct mark){ 0 };
+}
+
+void wal_joined_choose(struct wal_joined *log, uint64_t cluster_id)
+{
+	for (size_t i = 0; i < log->count; i++) {
+		log->slots[i].foreign = false;
+		if (!cluster_id && log->slots[i].reader)
+			cluster_id = log->slots[i].cluster_id;
+	}
+	log->cluster_id = cluster_id || !log->count ? cluster_id : log->slots[0].cluster_id;
+	log->last = log->base = (struct mark){ 0 };
+	log->id_count = 0;
+	wal_joined_seek(log, 0);
+}
+
+uint64_t wal_joined_cluster(const struct wal_joined *log)
+{
+	return log->cluster_id;
+}
+
+const struct wal_end *wal_joined_end(const struct wal_joined *log)
+{
+	return &log->end;
+}
+
+/* What a log must have, if it is the snapshot's. */
+struct evidence {
+	const struct etcd_db_facts *facts;
+	struct etcd_kv newest; /* put; its key is empty if that proves nothing */
+	bool found, other_puts;
+	struct mark base;
+};
+
+static int note_put(void *arg, const struct bolt_entry *entry, struct err *err)
+{
+	struct etcd_kv kv;
+
+	(void)err;
+	if (entry->level == 1 && !etcd_kv_read(entry, &kv) && !kv.tombstone && kv.key.len)
+		*(struct etcd_kv *)arg = kv;
+	return 0;
+}
+
+static bool is_newest_put(void *arg, const struct wal_write *write)
+{
+	struct evidence *e = arg;
+	struct bolt_slice value;
+
+	if (write->is_delete || !e->newest.key.len)
+		return false;
+	e->other_puts = true;
+	return !bolt_compare(write->key, e->newest.key) && etcd_kv_value(&e->newest, &value) &&
+	       (write->ignore_value || !bolt_compare(write->value, value));
+}
+
+enum verdict { FAILED = -1, OUT_OF_REACH, FOREIGN, POSSIBLE, PROVED };
+
+/* Ids and terms can be the same in two timelines: after a restore by hand with the same token. */
+static enum verdict judge(struct slot *slot, struct evidence *e, struct err *err)
+{
+	const uint64_t index = e->facts->consistent_index;
+	const uint64_t from = index > WINDOW ? index - WINDOW + 1 : 1;
+	struct wal_entry entry = { 0 };
+	uint64_t seen = 0, at = from;
+	int got = 1;
+
+	e->found = e->other_puts = false;
+	slot->source->seek(slot->source, from);
+	for (; at <= index; at = entry.index + 1) {
+		got = got ? slot_next(slot, &entry, err) : 0;
+		if (got < 0)
+			return err_is_final(err) ? FAILED : OUT_OF_REACH;
+		/* the snapshot itself proves the last entries, if the term is right */
+		if (!got && !(slot->reader && wal_reader_unsure(slot->reader, at, &entry)))
+			return OUT_OF_REACH;
+		if (entry.index > index)
+			return entry.index == index + 1 ? POSSIBLE : OUT_OF_REACH;
+		e->found |= wal_entry_writes(&entry, is_newest_put, e);
+		seen++;
+	}
+	if (e->facts->term && entry.term != e->facts->term)
+		return got ? FOREIGN : OUT_OF_REACH;
+	if (!e->found && e->other_puts && seen > index - from && !e->facts->alarms)
+		return FOREIGN;
+	e->base = mark_of(&entry);
+	return e->found ? PROVED : POSSIBLE;
+}
+
+static int refuse(const struct wal_joined *log, enum verdict best, bool any_with_id, uint64_t index,
+		  struct err *err)
+{
+	const char *trouble = "";
+
+	for (size_t i = 0; i < log->count && !*trouble; i++)
+		trouble = log->slots[i].trouble;
+	if (best == POSSIBLE)
+		return err_set(
+			err, ERR_UNSAFE,
+			"nothing proves that the log belongs to the snapshot, which has no recipe");
+	if (best == FOREIGN || (log->count && !any_with_id))
+		return err_set(
+			err, ERR_UNSAFE,
+			"the log does not belong to the snapshot: it is of another cluster, or "
+			"a restore lies between them");
+	err_set(err, ERR_UNSAFE, "no log has the snapshot's last entry, %llu%s%s",
+		(unsigned long long)index, *trouble ? "; " : "", trouble);
+	return err_because(err, CAUSE_MISSING);
+}
+
+int wal_joined_follow(struct wal_joined *log, const struct etcd_db *base,
+		      const struct etcd_db_facts *facts, uint64_t cluster_id, struct err *err)
+{
+	struct evidence e = { .facts = facts };
+	const struct bolt_visitor visitor = { .arg = &e.newest, .entry = note_put };
+	enum verdict best = OUT_OF_REACH;
+	bool any_with_id = false;
+
+	if (!facts->consistent_index)
+		return err_set(err, ERR_CORRUPT, "the snapshot has no consistent index");
+	if (bolt_walk(base->map, "key", &visitor, err))
+		return -1;
+	if (e.newest.main <= facts->compact_revision && e.newest.main != facts->revision)
+		e.newest.key.len = 0; /* a compaction may have removed newer puts */
+	wal_joined_choose(log, cluster_id);
+	for (struct slot *slot = log->slots; slot < log->slots + log->count && best != PROVED;
+	     slot++) {
+		struct err why = ERR_INIT;
+		if (cluster_id && slot->cluster_id != cluster_id)
+			continue;
+		any_with_id = true;
+		const enum verdict verdict = judge(slot, &e, &why);
+		if (verdict == FAILED) {
+			*err = why;
+			return -1;
+		}
+		slot->foreign = verdict == FOREIGN;
+		if (verdict > best) {
+			best = verdict;
+			log->cluster_id = slot->cluster_id;
+		}
+	}
+	if (best != PROVED && (best != POSSIBLE || !cluster_id))
+		return refuse(log, best, any_with_id, facts->consistent_index, err);
+	log->base = e.base;
+	for (size_t i = 0; i < facts->members.count; i++)
+		set_member(log, facts->members.list[i].id, true);
+	wal_joined_seek(log, facts->consistent_index + 1);
+	return 0;
+}

@@ -1,0 +1,427 @@
+/*
+ * A log file also holds entries that never happened, so each entry waits in a queue:
+ *  - An entry whose index was seen before replaces that one and all after it.
+ *  - A state record's commit index makes the entries up to it sure.
+ *  - A snapshot record without its entry came from a leader, and overrules all that wait.  They stay
+ *    in the file, below the next commit index (findings/etcd-wal-keeps-what-was-overruled.sh).
+ *  - So does any break: what we have not read may have overruled them.
+ */
+#include "wal/reader.h"
+
+#include "base/mem.h"
+#include "wal/folder.h"
+#include "wal/record.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+enum {
+	PIECE_MIN = 32 * 1024,
+	PIECE_HERE = 256 * 1024,
+	PIECE_FROM_NODE = 4 * 1024 * 1024,
+	OVERLAP = 64, /* bytes that are read again, to see that the file is still the same */
+	WAITING_MAX = 512 * 1024 * 1024,
+};
+
+struct waiting {
+	uint64_t index, term;
+	unsigned type;
+	size_t at, len; /* in `bytes` */
+};
+
+/* The entries from `head` to `sure` are committed.  Those from `sure` to `count` have no gap. */
+struct queue {
+	struct waiting *list;
+	size_t head, sure, count, room;
+	struct buf bytes;
+	uint64_t committed; /* the highest index that is known to be */
+};
+
+struct reader {
+	struct wal_reader public;
+	struct wal_folder folder;
+	struct queue queue;
+	uint64_t wanted; /* earlier entries are not given */
+	bool placed;     /* in a file; else the next call chooses one for `wanted` */
+
+	struct wal_file file;
+	uint64_t offset; /* of the next frame */
+	uint32_t crc;
+	uint32_t crc_before; /* at the end of the file before; 0: not known */
+	uint8_t behind[OVERLAP];
+
+	struct buf piece; /* of the file; empty: it must be fetched */
+	size_t used;      /* bytes of it that lie before `offset` */
+	size_t piece_size;
+	bool at_file_end; /* the piece reaches it */
+	bool closed;      /* a later file was there before the piece was read */
+};
+
+static void drop_from(struct queue *q, size_t i)
+{
+	if (i < q->count)
+		q->bytes.len = q->list[i].at;
+	q->count = i;
+}
+
+static void drop_given(struct queue *q)
+{
+	const size_t bytes = q->head < q->count ? q->list[q->head].at : q->bytes.len;
+
+	if (!q->head || q->head < q->count / 2)
+		return;
+	buf_drop(&q->bytes, bytes);
+	q->count -= q->head;
+	q->sure -= q->head;
+	memmove(q->list, q->list + q->head, q->count * sizeof(*q->list));
+	q->head = 0;
+	for (size_t i = 0; i < q->count; i++)
+		q->list[i].at -= bytes;
+}
+
+static const struct waiting *find_unsure(const struct queue *q, uint64_t index)
+{
+	if (q->sure == q->count || index - q->list[q->sure].index >= q->count - q->sure)
+		return NULL;
+	return &q->list[q->sure + (index - q->list[q->sure].index)];
+}
+
+static void commit(struct queue *q, uint64_t index)
+{
+	while (q->sure < q->count && q->list[q->sure].index <= index)
+		q->sure++;
+	q->committed = index > q->committed ? index : q->committed;
+}
+
+static int add_entry(struct queue *q, const struct wal_record *record, struct err *err)
+{
+	const uint64_t index = record->numbers[3];
+	const struct waiting *before = find_unsure(q, index - 1);
+
+	if (index <= q->committed)
+		return err_set(err, ERR_CORRUPT, "entry %llu is written again after its commit",
+			       (unsigned long long)index);
+	drop_from(q, before ? (size_t)(before - q->list) + 1 : q->sure);
+	if (q->count == q->room) {
+		q->room = 2 * q->room + 64;
+		q->list = mem_grow(q->list, q->room * sizeof(*q->list));
+	}
+	q->list[q->count] =
+		(struct waiting){ index, record->numbers[2], (unsigned)record->numbers[1],
+				  q->bytes.len, record->len };
+	if (buf_add(&q->bytes, record->data, record->len))
+		return err_set(err, ERR_CORRUPT, "too many entries are not committed");
+	q->count++;
+	return 0;
+}
+
+static void add_snapshot(struct queue *q, uint64_t index, uint64_t term)
+{
+	const struct waiting *own = find_unsure(q, index);
+
+	if (own && own->term == term)
+		commit(q, index);
+	else if (index > q->committed)
+		drop_from(q, q->sure);
+}
+
+static int replaced(const struct reader *r, struct err *err)
+{
+	return err_set(err, ERR_UNSAFE, "the log in %s was replaced by another", r->folder.path);
+}
+
+/* The checksum does not cover a record's type, and a state looks much like an empty entry. */
+static bool fits_type(const struct wal_record *record)
+{
+	if (record->type == WAL_ENTRY)
+		return record->numbers[2] &&
+		       record->numbers[2] <= UINT32_MAX; /* a term, not a vote */
+	if (record->type == WAL_STATE)
+		return record->numbers[1] && !record->len;
+	return !record->len && !record->numbers[3];
+}
+
+static int take_record(struct reader *r, const struct wal_record *record, struct err *err)
+{
+	if ((r->offset == 0) != (record->type == WAL_CRC) || !fits_type(record))
+		return err_set(err, ERR_CORRUPT, "a record is out of place");
+	switch (record->type) {
+	case WAL_CRC:
+		if (r->crc != r->crc_before)
+			drop_from(&r->queue, r->queue.sure);
+		return 0;
+	case WAL_METADATA:
+		return record->numbers[1] == r->public.member_id &&
+				       record->numbers[2] == r->public.cluster_id
+			       ? 0
+			       : replaced(r, err);
+	case WAL_ENTRY:
+		return add_entry(&r->queue, record, err);
+	case WAL_STATE:
+		commit(&r->queue, record->numbers[3]);
+		return 0;
+	default:
+		add_snapshot(&r->queue, record->numbers[1], record->numbers[2]);
+		return 0;
+	}
+}
+
+static const struct wal_file *later_file(const struct reader *r)
+{
+	for (size_t i = 0; i < r->folder.count; i++)
+		if (r->folder.files[i].seq > r->file.seq)
+			return &r->folder.files[i];
+	return NULL;
+}
+
+/* The last file that began before the entry: it or a later one has the entry's last version. */
+static struct wal_file file_for(const struct reader *r, uint64_t index)
+{
+	size_t i = r->folder.count - 1;
+
+	while (i && r->folder.files[i].index > index)
+		i--;
+	return r->folder.files[i];
+}
+
+static void forget_piece(struct reader *r)
+{
+	const size_t n = r->offset < OVERLAP ? r->offset : OVERLAP;
+
+	if (r->piece.len)
+		memcpy(r->behind, r->piece.data + r->used - n, n);
+	r->piece.len = r->used = 0;
+	r->at_file_end = false;
+}
+
+static void enter_file(struct reader *r, struct wal_file file, bool continues)
+{
+	if (!continues || file.seq != r->file.seq + 1)
+		drop_from(&r->queue, r->queue.sure);
+	r->file = file;
+	r->crc_before = r->crc;
+	r->offset = r->crc = 0;
+	forget_piece(r);
+}
+
+/* Reads the file anew from `offset` on: at least `need` bytes, and some of what follows them. */
+static int fetch(struct reader *r, size_t need, struct err *err)
+{
+	const size_t overlap = r->offset < OVERLAP ? r->offset : OVERLAP;
+	const size_t len = overlap + need + r->piece_size;
+	const size_t most = r->folder.node ? PIECE_FROM_NODE : PIECE_HERE;
+
+	forget_piece(r);
+	r->closed = later_file(r);
+	int failed = wal_folder_read(&r->folder, r->file, r->offset - overlap, len, &r->piece, err);
+	if (!failed &&
+	    (r->piece.len < overlap || memcmp(buf_str(&r->piece), r->behind, overlap) != 0))
+		failed = replaced(r, err);
+	if (failed) {
+		r->piece.len = 0;
+		return -1;
+	}
+	r->used = overlap;
+	r->at_file_end = r->piece.len < len;
+	r->piece_size = 4 * r->piece_size < most ? 4 * r->piece_size : most;
+	return 0;
+}
+
+/* A read has failed.  0: etcd has purged the file, and the reader is in a later one. */
+static int after_failed_read(struct reader *r, struct err *err)
+{
+	struct err ignored = ERR_INIT;
+
+	if ((err->code != ERR_FILE && err->code != ERR_REMOTE) ||
+	    wal_folder_list(&r->folder, &ignored))
+		return -1;
+	for (size_t i = 0; i < r->folder.count; i++)
+		if (r->folder.files[i].seq == r->file.seq)
+			return r->folder.files[i].index == r->file.index ? -1 : replaced(r, err);
+	if (!later_file(r))
+		return replaced(r, err);
+	enter_file(r, *later_file(r), false);
+	return 0;
+}
+
+/* Says where, and moves on to the next file if there is one.  Returns -1. */
+static int damaged(struct reader *r, struct err *err)
+{
+	char name[WAL_FILE_NAME];
+
+	wal_file_name(r->file, name);
+	err_in(err, "%s, byte %llu", name, (unsigned long long)r->offset);
+	forget_piece(r);
+	if (later_file(r))
+		enter_file(r, *later_file(r), false);
+	return -1;
+}
+
+static bool data_follows(const struct reader *r, size_t frame_size)
+{
+	for (size_t i = r->used + frame_size; i < r->piece.len; i++)
+		if (r->piece.data[i])
+			return true;
+	return false;
+}
+
+/*
+ * 1: a record was taken.  0: there is none, for now.  A read may overtake etcd's write, so what looks
+ * damaged is read a second time.  A file is left only if the next was there before the last read.
+ */
+static int read_record(struct reader *r, struct err *err)
+{
+	for (bool again = false;;) {
+		struct wal_record record;
+		uint32_t crc = r->crc;
+		const enum wal_frame frame = wal_record_read(buf_str(&r->piece) + r->used,
+							     r->piece.len - r->used, &crc, &record);
+		if (frame == WAL_WHOLE) {
+			const uint32_t before = r->crc;
+			r->crc = crc;
+			if (take_record(r, &record, err)) {
+				r->crc = before;
+				return err->code == ERR_CORRUPT ? damaged(r, err) : -1;
+			}
+			r->offset += record.size;
+			r->used += record.size;
+			return 1;
+		}
+		if (frame != WAL_SHORT || r->at_file_end) {
+			const bool clean = frame == WAL_END || r->used == r->piece.len;
+			if (data_follows(r, record.size) || (r->closed && !clean)) {
+				if (again) {
+					err_set(err, ERR_CORRUPT, "a record is damaged");
+					return damaged(r, err);
+				}
+				again = true;
+			} else if (r->closed && later_file(r)) {
+				enter_file(r, *later_file(r), true);
+			} else {
+				forget_piece(r);
+				r->piece_size = PIECE_MIN;
+				if (wal_folder_list(&r->folder, err))
+					return -1;
+				if (!later_file(r))
+					return 0;
+			}
+		}
+		if (fetch(r, record.size, err) && after_failed_read(r, err))
+			return -1;
+	}
+}
+
+static struct wal_entry entry_of(const struct queue *q, const struct waiting *w)
+{
+	return (struct wal_entry){ .index = w->index,
+				   .term = w->term,
+				   .type = w->type,
+				   .data = (const uint8_t *)buf_str(&q->bytes) + w->at,
+				   .len = w->len };
+}
+
+static int reader_next(struct wal_source *source, struct wal_entry *out, struct err *err)
+{
+	struct reader *r = (struct reader *)source;
+	struct queue *q = &r->queue;
+	int got = 1;
+
+	if (!r->placed) {
+		if (wal_folder_list(&r->folder, err))
+			return -1;
+		q->head = q->sure = q->count = q->bytes.len = q->committed = 0;
+		enter_file(r, file_for(r, r->wanted), false);
+		r->placed = true;
+	}
+	for (; got == 1; got = read_record(r, err)) {
+		while (q->head < q->sure)
+			if (q->list[q->head++].index >= r->wanted) {
+				*out = entry_of(q, &q->list[q->head - 1]);
+				r->wanted = out->index + 1;
+				return 1;
+			}
+		drop_given(q);
+	}
+	return got;
+}
+
+static void reader_seek(struct wal_source *source, uint64_t index)
+{
+	struct reader *r = (struct reader *)source;
+
+	if (index < r->wanted || !r->folder.count || file_for(r, index).seq != r->file.seq)
+		r->placed = false;
+	r->wanted = index;
+}
+
+static void reader_free(struct wal_source *source)
+{
+	struct reader *r = (struct reader *)source;
+
+	buf_release(&r->piece);
+	buf_release(&r->queue.bytes);
+	free(r->queue.list);
+	free(r->folder.files);
+	free(r->folder.path);
+	free(r);
+}
+
+/* From the newest file whose start is whole. */
+static int read_ids(struct reader *r, struct err *err)
+{
+	for (size_t i = r->folder.count; i--;) {
+		scoped(buf) struct buf head = BUF_SECRET(4096);
+		if (wal_folder_read(&r->folder, r->folder.files[i], 0, head.max, &head, err))
+			return -1;
+		if (!wal_read_ids(buf_str(&head), head.len, &r->public.member_id,
+				  &r->public.cluster_id, err))
+			return 0;
+	}
+	return err_in(err, "%s", r->folder.path);
+}
+
+struct wal_reader *wal_reader_open(struct node *node, const char *folder, struct err *err)
+{
+	const size_t name_size = (node ? strlen(node->name) : 0) + strlen(folder) + 2;
+	struct reader *r = mem_zalloc(sizeof(*r) + name_size);
+	char *name = (char *)(r + 1);
+
+	snprintf(name, name_size, "%s%s%s", node ? node->name : "", node ? ":" : "", folder);
+	r->public.source = (struct wal_source){ name, reader_seek, reader_next, reader_free };
+	r->folder = (struct wal_folder){ .node = node, .path = mem_strdup(folder) };
+	r->queue.bytes = (struct buf)BUF_SECRET(WAITING_MAX);
+	r->piece = (struct buf)BUF_SECRET(2 * WAL_RECORD_MAX);
+	r->piece_size = PIECE_MIN;
+	if (!wal_folder_list(&r->folder, err) && !read_ids(r, err))
+		return &r->public;
+	reader_free(&r->public.source);
+	return NULL;
+}
+
+bool wal_reader_unsure(const struct wal_reader *reader, uint64_t index, struct wal_entry *out)
+{
+	const struct queue *q = &((const struct reader *)reader)->queue;
+	const struct waiting *w = find_unsure(q, index);
+
+	if (w)
+		*out = entry_of(q, w);
+	return w;
+}
+
+uint64_t wal_reader_last_unsure(const struct wal_reader *reader)
+{
+	const struct queue *q = &((const struct reader *)reader)->queue;
+
+	return q->sure < q->count ? q->list[q->count - 1].index : 0;
+}
+
+bool wal_reader_commit(struct wal_reader *reader, uint64_t index, uint64_t term)
+{
+	struct queue *q = &((struct reader *)reader)->queue;
+	const struct waiting *w = find_unsure(q, index);
+
+	if (!w || w->term != term)
+		return false;
+	commit(q, index);
+	return true;
+}

@@ -1,0 +1,45 @@
+/*
+ * reader: reads one member's log files, and gives only entries that are sure to be committed.  The
+ * files may be in use: after next() has returned 0, a later call goes on with what etcd has written
+ * since.  It takes no lock and changes nothing.
+ *
+ * Memory: a piece of a file (4 MiB from a node, 256 KiB here), and the entries that are not yet
+ * known to be committed.
+ */
+#pragma once
+
+#include "node/node.h"
+#include "wal/entry.h"
+
+struct wal_reader {
+	/*
+	 * Its next() fails with CORRUPT at a damaged record, and the call after that goes on in the next
+	 * file.  A half-written record at the end of the newest file is only the end.  It fails with
+	 * UNSAFE when the folder holds another log by now (a restore, a new member): open a new reader.
+	 */
+	struct wal_source source;
+	uint64_t member_id, cluster_id;
+};
+
+/*
+ * Opens the folder with the *.wal files, on a node that must outlive the reader; with `node` NULL on
+ * this machine, without any command.  It is at the oldest entry.  Free it with source.free().
+ * NULL: FILE or the node's error; CAUSE_MISSING if it has no log; CORRUPT.
+ */
+struct wal_reader *wal_reader_open(struct node *node, const char *folder, struct err *err);
+
+/*
+ * After next() has returned 0: the entry of that index among the last ones, which this member has
+ * stored but not marked as committed.  It may never have happened.  The mark lags: in a quiet cluster
+ * the last acknowledged write is here.  False: there is none.  Valid until the next next().
+ */
+bool wal_reader_unsure(const struct wal_reader *reader, uint64_t index, struct wal_entry *out);
+
+/* The index of the last such entry; 0: there is none. */
+uint64_t wal_reader_last_unsure(const struct wal_reader *reader);
+
+/*
+ * Says that the entry (index, term) is known to be committed, for example from the member's status.
+ * If it is among the unsure ones, next() gives it and those before it: true.
+ */
+bool wal_reader_commit(struct wal_reader *reader, uint64_t index, uint64_t term);

@@ -78,3 +78,13 @@ copies_by() { saves_by "$1" --member cp-1 --database "$NODE/etcd-data/member/sna
 	copies_by gzip
 	assert_line --regexp 'zstd: .*SHA-256'
 }
+
+@test "an upload begins again, too, and leaves nothing of its first try" {
+	stub zstd 'head -c 20000000 | /usr/bin/zstd -c'
+	node_door 10000000 cut $RATE
+	run -0 on_node save --to "sftp://root@127.0.0.1:$SSH_PORT$WORK/store" --plaintext \
+		--compress none --ssh-port "$DOOR" -v 1
+	assert_line --partial 'came packed by gzip'
+	assert_equal "$(find "$WORK/store" -type f | wc -l)" 2
+	plugin verify latest --from "$WORK/store"
+}

@@ -52,6 +52,11 @@ struct options {
 	bool install, uninstall;               /* completion */
 	const char *namespace_;                /* extract, schedule */
 
+	struct {
+		const char *since, *until, *snapshot;
+		bool deleted, all;
+	} history;
+
 	/* schedule */
 	uint64_t every_ms;
 	const char *at, *cron, *time_zone, *image, *name, *secret, *drill_cron, *drill_secret;

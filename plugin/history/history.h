@@ -1,0 +1,34 @@
+/*
+ * history: what has changed in a cluster lately, from its log.  With a snapshot to start from the
+ * revisions are exact.  Without one they are estimated (wal_applier_estimating()).
+ */
+#pragma once
+
+#include "plugin/cluster/discover.h"
+#include "plugin/log/changes.h"
+#include "plugin/snapshot/open_snapshot.h"
+#include "wal/joined.h"
+
+struct history {
+	struct arena *arena;
+	struct changes *changes;
+	uint64_t entries;        /* of the log that were read */
+	uint64_t from_ms, to_ms; /* the span that was seen; 0: the log has no clock */
+	const char *base;        /* the snapshot that it started from; NULL: none */
+	const char *gaps;        /* what is missing within the span; NULL: nothing */
+	const char *doubt;       /* see wal_applier_doubt() */
+	uint64_t skew_ms;        /* the most by which the nodes' clocks differed; 0: they agreed */
+	struct wal_end end;
+};
+
+/*
+ * Reads the log of d's nodes (NULL: none) and of the store in `settings`, if that names one.  It
+ * starts from the snapshot `name`; if that is NULL, from the best one in the store, if any.  With
+ * filter->deleted this is "what was deleted lately, and at which revision did that begin".
+ * Always release *out.  -1: there is no log at all (CAUSE_MISSING), `name` is of no use, CANCELLED.
+ */
+int history_read(struct discovery *d, const struct snapshot_settings *settings, const char *name,
+		 const struct change_filter *filter, struct history *out, struct err *err);
+
+void history_release(struct history *history);
+#define history_scoped history_release

@@ -87,6 +87,18 @@ static inline struct host cluster_host(const struct cluster *cluster, size_t ind
 	return (struct host){ member->node, member->address, member };
 }
 
+/* Whether etcd is not the static pods on the control planes, so that kubeadm does not manage it. */
+static inline bool cluster_is_external(const struct cluster *cluster)
+{
+	return cluster->other_count || cluster->members[0].unit;
+}
+
+/* Whether a member serves clients on that port, as far as its URLs tell. */
+static inline bool member_serves_on(const struct member *member, unsigned port)
+{
+	return url_port(member->client_url) == port || url_port(member->listen_client) == port;
+}
+
 /*
  * Validates the members.  -1 (CONFIG): there are none, or a name or peer URL is missing, invalid or
  * used twice.

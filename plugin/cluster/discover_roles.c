@@ -354,7 +354,7 @@ static bool may_serve_on(const struct cluster *cluster, unsigned port)
 
 	for (const struct member *m = cluster->members; m < cluster->members + cluster->count;
 	     m++) {
-		if (url_port(m->client_url) == port || url_port(m->listen_client) == port)
+		if (member_serves_on(m, port))
 			return true;
 		known |= m->client_url || m->listen_client;
 	}

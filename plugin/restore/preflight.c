@@ -228,9 +228,8 @@ static void check_origin(const struct plan_settings *settings, const struct plan
 		skip_cluster_check(p, "snapshot", "the etcd CA of no node was read");
 	} else {
 		/* clusters whose etcd is external may share its CA */
-		const char *ca = now->other_count || now->members[0].unit
-					 ? pki_fingerprints_cluster_ca(discovery)
-					 : NULL;
+		const char *ca =
+			cluster_is_external(now) ? pki_fingerprints_cluster_ca(discovery) : NULL;
 		if (!plan_check_recipe(settings, recipe, now, &err) && ca &&
 		    plan->after.carried.cluster_ca[0])
 			plan_check_objects(settings, &plan->after.carried, now, ca, NULL, &err);

@@ -39,7 +39,7 @@ const char *rejoin_steps(const struct left_out *left_out, const struct play_ctx 
 	}
 	if (!first || ctx->is_clean_up || ctx->drill)
 		return NULL;
-	if (ctx->cluster->other_count || ctx->cluster->members[0].unit)
+	if (cluster_is_external(ctx->cluster))
 		return arena_printf(
 			arena,
 			"Add %s%s%s again with the tool that has installed the cluster.  "

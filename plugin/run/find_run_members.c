@@ -176,7 +176,7 @@ static int check_still_members(const struct play_ctx *ctx, const struct discover
 		"the other nodes have formed a new cluster without %s: run %s cannot be "
 		"finished there",
 		names, earlier->run);
-	if (ctx->cluster->other_count || ctx->cluster->members[0].unit)
+	if (cluster_is_external(ctx->cluster))
 		return err_hint(err, "reset that host, and add it again, with the tool that has "
 				     "installed the cluster: its old data must not serve");
 	return err_hint(err, "there, as root: %s; then kubeadm join, as in docs/replace-node.md",

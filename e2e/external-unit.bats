@@ -50,6 +50,15 @@ assert_as_installed() {
 	assert_nothing_left
 }
 
+@test "a data dir that was edited since etcd's start is refused before anything is touched" {
+	change_file "$SECOND_NODE" /etc/etcd.env 'mkdir /var/lib/other
+		echo ETCD_DATA_DIR=/var/lib/other >>/etc/etcd.env'
+	defer on "$SECOND_NODE" 'rmdir /var/lib/other'
+	run -1 plugin restore "$SHARED/prod.db" --yes --nodes "$NODES"
+	assert_output --regexp "$SECOND_NODE: .*/var/lib/etcd.*/var/lib/other"
+	assert_nothing_left
+}
+
 # bats test_tags=long
 @test "a unit that a killed run has stopped does not start, and the undo starts it" {
 	put_configmap unit later

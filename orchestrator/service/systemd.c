@@ -63,7 +63,7 @@ static int check_unit(const struct service *s, uint64_t deadline, struct err *er
 	if (unit.unfit.code)
 		return *err = unit.unfit, -1;
 	if (!unit.needs_reload || ours)
-		return 0;
+		return unit_check_unchanged(s->node, &unit, deadline, err);
 	err_set(err, ERR_UNSAFE, "the files of %s have changed, and systemd has not read them yet",
 		unit.name);
 	return err_hint(err, "on that host: systemctl daemon-reload");

@@ -199,8 +199,8 @@ static int read_command(const struct reading *r, struct err *err)
 	return 0;
 }
 
-/* For a unit that does not tell its settings.  Only a restore needs those of the next start. */
-static int read_process(const struct reading *r, struct err *err)
+/* Sets *out to the settings of the unit's main process, if that is etcd. */
+static int read_process(const struct reading *r, struct settings *out, struct err *err)
 {
 	static const char *const files[] = { "cmdline", "environ" };
 	struct settings s =
@@ -209,8 +209,7 @@ static int read_process(const struct reading *r, struct err *err)
 
 	for (size_t i = 0; i < 2; i++) {
 		scoped(buf) struct buf text = BUF_SECRET(TEXT_MAX);
-		scoped(mem) char *path =
-			mem_printf("/proc/%s/%s", property(r, "MainPID"), files[i]);
+		scoped(mem) char *path = mem_printf("/proc/%s/%s", r->unit->pid, files[i]);
 		int ended;
 		if (node_try(r->node, argv("cat", "--", path), r->deadline, &text, &ended, err))
 			return -1;
@@ -220,7 +219,7 @@ static int read_process(const struct reading *r, struct err *err)
 		for (size_t at = 0; at < text.len; at += strlen(text.data + at) + 1)
 			tree_add(lists[i], tree_new_string(r->arena, text.data + at));
 	}
-	r->unit->settings = s;
+	*out = s;
 	return 0;
 }
 
@@ -279,7 +278,7 @@ int unit_read(struct node *node, const char *name, struct arena *arena, uint64_t
 	*out = (struct unit){
 		.name = property(&r, "Id"),
 		.user = text_same(user, "root") ? NULL : user,
-		.runs = pid && !text_same(pid, "0"),
+		.pid = text_same(pid, "0") ? NULL : pid,
 		.needs_reload = text_same(property(&r, "NeedDaemonReload"), "yes"),
 		.files = tree_list(arena),
 		.settings = settings_new(arena, file ? file : name,
@@ -299,10 +298,67 @@ int unit_read(struct node *node, const char *name, struct arena *arena, uint64_t
 	if (out->missing_file && !settings_get(&out->settings, "config-file") &&
 	    !settings_get(&out->settings, "initial-advertise-peer-urls"))
 		set_no_environment(out, out->missing_file);
-	if (out->unfit.code && out->runs && read_process(&r, err))
+	/* It does not tell its settings.  Only a restore needs those of the next start. */
+	if (out->unfit.code && out->pid && read_process(&r, &out->settings, err))
 		return -1;
 	judge_properties(&r);
 	return read_config_file(&r, err);
+}
+
+static int err_changed(const struct unit *unit, const char *flag, const char *now, const char *next,
+		       struct err *err)
+{
+	err_set(err, ERR_UNSAFE, "%s runs with %s %s, but its next start would have %s", unit->name,
+		flag, now ? now : "unset", next ? next : "none");
+	return err_hint(err, "undo that change in %s; or, if it is meant: systemctl restart %s",
+			unit->settings.source, unit->name);
+}
+
+/* What a process has read from its --config-file shows only in the database that it has open. */
+static int check_open_database(const struct reading *r, struct err *err)
+{
+	static const char below[] = "/member/snap/db";
+	const char *next = settings_try_path(&r->unit->settings, "data-dir");
+	scoped(buf) struct buf open = BUF_INIT(TEXT_MAX);
+	int status;
+
+	if (node_try(r->node,
+		     argv("find", arena_printf(r->arena, "/proc/%s/fd", r->unit->pid), "-lname",
+			  arena_printf(r->arena, "*%s", below), "-printf", "%l", "-quit"),
+		     r->deadline, &open, &status, err))
+		return -1;
+	if (!next || !text_ends(buf_str(&open), below))
+		return 0;
+	const char *now = arena_strndup(r->arena, open.data, open.len - strlen(below));
+	if (node_try(r->node, argv("test", now, "-ef", next), r->deadline, NULL, &status, err))
+		return -1;
+	return status ? err_changed(r->unit, "data-dir", now, next, err) : 0;
+}
+
+int unit_check_unchanged(struct node *node, struct unit *unit, uint64_t deadline, struct err *err)
+{
+	static const char *const flags[] = { "config-file", "data-dir", "wal-dir", "name",
+					     "initial-advertise-peer-urls" };
+	const struct reading r = { node, unit->settings.arena, deadline, "", unit };
+	struct settings next = unit->settings;
+
+	next.config = NULL; /* as the process shows only flags and variables */
+	struct settings now = next;
+	if (!unit->pid)
+		return 0;
+	if (read_process(&r, &now, err))
+		return -1;
+	/* with a file, etcd ignores all others */
+	for (size_t i = 0; i < (unit->settings.config ? 1 : sizeof(flags) / sizeof(flags[0]));
+	     i++) {
+		const bool is_path = text_ends(flags[i], "-dir") || text_ends(flags[i], "-file");
+		const char *(*get)(const struct settings *, const char *) =
+			is_path ? settings_try_path : settings_get;
+		if (!text_same(get(&now, flags[i]), get(&next, flags[i])))
+			return err_changed(unit, flags[i], get(&now, flags[i]),
+					   get(&next, flags[i]), err);
+	}
+	return unit->settings.config ? check_open_database(&r, err) : 0;
 }
 
 /* -1: CONFIG, with why the unit does not tell its settings, if that is known. */
@@ -323,15 +379,10 @@ static int read_member(struct node *node, const char *name, struct arena *arena,
 	return -1;
 }
 
-static bool serves_on(const struct member *m, unsigned port)
-{
-	return !port || url_port(m->client_url) == port || url_port(m->listen_client) == port;
-}
-
 /* A job that defragments or saves may have the same environment as the member. */
 static int rank_of(const struct unit *unit, const char *usual)
 {
-	return 1 + 4 * !unit->unfit.code + 2 * unit->runs + text_same(unit->name, usual);
+	return 1 + 4 * !unit->unfit.code + 2 * (unit->pid != NULL) + text_same(unit->name, usual);
 }
 
 int unit_find_member(struct node *node, unsigned port, const char *known, struct arena *arena,
@@ -356,7 +407,7 @@ int unit_find_member(struct node *node, unsigned port, const char *known, struct
 				return *err = why, -1;
 			log_at(1, "%s: %s", node->name, why.text);
 			unread = text_same(name, usual) ? why : unread;
-		} else if (serves_on(&m, port)) {
+		} else if (!port || member_serves_on(&m, port)) {
 			const int rank = rank_of(&unit, usual);
 			const bool other = best_rank && !text_same(m.data_dir, best.data_dir);
 			rival = !other ? rival : rank > best_rank ? best.unit : m.unit;

@@ -11,7 +11,7 @@ struct unit {
 	const char *name;    /* "etcd.service", also if it was asked for by an alias */
 	const char *program; /* of ExecStart */
 	const char *user;    /* NULL: root */
-	bool runs;           /* it has a main process */
+	const char *pid;     /* of its main process; NULL: it has none */
 	bool needs_reload;   /* its files have changed since systemd read them */
 	/*
 	 * Those of its next start: from ExecStart, Environment, EnvironmentFile and --config-file.  If
@@ -26,6 +26,12 @@ struct unit {
 /* Strings are in the arena.  -1: CONFIG (no such unit; an unreadable --config-file), as node_run. */
 int unit_read(struct node *node, const char *name, struct arena *arena, uint64_t deadline,
 	      struct unit *out, struct err *err);
+
+/*
+ * -1 (UNSAFE): its next start would be another member than its process, or have other data.  With a
+ * --config-file only the data dir can be compared.  -1 also as node_run.
+ */
+int unit_check_unchanged(struct node *node, struct unit *unit, uint64_t deadline, struct err *err);
 
 /*
  * Looks for the unit of the cluster's member among those of the host, and fills in *member.  port:

@@ -198,6 +198,28 @@ static void test_script(void)
 	CHECK(err.hint[0]);
 }
 
+static bool is_unchanged(const char *const pairs[])
+{
+	struct unit unit = { .name = NULL };
+
+	CHECK(!find(0, pairs));
+	CHECK_INT(unit_read(&node, "etcd.service", arena, deadline_in(60000), &unit, &err), 0);
+	return !unit_check_unchanged(&node, &unit, deadline_in(60000), &err);
+}
+
+#define RUNS_WITH(file, environment)                                                        \
+	argv("etcd.service", ETCD(NAMED) FILE_OF("/env", "no") "MainPID=7\n", "/env", file, \
+	     "/proc/7/cmdline", "/bin/etcd|--name=a|" PEERS "|", "/proc/7/environ", environment)
+
+static void test_settings_edited_since_the_start(void)
+{
+	CHECK(is_unchanged(
+		RUNS_WITH("ETCD_DATA_DIR=/a/\nETCD_LOG_LEVEL=warn", "ETCD_DATA_DIR=/a|")));
+	CHECK(!is_unchanged(RUNS_WITH("ETCD_DATA_DIR=/new", "ETCD_DATA_DIR=/old|")));
+	CHECK_ERR(err, ERR_UNSAFE, "/old.../new");
+	CHECK(!is_unchanged(RUNS_WITH("ETCD_DATA_DIR=/a", "ETCD_DATA_DIR=/a|ETCD_WAL_DIR=/w|")));
+}
+
 static void test_unreadable_environment_file(void)
 {
 	const char *const *optional =
@@ -250,5 +272,5 @@ static void test_no_error_quotes_the_environment(void)
 TESTS(TEST(test_syntax_of_an_environment_file), TEST(test_later_variables_override_earlier_ones),
       TEST(test_variables_in_flags), TEST(test_config_file_replaces_flags),
       TEST(test_optional_file_is_gone), TEST(test_relative_and_empty_paths), TEST(test_script),
-      TEST(test_unreadable_environment_file), TEST(test_two_units),
-      TEST(test_no_error_quotes_the_environment))
+      TEST(test_unreadable_environment_file), TEST(test_settings_edited_since_the_start),
+      TEST(test_two_units), TEST(test_no_error_quotes_the_environment))

@@ -400,11 +400,15 @@ int plan_for_browse(const struct plan_settings *settings, const char *node, stru
 int plan_from_api(const struct discover_settings *settings, struct plan *plan,
 		  struct discovery *discovery, struct err *err)
 {
-	if (discover_api(settings, discovery, err))
-		return discovery->api_answered
-			       ? err_hint(err,
-					  "only the hosts know such an etcd: use --dry-run=server")
-			       : -1;
+	if (discover_api(settings, discovery, err)) {
+		if (discovery->api_answered)
+			err_hint(err, "only the hosts know such an etcd: use --dry-run=server");
+		else if (!err->hint[0])
+			err_hint(err,
+				 "--dry-run=client asks only the API: give it a --kubeconfig that "
+				 "works, or use --dry-run=server, which needs only SSH");
+		return -1;
+	}
 	plan->ctx.cluster = &discovery->cluster;
 	plan->ctx.snapshot_revision = plan->snapshot.file.facts.revision;
 	plan->ctx.snapshot_sha256 = plan->snapshot.file.sha256;

@@ -25,6 +25,21 @@ assert_left() {
 		"$(echo d{1,4}.{db.zst.age,json} d5.{db.zst.age,drill.json,json,pki.tar.zst.age})"
 }
 
+@test "a snapshot stays for as long as its keys count for one that is kept" {
+	edit_recipes '.cluster.fingerprints = {clusterCA: ("1" * 64), encryptionConfig: "none"}' d{1..5}
+	add_pki d1
+	add_pki d2
+	run -0 prune --keep-last 2
+	assert_left d2 d4 d5
+	# a CronJob does not see the encryption configuration: it is as it was last seen
+	edit_recipes 'del(.cluster.fingerprints.encryptionConfig)' d5
+	run -0 prune --keep-last 2
+	assert_left d2 d4 d5
+	edit_recipes '.cluster.fingerprints.encryptionConfig = "2" * 64' d4
+	run -0 prune --keep-last 2
+	assert_left d4 d5
+}
+
 @test "without a rule nothing is removed" {
 	run -2 prune
 	assert_left d1 d2 d3 d4 d5

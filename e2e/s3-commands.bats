@@ -24,7 +24,7 @@ setup_file() {
 	AWS_ENDPOINT_URL_S3=$(CEPH_GB=1 e2e/servers/ceph "$SHARED/ceph" 3>&-)
 	s3 '' -X PUT
 	node_start
-	in_node install -D <(echo planted-key) /etc/kubernetes/pki/sa.key
+	node_with_keys
 	etcd_fill 26 # more than one part of an upload (16 MiB), and what a thin line sends twice
 	RECIPIENT=$(plugin keygen "$SHARED/key")
 	save $FIRST --with-pki --compress none --s3-sse AES256
@@ -47,7 +47,7 @@ setup_file() {
 @test "a drill's report is stored beside its snapshot, and prune removes all of an older one" {
 	local old new
 	node_start # a small one
-	in_node install -D <(echo key) /etc/kubernetes/pki/sa.key
+	node_with_keys
 	old=$(save "$STORE" --with-pki)
 	sleep 1 # snapshots are named by the second
 	new=$(save "$STORE" --compress gzip --s3-sse aws:kms --s3-kms-key-id testkey-1)
@@ -58,7 +58,7 @@ setup_file() {
 	plugin prune --from "$STORE" --keep-last 1
 	run -0 objects "$STORE"
 	refute_output --partial "$old"
-	assert_count 3 "$new"
+	assert_count 4 "$new"
 }
 
 @test "Ctrl-C in the middle of an upload leaves no object and no part" {

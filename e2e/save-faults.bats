@@ -11,7 +11,7 @@ setup_file() {
 	export AWS_SECRET_ACCESS_KEY=secret-$SRANDOM$SRANDOM AWS_SESSION_TOKEN=token-$SRANDOM$SRANDOM
 	export CANARY=value-$SRANDOM$SRANDOM
 	node_start
-	in_node install -D <(echo key) /etc/kubernetes/pki/sa.key
+	node_with_keys
 	etcd_fill 4
 	etcdctl put /registry/secrets/default/canary "$CANARY"
 	RECIPIENT=$(plugin keygen "$SHARED/key")
@@ -100,12 +100,13 @@ assert_nothing_stored() {
 	run -1 sh -c '"$0" save - --nodes cp-1=127.0.0.1 >&-' "$PLUGIN"
 }
 
-@test "save --prune discards what the store has changed: the snapshot, or the keys" {
+@test "save --prune discards what the store has changed: the snapshot, or only the keys" {
 	run -6 on_node save --to s3://rot/prod --plaintext --compress none --prune --keep-last 1
 	assert_equal "$(plugin list --from s3://rot/prod -o name)" ''
 	run -6 save s3://rotpki/prod --with-pki --prune --keep-last 1
 	assert_line --regexp '^error: .*stored copy.*control plane'
-	assert_equal "$(plugin list --from s3://rotpki/prod -o name)" ''
+	run -0 --separate-stderr plugin list --from s3://rotpki/prod --check -o name
+	assert_count 1 .
 }
 
 @test "a snapshot that cannot be read back is kept, and nothing is pruned" {

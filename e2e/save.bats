@@ -10,7 +10,7 @@ setup_file() {
 	export RECIPIENT RECIPE
 	RECIPIENT=$(age-keygen -y "$SHARED/key")
 	mkdir "$SHARED/store"
-	plugin save --to "$SHARED/store" --with-pki --encrypt-to "$RECIPIENT"
+	plugin save --to "$SHARED/store" --encrypt-to "$RECIPIENT"
 	RECIPE=$(ls "$SHARED"/store/*.json)
 }
 
@@ -54,9 +54,10 @@ unsealed() { age -d -i "$SHARED/key" "$SHARED/store/$(recipe "$1.name")" | zstd 
 	assert_count 3 ' ok '
 }
 
-@test "--with-pki keeps each node's own files, and kubeadm's configuration" {
+@test "an encrypted save keeps each node's own files, and kubeadm's configuration" {
 	local node hashes='sha256sum etc/kubernetes/{admin.conf,manifests/etcd.yaml} \
-		var/lib/kubelet/config.yaml $(find etc/kubernetes/pki -type f | LC_ALL=C sort)'
+		var/lib/kubelet/{config.yaml,kubeadm-flags.env} \
+		$(find etc/kubernetes/pki -type f | LC_ALL=C sort)'
 	unsealed .controlPlane | tar -xf - -C "$WORK"
 	for node in $(node_names); do
 		assert_equal "$(env -C "$WORK/$node" bash -c "$hashes")" "$(on "$node" "cd /; $hashes")"
@@ -71,15 +72,6 @@ unsealed() { age -d -i "$SHARED/key" "$SHARED/store/$(recipe "$1.name")" | zstd 
 	rm "$WORK/store/$(recipe .controlPlane.name)"
 	run ! plugin list --from "$WORK/store" --check
 	assert_output --partial 'pki.tar.zst.age is missing'
-}
-
-@test "when a node's files cannot be read, nothing is saved and the node is named" {
-	local link=/etc/kubernetes/away.conf
-	change_on "$FIRST_NODE" "ln -s /nowhere $link" "rm $link"
-	mkdir "$WORK/store"
-	run -1 plugin save --to "$WORK/store" --with-pki --encrypt-to "$RECIPIENT"
-	assert_line --regexp "^error: .*$FIRST_NODE: .*away.conf"
-	assert_equal "$(ls -A "$WORK/store")" ''
 }
 
 @test "--all-members takes one whole snapshot of each member, as one set" {

@@ -9,7 +9,7 @@ CHUNK=$((65536 + 16)) # of age
 setup_file() {
 	export NAME RECIPIENT
 	node_start
-	in_node install -D <(echo key) /etc/kubernetes/pki/sa.key
+	node_with_keys
 	head -c 300000 /dev/urandom | etcdctl put /registry/pods/ns/p
 	RECIPIENT=$(plugin keygen "$SHARED/key")
 	NAME=$(on_node save --to "$STORE" --encrypt-to "$RECIPIENT" --with-pki -o name)
@@ -61,6 +61,11 @@ assert_damaged() {
 	assert_output --partial 'none of 1 identities'
 	run -1 plugin verify "$NAME" --from "$STORE"
 	assert_line --regexp '^hint: .*--identity'
+}
+
+@test "a dry run of the client without a kubeconfig names the dry run that needs none" {
+	KUBECONFIG=/dev/null run -1 plugin restore "$OBJECT" --identity "$SHARED/key" --dry-run=client
+	assert_line --regexp '^hint: .*--dry-run=server'
 }
 
 @test "a flipped bit in the control plane's files is found, and blamed on them alone" {

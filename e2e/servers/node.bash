@@ -143,6 +143,14 @@ node_restorable() {
 		"--etcd-servers=https://127.0.0.1:$ETCD_PORT" "$@"
 }
 
+# node_with_keys: after node_start; what else the control plane's files must have.
+node_with_keys() {
+	echo planted-key | tee "$NODE"/pki/sa.{key,pub} >/dev/null
+	node_manifest kube-apiserver v1.37.2 "--etcd-servers=https://127.0.0.1:$ETCD_PORT" \
+		"--client-ca-file=$NODE/pki/ca.crt" "--service-account-key-file=$NODE/pki/sa.pub" \
+		"--service-account-signing-key-file=$NODE/pki/sa.key"
+}
+
 # node_door BYTES cut|hang [RATE]: sets $DOOR, a port that leads to the node's sshd until so many
 # bytes have passed.  $WORK/door.log then says "reached".  RATE: bytes a second.
 node_door() {

@@ -126,3 +126,37 @@ int signature_check(const char *chain, const struct buf *data, const struct buf 
 	*out = (struct signer){ arena_strdup(arena, name), arena_strdup(arena, fingerprint) };
 	return 0;
 }
+
+static bool key_signs_for(EVP_PKEY *key, const X509 *cert, EVP_MD_CTX *md)
+{
+	static const uint8_t data[] = "any text";
+	EVP_PKEY *public = X509_get0_pubkey(cert);
+	uint8_t signature[SIGNATURE_MAX];
+	size_t len = sizeof(signature);
+
+	return public && EVP_PKEY_eq(public, key) == 1 && EVP_MD_CTX_reset(md) &&
+	       EVP_DigestSignInit(md, NULL, digest_for(key), NULL, key) == 1 &&
+	       EVP_DigestSign(md, signature, &len, data, sizeof(data)) == 1 &&
+	       EVP_MD_CTX_reset(md) &&
+	       EVP_DigestVerifyInit(md, NULL, digest_for(public), NULL, public) == 1 &&
+	       EVP_DigestVerify(md, signature, len, data, sizeof(data)) == 1;
+}
+
+int signature_key_owner(const char *bundle, const char *key, char out[SHA256_TEXT])
+{
+	scoped(held) struct held held = { .certs = read_certificates(bundle),
+					  .md = EVP_MD_CTX_new(),
+					  .bio = BIO_new_mem_buf(key, -1) };
+	uint8_t sum[SHA256_SIZE];
+
+	held.key = held.bio ? PEM_read_bio_PrivateKey(held.bio, NULL, NULL, no_password) : NULL;
+	for (int i = 0; held.key && held.md && i < sk_X509_num(held.certs); i++) {
+		const X509 *cert = sk_X509_value(held.certs, i);
+		if (!key_signs_for(held.key, cert, held.md) ||
+		    !X509_digest(cert, EVP_sha256(), sum, NULL))
+			continue;
+		digest_hex(sum, sizeof(sum), out);
+		return 0;
+	}
+	return -1;
+}

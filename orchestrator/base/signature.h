@@ -34,3 +34,9 @@ int signature_make(const struct certificate *by, const struct buf *data, struct 
  */
 int signature_check(const char *chain, const struct buf *data, const struct buf *signature,
 		    struct arena *arena, struct signer *out);
+
+/*
+ * Finds the certificate of a bundle to which a private key belongs, both in PEM, and writes its
+ * fingerprint.  The key must sign: its public half alone is no secret.  -1: it belongs to none.
+ */
+int signature_key_owner(const char *bundle, const char *key, char out[SHA256_TEXT]);

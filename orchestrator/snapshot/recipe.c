@@ -50,6 +50,11 @@ static const struct field stored_fields[] = {
 	{ 0 },
 };
 
+static const struct field files_fields[] = {
+	{ "lackingKeys", TEXT, OPTIONAL, offsetof(struct recipe, lacking_keys) },
+	{ 0 },
+};
+
 static const struct field previous_fields[] = {
 	{ "name", TEXT, REQUIRED, offsetof(struct recipe, previous) },
 	{ "sha256", HEX_64, REQUIRED, offsetof(struct recipe, previous_sha256) },
@@ -209,9 +214,11 @@ int recipe_write_signed(const struct recipe *r, const struct certificate *by, st
 	tree_set(arena, top, "snapshot", snapshot);
 	if (r->stored.name)
 		tree_set(arena, top, "stored", write_map(arena, stored_fields, &r->stored));
-	if (r->control_plane_files.name)
-		tree_set(arena, top, "controlPlane",
-			 write_map(arena, stored_fields, &r->control_plane_files));
+	if (r->control_plane_files.name) {
+		struct tree *files = write_map(arena, stored_fields, &r->control_plane_files);
+		write_fields(arena, files_fields, r, files);
+		tree_set(arena, top, "controlPlane", files);
+	}
 	if (r->previous)
 		tree_set(arena, top, "previous", write_map(arena, previous_fields, r));
 	tree_set(arena, top, "cluster", cluster);
@@ -411,6 +418,7 @@ static int read_stored(struct arena *arena, const struct tree *top, struct recip
 
 	return (stored && read_fields(arena, stored_fields, stored, &r->stored, err)) ||
 	       (files && read_fields(arena, stored_fields, files, &r->control_plane_files, err)) ||
+	       read_fields(arena, files_fields, files, r, err) ||
 	       (previous && read_fields(arena, previous_fields, previous, r, err)) ||
 	       check_name("stored", r->stored.name, err) ||
 	       check_name("controlPlane", r->control_plane_files.name, err) ||

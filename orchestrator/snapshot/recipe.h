@@ -71,6 +71,7 @@ struct recipe {
 	uint64_t took_ms;            /* duration of the save; 0: unknown */
 	const char *fingerprints[RECIPE_FINGERPRINTS]; /* SHA-256 in hex; NULL: not known */
 	struct recipe_stored control_plane_files;      /* name is NULL if they were not saved */
+	const char *lacking_keys; /* of CAs, which are not among these files; NULL: none */
 	/* These two are set by recipe_read, and ignored by recipe_write. */
 	struct signer signer; /* all NULL: it is not signed, or the signature is wrong */
 	bool wrong_signature; /* it was changed after it was signed: believe nothing of it */

@@ -6,18 +6,19 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { PATH_ROOM = 260, END_BLOCKS = 2 };
+enum { PATH_ROOM = 260, END_BLOCKS = 2, ID_MAX = 07777777 };
 
 /* The block in front of every entry. */
 struct header {
 	char name[100], mode[8], uid[8], gid[8], size[12], mtime[12], sum[8];
-	char type; /* '0': file, '5': directory */
+	char type; /* see `types` */
 	char link[100], magic[6], version[2], uname[32], gname[32], major[8], minor[8];
 	char prefix[155], rest[12];
 };
 _Static_assert(sizeof(struct header) == TAR_BLOCK, "a header is one block");
 
 static const char zeros[END_BLOCKS * TAR_BLOCK];
+static const char types[] = { [TAR_FILE] = '0', [TAR_FOLDER] = '5', [TAR_LINK] = '2' };
 
 /* ustar counts the checksum field itself as spaces. */
 static unsigned compute_sum(const struct header *h)
@@ -71,56 +72,34 @@ static bool is_safe_path(const char *path)
 	return true;
 }
 
-/* Validates a header, and returns its entry's path and size. Errors get `code`. */
-static int read_header(const struct header *h, enum err_code code, char path[PATH_ROOM],
-		       uint64_t *size, struct err *err)
-{
-	uint64_t sum;
-
-	if (memcmp(h->magic, "ustar", 6) != 0 || memcmp(h->version, "00", 2) != 0 ||
-	    read_octal(h->sum, sizeof(h->sum), &sum) || sum != compute_sum(h) ||
-	    read_octal(h->size, sizeof(h->size), size))
-		return err_set(err, code, "the archive of control-plane files is damaged");
-	snprintf(path, PATH_ROOM, "%.155s%s%.100s", h->prefix, h->prefix[0] ? "/" : "", h->name);
-	if (h->type != '0' && h->type != '5')
-		return err_set(err, code, "%s is neither a file nor a directory", path);
-	/* tar ignores a directory's size, and would extract its contents as unchecked entries. */
-	if ((h->type == '5' || text_ends(path, "/")) && *size)
-		return err_set(err, code, "directory %s has a non-zero size", path);
-	if (!is_safe_path(path))
-		return err_set(err, code, "path \"%s\" points outside the archive", path);
-	return 0;
-}
-
 /* Rounds up to whole blocks. */
 static uint64_t padded_size(uint64_t size)
 {
 	return (size + TAR_BLOCK - 1) / TAR_BLOCK * TAR_BLOCK;
 }
 
-/* Puts the folder in front of the path, in the header's `prefix`. */
-static int prepend_folder(struct header *h, const char *folder, const char *path, struct err *err)
+/* A long path is split at a slash.  -1: it does not fit. */
+static int set_path(struct header *h, const char *path)
 {
-	char prefix[sizeof(h->prefix) + 1] = "";
-	int len = snprintf(prefix, sizeof(prefix), "%s%s%.155s", folder, h->prefix[0] ? "/" : "",
-			   h->prefix);
+	const size_t len = strlen(path);
+	const char *name = path;
 
-	if (len < 0 || (size_t)len > sizeof(h->prefix))
-		return err_set(err, ERR_REMOTE, "path %s/%s is too long for a tar archive", folder,
-			       path);
-	memcpy(h->prefix, prefix, sizeof(h->prefix));
-	set_sum(h);
+	if (len > sizeof(h->name)) {
+		const char *slash = strchr(path + len - sizeof(h->name) - 1, '/');
+		if (!slash || !slash[1] || (size_t)(slash - path) > sizeof(h->prefix))
+			return -1;
+		memcpy(h->prefix, path, (size_t)(slash - path));
+		name = slash + 1;
+	}
+	memcpy(h->name, name, strlen(name));
 	return 0;
 }
 
-static bool is_plain_name(const char *name)
+/* Fills the field, but for a NUL at its end. */
+static void set_octal(char *field, size_t size, uint64_t value)
 {
-	if (!*name || *name == '.' || strlen(name) > 155)
-		return false;
-	for (const char *at = name; *at; at++)
-		if ((unsigned char)*at <= ' ' || *at == '/' || *at == 0x7f)
-			return false;
-	return true;
+	for (size_t i = size - 1; i--; value >>= 3)
+		field[i] = (char)('0' + (value & 7));
 }
 
 static int write_unless_empty(struct sink *to, const void *data, uint64_t len, struct err *err)
@@ -128,53 +107,28 @@ static int write_unless_empty(struct sink *to, const void *data, uint64_t len, s
 	return len ? sink_write(to, data, len, err) : 0;
 }
 
-int tar_add_archive(struct sink *to, const char *folder, const void *archive, size_t len,
-		    struct err *err)
+int tar_add(struct sink *to, const struct tar_entry *entry, struct err *err)
 {
-	const char *at = archive, *end = len ? at + len : at;
-	char path[PATH_ROOM];
+	struct header h = { .type = types[entry->kind], .magic = "ustar", .version = { '0', '0' } };
+	const char *link = entry->link ? entry->link : "";
 
-	if (!is_plain_name(folder))
-		return err_set(err, ERR_CONFIG, "invalid directory name \"%s\"", folder);
-	while (end - at >= TAR_BLOCK) {
-		struct header h;
-		uint64_t size;
-		if (memcmp(at, zeros, TAR_BLOCK) == 0)
-			return 0;
-		memcpy(&h, at, TAR_BLOCK);
-		at += TAR_BLOCK;
-		if (read_header(&h, ERR_REMOTE, path, &size, err) ||
-		    prepend_folder(&h, folder, path, err))
-			return -1;
-		if (size > (uint64_t)(end - at) || padded_size(size) > (uint64_t)(end - at))
-			break;
-		if (sink_write(to, &h, TAR_BLOCK, err) ||
-		    write_unless_empty(to, at, padded_size(size), err))
-			return -1;
-		at += padded_size(size);
-	}
-	return err_set(err, ERR_REMOTE, "the archive of control-plane files is truncated");
-}
-
-int tar_add_file(struct sink *to, const char *name, const void *data, size_t len, uint64_t at,
-		 struct err *err)
-{
-	struct header h = { .mode = "0000600",
-			    .uid = "0000000",
-			    .gid = "0000000",
-			    .type = '0',
-			    .magic = "ustar",
-			    .version = { '0', '0' } };
-
-	if (!is_plain_name(name) || strlen(name) >= sizeof(h.name))
-		return err_set(err, ERR_CONFIG, "invalid file name \"%s\"", name);
-	memcpy(h.name, name, strlen(name));
-	snprintf(h.size, sizeof(h.size), "%011llo", (unsigned long long)len);
-	snprintf(h.mtime, sizeof(h.mtime), "%011llo", (unsigned long long)at);
+	if (!is_safe_path(entry->path))
+		return err_set(err, ERR_CONFIG, "path \"%s\" points outside the archive",
+			       entry->path);
+	if (set_path(&h, entry->path) || strlen(link) > sizeof(h.link))
+		return err_set(err, ERR_CONFIG, "path %s is too long for a tar archive",
+			       *link ? link : entry->path);
+	memcpy(h.link, link, strlen(link));
+	set_octal(h.mode, sizeof(h.mode), entry->mode);
+	set_octal(h.uid, sizeof(h.uid), entry->uid <= ID_MAX ? entry->uid : 0);
+	set_octal(h.gid, sizeof(h.gid), entry->gid <= ID_MAX ? entry->gid : 0);
+	set_octal(h.size, sizeof(h.size), entry->len);
+	set_octal(h.mtime, sizeof(h.mtime), entry->mtime);
 	set_sum(&h);
-	if (sink_write(to, &h, TAR_BLOCK, err) || write_unless_empty(to, data, len, err))
+	if (sink_write(to, &h, TAR_BLOCK, err) ||
+	    write_unless_empty(to, entry->data, entry->len, err))
 		return -1;
-	return write_unless_empty(to, zeros, padded_size(len) - len, err);
+	return write_unless_empty(to, zeros, padded_size(entry->len) - entry->len, err);
 }
 
 int tar_add_end(struct sink *to, struct err *err)
@@ -182,63 +136,77 @@ int tar_add_end(struct sink *to, struct err *err)
 	return sink_write(to, zeros, sizeof(zeros), err);
 }
 
-static int check_header(struct tar_check *check, struct err *err)
+static int err_truncated(struct err *err)
 {
-	char path[PATH_ROOM];
+	return err_set(err, ERR_CORRUPT, "the archive of control-plane files is truncated");
+}
+
+/* An entry, and the room for its texts. */
+struct parsed {
+	struct tar_entry entry;
+	char path[PATH_ROOM], link[PATH_ROOM];
+};
+
+/* `left` bytes of the archive follow the header. */
+static int read_header(const char *block, size_t left, struct parsed *out, struct err *err)
+{
+	uint64_t sum, size, mode, uid, gid, mtime;
 	struct header h;
-	uint64_t size;
 
-	if (memcmp(check->header, zeros, TAR_BLOCK) == 0) {
-		check->zeros += check->zeros < END_BLOCKS;
-		return 0;
-	}
-	if (check->zeros)
-		return err_set(err, ERR_CORRUPT,
-			       "the archive of control-plane files has data after its end");
-	memcpy(&h, check->header, TAR_BLOCK);
-	if (read_header(&h, ERR_CORRUPT, path, &size, err))
-		return -1;
-	check->left = padded_size(size);
-	if (h.type == '0')
-		check->each(check->arg, path);
+	memcpy(&h, block, sizeof(h));
+	if (memcmp(h.magic, "ustar", 6) != 0 || memcmp(h.version, "00", 2) != 0 ||
+	    read_octal(h.sum, sizeof(h.sum), &sum) || sum != compute_sum(&h) ||
+	    read_octal(h.size, sizeof(h.size), &size) || read_octal(h.uid, sizeof(h.uid), &uid) ||
+	    read_octal(h.gid, sizeof(h.gid), &gid) || read_octal(h.mode, sizeof(h.mode), &mode) ||
+	    read_octal(h.mtime, sizeof(h.mtime), &mtime))
+		return err_set(err, ERR_CORRUPT, "the archive of control-plane files is damaged");
+	snprintf(out->path, PATH_ROOM, "%.155s%s%.100s", h.prefix, h.prefix[0] ? "/" : "", h.name);
+	snprintf(out->link, PATH_ROOM, "%.100s", h.link);
+	const char *type = memchr(types, h.type, sizeof(types));
+	if (!type)
+		return err_set(err, ERR_CORRUPT, "%s is neither a file, a directory nor a link",
+			       out->path);
+	const enum tar_kind kind = (enum tar_kind)(type - types);
+	/* tar ignores such a size, and would extract the contents as unchecked entries. */
+	if ((kind != TAR_FILE || text_ends(out->path, "/")) && size)
+		return err_set(err, ERR_CORRUPT, "%s is no file, but has a non-zero size",
+			       out->path);
+	if (!is_safe_path(out->path))
+		return err_set(err, ERR_CORRUPT, "path \"%s\" points outside the archive",
+			       out->path);
+	if (padded_size(size) > left)
+		return err_truncated(err);
+	while (text_ends(out->path, "/"))
+		out->path[strlen(out->path) - 1] = '\0';
+	out->entry = (struct tar_entry){ .path = out->path,
+					 .kind = kind,
+					 .mode = (unsigned)mode & 0777,
+					 .uid = (unsigned)uid,
+					 .gid = (unsigned)gid,
+					 .mtime = mtime,
+					 .data = block + TAR_BLOCK,
+					 .len = (size_t)size,
+					 .link = kind == TAR_LINK ? out->link : NULL };
 	return 0;
 }
 
-static int check_write(struct sink *sink, const void *data, size_t len, struct err *err)
+int tar_read(const void *archive, size_t len, tar_each *each, void *arg, struct err *err)
 {
-	struct tar_check *check = (struct tar_check *)sink;
-	const char *at = data;
+	const char *bytes = archive;
+	size_t at = 0;
 
-	while (len) {
-		uint64_t want = check->left ? check->left : TAR_BLOCK - check->held;
-		size_t now = want < len ? (size_t)want : len;
-		if (check->left) {
-			check->left -= now;
-		} else {
-			memcpy(check->header + check->held, at, now);
-			check->held = (check->held + now) % TAR_BLOCK;
-			if (!check->held && check_header(check, err))
-				return -1;
-		}
-		at += now;
-		len -= now;
+	while (len - at >= TAR_BLOCK && memcmp(bytes + at, zeros, TAR_BLOCK) != 0) {
+		struct parsed one = { .entry.len = 0 };
+		if (read_header(bytes + at, len - at - TAR_BLOCK, &one, err) ||
+		    each(arg, &one.entry, err))
+			return -1;
+		at += TAR_BLOCK + padded_size(one.entry.len);
 	}
+	if (len - at < sizeof(zeros) || len % TAR_BLOCK)
+		return err_truncated(err);
+	for (; at < len; at += TAR_BLOCK)
+		if (memcmp(bytes + at, zeros, TAR_BLOCK) != 0)
+			return err_set(err, ERR_CORRUPT,
+				       "the archive of control-plane files has data after its end");
 	return 0;
-}
-
-static int check_end(struct sink *sink, struct err *err)
-{
-	const struct tar_check *check = (const struct tar_check *)sink;
-
-	return check->zeros == END_BLOCKS && !check->held
-		       ? 0
-		       : err_set(err, ERR_CORRUPT,
-				 "the archive of control-plane files is truncated");
-}
-
-void tar_check_init(struct tar_check *check, tar_each *each, void *arg)
-{
-	*check = (struct tar_check){ .sink = { .write = check_write, .end = check_end },
-				     .each = each,
-				     .arg = arg };
 }

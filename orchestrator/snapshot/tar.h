@@ -1,7 +1,6 @@
 /*
- * tar: archives of control-plane files in ustar format (POSIX.1-2017), with only files and
- * directories, as `tar --format=ustar --dereference --hard-dereference` writes them. Archives are
- * untrusted: damage and paths that escape the target directory are rejected.
+ * tar: archives of control-plane files in ustar format (POSIX.1-2017), with only files, directories
+ * and symbolic links.  Archives are untrusted: damage and paths that escape are rejected.
  */
 #pragma once
 
@@ -12,38 +11,26 @@
 
 enum { TAR_BLOCK = 512 };
 
-/*
- * Copies the entries of `archive` to `to`, below the directory `folder`. -1: REMOTE (invalid
- * archive, or a path gets too long), CONFIG (`folder` is not a plain name), or the sink's error.
- */
-int tar_add_archive(struct sink *to, const char *folder, const void *archive, size_t len,
-		    struct err *err);
+enum tar_kind { TAR_FILE, TAR_FOLDER, TAR_LINK };
 
-/*
- * Adds a file with mode 0600, owner root and mtime `at` (seconds since 1970).
- * -1: CONFIG (the name is not plain, or exceeds 99 bytes), or the sink's error.
- */
-int tar_add_file(struct sink *to, const char *name, const void *data, size_t len, uint64_t at,
-		 struct err *err);
+struct tar_entry {
+	const char *path; /* without a slash at its end */
+	enum tar_kind kind;
+	unsigned mode, uid, gid; /* the mode has only the bits 0777 */
+	uint64_t mtime;          /* seconds since 1970 */
+	const char *data;        /* of a file */
+	size_t len;
+	const char *link; /* of a link: its target, which nobody has checked; else NULL */
+};
+
+/* -1: CONFIG (the path is not relative, or it or the target is too long), or the sink's error. */
+int tar_add(struct sink *to, const struct tar_entry *entry, struct err *err);
 
 /* Writes the end of the archive.  The sink itself is not ended. */
 int tar_add_end(struct sink *to, struct err *err);
 
-/* Called with the path of each regular file. */
-typedef void tar_each(void *arg, const char *path);
+/* The entry is valid during the call.  Its path is relative, and has no "..". */
+typedef int tar_each(void *arg, const struct tar_entry *entry, struct err *err);
 
-/*
- * A stage that validates an archive and discards it. It fails with CORRUPT if the archive is
- * invalid, truncated or has trailing data.
- */
-struct tar_check {
-	struct sink sink;
-	tar_each *each;
-	void *arg;
-	char header[TAR_BLOCK];
-	size_t held;    /* header bytes received */
-	uint64_t left;  /* content bytes still to skip */
-	unsigned zeros; /* blocks of zeros in a row: two are the end */
-};
-
-void tar_check_init(struct tar_check *check, tar_each *each, void *arg);
+/* -1: CORRUPT (the archive is invalid, truncated or has trailing data), or the error of `each`. */
+int tar_read(const void *archive, size_t len, tar_each *each, void *arg, struct err *err);

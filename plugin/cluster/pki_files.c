@@ -1,211 +1,298 @@
 #include "plugin/cluster/pki_files.h"
 
-#include "base/text.h"
-#include "kube/kube_objects.h"
+#include "base/file.h"
+#include "node/scripts.h"
+#include "plugin/cluster/pod_needs.h"
 #include "service/unit.h"
-#include "snapshot/tar.h"
 
-#include <string.h>
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
-#define FOLDER "/etc/kubernetes"
-#define KUBELET "/var/lib/kubelet/config.yaml"
+enum { LINK_MAX_BYTES = 1024, DISK_BLOCK = 4096 };
 
-enum { LIST_MAX = 256 * 1024, PATHS_MAX = 80 };
-
-/* What tar will pack: paths on the node, without the first slash. */
-struct paths {
-	struct arena *arena;
-	const char *list[PATHS_MAX];
-	size_t count;
+/* Only the last part may be a pattern.  kubeadm and restores keep old data in KUBERNETES_FOLDER. */
+static const char *const usual[] = {
+	PKI_FOLDER,
+	MANIFESTS,
+	KUBERNETES_FOLDER "/*.conf",
+	KUBERNETES_FOLDER "/kubelet*",
+	KUBERNETES_FOLDER "/patches",
+	"/var/lib/kubelet/*.yaml",
+	"/var/lib/kubelet/kubeadm-flags.env",
+	"/etc/systemd/system/kubelet.service.d",
+	"/etc/default/kubelet",
+	"/etc/sysconfig/kubelet",
 };
 
-void pki_files_init(struct pki_files *files)
+struct reader {
+	struct pki_host *host;
+	struct tree *paths; /* list: what fetch() reads next */
+	struct node *node;  /* NULL: the files are on this machine */
+	uint64_t deadline;
+	const char *root,
+		*root_is; /* without a node: this folder stands for that one of the host */
+};
+
+static void want(struct reader *r, const char *given)
 {
-	for (size_t i = 0; i < CLUSTER_MEMBERS_MAX; i++)
-		files->archives[i] = (struct buf)BUF_SECRET(CONTROL_FILES_MAX);
-	memset(files->left_out, 0, sizeof(files->left_out));
-	files->kubeadm = (struct buf)BUF_SECRET(KUBEADM_CONFIG_MAX);
+	const char *path = given ? settings_clean_path(r->host->arena, given) : NULL;
+
+	if (path && !pki_host_find(r->host, path))
+		tree_add(r->paths,
+			 tree_new_string(r->host->arena, pki_host_resolve(r->host, path)));
 }
 
-void pki_files_release(struct pki_files *files)
+/* --- On this machine: a CronJob's image has neither a shell nor tar. */
+
+/* "": it lies outside the root. */
+static const char *local_path(const struct reader *r, const char *path)
 {
-	for (size_t i = 0; i < CLUSTER_MEMBERS_MAX; i++)
-		buf_release(&files->archives[i]);
-	buf_release(&files->kubeadm);
+	return pki_path_within(path, r->root_is)
+		       ? arena_printf(r->host->arena, "%s%s", r->root, path + strlen(r->root_is))
+		       : "";
 }
 
-static int add_path(struct paths *paths, const char *path, struct err *err)
+/* Appends the paths of a folder's entries whose names match. */
+static int list_folder(const struct reader *r, const char *folder, const char *pattern,
+		       struct tree *out, struct err *err)
 {
-	if (paths->count == PATHS_MAX)
-		return err_set(err, ERR_REMOTE, "more than %d files", PATHS_MAX);
-	paths->list[paths->count++] = arena_strdup(paths->arena, path + 1);
+	struct arena *arena = r->host->arena;
+	const char *local = local_path(r, folder);
+	DIR *dir = opendir(local);
+
+	if (!dir)
+		return errno == ENOENT ? 0 : err_errno(err, ERR_FILE, "%s", local);
+	for (const struct dirent *at; (at = readdir(dir));)
+		if (!text_among(at->d_name, " . .. ") && !fnmatch(pattern, at->d_name, 0))
+			tree_add(out, tree_new_string(arena, arena_printf(arena, "%s/%s", folder,
+									  at->d_name)));
+	closedir(dir);
 	return 0;
 }
 
-static bool has_path(const struct paths *paths, const char *path)
+static int add_local(const struct reader *r, const char *path, struct err *err)
 {
-	for (size_t i = 0; i < paths->count; i++) {
-		size_t len = strlen(paths->list[i]);
-		if (strncmp(path + 1, paths->list[i], len) == 0 &&
-		    (path[1 + len] == '/' || !path[1 + len]))
-			return true;
-	}
-	return false;
-}
+	scoped(buf) struct buf data = BUF_SECRET(PKI_HOST_BYTES_MAX);
+	const char *local = local_path(r, path);
+	struct stat st;
 
-static int add_if_there(struct node *node, const char *given, uint64_t deadline,
-			struct paths *paths, struct err *err)
-{
-	const char *path = given ? settings_clean_path(paths->arena, given) : NULL;
-	bool exists = false;
-
-	if (path && !has_path(paths, path) && node_exists(node, path, deadline, &exists, err))
-		return -1;
-	return exists ? add_path(paths, path, err) : 0;
-}
-
-/* Picks entries one by one, because kubeadm and restores also keep old data in this directory. */
-static int find_in_folder(struct node *node, bool has_api, uint64_t deadline, struct paths *paths,
-			  struct err *err)
-{
-	scoped(buf) struct buf names = BUF_INIT(LIST_MAX);
-	bool exists = true;
-
-	if (!has_api && node_exists(node, FOLDER, deadline, &exists, err))
-		return -1;
-	if (exists && node_run(node, argv("ls", "-A", "--", FOLDER), deadline, &names, err))
-		return -1;
-	for (const char *at = buf_str(&names); *at;) {
-		size_t len = strcspn(at, "\n");
-		const char *name = arena_strndup(paths->arena, at, len);
-		bool wanted = strcmp(name, "pki") == 0 || strcmp(name, "manifests") == 0 ||
-			      text_ends(name, ".conf");
-		if (wanted && add_path(paths, arena_printf(paths->arena, FOLDER "/%s", name), err))
-			return -1;
-		at += len + (at[len] == '\n');
-	}
-	if (has_api && !has_path(paths, FOLDER "/pki"))
-		return err_set(err, ERR_REMOTE, FOLDER "/pki does not exist");
-	return 0;
-}
-
-static int find_outside_folder(struct node *node, const struct apiserver *api, uint64_t deadline,
-			       struct paths *paths, struct err *err)
-{
-	if (add_if_there(node, KUBELET, deadline, paths, err))
-		return -1;
-	if (!api->encrypts)
+	if (stat(local, &st) || (!S_ISREG(st.st_mode) && !S_ISDIR(st.st_mode)))
 		return 0;
-	if (!api->encryption_config)
-		return err_set(err, ERR_CONFIG,
-			       "kube-apiserver's --encryption-provider-config is not on a hostPath "
-			       "volume of its pod");
-	return has_path(paths, api->encryption_config)
-		       ? 0
-		       : add_path(paths, api->encryption_config, err);
+	if (S_ISREG(st.st_mode) && file_read_path(local, O_NONBLOCK, &data))
+		return err_errno(err, ERR_FILE, "%s", local);
+	const struct tar_entry entry = { .path = path,
+					 .kind = S_ISDIR(st.st_mode) ? TAR_FOLDER : TAR_FILE,
+					 .mode = st.st_mode & 0777,
+					 .uid = st.st_uid,
+					 .gid = st.st_gid,
+					 .mtime = (uint64_t)st.st_mtime,
+					 .data = data.data,
+					 .len = data.len };
+	return pki_host_add(r->host, &entry, err);
 }
 
-/* No setting names a CA's key.  Installers call it ca.key or ca-key.pem, beside ca.crt or ca.pem. */
-static const char *key_beside(struct arena *arena, const char *ca, const char *ending)
+/* As pack_small.sh.  Each entry counts as a block at least, so a loop of links ends too. */
+static int add_local_tree(const struct reader *r, const char *top, struct err *err)
 {
-	const char *dot = ca ? strrchr(ca, '.') : NULL;
+	struct tree *all = tree_list(r->host->arena);
+	uint64_t bytes = 0;
 
-	return dot ? arena_printf(arena, "%.*s%s", (int)(dot - ca), ca, ending) : NULL;
-}
-
-static int find_etcd_files(struct node *node, const struct member *m, const struct apiserver *api,
-			   uint64_t deadline, struct paths *paths, struct err *err)
-{
-	struct arena *arena = paths->arena;
-	const char *const files[] = { api->etcd_ca,
-				      api->etcd_cert,
-				      api->etcd_key,
-				      m->ca_file,
-				      m->cert_file,
-				      m->key_file,
-				      m->peer_ca_file,
-				      m->peer_cert_file,
-				      m->peer_key_file,
-				      key_beside(arena, m->ca_file, ".key"),
-				      key_beside(arena, m->ca_file, "-key.pem"),
-				      key_beside(arena, m->peer_ca_file, ".key"),
-				      key_beside(arena, m->peer_ca_file, "-key.pem") };
-	struct unit unit;
-
-	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++)
-		if (add_if_there(node, files[i], deadline, paths, err))
+	tree_add(all, tree_new_string(r->host->arena, top));
+	for (const struct tree *at = all->first; at; at = at->next) {
+		struct stat st;
+		if (stat(local_path(r, at->text), &st))
+			continue;
+		bytes += st.st_size > DISK_BLOCK ? (uint64_t)st.st_size : DISK_BLOCK;
+		if (bytes > PKI_PATH_KIB_MAX * 1024ull)
+			return 0;
+		if (S_ISDIR(st.st_mode) && list_folder(r, at->text, "*", all, err))
 			return -1;
-	if (!m->unit)
-		return 0;
-	if (unit_read(node, m->unit, arena, deadline, &unit, err))
-		return -1;
-	for (const struct tree *at = unit.files->first; at; at = at->next)
-		if (add_if_there(node, at->text, deadline, paths, err))
+	}
+	for (const struct tree *at = all->first; at; at = at->next)
+		if (add_local(r, at->text, err))
 			return -1;
 	return 0;
 }
 
-/* Follows links, because a restore needs their targets. */
-static int pack_files(struct node *node, const struct paths *paths, uint64_t deadline,
-		      struct buf *out, struct err *err)
+static int fetch_local(const struct reader *r, struct err *err)
 {
-	static const char *const head[] = { "tar",
-					    "-c",
-					    "--format=ustar",
-					    "--numeric-owner",
-					    "--dereference",
-					    "--hard-dereference",
-					    "-C",
-					    "/",
-					    "--" };
-	enum { HEAD = sizeof(head) / sizeof(head[0]) };
-	const char *args[HEAD + PATHS_MAX + 1] = { NULL };
+	struct arena *arena = r->host->arena;
+	struct tree *found = tree_list(arena);
+
+	for (const struct tree *at = r->paths->first; at; at = at->next) {
+		const char *slash = strrchr(at->text, '/');
+		if (!strchr(slash, '*'))
+			tree_add(found, tree_new_string(arena, at->text));
+		else if (list_folder(r, arena_strndup(arena, at->text, (size_t)(slash - at->text)),
+				     slash + 1, found, err))
+			return -1;
+	}
+	for (const struct tree *at = found->first; at; at = at->next)
+		if (add_local_tree(r, at->text, err))
+			return -1;
+	return 0;
+}
+
+/* --- On a node. */
+
+static int add_packed(void *arg, const struct tar_entry *packed, struct err *err)
+{
+	struct pki_host *host = arg;
+	struct tar_entry entry = *packed;
+
+	entry.path = arena_printf(host->arena, "/%s", packed->path);
+	return pki_host_add(host, &entry, err);
+}
+
+static int fetch_remote(const struct reader *r, struct err *err)
+{
+	scoped(buf) struct buf tar = BUF_SECRET(PKI_HOST_BYTES_MAX);
+	struct arena *arena = r->host->arena;
+	const char *const head[] = { SH(pack_small), "/",
+				     arena_printf(arena, "%d", PKI_PATH_KIB_MAX) };
+	const char **args =
+		arena_alloc(arena, sizeof(head) + (tree_count(r->paths) + 1) * sizeof(*args));
+	size_t count = sizeof(head) / sizeof(head[0]);
 
 	memcpy(args, head, sizeof(head));
-	memcpy(args + HEAD, paths->list, paths->count * sizeof(paths->list[0]));
-	return node_run(node, args, deadline, out, err);
+	for (const struct tree *at = r->paths->first; at; at = at->next)
+		args[count++] = at->text + 1;
+	if (node_run(r->node, args, r->deadline, &tar, err))
+		return -1;
+	return tar_read(tar.data, tar.len, add_packed, r->host, err);
 }
 
-int pki_files_read(struct node *node, const struct found_node *found, const struct member *member,
-		   uint64_t deadline, struct pki_files *files, struct err *err)
-{
-	scoped(arena) struct arena *arena = arena_new();
-	struct paths paths = { .arena = arena };
+/* --- What is read. */
 
-	if (find_in_folder(node, found->has_api || found->lacks_api, deadline, &paths, err) ||
-	    find_etcd_files(node, found->read ? member : &(struct member){ .unit = NULL },
-			    &found->api, deadline, &paths, err) ||
-	    find_outside_folder(node, &found->api, deadline, &paths, err) ||
-	    pack_files(node, &paths, deadline, &files->archives[node->index], err))
-		return err_in(err, "cannot read the control plane's files");
+static int fetch(struct reader *r, struct err *err)
+{
+	if (r->paths->first && (r->node ? fetch_remote(r, err) : fetch_local(r, err)))
+		return -1;
+	r->paths = tree_list(r->host->arena);
 	return 0;
 }
 
-int pki_files_kubeadm(struct etcd_client *client, const char *prefix, uint64_t deadline,
-		      struct pki_files *files, struct err *err)
+/* kubespray's `pki` leads to `ssl`, and its manifests name both. */
+static int add_pki_link(const struct reader *r, struct err *err)
 {
-	scoped(buf) struct buf value = BUF_INIT(KUBE_STORED_MAX);
-	scoped(mem) char *key = mem_printf("%s" KUBEADM_CONFIG_KEY, prefix);
-	bool found = false;
+	scoped(buf) struct buf text = BUF_INIT(LINK_MAX_BYTES);
+	struct arena *arena = r->host->arena;
+	int status;
 
-	if (etcd_get_value(client, key, deadline, &value, &found, err))
+	if (!r->node) {
+		char room[LINK_MAX_BYTES];
+		const ssize_t len = readlink(local_path(r, PKI_FOLDER), room, sizeof(room));
+		buf_add(&text, room, len > 0 ? (size_t)len : 0);
+	} else if (node_try(r->node, argv("readlink", "--", PKI_FOLDER), r->deadline, &text,
+			    &status, err)) {
 		return -1;
-	if (!found)
-		return err_set(err, ERR_ETCD, "%s does not exist", key);
-	return kube_object_config(value.data, value.len, "ClusterConfiguration", &files->kubeadm,
-				  err);
+	}
+	buf_trim(&text);
+	const char *given = buf_str(&text);
+	/* NULL with "..": then it is saved as a folder */
+	const char *target = settings_clean_path(
+		arena, *given == '/' ? given : arena_printf(arena, KUBERNETES_FOLDER "/%s", given));
+	const struct tar_entry link = {
+		.path = PKI_FOLDER, .kind = TAR_LINK, .mode = 0777, .link = target
+	};
+	return text.len && target ? pki_host_add(r->host, &link, err) : 0;
 }
 
-int pki_files_write(const struct pki_files *files, const struct node nodes[], size_t count,
-		    struct sink *to, struct err *err)
+/* kubelet takes every file there for a manifest, unless its name begins with a dot. */
+static const struct tree *find_needs(const struct pki_host *host)
 {
-	for (size_t i = 0; i < count; i++)
-		if (!files->left_out[i] &&
-		    tar_add_archive(to, nodes[i].name, files->archives[i].data,
-				    files->archives[i].len, err))
-			return err_in(err, "%s", nodes[i].name);
-	if (files->kubeadm.len && tar_add_file(to, "kubeadm-config.yaml", files->kubeadm.data,
-					       files->kubeadm.len, now_unix(), err))
+	struct tree *pods = tree_list(host->arena);
+
+	for (size_t i = 0; i < host->count; i++) {
+		const char *path = host->files[i].path, *name = strrchr(path, '/');
+		if (!pki_path_within(path, MANIFESTS) || name != path + strlen(MANIFESTS) ||
+		    name[1] == '.')
+			continue;
+		const struct tree *pod = pki_host_pod(host, path);
+		struct tree *item = tree_map(host->arena);
+		item->first = pod && pod->kind == TREE_MAP ? pod->first : NULL;
+		tree_add(pods, item);
+	}
+	return pod_needs(host->arena, pods);
+}
+
+static void want_ca(struct reader *r, const char *ca)
+{
+	want(r, ca);
+	want(r, pki_key_beside(r->host->arena, ca, PKI_KEY_ENDING));
+	want(r, pki_key_beside(r->host->arena, ca, PKI_KEY_ENDING_CFSSL));
+}
+
+static int want_member(struct reader *r, const struct member *m, struct err *err)
+{
+	struct unit unit;
+
+	want_ca(r, m->ca_file);
+	want_ca(r, m->peer_ca_file);
+	want(r, m->cert_file);
+	want(r, m->key_file);
+	want(r, m->peer_cert_file);
+	want(r, m->peer_key_file);
+	if (!m->unit || !r->node)
+		return 0;
+	if (unit_read(r->node, m->unit, r->host->arena, r->deadline, &unit, err))
 		return -1;
-	return tar_add_end(to, err) || sink_end(to, err) ? -1 : 0;
+	for (const struct tree *at = unit.files->first; at; at = at->next)
+		want(r, at->text);
+	return 0;
+}
+
+static int read_all(struct reader *r, const struct member *member, const char **left_out,
+		    struct err *err)
+{
+	struct pki_host *host = r->host;
+
+	r->paths = tree_list(host->arena);
+	if (add_pki_link(r, err))
+		return -1;
+	for (size_t i = 0; i < sizeof(usual) / sizeof(usual[0]); i++)
+		want(r, usual[i]);
+	if ((member && want_member(r, member, err)) || fetch(r, err))
+		return -1;
+
+	const struct tree *needs = find_needs(host);
+	for (const struct tree *at = needs->first; at; at = at->next)
+		want(r, at->key);
+	if (fetch(r, err))
+		return -1;
+	*left_out = NULL;
+	for (const struct tree *at = needs->first; at; at = at->next)
+		if (!pki_host_find(host, at->key))
+			*left_out = arena_join_list(host->arena, *left_out, ", ", at->key);
+	return pki_host_finish(host, err);
+}
+
+int pki_files_read(struct node *node, const struct member *member, uint64_t deadline,
+		   struct pki_host *host, const char **left_out, struct err *err)
+{
+	struct reader r = { .host = host,
+			    .node = node->ops->read ? NULL : node,
+			    .deadline = deadline,
+			    .root = "",
+			    .root_is = "" };
+
+	return read_all(&r, member, left_out, err);
+}
+
+int pki_files_read_folder(const char *folder, struct pki_host *host, const char **left_out,
+			  struct err *err)
+{
+	const bool is_root =
+		!access(arena_printf(host->arena, "%s" KUBERNETES_FOLDER, folder), F_OK);
+	struct reader r = { .host = host,
+			    .root = folder,
+			    .root_is = is_root ? "" : KUBERNETES_FOLDER };
+
+	if (access(folder, R_OK | X_OK))
+		return err_errno(err, ERR_FILE, "cannot open it");
+	return read_all(&r, NULL, left_out, err);
 }

@@ -1,45 +1,25 @@
 /*
- * pki_files: the control plane's own files, for `save --with-pki`: certificates and keys, static
- * pods, kubeconfigs, the encryption provider configuration, the settings of kubelet and kubeadm;
- * etcd's certificates and the files of its unit, wherever they lie.
- * Without its keys a snapshot is often useless.  The files are only held in memory, which is wiped;
- * the caller must encrypt them before they leave this machine.
+ * pki_files: reads all that a control plane needs for a start, besides etcd's data: certificates and
+ * keys, kubeconfigs, all static pods and what they need (pod_needs.h), kubelet's settings; etcd's
+ * certificates and the files of its unit, wherever they lie.  Links are followed, but a `pki` that
+ * is one stays one.  The caller must encrypt the files before they leave this machine.
  */
 #pragma once
 
-#include "etcd/etcd_api.h"
-#include "plugin/cluster/discover.h"
-#include "snapshot/stream.h"
+#include "node/node.h"
+#include "plugin/cluster/pki_host.h"
 
-enum { CONTROL_FILES_MAX = 64 * 1024 * 1024, KUBEADM_CONFIG_MAX = 1024 * 1024 };
-
-struct pki_files {
-	struct buf archives[CLUSTER_MEMBERS_MAX]; /* one tar archive for each node */
-	bool left_out[CLUSTER_MEMBERS_MAX];       /* set by the caller: the node was not read */
-	struct buf kubeadm; /* the YAML of kubeadm's ClusterConfiguration; empty: not known */
-};
-
-void pki_files_init(struct pki_files *files);
-void pki_files_release(struct pki_files *files); /* a zeroed struct is allowed */
+/* A path that holds more is taken for data, and is left out. */
+enum { PKI_PATH_KIB_MAX = 4096 };
 
 /*
- * Reads the files of one node into its archive; runs on its worker.  member: used if found->read.
- * -1: REMOTE also if a host with an API server has no /etc/kubernetes/pki, or the files have more than
- * CONTROL_FILES_MAX bytes; as unit_read.
+ * Fills and finishes `host`, on the node's worker.  This machine is read without any command.
+ * member: the node's, or NULL.  *left_out: the paths that a pod needs, but that are missing or too
+ * large, in the host's arena; or NULL.  -1: as node_run, unit_read, pki_host_add and _finish; FILE.
  */
-int pki_files_read(struct node *node, const struct found_node *found, const struct member *member,
-		   uint64_t deadline, struct pki_files *files, struct err *err);
+int pki_files_read(struct node *node, const struct member *member, uint64_t deadline,
+		   struct pki_host *host, const char **left_out, struct err *err);
 
-/*
- * Reads ClusterConfiguration from etcd, because the API server may be down.  prefix: see
- * discover_key_prefix().  -1: it does not exist, or is encrypted.
- */
-int pki_files_kubeadm(struct etcd_client *client, const char *prefix, uint64_t deadline,
-		      struct pki_files *files, struct err *err);
-
-/*
- * Writes everything as one tar archive, with a folder for each node that is not left out, and ends
- * the sink.
- */
-int pki_files_write(const struct pki_files *files, const struct node nodes[], size_t count,
-		    struct sink *to, struct err *err);
+/* The same from a local folder: a host's root if it has etc/kubernetes, else a copy of that. */
+int pki_files_read_folder(const char *folder, struct pki_host *host, const char **left_out,
+			  struct err *err);

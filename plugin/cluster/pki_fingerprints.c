@@ -32,6 +32,11 @@ static const struct {
 				"longer in it, will be unreadable" },
 };
 
+const char *pki_fingerprint_name(enum recipe_fingerprint which)
+{
+	return files[which].name;
+}
+
 static int read_bundle(struct node *node, const char *path, uint64_t deadline,
 		       char out[FINGERPRINTS_SIZE], struct err *err)
 {
@@ -82,7 +87,9 @@ int pki_fingerprints_read(struct node *node, const struct found_node *found, uin
 		[RECIPE_CLUSTER_CA] = { api->ca_file, read_certificate },
 		[RECIPE_FRONT_PROXY_CA] = { api->front_proxy_ca, read_certificate },
 		[RECIPE_TOKEN_KEY] = { api->token_key, hash_key },
-		[RECIPE_ENCRYPTION] = { api->encryption_config, node_sha256 },
+		[RECIPE_ENCRYPTION] = { api->encryption_config,
+					/* a CronJob's image has no programs */
+					node->ops->read ? hash_key : node_sha256 },
 	};
 
 	*out = (struct pki_fingerprints){ .prints = { "" } };
@@ -188,6 +195,15 @@ static int read_node_fingerprints(struct node *node, void *arg, struct err *err)
 
 	return pki_fingerprints_read(node, &r->d->found[node->index], r->deadline,
 				     &r->of_nodes[node->index], err);
+}
+
+void pki_fingerprints_now(struct discovery *d, const char *prints[RECIPE_FINGERPRINTS])
+{
+	struct reading r = { .d = d, .deadline = deadline_in(COMPARE_MS) };
+	struct err errs[CLUSTER_MEMBERS_MAX];
+
+	fleet_each(d->fleet, read_node_fingerprints, &r, NULL, errs, NULL, NULL);
+	pki_fingerprints_common(d, r.of_nodes, prints);
 }
 
 void pki_fingerprints_compare(struct discovery *d, const struct recipe *then)

@@ -15,6 +15,9 @@ struct pki_fingerprints {
 	char prints[RECIPE_FINGERPRINTS][65];
 };
 
+/* For messages: "the cluster CA". */
+const char *pki_fingerprint_name(enum recipe_fingerprint which);
+
 /*
  * Reads one node's fingerprints, on its worker.  The encryption configuration is hashed on the
  * node, the other files in our memory.  An unreadable file must not fail a save or restore, so it
@@ -29,6 +32,9 @@ int pki_fingerprints_read(struct node *node, const struct found_node *found, uin
  */
 void pki_fingerprints_common(struct discovery *d, const struct pki_fingerprints of_nodes[],
 			     const char *prints[RECIPE_FINGERPRINTS]);
+
+/* Reads all nodes' fingerprints, and goes on as pki_fingerprints_common(). */
+void pki_fingerprints_now(struct discovery *d, const char *prints[RECIPE_FINGERPRINTS]);
 
 /*
  * Returns the cluster CA's fingerprints (see certificate_fingerprints()) from the first node where

@@ -43,7 +43,11 @@ struct backup_status {
 	const struct catalog_entry *before; /* the oldest of the 30 days before `newest`; or NULL */
 	const struct catalog_entry *drilled; /* the one with the latest successful drill */
 	const struct catalog_entry
-		*report_unreadable; /* the newest with an unreadable drill report */
+		*report_unreadable;       /* the newest with an unreadable drill report */
+	const struct catalog_entry *keys; /* has the control plane's files for `newest`; or NULL */
+	/* set by status_find_rebuild(): */
+	const char *no_rebuild;  /* why the store could not rebuild the cluster; NULL: it could */
+	const char *for_rebuild; /* what to do about that */
 };
 
 struct status {
@@ -75,6 +79,13 @@ struct status {
  */
 void status_find_backup(const struct recipe *own, bool emptied, const struct catalog *catalog,
 			struct backup_status *out);
+
+/*
+ * Finds out whether out->newest could rebuild the cluster that `own` describes, with the keys and
+ * the version that it has now.  In status_rebuild.c.
+ */
+void status_find_rebuild(struct arena *arena, const struct recipe *own,
+			 const struct catalog *catalog, struct backup_status *out);
 
 /* Fills metrics, data_fault, nodes and trial.  Changes no node; failures are logged.  status_ask.c */
 void status_ask(struct status *status);

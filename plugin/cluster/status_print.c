@@ -50,6 +50,17 @@ static uint64_t seconds_since(const struct status *s, uint64_t then)
 	return s->now > then ? s->now - then : 0;
 }
 
+static struct tree *rebuild_tree(struct arena *arena, const struct backup_status *b)
+{
+	struct tree *map = tree_map(arena);
+
+	tree_set_bool(arena, map, "ready", !b->no_rebuild);
+	tree_set_string(arena, map, "keysFrom", b->keys ? b->keys->name : NULL);
+	tree_set_string(arena, map, "trouble", b->no_rebuild);
+	tree_set_string(arena, map, "hint", b->for_rebuild);
+	return map;
+}
+
 static struct tree *backup_tree(struct arena *arena, const struct status *s)
 {
 	const struct catalog_entry *e = s->backup.newest, *drilled = s->backup.drilled;
@@ -64,6 +75,8 @@ static struct tree *backup_tree(struct arena *arena, const struct status *s)
 					: NULL);
 	tree_set_number(arena, map, "unreadableRecipes", s->backup.unreadable);
 	tree_set_string(arena, map, "name", e ? e->name : NULL);
+	if (s->backup.keys || s->backup.no_rebuild)
+		tree_set(arena, map, "rebuild", rebuild_tree(arena, &s->backup));
 	if (!e)
 		return map;
 	tree_set_string(arena, map, "state", list_state(e));
@@ -174,6 +187,15 @@ static void print_backup(const struct status *s)
 		    b->drilled->drill.members == 1 ? "" : "s");
 }
 
+static void print_rebuild(const struct backup_status *b)
+{
+	if (b->no_rebuild)
+		print_field("rebuild", "not ready: %s; %s", b->no_rebuild, b->for_rebuild);
+	else if (b->keys)
+		print_field("rebuild", "ready, with the control plane's files of %s",
+			    b->keys->name);
+}
+
 static void print_cronjobs(const struct status *s)
 {
 	for (const struct tree *at = s->cronjobs ? s->cronjobs->first : NULL; at; at = at->next) {
@@ -210,6 +232,7 @@ int status_print(const struct status *s, const struct print_settings *print, str
 		print_line("%s", "");
 	if (s->backup.url)
 		print_backup(s);
+	print_rebuild(&s->backup);
 	print_cronjobs(s);
 	for (size_t i = 0; i < s->advice_count; i++)
 		print_field("advice", "%s", s->advice[i]);

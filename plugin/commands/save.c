@@ -431,9 +431,9 @@ static const struct flag save_flags[] = {
 	  "Encrypt with the passphrase in this file; /dev/fd/N is an open descriptor" },
 	{ GROUP_STORE, "identity", 0, FLAG_TEXTS, OPTION(snapshot.identities), "FILE",
 	  "File with age identities, to read the snapshot back; may be repeated" },
-	{ GROUP_ACTION, "with-pki", 0, FLAG_BOOL, OPTION(save.with_pki), NULL,
-	  "Also keep the control plane's keys, certificates, manifests and settings; must be "
-	  "encrypted" },
+	{ GROUP_ACTION, "with-pki", 0, FLAG_CHOICE, OPTION(save.with_pki), "true|false",
+	  "Also keep the control plane's keys, manifests and settings, for a rebuild; must be "
+	  "encrypted (default: if encrypted, and over SSH)" },
 	{ GROUP_ACTION, "tag", 0, FLAG_TEXTS, OPTION(save.tags), "TEXT",
 	  "Tag for the snapshot, without commas; may be repeated" },
 	{ 0 },

@@ -54,15 +54,15 @@ static int check_prune(const struct options *opts, struct err *err)
 }
 
 /* `--compare false` would write a snapshot to the file "false". */
-static int check_compare(const struct options *opts, struct err *err)
+static int check_choice(const struct options *opts, const char *flag, enum choice value,
+			struct err *err)
 {
 	const char *file = opts->arg_count ? opts->args[0] : "";
 
-	if (opts->save.compare != CHOICE_TRUE ||
-	    (strcmp(file, "false") != 0 && strcmp(file, "true") != 0))
+	if (value != CHOICE_TRUE || (strcmp(file, "false") != 0 && strcmp(file, "true") != 0))
 		return 0;
-	err_set(err, ERR_USAGE, "--compare %s: \"%s\" would be taken as the file name", file, file);
-	return err_hint(err, "use --compare=%s; to save to a file of that name, use ./%s", file,
+	err_set(err, ERR_USAGE, "%s %s: \"%s\" would be taken as the file name", flag, file, file);
+	return err_hint(err, "use %s=%s; to save to a file of that name, use ./%s", flag, file,
 			file);
 }
 
@@ -73,7 +73,9 @@ int save_options_check(const struct options *opts, struct err *err)
 		err_set(err, ERR_USAGE, "--endpoints, --cacert, --cert and --key need --direct");
 		return err_hint(err, "add --direct to connect to etcd without SSH");
 	}
-	if (save_cronjob_check(opts->monitoring.cronjob, err) || check_compare(opts, err))
+	if (save_cronjob_check(opts->monitoring.cronjob, err) ||
+	    check_choice(opts, "--compare", opts->save.compare, err) ||
+	    check_choice(opts, "--with-pki", opts->save.with_pki, err))
 		return -1;
 	if (opts->save.all_members && check_all_members(opts, err))
 		return -1;

@@ -67,9 +67,11 @@ static int read_store(const struct options *opts, struct discovery *d, struct ca
 		return 0;
 	}
 	signers_distrust(catalog, pki_fingerprints_etcd_cas(d), false);
-	const struct recipe own = { .cluster = d->cluster,
-				    .cluster_uid = cluster_uid(d, cluster_is_emptied(d)) };
+	struct recipe own = { .cluster = d->cluster,
+			      .cluster_uid = cluster_uid(d, cluster_is_emptied(d)) };
 	status_find_backup(&own, cluster_is_emptied(d), catalog, &s->backup);
+	pki_fingerprints_now(d, own.fingerprints);
+	status_find_rebuild(s->arena, &own, catalog, &s->backup);
 	if (s->backup.unreadable)
 		print_warning("%zu recipes in %s cannot be read; some may belong to this cluster",
 			      s->backup.unreadable, opts->store.from);
@@ -136,8 +138,9 @@ const struct command status_command = {
 	.about = "Show the members' health and the newest snapshot",
 	.details = "Shows each member's role, revision, size and alarms, how far it is behind the\n"
 		   "leader, and when its certificates expire.  With --from it also shows this\n"
-		   "cluster's newest snapshot.  It asks the API servers, too, and makes the\n"
-		   "checks of a restore.  Exits with 3 when something is wrong.",
+		   "cluster's newest snapshot, and whether the store could rebuild the cluster.\n"
+		   "It asks the API servers, too, and makes the checks of a restore.  Exits with\n"
+		   "3 when something is wrong.",
 	.examples = "  # Are the members healthy?\n"
 		    "  kubectl etcd-backup status --ssh-user root\n"
 		    "\n"

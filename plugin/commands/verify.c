@@ -8,7 +8,7 @@
 #include "plugin/snapshot/verify_pki.h"
 #include "snapshot/age/age_keyfile.h"
 
-/* The files of `save --with-pki`, if the recipe names any. */
+/* The control plane's files, if the recipe names any. */
 static int verify_pki_beside(const struct options *opts, const struct snapshot *snapshot,
 			     const struct snapshot_keys *keys, struct verification *v,
 			     struct err *err)
@@ -81,8 +81,8 @@ const struct command verify_command = {
 	.args_max = 1,
 	.about = "Check that a snapshot is intact",
 	.details = "Reads the entire snapshot: the trailing hash, and every page and key of the\n"
-		   "database.  Compares revision and HashKV with the recipe, and checks the files\n"
-		   "of save --with-pki.  Exits with 6 when the snapshot is damaged.",
+		   "database.  Compares revision and HashKV with the recipe, and checks the\n"
+		   "control plane's files.  Exits with 6 when the snapshot is damaged.",
 	.examples = "  # Check a file\n"
 		    "  kubectl etcd-backup verify prod.db\n"
 		    "\n"

@@ -6,9 +6,8 @@
 #include "plugin/cluster/discover.h"
 #include "plugin/cluster/member_health.h"
 #include "plugin/cluster/member_snapshot.h"
-#include "plugin/cluster/pki_files.h"
 #include "plugin/cluster/pki_fingerprints.h"
-#include "plugin/snapshot/open_snapshot.h"
+#include "plugin/snapshot/pki_archive.h"
 #include "snapshot/recipe.h"
 #include "snapshot/seal.h"
 
@@ -19,9 +18,9 @@ struct save_settings {
 	const char *file;                     /* FILE; NULL: --to */
 	const char *database, *compress, *recipients_file;
 	struct texts encrypt_to, tags;
-	enum choice compare;
+	enum choice compare, with_pki;
 	uint64_t retry_ms; /* 0: one try */
-	bool all_members, allow_degraded, force_cluster, prune, plaintext, with_pki;
+	bool all_members, allow_degraded, force_cluster, prune, plaintext;
 };
 
 /* --- save_target.c: the destination, names, compression and encryption of new snapshots. */
@@ -35,6 +34,7 @@ struct save_target {
 	struct age_identities identities; /* to read the snapshot back */
 	const char *file;                 /* FILE as given; NULL: --to */
 	bool to_stdout;                   /* FILE is "-": there is no store, and no recipe */
+	bool takes_pki;                   /* it is encrypted, and --with-pki is not false */
 	const char *stem;                 /* CLUSTER-TIME; see save_target_name */
 };
 
@@ -42,7 +42,7 @@ struct save_target {
 struct save_object {
 	struct store *store;           /* NULL: standard output */
 	const char *snapshot, *recipe; /* names in the store */
-	const char *pki;               /* --with-pki; else NULL */
+	const char *pki;               /* NULL unless the target takes_pki */
 	const char *shown;             /* in messages: FILE, or the name without its ending */
 };
 
@@ -70,6 +70,7 @@ void save_object_release(struct save_object *object);
 
 /* After a failure: removes what was stored without a recipe.  Warns of what cannot be removed. */
 void save_object_remove(struct save_object *object);
+void save_object_remove_pki(struct save_object *object); /* only the control plane's files */
 
 /*
  * Sets recipe->previous to the newest snapshot of the cluster in `own`, if any.  Reads recipes,
@@ -81,29 +82,29 @@ int save_target_previous(struct save_target *target, struct store *store, const 
 
 /*
  * --- save_extras.c: what a save keeps besides the database: certificate fingerprints, the
- * cluster's UID and the files of --with-pki.  All are read before the snapshot is taken.
+ * cluster's UID and the control plane's files.  All are read before the snapshot is taken.
  */
 
 struct save_extras {
 	uint64_t began; /* milliseconds, monotonic */
-	bool with_pki;
 	struct pki_fingerprints fingerprints[CLUSTER_MEMBERS_MAX];
-	const char *uid;      /* see cluster_uid.h; NULL: not known */
-	char no_kubeadm[200]; /* why there is no kubeadm-config; "": there is one */
-	struct pki_files pki;
+	const char *uid; /* see cluster_uid.h; NULL: not known */
+	bool with_pki;   /* `pki` was read and checked */
+	struct pki_archive pki;
+	struct err pki_err; /* why the files are not saved, though they should be */
 };
 
 /*
  * Reads the extras from all nodes whose manifests were read, and from the etcd of node `chosen`.
- * Warns of what is missing.  -1: as pki_files_read, or CANCELLED.
+ * Warns of what is missing.  A snapshot is worth having without them, so -1 is only CANCELLED.
  */
 int save_extras_read(struct save_extras *extras, const struct save_settings *settings,
-		     struct discovery *found, size_t chosen, struct err *err);
+		     const struct save_target *target, struct discovery *found, size_t chosen,
+		     struct err *err);
 
-/* Stores the --with-pki archive, if any; `seal` gets its size and hash.  -1: as store_put. */
-int save_extras_put(const struct save_extras *extras, const struct discovery *found,
-		    const struct save_target *target, const struct save_object *object,
-		    struct seal *seal, struct err *err);
+/* Stores the control plane's files; `seal` gets their size and hash.  -1: as store_put. */
+int save_extras_put(const struct save_extras *extras, const struct save_target *target,
+		    const struct save_object *object, struct seal *seal, struct err *err);
 
 /* Copies the extras into the recipe, which borrows strings from `found` and `extras`. */
 void save_extras_fill(const struct save_extras *extras, struct discovery *found,
@@ -123,7 +124,7 @@ enum save_stage {
 /* One member's snapshot. */
 struct save_part {
 	enum save_stage stage;
-	struct err err; /* why it failed; at SAVE_WHOLE: why it could not be read back */
+	struct err err; /* why it failed; at SAVE_WHOLE: why it is unverified, or has no keys */
 	struct save_object object;
 	struct store_put *put; /* NULL: to standard output */
 	struct seal seal;
@@ -216,8 +217,9 @@ enum save_proof save_proof(const struct save_settings *settings, const struct sa
 			   uint64_t db_size, uint64_t room);
 
 /*
- * For fleet_each: verifies the snapshot (see save_proof), stores and verifies the --with-pki
- * archive, and writes and signs the recipe.  A mere read error does not stop it, and is left in part->err.
+ * For fleet_each: verifies the snapshot (see save_proof), stores and verifies the control plane's
+ * files, and writes and signs the recipe.  Neither a mere read error nor a fault of these files
+ * stops it: they are left in part->err.
  * -1: CORRUPT, CANCELLED, or the store's error.
  */
 int save_complete(struct node *node, void *save, struct err *err);

@@ -1,10 +1,9 @@
 #include "plugin/save/save.h"
 
+#include "kube/kube_objects.h"
 #include "plugin/cli/output.h"
 #include "plugin/cluster/cluster_uid.h"
-
-#include <stdio.h>
-#include <string.h>
+#include "plugin/cluster/pki_files.h"
 
 enum { FINGERPRINTS_MS = 20 * 1000, PKI_MS = 120 * 1000, ETCD_MS = 10 * 1000 };
 
@@ -13,99 +12,171 @@ struct extras_job {
 	struct discovery *found;
 	size_t chosen;
 	const char *prefix; /* of etcd's keys */
+	const char *left_out[CLUSTER_MEMBERS_MAX];
+	struct err no_kubeadm;
 };
 
-/* A snapshot without kubeadm-config is still a snapshot: only Ctrl-C is an error. */
+static bool was_read(const struct found_node *found)
+{
+	return found->read || found->has_api;
+}
+
+static int read_fingerprints(struct node *node, void *arg, struct err *err)
+{
+	struct extras_job *job = arg;
+
+	return pki_fingerprints_read(node, &job->found->found[node->index],
+				     deadline_in(FINGERPRINTS_MS),
+				     &job->extras->fingerprints[node->index], err);
+}
+
+/* From etcd, because the API server may be down. */
 static int read_kubeadm(struct node *node, const struct extras_job *job, struct err *err)
 {
-	const struct member *member = &job->found->cluster.members[node->index];
-	struct save_extras *extras = job->extras;
-	uint64_t deadline = deadline_in(ETCD_MS);
+	const uint64_t deadline = deadline_in(ETCD_MS);
 	scoped(etcd_client) struct etcd_client *client =
-		etcd_client_new(node, member, deadline, err);
+		etcd_client_new(node, &job->found->cluster.members[node->index], deadline, err);
+	scoped(buf) struct buf value = BUF_INIT(KUBE_STORED_MAX);
+	scoped(buf) struct buf text = BUF_SECRET(KUBE_STORED_MAX);
+	scoped(mem) char *key = mem_printf("%s" KUBEADM_CONFIG_KEY, job->prefix);
+	bool found = false;
 
-	if (client && !pki_files_kubeadm(client, job->prefix, deadline, &extras->pki, err))
-		return 0;
-	if (err->code == ERR_CANCELLED)
+	if (!client || etcd_get_value(client, key, deadline, &value, &found, err))
 		return -1;
-	snprintf(extras->no_kubeadm, sizeof(extras->no_kubeadm), "%.199s", err->text);
-	*err = ERR_INIT;
+	if (!found)
+		return err_set(err, ERR_ETCD, "%s does not exist", key);
+	if (kube_object_config(value.data, value.len, "ClusterConfiguration", &text, err))
+		return -1;
+	job->extras->pki.kubeadm_config = arena_strdup(job->extras->pki.arena, buf_str(&text));
 	return 0;
 }
 
-/* Whether one of the hosts that were read is a control plane. */
+static int read_files(struct node *node, void *arg, struct err *err)
+{
+	struct extras_job *job = arg;
+	const size_t i = node->index;
+	const struct found_node *found = &job->found->found[i];
+
+	if (was_read(found) &&
+	    pki_files_read(node, found->read ? &job->found->cluster.members[i] : NULL,
+			   deadline_in(PKI_MS), &job->extras->pki.hosts[i], &job->left_out[i], err))
+		return err_in(err, "%s", node->name);
+	if (i != job->chosen || !read_kubeadm(node, job, &job->no_kubeadm) ||
+	    job->no_kubeadm.code != ERR_CANCELLED)
+		return 0;
+	*err = job->no_kubeadm;
+	return -1;
+}
+
+static void warn_of_gaps(const struct extras_job *job)
+{
+	const struct discovery *d = job->found;
+
+	for (size_t i = 0; i < job->extras->pki.count; i++) {
+		if (!was_read(&d->found[i]) && !d->no_ssh)
+			print_warning("%s could not be read, so its files are not saved",
+				      d->nodes[i].name);
+		if (job->left_out[i])
+			print_warning("%s: a static pod uses %s: not saved, as it is no file or "
+				      "folder of at most %d MiB",
+				      d->nodes[i].name, job->left_out[i], PKI_PATH_KIB_MAX / 1024);
+	}
+	if (job->no_kubeadm.code)
+		print_warning("kubeadm-config is not among the control plane's files: %s",
+			      job->no_kubeadm.text);
+	if (job->extras->pki.lacks)
+		print_warning("the nodes do not have %s: a rebuild needs that too, so keep it safe",
+			      job->extras->pki.lacks);
+}
+
+/* then: has the fingerprints that the recipe will have. */
+static int read_pki(struct extras_job *job, const bool which[], const struct recipe *then,
+		    struct err *err)
+{
+	struct pki_archive *pki = &job->extras->pki;
+	struct err errs[CLUSTER_MEMBERS_MAX];
+
+	pki->arena = arena_new();
+	for (; pki->count < cluster_host_count(&job->found->cluster); pki->count++)
+		pki_host_init(&pki->hosts[pki->count], job->found->nodes[pki->count].name);
+	fleet_each(job->found->fleet, read_files, job, which, errs, NULL, NULL);
+	for (size_t i = 0; i < pki->count; i++)
+		if (which[i] && errs[i].code && err->code != ERR_CANCELLED)
+			*err = errs[i];
+	if (err->code || pki_archive_check(pki, then, err))
+		return -1;
+	warn_of_gaps(job);
+	job->extras->with_pki = true;
+	return 0;
+}
+
 static bool has_control_plane(const struct discovery *d)
 {
 	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++)
-		if (d->found[i].has_api || d->found[i].lacks_api)
+		if (d->found[i].has_api && d->found[i].api.ca_file)
 			return true;
 	return false;
 }
 
-static int read_node(struct node *node, void *arg, struct err *err)
+/* Unless they are asked for, the files are saved where SSH leads to a control plane. */
+static bool wants_pki(const struct save_settings *settings, const struct save_target *target,
+		      const struct discovery *d)
 {
-	struct extras_job *job = arg;
-	struct save_extras *extras = job->extras;
-	struct found_node found = job->found->found[node->index];
-
-	/* an archive without the cluster's keys must not pass for one */
-	found.lacks_api |= !has_control_plane(job->found);
-	if (pki_fingerprints_read(node, &found, deadline_in(FINGERPRINTS_MS),
-				  &extras->fingerprints[node->index], err))
-		return -1;
-	if (extras->with_pki && !extras->pki.left_out[node->index] &&
-	    pki_files_read(node, &found, &job->found->cluster.members[node->index],
-			   deadline_in(PKI_MS), &extras->pki, err))
-		return -1;
-	return extras->with_pki && node->index == job->chosen ? read_kubeadm(node, job, err) : 0;
+	if (settings->with_pki == CHOICE_TRUE)
+		return true;
+	if (!target->takes_pki || d->no_ssh)
+		return false;
+	if (!has_control_plane(d) && !settings->print->quiet)
+		print_notice("No control plane was read, so its files and keys are not saved.");
+	return has_control_plane(d);
 }
 
 int save_extras_read(struct save_extras *extras, const struct save_settings *settings,
-		     struct discovery *found, size_t chosen, struct err *err)
+		     const struct save_target *target, struct discovery *found, size_t chosen,
+		     struct err *err)
 {
-	struct extras_job job = { extras, found, chosen, discover_key_prefix(found) };
+	struct extras_job job = { extras, found, chosen, .prefix = discover_key_prefix(found) };
+	struct recipe then = { .cluster.ca_fingerprint = found->cluster.ca_fingerprint };
 	bool read[CLUSTER_MEMBERS_MAX] = { false };
 	size_t old_warnings = found->warning_count;
-	const char *prints[RECIPE_FINGERPRINTS];
+	struct err *why = &extras->pki_err;
 
 	extras->began = now_ms();
-	extras->with_pki = settings->with_pki;
-	pki_files_init(&extras->pki);
-	for (size_t i = 0; i < cluster_host_count(&found->cluster); i++) {
-		extras->pki.left_out[i] = !found->found[i].read && !found->found[i].has_api;
-		read[i] = !extras->pki.left_out[i] || i == chosen;
-		if (extras->pki.left_out[i] && extras->with_pki)
-			discover_warn(
-				found,
-				"--with-pki: %s could not be read, so its files are not saved",
-				found->nodes[i].name);
-	}
-	if (fleet_run(found->fleet, read_node, &job, read, err))
+	for (size_t i = 0; i < cluster_host_count(&found->cluster); i++)
+		read[i] = was_read(&found->found[i]) || i == chosen;
+	if (fleet_run(found->fleet, read_fingerprints, &job, read, err))
 		return -1;
 	extras->uid = cluster_uid(found, false);
-	pki_fingerprints_common(found, extras->fingerprints, prints);
+	pki_fingerprints_common(found, extras->fingerprints, then.fingerprints);
 	for (size_t i = old_warnings; i < found->warning_count; i++)
 		print_warning("%s", found->warnings[i]);
-	if (extras->no_kubeadm[0])
-		print_warning("--with-pki: kubeadm-config is not saved: %s", extras->no_kubeadm);
+	if (!wants_pki(settings, target, found) || !read_pki(&job, read, &then, why))
+		return 0;
+	if (why->code == ERR_CANCELLED) {
+		*err = *why;
+		return -1;
+	}
+	if (why->code == ERR_CORRUPT) /* that would blame the snapshot */
+		why->code = ERR_REMOTE;
+	if (!why->hint[0])
+		err_hint(why, "%s; to save only the snapshot, use --with-pki=false",
+			 has_control_plane(found) ? "mend that on the node"
+						  : "run save on a control plane, or name one in "
+						    "--nodes");
 	return 0;
 }
 
-int save_extras_put(const struct save_extras *extras, const struct discovery *found,
-		    const struct save_target *target, const struct save_object *object,
-		    struct seal *seal, struct err *err)
+int save_extras_put(const struct save_extras *extras, const struct save_target *target,
+		    const struct save_object *object, struct seal *seal, struct err *err)
 {
-	if (!extras->with_pki)
-		return 0;
 	scoped(store_put) struct store_put *put = store_put(object->store, object->pki, err);
+
 	if (put && !seal_init(seal, &target->seal, store_put_sink(put), err) &&
-	    !pki_files_write(&extras->pki, found->nodes, cluster_host_count(&found->cluster),
-			     seal->first, err))
+	    !pki_archive_write(&extras->pki, seal->first, err))
 		return 0;
 	store_put_stop(put);
 	seal_release(seal); /* before `put`, to which it writes */
-	return err_in(err,
-		      "the control plane's files could not be stored, so the snapshot is not kept");
+	return -1;
 }
 
 void save_extras_fill(const struct save_extras *extras, struct discovery *found,
@@ -118,5 +189,5 @@ void save_extras_fill(const struct save_extras *extras, struct discovery *found,
 
 void save_extras_release(struct save_extras *extras)
 {
-	pki_files_release(&extras->pki);
+	pki_archive_release(&extras->pki);
 }

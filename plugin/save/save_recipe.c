@@ -261,7 +261,9 @@ static int read_back(const struct save *save, const struct save_part *part, bool
 		: !prove_snapshot(target, part, proof, &why))
 		return 0;
 	err_in(&why, "verifying the stored copy of %s", part->object.shown);
-	if (why.code == ERR_CORRUPT)
+	if (why.code == ERR_CORRUPT && pki)
+		err_hint(&why, "they were discarded; check %s, and save again", target->url);
+	else if (why.code == ERR_CORRUPT)
 		err_hint(&why,
 			 "the snapshot was discarded; check %s and the member it was taken from",
 			 target->url);
@@ -309,31 +311,52 @@ static int store_recipe(struct save_part *part, struct err *err)
 	return err_in(err, "the recipe could not be written, so the snapshot is not kept");
 }
 
-int save_complete(struct node *node, void *arg, struct err *err)
+/* Stores the control plane's files, and names them in the recipe.  *unread: see read_back. */
+static int store_pki(const struct save *save, struct save_part *part, struct err *unread,
+		     struct err *err)
 {
-	struct save *save = arg;
-	struct save_part *part = &save->parts[node->index];
-	struct err unread = ERR_INIT;
+	const struct seal_settings *seal = &save->target->seal;
 
-	if (!part->object.store)
-		return 0;
-	if (read_back(save, part, false, &unread, err) ||
-	    save_extras_put(&save->extras, save->found, save->target, &part->object,
-			    &part->pki_seal, err))
-		return -1;
-	if (save->extras.with_pki) {
+	*err = save->extras.pki_err;
+	if (!save->extras.with_pki)
+		return err->code ? -1 : 0;
+	if (!save_extras_put(&save->extras, save->target, &part->object, &part->pki_seal, err)) {
 		part->recipe.control_plane_files = (struct recipe_stored){
 			.name = part->object.pki,
 			.sha256 = part->pki_seal.stored.sha256, /* always encrypted */
 			.size = part->pki_seal.stored.size,
-			.compression = seal_compression(&save->target->seal),
-			.encryption = seal_encryption(&save->target->seal),
+			.compression = seal_compression(seal),
+			.encryption = seal_encryption(seal),
 		};
-		if (read_back(save, part, true, &unread, err))
+		part->recipe.lacking_keys = save->extras.pki.lacks;
+		if (!read_back(save, part, true, unread, err))
+			return 0;
+	}
+	part->recipe.control_plane_files.name = NULL;
+	if (err->code != ERR_CANCELLED) /* then all is removed */
+		save_object_remove_pki(&part->object);
+	return -1;
+}
+
+int save_complete(struct node *node, void *arg, struct err *err)
+{
+	struct save *save = arg;
+	struct save_part *part = &save->parts[node->index];
+	struct err unread = ERR_INIT, no_pki = ERR_INIT;
+
+	if (!part->object.store)
+		return 0;
+	if (read_back(save, part, false, &unread, err))
+		return -1;
+	if (store_pki(save, part, &unread, &no_pki)) {
+		if (no_pki.code == ERR_CANCELLED) {
+			*err = no_pki;
 			return -1;
+		}
+		err_in(&no_pki, "the snapshot is saved, but not the control plane's files");
 	}
 	if (store_recipe(part, err))
 		return -1;
-	part->err = unread;
+	part->err = unread.code ? unread : no_pki;
 	return 0;
 }

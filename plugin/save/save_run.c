@@ -283,7 +283,8 @@ int save_run(struct save *save, struct err *err)
 	save_target_name(save->target, save->found->cluster.name);
 	/* Fail early if possible, before a snapshot is taken. */
 	if (open_objects(save, err) ||
-	    save_extras_read(&save->extras, save->settings, save->found, first_chosen(save), err) ||
+	    save_extras_read(&save->extras, save->settings, save->target, save->found,
+			     first_chosen(save), err) ||
 	    fleet_run_on(save->found->fleet, first_chosen(save), read_previous, save, err) ||
 	    open_seals(save, err))
 		return fail_all(save, err);

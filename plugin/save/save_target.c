@@ -69,7 +69,7 @@ static int check_encryption(const struct save_target *target, const struct save_
 {
 	bool encrypted = target->recipients.count || target->passphrase.len;
 
-	if (settings->with_pki && !encrypted) {
+	if (settings->with_pki == CHOICE_TRUE && !encrypted) {
 		err_set(err, ERR_UNSAFE,
 			"--with-pki saves the private keys of the cluster, so it needs encryption");
 		return err_hint(err, "add --encrypt-to age1... (kubectl etcd-backup keygen creates "
@@ -106,7 +106,7 @@ static int use_stdout(struct save_target *target, const struct save_settings *se
 {
 	target->to_stdout = true;
 	target->url = target->file = "-";
-	if (settings->with_pki || settings->compare == CHOICE_TRUE ||
+	if (settings->with_pki == CHOICE_TRUE || settings->compare == CHOICE_TRUE ||
 	    settings->print->output != OUTPUT_TABLE)
 		return err_set(err, ERR_USAGE,
 			       "save - cannot be combined with --with-pki, --compare or -o: only "
@@ -155,6 +155,8 @@ int save_target_init(struct save_target *target, const struct save_settings *set
 			   &target->seal.compress, err) ||
 	    read_keys(target, settings, err))
 		return -1;
+	target->takes_pki = settings->with_pki != CHOICE_FALSE && !target->to_stdout &&
+			    (target->recipients.count || target->passphrase.len);
 	return check_encryption(target, settings, file, err);
 }
 
@@ -221,7 +223,7 @@ int save_object_open(struct save_object *object, struct save_target *target,
 			arena_printf(arena, "%s%s", object->shown, seal_suffix(&target->seal));
 		object->recipe = arena_printf(arena, "%s.json", object->shown);
 	}
-	if (settings->with_pki) /* the snapshot's ending without ".db" */
+	if (target->takes_pki) /* the snapshot's ending without ".db" */
 		object->pki = arena_printf(arena, "%s.pki.tar%s",
 					   target->file ? object->snapshot : object->shown,
 					   seal_suffix(&target->seal) + strlen(".db"));
@@ -244,10 +246,15 @@ static void remove_stored(struct store *store, const char *name)
 	       why.text);
 }
 
+void save_object_remove_pki(struct save_object *object)
+{
+	remove_stored(object->store, object->pki);
+}
+
 void save_object_remove(struct save_object *object)
 {
 	remove_stored(object->store, object->snapshot);
-	remove_stored(object->store, object->pki);
+	save_object_remove_pki(object);
 }
 
 void save_object_release(struct save_object *object)

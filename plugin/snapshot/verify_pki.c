@@ -1,129 +1,49 @@
 #include "plugin/snapshot/verify_pki.h"
 
-#include "plugin/cluster/pki_files.h"
-#include "snapshot/hash_stage.h"
-#include "snapshot/tar.h"
-#include "snapshot/unseal.h"
-
-#include <string.h>
-
-/* Keeps accepting data after `to` fails, because we always need the whole object's SHA-256. */
-struct tolerant_sink {
-	struct sink sink;
-	struct sink *to;
-	struct err err; /* why `to` failed */
-};
-
-static int tolerant_write(struct sink *sink, const void *data, size_t len, struct err *err)
-{
-	struct tolerant_sink *tolerant = (struct tolerant_sink *)sink;
-
-	(void)err;
-	if (!tolerant->err.code)
-		sink_write(tolerant->to, data, len, &tolerant->err);
-	return 0;
-}
-
-static int tolerant_end(struct sink *sink, struct err *err)
-{
-	struct tolerant_sink *tolerant = (struct tolerant_sink *)sink;
-
-	(void)err;
-	if (!tolerant->err.code)
-		sink_end(tolerant->to, &tolerant->err);
-	return 0;
-}
-
-struct pki_contents {
-	const struct cluster *cluster;
-	bool has_files[CLUSTER_MEMBERS_MAX]; /* of that host */
-	size_t files;
-};
-
-static void note_file(void *arg, const char *path)
-{
-	struct pki_contents *c = arg;
-
-	c->files++;
-	for (size_t i = 0; i < cluster_host_count(c->cluster); i++) {
-		const char *node = cluster_host(c->cluster, i).name;
-		const size_t len = node ? strlen(node) : 0;
-		c->has_files[i] |= len && strncmp(path, node, len) == 0 && path[len] == '/';
-	}
-}
+#include "plugin/snapshot/pki_archive.h"
 
 /* The archive has files only of hosts that answered.  The recipe tells that only of members. */
-static int check_contents(const struct pki_contents *c, struct err *err)
+static int check_members(const struct pki_archive *archive, const struct cluster *cluster,
+			 struct err *err)
 {
-	for (size_t i = 0; i < c->cluster->count; i++)
-		if (!c->has_files[i] && c->cluster->members[i].data_dir)
-			return err_set(err, ERR_CORRUPT, "the archive has no files of %s",
-				       c->cluster->members[i].node);
+	for (size_t i = 0; i < cluster->count; i++) {
+		const struct member *m = &cluster->members[i];
+		bool has_files = false;
+		for (size_t k = 0; k < archive->count; k++)
+			has_files |= text_same(archive->hosts[k].name, m->node);
+		if (m->data_dir && !has_files)
+			return err_set(err, ERR_CORRUPT, "the archive has no files of %s", m->node);
+	}
 	return 0;
-}
-
-static int check_stored(const struct hash_stage *tap, const struct recipe_stored *expected,
-			struct err *err)
-{
-	if (tap->size != expected->size)
-		return err_set(err, ERR_CORRUPT, "it has %llu bytes, but its recipe says %llu",
-			       (unsigned long long)tap->size, (unsigned long long)expected->size);
-	if (strcmp(tap->sha256, expected->sha256) != 0)
-		return err_set(err, ERR_CORRUPT, "its SHA-256 does not match the recipe");
-	return 0;
-}
-
-static int read_object(struct store *store, const char *name, struct sink *to, struct err *err)
-{
-	struct store_object object;
-	bool missing = false;
-
-	if (!store_stat(store, name, &object, &missing, err))
-		return store_get(store, name, to, err);
-	return missing ? err_set(err, ERR_CORRUPT,
-				 "the archive is listed in the recipe but missing")
-		       : -1;
 }
 
 /* Checks the archive as far as the keys allow.  *result is a summary for the user. */
 static int check_pki(struct verification *v, struct store *store, const struct recipe *recipe,
 		     const struct snapshot_keys *keys, const char **result, struct err *err)
 {
-	const size_t hosts = cluster_host_count(&recipe->cluster);
-	const struct unseal_settings settings = {
-		.identities = keys->identities,
-		.passphrase = keys->passphrase,
-		.max = (hosts + 1) * (uint64_t)CONTROL_FILES_MAX,
-	};
-	struct pki_contents contents = { .cluster = &recipe->cluster };
-	struct tolerant_sink unpacker = { .sink = { .write = tolerant_write,
-						    .end = tolerant_end } };
-	struct tar_check tar;
-	struct hash_stage tap;
+	scoped(pki_archive) struct pki_archive archive = { .count = 0 };
+	size_t files = 0;
 
-	tar_check_init(&tar, note_file, &contents);
-	struct unseal *unseal = unseal_new(&settings, &tar.sink);
-	unpacker.to = unseal_sink(unseal);
-	hash_stage_init(&tap, &unpacker.sink);
-	int failed = read_object(store, recipe->control_plane_files.name, &tap.sink, err) ||
-		     check_stored(&tap, &recipe->control_plane_files, err);
-	hash_stage_release(&tap);
-	unseal_free(unseal);
-	if (failed)
-		return -1;
-	if (unpacker.err.code == ERR_CONFIG && !keys->identities->count && !keys->passphrase->len) {
+	if (pki_archive_load(store, recipe, keys, &archive, err)) {
+		if (err->code != ERR_CONFIG || keys->identities->count || keys->passphrase->len)
+			return -1;
+		*err = ERR_INIT;
 		*result = "not opened: no key was given";
 		return 0;
 	}
-	if (unpacker.err.code || check_contents(&contents, &unpacker.err)) {
-		*err = unpacker.err;
+	if (check_members(&archive, &recipe->cluster, err) ||
+	    pki_archive_check(&archive, recipe, err)) {
+		err->code = ERR_CORRUPT;
 		return -1;
 	}
-	size_t nodes = 0;
-	for (size_t i = 0; i < hosts; i++)
-		nodes += contents.has_files[i];
-	*result = arena_printf(v->arena, "%zu files from %s%zu nodes", contents.files,
-			       nodes == hosts ? "all " : "", nodes);
+	for (size_t i = 0; i < archive.count; i++)
+		for (size_t k = 0; k < archive.hosts[i].count; k++)
+			files += archive.hosts[i].files[k].kind == TAR_FILE;
+	*result = arena_printf(
+		v->arena, "%zu files from %s%zu nodes%s%s", files,
+		archive.count == cluster_host_count(&recipe->cluster) ? "all " : "", archive.count,
+		archive.lacks ? "; the CA is external, and a rebuild also needs " : "",
+		archive.lacks ? archive.lacks : "");
 	return 0;
 }
 

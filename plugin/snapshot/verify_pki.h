@@ -1,5 +1,5 @@
 /*
- * verify_pki: verifies the control plane's files, which `save --with-pki` stores with a snapshot.
+ * verify_pki: verifies the control plane's files, which `save` stores with a snapshot.
  */
 #pragma once
 
@@ -7,8 +7,8 @@
 #include "plugin/snapshot/verify.h"
 
 /*
- * Adds a check to v: the archive matches the recipe's size and SHA-256, decrypts, and has files
- * of every member whose host was read.  Without a key it checks only size and
+ * Adds a check to v: the archive matches the recipe's size and SHA-256, decrypts, has files of every
+ * member whose host was read, and passes pki_archive_check.  Without a key it checks only size and
  * SHA-256, and says so.  Does nothing if the recipe has no archive.  -1: CORRUPT (also if the
  * archive is missing), CONFIG (no key matches), or the store's error.
  */

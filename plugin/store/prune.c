@@ -4,7 +4,9 @@
 #include "store/clusters.h"
 #include "store/signers.h"
 #include "store/store.h"
+#include "store/stored_keys.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -183,6 +185,22 @@ int prune_check(const struct prune_settings *settings, struct err *err)
 	return prune_decide(settings, &nothing, &none, err);
 }
 
+/* A snapshot stays for as long as its control plane's files count for one that is kept. */
+static void keep_keys(const struct catalog *catalog, struct retention_verdict *verdicts)
+{
+	for (size_t i = 0; i < catalog->count; i++) {
+		const struct catalog_entry *entry = &catalog->entries[i], *keys;
+		if (!verdicts[i].keep || entry->recipe.control_plane_files.name ||
+		    !(keys = stored_keys_find(catalog, &entry->recipe, NULL)))
+			continue;
+		struct retention_verdict *verdict = &verdicts[keys - catalog->entries];
+		if (!verdict->keep)
+			snprintf(verdict->reasons, sizeof(verdict->reasons), "has the keys for %s",
+				 entry->name);
+		verdict->keep = true;
+	}
+}
+
 int prune_decide(const struct prune_settings *settings, const struct catalog *catalog,
 		 struct retention_verdict *verdicts, struct err *err)
 {
@@ -208,6 +226,8 @@ int prune_decide(const struct prune_settings *settings, const struct catalog *ca
 	}
 	if (!failed)
 		failed = retention_decide(&rules, entries, catalog->count, verdicts, err);
+	if (!failed)
+		keep_keys(catalog, verdicts);
 	free(entries);
 	return failed;
 }

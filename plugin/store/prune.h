@@ -37,6 +37,9 @@ int prune_check(const struct prune_settings *settings, struct err *err);
 int prune_choose(const struct prune_settings *settings, struct catalog *catalog,
 		 const char *cluster, const char *saved, struct err *err);
 
-/* Second step: applies the --keep flags, one verdict per entry.  -1: as retention_decide. */
+/*
+ * Second step: applies the --keep flags, one verdict per entry.  It also keeps the snapshots whose
+ * control plane's files the others need (store/stored_keys.h).  -1: as retention_decide.
+ */
 int prune_decide(const struct prune_settings *settings, const struct catalog *catalog,
 		 struct retention_verdict *verdicts, struct err *err);

@@ -74,7 +74,7 @@ static struct options usual(enum output kind)
 				 .kube.request_timeout_ms = CALL_MS,
 				 .print.output = kind,
 				 .print.quiet = true,
-				 .save.with_pki = with_pki,
+				 .save.with_pki = with_pki ? CHOICE_TRUE : CHOICE_DEFAULT,
 				 .save.encrypt_to = { { encrypt_to }, encrypt_to != NULL } };
 }
 
@@ -257,7 +257,7 @@ static void test_compacted(void)
 	}
 }
 
-/* This machine is no control-plane node: what is missing is told, and nothing is left. */
+/* This machine is no control-plane node: that is an error, but the snapshot is kept. */
 static void test_with_pki(void)
 {
 	scoped(buf) struct buf out = BUF_INIT(RECIPE_MAX);
@@ -270,9 +270,9 @@ static void test_with_pki(void)
 	nothing_left();
 	encrypt_to = "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p";
 	CHECK_INT(save(OUTPUT_TABLE, &out, &err), 1);
-	CHECK_ERR(err, ERR_REMOTE, "cannot read...files");
-	CHECK_HAS(err.text, "/etc/kubernetes");
-	CHECK_INT(out.len, 0);
+	CHECK_ERR(err, ERR_REMOTE, "snapshot is saved...kube-apiserver.yaml");
+	CHECK_INT(unlink(file), 0);
+	CHECK_INT(unlink(recipe), 0);
 	nothing_left();
 	with_pki = false;
 	encrypt_to = NULL;

@@ -1,105 +1,17 @@
 /*
- * test_pki_files: the files of nodes that are directories, as one archive that tar reads; and what
- * is refused.
+ * test_pki_files: which files of a host are read, by commands and without them.
  */
-#include "base/test/tool.h"
 #include "node/test/node_dir.h"
 #include "plugin/cluster/pki_files.h"
-#include "snapshot/test/collect.h"
+#include "plugin/cluster/test/made_host.h"
 
 #include <stdlib.h>
 
-enum { NODES = 2, MAX = 8 * 1024 * 1024 };
-
-static char root[] = "/tmp/test_control_files-XXXXXX";
-static char *roots[NODES];
-static struct node_dir dirs[NODES];
-static struct node nodes[NODES];
-static const struct found_node plain = { .has_api = true };
+static char root[] = "/tmp/test_pki_files-XXXXXX";
 
 static void test_start(void)
 {
 	CHECK(mkdtemp(root) != NULL);
-	for (size_t i = 0; i < NODES; i++) {
-		roots[i] = mem_printf("%s/%zu", root, i);
-		dirs[i].root = roots[i];
-		node_dir_init(&nodes[i], i ? "cp-2" : "cp-1", &dirs[i]);
-		nodes[i].index = i;
-	}
-	CHECK_INT(shell(root,
-			"umask 077; cd $1; mkdir -p 0/etc/kubernetes; cd 0/etc/kubernetes; "
-			"mkdir -p pki/etcd manifests tmp etcd-backup ../../var/lib/kubelet ../enc; "
-			"echo key > pki/sa.key; echo ca > pki/etcd/ca.crt; echo pod > "
-			"manifests/etcd.yaml; "
-			"echo admin > admin.conf; echo kubelet > kubelet.conf; echo other > "
-			"notes.txt; "
-			"head -c 100000 /dev/zero > tmp/old; echo old > etcd-backup/x; echo enc > "
-			"../enc/enc.yaml; "
-			"ln -s /nowhere pki.conf.d; echo k > ../../var/lib/kubelet/config.yaml; cd "
-			"../../..; cp -a 0 1; "
-			"echo two > 1/etc/kubernetes/pki/sa.key; rm 1/var/lib/kubelet/config.yaml",
-			NULL, NULL),
-		  0);
-}
-
-static void test_archive(void)
-{
-	static const char tree[] =
-		"cp-1/etc/enc/enc.yaml\ncp-1/etc/kubernetes/admin.conf\ncp-1/etc/kubernetes/"
-		"kubelet.conf\n"
-		"cp-1/etc/kubernetes/manifests/etcd.yaml\ncp-1/etc/kubernetes/pki/etcd/ca.crt\n"
-		"cp-1/etc/kubernetes/pki/sa.key\ncp-1/var/lib/kubelet/config.yaml\n"
-		"cp-2/etc/kubernetes/admin.conf\ncp-2/etc/kubernetes/kubelet.conf\n"
-		"cp-2/etc/kubernetes/manifests/etcd.yaml\ncp-2/etc/kubernetes/pki/etcd/ca.crt\n"
-		"cp-2/etc/kubernetes/pki/sa.key\nkubeadm-config.yaml\n";
-	scoped(collect) struct collect all = collect_new(MAX);
-	scoped(buf) struct buf list = BUF_INIT(MAX), key = BUF_INIT(MAX);
-	struct found_node encrypts = { .has_api = true,
-				       .api = { .encrypts = true,
-						.encryption_config = "/etc/enc/enc.yaml" } };
-	struct pki_files files;
-	struct err err = ERR_INIT;
-
-	pki_files_init(&files);
-	CHECK_INT(pki_files_read(&nodes[0], &encrypts, NULL, deadline_in(20000), &files, &err), 0);
-	CHECK_INT(pki_files_read(&nodes[1], &plain, NULL, deadline_in(20000), &files, &err), 0);
-	CHECK_STR(err.text, "");
-	buf_adds(&files.kubeadm, "kind: ClusterConfiguration\n");
-	CHECK_INT(pki_files_write(&files, nodes, NODES, &all.sink, &err), 0);
-	CHECK_STR(err.text, "");
-	CHECK_INT(all.ended, 1);
-	CHECK_INT(shell(root, "tar -t | grep -v '/$' | sort", &all.got, &list), 0);
-	CHECK_STR(buf_str(&list), tree);
-	CHECK_INT(shell(root, "tar -xO cp-2/etc/kubernetes/pki/sa.key", &all.got, &key), 0);
-	CHECK_STR(buf_str(&key), "two\n");
-	pki_files_release(&files);
-}
-
-/* One that lies in a folder that is read anyway comes once. */
-static void test_encryption(void)
-{
-	static const struct found_node inside = {
-		.has_api = true,
-		.api = { .encrypts = true, .encryption_config = "/etc/kubernetes/pki/etcd/ca.crt" }
-	};
-	static const struct found_node unknown = { .has_api = true, .api = { .encrypts = true } };
-	static const struct found_node gone = {
-		.has_api = true, .api = { .encrypts = true, .encryption_config = "/etc/enc/none" }
-	};
-	scoped(buf) struct buf count = BUF_INIT(100);
-	struct pki_files files;
-	struct err err = ERR_INIT;
-
-	pki_files_init(&files);
-	CHECK_INT(pki_files_read(&nodes[0], &inside, NULL, deadline_in(20000), &files, &err), 0);
-	CHECK_INT(shell(root, "tar -t | grep -c ca.crt", &files.archives[0], &count), 0);
-	CHECK_STR(buf_str(&count), "1\n");
-	buf_clear(&files.archives[0]);
-	CHECK_INT(pki_files_read(&nodes[0], &unknown, NULL, deadline_in(20000), &files, &err), -1);
-	CHECK_ERR(err, ERR_CONFIG, "--encryption-provider-config");
-	CHECK_INT(pki_files_read(&nodes[0], &gone, NULL, deadline_in(20000), &files, &err), -1);
-	CHECK_ERR(err, ERR_REMOTE, "etc/enc/none");
-	pki_files_release(&files);
 }
 
 static int show_unit(struct node *node, const char *const args[], const struct node_input *input,
@@ -119,26 +31,116 @@ static int show_unit(struct node *node, const char *const args[], const struct n
 	return 1;
 }
 
-static void check_files(const struct found_node *found, const struct member *m, const char *names)
+/* Returns what was left out. */
+static const char *read_as_node(const struct member *member, struct pki_host *host)
 {
-	scoped(mem) char *folder = mem_printf("%s/split", root);
-	scoped(buf) struct buf list = BUF_INIT(MAX);
+	scoped(mem) char *folder = mem_printf("%s/host", root);
 	struct node_dir dir = { .root = folder, .hook = show_unit };
-	struct pki_files files;
+	const char *left_out = NULL;
 	struct err err = ERR_INIT;
 	struct node node;
 
 	node_dir_init(&node, "host", &dir);
-	pki_files_init(&files);
-	CHECK_INT(pki_files_read(&node, found, m, deadline_in(20000), &files, &err), 0);
+	pki_host_init(host, "host");
+	CHECK_INT(pki_files_read(&node, member, deadline_in(60000), host, &left_out, &err), 0);
 	CHECK_STR(err.text, "");
-	CHECK_INT(shell(root, "tar -t | LC_ALL=C sort | xargs", &files.archives[0], &list), 0);
-	CHECK_STR(buf_str(&list), names);
-	pki_files_release(&files);
+	return left_out ? left_out : "";
 }
 
-/* A host of etcd without /etc/kubernetes, then one of an API server. */
-static void test_split_roles(void)
+/* The files besides the keys and manifests, with a space after each. */
+static const char *other_files(const struct pki_host *host)
+{
+	const char *list = "";
+
+	for (const struct tar_entry *at = host->files; at < host->files + host->count; at++)
+		if (at->kind == TAR_FILE && !pki_path_within(at->path, MANIFESTS) &&
+		    !pki_path_within(at->path, pki_host_resolve(host, PKI_FOLDER)))
+			list = arena_printf(host->arena, "%s%s ", list, at->path);
+	return list;
+}
+
+/* Both ways of reading give the same. */
+static void check_read(struct pki_host *host, const char *files, const char *left_out)
+{
+	scoped(mem) char *folder = mem_printf("%s/host", root);
+	scoped(pki_host) struct pki_host local;
+	const char *said = NULL;
+	struct err err = ERR_INIT;
+
+	CHECK_STR(read_as_node(NULL, host), left_out);
+	CHECK_STR(other_files(host), files);
+	pki_host_init(&local, "host");
+	CHECK_INT(pki_files_read_folder(folder, &local, &said, &err), 0);
+	CHECK_STR(said ? said : "", left_out);
+	CHECK_INT(local.count, host->count);
+	for (size_t i = 0; i < local.count && i < host->count; i++) {
+		CHECK_STR(local.files[i].path, host->files[i].path);
+		CHECK_STR(local.files[i].data, host->files[i].data);
+		CHECK_INT(local.files[i].mode, host->files[i].mode);
+	}
+}
+
+#define PUT "put() { for f; do mkdir -p \"${f%/*}\"; echo \"$f\" >\"$f\"; done; }; "
+
+static void test_settings_but_no_old_data(void)
+{
+	scoped(pki_host) struct pki_host host;
+
+	made_host(root, "host",
+		  PUT "put etc/kubernetes/admin.conf etc/kubernetes/notes etc/kubernetes/tmp/old "
+		      "etc/kubernetes/etcd-backup/lock etc/default/kubelet var/lib/etcd/db "
+		      "var/lib/kubelet/config.yaml var/lib/kubelet/kubeadm-flags.env "
+		      "var/lib/kubelet/pods/a etc/systemd/system/kubelet.service.d/20.conf; "
+		      "ln -s /nowhere etc/kubernetes/away.conf; mkfifo .$p/pipe");
+	check_read(&host,
+		   "/etc/default/kubelet /etc/kubernetes/admin.conf "
+		   "/etc/systemd/system/kubelet.service.d/20.conf /var/lib/kubelet/config.yaml "
+		   "/var/lib/kubelet/kubeadm-flags.env ",
+		   "");
+	CHECK(host.has_api && host.has_etcd);
+	CHECK_STR(pki_host_find(&host, PKI_FOLDER "/sa.key")->data, "private\n");
+	CHECK_INT(pki_host_find(&host, PKI_FOLDER "/sa.key")->mode, 0600);
+}
+
+static void test_mounts_but_no_logs_or_bundles(void)
+{
+	scoped(pki_host) struct pki_host host;
+
+	made_host(root, "host",
+		  PUT
+		  "put etc/enc/enc.yaml 'etc/enc/a b' srv/audit/policy srv/audit/log "
+		  "etc/ssl/certs/other etc/ssl/certs/oidc var/log/a/b etc/haproxy/cfg etc/hosts; "
+		  "pod kube-apiserver \"$p /etc/enc /srv/audit /etc/ssl/certs /var/log/a\" $api "
+		  "--audit-log-path=/srv/audit/log --audit-policy-file /srv/audit/policy "
+		  "--oidc-ca-file=/etc/ssl/certs/oidc; "
+		  "pod haproxy '/etc/haproxy/cfg /etc/hosts / /etc/kubernetes'");
+	check_read(&host,
+		   "/etc/enc/a b /etc/enc/enc.yaml /etc/haproxy/cfg /etc/ssl/certs/oidc "
+		   "/srv/audit/policy ",
+		   "");
+}
+
+static void test_large_and_missing_mounts_are_named(void)
+{
+	scoped(pki_host) struct pki_host host;
+
+	made_host(root, "host",
+		  PUT "put srv/big/conf; head -c 4400000 /dev/urandom >srv/big/data; "
+		      "pod other '/srv/big /srv/gone' --config=/srv/big/conf");
+	check_read(&host, "/srv/big/conf ", "/srv/big, /srv/gone");
+}
+
+static void test_pki_is_a_link(void)
+{
+	scoped(pki_host) struct pki_host host;
+
+	made_host(root, "host", "mv .$p etc/kubernetes/ssl; ln -s ssl .$p");
+	check_read(&host, "", "");
+	CHECK_STR(pki_host_resolve(&host, PKI_FOLDER "/etcd"), "/etc/kubernetes/ssl/etcd");
+	CHECK_STR(pki_host_find(&host, PKI_FOLDER "/sa.key")->path, "/etc/kubernetes/ssl/sa.key");
+}
+
+static void test_host_of_a_unit(void)
 {
 	static const struct member member = { .unit = "etcd.service",
 					      .ca_file = "/s/ca.pem",
@@ -146,54 +148,21 @@ static void test_split_roles(void)
 					      .key_file = "/s/lost-key.pem",
 					      .peer_ca_file = "/s/ca.pem",
 					      .peer_cert_file = "/s/peer.pem" };
-	static const struct found_node api = {
-		.has_api = true, .api = { .etcd_ca = "/s/ca.pem", .etcd_cert = "/s/node.pem" }
-	};
+	scoped(pki_host) struct pki_host host;
 
-	CHECK_INT(shell(root,
-			"mkdir -p $1/split/s $1/split/u; cd $1/split/s; "
-			"touch ca.pem ca-key.pem member.pem peer.pem node.pem; cd ../u; "
-			"touch etcd.service a.conf b.conf etcd.env; echo 'name: a' > etcd.yaml",
-			NULL, NULL),
-		  0);
-	check_files(&(struct found_node){ .read = true }, &member,
-		    "s/ca-key.pem s/ca.pem s/member.pem s/peer.pem u/a.conf u/b.conf u/etcd.env "
-		    "u/etcd.service u/etcd.yaml\n");
-	CHECK_INT(shell(root, "mkdir -p $1/split/etc/kubernetes/pki", NULL, NULL), 0);
-	check_files(&api, NULL, "etc/kubernetes/pki/ s/ca.pem s/node.pem\n");
-}
-
-static void test_refused(void)
-{
-	scoped(collect) struct collect all = collect_new(MAX);
-	struct pki_files files;
-	struct err err = ERR_INIT;
-
-	pki_files_init(&files);
-	files.archives[0].max = 20000; /* what no archive of tar is: its blocking is 10 KiB */
-	CHECK_INT(shell(root, "head -c 30000 /dev/zero > $1/0/etc/kubernetes/pki/big", NULL, NULL),
-		  0);
-	CHECK_INT(pki_files_read(&nodes[0], &plain, NULL, deadline_in(20000), &files, &err), -1);
-	CHECK_HAS(err.text, "cannot read...files");
-	/* an archive that did not come is an error, not a folder that is missing */
-	CHECK_INT(pki_files_write(&files, nodes, 1, &all.sink, &err), -1);
-	CHECK_HAS(err.text, "cp-1: ");
-	CHECK_INT(all.ended, 0);
-	files.left_out[0] = true; /* but that of a node that nobody could read */
-	CHECK_INT(pki_files_write(&files, nodes, 1, &all.sink, &err), 0);
-	CHECK_INT(all.ended, 1);
-	CHECK_INT(shell(root, "rm -r $1/0/etc/kubernetes/pki", NULL, NULL), 0);
-	CHECK_INT(pki_files_read(&nodes[0], &plain, NULL, deadline_in(20000), &files, &err), -1);
-	CHECK_HAS(err.text, "/etc/kubernetes/pki does not exist");
-	pki_files_release(&files);
+	made_host(root, "host",
+		  "rm -r etc; mkdir s u; cd s; touch ca.pem ca-key.pem member.pem peer.pem other; "
+		  "cd ../u; touch etcd.service a.conf b.conf etcd.env; echo 'name: a' >etcd.yaml");
+	read_as_node(&member, &host);
+	CHECK_STR(other_files(&host), "/s/ca-key.pem /s/ca.pem /s/member.pem /s/peer.pem /u/a.conf "
+				      "/u/b.conf /u/etcd.env /u/etcd.service /u/etcd.yaml ");
 }
 
 static void test_end(void)
 {
 	CHECK_INT(shell(root, "rm -r $1", NULL, NULL), 0);
-	for (size_t i = 0; i < NODES; i++)
-		free(roots[i]);
 }
 
-TESTS(TEST(test_start), TEST(test_archive), TEST(test_encryption), TEST(test_split_roles),
-      TEST(test_refused), TEST(test_end))
+TESTS(TEST(test_start), TEST(test_settings_but_no_old_data),
+      TEST(test_mounts_but_no_logs_or_bundles), TEST(test_large_and_missing_mounts_are_named),
+      TEST(test_pki_is_a_link), TEST(test_host_of_a_unit), TEST(test_end))

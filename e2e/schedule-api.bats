@@ -40,7 +40,7 @@ job() {
 	k get cronjobs -n etcd-backup -o json >"$WORK/list"
 	mapfile -t args < <(pod_of "$1" | jq -r '.containers[0].args[]' |
 		sed "s#=/etcd/usr/local/bin#=$ETCD#; s#=/scratch#=$WORK#; s#=/keys/identity#=$SHARED/key#")
-	in_node "$PLUGIN" "${args[@]}" --kubeconfig "$WORK/job.conf" "${@:2}"
+	in_node env PATH=/nowhere "$PLUGIN" "${args[@]}" --kubeconfig "$WORK/job.conf" "${@:2}"
 }
 
 restrict() {
@@ -65,6 +65,15 @@ pod_waits() {
 	run -0 pod_of etcd-backup
 	assert_json '[.affinity.nodeAffinity[].nodeSelectorTerms[].matchFields[].values] == [["cp-1"]]'
 	assert_json 'any(.tolerations[]; .key == "backup")'
+}
+
+@test "--with-pki mounts the keys and says so, and the job saves them without any program" {
+	run -0 --separate-stderr schedule --with-pki --apply
+	[[ ${stderr?} = *'CA keys'*"$NODE/encryption.yaml"* ]]
+	job etcd-backup
+	run -0 plugin verify latest --from "s3://good/$BATS_TEST_NUMBER" --s3-endpoint "$S3" \
+		--identity "$SHARED/key"
+	assert_line --regexp '^control plane .* files from all 1 nodes'
 }
 
 @test "without etcd's pods the job gets the API server's client certificate, and no drill" {

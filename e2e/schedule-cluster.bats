@@ -65,7 +65,7 @@ has_saved() { kn get events --field-selector reason=Saved -o name | grep .; }
 @test "the CronJob saves by itself, the drill's job proves that snapshot, and it is restored" {
 	defer delete configmap/scheduled
 	put_configmap scheduled saved
-	schedule --every 1m --drill weekly
+	schedule --every 1m --drill weekly --with-pki
 	give_keys
 	kn create secret generic etcd-backup-drill --from-file "identity=$SHARED/key"
 	wait_for 180 "a save" has_saved
@@ -75,6 +75,7 @@ has_saved() { kn get events --field-selector reason=Saved -o name | grep .; }
 	run -0 plugin status --from "$STORE" --max-age 1h --max-drill-age 1h
 	assert_output --partial "$NAMESPACE/etcd-backup: saved kind"
 	assert_output --partial "$NAMESPACE/etcd-backup-drill: drilled kind"
+	assert_line --regexp '^rebuild +ready'
 
 	put_configmap scheduled later
 	run -0 plugin restore latest --from "$STORE" --identity "$SHARED/key" --yes

@@ -42,7 +42,8 @@ static int read_flags(const struct options *opts, struct schedule *s, struct tim
 	if (opts->systemd &&
 	    (opts->cron || opts->apply || opts->image || opts->name || opts->discover.nodes ||
 	     opts->store.cluster_name || opts->monitoring.push_metrics || opts->drill_cron ||
-	     opts->save.plaintext || opts->save.recipients_file))
+	     opts->save.plaintext || opts->save.recipients_file ||
+	     opts->save.with_pki == CHOICE_FALSE))
 		return err_set(
 			err, ERR_USAGE,
 			"--systemd takes only --to, --every, --at, --time-zone, --keep rules, "
@@ -204,6 +205,9 @@ static const struct flag schedule_flags[] = {
 	  "Container image of this program" },
 	{ GROUP_ACTION, "drill", 0, FLAG_TEXT, OPTION(drill_cron), "weekly",
 	  "Also drill the newest snapshot in a pod: weekly (Mondays), or a cron expression" },
+	{ GROUP_ACTION, "with-pki", 0, FLAG_CHOICE, OPTION(save.with_pki), "true|false",
+	  "Also keep the files and keys of the job's node, for a rebuild; its pod can then read "
+	  "them (default: false)" },
 	{ GROUP_ACTION, "apply", 0, FLAG_BOOL, OPTION(apply), NULL,
 	  "Apply the manifest to the cluster instead of printing it" },
 	{ GROUP_ACTION, "systemd", 0, FLAG_BOOL, OPTION(systemd), NULL,

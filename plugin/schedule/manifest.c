@@ -1,6 +1,7 @@
 #include "plugin/schedule/manifest.h"
 
 #include "kube/static_pod.h"
+#include "plugin/cluster/pod_needs.h"
 #include "verbs/paths.h"
 
 #include <stdlib.h>
@@ -90,6 +91,7 @@ static int add_args(struct filling *f, const char *cluster, const struct cluster
 		age_recipient_text(target.recipients.items[i], text);
 		add_flag(f, "encrypt-to", text);
 	}
+	add_flag(f, "with-pki", s->save->with_pki == CHOICE_TRUE ? "true" : NULL);
 	add_flag(f, "plaintext", s->save->plaintext ? "true" : NULL);
 	return 0;
 }
@@ -122,19 +124,12 @@ static int find_nodes(struct filling *f, const struct cluster *members, struct k
 				       "kube-system has no pods of etcd or kube-apiserver");
 }
 
-static bool is_within(const char *path, const char *place)
-{
-	const size_t len = strlen(place);
-
-	return path && strncmp(path, place, len) == 0 && (!path[len] || path[len] == '/');
-}
-
 static void add_mount(struct filling *f, const char *path, const char *type)
 {
 	if (!path)
 		return;
 	for (size_t i = 0; i < f->values[FILE_].count; i++)
-		if (is_within(path, f->values[FILE_].items[i]))
+		if (pki_path_within(path, f->values[FILE_].items[i]))
 			return;
 	fill_in(f, FILE_, path);
 	fill_in(f, FILE_TYPE, type);
@@ -157,7 +152,8 @@ static int add_client_file(struct filling *f, size_t which, struct err *err)
 	for (size_t i = 0; i < f->api_count; i++) {
 		const char *own = client_file(&f->apis[i], which);
 		same &= text_same(own, file);
-		fits &= is_within(own, folder) && !is_within(f->apis[i].ca_file, folder);
+		fits &= pki_path_within(own, folder) &&
+			!pki_path_within(f->apis[i].ca_file, folder);
 	}
 	if (same || fits) {
 		add_mount(f, same ? file : folder, same ? "File" : "Directory");
@@ -168,6 +164,67 @@ static int add_client_file(struct filling *f, size_t which, struct err *err)
 		"without the cluster's CA",
 		argv("key", "cert", "ca")[which]);
 	return err_hint(err, "use the same path on all control planes; or schedule --systemd");
+}
+
+/* What the static pods on that node need, by their mirror pods.  NULL: as kube_get. */
+static const struct tree *read_needs(struct filling *f, const char *node, struct kube *kube,
+				     struct err *err)
+{
+	const char *path = arena_printf(
+		f->arena, "/api/v1/namespaces/kube-system/pods?fieldSelector=spec.nodeName%%3D%s",
+		node);
+	const struct tree *list = kube_get(kube, f->arena, path, deadline_in(REQUEST_MS), err),
+			  *items = tree_get(list, "items");
+	struct tree *pods = tree_list(f->arena);
+
+	for (const struct tree *at = items ? items->first : NULL; at; at = at->next) {
+		struct tree *pod = tree_map(f->arena);
+		pod->first = at->first;
+		if (tree_at(at, "metadata", "annotations", "kubernetes.io/config.mirror", NULL))
+			tree_add(pods, pod);
+	}
+	return list ? pod_needs(f->arena, pods) : NULL;
+}
+
+/*
+ * Mounts what pki_files_read() looks for.  A runtime makes a folder of a path that is missing, so a
+ * file that only some hosts have is reached through its folder, or not at all.
+ */
+static int add_pki(struct filling *f, struct kube *kube, struct err *err)
+{
+	const struct tree *needs[CLUSTER_MEMBERS_MAX] = { NULL };
+
+	if (!f->api_count || !f->apis[0].ca_file)
+		return err_set(err, ERR_CONFIG,
+			       "--with-pki: kube-system has no API server with a CA");
+	for (size_t i = 0; i < f->node_count; i++)
+		if (!(needs[i] = read_needs(f, f->nodes[i], kube, err)))
+			return -1;
+	add_mount(f, PKI_FOLDER, "Directory"); /* it may be a link that leads elsewhere */
+	add_mount(f, KUBERNETES_FOLDER, "Directory");
+	add_mount(f, "/var/lib/kubelet/config.yaml", "File");
+	add_mount(f, "/var/lib/kubelet/kubeadm-flags.env", "File");
+	add_mount(f, "/etc/systemd/system", "Directory");
+	add_mount(f, "/etc/default", "Directory");
+	for (const struct tree *at = needs[0] ? needs[0]->first : NULL; at; at = at->next) {
+		bool on_all = true;
+		for (size_t i = 1; i < f->node_count; i++)
+			on_all &= tree_get(needs[i], at->key) != NULL;
+		add_mount(f, on_all ? at->key : NULL, at->text);
+	}
+	return 0;
+}
+
+static void tell_mounts(const struct filling *f)
+{
+	const char *paths = NULL;
+
+	for (size_t i = 0; i < f->values[FILE_].count; i++)
+		paths = arena_join_list(f->arena, paths, ", ", f->values[FILE_].items[i]);
+	print_warning(
+		"--with-pki lets the job's pod read the cluster's CA keys, so whoever controls "
+		"its image can make an administrator's certificate.  It mounts %s",
+		paths);
 }
 
 /*
@@ -316,10 +373,14 @@ int manifest_write(const struct discover_settings *settings, const struct schedu
 	*err = ERR_INIT;
 	const char *cluster =
 		s->save->store->cluster_name ? s->save->store->cluster_name : d.cluster.name;
+	const bool with_pki = s->save->with_pki == CHOICE_TRUE;
 	if (find_nodes(&f, &d.cluster, kube, err) || add_args(&f, cluster, &d.cluster, s, err) ||
-	    add_files(&f, &d.cluster.members[0], err) || add_nodes(&f, kube, err) ||
+	    (with_pki && add_pki(&f, kube, err)) || add_files(&f, &d.cluster.members[0], err) ||
+	    add_nodes(&f, kube, err) ||
 	    (s->drill_cron && add_drill(&f, cluster, &d.cluster.members[0], s, kube, err)) ||
 	    template_fill(text_cronjob_yaml, f.values, out, err))
 		return -1;
+	if (with_pki)
+		tell_mounts(&f);
 	return s->drill_cron ? template_fill(text_drill_yaml, f.values, out, err) : 0;
 }

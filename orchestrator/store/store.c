@@ -16,7 +16,7 @@ struct store {
 	const struct store_driver *driver;
 	void *impl;
 	char *url;
-	struct store_settings settings;
+	struct store_settings settings; /* for store_open_below */
 };
 
 struct store_put {
@@ -71,6 +71,7 @@ struct store *store_open(const char *url, const struct store_settings *settings,
 	store->impl = impl;
 	store->url = mem_strdup(url);
 	store->settings = *settings;
+	store->settings.has_warned = true;
 	return store;
 }
 

@@ -38,6 +38,7 @@ struct store_settings {
 	int cancel_fd;           /* readable: give up with CANCELLED; -1: none */
 	uint64_t stall_ms;       /* give up after so long without a byte; 0: 60 s */
 	bool shares_memory;      /* several stores are written to at once: each uses less memory */
+	bool has_warned;         /* of these settings, for another store */
 };
 
 struct store_object {

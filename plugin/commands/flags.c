@@ -187,6 +187,9 @@ const struct flag keep_flags[] = {
 	  "The same for years" },
 	{ GROUP_ACTION, "keep-within", 0, FLAG_TEXT, OPTION(prune.within), "1y2m3d4h",
 	  "Keep snapshots that are at most this much older than the newest" },
+	{ GROUP_ACTION, "keep-log", 0, FLAG_TEXT, OPTION(prune.log), "7d",
+	  "Keep so much of etcd's log, and the snapshots that it needs (default: back to the "
+	  "oldest snapshot that is kept)" },
 	{ GROUP_ACTION, "keep-tag", 0, FLAG_TEXTS, OPTION(prune.tags), "TEXT",
 	  "Keep snapshots with this tag; may be repeated" },
 	{ GROUP_ACTION, "force", 0, FLAG_BOOL, OPTION(force), NULL,

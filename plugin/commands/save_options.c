@@ -36,7 +36,7 @@ static int check_all_members(const struct options *opts, struct err *err)
 static bool has_rules(const struct prune_settings *keep)
 {
 	return keep->last || keep->hourly || keep->daily || keep->weekly || keep->monthly ||
-	       keep->yearly || keep->within || keep->tags.count;
+	       keep->yearly || keep->within || keep->log || keep->tags.count;
 }
 
 static int check_prune(const struct options *opts, struct err *err)

@@ -1,6 +1,7 @@
 #include "plugin/store/prune.h"
 
 #include "plugin/store/list_print.h"
+#include "plugin/store/prune_log.h"
 #include "store/clusters.h"
 #include "store/signers.h"
 #include "store/store.h"
@@ -181,7 +182,10 @@ int prune_check(const struct prune_settings *settings, struct err *err)
 {
 	const struct catalog nothing = { .count = 0 };
 	struct retention_verdict none;
+	struct retention_span log;
 
+	if (settings->log && retention_span_parse(settings->log, &log, err))
+		return err_in(err, "--keep-log");
 	return prune_decide(settings, &nothing, &none, err);
 }
 
@@ -319,15 +323,24 @@ int prune_store(const struct prune_settings *settings, struct store *store, cons
 		const char *const proved[], struct err *err)
 {
 	scoped(catalog) struct catalog catalog = { .arena = NULL };
-	bool removes = false;
+	scoped(log_archive) struct log_archive log = { .count = 0 };
+	struct retention_span span;
+	const struct retention_span *keep_log = settings->log ? &span : NULL;
 
-	if (catalog_read(store, &catalog, err) ||
+	if (keep_log && retention_span_parse(settings->log, &span, err))
+		return err_in(err, "--keep-log");
+	if (catalog_read(store, &catalog, err) || log_archive_list(store, &log, err) ||
 	    prune_choose(settings, &catalog, cluster, proved ? proved[0] : NULL, err))
 		return -1;
 	struct retention_verdict *verdicts =
 		arena_alloc(catalog.arena, (catalog.count + 1) * sizeof(*verdicts));
 	if (prune_decide(settings, &catalog, verdicts, err))
 		return -1;
+	if (keep_log)
+		prune_log_keep_bases(&log, &catalog, keep_log, verdicts);
+	bool *goes = arena_alloc(catalog.arena, log.count + 1);
+	const size_t pieces = prune_log_decide(&log, &catalog, keep_log, verdicts, goes);
+	bool removes = pieces > 0;
 	for (size_t i = 0; i < catalog.count; i++)
 		removes |= !verdicts[i].keep;
 	/* `save --prune -o json` has printed its own document */
@@ -335,9 +348,13 @@ int prune_store(const struct prune_settings *settings, struct store *store, cons
 	     settings->print->output == OUTPUT_WIDE) &&
 	    print_verdicts(settings, &catalog, verdicts, err))
 		return -1;
+	if (log.count && !settings->print->quiet)
+		print_notice("Of etcd's log, %zu pieces stay and %zu go.", log.count - pieces,
+			     pieces);
 	if (!removes || settings->dry_run)
 		return 0;
-	if (check_newest(store, newest_good(&catalog), proved, err))
+	if (check_newest(store, newest_good(&catalog), proved, err) ||
+	    prune_log_remove(&log, goes, err))
 		return -1;
 	return remove_snapshots(store, &catalog, verdicts, err);
 }

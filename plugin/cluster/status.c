@@ -11,6 +11,7 @@
 
 enum { DAY = 24 * 3600 };
 
+static const uint64_t LOG_LAG_MS = 15 * 60 * 1000; /* an idle cluster ships every 5 minutes */
 static const uint64_t ETCD_DEFAULT_QUOTA = 2ull << 30;
 
 /* Ignores duplicates, because every member reports the alarms of the whole cluster. */
@@ -324,6 +325,31 @@ static void judge_backup(struct status *s)
 			  b->newer_damaged->trouble);
 }
 
+/* A gap cannot be mended, so it is an alarm only until the next snapshot. */
+static void judge_log(struct status *s)
+{
+	const struct catalog_entry *log = s->backup.log, *earlier = s->backup.earlier_log;
+	char from[21], to[21];
+
+	if (s->backup.log_error)
+		alarm_add(s, "%s", s->backup.log_error);
+	if (!log)
+		return;
+	time_text(log->log_until, from);
+	if (log->log_broken)
+		alarm_add(s, "a piece of etcd's log is missing after %s: take a new snapshot",
+			  from);
+	else
+		judge_age(s, "etcd's log in the store", log->log_until, LOG_LAG_MS);
+	if (!earlier || earlier->recipe.cluster.id != log->recipe.cluster.id ||
+	    log->log_since != s->backup.newest->recipe.taken_at)
+		return;
+	time_text(earlier->log_until, from);
+	time_text(log->log_since, to);
+	alarm_add(s, "etcd's log has a gap from %s to %s; this alarm ends with the next snapshot",
+		  from, to);
+}
+
 /* A job whose pod never starts cannot report its own failure. */
 static void judge_job_pod(struct status *s, const struct tree *pod)
 {
@@ -383,6 +409,7 @@ void status_judge(struct status *s)
 	judge_apiservers(s);
 	judge_other_etcd(s);
 	judge_backup(s);
+	judge_log(s);
 	judge_cronjobs(s);
 	status_advise(s);
 }
@@ -401,6 +428,11 @@ static void find_snapshots(const struct recipe *own, const struct catalog *catal
 		}
 		if (clusters_differ(own, &entry->recipe))
 			continue;
+		if (entry->log_until && !out->log)
+			out->log = entry;
+		else if (entry->log_until && !out->earlier_log &&
+			 entry->log_since != out->log->log_since)
+			out->earlier_log = entry;
 		if (entry->report_trouble && !out->report_unreadable)
 			out->report_unreadable = entry;
 		if (entry->drilled && entry->state == CATALOG_OK &&

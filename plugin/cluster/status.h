@@ -45,6 +45,9 @@ struct backup_status {
 	const struct catalog_entry
 		*report_unreadable;       /* the newest with an unreadable drill report */
 	const struct catalog_entry *keys; /* has the control plane's files for `newest`; or NULL */
+	/* the newest that etcd's log goes on from, and the newest of the stretch of log before */
+	const struct catalog_entry *log, *earlier_log;
+	const char *log_error; /* why the log could not be listed */
 	/* set by status_find_rebuild(): */
 	const char *no_rebuild;  /* why the store could not rebuild the cluster; NULL: it could */
 	const char *for_rebuild; /* what to do about that */

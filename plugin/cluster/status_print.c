@@ -84,6 +84,10 @@ static struct tree *backup_tree(struct arena *arena, const struct status *s)
 	tree_set_number(arena, map, "ageSeconds", seconds_since(s, e->recipe.taken_at));
 	tree_set_number(arena, map, "revision", e->recipe.revision);
 	tree_set_string(arena, map, "member", e->recipe.member);
+	if (s->backup.log) {
+		tree_set_time(arena, map, "logSince", s->backup.log->log_since);
+		tree_set_time(arena, map, "logUntil", s->backup.log->log_until);
+	}
 	if (!drilled)
 		return map;
 	tree_set_string(arena, drill, "name", drilled->name);
@@ -179,6 +183,12 @@ static void print_backup(const struct status *s)
 	const bool ok = text_same(state, "ok"); /* "ok" would read as a verdict on the age */
 	print_field("newest snapshot", "%s in %s, %s old%s%s", b->newest->name, b->url, age,
 		    ok ? "" : ", ", ok ? "" : state);
+	if (b->log) {
+		char since[21], until[21];
+		time_text(b->log->log_since, since);
+		time_text(b->log->log_until, until);
+		print_field("log", "any moment from %s to %s", since, until);
+	}
 	if (!b->drilled)
 		return;
 	time_ago(s->now, b->drilled->drill.at, age);

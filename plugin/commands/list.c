@@ -5,6 +5,7 @@
 #include "plugin/commands/options.h"
 #include "plugin/store/growth.h"
 #include "plugin/store/list_print.h"
+#include "store/log_archive.h"
 #include "store/overview.h"
 #include "store/store.h"
 
@@ -173,6 +174,7 @@ static int cmd_list(const struct options *opts, struct err *err)
 {
 	scoped(store) struct store *store = NULL;
 	scoped(catalog) struct catalog catalog = { .arena = NULL };
+	struct err no_log = ERR_INIT;
 
 	if (opts->all_clusters && (opts->check || opts->store.cluster_name))
 		return err_set(err, ERR_USAGE,
@@ -186,8 +188,11 @@ static int cmd_list(const struct options *opts, struct err *err)
 		return -1;
 	if (opts->all_clusters)
 		return list_clusters(opts, store, err);
-	if (catalog_read(store, &catalog, err) ||
-	    list_print(&catalog, &opts->store, &opts->print, err))
+	if (catalog_read(store, &catalog, err))
+		return -1;
+	if (opts->print.output != OUTPUT_NAME && log_archive_mark(store, &catalog, &no_log))
+		print_warning("%s", no_log.text);
+	if (list_print(&catalog, &opts->store, &opts->print, err))
 		return -1;
 	return opts->check ? check_catalog(&catalog, opts, err) : 0;
 }

@@ -9,6 +9,7 @@
 #include "plugin/cluster/pki_fingerprints.h"
 #include "plugin/cluster/status_print.h"
 #include "plugin/commands/options.h"
+#include "store/log_archive.h"
 #include "store/signers.h"
 
 #include <string.h>
@@ -67,6 +68,9 @@ static int read_store(const struct options *opts, struct discovery *d, struct ca
 		return 0;
 	}
 	signers_distrust(catalog, pki_fingerprints_etcd_cas(d), false);
+	struct err no_log = ERR_INIT;
+	if (log_archive_mark(store, catalog, &no_log))
+		s->backup.log_error = arena_strdup(s->arena, no_log.text);
 	struct recipe own = { .cluster = d->cluster,
 			      .cluster_uid = cluster_uid(d, cluster_is_emptied(d)) };
 	status_find_backup(&own, cluster_is_emptied(d), catalog, &s->backup);

@@ -59,6 +59,8 @@ static struct tree *entry_tree(struct arena *arena, const struct catalog_entry *
 		tree_set_string(arena, map, "drilledAt", when);
 		tree_set_number(arena, map, "drilledMembers", entry->drill.members);
 	}
+	if (entry->log_until)
+		tree_set_time(arena, map, "logUntil", entry->log_until);
 	tree_set_string(arena, map, "etcdVersion", r->etcd_version);
 	tree_set_number(arena, map, "revision", r->revision);
 	tree_set_number(arena, map, "dbSize", r->db_size);
@@ -82,6 +84,22 @@ static void add_table_values(struct arena *arena, struct tree *map, const struct
 	time_ago(now_unix(), r->taken_at, age);
 	tree_set_string(arena, map, "age", age);
 	tree_set_string(arena, map, "clusterID", clusters_label(r, label));
+}
+
+/* One line for each stretch of the log, at its oldest snapshot. */
+static void print_log(const struct catalog *catalog, const char *cluster)
+{
+	for (size_t i = 0; i < catalog->count; i++) {
+		const struct catalog_entry *entry = &catalog->entries[i];
+		char since[21], until[21];
+		if (entry->log_since != entry->recipe.taken_at || !entry->log_until ||
+		    !list_wants(cluster, entry))
+			continue;
+		time_text(entry->log_since, since);
+		time_text(entry->log_until, until);
+		print_notice("--at restores any moment from %s to %s%s.", since, until,
+			     entry->log_broken ? "; there a piece of the log is missing" : "");
+	}
 }
 
 int list_print(const struct catalog *catalog, const struct store_options *store,
@@ -122,5 +140,9 @@ int list_print(const struct catalog *catalog, const struct store_options *store,
 		print_notice(
 			"No snapshots found in %s.  To include subdirectories: list --all-clusters",
 			store->from);
-	return print_items("SnapshotList", items, columns, print, err);
+	if (print_items("SnapshotList", items, columns, print, err))
+		return -1;
+	if (!document && !print->quiet)
+		print_log(catalog, store->cluster_name);
+	return 0;
 }

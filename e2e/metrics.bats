@@ -66,12 +66,15 @@ answers() {
 		--port-base "$(free_port 2)" --push-metrics "http://$GATEWAY" --etcdutl "$ETCD/etcdutl")
 	run -1 plugin "${drill[@]}" --etcd /bin/false
 	plugin "${drill[@]}" --etcd "$ETCD/etcd"
+	background "$WORK/log" "$PLUGIN" archive --nodes cp-1=127.0.0.1 --to "$WORK/shipped" \
+		--push-metrics "http://$GATEWAY"
 	echo "scrape_configs: [{job_name: push, scrape_interval: 1s, honor_labels: true,
 		static_configs: [{targets: ['$GATEWAY']}]}]" >"$WORK/prometheus.yaml"
 	PROMETHEUS=127.0.0.1:$(free_port)
 	background "$WORK/prometheus.log" "$BIN/prometheus" --config.file="$WORK/prometheus.yaml" \
 		--storage.tsdb.path="$WORK/tsdb" --web.listen-address="$PROMETHEUS"
 	wait_for 60 "the first scrape" answers etcd_backup_revision
+	wait_for 60 "the first piece of the log" answers etcd_backup_log_timestamp_seconds
 	mapfile -t queries < <(grep -o 'etcd_backup_[a-z_]*' docs/alerts.yaml | sort -u
 		jq -r '.panels[].targets[].expr | gsub("[$]cluster"; ".*")' docs/dashboard.json)
 	assert [ ${#queries[@]} -gt 10 ]

@@ -253,6 +253,8 @@ struct save_outcome {
 	uint64_t drilled;    /* the cluster's last drill, seconds since 1970; 0: unknown */
 	const char *trouble; /* why it failed; NULL: it did not */
 	bool is_drill;       /* a drill of `snapshot`; the sizes are not set */
+	/* of `archive`, seconds since 1970: how far the log is stored; when it had a gap.  0: unset */
+	uint64_t log_until, log_gap;
 };
 
 /* Records the result of a save.  Call it while the store is still open. */

@@ -38,6 +38,12 @@ static void write_metrics(const struct save_outcome *o, struct buf *out)
 	if (o->drilled)
 		add_gauge(out, o, "last_drill_timestamp_seconds", "When a drill last succeeded",
 			  o->drilled);
+	if (o->log_until) {
+		add_gauge(out, o, "log_timestamp_seconds", "How far etcd's log is in the store",
+			  o->log_until);
+		add_gauge(out, o, "log_gap_timestamp_seconds",
+			  "When this process last found a gap in the log; 0: never", o->log_gap);
+	}
 	if (!o->snapshot || o->is_drill)
 		return;
 	add_gauge(out, o, "last_success_timestamp_seconds", "When the newest snapshot was stored",

@@ -1,0 +1,120 @@
+# `archive` ships the log of a real etcd into a directory.
+# shellcheck disable=SC2154 # `background` sets $PID
+
+load lib/test
+load servers/node
+
+setup_file() { plugin keygen "$SHARED/key" >"$SHARED/recipient"; }
+
+setup() {
+	node_start
+	STORE=$WORK/store
+}
+
+# ship [PROGRAM...]: starts it, over SSH unless $HOW says otherwise, and waits until it works.
+ship() {
+	: >"$WORK/log"
+	background "$WORK/log" "$@" "$PLUGIN" archive "${HOW:---nodes=cp-1=127.0.0.1}" \
+		--to "${URL:-$STORE}" --recipients-file "$SHARED/recipient" --metrics-file "$WORK/metrics"
+	ARCHIVE=$PID
+	put "started-$((++STARTS))"
+	await_stored "started-$STARTS"
+}
+
+stop() {
+	kill -TERM "$ARCHIVE"
+	await "$ARCHIVE" "$WORK/log"
+	assert_success
+}
+
+put() { etcdctl put "/registry/${2:-configmaps}/ns/$1" "value of $1." >/dev/null; }
+
+# is_stored NAME: by standard tools, as docs/archive.md describes a piece.
+is_stored() {
+	local piece
+	for piece in "$STORE"/log/*.log; do
+		tail -n +2 "$piece" | age -d -i "$SHARED/key" | zstd -d
+	done | grep -ac "value of $1\."
+}
+await_stored() { wait_for 90 "$1 in the store" is_stored "$1" || fail "$(<"$WORK/log")"; }
+await_said() { wait_for 90 "$1" grep -q "$1" "$WORK/log" || fail "$(<"$WORK/log")"; }
+
+assert_snapshots() { assert_equal "$(plugin list --from "$STORE" -o name | wc -l)" "$1"; }
+
+@test "a change is shipped at once and sealed, a Lease waits, and nothing is lost at the end" {
+	ship
+	run ! grep -r 'value of' "$STORE"
+	put renewed leases
+	sleep 9 # longer than a change would take
+	run ! is_stored renewed
+	stop
+	is_stored renewed
+	run -0 plugin list --from "$STORE" --check -o json
+	assert_json '.items | length == 1 and .[0].logUntil > .[0].takenAt'
+	run on_node status --from "$STORE"
+	assert_line --regexp '^log +any moment from 20.* to 20'
+	refute_line --regexp "^alarm.*etcd's log"
+	grep '^etcd_backup_log_timestamp_seconds{' "$WORK/metrics"
+}
+
+@test "on the node it catches up after a crash, and outlasts the store and etcd" {
+	local node=(nsenter -m -t "$(<"$NODE/sshd.pid")" env PATH=/nowhere)
+	HOW=--direct ship "${node[@]}"
+	end_process "$ARCHIVE"
+	put meanwhile
+	HOW=--direct ship "${node[@]}"
+	is_stored meanwhile
+
+	mv "$STORE" "$WORK/away"
+	touch "$STORE"
+	put while-away
+	await_said 'trying again'
+	etcd_stop
+	rm "$STORE"
+	mv "$WORK/away" "$STORE"
+	etcd_start
+	await_stored while-away
+	stop
+	assert_snapshots 1
+}
+
+@test "a restore by hand keeps the cluster's id, and still gets a new base, also over SFTP" {
+	URL=sftp://127.0.0.1:$SSH_PORT$STORE
+	local restore=(--name=cp-1 "--data-dir=$NODE/etcd-data")
+	mapfile -t -O 2 restore < <(grep -e --initial- "$NODE/etcd.flags")
+	etcdctl snapshot save "$WORK/early.db"
+	ship
+	etcd_stop
+	rm -r "$NODE/etcd-data"
+	"$ETCD/etcdutl" snapshot restore "$WORK/early.db" "${restore[@]}"
+	etcd_start
+	put restored
+	await_stored restored
+	stop
+	assert_snapshots 2
+	assert_equal "$(find "$STORE/log" -type f -printf '%f\n' | cut -d _ -f 1 | sort -u | wc -l)" 1
+}
+
+@test "a lost piece is an alarm, gets a new base, and is pruned with the old one" {
+	local pieces
+	for _ in 1 2 3; do
+		ship
+		stop
+	done
+	pieces=("$STORE"/log/*)
+	rm "${pieces[-2]}"
+	run -3 on_node status --from "$STORE"
+	assert_line --regexp "^alarm.*log is missing"
+
+	ship
+	stop
+	assert_snapshots 2
+	grep '^etcd_backup_log_gap_timestamp_seconds{.*} [1-9]' "$WORK/metrics"
+	run -3 on_node status --from "$STORE"
+	assert_line --regexp "^alarm.*log has a gap"
+
+	plugin prune --from "$STORE" --keep-last 1 --force
+	assert_snapshots 1
+	run ! test -e "${pieces[-1]}"
+	is_stored started-4
+}

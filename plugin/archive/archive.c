@@ -1,0 +1,223 @@
+#include "plugin/archive/archive.h"
+
+enum { BASES_MS = 3600 * 1000 };
+
+/* One try with one member. */
+struct attempt {
+	struct follower follower;
+	struct discovery *found;
+	bool has_series; /* the store has a log of this member's cluster id */
+	bool store_failed;
+};
+
+static void attempt_scoped(struct attempt *attempt)
+{
+	follower_release(&attempt->follower);
+}
+
+/* False: no snapshot of that cluster id has a log. */
+static bool find_span(const struct log_archive *log, const struct catalog *catalog,
+		      uint64_t cluster_id, struct log_span *out)
+{
+	for (size_t i = 0; i < catalog->count; i++) {
+		const struct catalog_entry *entry = &catalog->entries[i];
+		if (entry->state == CATALOG_OK && !entry->recipe.degraded &&
+		    entry->recipe.cluster.id == cluster_id &&
+		    log_archive_span(log, &entry->recipe, out))
+			return true;
+	}
+	return false;
+}
+
+/* Finds the piece to go on from. */
+static int resume(struct attempt *attempt, struct err *err)
+{
+	struct follower *f = &attempt->follower;
+	scoped(log_archive) struct log_archive log = { .count = 0 };
+	scoped(catalog) struct catalog catalog = { .arena = NULL };
+	struct log_span span;
+	char hash[SHA256_TEXT];
+
+	if (log_archive_list(f->store, &log, err) ||
+	    (log.count && catalog_read(f->store, &catalog, err)))
+		return -1;
+	attempt->has_series = find_span(&log, &catalog, f->reader->cluster_id, &span);
+	f->cannot_continue = !attempt->has_series || span.broken;
+	if (f->cannot_continue)
+		return err_set(err, ERR_UNSAFE, "%s",
+			       attempt->has_series ? "a piece of the log is missing in the store"
+						   : "the store has no snapshot with this log");
+	const struct log_piece *last = span.pieces;
+	for (size_t i = 1; i < span.count; i++)
+		last = span.pieces[i].last > last->last ? &span.pieces[i] : last;
+	const char *ca = f->signer ? etcd_client_ca_fingerprint(f->client) : NULL;
+	if (log_piece_get(f->log, last, ca, NULL, NULL, hash, err)) {
+		f->cannot_continue = err->code == ERR_CORRUPT;
+		return -1;
+	}
+	follower_resume(f, last, hash);
+	return 0;
+}
+
+static int open_member(struct node *node, struct attempt *attempt, struct err *err)
+{
+	const struct discovery *d = attempt->found;
+
+	return follower_open(&attempt->follower, node, &d->cluster.members[node->index], d->no_ssh,
+			     err);
+}
+
+/* These four run on a worker, so that a signal ends them. */
+
+static int job_continue(struct node *node, void *arg, struct err *err)
+{
+	struct attempt *attempt = arg;
+
+	if (open_member(node, attempt, err))
+		return -1;
+	if (!resume(attempt, err))
+		return follower_run(&attempt->follower, err);
+	attempt->store_failed = !attempt->follower.cannot_continue;
+	return -1;
+}
+
+static int job_begin(struct node *node, void *arg, struct err *err)
+{
+	struct attempt *attempt = arg;
+
+	return open_member(node, attempt, err) || follower_begin(&attempt->follower, err) ? -1 : 0;
+}
+
+static int job_follow(struct node *node, void *arg, struct err *err)
+{
+	(void)node;
+	return follower_run(&((struct attempt *)arg)->follower, err);
+}
+
+static int job_ship(struct node *node, void *arg, struct err *err)
+{
+	(void)node;
+	return follower_ship(&((struct attempt *)arg)->follower, err);
+}
+
+/* Runs a job that ends with an error, then ships the rest: these may be the member's last entries. */
+static void run_and_ship(struct attempt *attempt, size_t member, node_fn *job, struct err *err)
+{
+	struct discovery *d = attempt->found;
+	struct err why = ERR_INIT;
+
+	fleet_run_on(d->fleet, member, job, attempt, err);
+	if (fleet_cancelled(d->fleet))
+		err_set(err, ERR_CANCELLED, "interrupted");
+	else if (!attempt->store_failed && err->code != ERR_STORE)
+		err_in(err, "%s", d->nodes[member].name);
+	fleet_forget_cancel(d->fleet);
+	if (!fleet_run_on(d->fleet, member, job_ship, attempt, &why))
+		return;
+	attempt->store_failed = true;
+	if (err->code != ERR_CANCELLED)
+		*err = why;
+	else if (why.code != ERR_CANCELLED)
+		print_warning("the last entries are not stored: %s", why.text);
+}
+
+/* Bases without end, as after each failed piece, would push all good snapshots out of a store. */
+static int save_base(struct archive *a, struct err *err)
+{
+	enum { COUNT = sizeof(a->bases_ms) / sizeof(a->bases_ms[0]) };
+
+	if (a->bases_ms[COUNT - 1] && now_ms() < a->bases_ms[COUNT - 1] + BASES_MS)
+		return err_set(err, ERR_UNSAFE,
+			       "the log needs a new snapshot, but has had %d in the last hour",
+			       COUNT);
+	if (a->save_base(a->arg, err))
+		return err_in(err, "the log needs a new snapshot");
+	memmove(a->bases_ms + 1, a->bases_ms, (COUNT - 1) * sizeof(a->bases_ms[0]));
+	a->bases_ms[0] = now_ms();
+	a->reported_ms = 0;
+	return 0;
+}
+
+/* `needs`: the members whose logs do not continue the store's.  Takes the first healthy one. */
+static int begin_series(const struct attempt *fresh, const bool needs[], bool is_gap,
+			struct err *err)
+{
+	struct discovery *d = fresh->found;
+	struct archive *a = fresh->follower.archive;
+	const struct err reason = *err;
+
+	for (size_t i = 0; i < d->cluster.count && !err_is_final(err); i++) {
+		scoped(attempt) struct attempt attempt = *fresh;
+		if (!needs[i])
+			continue;
+		if (fleet_run_on(d->fleet, i, job_begin, &attempt, err)) {
+			err_in(err, "%s", d->nodes[i].name);
+			continue;
+		}
+		if (is_gap) {
+			a->gap_at = now_unix();
+			print_warning("the log has a gap, so a new snapshot is taken: %s",
+				      reason.text);
+		}
+		*err = ERR_INIT;
+		if (!save_base(a, err))
+			run_and_ship(&attempt, i, job_follow, err);
+		break;
+	}
+	return -1;
+}
+
+/* Tries each member once.  Always -1. */
+static int try_members(const struct attempt *fresh, struct err *err)
+{
+	const struct discovery *d = fresh->found;
+	const struct archive *a = fresh->follower.archive;
+	const uint64_t shipped = a->shipped;
+	bool needs[CLUSTER_MEMBERS_MAX] = { false }, is_gap = false;
+	struct err reason = ERR_INIT;
+
+	err_set(err, ERR_CONFIG, "no member's log is in reach");
+	err_hint(err, "--direct works only on a node with etcd's static pod; elsewhere use SSH");
+	for (size_t i = 0; i < d->cluster.count; i++) {
+		scoped(attempt) struct attempt attempt = *fresh;
+		if (!d->found[i].read || !d->cluster.members[i].data_dir)
+			continue;
+		run_and_ship(&attempt, i, job_continue, err);
+		if (err_is_final(err) || attempt.store_failed || a->shipped > shipped)
+			return -1;
+		needs[i] = attempt.follower.cannot_continue;
+		is_gap |= needs[i] && attempt.has_series;
+		if (needs[i])
+			reason = *err;
+	}
+	if (!reason.code)
+		return -1;
+	*err = reason;
+	return begin_series(fresh, needs, is_gap, err);
+}
+
+int archive_run(struct archive *a, struct err *err)
+{
+	scoped(discovery) struct discovery d = { .allow_failed_nodes = true,
+						 .use_earlier_nodes = true,
+						 .direct = a->discover->direct };
+	const struct store_options *options = a->monitoring->store;
+	scoped(store) struct store *store = NULL;
+	scoped(store) struct store *log = NULL;
+	uint64_t shipped;
+
+	if (discover(a->discover, NULL, &d, err) || fleet_catch_signals(d.fleet, NULL, NULL, err) ||
+	    store_options_open(options, a->target->url, d.nodes[0].cancel_fd, &store, err) ||
+	    !(log = log_archive_open(store, err)))
+		return -1;
+	a->cluster = options->cluster_name ? options->cluster_name : d.cluster.name;
+	a->prefix = discover_key_prefix(&d);
+	const struct attempt fresh = { { .archive = a, .store = store, .log = log }, .found = &d };
+	for (;;) { /* after any progress the next member takes over at once */
+		shipped = a->shipped;
+		try_members(&fresh, err);
+		if (err_is_final(err) || a->shipped == shipped)
+			return -1;
+		print_warning("%s", err->text);
+	}
+}

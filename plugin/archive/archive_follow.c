@@ -1,0 +1,242 @@
+#include "plugin/archive/archive.h"
+
+#include "base/log.h"
+#include "db/object_name.h"
+#include "wal/request.h"
+
+#include <poll.h>
+#include <time.h>
+
+/*
+ * A change is marked as committed by the next write, within 2 s.  With a look every 2 s, and 5 s from
+ * one piece to the next, it is stored within 10 s.
+ */
+enum {
+	LOOK_MS = 2000,
+	BUSY_MS = 5000,
+	IDLE_MS = 5 * 60 * 1000,
+	ASK_MS = 5000,
+	KEY_MS = 60 * 1000,
+	REPORT_MS = 60 * 1000,
+	STUCK_LOOKS = 3,
+	PIECE_BYTES = 2 * 1024 * 1024,
+	LEAD = 1000, /* entries before a base: they prove that the log belongs to it */
+};
+
+int follower_open(struct follower *f, struct node *node, const struct member *member, bool is_local,
+		  struct err *err)
+{
+	scoped(mem) char *folder = member->wal_dir ? mem_strdup(member->wal_dir)
+						   : mem_printf("%s/member/wal", member->data_dir);
+	scoped(buf) struct buf chain = BUF_INIT(SIGNATURE_CHAIN_MAX);
+	struct err why = ERR_INIT;
+
+	f->node = node;
+	f->entries = (struct buf)BUF_SECRET(LOG_PIECE_MAX);
+	f->reader = wal_reader_open(is_local ? NULL : node, folder, err);
+	f->client = f->reader ? etcd_client_new(node, member, deadline_in(KEY_MS), err) : NULL;
+	if (!f->client)
+		return -1;
+	f->signer = etcd_client_certificate(f->client);
+	if (f->signer &&
+	    signature_chain(f->signer, &chain, &why)) { /* then no snapshot is, either */
+		log_at(0, "the log is not signed: %s", why.text);
+		f->signer = NULL;
+	}
+	return 0;
+}
+
+void follower_release(struct follower *f)
+{
+	if (f->reader)
+		f->reader->source.free(&f->reader->source);
+	etcd_client_free(f->client);
+	buf_release(&f->entries);
+}
+
+void follower_resume(struct follower *f, const struct log_piece *last, const char *hash)
+{
+	f->piece = *last;
+	f->piece.first = last->last;
+	f->piece.since = last->until;
+	memcpy(f->wanted, hash, SHA256_TEXT);
+	f->reader->source.seek(&f->reader->source, last->last);
+}
+
+/* A member that is cut off writes nothing more to its log, which looks like a quiet cluster. */
+static int ask_member(const struct follower *f, struct etcd_status *out, struct err *err)
+{
+	if (etcd_status(f->client, deadline_in(ASK_MS), out, err))
+		return -1;
+	if (!out->leader)
+		return err_set(err, ERR_ETCD, "its etcd has no leader");
+	if (out->cluster_id != f->reader->cluster_id)
+		return err_set(err, ERR_ETCD, "its etcd has begun another log");
+	return 0;
+}
+
+int follower_begin(struct follower *f, struct err *err)
+{
+	struct etcd_status status;
+
+	if (ask_member(f, &status, err))
+		return -1;
+	const uint64_t now = now_unix();
+	f->piece = (struct log_piece){ .cluster_id = status.cluster_id,
+				       .series = now,
+				       .first = status.raft_applied,
+				       .last = status.raft_applied,
+				       .since = now,
+				       .until = now };
+	f->is_first = f->matters = true;
+	f->reader->source.seek(&f->reader->source,
+			       status.raft_applied > LEAD ? status.raft_applied - LEAD : 0);
+	return 0;
+}
+
+static void report(struct follower *f)
+{
+	struct archive *a = f->archive;
+	const struct save_outcome outcome = { .cluster = a->cluster,
+					      .log_until = f->piece.until,
+					      .log_gap = a->gap_at };
+
+	if (a->reported_ms && now_ms() < a->reported_ms + REPORT_MS)
+		return;
+	a->reported_ms = now_ms();
+	save_outcome_report(&outcome, a->monitoring);
+}
+
+int follower_ship(struct follower *f, struct err *err)
+{
+	if (!f->entries.len || (f->piece.first == f->piece.last && !f->is_first))
+		return 0;
+	if (log_piece_put(f->log, &f->piece, &f->entries, &f->archive->target->seal, f->signer,
+			  err))
+		return -1;
+	log_at(2, "stored the entries %llu to %llu", (unsigned long long)f->piece.first,
+	       (unsigned long long)f->piece.last);
+	if (!f->shipped_ms && !f->archive->quiet)
+		print_notice("shipping etcd's log from %s to %s", f->node->name,
+			     f->archive->target->url);
+	f->archive->shipped++;
+	report(f);
+	f->piece.first = f->piece.last;
+	f->piece.since = f->piece.until;
+	buf_drop(&f->entries, f->last_offset);
+	f->last_offset = 0;
+	f->is_first = f->matters = false;
+	f->shipped_ms = now_ms();
+	return 0;
+}
+
+static bool write_matters(void *arg, const struct wal_write *write)
+{
+	const struct follower *f = arg;
+	struct object_name name;
+
+	object_name_of(f->archive->prefix, write->key, &name);
+	return !object_changes_by_itself(&name);
+}
+
+static bool entry_matters(struct follower *f, const struct wal_entry *entry)
+{
+	const unsigned kind = wal_request_of(entry).kind;
+
+	return (kind >= WAL_AUTH_FIRST && kind <= WAL_AUTH_LAST) ||
+	       wal_entry_writes(entry, write_matters, f);
+}
+
+static int cannot_continue(struct follower *f, const char *why, struct err *err)
+{
+	f->cannot_continue = true;
+	return err_set(err, ERR_UNSAFE, "its log %s entry %llu", why,
+		       (unsigned long long)f->piece.last);
+}
+
+static uint64_t now_unix_ms(void)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_REALTIME, &now);
+	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000 + 1;
+}
+
+static int take_entry(struct follower *f, struct wal_entry *entry, struct err *err)
+{
+	char hash[SHA256_TEXT];
+
+	if (f->entries.len ? entry->index != f->piece.last + 1 : entry->index > f->piece.last)
+		return cannot_continue(f, "has a gap at", err);
+	if (f->wanted[0]) {
+		log_entry_hash(entry, hash);
+		if (!text_same(hash, f->wanted))
+			return cannot_continue(f, "differs from the store's at", err);
+		f->wanted[0] = '\0';
+	}
+	if (!f->entries.len)
+		f->piece.first = entry->index;
+	entry->seen_ms = now_unix_ms();
+	const size_t offset = f->entries.len;
+	if (log_entry_add(&f->entries, entry))
+		return cannot_continue(f, "has too large an entry after", err);
+	f->last_offset = offset;
+	f->piece.last = entry->index;
+	if (entry->seen_ms / 1000 > f->piece.until) /* the clock may have been set back */
+		f->piece.until = entry->seen_ms / 1000;
+	f->matters = f->matters || entry_matters(f, entry);
+	return f->entries.len < PIECE_BYTES ? 0 : follower_ship(f, err);
+}
+
+/* 1: there were new entries. */
+static int take_entries(struct follower *f, struct err *err)
+{
+	struct wal_source *source = &f->reader->source;
+	struct wal_entry entry;
+	int more, any = 0;
+
+	while ((more = source->next(source, &entry, err)) == 1) {
+		if (take_entry(f, &entry, err))
+			return -1;
+		any = 1;
+	}
+	f->cannot_continue = more < 0 && err->code == ERR_CORRUPT;
+	return more < 0 ? -1 : any;
+}
+
+/*
+ * In a quiet cluster no write follows to mark the last one as committed, but the member knows.
+ * *stuck counts the looks at which it is elsewhere than its log.
+ */
+static int ask_for_commit(struct follower *f, unsigned *stuck, struct err *err)
+{
+	struct etcd_status status;
+
+	if (ask_member(f, &status, err))
+		return -1;
+	wal_reader_commit(f->reader, status.raft_index, status.term);
+	const int any = take_entries(f, err);
+	if (any < 0)
+		return -1;
+	*stuck = any || (f->entries.len && status.raft_index == f->piece.last) ? 0 : *stuck + 1;
+	return *stuck < STUCK_LOOKS ? 0 : cannot_continue(f, "does not go on from", err);
+}
+
+int follower_run(struct follower *f, struct err *err)
+{
+	struct pollfd cancel = { f->node->cancel_fd, POLLIN, 0 };
+	unsigned stuck = 0;
+
+	do {
+		const int any = take_entries(f, err);
+		if (any)
+			stuck = 0;
+		if (any < 0 || (!any && ask_for_commit(f, &stuck, err)))
+			return -1;
+		const bool due = !f->shipped_ms ||
+				 now_ms() >= f->shipped_ms + (f->matters ? BUSY_MS : IDLE_MS);
+		if (due && follower_ship(f, err))
+			return -1;
+	} while (poll(&cancel, 1, LOOK_MS) <= 0);
+	return err_set(err, ERR_CANCELLED, "interrupted");
+}

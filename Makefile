@@ -88,9 +88,9 @@ $(BUILD)/gen/%.txt: docs/%.md Makefile
 	   -e 's/\[([^]]*)\]\((disaster|replace-node)\.md[^)]*\)/\1 (`kubectl etcd-backup help \2`)/g' -e 's/\[([^]]*)\]\([^)]*\)/\1/g' $< > $@
 
 # files that the program writes or fills in: cronjob.yaml is text_cronjob_yaml[]
-TEXTS := plugin/report/report.css plugin/schedule/cronjob.yaml plugin/schedule/drill.yaml \
+TEXTS := plugin/report/report.css plugin/schedule/cronjob.yaml plugin/schedule/drill.yaml plugin/schedule/archive.yaml \
          $(BUILD)/gen/disaster.txt $(BUILD)/gen/replace-node.txt \
-         $(addprefix krew/systemd/,env etcd-backup-save.service etcd-backup-save.timer etcd-backup-.service.d/common.conf)
+         $(addprefix krew/systemd/,env etcd-backup-save.service etcd-backup-save.timer etcd-backup-archive.service etcd-backup-.service.d/common.conf)
 $(BUILD)/gen/texts.c: $(TEXTS) $(NODE_SCRIPTS) Makefile
 	@mkdir -p $(@D)
 	@for f in $(TEXTS); do \
@@ -337,6 +337,7 @@ bench: deps all
 	e2e/bench/members $(BUILD)/kubectl-etcd_backup
 	e2e/bench/save $(BUILD)/kubectl-etcd_backup $(ETCD) $(RELEASED)
 	e2e/bench/memory $(BUILD)/kubectl-etcd_backup $(ETCD)
+	e2e/bench/archive $(BUILD)/kubectl-etcd_backup
 	e2e/bench/inspect $(BUILD)/kubectl-etcd_backup $(ETCD) $(RELEASED)
 
 format:

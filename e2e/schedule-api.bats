@@ -169,6 +169,18 @@ api_pod() {
 	assert_output --regexp 'etcd-backup: saved prod-.*etcd-backup-drill: drilled prod-'
 }
 
+@test "the API takes the Deployment that ships the log, and a schedule without it names it" {
+	defer k delete deployment -n etcd-backup etcd-backup-archive
+	schedule --archive --keep-last 3 --apply
+	run -0 k get deployment -n etcd-backup etcd-backup-archive -o json
+	assert_json '.spec.template.spec.containers[0] | all(.volumeMounts[]; .readOnly) and
+		all(.args[]; test("keep|prune|cronjob") | not)'
+	run -0 k get cronjob -n etcd-backup etcd-backup -o yaml
+	assert_output --partial -- --keep-log=7d
+	run -0 schedule --apply
+	assert_output --partial 'kubectl delete deployment -n etcd-backup etcd-backup-archive'
+}
+
 @test "the jobs have no rights to Secrets or pods" {
 	schedule --drill weekly --apply
 	run -0 k auth can-i --list -n etcd-backup --as system:serviceaccount:etcd-backup:etcd-backup

@@ -82,6 +82,28 @@ has_saved() { kn get events --field-selector reason=Saved -o name | grep .; }
 	assert_equal "$(configmap scheduled)" saved
 }
 
+ships() { plugin list --from "$STORE" -o json | jq -e 'any(.items[]; .logUntil > "'"$1"'")'; }
+now() { date -u +%FT%TZ; }
+
+@test "the Deployment ships the log, and goes on from another node without a new snapshot" {
+	local node
+	defer delete configmap/shipped
+	k create namespace $NAMESPACE
+	give_keys
+	schedule --archive
+	wait_for 180 "a piece" ships 0 || fail "$(kn logs deployment/etcd-backup-archive)"
+	node=$(kn get pods -o 'jsonpath={.items[0].spec.nodeName}')
+	defer k uncordon "$node"
+	k cordon "$node"
+	kn delete pods --all
+	put_configmap shipped moved
+	wait_for 120 "a piece from there" ships "$(now)" || fail "$(kn describe pods)"
+	run -0 plugin list --from "$STORE" -o name
+	assert_count 1 .
+	run -0 plugin status --from "$STORE"
+	assert_line --regexp '^log +any moment'
+}
+
 @test "a job saves although a member has just been killed" {
 	schedule
 	give_keys

@@ -60,7 +60,7 @@ struct options {
 	/* schedule */
 	uint64_t every_ms;
 	const char *at, *cron, *time_zone, *image, *name, *secret, *drill_cron, *drill_secret;
-	bool apply, systemd;
+	bool apply, systemd, ships_log;
 };
 
 /*

@@ -47,7 +47,8 @@ static int read_flags(const struct options *opts, struct schedule *s, struct tim
 		return err_set(
 			err, ERR_USAGE,
 			"--systemd takes only --to, --every, --at, --time-zone, --keep rules, "
-			"--encrypt-to and the S3 flags; set the rest in /etc/etcd-backup/env");
+			"--archive, --encrypt-to and the S3 flags; set the rest in "
+			"/etc/etcd-backup/env");
 	if (opts->print.output != OUTPUT_TABLE && (opts->systemd || opts->apply))
 		return err_set(err, ERR_USAGE, "-o cannot be used with --systemd or --apply");
 	if (!opts->systemd && (!opts->store.to || strncmp(opts->store.to, "s3://", 5) != 0))
@@ -75,6 +76,7 @@ static int read_flags(const struct options *opts, struct schedule *s, struct tim
 		.cron = opts->cron ? opts->cron : times->cron,
 		.time_zone = opts->time_zone,
 		.push_metrics = opts->monitoring.push_metrics,
+		.ships_log = opts->ships_log,
 		.save = &opts->save,
 		.prune = &opts->prune,
 		.image = opts->image,
@@ -112,19 +114,25 @@ static void hint_missing_secret(const struct schedule *s, struct kube *kube, con
 	arena_wipe(arena); /* it holds the Secret's data */
 }
 
-/* Only the user should delete the drill CronJob of an earlier schedule. */
-static void hint_old_drill(const struct schedule *s, struct kube *kube)
+/* Only the user should delete what an earlier schedule has made. */
+static void hint_leftovers(const struct schedule *s, struct kube *kube)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	const char *path = arena_printf(arena, "/apis/batch/v1/namespaces/%s/cronjobs/%s-drill",
-					s->namespace, s->name);
+	const char *drill = arena_printf(arena, "/apis/batch/v1/namespaces/%s/cronjobs/%s-drill",
+					 s->namespace, s->name);
+	const char *log = arena_printf(arena, "/apis/apps/v1/namespaces/%s/deployments/%s-archive",
+				       s->namespace, s->name);
 	struct err ignored = ERR_INIT;
 
-	if (!s->drill_cron && kube_get(kube, arena, path, deadline_in(REQUEST_MS), &ignored))
+	if (!s->drill_cron && kube_get(kube, arena, drill, deadline_in(REQUEST_MS), &ignored))
 		print_notice(
 			"The drill CronJob of an earlier schedule still exists.  To remove it:\n"
 			"  kubectl delete cronjob,configmap -n %s %s-drill",
 			s->namespace, s->name);
+	if (!s->ships_log && kube_get(kube, arena, log, deadline_in(REQUEST_MS), &ignored))
+		print_notice("An earlier schedule still ships etcd's log.  To end that:\n"
+			     "  kubectl delete deployment -n %s %s-archive",
+			     s->namespace, s->name);
 }
 
 static int apply_manifest(const struct options *opts, const struct schedule *s, struct kube *kube,
@@ -139,7 +147,7 @@ static int apply_manifest(const struct options *opts, const struct schedule *s, 
 	if (s->drill_cron && !opts->save.plaintext)
 		hint_missing_secret(s, kube, s->drill_secret, argv("identity"),
 				    "--from-file=identity=FILE   # from keygen");
-	hint_old_drill(s, kube);
+	hint_leftovers(s, kube);
 	if (!opts->print.quiet)
 		print_notice("Try it now:\n  kubectl create job -n %s --from=cronjob/%s "
 			     "test-$(date +%%s)",
@@ -175,6 +183,8 @@ static int cmd_schedule(const struct options *opts, struct err *err)
 	if (read_flags(opts, &s, &times, err))
 		return -1;
 	add_flags(&s.keep, arena, opts, keep_flags);
+	if (s.ships_log && s.keep.count && !opts->prune.log)
+		template_add(&s.keep, "--keep-log=7d");
 	add_flags(&s.s3, arena, opts, s3_flags);
 	if (opts->systemd) {
 		units_print(&s, times.calendar);
@@ -208,6 +218,8 @@ static const struct flag schedule_flags[] = {
 	{ GROUP_ACTION, "with-pki", 0, FLAG_CHOICE, OPTION(save.with_pki), "true|false",
 	  "Also keep the files and keys of the job's node, for a rebuild; its pod can then read "
 	  "them (default: false)" },
+	{ GROUP_ACTION, "archive", 0, FLAG_BOOL, OPTION(ships_log), NULL,
+	  "Also ship etcd's log to the store, for restore --at; with --keep rules, keep 7d of it" },
 	{ GROUP_ACTION, "apply", 0, FLAG_BOOL, OPTION(apply), NULL,
 	  "Apply the manifest to the cluster instead of printing it" },
 	{ GROUP_ACTION, "systemd", 0, FLAG_BOOL, OPTION(systemd), NULL,

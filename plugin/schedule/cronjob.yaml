@@ -88,6 +88,7 @@ spec:
             - --timeout=1h
             - --quiet
             - "@arg@"
+            - "@save-arg@"
             envFrom:
             # for S3: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION ...
             - secretRef: {name: "@secret@", optional: true}

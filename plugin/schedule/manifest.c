@@ -11,7 +11,8 @@
 
 enum { REQUEST_MS = 10 * 1000 };
 
-extern const char text_cronjob_yaml[], text_drill_yaml[]; /* embedded by the Makefile */
+extern const char text_cronjob_yaml[], text_drill_yaml[],
+	text_archive_yaml[]; /* embedded by the Makefile */
 
 /* The template's placeholders, as indexes into filling.values. */
 enum value {
@@ -35,6 +36,8 @@ enum value {
 	DRILL_ARG,
 	DRILL_SECRET,
 	ETCD_IMAGE,
+	SAVE_ARG, /* those that only the CronJob gets; ARG is for the Deployment too */
+	LOG_FOLDER,
 	VALUES
 };
 
@@ -77,11 +80,11 @@ static int add_args(struct filling *f, const char *cluster, const struct cluster
 		endpoints =
 			arena_join_list(f->arena, endpoints, ",", members->members[i].client_url);
 	add_flag(f, "endpoints", endpoints);
-	add_flag(f, "cronjob", arena_printf(f->arena, "%s/%s", s->namespace, s->name));
+	add_flag_to(f, SAVE_ARG, "cronjob", arena_printf(f->arena, "%s/%s", s->namespace, s->name));
 	add_flag(f, "push-metrics", s->push_metrics);
 	template_add_all(&f->values[ARG], &s->s3);
-	template_add_all(&f->values[ARG], &s->keep);
-	add_flag(f, "prune", s->keep.count ? "true" : NULL);
+	template_add_all(&f->values[SAVE_ARG], &s->keep);
+	add_flag_to(f, SAVE_ARG, "prune", s->keep.count ? "true" : NULL);
 	if (s->keep.count && prune_check(s->prune, err))
 		return err_in(err, "--prune");
 	if (save_target_init(&target, s->save, err))
@@ -91,7 +94,7 @@ static int add_args(struct filling *f, const char *cluster, const struct cluster
 		age_recipient_text(target.recipients.items[i], text);
 		add_flag(f, "encrypt-to", text);
 	}
-	add_flag(f, "with-pki", s->save->with_pki == CHOICE_TRUE ? "true" : NULL);
+	add_flag_to(f, SAVE_ARG, "with-pki", s->save->with_pki == CHOICE_TRUE ? "true" : NULL);
 	add_flag(f, "plaintext", s->save->plaintext ? "true" : NULL);
 	return 0;
 }
@@ -334,6 +337,32 @@ static int add_drill(struct filling *f, const char *cluster, const struct member
 	return check_image_volumes(f, kube, err);
 }
 
+/*
+ * The pod mounts the whole data directory, because a restore replaces the log's own folder.  It gets
+ * nothing of --with-pki, so call this last.
+ */
+static int write_archive(struct filling *f, const struct cluster *cluster, struct buf *out,
+			 struct err *err)
+{
+	const struct member *first = &cluster->members[0];
+	bool fits = f->stacked && first->data_dir;
+
+	for (size_t i = 0; i < cluster->count; i++)
+		fits &= !cluster->members[i].wal_dir &&
+			text_same(cluster->members[i].data_dir, first->data_dir);
+	if (!fits) {
+		err_set(err, ERR_UNSAFE,
+			"--archive needs etcd's pods on the control planes, all with the same data "
+			"directory and without --wal-dir");
+		return err_hint(err,
+				"ship the log from another machine: schedule --systemd --archive");
+	}
+	fill_in(f, LOG_FOLDER, first->data_dir);
+	f->values[FILE_].count = f->values[FILE_TYPE].count = f->values[VOLUME].count = 0;
+	return add_files(f, first, err) ? -1
+					: template_fill(text_archive_yaml, f->values, out, err);
+}
+
 int manifest_write(const struct discover_settings *settings, const struct schedule *s,
 		   struct kube *kube, struct buf *out, struct err *err)
 {
@@ -359,7 +388,9 @@ int manifest_write(const struct discover_settings *settings, const struct schedu
 					 [DRILL_CRON] = { .name = "drill-cron" },
 					 [DRILL_ARG] = { .name = "drill-arg" },
 					 [DRILL_SECRET] = { .name = "drill-secret" },
-					 [ETCD_IMAGE] = { .name = "etcd-image" } } };
+					 [ETCD_IMAGE] = { .name = "etcd-image" },
+					 [SAVE_ARG] = { .name = "save-arg" },
+					 [LOG_FOLDER] = { .name = "log-folder" } } };
 
 	fill_in(&f, NAMESPACE, s->namespace);
 	fill_in(&f, NAME, s->name);
@@ -378,9 +409,10 @@ int manifest_write(const struct discover_settings *settings, const struct schedu
 	    (with_pki && add_pki(&f, kube, err)) || add_files(&f, &d.cluster.members[0], err) ||
 	    add_nodes(&f, kube, err) ||
 	    (s->drill_cron && add_drill(&f, cluster, &d.cluster.members[0], s, kube, err)) ||
-	    template_fill(text_cronjob_yaml, f.values, out, err))
+	    template_fill(text_cronjob_yaml, f.values, out, err) ||
+	    (s->drill_cron && template_fill(text_drill_yaml, f.values, out, err)))
 		return -1;
 	if (with_pki)
 		tell_mounts(&f);
-	return s->drill_cron ? template_fill(text_drill_yaml, f.values, out, err) : 0;
+	return s->ships_log ? write_archive(&f, &d.cluster, out, err) : 0;
 }

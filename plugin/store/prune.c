@@ -336,8 +336,10 @@ int prune_store(const struct prune_settings *settings, struct store *store, cons
 		arena_alloc(catalog.arena, (catalog.count + 1) * sizeof(*verdicts));
 	if (prune_decide(settings, &catalog, verdicts, err))
 		return -1;
-	if (keep_log)
+	if (keep_log) {
 		prune_log_keep_bases(&log, &catalog, keep_log, verdicts);
+		keep_keys(&catalog, verdicts);
+	}
 	bool *goes = arena_alloc(catalog.arena, log.count + 1);
 	const size_t pieces = prune_log_decide(&log, &catalog, keep_log, verdicts, goes);
 	bool removes = pieces > 0;

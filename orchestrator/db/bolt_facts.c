@@ -113,7 +113,7 @@ static int read_number(const struct source *from, const char *key, uint64_t *out
 
 static int read_facts(const struct source *from, struct bolt_facts *out, struct err *err)
 {
-	struct bolt_facts facts = { 0 };
+	struct bolt_facts facts = { .db_size = from->map.size };
 	uint64_t last, scheduled;
 	struct bolt_element version;
 	bool found;

@@ -13,6 +13,7 @@ struct bolt_facts {
 	uint64_t revision;               /* the newest, see bolt_newest */
 	uint64_t compact_revision;       /* of the last finished compaction; 0: none */
 	uint64_t consistent_index, term; /* of the last entry that was applied; 0: missing */
+	uint64_t db_size;                /* bytes; the file may be longer */
 	char storage_version[32];        /* etcd 3.6 and later; "" before */
 };
 

@@ -7,14 +7,14 @@
 #include "node/node.h"
 
 extern const char script_addresses[], script_can_hang_up[], script_control_plane[],
-	script_databases[], script_detach[], script_etcd_units[], script_exist[],
-	script_file_through[], script_find_processes[], script_find_program[], script_guard[],
-	script_hang_up[], script_has_open[], script_list_tools[], script_logged[],
+	script_copy_etcd[], script_databases[], script_detach[], script_etcd_units[],
+	script_exist[], script_file_through[], script_find_processes[], script_find_program[],
+	script_guard[], script_hang_up[], script_has_open[], script_list_tools[], script_logged[],
 	script_missing_programs[], script_old_wal[], script_oom_kill[], script_other_manifests[],
 	script_pack_small[], script_packed_grpc[], script_pod_log[], script_pod_signs[],
-	script_read_texts[], script_relay_fetch[], script_relay_offer[], script_sha256[],
-	script_unit_log[], script_unpack[], script_unpacker[], script_wal_head[],
-	script_wals_before[];
+	script_read_texts[], script_relay_fetch[], script_relay_offer[], script_scratch_make[],
+	script_scratch_run[], script_sha256[], script_unit_log[], script_unpack[],
+	script_unpacker[], script_wal_head[], script_wals_before[];
 
 /* The first words of an argv that runs a script; its arguments follow. */
 #define SH(name) "sh", "-c", script_##name, "sh"

@@ -3,7 +3,6 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "db/bolt_facts.h"
 #include "kube/kube_objects.h"
 #include "node/scripts.h"
 #include "plugin/cli/output.h"
@@ -36,12 +35,9 @@ static int read_bytes(void *arg, uint64_t offset, size_t len, uint8_t *to, struc
 	return 0;
 }
 
-/* Fills in the rest of *file.  -1: CORRUPT, UNSAFE (it has no kubeadm-config), or as node_run. */
-static int look_at(struct database_file *file, bool needs_kubeadm, struct err *err)
+static int read_facts(struct database_file *file, struct bolt_facts *out, struct err *err)
 {
 	scoped(buf) struct buf text = BUF_INIT(4096);
-	struct bolt_facts facts;
-	int lacks = 0;
 	char *rest;
 
 	if (node_run(file->node, argv("stat", "-L", "-c", "%s %Y", "--", file->path),
@@ -49,7 +45,22 @@ static int look_at(struct database_file *file, bool needs_kubeadm, struct err *e
 		return -1;
 	file->size = strtoull(buf_str(&text), &rest, 10);
 	file->written_at = strtoull(rest, NULL, 10);
-	if (bolt_facts_fetch(read_bytes, file, file->size, &facts, err) ||
+	return bolt_facts_fetch(read_bytes, file, file->size, out, err);
+}
+
+int database_file_facts(struct node *node, const char *path, struct bolt_facts *out,
+			struct err *err)
+{
+	return read_facts(&(struct database_file){ .node = node, .path = path }, out, err);
+}
+
+/* Fills in the rest of *file.  -1: CORRUPT, UNSAFE (it has no kubeadm-config), or as node_run. */
+static int look_at(struct database_file *file, bool needs_kubeadm, struct err *err)
+{
+	struct bolt_facts facts;
+	int lacks = 0;
+
+	if (read_facts(file, &facts, err) ||
 	    (needs_kubeadm && node_try(file->node,
 				       argv("grep", "-qF", "-e", KUBEADM_CONFIG_KEY, "-e",
 					    KUBELET_CONFIG_KEY, file->path),

@@ -338,6 +338,7 @@ bench: deps all
 	e2e/bench/save $(BUILD)/kubectl-etcd_backup $(ETCD) $(RELEASED)
 	e2e/bench/memory $(BUILD)/kubectl-etcd_backup $(ETCD)
 	e2e/bench/archive $(BUILD)/kubectl-etcd_backup
+	e2e/bench/moment $(BUILD)/kubectl-etcd_backup $(ETCD)
 	e2e/bench/inspect $(BUILD)/kubectl-etcd_backup $(ETCD) $(RELEASED)
 
 format:

@@ -4,6 +4,7 @@
 # Unit tests run these for real: guard, read_texts and sha256 (test_node.c), unpack and unpacker
 # (test_upload.c), relay_offer and relay_fetch (test_relay.c), pack_small (test_pki_files.c).
 # save-thin-line.bats runs packed_grpc and file_through.
+# moment.bats runs copy_etcd, scratch_make and scratch_run.
 # etcd_units and unit_log need systemd: they are tested on the cluster.
 # shellcheck disable=SC2016 # for inner shells
 

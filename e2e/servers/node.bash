@@ -75,15 +75,18 @@ raise_alarm() {
 }
 
 # node_known PORT: the node's host key is accepted at that port of loopback, too.
-node_known() { echo "[127.0.0.1]:$1 $(cut -d ' ' -f 1,2 "$NODE/host.pub")" >>"$NODE/known_hosts"; }
+node_known() {
+	echo "[${SSH_HOST:-127.0.0.1}]:$1 $(cut -d ' ' -f 1,2 "$NODE/host.pub")" >>"$NODE/known_hosts"
+}
 
+# sshd_start: at $SSH_HOST (127.0.0.1).
 sshd_start() {
 	ssh-keygen -q -t ed25519 -N '' -f "$NODE/host"
-	ssh-keygen -q -t ed25519 -N '' -f "$NODE/user"
+	[[ -e $NODE/user ]] || ssh-keygen -q -t ed25519 -N '' -f "$NODE/user"
 	node_known "$SSH_PORT"
 	cat >"$NODE/sshd_config" <<-C
 		Subsystem sftp internal-sftp
-		ListenAddress 127.0.0.1:$SSH_PORT
+		ListenAddress ${SSH_HOST:-127.0.0.1}:$SSH_PORT
 		HostKey $NODE/host
 		AuthorizedKeysFile $NODE/user.pub
 		StrictModes no

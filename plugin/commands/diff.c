@@ -37,19 +37,24 @@ static struct side *side_new(void)
 	return side;
 }
 
-/* name NULL: the live cluster. */
-static int open_side(const struct options *opts, const char *name, struct side *side,
-		     struct err *err)
+/* Neither a name nor a moment: the live cluster. */
+static int open_side(const struct options *opts, const char *name, const char *at,
+		     struct side *side, struct err *err)
 {
+	struct snapshot_settings settings = opts->snapshot;
 	const struct progress progress = { .quiet = opts->print.quiet };
 	struct snapshot *snapshot = &side->snapshot;
 
+	settings.at = at;
 	if (name)
 		progress_line(&progress, "reading %s", name);
-	if (name ? snapshot_open(&opts->snapshot, name, NULL, snapshot, err)
-		 : live_snapshot_open(&opts->discover, opts->print.quiet, snapshot, err))
+	if (name || at ? snapshot_open(&settings, name, NULL, snapshot, err)
+		       : live_snapshot_open(&opts->discover, opts->print.quiet, snapshot, err))
 		return -1;
-	progress_line(&progress, "reading the objects of %s", name ? name : "the live cluster");
+	progress_line(&progress, "reading the objects of %s",
+		      name ? name
+		      : at ? snapshot->shown
+			   : "the live cluster");
 	if (bolt_map_hold(snapshot->file.fd, snapshot->file.db_size, &side->map, err) ||
 	    etcd_db_read(&side->map, &side->db, &side->facts, err)) {
 		err_in(err, "%s", snapshot->shown);
@@ -260,10 +265,13 @@ static int cmd_diff(const struct options *opts, struct err *err)
 		.also_self_changing = opts->print.output == OUTPUT_WIDE
 	};
 
-	if (opts->live != (opts->arg_count == 1))
-		return err_set(err, ERR_USAGE, "diff takes two snapshots, or one and --live");
-	if (open_side(opts, opts->args[0], from, err) ||
-	    open_side(opts, opts->live ? NULL : opts->args[1], to, err))
+	if (opts->live ? opts->arg_count > 1 : opts->arg_count != (opts->at ? 1 : 2))
+		return err_set(err, ERR_USAGE,
+			       "diff takes two snapshots, or one and --live or --at");
+	/* without a store, a moment can only go on from the first snapshot */
+	const char *second = opts->args[opts->at && !opts->live && !opts->store.from ? 0 : 1];
+	if (open_side(opts, opts->args[0], opts->live ? opts->at : NULL, from, err) ||
+	    open_side(opts, second, opts->live ? NULL : opts->at, to, err))
 		return -1;
 	const struct recipe *one = &from->snapshot.recipe, *other = &to->snapshot.recipe;
 	if (one->cluster.name && other->cluster.name && clusters_differ(one, other))
@@ -296,15 +304,18 @@ const struct command diff_command = {
 	.args_min = 1,
 	.args_max = 2,
 	.about = "Compare two snapshots, or a snapshot and the cluster",
-	.details = "Counts the objects that were added, removed and changed from the first to the\n"
-		   "second, by resource and namespace.  Leases, events and others that change all\n"
-		   "the time are counted separately.  Never shows a value.",
+	.details =
+		"Counts the objects that were added, removed and changed from the first to the\n"
+		"second, by resource and namespace.  Leases, events and others that change all\n"
+		"the time are counted separately.  Never shows a value.\n"
+		"\n"
+		"--at compares SNAPSHOT with a moment, or with --live a moment with the cluster.",
 	.examples = "  # What has changed between two snapshots?\n"
 		    "  kubectl etcd-backup diff monday.db tuesday.db\n"
 		    "\n"
 		    "  # What would a restore lose?\n"
 		    "  kubectl etcd-backup diff prod.db --live --names --ssh-user root\n",
-	.flags = { diff_flags, snapshot_flags, skip_hash_flags, output_flags, ssh_flags,
-		   cluster_flags, s3_flags },
+	.flags = { diff_flags, moment_flags, replay_flags, snapshot_flags, skip_hash_flags,
+		   output_flags, ssh_flags, cluster_flags, s3_flags },
 	.run = cmd_diff,
 };

@@ -92,7 +92,8 @@ const struct command drill_command = {
 		    "\n"
 		    "  # On this machine, in memory\n"
 		    "  kubectl etcd-backup drill prod.db --local --scratch /dev/shm\n",
-	.flags = { drill_flags, snapshot_flags, skip_hash_flags, trial_flags, output_flags,
-		   report_flags, monitoring_flags, ssh_flags, cluster_flags, s3_flags },
+	.flags = { drill_flags, moment_flags, snapshot_flags, skip_hash_flags, trial_flags,
+		   output_flags, report_flags, monitoring_flags, ssh_flags, cluster_flags,
+		   s3_flags },
 	.run = cmd_drill,
 };

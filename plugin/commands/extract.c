@@ -19,14 +19,15 @@ struct object_argument {
 
 static int parse_arguments(const struct options *opts, struct object_argument *out, struct err *err)
 {
+	const char *object = opts->args[opts->arg_count - 1];
 	char resource[WORD_MAX], space[WORD_MAX];
 
 	out->space = opts->namespace_ ? opts->namespace_ : "default";
 	scoped(mem) char *namespace_path = mem_printf("n/%s", out->space);
-	if (!extract_parse(opts->args[1], out->resource, out->name, WORD_MAX))
+	if (!extract_parse(object, out->resource, out->name, WORD_MAX))
 		return err_set(err, ERR_USAGE,
 			       "\"%.80s\": expected RESOURCE/NAME, as in configmap/settings",
-			       opts->args[1]);
+			       object);
 	if (!extract_parse(namespace_path, resource, space, WORD_MAX))
 		return err_set(err, ERR_USAGE, "--namespace=%.80s is not a valid namespace",
 			       out->space);
@@ -123,8 +124,8 @@ static int cmd_extract(const struct options *opts, struct err *err)
 	/* a typing error should show before the snapshot is restored */
 	if (parse_arguments(opts, &ignored, err))
 		return -1;
-	return browse_run(&opts->browse, opts->args[0], check_object_exists, print_object, opts,
-			  err);
+	return browse_run(&opts->browse, opts->arg_count > 1 ? opts->args[0] : NULL,
+			  check_object_exists, print_object, opts, err);
 }
 
 static const struct flag extract_flags[] = {
@@ -148,7 +149,7 @@ const struct command extract_command = {
 	.examples = "  # Bring one object back\n"
 		    "  kubectl etcd-backup extract prod.db configmap/settings -n shop | "
 		    "kubectl apply -f -\n",
-	.flags = { extract_flags, snapshot_flags, skip_hash_flags, trial_flags, document_flags,
-		   ssh_flags, cluster_flags, s3_flags },
+	.flags = { extract_flags, moment_flags, snapshot_flags, skip_hash_flags, trial_flags,
+		   document_flags, ssh_flags, cluster_flags, s3_flags },
 	.run = cmd_extract,
 };

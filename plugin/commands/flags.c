@@ -97,7 +97,8 @@ const struct flag trial_flags[] = {
 	{ GROUP_ACTION, "port-base", 0, FLAG_NUMBER, OPTION(drill.port_base), "12379",
 	  "First of the three ports to use on each node" },
 	{ GROUP_ACTION, "etcd", 0, FLAG_TEXT, OPTION(plan.etcd), "FILE",
-	  "Copy this etcd to the nodes (default: use the running etcd's binary)" },
+	  "Copy this etcd to the nodes (default: use the running etcd's binary); --at replays with "
+	  "it on this machine" },
 	{ GROUP_ACTION, "etcdutl", 0, FLAG_TEXT, OPTION(plan.etcdutl), "FILE",
 	  "Copy this etcdutl to the nodes (default: take it from etcd's image, or from the node's "
 	  "PATH)" },
@@ -114,6 +115,21 @@ const struct flag snapshot_flags[] = {
 	  "File with age identities to decrypt with; may be repeated" },
 	{ GROUP_STORE, "passphrase-file", 0, FLAG_TEXT, OPTION(snapshot.passphrase_file), "FILE",
 	  "File with the passphrase; /dev/fd/N is an open descriptor" },
+	{ 0 },
+};
+
+const struct flag moment_flags[] = {
+	{ GROUP_ACTION, "at", 0, FLAG_TEXT, OPTION(at), "MOMENT",
+	  "Replay etcd's log up to a time (14:02:10, 10m, RFC 3339), a revision, or last; with "
+	  "--from, SNAPSHOT may be left out" },
+	{ 0 },
+};
+
+const struct flag replay_flags[] = {
+	{ GROUP_ACTION, "etcd", 0, FLAG_TEXT, OPTION(plan.etcd), "FILE",
+	  "With --at: replay on this machine, with this etcd (default: on a node)" },
+	{ GROUP_ACTION, "etcdutl", 0, FLAG_TEXT, OPTION(plan.etcdutl), "FILE",
+	  "With --at: the etcdutl to use (default: the one beside etcd)" },
 	{ 0 },
 };
 
@@ -134,6 +150,14 @@ const struct flag recipient_flags[] = {
 	  "Encrypt for the age recipients in this file, one per line" },
 	{ GROUP_STORE, "plaintext", 0, FLAG_BOOL, OPTION(save.plaintext), NULL,
 	  "Allow an unencrypted snapshot in a remote store" },
+	{ 0 },
+};
+
+const struct flag new_base_flags[] = {
+	{ GROUP_STORE, "encrypt-to", 0, FLAG_TEXTS, OPTION(save.encrypt_to), "age1...",
+	  "Encrypt the snapshot that is saved at the end for this age recipient; may be repeated" },
+	{ GROUP_STORE, "recipients-file", 0, FLAG_TEXT, OPTION(save.recipients_file), "FILE",
+	  "The same for the age recipients in this file, one per line" },
 	{ 0 },
 };
 

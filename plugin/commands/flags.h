@@ -66,8 +66,11 @@ extern const struct flag restoring_flags[];  /* put a snapshot back on the nodes
 extern const struct flag report_flags[];     /* write a report of the run */
 extern const struct flag trial_flags[];      /* start a snapshot as a cluster of its own */
 extern const struct flag snapshot_flags[];   /* read SNAPSHOT */
+extern const struct flag moment_flags[];     /* go on from SNAPSHOT to a moment */
+extern const struct flag replay_flags[];     /* programs for that, if no other table has them */
 extern const struct flag store_flags[];      /* read the snapshots in a store */
 extern const struct flag recipient_flags[];  /* name and encrypt new snapshots */
+extern const struct flag new_base_flags[];   /* see save_new_base() */
 extern const struct flag skip_hash_flags[];  /* accept a snapshot with a wrong hash */
 extern const struct flag s3_flags[];         /* reach an S3 server */
 extern const struct flag monitoring_flags[]; /* report the outcome to monitoring and a CronJob */

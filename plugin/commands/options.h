@@ -38,6 +38,7 @@ struct options {
 	uint64_t timeout_ms; /* the whole run; 0: none */
 	const char *report;
 	const char *dry_run; /* "none", "client", "server"; --dry-run without a value is client */
+	const char *at;      /* a moment; for schedule a time of day */
 	bool force, force_cluster;
 
 	/* only the commands read the rest; a duration of 0 is not given */
@@ -59,7 +60,7 @@ struct options {
 
 	/* schedule */
 	uint64_t every_ms;
-	const char *at, *cron, *time_zone, *image, *name, *secret, *drill_cron, *drill_secret;
+	const char *cron, *time_zone, *image, *name, *secret, *drill_cron, *drill_secret;
 	bool apply, systemd, ships_log;
 };
 
@@ -89,6 +90,12 @@ bool options_takes(const struct options *opts, const char *flag);
 /* For `save`.  -1 (USAGE): conflicting flags, one without the one it needs, or an invalid --tag. */
 int save_options_check(const struct options *opts, struct err *err);
 
+/*
+ * After a restore of `restored`, which has begun a new timeline: saves a snapshot into the store, if
+ * one is known, for --at to start from.  Prints only to stderr; a failure is a warning.
+ */
+void save_new_base(const struct options *opts, const struct snapshot *restored);
+
 /* Adds a "see --help" hint to a USAGE error that has no hint yet. */
 void options_hint_help(const struct options *opts, struct err *err);
 
@@ -98,13 +105,13 @@ bool options_is_dry_run(const struct options *opts);
 /* Each command is defined at the end of its file in plugin/commands. */
 struct command {
 	const char *name;
-	const char *usage; /* its arguments, "[FILE]"; NULL: it takes none */
-	size_t args_min, args_max;
-	bool runs_program;   /* the words after -- are a program to run */
-	const char *about;   /* one line, upper case, no full stop */
-	const char *details; /* sentences */
+	const char *usage;         /* its arguments, "[FILE]"; NULL: it takes none */
+	size_t args_min, args_max; /* --at may stand for one of args_min: the SNAPSHOT */
+	bool runs_program;         /* the words after -- are a program to run */
+	const char *about;         /* one line, upper case, no full stop */
+	const char *details;       /* sentences */
 	const char *examples;
-	const struct flag *flags[12]; /* tables of flags; global_flags are always taken */
+	const struct flag *flags[16]; /* tables of flags; global_flags are always taken */
 	/* Returns the exit status, or -1 if the status follows from err->code. */
 	int (*run)(const struct options *opts, struct err *err);
 };

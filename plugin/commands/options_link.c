@@ -25,6 +25,10 @@ struct options *options_link(struct options *o)
 	o->run.report = o->drill.report = o->report;
 	o->discover.file = o->save.file = o->args[0];
 	o->snapshot.quiet = o->print.quiet;
+	o->snapshot.at = o->at;
+	o->snapshot.discover = o->drill.local && !o->discover.nodes ? NULL : &o->discover;
+	o->snapshot.etcdutl = o->plan.etcdutl;
+	o->snapshot.etcd = o->plan.etcd ? o->plan.etcd : o->snapshot.etcd;
 	o->store.shares_memory = o->save.all_members;
 	o->prune.force = o->force;
 	o->prune.dry_run = options_is_dry_run(o);
@@ -34,5 +38,8 @@ struct options *options_link(struct options *o)
 	o->without.names_unstarted = text_same(o->command, "resume");
 	o->discover.warns_of_restore = text_same(o->command, "restore");
 	o->plan.refuses_corrupt = options_takes(o, "force-corrupt");
+	o->snapshot.backups_only = text_same(o->command, "drill");
+	if (!options_takes(o, "port-base")) /* no etcd of ours will run on the nodes */
+		o->plan.etcd = NULL;
 	return o;
 }

@@ -351,11 +351,17 @@ static bool is_set(const struct options *opts, const struct flag *flag)
 					  : *(const unsigned *)field != 0;
 }
 
-/* An explicit FILE argument overrides the default store and its keys. */
+/* An explicit FILE argument overrides the default store and its keys, but for those that read. */
 static bool is_overridden_by_file(const struct options *opts, const struct flag *flag)
 {
+	const bool reads =
+		text_same(opts->command, "save")
+			? opts->at &&
+				  text_among(flag->name, " from identity passphrase-file cluster ")
+			: options_takes(opts, "from");
+
 	return opts->arg_count && flag->group == GROUP_STORE &&
-	       (strcmp(flag->name, "to") == 0 || !options_takes(opts, "from"));
+	       (strcmp(flag->name, "to") == 0 || !reads);
 }
 
 static int set_default(struct options *opts, const struct flag *flag, const char *value,
@@ -447,7 +453,8 @@ static int check_command(struct parser *p, struct err *err)
 		if (check_allowed_value(opts, own, err))
 			return -1;
 	}
-	if (opts->arg_count < command->args_min || opts->arg_count > command->args_max)
+	if (opts->arg_count + (opts->at != NULL) < command->args_min ||
+	    opts->arg_count > command->args_max)
 		return wrong_argument_count(p, command, err);
 	for (size_t i = 0; command->flags[i]; i++)
 		if (read_environment(opts, command->flags[i], err))

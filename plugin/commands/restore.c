@@ -33,6 +33,8 @@ static int dry_run(const struct options *opts, struct plan *plan, struct discove
 		int unprinted = print_tree(document, opts->print.output, failed ? &ignored : err);
 		return failed || unprinted ? -1 : 0;
 	}
+	if (!failed && checked)
+		plan_look_further(&opts->plan, plan, discovery);
 	if (!failed)
 		plan_show(plan, discovery, opts->print.output == OUTPUT_WIDE);
 	if (checked)
@@ -61,7 +63,8 @@ static int cmd_restore(const struct options *opts, struct err *err)
 		return err_set(err, ERR_USAGE, "a dry run has no name: use -o json or -o yaml");
 
 	/* Prove the snapshot before anything is sent to a node. */
-	progress_line(&progress, "reading %s", opts->args[0]);
+	if (opts->arg_count)
+		progress_line(&progress, "reading %s", opts->args[0]);
 	if (plan_open(&opts->plan, opts->args[0], &plan, err) || plan_read_keys(&plan, err) ||
 	    run_playbook_read(&plan, "restore", &book, err))
 		return -1;
@@ -76,12 +79,17 @@ static int cmd_restore(const struct options *opts, struct err *err)
 
 	/* Show what will be replaced, and ask. */
 	discover_print_warnings(&discovery);
+	plan_look_further(&opts->plan, &plan, &discovery);
 	plan_show(&plan, &discovery, opts->print.output == OUTPUT_WIDE);
 	if (run_playbook_ask(&opts->run, discovery.cluster.name, err))
 		return -1;
 
 	/* From here on the cluster changes. */
-	return run_playbook(&opts->run, &plan, &discovery, &book, RUN_PLAYBOOK, err);
+	const int status = run_playbook(&opts->run, &plan, &discovery, &book, RUN_PLAYBOOK, err);
+	discovery_release(&discovery); /* Ctrl-C ends us again */
+	if (!status)
+		save_new_base(opts, &plan.snapshot);
+	return status;
 }
 
 static const struct flag restore_flags[] = {
@@ -90,6 +98,8 @@ static const struct flag restore_flags[] = {
 	  "looks at every node" },
 	{ GROUP_ACTION, "plan", 0, FLAG_TEXT, OPTION(plan.file), "FILE",
 	  "Stop unless cluster and snapshot are as in this plan, made by --dry-run -o yaml" },
+	{ GROUP_ACTION, "etcd", 0, FLAG_TEXT, OPTION(plan.etcd), "FILE",
+	  "With --at: replay on this machine, with this etcd (default: on a node)" },
 	{ GROUP_ACTION, "force-cluster", 0, FLAG_BOOL, OPTION(force_cluster), NULL,
 	  "Accept a snapshot of another cluster, and a member that the others do not list" },
 	{ GROUP_ACTION, "force-corrupt", 0, FLAG_BOOL, OPTION(plan.force_corrupt), NULL,
@@ -121,7 +131,9 @@ const struct command restore_command = {
 		"changes.  The old data is kept: rollback returns to it.\n"
 		"\n"
 		"SNAPSHOT is a file, a URL, or a name in the store of --from, where latest is\n"
-		"the newest.  It may be compressed and encrypted.",
+		"the newest.  It may be compressed and encrypted.  --at goes on from it in\n"
+		"etcd's log, and can choose it itself.  At the end a new snapshot goes into\n"
+		"that store.",
 	.examples = "  # Restore; asks for the cluster's name\n"
 		    "  kubectl etcd-backup restore prod.db --ssh-user root\n"
 		    "\n"
@@ -129,13 +141,17 @@ const struct command restore_command = {
 		    "  kubectl etcd-backup restore prod.db --nodes "
 		    "cp-1=10.0.0.11,cp-2=10.0.0.12,cp-3=10.0.0.13\n"
 		    "\n"
+		    "  # The data is damaged: lose nothing\n"
+		    "  kubectl etcd-backup restore --at last --from s3://backups/prod\n"
+		    "\n"
 		    "  # Look at every node, and change nothing\n"
 		    "  kubectl etcd-backup restore prod.db --dry-run=server\n"
 		    "\n"
 		    "  # Write a plan, and restore only while it still holds\n"
 		    "  kubectl etcd-backup restore prod.db --dry-run=server -o yaml > plan.yaml\n"
 		    "  kubectl etcd-backup restore prod.db --plan plan.yaml --yes\n",
-	.flags = { change_flags, restore_flags, restoring_flags, snapshot_flags, skip_hash_flags,
-		   report_flags, ssh_flags, cluster_flags, s3_flags },
+	.flags = { change_flags, moment_flags, restore_flags, restoring_flags, snapshot_flags,
+		   new_base_flags, skip_hash_flags, report_flags, ssh_flags, cluster_flags,
+		   s3_flags },
 	.run = cmd_restore,
 };

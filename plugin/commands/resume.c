@@ -124,6 +124,23 @@ static int undo_run(const struct options *opts, struct plan *plan, struct discov
 	return run_playbook(&opts->run, plan, discovery, book, RUN_UNDO, err);
 }
 
+/*
+ * A moment was only in the memory of the process that is gone, and no two replays give the same
+ * bytes.  Nothing is replaced yet, so the run makes way for a new one.
+ */
+static int restore_again(const struct options *opts, const struct tree *moment, struct err *err)
+{
+	struct options again = *opts;
+
+	again.command = "restore";
+	again.at = tree_string(moment, "at");
+	again.args[0] = tree_string(moment, "snapshot");
+	again.arg_count = again.args[0] != NULL;
+	again.store.from = tree_string(moment, "from");
+	again.store.by_default = true;
+	return command_find("restore")->run(options_link(&again), err);
+}
+
 static int remove_lock_on_node(struct node *node, void *arg, struct err *err)
 {
 	const struct play_ctx *ctx = arg;
@@ -185,14 +202,30 @@ static int resume_run(const struct options *opts, const char *run, struct err *e
 	if (opts->run.undo || next == NEXT_UNDO)
 		return undo_run(opts, &plan, &discovery, &earlier, &book, err);
 
-	if (find_snapshot(opts, &plan, discovery.fleet, &earlier, err))
-		return -1;
+	if (find_snapshot(opts, &plan, discovery.fleet, &earlier, err)) {
+		const struct tree *moment =
+			earlier.has_journal ? tree_get(earlier.journal.header, "moment") : NULL;
+		if (!moment || err->code != ERR_UNSAFE || opts->arg_count > 1)
+			return -1;
+		*err = ERR_INIT;
+		print_notice("The moment had not reached every node: the run is undone, and begun "
+			     "again.");
+		const int undone = undo_run(opts, &plan, &discovery, &earlier, &book, err);
+		fleet_free(discovery.fleet); /* it has caught the signals */
+		discovery.fleet = NULL;
+		return undone ? undone : restore_again(opts, moment, err);
+	}
 	show_what_is_lost(&plan, &discovery, &earlier);
 	run_playbook_say_quorum(&plan, &discovery);
 	if (run_playbook_ask(&opts->run, discovery.cluster.name, err))
 		return -1;
-	return run_playbook(&opts->run, &plan, &discovery, &book,
-			    earlier.committed ? RUN_FINISH : RUN_RESUME, err);
+	const int status = run_playbook(&opts->run, &plan, &discovery, &book,
+					earlier.committed ? RUN_FINISH : RUN_RESUME, err);
+	const bool restored = !status && plan.ctx.snapshot_sha256 && !plan.ctx.quorum_lost;
+	discovery_release(&discovery); /* Ctrl-C ends us again */
+	if (restored)
+		save_new_base(opts, &plan.snapshot);
+	return status;
 }
 
 /* -o name names the run in every case: finished now, finished before, or undone. */
@@ -239,7 +272,8 @@ const struct command resume_command = {
 		    "  # Continue from another machine while the API is down\n"
 		    "  kubectl etcd-backup resume 20261121t104107-7f3a --nodes "
 		    "cp-1=10.0.0.11,cp-2=10.0.0.12\n",
-	.flags = { change_flags, resume_flags, restoring_flags, snapshot_flags, skip_hash_flags,
-		   output_flags, report_flags, ssh_flags, cluster_flags, s3_flags },
+	.flags = { change_flags, resume_flags, restoring_flags, snapshot_flags, new_base_flags,
+		   skip_hash_flags, output_flags, report_flags, ssh_flags, cluster_flags,
+		   s3_flags },
 	.run = cmd_resume,
 };

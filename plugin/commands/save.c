@@ -198,7 +198,10 @@ static void print_part(const struct save *save, const struct save_part *part)
 	char size[16];
 
 	size_text(recipe->db_size, size); /* the size that list and restore show */
-	if (save->target->to_stdout)
+	if (save->settings->is_aside)
+		print_notice("A new snapshot is saved, for --at to start from: %s",
+			     part->object.shown);
+	else if (save->target->to_stdout)
 		print_notice("%s written: revision %llu, from %s", size,
 			     (unsigned long long)recipe->revision, recipe->member);
 	else if (save->settings->print->output == OUTPUT_NAME)
@@ -362,8 +365,28 @@ static void exit_interrupted(int number)
 	_exit(130);
 }
 
+static int save_at_moment(const struct options *opts, struct err *err)
+{
+	scoped(save_target) struct save_target target = { .arena = NULL };
+	scoped(snapshot) struct snapshot moment = { .file.fd = -1 };
+	const struct snapshot_keys keys = { &target.identities, &target.passphrase };
+
+	if (save_options_check(opts, err) || save_target_init(&target, &opts->save, err) ||
+	    snapshot_open(&opts->snapshot, NULL, &keys, &moment, err))
+		return -1;
+	struct save *save = mem_zalloc(sizeof(*save));
+	save->settings = &opts->save;
+	save->target = &target;
+	int failed = save_moment(save, &moment, err) || print_snapshots(save, err);
+	save_release(save);
+	free(save);
+	return failed ? -1 : 0;
+}
+
 static int cmd_save(const struct options *opts, struct err *err)
 {
+	if (opts->at)
+		return save_at_moment(opts, err);
 	scoped(arena) struct arena *arena = arena_new();
 	struct save_outcome outcome = { .arena = arena,
 					.cluster = opts->store.cluster_name
@@ -396,6 +419,8 @@ static int cmd_save(const struct options *opts, struct err *err)
 static const struct flag save_flags[] = {
 	{ GROUP_STORE, "to", 0, FLAG_TEXT, OPTION(store.to), "URL",
 	  "Store to save to: a directory, s3://bucket/prefix or sftp://user@host/dir" },
+	{ GROUP_STORE, "from", 0, FLAG_TEXT, OPTION(store.from), "URL",
+	  "With --at: the store that has a snapshot from before that moment" },
 	{ GROUP_ACTION, "member", 0, FLAG_TEXT, OPTION(discover.member), "NAME",
 	  "Take the snapshot from this member (default: the healthiest follower)" },
 	{ GROUP_ACTION, "all-members", 0, FLAG_BOOL, OPTION(save.all_members), NULL,
@@ -461,7 +486,7 @@ const struct command save_command = {
 		    "\n"
 		    "  # Keep one snapshot a day for a week\n"
 		    "  kubectl etcd-backup save --to /srv/backups --prune --keep-daily 7\n",
-	.flags = { save_flags, monitoring_flags, recipient_flags, keep_flags, output_flags,
-		   ssh_flags, cluster_flags, s3_flags },
+	.flags = { save_flags, moment_flags, replay_flags, monitoring_flags, recipient_flags,
+		   keep_flags, output_flags, ssh_flags, cluster_flags, s3_flags },
 	.run = cmd_save,
 };

@@ -66,6 +66,21 @@ static int check_choice(const struct options *opts, const char *flag, enum choic
 			file);
 }
 
+static int check_moment(const struct options *opts, struct err *err)
+{
+	if (!opts->at && opts->store.from && !opts->store.by_default) {
+		err_set(err, ERR_USAGE, "--from needs --at");
+		return err_hint(err, "did you mean --to %s?", opts->store.from);
+	}
+	if (opts->at &&
+	    (!opts->arg_count || opts->discover.member || opts->save.all_members ||
+	     opts->save.with_pki == CHOICE_TRUE || opts->save.retry_ms || opts->monitoring.cronjob))
+		return err_set(err, ERR_USAGE,
+			       "--at writes one FILE, and cannot be combined with --to, --member, "
+			       "--all-members, --with-pki, --retry or --cronjob");
+	return 0;
+}
+
 int save_options_check(const struct options *opts, struct err *err)
 {
 	if (!opts->discover.direct && (opts->discover.endpoints || opts->discover.cacert ||
@@ -75,7 +90,7 @@ int save_options_check(const struct options *opts, struct err *err)
 	}
 	if (save_cronjob_check(opts->monitoring.cronjob, err) ||
 	    check_choice(opts, "--compare", opts->save.compare, err) ||
-	    check_choice(opts, "--with-pki", opts->save.with_pki, err))
+	    check_choice(opts, "--with-pki", opts->save.with_pki, err) || check_moment(opts, err))
 		return -1;
 	if (opts->save.all_members && check_all_members(opts, err))
 		return -1;

@@ -81,9 +81,12 @@ static int read_database(void *arg, struct etcd_db *db, struct err *err)
 static void name_snapshot(struct drill *d)
 {
 	const struct snapshot *snapshot = &d->plan.snapshot;
-	const char *sha256 = snapshot->has_recipe ? snapshot->recipe.sha256 : snapshot->file.sha256;
+	/* the report of a moment is kept beside its base, which the replay has restored */
+	const char *sha256 = snapshot->has_recipe && !snapshot->moment ? snapshot->recipe.sha256
+								       : snapshot_origin(snapshot);
 
-	d->report.snapshot = arena_strdup(d->plan.arena, snapshot->shown);
+	if (snapshot->shown)
+		d->report.snapshot = arena_strdup(d->plan.arena, snapshot->shown);
 	d->report.sha256 = *sha256 ? sha256 : NULL;
 	d->report.taken_at = snapshot->has_recipe ? snapshot->recipe.taken_at : 0;
 }
@@ -122,7 +125,7 @@ int drill_snapshot_read(struct drill *d, struct err *err)
 	progress_line(&progress, "reading %s", d->report.snapshot);
 	int failed =
 		snapshot_open_known(d->settings->plan->snapshot, d->report.snapshot, snapshot, err);
-	v.shown = snapshot->shown;
+	v.shown = snapshot->shown ? snapshot->shown : d->report.snapshot;
 	if (failed)
 		verify_add(&v, false, "stored object", "%s", err->text);
 	if (failed || verify_snapshot(&v, snapshot, read_database, d, err))

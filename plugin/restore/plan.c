@@ -9,6 +9,7 @@
 #include "plugin/cluster/pki_fingerprints.h"
 #include "plugin/restore/missing_members.h"
 #include "plugin/restore/plan_signature.h"
+#include "plugin/snapshot/moment.h"
 #include "plugin/snapshot/verify.h"
 #include "verbs/run_state.h"
 
@@ -452,6 +453,13 @@ struct tree *plan_header(const struct plan *plan)
 	tree_set_string(arena, header, "cluster", ctx->cluster->name);
 	if (plan->snapshot.shown)
 		tree_set_string(arena, header, "snapshot", plan->snapshot.shown);
+	if (plan->snapshot.moment) {
+		struct tree *moment = tree_map(arena);
+		tree_set_string(arena, moment, "at", plan->snapshot.moment->at);
+		tree_set_string(arena, moment, "snapshot", plan->snapshot.moment->name);
+		tree_set_string(arena, moment, "from", plan->snapshot.moment->from);
+		tree_set(arena, header, "moment", moment);
+	}
 	if (ctx->snapshot_sha256)
 		tree_set_string(arena, header, "snapshotSHA256", ctx->snapshot_sha256);
 	if (ctx->target_run)

@@ -35,6 +35,7 @@ struct plan {
 	struct play_node nodes[CLUSTER_MEMBERS_MAX];
 	struct left_out left_out;
 	uint64_t lost_changes; /* written since the snapshot */
+	bool log_goes_on;      /* see plan_look_further() */
 	struct after_restore after;
 };
 
@@ -152,6 +153,9 @@ void plan_use_snapshot(const struct plan_settings *settings, struct plan *plan,
  * `wide` adds what needs no decision: peer URLs, leases, raised revisions.
  */
 void plan_show(const struct plan *plan, const struct discovery *discovery, bool wide);
+/* Call it before: if etcd does not work, finds out whether --at last would keep more. */
+void plan_look_further(const struct plan_settings *settings, struct plan *plan,
+		       struct discovery *discovery);
 /* The lines of it that say what is written since the snapshot, and will be lost. */
 void plan_show_loss(const struct plan *plan, const struct discovery *discovery);
 

@@ -16,6 +16,12 @@ enum { PLAN_MAX = 256 * 1024 };
 #define KIND "RestorePlan"
 
 /* The keys of a member in the document; member_value has their values. */
+static const char *moment_revision(const struct plan *plan)
+{
+	return arena_printf(plan->arena, "%llu",
+			    (unsigned long long)plan->snapshot.file.facts.revision);
+}
+
 static const char *const member_keys[] = { "name",    "node",   "address", "peerURLs",
 					   "dataDir", "walDir", "unit" };
 enum { MEMBER_KEYS = 7 };
@@ -74,8 +80,10 @@ struct tree *plan_document(const struct plan *plan, const struct playbook *book,
 	tree_set_kind(arena, doc, KIND);
 	tree_set_string(arena, doc, "cluster", plan->ctx.cluster->name);
 	tree_set_string(arena, snapshot, "name", plan->snapshot.shown);
-	tree_set_string(arena, snapshot, "sha256", plan->snapshot.file.sha256);
+	tree_set_string(arena, snapshot, "sha256", snapshot_origin(&plan->snapshot));
 	tree_set_number(arena, snapshot, "revision", plan->snapshot.file.facts.revision);
+	if (plan->snapshot.moment)
+		tree_set_string(arena, snapshot, "at", moment_revision(plan));
 	if (plan->ctx.snapshot_alarms)
 		tree_set_string(arena, snapshot, "alarms", plan->after.carried.alarm_words);
 	tree_set_bool(arena, snapshot, "auth", plan->ctx.snapshot_has_auth);
@@ -176,7 +184,10 @@ int plan_compare(const struct plan *plan, const char *path, struct err *err)
 	compare_value(NULL, "the cluster", tree_string(doc, "cluster"), plan->ctx.cluster->name,
 		      err);
 	compare_value(NULL, "the snapshot's SHA-256", tree_string(snapshot, "sha256"),
-		      plan->snapshot.file.sha256, err);
+		      snapshot_origin(&plan->snapshot), err);
+	if (plan->snapshot.moment || tree_get(snapshot, "at"))
+		compare_value(NULL, "the moment", tree_string(snapshot, "at"),
+			      moment_revision(plan), err);
 	compare_value(NULL, "the playbook", tree_string(doc, "playbookSHA256"),
 		      plan->ctx.playbook_sha256, err);
 	compare_value(NULL, "the list of other hosts", tree_string(doc, "otherHosts"),

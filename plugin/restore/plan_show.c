@@ -5,6 +5,7 @@
 #include "plugin/cluster/cluster_uid.h"
 #include "plugin/cluster/other_etcd.h"
 #include "plugin/restore/plan_signature.h"
+#include "plugin/snapshot/moment.h"
 
 const char *plan_no_answer(const struct discovery *discovery)
 {
@@ -42,7 +43,9 @@ void plan_show_loss(const struct plan *plan, const struct discovery *discovery)
 
 	if (!plan->ctx.nodes) /* no node was asked */
 		return;
-	if (!now)
+	if (!now && plan->snapshot.moment)
+		print_plan_line("now", "no member %s", plan_no_answer(discovery));
+	else if (!now)
 		print_plan_line("now",
 				"no member %s; everything written since the snapshot will be lost",
 				plan_no_answer(discovery));
@@ -51,12 +54,16 @@ void plan_show_loss(const struct plan *plan, const struct discovery *discovery)
 	else if (now > then)
 		print_plan_line(
 			"now",
-			"revision %llu: %s%llu change%s since the snapshot will be lost "
+			"revision %llu: %s%llu change%s since the %s will be lost "
 			"(leases and events included)",
 			(unsigned long long)now,
 			/* after a clean, nobody knows which numbers a restore has skipped */
 			plan->lost_changes >= BUMP_MARGIN ? "up to " : "",
-			(unsigned long long)plan->lost_changes, plan->lost_changes == 1 ? "" : "s");
+			(unsigned long long)plan->lost_changes, plan->lost_changes == 1 ? "" : "s",
+			plan->snapshot.moment ? "moment" : "snapshot");
+	else if (plan->snapshot.moment)
+		print_plan_line("now", "revision %llu: no member has more",
+				(unsigned long long)now);
 	else
 		print_plan_line(
 			"now", "revision %llu%s", (unsigned long long)now,
@@ -64,14 +71,17 @@ void plan_show_loss(const struct plan *plan, const struct discovery *discovery)
 				? ": nothing was written since the snapshot"
 				: ", lower than the snapshot's: etcd has lost its data, or older "
 				  "data was put back");
-	if (now <= then || has_leader(discovery))
-		return;
-	print_plan_line("",
-			"You can keep these changes: save the member that has them, and restore "
-			"that snapshot instead.  To "
-			"save: kubectl etcd-backup save "
-			"last.db --allow-degraded --nodes %s",
-			nodes_flag(plan));
+	if (plan->log_goes_on)
+		print_plan_line("keep more",
+				"later changes are still there.  To keep them, add --at last");
+}
+
+void plan_look_further(const struct plan_settings *settings, struct plan *plan,
+		       struct discovery *discovery)
+{
+	plan->log_goes_on = !plan->snapshot.moment &&
+			    (!has_leader(discovery) || cluster_is_emptied(discovery)) &&
+			    moment_is_later(settings->snapshot, &plan->snapshot, discovery);
 }
 
 /* What was in another etcd then is not in the snapshot.  What is there now is not replaced. */
@@ -146,17 +156,24 @@ void plan_show(const struct plan *plan, const struct discovery *discovery, bool 
 {
 	const struct cluster *cluster = &discovery->cluster;
 	const char *doubt = plan_signature_doubt(plan, discovery);
+	const struct moment *moment = plan->snapshot.moment;
 	char when[21] = "an unknown time", size[16];
 	struct err other = ERR_INIT;
 
-	if (plan->snapshot.has_recipe)
-		time_text(plan->snapshot.recipe.taken_at, when);
+	const uint64_t taken_at =
+		moment ? moment->found.time_ms / 1000 : plan->snapshot.recipe.taken_at;
+	if (taken_at)
+		time_text(taken_at, when);
 	print_notice("This replaces all data of cluster \"%s\" (%zu etcd member%s) with the "
-		     "snapshot of %s.",
-		     cluster->name, cluster->count, cluster->count == 1 ? "" : "s", when);
+		     "%s of %s.",
+		     cluster->name, cluster->count, cluster->count == 1 ? "" : "s",
+		     moment ? "state" : "snapshot", when);
 	size_text(plan->snapshot.file.db_size, size);
-	print_plan_line("snapshot", "revision %llu, %s",
-			(unsigned long long)plan->ctx.snapshot_revision, size);
+	if (moment)
+		moment_show(moment);
+	else
+		print_plan_line("snapshot", "revision %llu, %s",
+				(unsigned long long)plan->ctx.snapshot_revision, size);
 	if (plan->snapshot.has_recipe && plan->snapshot.recipe.degraded)
 		print_plan_line("WARNING",
 				"it was taken with --allow-degraded: %s; it may be stale "

@@ -1,6 +1,7 @@
 #include "plugin/restore/plan_signature.h"
 
 #include "plugin/cluster/pki_fingerprints.h"
+#include "plugin/snapshot/moment.h"
 #include "store/signers.h"
 
 const char *plan_signature_doubt(const struct plan *plan, const struct discovery *discovery)
@@ -8,6 +9,8 @@ const char *plan_signature_doubt(const struct plan *plan, const struct discovery
 	const struct recipe *recipe = plan_recipe(plan);
 	const char *cas = pki_fingerprints_etcd_cas(discovery);
 
+	if (plan->snapshot.moment && plan->snapshot.moment->from_member)
+		return NULL;
 	if (!recipe || !recipe->signer.ca)
 		return "the snapshot is not signed";
 	if (plan->snapshot.hash_differs)

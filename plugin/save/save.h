@@ -21,6 +21,7 @@ struct save_settings {
 	enum choice compare, with_pki;
 	uint64_t retry_ms; /* 0: one try */
 	bool all_members, allow_degraded, force_cluster, prune, plaintext;
+	bool is_aside; /* another command owns standard output */
 };
 
 /* --- save_target.c: the destination, names, compression and encryption of new snapshots. */
@@ -233,6 +234,15 @@ int save_complete(struct node *node, void *save, struct err *err);
  */
 int save_run(struct save *save, struct err *err);
 void save_release(struct save *save);
+
+/* Begins the part's object, and the seal that writes to it.  -1: as store_put and seal_init. */
+int save_open_seal(const struct save *save, struct save_part *part, struct err *err);
+
+/*
+ * save_moment.c.  Instead of save_run: writes a moment to FILE, as part 0.  Its recipe is not signed:
+ * no member has sent these bytes.  Needs only `settings` and `target`.  -1: FILE, STORE.
+ */
+int save_moment(struct save *save, const struct snapshot *moment, struct err *err);
 
 /* --- save_outcome.c: reports a save or a drill as metrics, and as a CronJob's status. */
 

@@ -139,7 +139,7 @@ static int write_stdout(struct sink *sink, const void *data, size_t len, struct 
 						    : 0;
 }
 
-static int open_seal(const struct save *save, struct save_part *part, struct err *err)
+int save_open_seal(const struct save *save, struct save_part *part, struct err *err)
 {
 	static struct sink to_stdout = { .write = write_stdout };
 
@@ -159,7 +159,7 @@ static int open_seals(struct save *save, struct err *err)
 		if (save_check_recipe(save, i, err))
 			return err_in(err, "the recipe of %s",
 				      save->found->cluster.members[i].name);
-		if (open_seal(save, part, err))
+		if (save_open_seal(save, part, err))
 			return -1;
 	}
 	return 0;
@@ -204,7 +204,7 @@ static struct sink *begin_part_again(void *arg, struct err *err)
 	seal_release(&part->seal);
 	store_put_free(part->put);
 	part->put = NULL;
-	return open_seal(of->save, part, err) ? NULL : part->seal.first;
+	return save_open_seal(of->save, part, err) ? NULL : part->seal.first;
 }
 
 /* Streams the member's snapshot into its seal.  The object has no name in the store yet. */

@@ -1,7 +1,6 @@
 #include "plugin/snapshot/live_snapshot.h"
 
 #include "plugin/cli/progress.h"
-#include "plugin/cluster/member_snapshot.h"
 #include "plugin/cluster/pick_member.h"
 
 enum { DAY_MS = 24 * 3600 * 1000 };
@@ -27,33 +26,36 @@ static struct sink *empty_memory(void *arg, struct err *err)
 	return memory_file_open(memory, MEMORY_MAX, err) ? NULL : &memory->sink;
 }
 
-static int stream_into_memory(const struct discover_settings *settings, struct discovery *d,
-			      size_t chosen, struct snapshot *out, struct err *err)
+int live_snapshot_of(struct discovery *d, size_t chosen, struct member_snapshot *stream, bool quiet,
+		     struct snapshot *out, struct err *err)
 {
-	const struct progress progress = { .quiet = !out->shows_progress };
+	const struct progress progress = { .quiet = quiet };
 	scoped(memory_file) struct memory_file memory = { .fd = -1 };
 
+	*out = (struct snapshot){
+		.arena = arena_new(), .file.fd = -1, .compression = "none", .encryption = "none"
+	};
+	fill_recipe(out, d, chosen);
 	progress_line(&progress, "reading a snapshot of %s into memory", d->nodes[chosen].name);
 	if (memory_file_open(&memory, MEMORY_MAX, err))
 		return -1;
-	struct member_snapshot stream = {
-		.member = &d->cluster.members[chosen],
-		.to = &memory.sink,
-		.begin_again = empty_memory,
-		.arg = &memory,
-		.shows_progress = out->shows_progress,
-		.deadline = deadline_in(settings->timeout_ms ? settings->timeout_ms : DAY_MS)
-	};
-	if (fleet_run_on(d->fleet, chosen, member_snapshot_stream, &stream, err))
+	stream->member = &d->cluster.members[chosen];
+	stream->to = &memory.sink;
+	stream->begin_again = empty_memory;
+	stream->arg = &memory;
+	stream->shows_progress = !quiet;
+	if (fleet_run_on(d->fleet, chosen, member_snapshot_stream, stream, err))
 		return err_in(err, "%s", d->nodes[chosen].name);
 	out->stored_size = memory.size;
 	return snapshot_from_memory(&memory, out, err);
 }
 
-static int open_live(const struct discover_settings *settings, struct snapshot *out,
-		     struct err *err)
+int live_snapshot_open(const struct discover_settings *settings, bool quiet, struct snapshot *out,
+		       struct err *err)
 {
 	scoped(discovery) struct discovery d = { 0 };
+	struct member_snapshot stream = { .member = NULL };
+	struct snapshot opened;
 	size_t chosen;
 
 	if (discover(settings, NULL, &d, err))
@@ -61,20 +63,8 @@ static int open_live(const struct discover_settings *settings, struct snapshot *
 	discover_print_warnings(&d);
 	if (pick_member(&d, settings->member, false, &chosen, err))
 		return -1;
-	fill_recipe(out, &d, chosen);
-	return stream_into_memory(settings, &d, chosen, out, err);
-}
-
-int live_snapshot_open(const struct discover_settings *settings, bool quiet, struct snapshot *out,
-		       struct err *err)
-{
-	struct snapshot opened = { .arena = arena_new(),
-				   .file.fd = -1,
-				   .compression = "none",
-				   .encryption = "none",
-				   .shows_progress = !quiet };
-
-	if (open_live(settings, &opened, err)) {
+	stream.deadline = deadline_in(settings->timeout_ms ? settings->timeout_ms : DAY_MS);
+	if (live_snapshot_of(&d, chosen, &stream, quiet, &opened, err)) {
 		snapshot_release(&opened);
 		return -1;
 	}

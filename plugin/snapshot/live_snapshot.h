@@ -4,6 +4,7 @@
 #pragma once
 
 #include "plugin/cluster/discover.h"
+#include "plugin/cluster/member_snapshot.h"
 #include "plugin/snapshot/open_snapshot.h"
 
 /*
@@ -13,3 +14,10 @@
  */
 int live_snapshot_open(const struct discover_settings *settings, bool quiet, struct snapshot *out,
 		       struct err *err);
+
+/*
+ * The same of one member.  The caller sets `deadline`, `allow_degraded` and `file` of the stream, and
+ * releases *out even on failure.
+ */
+int live_snapshot_of(struct discovery *d, size_t member, struct member_snapshot *stream, bool quiet,
+		     struct snapshot *out, struct err *err);

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "plugin/cli/progress.h"
 #include "plugin/cli/suggest.h"
+#include "plugin/snapshot/moment.h"
 #include "plugin/store/latest_snapshot.h"
 #include "snapshot/age/age_keyfile.h"
 #include "snapshot/drill_report.h"
@@ -45,7 +46,7 @@ static int find_store(const struct snapshot_settings *settings, const char *name
 	}
 	out->shown = arena_printf(out->arena, "%s/%s", url, at->name);
 	out->location = arena_strdup(out->arena, url);
-	out->name = at->name;
+	out->name = arena_strdup(out->arena, at->name);
 	if (store_options_open(settings->store, url, -1, &at->store, err))
 		return -1;
 	if (strcmp(at->name, "latest") != 0)
@@ -448,15 +449,25 @@ int snapshot_hash_end(struct snapshot_hashing *hashing, struct err *err)
 	return snapshot_hint_damaged(err);
 }
 
+static int open_any(const struct snapshot_settings *settings, const char *name,
+		    const struct snapshot_keys *keys, bool hash_later, struct snapshot *out,
+		    struct err *err)
+{
+	if (settings->at)
+		return moment_open(settings, name, keys, out, err);
+	*out = snapshot_new(name, hash_later);
+	return open_named(settings, name, keys, out, err) ? snapshot_hint_damaged(err) : 0;
+}
+
 static int open_new(const struct snapshot_settings *settings, const char *name,
 		    const struct snapshot_keys *keys, bool hash_later, struct snapshot *out,
 		    struct err *err)
 {
-	struct snapshot opened = snapshot_new(name, hash_later);
+	struct snapshot opened;
 
-	if (open_named(settings, name, keys, &opened, err)) {
+	if (open_any(settings, name, keys, hash_later, &opened, err)) {
 		snapshot_release(&opened);
-		return snapshot_hint_damaged(err);
+		return -1;
 	}
 	*out = opened;
 	return 0;
@@ -471,8 +482,13 @@ int snapshot_open(const struct snapshot_settings *settings, const char *name,
 int snapshot_open_known(const struct snapshot_settings *settings, const char *name,
 			struct snapshot *out, struct err *err)
 {
-	*out = snapshot_new(name, false);
-	return open_named(settings, name, NULL, out, err) ? snapshot_hint_damaged(err) : 0;
+	return open_any(settings, name, NULL, false, out, err);
+}
+
+int snapshot_open_with(const struct snapshot_settings *settings, const char *name,
+		       const struct snapshot_keys *keys, struct snapshot *out, struct err *err)
+{
+	return open_any(settings, name, keys, false, out, err);
 }
 
 int snapshot_open_unhashed(const struct snapshot_settings *settings, const char *name,
@@ -496,6 +512,11 @@ int snapshot_open_stored(struct store *store, const char *path, const struct rec
 	}
 	*out = opened;
 	return 0;
+}
+
+const char *snapshot_origin(const struct snapshot *snapshot)
+{
+	return snapshot->moment ? snapshot->moment->base_sha256 : snapshot->file.sha256;
 }
 
 void snapshot_release(struct snapshot *snapshot)

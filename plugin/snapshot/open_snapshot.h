@@ -1,7 +1,8 @@
 /*
  * open_snapshot: opens the snapshot that the user named: a local file, a URL
  * (s3://bucket/prefix/NAME, sftp://...), or a name in the store of --from, where "latest" is the
- * newest good one.  A compressed or encrypted snapshot is unpacked into a memory_file.
+ * newest good one.  A compressed or encrypted snapshot is unpacked into a memory_file.  With --at it
+ * is a moment after that snapshot, and the name may be NULL: see moment.h.
  */
 #pragma once
 
@@ -14,11 +15,19 @@
 
 #include <pthread.h>
 
+struct discover_settings;
+struct moment;
+
 struct snapshot_settings {
 	const struct store_options *store;
 	struct texts identities;
 	const char *passphrase_file;
 	bool skip_hash_check, force_cluster, quiet;
+
+	const char *at;                           /* NULL: the snapshot as it is */
+	const struct discover_settings *discover; /* for the members' logs; NULL: ask no node */
+	const char *etcd, *etcdutl;               /* see struct scratch_settings */
+	bool backups_only; /* they are on trial: no member's database serves, and a gap is an error */
 };
 
 struct snapshot {
@@ -31,12 +40,13 @@ struct snapshot {
 	const char *name;          /* within `location`; the recipe is NAME.json */
 	bool has_recipe;
 	struct recipe recipe;
-	bool hash_later;        /* opened by snapshot_open_unhashed */
-	bool hash_skipped;      /* --skip-hash-check */
-	bool hash_differs;      /* with that flag: the recipe was written for other data */
-	bool shows_progress;    /* a bar on the terminal while it is unpacked */
-	bool plain_file;        /* a local file that is neither compressed nor encrypted */
-	char stored_sha256[65]; /* of the object as it is stored; "" until it is known */
+	const struct moment *moment; /* NULL without --at */
+	bool hash_later;             /* opened by snapshot_open_unhashed */
+	bool hash_skipped;           /* --skip-hash-check */
+	bool hash_differs;           /* with that flag: the recipe was written for other data */
+	bool shows_progress;         /* a bar on the terminal while it is unpacked */
+	bool plain_file;             /* a local file that is neither compressed nor encrypted */
+	char stored_sha256[65];      /* of the object as it is stored; "" until it is known */
 	uint64_t stored_size;
 	const char *compression; /* "none", "zstd", "gzip": detected from the content */
 	const char *encryption;  /* "none", "age" */
@@ -66,6 +76,10 @@ int snapshot_open(const struct snapshot_settings *settings, const char *name,
  */
 int snapshot_open_known(const struct snapshot_settings *settings, const char *name,
 			struct snapshot *out, struct err *err);
+
+/* The same, with keys as for snapshot_open. */
+int snapshot_open_with(const struct snapshot_settings *settings, const char *name,
+		       const struct snapshot_keys *keys, struct snapshot *out, struct err *err);
 
 /* As snapshot_open, but leaves the slow hash check to snapshot_hash_begin and _end. */
 int snapshot_open_unhashed(const struct snapshot_settings *settings, const char *name,
@@ -101,6 +115,9 @@ int snapshot_from_memory(struct memory_file *memory, struct snapshot *out, struc
 
 /* If err is CORRUPT and has no hint, adds one that says what to do.  Returns -1. */
 int snapshot_hint_damaged(struct err *err);
+
+/* What identifies it, with its revision: its SHA-256, or that of a moment's base. */
+const char *snapshot_origin(const struct snapshot *snapshot);
 
 void snapshot_release(struct snapshot *snapshot);
 #define snapshot_scoped snapshot_release

@@ -1,0 +1,132 @@
+# --at against three real members under a random load, with faults.  Each is a node of its own.
+# SEED=N repeats a load; the faults come when they come.
+
+load lib/test
+load servers/node
+
+STORE=$WORK/store
+NODES=cp-1=127.0.0.1,cp-2=127.0.0.2,cp-3=127.0.0.3
+
+# member_start N, member_kill N, member_ctl N ARGUMENT...
+member_start() {
+	local flags
+	mapfile -t flags <"$WORK/$1/flags"
+	background "$WORK/$1/log" "$NODE_ETCD/etcd" "${flags[@]}"
+	MEMBERS[$1]=$PID
+}
+member_kill() { end_process "${MEMBERS[$1]}"; }
+member_ctl() { "$NODE_ETCD/etcdctl" --endpoints "127.0.0.1:$((PORT + $1))" "${@:2}"; }
+member_says() { member_ctl "$1" endpoint status -w fields | sed -n "s/^\"$2\" : //p"; }
+
+all_well() { for n in 1 2 3; do member_ctl $n endpoint health || return; done; }
+leader() {
+	wait_for 60 "all members" all_well
+	for n in 1 2 3; do [[ $(member_says $n MemberID) != "$(member_says $n Leader)" ]] || echo $n; done |
+		head -n 1 | grep . || echo 1
+}
+
+# members_start FOLDER-OF-ETCD FLAG...
+members_start() {
+	local n peers=()
+	NODE_ETCD=$1 PORT=$(free_port 7) SSH_PORT=$PORT SEED=${SEED:-39}
+	need_etcd "$NODE_ETCD"
+	for n in 1 2 3; do peers+=("cp-$n=http://127.0.0.$n:$((PORT + 3 + n))"); done
+	for n in 3 2 1; do
+		NODE=$WORK/$n
+		mkdir -p "$NODE"/{bin,etc/kubernetes/manifests,etc-work}
+		printf '%s\n' --name=cp-$n "--data-dir=$NODE/data" --unsafe-no-fsync=true \
+			--{advertise,listen}-client-urls="http://127.0.0.1:$((PORT + n))" \
+			--{initial-advertise,listen}-peer-urls="${peers[n - 1]#*=}" \
+			"--initial-cluster=$(IFS=, && echo "${peers[*]}")" "${@:2}" >"$NODE/flags"
+		# shellcheck disable=SC2046 # a flag a line
+		node_manifest etcd "${NODE_ETCD##*-}-0" $(<"$NODE/flags")
+		member_start $n
+		((n == 3)) || cp "$WORK/$((n + 1))"/{user,user.pub,known_hosts} "$NODE"
+		SSH_HOST=127.0.0.$n sshd_start
+	done
+	wait_for 60 "all members" all_well
+	mkdir "$STORE"
+	load_with 30
+	plugin save --nodes $NODES --to "$STORE"
+}
+
+load_with() { e2e/servers/load.py $((SEED++)) "$1" $((PORT + 1)) $((PORT + 2)) $((PORT + 3)); }
+
+# under_load COMMAND...: runs it meanwhile, and then keeps a snapshot to compare with.
+under_load() {
+	background "$WORK/load" e2e/servers/load.py $((SEED++)) 200 $((PORT + 1)) $((PORT + 2)) \
+		$((PORT + 3))
+	local load=$PID
+	"$@"
+	wait $load
+	member_ctl "$(leader)" snapshot save "$WORK/later-$SEED.db"
+}
+
+move_leader() {
+	local from
+	from=$(leader)
+	# an election may have come first
+	member_ctl "$from" move-leader "$(printf %x "$(member_says $((from % 3 + 1)) MemberID)")" || true
+}
+crash() {
+	local n
+	for n; do member_kill "$n"; done
+	for n; do member_start "$n"; done
+}
+
+# Its file keeps entries that never happened, below its later commit index: it catches up by a
+# snapshot.  It is the first member, whose log is read first.
+depose_leader() {
+	local n
+	while n=$(leader) && ((n != 1)); do
+		member_ctl "$n" move-leader "$(printf %x "$(member_says 1 MemberID)")" || true
+	done
+	member_kill 2
+	member_kill 3
+	seq 8 | xargs -P 8 -I % "$NODE_ETCD/etcdctl" --endpoints "127.0.0.1:$((PORT + 1))" \
+		--command-timeout 1s put /never/% x || true
+	member_kill 1
+	member_start 2
+	member_start 3
+	load_with 100
+	member_start 1
+}
+
+state_of() {
+	plugin inspect --hashes -o json "$1" | jq -ec '.. | select(.hashKV? and .leases?) |
+		{revision, compactRevision, hashKV, leases}'
+}
+
+assert_replays_are_exact() {
+	local later want
+	echo "SEED=${SEED:-39}"
+	members_start "$@"
+	under_load move_leader
+	under_load crash "$(leader)"
+	depose_leader
+	under_load true
+	under_load crash 1 2 3
+	for later in "$WORK"/later-*.db; do
+		want=$(state_of "$later")
+		run -0 plugin save "$later.replayed" --at "$(jq .revision <<<"$want")" --from "$STORE" \
+			--nodes $NODES --etcd "$NODE_ETCD/etcd"
+		assert_equal "$(state_of "$later.replayed")" "$want"
+	done
+
+	# only the logs are left, and nothing marks the last write as committed
+	want=$(member_ctl 1 put /acknowledged yes -w json | jq .header.revision)
+	for n in 1 2 3; do member_kill $n; done
+	rm "$WORK"/?/data/member/snap/db
+	run -0 plugin save "$WORK/last.db" --at last --from "$STORE" --nodes $NODES \
+		--etcd "$NODE_ETCD/etcd"
+	assert [ "$(state_of "$WORK/last.db" | jq .revision)" -ge "$want" ]
+}
+
+@test "replays equal later snapshots in revision, HashKV and leases: etcd 3.7" {
+	assert_replays_are_exact "$ETCD" --snapshot-count=50 --snapshot-catchup-entries=10
+}
+
+@test "replays equal later snapshots in revision, HashKV and leases: etcd 3.5" {
+	assert_replays_are_exact "$OLD_ETCD" --snapshot-count=50 \
+		--experimental-snapshot-catchup-entries=10
+}

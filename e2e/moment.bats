@@ -1,0 +1,122 @@
+# --at on a node with a real etcd: where the replay runs, and what is refused.
+
+load lib/test
+load servers/node
+
+STORE=$WORK/store
+KEY=/registry/configmaps/ns/c
+
+setup() {
+	node_start
+	node_restorable
+	mkdir "$STORE" "$WORK/tmp"
+	export TMPDIR=$WORK/tmp
+	etcdctl put "$KEY-saved" 1
+	on_node save --to "$STORE"
+	REVISION=$(write kept)
+	write lost
+}
+
+# write NAME: prints the revision.
+write() { etcdctl put "$KEY-$1" 1 -w json | jq .header.revision; }
+
+# moment AT FLAG...: into $WORK/moment.db.  This node has no image to take an etcdutl from.
+moment() {
+	rm -f "$WORK"/moment.db*
+	on_node save "$WORK/moment.db" --from "$STORE" --etcdutl "$ETCD/etcdutl" --at "$@"
+}
+# added: prints the objects that the moment has, and the snapshot has not.
+added() { plugin diff "$STORE"/*.db.zst "$WORK/moment.db" -q -o name | sed 's/.*c-//' | xargs; }
+
+assert_nothing_left() {
+	assert_equal "$(ls -A "$TMPDIR"; in_node find /etc/kubernetes -name '*replay*')" ''
+}
+
+# shim PROGRAM SCRIPT: on the node, the script runs before that program.
+shim() {
+	printf '#!/bin/sh\n%s\nexec /usr/bin/%s "$@"\n' "$2" "$1" >"$NODE/bin/$1"
+	chmod +x "$NODE/bin/$1"
+}
+
+@test "a revision is built on the node or here, is an ordinary snapshot, and leaves nothing" {
+	run -0 moment "$REVISION"
+	assert_output --partial 'on cp-1'
+	assert_equal "$(added)" kept
+	plugin verify "$WORK/moment.db"
+	run -0 moment last --etcd "$ETCD/etcd"
+	assert_output --partial 'on this machine'
+	assert_equal "$(added)" 'kept lost'
+	assert_nothing_left
+}
+
+@test "the plan shows what is kept and lost, and that a member agrees; --plan holds it" {
+	local restore=(on_node restore --from "$STORE" --etcd "$ETCD/etcd" --dry-run=server)
+	run -0 "${restore[@]}" --at "$REVISION"
+	assert_line --regexp 'same HashKV as cp-1'
+	assert_line --regexp 'last kept .*c-kept'
+	assert_line --regexp 'first lost .*c-lost'
+	"${restore[@]}" --at "$REVISION" -o yaml >"$WORK/plan"
+	"${restore[@]}" --at "$REVISION" --plan "$WORK/plan"
+	run -1 "${restore[@]}" --at last --plan "$WORK/plan"
+}
+
+@test "diff and drill take a moment; the drill counts for its snapshot" {
+	run -0 --separate-stderr on_node diff --live --at "$REVISION" --from "$STORE" -o name \
+		--etcd "$ETCD/etcd"
+	assert_output configmaps/ns/c-lost
+	run -0 on_node drill --local --at last --from "$STORE" --port-base "$(free_port 2)" \
+		--etcd "$ETCD/etcd" --etcdutl "$ETCD/etcdutl"
+	assert_line --regexp "^drilled .*revision $((REVISION + 1)),"
+	run -0 plugin list --from "$STORE"
+	assert_output --partial drilled
+}
+
+@test "with little memory a long log goes in rounds" {
+	etcd_fill 20
+	write after
+	shim grep '[ "$1" != MemAvailable: ] || exec echo MemAvailable: 1 kB'
+	run -0 moment last -v 6
+	assert_count 3 ' mv -T .*/round-[0-9]/member/wal/'
+	assert_equal "$(added)" 'after kept lost'
+	assert_nothing_left
+}
+
+@test "without room, or with an etcd that ends early, there is no moment and nothing stays" {
+	run -1 moment last --etcd /bin/true
+	assert_line --regexp '^error: .*stopped at entry'
+	shim df 'printf "Avail\n1000\n"; exit'
+	run -1 moment last
+	assert_line --regexp '^hint: .*--etcd FILE'
+	assert_nothing_left
+	assert [ ! -e "$WORK/moment.db" ]
+}
+
+@test "a moment before the snapshot or in the future is refused" {
+	run -2 moment 1
+	run -2 moment 1h
+	run -2 moment 2099-01-01T00:00:00Z
+}
+
+@test "at a damaged record it stops, and asks; a drill fails" {
+	local log=$NODE/etcd-data/member/wal/0000000000000000-0000000000000000.wal
+	write after
+	etcd_stop
+	flip_bit "$log" "$(grep -abo c-lost "$log" | cut -d : -f 1)"
+
+	run -1 moment $((REVISION + 2)) --etcd "$ETCD/etcd"
+	assert_line --regexp "^hint: .*--at [0-9]+\$"
+	run -0 at_terminal yes save "$WORK/moment.db" --nodes cp-1=127.0.0.1 --from "$STORE" \
+		--etcd "$ETCD/etcd" --at $((REVISION + 2))
+	assert_regex "[$(added)]" '^.(kept)?.$'
+	run -1 on_node drill --local --at last --from "$STORE" --etcd "$ETCD/etcd"
+	assert_line --regexp '^error: .*out of reach'
+}
+
+@test "the log of another timeline is not replayed, although it has the same ids" {
+	etcd_stop
+	rm -r "$NODE/etcd-data"
+	etcd_start
+	write other-1 && write other-2 && write other-3
+	run -1 moment "$REVISION" --etcd "$ETCD/etcd"
+	assert_line --regexp '^error: .*out of reach'
+}

@@ -1,0 +1,117 @@
+#include "plugin/snapshot/moment_base.h"
+
+#include "base/log.h"
+#include "plugin/cluster/cluster_uid.h"
+#include "plugin/cluster/database_files.h"
+#include "plugin/cluster/pick_member.h"
+#include "plugin/snapshot/live_snapshot.h"
+#include "plugin/store/latest_snapshot.h"
+#include "plugin/store/list_print.h"
+
+/* takenAt is cut to the second, so the snapshot may have all of that second. */
+static bool is_before(const struct recipe *recipe, struct moment_wanted wanted)
+{
+	return wanted.kind == MOMENT_LAST ||
+	       (wanted.kind == MOMENT_TIME ? (recipe->taken_at + 1) * 1000 : recipe->revision) <=
+		       wanted.value;
+}
+
+const struct catalog_entry *moment_base_choose(const struct snapshot_settings *settings,
+					       const struct catalog *catalog,
+					       struct moment_wanted wanted, uint64_t prefer,
+					       struct err *err)
+{
+	const char *url = settings->store->from;
+	struct catalog before = { .entries = arena_alloc(catalog->arena,
+							 (catalog->count + 1) *
+								 sizeof(*before.entries)) };
+	const struct catalog_entry *oldest = NULL;
+	bool has_preferred = false;
+
+	for (size_t i = 0; i < catalog->count; i++) {
+		const struct catalog_entry *entry = &catalog->entries[i];
+		has_preferred |= entry->state == CATALOG_OK && !entry->recipe.degraded &&
+				 entry->recipe.cluster.id == prefer;
+	}
+	for (size_t i = 0; i < catalog->count; i++) {
+		const struct catalog_entry *entry = &catalog->entries[i];
+		if (!list_wants(settings->store->cluster_name, entry))
+			continue;
+		oldest = entry->state == CATALOG_OK ? entry : oldest;
+		if (entry->state == CATALOG_UNREAD ||
+		    (is_before(&entry->recipe, wanted) &&
+		     (!has_preferred || entry->recipe.cluster.id == prefer)))
+			before.entries[before.count++] = *entry;
+	}
+	if (before.count || !oldest)
+		return latest_snapshot_choose(&before, url, settings->force_cluster, err);
+	char when[21];
+	time_text(oldest->recipe.taken_at, when);
+	err_set(err, ERR_USAGE, "--at %s is before the oldest snapshot: revision %llu, taken at %s",
+		settings->at, (unsigned long long)oldest->recipe.revision, when);
+	err_hint(err, "use that snapshot without --at: %s; or name an older one", oldest->name);
+	return NULL;
+}
+
+void moment_base_survey(struct discovery *d)
+{
+	cluster_find_emptied(d);
+	database_files_survey(d, false);
+	for (size_t i = 0; i < d->cluster.count; i++)
+		if (d->found[i].status.error_flags & ETCD_CORRUPT)
+			d->found[i].file_fault = "etcd has found it corrupt";
+}
+
+uint64_t moment_base_timeline(const struct discovery *d)
+{
+	for (size_t i = 0; i < d->cluster.count; i++) {
+		const struct found_node *f = &d->found[i];
+		/* a file that can be read, and is of no use, is that of an etcd that started empty */
+		if (f->cluster_id && !f->emptied && !(f->file_revision && f->file_fault))
+			return f->cluster_id;
+	}
+	return 0;
+}
+
+uint64_t moment_base_member(const struct discovery *d, size_t *member)
+{
+	struct err why = ERR_INIT;
+
+	if (!pick_member(d, NULL, true, member, &why))
+		return d->found[*member].answers ? d->found[*member].status.revision
+						 : d->found[*member].file_revision;
+	log_at(1, "%s", why.text);
+	return 0;
+}
+
+int moment_base_copy(struct discovery *d, size_t member, uint64_t deadline, bool quiet,
+		     struct snapshot *out, struct err *err)
+{
+	const struct member *m = &d->cluster.members[member];
+	struct member_snapshot stream = { .deadline = deadline, .allow_degraded = true };
+	struct cluster *cluster = &out->recipe.cluster;
+
+	if (!d->found[member].answers)
+		stream.file = arena_printf(d->arena, "%s/member/snap/db", m->data_dir);
+	if (live_snapshot_of(d, member, &stream, quiet, out, err))
+		return -1;
+	out->shown = arena_printf(out->arena, "the database of %s", m->node);
+	out->name = arena_strdup(out->arena, m->node);
+	out->has_recipe = true;
+	if (stream.file) /* its etcd has stopped, who knows when */
+		out->recipe.taken_at = 0;
+	out->recipe.etcd_version = arena_strdup(out->arena, m->version);
+	cluster->id = d->found[member].cluster_id;
+	/* a restore must know every member that has old data */
+	for (size_t i = 0; i < stream.members.count; i++) {
+		const struct etcd_member *listed = &stream.members.list[i];
+		if (listed->name[0])
+			cluster->members[cluster->count++] =
+				(struct member){ .name = arena_strdup(out->arena, listed->name),
+						 .peer_url = arena_strdup(out->arena,
+									  listed->peer_urls),
+						 .id = listed->id,
+						 .learner = listed->learner };
+	}
+	return 0;
+}

@@ -1,0 +1,36 @@
+/*
+ * moment_base: what a moment is built on: a snapshot from before it, or a member's database that
+ * has survived.
+ */
+#pragma once
+
+#include "plugin/cluster/discover.h"
+#include "plugin/log/find_moment.h"
+#include "plugin/snapshot/open_snapshot.h"
+#include "store/catalog.h"
+
+/*
+ * The newest snapshot before the moment, by the rules of "latest".  If there are such snapshots of
+ * the timeline `prefer` (0: any), it is one of them.  NULL: STORE, USAGE (all are later), or as
+ * latest_snapshot_choose().
+ */
+const struct catalog_entry *moment_base_choose(const struct snapshot_settings *settings,
+					       const struct catalog *catalog,
+					       struct moment_wanted wanted, uint64_t prefer,
+					       struct err *err);
+
+/* Finds out what each member has left: see cluster_find_emptied() and database_files_survey(). */
+void moment_base_survey(struct discovery *d);
+
+/* After the survey: etcd's cluster id on the nodes, unless they have started empty; else 0. */
+uint64_t moment_base_timeline(const struct discovery *d);
+
+/* After the survey: the member with the newest usable database, and its revision.  0: none. */
+uint64_t moment_base_member(const struct discovery *d, size_t *member);
+
+/*
+ * Copies that member's database into *out, with a recipe that is not signed.  Release it even on
+ * failure.  -1: as member_snapshot_stream.
+ */
+int moment_base_copy(struct discovery *d, size_t member, uint64_t deadline, bool quiet,
+		     struct snapshot *out, struct err *err);

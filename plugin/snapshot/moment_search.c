@@ -1,0 +1,321 @@
+#include "plugin/snapshot/moment_search.h"
+
+#include "kube/side_effects.h"
+#include "plugin/cluster/database_files.h"
+#include "plugin/log/cluster_log.h"
+#include "plugin/snapshot/moment_base.h"
+#include "wal/request.h"
+
+#include <stdlib.h>
+
+enum { DAY_MS = 24 * 3600 * 1000 };
+
+void base_close(struct base *base)
+{
+	etcd_db_release(&base->db);
+	bolt_map_release(&base->map);
+}
+
+static void base_release(struct base *base)
+{
+	base_close(base);
+	snapshot_release(&base->snapshot);
+	*base = (struct base){ .snapshot.file.fd = -1 };
+}
+
+struct search *search_new(const struct snapshot_settings *settings)
+{
+	struct search *s = mem_zalloc(sizeof(*s));
+	const uint64_t timeout_ms = settings->discover ? settings->discover->timeout_ms : 0;
+
+	s->settings = settings;
+	s->progress.quiet = settings->quiet;
+	s->deadline = deadline_in(timeout_ms ? timeout_ms : DAY_MS);
+	s->saved.snapshot.file.fd = s->survived.snapshot.file.fd = -1;
+	return s;
+}
+
+void search_scoped(struct search **search)
+{
+	struct search *s = *search;
+
+	wal_joined_free(s->log);
+	log_archive_release(&s->archive);
+	store_close(s->store);
+	discovery_release(&s->discovery);
+	base_release(&s->saved);
+	base_release(&s->survived);
+	free(s);
+}
+
+/* Whether a member's database may serve. */
+static bool wants_the_present(const struct search *s)
+{
+	return s->wanted.kind == MOMENT_LAST && s->nodes && !s->settings->backups_only;
+}
+
+/* The store may be all that is left, so only Ctrl-C is an error. */
+static int find_nodes(struct search *s, const struct recipe *inventory, struct err *err)
+{
+	s->discovery.allow_failed_nodes = s->discovery.use_earlier_nodes = true;
+	if (s->settings->discover &&
+	    !discover(s->settings->discover, inventory, &s->discovery, &s->no_nodes))
+		s->nodes = &s->discovery;
+	if (wants_the_present(s))
+		moment_base_survey(s->nodes);
+	if (s->no_nodes.code != ERR_CANCELLED)
+		return 0;
+	*err = s->no_nodes;
+	return -1;
+}
+
+static int open_saved(struct search *s, const char *name, struct err *err)
+{
+	struct snapshot_settings plain = *s->settings;
+
+	plain.at = NULL;
+	return snapshot_open_with(&plain, name, &s->keys, &s->saved.snapshot, err);
+}
+
+/* The recipe may name the nodes, and they tell which timeline is the present one. */
+static int open_from_store(struct search *s, struct err *err)
+{
+	const struct store_options *options = s->settings->store;
+	scoped(catalog) struct catalog catalog = { .arena = NULL };
+	scoped(store) struct store *store = NULL;
+
+	if (store_options_open(options, options->from, -1, &store, err) ||
+	    catalog_read(store, &catalog, err))
+		return -1;
+	const struct catalog_entry *base =
+		moment_base_choose(s->settings, &catalog, s->wanted, 0, err);
+	if (!base || find_nodes(s, &base->recipe, err))
+		return -1;
+	const uint64_t present = wants_the_present(s) ? moment_base_timeline(s->nodes) : 0;
+	if (present && present != base->recipe.cluster.id &&
+	    !(base = moment_base_choose(s->settings, &catalog, s->wanted, present, err)))
+		return -1;
+	progress_line(&s->progress, "reading %s", base->name);
+	return open_saved(s, base->name, err);
+}
+
+/* Finds the nodes, and opens the snapshot if there is any. */
+static int open_start(struct search *s, const char *name, struct err *err)
+{
+	const struct snapshot *saved = &s->saved.snapshot;
+
+	if (name && strcmp(name, "latest") != 0)
+		return open_saved(s, name, err)
+			       ? -1
+			       : find_nodes(s, saved->has_recipe ? &saved->recipe : NULL, err);
+	if (s->settings->store->from)
+		return open_from_store(s, err);
+	if (s->wanted.kind == MOMENT_LAST && !name && !s->settings->backups_only)
+		return find_nodes(s, NULL, err);
+	return err_set(
+		err, ERR_USAGE,
+		"--at needs a snapshot from before that moment: name one, or add --from URL");
+}
+
+static int list_archive(const struct snapshot_settings *settings, const struct snapshot *snapshot,
+			struct store **store, struct log_archive *out, struct err *err)
+{
+	const bool has_url = strstr(snapshot->location, "://") || !settings->store->from;
+	const char *url = has_url ? snapshot->location : settings->store->from;
+
+	return store_options_open(settings->store, url, -1, store, err) ||
+			       log_archive_list(*store, out, err)
+		       ? err_in(err, "the log in %s", url)
+		       : 0;
+}
+
+static int open_log(struct search *s, struct err *err)
+{
+	const struct snapshot *saved = &s->saved.snapshot;
+	struct err why = ERR_INIT;
+
+	s->unseal = (struct unseal_settings){ s->keys.identities, s->keys.passphrase, MEMORY_MAX };
+	if (saved->has_recipe && list_archive(s->settings, saved, &s->store, &s->archive, &why))
+		print_warning("%s", why.text);
+	if (s->no_nodes.code && !s->archive.count && s->wanted.kind != MOMENT_LAST) {
+		*err = s->no_nodes;
+		return err_in(err, "the log is only on the nodes");
+	}
+	if (s->no_nodes.code)
+		print_warning("no node's log is read: %s", s->no_nodes.text);
+	s->log = cluster_log_open(
+		s->nodes,
+		s->archive.count ? log_archive_source(&s->archive, &saved->recipe, &s->unseal)
+				 : NULL,
+		saved->recipe.cluster.id);
+	return 0;
+}
+
+int search_follow(struct search *s, const struct base *base, struct err *err)
+{
+	s->followed = base;
+	return wal_joined_follow(s->log, &base->db, &base->facts, base->snapshot.recipe.cluster.id,
+				 err);
+}
+
+int base_read(const struct snapshot *snapshot, struct base *into, struct err *err)
+{
+	return bolt_map_hold(snapshot->file.fd, snapshot->file.db_size, &into->map, err) ||
+			       etcd_db_read(&into->map, &into->db, &into->facts, err)
+		       ? err_in(err, "%s", snapshot->shown)
+		       : 0;
+}
+
+/* Fills base->moment.  Without a log that goes on from it, that is the base itself. */
+static int find_from(struct search *s, struct base *base, struct err *err)
+{
+	const struct snapshot *snapshot = &base->snapshot;
+	const uint64_t taken_ms = snapshot->recipe.taken_at * 1000;
+	struct found_moment *found = &base->moment.found;
+	struct err why = ERR_INIT;
+
+	if (base_read(snapshot, base, err))
+		return -1;
+	progress_line(&s->progress, "reading the log after %s", snapshot->shown);
+	if (!search_follow(s, base, &why)) {
+		base->timeline = wal_joined_cluster(s->log);
+		if (moment_find(s->log, &base->db, &base->facts, taken_ms, s->wanted,
+				snapshot->arena, found, err))
+			return -1;
+		base->moment.entries = found->index - base->facts.consistent_index;
+		if (base->moment.entries && found->time_ms == taken_ms) /* the log has no clock */
+			found->time_ms = 0;
+		base->moment.lacks =
+			found->falls_short ? arena_strdup(snapshot->arena, found->end.why) : NULL;
+		return 0;
+	}
+	if (why.code != ERR_UNSAFE) {
+		*err = why;
+		return -1;
+	}
+	*found = (struct found_moment){ .revision = base->facts.revision, .time_ms = taken_ms };
+	if (s->wanted.kind != MOMENT_REVISION || s->wanted.value != found->revision)
+		base->moment.lacks = arena_strdup(snapshot->arena, why.text);
+	return 0;
+}
+
+/* Whether it is another cluster that runs on the nodes now, by the uid of kube-system. */
+static bool is_other_cluster(const struct base *one, const struct base *other)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	struct side_effects a, b;
+	struct err ignored = ERR_INIT;
+
+	return !side_effects_read(&one->map, arena, &a, &ignored) &&
+	       !side_effects_read(&other->map, arena, &b, &ignored) && a.uid[0] && b.uid[0] &&
+	       strcmp(a.uid, b.uid) != 0;
+}
+
+/* The snapshot that ends a restore must be named and encrypted like those in the store. */
+static void keep_store(const struct snapshot *saved, struct snapshot *out)
+{
+	if (!saved->has_recipe)
+		return;
+	out->location = arena_strdup(out->arena, saved->location);
+	out->recipe.cluster.name = arena_strdup(out->arena, saved->recipe.cluster.name);
+	out->recipe.stored.encryption = arena_strdup(out->arena, saved->recipe.stored.encryption);
+}
+
+/*
+ * Takes the newest database of the members if the snapshot and the log do not reach it.  A snapshot
+ * that was named stands for its own timeline.  A file that turns out damaged makes way for the next.
+ */
+static int find_survivor(struct search *s, bool named, struct err *err)
+{
+	struct base *saved = &s->saved, *survived = &s->survived;
+	const uint64_t id = saved->snapshot.recipe.cluster.id;
+	uint64_t revision;
+	size_t member;
+
+	while ((revision = moment_base_member(s->nodes, &member))) {
+		const uint64_t its_id = s->nodes->found[member].cluster_id;
+		struct err why = ERR_INIT;
+		if (id && its_id && id != its_id ? named : revision <= saved->moment.found.revision)
+			return 0;
+		if (!moment_base_copy(s->nodes, member, s->deadline, s->settings->quiet,
+				      &survived->snapshot, &why) &&
+		    !find_from(s, survived, &why)) {
+			survived->moment.from_member = true;
+			keep_store(&saved->snapshot, &survived->snapshot);
+			if (saved->snapshot.arena && is_other_cluster(saved, survived))
+				base_release(survived);
+			return 0;
+		}
+		if (why.code == ERR_CANCELLED) {
+			*err = why;
+			return -1;
+		}
+		print_warning("the database of %s is of no use: %s", s->nodes->nodes[member].name,
+			      why.text);
+		s->nodes->found[member].file_fault = "it is damaged";
+		s->nodes->found[member].file_revision = 0;
+		base_release(survived);
+	}
+	/* the log of a timeline that a restore has ended is complete, but not the last */
+	const uint64_t present = moment_base_timeline(s->nodes);
+	if (!named && id && present && present != id && !saved->moment.lacks)
+		saved->moment.lacks = "the nodes have the log of a later timeline, but neither a "
+				      "snapshot nor a database of it";
+	return 0;
+}
+
+struct base *search_run(struct search *s, const char *name, struct err *err)
+{
+	if (open_start(s, name, err) || open_log(s, err) ||
+	    (s->saved.snapshot.arena && find_from(s, &s->saved, err)) ||
+	    (wants_the_present(s) && find_survivor(s, name && strcmp(name, "latest") != 0, err)))
+		return NULL;
+	if (s->survived.snapshot.arena)
+		return &s->survived;
+	if (s->saved.snapshot.arena)
+		return &s->saved;
+	if (!s->nodes) {
+		*err = s->no_nodes;
+		return NULL;
+	}
+	database_files_print(s->nodes, s->settings->discover->nodes);
+	err_set(err, ERR_UNSAFE, "no member has a database of this cluster left");
+	err_hint(err, "name a snapshot, or add --from URL: the members' logs may go on from it");
+	return NULL;
+}
+
+static bool is_any_write(void *arg, const struct wal_write *write)
+{
+	(void)arg;
+	(void)write;
+	return true;
+}
+
+bool moment_is_later(const struct snapshot_settings *settings, const struct snapshot *snapshot,
+		     struct discovery *d)
+{
+	scoped(search) struct search *s = search_new(settings);
+	const uint64_t id = snapshot->recipe.cluster.id;
+	struct base *base = &s->saved;
+	struct err ignored = ERR_INIT;
+	struct log_span span;
+	struct wal_entry entry;
+	size_t member;
+
+	moment_base_survey(d);
+	if (moment_base_member(d, &member) > snapshot->file.facts.revision &&
+	    (!id || !d->found[member].cluster_id || id == d->found[member].cluster_id))
+		return true;
+	if (snapshot->has_recipe &&
+	    !list_archive(settings, snapshot, &s->store, &s->archive, &ignored) &&
+	    log_archive_span(&s->archive, &snapshot->recipe, &span))
+		return true;
+	s->log = cluster_log_open(d, NULL, 0);
+	if (base_read(snapshot, base, &ignored) ||
+	    wal_joined_follow(s->log, &base->db, &base->facts, id, &ignored))
+		return false;
+	while (wal_joined_next(s->log, &entry, &ignored) > 0)
+		if (wal_entry_writes(&entry, is_any_write, NULL))
+			return true;
+	return false;
+}

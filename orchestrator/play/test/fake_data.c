@@ -40,8 +40,9 @@ static void write_wal(const char *folder, uint64_t member, uint64_t cluster)
 	memcpy(record + r, meta, m);
 	r += m;
 	file[0] = (unsigned char)r;
+	file[7] = r % 8 ? 0x80 | -r % 8 : 0; /* a frame is padded to 8 bytes */
 	memcpy(file + 8, record, r);
-	fake_write(path, file, 8 + r, 0600);
+	fake_write(path, file, 8 + r + -r % 8, 0600);
 }
 
 static void split_members(char *room, struct cluster *cluster)

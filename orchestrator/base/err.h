@@ -51,6 +51,7 @@ enum err_cause {
 	CAUSE_NO_ANSWER,
 	CAUSE_DENIED,     /* we lack the permission */
 	CAUSE_MISSING,    /* what was asked for does not exist */
+	CAUSE_BLANK,      /* a host has neither etcd nor any sign of a control plane */
 	CAUSE_NO_SPACE,   /* a disk is too full */
 	CAUSE_COMPACTED,  /* etcd no longer has that revision */
 	CAUSE_UNREADABLE, /* the API server cannot decrypt or decode what is stored */

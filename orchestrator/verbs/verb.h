@@ -139,6 +139,8 @@ struct play_ctx {
 	/* rollback, clean: the earlier run whose old data they work on; else NULL */
 	const char *target_run;
 	const struct play_drill *drill; /* for the verbs of drill/; NULL: no drill */
+	const struct play_rebuild
+		*rebuild; /* for those of rebuild/; NULL: none, or it is resumed */
 	/*
 	 * Asks for /readyz at the kubeconfig's address, where users reach the API; NULL: not known.
 	 */
@@ -216,6 +218,7 @@ int verb_check_nodes(struct node *, const struct play_ctx *, uint64_t, struct er
 int judge_check_nodes(const struct play_ctx *, struct err *);
 int verb_check_start(struct node *, const struct play_ctx *, uint64_t, struct err *);
 int verb_check_build(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_check_blank(struct node *, const struct play_ctx *, uint64_t, struct err *);
 
 /* verb_health.c */
 int verb_note_health(struct node *, const struct play_ctx *, uint64_t, struct err *);
@@ -224,6 +227,7 @@ int verb_compare_health(struct node *, const struct play_ctx *, uint64_t, struct
 /* verb_lock.c */
 int verb_lock_nodes(struct node *, const struct play_ctx *, uint64_t, struct err *);
 int verb_unlock_nodes(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_unlock_blank(struct node *, const struct play_ctx *, uint64_t, struct err *);
 int verb_drop_run(struct node *, const struct play_ctx *, uint64_t, struct err *);
 /*
  * *ours: this run holds the node's lock; else nobody does.  -1: UNSAFE, when another run holds it;
@@ -345,3 +349,12 @@ int verb_read_drill(struct node *, const struct play_ctx *, uint64_t, struct err
 int verb_start_drill_api(struct node *, const struct play_ctx *, uint64_t, struct err *);
 int verb_stop_drill_api(struct node *, const struct play_ctx *, uint64_t, struct err *);
 int verb_read_drill_api(struct node *, const struct play_ctx *, uint64_t, struct err *);
+
+/* rebuild/verb_blank.c: parts of check-blank */
+verb_fn blank_check_unused, blank_check_kubeadm, blank_check_address, blank_check_needs,
+	blank_check_images, blank_check_old_are_gone;
+/* rebuild/verb_set_up.c */
+verb_fn verb_lock_blank, verb_put_files, verb_drop_files, verb_set_up_node, verb_reset_node,
+	verb_mark_stopped, verb_start_other_pods, verb_finish_kubelet;
+/* rebuild/verb_adopt.c */
+verb_fn verb_mend_server, verb_adopt_node, verb_drop_old_nodes, verb_check_endpoint;

@@ -1,5 +1,5 @@
 /*
- * verb_check: check-nodes, check-build and check-start, which look at a node before anything changes.
+ * verb_check: check-nodes, check-build, check-start and check-blank, which look at a node before anything changes.
  */
 #include "base/mem.h"
 #include "base/text.h"
@@ -197,9 +197,22 @@ static const struct check_kind {
 	{ "quota", verb_check_build, ROLE_ETCD, check_quota },
 	{ "etcd", verb_check_start, ROLE_ETCD, check_etcd_starts },
 	{ "apiserver", verb_check_start, ROLE_APISERVER, check_apiserver_starts },
+	/* a rebuild has these in place of check-nodes and check-build */
+	{ "lock", verb_check_blank, ROLE_ANY, check_lock },
+	{ "programs", verb_check_blank, ROLE_ANY, check_programs },
+	{ "blank", verb_check_blank, ROLE_ETCD, blank_check_unused },
+	{ "paths", verb_check_blank, ROLE_ANY, check_paths },
+	{ "space", verb_check_blank, ROLE_ETCD, check_space },
+	{ "quota", verb_check_blank, ROLE_ETCD, check_quota },
+	{ "kubeadm", verb_check_blank, ROLE_ANY, blank_check_kubeadm },
+	{ "address", verb_check_blank, ROLE_ANY, blank_check_address },
+	{ "files", verb_check_blank, ROLE_ANY, blank_check_needs },
+	{ "images", verb_check_blank, ROLE_ANY, blank_check_images },
+	{ "old-nodes", verb_check_blank, ROLE_ANY, blank_check_old_are_gone },
 };
-enum { CHECKS = sizeof(checks) / sizeof(checks[0]) };
-_Static_assert((int)CHECKS <= (int)CHECKS_MAX, "CHECKS_MAX is too small");
+enum { CHECKS = sizeof(checks) / sizeof(checks[0]), OF_BLANK = 11, OF_START = 2 };
+_Static_assert(CHECKS - OF_BLANK <= CHECKS_MAX && OF_BLANK + OF_START <= CHECKS_MAX,
+	       "CHECKS_MAX is too small");
 
 static service_fn *driver_check(struct service service, const char *name)
 {
@@ -299,6 +312,14 @@ int verb_check_start(struct node *node, const struct play_ctx *ctx, uint64_t dea
 		     struct err *err)
 {
 	return run_checks(node, ctx, verb_check_start, deadline, err);
+}
+
+/* A run that is resumed has seen to this, and the machine is no longer blank. */
+int verb_check_blank(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		     struct err *err)
+{
+	play_node(ctx, node)->check_count = 0;
+	return ctx->rebuild ? run_checks(node, ctx, verb_check_blank, deadline, err) : 0;
 }
 
 int judge_check_nodes(const struct play_ctx *ctx, struct err *err)

@@ -100,18 +100,12 @@ static int remove_run_folder(struct node *node, const struct play_ctx *ctx, uint
 	return node_try(node, argv("rmdir", RUNS), deadline, NULL, &ignored, err);
 }
 
-int verb_unlock_nodes(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+/* The manifests that are still parked on a blank machine go with the run's folder. */
+int verb_unlock_blank(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		      struct err *err)
 {
-	struct service services[2];
 	bool ours;
 
-	if (check_nothing_parked(node, ctx, deadline, err))
-		return -1;
-	for (size_t i = play_services(node, ctx, services); i-- > 0;)
-		if (services[i].driver->finish &&
-		    services[i].driver->finish(&services[i], deadline, err))
-			return -1;
 	/* in an undo another run may hold the lock by now: leave it, but remove our folder */
 	if (probe_lock(node, ctx, deadline, &ours, err))
 		return ctx->undoing && err->code == ERR_UNSAFE
@@ -120,6 +114,20 @@ int verb_unlock_nodes(struct node *node, const struct play_ctx *ctx, uint64_t de
 	if (ours && node_run(node, argv("rm", "-f", LOCK_FILE), deadline, NULL, err))
 		return -1;
 	return ctx->undoing ? remove_run_folder(node, ctx, deadline, err) : 0;
+}
+
+int verb_unlock_nodes(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		      struct err *err)
+{
+	struct service services[2];
+
+	if (check_nothing_parked(node, ctx, deadline, err))
+		return -1;
+	for (size_t i = play_services(node, ctx, services); i-- > 0;)
+		if (services[i].driver->finish &&
+		    services[i].driver->finish(&services[i], deadline, err))
+			return -1;
+	return verb_unlock_blank(node, ctx, deadline, err);
 }
 
 int verb_drop_run(struct node *node, const struct play_ctx *ctx, uint64_t deadline, struct err *err)

@@ -165,6 +165,8 @@ static void tick(struct fake_node *fake)
 		start_etcd(fake);
 	if (!etcd && !unit)
 		machine->etcd_pid = 0;
+	if (fake->world->rebuild && machine->manifests[1] && !machine->etcd_data[0])
+		broken(fake, "an API server starts before the restored data is there");
 	tick_client(fake, 1, &machine->api_pid, machine->api_data);
 	for (size_t i = 0; i < 2; i++)
 		tick_client(fake, 2 + i, &machine->controllers[i], machine->controllers_data[i]);
@@ -455,6 +457,9 @@ static int act(struct fake_node *fake, const char *const args[], const struct no
 	guard_drill(fake, args);
 	guard_tool(fake, args);
 	guard_sync(fake, args);
+	*status = 0;
+	if (fake_blank_answer(fake, args, input, out))
+		return 1;
 	int answered = answer(fake, args, half, out, status, err);
 	if (!answered && !fake->real_commands)
 		answered = fake_shell(fake->root, args, input, half, out, errs, status);

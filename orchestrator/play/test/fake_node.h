@@ -21,7 +21,12 @@ enum { FAKE_PODS = 4, FAKE_NODES_MAX = 5, FAKE_KILLED = 99 };
 #define FAKE_UNIT "etcd.service"
 
 /* Without FAKE_SPLIT every host has both roles; without FAKE_UNITS etcd is a static pod. */
-enum fake_layout { FAKE_STACKED = 0, FAKE_UNITS = 1 << 0, FAKE_SPLIT = 1 << 1 };
+enum fake_layout {
+	FAKE_STACKED = 0,
+	FAKE_UNITS = 1 << 0,
+	FAKE_SPLIT = 1 << 1,
+	FAKE_BLANK = 1 << 2 /* no manifests and no data yet */
+};
 
 /* name, does it act (0 no, 1 yes, 2 by half), words */
 #define FAULT_LIST(X)                                   \
@@ -147,6 +152,7 @@ struct fake_world {
 	struct cluster cluster;
 	struct play_node play_nodes[FAKE_NODES_MAX];
 	struct play_ctx ctx;
+	struct play_rebuild *rebuild; /* NULL unless the layout is FAKE_BLANK */
 	char *snapshot;
 	char snapshot_sha256[65];
 	char initial[512];
@@ -185,7 +191,7 @@ char *fake_world_tree(struct fake_world *world);
 /* What must never happen on any node and has happened; NULL: nothing. */
 const char *fake_world_broken(struct fake_world *world);
 
-/* Whether etcd and the API server run everywhere, over the data of that token. */
+/* Whether etcd and the API server run everywhere, over the data of that token; NULL: nowhere. */
 bool fake_world_serves(struct fake_world *world, const char *token);
 
 /* Whether the alarm that came with the snapshot still stands. */
@@ -218,6 +224,11 @@ void fake_drill_sockets(const struct fake_node *fake, struct buf *out);
 int fake_unit_answer(struct fake_node *fake, const char *const args[], struct buf *out);
 /* Whether no reboot would start the unit. */
 bool fake_unit_is_held(const struct fake_node *fake);
+
+/* fake_blank.c: a blank machine that will get these manifests; its answers, as fake_drill_answer's. */
+void fake_blank_make(struct fake_world *world, size_t index, const char *etcd, const char *other);
+int fake_blank_answer(struct fake_node *fake, const char *const args[],
+		      const struct node_input *input, struct buf *out);
 
 /* Whether the command runs that script. */
 static inline bool fake_is_script(const char *const args[], const char *script)

@@ -68,7 +68,7 @@ static void make_member_files(const char *root, const struct member *m, const ch
 	}
 }
 
-static void make_node(struct fake_world *world, size_t i)
+static void make_node(struct fake_world *world, size_t i, bool blank)
 {
 	struct fake_node *fake = &world->nodes[i];
 	const struct host host = cluster_host(&world->cluster, i);
@@ -81,15 +81,19 @@ static void make_node(struct fake_world *world, size_t i)
 				    .machine = &world->machines[i] };
 	scoped(mem) char *manifests = mem_printf("%s" MANIFESTS, fake->root);
 	fake_make_folders(manifests);
-	for (size_t k = 0; fake->has_api && api_pods[k]; k++) {
+	for (size_t k = 0; !blank && fake->has_api && api_pods[k]; k++) {
 		scoped(mem) char *path = mem_printf(MANIFESTS "/%s.yaml", api_pods[k]);
 		write_text(fake->root, path, other_yaml);
 	}
-	if (host.member)
+	if (blank)
+		fake_blank_make(world, i, etcd_yaml, other_yaml);
+	else if (host.member)
 		make_member_files(fake->root, host.member, world->initial);
 	fake->dir = (struct node_dir){ .root = fake->root, .hook = fake_hook, .arg = fake };
 	node_dir_init(&world->fleet_nodes[i], host.name, &fake->dir);
 	world->fleet_nodes[i].index = i;
+	if (blank)
+		world->fleet_nodes[i].address = host.address;
 	fake_tick(fake);
 }
 
@@ -164,7 +168,7 @@ void fake_world_open_as(struct fake_world *world, unsigned layout, size_t count,
 		abort();
 	snprintf(world->initial, sizeof(world->initial), "%s", buf_str(&initial));
 	for (size_t i = 0; i < count; i++)
-		make_node(world, i);
+		make_node(world, i, layout & FAKE_BLANK);
 	make_context(world);
 	world->fleet = fleet_new(world->fleet_nodes, count);
 }
@@ -225,6 +229,10 @@ bool fake_world_serves(struct fake_world *world, const char *token)
 	for (size_t i = 0; i < world->count; i++) {
 		fake_tick(&world->nodes[i]);
 		const struct fake_machine *machine = &world->machines[i];
+		if (!token && (machine->etcd_pid || machine->api_pid))
+			return false;
+		if (!token)
+			continue;
 		if ((world->nodes[i].member &&
 		     (!machine->etcd_pid || strcmp(machine->etcd_data, token) != 0)) ||
 		    (world->nodes[i].has_api &&

@@ -61,8 +61,9 @@ static bool has_faults(const struct stage *stage, size_t node)
 
 	if (getenv("LONG"))
 		return true;
-	return nodes == FAKE_NODES_MAX && !stage->matrix->layout ? node == nodes / 2
-								 : node == 0 || node == nodes - 1;
+	return nodes == FAKE_NODES_MAX && !(stage->matrix->layout & ~FAKE_BLANK)
+		       ? node == nodes / 2
+		       : node == 0 || node == nodes - 1;
 }
 
 /* common: what all cases of the matrix have. */
@@ -228,7 +229,9 @@ static void stage_open(struct stage *stage, const struct matrix *matrix)
 	bool drill = matrix_is_drill(stage->matrix->playbook);
 	stage->old_data = plays(stage, "restore") || drill ? FAKE_OLD_TOKEN : FAKE_TOKEN;
 	stage->new_data = plays(stage, "rollback") || drill ? FAKE_OLD_TOKEN : FAKE_TOKEN;
-	if (!plays(stage, "restore") && !drill)
+	if (stage->world.rebuild)
+		stage->old_data = NULL;
+	else if (!plays(stage, "restore") && !drill)
 		must_play(stage, "restore", FAKE_TOKEN);
 	fake_world_save(&stage->world, &stage->first);
 	stage->before = fake_world_tree(&stage->world);

@@ -12,6 +12,7 @@ enum { AGAIN = 3 };
 size_t matrix_play_all(const char *playbook, const struct matrix_strides *strides)
 {
 	bool restore = strcmp(playbook, "restore") == 0;
+	bool blank = strcmp(playbook, "rebuild") == 0; /* its machines are all stacked */
 	bool alone =
 		strcmp(playbook, "browse") == 0; /* it has one node, whatever the cluster has */
 	const struct matrix all[] = {
@@ -68,7 +69,11 @@ size_t matrix_play_all(const char *playbook, const struct matrix_strides *stride
 		if ((alone && matrix.nodes > (matrix.layout & FAKE_SPLIT ? 2u : 1u)) ||
 		    !matrix_is_wanted(matrix.nodes))
 			continue;
+		if (blank && matrix.layout)
+			continue;
 		matrix.playbook = playbook;
+		matrix.layout |= blank ? FAKE_BLANK : 0;
+		matrix.alarm |= blank && !matrix.undo;
 		failed += matrix_play(&matrix, &cases);
 	}
 	printf("%s: %zu cases in all, %zu failed\n", playbook, cases, failed);

@@ -2,6 +2,7 @@
 
 #include "fake_files.h"
 #include "fake_journal.h"
+#include "verbs/rebuild/rebuild.h"
 #include "verbs/verb.h"
 
 #include <stdio.h>
@@ -138,8 +139,8 @@ static bool recover_unknown(struct stage *stage, struct tally *tally, bool undo)
 	struct err err = ERR_INIT;
 	world->ctx.undoing = true;
 	for (size_t i = 0; i < world->count; i++)
-		if (unlock_unstarted_run(&world->fleet_nodes[i], &world->ctx, deadline_in(SHORT_MS),
-					 &err))
+		if ((world->rebuild ? verb_unlock_blank : unlock_unstarted_run)(
+			    &world->fleet_nodes[i], &world->ctx, deadline_in(SHORT_MS), &err))
 			return report_failure(stage, tally, "tidying up", "fails", err.text);
 	scoped(mem) char *now = matrix_tree(world);
 	const char *want =
@@ -186,6 +187,18 @@ static bool any_missing(struct fake_world *world)
 	return any;
 }
 
+/* Only the process that began a rebuild had the control plane's files. */
+static bool any_lacks_files(struct fake_world *world)
+{
+	for (size_t i = 0; world->rebuild && i < world->count; i++) {
+		scoped(mem) char *mark = mem_printf("%s" RUNS "/%s/" MARK_FILES_PUT,
+						    world->nodes[i].root, world->ctx.run);
+		if (!fake_exists(mark))
+			return true;
+	}
+	return false;
+}
+
 /* From a stop half-way, as another machine would: on to the end, or back. */
 static bool recover(struct stage *stage, struct tally *tally, struct recovery *way)
 {
@@ -216,6 +229,8 @@ static bool recover(struct stage *stage, struct tally *tally, struct recovery *w
 		world->ctx.snapshot_path = NULL;
 		__atomic_add_fetch(&tally->without, 1, __ATOMIC_SEQ_CST);
 	}
+	if (how == HOW_RESUME && any_lacks_files(world))
+		wanted = PLAY_UNDONE;
 	struct run_result result = matrix_run(world, &stage->book, how, way->kill, &way->watch);
 	if (way->kill)
 		return result.killed || report_failure(stage, tally, words[how],

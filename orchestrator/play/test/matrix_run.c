@@ -57,7 +57,7 @@ void matrix_context(struct fake_world *world, const struct playbook *book)
 {
 	struct play_ctx *ctx = &world->ctx;
 	bool drill = matrix_is_drill(book->name);
-	bool restore = drill || strcmp(book->name, "restore") == 0;
+	bool restore = drill || world->rebuild || strcmp(book->name, "restore") == 0;
 	const char *run = restore                               ? FAKE_RUN
 			  : strcmp(book->name, "rollback") == 0 ? ROLLBACK_RUN
 								: CLEAN_RUN;
@@ -84,6 +84,7 @@ void matrix_context(struct fake_world *world, const struct playbook *book)
 		ctx->snapshot_in_use = 10;
 		ctx->snapshot_alarms = world->alarm ? ETCD_ALARM_NOSPACE : 0;
 		ctx->drill = drill ? drill_of(book) : NULL;
+		ctx->rebuild = world->rebuild;
 	}
 	reset_play_nodes(world);
 }

@@ -1,0 +1,12 @@
+#!/bin/sh
+# drop_files RUN-FOLDER: undoes put_file.sh, the last one first.  A folder stays unless it is empty.
+set -e
+[ -e "$1/made" ] || exit 0
+tac "$1/made" | while read -r path; do
+	if [ -d "$path" ] && [ ! -L "$path" ]; then
+		rmdir --ignore-fail-on-non-empty "$path"
+	else
+		rm -f "$path"
+		[ ! -f "$1/replaced$path" ] || cp -aT "$1/replaced$path" "$path"
+	fi
+done

@@ -1,0 +1,33 @@
+#!/bin/sh
+# put_file RUN-FOLDER PATH KIND MODE OWNER: makes PATH a file with the standard input, a link to the
+# path in the standard input, or a folder.  First it notes in RUN-FOLDER/made what does not exist yet,
+# and copies what it replaces to RUN-FOLDER/replaced: drop_files.sh needs both.
+set -e
+run=$1 path=$2 kind=$3 mode=$4 owner=$5 new=${2%/*}/.${2##*/}.new
+make_folder() {
+	[ ! -d "${1:-/}" ] || return 0
+	make_folder "${1%/*}"
+	echo "$1" >>"$run/made"
+	mkdir -m 755 "$1"
+}
+make_folder "${path%/*}"
+if [ "$kind" = folder ]; then
+	[ -d "$path" ] || { make_folder "$path" && chown "$owner" "$path" && chmod "$mode" "$path"; }
+	exit
+fi
+[ "$kind" != link ] || [ -L "$path" ] || [ ! -d "$path" ] || rmdir "$path"
+if ! grep -qsxF -- "$path" "$run/made"; then
+	mkdir -p "$run/replaced${path%/*}"
+	[ ! -e "$path" ] || cp -aT "$path" "$run/replaced$path"
+	printf '%s\n' "$new" "$path" >>"$run/made"
+	sync -d "$run/made"
+fi
+rm -f "$new"
+if [ "$kind" = link ]; then
+	ln -s "$(cat)" "$new"
+else
+	(umask 077 && cat >"$new")
+	chown "$owner" "$new"
+	chmod "$mode" "$new"
+fi
+mv -T "$new" "$path"

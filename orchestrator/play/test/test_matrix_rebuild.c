@@ -1,0 +1,14 @@
+/*
+ * test_matrix_rebuild: the fault matrices of playbooks/rebuild.yaml.
+ */
+#include "base/test/check.h"
+#include "matrix.h"
+
+static void test_all(void)
+{
+	const struct matrix_strides strides = { .three = 100, .five = 100, .few = 7, .undo = 100 };
+
+	CHECK_INT(matrix_play_all("rebuild", &strides), 0);
+}
+
+TESTS(TEST(test_all))

@@ -1,0 +1,51 @@
+/*
+ * rebuild: what the verbs of playbooks/rebuild.yaml put on blank machines.  Only the process that
+ * begins the run has it.  Once put-files has ended, the machines hold all that another one needs.
+ */
+#pragma once
+
+#include "base/tree.h"
+#include "etcd/cluster.h"
+#include "node/node.h"
+#include "snapshot/tar.h"
+
+/* Below the run's folder.  The manifests of the control plane are in parked/. */
+#define REBUILD_KUBEADM "kubeadm.yaml" /* for kubeadm's --config */
+#define REBUILD_NOTES "rebuild.json"   /* see rebuild_notes_read() */
+#define REBUILD_PODS "pods"            /* the manifests of other static pods */
+
+#define MARK_FILES_PUT "files-put"
+#define MARK_SET_UP_BEGUN "set-up-begun"
+#define MARK_SET_UP "set-up"
+
+#define ADMIN_CONF "/etc/kubernetes/admin.conf"
+
+/* What one machine gets, and what it must have. */
+struct rebuild_node {
+	struct tree *run_files;  /* map: a path below the run's folder, and its text */
+	struct tar_entry *files; /* the old host's own, a folder before what is in it */
+	size_t file_count;
+	struct tree *images; /* list */
+	struct tree *needs;  /* list: paths that the pods need, and that are not among the files */
+	const char *certificates_dir;
+};
+
+struct play_rebuild {
+	struct rebuild_node nodes[CLUSTER_MEMBERS_MAX]; /* by node->index */
+	struct tree *old_ports; /* list of "ADDRESS/PORT", where nothing may answer any more */
+};
+
+/*
+ * Reads the node's REBUILD_NOTES into the arena:
+ *
+ *   replaces         {name, address} of the old control plane whose place it takes
+ *   old              a list of {name, address, now} of all; `now` is the new address
+ *   server           the URL by which workers must reach the API
+ *   serverMoved      true: they know another one
+ *   workers          the value of --workers; may be null
+ *   certificatesDir  kubeadm's
+ *
+ * NULL: as node_read; CONFIG, it is damaged.
+ */
+const struct tree *rebuild_notes_read(struct node *node, const char *run, struct arena *arena,
+				      uint64_t deadline, struct err *err);

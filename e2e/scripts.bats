@@ -6,6 +6,7 @@
 # save-thin-line.bats runs packed_grpc and file_through.
 # moment.bats runs copy_etcd, scratch_make and scratch_run.
 # etcd_units and unit_log need systemd: they are tested on the cluster.
+# rebuild.bats runs listeners, and rebuild-more.bats set_server.
 # shellcheck disable=SC2016 # for inner shells
 
 load lib/test
@@ -241,4 +242,48 @@ sleeper() {
 	put wal/1.wal newer
 	run -0 on_node wal_head wal
 	assert_output "$(printf %04096d 0)"
+}
+
+@test "put_file and drop_files leave the machine as it was, also when each runs twice" {
+	mkdir run machine machine/pki
+	put machine/flags own
+	for _ in 1 2; do
+		on_node put_file "$WORK/run" "$WORK/machine/flags" file 0640 0:7 <<<old
+		on_node put_file "$WORK/run" "$WORK/machine/ssl/etcd" folder 0700 0:0
+		on_node put_file "$WORK/run" "$WORK/machine/ssl/etcd/ca.key" file 0600 0:0 <<<key
+		on_node put_file "$WORK/run" "$WORK/machine/pki" link 0777 0:0 <<<"$WORK/machine/ssl"
+	done
+	assert_equal "$(cat machine/flags machine/pki/etcd/ca.key | xargs)" 'old key'
+	assert_equal "$(stat -c %a:%g machine/flags machine/ssl/etcd{,/ca.key} | xargs)" \
+		'640:7 700:0 600:0'
+	on_node drop_files "$WORK/run"
+	on_node drop_files "$WORK/run"
+	assert_equal "$(find machine -mindepth 1 -printf '%p %m ')$(<machine/flags)" \
+		'machine/flags 644 own'
+}
+
+@test "in_use finds a file or a process, but no empty folder" {
+	mkdir -p data/lost+found
+	put manifests/.kubelet-keep
+	stub pgrep 'exit 1'
+	run -0 on_node in_use data manifests missing
+	assert_output ''
+	put data/.before-1/member/db
+	run -0 on_node in_use data manifests missing
+	assert_output data/.before-1/member/db
+	stub pgrep 'exit 3'
+	run -2 on_node in_use
+}
+
+@test "missing_images pulls only what is missing, and names what cannot be pulled" {
+	stub crictl 'echo "$*" >>asked; [ "$2" = there ] || [ "$*" = "pull far" ]'
+	run -0 on_node missing_images there far nowhere
+	assert_output nowhere
+	assert_equal "$(grep pull asked | xargs)" 'pull far pull nowhere'
+}
+
+@test "kubeadm's error is shown, and not its warnings" {
+	stub kubeadm 'echo "W1226 odd"; echo "error: no key" >&2; echo "To see the stack"; exit 1'
+	run -1 on_node kubeadm init
+	assert_output 'error: no key'
 }

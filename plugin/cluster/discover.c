@@ -341,6 +341,20 @@ int discover(const struct discover_settings *settings, const struct recipe *inve
 	return 0;
 }
 
+int discover_blank(const struct discover_settings *settings, struct discovery *d, struct err *err)
+{
+	struct cluster where = { .count = 0 };
+
+	*d = (struct discovery){ .arena = arena_new(),
+				 .named_nodes = settings->nodes,
+				 .ssh = *settings->ssh };
+	if (discover_parse_nodes(settings->nodes, d->arena, &where, err))
+		return -1;
+	reset_nodes(d, &where);
+	memcpy(d->cluster.members, where.members, sizeof(where.members));
+	return 0;
+}
+
 void discovery_release(struct discovery *d)
 {
 	if (!d->arena)

@@ -126,6 +126,13 @@ int discover(const struct discover_settings *settings, const struct recipe *inve
 /* Fills only cluster.members, from the etcd pods in the Kubernetes API, without SSH. */
 int discover_api(const struct discover_settings *settings, struct discovery *out, struct err *err);
 
+/*
+ * For machines that have nothing to read yet: sets up the nodes of --nodes, and members with only a
+ * node and an address.  Logs in to none.  -1: USAGE.
+ */
+int discover_blank(const struct discover_settings *settings, struct discovery *out,
+		   struct err *err);
+
 void discovery_release(struct discovery *discovery);
 #define discovery_scoped discovery_release
 

@@ -144,8 +144,14 @@ static int read_unit(struct node *node, void *arg, struct err *err)
 		return err_set(err, ERR_REMOTE,
 			       MANIFESTS
 			       "/kube-apiserver.yaml does not exist, and it runs no etcd");
-	return err_set(err, ERR_REMOTE,
-		       MANIFESTS "/etcd.yaml does not exist, and no systemd unit runs its etcd");
+	err_set(err, ERR_REMOTE,
+		MANIFESTS "/etcd.yaml does not exist, and no systemd unit runs its etcd");
+	if (found->has_api || found->lacks_api)
+		return -1;
+	err_hint(err,
+		 "if it is a new machine, and all control planes are gone: kubectl etcd-backup "
+		 "help rebuild; if some are left, name only those");
+	return err_because(err, CAUSE_BLANK);
 }
 
 /* -1: more hosts failed than the caller allows.  Prints all errors but the last, which is *err. */

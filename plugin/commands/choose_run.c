@@ -17,7 +17,7 @@ bool run_has_ended(const struct earlier_run *run)
 bool run_keeps_data(const struct earlier_run *run)
 {
 	return run->record && run->committed && !run->record->drill_port &&
-	       strcmp(run->record->playbook, "clean") != 0;
+	       !text_among(run->record->playbook, " clean rebuild ");
 }
 
 static bool is_older(const struct earlier_run *run, uint64_t age_ms)

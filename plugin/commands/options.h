@@ -30,6 +30,7 @@ struct options {
 	struct save_settings save;
 	struct monitoring_settings monitoring;
 	struct plan_settings plan;
+	struct rebuild_settings rebuild;
 	struct run_settings run;
 	struct drill_settings drill;
 	struct browse_settings browse;

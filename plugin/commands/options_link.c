@@ -17,6 +17,8 @@ struct options *options_link(struct options *o)
 	o->plan.discover = &o->discover;
 	o->save.keys = o->plan.snapshot = &o->snapshot;
 	o->run.plan = o->drill.plan = &o->plan;
+	o->rebuild.plan = &o->plan;
+	o->run.rebuild = &o->rebuild;
 	o->browse.drill = &o->drill;
 
 	o->discover.timeout_ms = o->run.timeout_ms = o->drill.timeout_ms = o->timeout_ms;
@@ -37,6 +39,8 @@ struct options *options_link(struct options *o)
 	o->without.offered = options_takes(o, "without");
 	o->without.names_unstarted = text_same(o->command, "resume");
 	o->discover.warns_of_restore = text_same(o->command, "restore");
+	if (text_same(o->command, "rebuild")) /* blank machines have no log */
+		o->snapshot.discover = NULL;
 	o->plan.refuses_corrupt = options_takes(o, "force-corrupt");
 	o->snapshot.backups_only = text_same(o->command, "drill");
 	if (!options_takes(o, "port-base")) /* no etcd of ours will run on the nodes */

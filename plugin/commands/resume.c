@@ -4,6 +4,7 @@
 #include "play/journal.h"
 #include "plugin/commands/choose_run.h"
 #include "plugin/run/find_run.h"
+#include "verbs/rebuild/rebuild.h"
 #include "verbs/verb.h"
 
 #include <string.h>
@@ -73,7 +74,7 @@ static void show_what_is_lost(struct plan *plan, const struct discovery *discove
 	for (size_t i = 0; i < discovery->cluster.count; i++)
 		served_on |= earlier->states[i].phase < PHASE_ETCD_STOPPED;
 	if (!served_on || earlier->phase >= PHASE_SWAPPED || earlier->committed ||
-	    ctx->is_clean_up) {
+	    ctx->is_clean_up || plan_is_rebuild(plan)) {
 		print_notice("The run continues from there.");
 		for (size_t i = 0; !ctx->is_clean_up && i < discovery->cluster.count; i++)
 			if (discovery->found[i].answers && earlier->states[i].phase < PHASE_SWAPPED)
@@ -113,6 +114,9 @@ static int undo_run(const struct options *opts, struct plan *plan, struct discov
 	if (earlier->committed) {
 		err_set(err, ERR_UNSAFE, "run %s is past its point of no return: %s", earlier->run,
 			find_run_why_committed(discovery, earlier));
+		if (plan_is_rebuild(plan))
+			return err_hint(err, "finish it: kubectl etcd-backup resume %s",
+					earlier->run);
 		err_hint(err, "to go back to the old data: kubectl etcd-backup rollback %s",
 			 earlier->run);
 		return -1;
@@ -174,6 +178,60 @@ static int remove_leftovers(const struct options *opts, struct plan *plan,
 	return 0;
 }
 
+struct only_locks {
+	const struct play_ctx *ctx;
+	bool begun[FLEET_MAX]; /* the machine has the run's folder */
+};
+
+static int find_only_lock(struct node *node, void *arg, struct err *err)
+{
+	struct only_locks *found = arg;
+	const struct play_ctx *ctx = found->ctx;
+	bool begun, rebuilds, set_up;
+
+	if (run_state_marked(node, ctx, NULL, deadline_in(LOOK_MS), &begun, err) ||
+	    run_state_marked(node, ctx, REBUILD_PODS, deadline_in(LOOK_MS), &rebuilds, err) ||
+	    run_state_marked(node, ctx, MARK_SET_UP_BEGUN, deadline_in(LOOK_MS), &set_up, err))
+		return -1;
+	found->begun[node->index] = begun;
+	return begun && (!rebuilds || set_up) ? err_set(err, ERR_UNSAFE, "the run did more here")
+					      : 0;
+}
+
+static int make_blank(struct node *node, void *arg, struct err *err)
+{
+	return verb_drop_files(node, arg, deadline_in(LOOK_MS), err) ||
+			       verb_unlock_blank(node, arg, deadline_in(LOOK_MS), err)
+		       ? -1
+		       : 0;
+}
+
+/*
+ * A rebuild whose process died while it took its locks, or gave them back: some machines are blank, so
+ * there is no cluster to find.  For any other run, the error about them stands.
+ */
+static int unlock_beside_blank(const struct options *opts, const char *run, struct plan *plan,
+			       struct discovery *discovery, struct err *err)
+{
+	struct only_locks found = { .ctx = &plan->ctx };
+	struct err other = ERR_INIT;
+
+	memcpy(plan->ctx.run, run, strlen(run) + 1);
+	plan->ctx.nodes = plan->nodes;
+	plan->ctx.undoing = true;
+	if (journal_use(NULL, run) == JOURNAL_HELD ||
+	    fleet_run(discovery->fleet, find_only_lock, &found, NULL, &other) ||
+	    !memchr(found.begun, true, sizeof(found.begun)))
+		return -1;
+	*err = ERR_INIT;
+	print_notice("Run %s has not set up any machine.  This removes its locks.", run);
+	if (run_playbook_ask(&opts->run, discovery->cluster.name, err) ||
+	    fleet_run(discovery->fleet, make_blank, &plan->ctx, found.begun, err))
+		return -1;
+	print_notice("The machines are blank again: run rebuild once more.");
+	return 0;
+}
+
 static int resume_run(const struct options *opts, const char *run, struct err *err)
 {
 	scoped(discovery) struct discovery discovery = { .arena = NULL };
@@ -188,7 +246,9 @@ static int resume_run(const struct options *opts, const char *run, struct err *e
 	/* Find the run on the nodes, and plan it as it was begun. */
 	if (find_run(&opts->plan, run, &plan, &discovery, &earlier, err))
 		return earlier.leftovers ? remove_leftovers(opts, &plan, &discovery, &earlier, err)
-					 : -1;
+		       : err->cause == CAUSE_BLANK
+			       ? unlock_beside_blank(opts, run, &plan, &discovery, err)
+			       : -1;
 	if (find_run_next(&earlier) == NEXT_NOTHING && !opts->run.undo) {
 		find_run_show(&discovery, &earlier);
 		print_notice("This run has finished: nothing is left to do.");
@@ -205,7 +265,8 @@ static int resume_run(const struct options *opts, const char *run, struct err *e
 	if (find_snapshot(opts, &plan, discovery.fleet, &earlier, err)) {
 		const struct tree *moment =
 			earlier.has_journal ? tree_get(earlier.journal.header, "moment") : NULL;
-		if (!moment || err->code != ERR_UNSAFE || opts->arg_count > 1)
+		if (!moment || plan_is_rebuild(&plan) || err->code != ERR_UNSAFE ||
+		    opts->arg_count > 1)
 			return -1;
 		*err = ERR_INIT;
 		print_notice("The moment had not reached every node: the run is undone, and begun "
@@ -221,7 +282,9 @@ static int resume_run(const struct options *opts, const char *run, struct err *e
 		return -1;
 	const int status = run_playbook(&opts->run, &plan, &discovery, &book,
 					earlier.committed ? RUN_FINISH : RUN_RESUME, err);
-	const bool restored = !status && plan.ctx.snapshot_sha256 && !plan.ctx.quorum_lost;
+	/* a rebuild may be a rehearsal, which must not become the latest snapshot */
+	const bool restored = !status && plan.ctx.snapshot_sha256 && !plan.ctx.quorum_lost &&
+			      !plan_is_rebuild(&plan);
 	discovery_release(&discovery); /* Ctrl-C ends us again */
 	if (restored)
 		save_new_base(opts, &plan.snapshot);

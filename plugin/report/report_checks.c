@@ -50,6 +50,8 @@ static const struct step_check step_checks[] = {
 	  "etcd shows that both have acquired their leases again." },
 	{ "check-cluster", false, true, NULL, "The API accepts writes.",
 	  "A ConfigMap and a Pod went through admission, with dryRun=All." },
+	{ "adopt-node", false, true, NULL, "Every new control plane has its Node.",
+	  "Each kubelet has registered, and its Node has the label of a control plane." },
 	{ "swap-data-back", true, true, NULL, "The data from before the run is back in place.",
 	  "The renames were undone on every node that had reached this step." },
 	{ "start-etcd", true, true, NULL, "etcd is running as before.",
@@ -156,12 +158,14 @@ static void add_step_checks(struct arena *arena, struct tree *list, const struct
 			    bool undo)
 {
 	const struct play_ctx *ctx = r->ctx;
+	/* a rebuild builds and proves its members as a restore does */
+	const char *playbook = text_same(ctx->playbook, "rebuild") ? "restore" : ctx->playbook;
 	bool hash_refused = any_hash_refused(ctx);
 
 	for (size_t i = 0; i < sizeof(step_checks) / sizeof(step_checks[0]); i++) {
 		const struct step_check *c = &step_checks[i], *found = c;
 		if (c->undo != undo || (r->earlier && !c->repeated) ||
-		    (c->playbook && strcmp(c->playbook, ctx->playbook) != 0) ||
+		    (c->playbook && strcmp(c->playbook, playbook) != 0) ||
 		    !progress_ended_well(r->progress, c->step, undo) ||
 		    checked_nothing(ctx, c->step))
 			continue;

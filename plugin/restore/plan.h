@@ -51,12 +51,21 @@ void plan_release(struct plan *plan);
  */
 int plan_open(const struct plan_settings *settings, const char *name, struct plan *plan,
 	      struct err *err);
+/* The same for a caller that needs the keys again: they can be read only once. */
+int plan_open_with(const struct plan_settings *settings, const char *name,
+		   const struct snapshot_keys *keys, struct plan *plan, struct err *err);
 
 /*
  * For a restore, after plan_open: checks every page of the snapshot, and reads the hash that the
  * members must have, and the objects that may hurt afterwards.  -1: CORRUPT, FILE.
  */
 int plan_read_keys(struct plan *plan, struct err *err);
+
+/* Whether the run is a rebuild: its machines were blank, so there is no old data. */
+static inline bool plan_is_rebuild(const struct plan *plan)
+{
+	return text_same(plan->ctx.playbook, "rebuild");
+}
 
 /* The snapshot's recipe; NULL: there is none. */
 static inline const struct recipe *plan_recipe(const struct plan *plan)

@@ -16,9 +16,10 @@ int plan_check_recipe(const struct plan_settings *settings, const struct recipe 
 		"this snapshot is from another cluster: \"%s\", whose etcd CA is %.16s..., and "
 		"here it is %.16s...",
 		recipe->cluster.name, recipe->cluster.ca_fingerprint, now->ca_fingerprint);
-	return err_hint(err,
-			"check --context and --nodes; if the cluster really got a new CA, and you "
-			"know who has made this snapshot: --force-cluster");
+	return err_hint(
+		err, "check --context and --nodes.  If these machines replace lost ones, reset "
+		     "them and see: kubectl etcd-backup help rebuild.  If the cluster really got "
+		     "a new CA, and you know who has made this snapshot: --force-cluster");
 }
 
 /* Whether the snapshot has one of these nodes, or does not tell its own. */
@@ -59,6 +60,7 @@ int plan_check_objects(const struct plan_settings *settings, const struct side_e
 	else
 		err_set(err, ERR_UNSAFE, "this snapshot is from another cluster: its nodes are %s",
 			name_set_words(&snapshot->nodes, 5, arena));
-	return err_hint(err, "if this cluster was rebuilt, with new nodes or a new CA: "
-			     "--force-cluster");
+	return err_hint(
+		err, "if these machines replace lost ones, reset them and see: kubectl "
+		     "etcd-backup help rebuild.  If the old keys are lost, too: --force-cluster");
 }

@@ -213,7 +213,8 @@ bool plan_can_roll_back(const struct plan *plan)
 
 	for (size_t i = 0; i < here->count; i++)
 		voters[i] = plan->nodes[i].voters_before;
-	return !plan->left_out.count && cluster_has_all_voters(here, voters);
+	return !plan->left_out.count && !plan_is_rebuild(plan) &&
+	       cluster_has_all_voters(here, voters);
 }
 
 const char *plan_resume_command(const struct plan *plan)
@@ -243,6 +244,8 @@ const char *plan_next(const struct plan *plan, enum play_outcome outcome, bool c
 				    plan_restore_command(plan));
 	if (outcome != PLAY_DONE || plan->ctx.is_clean_up)
 		return NULL;
+	if (plan_is_rebuild(plan))
+		return "Save a new snapshot now: the saved files name the old machines.";
 	return arena_printf(plan->arena,
 			    "%s%sThe data from before is kept on every node.  %s%s%sTo remove it: "
 			    "kubectl etcd-backup clean %s",

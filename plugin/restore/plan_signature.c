@@ -40,7 +40,9 @@ int plan_signature_check(const struct plan_settings *settings, const struct plan
 		return err_hint(err,
 				"name another snapshot, and find out who can write to the store");
 	return err_hint(err,
-			"check --context and --nodes, or name another snapshot.  Whoever can write "
+			"check --context and --nodes, or name another snapshot.  If these machines "
+			"replace lost ones, reset them and see: kubectl etcd-backup help rebuild.  "
+			"Whoever can write "
 			"to the store can make such a one: use --force-cluster only if you know "
 			"that this CA was yours");
 }

@@ -88,7 +88,7 @@ static void add_row(struct preflight *p, struct preflight_row row)
 	p->count++;
 }
 
-static void add_cluster_check(struct preflight *p, const char *check, const struct err *err)
+void preflight_add(struct preflight *p, const char *check, const struct err *err)
 {
 	add_row(p, result_row(p, NULL, check, err));
 	note_first_failure(p, NULL, check, err);
@@ -176,7 +176,7 @@ static void check_signature(const struct plan_settings *settings, const struct p
 	if (!plan_signature_check(settings, plan, discovery, &err) && doubt)
 		skip_cluster_check(p, "signature", doubt);
 	else
-		add_cluster_check(p, "signature", &err);
+		preflight_add(p, "signature", &err);
 }
 
 /* Each member has a name and URLs of its own, and none is missing but for those of --without. */
@@ -205,7 +205,7 @@ static void check_members(const struct plan_settings *settings, struct plan *pla
 		skip_cluster_check(p, "members",
 				   "no member sent the member list, and there is no recipe");
 	else
-		add_cluster_check(p, "members", &err);
+		preflight_add(p, "members", &err);
 }
 
 /* Whether the snapshot is of this cluster: by its recipe, or else by its objects. */
@@ -223,7 +223,7 @@ static void check_origin(const struct plan_settings *settings, const struct plan
 		plan_check_objects(settings, &plan->after.carried, now,
 				   pki_fingerprints_cluster_ca(discovery),
 				   cluster_uid(discovery, false), &err);
-		add_cluster_check(p, "snapshot", &err);
+		preflight_add(p, "snapshot", &err);
 	} else if (!now->ca_fingerprint) {
 		skip_cluster_check(p, "snapshot", "the etcd CA of no node was read");
 	} else {
@@ -233,7 +233,7 @@ static void check_origin(const struct plan_settings *settings, const struct plan
 		if (!plan_check_recipe(settings, recipe, now, &err) && ca &&
 		    plan->after.carried.cluster_ca[0])
 			plan_check_objects(settings, &plan->after.carried, now, ca, NULL, &err);
-		add_cluster_check(p, "snapshot", &err);
+		preflight_add(p, "snapshot", &err);
 	}
 }
 
@@ -254,7 +254,7 @@ static void check_storage(const struct plan_settings *settings, struct discovery
 	}
 	if (!settings->etcd)
 		etcd_versions_check_storage(discovery, version, &err);
-	add_cluster_check(p, "storage", &err);
+	preflight_add(p, "storage", &err);
 }
 
 void preflight_found(const struct plan_settings *settings, struct plan *plan,
@@ -365,7 +365,7 @@ static void check_unlisted_members(const struct plan_settings *settings,
 		err_hint(&err, "leave its node out of --nodes; or, to make it a member again: "
 			       "--force-cluster");
 	}
-	add_cluster_check(p, "unlisted-members", &err);
+	preflight_add(p, "unlisted-members", &err);
 }
 
 int preflight_restore(const struct plan_settings *settings, struct plan *plan,
@@ -378,14 +378,14 @@ int preflight_restore(const struct plan_settings *settings, struct plan *plan,
 	if (settings->restart_kubelets) {
 		struct err kubelets = ERR_INIT;
 		restart_kubelets_check(settings->restart_kubelets, discovery, &kubelets);
-		add_cluster_check(out, "kubelets", &kubelets);
+		preflight_add(out, "kubelets", &kubelets);
 	}
 	if (settings->file && !all_nodes_were_read(discovery)) {
 		skip_cluster_check(out, "plan", "not every node was read");
 	} else if (settings->file) {
 		struct err differs = ERR_INIT;
 		plan_compare(plan, settings->file, &differs);
-		add_cluster_check(out, "plan", &differs);
+		preflight_add(out, "plan", &differs);
 	}
 	preflight_nodes(&plan->ctx, discovery, book, out);
 	return preflight_end(out, err);

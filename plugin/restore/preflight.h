@@ -51,6 +51,9 @@ void preflight_found(const struct plan_settings *settings, struct plan *plan,
 void preflight_nodes(struct play_ctx *ctx, struct discovery *discovery, const struct playbook *book,
 		     struct preflight *out);
 
+/* Adds the result of a check of the whole cluster; code NONE: it has passed. */
+void preflight_add(struct preflight *preflight, const char *check, const struct err *err);
+
 /* 0, or -1 with the first failure.  Prints the other failures to stderr, each with its hint. */
 int preflight_end(const struct preflight *preflight, struct err *err);
 

@@ -15,8 +15,8 @@ struct kubelet_list {
 	size_t count;
 };
 
-static int read_list(const char *named, struct arena *arena, struct kubelet_list *out,
-		     struct err *err)
+static int read_list(const char *flag, const char *named, struct arena *arena,
+		     struct kubelet_list *out, struct err *err)
 {
 	size_t room = 1;
 
@@ -26,8 +26,8 @@ static int read_list(const char *named, struct arena *arena, struct kubelet_list
 	for (const char *at = named; at && *at;) {
 		size_t len = strcspn(at, ","), equals = strcspn(at, "=,");
 		if (!equals || equals + 1 >= len)
-			return err_set(err, ERR_USAGE,
-				       "--restart-kubelets: \"%.60s\" is not NAME=ADDRESS", at);
+			return err_set(err, ERR_USAGE, "%s: \"%.60s\" is not NAME=ADDRESS", flag,
+				       at);
 		out->list[out->count++] = (struct kubelet){
 			.name = arena_strndup(arena, at, equals),
 			.address = arena_strndup(arena, at + equals + 1, len - equals - 1),
@@ -37,11 +37,12 @@ static int read_list(const char *named, struct arena *arena, struct kubelet_list
 	return 0;
 }
 
-static int check_kubelet_runs(struct node *node, struct err *err)
+static int check_kubelet_runs(struct node *node, void *arg, struct err *err)
 {
 	uint64_t deadline = deadline_in(LOGIN_MS);
 	int status;
 
+	(void)arg;
 	if (node_open(node, deadline, err) ||
 	    node_try(node, argv("systemctl", "is-active", "--quiet", "kubelet"), deadline, NULL,
 		     &status, err))
@@ -49,29 +50,30 @@ static int check_kubelet_runs(struct node *node, struct err *err)
 	return status ? err_set(err, ERR_UNSAFE, "no kubelet runs there") : 0;
 }
 
-static int restart_kubelet(struct node *node, struct err *err)
+static int restart_kubelet(struct node *node, void *arg, struct err *err)
 {
 	uint64_t deadline = deadline_in(RESTART_MS);
 
+	(void)arg;
 	if (node_open(node, deadline, err))
 		return -1;
 	return node_run(node, argv("systemctl", "restart", "kubelet"), deadline, NULL, err);
 }
 
 static int call_on_node(const struct kubelet *kubelet, const struct discovery *discovery,
-			int (*call)(struct node *node, struct err *err), struct err *err)
+			node_fn *call, void *arg, struct err *err)
 {
 	struct node node;
 
 	node_ssh_init(&node, kubelet->name, kubelet->address, &discovery->ssh);
 	node.cancel_fd = discovery->nodes[0].cancel_fd;
-	int failed = call(&node, err);
+	int failed = call(&node, arg, err);
 	node_ssh_release(&node);
 	return failed ? err_in(err, "%s", kubelet->name) : 0;
 }
 
 /* Code and hint are those of the first. */
-static void add_failure(struct err *err, const struct err *one)
+static void add_failure(const char *flag, struct err *err, const struct err *one)
 {
 	size_t len = strlen(err->text);
 
@@ -81,26 +83,33 @@ static void add_failure(struct err *err, const struct err *one)
 		snprintf(err->text + len, sizeof(err->text) - len, "; %.300s", one->text);
 	if (!err->hint[0])
 		err_hint(err,
-			 "nothing was changed; leave it out of --restart-kubelets, and restart "
-			 "it by hand at the end");
+			 "nothing was changed; leave it out of %s, and restart "
+			 "it by hand at the end",
+			 flag);
 }
 
-int restart_kubelets_check(const char *named, const struct discovery *discovery, struct err *err)
+int kubelets_call(const char *flag, const char *named, const struct discovery *discovery,
+		  node_fn *call, void *arg, struct err *err)
 {
 	struct kubelet_list kubelets;
 
-	if (read_list(named, discovery->arena, &kubelets, err))
+	if (read_list(flag, named, discovery->arena, &kubelets, err))
 		return -1;
 	for (size_t i = 0; i < kubelets.count && err->code != ERR_CANCELLED; i++) {
 		struct err one = ERR_INIT;
-		if (!call_on_node(&kubelets.list[i], discovery, check_kubelet_runs, &one))
+		if (!call_on_node(&kubelets.list[i], discovery, call, arg, &one))
 			continue;
 		if (one.code == ERR_CANCELLED)
 			*err = one;
 		else
-			add_failure(err, &one);
+			add_failure(flag, err, &one);
 	}
 	return err->code ? -1 : 0;
+}
+
+int restart_kubelets_check(const char *named, const struct discovery *discovery, struct err *err)
+{
+	return kubelets_call("--restart-kubelets", named, discovery, check_kubelet_runs, NULL, err);
 }
 
 int restart_kubelets(const char *named, const struct discovery *discovery, struct name_set *done,
@@ -108,12 +117,12 @@ int restart_kubelets(const char *named, const struct discovery *discovery, struc
 {
 	struct kubelet_list kubelets;
 
-	if (read_list(named, discovery->arena, &kubelets, err))
+	if (read_list("--restart-kubelets", named, discovery->arena, &kubelets, err))
 		return -1;
 	for (size_t i = 0; i < kubelets.count; i++) {
 		const char *name = kubelets.list[i].name;
 		struct err one = ERR_INIT;
-		if (call_on_node(&kubelets.list[i], discovery, restart_kubelet, &one))
+		if (call_on_node(&kubelets.list[i], discovery, restart_kubelet, NULL, &one))
 			print_warning("cannot restart kubelet on %s", one.text);
 		else
 			name_set_add(done, discovery->arena, name, strlen(name));

@@ -97,7 +97,8 @@ static uint64_t new_cluster_id(const struct earlier_run *earlier)
 	for (size_t i = 0; i < CLUSTER_MEMBERS_MAX; i++)
 		if (earlier->restored_cluster[i])
 			return earlier->restored_cluster[i];
-	if (!record || strcmp(record->playbook, "restore") != 0 || !record->initial_cluster ||
+	if (!record || !text_among(record->playbook, " restore rebuild ") ||
+	    !record->initial_cluster ||
 	    cluster_read_initial(record->initial_cluster, arena, &made, &ignored))
 		return 0;
 	return cluster_id(&made, record->token);

@@ -69,7 +69,9 @@ static void print_figures(const struct play_ctx *ctx, uint64_t ended)
 	const size_t count = ctx->cluster->count;
 	const char *more = count == 1 ? "" : "s";
 	struct api_down down = progress_api_down(ctx);
-	const char *done = strcmp(ctx->playbook, "rollback") == 0 ? "rolled back" : "restored";
+	const char *done = strcmp(ctx->playbook, "rollback") == 0  ? "rolled back"
+			   : strcmp(ctx->playbook, "rebuild") == 0 ? "rebuilt"
+								   : "restored";
 
 	if (play_trouble(ctx))
 		print_line("%s %zu member%s, but the cluster needs attention", done, count, more);
@@ -128,6 +130,10 @@ static void say_done(const struct plan *plan, bool can_roll_back)
 {
 	if (plan->ctx.is_clean_up || plan->ctx.quorum_lost)
 		return;
+	if (plan_is_rebuild(plan)) {
+		print_notice("%s", plan_next(plan, PLAY_DONE, false));
+		return;
+	}
 	print_notice("The data that this %s replaced is in %s/.before-%s.", plan->ctx.playbook,
 		     plan->ctx.cluster->members[0].data_dir, plan->ctx.run);
 	if (can_roll_back)
@@ -192,6 +198,8 @@ static void say_outcome(enum play_outcome outcome, bool committed, bool can_roll
 	case PLAY_UNDONE:
 		if (play_trouble(&plan->ctx))
 			print_notice("All changes were undone, but the cluster is NOT as it was.");
+		else if (plan_is_rebuild(plan))
+			print_notice("All changes were undone: the machines are blank again.");
 		else
 			print_notice("All changes were undone: %s as it was.",
 				     plan->ctx.quorum_lost ? "each remaining node is"
@@ -338,6 +346,8 @@ static void conclude_run(const struct run_settings *settings, struct plan *plan,
 
 	if (outcome == PLAY_DONE)
 		print_result(settings->print, &plan->ctx, report);
+	if (outcome == PLAY_DONE && plan_is_rebuild(plan))
+		rebuild_end(settings->rebuild, plan, discovery);
 	if (outcome == PLAY_DONE && !plan->ctx.is_clean_up && !plan->ctx.quorum_lost)
 		after_restore_end(settings->plan, plan, discovery);
 	bool can_roll_back = !plan->ctx.is_clean_up && plan_can_roll_back(plan);

@@ -5,10 +5,12 @@
 #pragma once
 
 #include "play/play.h"
+#include "plugin/rebuild/rebuild.h"
 #include "plugin/restore/plan.h"
 
 struct run_settings {
 	const struct plan_settings *plan;
+	const struct rebuild_settings *rebuild;
 	const struct print_settings *print;
 	const char *title;   /* for messages: "restore" */
 	const char *report;  /* a file; NULL: none */

@@ -1,0 +1,78 @@
+# More rebuilds on machines of kind/blank; rebuild.bats has the first.
+# bats file_tags=long
+
+load lib/test
+load lib/kind
+load lib/blank
+
+export KIND_CLUSTER=rebuild
+
+setup() {
+	export KUBECONFIG=$WORK/kubeconfig
+	kind/blank --down
+	defer kind/blank --down
+}
+
+node_is_ready() { [[ $(k get node "$1" --no-headers) = *' Ready '* ]]; }
+renewed_since() {
+	[[ $(k -n kube-node-lease get lease "$1" -o 'jsonpath={.spec.renewTime}') > $2 ]]
+}
+
+@test "three onto three, of which one keeps its name; killed half-way, and resumed" {
+	blank_up rb-1=api.test rb-2 rb-3
+	kubeadm_init rb-1 api.test:6443
+	kubeadm_join_control_plane rb-2 rb-1
+	kubeadm_join_control_plane rb-3 rb-1
+	for node in rb-1 rb-2 rb-3; do k label node $node "was=$node"; done
+	put_secret kept 'at rest'
+	plugin keygen "$WORK/key" >"$WORK/key.pub"
+	mkdir "$WORK/store"
+	plugin save --to "$WORK/store" --recipients-file "$WORK/key.pub" --nodes "$NODES"
+	lose rb-1 rb-2 rb-3
+	blank_up rb-a=api.test rb-b rb-1
+
+	background "$WORK/log" "$PLUGIN" rebuild latest --from "$WORK/store" --identity "$WORK/key" \
+		--nodes "$NODES" --yes
+	wait_for 300 "start-etcd" grep -q ' start-etcd$' "$WORK/log" || fail "$(<"$WORK/log")"
+	end_process "$PID"
+	XDG_STATE_HOME=$WORK/elsewhere KUBECONFIG=/nowhere run -0 plugin resume --nodes "$NODES" --yes
+
+	use_server "$(address_of rb-b)"
+	wait_for 60 "members that agree" members_agree
+	assert_equal "$(k get secret kept -o 'jsonpath={.data.v}' | base64 -d)" 'at rest'
+	run -0 k get nodes -o 'jsonpath={range .items[*]}{.metadata.name}={.metadata.labels.was} {end}'
+	assert_output 'rb-1=rb-1 rb-a=rb-2 rb-b=rb-3 '
+	assert_equal "$(on_all 'grep -e --initial-cluster= /etc/kubernetes/manifests/etcd.yaml' |
+		sort -u | wc -l)" 1
+	assert_equal "$(leftovers)" ''
+	run -0 plugin status --nodes "$NODES"
+}
+
+@test "without an endpoint, from etcdctl's snapshot and a copy of /etc/kubernetes" {
+	blank_up rb-old rb-worker
+	worker=${NODES#*,}
+	kubeadm_init rb-old
+	kubeadm_join rb-worker rb-old
+	etcdctl_on rb-old snapshot save /root/snapshot.db
+	docker cp rb-old:/root/snapshot.db "$WORK/"
+	mkdir "$WORK/root"
+	on rb-old 'tar -c -C / etc/kubernetes etc/secrets' | tar -x -C "$WORK/root"
+	lose rb-old
+	blank_up rb-new rb-later
+	new=${NODES%,*}
+
+	run -1 plugin rebuild "$WORK/snapshot.db" --nodes "$new" --yes
+	assert_output --regexp " --pki "
+	run -0 plugin rebuild "$WORK/snapshot.db" --pki "$WORK/root" --nodes "$new" --yes \
+		--workers "$worker"
+
+	use_server "${new#*=}"
+	wait_for 120 "the worker" renewed_since rb-worker "$(date -u +%FT%T)"
+	run -0 k -n kube-system get configmap kube-proxy -o yaml
+	assert_output --partial "server: https://${new#*=}:6443"
+	kubeadm_join rb-later rb-new
+	wait_for 120 "the new worker" node_is_ready rb-later
+	wait_for 120 "the control plane" node_is_ready rb-new
+	run -0 on rb-new 'kubeadm upgrade plan "$(kubeadm version -o short)" \
+		--ignore-preflight-errors CreateJob,CoreDNSUnsupportedPlugins,CoreDNSMigration'
+}

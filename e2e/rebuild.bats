@@ -1,0 +1,121 @@
+# The only control plane of a cluster with a worker is lost, and rebuilt under another name and
+# address.  The cluster is made here, on machines of kind/blank.  setup_file plays the night in its
+# order, and keeps what each attempt has printed.
+
+load lib/test
+load lib/kind
+load lib/blank
+load lib/page
+
+PAGE=docs/disaster.md
+export KIND_CLUSTER=rebuild
+
+# attempt NAME COMMAND...: keeps its output and status; result NAME STATUS gets them back.
+attempt() {
+	local status=0
+	"${@:2}" >"$SHARED/$1" 2>&1 || status=$?
+	echo $status >"$SHARED/$1.status"
+}
+result() {
+	run cat "$SHARED/$1"
+	assert_equal "$(<"$SHARED/$1.status")" "$2"
+}
+
+rebuild() { plugin rebuild latest --from "$STORE" --nodes "$NODES" --yes "$@"; }
+containers() { on rb-worker 'ps -o pid=,lstart= -C pause,kube-proxy'; }
+has_pods() { [[ $(k get pods -l app="$1" --no-headers | grep -c Running) = 3 ]]; }
+
+make_cluster() {
+	blank_up rb-old=api.test rb-worker rb-spare
+	kubeadm_init rb-old api.test:6443
+	kubeadm_join rb-worker rb-old
+	k label node rb-old rack=seven
+	k taint node rb-old dedicated=storage:PreferNoSchedule
+	put_secret kept 'at rest'
+	k create deployment shop --image "$PAUSE_IMAGE" --replicas 3
+	wait_for 180 "the worker's pods" has_pods shop
+	k create token default >"$SHARED/token"
+	# by hand: kubeadm-config does not know it
+	on rb-old 'sed -i "/^    - kube-scheduler/a\    - --v=1" /etc/kubernetes/manifests/kube-sch*'
+	plugin keygen "$ETCD_BACKUP_IDENTITY" >"$SHARED/key.pub"
+	mkdir "$STORE"
+	plugin save --to "$STORE" --recipients-file "$SHARED/key.pub" --nodes "${NODES%%,*}"
+	containers >"$SHARED/containers"
+}
+
+setup_file() {
+	export KUBECONFIG=$SHARED/kubeconfig STORE=$SHARED/store ETCD_BACKUP_IDENTITY=$SHARED/key.txt
+	kind/blank --down
+	defer kind/blank --down
+	make_cluster
+	attempt in-use rebuild --nodes "rb-worker=$(address_of rb-worker)"
+	attempt alive rebuild --nodes "rb-spare=$(address_of rb-spare)"
+	lose rb-old rb-spare
+	blank_up rb-new=api.test
+	attempt restore plugin restore latest --from "$STORE" --nodes "$NODES" --yes
+	files_of rb-new >"$SHARED/blank"
+	attempt undone rebuild --etcdutl /bin/false
+	files_of rb-new >"$SHARED/blank-again"
+	attempt rebuilt play 'All control planes are gone' 1 \
+		"s/--nodes .*/--nodes $NODES --yes --report report.json --admin-kubeconfig admin.conf/"
+	use_server "${NODES#*=}"
+}
+
+@test "a machine that has a cluster is refused" {
+	result in-use 1
+	assert_output --regexp 'rb-worker: .*not blank'
+}
+
+@test "an old control plane that still answers is found from here, and from the machine" {
+	result alive 1
+	assert_output --regexp 'still answers, at https://'
+	assert_output --regexp 'rb-spare: .*still answers'
+}
+
+@test "restore on a blank machine points to rebuild" {
+	result restore 1
+	assert_line --regexp '^hint: .*help rebuild'
+}
+
+@test "undone, the machine is blank again" {
+	result undone 4
+	assert_output --partial reset-node
+	diff "$SHARED/blank" "$SHARED/blank-again"
+}
+
+@test "the old kubeconfig and token work, and an encrypted Secret is read" {
+	result rebuilt 0
+	assert_equal "$(k get secret kept -o 'jsonpath={.data.v}' | base64 -d)" 'at rest'
+	run -0 etcdctl_on rb-new get /registry/secrets/default/kept
+	assert_output --partial k8s:enc:aescbc
+	KUBECONFIG=/dev/null run -0 k auth whoami --server "https://${NODES#*=}:6443" \
+		--insecure-skip-tls-verify --token "$(<"$SHARED/token")"
+	assert_output --partial system:serviceaccount:default:default
+}
+
+@test "the worker comes back untouched, and its containers were never restarted" {
+	k create deployment new --image "$PAUSE_IMAGE" --replicas 3
+	wait_for 180 "new pods on the worker" has_pods new
+	assert_equal "$(containers | grep -Fxf "$SHARED/containers")" "$(<"$SHARED/containers")"
+	assert_equal "$(wc -l <"$SHARED/containers")" 8 # four pods, each with a sandbox
+}
+
+@test "the old Node is gone, and the new one has its labels and taints" {
+	run -0 k get nodes -o json
+	assert_json '[.items[].metadata.name] == ["rb-new", "rb-worker"]'
+	assert_json '.items[0].metadata.labels | .rack == "seven" and
+		."kubernetes.io/hostname" == "rb-new" and has("node-role.kubernetes.io/control-plane")'
+	assert_json '[.items[0].spec.taints[].key] |
+		contains(["dedicated", "node-role.kubernetes.io/control-plane"])'
+}
+
+@test "a flag that was added by hand survives, and kubelet renews its certificate" {
+	on rb-new 'pgrep -f "^kube-scheduler.* --v=1"'
+	on rb-new 'grep -q kubelet-client-current /etc/kubernetes/kubelet.conf'
+}
+
+@test "the report and the administrator's kubeconfig are written" {
+	assert_json '.outcome == "done" and any(.proved[]; .step == "wait-etcd")' "$SHARED/report.json"
+	assert_equal "$(stat -c %a "$SHARED/admin.conf")" 600
+	k --kubeconfig "$SHARED/admin.conf" --server "https://${NODES#*=}:6443" get nodes
+}

@@ -1,0 +1,81 @@
+/*
+ * rebuild: the plan of a rebuild: which blank machine takes the place of which old control plane, and
+ * the files that it gets.  Nothing here changes a machine, but for the workers in rebuild_end().
+ */
+#pragma once
+
+#include "plugin/restore/preflight.h"
+#include "plugin/snapshot/pki_archive.h"
+#include "verbs/rebuild/rebuild.h"
+
+struct rebuild_settings {
+	const struct plan_settings *plan;
+	const char *pki;              /* a copy of /etc/kubernetes; NULL: the snapshot's archive */
+	const char *workers;          /* "NAME=ADDRESS,..."; NULL: none */
+	const char *admin_kubeconfig; /* a file to create; NULL: none */
+};
+
+/* A control plane that is gone. */
+struct old_host {
+	const char *name, *address;
+	const char *now; /* the address that replaces its own */
+};
+
+struct rebuild {
+	struct arena *arena; /* of all texts here; it is wiped */
+	struct pki_archive archive;
+	/* set by rebuild_open */
+	const char *kubeadm_config; /* YAML of the ClusterConfiguration */
+	const char *kubelet_config; /* YAML, from the snapshot; NULL: it has none */
+	const char *old_server;     /* the URL by which workers know the API */
+	struct old_host old[CLUSTER_MEMBERS_MAX];
+	size_t old_count;
+	/* set by rebuild_make_nodes */
+	const struct old_host *replaces[CLUSTER_MEMBERS_MAX]; /* by node */
+	const char *server;                                   /* old_server at its new address */
+	struct play_rebuild play;
+	/* set by rebuild_plan */
+	bool ca_checked; /* the kubeconfig has the CA */
+};
+
+void rebuild_release(struct rebuild *rebuild); /* a zeroed struct is allowed */
+#define rebuild_scoped rebuild_release
+
+/*
+ * Begins the plan with that snapshot, as plan_open and plan_read_keys, and opens the control plane's
+ * files.  Asks no node.  -1: as those and pki_archive_open; UNSAFE, its etcd was external.
+ */
+int rebuild_open(const struct rebuild_settings *settings, const char *name, struct plan *plan,
+		 struct rebuild *out, struct err *err);
+
+/*
+ * Gives each of the cluster's members, which have a node and an address, an old host to replace.
+ * Then makes its files, and reads the member and apis[i] from them.  -1: USAGE (a name or address
+ * will not do), CONFIG (the old manifests cannot be understood).
+ */
+int rebuild_make_nodes(struct rebuild *rebuild, const char *workers, struct cluster *cluster,
+		       struct apiserver apis[], struct err *err);
+
+/*
+ * Completes the plan's context for the machines of --nodes, and makes the checks that need none of
+ * them; what fails there is noted in *checks.  -1: no plan could be made.
+ */
+int rebuild_plan(const struct rebuild_settings *settings, struct rebuild *rebuild,
+		 struct plan *plan, struct discovery *discovery, struct preflight *checks,
+		 struct err *err);
+
+/* Adds the checks that ask somebody: the kubeconfig's server, the workers, and every machine. */
+void rebuild_check(const struct rebuild_settings *settings, struct rebuild *rebuild,
+		   struct plan *plan, struct discovery *discovery, const struct playbook *book,
+		   struct preflight *checks);
+
+/* Prints the plan to stderr.  asked: rebuild_check has logged in to the machines. */
+void rebuild_show(const struct rebuild *rebuild, const struct plan *plan,
+		  struct discovery *discovery, bool asked, bool wide);
+
+/*
+ * After a rebuild that has succeeded, whoever began it: mends the workers or says how, and writes the
+ * kubeconfig.  What fails here is a warning, with the way by hand.
+ */
+void rebuild_end(const struct rebuild_settings *settings, const struct plan *plan,
+		 struct discovery *discovery);

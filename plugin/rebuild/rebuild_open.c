@@ -1,0 +1,147 @@
+/* rebuild_open: what is left of the cluster: its snapshot and its control plane's files. */
+#include "plugin/rebuild/rebuild.h"
+
+#include "base/yaml.h"
+#include "snapshot/age/age_keyfile.h"
+
+#include <string.h>
+
+#define CLUSTER_INFO_KEY "/configmaps/kube-public/cluster-info"
+
+void rebuild_release(struct rebuild *rebuild)
+{
+	pki_archive_release(&rebuild->archive);
+	arena_wipe(rebuild->arena);
+	rebuild->arena = NULL;
+}
+
+/* The text of one entry of a ConfigMap; NULL: there is none, or it is encrypted. */
+static const char *read_config(const struct etcd_db *db, struct arena *arena, const char *below,
+			       const char *entry)
+{
+	scoped(buf) struct buf text = BUF_INIT(KUBE_STORED_MAX);
+	const char *key = arena_printf(arena, "%s%s", db->prefix, below);
+	struct err ignored = ERR_INIT;
+	struct bolt_slice value;
+	struct etcd_kv kv;
+
+	return etcd_keys_find(db->keys, (struct bolt_slice){ (const uint8_t *)key, strlen(key) },
+			      &kv) &&
+			       etcd_kv_value(&kv, &value) &&
+			       !kube_object_config(value.data, value.len, entry, &text, &ignored)
+		       ? arena_strdup(arena, buf_str(&text))
+		       : NULL;
+}
+
+static const struct tree *parse_or_null(struct arena *arena, const char *text)
+{
+	struct err ignored = ERR_INIT;
+
+	return text ? yaml_parse(arena, text, strlen(text), KUBE_STORED_MAX, &ignored) : NULL;
+}
+
+static void add_old_host(struct rebuild *r, const char *name, const char *peer_url)
+{
+	scoped(mem) char *address = url_host(peer_url);
+
+	if (*name && *address && !text_is_loopback(address) && r->old_count < CLUSTER_MEMBERS_MAX)
+		r->old[r->old_count++] =
+			(struct old_host){ .name = arena_strdup(r->arena, name),
+					   .address = arena_strdup(r->arena, address) };
+}
+
+/* kubeadm gives a member the name of its Node.  The database may have members that etcd has not. */
+static void find_old_hosts(struct rebuild *r, const struct recipe *recipe,
+			   const struct etcd_members *stored)
+{
+	const struct member *own = &r->archive.hosts[r->archive.with_keys].member;
+
+	for (size_t i = 0; recipe && i < recipe->cluster.count; i++)
+		add_old_host(r, recipe->cluster.members[i].name,
+			     recipe->cluster.members[i].peer_url);
+	for (size_t i = 0; !recipe && i < stored->count; i++)
+		add_old_host(r, stored->list[i].name, stored->list[i].peer_urls);
+	if (!r->old_count)
+		add_old_host(r, own->name, own->peer_url);
+}
+
+/* cluster-info has the URL that workers have joined by. */
+static const char *find_old_server(const struct rebuild *r, const char *cluster_info)
+{
+	const struct apiserver *api = &r->archive.hosts[r->archive.with_keys].api;
+	const struct tree *list = tree_get(parse_or_null(r->arena, cluster_info), "clusters");
+	const char *server =
+		tree_text(tree_at(list ? list->first : NULL, "cluster", "server", NULL));
+	const char *endpoint =
+		tree_string(parse_or_null(r->arena, r->kubeadm_config), "controlPlaneEndpoint");
+	const char *address = r->old[0].address;
+
+	if (server)
+		return server;
+	if (!endpoint || !*endpoint)
+		endpoint = arena_printf(r->arena, strchr(address, ':') ? "[%s]" : "%s", address);
+	server = arena_printf(r->arena, "https://%s", endpoint);
+	return url_port(server) ? server : arena_printf(r->arena, "%s:%u", server, api->port);
+}
+
+static int read_cluster(struct rebuild *r, const struct plan *plan, struct err *err)
+{
+	scoped(bolt_map) struct bolt_map map = { 0 };
+	scoped(etcd_db) struct etcd_db db = { 0 };
+	struct etcd_db_facts facts;
+
+	if (bolt_map_open(plan->snapshot.file.fd, plan->snapshot.file.db_size, &map, err) ||
+	    etcd_db_read(&map, &db, &facts, err) || etcd_db_keys_at(&db, db.revision, err))
+		return err_in(err, "%s", plan->snapshot.shown);
+	r->kubelet_config = read_config(&db, r->arena, KUBELET_CONFIG_KEY, "kubelet");
+	r->kubeadm_config = read_config(&db, r->arena, KUBEADM_CONFIG_KEY, "ClusterConfiguration");
+	if (!r->kubeadm_config)
+		r->kubeadm_config = r->archive.kubeadm_config;
+	if (!tree_string(parse_or_null(r->arena, r->kubeadm_config), "apiVersion")) {
+		err_set(err, ERR_CONFIG, "%s has no ConfigMap kubeadm-config that can be read",
+			plan->snapshot.shown);
+		return err_hint(err,
+				"rebuild needs a cluster that kubeadm has made; see \"By hand\" "
+				"in docs/rebuild.md");
+	}
+	find_old_hosts(r, plan_recipe(plan), &facts.members);
+	if (!r->old_count)
+		return err_set(err, ERR_CONFIG, "%s names no member", plan->snapshot.shown);
+	r->old_server =
+		find_old_server(r, read_config(&db, r->arena, CLUSTER_INFO_KEY, "kubeconfig"));
+	/* it becomes a part of commands, which people paste */
+	if (strncmp(r->old_server, "https://", 8) == 0 &&
+	    !r->old_server[strspn(r->old_server, "abcdefghijklmnopqrstuvwxyz0123456789.-:/[]"
+						 "ABCDEFGHIJKLMNOPQRSTUVWXYZ")])
+		return 0;
+	return err_set(err, ERR_CONFIG, "the API's URL is not valid: %.200s", r->old_server);
+}
+
+static int refuse_external(struct err *err)
+{
+	err_set(err, ERR_UNSAFE,
+		"this cluster's etcd was external, and rebuild makes only stacked ones");
+	return err_hint(err, "install etcd on its hosts as it was, restore there, and only then "
+			     "start the API servers: see \"By hand\" in docs/rebuild.md");
+}
+
+int rebuild_open(const struct rebuild_settings *settings, const char *name, struct plan *plan,
+		 struct rebuild *out, struct err *err)
+{
+	scoped(age_identities) struct age_identities identities = { 0 };
+	scoped(buf) struct buf passphrase = BUF_SECRET(AGE_PASSPHRASE_MAX);
+	const struct snapshot_keys keys = { &identities, &passphrase };
+
+	out->arena = arena_new();
+	if (snapshot_keys_read(settings->plan->snapshot, &identities, &passphrase, err) ||
+	    plan_open_with(settings->plan, name, &keys, plan, err) || plan_read_keys(plan, err))
+		return -1;
+	if (plan_recipe(plan) && cluster_is_external(&plan_recipe(plan)->cluster))
+		return refuse_external(err);
+	if (pki_archive_open(settings->plan->snapshot, &plan->snapshot, &keys, settings->pki,
+			     &out->archive, err))
+		return -1;
+	if (!out->archive.hosts[out->archive.with_keys].has_etcd)
+		return refuse_external(err);
+	return read_cluster(out, plan, err);
+}

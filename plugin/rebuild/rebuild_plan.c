@@ -1,0 +1,273 @@
+/* rebuild_plan: completes the plan, checks it, and shows it. */
+#include "plugin/rebuild/rebuild.h"
+
+#include "kube/kube_api.h"
+#include "plugin/cluster/discover_parts.h"
+#include "plugin/cluster/etcd_versions.h"
+#include "plugin/restore/plan_signature.h"
+#include "plugin/restore/restart_kubelets.h"
+#include "plugin/snapshot/moment.h"
+
+#include <string.h>
+
+enum { ASK_MS = 2000, LOGIN_MS = 15 * 1000, PEM_MAX = 256 * 1024 };
+
+/* The user's kubeconfig; NULL: there is none.  One that a flag names must be there. */
+static int open_kubeconfig(const struct kube_settings *settings, struct kube **out, struct err *err)
+{
+	struct err none = ERR_INIT;
+	const bool named = (settings->kubeconfig || settings->context) &&
+			   !text_same(settings->kubeconfig, "/dev/null");
+
+	*out = kube_new(settings, named ? err : &none);
+	return *out || !named ? 0 : -1;
+}
+
+/*
+ * No node is left to vouch for anything, so trust begins at the kubeconfig: it has the CA, the files
+ * have that CA's key, and their etcd CA has signed the recipe.
+ */
+static int check_ca(struct rebuild *r, const struct kube *kube, struct err *err)
+{
+	char wanted[FINGERPRINTS_SIZE];
+
+	if (!kube ||
+	    certificate_fingerprints(buf_str(&kube->config.ca), kube->config.ca.len, wanted))
+		return 0;
+	r->ca_checked = certificate_fingerprints_share(wanted, r->archive.cluster_ca);
+	if (r->ca_checked)
+		return 0;
+	err_set(err, ERR_UNSAFE,
+		"%s is not of the kubeconfig's cluster \"%s\": its CA is %.16s..., but the "
+		"kubeconfig has %.16s...",
+		r->archive.shown, kube->config.cluster, r->archive.cluster_ca, wanted);
+	return err_hint(err,
+			"check --context and --from.  If no kubeconfig of that cluster is left: "
+			"--kubeconfig /dev/null");
+}
+
+static int check_same_cluster(const struct plan_settings *settings, const struct rebuild *r,
+			      const struct plan *plan, struct err *err)
+{
+	const char *stored = plan->after.carried.cluster_ca;
+
+	if (!*stored || settings->force_cluster ||
+	    certificate_fingerprints_share(stored, r->archive.cluster_ca))
+		return 0;
+	err_set(err, ERR_UNSAFE,
+		"%s is of another cluster than the snapshot: its CA is %.16s..., but the snapshot "
+		"has %.16s...",
+		r->archive.shown, r->archive.cluster_ca, stored);
+	return err_hint(err, "if the cluster got a new CA, and cluster-info still had the old one: "
+			     "--force-cluster");
+}
+
+/* A machine that has taken an old address shows by its own checks that nothing runs there. */
+static struct tree *find_old_ports(const struct rebuild *r, const struct discovery *d)
+{
+	const unsigned ports[] = { d->found[0].api.port, url_port(d->cluster.members[0].peer_url) };
+	struct tree *list = tree_list(r->arena);
+
+	for (const struct old_host *old = r->old; old < r->old + r->old_count; old++) {
+		bool taken = false;
+		for (size_t i = 0; i < d->cluster.count; i++)
+			taken |= text_same(old->address, d->nodes[i].address);
+		for (size_t i = 0; i < 2 && !taken; i++)
+			tree_add(list,
+				 tree_new_string(r->arena, arena_printf(r->arena, "%s/%u",
+									old->address, ports[i])));
+	}
+	return list;
+}
+
+/* The discovery gets what the machines will have, so that the rest goes as in a restore. */
+static int plan_machines(const struct rebuild_settings *settings, struct rebuild *r,
+			 struct plan *plan, struct discovery *d, struct err *err)
+{
+	struct apiserver apis[CLUSTER_MEMBERS_MAX];
+
+	if (rebuild_make_nodes(r, settings->workers, &d->cluster, apis, err))
+		return -1;
+	d->cluster.kubernetes_version =
+		apis[0].version ? apis[0].version : plan->after.hazards.kubeadm_version;
+	if (*d->cluster.kubernetes_version != 'v')
+		return err_set(err, ERR_CONFIG, "the version of Kubernetes is not known");
+	if (r->archive.etcd_ca)
+		d->cluster.ca_fingerprint = arena_printf(d->arena, "%.64s", r->archive.etcd_ca);
+	plan_name_run(&plan->ctx);
+	plan_use_snapshot(settings->plan, plan,
+			  d);            /* no node has an API server yet: none is asked */
+	plan->ctx.endpoint_ready = NULL; /* check-endpoint asks from a node */
+	for (size_t i = 0; i < d->cluster.count; i++)
+		d->found[i] = (struct found_node){ .has_api = true,
+						   .api = apis[i],
+						   .ca_bundle = r->archive.etcd_ca };
+	r->play.old_ports =
+		settings->plan->without->assume_down ? tree_list(r->arena) : find_old_ports(r, d);
+	plan->ctx.rebuild = &r->play;
+	return plan_members(plan, d, err);
+}
+
+int rebuild_plan(const struct rebuild_settings *settings, struct rebuild *r, struct plan *plan,
+		 struct discovery *d, struct preflight *checks, struct err *err)
+{
+	const struct recipe *recipe = plan_recipe(plan);
+	struct err ca = ERR_INIT, same = ERR_INIT, signature = ERR_INIT, storage = ERR_INIT;
+	scoped(kube) struct kube *kube = NULL;
+
+	if (open_kubeconfig(settings->plan->discover->kube, &kube, err) ||
+	    discover_blank(settings->plan->discover, d, err) ||
+	    plan_machines(settings, r, plan, d, err))
+		return -1;
+	*checks = (struct preflight){ .arena = plan->arena };
+	if (check_ca(r, kube, &ca) || r->ca_checked)
+		preflight_add(checks, "ca", &ca);
+	plan->target.name = d->cluster.name = r->ca_checked
+						      ? arena_strdup(d->arena, kube->config.cluster)
+					      : recipe ? recipe->cluster.name
+						       : "kubernetes";
+	check_same_cluster(settings->plan, r, plan, &same);
+	preflight_add(checks, "snapshot", &same);
+	if (plan_signature_check(settings->plan, plan, d, &signature) ||
+	    !plan_signature_doubt(plan, d))
+		preflight_add(checks, "signature", &signature);
+	etcd_versions_check_storage(d, plan->snapshot.file.facts.storage_version, &storage);
+	preflight_add(checks, "storage", &storage);
+	discover_compare_count(d);
+	return 0;
+}
+
+/* Whatever answers there has a certificate of this cluster's CA. */
+static int check_api_is_gone(const struct kube_settings *settings, struct err *err)
+{
+	scoped(http_answer) struct http_answer answer = { 0 };
+	struct err silent = ERR_INIT;
+	scoped(kube) struct kube *kube = kube_new(settings, &silent);
+
+	if (!kube || kube_do(kube, "/livez", NULL, deadline_in(ASK_MS), &answer, &silent))
+		return 0;
+	err_set(err, ERR_UNSAFE, "an old control plane still answers, at %s", kube->config.server);
+	return err_hint(err,
+			"while one is left, do not rebuild: kubectl etcd-backup help disaster");
+}
+
+static int check_worker(struct node *node, void *arg, struct err *err)
+{
+	const struct rebuild *r = arg;
+	const uint64_t deadline = deadline_in(LOGIN_MS);
+	scoped(buf) struct buf pem = BUF_INIT(PEM_MAX);
+	char found[FINGERPRINTS_SIZE];
+
+	if (node_open(node, deadline, err) ||
+	    node_read(node, "/etc/kubernetes/pki/ca.crt", deadline, &pem, err))
+		return -1;
+	if (!certificate_fingerprints(buf_str(&pem), pem.len, found) &&
+	    certificate_fingerprints_share(found, r->archive.cluster_ca))
+		return 0;
+	return err_set(err, ERR_UNSAFE, "it belongs to another cluster: its CA differs");
+}
+
+void rebuild_check(const struct rebuild_settings *settings, struct rebuild *r, struct plan *plan,
+		   struct discovery *d, const struct playbook *book, struct preflight *checks)
+{
+	struct err api = ERR_INIT, workers = ERR_INIT;
+
+	if (r->ca_checked) {
+		check_api_is_gone(settings->plan->discover->kube, &api);
+		preflight_add(checks, "old-api", &api);
+	}
+	if (settings->workers) {
+		kubelets_call("--workers", settings->workers, d, check_worker, r, &workers);
+		preflight_add(checks, "workers", &workers);
+	}
+	preflight_nodes(&plan->ctx, d, book, checks);
+}
+
+/* What a name stands for on the first machine, as words for the plan. */
+static const char *where_it_points(struct discovery *d, const char *host)
+{
+	scoped(buf) struct buf found = BUF_INIT(PEM_MAX);
+	struct err ignored = ERR_INIT;
+
+	if (node_run(&d->nodes[0], argv("getent", "ahosts", "--", host), deadline_in(LOGIN_MS),
+		     &found, &ignored))
+		return "now it has no address";
+	const char *address =
+		arena_strndup(d->arena, buf_str(&found), strcspn(buf_str(&found), " "));
+	for (size_t i = 0; i < d->cluster.count; i++)
+		if (text_same(address, d->nodes[i].address))
+			return NULL;
+	return arena_printf(d->arena, "now it is %s, which is right only for a load balancer",
+			    address);
+}
+
+static void show_server(const struct rebuild *r, struct discovery *d, bool asked)
+{
+	scoped(mem) char *host = url_host(r->server);
+	const char *all = NULL, *now = "";
+
+	if (!text_same(r->server, r->old_server)) {
+		print_plan_line("endpoint",
+				"moves from %s to %s: kube-proxy restarts, and each worker's "
+				"kubelet.conf must follow (--workers)",
+				r->old_server, r->server);
+		return;
+	}
+	for (size_t i = 0; i < d->cluster.count; i++)
+		all = arena_join_list(d->arena, all, ", ", d->nodes[i].address);
+	if (asked)
+		now = where_it_points(d, host);
+	if (!now)
+		print_plan_line("endpoint", "%s points to the new machines already", r->server);
+	else
+		print_plan_line(
+			"endpoint",
+			"%s must lead to %s%s%s.  See to it first: the pods of workers that "
+			"do not report are evicted after five minutes",
+			r->server, all, *now ? "; " : "", now);
+}
+
+void rebuild_show(const struct rebuild *r, const struct plan *plan, struct discovery *d, bool asked,
+		  bool wide)
+{
+	const struct recipe *recipe = plan_recipe(plan);
+	const char *doubt = plan_signature_doubt(plan, d), *gone = NULL;
+	char when[21] = "an unknown time", size[16];
+
+	if (recipe)
+		time_text(recipe->taken_at, when);
+	print_notice(
+		"This rebuilds cluster \"%s\" (Kubernetes %s) on %zu blank machine%s, from the "
+		"snapshot of %s.",
+		d->cluster.name, d->cluster.kubernetes_version, d->cluster.count,
+		d->cluster.count == 1 ? "" : "s", when);
+	size_text(plan->snapshot.file.db_size, size);
+	print_plan_line("snapshot", "revision %llu, %s; everything written since is lost",
+			(unsigned long long)plan->ctx.snapshot_revision, size);
+	if (plan->snapshot.moment)
+		moment_show(plan->snapshot.moment);
+	if (recipe && recipe->degraded)
+		print_plan_line("WARNING", "it was taken with --allow-degraded: %s",
+				recipe->degraded);
+	print_plan_line("keys", "%s", r->archive.shown);
+	print_plan_line("CA", "%.64s: %s", r->archive.cluster_ca,
+			r->ca_checked
+				? "that of the kubeconfig"
+				: "NOBODY has checked it, for there is no kubeconfig with a CA");
+	if (doubt)
+		print_plan_line("origin", "NOT proved: %s", doubt);
+	for (size_t i = 0; i < d->cluster.count; i++)
+		print_plan_line(i ? "" : "machines", "%s=%s, like %s=%s", d->nodes[i].name,
+				d->nodes[i].address, r->replaces[i]->name, r->replaces[i]->address);
+	for (size_t i = 0; i < r->old_count; i++)
+		if (!cluster_by_node(&d->cluster, r->old[i].name))
+			gone = arena_join_list(d->arena, gone, ", ", r->old[i].name);
+	if (gone)
+		print_plan_line("old Nodes", "are deleted, and pass on their labels and taints: %s",
+				gone);
+	show_server(r, d, asked);
+	for (const struct tree *at = r->play.nodes[0].images->first; wide && at; at = at->next)
+		print_plan_line("image", "%s", at->text);
+	after_restore_show(plan, d, wide);
+	print_plan_line("on failure", "if etcd does not start, every machine is made blank again");
+}

@@ -16,7 +16,7 @@
 #   make recording docs/restore.svg: a restore on that cluster, as a terminal shows it
 #   make packages `make release`, plus Debian packages, the krew manifest and a container image
 #   make image    a container image of the program, as an OCI archive in build/; IMAGE=name:tag
-#   make drill    SNAPSHOT=...: that snapshot restored into a kind cluster made from its recipe
+#   make drill    SNAPSHOT=...: that snapshot's cluster rebuilt on blank kind nodes
 #   make bench    time restore against commit BASE and a manual restore; measure save's time and peak memory
 
 SHELL   := /bin/bash
@@ -335,6 +335,7 @@ bench: deps all
 	e2e/bench/thin-line $(BUILD)/kubectl-etcd_backup $(BASE)
 	e2e/bench/run $(BUILD)/kubectl-etcd_backup
 	e2e/bench/members $(BUILD)/kubectl-etcd_backup
+	e2e/bench/rebuild $(BUILD)/kubectl-etcd_backup
 	e2e/bench/save $(BUILD)/kubectl-etcd_backup $(ETCD) $(RELEASED)
 	e2e/bench/memory $(BUILD)/kubectl-etcd_backup $(ETCD)
 	e2e/bench/archive $(BUILD)/kubectl-etcd_backup

@@ -87,5 +87,6 @@ lose() { docker rm -fv "$@" >/dev/null; }
 # files_of NODE: what a rebuild that is undone must leave as it was.
 files_of() {
 	on "$1" 'find /etc /var/lib/{etcd,kubelet} ! -type d -exec cksum {} + 2>/dev/null | sort
-		ls -d /etc/secrets /var/lib/etcd 2>/dev/null; ps -o comm= -C kubelet,etcd,etcdctl,pause; true'
+		ls -d /etc/secrets /var/lib/etcd 2>/dev/null
+		ps -o comm= -C kubelet,etcd,etcdctl,pause; true'
 }

@@ -91,14 +91,14 @@ E
 	done
 }
 
-# ways open|closed: so it is for every node and every pod; and there were nodes and pods that
-# tried, and somebody to connect to
+# ways open|closed node|pod: so it is for every node and every pod; and one of that kind has
+# tried, and there was somebody to connect to
 ways() {
 	local seen
 	outside_answers || { echo "the listener on this machine does not answer" >&2; return 1; }
 	seen=$(ways_out) || return 1
 	echo "$seen" >&2
-	awk -v want="$1" '{ tried[$2] = 1 }
+	awk -v want="$1" -v kind="$2" '{ tried[$2] = 1 }
 		{ if (($4 == "nothing" ? "closed" : "open") != want) other = 1 }
-		END { exit other || !tried["node"] || !tried["pod"] }' <<<"$seen"
+		END { exit other || !tried[kind] }' <<<"$seen"
 }

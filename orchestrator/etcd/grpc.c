@@ -47,7 +47,7 @@ static ssize_t use_frames(struct grpc_frames *frames, const unsigned char *data,
 		size_t size = frame_len(data + at);
 		if (data[at] > (frames->gunzip ? 1 : 0))
 			return err_set(err, ERR_ETCD, "etcd sent an unexpected compressed message");
-		if (size > GRPC_MESSAGE_MAX)
+		if (size > frames->max)
 			return err_set(err, ERR_ETCD,
 				       "etcd sent a message that is too long (%zu bytes)", size);
 		if (len - at - HEAD < size)
@@ -64,7 +64,8 @@ int grpc_frames_add(struct grpc_frames *frames, const void *data, size_t len, st
 {
 	ssize_t used;
 
-	frames->partial.max = GRPC_MESSAGE_MAX + HEAD + 1024 * 1024;
+	frames->max = frames->max ? frames->max : GRPC_MESSAGE_MAX;
+	frames->partial.max = frames->max + HEAD + 1024 * 1024;
 	if (!frames->partial.len) { /* saves a copy of most bytes */
 		used = use_frames(frames, data, len, err);
 		if (used < 0)
@@ -171,8 +172,9 @@ int grpc_do(struct etcd_client *client, const struct grpc_call *call, struct err
 {
 	const char *headers[5] = { "content-type: application/grpc", "te: trailers" };
 	size_t count = 2;
-	scoped(buf) struct buf body = BUF_INIT(64 * 1024);
+	scoped(buf) struct buf body = BUF_SECRET(HEAD + call->message->len);
 	struct grpc_frames frames = { .gunzip = call->gunzip,
+				      .max = call->max,
 				      .on_message = call->on_message,
 				      .arg = call->arg };
 	size_t len = call->message->len;
@@ -228,6 +230,7 @@ int grpc_unary(struct etcd_client *client, const char *method, const struct buf 
 				 .message = message,
 				 .has_leader = has_leader,
 				 .deadline = deadline,
+				 .max = answer->max > GRPC_MESSAGE_MAX ? answer->max : 0,
 				 .on_message = keep_message,
 				 .arg = &unary };
 

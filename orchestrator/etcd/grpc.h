@@ -30,6 +30,7 @@ int etcd_client_do(struct etcd_client *client, const char *path, struct http_req
 struct grpc_frames {
 	struct buf partial; /* a frame that is still incomplete */
 	unpack_fn *gunzip;  /* for compressed messages; NULL: they are refused */
+	size_t max;         /* bytes of a message; 0: GRPC_MESSAGE_MAX */
 	int (*on_message)(void *arg, const void *data, size_t len, struct err *err);
 	void *arg;
 };
@@ -45,6 +46,7 @@ struct grpc_call {
 	bool has_leader; /* "hasleader: true": a member without a leader refuses the call */
 	uint64_t deadline, stall_ms;
 	unpack_fn *gunzip; /* ask etcd for gzip, and unpack it with this; NULL: do not */
+	size_t max;        /* as in struct grpc_frames */
 	/* for each message of the answer */
 	int (*on_message)(void *arg, const void *data, size_t len, struct err *err);
 	void *arg;

@@ -4,6 +4,7 @@
  * the chunks.
  */
 #include "etcd/etcd_alarm.h"
+#include "etcd/etcd_records.h"
 #include "etcd/etcd_snapshot.h"
 #include "etcd/grpc.h"
 #include "etcd/proto.h"
@@ -47,6 +48,8 @@ static void check_terminated(const char *text, size_t size)
 /* Texts must end inside their fields, and lists must not overflow. */
 static void decode_answers(const uint8_t *data, size_t len)
 {
+	scoped(arena) struct arena *arena = arena_new();
+	struct etcd_record record;
 	struct etcd_alarm_list alarms;
 	struct etcd_members members;
 	struct etcd_status status;
@@ -68,6 +71,8 @@ static void decode_answers(const uint8_t *data, size_t len)
 	if (!etcd_alarm_decode(data, len, &alarms, &err) && alarms.count > ETCD_ALARMS_MAX)
 		abort();
 	etcd_hash_decode(data, len, &hash, &err);
+	if (etcd_record_decode(arena, data, len, true, &record) && record.value[record.len])
+		abort();
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)

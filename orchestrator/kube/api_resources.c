@@ -1,5 +1,8 @@
 #include "kube/api_resources.h"
 
+#include "base/base64.h"
+#include "base/digest.h"
+
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -52,6 +55,7 @@ static int read_version(struct kube *client, struct arena *arena, const char *gr
 			.singular = tree_string(at, "singularName"),
 			.kind = tree_string(at, "kind"),
 			.short_names = tree_get(at, "shortNames"),
+			.storage_hash = tree_string(at, "storageVersionHash"),
 			.namespaced = tree_is_true(at, "namespaced"),
 		};
 	}
@@ -169,6 +173,19 @@ const struct api_resource *api_resources_find(const struct api_resources *resour
 			return one;
 	}
 	return NULL;
+}
+
+/* k8s.io/apiserver, pkg/endpoints/discovery/storageversionhash.go */
+bool api_resource_is_stored_as(const struct api_resource *resource, const char *api_version)
+{
+	scoped(mem) char *type = mem_printf("%s%s/%s", strchr(api_version, '/') ? "" : "/",
+					    api_version, resource->kind ? resource->kind : "");
+	scoped(buf) struct buf text = BUF_INIT(64);
+	uint8_t hash[SHA256_SIZE];
+
+	digest_sha256(type, strlen(type), hash);
+	base64_encode(hash, 8, true, &text);
+	return text_same(resource->storage_hash, buf_str(&text));
 }
 
 char *api_resources_path(const struct api_resource *resource, const char *space, const char *name)

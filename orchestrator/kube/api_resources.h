@@ -14,6 +14,7 @@ struct api_resource {
 	const char *path;               /* "/api/v1/pods", "/apis/example.com/v1/widgets" */
 	const char *singular, *kind;    /* "pod", "Pod"; NULL: not given */
 	const struct tree *short_names; /* a list: "po" */
+	const char *storage_hash;       /* see api_resource_is_stored_as(); NULL: not given */
 	bool namespaced;
 };
 
@@ -49,6 +50,12 @@ const struct api_resource *api_resources_find(const struct api_resources *resour
  * itself.
  */
 bool api_resources_may_have(const struct api_resources *resources, const char *name);
+
+/*
+ * Whether the API server writes the resource to etcd in that version ("apps/v1", "v1").  That may be
+ * one that it does not serve: CustomResourceDefinitions are stored as v1beta1.
+ */
+bool api_resource_is_stored_as(const struct api_resource *resource, const char *api_version);
 
 /*
  * The path of one object; `space` is ignored if the resource has no namespaces.  The caller

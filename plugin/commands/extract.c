@@ -5,8 +5,10 @@
 #include "kube/api_resources.h"
 #include "plugin/browse/browse.h"
 #include "plugin/commands/options.h"
+#include "plugin/snapshot/search_snapshots.h"
 #include "verbs/drill/drill.h"
 
+#include <stdio.h>
 #include <string.h>
 
 enum { REQUESTS_MS = 60 * 1000, WORD_MAX = 256 };
@@ -14,7 +16,9 @@ enum { REQUESTS_MS = 60 * 1000, WORD_MAX = 256 };
 struct object_argument {
 	const char *prefix; /* of the snapshot's keys */
 	char resource[WORD_MAX], name[WORD_MAX];
-	const char *space; /* its namespace */
+	const char *space;  /* its namespace */
+	const char *plural; /* of its resource; NULL: not known yet */
+	char found_in[WORD_MAX], found_resource[OBJECT_RESOURCE_TEXT];
 };
 
 static int parse_arguments(const struct options *opts, struct object_argument *out, struct err *err)
@@ -34,44 +38,67 @@ static int parse_arguments(const struct options *opts, struct object_argument *o
 	return 0;
 }
 
-static int hint_other_snapshot(struct err *err)
-{
-	return err_hint(err, "check the namespace (-n), or try an older snapshot: `list` shows "
-			     "their names and times");
-}
-
 static int key_matches(void *arg, const struct etcd_kv *kv, struct err *err)
 {
-	const struct object_argument *wanted = arg;
+	struct object_argument *wanted = arg;
+	struct object_name name;
 
 	(void)err;
-	return extract_may_be(wanted->prefix, kv->key, wanted->space, wanted->name);
+	if (!extract_may_be(wanted->prefix, kv->key, wanted->space, wanted->name))
+		return 0;
+	object_name_of(wanted->prefix, kv->key, &name);
+	object_resource_text(&name, wanted->found_resource);
+	return !wanted->plural || bolt_is(name.resource, wanted->plural);
+}
+
+static int has_object(void *arg, const struct snapshot *snapshot, struct etcd_db *db,
+		      struct err *err)
+{
+	struct object_argument *wanted = arg;
+
+	wanted->prefix = db->prefix;
+	snprintf(wanted->found_in, sizeof(wanted->found_in), "%s", snapshot->name);
+	return etcd_keys_each(db->keys, key_matches, wanted, err);
+}
+
+static int hint_other_snapshot(const struct browse *browse, struct object_argument *wanted,
+			       struct err *err)
+{
+	const struct options *opts = browse->arg;
+	const struct snapshot *own = &browse->plan->snapshot;
+	struct snapshot_search search = { .like = &own->recipe,
+					  .skip = opts->snapshot.at ? NULL : own->name,
+					  .look = has_object,
+					  .arg = wanted };
+	struct err ignored = ERR_INIT;
+
+	if (opts->store.from && own->has_recipe &&
+	    search_snapshots(&opts->snapshot, &search, &ignored) > 0)
+		return err_hint(err, "the snapshot %s still has %s/%s", wanted->found_in,
+				wanted->found_resource, wanted->name);
+	return err_hint(err, "check the namespace (-n), or try an older snapshot: `list` shows "
+			     "their names and times");
 }
 
 /* Fails early for a missing object: starting the API server takes a minute. */
 static int check_object_exists(struct browse *browse, struct err *err)
 {
 	const struct snapshot *snapshot = &browse->plan->snapshot;
-	scoped(bolt_map) struct bolt_map map = { 0 };
-	scoped(etcd_db) struct etcd_db db = { 0 };
-	struct etcd_db_facts facts;
-	struct object_argument wanted;
+	struct object_argument wanted = { .plural = NULL };
+	const struct snapshot_search search = { .look = has_object, .arg = &wanted };
 
-	if (parse_arguments(browse->arg, &wanted, err) ||
-	    bolt_map_hold(snapshot->file.fd, snapshot->file.db_size, &map, err) ||
-	    etcd_db_read(&map, &db, &facts, err))
+	if (parse_arguments(browse->arg, &wanted, err))
 		return -1;
-	wanted.prefix = db.prefix;
-	int found = etcd_keys_each(db.keys, key_matches, &wanted, err);
+	int found = search_one_snapshot(snapshot, &search, err);
 	if (found)
 		return found < 0 ? -1 : 0;
 	err_set(err, ERR_KUBE, "%s has no %s \"%s\" in namespace %s", snapshot->shown,
 		wanted.resource, wanted.name, wanted.space);
-	return hint_other_snapshot(err);
+	return hint_other_snapshot(browse, &wanted, err);
 }
 
 /* NULL: KUBE: no such resource, or no such object; or the error of the connection. */
-static struct tree *fetch_object(struct kube *client, const struct object_argument *wanted,
+static struct tree *fetch_object(struct kube *client, struct object_argument *wanted,
 				 struct arena *arena, uint64_t deadline, struct err *err)
 {
 	struct api_resources resources;
@@ -88,8 +115,7 @@ static struct tree *fetch_object(struct kube *client, const struct object_argume
 	}
 	scoped(mem) char *path = api_resources_path(resource, wanted->space, wanted->name);
 	const struct tree *object = kube_get(client, arena, path, deadline, err);
-	if (!object && err->cause == CAUSE_MISSING)
-		hint_other_snapshot(err);
+	wanted->plural = resource->name;
 	if (object && object->kind != TREE_MAP) {
 		err_set(err, ERR_KUBE, "%s: the answer is not an object", path);
 		return NULL;
@@ -102,7 +128,7 @@ static int print_object(struct browse *browse, struct err *err)
 	const struct options *opts = browse->arg;
 	struct arena *arena = arena_new();
 	uint64_t deadline = deadline_sooner(browse->deadline, REQUESTS_MS);
-	struct object_argument wanted;
+	struct object_argument wanted = { .plural = NULL };
 	scoped(kube) struct kube *client =
 		drill_api_client(browse_node(browse), &browse->plan->ctx, deadline, err);
 	enum output output = opts->print.output == OUTPUT_JSON ? OUTPUT_JSON : OUTPUT_YAML;
@@ -112,6 +138,8 @@ static int print_object(struct browse *browse, struct err *err)
 
 	if (object)
 		extract_strip(object);
+	else if (wanted.plural && err->cause == CAUSE_MISSING)
+		hint_other_snapshot(browse, &wanted, err);
 	int failed = object ? print_tree(object, output, err) : -1;
 	arena_wipe(arena);
 	return failed;

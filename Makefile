@@ -336,6 +336,7 @@ bench: deps all
 	e2e/bench/run $(BUILD)/kubectl-etcd_backup
 	e2e/bench/members $(BUILD)/kubectl-etcd_backup
 	e2e/bench/rebuild $(BUILD)/kubectl-etcd_backup
+	e2e/bench/undelete $(BUILD)/kubectl-etcd_backup
 	e2e/bench/save $(BUILD)/kubectl-etcd_backup $(ETCD) $(RELEASED)
 	e2e/bench/memory $(BUILD)/kubectl-etcd_backup $(ETCD)
 	e2e/bench/archive $(BUILD)/kubectl-etcd_backup

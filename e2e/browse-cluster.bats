@@ -7,16 +7,13 @@ load lib/page
 load lib/secrets
 
 PAGE=docs/browse.md
-SHOP=configmaps,secrets,serviceaccounts,rolebindings,persistentvolumeclaims,services,deployments
 
 setup_file() {
 	need_cluster
 	plant_secret
-	k delete namespace/shop crd/widgets.example.com --ignore-not-found
-	defer delete namespace/shop crd/widgets.example.com
+	k delete namespace/shop --ignore-not-found
+	defer delete namespace/shop
 	put "$(<e2e/data/shop.yaml)"
-	wait_for 60 "the controllers" k -n shop get serviceaccount/default configmap/kube-root-ca.crt
-	k -n shop rollout status deployment/web
 	on_nodes save "$SHARED/prod.db"
 	live_state >"$SHARED/live"
 }
@@ -28,8 +25,7 @@ teardown() { run_deferred && assert_no_trace; }
 objects() {
 	k get "$@" -o json | jq -S '(.items // [.])[] | del(.status,
 		.metadata["uid", "resourceVersion", "generation", "creationTimestamp"],
-		.metadata.annotations["kubectl.kubernetes.io/last-applied-configuration"],
-		(.spec | select(.clusterIP != "None") | .clusterIP, .clusterIPs)) |
+		.metadata.annotations["kubectl.kubernetes.io/last-applied-configuration"]) |
 		.metadata.annotations //= {}'
 }
 
@@ -47,36 +43,9 @@ put_shop_after_failure() { [[ -n ${BATS_TEST_COMPLETED:-} ]] || put "$(<e2e/data
 	remember -n shop configmap/settings
 	k -n shop delete configmap/settings
 	# kubectl diff ends with 1 when it finds a difference
-	run -0 play 'One object comes back' 1 '/kubectl diff/s/$/ || [ $? = 1 ]/'
+	run -0 play 'One object as YAML' 1 '/kubectl diff/s/$/ || [ $? = 1 ]/'
 	assert_line --regexp '^\+ +currency: EUR'
 	refute_output --regexp 'managedFields|resourceVersion'
-	assert_back
-}
-
-# bats test_tags=long
-@test "one object comes back by browse and jq" {
-	remember -n shop configmap/settings
-	k -n shop delete configmap/settings
-	run -0 play 'One object comes back' 2
-	assert_back
-}
-
-@test "a namespace comes back" {
-	remember -n shop $SHOP
-	timeout 120 "$KUBECTL" delete namespace shop
-	run -0 play 'A namespace' 1
-	assert [ ! -e "$WORK/past.yaml" ]
-	run -1 play 'A namespace' 2
-	assert_line --regexp '^\+ +currency: EUR'
-	run -0 play 'A namespace' 3
-	wait_for 30 "the same objects" assert_back
-}
-
-# bats test_tags=long
-@test "a custom resource definition comes back with its objects" {
-	remember widgets.example.com -A
-	k delete crd/widgets.example.com
-	run -0 play 'A custom resource definition with its objects' 1
 	assert_back
 }
 

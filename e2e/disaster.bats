@@ -28,8 +28,8 @@ setup() {
 
 @test "something was deleted: it comes back" {
 	k delete configmap settings
-	run -0 play 'The API works, but something was deleted' 1 's/-n shop/-n default/'
-	assert_equal "$(configmap settings)" saved
+	run -0 play 'The API works, but something was deleted' 1 '/shop/s/$/ --yes/; s,namespace/shop,cm/settings,'
+	assert_equal "$(configmap settings)" later
 }
 
 has_begun_anew() { on_nodes discover | grep ' leader '; }

@@ -109,6 +109,7 @@ static void put(struct wal_applier *a, const struct wal_write *write)
 		attach(a, key, write->lease);
 	tell(a, (struct wal_change){ .effect = created ? WAL_CREATED : WAL_CHANGED,
 				     .key = write->key,
+				     .written = key->is[MOD],
 				     .before = before,
 				     .after = key->marks });
 	key->is[MOD] = a->revision;
@@ -118,7 +119,10 @@ static void put(struct wal_applier *a, const struct wal_write *write)
 
 static void delete_key(struct wal_applier *a, struct key *key, struct bolt_slice name)
 {
-	tell(a, (struct wal_change){ .effect = WAL_DELETED, .key = name, .before = key->marks });
+	tell(a, (struct wal_change){ .effect = WAL_DELETED,
+				     .key = name,
+				     .written = key->is[MOD],
+				     .before = key->marks });
 	attach(a, key, 0);
 	*key = (struct key){ .compared = key->compared };
 }

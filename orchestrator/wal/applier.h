@@ -20,8 +20,9 @@ enum wal_effect {
 struct wal_change {
 	enum wal_effect effect;
 	struct bolt_slice key;
-	uint64_t revision;                 /* 0: not known */
-	bool estimated;                    /* the applier has no base */
+	uint64_t revision; /* 0: not known */
+	uint64_t written;  /* revision of the key's change before this one; 0: not known */
+	bool estimated;    /* the applier has no base */
 	struct object_marks before, after; /* all 0 where there is no object, or it is not known */
 };
 

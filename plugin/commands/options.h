@@ -12,9 +12,9 @@
 #include "plugin/store/prune.h"
 
 struct options {
-	const char *program; /* "kubectl etcd-backup" or the plain name */
-	const char *command; /* "save"; NULL: none */
-	const char *args[4]; /* after the command */
+	const char *program;         /* "kubectl etcd-backup" or the plain name */
+	const char *command;         /* "save"; NULL: none */
+	const char *args[TEXTS_MAX]; /* after the command */
 	size_t arg_count;
 	const struct flag *incomplete; /* the last word is this flag, and its value is missing */
 	char *const *program_args; /* browse: the program after --, and its arguments; NULL: none */
@@ -53,6 +53,7 @@ struct options {
 	unsigned largest;                      /* inspect */
 	bool install, uninstall;               /* completion */
 	const char *namespace_;                /* extract, schedule */
+	struct texts exclude;                  /* undelete */
 
 	struct {
 		const char *since, *until, *snapshot;

@@ -225,6 +225,8 @@ static void begin_deletion(struct changes *c, const struct wal_change *change,
 	if (shown || !cause) {
 		line = line_new(c, change, WAL_DELETED, name, time_ms);
 		line->with = cause;
+		line->written = change->estimated ? 0 : change->written;
+		line->owned = marks.owner;
 		line->unfinished = goes_on;
 	}
 	if (shown)

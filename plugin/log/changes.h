@@ -17,6 +17,8 @@ struct change {
 	const char *resource, *namespace_, *name;
 	/* Of a deletion: */
 	uint64_t dependents;       /* objects that went with it */
+	uint64_t written;          /* revision of its last change before; 0: not known */
+	bool owned;                /* it had an owner */
 	bool unfinished;           /* the object is still there, terminating */
 	const struct change *with; /* the deletion that took it along, and began earlier; or NULL */
 };

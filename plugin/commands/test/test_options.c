@@ -276,8 +276,8 @@ static void test_bad(void)
 		{ "x save a b", "save takes [FILE]", "'x save --help'" },
 		{ "x save -- a -q", "save takes [FILE]", "'x save --help'" },
 		{ "x version a", "version takes no arguments", "'x version --help'" },
-		{ "x save a b c d e", "too many arguments: e", "'x save --help'" },
-		{ "x save -- a b c d e", "too many arguments: e", "'x save --help'" },
+		{ "x save a b c d e", "save takes", "'x save --help'" },
+		{ "x save -- a b c d e", "save takes", "'x save --help'" },
 		{ "/bin/kubectl-etcd_backup nosuch", "for \"kubectl etcd-backup\"",
 		  "'kubectl etcd-backup --help'" },
 	};

@@ -1,0 +1,102 @@
+# undelete on the real cluster, whose controllers do the deleting, and could do it again.
+
+load lib/test
+load lib/cluster
+
+KINDS=deployments,replicasets,statefulsets,controllerrevisions,jobs,services,persistentvolumeclaims
+KINDS+=,serviceaccounts,rolebindings,widgets
+
+m() { k -n mall "$@"; }
+uids() { m get $KINDS -o 'jsonpath={range .items[*]}{.kind} {.metadata.uid}{"\n"}{end}'; }
+pods_are_ready() { [[ $(m get pods -l app --no-headers | grep -c ' 1/1 .*Running') = 3 ]]; }
+leader() {
+	k -n kube-system get lease kube-controller-manager -o 'jsonpath={..holderIdentity}'
+}
+
+# put_widget NAME [OWNER]
+put_widget() {
+	local owners=
+	[[ -z ${2:-} ]] || owners="{apiVersion: example.com/v1, kind: Widget, name: $2,
+		uid: $(m get widget "$2" -o 'jsonpath={.metadata.uid}')}"
+	put "{apiVersion: example.com/v1, kind: Widget,
+		metadata: {name: $1, namespace: mall, ownerReferences: [$owners]}}"
+}
+
+remove_mall() {
+	timeout 120 "$KUBECTL" delete namespace/mall pv/mall crd/{widgets,gadgets}.example.com \
+		configmap/meanwhile --ignore-not-found 3>&-
+}
+
+setup_file() {
+	local image
+	need_cluster
+	remove_mall
+	defer remove_mall
+	image=$(k -n kube-system get pod "etcd-$FIRST_NODE" -o 'jsonpath={.spec.containers[0].image}')
+	put "$(<e2e/data/custom-resources.yaml)"
+	put "$(sed "s|PAUSE_IMAGE|$PAUSE_IMAGE|; s|ETCD_IMAGE|$image|; s|FIRST_NODE|$FIRST_NODE|" \
+		e2e/data/undelete.yaml)"
+	change_on "$FIRST_NODE" 'mkdir -p /var/mall; echo orders >/var/mall/table' 'rm -r /var/mall'
+	put_widget parent
+	put_widget child parent
+	put_widget grandchild child
+	wait_for 120 "the Job" m wait --for condition=complete job/import --timeout=5s
+}
+
+setup() {
+	wait_for 120 "the pods" pods_are_ready
+	BEFORE=$(uids)
+	LEADER=$(leader)
+}
+
+# data_in_pod: prints the file as a process sees it that has the volume mounted.
+data_in_pod() {
+	on "$FIRST_NODE" 'cat $(pgrep -x pause | sed "s|.*|/proc/&/root/data/table|") 2>&-; true'
+}
+
+assert_all_back() {
+	wait_for 120 "the pods" pods_are_ready
+	assert_equal "$(uids)" "$BEFORE"
+	assert_not_equal "$(leader)" "$LEADER"
+	assert_nothing_left
+}
+
+# comes_back FLAG...
+comes_back() {
+	put_configmap meanwhile "$BATS_TEST_NUMBER"
+	run -0 plugin undelete namespace/mall --yes "$@"
+	assert_all_back
+	assert_equal "$(m get pvc data-db-0 -o 'jsonpath={.status.phase}')" Bound
+	assert_equal "$(data_in_pod)" orders
+	assert_equal "$(m get pods -l job-name=import -o name)" ''
+	assert_equal "$(configmap meanwhile)" "$BATS_TEST_NUMBER"
+}
+
+delete_mall() { timeout 120 "$KUBECTL" delete namespace mall 3>&-; }
+
+@test "a namespace comes back without any backup: pods run, and the data is there" {
+	delete_mall
+	comes_back
+}
+
+# bats test_tags=long
+@test "after a compaction it comes back from snapshot and log" {
+	mkdir "$WORK/store"
+	plugin save --to "$WORK/store"
+	put_widget later parent
+	BEFORE=$(uids)
+	delete_mall
+	etcdctl_on "$FIRST_NODE" compact "$(revisions | sort -n | head -n 1)"
+	comes_back --from "$WORK/store"
+	assert_output --partial 'snapshot and log'
+}
+
+# The collector that has seen these owners go would delete their dependents again.
+# bats test_tags=long
+@test "a definition and a Deployment come back, and nothing is collected within a minute" {
+	k delete crd widgets.example.com
+	m delete deployment web
+	run -0 plugin undelete crd/widgets.example.com deployment/web -n mall --yes
+	sleep 60
+	assert_all_back
+}

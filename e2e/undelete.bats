@@ -1,0 +1,294 @@
+# undelete against a real etcd and API server.  There are no controllers: undelete-cluster.bats has
+# what needs them.  Each test works in a namespace of its own, $NS.
+# shellcheck disable=SC2154 # `run` sets $stderr
+
+load lib/test
+load servers/node
+load servers/apiserver
+
+setup_file() {
+	node_prepare
+	etcd_start
+	apiserver_start --etcd-compaction-interval=0 --disable-admission-plugins=ServiceAccount
+	k config view --raw --flatten >"$NODE/etc/kubernetes/admin.conf"
+	sshd_start
+	export LOCK=/etc/kubernetes/etcd-backup/lock
+}
+
+setup() {
+	NS=test-$BATS_TEST_NUMBER
+	k create namespace "$NS"
+}
+
+n() { k -n "$NS" "$@"; }
+undelete() { on_node undelete -n "$NS" "$@"; }
+# plan ARGUMENT...: sets $output to the plan as JSON.
+plan() { run -0 --separate-stderr undelete --dry-run=client -o json "$@"; }
+# assert_planned NAME ACTION [REGEX]: for the reason.
+assert_planned() {
+	assert_json "any(.objects[]; .name == \"$1\" and .action == \"$2\" and
+		(.reason // \"\" | test(\"${3:-}\")))"
+}
+uids() { n get "$@" -o 'jsonpath={..metadata.uid}'; }
+revision() { etcdctl endpoint status -w fields | sed -n 's/^"Revision" : //p'; }
+# copy_key FROM TO SED-SCRIPT: keys below /registry.
+copy_key() {
+	etcdctl get "/registry/$1" --print-value-only | head -c -1 | LC_ALL=C sed "$3" |
+		etcdctl put "/registry/$2"
+}
+
+# owned_by KIND NAME: prints an owner reference to that core object.
+owned_by() { echo "[{apiVersion: v1, kind: $1, name: $2, uid: $(uids "$1/$2")}]"; }
+
+# delete_namespace RESOURCES: as the namespace controller would.
+delete_namespace() {
+	k delete namespace "$NS" --wait=false
+	n delete "$1" --all --wait=false
+	k get namespace "$NS" -o json | jq '.spec.finalizers = []' |
+		k replace --raw "/api/v1/namespaces/$NS/finalize" -f -
+}
+
+# lock RUN WHO
+lock() { in_node sh -c "mkdir -p ${LOCK%/*}; echo 'run $1 since $(date -u +%FT%TZ) by $2' >$LOCK"; }
+
+put_widget() {
+	k apply -f e2e/data/custom-resources.yaml
+	wait_for 30 "the definition" n apply -f e2e/data/custom-objects.yaml
+}
+
+@test "a namespace comes back as it was before its deletion began, and nothing is overwritten" {
+	local before
+	n create configmap settings --from-literal=a=before
+	n create secret generic pay --from-literal=key=word
+	n create serviceaccount revoked
+	head -c 700000 /dev/zero | tr '\0' x >"$WORK/large"
+	for i in 1 2 3; do n create configmap "large-$i" --from-file="$WORK/large"; done
+	before=$(uids configmaps,secrets)
+	k delete namespace "$NS" --wait=false
+	n patch configmap settings -p '{"data": {"a": "while it was deleted"}}'
+	delete_namespace configmaps,secrets,serviceaccounts
+
+	run -1 undelete "namespace/$NS"
+	assert_output --partial --yes
+	run -0 undelete "namespace/$NS" --exclude sa/revoked --yes
+	assert_line --regexp 'access .*secrets/pay'
+	assert_equal "$(uids configmaps,secrets)" "$before"
+	assert_equal "$(n get configmap settings -o 'jsonpath={.data.a}')" before
+	assert_equal "$(n get secret pay -o 'jsonpath={.data.key}' | base64 -d)" word
+	assert_equal "$(n get serviceaccounts -o name)" ''
+	run ! in_node test -e "${LOCK%/*}"
+	run -0 k get events --field-selector "reason=Undeleted,involvedObject.name=$NS"
+	assert_output --partial "$(id -un) at $(hostname)"
+
+	n delete configmap settings
+	n create configmap settings --from-literal=a=anew
+	plan "namespace/$NS"
+	assert_planned settings anew
+	assert_planned pay there
+}
+
+@test "of two deletions the newest is taken, and the list has the --at for the other" {
+	local first second
+	n create configmap twice
+	first=$(uids configmap/twice)
+	n delete configmap twice
+	n create configmap twice
+	second=$(uids configmap/twice)
+	n delete configmap twice
+
+	plan cm/twice
+	assert_json "[.objects[].uid] == [\"$second\"]"
+	run -0 --separate-stderr undelete -o json
+	assert_json '[.items[].name] == ["configmaps/twice", "configmaps/twice"]'
+	plan cm/twice --at "$(jq '.items[0].at' <<<"$output")"
+	assert_json "[.objects[].uid] == [\"$first\"]"
+}
+
+@test "what never existed, was not deleted, or is misspelt in --exclude is refused" {
+	n create configmap gone
+	n delete configmap gone
+	run -1 undelete configmap/never --yes
+	assert_line --regexp '^error: configmap/never '
+	run -1 undelete "namespace/$NS" --yes
+	assert_line --regexp '^error: .* exists'
+	run -2 undelete configmap/gone --exclude sekrets --yes
+	run -2 undelete gone --yes
+}
+
+@test "--since takes each object in its last state, but not what an owner that stays has lost" {
+	n create configmap stays
+	n create -f - <<-Y
+		{apiVersion: v1, kind: ConfigMap,
+		 metadata: {name: rolled, ownerReferences: $(owned_by ConfigMap stays)}}
+	Y
+	for name in first second third; do n create configmap $name --from-literal=a=old; done
+	k create configmap "elsewhere-$NS"
+	n delete configmap first rolled second
+	n patch configmap third -p '{"data": {"a": "new"}}'
+	n delete configmap third
+	k delete configmap "elsewhere-$NS"
+
+	run -0 --separate-stderr undelete --since 10m --yes -o json
+	assert_json '[.objects[] | select(.trouble == null).name] == ["first", "second", "third"]'
+	assert_json '.sources | length == 2'
+	assert_equal "$(n get configmap third -o 'jsonpath={.data.a}')" new
+}
+
+@test "what would do harm is left out, and the plan says why" {
+	local before
+	put_widget
+	n create service nodeport port --tcp=80 --node-port=30080
+	n create service clusterip address --tcp=80 --clusterip=10.96.7.7
+	n create service clusterip free --tcp=80
+	n create secret generic good
+	n create configmap owner
+	n create cronjob nightly --image=x --schedule='0 3 * * *'
+	n create -f - <<-Y
+		{apiVersion: v1, kind: Pod, spec: {containers: [{name: a, image: x}]},
+		 metadata: {name: owned, ownerReferences: $(owned_by Secret good)}}
+		---
+		{apiVersion: v1, kind: Pod, spec: {containers: [{name: a, image: x}]},
+		 metadata: {name: bare}}
+		---
+		{apiVersion: v1, kind: Secret,
+		 metadata: {name: encrypted, ownerReferences: $(owned_by ConfigMap owner)}}
+		---
+		{apiVersion: v1, kind: ConfigMap,
+		 metadata: {name: orphan, ownerReferences: $(owned_by ConfigMap owner)}}
+		---
+		{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: disk},
+		 spec: {volumeName: gone, accessModes: [ReadWriteOnce],
+		        resources: {requests: {storage: 1Gi}}}}
+	Y
+	copy_key "secrets/$NS/good" "secrets/$NS/retired" 1s/:key1:/:key0:/
+	copy_key "cronjobs/$NS/nightly" "cronjobs/$NS/built-in" s,batch/v1,batch/v0,
+	copy_key "example.com/widgets/$NS/w1" "example.com/widgets/$NS/custom" s,com/v1,com/v0,
+	# the largest value that a plain put can store
+	for ((size = 1572864; ; size -= 16)); do
+		! head -c $size /dev/zero | etcdctl put "/registry/podtemplates/$NS/huge" 2>&- || break
+	done
+	before=$(revision)
+	etcdctl get /registry/ --prefix --keys-only | grep "/$NS/" | sed 's/^/del /' | etcd_write
+	k delete ipaddress 10.96.7.7
+	k create service clusterip thief --tcp=80 --clusterip=10.96.7.7
+	k create service nodeport burglar --tcp=80 --node-port=30081
+	etcdctl get /registry/services/specs/default/burglar -w json | jq -r '.kvs[0].value' |
+		base64 -d | LC_ALL=C sed 's/\x28\x81\xeb\x01/\x28\x80\xeb\x01/' |
+		etcdctl put /registry/services/specs/default/burglar # nodePort 30080
+	n create configmap owner
+
+	plan "namespace/$NS" --at "$before"
+	assert_planned address leave 'clusterIP 10.96.7.7 .*default/thief'
+	assert_planned port leave 'nodePort 30080 .*default/burglar'
+	assert_planned retired leave 'encryption key'
+	assert_planned built-in leave batch/v0
+	assert_planned custom leave v0
+	assert_planned huge leave 'too large'
+	assert_planned orphan leave configmaps/owner
+	assert_planned owned leave anew
+	assert_planned disk leave volume
+	assert_json '[.objects[] | select(.action == "put").name] | sort ==
+		["bare", "encrypted", "free", "g1", "good", "nightly", "w1"]'
+	assert_json '[.notes[].topic] | contains(["data lost", "cronjob", "access"])'
+	assert_equal "$(etcdctl get "/registry/podtemplates/$NS/huge" --keys-only)" ''
+}
+
+@test "an object whose namespace and definition are gone is offered with them" {
+	put_widget
+	n create configmap other
+	delete_namespace widgets,gadgets,configmaps
+	k delete crd widgets.example.com
+
+	run -0 undelete widget/w1 --yes
+	assert_count 2 '^ +needed '
+	assert_equal "$(n get widgets,configmaps -o name)" widget.example.com/w1
+}
+
+@test "a namespace that is stuck in its deletion becomes active, with the object that holds it" {
+	n create configmap gone
+	n create configmap held
+	n patch configmap held -p '{"metadata": {"finalizers": ["example.com/hold"]}}'
+	k delete namespace "$NS" --wait=false
+	n delete configmaps --all --wait=false
+
+	run -0 undelete "namespace/$NS" --yes
+	assert_equal "$(k get namespace "$NS" -o 'jsonpath={.status.phase}')" Active
+	run -0 n get configmap gone held -o 'jsonpath={..deletionTimestamp}'
+	assert_output ''
+}
+
+@test "a run that was stopped is finished by the same command; another run's lock is respected" {
+	local before
+	n create configmap owner
+	n create -f - <<-Y
+		{apiVersion: v1, kind: ConfigMap,
+		 metadata: {name: dependent, ownerReferences: $(owned_by ConfigMap owner)}}
+	Y
+	before=$(revision)
+	n delete configmap owner dependent
+	etcdctl get "/registry/configmaps/$NS/owner" --rev "$before" --print-value-only | head -c -1 |
+		etcdctl put "/registry/configmaps/$NS/owner"
+	defer in_node rm -rf "${LOCK%/*}"
+
+	lock undelete-1 'ann at bastion'
+	run -1 undelete configmap/owner --yes
+	assert_output --partial 'ann at bastion'
+	lock undelete-1 "$(id -un) at $(hostname)"
+	run -0 undelete configmap/owner --yes
+	n get configmap dependent
+	run ! in_node test -e "$LOCK"
+}
+
+@test "after a compaction it comes from snapshot and log, or else from a snapshot that has it" {
+	local store=$WORK/store
+	mkdir "$store" "$WORK/foreign"
+	n create configmap settings --from-literal=a=saved
+	on_node save --to "$store"
+	n patch configmap settings -p '{"data": {"a": "later"}}'
+	n delete configmap settings
+	sleep 1 # snapshots are named by the second
+	on_node save --to "$store"
+	etcdctl compact "$(revision)"
+
+	run -1 undelete configmap/settings --yes
+	assert_line --regexp '^hint: .*--from'
+	run -1 on_node extract latest configmap/settings -n "$NS" --from "$store"
+	assert_line --regexp "^hint: .*$(basename "$(printf '%s\n' "$store"/*.json | head -n 1)" .json)"
+	cp e2e/recorded/etcd-3.7/prod-20261226T093020Z.* "$WORK/foreign"
+	run -1 undelete namespace/kube-public --at 200 --from "$WORK/foreign" --yes
+	assert_line --regexp '^error: .*another cluster'
+	plan configmap/settings --from "$store" --etcd /bin/false
+	assert_json '.sources[0] | test("^snapshot .* as old as")'
+	run -0 undelete configmap/settings --from "$store" --etcd "$ETCD/etcd" --yes
+	assert_equal "$(n get configmap settings -o 'jsonpath={.data.a}')" later
+}
+
+@test "a full database is refused before any key is written" {
+	n create configmap gone
+	n delete configmap gone
+	defer etcdctl alarm disarm
+	raise_alarm NOSPACE
+	run -1 undelete configmap/gone --yes
+	assert_line --regexp '^hint: .*defrag'
+}
+
+@test "etcd's own auth is named if it refuses us" {
+	n create configmap gone
+	n delete configmap gone
+	etcdctl user add root:word
+	etcdctl user grant-role root root
+	defer etcdctl --user root:word auth disable
+	etcdctl auth enable
+	run -1 undelete configmap/gone --yes
+	assert_line --regexp '^hint: .*authentication'
+}
+
+@test "a Secret under another key of the same name is removed again, and that ends with 3" {
+	n create secret generic good
+	etcdctl put "/registry/secrets/$NS/bad" "k8s:enc:aescbc:v1:key1:$(printf %048d 0)"
+	etcdctl del "/registry/secrets/$NS/bad"
+	run -3 undelete secret/bad --yes
+	assert_line --regexp '^warning: secrets/bad .*decrypt'
+	assert_equal "$(etcdctl get "/registry/secrets/$NS/bad" --keys-only)" ''
+	wait_for 30 "a list of Secrets" n get secrets
+}

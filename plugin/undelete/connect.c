@@ -1,0 +1,260 @@
+/*
+ * The API is asked as the administrator of a node, not with the user's kubeconfig: that may lack the
+ * rights to read everything, and with --nodes it may be of another cluster.
+ */
+#include "plugin/undelete/undelete.h"
+
+#include "base/yaml.h"
+#include "db/object_name.h"
+#include "plugin/cluster/member_health.h"
+
+/* --- names */
+
+static const char *slice_text(struct arena *arena, struct bolt_slice slice)
+{
+	return slice.len ? arena_strndup(arena, (const char *)slice.data, slice.len) : "";
+}
+
+bool object_id_of(struct arena *arena, const char *prefix, const char *key, struct object_id *out)
+{
+	struct object_name name;
+
+	object_name_of(prefix, (struct bolt_slice){ (const uint8_t *)key, strlen(key) }, &name);
+	*out = (struct object_id){ slice_text(arena, name.resource), slice_text(arena, name.group),
+				   slice_text(arena, name.space), slice_text(arena, name.name) };
+	return name.resource.len;
+}
+
+const char *object_id_resource(struct arena *arena, const struct object_id *id)
+{
+	return id->group[0] ? arena_printf(arena, "%s.%s", id->resource, id->group) : id->resource;
+}
+
+const char *object_id_text(struct arena *arena, const struct object_id *id)
+{
+	return arena_printf(arena, "%s/%s", object_id_resource(arena, id), id->name);
+}
+
+const char *object_id_space_key(struct arena *arena, const char *prefix, const struct object_id *id)
+{
+	return id->space[0] ? arena_printf(arena, "%s/namespaces/%s", prefix, id->space) : NULL;
+}
+
+const char *object_id_definition_key(struct arena *arena, const char *prefix,
+				     const struct object_id *id)
+{
+	return id->group[0]
+		       ? arena_printf(arena,
+				      "%s/apiextensions.k8s.io/customresourcedefinitions/%s.%s",
+				      prefix, id->resource, id->group)
+		       : NULL;
+}
+
+bool object_id_is_of(const struct object_id *id, const struct api_resource *resource)
+{
+	const bool built_in =
+		!strchr(resource->group, '.') || text_ends(resource->group, ".k8s.io");
+
+	return strcmp(id->resource, resource->name) == 0 &&
+	       (id->group[0] ? strcmp(id->group, resource->group) == 0 : built_in);
+}
+
+/* Once a definition is gone, only the plural in the keys is left to go by. */
+static bool may_be_called(const struct object_id *id, const char *word)
+{
+	const size_t len = strcspn(word, "."), stem = len - (len && word[len - 1] == 'y');
+	const char *plural = id->resource;
+
+	if (word[len] && strcmp(word + len + 1, id->group) != 0)
+		return false;
+	return (strncasecmp(plural, word, len) == 0 &&
+		(!plural[len] || text_among(plural + len, " s es "))) ||
+	       (stem < len && strncasecmp(plural, word, stem) == 0 &&
+		text_same(plural + stem, "ies"));
+}
+
+bool selector_matches(const struct selector *s, const struct object_id *id)
+{
+	return (!s->name || strcmp(s->name, id->name) == 0) &&
+	       (!s->space || !id->space[0] || strcmp(s->space, id->space) == 0) &&
+	       (s->resource ? object_id_is_of(id, s->resource) : may_be_called(id, s->word));
+}
+
+static int parse_selector(struct arena *arena, const char *text, bool needs_name,
+			  struct selector *out, struct err *err)
+{
+	const size_t len = strcspn(text, "/");
+
+	*out = (struct selector){ .typed = text,
+				  .word = arena_strndup(arena, text, len),
+				  .name = text[len] ? text + len + 1 : NULL };
+	if (len && (out->name ? out->name[0] && !strchr(out->name, '/') : !needs_name))
+		return 0;
+	return err_set(err, ERR_USAGE, "\"%.80s\": expected RESOURCE/NAME, as in namespace/shop",
+		       text);
+}
+
+static int parse_names(struct undelete *u, struct selector named[], struct err *err)
+{
+	const struct undelete_settings *s = u->settings;
+
+	u->wanted = arena_alloc(u->arena, s->name_count * sizeof(*u->wanted));
+	u->excluded = arena_alloc(u->arena, s->exclude->count * sizeof(*u->excluded));
+	for (size_t i = 0; i < s->name_count; i++) {
+		if (parse_selector(u->arena, s->names[i], true, &named[i], err))
+			return -1;
+		named[i].space = s->namespace_ ? s->namespace_ : "default";
+		u->wanted[u->wanted_count++].selector = &named[i];
+	}
+	for (size_t i = 0; i < s->exclude->count; i++)
+		if (parse_selector(u->arena, s->exclude->items[i], false,
+				   &u->excluded[u->excluded_count++], err))
+			return -1;
+	return 0;
+}
+
+/* --- the cluster */
+
+static int try_member(struct undelete *u, size_t host, const struct member *member, struct err *err)
+{
+	const uint64_t deadline = deadline_in(UNDELETE_ASK_MS);
+	uint64_t revision;
+
+	etcd_client_free(u->etcd);
+	u->node = &u->found.nodes[host];
+	u->etcd = etcd_client_new(u->node, member, deadline, err);
+	return !u->etcd || etcd_linearizable_revision(u->etcd, deadline, &revision, err)
+		       ? err_in(err, "%s", u->node->name)
+		       : 0;
+}
+
+/* With etcd's own auth the member's certificate may be nobody's, but the API server's has rights. */
+static int try_as_apiserver(struct undelete *u, const struct member *member, struct err *err)
+{
+	for (size_t i = 0; i < cluster_host_count(&u->found.cluster); i++) {
+		const struct apiserver *api = &u->found.found[i].api;
+		const struct member login = { .client_url = member->client_url,
+					      .ca_file = api->etcd_ca,
+					      .cert_file = api->etcd_cert,
+					      .key_file = api->etcd_key };
+		if (u->found.found[i].has_api && api->etcd_cert && !try_member(u, i, &login, err))
+			return 0;
+	}
+	return err_hint(err, "etcd's own authentication is on: give the role root to the user that "
+			     "the member's or the API server's certificate names");
+}
+
+static int connect_etcd(struct undelete *u, struct err *err)
+{
+	const struct discovery *d = &u->found;
+
+	err_set(err, ERR_ETCD, "no member of etcd is healthy");
+	for (size_t i = 0; i < d->cluster.count; i++) {
+		const struct found_node *found = &d->found[i];
+		if (!found->refused_by_auth && (!found->answers || member_health(&found->status)))
+			continue;
+		if (!try_member(u, i, &d->cluster.members[i], err))
+			return 0;
+		if (etcd_refused_by_auth(err))
+			return try_as_apiserver(u, &d->cluster.members[i], err);
+	}
+	return err_hint(err, "undelete needs a cluster that works: kubectl etcd-backup status");
+}
+
+static int try_apiserver(struct undelete *u, size_t host, const char *login, struct err *err)
+{
+	struct node *node = &u->found.nodes[host];
+	const uint64_t deadline = deadline_in(UNDELETE_ASK_MS);
+
+	kube_free(u->api);
+	u->api = kube_through_node(node, &u->found.found[host].api, node->address, deadline, err);
+	/* any user may read the list of resources, but not the Lease that pause.c needs */
+	if (!u->api || kube_login_on_node(u->api, login, deadline, err) ||
+	    !kube_get(u->api, u->arena, UNDELETE_LEASES "?limit=1", deadline, err) ||
+	    api_resources_read(u->api, u->arena, deadline, &u->resources, err))
+		return err_in(err, "%s", node->name);
+	return 0;
+}
+
+static int connect_api(struct undelete *u, struct err *err)
+{
+	static const char *const logins[] = { "/etc/kubernetes/admin.conf",
+					      "/etc/kubernetes/super-admin.conf" };
+	struct err first = ERR_INIT;
+
+	for (size_t login = 0; login < 2; login++)
+		for (size_t i = 0; i < cluster_host_count(&u->found.cluster); i++)
+			if (u->found.found[i].has_api &&
+			    !try_apiserver(u, i, logins[login], first.code ? err : &first))
+				return 0;
+	*err = first;
+	if (!first.code)
+		err_set(err, ERR_CONFIG, "none of the nodes has an API server");
+	return err_hint(err, "undelete needs an API server that answers, and a valid admin.conf on "
+			     "its node: kubectl etcd-backup status");
+}
+
+/* These files hold the keys, so a parser's error is not shown: it may quote them. */
+static int read_encryption(struct undelete *u, struct err *err)
+{
+	for (size_t i = 0; i < cluster_host_count(&u->found.cluster); i++) {
+		const struct found_node *found = &u->found.found[i];
+		const char *path = found->api.encryption_config;
+		scoped(buf) struct buf text = BUF_SECRET(MANIFEST_MAX);
+		struct err unquoted = ERR_INIT;
+		if (!found->has_api || !found->api.encrypts)
+			continue;
+		if (path &&
+		    node_read(&u->found.nodes[i], path, deadline_in(UNDELETE_ASK_MS), &text, err))
+			return err_in(err, "%s", u->found.nodes[i].name);
+		u->encryption[i] =
+			yaml_parse(u->arena, buf_str(&text), text.len, MANIFEST_MAX, &unquoted);
+		if (!stored_first(u->encryption[i], "resources"))
+			return err_set(
+				err, ERR_CONFIG,
+				"%s: cannot read the API server's --encryption-provider-config",
+				u->found.nodes[i].name);
+	}
+	return 0;
+}
+
+int undelete_connect(const struct undelete_settings *settings, struct undelete *u, struct err *err)
+{
+	*u = (struct undelete){ .settings = settings,
+				.arena = arena_new(),
+				.found.allow_unreachable_nodes = true };
+	struct selector *named = arena_alloc(u->arena, settings->name_count * sizeof(*named));
+
+	u->sources = tree_list(u->arena);
+	if (parse_names(u, named, err) || discover(settings->discover, NULL, &u->found, err) ||
+	    connect_etcd(u, err) || connect_api(u, err) || read_encryption(u, err))
+		return -1;
+	*err = ERR_INIT;
+	u->prefix = discover_key_prefix(&u->found);
+	for (size_t i = 0; i < settings->name_count; i++)
+		named[i].resource = api_resources_find(&u->resources, named[i].word);
+	for (size_t i = 0; i < u->excluded_count; i++)
+		u->excluded[i].resource = api_resources_find(&u->resources, u->excluded[i].word);
+	return 0;
+}
+
+int undelete_list_now(struct undelete *u, struct err *err)
+{
+	arena_wipe(u->now_arena);
+	u->now_arena = arena_new();
+	if (etcd_records_list(u->etcd, u->prefix, 0, u->now_arena, &u->now, err))
+		return err_in(err, "%s", u->node->name);
+	u->now_objects = arena_alloc(u->now_arena, u->now.count * sizeof(const struct tree *));
+	return 0;
+}
+
+void undelete_release(struct undelete *u)
+{
+	items_release(&u->items);
+	etcd_records_release(&u->now);
+	etcd_client_free(u->etcd);
+	kube_free(u->api);
+	discovery_release(&u->found);
+	arena_wipe(u->now_arena);
+	arena_wipe(u->arena);
+}

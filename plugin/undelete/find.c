@@ -1,0 +1,359 @@
+/*
+ * The sources, best first: etcd's own history, which the API servers compact after five to ten
+ * minutes; a snapshot with the log replayed up to the deletion; the newest snapshot that has it.
+ */
+#include "kube/kube_objects.h"
+#include "plugin/cluster/pki_fingerprints.h"
+#include "plugin/snapshot/search_snapshots.h"
+#include "plugin/undelete/deletions.h"
+#include "store/signers.h"
+
+#include <stdlib.h>
+
+enum { ACCIDENT_S = 60 }; /* deletions that are no further apart may share their moment */
+
+struct finder {
+	struct undelete *u;
+	struct deletions deleted;
+
+	/* for take_from_snapshot() */
+	struct wanted *group;
+	size_t group_count;
+	bool replayed;
+	struct snapshot_search search;
+};
+
+static void finder_scoped(struct finder *f)
+{
+	deletions_release(&f->deleted);
+}
+
+static bool has_store(const struct undelete *u)
+{
+	return u->settings->snapshot->store->from != NULL;
+}
+
+static size_t count_unfound(const struct wanted wanted[], size_t count)
+{
+	size_t unfound = 0;
+
+	for (size_t i = 0; i < count; i++)
+		unfound += !wanted[i].item;
+	return unfound;
+}
+
+static const char *snapshot_words(const struct finder *f, const struct snapshot *snapshot,
+				  uint64_t revision)
+{
+	struct arena *arena = f->u->arena;
+	const char *unproved = snapshot->recipe.signer.ca ? "" : "; the snapshot is not signed";
+
+	if (f->replayed)
+		return arena_printf(arena, "snapshot and log: revision %llu, of %s%s",
+				    (unsigned long long)revision,
+				    time_and_age(arena, snapshot->recipe.taken_at), unproved);
+	return arena_printf(arena, "snapshot %s: the objects are as old as that, %s%s",
+			    snapshot->name, time_and_age(arena, snapshot->recipe.taken_at),
+			    unproved);
+}
+
+/* A recipe may be wrong about its cluster; the namespace kube-system is not. */
+static bool is_ours(const struct finder *f, const struct snapshot *snapshot, struct etcd_db *db)
+{
+	const char *key = arena_printf(f->u->arena, "%s" KUBE_SYSTEM_KEY, f->u->prefix);
+	const char *ours = f->search.like->cluster_uid;
+	struct err ignored = ERR_INIT;
+	char uid[KUBE_UID_SIZE];
+	struct bolt_slice value;
+	struct etcd_kv kv;
+
+	if (snapshot->recipe.signer.ca && !signers_trust(&snapshot->recipe, f->search.cas))
+		return false;
+	return !ours ||
+	       (etcd_keys_find(db->keys, (struct bolt_slice){ (const uint8_t *)key, strlen(key) },
+			       &kv) &&
+		etcd_kv_value(&kv, &value) &&
+		!kube_object_uid(value.data, value.len, uid, &ignored) && strcmp(uid, ours) == 0);
+}
+
+static int take_from_snapshot(void *arg, const struct snapshot *snapshot, struct etcd_db *db,
+			      struct err *err)
+{
+	struct finder *f = arg;
+	const struct past past = { db, db->revision, snapshot_words(f, snapshot, db->revision),
+				   .by_deletion = f->replayed && !f->u->settings->snapshot->at };
+
+	if (!is_ours(f, snapshot, db)) {
+		f->search.foreign++;
+		return 0;
+	}
+	if (past_take(f->u, &past, f->group, f->group_count, err))
+		return -1;
+	return !count_unfound(f->group, f->group_count);
+}
+
+static int prepare_search(struct finder *f, struct err *err)
+{
+	struct undelete *u = f->u;
+	struct recipe *like = arena_alloc(u->arena, sizeof(*like));
+	struct etcd_record *system =
+		etcd_records_find(&u->now, arena_printf(u->arena, "%s" KUBE_SYSTEM_KEY, u->prefix));
+
+	if (system && etcd_records_fetch(u->etcd, &system, 1, u->now.revision, u->now_arena, err))
+		return -1;
+	like->cluster = u->found.cluster;
+	if (system)
+		like->cluster_uid = stored_object_meta(
+			stored_object_read(u->arena, system->value, system->len), "uid");
+	f->search = (struct snapshot_search){ .like = like,
+					      .cas = pki_fingerprints_etcd_cas(&u->found),
+					      .look = take_from_snapshot,
+					      .arg = f };
+	return 0;
+}
+
+/* A replay that fails is only a warning: a snapshot alone may still do. */
+static int take_from_log(struct finder *f, const char *at, struct err *err)
+{
+	struct snapshot_settings settings = *f->u->settings->snapshot;
+	scoped(snapshot) struct snapshot snapshot = { .file.fd = -1 };
+	struct err why = ERR_INIT;
+
+	settings.at = at;
+	if (snapshot_open(&settings, NULL, NULL, &snapshot, &why)) {
+		print_warning("snapshot and log do not give the moment %s: %s", at, why.text);
+		return 0;
+	}
+	f->replayed = true;
+	int found = search_one_snapshot(&snapshot, &f->search, err);
+	f->replayed = false;
+	return found < 0 ? -1 : 0;
+}
+
+/* From etcd if it still has that revision (0: not known), and else from snapshot and log. */
+static int take_moment(struct finder *f, uint64_t revision, struct wanted group[], size_t count,
+		       struct err *err)
+{
+	struct undelete *u = f->u;
+	const char *at = u->settings->snapshot->at;
+	const char *digits = arena_printf(u->arena, "%llu", (unsigned long long)revision);
+	const struct past past = {
+		.revision = revision,
+		.words = arena_printf(u->arena, "etcd's own history: revision %s%s%s", digits,
+				      group->time ? ", just before the deletion at " : "",
+				      group->time ? time_and_age(u->arena, group->time) : ""),
+		.by_deletion = !at,
+	};
+
+	if (revision && revision >= f->deleted.oldest) {
+		if (!past_take(u, &past, group, count, err))
+			return 0;
+		if (err->cause != CAUSE_COMPACTED)
+			return err_in(err, "%s", u->node->name);
+		*err = ERR_INIT;
+	}
+	f->group = group;
+	f->group_count = count;
+	return has_store(u) ? take_from_log(f, at ? at : digits, err) : 0;
+}
+
+static int compare_began(const void *left, const void *right)
+{
+	const struct wanted *a = left, *b = right;
+
+	return (a->began > b->began) - (a->began < b->began);
+}
+
+/*
+ * A prune of 200 objects should not need 200 replays.  An object that has not changed since the first
+ * of them went shares that moment.
+ */
+static bool shares_moment(const struct wanted *first, const struct wanted *next)
+{
+	return next->began == first->began || (next->written && next->written < first->began &&
+					       next->time <= first->time + ACCIDENT_S);
+}
+
+/* Tries each deletion that is known once, and forgets its revision. */
+static int take_deletions(struct finder *f, struct err *err)
+{
+	struct wanted *wanted = f->u->wanted;
+	const size_t count = f->u->wanted_count;
+
+	qsort(wanted, count, sizeof(*wanted), compare_began);
+	for (size_t first = 0, end; first < count; first = end) {
+		end = first + 1;
+		if (!wanted[first].began)
+			continue;
+		while (end < count && shares_moment(&wanted[first], &wanted[end]))
+			end++;
+		if (take_moment(f, wanted[first].began - 1, wanted + first, end - first, err))
+			return -1;
+	}
+	for (size_t i = 0; i < count; i++)
+		wanted[i].began = 0;
+	return 0;
+}
+
+static int find_named(struct finder *f, struct err *err)
+{
+	struct undelete *u = f->u;
+
+	for (size_t i = 0; i < u->wanted_count; i++)
+		deletions_pick_newest(&f->deleted, f->deleted.changes[i], &u->wanted[i]);
+	if (take_deletions(f, err))
+		return -1;
+	for (size_t i = 0; i < u->wanted_count && has_store(u); i++) {
+		scoped(history) struct history log = { .arena = NULL };
+		if (u->wanted[i].item)
+			continue;
+		if (!deletions_read_log(&f->deleted, u->wanted[i].selector, &log))
+			break;
+		deletions_pick_newest(&f->deleted, log.changes, &u->wanted[i]);
+	}
+	return take_deletions(f, err);
+}
+
+static int find_since(struct finder *f, struct err *err)
+{
+	struct undelete *u = f->u;
+	scoped(history) struct history log = { .arena = NULL };
+	uint64_t seen_from = f->deleted.oldest ? f->deleted.first_time : 0;
+
+	if (seen_from > f->deleted.since && has_store(u) &&
+	    deletions_read_log(&f->deleted, NULL, &log)) {
+		seen_from = log.from_ms / 1000;
+		if (log.gaps)
+			print_warning("the log has gaps: %s", log.gaps);
+		deletions_pick_since(&f->deleted, log.changes);
+	} else {
+		deletions_pick_since(&f->deleted, f->deleted.changes[0]);
+	}
+	if (seen_from > f->deleted.since)
+		print_warning("only deletions since %s can be seen%s",
+			      time_and_age(u->arena, seen_from),
+			      has_store(u) ? "" : "; earlier ones need --from STORE");
+	return take_deletions(f, err);
+}
+
+static int find_in_snapshots(struct finder *f, struct err *err)
+{
+	struct undelete *u = f->u;
+
+	f->group = u->wanted;
+	f->group_count = u->wanted_count;
+	f->search.until = f->deleted.at.kind == MOMENT_TIME ? f->deleted.at.value / 1000 : 0;
+	f->search.until_revision = f->deleted.at.kind == MOMENT_REVISION ? f->deleted.at.value : 0;
+	if (!has_store(u) || !count_unfound(u->wanted, u->wanted_count))
+		return 0;
+	return search_snapshots(u->settings->snapshot, &f->search, err) < 0 ? -1 : 0;
+}
+
+/* --- what was not found */
+
+static struct etcd_record *find_now(struct undelete *u, const struct selector *selector)
+{
+	struct object_id id;
+
+	for (size_t i = 0; i < u->now.count; i++)
+		if (text_ends(u->now.list[i].key, selector->name) &&
+		    object_id_of(u->now_arena, u->prefix, u->now.list[i].key, &id) &&
+		    selector_matches(selector, &id))
+			return &u->now.list[i];
+	return NULL;
+}
+
+/* A snapshot has nearly every object: that does not show that this one was ever deleted. */
+static int check_deleted(struct undelete *u, const struct wanted *wanted, struct err *err)
+{
+	struct etcd_record *now = find_now(u, wanted->selector);
+
+	if (!now || (wanted->item && wanted->item->then.created != now->created))
+		return 0;
+	if (etcd_records_fetch(u->etcd, &now, 1, u->now.revision, u->now_arena, err))
+		return -1;
+	if (stored_object_is_deleting(stored_object_read(u->now_arena, now->value, now->len)))
+		return 0;
+	err_set(err, ERR_KUBE, "%s exists, and no deletion of it is known",
+		wanted->selector->typed);
+	return err_hint(err, "to bring back all that was deleted in a namespace: kubectl "
+			     "etcd-backup undelete --since 10m -n NAMESPACE");
+}
+
+static int refuse_unfound(const struct finder *f, const struct selector *s, struct err *err)
+{
+	struct arena *arena = f->u->arena;
+	const char *where = s->resource && s->resource->namespaced
+				    ? arena_printf(arena, " in namespace %s", s->space)
+				    : "";
+	const char *store =
+		!has_store(f->u)
+			? ""
+			: arena_printf(arena, ", nor in the %zu snapshots that were searched%s",
+				       f->search.opened,
+				       f->search.foreign ? "; some are of another cluster or signer"
+							 : "");
+
+	err_set(err, ERR_KUBE, "%s%s is not in etcd's history, which begins at %s%s", s->typed,
+		where, time_and_age(arena, f->deleted.first_time), store);
+	err_because(err, CAUSE_MISSING);
+	return err_hint(err,
+			"check the name and -n: kubectl etcd-backup undelete, without arguments, "
+			"lists the deletions.  %s",
+			has_store(f->u) ? "For older snapshots add --at TIME"
+					: "An earlier one needs a backup: add --from STORE");
+}
+
+static int parse_moments(struct finder *f, struct err *err)
+{
+	const struct undelete_settings *s = f->u->settings;
+	const uint64_t now = (now_unix() + 1) * 1000;
+	struct moment_wanted since = { .kind = MOMENT_TIME };
+
+	if ((s->snapshot->at && moment_parse(s->snapshot->at, now, &f->deleted.at, err)) ||
+	    (s->since && moment_parse(s->since, now, &since, err)))
+		return -1;
+	if (s->snapshot->at && f->deleted.at.kind == MOMENT_LAST)
+		return err_set(err, ERR_USAGE, "--at takes a time or revision before the deletion");
+	if (since.kind != MOMENT_TIME)
+		return err_set(err, ERR_USAGE, "--since takes a time, or a duration such as 10m");
+	f->deleted.since = since.value / 1000;
+	f->deleted.at_revision = f->deleted.at.kind == MOMENT_REVISION ? f->deleted.at.value : 0;
+	return 0;
+}
+
+int undelete_find(struct undelete *u, struct err *err)
+{
+	scoped(finder) struct finder f = { .u = u, .deleted.u = u };
+	const bool at = u->settings->snapshot->at;
+
+	if (parse_moments(&f, err) || deletions_read(&f.deleted, err) ||
+	    undelete_list_now(u, err) || (has_store(u) && prepare_search(&f, err)))
+		return -1;
+	if (at ? take_moment(&f, f.deleted.at_revision, u->wanted, u->wanted_count, err)
+	    : u->settings->since ? find_since(&f, err)
+				 : find_named(&f, err))
+		return -1;
+	if (find_in_snapshots(&f, err))
+		return -1;
+	for (size_t i = 0; i < u->wanted_count; i++) {
+		const struct wanted *wanted = &u->wanted[i];
+		if (!at && !wanted->key && check_deleted(u, wanted, err))
+			return -1;
+		if (!wanted->item && wanted->selector)
+			return refuse_unfound(&f, wanted->selector, err);
+		if (!wanted->item)
+			print_warning("%s: nothing has it as it was before its deletion",
+				      wanted->key);
+	}
+	items_link(&u->items, u->prefix, u->arena);
+	for (size_t i = 0; i < u->excluded_count; i++) {
+		bool known = u->excluded[i].resource;
+		for (size_t k = 0; k < u->items.count && !known; k++)
+			known = selector_matches(&u->excluded[i], &u->items.list[k]->id);
+		if (!known)
+			return err_set(err, ERR_USAGE, "--exclude %s: there is no such resource",
+				       u->excluded[i].typed);
+	}
+	return 0;
+}

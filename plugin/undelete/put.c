@@ -1,0 +1,338 @@
+/*
+ * No journal is needed: each key is put only if it is absent, so the next run finds what is left to
+ * do.  For that it may take over the lock of a run that was stopped.
+ */
+#include "plugin/undelete/undelete.h"
+
+#include "base/digest.h"
+#include "base/json.h"
+#include "plugin/cli/progress.h"
+#include "plugin/restore/plan.h"
+#include "service/service.h"
+#include "verbs/run_state.h"
+
+#include <stdlib.h>
+
+#define RUN_PREFIX "undelete-"
+#define DRAFT RUNS "/.undelete-lock"
+
+enum {
+	ABANDONED_S = 10 * 60, /* after that, somebody else's lock is taken over, too */
+	SERVED_MS = 15 * 1000, /* for a definition to be served */
+	SETTLE_MS = 3000,      /* for the new garbage collector to look at the objects */
+};
+
+struct run {
+	struct undelete *u;
+	const char *name, *operator;
+	bool reached[CLUSTER_MEMBERS_MAX], left[CLUSTER_MEMBERS_MAX];
+	struct pause pause;
+	struct progress progress;
+};
+
+static void run_begin(struct run *run, struct undelete *u)
+{
+	uint32_t random;
+
+	random_bytes(&random, sizeof(random));
+	*run = (struct run){ .u = u,
+			     .name = arena_printf(u->arena, RUN_PREFIX "%08x", random),
+			     .operator= plan_operator(u->arena),
+			     .progress.quiet = u->settings->print->quiet };
+	for (size_t i = 0; i < cluster_host_count(&u->found.cluster); i++)
+		run->reached[i] = u->found.found[i].reached;
+}
+
+/* --- the lock: "run NAME since TIME by WHO", as a playbook writes it */
+
+static bool may_take_over(const struct run *run, const struct lock *lock)
+{
+	scoped(mem) char *ours = mem_printf(" by %s", run->operator);
+	const char *since = strstr(lock->words, " since ");
+	scoped(mem) char *when = mem_printf("%.20s", since ? since + strlen(" since ") : "");
+	uint64_t time;
+
+	return strncmp(lock->run, RUN_PREFIX, strlen(RUN_PREFIX)) == 0 &&
+	       (text_ends(lock->words, ours) ||
+		(!parse_time(when, &time) && time + ABANDONED_S < now_unix()));
+}
+
+static int check_lock(struct node *node, void *arg, struct err *err)
+{
+	struct run *run = arg;
+	struct lock lock;
+
+	if (run_state_read_lock(node, deadline_in(UNDELETE_ASK_MS), &lock, err))
+		return -1;
+	run->left[node->index] = lock.run[0];
+	if (!lock.run[0] || may_take_over(run, &lock))
+		return 0;
+	err_set(err, ERR_UNSAFE, "another run holds the lock: %s", lock.words);
+	return err_hint(err, "if that run's process is gone: kubectl etcd-backup resume %s",
+			lock.run);
+}
+
+int undelete_check_lock(struct undelete *u, bool *left, struct err *err)
+{
+	struct run run;
+
+	run_begin(&run, u);
+	if (fleet_run(u->found.fleet, check_lock, &run, run.reached, err))
+		return -1;
+	*left = false;
+	for (size_t i = 0; i < CLUSTER_MEMBERS_MAX; i++)
+		*left |= run.left[i];
+	return 0;
+}
+
+static int lock_node(struct node *node, void *arg, struct err *err)
+{
+	struct run *run = arg;
+	const uint64_t deadline = deadline_in(UNDELETE_ASK_MS);
+	char now[21];
+
+	time_text(now_unix(), now);
+	scoped(mem) char *text =
+		mem_printf("run %s since %s by %s\n", run->name, now, run->operator);
+	if (check_lock(node, run, err) ||
+	    node_run(node, argv("install", "-d", "-m", "0700", RUNS), deadline, NULL, err) ||
+	    node_write(node, text, strlen(text), DRAFT, 0600, deadline, err))
+		return -1;
+	/* link(2) fails when the name is taken: of two runs only one gets the lock */
+	return node_run(node, argv("ln", run->left[node->index] ? "-fT" : "-T", DRAFT, LOCK_FILE),
+			deadline, NULL, err)
+		       ? err_in(err, "cannot take the lock")
+		       : 0;
+}
+
+static int unlock_node(struct node *node, void *arg, struct err *err)
+{
+	const struct run *run = arg;
+	const uint64_t deadline = deadline_in(UNDELETE_ASK_MS);
+	struct lock lock;
+	int ignored;
+
+	if (run_state_read_lock(node, deadline, &lock, err) ||
+	    node_run(node,
+		     argv("rm", "-f", DRAFT, text_same(lock.run, run->name) ? LOCK_FILE : NULL),
+		     deadline, NULL, err))
+		return -1;
+	return node_try(node, argv("rmdir", RUNS), deadline, NULL, &ignored, err);
+}
+
+/* --- the writes */
+
+/*
+ * If the run is stopped, controllers find only a part.  So a definition comes before its objects, an
+ * owner before its dependents, and a namespace last: until then nobody can create anything in it.
+ */
+static int compare_order(const void *left, const void *right)
+{
+	const struct item *items[] = { *(struct item *const *)left, *(struct item *const *)right };
+	int64_t rank[2];
+
+	for (size_t i = 0; i < 2; i++)
+		rank[i] = item_is(items[i], "namespaces")       ? INT32_MAX
+			  : holds_others(items[i]->id.resource) ? -1
+								: (int64_t)items[i]->depth;
+	return rank[0] != rank[1] ? (int)(rank[0] > rank[1]) - (int)(rank[0] < rank[1])
+				  : strcmp(items[0]->then.key, items[1]->then.key);
+}
+
+/* Fills one transaction with up to `most` of the items; returns how many. */
+static size_t fill_writes(struct item *const items[], size_t most, struct etcd_write writes[])
+{
+	size_t count = 0;
+
+	for (size_t bytes = 0; count < most; count++) {
+		const struct item *item = items[count];
+		bytes += item->then.len + 2 * strlen(item->then.key);
+		if (count && bytes > ETCD_WRITE_BYTES)
+			break;
+		writes[count] =
+			(struct etcd_write){ item->then.key, item->then.value, item->then.len,
+					     .expected = item->now ? item->now->modified : 0 };
+	}
+	return count;
+}
+
+static int write_items(struct run *run, struct err *err)
+{
+	struct undelete *u = run->u;
+	scoped(items) struct items order = { .list = NULL };
+	struct etcd_write writes[ETCD_WRITES_MAX];
+
+	for (size_t i = 0; i < u->items.count; i++)
+		if (item_is_written(u->items.list[i]))
+			items_add(&order, u->items.list[i]);
+	if (order.count)
+		qsort(order.list, order.count, sizeof(struct item *), compare_order);
+	progress_line(&run->progress, "putting %zu key%s", order.count,
+		      order.count == 1 ? "" : "s");
+	for (size_t at = 0, most = ETCD_WRITES_MAX; at < order.count;) {
+		const size_t count = fill_writes(
+			order.list + at, order.count - at < most ? order.count - at : most, writes);
+		if (pause_renew(u, &run->pause, err))
+			return -1;
+		if (!etcd_write(u->etcd, writes, count, false, err)) {
+			for (size_t i = 0; i < count; i++)
+				order.list[at++]->put_at = writes[i].revision;
+		} else if (err->code == ERR_ETCD && !err->cause && count > 1) {
+			most = count / 2; /* this etcd may have lower limits than the default */
+		} else {
+			return err_in(err, "%s", u->node->name);
+		}
+	}
+	*err = ERR_INIT;
+	return 0;
+}
+
+/* --- the Event */
+
+static const char *event_message(const struct run *run, size_t count)
+{
+	struct undelete *u = run->u;
+	const char *names = NULL;
+
+	for (size_t i = 0, shown = 0; i < u->wanted_count && shown < 10; i++)
+		if (u->wanted[i].item && ++shown)
+			names = arena_join_list(u->arena, names, ", ",
+						object_id_text(u->arena, &u->wanted[i].item->id));
+	return arena_printf(u->arena, "%s brought back %.600s%s (%zu objects), from %.250s",
+			    run->operator, names, u->wanted_count > 10 ? ", ..." : "", count,
+			    u->sources->first->text);
+}
+
+/* On the first object that was asked for and written; else on any that was. */
+static int add_event(const struct run *run, struct err *err)
+{
+	struct undelete *u = run->u;
+	struct arena *arena = u->arena;
+	struct tree *event = tree_map(arena), *metadata = tree_map(arena), *about = tree_map(arena),
+		    *source = tree_map(arena);
+	scoped(buf) struct buf body = BUF_INIT(16 * 1024);
+	const struct item *item = NULL;
+	size_t count = 0;
+	char now[21];
+
+	for (size_t i = 0; i < u->items.count; i++)
+		if (u->items.list[i]->put_at && !count++)
+			item = u->items.list[i];
+	for (size_t i = u->wanted_count; i-- > 0;)
+		if (u->wanted[i].item && u->wanted[i].item->put_at)
+			item = u->wanted[i].item;
+	if (!item)
+		return 0;
+	time_text(now_unix(), now);
+	tree_set_string(arena, metadata, "generateName", RUN_PREFIX);
+	tree_set_string(arena, about, "apiVersion", tree_string(item->object, "apiVersion"));
+	tree_set_string(arena, about, "kind", tree_string(item->object, "kind"));
+	tree_set_string(arena, about, "namespace", item->id.space);
+	tree_set_string(arena, about, "name", item->id.name);
+	tree_set_string(arena, about, "uid", item->uid);
+	tree_set_string(arena, source, "component", "etcd-backup");
+	tree_set(arena, event, "metadata", metadata);
+	tree_set(arena, event, "involvedObject", about);
+	tree_set(arena, event, "source", source);
+	tree_set_string(arena, event, "type", "Normal");
+	tree_set_string(arena, event, "reason", "Undeleted");
+	tree_set_string(arena, event, "message", event_message(run, count));
+	tree_set_string(arena, event, "firstTimestamp", now);
+	tree_set_string(arena, event, "lastTimestamp", now);
+	if (json_write(event, true, &body, err))
+		return -1;
+	const struct kube_request request = { "POST", "application/json", .body = buf_str(&body) };
+	const char *path = arena_printf(arena, "/api/v1/namespaces/%s/events",
+					item->id.space[0] ? item->id.space : "default");
+	return kube_send(u->api, arena, path, &request, deadline_in(UNDELETE_ASK_MS), err) ? 0 : -1;
+}
+
+/* --- the run.  These functions use all nodes, one after the other, on the worker of one. */
+
+/* The question may have been open for long, and a cascade may have gone on. */
+static int judge_again(struct undelete *u, struct err *err)
+{
+	const bool ends_deletion = undelete_count(u, VERDICT_REPLACE);
+	const size_t left_out = undelete_count(u, VERDICT_LEFT_OUT);
+
+	if (undelete_judge(u, err))
+		return -1;
+	if (undelete_count(u, VERDICT_REPLACE) && !ends_deletion)
+		return err_set(err, ERR_UNSAFE, "a namespace was deleted since the plan was made");
+	if (undelete_count(u, VERDICT_LEFT_OUT) > left_out) {
+		print_warning("the cluster has changed since the plan was made; more is left out:");
+		undelete_show(u);
+	}
+	return 0;
+}
+
+static int put_and_check(struct node *node, void *arg, struct err *err)
+{
+	struct run *run = arg;
+	struct undelete *u = run->u;
+	struct err why = ERR_INIT;
+
+	progress_line(&run->progress, "ending the leading kube-controller-manager");
+	if (pause_begin(u, &run->pause, err) || judge_again(u, err) || write_items(run, err) ||
+	    pause_end(u, &run->pause, err))
+		return -1;
+	progress_line(&run->progress, "reading the objects through the API");
+	if (undelete_check(u, SERVED_MS, err))
+		return -1;
+	if (add_event(run, &why))
+		print_warning("no Event was recorded: %s", why.text);
+	progress_line(&run->progress, "waiting for the controllers, to read the objects again");
+	if (pause_wait_leader(u, &run->pause, err) || probe_pause(node, SETTLE_MS, err))
+		return -1;
+	return undelete_check(u, 0, err);
+}
+
+static int end_pause(struct node *node, void *arg, struct err *err)
+{
+	struct run *run = arg;
+
+	(void)node;
+	return pause_end(run->u, &run->pause, err);
+}
+
+static int report_missing(const struct undelete *u, struct err *err)
+{
+	size_t missing = 0;
+
+	for (size_t i = 0; i < u->items.count; i++) {
+		const struct item *item = u->items.list[i];
+		if (item->trouble && missing++ < 20)
+			print_warning("%s%s%s: %s", object_id_text(u->arena, &item->id),
+				      item->id.space[0] ? " in " : "", item->id.space,
+				      item->trouble);
+	}
+	if (!missing)
+		return 0;
+	err_set(err, ERR_ALARM, "%zu of the objects %s missing", missing,
+		missing == 1 ? "is" : "are");
+	return err_hint(err,
+			"if a controller or a GitOps tool has deleted them again, stop that, and "
+			"run the same command once more");
+}
+
+int undelete_put(struct undelete *u, struct err *err)
+{
+	struct fleet *fleet = u->found.fleet;
+	struct err why = ERR_INIT;
+	struct run run;
+
+	run_begin(&run, u);
+	if (fleet_catch_signals(fleet, NULL, NULL, err))
+		return -1;
+	int failed = fleet_run(fleet, lock_node, &run, run.reached, err) ||
+		     fleet_run_on(fleet, u->node->index, put_and_check, &run, err);
+	fleet_forget_cancel(fleet);
+	if (fleet_run_on(fleet, u->node->index, end_pause, &run, &why))
+		print_warning("controllers start in half a minute: %s", why.text);
+	if (fleet_run(fleet, unlock_node, &run, run.reached, &why))
+		print_warning("the lock stays: %s.  To remove it: kubectl etcd-backup resume %s",
+			      why.text, run.name);
+	if (failed && !err->hint[0])
+		err_hint(err, "the same command finishes the work");
+	return failed ? -1 : report_missing(u, err);
+}

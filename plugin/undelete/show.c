@@ -1,0 +1,231 @@
+/* The plan for people is made from the document, so that the two cannot disagree. */
+#include "plugin/undelete/undelete.h"
+
+enum { NAMES_SHOWN = 5, SOURCES_SHOWN = 5 };
+
+static const struct {
+	const char *action, *heading;
+} verdicts[] = {
+	[VERDICT_PUT] = { "put", "comes back" },
+	[VERDICT_REPLACE] = { "replace", "overwrites" },
+	[VERDICT_THERE] = { "there", "is there" },
+	[VERDICT_ANEW] = { "anew", "exists anew" },
+	[VERDICT_LEFT_OUT] = { "leave", "left out" },
+};
+
+/* A namespace that is only needed, and is there, is not worth a word. */
+static bool is_shown(const struct item *item)
+{
+	return item->chosen &&
+	       (item->whole || (item->verdict != VERDICT_THERE && item->verdict != VERDICT_ANEW));
+}
+
+/* --- what else the user must know */
+
+static void add_note(struct arena *arena, struct tree *notes, const char *topic, const char *text)
+{
+	struct tree *note = tree_map(arena);
+
+	tree_set_string(arena, note, "topic", topic);
+	tree_set_string(arena, note, "text", text);
+	tree_add(notes, note);
+}
+
+static const char *place_of(struct arena *arena, const struct item *item)
+{
+	return arena_printf(arena, "%s%s%s", object_id_text(arena, &item->id),
+			    item->id.space[0] ? " in " : "", item->id.space);
+}
+
+static const char *cron_job_note(struct arena *arena, const struct item *item)
+{
+	const struct tree *spec = tree_get(item->object, "spec");
+	const char *last = tree_text(tree_at(item->object, "status", "lastScheduleTime", NULL));
+
+	if (!item_is(item, "cronjobs") || !tree_string(spec, "schedule") ||
+	    tree_is_true(spec, "suspend"))
+		return NULL;
+	return arena_printf(arena, "%s runs at once if \"%s\" was due since %s",
+			    place_of(arena, item), tree_string(spec, "schedule"),
+			    last ? last : "it was created");
+}
+
+static void note_item(struct arena *arena, const struct item *item, struct tree *notes)
+{
+	const char *place = place_of(arena, item);
+
+	if (item->verdict == VERDICT_LEFT_OUT && item->data_lost)
+		add_note(
+			arena, notes, "data lost",
+			arena_printf(arena,
+				     "%s: volume %s was deleted; a StatefulSet gets an empty one",
+				     place,
+				     tree_text(tree_at(item->object, "spec", "volumeName", NULL))));
+	if (!item_is_written(item))
+		return;
+	if (item->verdict == VERDICT_REPLACE && item_is(item, "namespaces"))
+		add_note(arena, notes, "terminating",
+			 arena_printf(arena, "%s is stuck in its deletion: this ends that", place));
+	if (!item->whole)
+		add_note(arena, notes, "needed",
+			 arena_printf(arena,
+				      "%s comes with it, but not all that it held; for that: "
+				      "kubectl etcd-backup undelete %s",
+				      place, place));
+	if (cron_job_note(arena, item))
+		add_note(arena, notes, "cronjob", cron_job_note(arena, item));
+	if (!item->object && (item_is(item, "services") || item_is(item, "persistentvolumeclaims")))
+		add_note(arena, notes, "encrypted",
+			 arena_printf(arena, "%s: its addresses or volume cannot be checked",
+				      place));
+}
+
+static bool gives_access(const struct item *item)
+{
+	return item_is_written(item) && !item->id.group[0] &&
+	       text_among(item->id.resource, " serviceaccounts secrets roles rolebindings "
+					     "clusterroles clusterrolebindings ");
+}
+
+static bool has_node_port(const struct item *item)
+{
+	return item_is_written(item) && item_is(item, "services") &&
+	       tree_get(stored_first(tree_get(item->object, "spec"), "ports"), "nodePort");
+}
+
+/* It may have belonged to something that comes back. */
+static bool has_hidden_owner(const struct item *item)
+{
+	return !item->chosen && !item->now &&
+	       stored_object_is_encrypted(item->then.value, item->then.len);
+}
+
+/* One note for all items of a kind, with up to 20 names. */
+static void note_all(const struct undelete *u, struct arena *arena, struct tree *notes,
+		     bool (*is)(const struct item *), const char *topic, const char *text)
+{
+	const char *names = NULL;
+	size_t count = 0;
+
+	for (size_t i = 0; i < u->items.count; i++)
+		if (is(u->items.list[i]) && count++ < 4 * NAMES_SHOWN)
+			names = arena_join_list(arena, names, ", ",
+						object_id_text(arena, &u->items.list[i]->id));
+	if (count > 4 * NAMES_SHOWN)
+		names = arena_printf(arena, "%s and %zu more", names, count - 4 * NAMES_SHOWN);
+	if (count)
+		add_note(arena, notes, topic, arena_printf(arena, "%s: %s", text, names));
+}
+
+static struct tree *make_notes(const struct undelete *u, struct arena *arena)
+{
+	struct tree *notes = tree_list(arena);
+	const char *elsewhere = NULL;
+
+	for (size_t i = 0; i < u->items.count; i++)
+		if (u->items.list[i]->chosen)
+			note_item(arena, u->items.list[i], notes);
+	note_all(u, arena, notes, gives_access, "access",
+		 "old tokens and rights work again, unless you --exclude them");
+	note_all(u, arena, notes, has_node_port, "node ports",
+		 "for up to 3 minutes a new Service could get the same port as");
+	note_all(u, arena, notes, has_hidden_owner, "encrypted",
+		 "also gone, but their owners cannot be read; name those that you want");
+	for (size_t i = 0; i < cluster_host_count(&u->found.cluster) && !elsewhere; i++)
+		elsewhere = u->found.found[i].api.etcd_overrides;
+	if (elsewhere)
+		add_note(arena, notes, "other etcd",
+			 arena_printf(arena, "nothing comes back of: %s", elsewhere));
+	return notes;
+}
+
+struct tree *undelete_document(const struct undelete *u, bool done, struct arena *arena)
+{
+	struct tree *top = tree_map(arena), *sources = tree_list(arena),
+		    *objects = tree_list(arena);
+
+	for (const struct tree *at = u->sources->first; at; at = at->next)
+		tree_add(sources, tree_new_string(arena, at->text));
+	for (size_t i = 0; i < u->items.count; i++) {
+		const struct item *item = u->items.list[i];
+		if (!is_shown(item))
+			continue;
+		struct tree *row = tree_map(arena);
+		tree_set_string(arena, row, "resource", object_id_resource(arena, &item->id));
+		tree_set_string(arena, row, "namespace", item->id.space[0] ? item->id.space : NULL);
+		tree_set_string(arena, row, "name", item->id.name);
+		tree_set_string(arena, row, "uid", item->uid);
+		tree_set_string(arena, row, "action", verdicts[item->verdict].action);
+		tree_set_string(arena, row, "reason", item->reason);
+		if (done)
+			tree_set_string(arena, row, "trouble", item->trouble);
+		tree_add(objects, row);
+	}
+	tree_set_kind(arena, top, done ? "UndeleteResult" : "UndeletePlan");
+	tree_set_string(arena, top, "cluster", u->found.cluster.name);
+	tree_set(arena, top, "sources", sources);
+	tree_set(arena, top, "objects", objects);
+	tree_set(arena, top, "notes", make_notes(u, arena));
+	return top;
+}
+
+static bool is_same_line(const struct tree *a, const struct tree *b)
+{
+	return text_same(tree_string(a, "resource"), tree_string(b, "resource")) &&
+	       text_same(tree_string(a, "action"), tree_string(b, "action")) &&
+	       text_same(tree_string(a, "reason"), tree_string(b, "reason"));
+}
+
+/* One line for each resource and reason.  The objects of a resource follow each other. */
+static void show_verdict(struct arena *arena, const struct tree *objects, enum verdict verdict)
+{
+	bool *shown = arena_alloc(arena, tree_count(objects) * sizeof(bool));
+	const char *heading = verdicts[verdict].heading;
+	size_t i = 0;
+
+	for (const struct tree *first = objects->first; first; first = first->next, i++) {
+		const char *resource = tree_string(first, "resource"), *names = NULL;
+		const char *reason = tree_string(first, "reason");
+		size_t count = 0, k = i;
+		if (shown[i] || !text_same(tree_string(first, "action"), verdicts[verdict].action))
+			continue;
+		for (const struct tree *at = first;
+		     at && text_same(tree_string(at, "resource"), resource); at = at->next, k++) {
+			if (!is_same_line(first, at))
+				continue;
+			shown[k] = true;
+			if (count++ < NAMES_SHOWN && !text_same(resource, "events"))
+				names = arena_join_list(arena, names, ", ",
+							tree_string(at, "name"));
+		}
+		print_plan_line(heading, "%zu %s%s%s%s%s%s", count, resource, names ? ": " : "",
+				names ? names : "", names && count > NAMES_SHOWN ? ", ..." : "",
+				reason ? " -- " : "", reason ? reason : "");
+		heading = "";
+	}
+}
+
+void undelete_show(const struct undelete *u)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	const struct tree *plan = undelete_document(u, false, arena);
+	const size_t count = undelete_count(u, VERDICT_PUT) + undelete_count(u, VERDICT_REPLACE);
+	size_t sources = 0;
+
+	print_notice("This puts %zu object%s back into cluster \"%s\".", count,
+		     count == 1 ? "" : "s", u->found.cluster.name);
+	for (const struct tree *at = u->sources->first; at; at = at->next)
+		if (sources++ < SOURCES_SHOWN)
+			print_plan_line(sources == 1 ? "from" : "", "%s", at->text);
+	if (sources > SOURCES_SHOWN)
+		print_plan_line("", "and %zu more moments: -o json", sources - SOURCES_SHOWN);
+	for (enum verdict verdict = VERDICT_PUT; verdict <= VERDICT_LEFT_OUT; verdict++)
+		show_verdict(arena, tree_get(plan, "objects"), verdict);
+	for (const struct tree *at = stored_first(plan, "notes"); at; at = at->next)
+		print_plan_line(tree_string(at, "topic"), "%s", tree_string(at, "text"));
+	if (count)
+		print_plan_line(
+			"how",
+			"straight into etcd: admission and the audit log do not see it.  "
+			"The leading kube-controller-manager is restarted; the API stays up");
+}

@@ -31,6 +31,7 @@ void save_new_base(const struct options *opts, const struct snapshot *restored)
 	if (!url)
 		return;
 	save.store.to = url;
+	save.store.from = NULL;
 	if (!save.store.cluster_name && recipe->stored.encryption)
 		save.store.cluster_name = recipe->cluster.name;
 	if (has_recipients)

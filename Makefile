@@ -341,6 +341,7 @@ bench: deps all
 	e2e/bench/memory $(BUILD)/kubectl-etcd_backup $(ETCD)
 	e2e/bench/archive $(BUILD)/kubectl-etcd_backup
 	e2e/bench/moment $(BUILD)/kubectl-etcd_backup $(ETCD)
+	e2e/bench/history $(BUILD)/kubectl-etcd_backup $(ETCD)
 	e2e/bench/inspect $(BUILD)/kubectl-etcd_backup $(ETCD) $(RELEASED)
 
 format:

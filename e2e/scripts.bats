@@ -236,6 +236,14 @@ sleeper() {
 	assert_output "a$$ c"
 }
 
+@test "wals_before prints the logs that restores have set aside" {
+	run -0 on_node wals_before data wal
+	refute_output
+	mkdir -p data/.before-1/member/wal data/.before-2/member/snap wal/.before-2
+	run -0 on_node wals_before data wal
+	assert_output $'data/.before-1/member/wal\nwal/.before-2'
+}
+
 @test "wal_head prints the start of the oldest file" {
 	run -3 on_node wal_head bin
 	put wal/0.wal "$(printf %05000d 0)"

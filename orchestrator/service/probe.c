@@ -42,7 +42,7 @@ void probe_parse_pids(const char *text, const char *flag, const char *value, str
 		scoped(mem) char *line = mem_printf("%.*s", (int)len, text);
 		size_t digits = strspn(line, "0123456789");
 		if (digits && digits < sizeof(out->list[0]) && line[digits] == ' ' &&
-		    (!flag || has_flag(line + digits + 1, flag, value)))
+		    (!flag || !value || has_flag(line + digits + 1, flag, value)))
 			snprintf(out->list[out->count++], sizeof(out->list[0]), "%.*s", (int)digits,
 				 line);
 		text += len + (text[len] == '\n');

@@ -34,7 +34,7 @@ struct change_filter {
 	size_t max;   /* lines that are kept, the newest; 0: CHANGES_MAX */
 };
 
-enum { CHANGES_MAX = 100000 };
+enum { CHANGES_MAX = 40000 };
 
 struct changes;
 

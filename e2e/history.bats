@@ -1,0 +1,90 @@
+# `history` over the log of a real etcd.  orchestrator/wal/test has the logs that are hard to get.
+
+load lib/test
+load servers/node
+
+load_etcd() { e2e/programs/etcd/load.py "$@"; }
+
+# The snapshot has keys, leases and an alarm.  The log's last write is not marked as committed.
+agrees_with_etcd() {
+	node_start --unsafe-no-fsync
+	load_etcd random 1 110
+	on_node save "$WORK/s.db" --allow-degraded
+	load_etcd random 2 1500
+	etcdctl put last write
+	load_etcd changes "$(jq .snapshot.revision "$WORK/s.db.json")" | sort >"$WORK/want"
+	assert [ "$(wc -l <"$WORK/want")" -gt 500 ]
+	etcd_stop
+	on_node history --snapshot "$WORK/s.db" -o json >"$WORK/got"
+	assert_json .complete "$WORK/got"
+	jq -r '.items[] | select(.revisionEstimated | not) | "\(.revision) \(.change) \(.name)"' \
+		"$WORK/got" | sort | diff - "$WORK/want"
+}
+
+@test "each change has the revision and effect that etcd gave it, also after kill -9" {
+	agrees_with_etcd
+}
+
+@test "the same with the oldest etcd" {
+	NODE_ETCD=$OLD_ETCD
+	agrees_with_etcd
+}
+
+@test "it finds its snapshot in the store, prints the --at, and shows no value" {
+	node_start
+	etcdctl put /registry/secrets/shop/tls hidden
+	on_node save --to "$WORK/store"
+	etcdctl del /registry/secrets/shop/tls
+	etcdctl put /registry/secrets/shop/new hidden
+	run -0 on_node history --from "$WORK/store" -v 6
+	assert_line --regexp ' 3 +deleted +secrets +shop +tls$'
+	assert_output --partial -- '--at 2'
+	refute_output --partial hidden
+}
+
+@test "without the key of the snapshot it still lists the changes" {
+	node_start
+	etcdctl put /registry/secrets/shop/tls a
+	on_node save --to "$WORK/store" --encrypt-to "$(age-keygen 2>/dev/null | age-keygen -y)"
+	etcdctl del /registry/secrets/shop/tls
+	run -0 --separate-stderr on_node history --from "$WORK/store" --deleted -o json
+	assert_json '.snapshot == null and (.items | map([.name, .atBefore]) == [["tls", null]])'
+	assert_stderr --regexp '^warning: |.warning: '
+}
+
+@test "a snapshot needs its own log, which a restore has set aside" {
+	node_start
+	etcdctl put a old
+	on_node save "$WORK/s.db"
+	etcdctl put b old
+	etcd_stop
+	mv "$NODE/etcd-data/member" "$WORK/"
+	etcd_start # with the same ids and term
+	for key in x y z; do etcdctl put $key new; done
+	run -1 on_node history --snapshot "$WORK/s.db"
+	mkdir "$NODE/etcd-data/.before-1"
+	mv "$WORK/member" "$NODE/etcd-data/.before-1/"
+	run -0 --separate-stderr on_node history --snapshot "$WORK/s.db" -o json
+	assert_json '.items | map(.name) == ["a", "b"]'
+}
+
+@test "it stops at damage and says so; no log at all is an error" {
+	local wal
+	node_start
+	for key in before damaged after; do etcdctl put $key x; done
+	etcd_stop
+	wal=$(ls "$NODE"/etcd-data/member/wal/*.wal)
+	flip_bit "$wal" "$(head -c 100000 "$wal" | grep -abo damaged | cut -d : -f 1)"
+	run -0 --separate-stderr on_node history -o json
+	assert_json '(.complete | not) and all(.items[]; .name == "before")'
+	assert_stderr --partial "${wal##*/}"
+	rm "$wal"
+	run -1 on_node history
+}
+
+@test "a time that makes no sense is refused before any login" {
+	run -2 plugin history --since 1234
+	run -2 plugin history --until 2999-01-01T00:00:00Z
+	run -2 plugin history --since 1h --until 2h
+	run -2 plugin history pods/
+}

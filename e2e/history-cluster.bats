@@ -20,7 +20,8 @@ setup_file() { need_cluster; }
 	run -0 --separate-stderr plugin history --from "$WORK/store" -n $space --deleted -o json
 	assert_json ".items | map([.resource, .revision, .atBefore, .terminating]) ==
 		[[\"namespaces\", $revision, $revision - 1, false]]"
-	assert_json ".items[0] | .dependents >= 3 and (.time | fromdate | . <= $after and . > $before - 60)"
+	assert_json ".items[0].dependents >= 3"
+	assert_json ".items[0].time | fromdate | . <= $after and . > $before - 60"
 
 	run -0 --separate-stderr plugin history deploy/web -n $space -o json
 	assert_json ".items | .[0].change == \"created\" and .[-1].deletedWith == \"namespaces/$space\""

@@ -57,6 +57,14 @@ assert_snapshots() { assert_equal "$(plugin list --from "$STORE" -o name | wc -l
 	grep '^etcd_backup_log_timestamp_seconds{' "$WORK/metrics"
 }
 
+@test "history reads the store alone, with the archive's clock" {
+	ship
+	stop
+	put unshipped
+	run -0 --separate-stderr plugin history --from "$STORE" --identity "$SHARED/key" -o json
+	assert_json '.complete and (.items | map(.name) == ["started-1"] and .[0].time != null)'
+}
+
 @test "on the node it catches up after a crash, and outlasts the store and etcd" {
 	local node=(nsenter -m -t "$(<"$NODE/sshd.pid")" env PATH=/nowhere)
 	HOW=--direct ship "${node[@]}"

@@ -36,13 +36,15 @@ bool wal_field_next(struct bolt_slice *message, unsigned number, struct bolt_sli
 static struct wal_request only_message(const uint8_t *data, size_t len, unsigned shift)
 {
 	struct proto p = proto_of(data, len);
-	struct wal_request request = { WAL_NOTHING };
+	struct wal_request request = { 0 };
 	struct proto_field f;
 
 	while (proto_next(&p, &f))
 		if (f.type == 2 && f.number != REQUEST_HEADER && !request.kind)
 			request = (struct wal_request){ f.number + shift, { f.data, f.len } };
-	return p.bad ? (struct wal_request){ WAL_NOTHING } : request;
+	if (p.bad)
+		request.kind = WAL_NOTHING;
+	return request;
 }
 
 /* A bare v2 request of 3.5 begins with its method, in field 2: so the first message counts. */

@@ -9,8 +9,6 @@
 
 #include <stdlib.h>
 
-enum { CASCADE_MS = 60 * 1000 }; /* how long after --until the dependents are still counted */
-
 struct reading {
 	const struct snapshot_settings *settings;
 	const struct change_filter *filter;
@@ -105,13 +103,19 @@ static int start_from(struct reading *r, const char *name, struct err *err)
 	return 0;
 }
 
+/* The series of this snapshot, and those that began after gaps in its timeline. */
 static void add_archive(struct reading *r, const struct catalog_entry *base)
 {
-	const struct log_piece *first;
+	const struct log_piece *series, *added = NULL;
 
-	if (log_archive_series(&r->archive, &base->recipe, &first))
-		wal_joined_add(r->log, log_archive_source(&r->archive, &base->recipe, &r->keys),
-			       base->recipe.cluster.id);
+	for (const struct catalog_entry *e = r->catalog.entries; e <= base; e++)
+		if (e->state == CATALOG_OK && e->recipe.cluster.id == base->recipe.cluster.id &&
+		    log_archive_series(&r->archive, &e->recipe, &series) && series != added) {
+			wal_joined_add(r->log,
+				       log_archive_source(&r->archive, &e->recipe, &r->keys),
+				       e->recipe.cluster.id);
+			added = series;
+		}
 }
 
 /* Tries the snapshot before --since, then the newest: the nodes keep only some hours of log. */
@@ -140,8 +144,9 @@ static int start_from_store(struct reading *r, const char *name, struct err *err
 		struct err why = ERR_INIT;
 		if (!base || base == tried)
 			continue;
+		if (!tried)
+			add_archive(r, base);
 		tried = base;
-		add_archive(r, base);
 		if (start_from(r, base->name, &why))
 			print_warning("%s", why.text);
 	}
@@ -163,6 +168,7 @@ static int read_stretch(struct reading *r, struct err *err)
 	scoped(wal_applier) struct wal_applier *applier = wal_applier_estimating();
 	struct history *out = r->out;
 	struct wal_entry entry;
+	uint64_t last_stamp = r->clock.count;
 	int got;
 
 	while ((got = wal_joined_next(r->log, &entry, err)) == 1) {
@@ -178,9 +184,10 @@ static int read_stretch(struct reading *r, struct err *err)
 		}
 		wal_applier_apply(applier, &entry, add_change, r);
 		out->entries++;
-		/* a clock that is ahead must not end the reading */
-		if (r->filter->until_ms && r->clock.now_ms > r->filter->until_ms + CASCADE_MS &&
-		    !r->clock.skew_ms)
+		/* a little further: a cascade takes time, and one clock may be ahead */
+		if (!r->filter->until_ms || r->clock.now_ms <= r->filter->until_ms)
+			last_stamp = r->clock.count;
+		if (r->clock.count > last_stamp + LEASE_CLOCK_STAMPS && !r->clock.skew_ms)
 			break;
 	}
 	out->doubt = out->doubt ? out->doubt : wal_applier_doubt(applier);
@@ -216,7 +223,7 @@ int history_read(struct discovery *d, const struct snapshot_settings *settings, 
 			break;
 		out->gaps = arena_join_list(out->arena, out->gaps, "; ", out->end.why);
 		wal_joined_seek(r->log, out->end.resumes);
-		out->end = (struct wal_end){ WAL_COMPLETE };
+		out->end = (struct wal_end){ .kind = WAL_COMPLETE };
 	}
 	if (got < 0)
 		return -1;

@@ -220,6 +220,20 @@ static void test_settings_edited_since_the_start(void)
 	CHECK(!is_unchanged(RUNS_WITH("ETCD_DATA_DIR=/a", "ETCD_DATA_DIR=/a|ETCD_WAL_DIR=/w|")));
 }
 
+/* `find` ends with "-quit"; `test A -ef B` is true if B exists. */
+#define RUNS_WITH_CONFIG(data)                                                                 \
+	argv("etcd.service", ETCD("--config-file=/c") "MainPID=7\n", "/c",                     \
+	     "{name: a, initial-advertise-peer-urls: 'https://a:2380', data-dir: " data "}",   \
+	     "/proc/7/cmdline", "/bin/etcd|--config-file=/c|", "/proc/7/environ", "", "-quit", \
+	     "/old/member/snap/db", "/old", "")
+
+static void test_config_file_edited_since_the_start(void)
+{
+	CHECK(is_unchanged(RUNS_WITH_CONFIG("/old")));
+	CHECK(!is_unchanged(RUNS_WITH_CONFIG("/new")));
+	CHECK_ERR(err, ERR_UNSAFE, "/old.../new");
+}
+
 static void test_unreadable_environment_file(void)
 {
 	const char *const *optional =
@@ -273,4 +287,5 @@ TESTS(TEST(test_syntax_of_an_environment_file), TEST(test_later_variables_overri
       TEST(test_variables_in_flags), TEST(test_config_file_replaces_flags),
       TEST(test_optional_file_is_gone), TEST(test_relative_and_empty_paths), TEST(test_script),
       TEST(test_unreadable_environment_file), TEST(test_settings_edited_since_the_start),
-      TEST(test_two_units), TEST(test_no_error_quotes_the_environment))
+      TEST(test_config_file_edited_since_the_start), TEST(test_two_units),
+      TEST(test_no_error_quotes_the_environment))

@@ -20,9 +20,12 @@ member_says() { member_ctl "$1" endpoint status -w fields | sed -n "s/^\"$2\" : 
 
 all_well() { for n in 1 2 3; do member_ctl $n endpoint health || return; done; }
 leader() {
+	local n
 	wait_for 60 "all members" all_well
-	for n in 1 2 3; do [[ $(member_says $n MemberID) != "$(member_says $n Leader)" ]] || echo $n; done |
-		head -n 1 | grep . || echo 1
+	for n in 1 2 3; do
+		[[ $(member_says "$n" MemberID) != "$(member_says "$n" Leader)" ]] || break
+	done
+	echo "$n"
 }
 
 # members_start FOLDER-OF-ETCD FLAG...
@@ -58,15 +61,14 @@ under_load() {
 		$((PORT + 3))
 	local load=$PID
 	"$@"
-	wait $load
+	wait "$load"
 	member_ctl "$(leader)" snapshot save "$WORK/later-$SEED.db"
 }
 
+# move_leader FROM TO
 move_leader() {
-	local from
-	from=$(leader)
 	# an election may have come first
-	member_ctl "$from" move-leader "$(printf %x "$(member_says $((from % 3 + 1)) MemberID)")" || true
+	member_ctl "$1" move-leader "$(printf %x "$(member_says "$2" MemberID)")" || true
 }
 crash() {
 	local n
@@ -78,9 +80,7 @@ crash() {
 # snapshot.  It is the first member, whose log is read first.
 depose_leader() {
 	local n
-	while n=$(leader) && ((n != 1)); do
-		member_ctl "$n" move-leader "$(printf %x "$(member_says 1 MemberID)")" || true
-	done
+	while n=$(leader) && ((n != 1)); do move_leader "$n" 1; done
 	member_kill 2
 	member_kill 3
 	seq 8 | xargs -P 8 -I % "$NODE_ETCD/etcdctl" --endpoints "127.0.0.1:$((PORT + 1))" \
@@ -90,6 +90,7 @@ depose_leader() {
 	member_start 3
 	load_with 100
 	member_start 1
+	wait_for 60 "it to catch up" grep -q 'applied snapshot' "$WORK/1/log"
 }
 
 state_of() {
@@ -98,10 +99,11 @@ state_of() {
 }
 
 assert_replays_are_exact() {
-	local later want
+	local later want n
 	echo "SEED=${SEED:-39}"
 	members_start "$@"
-	under_load move_leader
+	n=$(leader)
+	under_load move_leader "$n" $((n % 3 + 1))
 	under_load crash "$(leader)"
 	depose_leader
 	under_load true
@@ -126,6 +128,7 @@ assert_replays_are_exact() {
 	assert_replays_are_exact "$ETCD" --snapshot-count=50 --snapshot-catchup-entries=10
 }
 
+# bats test_tags=long
 @test "replays equal later snapshots in revision, HashKV and leases: etcd 3.5" {
 	assert_replays_are_exact "$OLD_ETCD" --snapshot-count=50 \
 		--experimental-snapshot-catchup-entries=10

@@ -120,3 +120,14 @@ shim() {
 	run -1 moment "$REVISION" --etcd "$ETCD/etcd"
 	assert_line --regexp '^error: .*out of reach'
 }
+
+@test "last takes the member's database if the log is lost, or the store" {
+	etcdctl defrag # commits the database
+	etcd_stop
+	rm -r "$NODE/etcd-data/member/wal"
+	run -0 moment last
+	assert_line --partial 'the database of cp-1'
+	assert_equal "$(added)" 'kept lost'
+	STORE=$WORK/nowhere run -0 moment last
+	assert_line --regexp '^warning: .*looking for a member'
+}

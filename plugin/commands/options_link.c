@@ -29,6 +29,7 @@ struct options *options_link(struct options *o)
 	o->snapshot.quiet = o->print.quiet;
 	o->snapshot.at = o->at;
 	o->snapshot.discover = o->drill.local && !o->discover.nodes ? NULL : &o->discover;
+	o->snapshot.scratch = o->drill.scratch;
 	o->snapshot.etcdutl = o->plan.etcdutl;
 	o->snapshot.etcd = o->plan.etcd ? o->plan.etcd : o->snapshot.etcd;
 	o->store.shares_memory = o->save.all_members;

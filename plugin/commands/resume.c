@@ -221,7 +221,7 @@ static int unlock_beside_blank(const struct options *opts, const char *run, stru
 	plan->ctx.undoing = true;
 	if (journal_use(NULL, run) == JOURNAL_HELD ||
 	    fleet_run(discovery->fleet, find_only_lock, &found, NULL, &other) ||
-	    !memchr(found.begun, true, sizeof(found.begun)))
+	    !memchr(found.begun, 1, sizeof(found.begun)))
 		return -1;
 	*err = ERR_INIT;
 	print_notice("Run %s has not set up any machine.  This removes its locks.", run);

@@ -39,13 +39,18 @@ int live_snapshot_of(struct discovery *d, size_t chosen, struct member_snapshot 
 	progress_line(&progress, "reading a snapshot of %s into memory", d->nodes[chosen].name);
 	if (memory_file_open(&memory, MEMORY_MAX, err))
 		return -1;
-	stream->member = &d->cluster.members[chosen];
-	stream->to = &memory.sink;
-	stream->begin_again = empty_memory;
-	stream->arg = &memory;
-	stream->shows_progress = !quiet;
-	if (fleet_run_on(d->fleet, chosen, member_snapshot_stream, stream, err))
+	struct member_snapshot job = { .member = &d->cluster.members[chosen],
+				       .to = &memory.sink,
+				       .begin_again = empty_memory,
+				       .arg = &memory,
+				       .shows_progress = !quiet,
+				       .deadline = stream->deadline,
+				       .allow_degraded = stream->allow_degraded,
+				       .file = stream->file };
+	if (fleet_run_on(d->fleet, chosen, member_snapshot_stream, &job, err))
 		return err_in(err, "%s", d->nodes[chosen].name);
+	stream->members = job.members;
+	stream->health = job.health;
 	out->stored_size = memory.size;
 	return snapshot_from_memory(&memory, out, err);
 }

@@ -16,8 +16,8 @@ int live_snapshot_open(const struct discover_settings *settings, bool quiet, str
 		       struct err *err);
 
 /*
- * The same of one member.  The caller sets `deadline`, `allow_degraded` and `file` of the stream, and
- * releases *out even on failure.
+ * The same of one member.  The caller sets `deadline`, `allow_degraded` and `file` of the stream, gets
+ * its `members` and `health`, and releases *out even on failure.
  */
 int live_snapshot_of(struct discovery *d, size_t member, struct member_snapshot *stream, bool quiet,
 		     struct snapshot *out, struct err *err);

@@ -65,6 +65,7 @@ static int replay_on(struct search *s, struct base *base, struct err *err)
 {
 	const struct scratch_settings settings = { .etcd = s->settings->etcd,
 						   .etcdutl = s->settings->etcdutl,
+						   .folder = s->settings->scratch,
 						   .deadline = s->deadline };
 	struct snapshot *snapshot = &base->snapshot;
 	scoped(memory_file) struct memory_file result = { .fd = -1 };

@@ -64,13 +64,18 @@ void moment_base_survey(struct discovery *d)
 
 uint64_t moment_base_timeline(const struct discovery *d)
 {
+	uint64_t id = 0;
+
 	for (size_t i = 0; i < d->cluster.count; i++) {
 		const struct found_node *f = &d->found[i];
 		/* a file that can be read, and is of no use, is that of an etcd that started empty */
-		if (f->cluster_id && !f->emptied && !(f->file_revision && f->file_fault))
-			return f->cluster_id;
+		if (!f->cluster_id || f->emptied || (f->file_revision && f->file_fault))
+			continue;
+		if (id && id != f->cluster_id)
+			return 0;
+		id = f->cluster_id;
 	}
-	return 0;
+	return id;
 }
 
 uint64_t moment_base_member(const struct discovery *d, size_t *member)
@@ -98,7 +103,7 @@ int moment_base_copy(struct discovery *d, size_t member, uint64_t deadline, bool
 	out->shown = arena_printf(out->arena, "the database of %s", m->node);
 	out->name = arena_strdup(out->arena, m->node);
 	out->has_recipe = true;
-	if (stream.file) /* its etcd has stopped, who knows when */
+	if (stream.file || stream.health) /* it has stopped applying, who knows when */
 		out->recipe.taken_at = 0;
 	out->recipe.etcd_version = arena_strdup(out->arena, m->version);
 	cluster->id = d->found[member].cluster_id;

@@ -22,7 +22,7 @@ const struct catalog_entry *moment_base_choose(const struct snapshot_settings *s
 /* Finds out what each member has left: see cluster_find_emptied() and database_files_survey(). */
 void moment_base_survey(struct discovery *d);
 
-/* After the survey: etcd's cluster id on the nodes, unless they have started empty; else 0. */
+/* After the survey: etcd's cluster id on the nodes, unless they differ or have started empty: 0. */
 uint64_t moment_base_timeline(const struct discovery *d);
 
 /* After the survey: the member with the newest usable database, and its revision.  0: none. */

@@ -6,6 +6,7 @@
 #include "plugin/snapshot/moment_base.h"
 #include "wal/request.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 enum { DAY_MS = 24 * 3600 * 1000 };
@@ -74,7 +75,7 @@ static int open_saved(struct search *s, const char *name, struct err *err)
 	struct snapshot_settings plain = *s->settings;
 
 	plain.at = NULL;
-	return snapshot_open_with(&plain, name, &s->keys, &s->saved.snapshot, err);
+	return snapshot_open_known(&plain, name, &s->keys, &s->saved.snapshot, err);
 }
 
 /* The recipe may name the nodes, and they tell which timeline is the present one. */
@@ -92,11 +93,28 @@ static int open_from_store(struct search *s, struct err *err)
 	if (!base || find_nodes(s, &base->recipe, err))
 		return -1;
 	const uint64_t present = wants_the_present(s) ? moment_base_timeline(s->nodes) : 0;
-	if (present && present != base->recipe.cluster.id &&
-	    !(base = moment_base_choose(s->settings, &catalog, s->wanted, present, err)))
-		return -1;
+	if (present && present != base->recipe.cluster.id) {
+		snprintf(s->newest, sizeof(s->newest), "%s", base->name);
+		s->newest_at = base->recipe.taken_at;
+		s->newest_revision = base->recipe.revision;
+		if (!(base = moment_base_choose(s->settings, &catalog, s->wanted, present, err)))
+			return -1;
+	}
 	progress_line(&s->progress, "reading %s", base->name);
 	return open_saved(s, base->name, err);
+}
+
+/* A store that is away, empty or damaged must not keep anybody from a database that has survived. */
+static int go_on_without_store(struct search *s, struct err *err)
+{
+	if (err->code != ERR_STORE && err->code != ERR_SSH && err->code != ERR_TIMEOUT &&
+	    err->code != ERR_CORRUPT)
+		return -1;
+	print_warning("%s; looking for a member's database", err->text);
+	s->no_snapshot = *err;
+	*err = ERR_INIT;
+	base_release(&s->saved);
+	return s->nodes || s->no_nodes.code ? 0 : find_nodes(s, NULL, err);
 }
 
 /* Finds the nodes, and opens the snapshot if there is any. */
@@ -108,9 +126,13 @@ static int open_start(struct search *s, const char *name, struct err *err)
 		return open_saved(s, name, err)
 			       ? -1
 			       : find_nodes(s, saved->has_recipe ? &saved->recipe : NULL, err);
+	const bool database_will_do = s->wanted.kind == MOMENT_LAST && !name &&
+				      s->settings->discover && !s->settings->backups_only;
+	if (s->settings->store->from && !open_from_store(s, err))
+		return 0;
 	if (s->settings->store->from)
-		return open_from_store(s, err);
-	if (s->wanted.kind == MOMENT_LAST && !name && !s->settings->backups_only)
+		return database_will_do ? go_on_without_store(s, err) : -1;
+	if (database_will_do)
 		return find_nodes(s, NULL, err);
 	return err_set(
 		err, ERR_USAGE,
@@ -264,21 +286,45 @@ static int find_survivor(struct search *s, bool named, struct err *err)
 	return 0;
 }
 
+/*
+ * The nodes have lower revisions than the newest snapshot after a rollback.  So has a node that a
+ * restore has left out, and only the time tells the two apart.
+ */
+static int check_newest(const struct search *s, struct base *base, struct err *err)
+{
+	struct moment *m = &base->moment;
+
+	if (s->no_snapshot.code && !m->lacks)
+		m->lacks = "no snapshot was read, and the store may have a later one";
+	if (m->found.revision >= s->newest_revision || m->found.time_ms / 1000 >= s->newest_at)
+		return 0;
+	m->lacks = arena_printf(base->snapshot.arena,
+				"snapshot %s is of another timeline than the nodes' data, and may "
+				"be later; if so, name it",
+				s->newest);
+	if (!m->found.time_ms)
+		return 0;
+	err_set(err, ERR_UNSAFE,
+		"the nodes' data ends before snapshot %s was taken, which is of another timeline",
+		s->newest);
+	return err_hint(err, "name the snapshot to go on from: %s --at last", s->newest);
+}
+
 struct base *search_run(struct search *s, const char *name, struct err *err)
 {
 	if (open_start(s, name, err) || open_log(s, err) ||
 	    (s->saved.snapshot.arena && find_from(s, &s->saved, err)) ||
 	    (wants_the_present(s) && find_survivor(s, name && strcmp(name, "latest") != 0, err)))
 		return NULL;
-	if (s->survived.snapshot.arena)
-		return &s->survived;
-	if (s->saved.snapshot.arena)
-		return &s->saved;
-	if (!s->nodes) {
-		*err = s->no_nodes;
+	struct base *base = s->survived.snapshot.arena ? &s->survived : &s->saved;
+	if (base->snapshot.arena)
+		return check_newest(s, base, err) ? NULL : base;
+	if (s->nodes)
+		database_files_print(s->nodes, s->settings->discover->nodes);
+	if (s->no_snapshot.code || !s->nodes) {
+		*err = s->no_snapshot.code ? s->no_snapshot : s->no_nodes;
 		return NULL;
 	}
-	database_files_print(s->nodes, s->settings->discover->nodes);
 	err_set(err, ERR_UNSAFE, "no member has a database of this cluster left");
 	err_hint(err, "name a snapshot, or add --from URL: the members' logs may go on from it");
 	return NULL;

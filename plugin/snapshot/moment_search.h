@@ -28,6 +28,10 @@ struct search {
 	struct unseal_settings unseal;
 	struct discovery discovery, *nodes; /* NULL: there are none */
 	struct err no_nodes;                /* why */
+	struct err no_snapshot;             /* why `last` has to do without the store */
+	/* the store's newest snapshot, if the nodes have another timeline */
+	char newest[STORE_NAME_MAX + 1];
+	uint64_t newest_at, newest_revision;
 	struct store *store;
 	struct log_archive archive;
 	struct wal_joined *log;

@@ -30,7 +30,8 @@ void moment_show(const struct moment *m)
 
 	if (found->time_ms && found->next_ms)
 		print_plan_line("moment", "%s, or up to %.1f s later", moment_text(arena, found),
-				(double)(found->next_ms - found->time_ms / 1000 * 1000) / 1000);
+				(double)(found->next_ms - found->time_ms + found->time_ms % 1000) /
+					1000);
 	else
 		print_plan_line("moment", "%s%s", moment_text(arena, found),
 				found->time_ms && m->entries ? ", or a few seconds later" : "");

@@ -480,13 +480,7 @@ int snapshot_open(const struct snapshot_settings *settings, const char *name,
 }
 
 int snapshot_open_known(const struct snapshot_settings *settings, const char *name,
-			struct snapshot *out, struct err *err)
-{
-	return open_any(settings, name, NULL, false, out, err);
-}
-
-int snapshot_open_with(const struct snapshot_settings *settings, const char *name,
-		       const struct snapshot_keys *keys, struct snapshot *out, struct err *err)
+			const struct snapshot_keys *keys, struct snapshot *out, struct err *err)
 {
 	return open_any(settings, name, keys, false, out, err);
 }

@@ -26,7 +26,7 @@ struct snapshot_settings {
 
 	const char *at;                           /* NULL: the snapshot as it is */
 	const struct discover_settings *discover; /* for the members' logs; NULL: ask no node */
-	const char *etcd, *etcdutl;               /* see struct scratch_settings */
+	const char *etcd, *etcdutl, *scratch;     /* see struct scratch_settings */
 	bool backups_only; /* they are on trial: no member's database serves, and a gap is an error */
 };
 
@@ -71,15 +71,11 @@ int snapshot_open(const struct snapshot_settings *settings, const char *name,
 		  const struct snapshot_keys *keys, struct snapshot *out, struct err *err);
 
 /*
- * As snapshot_open with the keys from the flags, but *out keeps what is known (shown, location,
- * name, recipe) even on failure.  The caller always releases it.
+ * As snapshot_open, but *out keeps what is known (shown, location, name, recipe) even on
+ * failure.  The caller always releases it.
  */
 int snapshot_open_known(const struct snapshot_settings *settings, const char *name,
-			struct snapshot *out, struct err *err);
-
-/* The same, with keys as for snapshot_open. */
-int snapshot_open_with(const struct snapshot_settings *settings, const char *name,
-		       const struct snapshot_keys *keys, struct snapshot *out, struct err *err);
+			const struct snapshot_keys *keys, struct snapshot *out, struct err *err);
 
 /* As snapshot_open, but leaves the slow hash check to snapshot_hash_begin and _end. */
 int snapshot_open_unhashed(const struct snapshot_settings *settings, const char *name,

@@ -375,7 +375,8 @@ static const char *program_here(struct scratch *s, const char *file, const char 
 
 static int open_here(struct scratch *s, struct err *err)
 {
-	const char *tmp = getenv("TMPDIR"), *etcd = s->settings->etcd ? s->settings->etcd : "etcd";
+	const char *tmp = s->settings->folder ? s->settings->folder : getenv("TMPDIR");
+	const char *etcd = s->settings->etcd ? s->settings->etcd : "etcd";
 	const char *slash = strrchr(etcd, '/');
 	const char *beside =
 		arena_printf(s->arena, "%.*setcdutl", slash ? (int)(slash + 1 - etcd) : 0, etcd);

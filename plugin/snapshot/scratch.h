@@ -12,6 +12,7 @@
 
 struct scratch_settings {
 	const char *etcd, *etcdutl; /* files on this machine, or NULL */
+	const char *folder;         /* on this machine: where to work; NULL: TMPDIR */
 	uint64_t disk;              /* the bytes that it needs */
 	uint64_t deadline;
 };

@@ -72,6 +72,18 @@ setup_file() {
 	assert_output --regexp 'rb-spare: .*still answers'
 }
 
+@test "keys that are not of the kubeconfig's cluster are refused; without one, the plan says so" {
+	openssl req -x509 -newkey ed25519 -nodes -subj /CN=other -keyout /dev/null -out "$WORK/ca.crt"
+	cp "$KUBECONFIG" "$WORK/other"
+	KUBECONFIG=$WORK/other k config set-cluster "$CLUSTER" --certificate-authority "$WORK/ca.crt"
+	run -1 rebuild --kubeconfig "$WORK/other"
+	assert_line --regexp "^error: .* not of the kubeconfig's cluster"
+	refute_output --partial 'checking every machine'
+	run -0 rebuild --kubeconfig /dev/null --dry-run=client
+	ca=$(on rb-new 'openssl x509 -outform der </etc/kubernetes/pki/ca.crt' | sha256)
+	assert_line --partial "$ca: NOBODY"
+}
+
 @test "restore on a blank machine points to rebuild" {
 	result restore 1
 	assert_line --regexp '^hint: .*help rebuild'

@@ -94,10 +94,10 @@ static const struct flag rebuild_flags[] = {
 	  "Accept keys whose CA is not the one in the snapshot" },
 	{ GROUP_ACTION, "force-corrupt", 0, FLAG_BOOL, OPTION(plan.force_corrupt), NULL,
 	  "Accept a snapshot with a CORRUPT alarm, and clear the alarm" },
-	{ GROUP_STORE, "pki", 0, FLAG_TEXT, OPTION(rebuild.pki), "DIR",
+	{ GROUP_ACTION, "pki", 0, FLAG_TEXT, OPTION(rebuild.pki), "DIR",
 	  "A copy of an old control plane's /etc/kubernetes (default: the files saved with the "
 	  "snapshot)" },
-	{ GROUP_NODES, "workers", 0, FLAG_TEXT, OPTION(rebuild.workers), "NAME=ADDRESS,...",
+	{ GROUP_ACTION, "workers", 0, FLAG_TEXT, OPTION(rebuild.workers), "NAME=ADDRESS,...",
 	  "If the API moves to another address, point the kubelets of these nodes to it" },
 	{ GROUP_OUTPUT, "output", 'o', FLAG_OUTPUT, OPTION(print.output), "wide|json|yaml|name",
 	  "wide: more detail; json, yaml: the plan of --dry-run; name: only the run's name" },

@@ -181,6 +181,7 @@ static int remove_leftovers(const struct options *opts, struct plan *plan,
 struct only_locks {
 	const struct play_ctx *ctx;
 	bool begun[FLEET_MAX]; /* the machine has the run's folder */
+	_Atomic bool any;
 };
 
 static int find_only_lock(struct node *node, void *arg, struct err *err)
@@ -194,6 +195,7 @@ static int find_only_lock(struct node *node, void *arg, struct err *err)
 	    run_state_marked(node, ctx, MARK_SET_UP_BEGUN, deadline_in(LOOK_MS), &set_up, err))
 		return -1;
 	found->begun[node->index] = begun;
+	found->any |= begun;
 	return begun && (!rebuilds || set_up) ? err_set(err, ERR_UNSAFE, "the run did more here")
 					      : 0;
 }
@@ -220,8 +222,7 @@ static int unlock_beside_blank(const struct options *opts, const char *run, stru
 	plan->ctx.nodes = plan->nodes;
 	plan->ctx.undoing = true;
 	if (journal_use(NULL, run) == JOURNAL_HELD ||
-	    fleet_run(discovery->fleet, find_only_lock, &found, NULL, &other) ||
-	    !memchr(found.begun, 1, sizeof(found.begun)))
+	    fleet_run(discovery->fleet, find_only_lock, &found, NULL, &other) || !found.any)
 		return -1;
 	*err = ERR_INIT;
 	print_notice("Run %s has not set up any machine.  This removes its locks.", run);

@@ -66,7 +66,7 @@ static void pair_hosts(struct rebuild *r, const struct cluster *cluster)
 	for (size_t i = 0; i < cluster->count; i++)
 		if (!r->replaces[i])
 			r->replaces[i] = &r->old[i % r->old_count];
-	for (size_t i = 0; i < r->old_count; i++)
+	for (size_t i = 0; cluster->count && i < r->old_count; i++)
 		if (!r->old[i].now)
 			r->old[i].now = cluster->members[i % cluster->count].address;
 }

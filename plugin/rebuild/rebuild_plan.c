@@ -108,6 +108,17 @@ static int plan_machines(const struct rebuild_settings *settings, struct rebuild
 	return plan_members(plan, d, err);
 }
 
+static void warn_of_workers(const struct rebuild *r, const struct plan *plan, struct discovery *d)
+{
+	for (size_t i = 0; i < d->cluster.count; i++)
+		if (!text_same(d->nodes[i].name, r->replaces[i]->name) &&
+		    name_set_has(&plan->after.carried.nodes, d->nodes[i].name))
+			discover_warn(d,
+				      "%s is the name of a worker in the snapshot: this machine "
+				      "takes its Node over",
+				      d->nodes[i].name);
+}
+
 int rebuild_plan(const struct rebuild_settings *settings, struct rebuild *r, struct plan *plan,
 		 struct discovery *d, struct preflight *checks, struct err *err)
 {
@@ -134,6 +145,7 @@ int rebuild_plan(const struct rebuild_settings *settings, struct rebuild *r, str
 	etcd_versions_check_storage(d, plan->snapshot.file.facts.storage_version, &storage);
 	preflight_add(checks, "storage", &storage);
 	discover_compare_count(d);
+	warn_of_workers(r, plan, d);
 	return 0;
 }
 

@@ -51,7 +51,7 @@ static const struct step_check step_checks[] = {
 	{ "check-cluster", false, true, NULL, "The API accepts writes.",
 	  "A ConfigMap and a Pod went through admission, with dryRun=All." },
 	{ "adopt-node", false, true, NULL, "Every new control plane has its Node.",
-	  "Each kubelet has registered, and its Node has the label of a control plane." },
+	  "Each was read from the API, and has the label of a control plane." },
 	{ "swap-data-back", true, true, NULL, "The data from before the run is back in place.",
 	  "The renames were undone on every node that had reached this step." },
 	{ "start-etcd", true, true, NULL, "etcd is running as before.",

@@ -10,7 +10,7 @@
 
 #include <string.h>
 
-enum { ASK_MS = 2000, LOGIN_MS = 15 * 1000, PEM_MAX = 256 * 1024 };
+enum { ASK_MS = 5000, LOGIN_MS = 15 * 1000, PEM_MAX = 256 * 1024 };
 
 /* The user's kubeconfig; NULL: there is none.  One that a flag names must be there. */
 static int open_kubeconfig(const struct kube_settings *settings, struct kube **out, struct err *err)

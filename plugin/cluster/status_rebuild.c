@@ -46,6 +46,9 @@ void status_find_rebuild(struct arena *arena, const struct recipe *own,
 			arena,
 			"run: kubectl etcd-backup save --to %s --with-pki --encrypt-to age1...",
 			out->url);
+	} else if (cluster_is_external(&own->cluster)) {
+		out->no_rebuild = "the files are saved, but rebuild makes no external etcd";
+		out->for_rebuild = "for the way by hand, see docs/rebuild.md";
 	} else if (out->keys->recipe.lacking_keys) {
 		out->no_rebuild = arena_printf(arena, "the nodes did not have %s",
 					       out->keys->recipe.lacking_keys);

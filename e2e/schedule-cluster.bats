@@ -99,7 +99,7 @@ now() { date -u +%FT%TZ; }
 	put_configmap shipped moved
 	wait_for 120 "a piece from there" ships "$(now)" || fail "$(kn describe pods)"
 	run -0 plugin list --from "$STORE" -o name
-	assert_count 1 .
+	assert_count 1 ^kind
 	run -0 plugin status --from "$STORE"
 	assert_line --regexp '^log +any moment'
 }

@@ -39,9 +39,10 @@ is_stored() {
 await_stored() { wait_for 90 "$1 in the store" is_stored "$1" || fail "$(<"$WORK/log")"; }
 await_said() { wait_for 90 "$1" grep -q "$1" "$WORK/log" || fail "$(<"$WORK/log")"; }
 
+hash_of() { "$ETCD/etcdutl" hashkv "$WORK/$1" -w json | jq -e '[.hash, .hashRevision]'; }
 assert_snapshots() { assert_equal "$(plugin list --from "$STORE" -o name | wc -l)" "$1"; }
 
-@test "a change is shipped at once and sealed, a Lease waits, and nothing is lost at the end" {
+@test "a change is shipped at once and sealed, a Lease waits, and the store has the exact state" {
 	ship
 	run ! grep -r 'value of' "$STORE"
 	put renewed leases
@@ -55,6 +56,13 @@ assert_snapshots() { assert_equal "$(plugin list --from "$STORE" -o name | wc -l
 	assert_line --regexp '^log +any moment from 20.* to 20'
 	refute_line --regexp "^alarm.*etcd's log"
 	grep '^etcd_backup_log_timestamp_seconds{' "$WORK/metrics"
+
+	etcdctl snapshot save "$WORK/true.db"
+	etcd_stop
+	rm -r "$NODE/etcd-data"
+	on_node save "$WORK/last.db" --at last --from "$STORE" --identity "$SHARED/key" \
+		--etcd "$ETCD/etcd" --etcdutl "$ETCD/etcdutl"
+	assert_equal "$(hash_of last.db)" "$(hash_of true.db)"
 }
 
 @test "history reads the store alone, with the archive's clock" {
@@ -86,6 +94,7 @@ assert_snapshots() { assert_equal "$(plugin list --from "$STORE" -o name | wc -l
 	assert_snapshots 1
 }
 
+# bats test_tags=long
 @test "a restore by hand keeps the cluster's id, and still gets a new base, also over SFTP" {
 	URL=sftp://127.0.0.1:$SSH_PORT$STORE
 	local restore=(--name=cp-1 "--data-dir=$NODE/etcd-data")

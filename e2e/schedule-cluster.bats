@@ -82,25 +82,33 @@ has_saved() { kn get events --field-selector reason=Saved -o name | grep .; }
 	assert_equal "$(configmap scheduled)" saved
 }
 
-ships() { plugin list --from "$STORE" -o json | jq -e 'any(.items[]; .logUntil > "'"$1"'")'; }
-now() { date -u +%FT%TZ; }
+# ships TIME: the log in the store reaches beyond it.
+ships() {
+	plugin list --from "$STORE" -o json | jq -e --arg t "$1" 'any(.items[]; .logUntil > $t)'
+}
 
-@test "the Deployment ships the log, and goes on from another node without a new snapshot" {
-	local node
-	defer delete configmap/shipped
+@test "the Deployment ships the log, also after a move, and the drill replays it" {
+	local node moved
 	k create namespace $NAMESPACE
 	give_keys
-	schedule --archive
+	schedule --archive --drill weekly
 	wait_for 180 "a piece" ships 0 || fail "$(kn logs deployment/etcd-backup-archive)"
 	node=$(kn get pods -o 'jsonpath={.items[0].spec.nodeName}')
 	defer k uncordon "$node"
 	k cordon "$node"
 	kn delete pods --all
-	put_configmap shipped moved
-	wait_for 120 "a piece from there" ships "$(now)" || fail "$(kn describe pods)"
+	moved=$(date -u +%FT%TZ)
+	sleep 2 # times are in whole seconds
+	kn create secret generic etcd-backup-drill --from-file "identity=$SHARED/key"
+	wait_for 120 "a piece from there" ships "$moved" || fail "$(kn describe pods)"
 	run -0 plugin list --from "$STORE" -o name
 	assert_count 1 ^kind
-	run -0 plugin status --from "$STORE"
+	start_job drill etcd-backup-drill
+	assert_job_ends drill Complete
+	run -0 kn logs job/drill
+	echo "$output" >&3
+	assert_line --regexp '^drilled .* at revision '
+	run -0 plugin status --from "$STORE" --max-drill-age 1h
 	assert_line --regexp '^log +any moment'
 }
 

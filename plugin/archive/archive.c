@@ -130,8 +130,11 @@ static int save_base(struct archive *a, struct err *err)
 		return err_set(err, ERR_UNSAFE,
 			       "the log needs a new snapshot, but has had %d in the last hour",
 			       COUNT);
-	if (a->save_base(a->arg, err))
+	if (a->save_base(a->arg, err)) {
+		if (err->code == ERR_UNSAFE) /* its hint names flags that only save has */
+			err_hint(err, "kubectl etcd-backup status says what is wrong");
 		return err_in(err, "the log needs a new snapshot");
+	}
 	memmove(a->bases_ms + 1, a->bases_ms, (COUNT - 1) * sizeof(a->bases_ms[0]));
 	a->bases_ms[0] = now_ms();
 	a->reported_ms = 0;

@@ -329,6 +329,7 @@ static int add_drill(struct filling *f, const char *cluster, const struct member
 	fill_in(f, DRILL_SECRET, s->drill_secret);
 	fill_in(f, ETCD_IMAGE, m->image);
 	add_flag_to(f, DRILL_ARG, "from", s->save->store->to);
+	add_flag_to(f, DRILL_ARG, "at", s->ships_log ? "last" : NULL);
 	add_flag_to(f, DRILL_ARG, "cluster", cluster);
 	add_flag_to(f, DRILL_ARG, "cronjob", arena_printf(f->arena, "%s/%s", s->namespace, name));
 	add_flag_to(f, DRILL_ARG, "push-metrics", s->push_metrics);

@@ -1,0 +1,48 @@
+# `archive` on the real cluster.  schedule-cluster.bats has its Deployment.
+# shellcheck disable=SC2154 # `background` sets $PID
+
+load lib/test
+load lib/cluster
+
+setup_file() {
+	need_cluster
+	defer delete configmap/shipped
+}
+
+# said N REGEX: waits until it has printed so many such lines.
+said() { wait_for 180 "$2" lines_said "$@" || fail "$(<"$WORK/log")"; }
+lines_said() { (($(grep -c "$2" "$WORK/log") >= $1)); }
+
+# is_shipped VALUE
+is_shipped() {
+	local piece
+	for piece in "$WORK"/store/log/*.log; do
+		tail -n +2 "$piece" | age -d -i "$WORK/key" | zstd -d
+	done | grep -ac "$1"
+}
+
+@test "all data directories are lost: the store has the last change, and shipping goes on" {
+	local store=$WORK/store recipient archive node
+	defer drop_broken_cluster
+	recipient=$(plugin keygen "$WORK/key")
+	background "$WORK/log" "$PLUGIN" archive --nodes "$NODES" --to "$store" \
+		--encrypt-to "$recipient"
+	archive=$PID
+	said 1 'shipping '
+	node=$(sed -n 's/^shipping .* from \(.*\) to .*/\1/p' "$WORK/log" | tail -n 1)
+	change_on "$node" 'pkill -STOP -x etcd' 'pkill -CONT -x etcd; true'
+	said 2 'shipping '
+	on "$node" 'pkill -CONT -x etcd'
+	put_configmap shipped still-there
+	wait_for 60 "the change in the store" is_shipped still-there # e2e/bench/archive has the time
+	on_all 'rm -rf /var/lib/etcd/member; pkill -KILL -x etcd'
+
+	run -0 on_nodes restore --at last --from "$store" --identity "$WORK/key" --yes
+	assert_equal "$(configmap shipped)" still-there
+	said 2 '^snapshot .* saved'
+	put_configmap shipped later-on
+	wait_for 120 "the new timeline's log" is_shipped later-on || fail "$(<"$WORK/log")"
+	kill "$archive"
+	await "$archive" "$WORK/log"
+	assert_success
+}

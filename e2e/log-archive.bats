@@ -112,6 +112,30 @@ assert_snapshots() { assert_equal "$(plugin list --from "$STORE" -o name | wc -l
 	assert_equal "$(find "$STORE/log" -type f -printf '%f\n' | cut -d _ -f 1 | sort -u | wc -l)" 1
 }
 
+is_purged() { ! compgen -G "$NODE/etcd-data/member/wal/000000000000000[01]-*"; }
+
+# bats test_tags=long
+@test "after a pause it catches up over several files, or takes a new base if they are gone" {
+	ship
+	kill -STOP "$ARCHIVE"
+	etcd_fill 70
+	kill -CONT "$ARCHIVE"
+	put caught-up
+	await_stored caught-up
+	stop
+	assert_snapshots 1
+
+	etcd_stop
+	printf '%s\n' --max-wals=1 --snapshot-count=5 >>"$NODE/etcd.flags"
+	etcd_start
+	etcd_fill 80
+	wait_for 90 "etcd to purge its log" is_purged
+	ship
+	await_said 'has a gap'
+	stop
+	assert_snapshots 2
+}
+
 @test "a lost piece is an alarm, gets a new base, and is pruned with the old one" {
 	local pieces
 	for _ in 1 2 3; do

@@ -299,6 +299,7 @@ static int read_record(struct reader *r, struct err *err)
 				enter_file(r, *later_file(r), true);
 			} else {
 				forget_piece(r);
+				buf_release(&r->piece); /* a follower may rest here for long */
 				r->piece_size = PIECE_MIN;
 				if (wal_folder_list(&r->folder, err))
 					return -1;

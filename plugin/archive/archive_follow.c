@@ -19,7 +19,7 @@ enum {
 	KEY_MS = 60 * 1000,
 	REPORT_MS = 60 * 1000,
 	STUCK_LOOKS = 3,
-	PIECE_BYTES = 2 * 1024 * 1024,
+	PIECE_BYTES = 1000 * 1000,
 	LEAD = 1000, /* entries before a base: they prove that the log belongs to it */
 };
 

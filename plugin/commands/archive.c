@@ -7,6 +7,9 @@
 #include <poll.h>
 #include <signal.h>
 #include <unistd.h>
+#ifdef __GLIBC__
+#include <malloc.h>
+#endif
 
 enum { RETRY_FIRST_MS = 1000, RETRY_LAST_MS = 30 * 1000 };
 
@@ -47,6 +50,9 @@ static int cmd_archive(const struct options *opts, struct err *err)
 		return err_set(err, ERR_USAGE, "archive needs --to URL");
 	if (save_options_check(opts, err) || save_target_init(&target, &opts->save, err))
 		return -1;
+#ifdef __GLIBC__ /* else it keeps the large buffers of a base or of catching up for good */
+	mallopt(M_MMAP_THRESHOLD, 128 * 1024);
+#endif
 	for (int pause = RETRY_FIRST_MS;;
 	     pause = pause < RETRY_LAST_MS / 2 ? 2 * pause : RETRY_LAST_MS) {
 		const uint64_t shipped = archive.shipped;

@@ -264,6 +264,20 @@ static void test_backup_age(void)
 	}
 }
 
+static void test_log_lag(void)
+{
+	for (uint64_t lag = 6 * 60; lag < HOUR; lag += 30 * 60) {
+		struct made m;
+		make_cluster(&m);
+		add_entry(&m, "s", "prod", "aa", CATALOG_OK, HOUR);
+		m.catalog.entries[0].log_since = NOW - HOUR;
+		m.catalog.entries[0].log_until = NOW - lag;
+		judge_backup(&m, 0);
+		check_alarm(&m, lag == 6 * 60 ? NULL : "log... 36m old");
+		free_cluster(&m);
+	}
+}
+
 static void test_drill_age(void)
 {
 	static const struct {
@@ -699,4 +713,4 @@ TESTS(TEST(test_well), TEST(test_down), TEST(test_no_leader), TEST(test_alarms),
       TEST(test_which_backup), TEST(test_uid), TEST(test_degraded), TEST(test_no_backup),
       TEST(test_many_alarms), TEST(test_advice), TEST(test_next_step), TEST(test_growth),
       TEST(test_table), TEST(test_began_anew), TEST(test_apiservers),
-      TEST(test_checks_of_a_restore), TEST(test_document))
+      TEST(test_checks_of_a_restore), TEST(test_document), TEST(test_log_lag))

@@ -74,11 +74,11 @@ assert_snapshots() { assert_equal "$(plugin list --from "$STORE" -o name | wc -l
 }
 
 @test "on the node it catches up after a crash, and outlasts the store and etcd" {
-	local node=(nsenter -m -t "$(<"$NODE/sshd.pid")" env PATH=/nowhere)
-	HOW=--direct ship "${node[@]}"
+	local there=(nsenter -m -t "$(<"$NODE/sshd.pid")" env PATH=/nowhere)
+	HOW=--direct ship "${there[@]}"
 	end_process "$ARCHIVE"
 	put meanwhile
-	HOW=--direct ship "${node[@]}"
+	HOW=--direct ship "${there[@]}"
 	is_stored meanwhile
 
 	mv "$STORE" "$WORK/away"

@@ -324,7 +324,7 @@ int prune_store(const struct prune_settings *settings, struct store *store, cons
 {
 	scoped(catalog) struct catalog catalog = { .arena = NULL };
 	scoped(log_archive) struct log_archive log = { .count = 0 };
-	struct retention_span span;
+	struct retention_span span = { 0 };
 	const struct retention_span *keep_log = settings->log ? &span : NULL;
 
 	if (keep_log && retention_span_parse(settings->log, &span, err))

@@ -88,7 +88,7 @@ ships() {
 }
 
 @test "the Deployment ships the log, also after a move, and the drill replays it" {
-	local node moved
+	local node moved replayed
 	k create namespace $NAMESPACE
 	give_keys
 	schedule --archive --drill weekly
@@ -106,8 +106,9 @@ ships() {
 	start_job drill etcd-backup-drill
 	assert_job_ends drill Complete
 	run -0 kn logs job/drill
-	echo "$output" >&3
-	assert_line --regexp '^drilled .* at revision '
+	[[ $output =~ drilled\ .*\ at\ revision\ ([0-9]+) ]] || fail "$output"
+	replayed=${BASH_REMATCH[1]}
+	assert_json ".items[0].revision < $replayed" <(plugin list --from "$STORE" -o json)
 	run -0 plugin status --from "$STORE" --max-drill-age 1h
 	assert_line --regexp '^log +any moment'
 }

@@ -193,6 +193,7 @@ void rebuild_check(const struct rebuild_settings *settings, struct rebuild *r, s
 		preflight_add(checks, "workers", &workers);
 	}
 	preflight_nodes(&plan->ctx, d, book, checks);
+	r->play.old_ports = tree_list(r->arena); /* the run need not wait for their silence again */
 }
 
 /* What a name stands for on the first machine, as words for the plan. */

@@ -48,6 +48,7 @@ void fake_blank_make(struct fake_world *world, size_t index, const char *etcd, c
 		world->rebuild = arena_alloc(arena, sizeof(*world->rebuild));
 	world->cluster.kubernetes_version = "v1.37.2";
 	world->rebuild->old_ports = tree_list(arena);
+	tree_add(world->rebuild->old_ports, tree_new_string(arena, "10.0.0.9/6443"));
 	world->rebuild->nodes[index] = (struct rebuild_node){ .run_files = run_files,
 							      .files = files,
 							      .file_count = 2,

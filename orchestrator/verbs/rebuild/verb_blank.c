@@ -134,6 +134,8 @@ int blank_check_old_are_gone(struct node *node, const struct play_ctx *ctx, uint
 {
 	scoped(mem) char *place = NULL;
 
+	if (!ctx->rebuild->old_ports->first)
+		return 0;
 	if (ask_script(node, script_listeners, ctx->rebuild->old_ports, deadline, &place, err))
 		return -1;
 	if (!place)
@@ -141,5 +143,5 @@ int blank_check_old_are_gone(struct node *node, const struct play_ctx *ctx, uint
 	err_set(err, ERR_UNSAFE, "an old control plane still answers, at %s", place);
 	return err_hint(err,
 			"if it works, do not rebuild: kubectl etcd-backup help disaster.  Else "
-			"switch it off.  If another machine has that address now: --assume-down");
+			"switch it off.  If something else answers there: --assume-down");
 }

@@ -131,3 +131,25 @@ shim() {
 	STORE=$WORK/nowhere run -0 moment last
 	assert_line --regexp '^warning: .*looking for a member'
 }
+
+@test "a member whose data differs from the replay is not passed over in silence" {
+	REVISION=$(etcdctl put "$KEY-odd" right-value -w json | jq .header.revision)
+	etcdctl defrag # commits the database
+	etcd_stop
+	sed -i s/right-value/wrong-value/g "$NODE/etcd-data/member/snap/db"
+	etcd_start
+	run -1 moment "$REVISION" --etcd "$ETCD/etcd"
+	assert_line --regexp '^error: .*HashKV'
+}
+
+@test "Ctrl-C during the replay leaves nothing on the node" {
+	shim env "case \$* in *--unsafe-no-fsync*) echo \$\$ >$WORK/runs && exec sleep 300 ;; esac"
+	background "$WORK/log" env --default-signal=INT "$PLUGIN" save "$WORK/moment.db" --at last \
+		--nodes cp-1=127.0.0.1 --from "$STORE" --etcdutl "$ETCD/etcdutl"
+	wait_for 60 "the replay" test -s "$WORK/runs"
+	kill -INT "$PID"
+	await "$PID" "$WORK/log"
+	assert_equal "$status" 130
+	assert_nothing_left
+	wait_for 30 "its etcd to end" test ! -e "/proc/$(<"$WORK/runs")/exe"
+}

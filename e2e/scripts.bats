@@ -4,7 +4,7 @@
 # Unit tests run these for real: guard, read_texts and sha256 (test_node.c), unpack and unpacker
 # (test_upload.c), relay_offer and relay_fetch (test_relay.c), pack_small (test_pki_files.c).
 # save-thin-line.bats runs packed_grpc and file_through.
-# moment.bats runs copy_etcd, scratch_make and scratch_run.
+# moment.bats runs copy_etcd and scratch_run.
 # etcd_units and unit_log need systemd: they are tested on the cluster.
 # rebuild.bats runs listeners, and rebuild-more.bats set_server.
 # shellcheck disable=SC2016 # for inner shells
@@ -294,4 +294,14 @@ sleeper() {
 	stub kubeadm 'echo "W1226 odd"; echo "error: no key" >&2; echo "To see the stack"; exit 1'
 	run -1 on_node kubeadm init
 	assert_output 'error: no key'
+}
+
+@test "scratch_make: a folder that nobody uses goes, now or later; one in use stays" {
+	mkdir -p runs/replay{-old,-busy} manifests
+	touch -d '2 hours ago' runs/replay-old manifests/etcd-backup-replay-old.yaml
+	on_node scratch_make "$WORK/runs/replay-new" "$WORK/manifests/new.yaml"
+	touch manifests/new.yaml
+	assert_equal "$(echo runs/* manifests/*)" 'runs/replay-busy runs/replay-new manifests/new.yaml'
+	touch -d '2 hours ago' runs/replay-new{,/tool}
+	wait_for 30 "the watcher" test ! -e manifests/new.yaml -a ! -e runs/replay-new
 }

@@ -278,6 +278,8 @@ static int find_survivor(struct search *s, bool named, struct err *err)
 		s->nodes->found[member].file_revision = 0;
 		base_release(survived);
 	}
+	if (saved->moment.lacks) /* somebody may have left a later copy */
+		database_files_print(s->nodes, s->settings->discover->nodes);
 	/* the log of a timeline that a restore has ended is complete, but not the last */
 	const uint64_t present = moment_base_timeline(s->nodes);
 	if (!named && id && present && present != id && !saved->moment.lacks)

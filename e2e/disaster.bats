@@ -9,7 +9,7 @@ load lib/page
 PAGE=docs/disaster.md
 LOST='Most members have lost their data'
 # nobody is at a terminal to type the cluster's name
-YES='/ restore /s/$/ --yes/; /--dry-run/s/ --yes//'
+YES='/ restore /s/$/ --yes/'
 
 setup_file() {
 	need_cluster
@@ -28,7 +28,8 @@ setup() {
 
 @test "something was deleted: it comes back" {
 	k delete configmap settings
-	run -0 play 'The API works, but something was deleted' 1 '/shop/s/$/ --yes/; s,namespace/shop,cm/settings,'
+	run -0 play 'The API works, but something was deleted' 1 \
+		'/shop/s/$/ --yes/; s,namespace/shop,cm/settings,'
 	assert_equal "$(configmap settings)" later
 }
 
@@ -45,13 +46,14 @@ has_begun_anew() { on_nodes discover | grep ' leader '; }
 	run -3 play 'I do not know what is broken' 1
 	assert_line --regexp "^alarm .*lost its data.*$(basename "$STORE"/*.json .json)"
 	run -1 on_nodes save --to "$STORE"
-	run -1 play "$LOST" 1
+	run -1 play "$LOST" 1 "$YES; s/--from [^ ]*//"
 	assert_output --partial "$SECOND_NODE: $kept/member/snap/db"
 	read -r -a words < <(sed -n 's/^To save the newest.*etcd-backup //p' <<<"$output")
 	(cd "$WORK" && on_nodes "${words[@]}" && plugin verify left.db)
 
-	run -0 play "$LOST" 3 "$YES"
+	run -0 play "$LOST" 1 "$YES"
 	assert_equal "$(configmap settings)" saved
+	assert_line --partial 'A new snapshot is saved'
 	refute_output --regexp 'delete node|etcd-backup rollback'
 }
 
@@ -65,8 +67,7 @@ has_begun_anew() { on_nodes discover | grep ' leader '; }
 
 	run -3 play 'I do not know what is broken' 1
 	assert_count 2 '^alarm .*data is damaged'
-	run -0 play "$LOST" 1
-	run -0 play "$LOST" 2 "$YES"
+	run -0 play "$LOST" 1 "$YES"
 	assert_equal "$(configmap settings)" later
 	refute_output --partial 'etcd-backup rollback'
 	# a kubelet that has never seen the API would not report its pods

@@ -46,7 +46,8 @@ rejoin() {
 	done
 
 	run -0 play 'Most nodes are gone for good' 1 \
-		"s/cp-1=10.0.0.11/${NODES%%,*}/; s/cp-2,cp-3/$SECOND_NODE,$THIRD_NODE --yes/"
+		"s/--from [^ ]*//; s/cp-1=10.0.0.11/${NODES%%,*}/
+		s/cp-2,cp-3/$SECOND_NODE,$THIRD_NODE --yes/"
 	echo "$output" >"$WORK/restore"
 	assert_equal "$(configmap joined)" before
 	put_configmap joined after

@@ -65,6 +65,7 @@ assert_all_back() {
 comes_back() {
 	put_configmap meanwhile "$BATS_TEST_NUMBER"
 	run -0 plugin undelete namespace/mall --yes "$@"
+	echo "$output"
 	assert_all_back
 	assert_equal "$(m get pvc data-db-0 -o 'jsonpath={.status.phase}')" Bound
 	assert_equal "$(data_in_pod)" orders
@@ -89,6 +90,16 @@ delete_mall() { timeout 120 "$KUBECTL" delete namespace mall 3>&-; }
 	etcdctl_on "$FIRST_NODE" compact "$(revisions | sort -n | head -n 1)"
 	comes_back --from "$WORK/store"
 	assert_output --partial 'snapshot and log'
+}
+
+# bats test_tags=long
+@test "a deletion that has only begun is waited for; after kill -9 the same command finishes" {
+	k delete namespace mall --wait=false
+	background "$WORK/log" "$PLUGIN" undelete namespace/mall --yes
+	wait_for 120 "the writes" grep -q putting "$WORK/log" || fail "$(<"$WORK/log")"
+	end_process "$PID"
+	assert_not_equal "$(leftovers)" ''
+	comes_back
 }
 
 # The collector that has seen these owners go would delete their dependents again.

@@ -112,6 +112,7 @@ put_widget() {
 	run -1 undelete "namespace/$NS" --yes
 	assert_line --regexp '^error: .* exists'
 	run -2 undelete configmap/gone --exclude sekrets --yes
+	run -2 undelete configmap/gone --exclude secret/misspelt --yes
 	run -2 undelete gone --yes
 }
 
@@ -169,7 +170,7 @@ put_widget() {
 	done
 	before=$(revision)
 	etcdctl get /registry/ --prefix --keys-only | grep "/$NS/" | sed 's/^/del /' | etcd_write
-	k delete ipaddress 10.96.7.7
+	k delete ipaddress 10.96.7.7 --ignore-not-found
 	k create service clusterip thief --tcp=80 --clusterip=10.96.7.7
 	k create service nodeport burglar --tcp=80 --node-port=30081
 	etcdctl get /registry/services/specs/default/burglar -w json | jq -r '.kvs[0].value' |
@@ -255,7 +256,7 @@ put_widget() {
 	run -1 on_node extract latest configmap/settings -n "$NS" --from "$store"
 	assert_line --regexp "^hint: .*$(basename "$(printf '%s\n' "$store"/*.json | head -n 1)" .json)"
 	cp e2e/recorded/etcd-3.7/prod-20261226T093020Z.* "$WORK/foreign"
-	run -1 undelete namespace/kube-public --at 200 --from "$WORK/foreign" --yes
+	run -1 undelete namespace/kube-public --at 2 --from "$WORK/foreign" --yes
 	assert_line --regexp '^error: .*another cluster'
 	plan configmap/settings --from "$store" --etcd /bin/false
 	assert_json '.sources[0] | test("^snapshot .* as old as")'
@@ -272,7 +273,7 @@ put_widget() {
 	assert_line --regexp '^hint: .*defrag'
 }
 
-@test "etcd's own auth is named if it refuses us" {
+@test "etcd's own auth is named if it refuses us, and no hindrance if it does not" {
 	n create configmap gone
 	n delete configmap gone
 	etcdctl user add root:word
@@ -281,14 +282,22 @@ put_widget() {
 	etcdctl auth enable
 	run -1 undelete configmap/gone --yes
 	assert_line --regexp '^hint: .*authentication'
+	defer etcdctl --user root:word user delete etcd
+	etcdctl --user root:word user add etcd --no-password
+	etcdctl --user root:word user grant-role etcd root
+	plan configmap/gone
+	assert_planned gone put
 }
 
 @test "a Secret under another key of the same name is removed again, and that ends with 3" {
 	n create secret generic good
+	n delete secret good
 	etcdctl put "/registry/secrets/$NS/bad" "k8s:enc:aescbc:v1:key1:$(printf %048d 0)"
 	etcdctl del "/registry/secrets/$NS/bad"
-	run -3 undelete secret/bad --yes
+	run -3 undelete secret/bad secret/good --yes
 	assert_line --regexp '^warning: secrets/bad .*decrypt'
+	assert_count 1 '^warning: '
 	assert_equal "$(etcdctl get "/registry/secrets/$NS/bad" --keys-only)" ''
 	wait_for 30 "a list of Secrets" n get secrets
+	n get secret good
 }

@@ -126,7 +126,7 @@ int etcd_records_list(struct etcd_client *client, const char *prefix, uint64_t r
 		more = field_of(buf_str(&answer), answer.len, 3).value;
 		if (p.bad || (more && out->count == before))
 			return refuse_answer("KV/Range", err);
-		from = more ? out->list[out->count - 1].key : NULL;
+		from = more ? out->list[out->count - 1].key : end;
 	}
 	return 0;
 }

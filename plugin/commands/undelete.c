@@ -104,6 +104,9 @@ static const struct flag undelete_flags[] = {
 	  "Of the named objects (default: default); without names: only this one" },
 	{ GROUP_ACTION, "since", 0, FLAG_TEXT, OPTION(history.since), "TIME",
 	  "Instead of names: all that was deleted since then, such as 10m or 14:02" },
+	{ GROUP_ACTION, "at", 0, FLAG_TEXT, OPTION(at), "MOMENT",
+	  "Take the objects as they were at this time or revision (default: just before their "
+	  "newest deletion)" },
 	{ GROUP_ACTION, "exclude", 0, FLAG_TEXTS, OPTION(exclude), "RESOURCE[/NAME]",
 	  "Leave these out; may be repeated" },
 	{ GROUP_ACTION, "dry-run", 0, FLAG_DRY_RUN, OPTION(dry_run), "none|client|server",
@@ -130,7 +133,7 @@ const struct command undelete_command = {
 		    "\n"
 		    "  # All that a prune took\n"
 		    "  kubectl etcd-backup undelete --since 10m -n shop --ssh-user root\n",
-	.flags = { undelete_flags, moment_flags, replay_flags, snapshot_flags, document_flags,
-		   cluster_flags, ssh_flags, s3_flags },
+	.flags = { undelete_flags, replay_flags, snapshot_flags, document_flags, cluster_flags,
+		   ssh_flags, s3_flags },
 	.run = cmd_undelete,
 };

@@ -129,13 +129,14 @@ static int remove_unreadable(struct undelete *u, struct item *item, struct err *
 	const char *path = arena_printf(u->arena, "%s/%s", path_of(u->arena, item, item->id.space),
 					item->id.name);
 	struct etcd_write removal = { item->then.key, .expected = item->put_at };
-	struct err why = ERR_INIT;
+	scoped(http_answer) struct http_answer answer = { 0 };
+	struct err ignored = ERR_INIT;
 
-	if (!item->put_at || !stored_object_is_encrypted(item->then.value, item->then.len))
+	if (!item->put_at || !stored_object_is_encrypted(item->then.value, item->then.len) ||
+	    kube_do(u->api, path, NULL, deadline_in(UNDELETE_ASK_MS), &answer, &ignored))
 		return 0;
-	if (kube_get(u->api, u->arena, path, deadline_in(UNDELETE_ASK_MS), &why)) {
-		item->trouble = NULL;
-	} else if (why.cause == CAUSE_UNREADABLE) {
+	/* by the status, not the cause: a wrong key may also give bytes that fail to be decoded */
+	if (answer.status == 500) {
 		if (etcd_write(u->etcd, &removal, 1, false, err))
 			return err_in(err, "removing %s, which cannot be decrypted",
 				      item->then.key);
@@ -152,15 +153,15 @@ static int check_group(struct undelete *u, struct item *group[], size_t count, s
 	qsort(group, count, sizeof(struct item *), compare_ids);
 	for (size_t i = 0; i < count; i++)
 		group[i]->trouble = "it is not there";
-	if (!list_group(u, group, count, &why))
-		return 0;
+	const bool listed = !list_group(u, group, count, &why);
 	if (err_is_final(&why)) {
 		*err = why;
 		return -1;
 	}
 	for (size_t i = 0; i < count; i++) {
-		group[i]->trouble = arena_strdup(u->arena, why.text);
-		if (remove_unreadable(u, group[i], err))
+		if (!listed)
+			group[i]->trouble = arena_strdup(u->arena, why.text);
+		if (group[i]->trouble && remove_unreadable(u, group[i], err))
 			return -1;
 	}
 	return 0;

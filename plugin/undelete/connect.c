@@ -225,6 +225,8 @@ int undelete_connect(const struct undelete_settings *settings, struct undelete *
 				.found.allow_unreachable_nodes = true };
 	struct selector *named = arena_alloc(u->arena, settings->name_count * sizeof(*named));
 
+	u->deadline = settings->discover->timeout_ms ? deadline_in(settings->discover->timeout_ms)
+						     : UINT64_MAX;
 	u->sources = tree_list(u->arena);
 	if (parse_names(u, named, err) || discover(settings->discover, NULL, &u->found, err) ||
 	    connect_etcd(u, err) || connect_api(u, err) || read_encryption(u, err))

@@ -348,11 +348,11 @@ int undelete_find(struct undelete *u, struct err *err)
 	}
 	items_link(&u->items, u->prefix, u->arena);
 	for (size_t i = 0; i < u->excluded_count; i++) {
-		bool known = u->excluded[i].resource;
+		bool known = u->excluded[i].resource && !u->excluded[i].name;
 		for (size_t k = 0; k < u->items.count && !known; k++)
 			known = selector_matches(&u->excluded[i], &u->items.list[k]->id);
 		if (!known)
-			return err_set(err, ERR_USAGE, "--exclude %s: there is no such resource",
+			return err_set(err, ERR_USAGE, "--exclude %s: nothing has that name",
 				       u->excluded[i].typed);
 	}
 	return 0;

@@ -458,7 +458,7 @@ static struct deletion look_at_deletion(const struct undelete *u)
 
 int undelete_judge_at_rest(struct undelete *u, struct err *err)
 {
-	const uint64_t deadline = deadline_in(DELETION_MS);
+	const uint64_t deadline = deadline_sooner(u->deadline, DELETION_MS);
 	uint64_t progress = 0, at_rest = 0;
 
 	for (;;) {

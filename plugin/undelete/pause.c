@@ -142,7 +142,7 @@ int pause_end(struct undelete *u, struct pause *pause, struct err *err)
 
 int pause_wait_leader(struct undelete *u, const struct pause *pause, struct err *err)
 {
-	for (const uint64_t end = deadline_in(LEADER_MS); pause->version;) {
+	for (const uint64_t end = deadline_sooner(u->deadline, LEADER_MS); pause->version;) {
 		scoped(arena) struct arena *arena = arena_new();
 		if (*holder_of(get_lease(u, arena, err)))
 			break;

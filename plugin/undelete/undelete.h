@@ -98,6 +98,7 @@ struct items {
 struct undelete {
 	const struct undelete_settings *settings;
 	struct arena *arena; /* holds Secrets */
+	uint64_t deadline;   /* of --timeout: it ends the waits */
 	struct discovery found;
 	const char *prefix;
 	struct node *node; /* of the member that is asked */

@@ -203,7 +203,13 @@ static const char *event_message(const struct run *run, size_t count)
 			    u->sources->first->text);
 }
 
-/* On the first object that was asked for and written; else on any that was. */
+/* An earlier run may have been stopped before its Event. */
+static bool was_brought_back(const struct item *item)
+{
+	return item && !item->trouble && (item->put_at || item_is_back(item));
+}
+
+/* On the first object that was asked for and is back; else on any that is. */
 static int add_event(const struct run *run, struct err *err)
 {
 	struct undelete *u = run->u;
@@ -216,10 +222,10 @@ static int add_event(const struct run *run, struct err *err)
 	char now[21];
 
 	for (size_t i = 0; i < u->items.count; i++)
-		if (u->items.list[i]->put_at && !count++)
+		if (was_brought_back(u->items.list[i]) && !count++)
 			item = u->items.list[i];
 	for (size_t i = u->wanted_count; i-- > 0;)
-		if (u->wanted[i].item && u->wanted[i].item->put_at)
+		if (was_brought_back(u->wanted[i].item))
 			item = u->wanted[i].item;
 	if (!item)
 		return 0;

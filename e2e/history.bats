@@ -30,15 +30,17 @@ agrees_with_etcd() {
 	agrees_with_etcd
 }
 
-@test "it finds its snapshot in the store, prints the --at, and shows no value" {
+@test "it finds its snapshot in the store, prints the --at before a burst, and shows no value" {
 	node_start
 	etcdctl put /registry/secrets/shop/tls hidden
 	on_node save --to "$WORK/store"
+	load_etcd updates 1 1000000 # a Lease, for the time
 	etcdctl del /registry/secrets/shop/tls
 	etcdctl put /registry/secrets/shop/new hidden
+	etcdctl del /registry/secrets/shop/new
 	run -0 on_node history --from "$WORK/store" -v 6
-	assert_line --regexp ' 3 +deleted +secrets +shop +tls$'
-	assert_output --partial -- '--at 2'
+	assert_line --regexp ' 4 +deleted +secrets +shop +tls$'
+	assert_output --partial -- '--at 3'
 	refute_output --partial hidden
 }
 

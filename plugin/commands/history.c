@@ -93,10 +93,28 @@ static void print_warnings(const struct history *h)
 			(unsigned long long)changes_dropped(h->changes));
 }
 
-/* How far back it has looked, and the --at before the last deletion, or else the last change. */
+/* The first of the last burst of deletions, as the later ones follow from it; or the last change. */
+static const struct change *likely_accident(const struct changes *changes)
+{
+	enum { PAUSE_MS = 10 * 1000 };
+	const size_t count = changes_count(changes);
+	const struct change *first = NULL;
+
+	for (size_t i = count; i--;) {
+		const struct change *c = changes_at(changes, i);
+		if (first && (!c->time_ms || c->time_ms + PAUSE_MS < first->time_ms))
+			break;
+		if (c->effect == WAL_DELETED)
+			first = c;
+	}
+	if (!first)
+		return count ? changes_at(changes, count - 1) : NULL;
+	return first->with ? first->with : first;
+}
+
 static void print_advice(const struct history *h)
 {
-	const struct change *last = NULL;
+	const struct change *accident = likely_accident(h->changes);
 	char from[21], to[21];
 
 	time_text(h->from_ms / 1000, from);
@@ -106,23 +124,19 @@ static void print_advice(const struct history *h)
 	else
 		print_notice("The log has no Leases that tell the time, so all that was read is "
 			     "listed.");
-	for (size_t i = 0; i < changes_count(h->changes); i++) {
-		const struct change *c = changes_at(h->changes, i);
-		last = !last || c->effect == WAL_DELETED || last->effect != WAL_DELETED ? c : last;
-	}
-	if (!last) {
+	if (!accident) {
 		print_notice("No changes found.");
 		return;
 	}
-	last = last->with ? last->with : last;
-	if (last->estimated)
+	if (accident->estimated)
 		print_notice("Revisions are estimated (~) where no snapshot comes before them.%s",
 			     h->base ? "" : "  Name one with --from or --snapshot.");
 	else
 		print_notice("For the moment before a change, take its revision less one.  Before "
 			     "\"%s\": "
 			     "--at %llu",
-			     change_text(h->arena, last), (unsigned long long)last->revision - 1);
+			     change_text(h->arena, accident),
+			     (unsigned long long)accident->revision - 1);
 }
 
 static int print_history(const struct history *h, const struct print_settings *print,

@@ -232,6 +232,9 @@ int history_read(struct discovery *d, const struct snapshot_settings *settings, 
 	err_set(err, ERR_FILE, "no log of etcd can be read%s%s",
 		out->end.kind == WAL_BROKEN ? ": " : "",
 		out->end.kind == WAL_BROKEN ? out->end.why : "");
+	if (filter->until_ms)
+		err_hint(err,
+			 "the log before a restore goes with the old data: try without --until");
 	return err_because(err, CAUSE_MISSING);
 }
 

@@ -37,6 +37,16 @@ make_cluster() {
 	k create token default >"$SHARED/token"
 	# by hand: kubeadm-config does not know it
 	on rb-old 'sed -i "/^    - kube-scheduler/a\    - --v=1" /etc/kubernetes/manifests/kube-sch*'
+	on rb-old "echo server $(address_of rb-old):6443 >/etc/balancer.cfg"
+	docker exec -i rb-old tee /etc/kubernetes/manifests/balancer.yaml <<-E
+		apiVersion: v1
+		kind: Pod
+		metadata: {name: balancer, namespace: kube-system}
+		spec:
+		  hostNetwork: true
+		  containers: [{name: p, image: "$PAUSE_IMAGE", volumeMounts: [{name: v, mountPath: /c}]}]
+		  volumes: [{name: v, hostPath: {path: /etc/balancer.cfg, type: File}}]
+	E
 	plugin keygen "$ETCD_BACKUP_IDENTITY" >"$SHARED/key.pub"
 	mkdir "$STORE"
 	plugin save --to "$STORE" --recipients-file "$SHARED/key.pub" --nodes "${NODES%%,*}"
@@ -124,6 +134,11 @@ setup_file() {
 @test "a flag that was added by hand survives, and kubelet renews its certificate" {
 	on rb-new 'pgrep -f "^kube-scheduler.* --v=1"'
 	on rb-new 'grep -q kubelet-client-current /etc/kubernetes/kubelet.conf'
+}
+
+@test "another static pod runs again, and its configuration has the new address" {
+	wait_for 180 "the pod" k -n kube-system wait pod/balancer-rb-new --for condition=Ready
+	assert_equal "$(on rb-new 'cat /etc/balancer.cfg')" "server ${NODES#*=}:6443"
 }
 
 @test "the report and the administrator's kubeconfig are written" {

@@ -15,7 +15,7 @@ blank_up() {
 }
 
 # image_on NODE NAME: prints the full reference of that image there.
-image_on() { on "$1" 'ctr -n k8s.io images ls -q 2>/dev/null' | grep -m 1 "/$2[:-]"; }
+image_on() { on "$1" 'ctr -n k8s.io images ls -q 2>/dev/null' | grep "/$2[:-]" | sed -n 1p; }
 
 # kubeadm_init NODE [ENDPOINT]: a cluster whose Secrets are encrypted.  Writes $KUBECONFIG.
 kubeadm_init() {

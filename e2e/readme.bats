@@ -8,7 +8,7 @@ load lib/page
 PAGE=README.md
 
 @test "after the demo, the lines that it prints are enough for every example" {
-	local heading yes='s/ *#.*//; / restore /s/$/ --yes/' # nobody is at a terminal
+	local heading yes='s/ *#.*//; / \(restore\|undelete\) /s/$/ --yes/'
 	(need_cluster)
 	PLUGIN=$PLUGIN run -0 e2e/demo 3>&-
 	# shellcheck disable=SC1090
@@ -16,7 +16,7 @@ PAGE=README.md
 	defer drop_broken_cluster
 	defer delete configmap/settings
 
-	for heading in 'Use it' 'Keep encrypted snapshots in a store' 'Get one object back' \
+	for heading in 'Use it' 'Keep encrypted snapshots in a store' 'Get something back' \
 		'Rehearse a restore' 'Restore when the API is dead'; do
 		echo "$heading:"
 		run -0 play "$heading" 1 "$yes"

@@ -157,13 +157,16 @@ void plan_show(const struct plan *plan, const struct discovery *discovery, bool 
 	const struct cluster *cluster = &discovery->cluster;
 	const char *doubt = plan_signature_doubt(plan, discovery);
 	const struct moment *moment = plan->snapshot.moment;
-	char when[21] = "an unknown time", size[16];
+	char when[32] = "an unknown time", size[16];
 	struct err other = ERR_INIT;
 
 	const uint64_t taken_at =
 		moment ? moment->found.time_ms / 1000 : plan->snapshot.recipe.taken_at;
 	if (taken_at)
 		time_text(taken_at, when);
+	else if (moment)
+		snprintf(when, sizeof(when), "revision %llu",
+			 (unsigned long long)moment->found.revision);
 	print_notice("This replaces all data of cluster \"%s\" (%zu etcd member%s) with the "
 		     "%s of %s.",
 		     cluster->name, cluster->count, cluster->count == 1 ? "" : "s",

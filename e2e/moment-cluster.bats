@@ -1,5 +1,7 @@
 # --at on the real cluster.  disaster.bats has `restore --at last` when some data is left.
 
+# bats file_tags=long
+
 load lib/test
 load lib/cluster
 
@@ -51,7 +53,6 @@ setup() {
 	assert_json '.data.a == "early"'
 }
 
-# bats test_tags=long
 @test "a restore --at that is killed before the nodes have the moment is resumed" {
 	put_configmap moment later
 	background "$WORK/log" "$PLUGIN" restore --at last --from "$STORE" --nodes "$NODES" --yes

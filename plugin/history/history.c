@@ -82,7 +82,7 @@ static int choose_timeline(struct reading *r, uint64_t *id, struct err *err)
 /* Its keys go into r->from_base, so the snapshot is open only meanwhile. */
 static int start_from(struct reading *r, const char *name, struct err *err)
 {
-	const struct snapshot_keys keys = { &r->identities, &r->passphrase };
+	const struct snapshot_keys keys = { r->keys.identities, r->keys.passphrase };
 	scoped(snapshot) struct snapshot snapshot = { .file.fd = -1 };
 	scoped(bolt_map) struct bolt_map map = { 0 };
 	scoped(etcd_db) struct etcd_db db = { 0 };
@@ -196,7 +196,8 @@ static int read_stretch(struct reading *r, struct err *err)
 }
 
 int history_read(struct discovery *d, const struct snapshot_settings *settings, const char *name,
-		 const struct change_filter *filter, struct history *out, struct err *err)
+		 const struct snapshot_keys *keys, const struct change_filter *filter,
+		 struct history *out, struct err *err)
 {
 	scoped(reading) struct reading *r = mem_zalloc(sizeof(*r));
 	int got;
@@ -208,7 +209,10 @@ int history_read(struct discovery *d, const struct snapshot_settings *settings, 
 	r->passphrase = (struct buf)BUF_SECRET(AGE_PASSPHRASE_MAX);
 	r->keys = (struct unseal_settings){ &r->identities, &r->passphrase, MEMORY_MAX };
 	r->clock.prefix = d ? discover_key_prefix(d) : OBJECT_PREFIX_DEFAULT;
-	if (snapshot_keys_read(settings, &r->identities, &r->passphrase, err))
+	if (keys)
+		r->keys =
+			(struct unseal_settings){ keys->identities, keys->passphrase, MEMORY_MAX };
+	else if (snapshot_keys_read(settings, &r->identities, &r->passphrase, err))
 		return -1;
 	r->log = cluster_log_open(d, NULL, 0);
 	wal_joined_choose(r->log, 0);

@@ -68,7 +68,7 @@ int search_snapshots(const struct snapshot_settings *settings, struct snapshot_s
 
 	plain.at = NULL;
 	if (read_catalog(settings->store, &catalog, err) ||
-	    snapshot_keys_read(settings, &identities, &passphrase, err))
+	    (!search->keys && snapshot_keys_read(settings, &identities, &passphrase, err)))
 		return -1;
 	if (search->cas)
 		signers_distrust(&catalog, search->cas, false);
@@ -77,7 +77,8 @@ int search_snapshots(const struct snapshot_settings *settings, struct snapshot_s
 		if (!is_wanted(search, &catalog.entries[i]))
 			continue;
 		search->opened++;
-		found = open_and_look(&plain, catalog.entries[i].name, &keys, search, err);
+		found = open_and_look(&plain, catalog.entries[i].name,
+				      search->keys ? search->keys : &keys, search, err);
 		if (found < 0 && err->code == ERR_CORRUPT) {
 			print_warning("%s", err->text);
 			*err = ERR_INIT;

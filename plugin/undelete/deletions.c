@@ -88,7 +88,7 @@ int deletions_read(struct deletions *d, struct err *err)
 }
 
 bool deletions_read_log(const struct deletions *d, const struct selector *selector,
-			struct history *out)
+			const struct snapshot_keys *keys, struct history *out)
 {
 	struct change_filter filter = filter_for(d->u, selector);
 	struct err err = ERR_INIT;
@@ -96,10 +96,15 @@ bool deletions_read_log(const struct deletions *d, const struct selector *select
 	filter.since_ms = d->since * 1000;
 	if (!d->u->settings->print->quiet)
 		print_notice("etcd's own history does not reach that far.  Reading its log.");
-	if (!history_read(&d->u->found, d->u->settings->snapshot, NULL, &filter, out, &err))
-		return true;
-	print_warning("the log cannot be read: %s", err.text);
-	return false;
+	if (history_read(&d->u->found, d->u->settings->snapshot, NULL, keys, &filter, out, &err)) {
+		print_warning("the log cannot be read: %s", err.text);
+		return false;
+	}
+	if (out->gaps)
+		print_warning("the log has gaps: %s", out->gaps);
+	if (out->end.kind == WAL_BROKEN)
+		print_warning("the log ends early: %s", out->end.why);
+	return true;
 }
 
 /* A deletion before the first Lease in etcd's history counts as of that time. */
@@ -144,6 +149,8 @@ void deletions_pick_since(const struct deletions *d, const struct changes *chang
 {
 	struct undelete *u = d->u;
 
+	if (changes_dropped(changes))
+		print_warning("only the last %zu deletions are seen", changes_count(changes));
 	u->wanted = arena_alloc(u->arena, changes_count(changes) * sizeof(*u->wanted));
 	for (size_t i = 0; i < changes_count(changes); i++) {
 		const struct wanted one = wanted_of(d, changes_at(changes, i));

@@ -6,6 +6,7 @@
 #include "plugin/cluster/pki_fingerprints.h"
 #include "plugin/snapshot/search_snapshots.h"
 #include "plugin/undelete/deletions.h"
+#include "snapshot/age/age_keyfile.h"
 #include "store/signers.h"
 
 #include <stdlib.h>
@@ -15,6 +16,9 @@ enum { ACCIDENT_S = 60 }; /* deletions that are no further apart may share their
 struct finder {
 	struct undelete *u;
 	struct deletions deleted;
+	struct age_identities identities;
+	struct buf passphrase;
+	struct snapshot_keys keys;
 
 	/* for take_from_snapshot() */
 	struct wanted *group;
@@ -26,11 +30,24 @@ struct finder {
 static void finder_scoped(struct finder *f)
 {
 	deletions_release(&f->deleted);
+	age_identities_release(&f->identities);
+	buf_release(&f->passphrase);
 }
 
 static bool has_store(const struct undelete *u)
 {
 	return u->settings->snapshot->store->from != NULL;
+}
+
+/* Once, for they may be pipes; and only when etcd's own history is not enough. */
+static int read_keys(struct finder *f, struct err *err)
+{
+	if (f->search.keys)
+		return 0;
+	f->passphrase = (struct buf)BUF_SECRET(AGE_PASSPHRASE_MAX);
+	f->keys = (struct snapshot_keys){ &f->identities, &f->passphrase };
+	f->search.keys = &f->keys;
+	return snapshot_keys_read(f->u->settings->snapshot, &f->identities, &f->passphrase, err);
 }
 
 static size_t count_unfound(const struct wanted wanted[], size_t count)
@@ -120,7 +137,13 @@ static int take_from_log(struct finder *f, const char *at, struct err *err)
 	struct err why = ERR_INIT;
 
 	settings.at = at;
-	if (snapshot_open(&settings, NULL, NULL, &snapshot, &why)) {
+	if (read_keys(f, err))
+		return -1;
+	if (snapshot_open(&settings, NULL, &f->keys, &snapshot, &why)) {
+		if (err_is_final(&why)) {
+			*err = why;
+			return -1;
+		}
 		print_warning("snapshot and log do not give the moment %s: %s", at, why.text);
 		return 0;
 	}
@@ -207,7 +230,9 @@ static int find_named(struct finder *f, struct err *err)
 		scoped(history) struct history log = { .arena = NULL };
 		if (u->wanted[i].item)
 			continue;
-		if (!deletions_read_log(&f->deleted, u->wanted[i].selector, &log))
+		if (read_keys(f, err))
+			return -1;
+		if (!deletions_read_log(&f->deleted, u->wanted[i].selector, &f->keys, &log))
 			break;
 		deletions_pick_newest(&f->deleted, log.changes, &u->wanted[i]);
 	}
@@ -219,12 +244,12 @@ static int find_since(struct finder *f, struct err *err)
 	struct undelete *u = f->u;
 	scoped(history) struct history log = { .arena = NULL };
 	uint64_t seen_from = f->deleted.oldest ? f->deleted.first_time : 0;
+	const bool needs_log = seen_from > f->deleted.since && has_store(u);
 
-	if (seen_from > f->deleted.since && has_store(u) &&
-	    deletions_read_log(&f->deleted, NULL, &log)) {
+	if (needs_log && read_keys(f, err))
+		return -1;
+	if (needs_log && deletions_read_log(&f->deleted, NULL, &f->keys, &log)) {
 		seen_from = log.from_ms / 1000;
-		if (log.gaps)
-			print_warning("the log has gaps: %s", log.gaps);
 		deletions_pick_since(&f->deleted, log.changes);
 	} else {
 		deletions_pick_since(&f->deleted, f->deleted.changes[0]);
@@ -246,7 +271,9 @@ static int find_in_snapshots(struct finder *f, struct err *err)
 	f->search.until_revision = f->deleted.at.kind == MOMENT_REVISION ? f->deleted.at.value : 0;
 	if (!has_store(u) || !count_unfound(u->wanted, u->wanted_count))
 		return 0;
-	return search_snapshots(u->settings->snapshot, &f->search, err) < 0 ? -1 : 0;
+	return read_keys(f, err) || search_snapshots(u->settings->snapshot, &f->search, err) < 0
+		       ? -1
+		       : 0;
 }
 
 /* --- what was not found */

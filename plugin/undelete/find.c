@@ -213,8 +213,10 @@ static int take_deletions(struct finder *f, struct err *err)
 		if (take_moment(f, wanted[first].began - 1, wanted + first, end - first, err))
 			return -1;
 	}
-	for (size_t i = 0; i < count; i++)
+	for (size_t i = 0; i < count; i++) {
+		wanted[i].tried = wanted[i].began ? wanted[i].began : wanted[i].tried;
 		wanted[i].began = 0;
+	}
 	return 0;
 }
 

@@ -310,6 +310,7 @@ int past_take(struct undelete *u, const struct past *past, struct wanted wanted[
 		struct item *item = items.list[i];
 		for (size_t k = 0; k < count; k++)
 			if (is_wanted(&wanted[k], item->then.key, &item->id) &&
+			    (!wanted[k].tried || past->revision < wanted[k].tried) &&
 			    is_intact(past, item) && is_intact(past, item->space) &&
 			    is_intact(past, item->definition)) {
 				wanted[k].item = item;

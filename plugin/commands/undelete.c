@@ -29,17 +29,14 @@ static int print_document(const struct undelete *u, bool done, struct err *err)
 		       : 0;
 }
 
-/* That is a success only if something of what was asked for exists. */
-static int end_without_work(const struct undelete *u, struct err *err)
+/* It is a success only if something of what was asked for exists. */
+static int check_any_exists(const struct undelete *u, struct err *err)
 {
 	bool exists = false;
 
 	for (size_t i = 0; i < u->wanted_count; i++)
 		exists |= u->wanted[i].item && u->wanted[i].item->verdict != VERDICT_LEFT_OUT;
-	if (!exists)
-		return err_set(err, ERR_KUBE, "nothing can be brought back");
-	print_notice("Nothing is left to do.");
-	return 0;
+	return exists ? 0 : err_set(err, ERR_KUBE, "nothing can be brought back");
 }
 
 static int carry_out(const struct options *opts, struct undelete *u, struct err *err)
@@ -51,6 +48,8 @@ static int carry_out(const struct options *opts, struct undelete *u, struct err 
 	const int failed = undelete_put(u, err);
 	if (!failed || err->code == ERR_ALARM)
 		print_document(u, true, &ignored);
+	if (!failed && !undelete_count(u, VERDICT_PUT) && check_any_exists(u, err))
+		return -1;
 	if (!failed)
 		(output_is_document(opts->print.output) ? print_notice : print_line)(
 			"undeleted: %zu back, %zu left out",
@@ -81,7 +80,7 @@ static int cmd_undelete(const struct options *opts, struct err *err)
 	if (undelete_find(&u, err) || undelete_judge_at_rest(&u, err))
 		return -1;
 	const bool refused =
-		undelete_check_etcd(&u, err) || undelete_check_lock(&u, &unfinished, err);
+		undelete_check_etcd(&u, err) || undelete_is_unfinished(&u, &unfinished, err);
 	const bool has_work = undelete_count(&u, VERDICT_PUT) ||
 			      undelete_count(&u, VERDICT_REPLACE) || unfinished;
 
@@ -92,11 +91,17 @@ static int cmd_undelete(const struct options *opts, struct err *err)
 		undelete_show(&u);
 	if (refused)
 		return -1;
+	if (unfinished)
+		print_plan_line("unfinished",
+				"an earlier run was stopped: this checks its objects, too.  The "
+				"leading kube-controller-manager is restarted");
 	if (has_work && !options_is_dry_run(opts))
 		return carry_out(opts, &u, err);
-	if (print_document(&u, false, err))
+	if (print_document(&u, false, err) || (!has_work && check_any_exists(&u, err)))
 		return -1;
-	return has_work ? 0 : end_without_work(&u, err);
+	if (!has_work)
+		print_notice("Nothing is left to do.");
+	return 0;
 }
 
 static const struct flag undelete_flags[] = {

@@ -71,7 +71,8 @@ static int compare_ids(const void *left, const void *right)
 
 static const char *trouble_with(const struct item *item, const struct tree *object)
 {
-	if (item->uid && !text_same(item->uid, stored_object_meta(object, "uid")))
+	if (item->uid ? !text_same(item->uid, stored_object_meta(object, "uid"))
+		      : item_is_written(item) && !item->put_at)
 		return "another object has taken its name";
 	return stored_object_is_deleting(object) ? "it is being deleted again" : NULL;
 }
@@ -128,11 +129,15 @@ static int remove_unreadable(struct undelete *u, struct item *item, struct err *
 {
 	const char *path = arena_printf(u->arena, "%s/%s", path_of(u->arena, item, item->id.space),
 					item->id.name);
-	struct etcd_write removal = { item->then.key, .expected = item->put_at };
+	/* an encrypted object counts as back only if it has the very bytes of the past */
+	struct etcd_write removal = { item->then.key, .expected = item_is_back(item)
+									  ? item->now->modified
+									  : item->put_at };
 	scoped(http_answer) struct http_answer answer = { 0 };
 	struct err ignored = ERR_INIT;
 
-	if (!item->put_at || !stored_object_is_encrypted(item->then.value, item->then.len) ||
+	if (!u->locked || !removal.expected ||
+	    !stored_object_is_encrypted(item->then.value, item->then.len) ||
 	    kube_do(u->api, path, NULL, deadline_in(UNDELETE_ASK_MS), &answer, &ignored))
 		return 0;
 	/* by the status, not the cause: a wrong key may also give bytes that fail to be decoded */
@@ -140,6 +145,8 @@ static int remove_unreadable(struct undelete *u, struct item *item, struct err *
 		if (etcd_write(u->etcd, &removal, 1, false, err))
 			return err_in(err, "removing %s, which cannot be decrypted",
 				      item->then.key);
+		if (!removal.revision)
+			return 0;
 		item->undecryptable = true;
 		item->trouble = "the API server cannot decrypt it, so it was removed again";
 	}
@@ -175,7 +182,7 @@ static int check_all(struct undelete *u, bool *hopeful, struct err *err)
 	*hopeful = false;
 	for (size_t i = 0; i < u->items.count; i++) {
 		struct item *item = u->items.list[i];
-		if ((item_is_written(item) || item_is_back(item)) && item->api &&
+		if (((u->locked && item_is_written(item)) || item_is_back(item)) && item->api &&
 		    !item->undecryptable)
 			items_add(&all, item);
 	}

@@ -163,6 +163,10 @@ static const char *why_no_volume(const struct undelete *u, struct item *item)
 	item->data_lost = !etcd_records_find(&u->now, key) || stored_object_is_deleting(volume);
 	if (item->data_lost)
 		return "the volume is gone";
+	item->data_doomed =
+		!item->now &&
+		text_same(tree_text(tree_at(volume, "spec", "persistentVolumeReclaimPolicy", NULL)),
+			  "Delete");
 	return claim && !text_same(tree_string(claim, "uid"), item->uid)
 		       ? arena_printf(u->now_arena, "volume %s is another claim's by now",
 				      strrchr(key, '/') + 1)
@@ -328,7 +332,7 @@ static void judge_item(const struct undelete *u, struct item *item, struct tree 
 			: !is_same_now(u, item)    ? VERDICT_ANEW
 			: is_deleting_now(u, item) ? VERDICT_REPLACE
 						   : VERDICT_THERE;
-	item->data_lost = false;
+	item->data_lost = item->data_doomed = false;
 	item->api = NULL;
 	leave_out(item, item->chosen ? why_never(u, item) : NULL);
 	if (item->reason || !item->chosen || item->verdict == VERDICT_ANEW)
@@ -472,16 +476,15 @@ int undelete_judge_at_rest(struct undelete *u, struct err *err)
 			print_notice("%s is still terminating.  All is read; waiting until nothing "
 				     "is being deleted any more.",
 				     name);
-		if (seen.progress != progress || seen.pod_dies)
+		if (seen.progress != progress)
 			at_rest = deadline_in(REST_MS);
 		progress = seen.progress;
-		if (now_ms() >= at_rest)
+		/* a pod may never end; by then we may have the last copy of all the rest */
+		if (now_ms() >= at_rest && (!seen.pod_dies || now_ms() >= deadline))
 			return 0;
-		if (now_ms() >= deadline) {
-			err_set(err, ERR_TIMEOUT, "the deletion of %s is still at work", name);
-			return err_hint(err, "a pod on a node that is down ends only by: kubectl "
-					     "delete pod --force");
-		}
+		if (now_ms() >= deadline)
+			return err_set(err, ERR_TIMEOUT, "the deletion of %s is still at work",
+				       name);
 		if (probe_pause(u->node, LOOK_MS, err))
 			return -1;
 	}

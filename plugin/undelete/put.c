@@ -72,14 +72,19 @@ static int check_lock(struct node *node, void *arg, struct err *err)
 			lock.run);
 }
 
-int undelete_check_lock(struct undelete *u, bool *left, struct err *err)
+int undelete_is_unfinished(struct undelete *u, bool *left, struct err *err)
 {
 	struct run run;
 
 	run_begin(&run, u);
-	if (fleet_run(u->found.fleet, check_lock, &run, run.reached, err))
+	if (fleet_run(u->found.fleet, check_lock, &run, run.reached, err) ||
+	    undelete_check(u, 0, err))
 		return -1;
 	*left = false;
+	for (size_t i = 0; i < u->items.count; i++) {
+		*left |= u->items.list[i]->trouble != NULL;
+		u->items.list[i]->trouble = NULL;
+	}
 	for (size_t i = 0; i < CLUSTER_MEMBERS_MAX; i++)
 		*left |= run.left[i];
 	return 0;
@@ -89,6 +94,7 @@ static int lock_node(struct node *node, void *arg, struct err *err)
 {
 	struct run *run = arg;
 	const uint64_t deadline = deadline_in(UNDELETE_ASK_MS);
+	struct lock lock;
 	char now[21];
 
 	time_text(now_unix(), now);
@@ -99,10 +105,15 @@ static int lock_node(struct node *node, void *arg, struct err *err)
 	    node_write(node, text, strlen(text), DRAFT, 0600, deadline, err))
 		return -1;
 	/* link(2) fails when the name is taken: of two runs only one gets the lock */
-	return node_run(node, argv("ln", run->left[node->index] ? "-fT" : "-T", DRAFT, LOCK_FILE),
-			deadline, NULL, err)
-		       ? err_in(err, "cannot take the lock")
-		       : 0;
+	if (node_run(node, argv("ln", run->left[node->index] ? "-fT" : "-T", DRAFT, LOCK_FILE),
+		     deadline, NULL, err) ||
+	    node_run(node, argv("rm", "-f", DRAFT), deadline, NULL, err) ||
+	    run_state_read_lock(node, deadline, &lock, err))
+		return err_in(err, "cannot take the lock");
+	/* the draft may have been that of another run */
+	return text_same(lock.run, run->name)
+		       ? 0
+		       : err_set(err, ERR_UNSAFE, "another run holds the lock: %s", lock.words);
 }
 
 static int unlock_node(struct node *node, void *arg, struct err *err)
@@ -278,6 +289,7 @@ static int put_and_check(struct node *node, void *arg, struct err *err)
 	struct undelete *u = run->u;
 	struct err why = ERR_INIT;
 
+	u->locked = true;
 	progress_line(&run->progress, "ending the leading kube-controller-manager");
 	if (pause_begin(u, &run->pause, err) || judge_again(u, err) || write_items(run, err) ||
 	    pause_end(u, &run->pause, err))

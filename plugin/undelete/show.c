@@ -66,6 +66,12 @@ static void note_item(struct arena *arena, const struct item *item, struct tree 
 	if (item->verdict == VERDICT_REPLACE && item_is(item, "namespaces"))
 		add_note(arena, notes, "terminating",
 			 arena_printf(arena, "%s is stuck in its deletion: this ends that", place));
+	if (item->data_doomed)
+		add_note(arena, notes, "data at risk",
+			 arena_printf(arena,
+				      "%s: its volume has the reclaim policy Delete, and may be "
+				      "erased already or at any moment",
+				      place));
 	if (!item->whole)
 		add_note(arena, notes, "needed",
 			 arena_printf(arena,

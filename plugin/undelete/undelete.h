@@ -82,6 +82,7 @@ struct item {
 	const struct etcd_record *now; /* NULL: the key is absent */
 	enum verdict verdict;
 	const char *reason; /* why it is left out */
+	bool data_doomed;   /* a claim whose volume goes with it, and is not gone yet */
 	bool data_lost;     /* a claim whose volume is gone */
 	const char *api;    /* where it is served: "/apis/apps/v1" */
 	unsigned depth;     /* of owners above it */
@@ -109,6 +110,7 @@ struct undelete {
 	struct api_resources resources;
 	struct selector *excluded;
 	size_t excluded_count;
+	bool locked; /* we hold the cluster's lock */
 
 	struct wanted *wanted;
 	size_t wanted_count;
@@ -226,8 +228,11 @@ struct tree *undelete_document(const struct undelete *u, bool done, struct arena
 
 /* --- put.c */
 
-/* Whether a run that was stopped has left its lock.  -1: UNSAFE, another run holds the lock. */
-int undelete_check_lock(struct undelete *u, bool *left, struct err *err);
+/*
+ * Whether a run that was stopped has left its lock, or objects that the API does not show.  Changes
+ * nothing.  -1: UNSAFE, another run holds the lock.
+ */
+int undelete_is_unfinished(struct undelete *u, bool *left, struct err *err);
 
 /*
  * Carries out the plan, and checks the result.  Catches signals.  -1: ALARM (an object is missing at
@@ -261,7 +266,8 @@ int undelete_check_etcd(struct undelete *u, struct err *err);
 
 /*
  * Reads what was written, or is back, through the API, and sets each `trouble`.  Waits up to
- * `patience_ms` for what is missing.  An object that we wrote and the API server cannot decrypt is
- * removed again.  -1: only if the run must end (CANCELLED), or that removal fails.
+ * `patience_ms` for what is missing.  With u->locked, an object that we or an earlier run wrote and
+ * the API server cannot decrypt is removed again.
+ * -1: only if the run must end (CANCELLED), or that removal fails.
  */
 int undelete_check(struct undelete *u, uint64_t patience_ms, struct err *err);

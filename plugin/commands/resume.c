@@ -166,9 +166,15 @@ static int remove_leftovers(const struct options *opts, struct plan *plan,
 			earlier->run);
 		return -1;
 	}
-	print_notice("Run %s stopped before it changed anything.  This removes its lock and its "
-		     "directory on %s.",
-		     earlier->run, earlier->leftovers);
+	if (run_is_undelete(earlier->run))
+		print_notice("Run %s may have put back some of its objects: the same undelete "
+			     "command finishes that.  This only removes its lock on %s.",
+			     earlier->run, earlier->leftovers);
+	else
+		print_notice(
+			"Run %s stopped before it changed anything.  This removes its lock and its "
+			"directory on %s.",
+			earlier->run, earlier->leftovers);
 	if (plan_members(plan, discovery, err) ||
 	    run_playbook_ask(&opts->run, discovery->cluster.name, err))
 		return -1;

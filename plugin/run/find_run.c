@@ -179,7 +179,10 @@ static int no_record_error(const struct discovery *discovery, struct earlier_run
 			earlier->leftovers = arena_join_list(discovery->arena, earlier->leftovers,
 							     ", ", discovery->nodes[i].name);
 	if (earlier->leftovers) {
-		err_set(err, ERR_UNSAFE, "run %s stopped before it changed anything", earlier->run);
+		err_set(err, ERR_UNSAFE, "run %s %s", earlier->run,
+			run_is_undelete(earlier->run)
+				? "is an undelete: the same command finishes it"
+				: "stopped before it changed anything");
 		return err_hint(err, "kubectl etcd-backup resume %s --undo removes its lock",
 				earlier->run);
 	}

@@ -112,3 +112,11 @@ void find_run_show(const struct discovery *discovery, const struct earlier_run *
  * old data".
  */
 const char *old_data_text(struct arena *arena, const struct play_node *node, uint64_t now);
+
+/* An undelete has only its lock on the nodes: that does not tell how far it got. */
+#define UNDELETE_RUN "undelete-"
+
+static inline bool run_is_undelete(const char *run)
+{
+	return strncmp(run, UNDELETE_RUN, strlen(UNDELETE_RUN)) == 0;
+}

@@ -8,12 +8,12 @@
 #include "base/json.h"
 #include "plugin/cli/progress.h"
 #include "plugin/restore/plan.h"
+#include "plugin/run/find_run.h"
 #include "service/service.h"
 #include "verbs/run_state.h"
 
 #include <stdlib.h>
 
-#define RUN_PREFIX "undelete-"
 #define DRAFT RUNS "/.undelete-lock"
 
 enum {
@@ -36,7 +36,7 @@ static void run_begin(struct run *run, struct undelete *u)
 
 	random_bytes(&random, sizeof(random));
 	*run = (struct run){ .u = u,
-			     .name = arena_printf(u->arena, RUN_PREFIX "%08x", random),
+			     .name = arena_printf(u->arena, UNDELETE_RUN "%08x", random),
 			     .operator= plan_operator(u->arena),
 			     .progress.quiet = u->settings->print->quiet };
 	for (size_t i = 0; i < cluster_host_count(&u->found.cluster); i++)
@@ -52,7 +52,7 @@ static bool may_take_over(const struct run *run, const struct lock *lock)
 	scoped(mem) char *when = mem_printf("%.20s", since ? since + strlen(" since ") : "");
 	uint64_t time;
 
-	return strncmp(lock->run, RUN_PREFIX, strlen(RUN_PREFIX)) == 0 &&
+	return run_is_undelete(lock->run) &&
 	       (text_ends(lock->words, ours) ||
 		(!parse_time(when, &time) && time + ABANDONED_S < now_unix()));
 }
@@ -241,7 +241,7 @@ static int add_event(const struct run *run, struct err *err)
 	if (!item)
 		return 0;
 	time_text(now_unix(), now);
-	tree_set_string(arena, metadata, "generateName", RUN_PREFIX);
+	tree_set_string(arena, metadata, "generateName", UNDELETE_RUN);
 	tree_set_string(arena, about, "apiVersion", tree_string(item->object, "apiVersion"));
 	tree_set_string(arena, about, "kind", tree_string(item->object, "kind"));
 	tree_set_string(arena, about, "namespace", item->id.space);

@@ -51,6 +51,16 @@ delete_namespace() {
 # lock RUN WHO
 lock() { in_node sh -c "mkdir -p ${LOCK%/*}; echo 'run $1 since $(date -u +%FT%TZ) by $2' >$LOCK"; }
 
+# tick: a new second begins, and a Lease says so; returns a second later.
+tick() {
+	sleep 1
+	k apply -f - <<-Y
+		{apiVersion: coordination.k8s.io/v1, kind: Lease, spec: {renewTime: $(date -u +%FT%T.%6NZ)},
+		 metadata: {name: kube-scheduler, namespace: kube-system}}
+	Y
+	sleep 1
+}
+
 put_widget() {
 	k apply -f e2e/data/custom-resources.yaml
 	wait_for 30 "the definition" n apply -f e2e/data/custom-objects.yaml
@@ -160,6 +170,14 @@ put_widget() {
 		{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: disk},
 		 spec: {volumeName: gone, accessModes: [ReadWriteOnce],
 		        resources: {requests: {storage: 1Gi}}}}
+		---
+		{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: doomed},
+		 spec: {volumeName: doomed, accessModes: [ReadWriteOnce],
+		        resources: {requests: {storage: 1Gi}}}}
+		---
+		{apiVersion: v1, kind: PersistentVolume, metadata: {name: doomed},
+		 spec: {accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}, hostPath: {path: /tmp/x},
+		        persistentVolumeReclaimPolicy: Delete}}
 	Y
 	copy_key "secrets/$NS/good" "secrets/$NS/retired" 1s/:key1:/:key0:/
 	copy_key "cronjobs/$NS/nightly" "cronjobs/$NS/built-in" s,batch/v1,batch/v0,
@@ -189,8 +207,8 @@ put_widget() {
 	assert_planned owned leave anew
 	assert_planned disk leave volume
 	assert_json '[.objects[] | select(.action == "put").name] | sort ==
-		["bare", "encrypted", "free", "g1", "good", "nightly", "w1"]'
-	assert_json '[.notes[].topic] | contains(["data lost", "cronjob", "access"])'
+		["bare", "doomed", "encrypted", "free", "g1", "good", "nightly", "w1"]'
+	assert_json '[.notes[].topic] | contains(["data lost", "data at risk", "cronjob", "access"])'
 	assert_equal "$(etcdctl get "/registry/podtemplates/$NS/huge" --keys-only)" ''
 }
 
@@ -234,6 +252,9 @@ put_widget() {
 	lock undelete-1 'ann at bastion'
 	run -1 undelete configmap/owner --yes
 	assert_output --partial 'ann at bastion'
+	run -0 on_node resume undelete-1 --yes
+	assert_output --partial 'undelete command'
+	run ! in_node test -e "$LOCK"
 	lock undelete-1 "$(id -un) at $(hostname)"
 	run -0 undelete configmap/owner --yes
 	n get configmap dependent
@@ -262,6 +283,39 @@ put_widget() {
 	assert_json '.sources[0] | test("^snapshot .* as old as")'
 	run -0 undelete configmap/settings --from "$store" --etcd "$ETCD/etcd" --yes
 	assert_equal "$(n get configmap settings -o 'jsonpath={.data.a}')" later
+}
+
+@test "--at with a time, and --since, reach into etcd's history and into the log" {
+	local store=$WORK/store began at first
+	mkdir "$store"
+	plugin keygen "$WORK/key"
+	save() { on_node save --to "$store" --encrypt-to "$(grep -o 'age1.*' "$WORK/key")"; }
+	stored() { plan --from "$store" --identity <(cat "$WORK/key") --etcd "$ETCD/etcd" "$@"; }
+	n create configmap earlier
+	n create configmap twice
+	first=$(uids configmap/twice)
+	save
+	n delete configmap earlier
+	tick
+	began=$(date -u +%FT%TZ)
+	tick
+	at=$(date -u +%FT%TZ)
+	tick
+	n delete configmap twice
+	n create configmap twice
+	tick
+	plan configmap/twice --at "$at"
+	assert_json "[.objects[].uid] == [\"$first\"]"
+
+	save
+	etcdctl compact "$(revision)"
+	stored configmap/twice --at "$at"
+	assert_json "[.objects[].uid] == [\"$first\"] and (.sources[0] | test(\"and log\"))"
+	stored --since "$began"
+	assert_json "[.objects[].uid] == [\"$first\"] and (.sources[0] | test(\"and log\"))"
+	# without a replay: not the newer snapshot, which has another object of that name
+	stored configmap/twice --etcd /bin/false
+	assert_json "[.objects[].uid] == [\"$first\"] and (.sources[0] | test(\"as old as\"))"
 }
 
 @test "a full database is refused before any key is written" {
@@ -297,6 +351,13 @@ put_widget() {
 	run -3 undelete secret/bad secret/good --yes
 	assert_line --regexp '^warning: secrets/bad .*decrypt'
 	assert_count 1 '^warning: '
+	assert_equal "$(etcdctl get "/registry/secrets/$NS/bad" --keys-only)" ''
+
+	# as after Ctrl-C: it is written, and the lock is gone
+	etcdctl put "/registry/secrets/$NS/bad" "k8s:enc:aescbc:v1:key1:$(printf %048d 0)"
+	plan secret/bad
+	assert_planned bad there
+	run -3 undelete secret/bad --yes
 	assert_equal "$(etcdctl get "/registry/secrets/$NS/bad" --keys-only)" ''
 	wait_for 30 "a list of Secrets" n get secrets
 	n get secret good

@@ -93,8 +93,9 @@ static int cmd_undelete(const struct options *opts, struct err *err)
 		return -1;
 	if (unfinished)
 		print_plan_line("unfinished",
-				"an earlier run was stopped: this checks its objects, too.  The "
-				"leading kube-controller-manager is restarted");
+				"an earlier run was stopped: this checks its objects, too, and "
+				"removes those that cannot be decrypted.  The leading "
+				"kube-controller-manager is restarted");
 	if (has_work && !options_is_dry_run(opts))
 		return carry_out(opts, &u, err);
 	if (print_document(&u, false, err) || (!has_work && check_any_exists(&u, err)))

@@ -51,8 +51,7 @@ struct wanted {
 	const struct selector *selector; /* NULL: by --since */
 	const char *key;                 /* NULL: not known yet */
 	uint64_t began; /* revision of its deletion, or of that which took it along; 0: not known */
-	uint64_t
-		tried; /* `began`, once that moment was looked for: later snapshots are of no use */
+	uint64_t tried; /* what `began` was: later snapshots are of no use */
 	uint64_t written;  /* revision of its last change before that; 0: not known */
 	uint64_t time;     /* of `began`, in seconds since 1970; 0: not known */
 	struct item *item; /* NULL: no source had it yet */

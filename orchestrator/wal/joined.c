@@ -15,6 +15,8 @@ struct slot {
 	uint64_t cluster_id;
 	uint64_t db_index, db_term;
 	bool foreign; /* of another timeline, in spite of its id */
+	/* It has shared an entry with the timeline.  An etcd that started empty may have the same ids. */
+	bool met;
 	/* since the last wal_joined_seek() */
 	bool ended;        /* it has given all that it has */
 	uint64_t stuck_at; /* it has failed to give this entry */
@@ -130,11 +132,17 @@ static int read_current(struct wal_joined *log, struct wal_entry *out, struct er
 			slot->foreign = true;
 			return 0;
 		}
+		slot->met |= mark.index == log->last.index;
 	}
 	if (got == 1 && out->index == log->next) {
 		slot->trouble[0] = '\0';
+		slot->met = true;
 		return 1;
 	}
+	if (!got && slot->reader)
+		slot->met |= wal_reader_unsure(slot->reader, log->last.index, out)
+				     ? out->term == log->last.term
+				     : wal_reader_unsure(slot->reader, log->next, out);
 	slot->ended = !got;
 	slot->stuck_at = log->next;
 	slot->resumes = got == 1 ? out->index : 0;
@@ -162,7 +170,7 @@ static bool choose_source(struct wal_joined *log)
 
 static bool has_ended(const struct wal_joined *log, const struct slot *slot)
 {
-	return is_ours(log, slot) && slot->reader && slot->ended;
+	return is_ours(log, slot) && slot->reader && slot->ended && slot->met;
 }
 
 /* Members whose log was read to its end; with `entry`, only those that have it there, unsure. */
@@ -208,7 +216,9 @@ static const struct wal_reader *best_unsure(const struct wal_joined *log, struct
 
 /*
  * The commit index in the files lags, so the last acknowledged write has none.  It was committed if a
- * database has applied it or a later one, or if most members have it and none has a newer rival.
+ * database has applied it or a later one.  It is also taken if most members have it and none has a
+ * newer rival.  Raft may not have committed it yet (figure 8 of its paper), but then it has committed
+ * no rival either, as that needs one of these logs; and it may have been acknowledged.
  */
 static bool prove_unsure(const struct wal_joined *log, struct wal_entry *out)
 {
@@ -233,6 +243,7 @@ static void explain_end(struct wal_joined *log)
 	struct wal_end *end = &log->end;
 	const char *trouble = "", *further = NULL;
 	struct wal_entry unsure;
+	bool store_has_more = false;
 
 	*end = (struct wal_end){ .kind = WAL_BROKEN, .index = next - 1 };
 	for (const struct slot *slot = log->slots; slot < log->slots + log->count; slot++) {
@@ -241,12 +252,13 @@ static void explain_end(struct wal_joined *log)
 		if (slot->resumes && (!end->resumes || slot->resumes < end->resumes))
 			end->resumes = slot->resumes;
 		trouble = *trouble ? trouble : slot->trouble;
+		store_has_more |= !slot->reader && slot->trouble[0];
 		further = slot->db_index >= next ? slot->source->name : further;
 	}
 	if (end->resumes) {
 		snprintf(end->why, sizeof(end->why), "no log has the entries %llu to %llu%s%s",
 			 next, (unsigned long long)end->resumes - 1, *trouble ? "; " : "", trouble);
-	} else if (*trouble && 2 * read <= log->members) {
+	} else if (*trouble && (!read || (store_has_more && 2 * read <= log->members))) {
 		snprintf(end->why, sizeof(end->why), "%s", trouble);
 	} else if (further) {
 		snprintf(end->why, sizeof(end->why),
@@ -259,6 +271,12 @@ static void explain_end(struct wal_joined *log)
 			 "members "
 			 "were read",
 			 next, read, log->members);
+	} else if (2 * unread > log->members && (read || log->said_members)) {
+		/* the others were enough to go on without these */
+		end->kind = WAL_UNSURE;
+		snprintf(end->why, sizeof(end->why),
+			 "only the logs of %zu of %zu members were read up to there%s%s", read,
+			 log->members, *trouble ? "; " : "", trouble);
 	} else {
 		end->kind = WAL_COMPLETE;
 		if (read)
@@ -331,7 +349,7 @@ void wal_joined_seek(struct wal_joined *log, uint64_t index)
 void wal_joined_choose(struct wal_joined *log, uint64_t cluster_id)
 {
 	for (size_t i = 0; i < log->count; i++) {
-		log->slots[i].foreign = false;
+		log->slots[i].foreign = log->slots[i].met = false;
 		if (!cluster_id && log->slots[i].reader)
 			cluster_id = log->slots[i].cluster_id;
 	}
@@ -462,6 +480,7 @@ int wal_joined_follow(struct wal_joined *log, const struct etcd_db *base,
 			return -1;
 		}
 		slot->foreign = verdict == FOREIGN;
+		slot->met = verdict >= POSSIBLE;
 		if (verdict > best) {
 			best = verdict;
 			log->cluster_id = slot->cluster_id;

@@ -15,8 +15,8 @@ enum { WAL_SOURCES_MAX = 64 };
 struct wal_end {
 	enum {
 		WAL_COMPLETE, /* no source that was read has a later entry */
-		WAL_UNSURE,   /* later entries exist, but nothing proves that they were committed */
-		WAL_BROKEN,   /* a gap or damage: later entries were committed, or may have been */
+		WAL_UNSURE, /* too few logs were read to tell whether later entries were committed */
+		WAL_BROKEN, /* a gap or damage: later entries were committed, or may have been */
 	} kind;
 	uint64_t index;   /* of the last entry that was given */
 	uint64_t resumes; /* the first entry after a gap; 0: none is known */

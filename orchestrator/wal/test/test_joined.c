@@ -59,7 +59,7 @@ static void test_the_deposed_leaders_gap_is_filled(void)
 	CHECK_STR(rest(alone), "1: 11 broken");
 	CHECK(wal_joined_end(alone)->index == 2 && wal_joined_end(alone)->resumes == 5);
 	wal_joined_seek(alone, 5);
-	CHECK_STR(rest(alone), "5: 222 complete");
+	CHECK_STR(rest(alone), "5: 222 unsure");
 }
 
 static void test_the_oldest_entry_of_any_member(void)
@@ -99,6 +99,28 @@ static void test_the_last_write_needs_a_majority(void)
 	CHECK_STR(all_of(1, logs, 1), "1: 1111 complete");
 	logs[1] = logs[0];
 	CHECK_STR(all_of(3, logs, 2), "1: 11 unsure");
+}
+
+static void test_the_end_needs_a_majority(void)
+{
+	struct made_log logs[3];
+
+	begin(logs);
+	CHECK_STR(all_of(3, logs, 2), "1: 11 complete");
+	CHECK_STR(all_of(3, logs, 1), "1: 11 unsure");
+}
+
+/* kubeadm's first member has the same ids again when it starts empty. */
+static void test_an_emptied_member_hides_no_damage(void)
+{
+	struct made_log logs[] = { log_new(1, CLUSTER), log_new(1, CLUSTER) };
+
+	log_committed(&logs[0], 1, 1, 5);
+	const size_t at = logs[0].size + 20;
+	log_committed(&logs[0], 1, 6, 7);
+	flip_bit(logs[0].path, at, 0);
+	log_committed(&logs[1], 1, 1, 2);
+	CHECK_STR(all_of(1, logs, 2), "1: 11111 broken");
 }
 
 static void test_members_that_joined_count(void)
@@ -185,7 +207,7 @@ static void test_a_snapshot_needs_its_own_log(void)
 	log_entries(&log, 1, 5, 5);
 	CHECK_STR(follow(&log, 1, CLUSTER, 3, 1, "k2"), "4: 1 unsure");
 	CHECK_STR(follow(&log, 1, 0, 3, 1, "k3"), "4: 1 unsure");
-	CHECK_STR(follow(&log, 1, CLUSTER, 5, 1, "k5"), "complete");
+	CHECK_STR(follow(&log, 1, CLUSTER, 5, 1, "k5"), "unsure");
 	CHECK_STR(follow(&log, 1, CLUSTER + 1, 3, 1, "k3"), "foreign");
 	CHECK_STR(follow(&log, 1, CLUSTER, 3, 2, "k3"), "foreign");
 	CHECK_STR(follow(&log, 1, CLUSTER, 3, 1, "k4"), "foreign");
@@ -198,7 +220,7 @@ static void test_a_log_that_begins_after_the_snapshot(void)
 
 	log_committed(&log, 1, 5, 6);
 	CHECK_STR(follow(&log, 1, CLUSTER, 3, 1, "k3"), "missing");
-	CHECK_STR(follow(&log, 1, CLUSTER, 4, 1, "k4"), "5: 11 complete");
+	CHECK_STR(follow(&log, 1, CLUSTER, 4, 1, "k4"), "5: 11 unsure");
 	CHECK_STR(follow(&log, 1, 0, 4, 1, "k4"), "foreign");
 }
 
@@ -210,12 +232,13 @@ static void test_the_log_before_a_restore_is_found(void)
 			log_entry(&logs[0], 1, put("new", text("v")));
 		log_commit(&logs[0], 9);
 		log_committed(&logs[1], 1, 1, 4);
-		CHECK_STR(follow(logs, 2, 0, 3, 1, "k3"), "4: 1 complete");
+		CHECK_STR(follow(logs, 2, 0, 3, 1, "k3"), "4: 1 unsure");
 	}
 }
 
 TESTS(TEST(test_the_deposed_leaders_gap_is_filled), TEST(test_the_oldest_entry_of_any_member),
       TEST(test_damage), TEST(test_the_last_write_needs_a_majority),
+      TEST(test_the_end_needs_a_majority), TEST(test_an_emptied_member_hides_no_damage),
       TEST(test_members_that_joined_count), TEST(test_a_majority_with_a_newer_rival),
       TEST(test_a_database_proves_the_last_write), TEST(test_timelines_are_not_mixed),
       TEST(test_a_snapshot_needs_its_own_log), TEST(test_a_log_that_begins_after_the_snapshot),

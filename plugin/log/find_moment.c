@@ -164,7 +164,9 @@ int moment_find(struct wal_joined *log, struct etcd_db *base, const struct etcd_
 	wal_joined_seek(log, found.index + 1);
 	while ((!s.passed_at || entry.index < s.passed_at + LOOK_AHEAD) &&
 	       (got = wal_joined_next(log, &entry, err)) == 1) {
-		const bool has_time = lease_clock_read(&s.clock, &entry);
+		/* a time from before the base is that of a clock that is behind */
+		const bool has_time = lease_clock_read(&s.clock, &entry) &&
+				      s.clock.now_ms + LEASE_CLOCK_SKEW_MS >= base_ms;
 		wal_applier_apply(applier, &entry, add_change, &s);
 		s.bytes += entry.len;
 		consider(&s, entry.index, wal_applier_revision(applier), has_time);

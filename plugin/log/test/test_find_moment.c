@@ -96,6 +96,15 @@ static void test_a_wrong_clock_is_told_and_lands_earlier(void)
 	}
 }
 
+static void test_only_a_late_clock_is_heard_at_first(void)
+{
+	struct made_log log = begin();
+
+	add_seconds(&log, 1002, 1008, -600);
+	add_seconds(&log, 1010, 1012, 0);
+	CHECK_INT(find(&log, MOMENT_TIME, 1003).index, 1);
+}
+
 static void test_last_stops_at_a_gap(void)
 {
 	struct made_log log = begin();
@@ -158,5 +167,6 @@ static void test_parse(void)
 }
 
 TESTS(TEST(test_revision), TEST(test_a_time_never_lands_later),
-      TEST(test_a_wrong_clock_is_told_and_lands_earlier), TEST(test_last_stops_at_a_gap),
+      TEST(test_a_wrong_clock_is_told_and_lands_earlier),
+      TEST(test_only_a_late_clock_is_heard_at_first), TEST(test_last_stops_at_a_gap),
       TEST(test_encrypted_leases), TEST(test_parse))

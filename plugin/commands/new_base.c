@@ -22,13 +22,13 @@ void save_new_base(const struct options *opts, const struct snapshot *restored)
 				.store = opts->store,
 				.discover.nodes = opts->discover.nodes,
 				.snapshot.passphrase_file = opts->snapshot.passphrase_file,
-				.save = opts->save,
-				.force_cluster = opts->force_cluster };
+				.save = opts->save };
 	const bool has_recipients = opts->save.recipients_file || opts->save.encrypt_to.count;
 	const bool has_key = has_recipients || opts->snapshot.passphrase_file;
 	struct err err = ERR_INIT;
 
-	if (!url)
+	/* the store may be another cluster's, and this would become its latest snapshot */
+	if (!url || opts->force_cluster)
 		return;
 	save.store.to = url;
 	save.store.from = NULL;

@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "db/object_name.h"
+#include "verbs/paths.h"
 #include "wal/request.h"
 
 #include <poll.h>
@@ -26,8 +27,7 @@ enum {
 int follower_open(struct follower *f, struct node *node, const struct member *member, bool is_local,
 		  struct err *err)
 {
-	scoped(mem) char *folder = member->wal_dir ? mem_strdup(member->wal_dir)
-						   : mem_printf("%s/member/wal", member->data_dir);
+	scoped(mem) char *folder = path_wal(member->data_dir, member->wal_dir);
 	scoped(buf) struct buf chain = BUF_INIT(SIGNATURE_CHAIN_MAX);
 	struct err why = ERR_INIT;
 

@@ -97,7 +97,24 @@ shim() {
 	run -2 moment 2099-01-01T00:00:00Z
 }
 
-@test "at a damaged record it stops, and asks; a drill fails" {
+@test "beside signed snapshots an unsigned one is no base, even if it is the only one before" {
+	local recipe
+	recipe=$(echo "$STORE"/*.json)
+	jq 'del(.signature)' "$recipe" >"$WORK/unsigned"
+	sleep 1 # for another name
+	on_node save --to "$STORE"
+	cp "$WORK/unsigned" "$recipe"
+	run -2 moment "$REVISION"
+}
+
+@test "a CORRUPT alarm in the log does not speak against the replay" {
+	raise_alarm CORRUPT
+	run -0 on_node restore --at last --from "$STORE" --etcd "$ETCD/etcd" --dry-run=server
+	assert_line --regexp 'alarms .*CORRUPT'
+	assert_line --regexp 'last kept .*c-kept'
+}
+
+@test "at a damaged record it stops, and asks; a drill fails, and so does --yes" {
 	local log=$NODE/etcd-data/member/wal/0000000000000000-0000000000000000.wal
 	write after
 	etcd_stop
@@ -109,6 +126,9 @@ shim() {
 		--etcd "$ETCD/etcd" --at $((REVISION + 2))
 	assert_regex "[$(added)]" '^.(kept)?.$'
 	run -1 on_node drill --local --at last --from "$STORE" --etcd "$ETCD/etcd"
+	assert_line --regexp '^error: .*out of reach'
+	rm "$NODE/etcd-data/member/snap/db"
+	run -1 on_node restore --at last --from "$STORE" --etcd "$ETCD/etcd" --yes
 	assert_line --regexp '^error: .*out of reach'
 }
 

@@ -6,6 +6,7 @@
 #include "etcd/etcd_names.h"
 #include "plugin/cli/output.h"
 #include "plugin/restore/plan.h"
+#include "plugin/snapshot/moment.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -16,8 +17,12 @@ int after_restore_check(const struct plan_settings *settings, const struct plan 
 			struct err *err)
 {
 	const struct side_effects *carried = &plan->after.carried;
+	const struct moment *moment = plan->snapshot.moment;
 
 	if (!(carried->alarms & ~(unsigned)ETCD_ALARM_NOSPACE))
+		return 0;
+	/* It is about a member's database, and this data is from none: an earlier snapshot and the log. */
+	if (moment && !moment->from_member && !moment->base_has_alarms && !settings->keep_alarms)
 		return 0;
 	if (settings->force_corrupt && settings->keep_alarms)
 		return err_set(err, ERR_USAGE,
@@ -130,7 +135,7 @@ static void show_alarms(const struct play_ctx *ctx, const char *alarm_words)
 		print_plan_line("", "they are kept: etcd refuses writes until you disarm them");
 	else if (ctx->snapshot_alarms & ~(unsigned)ETCD_ALARM_NOSPACE)
 		print_plan_line("", "WARNING: the data may be wrong; they are disarmed "
-				    "before the API servers start, as --force-corrupt says");
+				    "before the API servers start");
 	else
 		print_plan_line("", "it is disarmed if the data fits into the quota");
 }

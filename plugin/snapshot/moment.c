@@ -23,22 +23,25 @@ static int ask(struct err *err)
 	return 0;
 }
 
-/* "last" is whatever can be proved: a restore shows what it lacks before it asks. */
+/* "last" is whatever can be proved, but nobody must pass a gap without having seen it. */
 static int check_reach(const struct search *s, const struct base *base, struct err *err)
 {
 	const struct moment *m = &base->moment;
 	const char *moment = moment_text(base->snapshot.arena, &m->found);
-	const bool is_broken = base->timeline && m->found.end.kind == WAL_BROKEN;
 
 	if (!m->lacks)
 		return 0;
-	if (s->wanted.kind == MOMENT_LAST && !(s->settings->backups_only && is_broken)) {
+	if (s->wanted.kind == MOMENT_LAST && !base->must_ask) {
 		print_warning("the last moment that is sure is %s: %s", moment, m->lacks);
 		return 0;
 	}
 	err_set(err, ERR_UNSAFE, "--at %s is out of reach: %s.  The last moment that is sure is %s",
 		s->settings->at, m->lacks, moment);
-	err_hint(err, "to take that moment: --at %llu", (unsigned long long)m->found.revision);
+	if (m->from_member)
+		err_hint(err, "to take that moment, run this at a terminal");
+	else
+		err_hint(err, "to take that moment: --at %llu",
+			 (unsigned long long)m->found.revision);
 	return ask(err);
 }
 
@@ -212,7 +215,7 @@ int moment_open(const struct snapshot_settings *settings, const char *name,
 
 	*out = (struct snapshot){ .file.fd = -1 };
 	s->keys = keys ? *keys : (struct snapshot_keys){ &identities, &passphrase };
-	if (moment_parse(settings->at, now_unix() * 1000 + 999, &s->wanted, err) ||
+	if (moment_parse(settings->at, now_unix() * 1000, &s->wanted, err) ||
 	    (!keys && snapshot_keys_read(settings, &identities, &passphrase, err)))
 		return -1;
 	struct base *base = search_run(s, name, err);

@@ -9,42 +9,47 @@
 #include "plugin/store/list_print.h"
 
 /* takenAt is cut to the second, so the snapshot may have all of that second. */
-static bool is_before(const struct recipe *recipe, struct moment_wanted wanted)
+bool moment_base_is_before(const struct recipe *recipe, struct moment_wanted wanted)
 {
 	return wanted.kind == MOMENT_LAST ||
 	       (wanted.kind == MOMENT_TIME ? (recipe->taken_at + 1) * 1000 : recipe->revision) <=
 		       wanted.value;
 }
 
+const struct catalog_entry *moment_base_older(const struct catalog *catalog,
+					      const struct catalog_entry *than,
+					      struct moment_wanted wanted, uint64_t timeline)
+{
+	for (const struct catalog_entry *e = than + 1; e < catalog->entries + catalog->count; e++)
+		if (e->state == CATALOG_OK && !e->recipe.degraded &&
+		    (e->recipe.signer.ca || !than->recipe.signer.ca) &&
+		    (!timeline || e->recipe.cluster.id == timeline) &&
+		    moment_base_is_before(&e->recipe, wanted))
+			return e;
+	return NULL;
+}
+
+/* "latest" sees all snapshots: those after the moment also tell which ones are to be trusted. */
 const struct catalog_entry *moment_base_choose(const struct snapshot_settings *settings,
-					       const struct catalog *catalog,
-					       struct moment_wanted wanted, uint64_t prefer,
+					       struct catalog *catalog, struct moment_wanted wanted,
 					       struct err *err)
 {
-	const char *url = settings->store->from;
-	struct catalog before = { .entries = arena_alloc(catalog->arena,
-							 (catalog->count + 1) *
-								 sizeof(*before.entries)) };
-	const struct catalog_entry *oldest = NULL;
-	bool has_preferred = false;
+	const size_t all = catalog->count;
 
-	for (size_t i = 0; i < catalog->count; i++) {
-		const struct catalog_entry *entry = &catalog->entries[i];
-		has_preferred |= entry->state == CATALOG_OK && !entry->recipe.degraded &&
-				 entry->recipe.cluster.id == prefer;
-	}
-	for (size_t i = 0; i < catalog->count; i++) {
-		const struct catalog_entry *entry = &catalog->entries[i];
-		if (!list_wants(settings->store->cluster_name, entry))
-			continue;
-		oldest = entry->state == CATALOG_OK ? entry : oldest;
-		if (entry->state == CATALOG_UNREAD ||
-		    (is_before(&entry->recipe, wanted) &&
-		     (!has_preferred || entry->recipe.cluster.id == prefer)))
-			before.entries[before.count++] = *entry;
-	}
-	if (before.count || !oldest)
-		return latest_snapshot_choose(&before, url, settings->force_cluster, err);
+	catalog->count = 0;
+	for (size_t i = 0; i < all; i++)
+		if (list_wants(settings->store->cluster_name, &catalog->entries[i]))
+			catalog->entries[catalog->count++] = catalog->entries[i];
+	const struct catalog_entry *oldest = latest_snapshot_choose(catalog, settings->store->from,
+								    settings->force_cluster, err);
+	if (!oldest || moment_base_is_before(&oldest->recipe, wanted))
+		return oldest;
+	const struct catalog_entry *base = moment_base_older(catalog, oldest, wanted, 0);
+	if (base)
+		return base;
+	while ((base = moment_base_older(catalog, oldest, (struct moment_wanted){ MOMENT_LAST, 0 },
+					 0)))
+		oldest = base;
 	char when[21];
 	time_text(oldest->recipe.taken_at, when);
 	err_set(err, ERR_USAGE, "--at %s is before the oldest snapshot: revision %llu, taken at %s",

@@ -9,15 +9,21 @@
 #include "plugin/snapshot/open_snapshot.h"
 #include "store/catalog.h"
 
+/* Whether the snapshot has nothing from after that moment. */
+bool moment_base_is_before(const struct recipe *recipe, struct moment_wanted wanted);
+
 /*
- * The newest snapshot before the moment, by the rules of "latest".  If there are such snapshots of
- * the timeline `prefer` (0: any), it is one of them.  NULL: STORE, USAGE (all are later), or as
- * latest_snapshot_choose().
+ * The newest snapshot before the moment, by the rules of "latest".  Drops those that --cluster does not
+ * name from the catalog.  NULL: USAGE (all are later), or as latest_snapshot_choose().
  */
 const struct catalog_entry *moment_base_choose(const struct snapshot_settings *settings,
-					       const struct catalog *catalog,
-					       struct moment_wanted wanted, uint64_t prefer,
+					       struct catalog *catalog, struct moment_wanted wanted,
 					       struct err *err);
+
+/* The next older such snapshot, of that etcd cluster id (0: any).  NULL: there is none. */
+const struct catalog_entry *moment_base_older(const struct catalog *catalog,
+					      const struct catalog_entry *than,
+					      struct moment_wanted wanted, uint64_t timeline);
 
 /* Finds out what each member has left: see cluster_find_emptied() and database_files_survey(). */
 void moment_base_survey(struct discovery *d);

@@ -89,7 +89,7 @@ static int open_from_store(struct search *s, struct err *err)
 	    catalog_read(store, &catalog, err))
 		return -1;
 	const struct catalog_entry *base =
-		moment_base_choose(s->settings, &catalog, s->wanted, 0, err);
+		moment_base_choose(s->settings, &catalog, s->wanted, err);
 	if (!base || find_nodes(s, &base->recipe, err))
 		return -1;
 	const uint64_t present = wants_the_present(s) ? moment_base_timeline(s->nodes) : 0;
@@ -97,8 +97,9 @@ static int open_from_store(struct search *s, struct err *err)
 		snprintf(s->newest, sizeof(s->newest), "%s", base->name);
 		s->newest_at = base->recipe.taken_at;
 		s->newest_revision = base->recipe.revision;
-		if (!(base = moment_base_choose(s->settings, &catalog, s->wanted, present, err)))
-			return -1;
+		const struct catalog_entry *own =
+			moment_base_older(&catalog, base, s->wanted, present);
+		base = own ? own : base;
 	}
 	progress_line(&s->progress, "reading %s", base->name);
 	return open_saved(s, base->name, err);
@@ -196,8 +197,11 @@ static int find_from(struct search *s, struct base *base, struct err *err)
 	struct found_moment *found = &base->moment.found;
 	struct err why = ERR_INIT;
 
+	if (snapshot->has_recipe && !moment_base_is_before(&snapshot->recipe, s->wanted))
+		return err_set(err, ERR_USAGE, "that moment is before the snapshot");
 	if (base_read(snapshot, base, err))
 		return -1;
+	base->moment.base_has_alarms = base->facts.alarms;
 	progress_line(&s->progress, "reading the log after %s", snapshot->shown);
 	if (!search_follow(s, base, &why)) {
 		base->timeline = wal_joined_cluster(s->log);
@@ -209,6 +213,7 @@ static int find_from(struct search *s, struct base *base, struct err *err)
 			found->time_ms = 0;
 		base->moment.lacks =
 			found->falls_short ? arena_strdup(snapshot->arena, found->end.why) : NULL;
+		base->must_ask = found->end.kind == WAL_BROKEN;
 		return 0;
 	}
 	if (why.code != ERR_UNSAFE) {
@@ -282,9 +287,11 @@ static int find_survivor(struct search *s, bool named, struct err *err)
 		database_files_print(s->nodes, s->settings->discover->nodes);
 	/* the log of a timeline that a restore has ended is complete, but not the last */
 	const uint64_t present = moment_base_timeline(s->nodes);
-	if (!named && id && present && present != id && !saved->moment.lacks)
+	if (!named && id && present && present != id) {
 		saved->moment.lacks = "the nodes have the log of a later timeline, but neither a "
 				      "snapshot nor a database of it";
+		saved->must_ask = true;
+	}
 	return 0;
 }
 
@@ -304,6 +311,7 @@ static int check_newest(const struct search *s, struct base *base, struct err *e
 				"snapshot %s is of another timeline than the nodes' data, and may "
 				"be later; if so, name it",
 				s->newest);
+	base->must_ask = true;
 	if (!m->found.time_ms)
 		return 0;
 	err_set(err, ERR_UNSAFE,

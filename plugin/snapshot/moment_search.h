@@ -17,6 +17,7 @@ struct base {
 	struct etcd_db_facts facts;
 	struct moment moment;
 	uint64_t timeline; /* the cluster id of the log that goes on from it; 0: there is none */
+	bool must_ask;     /* moment.lacks is more than a doubt: there are signs of later changes */
 };
 
 struct search {

@@ -27,7 +27,7 @@ struct snapshot_settings {
 	const char *at;                           /* NULL: the snapshot as it is */
 	const struct discover_settings *discover; /* for the members' logs; NULL: ask no node */
 	const char *etcd, *etcdutl, *scratch;     /* see struct scratch_settings */
-	bool backups_only; /* they are on trial: no member's database serves, and a gap is an error */
+	bool backups_only; /* they are on trial: no member's database serves */
 };
 
 struct snapshot {

@@ -98,10 +98,11 @@ struct save_extras {
 /*
  * Reads the extras from all nodes whose manifests were read, and from the etcd of node `chosen`.
  * Warns of what is missing.  A snapshot is worth having without them, so -1 is only CANCELLED.
+ * The files get at most half of the time until `deadline`.
  */
 int save_extras_read(struct save_extras *extras, const struct save_settings *settings,
 		     const struct save_target *target, struct discovery *found, size_t chosen,
-		     struct err *err);
+		     uint64_t deadline, struct err *err);
 
 /* Stores the control plane's files; `seal` gets their size and hash.  -1: as store_put. */
 int save_extras_put(const struct save_extras *extras, const struct save_target *target,

@@ -14,6 +14,7 @@ struct extras_job {
 	const char *prefix; /* of etcd's keys */
 	const char *left_out[CLUSTER_MEMBERS_MAX];
 	struct err no_kubeadm;
+	uint64_t deadline; /* for the files */
 };
 
 static bool was_read(const struct found_node *found)
@@ -59,7 +60,7 @@ static int read_files(struct node *node, void *arg, struct err *err)
 
 	if (was_read(found) &&
 	    pki_files_read(node, found->read ? &job->found->cluster.members[i] : NULL,
-			   deadline_in(PKI_MS), &job->extras->pki.hosts[i], &job->left_out[i], err))
+			   job->deadline, &job->extras->pki.hosts[i], &job->left_out[i], err))
 		return err_in(err, "%s", node->name);
 	if (i != job->chosen || !read_kubeadm(node, job, &job->no_kubeadm) ||
 	    job->no_kubeadm.code != ERR_CANCELLED)
@@ -133,7 +134,7 @@ static bool wants_pki(const struct save_settings *settings, const struct save_ta
 
 int save_extras_read(struct save_extras *extras, const struct save_settings *settings,
 		     const struct save_target *target, struct discovery *found, size_t chosen,
-		     struct err *err)
+		     uint64_t deadline, struct err *err)
 {
 	struct extras_job job = { extras, found, chosen, .prefix = discover_key_prefix(found) };
 	struct recipe then = { .cluster.ca_fingerprint = found->cluster.ca_fingerprint };
@@ -150,6 +151,9 @@ int save_extras_read(struct save_extras *extras, const struct save_settings *set
 	pki_fingerprints_common(found, extras->fingerprints, then.fingerprints);
 	for (size_t i = old_warnings; i < found->warning_count; i++)
 		print_warning("%s", found->warnings[i]);
+	/* A mount that hangs must not use up the time of the snapshot. */
+	const uint64_t now = now_ms();
+	job.deadline = deadline_sooner(deadline > now ? now + (deadline - now) / 2 : now, PKI_MS);
 	if (!wants_pki(settings, target, found) || !read_pki(&job, read, &then, why))
 		return 0;
 	if (why->code == ERR_CANCELLED) {

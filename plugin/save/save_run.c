@@ -284,7 +284,7 @@ int save_run(struct save *save, struct err *err)
 	/* Fail early if possible, before a snapshot is taken. */
 	if (open_objects(save, err) ||
 	    save_extras_read(&save->extras, save->settings, save->target, save->found,
-			     first_chosen(save), err) ||
+			     first_chosen(save), save->deadline, err) ||
 	    fleet_run_on(save->found->fleet, first_chosen(save), read_previous, save, err) ||
 	    open_seals(save, err))
 		return fail_all(save, err);

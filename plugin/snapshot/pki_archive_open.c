@@ -76,6 +76,20 @@ static int check_complete(struct pki_archive *archive, const struct recipe *reci
 			     "from where it is kept, and give that folder as --pki DIR");
 }
 
+/* A copy belongs to whoever made it, and that number is somebody else on a node. */
+static void give_to_root(struct pki_host *host)
+{
+	const struct tar_entry *encryption = pki_host_find(host, host->api.encryption_config);
+
+	for (size_t i = 0; i < host->count; i++) {
+		struct tar_entry *file = &host->files[i];
+		const bool secret = file == encryption || strstr(file->data, "PRIVATE KEY") ||
+				    strstr(file->data, "client-key-data");
+		file->uid = file->gid = 0;
+		file->mode &= secret ? 0600 : 0755;
+	}
+}
+
 static int open_folder(const char *folder, const struct recipe *recipe, struct pki_archive *out,
 		       struct err *err)
 {
@@ -87,6 +101,7 @@ static int open_folder(const char *folder, const struct recipe *recipe, struct p
 	pki_host_init(host, "control-plane");
 	if (!pki_files_read_folder(folder, host, &left_out, err)) {
 		host->name = host->has_etcd ? host->member.name : host->name;
+		give_to_root(host);
 		if (!check_complete(out, recipe, err)) {
 			if (left_out)
 				print_warning("%s lacks what a static pod needs: %s", folder,

@@ -170,6 +170,19 @@ static void test_link_is_written_again(void)
 	CHECK_STR(pki_host_resolve(&again.hosts[0], PKI_FOLDER), "/etc/kubernetes/ssl");
 }
 
+static void test_a_copy_is_given_to_root(void)
+{
+	scoped(pki_archive) struct pki_archive a = { .count = 0 };
+	struct err err;
+
+	made_host(root, "cp-1", "chmod -R a+rwX .; chown -R 1000 . 2>/dev/null || true");
+	CHECK_INT(open_files(&(struct snapshot){ .shown = "" }, "cp-1", &a, &err), 0);
+	CHECK_INT(pki_host_find(a.hosts, PKI_FOLDER "/ca.key")->uid, 0);
+	CHECK_INT(pki_host_find(a.hosts, PKI_FOLDER "/ca.key")->mode, 0600);
+	CHECK_INT(pki_host_find(a.hosts, PKI_FOLDER "/ca.crt")->mode, 0644);
+	CHECK_INT(pki_host_find(a.hosts, PKI_FOLDER)->mode, 0755);
+}
+
 static void test_link_that_was_saved_as_a_folder(void)
 {
 	scoped(pki_archive) struct pki_archive a = { .count = 0 };
@@ -287,6 +300,7 @@ static void test_end(void)
 }
 
 TESTS(TEST(test_start), TEST(test_whole), TEST(test_link_is_written_again),
-      TEST(test_link_that_was_saved_as_a_folder), TEST(test_bad_contents),
-      TEST(test_file_below_a_link), TEST(test_only_the_ca_with_the_key_counts),
-      TEST(test_external_ca), TEST(test_damaged), TEST(test_earlier_files), TEST(test_end))
+      TEST(test_a_copy_is_given_to_root), TEST(test_link_that_was_saved_as_a_folder),
+      TEST(test_bad_contents), TEST(test_file_below_a_link),
+      TEST(test_only_the_ca_with_the_key_counts), TEST(test_external_ca), TEST(test_damaged),
+      TEST(test_earlier_files), TEST(test_end))

@@ -63,6 +63,7 @@ setup_file() {
 	lose rb-old rb-spare
 	blank_up rb-new=api.test
 	attempt restore plugin restore latest --from "$STORE" --nodes "$NODES" --yes
+	on rb-new 'mkdir -p /var/lib/kubelet && echo {} >/var/lib/kubelet/config.json'
 	files_of rb-new >"$SHARED/blank"
 	attempt undone rebuild --etcdutl /bin/false
 	files_of rb-new >"$SHARED/blank-again"

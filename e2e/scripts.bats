@@ -270,6 +270,28 @@ sleeper() {
 		'machine/flags 644 own'
 }
 
+@test "drop_files puts back a link that was replaced, wherever it leads" {
+	mkdir run machine
+	put machine/own
+	ln -s own machine/near
+	ln -s missing machine/dangling
+	for name in near dangling; do
+		on_node put_file "$WORK/run" "$WORK/machine/$name" file 0644 0:0 <<<old
+	done
+	on_node drop_files "$WORK/run"
+	assert_equal "$(readlink machine/near machine/dangling | xargs)" 'own missing'
+}
+
+@test "copy_folder keeps a folder's files and brings them back, also through a link" {
+	put disk/.login secret
+	ln -s disk kubelet
+	on_node copy_folder missing before
+	on_node copy_folder kubelet before
+	rm disk/.login
+	on_node copy_folder before kubelet
+	assert_equal "$(<disk/.login)" secret
+}
+
 @test "in_use finds a file or a process, but no empty folder" {
 	mkdir -p data/lost+found
 	put manifests/.kubelet-keep

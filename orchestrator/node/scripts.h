@@ -16,8 +16,8 @@ extern const char script_addresses[], script_can_hang_up[], script_control_plane
 	script_scratch_run[], script_sha256[], script_unit_log[], script_unpack[],
 	script_unpacker[], script_wal_head[], script_wals_before[];
 /* for a rebuild */
-extern const char script_drop_files[], script_in_use[], script_kubeadm[], script_listeners[],
-	script_missing_images[], script_put_file[], script_set_server[];
+extern const char script_copy_folder[], script_drop_files[], script_in_use[], script_kubeadm[],
+	script_listeners[], script_missing_images[], script_put_file[], script_set_server[];
 
 /* The first words of an argv that runs a script; its arguments follow. */
 #define SH(name) "sh", "-c", script_##name, "sh"

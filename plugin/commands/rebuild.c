@@ -91,7 +91,7 @@ static const struct flag rebuild_flags[] = {
 	{ GROUP_ACTION, "etcd", 0, FLAG_TEXT, OPTION(plan.etcd), "FILE",
 	  "With --at: the etcd that replays the log on this machine (default: from the PATH)" },
 	{ GROUP_ACTION, "force-cluster", 0, FLAG_BOOL, OPTION(force_cluster), NULL,
-	  "Accept keys whose CA is not the one in the snapshot" },
+	  "Accept files whose CA or Kubernetes version is not that of the snapshot" },
 	{ GROUP_ACTION, "force-corrupt", 0, FLAG_BOOL, OPTION(plan.force_corrupt), NULL,
 	  "Accept a snapshot with a CORRUPT alarm, and clear the alarm" },
 	{ GROUP_ACTION, "pki", 0, FLAG_TEXT, OPTION(rebuild.pki), "DIR",

@@ -11,8 +11,6 @@
 #include <arpa/inet.h>
 #include <string.h>
 
-#define KUBELET_DIR "/var/lib/kubelet"
-
 enum { TEXT_MAX = 1024 * 1024, OWN_MOVES = 5 };
 
 static const char *const pods[] = { "etcd", "kube-apiserver", "kube-controller-manager",
@@ -185,8 +183,11 @@ static bool is_made_anew(const struct making *m, const struct tar_entry *file)
 				  arena_printf(m->arena, "%s/%s.%s", m->out->certificates_dir,
 					       leaves[i / 2], i % 2 ? "key" : "crt")))
 			return true;
-	return strncmp(file->path, KUBELET_DIR, strlen(KUBELET_DIR)) == 0 ||
-	       strncmp(file->path, RUNS, strlen(RUNS)) == 0 ||
+	return pki_path_within(file->path, RUNS) ||
+	       pki_path_within(file->path, KUBELET_DIR "/pki") ||
+	       text_same(file->path, KUBELET_DIR "/config.yaml") ||
+	       text_same(file->path, KUBELET_DIR "/instance-config.yaml") ||
+	       text_same(file->path, KUBELET_DIR "/kubeadm-flags.env") ||
 	       (strncmp(file->path, "/etc/kubernetes/", 16) == 0 &&
 		text_among(file->path + 16,
 			   " admin.conf super-admin.conf kubelet.conf scheduler.conf "
@@ -382,6 +383,11 @@ int rebuild_make_nodes(struct rebuild *r, const char *workers, struct cluster *c
 
 	if (!tree_string(config, "apiVersion") || !folder)
 		return err_set(err, ERR_CONFIG, "kubeadm's ClusterConfiguration is not valid");
+	if (!file_text(&r->archive.hosts[r->archive.with_keys],
+		       arena_printf(r->arena, "%s/ca.key", folder)))
+		return err_set(err, ERR_CONFIG,
+			       "%s/ca.key is not among the files: kubeadm would make a new CA",
+			       folder);
 	pair_hosts(r, cluster);
 	for (size_t i = 0; i < cluster->count; i++) {
 		r->play.nodes[i] = (struct rebuild_node){ .run_files = tree_map(r->arena),

@@ -8,19 +8,27 @@
 #include "plugin/restore/restart_kubelets.h"
 #include "plugin/snapshot/moment.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 enum { ASK_MS = 5000, LOGIN_MS = 15 * 1000, PEM_MAX = 256 * 1024 };
 
-/* The user's kubeconfig; NULL: there is none.  One that a flag names must be there. */
+/* The user's kubeconfig; NULL: there is none.  One that is faulty must not switch the CA's check off. */
 static int open_kubeconfig(const struct kube_settings *settings, struct kube **out, struct err *err)
 {
+	scoped(arena) struct arena *arena = arena_new();
 	struct err none = ERR_INIT;
+	const struct tree *contexts = kubeconfig_contexts(settings, arena, &none);
 	const bool named = (settings->kubeconfig || settings->context) &&
 			   !text_same(settings->kubeconfig, "/dev/null");
 
-	*out = kube_new(settings, named ? err : &none);
-	return *out || !named ? 0 : -1;
+	if (!named && !(contexts && contexts->first))
+		return 0;
+	*out = kube_new(settings, err);
+	return *out ? 0
+		    : err_hint(err, "the saved CA is checked against the kubeconfig: mend that, or "
+				    "choose a --context.  If none of that cluster is left: "
+				    "--kubeconfig /dev/null");
 }
 
 /*
@@ -60,6 +68,25 @@ static int check_same_cluster(const struct plan_settings *settings, const struct
 		r->archive.shown, r->archive.cluster_ca, stored);
 	return err_hint(err, "if the cluster got a new CA, and cluster-info still had the old one: "
 			     "--force-cluster");
+}
+
+/* Files of another time may be from before an upgrade.  An API server cannot read newer objects. */
+static int check_version(const struct rebuild_settings *settings, const struct rebuild *r,
+			 const struct plan *plan, const char *ours, struct err *err)
+{
+	const char *then = plan->after.hazards.kubeadm_version;
+
+	if ((!settings->pki && !r->archive.earlier) || settings->plan->force_cluster ||
+	    strncmp(ours, "v1.", 3) != 0 || strncmp(then, "v1.", 3) != 0 ||
+	    strtoul(ours + 3, NULL, 10) >= strtoul(then + 3, NULL, 10))
+		return 0;
+	err_set(err, ERR_UNSAFE,
+		"the manifests in %s are of Kubernetes %s, but the snapshot is of %s",
+		r->archive.shown, ours, then);
+	return err_hint(err, "use a snapshot from before the upgrade.  Or put the newer images "
+			     "into a copy of the "
+			     "manifests, and give that as --pki DIR (kubectl etcd-backup help "
+			     "save).  To start the older ones: --force-cluster");
 }
 
 /* A machine that has taken an old address shows by its own checks that nothing runs there. */
@@ -104,6 +131,9 @@ static int plan_machines(const struct rebuild_settings *settings, struct rebuild
 						   .ca_bundle = r->archive.etcd_ca };
 	r->play.old_ports =
 		settings->plan->without->assume_down ? tree_list(r->arena) : find_old_ports(r, d);
+	const struct pki_host *keys = &r->archive.hosts[r->archive.with_keys];
+	r->play.server = r->server;
+	r->play.ca = pki_host_find(keys, keys->api.ca_file)->data;
 	plan->ctx.rebuild = &r->play;
 	return plan_members(plan, d, err);
 }
@@ -133,11 +163,12 @@ int rebuild_plan(const struct rebuild_settings *settings, struct rebuild *r, str
 	*checks = (struct preflight){ .arena = plan->arena };
 	if (check_ca(r, kube, &ca) || r->ca_checked)
 		preflight_add(checks, "ca", &ca);
-	plan->target.name = d->cluster.name = r->ca_checked
+	plan->target.name = d->cluster.name = kube && r->ca_checked
 						      ? arena_strdup(d->arena, kube->config.cluster)
 					      : recipe ? recipe->cluster.name
 						       : "kubernetes";
-	check_same_cluster(settings->plan, r, plan, &same);
+	if (!check_same_cluster(settings->plan, r, plan, &same))
+		check_version(settings, r, plan, d->cluster.kubernetes_version, &same);
 	preflight_add(checks, "snapshot", &same);
 	if (plan_signature_check(settings->plan, plan, d, &signature) ||
 	    !plan_signature_doubt(plan, d))
@@ -194,6 +225,7 @@ void rebuild_check(const struct rebuild_settings *settings, struct rebuild *r, s
 	}
 	preflight_nodes(&plan->ctx, d, book, checks);
 	r->play.old_ports = tree_list(r->arena); /* the run need not wait for their silence again */
+	r->play.server = NULL;
 }
 
 /* What a name stands for on the first machine, as words for the plan. */

@@ -7,6 +7,7 @@ tac "$1/made" | while read -r path; do
 		rmdir --ignore-fail-on-non-empty "$path"
 	else
 		rm -f "$path"
-		[ ! -f "$1/replaced$path" ] || cp -aT "$1/replaced$path" "$path"
+		old=$1/replaced$path
+		if [ -f "$old" ] || [ -L "$old" ]; then cp -aT "$old" "$path"; fi
 	fi
 done

@@ -18,7 +18,7 @@ fi
 [ "$kind" != link ] || [ -L "$path" ] || [ ! -d "$path" ] || rmdir "$path"
 if ! grep -qsxF -- "$path" "$run/made"; then
 	mkdir -p "$run/replaced${path%/*}"
-	[ ! -e "$path" ] || cp -aT "$path" "$run/replaced$path"
+	if [ -e "$path" ] || [ -L "$path" ]; then cp -aT "$path" "$run/replaced$path"; fi
 	printf '%s\n' "$new" "$path" >>"$run/made"
 	sync -d "$run/made"
 fi

@@ -19,6 +19,7 @@
 #define MARK_SET_UP "set-up"
 
 #define ADMIN_CONF "/etc/kubernetes/admin.conf"
+#define KUBELET_DIR "/var/lib/kubelet"
 
 /* What one machine gets, and what it must have. */
 struct rebuild_node {
@@ -33,6 +34,8 @@ struct rebuild_node {
 struct play_rebuild {
 	struct rebuild_node nodes[CLUSTER_MEMBERS_MAX]; /* by node->index */
 	struct tree *old_ports; /* list of "ADDRESS/PORT", where nothing may answer any more */
+	/* The URL by which the new kubelets will seek the API, and the CA's PEM.  NULL: it is not asked. */
+	const char *server, *ca;
 };
 
 /*

@@ -156,8 +156,9 @@ static bool is_node_of(const struct talk *t, const struct tree *object, const st
 	for (const struct tree *at = first_of(tree_at(object, "status", "addresses", NULL));
 	     at && name && address; at = at->next)
 		same |= text_same(tree_string(at, "address"), address);
+	/* a member has the name of its Node, whatever --nodes calls the machine in a resume */
 	for (size_t i = 0; i < t->ctx->cluster->count; i++)
-		same &= !text_same(name, t->ctx->cluster->members[i].node);
+		same &= !text_same(name, t->ctx->cluster->members[i].name);
 	return same;
 }
 
@@ -229,7 +230,8 @@ static int adopt_node(const struct talk *t, struct err *err)
 		"{\"metadata\": {\"labels\": {\"" ROLE "\": \"\","
 		" \"node.kubernetes.io/exclude-from-external-load-balancers\": \"\"}},"
 		" \"spec\": {\"taints\": [{\"key\": \"" ROLE "\", \"effect\": \"NoSchedule\"}]}}";
-	const char *path = arena_printf(t->arena, "/api/v1/nodes/%s", t->node->name);
+	const char *path = arena_printf(t->arena, "/api/v1/nodes/%s",
+					play_node(t->ctx, t->node)->member->name);
 	const struct tree *now = get(t, path, err), *all, *old;
 
 	if (!now && err->cause == CAUSE_MISSING) {

@@ -1,12 +1,13 @@
 /* verb_blank: the checks that check-blank makes beside those of every run.  See verb_check.c. */
 #include "base/mem.h"
+#include "kube/kube_client.h"
 #include "node/scripts.h"
 #include "verbs/rebuild/rebuild.h"
 #include "verbs/verb.h"
 
 #include <string.h>
 
-enum { OUTPUT_MAX = 1024 * 1024, WORDS_MAX = 100 };
+enum { OUTPUT_MAX = 1024 * 1024, WORDS_MAX = 100, ASK_MS = 10 * 1000 };
 
 static const struct rebuild_node *wanted_on(const struct node *node, const struct play_ctx *ctx)
 {
@@ -40,7 +41,13 @@ int blank_check_unused(struct node *node, const struct play_ctx *ctx, uint64_t d
 				       wanted_on(node, ctx)->certificates_dir,
 				       ADMIN_CONF,
 				       "/etc/kubernetes/kubelet.conf",
-				       "/var/lib/kubelet/config.yaml" };
+				       "/etc/kubernetes/bootstrap-kubelet.conf",
+				       "/etc/kubernetes/controller-manager.conf",
+				       "/etc/kubernetes/scheduler.conf",
+				       "/etc/kubernetes/super-admin.conf",
+				       KUBELET_DIR "/config.yaml",
+				       KUBELET_DIR "/pki/kubelet-client-current.pem",
+				       KUBELET_DIR "/pods" };
 	scoped(arena) struct arena *arena = arena_new();
 	struct tree *list = tree_list(arena);
 	scoped(mem) char *sign = NULL;
@@ -128,12 +135,49 @@ int blank_check_images(struct node *node, const struct play_ctx *ctx, uint64_t d
 			     "on that machine.  --dry-run -o wide lists all that are needed");
 }
 
+/*
+ * The endpoint may lead to a control plane that the backup does not know, and the new kubelet would
+ * register there.  A load balancer accepts connections in any case: only the certificate tells.
+ */
+static int check_endpoint_is_silent(struct node *node, const struct play_rebuild *rebuild,
+				    uint64_t deadline, struct err *err)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	scoped(mem) char *host = url_host(rebuild->server), *listens = NULL;
+	scoped(http_answer) struct http_answer answer = { 0 };
+	struct tree *list = tree_list(arena);
+	struct err silent = ERR_INIT;
+
+	tree_add(list, tree_new_string(arena, arena_printf(arena, "%s/%u", host,
+							   url_port(rebuild->server))));
+	if (ask_script(node, script_listeners, list, deadline, &listens, err))
+		return -1;
+	if (!listens)
+		return 0;
+	struct kube api = { .config = kubeconfig_empty(), .node = node, .cancel_fd = -1 };
+	api.config.server = rebuild->server;
+	api.config.tls = true;
+	buf_adds(&api.config.ca, rebuild->ca);
+	kube_do(&api, "/livez", NULL, deadline_sooner(deadline, ASK_MS), &answer, &silent);
+	kubeconfig_release(&api.config);
+	if (silent.code == ERR_CANCELLED)
+		*err = silent;
+	if (silent.code)
+		return silent.code == ERR_CANCELLED ? -1 : 0;
+	err_set(err, ERR_UNSAFE, "a control plane of this cluster still answers, at %s",
+		rebuild->server);
+	return err_hint(err,
+			"while one is left, do not rebuild: kubectl etcd-backup help disaster");
+}
+
 /* Workers would believe whichever of two control planes they reach. */
 int blank_check_old_are_gone(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			     struct err *err)
 {
 	scoped(mem) char *place = NULL;
 
+	if (ctx->rebuild->server && check_endpoint_is_silent(node, ctx->rebuild, deadline, err))
+		return -1;
 	if (!ctx->rebuild->old_ports->first)
 		return 0;
 	if (ask_script(node, script_listeners, ctx->rebuild->old_ports, deadline, &place, err))

@@ -15,6 +15,9 @@
 #include <stdio.h>
 #include <string.h>
 
+/* kubeadm's reset empties KUBELET_DIR, where a machine may have had logins for registries. */
+#define KUBELET_BEFORE "kubelet-before"
+
 enum { NOTES_MAX = 256 * 1024 };
 
 const struct tree *rebuild_notes_read(struct node *node, const char *run, struct arena *arena,
@@ -89,7 +92,7 @@ static int put_file(struct node *node, const char *run, const struct tar_entry *
 int verb_put_files(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		   struct err *err)
 {
-	scoped(mem) char *run = path_run(ctx, NULL);
+	scoped(mem) char *run = path_run(ctx, NULL), *before = path_run(ctx, KUBELET_BEFORE);
 	bool done;
 
 	if (run_state_marked(node, ctx, MARK_FILES_PUT, deadline, &done, err))
@@ -102,7 +105,8 @@ int verb_put_files(struct node *node, const struct play_ctx *ctx, uint64_t deadl
 	for (size_t i = 0; i < wanted->file_count; i++)
 		if (put_file(node, run, &wanted->files[i], deadline, err))
 			return -1;
-	if (node_run(node, argv("sync", "-f", run), deadline, NULL, err))
+	if (node_run(node, argv(SH(copy_folder), KUBELET_DIR, before), deadline, NULL, err) ||
+	    node_run(node, argv("sync", "-f", run), deadline, NULL, err))
 		return -1;
 	return run_state_mark(node, ctx, MARK_FILES_PUT, deadline, err);
 }
@@ -155,7 +159,8 @@ int verb_reset_node(struct node *node, const struct play_ctx *ctx, uint64_t dead
 {
 	scoped(arena) struct arena *arena = arena_new();
 	const struct play_node *self = play_node(ctx, node);
-	scoped(mem) char *mark = path_run(ctx, MARK_SET_UP_BEGUN);
+	scoped(mem) char *mark = path_run(ctx, MARK_SET_UP_BEGUN),
+			 *before = path_run(ctx, KUBELET_BEFORE);
 	bool begun;
 	int ignored;
 
@@ -169,7 +174,8 @@ int verb_reset_node(struct node *node, const struct play_ctx *ctx, uint64_t dead
 	    node_run(node,
 		     argv(SH(kubeadm), "reset", "phase", "cleanup-node", "--cert-dir",
 			  tree_string(notes, "certificatesDir")),
-		     deadline, NULL, err))
+		     deadline, NULL, err) ||
+	    node_run(node, argv(SH(copy_folder), before, KUBELET_DIR), deadline, NULL, err))
 		return -1;
 	/* drop-snapshot has done the same for the data dir */
 	if (self->member->wal_dir && !self->data_existed &&

@@ -30,6 +30,7 @@ static const char *const old_files[][2] = {
 	{ MANIFESTS "/kube-scheduler.yaml", POD("kube-scheduler", "--v=1", "/etc/kms.yaml") },
 	{ PKI "/apiserver.crt", "leaf" },
 	{ PKI "/ca.key", "key" },
+	{ "/var/lib/kubelet/credential-provider.yaml", "a flag of kubelet names it" },
 	{ "/var/lib/kubelet/kubeadm-flags.env",
 	  "KUBELET_KUBEADM_ARGS=\"--node-ip=10.0.0.1,fd00::1 --provider-id=aws:///i-1 "
 	  "--node-labels=a=b\"\n" },
@@ -94,8 +95,9 @@ static void test_files_of_one(void)
 	struct cluster cluster;
 
 	CHECK_INT(make(&r, "a=10.0.1.1", &cluster, &err), 0);
-	CHECK_INT(node->file_count, 3); /* no leaf, no kubeconfig, no manifest */
+	CHECK_INT(node->file_count, 4); /* no leaf, no kubeconfig, no manifest */
 	CHECK_STR(node->files[2].path, PKI "/ca.key");
+	CHECK_HAS(node->files[3].path, "credential-provider");
 	CHECK(tree_get(node->run_files, REBUILD_PODS "/haproxy.yaml"));
 	CHECK(!tree_get(node->run_files, REBUILD_PODS "/copy.yaml"));
 	CHECK_INT(tree_count(node->needs), 2);

@@ -1,0 +1,66 @@
+# What a rebuild must notice before it begins, without a cluster.  The one node is the source of the
+# backup and also the new machine, so it is never blank.
+
+load lib/test
+load servers/node
+
+# put_config NAMESPACE NAME KEY TEXT
+put_config() {
+	jq -nc --arg key "$3" --arg text "$4" \
+		'{apiVersion: "v1", kind: "ConfigMap", data: {($key): $text}}' |
+		etcdctl put "/registry/configmaps/$1/$2" >/dev/null
+}
+
+setup_file() {
+	export API_PORT STORE=$SHARED/store ETCD_BACKUP_IDENTITY=$SHARED/key
+	API_PORT=$(free_port)
+	PEER_HOST=192.0.2.1 node_start
+	node_with_keys
+	node_manifest kube-controller-manager v1.37.2 "--cluster-signing-key-file=$NODE/pki/ca.key"
+	node_manifest kube-scheduler v1.37.2 --v=1
+	ln -s /bin/true "$NODE/bin/crictl"
+	put_config kube-system kubeadm-config ClusterConfiguration "$(printf '%s\n' \
+		'apiVersion: kubeadm.k8s.io/v1beta4' 'kubernetesVersion: v1.37.2' \
+		"certificatesDir: $NODE/pki" "controlPlaneEndpoint: 127.0.0.1:$API_PORT")"
+	on_node save --to "$STORE" --encrypt-to "$(plugin keygen "$ETCD_BACKUP_IDENTITY")"
+}
+
+rebuild() { on_node rebuild latest --from "$STORE" --assume-down "$@"; }
+
+# serve CERTIFICATE KEY: at the endpoint.
+serve() {
+	background "$WORK/api.log" openssl s_server -www -accept "127.0.0.1:$API_PORT" \
+		-cert "$1" -key "$2"
+	wait_for 30 "the server" grep -q ACCEPT "$WORK/api.log"
+}
+
+@test "a control plane at the endpoint is refused, but not what else listens there" {
+	openssl req -x509 -newkey ed25519 -nodes -subj /CN=other -keyout "$WORK/key" -out "$WORK/crt"
+	serve "$WORK/crt" "$WORK/key"
+	run -1 rebuild --kubeconfig /dev/null --dry-run=server
+	assert_output --partial 'not blank'
+	refute_output --partial 'still answers'
+	end_process "$PID"
+	serve "$NODE/pki/server.crt" "$NODE/pki/server.key"
+	run -1 rebuild --kubeconfig /dev/null --dry-run=server
+	assert_output --partial "still answers, at https://127.0.0.1:$API_PORT"
+}
+
+@test "a kubeconfig that cannot be used does not switch off the check of the CA" {
+	KUBECONFIG=$WORK/none run -0 rebuild --dry-run=client
+	echo 'contexts: [{name: prod, context: {cluster: prod}}]' >"$WORK/faulty"
+	KUBECONFIG=$WORK/faulty run -1 rebuild --dry-run=client
+	assert_line --regexp '^hint: .*--kubeconfig /dev/null'
+}
+
+@test "manifests from before an upgrade are refused" {
+	mkdir -p "$WORK/root$NODE"
+	cp -r "$NODE/etc" "$WORK/root/"
+	cp -r "$NODE/pki" "$WORK/root$NODE/"
+	local flags=(--kubeconfig /dev/null --dry-run=client --pki "$WORK/root")
+	run -0 rebuild "${flags[@]}"
+	sed -i s/:v1.37.2/:v1.36.3/ "$WORK"/root/etc/kubernetes/manifests/*
+	run -1 rebuild "${flags[@]}"
+	assert_line --regexp '^error: .*v1.36.3.*v1.37.2'
+	run -0 rebuild "${flags[@]}" --force-cluster
+}

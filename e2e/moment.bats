@@ -141,6 +141,34 @@ shim() {
 	assert_line --regexp '^error: .*out of reach'
 }
 
+@test "after a rollback a time is found in the timeline that goes on" {
+	local data=$NODE/etcd-data peer time
+	peer=$(sed -n 's/^--initial-advertise-peer-urls=//p' "$NODE/etcd.flags")
+	renew_lease() { sleep 2 && e2e/programs/etcd/load.py updates 1 1000000; }
+	etcd_stop
+	mv "$data" "$WORK/before"
+	"$ETCD/etcdutl" snapshot restore "$WORK/before/member/snap/db" --skip-hash-check --name cp-1 \
+		--data-dir "$data" --initial-cluster "cp-1=$peer" --initial-cluster-token restored \
+		--initial-advertise-peer-urls "$peer"
+	etcd_start
+	sleep 1 # for another name
+	on_node save --to "$STORE" --force-cluster
+	etcd_stop
+	rm -r "$data"
+	mv "$WORK/before" "$data"
+	etcd_start
+	write after
+	renew_lease
+	sleep 2
+	time=$(date -u +%FT%TZ)
+	etcdctl del /registry/leases/kube-system/kube-scheduler
+	renew_lease
+
+	run -0 moment "$time" --etcd "$ETCD/etcd"
+	run -0 plugin inspect "$WORK/moment.db" -o json
+	assert_output --partial c-after
+}
+
 @test "last takes the member's database if the log is lost, or the store" {
 	etcdctl defrag # commits the database
 	etcd_stop

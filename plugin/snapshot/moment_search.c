@@ -78,6 +78,23 @@ static int open_saved(struct search *s, const char *name, struct err *err)
 	return snapshot_open_known(&plain, name, &s->keys, &s->saved.snapshot, err);
 }
 
+/* A time may lie in either timeline if the nodes have gone back to an earlier one. */
+static void note_present_timeline(struct search *s, const struct catalog *catalog,
+				  const struct catalog_entry *base)
+{
+	const uint64_t present =
+		s->wanted.kind == MOMENT_TIME && s->nodes ? moment_base_timeline(s->nodes) : 0;
+	const struct catalog_entry *own =
+		present && present != base->recipe.cluster.id
+			? moment_base_older(catalog, base, s->wanted, present)
+			: NULL;
+
+	if (!own)
+		return;
+	snprintf(s->newest, sizeof(s->newest), "%s", base->name);
+	snprintf(s->present, sizeof(s->present), "%s", own->name);
+}
+
 /* The recipe may name the nodes, and they tell which timeline is the present one. */
 static int open_from_store(struct search *s, struct err *err)
 {
@@ -101,6 +118,7 @@ static int open_from_store(struct search *s, struct err *err)
 			moment_base_older(&catalog, base, s->wanted, present);
 		base = own ? own : base;
 	}
+	note_present_timeline(s, &catalog, base);
 	progress_line(&s->progress, "reading %s", base->name);
 	return open_saved(s, base->name, err);
 }
@@ -226,6 +244,32 @@ static int find_from(struct search *s, struct base *base, struct err *err)
 	return 0;
 }
 
+static int start_over(struct search *s, const char *name, struct err *err)
+{
+	wal_joined_free(s->log);
+	log_archive_release(&s->archive);
+	store_close(s->store);
+	base_release(&s->saved);
+	s->log = NULL;
+	s->store = NULL;
+	return open_saved(s, name, err) || open_log(s, err) ? -1 : find_from(s, &s->saved, err);
+}
+
+/*
+ * After a rollback the newest snapshot is of a timeline that has ended.  The present one serves if
+ * its moment is later.  If it is earlier, the present timeline was set aside at the wanted time.
+ */
+static int try_present_timeline(struct search *s, struct err *err)
+{
+	const uint64_t reached = s->saved.moment.found.time_ms;
+
+	if (!s->present[0] || !s->saved.moment.lacks)
+		return 0;
+	if (start_over(s, s->present, err))
+		return -1;
+	return s->saved.moment.found.time_ms > reached ? 0 : start_over(s, s->newest, err);
+}
+
 /* Whether it is another cluster that runs on the nodes now, by the uid of kube-system. */
 static bool is_other_cluster(const struct base *one, const struct base *other)
 {
@@ -324,6 +368,7 @@ struct base *search_run(struct search *s, const char *name, struct err *err)
 {
 	if (open_start(s, name, err) || open_log(s, err) ||
 	    (s->saved.snapshot.arena && find_from(s, &s->saved, err)) ||
+	    try_present_timeline(s, err) ||
 	    (wants_the_present(s) && find_survivor(s, name && strcmp(name, "latest") != 0, err)))
 		return NULL;
 	struct base *base = s->survived.snapshot.arena ? &s->survived : &s->saved;

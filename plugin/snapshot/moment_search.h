@@ -33,6 +33,7 @@ struct search {
 	/* the store's newest snapshot, if the nodes have another timeline */
 	char newest[STORE_NAME_MAX + 1];
 	uint64_t newest_at, newest_revision;
+	char present[STORE_NAME_MAX + 1]; /* for a time: the base in the nodes' timeline */
 	struct store *store;
 	struct log_archive archive;
 	struct wal_joined *log;

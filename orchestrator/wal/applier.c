@@ -169,7 +169,8 @@ static bool guess_equal(struct wal_applier *a, struct bolt_slice name, uint64_t 
 		return false;
 	key->is[VERSION] += !seen;
 	key->compared = number;
-	if (target == MOD && key->is[MOD] > a->anchor) {
+	/* revisions only rise: a lower one shows that the write before had failed */
+	if (target == MOD && key->is[MOD] > a->anchor && number > a->anchor + a->offset) {
 		a->anchor = key->is[MOD];
 		a->offset = number - a->anchor;
 	}

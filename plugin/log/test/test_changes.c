@@ -137,5 +137,18 @@ static void test_revisions_without_a_base(void)
 		  "106 a deleted; ");
 }
 
-TESTS(TEST(test_a_namespace), TEST(test_owners_and_crds), TEST(test_a_status_is_no_change),
-      TEST(test_revisions_without_a_base))
+static void test_estimates_do_not_fall_back(void)
+{
+	const struct bolt_slice log[] = {
+		if_at("a", 70, put("a", text(""))),
+		if_at("a", 100, put("a", text(""))),
+		if_at("b", 5, put("b", text(""))), /* a conflict that we cannot see */
+		if_at("b", 7, del("b")),
+	};
+
+	CHECK_HAS(lines(false, (struct change_filter){ 0 }, log, sizeof(log) / sizeof(log[0])),
+		  "103 b deleted");
+}
+
+TESTS(TEST(test_estimates_do_not_fall_back), TEST(test_a_namespace), TEST(test_owners_and_crds),
+      TEST(test_a_status_is_no_change), TEST(test_revisions_without_a_base))

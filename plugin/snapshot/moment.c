@@ -168,6 +168,7 @@ static void describe(const struct search *s, const char *name, struct base *base
 
 	*m = base->moment;
 	m->name = name;
+	m->by_time = s->wanted.kind == MOMENT_TIME;
 	m->from = s->settings->store->from;
 	m->at = m->from_member
 			? "last"

@@ -14,6 +14,7 @@ struct moment {
 	const char *base;        /* as it is shown: a snapshot, or a member's database */
 	const char *base_sha256; /* the moment's own differs from one replay to the next */
 	bool from_member;        /* the base is a member's database */
+	bool by_time;            /* --at was a time */
 	bool base_has_alarms;    /* else any alarm of the moment comes from the log */
 	uint64_t entries;        /* of the log, after the base */
 	const char *agrees;      /* a member that has the same HashKV; NULL: none could tell */

@@ -46,4 +46,9 @@ void moment_show(const struct moment *m)
 			m->agrees ? m->agrees : "");
 	show_changes(arena, "last kept", found->kept, found->kept_count);
 	show_changes(arena, "first lost", found->lost, found->lost_count);
+	if (m->by_time && found->lost_count && found->lost[0].time_ms < found->next_ms)
+		print_plan_line("WARNING",
+				"the log tells the time only roughly, so the first lost change may "
+				"be from before that time; to keep it: --at %llu",
+				(unsigned long long)found->lost[0].revision);
 }

@@ -61,10 +61,8 @@ int blank_check_unused(struct node *node, const struct play_ctx *ctx, uint64_t d
 		return 0;
 	err_set(err, ERR_UNSAFE, "the machine is not blank: it has %s%s",
 		*sign == '/' ? "" : "the process ", sign);
-	return err_hint(err,
-			"if it is a control plane of this cluster, use restore.  If nothing on it "
-			"is needed, run there: kubeadm reset -f; rm -rf %s",
-			member->data_dir);
+	return err_hint(err, "if it is a control plane of this cluster, use restore: it may have "
+			     "the newest data.  Else take a newly installed machine");
 }
 
 int blank_check_kubeadm(struct node *node, const struct play_ctx *ctx, uint64_t deadline,

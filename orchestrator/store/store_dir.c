@@ -23,7 +23,8 @@ enum { CHUNK = 256 * 1024 };
 struct dir_store {
 	char *path;
 	int cancel_fd;
-	bool cleaned; /* unfinished files of dead runs were removed */
+	bool has_warned; /* see struct store_settings */
+	bool cleaned;    /* unfinished files of dead runs were removed */
 };
 
 struct dir_put {
@@ -91,6 +92,7 @@ static void *dir_open(const char *url, const struct store_settings *settings, st
 		path[len - 1] = '\0';
 	struct dir_store *store = mem_zalloc(sizeof(*store));
 	store->path = path;
+	store->has_warned = settings->has_warned;
 	store->cancel_fd = settings->cancel_fd;
 	return store;
 }
@@ -145,7 +147,8 @@ static int open_or_create_folder(const struct dir_store *store, struct err *err)
 	if (file_sync_folder(store->path))
 		return err_errno(err, ERR_STORE, "cannot sync the parent directory of %s",
 				 store->path);
-	log_at(0, "created %s; if it should already exist, check that the disk is mounted",
+	log_at(store->has_warned ? 1 : 0,
+	       "created %s; if it should already exist, check that the disk is mounted",
 	       store->path);
 	return open_folder(store, err);
 }

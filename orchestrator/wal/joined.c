@@ -281,7 +281,8 @@ static void explain_end(struct wal_joined *log)
 		end->kind = WAL_COMPLETE;
 		if (read)
 			snprintf(end->why, sizeof(end->why),
-				 "the logs of %zu of %zu members end there", read, read + unread);
+				 "the logs of %zu of %zu members go no further", read,
+				 read + unread);
 		else
 			snprintf(end->why, sizeof(end->why), "the log in the store ends there");
 	}

@@ -125,7 +125,8 @@ static void print_advice(const struct history *h)
 		print_notice("The log has no Leases that tell the time, so all that was read is "
 			     "listed.");
 	if (!accident) {
-		print_notice("No changes found.");
+		print_notice("No changes found.  To look further back, use --since; to look before "
+			     "a restore, --until and --from.");
 		return;
 	}
 	if (accident->estimated)

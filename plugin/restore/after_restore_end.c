@@ -220,7 +220,7 @@ void after_restore_end(const struct plan_settings *settings, struct plan *plan,
 			"A rollback lowers the revision numbers, so kubelets can miss changes.  "
 			"Run this on each worker node, if you have any: systemctl restart kubelet");
 		print_notice("Save a new snapshot now: your newest one may hold what you have just "
-			     "undone.");
+			     "undone.  For a store: kubectl etcd-backup save --to STORE");
 		return;
 	}
 	say_revisions(&plan->ctx);

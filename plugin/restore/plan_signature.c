@@ -16,7 +16,7 @@ const char *plan_signature_doubt(const struct plan *plan, const struct discovery
 	if (plan->snapshot.hash_differs)
 		return "the snapshot was changed after it was signed";
 	if (!cas)
-		return "the etcd CA of no node was read";
+		return "the etcd CA of no node was read; --dry-run=server reads it";
 	return signers_trust(recipe, cas) ? NULL : "it is signed under another etcd CA";
 }
 

@@ -396,8 +396,9 @@ static int open_here(struct scratch *s, struct err *err)
 	if (s->etcd && s->etcdutl)
 		return scratch_check_room(s, s->settings->disk, err);
 	err_set(err, ERR_FILE, "cannot find the program %s", s->etcd ? etcdutl : etcd);
-	return err_hint(err, "pass etcd and etcdutl of the cluster's version with --etcd FILE and "
-			     "--etcdutl FILE");
+	return err_hint(err, "the log is replayed on this machine: put etcd and etcdutl of the "
+			     "cluster's version into the PATH, from etcd's releases; `inspect "
+			     "SNAPSHOT` names the version.  Or name a snapshot, without --at");
 }
 
 int scratch_open(const struct scratch_settings *settings, struct discovery *d, struct scratch *out,

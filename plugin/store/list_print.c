@@ -97,7 +97,8 @@ static void print_log(const struct catalog *catalog, const char *cluster)
 			continue;
 		time_text(entry->log_since, since);
 		time_text(entry->log_until, until);
-		print_notice("--at restores any moment from %s to %s%s.", since, until,
+		print_notice("From this store alone, --at restores any moment from %s to %s%s.",
+			     since, until,
 			     entry->log_broken ? "; there a piece of the log is missing" : "");
 	}
 }

@@ -163,7 +163,7 @@ int undelete_list(struct undelete *u, struct err *err)
 {
 	static const struct column columns[] = {
 		{ "NAME", .key = "name" },           { "NAMESPACE", .key = "namespace" },
-		{ "DELETED", .key = "deleted" },     { "WITH", .key = "dependents" },
+		{ "DELETED", .key = "deleted" },     { "DEPENDENTS", .key = "dependents" },
 		{ "AT", .key = "at", .keep = true }, { 0 }
 	};
 	scoped(deletions) struct deletions d = { .u = u };

@@ -21,7 +21,7 @@ PAGE=README.md
 		echo "$heading:"
 		run -0 play "$heading" 1 "$yes"
 	done
-	run -0 play 'Undo a restore' 1 "s/\$/ $(run_of) --yes/"
+	run -0 play 'Undo a restore' 1 "/ rollback/s/\$/ $(run_of) --yes/"
 	run -0 play 'Save every night, and get an alert' 1
 	assert_equal "$(configmap settings)" example
 }

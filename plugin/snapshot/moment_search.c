@@ -78,21 +78,28 @@ static int open_saved(struct search *s, const char *name, struct err *err)
 	return snapshot_open_known(&plain, name, &s->keys, &s->saved.snapshot, err);
 }
 
-/* A time may lie in either timeline if the nodes have gone back to an earlier one. */
-static void note_present_timeline(struct search *s, const struct catalog *catalog,
-				  const struct catalog_entry *base)
+/*
+ * If the nodes have another timeline than `base`, `last` takes a base of theirs.  A time may lie in
+ * either, so try_present_timeline() comes back to that one.
+ */
+static const struct catalog_entry *heed_timeline(struct search *s, const struct catalog *catalog,
+						 const struct catalog_entry *base)
 {
+	const bool by_time = s->wanted.kind == MOMENT_TIME && s->nodes;
 	const uint64_t present =
-		s->wanted.kind == MOMENT_TIME && s->nodes ? moment_base_timeline(s->nodes) : 0;
-	const struct catalog_entry *own =
-		present && present != base->recipe.cluster.id
-			? moment_base_older(catalog, base, s->wanted, present)
-			: NULL;
+		by_time || wants_the_present(s) ? moment_base_timeline(s->nodes) : 0;
 
-	if (!own)
-		return;
+	if (!present || present == base->recipe.cluster.id)
+		return base;
+	const struct catalog_entry *own = moment_base_older(catalog, base, s->wanted, present);
 	snprintf(s->newest, sizeof(s->newest), "%s", base->name);
-	snprintf(s->present, sizeof(s->present), "%s", own->name);
+	if (by_time) {
+		snprintf(s->present, sizeof(s->present), "%s", own ? own->name : "");
+		return base;
+	}
+	s->newest_at = base->recipe.taken_at;
+	s->newest_revision = base->recipe.revision;
+	return own ? own : base;
 }
 
 /* The recipe may name the nodes, and they tell which timeline is the present one. */
@@ -109,16 +116,7 @@ static int open_from_store(struct search *s, struct err *err)
 		moment_base_choose(s->settings, &catalog, s->wanted, err);
 	if (!base || find_nodes(s, &base->recipe, err))
 		return -1;
-	const uint64_t present = wants_the_present(s) ? moment_base_timeline(s->nodes) : 0;
-	if (present && present != base->recipe.cluster.id) {
-		snprintf(s->newest, sizeof(s->newest), "%s", base->name);
-		s->newest_at = base->recipe.taken_at;
-		s->newest_revision = base->recipe.revision;
-		const struct catalog_entry *own =
-			moment_base_older(&catalog, base, s->wanted, present);
-		base = own ? own : base;
-	}
-	note_present_timeline(s, &catalog, base);
+	base = heed_timeline(s, &catalog, base);
 	progress_line(&s->progress, "reading %s", base->name);
 	return open_saved(s, base->name, err);
 }

@@ -17,7 +17,7 @@ enum { LOOK_MS = 5 * 60 * 1000, BLOCK = 512, FILES_MAX = 32, LIST_MAX = 64 * 102
 struct database_file {
 	struct node *node;
 	const char *path;
-	uint64_t size, written_at, revision, index, term;
+	uint64_t size, written_at, revision;
 };
 
 static int read_bytes(void *arg, uint64_t offset, size_t len, uint8_t *to, struct err *err)
@@ -67,8 +67,6 @@ static int look_at(struct database_file *file, bool needs_kubeadm, struct err *e
 				       deadline_in(LOOK_MS), NULL, &lacks, err)))
 		return -1;
 	file->revision = facts.revision;
-	file->index = facts.consistent_index;
-	file->term = facts.term;
 	return lacks == 1 ? err_set(err, ERR_UNSAFE,
 				    "it has no kubeadm-config: etcd has started empty")
 			  : 0;
@@ -78,12 +76,12 @@ void database_files_applied(struct node *node, const char *data_dir, uint64_t *i
 			    uint64_t *term)
 {
 	scoped(mem) char *path = mem_printf("%s/member/snap/db", data_dir);
-	struct database_file file = { .node = node, .path = path };
 	struct err ignored = ERR_INIT;
+	struct bolt_facts facts;
+	const bool known = !database_file_facts(node, path, &facts, &ignored);
 
-	look_at(&file, false, &ignored);
-	*index = file.index;
-	*term = file.term;
+	*index = known ? facts.consistent_index : 0;
+	*term = known ? facts.term : 0;
 }
 
 struct survey {

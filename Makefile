@@ -42,10 +42,10 @@ CFLAGS   ?= -O2 -g
 LDHARD   := -pie -Wl,-z,relro,-z,now
 
 LIB_SRC    := $(shell find orchestrator -name "*.c" -not -path "*/test/*" -not -path "*/fuzz/*" | sort)
-PLUGIN_SRC := plugin/main.c $(wildcard plugin/*/*.c)
+PLUGIN_SRC := $(shell find plugin -name "*.c" -not -path "*/test/*" -not -path "*/fuzz/*" | sort)
 TEST_SRC   := $(wildcard orchestrator/*/test/test_*.c plugin/*/test/test_*.c)
 E2E_SRC    := $(wildcard $(addprefix e2e/programs/,sshd/*.c s3/*.c age/*.c report/*.c kubeconfig/*.c))
-PLAY_TESTS := $(wildcard orchestrator/play/test/test_*.c orchestrator/verbs/test/test_*.c)
+PLAY_TESTS := $(wildcard orchestrator/play/test/test_*.c orchestrator/steps/test/test_*.c)
 FAKES      := $(filter-out $(PLAY_TESTS),$(wildcard orchestrator/play/test/*.c))
 FAKE_TIME  := $(foreach f,now_ms deadline_in deadline_sooner ms_until now_unix probe_pause fleet_each journal_add _exit grpc_unary,-Wl,--wrap=$(f))
 NODE_SCRIPTS := $(wildcard orchestrator/node/scripts/*.sh)
@@ -88,7 +88,7 @@ $(BUILD)/gen/%.txt: docs/%.md Makefile
 	   -e 's/\[([^]]*)\]\((disaster|replace-node)\.md[^)]*\)/\1 (`kubectl etcd-backup help \2`)/g' -e 's/\[([^]]*)\]\([^)]*\)/\1/g' $< > $@
 
 # files that the program writes or fills in: cronjob.yaml is text_cronjob_yaml[]
-TEXTS := plugin/report/report.css plugin/schedule/cronjob.yaml plugin/schedule/drill.yaml plugin/schedule/archive.yaml \
+TEXTS := plugin/run/report/report.css plugin/schedule/cronjob.yaml plugin/schedule/drill.yaml plugin/schedule/archive.yaml \
          $(BUILD)/gen/disaster.txt $(BUILD)/gen/replace-node.txt \
          $(addprefix krew/systemd/,env etcd-backup-save.service etcd-backup-save.timer etcd-backup-archive.service etcd-backup-.service.d/common.conf)
 $(BUILD)/gen/texts.c: $(TEXTS) $(NODE_SCRIPTS) Makefile
@@ -289,9 +289,9 @@ test-archive:
 test-unit:
 	@e2e/run-tests 'test_*'
 
-# the code that changes nodes: the playbook runner, journal, verbs, and manifest and member parsing
+# the code that changes nodes: the playbook runner, journal, steps, and manifest and member parsing
 COVERED     := $(sort $(wildcard orchestrator/play/play.c orchestrator/play/play_step.c \
-               orchestrator/play/play_commit.c orchestrator/service/manifests.c orchestrator/service/park_manifest.c orchestrator/play/journal*.c orchestrator/verbs/verb*.c \
+               orchestrator/play/play_commit.c orchestrator/service/manifests.c orchestrator/service/park_manifest.c orchestrator/play/journal*.c orchestrator/steps/step*.c \
                orchestrator/kube/static_pod*.c orchestrator/etcd/cluster*.c))
 COVER_TESTS := $(patsubst %.c,$(BUILD)/cov/test/%,$(PLAY_TESTS) $(wildcard orchestrator/kube/test/test_static_pod*.c \
                orchestrator/etcd/test/test_cluster*.c))
@@ -332,7 +332,7 @@ bench: deps all
 	$(call install,jq curl procps bc age zstd iproute2 openssh-server python3 awscli)
 	$(call build,$(ETCD))
 	e2e/bench/against $(BUILD)/kubectl-etcd_backup $(BASE) $(RELEASED)
-	e2e/bench/thin-line $(BUILD)/kubectl-etcd_backup $(BASE)
+	e2e/bench/slow-link $(BUILD)/kubectl-etcd_backup $(BASE)
 	e2e/bench/run $(BUILD)/kubectl-etcd_backup
 	e2e/bench/members $(BUILD)/kubectl-etcd_backup
 	e2e/bench/rebuild $(BUILD)/kubectl-etcd_backup
@@ -340,7 +340,7 @@ bench: deps all
 	e2e/bench/save $(BUILD)/kubectl-etcd_backup $(ETCD) $(RELEASED)
 	e2e/bench/memory $(BUILD)/kubectl-etcd_backup $(ETCD)
 	e2e/bench/archive $(BUILD)/kubectl-etcd_backup
-	e2e/bench/moment $(BUILD)/kubectl-etcd_backup $(ETCD)
+	e2e/bench/pitr $(BUILD)/kubectl-etcd_backup $(ETCD)
 	e2e/bench/history $(BUILD)/kubectl-etcd_backup $(ETCD)
 	e2e/bench/inspect $(BUILD)/kubectl-etcd_backup $(ETCD) $(RELEASED)
 

@@ -1,5 +1,5 @@
 # The control plane's files: when `save` takes them, and what `status` makes of the store.
-# Which files, and what is refused, is in test_pki_files.c and test_pki_archive.c.
+# Which files, and what is refused, is in test_collect.c and test_pki_archive.c.
 
 load lib/test
 load servers/node

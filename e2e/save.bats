@@ -45,7 +45,7 @@ unsealed() { age -d -i "$SHARED/key" "$SHARED/store/$(recipe "$1.name")" | zstd 
 }
 
 @test "the recipe fits its schema" {
-	e2e/lib/check-recipe "$RECIPE"
+	e2e/lib/check-metadata "$RECIPE"
 }
 
 @test "the host keys in the recipe are enough to log in" {

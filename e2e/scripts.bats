@@ -2,9 +2,9 @@
 # indentation.  Needs root.
 #
 # Unit tests run these for real: guard, read_texts and sha256 (test_node.c), unpack and unpacker
-# (test_upload.c), relay_offer and relay_fetch (test_relay.c), pack_small (test_pki_files.c).
-# save-thin-line.bats runs packed_grpc and file_through.
-# moment.bats runs copy_etcd and scratch_run.
+# (test_upload.c), relay_offer and relay_fetch (test_relay.c), compress_small (test_collect.c).
+# save-slow-link.bats runs compressed_grpc and file_through.
+# pitr.bats runs copy_etcd and scratch_run.
 # etcd_units and unit_log need systemd: they are tested on the cluster.
 # rebuild.bats runs listeners, and rebuild-more.bats set_server.
 # shellcheck disable=SC2016 # for inner shells
@@ -282,13 +282,13 @@ sleeper() {
 	assert_equal "$(readlink machine/near machine/dangling | xargs)" 'own missing'
 }
 
-@test "copy_folder keeps a folder's files and brings them back, also through a link" {
+@test "copy_directory keeps a folder's files and brings them back, also through a link" {
 	put disk/.login secret
 	ln -s disk kubelet
-	on_node copy_folder missing before
-	on_node copy_folder kubelet before
+	on_node copy_directory missing before
+	on_node copy_directory kubelet before
 	rm disk/.login
-	on_node copy_folder before kubelet
+	on_node copy_directory before kubelet
 	assert_equal "$(<disk/.login)" secret
 }
 

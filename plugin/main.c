@@ -6,11 +6,11 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "node/ssh/ssh.h"
+#include "plugin/cli/complete.h"
+#include "plugin/cli/help.h"
+#include "plugin/cli/options.h"
 #include "plugin/cli/output.h"
-#include "plugin/commands/complete.h"
-#include "plugin/commands/help.h"
-#include "plugin/commands/options.h"
-#include "plugin/commands/profile.h"
+#include "plugin/cli/profile.h"
 
 #include <fcntl.h>
 #include <signal.h>

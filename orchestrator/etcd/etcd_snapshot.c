@@ -145,7 +145,7 @@ int etcd_snapshot_zstd(struct etcd_client *client, const struct member *member,
 	struct frames_sink to = { { .write = add_frames },
 				  { .on_message = snapshot_stream_message, .arg = &stream } };
 	/* curl omits a header without a value.  Without TLS the arguments end before the files. */
-	const char *const *args = argv(SH(packed_grpc), url, "-H",
+	const char *const *args = argv(SH(compressed_grpc), url, "-H",
 				       call->has_leader ? "hasleader: true" : "hasleader:",
 				       client->pems.ca.len ? "--cacert" : NULL, member->ca_file,
 				       "--cert", member->cert_file, "--key", member->key_file);

@@ -3,7 +3,7 @@
 
 #include "play/play_commit.h"
 #include "play/play_step.h"
-#include "verbs/run_state.h"
+#include "steps/run_state.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -9,7 +9,7 @@
 #include "node/fleet.h"
 #include "play/journal.h"
 #include "play/playbook.h"
-#include "verbs/verb.h"
+#include "steps/step.h"
 
 /* How the cluster is at the end.  play_status() gives the exit status. */
 enum play_outcome {

@@ -7,8 +7,8 @@
 #include "base/mem.h"
 #include "play/play_step.h"
 #include "service/probe.h"
-#include "verbs/paths.h"
-#include "verbs/run_state.h"
+#include "steps/paths.h"
+#include "steps/run_state.h"
 
 enum { ATTEMPTS = 3, NOTE_MS = 10 * 1000 };
 

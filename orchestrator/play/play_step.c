@@ -1,7 +1,7 @@
 #include "play/play_step.h"
 
 #include "base/mem.h"
-#include "verbs/paths.h"
+#include "steps/paths.h"
 
 #include <string.h>
 

@@ -6,7 +6,7 @@
 
 #include "base/err.h"
 #include "base/mem.h"
-#include "verbs/verb.h"
+#include "steps/step.h"
 
 #include <stddef.h>
 

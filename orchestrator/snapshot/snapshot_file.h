@@ -4,7 +4,7 @@
 #pragma once
 
 #include "base/err.h"
-#include "db/bolt_facts.h"
+#include "db/bolt_info.h"
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -7,7 +7,7 @@
 #pragma once
 
 #include "snapshot/drill_report.h"
-#include "snapshot/recipe.h"
+#include "snapshot/metadata.h"
 #include "store/store.h"
 
 enum {

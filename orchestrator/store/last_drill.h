@@ -4,7 +4,7 @@
  */
 #pragma once
 
-#include "snapshot/recipe.h"
+#include "snapshot/metadata.h"
 #include "store/store.h"
 
 /*

@@ -9,7 +9,7 @@
 #include "wal/reader.h"
 
 #include "base/mem.h"
-#include "wal/folder.h"
+#include "wal/directory.h"
 #include "wal/record.h"
 
 #include <stdio.h>

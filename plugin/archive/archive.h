@@ -1,11 +1,11 @@
 /*
- * archive: follows a member's log and ships it to a store; store/log_archive.h has what lies there.
+ * archive: follows a member's log and ships it to a store; pitr/wal_archive.h has what lies there.
  * It keeps no state of its own: where to go on, it reads from the store.
  */
 #pragma once
 
+#include "pitr/wal_archive.h"
 #include "plugin/save/save.h"
-#include "store/log_archive.h"
 #include "wal/reader.h"
 
 struct archive {

@@ -2,7 +2,7 @@
 
 #include "base/log.h"
 #include "db/object_name.h"
-#include "verbs/paths.h"
+#include "steps/paths.h"
 #include "wal/request.h"
 
 #include <poll.h>

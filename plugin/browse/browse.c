@@ -4,7 +4,7 @@
 #include "plugin/cli/output.h"
 #include "plugin/cli/progress.h"
 #include "plugin/run/run_playbook.h"
-#include "verbs/drill/drill.h"
+#include "steps/drill.h"
 
 #include <string.h>
 

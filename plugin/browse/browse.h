@@ -6,10 +6,10 @@
 
 #include "base/certificate.h"
 #include "base/err.h"
+#include "base/temp_dir.h"
 #include "base/tree.h"
 #include "db/bolt_map.h"
 #include "node/node_ssh.h"
-#include "plugin/cli/temp_dir.h"
 #include "plugin/drill/drill.h"
 
 #include <poll.h>

@@ -7,8 +7,8 @@
 #include "kube/side_effects.h"
 #include "play/playbook.h"
 #include "plugin/cli/progress.h"
-#include "plugin/report/report.h"
 #include "plugin/restore/plan.h"
+#include "plugin/run/report/report.h"
 #include "snapshot/drill_report.h"
 
 struct drill_settings {

@@ -3,7 +3,7 @@
 #include "plugin/cli/output.h"
 #include "plugin/run/find_run.h"
 #include "plugin/run/run_playbook.h"
-#include "verbs/paths.h"
+#include "steps/paths.h"
 
 #include <string.h>
 

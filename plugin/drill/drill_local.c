@@ -1,16 +1,16 @@
 /*
  * All members run on this machine, listen only on 127.0.0.1, and require the drill's certificate.
  */
-#include "verbs/drill/verb_drill_local.h"
+#include "steps/step_drill_local.h"
 
 #include "base/mapped_file.h"
 #include "base/memory_room.h"
+#include "base/temp_dir.h"
 #include "base/text.h"
+#include "cluster/discover.h"
+#include "cluster/etcd_versions.h"
 #include "node/node_local.h"
 #include "plugin/cli/output.h"
-#include "plugin/cli/temp_dir.h"
-#include "plugin/cluster/discover.h"
-#include "plugin/cluster/etcd_versions.h"
 #include "plugin/drill/drill.h"
 #include "plugin/run/run_playbook.h"
 

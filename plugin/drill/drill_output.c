@@ -4,8 +4,8 @@
 #include "base/json.h"
 #include "base/text.h"
 #include "plugin/drill/drill.h"
-#include "plugin/report/report.h"
-#include "plugin/store/store_options.h"
+#include "plugin/run/report/report.h"
+#include "store/store_options.h"
 
 /* These proofs mean little to anyone who does not know etcd; one line sums them up. */
 static bool is_etcd_proof(const struct drill_proof *proof)

@@ -1,6 +1,6 @@
 #include "plugin/cli/output.h"
 #include "plugin/drill/drill.h"
-#include "plugin/snapshot/verify.h"
+#include "store/verify.h"
 
 #include <string.h>
 

@@ -1,10 +1,10 @@
 #include "plugin/history/history.h"
 
-#include "plugin/log/cluster_log.h"
-#include "plugin/store/latest_snapshot.h"
+#include "pitr/cluster_wal.h"
+#include "pitr/wal_archive.h"
 #include "snapshot/age/age_keyfile.h"
 #include "store/clusters.h"
-#include "store/log_archive.h"
+#include "store/latest_snapshot.h"
 #include "wal/lease_clock.h"
 
 #include <stdlib.h>

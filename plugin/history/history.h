@@ -4,9 +4,9 @@
  */
 #pragma once
 
-#include "plugin/cluster/discover.h"
-#include "plugin/log/changes.h"
-#include "plugin/snapshot/open_snapshot.h"
+#include "cluster/discover.h"
+#include "pitr/changes.h"
+#include "store/open_snapshot.h"
 #include "wal/joined.h"
 
 struct history {

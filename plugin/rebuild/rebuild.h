@@ -4,9 +4,9 @@
  */
 #pragma once
 
+#include "pki/pki_archive.h"
 #include "plugin/restore/preflight.h"
-#include "plugin/snapshot/pki_archive.h"
-#include "verbs/rebuild/rebuild.h"
+#include "steps/rebuild.h"
 
 struct rebuild_settings {
 	const struct plan_settings *plan;

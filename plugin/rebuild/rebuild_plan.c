@@ -1,12 +1,12 @@
 /* rebuild_plan: completes the plan, checks it, and shows it. */
 #include "plugin/rebuild/rebuild.h"
 
+#include "cluster/discover_parts.h"
+#include "cluster/etcd_versions.h"
 #include "kube/kube_api.h"
-#include "plugin/cluster/discover_parts.h"
-#include "plugin/cluster/etcd_versions.h"
+#include "pitr/pitr.h"
 #include "plugin/restore/plan_signature.h"
 #include "plugin/restore/restart_kubelets.h"
-#include "plugin/snapshot/moment.h"
 
 #include <stdlib.h>
 #include <string.h>

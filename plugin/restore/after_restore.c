@@ -4,9 +4,9 @@
 #include "base/text.h"
 #include "etcd/etcd_alarm.h"
 #include "etcd/etcd_names.h"
+#include "pitr/pitr.h"
 #include "plugin/cli/output.h"
 #include "plugin/restore/plan.h"
-#include "plugin/snapshot/moment.h"
 
 #include <stdio.h>
 #include <string.h>

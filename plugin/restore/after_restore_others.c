@@ -2,8 +2,8 @@
 #include "plugin/restore/after_restore.h"
 
 #include "base/log.h"
+#include "cluster/discover.h"
 #include "plugin/cli/output.h"
-#include "plugin/cluster/discover.h"
 
 #include <string.h>
 

@@ -2,10 +2,10 @@
 
 #include "base/mem.h"
 #include "base/text.h"
+#include "cluster/discover.h"
+#include "cluster/without.h"
 #include "etcd/etcd_names.h"
 #include "plugin/cli/output.h"
-#include "plugin/cluster/discover.h"
-#include "plugin/cluster/without.h"
 #include "plugin/restore/after_restore.h"
 #include "service/probe.h"
 

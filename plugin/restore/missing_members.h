@@ -4,8 +4,8 @@
  */
 #pragma once
 
-#include "plugin/cluster/discover.h"
-#include "verbs/verb.h"
+#include "cluster/discover.h"
+#include "steps/step.h"
 
 /* The members that --without leaves out of a run. */
 struct left_out {

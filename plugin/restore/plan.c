@@ -3,15 +3,15 @@
 #include "base/certificate.h"
 #include "base/digest.h"
 #include "base/tree.h"
+#include "cluster/etcd_versions.h"
+#include "cluster/fingerprints.h"
 #include "kube/kube_api.h"
+#include "pitr/pitr.h"
 #include "plugin/cli/output.h"
-#include "plugin/cluster/etcd_versions.h"
-#include "plugin/cluster/pki_fingerprints.h"
 #include "plugin/restore/missing_members.h"
 #include "plugin/restore/plan_signature.h"
-#include "plugin/snapshot/moment.h"
-#include "plugin/snapshot/verify.h"
-#include "verbs/run_state.h"
+#include "steps/run_state.h"
+#include "store/verify.h"
 
 #include <pwd.h>
 #include <stdio.h>

@@ -6,12 +6,12 @@
 #pragma once
 
 #include "base/err.h"
+#include "cluster/discover.h"
 #include "play/play.h"
-#include "plugin/cluster/discover.h"
 #include "plugin/restore/after_restore.h"
 #include "plugin/restore/missing_members.h"
-#include "plugin/snapshot/open_snapshot.h"
-#include "verbs/verb.h"
+#include "steps/step.h"
+#include "store/open_snapshot.h"
 
 /* Room for what is written between a member's answer and the stop of everything. */
 enum { BUMP_MARGIN = 1000000 };

@@ -1,11 +1,11 @@
 /* Prints a plan, and the commands that may follow a run. */
 #include "plugin/restore/plan.h"
 
+#include "cluster/cluster_uid.h"
+#include "cluster/other_etcd.h"
+#include "pitr/pitr.h"
 #include "plugin/cli/output.h"
-#include "plugin/cluster/cluster_uid.h"
-#include "plugin/cluster/other_etcd.h"
 #include "plugin/restore/plan_signature.h"
-#include "plugin/snapshot/moment.h"
 
 const char *plan_no_answer(const struct discovery *discovery)
 {

@@ -1,7 +1,7 @@
 #include "plugin/restore/plan_signature.h"
 
-#include "plugin/cluster/pki_fingerprints.h"
-#include "plugin/snapshot/moment.h"
+#include "cluster/fingerprints.h"
+#include "pitr/pitr.h"
 #include "store/signers.h"
 
 const char *plan_signature_doubt(const struct plan *plan, const struct discovery *discovery)

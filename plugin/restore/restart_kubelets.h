@@ -5,8 +5,8 @@
  */
 #pragma once
 
+#include "cluster/discover.h"
 #include "etcd/name_set.h"
-#include "plugin/cluster/discover.h"
 
 /*
  * `named` is "NAME=ADDRESS,..."; NULL: none.  Logs in to each node, as to those of the discovery,

@@ -1,11 +1,11 @@
 #include "plugin/run/find_run.h"
 
 #include "base/text.h"
+#include "cluster/earlier_nodes.h"
+#include "cluster/without.h"
 #include "plugin/cli/output.h"
-#include "plugin/cluster/earlier_nodes.h"
-#include "plugin/cluster/without.h"
 #include "service/probe.h"
-#include "verbs/paths.h"
+#include "steps/paths.h"
 
 #include <string.h>
 

@@ -6,7 +6,7 @@
 #include "play/journal.h"
 #include "play/playbook.h"
 #include "plugin/run/run_playbook.h"
-#include "verbs/run_state.h"
+#include "steps/run_state.h"
 
 /* Names of nodes and members are lists for people: "cp-2, cp-3". */
 struct earlier_run {

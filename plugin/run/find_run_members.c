@@ -1,8 +1,8 @@
 /* Whether an earlier run can go on with the members that are there now. */
 #include "plugin/run/find_run.h"
 
+#include "cluster/without.h"
 #include "plugin/cli/output.h"
-#include "plugin/cluster/without.h"
 #include "plugin/restore/missing_members.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 #include "plugin/run/list_runs.h"
 
 #include "service/probe.h"
-#include "verbs/paths.h"
+#include "steps/paths.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 #include "plugin/run/list_runs.h"
 
+#include "cluster/discover.h"
 #include "plugin/cli/output.h"
-#include "plugin/cluster/discover.h"
 #include "plugin/restore/plan.h"
 
 #include <string.h>

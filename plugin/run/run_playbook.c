@@ -1,14 +1,14 @@
 #include "plugin/run/run_playbook.h"
 
 #include "base/log.h"
+#include "cluster/discover.h"
 #include "plugin/cli/output.h"
 #include "plugin/cli/progress.h"
 #include "plugin/cli/prompt.h"
-#include "plugin/cluster/discover.h"
-#include "plugin/report/report.h"
 #include "plugin/restore/preflight.h"
-#include "verbs/run_state.h"
-#include "verbs/verb.h"
+#include "plugin/run/report/report.h"
+#include "steps/run_state.h"
+#include "steps/step.h"
 
 #include <string.h>
 

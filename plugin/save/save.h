@@ -3,13 +3,13 @@
  */
 #pragma once
 
-#include "plugin/cluster/discover.h"
-#include "plugin/cluster/member_health.h"
-#include "plugin/cluster/member_snapshot.h"
-#include "plugin/cluster/pki_fingerprints.h"
-#include "plugin/snapshot/pki_archive.h"
-#include "snapshot/recipe.h"
-#include "snapshot/seal.h"
+#include "cluster/discover.h"
+#include "cluster/fingerprints.h"
+#include "cluster/member_health.h"
+#include "cluster/member_snapshot.h"
+#include "pki/pki_archive.h"
+#include "snapshot/encode.h"
+#include "snapshot/metadata.h"
 
 struct save_settings {
 	const struct print_settings *print;
@@ -182,7 +182,7 @@ size_t save_lagging(const struct save_part *part, size_t count, bool lagging[], 
 /* -1 (CORRUPT): two members with the same compact revision have different hashes. */
 int save_check_hashes(const struct save *save, const struct save_part *part, struct err *err);
 
-/* --- save_recipe.c: verifies a stored snapshot and writes its recipe. */
+/* --- save_metadata.c: verifies a stored snapshot and writes its recipe. */
 
 /* Fills part->recipe.  Call it after the member's stream has ended. */
 void save_fill_recipe(struct save *save, size_t member);
@@ -240,7 +240,7 @@ void save_release(struct save *save);
 int save_open_seal(const struct save *save, struct save_part *part, struct err *err);
 
 /*
- * save_moment.c.  Instead of save_run: writes a moment to FILE, as part 0.  Its recipe is not signed:
+ * save_recovered.c.  Instead of save_run: writes a moment to FILE, as part 0.  Its recipe is not signed:
  * no member has sent these bytes.  Needs only `settings` and `target`.  -1: FILE, STORE.
  */
 int save_moment(struct save *save, const struct snapshot *moment, struct err *err);

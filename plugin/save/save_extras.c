@@ -1,9 +1,9 @@
 #include "plugin/save/save.h"
 
+#include "cluster/cluster_uid.h"
 #include "kube/kube_objects.h"
+#include "pki/collect.h"
 #include "plugin/cli/output.h"
-#include "plugin/cluster/cluster_uid.h"
-#include "plugin/cluster/pki_files.h"
 
 enum { FINGERPRINTS_MS = 20 * 1000, PKI_MS = 120 * 1000, ETCD_MS = 10 * 1000 };
 

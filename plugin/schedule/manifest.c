@@ -1,8 +1,8 @@
 #include "plugin/schedule/manifest.h"
 
 #include "kube/static_pod.h"
-#include "plugin/cluster/pod_needs.h"
-#include "verbs/paths.h"
+#include "pki/pod_needs.h"
+#include "steps/paths.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -5,9 +5,9 @@
 #pragma once
 
 #include "kube/kube_api.h"
+#include "plugin/catalog/prune.h"
 #include "plugin/save/save.h"
 #include "plugin/schedule/template.h"
-#include "plugin/store/prune.h"
 
 struct schedule {
 	const char *namespace, *name;

@@ -1,7 +1,7 @@
 #include "plugin/undelete/undelete.h"
 
 #include "service/probe.h"
-#include "verbs/verb.h"
+#include "steps/step.h"
 
 #include <stdlib.h>
 

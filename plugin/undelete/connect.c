@@ -5,8 +5,8 @@
 #include "plugin/undelete/undelete.h"
 
 #include "base/yaml.h"
+#include "cluster/member_health.h"
 #include "db/object_name.h"
-#include "plugin/cluster/member_health.h"
 
 /* --- names */
 

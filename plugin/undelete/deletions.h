@@ -4,8 +4,8 @@
  */
 #pragma once
 
+#include "pitr/recovery_target.h"
 #include "plugin/history/history.h"
-#include "plugin/log/find_moment.h"
 #include "plugin/undelete/undelete.h"
 
 struct deletions {

@@ -2,11 +2,11 @@
  * The sources, best first: etcd's own history, which the API servers compact after five to ten
  * minutes; a snapshot with the log replayed up to the deletion; the newest snapshot that has it.
  */
+#include "cluster/fingerprints.h"
 #include "kube/kube_objects.h"
-#include "plugin/cluster/pki_fingerprints.h"
-#include "plugin/snapshot/search_snapshots.h"
 #include "plugin/undelete/deletions.h"
 #include "snapshot/age/age_keyfile.h"
+#include "store/search_snapshots.h"
 #include "store/signers.h"
 
 #include <stdlib.h>

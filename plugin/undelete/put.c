@@ -10,7 +10,7 @@
 #include "plugin/restore/plan.h"
 #include "plugin/run/find_run.h"
 #include "service/service.h"
-#include "verbs/run_state.h"
+#include "steps/run_state.h"
 
 #include <stdlib.h>
 

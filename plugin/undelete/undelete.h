@@ -5,19 +5,19 @@
  *   deletions.c what was deleted, and when
  *   find.c      which source still has the moment before
  *   past.c      the keys as they were then; which of them went with the object
- *   judge.c     what can be put back into the cluster as it is now
+ *   classify.c     what can be put back into the cluster as it is now
  *   show.c      the plan
  *   put.c       the lock, the writes, the Event; pause.c: the controller-manager meanwhile
  *   check.c     before: would etcd take it?  After: does the API show it?
  */
 #pragma once
 
+#include "cluster/discover.h"
 #include "db/etcd_db.h"
 #include "etcd/etcd_records.h"
 #include "kube/api_resources.h"
 #include "kube/stored_object.h"
-#include "plugin/cluster/discover.h"
-#include "plugin/snapshot/open_snapshot.h"
+#include "store/open_snapshot.h"
 
 #define UNDELETE_LEASES "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases"
 
@@ -208,7 +208,7 @@ void items_add(struct items *items, struct item *item);
 void items_release(struct items *items);
 #define items_scoped items_release
 
-/* --- judge.c */
+/* --- classify.c */
 
 /* Looks at the cluster as it is, and gives each chosen item its verdict.  Changes no key. */
 int undelete_judge(struct undelete *u, struct err *err);

@@ -6,9 +6,9 @@
  *
  * Exit status 1 with code and words on stderr.
  */
+#include "snapshot/age/age_decrypt.h"
+#include "snapshot/age/age_encrypt.h"
 #include "snapshot/age/age_keyfile.h"
-#include "snapshot/age/age_open.h"
-#include "snapshot/age/age_seal.h"
 
 #include <stdio.h>
 #include <string.h>

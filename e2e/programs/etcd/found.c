@@ -1,7 +1,7 @@
 #include "e2e/programs/etcd/found.h"
 
+#include "cluster/discover.h"
 #include "e2e/programs/etcd/tcp_node.h"
-#include "plugin/cluster/discover.h"
 
 #include <stdio.h>
 

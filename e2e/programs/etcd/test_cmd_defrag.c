@@ -6,8 +6,8 @@
 #include "base/test/check.h"
 #include "e2e/programs/etcd/found.h"
 #include "e2e/programs/etcd/tcp_node.h"
+#include "plugin/cli/options.h"
 #include "plugin/cli/test/captured.h"
-#include "plugin/commands/options.h"
 
 #include <signal.h>
 

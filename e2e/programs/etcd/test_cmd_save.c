@@ -5,9 +5,9 @@
 #include "base/mem.h"
 #include "base/test/check.h"
 #include "e2e/programs/etcd/found.h"
+#include "plugin/cli/options.h"
 #include "plugin/cli/test/captured.h"
-#include "plugin/commands/options.h"
-#include "snapshot/recipe.h"
+#include "snapshot/metadata.h"
 #include "snapshot/snapshot_file.h"
 
 #include <dirent.h>

@@ -9,8 +9,8 @@
 #include "e2e/programs/etcd/found.h"
 #include "etcd/grpc.h"
 #include "etcd/proto.h"
-#include "plugin/commands/options.h"
-#include "snapshot/recipe.h"
+#include "plugin/cli/options.h"
+#include "snapshot/metadata.h"
 #include "snapshot/snapshot_file.h"
 
 #include <dirent.h>

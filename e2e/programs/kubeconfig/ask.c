@@ -4,7 +4,7 @@
  */
 #include "base/http.h"
 #include "kube/kube_api.h"
-#include "plugin/commands/options.h"
+#include "plugin/cli/options.h"
 
 #include <stdio.h>
 

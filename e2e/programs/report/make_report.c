@@ -5,8 +5,8 @@
  *
  * Exit status 1 with words on stderr.
  */
-#include "plugin/report/report.h"
-#include "plugin/report/test/made_run.h"
+#include "plugin/run/report/report.h"
+#include "plugin/run/test/made_run.h"
 
 int main(int argc, char *argv[])
 {

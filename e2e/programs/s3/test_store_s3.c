@@ -2,8 +2,8 @@
  * test_store_s3: the driver of s3:// against a server that misbehaves by the name of the bucket (s3_faults.py,
  * T_FAULTS; T_FAULTS_TLS with T_CA) and against a real one that checks signatures (Ceph's radosgw, T_REAL).
  */
+#include "e2e/programs/s3/metadata_files.h"
 #include "e2e/programs/s3/place.h"
-#include "e2e/programs/s3/recipes.h"
 #include "e2e/programs/s3/replacing.h"
 
 #include <signal.h>

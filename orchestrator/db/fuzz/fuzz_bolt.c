@@ -1,7 +1,7 @@
 /*
- * fuzz_bolt: the input as the pages after two good metas (bolt_facts.c).
+ * fuzz_bolt: the input as the pages after two good metas (bolt_info.c).
  */
-#include "db/bolt_facts.h"
+#include "db/bolt_info.h"
 #include "db/test/make_bolt.h"
 
 enum { PAGE = 1024, METAS = 2 };

@@ -5,7 +5,7 @@
 #include "base/mem.h"
 #include "fake_files.h"
 #include "fake_node.h"
-#include "verbs/rebuild/rebuild.h"
+#include "steps/rebuild.h"
 
 #include <stdio.h>
 
@@ -93,7 +93,7 @@ int fake_blank_answer(struct fake_node *fake, const char *const args[],
 		fake_write(below(arena, fake, OWN_FLAGS), "own", 3, 0600);
 	} else {
 		return strcmp(args[0], "mkdir") == 0 || fake_is_script(args, script_drop_files) ||
-		       fake_is_script(args, script_copy_folder) ||
+		       fake_is_script(args, script_copy_directory) ||
 		       fake_is_script(args, script_in_use) ||
 		       fake_is_script(args, script_listeners) ||
 		       fake_is_script(args, script_missing_images);

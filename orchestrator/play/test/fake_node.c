@@ -6,7 +6,7 @@
 #include "fake_data.h"
 #include "fake_files.h"
 #include "fake_shell.h"
-#include "verbs/paths.h"
+#include "steps/paths.h"
 
 #include <stdio.h>
 #include <stdlib.h>

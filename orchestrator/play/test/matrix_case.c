@@ -2,8 +2,8 @@
 
 #include "fake_files.h"
 #include "fake_journal.h"
-#include "verbs/rebuild/rebuild.h"
-#include "verbs/verb.h"
+#include "steps/rebuild.h"
+#include "steps/step.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -6,7 +6,7 @@
 #include "base/mem.h"
 #include "fake_node.h"
 #include "play/journal.h"
-#include "verbs/run_state.h"
+#include "steps/run_state.h"
 
 #define ROLLBACK_RUN "20261122t080000-0b0b"
 #define CLEAN_RUN "20261122t090000-0c0c"

@@ -6,7 +6,7 @@
 #include "base/test/check.h"
 #include "fake_journal.h"
 #include "fake_node.h"
-#include "verbs/run_state.h"
+#include "steps/run_state.h"
 
 #include <signal.h>
 #include <stdlib.h>

@@ -7,8 +7,8 @@
 #include "fake_files.h"
 #include "matrix.h"
 #include "matrix_run.h"
+#include "plugin/cli/options.h"
 #include "plugin/cli/test/captured.h"
-#include "plugin/commands/options.h"
 #include "plugin/run/run_playbook.h"
 
 #include <limits.h>

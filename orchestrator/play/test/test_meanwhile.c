@@ -7,8 +7,8 @@
 #include "fake_node.h"
 #include "play/play_commit.h"
 #include "service/manifests.h"
-#include "verbs/paths.h"
-#include "verbs/verb.h"
+#include "steps/paths.h"
+#include "steps/step.h"
 
 enum { LIMIT_MS = 2000 };
 

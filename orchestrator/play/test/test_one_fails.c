@@ -9,7 +9,7 @@
 #include "fake_files.h"
 #include "fake_node.h"
 #include "matrix_run.h"
-#include "verbs/run_state.h"
+#include "steps/run_state.h"
 
 #include <stdlib.h>
 #include <string.h>

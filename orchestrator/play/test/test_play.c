@@ -5,7 +5,7 @@
 #include "base/mem.h"
 #include "base/test/check.h"
 #include "fake_node.h"
-#include "verbs/run_state.h"
+#include "steps/run_state.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -6,7 +6,7 @@
  */
 #include "base/mem.h"
 #include "snapshot/age/age_chunk.h"
-#include "snapshot/age/age_open.h"
+#include "snapshot/age/age_decrypt.h"
 #include "snapshot/age/age_wrap.h"
 #include "snapshot/test/collect.h"
 

@@ -5,8 +5,8 @@
 #include "base/mem.h"
 #include "base/test/check.h"
 #include "snapshot/age/age_chunk.h"
-#include "snapshot/age/age_open.h"
-#include "snapshot/age/age_seal.h"
+#include "snapshot/age/age_decrypt.h"
+#include "snapshot/age/age_encrypt.h"
 #include "snapshot/age/age_wrap.h"
 #include "snapshot/test/collect.h"
 

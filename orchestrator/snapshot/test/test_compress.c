@@ -3,7 +3,7 @@
 #include "base/mem.h"
 #include "base/test/check.h"
 #include "snapshot/compress.h"
-#include "snapshot/seal.h"
+#include "snapshot/encode.h"
 #include "snapshot/test/collect.h"
 
 #include <stdlib.h>

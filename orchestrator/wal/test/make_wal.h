@@ -8,7 +8,7 @@
 #include "base/file.h"
 #include "base/test/check.h"
 #include "db/test/make_db.h"
-#include "wal/folder.h"
+#include "wal/directory.h"
 #include "wal/joined.h"
 #include "wal/record.h"
 #include "wal/request.h"

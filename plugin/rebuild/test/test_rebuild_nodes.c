@@ -1,6 +1,6 @@
 /* What new machines get of the files of three old ones, of which only the first was saved. */
 #include "base/test/check.h"
-#include "plugin/cluster/discover_parts.h"
+#include "cluster/discover_parts.h"
 #include "plugin/rebuild/rebuild.h"
 
 #define PKI "/etc/kubernetes/pki"

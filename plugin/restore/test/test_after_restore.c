@@ -4,9 +4,9 @@
 #include "base/test/check.h"
 #include "node/test/node_dir.h"
 #include "plugin/cli/test/captured.h"
-#include "plugin/report/test/made_run.h"
 #include "plugin/restore/after_restore.h"
 #include "plugin/restore/plan.h"
+#include "plugin/run/test/made_run.h"
 
 enum { NODES = 2 };
 

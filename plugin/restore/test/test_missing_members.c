@@ -3,7 +3,7 @@
  */
 #include "base/test/check.h"
 #include "node/test/node_dir.h"
-#include "plugin/commands/options.h"
+#include "plugin/cli/options.h"
 #include "plugin/restore/missing_members.h"
 
 static struct discovery discovery;

@@ -14,7 +14,7 @@
 #include "etcd/proto.h"
 #include "node/fleet.h"
 #include "node/scripts.h"
-#include "verbs/paths.h"
+#include "steps/paths.h"
 
 #include <limits.h>
 #include <stdbool.h>
@@ -163,7 +163,7 @@ static void check_words(const char *const args[])
 	};
 	bool shell = strcmp(args[0], "sh") == 0 && args[1] && args[2];
 	bool copies = strcmp(args[0], "install") == 0 && strcmp(args[1], "-d") != 0;
-	bool changes = is_script(args, script_unpack);
+	bool changes = is_script(args, script_decompress);
 
 	for (size_t i = 0; i < sizeof(changing) / sizeof(changing[0]); i++)
 		changes |= strcmp(args[0], changing[i]) == 0;

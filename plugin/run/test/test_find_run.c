@@ -3,7 +3,7 @@
  * direction that is still possible.
  */
 #include "base/test/check.h"
-#include "plugin/commands/options.h"
+#include "plugin/cli/options.h"
 #include "plugin/run/find_run.h"
 #include "plugin/run/run_playbook.h"
 

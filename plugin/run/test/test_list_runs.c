@@ -5,7 +5,7 @@
 #include "base/file.h"
 #include "base/test/check.h"
 #include "node/test/node_dir.h"
-#include "plugin/commands/choose_run.h"
+#include "plugin/run/choose_run.h"
 
 #include <fcntl.h>
 #include <stdlib.h>

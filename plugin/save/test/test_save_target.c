@@ -4,7 +4,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/test/check.h"
-#include "plugin/commands/options.h"
+#include "plugin/cli/options.h"
 #include "plugin/save/save.h"
 
 #include <stdio.h>

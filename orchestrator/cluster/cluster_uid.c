@@ -1,0 +1,96 @@
+#include "cluster/cluster_uid.h"
+
+#include "base/log.h"
+#include "kube/kube_objects.h"
+
+enum { ASK_MS = 5 * 1000 };
+
+struct request {
+	const struct discovery *d;
+	const char *key;
+	char uid[KUBE_UID_SIZE];
+};
+
+static int read_uid(struct node *node, void *arg, struct err *err)
+{
+	struct request *request = arg;
+	uint64_t deadline = deadline_in(ASK_MS);
+	scoped(buf) struct buf value = BUF_INIT(KUBE_STORED_MAX);
+	scoped(etcd_client) struct etcd_client *client =
+		etcd_client_new(node, &request->d->cluster.members[node->index], deadline, err);
+	bool exists = false;
+
+	if (!client || etcd_get_value(client, request->key, deadline, &value, &exists, err))
+		return -1;
+	return exists ? kube_object_uid(value.data, value.len, request->uid, err) : 0;
+}
+
+const char *cluster_uid(struct discovery *d, bool of_emptied)
+{
+	struct request request = {
+		.d = d, .key = arena_printf(d->arena, "%s" KUBE_SYSTEM_KEY, discover_key_prefix(d))
+	};
+	struct err err = ERR_INIT;
+	size_t i = 0;
+
+	while (i < d->cluster.count && (!d->found[i].answers || d->found[i].emptied != of_emptied))
+		i++;
+	if (i == d->cluster.count)
+		return NULL;
+	if (fleet_run_on(d->fleet, i, read_uid, &request, &err))
+		log_at(1, "%s: cannot read the UID of kube-system: %s", d->nodes[i].name, err.text);
+	return request.uid[0] ? arena_strdup(d->arena, request.uid) : NULL;
+}
+
+struct emptied_request {
+	struct discovery *d;
+	const char *keys[2];
+};
+
+static int ask_emptied(struct node *node, void *arg, struct err *err)
+{
+	const struct emptied_request *request = arg;
+	const uint64_t deadline = deadline_in(ASK_MS);
+	scoped(buf) struct buf value = BUF_SECRET(KUBE_STORED_MAX);
+	scoped(etcd_client) struct etcd_client *client =
+		etcd_client_new(node, &request->d->cluster.members[node->index], deadline, err);
+	bool exists = false;
+
+	for (size_t i = 0; i < 2 && !exists; i++)
+		if (!client ||
+		    etcd_get_value(client, request->keys[i], deadline, &value, &exists, err))
+			return -1;
+	request->d->found[node->index].emptied = !exists;
+	return 0;
+}
+
+void cluster_find_emptied(struct discovery *d)
+{
+	const char *prefix = discover_key_prefix(d);
+	struct emptied_request request = {
+		d,
+		{ arena_printf(d->arena, "%s" KUBEADM_CONFIG_KEY, prefix),
+		  arena_printf(d->arena, "%s" KUBELET_CONFIG_KEY, prefix) }
+	};
+	bool only[CLUSTER_MEMBERS_MAX], prefix_known = false;
+	struct err err = ERR_INIT;
+
+	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++) {
+		only[i] = d->found[i].answers && d->cluster.members[i].by_kubeadm;
+		prefix_known |= d->found[i].has_api;
+	}
+	if (prefix_known && fleet_run(d->fleet, ask_emptied, &request, only, &err))
+		log_at(1, "cannot look for kubeadm-config: %s", err.text);
+}
+
+bool cluster_is_emptied(const struct discovery *d)
+{
+	bool emptied = false;
+
+	for (size_t i = 0; i < d->cluster.count; i++) {
+		if (d->found[i].answers && !d->found[i].emptied)
+			return false;
+		emptied |= d->found[i].answers;
+	}
+	return emptied;
+}

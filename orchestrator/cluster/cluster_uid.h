@@ -1,0 +1,20 @@
+/*
+ * cluster_uid: the UID of the kube-system namespace, which identifies a cluster and its snapshots;
+ * and whether a member still has a cluster's data at all.
+ */
+#pragma once
+
+#include "cluster/discover.h"
+
+/* Asks the first member that answers and is, or is not, emptied.  In d's arena; NULL: unknown. */
+const char *cluster_uid(struct discovery *d, bool of_emptied);
+
+/*
+ * Sets `emptied` for each member that has kubeadm's manifest, but neither of its ConfigMaps
+ * kubeadm-config and kubelet-config: somebody may have deleted one.
+ * kubeadm's first etcd starts without complaint on an empty folder, and an API server fills it.
+ */
+void cluster_find_emptied(struct discovery *d);
+
+/* Whether members answer, and all of them are emptied. */
+bool cluster_is_emptied(const struct discovery *d);

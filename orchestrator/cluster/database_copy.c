@@ -1,0 +1,126 @@
+/*
+ * etcd may still be writing, but bolt keeps a transaction's pages until the next one commits: an
+ * unchanged transaction ID proves a consistent copy.
+ */
+#include "cluster/database_copy.h"
+
+#include "base/mem.h"
+#include "db/bolt_meta.h"
+#include "node/scripts.h"
+
+#include <string.h>
+
+static int incomplete(const struct database_copy *copy, struct err *err)
+{
+	return err_set(err, ERR_CORRUPT, "%s is not a complete database", copy->path);
+}
+
+int database_copy_begin(struct node *node, struct database_copy *copy, uint64_t deadline,
+			struct err *err)
+{
+	scoped(buf) struct buf head = BUF_SECRET(BOLT_HEAD);
+	scoped(mem) char *bytes = mem_printf("%d", BOLT_HEAD);
+	struct bolt_meta metas[2];
+
+	if (node_run(node, argv("head", "-c", bytes, "--", copy->path), deadline, &head, err))
+		return -1;
+	const struct bolt_meta *meta =
+		bolt_metas_read((const uint8_t *)buf_str(&head), head.len, metas);
+	if (!meta || !meta->pages || meta->pages > UINT32_MAX)
+		return incomplete(copy, err);
+	copy->size = meta->pages * meta->page_size;
+	copy->txid = meta->txid;
+	return 0;
+}
+
+struct hashed {
+	struct sink sink;
+	struct snapshot_stream stream;
+};
+
+static int hashed_write(struct sink *sink, const void *data, size_t len, struct err *err)
+{
+	struct snapshot_stream *s = &((struct hashed *)sink)->stream;
+
+	if (len > s->total - s->size)
+		return err_set(err, ERR_CORRUPT, "the node sent more than the database");
+	digest_add(s->digest, data, len);
+	s->size += len;
+	return s->on_data(s->arg, data, len, err);
+}
+
+static int read_database(struct node *node, const struct database_copy *copy, const char *bytes,
+			 enum compress_kind packer, const struct snapshot_call *call,
+			 struct sink *to, struct err *err)
+{
+	const bool zstd = packer == COMPRESS_ZSTD;
+
+	if (packer == COMPRESS_NONE)
+		return node_stream(node, argv("head", "-c", bytes, "--", copy->path),
+				   call->deadline, call->stall_ms, to, err);
+	/* gzip's higher levels are slower than most lines.  What does not shrink grows a little. */
+	return node_stream_packed(node,
+				  argv(SH(file_through), copy->path, bytes, zstd ? "zstd" : "gzip",
+				       zstd ? "-3cq" : "-1c"),
+				  call->deadline, call->stall_ms, zstd ? zstd_unpack : gzip_unpack,
+				  2 * copy->size, to, err);
+}
+
+/* No etcd sends a hash here, so the node makes one, past the packer. */
+static int hash_on_node(struct node *node, const struct database_copy *copy, const char *bytes,
+			const struct snapshot_call *call, struct buf *hash, struct err *err)
+{
+	enum {
+		SLOWEST = 5000
+	}; /* bytes a millisecond; nothing shows that the program still works */
+
+	return node_run(node, argv(SH(file_through), copy->path, bytes, "sha256sum"),
+			deadline_sooner(call->deadline, call->stall_ms + copy->size / SLOWEST),
+			hash, err);
+}
+
+static int copy_database(struct node *node, struct database_copy *copy, enum compress_kind packer,
+			 const struct snapshot_call *call, struct hashed *to, struct err *err)
+{
+	scoped(mem) char *bytes = mem_printf("%llu", (unsigned long long)copy->size);
+	struct database_copy after = { .path = copy->path };
+	struct snapshot_stream *s = &to->stream;
+	scoped(buf) struct buf theirs = BUF_INIT(4096);
+	char ours[SHA256_TEXT];
+
+	if (read_database(node, copy, bytes, packer, call, &to->sink, err))
+		return -1;
+	if (s->size < s->total)
+		return incomplete(copy, err);
+	if ((packer != COMPRESS_NONE && hash_on_node(node, copy, bytes, call, &theirs, err)) ||
+	    database_copy_begin(node, &after, deadline_sooner(call->deadline, call->stall_ms), err))
+		return -1;
+	copy->changed = after.txid != copy->txid;
+	if (copy->changed) {
+		err_set(err, ERR_CORRUPT, "etcd modified %s during the copy", copy->path);
+		return err_hint(err, "try again");
+	}
+	digest_end(digest_copy(s->digest), s->sent);
+	s->ended = true;
+	digest_hex(s->sent, SHA256_SIZE, ours);
+	if (packer != COMPRESS_NONE && strncmp(buf_str(&theirs), ours, strlen(ours)) != 0)
+		return err_set(err, ERR_CORRUPT, "the copy does not match the SHA-256 of %s",
+			       copy->path);
+	return s->on_data(s->arg, s->sent, sizeof(s->sent), err);
+}
+
+int database_copy_stream(struct node *node, struct database_copy *copy, enum compress_kind packer,
+			 const struct snapshot_call *call, struct etcd_snapshot *out,
+			 struct err *err)
+{
+	struct hashed to = { { .write = hashed_write },
+			     { .on_data = call->on_data,
+			       .arg = call->arg,
+			       .digest = digest_sha256_begin(),
+			       .total = copy->size } };
+	int failed = copy_database(node, copy, packer, call, &to, err) ||
+		     snapshot_stream_check(&to.stream, out, err);
+
+	snapshot_stream_release(&to.stream);
+	return failed ? -1 : 0;
+}

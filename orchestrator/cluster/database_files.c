@@ -1,0 +1,180 @@
+#include "cluster/database_files.h"
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/text.h"
+#include "kube/kube_objects.h"
+#include "node/scripts.h"
+#include "plugin/cli/output.h"
+#include "service/probe.h"
+#include "steps/paths.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { LOOK_MS = 5 * 60 * 1000, BLOCK = 512, FILES_MAX = 32, LIST_MAX = 64 * 1024 };
+
+struct database_file {
+	struct node *node;
+	const char *path;
+	uint64_t size, written_at, revision;
+};
+
+static int read_bytes(void *arg, uint64_t offset, size_t len, uint8_t *to, struct err *err)
+{
+	const struct database_file *file = arg;
+	scoped(buf) struct buf bytes = BUF_SECRET(len);
+	scoped(mem) char *from = mem_printf("if=%s", file->path);
+	scoped(mem) char *skip = mem_printf("skip=%llu", (unsigned long long)offset / BLOCK);
+	scoped(mem) char *count = mem_printf("count=%zu", len / BLOCK);
+
+	if (node_run(file->node, argv("dd", from, "bs=512", skip, count, "status=none"),
+		     deadline_in(LOOK_MS), &bytes, err))
+		return -1;
+	memcpy(to, buf_str(&bytes), bytes.len);
+	return 0;
+}
+
+static int read_facts(struct database_file *file, struct bolt_facts *out, struct err *err)
+{
+	scoped(buf) struct buf text = BUF_INIT(4096);
+	char *rest;
+
+	if (node_run(file->node, argv("stat", "-L", "-c", "%s %Y", "--", file->path),
+		     deadline_in(LOOK_MS), &text, err))
+		return -1;
+	file->size = strtoull(buf_str(&text), &rest, 10);
+	file->written_at = strtoull(rest, NULL, 10);
+	return bolt_facts_fetch(read_bytes, file, file->size, out, err);
+}
+
+int database_file_facts(struct node *node, const char *path, struct bolt_facts *out,
+			struct err *err)
+{
+	return read_facts(&(struct database_file){ .node = node, .path = path }, out, err);
+}
+
+/* Fills in the rest of *file.  -1: CORRUPT, UNSAFE (it has no kubeadm-config), or as node_run. */
+static int look_at(struct database_file *file, bool needs_kubeadm, struct err *err)
+{
+	struct bolt_facts facts;
+	int lacks = 0;
+
+	if (read_facts(file, &facts, err) ||
+	    (needs_kubeadm && node_try(file->node,
+				       argv("grep", "-qF", "-e", KUBEADM_CONFIG_KEY, "-e",
+					    KUBELET_CONFIG_KEY, file->path),
+				       deadline_in(LOOK_MS), NULL, &lacks, err)))
+		return -1;
+	file->revision = facts.revision;
+	return lacks == 1 ? err_set(err, ERR_UNSAFE,
+				    "it has no kubeadm-config: etcd has started empty")
+			  : 0;
+}
+
+void database_files_applied(struct node *node, const char *data_dir, uint64_t *index,
+			    uint64_t *term)
+{
+	scoped(mem) char *path = mem_printf("%s/member/snap/db", data_dir);
+	struct err ignored = ERR_INIT;
+	struct bolt_facts facts;
+	const bool known = !database_file_facts(node, path, &facts, &ignored);
+
+	*index = known ? facts.consistent_index : 0;
+	*term = known ? facts.term : 0;
+}
+
+struct survey {
+	struct discovery *d;
+	bool empty_will_do;
+	struct database_file files[CLUSTER_MEMBERS_MAX]
+				  [FILES_MAX]; /* by node; path NULL ends them */
+};
+
+static int survey_member(struct node *node, void *arg, struct err *err)
+{
+	struct survey *survey = arg;
+	const struct member *m = &survey->d->cluster.members[node->index];
+	struct found_node *found = &survey->d->found[node->index];
+	scoped(mem) char *path = mem_printf("%s/member/snap/db", m->data_dir);
+	scoped(mem) char *wal = path_wal(m->data_dir, m->wal_dir);
+	struct database_file file = { .node = node, .path = path };
+	struct err damaged_log = ERR_INIT; /* the database is of use without it */
+	uint64_t member_id;
+
+	if (!found->read || found->answers)
+		return 0;
+	if (look_at(&file, m->by_kubeadm && !survey->empty_will_do, err))
+		found->file_fault = arena_strdup(survey->d->arenas[node->index], err->text);
+	found->file_revision = file.revision;
+	probe_wal_ids(node, wal, deadline_in(LOOK_MS), &member_id, &found->cluster_id,
+		      &damaged_log);
+	return 0;
+}
+
+void database_files_survey(struct discovery *d, bool empty_will_do)
+{
+	struct survey survey = { .d = d, .empty_will_do = empty_will_do };
+	struct err ignored = ERR_INIT;
+
+	fleet_run(d->fleet, survey_member, &survey, NULL, &ignored);
+}
+
+static int find_files(struct node *node, void *arg, struct err *err)
+{
+	struct survey *survey = arg;
+	const struct member *m = &survey->d->cluster.members[node->index];
+	const struct found_node *found = &survey->d->found[node->index];
+	struct database_file *files = survey->files[node->index];
+	scoped(buf) struct buf list = BUF_INIT(LIST_MAX);
+	size_t count = 0;
+
+	if (!found->read)
+		return 0;
+	if (node_run(node, argv(SH(databases), m->data_dir), deadline_in(LOOK_MS), &list, err))
+		return -1;
+	scoped(mem) char *live = mem_printf("%s/member/snap/db", m->data_dir);
+	for (const char *at = buf_str(&list), *end; (end = strchr(at, '\n')) && count < FILES_MAX;
+	     at = end + 1) {
+		struct database_file file = { .node = node,
+					      .path = arena_strndup(survey->d->arenas[node->index],
+								    at, (size_t)(end - at)) };
+		struct err why = ERR_INIT;
+		if (!path_is_plain(file.path) || (found->file_fault && text_same(file.path, live)))
+			continue;
+		if (look_at(&file, m->by_kubeadm, &why))
+			log_at(1, "%s: %s: %s", node->name, file.path, why.text);
+		else
+			files[count++] = file;
+	}
+	return 0;
+}
+
+size_t database_files_print(struct discovery *d, const char *nodes)
+{
+	struct survey survey = { .d = d };
+	const struct database_file *newest = NULL;
+	struct err err = ERR_INIT;
+	size_t count = 0;
+
+	if (fleet_run(d->fleet, find_files, &survey, NULL, &err))
+		print_warning("cannot look for other databases on %s", err.text);
+	for (size_t i = 0; i < d->cluster.count; i++)
+		for (const struct database_file *f = survey.files[i];
+		     f < survey.files[i] + FILES_MAX && f->path; f++) {
+			char when[21], size[16];
+			time_text(f->written_at, when);
+			size_text(f->size, size);
+			if (!count++)
+				print_notice("These databases are left on the nodes:");
+			print_notice("  %s: %s: revision %llu, %s, written %s", f->node->name,
+				     f->path, (unsigned long long)f->revision, size, when);
+			newest = !newest || f->written_at > newest->written_at ? f : newest;
+		}
+	if (newest)
+		print_notice("To save the newest as a snapshot: kubectl etcd-backup save left.db "
+			     "--member %s --database %s%s%s",
+			     newest->node->name, newest->path, nodes ? " --nodes " : "",
+			     nodes ? nodes : "");
+	return count;
+}

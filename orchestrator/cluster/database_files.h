@@ -1,0 +1,28 @@
+/*
+ * database_files: etcd's database files as they lie on the nodes: those of members that are down,
+ * and the copies that restores, kubeadm and people have left.  Only a few pages of each are read.
+ */
+#pragma once
+
+#include "cluster/discover.h"
+#include "db/bolt_info.h"
+
+/* The facts of one such file.  -1: CORRUPT, or as node_run. */
+int database_file_facts(struct node *node, const char *path, struct bolt_facts *out,
+			struct err *err);
+
+/*
+ * Sets file_revision, file_fault and cluster_id of each member that does not answer, and whose node
+ * was read.  A database without kubeadm-config is a fault, unless `empty_will_do`.
+ */
+void database_files_survey(struct discovery *d, bool empty_will_do);
+
+/* The last entry that the database in a data dir has applied; both 0 if that cannot be read. */
+void database_files_applied(struct node *node, const char *data_dir, uint64_t *index,
+			    uint64_t *term);
+
+/*
+ * Prints to stderr the databases that are left on the nodes and have a cluster's data, with a
+ * command that saves the newest.  `nodes`: the value of --nodes, or NULL.  Returns how many.
+ */
+size_t database_files_print(struct discovery *d, const char *nodes);

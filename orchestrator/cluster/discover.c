@@ -1,0 +1,428 @@
+/*
+ * This file asks the members.  discover_nodes.c says where to look; discover_roles.c reads the hosts;
+ * discover_checks.c compares the answers.
+ */
+#include "cluster/discover.h"
+
+#include "base/certificate.h"
+#include "base/log.h"
+#include "cluster/discover_parts.h"
+#include "cluster/etcd_versions.h"
+#include "cluster/fingerprints.h"
+#include "etcd/etcd_api.h"
+#include "etcd/etcd_names.h"
+#include "kube/kube_api.h"
+#include "node/node_local.h"
+#include "plugin/cli/output.h"
+
+#include <stdio.h>
+#include <string.h>
+
+enum { MEMBER_MS = 5 * 1000 };
+
+/* Shared by the workers.  Each writes only to the array slots of its own node. */
+struct survey {
+	struct discovery *d;
+	uint64_t end;                                    /* of --timeout */
+	struct etcd_members *lists[CLUSTER_MEMBERS_MAX]; /* NULL: that member sent none */
+};
+
+void discover_set_no_answer(struct found_node *found, const struct err *err)
+{
+	snprintf(found->why_no_answer, sizeof(found->why_no_answer), "%.250s", err->text);
+	found->not_asked = err->code != ERR_ETCD && !discover_is_unreachable(err);
+}
+
+static void set_status(struct found_node *found, const struct etcd_status *status)
+{
+	const char *trouble = status->errors[0] ? status->errors
+			      : status->leader  ? ""
+						: "no leader";
+
+	found->answers = true;
+	found->status = *status;
+	found->cluster_id = status->cluster_id;
+	found->role = status->learner                       ? "learner"
+		      : status->leader == status->member_id ? "leader"
+							    : "follower";
+	snprintf(found->reported_problem, sizeof(found->reported_problem), "%.120s", trouble);
+}
+
+/* Never fails: a member that does not answer may be the very reason for a restore. */
+static int query_member(struct node *node, void *arg, struct err *err)
+{
+	struct survey *survey = arg;
+	struct found_node *found = &survey->d->found[node->index];
+	struct arena *arena = survey->d->arenas[node->index];
+	const struct member *m = &survey->d->cluster.members[node->index];
+	uint64_t deadline = deadline_sooner(survey->end, MEMBER_MS);
+	struct etcd_status status;
+
+	if (found->no_member || !m->name || found->why_no_answer[0])
+		return 0;
+	scoped(etcd_client) struct etcd_client *client = etcd_client_new(node, m, deadline, err);
+	if (!client) {
+		discover_set_no_answer(found, err);
+		return 0;
+	}
+	const char *ca = etcd_client_ca_fingerprint(client);
+	found->ca_fingerprint = *ca ? arena_printf(arena, "%.64s", ca) : NULL;
+	found->ca_bundle = *ca ? arena_strdup(arena, ca) : NULL;
+	if (!etcd_status(client, deadline, &status, err)) {
+		set_status(found, &status);
+	} else {
+		log_at(2, "%s: %s", node->name, err->text);
+		discover_set_no_answer(found, err);
+		found->refused_by_auth = etcd_refused_by_auth(err);
+		if (!found->refused_by_auth)
+			return 0;
+	}
+	struct etcd_members *list = arena_alloc(arena, sizeof(*list));
+	if (!etcd_members(client, deadline, list, err)) {
+		survey->lists[node->index] = list;
+		found->sent_member_list = true;
+		found->cluster_id = list->cluster_id;
+	}
+	return 0;
+}
+
+/* Takes each cluster-wide fact from the first node that reports it. */
+static void set_cluster_facts(struct discovery *d)
+{
+	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++) {
+		const struct found_node *found = &d->found[i];
+		if (found->answers)
+			d->cluster.members[i].version =
+				arena_strdup(d->arena, found->status.version);
+		if (found->answers && !d->cluster.id)
+			d->cluster.id = found->cluster_id;
+		if (found->has_api && !d->cluster.kubernetes_version)
+			d->cluster.kubernetes_version = found->api.version;
+		if (!d->cluster.ca_fingerprint)
+			d->cluster.ca_fingerprint = arena_strdup(d->arena, found->ca_fingerprint);
+	}
+}
+
+/* For nodes that could not be read, falls back to their etcd pods in the API. */
+static void use_etcd_pods(struct discovery *d, const struct cluster *pods)
+{
+	for (size_t i = 0; i < d->cluster.count; i++) {
+		struct member *m = &d->cluster.members[i];
+		if (m->name)
+			continue;
+		if (pods->members[i].pod)
+			*m = pods->members[i];
+		m->node = d->nodes[i].name;
+		m->address = d->nodes[i].address;
+	}
+}
+
+static void compare_answers(struct discovery *d, const struct survey *survey,
+			    const struct cluster *pods)
+{
+	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++) {
+		struct found_node *found = &d->found[i];
+		if (found->read && pods->members[i].pod && !found->why_no_answer[0])
+			discover_compare_pod(d, &d->cluster.members[i], &pods->members[i]);
+		if (found->unfinished_run)
+			discover_warn(d,
+				      "%s: an unfinished run has stopped its API server or etcd; "
+				      "see: kubectl etcd-backup resume",
+				      d->nodes[i].name);
+		if (found->sent_member_list) {
+			discover_match_list(d, survey->lists[i]);
+			found->listed_voters = discover_voters(d->arena, survey->lists[i]);
+			discover_compare_list(d, survey->lists[i], d->nodes[i].name);
+		}
+	}
+	discover_compare_ca(d);
+	discover_compare_count(d);
+}
+
+static void close_nodes(struct discovery *d)
+{
+	fleet_free(d->fleet);
+	d->fleet = NULL;
+	for (size_t i = 0; i < d->node_count; i++)
+		node_ssh_release(&d->nodes[i]);
+	d->node_count = 0;
+	for (size_t i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
+		arena_free(d->arenas[i]);
+		d->arenas[i] = NULL;
+	}
+}
+
+/* Sets up the nodes in `where`, discarding the results of any previous pass. */
+static void reset_nodes(struct discovery *d, const struct cluster *where)
+{
+	close_nodes(d);
+	memset(d->found, 0, sizeof(d->found));
+	d->cluster = (struct cluster){ .arena = d->arena,
+				       .name = d->cluster.name,
+				       .count = where->count };
+	d->node_with_other_ca = d->unlisted_member = NULL;
+	d->missing_count = 0;
+	d->listed_count = 0;
+	d->warning_count = d->warnings_before_login;
+	for (size_t i = 0; i < where->count; i++) {
+		d->arenas[i] = arena_new();
+		if (d->no_ssh)
+			node_local_init(&d->nodes[i], where->members[i].node);
+		else
+			node_ssh_init(&d->nodes[i], where->members[i].node,
+				      where->members[i].address, &d->ssh);
+		d->nodes[i].address = where->members[i].address;
+		d->nodes[i].direct |= d->direct;
+		d->cluster.members[i].pod = where->members[i].pod;
+		d->cluster.members[i].image_id = where->members[i].image_id;
+	}
+	d->node_count = where->count;
+	d->fleet = fleet_new(d->nodes, where->count);
+}
+
+/* Reads the hosts; and again with those that the API servers name, if any were not among them. */
+static int read_hosts(const struct discover_settings *settings, const struct recipe *inventory,
+		      struct discovery *d, struct cluster *where, struct cluster *pods,
+		      uint64_t end, struct err *err)
+{
+	const struct cluster *then = inventory ? &inventory->cluster : NULL;
+
+	do {
+		*pods = *where;
+		for (size_t i = 0; i < where->other_count; i++)
+			pods->members[pods->count++] =
+				(struct member){ .node = where->others[i].name,
+						 .address = where->others[i].address };
+		reset_nodes(d, pods);
+		if (d->no_ssh)
+			return discover_direct_read(settings, d, where, err);
+		if (discover_roles(d, then, where->count, pods, end, err))
+			return -1;
+	} while (discover_add_etcd_hosts(settings->without, then, d, where));
+	return 0;
+}
+
+static int survey_nodes(const struct discover_settings *settings, const struct recipe *inventory,
+			struct discovery *d, struct cluster *where, uint64_t end, struct err *err)
+{
+	struct survey survey = { .d = d, .end = end };
+	struct err ignored[CLUSTER_MEMBERS_MAX];
+
+	struct cluster pods;
+
+	if (read_hosts(settings, inventory, d, where, &pods, end, err))
+		return -1;
+	fleet_each(d->fleet, query_member, &survey, NULL, ignored, NULL, NULL);
+	set_cluster_facts(d);
+	if (etcd_versions_check_supported(d, err))
+		return -1;
+	use_etcd_pods(d, &pods);
+	compare_answers(d, &survey, &pods);
+	/* without SSH nothing is stopped, and the members are what etcd itself lists */
+	return d->no_ssh ? 0 : discover_check_servers(settings->without, d, err);
+}
+
+/* If the error is that a node is down: adds the flags that leave this node out.  Returns -1. */
+static int hint_if_down(const struct discover_settings *settings, const struct discovery *d,
+			struct err *err)
+{
+	const bool without = settings->without->offered;
+
+	if (!discover_is_unreachable(err) || (d->named_nodes && !without))
+		return -1;
+	if (settings->warns_of_restore)
+		return err_hint(
+			err, "a restore needs every node.  If most nodes work, do not "
+			     "restore.  If most are gone for good, leave them out of --nodes and "
+			     "add --without MEMBER.  See: kubectl etcd-backup help disaster");
+	if (d->named_nodes)
+		return err_hint(err, "bring the node back; if it will never return, leave it out "
+				     "of --nodes and add --without MEMBER");
+	return err_hint(err, "if the node is down, name the others: --nodes name=address,...%s",
+			without ? "; if it will never return, add --without MEMBER" : "");
+}
+
+/* Whether the nodes have the kubeconfig's CA.  CHOICE_DEFAULT if either CA is unknown. */
+static enum choice has_ca_of(const struct kube *kube, struct discovery *d, const char **found,
+			     char wanted[FINGERPRINTS_SIZE])
+{
+	const struct buf *ca = kube ? &kube->config.ca : NULL;
+
+	if (!ca || certificate_fingerprints(buf_str(ca), ca->len, wanted))
+		return CHOICE_DEFAULT;
+	*found = pki_fingerprints_cluster_ca(d);
+	if (!*found)
+		return CHOICE_DEFAULT;
+	return certificate_fingerprints_share(*found, wanted) ? CHOICE_TRUE : CHOICE_FALSE;
+}
+
+/* Nodes taken from a recipe or journal may belong to a different cluster with the same name. */
+static int check_earlier_nodes(const struct discover_settings *settings, struct discovery *d,
+			       struct err *err)
+{
+	struct err ignored = ERR_INIT;
+	char wanted[FINGERPRINTS_SIZE];
+	const char *nodes = NULL, *found;
+	scoped(kube) struct kube *kube = kube_new(settings->kube, &ignored);
+
+	if (has_ca_of(kube, d, &found, wanted) != CHOICE_FALSE)
+		return 0;
+	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++)
+		nodes = arena_join_list(
+			d->arena, nodes, ",",
+			arena_printf(d->arena, "%s=%s", d->nodes[i].name, d->nodes[i].address));
+	err_set(err, ERR_UNSAFE,
+		"these nodes do not belong to the kubeconfig's cluster \"%s\": their CA is "
+		"%.16s..., but the kubeconfig has %.16s...",
+		kube->config.cluster, found, wanted);
+	return err_hint(err, "check --context; to use these nodes anyway: --nodes %s", nodes);
+}
+
+/*
+ * With --nodes, uses the kubeconfig's cluster name if the CA matches, so that a cluster has the
+ * same name with and without --nodes.
+ */
+static void use_kubeconfig_name(const struct discover_settings *settings, struct discovery *d)
+{
+	struct err ignored = ERR_INIT;
+	char theirs[FINGERPRINTS_SIZE];
+	const char *ours;
+	scoped(kube) struct kube *kube = kube_new(settings->kube, &ignored);
+
+	if (has_ca_of(kube, d, &ours, theirs) == CHOICE_TRUE)
+		d->cluster.name = arena_strdup(d->arena, kube->config.cluster);
+}
+
+int discover(const struct discover_settings *settings, const struct recipe *inventory,
+	     struct discovery *d, struct err *err)
+{
+	uint64_t end = settings->timeout_ms ? deadline_in(settings->timeout_ms) : UINT64_MAX;
+	struct cluster where = { 0 };
+
+	*d = (struct discovery){ .arena = arena_new(),
+				 .allow_failed_nodes = d->allow_failed_nodes,
+				 .allow_unreachable_nodes = d->allow_unreachable_nodes,
+				 .allow_all_failures = d->allow_all_failures,
+				 .use_earlier_nodes = d->use_earlier_nodes,
+				 .named_nodes_only = d->named_nodes_only,
+				 .direct = d->direct,
+				 .named_nodes = d->named_nodes ? d->named_nodes : settings->nodes,
+				 .ssh = *settings->ssh,
+				 .no_ssh = discover_is_direct(settings) };
+	d->cluster.arena = d->arena;
+	int failed = d->no_ssh ? discover_direct(settings, d, &where, err)
+			       : discover_nodes(settings, inventory, d, &where, err);
+	const bool unnamed = d->named_nodes && !d->cluster.name && !inventory;
+	if (!d->cluster.name)
+		d->cluster.name =
+			arena_strdup(d->arena, inventory ? inventory->cluster.name : "kubernetes");
+	d->warnings_before_login = d->warning_count;
+	if (failed)
+		return -1;
+	/* etcd may list a member that has no pod in the API: add its node and repeat. */
+	do {
+		if (!survey_nodes(settings, inventory, d, &where, end, err))
+			continue;
+		if (d->etcd_hosts && (err->code == ERR_SSH || err->code == ERR_HOSTKEY ||
+				      discover_is_unreachable(err)))
+			print_notice("The API servers' --etcd-servers name %s.  To log in there by "
+				     "other addresses, name all hosts in --nodes.  Without SSH "
+				     "there, only this works: save --direct --endpoints URL "
+				     "--cacert FILE --cert FILE --key FILE",
+				     d->etcd_hosts);
+		return hint_if_down(settings, d, err);
+	} while (discover_nodes_missing(settings, d, &where));
+	if (d->earlier_nodes && check_earlier_nodes(settings, d, err))
+		return -1;
+	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++)
+		hint_if_down(settings, d, &d->found[i].read_error);
+	if (unnamed)
+		use_kubeconfig_name(settings, d);
+	return 0;
+}
+
+int discover_blank(const struct discover_settings *settings, struct discovery *d, struct err *err)
+{
+	struct cluster where = { .count = 0 };
+
+	*d = (struct discovery){ .arena = arena_new(),
+				 .named_nodes = settings->nodes,
+				 .ssh = *settings->ssh };
+	if (discover_parse_nodes(settings->nodes, d->arena, &where, err))
+		return -1;
+	reset_nodes(d, &where);
+	memcpy(d->cluster.members, where.members, sizeof(where.members));
+	return 0;
+}
+
+void discovery_release(struct discovery *d)
+{
+	if (!d->arena)
+		return;
+	close_nodes(d);
+	kube_free(d->front);
+	arena_free(d->arena);
+	d->arena = NULL;
+}
+
+const char *discover_key_prefix(const struct discovery *d)
+{
+	const char *given = NULL;
+
+	for (size_t i = 0; i < cluster_host_count(&d->cluster) && !given; i++)
+		given = d->found[i].api.etcd_prefix;
+	return kube_key_prefix(d->arena, given);
+}
+
+uint64_t discover_newest_revision(const struct discovery *d)
+{
+	uint64_t newest = 0;
+
+	for (size_t i = 0; i < d->cluster.count; i++)
+		if (d->found[i].answers && d->found[i].status.revision > newest)
+			newest = d->found[i].status.revision;
+	return newest;
+}
+
+void discover_warn(struct discovery *d, const char *fmt, ...)
+{
+	char text[1024];
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(text, sizeof(text), fmt, ap);
+	va_end(ap);
+	for (size_t i = 0; i < d->warning_count; i++)
+		if (strcmp(d->warnings[i], text) == 0)
+			return;
+	if (d->warning_count < WARNINGS_MAX)
+		d->warnings[d->warning_count++] = arena_strdup(d->arena, text);
+}
+
+void discover_print_warnings(const struct discovery *d)
+{
+	for (size_t i = 0; i < d->warning_count; i++)
+		print_warning("%s", d->warnings[i]);
+}
+
+bool discover_has_member_list(const struct discovery *d)
+{
+	for (size_t i = 0; i < d->cluster.count; i++)
+		if (d->found[i].sent_member_list)
+			return true;
+	return false;
+}
+
+const char *discover_missing_names(const struct discovery *d)
+{
+	const char *names = NULL;
+
+	for (size_t i = 0; i < d->missing_count; i++)
+		names = arena_join_list(d->arena, names, ", ", d->missing[i].name);
+	return names;
+}
+
+bool discover_is_unreachable(const struct err *err)
+{
+	return err->cause == CAUSE_UNREACHABLE || err->cause == CAUSE_NO_ANSWER;
+}

@@ -1,0 +1,169 @@
+/*
+ * discover: finds the cluster.  The Kubernetes API, --nodes or a snapshot's recipe says on which
+ * nodes to look; the manifests and units on these hosts, read over SSH, say what is there.  The
+ * API servers' --etcd-servers name further hosts.
+ */
+#pragma once
+
+#include "base/err.h"
+#include "cluster/without.h"
+#include "etcd/cluster.h"
+#include "etcd/etcd_api.h"
+#include "kube/kube_settings.h"
+#include "kube/static_pod.h"
+#include "node/fleet.h"
+#include "node/node_ssh.h"
+#include "plugin/cli/output.h"
+#include "snapshot/metadata.h"
+
+struct kube;
+
+enum { WARNINGS_MAX = 32 };
+
+struct discover_settings {
+	const struct kube_settings *kube;
+	const struct ssh_settings *ssh;
+	const struct without_settings *without;
+	const struct store_options *store; /* this and `file` (or NULL): see earlier_nodes.h */
+	const char *file;
+	const char *nodes, *member, *endpoints, *cacert, *cert, *key;
+	bool direct;
+	uint64_t timeout_ms;   /* 0: none */
+	bool warns_of_restore; /* if a node is down, the hint says that a restore may be wrong */
+};
+
+/* What one node and its member said. */
+struct found_node {
+	bool reached;        /* the SSH login worked */
+	bool has_api;        /* its kube-apiserver manifest was read into `api` */
+	bool read;           /* the settings of its member were found and read */
+	bool no_member;      /* it does not have the role etcd */
+	bool lacks_api;      /* kubeadm has made it a control plane, but that manifest is missing */
+	bool unfinished_run; /* an unfinished run has moved one of the manifests away */
+	struct apiserver api;        /* from the manifest */
+	struct err read_error;       /* why the manifests were not read; kept for a dry run only */
+	uint64_t cluster_id;         /* as the member says; 0: not known */
+	const char *ca_fingerprint;  /* SHA-256 of its etcd CA, hex; NULL: not known */
+	const char *ca_bundle;       /* the same of every CA in that file, with spaces */
+	const char *ca_differs_from; /* the node with a different etcd CA, or NULL */
+
+	bool answers;               /* its member answered a Status request */
+	struct etcd_status status;  /* the answer; all 0 without one */
+	const char *role;           /* "leader", "follower", "learner"; NULL: no answer */
+	char reported_problem[128]; /* the problem that the answer reports; "": none */
+	char why_no_answer[256];    /* why there is no answer; "": there is one */
+	bool refused_by_auth;       /* no answer because etcd's auth does not allow the request */
+	bool not_asked;             /* we could not query the member, so it may be healthy */
+
+	bool sent_member_list;       /* its member sent the list of members */
+	const char *listed_peer_url; /* etcd lists it with this URL, not the manifest's; or NULL */
+	bool emptied; /* it has lost its data and started empty: see cluster_find_emptied() */
+	/* of a member that does not answer, see database_files_survey() */
+	uint64_t file_revision;    /* 0: not known */
+	const char *file_fault;    /* why its database file is of no use; NULL: none is known */
+	const char *listed_voters; /* for cluster_has_quorum(); NULL: no list */
+};
+
+struct discovery {
+	/* Set by the caller.  By default, no node may fail. */
+	bool allow_failed_nodes;      /* any node, if at least one can be read */
+	bool allow_unreachable_nodes; /* unreachable nodes, if at least one can be read */
+	bool allow_all_failures;      /* dry run: also allows a wrong CA or missing member */
+	bool use_earlier_nodes;       /* if the API is down, see earlier_nodes.h */
+	bool named_nodes_only;        /* ignore members on nodes outside --nodes */
+	bool direct;                  /* see struct node */
+	const char *named_nodes;      /* replaces --nodes; if NULL, it is set to that */
+
+	bool no_ssh; /* see discover_is_direct(): only the local node can be `read` */
+
+	struct arena *arena;
+	struct ssh_settings ssh;
+	bool api_answered;  /* the Kubernetes API named the nodes */
+	bool earlier_nodes; /* the nodes come from a recipe or a journal */
+
+	/* By host, see cluster_host().  The member of an unread host may have only node and address. */
+	struct cluster cluster;
+	struct found_node found[CLUSTER_MEMBERS_MAX];
+	struct node nodes[CLUSTER_MEMBERS_MAX];
+	struct arena *arenas[CLUSTER_MEMBERS_MAX]; /* each used by one thread only */
+	size_t node_count; /* with those that discover_keep_nodes() dropped */
+	struct fleet *fleet;
+	/* The API at the kubeconfig's address; NULL if unknown or not needed. */
+	struct kube *front;
+
+	/* Started members, from the lists that members sent, each once: name, URLs, id, learner. */
+	struct member listed[CLUSTER_MEMBERS_MAX];
+	size_t listed_count;
+	/* Members in these lists that are on none of the nodes, each once: name and peer URLs. */
+	struct member missing[CLUSTER_MEMBERS_MAX];
+	size_t missing_count;
+	/* A message about a member that is missing from another member's list, or NULL. */
+	const char *unlisted_member;
+	/* A node whose etcd CA differs from the others', or NULL. */
+	const char *node_with_other_ca;
+	/* Members that --without names, where the API or the recipe has them. */
+	struct cluster left_out;
+
+	const char *etcd_hosts; /* that only --etcd-servers has named: "a, b"; NULL: none */
+	const char *aliases;    /* those of them that are another host's second name: " a b " */
+	const char *warnings[WARNINGS_MAX];
+	size_t warning_count;
+	size_t warnings_before_login; /* these survive another pass over the nodes */
+};
+
+/*
+ * Finds the nodes, logs in to each, reads its manifests, and queries each member's status.  A
+ * member that does not answer is not an error.  If the Kubernetes API is down, the nodes come from
+ * `inventory` (may be NULL) and must have the kubeconfig's CA (else UNSAFE).  An API server that uses
+ * another etcd is an error (UNSAFE).  docs/discover.md lists the warnings.
+ *
+ * -1: *err is the error of the last failed node; the others have been printed.  Always call
+ * discovery_release(), which closes the SSH sessions.
+ */
+int discover(const struct discover_settings *settings, const struct recipe *inventory,
+	     struct discovery *out, struct err *err);
+
+/* Fills only cluster.members, from the etcd pods in the Kubernetes API, without SSH. */
+int discover_api(const struct discover_settings *settings, struct discovery *out, struct err *err);
+
+/*
+ * For machines that have nothing to read yet: sets up the nodes of --nodes, and members with only a
+ * node and an address.  Logs in to none.  -1: USAGE.
+ */
+int discover_blank(const struct discover_settings *settings, struct discovery *out,
+		   struct err *err);
+
+void discovery_release(struct discovery *discovery);
+#define discovery_scoped discovery_release
+
+/* Drops the nodes whose keep[] is false, and closes their sessions.  At least one member must stay. */
+void discover_keep_nodes(struct discovery *discovery, const bool keep[]);
+
+/* Records a warning, ignoring duplicates. */
+void discover_warn(struct discovery *d, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/* Prints the recorded warnings to stderr. */
+void discover_print_warnings(const struct discovery *d);
+
+/* The API servers' --etcd-prefix as keys begin with it, "/registry" if not known; in d's arena. */
+const char *discover_key_prefix(const struct discovery *d);
+
+/* The highest revision of the members that answered; 0: none did. */
+uint64_t discover_newest_revision(const struct discovery *d);
+
+/*
+ * When kubeadm's first control-plane node loses its data, its etcd starts a new one-member cluster.
+ * Detects this by comparing with `then`, the members in the snapshot's recipe, and discards the
+ * live member lists.  Call it when the live revision is behind the snapshot's, or the cluster is emptied.
+ */
+void discover_distrust_lists(struct discovery *d, struct cluster *then);
+
+/* Whether the lists that members sent have a started member of that name. */
+bool discover_is_listed(const struct discovery *d, const char *name);
+/* Whether any member sent its list of members. */
+bool discover_has_member_list(const struct discovery *d);
+
+/* The names of listed members that run on none of the nodes: "cp-2, cp-3"; NULL: there are none. */
+const char *discover_missing_names(const struct discovery *d);
+
+/* Whether this error means that a node is down or unreachable, not that it refused us. */
+bool discover_is_unreachable(const struct err *err);

@@ -1,0 +1,105 @@
+#include "cluster/etcd_versions.h"
+
+#include "base/text.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* Encoded as by version_number(). */
+enum {
+	OLDEST_SUPPORTED = 3005,
+	FIRST_WITH_STORAGE_VERSION = 3006, /* and rejects a database with a newer one */
+};
+
+/* "3.6.1" as 3006; 0: not a version. */
+static unsigned long version_number(const char *version)
+{
+	char *end = NULL;
+	unsigned long major = version && text_minor_len(version) ? strtoul(version, &end, 10) : 0;
+
+	return major ? major * 1000 + strtoul(end + 1, NULL, 10) : 0;
+}
+
+int etcd_versions_check_supported(const struct discovery *d, struct err *err)
+{
+	for (size_t i = 0; i < d->cluster.count; i++) {
+		const char *version = d->cluster.members[i].version;
+		unsigned long own = version_number(version);
+		/* an image's tag may be a version of something else: "1.4" */
+		if (own / 1000 != 3 || own >= OLDEST_SUPPORTED)
+			continue;
+		err_set(err, ERR_UNSAFE, "%s runs etcd %s; the oldest supported version is 3.5",
+			d->nodes[i].name, version);
+		return err_hint(err,
+				"upgrade the cluster first (Kubernetes 1.22 ships etcd 3.5), or "
+				"save and restore manually with the etcdctl from its etcd image");
+	}
+	return 0;
+}
+
+char *etcd_versions_warning(struct arena *arena, const char *then, const char *here)
+{
+	return arena_printf(arena,
+			    "the snapshot was taken from etcd %s, but a different minor version is "
+			    "running here: %s; an older etcd may refuse the data of a newer one",
+			    then, here);
+}
+
+void etcd_versions_compare(struct discovery *d, const char *then)
+{
+	const char *others = NULL;
+
+	for (size_t i = 0; i < d->cluster.count; i++) {
+		const struct member *m = &d->cluster.members[i];
+		if (text_minor_differs(m->version, then))
+			others = arena_join_list(
+				d->arena, others, ", ",
+				arena_printf(d->arena, "%s %s", m->name, m->version));
+	}
+	if (others)
+		discover_warn(d, "%s", etcd_versions_warning(d->arena, then, others));
+}
+
+int etcd_versions_check_storage(struct discovery *d, const char *version, struct err *err)
+{
+	unsigned long needed = version_number(version);
+	int len = (int)text_minor_len(version);
+
+	for (size_t i = 0; i < d->cluster.count; i++) {
+		const struct member *m = &d->cluster.members[i];
+		unsigned long own = version_number(m->version);
+		if (!own || own >= needed)
+			continue;
+		if (own >= FIRST_WITH_STORAGE_VERSION) {
+			err_set(err, ERR_UNSAFE,
+				"%s runs etcd %s, which cannot read a database of storage version "
+				"%s",
+				m->name, m->version, version);
+			return err_hint(
+				err,
+				"upgrade etcd here to %.*s first; or, on a cluster that still runs "
+				"%.*s: etcdctl downgrade enable %.*s, take a new snapshot a "
+				"minute later, etcdctl downgrade cancel",
+				len, version, len, version, (int)text_minor_len(m->version),
+				m->version);
+		}
+		/* etcd 3.5 ignores the storage version, but keeps it, and 3.6 would reject it. */
+		if (needed > FIRST_WITH_STORAGE_VERSION)
+			discover_warn(
+				d,
+				"the snapshot is from etcd %.*s: etcd %s serves it, but can "
+				"later be upgraded only to %.*s, not to a version between them",
+				len, version, m->version, len, version);
+	}
+	return 0;
+}
+
+int etcd_versions_check_defrag(const char *version, struct err *err)
+{
+	if (strncmp(version, "3.5.", 4) != 0 || strspn(version + 4, "0123456789") != 1 ||
+	    version[4] > '5')
+		return 0;
+	err_set(err, ERR_UNSAFE,
+		"etcd %s can corrupt its data if it crashes during defragmentation", version);
+	return err_hint(err, "upgrade etcd to 3.5.6 or later first");
+}

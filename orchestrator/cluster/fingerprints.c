@@ -1,0 +1,256 @@
+#include "cluster/fingerprints.h"
+
+#include "base/certificate.h"
+#include "base/digest.h"
+#include "base/log.h"
+
+#include <stdio.h>
+#include <string.h>
+
+enum { CERTIFICATE_MAX = 1024 * 1024, COMPARE_MS = 20 * 1000 };
+
+static const struct {
+	const char *name;
+	const char *if_nodes_differ;     /* what it means for the cluster */
+	const char *if_snapshot_differs; /* what it means after a restore */
+} files[RECIPE_FINGERPRINTS] = {
+	[RECIPE_CLUSTER_CA] = { "the cluster CA", "certificates are not accepted everywhere",
+				"kubelets and users with certificates from the old CA are not "
+				"accepted, and kube-root-ca.crt and cluster-info in the snapshot "
+				"contain the old CA" },
+	[RECIPE_FRONT_PROXY_CA] = { "the front-proxy CA",
+				    "aggregated API servers do not trust every API server",
+				    "aggregated API servers trust the old CA until they are "
+				    "restarted" },
+	[RECIPE_TOKEN_KEY] = { "sa.pub",
+			       "tokens that one API server issued are not accepted by another",
+			       "service account tokens issued before the change are not accepted, "
+			       "including those in the snapshot's Secrets" },
+	[RECIPE_ENCRYPTION] = { "the encryption provider configuration",
+				"Secrets that one API server wrote may be unreadable for another",
+				"Secrets, and whatever else was encrypted with a key that is no "
+				"longer in it, will be unreadable" },
+};
+
+const char *pki_fingerprint_name(enum recipe_fingerprint which)
+{
+	return files[which].name;
+}
+
+static int read_bundle(struct node *node, const char *path, uint64_t deadline,
+		       char out[FINGERPRINTS_SIZE], struct err *err)
+{
+	scoped(buf) struct buf text = BUF_INIT(CERTIFICATE_MAX);
+
+	if (node_read(node, path, deadline, &text, err))
+		return -1;
+	if (certificate_fingerprints(buf_str(&text), text.len, out))
+		return err_set(err, ERR_REMOTE, "%s: no certificate", path);
+	return 0;
+}
+
+/* Fingerprints only the first certificate of a bundle. */
+static int read_certificate(struct node *node, const char *path, uint64_t deadline, char out[65],
+			    struct err *err)
+{
+	char all[FINGERPRINTS_SIZE];
+
+	if (read_bundle(node, path, deadline, all, err))
+		return -1;
+	snprintf(out, SHA256_TEXT, "%.64s", all);
+	return 0;
+}
+
+/* Hashes locally, because the node may lack sha256sum.  The file may be a private key. */
+static int hash_key(struct node *node, const char *path, uint64_t deadline, char out[65],
+		    struct err *err)
+{
+	scoped(buf) struct buf text = BUF_SECRET(CERTIFICATE_MAX);
+	uint8_t sum[SHA256_SIZE];
+
+	if (node_read(node, path, deadline, &text, err))
+		return -1;
+	digest_sha256(buf_str(&text), text.len, sum);
+	digest_hex(sum, sizeof(sum), out);
+	return 0;
+}
+
+int pki_fingerprints_read(struct node *node, const struct found_node *found, uint64_t deadline,
+			  struct pki_fingerprints *out, struct err *err)
+{
+	const struct apiserver *api = &found->api;
+	const struct {
+		const char *path;
+		int (*read)(struct node *node, const char *path, uint64_t deadline, char out[65],
+			    struct err *err);
+	} sources[RECIPE_FINGERPRINTS] = {
+		[RECIPE_CLUSTER_CA] = { api->ca_file, read_certificate },
+		[RECIPE_FRONT_PROXY_CA] = { api->front_proxy_ca, read_certificate },
+		[RECIPE_TOKEN_KEY] = { api->token_key, hash_key },
+		[RECIPE_ENCRYPTION] = { api->encryption_config,
+					/* a CronJob's image has no programs */
+					node->ops->read ? hash_key : node_sha256 },
+	};
+
+	*out = (struct pki_fingerprints){ .prints = { "" } };
+	for (size_t i = 0; found->has_api && i < RECIPE_FINGERPRINTS; i++) {
+		if (!sources[i].path ||
+		    !sources[i].read(node, sources[i].path, deadline, out->prints[i], err))
+			continue;
+		if (err->code == ERR_CANCELLED)
+			return -1;
+		log_at(1, "%s: no fingerprint of %s: %s", node->name, files[i].name, err->text);
+		*err = ERR_INIT;
+	}
+	if (found->has_api && !api->encrypts)
+		snprintf(out->prints[RECIPE_ENCRYPTION], 65, "none");
+	return 0;
+}
+
+void pki_fingerprints_common(struct discovery *d, const struct pki_fingerprints of_nodes[],
+			     const char *prints[RECIPE_FINGERPRINTS])
+{
+	for (size_t i = 0; i < RECIPE_FINGERPRINTS; i++) {
+		size_t first = d->node_count;
+		for (size_t k = 0; k < d->node_count; k++) {
+			if (!of_nodes[k].prints[i][0])
+				continue;
+			if (first == d->node_count)
+				first = k;
+			else if (strcmp(of_nodes[k].prints[i], of_nodes[first].prints[i]) != 0)
+				discover_warn(d, "%s of %s differs from that of %s: %s",
+					      files[i].name, d->nodes[k].name, d->nodes[first].name,
+					      files[i].if_nodes_differ);
+		}
+		prints[i] = first < d->node_count
+				    ? arena_strdup(d->arena, of_nodes[first].prints[i])
+				    : NULL;
+	}
+}
+
+static void warn_changed(struct discovery *d, const char *nodes, size_t file, const char *then,
+			 const char *now)
+{
+	if (strcmp(now, "none") == 0)
+		discover_warn(
+			d,
+			"%s: there is no encryption provider configuration, but there was one "
+			"when the snapshot was taken: Secrets, and whatever else was encrypted "
+			"with it, will be unreadable",
+			nodes);
+	else if (strcmp(then, "none") == 0)
+		discover_warn(d,
+			      "%s: there is an encryption provider configuration, but there was "
+			      "none when the snapshot was taken: Secrets will be readable only if "
+			      "it includes the identity provider",
+			      nodes);
+	else
+		discover_warn(d, "%s: %s differs from that of the snapshot: %s", nodes,
+			      files[file].name, files[file].if_snapshot_differs);
+}
+
+/* One warning for all nodes that have the same file. */
+static void compare_file(struct discovery *d, const struct pki_fingerprints of_nodes[], size_t file,
+			 const char *then)
+{
+	for (size_t i = 0; i < d->node_count; i++) {
+		const char *now = of_nodes[i].prints[file], *nodes = NULL;
+		bool is_first = true;
+		if (!*now || strcmp(now, then) == 0)
+			continue;
+		for (size_t k = 0; k < d->node_count; k++) {
+			if (strcmp(of_nodes[k].prints[file], now) != 0)
+				continue;
+			is_first &= k >= i;
+			nodes = arena_join_list(d->arena, nodes, ", ", d->nodes[k].name);
+		}
+		if (is_first)
+			warn_changed(d, nodes, file, then, now);
+	}
+}
+
+void pki_fingerprints_judge(struct discovery *d, const struct pki_fingerprints of_nodes[],
+			    const struct recipe *then)
+{
+	const char *ca = then->cluster.ca_fingerprint;
+
+	/* without --force-cluster that is an error, found earlier */
+	if (ca && d->cluster.ca_fingerprint && strcmp(ca, d->cluster.ca_fingerprint) != 0)
+		discover_warn(d, "the etcd CA differs from that of the snapshot: the snapshot is "
+				 "from a different cluster, or this cluster's CA was replaced");
+	for (size_t i = 0; i < RECIPE_FINGERPRINTS; i++)
+		if (then->fingerprints[i])
+			compare_file(d, of_nodes, i, then->fingerprints[i]);
+}
+
+struct reading {
+	struct discovery *d;
+	uint64_t deadline;
+	struct pki_fingerprints of_nodes[CLUSTER_MEMBERS_MAX];
+};
+
+static int read_node_fingerprints(struct node *node, void *arg, struct err *err)
+{
+	struct reading *r = arg;
+
+	return pki_fingerprints_read(node, &r->d->found[node->index], r->deadline,
+				     &r->of_nodes[node->index], err);
+}
+
+void pki_fingerprints_now(struct discovery *d, const char *prints[RECIPE_FINGERPRINTS])
+{
+	struct reading r = { .d = d, .deadline = deadline_in(COMPARE_MS) };
+	struct err errs[CLUSTER_MEMBERS_MAX];
+
+	fleet_each(d->fleet, read_node_fingerprints, &r, NULL, errs, NULL, NULL);
+	pki_fingerprints_common(d, r.of_nodes, prints);
+}
+
+void pki_fingerprints_compare(struct discovery *d, const struct recipe *then)
+{
+	struct reading r = { .d = d, .deadline = deadline_in(COMPARE_MS) };
+	struct err errs[CLUSTER_MEMBERS_MAX];
+	bool has_prints = false;
+
+	for (size_t i = 0; i < RECIPE_FINGERPRINTS; i++)
+		has_prints |= then->fingerprints[i] != NULL;
+	if (has_prints) /* if it is cancelled, the next step of the restore says so */
+		fleet_each(d->fleet, read_node_fingerprints, &r, NULL, errs, NULL, NULL);
+	pki_fingerprints_judge(d, r.of_nodes, then);
+}
+
+struct ca_reading {
+	const struct discovery *d;
+	char found[CLUSTER_MEMBERS_MAX][FINGERPRINTS_SIZE];
+};
+
+static int read_cluster_ca(struct node *node, void *arg, struct err *err)
+{
+	struct ca_reading *r = arg;
+	const char *path = r->d->found[node->index].api.ca_file;
+
+	return path ? read_bundle(node, path, deadline_in(COMPARE_MS), r->found[node->index], err)
+		    : 0;
+}
+
+const char *pki_fingerprints_cluster_ca(struct discovery *d)
+{
+	struct ca_reading r = { .d = d, .found = { "" } };
+	struct err errs[CLUSTER_MEMBERS_MAX];
+
+	fleet_each(d->fleet, read_cluster_ca, &r, NULL, errs, NULL, NULL);
+	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++)
+		if (r.found[i][0])
+			return arena_strdup(d->arena, r.found[i]);
+	return NULL;
+}
+
+const char *pki_fingerprints_etcd_cas(const struct discovery *d)
+{
+	const char *all = NULL;
+
+	for (size_t i = 0; i < d->cluster.count; i++)
+		if (d->found[i].ca_bundle && !d->found[i].ca_differs_from)
+			all = arena_join_list(d->arena, all, " ", d->found[i].ca_bundle);
+	return all;
+}

@@ -1,0 +1,78 @@
+#include "cluster/live_snapshot.h"
+
+#include "cluster/pick_member.h"
+#include "plugin/cli/progress.h"
+
+enum { DAY_MS = 24 * 3600 * 1000 };
+
+/* Copies the texts, because the discovery is released before the snapshot. */
+static void fill_recipe(struct snapshot *out, const struct discovery *d, size_t chosen)
+{
+	const struct member *member = &d->cluster.members[chosen];
+	struct recipe *r = &out->recipe;
+
+	out->shown = arena_printf(out->arena, "live %s", member->name);
+	r->member = arena_strdup(out->arena, member->name);
+	r->taken_at = now_unix();
+	r->cluster.name = arena_strdup(out->arena, d->cluster.name);
+	r->cluster.ca_fingerprint = arena_strdup(out->arena, d->cluster.ca_fingerprint);
+}
+
+static struct sink *empty_memory(void *arg, struct err *err)
+{
+	struct memory_file *memory = arg;
+
+	memory_file_release(memory);
+	return memory_file_open(memory, MEMORY_MAX, err) ? NULL : &memory->sink;
+}
+
+int live_snapshot_of(struct discovery *d, size_t chosen, struct member_snapshot *stream, bool quiet,
+		     struct snapshot *out, struct err *err)
+{
+	const struct progress progress = { .quiet = quiet };
+	scoped(memory_file) struct memory_file memory = { .fd = -1 };
+
+	*out = (struct snapshot){
+		.arena = arena_new(), .file.fd = -1, .compression = "none", .encryption = "none"
+	};
+	fill_recipe(out, d, chosen);
+	progress_line(&progress, "reading a snapshot of %s into memory", d->nodes[chosen].name);
+	if (memory_file_open(&memory, MEMORY_MAX, err))
+		return -1;
+	struct member_snapshot job = { .member = &d->cluster.members[chosen],
+				       .to = &memory.sink,
+				       .begin_again = empty_memory,
+				       .arg = &memory,
+				       .shows_progress = !quiet,
+				       .deadline = stream->deadline,
+				       .allow_degraded = stream->allow_degraded,
+				       .file = stream->file };
+	if (fleet_run_on(d->fleet, chosen, member_snapshot_stream, &job, err))
+		return err_in(err, "%s", d->nodes[chosen].name);
+	stream->members = job.members;
+	stream->health = job.health;
+	out->stored_size = memory.size;
+	return snapshot_from_memory(&memory, out, err);
+}
+
+int live_snapshot_open(const struct discover_settings *settings, bool quiet, struct snapshot *out,
+		       struct err *err)
+{
+	scoped(discovery) struct discovery d = { 0 };
+	struct member_snapshot stream = { .member = NULL };
+	struct snapshot opened;
+	size_t chosen;
+
+	if (discover(settings, NULL, &d, err))
+		return -1;
+	discover_print_warnings(&d);
+	if (pick_member(&d, settings->member, false, &chosen, err))
+		return -1;
+	stream.deadline = deadline_in(settings->timeout_ms ? settings->timeout_ms : DAY_MS);
+	if (live_snapshot_of(&d, chosen, &stream, quiet, &opened, err)) {
+		snapshot_release(&opened);
+		return -1;
+	}
+	*out = opened;
+	return 0;
+}

@@ -1,0 +1,324 @@
+#include "pitr/changes.h"
+
+#include "wal/key_table.h"
+
+#include <stdlib.h>
+
+struct changes {
+	const char *prefix;
+	struct change_filter filter;
+	struct arena
+		*arena; /* has the deletions, which others point to; other lines are malloc'd */
+	struct change **lines; /* a ring of filter.max */
+	size_t first, count;
+	uint64_t dropped;
+	bool dated; /* a change with a time has come */
+	/* All of struct change *.  The first three give the deletion that takes others along. */
+	struct key_table by_uid, by_namespace, by_resource;
+	struct key_table terminating; /* by key: the object's own line */
+};
+
+struct changes *changes_new(const char *prefix, const struct change_filter *filter)
+{
+	struct changes *c = mem_zalloc(sizeof(*c));
+
+	c->arena = arena_new();
+	c->prefix = arena_strdup(c->arena, prefix);
+	c->filter = *filter;
+	c->filter.max = filter->max ? filter->max : CHANGES_MAX;
+	c->lines = mem_zalloc(c->filter.max * sizeof(void *));
+	c->by_uid.value_size = sizeof(uint64_t);
+	c->by_namespace = c->by_resource = c->terminating = c->by_uid;
+	return c;
+}
+
+static void drop_oldest(struct changes *c)
+{
+	if (c->lines[c->first]->effect != WAL_DELETED)
+		free(c->lines[c->first]);
+	c->first = (c->first + 1) % c->filter.max;
+	c->count--;
+}
+
+void changes_free(struct changes *c)
+{
+	if (!c)
+		return;
+	while (c->count)
+		drop_oldest(c);
+	key_table_release(&c->by_uid);
+	key_table_release(&c->by_namespace);
+	key_table_release(&c->by_resource);
+	key_table_release(&c->terminating);
+	arena_free(c->arena);
+	free(c->lines);
+	free(c);
+}
+
+void changes_scoped(struct changes **c)
+{
+	changes_free(*c);
+}
+
+/* The API may be down, so its list of names cannot be asked. */
+static bool names_resource(const char *word, const struct object_name *name)
+{
+	static const char *const short_names[][2] = {
+		{ "cj", "cronjobs" },
+		{ "cm", "configmaps" },
+		{ "crd", "customresourcedefinitions" },
+		{ "crds", "customresourcedefinitions" },
+		{ "deploy", "deployments" },
+		{ "ds", "daemonsets" },
+		{ "ep", "endpoints" },
+		{ "ev", "events" },
+		{ "hpa", "horizontalpodautoscalers" },
+		{ "ing", "ingresses" },
+		{ "netpol", "networkpolicies" },
+		{ "no", "nodes" },
+		{ "ns", "namespaces" },
+		{ "pdb", "poddisruptionbudgets" },
+		{ "po", "pods" },
+		{ "pv", "persistentvolumes" },
+		{ "pvc", "persistentvolumeclaims" },
+		{ "quota", "resourcequotas" },
+		{ "rs", "replicasets" },
+		{ "sa", "serviceaccounts" },
+		{ "sc", "storageclasses" },
+		{ "sts", "statefulsets" },
+		{ "svc", "services" },
+	};
+	const size_t len = strcspn(word, ".");
+	const struct bolt_slice plural = name->resource;
+
+	if (!len || (word[len] && name->group.len && !bolt_is(name->group, word + len + 1)))
+		return false;
+	for (size_t i = 0; i < sizeof(short_names) / sizeof(short_names[0]); i++)
+		if (!strcmp(word, short_names[i][0]))
+			return bolt_is(plural, short_names[i][1]);
+	const size_t stem = len - (word[len - 1] == 'y' && plural.len == len + 2);
+	if (plural.len < len || strncasecmp(word, (const char *)plural.data, stem) != 0)
+		return false;
+	const struct bolt_slice ending = { plural.data + stem, plural.len - stem };
+	return stem < len ? bolt_is(ending, "ies")
+			  : !ending.len || bolt_is(ending, "s") || bolt_is(ending, "es");
+}
+
+static bool is_namespace(const struct object_name *name)
+{
+	return bolt_is(name->resource, "namespaces") && !name->group.len;
+}
+
+static bool is_selected(const struct change_filter *f, const struct object_name *name)
+{
+	return (!f->resource || names_resource(f->resource, name)) &&
+	       (!f->name || bolt_is(name->name, f->name)) &&
+	       (!f->namespace_ ||
+		bolt_is(is_namespace(name) ? name->name : name->space, f->namespace_));
+}
+
+static bool is_in_span(const struct change_filter *f, uint64_t time_ms)
+{
+	return !time_ms || (time_ms >= f->since_ms && (!f->until_ms || time_ms <= f->until_ms));
+}
+
+static struct bolt_slice slice_of(const char *text)
+{
+	return (struct bolt_slice){ (const uint8_t *)text, strlen(text) };
+}
+
+static const char *copy_text(char **room, struct bolt_slice text)
+{
+	char *copy = *room;
+
+	if (text.len)
+		memcpy(copy, text.data, text.len);
+	*room += text.len + 1;
+	return copy;
+}
+
+static struct change *line_new(struct changes *c, const struct wal_change *change,
+			       enum wal_effect effect, const struct object_name *name,
+			       uint64_t time_ms)
+{
+	char resource[OBJECT_RESOURCE_TEXT];
+
+	object_resource_text(name, resource);
+	const size_t size = sizeof(struct change) + change->key.len + strlen(resource) +
+			    name->space.len + name->name.len + 4;
+	struct change *line =
+		effect == WAL_DELETED ? arena_alloc(c->arena, size) : mem_zalloc(size);
+	char *room = (char *)(line + 1);
+	*line = (struct change){ .effect = effect,
+				 .time_ms = time_ms,
+				 .revision = change->revision,
+				 .estimated = change->estimated };
+	line->key = copy_text(&room, change->key);
+	line->resource = copy_text(&room, slice_of(resource));
+	line->namespace_ = copy_text(&room, name->space);
+	line->name = copy_text(&room, name->name);
+	return line;
+}
+
+static void keep_line(struct changes *c, struct change *line)
+{
+	if (c->count == c->filter.max) {
+		drop_oldest(c);
+		c->dropped++;
+	}
+	c->lines[(c->first + c->count++) % c->filter.max] = line;
+}
+
+static struct change *lookup(const struct key_table *table, struct bolt_slice key)
+{
+	struct change **found = key_table_find(table, key);
+
+	return found ? *found : NULL;
+}
+
+static void remember(struct key_table *table, struct bolt_slice key, struct change *line)
+{
+	if (line || key_table_find(table, key))
+		*(struct change **)key_table_add(table, key) = line;
+}
+
+/* A namespace and a CRD take others along only while they are terminating.  line NULL: that is over. */
+static void remember_holder(struct changes *c, const struct object_name *name, struct change *line)
+{
+	if (is_namespace(name))
+		remember(&c->by_namespace, name->name, line);
+	else if (bolt_is(name->resource, "customresourcedefinitions"))
+		remember(&c->by_resource, name->name, line);
+}
+
+static struct change *find_cause(const struct changes *c, const struct object_name *name,
+				 uint64_t owner)
+{
+	struct change *cause = lookup(&c->by_namespace, name->space);
+	char resource[OBJECT_RESOURCE_TEXT];
+
+	if (!cause && owner)
+		cause = lookup(&c->by_uid, key_of(owner));
+	object_resource_text(name, resource);
+	return cause ? cause : lookup(&c->by_resource, slice_of(resource));
+}
+
+static bool is_shown(const struct changes *c, const struct change *line)
+{
+	struct object_name name;
+
+	object_name_of(c->prefix, slice_of(line->key), &name);
+	return is_selected(&c->filter, &name) && is_in_span(&c->filter, line->time_ms);
+}
+
+static void begin_deletion(struct changes *c, const struct wal_change *change,
+			   const struct object_name *name, uint64_t time_ms)
+{
+	const bool goes_on = change->effect != WAL_DELETED;
+	const struct object_marks marks = goes_on ? change->after : change->before;
+	struct change *cause = find_cause(c, name, marks.owner), *line = NULL;
+	const bool shown = is_selected(&c->filter, name) && is_in_span(&c->filter, time_ms) &&
+			   !(cause && is_shown(c, cause));
+
+	if (cause)
+		cause->dependents++;
+	if (shown || !cause) {
+		line = line_new(c, change, WAL_DELETED, name, time_ms);
+		line->with = cause;
+		line->written = change->estimated ? 0 : change->written;
+		line->owned = marks.owner;
+		line->unfinished = goes_on;
+	}
+	if (shown)
+		keep_line(c, line);
+	if (marks.uid)
+		remember(&c->by_uid, key_of(marks.uid), cause ? cause : line);
+	if (goes_on) {
+		remember(&c->terminating, change->key, line);
+		remember_holder(c, name, cause ? cause : line);
+	}
+}
+
+static void end_deletion(struct changes *c, struct bolt_slice key, const struct object_name *name)
+{
+	struct change *line = lookup(&c->terminating, key);
+
+	if (line)
+		line->unfinished = false;
+	remember(&c->terminating, key, NULL);
+	remember_holder(c, name, NULL);
+}
+
+void changes_add(struct changes *c, const struct wal_change *change, uint64_t time_ms)
+{
+	const struct change_filter *f = &c->filter;
+	const bool deleting = change->effect == WAL_DELETED || change->after.deleting;
+	struct object_name name;
+
+	/* what came before the clock's first time is no later than that */
+	while (!c->dated && time_ms && time_ms < f->since_ms && c->count)
+		drop_oldest(c);
+	c->dated |= time_ms != 0;
+	object_name_of(c->prefix, change->key, &name);
+	if (!f->all && object_changes_by_itself(&name) &&
+	    !(f->resource && names_resource(f->resource, &name)))
+		return;
+
+	if (change->before.deleting && !change->after.deleting)
+		end_deletion(c, change->key, &name);
+	if (deleting && !change->before.deleting) {
+		begin_deletion(c, change, &name, time_ms);
+		return;
+	}
+	if (change->effect == WAL_DELETED)
+		return;
+	if (change->effect == WAL_CREATED || change->before.deleting != change->after.deleting)
+		remember(&c->by_uid, key_of(change->after.uid), NULL); /* it was brought back */
+	const bool minor = deleting || (change->before.intent && !change->before.deleting &&
+					change->before.intent == change->after.intent);
+	if (!f->deleted && (f->all || !minor) && is_in_span(f, time_ms) && is_selected(f, &name))
+		keep_line(c, line_new(c, change, change->effect, &name, time_ms));
+}
+
+size_t changes_count(const struct changes *c)
+{
+	return c->count;
+}
+
+const struct change *changes_at(const struct changes *c, size_t i)
+{
+	return c->lines[(c->first + i) % c->filter.max];
+}
+
+uint64_t changes_dropped(const struct changes *c)
+{
+	return c->dropped;
+}
+
+const char *change_verb(const struct change *change)
+{
+	static const char *const verbs[] = { "created", "changed", "deleted" };
+
+	return verbs[change->effect];
+}
+
+const char *change_effect_text(struct arena *arena, const struct change *change)
+{
+	const char *text = change->unfinished ? "being deleted" : change_verb(change);
+
+	if (change->with)
+		return arena_printf(arena, "%s, with %s/%s", text, change->with->resource,
+				    change->with->name);
+	if (!change->dependents)
+		return text;
+	return arena_printf(arena, "%s, with %llu object%s", text,
+			    (unsigned long long)change->dependents,
+			    change->dependents > 1 ? "s" : "");
+}
+
+const char *change_text(struct arena *arena, const struct change *change)
+{
+	return arena_printf(arena, "%s%s%s%s%s %s", change->resource, *change->resource ? "/" : "",
+			    change->name, *change->namespace_ ? " in " : "", change->namespace_,
+			    change_effect_text(arena, change));
+}

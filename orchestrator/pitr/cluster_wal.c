@@ -1,0 +1,88 @@
+#include "pitr/cluster_wal.h"
+
+#include "base/log.h"
+#include "cluster/database_files.h"
+#include "node/scripts.h"
+#include "steps/paths.h"
+
+enum { LIST_MS = 30 * 1000, LIST_MAX = 64 * 1024, EARLIER_MAX = 16 };
+
+struct member_logs {
+	struct wal_reader *live, *earlier[EARLIER_MAX];
+	size_t earlier_count;
+	uint64_t db_index, db_term;
+};
+
+struct gathering {
+	const struct discovery *d;
+	struct member_logs logs[CLUSTER_MEMBERS_MAX];
+};
+
+/* Runs are named by their time, so the newest are the last lines. */
+static void open_earlier(struct node *node, const char *data_dir, const char *wal,
+			 struct member_logs *logs)
+{
+	scoped(buf) struct buf list = BUF_INIT(LIST_MAX);
+	struct err why = ERR_INIT;
+
+	if (node_run(node, argv(SH(wals_before), data_dir, wal), deadline_in(LIST_MS), &list, &why))
+		log_at(1, "%s: %s", node->name, why.text);
+	for (buf_trim(&list); list.len && logs->earlier_count < EARLIER_MAX; buf_trim(&list)) {
+		const char *newline = text_last(list.data, list.len, '\n');
+		const char *path = newline ? newline + 1 : list.data;
+		struct wal_reader *reader =
+			path_is_plain(path) ? wal_reader_open(node, path, &why) : NULL;
+		if (reader)
+			logs->earlier[logs->earlier_count++] = reader;
+		list.len = (size_t)(path - list.data);
+	}
+}
+
+static int open_logs(struct node *node, void *arg, struct err *err)
+{
+	struct gathering *g = arg;
+	const struct member *m = &g->d->cluster.members[node->index];
+	struct member_logs *logs = &g->logs[node->index];
+	scoped(mem) char *wal = path_wal(m->data_dir, m->wal_dir);
+
+	if (!g->d->no_ssh) {
+		open_earlier(node, m->data_dir, wal, logs);
+		if (!g->d->found[node->index].answers)
+			database_files_applied(node, m->data_dir, &logs->db_index, &logs->db_term);
+	}
+	logs->live = wal_reader_open(g->d->no_ssh ? NULL : node, wal, err);
+	return logs->live ? 0 : -1;
+}
+
+struct wal_joined *cluster_log_open(struct discovery *d, struct wal_source *archive,
+				    uint64_t archive_id)
+{
+	const size_t count = d ? d->cluster.count : 0;
+	struct wal_joined *log =
+		wal_joined_new(d ? count + d->missing_count + d->left_out.count : 0);
+	struct gathering g = { .d = d };
+	struct err errs[FLEET_MAX];
+	bool only[FLEET_MAX] = { false };
+
+	if (archive)
+		wal_joined_add(log, archive, archive_id);
+	for (size_t i = 0; i < count; i++)
+		only[i] = d->found[i].read && d->cluster.members[i].data_dir;
+	if (count && d->fleet && fleet_each(d->fleet, open_logs, &g, only, errs, NULL, NULL))
+		for (size_t i = 0; i < count; i++)
+			if (only[i] && !g.logs[i].live)
+				print_warning("cannot read the log of %s: %s", d->nodes[i].name,
+					      errs[i].text);
+
+	/* a member that is down may be far behind, or have started empty */
+	for (int answers = 1; answers >= 0; answers--)
+		for (size_t i = 0; i < count; i++)
+			if (g.logs[i].live && d->found[i].answers == answers)
+				wal_joined_add_member(log, g.logs[i].live, g.logs[i].db_index,
+						      g.logs[i].db_term);
+	for (size_t age = 0; age < EARLIER_MAX; age++)
+		for (size_t i = 0; i < count; i++)
+			if (g.logs[i].earlier[age])
+				wal_joined_add_member(log, g.logs[i].earlier[age], 0, 0);
+	return log;
+}

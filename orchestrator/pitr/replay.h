@@ -1,0 +1,40 @@
+/*
+ * replay: lets a scratch etcd apply entries of the log to a snapshot.  etcd holds a whole log in
+ * memory, about three times its size, so a long one goes in rounds.  It listens on no port.
+ */
+#pragma once
+
+#include "scratch/scratch.h"
+#include "snapshot/snapshot_file.h"
+#include "wal/wal_write.h"
+
+struct replay {
+	struct scratch_settings settings;
+	struct scratch scratch;
+	const struct snapshot_file *base; /* NULL: not begun */
+	uint64_t db_size;                 /* after the last round */
+	uint64_t round_max; /* bytes of log in a round; may be lowered after replay_begin */
+	unsigned rounds;    /* that were begun */
+	struct memory_file log;
+	struct wal_writer writer;
+};
+
+/*
+ * Finds a place, see scratch_open(), and checks its room.  `log_size`: about the bytes that will be
+ * added.  *replay must not move, and borrows `d`; `base` only until this returns.  Release it even on failure.
+ */
+int replay_begin(struct replay *replay, const struct scratch_settings *settings,
+		 struct discovery *d, const struct snapshot_file *base, uint64_t log_size,
+		 struct err *err);
+
+/* Adds the next entry.  -1: as replay_end. */
+int replay_add(struct replay *replay, const struct wal_entry *entry, struct err *err);
+
+/*
+ * Writes the result to `to`, an empty file, as a snapshot.  Its members and its consistent index
+ * are those of the scratch etcd.  -1: REMOTE (etcd has failed), CANCELLED, or as scratch.h.
+ */
+int replay_end(struct replay *replay, struct memory_file *to, struct err *err);
+
+void replay_release(struct replay *replay);
+#define replay_scoped replay_release

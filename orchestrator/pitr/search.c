@@ -1,0 +1,420 @@
+#include "pitr/search.h"
+
+#include "cluster/database_files.h"
+#include "kube/side_effects.h"
+#include "pitr/base_snapshot.h"
+#include "pitr/cluster_wal.h"
+#include "wal/request.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+enum { DAY_MS = 24 * 3600 * 1000 };
+
+void base_close(struct base *base)
+{
+	etcd_db_release(&base->db);
+	bolt_map_release(&base->map);
+}
+
+static void base_release(struct base *base)
+{
+	base_close(base);
+	snapshot_release(&base->snapshot);
+	*base = (struct base){ .snapshot.file.fd = -1 };
+}
+
+struct search *search_new(const struct snapshot_settings *settings)
+{
+	struct search *s = mem_zalloc(sizeof(*s));
+	const uint64_t timeout_ms = settings->discover ? settings->discover->timeout_ms : 0;
+
+	s->settings = settings;
+	s->progress.quiet = settings->quiet;
+	s->deadline = deadline_in(timeout_ms ? timeout_ms : DAY_MS);
+	s->saved.snapshot.file.fd = s->survived.snapshot.file.fd = -1;
+	return s;
+}
+
+void search_scoped(struct search **search)
+{
+	struct search *s = *search;
+
+	wal_joined_free(s->log);
+	log_archive_release(&s->archive);
+	store_close(s->store);
+	discovery_release(&s->discovery);
+	base_release(&s->saved);
+	base_release(&s->survived);
+	free(s);
+}
+
+/* Whether a member's database may serve. */
+static bool wants_the_present(const struct search *s)
+{
+	return s->wanted.kind == MOMENT_LAST && s->nodes && !s->settings->backups_only;
+}
+
+/* The store may be all that is left, so only Ctrl-C is an error. */
+static int find_nodes(struct search *s, const struct recipe *inventory, struct err *err)
+{
+	s->discovery.allow_failed_nodes = s->discovery.use_earlier_nodes = true;
+	if (s->settings->discover &&
+	    !discover(s->settings->discover, inventory, &s->discovery, &s->no_nodes))
+		s->nodes = &s->discovery;
+	if (wants_the_present(s))
+		moment_base_survey(s->nodes);
+	if (s->no_nodes.code != ERR_CANCELLED)
+		return 0;
+	*err = s->no_nodes;
+	return -1;
+}
+
+static int open_saved(struct search *s, const char *name, struct err *err)
+{
+	struct snapshot_settings plain = *s->settings;
+
+	plain.at = NULL;
+	return snapshot_open_known(&plain, name, &s->keys, &s->saved.snapshot, err);
+}
+
+/*
+ * If the nodes have another timeline than `base`, `last` takes a base of theirs.  A time may lie in
+ * either, so try_present_timeline() comes back to that one.
+ */
+static const struct catalog_entry *heed_timeline(struct search *s, const struct catalog *catalog,
+						 const struct catalog_entry *base)
+{
+	const bool by_time = s->wanted.kind == MOMENT_TIME && s->nodes;
+	const uint64_t present =
+		by_time || wants_the_present(s) ? moment_base_timeline(s->nodes) : 0;
+
+	if (!present || present == base->recipe.cluster.id)
+		return base;
+	const struct catalog_entry *own = moment_base_older(catalog, base, s->wanted, present);
+	snprintf(s->newest, sizeof(s->newest), "%s", base->name);
+	if (by_time) {
+		snprintf(s->present, sizeof(s->present), "%s", own ? own->name : "");
+		return base;
+	}
+	s->newest_at = base->recipe.taken_at;
+	s->newest_revision = base->recipe.revision;
+	return own ? own : base;
+}
+
+/* The recipe may name the nodes, and they tell which timeline is the present one. */
+static int open_from_store(struct search *s, struct err *err)
+{
+	const struct store_options *options = s->settings->store;
+	scoped(catalog) struct catalog catalog = { .arena = NULL };
+	scoped(store) struct store *store = NULL;
+
+	if (store_options_open(options, options->from, -1, &store, err) ||
+	    catalog_read(store, &catalog, err))
+		return -1;
+	const struct catalog_entry *base =
+		moment_base_choose(s->settings, &catalog, s->wanted, err);
+	if (!base || find_nodes(s, &base->recipe, err))
+		return -1;
+	base = heed_timeline(s, &catalog, base);
+	progress_line(&s->progress, "reading %s", base->name);
+	return open_saved(s, base->name, err);
+}
+
+/* A store that is away, empty or damaged must not keep anybody from a database that has survived. */
+static int go_on_without_store(struct search *s, struct err *err)
+{
+	if (err->code != ERR_STORE && err->code != ERR_SSH && err->code != ERR_TIMEOUT &&
+	    err->code != ERR_CORRUPT)
+		return -1;
+	print_warning("%s; looking for a member's database", err->text);
+	s->no_snapshot = *err;
+	*err = ERR_INIT;
+	base_release(&s->saved);
+	return s->nodes || s->no_nodes.code ? 0 : find_nodes(s, NULL, err);
+}
+
+/* Finds the nodes, and opens the snapshot if there is any. */
+static int open_start(struct search *s, const char *name, struct err *err)
+{
+	const struct snapshot *saved = &s->saved.snapshot;
+
+	if (name && strcmp(name, "latest") != 0)
+		return open_saved(s, name, err)
+			       ? -1
+			       : find_nodes(s, saved->has_recipe ? &saved->recipe : NULL, err);
+	const bool database_will_do = s->wanted.kind == MOMENT_LAST && !name &&
+				      s->settings->discover && !s->settings->backups_only;
+	if (s->settings->store->from && !open_from_store(s, err))
+		return 0;
+	if (s->settings->store->from)
+		return database_will_do ? go_on_without_store(s, err) : -1;
+	if (database_will_do)
+		return find_nodes(s, NULL, err);
+	return err_set(
+		err, ERR_USAGE,
+		"--at needs a snapshot from before that moment: name one, or add --from URL");
+}
+
+static int list_archive(const struct snapshot_settings *settings, const struct snapshot *snapshot,
+			struct store **store, struct log_archive *out, struct err *err)
+{
+	const bool has_url = strstr(snapshot->location, "://") || !settings->store->from;
+	const char *url = has_url ? snapshot->location : settings->store->from;
+
+	return store_options_open(settings->store, url, -1, store, err) ||
+			       log_archive_list(*store, out, err)
+		       ? err_in(err, "the log in %s", url)
+		       : 0;
+}
+
+static int open_log(struct search *s, struct err *err)
+{
+	const struct snapshot *saved = &s->saved.snapshot;
+	struct err why = ERR_INIT;
+
+	s->unseal = (struct unseal_settings){ s->keys.identities, s->keys.passphrase, MEMORY_MAX };
+	if (saved->has_recipe && list_archive(s->settings, saved, &s->store, &s->archive, &why))
+		print_warning("%s", why.text);
+	if (s->no_nodes.code && !s->archive.count && s->wanted.kind != MOMENT_LAST) {
+		*err = s->no_nodes;
+		return err_in(err, "the log is only on the nodes");
+	}
+	if (s->no_nodes.code)
+		print_warning("no node's log is read: %s", s->no_nodes.text);
+	s->log = cluster_log_open(
+		s->nodes,
+		s->archive.count ? log_archive_source(&s->archive, &saved->recipe, &s->unseal)
+				 : NULL,
+		saved->recipe.cluster.id);
+	return 0;
+}
+
+int search_follow(struct search *s, const struct base *base, struct err *err)
+{
+	s->followed = base;
+	return wal_joined_follow(s->log, &base->db, &base->facts, base->snapshot.recipe.cluster.id,
+				 err);
+}
+
+int base_read(const struct snapshot *snapshot, struct base *into, struct err *err)
+{
+	return bolt_map_hold(snapshot->file.fd, snapshot->file.db_size, &into->map, err) ||
+			       etcd_db_read(&into->map, &into->db, &into->facts, err)
+		       ? err_in(err, "%s", snapshot->shown)
+		       : 0;
+}
+
+/* Fills base->moment.  Without a log that goes on from it, that is the base itself. */
+static int find_from(struct search *s, struct base *base, struct err *err)
+{
+	const struct snapshot *snapshot = &base->snapshot;
+	const uint64_t taken_ms = snapshot->recipe.taken_at * 1000;
+	struct found_moment *found = &base->moment.found;
+	struct err why = ERR_INIT;
+
+	if (snapshot->has_recipe && !moment_base_is_before(&snapshot->recipe, s->wanted))
+		return err_set(err, ERR_USAGE, "that moment is before the snapshot");
+	if (base_read(snapshot, base, err))
+		return -1;
+	base->moment.base_has_alarms = base->facts.alarms;
+	progress_line(&s->progress, "reading the log after %s", snapshot->shown);
+	if (!search_follow(s, base, &why)) {
+		base->timeline = wal_joined_cluster(s->log);
+		if (moment_find(s->log, &base->db, &base->facts, taken_ms, s->wanted,
+				snapshot->arena, found, err))
+			return -1;
+		base->moment.entries = found->index - base->facts.consistent_index;
+		if (base->moment.entries && found->time_ms == taken_ms) /* the log has no clock */
+			found->time_ms = 0;
+		base->moment.lacks =
+			found->falls_short ? arena_strdup(snapshot->arena, found->end.why) : NULL;
+		base->must_ask = found->end.kind == WAL_BROKEN;
+		return 0;
+	}
+	if (why.code != ERR_UNSAFE) {
+		*err = why;
+		return -1;
+	}
+	*found = (struct found_moment){ .revision = base->facts.revision, .time_ms = taken_ms };
+	if (s->wanted.kind != MOMENT_REVISION || s->wanted.value != found->revision)
+		base->moment.lacks = arena_strdup(snapshot->arena, why.text);
+	return 0;
+}
+
+static int start_over(struct search *s, const char *name, struct err *err)
+{
+	wal_joined_free(s->log);
+	log_archive_release(&s->archive);
+	store_close(s->store);
+	base_release(&s->saved);
+	s->log = NULL;
+	s->store = NULL;
+	return open_saved(s, name, err) || open_log(s, err) ? -1 : find_from(s, &s->saved, err);
+}
+
+/*
+ * After a rollback the newest snapshot is of a timeline that has ended.  The present one serves if
+ * its moment is later.  If it is earlier, the present timeline was set aside at the wanted time.
+ */
+static int try_present_timeline(struct search *s, struct err *err)
+{
+	const uint64_t reached = s->saved.moment.found.time_ms;
+
+	if (!s->present[0] || !s->saved.moment.lacks)
+		return 0;
+	if (start_over(s, s->present, err))
+		return -1;
+	return s->saved.moment.found.time_ms > reached ? 0 : start_over(s, s->newest, err);
+}
+
+/* Whether it is another cluster that runs on the nodes now, by the uid of kube-system. */
+static bool is_other_cluster(const struct base *one, const struct base *other)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	struct side_effects a, b;
+	struct err ignored = ERR_INIT;
+
+	return !side_effects_read(&one->map, arena, &a, &ignored) &&
+	       !side_effects_read(&other->map, arena, &b, &ignored) && a.uid[0] && b.uid[0] &&
+	       strcmp(a.uid, b.uid) != 0;
+}
+
+/* The snapshot that ends a restore must be named and encrypted like those in the store. */
+static void keep_store(const struct snapshot *saved, struct snapshot *out)
+{
+	if (!saved->has_recipe)
+		return;
+	out->location = arena_strdup(out->arena, saved->location);
+	out->recipe.cluster.name = arena_strdup(out->arena, saved->recipe.cluster.name);
+	out->recipe.stored.encryption = arena_strdup(out->arena, saved->recipe.stored.encryption);
+}
+
+/*
+ * Takes the newest database of the members if the snapshot and the log do not reach it.  A snapshot
+ * that was named stands for its own timeline.  A file that turns out damaged makes way for the next.
+ */
+static int find_survivor(struct search *s, bool named, struct err *err)
+{
+	struct base *saved = &s->saved, *survived = &s->survived;
+	const uint64_t id = saved->snapshot.recipe.cluster.id;
+	uint64_t revision;
+	size_t member;
+
+	while ((revision = moment_base_member(s->nodes, &member))) {
+		const uint64_t its_id = s->nodes->found[member].cluster_id;
+		struct err why = ERR_INIT;
+		if (id && its_id && id != its_id ? named : revision <= saved->moment.found.revision)
+			return 0;
+		if (!moment_base_copy(s->nodes, member, s->deadline, s->settings->quiet,
+				      &survived->snapshot, &why) &&
+		    !find_from(s, survived, &why)) {
+			survived->moment.from_member = true;
+			keep_store(&saved->snapshot, &survived->snapshot);
+			if (saved->snapshot.arena && is_other_cluster(saved, survived))
+				base_release(survived);
+			return 0;
+		}
+		if (why.code == ERR_CANCELLED) {
+			*err = why;
+			return -1;
+		}
+		print_warning("the database of %s is of no use: %s", s->nodes->nodes[member].name,
+			      why.text);
+		s->nodes->found[member].file_fault = "it is damaged";
+		s->nodes->found[member].file_revision = 0;
+		base_release(survived);
+	}
+	if (saved->moment.lacks) /* somebody may have left a later copy */
+		database_files_print(s->nodes, s->settings->discover->nodes);
+	/* the log of a timeline that a restore has ended is complete, but not the last */
+	const uint64_t present = moment_base_timeline(s->nodes);
+	if (!named && id && present && present != id) {
+		saved->moment.lacks = "the nodes have the log of a later timeline, but neither a "
+				      "snapshot nor a database of it";
+		saved->must_ask = true;
+	}
+	return 0;
+}
+
+/*
+ * The nodes have lower revisions than the newest snapshot after a rollback.  So has a node that a
+ * restore has left out, and only the time tells the two apart.
+ */
+static int check_newest(const struct search *s, struct base *base, struct err *err)
+{
+	struct moment *m = &base->moment;
+
+	if (s->no_snapshot.code && !m->lacks)
+		m->lacks = "no snapshot was read, and the store may have a later one";
+	if (m->found.revision >= s->newest_revision || m->found.time_ms / 1000 >= s->newest_at)
+		return 0;
+	m->lacks = arena_printf(base->snapshot.arena,
+				"snapshot %s is of another timeline than the nodes' data, and may "
+				"be later; if so, name it",
+				s->newest);
+	base->must_ask = true;
+	if (!m->found.time_ms)
+		return 0;
+	err_set(err, ERR_UNSAFE,
+		"the nodes' data ends before snapshot %s was taken, which is of another timeline",
+		s->newest);
+	return err_hint(err, "name the snapshot to go on from: %s --at last", s->newest);
+}
+
+struct base *search_run(struct search *s, const char *name, struct err *err)
+{
+	if (open_start(s, name, err) || open_log(s, err) ||
+	    (s->saved.snapshot.arena && find_from(s, &s->saved, err)) ||
+	    try_present_timeline(s, err) ||
+	    (wants_the_present(s) && find_survivor(s, name && strcmp(name, "latest") != 0, err)))
+		return NULL;
+	struct base *base = s->survived.snapshot.arena ? &s->survived : &s->saved;
+	if (base->snapshot.arena)
+		return check_newest(s, base, err) ? NULL : base;
+	if (s->nodes)
+		database_files_print(s->nodes, s->settings->discover->nodes);
+	if (s->no_snapshot.code || !s->nodes) {
+		*err = s->no_snapshot.code ? s->no_snapshot : s->no_nodes;
+		return NULL;
+	}
+	err_set(err, ERR_UNSAFE, "no member has a database of this cluster left");
+	err_hint(err, "name a snapshot, or add --from URL: the members' logs may go on from it");
+	return NULL;
+}
+
+static bool is_any_write(void *arg, const struct wal_write *write)
+{
+	(void)arg;
+	(void)write;
+	return true;
+}
+
+bool moment_is_later(const struct snapshot_settings *settings, const struct snapshot *snapshot,
+		     struct discovery *d)
+{
+	scoped(search) struct search *s = search_new(settings);
+	const uint64_t id = snapshot->recipe.cluster.id;
+	struct base *base = &s->saved;
+	struct err ignored = ERR_INIT;
+	struct log_span span;
+	struct wal_entry entry;
+	size_t member;
+
+	moment_base_survey(d);
+	if (moment_base_member(d, &member) > snapshot->file.facts.revision &&
+	    (!id || !d->found[member].cluster_id || id == d->found[member].cluster_id))
+		return true;
+	if (snapshot->has_recipe &&
+	    !list_archive(settings, snapshot, &s->store, &s->archive, &ignored) &&
+	    log_archive_span(&s->archive, &snapshot->recipe, &span))
+		return true;
+	s->log = cluster_log_open(d, NULL, 0);
+	if (base_read(snapshot, base, &ignored) ||
+	    wal_joined_follow(s->log, &base->db, &base->facts, id, &ignored))
+		return false;
+	while (wal_joined_next(s->log, &entry, &ignored) > 0)
+		if (wal_entry_writes(&entry, is_any_write, NULL))
+			return true;
+	return false;
+}

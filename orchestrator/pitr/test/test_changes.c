@@ -1,0 +1,154 @@
+/*
+ * test_changes: from requests as Kubernetes sends them to the lines that people read.
+ */
+#include "pitr/changes.h"
+#include "wal/test/make_wal.h"
+
+#define R "/registry/"
+
+static struct bolt_slice object(const char *uid, const char *owner, bool deleting)
+{
+	return envelope(bytes(1, JOIN(bytes(5, text(uid)), number(7, 1),
+				      deleting ? bytes(9, number(1, 1)) : text(""),
+				      owner ? bytes(13, bytes(4, text(owner))) : text(""))));
+}
+
+static void add_change(void *changes, const struct wal_change *change)
+{
+	changes_add(changes, change, change->revision * 1000);
+}
+
+/* The lines of these requests, each with its revision.  With a base the first has revision 11. */
+static const char *lines(bool with_base, struct change_filter filter,
+			 const struct bolt_slice requests[], size_t count)
+{
+	scoped(changes) struct changes *changes = changes_new("/registry", &filter);
+	scoped(made_base) struct made_base base;
+	struct err err = ERR_INIT;
+	const char *all = "";
+
+	base_make(&base, 1, 1, "k1");
+	scoped(wal_applier) struct wal_applier *applier =
+		with_base ? wal_applier_new(&base.db, &base.facts, &err) : wal_applier_estimating();
+	for (size_t i = 0; i < count; i++)
+		wal_applier_apply(
+			applier,
+			&(struct wal_entry){ .data = requests[i].data, .len = requests[i].len },
+			add_change, changes);
+	for (size_t i = 0; i < changes_count(changes); i++)
+		all = arena_printf(made(), "%s%d %s; ", all, (int)changes_at(changes, i)->revision,
+				   change_text(made(), changes_at(changes, i)));
+	return all;
+}
+
+#define LINES(requests, ...)                                         \
+	lines(true, (struct change_filter){ __VA_ARGS__ }, requests, \
+	      sizeof(requests) / sizeof(requests[0]))
+
+static void test_a_namespace(void)
+{
+	const struct bolt_slice log[] = {
+		put(R "secrets/shop/tls", text("k8s:enc:...")),
+		put(R "pods/shop/web", object("p", NULL, false)),
+		put(R "events/shop/e", text("")),
+		put(R "namespaces/shop", object("n", NULL, true)), /* 14 */
+		put(R "pods/shop/web", object("p", NULL, true)),
+		del(R "secrets/shop/tls"),
+		del(R "events/shop/e"),
+		put(R "pods/shop/web", object("p", NULL, true)),
+		del(R "pods/shop/web"),
+		del(R "namespaces/shop"),
+		put(R "secrets/shop/tls", text("")), /* 21 */
+		del(R "secrets/shop/tls"),
+	};
+
+	CHECK_STR(LINES(log, .deleted = true, .namespace_ = "shop"),
+		  "14 namespaces/shop deleted, with 2 objects; 22 secrets/tls in shop deleted; ");
+	CHECK_STR(lines(true, (struct change_filter){ .deleted = true }, log, 5),
+		  "14 namespaces/shop being deleted, with 1 object; ");
+	CHECK_STR(
+		LINES(log, .resource = "po"),
+		"12 pods/web in shop created; 15 pods/web in shop deleted, with namespaces/shop; ");
+	CHECK_STR(LINES(log, .resource = "event", .until_ms = 13000),
+		  "13 events/e in shop created; ");
+	CHECK_STR(LINES(log, .since_ms = 22000), "22 secrets/tls in shop deleted; ");
+	CHECK_STR(LINES(log, .max = 1), "22 secrets/tls in shop deleted; ");
+	CHECK_STR(LINES(log, .namespace_ = "other"), "");
+}
+
+static void test_owners_and_crds(void)
+{
+	const char *crd = R "apiextensions.k8s.io/customresourcedefinitions/policies.example.com";
+	const struct bolt_slice log[] = {
+		put(R "deployments/a/web", object("d", NULL, false)),
+		put(R "example.com/policies/a/owned",
+		    text("{\"data\":{\"metadata\":\"}\\\"\"},\"metadata\":{\"deletionTimestamp\":"
+			 "null,"
+			 "\"ownerReferences\":[{\"name\":\"web\",\"uid\":\"d\"},{}],\"uid\":\"w\"}"
+			 "}")),
+		put(R "pods/a/web", object("p", "w", false)),
+		put(R "example.com/policies/b/free",
+		    text("{\"metadata\":{},\"spec\":{\"deletionTimestamp\":\"x\"}}")),
+		del(R "deployments/a/web"), /* 15 */
+		del(R "example.com/policies/a/owned"),
+		del(R "pods/a/web"),
+		put(crd, text("{\"metadata\":{\"deletionTimestamp\":\"2026-08-21T12:00:00Z\"}}")),
+		del(R "example.com/policies/b/free"),
+		del(crd),
+	};
+
+	CHECK_HAS(
+		LINES(log, .deleted = true),
+		"15 deployments/web in a deleted, with 2 objects; 18 ...deleted, with 1 object; ");
+	CHECK_HAS(LINES(log, .resource = "Policy.example.com", .name = "free"), "14 ...; 19 ");
+	CHECK_STR(LINES(log, .resource = "policies.example.org"), "");
+}
+
+static void test_a_status_is_no_change(void)
+{
+	const struct bolt_slice log[] = {
+		put(R "pods/a/b", object("p", NULL, false)),
+		put(R "pods/a/b", object("p", NULL, false)),
+		put(R "pods/a/b", envelope(bytes(1, number(7, 2)))),
+		put(R "pods/a/b", envelope(bytes(1, JOIN(number(7, 2), bytes(11, text("label")))))),
+	};
+
+	CHECK_STR(LINES(log, .since_ms = 12000),
+		  "13 pods/b in a changed; 14 pods/b in a changed; ");
+	CHECK_HAS(LINES(log, .all = true), "12 pods/b");
+}
+
+static void test_revisions_without_a_base(void)
+{
+	const struct bolt_slice log[] = {
+		if_at("a", 70, put("a", text(""))), /* 100 */
+		if_at("a", 70, put("a", text(""))), /* a conflict */
+		if_at("a", 100, put("a", text(""))),
+		if_at("a", 0, put("a", text(""))), /* it exists */
+		if_at("b", 0, put("b", text(""))),
+		bytes(WAL_REVOKE, number(1, 5)), /* 103: of keys that we have not seen */
+		if_at("c", 80, del("c")),
+		if_at("a", 101, put("a", text(""))),
+		if_at("a", 105, del("a")),
+	};
+
+	CHECK_STR(lines(false, (struct change_filter){ 0 }, log, sizeof(log) / sizeof(log[0])),
+		  "0 a changed; 101 a changed; 102 b created; 103 c deleted; 104 a changed; "
+		  "106 a deleted; ");
+}
+
+static void test_estimates_do_not_fall_back(void)
+{
+	const struct bolt_slice log[] = {
+		if_at("a", 70, put("a", text(""))),
+		if_at("a", 100, put("a", text(""))),
+		if_at("b", 5, put("b", text(""))), /* a conflict that we cannot see */
+		if_at("b", 7, del("b")),
+	};
+
+	CHECK_HAS(lines(false, (struct change_filter){ 0 }, log, sizeof(log) / sizeof(log[0])),
+		  "103 b deleted");
+}
+
+TESTS(TEST(test_estimates_do_not_fall_back), TEST(test_a_namespace), TEST(test_owners_and_crds),
+      TEST(test_a_status_is_no_change), TEST(test_revisions_without_a_base))

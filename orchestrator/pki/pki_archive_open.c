@@ -1,0 +1,197 @@
+#include "pki/pki_archive.h"
+
+#include "pki/collect.h"
+#include "snapshot/decode.h"
+#include "store/stored_keys.h"
+
+enum { ARCHIVE_MAX = (CLUSTER_MEMBERS_MAX + 1) * PKI_HOST_BYTES_MAX };
+
+struct into_buf {
+	struct sink sink;
+	struct buf *buf;
+};
+
+static int write_into_buf(struct sink *sink, const void *data, size_t len, struct err *err)
+{
+	return buf_add(((struct into_buf *)sink)->buf, data, len)
+		       ? err_set(err, ERR_CORRUPT, "the archive is too large")
+		       : 0;
+}
+
+static int read_sealed(struct store *store, const struct recipe_stored *expected, struct buf *out,
+		       struct err *err)
+{
+	struct store_object object;
+	bool missing = false;
+	uint8_t sum[SHA256_SIZE];
+	char text[SHA256_TEXT];
+
+	if (store_stat(store, expected->name, &object, &missing, err))
+		return missing ? err_set(err, ERR_CORRUPT,
+					 "the archive is listed in the recipe but missing")
+			       : -1;
+	if (object.size != expected->size)
+		return err_set(err, ERR_CORRUPT, "it has %llu bytes, but its recipe says %llu",
+			       (unsigned long long)object.size, (unsigned long long)expected->size);
+	if (store_read(store, expected->name, out, err)) {
+		if (err->code == ERR_CONFIG) /* it is too large */
+			err->code = ERR_CORRUPT;
+		return -1;
+	}
+	digest_sha256(buf_str(out), out->len, sum);
+	digest_hex(sum, sizeof(sum), text);
+	return text_same(text, expected->sha256)
+		       ? 0
+		       : err_set(err, ERR_CORRUPT, "its SHA-256 does not match the recipe");
+}
+
+int pki_archive_load(struct store *store, const struct recipe *recipe,
+		     const struct snapshot_keys *keys, struct pki_archive *out, struct err *err)
+{
+	const struct unseal_settings settings = { keys->identities, keys->passphrase, ARCHIVE_MAX };
+	scoped(buf) struct buf sealed = BUF_INIT(ARCHIVE_MAX);
+	scoped(buf) struct buf plain = BUF_SECRET(ARCHIVE_MAX);
+	struct into_buf to = { { .write = write_into_buf }, &plain };
+
+	if (read_sealed(store, &recipe->control_plane_files, &sealed, err))
+		return -1;
+	struct unseal *unseal = unseal_new(&settings, &to.sink);
+	const int failed = sink_write(unseal_sink(unseal), buf_str(&sealed), sealed.len, err) ||
+			   sink_end(unseal_sink(unseal), err);
+	unseal_free(unseal);
+	if (failed || pki_archive_parse(buf_str(&plain), plain.len, out, err))
+		return -1;
+	out->shown = arena_strdup(out->arena, recipe->control_plane_files.name);
+	return 0;
+}
+
+static int check_complete(struct pki_archive *archive, const struct recipe *recipe, struct err *err)
+{
+	if (pki_archive_check(archive, recipe, err))
+		return -1;
+	if (!archive->lacks)
+		return 0;
+	err_set(err, ERR_CONFIG, "new certificates cannot be made without %s", archive->lacks);
+	return err_hint(err, "unpack one host's files (kubectl etcd-backup help save), add the key "
+			     "from where it is kept, and give that folder as --pki DIR");
+}
+
+/* A copy belongs to whoever made it, and that number is somebody else on a node. */
+static void give_to_root(struct pki_host *host)
+{
+	const struct tar_entry *encryption = pki_host_find(host, host->api.encryption_config);
+
+	for (size_t i = 0; i < host->count; i++) {
+		struct tar_entry *file = &host->files[i];
+		const bool secret = file == encryption || strstr(file->data, "PRIVATE KEY") ||
+				    strstr(file->data, "client-key-data");
+		file->uid = file->gid = 0;
+		file->mode &= secret ? 0600 : 0755;
+	}
+}
+
+static int open_folder(const char *folder, const struct recipe *recipe, struct pki_archive *out,
+		       struct err *err)
+{
+	struct pki_host *host = &out->hosts[out->count++];
+	const char *left_out;
+
+	out->arena = arena_new();
+	out->shown = arena_strdup(out->arena, folder);
+	pki_host_init(host, "control-plane");
+	if (!pki_files_read_folder(folder, host, &left_out, err)) {
+		host->name = host->has_etcd ? host->member.name : host->name;
+		give_to_root(host);
+		if (!check_complete(out, recipe, err)) {
+			if (left_out)
+				print_warning("%s lacks what a static pod needs: %s", folder,
+					      left_out);
+			return 0;
+		}
+	}
+	if (err->code == ERR_UNSAFE)
+		err_hint(err, "if they are the right files all the same, add --force-cluster");
+	if (err->code == ERR_CORRUPT) { /* the snapshot is not */
+		err->code = ERR_CONFIG;
+		err_hint(err, "DIR is a copy of a control plane's /etc/kubernetes.  If files lay "
+			      "elsewhere, DIR stands for /: DIR/etc/kubernetes, DIR/etc/other");
+	}
+	return err_in(err, "--pki %s", folder);
+}
+
+static int open_stored(struct store *store, const struct recipe *recipe,
+		       const struct snapshot_keys *keys, struct pki_archive *out, struct err *err)
+{
+	if (!pki_archive_load(store, recipe, keys, out, err) && !check_complete(out, recipe, err))
+		return 0;
+	pki_archive_release(out);
+	if (!err->hint[0] && (err->code == ERR_CORRUPT || err->code == ERR_UNSAFE))
+		err_hint(err, "use another snapshot, or a copy of /etc/kubernetes: --pki DIR");
+	return err_in(err, "the control plane's files, %s", recipe->control_plane_files.name);
+}
+
+/* `failed` says why the snapshot's own are of no use, and gets the first such reason. */
+static int open_earlier(struct store *store, const struct snapshot *snapshot,
+			const struct snapshot_keys *keys, struct pki_archive *out,
+			struct err *failed)
+{
+	scoped(catalog) struct catalog catalog = { .arena = NULL };
+	const struct catalog_entry *entry = NULL;
+	struct err why = ERR_INIT;
+
+	if (catalog_read(store, &catalog, &why)) {
+		*failed = failed->code ? *failed : why;
+		return -1;
+	}
+	while ((entry = stored_keys_find(&catalog, &snapshot->recipe, entry))) {
+		if (text_same(entry->recipe.control_plane_files.name,
+			      snapshot->recipe.control_plane_files.name))
+			continue;
+		if (!open_stored(store, &entry->recipe, keys, out, &why)) {
+			out->earlier = arena_strdup(out->arena, entry->name);
+			return 0;
+		}
+		*failed = failed->code ? *failed : why;
+		if (why.code != ERR_CORRUPT && why.code != ERR_CONFIG)
+			break;
+		why = ERR_INIT;
+	}
+	return -1;
+}
+
+static int err_none(const struct snapshot *snapshot, struct err *err)
+{
+	err_set(err, ERR_CONFIG,
+		"%s was saved without the control plane's files (its CAs, sa.key, the encryption "
+		"configuration and the manifests), and no earlier snapshot has them for these keys",
+		snapshot->shown);
+	err_hint(err, "give a copy of a control plane's /etc/kubernetes: --pki DIR");
+	return err_because(err, CAUSE_MISSING);
+}
+
+int pki_archive_open(const struct snapshot_settings *settings, const struct snapshot *snapshot,
+		     const struct snapshot_keys *keys, const char *folder, struct pki_archive *out,
+		     struct err *err)
+{
+	const struct recipe *recipe = snapshot->has_recipe ? &snapshot->recipe : NULL;
+	scoped(store) struct store *store = NULL;
+	struct err failed = ERR_INIT;
+
+	if (folder)
+		return open_folder(folder, settings->force_cluster ? NULL : recipe, out, err);
+	if (!recipe)
+		return err_none(snapshot, err);
+	if (store_options_open(settings->store, snapshot->location, -1, &store, err))
+		return -1;
+	if (recipe->control_plane_files.name && !open_stored(store, recipe, keys, out, &failed))
+		return 0;
+	/* If the store does not answer, older files are no way out. */
+	if ((!failed.code || failed.code == ERR_CORRUPT || failed.code == ERR_CONFIG) &&
+	    !open_earlier(store, snapshot, keys, out, &failed)) {
+		if (failed.code)
+			print_warning("%s; those of %s are used", failed.text, out->earlier);
+		return 0;
+	}
+	*err = failed;
+	return failed.code ? -1 : err_none(snapshot, err);
+}

@@ -1,0 +1,173 @@
+/*
+ * Each layer buffers its first bytes to detect the format, then creates a decoder that writes to
+ * the next layer.
+ */
+#include "snapshot/decode.h"
+
+#include "base/mem.h"
+#include "snapshot/age/age_decrypt.h"
+#include "snapshot/compress.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { LAYERS_MAX = 4 };
+
+#define AGE_BINARY "age-encryption.org/"
+#define AGE_ARMOR "-----BEGIN AGE ENCRYPTED FILE-----"
+
+struct layer {
+	struct sink sink;
+	struct unseal *owner;
+	char head[UNSEAL_HEAD];
+	size_t held;
+	struct sink *to; /* this layer's decoder; NULL until the format is detected */
+	bool plain;      /* nothing to decode: `to` is the caller's sink, so do not free it */
+};
+
+struct unseal {
+	struct unseal_settings settings;
+	struct sink *next;
+	struct layer layers[LAYERS_MAX + 1];
+	const char *compression, *encryption;
+};
+
+static bool has_prefix(const char *head, size_t len, const char *with, size_t size)
+{
+	return len >= size && memcmp(head, with, size) == 0;
+}
+
+/* pzstd starts with a skippable frame: magic 0x184D2A50 to 5F (RFC 8878, 3.1.2). */
+static bool is_zstd(const char *head, size_t len)
+{
+	return has_prefix(head, len, "\x28\xb5\x2f\xfd", 4) ||
+	       (len >= 4 && (head[0] & 0xf0) == 0x50 && has_prefix(head + 1, 3, "\x2a\x4d\x18", 3));
+}
+
+enum unseal_kind unseal_kind(const char *head, size_t len)
+{
+	size_t blank = 0;
+
+	while (blank < len && memchr(" \t\r\n", head[blank], 4))
+		blank++;
+	if (has_prefix(head, len, AGE_BINARY, sizeof(AGE_BINARY) - 1) ||
+	    has_prefix(head + blank, len - blank, AGE_ARMOR, sizeof(AGE_ARMOR) - 1))
+		return UNSEAL_AGE;
+	if (is_zstd(head, len))
+		return UNSEAL_ZSTD;
+	return has_prefix(head, len, "\x1f\x8b\x08", 3) ? UNSEAL_GZIP : UNSEAL_PLAIN;
+}
+
+static struct sink *open_age(struct layer *layer, struct sink *next, struct err *err)
+{
+	const struct unseal_settings *s = &layer->owner->settings;
+
+	if ((!s->identities || !s->identities->count) && (!s->passphrase || !s->passphrase->len)) {
+		err_set(err, ERR_CONFIG, "the file is encrypted with age, and no key was given");
+		err_hint(err, "specify the key with --identity FILE or --passphrase-file FILE");
+		return NULL;
+	}
+	layer->owner->encryption = "age";
+	return age_open_new(s->identities, s->passphrase, next, err);
+}
+
+/* Returns this layer's decoder, or the caller's sink if there is nothing to decode. */
+static struct sink *make_stage(struct layer *layer, struct err *err)
+{
+	struct unseal *owner = layer->owner;
+	struct layer *after = layer + 1;
+	enum unseal_kind kind = unseal_kind(layer->head, layer->held);
+	bool zstd = kind == UNSEAL_ZSTD;
+
+	layer->plain = kind == UNSEAL_PLAIN;
+	if (layer->plain)
+		return owner->next;
+	if (after == owner->layers + LAYERS_MAX) {
+		err_set(err, ERR_CORRUPT, "the file is compressed or encrypted more than %d times",
+			LAYERS_MAX - 1);
+		return NULL;
+	}
+	if (kind == UNSEAL_AGE)
+		return open_age(layer, &after->sink, err);
+	owner->compression = zstd ? "zstd" : "gzip";
+	return zstd ? zstd_unpack(owner->settings.max, &after->sink)
+		    : gzip_unpack(owner->settings.max, &after->sink);
+}
+
+/* Called when `head` is full or the input has ended. */
+static int begin_layer(struct layer *layer, struct err *err)
+{
+	struct sink *to = make_stage(layer, err);
+
+	if (!to)
+		return -1;
+	layer->to = to;
+	return layer->held ? sink_write(to, layer->head, layer->held, err) : 0;
+}
+
+static int layer_write(struct sink *sink, const void *data, size_t len, struct err *err)
+{
+	struct layer *layer = (struct layer *)sink;
+
+	if (!layer->to) {
+		size_t room = UNSEAL_HEAD - layer->held, now = len < room ? len : room;
+		memcpy(layer->head + layer->held, data, now);
+		layer->held += now;
+		data = (const char *)data + now;
+		len -= now;
+		if (layer->held < UNSEAL_HEAD)
+			return 0;
+		if (begin_layer(layer, err))
+			return -1;
+	}
+	return len ? sink_write(layer->to, data, len, err) : 0;
+}
+
+static int layer_end(struct sink *sink, struct err *err)
+{
+	struct layer *layer = (struct layer *)sink;
+
+	if (!layer->to && begin_layer(layer, err))
+		return -1;
+	return sink_end(layer->to, err);
+}
+
+struct unseal *unseal_new(const struct unseal_settings *settings, struct sink *next)
+{
+	struct unseal *u = mem_zalloc(sizeof(*u));
+
+	u->settings = *settings;
+	u->next = next;
+	u->compression = u->encryption = "none";
+	for (size_t i = 0; i <= LAYERS_MAX; i++) {
+		u->layers[i].sink = (struct sink){ .write = layer_write, .end = layer_end };
+		u->layers[i].owner = u;
+	}
+	return u;
+}
+
+struct sink *unseal_sink(struct unseal *u)
+{
+	return &u->layers[0].sink;
+}
+
+void unseal_free(struct unseal *u)
+{
+	if (!u)
+		return;
+	for (size_t i = 0; i <= LAYERS_MAX; i++)
+		if (!u->layers[i].plain)
+			sink_free(u->layers[i].to);
+	mem_wipe(u, sizeof(*u));
+	free(u);
+}
+
+const char *unseal_compression(const struct unseal *u)
+{
+	return u->compression;
+}
+
+const char *unseal_encryption(const struct unseal *u)
+{
+	return u->encryption;
+}

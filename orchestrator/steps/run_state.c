@@ -1,0 +1,435 @@
+#include "steps/run_state.h"
+
+#include "base/json.h"
+#include "base/tree.h"
+#include "service/park_manifest.h"
+#include "service/probe.h"
+#include "steps/paths.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { STATE_MAX = 64 * 1024, LOCK_MAX = 4096, LIST_MAX = 256 * 1024 };
+
+const char *phase_text(enum run_phase phase)
+{
+	static const char *const texts[] = { "nothing done",     "locked",
+					     "snapshot staged",  "control plane partly stopped",
+					     "etcd stopped",     "data swapped",
+					     "new data in etcd", "API server started" };
+
+	return texts[phase];
+}
+
+bool is_run_name(const char *name)
+{
+	size_t len = strlen(name);
+
+	if (!len || len >= RUN_ID_SIZE)
+		return false;
+	for (size_t i = 0; i < len; i++)
+		if (!isdigit((unsigned char)name[i]) && !islower((unsigned char)name[i]) &&
+		    (name[i] != '-' || i == 0))
+			return false;
+	return true;
+}
+
+static struct tree *state_to_json(struct node *node, const struct play_ctx *ctx,
+				  struct arena *arena)
+{
+	const struct play_node *self = play_node(ctx, node);
+	struct tree *state = tree_map(arena);
+	const char *others = NULL;
+	char when[21];
+
+	time_text(now_unix(), when);
+	tree_set_kind(arena, state, "RunState");
+	tree_set_number(arena, state, "format", RUN_FORMAT);
+	tree_set_string(arena, state, "run", ctx->run);
+	tree_set_string(arena, state, "since", when);
+	tree_set_string(arena, state, "operator", ctx->operator);
+	tree_set_string(arena, state, "cluster", ctx->cluster->name);
+	tree_set_string(arena, state, "playbook", ctx->playbook);
+	tree_set_string(arena, state, "playbookSHA256", ctx->playbook_sha256);
+	tree_set_string(arena, state, "playbookText", ctx->playbook_text);
+	tree_set_string(arena, state, "target", ctx->target_run);
+	if (self->member) {
+		tree_set_string(arena, state, "member", self->member->name);
+		tree_set_string(arena, state, "dataDir", self->member->data_dir);
+		tree_set_string(arena, state, "walDir", self->member->wal_dir);
+		tree_set_bool(arena, state, "dataDirExisted", self->data_existed);
+	}
+	for (size_t i = 0; i < ctx->cluster->other_count; i++) {
+		const struct host *host = &ctx->cluster->others[i];
+		others = arena_join_list(arena, others, ",",
+					 arena_printf(arena, "%s=%s", host->name, host->address));
+	}
+	tree_set_string(arena, state, "otherHosts", others);
+	tree_set_string(arena, state, "initialCluster", ctx->initial_cluster);
+	tree_set_string(arena, state, "initialClusterToken", ctx->token);
+	tree_set_string(arena, state, "snapshotSHA256", ctx->snapshot_sha256);
+	tree_set_number(arena, state, "snapshotSize", ctx->snapshot_size);
+	tree_set_number(arena, state, "snapshotDbSize", ctx->db_size);
+	tree_set_number(arena, state, "snapshotRevision", ctx->snapshot_revision);
+	tree_set_number(arena, state, "bumpRevision", ctx->bump_revision);
+	tree_set_number(arena, state, "snapshotInUse", ctx->snapshot_in_use);
+	tree_set_number(arena, state, "carriedAlarms", ctx->snapshot_alarms);
+	tree_set_bool(arena, state, "carriedAuth", ctx->snapshot_has_auth);
+	tree_set_bool(arena, state, "keepAlarms", ctx->keep_alarms);
+	tree_set_string(arena, state, "unknownNodes", ctx->nodes_joined_later);
+	tree_set_string(arena, state, "votersBefore", self->voters_before);
+	if (ctx->snapshot_hash.known) {
+		const struct etcd_restored_hash *hash = &ctx->snapshot_hash;
+		tree_set_number(arena, state, "snapshotHashKV", hash->plain.hash);
+		tree_set_number(arena, state, "snapshotCompactRevision",
+				hash->plain.compact_revision);
+		tree_set_number(arena, state, "snapshotCompactedSum", hash->compacted);
+	}
+	if (ctx->drill) {
+		tree_set_number(arena, state, "drillPort", ctx->drill->port);
+		tree_set_number(arena, state, "drillLimitSeconds", ctx->drill->limit_s);
+	}
+	return state;
+}
+
+int run_state_write(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		    struct err *err)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	scoped(buf) struct buf text = BUF_INIT(STATE_MAX);
+	scoped(mem) char *path = path_run(ctx, "state.json");
+
+	if (json_write(state_to_json(node, ctx, arena), false, &text, err))
+		return -1;
+	return node_write(node, text.data, text.len, path, 0600, deadline, err);
+}
+
+static uint64_t get_number(const struct tree *state, const char *key)
+{
+	const char *text = tree_string(state, key);
+	uint64_t value;
+
+	return text && !parse_uint(text, UINT64_MAX, &value) ? value : 0;
+}
+
+int run_state_update_bump(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+			  struct err *err)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	scoped(buf) struct buf text = BUF_INIT(STATE_MAX);
+	scoped(mem) char *folder = path_run(ctx, NULL), *built = path_run(ctx, MARK_BUILT);
+	scoped(mem) char *path = path_run(ctx, "state.json");
+
+	if (!ctx->bump_revision)
+		return 0;
+	if (node_read(node, path, deadline, &text, err))
+		return -1;
+	const struct tree *state = json_parse(arena, buf_str(&text), text.len, STATE_MAX, err);
+	if (!state)
+		return err_in(err, "%s", path);
+	if (get_number(state, "bumpRevision") == ctx->bump_revision)
+		return 0;
+	for (struct tree *at = state->first; at; at = at->next)
+		if (text_same(at->key, "bumpRevision")) {
+			at->text = tree_new_number(arena, ctx->bump_revision)->text;
+			at->len = strlen(at->text);
+		}
+	buf_clear(&text);
+	if (json_write(state, false, &text, err) ||
+	    node_run(node, argv("rm", "-f", built), deadline, NULL, err) ||
+	    node_run(node, argv("sync", "-d", folder), deadline, NULL, err))
+		return -1;
+	return node_write(node, text.data, text.len, path, 0600, deadline, err);
+}
+
+/* state.json is untrusted, and these fields become parts of paths. */
+static int check_paths(const struct run_state *state, struct err *err)
+{
+	const char *wal = state->wal_dir;
+	bool needed =
+		strcmp(state->playbook, "rollback") == 0 || strcmp(state->playbook, "clean") == 0;
+
+	if (!state->cluster || !*state->cluster)
+		return err_set(err, ERR_CONFIG, "cluster is missing");
+	if (state->target_run ? !is_run_name(state->target_run) : needed)
+		return err_set(err, ERR_CONFIG, "target is %s",
+			       state->target_run ? "not the name of a run" : "missing");
+	if (state->data_dir && !path_is_plain(state->data_dir))
+		return err_set(err, ERR_CONFIG, "dataDir is not a plain path");
+	return wal && !path_is_plain(wal) ? err_set(err, ERR_CONFIG, "walDir is not a plain path")
+					  : 0;
+}
+
+static int state_from_json(const struct tree *state, struct run_state *out, struct err *err)
+{
+	const char *version = tree_string(state, "apiVersion");
+	const char *existed = tree_string(state, "dataDirExisted");
+
+	if (!version || strcmp(version, API_VERSION) != 0)
+		return err_set(err, ERR_CONFIG, "apiVersion is %s, but this program reads %s",
+			       version ? version : "missing", API_VERSION);
+	out->operator= tree_string(state, "operator");
+	out->since = tree_string(state, "since");
+	out->cluster = tree_string(state, "cluster");
+	out->playbook = tree_string(state, "playbook");
+	out->playbook_sha256 = tree_string(state, "playbookSHA256");
+	out->playbook_text = tree_string(state, "playbookText");
+	out->target_run = tree_string(state, "target");
+	out->format = tree_get(state, "format") ? get_number(state, "format") : 1;
+	out->other_hosts = tree_string(state, "otherHosts");
+	out->member = tree_string(state, "member");
+	out->data_dir = tree_string(state, "dataDir");
+	out->wal_dir = tree_string(state, "walDir");
+	out->initial_cluster = tree_string(state, "initialCluster");
+	out->token = tree_string(state, "initialClusterToken");
+	out->snapshot_sha256 = tree_string(state, "snapshotSHA256");
+	out->snapshot_size = get_number(state, "snapshotSize");
+	out->db_size = get_number(state, "snapshotDbSize");
+	out->snapshot_revision = get_number(state, "snapshotRevision");
+	out->bump_revision = get_number(state, "bumpRevision");
+	out->snapshot_in_use = get_number(state, "snapshotInUse");
+	out->snapshot_hash = (struct etcd_restored_hash){
+		.known = tree_get(state, "snapshotHashKV") != NULL,
+		.plain = { .hash = (uint32_t)get_number(state, "snapshotHashKV"),
+			   .compact_revision = get_number(state, "snapshotCompactRevision"),
+			   .revision = out->snapshot_revision },
+		.compacted = (uint32_t)get_number(state, "snapshotCompactedSum"),
+	};
+	out->snapshot_alarms = (unsigned)get_number(state, "carriedAlarms");
+	out->snapshot_has_auth = tree_is_true(state, "carriedAuth");
+	out->keep_alarms = tree_is_true(state, "keepAlarms");
+	out->nodes_joined_later = tree_string(state, "unknownNodes");
+	out->voters_before = tree_string(state, "votersBefore");
+	out->drill_port = get_number(state, "drillPort");
+	out->drill_limit_s = get_number(state, "drillLimitSeconds");
+	out->data_existed = !existed || strcmp(existed, "true") == 0;
+	if ((!out->other_hosts && !out->member) || !out->member != !out->data_dir ||
+	    !out->playbook || !out->token)
+		return err_set(err, ERR_CONFIG, "member, dataDir, playbook or token is missing");
+	return check_paths(out, err);
+}
+
+int run_state_probe(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		    struct run_state *out, struct err *err)
+{
+	const char *data = out->data_dir ? out->data_dir : RUNS; /* which has no such folders */
+	const char *wal = out->wal_dir ? out->wal_dir : data;
+	const struct {
+		char *path;
+		enum run_phase phase;
+	} signs[] = {
+		{ path_run(ctx, "undoing"), PHASE_LOCKED },
+		{ path_run(ctx, MARK_COMMITTED), PHASE_LOCKED },
+		{ path_beside(ctx, data, "snapshot", NULL), PHASE_STAGED },
+		{ path_beside(ctx, data, "restoring", NULL), PHASE_STAGED },
+		{ path_beside(ctx, wal, "restoring", NULL), PHASE_STAGED },
+		{ path_run(ctx, MARK_STOPPED "kube-controller-manager"), PHASE_API_STOPPED },
+		{ path_run(ctx, MARK_STOPPED "kube-apiserver"), PHASE_API_STOPPED },
+		{ path_run(ctx, MARK_STOPPED "etcd"), PHASE_ETCD_STOPPED },
+		{ path_beside(ctx, data, "before", NULL), PHASE_SWAPPED },
+		{ path_beside(ctx, wal, "before", NULL), PHASE_SWAPPED },
+		{ path_run(ctx, MARK_STARTED "etcd"), PHASE_ETCD_STARTED },
+		{ path_run(ctx, MARK_STARTED "kube-apiserver"), PHASE_API_STARTED },
+	};
+	enum { SIGNS = sizeof(signs) / sizeof(signs[0]) };
+	const char *paths[SIGNS];
+	bool there[SIGNS];
+
+	for (size_t i = 0; i < SIGNS; i++)
+		paths[i] = signs[i].path;
+	int failed = probe_exist(node, paths, SIGNS, deadline, there, err);
+	for (size_t i = 0; i < SIGNS; i++)
+		free(signs[i].path);
+	if (failed)
+		return -1;
+	out->undoing = there[0];
+	out->committed = there[1];
+	out->phase = out->committed && out->format == 1 ? PHASE_API_STARTED : PHASE_LOCKED;
+	for (size_t i = 0; i < SIGNS; i++)
+		if (there[i] && signs[i].phase > out->phase)
+			out->phase = signs[i].phase;
+	return 0;
+}
+
+int run_state_read(struct node *node, const char *run, struct arena *arena, uint64_t deadline,
+		   struct run_state *out, struct err *err)
+{
+	scoped(buf) struct buf text = BUF_INIT(STATE_MAX);
+	struct play_ctx ctx = { .run = "" };
+	struct lock lock;
+	bool there[2];
+
+	*out = (struct run_state){ .found = false };
+	if (!is_run_name(run))
+		return err_set(err, ERR_USAGE, "\"%.40s\" is not the name of a run", run);
+	memcpy(ctx.run, run, strlen(run) + 1);
+	scoped(mem) char *folder = path_run(&ctx, NULL);
+	scoped(mem) char *path = path_run(&ctx, "state.json");
+	const char *const paths[] = { folder, path };
+	if (run_state_read_lock(node, deadline, &lock, err) ||
+	    probe_exist(node, paths, 2, deadline, there, err))
+		return -1;
+	out->locked = strcmp(lock.run, run) == 0;
+	out->begun = there[0];
+	if (!there[1])
+		return 0;
+	if (node_read(node, path, deadline, &text, err))
+		return -1;
+	const struct tree *state = json_parse(arena, buf_str(&text), text.len, STATE_MAX, err);
+	if (!state || state_from_json(state, out, err))
+		return err_in(err, "%s", path);
+	out->found = true;
+	return run_state_probe(node, &ctx, deadline, out, err);
+}
+
+int run_state_mark(struct node *node, const struct play_ctx *ctx, const char *mark,
+		   uint64_t deadline, struct err *err)
+{
+	scoped(mem) char *path = path_run(ctx, mark);
+
+	return node_run(node, argv("install", "-m", "0600", "/dev/null", path), deadline, NULL,
+			err);
+}
+
+int run_state_mark_durable(struct node *node, const struct play_ctx *ctx, const char *mark,
+			   uint64_t deadline, struct err *err)
+{
+	scoped(mem) char *folder = path_run(ctx, NULL);
+
+	if (run_state_mark(node, ctx, mark, deadline, err))
+		return -1;
+	return node_run(node, argv("sync", "-d", folder), deadline, NULL, err);
+}
+
+int run_state_marked(struct node *node, const struct play_ctx *ctx, const char *mark,
+		     uint64_t deadline, bool *marked, struct err *err)
+{
+	scoped(mem) char *path = path_run(ctx, mark);
+
+	return node_exists(node, path, deadline, marked, err);
+}
+
+int run_state_write_holder(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+			   struct err *err)
+{
+	scoped(mem) char *path = path_run(ctx, "holder");
+
+	if (node_write(node, ctx->holder, strlen(ctx->holder), path, 0600, deadline, err))
+		return -1;
+	play_node(ctx, node)->holder_written = true;
+	if (node->guard)
+		node->guard->may_be_missing = false;
+	return 0;
+}
+
+void run_state_forget_holder(struct node *node, const struct play_ctx *ctx)
+{
+	play_node(ctx, node)->holder_written = false;
+	if (node->guard)
+		node->guard->may_be_missing = true;
+}
+
+/* "run 20261121t104107-7f3a since 2026-11-21T10:41:07Z by root at desk" */
+int run_state_read_lock(struct node *node, uint64_t deadline, struct lock *out, struct err *err)
+{
+	scoped(buf) struct buf text = BUF_INIT(LOCK_MAX);
+	bool found;
+
+	*out = (struct lock){ .run = "" };
+	if (node_exists(node, LOCK_FILE, deadline, &found, err))
+		return -1;
+	if (!found)
+		return 0;
+	if (node_read(node, LOCK_FILE, deadline, &text, err))
+		return -1;
+	buf_trim(&text);
+	const char *line = buf_str(&text);
+	size_t len = strncmp(line, "run ", 4) == 0 ? strcspn(line + 4, " \n") : 0;
+	scoped(mem) char *run = mem_printf("%.*s", (int)len, len ? line + 4 : "");
+	if (!is_run_name(run))
+		return err_set(err, ERR_REMOTE,
+			       LOCK_FILE " is not an etcd-backup lock file: %.100s", line);
+	memcpy(out->run, run, len + 1);
+	snprintf(out->words, sizeof(out->words), "%.*s", (int)strcspn(line, "\n"), line);
+	return 0;
+}
+
+int run_state_take_over(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+			struct err *err)
+{
+	scoped(mem) char *folder = path_run(ctx, NULL);
+	scoped(mem) char *path = path_run(ctx, "holder");
+	struct lock lock;
+	bool ours;
+
+	if (run_state_read_lock(node, deadline, &lock, err))
+		return -1;
+	ours = strcmp(lock.run, ctx->run) == 0;
+	/* a node on which the run has already finished still names the previous holder */
+	if (!ours && node_exists(node, path, deadline, &ours, err))
+		return -1;
+	if (!ours)
+		return 0;
+	/* somebody may have removed the folder by hand: that must not keep us from unlocking */
+	if (node_run(node, argv("install", "-d", "-m", "0700", folder), deadline, NULL, err) ||
+	    run_state_write_holder(node, ctx, deadline, err))
+		return -1;
+	return node_run(node, argv("sync", "-d", folder), deadline, NULL, err);
+}
+
+int run_state_list_runs(struct node *node, uint64_t deadline, char runs[][RUN_ID_SIZE], size_t max,
+			size_t *count, size_t *older, struct err *err)
+{
+	scoped(buf) struct buf list = BUF_INIT(LIST_MAX);
+	bool found;
+
+	*count = *older = 0;
+	if (node_exists(node, RUNS, deadline, &found, err))
+		return -1;
+	if (!found)
+		return 0;
+	if (node_run(node, argv("ls", "-1", RUNS), deadline, &list, err))
+		return -1;
+	for (const char *at = buf_str(&list); *at;) {
+		size_t len = strcspn(at, "\n");
+		scoped(mem) char *name = mem_printf("%.*s", (int)len, at);
+		at += len + (at[len] == '\n');
+		if (!strchr(name, '-') || !is_run_name(name))
+			continue;
+		if (*count == max) { /* drop the oldest: it is the least likely to be unfinished */
+			memmove(runs[0], runs[1], (max - 1) * RUN_ID_SIZE);
+			--*count;
+			++*older;
+		}
+		memcpy(runs[(*count)++], name, len + 1);
+	}
+	return 0;
+}
+
+int run_state_find_manifest(struct node *node, const char *pod, uint64_t deadline, char **path,
+			    struct err *err)
+{
+	scoped(mem) char *live = path_manifest(pod);
+	struct lock lock;
+	bool found;
+
+	*path = NULL;
+	if (node_exists(node, live, deadline, &found, err))
+		return -1;
+	if (found) {
+		*path = mem_strdup(live);
+		return 0;
+	}
+	if (run_state_read_lock(node, deadline, &lock, err))
+		return -1;
+	if (!lock.run[0])
+		return 0;
+	scoped(mem) char *parked = path_of_run(lock.run, "parked", pod);
+	if (node_exists(node, parked, deadline, &found, err))
+		return -1;
+	if (found)
+		*path = mem_strdup(parked);
+	return 0;
+}

@@ -1,0 +1,360 @@
+/*
+ * verb: what one step of a playbook does on one node.  Every verb first looks whether its work is
+ * done already, so that retry, resume and undo need no code of their own.  A verb changes its own
+ * node only.  It never asks which playbook it is in, nor which driver runs a service.
+ */
+#pragma once
+
+#include "base/err.h"
+#include "db/etcd_db.h"
+#include "etcd/cluster.h"
+#include "node/node.h"
+#include "service/service.h"
+#include "steps/drill.h"
+#include "steps/relay.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum { RUN_ID_SIZE = 24, TOKEN_SIZE = 64, HOLDER_SIZE = 33 };
+
+/* The result of one check of check-nodes. */
+struct check {
+	const char *name; /* "space" */
+	struct err err;   /* code NONE: passed */
+	bool of_start;    /* it is one of check-start */
+};
+enum { CHECKS_MAX = 16 };
+
+enum role { ROLE_ANY, ROLE_ETCD, ROLE_APISERVER };
+
+/* What a run knows of one host.  While a step runs, only that host's worker writes it. */
+struct play_node {
+	const struct member *member; /* of the target; NULL: it does not have the role etcd */
+	struct apiserver api;
+	bool has_api; /* it has the role apiserver */
+	/* in the data from before the run, as cluster_has_quorum takes them; NULL: not known */
+	const char *voters_before;
+
+	/*
+	 * the ids that etcd must have after the run: predicted from the token, or read from the old
+	 * data of a rollback
+	 */
+	uint64_t expected_member, expected_cluster;
+
+	/* set by check-nodes, which stops at the first check that the node does not answer */
+	struct check checks[CHECKS_MAX];
+	size_t check_count;
+	bool data_existed; /* the data dir was there before the run */
+	uint64_t free_bytes, need_bytes;
+	uint64_t certificate_end; /* set by check-start: the first to expire; 0: not known */
+	bool can_hang_up;         /* set by check-start, if needed: see etcd_starts_one_by_one() */
+	char tool_source[200];    /* where the restore tool was found, in words */
+
+	/*
+	 * set by check-kept: disk usage of what rollback or clean will touch, and when the old data
+	 * was put aside
+	 */
+	uint64_t old_data_bytes;
+	uint64_t old_data_time; /* unix seconds; 0: there is no old data */
+
+	/*
+	 * the descriptor that put-snapshot is uploading, or 0.  Any thread may read its offset to
+	 * show progress
+	 */
+	_Atomic int sending;
+	struct relay relay; /* the other workers read it */
+	/* set by put-snapshot */
+	bool tool_is_etcdutl; /* else etcdctl */
+	bool tool_can_bump;   /* knows --bump-revision and --mark-compacted */
+
+	/* set by wait-etcd: what the running member reports; ids 0: this process has not seen it */
+	uint64_t found_member, found_cluster;
+	uint32_t hash;
+	bool hash_proved; /* it is the snapshot's */
+	uint64_t revision, raft_index;
+
+	/* set by clear-alarms */
+	unsigned alarms_left;    /* ETCD_ALARM_ flags, of the whole cluster */
+	char alarm_trouble[160]; /* why etcd refused to clear one; "": it did not refuse */
+
+	/* set by wait-etcd and compare-etcd: etcd's auth refuses to tell us the hash */
+	bool hash_refused;
+	/*
+	 * set by compare-etcd in that case: log entries applied, and the lowest and highest
+	 * revision they can stand for
+	 */
+	uint64_t applied, revision_min, revision_max;
+
+	bool leases_dropped;   /* set by drop-leases: no lease from before the run is left */
+	bool controllers_work; /* set by wait-controllers: each was seen to hold its lease */
+
+	/*
+	 * set by check-cluster, wait-apiserver and compare-health: their step has ended, but the cluster
+	 * is not well.  code NONE: it is
+	 */
+	struct err trouble;
+	bool write_accepted; /* set by check-cluster */
+
+	bool holder_written; /* the run's `holder` file on the node names this process */
+
+	/* failed in an undo or after the commit, so later steps skip it; written between steps */
+	bool left_out;
+
+	struct drill_node drill; /* of a drill */
+
+	uint64_t api_stopped_at, api_ready_at; /* monotonic ms; 0: not yet */
+	struct service_memory services;
+};
+
+/* What a run is: the same for all nodes, read-only while a step runs. */
+struct play_ctx {
+	char run[RUN_ID_SIZE];  /* "20261121T104107-7f3a"; "": the nodes know nothing of it */
+	char token[TOKEN_SIZE]; /* --initial-cluster-token of this run */
+	/* random id of this process, see run_state_write_holder; "": not checked */
+	char holder[HOLDER_SIZE];
+	struct cluster *cluster;     /* the target: what shall run in the end */
+	const struct cluster *found; /* what runs now, on the same hosts */
+	struct play_node *nodes;     /* one for each host, by node->index */
+
+	const char *snapshot_path; /* a local file; each worker opens it for itself */
+	uint64_t snapshot_size;    /* of the whole file, with the hash at its end */
+	uint64_t db_size;
+	const char *snapshot_sha256; /* of the whole file, hex */
+	uint64_t snapshot_revision;
+	struct etcd_restored_hash snapshot_hash; /* not known in a drill, which has its own proof */
+	uint64_t bump_revision;                  /* for --bump-revision */
+	uint64_t snapshot_in_use;                /* bytes of its pages that are not free */
+	unsigned snapshot_alarms; /* ETCD_ALARM_ flags that are set in the snapshot */
+	bool snapshot_has_auth;   /* etcd's auth is on in the snapshot */
+	bool keep_alarms;         /* clear-alarms clears none */
+	/* "a,b": nodes that joined after the snapshot was taken; NULL: none, or not known */
+	const char *nodes_joined_later;
+	const char *etcdutl;  /* local file to upload; NULL: look on the nodes */
+	const char *operator; /* who runs this, and on which machine; for the lock */
+
+	const char *initial_cluster; /* --initial-cluster, the same for all */
+	const char *playbook, *playbook_sha256;
+	const char *playbook_text; /* its YAML, for whoever resumes the run with another version */
+	/* rollback, clean: the earlier run whose old data they work on; else NULL */
+	const char *target_run;
+	const struct play_drill *drill; /* for the verbs of drill/; NULL: no drill */
+	const struct play_rebuild
+		*rebuild; /* for those of rebuild/; NULL: none, or it is resumed */
+	/*
+	 * Asks for /readyz at the kubeconfig's address, where users reach the API; NULL: not known.
+	 */
+	int (*endpoint_ready)(void *arg, uint64_t deadline, struct err *err);
+	void *endpoint_arg;
+	/* too many members are lost for a quorum: skip every step that waits for etcd */
+	bool quorum_lost;
+	bool is_clean_up; /* a clean; for plans and reports */
+	bool undoing;     /* the step that runs is an undo */
+};
+
+typedef int verb_fn(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		    struct err *err);
+
+enum verb_kind { VERB_LOOKS, VERB_CHANGES };
+
+struct verb {
+	const char *name;
+	const char *inverse; /* NULL: none needed */
+	const char *about;
+	enum verb_kind kind;
+	uint64_t timeout_ms, timeout_max_ms;
+	verb_fn *run;
+	/*
+	 * Called on the main thread when all nodes have ended: do they agree?  NULL: nothing to
+	 * compare.
+	 */
+	int (*judge)(const struct play_ctx *ctx, struct err *err);
+	/* For `on: one-by-one`: whether this cluster needs it.  NULL: always. */
+	bool (*needs_turns)(const struct play_ctx *ctx);
+	bool serves; /* needs a serving cluster: skipped when ctx->quorum_lost, or play.no_waiting */
+	/*
+	 * The undo of an `on: first` step runs on all nodes: an earlier process may have had
+	 * another first node.
+	 */
+	bool everywhere;
+	bool minor; /* bookkeeping: a dry run lists it only with -o wide */
+};
+
+/* The table; ends with a NULL name. */
+extern const struct verb verbs[];
+const struct verb *verb_find(const char *name); /* NULL: unknown verb */
+/* The name of the verb's check number `index` on that host, from 0; NULL: there are no more. */
+const char *verb_check_name(const struct verb *verb, const struct play_node *host, size_t index);
+
+/* What this run knows of the node. */
+static inline struct play_node *play_node(const struct play_ctx *ctx, const struct node *node)
+{
+	return &ctx->nodes[node->index];
+}
+
+/* --- hosts.c */
+
+bool play_has_role(const struct play_node *host, enum role role);
+
+/* The index of the first host that has the role; 0 if none has. */
+size_t play_first(const struct play_ctx *ctx, enum role role);
+
+/* The node's services, as this run handles them.  The node must have the role. */
+struct service play_etcd(struct node *node, const struct play_ctx *ctx);
+struct service play_apiserver(struct node *node, const struct play_ctx *ctx);
+struct service play_controllers(struct node *node, const struct play_ctx *ctx);
+
+/* Those of etcd and the API server that the node has, in this order.  Returns how many. */
+size_t play_services(struct node *node, const struct play_ctx *ctx, struct service out[2]);
+
+/* Whether a node has failed in an undo or after the commit. */
+bool play_any_left_out(const struct play_ctx *ctx);
+
+/* The first node's `trouble`; NULL: no node has any. */
+const struct err *play_trouble(const struct play_ctx *ctx);
+
+/* step_check.c */
+int verb_check_nodes(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int judge_check_nodes(const struct play_ctx *, struct err *);
+int verb_check_start(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_check_build(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_check_blank(struct node *, const struct play_ctx *, uint64_t, struct err *);
+
+/* step_health.c */
+int verb_note_health(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_compare_health(struct node *, const struct play_ctx *, uint64_t, struct err *);
+
+/* step_lock.c */
+int verb_lock_nodes(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_unlock_nodes(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_unlock_blank(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_drop_run(struct node *, const struct play_ctx *, uint64_t, struct err *);
+/*
+ * *ours: this run holds the node's lock; else nobody does.  -1: UNSAFE, when another run holds it;
+ * the text says who, since when, and how far that run is.
+ */
+int probe_lock(struct node *node, const struct play_ctx *ctx, uint64_t deadline, bool *ours,
+	       struct err *err);
+/*
+ * Removes lock and folder of a run that died before it wrote its state.json on any node.
+ * ctx->undoing is set.  -1: UNSAFE, when the run did more than that, or has gone on meanwhile.
+ */
+int unlock_unstarted_run(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+			 struct err *err);
+
+/* step_snapshot.c */
+int verb_put_snapshot(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_drop_snapshot(struct node *, const struct play_ctx *, uint64_t, struct err *);
+/* *missing: put-snapshot would have to send the snapshot. */
+int snapshot_missing(struct node *, const struct play_ctx *, uint64_t, bool *missing, struct err *);
+
+/* swap_data.c */
+int verb_swap_data(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_swap_data_back(struct node *, const struct play_ctx *, uint64_t, struct err *);
+
+/* step_old_data.c */
+int verb_check_old_data(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_measure_old_data(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int judge_check_old_data(const struct play_ctx *, struct err *);
+int verb_drop_old_data(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_drop_emptied(struct node *, const struct play_ctx *, uint64_t, struct err *);
+
+/* step_member.c */
+int verb_build_member(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_sync_member(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_drop_member(struct node *, const struct play_ctx *, uint64_t, struct err *);
+/*
+ * Whether revisions are raised: only if every node's tool can do it, since members must not differ.
+ */
+bool build_raises_revision(const struct play_ctx *);
+/* -1 (UNSAFE): the ids of a WAL folder differ from those that this run expects on the node. */
+int probe_compare_ids(const struct play_node *self, const char *wal_folder, uint64_t member_id,
+		      uint64_t cluster_id, struct err *err);
+/* probe_wal_ids, then probe_compare_ids. */
+int probe_check_ids(struct node *node, const struct play_ctx *ctx, const char *wal_folder,
+		    uint64_t deadline, struct err *err);
+
+/* step_stop_start.c */
+int verb_stop_controllers(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_prepare_stop(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_check_stopped(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_stop_apiserver(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_start_apiserver(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_start_controllers(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_stop_etcd(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_start_etcd(struct node *, const struct play_ctx *, uint64_t, struct err *);
+bool etcd_starts_one_by_one(const struct play_ctx *);
+/*
+ * Call just before data is moved: etcd must not have it open, and an API server that lived on would
+ * remember the old data.  A kubelet that is slow to see that a manifest is gone may start a stopped
+ * pod once more: it is stopped again, a few times.  -1: UNSAFE, when it keeps coming back or
+ * somebody has released it; TIMEOUT, when it does not end.
+ */
+int services_ensure_stopped(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+			    struct err *err);
+
+/* step_etcd.c */
+int verb_wait_etcd(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_wait_old_etcd(struct node *, const struct play_ctx *, uint64_t, struct err *);
+/*
+ * The loop of these: waits until the member has the expected ids, voters and a leader, and passes
+ * `check` (NULL: nothing more).  gave_up is asked after each failure; true ends the wait with err.
+ */
+struct etcd_client;
+struct etcd_status;
+typedef int member_check(struct etcd_client *, struct play_node *, const struct play_ctx *,
+			 const struct etcd_status *, uint64_t deadline, struct err *);
+typedef bool member_gave_up(struct node *, const struct play_ctx *, uint64_t *next_look,
+			    struct err *);
+int wait_member(struct node *node, const struct play_ctx *ctx, member_check *check,
+		member_gave_up *gave_up, uint64_t deadline, struct err *err);
+member_check member_has_snapshot; /* its data and its alarms are the snapshot's */
+int judge_wait_etcd(const struct play_ctx *, struct err *);
+int verb_compare_etcd(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int judge_compare_etcd(const struct play_ctx *, struct err *);
+
+/* step_alarms.c */
+int verb_clear_alarms(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_list_alarms(struct node *, const struct play_ctx *, uint64_t, struct err *);
+uint64_t etcd_quota(const struct member *member); /* --quota-backend-bytes, or etcd's default */
+/* Whether a database of so many bytes leaves a sixteenth of the quota free. */
+bool quota_has_room(const struct member *member, uint64_t bytes);
+/* Free pages count against the quota: whether build-member defragments. */
+bool build_defragments(const struct play_ctx *ctx, const struct member *member);
+unsigned play_alarms_left(const struct play_ctx *ctx); /* after clear-alarms, as flags */
+
+/* step_wait_apiserver.c */
+int verb_wait_apiserver(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int judge_wait_apiserver(const struct play_ctx *, struct err *);
+/* Asks once for /readyz, for 3 s at most.  -1: KUBE (it is not ready), or as kube_do. */
+int apiserver_ask_ready(struct node *node, const struct play_node *self, uint64_t deadline,
+			struct err *err);
+
+/* step_controllers.c */
+int verb_drop_leases(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_restart_kubelets(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_wait_controllers(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_check_cluster(struct node *, const struct play_ctx *, uint64_t, struct err *);
+
+/* step_drill.c */
+int verb_check_drill(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_start_drill(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_wait_drill(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_stop_drill(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_prove_drill(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int judge_prove_drill(const struct play_ctx *, struct err *);
+int verb_write_drill(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_read_drill(struct node *, const struct play_ctx *, uint64_t, struct err *);
+/* step_drill_api.c */
+int verb_start_drill_api(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_stop_drill_api(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int verb_read_drill_api(struct node *, const struct play_ctx *, uint64_t, struct err *);
+
+/* rebuild/step_rebuild_blank.c: parts of check-blank */
+verb_fn blank_check_unused, blank_check_kubeadm, blank_check_address, blank_check_needs,
+	blank_check_images, blank_check_old_are_gone;
+/* rebuild/step_rebuild_set_up.c */
+verb_fn verb_lock_blank, verb_put_files, verb_drop_files, verb_set_up_node, verb_reset_node,
+	verb_mark_stopped, verb_start_other_pods, verb_finish_kubelet;
+/* rebuild/step_rebuild_adopt.c */
+verb_fn verb_mend_server, verb_adopt_node, verb_drop_old_nodes, verb_check_endpoint;

@@ -1,0 +1,331 @@
+/*
+ * verb_check: check-nodes, check-build, check-start and check-blank, which look at a node before anything changes.
+ */
+#include "base/mem.h"
+#include "base/text.h"
+#include "node/scripts.h"
+#include "service/probe.h"
+#include "service/start_check.h"
+#include "steps/paths.h"
+#include "steps/restore_tool.h"
+#include "steps/step.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static const uint64_t SPARE = 256ull * 1024 * 1024; /* two WAL segments and room to breathe */
+
+static int check_programs(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+			  struct err *err)
+{
+	(void)ctx;
+	scoped(buf) struct buf out = BUF_INIT(4096);
+
+	if (node_run(node,
+		     argv(SH(missing_programs), "pgrep", "flock", "timeout", "dd", "install",
+			  "sync", "df", "stat", "sha256sum", "find", "kill", "chown", "head",
+			  "mountpoint", "ln", "cp", "rm", "mv", "chmod", "nice", "grep", "readlink",
+			  "date"),
+		     deadline, &out, err))
+		return -1;
+	if (!out.len)
+		return 0;
+	for (size_t i = 0; i + 1 < out.len; i++)
+		if (out.data[i] == '\n')
+			out.data[i] = ' ';
+	buf_trim(&out);
+	err_set(err, ERR_REMOTE, "missing programs: %s", buf_str(&out));
+	return err_hint(err, "they come with coreutils, util-linux, procps and findutils");
+}
+
+/*
+ * The swap renames the member folder, so it must not be a link or mount point, or hold --wal-dir.
+ */
+static int check_data_dir(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+			  struct err *err)
+{
+	const struct member *member = play_node(ctx, node)->member;
+	scoped(mem) char *dir = mem_printf("%s/member", member->data_dir);
+	int link, mount;
+
+	if (node_try(node, argv("test", "-L", dir), deadline, NULL, &link, err) ||
+	    node_try(node, argv("mountpoint", "-q", dir), deadline, NULL, &mount, err))
+		return -1;
+	if (member->wal_dir && strncmp(member->wal_dir, dir, strlen(dir)) == 0 &&
+	    (member->wal_dir[strlen(dir)] == '/' || !member->wal_dir[strlen(dir)])) {
+		err_set(err, ERR_UNSAFE, "--wal-dir %s is inside %s, which is swapped as a whole",
+			member->wal_dir, dir);
+		return err_hint(err, "drop --wal-dir from etcd's settings, or move it elsewhere");
+	}
+	if (link && mount)
+		return 0;
+	err_set(err, ERR_UNSAFE, "%s is a %s: it cannot be swapped by a rename", dir,
+		link == 0 ? "symbolic link" : "mount point");
+	return err_hint(err,
+			"mount %s instead, which may be a mount point, or make the directory "
+			"an ordinary one while etcd is stopped",
+			member->data_dir);
+}
+
+static int check_quota(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		       struct err *err)
+{
+	const struct member *member = &ctx->found->members[node->index];
+
+	(void)deadline;
+	uint64_t quota = etcd_quota(member);
+
+	if (ctx->db_size < quota)
+		return 0;
+	if (quota_has_room(member, ctx->snapshot_in_use)) /* it fits once it is defragmented */
+		return 0;
+	err_set(err, ERR_UNSAFE,
+		"the snapshot's database is %llu MiB, over etcd's quota of %llu MiB: etcd would "
+		"refuse every write",
+		(unsigned long long)(ctx->db_size >> 20), (unsigned long long)(quota >> 20));
+	return err_hint(err, "raise --quota-backend-bytes in %s on every node first",
+			member->unit ? member->unit : MANIFESTS "/etcd.yaml");
+}
+
+/* Root works in the member's folders: nobody else may be able to replace them. */
+static int check_paths(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		       struct err *err)
+{
+	return probe_safe_member(node, play_node(ctx, node)->member, deadline, err);
+}
+
+/* A run that is resumed has its files on the node already. */
+static uint64_t needed_space(const struct node *node, const struct play_ctx *ctx, bool resumed)
+{
+	uint64_t need = SPARE;
+
+	if (resumed)
+		return need;
+	need += 2 * ctx->snapshot_size;
+	if (build_defragments(ctx, play_node(ctx, node)->member)) /* defrag makes a copy */
+		need += ctx->snapshot_in_use;
+	return need;
+}
+
+static int check_lock(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		      struct err *err)
+{
+	struct play_node *self = play_node(ctx, node);
+	bool ours = false;
+	int failed = probe_lock(node, ctx, deadline, &ours, err);
+
+	self->need_bytes = self->member ? needed_space(node, ctx, ours) : 0;
+	if (failed || ours || !self->member)
+		return failed;
+	return node_exists(node, self->member->data_dir, deadline, &self->data_existed, err);
+}
+
+static int check_space(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		       struct err *err)
+{
+	struct play_node *self = play_node(ctx, node);
+	const struct member *member = self->member;
+	uint64_t wal_free;
+
+	if (probe_space(node, member->data_dir, self->need_bytes, deadline, &self->free_bytes, err))
+		return -1;
+	return member->wal_dir ? probe_space(node, member->wal_dir, SPARE, deadline, &wal_free, err)
+			       : 0;
+}
+
+/* Finds out whether ionice works.  It is optional, so its absence is no failure. */
+static int check_priority(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+			  struct err *err)
+{
+	int status;
+
+	(void)ctx;
+	if (node_try(node, argv("ionice", "-c3", "true"), deadline, NULL, &status, err))
+		return -1;
+	node->ionice = status == 0;
+	return 0;
+}
+
+static int check_starts(struct service service, struct play_node *self, uint64_t deadline,
+			struct err *err)
+{
+	uint64_t end = 0;
+	int failed = start_check(&service, deadline, &end, err);
+
+	if (end && (!self->certificate_end || end < self->certificate_end))
+		self->certificate_end = end;
+	return failed;
+}
+
+static int check_etcd_starts(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+			     struct err *err)
+{
+	struct play_node *self = play_node(ctx, node);
+	scoped(buf) struct buf answer = BUF_INIT(4096);
+	int status;
+
+	if (self->member->corrupt_check &&
+	    node_try(node, argv(SH(can_hang_up)), deadline, &answer, &status, err))
+		return -1;
+	self->can_hang_up = text_same(buf_str(&answer), "yes\n");
+	return check_starts(play_etcd(node, ctx), self, deadline, err);
+}
+
+static int check_apiserver_starts(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+				  struct err *err)
+{
+	return check_starts(play_apiserver(node, ctx), play_node(ctx, node), deadline, err);
+}
+
+static const struct check_kind {
+	const char *name;
+	verb_fn *verb; /* that makes it */
+	enum role role;
+	verb_fn *run; /* NULL: the drivers' checks of that name */
+} checks[] = {
+	{ "lock", verb_check_nodes, ROLE_ANY, check_lock },
+	{ "programs", verb_check_nodes, ROLE_ANY, check_programs },
+	{ "paths", verb_check_nodes, ROLE_ANY, check_paths },
+	{ "manifests", verb_check_nodes, ROLE_ANY, NULL },
+	{ "kubelet", verb_check_nodes, ROLE_ANY, NULL },
+	{ "unit", verb_check_nodes, ROLE_ANY, NULL },
+	{ "data-dir", verb_check_nodes, ROLE_ETCD, check_data_dir },
+	{ "space", verb_check_nodes, ROLE_ETCD, check_space },
+	{ "priority", verb_check_nodes, ROLE_ANY, check_priority },
+	/* put-snapshot tests the tool itself, while the cluster still serves */
+	{ "tool", verb_check_build, ROLE_ETCD, restore_tool_check },
+	{ "quota", verb_check_build, ROLE_ETCD, check_quota },
+	{ "etcd", verb_check_start, ROLE_ETCD, check_etcd_starts },
+	{ "apiserver", verb_check_start, ROLE_APISERVER, check_apiserver_starts },
+	/* a rebuild has these in place of check-nodes and check-build */
+	{ "lock", verb_check_blank, ROLE_ANY, check_lock },
+	{ "programs", verb_check_blank, ROLE_ANY, check_programs },
+	{ "blank", verb_check_blank, ROLE_ETCD, blank_check_unused },
+	{ "paths", verb_check_blank, ROLE_ANY, check_paths },
+	{ "space", verb_check_blank, ROLE_ETCD, check_space },
+	{ "quota", verb_check_blank, ROLE_ETCD, check_quota },
+	{ "kubeadm", verb_check_blank, ROLE_ANY, blank_check_kubeadm },
+	{ "address", verb_check_blank, ROLE_ANY, blank_check_address },
+	{ "files", verb_check_blank, ROLE_ANY, blank_check_needs },
+	{ "images", verb_check_blank, ROLE_ANY, blank_check_images },
+	{ "old-nodes", verb_check_blank, ROLE_ANY, blank_check_old_are_gone },
+};
+enum { CHECKS = sizeof(checks) / sizeof(checks[0]), OF_BLANK = 11, OF_START = 2 };
+_Static_assert(CHECKS - OF_BLANK <= CHECKS_MAX && OF_BLANK + OF_START <= CHECKS_MAX,
+	       "CHECKS_MAX is too small");
+
+static service_fn *driver_check(struct service service, const char *name)
+{
+	for (size_t i = 0; i < 2; i++)
+		if (text_same(service.driver->checks[i].name, name))
+			return service.driver->checks[i].run;
+	return NULL;
+}
+
+static bool applies(const struct check_kind *kind, verb_fn *verb, const struct play_node *host)
+{
+	if (kind->verb != verb || kind->run)
+		return kind->verb == verb && play_has_role(host, kind->role);
+	return (host->member && driver_check(service_etcd(NULL, host->member), kind->name)) ||
+	       (host->has_api && driver_check(service_apiserver(NULL, &host->api), kind->name));
+}
+
+const char *verb_check_name(const struct verb *verb, const struct play_node *host, size_t index)
+{
+	for (size_t i = 0; i < CHECKS; i++)
+		if (applies(&checks[i], verb->run, host) && !index--)
+			return checks[i].name;
+	return NULL;
+}
+
+static int run_check(struct node *node, const struct play_ctx *ctx, const struct check_kind *kind,
+		     uint64_t deadline, struct err *err)
+{
+	struct service services[2];
+	service_fn *run;
+
+	if (kind->run)
+		return kind->run(node, ctx, deadline, err);
+	for (size_t i = 0, count = play_services(node, ctx, services); i < count; i++)
+		if ((run = driver_check(services[i], kind->name)) &&
+		    run(&services[i], deadline, err))
+			return -1;
+	return 0;
+}
+
+/* The place of that check in play_node.checks: where it was made before, or at the end. */
+static struct check *place_of(struct play_node *self, const char *name)
+{
+	size_t i = 0;
+
+	while (i < self->check_count && !text_same(self->checks[i].name, name))
+		i++;
+	self->check_count += i == self->check_count;
+	return &self->checks[i];
+}
+
+/* Continues after a failed check, so that the user sees all problems at once. */
+static int run_checks(struct node *node, const struct play_ctx *ctx, verb_fn *verb,
+		      uint64_t deadline, struct err *err)
+{
+	struct play_node *self = play_node(ctx, node);
+	size_t failed = 0;
+
+	if (node_open(node, deadline, err))
+		return -1;
+	for (const struct check_kind *kind = checks; kind < checks + CHECKS; kind++) {
+		if (!applies(kind, verb, self))
+			continue;
+		struct check *check = place_of(self, kind->name);
+		*check = (struct check){ kind->name, ERR_INIT,
+					 .of_start = verb == verb_check_start };
+		if (!run_check(node, ctx, kind, deadline, &check->err))
+			continue;
+		if (!failed++)
+			*err = check->err;
+		/* the node itself does not answer: the next checks would only wait for it */
+		if (check->err.code != ERR_REMOTE && check->err.code != ERR_UNSAFE)
+			return -1;
+	}
+	if (failed > 1) {
+		size_t len = strlen(err->text);
+		snprintf(err->text + len, sizeof(err->text) - len, " (and %zu more checks failed)",
+			 failed - 1);
+	}
+	return failed ? -1 : 0;
+}
+
+int verb_check_nodes(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		     struct err *err)
+{
+	play_node(ctx, node)->check_count = 0;
+	return run_checks(node, ctx, verb_check_nodes, deadline, err);
+}
+
+int verb_check_build(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		     struct err *err)
+{
+	return run_checks(node, ctx, verb_check_build, deadline, err);
+}
+
+int verb_check_start(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		     struct err *err)
+{
+	return run_checks(node, ctx, verb_check_start, deadline, err);
+}
+
+/* A run that is resumed has seen to this, and the machine is no longer blank. */
+int verb_check_blank(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		     struct err *err)
+{
+	play_node(ctx, node)->check_count = 0;
+	return ctx->rebuild ? run_checks(node, ctx, verb_check_blank, deadline, err) : 0;
+}
+
+int judge_check_nodes(const struct play_ctx *ctx, struct err *err)
+{
+	scoped(buf) struct buf list = BUF_INIT(64 * 1024);
+
+	/* this fails if two members share a name or a peer URL */
+	return cluster_write_initial(ctx->cluster, &list, err);
+}

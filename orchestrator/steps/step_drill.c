@@ -1,0 +1,331 @@
+/*
+ * verb_drill: starts a temporary etcd on the staged data of every node, tests the cluster that they
+ * form, and stops it.  Only the binary is taken from the real etcd.
+ */
+#include "base/mem.h"
+#include "etcd/etcd_alarm.h"
+#include "etcd/etcd_flags.h"
+#include "steps/drill.h"
+#include "steps/paths.h"
+#include "steps/probe_own_process.h"
+#include "steps/step_drill_local.h"
+#include "steps/systemd_unit.h"
+#include "steps/upload.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+enum { MEMINFO_MAX = 64 * 1024, HELP_MAX = 64 * 1024 };
+
+#define KEY "/etcd-backup/drill/"
+
+static const uint64_t MIB = 1024 * 1024;
+
+static bool runs_api(const struct node *node, const struct play_ctx *ctx)
+{
+	return ctx->drill->api && node->index == play_first(ctx, ROLE_APISERVER);
+}
+
+static int check_memory(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+			struct err *err)
+{
+	struct drill_node *drill = &play_node(ctx, node)->drill;
+	scoped(buf) struct buf text = BUF_INIT(MEMINFO_MAX);
+	uint64_t kib;
+
+	if (node_run(node, argv("cat", "/proc/meminfo"), deadline, &text, err))
+		return -1;
+	const char *at = strstr(buf_str(&text), "MemAvailable:");
+	at = at ? at + strlen("MemAvailable:") : "";
+	at += strspn(at, " ");
+	scoped(mem) char *digits = mem_printf("%.*s", (int)strspn(at, "0123456789"), at);
+	if (parse_uint(digits, UINT64_MAX / 1024, &kib))
+		return err_set(err, ERR_REMOTE, "/proc/meminfo has no MemAvailable");
+	drill->memory_free = kib * 1024;
+	drill->memory_need = play_node(ctx, node)->member ? drill_etcd_memory(ctx->db_size) : 0;
+	if (runs_api(node, ctx))
+		drill->memory_need += drill_api_memory(ctx->db_size);
+	if (drill->memory_free >= drill->memory_need)
+		return 0;
+	err_set(err, ERR_REMOTE, "%llu MiB of memory are available, but a drill needs %llu MiB",
+		(unsigned long long)(drill->memory_free / MIB),
+		(unsigned long long)(drill->memory_need / MIB));
+	return err_hint(
+		err, "retry when the node is less busy, or run drill --local on another machine");
+}
+
+static int check_ports(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		       struct err *err)
+{
+	/* members on one machine have two ports each */
+	const unsigned base =
+		ctx->drill->port + (ctx->drill->local ? 2 * (unsigned)node->index : 0);
+	const unsigned wanted[] = { base + DRILL_CLIENTS, base + DRILL_PEERS,
+				    runs_api(node, ctx) ? base + DRILL_API : 0, 0 };
+	unsigned port = ctx->drill->local ? verb_drill_local_busy_port(wanted) : 0;
+
+	if (!ctx->drill->local && probe_listening(node, NULL, wanted, deadline, &port, err))
+		return -1;
+	if (!port)
+		return 0;
+	err_set(err, ERR_REMOTE, "port %u is already in use", port);
+	return err_hint(err, "stop the process that uses it (another drill?), or choose other "
+			     "ports with --port-base N");
+}
+
+/* The live etcd keeps writing to these disks, so a drill needs a margin on top of check-nodes. */
+static int check_disk_margin(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+			     struct err *err)
+{
+	const struct play_node *self = play_node(ctx, node);
+	uint64_t need = drill_program_space(runs_api(node, ctx)), avail;
+
+	if (!probe_space(node, RUNS, need, deadline, &avail, err) &&
+	    !probe_margin(node, RUNS, avail, need, deadline, err) &&
+	    /* the programs usually land on the same file system as the data */
+	    (!self->member || !probe_margin(node, self->member->data_dir, self->free_bytes,
+					    self->need_bytes + need, deadline, err)))
+		return 0;
+	return ctx->drill->alone && err->cause == CAUSE_NO_SPACE
+		       ? err_hint(err,
+				  "free up space there, or choose another node with --node NAME")
+		       : -1;
+}
+
+/* With an alarm etcd refuses to write, or to read.  A restore clears it; a drill does not. */
+static int check_alarms(const struct play_ctx *ctx, struct err *err)
+{
+	const unsigned alarms = ctx->drill->alone ? 0 : ctx->snapshot_alarms;
+
+	if (!alarms)
+		return 0;
+	err_set(err, ERR_UNSAFE, "the snapshot contains active alarms:%s%s%s",
+		alarms & ETCD_ALARM_NOSPACE ? " NOSPACE" : "",
+		alarms & ETCD_ALARM_CORRUPT ? " CORRUPT" : "",
+		alarms & ETCD_ALARM_OTHER ? " an unknown alarm" : "");
+	return err_hint(err, "disarm the alarm in the cluster, and take another snapshot");
+}
+
+int verb_check_drill(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		     struct err *err)
+{
+	if (check_alarms(ctx, err))
+		return -1;
+	/* a local drill has already checked space and memory, for all members together */
+	if (!ctx->drill->local &&
+	    (check_disk_margin(node, ctx, deadline, err) || check_memory(node, ctx, deadline, err)))
+		return -1;
+	return check_ports(node, ctx, deadline, err);
+}
+
+/* Copies the binary of --etcd, or else of the running etcd, into the run's folder. */
+static int fetch_etcd(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		      struct err *err)
+{
+	scoped(mem) char *path = path_run(ctx, DRILL_ETCD);
+	struct stat st;
+
+	if (ctx->drill->etcd) {
+		scoped(fd) int fd = open(ctx->drill->etcd, O_RDONLY | O_CLOEXEC);
+		if (fd < 0 || fstat(fd, &st))
+			return err_errno(err, ERR_FILE, "%s", ctx->drill->etcd);
+		return upload_file(node, fd, (uint64_t)st.st_size, path, 0700, deadline, err);
+	}
+	if (!own_program_fetch(node, ctx, "etcd", DRILL_ETCD, deadline, err))
+		return 0;
+	return err->code == ERR_REMOTE
+		       ? err_hint(err, "pass --etcd FILE; it must match the cluster's etcd version")
+		       : -1;
+}
+
+/* The program may need libraries that only its image has. */
+static int try_etcd(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		    struct err *err)
+{
+	struct drill_node *drill = &play_node(ctx, node)->drill;
+	scoped(mem) char *path = path_run(ctx, DRILL_ETCD);
+	scoped(buf) struct buf text = BUF_INIT(HELP_MAX);
+	static const char words[] = "etcd Version: ";
+	int status;
+
+	if (node_try(node, argv(path, "--version"), deadline, &text, &status, err))
+		return -1;
+	const char *at = strstr(buf_str(&text), words);
+	if (status || !at) {
+		err_set(err, ERR_REMOTE,
+			"the etcd binary does not run outside its container: exit %d", status);
+		return err_hint(
+			err,
+			"pass a statically linked etcd of the cluster's version with --etcd FILE");
+	}
+	at += strlen(words);
+	snprintf(drill->version, sizeof(drill->version), "%.*s", (int)strcspn(at, "\r\n "), at);
+	return 0;
+}
+
+static int start_etcd(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		      struct err *err)
+{
+	struct play_node *self = play_node(ctx, node);
+	scoped(arena) struct arena *arena = arena_new();
+	scoped(mem) char *data = path_beside(ctx, self->member->data_dir, "restoring", NULL);
+	scoped(mem) char *wal = self->member->wal_dir
+					? path_beside(ctx, self->member->wal_dir, "restoring", NULL)
+					: NULL;
+	const struct etcd_scratch scratch = { ctx->initial_cluster, ctx->token, ctx->db_size };
+	const char *flags[ETCD_FLAGS_MAX];
+	struct member staged = *self->member;
+	const struct systemd_unit unit = { .program = DRILL_ETCD,
+					   .argv = flags,
+					   .memory_max = 2 * drill_etcd_memory(ctx->db_size),
+					   .limit_s = ctx->drill->limit_s };
+
+	staged.data_dir = data;
+	staged.wal_dir = wal;
+	etcd_flags(arena, &staged, &scratch, flags);
+	return systemd_unit_start(node, ctx, &unit, deadline, err);
+}
+
+/* If the drill's etcd has exited, replaces err with the reason.  Returns -1. */
+static int explain_failure(struct node *node, const struct play_ctx *ctx, struct err *err)
+{
+	drill_why_ended(node, ctx, false, err);
+	return -1;
+}
+
+int verb_start_drill(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		     struct err *err)
+{
+	struct play_node *self = play_node(ctx, node);
+	struct pids pids;
+
+	if (systemd_unit_probe(node, ctx, DRILL_ETCD, deadline, &pids, err))
+		return -1;
+	if (!pids.count &&
+	    (fetch_etcd(node, ctx, deadline, err) || try_etcd(node, ctx, deadline, err)))
+		return -1;
+	uint64_t began = now_ms(); /* after the copy, which a restore does not make */
+	if (!pids.count && start_etcd(node, ctx, deadline, err))
+		return -1;
+	if (systemd_unit_wait(node, ctx, DRILL_ETCD, ctx->drill->port + DRILL_CLIENTS, deadline,
+			      err)) {
+		if (err->code == ERR_TIMEOUT)
+			err_hint(err,
+				 "the nodes must reach each other on port %u: check the firewall",
+				 ctx->drill->port + DRILL_PEERS);
+		return explain_failure(node, ctx, err);
+	}
+	self->drill.started_ms = now_ms() - began;
+	return 0;
+}
+
+static bool drill_gave_up(struct node *node, const struct play_ctx *ctx, uint64_t *next_look,
+			  struct err *err)
+{
+	(void)next_look;
+	return drill_why_ended(node, ctx, false, err);
+}
+
+int verb_wait_drill(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		    struct err *err)
+{
+	return wait_member(node, ctx, member_has_snapshot, drill_gave_up, deadline, err);
+}
+
+int verb_stop_drill(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		    struct err *err)
+{
+	return systemd_unit_stop(node, ctx, DRILL_ETCD, deadline, err);
+}
+
+static int compare_with_snapshot(const struct play_node *self, const struct play_ctx *ctx,
+				 struct err *err)
+{
+	if (self->hash != ctx->drill->hash)
+		return err_set(err, ERR_UNSAFE,
+			       "the member's data differs from the snapshot (HashKV %08x and %08x)",
+			       self->hash, ctx->drill->hash);
+	/* the revision may be higher: leases expire, which deletes their keys */
+	if (self->drill.revision < ctx->snapshot_revision)
+		return err_set(err, ERR_UNSAFE,
+			       "the member is at revision %llu, but the snapshot is at %llu",
+			       (unsigned long long)self->drill.revision,
+			       (unsigned long long)ctx->snapshot_revision);
+	return 0;
+}
+
+/* wait-drill has seen that ids, voters and alarms are right, and HashKV the same on all. */
+int verb_prove_drill(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		     struct err *err)
+{
+	struct play_node *self = play_node(ctx, node);
+	scoped(etcd_client) struct etcd_client *client =
+		etcd_client_new(node, self->member, deadline, err);
+	struct etcd_status status;
+
+	if (self->hash_refused) {
+		err_set(err, ERR_UNSAFE,
+			"cannot verify the data: etcd's auth is on in the snapshot, and the "
+			"member's certificate is not allowed to call HashKV");
+		return err_hint(err, "use drill --local, which connects as etcd's root user");
+	}
+	if (!client || etcd_status(client, deadline, &status, err) ||
+	    etcd_linearizable_revision(client, deadline, &self->drill.revision, err))
+		return explain_failure(node, ctx, err);
+	self->drill.leader = status.leader;
+	self->drill.snapshot_at_fault = compare_with_snapshot(self, ctx, err) != 0;
+	return self->drill.snapshot_at_fault ? -1 : 0;
+}
+
+int judge_prove_drill(const struct play_ctx *ctx, struct err *err)
+{
+	for (size_t i = 1; i < ctx->cluster->count; i++)
+		if (ctx->nodes[i].drill.leader != ctx->nodes[0].drill.leader)
+			return err_set(err, ERR_ETCD, "%s and %s follow different leaders",
+				       ctx->cluster->members[0].name,
+				       ctx->cluster->members[i].name);
+	return 0;
+}
+
+int verb_write_drill(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		     struct err *err)
+{
+	struct play_node *self = play_node(ctx, node);
+	scoped(mem) char *key = mem_printf(KEY "%s", self->member->name);
+	scoped(etcd_client) struct etcd_client *client =
+		etcd_client_new(node, self->member, deadline, err);
+
+	if (!client || node_check_guard(node, deadline, err) ||
+	    etcd_put(client, key, ctx->token, deadline, &self->drill.written, err))
+		return explain_failure(node, ctx, err);
+	return 0;
+}
+
+int verb_read_drill(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		    struct err *err)
+{
+	const struct play_node *self = play_node(ctx, node);
+	scoped(etcd_client) struct etcd_client *client =
+		etcd_client_new(node, self->member, deadline, err);
+	uint64_t seen;
+
+	if (!client || etcd_linearizable_revision(client, deadline, &seen, err))
+		return explain_failure(node, ctx, err);
+	for (size_t i = 0; i < ctx->cluster->count; i++) {
+		const char *name = ctx->cluster->members[i].name;
+		scoped(mem) char *key = mem_printf(KEY "%s", name);
+		scoped(buf) struct buf value = BUF_INIT(TOKEN_SIZE);
+		bool found = false;
+		if (etcd_get_value(client, key, deadline, &value, &found, err))
+			return explain_failure(node, ctx, err);
+		if (!found || strcmp(buf_str(&value), ctx->token) != 0 ||
+		    ctx->nodes[i].drill.written <= ctx->snapshot_revision ||
+		    ctx->nodes[i].drill.written > seen)
+			return err_set(err, ERR_UNSAFE,
+				       "the member lacks the test key that was written through %s",
+				       name);
+	}
+	return 0;
+}

@@ -1,0 +1,326 @@
+/*
+ * verb_etcd: proves that etcd serves the right data.  Every member must report the expected ids,
+ * all members as voters, a leader, the snapshot's hash, and no new alarm.
+ */
+#include "base/log.h"
+#include "base/mem.h"
+#include "etcd/cluster_check.h"
+#include "etcd/etcd_alarm.h"
+#include "service/probe.h"
+#include "steps/drill.h"
+#include "steps/step.h"
+
+enum { ASK_MS = 5000, POLL_MS = 100 };
+
+static struct cluster_ids expected_ids(const struct play_ctx *ctx, const struct play_node *self)
+{
+	struct cluster_ids ids = { .cluster = self->expected_cluster,
+				   .count = ctx->cluster->count };
+
+	for (size_t i = 0; i < ids.count; i++)
+		ids.members[i] = ctx->nodes[i].expected_member;
+	return ids;
+}
+
+/* Whether etcd reports only errors that were already in the snapshot. */
+static bool errors_expected(const struct play_ctx *ctx, const struct etcd_status *status)
+{
+	unsigned expected = 0;
+
+	if (ctx->snapshot_alarms & ETCD_ALARM_NOSPACE)
+		expected |= ETCD_NO_SPACE;
+	if (ctx->snapshot_alarms & ETCD_ALARM_CORRUPT)
+		expected |= ETCD_CORRUPT | ETCD_CORRUPT_ELSEWHERE;
+	if (ctx->snapshot_alarms & ETCD_ALARM_OTHER)
+		expected |= ETCD_OTHER_ERROR;
+	return status->error_flags && !(status->error_flags & ~expected);
+}
+
+/* Alarms from the snapshot are expected: clear-alarms comes later. */
+static int check_alarms(struct etcd_client *client, const struct play_ctx *ctx, uint64_t deadline,
+			struct err *err)
+{
+	struct etcd_alarm_list alarms;
+
+	if (etcd_alarm_list(client, deadline, &alarms, err))
+		return -1;
+	unsigned more = alarms.kinds & ~ctx->snapshot_alarms;
+	if (!more)
+		return 0;
+	err_set(err, ERR_UNSAFE, "etcd has raised a new alarm: %s",
+		more & ETCD_ALARM_CORRUPT   ? "CORRUPT"
+		: more & ETCD_ALARM_NOSPACE ? "NOSPACE"
+					    : "of an unknown kind");
+	return err_hint(err, "etcd's log on the nodes says why; try another snapshot");
+}
+
+static int compare_with_snapshot(struct play_node *self, const struct play_ctx *ctx,
+				 const struct etcd_hash *hash, struct err *err)
+{
+	uint32_t want;
+
+	if (!etcd_restored_hash_at(&ctx->snapshot_hash, hash, &want))
+		return 0;
+	self->hash_proved = hash->hash == want;
+	if (self->hash_proved)
+		return 0;
+	err_set(err, ERR_UNSAFE,
+		"the member's data differs from the snapshot (HashKV %08x and %08x)", hash->hash,
+		want);
+	return err_hint(err, "check this node's disk and memory; then restore again");
+}
+
+/* Requests are limited to ASK_MS, except HashKV, for which etcd reads the whole database. */
+int member_has_snapshot(struct etcd_client *client, struct play_node *self,
+			const struct play_ctx *ctx, const struct etcd_status *status,
+			uint64_t deadline, struct err *err)
+{
+	/* the revision shows whether the tool could raise it */
+	const uint64_t raised = ctx->snapshot_revision + ctx->bump_revision;
+	const uint64_t revision = status->revision >= raised ? raised : ctx->snapshot_revision;
+	struct etcd_hash hash;
+
+	if (status->errors[0] && !errors_expected(ctx, status))
+		return err_set(err, ERR_ETCD, "etcd reports: %s", status->errors);
+	if (check_alarms(client, ctx, deadline_sooner(deadline, ASK_MS), err))
+		return -1;
+	if (cluster_check_hash(client, revision, deadline, &hash, err)) {
+		if (!ctx->snapshot_has_auth || !etcd_refused_by_auth(err))
+			return -1;
+		*err = ERR_INIT;
+		self->hash_refused = true;
+		return 0;
+	}
+	self->hash = hash.hash;
+	return compare_with_snapshot(self, ctx, &hash, err);
+}
+
+static int check_member(struct etcd_client *client, struct play_node *self,
+			const struct play_ctx *ctx, member_check *check, uint64_t step_deadline,
+			struct err *err)
+{
+	uint64_t deadline = deadline_sooner(step_deadline, ASK_MS);
+	const struct cluster_ids ids = expected_ids(ctx, self);
+	struct etcd_status status;
+	struct etcd_members members;
+
+	if (etcd_status(client, deadline, &status, err))
+		return -1;
+	self->found_member = status.member_id;
+	self->found_cluster = status.cluster_id;
+	if (cluster_check_status(&ids, (size_t)(self - ctx->nodes), &status, err) ||
+	    etcd_members(client, deadline, &members, err) ||
+	    cluster_check_members(&ids, &members, err))
+		return -1;
+	self->revision = status.revision;
+	self->raft_index = status.raft_index;
+	return check ? check(client, self, ctx, &status, step_deadline, err) : 0;
+}
+
+int wait_member(struct node *node, const struct play_ctx *ctx, member_check *check,
+		member_gave_up *gave_up, uint64_t deadline, struct err *err)
+{
+	struct play_node *self = play_node(ctx, node);
+	struct err before = ERR_INIT;
+	uint64_t next_look = 0;
+	scoped(etcd_client) struct etcd_client *client =
+		etcd_client_new(node, self->member, deadline, err);
+
+	while (client) {
+		if (!check_member(client, self, ctx, check, deadline, err))
+			return 0;
+		if (err->code == ERR_UNSAFE || err_is_final(err))
+			return -1;
+		log_at(4, "%s: %s", node->name, err->text);
+		if (gave_up(node, ctx, &next_look, err))
+			return -1;
+		if (now_ms() >= deadline) {
+			err_add_earlier(err, &before);
+			if (etcd_refused_by_auth(&before))
+				err_because(err, CAUSE_DENIED);
+			return err_in(err, "etcd is not healthy yet");
+		}
+		if (err->code != ERR_TIMEOUT)
+			before = *err;
+		if (probe_pause(node, POLL_MS, err))
+			return -1;
+	}
+	return -1;
+}
+
+static bool etcd_gave_up(struct node *node, const struct play_ctx *ctx, uint64_t *next_look,
+			 struct err *err)
+{
+	const struct service etcd = play_etcd(node, ctx);
+
+	return service_gave_up(&etcd, ERR_ETCD, next_look, err);
+}
+
+static int wait_service(struct node *node, const struct play_ctx *ctx, member_check *check,
+			uint64_t deadline, struct err *err)
+{
+	const struct service etcd = play_etcd(node, ctx);
+
+	if (!wait_member(node, ctx, check, etcd_gave_up, deadline, err))
+		return 0;
+	if (err->cause == CAUSE_DENIED)
+		return err_hint(err,
+				"etcd's auth is on in this data: the CN of etcd's --cert-file on "
+				"%s must be a user with the role root",
+				node->name);
+	return err->hint[0] || err_is_final(err) ? -1 : service_hint_log(&etcd, "", err);
+}
+
+int verb_wait_etcd(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		   struct err *err)
+{
+	return wait_service(node, ctx, member_has_snapshot, deadline, err);
+}
+
+/* Old data may have alarms, and its revisions may still differ: compare-etcd checks it. */
+int verb_wait_old_etcd(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		       struct err *err)
+{
+	return wait_service(node, ctx, NULL, deadline, err);
+}
+
+/* A member that refused HashKV or was left out has no hash. */
+static bool has_hash(const struct play_node *node)
+{
+	return node->hash && !node->hash_refused;
+}
+
+int judge_wait_etcd(const struct play_ctx *ctx, struct err *err)
+{
+	for (size_t i = 1; i < ctx->cluster->count; i++)
+		if (has_hash(&ctx->nodes[i]) && has_hash(&ctx->nodes[0]) &&
+		    ctx->nodes[i].hash != ctx->nodes[0].hash)
+			return err_set(err, ERR_UNSAFE,
+				       "%s and %s have different data (HashKV %08x and %08x)",
+				       ctx->cluster->members[0].name, ctx->cluster->members[i].name,
+				       ctx->nodes[0].hash, ctx->nodes[i].hash);
+	return 0;
+}
+
+/* The highest log index that any member reported to wait-etcd. */
+static uint64_t highest_raft_index(const struct play_ctx *ctx)
+{
+	uint64_t most = 0;
+
+	for (size_t i = 0; i < ctx->cluster->count; i++)
+		if (ctx->nodes[i].raft_index > most)
+			most = ctx->nodes[i].raft_index;
+	return most;
+}
+
+static int check_same_member(const struct play_node *self, const struct etcd_status *status,
+			     struct err *err)
+{
+	if (status->member_id == self->found_member && status->cluster_id == self->found_cluster)
+		return 0;
+	return err_set(
+		err, ERR_UNSAFE, "etcd is now member %llx of cluster %llx, but was %llx of %llx",
+		(unsigned long long)status->member_id, (unsigned long long)status->cluster_id,
+		(unsigned long long)self->found_member, (unsigned long long)self->found_cluster);
+}
+
+/*
+ * Where etcd's auth refuses the hash, Status must do: waits until the member has applied every log
+ * entry that any member knew of, and notes its revision.  Somebody may write between the two
+ * figures, so the revision lies between that of the last answer and that of the one before.
+ */
+static int compare_by_status(struct etcd_client *client, struct node *node,
+			     const struct play_ctx *ctx, uint64_t deadline, struct err *err)
+{
+	struct play_node *self = play_node(ctx, node);
+	uint64_t wanted = highest_raft_index(ctx);
+	struct etcd_status before, now;
+
+	if (etcd_status(client, deadline, &before, err))
+		return -1;
+	for (;; before = now) {
+		if (etcd_status(client, deadline, &now, err) || check_same_member(self, &now, err))
+			return -1;
+		if (now.raft_applied >= wanted)
+			break;
+		if (now_ms() >= deadline)
+			return err_set(err, ERR_TIMEOUT,
+				       "the member has applied only %llu of %llu log entries",
+				       (unsigned long long)now.raft_applied,
+				       (unsigned long long)wanted);
+		if (probe_pause(node, POLL_MS, err))
+			return -1;
+	}
+	self->applied = now.raft_applied;
+	self->revision_min = before.revision;
+	self->revision_max = now.revision;
+	return 0;
+}
+
+int verb_compare_etcd(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		      struct err *err)
+{
+	struct play_node *self = play_node(ctx, node);
+	uint64_t lowest = UINT64_MAX;
+	struct etcd_hash hash = { .hash = 0 };
+	scoped(etcd_client) struct etcd_client *client =
+		etcd_client_new(node, self->member, deadline, err);
+
+	for (size_t i = 0; i < ctx->cluster->count; i++)
+		if (ctx->nodes[i].revision && ctx->nodes[i].revision < lowest)
+			lowest = ctx->nodes[i].revision;
+	self->hash_refused = false;
+	if (!client)
+		return -1;
+	if (etcd_hashkv(client, lowest, deadline, &hash, err)) {
+		if (!etcd_refused_by_auth(err))
+			return -1;
+		*err = ERR_INIT;
+		self->hash_refused = true;
+	}
+	self->hash = hash.hash;
+	return self->hash_refused ? compare_by_status(client, node, ctx, deadline, err) : 0;
+}
+
+/*
+ * Members without a hash: one that has applied as many log entries as another cannot have a lower
+ * revision.
+ */
+static int judge_revisions(const struct play_ctx *ctx, struct err *err)
+{
+	for (size_t i = 0; i < ctx->cluster->count; i++)
+		for (size_t k = 0; k < ctx->cluster->count; k++) {
+			const struct play_node *a = &ctx->nodes[i], *b = &ctx->nodes[k];
+			if (!a->hash_refused || !b->hash_refused || a->applied > b->applied ||
+			    a->revision_min <= b->revision_max)
+				continue;
+			return err_set(
+				err, ERR_UNSAFE,
+				"%s and %s have different data (revisions %llu and %llu after "
+				"%llu and %llu log entries)",
+				a->member->name, b->member->name,
+				(unsigned long long)a->revision_min,
+				(unsigned long long)b->revision_max, (unsigned long long)a->applied,
+				(unsigned long long)b->applied);
+		}
+	return 0;
+}
+
+/* A member that cannot be compared with the others may have other data. */
+int judge_compare_etcd(const struct play_ctx *ctx, struct err *err)
+{
+	const char *answered = NULL, *refused = NULL;
+
+	for (size_t i = 0; i < ctx->cluster->count; i++)
+		*(ctx->nodes[i].hash_refused ? &refused : &answered) =
+			ctx->cluster->members[i].name;
+	if (!refused || !answered)
+		return judge_wait_etcd(ctx, err) ? -1 : judge_revisions(ctx, err);
+	err_set(err, ERR_UNSAFE,
+		"%s refuses HashKV because of etcd's auth, and %s does not: their data cannot be "
+		"compared",
+		refused, answered);
+	return err_hint(err,
+			"the certificates of all members must name users with the role root, or "
+			"none of them");
+}

@@ -1,0 +1,162 @@
+/*
+ * verb_lock: makes the run's folder on the node and locks the node; and removes both.
+ */
+#include "base/mem.h"
+#include "steps/paths.h"
+#include "steps/run_state.h"
+#include "steps/step.h"
+
+#include <string.h>
+
+int probe_lock(struct node *node, const struct play_ctx *ctx, uint64_t deadline, bool *ours,
+	       struct err *err)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	struct run_state other;
+	struct err unknown = ERR_INIT;
+	struct lock lock;
+
+	*ours = false;
+	if (run_state_read_lock(node, deadline, &lock, err))
+		return -1;
+	if (!lock.run[0])
+		return 0;
+	*ours = strcmp(lock.run, ctx->run) == 0;
+	if (*ours)
+		return 0;
+	const char *phase = "progress unknown";
+	if (!run_state_read(node, lock.run, arena, deadline, &other, &unknown) && other.found)
+		phase = phase_text(other.phase);
+	err_set(err, ERR_UNSAFE, "another run holds the lock: %s (%s)", lock.words, phase);
+	return err_hint(
+		err,
+		"if that run's process is gone: kubectl etcd-backup resume %s, or resume %s --undo",
+		lock.run, lock.run);
+}
+
+int verb_lock_nodes(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		    struct err *err)
+{
+	scoped(mem) char *run = path_run(ctx, NULL);
+	scoped(mem) char *parked = path_run(ctx, "parked");
+	scoped(mem) char *originals = path_run(ctx, "originals");
+	scoped(mem) char *annotated = path_run(ctx, "annotated");
+	scoped(mem) char *text_path = path_run(ctx, "lock");
+	char when[21];
+	bool ours;
+	int status;
+
+	if (probe_lock(node, ctx, deadline, &ours, err))
+		return -1;
+	if (ours)
+		return run_state_update_bump(node, ctx, deadline, err);
+	if (node_run(node,
+		     argv("install", "-d", "-m", "0700", RUNS, run, parked, originals, annotated),
+		     deadline, NULL, err))
+		return -1;
+	time_text(now_unix(), when);
+	scoped(mem) char *text =
+		mem_printf("run %s since %s by %s\n", ctx->run, when, ctx->operator);
+	if ((ctx->holder[0] && run_state_write_holder(node, ctx, deadline, err)) ||
+	    run_state_write(node, ctx, deadline, err) ||
+	    node_write(node, text, strlen(text), text_path, 0600, deadline, err))
+		return -1;
+	/* link(2) fails when the name is taken: of two runs only one gets the lock */
+	if (node_try(node, argv("ln", "-T", text_path, LOCK_FILE), deadline, NULL, &status, err))
+		return -1;
+	if (probe_lock(node, ctx, deadline, &ours, err))
+		return -1;
+	if (!ours)
+		return err_set(err, ERR_REMOTE, "cannot take the lock: ln: exit %d", status);
+	return node_run(node, argv("sync", "-d", RUNS, run), deadline, NULL, err);
+}
+
+/* The marks may not tell: a service is stopped before it gets its mark. */
+static int check_nothing_parked(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+				struct err *err)
+{
+	scoped(mem) char *parked = path_run(ctx, "parked");
+	scoped(buf) struct buf names = BUF_INIT(4096);
+	int ignored;
+
+	if (node_try(node, argv("ls", "-1", parked), deadline, &names, &ignored, err))
+		return -1;
+	return names.len
+		       ? err_set(err, ERR_UNSAFE, "%s/%.*s is still parked: the node stays locked",
+				 parked, (int)strcspn(names.data, "\n"), names.data)
+		       : 0;
+}
+
+/* After an undo nothing of the run stays.  After a success its folder stays: rollback needs it. */
+static int remove_run_folder(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+			     struct err *err)
+{
+	scoped(mem) char *run = path_run(ctx, NULL);
+	int ignored;
+
+	run_state_forget_holder(node, ctx);
+	if (node_run(node, argv("rm", "-rf", "--", run), deadline, NULL, err))
+		return -1;
+	return node_try(node, argv("rmdir", RUNS), deadline, NULL, &ignored, err);
+}
+
+/* The manifests that are still parked on a blank machine go with the run's folder. */
+int verb_unlock_blank(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		      struct err *err)
+{
+	bool ours;
+
+	/* in an undo another run may hold the lock by now: leave it, but remove our folder */
+	if (probe_lock(node, ctx, deadline, &ours, err))
+		return ctx->undoing && err->code == ERR_UNSAFE
+			       ? remove_run_folder(node, ctx, deadline, err)
+			       : -1;
+	if (ours && node_run(node, argv("rm", "-f", LOCK_FILE), deadline, NULL, err))
+		return -1;
+	return ctx->undoing ? remove_run_folder(node, ctx, deadline, err) : 0;
+}
+
+int verb_unlock_nodes(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		      struct err *err)
+{
+	struct service services[2];
+
+	if (check_nothing_parked(node, ctx, deadline, err))
+		return -1;
+	for (size_t i = play_services(node, ctx, services); i-- > 0;)
+		if (services[i].driver->finish &&
+		    services[i].driver->finish(&services[i], deadline, err))
+			return -1;
+	return verb_unlock_blank(node, ctx, deadline, err);
+}
+
+int verb_drop_run(struct node *node, const struct play_ctx *ctx, uint64_t deadline, struct err *err)
+{
+	if (verb_unlock_nodes(node, ctx, deadline, err))
+		return -1;
+	return remove_run_folder(node, ctx, deadline, err);
+}
+
+int unlock_unstarted_run(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+			 struct err *err)
+{
+	const struct member *member = play_node(ctx, node)->member;
+	struct run_state at = { .data_dir = member ? member->data_dir : NULL,
+				.wal_dir = member ? member->wal_dir : NULL };
+	scoped(mem) char *state_path = path_run(ctx, "state.json");
+	bool there;
+
+	if (node_exists(node, state_path, deadline, &there, err))
+		return -1;
+	if (there) /* its process is alive after all */
+		return err_set(err, ERR_UNSAFE,
+			       "run %s has made progress in the meantime: resume it again",
+			       ctx->run);
+	if (run_state_probe(node, ctx, deadline, &at, err))
+		return -1;
+	if (at.phase == PHASE_LOCKED)
+		return verb_unlock_nodes(node, ctx, deadline, err);
+	err_set(err, ERR_UNSAFE, "run %s has changed this node (%s), and its state.json is lost",
+		ctx->run, phase_text(at.phase));
+	return err_hint(err, "see \"By hand\" in docs/resume.md for what to put back");
+}

@@ -1,0 +1,107 @@
+#include "steps/upload.h"
+
+#include "base/log.h"
+#include "base/mem.h"
+#include "node/scripts.h"
+#include "snapshot/hash_stage.h"
+#include "steps/compression.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { SMALL = 8 * 1024 * 1024, PIECE = 128 * 1024, PIECES = 8, WRAPPER_MAX = 16 };
+
+static const char *const unpackers[] = {
+	[COMPRESS_NONE] = "cat", [COMPRESS_ZSTD] = "zstd", [COMPRESS_GZIP] = "gzip"
+};
+
+/* Tries pieces from all over the file.  They must get smaller by a third. */
+uint64_t upload_estimate(int fd, uint64_t size)
+{
+	struct sink nothing = { .write = NULL };
+	struct err ignored = ERR_INIT;
+	uint64_t in = 0;
+	struct hash_stage out;
+
+	if (size < SMALL)
+		return size;
+	hash_stage_init_counting(&out, &nothing);
+	struct sink *zstd = zstd_pack(1, &out.sink);
+	char *piece = mem_alloc(PIECE);
+	for (uint64_t i = 0; i < PIECES; i++) {
+		ssize_t n = pread(fd, piece, PIECE, (off_t)(size / PIECES * i));
+		if (n > 0 && !sink_write(zstd, piece, (size_t)n, &ignored))
+			in += (uint64_t)n;
+	}
+	if (!sink_end(zstd, &ignored) && in && out.size < in / 3 * 2)
+		size = size / in * out.size;
+	sink_free(zstd);
+	hash_stage_release(&out);
+	mem_wipe(piece, PIECE);
+	free(piece);
+	return size;
+}
+
+int upload_choose(struct node *node, int fd, uint64_t size, uint64_t deadline,
+		  enum compress_kind *kind, struct err *err)
+{
+	scoped(buf) struct buf name = BUF_INIT(4096);
+
+	*kind = COMPRESS_NONE;
+	if (upload_estimate(fd, size) == size)
+		return 0;
+	if (node_run(node, argv(SH(decompressor)), deadline, &name, err))
+		return -1;
+	if (strcmp(buf_str(&name), "zstd\n") == 0)
+		*kind = COMPRESS_ZSTD;
+	if (strcmp(buf_str(&name), "gzip\n") == 0)
+		*kind = COMPRESS_GZIP;
+	return 0;
+}
+
+int upload_send(struct node *node, const struct upload *upload, const char *path, unsigned mode,
+		uint64_t deadline, struct err *err)
+{
+	scoped(mem) char *size = mem_printf("%llu", (unsigned long long)upload->size);
+	const char *const unpack[] = { SH(decompress), unpackers[upload->kind], size, NULL };
+	const char *command[WRAPPER_MAX + sizeof(unpack) / sizeof(unpack[0])];
+	struct node_input input = { .fd = upload->fd, .len = upload->size };
+	struct packed *packed = NULL;
+	size_t count = 0;
+
+	for (; upload->wrapper && upload->wrapper[count]; count++)
+		command[count] = upload->wrapper[count];
+	memcpy(command + count, unpack, sizeof(unpack));
+	if (upload->fd < 0)
+		return node_upload_by(node, command, NULL, path, mode, deadline, err);
+	lseek(upload->fd, 0, SEEK_SET);
+	if (upload->kind != COMPRESS_NONE) {
+		log_at(2, "%s: sending %s with %s", node->name, path, unpackers[upload->kind]);
+		packed = packed_open(upload->fd, upload->size, upload->kind, &input.fd, err);
+		if (!packed)
+			return -1;
+		input.len = UINT64_MAX;
+	}
+	int failed = node_upload_by(node, command, &input, path, mode, deadline, err);
+	return packed && packed_close(packed, err) ? -1 : failed;
+}
+
+int upload_file(struct node *node, int fd, uint64_t size, const char *path, unsigned mode,
+		uint64_t deadline, struct err *err)
+{
+	struct upload upload = { .fd = fd, .size = size };
+
+	if (upload_choose(node, fd, size, deadline, &upload.kind, err))
+		return -1;
+	if (upload.kind == COMPRESS_NONE) {
+		lseek(fd, 0, SEEK_SET);
+		return node_upload(node, fd, size, path, mode, deadline, err);
+	}
+	if (!upload_send(node, &upload, path, mode, deadline, err))
+		return 0;
+	if (err->code == ERR_REMOTE)
+		err_hint(err, "if the node's disk has room, repair or remove its %s",
+			 unpackers[upload.kind]);
+	return -1;
+}

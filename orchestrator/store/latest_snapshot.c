@@ -1,0 +1,230 @@
+#include "store/latest_snapshot.h"
+
+#include "base/mem.h"
+#include "plugin/catalog/list_print.h"
+#include "plugin/cli/output.h"
+#include "store/clusters.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* A wrong signature counts: damaging the signed ones must not make way for an unsigned one. */
+static bool has_signed(const struct catalog *catalog)
+{
+	for (size_t i = 0; i < catalog->count; i++)
+		if (catalog->entries[i].recipe.signer.ca ||
+		    catalog->entries[i].recipe.wrong_signature)
+			return true;
+	return false;
+}
+
+/*
+ * Returns the newest complete, non-degraded entry whose dated_in_future equals `future`, or
+ * catalog->count if there is none.
+ */
+static size_t newest_usable(const struct catalog *catalog, bool future)
+{
+	const struct catalog_entry *entries = catalog->entries;
+	const bool must_be_signed = has_signed(catalog);
+	size_t at = 0;
+
+	while (at < catalog->count &&
+	       (entries[at].state != CATALOG_OK || entries[at].recipe.degraded ||
+		entries[at].dated_in_future != future ||
+		(must_be_signed && !entries[at].recipe.signer.ca)))
+		at++;
+	return at;
+}
+
+static void warn_skipped(const struct catalog_entry *entry, const char *latest)
+{
+	const char *degraded = entry->recipe.degraded;
+	bool complete = entry->state == CATALOG_OK;
+	print_warning("latest is %s: %s is skipped: %s%s", latest, entry->name,
+		      complete && degraded ? "degraded: " : "",
+		      !complete                ? entry->trouble
+		      : degraded               ? degraded
+		      : entry->dated_in_future ? "dated in the future: a clock was wrong"
+					       : "it is not signed");
+}
+
+/* Whether two clusters have that name, so that the error has to show their ids. */
+static bool name_is_shared(const struct catalog *catalog, const size_t *first, size_t at)
+{
+	const char *name = catalog->entries[at].recipe.cluster.name;
+
+	for (size_t i = 0; i < catalog->count; i++)
+		if (i != at && first[i] == i &&
+		    strcmp(catalog->entries[i].recipe.cluster.name, name) == 0)
+			return true;
+	return false;
+}
+
+/* "latest" must not pick the snapshot of another cluster. */
+static int check_one_cluster(const struct catalog *catalog, const char *url, struct err *err)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	const size_t *first = clusters_group(arena, catalog);
+	const struct recipe *one = NULL;
+	char names[300] = "";
+	size_t count = 0, len = 0;
+
+	for (size_t i = 0; i < catalog->count; i++) {
+		const struct recipe *recipe = &catalog->entries[i].recipe;
+		bool shared = first[i] == i && name_is_shared(catalog, first, i);
+		char label[CLUSTERS_ID];
+		/* Without a UID a restored cluster forms its own group, which is not an error. */
+		if (first[i] != i || (one && !clusters_differ(one, recipe)))
+			continue;
+		one = one ? one : recipe;
+		if (len < sizeof(names) - 110)
+			len += (size_t)snprintf(names + len, sizeof(names) - len, "%s%.60s%s%.40s",
+						count ? ", " : "", recipe->cluster.name,
+						shared ? " " : "",
+						shared ? clusters_label(recipe, label) : "");
+		count++;
+	}
+	if (count < 2)
+		return 0;
+	err_set(err, ERR_STORE, "latest: there are snapshots of %zu clusters (%s)", count, names);
+	return err_hint(err, "name a snapshot: list --from %s -o wide shows the cluster of each",
+			url);
+}
+
+static int err_no_snapshot(const struct catalog *catalog, const char *url, struct err *err)
+{
+	for (size_t i = 0; i < catalog->count; i++)
+		if (catalog->entries[i].state == CATALOG_OK) {
+			err_set(err, ERR_STORE,
+				"latest: every complete snapshot is degraded%s; the newest is %s",
+				has_signed(catalog) ? " or not signed" : "",
+				catalog->entries[i].name);
+			return err_hint(
+				err,
+				"list --from %s --check says why; then name the snapshot to use",
+				url);
+		}
+	if (!catalog->count) {
+		err_set(err, ERR_STORE, "latest: there is no snapshot");
+		return err_hint(err,
+				"check that %s is the right store; save --to %s takes a snapshot",
+				url, url);
+	}
+	err_set(err, ERR_STORE, "latest: there is no complete snapshot");
+	return err_hint(
+		err,
+		"list --from %s --check says what is wrong with each; were their objects moved?",
+		url);
+}
+
+/*
+ * A future date means that either the saver's clock or ours is wrong.  Within one etcd cluster, the
+ * revision tells which snapshot is really newer.
+ */
+static size_t latest_good(const struct catalog *catalog)
+{
+	size_t past = newest_usable(catalog, false), future = newest_usable(catalog, true);
+
+	if (past == catalog->count || future == catalog->count)
+		return past == catalog->count ? future : past;
+	const struct recipe *a = &catalog->entries[past].recipe;
+	const struct recipe *b = &catalog->entries[future].recipe;
+	return a->cluster.id == b->cluster.id && b->revision > a->revision ? future : past;
+}
+
+/* Whether the store had that recipe before the latest snapshot was taken. */
+static bool is_older(const struct catalog_entry *unread, const struct catalog_entry *latest)
+{
+	return unread->written_at && !latest->dated_in_future &&
+	       unread->written_at + CLOCK_SKEW_MAX < latest->recipe.taken_at;
+}
+
+/* An unreadable recipe may hide a newer snapshot: "latest" must not silently pick an old one. */
+static int check_unread(const struct catalog *catalog, const struct catalog_entry *latest,
+			const char *url, struct err *err)
+{
+	for (size_t i = 0; i < catalog->count; i++) {
+		const struct catalog_entry *entry = &catalog->entries[i];
+		if (entry->state != CATALOG_UNREAD || is_older(entry, latest))
+			continue;
+		err_set(err, ERR_STORE,
+			"latest: the recipe of %.100s cannot be read, and it may be the newest: %s",
+			entry->name, entry->trouble);
+		return err_hint(
+			err,
+			"check the permissions of %.100s.json in %.100s, or name a snapshot: the "
+			"newest that can be read is %.100s",
+			entry->name, url, latest->name);
+	}
+	return 0;
+}
+
+/* The newest snapshot that is signed under another CA than `latest`; NULL: there is none. */
+static const struct catalog_entry *find_rival(const struct catalog *catalog,
+					      const struct catalog_entry *latest)
+{
+	for (size_t i = 0; i < catalog->count; i++) {
+		const char *ca = catalog->entries[i].recipe.signer.ca;
+		if (ca && !text_same(ca, latest->recipe.signer.ca))
+			return &catalog->entries[i];
+	}
+	return NULL;
+}
+
+const struct catalog_entry *latest_snapshot_find(const struct catalog *catalog, const char *url,
+						 struct err *err)
+{
+	size_t at;
+
+	if (check_one_cluster(catalog, url, err))
+		return NULL;
+	at = latest_good(catalog);
+	if (at == catalog->count) {
+		err_no_snapshot(catalog, url, err);
+		return NULL;
+	}
+	if (check_unread(catalog, &catalog->entries[at], url, err))
+		return NULL;
+	for (size_t i = 0; i < catalog->count; i++)
+		if (i < at || catalog->entries[i].state == CATALOG_UNREAD)
+			warn_skipped(&catalog->entries[i], catalog->entries[at].name);
+	const struct catalog_entry *rival = find_rival(catalog, &catalog->entries[at]);
+	if (rival)
+		print_warning(
+			"latest is %s, but it is signed under another etcd CA than %s: the CA was "
+			"replaced, or one of them is forged",
+			catalog->entries[at].name, rival->name);
+	return &catalog->entries[at];
+}
+
+const struct catalog_entry *latest_snapshot_choose(const struct catalog *catalog, const char *url,
+						   bool force_cluster, struct err *err)
+{
+	const struct catalog_entry *latest = latest_snapshot_find(catalog, url, err);
+
+	if (!latest)
+		return NULL;
+	if (!force_cluster || !find_rival(catalog, latest))
+		return latest;
+	err_set(err, ERR_UNSAFE,
+		"latest: with --force-cluster nothing tells which of these CAs was yours");
+	err_hint(err, "name a snapshot: list --from %s -o json shows the signerCA of each", url);
+	return NULL;
+}
+
+const char *latest_snapshot_name(struct store *store, const char *url, const char *cluster,
+				 bool force_cluster, struct arena *arena, struct err *err)
+{
+	scoped(catalog) struct catalog catalog = { .arena = NULL };
+
+	if (catalog_read(store, &catalog, err))
+		return NULL;
+	const size_t all = catalog.count;
+	catalog.count = 0;
+	for (size_t i = 0; i < all; i++)
+		if (list_wants(cluster, &catalog.entries[i]))
+			catalog.entries[catalog.count++] = catalog.entries[i];
+	const struct catalog_entry *latest =
+		latest_snapshot_choose(&catalog, url, force_cluster, err);
+	return latest ? arena_strdup(arena, latest->name) : NULL;
+}

@@ -1,0 +1,522 @@
+#include "store/open_snapshot.h"
+
+#include "base/mem.h"
+#include "base/suggest.h"
+#include "base/text.h"
+#include "pitr/pitr.h"
+#include "plugin/cli/progress.h"
+#include "snapshot/age/age_keyfile.h"
+#include "snapshot/decode.h"
+#include "snapshot/drill_report.h"
+#include "snapshot/hash_stage.h"
+#include "store/catalog.h"
+#include "store/latest_snapshot.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* Where the snapshot is stored.  store NULL: it is a local file. */
+struct stored_at {
+	struct store *store;
+	const char *name;
+};
+
+static void stored_at_scoped(struct stored_at *at)
+{
+	store_close(at->store);
+}
+
+static int find_store(const struct snapshot_settings *settings, const char *name,
+		      struct snapshot *out, struct stored_at *at, struct err *err)
+{
+	const char *slash = strrchr(name, '/'), *url = settings->store->from;
+
+	if (strstr(name, "://")) {
+		url = arena_printf(out->arena, "%.*s", (int)(slash - name), name);
+		at->name = slash + 1;
+	} else if (url && !(settings->store->by_default && access(name, F_OK) == 0)) {
+		at->name = name;
+	} else {
+		return 0;
+	}
+	out->shown = arena_printf(out->arena, "%s/%s", url, at->name);
+	out->location = arena_strdup(out->arena, url);
+	out->name = arena_strdup(out->arena, at->name);
+	if (store_options_open(settings->store, url, -1, &at->store, err))
+		return -1;
+	if (strcmp(at->name, "latest") != 0)
+		return 0;
+	const char *latest = latest_snapshot_name(at->store, url, settings->store->cluster_name,
+						  settings->force_cluster, out->arena, err);
+	if (!latest)
+		return err_in(err, "%s", url);
+	at->name = out->name = latest;
+	out->shown = arena_printf(out->arena, "%s/%s", url, at->name);
+	return 0;
+}
+
+static int suggest_recipe(void *arg, const struct store_object *object, struct err *err)
+{
+	scoped(mem) char *name = mem_strdup(object->name);
+
+	(void)err;
+	if (!text_ends(name, ".json") || drill_report_is_name(name))
+		return 0;
+	name[strlen(name) - strlen(".json")] = '\0';
+	suggest(arg, name);
+	return 0;
+}
+
+static int hint_name(const struct stored_at *at, const char *url, struct err *err)
+{
+	struct suggestion s = { .typed = at->name };
+	struct err ignored = ERR_INIT;
+
+	suggest(&s, "latest");
+	if (!store_list(at->store, "", suggest_recipe, &s, &ignored) && s.best[0])
+		return err_hint(err, "did you mean %s?", s.best);
+	return err_hint(err, "to see the available snapshots: kubectl etcd-backup list --from %s",
+			url);
+}
+
+/*
+ * An object without a recipe is accepted.  An unreadable recipe is an error, because it might show
+ * that the snapshot belongs to another cluster.
+ */
+static int find_stored_recipe(struct stored_at *at, struct snapshot *out, struct err *err)
+{
+	struct store_object object;
+	struct catalog_entry entry;
+	bool none, missing = false;
+
+	if (!catalog_find(at->store, out->arena, at->name, &entry, &none, err)) {
+		if (entry.state == CATALOG_UNREAD)
+			return err_set(err, ERR_CONFIG, "its recipe: %s", entry.trouble);
+		out->recipe = entry.recipe;
+		out->has_recipe = true;
+		at->name = entry.object;
+		out->name = entry.name;
+		return 0;
+	}
+	if (!none && err->code == ERR_STORE && !err->hint[0])
+		return err_hint(err, "the recipe is needed to tell which cluster the snapshot "
+				     "belongs to: check its permissions, or try again");
+	if (!none)
+		return -1;
+	struct err no_recipe = *err;
+	*err = ERR_INIT;
+	if (!store_stat(at->store, at->name, &object, &missing, err))
+		return 0;
+	if (!missing)
+		return -1;
+	*err = no_recipe;
+	return hint_name(at, out->location, err);
+}
+
+static int read_recipe(const char *path, struct snapshot *out, bool *found, struct err *err)
+{
+	scoped(mem) char *text = mem_alloc(RECIPE_MAX + 1);
+	scoped(fd) int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	size_t len = 0;
+	ssize_t n;
+
+	*found = fd >= 0;
+	if (fd < 0 && errno == ENOENT)
+		return 0;
+	if (fd < 0)
+		return err_errno(err, ERR_FILE, "%s", path);
+	while (len <= RECIPE_MAX && (n = read(fd, text + len, RECIPE_MAX + 1 - len)) > 0)
+		len += (size_t)n;
+	if (recipe_read(out->arena, text, len, &out->recipe, err))
+		return err_in(err, "%s", path);
+	return 0;
+}
+
+/* Tries FILE.json, then NAME.json beside NAME.db.zst.age if that recipe refers to this file. */
+static int find_local_recipe(const char *path, struct snapshot *out, struct err *err)
+{
+	static const char *const endings[] = { ".age", ".zst", ".gz", ".db" };
+	char *stem = arena_strdup(out->arena, path);
+	const char *slash = strrchr(path, '/'), *base = slash ? slash + 1 : path;
+
+	/* "./", so that a relative path with a colon in it is not taken for a URL */
+	out->location = slash ? arena_strndup(out->arena, path, (size_t)(slash - path) + 1) : "./";
+	out->name = arena_strdup(out->arena, base);
+	if (read_recipe(arena_printf(out->arena, "%s.json", path), out, &out->has_recipe, err))
+		return -1;
+	if (out->has_recipe)
+		return 0;
+	for (size_t i = 0; i < 4; i++) {
+		size_t len = strlen(stem), size = strlen(endings[i]);
+		if (len > size && strcmp(stem + len - size, endings[i]) == 0)
+			stem[len - size] = '\0';
+	}
+	struct err ignored = ERR_INIT;
+	bool found;
+	out->has_recipe =
+		!read_recipe(arena_printf(out->arena, "%s.json", stem), out, &found, &ignored) &&
+		found && out->recipe.stored.name && strcmp(out->recipe.stored.name, base) == 0;
+	if (out->has_recipe)
+		out->name = strrchr(stem, '/') ? strrchr(stem, '/') + 1 : stem;
+	return 0;
+}
+
+static int stream_file(const char *path, struct sink *to, struct err *err)
+{
+	enum { CHUNK = 256 * 1024 };
+	scoped(mem) char *chunk = mem_alloc(CHUNK);
+	scoped(fd) int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	ssize_t n = 0;
+
+	if (fd < 0)
+		return err_errno(err, ERR_FILE, "%s", path);
+	while ((n = read(fd, chunk, CHUNK)) > 0)
+		if (sink_write(to, chunk, (size_t)n, err))
+			return -1;
+	if (n < 0)
+		return err_errno(err, ERR_FILE, "%s", path);
+	return sink_end(to, err);
+}
+
+static int unpack_stream(const struct stored_at *at, const char *path,
+			 const struct unseal_settings *keys, struct snapshot *out,
+			 struct memory_file *memory, struct err *err)
+{
+	struct unseal *unseal = unseal_new(keys, &memory->sink);
+	struct progress_meter meter;
+	struct hash_stage tap;
+
+	hash_stage_init(&tap, unseal_sink(unseal));
+	struct sink *first =
+		progress_meter_begin(&meter, out->has_recipe ? out->recipe.stored.size : 0,
+				     !out->shows_progress, &tap.sink);
+	int failed = at->store ? store_get(at->store, at->name, first, err)
+			       : stream_file(path, first, err);
+	progress_meter_end(&meter);
+	out->stored_size = tap.size;
+	memcpy(out->stored_sha256, tap.sha256, sizeof(out->stored_sha256));
+	out->compression = unseal_compression(unseal);
+	out->encryption = unseal_encryption(unseal);
+	hash_stage_release(&tap);
+	unseal_free(unseal);
+	return failed ? -1 : 0;
+}
+
+int snapshot_keys_read(const struct snapshot_settings *settings, struct age_identities *identities,
+		       struct buf *passphrase, struct err *err)
+{
+	if (age_identities_files(identities, settings->identities.items, settings->identities.count,
+				 err))
+		return err_in(err, "--identity");
+	if (settings->passphrase_file &&
+	    age_passphrase_file(settings->passphrase_file, passphrase, err))
+		return err_in(err, "--passphrase-file");
+	return 0;
+}
+
+int snapshot_from_memory(struct memory_file *memory, struct snapshot *out, struct err *err)
+{
+	int fd = memory_file_take(memory, out->arena, &out->path, &out->folder);
+
+	return snapshot_file_open(fd, out->shown, !out->hash_later, &out->file, err);
+}
+
+static int unpack_snapshot(const struct stored_at *at, const char *path,
+			   const struct snapshot_keys *keys, struct snapshot *out, struct err *err)
+{
+	const uint64_t size = out->has_recipe && !out->hash_skipped ? out->recipe.size : 0;
+	struct unseal_settings settings = { keys->identities, keys->passphrase,
+					    size ? size : MEMORY_MAX };
+	scoped(memory_file) struct memory_file memory = { .fd = -1 };
+
+	if (memory_file_open(&memory, settings.max, err) ||
+	    memory_file_expect(&memory, size, err) ||
+	    unpack_stream(at, path, &settings, out, &memory, err))
+		return err_in(err, "%s", out->shown);
+	if (out->hash_skipped && snapshot_file_append_hash(memory.fd, err))
+		return err_in(err, "%s", out->shown);
+	return snapshot_from_memory(&memory, out, err);
+}
+
+static int unpack_with_flags(const struct snapshot_settings *settings,
+			     const struct snapshot_keys *read, const struct stored_at *at,
+			     const char *path, struct snapshot *out, struct err *err)
+{
+	scoped(age_identities) struct age_identities identities = { .count = 0 };
+	scoped(buf) struct buf passphrase = BUF_SECRET(AGE_PASSPHRASE_MAX);
+	struct snapshot_keys keys = { &identities, &passphrase };
+
+	if (!read && snapshot_keys_read(settings, &identities, &passphrase, err))
+		return -1;
+	return unpack_snapshot(at, path, read ? read : &keys, out, err);
+}
+
+/* *packed: it is compressed or encrypted. */
+static int check_packed(const char *path, bool *packed, struct err *err)
+{
+	scoped(fd) int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	char head[UNSEAL_HEAD];
+	struct stat st;
+	ssize_t len;
+
+	*packed = false;
+	if (fd < 0 || fstat(fd, &st))
+		return err_errno(err, ERR_FILE, "cannot open %s", path);
+	if (!S_ISREG(st.st_mode) || (len = read(fd, head, sizeof(head))) < 0)
+		return 0; /* opening it will say what is wrong */
+	*packed = unseal_kind(head, (size_t)len) != UNSEAL_PLAIN;
+	return 0;
+}
+
+static int open_plain(const char *path, struct snapshot *out, struct err *err)
+{
+	/* O_NONBLOCK: else a named pipe would block for ever */
+	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+
+	if (snapshot_file_open(fd, path, !out->hash_later, &out->file, err))
+		return -1;
+	out->path = arena_strdup(out->arena, path);
+	out->stored_size = out->file.size;
+	memcpy(out->stored_sha256, out->file.sha256, sizeof(out->stored_sha256));
+	return 0;
+}
+
+static int compute_hash(struct snapshot *snapshot, struct err *err)
+{
+	if (snapshot->file.sha256[0])
+		return 0;
+	if (snapshot_file_check_hash(&snapshot->file, snapshot->shown, err))
+		return -1;
+	if (!snapshot->stored_sha256[0]) /* a plain file: both hashes are the same */
+		memcpy(snapshot->stored_sha256, snapshot->file.sha256,
+		       sizeof(snapshot->stored_sha256));
+	return 0;
+}
+
+/* --skip-hash-check appended a new hash, so the recipe's hashes and sizes no longer apply. */
+static int use_new_hash(struct snapshot *out, struct err *err)
+{
+	struct recipe *r = &out->recipe;
+
+	if (!out->has_recipe)
+		return 0;
+	if (compute_hash(out, err))
+		return -1;
+	out->hash_differs = strcmp(r->sha256, out->file.sha256) != 0;
+	r->sha256 = arena_strdup(out->arena, out->file.sha256);
+	r->size = out->file.size;
+	r->stored.sha256 = arena_strdup(out->arena, out->stored_sha256);
+	r->stored.size = out->stored_size;
+	return 0;
+}
+
+/* The error blames both, as we cannot tell whether the snapshot or its recipe is wrong. */
+__attribute__((format(printf, 3, 4))) static int
+err_recipe_mismatch(const struct snapshot *s, struct err *err, const char *fmt, ...)
+{
+	char words[300];
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(words, sizeof(words), fmt, ap);
+	va_end(ap);
+	err_set(err, ERR_CORRUPT, "%s: %s: the snapshot or its recipe was replaced or damaged",
+		s->shown, words);
+	return err_hint(
+		err, "replace the snapshot and %s.json with good copies, or use another snapshot",
+		s->name);
+}
+
+static int check_recipe(const struct snapshot *s, struct err *err)
+{
+	const struct recipe *r = &s->recipe;
+
+	if (!s->has_recipe)
+		return 0;
+	if (r->wrong_signature)
+		return err_recipe_mismatch(s, err, RECIPE_WRONG_SIGNATURE);
+	if (s->file.sha256[0] && strcmp(r->sha256, s->file.sha256) != 0)
+		return err_recipe_mismatch(s, err, "its SHA-256 does not match the recipe");
+	if (r->revision != s->file.facts.revision)
+		return err_recipe_mismatch(s, err, "its revision is %llu, but its recipe says %llu",
+					   (unsigned long long)s->file.facts.revision,
+					   (unsigned long long)r->revision);
+	if (r->size != s->file.size)
+		return err_recipe_mismatch(
+			s, err, "its size is %llu bytes, but its recipe says %llu",
+			(unsigned long long)s->file.size, (unsigned long long)r->size);
+	if (!r->stored.name || s->plain_file)
+		return 0;
+	if (s->stored_sha256[0] && strcmp(r->stored.sha256, s->stored_sha256) != 0)
+		return err_recipe_mismatch(
+			s, err, "the SHA-256 of the stored object does not match the recipe");
+	if (r->stored.size != s->stored_size)
+		return err_recipe_mismatch(
+			s, err, "the stored object has %llu bytes, but its recipe says %llu",
+			(unsigned long long)s->stored_size, (unsigned long long)r->stored.size);
+	return 0;
+}
+
+static int open_local(const struct snapshot_settings *settings, const char *path,
+		      const struct snapshot_keys *keys, struct snapshot *out, struct err *err)
+{
+	const struct stored_at at = { .store = NULL };
+	struct err no_recipe = ERR_INIT;
+	struct stat st;
+	bool packed;
+
+	if (check_packed(path, &packed, err)) {
+		if (!strchr(path, '/') && lstat(path, &st) && errno == ENOENT)
+			err_hint(err, "to open a snapshot in a store, add --from URL; the newest "
+				      "is called latest");
+		return -1;
+	}
+	find_local_recipe(path, out, &no_recipe);
+	out->plain_file = !packed && !out->hash_skipped;
+	if (out->plain_file && open_plain(path, out, err)) /* report damage before a bad recipe */
+		return -1;
+	if (no_recipe.code) {
+		*err = no_recipe;
+		return -1;
+	}
+	return out->plain_file ? 0 : unpack_with_flags(settings, keys, &at, path, out, err);
+}
+
+static int open_named(const struct snapshot_settings *settings, const char *name,
+		      const struct snapshot_keys *keys, struct snapshot *out, struct err *err)
+{
+	scoped(stored_at) struct stored_at at = { .store = NULL };
+
+	out->hash_skipped = settings->skip_hash_check;
+	out->shows_progress = !settings->quiet;
+	if (find_store(settings, name, out, &at, err))
+		return -1;
+	if (at.store && find_stored_recipe(&at, out, err))
+		return err_in(err, "%s", out->shown);
+	if (at.store ? unpack_with_flags(settings, keys, &at, NULL, out, err)
+		     : open_local(settings, name, keys, out, err))
+		return -1;
+	return (out->hash_skipped && use_new_hash(out, err)) || check_recipe(out, err) ? -1 : 0;
+}
+
+static struct snapshot snapshot_new(const char *shown, bool hash_later)
+{
+	return (struct snapshot){ .arena = arena_new(),
+				  .file.fd = -1,
+				  .hash_later = hash_later,
+				  .shown = shown,
+				  .compression = "none",
+				  .encryption = "none" };
+}
+
+int snapshot_hint_damaged(struct err *err)
+{
+	if (err->code == ERR_CORRUPT && !err->hint[0])
+		err_hint(err, "fetch it again, or use another copy or another snapshot; verify "
+			      "checks whether a snapshot is intact");
+	return -1;
+}
+
+static void *hash_in_thread(void *arg)
+{
+	struct snapshot_hashing *hashing = arg;
+
+	hashing->failed = compute_hash(hashing->snapshot, &hashing->err);
+	return NULL;
+}
+
+void snapshot_hash_begin(struct snapshot_hashing *hashing, struct snapshot *snapshot)
+{
+	*hashing = (struct snapshot_hashing){ .snapshot = snapshot };
+	hashing->thread_runs = !snapshot->file.sha256[0] &&
+			       !pthread_create(&hashing->thread, NULL, hash_in_thread, hashing);
+}
+
+int snapshot_hash_end(struct snapshot_hashing *hashing, struct err *err)
+{
+	if (hashing->thread_runs)
+		pthread_join(hashing->thread, NULL);
+	else
+		hash_in_thread(hashing);
+	if (!hashing->failed && !check_recipe(hashing->snapshot, &hashing->err))
+		return 0;
+	*err = hashing->err;
+	return snapshot_hint_damaged(err);
+}
+
+static int open_any(const struct snapshot_settings *settings, const char *name,
+		    const struct snapshot_keys *keys, bool hash_later, struct snapshot *out,
+		    struct err *err)
+{
+	if (settings->at)
+		return moment_open(settings, name, keys, out, err);
+	*out = snapshot_new(name, hash_later);
+	return open_named(settings, name, keys, out, err) ? snapshot_hint_damaged(err) : 0;
+}
+
+static int open_new(const struct snapshot_settings *settings, const char *name,
+		    const struct snapshot_keys *keys, bool hash_later, struct snapshot *out,
+		    struct err *err)
+{
+	struct snapshot opened;
+
+	if (open_any(settings, name, keys, hash_later, &opened, err)) {
+		snapshot_release(&opened);
+		return -1;
+	}
+	*out = opened;
+	return 0;
+}
+
+int snapshot_open(const struct snapshot_settings *settings, const char *name,
+		  const struct snapshot_keys *keys, struct snapshot *out, struct err *err)
+{
+	return open_new(settings, name, keys, false, out, err);
+}
+
+int snapshot_open_known(const struct snapshot_settings *settings, const char *name,
+			const struct snapshot_keys *keys, struct snapshot *out, struct err *err)
+{
+	return open_any(settings, name, keys, false, out, err);
+}
+
+int snapshot_open_unhashed(const struct snapshot_settings *settings, const char *name,
+			   const struct snapshot_keys *keys, struct snapshot *out, struct err *err)
+{
+	return open_new(settings, name, keys, true, out, err);
+}
+
+int snapshot_open_stored(struct store *store, const char *path, const struct recipe *recipe,
+			 const struct snapshot_keys *keys, struct snapshot *out, struct err *err)
+{
+	struct snapshot opened = snapshot_new(path ? path : recipe->stored.name, true);
+	const struct stored_at at = { store, recipe->stored.name };
+
+	opened.recipe = *recipe;
+	opened.has_recipe = true;
+	if (path ? open_plain(path, &opened, err)
+		 : unpack_snapshot(&at, opened.shown, keys, &opened, err)) {
+		snapshot_release(&opened);
+		return -1;
+	}
+	*out = opened;
+	return 0;
+}
+
+const char *snapshot_origin(const struct snapshot *snapshot)
+{
+	return snapshot->moment ? snapshot->moment->base_sha256 : snapshot->file.sha256;
+}
+
+void snapshot_release(struct snapshot *snapshot)
+{
+	snapshot_file_close(&snapshot->file);
+	temp_dir_scoped(&snapshot->folder);
+	arena_free(snapshot->arena);
+	snapshot->arena = NULL;
+}

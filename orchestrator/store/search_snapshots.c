@@ -1,0 +1,89 @@
+#include "store/search_snapshots.h"
+
+#include "snapshot/age/age_keyfile.h"
+#include "store/clusters.h"
+#include "store/signers.h"
+
+int search_one_snapshot(const struct snapshot *snapshot, const struct snapshot_search *search,
+			struct err *err)
+{
+	scoped(bolt_map) struct bolt_map map = { 0 };
+	scoped(etcd_db) struct etcd_db db = { 0 };
+	struct etcd_db_facts facts;
+
+	if (bolt_map_hold(snapshot->file.fd, snapshot->file.db_size, &map, err) ||
+	    etcd_db_read(&map, &db, &facts, err))
+		return -1;
+	return search->look(search->arg, snapshot, &db, err);
+}
+
+static int read_catalog(const struct store_options *options, struct catalog *out, struct err *err)
+{
+	struct store *store;
+
+	if (store_options_open(options, options->from, -1, &store, err))
+		return -1;
+	int failed = catalog_read(store, out, err);
+	store_close(store);
+	return failed ? err_in(err, "%s", options->from) : 0;
+}
+
+static bool is_wanted(struct snapshot_search *search, const struct catalog_entry *entry)
+{
+	const struct recipe *recipe = &entry->recipe;
+
+	if (entry->state == CATALOG_UNTRUSTED ||
+	    (entry->state == CATALOG_OK && clusters_differ(search->like, recipe))) {
+		search->foreign++;
+		return false;
+	}
+	return entry->state == CATALOG_OK && !recipe->degraded &&
+	       !text_same(entry->name, search->skip) &&
+	       (!search->until || recipe->taken_at <= search->until) &&
+	       (!search->until_revision || recipe->revision <= search->until_revision);
+}
+
+static int open_and_look(const struct snapshot_settings *settings, const char *name,
+			 const struct snapshot_keys *keys, const struct snapshot_search *search,
+			 struct err *err)
+{
+	scoped(snapshot) struct snapshot snapshot = { .file.fd = -1 };
+
+	if (!settings->quiet)
+		print_notice("Looking into %s.", name);
+	if (snapshot_open(settings, name, keys, &snapshot, err))
+		return -1;
+	return search_one_snapshot(&snapshot, search, err);
+}
+
+int search_snapshots(const struct snapshot_settings *settings, struct snapshot_search *search,
+		     struct err *err)
+{
+	scoped(catalog) struct catalog catalog = { .arena = NULL };
+	scoped(age_identities) struct age_identities identities = { .count = 0 };
+	scoped(buf) struct buf passphrase = BUF_SECRET(AGE_PASSPHRASE_MAX);
+	const struct snapshot_keys keys = { &identities, &passphrase };
+	struct snapshot_settings plain = *settings;
+	int found = 0;
+
+	plain.at = NULL;
+	if (read_catalog(settings->store, &catalog, err) ||
+	    (!search->keys && snapshot_keys_read(settings, &identities, &passphrase, err)))
+		return -1;
+	if (search->cas)
+		signers_distrust(&catalog, search->cas, false);
+	for (size_t i = 0; i < catalog.count && !found && search->opened < SEARCH_SNAPSHOTS_MAX;
+	     i++) {
+		if (!is_wanted(search, &catalog.entries[i]))
+			continue;
+		search->opened++;
+		found = open_and_look(&plain, catalog.entries[i].name,
+				      search->keys ? search->keys : &keys, search, err);
+		if (found < 0 && err->code == ERR_CORRUPT) {
+			print_warning("%s", err->text);
+			*err = ERR_INIT;
+			found = 0;
+		}
+	}
+	return found;
+}

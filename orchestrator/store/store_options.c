@@ -1,0 +1,24 @@
+#include "store/store_options.h"
+
+#include "base/text.h"
+
+int store_options_open(const struct store_options *settings, const char *url, int cancel_fd,
+		       struct store **out, struct err *err)
+{
+	struct store_settings all = { .s3 = settings->s3,
+				      .ssh = *settings->ssh,
+				      .cancel_fd = cancel_fd,
+				      .shares_memory = settings->shares_memory };
+
+	all.s3.path_style = settings->path_style ? text_same(settings->path_style, "true") : -1;
+	all.ssh.jump = NULL; /* --ssh-jump is the way to the nodes */
+	if (!url)
+		return err_set(err, ERR_USAGE, "%s needs --from URL", settings->title);
+	if (all.s3.kms_key_id && !text_same(all.s3.sse, "aws:kms"))
+		return err_set(err, ERR_USAGE, "--s3-kms-key-id needs --s3-sse=aws:kms");
+	struct store *store = store_open(url, &all, err);
+	if (!store)
+		return -1;
+	*out = store;
+	return 0;
+}

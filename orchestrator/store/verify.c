@@ -1,0 +1,311 @@
+#include "store/verify.h"
+
+#include "base/buf.h"
+#include "plugin/cli/output.h"
+#include "snapshot/decode.h"
+#include "snapshot/hash_stage.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+enum { WORDS_SIZE = 1024 };
+
+void verify_add(struct verification *v, bool ok, const char *name, const char *fmt, ...)
+{
+	char words[WORDS_SIZE];
+	va_list ap;
+
+	if (v->count == VERIFY_CHECKS_MAX)
+		return;
+	va_start(ap, fmt);
+	vsnprintf(words, sizeof(words), fmt, ap);
+	va_end(ap);
+	v->checks[v->count++] = (struct verify_check){ name, ok, arena_strdup(v->arena, words) };
+}
+
+static const char *no_value_text(const struct verification *v)
+{
+	return v->has_recipe ? "not in the recipe" : "no recipe";
+}
+
+/* Compares with the recipe, where expected is NULL if it has no such value. */
+static void compare_text(struct verification *v, const char *name, const char *found,
+			 const char *expected)
+{
+	if (!expected)
+		verify_add(v, true, name, "%s (%s)", found, no_value_text(v));
+	else if (strcmp(found, expected) == 0)
+		verify_add(v, true, name, "%s ok (recipe)", found);
+	else
+		verify_add(v, false, name, "%s, but the recipe says %s", found, expected);
+}
+
+static void compare_number(struct verification *v, const char *name, uint64_t found,
+			   const uint64_t *expected)
+{
+	char text[24], expected_text[24];
+
+	snprintf(text, sizeof(text), "%llu", (unsigned long long)found);
+	snprintf(expected_text, sizeof(expected_text), "%llu",
+		 (unsigned long long)(expected ? *expected : 0));
+	compare_text(v, name, text, expected ? expected_text : NULL);
+}
+
+static void compare_bytes(struct verification *v, const char *name, uint64_t size,
+			  const char *sha256, const char *packing, const char *expected)
+{
+	bool ok = !expected || strcmp(sha256, expected) == 0;
+	const char *words =
+		arena_printf(v->arena, "%s%llu bytes, sha256", packing, (unsigned long long)size);
+
+	if (expected && ok)
+		verify_add(v, true, name, "%s ok (recipe)", words);
+	else if (ok)
+		verify_add(v, true, name, "%s %s (%s)", words, sha256, no_value_text(v));
+	else
+		verify_add(v, false, name, "%s %s, but the recipe says %s", words, sha256,
+			   expected);
+}
+
+static bool is_plain(const struct snapshot *s)
+{
+	return !strcmp(s->compression, "none") && !strcmp(s->encryption, "none");
+}
+
+void verify_add_file(struct verification *v, const struct snapshot *s)
+{
+	const struct recipe *r = s->has_recipe ? &s->recipe : NULL;
+	/* the recipe of a compressed snapshot may also have its unpacked file beside it */
+	const char *expected = !r ? NULL : is_plain(s) ? r->sha256 : r->stored.sha256;
+	const char *packing = is_plain(s)
+				      ? ""
+				      : arena_printf(v->arena, "compression %s, encryption %s, ",
+						     s->compression, s->encryption);
+
+	v->has_recipe = s->has_recipe;
+	compare_bytes(v, "stored object", s->stored_size, s->stored_sha256, packing, expected);
+	if (!is_plain(s))
+		compare_bytes(v, "file in it", s->file.size, s->file.sha256, "",
+			      r ? r->sha256 : NULL);
+	verify_add(v, true, "hash at the end", "ok");
+	compare_number(v, "size", s->file.size, r ? &r->size : NULL);
+}
+
+static void add_bbolt(struct verification *v, const struct bolt_check *c)
+{
+	const char *bad = c->meta_bad[!c->meta];
+
+	verify_add(v, true, "bbolt", "%llu pages, %llu used, %s%s%s", (unsigned long long)c->pages,
+		   (unsigned long long)c->used,
+		   bad ? (c->meta ? "meta 0 is bad: " : "meta 1 is bad: ") : "both metas ok",
+		   bad ? bad : "", bad ? "; the other one is used" : "");
+}
+
+/*
+ * The recipe may validly hold the file's finished compaction, its scheduled one, or a later one if
+ * the member compacted again before we asked.  0 means unknown.
+ */
+static void compare_compact(struct verification *v, const struct snapshot *s,
+			    const struct etcd_db_facts *facts)
+{
+	uint64_t expected = s->has_recipe ? s->recipe.compact_revision : 0;
+
+	if (expected && expected == s->file.facts.compact_revision)
+		compare_number(v, "compact revision", expected, &expected);
+	else if (expected > facts->compact_revision && expected <= facts->revision)
+		verify_add(v, true, "compact revision",
+			   "%llu ok (recipe: the member later compacted to %llu)",
+			   (unsigned long long)facts->compact_revision,
+			   (unsigned long long)expected);
+	else
+		compare_number(v, "compact revision", facts->compact_revision,
+			       expected ? &expected : NULL);
+}
+
+void verify_add_db(struct verification *v, const struct snapshot *s,
+		   const struct etcd_db_facts *facts, const struct etcd_hash *hashkv)
+{
+	const struct recipe *r = s->has_recipe ? &s->recipe : NULL;
+	char hash[9];
+
+	snprintf(hash, sizeof(hash), "%08x", (unsigned)hashkv->hash);
+	add_bbolt(v, &facts->check);
+	compare_number(v, "revision", facts->revision, r ? &r->revision : NULL);
+	compare_compact(v, s, facts);
+	compare_text(v, "HashKV", hash, r ? r->hashkv : NULL);
+	/* Not compared: just after it starts, a member reports another version than its file. */
+	verify_add(v, true, "storage version", "%s",
+		   *facts->storage_version ? facts->storage_version : "before 3.6");
+}
+
+int verify_verdict(const struct verification *v, struct err *err)
+{
+	scoped(buf) struct buf text = BUF_INIT(2 * WORDS_SIZE);
+	bool ok = true;
+
+	for (size_t i = 0; i < v->count; i++) {
+		const struct verify_check *c = &v->checks[i];
+		if (!c->ok)
+			buf_addf(&text, "%s%s is %s", ok ? "" : "; ", c->name, c->words);
+		ok = ok && c->ok;
+	}
+	if (ok)
+		return 0;
+	err_set(err, ERR_CORRUPT, "%s does not match its recipe: %s", v->shown, buf_str(&text));
+	return err_hint(err, "the snapshot or its recipe was changed, or they do not belong "
+			     "together: use another snapshot");
+}
+
+struct db_walk {
+	struct bolt_map map;
+	struct etcd_db db;
+	struct etcd_db_facts facts;
+	struct etcd_hash hashkv;
+	const char *check; /* name of the check in progress */
+};
+
+static void db_walk_scoped(struct db_walk *walk)
+{
+	etcd_db_release(&walk->db);
+	bolt_map_release(&walk->map);
+}
+
+static int walk_db(struct db_walk *w, const struct snapshot *snapshot, verify_look *look, void *arg,
+		   struct err *err)
+{
+	uint64_t compacted = snapshot->has_recipe ? snapshot->recipe.compact_revision : 0;
+
+	w->check = "bbolt";
+	if (bolt_map_hold(snapshot->file.fd, snapshot->file.db_size, &w->map, err) ||
+	    etcd_db_read(&w->map, &w->db, &w->facts, err))
+		return -1;
+	w->check = "objects";
+	if (look && look(arg, &w->db, err))
+		return -1;
+	w->check = "HashKV";
+	/* The member may have compacted further before it computed the recipe's HashKV. */
+	if (compacted > w->db.compact_revision && compacted <= w->db.revision)
+		w->db.compact_revision = compacted;
+	return etcd_db_hashkv(&w->db, 0, &w->hashkv, err);
+}
+
+static int add_failure(struct verification *v, const char *name, struct err *err)
+{
+	verify_add(v, false, name, "%s", err->text);
+	return snapshot_hint_damaged(err);
+}
+
+int verify_snapshot(struct verification *v, struct snapshot *snapshot, verify_look *look, void *arg,
+		    struct err *err)
+{
+	scoped(db_walk) struct db_walk walk = { .check = NULL };
+	struct snapshot_hashing hashing;
+
+	snapshot_hash_begin(&hashing, snapshot);
+	int walk_failed = walk_db(&walk, snapshot, look, arg, err);
+	if (snapshot_hash_end(&hashing, err))
+		return add_failure(v, "stored object", err);
+	verify_add_file(v, snapshot);
+	if (walk_failed) {
+		err_in(err, "%s", snapshot->shown);
+		return add_failure(v, walk.check, err);
+	}
+	verify_add_db(v, snapshot, &walk.facts, &walk.hashkv);
+	return verify_verdict(v, err);
+}
+
+int verify_pages(const struct snapshot *snapshot, struct err *err)
+{
+	scoped(bolt_map) struct bolt_map map = { 0 };
+	scoped(etcd_db) struct etcd_db db = { 0 };
+	struct etcd_db_facts facts;
+
+	if (!snapshot->hash_skipped)
+		return 0;
+	if (bolt_map_hold(snapshot->file.fd, snapshot->file.db_size, &map, err) ||
+	    etcd_db_read(&map, &db, &facts, err)) {
+		err_in(err, "%s", snapshot->shown);
+		return snapshot_hint_damaged(err);
+	}
+	print_warning(
+		"%s: its hash is not checked: pages and keys are intact, but values may be damaged",
+		snapshot->shown);
+	return 0;
+}
+
+int verify_stored(struct store *store, const char *path, const struct recipe *recipe,
+		  const struct snapshot_keys *keys, struct err *err)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	scoped(snapshot) struct snapshot opened = { .file.fd = -1 };
+	struct verification v = { .arena = arena, .shown = recipe->stored.name };
+
+	if (snapshot_open_stored(store, path, recipe, keys, &opened, err))
+		return -1;
+	return verify_snapshot(&v, &opened, NULL, NULL, err);
+}
+
+int verify_stored_stream(struct store *store, const struct recipe *recipe,
+			 const struct snapshot_keys *keys, struct err *err)
+{
+	const struct unseal_settings settings = { keys->identities, keys->passphrase,
+						  recipe->size };
+	struct sink nothing = { .write = NULL };
+	struct hash_stage stored, file;
+
+	hash_stage_init(&file, &nothing);
+	struct unseal *unseal = unseal_new(&settings, &file.sink);
+	hash_stage_init(&stored, unseal_sink(unseal));
+	int failed = store_get(store, recipe->stored.name, &stored.sink, err);
+	hash_stage_release(&stored);
+	unseal_free(unseal);
+	hash_stage_release(&file);
+	if (failed)
+		return -1;
+	if (!text_same(stored.sha256, recipe->stored.sha256) ||
+	    !text_same(file.sha256, recipe->sha256))
+		return err_set(err, ERR_CORRUPT, "its SHA-256 does not match the recipe");
+	return 0;
+}
+
+static bool is_intact(const struct verification *v)
+{
+	for (size_t i = 0; i < v->count; i++)
+		if (!v->checks[i].ok)
+			return false;
+	return true;
+}
+
+struct tree *verify_document(struct arena *arena, const struct verification *v)
+{
+	struct tree *top = tree_map(arena), *checks = tree_list(arena);
+
+	for (size_t i = 0; i < v->count; i++) {
+		struct tree *map = tree_map(arena);
+		tree_set_string(arena, map, "name", v->checks[i].name);
+		tree_set_bool(arena, map, "ok", v->checks[i].ok);
+		tree_set_string(arena, map, "words", v->checks[i].words);
+		tree_add(checks, map);
+	}
+	tree_set_kind(arena, top, "SnapshotVerification");
+	tree_set_string(arena, top, "name", v->shown);
+	tree_set_bool(arena, top, "ok", is_intact(v));
+	tree_set(arena, top, "checks", checks);
+	return top;
+}
+
+int verify_print(const struct verification *v, const struct print_settings *print, struct err *err)
+{
+	if (output_is_document(print->output))
+		return print_tree(verify_document(v->arena, v), print->output, err);
+	if (print->output == OUTPUT_NAME) {
+		print_line("%s", v->shown);
+		return print_flush(err);
+	}
+	for (size_t i = 0; i < v->count; i++)
+		print_field(v->checks[i].name, "%s%s",
+			    v->checks[i].ok ? "" : "DAMAGED: ", v->checks[i].words);
+	print_line("%s is %s", v->shown, is_intact(v) ? "intact" : "DAMAGED");
+	return print_flush(err);
+}

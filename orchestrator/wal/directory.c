@@ -1,0 +1,117 @@
+#include "wal/directory.h"
+
+#include "base/mem.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+enum { STALL_MS = 30 * 1000, READ_MS = 10 * 60 * 1000, BLOCK = 64 * 1024 };
+
+void wal_file_name(struct wal_file file, char out[WAL_FILE_NAME])
+{
+	snprintf(out, WAL_FILE_NAME, "%016llx-%016llx.wal", (unsigned long long)file.seq,
+		 (unsigned long long)file.index);
+}
+
+static int by_seq(const void *a, const void *b)
+{
+	const struct wal_file *one = a, *other = b;
+
+	return (one->seq > other->seq) - (one->seq < other->seq);
+}
+
+/* Adds the names, a line each; none if the folder is missing. */
+static int list_names(const struct wal_folder *folder, struct buf *names, struct err *err)
+{
+	int status;
+
+	if (folder->node)
+		return node_try(folder->node, argv("ls", "--", folder->path), deadline_in(STALL_MS),
+				names, &status, err);
+	DIR *dir = opendir(folder->path);
+	if (!dir)
+		return errno == ENOENT ? 0 : err_errno(err, ERR_FILE, "%s", folder->path);
+	for (const struct dirent *entry; (entry = readdir(dir));)
+		buf_addf(names, "%s\n", entry->d_name);
+	closedir(dir);
+	return 0;
+}
+
+int wal_folder_list(struct wal_folder *folder, struct err *err)
+{
+	scoped(buf) struct buf names = BUF_INIT(NODE_OUTPUT_MAX);
+	char name[WAL_FILE_NAME];
+
+	if (list_names(folder, &names, err))
+		return -1;
+	folder->files = mem_grow(folder->files, names.len / WAL_FILE_NAME * sizeof(*folder->files));
+	folder->count = 0;
+	for (const char *at = buf_str(&names), *end; (end = strchr(at, '\n')); at = end + 1) {
+		if (end - at != WAL_FILE_NAME - 1)
+			continue;
+		const struct wal_file file = { strtoull(at, NULL, 16),
+					       strtoull(at + 17, NULL, 16) };
+		wal_file_name(file, name);
+		if (!memcmp(at, name, WAL_FILE_NAME - 1))
+			folder->files[folder->count++] = file;
+	}
+	if (!folder->count) {
+		err_set(err, ERR_FILE, "%s has no log files", folder->path);
+		return err_because(err, CAUSE_MISSING);
+	}
+	qsort(folder->files, folder->count, sizeof(*folder->files), by_seq);
+	return 0;
+}
+
+struct collecting {
+	struct sink sink;
+	struct buf *out;
+	size_t left;
+};
+
+static int collect(struct sink *sink, const void *data, size_t len, struct err *err)
+{
+	struct collecting *c = (struct collecting *)sink;
+
+	if (len > c->left || buf_add(c->out, data, len))
+		return err_set(err, ERR_REMOTE, "more of the log came than was asked for");
+	c->left -= len;
+	return 0;
+}
+
+static int read_here(const char *path, uint64_t offset, struct collecting *to, struct err *err)
+{
+	scoped(fd) int fd = open(path, O_RDONLY | O_CLOEXEC);
+	char block[BLOCK];
+	ssize_t n = fd < 0 ? -1 : 1;
+
+	for (; n > 0 && to->left; offset += (uint64_t)n) {
+		n = pread(fd, block, to->left < BLOCK ? to->left : BLOCK, (off_t)offset);
+		if (n > 0 && collect(&to->sink, block, (size_t)n, err))
+			break;
+	}
+	mem_wipe(block, sizeof(block));
+	return n < 0 ? err_errno(err, ERR_FILE, "%s", path) : n && to->left ? -1 : 0;
+}
+
+int wal_folder_read(const struct wal_folder *folder, struct wal_file file, uint64_t offset,
+		    size_t len, struct buf *out, struct err *err)
+{
+	struct collecting to = { { .write = collect }, out, len };
+	char name[WAL_FILE_NAME];
+
+	wal_file_name(file, name);
+	scoped(mem) char *from = mem_printf("if=%s/%s", folder->path, name);
+	if (!folder->node)
+		return read_here(from + strlen("if="), offset, &to, err);
+	scoped(mem) char *skip = mem_printf("skip=%llu", (unsigned long long)offset);
+	scoped(mem) char *count = mem_printf("count=%zu", len);
+	return node_stream(folder->node,
+			   argv("dd", from, "bs=256K", "iflag=skip_bytes,count_bytes", skip, count,
+				"status=none"),
+			   deadline_in(READ_MS), STALL_MS, &to.sink, err);
+}

@@ -1,0 +1,149 @@
+#include "plugin/catalog/list_print.h"
+
+#include "store/clusters.h"
+
+#include <string.h>
+
+bool list_wants(const char *cluster, const struct catalog_entry *entry)
+{
+	char label[CLUSTERS_ID];
+
+	return !cluster || entry->state == CATALOG_UNREAD ||
+	       strcmp(entry->recipe.cluster.name, cluster) == 0 ||
+	       strcmp(clusters_label(&entry->recipe, label), cluster) == 0;
+}
+
+const char *list_state(const struct catalog_entry *entry)
+{
+	switch (entry->state) {
+	case CATALOG_MISSING:
+		return "missing";
+	case CATALOG_SIZE:
+		return "size";
+	case CATALOG_UNTRUSTED:
+		return "untrusted";
+	case CATALOG_UNREAD:
+		return "unreadable";
+	case CATALOG_OK:
+		break;
+	}
+	return entry->recipe.degraded ? "degraded" : entry->drilled ? "drilled" : "ok";
+}
+
+static struct tree *entry_tree(struct arena *arena, const struct catalog_entry *entry)
+{
+	const struct recipe *r = &entry->recipe;
+	struct tree *map = tree_map(arena), *tags = tree_list(arena);
+	char when[21];
+
+	tree_set_string(arena, map, "name", entry->name);
+	tree_set_string(arena, map, "object", entry->object);
+	tree_set_string(arena, map, "state", list_state(entry));
+	tree_set_string(arena, map, "trouble", entry->trouble);
+	if (entry->state == CATALOG_UNREAD)
+		return map;
+	time_text(r->taken_at, when);
+	tree_set_string(arena, map, "takenAt", when);
+	tree_set_string(arena, map, "cluster", r->cluster.name);
+	tree_set_string(arena, map, "clusterUID", r->cluster_uid);
+	tree_set_string(arena, map, "member", r->member);
+	tree_set_string(arena, map, "signedBy", r->signer.name);
+	tree_set_string(arena, map, "signerCA", r->signer.ca);
+	tree_set_number(arena, map, "members", r->cluster.count);
+	if (r->set)
+		tree_set_string(arena, map, "set", r->set);
+	if (r->degraded)
+		tree_set_string(arena, map, "degraded", r->degraded);
+	if (entry->drilled) {
+		time_text(entry->drill.at, when);
+		tree_set_string(arena, map, "drilledAt", when);
+		tree_set_number(arena, map, "drilledMembers", entry->drill.members);
+	}
+	if (entry->log_until)
+		tree_set_time(arena, map, "logUntil", entry->log_until);
+	tree_set_string(arena, map, "etcdVersion", r->etcd_version);
+	tree_set_number(arena, map, "revision", r->revision);
+	tree_set_number(arena, map, "dbSize", r->db_size);
+	tree_set_number(arena, map, "storedSize", r->stored.name ? r->stored.size : r->size);
+	tree_set_string(arena, map, "encryption",
+			r->stored.encryption ? r->stored.encryption : "none");
+	for (size_t i = 0; i < r->tag_count; i++)
+		tree_add(tags, tree_new_string(arena, r->tags[i]));
+	tree_set(arena, map, "tags", tags);
+	tree_set_string(arena, map, "previous", r->previous);
+	tree_set_bool(arena, map, "previousFound",
+		      r->previous && !entry->previous_missing && !entry->previous_replaced);
+	return map;
+}
+
+/* What only the table shows. */
+static void add_table_values(struct arena *arena, struct tree *map, const struct recipe *r)
+{
+	char age[16], label[CLUSTERS_ID];
+
+	time_ago(now_unix(), r->taken_at, age);
+	tree_set_string(arena, map, "age", age);
+	tree_set_string(arena, map, "clusterID", clusters_label(r, label));
+}
+
+/* One line for each stretch of the log, at its oldest snapshot. */
+static void print_log(const struct catalog *catalog, const char *cluster)
+{
+	for (size_t i = 0; i < catalog->count; i++) {
+		const struct catalog_entry *entry = &catalog->entries[i];
+		char since[21], until[21];
+		if (entry->log_since != entry->recipe.taken_at || !entry->log_until ||
+		    !list_wants(cluster, entry))
+			continue;
+		time_text(entry->log_since, since);
+		time_text(entry->log_until, until);
+		print_notice("From this store alone, --at restores any moment from %s to %s%s.",
+			     since, until,
+			     entry->log_broken ? "; there a piece of the log is missing" : "");
+	}
+}
+
+int list_print(const struct catalog *catalog, const struct store_options *store,
+	       const struct print_settings *print, struct err *err)
+{
+	static const struct column columns[] = {
+		{ "NAME", .key = "name" },
+		{ "TIME", .key = "takenAt" },
+		{ "SIZE", .key = "dbSize", .size = true },
+		{ "REVISION", .key = "revision" },
+		{ "MEMBERS", .key = "members" },
+		{ "STATE", .key = "state", .good = " ok drilled " },
+		{ "TAGS", .key = "tags" },
+		{ "CLUSTER", .key = "cluster", .wide = true },
+		{ "CLUSTER-ID", .key = "clusterID", .wide = true },
+		{ "MEMBER", .key = "member", .wide = true },
+		{ "SET", .key = "set", .wide = true },
+		{ "ETCD", .key = "etcdVersion", .wide = true },
+		{ "STORED", .key = "storedSize", .size = true, .wide = true },
+		{ "ENCRYPTION", .key = "encryption", .wide = true },
+		{ "SIGNED-BY", .key = "signedBy", .wide = true },
+		{ "AGE", .key = "age" },
+		{ 0 },
+	};
+	scoped(arena) struct arena *arena = arena_new();
+	struct tree *items = tree_list(arena);
+	bool document = output_is_document(print->output);
+
+	for (size_t i = 0; i < catalog->count; i++) {
+		const struct catalog_entry *entry = &catalog->entries[i];
+		if (!list_wants(store->cluster_name, entry))
+			continue;
+		tree_add(items, entry_tree(arena, entry));
+		if (!document && entry->state != CATALOG_UNREAD)
+			add_table_values(arena, items->last, &entry->recipe);
+	}
+	if (!items->first && !document)
+		print_notice(
+			"No snapshots found in %s.  To include subdirectories: list --all-clusters",
+			store->from);
+	if (print_items("SnapshotList", items, columns, print, err))
+		return -1;
+	if (!document && !print->quiet)
+		print_log(catalog, store->cluster_name);
+	return 0;
+}

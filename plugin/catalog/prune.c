@@ -1,0 +1,362 @@
+#include "plugin/catalog/prune.h"
+
+#include "pitr/prune_wal.h"
+#include "plugin/catalog/list_print.h"
+#include "store/clusters.h"
+#include "store/signers.h"
+#include "store/store.h"
+#include "store/stored_keys.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static int read_rules(const struct prune_settings *settings, struct retention_rules *rules,
+		      struct err *err)
+{
+	const struct {
+		const char *name, *text;
+		int *out;
+	} counts[] = { { "last", settings->last, &rules->last },
+		       { "hourly", settings->hourly, &rules->hourly },
+		       { "daily", settings->daily, &rules->daily },
+		       { "weekly", settings->weekly, &rules->weekly },
+		       { "monthly", settings->monthly, &rules->monthly },
+		       { "yearly", settings->yearly, &rules->yearly } };
+
+	*rules = (struct retention_rules){ .tags = settings->tags.items,
+					   .tag_count = settings->tags.count,
+					   .force = settings->force };
+	for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++)
+		if (counts[i].text && retention_count_parse(counts[i].text, counts[i].out, err))
+			return err_in(err, "--keep-%s", counts[i].name);
+	if (settings->within && retention_span_parse(settings->within, &rules->within, err))
+		return err_in(err, "--keep-within");
+	return 0;
+}
+
+/* This snapshot decides which cluster is pruned.  Falls back to the newest without a UID. */
+static size_t newest_with_uid(const struct catalog *catalog)
+{
+	const struct catalog_entry *entries = catalog->entries;
+	size_t count = catalog->count, found = count;
+
+	for (size_t i = 0; i < count; i++) {
+		if (entries[i].dated_in_future)
+			continue;
+		if (entries[i].recipe.cluster_uid)
+			return i;
+		found = found == count ? i : found;
+	}
+	return found == count ? 0 : found;
+}
+
+static int err_several_clusters(const struct recipe *one, const struct recipe *other,
+				struct err *err)
+{
+	char labels[2][CLUSTERS_ID];
+
+	err_set(err, ERR_UNSAFE,
+		"the store has snapshots of several clusters: \"%.100s\" (%.40s) and \"%.100s\" "
+		"(%.40s)",
+		one->cluster.name, clusters_label(one, labels[0]), other->cluster.name,
+		clusters_label(other, labels[1]));
+	return err_hint(err,
+			"choose one with --cluster NAME or ID; if this is one cluster with a new "
+			"etcd CA, add --force; to avoid this, give each cluster its own prefix");
+}
+
+/*
+ * A copy restored elsewhere keeps the UID but has a different CA and etcd id.  A cluster that got a
+ * new CA can look the same.
+ */
+static bool may_be_copy(const struct recipe *a, const struct recipe *b)
+{
+	const char *one = a->cluster.ca_fingerprint, *other = b->cluster.ca_fingerprint;
+
+	return a->cluster.id != b->cluster.id && one && other && strcmp(one, other) != 0;
+}
+
+/* Reduces the catalog to one cluster.  A snapshot of an unknown cluster is never pruned. */
+static int choose_cluster(const struct prune_settings *settings, struct catalog *catalog,
+			  struct err *err)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	const size_t *first = clusters_group(arena, catalog);
+	struct catalog_entry *entries = catalog->entries;
+	size_t count = catalog->count, own = count ? first[newest_with_uid(catalog)] : 0;
+
+	for (size_t i = 0; i < count; i++)
+		if ((first[i] != own &&
+		     clusters_differ(&entries[own].recipe, &entries[i].recipe)) ||
+		    (first[i] == own && !settings->force &&
+		     may_be_copy(&entries[own].recipe, &entries[i].recipe)))
+			return err_several_clusters(&entries[own].recipe, &entries[i].recipe, err);
+	catalog->count = 0;
+	for (size_t i = 0; i < count; i++) {
+		if (first[i] == own) {
+			entries[catalog->count++] = entries[i];
+			continue;
+		}
+		print_warning("%s is skipped: its cluster is unknown (the recipe has no UID, and a "
+			      "different cluster name or etcd id)",
+			      entries[i].name);
+	}
+	return 0;
+}
+
+static void keep_complete(const char *cluster, struct catalog *catalog)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < catalog->count; i++) {
+		const struct catalog_entry *entry = &catalog->entries[i];
+		if (!list_wants(cluster, entry))
+			continue;
+		if (entry->state != CATALOG_OK) {
+			print_warning("%s is skipped: %s", entry->name, entry->trouble);
+			continue;
+		}
+		catalog->entries[kept++] = *entry;
+	}
+	catalog->count = kept;
+}
+
+/*
+ * Only a save knows which CA is the cluster's.  Otherwise the newest snapshot may be forged, and
+ * then it must push out none but those of its own CA.
+ */
+static void distrust_other_signers(struct catalog *catalog, const char *saved)
+{
+	const char *newest = NULL, *own = NULL;
+
+	for (size_t i = 0; i < catalog->count; i++) {
+		const struct catalog_entry *entry = &catalog->entries[i];
+		if (!newest && !entry->dated_in_future)
+			newest = entry->recipe.signer.ca;
+		if (text_same(entry->name, saved))
+			own = entry->recipe.signer.ca;
+	}
+	signers_distrust(catalog, own ? own : newest, own != NULL);
+}
+
+/* Whether `object` (may be NULL) is one of the entry's own. */
+static bool has_object(const struct catalog_entry *entry, const char *object)
+{
+	const size_t len = strlen(entry->name);
+
+	return object && strncmp(object, entry->name, len) == 0 &&
+	       (text_same(object, entry->object) || text_same(object + len, ".json") ||
+		text_same(object, entry->recipe.control_plane_files.name));
+}
+
+/* NAME.db.json may name the objects of NAME.json: removing the one would destroy the other. */
+static void distrust_shared_objects(struct catalog *catalog)
+{
+	for (size_t i = 0; i < catalog->count; i++) {
+		struct catalog_entry *entry = &catalog->entries[i];
+		for (size_t k = 0; k < catalog->count && entry->state == CATALOG_OK; k++) {
+			const struct catalog_entry *other = &catalog->entries[k];
+			if (k == i || (!has_object(other, entry->object) &&
+				       !has_object(other, entry->recipe.control_plane_files.name)))
+				continue;
+			entry->state = CATALOG_UNTRUSTED;
+			entry->trouble = "another snapshot has the same object";
+		}
+	}
+}
+
+int prune_choose(const struct prune_settings *settings, struct catalog *catalog,
+		 const char *cluster, const char *saved, struct err *err)
+{
+	distrust_shared_objects(catalog);
+	keep_complete(cluster, catalog);
+	if (choose_cluster(settings, catalog, err))
+		return -1;
+	distrust_other_signers(catalog, saved);
+	keep_complete(cluster, catalog);
+	return 0;
+}
+
+int prune_check(const struct prune_settings *settings, struct err *err)
+{
+	const struct catalog nothing = { .count = 0 };
+	struct retention_verdict none;
+	struct retention_span log;
+
+	if (settings->log && retention_span_parse(settings->log, &log, err))
+		return err_in(err, "--keep-log");
+	return prune_decide(settings, &nothing, &none, err);
+}
+
+/* A snapshot stays for as long as its control plane's files count for one that is kept. */
+static void keep_keys(const struct catalog *catalog, struct retention_verdict *verdicts)
+{
+	for (size_t i = 0; i < catalog->count; i++) {
+		const struct catalog_entry *entry = &catalog->entries[i], *keys;
+		if (!verdicts[i].keep || entry->recipe.control_plane_files.name ||
+		    !(keys = stored_keys_find(catalog, &entry->recipe, NULL)))
+			continue;
+		struct retention_verdict *verdict = &verdicts[keys - catalog->entries];
+		if (!verdict->keep)
+			snprintf(verdict->reasons, sizeof(verdict->reasons), "has the keys for %s",
+				 entry->name);
+		verdict->keep = true;
+	}
+}
+
+int prune_decide(const struct prune_settings *settings, const struct catalog *catalog,
+		 struct retention_verdict *verdicts, struct err *err)
+{
+	struct retention_entry *entries = mem_zalloc((catalog->count + 1) * sizeof(*entries));
+	struct retention_rules rules;
+	int failed = read_rules(settings, &rules, err);
+
+	for (size_t i = 0; i < catalog->count; i++) {
+		const struct catalog_entry *entry = &catalog->entries[i];
+		const struct recipe *r = &entry->recipe;
+		entries[i] = (struct retention_entry){ .name = entry->name,
+						       .taken_at = r->taken_at,
+						       .etcd_id = r->cluster.id,
+						       .revision = r->revision,
+						       .size = r->db_size,
+						       .in_use = r->db_in_use,
+						       .verified = !r->degraded,
+						       .dated_in_future = entry->dated_in_future,
+						       .drilled = entry->drilled,
+						       .maybe_drilled = entry->report_trouble,
+						       .group = r->set,
+						       .tags = r->tags };
+	}
+	if (!failed)
+		failed = retention_decide(&rules, entries, catalog->count, verdicts, err);
+	if (!failed)
+		keep_keys(catalog, verdicts);
+	free(entries);
+	return failed;
+}
+
+/* The newest that is neither degraded nor dated in the future; else the newest degraded one. */
+static const struct catalog_entry *newest_good(const struct catalog *catalog)
+{
+	const struct catalog_entry *newest = NULL;
+
+	for (size_t i = 0; i < catalog->count; i++) {
+		const struct catalog_entry *entry = &catalog->entries[i];
+		if (!entry->dated_in_future && !entry->recipe.degraded)
+			return entry;
+		newest = newest || entry->dated_in_future ? newest : entry;
+	}
+	return newest;
+}
+
+/* If the newest is damaged, the older ones are all there is: then nothing may be removed. */
+static int check_newest(struct store *store, const struct catalog_entry *newest,
+			const char *const proved[], struct err *err)
+{
+	const struct recipe *r = &newest->recipe;
+
+	for (size_t i = 0; proved && proved[i]; i++)
+		if (strcmp(proved[i], newest->name) == 0)
+			return 0;
+	const char *object = newest->object;
+	int failed =
+		store_check_hash(store, object, r->stored.name ? r->stored.sha256 : r->sha256, err);
+	if (!failed && r->control_plane_files.name) {
+		object = r->control_plane_files.name;
+		failed = store_check_hash(store, object, r->control_plane_files.sha256, err);
+	}
+	if (!failed)
+		return 0;
+	err_in(err, "%s", object);
+	if (err->code != ERR_CORRUPT)
+		return err_in(err, "cannot check the newest snapshot, so nothing was removed");
+	err_in(err, "the newest snapshot, %s, is damaged", newest->name);
+	return err_hint(err, "nothing was removed; take a new snapshot first");
+}
+
+static int print_verdicts(const struct prune_settings *settings, const struct catalog *catalog,
+			  const struct retention_verdict *verdicts, struct err *err)
+{
+	static const struct column columns[] = { { "NAME", .key = "name" },
+						 { "TIME", .key = "takenAt" },
+						 { "ACTION", .key = "action", .keep = true },
+						 { "REASONS", .key = "reasons" },
+						 { 0 } };
+	scoped(arena) struct arena *arena = arena_new();
+	struct tree *list = tree_list(arena);
+
+	for (size_t i = 0; i < catalog->count; i++) {
+		struct tree *row = tree_map(arena);
+		char when[21];
+		if (settings->print->output == OUTPUT_NAME && verdicts[i].keep)
+			continue;
+		time_text(catalog->entries[i].recipe.taken_at, when);
+		tree_set_string(arena, row, "name", catalog->entries[i].name);
+		tree_set_string(arena, row, "takenAt", when);
+		tree_set_string(arena, row, "action", verdicts[i].keep ? "keep" : "remove");
+		tree_set_string(arena, row, "reasons", verdicts[i].reasons);
+		tree_add(list, row);
+	}
+	return print_items("PruneList", list, columns, settings->print, err);
+}
+
+/* The recipe goes first, so that a half-removed snapshot is not listed. */
+static int remove_snapshots(struct store *store, const struct catalog *catalog,
+			    const struct retention_verdict *verdicts, struct err *err)
+{
+	for (size_t i = 0; i < catalog->count; i++) {
+		const struct catalog_entry *entry = &catalog->entries[i];
+		scoped(mem) char *recipe = mem_printf("%s.json", entry->name);
+		scoped(mem) char *report = mem_printf("%s" DRILL_REPORT_ENDING, entry->name);
+		const char *files = entry->recipe.control_plane_files.name;
+		if (!verdicts[i].keep &&
+		    (store_remove(store, recipe, err) || store_remove(store, entry->object, err) ||
+		     (files && store_remove(store, files, err)) ||
+		     (entry->has_report && store_remove(store, report, err))))
+			return err_in(err, "%s", entry->name);
+	}
+	return 0;
+}
+
+int prune_store(const struct prune_settings *settings, struct store *store, const char *cluster,
+		const char *const proved[], struct err *err)
+{
+	scoped(catalog) struct catalog catalog = { .arena = NULL };
+	scoped(log_archive) struct log_archive log = { .count = 0 };
+	struct retention_span span = { 0 };
+	const struct retention_span *keep_log = settings->log ? &span : NULL;
+
+	if (keep_log && retention_span_parse(settings->log, &span, err))
+		return err_in(err, "--keep-log");
+	if (catalog_read(store, &catalog, err) || log_archive_list(store, &log, err) ||
+	    prune_choose(settings, &catalog, cluster, proved ? proved[0] : NULL, err))
+		return -1;
+	struct retention_verdict *verdicts =
+		arena_alloc(catalog.arena, (catalog.count + 1) * sizeof(*verdicts));
+	if (prune_decide(settings, &catalog, verdicts, err))
+		return -1;
+	if (keep_log) {
+		prune_log_keep_bases(&log, &catalog, keep_log, verdicts);
+		keep_keys(&catalog, verdicts);
+	}
+	bool *goes = arena_alloc(catalog.arena, log.count + 1);
+	const size_t pieces = prune_log_decide(&log, &catalog, keep_log, verdicts, goes);
+	bool removes = pieces > 0;
+	for (size_t i = 0; i < catalog.count; i++)
+		removes |= !verdicts[i].keep;
+	/* `save --prune -o json` has printed its own document */
+	if ((!proved || settings->print->output == OUTPUT_TABLE ||
+	     settings->print->output == OUTPUT_WIDE) &&
+	    print_verdicts(settings, &catalog, verdicts, err))
+		return -1;
+	if (log.count && !settings->print->quiet)
+		print_notice("Of etcd's log, %zu pieces stay and %zu go.", log.count - pieces,
+			     pieces);
+	if (!removes || settings->dry_run)
+		return 0;
+	if (check_newest(store, newest_good(&catalog), proved, err) ||
+	    prune_log_remove(&log, goes, err))
+		return -1;
+	return remove_snapshots(store, &catalog, verdicts, err);
+}

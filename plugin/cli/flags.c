@@ -1,0 +1,222 @@
+#include "plugin/cli/flags.h"
+
+#include "plugin/cli/options.h"
+
+const struct flag global_flags[] = {
+	{ GROUP_OUTPUT, "quiet", 'q', FLAG_BOOL, OPTION(print.quiet), NULL,
+	  "No progress; errors are still shown" },
+	{ GROUP_GENERAL, "v", 'v', FLAG_NUMBER, OPTION(verbose), "0",
+	  "Log level: 1 what was skipped, 2 steps, 4 decisions, 6 requests" },
+	{ GROUP_GENERAL, "help", 'h', FLAG_BOOL, OPTION(help), NULL, "Help for this command" },
+	{ 0 },
+};
+
+const struct flag cluster_flags[] = {
+	{ GROUP_NODES, "context", 0, FLAG_TEXT, OPTION(kube.context), "NAME",
+	  "The name of the kubeconfig context to use" },
+	{ GROUP_NODES, "nodes", 0, FLAG_TEXT, OPTION(discover.nodes), "NAME=ADDRESS,...",
+	  "Use these control-plane nodes instead of asking the API server, e.g. when it is down" },
+	{ GROUP_NODES, "ssh-jump", 0, FLAG_TEXT, OPTION(ssh.jump), "[USER@]HOST[:PORT],...",
+	  "Reach the nodes through these hosts, like ssh -J" },
+	{ GROUP_ACTION, "timeout", 0, FLAG_DURATION, OPTION(timeout_ms), "0",
+	  "Give up after this long; 0: no limit" },
+	{ GROUP_API, "kubeconfig", 0, FLAG_TEXT, OPTION(kube.kubeconfig), "FILE",
+	  "Path to the kubeconfig file to use for CLI requests" },
+	{ GROUP_API, "as", 0, FLAG_TEXT, OPTION(kube.as), "NAME",
+	  "Username to impersonate at the API server" },
+	{ GROUP_API, "as-group", 0, FLAG_TEXTS, OPTION(kube.as_groups), "NAME",
+	  "Group to impersonate; may be repeated" },
+	{ GROUP_API, "as-uid", 0, FLAG_TEXT, OPTION(kube.as_uid), "UID", "UID to impersonate" },
+	{ GROUP_API, "request-timeout", 0, FLAG_DURATION, OPTION(kube.request_timeout_ms), "10s",
+	  "How long to wait for one request to the API server" },
+	{ 0 },
+};
+
+const struct flag ssh_flags[] = {
+	{ GROUP_NODES, "ssh-user", 0, FLAG_TEXT, OPTION(ssh.user), "USER",
+	  "User to log in as: root, or a user with passwordless sudo (default: same as ssh)" },
+	{ GROUP_NODES, "ssh-key", 0, FLAG_TEXT, OPTION(ssh.key), "FILE",
+	  "Private key (default: the SSH agent's keys, then ~/.ssh)" },
+	{ GROUP_SSH, "ssh-port", 0, FLAG_NUMBER, OPTION(ssh.port), "22", "SSH port" },
+	{ GROUP_SSH, "ssh-known-hosts", 0, FLAG_TEXT, OPTION(ssh.known_hosts), "FILE",
+	  "Known host keys (default: ~/.ssh/known_hosts, then the system's)" },
+	{ GROUP_SSH, "ssh-config", 0, FLAG_TEXT, OPTION(ssh.config), "FILE",
+	  "SSH config file (default: ~/.ssh/config, then the system's); none: no file" },
+	{ GROUP_SSH, "ssh-command", 0, FLAG_TEXT, OPTION(ssh.command), "ssh",
+	  "Connect with this OpenSSH client (default: only when libssh2 cannot connect)" },
+	{ 0 },
+};
+
+const struct flag output_flags[] = {
+	{ GROUP_OUTPUT, "output", 'o', FLAG_OUTPUT, OPTION(print.output), "wide|json|yaml|name",
+	  "Output format" },
+	{ GROUP_OUTPUT, "no-headers", 0, FLAG_BOOL, OPTION(print.no_headers), NULL,
+	  "Print tables without headers" },
+	{ 0 },
+};
+
+const struct flag document_flags[] = {
+	{ GROUP_OUTPUT, "output", 'o', FLAG_OUTPUT, OPTION(print.output), "json|yaml",
+	  "Output format" },
+	{ 0 },
+};
+
+const struct flag run_name_flags[] = {
+	{ GROUP_OUTPUT, "output", 'o', FLAG_OUTPUT, OPTION(print.output), "name",
+	  "Print only the run's name to stdout, for scripts" },
+	{ 0 },
+};
+
+const struct flag change_flags[] = {
+	{ GROUP_ACTION, "yes", 'y', FLAG_BOOL, OPTION(run.yes), NULL,
+	  "Do not ask for confirmation" },
+	{ GROUP_ACTION, "without", 0, FLAG_TEXTS, OPTION(without.names), "MEMBER,...",
+	  "Leave out these members, whose nodes will never come back" },
+	{ GROUP_ACTION, "assume-down", 0, FLAG_BOOL, OPTION(without.assume_down), NULL,
+	  "Assume that the --without nodes are down, even if this cannot be checked" },
+	{ 0 },
+};
+
+const struct flag restoring_flags[] = {
+	{ GROUP_ACTION, "etcdutl", 0, FLAG_TEXT, OPTION(plan.etcdutl), "FILE",
+	  "Copy this etcdutl to the nodes (default: take it from etcd's image, or from the node's "
+	  "PATH)" },
+	{ GROUP_ACTION, "restart-kubelets", 0, FLAG_TEXT, OPTION(plan.restart_kubelets),
+	  "NAME=ADDRESS,...",
+	  "Afterwards, restart the kubelet on these nodes, which joined after the snapshot" },
+	{ 0 },
+};
+
+const struct flag report_flags[] = {
+	{ GROUP_OUTPUT, "report", 0, FLAG_TEXT, OPTION(report), "FILE",
+	  "Write a report (.html or .json), even if the run fails" },
+	{ 0 },
+};
+
+const struct flag trial_flags[] = {
+	{ GROUP_ACTION, "port-base", 0, FLAG_NUMBER, OPTION(drill.port_base), "12379",
+	  "First of the three ports to use on each node" },
+	{ GROUP_ACTION, "etcd", 0, FLAG_TEXT, OPTION(plan.etcd), "FILE",
+	  "Copy this etcd to the nodes (default: use the running etcd's binary); --at replays with "
+	  "it on this machine" },
+	{ GROUP_ACTION, "etcdutl", 0, FLAG_TEXT, OPTION(plan.etcdutl), "FILE",
+	  "Copy this etcdutl to the nodes (default: take it from etcd's image, or from the node's "
+	  "PATH)" },
+	{ GROUP_ACTION, "force-cluster", 0, FLAG_BOOL, OPTION(force_cluster), NULL,
+	  "Accept a snapshot from a different cluster" },
+	{ 0 },
+};
+
+const struct flag snapshot_flags[] = {
+	{ GROUP_STORE, "from", 0, FLAG_TEXT, OPTION(store.from), "URL",
+	  "The store that holds SNAPSHOT: a directory, s3://bucket/prefix or "
+	  "sftp://user@host/dir" },
+	{ GROUP_STORE, "identity", 0, FLAG_TEXTS, OPTION(snapshot.identities), "FILE",
+	  "File with age identities to decrypt with; may be repeated" },
+	{ GROUP_STORE, "passphrase-file", 0, FLAG_TEXT, OPTION(snapshot.passphrase_file), "FILE",
+	  "File with the passphrase; /dev/fd/N is an open descriptor" },
+	{ 0 },
+};
+
+const struct flag moment_flags[] = {
+	{ GROUP_ACTION, "at", 0, FLAG_TEXT, OPTION(at), "MOMENT",
+	  "Replay etcd's log up to a time (14:02:10, 10m, RFC 3339), a revision, or last; with "
+	  "--from, SNAPSHOT may be left out" },
+	{ 0 },
+};
+
+const struct flag replay_flags[] = {
+	{ GROUP_ACTION, "etcd", 0, FLAG_TEXT, OPTION(plan.etcd), "FILE",
+	  "With --at: replay on this machine, with this etcd (default: on a node)" },
+	{ GROUP_ACTION, "etcdutl", 0, FLAG_TEXT, OPTION(plan.etcdutl), "FILE",
+	  "With --at: the etcdutl to use (default: the one beside etcd)" },
+	{ 0 },
+};
+
+const struct flag store_flags[] = {
+	{ GROUP_STORE, "from", 0, FLAG_TEXT, OPTION(store.from), "URL",
+	  "The store: a directory, s3://bucket/prefix or sftp://user@host/dir" },
+	{ GROUP_STORE, "cluster", 0, FLAG_TEXT, OPTION(store.cluster_name), "NAME",
+	  "Only this cluster's snapshots; NAME may be a CLUSTER-ID from list -o wide" },
+	{ 0 },
+};
+
+const struct flag recipient_flags[] = {
+	{ GROUP_STORE, "cluster", 0, FLAG_TEXT, OPTION(store.cluster_name), "NAME",
+	  "The cluster's name in the store (default: as in the kubeconfig)" },
+	{ GROUP_STORE, "encrypt-to", 0, FLAG_TEXTS, OPTION(save.encrypt_to), "age1...",
+	  "Encrypt for this age recipient; may be repeated" },
+	{ GROUP_STORE, "recipients-file", 0, FLAG_TEXT, OPTION(save.recipients_file), "FILE",
+	  "Encrypt for the age recipients in this file, one per line" },
+	{ GROUP_STORE, "plaintext", 0, FLAG_BOOL, OPTION(save.plaintext), NULL,
+	  "Allow an unencrypted snapshot in a remote store" },
+	{ 0 },
+};
+
+const struct flag new_base_flags[] = {
+	{ GROUP_STORE, "encrypt-to", 0, FLAG_TEXTS, OPTION(save.encrypt_to), "age1...",
+	  "Encrypt the snapshot that is saved at the end for this age recipient; may be repeated" },
+	{ GROUP_STORE, "recipients-file", 0, FLAG_TEXT, OPTION(save.recipients_file), "FILE",
+	  "The same for the age recipients in this file, one per line" },
+	{ 0 },
+};
+
+const struct flag skip_hash_flags[] = {
+	{ GROUP_ACTION, "skip-hash-check", 0, FLAG_BOOL, OPTION(snapshot.skip_hash_check), NULL,
+	  "Accept a snapshot with a missing or wrong hash if its pages and keys are intact, such "
+	  "as a copy of member/snap/db or a file that etcdutl hashkv has read" },
+	{ 0 },
+};
+
+const struct flag monitoring_flags[] = {
+	{ GROUP_OUTPUT, "metrics-file", 0, FLAG_TEXT, OPTION(monitoring.metrics_file), "FILE.prom",
+	  "Write metrics for node_exporter's textfile collector" },
+	{ GROUP_OUTPUT, "push-metrics", 0, FLAG_TEXT, OPTION(monitoring.push_metrics), "URL",
+	  "Send metrics to this Pushgateway" },
+	{ GROUP_OUTPUT, "cronjob", 0, FLAG_TEXT, OPTION(monitoring.cronjob), "NAMESPACE/NAME",
+	  "When run by this CronJob: record an Event on it, and the outcome for `status`" },
+	{ 0 },
+};
+
+const struct flag s3_flags[] = {
+	{ GROUP_S3, "s3-endpoint", 0, FLAG_TEXT, OPTION(store.s3.endpoint), "URL",
+	  "S3 server, when it is not AWS (default: AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL, the "
+	  "profile)" },
+	{ GROUP_S3, "s3-region", 0, FLAG_TEXT, OPTION(store.s3.region), "NAME",
+	  "Region (default: AWS_REGION, AWS_DEFAULT_REGION, the profile)" },
+	{ GROUP_S3, "s3-profile", 0, FLAG_TEXT, OPTION(store.s3.profile), "NAME",
+	  "Profile in ~/.aws (default: AWS_PROFILE)" },
+	{ GROUP_S3, "s3-ca-file", 0, FLAG_TEXT, OPTION(store.s3.ca_file), "FILE",
+	  "CA certificate of the S3 server (default: AWS_CA_BUNDLE, the system's)" },
+	{ GROUP_S3, "s3-path-style", 0, FLAG_TEXT, OPTION(store.path_style), "true|false",
+	  "Put the bucket into the path, not into the host name (default: true with an endpoint)" },
+	{ GROUP_S3, "s3-sse", 0, FLAG_TEXT, OPTION(store.s3.sse), "AES256|aws:kms",
+	  "Server-side encryption" },
+	{ GROUP_S3, "s3-kms-key-id", 0, FLAG_TEXT, OPTION(store.s3.kms_key_id), "ID",
+	  "Key for --s3-sse=aws:kms" },
+	{ 0 },
+};
+
+const struct flag keep_flags[] = {
+	{ GROUP_ACTION, "keep-last", 0, FLAG_TEXT, OPTION(prune.last), "N",
+	  "Keep the N newest; -1: all" },
+	{ GROUP_ACTION, "keep-hourly", 0, FLAG_TEXT, OPTION(prune.hourly), "N",
+	  "Keep the newest snapshot of each of the last N hours that have one" },
+	{ GROUP_ACTION, "keep-daily", 0, FLAG_TEXT, OPTION(prune.daily), "N", "The same for days" },
+	{ GROUP_ACTION, "keep-weekly", 0, FLAG_TEXT, OPTION(prune.weekly), "N",
+	  "The same for weeks" },
+	{ GROUP_ACTION, "keep-monthly", 0, FLAG_TEXT, OPTION(prune.monthly), "N",
+	  "The same for months" },
+	{ GROUP_ACTION, "keep-yearly", 0, FLAG_TEXT, OPTION(prune.yearly), "N",
+	  "The same for years" },
+	{ GROUP_ACTION, "keep-within", 0, FLAG_TEXT, OPTION(prune.within), "1y2m3d4h",
+	  "Keep snapshots that are at most this much older than the newest" },
+	{ GROUP_ACTION, "keep-log", 0, FLAG_TEXT, OPTION(prune.log), "7d",
+	  "Keep so much of etcd's log, and the snapshots that it needs (default: back to the "
+	  "oldest snapshot that is kept)" },
+	{ GROUP_ACTION, "keep-tag", 0, FLAG_TEXTS, OPTION(prune.tags), "TEXT",
+	  "Keep snapshots with this tag; may be repeated" },
+	{ GROUP_ACTION, "force", 0, FLAG_BOOL, OPTION(force), NULL,
+	  "Prune even if the newest snapshot looks wrong: much smaller, or a lower revision" },
+	{ 0 },
+};

@@ -1,0 +1,128 @@
+/*
+ * options: the parsed command line.  It stops at the commands: they hand the folders below them
+ * only the settings of those.
+ */
+#pragma once
+
+#include "plugin/browse/browse.h"
+#include "plugin/catalog/prune.h"
+#include "plugin/cli/flags.h"
+#include "plugin/drill/drill.h"
+#include "plugin/run/run_playbook.h"
+#include "plugin/save/save.h"
+
+struct options {
+	const char *program;         /* "kubectl etcd-backup" or the plain name */
+	const char *command;         /* "save"; NULL: none */
+	const char *args[TEXTS_MAX]; /* after the command */
+	size_t arg_count;
+	const struct flag *incomplete; /* the last word is this flag, and its value is missing */
+	char *const *program_args; /* browse: the program after --, and its arguments; NULL: none */
+
+	struct print_settings print;
+	struct kube_settings kube;
+	struct ssh_settings ssh;
+	struct store_options store;
+	struct without_settings without;
+	struct discover_settings discover;
+	struct snapshot_settings snapshot;
+	struct prune_settings prune;
+	struct save_settings save;
+	struct monitoring_settings monitoring;
+	struct plan_settings plan;
+	struct rebuild_settings rebuild;
+	struct run_settings run;
+	struct drill_settings drill;
+	struct browse_settings browse;
+
+	/* options_link() hands these to the settings that need them */
+	uint64_t timeout_ms; /* the whole run; 0: none */
+	const char *report;
+	const char *dry_run; /* "none", "client", "server"; --dry-run without a value is client */
+	const char *at;      /* a moment; for schedule a time of day */
+	bool force, force_cluster;
+
+	/* only the commands read the rest; a duration of 0 is not given */
+	bool help, version;
+	unsigned verbose;
+	uint64_t older_than_ms;                /* clean */
+	uint64_t max_age_ms, max_drill_age_ms; /* status, list */
+	bool check, all_clusters;              /* list */
+	bool live, names, exit_code;           /* diff */
+	bool hashes;                           /* inspect */
+	unsigned largest;                      /* inspect */
+	bool install, uninstall;               /* completion */
+	const char *namespace_;                /* extract, schedule */
+	struct texts exclude;                  /* undelete */
+
+	struct {
+		const char *since, *until, *snapshot;
+		bool deleted, all;
+	} history;
+
+	/* schedule */
+	uint64_t every_ms;
+	const char *cron, *time_zone, *image, *name, *secret, *drill_cron, *drill_secret;
+	bool apply, systemd, ships_log;
+};
+
+/*
+ * Parses like kubectl: --flag value, --flag=value, --bool, --bool=false, -n x, -nx.  Flags and
+ * arguments may be mixed, and -- ends the flags.  Unset flags are read from the environment, see
+ * flag_variable().  Strings point into argv or the environment.  -1: USAGE.
+ */
+int options_parse(int argc, char *const argv[], struct options *opts, struct err *err);
+
+/*
+ * Gives `value` to the command's flags for `setting` (see flag_setting()) that are still unset.
+ * `value` must outlive opts.  -1: USAGE (invalid value), CONFIG (unknown setting).
+ */
+int options_set_default(struct options *opts, const char *setting, const char *value,
+			struct err *err);
+
+/*
+ * Points the settings at those that they build on, and sets what follows from the command.  *opts
+ * must stay where it is afterwards.  options_parse() calls it, even if it fails.  Returns opts.
+ */
+struct options *options_link(struct options *opts);
+
+/* Whether the command that was typed takes this flag ("without"). */
+bool options_takes(const struct options *opts, const char *flag);
+
+/* For `save`.  -1 (USAGE): conflicting flags, one without the one it needs, or an invalid --tag. */
+int save_options_check(const struct options *opts, struct err *err);
+
+/*
+ * After a restore of `restored`, which has begun a new timeline: saves a snapshot into the store, if
+ * one is known, for --at to start from.  Prints only to stderr; a failure is a warning.
+ */
+void save_new_base(const struct options *opts, const struct snapshot *restored);
+
+/* Adds a "see --help" hint to a USAGE error that has no hint yet. */
+void options_hint_help(const struct options *opts, struct err *err);
+
+/* Whether --dry-run is "client" or "server". */
+bool options_is_dry_run(const struct options *opts);
+
+/* Each command is defined at the end of its file, NAME_command.c. */
+struct command {
+	const char *name;
+	const char *usage;         /* its arguments, "[FILE]"; NULL: it takes none */
+	size_t args_min, args_max; /* --at may stand for one of args_min: the SNAPSHOT */
+	bool runs_program;         /* the words after -- are a program to run */
+	const char *about;         /* one line, upper case, no full stop */
+	const char *details;       /* sentences */
+	const char *examples;
+	const struct flag *flags[16]; /* tables of flags; global_flags are always taken */
+	/* Returns the exit status, or -1 if the status follows from err->code. */
+	int (*run)(const struct options *opts, struct err *err);
+};
+
+/* All commands in help order, terminated by NULL. */
+extern const struct command *const commands[];
+
+/* The heading above this command in the help; NULL: it is not the first of its group. */
+const char *command_heading(const struct command *command);
+
+/* Returns NULL if `name` is NULL or unknown. */
+const struct command *command_find(const char *name);

@@ -1,0 +1,50 @@
+#include "plugin/cli/options.h"
+
+#include <string.h>
+
+bool options_is_dry_run(const struct options *opts)
+{
+	return opts->dry_run && strcmp(opts->dry_run, "none") != 0;
+}
+
+struct options *options_link(struct options *o)
+{
+	o->prune.print = o->save.print = o->run.print = o->drill.print = &o->print;
+	o->discover.kube = o->monitoring.kube = &o->kube;
+	o->store.ssh = o->discover.ssh = &o->ssh;
+	o->discover.store = o->snapshot.store = o->save.store = o->monitoring.store = &o->store;
+	o->discover.without = o->plan.without = &o->without;
+	o->plan.discover = &o->discover;
+	o->save.keys = o->plan.snapshot = &o->snapshot;
+	o->run.plan = o->drill.plan = &o->plan;
+	o->rebuild.plan = &o->plan;
+	o->run.rebuild = &o->rebuild;
+	o->browse.drill = &o->drill;
+
+	o->discover.timeout_ms = o->run.timeout_ms = o->drill.timeout_ms = o->timeout_ms;
+	o->snapshot.force_cluster = o->force_cluster;
+	o->save.force_cluster = o->plan.force_cluster = o->force_cluster;
+	o->run.report = o->drill.report = o->report;
+	o->discover.file = o->save.file = o->args[0];
+	o->snapshot.quiet = o->print.quiet;
+	o->snapshot.at = o->at;
+	o->snapshot.discover = o->drill.local && !o->discover.nodes ? NULL : &o->discover;
+	o->snapshot.scratch = o->drill.scratch;
+	o->snapshot.etcdutl = o->plan.etcdutl;
+	o->snapshot.etcd = o->plan.etcd ? o->plan.etcd : o->snapshot.etcd;
+	o->store.shares_memory = o->save.all_members;
+	o->prune.force = o->force;
+	o->prune.dry_run = options_is_dry_run(o);
+
+	o->store.title = o->run.title = o->command;
+	o->without.offered = options_takes(o, "without");
+	o->without.names_unstarted = text_same(o->command, "resume");
+	o->discover.warns_of_restore = text_same(o->command, "restore");
+	if (text_same(o->command, "rebuild")) /* blank machines have no log */
+		o->snapshot.discover = NULL;
+	o->plan.refuses_corrupt = options_takes(o, "force-corrupt");
+	o->snapshot.backups_only = text_same(o->command, "drill");
+	if (!options_takes(o, "port-base")) /* no etcd of ours will run on the nodes */
+		o->plan.etcd = NULL;
+	return o;
+}

@@ -1,0 +1,54 @@
+#include "pitr/pitr.h"
+
+static const char *time_of(struct arena *arena, uint64_t ms)
+{
+	char when[21];
+
+	time_text(ms / 1000, when);
+	return arena_strdup(arena, when);
+}
+
+const char *moment_text(struct arena *arena, const struct found_moment *found)
+{
+	return arena_printf(arena, "revision %llu, at %s", (unsigned long long)found->revision,
+			    found->time_ms ? time_of(arena, found->time_ms) : "an unknown time");
+}
+
+static void show_changes(struct arena *arena, const char *name, const struct change changes[],
+			 size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		print_plan_line(i ? "" : name, "%s%s%s",
+				changes[i].time_ms ? time_of(arena, changes[i].time_ms) : "",
+				changes[i].time_ms ? " " : "", change_text(arena, &changes[i]));
+}
+
+void moment_show(const struct moment *m)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	const struct found_moment *found = &m->found;
+
+	if (found->time_ms && found->next_ms)
+		print_plan_line("moment", "%s, or up to %.1f s later", moment_text(arena, found),
+				(double)(found->next_ms - found->time_ms + found->time_ms % 1000) /
+					1000);
+	else
+		print_plan_line("moment", "%s%s", moment_text(arena, found),
+				found->time_ms && m->entries ? ", or a few seconds later" : "");
+	if (found->skew_ms)
+		print_plan_line("WARNING",
+				"the nodes' clocks differ by %llu s, and so may that time",
+				(unsigned long long)found->skew_ms / 1000);
+	if (m->lacks)
+		print_plan_line("WARNING", "later changes may be lost: %s", m->lacks);
+	print_plan_line("made of", "%s and %llu entries of etcd's log%s%s", m->base,
+			(unsigned long long)m->entries, m->agrees ? "; same HashKV as " : "",
+			m->agrees ? m->agrees : "");
+	show_changes(arena, "last kept", found->kept, found->kept_count);
+	show_changes(arena, "first lost", found->lost, found->lost_count);
+	if (m->by_time && found->lost_count && found->lost[0].time_ms < found->next_ms)
+		print_plan_line("WARNING",
+				"the log tells the time only roughly, so the first lost change may "
+				"be from before that time; to keep it: --at %llu",
+				(unsigned long long)found->lost[0].revision);
+}

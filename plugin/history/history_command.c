@@ -1,0 +1,238 @@
+/*
+ * history: what has changed in the cluster, and when.
+ */
+#include "pitr/recovery_target.h"
+#include "plugin/cli/options.h"
+#include "plugin/cli/progress.h"
+#include "plugin/history/history.h"
+
+static int read_time(const char *flag, const char *text, uint64_t *ms, struct err *err)
+{
+	struct moment_wanted moment;
+
+	if (!text)
+		return 0;
+	if (moment_parse(text, now_unix() * 1000, &moment, err) || moment.kind != MOMENT_TIME) {
+		err_set(err, ERR_USAGE, "%s: \"%.100s\" is not a time in the past", flag, text);
+		return err_hint(err, "write 2h (ago), 14:02 (local time) or 2026-08-21T14:02:10Z");
+	}
+	*ms = moment.value;
+	return 0;
+}
+
+static int read_filter(const struct options *opts, struct arena *arena, struct change_filter *out,
+		       struct err *err)
+{
+	const char *what = opts->args[0], *slash = what ? strchr(what, '/') : NULL;
+
+	*out = (struct change_filter){
+		.resource = slash ? arena_strndup(arena, what, (size_t)(slash - what)) : what,
+		.name = slash ? slash + 1 : NULL,
+		.namespace_ = opts->namespace_,
+		.deleted = opts->history.deleted,
+		.all = opts->history.all,
+	};
+	if (slash && (slash == what || !slash[1]))
+		return err_set(err, ERR_USAGE, "\"%.100s\" is not RESOURCE or RESOURCE/NAME", what);
+	if (read_time("--since", opts->history.since, &out->since_ms, err) ||
+	    read_time("--until", opts->history.until, &out->until_ms, err))
+		return -1;
+	if (!out->since_ms) {
+		const uint64_t end = out->until_ms ? out->until_ms : now_unix() * 1000;
+		out->since_ms = end > 3600 * 1000 ? end - 3600 * 1000 : 0;
+	}
+	out->until_ms += out->until_ms ? 999 : 0; /* all of that second */
+	if (out->until_ms && out->until_ms < out->since_ms)
+		return err_set(err, ERR_USAGE, "--until is before --since");
+	return 0;
+}
+
+static struct tree *change_tree(struct arena *arena, const struct change *c, bool for_table)
+{
+	struct tree *map = tree_map(arena);
+
+	tree_set_time(arena, map, "time", c->time_ms / 1000);
+	if (for_table && c->estimated && c->revision)
+		tree_set_string(arena, map, "revision",
+				arena_printf(arena, "~%llu", (unsigned long long)c->revision));
+	else
+		tree_set_known(arena, map, "revision", c->revision);
+	tree_set_string(arena, map, "change",
+			for_table ? change_effect_text(arena, c) : change_verb(c));
+	tree_set_string(arena, map, "resource", c->resource);
+	tree_set_string(arena, map, "namespace", c->namespace_);
+	tree_set_string(arena, map, "name", c->name);
+	if (for_table)
+		return map;
+	tree_set_bool(arena, map, "revisionEstimated", c->estimated);
+	tree_set_known(arena, map, "atBefore",
+		       c->estimated ? 0 : (c->with ? c->with : c)->revision - 1);
+	tree_set_number(arena, map, "dependents", c->dependents);
+	tree_set_bool(arena, map, "terminating", c->unfinished);
+	tree_set_string(arena, map, "deletedWith",
+			c->with ? arena_printf(arena, "%s/%s", c->with->resource, c->with->name)
+				: NULL);
+	return map;
+}
+
+static void print_warnings(const struct history *h)
+{
+	if (h->gaps)
+		print_warning("changes are missing: %s", h->gaps);
+	if (h->end.kind != WAL_COMPLETE)
+		print_warning("the last changes may be missing: %s", h->end.why);
+	if (h->doubt)
+		print_warning("the list may be wrong: %s", h->doubt);
+	if (h->skew_ms)
+		print_warning(
+			"the nodes' clocks differ by %llus; times are by the one that is ahead",
+			(unsigned long long)h->skew_ms / 1000);
+	if (changes_dropped(h->changes))
+		print_warning(
+			"%llu earlier changes are not listed: use --until, or name a resource",
+			(unsigned long long)changes_dropped(h->changes));
+}
+
+/* The first of the last burst of deletions, as the later ones follow from it; or the last change. */
+static const struct change *likely_accident(const struct changes *changes)
+{
+	enum { PAUSE_MS = 10 * 1000 };
+	const size_t count = changes_count(changes);
+	const struct change *first = NULL;
+
+	for (size_t i = count; i--;) {
+		const struct change *c = changes_at(changes, i);
+		if (first && (!c->time_ms || c->time_ms + PAUSE_MS < first->time_ms))
+			break;
+		if (c->effect == WAL_DELETED)
+			first = c;
+	}
+	if (!first)
+		return count ? changes_at(changes, count - 1) : NULL;
+	return first->with ? first->with : first;
+}
+
+static void print_advice(const struct history *h)
+{
+	const struct change *accident = likely_accident(h->changes);
+	char from[21], to[21];
+
+	time_text(h->from_ms / 1000, from);
+	time_text(h->to_ms / 1000, to);
+	if (h->from_ms)
+		print_notice("The log was read from %s to %s.", from, to);
+	else
+		print_notice("The log has no Leases that tell the time, so all that was read is "
+			     "listed.");
+	if (!accident) {
+		print_notice("No changes found.  To look further back, use --since; to look before "
+			     "a restore, --until and --from.");
+		return;
+	}
+	if (accident->estimated)
+		print_notice("Revisions are estimated (~) where no snapshot comes before them.%s",
+			     h->base ? "" : "  Name one with --from or --snapshot.");
+	else
+		print_notice("For the moment before a change, take its revision less one.  Before "
+			     "\"%s\": "
+			     "--at %llu",
+			     change_text(h->arena, accident),
+			     (unsigned long long)accident->revision - 1);
+}
+
+static int print_history(const struct history *h, const struct print_settings *print,
+			 struct err *err)
+{
+	static const struct column columns[] = { { "TIME", .key = "time" },
+						 { "REVISION", .key = "revision" },
+						 { "CHANGE", .key = "change" },
+						 { "RESOURCE", .key = "resource" },
+						 { "NAMESPACE", .key = "namespace", .keep = true },
+						 { "NAME", .key = "name", .keep = true },
+						 { 0 } };
+	const bool for_table = !output_is_document(print->output);
+	struct tree *top = tree_map(h->arena), *items = tree_list(h->arena);
+
+	for (size_t i = 0; i < changes_count(h->changes); i++)
+		tree_add(items, change_tree(h->arena, changes_at(h->changes, i), for_table));
+	print_warnings(h);
+	if (for_table) {
+		print_list(items, columns, print);
+		if (print_flush(err))
+			return -1;
+		if (!print->quiet)
+			print_advice(h);
+		return 0;
+	}
+	tree_set_kind(h->arena, top, "History");
+	tree_set_time(h->arena, top, "from", h->from_ms / 1000);
+	tree_set_time(h->arena, top, "to", h->to_ms / 1000);
+	tree_set_string(h->arena, top, "snapshot", h->base);
+	tree_set_bool(h->arena, top, "complete",
+		      !h->gaps && h->end.kind == WAL_COMPLETE && !changes_dropped(h->changes));
+	tree_set(h->arena, top, "items", items);
+	return print_tree(top, print->output, err);
+}
+
+static int cmd_history(const struct options *opts, struct err *err)
+{
+	const struct progress progress = { .quiet = opts->print.quiet };
+	scoped(arena) struct arena *arena = arena_new();
+	scoped(discovery) struct discovery d = { .allow_failed_nodes = true,
+						 .use_earlier_nodes = true };
+	scoped(history) struct history h = { 0 };
+	struct discover_settings where = opts->discover;
+	struct change_filter filter;
+
+	if (read_filter(opts, arena, &filter, err))
+		return -1;
+	where.file = opts->history.snapshot;
+	const bool has_nodes = !discover(&where, NULL, &d, err);
+	if (!has_nodes && (!opts->store.from || err->code == ERR_USAGE || err_is_final(err)))
+		return -1;
+	if (!has_nodes)
+		print_warning("only the store is read: %s", err->text);
+	*err = ERR_INIT;
+	progress_line(&progress, "reading the log");
+	if (history_read(has_nodes ? &d : NULL, &opts->snapshot, opts->history.snapshot, NULL,
+			 &filter, &h, err))
+		return -1;
+	return print_history(&h, &opts->print, err);
+}
+
+static const struct flag history_flags[] = {
+	{ GROUP_ACTION, "since", 0, FLAG_TEXT, OPTION(history.since), "TIME",
+	  "From this time on: 2h (ago), 14:02 (local) or RFC 3339 (default: an hour back)" },
+	{ GROUP_ACTION, "until", 0, FLAG_TEXT, OPTION(history.until), "TIME", "Up to this time" },
+	{ GROUP_ACTION, "namespace", 'n', FLAG_TEXT, OPTION(namespace_), "NAMESPACE",
+	  "Only this namespace (default: all)" },
+	{ GROUP_ACTION, "deleted", 0, FLAG_BOOL, OPTION(history.deleted), NULL, "Only deletions" },
+	{ GROUP_ACTION, "all", 0, FLAG_BOOL, OPTION(history.all), NULL,
+	  "Also Leases, events, and changes of a status alone" },
+	{ GROUP_ACTION, "snapshot", 0, FLAG_TEXT, OPTION(history.snapshot), "SNAPSHOT",
+	  "Count revisions from this snapshot (default: the best one in --from)" },
+	{ GROUP_STORE, "cluster", 0, FLAG_TEXT, OPTION(store.cluster_name), "NAME",
+	  "The cluster's name in the store, if no node answers" },
+	{ GROUP_OUTPUT, "output", 'o', FLAG_OUTPUT, OPTION(print.output), "json|yaml",
+	  "Output format" },
+	{ GROUP_OUTPUT, "no-headers", 0, FLAG_BOOL, OPTION(print.no_headers), NULL,
+	  "Print tables without headers" },
+	{ 0 },
+};
+
+const struct command history_command = {
+	.name = "history",
+	.usage = "[RESOURCE[/NAME]]",
+	.args_max = 1,
+	.about = "List what was created, changed and deleted, and when",
+	.details = "Reads etcd's write-ahead log on the nodes, and in the store of --from.  Works\n"
+		   "while etcd and the API are down.  A deletion is one line, with all that went\n"
+		   "with it.  Prints the --at for the moment before it.  Never shows a value.",
+	.examples = "  # What happened in the last two hours?\n"
+		    "  kubectl etcd-backup history --since 2h --from s3://backups/prod\n"
+		    "\n"
+		    "  # When was this deleted?\n"
+		    "  kubectl etcd-backup history deployment/web -n shop --deleted\n",
+	.flags = { history_flags, snapshot_flags, ssh_flags, cluster_flags, s3_flags },
+	.run = cmd_history,
+};

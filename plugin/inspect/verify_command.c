@@ -1,0 +1,93 @@
+/*
+ * verify: reads a whole snapshot, and what was saved beside it, and compares it with its recipe.
+ */
+#include "base/mem.h"
+#include "pki/verify_pki.h"
+#include "plugin/cli/options.h"
+#include "plugin/cli/progress.h"
+#include "snapshot/age/age_keyfile.h"
+#include "store/verify.h"
+
+/* The control plane's files, if the recipe names any. */
+static int verify_pki_beside(const struct options *opts, const struct snapshot *snapshot,
+			     const struct snapshot_keys *keys, struct verification *v,
+			     struct err *err)
+{
+	scoped(store) struct store *store = NULL;
+
+	if (!snapshot->has_recipe || !snapshot->recipe.control_plane_files.name)
+		return 0;
+	return store_options_open(&opts->store, snapshot->location, -1, &store, err) ||
+			       verify_pki(v, store, &snapshot->recipe, keys, err)
+		       ? err_in(err, "%s", snapshot->shown)
+		       : 0;
+}
+
+/* Without the nodes there is no CA to compare with. */
+static void add_signature(const struct snapshot *snapshot, struct verification *v)
+{
+	const struct signer *signer = &snapshot->recipe.signer;
+
+	if (snapshot->has_recipe && signer->ca)
+		verify_add(v, true, "signature",
+			   "by %s, under the CA %s; restore checks whether that is the cluster's",
+			   signer->name, signer->ca);
+	else
+		verify_add(v, true, "signature", "none: nothing shows who has made this snapshot");
+}
+
+static int verify_named(const struct options *opts, struct verification *v, struct err *err)
+{
+	scoped(age_identities) struct age_identities identities = { .count = 0 };
+	scoped(buf) struct buf passphrase = BUF_SECRET(AGE_PASSPHRASE_MAX);
+	scoped(snapshot) struct snapshot snapshot = { .file.fd = -1 };
+	const struct snapshot_keys keys = { &identities, &passphrase };
+	const struct progress progress = { .quiet = opts->print.quiet };
+
+	if (snapshot_keys_read(&opts->snapshot, &identities, &passphrase, err))
+		return -1;
+
+	progress_line(&progress, "reading %s", opts->args[0]);
+	if (snapshot_open_unhashed(&opts->snapshot, opts->args[0], &keys, &snapshot, err)) {
+		verify_add(v, false, "stored object", "%s", err->text);
+		return -1;
+	}
+	v->shown = arena_strdup(v->arena, snapshot.shown);
+	progress_line(&progress, "checking the database");
+	if (verify_snapshot(v, &snapshot, NULL, NULL, err))
+		return -1;
+	add_signature(&snapshot, v);
+	return verify_pki_beside(opts, &snapshot, &keys, v, err);
+}
+
+static int cmd_verify(const struct options *opts, struct err *err)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	struct verification v = { .arena = arena, .shown = opts->args[0] };
+	struct err ignored = ERR_INIT;
+
+	if (!verify_named(opts, &v, err))
+		return verify_print(&v, &opts->print, err);
+	/* Only damage is a result: a snapshot that could not be opened may be intact. */
+	if (err->code == ERR_CORRUPT)
+		verify_print(&v, &opts->print, &ignored);
+	return -1;
+}
+
+const struct command verify_command = {
+	.name = "verify",
+	.usage = "SNAPSHOT",
+	.args_min = 1,
+	.args_max = 1,
+	.about = "Check that a snapshot is intact",
+	.details = "Reads the entire snapshot: the trailing hash, and every page and key of the\n"
+		   "database.  Compares revision and HashKV with the recipe, and checks the\n"
+		   "control plane's files.  Exits with 6 when the snapshot is damaged.",
+	.examples = "  # Check a file\n"
+		    "  kubectl etcd-backup verify prod.db\n"
+		    "\n"
+		    "  # For a script\n"
+		    "  kubectl etcd-backup verify prod.db -o json\n",
+	.flags = { snapshot_flags, output_flags, ssh_flags, s3_flags },
+	.run = cmd_verify,
+};

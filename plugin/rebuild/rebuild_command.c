@@ -1,0 +1,132 @@
+/*
+ * rebuild: makes blank machines the control planes of a cluster whose own are gone.  cmd_rebuild() is
+ * the recipe.
+ */
+#include "base/file.h"
+#include "plugin/cli/options.h"
+#include "plugin/cli/progress.h"
+#include "plugin/restore/plan_document.h"
+
+static int check_flags(const struct options *opts, struct err *err)
+{
+	const char *kubeconfig = opts->rebuild.admin_kubeconfig;
+
+	if (!opts->discover.nodes)
+		return err_set(err, ERR_USAGE, "rebuild needs --nodes NAME=ADDRESS,...");
+	if (kubeconfig && !file_is_missing(kubeconfig))
+		return err_set(err, ERR_USAGE, "--admin-kubeconfig: %s exists already", kubeconfig);
+	if (options_is_dry_run(opts) && opts->print.output == OUTPUT_NAME)
+		return err_set(err, ERR_USAGE, "a dry run has no name: use -o json or -o yaml");
+	return options_is_dry_run(opts) ? 0 : run_playbook_may_ask(&opts->run, err);
+}
+
+static int print_document(const struct options *opts, const struct rebuild *rebuild,
+			  const struct plan *plan, const struct playbook *book,
+			  const struct preflight *checks, struct err *err)
+{
+	struct tree *document = plan_document(plan, book, checks);
+
+	tree_set_string(plan->arena, document, "server", rebuild->server);
+	tree_set_string(plan->arena, document, "ca", rebuild->archive.cluster_ca);
+	tree_set(plan->arena, document, "images", rebuild->play.nodes[0].images);
+	return print_tree(document, opts->print.output, err) || preflight_end(checks, err) ? -1 : 0;
+}
+
+static int cmd_rebuild(const struct options *opts, struct err *err)
+{
+	scoped(rebuild) struct rebuild rebuild = { .arena = NULL };
+	scoped(discovery) struct discovery discovery = { .arena = NULL };
+	scoped(plan) struct plan plan = { .arena = NULL };
+	const struct progress progress = { .quiet = opts->print.quiet };
+	const bool asks = !text_same(opts->dry_run, "client");
+	struct preflight checks;
+	struct playbook book;
+
+	if (check_flags(opts, err))
+		return -1;
+
+	/* Prove the snapshot and the keys, and make every machine's files, in memory. */
+	if (opts->arg_count)
+		progress_line(&progress, "reading %s", opts->args[0]);
+	if (rebuild_open(&opts->rebuild, opts->args[0], &plan, &rebuild, err) ||
+	    run_playbook_read(&plan, "rebuild", &book, err) ||
+	    rebuild_plan(&opts->rebuild, &rebuild, &plan, &discovery, &checks, err))
+		return -1;
+
+	/* Files that are not trusted must not even name an image to pull. */
+	if (asks && !checks.first.code) {
+		progress_line(&progress, "checking every machine");
+		rebuild_check(&opts->rebuild, &rebuild, &plan, &discovery, &book, &checks);
+	}
+	if (output_is_document(opts->print.output))
+		return print_document(opts, &rebuild, &plan, &book, &checks, err);
+	if (options_is_dry_run(opts))
+		preflight_print(&checks, &opts->print);
+	if (preflight_end(&checks, err))
+		return -1;
+
+	/* Show what will be made, and ask. */
+	discover_print_warnings(&discovery);
+	rebuild_show(&rebuild, &plan, &discovery, asks, opts->print.output == OUTPUT_WIDE);
+	if (options_is_dry_run(opts)) {
+		plan_print_steps(&book, &opts->print);
+		print_notice("Dry run: nothing was changed.");
+		return print_flush(err);
+	}
+	if (run_playbook_ask(&opts->run, discovery.cluster.name, err))
+		return -1;
+	return run_playbook(&opts->run, &plan, &discovery, &book, RUN_PLAYBOOK, err);
+}
+
+static const struct flag rebuild_flags[] = {
+	{ GROUP_ACTION, "yes", 'y', FLAG_BOOL, OPTION(run.yes), NULL,
+	  "Do not ask for confirmation" },
+	{ GROUP_ACTION, "dry-run", 0, FLAG_DRY_RUN, OPTION(dry_run), "none|client|server",
+	  "Show what would be done; client reads only the backup, server also checks every "
+	  "machine, and pulls the images that it lacks" },
+	{ GROUP_ACTION, "admin-kubeconfig", 0, FLAG_TEXT, OPTION(rebuild.admin_kubeconfig), "FILE",
+	  "Afterwards, write an administrator's kubeconfig to this new file" },
+	{ GROUP_ACTION, "assume-down", 0, FLAG_BOOL, OPTION(without.assume_down), NULL,
+	  "Assume that whatever answers at the old addresses is not an old control plane" },
+	{ GROUP_ACTION, "etcd", 0, FLAG_TEXT, OPTION(plan.etcd), "FILE",
+	  "With --at: the etcd that replays the log on this machine (default: from the PATH)" },
+	{ GROUP_ACTION, "force-cluster", 0, FLAG_BOOL, OPTION(force_cluster), NULL,
+	  "Accept files whose CA or Kubernetes version is not that of the snapshot" },
+	{ GROUP_ACTION, "force-corrupt", 0, FLAG_BOOL, OPTION(plan.force_corrupt), NULL,
+	  "Accept a snapshot with a CORRUPT alarm, and clear the alarm" },
+	{ GROUP_ACTION, "pki", 0, FLAG_TEXT, OPTION(rebuild.pki), "DIR",
+	  "A copy of an old control plane's /etc/kubernetes (default: the files saved with the "
+	  "snapshot)" },
+	{ GROUP_ACTION, "workers", 0, FLAG_TEXT, OPTION(rebuild.workers), "NAME=ADDRESS,...",
+	  "If the API moves to another address, point the kubelets of these nodes to it" },
+	{ GROUP_OUTPUT, "output", 'o', FLAG_OUTPUT, OPTION(print.output), "wide|json|yaml|name",
+	  "wide: more detail; json, yaml: the plan of --dry-run; name: only the run's name" },
+	{ 0 },
+};
+
+const struct command rebuild_command = {
+	.name = "rebuild",
+	.usage = "SNAPSHOT",
+	.args_min = 1,
+	.args_max = 1,
+	.about = "Rebuild the control planes on blank machines, when all are gone",
+	.details =
+		"The machines of --nodes need a container runtime, kubelet and kubeadm, and may\n"
+		"have the old names and addresses or new ones.  They get the saved keys and\n"
+		"manifests, new certificates, and the snapshot.  No API server starts before\n"
+		"the data is there.  Workers come back, and their pods run on.\n"
+		"\n"
+		"Until etcd serves the restored data, a failure, Ctrl-C or --timeout makes the\n"
+		"machines blank again.  While any control plane is left, use restore.",
+	.examples = "  # From the store alone\n"
+		    "  kubectl etcd-backup rebuild latest --from s3://backups/prod --identity "
+		    "key.txt \\\n"
+		    "    --nodes cp-a=10.0.1.11,cp-b=10.0.1.12,cp-c=10.0.1.13\n"
+		    "\n"
+		    "  # From a snapshot of etcdctl, and a copy of /etc/kubernetes\n"
+		    "  kubectl etcd-backup rebuild snapshot.db --pki ./kubernetes --nodes "
+		    "cp-a=10.0.1.11\n",
+	.flags = { rebuild_flags, moment_flags, restoring_flags, snapshot_flags, skip_hash_flags,
+		   report_flags, ssh_flags, cluster_flags, s3_flags },
+	.run = cmd_rebuild,
+};

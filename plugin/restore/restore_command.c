@@ -1,0 +1,157 @@
+/*
+ * restore: puts one snapshot back on every member at once.  cmd_restore() is the recipe.
+ */
+#include "plugin/cli/options.h"
+#include "plugin/cli/progress.h"
+#include "plugin/restore/plan_document.h"
+#include "plugin/restore/preflight.h"
+#include "plugin/run/run_playbook.h"
+
+#include <string.h>
+
+/*
+ * Shows what a restore would do.  --dry-run=server makes the checks of a restore, and prints them
+ * also when some fail; --dry-run=client asks only the Kubernetes API.
+ */
+static int dry_run(const struct options *opts, struct plan *plan, struct discovery *discovery,
+		   const struct playbook *book, struct err *err)
+{
+	const bool checked = strcmp(opts->dry_run, "server") == 0;
+	struct preflight checks = { .count = 0 };
+	bool failed =
+		checked ? preflight_restore(&opts->plan, plan, discovery, book, &checks, err) != 0
+			: plan_from_api(&opts->discover, plan, discovery, err) ||
+				  (opts->plan.file && plan_compare(plan, opts->plan.file, err));
+
+	if (failed && !checks.count)
+		return -1;
+	if (!failed)
+		discover_print_warnings(discovery);
+	if (output_is_document(opts->print.output)) {
+		struct err ignored = ERR_INIT; /* the check that failed is the error */
+		const struct tree *document = plan_document(plan, book, checked ? &checks : NULL);
+		int unprinted = print_tree(document, opts->print.output, failed ? &ignored : err);
+		return failed || unprinted ? -1 : 0;
+	}
+	if (!failed && checked)
+		plan_look_further(&opts->plan, plan, discovery);
+	if (!failed)
+		plan_show(plan, discovery, opts->print.output == OUTPUT_WIDE);
+	if (checked)
+		preflight_print(&checks, &opts->print);
+	if (failed)
+		return -1;
+	plan_print_steps(book, &opts->print);
+	print_notice("Dry run: nothing was changed.%s",
+		     opts->print.output == OUTPUT_WIDE ? ""
+						       : "  -o wide also shows the minor steps.");
+	return print_flush(err);
+}
+
+static int cmd_restore(const struct options *opts, struct err *err)
+{
+	scoped(discovery) struct discovery discovery = { .arena = NULL };
+	scoped(plan) struct plan plan = { .arena = NULL };
+	const struct progress progress = { .quiet = opts->print.quiet };
+	struct preflight checks;
+	struct playbook book;
+
+	/* Refuse bad flags before anything takes time. */
+	if (!options_is_dry_run(opts) && run_playbook_may_ask(&opts->run, err))
+		return -1;
+	if (options_is_dry_run(opts) && opts->print.output == OUTPUT_NAME)
+		return err_set(err, ERR_USAGE, "a dry run has no name: use -o json or -o yaml");
+
+	/* Prove the snapshot before anything is sent to a node. */
+	if (opts->arg_count)
+		progress_line(&progress, "reading %s", opts->args[0]);
+	if (plan_open(&opts->plan, opts->args[0], &plan, err) || plan_read_keys(&plan, err) ||
+	    run_playbook_read(&plan, "restore", &book, err))
+		return -1;
+
+	progress_line(&progress, "checking every node");
+	if (options_is_dry_run(opts))
+		return dry_run(opts, &plan, &discovery, &book, err);
+
+	/* Find the cluster and make every check on every node. */
+	if (preflight_restore(&opts->plan, &plan, &discovery, &book, &checks, err))
+		return -1;
+
+	/* Show what will be replaced, and ask. */
+	discover_print_warnings(&discovery);
+	plan_look_further(&opts->plan, &plan, &discovery);
+	plan_show(&plan, &discovery, opts->print.output == OUTPUT_WIDE);
+	if (run_playbook_ask(&opts->run, discovery.cluster.name, err))
+		return -1;
+
+	/* From here on the cluster changes. */
+	const int status = run_playbook(&opts->run, &plan, &discovery, &book, RUN_PLAYBOOK, err);
+	discovery_release(&discovery); /* Ctrl-C ends us again */
+	if (!status)
+		save_new_base(opts, &plan.snapshot);
+	return status;
+}
+
+static const struct flag restore_flags[] = {
+	{ GROUP_ACTION, "dry-run", 0, FLAG_DRY_RUN, OPTION(dry_run), "none|client|server",
+	  "Show what would be done, and change nothing; client asks only the API, server also "
+	  "looks at every node" },
+	{ GROUP_ACTION, "plan", 0, FLAG_TEXT, OPTION(plan.file), "FILE",
+	  "Stop unless cluster and snapshot are as in this plan, made by --dry-run -o yaml" },
+	{ GROUP_ACTION, "etcd", 0, FLAG_TEXT, OPTION(plan.etcd), "FILE",
+	  "With --at: replay on this machine, with this etcd (default: on a node)" },
+	{ GROUP_ACTION, "force-cluster", 0, FLAG_BOOL, OPTION(force_cluster), NULL,
+	  "Accept a snapshot of another cluster, and a member that the others do not list" },
+	{ GROUP_ACTION, "force-corrupt", 0, FLAG_BOOL, OPTION(plan.force_corrupt), NULL,
+	  "Accept a snapshot with a CORRUPT alarm, and clear the alarm" },
+	{ GROUP_ACTION, "keep-alarms", 0, FLAG_BOOL, OPTION(plan.keep_alarms), NULL,
+	  "Keep a NOSPACE alarm of the snapshot (default: clear it when there is room)" },
+	{ GROUP_ACTION, "bump-revision", 0, FLAG_CHOICE, OPTION(plan.bump_revision), "true|false",
+	  "Raise revision numbers, so that controllers notice the change (default: true, where "
+	  "etcdutl can)" },
+	{ GROUP_OUTPUT, "output", 'o', FLAG_OUTPUT, OPTION(print.output), "wide|json|yaml|name",
+	  "wide: more detail; json, yaml: the plan of --dry-run; name: only the run's name" },
+	{ GROUP_OUTPUT, "no-headers", 0, FLAG_BOOL, OPTION(print.no_headers), NULL,
+	  "Print the tables of --dry-run without headers" },
+	{ 0 },
+};
+
+const struct command restore_command = {
+	.name = "restore",
+	.usage = "SNAPSHOT",
+	.args_min = 1,
+	.args_max = 1,
+	.about = "Restore a snapshot on all etcd members at once",
+	.details =
+		"Checks every node, and restores the snapshot beside the live data while the\n"
+		"cluster serves.  Then stops all API servers and etcd members, swaps the data,\n"
+		"starts everything again and checks that the members agree.\n"
+		"\n"
+		"Until etcd serves the restored data, a failure, Ctrl-C or --timeout undoes all\n"
+		"changes.  The old data is kept: rollback returns to it.\n"
+		"\n"
+		"SNAPSHOT is a file, a URL, or a name in the store of --from, where latest is\n"
+		"the newest.  It may be compressed and encrypted.  --at goes on from it in\n"
+		"etcd's log, and can choose it itself.  At the end a new snapshot goes into\n"
+		"that store.",
+	.examples = "  # Restore; asks for the cluster's name\n"
+		    "  kubectl etcd-backup restore prod.db --ssh-user root\n"
+		    "\n"
+		    "  # Restore when the API is down\n"
+		    "  kubectl etcd-backup restore prod.db --nodes "
+		    "cp-1=10.0.0.11,cp-2=10.0.0.12,cp-3=10.0.0.13\n"
+		    "\n"
+		    "  # The data is damaged: lose nothing\n"
+		    "  kubectl etcd-backup restore --at last --from s3://backups/prod\n"
+		    "\n"
+		    "  # Look at every node, and change nothing\n"
+		    "  kubectl etcd-backup restore prod.db --dry-run=server\n"
+		    "\n"
+		    "  # Write a plan, and restore only while it still holds\n"
+		    "  kubectl etcd-backup restore prod.db --dry-run=server -o yaml > plan.yaml\n"
+		    "  kubectl etcd-backup restore prod.db --plan plan.yaml --yes\n",
+	.flags = { change_flags, moment_flags, restore_flags, restoring_flags, snapshot_flags,
+		   new_base_flags, skip_hash_flags, report_flags, ssh_flags, cluster_flags,
+		   s3_flags },
+	.run = cmd_restore,
+};

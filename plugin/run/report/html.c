@@ -1,0 +1,76 @@
+#include "plugin/run/report/html.h"
+
+#include "base/mem.h"
+#include "plugin/cli/output.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+static void html_append(struct html *html, const char *text, size_t len)
+{
+	html->failed = html->failed || buf_add(html->out, text, len);
+}
+
+void html_raw(struct html *html, const char *markup)
+{
+	html_append(html, markup, strlen(markup));
+}
+
+void html_rawf(struct html *html, const char *fmt, ...)
+{
+	char piece[1024];
+	va_list ap;
+
+	va_start(ap, fmt);
+	int len = vsnprintf(piece, sizeof(piece), fmt, ap);
+	va_end(ap);
+	if (len < 0 || (size_t)len >= sizeof(piece))
+		html->failed = true;
+	else
+		html_append(html, piece, (size_t)len);
+}
+
+void html_text(struct html *html, const char *text)
+{
+	size_t size = text ? 2 * strlen(text) + 4 : 4;
+	scoped(mem) char *safe = mem_alloc(size);
+
+	escape_text(text ? text : "", true, safe, size);
+	for (const char *at = safe; *at; at++) {
+		switch (*at) {
+		case '&':
+			html_raw(html, "&amp;");
+			break;
+		case '<':
+			html_raw(html, "&lt;");
+			break;
+		case '>':
+			html_raw(html, "&gt;");
+			break;
+		case '"':
+			html_raw(html, "&quot;");
+			break;
+		case '\'':
+			html_raw(html, "&#39;");
+			break;
+		default:
+			html_append(html, at, 1);
+		}
+	}
+}
+
+void html_print(struct html *html, const char *fmt, ...)
+{
+	const char *value;
+	va_list ap;
+
+	va_start(ap, fmt);
+	while ((value = strstr(fmt, "%s"))) {
+		html_append(html, fmt, (size_t)(value - fmt));
+		html_text(html, va_arg(ap, const char *));
+		fmt = value + 2;
+	}
+	va_end(ap);
+	html_raw(html, fmt);
+}

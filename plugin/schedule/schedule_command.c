@@ -1,0 +1,257 @@
+/*
+ * schedule: sets up regular saves, as a CronJob or as systemd units.
+ */
+#include "base/mem.h"
+#include "node/node.h"
+#include "plugin/cli/options.h"
+#include "plugin/schedule/apply.h"
+#include "plugin/schedule/manifest.h"
+#include "plugin/schedule/times.h"
+#include "plugin/schedule/units.h"
+
+#include <string.h>
+
+enum { MANIFEST_TEXT_MAX = 512 * 1024, REQUEST_MS = 10 * 1000 };
+
+/* Adds the table's string and bool flags that are set, as --name=value. */
+static void add_flags(struct template_value *value, struct arena *arena, const struct options *opts,
+		      const struct flag *flag)
+{
+	for (; flag->name; flag++) {
+		const void *field = (const char *)opts + flag->field;
+		const struct texts *texts = flag->kind == FLAG_TEXTS ? field : NULL;
+		const char *text = flag->kind == FLAG_TEXT   ? *(const char *const *)field
+				   : flag->kind != FLAG_BOOL ? NULL
+				   : *(const bool *)field    ? "true"
+							     : NULL;
+		if (text)
+			template_add(value, arena_printf(arena, "--%s=%s", flag->name, text));
+		for (size_t i = 0; texts && i < texts->count; i++)
+			template_add(value,
+				     arena_printf(arena, "--%s=%s", flag->name, texts->items[i]));
+	}
+}
+
+static int read_flags(const struct options *opts, struct schedule *s, struct times *times,
+		      struct err *err)
+{
+	if (opts->systemd && (!opts->store.to || !strstr(opts->store.to, "://")))
+		return err_set(err, ERR_USAGE,
+			       "--systemd needs --to s3://... or sftp://...; for a local "
+			       "directory, run `save --to DIR` from cron");
+	if (opts->systemd &&
+	    (opts->cron || opts->apply || opts->image || opts->name || opts->discover.nodes ||
+	     opts->store.cluster_name || opts->monitoring.push_metrics || opts->drill_cron ||
+	     opts->save.plaintext || opts->save.recipients_file ||
+	     opts->save.with_pki == CHOICE_FALSE))
+		return err_set(
+			err, ERR_USAGE,
+			"--systemd takes only --to, --every, --at, --time-zone, --keep rules, "
+			"--archive, --encrypt-to and the S3 flags; set the rest in "
+			"/etc/etcd-backup/env");
+	if (opts->print.output != OUTPUT_TABLE && (opts->systemd || opts->apply))
+		return err_set(err, ERR_USAGE, "-o cannot be used with --systemd or --apply");
+	if (!opts->systemd && (!opts->store.to || strncmp(opts->store.to, "s3://", 5) != 0))
+		return err_set(err, ERR_USAGE,
+			       "schedule needs --to s3://bucket/prefix; for other stores, use "
+			       "--systemd on a machine outside the cluster");
+	if (!opts->systemd && !opts->image)
+		return err_set(err, ERR_USAGE,
+			       "schedule needs --image NAME, an image of this program in your "
+			       "registry; build it with `make image`");
+	if (opts->drill_cron && strcmp(opts->drill_cron, "weekly") != 0 &&
+	    !strpbrk(opts->drill_cron, " @"))
+		return err_set(err, ERR_USAGE, "--drill takes weekly or a cron expression");
+	if (opts->cron && (opts->every_ms || opts->at))
+		return err_set(err, ERR_USAGE, "--cron cannot be used with --every or --at");
+	if (opts->monitoring.push_metrics && strchr(opts->monitoring.push_metrics, '@'))
+		return err_set(err, ERR_USAGE,
+			       "--push-metrics must not contain a password: anyone who can read "
+			       "the CronJob would see it");
+	if (!opts->cron && times_read(opts->every_ms, opts->at, times, err))
+		return -1;
+	*s = (struct schedule){
+		.namespace = opts->namespace_ ? opts->namespace_ : "etcd-backup",
+		.name = opts->name ? opts->name : "etcd-backup",
+		.cron = opts->cron ? opts->cron : times->cron,
+		.time_zone = opts->time_zone,
+		.push_metrics = opts->monitoring.push_metrics,
+		.ships_log = opts->ships_log,
+		.save = &opts->save,
+		.prune = &opts->prune,
+		.image = opts->image,
+		.secret = opts->secret ? opts->secret : "etcd-backup",
+		.drill_cron =
+			text_same(opts->drill_cron, "weekly") ? "15 4 * * 1" : opts->drill_cron,
+		.drill_secret = opts->drill_secret ? opts->drill_secret : "etcd-backup-drill",
+	};
+	if (s->drill_cron && strcmp(s->secret, s->drill_secret) == 0)
+		return err_set(err, ERR_USAGE,
+			       "--drill-secret must differ from --secret: the save job can read "
+			       "every key of that Secret");
+	return 0;
+}
+
+/* If the Secret lacks one of `keys`, prints how to create it, using the kubectl flag `from`. */
+static void hint_missing_secret(const struct schedule *s, struct kube *kube, const char *name,
+				const char *const keys[], const char *from)
+{
+	struct arena *arena = arena_new();
+	struct err err = ERR_INIT;
+	const char *path =
+		arena_printf(arena, "/api/v1/namespaces/%s/secrets/%s", s->namespace, name);
+	const struct tree *secret = kube_get(kube, arena, path, deadline_in(REQUEST_MS), &err);
+
+	while (*keys &&
+	       (secret ? tree_at(secret, "data", *keys, NULL) != NULL : err.cause != CAUSE_MISSING))
+		keys++;
+	if (*keys)
+		print_notice("The Secret %s/%s %s%s.  %s:\n"
+			     "  kubectl create secret generic -n %s %s %s",
+			     s->namespace, name, secret ? "has no " : "does not exist yet",
+			     secret ? *keys : "", secret ? "Delete it, then" : "Create it",
+			     s->namespace, name, from);
+	arena_wipe(arena); /* it holds the Secret's data */
+}
+
+/* Only the user should delete what an earlier schedule has made. */
+static void hint_leftovers(const struct schedule *s, struct kube *kube)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	const char *drill = arena_printf(arena, "/apis/batch/v1/namespaces/%s/cronjobs/%s-drill",
+					 s->namespace, s->name);
+	const char *log = arena_printf(arena, "/apis/apps/v1/namespaces/%s/deployments/%s-archive",
+				       s->namespace, s->name);
+	struct err ignored = ERR_INIT;
+
+	if (!s->drill_cron && kube_get(kube, arena, drill, deadline_in(REQUEST_MS), &ignored))
+		print_notice(
+			"The drill CronJob of an earlier schedule still exists.  To remove it:\n"
+			"  kubectl delete cronjob,configmap -n %s %s-drill",
+			s->namespace, s->name);
+	if (!s->ships_log && kube_get(kube, arena, log, deadline_in(REQUEST_MS), &ignored))
+		print_notice("An earlier schedule still ships etcd's log.  To end that:\n"
+			     "  kubectl delete deployment -n %s %s-archive",
+			     s->namespace, s->name);
+}
+
+static int apply_manifest(const struct options *opts, const struct schedule *s, struct kube *kube,
+			  const struct tree *objects, struct err *err)
+{
+	if (apply_check_others(kube, s->namespace, s->name, opts->store.to, err) ||
+	    apply_objects(kube, objects, err) || print_flush(err))
+		return -1;
+	/* Missing credentials are not an error: the job may have an IAM role. */
+	hint_missing_secret(s, kube, s->secret, argv("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"),
+			    "--from-env-file=s3.env   # lines such as AWS_ACCESS_KEY_ID=...");
+	if (s->drill_cron && !opts->save.plaintext)
+		hint_missing_secret(s, kube, s->drill_secret, argv("identity"),
+				    "--from-file=identity=FILE   # from keygen");
+	hint_leftovers(s, kube);
+	if (!opts->print.quiet)
+		print_notice("Try it now:\n  kubectl create job -n %s --from=cronjob/%s "
+			     "test-$(date +%%s)",
+			     s->namespace, s->name);
+	return 0;
+}
+
+static int show_manifest(const struct options *opts, struct arena *arena, const struct buf *text,
+			 const struct tree *objects, struct err *err)
+{
+	struct tree *list = tree_map(arena), *items = tree_list(arena);
+
+	if (opts->print.output != OUTPUT_JSON) {
+		print_raw(buf_str(text), text->len);
+		return print_flush(err);
+	}
+	items->first = objects->first;
+	tree_set_string(arena, list, "apiVersion", "v1");
+	tree_set_string(arena, list, "kind", "List");
+	tree_set(arena, list, "items", items);
+	return print_tree(list, OUTPUT_JSON, err);
+}
+
+static int cmd_schedule(const struct options *opts, struct err *err)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	scoped(kube) struct kube *kube = NULL;
+	scoped(buf) struct buf text = BUF_INIT(MANIFEST_TEXT_MAX);
+	const struct tree *objects = NULL;
+	struct schedule s;
+	struct times times;
+
+	if (read_flags(opts, &s, &times, err))
+		return -1;
+	add_flags(&s.keep, arena, opts, keep_flags);
+	if (s.ships_log && s.keep.count && !opts->prune.log)
+		template_add(&s.keep, "--keep-log=7d");
+	add_flags(&s.s3, arena, opts, s3_flags);
+	if (opts->systemd) {
+		units_print(&s, times.calendar);
+		return print_flush(err);
+	}
+	kube = kube_new(&opts->kube, err);
+	if (!kube || manifest_write(&opts->discover, &s, kube, &text, err))
+		return -1;
+	objects = manifest_read(arena, buf_str(&text), err);
+	if (!objects || (opts->apply ? apply_manifest(opts, &s, kube, objects, err)
+				     : show_manifest(opts, arena, &text, objects, err)))
+		return -1;
+	return 0;
+}
+
+static const struct flag schedule_flags[] = {
+	{ GROUP_STORE, "to", 0, FLAG_TEXT, OPTION(store.to), "s3://BUCKET/PREFIX",
+	  "Store for the snapshots" },
+	{ GROUP_ACTION, "every", 0, FLAG_DURATION, OPTION(every_ms), "1d",
+	  "Interval between snapshots: must divide an hour or a day evenly, or be 1d or 7d" },
+	{ GROUP_ACTION, "at", 0, FLAG_TEXT, OPTION(at), "02:15",
+	  "Time of day that the interval is aligned to" },
+	{ GROUP_ACTION, "cron", 0, FLAG_TEXT, OPTION(cron), "'15 2 * * *'",
+	  "Cron expression, instead of --every and --at" },
+	{ GROUP_ACTION, "time-zone", 0, FLAG_TEXT, OPTION(time_zone), "Europe/Berlin",
+	  "Time zone of the schedule (default: kube-controller-manager's, usually UTC)" },
+	{ GROUP_ACTION, "image", 0, FLAG_TEXT, OPTION(image), "NAME",
+	  "Container image of this program" },
+	{ GROUP_ACTION, "drill", 0, FLAG_TEXT, OPTION(drill_cron), "weekly",
+	  "Also drill the newest snapshot in a pod: weekly (Mondays), or a cron expression" },
+	{ GROUP_ACTION, "with-pki", 0, FLAG_CHOICE, OPTION(save.with_pki), "true|false",
+	  "Also keep the files and keys of the job's node, for a rebuild; its pod can then read "
+	  "them (default: false)" },
+	{ GROUP_ACTION, "archive", 0, FLAG_BOOL, OPTION(ships_log), NULL,
+	  "Also ship etcd's log to the store, for restore --at; with --keep rules, keep 7d of it" },
+	{ GROUP_ACTION, "apply", 0, FLAG_BOOL, OPTION(apply), NULL,
+	  "Apply the manifest to the cluster instead of printing it" },
+	{ GROUP_ACTION, "systemd", 0, FLAG_BOOL, OPTION(systemd), NULL,
+	  "For a machine outside the cluster: print a service and a timer" },
+	{ GROUP_ACTION, "namespace", 'n', FLAG_TEXT, OPTION(namespace_), "etcd-backup",
+	  "Namespace of the CronJob" },
+	{ GROUP_ACTION, "name", 0, FLAG_TEXT, OPTION(name), "etcd-backup", "Name of the CronJob" },
+	{ GROUP_STORE, "secret", 0, FLAG_TEXT, OPTION(secret), "etcd-backup",
+	  "Secret in --namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and the like" },
+	{ GROUP_STORE, "drill-secret", 0, FLAG_TEXT, OPTION(drill_secret), "etcd-backup-drill",
+	  "Secret in --namespace whose `identity` decrypts the snapshots, for the drill only" },
+	{ GROUP_OUTPUT, "push-metrics", 0, FLAG_TEXT, OPTION(monitoring.push_metrics), "URL",
+	  "Send metrics to this Pushgateway" },
+	{ 0 },
+};
+
+const struct command schedule_command = {
+	.name = "schedule",
+	.about = "Take snapshots regularly with a CronJob in the cluster",
+	.details = "Prints the manifest of a CronJob that saves this cluster's etcd to an S3\n"
+		   "bucket.  --apply creates or updates the CronJob.  With any --keep rule the\n"
+		   "job also prunes.  It runs on a control-plane node and needs neither SSH nor\n"
+		   "a kubeconfig.  It can encrypt snapshots, but not decrypt them.",
+	.examples =
+		"  # Every night, kept for a week\n"
+		"  kubectl etcd-backup schedule --to s3://backups/prod --encrypt-to age1... \\\n"
+		"    --image etcd-backup:1.0 --keep-daily 7 --apply\n"
+		"\n"
+		"  # Every 6 hours, to keep the manifest in git\n"
+		"  kubectl etcd-backup schedule --to s3://backups/prod --encrypt-to age1... \\\n"
+		"    --image etcd-backup:1.0 --every 6h > etcd-backup.yaml\n",
+	.flags = { schedule_flags, recipient_flags, keep_flags, document_flags, cluster_flags,
+		   s3_flags },
+	.run = cmd_schedule,
+};

@@ -1,0 +1,102 @@
+/*
+ * status: derives member health, the newest snapshot and the alarms from the results of discover()
+ * and a store's catalog.  Only status_ask() does I/O.
+ */
+#pragma once
+
+#include "cluster/discover.h"
+#include "etcd/etcd_metrics.h"
+#include "kube/write_trial.h"
+#include "steps/step.h"
+#include "store/catalog.h"
+
+enum { STATUS_ALARMS_MAX = 64, STATUS_ADVICE_MAX = 32, CERTIFICATE_DAYS = 7 };
+
+struct member_status {
+	const char *role; /* "leader", "follower", "learner"; "": it does not answer */
+	char health[64];  /* "ok", "down", "NOSPACE,CORRUPT" etc., see docs/status.md */
+	uint64_t quota;   /* bytes, from its status, manifest or etcd's default; 0: unknown */
+	bool lag_known;   /* the leader answers, too */
+	uint64_t lag;     /* raft entries that the leader has applied and it has not */
+	bool certificate_known;
+	int64_t certificate_days; /* until its first certificate expires; -1: it has expired */
+};
+
+/* What a node says beside etcd's status.  All 0: it was not asked. */
+struct node_status {
+	struct play_node checked; /* the checks of a restore, and certificate_end */
+	bool has_api_role;        /* it is a control plane, whether it has the manifest or not */
+	struct err api_err;       /* why its API server is not ready */
+	char etcd_log[320];       /* of an etcd that has ended: its fatal line */
+};
+
+/* The snapshots of this cluster in the store of --from; all NULL without --from. */
+struct backup_status {
+	const char *url;
+	const char *error; /* why the store could not be read */
+	bool replaced; /* the cluster has a new identity: the entries below are of its old one */
+	size_t unreadable; /* recipes that could not be read: they may be of this cluster */
+	/* the newest good one; without one, the newest degraded one; else the newest damaged one */
+	const struct catalog_entry *newest;
+	const struct catalog_entry *degraded;      /* newer than every good one */
+	const struct catalog_entry *newer_damaged; /* newer than `newest` */
+	const struct catalog_entry *before; /* the oldest of the 30 days before `newest`; or NULL */
+	const struct catalog_entry *drilled; /* the one with the latest successful drill */
+	const struct catalog_entry
+		*report_unreadable;       /* the newest with an unreadable drill report */
+	const struct catalog_entry *keys; /* has the control plane's files for `newest`; or NULL */
+	/* the newest that etcd's log goes on from, and the newest of the stretch of log before */
+	const struct catalog_entry *log, *earlier_log;
+	const char *log_error; /* why the log could not be listed */
+	/* set by status_find_rebuild(): */
+	const char *no_rebuild;  /* why the store could not rebuild the cluster; NULL: it could */
+	const char *for_rebuild; /* what to do about that */
+};
+
+struct status {
+	struct arena *arena;
+	const struct discovery *found;         /* nodes were allowed to fail */
+	uint64_t now;                          /* seconds since 1970 */
+	uint64_t max_age_ms, max_drill_age_ms; /* 0: no limit */
+	struct backup_status backup;
+	/* a map per CronJob: `cronjob` ("namespace/name") and the keys from save_cronjob.c */
+	const struct tree *cronjobs;
+	const struct tree *job_pods; /* their pods, as the API lists them; both may be NULL */
+	struct etcd_metrics metrics[CLUSTER_MEMBERS_MAX]; /* all 0: not known */
+	/* of a member that is down: "damaged" or "missing"; NULL: no fault was found in its data */
+	const char *data_fault[CLUSTER_MEMBERS_MAX];
+
+	struct node_status nodes[CLUSTER_MEMBERS_MAX];
+	struct write_trial trial; /* on the first API server that is ready */
+	/* filled by status_judge() */
+	struct member_status members[CLUSTER_MEMBERS_MAX];
+	const char *alarms[STATUS_ALARMS_MAX];
+	size_t alarm_count;                    /* may be more than STATUS_ALARMS_MAX */
+	const char *advice[STATUS_ADVICE_MAX]; /* less urgent than alarms */
+	size_t advice_count;
+};
+
+/*
+ * Finds the snapshots of the cluster that `own` describes, as clusters_differ() compares them.
+ * If the cluster is `emptied`, or has only snapshots of an earlier identity, it finds those.
+ */
+void status_find_backup(const struct recipe *own, bool emptied, const struct catalog *catalog,
+			struct backup_status *out);
+
+/*
+ * Finds out whether out->newest could rebuild the cluster that `own` describes, with the keys and
+ * the version that it has now.  In status_rebuild.c.
+ */
+void status_find_rebuild(struct arena *arena, const struct recipe *own,
+			 const struct catalog *catalog, struct backup_status *out);
+
+/* Fills metrics, data_fault, nodes and trial.  Changes no node; failures are logged.  status_ask.c */
+void status_ask(struct status *status);
+
+void status_judge(struct status *status);
+
+/* The last part of status_judge: in status_advice.c. */
+void status_advise(struct status *status);
+
+/* What to do about members that do not answer.  NULL: all answer, or the case is not clear. */
+const char *status_next_step(const struct status *status);

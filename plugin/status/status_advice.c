@@ -1,0 +1,200 @@
+/*
+ * status_advice: problems that are not alarms yet: what a restore would refuse, upgrades,
+ * quota, compaction, slow disks.
+ */
+#include "base/text.h"
+#include "cluster/member_health.h"
+#include "cluster/unlisted_members.h"
+#include "plugin/catalog/growth.h"
+#include "plugin/cli/output.h"
+#include "plugin/status/status.h"
+
+#include <string.h>
+
+enum {
+	QUOTA_PERCENT = 80,
+	QUOTA_DAYS = 60,
+	COMPACTION_S = 3600, /* kube-apiserver does it every 5 minutes */
+	/* etcd's own limits for the 99th percentile: etcd.io/docs, FAQ */
+	FSYNC_MS = 10,
+	COMMIT_MS = 25,
+};
+
+/* Ignores NULL and duplicates: members often get the same advice. */
+static void add_advice(struct status *s, const char *text)
+{
+	for (size_t i = 0; text && i < s->advice_count; i++)
+		if (strcmp(s->advice[i], text) == 0)
+			return;
+	if (text && s->advice_count < STATUS_ADVICE_MAX)
+		s->advice[s->advice_count++] = text;
+}
+
+/* What the next upgrade of etcd could bring back or break: see unlisted_members.h. */
+static void advise_upgrade(struct status *s, size_t i)
+{
+	const struct catalog_entry *newest = s->backup.newest;
+	const char *unlisted = newest ? newest->recipe.unlisted_members : NULL;
+	const char *advice = unlisted_version_advice(s->arena, s->found->cluster.members[i].version,
+						     s->found->found[i].answers);
+
+	if (advice && unlisted) /* the snapshot even names the members */
+		advice = unlisted_advice(s->arena, unlisted);
+	add_advice(s, advice);
+}
+
+static void advise_space(struct status *s, size_t i)
+{
+	const struct etcd_status *status = &s->found->found[i].status;
+	const char *node = s->found->nodes[i].name;
+	const uint64_t quota = s->members[i].quota;
+	char size[16], unused[16], quota_text[16];
+
+	size_text(status->db_size, size);
+	size_text(quota, quota_text);
+	if (member_wastes_space(status)) {
+		size_text(status->db_size - status->db_in_use, unused);
+		add_advice(s, arena_printf(s->arena,
+					   "%s: %s of %s in its database is unused: reclaim the "
+					   "space with kubectl etcd-backup defrag",
+					   node, unused, size));
+	} else if (quota && status->db_size * 100 >= quota * QUOTA_PERCENT) {
+		add_advice(
+			s,
+			arena_printf(
+				s->arena,
+				"%s: its database is %s, and etcd rejects writes at %s: raise "
+				"--quota-backend-bytes, or run inspect to see what uses the space",
+				node, size, quota_text));
+	}
+}
+
+static void advise_growth(struct status *s)
+{
+	const struct backup_status *b = &s->backup;
+	char speed[GROWTH_TEXT];
+
+	if (!b->before)
+		return;
+	const struct growth g = growth_between(&b->before->recipe, &b->newest->recipe);
+	growth_text(g.per_day, speed);
+	if (g.days_left < QUOTA_DAYS)
+		add_advice(
+			s,
+			arena_printf(s->arena,
+				     "the database grows by %s, and reaches its quota in %llu days",
+				     speed, (unsigned long long)g.days_left));
+}
+
+/* All members compact together, but a restart resets a member's compaction timestamp. */
+static void advise_compaction(struct status *s)
+{
+	uint64_t last = 0;
+	char age[16];
+
+	for (size_t i = 0; i < s->found->cluster.count; i++) {
+		const struct etcd_metrics *m = &s->metrics[i];
+		const uint64_t own = m->compacted_at ? m->compacted_at : m->started_at;
+		last = own > last ? own : last;
+	}
+	if (!last || last + COMPACTION_S > s->now)
+		return;
+	time_ago(s->now, last, age);
+	add_advice(s,
+		   arena_printf(s->arena,
+				"etcd's history has not been compacted for %s and keeps growing: "
+				"is an API server running with --etcd-compaction-interval above 0?",
+				age));
+}
+
+static void advise_disks(struct status *s)
+{
+	const char *slow = NULL;
+	uint64_t fsync_ms = 0, commit_ms = 0;
+
+	for (size_t i = 0; i < s->found->cluster.count; i++) {
+		const struct etcd_metrics *m = &s->metrics[i];
+		if (!s->found->found[i].answers) /* in an outage this advice only distracts */
+			return;
+		if (m->fsync_ms > FSYNC_MS || m->commit_ms > COMMIT_MS)
+			slow = arena_join_list(s->arena, slow, ", ", s->found->nodes[i].name);
+		fsync_ms = m->fsync_ms > fsync_ms ? m->fsync_ms : fsync_ms;
+		commit_ms = m->commit_ms > commit_ms ? m->commit_ms : commit_ms;
+	}
+	if (slow)
+		add_advice(s,
+			   arena_printf(s->arena,
+					"use a faster disk on %s: WAL syncs take %llu ms and "
+					"commits %llu ms (p99); etcd recommends at most %d and %d",
+					slow, (unsigned long long)fsync_ms,
+					(unsigned long long)commit_ms, FSYNC_MS, COMMIT_MS));
+}
+
+static void advise_refusal(struct status *s, const char *where, const struct err *why)
+{
+	add_advice(s, arena_printf(s->arena, "a restore would be refused: %s: %s%s%s", where,
+				   why->text, why->hint[0] ? "; " : "", why->hint));
+}
+
+/* Nodes are often alike: what several say is said once. */
+static void advise_check(struct status *s, size_t k)
+{
+	const struct discovery *d = s->found;
+
+	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++) {
+		const struct check *check = &s->nodes[i].checked.checks[k];
+		const char *nodes = NULL;
+		for (size_t n = 0;
+		     check->err.code && !check->of_start && n < cluster_host_count(&d->cluster);
+		     n++)
+			for (size_t c = 0; c < CHECKS_MAX; c++)
+				if (text_same(s->nodes[n].checked.checks[c].err.text,
+					      check->err.text)) {
+					nodes = arena_join_list(s->arena, nodes, ", ",
+								d->nodes[n].name);
+					break;
+				}
+		if (nodes)
+			advise_refusal(s, nodes, &check->err);
+	}
+}
+
+static void advise_restore(struct status *s)
+{
+	const struct discovery *d = s->found;
+	const struct catalog_entry *newest = s->backup.newest;
+	const char *ca = newest ? newest->recipe.cluster.ca_fingerprint : NULL;
+
+	for (size_t k = 0; k < CHECKS_MAX; k++)
+		advise_check(s, k);
+	if (ca && d->cluster.ca_fingerprint && !text_same(ca, d->cluster.ca_fingerprint))
+		add_advice(s, arena_printf(s->arena,
+					   "a restore would be refused: etcd's CA has changed "
+					   "since %s; take a new snapshot",
+					   newest->name));
+	for (size_t i = 0; i < d->cluster.count; i++)
+		if (d->found[i].listed_peer_url)
+			add_advice(s,
+				   arena_printf(s->arena,
+						"%s: etcd has the peer URL %s for it, so no other "
+						"member can join.  A restore mends that, and so "
+						"does: etcdctl member update %llx --peer-urls=%s",
+						d->nodes[i].name, d->found[i].listed_peer_url,
+						(unsigned long long)d->found[i].status.member_id,
+						d->cluster.members[i].peer_url));
+	if (s->trial.dead_services[0])
+		add_advice(s, s->trial.dead_services);
+}
+
+void status_advise(struct status *s)
+{
+	advise_restore(s);
+	for (size_t i = 0; i < s->found->cluster.count; i++)
+		advise_upgrade(s, i);
+	for (size_t i = 0; i < s->found->cluster.count; i++)
+		if (s->found->found[i].answers)
+			advise_space(s, i);
+	advise_disks(s);
+	advise_compaction(s);
+	advise_growth(s);
+}

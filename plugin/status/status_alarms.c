@@ -1,0 +1,447 @@
+#include "plugin/status/status.h"
+
+#include "cluster/cluster_uid.h"
+#include "cluster/other_etcd.h"
+#include "plugin/cli/output.h"
+
+#include <stdio.h>
+#include <string.h>
+
+enum { DAY = 24 * 3600 };
+
+static const uint64_t LOG_LAG_MS = 15 * 60 * 1000; /* an idle cluster ships every 5 minutes */
+static const uint64_t ETCD_DEFAULT_QUOTA = 2ull << 30;
+
+/* Ignores duplicates, because every member reports the alarms of the whole cluster. */
+__attribute__((format(printf, 2, 3))) static void alarm_add(struct status *s, const char *fmt, ...)
+{
+	char text[1024];
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(text, sizeof(text), fmt, ap);
+	va_end(ap);
+	for (size_t i = 0; i < s->alarm_count && i < STATUS_ALARMS_MAX; i++)
+		if (strcmp(s->alarms[i], text) == 0)
+			return;
+	if (s->alarm_count < STATUS_ALARMS_MAX)
+		s->alarms[s->alarm_count] = arena_strdup(s->arena, text);
+	s->alarm_count++;
+}
+
+static void health_add(struct member_status *m, const char *word)
+{
+	size_t len = strlen(m->health);
+
+	if (!strstr(m->health, word))
+		snprintf(m->health + len, sizeof(m->health) - len, "%s%s", len ? "," : "", word);
+}
+
+static bool cannot_start(const struct node_status *node)
+{
+	for (size_t k = 0; k < node->checked.check_count; k++)
+		if (node->checked.checks[k].of_start &&
+		    node->checked.checks[k].err.code == ERR_UNSAFE)
+			return true;
+	return false;
+}
+
+/* What the next start of etcd or the API server will meet. */
+static void judge_start(struct status *s, size_t i)
+{
+	const struct play_node *checked = &s->nodes[i].checked;
+	struct member_status *m = &s->members[i];
+	const uint64_t end = checked->certificate_end;
+	const char *node = s->found->nodes[i].name;
+
+	for (size_t k = 0; k < checked->check_count; k++) {
+		const struct err *why = &checked->checks[k].err;
+		if (checked->checks[k].of_start && why->code)
+			alarm_add(s, "%s: %s%s%s", node, why->text, why->hint[0] ? "; " : "",
+				  why->hint);
+	}
+	m->certificate_known = end != 0;
+	m->certificate_days = end > s->now ? (int64_t)((end - s->now) / DAY) : -1;
+	if (!end || cannot_start(&s->nodes[i]))
+		return;
+	if (m->certificate_days < 0)
+		alarm_add(s, "%s: by this machine's clock, a certificate has expired", node);
+	else if (m->certificate_days < CERTIFICATE_DAYS)
+		alarm_add(s,
+			  "%s: a certificate expires in less than %lld days; see: kubeadm certs "
+			  "check-expiration",
+			  node, (long long)m->certificate_days + 1);
+}
+
+static void judge_apiservers(struct status *s)
+{
+	const struct discovery *d = s->found;
+	size_t ready = 0, first_down = cluster_host_count(&d->cluster);
+
+	for (size_t i = cluster_host_count(&d->cluster); i-- > 0;) {
+		ready += s->nodes[i].has_api_role && !s->nodes[i].api_err.code;
+		if (s->nodes[i].has_api_role && s->nodes[i].api_err.code)
+			first_down = i;
+	}
+	if (!ready && first_down < cluster_host_count(&d->cluster))
+		alarm_add(s, "no API server is ready: %s: %s", d->nodes[first_down].name,
+			  s->nodes[first_down].api_err.text);
+	for (size_t i = first_down; ready && i < cluster_host_count(&d->cluster); i++)
+		if (s->nodes[i].has_api_role && s->nodes[i].api_err.code)
+			alarm_add(s, "%s: the API server is not ready: %s", d->nodes[i].name,
+				  s->nodes[i].api_err.text);
+	if (s->trial.refused.code)
+		alarm_add(s, "%s; %s", s->trial.refused.text, s->trial.refused.hint);
+}
+
+static bool has_lost_data(const struct status *s)
+{
+	return s->backup.replaced || cluster_is_emptied(s->found);
+}
+
+static void judge_lost_data(struct status *s)
+{
+	const struct catalog_entry *last = s->backup.newest;
+	const char *sign = cluster_is_emptied(s->found)
+				   ? "etcd has no kubeadm-config"
+				   : "it has the CA of its snapshots, but another kube-system";
+
+	if (!has_lost_data(s))
+		return;
+	if (last && last->state == CATALOG_OK)
+		alarm_add(s, "this cluster has lost its data: %s.  The last good snapshot is %s",
+			  sign, last->name);
+	else
+		alarm_add(s, "this cluster has lost its data: %s.  %s", sign,
+			  s->backup.url ? "The store has no good snapshot of it"
+					: "With --from STORE this names the last good snapshot");
+}
+
+static void alarm_no_answer(struct status *s, size_t i)
+{
+	const struct found_node *f = &s->found->found[i];
+	const char *node = s->found->nodes[i].name;
+	const struct service etcd = service_etcd(NULL, &s->found->cluster.members[i]);
+	scoped(mem) char *log = etcd.driver->log_place(&etcd);
+
+	if (f->not_asked)
+		alarm_add(s, "%s could not be queried: %s", node, f->why_no_answer);
+	else if (s->data_fault[i])
+		alarm_add(s, "%s does not answer: the node is up, but etcd's data is %s", node,
+			  s->data_fault[i]);
+	else if (s->nodes[i].etcd_log[0])
+		alarm_add(s, "%s does not answer: etcd has ended: %s", node, s->nodes[i].etcd_log);
+	else if (f->read)
+		alarm_add(s, "%s does not answer: %s.  The node is up; etcd's log: %s", node,
+			  f->why_no_answer, log);
+	else
+		alarm_add(s, "%s does not answer: %s", node, f->why_no_answer);
+}
+
+static void judge_member(struct status *s, size_t i, const struct found_node *leader)
+{
+	const struct found_node *f = &s->found->found[i];
+	const struct member *manifest = &s->found->cluster.members[i];
+	struct member_status *m = &s->members[i];
+	const char *node = s->found->nodes[i].name;
+
+	judge_start(s, i);
+	m->role = "";
+	if (manifest->name)
+		m->quota = manifest->quota ? manifest->quota : ETCD_DEFAULT_QUOTA;
+	if (f->refused_by_auth) {
+		health_add(m, "refused");
+		alarm_add(s, "%s refuses its own certificate: %s", node, f->why_no_answer);
+		return;
+	}
+	if (!f->answers) {
+		health_add(m, f->not_asked ? "unknown" : "down");
+		alarm_no_answer(s, i);
+		return;
+	}
+	m->role = f->role;
+	if (f->emptied || s->backup.replaced)
+		health_add(m, "empty");
+	if (f->emptied && !has_lost_data(s))
+		alarm_add(s, "%s has lost its data and started empty", node);
+	if (f->status.quota)
+		m->quota = f->status.quota;
+	if (leader) {
+		uint64_t first = leader->status.raft_applied, own = f->status.raft_applied;
+		m->lag_known = true;
+		m->lag = first > own ? first - own : 0; /* the leader may have answered earlier */
+	}
+	if (!f->status.leader) {
+		health_add(m, "no-leader");
+		alarm_add(s, "%s has no leader: no quorum", node);
+	}
+}
+
+/* Reads an alarm among the errors of a Status: "memberID:10501334649042878790 alarm:NOSPACE ". */
+static bool parse_alarm(const char *text, size_t len, uint64_t *member_id, char kind[32])
+{
+	scoped(mem) char *one = mem_printf("%.*s", (int)len, text);
+	char *member = strstr(one, "memberID:"), *alarm = strstr(one, "alarm:");
+
+	if (!member || !alarm)
+		return false;
+	snprintf(kind, 32, "%.*s", (int)strspn(alarm + 6, "ABCDEFGHIJKLMNOPQRSTUVWXYZ"), alarm + 6);
+	member += 9;
+	member[strspn(member, "0123456789")] = '\0';
+	return *kind && !parse_uint(member, UINT64_MAX, member_id);
+}
+
+/* An alarm belongs to the member that it names, whoever reports it. */
+static void judge_alarm(struct status *s, uint64_t member_id, const char *kind)
+{
+	const struct discovery *d = s->found;
+
+	for (size_t i = 0; i < d->cluster.count; i++) {
+		if (!d->found[i].answers || d->found[i].status.member_id != member_id)
+			continue;
+		health_add(&s->members[i], kind);
+		alarm_add(s, "%s: alarm %s", d->nodes[i].name, kind);
+		return;
+	}
+	alarm_add(s, "member %llx: alarm %s", (unsigned long long)member_id, kind);
+}
+
+/* The errors that one member reports, separated by "; ". */
+static void judge_errors(struct status *s, size_t i)
+{
+	const struct etcd_status *status = &s->found->found[i].status;
+
+	for (const char *at = status->errors; *at;) {
+		const char *end = strstr(at, "; ");
+		size_t len = end ? (size_t)(end - at) : strlen(at);
+		char kind[32];
+		uint64_t member_id;
+		if (parse_alarm(at, len, &member_id, kind)) {
+			judge_alarm(s, member_id, kind);
+		} else if (status->leader) { /* otherwise the error just repeats "no leader" */
+			health_add(&s->members[i], "trouble");
+			alarm_add(s, "%s reports: %.*s", s->found->nodes[i].name, (int)len, at);
+		}
+		at += len + (end ? 2 : 0);
+	}
+}
+
+static void judge_cluster(struct status *s)
+{
+	const struct discovery *d = s->found;
+	size_t first = d->cluster.count;
+
+	for (size_t i = 0; i < d->cluster.count; i++) {
+		if (!d->found[i].answers)
+			continue;
+		if (first == d->cluster.count)
+			first = i;
+		else if (d->found[i].cluster_id != d->found[first].cluster_id)
+			alarm_add(s, "%s and %s belong to different etcd clusters",
+				  d->nodes[first].name, d->nodes[i].name);
+	}
+	/* This happens when a node has taken over the address of a removed node. */
+	for (size_t i = 0; i < d->cluster.count; i++)
+		for (size_t k = 0; d->found[i].answers && k < i; k++)
+			if (d->found[k].answers &&
+			    d->found[k].status.member_id == d->found[i].status.member_id)
+				alarm_add(s, "%s and %s reach the same member: an address is wrong",
+					  d->nodes[k].name, d->nodes[i].name);
+	for (size_t i = 0; i < d->missing_count; i++)
+		alarm_add(s,
+			  "member %s is on none of the nodes: bring its node back, or remove it "
+			  "(etcdctl member remove)",
+			  d->missing[i].name);
+	if (d->unlisted_member)
+		alarm_add(s, "%s", d->unlisted_member);
+	if (d->node_with_other_ca)
+		alarm_add(s, "%s: its etcd CA differs from that of the other nodes",
+			  d->node_with_other_ca);
+}
+
+static void judge_other_etcd(struct status *s)
+{
+	const char *missing = other_etcd_resources(s->found, NULL);
+
+	if (other_etcd_matters(missing))
+		alarm_add(s,
+			  "no snapshot has %s: kube-apiserver keeps them in another etcd "
+			  "(--etcd-servers-overrides)",
+			  missing);
+}
+
+/* `what`: "the newest snapshot", "the last drill".  limit_ms 0: any age will do. */
+static void judge_age(struct status *s, const char *what, uint64_t then, uint64_t limit_ms)
+{
+	uint64_t limit = limit_ms / 1000;
+	char age[16], limit_text[16];
+
+	if (then > s->now + CLOCK_SKEW_MAX) {
+		alarm_add(s, "%s is dated in the future: a clock is wrong", what);
+	} else if (limit && then + limit < s->now) {
+		time_ago(s->now, then, age);
+		time_ago(limit, 0, limit_text);
+		alarm_add(s, "%s is %s old; the limit is %s", what, age, limit_text);
+	}
+}
+
+static void judge_backup(struct status *s)
+{
+	const struct backup_status *b = &s->backup;
+	const uint64_t newest_revision = discover_newest_revision(s->found);
+
+	if (!b->url)
+		return;
+	if (b->error) {
+		alarm_add(s, "the store could not be read: %s", b->error);
+		return;
+	}
+	if (!b->newest)
+		alarm_add(s, "%s has no snapshot of this cluster", b->url);
+	else if (b->newest->state != CATALOG_OK)
+		alarm_add(s, "no snapshot of this cluster is intact: %s: %s", b->newest->name,
+			  b->newest->trouble);
+	else
+		judge_age(s, "the newest snapshot", b->newest->recipe.taken_at, s->max_age_ms);
+	if (b->newest && b->newest->state == CATALOG_OK && newest_revision && !has_lost_data(s) &&
+	    newest_revision < b->newest->recipe.revision)
+		alarm_add(s,
+			  "etcd is at revision %llu, but the newest snapshot is at %llu: etcd lost "
+			  "data, or older data was restored (if so, take a new snapshot)",
+			  (unsigned long long)newest_revision,
+			  (unsigned long long)b->newest->recipe.revision);
+	if (b->degraded)
+		alarm_add(s, "the newest snapshot is degraded: %s: %s", b->degraded->name,
+			  b->degraded->recipe.degraded);
+	if (s->max_drill_age_ms && b->drilled)
+		judge_age(s, arena_printf(s->arena, "the last drill, of %s,", b->drilled->name),
+			  b->drilled->drill.at, s->max_drill_age_ms);
+	else if (s->max_drill_age_ms)
+		alarm_add(s, "no snapshot of this cluster in the store was drilled");
+	if (b->newer_damaged)
+		alarm_add(s, "a newer snapshot is damaged: %s: %s", b->newer_damaged->name,
+			  b->newer_damaged->trouble);
+}
+
+/* A gap cannot be mended, so it is an alarm only until the next snapshot. */
+static void judge_log(struct status *s)
+{
+	const struct catalog_entry *log = s->backup.log, *earlier = s->backup.earlier_log;
+	char from[21], to[21];
+
+	if (s->backup.log_error)
+		alarm_add(s, "%s", s->backup.log_error);
+	if (!log)
+		return;
+	time_text(log->log_until, from);
+	if (log->log_broken)
+		alarm_add(s, "a piece of etcd's log is missing after %s: take a new snapshot",
+			  from);
+	else
+		judge_age(s, "etcd's log in the store", log->log_until, LOG_LAG_MS);
+	if (!earlier || earlier->recipe.cluster.id != log->recipe.cluster.id ||
+	    log->log_since != s->backup.newest->recipe.taken_at)
+		return;
+	time_text(earlier->log_until, from);
+	time_text(log->log_since, to);
+	alarm_add(s, "etcd's log has a gap from %s to %s; this alarm ends with the next snapshot",
+		  from, to);
+}
+
+/* A job whose pod never starts cannot report its own failure. */
+static void judge_job_pod(struct status *s, const struct tree *pod)
+{
+	enum { PENDING_MAX_S = 10 * 60 };
+	const struct tree *metadata = tree_get(pod, "metadata"), *status = tree_get(pod, "status");
+	const struct tree *containers = tree_get(status, "containerStatuses");
+	const char *reason = tree_text(
+		tree_at(containers ? containers->first : NULL, "state", "waiting", "reason", NULL));
+	const char *created = tree_string(metadata, "creationTimestamp");
+	uint64_t since;
+
+	if (!text_same(tree_string(status, "phase"), "Pending"))
+		return;
+	const bool starting = !reason || text_same(reason, "ContainerCreating") ||
+			      text_same(reason, "PodInitializing");
+	if (starting && (!created || parse_time(created, &since) || s->now < since + PENDING_MAX_S))
+		return;
+	alarm_add(s,
+		  "a CronJob's pod cannot start (%s); fix the cause, then delete its Job.  See: "
+		  "kubectl describe pod -n %s %s",
+		  reason ? reason : "Pending", tree_string(metadata, "namespace"),
+		  tree_string(metadata, "name"));
+}
+
+static void judge_cronjobs(struct status *s)
+{
+	for (const struct tree *at = s->job_pods ? s->job_pods->first : NULL; at; at = at->next)
+		judge_job_pod(s, at);
+	for (const struct tree *at = s->cronjobs ? s->cronjobs->first : NULL; at; at = at->next) {
+		const char *name = tree_string(at, "cronjob"),
+			   *trouble = tree_string(at, "trouble");
+		if (trouble)
+			alarm_add(s, "the last run of the CronJob %s failed: %s", name, trouble);
+	}
+}
+
+void status_judge(struct status *s)
+{
+	const struct discovery *d = s->found;
+	const struct found_node *leader = NULL;
+
+	for (size_t i = 0; i < d->cluster.count; i++)
+		if (!leader && d->found[i].answers && strcmp(d->found[i].role, "leader") == 0)
+			leader = &d->found[i];
+	judge_lost_data(s);
+	for (size_t i = 0; i < d->cluster.count; i++)
+		judge_member(s, i, leader);
+	for (size_t i = 0; i < d->cluster.count; i++)
+		if (d->found[i].answers)
+			judge_errors(s, i);
+	for (size_t i = 0; i < d->cluster.count; i++)
+		if (!s->members[i].health[0])
+			health_add(&s->members[i], "ok");
+	for (size_t i = d->cluster.count; i < cluster_host_count(&d->cluster); i++)
+		judge_start(s, i);
+	judge_cluster(s);
+	judge_apiservers(s);
+	judge_other_etcd(s);
+	judge_backup(s);
+	judge_log(s);
+	judge_cronjobs(s);
+	status_advise(s);
+}
+
+const char *status_next_step(const struct status *s)
+{
+	const struct discovery *d = s->found;
+	bool has_quorum = false, unclear = false, blocked = false;
+	size_t answering = 0;
+
+	for (size_t i = 0; i < d->cluster.count; i++) {
+		const struct found_node *f = &d->found[i];
+		const bool has_leader = f->answers && f->status.leader && !f->emptied;
+		/* an emptied member leads a cluster of its own, in which it is the only voter */
+		has_quorum |= has_leader && f->listed_voters && strchr(f->listed_voters, ' ');
+		unclear |= has_leader || f->refused_by_auth || f->not_asked;
+		answering += f->answers && !f->emptied;
+	}
+	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++)
+		blocked |= cannot_start(&s->nodes[i]);
+	if (has_lost_data(s))
+		return "restore it; see: kubectl etcd-backup help disaster.  If it is a new "
+		       "cluster on "
+		       "purpose, see: kubectl etcd-backup save --help, --force-cluster";
+	if (blocked)
+		return "first mend what keeps etcd or the API server from starting: a restore does "
+		       "not";
+	if (answering == d->cluster.count)
+		return NULL;
+	if (has_quorum)
+		return "etcd still has a quorum: do not restore.  Repair the node.  If the node or "
+		       "its data is lost, see: kubectl etcd-backup help replace-node";
+	if (unclear)
+		return NULL;
+	return "no member reports a leader.  Bring the missing members back if you can.  If their "
+	       "data is lost, see: kubectl etcd-backup help disaster";
+}

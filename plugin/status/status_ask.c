@@ -1,0 +1,134 @@
+/* status_ask: what `status` asks the nodes after discover(). */
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/mem.h"
+#include "plugin/status/status.h"
+#include "service/probe.h"
+#include "steps/paths.h"
+
+#include <stdio.h>
+#include <string.h>
+
+enum { ASK_MS = 10 * 1000, CHECKS_MS = 30 * 1000 };
+
+static void read_metrics(struct node *node, struct status *s)
+{
+	const uint64_t deadline = deadline_in(ASK_MS);
+	struct err err = ERR_INIT;
+	scoped(etcd_client) struct etcd_client *client =
+		etcd_client_new(node, &s->found->cluster.members[node->index], deadline, &err);
+
+	if (!client || etcd_metrics(client, deadline, &s->metrics[node->index], &err))
+		log_at(1, "%s: no metrics: %s", node->name, err.text);
+}
+
+/*
+ * Whether a member that is down has lost its data decides between a repair and a restore.  Reads
+ * only the start of the write-ahead log: damage elsewhere shows in etcd's own log.
+ */
+static void read_why_down(struct node *node, struct status *s)
+{
+	const struct member *m = &s->found->cluster.members[node->index];
+	scoped(mem) char *wal = path_wal(m->data_dir, m->wal_dir);
+	uint64_t member_id, cluster_id;
+	struct err err = ERR_INIT;
+	const struct service etcd = service_etcd(node, m);
+	struct service_end end;
+
+	probe_wal_ids(node, wal, deadline_in(ASK_MS), &member_id, &cluster_id, &err);
+	if (err.code == ERR_CORRUPT)
+		s->data_fault[node->index] = "damaged";
+	else if (err.cause == CAUSE_MISSING)
+		s->data_fault[node->index] = "missing";
+	else if (service_last_end(&etcd, NULL, deadline_in(ASK_MS), &end))
+		memcpy(s->nodes[node->index].etcd_log, end.line, sizeof(end.line));
+}
+
+/* As for a snapshot of today's size. */
+static void make_restore_checks(struct node *node, const struct discovery *d, struct play_node *out)
+{
+	struct play_node nodes[CLUSTER_MEMBERS_MAX] = { 0 };
+	struct play_ctx ctx = { .run = "status", .found = &d->cluster, .nodes = nodes };
+	struct err err = ERR_INIT;
+
+	for (size_t i = 0; i < d->cluster.count; i++)
+		if (d->found[i].status.db_size > ctx.db_size) {
+			ctx.snapshot_size = ctx.db_size = d->found[i].status.db_size;
+			ctx.snapshot_in_use = d->found[i].status.db_in_use;
+		}
+	nodes[node->index] = *out;
+	verb_check_nodes(node, &ctx, deadline_in(CHECKS_MS), &err);
+	verb_check_build(node, &ctx, deadline_in(CHECKS_MS), &err);
+	verb_check_start(node, &ctx, deadline_in(CHECKS_MS), &err);
+	*out = nodes[node->index];
+}
+
+static void ask_apiserver(struct node *node, const struct found_node *found,
+			  struct node_status *out)
+{
+	const struct service api = service_apiserver(node, &found->api);
+	struct service_end end;
+
+	if (!found->has_api) {
+		out->has_api_role = found->lacks_api;
+		err_set(&out->api_err, ERR_KUBE, "it has no manifest in " MANIFESTS);
+		return;
+	}
+	out->has_api_role = true;
+	for (int attempt = 0; attempt < 2; attempt++) { /* one failure may be chance */
+		out->api_err = ERR_INIT;
+		if (!apiserver_ask_ready(node, &out->checked, deadline_in(ASK_MS), &out->api_err))
+			return;
+	}
+	if (service_last_end(&api, NULL, deadline_in(ASK_MS), &end))
+		err_set(&out->api_err, ERR_KUBE, "it has ended: %s", end.line);
+}
+
+static int ask_node(struct node *node, void *arg, struct err *err)
+{
+	struct status *s = arg;
+	const struct found_node *found = &s->found->found[node->index];
+	struct node_status *own = &s->nodes[node->index];
+
+	(void)err;
+	if (found->answers)
+		read_metrics(node, s);
+	if (!found->read && !found->has_api) {
+		own->has_api_role = found->no_member;
+		err_set(&own->api_err, ERR_KUBE, "%s", found->why_no_answer);
+		return 0;
+	}
+	if (found->read && !found->answers &&
+	    !found->unfinished_run) /* a run may be swapping the data right now */
+		read_why_down(node, s);
+	own->checked =
+		(struct play_node){ .member = found->read ? &s->found->cluster.members[node->index]
+							  : NULL,
+				    .api = found->api,
+				    .has_api = found->has_api };
+	make_restore_checks(node, s->found, &own->checked);
+	ask_apiserver(node, found, own);
+	return 0;
+}
+
+static int try_write(struct node *node, void *arg, struct err *err)
+{
+	struct status *s = arg;
+	const struct play_node *self = &s->nodes[node->index].checked;
+
+	return write_trial(node, &self->api, node->address, &s->trial, err);
+}
+
+void status_ask(struct status *s)
+{
+	const struct discovery *d = s->found;
+	struct err err = ERR_INIT;
+	size_t i = 0;
+
+	fleet_run(d->fleet, ask_node, s, NULL, &err);
+	while (i < cluster_host_count(&d->cluster) &&
+	       (!s->nodes[i].has_api_role || s->nodes[i].api_err.code))
+		i++;
+	if (i < cluster_host_count(&d->cluster) && fleet_run_on(d->fleet, i, try_write, s, &err))
+		log_at(1, "%s: no write could be tried: %s", d->nodes[i].name, err.text);
+}

@@ -1,0 +1,252 @@
+#include "plugin/status/status_print.h"
+
+#include "plugin/catalog/list_print.h"
+#include "plugin/cli/output.h"
+
+static struct tree *host_tree(struct arena *arena, const struct status *s, size_t i)
+{
+	const struct found_node *f = &s->found->found[i];
+	const struct member_status *m = &s->members[i];
+	const struct node_status *node = &s->nodes[i];
+	struct tree *map = tree_map(arena);
+
+	tree_set_string(arena, map, "node", s->found->nodes[i].name);
+	tree_set_string(arena, map, "address", s->found->nodes[i].address);
+	tree_set_time(arena, map, "certificateEnd", node->checked.certificate_end);
+	if (node->has_api_role)
+		tree_set_string(arena, map, "apiServer", node->api_err.code ? "down" : "ready");
+	if (i >= s->found->cluster.count)
+		return map;
+	tree_set_string(arena, map, "name", s->found->cluster.members[i].name);
+	tree_set_string(arena, map, "health", m->health);
+	tree_set_bool(arena, map, "answers", f->answers);
+	tree_set_string(arena, map, "trouble", f->answers ? NULL : f->why_no_answer);
+	tree_set_string(arena, map, "version", f->answers ? f->status.version : NULL);
+	if (m->quota)
+		tree_set_number(arena, map, "quota", m->quota);
+	if (!f->answers)
+		return map;
+	tree_set_string(arena, map, "role", m->role);
+	tree_set_id(arena, map, "id", f->status.member_id);
+	tree_set_number(arena, map, "revision", f->status.revision);
+	tree_set_number(arena, map, "dbSize", f->status.db_size);
+	tree_set_number(arena, map, "dbSizeInUse", f->status.db_in_use);
+	if (*f->status.storage_version)
+		tree_set_string(arena, map, "storageVersion", f->status.storage_version);
+	tree_set_number(arena, map, "raftTerm", f->status.term);
+	tree_set_number(arena, map, "raftIndex", f->status.raft_index);
+	tree_set_number(arena, map, "raftApplied", f->status.raft_applied);
+	if (m->lag_known)
+		tree_set_number(arena, map, "lag", m->lag);
+	if (s->metrics[i].fsync_ms)
+		tree_set_number(arena, map, "fsyncP99Ms", s->metrics[i].fsync_ms);
+	if (s->metrics[i].commit_ms)
+		tree_set_number(arena, map, "commitP99Ms", s->metrics[i].commit_ms);
+	return map;
+}
+
+static uint64_t seconds_since(const struct status *s, uint64_t then)
+{
+	return s->now > then ? s->now - then : 0;
+}
+
+static struct tree *rebuild_tree(struct arena *arena, const struct backup_status *b)
+{
+	struct tree *map = tree_map(arena);
+
+	tree_set_bool(arena, map, "ready", !b->no_rebuild);
+	tree_set_string(arena, map, "keysFrom", b->keys ? b->keys->name : NULL);
+	tree_set_string(arena, map, "trouble", b->no_rebuild);
+	tree_set_string(arena, map, "hint", b->for_rebuild);
+	return map;
+}
+
+static struct tree *backup_tree(struct arena *arena, const struct status *s)
+{
+	const struct catalog_entry *e = s->backup.newest, *drilled = s->backup.drilled;
+	struct tree *map = tree_map(arena), *drill = tree_map(arena);
+
+	if (!s->backup.url)
+		return tree_new_string(arena, NULL);
+	tree_set_string(arena, map, "store", s->backup.url);
+	tree_set_string(arena, map, "trouble",
+			s->backup.error ? s->backup.error
+			: e             ? e->trouble
+					: NULL);
+	tree_set_number(arena, map, "unreadableRecipes", s->backup.unreadable);
+	tree_set_string(arena, map, "name", e ? e->name : NULL);
+	if (s->backup.keys || s->backup.no_rebuild)
+		tree_set(arena, map, "rebuild", rebuild_tree(arena, &s->backup));
+	if (!e)
+		return map;
+	tree_set_string(arena, map, "state", list_state(e));
+	tree_set_time(arena, map, "takenAt", e->recipe.taken_at);
+	tree_set_number(arena, map, "ageSeconds", seconds_since(s, e->recipe.taken_at));
+	tree_set_number(arena, map, "revision", e->recipe.revision);
+	tree_set_string(arena, map, "member", e->recipe.member);
+	if (s->backup.log) {
+		tree_set_time(arena, map, "logSince", s->backup.log->log_since);
+		tree_set_time(arena, map, "logUntil", s->backup.log->log_until);
+	}
+	if (!drilled)
+		return map;
+	tree_set_string(arena, drill, "name", drilled->name);
+	tree_set_time(arena, drill, "at", drilled->drill.at);
+	tree_set_number(arena, drill, "ageSeconds", seconds_since(s, drilled->drill.at));
+	tree_set_number(arena, drill, "members", drilled->drill.members);
+	tree_set(arena, map, "lastDrill", drill);
+	return map;
+}
+
+struct tree *status_document(struct arena *arena, const struct status *s)
+{
+	struct tree *top = tree_map(arena), *members = tree_list(arena), *alarms = tree_list(arena),
+		    *advice = tree_list(arena), *others = tree_list(arena);
+	const struct cluster *c = &s->found->cluster;
+
+	for (size_t i = 0; i < cluster_host_count(c); i++)
+		tree_add(i < c->count ? members : others, host_tree(arena, s, i));
+	for (size_t i = 0; i < s->alarm_count && i < STATUS_ALARMS_MAX; i++)
+		tree_add(alarms, tree_new_string(arena, s->alarms[i]));
+	for (size_t i = 0; i < s->advice_count; i++)
+		tree_add(advice, tree_new_string(arena, s->advice[i]));
+	tree_set_kind(arena, top, "ClusterStatus");
+	tree_set_string(arena, top, "name", c->name);
+	tree_set_id(arena, top, "id", c->id);
+	tree_set_bool(arena, top, "ok", !s->alarm_count);
+	tree_set(arena, top, "members", members);
+	tree_set(arena, top, "otherHosts", others);
+	tree_set(arena, top, "backup", backup_tree(arena, s));
+	if (s->cronjobs && s->cronjobs->first) {
+		struct tree *jobs = tree_list(arena);
+		jobs->first = s->cronjobs->first;
+		tree_set(arena, top, "cronjobs", jobs);
+	}
+	tree_set(arena, top, "alarms", alarms);
+	tree_set(arena, top, "advice", advice);
+	return top;
+}
+
+static void print_hosts(struct arena *arena, const struct status *s,
+			const struct print_settings *print)
+{
+	static const struct column columns[] = {
+		{ "NAME", .key = "node" },
+		{ "ROLE", .key = "role" },
+		{ "ETCD", .key = "version" },
+		{ "REVISION", .key = "revision" },
+		{ "DB", .key = "dbSize", .size = true },
+		{ "USED", .key = "dbSizeInUse", .size = true },
+		{ "QUOTA", .key = "quota", .size = true },
+		{ "LAG", .key = "lag" },
+		{ "CERT", .key = "certificateDays" },
+		{ "API", .key = "apiServer", .good = " ready " },
+		{ "HEALTH", .key = "health", .good = " ok " },
+		{ "ADDRESS", .key = "address", .wide = true },
+		{ "MEMBER", .key = "id", .wide = true },
+		{ "TERM", .key = "raftTerm", .wide = true },
+		{ "APPLIED", .key = "raftApplied", .wide = true },
+		{ "FSYNC-MS", .key = "fsyncP99Ms", .wide = true },
+		{ "COMMIT-MS", .key = "commitP99Ms", .wide = true },
+		{ "CERT-END", .key = "certificateEnd", .wide = true },
+		{ "WHY", .key = "trouble", .wide = true },
+		{ 0 },
+	};
+	struct tree *rows = tree_list(arena);
+
+	for (size_t i = 0; i < cluster_host_count(&s->found->cluster); i++) {
+		const struct member_status *m = &s->members[i];
+		struct tree *row = host_tree(arena, s, i);
+		tree_add(rows, row);
+		if (m->certificate_known)
+			tree_set_string(arena, row, "certificateDays",
+					m->certificate_days < 0
+						? "expired"
+						: arena_printf(arena, "%lldd",
+							       (long long)m->certificate_days));
+	}
+	print_list(rows, columns, print);
+}
+
+static void print_backup(const struct status *s)
+{
+	const struct backup_status *b = &s->backup;
+	char age[16];
+
+	if (b->error || !b->newest) {
+		print_field("newest snapshot", "%s, in %s", b->error ? "not known" : "none",
+			    b->url);
+		return;
+	}
+	time_ago(s->now, b->newest->recipe.taken_at, age);
+	const char *state = list_state(b->newest);
+	const bool ok = text_same(state, "ok"); /* "ok" would read as a verdict on the age */
+	print_field("newest snapshot", "%s in %s, %s old%s%s", b->newest->name, b->url, age,
+		    ok ? "" : ", ", ok ? "" : state);
+	if (b->log) {
+		char since[21], until[21];
+		time_text(b->log->log_since, since);
+		time_text(b->log->log_until, until);
+		print_field("log", "any moment from %s to %s", since, until);
+	}
+	if (!b->drilled)
+		return;
+	time_ago(s->now, b->drilled->drill.at, age);
+	print_field("last drill", "%s, %s ago, %llu member%s", b->drilled->name, age,
+		    (unsigned long long)b->drilled->drill.members,
+		    b->drilled->drill.members == 1 ? "" : "s");
+}
+
+static void print_rebuild(const struct backup_status *b)
+{
+	if (b->no_rebuild)
+		print_field("rebuild", "not ready: %s; %s", b->no_rebuild, b->for_rebuild);
+	else if (b->keys)
+		print_field("rebuild", "ready, with the control plane's files of %s",
+			    b->keys->name);
+}
+
+static void print_cronjobs(const struct status *s)
+{
+	for (const struct tree *at = s->cronjobs ? s->cronjobs->first : NULL; at; at = at->next) {
+		const char *drill = tree_string(at, "lastDrill"),
+			   *last = drill ? drill : tree_string(at, "lastSave");
+		uint64_t when;
+		char age[16];
+		if (last && !parse_time(last, &when)) {
+			time_ago(s->now, when, age);
+			print_field("cronjob", "%s: %s %s, %s ago", tree_string(at, "cronjob"),
+				    drill ? "drilled" : "saved", tree_string(at, "snapshot"), age);
+		} else {
+			print_field("cronjob", "%s: nothing done yet", tree_string(at, "cronjob"));
+		}
+	}
+}
+
+int status_print(const struct status *s, const struct print_settings *print, struct err *err)
+{
+	scoped(arena) struct arena *arena = arena_new();
+
+	if (output_is_document(print->output))
+		return print_tree(status_document(arena, s), print->output, err);
+	if (print->output == OUTPUT_NAME) {
+		for (size_t i = 0; i < s->found->cluster.count; i++) {
+			const char *name = s->found->cluster.members[i].name;
+			print_line("member/%s", name ? name : s->found->nodes[i].name);
+		}
+		return print_flush(err);
+	}
+	print_hosts(arena, s, print);
+	bool has_cronjobs = s->cronjobs && s->cronjobs->first;
+	if (s->backup.url || s->alarm_count || s->advice_count || has_cronjobs)
+		print_line("%s", "");
+	if (s->backup.url)
+		print_backup(s);
+	print_rebuild(&s->backup);
+	print_cronjobs(s);
+	for (size_t i = 0; i < s->advice_count; i++)
+		print_field("advice", "%s", s->advice[i]);
+	for (size_t i = 0; i < s->alarm_count && i < STATUS_ALARMS_MAX; i++)
+		print_field("alarm", "%s", s->alarms[i]);
+	return print_flush(err);
+}

@@ -1,0 +1,19 @@
+/*
+ * status_print: prints what `status` found.
+ */
+#pragma once
+
+#include "plugin/cli/output.h"
+#include "plugin/status/status.h"
+
+/*
+ * To stdout, in the format of --output.  For people: a table with a row for each member, then the
+ * newest snapshot if a store was asked, the alarms, and advice.  -1: as print_flush.
+ */
+int status_print(const struct status *status, const struct print_settings *print, struct err *err);
+
+/*
+ * What -o json and -o yaml print: kind ClusterStatus, apiVersion etcd-backup/v1.  Without a store
+ * `backup` is null.
+ */
+struct tree *status_document(struct arena *arena, const struct status *status);

@@ -1,0 +1,716 @@
+/*
+ * test_status: what is not as it should be, by what members and a store say; and the table and
+ * document of it.
+ */
+#include "base/test/check.h"
+#include "plugin/cli/test/captured.h"
+#include "plugin/status/status_print.h"
+
+#include <unistd.h>
+
+enum { NOW = 1800000000, DAY = 24 * 3600, HOUR = 3600 };
+
+struct made {
+	struct discovery d;
+	struct catalog_entry entries[8];
+	struct catalog catalog;
+	const char *uid; /* of the cluster; NULL: not known */
+	struct status s;
+};
+
+/* Three members that are well: the first leads. */
+static void make_cluster(struct made *m)
+{
+	static const char *const names[] = { "cp-1", "cp-2", "cp-3" };
+
+	*m = (struct made){ .s = { .now = NOW } };
+	m->s.arena = m->d.arena = arena_new();
+	m->s.found = &m->d;
+	m->d.cluster.count = 3;
+	m->d.cluster.name = "prod";
+	m->d.cluster.ca_fingerprint = "aa";
+	for (size_t i = 0; i < 3; i++) {
+		struct found_node *f = &m->d.found[i];
+		m->d.nodes[i].name = m->d.cluster.members[i].name = names[i];
+		m->d.nodes[i].address = "10.0.0.1";
+		m->d.cluster.members[i].version = "3.5.16";
+		*f = (struct found_node){ .answers = true,
+					  .cluster_id = 7,
+					  .role = i ? "follower" : "leader" };
+		m->s.nodes[i].checked.certificate_end = NOW + 364ull * DAY + HOUR;
+		m->s.nodes[i].has_api_role = true;
+		f->status = (struct etcd_status){ .member_id = 100 + i,
+						  .leader = 100,
+						  .revision = 972,
+						  .version = "3.5.16",
+						  .db_size = 2 << 20,
+						  .db_in_use = 1 << 20,
+						  .raft_applied = 5000 - i,
+						  .term = 3 };
+	}
+	m->catalog.entries = m->entries;
+}
+
+static void free_cluster(struct made *m)
+{
+	arena_free(m->d.arena);
+}
+
+static void add_entry(struct made *m, const char *name, const char *cluster, const char *ca,
+		      enum catalog_state state, uint64_t age)
+{
+	m->entries[m->catalog.count++] = (struct catalog_entry){
+		.name = name,
+		.state = state,
+		.trouble = state == CATALOG_OK ? NULL : "its object is not there",
+		.recipe = { .taken_at = NOW - age,
+			    .cluster = { .name = cluster, .ca_fingerprint = ca },
+			    .revision = 900,
+			    .member = "cp-2" },
+	};
+}
+
+static void judge_backup(struct made *m, uint64_t max_age_s)
+{
+	const struct recipe own = { .cluster = m->d.cluster, .cluster_uid = m->uid };
+
+	m->s.max_age_ms = max_age_s * 1000;
+	m->s.backup.url = "/srv/backups";
+	status_find_backup(&own, m->d.found[0].emptied, &m->catalog, &m->s.backup);
+	status_judge(&m->s);
+}
+
+/* Exactly this one alarm; NULL: none. */
+static void check_alarm(const struct made *m, const char *words)
+{
+	CHECK_INT(m->s.alarm_count, words ? 1 : 0);
+	if (m->s.alarm_count && words)
+		CHECK_HAS(m->s.alarms[0], words);
+}
+
+static void test_well(void)
+{
+	struct made m;
+
+	make_cluster(&m);
+	m.d.cluster.members[1].quota = 8ull << 30;
+	m.d.found[2].status.quota = 4ull << 30;
+	m.d.found[2].status.raft_applied = 5003; /* asked later than the leader */
+	status_judge(&m.s);
+	check_alarm(&m, NULL);
+	CHECK_STR(m.s.members[0].role, "leader");
+	CHECK_STR(m.s.members[1].role, "follower");
+	CHECK_STR(m.s.members[1].health, "ok");
+	CHECK(m.s.members[1].lag_known);
+	CHECK_INT(m.s.members[0].lag, 0);
+	CHECK_INT(m.s.members[1].lag, 1);
+	CHECK_INT(m.s.members[2].lag, 0);
+	CHECK_INT(m.s.members[0].quota, 2ll << 30);
+	CHECK_INT(m.s.members[1].quota, 8ll << 30);
+	CHECK_INT(m.s.members[2].quota, 4ll << 30);
+	CHECK_INT(m.s.members[0].certificate_days, 364);
+	free_cluster(&m);
+}
+
+static void test_down(void)
+{
+	struct made m;
+
+	make_cluster(&m);
+	m.d.found[0] = (struct found_node){ .why_no_answer = "connection refused" };
+	status_judge(&m.s);
+	check_alarm(&m, "cp-1 ...not answer: connection refused");
+	CHECK_STR(m.s.members[0].health, "down");
+	CHECK_STR(m.s.members[0].role, "");
+	CHECK(!m.s.members[1].lag_known); /* it was the leader */
+	CHECK_STR(m.s.members[1].health, "ok");
+	free_cluster(&m);
+
+	make_cluster(&m); /* its sshd keeps us from asking: nobody knows that it is down */
+	m.d.found[0] = (struct found_node){ .not_asked = true, .why_no_answer = "forbidden" };
+	status_judge(&m.s);
+	check_alarm(&m, "cp-1 ...queried: forbidden");
+	CHECK_STR(m.s.members[0].health, "unknown");
+	free_cluster(&m);
+
+	make_cluster(&m); /* by etcd's auth: it is not down */
+	m.d.found[0] = (struct found_node){ .refused_by_auth = true,
+					    .why_no_answer = "permission denied" };
+	status_judge(&m.s);
+	check_alarm(&m, "cp-1 ...certificate: permission denied");
+	CHECK_STR(m.s.members[0].health, "refused");
+	free_cluster(&m);
+}
+
+static void test_no_leader(void)
+{
+	struct made m;
+
+	make_cluster(&m);
+	m.d.found[1].status.leader = 0;
+	strcpy(m.d.found[1].status.errors, "etcdserver: no leader");
+	status_judge(&m.s);
+	check_alarm(&m, "cp-2 ...no quorum");
+	CHECK_STR(m.s.members[1].health, "no-leader");
+	free_cluster(&m);
+}
+
+/* Every member tells of the alarms of all. */
+static void test_alarms(void)
+{
+	struct made m;
+
+	make_cluster(&m);
+	for (size_t i = 0; i < 3; i++)
+		strcpy(m.d.found[i].status.errors,
+		       "memberID:102 alarm:NOSPACE ; memberID:102 alarm:CORRUPT ; "
+		       "memberID:10501334649042878790 alarm:NOSPACE ");
+	status_judge(&m.s);
+	CHECK_INT(m.s.alarm_count, 3);
+	CHECK_STR(m.s.alarms[0], "cp-3: alarm NOSPACE");
+	CHECK_STR(m.s.alarms[1], "cp-3: alarm CORRUPT");
+	CHECK_STR(m.s.alarms[2], "member 91bc3c398fb3c146: alarm NOSPACE");
+	CHECK_STR(m.s.members[0].health, "ok");
+	CHECK_STR(m.s.members[2].health, "NOSPACE,CORRUPT");
+	free_cluster(&m);
+}
+
+static void test_other_errors(void)
+{
+	static const char *const odd[] = { "something else", "memberID:x alarm:NOSPACE",
+					   "memberID:99999999999999999999999 alarm:CORRUPT",
+					   "memberID:100 alarm:" };
+
+	for (size_t i = 0; i < sizeof(odd) / sizeof(odd[0]); i++) {
+		struct made m;
+		make_cluster(&m);
+		strcpy(m.d.found[2].status.errors, odd[i]);
+		status_judge(&m.s);
+		CHECK_INT(m.s.alarm_count, 1);
+		CHECK_HAS(m.s.alarms[0], "cp-3 reports: ");
+		CHECK_HAS(m.s.alarms[0], odd[i]);
+		CHECK_STR(m.s.members[2].health, "trouble");
+		free_cluster(&m);
+	}
+}
+
+static void test_certificates(void)
+{
+	static const struct {
+		int64_t left;
+		int64_t days;
+		const char *alarm;
+	} cases[] = {
+		{ 7ll * DAY, 7, NULL },
+		{ 7ll * DAY - 1, 6, "cp-2: ...certificate... 7 days" },
+		{ HOUR, 0, "cp-2: ...certificate... 1 day" },
+		{ 0, -1, "cp-2: ...expired" },
+		{ -DAY, -1, "cp-2: ...expired" },
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		struct made m;
+		make_cluster(&m);
+		m.s.nodes[1].checked.certificate_end = (uint64_t)(NOW + cases[i].left);
+		status_judge(&m.s);
+		check_alarm(&m, cases[i].alarm);
+		CHECK_INT(m.s.members[1].certificate_days, cases[i].days);
+		free_cluster(&m);
+	}
+}
+
+static void test_cluster(void)
+{
+	struct made m;
+
+	make_cluster(&m);
+	m.d.found[2].cluster_id = 8;
+	m.d.missing[0].name = "cp-4";
+	m.d.missing_count = 1;
+	m.d.node_with_other_ca = "cp-3";
+	m.d.unlisted_member = "cp-3: its member cp-3 is not in the list of members of cp-1";
+	m.d.found[1].status.member_id = m.d.found[0].status.member_id;
+	status_judge(&m.s);
+	CHECK_INT(m.s.alarm_count, 5);
+	CHECK_HAS(m.s.alarms[0], "cp-1 and cp-3...different");
+	CHECK_HAS(m.s.alarms[1], "cp-1 and cp-2...same member");
+	CHECK_HAS(m.s.alarms[2], "cp-4...etcdctl member remove");
+	CHECK_STR(m.s.alarms[3], m.d.unlisted_member);
+	CHECK_HAS(m.s.alarms[4], "cp-3: ...CA differs");
+	free_cluster(&m);
+}
+
+static void test_backup_age(void)
+{
+	static const struct {
+		uint64_t age, max_age;
+		const char *alarm;
+	} cases[] = {
+		{ 6 * HOUR, 6 * HOUR, NULL },
+		{ 6 * HOUR + 1, 6 * HOUR, "snapshot... 6h old... 6h" },
+		{ 40 * DAY, 0, NULL },
+		{ (uint64_t)-200, HOUR, NULL }, /* a little of the future */
+		{ (uint64_t)-HOUR, HOUR, "snapshot...future" },
+		{ (uint64_t)-HOUR, 0, "snapshot...future" },
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		struct made m;
+		make_cluster(&m);
+		add_entry(&m, "s", "prod", "aa", CATALOG_OK, cases[i].age);
+		judge_backup(&m, cases[i].max_age);
+		check_alarm(&m, cases[i].alarm);
+		free_cluster(&m);
+	}
+}
+
+static void test_log_lag(void)
+{
+	for (uint64_t lag = 6 * 60; lag < HOUR; lag += 30 * 60) {
+		struct made m;
+		make_cluster(&m);
+		add_entry(&m, "s", "prod", "aa", CATALOG_OK, HOUR);
+		m.catalog.entries[0].log_since = NOW - HOUR;
+		m.catalog.entries[0].log_until = NOW - lag;
+		judge_backup(&m, 0);
+		check_alarm(&m, lag == 6 * 60 ? NULL : "log... 36m old");
+		free_cluster(&m);
+	}
+}
+
+static void test_drill_age(void)
+{
+	static const struct {
+		bool drilled;
+		enum catalog_state state;
+		uint64_t age, max_age;
+		const char *alarm;
+	} cases[] = {
+		{ true, CATALOG_OK, 7 * DAY, 7 * DAY, NULL },
+		{ true, CATALOG_OK, 8 * DAY + 1, 7 * DAY, "drill, of s,... 8d old... 7d" },
+		{ true, CATALOG_OK, 80 * DAY, 0, NULL }, /* nobody asked */
+		{ true, CATALOG_OK, (uint64_t)-HOUR, DAY, "drill, of s,...future" },
+		{ false, CATALOG_OK, 0, DAY, "no snapshot...drilled" },
+		{ false, CATALOG_OK, 0, 0, NULL },
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		struct made m;
+		make_cluster(&m);
+		add_entry(&m, "newest", "prod", "aa", CATALOG_OK, 5);
+		add_entry(&m, "s", "prod", "aa", cases[i].state, HOUR);
+		struct catalog_entry *entry = &m.catalog.entries[m.catalog.count - 1];
+		entry->drilled = cases[i].drilled;
+		entry->drill.at = NOW - cases[i].age;
+		m.s.max_drill_age_ms = cases[i].max_age * 1000;
+		judge_backup(&m, 0);
+		check_alarm(&m, cases[i].alarm);
+		free_cluster(&m);
+	}
+}
+
+/* A member whose data was deleted may begin anew, and say that it is well. */
+static void test_lost_data(void)
+{
+	struct made m;
+
+	make_cluster(&m);
+	add_entry(&m, "newest", "prod", "aa", CATALOG_OK, 5);
+	m.entries[0].recipe.revision = 1065;
+	judge_backup(&m, 0);
+	check_alarm(&m, "revision 972...1065");
+	free_cluster(&m);
+}
+
+/* The drill of a snapshot that is gone does not count. */
+static void test_drilled_is_gone(void)
+{
+	struct made m;
+
+	make_cluster(&m);
+	add_entry(&m, "newest", "prod", "aa", CATALOG_OK, 5);
+	add_entry(&m, "gone", "prod", "aa", CATALOG_MISSING, HOUR);
+	add_entry(&m, "foreign", "prod", "bb", CATALOG_OK, HOUR);
+	for (size_t i = 1; i < 3; i++) {
+		m.catalog.entries[i].drilled = true;
+		m.catalog.entries[i].drill.at = NOW - 1;
+	}
+	m.s.max_drill_age_ms = DAY * 1000;
+	judge_backup(&m, 0);
+	check_alarm(&m, "no snapshot...drilled");
+	free_cluster(&m);
+}
+
+static void test_which_backup(void)
+{
+	struct made m;
+
+	make_cluster(&m); /* another CA, though the name is the same; then no CA: the name counts */
+	add_entry(&m, "other-ca", "prod", "bb", CATALOG_OK, 1);
+	add_entry(&m, "other-name", "test", NULL, CATALOG_OK, 2);
+	add_entry(&m, "own", "renamed", "aa", CATALOG_OK, 3);
+	add_entry(&m, "older", "prod", NULL, CATALOG_OK, 4);
+	add_entry(&m, "older-bad", "prod", "aa", CATALOG_MISSING, 5);
+	judge_backup(&m, HOUR);
+	check_alarm(&m, NULL);
+	CHECK_STR(m.s.backup.newest->name, "own");
+	free_cluster(&m);
+
+	make_cluster(&m);
+	add_entry(&m, "bad", "prod", "aa", CATALOG_SIZE, 1);
+	add_entry(&m, "good", "prod", NULL, CATALOG_OK, 7200);
+	judge_backup(&m, HOUR);
+	CHECK_INT(m.s.alarm_count, 2);
+	CHECK_HAS(m.s.alarms[0], "120m old... 60m");
+	CHECK_HAS(m.s.alarms[1], "damaged: bad: its object is not there");
+	CHECK_STR(m.s.backup.newest->name, "good");
+	free_cluster(&m);
+}
+
+/* A cluster that was made anew over the old CA, and one whose CA was renewed. */
+static void test_uid(void)
+{
+	struct made m;
+
+	make_cluster(&m);
+	m.uid = "uid-a";
+	add_entry(&m, "other", "prod", "aa", CATALOG_OK, 1);
+	add_entry(&m, "own", "prod", "bb", CATALOG_OK, 2);
+	add_entry(&m, "no-uid", "prod", "aa", CATALOG_OK, 3);
+	m.entries[0].recipe.cluster_uid = "uid-b";
+	m.entries[1].recipe.cluster_uid = "uid-a";
+	m.entries[0].report_trouble = m.entries[1].report_trouble = "403";
+	judge_backup(&m, HOUR);
+	check_alarm(&m, NULL);
+	CHECK_STR(m.s.backup.newest->name, "own");
+	CHECK_STR(m.s.backup.report_unreadable->name, "own");
+	free_cluster(&m);
+}
+
+/* A snapshot of a member that was not well is no reason to be content. */
+static void test_degraded(void)
+{
+	static const char words[] = "degraded: newest: ...learner";
+	struct made m;
+
+	make_cluster(&m);
+	add_entry(&m, "newest", "prod", "aa", CATALOG_OK, 5);
+	m.entries[0].recipe.degraded = "the member is a learner";
+	judge_backup(&m, HOUR);
+	check_alarm(&m, words);
+	CHECK_STR(m.s.backup.newest->name, "newest");
+	free_cluster(&m);
+
+	make_cluster(&m);
+	add_entry(&m, "newest", "prod", "aa", CATALOG_OK, 5);
+	add_entry(&m, "good", "prod", "aa", CATALOG_OK, 2 * HOUR);
+	m.entries[0].recipe.degraded = "the member is a learner";
+	judge_backup(&m, HOUR);
+	CHECK_INT(m.s.alarm_count, 2);
+	CHECK_HAS(m.s.alarms[0], "120m old... 60m");
+	CHECK_HAS(m.s.alarms[1], words);
+	CHECK_STR(m.s.backup.newest->name, "good");
+	free_cluster(&m);
+
+	make_cluster(&m); /* of one save with the good one; and an older one */
+	add_entry(&m, "b", "prod", "aa", CATALOG_OK, 5);
+	add_entry(&m, "a", "prod", "aa", CATALOG_OK, 5);
+	add_entry(&m, "older", "prod", "aa", CATALOG_OK, 6);
+	m.entries[0].recipe.degraded = m.entries[2].recipe.degraded = "the member is a learner";
+	judge_backup(&m, HOUR);
+	check_alarm(&m, NULL);
+	CHECK_STR(m.s.backup.newest->name, "a");
+	free_cluster(&m);
+
+	make_cluster(&m);
+	add_entry(&m, "bad", "prod", "aa", CATALOG_MISSING, 4);
+	add_entry(&m, "newest", "prod", "aa", CATALOG_OK, 5);
+	add_entry(&m, "old-bad", "prod", "aa", CATALOG_MISSING, 6);
+	m.entries[1].recipe.degraded = "the member is a learner";
+	judge_backup(&m, HOUR);
+	CHECK_INT(m.s.alarm_count, 2);
+	CHECK_HAS(m.s.alarms[0], words);
+	CHECK_HAS(m.s.alarms[1], "damaged: bad: ");
+	free_cluster(&m);
+}
+
+static void test_no_backup(void)
+{
+	struct made m;
+
+	make_cluster(&m);
+	add_entry(&m, "other", "test", "bb", CATALOG_OK, 1);
+	add_entry(&m, "unread", NULL, NULL, CATALOG_UNREAD, 1);
+	judge_backup(&m, 0);
+	check_alarm(&m, "/srv/backups ...no snapshot");
+	CHECK_INT(m.s.backup.unreadable, 1);
+	free_cluster(&m);
+
+	make_cluster(&m);
+	add_entry(&m, "bad", "prod", "aa", CATALOG_MISSING, 1);
+	judge_backup(&m, 0);
+	check_alarm(&m, "intact: bad: its object is not there");
+	free_cluster(&m);
+
+	make_cluster(&m);
+	m.s.backup = (struct backup_status){ .url = "/srv", .error = "no such directory" };
+	status_judge(&m.s);
+	check_alarm(&m, "store...no such directory");
+	free_cluster(&m);
+}
+
+static void test_many_alarms(void)
+{
+	struct made m;
+
+	make_cluster(&m);
+	m.d.cluster.count = CLUSTER_MEMBERS_MAX;
+	for (size_t i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
+		struct found_node *f = &m.d.found[i];
+		m.d.nodes[i].name = "a";
+		f->answers = true;
+		f->role = "follower";
+		f->status.leader = 1;
+		for (size_t k = 0, len = 0; k < 9; k++)
+			len += (size_t)snprintf(f->status.errors + len, 20, "e%zu%zu; ", i, k);
+	}
+	status_judge(&m.s);
+	CHECK(m.s.alarm_count > STATUS_ALARMS_MAX);
+	free_cluster(&m);
+}
+
+/* What status_print wrote; valid until the next call. */
+static const char *print_status(const struct status *s, const struct print_settings *print)
+{
+	struct err err = ERR_INIT;
+
+	take_begin(stdout);
+	CHECK_INT(status_print(s, print, &err), 0);
+	return take_end(stdout);
+}
+
+/* Three members on 3.7: nothing is said of the upgrade. */
+static void make_new_cluster(struct made *m)
+{
+	make_cluster(m);
+	for (size_t i = 0; i < 3; i++)
+		m->d.cluster.members[i].version = "3.7.4";
+}
+
+static void check_advice(struct made *m, const char *words)
+{
+	status_judge(&m->s);
+	check_alarm(m, NULL);
+	CHECK_INT(m->s.advice_count, words ? 1 : 0);
+	if (words && m->s.advice_count)
+		CHECK_HAS(m->s.advice[0], words);
+	free_cluster(m);
+}
+
+static void test_next_step(void)
+{
+	struct made m;
+
+	make_cluster(&m);
+	m.d.found[0].listed_voters = "a b c";
+	CHECK_STR(status_next_step(&m.s), NULL);
+	m.d.found[1].answers = m.d.found[2].answers = false; /* only we cannot reach them */
+	CHECK_HAS(status_next_step(&m.s), "do not restore");
+	m.d.found[0].listed_voters = "a"; /* it was emptied, or the others are learners */
+	CHECK_STR(status_next_step(&m.s), NULL);
+	m.d.found[0].status.leader = 0;
+	CHECK_HAS(status_next_step(&m.s), "help disaster");
+	m.d.found[1].refused_by_auth = true;
+	CHECK_STR(status_next_step(&m.s), NULL);
+	free_cluster(&m);
+}
+
+static void test_advice(void)
+{
+	static const uint64_t MIB = 1 << 20;
+	struct made m;
+
+	make_new_cluster(&m);
+	for (size_t i = 0; i < 3; i++)
+		m.s.metrics[i] = (struct etcd_metrics){ 10, 25, NOW - DAY, i ? NOW - 300 : 0, 0 };
+	check_advice(&m, NULL);
+
+	make_new_cluster(&m);
+	m.s.metrics[1].fsync_ms = 11;
+	check_advice(&m, "disk... cp-2:... 11 ms");
+
+	make_new_cluster(&m); /* in an outage it would distract */
+	m.s.metrics[1].fsync_ms = 11;
+	m.d.found[2].answers = false;
+	status_judge(&m.s);
+	CHECK_INT(m.s.advice_count, 0);
+	free_cluster(&m);
+
+	make_new_cluster(&m); /* the others were started a moment ago */
+	m.s.metrics[0] = (struct etcd_metrics){ .started_at = NOW - 5 * HOUR };
+	check_advice(&m, "not been compacted for 5h");
+
+	make_new_cluster(&m);
+	m.d.found[1].status.db_size = 1700 * MIB;
+	m.d.found[1].status.db_in_use = 1600 * MIB;
+	check_advice(&m, "cp-2: ...1.7Gi...rejects...2.0Gi");
+
+	make_new_cluster(&m);
+	m.d.found[1].status.db_size = 1700 * MIB;
+	m.d.found[1].status.db_in_use = 700 * MIB;
+	check_advice(&m, "cp-2: 1000Mi of 1.7Gi...unused");
+}
+
+/* 30 days ago it had half a GiB less, and a damaged snapshot says nothing. */
+static void test_growth(void)
+{
+	struct made m;
+
+	make_new_cluster(&m);
+	add_entry(&m, "prod-3", "prod", "aa", CATALOG_OK, 0);
+	add_entry(&m, "prod-2", "prod", "aa", CATALOG_OK, 10 * DAY);
+	add_entry(&m, "prod-1", "prod", "aa", CATALOG_MISSING, 20 * DAY);
+	add_entry(&m, "prod-0", "prod", "aa", CATALOG_OK, 40 * DAY);
+	for (size_t i = 0; i < m.catalog.count; i++)
+		m.entries[i].recipe.cluster.count = 1;
+	m.entries[0].recipe.db_size = 1ull << 30;
+	m.entries[1].recipe.db_size = 1ull << 29;
+	judge_backup(&m, 0);
+	CHECK_INT(m.s.advice_count, 1);
+	CHECK_HAS(m.s.advice[0], "51Mi/d... 20 days");
+	free_cluster(&m);
+}
+
+static void test_table(void)
+{
+	const struct print_settings narrow = { 0 },
+				    wide = { .output = OUTPUT_WIDE, .no_headers = true };
+	struct made m;
+
+	make_cluster(&m);
+	m.d.cluster.members[2] = (struct member){ 0 };
+	m.d.found[2] =
+		(struct found_node){ .why_no_answer = "connect to 10.0.0.1: \x1b[31mrefused\n" };
+	m.s.nodes[1].checked.certificate_end = NOW;
+	add_entry(&m, "prod-1", "prod", "aa", CATALOG_OK, 7200);
+	judge_backup(&m, 0);
+	CHECK_HAS(print_status(&m.s, &narrow),
+		  "NAME   ROLE       ETCD     REVISION   DB       USED     QUOTA    LAG      CERT  "
+		  "    API     HEALTH\n"
+		  "cp-1   leader     3.5.16   972        2Mi      1Mi      2.0Gi    0        364d  "
+		  "    ready   ok\n"
+		  "cp-2   follower   3.5.16   972        2Mi      1Mi      2.0Gi    1        "
+		  "expired   ready   ok\n"
+		  "cp-3   <none>     <none>   <none>     <none>   <none>   <none>   <none>   "
+		  "364d      ready   down\n"
+		  "\n"
+		  "newest snapshot   prod-1 in /srv/backups, 120m old\n"
+		  "advice            etcd 3.5.16: ...3.5.26...\n"
+		  "alarm             cp-2: ...expired\n"
+		  "alarm             cp-3 ...connect to 10.0.0.1: ^[[31mrefused?\n");
+	const char *text = print_status(&m.s, &wide);
+	CHECK_HAS(text, "ok     10.0.0.1   0000000000000064   3        5000     "
+			"<none>   <none>   2028-01-14T09:00:00Z   <none>\n");
+	CHECK_HAS(text, "connect to 10.0.0.1: ^[[31mrefused?\n");
+	CHECK(!strstr(text, "HEALTH"));
+	free_cluster(&m);
+}
+
+static void test_began_anew(void)
+{
+	struct made m;
+
+	for (int emptied = 0; emptied < 2; emptied++) {
+		make_cluster(&m);
+		m.uid = "new";
+		if (emptied) { /* an older version has saved the empty cluster */
+			add_entry(&m, "prod-2", "prod", "aa", CATALOG_OK, 60);
+			m.entries[0].recipe.cluster_uid = "new";
+		}
+		add_entry(&m, "prod-1", "prod", "aa", CATALOG_OK, HOUR);
+		m.entries[emptied].recipe.cluster_uid = "old";
+		for (size_t i = 0; i < 3; i++)
+			m.d.found[i].emptied = emptied;
+		judge_backup(&m, 0);
+		check_alarm(&m, "lost its data...prod-1");
+		CHECK_STR(m.s.members[0].health, "empty");
+		free_cluster(&m);
+	}
+
+	make_cluster(&m); /* a new cluster that was saved on purpose */
+	m.uid = "new";
+	add_entry(&m, "prod-2", "prod", "aa", CATALOG_OK, 60);
+	add_entry(&m, "prod-1", "prod", "aa", CATALOG_OK, HOUR);
+	m.entries[0].recipe.cluster_uid = "new";
+	m.entries[1].recipe.cluster_uid = "old";
+	judge_backup(&m, 0);
+	check_alarm(&m, NULL);
+	free_cluster(&m);
+}
+
+static void test_apiservers(void)
+{
+	struct made m;
+
+	for (size_t down = 1; down <= 3; down += 2) {
+		make_cluster(&m);
+		for (size_t i = 0; i < down; i++)
+			err_set(&m.s.nodes[i].api_err, ERR_KUBE, "refused");
+		status_judge(&m.s);
+		check_alarm(&m, down == 3 ? "no API server...refused" : "cp-1...refused");
+		free_cluster(&m);
+	}
+}
+
+/* What a restore would refuse is advice; what keeps a process from starting is an alarm. */
+static void test_checks_of_a_restore(void)
+{
+	struct made m;
+
+	make_cluster(&m);
+	for (size_t i = 0; i < 3; i++) {
+		m.s.nodes[i].checked.check_count = 2;
+		err_set(&m.s.nodes[i].checked.checks[0].err, ERR_UNSAFE, "etcd.yaml.bak");
+	}
+	m.s.nodes[1].checked.checks[1].of_start = true;
+	err_set(&m.s.nodes[1].checked.checks[1].err, ERR_UNSAFE, "--force-new-cluster");
+	status_judge(&m.s);
+	check_alarm(&m, "cp-2: --force-new-cluster");
+	CHECK_HAS(m.s.advice[0], "cp-1, cp-2, cp-3: etcd.yaml.bak");
+	CHECK(!strstr(m.s.advice[1], "etcd.yaml.bak"));
+	free_cluster(&m);
+}
+
+static void test_document(void)
+{
+	struct made m;
+
+	make_cluster(&m);
+	struct tree *top = status_document(m.s.arena, &m.s);
+	CHECK_INT(tree_get(top, "backup")->kind, TREE_NULL);
+	m.d.found[2] = (struct found_node){ .why_no_answer = "refused" };
+	add_entry(&m, "prod-1", "prod", "aa", CATALOG_OK, 7200);
+	judge_backup(&m, HOUR);
+	top = status_document(m.s.arena, &m.s);
+	CHECK_STR(tree_string(top, "kind"), "ClusterStatus");
+	CHECK_STR(tree_string(top, "ok"), "false");
+	const struct tree *members = tree_get(top, "members");
+	CHECK_INT(tree_count(members), 3);
+	CHECK_STR(tree_string(members->first, "role"), "leader");
+	CHECK_STR(tree_string(members->first, "lag"), "0");
+	CHECK_STR(tree_string(members->first, "certificateEnd"), "2028-01-14T09:00:00Z");
+	CHECK_STR(tree_string(members->first->next->next, "trouble"), "refused");
+	CHECK(!tree_get(members->first->next->next, "role"));
+	CHECK_STR(tree_string(tree_get(top, "backup"), "ageSeconds"), "7200");
+	CHECK_STR(tree_string(tree_get(top, "backup"), "state"), "ok");
+	CHECK_INT(tree_count(tree_get(top, "alarms")), 2);
+	free_cluster(&m);
+}
+
+TESTS(TEST(test_well), TEST(test_down), TEST(test_no_leader), TEST(test_alarms),
+      TEST(test_other_errors), TEST(test_certificates), TEST(test_cluster), TEST(test_backup_age),
+      TEST(test_drill_age), TEST(test_lost_data), TEST(test_drilled_is_gone),
+      TEST(test_which_backup), TEST(test_uid), TEST(test_degraded), TEST(test_no_backup),
+      TEST(test_many_alarms), TEST(test_advice), TEST(test_next_step), TEST(test_growth),
+      TEST(test_table), TEST(test_began_anew), TEST(test_apiservers),
+      TEST(test_checks_of_a_restore), TEST(test_document), TEST(test_log_lag))

@@ -11,19 +11,13 @@
 #include "plugin/cli/options.h"
 #include "plugin/cli/output.h"
 #include "plugin/cli/profile.h"
+#include "plugin/cli/progress.h"
+#include "snapshot/meter_stage.h"
 
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/resource.h>
 #include <unistd.h>
-
-static void log_line(int level, const char *line)
-{
-	if (level)
-		print_notice("%d: %s", level, line);
-	else
-		print_warning("%s", line);
-}
 
 /*
  * A job may start with stdin, stdout or stderr closed.  The next file opened would reuse that
@@ -60,7 +54,9 @@ static int run_command(int argc, char *argv[], struct options *opts, struct aren
 		help_print(opts, opts->command);
 		return print_flush(err);
 	}
-	log_to(log_line, (int)opts->verbose);
+	log_to(print_log, (int)opts->verbose);
+	if (picture_possible())
+		meter_stage_display(progress_meter);
 	http_init();
 	ssh_init();
 	return profile_apply(opts, arena, err) ? -1 : command_find(opts->command)->run(opts, err);

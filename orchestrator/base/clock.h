@@ -24,3 +24,6 @@ int parse_time(const char *text, uint64_t *unix_seconds);
 
 /* Parses "500ms", "2s", "1m30s", "1h", "2d", "90" (seconds) into milliseconds.  -1: invalid. */
 int parse_duration(const char *text, uint64_t *out);
+
+/* Formats now - then (in seconds) as "45s", "3m12s", "5h" or "2d4h"; "0s" if negative. */
+void time_ago(uint64_t now, uint64_t then, char out[16]);

@@ -17,7 +17,7 @@ void log_to(log_sink *sink, int max_level)
 
 void log_at(int level, const char *fmt, ...)
 {
-	char line[1024];
+	char line[4096];
 	va_list ap;
 
 	if (!the_log.sink || level > the_log.max_level)

@@ -2,6 +2,8 @@
 
 #include "base/mem.h"
 
+#include <stdio.h>
+
 bool text_same(const char *a, const char *b)
 {
 	return a && b ? strcmp(a, b) == 0 : a == b;
@@ -108,4 +110,20 @@ char *url_host(const char *url)
 bool text_is_address(const char *host)
 {
 	return strchr(host, ':') || (*host && !host[strspn(host, "0123456789.")]);
+}
+
+void size_text(uint64_t bytes, char out[16])
+{
+	static const char *const units[] = { "", "Ki", "Mi", "Gi", "Ti", "Pi" };
+	double value = (double)bytes;
+	size_t unit = 0;
+
+	while (value >= 1024 && unit < 5) {
+		value /= 1024;
+		unit++;
+	}
+	if (unit >= 3 && value < 10)
+		snprintf(out, 16, "%.1f%s", value, units[unit]);
+	else
+		snprintf(out, 16, "%.0f%s", value, units[unit]);
 }

@@ -49,3 +49,9 @@ char *url_host(const char *url);
 
 /* Parses a decimal number. -1: the text is empty, has a non-digit, or exceeds max. */
 int parse_uint(const char *text, uint64_t max, uint64_t *out);
+
+/* "151Mi", "1.2Gi"; "0" for nothing. */
+void size_text(uint64_t bytes, char out[16]);
+
+/* A boolean flag whose default depends on the situation. */
+enum choice { CHOICE_DEFAULT, CHOICE_TRUE, CHOICE_FALSE };

@@ -5,7 +5,6 @@
 #include "base/text.h"
 #include "kube/kube_objects.h"
 #include "node/scripts.h"
-#include "plugin/cli/output.h"
 #include "service/probe.h"
 #include "steps/paths.h"
 
@@ -158,7 +157,7 @@ size_t database_files_print(struct discovery *d, const char *nodes)
 	size_t count = 0;
 
 	if (fleet_run(d->fleet, find_files, &survey, NULL, &err))
-		print_warning("cannot look for other databases on %s", err.text);
+		log_warning("cannot look for other databases on %s", err.text);
 	for (size_t i = 0; i < d->cluster.count; i++)
 		for (const struct database_file *f = survey.files[i];
 		     f < survey.files[i] + FILES_MAX && f->path; f++) {
@@ -166,15 +165,15 @@ size_t database_files_print(struct discovery *d, const char *nodes)
 			time_text(f->written_at, when);
 			size_text(f->size, size);
 			if (!count++)
-				print_notice("These databases are left on the nodes:");
-			print_notice("  %s: %s: revision %llu, %s, written %s", f->node->name,
-				     f->path, (unsigned long long)f->revision, size, when);
+				log_notice("These databases are left on the nodes:");
+			log_notice("  %s: %s: revision %llu, %s, written %s", f->node->name,
+				   f->path, (unsigned long long)f->revision, size, when);
 			newest = !newest || f->written_at > newest->written_at ? f : newest;
 		}
 	if (newest)
-		print_notice("To save the newest as a snapshot: kubectl etcd-backup save left.db "
-			     "--member %s --database %s%s%s",
-			     newest->node->name, newest->path, nodes ? " --nodes " : "",
-			     nodes ? nodes : "");
+		log_notice("To save the newest as a snapshot: kubectl etcd-backup save left.db "
+			   "--member %s --database %s%s%s",
+			   newest->node->name, newest->path, nodes ? " --nodes " : "",
+			   nodes ? nodes : "");
 	return count;
 }

@@ -13,7 +13,6 @@
 #include "etcd/etcd_names.h"
 #include "kube/kube_api.h"
 #include "node/node_local.h"
-#include "plugin/cli/output.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -325,11 +324,11 @@ int discover(const struct discover_settings *settings, const struct recipe *inve
 			continue;
 		if (d->etcd_hosts && (err->code == ERR_SSH || err->code == ERR_HOSTKEY ||
 				      discover_is_unreachable(err)))
-			print_notice("The API servers' --etcd-servers name %s.  To log in there by "
-				     "other addresses, name all hosts in --nodes.  Without SSH "
-				     "there, only this works: save --direct --endpoints URL "
-				     "--cacert FILE --cert FILE --key FILE",
-				     d->etcd_hosts);
+			log_notice("The API servers' --etcd-servers name %s.  To log in there by "
+				   "other addresses, name all hosts in --nodes.  Without SSH "
+				   "there, only this works: save --direct --endpoints URL "
+				   "--cacert FILE --cert FILE --key FILE",
+				   d->etcd_hosts);
 		return hint_if_down(settings, d, err);
 	} while (discover_nodes_missing(settings, d, &where));
 	if (d->earlier_nodes && check_earlier_nodes(settings, d, err))
@@ -399,10 +398,10 @@ void discover_warn(struct discovery *d, const char *fmt, ...)
 		d->warnings[d->warning_count++] = arena_strdup(d->arena, text);
 }
 
-void discover_print_warnings(const struct discovery *d)
+void discover_log_warnings(const struct discovery *d)
 {
 	for (size_t i = 0; i < d->warning_count; i++)
-		print_warning("%s", d->warnings[i]);
+		log_warning("%s", d->warnings[i]);
 }
 
 bool discover_has_member_list(const struct discovery *d)

@@ -5,7 +5,10 @@
  */
 #pragma once
 
+#include "base/clock.h"
 #include "base/err.h"
+#include "base/log.h"
+#include "base/text.h"
 #include "cluster/without.h"
 #include "etcd/cluster.h"
 #include "etcd/etcd_api.h"
@@ -13,7 +16,6 @@
 #include "kube/static_pod.h"
 #include "node/fleet.h"
 #include "node/node_ssh.h"
-#include "plugin/cli/output.h"
 #include "snapshot/metadata.h"
 
 struct kube;
@@ -142,7 +144,7 @@ void discover_keep_nodes(struct discovery *discovery, const bool keep[]);
 /* Records a warning, ignoring duplicates. */
 void discover_warn(struct discovery *d, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* Prints the recorded warnings to stderr. */
-void discover_print_warnings(const struct discovery *d);
+void discover_log_warnings(const struct discovery *d);
 
 /* The API servers' --etcd-prefix as keys begin with it, "/registry" if not known; in d's arena. */
 const char *discover_key_prefix(const struct discovery *d);

@@ -5,7 +5,6 @@
 #include "cluster/earlier_nodes.h"
 #include "cluster/without.h"
 #include "kube/kube_api.h"
-#include "plugin/cli/output.h"
 #include "steps/run_state.h"
 
 #include <string.h>
@@ -233,17 +232,17 @@ int discover_nodes(const struct discover_settings *settings, const struct recipe
 		return leave_out_members(settings->without, d, where, err);
 	const char *source = find_earlier(settings, inventory, d, &earlier);
 	if (source) {
-		print_warning("%s%s",
-			      d->api_answered ? "" : "a request to the Kubernetes API failed: ",
-			      api_err.text);
-		print_notice("Going on over SSH, with the node addresses from %s.", source);
+		log_warning("%s%s",
+			    d->api_answered ? "" : "a request to the Kubernetes API failed: ",
+			    api_err.text);
+		log_notice("Going on over SSH, with the node addresses from %s.", source);
 		d->earlier_nodes = true;
 		return use_inventory(settings, &earlier, d, where, err);
 	}
 	if (d->api_answered)
 		add_apiserver_pods(settings, false, d->arena, where);
 	if (where->count) {
-		print_warning("%s; using the nodes of the API server pods", api_err.text);
+		log_warning("%s; using the nodes of the API server pods", api_err.text);
 		return leave_out_members(settings->without, d, where, err);
 	}
 	*err = api_err;

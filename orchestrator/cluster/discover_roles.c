@@ -170,7 +170,8 @@ static int judge_errors(struct discovery *d, struct err errs[], struct err *err)
 			continue;
 		}
 		if (last)
-			print_error(last);
+			log_notice("error: %s%s%s", last->text, last->hint[0] ? "\nhint: " : "",
+				   last->hint);
 		last = &errs[i];
 		err_in(last, "%s", d->nodes[i].name);
 	}

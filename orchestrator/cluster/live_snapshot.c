@@ -1,7 +1,6 @@
 #include "cluster/live_snapshot.h"
 
 #include "cluster/pick_member.h"
-#include "plugin/cli/progress.h"
 
 enum { DAY_MS = 24 * 3600 * 1000 };
 
@@ -29,14 +28,14 @@ static struct sink *empty_memory(void *arg, struct err *err)
 int live_snapshot_of(struct discovery *d, size_t chosen, struct member_snapshot *stream, bool quiet,
 		     struct snapshot *out, struct err *err)
 {
-	const struct progress progress = { .quiet = quiet };
 	scoped(memory_file) struct memory_file memory = { .fd = -1 };
 
 	*out = (struct snapshot){
 		.arena = arena_new(), .file.fd = -1, .compression = "none", .encryption = "none"
 	};
 	fill_recipe(out, d, chosen);
-	progress_line(&progress, "reading a snapshot of %s into memory", d->nodes[chosen].name);
+	if (!quiet)
+		log_progress("reading a snapshot of %s into memory", d->nodes[chosen].name);
 	if (memory_file_open(&memory, MEMORY_MAX, err))
 		return -1;
 	struct member_snapshot job = { .member = &d->cluster.members[chosen],
@@ -65,7 +64,7 @@ int live_snapshot_open(const struct discover_settings *settings, bool quiet, str
 
 	if (discover(settings, NULL, &d, err))
 		return -1;
-	discover_print_warnings(&d);
+	discover_log_warnings(&d);
 	if (pick_member(&d, settings->member, false, &chosen, err))
 		return -1;
 	stream.deadline = deadline_in(settings->timeout_ms ? settings->timeout_ms : DAY_MS);

@@ -6,7 +6,7 @@
 #include "cluster/member_health.h"
 #include "db/etcd_db_meta.h"
 #include "etcd/etcd_snapshot.h"
-#include "plugin/cli/progress.h"
+#include "snapshot/meter_stage.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -164,12 +164,12 @@ static int read_by(struct attempt *a, enum compress_kind packer, struct err *err
 static int try_way(struct attempt *a, enum compress_kind packer, bool probes, struct err *err)
 {
 	struct source *s = a->source;
-	struct progress_meter meter;
+	struct meter_stage meter;
 
 	bolt_stream_free(a->bolt);
 	*a = (struct attempt){
 		.source = s,
-		.to = progress_meter_begin(&meter, s->size, !s->job->shows_progress, s->job->to),
+		.to = meter_stage_begin(&meter, s->size, !s->job->shows_progress, s->job->to),
 		.bolt = bolt_stream_new(s->least_revision),
 		.max = packer == COMPRESS_NONE ? UINT64_MAX : 2 * s->size + GROWTH,
 		.held = probes ? mem_alloc(PROBE_BYTES) : NULL,
@@ -177,7 +177,7 @@ static int try_way(struct attempt *a, enum compress_kind packer, bool probes, st
 	int failed = read_by(a, packer, err) || pass_on_held(a, err);
 	drop_held(a);
 	a->to = NULL;
-	progress_meter_end(&meter);
+	meter_stage_end(&meter);
 	return failed ? -1 : 0;
 }
 

@@ -5,7 +5,7 @@
 #include "cluster/database_files.h"
 #include "cluster/live_snapshot.h"
 #include "cluster/pick_member.h"
-#include "plugin/catalog/list_print.h"
+#include "store/clusters.h"
 #include "store/latest_snapshot.h"
 
 /* takenAt is cut to the second, so the snapshot may have all of that second. */
@@ -38,7 +38,7 @@ const struct catalog_entry *moment_base_choose(const struct snapshot_settings *s
 
 	catalog->count = 0;
 	for (size_t i = 0; i < all; i++)
-		if (list_wants(settings->store->cluster_name, &catalog->entries[i]))
+		if (clusters_selects(settings->store->cluster_name, &catalog->entries[i]))
 			catalog->entries[catalog->count++] = catalog->entries[i];
 	const struct catalog_entry *oldest = latest_snapshot_choose(catalog, settings->store->from,
 								    settings->force_cluster, err);

@@ -71,8 +71,8 @@ struct wal_joined *cluster_log_open(struct discovery *d, struct wal_source *arch
 	if (count && d->fleet && fleet_each(d->fleet, open_logs, &g, only, errs, NULL, NULL))
 		for (size_t i = 0; i < count; i++)
 			if (only[i] && !g.logs[i].live)
-				print_warning("cannot read the log of %s: %s", d->nodes[i].name,
-					      errs[i].text);
+				log_warning("cannot read the log of %s: %s", d->nodes[i].name,
+					    errs[i].text);
 
 	/* a member that is down may be far behind, or have started empty */
 	for (int answers = 1; answers >= 0; answers--)

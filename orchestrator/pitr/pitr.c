@@ -16,7 +16,7 @@ static int ask(struct err *err)
 
 	if (!prompt_possible())
 		return -1;
-	print_warning("%s", err->text);
+	log_warning("%s", err->text);
 	if (prompt_typed("Type yes to take that moment", "yes", &answer))
 		return -1;
 	*err = ERR_INIT;
@@ -32,7 +32,7 @@ static int check_reach(const struct search *s, const struct base *base, struct e
 	if (!m->lacks)
 		return 0;
 	if (s->wanted.kind == MOMENT_LAST && !base->must_ask) {
-		print_warning("the last moment that is sure is %s: %s", moment, m->lacks);
+		log_warning("the last moment that is sure is %s: %s", moment, m->lacks);
 		return 0;
 	}
 	err_set(err, ERR_UNSAFE, "--at %s is out of reach: %s.  The last moment that is sure is %s",
@@ -80,8 +80,9 @@ static int replay_on(struct search *s, struct base *base, struct err *err)
 	if (replay_begin(&replay, &settings, s->nodes, &snapshot->file, base->moment.found.bytes,
 			 err))
 		return -1;
-	progress_line(&s->progress, "replaying %llu entries on %s",
-		      (unsigned long long)base->moment.entries, replay.scratch.node->name);
+	if (!s->settings->quiet)
+		log_progress("replaying %llu entries on %s",
+			     (unsigned long long)base->moment.entries, replay.scratch.node->name);
 	if (feed(s, base, &replay, err))
 		return -1;
 	snapshot_file_close(&snapshot->file);
@@ -202,8 +203,8 @@ static int build(struct search *s, const char *name, struct base *base, struct e
 	if (s->nodes && fleet_cancelled(s->nodes->fleet)) /* since the replay it catches signals */
 		return err_set(err, ERR_CANCELLED, "interrupted");
 	describe(s, name, base);
-	progress_line(&s->progress, "the moment is %s",
-		      moment_text(snapshot->arena, &base->moment.found));
+	if (!s->settings->quiet)
+		log_progress("the moment is %s", moment_text(snapshot->arena, &base->moment.found));
 	return 0;
 }
 

@@ -30,7 +30,6 @@ struct search *search_new(const struct snapshot_settings *settings)
 	const uint64_t timeout_ms = settings->discover ? settings->discover->timeout_ms : 0;
 
 	s->settings = settings;
-	s->progress.quiet = settings->quiet;
 	s->deadline = deadline_in(timeout_ms ? timeout_ms : DAY_MS);
 	s->saved.snapshot.file.fd = s->survived.snapshot.file.fd = -1;
 	return s;
@@ -117,7 +116,8 @@ static int open_from_store(struct search *s, struct err *err)
 	if (!base || find_nodes(s, &base->recipe, err))
 		return -1;
 	base = heed_timeline(s, &catalog, base);
-	progress_line(&s->progress, "reading %s", base->name);
+	if (!s->settings->quiet)
+		log_progress("reading %s", base->name);
 	return open_saved(s, base->name, err);
 }
 
@@ -127,7 +127,7 @@ static int go_on_without_store(struct search *s, struct err *err)
 	if (err->code != ERR_STORE && err->code != ERR_SSH && err->code != ERR_TIMEOUT &&
 	    err->code != ERR_CORRUPT)
 		return -1;
-	print_warning("%s; looking for a member's database", err->text);
+	log_warning("%s; looking for a member's database", err->text);
 	s->no_snapshot = *err;
 	*err = ERR_INIT;
 	base_release(&s->saved);
@@ -175,13 +175,13 @@ static int open_log(struct search *s, struct err *err)
 
 	s->unseal = (struct unseal_settings){ s->keys.identities, s->keys.passphrase, MEMORY_MAX };
 	if (saved->has_recipe && list_archive(s->settings, saved, &s->store, &s->archive, &why))
-		print_warning("%s", why.text);
+		log_warning("%s", why.text);
 	if (s->no_nodes.code && !s->archive.count && s->wanted.kind != MOMENT_LAST) {
 		*err = s->no_nodes;
 		return err_in(err, "the log is only on the nodes");
 	}
 	if (s->no_nodes.code)
-		print_warning("no node's log is read: %s", s->no_nodes.text);
+		log_warning("no node's log is read: %s", s->no_nodes.text);
 	s->log = cluster_log_open(
 		s->nodes,
 		s->archive.count ? log_archive_source(&s->archive, &saved->recipe, &s->unseal)
@@ -218,7 +218,8 @@ static int find_from(struct search *s, struct base *base, struct err *err)
 	if (base_read(snapshot, base, err))
 		return -1;
 	base->moment.base_has_alarms = base->facts.alarms;
-	progress_line(&s->progress, "reading the log after %s", snapshot->shown);
+	if (!s->settings->quiet)
+		log_progress("reading the log after %s", snapshot->shown);
 	if (!search_follow(s, base, &why)) {
 		base->timeline = wal_joined_cluster(s->log);
 		if (moment_find(s->log, &base->db, &base->facts, taken_ms, s->wanted,
@@ -319,8 +320,8 @@ static int find_survivor(struct search *s, bool named, struct err *err)
 			*err = why;
 			return -1;
 		}
-		print_warning("the database of %s is of no use: %s", s->nodes->nodes[member].name,
-			      why.text);
+		log_warning("the database of %s is of no use: %s", s->nodes->nodes[member].name,
+			    why.text);
 		s->nodes->found[member].file_fault = "it is damaged";
 		s->nodes->found[member].file_revision = 0;
 		base_release(survived);

@@ -7,7 +7,6 @@
 
 #include "pitr/pitr.h"
 #include "pitr/wal_archive.h"
-#include "plugin/cli/progress.h"
 
 /* A snapshot that is open as a database, and how far the log leads from it. */
 struct base {
@@ -22,7 +21,6 @@ struct base {
 
 struct search {
 	const struct snapshot_settings *settings;
-	struct progress progress;
 	struct moment_wanted wanted;
 	uint64_t deadline;
 	struct snapshot_keys keys;

@@ -104,8 +104,8 @@ static int open_folder(const char *folder, const struct recipe *recipe, struct p
 		give_to_root(host);
 		if (!check_complete(out, recipe, err)) {
 			if (left_out)
-				print_warning("%s lacks what a static pod needs: %s", folder,
-					      left_out);
+				log_warning("%s lacks what a static pod needs: %s", folder,
+					    left_out);
 			return 0;
 		}
 	}
@@ -189,7 +189,7 @@ int pki_archive_open(const struct snapshot_settings *settings, const struct snap
 	if ((!failed.code || failed.code == ERR_CORRUPT || failed.code == ERR_CONFIG) &&
 	    !open_earlier(store, snapshot, keys, out, &failed)) {
 		if (failed.code)
-			print_warning("%s; those of %s are used", failed.text, out->earlier);
+			log_warning("%s; those of %s are used", failed.text, out->earlier);
 		return 0;
 	}
 	*err = failed;

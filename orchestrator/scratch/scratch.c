@@ -315,8 +315,8 @@ static void leave_node(struct scratch *s)
 
 	fleet_forget_cancel(s->fleet);
 	if (fleet_run_on(s->fleet, s->node->index, remove_from_node, s, &err))
-		print_warning("%s: %s stays until the node removes it, in an hour: %s",
-			      s->node->name, s->folder, err.text);
+		log_warning("%s: %s stays until the node removes it, in an hour: %s", s->node->name,
+			    s->folder, err.text);
 	s->node = NULL;
 	s->member = NULL;
 }
@@ -344,7 +344,7 @@ static int open_on_any_node(struct scratch *s, struct discovery *d, struct err *
 			if (!d->found[i].read || rank_of(&d->found[i]) != rank)
 				continue;
 			if (err->code)
-				print_warning("%s; trying another node", err->text);
+				log_warning("%s; trying another node", err->text);
 			*err = ERR_INIT;
 			s->node = &d->nodes[i];
 			s->member = &d->cluster.members[i];
@@ -417,7 +417,7 @@ void scratch_close(struct scratch *s)
 	if (s->member)
 		leave_node(s);
 	if (s->local.path && temp_dir_remove(&s->local, &err))
-		print_warning("%s", err.text);
+		log_warning("%s", err.text);
 	if (s->node == &s->here)
 		fleet_free(s->fleet);
 	arena_free(s->arena);

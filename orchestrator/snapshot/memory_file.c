@@ -2,8 +2,8 @@
 
 #include "base/file.h"
 #include "base/linux.h"
+#include "base/log.h"
 #include "base/memory_room.h"
-#include "plugin/cli/output.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -116,10 +116,9 @@ int memory_file_expect(struct memory_file *memory, uint64_t size, struct err *er
 		return hint_tmpdir(err);
 	}
 	scoped(fd) int in_memory = before.fd;
-	print_warning(
-		"memory is short: until this command ends, the snapshot is kept in plain text "
-		"in a private file without a name in %s",
-		memory->dir);
+	log_warning("memory is short: until this command ends, the snapshot is kept in plain text "
+		    "in a private file without a name in %s",
+		    memory->dir);
 	return copy_from(memory, in_memory, before.size, err);
 }
 
@@ -170,9 +169,9 @@ static int open_in_folder(struct memory_file *memory, struct err *err)
 	memory->dir = memory->folder.path;
 	remove_when_interrupted(memory->folder.path);
 	if (!in_memory)
-		print_warning("this system has no in-memory files: the snapshot is kept in plain "
-			      "text in %s until this command ends",
-			      memory->folder.path);
+		log_warning("this system has no in-memory files: the snapshot is kept in plain "
+			    "text in %s until this command ends",
+			    memory->folder.path);
 	return 0;
 }
 

@@ -107,3 +107,12 @@ const char *clusters_label(const struct recipe *recipe, char room[CLUSTERS_ID])
 	snprintf(room, CLUSTERS_ID, "etcd:%016llx", (unsigned long long)recipe->cluster.id);
 	return room;
 }
+
+bool clusters_selects(const char *cluster, const struct catalog_entry *entry)
+{
+	char label[CLUSTERS_ID];
+
+	return !cluster || entry->state == CATALOG_UNREAD ||
+	       strcmp(entry->recipe.cluster.name, cluster) == 0 ||
+	       strcmp(clusters_label(&entry->recipe, label), cluster) == 0;
+}

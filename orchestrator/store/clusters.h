@@ -40,3 +40,6 @@ const size_t *clusters_group(struct arena *arena, const struct catalog *catalog)
  * Tells clusters of the same name apart: the UID, or "etcd:00000000000000aa", written to `room`.
  */
 const char *clusters_label(const struct recipe *recipe, char room[CLUSTERS_ID]);
+
+/* Whether `cluster` (a name, an id, or NULL) selects the entry.  True for unreadable recipes. */
+bool clusters_selects(const char *cluster, const struct catalog_entry *entry);

@@ -1,8 +1,7 @@
 #include "store/latest_snapshot.h"
 
+#include "base/log.h"
 #include "base/mem.h"
-#include "plugin/catalog/list_print.h"
-#include "plugin/cli/output.h"
 #include "store/clusters.h"
 
 #include <stdio.h>
@@ -40,12 +39,12 @@ static void warn_skipped(const struct catalog_entry *entry, const char *latest)
 {
 	const char *degraded = entry->recipe.degraded;
 	bool complete = entry->state == CATALOG_OK;
-	print_warning("latest is %s: %s is skipped: %s%s", latest, entry->name,
-		      complete && degraded ? "degraded: " : "",
-		      !complete                ? entry->trouble
-		      : degraded               ? degraded
-		      : entry->dated_in_future ? "dated in the future: a clock was wrong"
-					       : "it is not signed");
+	log_warning("latest is %s: %s is skipped: %s%s", latest, entry->name,
+		    complete && degraded ? "degraded: " : "",
+		    !complete                ? entry->trouble
+		    : degraded               ? degraded
+		    : entry->dated_in_future ? "dated in the future: a clock was wrong"
+					     : "it is not signed");
 }
 
 /* Whether two clusters have that name, so that the error has to show their ids. */
@@ -190,7 +189,7 @@ const struct catalog_entry *latest_snapshot_find(const struct catalog *catalog, 
 			warn_skipped(&catalog->entries[i], catalog->entries[at].name);
 	const struct catalog_entry *rival = find_rival(catalog, &catalog->entries[at]);
 	if (rival)
-		print_warning(
+		log_warning(
 			"latest is %s, but it is signed under another etcd CA than %s: the CA was "
 			"replaced, or one of them is forged",
 			catalog->entries[at].name, rival->name);
@@ -222,7 +221,7 @@ const char *latest_snapshot_name(struct store *store, const char *url, const cha
 	const size_t all = catalog.count;
 	catalog.count = 0;
 	for (size_t i = 0; i < all; i++)
-		if (list_wants(cluster, &catalog.entries[i]))
+		if (clusters_selects(cluster, &catalog.entries[i]))
 			catalog.entries[catalog.count++] = catalog.entries[i];
 	const struct catalog_entry *latest =
 		latest_snapshot_choose(&catalog, url, force_cluster, err);

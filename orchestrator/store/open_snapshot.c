@@ -4,11 +4,11 @@
 #include "base/suggest.h"
 #include "base/text.h"
 #include "pitr/pitr.h"
-#include "plugin/cli/progress.h"
 #include "snapshot/age/age_keyfile.h"
 #include "snapshot/decode.h"
 #include "snapshot/drill_report.h"
 #include "snapshot/hash_stage.h"
+#include "snapshot/meter_stage.h"
 #include "store/catalog.h"
 #include "store/latest_snapshot.h"
 
@@ -188,16 +188,16 @@ static int unpack_stream(const struct stored_at *at, const char *path,
 			 struct memory_file *memory, struct err *err)
 {
 	struct unseal *unseal = unseal_new(keys, &memory->sink);
-	struct progress_meter meter;
+	struct meter_stage meter;
 	struct hash_stage tap;
 
 	hash_stage_init(&tap, unseal_sink(unseal));
 	struct sink *first =
-		progress_meter_begin(&meter, out->has_recipe ? out->recipe.stored.size : 0,
-				     !out->shows_progress, &tap.sink);
+		meter_stage_begin(&meter, out->has_recipe ? out->recipe.stored.size : 0,
+				  !out->shows_progress, &tap.sink);
 	int failed = at->store ? store_get(at->store, at->name, first, err)
 			       : stream_file(path, first, err);
-	progress_meter_end(&meter);
+	meter_stage_end(&meter);
 	out->stored_size = tap.size;
 	memcpy(out->stored_sha256, tap.sha256, sizeof(out->stored_sha256));
 	out->compression = unseal_compression(unseal);

@@ -6,7 +6,9 @@
  */
 #pragma once
 
-#include "plugin/cli/output.h"
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/text.h"
 #include "snapshot/age/age_key.h"
 #include "snapshot/memory_file.h"
 #include "snapshot/metadata.h"

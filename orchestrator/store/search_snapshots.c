@@ -50,7 +50,7 @@ static int open_and_look(const struct snapshot_settings *settings, const char *n
 	scoped(snapshot) struct snapshot snapshot = { .file.fd = -1 };
 
 	if (!settings->quiet)
-		print_notice("Looking into %s.", name);
+		log_notice("Looking into %s.", name);
 	if (snapshot_open(settings, name, keys, &snapshot, err))
 		return -1;
 	return search_one_snapshot(&snapshot, search, err);
@@ -80,7 +80,7 @@ int search_snapshots(const struct snapshot_settings *settings, struct snapshot_s
 		found = open_and_look(&plain, catalog.entries[i].name,
 				      search->keys ? search->keys : &keys, search, err);
 		if (found < 0 && err->code == ERR_CORRUPT) {
-			print_warning("%s", err->text);
+			log_warning("%s", err->text);
 			*err = ERR_INIT;
 			found = 0;
 		}

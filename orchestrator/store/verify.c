@@ -1,7 +1,7 @@
 #include "store/verify.h"
 
 #include "base/buf.h"
-#include "plugin/cli/output.h"
+#include "base/log.h"
 #include "snapshot/decode.h"
 #include "snapshot/hash_stage.h"
 
@@ -228,7 +228,7 @@ int verify_pages(const struct snapshot *snapshot, struct err *err)
 		err_in(err, "%s", snapshot->shown);
 		return snapshot_hint_damaged(err);
 	}
-	print_warning(
+	log_warning(
 		"%s: its hash is not checked: pages and keys are intact, but values may be damaged",
 		snapshot->shown);
 	return 0;
@@ -269,7 +269,7 @@ int verify_stored_stream(struct store *store, const struct recipe *recipe,
 	return 0;
 }
 
-static bool is_intact(const struct verification *v)
+bool verify_is_intact(const struct verification *v)
 {
 	for (size_t i = 0; i < v->count; i++)
 		if (!v->checks[i].ok)
@@ -290,22 +290,7 @@ struct tree *verify_document(struct arena *arena, const struct verification *v)
 	}
 	tree_set_kind(arena, top, "SnapshotVerification");
 	tree_set_string(arena, top, "name", v->shown);
-	tree_set_bool(arena, top, "ok", is_intact(v));
+	tree_set_bool(arena, top, "ok", verify_is_intact(v));
 	tree_set(arena, top, "checks", checks);
 	return top;
-}
-
-int verify_print(const struct verification *v, const struct print_settings *print, struct err *err)
-{
-	if (output_is_document(print->output))
-		return print_tree(verify_document(v->arena, v), print->output, err);
-	if (print->output == OUTPUT_NAME) {
-		print_line("%s", v->shown);
-		return print_flush(err);
-	}
-	for (size_t i = 0; i < v->count; i++)
-		print_field(v->checks[i].name, "%s%s",
-			    v->checks[i].ok ? "" : "DAMAGED: ", v->checks[i].words);
-	print_line("%s is %s", v->shown, is_intact(v) ? "intact" : "DAMAGED");
-	return print_flush(err);
 }

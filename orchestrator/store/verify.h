@@ -59,11 +59,10 @@ void verify_add_file(struct verification *v, const struct snapshot *snapshot);
 void verify_add_db(struct verification *v, const struct snapshot *snapshot,
 		   const struct etcd_db_facts *facts, const struct etcd_hash *hashkv);
 
+bool verify_is_intact(const struct verification *v);
+
 /* -1 (CORRUPT): at least one check failed; the text names each. */
 int verify_verdict(const struct verification *v, struct err *err);
 
 /* Returns a SnapshotVerification document, in the arena. */
 struct tree *verify_document(struct arena *arena, const struct verification *v);
-
-/* Prints the checks, the name or the document to stdout, according to -o.  -1: as print_flush. */
-int verify_print(const struct verification *v, const struct print_settings *print, struct err *err);

@@ -64,7 +64,7 @@ static int prepare_plan(const struct browse *browse, struct certificate *certifi
 	browse_trim(plan);
 	if (run_playbook_checks(&plan->ctx, discovery, book, err))
 		return -1;
-	discover_print_warnings(discovery);
+	discover_log_warnings(discovery);
 	return 0;
 }
 

@@ -103,7 +103,8 @@ static int print_estimates(const struct options *opts, const struct catalog *cat
 
 	for (size_t i = 0; i < catalog->count; i++) {
 		const struct kept kept = find_kept(catalog, first, i);
-		if (!kept.newest || !list_wants(opts->store.cluster_name, &catalog->entries[i]))
+		if (!kept.newest ||
+		    !clusters_selects(opts->store.cluster_name, &catalog->entries[i]))
 			continue;
 		tree_add(items, cluster_tree(arena, &kept));
 		if (!document)

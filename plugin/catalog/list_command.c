@@ -6,6 +6,7 @@
 #include "plugin/catalog/growth.h"
 #include "plugin/catalog/list_print.h"
 #include "plugin/cli/options.h"
+#include "store/clusters.h"
 #include "store/overview.h"
 #include "store/store.h"
 
@@ -154,7 +155,7 @@ static int check_catalog(const struct catalog *catalog, const struct options *op
 	size_t bad = 0;
 
 	for (size_t i = 0; i < catalog->count; i++)
-		if (list_wants(opts->store.cluster_name, &catalog->entries[i]))
+		if (clusters_selects(opts->store.cluster_name, &catalog->entries[i]))
 			bad += check_snapshot(&catalog->entries[i]);
 	for (size_t i = 0; i < catalog->stray_count; i++) {
 		const struct store_object *stray = &catalog->strays[i];

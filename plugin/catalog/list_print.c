@@ -4,15 +4,6 @@
 
 #include <string.h>
 
-bool list_wants(const char *cluster, const struct catalog_entry *entry)
-{
-	char label[CLUSTERS_ID];
-
-	return !cluster || entry->state == CATALOG_UNREAD ||
-	       strcmp(entry->recipe.cluster.name, cluster) == 0 ||
-	       strcmp(clusters_label(&entry->recipe, label), cluster) == 0;
-}
-
 const char *list_state(const struct catalog_entry *entry)
 {
 	switch (entry->state) {
@@ -87,13 +78,13 @@ static void add_table_values(struct arena *arena, struct tree *map, const struct
 }
 
 /* One line for each stretch of the log, at its oldest snapshot. */
-static void print_log(const struct catalog *catalog, const char *cluster)
+static void print_wal_spans(const struct catalog *catalog, const char *cluster)
 {
 	for (size_t i = 0; i < catalog->count; i++) {
 		const struct catalog_entry *entry = &catalog->entries[i];
 		char since[21], until[21];
 		if (entry->log_since != entry->recipe.taken_at || !entry->log_until ||
-		    !list_wants(cluster, entry))
+		    !clusters_selects(cluster, entry))
 			continue;
 		time_text(entry->log_since, since);
 		time_text(entry->log_until, until);
@@ -131,7 +122,7 @@ int list_print(const struct catalog *catalog, const struct store_options *store,
 
 	for (size_t i = 0; i < catalog->count; i++) {
 		const struct catalog_entry *entry = &catalog->entries[i];
-		if (!list_wants(store->cluster_name, entry))
+		if (!clusters_selects(store->cluster_name, entry))
 			continue;
 		tree_add(items, entry_tree(arena, entry));
 		if (!document && entry->state != CATALOG_UNREAD)
@@ -144,6 +135,6 @@ int list_print(const struct catalog *catalog, const struct store_options *store,
 	if (print_items("SnapshotList", items, columns, print, err))
 		return -1;
 	if (!document && !print->quiet)
-		print_log(catalog, store->cluster_name);
+		print_wal_spans(catalog, store->cluster_name);
 	return 0;
 }

@@ -7,9 +7,6 @@
 #include "store/catalog.h"
 #include "store/store_options.h"
 
-/* Whether `cluster` (a name, an id, or NULL) selects the entry.  True for unreadable recipes. */
-bool list_wants(const char *cluster, const struct catalog_entry *entry);
-
 /* "ok", "drilled", "degraded", "missing" (object), "size" (mismatch) or "unreadable" (recipe). */
 const char *list_state(const struct catalog_entry *entry);
 

@@ -111,7 +111,7 @@ static void keep_complete(const char *cluster, struct catalog *catalog)
 
 	for (size_t i = 0; i < catalog->count; i++) {
 		const struct catalog_entry *entry = &catalog->entries[i];
-		if (!list_wants(cluster, entry))
+		if (!clusters_selects(cluster, entry))
 			continue;
 		if (entry->state != CATALOG_OK) {
 			print_warning("%s is skipped: %s", entry->name, entry->trouble);

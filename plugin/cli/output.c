@@ -248,6 +248,19 @@ void print_warning(const char *fmt, ...)
 	print_notice("warning: %s", text);
 }
 
+void print_log(int level, const char *line)
+{
+	char when[21];
+
+	time_text(now_unix(), when);
+	if (level == LOG_PROGRESS)
+		print_notice("%.8s %s", when + 11, line);
+	else if (level > 0)
+		print_notice("%d: %s", level, line);
+	else
+		print_notice("%s%s", level == LOG_WARNING ? "warning: " : "", line);
+}
+
 void print_error(const struct err *err)
 {
 	print_notice("error: %s", err->text);
@@ -422,46 +435,4 @@ void print_map(const struct tree *map, const struct column columns[])
 		else if (*text || c->none)
 			print_field(c->heading, "%s", *text ? text : c->none);
 	}
-}
-
-void size_text(uint64_t bytes, char out[16])
-{
-	static const char *const units[] = { "", "Ki", "Mi", "Gi", "Ti", "Pi" };
-	double value = (double)bytes;
-	size_t unit = 0;
-
-	while (value >= 1024 && unit < 5) {
-		value /= 1024;
-		unit++;
-	}
-	if (unit >= 3 && value < 10)
-		snprintf(out, 16, "%.1f%s", value, units[unit]);
-	else
-		snprintf(out, 16, "%.0f%s", value, units[unit]);
-}
-
-enum { MINUTE = 60, HOUR = 60 * MINUTE, DAY = 24 * HOUR };
-
-static const unsigned long long LONGEST = 365000ull * DAY; /* more would not fit into 16 bytes */
-
-void time_ago(uint64_t now, uint64_t then, char out[16])
-{
-	unsigned long long s = now > then ? now - then : 0;
-
-	if (s > LONGEST)
-		s = LONGEST;
-	if (s < 2 * MINUTE)
-		snprintf(out, 16, "%llus", s);
-	else if (s < 10 * MINUTE && s % MINUTE)
-		snprintf(out, 16, "%llum%llus", s / MINUTE, s % MINUTE);
-	else if (s < 3 * HOUR)
-		snprintf(out, 16, "%llum", s / MINUTE);
-	else if (s < 8 * HOUR && s % HOUR >= MINUTE)
-		snprintf(out, 16, "%lluh%llum", s / HOUR, s % HOUR / MINUTE);
-	else if (s < 2 * DAY)
-		snprintf(out, 16, "%lluh", s / HOUR);
-	else if (s < 8 * DAY && s % DAY >= HOUR)
-		snprintf(out, 16, "%llud%lluh", s / DAY, s % DAY / HOUR);
-	else
-		snprintf(out, 16, "%llud", s / DAY);
 }

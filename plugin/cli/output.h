@@ -5,7 +5,9 @@
 #pragma once
 
 #include "base/buf.h"
+#include "base/clock.h"
 #include "base/err.h"
+#include "base/log.h"
 #include "base/text.h"
 #include "base/tree.h"
 
@@ -20,9 +22,6 @@ static inline bool output_is_document(enum output output)
 {
 	return output == OUTPUT_JSON || output == OUTPUT_YAML;
 }
-
-/* A boolean flag whose default depends on the situation. */
-enum choice { CHOICE_DEFAULT, CHOICE_TRUE, CHOICE_FALSE };
 
 struct print_settings {
 	enum output output;
@@ -53,6 +52,8 @@ void print_raw(const char *text, size_t len);
 /* Print a line to stderr.  print_warning() prefixes it with "warning:". */
 void print_notice(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 void print_warning(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
+/* A log_sink (base/log.h) for stderr.  A line of progress begins with the time, "10:41:07". */
+void print_log(int level, const char *line);
 /* "error: ..." and, when there is one, "hint: ...". */
 void print_error(const struct err *err);
 
@@ -110,11 +111,5 @@ bool picture_possible(void);
  */
 void print_picture(const char *text);
 
-/* "151Mi", "1.2Gi"; "0" for nothing. */
-void size_text(uint64_t bytes, char out[16]);
-
 /* Writes ESC as ^[, CR as \r and other controls as ?.  Keeps tabs, and newlines if asked. */
 void escape_text(const char *text, bool newlines, char *out, size_t size);
-
-/* Formats now - then (in seconds) as "45s", "3m12s", "5h" or "2d4h"; "0s" if negative. */
-void time_ago(uint64_t now, uint64_t then, char out[16]);

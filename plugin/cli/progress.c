@@ -14,7 +14,7 @@ void progress_begin(struct progress *progress, struct arena *arena, bool quiet)
 
 void progress_line(const struct progress *progress, const char *fmt, ...)
 {
-	char line[1024], when[21];
+	char line[1024];
 	va_list ap;
 
 	if (progress->quiet)
@@ -22,8 +22,7 @@ void progress_line(const struct progress *progress, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(line, sizeof(line), fmt, ap);
 	va_end(ap);
-	time_text(now_unix(), when);
-	print_notice("%.8s %s", when + 11, line);
+	print_log(LOG_PROGRESS, line);
 }
 
 static void step_begins(void *arg, size_t number, size_t of, const struct step *step, bool undo)

@@ -47,23 +47,8 @@ void progress_begin(struct progress *progress, struct arena *arena, bool quiet);
 void progress_show(struct progress *progress, const struct play_ctx *ctx, struct fleet *fleet);
 void progress_hide(struct progress *progress);
 
-/* A stage that passes bytes on unchanged, and shows a bar for them on a terminal. */
-struct progress_meter {
-	struct sink sink;
-	struct sink *next;   /* borrowed */
-	uint64_t size, done; /* bytes; size 0: not known */
-	uint64_t began, due; /* now_ms() of the start, and of the next drawing */
-	struct buf texts[2]; /* one is on the screen while the other is made */
-	size_t shown;
-};
-
-/*
- * Returns the sink to write to.  The bar appears after a second, and never in quiet mode or without
- * a terminal.  progress_meter_end() must follow: it removes the bar.
- */
-struct sink *progress_meter_begin(struct progress_meter *meter, uint64_t size, bool quiet,
-				  struct sink *next);
-void progress_meter_end(struct progress_meter *meter);
+/* A meter_display (snapshot/meter_stage.h) that draws a bar.  Only for a terminal. */
+void progress_meter(uint64_t done, uint64_t size, uint64_t ms);
 
 /* The events for a run.  Failures are shown on stderr even when it is quiet. */
 struct play_events progress_events(struct progress *progress);

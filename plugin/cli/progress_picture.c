@@ -18,7 +18,6 @@
 #include <unistd.h>
 
 enum { PICTURE_MAX = 16 * 1024, BAR = 20, SLOW_MS = 10 * 1000 };
-enum { METER_AFTER_MS = 1000, METER_EVERY_MS = 200 };
 
 struct progress_picture {
 	const struct progress *progress;
@@ -157,49 +156,18 @@ void progress_hide(struct progress *progress)
 	progress->picture = NULL;
 }
 
-static int meter_write(struct sink *sink, const void *data, size_t len, struct err *err)
+void progress_meter(uint64_t done, uint64_t size, uint64_t ms)
 {
-	struct progress_meter *meter = (struct progress_meter *)sink;
-	struct buf *text = &meter->texts[!meter->shown];
-	char done[16];
+	static struct buf shown; /* print_picture() borrows it */
+	struct buf text = BUF_INIT(PICTURE_MAX);
+	char amount[16];
 
-	meter->done += len;
-	if (now_ms() < meter->due)
-		return sink_write(meter->next, data, len, err);
-	meter->due = deadline_in(METER_EVERY_MS);
-	buf_clear(text);
-	size_text(meter->done, done);
-	if (meter->size)
-		add_bar(text, "snapshot", meter->done, meter->size, now_ms() - meter->began);
-	else
-		add_line(text, "  %-20s %s", "snapshot", done);
-	print_picture(buf_str(text));
-	meter->shown = !meter->shown;
-	return sink_write(meter->next, data, len, err);
-}
-
-static int meter_end(struct sink *sink, struct err *err)
-{
-	return sink_end(((struct progress_meter *)sink)->next, err);
-}
-
-struct sink *progress_meter_begin(struct progress_meter *meter, uint64_t size, bool quiet,
-				  struct sink *next)
-{
-	*meter = (struct progress_meter){ .sink = { .write = meter_write, .end = meter_end },
-					  .next = next,
-					  .size = size,
-					  .began = now_ms(),
-					  .due = deadline_in(METER_AFTER_MS),
-					  .texts = { BUF_INIT(PICTURE_MAX),
-						     BUF_INIT(PICTURE_MAX) } };
-	return quiet || !picture_possible() ? next : &meter->sink;
-}
-
-void progress_meter_end(struct progress_meter *meter)
-{
-	if (meter->texts[meter->shown].len)
-		print_picture("");
-	buf_release(&meter->texts[0]);
-	buf_release(&meter->texts[1]);
+	size_text(done, amount);
+	if (done && size)
+		add_bar(&text, "snapshot", done, size, ms);
+	else if (done)
+		add_line(&text, "  %-20s %s", "snapshot", amount);
+	print_picture(done ? buf_str(&text) : "");
+	buf_release(&shown);
+	shown = text;
 }

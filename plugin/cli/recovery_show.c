@@ -1,4 +1,5 @@
 #include "pitr/pitr.h"
+#include "plugin/cli/output.h"
 
 static const char *time_of(struct arena *arena, uint64_t ms)
 {

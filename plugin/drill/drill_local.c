@@ -148,7 +148,7 @@ static void compare_versions(struct drill *d)
 	if (text_minor_differs(then, d->report.etcd))
 		discover_warn(&d->discovery, "%s",
 			      etcd_versions_warning(d->plan.arena, then, d->report.etcd));
-	discover_print_warnings(&d->discovery);
+	discover_log_warnings(&d->discovery);
 }
 
 /* One certificate is enough: the members and we are the same party. */

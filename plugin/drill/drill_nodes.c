@@ -73,6 +73,6 @@ int drill_nodes(struct drill *d, struct err *err)
 	    configure_drill(d, &certificate, err) ||
 	    run_playbook_checks(&plan->ctx, discovery, &book, err))
 		return -1;
-	discover_print_warnings(discovery);
+	discover_log_warnings(discovery);
 	return drill_play(d, &book, err);
 }

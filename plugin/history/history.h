@@ -6,6 +6,7 @@
 
 #include "cluster/discover.h"
 #include "pitr/changes.h"
+#include "plugin/cli/output.h"
 #include "store/open_snapshot.h"
 #include "wal/joined.h"
 

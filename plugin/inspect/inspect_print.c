@@ -310,3 +310,18 @@ int inspect_print(const struct inspection *in, const struct print_settings *prin
 	print_objects(arena, in->objects, print);
 	return print_flush(err);
 }
+
+int verify_print(const struct verification *v, const struct print_settings *print, struct err *err)
+{
+	if (output_is_document(print->output))
+		return print_tree(verify_document(v->arena, v), print->output, err);
+	if (print->output == OUTPUT_NAME) {
+		print_line("%s", v->shown);
+		return print_flush(err);
+	}
+	for (size_t i = 0; i < v->count; i++)
+		print_field(v->checks[i].name, "%s%s",
+			    v->checks[i].ok ? "" : "DAMAGED: ", v->checks[i].words);
+	print_line("%s is %s", v->shown, verify_is_intact(v) ? "intact" : "DAMAGED");
+	return print_flush(err);
+}

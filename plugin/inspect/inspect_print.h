@@ -6,7 +6,7 @@
 
 #include "kube/object_counts.h"
 #include "plugin/cli/output.h"
-#include "store/open_snapshot.h"
+#include "store/verify.h"
 
 struct inspect_hashes {
 	struct etcd_hash hashkv; /* at the newest revision */
@@ -29,3 +29,6 @@ struct inspection {
  */
 int inspect_print(const struct inspection *inspection, const struct print_settings *print,
 		  struct err *err);
+
+/* Prints the checks, the name or the document to stdout, according to -o.  -1: as print_flush. */
+int verify_print(const struct verification *v, const struct print_settings *print, struct err *err);

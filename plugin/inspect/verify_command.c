@@ -5,6 +5,7 @@
 #include "pki/verify_pki.h"
 #include "plugin/cli/options.h"
 #include "plugin/cli/progress.h"
+#include "plugin/inspect/inspect_print.h"
 #include "snapshot/age/age_keyfile.h"
 #include "store/verify.h"
 

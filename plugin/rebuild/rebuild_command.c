@@ -66,7 +66,7 @@ static int cmd_rebuild(const struct options *opts, struct err *err)
 		return -1;
 
 	/* Show what will be made, and ask. */
-	discover_print_warnings(&discovery);
+	discover_log_warnings(&discovery);
 	rebuild_show(&rebuild, &plan, &discovery, asks, opts->print.output == OUTPUT_WIDE);
 	if (options_is_dry_run(opts)) {
 		plan_print_steps(&book, &opts->print);

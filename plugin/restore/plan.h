@@ -10,6 +10,7 @@
 #include "play/play.h"
 #include "plugin/restore/after_restore.h"
 #include "plugin/restore/missing_members.h"
+#include "plugin/cli/output.h"
 #include "steps/step.h"
 #include "store/open_snapshot.h"
 

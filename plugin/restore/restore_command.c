@@ -26,7 +26,7 @@ static int dry_run(const struct options *opts, struct plan *plan, struct discove
 	if (failed && !checks.count)
 		return -1;
 	if (!failed)
-		discover_print_warnings(discovery);
+		discover_log_warnings(discovery);
 	if (output_is_document(opts->print.output)) {
 		struct err ignored = ERR_INIT; /* the check that failed is the error */
 		const struct tree *document = plan_document(plan, book, checked ? &checks : NULL);
@@ -78,7 +78,7 @@ static int cmd_restore(const struct options *opts, struct err *err)
 		return -1;
 
 	/* Show what will be replaced, and ask. */
-	discover_print_warnings(&discovery);
+	discover_log_warnings(&discovery);
 	plan_look_further(&opts->plan, &plan, &discovery);
 	plan_show(&plan, &discovery, opts->print.output == OUTPUT_WIDE);
 	if (run_playbook_ask(&opts->run, discovery.cluster.name, err))

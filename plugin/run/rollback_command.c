@@ -148,7 +148,7 @@ static int roll_run_back(const struct options *opts, const char *run, struct err
 	}
 
 	after_restore_others_ask(&plan.after, &discovery);
-	discover_print_warnings(&discovery);
+	discover_log_warnings(&discovery);
 	show_plan(&plan, &discovery, &target);
 	if (show_manifest_changes(run, &discovery, err))
 		return -1;

@@ -8,6 +8,7 @@
 #include "cluster/member_health.h"
 #include "cluster/member_snapshot.h"
 #include "pki/pki_archive.h"
+#include "plugin/cli/output.h"
 #include "snapshot/encode.h"
 #include "snapshot/metadata.h"
 

@@ -152,7 +152,7 @@ static void warn_alarms(const struct save *save)
 	const struct discovery *d = save->found;
 	unsigned troubles = 0;
 
-	discover_print_warnings(d);
+	discover_log_warnings(d);
 	for (size_t i = 0; i < d->cluster.count; i++)
 		troubles |= save->chosen[i] ? d->found[i].status.error_flags : 0;
 	if (troubles & ETCD_NO_SPACE)

@@ -130,7 +130,7 @@ static int cmd_discover(const struct options *opts, struct err *err)
 
 	if (discover(&opts->discover, NULL, &d, err))
 		return -1;
-	discover_print_warnings(&d);
+	discover_log_warnings(&d);
 	for (size_t i = 0; i < cluster_host_count(&d.cluster); i++)
 		if (!d.found[i].read && d.found[i].why_no_answer[0])
 			print_warning("%s: %s", d.nodes[i].name, d.found[i].why_no_answer);

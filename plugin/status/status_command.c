@@ -102,7 +102,7 @@ static int cmd_status(const struct options *opts, struct err *err)
 			       opts->max_age_ms ? "--max-age" : "--max-drill-age");
 	if (discover(&opts->discover, NULL, &d, err))
 		return -1;
-	discover_print_warnings(&d);
+	discover_log_warnings(&d);
 	cluster_find_emptied(&d);
 	status_ask(&s);
 	if (opts->store.from && read_store(opts, &d, &catalog, &s, err))

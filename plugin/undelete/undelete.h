@@ -17,6 +17,7 @@
 #include "etcd/etcd_records.h"
 #include "kube/api_resources.h"
 #include "kube/stored_object.h"
+#include "plugin/cli/output.h"
 #include "store/open_snapshot.h"
 
 #define UNDELETE_LEASES "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases"

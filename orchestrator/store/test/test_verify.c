@@ -8,6 +8,7 @@
 #include "db/test/make_db.h"
 #include "plugin/cli/options.h"
 #include "plugin/cli/test/captured.h"
+#include "plugin/inspect/inspect_print.h"
 #include "store/verify.h"
 
 #include <unistd.h>

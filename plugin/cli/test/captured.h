@@ -3,6 +3,8 @@
  */
 #pragma once
 
+#include "plugin/cli/output.h"
+
 #include <stdio.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -12,6 +14,7 @@ static int take_fd, old_fd;
 
 static void take_begin(FILE *from)
 {
+	log_to(print_log, 0);
 	fflush(from);
 	take_fd = memfd_create("out", MFD_CLOEXEC);
 	old_fd = dup(fileno(from));

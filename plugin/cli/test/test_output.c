@@ -8,6 +8,7 @@
 #include "plugin/cli/progress.h"
 #include "plugin/cli/test/captured.h"
 #include "snapshot/hash_stage.h"
+#include "snapshot/meter_stage.h"
 
 #include <fcntl.h>
 #include <signal.h>
@@ -245,15 +246,16 @@ static void test_meter(void)
 	struct err err = ERR_INIT;
 
 	setenv("TERM", "xterm", 1);
+	meter_stage_display(progress_meter);
 	for (int quiet = 0; quiet < 2; quiet++) {
-		struct progress_meter meter;
+		struct meter_stage meter;
 		struct hash_stage next;
 		int terminal = terminal_begin(stderr, 80);
 		hash_stage_init_counting(&next, &(struct sink){ 0 });
-		struct sink *first = progress_meter_begin(&meter, 400 * 1024, quiet, &next.sink);
+		struct sink *first = meter_stage_begin(&meter, 400 * 1024, quiet, &next.sink);
 		meter.due = 0; /* a second has passed */
 		int failed = sink_write(first, data, sizeof(data), &err) || sink_end(first, &err);
-		progress_meter_end(&meter);
+		meter_stage_end(&meter);
 		const char *shown = terminal_end(stderr, terminal);
 		CHECK(!failed && next.size == sizeof(data));
 		if (quiet)

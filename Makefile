@@ -262,7 +262,7 @@ export LSAN_OPTIONS = suppressions=$(CURDIR)/e2e/lsan.supp:print_suppressions=0
 # the etcd version that tests use, and the oldest supported minor version
 ETCD     := $(CACHE)/etcd-3.7.4
 OLD_ETCD := $(CACHE)/etcd-3.5.36
-# $(call build,FOLDER): the command that builds one of these folders
+# $(call build,DIR): the command that builds one of these directories
 build     = kind/program $(subst -, ,$(notdir $(1)))
 
 export BUILD CACHE FUZZ_SECONDS
@@ -324,7 +324,7 @@ drill: deps all
 	$(call install,jq curl procps)
 	@PLUGIN=$(BUILD)/kubectl-etcd_backup e2e/kind-drill "$(SNAPSHOT)" $(FLAGS)
 
-# the baseline: before hosts had roles, and before anything was packed on a node
+# the baseline: before hosts had roles, and before anything was compressed on a node
 BASE ?= ccf77bc
 # the release binary is benchmarked too, if it exists
 RELEASED := $(wildcard $(BUILD)/release/linux-amd64/kubectl-etcd_backup)

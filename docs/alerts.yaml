@@ -44,14 +44,14 @@ groups:
       summary: "{{ $labels.cluster }}: the newest snapshot of etcd could not be restored for a trial"
       description: "Why: kubectl etcd-backup status, or the log of the job."
   - alert: EtcdBackupLogLags
-    expr: time() - etcd_backup_log_timestamp_seconds > 15 * 60   # an idle cluster ships every 5 minutes
+    expr: time() - etcd_backup_wal_timestamp_seconds > 15 * 60   # an idle cluster ships every 5 minutes
     labels: {severity: warning}
     annotations:
-      summary: "{{ $labels.cluster }}: etcd's log in the store is {{ $value | humanizeDuration }} old"
+      summary: "{{ $labels.cluster }}: etcd's WAL in the store is {{ $value | humanizeDuration }} old"
       description: "Why: the output of kubectl etcd-backup archive."
   - alert: EtcdBackupLogGap
-    expr: time() - etcd_backup_log_gap_timestamp_seconds < 3600
+    expr: time() - etcd_backup_wal_gap_timestamp_seconds < 3600
     labels: {severity: warning}
     annotations:
-      summary: "{{ $labels.cluster }}: etcd's log in the store has a gap"
+      summary: "{{ $labels.cluster }}: etcd's WAL in the store has a gap"
       description: "What can be restored: kubectl etcd-backup list"

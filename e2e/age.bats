@@ -23,43 +23,43 @@ age_with_passphrase() {
 	cat "$SHARED"/passphrase{,} | timeout 120 script -qec "age $*" /dev/null 3>&-
 }
 
-@test "age opens what we seal, with each recipient's key, wherever a chunk ends" {
+@test "age opens what we encrypt, with each recipient's key, wherever a chunk ends" {
 	for size in "${SIZES[@]}"; do
 		head -c "$size" /dev/urandom >"plain-$size"
-		"$TOOL" seal -R "$SHARED/recipients" <"plain-$size" >sealed
+		"$TOOL" encrypt -R "$SHARED/recipients" <"plain-$size" >encrypted
 		for key in ours theirs; do
-			age -d -i "$SHARED/$key" sealed >opened
+			age -d -i "$SHARED/$key" encrypted >opened
 			cmp "plain-$size" opened
 		done
 	done
 }
 
-@test "we open what age seals, with each recipient's key, wherever a chunk ends" {
+@test "we open what age encrypts, with each recipient's key, wherever a chunk ends" {
 	for size in "${SIZES[@]}"; do
 		head -c "$size" /dev/urandom >"plain-$size"
-		age -R "$SHARED/recipients" "plain-$size" >sealed
+		age -R "$SHARED/recipients" "plain-$size" >encrypted
 		for key in ours theirs; do
-			"$TOOL" open -i "$SHARED/$key" <sealed >opened
+			"$TOOL" open -i "$SHARED/$key" <encrypted >opened
 			cmp "plain-$size" opened
 		done
 	done
 }
 
 @test "we open age's armor" {
-	age -a -R "$SHARED/recipients" plain >sealed
-	"$TOOL" open -i "$SHARED/ours" <sealed >opened
+	age -a -R "$SHARED/recipients" plain >encrypted
+	"$TOOL" open -i "$SHARED/ours" <encrypted >opened
 	cmp plain opened
 }
 
-@test "age opens what we seal with a passphrase" {
-	"$TOOL" seal -p "$SHARED/passphrase" <plain >sealed
-	age_with_passphrase -d -o opened sealed
+@test "age opens what we encrypt with a passphrase" {
+	"$TOOL" encrypt -p "$SHARED/passphrase" <plain >encrypted
+	age_with_passphrase -d -o opened encrypted
 	cmp plain opened
 }
 
-@test "we open what age seals with a passphrase" {
-	age_with_passphrase -p -o sealed plain
-	"$TOOL" open -p "$SHARED/passphrase" <sealed >opened
+@test "we open what age encrypts with a passphrase" {
+	age_with_passphrase -p -o encrypted plain
+	"$TOOL" open -p "$SHARED/passphrase" <encrypted >opened
 	cmp plain opened
 }
 

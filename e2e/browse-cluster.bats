@@ -42,7 +42,7 @@ put_shop_after_failure() { [[ -n ${BATS_TEST_COMPLETED:-} ]] || put "$(<e2e/data
 @test "one object comes back by extract" {
 	remember -n shop configmap/settings
 	k -n shop delete configmap/settings
-	# kubectl diff ends with 1 when it finds a difference
+	# kubectl diff exits with status 1 when it finds a difference
 	run -0 play 'One object as YAML' 1 '/kubectl diff/s/$/ || [ $? = 1 ]/'
 	assert_line --regexp '^\+ +currency: EUR'
 	refute_output --regexp 'managedFields|resourceVersion'
@@ -52,7 +52,7 @@ put_shop_after_failure() { [[ -n ${BATS_TEST_COMPLETED:-} ]] || put "$(<e2e/data
 past() { KUBECONFIG=$WORK/past k "$@"; }
 
 # browse_open FLAG...: a browse, $PID, serves; $WORK/past is its kubeconfig.  When $WORK/open is
-# removed, its command asks once more, and ends with 7.
+# removed, its command asks once more, and exits with status 7.
 browse_open() {
 	TMPDIR=$WORK background "$WORK/log" "$PLUGIN" browse "$WORK/prod.db" --nodes "$NODES" "$@" -- \
 		sh -c 'cp -p "$KUBECONFIG" "$0/past"; touch "$0/open"

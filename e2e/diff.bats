@@ -59,7 +59,7 @@ setup_file() {
 	run -0 plugin diff "$OLD" "$OLD" --exit-code
 }
 
-@test "a sealed snapshot in a store is compared with a plain one" {
+@test "an encrypted snapshot in a store is compared with a plain one" {
 	age-keygen -o "$WORK/key"
 	cp "$OLD" "$WORK/"
 	zstd -c "$NEW" | age -r "$(age-keygen -y "$WORK/key")" -o "$WORK/new.db.zst.age"

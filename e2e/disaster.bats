@@ -33,7 +33,7 @@ setup() {
 	assert_equal "$(configmap settings)" later
 }
 
-has_begun_anew() { on_nodes discover | grep ' leader '; }
+has_started_empty() { on_nodes discover | grep ' leader '; }
 
 # The first control plane then begins a new cluster of itself alone, and says that it is well.
 @test "all data is gone: status and save say so, and the last good snapshot comes back" {
@@ -41,7 +41,7 @@ has_begun_anew() { on_nodes discover | grep ' leader '; }
 	change_on "$SECOND_NODE" "pkill -STOP -x etcd; mkdir -p $kept
 		cp -r /var/lib/etcd/member $kept; pkill -CONT -x etcd" 'rm -r /etc/kubernetes/tmp'
 	on_all 'rm -rf /var/lib/etcd/member; pkill -KILL -x etcd'
-	wait_for 60 "an empty etcd" has_begun_anew
+	wait_for 60 "an empty etcd" has_started_empty
 
 	run -3 play 'I do not know what is broken' 1
 	assert_line --regexp "^alarm .*lost its data.*$(basename "$STORE"/*.json .json)"
@@ -60,7 +60,7 @@ has_begun_anew() { on_nodes discover | grep ' leader '; }
 # As after a power cut: no API server runs, and the kubelets have started without one.
 @test "two members are damaged: the third has all the data, and it comes back" {
 	local kubelet
-	damage_log "$SECOND_NODE" "$THIRD_NODE"
+	damage_wal "$SECOND_NODE" "$THIRD_NODE"
 	on_all 'pkill -KILL -x kube-apiserver; systemctl restart kubelet'
 	kubelet=$(on "$SECOND_NODE" 'systemctl show kubelet -P MainPID')
 	sleep 3 # until each etcd has tried to start

@@ -81,7 +81,7 @@ assert_status() {
 	assert_status drilled
 }
 
-@test "it starts as many members as the recipe names, and each has the data" {
+@test "it starts as many members as the metadata names, and each has the data" {
 	jq 'del(.signature) | .cluster.members |= [.[0] + (range(3) | {name: "m\(.)", node: "n\(.)",
 		id: "000000000000000\(. + 1)", peerURLs: ["http://192.0.2.\(. + 1):2380"]})]' \
 		"$SHARED/store/s.db.json" >"$SNAPSHOT.json"
@@ -148,7 +148,7 @@ assert_status() {
 }
 
 # A member needs 256 MiB and its database, and 128 MiB are kept for the rest of the machine.
-@test "too little memory is refused, and a scratch folder on tmpfs counts as memory" {
+@test "too little memory is refused, and a scratch directory on tmpfs counts as memory" {
 	run -1 drill_after "$(with_memory 384)"
 	assert_line --regexp '^error: 256Mi of memory'
 	run -0 drill_after "$(with_memory 448)"
@@ -156,7 +156,7 @@ assert_status() {
 	assert_line --regexp "^error: 320Mi of memory.*$WORK/scratch"
 }
 
-@test "too little room in the scratch folder is refused" {
+@test "too little room in the scratch directory is refused" {
 	run -1 drill_after "mount -t tmpfs -o size=8m tmpfs $WORK/scratch"
 	assert_line --regexp "^error: $WORK/scratch/.* free"
 }
@@ -206,12 +206,12 @@ assert_status() {
 
 @test "nobody gets in without the drill's key, which only its owner can read" {
 	drill_stalls
-	folder=$(echo "$WORK"/scratch/*) url=https://127.0.0.1:$PORT/version
+	directory=$(echo "$WORK"/scratch/*) url=https://127.0.0.1:$PORT/version
 	wait_for 60 "a member" \
-		curl -fsk -m 5 --cert "$folder/drill.crt" --key "$folder/drill.key" "$url"
+		curl -fsk -m 5 --cert "$directory/drill.crt" --key "$directory/drill.key" "$url"
 	run ! curl -fsk -m 5 "$url"
 	run ! curl -fs -m 5 "${url/https/http}"
-	assert_equal "$(stat -c %a "$folder" "$folder/drill.key" | xargs)" '700 600'
+	assert_equal "$(stat -c %a "$directory" "$directory/drill.key" | xargs)" '700 600'
 	kill -TERM "$PID"
 	await "$PID" "$WORK/log"
 	assert_failure 130
@@ -224,14 +224,14 @@ assert_status() {
 	assert_failure 130
 }
 
-@test "members die with a killed drill, and only then does the next drill remove its folder" {
+@test "members die with a killed drill, and only then does the next drill remove its directory" {
 	drill_stalls
-	folder=$(echo "$WORK"/scratch/*)
+	directory=$(echo "$WORK"/scratch/*)
 	run -0 drill --port-base "$(free_port 2)"
-	assert [ -d "$folder" ]
+	assert [ -d "$directory" ]
 	end_process "$PID"
 	wait_for 30 "the members to die" members_are 0
-	assert [ -d "$folder" ]
+	assert [ -d "$directory" ]
 	run -0 drill
 	nothing_left
 }

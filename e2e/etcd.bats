@@ -23,7 +23,7 @@ setup_file() {
 	issue other other-ca
 }
 
-# passes PROGRAM ETCD-FOLDER
+# passes PROGRAM ETCD-DIR
 passes() {
 	local program=asan/test/e2e/programs/etcd/$1
 	need_built "$program"

@@ -29,9 +29,9 @@ setup_file() { move_etcd install_unit; }
 	assert_line --regexp "^error: .*$SECOND_NODE still answers"
 }
 
-@test "with a quorum lost, the recipe knows all hosts" {
+@test "with a quorum lost, the metadata knows all hosts" {
 	put_configmap hosts later
-	damage_log etcd-2 etcd-3
+	damage_wal etcd-2 etcd-3
 	run -0 plugin restore "$SHARED/prod.db" --yes
 	assert_equal "$(configmap hosts)" saved
 }

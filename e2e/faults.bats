@@ -1,5 +1,5 @@
 # Faults in the middle of a restore on the real cluster.  The fault matrices try every step on fake
-# nodes.  These are the moments at which a real kubelet, etcd or network can behave otherwise.
+# nodes.  These are the points at which a real kubelet, etcd or network can behave otherwise.
 
 load lib/test
 load lib/cluster

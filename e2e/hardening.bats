@@ -10,11 +10,11 @@ setup_file() { need_built kubectl-etcd_backup; }
 # start_waiting WRAPPER...: starts the program through that command, and sets $PID.  It returns when
 # the program waits for an SSH server that says nothing.
 start_waiting() {
-	local folder port
-	folder=$(mktemp -d) port=$(free_port)
-	defer rm -rf "$folder"
-	chmod 755 "$folder"
-	install -m 755 "$PROGRAM" "$folder/plugin"
+	local directory port
+	directory=$(mktemp -d) port=$(free_port)
+	defer rm -rf "$directory"
+	chmod 755 "$directory"
+	install -m 755 "$PROGRAM" "$directory/plugin"
 	background "$WORK/server" python3 -uc 'if True:
 		import signal, socket, sys
 		server = socket.create_server(("127.0.0.1", int(sys.argv[1])))
@@ -23,7 +23,7 @@ start_waiting() {
 		print("accepted")
 		signal.pause()' "$port"
 	wait_for 30 "the server" grep -q listens "$WORK/server"
-	background "$WORK/log" "$@" env -i "$folder/plugin" discover --nodes a=127.0.0.1 \
+	background "$WORK/log" "$@" env -i "$directory/plugin" discover --nodes a=127.0.0.1 \
 		--ssh-port "$port" --ssh-config none
 	wait_for 30 "the connection" grep -q accepted "$WORK/server" || fail "$(<"$WORK/log")"
 }

@@ -1,11 +1,11 @@
-# `history` over the log of a real etcd.  orchestrator/wal/test has the logs that are hard to get.
+# `history` over the WAL of a real etcd.  orchestrator/wal/test has the WALs that are hard to get.
 
 load lib/test
 load servers/node
 
 load_etcd() { e2e/programs/etcd/load.py "$@"; }
 
-# The snapshot has keys, leases and an alarm.  The log's last write is not marked as committed.
+# The snapshot has keys, leases and an alarm.  The WAL's last write is not marked as committed.
 agrees_with_etcd() {
 	node_start --unsafe-no-fsync
 	load_etcd random 1 110
@@ -54,7 +54,7 @@ agrees_with_etcd() {
 	assert_stderr --regexp '^warning: |.warning: '
 }
 
-@test "a snapshot needs its own log, which a restore has set aside" {
+@test "a snapshot needs its own WAL, which a restore has set aside" {
 	node_start
 	etcdctl put a old
 	on_node save "$WORK/s.db"
@@ -70,7 +70,7 @@ agrees_with_etcd() {
 	assert_json '.items | map(.name) == ["a", "b"]'
 }
 
-@test "it stops at damage and says so; no log at all is an error" {
+@test "it stops at damage and says so; no WAL at all is an error" {
 	local wal
 	node_start
 	for key in before damaged after; do etcdctl put $key x; done

@@ -54,7 +54,7 @@ hashkv() { printf %08x "$(etcdctl endpoint hashkv -w json | jq '.[0].HashKV.hash
 	refute_output --regexp $'\e'"|$SECRET"
 }
 
-@test "what gzip and pzstd have packed is read" {
+@test "what gzip and pzstd have compressed is read" {
 	gzip -c "$SNAPSHOT" >"$WORK/s.db.gz"
 	run -0 plugin verify "$WORK/s.db.gz"
 	pzstd -q -c "$SNAPSHOT" >"$WORK/s.db.zst" # it begins with a frame that must be skipped
@@ -78,13 +78,13 @@ changed_copy() { LC_ALL=C sed "s/$SECRET/${SECRET^}/g" "$SNAPSHOT" >"$WORK/s.db"
 	refute_output
 }
 
-@test "a changed byte under a new hash is found by the recipe's HashKV" {
+@test "a changed byte under a new hash is found by the metadata's HashKV" {
 	changed_copy
 	truncate -s -32 "$WORK/s.db"
 	openssl dgst -sha256 -binary "$WORK/s.db" >"$WORK/hash"
 	cat "$WORK/hash" >>"$WORK/s.db"
 	jq -n --arg sum "$(sha256 "$WORK/s.db")" --arg hashkv "$(hashkv)" \
-		--argjson size "$(stat -c %s "$WORK/s.db")" '{kind: "SnapshotRecipe",
+		--argjson size "$(stat -c %s "$WORK/s.db")" '{kind: "SnapshotMetadata",
 		apiVersion: "etcd-backup/v1", snapshot: {takenAt: "2026-11-21T10:00:00Z", member: "cp-1",
 			revision: 5, compactRevision: 3, size: $size, dbSize: ($size - 32), sha256: $sum,
 			hashKV: $hashkv},

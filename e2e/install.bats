@@ -35,8 +35,8 @@ staged() { make -s "$1" BUILD="${BUILD#"$ROOT"/}" DESTDIR="$WORK/a stage" PREFIX
 
 @test "make names the libraries that pkg-config misses, and only those" {
 	mkdir "$WORK/pc"
-	pkg-config --variable pc_path pkg-config | tr : '\n' | while read -r folder; do
-		[[ ! -d $folder ]] || cp -rsn "$folder/." "$WORK/pc"
+	pkg-config --variable pc_path pkg-config | tr : '\n' | while read -r directory; do
+		[[ ! -d $directory ]] || cp -rsn "$directory/." "$WORK/pc"
 	done
 	rm "$WORK"/pc/{libuv,jansson}.pc
 	PKG_CONFIG_PATH='' PKG_CONFIG_LIBDIR=$WORK/pc run -2 make BUILD="$WORK/build"

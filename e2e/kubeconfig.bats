@@ -59,7 +59,7 @@ ask_both() {
 	: >log
 	run "-$1" "${WRAPPER[@]}" "$ASK" discover "${@:2}" </dev/null
 	OURS=$(<log)
-	refute_output --regexp 'Sanitizer|runtime error' # they end with 1, too
+	refute_output --regexp 'Sanitizer|runtime error' # they exit with status 1, too
 }
 
 # both_send REGEX [FLAG...]: the servers get the same from both, and it matches.
@@ -184,7 +184,7 @@ both_refuse() {
 	both_refuse
 }
 
-@test "only HTTPS_PROXY leads to an https server, and never to one on this machine" {
+@test "only HTTPS_PROXY leads to an https server, and never to one on the local machine" {
 	config "$NAMED" 'token: good'
 	HTTPS_PROXY=127.0.0.1:$PROXY https_proxy=127.0.0.1:1 both_send '^proxy '
 	https_proxy=socks5://127.0.0.1:$PROXY both_send '^socks5 '

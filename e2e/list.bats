@@ -1,4 +1,4 @@
-# The commands that read a store's recipes: `list`, `estimate`, and the name `latest`.
+# The commands that read a store's metadata files: `list`, `estimate`, and the name `latest`.
 
 load lib/test
 load lib/made-store
@@ -7,7 +7,7 @@ setup() { five_days; }
 
 list() { plugin list --from "$STORE" "$@"; }
 
-# named_save FOLDER/CLUSTER HOURS-AGO BYTES: files with the names and the size of a real save.
+# named_save DIR/CLUSTER HOURS-AGO BYTES: files with the names and the size of a real save.
 named_save() {
 	local name
 	name=$STORE/$1-$(date -u -d "$2 hours ago" +%Y%m%dT%H%M%SZ)
@@ -16,10 +16,10 @@ named_save() {
 	echo {} >"$name.json"
 }
 
-@test "list shows the snapshots that have a recipe, the newest first" {
+@test "list shows the snapshots that have a metadata file, the newest first" {
 	touch "$STORE/stray.db"
 	add_pki d2
-	edit_recipes '.snapshot.tags = ["gold"] | .snapshot.set = "00000000000000a1"' d1
+	edit_metadata_files '.snapshot.tags = ["gold"] | .snapshot.set = "00000000000000a1"' d1
 	run -0 --separate-stderr list -o json
 	assert_json '.kind == "SnapshotList" and [.items[].name] == ["d5", "d4", "d3", "d2", "d1"]'
 	assert_json '.items[0].previous == "d4"'
@@ -37,7 +37,7 @@ named_save() {
 	run -1 list
 }
 
-@test "--check names each kind of damage, and ends with 6" {
+@test "--check names each kind of damage, and exits with status 6" {
 	add_pki d1
 	rm "$STORE"/{d1.pki.tar,d3.db}.zst.age
 	echo x >>"$STORE/d2.db.zst.age"
@@ -51,14 +51,14 @@ named_save() {
 }
 
 @test "--check notices a predecessor that was replaced" {
-	edit_recipes '.snapshot.sha256 = "0" * 64' d2
+	edit_metadata_files '.snapshot.sha256 = "0" * 64' d2
 	run -6 list --check
 	assert_line --regexp 'd3: .*d2.*replaced'
 }
 
 @test "--check warns of what is odd but no damage" {
 	rm "$STORE/d3.json"
-	edit_recipes '.snapshot.degraded = "the member is a learner"' d5
+	edit_metadata_files '.snapshot.degraded = "the member is a learner"' d5
 	made_snapshot late 2099-01-01T10:00:00Z 90
 	run -0 list --check
 	assert_line --regexp '^warning: d3.db.zst.age .*not referenced'
@@ -69,28 +69,29 @@ named_save() {
 }
 
 @test "--cluster picks a cluster by its UID" {
-	edit_recipes '.cluster.uid = "uid-a"' d1 d2
-	edit_recipes '.cluster.uid = "uid-b"' d3 d4 d5
+	edit_metadata_files '.cluster.uid = "uid-a"' d1 d2
+	edit_metadata_files '.cluster.uid = "uid-b"' d3 d4 d5
 	run -0 list -o name --cluster uid-a
 	assert_output $'d2\nd1'
 }
 
-# The objects are random bytes.  So inspect ends with 6, and its error names the one that it took.
+# The objects are random bytes.  So inspect exits with status 6, and its error names the one that it
+# took.
 @test "latest passes over a degraded snapshot and one from the future" {
-	edit_recipes '.snapshot.degraded = "the member is a learner"' d5
+	edit_metadata_files '.snapshot.degraded = "the member is a learner"' d5
 	made_snapshot late 2099-01-01T10:00:00Z 90
 	run -6 plugin inspect latest --from "$STORE"
 	assert_line --partial "error: $STORE/d4 "
 }
 
-@test "latest is not guessed if the newest recipe cannot be read" {
+@test "latest is not guessed if the newest metadata cannot be read" {
 	make_unreadable d5.json
 	run -1 plugin inspect latest --from "$STORE"
 	assert_output --partial 'd5 cannot be read'
 }
 
 @test "latest of two clusters needs --cluster" {
-	edit_recipes '.cluster.name = "other" | .cluster.caFingerprint = "b" * 64' d5
+	edit_metadata_files '.cluster.name = "other" | .cluster.caFingerprint = "b" * 64' d5
 	run -1 plugin verify latest --from "$STORE"
 	assert_output --partial '(other, prod)'
 	run -6 plugin drill latest --from "$STORE" --cluster prod --local --etcd /nowhere
@@ -98,7 +99,7 @@ named_save() {
 }
 
 @test "estimate projects the growth onto the quota and the store" {
-	edit_recipes '.snapshot += {dbSize: 629145600, size: 629145632,
+	edit_metadata_files '.snapshot += {dbSize: 629145600, size: 629145632,
 		dbSizeInUse: (.snapshot.revision * 1048576)}' d1 d5
 	run -0 plugin estimate --from "$STORE" -o json
 	assert_json '.items[] | .growthPerDay == 104857600 and .quotaReachedInDays == 15
@@ -114,7 +115,7 @@ named_save() {
 		== [["eu/prod", 3, 1000, 0, ["save"]], ["prod", 4, 20000, 1000, []]]'
 }
 
-@test "--all-clusters ends with 3 if a save or a drill is too old, or there is none" {
+@test "--all-clusters exits with status 3 if a save or a drill is too old, or there is none" {
 	rm "$STORE"/*
 	run -3 list --all-clusters --max-age 2h
 	named_save prod 1 1000

@@ -25,7 +25,7 @@ setup_file() {
 # assert_row NODE CHECK RESULT: in the table of a dry run.
 assert_row() { assert_line --regexp "^$1 +$2 +$3( |$)"; }
 
-@test "save skips the node with a warning, and the recipe has its member from etcd's list" {
+@test "save skips the node with a warning, and the metadata has its member from etcd's list" {
 	run -0 grep '^warning: cp-2 .*skipped' "$SHARED/save.log"
 	assert_json '.cluster.members | map([.name, .address, .learner]) ==
 		[["cp-1", "127.0.0.1", null], ["cp-2", "127.0.0.77", true]]' "$SHARED/s.db.json"

@@ -1,24 +1,24 @@
-# docs/metadata.schema.json describes the recipes that the program writes.
+# docs/metadata.schema.json describes the metadata files that the program writes.
 
 load lib/test
 
 setup_file() {
-	local program=asan/test/orchestrator/snapshot/test/test_recipe
+	local program=asan/test/orchestrator/snapshot/test/test_metadata
 	need_built $program
-	RECIPE_EXAMPLE=$SHARED/recipe.json "$BUILD/$program"
+	METADATA_EXAMPLE=$SHARED/metadata.json "$BUILD/$program"
 }
 
 # check_edited FILTER: checks the example after jq's filter.
 check_edited() {
-	jq "$1" "$SHARED/recipe.json" >"$WORK/edited.json"
+	jq "$1" "$SHARED/metadata.json" >"$WORK/edited.json"
 	e2e/lib/check-metadata "$WORK/edited.json"
 }
 
-@test "a recipe with every field has exactly the fields of the schema" {
-	e2e/lib/check-metadata --all "$SHARED/recipe.json"
+@test "a metadata file with every field has exactly the fields of the schema" {
+	e2e/lib/check-metadata --all "$SHARED/metadata.json"
 }
 
-@test "a recipe without the optional fields is valid" {
+@test "a metadata file without the optional fields is valid" {
 	check_edited 'del(.snapshot["hashKV", "tookMs"], .stored, .controlPlane, .previous,
 		.cluster["fingerprints", "uid", "apiServerHosts"],
 		.cluster.members[]["imageID", "hostKey", "unit"])'

@@ -74,7 +74,7 @@ answers() {
 	background "$WORK/prometheus.log" "$BIN/prometheus" --config.file="$WORK/prometheus.yaml" \
 		--storage.tsdb.path="$WORK/tsdb" --web.listen-address="$PROMETHEUS"
 	wait_for 60 "the first scrape" answers etcd_backup_revision
-	wait_for 60 "the first piece of the log" answers etcd_backup_log_timestamp_seconds
+	wait_for 60 "the first segment of the WAL" answers etcd_backup_wal_timestamp_seconds
 	mapfile -t queries < <(grep -o 'etcd_backup_[a-z_]*' docs/alerts.yaml | sort -u
 		jq -r '.panels[].targets[].expr | gsub("[$]cluster"; ".*")' docs/dashboard.json)
 	assert [ ${#queries[@]} -gt 10 ]

@@ -28,7 +28,7 @@ leader() {
 	echo "$n"
 }
 
-# members_start FOLDER-OF-ETCD FLAG...
+# members_start DIR-OF-ETCD FLAG...
 members_start() {
 	local n peers=()
 	NODE_ETCD=$1 PORT=$(free_port 7) SSH_PORT=$PORT SEED=${SEED:-39}
@@ -77,7 +77,7 @@ crash() {
 }
 
 # Its file keeps entries that never happened, below its later commit index: it catches up by a
-# snapshot.  It is the first member, whose log is read first.
+# snapshot.  It is the first member, whose WAL is read first.
 depose_leader() {
 	local n
 	while n=$(leader) && ((n != 1)); do move_leader "$n" 1; done
@@ -115,7 +115,7 @@ assert_replays_are_exact() {
 		assert_equal "$(state_of "$later.replayed")" "$want"
 	done
 
-	# only the logs are left, and nothing marks the last write as committed
+	# only the WALs are left, and nothing marks the last write as committed
 	want=$(member_ctl 1 put /acknowledged yes -w json | jq .header.revision)
 	for n in 1 2 3; do member_kill $n; done
 	rm "$WORK"/?/data/member/snap/db

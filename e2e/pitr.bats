@@ -20,13 +20,13 @@ setup() {
 # write NAME: prints the revision.
 write() { etcdctl put "$KEY-$1" 1 -w json | jq .header.revision; }
 
-# moment AT FLAG...: into $WORK/moment.db.  This node has no image to take an etcdutl from.
-moment() {
-	rm -f "$WORK"/moment.db*
-	on_node save "$WORK/moment.db" --from "$STORE" --etcdutl "$ETCD/etcdutl" --at "$@"
+# recovered AT FLAG...: into $WORK/recovered.db.  This node has no image to take an etcdutl from.
+recovered() {
+	rm -f "$WORK"/recovered.db*
+	on_node save "$WORK/recovered.db" --from "$STORE" --etcdutl "$ETCD/etcdutl" --at "$@"
 }
-# added: prints the objects that the moment has, and the snapshot has not.
-added() { plugin diff "$STORE"/*.db.zst "$WORK/moment.db" -q -o name | sed 's/.*c-//' | xargs; }
+# added: prints the objects that the recovery point has, and the snapshot has not.
+added() { plugin diff "$STORE"/*.db.zst "$WORK/recovered.db" -q -o name | sed 's/.*c-//' | xargs; }
 
 assert_nothing_left() {
 	assert_equal "$(ls -A "$TMPDIR"; in_node find /etc/kubernetes -name '*replay*')" ''
@@ -39,12 +39,12 @@ shim() {
 }
 
 @test "a revision is built on the node or here, is an ordinary snapshot, and leaves nothing" {
-	run -0 moment "$REVISION"
+	run -0 recovered "$REVISION"
 	assert_output --partial 'on cp-1'
 	assert_equal "$(added)" kept
-	plugin verify "$WORK/moment.db"
-	run -0 moment last --etcd "$ETCD/etcd"
-	assert_output --partial 'on this machine'
+	plugin verify "$WORK/recovered.db"
+	run -0 recovered last --etcd "$ETCD/etcd"
+	assert_output --partial 'on the local machine'
 	assert_equal "$(added)" 'kept lost'
 	assert_nothing_left
 }
@@ -60,7 +60,7 @@ shim() {
 	run -1 "${restore[@]}" --at last --plan "$WORK/plan"
 }
 
-@test "diff and drill take a moment; the drill counts for its snapshot" {
+@test "diff and drill take a point in time; the drill counts for its snapshot" {
 	run -0 --separate-stderr on_node diff --live --at "$REVISION" --from "$STORE" -o name \
 		--etcd "$ETCD/etcd"
 	assert_output configmaps/ns/c-lost
@@ -71,43 +71,43 @@ shim() {
 	assert_output --partial drilled
 }
 
-@test "with little memory a long log goes in rounds" {
+@test "with little memory a long WAL goes in rounds" {
 	etcd_fill 20
 	write after
 	shim grep '[ "$1" != MemAvailable: ] || exec echo MemAvailable: 1 kB'
-	run -0 moment last -v 6
+	run -0 recovered last -v 6
 	assert_count 3 ' mv -T .*/round-[0-9]/member/wal/'
 	assert_equal "$(added)" 'after kept lost'
 	assert_nothing_left
 }
 
-@test "without room, or with an etcd that ends early, there is no moment and nothing stays" {
-	run -1 moment last --etcd /bin/true
+@test "without room, or with an etcd that ends early, nothing is recovered or left behind" {
+	run -1 recovered last --etcd /bin/true
 	assert_line --regexp '^error: .*stopped at entry'
 	shim df 'printf "Avail\n1000\n"; exit'
-	run -1 moment last
+	run -1 recovered last
 	assert_line --regexp '^hint: .*--etcd FILE'
 	assert_nothing_left
-	assert [ ! -e "$WORK/moment.db" ]
+	assert [ ! -e "$WORK/recovered.db" ]
 }
 
 @test "a moment before the snapshot or in the future is refused" {
-	run -2 moment 1
-	run -2 moment 1h
-	run -2 moment 2099-01-01T00:00:00Z
+	run -2 recovered 1
+	run -2 recovered 1h
+	run -2 recovered 2099-01-01T00:00:00Z
 }
 
 @test "beside signed snapshots an unsigned one is no base, even if it is the only one before" {
-	local recipe
-	recipe=$(echo "$STORE"/*.json)
-	jq 'del(.signature)' "$recipe" >"$WORK/unsigned"
+	local metadata
+	metadata=$(echo "$STORE"/*.json)
+	jq 'del(.signature)' "$metadata" >"$WORK/unsigned"
 	sleep 1 # for another name
 	on_node save --to "$STORE"
-	cp "$WORK/unsigned" "$recipe"
-	run -2 moment "$REVISION"
+	cp "$WORK/unsigned" "$metadata"
+	run -2 recovered "$REVISION"
 }
 
-@test "a CORRUPT alarm in the log does not speak against the replay" {
+@test "a CORRUPT alarm in the WAL does not speak against the replay" {
 	raise_alarm CORRUPT
 	run -0 on_node restore --at last --from "$STORE" --etcd "$ETCD/etcd" --dry-run=server
 	assert_line --regexp 'alarms .*CORRUPT'
@@ -120,9 +120,9 @@ shim() {
 	etcd_stop
 	flip_bit "$log" "$(grep -abo c-lost "$log" | cut -d : -f 1)"
 
-	run -1 moment $((REVISION + 2)) --etcd "$ETCD/etcd"
+	run -1 recovered $((REVISION + 2)) --etcd "$ETCD/etcd"
 	assert_line --regexp "^hint: .*--at [0-9]+\$"
-	run -0 at_terminal yes save "$WORK/moment.db" --nodes cp-1=127.0.0.1 --from "$STORE" \
+	run -0 at_terminal yes save "$WORK/recovered.db" --nodes cp-1=127.0.0.1 --from "$STORE" \
 		--etcd "$ETCD/etcd" --at $((REVISION + 2))
 	assert_regex "[$(added)]" '^.(kept)?.$'
 	run -1 on_node drill --local --at last --from "$STORE" --etcd "$ETCD/etcd"
@@ -132,12 +132,12 @@ shim() {
 	assert_line --regexp '^error: .*out of reach'
 }
 
-@test "the log of another timeline is not replayed, although it has the same ids" {
+@test "the WAL of another timeline is not replayed, although it has the same ids" {
 	etcd_stop
 	rm -r "$NODE/etcd-data"
 	etcd_start
 	write other-1 && write other-2 && write other-3
-	run -1 moment "$REVISION" --etcd "$ETCD/etcd"
+	run -1 recovered "$REVISION" --etcd "$ETCD/etcd"
 	assert_line --regexp '^error: .*out of reach'
 }
 
@@ -164,19 +164,19 @@ shim() {
 	etcdctl del /registry/leases/kube-system/kube-scheduler
 	renew_lease
 
-	run -0 moment "$time" --etcd "$ETCD/etcd"
-	run -0 plugin inspect "$WORK/moment.db" -o json
+	run -0 recovered "$time" --etcd "$ETCD/etcd"
+	run -0 plugin inspect "$WORK/recovered.db" -o json
 	assert_output --partial c-after
 }
 
-@test "last takes the member's database if the log is lost, or the store" {
+@test "last takes the member's database if the WAL is lost, or the store" {
 	etcdctl defrag # commits the database
 	etcd_stop
 	rm -r "$NODE/etcd-data/member/wal"
-	run -0 moment last
+	run -0 recovered last
 	assert_line --partial 'the database of cp-1'
 	assert_equal "$(added)" 'kept lost'
-	STORE=$WORK/nowhere run -0 moment last
+	STORE=$WORK/nowhere run -0 recovered last
 	assert_line --regexp '^warning: .*looking for a member'
 }
 
@@ -186,13 +186,13 @@ shim() {
 	etcd_stop
 	sed -i s/right-value/wrong-value/g "$NODE/etcd-data/member/snap/db"
 	etcd_start
-	run -1 moment "$REVISION" --etcd "$ETCD/etcd"
+	run -1 recovered "$REVISION" --etcd "$ETCD/etcd"
 	assert_line --regexp '^error: .*HashKV'
 }
 
 @test "Ctrl-C during the replay leaves nothing on the node" {
 	shim env "case \$* in *--unsafe-no-fsync*) echo \$\$ >$WORK/runs && exec sleep 300 ;; esac"
-	background "$WORK/log" env --default-signal=INT "$PLUGIN" save "$WORK/moment.db" --at last \
+	background "$WORK/log" env --default-signal=INT "$PLUGIN" save "$WORK/recovered.db" --at last \
 		--nodes cp-1=127.0.0.1 --from "$STORE" --etcdutl "$ETCD/etcdutl"
 	wait_for 60 "the replay" test -s "$WORK/runs"
 	kill -INT "$PID"

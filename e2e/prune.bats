@@ -15,7 +15,7 @@ assert_left() {
 }
 
 @test "prune removes all files of what no rule keeps, and no others" {
-	edit_recipes '.snapshot.tags = ["gold"]' d1
+	edit_metadata_files '.snapshot.tags = ["gold"]' d1
 	add_pki d2
 	add_pki d5
 	add_drill d3
@@ -26,16 +26,17 @@ assert_left() {
 }
 
 @test "a snapshot stays for as long as its keys count for one that is kept" {
-	edit_recipes '.cluster.fingerprints = {clusterCA: ("1" * 64), encryptionConfig: "none"}' d{1..5}
+	edit_metadata_files \
+		'.cluster.fingerprints = {clusterCA: ("1" * 64), encryptionConfig: "none"}' d{1..5}
 	add_pki d1
 	add_pki d2
 	run -0 prune --keep-last 2
 	assert_left d2 d4 d5
 	# a CronJob does not see the encryption configuration: it is as it was last seen
-	edit_recipes 'del(.cluster.fingerprints.encryptionConfig)' d5
+	edit_metadata_files 'del(.cluster.fingerprints.encryptionConfig)' d5
 	run -0 prune --keep-last 2
 	assert_left d2 d4 d5
-	edit_recipes '.cluster.fingerprints.encryptionConfig = "2" * 64' d4
+	edit_metadata_files '.cluster.fingerprints.encryptionConfig = "2" * 64' d4
 	run -0 prune --keep-last 2
 	assert_left d4 d5
 }
@@ -67,7 +68,7 @@ assert_left() {
 }
 
 @test "a newest snapshot that is much smaller stops prune, unless it is forced" {
-	edit_recipes '.snapshot += {dbSize: 400000, size: 400032}' d5
+	edit_metadata_files '.snapshot += {dbSize: 400000, size: 400032}' d5
 	run -1 prune --keep-last 1
 	assert_left d1 d2 d3 d4 d5
 	run -0 prune --keep-last 1 --force
@@ -75,29 +76,29 @@ assert_left() {
 }
 
 @test "a database that was only defragmented does not stop prune" {
-	edit_recipes '.snapshot += {dbSize: 400000, size: 400032}' d5
-	edit_recipes '.snapshot.dbSizeInUse = 300000' d4 d5
+	edit_metadata_files '.snapshot += {dbSize: 400000, size: 400032}' d5
+	edit_metadata_files '.snapshot.dbSizeInUse = 300000' d4 d5
 	run -0 prune --keep-last 1
 	assert_left d5
 }
 
 @test "a revision that has fallen stops prune" {
-	edit_recipes '.snapshot.revision = 50' d5
+	edit_metadata_files '.snapshot.revision = 50' d5
 	run -1 prune --keep-last 1
 	assert_output --partial revision
 	assert_left d1 d2 d3 d4 d5
 }
 
 @test "of two clusters prune takes only the one that --cluster names" {
-	edit_recipes '.cluster.uid = "uid-a"' d1 d2 d3
-	edit_recipes '.cluster.uid = "uid-b"' d4 d5
+	edit_metadata_files '.cluster.uid = "uid-a"' d1 d2 d3
+	edit_metadata_files '.cluster.uid = "uid-b"' d4 d5
 	run -1 prune --keep-last 1
 	assert_output --partial 'several clusters'
 	run -0 prune --keep-last 1 --cluster uid-a
 	assert_left d3 d4 d5
 }
 
-@test "a snapshot stays if its recipe or drill report cannot be read, or a file is missing" {
+@test "a snapshot stays if its metadata or drill report cannot be read, or a file is missing" {
 	make_unreadable d2.json
 	make_unreadable d3.drill.json
 	add_pki d4
@@ -107,8 +108,8 @@ assert_left() {
 }
 
 @test "the snapshots of one save count as one, and stay or go together" {
-	edit_recipes '.snapshot.set = "00000000000000a1"' d1 d2
-	edit_recipes '.snapshot.set = "00000000000000a2"' d4 d5
+	edit_metadata_files '.snapshot.set = "00000000000000a1"' d1 d2
+	edit_metadata_files '.snapshot.set = "00000000000000a2"' d4 d5
 	run -0 prune --keep-last 3
 	assert_left d1 d2 d3 d4 d5
 	run -0 prune --keep-last 2
@@ -116,7 +117,7 @@ assert_left() {
 }
 
 @test "the newest snapshot that is not degraded is verified, and stays" {
-	edit_recipes '.snapshot.degraded = "the member is a learner"' d5
+	edit_metadata_files '.snapshot.degraded = "the member is a learner"' d5
 	flip_bit "$STORE/d4.db.zst.age" 500
 	run -6 prune --keep-last 1
 	flip_bit "$STORE/d4.db.zst.age" 500
@@ -126,8 +127,8 @@ assert_left() {
 
 @test "the newest snapshot whose own drill has passed stays, even with --force" {
 	for name in d1 d2 d3 d4; do add_drill $name; done
-	edit_recipes '.ok = false | .trouble = "it hangs"' d4.drill
-	edit_recipes '.snapshot.sha256 = "0" * 64' d3.drill
+	edit_metadata_files '.ok = false | .error = "it hangs"' d4.drill
+	edit_metadata_files '.snapshot.sha256 = "0" * 64' d3.drill
 	run -0 prune --keep-last 1 --force
 	assert_left d2 d5
 }
@@ -140,8 +141,8 @@ assert_left() {
 }
 
 @test "the last snapshot from before a restore stays, unless prune is forced" {
-	edit_recipes '.cluster.uid = "uid-a"' d1 d2 d3 d4 d5
-	edit_recipes '.cluster.id = "00000000000000bb"' d4 d5
+	edit_metadata_files '.cluster.uid = "uid-a"' d1 d2 d3 d4 d5
+	edit_metadata_files '.cluster.id = "00000000000000bb"' d4 d5
 	run -0 prune --keep-last 1
 	assert_left d3 d4 d5
 	run -0 prune --keep-last 1 --force

@@ -1,5 +1,5 @@
 # What a rebuild must notice before it begins, without a cluster.  The one node is the source of the
-# backup and also the new machine, so it is never blank.
+# backup and also the new host, so it is never blank.
 
 load lib/test
 load servers/node

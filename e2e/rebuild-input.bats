@@ -1,4 +1,4 @@
-# Backups from which nothing can be rebuilt.  No machine is asked: these addresses lead nowhere.
+# Backups from which nothing can be rebuilt.  No host is asked: these addresses lead nowhere.
 
 load lib/test
 

@@ -1,4 +1,4 @@
-# More rebuilds on machines of kind/blank; rebuild.bats has the first.
+# More rebuilds on hosts of kind/blank; rebuild.bats has the first.
 # bats file_tags=long
 
 load lib/test

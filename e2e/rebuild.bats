@@ -1,5 +1,5 @@
 # The only control plane of a cluster with a worker is lost, and rebuilt under another name and
-# address.  The cluster is made here, on machines of kind/blank.  setup_file plays the night in its
+# address.  The cluster is made here, on hosts of kind/blank.  setup_file plays the night in its
 # order, and keeps what each attempt has printed.
 
 load lib/test
@@ -72,12 +72,12 @@ setup_file() {
 	use_server "${NODES#*=}"
 }
 
-@test "a machine that has a cluster is refused" {
+@test "a host that has a cluster is refused" {
 	result in-use 1
 	assert_output --regexp 'rb-worker: .*not blank'
 }
 
-@test "an old control plane that still answers is found from here, and from the machine" {
+@test "an old control plane that still answers is found from here, and from the host" {
 	result alive 1
 	assert_output --regexp 'still answers, at https://'
 	assert_output --regexp 'rb-spare: .*still answers'
@@ -89,18 +89,18 @@ setup_file() {
 	KUBECONFIG=$WORK/other k config set-cluster "$CLUSTER" --certificate-authority "$WORK/ca.crt"
 	run -1 rebuild --kubeconfig "$WORK/other"
 	assert_line --regexp "^error: .* not of the kubeconfig's cluster"
-	refute_output --partial 'checking every machine'
+	refute_output --partial 'checking every host'
 	run -0 rebuild --kubeconfig /dev/null --dry-run=client
 	ca=$(on rb-new 'openssl x509 -outform der </etc/kubernetes/pki/ca.crt' | sha256)
 	assert_line --partial "$ca: NOBODY"
 }
 
-@test "restore on a blank machine points to rebuild" {
+@test "restore on a blank host points to rebuild" {
 	result restore 1
 	assert_line --regexp '^hint: .*help rebuild'
 }
 
-@test "undone, the machine is blank again" {
+@test "undone, the host is blank again" {
 	result undone 4
 	assert_output --partial reset-node
 	diff "$SHARED/blank" "$SHARED/blank-again"

@@ -1,10 +1,10 @@
 # What earlier versions saved must stay readable.  e2e/recorded/record made these stores.  If a
-# test fails, mend the program, and leave the files alone.  Their certificates have expired.
+# test fails, fix the program, and leave the files alone.  Their certificates have expired.
 # The runs in e2e/recorded/run-format-* are read by test_recorded.c and test_list_runs.c.
 
 load lib/test
 
-SEALED=prod-20261226T093023Z # in etcd-3.7, beside the snapshot that was taken just before it
+ENCRYPTED=prod-20261226T093023Z # in etcd-3.7, beside the snapshot that was taken just before it
 BEFORE=prod-20261226T093020Z
 
 setup() {
@@ -12,7 +12,7 @@ setup() {
 	install -m 600 e2e/recorded/test-key.txt "$WORK/key"
 }
 
-# is_read MINOR: the unsealed snapshot in the store of that version of etcd.
+# is_read MINOR: the decrypted snapshot in the store of that version of etcd.
 is_read() {
 	local store=$WORK/etcd-$1 name revision hash
 	name=$(basename "$store"/*.db.zst .db.zst)
@@ -35,23 +35,23 @@ is_read() {
 @test "a store of etcd 3.6 is listed, verified and inspected" { is_read 3.6; }
 @test "a store of etcd 3.7 is listed, verified and inspected" { is_read 3.7; }
 
-@test "a recorded signature does not hold for a changed recipe" {
+@test "a recorded signature does not hold for a changed metadata" {
 	sed -i 's/"member": "cp-1"/"member": "cp-2"/' "$WORK/etcd-3.7/$BEFORE.json"
 	run -6 plugin verify $BEFORE --from "$WORK/etcd-3.7"
 	assert_line --regexp '^error: .*signature'
 }
 
-@test "the sealed snapshot opens with its key, and differs by one ConfigMap" {
-	run -1 plugin verify $SEALED --from "$WORK/etcd-3.7"
-	run -0 plugin diff $BEFORE $SEALED --from "$WORK/etcd-3.7" --identity "$WORK/key" --names \
+@test "the encrypted snapshot opens with its key, and differs by one ConfigMap" {
+	run -1 plugin verify $ENCRYPTED --from "$WORK/etcd-3.7"
+	run -0 plugin diff $BEFORE $ENCRYPTED --from "$WORK/etcd-3.7" --identity "$WORK/key" --names \
 		-q -o json
 	assert_json '[.added, .removed, .changed] == [1, 0, 0]'
 	assert_output --partial later
 }
 
-@test "the sealed snapshot passes a drill" {
+@test "the encrypted snapshot passes a drill" {
 	need_etcd
-	PATH=$ETCD:$PATH run -0 plugin drill $SEALED --from "$WORK/etcd-3.7" --identity "$WORK/key" \
+	PATH=$ETCD:$PATH run -0 plugin drill $ENCRYPTED --from "$WORK/etcd-3.7" --identity "$WORK/key" \
 		--local --scratch "$WORK" --port-base "$(free_port 2)" -o wide
 	assert_line --regexp '^HashKV +90f3a4f2 at revision 219,'
 }

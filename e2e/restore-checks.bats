@@ -16,7 +16,7 @@ teardown() {
 	run_deferred && assert_equal "$(configmap since)" kept && assert_nothing_left
 }
 
-# snapshot_with FILTER: $WORK/s.db is the snapshot, with its recipe as jq's filter changes it.
+# snapshot_with FILTER: $WORK/s.db is the snapshot, with its metadata as jq's filter changes it.
 snapshot_with() {
 	cp "$SNAPSHOT" "$WORK/s.db"
 	jq "del(.signature) | $1" "$SNAPSHOT.json" >"$WORK/s.db.json"
@@ -126,7 +126,7 @@ snapshot_with() {
 	assert_output --partial "$THIRD_NODE still answers on port"
 }
 
-@test "--without leaves out a silent node, whether --nodes, the API or the recipe names it" {
+@test "--without leaves out a silent node, whether --nodes, the API or the metadata names it" {
 	local restore=("$PLUGIN" restore "$SNAPSHOT" --without "$THIRD_NODE" --dry-run=server) way
 	local -A pid
 	defer cluster_settles
@@ -134,8 +134,8 @@ snapshot_with() {
 	# each waits 20 s for that node, so they wait together
 	background "$WORK/nodes" "${restore[@]}" --nodes "$NODES" && pid[nodes]=$PID
 	background "$WORK/api" "${restore[@]}" && pid[api]=$PID
-	KUBECONFIG=/nowhere background "$WORK/recipe" "${restore[@]}" && pid[recipe]=$PID
-	for way in nodes api recipe; do
+	KUBECONFIG=/nowhere background "$WORK/metadata" "${restore[@]}" && pid[metadata]=$PID
+	for way in nodes api metadata; do
 		await "${pid[$way]}" "$WORK/$way"
 		assert_success
 		assert_output --partial "$THIRD_NODE does not answer"

@@ -68,13 +68,13 @@ setup_file() {
 	assert_line --regexp 'kubeadm-config.*v1.20.0'
 }
 
-@test "resume says what has been written since, and raises the revisions anew" {
+@test "resume says what has been written since, and bumps the revisions again" {
 	run cat "$SHARED/resume"
 	assert_line --regexp 'changes? since the snapshot will be lost'
 	assert [ "$(revisions | sort -n | head -n 1)" -gt $((REVISION + 900000)) ]
 }
 
-@test "a cluster that refuses pods ends the run with 3, and the hint mends it" {
+@test "a cluster that refuses pods ends the run with 3, and the hint fixes it" {
 	local cure
 	run cat "$SHARED/resume"
 	assert_equal "$RESUMED" 3

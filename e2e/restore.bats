@@ -40,10 +40,10 @@ setup_file() {
 	assert_json '.items | map([.needs, .oldDataBytes > 0]) == [["nothing", true]]'
 }
 
-# etcdutl marks the raised revision with an empty key
+# etcdutl marks the bumped revision with an empty key
 @test "a snapshot of the restored cluster has the HashKV of its members" {
 	run -0 plugin verify "$SHARED/after.db"
-	assert_line --regexp 'HashKV.*ok \(recipe\)'
+	assert_line --regexp 'HashKV.*ok \(metadata\)'
 }
 
 @test "a disk without room for the restore is refused" {

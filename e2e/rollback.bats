@@ -41,7 +41,7 @@ setup_file() {
 	assert_nothing_left
 }
 
-@test "the rollback does not count the raise of revisions as changes that are lost" {
+@test "the rollback does not count the bump of revisions as changes that are lost" {
 	run cat "$SHARED/rollback"
 	assert_line --regexp ' [0-9]{1,5} change'
 }

@@ -25,7 +25,7 @@ setup_file() {
 	s3 '' -X PUT
 	node_start
 	node_with_keys
-	etcd_fill 26 # more than one part of an upload (16 MiB), and what a thin line sends twice
+	etcd_fill 26 # more than one part of an upload (16 MiB), and what a slow link sends twice
 	RECIPIENT=$(plugin keygen "$SHARED/key")
 	save $FIRST --with-pki --compress none --s3-sse AES256
 }
@@ -35,7 +35,7 @@ setup_file() {
 	refute upload_is_open
 }
 
-@test "the store has the snapshot, its recipe and the keys, and can read no secret of them" {
+@test "the store has the snapshot, its metadata and the keys, and can read no secret of them" {
 	local key
 	run -0 objects $FIRST
 	assert_count 3 .
@@ -84,7 +84,7 @@ setup_file() {
 @test "an endpoint without TLS is a warning, except on loopback" {
 	run -0 plugin list --from $FIRST
 	refute_output --partial warning
-	# 0.0.0.0 reaches this machine, but is not a loopback address
+	# 0.0.0.0 reaches the local machine, but is not a loopback address
 	run -0 plugin list --from $FIRST --s3-endpoint "http://0.0.0.0:${AWS_ENDPOINT_URL_S3##*:}"
 	assert_count 1 '^warning: .*not encrypted'
 }

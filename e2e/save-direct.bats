@@ -19,7 +19,8 @@ by_flags() {
 		--cert "$NODE/pki/server.crt" --key "$NODE/pki/server.key"
 }
 
-# retrying [PROGRAM...]: starts a save, and waits until it has failed for a store that is no folder.
+# retrying [PROGRAM...]: starts a save, and waits until it has failed for a store that is no
+# directory.
 retrying() {
 	touch "$WORK/store"
 	background "$WORK/log" nsenter -m -t "$(<"$NODE/sshd.pid")" "$@" "${JOB[@]}" \
@@ -54,7 +55,7 @@ external() {
 		"${JOB[@]}" "$WORK/s.db"
 }
 
-@test "without etcd's manifest the API server's does, and the recipe has all API servers" {
+@test "without etcd's manifest the API server's does, and the metadata has all API servers" {
 	defer etcdctl del --prefix /registry/masterleases/
 	printf 'put /registry/masterleases/%s x\n' 10.0.0.1 10.0.0.2 127.0.0.1 | etcd_write
 	external --advertise-address=10.0.0.2
@@ -62,7 +63,7 @@ external() {
 		["v1.37.2", "127.0.0.1", "10.0.0.2", "10.0.0.1"]' "$WORK/s.db.json"
 }
 
-@test "a restore finds the hosts in such a recipe, and trusts the API server's signature" {
+@test "a restore finds the hosts in such a metadata file, and trusts the API server's signature" {
 	node_start
 	node_restorable
 	etcdctl put /registry/a b
@@ -75,7 +76,7 @@ external() {
 	assert_json '[.checks[] | select(.check == "signature").result] == ["ok"]'
 }
 
-@test "a host that such a recipe has by two addresses is one host to a restore" {
+@test "a host that such a metadata file has by two addresses is one host to a restore" {
 	node_start
 	node_restorable
 	etcdctl put /registry/a b

@@ -119,7 +119,7 @@ assert_nothing_stored() {
 
 @test "what a failed save cannot remove is named" {
 	run -1 save s3://onlyadds/prod
-	assert_line --regexp '^error: .*recipe.*403 QuotaExceeded'
+	assert_line --regexp '^error: .*metadata.*403 QuotaExceeded'
 	assert_line --regexp '^warning: .*\.db\.zst\.age .*403 AccessDenied'
 }
 

@@ -43,7 +43,7 @@ assert_rebuild() {
 	save
 	take_away "$NODE/pki/sa.pub"
 	echo new >"$NODE/pki/sa.pub"
-	assert_rebuild '(.ready | not) and (.trouble | test("sa.pub"))'
+	assert_rebuild '(.ready | not) and (.error | test("sa.pub"))'
 }
 
 @test "a missing key is an error, but the snapshot is kept" {
@@ -58,7 +58,7 @@ assert_rebuild() {
 	take_away "$NODE/pki/ca.key"
 	run -0 save
 	assert_line --regexp '^warning: .*ca.key'
-	assert_rebuild '(.ready | not) and (.trouble | test("ca.key"))'
+	assert_rebuild '(.ready | not) and (.error | test("ca.key"))'
 }
 
 @test "where no control plane is read, only a save that asks for its files fails" {

@@ -1,4 +1,5 @@
-# On a thin line the snapshot is packed on the node.  test_member_snapshot.c has more bad streams.
+# On a slow link the snapshot is compressed on the node.  test_member_snapshot.c has more bad
+# streams.
 # shellcheck disable=SC2016,SC2154 # for inner shells; `run` sets $stderr
 
 load lib/test
@@ -23,26 +24,27 @@ stub() {
 	defer rm "$NODE/bin/$1"
 }
 
-# saves_by PACKER [FLAG...]: a whole snapshot is saved, and the line is cut before an unpacked one.
+# saves_by COMPRESSOR [FLAG...]: a whole snapshot is saved, and the line is cut before an
+# uncompressed one.
 saves_by() {
 	node_door 10000000 cut $RATE
 	run -0 on_node save "$WORK/store/s.db" --ssh-port "$DOOR" -v 1 "${@:2}"
-	assert_line --partial "came packed by $1"
+	assert_line --partial "came compressed by $1"
 	assert_equal "$(ls -A "$WORK/store")" $'s.db\ns.db.json'
 	plugin verify "$WORK/store/s.db"
 }
 
 copies_by() { saves_by "$1" --member cp-1 --database "$NODE/etcd-data/member/snap/db"; }
 
-@test "the node's zstd packs the snapshot" { saves_by zstd; }
+@test "the node's zstd compresses the snapshot" { saves_by zstd; }
 
-@test "etcd's gzip packs it if the node's curl is of no use" {
+@test "etcd's gzip compresses it if the node's curl is of no use" {
 	stub curl 'echo "no HTTP/2" >&2; exit 4'
 	saves_by gzip
 	assert_line --partial 'exit 4: no HTTP/2'
 }
 
-@test "after a packer has died in the middle, the save begins again" {
+@test "after a compressor has died in the middle, the save begins again" {
 	stub zstd 'head -c 6000000 | /usr/bin/zstd -c; kill -9 $$'
 	saves_by gzip
 }
@@ -59,11 +61,11 @@ copies_by() { saves_by "$1" --member cp-1 --database "$NODE/etcd-data/member/sna
 	stub zstd 'head -c 6000000 | /usr/bin/zstd -c'
 	node_door 10000000 cut $RATE
 	run -0 on_node diff "$WORK/s.db" --live --ssh-port "$DOOR" -v 1
-	assert_line --partial 'came packed by gzip'
+	assert_line --partial 'came compressed by gzip'
 }
 
-@test "a line that breaks under the packed stream is an error, and nothing stays" {
-	# a frame of 8 MiB that unpacks to nothing comes first
+@test "a line that breaks under the compressed stream is an error, and nothing stays" {
+	# a frame of 8 MiB that decompresses to nothing comes first
 	stub zstd 'printf "P*M\30\0\0\200\0"; head -c 8388608 /dev/zero; exec /usr/bin/zstd -c'
 	node_door 5000000 cut $RATE
 	run -1 on_node save "$WORK/store/s.db" --ssh-port "$DOOR"
@@ -71,9 +73,9 @@ copies_by() { saves_by "$1" --member cp-1 --database "$NODE/etcd-data/member/sna
 	assert_equal "$(ls -A "$WORK/store")" ''
 }
 
-@test "the copy of a database file is packed" { copies_by zstd; }
+@test "the copy of a database file is compressed" { copies_by zstd; }
 
-@test "a packer that changes the copy of a database file is found out" {
+@test "a compressor that changes the copy of a database file is found out" {
 	stub zstd 'sed "s/value 7/value 8/" | /usr/bin/zstd -c'
 	copies_by gzip
 	assert_line --regexp 'zstd: .*SHA-256'
@@ -84,7 +86,7 @@ copies_by() { saves_by "$1" --member cp-1 --database "$NODE/etcd-data/member/sna
 	node_door 10000000 cut $RATE
 	run -0 on_node save --to "sftp://root@127.0.0.1:$SSH_PORT$WORK/store" --plaintext \
 		--compress none --ssh-port "$DOOR" -v 1
-	assert_line --partial 'came packed by gzip'
+	assert_line --partial 'came compressed by gzip'
 	assert_equal "$(find "$WORK/store" -type f | wc -l)" 2
 	plugin verify latest --from "$WORK/store"
 }

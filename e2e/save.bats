@@ -7,49 +7,49 @@ setup_file() {
 	need_cluster
 	need_etcd
 	age-keygen -o "$SHARED/key" 2>/dev/null
-	export RECIPIENT RECIPE
+	export RECIPIENT METADATA
 	RECIPIENT=$(age-keygen -y "$SHARED/key")
 	mkdir "$SHARED/store"
 	plugin save --to "$SHARED/store" --encrypt-to "$RECIPIENT"
-	RECIPE=$(ls "$SHARED"/store/*.json)
+	METADATA=$(ls "$SHARED"/store/*.json)
 }
 
-recipe() { jq -r "$1" "$RECIPE"; }
-# unsealed FIELD: prints the content of the file that this part of the recipe names.
-unsealed() { age -d -i "$SHARED/key" "$SHARED/store/$(recipe "$1.name")" | zstd -dq; }
+metadata() { jq -r "$1" "$METADATA"; }
+# decrypted FIELD: prints the content of the file that this part of the metadata names.
+decrypted() { age -d -i "$SHARED/key" "$SHARED/store/$(metadata "$1.name")" | zstd -dq; }
 
-@test "only their owner can read the snapshot, its recipe and the keys" {
+@test "only their owner can read the snapshot, its metadata and the keys" {
 	run -0 stat -c %a "$SHARED"/store/*
 	assert_output $'600\n600\n600'
 }
 
-@test "age, zstd and etcdutl read the snapshot, and find what its recipe says" {
-	unsealed .stored >"$WORK/s.db"
-	assert_equal "$(sha256 "$WORK/s.db")" "$(recipe .snapshot.sha256)"
-	assert_equal "$(sha256 "$SHARED/store/$(recipe .stored.name)")" "$(recipe .stored.sha256)"
+@test "age, zstd and etcdutl read the snapshot, and find what its metadata says" {
+	decrypted .stored >"$WORK/s.db"
+	assert_equal "$(sha256 "$WORK/s.db")" "$(metadata .snapshot.sha256)"
+	assert_equal "$(sha256 "$SHARED/store/$(metadata .stored.name)")" "$(metadata .stored.sha256)"
 	run -0 --separate-stderr "$ETCD/etcdutl" snapshot status "$WORK/s.db" -w json
-	assert_json ".revision == $(recipe .snapshot.revision)"
-	assert_json ".totalSize == $(recipe .snapshot.dbSize)"
+	assert_json ".revision == $(metadata .snapshot.revision)"
+	assert_json ".totalSize == $(metadata .snapshot.dbSize)"
 }
 
-@test "the recipe identifies the cluster as the API and the nodes do" {
+@test "the metadata identifies the cluster as the API and the nodes do" {
 	local pki=/etc/kubernetes/pki
-	assert_equal "$(recipe .cluster.uid)" "$(k get ns kube-system -o 'jsonpath={.metadata.uid}')"
-	assert_equal "$(recipe .cluster.fingerprints.serviceAccountKey)" \
+	assert_equal "$(metadata .cluster.uid)" "$(k get ns kube-system -o 'jsonpath={.metadata.uid}')"
+	assert_equal "$(metadata .cluster.fingerprints.serviceAccountKey)" \
 		"$(on "$FIRST_NODE" "cat $pki/sa.pub" | sha256)"
-	assert_equal "$(recipe .cluster.fingerprints.clusterCA)" \
+	assert_equal "$(metadata .cluster.fingerprints.clusterCA)" \
 		"$(on "$FIRST_NODE" "openssl x509 -in $pki/ca.crt -outform DER" | sha256)"
-	assert_equal "$(recipe '.cluster.members[0].imageID')" \
-		"$(k -n kube-system get pod "etcd-$(recipe '.cluster.members[0].node')" \
+	assert_equal "$(metadata '.cluster.members[0].imageID')" \
+		"$(k -n kube-system get pod "etcd-$(metadata '.cluster.members[0].node')" \
 			-o 'jsonpath={.status.containerStatuses[0].imageID}')"
 }
 
-@test "the recipe fits its schema" {
-	e2e/lib/check-metadata "$RECIPE"
+@test "the metadata fits its schema" {
+	e2e/lib/check-metadata "$METADATA"
 }
 
-@test "the host keys in the recipe are enough to log in" {
-	recipe '.cluster.members[] | "\(.address) \(.hostKey)"' >"$WORK/known_hosts"
+@test "the host keys in the metadata are enough to log in" {
+	metadata '.cluster.members[] | "\(.address) \(.hostKey)"' >"$WORK/known_hosts"
 	run -0 plugin discover --ssh-known-hosts "$WORK/known_hosts"
 	assert_count 3 ' ok '
 }
@@ -58,7 +58,7 @@ unsealed() { age -d -i "$SHARED/key" "$SHARED/store/$(recipe "$1.name")" | zstd 
 	local node hashes='sha256sum etc/kubernetes/{admin.conf,manifests/etcd.yaml} \
 		var/lib/kubelet/{config.yaml,kubeadm-flags.env} \
 		$(find etc/kubernetes/pki -type f | LC_ALL=C sort)'
-	unsealed .controlPlane | tar -xf - -C "$WORK"
+	decrypted .controlPlane | tar -xf - -C "$WORK"
 	for node in $(node_names); do
 		assert_equal "$(env -C "$WORK/$node" bash -c "$hashes")" "$(on "$node" "cd /; $hashes")"
 	done
@@ -69,7 +69,7 @@ unsealed() { age -d -i "$SHARED/key" "$SHARED/store/$(recipe "$1.name")" | zstd 
 @test "list --check misses the keys when they are gone" {
 	cp -r "$SHARED/store" "$WORK/"
 	run -0 plugin list --from "$WORK/store" --check
-	rm "$WORK/store/$(recipe .controlPlane.name)"
+	rm "$WORK/store/$(metadata .controlPlane.name)"
 	run ! plugin list --from "$WORK/store" --check
 	assert_output --partial 'pki.tar.zst.age is missing'
 }

@@ -89,7 +89,7 @@ pod_waits() {
 	assert_line --regexp '^hint: .*drill --local'
 }
 
-# api_pod NAME FOLDER: an API server's pod, whose client certificate is named after it.
+# api_pod NAME DIR: an API server's pod, whose client certificate is named after it.
 api_pod() {
 	defer k delete pod -n kube-system "$1" --force --ignore-not-found
 	k create --dry-run=client -o json -f "$NODE/etc/kubernetes/manifests/kube-apiserver.yaml" |
@@ -100,7 +100,7 @@ api_pod() {
 		k create -f -
 }
 
-@test "client certificates that are named after their nodes are mounted by their folder" {
+@test "client certificates that are named after their nodes are mounted by their directory" {
 	defer mirror_pod etcd
 	defer mirror_pod kube-apiserver
 	k delete pod -n kube-system etcd kube-apiserver --force
@@ -169,14 +169,14 @@ api_pod() {
 	assert_output --regexp 'etcd-backup: saved prod-.*etcd-backup-drill: drilled prod-'
 }
 
-@test "the API takes the Deployment that ships the log, and a schedule without it names it" {
+@test "the API takes the Deployment that ships the WAL, and a schedule without it names it" {
 	defer k delete deployment -n etcd-backup etcd-backup-archive
 	schedule --archive --keep-last 3 --apply
 	run -0 k get deployment -n etcd-backup etcd-backup-archive -o json
 	assert_json '.spec.template.spec.containers[0] | all(.volumeMounts[]; .readOnly) and
 		all(.args[]; test("keep|prune|cronjob") | not)'
 	run -0 k get cronjob -n etcd-backup etcd-backup -o yaml
-	assert_output --partial -- --keep-log=7d
+	assert_output --partial -- --keep-wal=7d
 	run -0 schedule --apply
 	assert_output --partial 'kubectl delete deployment -n etcd-backup etcd-backup-archive'
 }

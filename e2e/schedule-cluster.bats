@@ -84,15 +84,15 @@ has_saved() { kn get events --field-selector reason=Saved -o name | grep .; }
 
 # ships TIME: the log in the store reaches beyond it.
 ships() {
-	plugin list --from "$STORE" -o json | jq -e --arg t "$1" 'any(.items[]; .logUntil > $t)'
+	plugin list --from "$STORE" -o json | jq -e --arg t "$1" 'any(.items[]; .walUntil > $t)'
 }
 
-@test "the Deployment ships the log, also after a move, and the drill replays it" {
+@test "the Deployment ships the WAL, also after a move, and the drill replays it" {
 	local node moved replayed
 	k create namespace $NAMESPACE
 	give_keys
 	schedule --archive --drill weekly
-	wait_for 180 "a piece" ships 0 || fail "$(kn logs deployment/etcd-backup-archive)"
+	wait_for 180 "a segment" ships 0 || fail "$(kn logs deployment/etcd-backup-archive)"
 	node=$(kn get pods -o 'jsonpath={.items[0].spec.nodeName}')
 	defer k uncordon "$node"
 	k cordon "$node"
@@ -100,7 +100,7 @@ ships() {
 	moved=$(date -u +%FT%TZ)
 	sleep 2 # times are in whole seconds
 	kn create secret generic etcd-backup-drill --from-file "identity=$SHARED/key"
-	wait_for 120 "a piece from there" ships "$moved" || fail "$(kn describe pods)"
+	wait_for 120 "a segment from there" ships "$moved" || fail "$(kn describe pods)"
 	run -0 plugin list --from "$STORE" -o name
 	assert_count 1 ^kind
 	start_job drill etcd-backup-drill
@@ -110,7 +110,7 @@ ships() {
 	replayed=${BASH_REMATCH[1]}
 	assert_json ".items[0].revision < $replayed" <(plugin list --from "$STORE" -o json)
 	run -0 plugin status --from "$STORE" --max-drill-age 1h
-	assert_line --regexp '^log +any moment'
+	assert_line --regexp '^WAL +any point in time'
 }
 
 @test "a job saves although a member has just been killed" {

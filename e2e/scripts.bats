@@ -1,8 +1,9 @@
 # The scripts that run on nodes, with dash, as the program embeds them: without comments and
 # indentation.  Needs root.
 #
-# Unit tests run these for real: guard, read_texts and sha256 (test_node.c), unpack and unpacker
-# (test_upload.c), relay_offer and relay_fetch (test_relay.c), compress_small (test_collect.c).
+# Unit tests run these for real: guard, read_texts and sha256 (test_node.c), decompress and
+# decompressor (test_upload.c), relay_offer and relay_fetch (test_relay.c), compress_small
+# (test_collect.c).
 # save-slow-link.bats runs compressed_grpc and file_through.
 # pitr.bats runs copy_etcd and scratch_run.
 # etcd_units and unit_log need systemd: they are tested on the cluster.
@@ -29,7 +30,7 @@ setup() {
 	PATH=$WORK/bin:$PATH
 }
 
-# on_node NAME ARGUMENT...; with $OVER, that folder has the contents of $WORK/over.
+# on_node NAME ARGUMENT...; with $OVER, that directory has the contents of $WORK/over.
 on_node() {
 	local command=(dash -c "$(<"$SHARED/$1")" sh "${@:2}")
 	[[ -z ${OVER:-} ]] || command=(unshare -m sh -c 'mount --bind "$0" "$1" && shift && exec "$@"'
@@ -227,7 +228,7 @@ sleeper() {
 	assert_output ''
 }
 
-@test "pod_signs tells a static pod's folder from its cgroup, and ignores other pods" {
+@test "pod_signs tells a static pod's directory from its cgroup, and ignores other pods" {
 	mkdir -p over/kubelet/pods/{$POD/containers/a$$,$POD-api/containers/b$$}
 	OVER=/var/lib run -0 on_node pod_signs "a$$" "b$$"
 	assert_output "a$$ f"
@@ -257,7 +258,7 @@ sleeper() {
 	put machine/flags own
 	for _ in 1 2; do
 		on_node put_file "$WORK/run" "$WORK/machine/flags" file 0640 0:7 <<<old
-		on_node put_file "$WORK/run" "$WORK/machine/ssl/etcd" folder 0700 0:0
+		on_node put_file "$WORK/run" "$WORK/machine/ssl/etcd" directory 0700 0:0
 		on_node put_file "$WORK/run" "$WORK/machine/ssl/etcd/ca.key" file 0600 0:0 <<<key
 		on_node put_file "$WORK/run" "$WORK/machine/pki" link 0777 0:0 <<<"$WORK/machine/ssl"
 	done
@@ -282,7 +283,7 @@ sleeper() {
 	assert_equal "$(readlink machine/near machine/dangling | xargs)" 'own missing'
 }
 
-@test "copy_directory keeps a folder's files and brings them back, also through a link" {
+@test "copy_directory keeps a directory's files and brings them back, also through a link" {
 	put disk/.login secret
 	ln -s disk kubelet
 	on_node copy_directory missing before
@@ -292,7 +293,7 @@ sleeper() {
 	assert_equal "$(<disk/.login)" secret
 }
 
-@test "in_use finds a file or a process, but no empty folder" {
+@test "in_use finds a file or a process, but no empty directory" {
 	mkdir -p data/lost+found
 	put manifests/.kubelet-keep
 	stub pgrep 'exit 1'
@@ -318,7 +319,7 @@ sleeper() {
 	assert_output 'error: no key'
 }
 
-@test "scratch_make: a folder that nobody uses goes, now or later; one in use stays" {
+@test "scratch_make: a directory that nobody uses goes, now or later; one in use stays" {
 	mkdir -p runs/replay{-old,-busy} manifests
 	touch -d '2 hours ago' runs/replay-old manifests/etcd-backup-replay-old.yaml
 	on_node scratch_make "$WORK/runs/replay-new" "$WORK/manifests/new.yaml"

@@ -37,7 +37,7 @@ plan() { on_node restore "$@" --dry-run=server; }
 	assert_line --regexp 'nodes +1 .*reappear: worker-1'
 	assert_line --regexp '1 .*API servers.*: 10.9.9.9;'
 	assert_line --regexp 'leases +1;'
-	assert_line --regexp 'revisions +raised by [0-9]+'
+	assert_line --regexp 'revisions +bumped by [0-9]+'
 	refute_line --regexp '^  (alarms|auth) |taken from etcd'
 }
 
@@ -45,7 +45,7 @@ plan() { on_node restore "$@" --dry-run=server; }
 	run -0 plan "$SHARED/NOSPACE.db" --keep-alarms --bump-revision=false
 	assert_line --regexp 'alarms .*NOSPACE on 7'
 	assert_output --partial 'etcd refuses writes'
-	assert_line --regexp 'revisions +NOT raised'
+	assert_line --regexp 'revisions +NOT bumped'
 }
 
 @test "a snapshot with a CORRUPT alarm is refused before any node is asked, unless it is forced" {
@@ -69,7 +69,7 @@ plan() { on_node restore "$@" --dry-run=server; }
 	assert_line --regexp 'nodes: .*permission denied'
 }
 
-@test "a snapshot of an older etcd is a warning, also without a recipe and a member that answers" {
+@test "a snapshot of an older etcd is a warning, also without metadata and a member that answers" {
 	NODE_ETCD=$OLD_ETCD
 	node_prepare
 	etcd_start

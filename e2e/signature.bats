@@ -37,12 +37,12 @@ setup_file() {
 setup() { cp -a "$SHARED/store" "$WORK/"; }
 
 signed_bytes() {
-	echo "kubectl-etcd-backup: the signature of a snapshot's recipe, version 1"
+	echo "kubectl-etcd-backup: the signature of a snapshot's metadata, version 1"
 	jq -c 'del(.signature)' "$1"
 }
 
 # forge FILTER [SIGNER CA]: "forged", a copy of the good snapshot that is dated now.  jq's filter
-# changes its recipe, which is then signed anew if a signer is given.
+# changes its metadata, which is then signed again if a signer is given.
 forge() {
 	cp "$STORE/$GOOD.db" "$STORE/forged.db"
 	jq ".stored.name = \"forged.db\" | .snapshot.takenAt = (now | floor | todate) | $1" \
@@ -87,7 +87,7 @@ assert_harmless() {
 	assert_plan 0 ok direct.db
 }
 
-@test "no command opens a snapshot whose recipe was changed" {
+@test "no command opens a snapshot whose metadata was changed" {
 	forge .
 	run -6 plugin verify forged --from "$STORE"
 	run -6 plugin inspect "$STORE/forged.db"
@@ -154,7 +154,7 @@ assert_harmless() {
 	assert_good_is_latest
 }
 
-@test "prune does not remove the good snapshot because an old recipe names its object" {
+@test "prune does not remove the good snapshot because an old metadata names its object" {
 	forge "del(.signature) | .stored.name = \"$GOOD.db\" |
 		.snapshot.takenAt = \"2020-01-01T00:00:00Z\""
 	mv "$STORE/forged.json" "$STORE/$GOOD.db.json"
@@ -175,7 +175,7 @@ node_with() {
 	assert_plan 1 ok "$(save --allow-degraded)" # etcd would not start with it
 }
 
-@test "a key in the certificate's file stays out of the recipe" {
+@test "a key in the certificate's file stays out of the metadata" {
 	node_with - 2 ed25519
 	cat "$NODE/pki/server.key" >>"$NODE/pki/server.crt"
 	assert_plan 0 ok "$(save --allow-degraded)"

@@ -9,12 +9,12 @@ setup_file() {
 	plugin save --to "$SHARED/store"
 }
 
-# store_with FILTER: $WORK/store has the snapshot, and its recipe as jq's filter changes it.
+# store_with FILTER: $WORK/store has the snapshot, and its metadata as jq's filter changes it.
 store_with() {
-	local recipe
+	local metadata
 	cp -r "$SHARED/store" "$WORK/"
-	recipe=$(ls "$WORK"/store/*.json)
-	jq "del(.signature) | $1" "$SHARED"/store/*.json >"$recipe"
+	metadata=$(ls "$WORK"/store/*.json)
+	jq "del(.signature) | $1" "$SHARED"/store/*.json >"$metadata"
 }
 
 leader_is_etcdctls() {
@@ -69,7 +69,7 @@ leader_is_etcdctls() {
 	assert_json '.backup.name == null'
 }
 
-@test "a recipe without its snapshot does not count" {
+@test "a metadata file without its snapshot does not count" {
 	store_with .
 	rm "$WORK"/store/*.zst
 	run -3 --separate-stderr plugin status --from "$WORK/store" -o json
@@ -78,7 +78,7 @@ leader_is_etcdctls() {
 
 @test "a store that cannot be read is an alarm, and the members are still shown" {
 	run -3 --separate-stderr plugin status --from "$WORK/nowhere" -o json
-	assert_json '.backup.trouble != null and (.members | length == 3)'
+	assert_json '.backup.error != null and (.members | length == 3)'
 }
 
 @test "an API server's expired certificate is an alarm while the server still serves" {

@@ -81,7 +81,7 @@ delete_mall() { timeout 120 "$KUBECTL" delete namespace mall 3>&-; }
 }
 
 # bats test_tags=long
-@test "after a compaction it comes back from snapshot and log" {
+@test "after a compaction it comes back from snapshot and WAL" {
 	mkdir "$WORK/store"
 	plugin save --to "$WORK/store"
 	put_widget later parent
@@ -89,7 +89,7 @@ delete_mall() { timeout 120 "$KUBECTL" delete namespace mall 3>&-; }
 	delete_mall
 	etcdctl_on "$FIRST_NODE" compact "$(revisions | sort -n | head -n 1)"
 	comes_back --from "$WORK/store"
-	assert_output --partial 'snapshot and log'
+	assert_output --partial 'snapshot and WAL'
 }
 
 # bats test_tags=long

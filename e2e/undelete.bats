@@ -140,7 +140,7 @@ put_widget() {
 	k delete configmap "elsewhere-$NS"
 
 	run -0 --separate-stderr undelete --since 10m --yes -o json
-	assert_json '[.objects[] | select(.trouble == null).name] == ["first", "second", "third"]'
+	assert_json '[.objects[] | select(.error == null).name] == ["first", "second", "third"]'
 	assert_json '.sources | length == 2'
 	assert_equal "$(n get configmap third -o 'jsonpath={.data.a}')" new
 }
@@ -261,7 +261,7 @@ put_widget() {
 	run ! in_node test -e "$LOCK"
 }
 
-@test "after a compaction it comes from snapshot and log, or else from a snapshot that has it" {
+@test "after a compaction it comes from snapshot and WAL, or else from a snapshot that has it" {
 	local store=$WORK/store
 	mkdir "$store" "$WORK/foreign"
 	n create configmap settings --from-literal=a=saved
@@ -285,7 +285,7 @@ put_widget() {
 	assert_equal "$(n get configmap settings -o 'jsonpath={.data.a}')" later
 }
 
-@test "--at with a time, and --since, reach into etcd's history and into the log" {
+@test "--at with a time, and --since, reach into etcd's history and into the WAL" {
 	local store=$WORK/store began at first
 	mkdir "$store"
 	plugin keygen "$WORK/key"
@@ -343,7 +343,7 @@ put_widget() {
 	assert_planned gone put
 }
 
-@test "a Secret under another key of the same name is removed again, and that ends with 3" {
+@test "a Secret under another key of the same name is removed again, and that exits with status 3" {
 	n create secret generic good
 	n delete secret good
 	etcdctl put "/registry/secrets/$NS/bad" "k8s:enc:aescbc:v1:key1:$(printf %048d 0)"

@@ -23,8 +23,8 @@ setup() {
 
 verify() { plugin verify "$NAME" --from "$STORE" --identity "$SHARED/key" "$@"; }
 
-# recipe_with FILTER: as jq's filter changes it.
-recipe_with() { jq "del(.signature) | $1" "$SHARED/store/$NAME.json" >"$STORE/$NAME.json"; }
+# metadata_with FILTER: as jq's filter changes it.
+metadata_with() { jq "del(.signature) | $1" "$SHARED/store/$NAME.json" >"$STORE/$NAME.json"; }
 
 # assert_damaged REGEX: both commands give that reason.
 assert_damaged() {
@@ -74,26 +74,26 @@ assert_damaged() {
 	assert_json '[.ok, (.checks[] | select(.ok | not).name)] == [false, "control plane"]'
 }
 
-@test "a recipe with another hash of the object or of the snapshot is damage" {
-	recipe_with '.stored.sha256 = "0" * 64'
+@test "a metadata file with another hash of the object or of the snapshot is damage" {
+	metadata_with '.stored.sha256 = "0" * 64'
 	assert_damaged SHA-256
-	recipe_with '.snapshot.sha256 = "0" * 64'
-	assert_damaged 'its SHA-256.*recipe'
+	metadata_with '.snapshot.sha256 = "0" * 64'
+	assert_damaged 'its SHA-256.*metadata'
 }
 
-@test "a recipe with another revision is damage" {
-	recipe_with '.snapshot.revision = 99'
-	assert_damaged 'revision .*recipe.* 99'
+@test "a metadata file with another revision is damage" {
+	metadata_with '.snapshot.revision = 99'
+	assert_damaged 'revision .*metadata.* 99'
 }
 
-@test "unpacking ends at the size that the recipe gives" {
-	recipe_with '.snapshot.size -= 4096 | .snapshot.dbSize -= 4096'
+@test "decompressing ends at the size that the metadata gives" {
+	metadata_with '.snapshot.size -= 4096 | .snapshot.dbSize -= 4096'
 	assert_damaged 'more than the [0-9]+ bytes'
 }
 
-@test "a recipe cannot name the object of another snapshot" {
+@test "a metadata file cannot name the object of another snapshot" {
 	cp "$OBJECT" "$STORE/other.db.zst.age"
-	recipe_with '.stored.name = "other.db.zst.age"'
+	metadata_with '.stored.name = "other.db.zst.age"'
 	run -1 verify
 	assert_output --partial 'another object'
 }
@@ -110,7 +110,7 @@ cramped() {
 	unshare -m sh -c 'mount --bind "$0" /proc/meminfo && exec "$@"' "$WORK/meminfo" "$PLUGIN" "$@"
 }
 
-@test "without memory for it, a snapshot is unpacked into TMPDIR, and one line says so" {
+@test "without memory for it, a snapshot is decompressed into TMPDIR, and one line says so" {
 	TMPDIR=/var/tmp run -0 cramped verify "$OBJECT" --identity "$SHARED/key"
 	assert_count 1 '^warning: .* /var/tmp$'
 }

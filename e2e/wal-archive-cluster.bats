@@ -15,8 +15,8 @@ lines_said() { (($(grep -c "$2" "$WORK/log") >= $1)); }
 
 # is_shipped VALUE
 is_shipped() {
-	local piece
-	for piece in "$WORK"/store/log/*.log; do
+	local segment
+	for segment in "$WORK"/store/log/*.log; do
 		tail -n +2 "$piece" | age -d -i "$WORK/key" | zstd -d
 	done | grep -ac "$1"
 }
@@ -41,7 +41,7 @@ is_shipped() {
 	assert_equal "$(configmap shipped)" still-there
 	said 2 '^snapshot .* saved'
 	put_configmap shipped later-on
-	wait_for 120 "the new timeline's log" is_shipped later-on || fail "$(<"$WORK/log")"
+	wait_for 120 "the new timeline's WAL" is_shipped later-on || fail "$(<"$WORK/log")"
 	kill "$archive"
 	await "$archive" "$WORK/log"
 	assert_success

@@ -1,4 +1,4 @@
-# `archive` ships the log of a real etcd into a directory.
+# `archive` ships the WAL of a real etcd into a directory.
 # shellcheck disable=SC2154 # `background` sets $PID
 
 load lib/test
@@ -29,10 +29,10 @@ stop() {
 
 put() { etcdctl put "/registry/${2:-configmaps}/ns/$1" "value of $1." >/dev/null; }
 
-# is_stored NAME: by standard tools, as docs/archive.md describes a piece.
+# is_stored NAME: by standard tools, as docs/archive.md describes a segment.
 is_stored() {
-	local piece
-	for piece in "$STORE"/log/*.log; do
+	local segment
+	for segment in "$STORE"/log/*.log; do
 		tail -n +2 "$piece" | age -d -i "$SHARED/key" | zstd -d
 	done | grep -ac "value of $1\."
 }
@@ -42,7 +42,7 @@ await_said() { wait_for 90 "$1" grep -q "$1" "$WORK/log" || fail "$(<"$WORK/log"
 hash_of() { "$ETCD/etcdutl" hashkv "$WORK/$1" -w json | jq -e '[.hash, .hashRevision]'; }
 assert_snapshots() { assert_equal "$(plugin list --from "$STORE" -o name | wc -l)" "$1"; }
 
-@test "a change is shipped at once and sealed, a Lease waits, and the store has the exact state" {
+@test "a change is shipped at once and encrypted, a Lease waits, and the state is exact" {
 	ship
 	run ! grep -r 'value of' "$STORE"
 	put renewed leases
@@ -51,11 +51,11 @@ assert_snapshots() { assert_equal "$(plugin list --from "$STORE" -o name | wc -l
 	stop
 	is_stored renewed
 	run -0 plugin list --from "$STORE" --check -o json
-	assert_json '.items | length == 1 and .[0].logUntil > .[0].takenAt'
+	assert_json '.items | length == 1 and .[0].walUntil > .[0].takenAt'
 	run on_node status --from "$STORE"
-	assert_line --regexp '^log +any moment from 20.* to 20'
-	refute_line --regexp "^alarm.*etcd's log"
-	grep '^etcd_backup_log_timestamp_seconds{' "$WORK/metrics"
+	assert_line --regexp '^WAL +any point in time from 20.* to 20'
+	refute_line --regexp "^alarm.*etcd's WAL"
+	grep '^etcd_backup_wal_timestamp_seconds{' "$WORK/metrics"
 
 	etcdctl snapshot save "$WORK/true.db"
 	etcd_stop
@@ -129,33 +129,33 @@ is_purged() { ! compgen -G "$NODE/etcd-data/member/wal/000000000000000[01]-*"; }
 	printf '%s\n' --max-wals=1 --snapshot-count=5 >>"$NODE/etcd.flags"
 	etcd_start
 	etcd_fill 80
-	wait_for 90 "etcd to purge its log" is_purged
+	wait_for 90 "etcd to purge its WAL" is_purged
 	ship
 	await_said 'has a gap'
 	stop
 	assert_snapshots 2
 }
 
-@test "a lost piece is an alarm, gets a new base, and is pruned with the old one" {
-	local pieces
+@test "a lost segment is an alarm, gets a new base, and is pruned with the old one" {
+	local segments
 	for _ in 1 2 3; do
 		ship
 		stop
 	done
-	pieces=("$STORE"/log/*)
-	rm "${pieces[-2]}"
+	segments=("$STORE"/log/*)
+	rm "${segments[-2]}"
 	run -3 on_node status --from "$STORE"
 	assert_line --regexp "^alarm.*log is missing"
 
 	ship
 	stop
 	assert_snapshots 2
-	grep '^etcd_backup_log_gap_timestamp_seconds{.*} [1-9]' "$WORK/metrics"
+	grep '^etcd_backup_wal_gap_timestamp_seconds{.*} [1-9]' "$WORK/metrics"
 	run -3 on_node status --from "$STORE"
 	assert_line --regexp "^alarm.*log has a gap"
 
 	plugin prune --from "$STORE" --keep-last 1 --force
 	assert_snapshots 1
-	run ! test -e "${pieces[-1]}"
+	run ! test -e "${segments[-1]}"
 	is_stored started-4
 }

@@ -11,14 +11,14 @@ export SOURCE_DATE_EPOCH
 HOME_PAGE=${HOME_PAGE-$({ git remote get-url origin 2>/dev/null || true; } |
 	sed -nE 's#^(ssh://)?git@([^:/]+)[:/]#https://\2/#; s#^https://[^/@]*@#https://#; s#(\.git)?/*$##; /^https:/p')}
 
-# sums FOLDER: SHA256SUMS of all files in it
+# sums DIR: SHA256SUMS of all files in it
 sums() {
 	local files
 	mapfile -t files < <(find "$1" -maxdepth 1 -type f ! -name SHA256SUMS -printf '%P\n' | LC_ALL=C sort)
 	(cd "$1" && sha256sum -- "${files[@]}" >SHA256SUMS)
 }
 
-# packed FOLDER: writes a reproducible tar archive to stdout
+# packed DIR: writes a reproducible tar archive to stdout
 packed() { tar --sort=name --mtime="@$SOURCE_DATE_EPOCH" --owner=0 --group=0 --numeric-owner --format=gnu -C "$1" -c .; }
 
 # ca_bundle: prints the path of Mozilla's CA bundle, from certifi.  The host's bundle may contain extra CAs.

@@ -19,7 +19,7 @@ steps:
 - do: put-snapshot
   undo: drop-snapshot
   on: etcd
-- do: build-member           # as in a restore, but with other ids and peers; the revision is not raised
+- do: build-member           # as in a restore, but with other ids and peers; the revision is not bumped
   undo: drop-member
   on: etcd
 - do: start-drill

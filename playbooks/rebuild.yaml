@@ -1,12 +1,12 @@
-# playbooks/rebuild.yaml: makes blank machines the control planes of a cluster that has lost all of its own.
-# The old manifests wait in the run's folder, as if a restore had stopped their pods.  So no API server starts before the data is there.
+# playbooks/rebuild.yaml: makes blank hosts the control planes of a cluster that has lost all of its own.
+# The old manifests wait in the run's directory, as if a restore had stopped their pods.  So no API server starts before the data is there.
 apiVersion: etcd-backup/v1
 kind: Playbook
 name: rebuild
 steps:
 - do: check-blank            # no cluster, no data; kubeadm, images, sockets; no old control plane answers
   on: all
-- do: lock-blank             # the run's folder gets the manifests, and kubeadm's configuration
+- do: lock-blank             # the run's directory gets the manifests, and kubeadm's configuration
   undo: unlock-blank
   on: all
 - do: put-files              # the keys, and what the manifests and kubelet need
@@ -46,7 +46,7 @@ steps:
   ahead: wait-apiserver
 - do: wait-apiserver
   on: apiserver
-- do: mend-server            # only if workers and kube-proxy know the API by an address that is gone
+- do: update-server            # only if workers and kube-proxy know the API by an address that is gone
   on: first apiserver
 - do: adopt-node             # before a scheduler sees a control plane without its taints
   on: apiserver

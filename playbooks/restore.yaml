@@ -4,7 +4,7 @@ apiVersion: etcd-backup/v1
 kind: Playbook
 name: restore
 steps:
-- do: check-nodes            # locks, folders, space, programs, services; changes nothing
+- do: check-nodes            # locks, directories, space, programs, services; changes nothing
   on: all
 - do: check-build            # a restore tool, the quota
   on: etcd

@@ -4,7 +4,7 @@ apiVersion: etcd-backup/v1
 kind: Playbook
 name: rollback
 steps:
-- do: check-nodes            # locks, folders, space, programs, services; changes nothing
+- do: check-nodes            # locks, directories, space, programs, services; changes nothing
   on: all
 - do: check-kept             # every member has the old data, all from the same cluster
   on: etcd
@@ -60,7 +60,7 @@ steps:
   on: first apiserver
 - do: restart-kubelets       # revision numbers went back: a kubelet's old watches would miss changes for minutes
   on: apiserver
-- do: drop-emptied           # the empty folders that the old data came from
+- do: drop-emptied           # the empty directories that the old data came from
   on: etcd
 - do: unlock-nodes
   on: all

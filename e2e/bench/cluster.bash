@@ -80,13 +80,13 @@ compare() {
 
 # build_of COMMIT: prints the path of its program, which is built once
 build_of() {
-	local folder
-	folder=$CACHE/bench-$(git rev-parse --short "$1^{commit}") || return
-	if [ ! -x "$folder/build/kubectl-etcd_backup" ]; then
-		mkdir -p "$folder"
-		git archive "$1" | tar -x -C "$folder"
-		make -C "$folder" --no-print-directory -j2 all >"$work/build.log" 2>&1 ||
+	local directory
+	directory=$CACHE/bench-$(git rev-parse --short "$1^{commit}") || return
+	if [ ! -x "$directory/build/kubectl-etcd_backup" ]; then
+		mkdir -p "$directory"
+		git archive "$1" | tar -x -C "$directory"
+		make -C "$directory" --no-print-directory -j2 all >"$work/build.log" 2>&1 ||
 			{ tail -n 20 "$work/build.log" >&2; return 1; }
 	fi
-	echo "$folder/build/kubectl-etcd_backup"
+	echo "$directory/build/kubectl-etcd_backup"
 }

@@ -73,11 +73,11 @@ tests:
       exp_annotations:
         summary: "prod: the newest snapshot of etcd could not be restored for a trial"
         description: "Why: kubectl etcd-backup status, or the log of the job."
-- name: the log is shipped, then stands still, and goes on after a gap
+- name: the WAL is shipped, then stands still, and goes on after a gap
   interval: 10m
   input_series:
-  - {series: 'etcd_backup_log_timestamp_seconds{cluster="prod"}', values: '0+600x3 1800x7 7200+600x12'}
-  - {series: 'etcd_backup_log_gap_timestamp_seconds{cluster="prod"}', values: '_x12 7200x12'}
+  - {series: 'etcd_backup_wal_timestamp_seconds{cluster="prod"}', values: '0+600x3 1800x7 7200+600x12'}
+  - {series: 'etcd_backup_wal_gap_timestamp_seconds{cluster="prod"}', values: '_x12 7200x12'}
   alert_rule_test:
   - {eval_time: 40m, alertname: EtcdBackupLogLags}
   - eval_time: 1h
@@ -85,7 +85,7 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning, cluster: prod}
       exp_annotations:
-        summary: "prod: etcd's log in the store is 30m 0s old"
+        summary: "prod: etcd's WAL in the store is 30m 0s old"
         description: "Why: the output of kubectl etcd-backup archive."
   - {eval_time: 2h, alertname: EtcdBackupLogLags}
   - eval_time: 2h
@@ -93,6 +93,6 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning, cluster: prod}
       exp_annotations:
-        summary: "prod: etcd's log in the store has a gap"
+        summary: "prod: etcd's WAL in the store has a gap"
         description: "What can be restored: kubectl etcd-backup list"
   - {eval_time: 3h30m, alertname: EtcdBackupLogGap}

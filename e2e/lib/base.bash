@@ -47,7 +47,7 @@ flip_bit() {
 # sha256 [FILE]: prints the hash alone.
 sha256() { sha256sum "$@" | cut -c 1-64; }
 
-# --- cleaning up; these need a folder in $WORK
+# --- cleaning up; these need a directory in $WORK
 
 # defer COMMAND...: runs when the test ends, however it ends; the last one first.  In setup_file:
 # when the file's last test has ended.  If it fails, the test fails.

@@ -1,6 +1,6 @@
-# Blank machines of kind/blank, and clusters that kubeadm makes on them.  Needs lib/base and
+# Blank hosts of kind/blank, and clusters that kubeadm makes on them.  Needs lib/base and
 # lib/kind, and not bats.  $KIND_CLUSTER keeps them apart from the cluster of kind/up.
-# shellcheck disable=SC2154 # kind/blank names the machines
+# shellcheck disable=SC2154 # kind/blank names the hosts
 
 # blank_up NAME[=ALIAS]...: as kind_up; $NODES has only these.
 blank_up() {
@@ -63,7 +63,7 @@ put_encryption() {
 	E
 }
 
-# use_server ADDRESS: this machine cannot resolve the endpoint's name.
+# use_server ADDRESS: the local machine cannot resolve the endpoint's name.
 use_server() { sed -i "s|server: .*|server: https://$1:6443|" "$KUBECONFIG"; }
 
 # kubeadm_join NODE CONTROL-PLANE [FLAG...]
@@ -81,7 +81,7 @@ kubeadm_join_control_plane() {
 	kubeadm_join "$1" "$2" --control-plane
 }
 
-# lose NODE...: the machines are gone.
+# lose NODE...: the hosts are gone.
 lose() { docker rm -fv "$@" >/dev/null; }
 
 # files_of NODE: what a rebuild that is undone must leave as it was.

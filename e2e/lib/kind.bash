@@ -130,9 +130,9 @@ switch_on() {
 	docker unpause "$1" >/dev/null && on "$1" 'iptables -D INPUT ! -i lo -j DROP'
 }
 
-# damage_log NODE...: etcd there refuses to start, because a checksum in its log is wrong.
+# damage_wal NODE...: etcd there refuses to start, because a checksum in its WAL is wrong.
 # A member without any data would come back by itself, and with it the quorum.
-damage_log() {
+damage_wal() {
 	local node
 	for node; do
 		on "$node" 'for log in /var/lib/etcd/member/wal/*.wal; do

@@ -1,5 +1,5 @@
-# Made-up snapshots in the directory $STORE.  Their recipes are valid, and their objects are random
-# bytes.  That is enough for the commands that do not open a snapshot.
+# Made-up snapshots in the directory $STORE.  Their metadata files are valid, and their objects are
+# random bytes.  That is enough for the commands that do not open a snapshot.
 # shellcheck disable=SC2154 # lib/test sets $WORK
 
 STORE=$WORK/store
@@ -13,7 +13,7 @@ made_snapshot() {
 	[[ -z ${4:-} ]] ||
 		previous="\"previous\": {\"name\": \"$4\", \"sha256\": \"$(sha256 "$STORE/$4".db.*)\"},"
 	cat >"$STORE/$1.json" <<-E
-		{"kind": "SnapshotRecipe", "apiVersion": "etcd-backup/v1", $previous
+		{"kind": "SnapshotMetadata", "apiVersion": "etcd-backup/v1", $previous
 		 "snapshot": {"takenAt": "$2", "member": "cp-1", "revision": $3, "size": 1000032,
 		   "dbSize": 1000000, "sha256": "$sum"},
 		 "stored": {"name": "$1.db.zst.age", "size": $size, "sha256": "$sum",
@@ -33,8 +33,8 @@ five_days() {
 	done
 }
 
-# edit_recipes FILTER NAME...: applies jq's filter to each.
-edit_recipes() {
+# edit_metadata_files FILTER NAME...: applies jq's filter to each.
+edit_metadata_files() {
 	local name edited
 	for name in "${@:2}"; do
 		edited=$(jq "$1" "$STORE/$name.json")
@@ -46,7 +46,7 @@ edit_recipes() {
 add_pki() {
 	local object=$1.pki.tar.zst.age
 	head -c 500 /dev/urandom >"$STORE/$object"
-	edit_recipes ".controlPlane = {name: \"$object\", size: 500, compression: \"zstd\",
+	edit_metadata_files ".controlPlane = {name: \"$object\", size: 500, compression: \"zstd\",
 		encryption: \"age\", sha256: \"$(sha256 "$STORE/$object")\"}" "$1"
 }
 

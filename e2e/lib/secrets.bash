@@ -13,7 +13,7 @@ plant_secret() {
 }
 
 # watched COMMAND...: runs it, and notes in $WORK/watched the arguments and environments of all
-# processes meanwhile (the nodes' are this machine's, too), and the journals, where sudo logs.
+# processes meanwhile (the nodes' are the local machine's, too), and the journals, where sudo logs.
 watched() {
 	local since=$EPOCHSECONDS status=0 watcher
 	on_all 'touch /root/before'
@@ -43,7 +43,7 @@ write_words() {
 	refute grep -Eq '^.{0,20}$' "$WORK/words"
 }
 
-# assert_no_secret [FILE|FOLDER...]
+# assert_no_secret [FILE|DIR...]
 # Each search must find a copy of the words, or it would prove nothing.
 assert_no_secret() {
 	local words=$WORK/words word found

@@ -1,10 +1,10 @@
 # What every test file loads first.  CONTRIBUTING.md says how to write a test.
 #
 #   $ROOT     the repository; it is the working directory
-#   $BUILD    the build folder
+#   $BUILD    the build directory
 #   $PLUGIN   the program under test: built with ASan and UBSan, unless the caller names another
-#   $SHARED   a folder for what setup_file makes; tests only read it
-#   $WORK     the test's own folder; in setup_file it is $SHARED
+#   $SHARED   a directory for what setup_file makes; tests only read it
+#   $WORK     the test's own directory; in setup_file it is $SHARED
 # shellcheck disable=SC2154 # `run` sets $output and $stderr
 
 bats_require_minimum_version 1.5.0
@@ -43,17 +43,17 @@ at_terminal() {
 
 # --- what a test needs; call these in setup_file
 
-# need_built PATH...: programs below the build folder, such as asan/test/e2e/programs/age_tool.
+# need_built PATH...: programs below the build directory, such as asan/test/e2e/programs/age_tool.
 need_built() {
 	local build=${BUILD#"$ROOT"/}
 	flock "$BUILD/.lock" make -s -j2 BUILD="$build" "${@/#/$build/}"
 }
 
-# need_etcd [FOLDER...]: $ETCD, or those.
+# need_etcd [DIR...]: $ETCD, or those.
 need_etcd() {
-	local folder
-	for folder in "${@:-$ETCD}"; do
-		[[ -d $folder ]] || kind/program etcd "${folder##*-}"
+	local directory
+	for directory in "${@:-$ETCD}"; do
+		[[ -d $directory ]] || kind/program etcd "${directory##*-}"
 	done
 }
 

@@ -3,7 +3,7 @@
 
 When so many bytes have passed on a connection, both ways together, it prints "reached".  Then it
 ends that connection (cut), or keeps it and passes nothing on any more (hang).  With RATE it
-is a thin line, of so many bytes a second."""
+is a slow link, of so many bytes a second."""
 
 import asyncio
 import sys

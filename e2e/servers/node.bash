@@ -3,7 +3,8 @@
 #
 # node_start in setup_file gives all tests one node; in a test, the test has its own, which it
 # needs if it stops or damages etcd.  It exports:
-#   $NODE                  the node's folder: etc/, pki/, etcd-data/, bin/ (first in its PATH), logs
+#   $NODE                  the node's directory: etc/, pki/, etcd-data/, bin/ (first in its PATH),
+#                         logs
 #   $ETCD_PORT, $SSH_PORT
 #   ETCD_BACKUP_SSH_*      the login
 # shellcheck disable=SC2154 # lib/test sets $WORK and $ETCD
@@ -11,7 +12,7 @@
 # on_node COMMAND ARGUMENT...: the plugin, which is told where the node is.
 on_node() { plugin "$1" --nodes cp-1=127.0.0.1 "${@:2}"; }
 
-# in_node PROGRAM...: runs it with the node's /etc, in the folder /.
+# in_node PROGRAM...: runs it with the node's /etc, in the directory /.
 in_node() { nsenter -m -t "$(<"$NODE/sshd.pid")" "$@" 3>&-; }
 
 etcdctl() {
@@ -108,7 +109,7 @@ sshd_start() {
 	export ETCD_BACKUP_SSH_KNOWN_HOSTS=$NODE/known_hosts
 }
 
-# node_prepare [ETCD-FLAG...]: the node's files, and no process yet.  $NODE_ETCD is the folder of
+# node_prepare [ETCD-FLAG...]: the node's files, and no process yet.  $NODE_ETCD is the directory of
 # etcd's programs ($ETCD), and $PEER_HOST the host of its peer URL (127.0.0.1).
 node_prepare() {
 	local port peer flags

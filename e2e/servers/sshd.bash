@@ -1,6 +1,6 @@
 # Real sshds on loopback, each with settings of its own.  Needs root.
 #
-# sshd_prepare exports $SSHD, a folder that all users can enter.  It holds:
+# sshd_prepare exports $SSHD, a directory that all users can enter.  It holds:
 #   host         the host key, ed25519
 #   known        a known_hosts with that key for each sshd
 #   user         a key that all users may log in with
@@ -29,7 +29,7 @@ sshd_prepare() {
 sshd_serve() {
 	local port sftp=${SFTP-internal-sftp}
 	port=$(free_port)
-	# HOME: bash would read the .bashrc of this machine's root before every command.
+	# HOME: bash would read the .bashrc of the local machine's root before every command.
 	printf '%s\n' "${@:2}" "${sftp:+Subsystem sftp $sftp}" "ListenAddress 127.0.0.1:$port" \
 		"HostKey $SSHD/host" "AuthorizedKeysFile $SSHD/authorized" 'StrictModes no' \
 		'AuthenticationMethods publickey' 'PermitRootLogin prohibit-password' 'MaxStartups 100' \

@@ -7,7 +7,7 @@
 in_machine() { nsenter -t "$SYSTEMD_PID" -a "$@" 3>&-; }
 
 # become_systemd: the first process.  This machine's units would do harm at boot (empty /tmp, say).
-# So they are not on the unit path, and all disks are read-only, but for the node's folder.
+# So they are not on the unit path, and all disks are read-only, but for the node's directory.
 become_systemd() {
 	local at
 	mount -t proc proc /proc

@@ -1,6 +1,6 @@
 /*
  * certificate: reads fingerprints and expiry dates, and creates throw-away certificates for the
- * private servers that we start on this machine (OpenSSL).
+ * private servers that we start on the local machine (OpenSSL).
  */
 #pragma once
 

@@ -42,7 +42,8 @@ _Noreturn static void run_program(const struct child_request *request, pid_t par
 	    !prctl(PR_SET_PDEATHSIG, SIGKILL) && getppid() == parent &&
 	    dup2(in, STDIN_FILENO) >= 0 && dup2(out, STDOUT_FILENO) >= 0 &&
 	    dup2(errs, STDERR_FILENO) >= 0 && signal(SIGPIPE, SIG_DFL) != SIG_ERR &&
-	    !sigprocmask(SIG_SETMASK, &none, NULL) && (!request->folder || !chdir(request->folder)))
+	    !sigprocmask(SIG_SETMASK, &none, NULL) &&
+	    (!request->directory || !chdir(request->directory)))
 		execve(request->program ? request->program : request->argv[0],
 		       (char *const *)(uintptr_t)request->argv,
 		       request->env ? (char *const *)(uintptr_t)request->env : environ);

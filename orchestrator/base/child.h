@@ -15,7 +15,7 @@ struct child_request {
 	const char *program;     /* path, see child_program(); NULL: use argv[0] */
 	const char *const *argv; /* NULL-terminated */
 	const char *const *env;  /* NULL-terminated, see child_environment(); NULL: ours */
-	const char *folder;      /* its working directory; NULL: ours */
+	const char *directory;   /* its working directory; NULL: ours */
 	int input_fd;            /* its standard input; -1: /dev/null */
 	int output_fd;           /* its standard output and error */
 	int error_fd;            /* its standard error; 0: output_fd */

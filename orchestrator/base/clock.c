@@ -100,9 +100,9 @@ enum { MINUTE = 60, HOUR = 60 * MINUTE, DAY = 24 * HOUR };
 
 static const unsigned long long LONGEST = 365000ull * DAY; /* more would not fit into 16 bytes */
 
-void time_ago(uint64_t now, uint64_t then, char out[16])
+void time_ago(uint64_t now, uint64_t before, char out[16])
 {
-	unsigned long long s = now > then ? now - then : 0;
+	unsigned long long s = now > before ? now - before : 0;
 
 	if (s > LONGEST)
 		s = LONGEST;

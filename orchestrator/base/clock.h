@@ -26,4 +26,4 @@ int parse_time(const char *text, uint64_t *unix_seconds);
 int parse_duration(const char *text, uint64_t *out);
 
 /* Formats now - then (in seconds) as "45s", "3m12s", "5h" or "2d4h"; "0s" if negative. */
-void time_ago(uint64_t now, uint64_t then, char out[16]);
+void time_ago(uint64_t now, uint64_t before, char out[16]);

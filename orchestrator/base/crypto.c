@@ -42,7 +42,7 @@ int crypto_ready(struct err *err)
 	ERR_clear_error();
 	if (!missing)
 		return 0;
-	err_set(err, ERR_CONFIG, "OpenSSL on this machine does not support %s", missing);
+	err_set(err, ERR_CONFIG, "OpenSSL on the local machine does not support %s", missing);
 	return err_hint(
 		err, "FIPS mode disables this algorithm: use a machine that is not in FIPS mode");
 }
@@ -95,8 +95,8 @@ void crypto_hkdf(const void *key, size_t key_len, const void *salt, size_t salt_
 	EVP_PKEY_CTX_free(ctx);
 }
 
-void crypto_seal(const uint8_t key[CRYPTO_KEY], const uint8_t nonce[CRYPTO_NONCE],
-		 struct crypto_aad aad, const void *plain, size_t len, uint8_t *out)
+void crypto_encrypt(const uint8_t key[CRYPTO_KEY], const uint8_t nonce[CRYPTO_NONCE],
+		    struct crypto_aad aad, const void *plain, size_t len, uint8_t *out)
 {
 	EVP_CIPHER_CTX *ctx = EVP_CIPHER_CTX_new();
 	int n = 0;
@@ -109,10 +109,10 @@ void crypto_seal(const uint8_t key[CRYPTO_KEY], const uint8_t nonce[CRYPTO_NONCE
 	EVP_CIPHER_CTX_free(ctx);
 }
 
-int crypto_open(const uint8_t key[CRYPTO_KEY], const uint8_t nonce[CRYPTO_NONCE],
-		struct crypto_aad aad, const void *sealed, size_t len, uint8_t *out)
+int crypto_decrypt(const uint8_t key[CRYPTO_KEY], const uint8_t nonce[CRYPTO_NONCE],
+		   struct crypto_aad aad, const void *encrypted, size_t len, uint8_t *out)
 {
-	const uint8_t *in = sealed;
+	const uint8_t *in = encrypted;
 	uint8_t tag[CRYPTO_TAG], end[CRYPTO_TAG];
 	int n = 0;
 

@@ -33,15 +33,15 @@ struct crypto_aad {
 };
 
 /* ChaCha20-Poly1305: out has len + CRYPTO_TAG bytes. */
-void crypto_seal(const uint8_t key[CRYPTO_KEY], const uint8_t nonce[CRYPTO_NONCE],
-		 struct crypto_aad aad, const void *plain, size_t len, uint8_t *out);
+void crypto_encrypt(const uint8_t key[CRYPTO_KEY], const uint8_t nonce[CRYPTO_NONCE],
+		    struct crypto_aad aad, const void *plain, size_t len, uint8_t *out);
 
 /*
- * Decrypts what crypto_seal() has made.  out has len - CRYPTO_TAG bytes, and must not be the
+ * Decrypts what crypto_encrypt() has made.  out has len - CRYPTO_TAG bytes, and must not be the
  * input.  -1 when it was made with another key, nonce or aad, or was changed; out is then wiped.
  */
-int crypto_open(const uint8_t key[CRYPTO_KEY], const uint8_t nonce[CRYPTO_NONCE],
-		struct crypto_aad aad, const void *sealed, size_t len, uint8_t *out);
+int crypto_decrypt(const uint8_t key[CRYPTO_KEY], const uint8_t nonce[CRYPTO_NONCE],
+		   struct crypto_aad aad, const void *encrypted, size_t len, uint8_t *out);
 
 /*
  * scrypt with N = 2^log_n, r = 8, p = 1, which needs 2^log_n KiB.

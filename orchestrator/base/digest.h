@@ -9,7 +9,7 @@
 
 enum { MD5_SIZE = 16, SHA1_SIZE = 20, SHA256_SIZE = 32, SHA256_TEXT = 65 };
 
-/* -1: this machine does not allow MD5 (FIPS mode). */
+/* -1: the local machine does not allow MD5 (FIPS mode). */
 int digest_md5(const void *data, size_t len, uint8_t out[MD5_SIZE]);
 void digest_sha1(const void *data, size_t len, uint8_t out[SHA1_SIZE]);
 void digest_sha256(const void *data, size_t len, uint8_t out[SHA256_SIZE]);

@@ -71,44 +71,44 @@ int file_sync(int fd)
 	return errno ? -1 : 0;
 }
 
-int file_sync_folder(const char *path)
+int file_sync_dir(const char *path)
 {
 	scoped(mem) char *copy = mem_strdup(path);
-	scoped(fd) int folder = open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	scoped(fd) int directory = open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-	return folder < 0 || (file_sync(folder) && errno != EINVAL) ? -1 : 0;
+	return directory < 0 || (file_sync(directory) && errno != EINVAL) ? -1 : 0;
 }
 
 /* link() on NFS can succeed and still report EEXIST, when a lost reply causes a retry. */
-static bool is_same_file(int folder, const char *a, const char *b)
+static bool is_same_file(int directory, const char *a, const char *b)
 {
 	struct stat first, second;
 
-	return !fstatat(folder, a, &first, AT_SYMLINK_NOFOLLOW) &&
-	       !fstatat(folder, b, &second, AT_SYMLINK_NOFOLLOW) && first.st_ino == second.st_ino &&
-	       first.st_dev == second.st_dev;
+	return !fstatat(directory, a, &first, AT_SYMLINK_NOFOLLOW) &&
+	       !fstatat(directory, b, &second, AT_SYMLINK_NOFOLLOW) &&
+	       first.st_ino == second.st_ino && first.st_dev == second.st_dev;
 }
 
 /* For file systems without hard links: reserves the name with an empty file, then replaces it. */
-static int rename_over_empty(int folder, const char *from, const char *to)
+static int rename_over_empty(int directory, const char *from, const char *to)
 {
-	scoped(fd) int fd = openat(folder, to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	scoped(fd) int fd = openat(directory, to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 
 	if (fd < 0)
 		return -1;
-	if (!renameat(folder, from, folder, to))
+	if (!renameat(directory, from, directory, to))
 		return 0;
 	int saved_errno = errno;
-	unlinkat(folder, to, 0);
+	unlinkat(directory, to, 0);
 	errno = saved_errno;
 	return -1;
 }
 
-int file_rename_new(int folder, const char *from, const char *to)
+int file_rename_new(int directory, const char *from, const char *to)
 {
-	if (linkat(folder, from, folder, to, 0) && !is_same_file(folder, from, to))
-		return rename_over_empty(folder, from, to);
-	unlinkat(folder, from, 0);
+	if (linkat(directory, from, directory, to, 0) && !is_same_file(directory, from, to))
+		return rename_over_empty(directory, from, to);
+	unlinkat(directory, from, 0);
 	return 0;
 }
 

@@ -31,13 +31,13 @@ int file_sync(int fd);
  * Syncs the directory of `path`, so that a new or renamed file survives a power cut. Succeeds on
  * file systems that do not support this. -1 with errno.
  */
-int file_sync_folder(const char *path);
+int file_sync_dir(const char *path);
 
 /*
- * Renames without overwriting. Paths are relative to the open directory `folder`, or AT_FDCWD.
+ * Renames without overwriting. Paths are relative to the open directory `directory`, or AT_FDCWD.
  * -1 with errno (EEXIST if `to` exists); `from` is then unchanged.
  */
-int file_rename_new(int folder, const char *from, const char *to);
+int file_rename_new(int directory, const char *from, const char *to);
 
 /* Removes a directory recursively, without crossing mount points. -1 with errno. */
 int file_remove_tree(const char *path);

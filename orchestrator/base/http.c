@@ -117,7 +117,7 @@ static void capture_header(struct exchange *x, const char *line, size_t name, co
 {
 	bool first = name > 5 && strncasecmp(line, "HTTP/", 5) == 0;
 
-	for (struct http_wanted_header *at = x->request->headers_to_keep; at && at->name; at++) {
+	for (struct http_requested_header *at = x->request->headers_to_keep; at && at->name; at++) {
 		if (first) {
 			at->value[0] = '\0';
 		} else if (strlen(at->name) == name && strncasecmp(line, at->name, name) == 0) {
@@ -224,7 +224,7 @@ static int set_server_name(struct exchange *x)
 {
 	const struct http_request *request = x->request;
 	CURLU *url = curl_url();
-	char *host = NULL, *port = NULL, *whole = NULL;
+	char *host = NULL, *port = NULL, *complete = NULL;
 	int failed = 0;
 
 	if (!url)
@@ -233,19 +233,19 @@ static int set_server_name(struct exchange *x)
 	    !curl_url_get(url, CURLUPART_HOST, &host, 0) &&
 	    !curl_url_get(url, CURLUPART_PORT, &port, CURLU_DEFAULT_PORT) &&
 	    !curl_url_set(url, CURLUPART_HOST, request->tls.server_name, 0) &&
-	    !curl_url_get(url, CURLUPART_URL, &whole, 0)) {
+	    !curl_url_get(url, CURLUPART_URL, &complete, 0)) {
 		scoped(mem) char *to = mem_printf("::%s:%s", host, port);
 		scoped(mem) char *header = mem_printf("Host: %s:%s", host, port);
 		x->connect_to = curl_slist_append(NULL, to);
 		x->headers = curl_slist_append(x->headers, header);
-		curl_easy_setopt(x->easy, CURLOPT_URL, whole);
+		curl_easy_setopt(x->easy, CURLOPT_URL, complete);
 	} else {
 		failed = err_set(x->err, ERR_CONFIG, "invalid URL or TLS server name \"%s\"",
 				 request->tls.server_name);
 	}
 	curl_free(host);
 	curl_free(port);
-	curl_free(whole);
+	curl_free(complete);
 	curl_url_cleanup(url);
 	return failed;
 }
@@ -488,7 +488,7 @@ static int report_error(struct exchange *x, CURLcode result)
 	err_set(x->err, result == CURLE_OPERATION_TIMEDOUT ? ERR_TIMEOUT : ERR_KUBE, "%s",
 		x->error[0] ? x->error : curl_easy_strerror(result));
 	if (result == CURLE_PEER_FAILED_VERIFICATION && !x->request->tls.ca && !find_system_cas())
-		err_hint(x->err, "no CA bundle found on this machine: set SSL_CERT_FILE=FILE");
+		err_hint(x->err, "no CA bundle found on the local machine: set SSL_CERT_FILE=FILE");
 	return err_because(x->err, x->err->code == ERR_TIMEOUT ? CAUSE_NO_ANSWER : CAUSE_NONE);
 }
 
@@ -513,7 +513,7 @@ int http_do(const struct http_request *request, struct http_answer *answer, stru
 	CURLcode result = CURLE_OK;
 
 	*answer = (struct http_answer){ .grpc_status = -1 };
-	for (struct http_wanted_header *at = request->headers_to_keep; at && at->name; at++)
+	for (struct http_requested_header *at = request->headers_to_keep; at && at->name; at++)
 		at->value[0] = '\0';
 	answer->body.max = request->body_max;
 	answer->body.secret = request->secret;

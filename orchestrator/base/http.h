@@ -36,7 +36,7 @@ struct http_tls {
 };
 
 /* A response header to capture. If it is repeated, the last value wins. */
-struct http_wanted_header {
+struct http_requested_header {
 	const char *name; /* lower case */
 	char value[256];  /* "" when missing; cut when longer */
 };
@@ -69,7 +69,7 @@ struct http_request {
 	/* With a status of 300 or higher, bypass on_body and fill http_answer.body. */
 	bool keep_refusals;
 	/* Filled in before the body arrives. A NULL name ends the array. May be NULL. */
-	struct http_wanted_header *headers_to_keep;
+	struct http_requested_header *headers_to_keep;
 };
 
 struct http_answer {

@@ -52,7 +52,7 @@ int local_socket_accept(struct local_socket *listening, int *fd, struct err *err
 			       ? 0
 			       : err_errno(err, ERR_SSH, "cannot accept a connection on 127.0.0.1");
 	if (peer.sin_port != client->sin_port || peer.sin_addr.s_addr != client->sin_addr.s_addr) {
-		close(accepted); /* somebody else on this machine */
+		close(accepted); /* somebody else on the local machine */
 		return 0;
 	}
 	setsockopt(accepted, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));

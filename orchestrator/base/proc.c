@@ -55,7 +55,7 @@ static int start_process(const struct proc_request *request, struct process *pro
 		.program = path,
 		.argv = request->argv,
 		.env = request->env,
-		.folder = request->folder,
+		.directory = request->directory,
 		.input_fd = request->input_fd >= 0 ? request->input_fd : pipes[0],
 		.output_fd = pipes[3],
 		.error_fd = request->asks_user ? STDERR_FILENO : pipes[5],

@@ -14,7 +14,7 @@
 struct proc_request {
 	const char *const *argv; /* NULL-terminated; argv[0] is looked up on the PATH */
 	const char *const *env;  /* NULL: ours */
-	const char *folder;      /* its working directory; NULL: ours */
+	const char *directory;   /* its working directory; NULL: ours */
 	const void *input;       /* its standard input */
 	size_t input_len;
 	int input_fd; /* its standard input instead of `input`; -1: none */

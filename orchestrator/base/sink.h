@@ -19,8 +19,8 @@ struct sink {
 	void (*free)(struct sink *sink);
 };
 
-/* Makes a stage that unpacks at most `max` bytes into `next`, such as zstd_unpack(). */
-typedef struct sink *unpack_fn(uint64_t max, struct sink *next);
+/* Makes a stage that decompresses at most `max` bytes into `next`, such as zstd_decompress(). */
+typedef struct sink *decompress_fn(uint64_t max, struct sink *next);
 
 static inline int sink_write(struct sink *sink, const void *data, size_t len, struct err *err)
 {

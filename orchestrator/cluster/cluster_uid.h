@@ -12,7 +12,7 @@ const char *cluster_uid(struct discovery *d, bool of_emptied);
 /*
  * Sets `emptied` for each member that has kubeadm's manifest, but neither of its ConfigMaps
  * kubeadm-config and kubelet-config: somebody may have deleted one.
- * kubeadm's first etcd starts without complaint on an empty folder, and an API server fills it.
+ * kubeadm's first etcd starts without complaint on an empty directory, and an API server fills it.
  */
 void cluster_find_emptied(struct discovery *d);
 

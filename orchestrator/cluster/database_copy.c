@@ -50,23 +50,24 @@ static int hashed_write(struct sink *sink, const void *data, size_t len, struct 
 }
 
 static int read_database(struct node *node, const struct database_copy *copy, const char *bytes,
-			 enum compress_kind packer, const struct snapshot_call *call,
+			 enum compress_kind compressor, const struct snapshot_call *call,
 			 struct sink *to, struct err *err)
 {
-	const bool zstd = packer == COMPRESS_ZSTD;
+	const bool zstd = compressor == COMPRESS_ZSTD;
 
-	if (packer == COMPRESS_NONE)
+	if (compressor == COMPRESS_NONE)
 		return node_stream(node, argv("head", "-c", bytes, "--", copy->path),
 				   call->deadline, call->stall_ms, to, err);
 	/* gzip's higher levels are slower than most lines.  What does not shrink grows a little. */
-	return node_stream_packed(node,
-				  argv(SH(file_through), copy->path, bytes, zstd ? "zstd" : "gzip",
-				       zstd ? "-3cq" : "-1c"),
-				  call->deadline, call->stall_ms, zstd ? zstd_unpack : gzip_unpack,
-				  2 * copy->size, to, err);
+	return node_stream_compressed(node,
+				      argv(SH(file_through), copy->path, bytes,
+					   zstd ? "zstd" : "gzip", zstd ? "-3cq" : "-1c"),
+				      call->deadline, call->stall_ms,
+				      zstd ? zstd_decompress : gzip_decompress, 2 * copy->size, to,
+				      err);
 }
 
-/* No etcd sends a hash here, so the node makes one, past the packer. */
+/* No etcd sends a hash here, so the node makes one, past the compressor. */
 static int hash_on_node(struct node *node, const struct database_copy *copy, const char *bytes,
 			const struct snapshot_call *call, struct buf *hash, struct err *err)
 {
@@ -79,8 +80,9 @@ static int hash_on_node(struct node *node, const struct database_copy *copy, con
 			hash, err);
 }
 
-static int copy_database(struct node *node, struct database_copy *copy, enum compress_kind packer,
-			 const struct snapshot_call *call, struct hashed *to, struct err *err)
+static int copy_database(struct node *node, struct database_copy *copy,
+			 enum compress_kind compressor, const struct snapshot_call *call,
+			 struct hashed *to, struct err *err)
 {
 	scoped(mem) char *bytes = mem_printf("%llu", (unsigned long long)copy->size);
 	struct database_copy after = { .path = copy->path };
@@ -88,11 +90,11 @@ static int copy_database(struct node *node, struct database_copy *copy, enum com
 	scoped(buf) struct buf theirs = BUF_INIT(4096);
 	char ours[SHA256_TEXT];
 
-	if (read_database(node, copy, bytes, packer, call, &to->sink, err))
+	if (read_database(node, copy, bytes, compressor, call, &to->sink, err))
 		return -1;
 	if (s->size < s->total)
 		return incomplete(copy, err);
-	if ((packer != COMPRESS_NONE && hash_on_node(node, copy, bytes, call, &theirs, err)) ||
+	if ((compressor != COMPRESS_NONE && hash_on_node(node, copy, bytes, call, &theirs, err)) ||
 	    database_copy_begin(node, &after, deadline_sooner(call->deadline, call->stall_ms), err))
 		return -1;
 	copy->changed = after.txid != copy->txid;
@@ -103,22 +105,22 @@ static int copy_database(struct node *node, struct database_copy *copy, enum com
 	digest_end(digest_copy(s->digest), s->sent);
 	s->ended = true;
 	digest_hex(s->sent, SHA256_SIZE, ours);
-	if (packer != COMPRESS_NONE && strncmp(buf_str(&theirs), ours, strlen(ours)) != 0)
+	if (compressor != COMPRESS_NONE && strncmp(buf_str(&theirs), ours, strlen(ours)) != 0)
 		return err_set(err, ERR_CORRUPT, "the copy does not match the SHA-256 of %s",
 			       copy->path);
 	return s->on_data(s->arg, s->sent, sizeof(s->sent), err);
 }
 
-int database_copy_stream(struct node *node, struct database_copy *copy, enum compress_kind packer,
-			 const struct snapshot_call *call, struct etcd_snapshot *out,
-			 struct err *err)
+int database_copy_stream(struct node *node, struct database_copy *copy,
+			 enum compress_kind compressor, const struct snapshot_call *call,
+			 struct etcd_snapshot *out, struct err *err)
 {
 	struct hashed to = { { .write = hashed_write },
 			     { .on_data = call->on_data,
 			       .arg = call->arg,
 			       .digest = digest_sha256_begin(),
 			       .total = copy->size } };
-	int failed = copy_database(node, copy, packer, call, &to, err) ||
+	int failed = copy_database(node, copy, compressor, call, &to, err) ||
 		     snapshot_stream_check(&to.stream, out, err);
 
 	snapshot_stream_release(&to.stream);

@@ -18,9 +18,9 @@ int database_copy_begin(struct node *node, struct database_copy *copy, uint64_t 
 
 /*
  * Passes the database and its hash to call->on_data, as etcd_snapshot() does.  The node's zstd or
- * gzip packs it for the line, as `packer` says.  -1: CORRUPT (the file is too short, etcd has
- * changed it, or the packer has), the node's error, or that of on_data.
+ * gzip compresses it for the line, as `compressor` says.  -1: CORRUPT (the file is too short, etcd has
+ * changed it, or the compressor has), the node's error, or that of on_data.
  */
-int database_copy_stream(struct node *node, struct database_copy *copy, enum compress_kind packer,
-			 const struct snapshot_call *call, struct etcd_snapshot *out,
-			 struct err *err);
+int database_copy_stream(struct node *node, struct database_copy *copy,
+			 enum compress_kind compressor, const struct snapshot_call *call,
+			 struct etcd_snapshot *out, struct err *err);

@@ -34,7 +34,7 @@ static int read_bytes(void *arg, uint64_t offset, size_t len, uint8_t *to, struc
 	return 0;
 }
 
-static int read_facts(struct database_file *file, struct bolt_facts *out, struct err *err)
+static int read_info(struct database_file *file, struct bolt_info *out, struct err *err)
 {
 	scoped(buf) struct buf text = BUF_INIT(4096);
 	char *rest;
@@ -44,28 +44,27 @@ static int read_facts(struct database_file *file, struct bolt_facts *out, struct
 		return -1;
 	file->size = strtoull(buf_str(&text), &rest, 10);
 	file->written_at = strtoull(rest, NULL, 10);
-	return bolt_facts_fetch(read_bytes, file, file->size, out, err);
+	return bolt_info_fetch(read_bytes, file, file->size, out, err);
 }
 
-int database_file_facts(struct node *node, const char *path, struct bolt_facts *out,
-			struct err *err)
+int database_file_info(struct node *node, const char *path, struct bolt_info *out, struct err *err)
 {
-	return read_facts(&(struct database_file){ .node = node, .path = path }, out, err);
+	return read_info(&(struct database_file){ .node = node, .path = path }, out, err);
 }
 
 /* Fills in the rest of *file.  -1: CORRUPT, UNSAFE (it has no kubeadm-config), or as node_run. */
 static int look_at(struct database_file *file, bool needs_kubeadm, struct err *err)
 {
-	struct bolt_facts facts;
+	struct bolt_info info;
 	int lacks = 0;
 
-	if (read_facts(file, &facts, err) ||
+	if (read_info(file, &info, err) ||
 	    (needs_kubeadm && node_try(file->node,
 				       argv("grep", "-qF", "-e", KUBEADM_CONFIG_KEY, "-e",
 					    KUBELET_CONFIG_KEY, file->path),
 				       deadline_in(LOOK_MS), NULL, &lacks, err)))
 		return -1;
-	file->revision = facts.revision;
+	file->revision = info.revision;
 	return lacks == 1 ? err_set(err, ERR_UNSAFE,
 				    "it has no kubeadm-config: etcd has started empty")
 			  : 0;
@@ -76,11 +75,11 @@ void database_files_applied(struct node *node, const char *data_dir, uint64_t *i
 {
 	scoped(mem) char *path = mem_printf("%s/member/snap/db", data_dir);
 	struct err ignored = ERR_INIT;
-	struct bolt_facts facts;
-	const bool known = !database_file_facts(node, path, &facts, &ignored);
+	struct bolt_info info;
+	const bool known = !database_file_info(node, path, &info, &ignored);
 
-	*index = known ? facts.consistent_index : 0;
-	*term = known ? facts.term : 0;
+	*index = known ? info.consistent_index : 0;
+	*term = known ? info.term : 0;
 }
 
 struct survey {

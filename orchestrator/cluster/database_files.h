@@ -8,8 +8,7 @@
 #include "db/bolt_info.h"
 
 /* The facts of one such file.  -1: CORRUPT, or as node_run. */
-int database_file_facts(struct node *node, const char *path, struct bolt_facts *out,
-			struct err *err);
+int database_file_info(struct node *node, const char *path, struct bolt_info *out, struct err *err);
 
 /*
  * Sets file_revision, file_fault and cluster_id of each member that does not answer, and whose node

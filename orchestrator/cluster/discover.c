@@ -34,9 +34,7 @@ void discover_set_no_answer(struct found_node *found, const struct err *err)
 
 static void set_status(struct found_node *found, const struct etcd_status *status)
 {
-	const char *trouble = status->errors[0] ? status->errors
-			      : status->leader  ? ""
-						: "no leader";
+	const char *error = status->errors[0] ? status->errors : status->leader ? "" : "no leader";
 
 	found->answers = true;
 	found->status = *status;
@@ -44,7 +42,7 @@ static void set_status(struct found_node *found, const struct etcd_status *statu
 	found->role = status->learner                       ? "learner"
 		      : status->leader == status->member_id ? "leader"
 							    : "follower";
-	snprintf(found->reported_problem, sizeof(found->reported_problem), "%.120s", trouble);
+	snprintf(found->reported_problem, sizeof(found->reported_problem), "%.120s", error);
 }
 
 /* Never fails: a member that does not answer may be the very reason for a restore. */
@@ -86,7 +84,7 @@ static int query_member(struct node *node, void *arg, struct err *err)
 }
 
 /* Takes each cluster-wide fact from the first node that reports it. */
-static void set_cluster_facts(struct discovery *d)
+static void set_cluster_info(struct discovery *d)
 {
 	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++) {
 		const struct found_node *found = &d->found[i];
@@ -180,11 +178,11 @@ static void reset_nodes(struct discovery *d, const struct cluster *where)
 }
 
 /* Reads the hosts; and again with those that the API servers name, if any were not among them. */
-static int read_hosts(const struct discover_settings *settings, const struct recipe *inventory,
+static int read_hosts(const struct discover_settings *settings, const struct metadata *inventory,
 		      struct discovery *d, struct cluster *where, struct cluster *pods,
 		      uint64_t end, struct err *err)
 {
-	const struct cluster *then = inventory ? &inventory->cluster : NULL;
+	const struct cluster *before = inventory ? &inventory->cluster : NULL;
 
 	do {
 		*pods = *where;
@@ -195,13 +193,13 @@ static int read_hosts(const struct discover_settings *settings, const struct rec
 		reset_nodes(d, pods);
 		if (d->no_ssh)
 			return discover_direct_read(settings, d, where, err);
-		if (discover_roles(d, then, where->count, pods, end, err))
+		if (discover_roles(d, before, where->count, pods, end, err))
 			return -1;
-	} while (discover_add_etcd_hosts(settings->without, then, d, where));
+	} while (discover_add_etcd_hosts(settings->without, before, d, where));
 	return 0;
 }
 
-static int survey_nodes(const struct discover_settings *settings, const struct recipe *inventory,
+static int survey_nodes(const struct discover_settings *settings, const struct metadata *inventory,
 			struct discovery *d, struct cluster *where, uint64_t end, struct err *err)
 {
 	struct survey survey = { .d = d, .end = end };
@@ -212,7 +210,7 @@ static int survey_nodes(const struct discover_settings *settings, const struct r
 	if (read_hosts(settings, inventory, d, where, &pods, end, err))
 		return -1;
 	fleet_each(d->fleet, query_member, &survey, NULL, ignored, NULL, NULL);
-	set_cluster_facts(d);
+	set_cluster_info(d);
 	if (etcd_versions_check_supported(d, err))
 		return -1;
 	use_etcd_pods(d, &pods);
@@ -255,7 +253,7 @@ static enum choice has_ca_of(const struct kube *kube, struct discovery *d, const
 	return certificate_fingerprints_share(*found, wanted) ? CHOICE_TRUE : CHOICE_FALSE;
 }
 
-/* Nodes taken from a recipe or journal may belong to a different cluster with the same name. */
+/* Nodes taken from a metadata file or journal may belong to a different cluster with the same name. */
 static int check_earlier_nodes(const struct discover_settings *settings, struct discovery *d,
 			       struct err *err)
 {
@@ -292,7 +290,7 @@ static void use_kubeconfig_name(const struct discover_settings *settings, struct
 		d->cluster.name = arena_strdup(d->arena, kube->config.cluster);
 }
 
-int discover(const struct discover_settings *settings, const struct recipe *inventory,
+int discover(const struct discover_settings *settings, const struct metadata *inventory,
 	     struct discovery *d, struct err *err)
 {
 	uint64_t end = settings->timeout_ms ? deadline_in(settings->timeout_ms) : UINT64_MAX;

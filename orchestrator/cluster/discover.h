@@ -1,5 +1,5 @@
 /*
- * discover: finds the cluster.  The Kubernetes API, --nodes or a snapshot's recipe says on which
+ * discover: finds the cluster.  The Kubernetes API, --nodes or a snapshot's metadata says on which
  * nodes to look; the manifests and units on these hosts, read over SSH, say what is there.  The
  * API servers' --etcd-servers name further hosts.
  */
@@ -81,7 +81,7 @@ struct discovery {
 	struct arena *arena;
 	struct ssh_settings ssh;
 	bool api_answered;  /* the Kubernetes API named the nodes */
-	bool earlier_nodes; /* the nodes come from a recipe or a journal */
+	bool earlier_nodes; /* the nodes come from a metadata file or a journal */
 
 	/* By host, see cluster_host().  The member of an unread host may have only node and address. */
 	struct cluster cluster;
@@ -103,7 +103,7 @@ struct discovery {
 	const char *unlisted_member;
 	/* A node whose etcd CA differs from the others', or NULL. */
 	const char *node_with_other_ca;
-	/* Members that --without names, where the API or the recipe has them. */
+	/* Members that --without names, where the API or the metadata has them. */
 	struct cluster left_out;
 
 	const char *etcd_hosts; /* that only --etcd-servers has named: "a, b"; NULL: none */
@@ -122,14 +122,14 @@ struct discovery {
  * -1: *err is the error of the last failed node; the others have been printed.  Always call
  * discovery_release(), which closes the SSH sessions.
  */
-int discover(const struct discover_settings *settings, const struct recipe *inventory,
+int discover(const struct discover_settings *settings, const struct metadata *inventory,
 	     struct discovery *out, struct err *err);
 
 /* Fills only cluster.members, from the etcd pods in the Kubernetes API, without SSH. */
 int discover_api(const struct discover_settings *settings, struct discovery *out, struct err *err);
 
 /*
- * For machines that have nothing to read yet: sets up the nodes of --nodes, and members with only a
+ * For hosts that have nothing to read yet: sets up the nodes of --nodes, and members with only a
  * node and an address.  Logs in to none.  -1: USAGE.
  */
 int discover_blank(const struct discover_settings *settings, struct discovery *out,
@@ -154,10 +154,10 @@ uint64_t discover_newest_revision(const struct discovery *d);
 
 /*
  * When kubeadm's first control-plane node loses its data, its etcd starts a new one-member cluster.
- * Detects this by comparing with `then`, the members in the snapshot's recipe, and discards the
+ * Detects this by comparing with `then`, the members in the snapshot's metadata, and discards the
  * live member lists.  Call it when the live revision is behind the snapshot's, or the cluster is emptied.
  */
-void discover_distrust_lists(struct discovery *d, struct cluster *then);
+void discover_distrust_lists(struct discovery *d, struct cluster *before);
 
 /* Whether the lists that members sent have a started member of that name. */
 bool discover_is_listed(const struct discovery *d, const char *name);

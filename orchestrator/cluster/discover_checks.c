@@ -132,23 +132,23 @@ bool discover_is_listed(const struct discovery *d, const char *name)
 	return false;
 }
 
-void discover_distrust_lists(struct discovery *d, struct cluster *then)
+void discover_distrust_lists(struct discovery *d, struct cluster *before)
 {
 	const char *forgotten = NULL;
 
 	for (size_t i = 0; i < d->cluster.count; i++)
 		if (d->cluster.members[i].name &&
-		    !cluster_by_name(then, d->cluster.members[i].name))
+		    !cluster_by_name(before, d->cluster.members[i].name))
 			return;
-	for (size_t i = 0; i < then->count; i++)
-		if (then->members[i].name && !discover_is_listed(d, then->members[i].name))
+	for (size_t i = 0; i < before->count; i++)
+		if (before->members[i].name && !discover_is_listed(d, before->members[i].name))
 			forgotten =
-				arena_join_list(d->arena, forgotten, ", ", then->members[i].name);
+				arena_join_list(d->arena, forgotten, ", ", before->members[i].name);
 	if (!d->listed_count || !forgotten)
 		return;
 	discover_warn(d,
 		      "etcd has lost its data and started a new cluster without %s: using the "
-		      "member list from the snapshot's recipe",
+		      "member list from the snapshot's metadata",
 		      forgotten);
 	for (size_t i = 0; i < d->cluster.count; i++)
 		d->found[i].sent_member_list = false;

@@ -21,7 +21,7 @@ bool discover_is_direct(const struct discover_settings *settings)
 	return settings->direct && (settings->endpoints || (!settings->nodes && on_node));
 }
 
-/* *pod: NULL if this machine has no such manifest. */
+/* *pod: NULL if the local machine has no such manifest. */
 static int read_manifest(struct arena *arena, const char *name, const struct tree **pod,
 			 struct err *err)
 {
@@ -35,7 +35,7 @@ static int read_manifest(struct arena *arena, const char *name, const struct tre
 	return *pod ? 0 : err_in(err, "%s", path);
 }
 
-/* This machine, as far as its manifests tell. */
+/* The local machine, as far as its manifests tell. */
 struct local {
 	struct member member; /* without etcd's manifest: only how the API server reaches etcd */
 	struct apiserver api;
@@ -176,7 +176,7 @@ static void add_api_hosts(struct arena *arena, const struct local *local, struct
 	scoped(etcd_client) struct etcd_client *client =
 		etcd_client_new(&here, &local->member, deadline, &err);
 	if (!client || etcd_names_read(client, leases, deadline, arena, &addresses, &err))
-		log_at(0, "the recipe may lack API servers: %s", err.text);
+		log_at(0, "the metadata may lack API servers: %s", err.text);
 	for (size_t i = 0; i < addresses.count; i++)
 		add_api_host(addresses.list[i], where);
 }

@@ -161,7 +161,7 @@ static int leave_out_members(const struct without_settings *without, struct disc
 						   without_text(without, d->arena));
 }
 
-/* Only names and addresses: all else in the recipe may have changed since. */
+/* Only names and addresses: all else in the metadata may have changed since. */
 static int use_inventory(const struct discover_settings *settings, const struct cluster *inventory,
 			 struct discovery *d, struct cluster *where, struct err *err)
 {
@@ -196,14 +196,14 @@ static void set_cluster_name(const struct discover_settings *settings, struct di
 
 /* Fills `out` with previously known nodes.  Returns a description of the source, or NULL. */
 static const char *find_earlier(const struct discover_settings *settings,
-				const struct recipe *inventory, struct discovery *d,
+				const struct metadata *inventory, struct discovery *d,
 				struct cluster *out)
 {
 	struct err ignored = ERR_INIT;
 
 	if (inventory && inventory->cluster.count) {
 		*out = inventory->cluster;
-		return "the recipe";
+		return "the metadata";
 	}
 	if (!d->use_earlier_nodes)
 		return NULL;
@@ -211,7 +211,7 @@ static const char *find_earlier(const struct discover_settings *settings,
 	return kube ? earlier_nodes_find(settings, &kube->config, d->arena, out) : NULL;
 }
 
-int discover_nodes(const struct discover_settings *settings, const struct recipe *inventory,
+int discover_nodes(const struct discover_settings *settings, const struct metadata *inventory,
 		   struct discovery *d, struct cluster *where, struct err *err)
 {
 	struct err api_err = ERR_INIT;

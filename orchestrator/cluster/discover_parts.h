@@ -13,7 +13,7 @@
  * server pods.  Omits the --without members.  Sets the cluster's name if a kubeconfig has it.
  * Strings live in d->arena.  -1: USAGE, KUBE, CONFIG, TIMEOUT.
  */
-int discover_nodes(const struct discover_settings *settings, const struct recipe *inventory,
+int discover_nodes(const struct discover_settings *settings, const struct metadata *inventory,
 		   struct discovery *d, struct cluster *where, struct err *err);
 
 /*
@@ -34,16 +34,16 @@ int discover_parse_nodes(const char *text, struct arena *arena, struct cluster *
 /*
  * Logs in to the hosts of d, reads their manifests and units, and sorts them by role: `pods`, which
  * has an entry for each, too.  Hosts from `first_other` on are known to have had no member.  then:
- * the cluster of a recipe, or NULL.  end: of --timeout.  -1: as discover().
+ * the cluster of a metadata file, or NULL.  end: of --timeout.  -1: as discover().
  */
-int discover_roles(struct discovery *d, const struct cluster *then, size_t first_other,
+int discover_roles(struct discovery *d, const struct cluster *before, size_t first_other,
 		   struct cluster *pods, uint64_t end, struct err *err);
 
 /*
- * Adds the hosts of the API servers' --etcd-servers to `where`, unless the user or a recipe has named
+ * Adds the hosts of the API servers' --etcd-servers to `where`, unless the user or a metadata file has named
  * the members.  Returns whether it added any.
  */
-bool discover_add_etcd_hosts(const struct without_settings *without, const struct cluster *then,
+bool discover_add_etcd_hosts(const struct without_settings *without, const struct cluster *before,
 			     struct discovery *d, struct cluster *where);
 
 /* -1: UNSAFE, an API server uses another etcd than that of the members; CONFIG, there is none. */
@@ -69,7 +69,7 @@ bool discover_is_direct(const struct discover_settings *settings);
 int discover_direct(const struct discover_settings *settings, struct discovery *d,
 		    struct cluster *where, struct err *err);
 
-/* Copies the hosts from `where`, and gives the local API server to the one that is this machine. */
+/* Copies the hosts from `where`, and gives the local API server to the one that is the local machine. */
 int discover_direct_read(const struct discover_settings *settings, struct discovery *d,
 			 const struct cluster *where, struct err *err);
 

@@ -14,9 +14,9 @@ enum { READ_MS = 20 * 1000 };
 /* Shared by the workers.  Each writes only to the slots of its own host. */
 struct reading {
 	struct discovery *d;
-	const struct cluster *then; /* of the recipe; may be NULL */
-	uint64_t end;               /* of --timeout */
-	const char *servers;        /* the --etcd-servers of all API servers; NULL: none was read */
+	const struct cluster *earlier; /* of the metadata; may be NULL */
+	uint64_t end;                  /* of --timeout */
+	const char *servers; /* the --etcd-servers of all API servers; NULL: none was read */
 	bool failed[CLUSTER_MEMBERS_MAX];
 };
 
@@ -116,18 +116,18 @@ static int read_unit(struct node *node, void *arg, struct err *err)
 	struct found_node *found = &r->d->found[node->index];
 	struct member *m = &r->d->cluster.members[node->index];
 	uint64_t deadline = deadline_sooner(r->end, READ_MS);
-	const struct member *then = NULL;
+	const struct member *earlier = NULL;
 	bool has_manifests;
 
-	for (size_t i = 0; r->then && i < r->then->count; i++)
-		if (text_same(r->then->members[i].address, node->address))
-			then = &r->then->members[i];
-	const char *url = r->servers ? r->servers : then ? then->client_url : NULL;
+	for (size_t i = 0; r->earlier && i < r->earlier->count; i++)
+		if (text_same(r->earlier->members[i].address, node->address))
+			earlier = &r->earlier->members[i];
+	const char *url = r->servers ? r->servers : earlier ? earlier->client_url : NULL;
 	for (const char *rest = r->servers, *at; (at = next_url(&rest));) {
 		const char *one = arena_strndup(r->d->arenas[node->index], at, strcspn(at, ","));
 		url = names_host(one, m, false) ? one : url;
 	}
-	if (unit_find_member(node, url_port(url), then ? then->unit : NULL,
+	if (unit_find_member(node, url_port(url), earlier ? earlier->unit : NULL,
 			     r->d->arenas[node->index], deadline, m, err) &&
 	    /* a unit that was left behind on a control plane is of no concern */
 	    (err->code != ERR_CONFIG || !found->has_api || is_expected(r, node->index)))
@@ -155,7 +155,7 @@ static int read_unit(struct node *node, void *arg, struct err *err)
 }
 
 /* -1: more hosts failed than the caller allows.  Prints all errors but the last, which is *err. */
-static int judge_errors(struct discovery *d, struct err errs[], struct err *err)
+static int evaluate_errors(struct discovery *d, struct err errs[], struct err *err)
 {
 	const bool tolerated = discover_tolerates(d, errs);
 	struct err *last = NULL;
@@ -282,10 +282,10 @@ static void assign_roles(struct reading *r, size_t first_other, struct cluster *
 	sort_hosts(d, keep, pods);
 }
 
-int discover_roles(struct discovery *d, const struct cluster *then, size_t first_other,
+int discover_roles(struct discovery *d, const struct cluster *earlier, size_t first_other,
 		   struct cluster *pods, uint64_t end, struct err *err)
 {
-	struct reading r = { .d = d, .then = then, .end = end };
+	struct reading r = { .d = d, .earlier = earlier, .end = end };
 	struct err errs[CLUSTER_MEMBERS_MAX], unit_errs[CLUSTER_MEMBERS_MAX];
 	bool no_pod[CLUSTER_MEMBERS_MAX];
 
@@ -304,7 +304,7 @@ int discover_roles(struct discovery *d, const struct cluster *then, size_t first
 		errs[i] = no_pod[i] ? unit_errs[i] : errs[i];
 		r.failed[i] = errs[i].code != ERR_NONE;
 	}
-	if (judge_errors(d, errs, err))
+	if (evaluate_errors(d, errs, err))
 		return -1;
 	assign_roles(&r, first_other, pods);
 	return 0;
@@ -318,14 +318,14 @@ static bool cluster_is_at(const struct cluster *cluster, const char *host)
 	return false;
 }
 
-static void add_etcd_host(const struct without_settings *without, const struct cluster *then,
+static void add_etcd_host(const struct without_settings *without, const struct cluster *earlier,
 			  const char *host, struct discovery *d, struct cluster *where)
 {
 	struct member add = { .node = host, .address = host };
 
-	for (size_t i = 0; then && i < then->count; i++)
-		if (is_at(&then->members[i], host) && then->members[i].address)
-			add = then->members[i];
+	for (size_t i = 0; earlier && i < earlier->count; i++)
+		if (is_at(&earlier->members[i], host) && earlier->members[i].address)
+			add = earlier->members[i];
 	if (text_is_loopback(host) || cluster_is_at(&d->cluster, host) ||
 	    cluster_is_at(where, host) || cluster_is_at(where, add.address) ||
 	    cluster_is_at(&d->left_out, host) || without_has(without, add.name) ||
@@ -337,7 +337,7 @@ static void add_etcd_host(const struct without_settings *without, const struct c
 	d->etcd_hosts = arena_join_list(d->arena, d->etcd_hosts, ", ", add.node);
 }
 
-bool discover_add_etcd_hosts(const struct without_settings *without, const struct cluster *then,
+bool discover_add_etcd_hosts(const struct without_settings *without, const struct cluster *earlier,
 			     struct discovery *d, struct cluster *where)
 {
 	const size_t before = where->count;
@@ -349,7 +349,7 @@ bool discover_add_etcd_hosts(const struct without_settings *without, const struc
 		for (const char *rest = d->found[i].api.etcd_servers, *url;
 		     (url = next_url(&rest));) {
 			scoped(mem) char *host = url_host(url);
-			add_etcd_host(without, then, arena_strdup(d->arena, host), d, where);
+			add_etcd_host(without, earlier, arena_strdup(d->arena, host), d, where);
 		}
 	return where->count > before;
 }

@@ -29,19 +29,19 @@ static void copy_members(struct arena *arena, const struct cluster *from, struct
 }
 
 /* Compares the CAs if both are known, otherwise the cluster names. */
-static bool belongs_to_cluster(const struct recipe *recipe, const struct kubeconfig *config)
+static bool belongs_to_cluster(const struct metadata *metadata, const struct kubeconfig *config)
 {
-	const char *ca = recipe->fingerprints[RECIPE_CLUSTER_CA];
+	const char *ca = metadata->fingerprints[METADATA_CLUSTER_CA];
 	char own[FINGERPRINTS_SIZE];
 
 	if (ca && !certificate_fingerprints(buf_str(&config->ca), config->ca.len, own))
 		return certificate_fingerprints_share(ca, own);
-	return text_same(recipe->cluster.name, config->cluster);
+	return text_same(metadata->cluster.name, config->cluster);
 }
 
-static const char *find_recipe(const struct store_options *settings, const char *url,
-			       const struct kubeconfig *config, struct arena *arena,
-			       struct cluster *out)
+static const char *find_metadata(const struct store_options *settings, const char *url,
+				 const struct kubeconfig *config, struct arena *arena,
+				 struct cluster *out)
 {
 	scoped(store) struct store *store = NULL;
 	scoped(catalog) struct catalog catalog = { .arena = NULL };
@@ -55,9 +55,9 @@ static const char *find_recipe(const struct store_options *settings, const char 
 	for (size_t i = 0; i < catalog.count; i++) {
 		const struct catalog_entry *entry = &catalog.entries[i];
 		if (entry->state == CATALOG_UNREAD || entry->state == CATALOG_UNTRUSTED ||
-		    !belongs_to_cluster(&entry->recipe, config))
+		    !belongs_to_cluster(&entry->metadata, config))
 			continue;
-		copy_members(arena, &entry->recipe.cluster, out);
+		copy_members(arena, &entry->metadata.cluster, out);
 		return arena_printf(arena, "snapshot %s", entry->name);
 	}
 	return NULL;
@@ -116,7 +116,7 @@ const char *earlier_nodes_find(const struct discover_settings *settings,
 
 	for (size_t i = 0; i < sizeof(places) / sizeof(places[0]); i++) {
 		const char *source =
-			places[i] ? find_recipe(settings->store, places[i], config, arena, out)
+			places[i] ? find_metadata(settings->store, places[i], config, arena, out)
 				  : NULL;
 		if (source)
 			return source;

@@ -8,7 +8,7 @@
 #include "kube/kubeconfig.h"
 
 /*
- * Fills `out` with member names and addresses (in `arena`) from the newest recipe of the
+ * Fills `out` with member names and addresses (in `arena`) from the newest metadata of the
  * kubeconfig's cluster.  Searches --to, --from, FILE's directory and the current directory, then
  * falls back to the last local journal.  Returns a description of the source, or NULL.  Cluster
  * names are not unique, so the caller must check the CA on the nodes.

@@ -37,27 +37,27 @@ int etcd_versions_check_supported(const struct discovery *d, struct err *err)
 	return 0;
 }
 
-char *etcd_versions_warning(struct arena *arena, const char *then, const char *here)
+char *etcd_versions_warning(struct arena *arena, const char *before, const char *here)
 {
 	return arena_printf(arena,
 			    "the snapshot was taken from etcd %s, but a different minor version is "
 			    "running here: %s; an older etcd may refuse the data of a newer one",
-			    then, here);
+			    before, here);
 }
 
-void etcd_versions_compare(struct discovery *d, const char *then)
+void etcd_versions_compare(struct discovery *d, const char *before)
 {
 	const char *others = NULL;
 
 	for (size_t i = 0; i < d->cluster.count; i++) {
 		const struct member *m = &d->cluster.members[i];
-		if (text_minor_differs(m->version, then))
+		if (text_minor_differs(m->version, before))
 			others = arena_join_list(
 				d->arena, others, ", ",
 				arena_printf(d->arena, "%s %s", m->name, m->version));
 	}
 	if (others)
-		discover_warn(d, "%s", etcd_versions_warning(d->arena, then, others));
+		discover_warn(d, "%s", etcd_versions_warning(d->arena, before, others));
 }
 
 int etcd_versions_check_storage(struct discovery *d, const char *version, struct err *err)

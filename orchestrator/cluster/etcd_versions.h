@@ -12,10 +12,10 @@ int etcd_versions_check_supported(const struct discovery *d, struct err *err);
  * Warns if members run another minor version than `then`, the etcd ("3.5.16") that a snapshot was
  * taken from; NULL: not known.
  */
-void etcd_versions_compare(struct discovery *d, const char *then);
+void etcd_versions_compare(struct discovery *d, const char *before);
 
 /* The text of that warning, in the arena; `here` names what runs: "cp-1 3.6.1, cp-2 3.6.1". */
-char *etcd_versions_warning(struct arena *arena, const char *then, const char *here);
+char *etcd_versions_warning(struct arena *arena, const char *before, const char *here);
 
 /*
  * Whether every member can read a database with this storage version: "3.6.0", or "" from an etcd

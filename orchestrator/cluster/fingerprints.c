@@ -13,26 +13,27 @@ static const struct {
 	const char *name;
 	const char *if_nodes_differ;     /* what it means for the cluster */
 	const char *if_snapshot_differs; /* what it means after a restore */
-} files[RECIPE_FINGERPRINTS] = {
-	[RECIPE_CLUSTER_CA] = { "the cluster CA", "certificates are not accepted everywhere",
-				"kubelets and users with certificates from the old CA are not "
-				"accepted, and kube-root-ca.crt and cluster-info in the snapshot "
-				"contain the old CA" },
-	[RECIPE_FRONT_PROXY_CA] = { "the front-proxy CA",
-				    "aggregated API servers do not trust every API server",
-				    "aggregated API servers trust the old CA until they are "
-				    "restarted" },
-	[RECIPE_TOKEN_KEY] = { "sa.pub",
-			       "tokens that one API server issued are not accepted by another",
-			       "service account tokens issued before the change are not accepted, "
-			       "including those in the snapshot's Secrets" },
-	[RECIPE_ENCRYPTION] = { "the encryption provider configuration",
-				"Secrets that one API server wrote may be unreadable for another",
-				"Secrets, and whatever else was encrypted with a key that is no "
-				"longer in it, will be unreadable" },
+} files[METADATA_FINGERPRINTS] = {
+	[METADATA_CLUSTER_CA] = { "the cluster CA", "certificates are not accepted everywhere",
+				  "kubelets and users with certificates from the old CA are not "
+				  "accepted, and kube-root-ca.crt and cluster-info in the snapshot "
+				  "contain the old CA" },
+	[METADATA_FRONT_PROXY_CA] = { "the front-proxy CA",
+				      "aggregated API servers do not trust every API server",
+				      "aggregated API servers trust the old CA until they are "
+				      "restarted" },
+	[METADATA_TOKEN_KEY] = { "sa.pub",
+				 "tokens that one API server issued are not accepted by another",
+				 "service account tokens issued before the change are not "
+				 "accepted, "
+				 "including those in the snapshot's Secrets" },
+	[METADATA_ENCRYPTION] = { "the encryption provider configuration",
+				  "Secrets that one API server wrote may be unreadable for another",
+				  "Secrets, and whatever else was encrypted with a key that is no "
+				  "longer in it, will be unreadable" },
 };
 
-const char *pki_fingerprint_name(enum recipe_fingerprint which)
+const char *pki_fingerprint_name(enum metadata_fingerprint which)
 {
 	return files[which].name;
 }
@@ -83,17 +84,17 @@ int pki_fingerprints_read(struct node *node, const struct found_node *found, uin
 		const char *path;
 		int (*read)(struct node *node, const char *path, uint64_t deadline, char out[65],
 			    struct err *err);
-	} sources[RECIPE_FINGERPRINTS] = {
-		[RECIPE_CLUSTER_CA] = { api->ca_file, read_certificate },
-		[RECIPE_FRONT_PROXY_CA] = { api->front_proxy_ca, read_certificate },
-		[RECIPE_TOKEN_KEY] = { api->token_key, hash_key },
-		[RECIPE_ENCRYPTION] = { api->encryption_config,
-					/* a CronJob's image has no programs */
-					node->ops->read ? hash_key : node_sha256 },
+	} sources[METADATA_FINGERPRINTS] = {
+		[METADATA_CLUSTER_CA] = { api->ca_file, read_certificate },
+		[METADATA_FRONT_PROXY_CA] = { api->front_proxy_ca, read_certificate },
+		[METADATA_TOKEN_KEY] = { api->token_key, hash_key },
+		[METADATA_ENCRYPTION] = { api->encryption_config,
+					  /* a CronJob's image has no programs */
+					  node->ops->read ? hash_key : node_sha256 },
 	};
 
 	*out = (struct pki_fingerprints){ .prints = { "" } };
-	for (size_t i = 0; found->has_api && i < RECIPE_FINGERPRINTS; i++) {
+	for (size_t i = 0; found->has_api && i < METADATA_FINGERPRINTS; i++) {
 		if (!sources[i].path ||
 		    !sources[i].read(node, sources[i].path, deadline, out->prints[i], err))
 			continue;
@@ -103,14 +104,14 @@ int pki_fingerprints_read(struct node *node, const struct found_node *found, uin
 		*err = ERR_INIT;
 	}
 	if (found->has_api && !api->encrypts)
-		snprintf(out->prints[RECIPE_ENCRYPTION], 65, "none");
+		snprintf(out->prints[METADATA_ENCRYPTION], 65, "none");
 	return 0;
 }
 
 void pki_fingerprints_common(struct discovery *d, const struct pki_fingerprints of_nodes[],
-			     const char *prints[RECIPE_FINGERPRINTS])
+			     const char *prints[METADATA_FINGERPRINTS])
 {
-	for (size_t i = 0; i < RECIPE_FINGERPRINTS; i++) {
+	for (size_t i = 0; i < METADATA_FINGERPRINTS; i++) {
 		size_t first = d->node_count;
 		for (size_t k = 0; k < d->node_count; k++) {
 			if (!of_nodes[k].prints[i][0])
@@ -128,7 +129,7 @@ void pki_fingerprints_common(struct discovery *d, const struct pki_fingerprints 
 	}
 }
 
-static void warn_changed(struct discovery *d, const char *nodes, size_t file, const char *then,
+static void warn_changed(struct discovery *d, const char *nodes, size_t file, const char *before,
 			 const char *now)
 {
 	if (strcmp(now, "none") == 0)
@@ -138,7 +139,7 @@ static void warn_changed(struct discovery *d, const char *nodes, size_t file, co
 			"when the snapshot was taken: Secrets, and whatever else was encrypted "
 			"with it, will be unreadable",
 			nodes);
-	else if (strcmp(then, "none") == 0)
+	else if (strcmp(before, "none") == 0)
 		discover_warn(d,
 			      "%s: there is an encryption provider configuration, but there was "
 			      "none when the snapshot was taken: Secrets will be readable only if "
@@ -151,12 +152,12 @@ static void warn_changed(struct discovery *d, const char *nodes, size_t file, co
 
 /* One warning for all nodes that have the same file. */
 static void compare_file(struct discovery *d, const struct pki_fingerprints of_nodes[], size_t file,
-			 const char *then)
+			 const char *before)
 {
 	for (size_t i = 0; i < d->node_count; i++) {
 		const char *now = of_nodes[i].prints[file], *nodes = NULL;
 		bool is_first = true;
-		if (!*now || strcmp(now, then) == 0)
+		if (!*now || strcmp(now, before) == 0)
 			continue;
 		for (size_t k = 0; k < d->node_count; k++) {
 			if (strcmp(of_nodes[k].prints[file], now) != 0)
@@ -165,22 +166,22 @@ static void compare_file(struct discovery *d, const struct pki_fingerprints of_n
 			nodes = arena_join_list(d->arena, nodes, ", ", d->nodes[k].name);
 		}
 		if (is_first)
-			warn_changed(d, nodes, file, then, now);
+			warn_changed(d, nodes, file, before, now);
 	}
 }
 
-void pki_fingerprints_judge(struct discovery *d, const struct pki_fingerprints of_nodes[],
-			    const struct recipe *then)
+void pki_fingerprints_evaluate(struct discovery *d, const struct pki_fingerprints of_nodes[],
+			       const struct metadata *before)
 {
-	const char *ca = then->cluster.ca_fingerprint;
+	const char *ca = before->cluster.ca_fingerprint;
 
 	/* without --force-cluster that is an error, found earlier */
 	if (ca && d->cluster.ca_fingerprint && strcmp(ca, d->cluster.ca_fingerprint) != 0)
 		discover_warn(d, "the etcd CA differs from that of the snapshot: the snapshot is "
 				 "from a different cluster, or this cluster's CA was replaced");
-	for (size_t i = 0; i < RECIPE_FINGERPRINTS; i++)
-		if (then->fingerprints[i])
-			compare_file(d, of_nodes, i, then->fingerprints[i]);
+	for (size_t i = 0; i < METADATA_FINGERPRINTS; i++)
+		if (before->fingerprints[i])
+			compare_file(d, of_nodes, i, before->fingerprints[i]);
 }
 
 struct reading {
@@ -197,7 +198,7 @@ static int read_node_fingerprints(struct node *node, void *arg, struct err *err)
 				     &r->of_nodes[node->index], err);
 }
 
-void pki_fingerprints_now(struct discovery *d, const char *prints[RECIPE_FINGERPRINTS])
+void pki_fingerprints_now(struct discovery *d, const char *prints[METADATA_FINGERPRINTS])
 {
 	struct reading r = { .d = d, .deadline = deadline_in(COMPARE_MS) };
 	struct err errs[CLUSTER_MEMBERS_MAX];
@@ -206,17 +207,17 @@ void pki_fingerprints_now(struct discovery *d, const char *prints[RECIPE_FINGERP
 	pki_fingerprints_common(d, r.of_nodes, prints);
 }
 
-void pki_fingerprints_compare(struct discovery *d, const struct recipe *then)
+void pki_fingerprints_compare(struct discovery *d, const struct metadata *before)
 {
 	struct reading r = { .d = d, .deadline = deadline_in(COMPARE_MS) };
 	struct err errs[CLUSTER_MEMBERS_MAX];
 	bool has_prints = false;
 
-	for (size_t i = 0; i < RECIPE_FINGERPRINTS; i++)
-		has_prints |= then->fingerprints[i] != NULL;
+	for (size_t i = 0; i < METADATA_FINGERPRINTS; i++)
+		has_prints |= before->fingerprints[i] != NULL;
 	if (has_prints) /* if it is cancelled, the next step of the restore says so */
 		fleet_each(d->fleet, read_node_fingerprints, &r, NULL, errs, NULL, NULL);
-	pki_fingerprints_judge(d, r.of_nodes, then);
+	pki_fingerprints_evaluate(d, r.of_nodes, before);
 }
 
 struct ca_reading {

@@ -1,6 +1,6 @@
 /*
  * pki_fingerprints: fingerprints of the files that a restored cluster needs besides etcd's data:
- * CAs, the key for service account tokens, the encryption provider configuration.  A recipe keeps
+ * CAs, the key for service account tokens, the encryption provider configuration.  A metadata file keeps
  * those of its time; a restore warns of what has changed since.
  */
 #pragma once
@@ -8,15 +8,15 @@
 #include "cluster/discover.h"
 
 /*
- * One node's SHA-256 fingerprints in hex, indexed by RECIPE_CLUSTER_CA etc.  "" means unknown;
+ * One node's SHA-256 fingerprints in hex, indexed by METADATA_CLUSTER_CA etc.  "" means unknown;
  * "none" means that the API server uses no such file.
  */
 struct pki_fingerprints {
-	char prints[RECIPE_FINGERPRINTS][65];
+	char prints[METADATA_FINGERPRINTS][65];
 };
 
 /* For messages: "the cluster CA". */
-const char *pki_fingerprint_name(enum recipe_fingerprint which);
+const char *pki_fingerprint_name(enum metadata_fingerprint which);
 
 /*
  * Reads one node's fingerprints, on its worker.  The encryption configuration is hashed on the
@@ -31,10 +31,10 @@ int pki_fingerprints_read(struct node *node, const struct found_node *found, uin
  * nodes differ.
  */
 void pki_fingerprints_common(struct discovery *d, const struct pki_fingerprints of_nodes[],
-			     const char *prints[RECIPE_FINGERPRINTS]);
+			     const char *prints[METADATA_FINGERPRINTS]);
 
 /* Reads all nodes' fingerprints, and goes on as pki_fingerprints_common(). */
-void pki_fingerprints_now(struct discovery *d, const char *prints[RECIPE_FINGERPRINTS]);
+void pki_fingerprints_now(struct discovery *d, const char *prints[METADATA_FINGERPRINTS]);
 
 /*
  * Returns the cluster CA's fingerprints (see certificate_fingerprints()) from the first node where
@@ -42,12 +42,12 @@ void pki_fingerprints_now(struct discovery *d, const char *prints[RECIPE_FINGERP
  */
 const char *pki_fingerprints_cluster_ca(struct discovery *d);
 
-/* Reads all nodes' fingerprints, and adds a warning to d for each that differs from the recipe. */
-void pki_fingerprints_compare(struct discovery *d, const struct recipe *then);
+/* Reads all nodes' fingerprints, and adds a warning to d for each that differs from the metadata. */
+void pki_fingerprints_compare(struct discovery *d, const struct metadata *before);
 
 /* Like pki_fingerprints_compare(), for fingerprints that were already read. */
-void pki_fingerprints_judge(struct discovery *d, const struct pki_fingerprints of_nodes[],
-			    const struct recipe *then);
+void pki_fingerprints_evaluate(struct discovery *d, const struct pki_fingerprints of_nodes[],
+			       const struct metadata *before);
 
 /*
  * The CAs that the members trust, as certificate_fingerprints(), in the discovery's arena.  Asks no

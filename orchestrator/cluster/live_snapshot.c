@@ -5,10 +5,10 @@
 enum { DAY_MS = 24 * 3600 * 1000 };
 
 /* Copies the texts, because the discovery is released before the snapshot. */
-static void fill_recipe(struct snapshot *out, const struct discovery *d, size_t chosen)
+static void fill_metadata(struct snapshot *out, const struct discovery *d, size_t chosen)
 {
 	const struct member *member = &d->cluster.members[chosen];
-	struct recipe *r = &out->recipe;
+	struct metadata *r = &out->metadata;
 
 	out->shown = arena_printf(out->arena, "live %s", member->name);
 	r->member = arena_strdup(out->arena, member->name);
@@ -33,7 +33,7 @@ int live_snapshot_of(struct discovery *d, size_t chosen, struct member_snapshot 
 	*out = (struct snapshot){
 		.arena = arena_new(), .file.fd = -1, .compression = "none", .encryption = "none"
 	};
-	fill_recipe(out, d, chosen);
+	fill_metadata(out, d, chosen);
 	if (!quiet)
 		log_progress("reading a snapshot of %s into memory", d->nodes[chosen].name);
 	if (memory_file_open(&memory, MEMORY_MAX, err))

@@ -9,7 +9,7 @@
 
 /*
  * Discovers the cluster, picks a member (--member), streams its snapshot and checks the hash.  The
- * recipe has only the cluster's name and CA fingerprint, the member and the time.  Prints warnings;
+ * metadata has only the cluster's name and CA fingerprint, the member and the time.  Prints warnings;
  * the caller releases *out.  -1: as discover, pick_member and member_snapshot_stream.
  */
 int live_snapshot_open(const struct discover_settings *settings, bool quiet, struct snapshot *out,

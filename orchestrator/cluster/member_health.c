@@ -21,7 +21,7 @@ void member_health_text(unsigned health, char out[HEALTH_WORDS])
 {
 	static const struct {
 		unsigned bit;
-		const char *words;
+		const char *message;
 	} problems[] = {
 		{ HEALTH_CORRUPT, "has a CORRUPT alarm" },
 		{ HEALTH_DOWN,
@@ -38,7 +38,7 @@ void member_health_text(unsigned health, char out[HEALTH_WORDS])
 	for (size_t i = 0; i < sizeof(problems) / sizeof(problems[0]) && len < HEALTH_WORDS; i++)
 		if (health & problems[i].bit)
 			len += (size_t)snprintf(out + len, HEALTH_WORDS - len, "%s%s",
-						len ? ", " : "", problems[i].words);
+						len ? ", " : "", problems[i].message);
 }
 
 bool member_wastes_space(const struct etcd_status *status)

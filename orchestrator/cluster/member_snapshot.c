@@ -14,11 +14,11 @@
 enum { ASK_MS = 10 * 1000, STALL_MS = 60 * 1000 };
 
 /*
- * A line is thin if it does not carry PROBE_BYTES in PROBE_MS: 130 Mbit/s.  etcd's gzip, the slowest
- * packer, does twice that.  Beginning again takes a moment, so the rest must take WORTH_MS.
+ * A link is slow if it does not carry PROBE_BYTES in PROBE_MS: 130 Mbit/s.  etcd's gzip, the slowest
+ * compressor, does twice that.  Beginning again takes a moment, so the rest must take WORTH_MS.
  */
 enum { PROBE_BYTES = 4 << 20, PROBE_MS = 250, WORTH_MS = 2000 };
-enum { GROWTH = 16 << 20 }; /* a packed snapshot may have twice the size we know, and this */
+enum { GROWTH = 16 << 20 }; /* a compressed snapshot may have twice the size we know, and this */
 
 /*
  * Checks the member again, since its health may have changed after discovery.  Sets
@@ -36,12 +36,12 @@ static int check_member(struct member_snapshot *job, struct etcd_client *client,
 		return -1;
 	job->health = member_health(status);
 	if (job->health && !job->allow_degraded) {
-		char words[HEALTH_WORDS];
-		member_health_text(job->health, words);
-		err_set(err, ERR_UNSAFE, "the member %s%s%s", words, status->errors[0] ? ": " : "",
-			status->errors);
+		char message[HEALTH_WORDS];
+		member_health_text(job->health, message);
+		err_set(err, ERR_UNSAFE, "the member %s%s%s", message,
+			status->errors[0] ? ": " : "", status->errors);
 		return err_hint(err, "--allow-degraded takes the snapshot anyway, and notes the "
-				     "problem in its recipe");
+				     "problem in its metadata");
 	}
 	*least_revision = status->revision;
 	if (job->health & (HEALTH_LEARNER | HEALTH_NO_LEADER))
@@ -78,8 +78,8 @@ struct attempt {
 	/* While the line is measured, all bytes wait here: two snapshots cannot be joined. */
 	char *held;
 	uint64_t first_byte, last_byte; /* now_ms() */
-	uint64_t pause;                 /* the longest so far, in ms.  One alone is no thin line. */
-	bool thin, passed_on, sink_failed;
+	uint64_t pause;                 /* the longest so far, in ms.  One alone is no slow link. */
+	bool slow, passed_on, sink_failed;
 };
 
 static int pass_on(struct attempt *a, const void *data, size_t len, struct err *err)
@@ -106,7 +106,7 @@ static int pass_on_held(struct attempt *a, struct err *err)
 	return failed;
 }
 
-/* Holds the bytes back, or passes on those that are held, or fails because the line is thin. */
+/* Holds the bytes back, or passes on those that are held, or fails because the link is slow. */
 static int probe_line(struct attempt *a, const void *data, size_t len, struct err *err)
 {
 	const uint64_t now = now_ms();
@@ -124,8 +124,8 @@ static int probe_line(struct attempt *a, const void *data, size_t len, struct er
 		memcpy(a->held + a->size, data, len);
 		return 0;
 	}
-	a->thin = (a->source->size - got) * ms / got >= WORTH_MS;
-	if (!a->thin)
+	a->slow = (a->source->size - got) * ms / got >= WORTH_MS;
+	if (!a->slow)
 		return pass_on_held(a, err);
 	return err_set(err, ERR_TIMEOUT, "the line carries only %llu kB/s",
 		       (unsigned long long)(got / ms));
@@ -144,7 +144,7 @@ static int attempt_write(void *arg, const void *data, size_t len, struct err *er
 	return a->held ? 0 : pass_on(a, data, len, err);
 }
 
-static int read_by(struct attempt *a, enum compress_kind packer, struct err *err)
+static int read_by(struct attempt *a, enum compress_kind compressor, struct err *err)
 {
 	struct source *s = a->source;
 	struct member_snapshot *job = s->job;
@@ -152,16 +152,18 @@ static int read_by(struct attempt *a, enum compress_kind packer, struct err *err
 					    a };
 
 	if (!s->client)
-		return database_copy_stream(s->node, &s->copy, packer, &call, &job->snapshot, err);
-	if (packer == COMPRESS_ZSTD)
-		return etcd_snapshot_zstd(s->client, job->member, &call, zstd_unpack, a->max,
+		return database_copy_stream(s->node, &s->copy, compressor, &call, &job->snapshot,
+					    err);
+	if (compressor == COMPRESS_ZSTD)
+		return etcd_snapshot_zstd(s->client, job->member, &call, zstd_decompress, a->max,
 					  &job->snapshot, err);
-	return etcd_snapshot_gzip(s->client, &call, packer == COMPRESS_GZIP ? gzip_unpack : NULL,
+	return etcd_snapshot_gzip(s->client, &call,
+				  compressor == COMPRESS_GZIP ? gzip_decompress : NULL,
 				  &job->snapshot, err);
 }
 
 /* Replaces *a, which keeps its bolt_stream for the caller. */
-static int try_way(struct attempt *a, enum compress_kind packer, bool probes, struct err *err)
+static int try_way(struct attempt *a, enum compress_kind compressor, bool probes, struct err *err)
 {
 	struct source *s = a->source;
 	struct meter_stage meter;
@@ -171,17 +173,17 @@ static int try_way(struct attempt *a, enum compress_kind packer, bool probes, st
 		.source = s,
 		.to = meter_stage_begin(&meter, s->size, !s->job->shows_progress, s->job->to),
 		.bolt = bolt_stream_new(s->least_revision),
-		.max = packer == COMPRESS_NONE ? UINT64_MAX : 2 * s->size + GROWTH,
+		.max = compressor == COMPRESS_NONE ? UINT64_MAX : 2 * s->size + GROWTH,
 		.held = probes ? mem_alloc(PROBE_BYTES) : NULL,
 	};
-	int failed = read_by(a, packer, err) || pass_on_held(a, err);
+	int failed = read_by(a, compressor, err) || pass_on_held(a, err);
 	drop_held(a);
 	a->to = NULL;
 	meter_stage_end(&meter);
 	return failed ? -1 : 0;
 }
 
-/* Whether another way may do better.  None mends a line that broke. */
+/* Whether another way may do better.  None fixes a line that broke. */
 static bool is_fault_of_way(const struct attempt *a, const struct err *err)
 {
 	const struct member_snapshot *job = a->source->job;
@@ -191,30 +193,30 @@ static bool is_fault_of_way(const struct attempt *a, const struct err *err)
 	       (!a->passed_on || job->begin_again);
 }
 
-/* Begins unpacked, so that a fast line loses nothing, and ends so if no packer works. */
+/* Begins uncompressed, so that a fast line loses nothing, and ends so if no compressor works. */
 static int try_ways(struct attempt *a, struct err *err)
 {
 	static const struct {
-		enum compress_kind packer;
+		enum compress_kind compressor;
 		const char *name;
-	} ways[] = { { COMPRESS_NONE, "unpacked" },
-		     { COMPRESS_ZSTD, "packed by zstd" },
-		     { COMPRESS_GZIP, "packed by gzip" },
-		     { COMPRESS_NONE, "unpacked" } };
+	} ways[] = { { COMPRESS_NONE, "uncompressed" },
+		     { COMPRESS_ZSTD, "compressed by zstd" },
+		     { COMPRESS_GZIP, "compressed by gzip" },
+		     { COMPRESS_NONE, "uncompressed" } };
 	struct source *s = a->source;
 	struct member_snapshot *job = s->job;
 
 	for (size_t i = 0;; i++) {
-		if (ways[i].packer == COMPRESS_ZSTD && s->client && s->node->direct)
+		if (ways[i].compressor == COMPRESS_ZSTD && s->client && s->node->direct)
 			continue;
-		if (!try_way(a, ways[i].packer, i == 0 && s->size > 2 * PROBE_BYTES, err)) {
+		if (!try_way(a, ways[i].compressor, i == 0 && s->size > 2 * PROBE_BYTES, err)) {
 			log_at(1, "%s: the snapshot came %s", s->node->name, ways[i].name);
 			return 0;
 		}
-		if (ways[i].packer == COMPRESS_NONE && !a->thin)
+		if (ways[i].compressor == COMPRESS_NONE && !a->slow)
 			return -1;
 		if (!is_fault_of_way(a, err))
-			return a->thin || a->sink_failed
+			return a->slow || a->sink_failed
 				       ? -1
 				       : err_in(err, "the snapshot, %s", ways[i].name);
 		log_at(1, "%s: not %s: %s", s->node->name, ways[i].name, err->text);
@@ -263,7 +265,7 @@ static int blame_member(struct err *err)
 int member_snapshot_stream(struct node *node, void *arg, struct err *err)
 {
 	struct member_snapshot *job = arg;
-	struct etcd_db_facts facts = { 0 };
+	struct etcd_db_info info = { 0 };
 	struct err ignored = ERR_INIT;
 	struct bolt_map map;
 	scoped(etcd_client) struct etcd_client *client =
@@ -279,7 +281,7 @@ int member_snapshot_stream(struct node *node, void *arg, struct err *err)
 		return attempt.sink_failed ? -1 : blame_member(err);
 	job->members = (struct etcd_members){ 0 };
 	if (!bolt_stream_members(bolt, &map, &ignored) &&
-	    !etcd_db_read_members(&map, &facts, &ignored))
-		job->members = facts.members;
+	    !etcd_db_read_members(&map, &info, &ignored))
+		job->members = info.members;
 	return 0;
 }

@@ -1,5 +1,5 @@
 /*
- * member_snapshot: streams a fresh snapshot out of one member.  On a thin line it is packed on the
+ * member_snapshot: streams a fresh snapshot out of one member.  On a slow link it is compressed on the
  * node; docs/save.md lists the ways.
  */
 #pragma once

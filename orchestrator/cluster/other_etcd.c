@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-/* Keeps the list within what a recipe accepts. */
+/* Keeps the list within what a metadata file accepts. */
 enum { LIST_MAX = 1500, NAME_MAX_LEN = 320 };
 
 /* A second etcd often runs on the same nodes, so the port decides. */

@@ -24,7 +24,7 @@ static bool is_usable(const struct discovery *d, size_t i, bool degraded, struct
 	const struct found_node *f = &d->found[i];
 	unsigned health = health_of(f);
 	bool other_error = health & HEALTH_OTHER_ERROR;
-	char words[HEALTH_WORDS];
+	char message[HEALTH_WORDS];
 
 	if (f->emptied || f->file_fault) {
 		err_set(err, ERR_UNSAFE, "%s: %s%s", d->nodes[i].name,
@@ -36,9 +36,9 @@ static bool is_usable(const struct discovery *d, size_t i, bool degraded, struct
 	}
 	if (!health || (degraded && (f->answers || f->read)))
 		return true;
-	member_health_text(health, words);
+	member_health_text(health, message);
 	err_set(err, ERR_UNSAFE, "%s: %s%s%s", d->nodes[i].name,
-		f->answers     ? words
+		f->answers     ? message
 		: f->not_asked ? f->why_no_answer
 			       : "does not answer",
 		other_error ? ": " : "", other_error ? f->reported_problem : "");
@@ -122,7 +122,7 @@ static int refuse_all(const struct discovery *d, const char *name, bool degraded
 		return err_hint(err,
 				"kubectl etcd-backup discover shows the health of each member; "
 				"--allow-degraded takes the snapshot anyway, and notes the problem "
-				"in its recipe");
+				"in its metadata");
 	if (!cluster_is_emptied(d))
 		return err_hint(err,
 				"kubectl etcd-backup discover shows the health of each member");

@@ -6,7 +6,7 @@
 
 enum {
 	FIXED_3_5 = 26, /* etcd CHANGELOG-3.5: forgets removed members */
-	FIXED_3_7 = 4,  /* etcd CHANGELOG-3.7: starts over a log (WAL) with v2 entries */
+	FIXED_3_7 = 4,  /* etcd CHANGELOG-3.7: starts over a WAL with v2 entries */
 };
 
 /* The last number of "3.5.24", if `minor` is "3.5"; else -1. */
@@ -67,7 +67,7 @@ const char *unlisted_version_advice(struct arena *arena, const char *etcd_versio
 			etcd_version, FIXED_3_5);
 	if (!serves && patch_3_7 >= 0 && patch_3_7 < FIXED_3_7)
 		return arena_printf(arena,
-				    "etcd %s: if it fails to start on a log (WAL) written by etcd "
+				    "etcd %s: if it fails to start on a WAL written by etcd "
 				    "3.5, upgrade to 3.7.%d or later",
 				    etcd_version, FIXED_3_7);
 	return NULL;

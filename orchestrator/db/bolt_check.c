@@ -8,7 +8,7 @@ struct check {
 	const struct bolt_map *map;
 	const struct bolt_visitor *also;
 	char *seen; /* one bit per page */
-	struct bolt_check facts;
+	struct bolt_check info;
 };
 
 /* Returns false if the page was already marked. */
@@ -31,7 +31,7 @@ static int mark_used_pages(struct check *c, uint64_t id, uint64_t pages, struct 
 				       "page %llu (byte %llu, part of page %llu) is used twice",
 				       (unsigned long long)i, offset, (unsigned long long)id);
 	}
-	c->facts.used += pages;
+	c->info.used += pages;
 	return 0;
 }
 
@@ -49,9 +49,9 @@ static int visit_entry(void *arg, const struct bolt_entry *entry, struct err *er
 	struct check *c = arg;
 
 	if (entry->is_bucket)
-		c->facts.buckets++;
+		c->info.buckets++;
 	else
-		c->facts.entries++;
+		c->info.entries++;
 	return c->also && c->also->entry ? c->also->entry(c->also->arg, entry, err) : 0;
 }
 
@@ -76,7 +76,7 @@ static int check_free_pages(struct check *c, const uint8_t *ids, uint64_t count,
 		if (!(c->seen[id / 8] >> (id % 8) & 1))
 			return err_set(err, ERR_CORRUPT, "page %llu is neither used nor free",
 				       (unsigned long long)id);
-	c->facts.freelist = true;
+	c->info.freelist = true;
 	return 0;
 }
 
@@ -124,14 +124,14 @@ int bolt_check(const struct bolt_map *map, const struct bolt_visitor *also, stru
 	if (meta->pages < 3)
 		return err_set(err, ERR_CORRUPT, "the database has only %llu pages",
 			       (unsigned long long)meta->pages);
-	c.facts.pages = meta->pages;
-	c.facts.meta = meta == &map->metas[1];
+	c.info.pages = meta->pages;
+	c.info.meta = meta == &map->metas[1];
 	for (int i = 0; i < 2; i++)
-		c.facts.meta_bad[i] = map->metas[i].bad;
+		c.info.meta_bad[i] = map->metas[i].bad;
 	if (mark_used_pages(&c, 0, 2, err) || bolt_walk(map, NULL, &visitor, err))
 		return -1;
 	if (meta->freelist != BOLT_NO_FREELIST && check_freelist(&c, meta->freelist, err))
 		return -1;
-	*out = c.facts;
+	*out = c.info;
 	return 0;
 }

@@ -111,32 +111,32 @@ static int read_number(const struct source *from, const char *key, uint64_t *out
 	return 0;
 }
 
-static int read_facts(const struct source *from, struct bolt_facts *out, struct err *err)
+static int read_info(const struct source *from, struct bolt_info *out, struct err *err)
 {
-	struct bolt_facts facts = { .db_size = from->map.size };
+	struct bolt_info info = { .db_size = from->map.size };
 	uint64_t last, scheduled;
 	struct bolt_element version;
 	bool found;
 
 	if (read_revision(from, NULL, &last, err) ||
-	    read_revision(from, "finishedCompactRev", &facts.compact_revision, err) ||
+	    read_revision(from, "finishedCompactRev", &info.compact_revision, err) ||
 	    read_revision(from, "scheduledCompactRev", &scheduled, err) ||
-	    read_number(from, "consistent_index", &facts.consistent_index, err) ||
-	    read_number(from, "term", &facts.term, err) ||
+	    read_number(from, "consistent_index", &info.consistent_index, err) ||
+	    read_number(from, "term", &info.term, err) ||
 	    find_in_bucket(from, "meta", "storageVersion", &version, &found, err))
 		return -1;
-	facts.revision = bolt_newest(
-		last, scheduled > facts.compact_revision ? scheduled : facts.compact_revision);
-	if (found && version.value.len >= sizeof(facts.storage_version))
+	info.revision = bolt_newest(
+		last, scheduled > info.compact_revision ? scheduled : info.compact_revision);
+	if (found && version.value.len >= sizeof(info.storage_version))
 		return err_set(err, ERR_CORRUPT, "the storage version is too long (%zu bytes)",
 			       version.value.len);
 	if (found && version.value.len)
-		memcpy(facts.storage_version, version.value.data, version.value.len);
-	*out = facts;
+		memcpy(info.storage_version, version.value.data, version.value.len);
+	*out = info;
 	return 0;
 }
 
-int bolt_facts(int fd, uint64_t db_size, struct bolt_facts *out, struct err *err)
+int bolt_info(int fd, uint64_t db_size, struct bolt_info *out, struct err *err)
 {
 	struct source from = { .read = NULL };
 	int failed = bolt_map_open(fd, db_size, &from.map, err);
@@ -147,13 +147,13 @@ int bolt_facts(int fd, uint64_t db_size, struct bolt_facts *out, struct err *err
 			"the database should have %llu pages of %llu bytes, but has %llu bytes",
 			(unsigned long long)from.map.meta->pages,
 			(unsigned long long)from.map.page_size, (unsigned long long)db_size);
-	failed = failed || read_facts(&from, out, err);
+	failed = failed || read_info(&from, out, err);
 	bolt_map_release(&from.map);
 	return failed ? -1 : 0;
 }
 
-int bolt_facts_fetch(bolt_read_fn *read, void *arg, uint64_t file_size, struct bolt_facts *out,
-		     struct err *err)
+int bolt_info_fetch(bolt_read_fn *read, void *arg, uint64_t file_size, struct bolt_info *out,
+		    struct err *err)
 {
 	const uint64_t head = 2 * BOLT_PAGE_MAX; /* whole pages, with both metas */
 
@@ -167,7 +167,7 @@ int bolt_facts_fetch(bolt_read_fn *read, void *arg, uint64_t file_size, struct b
 	/* the last of these pages may lack its overflow */
 	if (!failed)
 		memset(from.memory + 2 * from.map.page_size, 0, head - 2 * from.map.page_size);
-	failed = failed || read_facts(&from, out, err);
+	failed = failed || read_info(&from, out, err);
 	mem_unmap(from.memory, file_size + head);
 	return failed ? -1 : 0;
 }

@@ -58,7 +58,7 @@ struct bolt_element {
 int bolt_map_open(int fd, uint64_t size, struct bolt_map *out, struct err *err);
 
 /*
- * Like bolt_map_open(), but keeps the file resident unless it exceeds half of this machine's
+ * Like bolt_map_open(), but keeps the file resident unless it exceeds half of the local machine's
  * memory, or is too_large. Walks are much faster. The process appears to grow by the size of the
  * file, but the kernel can reclaim that memory.
  */

@@ -5,12 +5,12 @@
 
 enum { HASH_BATCH = 64, HASH_BYTES = 1024 * 1024 };
 
-typedef int visit_entry_fn(struct etcd_db_facts *facts, const struct bolt_entry *entry,
+typedef int visit_entry_fn(struct etcd_db_info *info, const struct bolt_entry *entry,
 			   struct err *err);
 
 struct reading {
 	struct etcd_keys *keys;
-	struct etcd_db_facts facts;
+	struct etcd_db_info info;
 	uint64_t main, sub; /* of the last entry */
 	bool key_found, meta_found, prefix_found;
 	char prefix[OBJECT_PREFIX_SIZE];
@@ -25,22 +25,22 @@ static int visit_key(struct reading *r, const struct bolt_entry *entry, struct e
 
 	if (problem)
 		return err_set(err, ERR_CORRUPT, "%s", problem);
-	if (r->facts.history && (kv.main < r->main || (kv.main == r->main && kv.sub <= r->sub)))
+	if (r->info.history && (kv.main < r->main || (kv.main == r->main && kv.sub <= r->sub)))
 		return err_set(err, ERR_CORRUPT, "revision %llu.%llu comes after %llu.%llu",
 			       (unsigned long long)kv.main, (unsigned long long)kv.sub,
 			       (unsigned long long)r->main, (unsigned long long)r->sub);
 	r->main = kv.main;
 	r->sub = kv.sub;
-	r->facts.history++;
+	r->info.history++;
 	r->prefix_found = r->prefix_found || object_prefix_of(kv.key, r->prefix);
 	return etcd_keys_add(r->keys, &kv, err);
 }
 
-static int visit_lease(struct etcd_db_facts *facts, const struct bolt_entry *entry, struct err *err)
+static int visit_lease(struct etcd_db_info *info, const struct bolt_entry *entry, struct err *err)
 {
 	if (entry->key.len != sizeof(uint64_t))
 		return err_set(err, ERR_CORRUPT, "invalid lease");
-	facts->leases++;
+	info->leases++;
 	return 0;
 }
 
@@ -75,39 +75,39 @@ static int visit_entry(void *arg, const struct bolt_entry *entry, struct err *er
 		return visit_bucket(r, entry, err);
 	if (entry->level > 1)
 		return 0;
-	r->facts.entries++;
+	r->info.entries++;
 	if (entry->is_bucket && (r->in_keys || r->visit_entry))
 		return err_set(err, ERR_CORRUPT, "found a bucket where only keys are allowed");
 	if (r->in_keys)
 		return visit_key(r, entry, err);
-	return r->visit_entry ? r->visit_entry(&r->facts, entry, err) : 0;
+	return r->visit_entry ? r->visit_entry(&r->info, entry, err) : 0;
 }
 
-int etcd_db_read(const struct bolt_map *map, struct etcd_db *out, struct etcd_db_facts *facts,
+int etcd_db_read(const struct bolt_map *map, struct etcd_db *out, struct etcd_db_info *info,
 		 struct err *err)
 {
 	scoped(etcd_keys) struct etcd_keys *keys = etcd_keys_new(map);
 	struct reading r = { .keys = keys, .prefix = OBJECT_PREFIX_DEFAULT };
 	const struct bolt_visitor visitor = { .arg = &r, .entry = visit_entry };
 
-	if (bolt_check(map, &visitor, &r.facts.check, err) || etcd_keys_end(keys, err))
+	if (bolt_check(map, &visitor, &r.info.check, err) || etcd_keys_end(keys, err))
 		return -1;
 	if (!r.key_found || !r.meta_found)
 		return err_set(err, ERR_CORRUPT, "not an etcd database: it has no bucket \"%s\"",
 			       r.key_found ? "meta" : "key");
-	r.facts.page_size = map->page_size;
-	r.facts.size = map->size;
-	r.facts.size_in_use = r.facts.check.used * map->page_size;
-	r.facts.revision = bolt_newest(r.main, r.facts.compact_revision);
-	r.facts.keys = etcd_keys_named(keys);
+	r.info.page_size = map->page_size;
+	r.info.size = map->size;
+	r.info.size_in_use = r.info.check.used * map->page_size;
+	r.info.revision = bolt_newest(r.main, r.info.compact_revision);
+	r.info.keys = etcd_keys_named(keys);
 	*out = (struct etcd_db){ .map = map,
 				 .keys = keys,
 				 .keys_revision = UINT64_MAX,
-				 .revision = r.facts.revision,
-				 .compact_revision = r.facts.compact_revision };
+				 .revision = r.info.revision,
+				 .compact_revision = r.info.compact_revision };
 	memcpy(out->prefix, r.prefix, sizeof(r.prefix));
 	keys = NULL;
-	*facts = r.facts;
+	*info = r.info;
 	return 0;
 }
 
@@ -180,7 +180,7 @@ int etcd_db_keys_at(struct etcd_db *db, uint64_t revision, struct err *err)
 struct hashing {
 	const struct etcd_db *db;
 	uint64_t revision;
-	bool raised; /* as after a restore that raises the revision */
+	bool bumped; /* as after a restore that bumps the revision */
 	uint32_t sum;
 	struct {
 		struct etcd_kv kv;
@@ -213,19 +213,19 @@ static int hash_key_entry(void *arg, const struct bolt_entry *entry, struct err 
 {
 	struct hashing *h = arg;
 	const struct etcd_db *db = h->db;
-	bool compacted, live = h->raised || etcd_keys_live(db->keys) > 0;
+	bool compacted, live = h->bumped || etcd_keys_live(db->keys) > 0;
 	const char *problem;
 	struct etcd_kv kv;
 
 	if (entry->level != 1)
 		return 0;
 	problem = etcd_revision_read(entry->key, &kv);
-	compacted = !problem && (h->raised || kv.main <= db->compact_revision);
+	compacted = !problem && (h->bumped || kv.main <= db->compact_revision);
 	if (compacted)
 		problem = etcd_kv_read(entry, &kv);
 	if (problem)
 		return err_set(err, ERR_CORRUPT, "%s", problem);
-	if (kv.main > h->revision || (h->raised && !kv.key.len) ||
+	if (kv.main > h->revision || (h->bumped && !kv.key.len) ||
 	    (compacted && kv.tombstone && (live || kv.main == db->compact_revision)))
 		return 0;
 	kv.stored = entry->value;
@@ -272,13 +272,13 @@ int etcd_db_hashkv(struct etcd_db *db, uint64_t revision, struct etcd_hash *out,
 
 int etcd_db_restored_hash(struct etcd_db *db, struct etcd_restored_hash *out, struct err *err)
 {
-	struct hashing raised = { .db = db, .revision = db->revision, .raised = true };
+	struct hashing bumped = { .db = db, .revision = db->revision, .bumped = true };
 	struct etcd_hash plain;
 
 	if (etcd_db_hashkv(db, 0, &plain, err) || etcd_db_keys_at(db, db->revision, err) ||
-	    hash_keys(&raised, err))
+	    hash_keys(&bumped, err))
 		return -1;
-	*out = (struct etcd_restored_hash){ true, plain, raised.sum };
+	*out = (struct etcd_restored_hash){ true, plain, bumped.sum };
 	return 0;
 }
 

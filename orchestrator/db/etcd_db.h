@@ -12,7 +12,7 @@
 #include "db/object_name.h"
 #include "etcd/etcd_api.h"
 
-struct etcd_db_facts {
+struct etcd_db_info {
 	struct bolt_check check;
 	uint64_t page_size;
 	uint64_t size;             /* bytes, without a snapshot's trailing hash */
@@ -28,7 +28,7 @@ struct etcd_db_facts {
 	bool auth;                 /* authentication is enabled */
 	size_t alarms;
 	unsigned alarm_kinds;        /* ETCD_ALARM_ flags of etcd_alarm.h */
-	char alarm_words[256];       /* "NOSPACE on 1a2b; ..." */
+	char alarm_names[256];       /* "NOSPACE on 1a2b; ..." */
 	char storage_version[32];    /* 3.6 and later; "" before */
 	struct etcd_members members; /* the first CLUSTER_MEMBERS_MAX; cluster_id is 0 */
 	size_t members_all;          /* number of members in the database */
@@ -40,7 +40,7 @@ struct etcd_db {
 	struct etcd_keys *keys; /* as they were at keys_revision */
 	uint64_t keys_revision;
 	uint64_t revision;               /* the newest */
-	uint64_t compact_revision;       /* raise it to hash as if compacted later */
+	uint64_t compact_revision;       /* bump it to hash as if compacted later */
 	char prefix[OBJECT_PREFIX_SIZE]; /* of Kubernetes' keys, see object_prefix_of() */
 };
 
@@ -49,7 +49,7 @@ struct etcd_db {
  * revisions must ascend, and each value must be an mvccpb.KeyValue.  -1: CORRUPT, FILE (too many
  * keys for etcd_keys).  The map must live as long as `out`.
  */
-int etcd_db_read(const struct bolt_map *map, struct etcd_db *out, struct etcd_db_facts *facts,
+int etcd_db_read(const struct bolt_map *map, struct etcd_db *out, struct etcd_db_info *info,
 		 struct err *err);
 void etcd_db_release(struct etcd_db *db);
 #define etcd_db_scoped etcd_db_release
@@ -72,7 +72,7 @@ int etcd_db_hashkv(struct etcd_db *db, uint64_t revision, struct etcd_hash *out,
 
 /*
  * What members must answer to HashKV after a restore of a database.  A restore with --bump-revision
- * and --mark-compacted adds an entry without a key at the raised revision, and compacts all before
+ * and --mark-compacted adds an entry without a key at the bumped revision, and compacts all before
  * it (etcdutl/snapshot/v3_snapshot.go).
  */
 struct etcd_restored_hash {

@@ -39,21 +39,21 @@ static int read_compacted(const struct bolt_entry *entry, uint64_t *out, struct 
 	return 0;
 }
 
-int etcd_db_add_meta(struct etcd_db_facts *facts, const struct bolt_entry *entry, struct err *err)
+int etcd_db_add_meta(struct etcd_db_info *info, const struct bolt_entry *entry, struct err *err)
 {
 	if (bolt_is(entry->key, "consistent_index"))
-		return read_number(entry, &facts->consistent_index, err);
+		return read_number(entry, &info->consistent_index, err);
 	if (bolt_is(entry->key, "term"))
-		return read_number(entry, &facts->term, err);
+		return read_number(entry, &info->term, err);
 	if (bolt_is(entry->key, "finishedCompactRev") || bolt_is(entry->key, "scheduledCompactRev"))
-		return read_compacted(entry, &facts->compact_revision, err);
+		return read_compacted(entry, &info->compact_revision, err);
 	if (!bolt_is(entry->key, "storageVersion"))
 		return 0;
-	if (entry->value.len >= sizeof(facts->storage_version))
+	if (entry->value.len >= sizeof(info->storage_version))
 		return refuse_value(entry, err);
 	if (entry->value.len)
-		memcpy(facts->storage_version, entry->value.data, entry->value.len);
-	facts->storage_version[entry->value.len] = '\0';
+		memcpy(info->storage_version, entry->value.data, entry->value.len);
+	info->storage_version[entry->value.len] = '\0';
 	return 0;
 }
 
@@ -102,7 +102,7 @@ static const struct tree *parse_member(struct arena *arena, struct bolt_slice va
 	return json_parse(arena, text, value.len, MEMBER_MAX, &ignored);
 }
 
-int etcd_db_add_member(struct etcd_db_facts *facts, const struct bolt_entry *entry, struct err *err)
+int etcd_db_add_member(struct etcd_db_info *info, const struct bolt_entry *entry, struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	struct etcd_member member = { 0 };
@@ -119,9 +119,9 @@ int etcd_db_add_member(struct etcd_db_facts *facts, const struct bolt_entry *ent
 		       sizeof(member.client_urls)))
 		return refuse_value(entry, err);
 	member.learner = tree_is_true(tree, "isLearner");
-	facts->members_all++;
-	if (facts->members.count < CLUSTER_MEMBERS_MAX)
-		facts->members.list[facts->members.count++] = member;
+	info->members_all++;
+	if (info->members.count < CLUSTER_MEMBERS_MAX)
+		info->members.list[info->members.count++] = member;
 	return 0;
 }
 
@@ -130,32 +130,32 @@ static int visit_member(void *arg, const struct bolt_entry *entry, struct err *e
 	return entry->level == 1 ? etcd_db_add_member(arg, entry, err) : 0;
 }
 
-int etcd_db_read_members(const struct bolt_map *map, struct etcd_db_facts *facts, struct err *err)
+int etcd_db_read_members(const struct bolt_map *map, struct etcd_db_info *info, struct err *err)
 {
-	const struct bolt_visitor visitor = { .arg = facts, .entry = visit_member };
+	const struct bolt_visitor visitor = { .arg = info, .entry = visit_member };
 
 	return bolt_walk(map, "members", &visitor, err);
 }
 
 /* The key is an etcdserverpb.AlarmMember, the value empty. */
-int etcd_db_add_alarm(struct etcd_db_facts *facts, const struct bolt_entry *entry, struct err *err)
+int etcd_db_add_alarm(struct etcd_db_info *info, const struct bolt_entry *entry, struct err *err)
 {
 	struct etcd_alarm alarm;
 
 	if (!etcd_alarm_read(entry->key.data, entry->key.len, &alarm))
 		return err_set(err, ERR_CORRUPT, "invalid alarm");
-	facts->alarms++;
-	facts->alarm_kinds |= etcd_alarm_kind(alarm.kind);
-	etcd_alarm_add_words(&alarm, facts->alarm_words, sizeof(facts->alarm_words));
+	info->alarms++;
+	info->alarm_kinds |= etcd_alarm_kind(alarm.kind);
+	etcd_alarm_add_name(&alarm, info->alarm_names, sizeof(info->alarm_names));
 	return 0;
 }
 
-int etcd_db_add_auth(struct etcd_db_facts *facts, const struct bolt_entry *entry, struct err *err)
+int etcd_db_add_auth(struct etcd_db_info *info, const struct bolt_entry *entry, struct err *err)
 {
 	if (!bolt_is(entry->key, "authEnabled"))
 		return 0;
 	if (entry->value.len != 1)
 		return refuse_value(entry, err);
-	facts->auth = entry->value.data[0] == 1;
+	info->auth = entry->value.data[0] == 1;
 	return 0;
 }

@@ -16,7 +16,7 @@ enum { CLUSTER_MEMBERS_MAX = 15 };
 
 /*
  * One member, from the settings of its service.  Strings live in the cluster's arena; NULL: not
- * given.  In a recipe there may be members whose node was not read: they have only what etcd's list
+ * given.  In a metadata file there may be members whose node was not read: they have only what etcd's list
  * of members says (metadata.h).
  */
 struct member {
@@ -54,7 +54,7 @@ struct member {
 	bool corrupt_check;          /* InitialCorruptCheck is on, by flag or feature gate */
 };
 
-/* A machine that we log in to. */
+/* A host that we log in to. */
 struct host {
 	const char *name, *address;
 	const struct member *member; /* NULL: it does not have the role etcd */

@@ -31,12 +31,12 @@ bool etcd_alarm_read(const void *data, size_t len, struct etcd_alarm *out)
 	return !p.bad;
 }
 
-void etcd_alarm_add_words(const struct etcd_alarm *alarm, char *words, size_t size)
+void etcd_alarm_add_name(const struct etcd_alarm *alarm, char *message, size_t size)
 {
 	static const char *const names[KINDS] = { "NONE", "NOSPACE", "CORRUPT" };
-	size_t len = strlen(words);
+	size_t len = strlen(message);
 
-	snprintf(words + len, size - len, "%s%s on %llx", len ? "; " : "",
+	snprintf(message + len, size - len, "%s%s on %llx", len ? "; " : "",
 		 alarm->kind < KINDS ? names[alarm->kind] : "unknown",
 		 (unsigned long long)alarm->member);
 }

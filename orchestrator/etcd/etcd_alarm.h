@@ -38,4 +38,4 @@ int etcd_alarm_disarm(struct etcd_client *client, const struct etcd_alarm *alarm
 bool etcd_alarm_read(const void *data, size_t len, struct etcd_alarm *out);
 
 /* Appends "NOSPACE on 1a2b" to a list of alarms, as far as it fits. */
-void etcd_alarm_add_words(const struct etcd_alarm *alarm, char *words, size_t size);
+void etcd_alarm_add_name(const struct etcd_alarm *alarm, char *message, size_t size);

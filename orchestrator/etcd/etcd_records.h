@@ -51,7 +51,7 @@ struct etcd_event {
 };
 
 /*
- * Calls `each` for all changes that etcd still knows, oldest first, up to the moment of the call.
+ * Calls `each` for all changes that etcd still knows, oldest first, up to the recovery point of the call.
  * *oldest: the first revision that can still be read; 0: nothing was ever compacted.
  */
 int etcd_history(struct etcd_client *client,

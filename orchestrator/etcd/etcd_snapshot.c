@@ -78,9 +78,10 @@ int snapshot_stream_check(struct snapshot_stream *s, struct etcd_snapshot *out, 
 		return err_set(err, ERR_CORRUPT,
 			       "the stream ended after %llu of %llu bytes, without its hash",
 			       (unsigned long long)s->size, (unsigned long long)s->total);
-	struct digest *whole = digest_copy(s->digest); /* the file is the database and its hash */
-	digest_add(whole, s->sent, sizeof(s->sent));
-	digest_end(whole, file);
+	struct digest *complete =
+		digest_copy(s->digest); /* the file is the database and its hash */
+	digest_add(complete, s->sent, sizeof(s->sent));
+	digest_end(complete, file);
 	digest_end(s->digest, sum);
 	s->digest = NULL;
 	if (memcmp(sum, s->sent, sizeof(sum)) != 0)
@@ -99,7 +100,7 @@ void snapshot_stream_release(struct snapshot_stream *s)
 }
 
 int etcd_snapshot_gzip(struct etcd_client *client, const struct snapshot_call *call,
-		       unpack_fn *gunzip, struct etcd_snapshot *out, struct err *err)
+		       decompress_fn *gunzip, struct etcd_snapshot *out, struct err *err)
 {
 	struct buf nothing = BUF_INIT(1);
 	struct snapshot_stream stream = { .on_data = call->on_data, .arg = call->arg };
@@ -137,7 +138,7 @@ static int add_frames(struct sink *sink, const void *data, size_t len, struct er
 }
 
 int etcd_snapshot_zstd(struct etcd_client *client, const struct member *member,
-		       const struct snapshot_call *call, unpack_fn *unzstd, uint64_t max,
+		       const struct snapshot_call *call, decompress_fn *unzstd, uint64_t max,
 		       struct etcd_snapshot *out, struct err *err)
 {
 	scoped(mem) char *url = mem_printf("%s" METHOD, client->url);
@@ -149,8 +150,8 @@ int etcd_snapshot_zstd(struct etcd_client *client, const struct member *member,
 				       call->has_leader ? "hasleader: true" : "hasleader:",
 				       client->pems.ca.len ? "--cacert" : NULL, member->ca_file,
 				       "--cert", member->cert_file, "--key", member->key_file);
-	int failed = node_stream_packed(client->node, args, call->deadline, call->stall_ms, unzstd,
-					max, &to.sink, err) ||
+	int failed = node_stream_compressed(client->node, args, call->deadline, call->stall_ms,
+					    unzstd, max, &to.sink, err) ||
 		     snapshot_stream_check(&stream, out, err);
 
 	grpc_frames_release(&to.frames);

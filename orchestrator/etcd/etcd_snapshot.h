@@ -40,17 +40,17 @@ struct snapshot_call {
 };
 
 /*
- * As etcd_snapshot(), but etcd packs each message with gzip; `gunzip` is gzip_unpack, or NULL for
- * no packing.  -1 (ETCD) also if that etcd has no gzip.
+ * As etcd_snapshot(), but etcd compresses each message with gzip; `gunzip` is gzip_decompress, or NULL for
+ * no compression.  -1 (ETCD) also if that etcd has no gzip.
  */
 int etcd_snapshot_gzip(struct etcd_client *client, const struct snapshot_call *call,
-		       unpack_fn *gunzip, struct etcd_snapshot *out, struct err *err);
+		       decompress_fn *gunzip, struct etcd_snapshot *out, struct err *err);
 
 /*
  * As etcd_snapshot(), but the node's curl makes the call with the member's certificate, and its zstd
- * packs the answer; `unzstd` is zstd_unpack.  -1 also with REMOTE (a program is missing or failed),
- * and CORRUPT after `max` bytes, packed or not.  If etcd refuses, the reason is lost.
+ * compresses the answer; `unzstd` is zstd_decompress.  -1 also with REMOTE (a program is missing or failed),
+ * and CORRUPT after `max` bytes, compressed or not.  If etcd refuses, the reason is lost.
  */
 int etcd_snapshot_zstd(struct etcd_client *client, const struct member *member,
-		       const struct snapshot_call *call, unpack_fn *unzstd, uint64_t max,
+		       const struct snapshot_call *call, decompress_fn *unzstd, uint64_t max,
 		       struct etcd_snapshot *out, struct err *err);

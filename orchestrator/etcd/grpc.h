@@ -28,9 +28,9 @@ int etcd_client_do(struct etcd_client *client, const char *path, struct http_req
 
 /* Cuts a byte stream into messages and calls on_message for each. */
 struct grpc_frames {
-	struct buf partial; /* a frame that is still incomplete */
-	unpack_fn *gunzip;  /* for compressed messages; NULL: they are refused */
-	size_t max;         /* bytes of a message; 0: GRPC_MESSAGE_MAX */
+	struct buf partial;    /* a frame that is still incomplete */
+	decompress_fn *gunzip; /* for compressed messages; NULL: they are refused */
+	size_t max;            /* bytes of a message; 0: GRPC_MESSAGE_MAX */
 	int (*on_message)(void *arg, const void *data, size_t len, struct err *err);
 	void *arg;
 };
@@ -45,8 +45,8 @@ struct grpc_call {
 	const struct buf *message;
 	bool has_leader; /* "hasleader: true": a member without a leader refuses the call */
 	uint64_t deadline, stall_ms;
-	unpack_fn *gunzip; /* ask etcd for gzip, and unpack it with this; NULL: do not */
-	size_t max;        /* as in struct grpc_frames */
+	decompress_fn *gunzip; /* ask etcd for gzip, and decompress it with this; NULL: do not */
+	size_t max;            /* as in struct grpc_frames */
 	/* for each message of the answer */
 	int (*on_message)(void *arg, const void *data, size_t len, struct err *err);
 	void *arg;

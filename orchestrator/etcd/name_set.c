@@ -103,7 +103,7 @@ struct name_set name_set_minus(const struct name_set *a, const struct name_set *
 	return rest;
 }
 
-const char *name_set_words(const struct name_set *set, size_t max, struct arena *arena)
+const char *name_set_text(const struct name_set *set, size_t max, struct arena *arena)
 {
 	const char *words = "";
 

@@ -27,4 +27,4 @@ struct name_set name_set_minus(const struct name_set *a, const struct name_set *
 			       struct arena *arena);
 
 /* "a, b, c and 4 more", with at most `max` names.  In the arena. */
-const char *name_set_words(const struct name_set *set, size_t max, struct arena *arena);
+const char *name_set_text(const struct name_set *set, size_t max, struct arena *arena);

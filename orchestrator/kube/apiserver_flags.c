@@ -20,9 +20,9 @@ size_t apiserver_flags(struct arena *arena, const struct apiserver *api,
 		       const char *out[APISERVER_FLAGS_MAX], struct err *err)
 {
 	bool tls = strncmp(scratch->etcd_url, "https://", 8) == 0;
-	const char *ca = arena_printf(arena, "%s/" APISERVER_CA, scratch->folder);
-	const char *cert = arena_printf(arena, "%s/" APISERVER_CERT, scratch->folder);
-	const char *key = arena_printf(arena, "%s/" APISERVER_KEY, scratch->folder);
+	const char *ca = arena_printf(arena, "%s/" APISERVER_CA, scratch->directory);
+	const char *cert = arena_printf(arena, "%s/" APISERVER_CERT, scratch->directory);
+	const char *key = arena_printf(arena, "%s/" APISERVER_KEY, scratch->directory);
 	const struct {
 		const char *flag, *value;
 	} pairs[] = {
@@ -37,14 +37,14 @@ size_t apiserver_flags(struct arena *arena, const struct apiserver *api,
 		{ "etcd-prefix", api->etcd_prefix },
 		{ "etcd-compaction-interval", "0" },
 		{ "watch-cache", "false" },
-		{ "cert-dir", scratch->folder },
+		{ "cert-dir", scratch->directory },
 		{ "tls-cert-file", cert },
 		{ "tls-private-key-file", key },
 		{ "client-ca-file", ca },
 		{ "anonymous-auth", "false" },
 		{ "authorization-mode", "ABAC" },
 		{ "authorization-policy-file",
-		  arena_printf(arena, "%s/" APISERVER_POLICY, scratch->folder) },
+		  arena_printf(arena, "%s/" APISERVER_POLICY, scratch->directory) },
 		{ "disable-admission-plugins",
 		  "MutatingAdmissionWebhook,ValidatingAdmissionWebhook" },
 		/*

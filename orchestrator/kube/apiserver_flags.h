@@ -10,12 +10,12 @@ enum { APISERVER_FLAGS_MAX = 40 };
 
 struct apiserver_scratch {
 	const char *etcd_url;
-	const char *folder; /* on the node: holds the files below; must be writable */
+	const char *directory; /* on the node: holds the files below; must be writable */
 	unsigned port;
 };
 
 /*
- * Files in the folder: a CA, a certificate for server and client, its key, and the authorization
+ * Files in the directory: a CA, a certificate for server and client, its key, and the authorization
  * policy.
  */
 #define APISERVER_CA "ca.crt"

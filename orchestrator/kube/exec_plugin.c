@@ -145,7 +145,7 @@ int exec_plugin_login(struct kubeconfig *c, int cancel_fd, struct err *err)
 			       c->user);
 	/* A relative path is resolved against the kubeconfig's directory. */
 	scoped(mem) char *resolved = strchr(command, '/') && *command != '/'
-					     ? mem_printf("%s%s", c->exec_folder, command)
+					     ? mem_printf("%s%s", c->exec_dir, command)
 					     : mem_strdup(command);
 	scoped(mem) char *path = child_program(resolved);
 	if (!path)

@@ -1,6 +1,6 @@
 /*
  * kube_objects: reads a few fields of Kubernetes objects as kube-apiserver stores them in etcd: as
- * JSON, or as "k8s\0" and a protocol buffer.  So a recipe needs no API server.  Messages:
+ * JSON, or as "k8s\0" and a protocol buffer.  So a metadata file needs no API server.  Messages:
  * k8s.io/apimachinery runtime/generated.proto (Unknown) and meta/v1/generated.proto, k8s.io/api
  * core/v1/generated.proto.
  */

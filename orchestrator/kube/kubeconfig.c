@@ -377,7 +377,7 @@ static int read_user(const struct files *files, const struct kube_settings *sett
 	if (c->tls && is_set(map, "exec") && !c->token.len && !c->password.len && !c->cert.len)
 		c->exec = tree_get(map, "exec");
 	const char *path = files->paths[file], *slash = strrchr(path, '/');
-	c->exec_folder = arena_strndup(c->arena, path, slash ? (size_t)(slash + 1 - path) : 0);
+	c->exec_dir = arena_strndup(c->arena, path, slash ? (size_t)(slash + 1 - path) : 0);
 	return 0;
 }
 

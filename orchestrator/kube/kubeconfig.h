@@ -22,11 +22,11 @@ struct kubeconfig {
 	bool oidc; /* the token is one that kubectl renews */
 	/*
 	 * The credential plugin (see exec_plugin.h) and the cluster's extension for it.  Both live
-	 * in `files` and may be NULL.  exec_folder is the directory of the user's kubeconfig file,
+	 * in `files` and may be NULL.  exec_dir is the directory of the user's kubeconfig file,
 	 * with a trailing slash, or "".
 	 */
 	const struct tree *exec, *exec_config;
-	const char *exec_folder;
+	const char *exec_dir;
 	struct arena *files;             /* may have secrets */
 	const char *const *act_as;       /* headers, see impersonate.h; ends with NULL */
 	struct buf ca, cert, key, token; /* PEM texts, and the token; empty: not given */

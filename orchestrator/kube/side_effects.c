@@ -19,7 +19,7 @@ enum { DOWNGRADE_MAX = 4096, KUBECONFIG_MAX = 64 * 1024 };
 struct reading {
 	struct arena *arena;
 	struct side_effects *out;
-	struct etcd_db_facts facts;
+	struct etcd_db_info info;
 	uint64_t pages;
 };
 
@@ -145,9 +145,9 @@ static int visit_entry(void *arg, const struct bolt_entry *entry, struct err *er
 	if (bolt_is(entry->bucket, "key"))
 		return visit_key(r, entry, err);
 	if (bolt_is(entry->bucket, "alarm"))
-		return etcd_db_add_alarm(&r->facts, entry, err);
+		return etcd_db_add_alarm(&r->info, entry, err);
 	if (bolt_is(entry->bucket, "auth"))
-		return etcd_db_add_auth(&r->facts, entry, err);
+		return etcd_db_add_auth(&r->info, entry, err);
 	if (bolt_is(entry->bucket, "cluster")) {
 		read_version(r->out, entry);
 		read_downgrade(r, entry);
@@ -170,9 +170,9 @@ int side_effects_read(const struct bolt_map *map, struct arena *arena, struct si
 		  &stopped);
 	if (bolt_walk(map, NULL, &visitor, err))
 		return -1;
-	found.alarms = r.facts.alarm_kinds;
-	memcpy(found.alarm_words, r.facts.alarm_words, sizeof(found.alarm_words));
-	found.auth = r.facts.auth;
+	found.alarms = r.info.alarm_kinds;
+	memcpy(found.alarm_names, r.info.alarm_names, sizeof(found.alarm_names));
+	found.auth = r.info.auth;
 	found.in_use = (r.pages + 2) * map->page_size; /* the walk skips the two meta pages */
 	*out = found;
 	return 0;

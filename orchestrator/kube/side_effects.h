@@ -12,7 +12,7 @@
 
 struct side_effects {
 	unsigned alarms;                 /* ETCD_ALARM_ flags */
-	char alarm_words[256];           /* "NOSPACE on 1a2b; ..." */
+	char alarm_names[256];           /* "NOSPACE on 1a2b; ..." */
 	bool auth;                       /* authentication is enabled */
 	char version[32];                /* etcd's cluster version: "3.5.0"; "": missing */
 	char downgrade[32];              /* target of an unfinished downgrade: "3.6.0"; "": none */

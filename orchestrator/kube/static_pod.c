@@ -90,13 +90,13 @@ static int resolve_path(const struct settings *settings, const char *given, cons
 	if (tree_get(best, "subPathExpr") || (sub && sub[0] == '/'))
 		return err_set(err, ERR_CONFIG, "%s is on a volume with an unknown subPath", path);
 	rest = strcmp(mount, "/") == 0 ? path : path + strlen(mount);
-	const char *whole = arena_printf(pod->arena, "%s/%s/%s", host, sub ? sub : "", rest);
-	*out = settings_clean_path(pod->arena, whole);
+	const char *complete = arena_printf(pod->arena, "%s/%s/%s", host, sub ? sub : "", rest);
+	*out = settings_clean_path(pod->arena, complete);
 	if (!*out)
 		return err_set(err, ERR_CONFIG,
 			       "%s is \"%s\" on the node, which is not an absolute path, or "
 			       "contains \"..\"",
-			       path, whole);
+			       path, complete);
 	return 0;
 }
 

@@ -123,7 +123,7 @@ int node_stream(struct node *node, const char *const args[], uint64_t deadline, 
 	return failed || !of_fake.len ? failed : sink_write(to, of_fake.data, of_fake.len, err);
 }
 
-/* A packer can print without end what unpacks to nothing. */
+/* A compressor can print without end what decompresses to nothing. */
 struct limited {
 	struct sink sink;
 	struct sink *next;
@@ -136,20 +136,20 @@ static int limited_write(struct sink *sink, const void *data, size_t len, struct
 
 	if (len > limited->left)
 		return err_set(err, ERR_CORRUPT,
-			       "the packed stream is longer than its contents can be");
+			       "the compressed stream is longer than its contents can be");
 	limited->left -= len;
 	return sink_write(limited->next, data, len, err);
 }
 
-int node_stream_packed(struct node *node, const char *const args[], uint64_t deadline,
-		       uint64_t stall_ms, unpack_fn *unpack, uint64_t max, struct sink *to,
-		       struct err *err)
+int node_stream_compressed(struct node *node, const char *const args[], uint64_t deadline,
+			   uint64_t stall_ms, decompress_fn *decompress, uint64_t max,
+			   struct sink *to, struct err *err)
 {
-	struct limited packed = { { .write = limited_write }, unpack(max, to), max };
-	int failed = node_stream(node, args, deadline, stall_ms, &packed.sink, err) ||
-		     sink_end(packed.next, err);
+	struct limited compressed = { { .write = limited_write }, decompress(max, to), max };
+	int failed = node_stream(node, args, deadline, stall_ms, &compressed.sink, err) ||
+		     sink_end(compressed.next, err);
 
-	sink_free(packed.next);
+	sink_free(compressed.next);
 	return failed ? -1 : 0;
 }
 
@@ -167,14 +167,14 @@ static char *temporary_name(const char *path)
 	return mem_printf("%.*s/.%s.new", dir, path, slash ? slash + 1 : path);
 }
 
-static char *folder_of(const char *path)
+static char *dir_of(const char *path)
 {
 	const char *slash = strrchr(path, '/');
 
 	return mem_printf("%.*s", slash && slash != path ? (int)(slash - path) : 1, path);
 }
 
-/* Writes to a temporary file in the same folder, then renames it.  command NULL: dd writes it. */
+/* Writes to a temporary file in the same directory, then renames it.  command NULL: dd writes it. */
 static int write_file(struct node *node, const char *const command[],
 		      const struct node_input *input, const char *path, unsigned mode,
 		      uint64_t deadline, struct err *err)
@@ -342,8 +342,8 @@ int node_move(struct node *node, const char *from, const char *to, uint64_t dead
 	      struct err *err)
 {
 	bool found;
-	scoped(mem) char *from_dir = folder_of(from);
-	scoped(mem) char *to_dir = folder_of(to);
+	scoped(mem) char *from_dir = dir_of(from);
+	scoped(mem) char *to_dir = dir_of(to);
 
 	if (node_exists(node, to, deadline, &found, err))
 		return -1;

@@ -1,6 +1,6 @@
 /*
  * node: one control-plane node: commands that run there as root, its files, and connections made
- * from it.  Three kinds: over SSH (node_ssh), this machine (node_local), and a directory that looks
+ * from it.  Three kinds: over SSH (node_ssh), the local machine (node_local), and a directory that looks
  * like a node, for tests (node_dir).  A command is an argv and never a shell line: node_ssh alone
  * quotes and adds sudo.  A node is used by one thread at a time.  An idle session is kept alive
  * (ssh.c).  Deadlines are monotonic milliseconds, see clock.h.
@@ -119,12 +119,12 @@ int node_stream(struct node *node, const char *const argv[], uint64_t deadline, 
 		struct sink *to, struct err *err);
 
 /*
- * As node_stream, for a command that prints a packed stream.  `to` gets the contents, and is ended.
- * -1 also with CORRUPT: the stream is damaged, or has more than `max` bytes, packed or unpacked.
+ * As node_stream, for a command that prints a compressed stream.  `to` gets the contents, and is ended.
+ * -1 also with CORRUPT: the stream is damaged, or has more than `max` bytes, compressed or not.
  */
-int node_stream_packed(struct node *node, const char *const argv[], uint64_t deadline,
-		       uint64_t stall_ms, unpack_fn *unpack, uint64_t max, struct sink *to,
-		       struct err *err);
+int node_stream_compressed(struct node *node, const char *const argv[], uint64_t deadline,
+			   uint64_t stall_ms, decompress_fn *decompress, uint64_t max,
+			   struct sink *to, struct err *err);
 
 /* Checks only the guard; call it before a change that is not a command.  -1: as node_run. */
 int node_check_guard(struct node *node, uint64_t deadline, struct err *err);
@@ -176,7 +176,7 @@ int node_sha256(struct node *node, const char *path, uint64_t deadline, char out
 int node_exists(struct node *node, const char *path, uint64_t deadline, bool *found,
 		struct err *err);
 
-/* Renames a file or folder, and syncs both parent folders.  -1 when `to` exists. */
+/* Renames a file or directory, and syncs both parent directories.  -1 when `to` exists. */
 int node_move(struct node *node, const char *from, const char *to, uint64_t deadline,
 	      struct err *err);
 

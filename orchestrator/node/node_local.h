@@ -1,5 +1,5 @@
 /*
- * node_local: this machine as a node, for an etcd that we have started ourselves.  Commands run as
+ * node_local: the local machine as a node, for an etcd that we have started ourselves.  Commands run as
  * our own user, and connections need no tunnel.
  */
 #pragma once

@@ -9,30 +9,30 @@
 #include "store/latest_snapshot.h"
 
 /* takenAt is cut to the second, so the snapshot may have all of that second. */
-bool moment_base_is_before(const struct recipe *recipe, struct moment_wanted wanted)
+bool base_snapshot_is_before(const struct metadata *metadata, struct recovery_target target)
 {
-	return wanted.kind == MOMENT_LAST ||
-	       (wanted.kind == MOMENT_TIME ? (recipe->taken_at + 1) * 1000 : recipe->revision) <=
-		       wanted.value;
+	return target.kind == TARGET_LAST ||
+	       (target.kind == TARGET_TIME ? (metadata->taken_at + 1) * 1000
+					   : metadata->revision) <= target.value;
 }
 
-const struct catalog_entry *moment_base_older(const struct catalog *catalog,
-					      const struct catalog_entry *than,
-					      struct moment_wanted wanted, uint64_t timeline)
+const struct catalog_entry *base_snapshot_older(const struct catalog *catalog,
+						const struct catalog_entry *than,
+						struct recovery_target target, uint64_t timeline)
 {
 	for (const struct catalog_entry *e = than + 1; e < catalog->entries + catalog->count; e++)
-		if (e->state == CATALOG_OK && !e->recipe.degraded &&
-		    (e->recipe.signer.ca || !than->recipe.signer.ca) &&
-		    (!timeline || e->recipe.cluster.id == timeline) &&
-		    moment_base_is_before(&e->recipe, wanted))
+		if (e->state == CATALOG_OK && !e->metadata.degraded &&
+		    (e->metadata.signer.ca || !than->metadata.signer.ca) &&
+		    (!timeline || e->metadata.cluster.id == timeline) &&
+		    base_snapshot_is_before(&e->metadata, target))
 			return e;
 	return NULL;
 }
 
-/* "latest" sees all snapshots: those after the moment also tell which ones are to be trusted. */
-const struct catalog_entry *moment_base_choose(const struct snapshot_settings *settings,
-					       struct catalog *catalog, struct moment_wanted wanted,
-					       struct err *err)
+/* "latest" sees all snapshots: those after the recovery point also tell which ones are to be trusted. */
+const struct catalog_entry *base_snapshot_choose(const struct snapshot_settings *settings,
+						 struct catalog *catalog,
+						 struct recovery_target target, struct err *err)
 {
 	const size_t all = catalog->count;
 
@@ -42,23 +42,23 @@ const struct catalog_entry *moment_base_choose(const struct snapshot_settings *s
 			catalog->entries[catalog->count++] = catalog->entries[i];
 	const struct catalog_entry *oldest = latest_snapshot_choose(catalog, settings->store->from,
 								    settings->force_cluster, err);
-	if (!oldest || moment_base_is_before(&oldest->recipe, wanted))
+	if (!oldest || base_snapshot_is_before(&oldest->metadata, target))
 		return oldest;
-	const struct catalog_entry *base = moment_base_older(catalog, oldest, wanted, 0);
+	const struct catalog_entry *base = base_snapshot_older(catalog, oldest, target, 0);
 	if (base)
 		return base;
-	while ((base = moment_base_older(catalog, oldest, (struct moment_wanted){ MOMENT_LAST, 0 },
-					 0)))
+	while ((base = base_snapshot_older(catalog, oldest,
+					   (struct recovery_target){ TARGET_LAST, 0 }, 0)))
 		oldest = base;
 	char when[21];
-	time_text(oldest->recipe.taken_at, when);
+	time_text(oldest->metadata.taken_at, when);
 	err_set(err, ERR_USAGE, "--at %s is before the oldest snapshot: revision %llu, taken at %s",
-		settings->at, (unsigned long long)oldest->recipe.revision, when);
+		settings->at, (unsigned long long)oldest->metadata.revision, when);
 	err_hint(err, "use that snapshot without --at: %s; or name an older one", oldest->name);
 	return NULL;
 }
 
-void moment_base_survey(struct discovery *d)
+void base_snapshot_survey(struct discovery *d)
 {
 	cluster_find_emptied(d);
 	database_files_survey(d, false);
@@ -67,7 +67,7 @@ void moment_base_survey(struct discovery *d)
 			d->found[i].file_fault = "etcd has found it corrupt";
 }
 
-uint64_t moment_base_timeline(const struct discovery *d)
+uint64_t base_snapshot_timeline(const struct discovery *d)
 {
 	uint64_t id = 0;
 
@@ -83,7 +83,7 @@ uint64_t moment_base_timeline(const struct discovery *d)
 	return id;
 }
 
-uint64_t moment_base_member(const struct discovery *d, size_t *member)
+uint64_t base_snapshot_member(const struct discovery *d, size_t *member)
 {
 	struct err why = ERR_INIT;
 
@@ -94,12 +94,12 @@ uint64_t moment_base_member(const struct discovery *d, size_t *member)
 	return 0;
 }
 
-int moment_base_copy(struct discovery *d, size_t member, uint64_t deadline, bool quiet,
-		     struct snapshot *out, struct err *err)
+int base_snapshot_copy(struct discovery *d, size_t member, uint64_t deadline, bool quiet,
+		       struct snapshot *out, struct err *err)
 {
 	const struct member *m = &d->cluster.members[member];
 	struct member_snapshot stream = { .deadline = deadline, .allow_degraded = true };
-	struct cluster *cluster = &out->recipe.cluster;
+	struct cluster *cluster = &out->metadata.cluster;
 
 	if (!d->found[member].answers)
 		stream.file = arena_printf(d->arena, "%s/member/snap/db", m->data_dir);
@@ -107,10 +107,10 @@ int moment_base_copy(struct discovery *d, size_t member, uint64_t deadline, bool
 		return -1;
 	out->shown = arena_printf(out->arena, "the database of %s", m->node);
 	out->name = arena_strdup(out->arena, m->node);
-	out->has_recipe = true;
+	out->has_metadata = true;
 	if (stream.file || stream.health) /* it has stopped applying, who knows when */
-		out->recipe.taken_at = 0;
-	out->recipe.etcd_version = arena_strdup(out->arena, m->version);
+		out->metadata.taken_at = 0;
+	out->metadata.etcd_version = arena_strdup(out->arena, m->version);
 	cluster->id = d->found[member].cluster_id;
 	/* a restore must know every member that has old data */
 	for (size_t i = 0; i < stream.members.count; i++) {

@@ -1,5 +1,5 @@
 /*
- * moment_base: what a moment is built on: a snapshot from before it, or a member's database that
+ * base_snapshot: what a moment is built on: a snapshot from before it, or a member's database that
  * has survived.
  */
 #pragma once
@@ -9,34 +9,34 @@
 #include "store/catalog.h"
 #include "store/open_snapshot.h"
 
-/* Whether the snapshot has nothing from after that moment. */
-bool moment_base_is_before(const struct recipe *recipe, struct moment_wanted wanted);
+/* Whether the snapshot has nothing from after that point in time. */
+bool base_snapshot_is_before(const struct metadata *metadata, struct recovery_target target);
 
 /*
- * The newest snapshot before the moment, by the rules of "latest".  Drops those that --cluster does not
+ * The newest snapshot before the recovery point, by the rules of "latest".  Drops those that --cluster does not
  * name from the catalog.  NULL: USAGE (all are later), or as latest_snapshot_choose().
  */
-const struct catalog_entry *moment_base_choose(const struct snapshot_settings *settings,
-					       struct catalog *catalog, struct moment_wanted wanted,
-					       struct err *err);
+const struct catalog_entry *base_snapshot_choose(const struct snapshot_settings *settings,
+						 struct catalog *catalog,
+						 struct recovery_target target, struct err *err);
 
 /* The next older such snapshot, of that etcd cluster id (0: any).  NULL: there is none. */
-const struct catalog_entry *moment_base_older(const struct catalog *catalog,
-					      const struct catalog_entry *than,
-					      struct moment_wanted wanted, uint64_t timeline);
+const struct catalog_entry *base_snapshot_older(const struct catalog *catalog,
+						const struct catalog_entry *than,
+						struct recovery_target target, uint64_t timeline);
 
 /* Finds out what each member has left: see cluster_find_emptied() and database_files_survey(). */
-void moment_base_survey(struct discovery *d);
+void base_snapshot_survey(struct discovery *d);
 
 /* After the survey: etcd's cluster id on the nodes, unless they differ or have started empty: 0. */
-uint64_t moment_base_timeline(const struct discovery *d);
+uint64_t base_snapshot_timeline(const struct discovery *d);
 
 /* After the survey: the member with the newest usable database, and its revision.  0: none. */
-uint64_t moment_base_member(const struct discovery *d, size_t *member);
+uint64_t base_snapshot_member(const struct discovery *d, size_t *member);
 
 /*
- * Copies that member's database into *out, with a recipe that is not signed.  Release it even on
+ * Copies that member's database into *out, with a metadata file that is not signed.  Release it even on
  * failure.  -1: as member_snapshot_stream.
  */
-int moment_base_copy(struct discovery *d, size_t member, uint64_t deadline, bool quiet,
-		     struct snapshot *out, struct err *err);
+int base_snapshot_copy(struct discovery *d, size_t member, uint64_t deadline, bool quiet,
+		       struct snapshot *out, struct err *err);

@@ -295,16 +295,16 @@ uint64_t changes_dropped(const struct changes *c)
 	return c->dropped;
 }
 
-const char *change_verb(const struct change *change)
+const char *change_step(const struct change *change)
 {
-	static const char *const verbs[] = { "created", "changed", "deleted" };
+	static const char *const names[] = { "created", "changed", "deleted" };
 
-	return verbs[change->effect];
+	return names[change->effect];
 }
 
 const char *change_effect_text(struct arena *arena, const struct change *change)
 {
-	const char *text = change->unfinished ? "being deleted" : change_verb(change);
+	const char *text = change->unfinished ? "being deleted" : change_step(change);
 
 	if (change->with)
 		return arena_printf(arena, "%s, with %s/%s", text, change->with->resource,

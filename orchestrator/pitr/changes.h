@@ -55,4 +55,4 @@ uint64_t changes_dropped(const struct changes *changes);
 const char *change_text(struct arena *arena, const struct change *change);
 /* Its last part: "deleted, with 214 objects"; and only "created", "changed" or "deleted". */
 const char *change_effect_text(struct arena *arena, const struct change *change);
-const char *change_verb(const struct change *change);
+const char *change_step(const struct change *change);

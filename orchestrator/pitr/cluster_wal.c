@@ -7,7 +7,7 @@
 
 enum { LIST_MS = 30 * 1000, LIST_MAX = 64 * 1024, EARLIER_MAX = 16 };
 
-struct member_logs {
+struct member_wals {
 	struct wal_reader *live, *earlier[EARLIER_MAX];
 	size_t earlier_count;
 	uint64_t db_index, db_term;
@@ -15,74 +15,74 @@ struct member_logs {
 
 struct gathering {
 	const struct discovery *d;
-	struct member_logs logs[CLUSTER_MEMBERS_MAX];
+	struct member_wals wals[CLUSTER_MEMBERS_MAX];
 };
 
 /* Runs are named by their time, so the newest are the last lines. */
 static void open_earlier(struct node *node, const char *data_dir, const char *wal,
-			 struct member_logs *logs)
+			 struct member_wals *wals)
 {
 	scoped(buf) struct buf list = BUF_INIT(LIST_MAX);
 	struct err why = ERR_INIT;
 
 	if (node_run(node, argv(SH(wals_before), data_dir, wal), deadline_in(LIST_MS), &list, &why))
 		log_at(1, "%s: %s", node->name, why.text);
-	for (buf_trim(&list); list.len && logs->earlier_count < EARLIER_MAX; buf_trim(&list)) {
+	for (buf_trim(&list); list.len && wals->earlier_count < EARLIER_MAX; buf_trim(&list)) {
 		const char *newline = text_last(list.data, list.len, '\n');
 		const char *path = newline ? newline + 1 : list.data;
 		struct wal_reader *reader =
 			path_is_plain(path) ? wal_reader_open(node, path, &why) : NULL;
 		if (reader)
-			logs->earlier[logs->earlier_count++] = reader;
+			wals->earlier[wals->earlier_count++] = reader;
 		list.len = (size_t)(path - list.data);
 	}
 }
 
-static int open_logs(struct node *node, void *arg, struct err *err)
+static int open_wals(struct node *node, void *arg, struct err *err)
 {
 	struct gathering *g = arg;
 	const struct member *m = &g->d->cluster.members[node->index];
-	struct member_logs *logs = &g->logs[node->index];
+	struct member_wals *wals = &g->wals[node->index];
 	scoped(mem) char *wal = path_wal(m->data_dir, m->wal_dir);
 
 	if (!g->d->no_ssh) {
-		open_earlier(node, m->data_dir, wal, logs);
+		open_earlier(node, m->data_dir, wal, wals);
 		if (!g->d->found[node->index].answers)
-			database_files_applied(node, m->data_dir, &logs->db_index, &logs->db_term);
+			database_files_applied(node, m->data_dir, &wals->db_index, &wals->db_term);
 	}
-	logs->live = wal_reader_open(g->d->no_ssh ? NULL : node, wal, err);
-	return logs->live ? 0 : -1;
+	wals->live = wal_reader_open(g->d->no_ssh ? NULL : node, wal, err);
+	return wals->live ? 0 : -1;
 }
 
-struct wal_joined *cluster_log_open(struct discovery *d, struct wal_source *archive,
+struct wal_joined *cluster_wal_open(struct discovery *d, struct wal_source *archive,
 				    uint64_t archive_id)
 {
 	const size_t count = d ? d->cluster.count : 0;
-	struct wal_joined *log =
+	struct wal_joined *wal =
 		wal_joined_new(d ? count + d->missing_count + d->left_out.count : 0);
 	struct gathering g = { .d = d };
 	struct err errs[FLEET_MAX];
 	bool only[FLEET_MAX] = { false };
 
 	if (archive)
-		wal_joined_add(log, archive, archive_id);
+		wal_joined_add(wal, archive, archive_id);
 	for (size_t i = 0; i < count; i++)
 		only[i] = d->found[i].read && d->cluster.members[i].data_dir;
-	if (count && d->fleet && fleet_each(d->fleet, open_logs, &g, only, errs, NULL, NULL))
+	if (count && d->fleet && fleet_each(d->fleet, open_wals, &g, only, errs, NULL, NULL))
 		for (size_t i = 0; i < count; i++)
-			if (only[i] && !g.logs[i].live)
-				log_warning("cannot read the log of %s: %s", d->nodes[i].name,
+			if (only[i] && !g.wals[i].live)
+				log_warning("cannot read the WAL of %s: %s", d->nodes[i].name,
 					    errs[i].text);
 
 	/* a member that is down may be far behind, or have started empty */
 	for (int answers = 1; answers >= 0; answers--)
 		for (size_t i = 0; i < count; i++)
-			if (g.logs[i].live && d->found[i].answers == answers)
-				wal_joined_add_member(log, g.logs[i].live, g.logs[i].db_index,
-						      g.logs[i].db_term);
+			if (g.wals[i].live && d->found[i].answers == answers)
+				wal_joined_add_member(wal, g.wals[i].live, g.wals[i].db_index,
+						      g.wals[i].db_term);
 	for (size_t age = 0; age < EARLIER_MAX; age++)
 		for (size_t i = 0; i < count; i++)
-			if (g.logs[i].earlier[age])
-				wal_joined_add_member(log, g.logs[i].earlier[age], 0, 0);
-	return log;
+			if (g.wals[i].earlier[age])
+				wal_joined_add_member(wal, g.wals[i].earlier[age], 0, 0);
+	return wal;
 }

@@ -1,4 +1,4 @@
-/* Our own reader finds the moment (search.c), and etcd builds it.  The two must agree. */
+/* Our own reader finds the recovery point (search.c), and etcd builds it.  The two must agree. */
 #include "pitr/pitr.h"
 
 #include "base/log.h"
@@ -17,7 +17,7 @@ static int ask(struct err *err)
 	if (!prompt_possible())
 		return -1;
 	log_warning("%s", err->text);
-	if (prompt_typed("Type yes to take that moment", "yes", &answer))
+	if (prompt_typed("Type yes to take that point in time", "yes", &answer))
 		return -1;
 	*err = ERR_INIT;
 	return 0;
@@ -26,35 +26,35 @@ static int ask(struct err *err)
 /* "last" is whatever can be proved, but nobody must pass a gap without having seen it. */
 static int check_reach(const struct search *s, const struct base *base, struct err *err)
 {
-	const struct moment *m = &base->moment;
-	const char *moment = moment_text(base->snapshot.arena, &m->found);
+	const struct recovery *m = &base->recovery;
+	const char *recovery = recovery_point_text(base->snapshot.arena, &m->found);
 
 	if (!m->lacks)
 		return 0;
-	if (s->wanted.kind == MOMENT_LAST && !base->must_ask) {
-		log_warning("the last moment that is sure is %s: %s", moment, m->lacks);
+	if (s->target.kind == TARGET_LAST && !base->must_ask) {
+		log_warning("the last committed point is %s: %s", recovery, m->lacks);
 		return 0;
 	}
-	err_set(err, ERR_UNSAFE, "--at %s is out of reach: %s.  The last moment that is sure is %s",
-		s->settings->at, m->lacks, moment);
+	err_set(err, ERR_UNSAFE, "--at %s is out of reach: %s.  The last committed point is %s",
+		s->settings->at, m->lacks, recovery);
 	if (m->from_member)
-		err_hint(err, "to take that moment, run this at a terminal");
+		err_hint(err, "to take that point in time, run this at a terminal");
 	else
-		err_hint(err, "to take that moment: --at %llu",
+		err_hint(err, "to take that point in time: --at %llu",
 			 (unsigned long long)m->found.revision);
 	return ask(err);
 }
 
 static int feed(struct search *s, const struct base *base, struct replay *replay, struct err *err)
 {
-	struct wal_entry entry = { .index = base->facts.consistent_index };
+	struct wal_entry entry = { .index = base->info.consistent_index };
 
-	wal_joined_seek(s->log, entry.index + 1);
-	while (entry.index < base->moment.found.index) {
-		const int got = wal_joined_next(s->log, &entry, err);
+	wal_joined_seek(s->wal, entry.index + 1);
+	while (entry.index < base->recovery.found.index) {
+		const int got = wal_joined_next(s->wal, &entry, err);
 		if (!got) {
-			err_set(err, ERR_UNSAFE, "the log has changed while it was read: %s",
-				wal_joined_end(s->log)->why);
+			err_set(err, ERR_UNSAFE, "the WAL has changed while it was read: %s",
+				wal_joined_end(s->wal)->why);
 			return err_hint(err, "try again");
 		}
 		if (got < 0 || replay_add(replay, &entry, err))
@@ -68,7 +68,7 @@ static int replay_on(struct search *s, struct base *base, struct err *err)
 {
 	const struct scratch_settings settings = { .etcd = s->settings->etcd,
 						   .etcdutl = s->settings->etcdutl,
-						   .folder = s->settings->scratch,
+						   .directory = s->settings->scratch,
 						   .deadline = s->deadline };
 	struct snapshot *snapshot = &base->snapshot;
 	scoped(memory_file) struct memory_file result = { .fd = -1 };
@@ -77,16 +77,16 @@ static int replay_on(struct search *s, struct base *base, struct err *err)
 	if (s->followed != base && search_follow(s, base, err))
 		return -1;
 	base_close(base);
-	if (replay_begin(&replay, &settings, s->nodes, &snapshot->file, base->moment.found.bytes,
+	if (replay_begin(&replay, &settings, s->nodes, &snapshot->file, base->recovery.found.bytes,
 			 err))
 		return -1;
 	if (!s->settings->quiet)
 		log_progress("replaying %llu entries on %s",
-			     (unsigned long long)base->moment.entries, replay.scratch.node->name);
+			     (unsigned long long)base->recovery.entries, replay.scratch.node->name);
 	if (feed(s, base, &replay, err))
 		return -1;
 	snapshot_file_close(&snapshot->file);
-	temp_dir_scoped(&snapshot->folder);
+	temp_dir_scoped(&snapshot->directory);
 	return memory_file_open(&result, MEMORY_MAX, err) || replay_end(&replay, &result, err) ||
 			       snapshot_from_memory(&result, snapshot, err)
 		       ? -1
@@ -95,15 +95,15 @@ static int replay_on(struct search *s, struct base *base, struct err *err)
 
 static int check_revision(const struct search *s, struct base *base, struct err *err)
 {
-	struct found_moment *found = &base->moment.found;
-	const uint64_t built = base->snapshot.file.facts.revision;
+	struct recovery_point *found = &base->recovery.found;
+	const uint64_t built = base->snapshot.file.info.revision;
 
-	/* the end of the log is the same entry, whatever we have made of those before it */
-	if (found->doubt && s->wanted.kind == MOMENT_LAST)
+	/* the end of the WAL is the same entry, whatever we have made of those before it */
+	if (found->doubt && s->target.kind == TARGET_LAST)
 		found->revision = built;
 	if (built == found->revision)
 		return 0;
-	err_set(err, ERR_UNSAFE, "etcd has replayed the log to revision %llu, not to %llu%s%s",
+	err_set(err, ERR_UNSAFE, "etcd has replayed the WAL to revision %llu, not to %llu%s%s",
 		(unsigned long long)built, (unsigned long long)found->revision,
 		found->doubt ? ": " : "", found->doubt ? found->doubt : "");
 	return err_hint(err, "use a snapshot without --at%s", found->doubt ? ", or --at last" : "");
@@ -114,7 +114,7 @@ static bool ask_hash(struct search *s, size_t member, struct base *base, struct 
 {
 	const struct found_node *found = &s->nodes->found[member];
 	const uint64_t deadline = deadline_sooner(s->deadline, HASH_MS),
-		       revision = base->moment.found.revision;
+		       revision = base->recovery.found.revision;
 	struct err why = ERR_INIT;
 
 	if (!found->answers || found->emptied || found->cluster_id != base->timeline ||
@@ -139,13 +139,13 @@ static int check_hash(struct search *s, struct base *base, struct err *err)
 			continue;
 		if (!base->db.map && base_read(&base->snapshot, base, err))
 			return -1;
-		if (theirs.compact_revision < base->facts.compact_revision)
+		if (theirs.compact_revision < base->info.compact_revision)
 			continue;
 		base->db.compact_revision = theirs.compact_revision;
 		if (etcd_db_hashkv(&base->db, 0, &ours, err))
 			return -1;
 		if (ours.hash == theirs.hash) {
-			base->moment.agrees =
+			base->recovery.agrees =
 				arena_strdup(base->snapshot.arena, s->nodes->nodes[i].name);
 			return 0;
 		}
@@ -155,26 +155,26 @@ static int check_hash(struct search *s, struct base *base, struct err *err)
 		return 0;
 	err_set(err, ERR_UNSAFE,
 		"at revision %llu the replay and %s have different data (HashKV): one is damaged",
-		(unsigned long long)base->moment.found.revision, differs);
+		(unsigned long long)base->recovery.found.revision, differs);
 	err_hint(err, "use a snapshot without --at; or stop that member, if it is the damaged one");
 	return ask(err);
 }
 
-/* The recipe keeps what it says of the cluster, and who has signed the base. */
+/* The metadata keeps what it says of the cluster, and who has signed the base. */
 static void describe(const struct search *s, const char *name, struct base *base)
 {
 	struct snapshot *out = &base->snapshot;
-	struct moment *m = arena_alloc(out->arena, sizeof(*m));
-	struct recipe *r = &out->recipe;
+	struct recovery *m = arena_alloc(out->arena, sizeof(*m));
+	struct metadata *r = &out->metadata;
 
-	*m = base->moment;
+	*m = base->recovery;
 	m->name = name;
-	m->by_time = s->wanted.kind == MOMENT_TIME;
+	m->by_time = s->target.kind == TARGET_TIME;
 	m->from = s->settings->store->from;
 	m->at = m->from_member
 			? "last"
 			: arena_printf(out->arena, "%llu", (unsigned long long)m->found.revision);
-	out->moment = m;
+	out->recovery = m;
 	out->shown = arena_printf(out->arena, "%s at revision %llu", m->base,
 				  (unsigned long long)m->found.revision);
 	out->compression = out->encryption = "none";
@@ -193,23 +193,24 @@ static int build(struct search *s, const char *name, struct base *base, struct e
 {
 	struct snapshot *snapshot = &base->snapshot;
 
-	base->moment.base = snapshot->shown;
-	base->moment.base_sha256 = arena_strdup(snapshot->arena, snapshot->file.sha256);
+	base->recovery.base = snapshot->shown;
+	base->recovery.base_sha256 = arena_strdup(snapshot->arena, snapshot->file.sha256);
 	if (check_reach(s, base, err))
 		return -1;
-	if (base->moment.entries &&
+	if (base->recovery.entries &&
 	    (replay_on(s, base, err) || check_revision(s, base, err) || check_hash(s, base, err)))
 		return -1;
 	if (s->nodes && fleet_cancelled(s->nodes->fleet)) /* since the replay it catches signals */
 		return err_set(err, ERR_CANCELLED, "interrupted");
 	describe(s, name, base);
 	if (!s->settings->quiet)
-		log_progress("the moment is %s", moment_text(snapshot->arena, &base->moment.found));
+		log_progress("the recovery point is %s",
+			     recovery_point_text(snapshot->arena, &base->recovery.found));
 	return 0;
 }
 
-int moment_open(const struct snapshot_settings *settings, const char *name,
-		const struct snapshot_keys *keys, struct snapshot *out, struct err *err)
+int pitr_open(const struct snapshot_settings *settings, const char *name,
+	      const struct snapshot_keys *keys, struct snapshot *out, struct err *err)
 {
 	scoped(age_identities) struct age_identities identities = { .count = 0 };
 	scoped(buf) struct buf passphrase = BUF_SECRET(AGE_PASSPHRASE_MAX);
@@ -217,7 +218,7 @@ int moment_open(const struct snapshot_settings *settings, const char *name,
 
 	*out = (struct snapshot){ .file.fd = -1 };
 	s->keys = keys ? *keys : (struct snapshot_keys){ &identities, &passphrase };
-	if (moment_parse(settings->at, now_unix() * 1000, &s->wanted, err) ||
+	if (recovery_target_parse(settings->at, now_unix() * 1000, &s->target, err) ||
 	    (!keys && snapshot_keys_read(settings, &identities, &passphrase, err)))
 		return -1;
 	struct base *base = search_run(s, name, err);

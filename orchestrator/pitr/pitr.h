@@ -1,6 +1,6 @@
 /*
- * moment: what --at makes of a snapshot and etcd's log.  A moment is a snapshot: open_snapshot.c
- * calls moment_open(), and no command knows about logs.  docs/point-in-time.md has the rules.
+ * pitr: what --at makes of a snapshot and etcd's WAL.  A point in time is a snapshot: open_snapshot.c
+ * calls pitr_open(), and no command knows about WALs.  docs/point-in-time.md has the rules.
  */
 #pragma once
 
@@ -8,15 +8,15 @@
 #include "pitr/recovery_target.h"
 #include "store/open_snapshot.h"
 
-/* How a moment came about.  It lives in its snapshot's arena. */
-struct moment {
-	struct found_moment found;
+/* How a point in time came about.  It lives in its snapshot's arena. */
+struct recovery {
+	struct recovery_point found;
 	const char *base;        /* as it is shown: a snapshot, or a member's database */
-	const char *base_sha256; /* the moment's own differs from one replay to the next */
+	const char *base_sha256; /* the recovery point's own differs from one replay to the next */
 	bool from_member;        /* the base is a member's database */
 	bool by_time;            /* --at was a time */
-	bool base_has_alarms;    /* else any alarm of the moment comes from the log */
-	uint64_t entries;        /* of the log, after the base */
+	bool base_has_alarms;    /* else any alarm of the recovery point comes from the WAL */
+	uint64_t entries;        /* of the WAL, after the base */
 	const char *agrees;      /* a member that has the same HashKV; NULL: none could tell */
 	const char *lacks;       /* why later changes may be missing; NULL: none is known of */
 	/* What opens it again: SNAPSHOT (NULL: none), --from (NULL: none) and --at. */
@@ -24,25 +24,25 @@ struct moment {
 };
 
 /*
- * Builds the moment settings->at from the snapshot `name`, or if that is NULL from the best one in
- * the store.  If a time or a revision is out of reach, it offers the last moment that is sure.  Release
+ * Builds the recovery point settings->at from the snapshot `name`, or if that is NULL from the best one in
+ * the store.  If a time or a revision is out of reach, it offers the last committed point.  Release
  * *out even on failure: it may tell of a damaged base.
  * -1: as snapshot_open and replay.h; USAGE; UNSAFE (out of reach, or the result cannot be proved).
  */
-int moment_open(const struct snapshot_settings *settings, const char *name,
-		const struct snapshot_keys *keys, struct snapshot *out, struct err *err);
+int pitr_open(const struct snapshot_settings *settings, const char *name,
+	      const struct snapshot_keys *keys, struct snapshot *out, struct err *err);
 
 /*
- * Whether a member's database, a member's log, or the log in the snapshot's store has changes that
+ * Whether a member's database, a member's WAL, or the log in the snapshot's store has changes that
  * go on from this snapshot.  Only a hint: what cannot be read does not count.
  */
-bool moment_is_later(const struct snapshot_settings *settings, const struct snapshot *snapshot,
-		     struct discovery *d);
+bool pitr_has_later_changes(const struct snapshot_settings *settings,
+			    const struct snapshot *snapshot, struct discovery *d);
 
 /* --- recovery_show.c */
 
 /* "revision 1234, at 2026-11-21T10:41:07Z", in the arena. */
-const char *moment_text(struct arena *arena, const struct found_moment *found);
+const char *recovery_point_text(struct arena *arena, const struct recovery_point *found);
 
-/* The lines of a plan: which moment it is, how sure, and what is kept and lost. */
-void moment_show(const struct moment *moment);
+/* The lines of a plan: which point in time it is, how sure, and what is kept and lost. */
+void recovery_show(const struct recovery *recovery);

@@ -5,8 +5,9 @@
 #include <time.h>
 
 enum {
-	LATENCY_MS = 1000,  /* from a Lease's time to its commit, which other writes may overtake */
-	LOOK_AHEAD = 20000, /* entries after the moment, in which lost changes are looked for */
+	LATENCY_MS = 1000, /* from a Lease's time to its commit, which other writes may overtake */
+	LOOK_AHEAD =
+		20000, /* entries after the recovery point, in which lost changes are looked for */
 };
 
 /* "14:02" or "14:02:10": today, or else yesterday. */
@@ -46,25 +47,26 @@ static bool parse_rfc3339(const char *text, time_t *out)
 	return end && !*end;
 }
 
-int moment_parse(const char *text, uint64_t now_ms, struct moment_wanted *out, struct err *err)
+int recovery_target_parse(const char *text, uint64_t now_ms, struct recovery_target *out,
+			  struct err *err)
 {
 	uint64_t number;
 	time_t when = 0;
 
 	if (!strcmp(text, "last")) {
-		*out = (struct moment_wanted){ MOMENT_LAST, 0 };
+		*out = (struct recovery_target){ TARGET_LAST, 0 };
 	} else if (!parse_uint(text, INT64_MAX, &number)) {
-		*out = (struct moment_wanted){ MOMENT_REVISION, number };
+		*out = (struct recovery_target){ TARGET_REVISION, number };
 	} else if (!parse_duration(text, &number) && number < now_ms) {
-		*out = (struct moment_wanted){ MOMENT_TIME, now_ms - number };
+		*out = (struct recovery_target){ TARGET_TIME, now_ms - number };
 	} else if ((parse_rfc3339(text, &when) ||
 		    parse_time_of_day(text, (time_t)(now_ms / 1000), &when)) &&
 		   when > 0) {
 		if ((uint64_t)when * 1000 > now_ms)
 			return err_set(err, ERR_USAGE, "%s is in the future", text);
-		*out = (struct moment_wanted){ MOMENT_TIME, (uint64_t)when * 1000 };
+		*out = (struct recovery_target){ TARGET_TIME, (uint64_t)when * 1000 };
 	} else {
-		err_set(err, ERR_USAGE, "\"%.100s\" is not a moment", text);
+		err_set(err, ERR_USAGE, "\"%.100s\" is not a point in time", text);
 		return err_hint(err,
 				"write 14:02:10 (local time), 2026-08-21T14:02:10Z, 10m (ago), a "
 				"revision, or last");
@@ -73,12 +75,13 @@ int moment_parse(const char *text, uint64_t now_ms, struct moment_wanted *out, s
 }
 
 struct search {
-	struct moment_wanted wanted;
+	struct recovery_target target;
 	struct lease_clock clock;
 	struct changes *changes;
 	uint64_t bytes;
-	uint64_t passed_at; /* the entry that has shown that no later one can be the moment; or 0 */
-	struct found_moment *found;
+	uint64_t
+		passed_at; /* the entry that has shown that no later one can be the recovery point; or 0 */
+	struct recovery_point *found;
 };
 
 static void add_change(void *arg, const struct wal_change *change)
@@ -91,13 +94,13 @@ static void add_change(void *arg, const struct wal_change *change)
 /* Only an entry with a time of its own is known to lie before a time. */
 static void consider(struct search *s, uint64_t index, uint64_t revision, bool has_time)
 {
-	const uint64_t wanted = s->wanted.value, now = s->clock.now_ms;
-	struct found_moment *found = s->found;
+	const uint64_t target = s->target.value, now = s->clock.now_ms;
+	struct recovery_point *found = s->found;
 	bool take = !s->passed_at;
 
-	if (take && s->wanted.kind == MOMENT_TIME) {
-		take = has_time && now + (s->clock.count ? LATENCY_MS : 0) <= wanted;
-		/* the archive's time is that of a whole piece: a Lease may still tell better */
+	if (take && s->target.kind == TARGET_TIME) {
+		take = has_time && now + (s->clock.count ? LATENCY_MS : 0) <= target;
+		/* the archive's time is that of a whole segment: a Lease may still tell better */
 		if (has_time && !take && (s->clock.count || index > found->index + LOOK_AHEAD))
 			s->passed_at = index;
 	}
@@ -110,7 +113,7 @@ static void consider(struct search *s, uint64_t index, uint64_t revision, bool h
 	} else if (has_time && !found->next_ms) {
 		found->next_ms = now;
 	}
-	if (take && s->wanted.kind == MOMENT_REVISION && revision == wanted)
+	if (take && s->target.kind == TARGET_REVISION && revision == target)
 		s->passed_at = index;
 }
 
@@ -127,43 +130,44 @@ static struct change copy_change(struct arena *arena, const struct change *chang
 }
 
 static void pick_changes(const struct changes *changes, struct arena *arena,
-			 struct found_moment *found)
+			 struct recovery_point *found)
 {
 	const size_t count = changes_count(changes);
 	size_t kept = count;
 
 	while (kept && changes_at(changes, kept - 1)->revision > found->revision)
 		kept--;
-	for (size_t i = kept > MOMENT_CHANGES ? kept - MOMENT_CHANGES : 0; i < kept; i++)
+	for (size_t i = kept > RECOVERY_CHANGES ? kept - RECOVERY_CHANGES : 0; i < kept; i++)
 		found->kept[found->kept_count++] = copy_change(arena, changes_at(changes, i));
-	for (size_t i = kept; i < count && found->lost_count < MOMENT_CHANGES; i++)
+	for (size_t i = kept; i < count && found->lost_count < RECOVERY_CHANGES; i++)
 		found->lost[found->lost_count++] = copy_change(arena, changes_at(changes, i));
 }
 
-int moment_find(struct wal_joined *log, struct etcd_db *base, const struct etcd_db_facts *facts,
-		uint64_t base_ms, struct moment_wanted wanted, struct arena *arena,
-		struct found_moment *out, struct err *err)
+int recovery_point_find(struct wal_joined *wal, struct etcd_db *base,
+			const struct etcd_db_info *info, uint64_t base_ms,
+			struct recovery_target target, struct arena *arena,
+			struct recovery_point *out, struct err *err)
 {
-	if (wanted.kind != MOMENT_LAST &&
-	    wanted.value < (wanted.kind == MOMENT_TIME ? base_ms : facts->revision))
-		return err_set(err, ERR_USAGE, "that moment is before the snapshot");
-	scoped(wal_applier) struct wal_applier *applier = wal_applier_new(base, facts, err);
+	if (target.kind != TARGET_LAST &&
+	    target.value < (target.kind == TARGET_TIME ? base_ms : info->revision))
+		return err_set(err, ERR_USAGE, "that point in time is before the snapshot");
+	scoped(wal_applier) struct wal_applier *applier = wal_applier_new(base, info, err);
 	scoped(changes) struct changes *changes =
 		changes_new(base->prefix, &(struct change_filter){ 0 });
-	struct found_moment found = { .index = facts->consistent_index,
-				      .revision = facts->revision,
-				      .time_ms = base_ms };
-	struct search s = { wanted, { .prefix = base->prefix }, changes, .found = &found };
+	struct recovery_point found = { .index = info->consistent_index,
+					.revision = info->revision,
+					.time_ms = base_ms };
+	struct search s = { target, { .prefix = base->prefix }, changes, .found = &found };
 	struct wal_entry entry = { .index = found.index };
 	int got = 1;
 
 	if (!applier)
 		return -1;
-	if (wanted.kind == MOMENT_REVISION && wanted.value == found.revision)
+	if (target.kind == TARGET_REVISION && target.value == found.revision)
 		s.passed_at = found.index;
-	wal_joined_seek(log, found.index + 1);
+	wal_joined_seek(wal, found.index + 1);
 	while ((!s.passed_at || entry.index < s.passed_at + LOOK_AHEAD) &&
-	       (got = wal_joined_next(log, &entry, err)) == 1) {
+	       (got = wal_joined_next(wal, &entry, err)) == 1) {
 		/* a time from before the base is that of a clock that is behind */
 		const bool has_time = lease_clock_read(&s.clock, &entry) &&
 				      s.clock.now_ms + LEASE_CLOCK_SKEW_MS >= base_ms;
@@ -173,20 +177,20 @@ int moment_find(struct wal_joined *log, struct etcd_db *base, const struct etcd_
 	}
 	if (got < 0)
 		return -1;
-	if (wanted.kind == MOMENT_TIME && !s.clock.now_ms) {
+	if (target.kind == TARGET_TIME && !s.clock.now_ms) {
 		err_set(err, ERR_USAGE,
-			"the log does not tell the time: it has no Leases that can be "
+			"the WAL does not tell the time: it has no Leases that can be "
 			"read, and is not from an archive");
 		return err_hint(err, "name a revision instead: kubectl etcd-backup history");
 	}
-	if (wanted.kind == MOMENT_TIME && !base_ms && found.index == facts->consistent_index)
-		return err_set(err, ERR_USAGE, "that moment may be before the snapshot");
+	if (target.kind == TARGET_TIME && !base_ms && found.index == info->consistent_index)
+		return err_set(err, ERR_USAGE, "that point in time may be before the snapshot");
 
 	if (!got)
-		found.end = *wal_joined_end(log);
+		found.end = *wal_joined_end(wal);
 	found.at_end = !got && found.index == found.end.index;
-	found.falls_short = wanted.kind == MOMENT_LAST   ? found.end.kind != WAL_COMPLETE
-			    : wanted.kind == MOMENT_TIME ? !found.next_ms
+	found.falls_short = target.kind == TARGET_LAST   ? found.end.kind != WAL_COMPLETE
+			    : target.kind == TARGET_TIME ? !found.next_ms
 							 : !s.passed_at;
 	found.skew_ms = s.clock.skew_ms;
 	found.doubt = wal_applier_doubt(applier);

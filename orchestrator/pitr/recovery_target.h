@@ -1,13 +1,13 @@
 /*
- * find_moment: finds the entry of a log that a time, a revision or "last" stands for.
+ * recovery_target: finds the entry of a WAL that a time, a revision or "last" stands for.
  */
 #pragma once
 
 #include "pitr/changes.h"
 #include "wal/joined.h"
 
-struct moment_wanted {
-	enum { MOMENT_LAST, MOMENT_TIME, MOMENT_REVISION } kind;
+struct recovery_target {
+	enum { TARGET_LAST, TARGET_TIME, TARGET_REVISION } kind;
 	uint64_t value; /* milliseconds since 1970, or the revision */
 };
 
@@ -15,11 +15,12 @@ struct moment_wanted {
  * Parses "last", a revision, RFC 3339, a local time of day ("14:02", "14:02:10": the last such time),
  * or how long ago ("10m", "1h30m", "2d").  -1: USAGE, also for a time in the future.
  */
-int moment_parse(const char *text, uint64_t now_ms, struct moment_wanted *out, struct err *err);
+int recovery_target_parse(const char *text, uint64_t now_ms, struct recovery_target *out,
+			  struct err *err);
 
-enum { MOMENT_CHANGES = 5 };
+enum { RECOVERY_CHANGES = 5 };
 
-struct found_moment {
+struct recovery_point {
 	uint64_t index; /* replay up to this entry; the base's own if nothing is to be replayed */
 	uint64_t revision; /* that etcd must arrive at */
 	uint64_t bytes;    /* of the requests up to there */
@@ -27,22 +28,23 @@ struct found_moment {
 	uint64_t time_ms, next_ms;
 	uint64_t skew_ms;  /* the nodes' clocks differ by this much; 0: they agree */
 	const char *doubt; /* see wal_applier_doubt() */
-	/* The log ends before what was wanted, or for "last" is not WAL_COMPLETE: say so, and ask. */
+	/* The WAL ends before what was wanted, or for "last" is not WAL_COMPLETE: say so, and ask. */
 	bool falls_short;
-	bool at_end;        /* it is the last entry of the log */
+	bool at_end;        /* it is the last entry of the WAL */
 	struct wal_end end; /* set with either of these */
 	/* The last changes up to it and the first after it, oldest first, in the arena. */
-	struct change kept[MOMENT_CHANGES], lost[MOMENT_CHANGES];
+	struct change kept[RECOVERY_CHANGES], lost[RECOVERY_CHANGES];
 	size_t kept_count, lost_count;
 };
 
 /*
- * Reads the log from the base on; wal_joined_follow() must have accepted that base.  `base_ms`: when
+ * Reads the WAL from the base on; wal_joined_follow() must have accepted that base.  `base_ms`: when
  * the base was taken; 0: not known.  A time never lands after the one that is wanted, as long as one
  * control plane's clock is not behind; it lands up to 4 s before it.  Afterwards wal_joined_seek()
- * goes back for the replay.  -1: USAGE (the moment is before the base; a time is wanted, and the log
+ * goes back for the replay.  -1: USAGE (the recovery point is before the base; a time is wanted, and the WAL
  * has no clock), CORRUPT (the base), CANCELLED.
  */
-int moment_find(struct wal_joined *log, struct etcd_db *base, const struct etcd_db_facts *facts,
-		uint64_t base_ms, struct moment_wanted wanted, struct arena *arena,
-		struct found_moment *out, struct err *err);
+int recovery_point_find(struct wal_joined *wal, struct etcd_db *base,
+			const struct etcd_db_info *info, uint64_t base_ms,
+			struct recovery_target target, struct arena *arena,
+			struct recovery_point *out, struct err *err);

@@ -4,12 +4,12 @@
 /* etcd needs 3.2 times a round in memory, and 1 GiB is the limit. */
 #define ROUND_MAX (304 * MIB)
 #define ROUND_MIN (8 * MIB)
-/* The programs, and two files of 64 MB that etcd allocates for its log. */
+/* The programs, and two files of 64 MB that etcd allocates for its WAL. */
 #define DISK_EXTRA (256 * MIB)
 
 enum { SIGNALS_EVERY = 256 }; /* entries; between two steps nobody else looks for Ctrl-C */
 
-/* These URLs are sockets in the private folder: nobody else can play the second member. */
+/* These URLs are sockets in the private directory: nobody else can play the second member. */
 #define PEER "unix://peer:1"
 #define CLIENT "unix://client:1"
 
@@ -21,13 +21,13 @@ static const char *in_round(struct replay *r, unsigned round, const char *name)
 #define DATABASE "/member/snap/db"
 #define LOG "/member/wal/0000000000000000-0000000000000000.wal"
 
-/* The database is there twice while it is restored.  Then it grows, by up to twice the log. */
-static uint64_t disk_for(uint64_t db_size, uint64_t log_size)
+/* The database is there twice while it is restored.  Then it grows, by up to twice the WAL. */
+static uint64_t disk_for(uint64_t db_size, uint64_t wal_size)
 {
-	return 2 * db_size + 3 * log_size + DISK_EXTRA;
+	return 2 * db_size + 3 * wal_size + DISK_EXTRA;
 }
 
-/* Restores the base, or the result of the last round, and begins the log of that new member. */
+/* Restores the base, or the result of the last round, and begins the WAL of that new member. */
 static int begin_round(struct node *node, void *arg, struct err *err)
 {
 	struct replay *r = arg;
@@ -49,9 +49,9 @@ static int begin_round(struct node *node, void *arg, struct err *err)
 			err) ||
 	    scratch_remove(s, last ? in_round(r, last, "") : "base.db", err) ||
 	    scratch_head(s, in_round(r, r->rounds, LOG), &head, err) ||
-	    memory_file_open(&r->log, MEMORY_MAX, err))
+	    memory_file_open(&r->wal, MEMORY_MAX, err))
 		return -1;
-	return wal_writer_begin(&r->writer, buf_str(&head), head.len, &r->log.sink, err);
+	return wal_writer_begin(&r->writer, buf_str(&head), head.len, &r->wal.sink, err);
 }
 
 static int end_round(struct node *node, void *arg, struct err *err)
@@ -59,13 +59,13 @@ static int end_round(struct node *node, void *arg, struct err *err)
 	struct replay *r = arg;
 	struct scratch *s = &r->scratch;
 	struct err ended = ERR_INIT;
-	struct bolt_facts facts;
+	struct bolt_info info;
 
 	(void)node;
 	if (wal_writer_end(&r->writer, err) ||
-	    scratch_put(s, r->log.fd, r->log.size, in_round(r, r->rounds, LOG), err))
+	    scratch_put(s, r->wal.fd, r->wal.size, in_round(r, r->rounds, LOG), err))
 		return -1;
-	memory_file_release(&r->log);
+	memory_file_release(&r->wal);
 	wal_writer_release(&r->writer);
 	/*
 	 * Keep the default election timeout: the shortest time to live of a lease follows from it.
@@ -81,13 +81,13 @@ static int end_round(struct node *node, void *arg, struct err *err)
 		*err = ended;
 		return -1;
 	}
-	if (scratch_facts(s, in_round(r, r->rounds, DATABASE), &facts, err))
+	if (scratch_info(s, in_round(r, r->rounds, DATABASE), &info, err))
 		return -1;
-	r->db_size = facts.db_size;
-	if (facts.consistent_index == r->writer.index)
+	r->db_size = info.db_size;
+	if (info.consistent_index == r->writer.index)
 		return 0;
 	return err_set(err, ERR_REMOTE, "etcd has stopped at entry %llu of %llu%s%s",
-		       (unsigned long long)facts.consistent_index,
+		       (unsigned long long)info.consistent_index,
 		       (unsigned long long)r->writer.index, ended.code ? ": " : "", ended.text);
 }
 
@@ -96,17 +96,17 @@ static int run_step(struct replay *r, node_fn *step, void *arg, struct err *err)
 	if (!fleet_run_on(r->scratch.fleet, r->scratch.node->index, step, arg, err))
 		return 0;
 	if (err->code == ERR_REMOTE && !err->hint[0])
-		err_hint(err,
-			 "the cluster's data is unchanged; --etcd FILE replays on this machine, "
-			 "with an etcd that is not older than the snapshot's");
+		err_hint(err, "the cluster's data is unchanged; --etcd FILE replays on the local "
+			      "machine, "
+			      "with an etcd that is not older than the snapshot's");
 	return err_in(err, "the replay on %s", r->scratch.node->name);
 }
 
 int replay_begin(struct replay *r, const struct scratch_settings *settings, struct discovery *d,
-		 const struct snapshot_file *base, uint64_t log_size, struct err *err)
+		 const struct snapshot_file *base, uint64_t wal_size, struct err *err)
 {
-	*r = (struct replay){ .settings = *settings, .base = base, .log.fd = -1 };
-	r->settings.disk = disk_for(base->db_size, log_size < ROUND_MAX ? log_size : ROUND_MAX);
+	*r = (struct replay){ .settings = *settings, .base = base, .wal.fd = -1 };
+	r->settings.disk = disk_for(base->db_size, wal_size < ROUND_MAX ? wal_size : ROUND_MAX);
 	if (scratch_open(&r->settings, d, &r->scratch, err))
 		return -1;
 	const uint64_t fits = r->scratch.memory / 6; /* leaves about half of it */
@@ -118,7 +118,7 @@ int replay_add(struct replay *r, const struct wal_entry *entry, struct err *err)
 {
 	if (entry->index % SIGNALS_EVERY == 0 && fleet_cancelled(r->scratch.fleet))
 		return err_set(err, ERR_CANCELLED, "interrupted");
-	if (r->log.size >= r->round_max &&
+	if (r->wal.size >= r->round_max &&
 	    (run_step(r, end_round, r, err) || run_step(r, begin_round, r, err)))
 		return -1;
 	return wal_writer_add(&r->writer, entry, err);
@@ -150,7 +150,7 @@ void replay_release(struct replay *r)
 	if (!r->base)
 		return;
 	wal_writer_release(&r->writer);
-	memory_file_release(&r->log);
+	memory_file_release(&r->wal);
 	scratch_close(&r->scratch);
 	r->base = NULL;
 }

@@ -1,5 +1,5 @@
 /*
- * replay: lets a scratch etcd apply entries of the log to a snapshot.  etcd holds a whole log in
+ * replay: lets a scratch etcd apply entries of the WAL to a snapshot.  etcd holds a whole log in
  * memory, about three times its size, so a long one goes in rounds.  It listens on no port.
  */
 #pragma once
@@ -15,16 +15,16 @@ struct replay {
 	uint64_t db_size;                 /* after the last round */
 	uint64_t round_max; /* bytes of log in a round; may be lowered after replay_begin */
 	unsigned rounds;    /* that were begun */
-	struct memory_file log;
+	struct memory_file wal;
 	struct wal_writer writer;
 };
 
 /*
- * Finds a place, see scratch_open(), and checks its room.  `log_size`: about the bytes that will be
+ * Finds a place, see scratch_open(), and checks its room.  `wal_size`: about the bytes that will be
  * added.  *replay must not move, and borrows `d`; `base` only until this returns.  Release it even on failure.
  */
 int replay_begin(struct replay *replay, const struct scratch_settings *settings,
-		 struct discovery *d, const struct snapshot_file *base, uint64_t log_size,
+		 struct discovery *d, const struct snapshot_file *base, uint64_t wal_size,
 		 struct err *err);
 
 /* Adds the next entry.  -1: as replay_end. */

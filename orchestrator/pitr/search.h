@@ -1,6 +1,6 @@
 /*
- * moment_search: for pitr.c.  Gathers nodes, store and log, and finds the base that leads to the
- * moment.  A snapshot and the log come before a member's database: their checksums prove them, and
+ * search: for pitr.c.  Gathers nodes, store and WAL, and finds the base that leads to the
+ * recovery point.  A snapshot and the WAL come before a member's database: their checksums prove them, and
  * that database may be what is damaged.
  */
 #pragma once
@@ -8,23 +8,23 @@
 #include "pitr/pitr.h"
 #include "pitr/wal_archive.h"
 
-/* A snapshot that is open as a database, and how far the log leads from it. */
+/* A snapshot that is open as a database, and how far the WAL leads from it. */
 struct base {
 	struct snapshot snapshot;
 	struct bolt_map map;
 	struct etcd_db db;
-	struct etcd_db_facts facts;
-	struct moment moment;
-	uint64_t timeline; /* the cluster id of the log that goes on from it; 0: there is none */
-	bool must_ask;     /* moment.lacks is more than a doubt: there are signs of later changes */
+	struct etcd_db_info info;
+	struct recovery recovery;
+	uint64_t timeline; /* the cluster id of the WAL that goes on from it; 0: there is none */
+	bool must_ask; /* recovery point.lacks is more than a doubt: there are signs of later changes */
 };
 
 struct search {
 	const struct snapshot_settings *settings;
-	struct moment_wanted wanted;
+	struct recovery_target target;
 	uint64_t deadline;
 	struct snapshot_keys keys;
-	struct unseal_settings unseal;
+	struct decoder_settings decoder;
 	struct discovery discovery, *nodes; /* NULL: there are none */
 	struct err no_nodes;                /* why */
 	struct err no_snapshot;             /* why `last` has to do without the store */
@@ -33,9 +33,9 @@ struct search {
 	uint64_t newest_at, newest_revision;
 	char present[STORE_NAME_MAX + 1]; /* for a time: the base in the nodes' timeline */
 	struct store *store;
-	struct log_archive archive;
-	struct wal_joined *log;
-	const struct base *followed; /* by the log, last */
+	struct wal_archive archive;
+	struct wal_joined *wal;
+	const struct base *followed; /* by the WAL, last */
 	struct base saved, survived; /* a snapshot; a member's database */
 };
 
@@ -43,10 +43,10 @@ struct search {
 struct search *search_new(const struct snapshot_settings *settings);
 void search_scoped(struct search **search);
 
-/* Returns `saved` or `survived`, with its moment.  NULL: as moment_open(). */
+/* Returns `saved` or `survived`, with its recovery point.  NULL: as pitr_open(). */
 struct base *search_run(struct search *search, const char *name, struct err *err);
 
-/* Makes the log go on from that base.  -1: as wal_joined_follow(). */
+/* Makes the WAL go on from that base.  -1: as wal_joined_follow(). */
 int search_follow(struct search *search, const struct base *base, struct err *err);
 
 /* Opens a snapshot as `map`, `db` and `facts`, until base_close().  -1: CORRUPT, FILE. */

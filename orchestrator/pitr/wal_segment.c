@@ -1,6 +1,6 @@
 /*
- * A piece is one line of JSON, signed as a recipe is, and then the sealed entries.  So a single
- * write stores both, and a piece is there whole or not at all.
+ * A segment is one line of JSON, signed as a metadata file is, and then the encrypted entries.  So a single
+ * write stores both, and a segment is there whole or not at all.
  */
 #include "pitr/wal_segment.h"
 
@@ -12,30 +12,31 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define KIND "LogPiece"
+#define KIND "WALSegment"
+#define EARLIER_KIND "LogPiece"
 
 enum { HEAD_MAX = 2 * SIGNATURE_CHAIN_MAX, FIELDS_ROOM = 80 };
 
 /* The numbers of an entry's fields.  The first four are those of raftpb.Entry. */
 enum { TYPE = 1, TERM, INDEX, DATA, SEEN };
 
-void log_piece_name(const struct log_piece *p, char out[LOG_PIECE_NAME])
+void wal_segment_name(const struct wal_segment *p, char out[WAL_SEGMENT_NAME])
 {
-	snprintf(out, LOG_PIECE_NAME,
+	snprintf(out, WAL_SEGMENT_NAME,
 		 "%016" PRIx64 "_%" PRIu64 "_%012" PRIu64 "_%012" PRIu64 "_%" PRIu64 "_%" PRIu64
 		 ".log",
-		 p->cluster_id, p->series, p->first, p->last, p->since, p->until);
+		 p->cluster_id, p->chain, p->first, p->last, p->since, p->until);
 }
 
-bool log_piece_parse_name(const char *name, struct log_piece *out)
+bool wal_segment_parse_name(const char *name, struct wal_segment *out)
 {
 	static const uint64_t YEAR_9999 = 253402300799;
-	struct log_piece p = { 0 };
+	struct wal_segment p = { 0 };
 	uint64_t *const fields[] = {
-		&p.cluster_id, &p.series, &p.first, &p.last, &p.since, &p.until
+		&p.cluster_id, &p.chain, &p.first, &p.last, &p.since, &p.until
 	};
 	const char *at = name;
-	char again[LOG_PIECE_NAME], *end;
+	char again[WAL_SEGMENT_NAME], *end;
 
 	for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++) {
 		*fields[i] = strtoull(at, &end, i ? 10 : 16);
@@ -43,9 +44,9 @@ bool log_piece_parse_name(const char *name, struct log_piece *out)
 			return false;
 		at = end + 1;
 	}
-	log_piece_name(&p, again); /* only one spelling counts */
+	wal_segment_name(&p, again); /* only one spelling counts */
 	if (!text_same(name, again) || p.first > p.last || p.last > INT64_MAX ||
-	    p.series > YEAR_9999 || p.since > YEAR_9999 || p.until > YEAR_9999)
+	    p.chain > YEAR_9999 || p.since > YEAR_9999 || p.until > YEAR_9999)
 		return false;
 	*out = p;
 	return true;
@@ -105,13 +106,13 @@ static void hash_bytes(const void *data, size_t len, char out[SHA256_TEXT])
 }
 
 /* Whether `entries` are those that the name promises, and nothing else. */
-static bool check_entries(const struct buf *entries, const struct log_piece *piece,
+static bool check_entries(const struct buf *entries, const struct wal_segment *segment,
 			  char last_hash[SHA256_TEXT])
 {
 	struct wal_entry entry = { 0 };
 	size_t offset = 0;
 
-	for (uint64_t index = piece->first; index <= piece->last; index++)
+	for (uint64_t index = segment->first; index <= segment->last; index++)
 		if (!log_entry_next(entries, &offset, &entry) || entry.index != index)
 			return false;
 	log_entry_hash(&entry, last_hash);
@@ -130,77 +131,79 @@ static int collect(struct sink *sink, const void *data, size_t len, struct err *
 		       : 0;
 }
 
-static int seal_entries(const struct buf *entries, const struct seal_settings *settings,
-			struct buf *out, struct err *err)
+static int encode_entries(const struct buf *entries, const struct encoder_settings *settings,
+			  struct buf *out, struct err *err)
 {
 	struct collector to = { { .write = collect }, out };
-	struct seal seal;
-	int failed = seal_init(&seal, settings, &to.sink, err) ||
-		     sink_write(seal.first, entries->data, entries->len, err) ||
-		     sink_end(seal.first, err);
+	struct encoder encoder;
+	int failed = encoder_init(&encoder, settings, &to.sink, err) ||
+		     sink_write(encoder.first, entries->data, entries->len, err) ||
+		     sink_end(encoder.first, err);
 
-	seal_release(&seal);
+	encoder_release(&encoder);
 	return failed ? -1 : 0;
 }
 
-static int write_head(const char *name, const struct buf *sealed, const char *last_hash,
+static int write_head(const char *name, const struct buf *encrypted, const char *last_hash,
 		      const struct certificate *by, struct buf *out, struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	struct tree *head = tree_map(arena);
 	char sha256[SHA256_TEXT];
 
-	hash_bytes(sealed->data, sealed->len, sha256);
+	hash_bytes(encrypted->data, encrypted->len, sha256);
 	tree_set_kind(arena, head, KIND);
 	tree_set_string(arena, head, "name", name);
 	tree_set_string(arena, head, "sha256", sha256);
 	tree_set_string(arena, head, "lastEntry", last_hash);
-	if (by && recipe_signature_add(arena, head, by, err))
+	if (by && metadata_signature_add(arena, head, by, err))
 		return -1;
 	return json_write(head, true, out, err);
 }
 
-static int put_object(struct store *log, const char *name, const struct buf *head,
-		      const struct buf *sealed, struct err *err)
+static int put_object(struct store *wal, const char *name, const struct buf *head,
+		      const struct buf *encrypted, struct err *err)
 {
-	scoped(store_put) struct store_put *put = store_put(log, name, err);
+	scoped(store_put) struct store_put *put = store_put(wal, name, err);
 
 	if (!put || sink_write(store_put_sink(put), head->data, head->len, err) ||
-	    sink_write(store_put_sink(put), sealed->data, sealed->len, err))
+	    sink_write(store_put_sink(put), encrypted->data, encrypted->len, err))
 		return -1;
 	return sink_end(store_put_sink(put), err);
 }
 
-int log_piece_put(struct store *log, const struct log_piece *piece, const struct buf *entries,
-		  const struct seal_settings *seal, const struct certificate *by, struct err *err)
+int wal_segment_put(struct store *wal, const struct wal_segment *segment, const struct buf *entries,
+		    const struct encoder_settings *encoder, const struct certificate *by,
+		    struct err *err)
 {
-	scoped(buf) struct buf head = BUF_INIT(HEAD_MAX), sealed = BUF_SECRET(LOG_PIECE_MAX);
-	char name[LOG_PIECE_NAME], last_hash[SHA256_TEXT];
+	scoped(buf) struct buf head = BUF_INIT(HEAD_MAX), encrypted = BUF_SECRET(WAL_SEGMENT_MAX);
+	char name[WAL_SEGMENT_NAME], last_hash[SHA256_TEXT];
 
-	log_piece_name(piece, name);
-	if (!check_entries(entries, piece, last_hash))
+	wal_segment_name(segment, name);
+	if (!check_entries(entries, segment, last_hash))
 		return err_set(err, ERR_BUG, "%s would have other entries than its name says",
 			       name);
-	if (seal_entries(entries, seal, &sealed, err) ||
-	    write_head(name, &sealed, last_hash, by, &head, err))
+	if (encode_entries(entries, encoder, &encrypted, err) ||
+	    write_head(name, &encrypted, last_hash, by, &head, err))
 		return -1;
-	return put_object(log, name, &head, &sealed, err);
+	return put_object(wal, name, &head, &encrypted, err);
 }
 
-static int check_head(struct arena *arena, const struct tree *head, const struct log_piece *piece,
-		      const char *ca, struct err *err)
+static int check_head(struct arena *arena, const struct tree *head,
+		      const struct wal_segment *segment, const char *ca, struct err *err)
 {
 	const char *last_hash = tree_string(head, "lastEntry");
 	struct signer signer = { NULL, NULL };
-	char name[LOG_PIECE_NAME];
+	char name[WAL_SEGMENT_NAME];
 
-	log_piece_name(piece, name);
-	if (!text_same(tree_string(head, "kind"), KIND) ||
+	wal_segment_name(segment, name);
+	if ((!text_same(tree_string(head, "kind"), KIND) &&
+	     !text_same(tree_string(head, "kind"), EARLIER_KIND)) ||
 	    !text_same(tree_string(head, "apiVersion"), API_VERSION) || !last_hash ||
 	    strlen(last_hash) != SHA256_TEXT - 1)
 		return err_set(err, ERR_CORRUPT,
-			       "it is damaged, or no piece that this version knows");
-	if (recipe_signature_check(arena, head, &signer))
+			       "it is damaged, or no segment that this version knows");
+	if (metadata_signature_check(arena, head, &signer))
 		return err_set(err, ERR_CORRUPT, "its signature is wrong");
 	if (ca && (!signer.ca || !certificate_fingerprints_share(signer.ca, ca)))
 		return err_set(err, ERR_CORRUPT, "it is not signed under the snapshot's etcd CA");
@@ -209,23 +212,23 @@ static int check_head(struct arena *arena, const struct tree *head, const struct
 	return 0;
 }
 
-static int unseal_entries(const char *sealed, size_t len, const struct unseal_settings *keys,
+static int decode_entries(const char *encrypted, size_t len, const struct decoder_settings *keys,
 			  struct buf *out, struct err *err)
 {
-	struct unseal_settings settings = { keys->identities, keys->passphrase, LOG_PIECE_MAX };
+	struct decoder_settings settings = { keys->identities, keys->passphrase, WAL_SEGMENT_MAX };
 	struct collector to = { { .write = collect }, out };
-	struct unseal *unseal = unseal_new(&settings, &to.sink);
+	struct decoder *decoder = decoder_new(&settings, &to.sink);
 
 	buf_clear(out);
-	int failed = sink_write(unseal_sink(unseal), sealed, len, err) ||
-		     sink_end(unseal_sink(unseal), err);
-	unseal_free(unseal);
+	int failed = sink_write(decoder_sink(decoder), encrypted, len, err) ||
+		     sink_end(decoder_sink(decoder), err);
+	decoder_free(decoder);
 	return failed ? -1 : 0;
 }
 
-int log_piece_open(const struct buf *object, const struct log_piece *piece, const char *ca,
-		   const struct unseal_settings *keys, struct buf *entries,
-		   char last_hash[SHA256_TEXT], struct err *err)
+int wal_segment_open(const struct buf *object, const struct wal_segment *segment, const char *ca,
+		     const struct decoder_settings *keys, struct buf *entries,
+		     char last_hash[SHA256_TEXT], struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	const char *text = buf_str(object), *end = memchr(text, '\n', object->len);
@@ -233,7 +236,7 @@ int log_piece_open(const struct buf *object, const struct log_piece *piece, cons
 	const struct tree *head = json_parse(arena, text, head_len, HEAD_MAX, err);
 	char sha256[SHA256_TEXT];
 
-	if (check_head(arena, head, piece, ca, err))
+	if (check_head(arena, head, segment, ca, err))
 		return -1;
 	hash_bytes(text + head_len, len, sha256);
 	if (!text_same(sha256, tree_string(head, "sha256")))
@@ -241,24 +244,24 @@ int log_piece_open(const struct buf *object, const struct log_piece *piece, cons
 	memcpy(last_hash, tree_string(head, "lastEntry"), SHA256_TEXT);
 	if (!keys)
 		return 0;
-	if (unseal_entries(text + head_len, len, keys, entries, err))
+	if (decode_entries(text + head_len, len, keys, entries, err))
 		return -1;
-	if (!check_entries(entries, piece, sha256) || !text_same(sha256, last_hash))
+	if (!check_entries(entries, segment, sha256) || !text_same(sha256, last_hash))
 		return err_set(err, ERR_CORRUPT, "it has other entries than it says");
 	return 0;
 }
 
-int log_piece_get(struct store *log, const struct log_piece *piece, const char *ca,
-		  const struct unseal_settings *keys, struct buf *entries,
-		  char last_hash[SHA256_TEXT], struct err *err)
+int wal_segment_get(struct store *wal, const struct wal_segment *segment, const char *ca,
+		    const struct decoder_settings *keys, struct buf *entries,
+		    char last_hash[SHA256_TEXT], struct err *err)
 {
-	scoped(buf) struct buf object = BUF_SECRET(LOG_PIECE_MAX);
+	scoped(buf) struct buf object = BUF_SECRET(WAL_SEGMENT_MAX);
 	struct collector to = { { .write = collect }, &object };
-	char name[LOG_PIECE_NAME];
+	char name[WAL_SEGMENT_NAME];
 
-	log_piece_name(piece, name);
-	if (store_get(log, name, &to.sink, err) ||
-	    log_piece_open(&object, piece, ca, keys, entries, last_hash, err))
+	wal_segment_name(segment, name);
+	if (store_get(wal, name, &to.sink, err) ||
+	    wal_segment_open(&object, segment, ca, keys, entries, last_hash, err))
 		return err_in(err, "log/%s", name);
 	return 0;
 }

@@ -1,5 +1,5 @@
 /*
- * log_piece: one object of the log archive: consecutive, committed entries of etcd's log,
+ * wal_segment: one object of the WAL archive: consecutive, committed entries of etcd's WAL,
  * compressed, encrypted and signed.  docs/archive.md has the format.
  */
 #pragma once
@@ -12,26 +12,26 @@
 #include "wal/entry.h"
 
 enum {
-	LOG_PIECE_NAME = 128,               /* fits a name and its NUL */
-	LOG_PIECE_MAX = 2 * WAL_RECORD_MAX, /* bytes, packed or not */
+	WAL_SEGMENT_NAME = 128,               /* fits a name and its NUL */
+	WAL_SEGMENT_MAX = 2 * WAL_RECORD_MAX, /* bytes, compressed or not */
 };
 
-/* What the name of a piece says.  Times are seconds since 1970, by the archive's clock. */
-struct log_piece {
+/* What the name of a segment says.  Times are seconds since 1970, by the archive's clock. */
+struct wal_segment {
 	uint64_t cluster_id; /* etcd's */
-	uint64_t series;     /* just before its first base was taken; see wal_archive.h */
+	uint64_t chain;      /* just before its first base was taken; see wal_archive.h */
 	uint64_t first,
-		last; /* indexes of its entries.  `first` is the `last` of the piece before */
-	uint64_t since, until; /* when these two were read; `since` of a first piece is `series` */
+		last; /* indexes of its entries.  `first` is the `last` of the segment before */
+	uint64_t since, until; /* when these two were read; `since` of a first segment is `chain` */
 	uint64_t size;         /* bytes in the store */
 };
 
-void log_piece_name(const struct log_piece *piece, char out[LOG_PIECE_NAME]);
+void wal_segment_name(const struct wal_segment *segment, char out[WAL_SEGMENT_NAME]);
 
-/* False: it is not the name of a piece. */
-bool log_piece_parse_name(const char *name, struct log_piece *out);
+/* False: it is not the name of a segment. */
+bool wal_segment_parse_name(const char *name, struct wal_segment *out);
 
-/* Appends an entry to the contents of a piece.  -1: `out` is full, and unchanged. */
+/* Appends an entry to the contents of a segment.  -1: `out` is full, and unchanged. */
 int log_entry_add(struct buf *out, const struct wal_entry *entry);
 
 /* Reads the entry at *offset of such contents, and moves on.  False: there is none, or damage. */
@@ -41,23 +41,24 @@ bool log_entry_next(const struct buf *entries, size_t *offset, struct wal_entry 
 void log_entry_hash(const struct wal_entry *entry, char out[SHA256_TEXT]);
 
 /*
- * Stores `entries`, which are piece->first to piece->last, in `log` (see log_archive_open).  Signs
+ * Stores `entries`, which are segment->first to segment->last, in `WAL` (see wal_archive_open).  Signs
  * them unless `by` is NULL.  -1: CONFIG (the keys), or the store's error.
  */
-int log_piece_put(struct store *log, const struct log_piece *piece, const struct buf *entries,
-		  const struct seal_settings *seal, const struct certificate *by, struct err *err);
+int wal_segment_put(struct store *wal, const struct wal_segment *segment, const struct buf *entries,
+		    const struct encoder_settings *encoder, const struct certificate *by,
+		    struct err *err);
 
 /*
- * Reads a piece and checks it: its name, its hash, and unless `ca` is NULL, that it is signed under
+ * Reads a segment and checks it: its name, its hash, and unless `ca` is NULL, that it is signed under
  * that CA (see signers.h).  Sets last_hash to log_entry_hash() of its last entry, which needs no key.
- * Unless `keys` is NULL, also unpacks it into `entries` and checks their indexes; keys->max is not
+ * Unless `keys` is NULL, also decompresses it into `entries` and checks their indexes; keys->max is not
  * used.  -1: CORRUPT, CONFIG (no key fits), or the store's error.
  */
-int log_piece_get(struct store *log, const struct log_piece *piece, const char *ca,
-		  const struct unseal_settings *keys, struct buf *entries,
-		  char last_hash[SHA256_TEXT], struct err *err);
+int wal_segment_get(struct store *wal, const struct wal_segment *segment, const char *ca,
+		    const struct decoder_settings *keys, struct buf *entries,
+		    char last_hash[SHA256_TEXT], struct err *err);
 
 /* The same for the bytes of the object. */
-int log_piece_open(const struct buf *object, const struct log_piece *piece, const char *ca,
-		   const struct unseal_settings *keys, struct buf *entries,
-		   char last_hash[SHA256_TEXT], struct err *err);
+int wal_segment_open(const struct buf *object, const struct wal_segment *segment, const char *ca,
+		     const struct decoder_settings *keys, struct buf *entries,
+		     char last_hash[SHA256_TEXT], struct err *err);

@@ -14,13 +14,13 @@
 
 enum { LINK_MAX_BYTES = 1024, DISK_BLOCK = 4096 };
 
-/* Only the last part may be a pattern.  kubeadm and restores keep old data in KUBERNETES_FOLDER. */
+/* Only the last part may be a pattern.  kubeadm and restores keep old data in KUBERNETES_DIR. */
 static const char *const usual[] = {
-	PKI_FOLDER,
+	PKI_DIR,
 	MANIFESTS,
-	KUBERNETES_FOLDER "/*.conf",
-	KUBERNETES_FOLDER "/kubelet*",
-	KUBERNETES_FOLDER "/patches",
+	KUBERNETES_DIR "/*.conf",
+	KUBERNETES_DIR "/kubelet*",
+	KUBERNETES_DIR "/patches",
 	"/var/lib/kubelet/*.yaml",
 	"/var/lib/kubelet/kubeadm-flags.env",
 	"/etc/systemd/system/kubelet.service.d",
@@ -31,10 +31,10 @@ static const char *const usual[] = {
 struct reader {
 	struct pki_host *host;
 	struct tree *paths; /* list: what fetch() reads next */
-	struct node *node;  /* NULL: the files are on this machine */
+	struct node *node;  /* NULL: the files are on the local machine */
 	uint64_t deadline;
 	const char *root,
-		*root_is; /* without a node: this folder stands for that one of the host */
+		*root_is; /* without a node: this directory stands for that one of the host */
 };
 
 static void want(struct reader *r, const char *given)
@@ -46,7 +46,7 @@ static void want(struct reader *r, const char *given)
 			 tree_new_string(r->host->arena, pki_host_resolve(r->host, path)));
 }
 
-/* --- On this machine: a CronJob's image has neither a shell nor tar. */
+/* --- On the local machine: a CronJob's image has neither a shell nor tar. */
 
 /* "": it lies outside the root. */
 static const char *local_path(const struct reader *r, const char *path)
@@ -56,19 +56,19 @@ static const char *local_path(const struct reader *r, const char *path)
 		       : "";
 }
 
-/* Appends the paths of a folder's entries whose names match. */
-static int list_folder(const struct reader *r, const char *folder, const char *pattern,
-		       struct tree *out, struct err *err)
+/* Appends the paths of a directory's entries whose names match. */
+static int list_dir(const struct reader *r, const char *directory, const char *pattern,
+		    struct tree *out, struct err *err)
 {
 	struct arena *arena = r->host->arena;
-	const char *local = local_path(r, folder);
+	const char *local = local_path(r, directory);
 	DIR *dir = opendir(local);
 
 	if (!dir)
 		return errno == ENOENT ? 0 : err_errno(err, ERR_FILE, "%s", local);
 	for (const struct dirent *at; (at = readdir(dir));)
 		if (!text_among(at->d_name, " . .. ") && !fnmatch(pattern, at->d_name, 0))
-			tree_add(out, tree_new_string(arena, arena_printf(arena, "%s/%s", folder,
+			tree_add(out, tree_new_string(arena, arena_printf(arena, "%s/%s", directory,
 									  at->d_name)));
 	closedir(dir);
 	return 0;
@@ -85,7 +85,7 @@ static int add_local(const struct reader *r, const char *path, struct err *err)
 	if (S_ISREG(st.st_mode) && file_read_path(local, O_NONBLOCK, &data))
 		return err_errno(err, ERR_FILE, "%s", local);
 	const struct tar_entry entry = { .path = path,
-					 .kind = S_ISDIR(st.st_mode) ? TAR_FOLDER : TAR_FILE,
+					 .kind = S_ISDIR(st.st_mode) ? TAR_DIR : TAR_FILE,
 					 .mode = st.st_mode & 0777,
 					 .uid = st.st_uid,
 					 .gid = st.st_gid,
@@ -109,7 +109,7 @@ static int add_local_tree(const struct reader *r, const char *top, struct err *e
 		bytes += st.st_size > DISK_BLOCK ? (uint64_t)st.st_size : DISK_BLOCK;
 		if (bytes > PKI_PATH_KIB_MAX * 1024ull)
 			return 0;
-		if (S_ISDIR(st.st_mode) && list_folder(r, at->text, "*", all, err))
+		if (S_ISDIR(st.st_mode) && list_dir(r, at->text, "*", all, err))
 			return -1;
 	}
 	for (const struct tree *at = all->first; at; at = at->next)
@@ -127,8 +127,8 @@ static int fetch_local(const struct reader *r, struct err *err)
 		const char *slash = strrchr(at->text, '/');
 		if (!strchr(slash, '*'))
 			tree_add(found, tree_new_string(arena, at->text));
-		else if (list_folder(r, arena_strndup(arena, at->text, (size_t)(slash - at->text)),
-				     slash + 1, found, err))
+		else if (list_dir(r, arena_strndup(arena, at->text, (size_t)(slash - at->text)),
+				  slash + 1, found, err))
 			return -1;
 	}
 	for (const struct tree *at = found->first; at; at = at->next)
@@ -139,7 +139,7 @@ static int fetch_local(const struct reader *r, struct err *err)
 
 /* --- On a node. */
 
-static int add_packed(void *arg, const struct tar_entry *packed, struct err *err)
+static int add_compressed(void *arg, const struct tar_entry *packed, struct err *err)
 {
 	struct pki_host *host = arg;
 	struct tar_entry entry = *packed;
@@ -163,7 +163,7 @@ static int fetch_remote(const struct reader *r, struct err *err)
 		args[count++] = at->text + 1;
 	if (node_run(r->node, args, r->deadline, &tar, err))
 		return -1;
-	return tar_read(tar.data, tar.len, add_packed, r->host, err);
+	return tar_read(tar.data, tar.len, add_compressed, r->host, err);
 }
 
 /* --- What is read. */
@@ -185,19 +185,19 @@ static int add_pki_link(const struct reader *r, struct err *err)
 
 	if (!r->node) {
 		char room[LINK_MAX_BYTES];
-		const ssize_t len = readlink(local_path(r, PKI_FOLDER), room, sizeof(room));
+		const ssize_t len = readlink(local_path(r, PKI_DIR), room, sizeof(room));
 		buf_add(&text, room, len > 0 ? (size_t)len : 0);
-	} else if (node_try(r->node, argv("readlink", "--", PKI_FOLDER), r->deadline, &text,
-			    &status, err)) {
+	} else if (node_try(r->node, argv("readlink", "--", PKI_DIR), r->deadline, &text, &status,
+			    err)) {
 		return -1;
 	}
 	buf_trim(&text);
 	const char *given = buf_str(&text);
-	/* NULL with "..": then it is saved as a folder */
+	/* NULL with "..": then it is saved as a directory */
 	const char *target = settings_clean_path(
-		arena, *given == '/' ? given : arena_printf(arena, KUBERNETES_FOLDER "/%s", given));
+		arena, *given == '/' ? given : arena_printf(arena, KUBERNETES_DIR "/%s", given));
 	const struct tar_entry link = {
-		.path = PKI_FOLDER, .kind = TAR_LINK, .mode = 0777, .link = target
+		.path = PKI_DIR, .kind = TAR_LINK, .mode = 0777, .link = target
 	};
 	return text.len && target ? pki_host_add(r->host, &link, err) : 0;
 }
@@ -283,16 +283,16 @@ int pki_files_read(struct node *node, const struct member *member, uint64_t dead
 	return read_all(&r, member, left_out, err);
 }
 
-int pki_files_read_folder(const char *folder, struct pki_host *host, const char **left_out,
-			  struct err *err)
+int pki_files_read_dir(const char *directory, struct pki_host *host, const char **left_out,
+		       struct err *err)
 {
 	const bool is_root =
-		!access(arena_printf(host->arena, "%s" KUBERNETES_FOLDER, folder), F_OK);
+		!access(arena_printf(host->arena, "%s" KUBERNETES_DIR, directory), F_OK);
 	struct reader r = { .host = host,
-			    .root = folder,
-			    .root_is = is_root ? "" : KUBERNETES_FOLDER };
+			    .root = directory,
+			    .root_is = is_root ? "" : KUBERNETES_DIR };
 
-	if (access(folder, R_OK | X_OK))
+	if (access(directory, R_OK | X_OK))
 		return err_errno(err, ERR_FILE, "cannot open it");
 	return read_all(&r, NULL, left_out, err);
 }

@@ -43,19 +43,20 @@ int pki_archive_write(const struct pki_archive *archive, struct sink *to, struct
 	return tar_add_end(to, err) || sink_end(to, err) ? -1 : 0;
 }
 
-static int parse_entry(void *arg, const struct tar_entry *packed, struct err *err)
+static int parse_entry(void *arg, const struct tar_entry *compressed, struct err *err)
 {
 	struct pki_archive *archive = arg;
-	struct tar_entry entry = *packed;
+	struct tar_entry entry = *compressed;
 	size_t at = 0;
 
-	if (text_same(packed->path, KUBEADM_FILE))
-		archive->kubeadm_config = arena_strndup(archive->arena, packed->data, packed->len);
-	entry.path = strchr(packed->path, '/');
+	if (text_same(compressed->path, KUBEADM_FILE))
+		archive->kubeadm_config =
+			arena_strndup(archive->arena, compressed->data, compressed->len);
+	entry.path = strchr(compressed->path, '/');
 	if (!entry.path)
 		return 0;
-	const char *name =
-		arena_strndup(archive->arena, packed->path, (size_t)(entry.path - packed->path));
+	const char *name = arena_strndup(archive->arena, compressed->path,
+					 (size_t)(entry.path - compressed->path));
 	while (at < archive->count && !text_same(archive->hosts[at].name, name))
 		at++;
 	if (at == CLUSTER_MEMBERS_MAX)
@@ -66,8 +67,8 @@ static int parse_entry(void *arg, const struct tar_entry *packed, struct err *er
 	return pki_host_add(&archive->hosts[at], &entry, err) ? err_in(err, "%s", name) : 0;
 }
 
-/* Earlier versions saved a `pki` that is a link as a folder, and lost the target's name. */
-static int mend_lost_link(struct pki_host *host, struct err *err)
+/* Earlier versions saved a `pki` that is a link as a directory, and lost the target's name. */
+static int recreate_lost_link(struct pki_host *host, struct err *err)
 {
 	scoped(pki_host) struct pki_host copies = { .arena = NULL };
 	const char *ca = host->api.ca_file;
@@ -77,10 +78,10 @@ static int mend_lost_link(struct pki_host *host, struct err *err)
 	pki_host_init(&copies, host->name);
 	for (size_t i = 0; i < host->count; i++) {
 		struct tar_entry entry = host->files[i];
-		if (entry.kind != TAR_FILE || !pki_path_within(entry.path, PKI_FOLDER))
+		if (entry.kind != TAR_FILE || !pki_path_within(entry.path, PKI_DIR))
 			continue;
 		entry.path = arena_printf(copies.arena, "%.*s%s", (int)(strrchr(ca, '/') - ca), ca,
-					  entry.path + strlen(PKI_FOLDER));
+					  entry.path + strlen(PKI_DIR));
 		if (pki_host_add(&copies, &entry, err))
 			return -1;
 	}
@@ -96,7 +97,7 @@ int pki_archive_parse(const void *tar, size_t len, struct pki_archive *out, stru
 	if (tar_read(tar, len, parse_entry, out, err))
 		return -1;
 	for (size_t i = 0; i < out->count; i++)
-		if (pki_host_finish(&out->hosts[i], err) || mend_lost_link(&out->hosts[i], err))
+		if (pki_host_finish(&out->hosts[i], err) || recreate_lost_link(&out->hosts[i], err))
 			return err_in(err, "%s", out->hosts[i].name);
 	return 0;
 }
@@ -117,9 +118,9 @@ static int need_file(const struct pki_host *host, const char *path, const struct
 }
 
 /* `found` may be several fingerprints; `then` may be NULL. */
-static int compare(const char *what, const char *found, const char *then, struct err *err)
+static int compare(const char *what, const char *found, const char *before, struct err *err)
 {
-	return !then || strstr(found, then)
+	return !before || strstr(found, before)
 		       ? 0
 		       : err_set(err, ERR_UNSAFE,
 				 "%s differs from that of the snapshot: the files are of another "
@@ -128,7 +129,7 @@ static int compare(const char *what, const char *found, const char *then, struct
 }
 
 struct ca {
-	const char *what, *path, *then;
+	const char *what, *path, *before;
 	const char *key; /* NULL: no manifest names it */
 	bool signs;      /* a new control plane gets certificates from it */
 };
@@ -150,7 +151,7 @@ static int check_ca(struct keys *keys, const struct ca *ca, const char **bundle,
 	if (certificate_fingerprints(file->data, file->len, prints))
 		return err_set(err, ERR_CORRUPT, "%s has no certificate", ca->path);
 	*bundle = arena_strdup(host->arena, prints);
-	if (compare(ca->what, prints, ca->then, err))
+	if (compare(ca->what, prints, ca->before, err))
 		return -1;
 	/* The named key may be that of an intermediate CA, so the one beside comes first. */
 	const struct tar_entry *const tried[] = { pki_host_find(host, beside),
@@ -168,19 +169,19 @@ static int check_ca(struct keys *keys, const struct ca *ca, const char **bundle,
 	return 0;
 }
 
-static int check_cas(struct keys *keys, const struct recipe *r, struct err *err)
+static int check_cas(struct keys *keys, const struct metadata *r, struct err *err)
 {
 	const struct pki_host *host = keys->host;
 	const char *ignored;
 	/* For an external CA, kubeadm leaves the controller manager without a key. */
 	const struct ca cluster = {
-		pki_fingerprint_name(RECIPE_CLUSTER_CA), host->api.ca_file,
-		r->fingerprints[RECIPE_CLUSTER_CA],
+		pki_fingerprint_name(METADATA_CLUSTER_CA), host->api.ca_file,
+		r->fingerprints[METADATA_CLUSTER_CA],
 		pki_host_flag(host, "kube-controller-manager", "cluster-signing-key-file"), true
 	};
-	const struct ca proxy = { pki_fingerprint_name(RECIPE_FRONT_PROXY_CA),
-				  host->api.front_proxy_ca, r->fingerprints[RECIPE_FRONT_PROXY_CA],
-				  NULL, true };
+	const struct ca proxy = { pki_fingerprint_name(METADATA_FRONT_PROXY_CA),
+				  host->api.front_proxy_ca,
+				  r->fingerprints[METADATA_FRONT_PROXY_CA], NULL, true };
 	const struct ca etcd = { "the etcd CA",
 				 host->has_etcd ? host->member.ca_file : host->api.etcd_ca,
 				 host->has_etcd ? r->cluster.ca_fingerprint : NULL, NULL,
@@ -194,8 +195,8 @@ static int check_cas(struct keys *keys, const struct recipe *r, struct err *err)
 	return check_ca(keys, &etcd, &keys->etcd_ca, &ignored, err);
 }
 
-static int check_hashed(const struct pki_host *host, const char *path, const struct recipe *r,
-			enum recipe_fingerprint which, struct err *err)
+static int check_hashed(const struct pki_host *host, const char *path, const struct metadata *r,
+			enum metadata_fingerprint which, struct err *err)
 {
 	const struct tar_entry *file;
 	char print[SHA256_TEXT] = "none";
@@ -210,7 +211,7 @@ static int check_hashed(const struct pki_host *host, const char *path, const str
 	return compare(pki_fingerprint_name(which), print, r->fingerprints[which], err);
 }
 
-static int check_host(struct keys *keys, const struct recipe *r, struct err *err)
+static int check_host(struct keys *keys, const struct metadata *r, struct err *err)
 {
 	const struct pki_host *host = keys->host;
 	const struct apiserver *api = &host->api;
@@ -223,14 +224,14 @@ static int check_host(struct keys *keys, const struct recipe *r, struct err *err
 			       "kube-apiserver's --encryption-provider-config is not on a hostPath "
 			       "volume of its pod");
 	if (check_cas(keys, r, err) || need_file(host, signing, &ignored, err) ||
-	    check_hashed(host, api->token_key, r, RECIPE_TOKEN_KEY, err))
+	    check_hashed(host, api->token_key, r, METADATA_TOKEN_KEY, err))
 		return -1;
-	return check_hashed(host, api->encryption_config, r, RECIPE_ENCRYPTION, err);
+	return check_hashed(host, api->encryption_config, r, METADATA_ENCRYPTION, err);
 }
 
-int pki_archive_check(struct pki_archive *archive, const struct recipe *recipe, struct err *err)
+int pki_archive_check(struct pki_archive *archive, const struct metadata *metadata, struct err *err)
 {
-	static const struct recipe nothing_known;
+	static const struct metadata nothing_known;
 	struct keys best = { .host = NULL };
 	struct err first = ERR_INIT;
 
@@ -239,7 +240,7 @@ int pki_archive_check(struct pki_archive *archive, const struct recipe *recipe, 
 		struct err why = ERR_INIT;
 		if (!keys.host->has_api)
 			continue;
-		if (!check_host(&keys, recipe ? recipe : &nothing_known, &why))
+		if (!check_host(&keys, metadata ? metadata : &nothing_known, &why))
 			best = !best.host || !keys.lacks ? keys : best;
 		else if (!first.code && err_in(&why, "%s", keys.host->name))
 			first = why;

@@ -18,8 +18,8 @@ static int write_into_buf(struct sink *sink, const void *data, size_t len, struc
 		       : 0;
 }
 
-static int read_sealed(struct store *store, const struct recipe_stored *expected, struct buf *out,
-		       struct err *err)
+static int read_encrypted(struct store *store, const struct metadata_stored *expected,
+			  struct buf *out, struct err *err)
 {
 	struct store_object object;
 	bool missing = false;
@@ -28,10 +28,10 @@ static int read_sealed(struct store *store, const struct recipe_stored *expected
 
 	if (store_stat(store, expected->name, &object, &missing, err))
 		return missing ? err_set(err, ERR_CORRUPT,
-					 "the archive is listed in the recipe but missing")
+					 "the archive is listed in the metadata but missing")
 			       : -1;
 	if (object.size != expected->size)
-		return err_set(err, ERR_CORRUPT, "it has %llu bytes, but its recipe says %llu",
+		return err_set(err, ERR_CORRUPT, "it has %llu bytes, but its metadata says %llu",
 			       (unsigned long long)object.size, (unsigned long long)expected->size);
 	if (store_read(store, expected->name, out, err)) {
 		if (err->code == ERR_CONFIG) /* it is too large */
@@ -42,38 +42,41 @@ static int read_sealed(struct store *store, const struct recipe_stored *expected
 	digest_hex(sum, sizeof(sum), text);
 	return text_same(text, expected->sha256)
 		       ? 0
-		       : err_set(err, ERR_CORRUPT, "its SHA-256 does not match the recipe");
+		       : err_set(err, ERR_CORRUPT, "its SHA-256 does not match the metadata");
 }
 
-int pki_archive_load(struct store *store, const struct recipe *recipe,
+int pki_archive_load(struct store *store, const struct metadata *metadata,
 		     const struct snapshot_keys *keys, struct pki_archive *out, struct err *err)
 {
-	const struct unseal_settings settings = { keys->identities, keys->passphrase, ARCHIVE_MAX };
-	scoped(buf) struct buf sealed = BUF_INIT(ARCHIVE_MAX);
+	const struct decoder_settings settings = { keys->identities, keys->passphrase,
+						   ARCHIVE_MAX };
+	scoped(buf) struct buf encrypted = BUF_INIT(ARCHIVE_MAX);
 	scoped(buf) struct buf plain = BUF_SECRET(ARCHIVE_MAX);
 	struct into_buf to = { { .write = write_into_buf }, &plain };
 
-	if (read_sealed(store, &recipe->control_plane_files, &sealed, err))
+	if (read_encrypted(store, &metadata->control_plane_files, &encrypted, err))
 		return -1;
-	struct unseal *unseal = unseal_new(&settings, &to.sink);
-	const int failed = sink_write(unseal_sink(unseal), buf_str(&sealed), sealed.len, err) ||
-			   sink_end(unseal_sink(unseal), err);
-	unseal_free(unseal);
+	struct decoder *decoder = decoder_new(&settings, &to.sink);
+	const int failed =
+		sink_write(decoder_sink(decoder), buf_str(&encrypted), encrypted.len, err) ||
+		sink_end(decoder_sink(decoder), err);
+	decoder_free(decoder);
 	if (failed || pki_archive_parse(buf_str(&plain), plain.len, out, err))
 		return -1;
-	out->shown = arena_strdup(out->arena, recipe->control_plane_files.name);
+	out->shown = arena_strdup(out->arena, metadata->control_plane_files.name);
 	return 0;
 }
 
-static int check_complete(struct pki_archive *archive, const struct recipe *recipe, struct err *err)
+static int check_complete(struct pki_archive *archive, const struct metadata *metadata,
+			  struct err *err)
 {
-	if (pki_archive_check(archive, recipe, err))
+	if (pki_archive_check(archive, metadata, err))
 		return -1;
 	if (!archive->lacks)
 		return 0;
 	err_set(err, ERR_CONFIG, "new certificates cannot be made without %s", archive->lacks);
 	return err_hint(err, "unpack one host's files (kubectl etcd-backup help save), add the key "
-			     "from where it is kept, and give that folder as --pki DIR");
+			     "from where it is kept, and give that directory as --pki DIR");
 }
 
 /* A copy belongs to whoever made it, and that number is somebody else on a node. */
@@ -90,21 +93,21 @@ static void give_to_root(struct pki_host *host)
 	}
 }
 
-static int open_folder(const char *folder, const struct recipe *recipe, struct pki_archive *out,
-		       struct err *err)
+static int open_dir(const char *directory, const struct metadata *metadata, struct pki_archive *out,
+		    struct err *err)
 {
 	struct pki_host *host = &out->hosts[out->count++];
 	const char *left_out;
 
 	out->arena = arena_new();
-	out->shown = arena_strdup(out->arena, folder);
+	out->shown = arena_strdup(out->arena, directory);
 	pki_host_init(host, "control-plane");
-	if (!pki_files_read_folder(folder, host, &left_out, err)) {
+	if (!pki_files_read_dir(directory, host, &left_out, err)) {
 		host->name = host->has_etcd ? host->member.name : host->name;
 		give_to_root(host);
-		if (!check_complete(out, recipe, err)) {
+		if (!check_complete(out, metadata, err)) {
 			if (left_out)
-				log_warning("%s lacks what a static pod needs: %s", folder,
+				log_warning("%s lacks what a static pod needs: %s", directory,
 					    left_out);
 			return 0;
 		}
@@ -116,18 +119,19 @@ static int open_folder(const char *folder, const struct recipe *recipe, struct p
 		err_hint(err, "DIR is a copy of a control plane's /etc/kubernetes.  If files lay "
 			      "elsewhere, DIR stands for /: DIR/etc/kubernetes, DIR/etc/other");
 	}
-	return err_in(err, "--pki %s", folder);
+	return err_in(err, "--pki %s", directory);
 }
 
-static int open_stored(struct store *store, const struct recipe *recipe,
+static int open_stored(struct store *store, const struct metadata *metadata,
 		       const struct snapshot_keys *keys, struct pki_archive *out, struct err *err)
 {
-	if (!pki_archive_load(store, recipe, keys, out, err) && !check_complete(out, recipe, err))
+	if (!pki_archive_load(store, metadata, keys, out, err) &&
+	    !check_complete(out, metadata, err))
 		return 0;
 	pki_archive_release(out);
 	if (!err->hint[0] && (err->code == ERR_CORRUPT || err->code == ERR_UNSAFE))
 		err_hint(err, "use another snapshot, or a copy of /etc/kubernetes: --pki DIR");
-	return err_in(err, "the control plane's files, %s", recipe->control_plane_files.name);
+	return err_in(err, "the control plane's files, %s", metadata->control_plane_files.name);
 }
 
 /* `failed` says why the snapshot's own are of no use, and gets the first such reason. */
@@ -143,11 +147,11 @@ static int open_earlier(struct store *store, const struct snapshot *snapshot,
 		*failed = failed->code ? *failed : why;
 		return -1;
 	}
-	while ((entry = stored_keys_find(&catalog, &snapshot->recipe, entry))) {
-		if (text_same(entry->recipe.control_plane_files.name,
-			      snapshot->recipe.control_plane_files.name))
+	while ((entry = stored_keys_find(&catalog, &snapshot->metadata, entry))) {
+		if (text_same(entry->metadata.control_plane_files.name,
+			      snapshot->metadata.control_plane_files.name))
 			continue;
-		if (!open_stored(store, &entry->recipe, keys, out, &why)) {
+		if (!open_stored(store, &entry->metadata, keys, out, &why)) {
 			out->earlier = arena_strdup(out->arena, entry->name);
 			return 0;
 		}
@@ -170,20 +174,20 @@ static int err_none(const struct snapshot *snapshot, struct err *err)
 }
 
 int pki_archive_open(const struct snapshot_settings *settings, const struct snapshot *snapshot,
-		     const struct snapshot_keys *keys, const char *folder, struct pki_archive *out,
-		     struct err *err)
+		     const struct snapshot_keys *keys, const char *directory,
+		     struct pki_archive *out, struct err *err)
 {
-	const struct recipe *recipe = snapshot->has_recipe ? &snapshot->recipe : NULL;
+	const struct metadata *metadata = snapshot->has_metadata ? &snapshot->metadata : NULL;
 	scoped(store) struct store *store = NULL;
 	struct err failed = ERR_INIT;
 
-	if (folder)
-		return open_folder(folder, settings->force_cluster ? NULL : recipe, out, err);
-	if (!recipe)
+	if (directory)
+		return open_dir(directory, settings->force_cluster ? NULL : metadata, out, err);
+	if (!metadata)
 		return err_none(snapshot, err);
 	if (store_options_open(settings->store, snapshot->location, -1, &store, err))
 		return -1;
-	if (recipe->control_plane_files.name && !open_stored(store, recipe, keys, out, &failed))
+	if (metadata->control_plane_files.name && !open_stored(store, metadata, keys, out, &failed))
 		return 0;
 	/* If the store does not answer, older files are no way out. */
 	if ((!failed.code || failed.code == ERR_CORRUPT || failed.code == ERR_CONFIG) &&

@@ -66,7 +66,7 @@ int pki_host_add(struct pki_host *host, const struct tar_entry *entry, struct er
 	return 0;
 }
 
-/* The file or link that stands where a folder of the path should be; NULL: there is none. */
+/* The file or link that stands where a directory of the path should be; NULL: there is none. */
 static const struct tar_entry *find_obstacle(const struct pki_host *host, const char *path)
 {
 	scoped(mem) char *above = mem_strdup(path);
@@ -74,7 +74,7 @@ static const struct tar_entry *find_obstacle(const struct pki_host *host, const 
 	for (char *slash; (slash = strrchr(above, '/'));) {
 		*slash = '\0';
 		const struct tar_entry *entry = find_exact(host, above);
-		if (entry && entry->kind != TAR_FOLDER)
+		if (entry && entry->kind != TAR_DIR)
 			return entry;
 	}
 	return NULL;
@@ -89,12 +89,13 @@ int pki_host_finish(struct pki_host *host, struct err *err)
 				       *obstacle = find_obstacle(host, entry->path),
 				       *target = entry->link ? find_exact(host, entry->link) : NULL;
 		if (obstacle)
-			return err_set(err, ERR_CORRUPT, "%s lies below %s, which is no folder",
+			return err_set(err, ERR_CORRUPT, "%s lies below %s, which is no directory",
 				       entry->path, obstacle->path);
-		if (entry->link && (!target || target->kind != TAR_FOLDER))
-			return err_set(err, ERR_CORRUPT,
-				       "the link %s leads to %s, which is not among the folders",
-				       entry->path, entry->link);
+		if (entry->link && (!target || target->kind != TAR_DIR))
+			return err_set(
+				err, ERR_CORRUPT,
+				"the link %s leads to %s, which is not among the directories",
+				entry->path, entry->link);
 	}
 	const struct tree *api = pki_host_pod(host, MANIFESTS "/kube-apiserver.yaml"),
 			  *etcd = pki_host_pod(host, MANIFESTS "/etcd.yaml");

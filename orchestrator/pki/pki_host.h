@@ -7,8 +7,8 @@
 #include "kube/static_pod.h"
 #include "snapshot/tar.h"
 
-#define KUBERNETES_FOLDER "/etc/kubernetes"
-#define PKI_FOLDER KUBERNETES_FOLDER "/pki"
+#define KUBERNETES_DIR "/etc/kubernetes"
+#define PKI_DIR KUBERNETES_DIR "/pki"
 
 enum { PKI_HOST_BYTES_MAX = 64 * 1024 * 1024, PKI_HOST_FILES_MAX = 4096 };
 
@@ -16,7 +16,7 @@ struct pki_host {
 	struct arena *arena;
 	const char *name;
 	/*
-	 * Sorted by path, so a folder comes before what is in it; but not every folder has an entry.
+	 * Sorted by path, so a directory comes before what is in it; but not every directory has an entry.
 	 * Paths are those on the host: absolute, clean, each only once.  A NUL follows a file's data.
 	 */
 	struct tar_entry *files;
@@ -39,7 +39,7 @@ int pki_host_add(struct pki_host *host, const struct tar_entry *entry, struct er
 
 /*
  * Call it after the last entry.  -1 (CORRUPT): something lies below a file or a link, or a link's
- * target is not one of the host's folders.
+ * target is not one of the host's directories.
  */
 int pki_host_finish(struct pki_host *host, struct err *err);
 
@@ -49,7 +49,7 @@ bool pki_path_within(const char *path, const char *place);
 /* Where a path leads through a link, in the host's arena. */
 const char *pki_host_resolve(const struct pki_host *host, const char *path);
 
-/* The file or folder at a path, through a link.  NULL: there is none, or the path is NULL. */
+/* The file or directory at a path, through a link.  NULL: there is none, or the path is NULL. */
 const struct tar_entry *pki_host_find(const struct pki_host *host, const char *path);
 
 /* Parses a manifest into the host's arena.  NULL: there is no such file, or it is not YAML. */

@@ -2,7 +2,7 @@
 
 #include "pki/pki_archive.h"
 
-/* The archive has files only of hosts that answered.  The recipe tells that only of members. */
+/* The archive has files only of hosts that answered.  The metadata tells that only of members. */
 static int check_members(const struct pki_archive *archive, const struct cluster *cluster,
 			 struct err *err)
 {
@@ -18,46 +18,47 @@ static int check_members(const struct pki_archive *archive, const struct cluster
 }
 
 /* Checks the archive as far as the keys allow.  *result is a summary for the user. */
-static int check_pki(struct verification *v, struct store *store, const struct recipe *recipe,
+static int check_pki(struct verification *v, struct store *store, const struct metadata *metadata,
 		     const struct snapshot_keys *keys, const char **result, struct err *err)
 {
 	scoped(pki_archive) struct pki_archive archive = { .count = 0 };
 	size_t files = 0;
 
-	if (pki_archive_load(store, recipe, keys, &archive, err)) {
+	if (pki_archive_load(store, metadata, keys, &archive, err)) {
 		if (err->code != ERR_CONFIG || keys->identities->count || keys->passphrase->len)
 			return -1;
 		*err = ERR_INIT;
 		*result = "not opened: no key was given";
 		return 0;
 	}
-	if (check_members(&archive, &recipe->cluster, err) ||
-	    pki_archive_check(&archive, recipe, err)) {
+	if (check_members(&archive, &metadata->cluster, err) ||
+	    pki_archive_check(&archive, metadata, err)) {
 		err->code = ERR_CORRUPT;
 		return -1;
 	}
 	for (size_t i = 0; i < archive.count; i++)
 		for (size_t k = 0; k < archive.hosts[i].count; k++)
 			files += archive.hosts[i].files[k].kind == TAR_FILE;
-	*result = arena_printf(
-		v->arena, "%zu files from %s%zu nodes%s%s", files,
-		archive.count == cluster_host_count(&recipe->cluster) ? "all " : "", archive.count,
-		archive.lacks ? "; the CA is external, and a rebuild also needs " : "",
-		archive.lacks ? archive.lacks : "");
+	*result =
+		arena_printf(v->arena, "%zu files from %s%zu nodes%s%s", files,
+			     archive.count == cluster_host_count(&metadata->cluster) ? "all " : "",
+			     archive.count,
+			     archive.lacks ? "; the CA is external, and a rebuild also needs " : "",
+			     archive.lacks ? archive.lacks : "");
 	return 0;
 }
 
-int verify_pki(struct verification *v, struct store *store, const struct recipe *recipe,
+int verify_pki(struct verification *v, struct store *store, const struct metadata *metadata,
 	       const struct snapshot_keys *keys, struct err *err)
 {
 	static const char check[] = "control plane";
-	const char *name = recipe->control_plane_files.name, *result = NULL;
+	const char *name = metadata->control_plane_files.name, *result = NULL;
 
 	if (!name)
 		return 0;
-	if (!check_pki(v, store, recipe, keys, &result, err)) {
-		verify_add(v, true, check, "%s: %llu bytes, sha256 ok (recipe), %s", name,
-			   (unsigned long long)recipe->control_plane_files.size, result);
+	if (!check_pki(v, store, metadata, keys, &result, err)) {
+		verify_add(v, true, check, "%s: %llu bytes, sha256 ok (metadata), %s", name,
+			   (unsigned long long)metadata->control_plane_files.size, result);
 		return 0;
 	}
 	verify_add(v, false, check, "%s: %s", name, err->text);
@@ -70,11 +71,11 @@ int verify_pki(struct verification *v, struct store *store, const struct recipe 
 			name);
 }
 
-int verify_stored_pki(struct store *store, const struct recipe *recipe,
+int verify_stored_pki(struct store *store, const struct metadata *metadata,
 		      const struct snapshot_keys *keys, struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	struct verification v = { .arena = arena, .shown = recipe->control_plane_files.name };
+	struct verification v = { .arena = arena, .shown = metadata->control_plane_files.name };
 
-	return verify_pki(&v, store, recipe, keys, err);
+	return verify_pki(&v, store, metadata, keys, err);
 }

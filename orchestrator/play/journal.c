@@ -22,14 +22,14 @@ struct journal {
 	bool torn; /* the last line lacks its newline */
 };
 
-/* Each new folder is synced, or a power cut could lose it along with the journal. */
-static int make_folders(char *path, struct err *err)
+/* Each new directory is synced, or a power cut could lose it along with the journal. */
+static int make_dirs(char *path, struct err *err)
 {
 	for (char *at = path + 1; *at; at++) {
 		if (*at != '/')
 			continue;
 		*at = '\0';
-		bool failed = mkdir(path, 0700) ? errno != EEXIST : file_sync_folder(path) != 0;
+		bool failed = mkdir(path, 0700) ? errno != EEXIST : file_sync_dir(path) != 0;
 		if (failed)
 			err_errno(err, ERR_FILE, "cannot create %s", path);
 		*at = '/';
@@ -52,12 +52,12 @@ static char *file_name(const char *name)
 	return copy;
 }
 
-char *journal_folder(const char *folder)
+char *journal_dir(const char *directory)
 {
 	const char *state = getenv("XDG_STATE_HOME"), *home = getenv("HOME");
 
-	if (folder)
-		return mem_strdup(folder);
+	if (directory)
+		return mem_strdup(directory);
 	if (state && *state == '/')
 		return mem_printf("%s/kubectl-etcd-backup", state);
 	return mem_printf("%s/.local/state/kubectl-etcd-backup",
@@ -65,9 +65,9 @@ char *journal_folder(const char *folder)
 }
 
 /* nth counts from 1: a run may have several journals, see journal_reopen. */
-static char *journal_file(const char *folder, const char *cluster, const char *run, unsigned nth)
+static char *journal_file(const char *directory, const char *cluster, const char *run, unsigned nth)
 {
-	scoped(mem) char *above = journal_folder(folder);
+	scoped(mem) char *above = journal_dir(directory);
 	scoped(mem) char *name = file_name(cluster);
 
 	return nth == 1 ? mem_printf("%s/%s/%s.jsonl", above, name, run)
@@ -96,7 +96,7 @@ static int write_line(struct journal *journal, const struct tree *line, struct e
 	return file_sync(journal->fd) ? err_errno(err, ERR_FILE, "%s", journal->path) : 0;
 }
 
-/* While one process plays the run, no other on this machine can. */
+/* While one process plays the run, no other on the local machine can. */
 static int lock_journal(struct journal *journal, struct err *err)
 {
 	if (!flock(journal->fd, LOCK_EX | LOCK_NB))
@@ -114,10 +114,10 @@ static struct journal *create_journal(const char *path, const struct tree *heade
 
 	journal->path = mem_strdup(path);
 	journal->fd = -1;
-	if (!make_folders(journal->path, err)) {
+	if (!make_dirs(journal->path, err)) {
 		journal->fd = open(journal->path,
 				   O_WRONLY | O_CREAT | O_EXCL | O_APPEND | O_CLOEXEC, 0600);
-		if (journal->fd < 0 || file_sync_folder(journal->path))
+		if (journal->fd < 0 || file_sync_dir(journal->path))
 			err_errno(err, ERR_FILE, "cannot create the journal %s", journal->path);
 	}
 	if (err->code || lock_journal(journal, err) || write_line(journal, header, err)) {
@@ -127,10 +127,10 @@ static struct journal *create_journal(const char *path, const struct tree *heade
 	return journal;
 }
 
-struct journal *journal_new(const char *folder, const char *cluster, const char *run,
+struct journal *journal_new(const char *directory, const char *cluster, const char *run,
 			    const struct tree *header, struct err *err)
 {
-	scoped(mem) char *path = journal_file(folder, cluster, run, 1);
+	scoped(mem) char *path = journal_file(directory, cluster, run, 1);
 
 	return create_journal(path, header, err);
 }
@@ -172,11 +172,11 @@ static bool is_journal_of(const char *path, const char *run)
 	return !journal_read(path, arena, &story, &bad) && strcmp(story.run, run) == 0;
 }
 
-struct journal *journal_reopen(const char *folder, const char *cluster, const char *run,
+struct journal *journal_reopen(const char *directory, const char *cluster, const char *run,
 			       const struct tree *header, struct err *err)
 {
 	for (unsigned nth = 1; nth <= FILES_MAX; nth++) {
-		scoped(mem) char *path = journal_file(folder, cluster, run, nth);
+		scoped(mem) char *path = journal_file(directory, cluster, run, nth);
 		if (access(path, F_OK))
 			return create_journal(path, header, err);
 		struct journal *journal = open_journal(path, err);
@@ -189,7 +189,7 @@ struct journal *journal_reopen(const char *folder, const char *cluster, const ch
 		if (ours)
 			return NULL;
 	}
-	scoped(mem) char *last = journal_file(folder, cluster, run, FILES_MAX);
+	scoped(mem) char *last = journal_file(directory, cluster, run, FILES_MAX);
 	err_set(err, ERR_FILE, "cannot read %s or any earlier journal of this run", last);
 	err_hint(err, "move these files to another directory");
 	return NULL;

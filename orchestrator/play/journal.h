@@ -10,24 +10,24 @@
 struct journal;
 
 /*
- * The folder above the clusters' folders: `folder` itself unless NULL, else
+ * The directory above the clusters' directories: `directory` itself unless NULL, else
  * $XDG_STATE_HOME/kubectl-etcd-backup or ~/.local/state/kubectl-etcd-backup.  A new string.
  */
-char *journal_folder(const char *folder);
+char *journal_dir(const char *directory);
 
 /*
- * Creates <folder>/<cluster>/<run>.jsonl (0600 in folders of 0700) and writes the header.  folder:
- * as of journal_folder, here and below.  NULL: FILE.
+ * Creates <directory>/<cluster>/<run>.jsonl (0600 in directories of 0700) and writes the header.  directory:
+ * as of journal_dir, here and below.  NULL: FILE.
  */
-struct journal *journal_new(const char *folder, const char *cluster, const char *run,
+struct journal *journal_new(const char *directory, const char *cluster, const char *run,
 			    const struct tree *header, struct err *err);
 
 /*
- * Opens the journal of a run that is resumed, or creates one when this machine has none.  A file
+ * Opens the journal of a run that is resumed, or creates one when the local machine has none.  A file
  * that is damaged, of another version or of another run is left alone, and <run>.2.jsonl, ... is
  * taken.  NULL: FILE; UNSAFE, when another process plays the run.
  */
-struct journal *journal_reopen(const char *folder, const char *cluster, const char *run,
+struct journal *journal_reopen(const char *directory, const char *cluster, const char *run,
 			       const struct tree *header, struct err *err);
 void journal_free(struct journal *journal); /* NULL is allowed */
 const char *journal_path(const struct journal *journal);
@@ -40,9 +40,9 @@ const char *journal_path(const struct journal *journal);
 int journal_add(struct journal *journal, const char *event, const char *step, const char *node,
 		const char *error, struct err *err);
 
-/* UNKNOWN: this machine has no journal of the run; HELD: a process on it plays the run. */
+/* UNKNOWN: the local machine has no journal of the run; HELD: a process on it plays the run. */
 enum journal_use { JOURNAL_UNKNOWN, JOURNAL_IDLE, JOURNAL_HELD };
-enum journal_use journal_use(const char *folder, const char *run);
+enum journal_use journal_use(const char *directory, const char *run);
 
 /* A journal that was read; strings are in the arena. */
 struct journal_story {
@@ -60,10 +60,10 @@ struct journal_story {
 int journal_read(const char *path, struct arena *arena, struct journal_story *out, struct err *err);
 
 /*
- * Calls `each` for every journal of this machine, oldest run first; run: only for that one's,
+ * Calls `each` for every journal of the local machine, oldest run first; run: only for that one's,
  * unless NULL.  For a journal that cannot be read, `bad` is the error, and the story has only the
- * path.  -1 from `each` ends it, and is returned.  A missing folder is no error.
+ * path.  -1 from `each` ends it, and is returned.  A missing directory is no error.
  */
 typedef int journal_each_fn(void *arg, const struct journal_story *story, const struct err *bad);
-int journal_each(const char *folder, const char *run, struct arena *arena, journal_each_fn *each,
+int journal_each(const char *directory, const char *run, struct arena *arena, journal_each_fn *each,
 		 void *arg);

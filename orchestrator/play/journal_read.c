@@ -29,8 +29,8 @@ static void read_event(const struct tree *line, struct journal_story *out)
 		strcmp(event, "commit") == 0 || (out->committed && strncmp(event, "undo", 4) != 0);
 	out->outcome = NULL; /* an event after the end: the run was resumed */
 	if (strcmp(event, "end") == 0) {
-		const char *words = tree_string(line, "error");
-		out->outcome = words ? words : "done";
+		const char *message = tree_string(line, "error");
+		out->outcome = message ? message : "done";
 	}
 }
 
@@ -81,7 +81,7 @@ int journal_read(const char *path, struct arena *arena, struct journal_story *ou
 	return out->header ? 0 : err_set(err, ERR_CONFIG, "%s is empty", path);
 }
 
-/* Paths of folders or journals. */
+/* Paths of directories or journals. */
 struct names {
 	char **list;
 	size_t count;
@@ -104,17 +104,17 @@ static bool is_journal(const char *name, const char *run)
 	return !run || (strncmp(name, run, run_len) == 0 && name[run_len] == '.');
 }
 
-/* Adds a folder's entries; with `journals` only the run's journals. */
-static void add_names(struct names *names, const char *folder, bool journals, const char *run)
+/* Adds a directory's entries; with `journals` only the run's journals. */
+static void add_names(struct names *names, const char *directory, bool journals, const char *run)
 {
-	DIR *dir = opendir(folder);
+	DIR *dir = opendir(directory);
 
 	for (struct dirent *entry; dir && (entry = readdir(dir));) {
 		if (names->count == NAMES_MAX || entry->d_name[0] == '.' ||
 		    (journals && !is_journal(entry->d_name, run)))
 			continue;
 		names->list = mem_grow(names->list, (names->count + 1) * sizeof(char *));
-		names->list[names->count++] = mem_printf("%s/%s", folder, entry->d_name);
+		names->list[names->count++] = mem_printf("%s/%s", directory, entry->d_name);
 	}
 	if (dir)
 		closedir(dir);
@@ -126,10 +126,10 @@ static int by_run(const void *a, const void *b)
 	return strcmp(strrchr(*(char *const *)a, '/'), strrchr(*(char *const *)b, '/'));
 }
 
-int journal_each(const char *folder, const char *run, struct arena *arena, journal_each_fn *each,
+int journal_each(const char *directory, const char *run, struct arena *arena, journal_each_fn *each,
 		 void *arg)
 {
-	scoped(mem) char *above = journal_folder(folder);
+	scoped(mem) char *above = journal_dir(directory);
 	scoped(names) struct names clusters = { 0 }, files = { 0 };
 
 	add_names(&clusters, above, false, NULL);
@@ -158,11 +158,11 @@ static int check_use(void *arg, const struct journal_story *story, const struct 
 	return 0;
 }
 
-enum journal_use journal_use(const char *folder, const char *run)
+enum journal_use journal_use(const char *directory, const char *run)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	enum journal_use use = JOURNAL_UNKNOWN;
 
-	journal_each(folder, run, arena, check_use, &use);
+	journal_each(directory, run, arena, check_use, &use);
 	return use;
 }

@@ -1,4 +1,4 @@
-/* A plain loop over steps; undo is that loop backwards.  It knows no verb by name. */
+/* A plain loop over steps; undo is that loop backwards.  It knows no step by name. */
 #include "play/play.h"
 
 #include "play/play_commit.h"
@@ -26,7 +26,7 @@ static size_t lock_step(const struct play *play)
 {
 	size_t i = 0;
 
-	while (i < play->playbook->count && play->playbook->steps[i].verb->kind != VERB_CHANGES)
+	while (i < play->playbook->count && play->playbook->steps[i].type->kind != STEP_CHANGES)
 		i++;
 	return i;
 }
@@ -129,7 +129,7 @@ static int undo_from(struct play *play, size_t begun, struct err *err)
 	const size_t lock = lock_step(play);
 
 	fleet_shield(play->fleet);
-	/* if we die here, a resume undoes, too; a node without the run's folder needs no mark */
+	/* if we die here, a resume undoes, too; a node without the run's directory needs no mark */
 	if (play->ctx->run[0])
 		play_each(play, mark_undoing, deadline_in(MARK_MS), NULL, ignored, NULL, NULL);
 	for (size_t i = begun; can_continue && i-- > 0 && (!first.code || i > lock);) {
@@ -151,12 +151,13 @@ static int undo_from(struct play *play, size_t begun, struct err *err)
 static void stop_at_once(void *arg)
 {
 	struct play *play = arg;
-	static const char words[] = "error: stopped at once; some nodes may be half-way. journal: ";
+	static const char message[] =
+		"error: stopped at once; some nodes may be half-way. journal: ";
 	const char *path = play->journal ? journal_path(play->journal) : "none";
 
 	if (!play->ctx->run[0]) /* a run without a name cannot be cleaned up later */
 		return;
-	(void)!write(STDERR_FILENO, words, sizeof(words) - 1);
+	(void)!write(STDERR_FILENO, message, sizeof(message) - 1);
 	(void)!write(STDERR_FILENO, path, strlen(path));
 	(void)!write(STDERR_FILENO, "\n", 1);
 	_exit(5);
@@ -194,17 +195,17 @@ static enum play_outcome fail_before_commit(struct play *play, size_t begun, str
 /* *begun: how many steps have begun, this one included, and must be undone when it fails. */
 static int step_before_commit(struct play *play, size_t i, size_t *begun, struct err *err)
 {
-	const struct verb *verb = play->playbook->steps[i].verb;
+	const struct step_type *type = play->playbook->steps[i].type;
 	struct err errs[FLEET_MAX];
 
 	*begun = i;
 	if (fleet_cancelled(play->fleet))
-		return err_set(err, ERR_CANCELLED, "interrupted before %s", verb->name);
+		return err_set(err, ERR_CANCELLED, "interrupted before %s", type->name);
 	if (play->deadline && now_ms() > play->deadline)
 		return err_set(err, ERR_TIMEOUT, "the run's --timeout expired before %s",
-			       verb->name);
+			       type->name);
 	/* until something changes, a signal just ends the program */
-	if (verb->kind == VERB_CHANGES && fleet_catch_signals(play->fleet, stop_at_once, play, err))
+	if (type->kind == STEP_CHANGES && fleet_catch_signals(play->fleet, stop_at_once, play, err))
 		return -1; /* not reached: libuv has no signals */
 	*begun = i + 1;
 	return play_step(play, i, false, NULL, errs, err);
@@ -237,7 +238,7 @@ static int steps_after_commit(struct play *play, struct err *err)
 				err_set(&first, ERR_CANCELLED,
 					"interrupted after the point of no return; the last step "
 					"was %s",
-					book->steps[i].verb->name);
+					book->steps[i].type->name);
 				err_hint(&first,
 					 "the run cannot be undone; to finish it: kubectl "
 					 "etcd-backup resume %s",
@@ -345,7 +346,7 @@ int play_checks(struct play *play, bool left_out[], struct err *err)
 	const struct playbook *book = play->playbook;
 	struct err errs[FLEET_MAX], first = ERR_INIT;
 
-	for (size_t i = 0; i < book->count && book->steps[i].verb->kind == VERB_LOOKS; i++) {
+	for (size_t i = 0; i < book->count && book->steps[i].type->kind == STEP_READS; i++) {
 		struct err step_err = ERR_INIT;
 		bool complete = true;
 		for (size_t n = 0; n < fleet_count(play->fleet); n++)

@@ -25,11 +25,12 @@ int play_status(enum play_outcome outcome, const struct err *err);
 /* Called on the main thread. */
 struct play_events {
 	void *arg;
-	void (*step_begins)(void *arg, size_t number, size_t of, const struct step *step,
+	void (*step_begins)(void *arg, size_t number, size_t of, const struct playbook_step *step,
 			    bool undo);
-	void (*node_ended)(void *arg, const struct step *step, const struct node *node, uint64_t ms,
-			   const struct err *err);
-	void (*step_ended)(void *arg, const struct step *step, uint64_t ms, bool failed, bool undo);
+	void (*node_ended)(void *arg, const struct playbook_step *step, const struct node *node,
+			   uint64_t ms, const struct err *err);
+	void (*step_ended)(void *arg, const struct playbook_step *step, uint64_t ms, bool failed,
+			   bool undo);
 	void (*committed)(void *arg, const char *text);
 };
 
@@ -52,7 +53,7 @@ enum play_outcome play_run(struct play *play, struct err *err);
 
 /*
  * Finishes a run that an earlier process began.  committed: it had passed its commit, and goes on
- * from there.  Else it begins with the first step, and verbs skip what is done already; a failure
+ * from there.  Else it begins with the first step, and steps skip what is done already; a failure
  * then undoes every step, also those of the earlier process.
  */
 enum play_outcome play_resume(struct play *play, bool committed, struct err *err);

@@ -35,9 +35,9 @@ int play_check_holder(struct play *play, struct err *err)
 static int mark_committed(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			  struct err *err)
 {
-	scoped(mem) char *folder = path_run(ctx, NULL);
+	scoped(mem) char *directory = path_run(ctx, NULL);
 	scoped(mem) char *mark = path_run(ctx, MARK_COMMITTED);
-	const char *const paths[] = { folder, mark };
+	const char *const paths[] = { directory, mark };
 	bool there[2];
 	int failed;
 
@@ -46,7 +46,7 @@ static int mark_committed(struct node *node, const struct play_ctx *ctx, uint64_
 	if (!there[0]) /* the run has ended on this node, and was cleaned */
 		return 0;
 	/* a mark from an earlier attempt may not be on the disk yet */
-	failed = there[1] ? node_run(node, argv("sync", "-d", folder), deadline, NULL, err)
+	failed = there[1] ? node_run(node, argv("sync", "-d", directory), deadline, NULL, err)
 			  : run_state_mark_durable(node, ctx, MARK_COMMITTED, deadline, err);
 	return failed ? err_in(err, "recording the point of no return") : 0;
 }

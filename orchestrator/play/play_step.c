@@ -8,7 +8,7 @@
 enum { AHEAD_MS = 8 * 1000 };
 
 struct call {
-	verb_fn *fn;
+	step_fn *fn;
 	const struct play_ctx *ctx;
 	uint64_t deadline;
 };
@@ -18,12 +18,12 @@ static int call_guarded(struct node *node, void *arg, struct err *err)
 	const struct call *call = arg;
 	const struct play_ctx *ctx = call->ctx;
 	scoped(mem) char *path = path_run(ctx, "holder");
-	scoped(mem) char *words = mem_printf(
+	scoped(mem) char *message = mem_printf(
 		"another process has taken over run %s, or has finished it: stopping", ctx->run);
 	struct node_guard guard = { .path = path,
 				    .text = ctx->holder,
 				    .may_be_missing = !play_node(ctx, node)->holder_written,
-				    .message = words };
+				    .message = message };
 
 	node->guard = ctx->holder[0] ? &guard : NULL;
 	int failed = call->fn(node, ctx, call->deadline, err);
@@ -31,7 +31,7 @@ static int call_guarded(struct node *node, void *arg, struct err *err)
 	return failed;
 }
 
-int play_each(struct play *play, verb_fn *fn, uint64_t deadline, const bool only[],
+int play_each(struct play *play, step_fn *fn, uint64_t deadline, const bool only[],
 	      struct err errs[], fleet_ended *ended, void *ended_arg)
 {
 	struct call call = { fn, play->ctx, deadline };
@@ -51,8 +51,8 @@ int play_first_error(const struct play *play, const struct err errs[], struct er
 
 struct running {
 	struct play *play;
-	const struct step *step; /* with the verb that runs: in an undo the inverse */
-	struct err journal_err;  /* the first line that could not be written */
+	const struct playbook_step *step; /* with the step that runs: in an undo the inverse */
+	struct err journal_err;           /* the first line that could not be written */
 };
 
 static void node_ended(void *arg, const struct node *node, uint64_t ms, const struct err *err)
@@ -62,7 +62,7 @@ static void node_ended(void *arg, const struct node *node, uint64_t ms, const st
 	const char *event = err ? "failed" : play->ctx->undoing ? "undone" : "ok";
 
 	if (play->journal && running->journal_err.code == ERR_NONE)
-		journal_add(play->journal, event, running->step->verb->name, node->name,
+		journal_add(play->journal, event, running->step->type->name, node->name,
 			    err ? err->text : NULL, &running->journal_err);
 	if (play->events.node_ended)
 		play->events.node_ended(play->events.arg, running->step, node, ms, err);
@@ -76,7 +76,7 @@ static int run_at_once(struct running *running, const bool only[], struct err er
 	/* the run's --timeout applies up to the commit, and never to an undo */
 	if (!play->ctx->undoing && play->deadline && play->deadline < deadline)
 		deadline = play->deadline;
-	return play_each(play, running->step->verb->run, deadline, only, errs, node_ended, running);
+	return play_each(play, running->step->type->run, deadline, only, errs, node_ended, running);
 }
 
 /* One node after the other, until one fails. */
@@ -95,7 +95,7 @@ static int run_one_by_one(struct running *running, const bool only[], struct err
 }
 
 /*
- * The first node; then the others, when the step's `ahead` verb succeeds on the first, or after
+ * The first node; then the others, when the step's `ahead` step succeeds on the first, or after
  * AHEAD_MS, or when the first has failed.
  */
 static int run_first_ahead(struct running *running, const bool only[], struct err errs[])
@@ -127,7 +127,7 @@ static bool skips_waits(const struct play *play)
 
 static int run_on_nodes(struct running *running, const bool done[], struct err errs[])
 {
-	const struct step *step = running->step;
+	const struct playbook_step *step = running->step;
 	const struct play_ctx *ctx = running->play->ctx;
 	bool only[FLEET_MAX] = { false };
 
@@ -137,7 +137,7 @@ static int run_on_nodes(struct running *running, const bool done[], struct err e
 	    only[play_first(ctx, step->role)])
 		return run_first_ahead(running, only, errs);
 	if (!ctx->undoing && step->one_by_one &&
-	    (!step->verb->needs_turns || step->verb->needs_turns(ctx)))
+	    (!step->type->needs_turns || step->type->needs_turns(ctx)))
 		return run_one_by_one(running, only, errs);
 	return run_at_once(running, only, errs);
 }
@@ -145,28 +145,28 @@ static int run_on_nodes(struct running *running, const bool done[], struct err e
 int play_step(struct play *play, size_t index, bool undo, const bool done[], struct err errs[],
 	      struct err *err)
 {
-	struct step step = play->playbook->steps[index];
+	struct playbook_step step = play->playbook->steps[index];
 	struct running running = { .play = play, .step = &step, .journal_err = ERR_INIT };
 	struct err begin_err = ERR_INIT;
-	const struct verb *verb = undo ? step.undo : step.verb;
+	const struct step_type *type = undo ? step.undo : step.type;
 	const uint64_t start = now_ms();
 
 	for (size_t i = 0; i < fleet_count(play->fleet); i++)
 		errs[i] = ERR_INIT;
-	if (verb->serves && skips_waits(play))
+	if (type->serves && skips_waits(play))
 		return 0;
-	step.verb = verb;
-	if (undo && verb->everywhere)
+	step.type = type;
+	if (undo && type->everywhere)
 		step.first_only = false;
-	if (undo && step.timeout_ms < verb->timeout_ms)
-		step.timeout_ms = verb->timeout_ms;
+	if (undo && step.timeout_ms < type->timeout_ms)
+		step.timeout_ms = type->timeout_ms;
 	/*
 	 * Before the commit a step starts only once it is in the journal.  Undos and later steps
-	 * must not fail because this machine's disk is full.
+	 * must not fail because the local machine's disk is full.
 	 */
 	const bool needs_journal = !undo && index < play->playbook->commit;
 	if (play->journal &&
-	    journal_add(play->journal, undo ? "undo" : "begin", verb->name, NULL, NULL,
+	    journal_add(play->journal, undo ? "undo" : "begin", type->name, NULL, NULL,
 			&begin_err) &&
 	    needs_journal) {
 		*err = begin_err;
@@ -180,13 +180,13 @@ int play_step(struct play *play, size_t index, bool undo, const bool done[], str
 	if (failed) {
 		for (size_t i = 0; i < fleet_count(play->fleet); i++)
 			if (errs[i].code)
-				err_in(&errs[i], "%s", verb->name);
+				err_in(&errs[i], "%s", type->name);
 		play_first_error(play, errs, err);
 	} else if (running.journal_err.code && needs_journal) {
 		*err = running.journal_err;
 		failed = -1;
-	} else if (!undo && verb->judge && verb->judge(play->ctx, err)) {
-		failed = err_in(err, "%s", verb->name);
+	} else if (!undo && type->evaluate && type->evaluate(play->ctx, err)) {
+		failed = err_in(err, "%s", type->name);
 	}
 	if (play->events.step_ended)
 		play->events.step_ended(play->events.arg, &step, now_ms() - start, failed != 0,

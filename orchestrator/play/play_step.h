@@ -10,7 +10,7 @@
  * Runs a step, or its undo, with journal and events.  done: nodes to skip; may be NULL.
  *
  * -1 with the first failure in err and each node's in errs (FLEET_MAX entries).  If errs has no
- * failure, the nodes disagree (see verb.judge), or the journal could not be written.
+ * failure, the nodes disagree (see step.judge), or the journal could not be written.
  */
 int play_step(struct play *play, size_t index, bool undo, const bool done[], struct err errs[],
 	      struct err *err);
@@ -20,7 +20,7 @@ int play_step(struct play *play, size_t index, bool undo, const bool done[], str
  * command that it sends to a node first checks there that this process still holds the run; if not,
  * the node fails with TAKEN.
  */
-int play_each(struct play *play, verb_fn *fn, uint64_t deadline, const bool only[],
+int play_each(struct play *play, step_fn *fn, uint64_t deadline, const bool only[],
 	      struct err errs[], fleet_ended *ended, void *ended_arg);
 
 /* As fleet_first_error, but TAKEN of any node goes first: this process must stop then. */

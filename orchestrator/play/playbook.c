@@ -29,14 +29,14 @@ static int only_keys(const struct tree *map, const char *const known[], struct e
 }
 
 /* "90s" or "3m" */
-static int read_timeout(const struct tree *map, const struct verb *verb, uint64_t *out,
+static int read_timeout(const struct tree *map, const struct step_type *type, uint64_t *out,
 			struct err *err)
 {
 	const char *text = tree_string(map, "timeout");
 	char digits[16];
 	uint64_t n;
 
-	*out = verb->timeout_ms;
+	*out = type->timeout_ms;
 	if (!text)
 		return 0;
 	size_t len = strlen(text);
@@ -45,22 +45,22 @@ static int read_timeout(const struct tree *map, const struct verb *verb, uint64_
 		return err_set(err, ERR_CONFIG, "playbook line %zu: timeout \"%s\": want 90s or 3m",
 			       map->line + 1, text);
 	snprintf(digits, sizeof(digits), "%.*s", (int)len - 1, text);
-	if (parse_uint(digits, verb->timeout_max_ms / unit, &n) || n == 0)
+	if (parse_uint(digits, type->timeout_max_ms / unit, &n) || n == 0)
 		return err_set(err, ERR_CONFIG,
 			       "playbook line %zu: timeout \"%s\": %s takes at most %llu s",
-			       map->line + 1, text, verb->name,
-			       (unsigned long long)(verb->timeout_max_ms / 1000));
+			       map->line + 1, text, type->name,
+			       (unsigned long long)(type->timeout_max_ms / 1000));
 	*out = n * unit;
 	return 0;
 }
 
-bool step_runs_on(const struct step *step, const struct play_ctx *ctx, size_t host)
+bool step_runs_on(const struct playbook_step *step, const struct play_ctx *ctx, size_t host)
 {
 	return play_has_role(&ctx->nodes[host], step->role) &&
 	       (!step->first_only || host == play_first(ctx, step->role));
 }
 
-static int read_on(const struct tree *map, struct step *step, struct err *err)
+static int read_on(const struct tree *map, struct playbook_step *step, struct err *err)
 {
 	const char *on = tree_string(map, "on"), *order = tree_string(map, "order");
 
@@ -81,21 +81,21 @@ static int read_on(const struct tree *map, struct step *step, struct err *err)
 	return 0;
 }
 
-static int read_ahead(const struct tree *map, struct step *step, struct err *err)
+static int read_ahead(const struct tree *map, struct playbook_step *step, struct err *err)
 {
 	const char *name = tree_string(map, "ahead");
 
-	step->ahead = name ? verb_find(name) : NULL;
-	if (!name || (step->ahead && step->ahead->kind == VERB_LOOKS && !step->first_only &&
+	step->ahead = name ? step_type_find(name) : NULL;
+	if (!name || (step->ahead && step->ahead->kind == STEP_READS && !step->first_only &&
 		      !step->one_by_one))
 		return 0;
 	return err_set(err, ERR_CONFIG,
-		       "playbook line %zu: ahead: \"%s\": want a read-only verb, in a step that "
+		       "playbook line %zu: ahead: \"%s\": want a read-only step, in a step that "
 		       "runs on all nodes",
 		       map->line + 1, name);
 }
 
-static int read_step(const struct tree *map, struct step *step, struct err *err)
+static int read_step(const struct tree *map, struct playbook_step *step, struct err *err)
 {
 	static const char *const known[] = {
 		"do", "undo", "on", "order", "ahead", "timeout", NULL
@@ -103,7 +103,7 @@ static int read_step(const struct tree *map, struct step *step, struct err *err)
 	const char *name = tree_string(map, "do"), *undo = tree_string(map, "undo");
 
 	if (map->kind != TREE_MAP || !name)
-		return err_set(err, ERR_CONFIG, "playbook line %zu: a step needs do: VERB",
+		return err_set(err, ERR_CONFIG, "playbook line %zu: a step needs do: STEP",
 			       map->line + 1);
 	if (only_keys(map, known, err))
 		return -1;
@@ -111,21 +111,21 @@ static int read_step(const struct tree *map, struct step *step, struct err *err)
 		if (!tree_text(at))
 			return err_set(err, ERR_CONFIG, "playbook line %zu: %s: want one word",
 				       at->line + 1, at->key);
-	step->verb = verb_find(name);
-	if (!step->verb)
-		return err_set(err, ERR_CONFIG, "playbook line %zu: unknown verb \"%s\"",
+	step->type = step_type_find(name);
+	if (!step->type)
+		return err_set(err, ERR_CONFIG, "playbook line %zu: unknown step \"%s\"",
 			       map->line + 1, name);
 	if (undo) {
-		if (!step->verb->inverse || strcmp(undo, step->verb->inverse) != 0)
+		if (!step->type->inverse || strcmp(undo, step->type->inverse) != 0)
 			return err_set(err, ERR_CONFIG,
 				       "playbook line %zu: %s is undone by %s, not by \"%s\"",
 				       map->line + 1, name,
-				       step->verb->inverse ? step->verb->inverse : "nothing", undo);
-		step->undo = verb_find(undo);
+				       step->type->inverse ? step->type->inverse : "nothing", undo);
+		step->undo = step_type_find(undo);
 	}
 	if (read_on(map, step, err) || read_ahead(map, step, err))
 		return -1;
-	return read_timeout(map, step->verb, &step->timeout_ms, err);
+	return read_timeout(map, step->type, &step->timeout_ms, err);
 }
 
 static int read_steps(const struct tree *list, struct playbook *out, struct err *err)
@@ -149,17 +149,17 @@ static int read_steps(const struct tree *list, struct playbook *out, struct err 
 		if (out->count == PLAYBOOK_STEPS_MAX)
 			return err_set(err, ERR_CONFIG, "playbook: more than %d steps",
 				       PLAYBOOK_STEPS_MAX);
-		struct step *step = &out->steps[out->count++];
+		struct playbook_step *step = &out->steps[out->count++];
 		if (read_step(at, step, err))
 			return -1;
 		if (committed && step->undo)
 			return err_set(err, ERR_CONFIG,
 				       "playbook line %zu: nothing is undone after the commit",
 				       at->line + 1);
-		if (!committed && step->verb->kind == VERB_CHANGES && !step->undo)
+		if (!committed && step->type->kind == STEP_CHANGES && !step->undo)
 			return err_set(err, ERR_CONFIG,
 				       "playbook line %zu: %s changes nodes: it needs an undo",
-				       at->line + 1, step->verb->name);
+				       at->line + 1, step->type->name);
 	}
 	if (!committed)
 		out->commit = out->count;

@@ -12,26 +12,26 @@
 
 enum { PLAYBOOK_MAX = 64 * 1024, PLAYBOOK_STEPS_MAX = 64 };
 
-struct step {
-	const struct verb *verb;
-	const struct verb *undo; /* NULL: nothing to undo, or after the commit */
-	enum role role;          /* `on: etcd`, `on: apiserver`; ROLE_ANY: `on: all`, the default */
-	bool first_only;         /* `on: first etcd`: only the first host that has the role */
-	bool one_by_one;         /* `order: one-by-one` */
+struct playbook_step {
+	const struct step_type *type;
+	const struct step_type *undo; /* NULL: nothing to undo, or after the commit */
+	enum role role;  /* `on: etcd`, `on: apiserver`; ROLE_ANY: `on: all`, the default */
+	bool first_only; /* `on: first etcd`: only the first host that has the role */
+	bool one_by_one; /* `order: one-by-one` */
 	/*
-	 * The first node goes ahead: the others follow when this verb succeeds there, or after some
+	 * The first node goes ahead: the others follow when this step succeeds there, or after some
 	 * seconds.  NULL: all at once.
 	 */
-	const struct verb *ahead;
+	const struct step_type *ahead;
 	uint64_t timeout_ms;
 };
 
 /* Whether the step runs on the host of that index. */
-bool step_runs_on(const struct step *step, const struct play_ctx *ctx, size_t host);
+bool step_runs_on(const struct playbook_step *step, const struct play_ctx *ctx, size_t host);
 
 struct playbook {
 	const char *name;
-	struct step steps[PLAYBOOK_STEPS_MAX];
+	struct playbook_step steps[PLAYBOOK_STEPS_MAX];
 	size_t count;
 	size_t commit; /* steps before this index are undone on failure; without a commit: count */
 	const char *commit_text;

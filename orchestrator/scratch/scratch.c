@@ -1,4 +1,4 @@
-/* On this machine no shell and no tool is used: the container image has none. */
+/* On the local machine no shell and no tool is used: the container image has none. */
 #include "scratch/scratch.h"
 
 #include "base/child.h"
@@ -21,11 +21,12 @@
 
 enum { SAID_MAX = 4096, CHUNK = 256 * 1024, STALL_MS = 5 * 60 * 1000, REMOVE_MS = 60 * 1000 };
 
-#define HINT_HERE "to do it on this machine, pass an etcd of the cluster's version: --etcd FILE"
+#define HINT_HERE \
+	"to do it on the local machine, pass an etcd of the cluster's version: --etcd FILE"
 
 static const char *path_of(struct scratch *s, const char *name)
 {
-	return arena_printf(s->arena, "%s/%s", s->folder, name);
+	return arena_printf(s->arena, "%s/%s", s->directory, name);
 }
 
 int scratch_check_room(struct scratch *s, uint64_t bytes, struct err *err)
@@ -37,18 +38,18 @@ int scratch_check_room(struct scratch *s, uint64_t bytes, struct err *err)
 
 	if (s->member) {
 		/* the live etcd and kubelet may need that disk, too */
-		if (probe_space(s->node, s->folder, bytes, deadline, &room, err) ||
-		    probe_margin(s->node, s->folder, room, bytes, deadline, err))
+		if (probe_space(s->node, s->directory, bytes, deadline, &room, err) ||
+		    probe_margin(s->node, s->directory, room, bytes, deadline, err))
 			return err->cause == CAUSE_NO_SPACE ? err_hint(err, HINT_HERE) : -1;
 		return 0;
 	}
-	if (temp_dir_free_space(s->folder, &room, &in_memory, err))
+	if (temp_dir_free_space(s->directory, &room, &in_memory, err))
 		return -1;
 	if (room >= bytes)
 		return 0;
 	size_text(room, has);
 	size_text(bytes, needs);
-	err_set(err, ERR_FILE, "%s has %s free, but the replay needs %s", s->folder, has, needs);
+	err_set(err, ERR_FILE, "%s has %s free, but the replay needs %s", s->directory, has, needs);
 	err_hint(err, "set TMPDIR to a directory with more space");
 	return err_because(err, CAUSE_NO_SPACE);
 }
@@ -75,7 +76,7 @@ static int run_here(struct scratch *s, const char *const args[], struct tail *sa
 	scoped(buf) struct buf errors = BUF_INIT(16 * 1024 * 1024);
 	const struct proc_request request = { .argv = args,
 					      .env = argv(NULL), /* ETCD_* would be flags */
-					      .folder = s->folder,
+					      .directory = s->directory,
 					      .input_fd = -1,
 					      .deadline = s->settings->deadline,
 					      .cancel_fd = s->node->cancel_fd };
@@ -94,14 +95,15 @@ static void add_last_words(struct buf *said, struct err *err)
 	const char *newline = text_last(buf_str(said), said->len, '\n');
 	const char *line = newline ? newline + 1 : buf_str(said);
 	const char *trace = strstr(line, ",\"stacktrace\"");
-	scoped(mem) char *words = mem_printf("%.*s", trace ? (int)(trace - line) : SAID_MAX, line);
+	scoped(mem) char *message =
+		mem_printf("%.*s", trace ? (int)(trace - line) : SAID_MAX, line);
 
-	err_add_last_line(err, words);
+	err_add_last_line(err, message);
 }
 
 int scratch_run(struct scratch *s, const char *const args[], struct err *err)
 {
-	const char *all[64] = { SH(scratch_run), s->folder };
+	const char *all[64] = { SH(scratch_run), s->directory };
 	struct tail said = { { .write = tail_write }, BUF_INIT(SAID_MAX) };
 	const uint64_t deadline = s->settings->deadline;
 
@@ -172,14 +174,14 @@ static int open_sized(const char *path, uint64_t *size, struct err *err)
 	return err_errno(err, ERR_FILE, "%s", path);
 }
 
-int scratch_facts(struct scratch *s, const char *name, struct bolt_facts *out, struct err *err)
+int scratch_info(struct scratch *s, const char *name, struct bolt_info *out, struct err *err)
 {
 	uint64_t size = 0;
 
 	if (s->member)
-		return database_file_facts(s->node, path_of(s, name), out, err);
+		return database_file_info(s->node, path_of(s, name), out, err);
 	scoped(fd) int fd = open_sized(path_of(s, name), &size, err);
-	return fd < 0 ? -1 : bolt_facts_fetch(read_here, &fd, size, out, err);
+	return fd < 0 ? -1 : bolt_info_fetch(read_here, &fd, size, out, err);
 }
 
 static int get_here(const char *path, struct memory_file *to, struct err *err)
@@ -209,18 +211,18 @@ int scratch_get(struct scratch *s, const char *name, struct memory_file *to, str
 					    .on_data = write_to_sink,
 					    .arg = &to->sink };
 	struct database_copy copy = { .path = path_of(s, name) };
-	scoped(buf) struct buf packer = BUF_INIT(SAID_MAX);
+	scoped(buf) struct buf compressor = BUF_INIT(SAID_MAX);
 	struct etcd_snapshot sent;
 
 	if (!s->member)
 		return get_here(copy.path, to, err);
-	if (node_run(s->node, argv(SH(decompressor)), call.deadline, &packer, err) ||
+	if (node_run(s->node, argv(SH(decompressor)), call.deadline, &compressor, err) ||
 	    database_copy_begin(s->node, &copy, call.deadline, err) ||
 	    memory_file_expect(to, copy.size + SHA256_SIZE, err))
 		return -1;
 	return database_copy_stream(s->node, &copy,
-				    text_same(buf_str(&packer), "zstd\n") ? COMPRESS_ZSTD
-									  : COMPRESS_NONE,
+				    text_same(buf_str(&compressor), "zstd\n") ? COMPRESS_ZSTD
+									      : COMPRESS_NONE,
 				    &call, &sent, err);
 }
 
@@ -295,7 +297,7 @@ static int open_on_node(struct node *node, void *arg, struct err *err)
 
 	if (probe_safe_member(node, NULL, s->settings->deadline, err) ||
 	    scratch_check_room(s, s->settings->disk, err) || read_free_memory(s, err) ||
-	    node_run(node, argv(SH(scratch_make), s->folder, tool_manifest(s)),
+	    node_run(node, argv(SH(scratch_make), s->directory, tool_manifest(s)),
 		     s->settings->deadline, NULL, err))
 		return -1;
 	return borrow_programs(s, opening->runs, err);
@@ -305,7 +307,7 @@ static int remove_from_node(struct node *node, void *arg, struct err *err)
 {
 	struct scratch *s = arg;
 
-	return node_run(node, argv("rm", "-rf", tool_manifest(s), s->folder),
+	return node_run(node, argv("rm", "-rf", tool_manifest(s), s->directory),
 			deadline_in(REMOVE_MS), NULL, err);
 }
 
@@ -316,7 +318,7 @@ static void leave_node(struct scratch *s)
 	fleet_forget_cancel(s->fleet);
 	if (fleet_run_on(s->fleet, s->node->index, remove_from_node, s, &err))
 		log_warning("%s: %s stays until the node removes it, in an hour: %s", s->node->name,
-			    s->folder, err.text);
+			    s->directory, err.text);
 	s->node = NULL;
 	s->member = NULL;
 }
@@ -334,7 +336,7 @@ static int open_on_any_node(struct scratch *s, struct discovery *d, struct err *
 
 	random_bytes(&random, sizeof(random));
 	snprintf(s->run, sizeof(s->run), "replay%08x", random); /* no "-": it is not a run */
-	s->folder = arena_printf(s->arena, RUNS "/%s", s->run);
+	s->directory = arena_printf(s->arena, RUNS "/%s", s->run);
 	s->fleet = d->fleet;
 	if (fleet_catch_signals(d->fleet, NULL, NULL, err))
 		return -1;
@@ -375,30 +377,31 @@ static const char *program_here(struct scratch *s, const char *file, const char 
 
 static int open_here(struct scratch *s, struct err *err)
 {
-	const char *tmp = s->settings->folder ? s->settings->folder : getenv("TMPDIR");
+	const char *tmp = s->settings->directory ? s->settings->directory : getenv("TMPDIR");
 	const char *etcd = s->settings->etcd ? s->settings->etcd : "etcd";
 	const char *slash = strrchr(etcd, '/');
 	const char *beside =
 		arena_printf(s->arena, "%.*setcdutl", slash ? (int)(slash + 1 - etcd) : 0, etcd);
 	const char *etcdutl = s->settings->etcdutl ? s->settings->etcdutl : beside;
 
-	node_local_init(&s->here, "this machine");
+	node_local_init(&s->here, "the local machine");
 	s->node = &s->here;
 	s->fleet = fleet_new(s->node, 1);
 	s->memory = memory_room("");
 	if (fleet_catch_signals(s->fleet, NULL, NULL, err) ||
 	    temp_dir_make(tmp && *tmp ? tmp : "/tmp", "replay", &s->local, err))
 		return -1;
-	scoped(mem) char *folder = realpath(s->local.path, NULL);
-	s->folder = arena_strdup(s->arena, folder ? folder : s->local.path);
+	scoped(mem) char *directory = realpath(s->local.path, NULL);
+	s->directory = arena_strdup(s->arena, directory ? directory : s->local.path);
 	s->etcd = program_here(s, etcd, "etcd");
 	s->etcdutl = program_here(s, etcdutl, "etcdutl");
 	if (s->etcd && s->etcdutl)
 		return scratch_check_room(s, s->settings->disk, err);
 	err_set(err, ERR_FILE, "cannot find the program %s", s->etcd ? etcdutl : etcd);
-	return err_hint(err, "the log is replayed on this machine: put etcd and etcdutl of the "
-			     "cluster's version into the PATH, from etcd's releases; `inspect "
-			     "SNAPSHOT` names the version.  Or name a snapshot, without --at");
+	return err_hint(err,
+			"the WAL is replayed on the local machine: put etcd and etcdutl of the "
+			"cluster's version into the PATH, from etcd's releases; `inspect "
+			"SNAPSHOT` names the version.  Or name a snapshot, without --at");
 }
 
 int scratch_open(const struct scratch_settings *settings, struct discovery *d, struct scratch *out,

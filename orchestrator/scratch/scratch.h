@@ -1,7 +1,7 @@
 /*
- * scratch: a private folder with an etcd and a tool to restore with, on a node or on this machine.
+ * scratch: a private directory with an etcd and a tool to restore with, on a node or on the local machine.
  * All functions but the first and the last run on the worker of `node`: see fleet_run_on().  Names
- * are relative to the folder.  Errors are those of node_run, or FILE.
+ * are relative to the directory.  Errors are those of node_run, or FILE.
  */
 #pragma once
 
@@ -11,8 +11,8 @@
 #include "snapshot/memory_file.h"
 
 struct scratch_settings {
-	const char *etcd, *etcdutl; /* files on this machine, or NULL */
-	const char *folder;         /* on this machine: where to work; NULL: TMPDIR */
+	const char *etcd, *etcdutl; /* files on the local machine, or NULL */
+	const char *directory;      /* on the local machine: where to work; NULL: TMPDIR */
 	uint64_t disk;              /* the bytes that it needs */
 	uint64_t deadline;
 };
@@ -22,16 +22,16 @@ struct scratch {
 	struct arena *arena;
 	struct fleet *fleet;
 	struct node *node;           /* NULL: not open */
-	const struct member *member; /* of that node; NULL: it is this machine */
-	const char *folder, *etcd, *etcdutl;
+	const struct member *member; /* of that node; NULL: it is the local machine */
+	const char *directory, *etcd, *etcdutl;
 	uint64_t memory; /* the bytes that are free there */
-	char run[16];    /* on a node: the folder's name */
+	char run[16];    /* on a node: the directory's name */
 	struct node here;
 	struct temp_dir local;
 };
 
 /*
- * Opens it on this machine if settings->etcd is given.  Else on a node of `d` (may be NULL), with the
+ * Opens it on the local machine if settings->etcd is given.  Else on a node of `d` (may be NULL), with the
  * programs of that member's image or unit, whether it runs or not; failing that here, with those on
  * the PATH.  From now on signals cancel.  *out must not move; close it even on failure.
  */
@@ -41,7 +41,7 @@ int scratch_open(const struct scratch_settings *settings, struct discovery *d, s
 /* -1 (CAUSE_NO_SPACE): that many more bytes do not fit. */
 int scratch_check_room(struct scratch *scratch, uint64_t bytes, struct err *err);
 
-/* Runs a program in the folder.  -1: also REMOTE, with its last line, unless it exits with 0. */
+/* Runs a program in the directory.  -1: also REMOTE, with its last line, unless it exits with 0. */
 int scratch_run(struct scratch *scratch, const char *const args[], struct err *err);
 
 /* Writes the first `size` bytes of fd. */
@@ -51,11 +51,10 @@ int scratch_put(struct scratch *scratch, int fd, uint64_t size, const char *name
 int scratch_head(struct scratch *scratch, const char *name, struct buf *out, struct err *err);
 
 /* Of a database: its facts; a copy, as a snapshot with its hash.  -1: also CORRUPT. */
-int scratch_facts(struct scratch *scratch, const char *name, struct bolt_facts *out,
-		  struct err *err);
+int scratch_info(struct scratch *scratch, const char *name, struct bolt_info *out, struct err *err);
 int scratch_get(struct scratch *scratch, const char *name, struct memory_file *to, struct err *err);
 
-/* Removes a file or a folder. */
+/* Removes a file or a directory. */
 int scratch_remove(struct scratch *scratch, const char *name, struct err *err);
 
 /* Removes all of it, also after Ctrl-C, or warns of what is left. */

@@ -18,7 +18,7 @@ enum {
 	ATTEMPTS = 4
 };
 
-enum { HAS_FOLDER = 1 << 0, HAS_CGROUP = 1 << 1, HAS_PROCESS = 1 << 2 };
+enum { HAS_DIR = 1 << 0, HAS_CGROUP = 1 << 1, HAS_PROCESS = 1 << 2 };
 
 /* signs[i]: HAS_ flags of pods[i]. */
 static int look_for_pods(struct node *node, const char *const pods[], uint64_t deadline,
@@ -44,14 +44,13 @@ static int look_for_pods(struct node *node, const char *const pods[], uint64_t d
 }
 
 /*
- * When kubelet has cleaned up a pod, the cgroup is gone and the folder stays for a while.  If
+ * When kubelet has cleaned up a pod, the cgroup is gone and the directory stays for a while.  If
  * housekeeping has removed both early, we can only wait for SURE_MS.
  */
 static bool have_ended(const char *const pods[], const unsigned signs[], uint64_t since)
 {
 	for (size_t i = 0; pods[i]; i++)
-		if (signs[i] & HAS_CGROUP ||
-		    (!(signs[i] & HAS_FOLDER) && now_ms() < since + SURE_MS))
+		if (signs[i] & HAS_CGROUP || (!(signs[i] & HAS_DIR) && now_ms() < since + SURE_MS))
 			return false;
 	return true;
 }

@@ -77,7 +77,7 @@ int manifests_check(struct node *node, uint64_t deadline, struct err *err)
 }
 
 /* Whether the manifests are equal byte for byte, apart from a run's annotation. */
-static bool is_unchanged(const struct buf *then, const struct buf *now)
+static bool is_unchanged(const struct buf *before, const struct buf *now)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	scoped(buf) struct buf marked = BUF_INIT(2 * MANIFEST_MAX);
@@ -86,10 +86,10 @@ static bool is_unchanged(const struct buf *then, const struct buf *now)
 	const char *run = tree_text(
 		tree ? tree_at(tree, "metadata", "annotations", RUN_ANNOTATION, NULL) : NULL);
 
-	if (buf_same(then, now))
+	if (buf_same(before, now))
 		return true;
 	return run &&
-	       !static_pod_annotate(buf_str(then), then->len, RUN_ANNOTATION, run, &marked,
+	       !static_pod_annotate(buf_str(before), before->len, RUN_ANNOTATION, run, &marked,
 				    &ignored) &&
 	       buf_same(&marked, now);
 }
@@ -102,17 +102,18 @@ int manifests_changed(struct node *node, const char *run, uint64_t deadline,
 		scoped(mem) char *old = path_of_run(run, "originals", pods[i]);
 		scoped(mem) char *live = path_manifest(pods[i]);
 		const char *const paths[] = { old, live };
-		scoped(buf) struct buf then = BUF_INIT(MANIFEST_MAX), now = BUF_INIT(MANIFEST_MAX);
+		scoped(buf) struct buf before = BUF_INIT(MANIFEST_MAX),
+				       now = BUF_INIT(MANIFEST_MAX);
 		bool there[2];
 		if (probe_exist(node, paths, 2, deadline, there, err))
 			return -1;
 		if (!there[0] || !there[1])
 			continue;
-		if (node_read(node, old, deadline, &then, err) ||
+		if (node_read(node, old, deadline, &before, err) ||
 		    node_read(node, live, deadline, &now, err))
 			return -1;
 		size_t len = strlen(names);
-		if (!is_unchanged(&then, &now))
+		if (!is_unchanged(&before, &now))
 			snprintf(names + len, MANIFESTS_CHANGED - len, "%s%s.yaml", len ? ", " : "",
 				 pods[i]);
 	}

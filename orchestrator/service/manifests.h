@@ -1,6 +1,6 @@
 /*
  * manifests: a run stops etcd and the API server by moving their manifests away.  But kubelet reads
- * every file in its folder, whatever its name: a copy of one of them there would start it again.
+ * every file in its directory, whatever its name: a copy of one of them there would start it again.
  */
 #pragma once
 

@@ -15,9 +15,9 @@ char *path_manifest(const char *pod)
 	return mem_printf(MANIFESTS "/%s.yaml", pod);
 }
 
-char *path_of_run(const char *run, const char *folder, const char *pod)
+char *path_of_run(const char *run, const char *directory, const char *pod)
 {
-	return mem_printf(RUNS "/%s/%s/%s.yaml", run, folder, pod);
+	return mem_printf(RUNS "/%s/%s/%s.yaml", run, directory, pod);
 }
 
 int find_manifests(const struct service *s, uint64_t deadline, struct manifest_place out[PODS_MAX],
@@ -98,7 +98,7 @@ int park_manifests(const struct service *s, const struct manifest_place at[PODS_
 	return node_run(s->node, argv("sync", "-d", MANIFESTS, parked), deadline, NULL, err);
 }
 
-/* Writes a copy with the annotation into the folder from which it is renamed into place. */
+/* Writes a copy with the annotation into the directory from which it is renamed into place. */
 static int write_copy(const struct service *s, const char *pod, const struct buf *text,
 		      const char *annotation, uint64_t deadline, struct err *err)
 {
@@ -191,7 +191,7 @@ int unpark_manifests(const struct service *s, struct manifest_place at[PODS_MAX]
 	if (file_command_run(s->node, &put_back, deadline, err) ||
 	    node_run(s->node, argv("sync", "-d", MANIFESTS), deadline, NULL, err))
 		return -1;
-	/* if nothing is kept, the run may have finished here already and the folder be gone */
+	/* if nothing is kept, the run may have finished here already and the directory be gone */
 	if (!keeps)
 		return 0;
 	if (file_command_run(s->node, &keep, deadline, err))

@@ -1,7 +1,7 @@
 /*
- * park_manifest: takes the manifests of static pods out of kubelet's folder, and puts them back.
+ * park_manifest: takes the manifests of static pods out of kubelet's directory, and puts them back.
  *
- * The originals are parked in the run's folder, on the same file system.  When the run starts the
+ * The originals are parked in the run's directory, on the same file system.  When the run starts the
  * pods again, copies with an annotation go back in their place: the annotation gives the pod a new
  * UID.  With its old UID kubelet would remember its back-off, and a pod that was stopped a few
  * times lately would start after minutes.
@@ -18,13 +18,13 @@
 
 enum { PODS_MAX = 3 };
 
-/* New strings: MANIFESTS/POD.yaml, and RUNS/RUN/FOLDER/POD.yaml. */
+/* New strings: MANIFESTS/POD.yaml, and RUNS/RUN/DIR/POD.yaml. */
 char *path_manifest(const char *pod);
-char *path_of_run(const char *run, const char *folder, const char *pod);
+char *path_of_run(const char *run, const char *directory, const char *pod);
 
 /* Where the files of one manifest exist. */
 struct manifest_place {
-	bool live;       /* in kubelet's folder */
+	bool live;       /* in kubelet's directory */
 	bool parked;     /* the original, in parked/ */
 	bool started;    /* the original, in originals/: this run has put the copy back */
 	bool copy_ready; /* the copy that will go back */
@@ -33,7 +33,7 @@ struct manifest_place {
 int find_manifests(const struct service *s, uint64_t deadline, struct manifest_place out[PODS_MAX],
 		   struct err *err);
 
-/* Moves the manifests out of kubelet's folder.  `at` comes from find_manifests, here and below. */
+/* Moves the manifests out of kubelet's directory.  `at` comes from find_manifests, here and below. */
 int park_manifests(const struct service *s, const struct manifest_place at[PODS_MAX],
 		   uint64_t deadline, struct err *err);
 

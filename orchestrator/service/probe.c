@@ -200,35 +200,35 @@ int probe_listening(struct node *node, const char *address, const unsigned wante
 	return 0;
 }
 
-/* *out: the folder itself, or the nearest one above it that exists. */
-static int find_existing_folder(struct node *node, const char *path, uint64_t deadline, char **out,
-				struct err *err)
+/* *out: the directory itself, or the nearest one above it that exists. */
+static int find_existing_dir(struct node *node, const char *path, uint64_t deadline, char **out,
+			     struct err *err)
 {
-	char *folder = mem_strdup(path);
+	char *directory = mem_strdup(path);
 	bool found = false;
 
 	for (;;) {
-		if (node_exists(node, folder, deadline, &found, err)) {
-			free(folder);
+		if (node_exists(node, directory, deadline, &found, err)) {
+			free(directory);
 			return -1;
 		}
-		char *slash = strrchr(folder, '/');
-		if (found || !slash || slash == folder)
+		char *slash = strrchr(directory, '/');
+		if (found || !slash || slash == directory)
 			break;
 		*slash = '\0';
 	}
-	*out = folder;
+	*out = directory;
 	return 0;
 }
 
-/* *out: one column of df, in bytes.  *there: the folder that was measured; the caller frees it. */
-static int ask_df(struct node *node, const char *folder, const char *column, uint64_t deadline,
+/* *out: one column of df, in bytes.  *there: the directory that was measured; the caller frees it. */
+static int ask_df(struct node *node, const char *directory, const char *column, uint64_t deadline,
 		  char **there, uint64_t *out, struct err *err)
 {
 	scoped(buf) struct buf text = BUF_INIT(4096);
 	char *path = NULL;
 
-	if (find_existing_folder(node, folder, deadline, &path, err))
+	if (find_existing_dir(node, directory, deadline, &path, err))
 		return -1;
 	*there = path;
 	if (node_run(node, argv("df", "-B1", column, path), deadline, &text, err))
@@ -242,12 +242,12 @@ static int ask_df(struct node *node, const char *folder, const char *column, uin
 		       : 0;
 }
 
-int probe_space(struct node *node, const char *folder, uint64_t need, uint64_t deadline,
+int probe_space(struct node *node, const char *directory, uint64_t need, uint64_t deadline,
 		uint64_t *avail, struct err *err)
 {
 	scoped(mem) char *path = NULL;
 
-	if (ask_df(node, folder, "--output=avail", deadline, &path, avail, err))
+	if (ask_df(node, directory, "--output=avail", deadline, &path, avail, err))
 		return -1;
 	if (*avail < need) {
 		err_set(err, ERR_REMOTE, "%s has %llu MiB free, but %llu MiB are needed", path,
@@ -259,13 +259,13 @@ int probe_space(struct node *node, const char *folder, uint64_t need, uint64_t d
 	return 0;
 }
 
-int probe_margin(struct node *node, const char *folder, uint64_t avail, uint64_t need,
+int probe_margin(struct node *node, const char *directory, uint64_t avail, uint64_t need,
 		 uint64_t deadline, struct err *err)
 {
 	scoped(mem) char *path = NULL;
 	uint64_t size;
 
-	if (ask_df(node, folder, "--output=size", deadline, &path, &size, err))
+	if (ask_df(node, directory, "--output=size", deadline, &path, &size, err))
 		return -1;
 	if (avail >= need + size / 10)
 		return 0;
@@ -327,22 +327,22 @@ int probe_exist(struct node *node, const char *const paths[], size_t count, uint
 	return err_set(err, ERR_REMOTE, "sh: unexpected output: %.100s", buf_str(&out));
 }
 
-int probe_wal_ids(struct node *node, const char *wal_folder, uint64_t deadline, uint64_t *member_id,
-		  uint64_t *cluster_id, struct err *err)
+int probe_wal_ids(struct node *node, const char *wal_directory, uint64_t deadline,
+		  uint64_t *member_id, uint64_t *cluster_id, struct err *err)
 {
 	scoped(buf) struct buf head = BUF_INIT(WAL_HEAD);
 
 	int status;
 
-	if (node_try(node, argv(SH(wal_head), wal_folder), deadline, &head, &status, err))
-		return err_in(err, "%s", wal_folder);
+	if (node_try(node, argv(SH(wal_head), wal_directory), deadline, &head, &status, err))
+		return err_in(err, "%s", wal_directory);
 	if (status) {
-		err_set(err, ERR_REMOTE, "%s: %s", wal_folder,
-			status == 3 ? "no write-ahead log" : "cannot read the write-ahead log");
+		err_set(err, ERR_REMOTE, "%s: %s", wal_directory,
+			status == 3 ? "no WAL" : "cannot read the WAL");
 		return err_because(err, status == 3 ? CAUSE_MISSING : CAUSE_NONE);
 	}
 	return wal_read_ids(buf_str(&head), head.len, member_id, cluster_id, err)
-		       ? err_in(err, "%s", wal_folder)
+		       ? err_in(err, "%s", wal_directory)
 		       : 0;
 }
 

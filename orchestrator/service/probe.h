@@ -1,5 +1,5 @@
 /*
- * probe: what verbs ask a node: does that process run, who listens on that port, is the database in
+ * probe: what steps ask a node: does that process run, who listens on that port, is the database in
  * use, which ids has the data.  Nothing here changes the node.  Errors are those of node_run,
  * unless said otherwise.
  */
@@ -74,14 +74,14 @@ unsigned probe_parse_listening(const char *text, const unsigned wanted[]);
 size_t probe_parse_inodes(const char *text, unsigned port, uint64_t out[], size_t max);
 
 /*
- * *avail: free bytes on the file system of that folder, which need not exist yet.  -1: REMOTE, also
+ * *avail: free bytes on the file system of that directory, which need not exist yet.  -1: REMOTE, also
  * when there is less than `need` (CAUSE_NO_SPACE).
  */
-int probe_space(struct node *node, const char *folder, uint64_t need, uint64_t deadline,
+int probe_space(struct node *node, const char *directory, uint64_t need, uint64_t deadline,
 		uint64_t *avail, struct err *err);
 
 /* -1: REMOTE, CAUSE_NO_SPACE: less than a tenth of that file system stays free after `need`. */
-int probe_margin(struct node *node, const char *folder, uint64_t avail, uint64_t need,
+int probe_margin(struct node *node, const char *directory, uint64_t avail, uint64_t need,
 		 uint64_t deadline, struct err *err);
 
 /* *held: a process has the member's database open (bbolt locks it). */
@@ -89,33 +89,33 @@ int probe_db_held(struct node *node, const struct member *member, uint64_t deadl
 		  struct err *err);
 
 /*
- * Reads the ids from a WAL folder.  -1: CORRUPT; REMOTE, with CAUSE_MISSING if there is
+ * Reads the ids from a WAL directory.  -1: CORRUPT; REMOTE, with CAUSE_MISSING if there is
  * none; SSH, TIMEOUT.
  */
-int probe_wal_ids(struct node *node, const char *wal_folder, uint64_t deadline, uint64_t *member_id,
-		  uint64_t *cluster_id, struct err *err);
+int probe_wal_ids(struct node *node, const char *wal_directory, uint64_t deadline,
+		  uint64_t *member_id, uint64_t *cluster_id, struct err *err);
 
 /*
- * Root will work in the member's folders: nobody else may be able to replace a part of their paths
- * meanwhile.  -1: UNSAFE, for a folder that others may write to, or a symbolic link or a folder
- * above the data dir that is not root's.  Folders that do not exist yet are no error.  member NULL:
+ * Root will work in the member's directories: nobody else may be able to replace a part of their paths
+ * meanwhile.  -1: UNSAFE, for a directory that others may write to, or a symbolic link or a directory
+ * above the data dir that is not root's.  Directories that do not exist yet are no error.  member NULL:
  * the host has none.
  */
 int probe_safe_member(struct node *node, const struct member *member, uint64_t deadline,
 		      struct err *err);
 
-enum folder_role {
-	FOLDER_OF_ROOT,
-	FOLDER_OF_ETCD, /* the data dir or WAL dir itself: it may belong to etcd's user */
+enum dir_role {
+	DIR_OF_ROOT,
+	DIR_OF_ETCD, /* the data dir or WAL dir itself: it may belong to etcd's user */
 	/*
 	 * On the way to the manifests: any owner and group will do, as kubespray's user "kube".  Who
 	 * can write a manifest is root already.
 	 */
-	FOLDER_OF_KUBELET,
+	DIR_OF_KUBELET,
 };
 
 /* Checks one line of `stat -c '%a %u %g %F|%n'` for probe_safe_member. */
-int probe_parse_safe(const char *line, enum folder_role role, bool *is_link, struct err *err);
+int probe_parse_safe(const char *line, enum dir_role role, bool *is_link, struct err *err);
 
 /* Waits for ms.  -1: CANCELLED. */
 int probe_pause(struct node *node, unsigned ms, struct err *err);

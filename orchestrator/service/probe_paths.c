@@ -1,4 +1,4 @@
-/* probe_paths: the part of probe.h that looks whether root can safely work in a folder. */
+/* probe_paths: the part of probe.h that looks whether root can safely work in a directory. */
 #include "base/mem.h"
 #include "base/text.h"
 #include "service/probe.h"
@@ -9,7 +9,7 @@
 
 enum { LINKS_MAX = 8 };
 
-int probe_parse_safe(const char *line, enum folder_role role, bool *is_link, struct err *err)
+int probe_parse_safe(const char *line, enum dir_role role, bool *is_link, struct err *err)
 {
 	char *after_mode, *after_user, *end;
 	unsigned long mode = strtoul(line, &after_mode, 8);
@@ -22,23 +22,23 @@ int probe_parse_safe(const char *line, enum folder_role role, bool *is_link, str
 		return err_set(err, ERR_REMOTE, "stat: unexpected output: %.100s", line);
 	name++;
 	*is_link = strncmp(end + 1, "symbolic link", 13) == 0;
-	if (*is_link && user && role != FOLDER_OF_KUBELET) {
+	if (*is_link && user && role != DIR_OF_KUBELET) {
 		err_set(err, ERR_UNSAFE, "%s is a symbolic link of uid %lu", name, user);
 		return err_hint(err, "chown -h root %s", name);
 	}
 	if (*is_link)
 		return 0;
-	/* a sticky bit, as on /tmp, does not help: the next folder may not exist yet */
+	/* a sticky bit, as on /tmp, does not help: the next directory may not exist yet */
 	if (mode & 0002) {
 		err_set(err, ERR_UNSAFE, "%s is world-writable (mode %04lo)", name, mode);
 		return err_hint(err, "chmod o-w %s", name);
 	}
-	if (mode & 0020 && group && role != FOLDER_OF_KUBELET) {
+	if (mode & 0020 && group && role != DIR_OF_KUBELET) {
 		err_set(err, ERR_UNSAFE, "%s is group-writable (gid %lu, mode %04lo)", name, group,
 			mode);
 		return err_hint(err, "chmod g-w %s", name);
 	}
-	if (user && role == FOLDER_OF_ROOT) {
+	if (user && role == DIR_OF_ROOT) {
 		err_set(err, ERR_UNSAFE, "%s is not owned by root (uid %lu)", name, user);
 		/* etcd's user may have to pass, as through Debian's /var/lib/etcd */
 		return err_hint(err, "chown root %s%s%s", name, mode & 0001 ? "" : " && chmod a+x ",
@@ -54,10 +54,10 @@ struct walk {
 	unsigned links; /* followed so far */
 };
 
-static int check_path(struct walk *w, const char *path, enum folder_role role, struct err *err);
+static int check_path(struct walk *w, const char *path, enum dir_role role, struct err *err);
 
 /* What a link leads to has the link's role. */
-static int check_link(struct walk *w, const char *link, enum folder_role role, struct err *err)
+static int check_link(struct walk *w, const char *link, enum dir_role role, struct err *err)
 {
 	scoped(buf) struct buf target = BUF_INIT(4096);
 	bool there;
@@ -68,8 +68,8 @@ static int check_link(struct walk *w, const char *link, enum folder_role role, s
 		return -1;
 	while (target.len > 1 && strchr("/\n", target.data[target.len - 1]))
 		target.data[--target.len] = '\0';
-	const int folder = *buf_str(&target) == '/' ? 0 : (int)(strrchr(link, '/') + 1 - link);
-	scoped(mem) char *path = mem_printf("%.*s%s", folder, link, buf_str(&target));
+	const int directory = *buf_str(&target) == '/' ? 0 : (int)(strrchr(link, '/') + 1 - link);
+	scoped(mem) char *path = mem_printf("%.*s%s", directory, link, buf_str(&target));
 	if (check_path(w, path, role, err) || node_exists(w->node, link, w->deadline, &there, err))
 		return -1;
 	if (there)
@@ -78,19 +78,18 @@ static int check_link(struct walk *w, const char *link, enum folder_role role, s
 	return err_hint(err, "mount its disk; or, on that node: mkdir -p -m 700 %s", path);
 }
 
-static enum folder_role role_of(const struct walk *w, const char *folder, const char *path,
-				enum folder_role role)
+static enum dir_role role_of(const struct walk *w, const char *directory, const char *path,
+			     enum dir_role role)
 {
-	if (role == FOLDER_OF_KUBELET || strcmp(folder, path) == 0)
+	if (role == DIR_OF_KUBELET || strcmp(directory, path) == 0)
 		return role;
-	if (text_same(folder, "/etc/kubernetes"))
-		return FOLDER_OF_KUBELET;
-	return w->member && text_same(folder, w->member->data_dir) ? FOLDER_OF_ETCD
-								   : FOLDER_OF_ROOT;
+	if (text_same(directory, "/etc/kubernetes"))
+		return DIR_OF_KUBELET;
+	return w->member && text_same(directory, w->member->data_dir) ? DIR_OF_ETCD : DIR_OF_ROOT;
 }
 
-/* Checks each folder on the way; `role` is that of the last. */
-static int check_path(struct walk *w, const char *path, enum folder_role role, struct err *err)
+/* Checks each directory on the way; `role` is that of the last. */
+static int check_path(struct walk *w, const char *path, enum dir_role role, struct err *err)
 {
 	const char *args[PROBE_PATHS_MAX + 5] = { "stat", "-c", "%a %u %g %F|%n", "--" };
 	scoped(arena) struct arena *arena = arena_new();
@@ -106,11 +105,11 @@ static int check_path(struct walk *w, const char *path, enum folder_role role, s
 	for (const char *at = buf_str(&out); *at;) {
 		const size_t len = strcspn(at, "\n");
 		const char *line = arena_strndup(arena, at, len), *bar = strchr(line, '|');
-		const char *folder = bar && bar[1] == '/' ? bar + 1 : path;
-		const enum folder_role own = role_of(w, folder, path, role);
+		const char *directory = bar && bar[1] == '/' ? bar + 1 : path;
+		const enum dir_role own = role_of(w, directory, path, role);
 		bool is_link = false;
 		if (probe_parse_safe(line, own, &is_link, err) ||
-		    (is_link && check_link(w, folder, own, err)))
+		    (is_link && check_link(w, directory, own, err)))
 			return -1;
 		at += len + (at[len] == '\n');
 	}
@@ -122,9 +121,9 @@ int probe_safe_member(struct node *node, const struct member *member, uint64_t d
 {
 	struct walk w = { node, member, deadline, 0 };
 
-	if (check_path(&w, MANIFESTS, FOLDER_OF_KUBELET, err) ||
-	    check_path(&w, RUNS, FOLDER_OF_ETCD, err) ||
-	    (member && check_path(&w, member->data_dir, FOLDER_OF_ETCD, err)))
+	if (check_path(&w, MANIFESTS, DIR_OF_KUBELET, err) ||
+	    check_path(&w, RUNS, DIR_OF_ETCD, err) ||
+	    (member && check_path(&w, member->data_dir, DIR_OF_ETCD, err)))
 		return -1;
-	return member && member->wal_dir ? check_path(&w, member->wal_dir, FOLDER_OF_ETCD, err) : 0;
+	return member && member->wal_dir ? check_path(&w, member->wal_dir, DIR_OF_ETCD, err) : 0;
 }

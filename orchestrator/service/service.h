@@ -1,9 +1,9 @@
 /*
  * service: how a role runs on one host.  A driver reads its settings, stops it so that nothing
- * starts it again, and starts it.  There are two: static_pod.c and systemd.c.  Verbs use this header
+ * starts it again, and starts it.  There are two: static_pod.c and systemd.c.  Steps use this header
  * only, and never ask which driver it is.
  *
- * What a driver must remember lies in the run's folder on the host, so each of its functions can be
+ * What a driver must remember lies in the run's directory on the host, so each of its functions can be
  * called again after it was cut off, also by another process.  Errors are those of node_run, unless
  * said otherwise.
  */
@@ -13,7 +13,7 @@
 #include "kube/static_pod.h"
 #include "service/probe.h"
 
-#define RUNS "/etc/kubernetes/etcd-backup" /* a folder for each run */
+#define RUNS "/etc/kubernetes/etcd-backup" /* a directory for each run */
 #define LOCK_FILE RUNS "/lock"
 
 /* The API server, then the controllers, which stop before it and start after it; ends with NULL. */
@@ -38,7 +38,7 @@ struct service {
 	unsigned client_ports[3];    /* it serves when something listens there */
 
 	/* Set by the caller, for the functions that change something. */
-	const char *run; /* whose folder is used */
+	const char *run; /* whose directory is used */
 	const char
 		*earlier_run; /* it starts with the settings from before that run; NULL: today's */
 	bool undoing;         /* it starts as it was before the run */
@@ -75,7 +75,7 @@ struct service_driver {
 		       struct err *err);
 	/* Does not wait until it serves: a member needs the others for that. */
 	service_fn *start;
-	/* Removes what `prepare` has put outside the run's folder; NULL: nothing. */
+	/* Removes what `prepare` has put outside the run's directory; NULL: nothing. */
 	service_fn *finish;
 	/*
 	 * Appends the number of its restarts, a newline, and its last fatal line or else its last line.
@@ -86,7 +86,7 @@ struct service_driver {
 	/* Where its whole log is, for people; a new string. */
 	char *(*log_place)(const struct service *service);
 	/*
-	 * For etcd.  *root: a folder that has the tools that came with it, whether it runs or not; a new
+	 * For etcd.  *root: a directory that has the tools that came with it, whether it runs or not; a new
 	 * string.  It may be there only until return_tools (NULL: for good).  -1: also REMOTE.
 	 */
 	int (*lend_tools)(const struct service *service, uint64_t deadline, char **root,
@@ -96,7 +96,7 @@ struct service_driver {
 
 extern const struct service_driver static_pod_driver, systemd_driver;
 
-/* RUNS/RUN/name, as a new string; name NULL: the folder. */
+/* RUNS/RUN/name, as a new string; name NULL: the directory. */
 char *service_path(const char *run, const char *name);
 
 /* Its processes.  Other pods and units may run programs of the same names: theirs are left out. */

@@ -128,8 +128,8 @@ static int read_clock(const struct start *s, uint64_t *now, struct err *err)
 		       : 0;
 }
 
-static int judge_certificate(const struct start *s, const char *path, bool is_ca,
-			     const struct validity *valid, uint64_t now, struct err *err)
+static int evaluate_certificate(const struct start *s, const char *path, bool is_ca,
+				const struct validity *valid, uint64_t now, struct err *err)
 {
 	char when[21];
 
@@ -176,7 +176,7 @@ static int check_certificates(const struct start *s, uint64_t *end, struct err *
 		}
 		*end = !*end || valid.until < *end ? valid.until : *end;
 		if (!first.code)
-			judge_certificate(s, path, is_ca, &valid, now, &first);
+			evaluate_certificate(s, path, is_ca, &valid, now, &first);
 	}
 	if (!first.code)
 		return 0;

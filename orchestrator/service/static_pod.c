@@ -1,6 +1,6 @@
 /*
  * static_pod: the driver for kubeadm's pods.  One is stopped by moving its manifest out of kubelet's
- * folder, and started by putting the manifest back.
+ * directory, and started by putting the manifest back.
  */
 #include "base/clock.h"
 #include "base/digest.h"

@@ -1,6 +1,6 @@
 /*
  * systemd: the driver for an etcd that is a unit.  For the length of a run the unit has a drop-in,
- * with a condition: it does not start while the file HELD is in the run's folder.  So neither
+ * with a condition: it does not start while the file HELD is in the run's directory.  So neither
  * Restart= nor a reboot, a timer or an installer starts it over half-swapped data.  Without that
  * file the drop-in does nothing.  The unit's own files are never touched.
  */
@@ -13,12 +13,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* In the run's folder. */
+/* In the run's directory. */
 #define HELD "parked/etcd.unit"
 #define GUARDED "unit-guarded"   /* the drop-in may exist */
 #define WAS_DOWN "unit-was-down" /* systemd did not run it before the run */
 
-static char *drop_in_folder(const struct service *s)
+static char *drop_in_dir(const struct service *s)
 {
 	return mem_printf("/etc/systemd/system/%s.d", s->member->unit);
 }
@@ -97,20 +97,20 @@ static int note_if_down(const struct service *s, uint64_t deadline, struct err *
 
 static int prepare(const struct service *s, uint64_t deadline, struct err *err)
 {
-	scoped(mem) char *folder = drop_in_folder(s), *path = drop_in(s);
+	scoped(mem) char *directory = drop_in_dir(s), *path = drop_in(s);
 	scoped(mem) char *text = mem_printf("# kubectl etcd-backup removes this when run %s ends.\n"
 					    "[Unit]\nConditionPathExists=!" RUNS "/%s/" HELD "\n",
 					    s->run, s->run);
-	bool guarded, has_folder;
+	bool guarded, has_dir;
 
 	if (has_file(s, GUARDED, deadline, &guarded, err) ||
 	    (!guarded &&
 	     (note_if_down(s, deadline, err) || make_file(s, GUARDED, deadline, err))) ||
-	    node_exists(s->node, folder, deadline, &has_folder, err) ||
-	    (!has_folder &&
-	     node_run(s->node, argv("install", "-d", "-m", "0755", folder), deadline, NULL, err)) ||
+	    node_exists(s->node, directory, deadline, &has_dir, err) ||
+	    (!has_dir && node_run(s->node, argv("install", "-d", "-m", "0755", directory), deadline,
+				  NULL, err)) ||
 	    node_write(s->node, text, strlen(text), path, 0644, deadline, err) ||
-	    node_run(s->node, argv("sync", "-d", folder, "/etc/systemd/system"), deadline, NULL,
+	    node_run(s->node, argv("sync", "-d", directory, "/etc/systemd/system"), deadline, NULL,
 		     err))
 		return -1;
 	return node_run(s->node, argv("systemctl", "daemon-reload"), deadline, NULL, err);
@@ -160,8 +160,8 @@ static int start(const struct service *s, uint64_t deadline, struct err *err)
 
 static int finish(const struct service *s, uint64_t deadline, struct err *err)
 {
-	scoped(mem) char *folder = drop_in_folder(s), *path = drop_in(s);
-	scoped(mem) char *draft = mem_printf("%s/.%s.new", folder, strrchr(path, '/') + 1);
+	scoped(mem) char *directory = drop_in_dir(s), *path = drop_in(s);
+	scoped(mem) char *draft = mem_printf("%s/.%s.new", directory, strrchr(path, '/') + 1);
 	scoped(mem) char *mark = service_path(s->run, GUARDED);
 	bool guarded;
 	int ignored;
@@ -171,7 +171,7 @@ static int finish(const struct service *s, uint64_t deadline, struct err *err)
 	if (!guarded)
 		return 0;
 	if (node_run(s->node, argv("rm", "-f", path, draft), deadline, NULL, err) ||
-	    node_try(s->node, argv("rmdir", folder), deadline, NULL, &ignored, err) ||
+	    node_try(s->node, argv("rmdir", directory), deadline, NULL, &ignored, err) ||
 	    node_run(s->node, argv("systemctl", "daemon-reload"), deadline, NULL, err))
 		return -1;
 	return node_run(s->node, argv("rm", "-f", mark), deadline, NULL, err);
@@ -181,7 +181,7 @@ static int read_end(const struct service *s, const char *since, uint64_t deadlin
 		    struct err *err)
 {
 	scoped(buf) struct buf text = BUF_INIT(out->max);
-	/* the start has changed this folder: the run's own kill, and all before it, do not count */
+	/* the start has changed this directory: the run's own kill, and all before it, do not count */
 	scoped(mem) char *started = since ? service_path(s->run, "parked") : NULL;
 	char *line;
 

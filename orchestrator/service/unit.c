@@ -176,7 +176,8 @@ static int read_command(const struct reading *r, struct err *err)
 	struct unit *unit = r->unit;
 	int status;
 
-	if (program && *program != '/') { /* systemd looks in fixed folders, as a rule our PATH's */
+	if (program &&
+	    *program != '/') { /* systemd looks in fixed directories, as a rule our PATH's */
 		scoped(buf) struct buf path = BUF_INIT(4096);
 		if (node_try(r->node, argv("which", program), r->deadline, &path, &status, err))
 			return -1;
@@ -247,7 +248,7 @@ static int read_config_file(const struct reading *r, struct err *err)
 	return err_hint(err, "put the file back: from a backup, or by your installer");
 }
 
-static void judge_properties(const struct reading *r)
+static void evaluate_properties(const struct reading *r)
 {
 	const char *bound = property(r, "BoundBy");
 
@@ -301,7 +302,7 @@ int unit_read(struct node *node, const char *name, struct arena *arena, uint64_t
 	/* It does not tell its settings.  Only a restore needs those of the next start. */
 	if (out->unfit.code && out->pid && read_process(&r, &out->settings, err))
 		return -1;
-	judge_properties(&r);
+	evaluate_properties(&r);
 	return read_config_file(&r, err);
 }
 

@@ -18,15 +18,15 @@ enum { LAYERS_MAX = 4 };
 
 struct layer {
 	struct sink sink;
-	struct unseal *owner;
-	char head[UNSEAL_HEAD];
+	struct decoder *owner;
+	char head[LAYER_HEAD];
 	size_t held;
 	struct sink *to; /* this layer's decoder; NULL until the format is detected */
 	bool plain;      /* nothing to decode: `to` is the caller's sink, so do not free it */
 };
 
-struct unseal {
-	struct unseal_settings settings;
+struct decoder {
+	struct decoder_settings settings;
 	struct sink *next;
 	struct layer layers[LAYERS_MAX + 1];
 	const char *compression, *encryption;
@@ -44,7 +44,7 @@ static bool is_zstd(const char *head, size_t len)
 	       (len >= 4 && (head[0] & 0xf0) == 0x50 && has_prefix(head + 1, 3, "\x2a\x4d\x18", 3));
 }
 
-enum unseal_kind unseal_kind(const char *head, size_t len)
+enum layer_kind layer_kind(const char *head, size_t len)
 {
 	size_t blank = 0;
 
@@ -52,15 +52,15 @@ enum unseal_kind unseal_kind(const char *head, size_t len)
 		blank++;
 	if (has_prefix(head, len, AGE_BINARY, sizeof(AGE_BINARY) - 1) ||
 	    has_prefix(head + blank, len - blank, AGE_ARMOR, sizeof(AGE_ARMOR) - 1))
-		return UNSEAL_AGE;
+		return LAYER_AGE;
 	if (is_zstd(head, len))
-		return UNSEAL_ZSTD;
-	return has_prefix(head, len, "\x1f\x8b\x08", 3) ? UNSEAL_GZIP : UNSEAL_PLAIN;
+		return LAYER_ZSTD;
+	return has_prefix(head, len, "\x1f\x8b\x08", 3) ? LAYER_GZIP : LAYER_PLAIN;
 }
 
 static struct sink *open_age(struct layer *layer, struct sink *next, struct err *err)
 {
-	const struct unseal_settings *s = &layer->owner->settings;
+	const struct decoder_settings *s = &layer->owner->settings;
 
 	if ((!s->identities || !s->identities->count) && (!s->passphrase || !s->passphrase->len)) {
 		err_set(err, ERR_CONFIG, "the file is encrypted with age, and no key was given");
@@ -68,18 +68,18 @@ static struct sink *open_age(struct layer *layer, struct sink *next, struct err 
 		return NULL;
 	}
 	layer->owner->encryption = "age";
-	return age_open_new(s->identities, s->passphrase, next, err);
+	return age_decrypt_new(s->identities, s->passphrase, next, err);
 }
 
 /* Returns this layer's decoder, or the caller's sink if there is nothing to decode. */
 static struct sink *make_stage(struct layer *layer, struct err *err)
 {
-	struct unseal *owner = layer->owner;
+	struct decoder *owner = layer->owner;
 	struct layer *after = layer + 1;
-	enum unseal_kind kind = unseal_kind(layer->head, layer->held);
-	bool zstd = kind == UNSEAL_ZSTD;
+	enum layer_kind kind = layer_kind(layer->head, layer->held);
+	bool zstd = kind == LAYER_ZSTD;
 
-	layer->plain = kind == UNSEAL_PLAIN;
+	layer->plain = kind == LAYER_PLAIN;
 	if (layer->plain)
 		return owner->next;
 	if (after == owner->layers + LAYERS_MAX) {
@@ -87,11 +87,11 @@ static struct sink *make_stage(struct layer *layer, struct err *err)
 			LAYERS_MAX - 1);
 		return NULL;
 	}
-	if (kind == UNSEAL_AGE)
+	if (kind == LAYER_AGE)
 		return open_age(layer, &after->sink, err);
 	owner->compression = zstd ? "zstd" : "gzip";
-	return zstd ? zstd_unpack(owner->settings.max, &after->sink)
-		    : gzip_unpack(owner->settings.max, &after->sink);
+	return zstd ? zstd_decompress(owner->settings.max, &after->sink)
+		    : gzip_decompress(owner->settings.max, &after->sink);
 }
 
 /* Called when `head` is full or the input has ended. */
@@ -110,12 +110,12 @@ static int layer_write(struct sink *sink, const void *data, size_t len, struct e
 	struct layer *layer = (struct layer *)sink;
 
 	if (!layer->to) {
-		size_t room = UNSEAL_HEAD - layer->held, now = len < room ? len : room;
+		size_t room = LAYER_HEAD - layer->held, now = len < room ? len : room;
 		memcpy(layer->head + layer->held, data, now);
 		layer->held += now;
 		data = (const char *)data + now;
 		len -= now;
-		if (layer->held < UNSEAL_HEAD)
+		if (layer->held < LAYER_HEAD)
 			return 0;
 		if (begin_layer(layer, err))
 			return -1;
@@ -132,9 +132,9 @@ static int layer_end(struct sink *sink, struct err *err)
 	return sink_end(layer->to, err);
 }
 
-struct unseal *unseal_new(const struct unseal_settings *settings, struct sink *next)
+struct decoder *decoder_new(const struct decoder_settings *settings, struct sink *next)
 {
-	struct unseal *u = mem_zalloc(sizeof(*u));
+	struct decoder *u = mem_zalloc(sizeof(*u));
 
 	u->settings = *settings;
 	u->next = next;
@@ -146,12 +146,12 @@ struct unseal *unseal_new(const struct unseal_settings *settings, struct sink *n
 	return u;
 }
 
-struct sink *unseal_sink(struct unseal *u)
+struct sink *decoder_sink(struct decoder *u)
 {
 	return &u->layers[0].sink;
 }
 
-void unseal_free(struct unseal *u)
+void decoder_free(struct decoder *u)
 {
 	if (!u)
 		return;
@@ -162,12 +162,12 @@ void unseal_free(struct unseal *u)
 	free(u);
 }
 
-const char *unseal_compression(const struct unseal *u)
+const char *decoder_compression(const struct decoder *u)
 {
 	return u->compression;
 }
 
-const char *unseal_encryption(const struct unseal *u)
+const char *decoder_encryption(const struct decoder *u)
 {
 	return u->encryption;
 }

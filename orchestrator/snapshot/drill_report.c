@@ -27,7 +27,7 @@ struct tree *drill_report_tree(struct arena *arena, const struct drill_report *r
 	for (size_t i = 0; i < r->proof_count; i++) {
 		struct tree *map = tree_map(arena);
 		tree_set_string(arena, map, "name", r->proofs[i].name);
-		tree_set_string(arena, map, "words", r->proofs[i].words);
+		tree_set_string(arena, map, "message", r->proofs[i].message);
 		tree_add(proved, map);
 	}
 	for (size_t i = 0; i < r->step_count; i++) {
@@ -38,9 +38,9 @@ struct tree *drill_report_tree(struct arena *arena, const struct drill_report *r
 		all += r->steps[i].ms;
 	}
 	tree_set_kind(arena, top, "DrillReport");
-	tree_set_bool(arena, top, "ok", !r->trouble);
-	if (r->trouble)
-		tree_set_string(arena, top, "trouble", r->trouble);
+	tree_set_bool(arena, top, "ok", !r->error);
+	if (r->error)
+		tree_set_string(arena, top, "error", r->error);
 	tree_set_time(arena, top, "at", r->at);
 	tree_set_string(arena, top, "host", r->host);
 	tree_set_string(arena, top, "way", r->way);
@@ -68,7 +68,7 @@ int drill_report_read(struct arena *arena, const char *text, size_t len, struct 
 	const char *kind = tree_string(top, "kind"), *version = tree_string(top, "apiVersion"),
 		   *members = tree_string(top, "members");
 	struct drill_report r = { .sha256 = tree_string(tree_get(top, "snapshot"), "sha256"),
-				  .trouble = tree_string(top, "trouble") };
+				  .error = tree_string(top, "error") };
 
 	if (!top)
 		return err_in(err, "drill report");
@@ -83,8 +83,8 @@ int drill_report_read(struct arena *arena, const char *text, size_t len, struct 
 	if (!at || parse_time(at, &r.at) || !r.at)
 		return err_set(err, ERR_CONFIG, "drill report: invalid time \"%.40s\"",
 			       at ? at : "");
-	if (!r.trouble && !tree_is_true(top, "ok"))
-		r.trouble = "the report does not say that the drill succeeded";
+	if (!r.error && !tree_is_true(top, "ok"))
+		r.error = "the report does not say that the drill succeeded";
 	*out = r;
 	return 0;
 }

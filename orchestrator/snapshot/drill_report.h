@@ -20,7 +20,7 @@ enum {
 #define DRILL_REPORT_ENDING ".drill.json"
 
 struct drill_proof {
-	const char *name, *words;
+	const char *name, *message;
 };
 
 struct drill_step {
@@ -31,7 +31,7 @@ struct drill_step {
 /* Texts are borrowed, or live in the arena given to drill_report_read(). */
 struct drill_report {
 	const char *snapshot; /* name */
-	const char *sha256;   /* of etcd's file, as in the recipe */
+	const char *sha256;   /* of etcd's file, as in the metadata */
 	uint64_t revision;
 	uint64_t taken_at; /* seconds since 1970; 0: not known */
 	uint64_t at;       /* end of the drill, seconds since 1970 */
@@ -43,7 +43,7 @@ struct drill_report {
 	uint64_t members;
 	uint64_t forecast_ms;   /* how long a real restore would stop the API; 0: not known */
 	uint64_t unserved;      /* objects whose resources the drill's API server did not serve */
-	const char *trouble;    /* why the drill failed; NULL: it succeeded */
+	const char *error;      /* why the drill failed; NULL: it succeeded */
 	bool snapshot_at_fault; /* the snapshot caused the failure; not in the JSON */
 	struct drill_proof proofs[DRILL_PROOFS_MAX];
 	size_t proof_count;

@@ -40,72 +40,73 @@ int compress_parse(const char *text, struct compress_choice *out, struct err *er
 		       text);
 }
 
-static bool has_passphrase(const struct seal_settings *s)
+static bool has_passphrase(const struct encoder_settings *s)
 {
 	return s->passphrase && s->passphrase->len;
 }
 
-static bool is_encrypted(const struct seal_settings *s)
+static bool is_encrypted(const struct encoder_settings *s)
 {
 	return has_passphrase(s) || (s->recipients && s->recipients->count);
 }
 
-bool seal_is_plain(const struct seal_settings *s)
+bool encoder_is_plain(const struct encoder_settings *s)
 {
 	return s->compress.kind == COMPRESS_NONE && !is_encrypted(s);
 }
 
 /* Builds the stages from last to first, with a thread in front of each slow stage. */
-int seal_init(struct seal *seal, const struct seal_settings *s, struct sink *to, struct err *err)
+int encoder_init(struct encoder *encoder, const struct encoder_settings *s, struct sink *to,
+		 struct err *err)
 {
-	*seal = (struct seal){ .first = NULL };
-	if (seal_is_plain(s))
-		hash_stage_init_counting(&seal->stored, to);
+	*encoder = (struct encoder){ .first = NULL };
+	if (encoder_is_plain(s))
+		hash_stage_init_counting(&encoder->stored, to);
 	else
-		hash_stage_init(&seal->stored, to);
-	struct sink *next = &seal->stored.sink;
+		hash_stage_init(&encoder->stored, to);
+	struct sink *next = &encoder->stored.sink;
 	if (is_encrypted(s)) {
-		next = seal->age = has_passphrase(s)
-					   ? age_seal_new_passphrase(s->passphrase, next, err)
-					   : age_seal_new(s->recipients, next, err);
+		next = encoder->age = has_passphrase(s)
+					      ? age_encrypt_new_passphrase(s->passphrase, next, err)
+					      : age_encrypt_new(s->recipients, next, err);
 		if (!next)
 			return -1;
 	}
 	if (s->compress.kind != COMPRESS_NONE) {
-		next = seal->relay = thread_stage_new(next, err);
+		next = encoder->relay = thread_stage_new(next, err);
 		if (!next)
 			return -1;
-		next = seal->pack = s->compress.kind == COMPRESS_ZSTD
-					    ? zstd_pack(s->compress.level, next)
-					    : gzip_pack(s->compress.level, next);
+		next = encoder->compressor = s->compress.kind == COMPRESS_ZSTD
+						     ? zstd_compress(s->compress.level, next)
+						     : gzip_compress(s->compress.level, next);
 	}
-	seal->first = thread_stage_new(next, err);
-	return seal->first ? 0 : -1;
+	encoder->first = thread_stage_new(next, err);
+	return encoder->first ? 0 : -1;
 }
 
 /* The threads are stopped first, because they use the other stages. */
-void seal_release(struct seal *seal)
+void encoder_release(struct encoder *encoder)
 {
-	sink_free(seal->first);
-	sink_free(seal->relay);
-	sink_free(seal->pack);
-	sink_free(seal->age);
-	hash_stage_release(&seal->stored);
-	seal->first = seal->pack = seal->relay = seal->age = NULL;
+	sink_free(encoder->first);
+	sink_free(encoder->relay);
+	sink_free(encoder->compressor);
+	sink_free(encoder->age);
+	hash_stage_release(&encoder->stored);
+	encoder->first = encoder->compressor = encoder->relay = encoder->age = NULL;
 }
 
-const char *seal_suffix(const struct seal_settings *s)
+const char *encoder_suffix(const struct encoder_settings *s)
 {
 	return is_encrypted(s) ? compressions[s->compress.kind].suffix_age
 			       : compressions[s->compress.kind].suffix;
 }
 
-const char *seal_compression(const struct seal_settings *s)
+const char *encoder_compression(const struct encoder_settings *s)
 {
 	return compressions[s->compress.kind].name;
 }
 
-const char *seal_encryption(const struct seal_settings *s)
+const char *encoder_encryption(const struct encoder_settings *s)
 {
 	return is_encrypted(s) ? "age" : "none";
 }

@@ -16,7 +16,7 @@ struct gzip {
 	struct sink *next;
 	z_stream z;
 	uint64_t max, total_out;
-	bool at_boundary; /* unpacking: a member has ended and no other has begun */
+	bool at_boundary; /* decompressing: a member has ended and no other has begun */
 	unsigned char buffer[BUFFER_SIZE];
 };
 
@@ -30,7 +30,7 @@ static size_t set_input(struct gzip *g, const unsigned char *data, size_t len)
 	return now;
 }
 
-static int pack_some(struct gzip *g, int flush, struct err *err)
+static int compress_some(struct gzip *g, int flush, struct err *err)
 {
 	int rc;
 
@@ -47,14 +47,14 @@ static int pack_some(struct gzip *g, int flush, struct err *err)
 	return 0;
 }
 
-static int pack_write(struct sink *sink, const void *data, size_t len, struct err *err)
+static int compress_write(struct sink *sink, const void *data, size_t len, struct err *err)
 {
 	struct gzip *g = (struct gzip *)sink;
 	const unsigned char *at = data;
 
 	while (len) {
 		size_t now = set_input(g, at, len);
-		if (pack_some(g, Z_NO_FLUSH, err))
+		if (compress_some(g, Z_NO_FLUSH, err))
 			return -1;
 		at += now;
 		len -= now;
@@ -62,17 +62,17 @@ static int pack_write(struct sink *sink, const void *data, size_t len, struct er
 	return 0;
 }
 
-static int pack_end(struct sink *sink, struct err *err)
+static int compress_end(struct sink *sink, struct err *err)
 {
 	struct gzip *g = (struct gzip *)sink;
 
 	set_input(g, NULL, 0);
-	if (pack_some(g, Z_FINISH, err))
+	if (compress_some(g, Z_FINISH, err))
 		return -1;
 	return sink_end(g->next, err);
 }
 
-static void pack_free(struct sink *sink)
+static void compress_free(struct sink *sink)
 {
 	struct gzip *g = (struct gzip *)sink;
 
@@ -81,19 +81,19 @@ static void pack_free(struct sink *sink)
 	free(g);
 }
 
-struct sink *gzip_pack(int level, struct sink *next)
+struct sink *gzip_compress(int level, struct sink *next)
 {
 	struct gzip *g = mem_zalloc(sizeof(*g));
 
 	g->next = next;
-	g->sink = (struct sink){ pack_write, pack_end, pack_free };
+	g->sink = (struct sink){ compress_write, compress_end, compress_free };
 	if (deflateInit2(&g->z, level, Z_DEFLATED, GZIP_WINDOW, 8, Z_DEFAULT_STRATEGY) != Z_OK)
 		abort(); /* out of memory */
 	return &g->sink;
 }
 
 /* Calls inflate once and passes on what comes out. */
-static int unpack_some(struct gzip *g, struct err *err)
+static int decompress_some(struct gzip *g, struct err *err)
 {
 	g->z.next_out = g->buffer;
 	g->z.avail_out = BUFFER_SIZE;
@@ -113,7 +113,7 @@ static int unpack_some(struct gzip *g, struct err *err)
 		       : 0;
 }
 
-static int unpack_write(struct sink *sink, const void *data, size_t len, struct err *err)
+static int decompress_write(struct sink *sink, const void *data, size_t len, struct err *err)
 {
 	struct gzip *g = (struct gzip *)sink;
 	const unsigned char *at = data;
@@ -123,7 +123,7 @@ static int unpack_write(struct sink *sink, const void *data, size_t len, struct 
 		do {
 			if (g->at_boundary && g->z.avail_in && inflateReset(&g->z) != Z_OK)
 				return err_set(err, ERR_BUG, "gzip: cannot reset the decompressor");
-			if (unpack_some(g, err))
+			if (decompress_some(g, err))
 				return -1;
 		} while (g->z.avail_in || (!g->z.avail_out && !g->at_boundary));
 		at += now;
@@ -132,7 +132,7 @@ static int unpack_write(struct sink *sink, const void *data, size_t len, struct 
 	return 0;
 }
 
-static int unpack_end(struct sink *sink, struct err *err)
+static int decompress_end(struct sink *sink, struct err *err)
 {
 	struct gzip *g = (struct gzip *)sink;
 
@@ -143,7 +143,7 @@ static int unpack_end(struct sink *sink, struct err *err)
 	return sink_end(g->next, err);
 }
 
-static void unpack_free(struct sink *sink)
+static void decompress_free(struct sink *sink)
 {
 	struct gzip *g = (struct gzip *)sink;
 
@@ -152,12 +152,12 @@ static void unpack_free(struct sink *sink)
 	free(g);
 }
 
-struct sink *gzip_unpack(uint64_t max, struct sink *next)
+struct sink *gzip_decompress(uint64_t max, struct sink *next)
 {
 	struct gzip *g = mem_zalloc(sizeof(*g));
 
 	g->next = next;
-	g->sink = (struct sink){ unpack_write, unpack_end, unpack_free };
+	g->sink = (struct sink){ decompress_write, decompress_end, decompress_free };
 	g->max = max;
 	if (inflateInit2(&g->z, GZIP_WINDOW) != Z_OK)
 		abort(); /* out of memory */

@@ -22,7 +22,7 @@ static unsigned long long mib(uint64_t bytes)
 
 static int hint_tmpdir(struct err *err)
 {
-	return err_hint(err, "name a writable directory on a disk with room for the unpacked "
+	return err_hint(err, "name a writable directory on a disk with room for the decompressed "
 			     "snapshot: TMPDIR=DIR kubectl etcd-backup ...");
 }
 
@@ -111,7 +111,7 @@ int memory_file_expect(struct memory_file *memory, uint64_t size, struct err *er
 	/* /tmp comes last, as it is often in memory */
 	if (open_on_disk(memory, chosen ? tmp : "/var/tmp", size, &why) &&
 	    (chosen || open_on_disk(memory, "/tmp", size, &ignored))) {
-		err_set(err, ERR_FILE, "the unpacked snapshot does not fit into memory, and %s",
+		err_set(err, ERR_FILE, "the decompressed snapshot does not fit into memory, and %s",
 			why.text);
 		return hint_tmpdir(err);
 	}
@@ -136,42 +136,43 @@ static int memory_write(struct sink *sink, const void *data, size_t len, struct 
 static const char name[] = "snapshot.db";
 
 /* Two paths, for diff.  A signal leaves their directories empty; the next command removes them. */
-static char unpacked[2][1024];
+static char decompressed[2][1024];
 
-static void remove_unpacked(int number)
+static void remove_decompressed(int number)
 {
-	unlink(unpacked[0]);
-	unlink(unpacked[1]);
+	unlink(decompressed[0]);
+	unlink(decompressed[1]);
 	_exit(128 + number);
 }
 
 /* These handlers stay in place until a run installs its own. */
-static void remove_when_interrupted(const char *folder)
+static void remove_when_interrupted(const char *directory)
 {
-	memcpy(unpacked[1], unpacked[0], sizeof(unpacked[0]));
-	snprintf(unpacked[0], sizeof(unpacked[0]), "%s/%s", folder, name);
-	signal(SIGINT, remove_unpacked);
-	signal(SIGTERM, remove_unpacked);
+	memcpy(decompressed[1], decompressed[0], sizeof(decompressed[0]));
+	snprintf(decompressed[0], sizeof(decompressed[0]), "%s/%s", directory, name);
+	signal(SIGINT, remove_decompressed);
+	signal(SIGTERM, remove_decompressed);
 }
 
 /* The file needs a name: without /proc, readers could not each have their own offset. */
-static int open_in_folder(struct memory_file *memory, struct err *err)
+static int open_in_dir(struct memory_file *memory, struct err *err)
 {
 	const char *tmp = getenv("TMPDIR");
 	bool in_memory;
 
-	if (temp_dir_make(tmp && *tmp ? tmp : "/tmp", "snapshot", &memory->folder, err) ||
-	    temp_dir_free_space(memory->folder.path, &memory->room, &in_memory, err))
+	if (temp_dir_make(tmp && *tmp ? tmp : "/tmp", "snapshot", &memory->directory, err) ||
+	    temp_dir_free_space(memory->directory.path, &memory->room, &in_memory, err))
 		return -1;
-	memory->fd = openat(memory->folder.fd, name, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	memory->fd =
+		openat(memory->directory.fd, name, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (memory->fd < 0)
-		return err_errno(err, ERR_FILE, "%s/%s", memory->folder.path, name);
-	memory->dir = memory->folder.path;
-	remove_when_interrupted(memory->folder.path);
+		return err_errno(err, ERR_FILE, "%s/%s", memory->directory.path, name);
+	memory->dir = memory->directory.path;
+	remove_when_interrupted(memory->directory.path);
 	if (!in_memory)
 		log_warning("this system has no in-memory files: the snapshot is kept in plain "
 			    "text in %s until this command ends",
-			    memory->folder.path);
+			    memory->directory.path);
 	return 0;
 }
 
@@ -185,17 +186,17 @@ int memory_file_open(struct memory_file *memory, uint64_t max, struct err *err)
 		return 0;
 	if (errno != ENOSYS)
 		return err_errno(err, ERR_FILE, "cannot allocate memory for the snapshot");
-	return open_in_folder(memory, err) ? hint_tmpdir(err) : 0;
+	return open_in_dir(memory, err) ? hint_tmpdir(err) : 0;
 }
 
 int memory_file_take(struct memory_file *memory, struct arena *arena, const char **path,
-		     struct temp_dir *folder)
+		     struct temp_dir *directory)
 {
 	int fd = memory->fd;
 
-	*path = memory->folder.path ? arena_printf(arena, "%s/%s", memory->folder.path, name)
-				    : arena_printf(arena, "/proc/self/fd/%d", fd);
-	*folder = memory->folder;
+	*path = memory->directory.path ? arena_printf(arena, "%s/%s", memory->directory.path, name)
+				       : arena_printf(arena, "/proc/self/fd/%d", fd);
+	*directory = memory->directory;
 	*memory = (struct memory_file){ .fd = -1 };
 	return fd;
 }
@@ -205,5 +206,5 @@ void memory_file_release(struct memory_file *memory)
 	if (memory->fd >= 0)
 		close(memory->fd);
 	memory->fd = -1;
-	temp_dir_scoped(&memory->folder);
+	temp_dir_scoped(&memory->directory);
 }

@@ -18,9 +18,9 @@ struct memory_file {
 	struct sink sink;
 	int fd; /* -1: not open, or taken.  It changes when the file moves */
 	uint64_t size, max;
-	uint64_t room;          /* the size that it may reach where it is now */
-	const char *dir;        /* NULL: it is in memory */
-	struct temp_dir folder; /* only without in-memory files */
+	uint64_t room;             /* the size that it may reach where it is now */
+	const char *dir;           /* NULL: it is in memory */
+	struct temp_dir directory; /* only without in-memory files */
 };
 
 /*
@@ -35,8 +35,8 @@ int memory_file_open(struct memory_file *memory, uint64_t max, struct err *err);
  */
 int memory_file_expect(struct memory_file *memory, uint64_t size, struct err *err);
 
-/* Hands the descriptor (returned) and *folder over to the caller.  *path reopens the file. */
+/* Hands the descriptor (returned) and *directory over to the caller.  *path reopens the file. */
 int memory_file_take(struct memory_file *memory, struct arena *arena, const char **path,
-		     struct temp_dir *folder);
+		     struct temp_dir *directory);
 void memory_file_release(struct memory_file *memory);
 #define memory_file_scoped memory_file_release

@@ -22,65 +22,66 @@ struct field {
 };
 
 static const struct field snapshot_fields[] = {
-	{ "takenAt", TIME, REQUIRED, offsetof(struct recipe, taken_at) },
-	{ "member", TEXT, REQUIRED, offsetof(struct recipe, member) },
-	{ "revision", NUMBER, REQUIRED, offsetof(struct recipe, revision) },
-	{ "size", NUMBER, REQUIRED, offsetof(struct recipe, size) },
-	{ "dbSize", NUMBER, REQUIRED, offsetof(struct recipe, db_size) },
-	{ "sha256", HEX_64, REQUIRED, offsetof(struct recipe, sha256) },
-	{ "dbSizeInUse", NUMBER, OPTIONAL, offsetof(struct recipe, db_in_use) },
-	{ "term", NUMBER, OPTIONAL, offsetof(struct recipe, term) },
-	{ "compactRevision", NUMBER, OPTIONAL, offsetof(struct recipe, compact_revision) },
-	{ "hashKV", HEX_8, OPTIONAL, offsetof(struct recipe, hashkv) },
-	{ "tookMs", NUMBER, OPTIONAL, offsetof(struct recipe, took_ms) },
-	{ "storageVersion", TEXT, OPTIONAL, offsetof(struct recipe, storage_version) },
-	{ "set", HEX_16, OPTIONAL, offsetof(struct recipe, set) },
-	{ "degraded", TEXT, OPTIONAL, offsetof(struct recipe, degraded) },
-	{ "unlistedMembers", TEXT, OPTIONAL, offsetof(struct recipe, unlisted_members) },
-	{ "missingResources", TEXT, OPTIONAL, offsetof(struct recipe, missing_resources) },
+	{ "takenAt", TIME, REQUIRED, offsetof(struct metadata, taken_at) },
+	{ "member", TEXT, REQUIRED, offsetof(struct metadata, member) },
+	{ "revision", NUMBER, REQUIRED, offsetof(struct metadata, revision) },
+	{ "size", NUMBER, REQUIRED, offsetof(struct metadata, size) },
+	{ "dbSize", NUMBER, REQUIRED, offsetof(struct metadata, db_size) },
+	{ "sha256", HEX_64, REQUIRED, offsetof(struct metadata, sha256) },
+	{ "dbSizeInUse", NUMBER, OPTIONAL, offsetof(struct metadata, db_in_use) },
+	{ "term", NUMBER, OPTIONAL, offsetof(struct metadata, term) },
+	{ "compactRevision", NUMBER, OPTIONAL, offsetof(struct metadata, compact_revision) },
+	{ "hashKV", HEX_8, OPTIONAL, offsetof(struct metadata, hashkv) },
+	{ "tookMs", NUMBER, OPTIONAL, offsetof(struct metadata, took_ms) },
+	{ "storageVersion", TEXT, OPTIONAL, offsetof(struct metadata, storage_version) },
+	{ "set", HEX_16, OPTIONAL, offsetof(struct metadata, set) },
+	{ "degraded", TEXT, OPTIONAL, offsetof(struct metadata, degraded) },
+	{ "unlistedMembers", TEXT, OPTIONAL, offsetof(struct metadata, unlisted_members) },
+	{ "missingResources", TEXT, OPTIONAL, offsetof(struct metadata, missing_resources) },
 	{ 0 },
 };
 
 static const struct field stored_fields[] = {
-	{ "name", TEXT, REQUIRED, offsetof(struct recipe_stored, name) },
-	{ "size", NUMBER, REQUIRED, offsetof(struct recipe_stored, size) },
-	{ "sha256", HEX_64, REQUIRED, offsetof(struct recipe_stored, sha256) },
-	{ "compression", TEXT, REQUIRED, offsetof(struct recipe_stored, compression) },
-	{ "encryption", TEXT, REQUIRED, offsetof(struct recipe_stored, encryption) },
+	{ "name", TEXT, REQUIRED, offsetof(struct metadata_stored, name) },
+	{ "size", NUMBER, REQUIRED, offsetof(struct metadata_stored, size) },
+	{ "sha256", HEX_64, REQUIRED, offsetof(struct metadata_stored, sha256) },
+	{ "compression", TEXT, REQUIRED, offsetof(struct metadata_stored, compression) },
+	{ "encryption", TEXT, REQUIRED, offsetof(struct metadata_stored, encryption) },
 	{ 0 },
 };
 
 static const struct field files_fields[] = {
-	{ "lackingKeys", TEXT, OPTIONAL, offsetof(struct recipe, lacking_keys) },
+	{ "lackingKeys", TEXT, OPTIONAL, offsetof(struct metadata, lacking_keys) },
 	{ 0 },
 };
 
 static const struct field previous_fields[] = {
-	{ "name", TEXT, REQUIRED, offsetof(struct recipe, previous) },
-	{ "sha256", HEX_64, REQUIRED, offsetof(struct recipe, previous_sha256) },
+	{ "name", TEXT, REQUIRED, offsetof(struct metadata, previous) },
+	{ "sha256", HEX_64, REQUIRED, offsetof(struct metadata, previous_sha256) },
 	{ 0 },
 };
 
 static const struct field cluster_fields[] = {
-	{ "name", TEXT, REQUIRED, offsetof(struct recipe, cluster.name) },
-	{ "id", ID, REQUIRED, offsetof(struct recipe, cluster.id) },
-	{ "uid", TEXT, OPTIONAL, offsetof(struct recipe, cluster_uid) },
-	{ "caFingerprint", HEX_64, NULLABLE, offsetof(struct recipe, cluster.ca_fingerprint) },
+	{ "name", TEXT, REQUIRED, offsetof(struct metadata, cluster.name) },
+	{ "id", ID, REQUIRED, offsetof(struct metadata, cluster.id) },
+	{ "uid", TEXT, OPTIONAL, offsetof(struct metadata, cluster_uid) },
+	{ "caFingerprint", HEX_64, NULLABLE, offsetof(struct metadata, cluster.ca_fingerprint) },
 	{ "kubernetesVersion", TEXT, NULLABLE,
-	  offsetof(struct recipe, cluster.kubernetes_version) },
-	{ "etcdVersion", TEXT, NULLABLE, offsetof(struct recipe, etcd_version) },
+	  offsetof(struct metadata, cluster.kubernetes_version) },
+	{ "etcdVersion", TEXT, NULLABLE, offsetof(struct metadata, etcd_version) },
 	{ 0 },
 };
 
 static const struct field fingerprint_fields[] = {
-	{ "clusterCA", HEX_64, OPTIONAL, offsetof(struct recipe, fingerprints[RECIPE_CLUSTER_CA]) },
+	{ "clusterCA", HEX_64, OPTIONAL,
+	  offsetof(struct metadata, fingerprints[METADATA_CLUSTER_CA]) },
 	{ "frontProxyCA", HEX_64, OPTIONAL,
-	  offsetof(struct recipe, fingerprints[RECIPE_FRONT_PROXY_CA]) },
+	  offsetof(struct metadata, fingerprints[METADATA_FRONT_PROXY_CA]) },
 	{ "serviceAccountKey", HEX_64, OPTIONAL,
-	  offsetof(struct recipe, fingerprints[RECIPE_TOKEN_KEY]) },
+	  offsetof(struct metadata, fingerprints[METADATA_TOKEN_KEY]) },
 	/* TEXT rather than HEX_64, because the value may be "none". */
 	{ "encryptionConfig", TEXT, OPTIONAL,
-	  offsetof(struct recipe, fingerprints[RECIPE_ENCRYPTION]) },
+	  offsetof(struct metadata, fingerprints[METADATA_ENCRYPTION]) },
 	{ 0 },
 };
 
@@ -182,13 +183,13 @@ static struct tree *write_member(struct arena *arena, const struct member *m)
 	return map;
 }
 
-int recipe_write(const struct recipe *r, struct buf *out, struct err *err)
+int metadata_write(const struct metadata *r, struct buf *out, struct err *err)
 {
-	return recipe_write_signed(r, NULL, out, err);
+	return metadata_write_signed(r, NULL, out, err);
 }
 
-int recipe_write_signed(const struct recipe *r, const struct certificate *by, struct buf *out,
-			struct err *err)
+int metadata_write_signed(const struct metadata *r, const struct certificate *by, struct buf *out,
+			  struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	struct tree *top = tree_map(arena), *members = tree_list(arena), *tags = tree_list(arena);
@@ -210,7 +211,7 @@ int recipe_write_signed(const struct recipe *r, const struct certificate *by, st
 	if (others->first)
 		tree_set(arena, cluster, "apiServerHosts", others);
 
-	tree_set_kind(arena, top, "SnapshotRecipe");
+	tree_set_kind(arena, top, "SnapshotMetadata");
 	tree_set(arena, top, "snapshot", snapshot);
 	if (r->stored.name)
 		tree_set(arena, top, "stored", write_map(arena, stored_fields, &r->stored));
@@ -222,7 +223,7 @@ int recipe_write_signed(const struct recipe *r, const struct certificate *by, st
 	if (r->previous)
 		tree_set(arena, top, "previous", write_map(arena, previous_fields, r));
 	tree_set(arena, top, "cluster", cluster);
-	if (by && recipe_signature_add(arena, top, by, err))
+	if (by && metadata_signature_add(arena, top, by, err))
 		return -1;
 	return json_write(top, false, out, err);
 }
@@ -236,10 +237,10 @@ static int check_text(const char *key, const struct tree *value, struct err *err
 {
 	if (value->kind != TREE_STRING || value->len > TEXT_MAX ||
 	    strlen(value->text) != value->len)
-		return err_set(err, ERR_CONFIG, "recipe: %s is not a string of at most %d bytes",
+		return err_set(err, ERR_CONFIG, "metadata: %s is not a string of at most %d bytes",
 			       key, TEXT_MAX);
 	if (!text_is_printable(value->text))
-		return err_set(err, ERR_CONFIG, "recipe: %s has a control character", key);
+		return err_set(err, ERR_CONFIG, "metadata: %s has a control character", key);
 	return 0;
 }
 
@@ -255,22 +256,22 @@ static int read_value(struct arena *arena, const struct field *field, const stru
 		return value->kind == TREE_NUMBER && !parse_uint(value->text, INT64_MAX, to)
 			       ? 0
 			       : err_set(err, ERR_CONFIG,
-					 "recipe: %s is not a number from 0 to 2^63", field->key);
+					 "metadata: %s is not a number from 0 to 2^63", field->key);
 	if (field->kind == BOOL) {
 		*(bool *)to = text_same(value->text, "true");
 		return value->kind == TREE_BOOL
 			       ? 0
-			       : err_set(err, ERR_CONFIG, "recipe: %s is neither true nor false",
+			       : err_set(err, ERR_CONFIG, "metadata: %s is neither true nor false",
 					 field->key);
 	}
 	if (check_text(field->key, value, err))
 		return -1;
 	if (digits && !is_hex(value->text, digits))
-		return err_set(err, ERR_CONFIG, "recipe: %s is not %zu hex digits", field->key,
+		return err_set(err, ERR_CONFIG, "metadata: %s is not %zu hex digits", field->key,
 			       digits);
 	if (field->kind == TIME)
 		return parse_time(value->text, to)
-			       ? err_set(err, ERR_CONFIG, "recipe: %s is not a time in UTC",
+			       ? err_set(err, ERR_CONFIG, "metadata: %s is not a time in UTC",
 					 field->key)
 			       : 0;
 	if (field->kind == ID)
@@ -288,7 +289,7 @@ static int read_fields(struct arena *arena, const struct field *field, const str
 		const struct tree *value = tree_get(map, field->key);
 		const bool missing = !value || (value->kind == TREE_NULL && field->kind != NUMBER);
 		if (missing && field->when == REQUIRED)
-			return err_set(err, ERR_CONFIG, "recipe: %s is missing", field->key);
+			return err_set(err, ERR_CONFIG, "metadata: %s is missing", field->key);
 		if (!missing && read_value(arena, field, value, (char *)to + field->at, err))
 			return -1;
 	}
@@ -302,12 +303,12 @@ static int read_peer_urls(struct arena *arena, const struct tree *map, const cha
 	const char *joined = NULL;
 
 	if (!list || list->kind != TREE_LIST || !list->first || tree_count(list) > 16)
-		return err_set(err, ERR_CONFIG, "recipe: peerURLs is not a list of 1 to 16 URLs");
+		return err_set(err, ERR_CONFIG, "metadata: peerURLs is not a list of 1 to 16 URLs");
 	for (const struct tree *at = list->first; at; at = at->next) {
 		if (at->kind != TREE_STRING || !at->len || at->len > TEXT_MAX ||
 		    strlen(at->text) != at->len || !text_is_printable(at->text) ||
 		    strpbrk(at->text, ", "))
-			return err_set(err, ERR_CONFIG, "recipe: a peer URL is not valid");
+			return err_set(err, ERR_CONFIG, "metadata: a peer URL is not valid");
 		joined = arena_join_list(arena, joined, ",", at->text);
 	}
 	*out = joined;
@@ -322,7 +323,7 @@ static int check_member(const struct member *m, struct err *err)
 
 	if (!m->name || !*m->name || (m->address && !*m->address) || (m->node && !*m->node))
 		return err_set(err, ERR_CONFIG,
-			       "recipe: a member has an empty name, node or address");
+			       "metadata: a member has an empty name, node or address");
 	for (const struct field *field = node_fields; field->key; field++)
 		read |= is_known(field, m);
 	if (read)
@@ -330,29 +331,30 @@ static int check_member(const struct member *m, struct err *err)
 			  : !m->address  ? "address"
 			  : !m->data_dir ? "dataDir"
 					 : NULL;
-	return missing ? err_set(err, ERR_CONFIG, "recipe: %s is missing", missing) : 0;
+	return missing ? err_set(err, ERR_CONFIG, "metadata: %s is missing", missing) : 0;
 }
 
-static int read_cluster(struct arena *arena, const struct tree *map, struct recipe *r,
+static int read_cluster(struct arena *arena, const struct tree *map, struct metadata *r,
 			struct err *err)
 {
 	const struct tree *members = tree_get(map, "members");
 
 	if (!members || members->kind != TREE_LIST)
-		return err_set(err, ERR_CONFIG, "recipe: cluster.members is missing or not a list");
+		return err_set(err, ERR_CONFIG,
+			       "metadata: cluster.members is missing or not a list");
 	if (read_fields(arena, cluster_fields, map, r, err) ||
 	    read_fields(arena, fingerprint_fields, tree_get(map, "fingerprints"), r, err))
 		return -1;
-	const char *encryption = r->fingerprints[RECIPE_ENCRYPTION];
+	const char *encryption = r->fingerprints[METADATA_ENCRYPTION];
 	if (encryption && strcmp(encryption, "none") != 0 && !is_hex(encryption, 64))
-		return err_set(err, ERR_CONFIG, "recipe: encryptionConfig is not 64 hex digits");
+		return err_set(err, ERR_CONFIG, "metadata: encryptionConfig is not 64 hex digits");
 	for (const struct tree *at = members->first; at; at = at->next) {
 		struct member *m = &r->cluster.members[r->cluster.count];
 		if (r->cluster.count++ == CLUSTER_MEMBERS_MAX)
-			return err_set(err, ERR_CONFIG, "recipe: more than %d members",
+			return err_set(err, ERR_CONFIG, "metadata: more than %d members",
 				       CLUSTER_MEMBERS_MAX);
 		if (at->kind != TREE_MAP)
-			return err_set(err, ERR_CONFIG, "recipe: a member is not a map");
+			return err_set(err, ERR_CONFIG, "metadata: a member is not a map");
 		if (read_fields(arena, member_fields, at, m, err) ||
 		    read_fields(arena, node_fields, at, m, err) ||
 		    read_peer_urls(arena, at, &m->peer_url, err) || check_member(m, err))
@@ -361,19 +363,19 @@ static int read_cluster(struct arena *arena, const struct tree *map, struct reci
 	const struct tree *others = tree_get(map, "apiServerHosts");
 	for (const struct tree *at = others ? others->first : NULL; at; at = at->next) {
 		if (cluster_host_count(&r->cluster) == CLUSTER_MEMBERS_MAX)
-			return err_set(err, ERR_CONFIG, "recipe: more than %d hosts",
+			return err_set(err, ERR_CONFIG, "metadata: more than %d hosts",
 				       CLUSTER_MEMBERS_MAX);
 		struct host *host = &r->cluster.others[r->cluster.other_count++];
 		if (read_fields(arena, host_fields, at, host, err))
 			return -1;
 		if (!host->name || !*host->name || !host->address || !*host->address)
 			return err_set(err, ERR_CONFIG,
-				       "recipe: a host has an empty node or address");
+				       "metadata: a host has an empty node or address");
 	}
-	return r->cluster.count ? 0 : err_set(err, ERR_CONFIG, "recipe: no members");
+	return r->cluster.count ? 0 : err_set(err, ERR_CONFIG, "metadata: no members");
 }
 
-const char *recipe_tag_error(const char *text, size_t len)
+const char *metadata_tag_error(const char *text, size_t len)
 {
 	if (len > TEXT_MAX)
 		return "is longer than 2048 bytes";
@@ -381,36 +383,36 @@ const char *recipe_tag_error(const char *text, size_t len)
 		return "has a control character";
 	return json_is_text(text, len) ? NULL : "is not UTF-8";
 }
-static_assert(TEXT_MAX == 2048, "update the limit in the message of recipe_tag_error()");
+static_assert(TEXT_MAX == 2048, "update the limit in the message of metadata_tag_error()");
 
-static int read_tags(struct arena *arena, const struct tree *tags, struct recipe *r,
+static int read_tags(struct arena *arena, const struct tree *tags, struct metadata *r,
 		     struct err *err)
 {
 	if (tags && tags->kind != TREE_LIST && tags->kind != TREE_NULL)
-		return err_set(err, ERR_CONFIG, "recipe: tags is not a list of strings");
+		return err_set(err, ERR_CONFIG, "metadata: tags is not a list of strings");
 	for (const struct tree *at = tags ? tags->first : NULL; at; at = at->next) {
 		if (at->kind != TREE_STRING)
-			return err_set(err, ERR_CONFIG, "recipe: tags is not a list of strings");
-		if (r->tag_count == RECIPE_TAGS_MAX)
-			return err_set(err, ERR_CONFIG, "recipe: more than %d tags",
-				       RECIPE_TAGS_MAX);
-		const char *problem = recipe_tag_error(at->text, at->len);
+			return err_set(err, ERR_CONFIG, "metadata: tags is not a list of strings");
+		if (r->tag_count == METADATA_TAGS_MAX)
+			return err_set(err, ERR_CONFIG, "metadata: more than %d tags",
+				       METADATA_TAGS_MAX);
+		const char *problem = metadata_tag_error(at->text, at->len);
 		if (problem)
-			return err_set(err, ERR_CONFIG, "recipe: one of its tags %s", problem);
+			return err_set(err, ERR_CONFIG, "metadata: one of its tags %s", problem);
 		r->tags[r->tag_count++] = arena_strdup(arena, at->text);
 	}
 	return 0;
 }
 
-/* A recipe is untrusted, so it may only name files in its own directory. */
+/* A metadata file is untrusted, so it may only name files in its own directory. */
 static int check_name(const char *key, const char *name, struct err *err)
 {
 	if (!name || (*name && *name != '.' && strlen(name) <= 255 && !strpbrk(name, "/\\")))
 		return 0;
-	return err_set(err, ERR_CONFIG, "recipe: %s.name is not a plain file name", key);
+	return err_set(err, ERR_CONFIG, "metadata: %s.name is not a plain file name", key);
 }
 
-static int read_stored(struct arena *arena, const struct tree *top, struct recipe *r,
+static int read_stored(struct arena *arena, const struct tree *top, struct metadata *r,
 		       struct err *err)
 {
 	const struct tree *stored = tree_get(top, "stored"), *files = tree_get(top, "controlPlane"),
@@ -425,27 +427,28 @@ static int read_stored(struct arena *arena, const struct tree *top, struct recip
 	       check_name("previous", r->previous, err);
 }
 
-int recipe_read(struct arena *arena, const char *text, size_t len, struct recipe *out,
-		struct err *err)
+int metadata_read(struct arena *arena, const char *text, size_t len, struct metadata *out,
+		  struct err *err)
 {
-	const struct tree *top = json_parse(arena, text, len, RECIPE_MAX, err);
+	const struct tree *top = json_parse(arena, text, len, METADATA_MAX, err);
 	const struct tree *snapshot = tree_get(top, "snapshot");
-	struct recipe r = { .cluster.arena = arena };
+	struct metadata r = { .cluster.arena = arena };
 
 	if (!top)
-		return err_in(err, "recipe");
-	if (!text_same(tree_string(top, "kind"), "SnapshotRecipe"))
-		return err_set(err, ERR_CONFIG, "recipe: its kind is not SnapshotRecipe");
+		return err_in(err, "metadata");
+	if (!text_same(tree_string(top, "kind"), "SnapshotMetadata") &&
+	    !text_same(tree_string(top, "kind"), "SnapshotRecipe")) /* its earlier name */
+		return err_set(err, ERR_CONFIG, "metadata: its kind is not SnapshotMetadata");
 	if (!text_same(tree_string(top, "apiVersion"), API_VERSION))
-		return err_set(err, ERR_CONFIG, "recipe: its apiVersion is not etcd-backup/v1");
+		return err_set(err, ERR_CONFIG, "metadata: its apiVersion is not etcd-backup/v1");
 	if (read_fields(arena, snapshot_fields, snapshot, &r, err) ||
 	    read_tags(arena, tree_get(snapshot, "tags"), &r, err) ||
 	    read_stored(arena, top, &r, err) ||
 	    read_cluster(arena, tree_get(top, "cluster"), &r, err))
 		return -1;
 	if (r.size < r.db_size || r.size - r.db_size != 32)
-		return err_set(err, ERR_CONFIG, "recipe: size is not dbSize + 32 bytes");
-	r.wrong_signature = recipe_signature_check(arena, top, &r.signer) != 0;
+		return err_set(err, ERR_CONFIG, "metadata: size is not dbSize + 32 bytes");
+	r.wrong_signature = metadata_signature_check(arena, top, &r.signer) != 0;
 	*out = r;
 	return 0;
 }

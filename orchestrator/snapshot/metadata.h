@@ -1,5 +1,5 @@
 /*
- * recipe: the JSON beside each snapshot: what it is, and what a restore must know.
+ * metadata: the JSON beside each snapshot: what it is, and what a restore must know.
  */
 #pragma once
 
@@ -9,12 +9,12 @@
 
 #include <stdint.h>
 
-enum { RECIPE_MAX = 1024 * 1024, RECIPE_TAGS_MAX = 32 };
+enum { METADATA_MAX = 1024 * 1024, METADATA_TAGS_MAX = 32 };
 
 /* A compressed or encrypted object in the store. */
-struct recipe_stored {
+struct metadata_stored {
 	/*
-	 * File name next to the recipe. NULL: stored plain, under the recipe's name minus ".json".
+	 * File name next to the metadata. NULL: stored plain, under the metadata's name minus ".json".
 	 */
 	const char *name;
 	const char *sha256;      /* hex */
@@ -24,19 +24,19 @@ struct recipe_stored {
 };
 
 /*
- * What tokens, certificates and Secrets depend on besides etcd's data.  A recipe has the
+ * What tokens, certificates and Secrets depend on besides etcd's data.  A metadata file has the
  * fingerprints, so that a restore can compare them.
  */
-enum recipe_fingerprint {
-	RECIPE_CLUSTER_CA,     /* of the certificate (DER) */
-	RECIPE_FRONT_PROXY_CA, /* of the certificate (DER) */
-	RECIPE_TOKEN_KEY,      /* of the file sa.pub */
+enum metadata_fingerprint {
+	METADATA_CLUSTER_CA,     /* of the certificate (DER) */
+	METADATA_FRONT_PROXY_CA, /* of the certificate (DER) */
+	METADATA_TOKEN_KEY,      /* of the file sa.pub */
 	/* of the encryption provider configuration file; "none" if not configured */
-	RECIPE_ENCRYPTION,
-	RECIPE_FINGERPRINTS
+	METADATA_ENCRYPTION,
+	METADATA_FINGERPRINTS
 };
 
-struct recipe {
+struct metadata {
 	/*
 	 * Name, id, CA fingerprint, Kubernetes version, and all members that etcd listed. If a
 	 * member's node could not be read, it has no data_dir, and only name and peer_url are sure
@@ -51,7 +51,7 @@ struct recipe {
 	uint64_t db_in_use; /* bytes in use just before the snapshot; 0: unknown */
 	uint64_t revision;  /* of the snapshot */
 	uint64_t taken_at;  /* seconds since 1970 */
-	struct recipe_stored stored;
+	struct metadata_stored stored;
 	const char *cluster_uid;     /* of namespace kube-system; NULL: not known */
 	const char *storage_version; /* 3.6 and later; NULL: not known */
 	uint64_t term;               /* Raft term of `member`; 0: unknown */
@@ -64,34 +64,34 @@ struct recipe {
 	const char *unlisted_members;
 	/* kept in another etcd: "events, leases.coordination.k8s.io"; NULL: none is known */
 	const char *missing_resources;
-	const char *tags[RECIPE_TAGS_MAX + 1]; /* NULL-terminated */
+	const char *tags[METADATA_TAGS_MAX + 1]; /* NULL-terminated */
 	size_t tag_count;
 	const char *previous;        /* name of the previous snapshot in the store; NULL: none */
-	const char *previous_sha256; /* as in its recipe */
+	const char *previous_sha256; /* as in its metadata */
 	uint64_t took_ms;            /* duration of the save; 0: unknown */
-	const char *fingerprints[RECIPE_FINGERPRINTS]; /* SHA-256 in hex; NULL: not known */
-	struct recipe_stored control_plane_files;      /* name is NULL if they were not saved */
+	const char *fingerprints[METADATA_FINGERPRINTS]; /* SHA-256 in hex; NULL: not known */
+	struct metadata_stored control_plane_files;      /* name is NULL if they were not saved */
 	const char *lacking_keys; /* of CAs, which are not among these files; NULL: none */
-	/* These two are set by recipe_read, and ignored by recipe_write. */
+	/* These two are set by metadata_read, and ignored by metadata_write. */
 	struct signer signer; /* all NULL: it is not signed, or the signature is wrong */
 	bool wrong_signature; /* it was changed after it was signed: believe nothing of it */
 };
 
-#define RECIPE_WRONG_SIGNATURE "the signature of its recipe is wrong"
+#define METADATA_WRONG_SIGNATURE "the signature of its metadata is wrong"
 
 /* Returns NULL for a valid tag, otherwise a phrase such as "has a control character". */
-const char *recipe_tag_error(const char *text, size_t len);
+const char *metadata_tag_error(const char *text, size_t len);
 
-/* Writes the recipe as JSON: kind SnapshotRecipe, apiVersion etcd-backup/v1. */
-int recipe_write(const struct recipe *recipe, struct buf *out, struct err *err);
+/* Writes the metadata as JSON: kind SnapshotMetadata, apiVersion etcd-backup/v1. */
+int metadata_write(const struct metadata *metadata, struct buf *out, struct err *err);
 
-/* As recipe_write, and signs it unless `by` is NULL.  -1: also CONFIG, `by` cannot sign. */
-int recipe_write_signed(const struct recipe *recipe, const struct certificate *by, struct buf *out,
-			struct err *err);
+/* As metadata_write, and signs it unless `by` is NULL.  -1: also CONFIG, `by` cannot sign. */
+int metadata_write_signed(const struct metadata *metadata, const struct certificate *by,
+			  struct buf *out, struct err *err);
 
 /*
- * Parses and validates an untrusted recipe. Its strings live in the arena. -1: CONFIG.  A wrong
+ * Parses and validates an untrusted metadata. Its strings live in the arena. -1: CONFIG.  A wrong
  * signature is no error here: the caller must look at out->wrong_signature.
  */
-int recipe_read(struct arena *arena, const char *text, size_t len, struct recipe *out,
-		struct err *err);
+int metadata_read(struct arena *arena, const char *text, size_t len, struct metadata *out,
+		  struct err *err);

@@ -9,15 +9,15 @@
  * signed, so this is longer than that.
  */
 static const char context[] =
-	"kubectl-etcd-backup: the signature of a snapshot's recipe, version 1\n";
+	"kubectl-etcd-backup: the signature of a snapshot's metadata, version 1\n";
 
 /* Works on the tree, so that keys which we do not know are signed too. */
-static int write_signed_bytes(const struct tree *recipe, struct buf *out, struct err *err)
+static int write_signed_bytes(const struct tree *metadata, struct buf *out, struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	struct tree rest = { .kind = TREE_MAP }, **end = &rest.first;
 
-	for (const struct tree *at = recipe->first; at; at = at->next) {
+	for (const struct tree *at = metadata->first; at; at = at->next) {
 		if (text_same(at->key, "signature"))
 			continue;
 		*end = arena_alloc(arena, sizeof(**end));
@@ -29,35 +29,36 @@ static int write_signed_bytes(const struct tree *recipe, struct buf *out, struct
 	return json_write(&rest, true, out, err);
 }
 
-int recipe_signature_add(struct arena *arena, struct tree *recipe, const struct certificate *by,
-			 struct err *err)
+int metadata_signature_add(struct arena *arena, struct tree *metadata, const struct certificate *by,
+			   struct err *err)
 {
-	scoped(buf) struct buf chain = BUF_INIT(SIGNATURE_CHAIN_MAX), bytes = BUF_INIT(RECIPE_MAX),
-			       signature = BUF_INIT(SIGNATURE_MAX),
+	scoped(buf) struct buf chain = BUF_INIT(SIGNATURE_CHAIN_MAX),
+			       bytes = BUF_INIT(METADATA_MAX), signature = BUF_INIT(SIGNATURE_MAX),
 			       text = BUF_INIT(2 * SIGNATURE_MAX);
 
 	if (signature_chain(by, &chain, err))
 		return -1;
-	tree_set_string(arena, recipe, "certificates", buf_str(&chain));
-	if (write_signed_bytes(recipe, &bytes, err) || signature_make(by, &bytes, &signature, err))
+	tree_set_string(arena, metadata, "certificates", buf_str(&chain));
+	if (write_signed_bytes(metadata, &bytes, err) ||
+	    signature_make(by, &bytes, &signature, err))
 		return -1;
 	base64_encode(signature.data, signature.len, true, &text);
-	tree_set_string(arena, recipe, "signature", buf_str(&text));
+	tree_set_string(arena, metadata, "signature", buf_str(&text));
 	return 0;
 }
 
-int recipe_signature_check(struct arena *arena, const struct tree *recipe, struct signer *out)
+int metadata_signature_check(struct arena *arena, const struct tree *metadata, struct signer *out)
 {
-	scoped(buf) struct buf bytes = BUF_INIT(RECIPE_MAX), signature = BUF_INIT(SIGNATURE_MAX);
-	const struct tree *text = tree_get(recipe, "signature"),
-			  *chain = tree_get(recipe, "certificates");
+	scoped(buf) struct buf bytes = BUF_INIT(METADATA_MAX), signature = BUF_INIT(SIGNATURE_MAX);
+	const struct tree *text = tree_get(metadata, "signature"),
+			  *chain = tree_get(metadata, "certificates");
 	struct err ignored = ERR_INIT;
 
 	if (!text)
 		return 0;
 	if (!tree_text(text) || !tree_text(chain) || chain->len > SIGNATURE_CHAIN_MAX ||
 	    base64_decode(text->text, text->len, &signature) ||
-	    write_signed_bytes(recipe, &bytes, &ignored))
+	    write_signed_bytes(metadata, &bytes, &ignored))
 		return -1;
 	return signature_check(chain->text, &bytes, &signature, arena, out);
 }

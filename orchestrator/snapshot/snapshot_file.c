@@ -65,7 +65,7 @@ static int read_sums(const char *path, struct snapshot_file *file, uint8_t tail[
 		     uint8_t db_sum[SHA256_SIZE], struct err *err)
 {
 	scoped(mem) char *chunk = mem_alloc(CHUNK);
-	struct digest *whole = digest_sha256_begin(), *db;
+	struct digest *complete = digest_sha256_begin(), *db;
 	uint8_t sum[SHA256_SIZE];
 	uint64_t at = 0;
 	ssize_t n = 0;
@@ -75,17 +75,17 @@ static int read_sums(const char *path, struct snapshot_file *file, uint8_t tail[
 		n = pread(file->fd, chunk, left < CHUNK ? (size_t)left : CHUNK, (off_t)at);
 		if (n <= 0)
 			break;
-		digest_add(whole, chunk, (size_t)n);
+		digest_add(complete, chunk, (size_t)n);
 	}
 	mem_wipe(chunk, CHUNK);
-	db = digest_copy(whole);
+	db = digest_copy(complete);
 	if (at == file->db_size) {
 		n = pread(file->fd, tail, HASH_SIZE, (off_t)at);
 		if (n > 0)
-			digest_add(whole, tail, (size_t)n);
+			digest_add(complete, tail, (size_t)n);
 	}
 	digest_end(db, db_sum);
-	digest_end(whole, sum);
+	digest_end(complete, sum);
 	digest_hex(db_sum, sizeof(sum), file->db_sha256);
 	digest_hex(sum, sizeof(sum), file->sha256);
 	if (n < 0)
@@ -144,7 +144,7 @@ static int check_file(const char *path, bool check_hash, struct snapshot_file *f
 
 	if (check_hash && snapshot_file_check_hash(file, path, err))
 		return -1;
-	if (!bolt_facts(file->fd, file->db_size, &file->facts, &db_err))
+	if (!bolt_info(file->fd, file->db_size, &file->info, &db_err))
 		return 0;
 	/* A wrong hash explains an invalid database, so report that instead. */
 	if (!check_hash && snapshot_file_check_hash(file, path, err))

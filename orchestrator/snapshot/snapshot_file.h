@@ -16,7 +16,7 @@ struct snapshot_file {
 	uint64_t db_size;   /* size - 32 */
 	char sha256[65];    /* of the whole file, hex; "": not computed */
 	char db_sha256[65]; /* of the database alone, hex; "": not computed */
-	struct bolt_facts facts;
+	struct bolt_info info;
 };
 
 /*

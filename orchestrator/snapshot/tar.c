@@ -18,7 +18,7 @@ struct header {
 _Static_assert(sizeof(struct header) == TAR_BLOCK, "a header is one block");
 
 static const char zeros[END_BLOCKS * TAR_BLOCK];
-static const char types[] = { [TAR_FILE] = '0', [TAR_FOLDER] = '5', [TAR_LINK] = '2' };
+static const char types[] = { [TAR_FILE] = '0', [TAR_DIR] = '5', [TAR_LINK] = '2' };
 
 /* ustar counts the checksum field itself as spaces. */
 static unsigned compute_sum(const struct header *h)

@@ -11,7 +11,7 @@
 
 enum { TAR_BLOCK = 512 };
 
-enum tar_kind { TAR_FILE, TAR_FOLDER, TAR_LINK };
+enum tar_kind { TAR_FILE, TAR_DIR, TAR_LINK };
 
 struct tar_entry {
 	const char *path; /* without a slash at its end */

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <zstd.h>
 
-struct pack {
+struct compress {
 	struct sink sink;
 	struct sink *next;
 	ZSTD_CCtx *ctx;
@@ -16,65 +16,66 @@ struct pack {
 	size_t buffer_size;
 };
 
-static int pack_some(struct pack *pack, ZSTD_inBuffer *in, ZSTD_EndDirective flush, struct err *err)
+static int compress_some(struct compress *compress, ZSTD_inBuffer *in, ZSTD_EndDirective flush,
+			 struct err *err)
 {
 	size_t left;
 
 	do {
-		ZSTD_outBuffer out = { pack->buffer, pack->buffer_size, 0 };
-		left = ZSTD_compressStream2(pack->ctx, &out, in, flush);
+		ZSTD_outBuffer out = { compress->buffer, compress->buffer_size, 0 };
+		left = ZSTD_compressStream2(compress->ctx, &out, in, flush);
 		if (ZSTD_isError(left))
 			return err_set(err, ERR_BUG, "zstd: %s", ZSTD_getErrorName(left));
-		if (out.pos && sink_write(pack->next, pack->buffer, out.pos, err))
+		if (out.pos && sink_write(compress->next, compress->buffer, out.pos, err))
 			return -1;
 	} while (flush == ZSTD_e_end ? left != 0 : in->pos < in->size);
 	return 0;
 }
 
-static int pack_write(struct sink *sink, const void *data, size_t len, struct err *err)
+static int compress_write(struct sink *sink, const void *data, size_t len, struct err *err)
 {
 	ZSTD_inBuffer in = { data, len, 0 };
 
-	return pack_some((struct pack *)sink, &in, ZSTD_e_continue, err);
+	return compress_some((struct compress *)sink, &in, ZSTD_e_continue, err);
 }
 
-static int pack_end(struct sink *sink, struct err *err)
+static int compress_end(struct sink *sink, struct err *err)
 {
-	struct pack *pack = (struct pack *)sink;
+	struct compress *compress = (struct compress *)sink;
 	ZSTD_inBuffer in = { NULL, 0, 0 };
 
-	if (pack_some(pack, &in, ZSTD_e_end, err))
+	if (compress_some(compress, &in, ZSTD_e_end, err))
 		return -1;
-	return sink_end(pack->next, err);
+	return sink_end(compress->next, err);
 }
 
-static void pack_free(struct sink *sink)
+static void compress_free(struct sink *sink)
 {
-	struct pack *pack = (struct pack *)sink;
+	struct compress *compress = (struct compress *)sink;
 
-	ZSTD_freeCCtx(pack->ctx);
-	mem_wipe(pack->buffer, pack->buffer_size);
-	free(pack->buffer);
-	free(pack);
+	ZSTD_freeCCtx(compress->ctx);
+	mem_wipe(compress->buffer, compress->buffer_size);
+	free(compress->buffer);
+	free(compress);
 }
 
-struct sink *zstd_pack(int level, struct sink *next)
+struct sink *zstd_compress(int level, struct sink *next)
 {
-	struct pack *pack = mem_zalloc(sizeof(*pack));
+	struct compress *compress = mem_zalloc(sizeof(*compress));
 
-	pack->sink = (struct sink){ pack_write, pack_end, pack_free };
-	pack->next = next;
-	pack->ctx = ZSTD_createCCtx();
-	if (!pack->ctx)
+	compress->sink = (struct sink){ compress_write, compress_end, compress_free };
+	compress->next = next;
+	compress->ctx = ZSTD_createCCtx();
+	if (!compress->ctx)
 		abort(); /* out of memory */
-	ZSTD_CCtx_setParameter(pack->ctx, ZSTD_c_compressionLevel, level);
-	ZSTD_CCtx_setParameter(pack->ctx, ZSTD_c_checksumFlag, 1);
-	pack->buffer_size = ZSTD_CStreamOutSize();
-	pack->buffer = mem_alloc(pack->buffer_size);
-	return &pack->sink;
+	ZSTD_CCtx_setParameter(compress->ctx, ZSTD_c_compressionLevel, level);
+	ZSTD_CCtx_setParameter(compress->ctx, ZSTD_c_checksumFlag, 1);
+	compress->buffer_size = ZSTD_CStreamOutSize();
+	compress->buffer = mem_alloc(compress->buffer_size);
+	return &compress->sink;
 }
 
-struct unpack {
+struct decompress {
 	struct sink sink;
 	struct sink *next;
 	ZSTD_DCtx *ctx;
@@ -84,9 +85,9 @@ struct unpack {
 	size_t buffer_size;
 };
 
-static int unpack_write(struct sink *sink, const void *data, size_t len, struct err *err)
+static int decompress_write(struct sink *sink, const void *data, size_t len, struct err *err)
 {
-	struct unpack *u = (struct unpack *)sink;
+	struct decompress *u = (struct decompress *)sink;
 	ZSTD_inBuffer in = { data, len, 0 };
 	bool full = false;
 
@@ -110,9 +111,9 @@ static int unpack_write(struct sink *sink, const void *data, size_t len, struct 
 	return 0;
 }
 
-static int unpack_end(struct sink *sink, struct err *err)
+static int decompress_end(struct sink *sink, struct err *err)
 {
-	struct unpack *u = (struct unpack *)sink;
+	struct decompress *u = (struct decompress *)sink;
 
 	if (!u->at_boundary)
 		return err_set(err, ERR_CORRUPT,
@@ -121,9 +122,9 @@ static int unpack_end(struct sink *sink, struct err *err)
 	return sink_end(u->next, err);
 }
 
-static void unpack_free(struct sink *sink)
+static void decompress_free(struct sink *sink)
 {
-	struct unpack *u = (struct unpack *)sink;
+	struct decompress *u = (struct decompress *)sink;
 
 	ZSTD_freeDCtx(u->ctx);
 	mem_wipe(u->buffer, u->buffer_size);
@@ -131,12 +132,12 @@ static void unpack_free(struct sink *sink)
 	free(u);
 }
 
-struct sink *zstd_unpack(uint64_t max, struct sink *next)
+struct sink *zstd_decompress(uint64_t max, struct sink *next)
 {
 	enum { WINDOW_LOG_MAX = 27 };
-	struct unpack *u = mem_zalloc(sizeof(*u));
+	struct decompress *u = mem_zalloc(sizeof(*u));
 
-	u->sink = (struct sink){ unpack_write, unpack_end, unpack_free };
+	u->sink = (struct sink){ decompress_write, decompress_end, decompress_free };
 	u->next = next;
 	u->max = max;
 	u->ctx = ZSTD_createDCtx();

@@ -96,10 +96,10 @@ int drill_cluster(struct cluster *cluster, const struct play_drill *drill, struc
 struct kube *drill_api_client(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			      struct err *err)
 {
-	scoped(mem) char *folder = path_run(ctx, DRILL_API_FOLDER);
-	scoped(mem) char *ca = mem_printf("%s/" APISERVER_CA, folder);
-	scoped(mem) char *cert = mem_printf("%s/" APISERVER_CERT, folder);
-	scoped(mem) char *key = mem_printf("%s/" APISERVER_KEY, folder);
+	scoped(mem) char *directory = path_run(ctx, DRILL_API_DIR);
+	scoped(mem) char *ca = mem_printf("%s/" APISERVER_CA, directory);
+	scoped(mem) char *cert = mem_printf("%s/" APISERVER_CERT, directory);
+	scoped(mem) char *key = mem_printf("%s/" APISERVER_KEY, directory);
 	const struct apiserver own = { .advertise_address = "127.0.0.1",
 				       .port = ctx->drill->port + DRILL_API,
 				       .ca_file = ca,
@@ -176,7 +176,7 @@ bool drill_why_ended(struct node *node, const struct play_ctx *ctx, bool server,
 	if (err->code == ERR_CANCELLED || err->code == ERR_UNSAFE)
 		return false;
 	if (ctx->drill->local)
-		return verb_drill_local_died(ctx, err);
+		return step_drill_local_died(ctx, err);
 	/* check etcd first: the API server exits when etcd does */
 	for (size_t i = !play_node(ctx, node)->member; i < (server ? 2 : 1); i++) {
 		struct err ignored = ERR_INIT;
@@ -222,8 +222,9 @@ int own_program_fetch(struct node *node, const struct play_ctx *ctx, const char 
 		return set_not_running(ctx, play_node(ctx, node), name, err);
 	/* /proc/PID/exe leads to the file itself, also in a container */
 	scoped(mem) char *exe = mem_printf("/proc/%s/exe", pids.list[0]);
-	scoped(mem) char *folder = path_run(ctx, "tool"); /* only a member's host has it already */
-	if (node_run(node, argv("install", "-d", "-m", "0700", folder), deadline, NULL, err))
+	scoped(mem) char *directory =
+		path_run(ctx, "tool"); /* only a member's host has it already */
+	if (node_run(node, argv("install", "-d", "-m", "0700", directory), deadline, NULL, err))
 		return -1;
 	return node_run(node, argv("install", "-m", "0700", exe, to), deadline, NULL, err);
 }

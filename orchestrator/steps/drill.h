@@ -30,9 +30,9 @@ struct drill_secret {
 /* The same for all nodes, read-only while a step runs. */
 struct play_drill {
 	unsigned port; /* the first port; a node uses three, a local member two */
-	bool local;    /* drill --local: all members are on this machine, see step_drill_local.h */
-	bool alone;    /* a browse: one member, whose port for peers is on loopback, too */
-	bool api;      /* with an API server, on the first host that has one */
+	bool local; /* drill --local: all members are on the local machine, see step_drill_local.h */
+	bool alone;       /* a browse: one member, whose port for peers is on loopback, too */
+	bool api;         /* with an API server, on the first host that has one */
 	bool remote_api;  /* that node has no member: members listen for clients on the network */
 	uint32_t hash;    /* HashKV of the snapshot at its newest revision */
 	uint64_t limit_s; /* seconds until the node kills the drill, even if we are gone */
@@ -75,14 +75,14 @@ int drill_cluster(struct cluster *cluster, const struct play_drill *drill, struc
 uint64_t drill_etcd_memory(uint64_t db_size);
 uint64_t drill_api_memory(uint64_t db_size);
 
-/* The disk space for copies of programs and their logs in the run's folder, in bytes. */
+/* The disk space for copies of programs and their logs in the run's directory, in bytes. */
 uint64_t drill_program_space(bool api);
 
-/* Inside the run's folder; holds the API server's certificate, key and policy. */
-#define DRILL_API_FOLDER "api"
+/* Inside the run's directory; holds the API server's certificate, key and policy. */
+#define DRILL_API_DIR "api"
 
 /*
- * Returns a client for the drill's API server, with the certificate in DRILL_API_FOLDER.  The
+ * Returns a client for the drill's API server, with the certificate in DRILL_API_DIR.  The
  * caller frees it.  NULL: as kube_through_node.
  */
 struct kube *drill_api_client(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
@@ -111,7 +111,7 @@ struct drill_measured {
 /* A restore's API downtime in ms: from the first API server stopped to the first one ready. */
 uint64_t drill_forecast_api_down(const struct drill_measured *measured);
 
-/* Binaries in the run's folder, renamed so that a search for the real processes misses them. */
+/* Binaries in the run's directory, renamed so that a search for the real processes misses them. */
 #define DRILL_ETCD "tool/drill-etcd"
 #define DRILL_SERVER "tool/drill-apiserver"
 
@@ -124,7 +124,7 @@ bool drill_why_ended(struct node *node, const struct play_ctx *ctx, bool server,
 
 /*
  * Copies the binary of the process that probe_own_process finds for `name` to `path` in the run's
- * folder.  -1: REMOTE (no such process), SSH.
+ * directory.  -1: REMOTE (no such process), SSH.
  */
 int own_program_fetch(struct node *node, const struct play_ctx *ctx, const char *name,
 		      const char *path, uint64_t deadline, struct err *err);

@@ -57,10 +57,10 @@ bool play_any_left_out(const struct play_ctx *ctx)
 	return false;
 }
 
-const struct err *play_trouble(const struct play_ctx *ctx)
+const struct err *play_note_error(const struct play_ctx *ctx)
 {
 	for (size_t i = 0; i < cluster_host_count(ctx->cluster); i++)
-		if (ctx->nodes[i].trouble.code)
-			return &ctx->nodes[i].trouble;
+		if (ctx->nodes[i].error.code)
+			return &ctx->nodes[i].error;
 	return NULL;
 }

@@ -13,14 +13,15 @@
 
 #include "steps/step.h"
 
-char *path_run(const struct play_ctx *ctx, const char *name); /* RUNS/RUN/name; NULL: the folder */
+char *path_run(const struct play_ctx *ctx,
+	       const char *name); /* RUNS/RUN/name; NULL: the directory */
 
-/* The folder of the live write-ahead log: wal_dir, or DATA-DIR/member/wal if that is NULL. */
+/* The directory of the live WAL: wal_dir, or DATA-DIR/member/wal if that is NULL. */
 char *path_wal(const char *data_dir, const char *wal_dir);
 
 /*
  * DIR/.KIND-RUN/name for a data or WAL dir.  kind: "snapshot", "restoring", "before" or "stray";
- * name NULL: the folder.
+ * name NULL: the directory.
  */
 char *path_beside(const struct play_ctx *ctx, const char *dir, const char *kind, const char *name);
 
@@ -31,7 +32,7 @@ char *path_beside(const struct play_ctx *ctx, const char *dir, const char *kind,
 char *path_new_data(const struct play_ctx *ctx, const char *dir, const char *name);
 
 /*
- * Whether a path that a node sent us can be one of its folders: absolute, without ".." and control
+ * Whether a path that a node sent us can be one of its directories: absolute, without ".." and control
  * characters, not too long.
  */
 bool path_is_plain(const char *path);

@@ -1,6 +1,6 @@
 /*
- * rebuild: what the verbs of playbooks/rebuild.yaml put on blank machines.  Only the process that
- * begins the run has it.  Once put-files has ended, the machines hold all that another one needs.
+ * rebuild: what the steps of playbooks/rebuild.yaml put on blank hosts.  Only the process that
+ * begins the run has it.  Once put-files has ended, the hosts hold all that another one needs.
  */
 #pragma once
 
@@ -9,7 +9,7 @@
 #include "node/node.h"
 #include "snapshot/tar.h"
 
-/* Below the run's folder.  The manifests of the control plane are in parked/. */
+/* Below the run's directory.  The manifests of the control plane are in parked/. */
 #define REBUILD_KUBEADM "kubeadm.yaml" /* for kubeadm's --config */
 #define REBUILD_NOTES "rebuild.json"   /* see rebuild_notes_read() */
 #define REBUILD_PODS "pods"            /* the manifests of other static pods */
@@ -21,10 +21,10 @@
 #define ADMIN_CONF "/etc/kubernetes/admin.conf"
 #define KUBELET_DIR "/var/lib/kubelet"
 
-/* What one machine gets, and what it must have. */
+/* What one host gets, and what it must have. */
 struct rebuild_node {
-	struct tree *run_files;  /* map: a path below the run's folder, and its text */
-	struct tar_entry *files; /* the old host's own, a folder before what is in it */
+	struct tree *run_files;  /* map: a path below the run's directory, and its text */
+	struct tar_entry *files; /* the old host's own, a directory before what is in it */
 	size_t file_count;
 	struct tree *images; /* list */
 	struct tree *needs;  /* list: paths that the pods need, and that are not among the files */

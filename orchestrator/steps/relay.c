@@ -13,10 +13,10 @@
 
 enum {
 	MIB = 1024 * 1024,
-	SMALL = 8 * MIB,  /* packed */
-	THIN_MS = 40,     /* for a MiB: 200 Mbit/s */
-	WORTH_MS = 4000,  /* to save; a blocked port may cost as much */
-	GATHER_MS = 3000, /* for the other workers */
+	SMALL = 8 * MIB,   /* compressed */
+	SLOW_LINK_MS = 40, /* for a MiB: 200 Mbit/s */
+	WORTH_MS = 4000,   /* to save; a blocked port may cost as much */
+	GATHER_MS = 3000,  /* for the other workers */
 	PORT_OFFSET = 10,
 };
 
@@ -38,7 +38,7 @@ static unsigned port_for(const struct play_ctx *ctx, size_t index)
 	return url_port(ctx->nodes[0].member->peer_url) + PORT_OFFSET + (unsigned)index;
 }
 
-/* Finds the node's unpacker and its certificate; the file of that may hold the key, too. */
+/* Finds the node's decompressor and its certificate; the file of that may hold the key, too. */
 static int introduce(struct node *node, const struct play_ctx *ctx, int fd, uint64_t deadline,
 		     struct err *err)
 {
@@ -93,7 +93,7 @@ static int offer(struct node *node, const struct play_ctx *ctx, int fd, const ch
 	own->state = RELAY_WILLING;
 	if (measure_line(node, deadline, &ms, err))
 		return -1;
-	if (ms < THIN_MS || spared / MIB * ms < WORTH_MS)
+	if (ms < SLOW_LINK_MS || spared / MIB * ms < WORTH_MS)
 		return 0;
 	if (introduce(node, ctx, fd, deadline, err))
 		return -1;

@@ -21,8 +21,8 @@
 
 enum { HELP_MAX = 64 * 1024 };
 
-#define NO_TOOL                                                                                \
-	"no tool to restore with: neither etcd's image or folder nor the node's PATH has one " \
+#define NO_TOOL                                                                                   \
+	"no tool to restore with: neither etcd's image or directory nor the node's PATH has one " \
 	"that works"
 
 char *restore_tool_path(const struct play_ctx *ctx, const struct play_node *self)
@@ -186,11 +186,11 @@ int restore_tool_fetch(struct node *node, const struct play_ctx *ctx, uint64_t d
 		       struct err *err)
 {
 	const struct service etcd = play_etcd(node, ctx);
-	const char *source = etcd.member->image ? "etcd's image" : "etcd's folder";
-	scoped(mem) char *folder = path_run(ctx, "tool"), *root = NULL;
+	const char *source = etcd.member->image ? "etcd's image" : "etcd's directory";
+	scoped(mem) char *directory = path_run(ctx, "tool"), *root = NULL;
 	bool works = false;
 
-	if (node_run(node, argv("install", "-d", "-m", "0700", folder), deadline, NULL, err))
+	if (node_run(node, argv("install", "-d", "-m", "0700", directory), deadline, NULL, err))
 		return -1;
 	if (ctx->etcdutl)
 		return from_user(node, ctx, deadline, &works, err);

@@ -119,7 +119,7 @@ int run_state_update_bump(struct node *node, const struct play_ctx *ctx, uint64_
 {
 	scoped(arena) struct arena *arena = arena_new();
 	scoped(buf) struct buf text = BUF_INIT(STATE_MAX);
-	scoped(mem) char *folder = path_run(ctx, NULL), *built = path_run(ctx, MARK_BUILT);
+	scoped(mem) char *directory = path_run(ctx, NULL), *built = path_run(ctx, MARK_BUILT);
 	scoped(mem) char *path = path_run(ctx, "state.json");
 
 	if (!ctx->bump_revision)
@@ -139,7 +139,7 @@ int run_state_update_bump(struct node *node, const struct play_ctx *ctx, uint64_
 	buf_clear(&text);
 	if (json_write(state, false, &text, err) ||
 	    node_run(node, argv("rm", "-f", built), deadline, NULL, err) ||
-	    node_run(node, argv("sync", "-d", folder), deadline, NULL, err))
+	    node_run(node, argv("sync", "-d", directory), deadline, NULL, err))
 		return -1;
 	return node_write(node, text.data, text.len, path, 0600, deadline, err);
 }
@@ -214,7 +214,7 @@ static int state_from_json(const struct tree *state, struct run_state *out, stru
 int run_state_probe(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		    struct run_state *out, struct err *err)
 {
-	const char *data = out->data_dir ? out->data_dir : RUNS; /* which has no such folders */
+	const char *data = out->data_dir ? out->data_dir : RUNS; /* which has no such directories */
 	const char *wal = out->wal_dir ? out->wal_dir : data;
 	const struct {
 		char *path;
@@ -265,9 +265,9 @@ int run_state_read(struct node *node, const char *run, struct arena *arena, uint
 	if (!is_run_name(run))
 		return err_set(err, ERR_USAGE, "\"%.40s\" is not the name of a run", run);
 	memcpy(ctx.run, run, strlen(run) + 1);
-	scoped(mem) char *folder = path_run(&ctx, NULL);
+	scoped(mem) char *directory = path_run(&ctx, NULL);
 	scoped(mem) char *path = path_run(&ctx, "state.json");
-	const char *const paths[] = { folder, path };
+	const char *const paths[] = { directory, path };
 	if (run_state_read_lock(node, deadline, &lock, err) ||
 	    probe_exist(node, paths, 2, deadline, there, err))
 		return -1;
@@ -296,11 +296,11 @@ int run_state_mark(struct node *node, const struct play_ctx *ctx, const char *ma
 int run_state_mark_durable(struct node *node, const struct play_ctx *ctx, const char *mark,
 			   uint64_t deadline, struct err *err)
 {
-	scoped(mem) char *folder = path_run(ctx, NULL);
+	scoped(mem) char *directory = path_run(ctx, NULL);
 
 	if (run_state_mark(node, ctx, mark, deadline, err))
 		return -1;
-	return node_run(node, argv("sync", "-d", folder), deadline, NULL, err);
+	return node_run(node, argv("sync", "-d", directory), deadline, NULL, err);
 }
 
 int run_state_marked(struct node *node, const struct play_ctx *ctx, const char *mark,
@@ -352,14 +352,14 @@ int run_state_read_lock(struct node *node, uint64_t deadline, struct lock *out, 
 		return err_set(err, ERR_REMOTE,
 			       LOCK_FILE " is not an etcd-backup lock file: %.100s", line);
 	memcpy(out->run, run, len + 1);
-	snprintf(out->words, sizeof(out->words), "%.*s", (int)strcspn(line, "\n"), line);
+	snprintf(out->message, sizeof(out->message), "%.*s", (int)strcspn(line, "\n"), line);
 	return 0;
 }
 
 int run_state_take_over(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			struct err *err)
 {
-	scoped(mem) char *folder = path_run(ctx, NULL);
+	scoped(mem) char *directory = path_run(ctx, NULL);
 	scoped(mem) char *path = path_run(ctx, "holder");
 	struct lock lock;
 	bool ours;
@@ -372,11 +372,11 @@ int run_state_take_over(struct node *node, const struct play_ctx *ctx, uint64_t 
 		return -1;
 	if (!ours)
 		return 0;
-	/* somebody may have removed the folder by hand: that must not keep us from unlocking */
-	if (node_run(node, argv("install", "-d", "-m", "0700", folder), deadline, NULL, err) ||
+	/* somebody may have removed the directory by hand: that must not keep us from unlocking */
+	if (node_run(node, argv("install", "-d", "-m", "0700", directory), deadline, NULL, err) ||
 	    run_state_write_holder(node, ctx, deadline, err))
 		return -1;
-	return node_run(node, argv("sync", "-d", folder), deadline, NULL, err);
+	return node_run(node, argv("sync", "-d", directory), deadline, NULL, err);
 }
 
 int run_state_list_runs(struct node *node, uint64_t deadline, char runs[][RUN_ID_SIZE], size_t max,

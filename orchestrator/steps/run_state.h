@@ -14,10 +14,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* How far a run came on one host, by its marks and data folders.  In the order of the playbooks. */
+/* How far a run came on one host, by its marks and data directories.  In the order of the playbooks. */
 enum run_phase {
 	PHASE_NOTHING,      /* no trace of it */
-	PHASE_LOCKED,       /* its folder is there, nothing else */
+	PHASE_LOCKED,       /* its directory is there, nothing else */
 	PHASE_STAGED,       /* a snapshot or a restored member lies beside the live data */
 	PHASE_API_STOPPED,  /* the controllers are stopped, and maybe the API server */
 	PHASE_ETCD_STOPPED, /* etcd is stopped */
@@ -32,8 +32,8 @@ const char *phase_text(enum run_phase phase); /* "etcd stopped" */
 
 /* What a node knows of one run.  Strings are in the caller's arena; NULL: not in the file. */
 struct run_state {
-	bool found;     /* the run's folder is there, with a state.json */
-	bool begun;     /* the folder is there; without a state.json the run did nothing else */
+	bool found;     /* the run's directory is there, with a state.json */
+	bool begun;     /* the directory is there; without a state.json the run did nothing else */
 	bool locked;    /* the run holds the node's lock */
 	bool undoing;   /* an undo has begun */
 	bool committed; /* the run has passed its commit */
@@ -54,7 +54,7 @@ struct run_state {
 	bool data_existed;
 };
 
-/* Writes state.json into the run's folder, which must be there. */
+/* Writes state.json into the run's directory, which must be there. */
 int run_state_write(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		    struct err *err);
 
@@ -66,7 +66,7 @@ int run_state_read(struct node *node, const char *run, struct arena *arena, uint
 		   struct run_state *out, struct err *err);
 
 /*
- * For a resume, which may have raised ctx->bump_revision: writes that to state.json.  A member that
+ * For a resume, which may have bumped ctx->bump_revision: writes that to state.json.  A member that
  * was built with the old value loses its mark first, so that it is built again.  -1: as
  * run_state_read.
  */
@@ -78,7 +78,7 @@ int run_state_probe(struct node *node, const struct play_ctx *ctx, uint64_t dead
 		    struct run_state *out, struct err *err);
 
 /*
- * A mark is an empty file in the run's folder ("undoing", "served-etcd").  These create one, create
+ * A mark is an empty file in the run's directory ("undoing", "served-etcd").  These create one, create
  * and sync one, and test for one.
  */
 int run_state_mark(struct node *node, const struct play_ctx *ctx, const char *mark,
@@ -98,12 +98,12 @@ int run_state_marked(struct node *node, const struct play_ctx *ctx, const char *
 #define MARK_BUILT "built"
 
 /*
- * Two processes must not play one run.  The file `holder` in the run's folder names the process
+ * Two processes must not play one run.  The file `holder` in the run's directory names the process
  * that plays it.  Every command to a node first checks that file (see play_each), so that a process
  * that lost the run notices.
  *
  * run_state_write_holder names this process; from then on the file must be there.
- * run_state_forget_holder ends that, before the run's folder is removed.
+ * run_state_forget_holder ends that, before the run's directory is removed.
  */
 int run_state_write_holder(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			   struct err *err);
@@ -111,7 +111,7 @@ void run_state_forget_holder(struct node *node, const struct play_ctx *ctx);
 
 /*
  * For a process that resumes a run: names it as holder where the run holds the lock, or has ended
- * and left its folder.  On other nodes it does nothing.
+ * and left its directory.  On other nodes it does nothing.
  */
 int run_state_take_over(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			struct err *err);
@@ -119,19 +119,19 @@ int run_state_take_over(struct node *node, const struct play_ctx *ctx, uint64_t 
 /* Which run holds the node's lock.  -1: REMOTE, when the file is not a lock of ours. */
 struct lock {
 	char run[RUN_ID_SIZE]; /* "": the node is not locked */
-	char words[256];       /* the first line of the file */
+	char message[256];     /* the first line of the file */
 };
 int run_state_read_lock(struct node *node, uint64_t deadline, struct lock *out, struct err *err);
 
 /*
- * The names of the runs whose folders are there, oldest first: the newest `max` of them.  *count:
+ * The names of the runs whose directories are there, oldest first: the newest `max` of them.  *count:
  * how many; *older: how many did not fit.
  */
 int run_state_list_runs(struct node *node, uint64_t deadline, char runs[][RUN_ID_SIZE], size_t max,
 			size_t *count, size_t *older, struct err *err);
 
 /*
- * *path: where a pod's manifest is: in kubelet's folder, or parked by the run that holds the lock;
+ * *path: where a pod's manifest is: in kubelet's directory, or parked by the run that holds the lock;
  * NULL: nowhere.  A new string.
  */
 int run_state_find_manifest(struct node *node, const char *pod, uint64_t deadline, char **path,

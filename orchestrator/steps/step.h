@@ -1,6 +1,6 @@
 /*
- * verb: what one step of a playbook does on one node.  Every verb first looks whether its work is
- * done already, so that retry, resume and undo need no code of their own.  A verb changes its own
+ * step: what one step of a playbook does on one node.  Every step first looks whether its work is
+ * done already, so that retry, resume and undo need no code of their own.  A step changes its own
  * node only.  It never asks which playbook it is in, nor which driver runs a service.
  */
 #pragma once
@@ -75,8 +75,8 @@ struct play_node {
 	uint64_t revision, raft_index;
 
 	/* set by clear-alarms */
-	unsigned alarms_left;    /* ETCD_ALARM_ flags, of the whole cluster */
-	char alarm_trouble[160]; /* why etcd refused to clear one; "": it did not refuse */
+	unsigned alarms_left;  /* ETCD_ALARM_ flags, of the whole cluster */
+	char alarm_error[160]; /* why etcd refused to clear one; "": it did not refuse */
 
 	/* set by wait-etcd and compare-etcd: etcd's auth refuses to tell us the hash */
 	bool hash_refused;
@@ -93,7 +93,7 @@ struct play_node {
 	 * set by check-cluster, wait-apiserver and compare-health: their step has ended, but the cluster
 	 * is not well.  code NONE: it is
 	 */
-	struct err trouble;
+	struct err error;
 	bool write_accepted; /* set by check-cluster */
 
 	bool holder_written; /* the run's `holder` file on the node names this process */
@@ -138,7 +138,7 @@ struct play_ctx {
 	const char *playbook_text; /* its YAML, for whoever resumes the run with another version */
 	/* rollback, clean: the earlier run whose old data they work on; else NULL */
 	const char *target_run;
-	const struct play_drill *drill; /* for the verbs of drill/; NULL: no drill */
+	const struct play_drill *drill; /* for the steps of drill/; NULL: no drill */
 	const struct play_rebuild
 		*rebuild; /* for those of rebuild/; NULL: none, or it is resumed */
 	/*
@@ -152,23 +152,23 @@ struct play_ctx {
 	bool undoing;     /* the step that runs is an undo */
 };
 
-typedef int verb_fn(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+typedef int step_fn(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		    struct err *err);
 
-enum verb_kind { VERB_LOOKS, VERB_CHANGES };
+enum step_kind { STEP_READS, STEP_CHANGES };
 
-struct verb {
+struct step_type {
 	const char *name;
 	const char *inverse; /* NULL: none needed */
 	const char *about;
-	enum verb_kind kind;
+	enum step_kind kind;
 	uint64_t timeout_ms, timeout_max_ms;
-	verb_fn *run;
+	step_fn *run;
 	/*
 	 * Called on the main thread when all nodes have ended: do they agree?  NULL: nothing to
 	 * compare.
 	 */
-	int (*judge)(const struct play_ctx *ctx, struct err *err);
+	int (*evaluate)(const struct play_ctx *ctx, struct err *err);
 	/* For `on: one-by-one`: whether this cluster needs it.  NULL: always. */
 	bool (*needs_turns)(const struct play_ctx *ctx);
 	bool serves; /* needs a serving cluster: skipped when ctx->quorum_lost, or play.no_waiting */
@@ -181,10 +181,11 @@ struct verb {
 };
 
 /* The table; ends with a NULL name. */
-extern const struct verb verbs[];
-const struct verb *verb_find(const char *name); /* NULL: unknown verb */
-/* The name of the verb's check number `index` on that host, from 0; NULL: there are no more. */
-const char *verb_check_name(const struct verb *verb, const struct play_node *host, size_t index);
+extern const struct step_type step_types[];
+const struct step_type *step_type_find(const char *name); /* NULL: unknown step */
+/* The name of the step's check number `index` on that host, from 0; NULL: there are no more. */
+const char *step_check_name(const struct step_type *type, const struct play_node *host,
+			    size_t index);
 
 /* What this run knows of the node. */
 static inline struct play_node *play_node(const struct play_ctx *ctx, const struct node *node)
@@ -211,24 +212,24 @@ size_t play_services(struct node *node, const struct play_ctx *ctx, struct servi
 bool play_any_left_out(const struct play_ctx *ctx);
 
 /* The first node's `trouble`; NULL: no node has any. */
-const struct err *play_trouble(const struct play_ctx *ctx);
+const struct err *play_note_error(const struct play_ctx *ctx);
 
 /* step_check.c */
-int verb_check_nodes(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int judge_check_nodes(const struct play_ctx *, struct err *);
-int verb_check_start(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int verb_check_build(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int verb_check_blank(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_check_nodes(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int evaluate_check_nodes(const struct play_ctx *, struct err *);
+int step_check_start(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_check_build(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_check_blank(struct node *, const struct play_ctx *, uint64_t, struct err *);
 
 /* step_health.c */
-int verb_note_health(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int verb_compare_health(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_note_health(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_compare_health(struct node *, const struct play_ctx *, uint64_t, struct err *);
 
 /* step_lock.c */
-int verb_lock_nodes(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int verb_unlock_nodes(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int verb_unlock_blank(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int verb_drop_run(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_lock_nodes(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_unlock_nodes(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_unlock_blank(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_drop_run(struct node *, const struct play_ctx *, uint64_t, struct err *);
 /*
  * *ours: this run holds the node's lock; else nobody does.  -1: UNSAFE, when another run holds it;
  * the text says who, since when, and how far that run is.
@@ -236,53 +237,53 @@ int verb_drop_run(struct node *, const struct play_ctx *, uint64_t, struct err *
 int probe_lock(struct node *node, const struct play_ctx *ctx, uint64_t deadline, bool *ours,
 	       struct err *err);
 /*
- * Removes lock and folder of a run that died before it wrote its state.json on any node.
+ * Removes lock and directory of a run that died before it wrote its state.json on any node.
  * ctx->undoing is set.  -1: UNSAFE, when the run did more than that, or has gone on meanwhile.
  */
 int unlock_unstarted_run(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			 struct err *err);
 
 /* step_snapshot.c */
-int verb_put_snapshot(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int verb_drop_snapshot(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_put_snapshot(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_drop_snapshot(struct node *, const struct play_ctx *, uint64_t, struct err *);
 /* *missing: put-snapshot would have to send the snapshot. */
 int snapshot_missing(struct node *, const struct play_ctx *, uint64_t, bool *missing, struct err *);
 
 /* swap_data.c */
-int verb_swap_data(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int verb_swap_data_back(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_swap_data(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_swap_data_back(struct node *, const struct play_ctx *, uint64_t, struct err *);
 
 /* step_old_data.c */
-int verb_check_old_data(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int verb_measure_old_data(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int judge_check_old_data(const struct play_ctx *, struct err *);
-int verb_drop_old_data(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int verb_drop_emptied(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_check_old_data(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_measure_old_data(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int evaluate_check_old_data(const struct play_ctx *, struct err *);
+int step_drop_old_data(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_drop_emptied(struct node *, const struct play_ctx *, uint64_t, struct err *);
 
 /* step_member.c */
-int verb_build_member(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int verb_sync_member(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int verb_drop_member(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_build_member(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_sync_member(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_drop_member(struct node *, const struct play_ctx *, uint64_t, struct err *);
 /*
- * Whether revisions are raised: only if every node's tool can do it, since members must not differ.
+ * Whether revisions are bumped: only if every node's tool can do it, since members must not differ.
  */
-bool build_raises_revision(const struct play_ctx *);
-/* -1 (UNSAFE): the ids of a WAL folder differ from those that this run expects on the node. */
-int probe_compare_ids(const struct play_node *self, const char *wal_folder, uint64_t member_id,
+bool build_bumps_revision(const struct play_ctx *);
+/* -1 (UNSAFE): the ids of a WAL directory differ from those that this run expects on the node. */
+int probe_compare_ids(const struct play_node *self, const char *wal_directory, uint64_t member_id,
 		      uint64_t cluster_id, struct err *err);
 /* probe_wal_ids, then probe_compare_ids. */
-int probe_check_ids(struct node *node, const struct play_ctx *ctx, const char *wal_folder,
+int probe_check_ids(struct node *node, const struct play_ctx *ctx, const char *wal_directory,
 		    uint64_t deadline, struct err *err);
 
 /* step_stop_start.c */
-int verb_stop_controllers(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int verb_prepare_stop(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int verb_check_stopped(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int verb_stop_apiserver(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int verb_start_apiserver(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int verb_start_controllers(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int verb_stop_etcd(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int verb_start_etcd(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_stop_controllers(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_prepare_stop(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_check_stopped(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_stop_apiserver(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_start_apiserver(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_start_controllers(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_stop_etcd(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_start_etcd(struct node *, const struct play_ctx *, uint64_t, struct err *);
 bool etcd_starts_one_by_one(const struct play_ctx *);
 /*
  * Call just before data is moved: etcd must not have it open, and an API server that lived on would
@@ -294,8 +295,8 @@ int services_ensure_stopped(struct node *node, const struct play_ctx *ctx, uint6
 			    struct err *err);
 
 /* step_etcd.c */
-int verb_wait_etcd(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int verb_wait_old_etcd(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_wait_etcd(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_wait_old_etcd(struct node *, const struct play_ctx *, uint64_t, struct err *);
 /*
  * The loop of these: waits until the member has the expected ids, voters and a leader, and passes
  * `check` (NULL: nothing more).  gave_up is asked after each failure; true ends the wait with err.
@@ -309,13 +310,13 @@ typedef bool member_gave_up(struct node *, const struct play_ctx *, uint64_t *ne
 int wait_member(struct node *node, const struct play_ctx *ctx, member_check *check,
 		member_gave_up *gave_up, uint64_t deadline, struct err *err);
 member_check member_has_snapshot; /* its data and its alarms are the snapshot's */
-int judge_wait_etcd(const struct play_ctx *, struct err *);
-int verb_compare_etcd(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int judge_compare_etcd(const struct play_ctx *, struct err *);
+int evaluate_wait_etcd(const struct play_ctx *, struct err *);
+int step_compare_etcd(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int evaluate_compare_etcd(const struct play_ctx *, struct err *);
 
 /* step_alarms.c */
-int verb_clear_alarms(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int verb_list_alarms(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_clear_alarms(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_list_alarms(struct node *, const struct play_ctx *, uint64_t, struct err *);
 uint64_t etcd_quota(const struct member *member); /* --quota-backend-bytes, or etcd's default */
 /* Whether a database of so many bytes leaves a sixteenth of the quota free. */
 bool quota_has_room(const struct member *member, uint64_t bytes);
@@ -324,37 +325,37 @@ bool build_defragments(const struct play_ctx *ctx, const struct member *member);
 unsigned play_alarms_left(const struct play_ctx *ctx); /* after clear-alarms, as flags */
 
 /* step_wait_apiserver.c */
-int verb_wait_apiserver(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int judge_wait_apiserver(const struct play_ctx *, struct err *);
+int step_wait_apiserver(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int evaluate_wait_apiserver(const struct play_ctx *, struct err *);
 /* Asks once for /readyz, for 3 s at most.  -1: KUBE (it is not ready), or as kube_do. */
 int apiserver_ask_ready(struct node *node, const struct play_node *self, uint64_t deadline,
 			struct err *err);
 
 /* step_controllers.c */
-int verb_drop_leases(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int verb_restart_kubelets(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int verb_wait_controllers(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int verb_check_cluster(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_drop_leases(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_restart_kubelets(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_wait_controllers(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_check_cluster(struct node *, const struct play_ctx *, uint64_t, struct err *);
 
 /* step_drill.c */
-int verb_check_drill(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int verb_start_drill(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int verb_wait_drill(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int verb_stop_drill(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int verb_prove_drill(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int judge_prove_drill(const struct play_ctx *, struct err *);
-int verb_write_drill(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int verb_read_drill(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_check_drill(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_start_drill(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_wait_drill(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_stop_drill(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_prove_drill(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int evaluate_prove_drill(const struct play_ctx *, struct err *);
+int step_write_drill(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_read_drill(struct node *, const struct play_ctx *, uint64_t, struct err *);
 /* step_drill_api.c */
-int verb_start_drill_api(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int verb_stop_drill_api(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int verb_read_drill_api(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_start_drill_api(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_stop_drill_api(struct node *, const struct play_ctx *, uint64_t, struct err *);
+int step_read_drill_api(struct node *, const struct play_ctx *, uint64_t, struct err *);
 
 /* rebuild/step_rebuild_blank.c: parts of check-blank */
-verb_fn blank_check_unused, blank_check_kubeadm, blank_check_address, blank_check_needs,
+step_fn blank_check_unused, blank_check_kubeadm, blank_check_address, blank_check_needs,
 	blank_check_images, blank_check_old_are_gone;
 /* rebuild/step_rebuild_set_up.c */
-verb_fn verb_lock_blank, verb_put_files, verb_drop_files, verb_set_up_node, verb_reset_node,
-	verb_mark_stopped, verb_start_other_pods, verb_finish_kubelet;
+step_fn step_lock_blank, step_put_files, step_drop_files, step_set_up_node, step_reset_node,
+	step_mark_stopped, step_start_other_pods, step_finish_kubelet;
 /* rebuild/step_rebuild_adopt.c */
-verb_fn verb_mend_server, verb_adopt_node, verb_drop_old_nodes, verb_check_endpoint;
+step_fn step_update_server, step_adopt_node, step_drop_old_nodes, step_check_endpoint;

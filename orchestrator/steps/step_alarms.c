@@ -1,5 +1,5 @@
 /*
- * verb_alarms: clears the alarms that are stored in the snapshot, before the API servers start:
+ * step_alarms: clears the alarms that are stored in the snapshot, before the API servers start:
  * under NOSPACE nobody can write.  build-member has made room for it.
  */
 #include "base/log.h"
@@ -52,13 +52,13 @@ static int clear_alarm(struct node *node, const struct play_ctx *ctx, struct etc
 		return -1;
 	/* a refusal is reported at the end of the run, and must not keep the API servers down */
 	log_at(2, "%s: %s", node->name, err->text);
-	snprintf(self->alarm_trouble, sizeof(self->alarm_trouble), "%.150s", err->text);
+	snprintf(self->alarm_error, sizeof(self->alarm_error), "%.150s", err->text);
 	*err = ERR_INIT;
 	return 0;
 }
 
 /* On all nodes at once: clearing an alarm that another node has just cleared is no error. */
-int verb_clear_alarms(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_clear_alarms(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		      struct err *err)
 {
 	struct play_node *self = play_node(ctx, node);
@@ -97,7 +97,7 @@ unsigned play_alarms_left(const struct play_ctx *ctx)
 	return ctx->nodes[last].alarms_left;
 }
 
-int verb_list_alarms(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_list_alarms(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		     struct err *err)
 {
 	struct play_node *self = play_node(ctx, node);

@@ -1,5 +1,5 @@
 /*
- * verb_check: check-nodes, check-build, check-start and check-blank, which look at a node before anything changes.
+ * step_check: check-nodes, check-build, check-start and check-blank, which look at a node before anything changes.
  */
 #include "base/mem.h"
 #include "base/text.h"
@@ -39,7 +39,7 @@ static int check_programs(struct node *node, const struct play_ctx *ctx, uint64_
 }
 
 /*
- * The swap renames the member folder, so it must not be a link or mount point, or hold --wal-dir.
+ * The swap renames the member directory, so it must not be a link or mount point, or hold --wal-dir.
  */
 static int check_data_dir(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			  struct err *err)
@@ -87,7 +87,7 @@ static int check_quota(struct node *node, const struct play_ctx *ctx, uint64_t d
 			member->unit ? member->unit : MANIFESTS "/etcd.yaml");
 }
 
-/* Root works in the member's folders: nobody else may be able to replace them. */
+/* Root works in the member's directories: nobody else may be able to replace them. */
 static int check_paths(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		       struct err *err)
 {
@@ -179,36 +179,36 @@ static int check_apiserver_starts(struct node *node, const struct play_ctx *ctx,
 
 static const struct check_kind {
 	const char *name;
-	verb_fn *verb; /* that makes it */
+	step_fn *type; /* that makes it */
 	enum role role;
-	verb_fn *run; /* NULL: the drivers' checks of that name */
+	step_fn *run; /* NULL: the drivers' checks of that name */
 } checks[] = {
-	{ "lock", verb_check_nodes, ROLE_ANY, check_lock },
-	{ "programs", verb_check_nodes, ROLE_ANY, check_programs },
-	{ "paths", verb_check_nodes, ROLE_ANY, check_paths },
-	{ "manifests", verb_check_nodes, ROLE_ANY, NULL },
-	{ "kubelet", verb_check_nodes, ROLE_ANY, NULL },
-	{ "unit", verb_check_nodes, ROLE_ANY, NULL },
-	{ "data-dir", verb_check_nodes, ROLE_ETCD, check_data_dir },
-	{ "space", verb_check_nodes, ROLE_ETCD, check_space },
-	{ "priority", verb_check_nodes, ROLE_ANY, check_priority },
+	{ "lock", step_check_nodes, ROLE_ANY, check_lock },
+	{ "programs", step_check_nodes, ROLE_ANY, check_programs },
+	{ "paths", step_check_nodes, ROLE_ANY, check_paths },
+	{ "manifests", step_check_nodes, ROLE_ANY, NULL },
+	{ "kubelet", step_check_nodes, ROLE_ANY, NULL },
+	{ "unit", step_check_nodes, ROLE_ANY, NULL },
+	{ "data-dir", step_check_nodes, ROLE_ETCD, check_data_dir },
+	{ "space", step_check_nodes, ROLE_ETCD, check_space },
+	{ "priority", step_check_nodes, ROLE_ANY, check_priority },
 	/* put-snapshot tests the tool itself, while the cluster still serves */
-	{ "tool", verb_check_build, ROLE_ETCD, restore_tool_check },
-	{ "quota", verb_check_build, ROLE_ETCD, check_quota },
-	{ "etcd", verb_check_start, ROLE_ETCD, check_etcd_starts },
-	{ "apiserver", verb_check_start, ROLE_APISERVER, check_apiserver_starts },
+	{ "tool", step_check_build, ROLE_ETCD, restore_tool_check },
+	{ "quota", step_check_build, ROLE_ETCD, check_quota },
+	{ "etcd", step_check_start, ROLE_ETCD, check_etcd_starts },
+	{ "apiserver", step_check_start, ROLE_APISERVER, check_apiserver_starts },
 	/* a rebuild has these in place of check-nodes and check-build */
-	{ "lock", verb_check_blank, ROLE_ANY, check_lock },
-	{ "programs", verb_check_blank, ROLE_ANY, check_programs },
-	{ "blank", verb_check_blank, ROLE_ETCD, blank_check_unused },
-	{ "paths", verb_check_blank, ROLE_ANY, check_paths },
-	{ "space", verb_check_blank, ROLE_ETCD, check_space },
-	{ "quota", verb_check_blank, ROLE_ETCD, check_quota },
-	{ "kubeadm", verb_check_blank, ROLE_ANY, blank_check_kubeadm },
-	{ "address", verb_check_blank, ROLE_ANY, blank_check_address },
-	{ "files", verb_check_blank, ROLE_ANY, blank_check_needs },
-	{ "images", verb_check_blank, ROLE_ANY, blank_check_images },
-	{ "old-nodes", verb_check_blank, ROLE_ANY, blank_check_old_are_gone },
+	{ "lock", step_check_blank, ROLE_ANY, check_lock },
+	{ "programs", step_check_blank, ROLE_ANY, check_programs },
+	{ "blank", step_check_blank, ROLE_ETCD, blank_check_unused },
+	{ "paths", step_check_blank, ROLE_ANY, check_paths },
+	{ "space", step_check_blank, ROLE_ETCD, check_space },
+	{ "quota", step_check_blank, ROLE_ETCD, check_quota },
+	{ "kubeadm", step_check_blank, ROLE_ANY, blank_check_kubeadm },
+	{ "address", step_check_blank, ROLE_ANY, blank_check_address },
+	{ "files", step_check_blank, ROLE_ANY, blank_check_needs },
+	{ "images", step_check_blank, ROLE_ANY, blank_check_images },
+	{ "old-nodes", step_check_blank, ROLE_ANY, blank_check_old_are_gone },
 };
 enum { CHECKS = sizeof(checks) / sizeof(checks[0]), OF_BLANK = 11, OF_START = 2 };
 _Static_assert(CHECKS - OF_BLANK <= CHECKS_MAX && OF_BLANK + OF_START <= CHECKS_MAX,
@@ -222,18 +222,19 @@ static service_fn *driver_check(struct service service, const char *name)
 	return NULL;
 }
 
-static bool applies(const struct check_kind *kind, verb_fn *verb, const struct play_node *host)
+static bool applies(const struct check_kind *kind, step_fn *type, const struct play_node *host)
 {
-	if (kind->verb != verb || kind->run)
-		return kind->verb == verb && play_has_role(host, kind->role);
+	if (kind->type != type || kind->run)
+		return kind->type == type && play_has_role(host, kind->role);
 	return (host->member && driver_check(service_etcd(NULL, host->member), kind->name)) ||
 	       (host->has_api && driver_check(service_apiserver(NULL, &host->api), kind->name));
 }
 
-const char *verb_check_name(const struct verb *verb, const struct play_node *host, size_t index)
+const char *step_check_name(const struct step_type *type, const struct play_node *host,
+			    size_t index)
 {
 	for (size_t i = 0; i < CHECKS; i++)
-		if (applies(&checks[i], verb->run, host) && !index--)
+		if (applies(&checks[i], type->run, host) && !index--)
 			return checks[i].name;
 	return NULL;
 }
@@ -265,7 +266,7 @@ static struct check *place_of(struct play_node *self, const char *name)
 }
 
 /* Continues after a failed check, so that the user sees all problems at once. */
-static int run_checks(struct node *node, const struct play_ctx *ctx, verb_fn *verb,
+static int run_checks(struct node *node, const struct play_ctx *ctx, step_fn *type,
 		      uint64_t deadline, struct err *err)
 {
 	struct play_node *self = play_node(ctx, node);
@@ -274,11 +275,11 @@ static int run_checks(struct node *node, const struct play_ctx *ctx, verb_fn *ve
 	if (node_open(node, deadline, err))
 		return -1;
 	for (const struct check_kind *kind = checks; kind < checks + CHECKS; kind++) {
-		if (!applies(kind, verb, self))
+		if (!applies(kind, type, self))
 			continue;
 		struct check *check = place_of(self, kind->name);
 		*check = (struct check){ kind->name, ERR_INIT,
-					 .of_start = verb == verb_check_start };
+					 .of_start = type == step_check_start };
 		if (!run_check(node, ctx, kind, deadline, &check->err))
 			continue;
 		if (!failed++)
@@ -295,34 +296,34 @@ static int run_checks(struct node *node, const struct play_ctx *ctx, verb_fn *ve
 	return failed ? -1 : 0;
 }
 
-int verb_check_nodes(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_check_nodes(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		     struct err *err)
 {
 	play_node(ctx, node)->check_count = 0;
-	return run_checks(node, ctx, verb_check_nodes, deadline, err);
+	return run_checks(node, ctx, step_check_nodes, deadline, err);
 }
 
-int verb_check_build(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_check_build(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		     struct err *err)
 {
-	return run_checks(node, ctx, verb_check_build, deadline, err);
+	return run_checks(node, ctx, step_check_build, deadline, err);
 }
 
-int verb_check_start(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_check_start(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		     struct err *err)
 {
-	return run_checks(node, ctx, verb_check_start, deadline, err);
+	return run_checks(node, ctx, step_check_start, deadline, err);
 }
 
-/* A run that is resumed has seen to this, and the machine is no longer blank. */
-int verb_check_blank(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+/* A run that is resumed has seen to this, and the host is no longer blank. */
+int step_check_blank(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		     struct err *err)
 {
 	play_node(ctx, node)->check_count = 0;
-	return ctx->rebuild ? run_checks(node, ctx, verb_check_blank, deadline, err) : 0;
+	return ctx->rebuild ? run_checks(node, ctx, step_check_blank, deadline, err) : 0;
 }
 
-int judge_check_nodes(const struct play_ctx *ctx, struct err *err)
+int evaluate_check_nodes(const struct play_ctx *ctx, struct err *err)
 {
 	scoped(buf) struct buf list = BUF_INIT(64 * 1024);
 

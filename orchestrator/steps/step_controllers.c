@@ -1,5 +1,5 @@
 /*
- * verb_controllers: controller-manager and scheduler work as soon as each holds its lease.  The
+ * step_controllers: controller-manager and scheduler work as soon as each holds its lease.  The
  * restored leases name holders that are stopped: they are deleted, or the new holders would wait
  * until they expire.
  *
@@ -56,7 +56,7 @@ static int log_and_continue(const struct node *node, const char *what, struct er
 	return 0;
 }
 
-int verb_drop_leases(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_drop_leases(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		     struct err *err)
 {
 	struct play_node *self = play_node(ctx, node);
@@ -145,7 +145,7 @@ static int wait_leases(struct node *node, const struct play_ctx *ctx, uint64_t d
 	return 0;
 }
 
-int verb_wait_controllers(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_wait_controllers(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			  struct err *err)
 {
 	const char *idle;
@@ -175,7 +175,7 @@ static int check_writes(struct node *node, struct play_node *self, struct err *e
 	else if (trial.dead_services[0])
 		log_at(0, "%s", trial.dead_services);
 	if (!failed && trial.refused.code)
-		self->trouble = trial.refused;
+		self->error = trial.refused;
 	else if (!failed && !trial.accepted)
 		log_at(0, "no write was accepted, maybe by your policy: %s", trial.denial);
 	self->write_accepted = !failed && !trial.refused.code && trial.accepted;
@@ -183,7 +183,7 @@ static int check_writes(struct node *node, struct play_node *self, struct err *e
 	return 0;
 }
 
-int verb_check_cluster(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_check_cluster(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		       struct err *err)
 {
 	struct play_node *self = play_node(ctx, node);
@@ -192,15 +192,15 @@ int verb_check_cluster(struct node *node, const struct play_ctx *ctx, uint64_t d
 	const char *idle = NULL;
 
 	if (play_alarms_left(ctx)) {
-		err_set(&self->trouble, ERR_ALARM,
+		err_set(&self->error, ERR_ALARM,
 			"an alarm of etcd is still active, so it refuses writes");
-		err_hint(&self->trouble,
+		err_hint(&self->error,
 			 "make room if the alarm is NOSPACE; then: etcdctl alarm disarm");
 		return 0;
 	}
 	if (check_writes(node, self, err))
 		return -1;
-	if (self->controllers_work || (self->trouble.code && !self->write_accepted))
+	if (self->controllers_work || (self->error.code && !self->write_accepted))
 		return 0;
 	if (wait_leases(node, ctx, deadline, &idle, err))
 		return -1;
@@ -208,15 +208,15 @@ int verb_check_cluster(struct node *node, const struct play_ctx *ctx, uint64_t d
 		return 0;
 	controller.programs = argv(idle);
 	const bool ended = service_last_end(&controller, NULL, deadline_in(ASK_MS), &end);
-	err_set(&self->trouble, ERR_ALARM, "no %s leads%s%s", idle, ended ? ": it has ended: " : "",
+	err_set(&self->error, ERR_ALARM, "no %s leads%s%s", idle, ended ? ": it has ended: " : "",
 		end.line);
 	service_hint_log(&controller,
 			 ".  If that says Unauthorized: kubeadm certs check-expiration",
-			 &self->trouble);
+			 &self->error);
 	return 0;
 }
 
-int verb_restart_kubelets(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_restart_kubelets(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			  struct err *err)
 {
 	(void)ctx;

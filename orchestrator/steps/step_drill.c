@@ -1,5 +1,5 @@
 /*
- * verb_drill: starts a temporary etcd on the staged data of every node, tests the cluster that they
+ * step_drill: starts a temporary etcd on the staged data of every node, tests the cluster that they
  * form, and stops it.  Only the binary is taken from the real etcd.
  */
 #include "base/mem.h"
@@ -64,7 +64,7 @@ static int check_ports(struct node *node, const struct play_ctx *ctx, uint64_t d
 		ctx->drill->port + (ctx->drill->local ? 2 * (unsigned)node->index : 0);
 	const unsigned wanted[] = { base + DRILL_CLIENTS, base + DRILL_PEERS,
 				    runs_api(node, ctx) ? base + DRILL_API : 0, 0 };
-	unsigned port = ctx->drill->local ? verb_drill_local_busy_port(wanted) : 0;
+	unsigned port = ctx->drill->local ? step_drill_local_busy_port(wanted) : 0;
 
 	if (!ctx->drill->local && probe_listening(node, NULL, wanted, deadline, &port, err))
 		return -1;
@@ -108,7 +108,7 @@ static int check_alarms(const struct play_ctx *ctx, struct err *err)
 	return err_hint(err, "disarm the alarm in the cluster, and take another snapshot");
 }
 
-int verb_check_drill(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_check_drill(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		     struct err *err)
 {
 	if (check_alarms(ctx, err))
@@ -120,7 +120,7 @@ int verb_check_drill(struct node *node, const struct play_ctx *ctx, uint64_t dea
 	return check_ports(node, ctx, deadline, err);
 }
 
-/* Copies the binary of --etcd, or else of the running etcd, into the run's folder. */
+/* Copies the binary of --etcd, or else of the running etcd, into the run's directory. */
 static int fetch_etcd(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		      struct err *err)
 {
@@ -147,12 +147,12 @@ static int try_etcd(struct node *node, const struct play_ctx *ctx, uint64_t dead
 	struct drill_node *drill = &play_node(ctx, node)->drill;
 	scoped(mem) char *path = path_run(ctx, DRILL_ETCD);
 	scoped(buf) struct buf text = BUF_INIT(HELP_MAX);
-	static const char words[] = "etcd Version: ";
+	static const char message[] = "etcd Version: ";
 	int status;
 
 	if (node_try(node, argv(path, "--version"), deadline, &text, &status, err))
 		return -1;
-	const char *at = strstr(buf_str(&text), words);
+	const char *at = strstr(buf_str(&text), message);
 	if (status || !at) {
 		err_set(err, ERR_REMOTE,
 			"the etcd binary does not run outside its container: exit %d", status);
@@ -160,7 +160,7 @@ static int try_etcd(struct node *node, const struct play_ctx *ctx, uint64_t dead
 			err,
 			"pass a statically linked etcd of the cluster's version with --etcd FILE");
 	}
-	at += strlen(words);
+	at += strlen(message);
 	snprintf(drill->version, sizeof(drill->version), "%.*s", (int)strcspn(at, "\r\n "), at);
 	return 0;
 }
@@ -195,7 +195,7 @@ static int explain_failure(struct node *node, const struct play_ctx *ctx, struct
 	return -1;
 }
 
-int verb_start_drill(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_start_drill(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		     struct err *err)
 {
 	struct play_node *self = play_node(ctx, node);
@@ -228,13 +228,13 @@ static bool drill_gave_up(struct node *node, const struct play_ctx *ctx, uint64_
 	return drill_why_ended(node, ctx, false, err);
 }
 
-int verb_wait_drill(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_wait_drill(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		    struct err *err)
 {
 	return wait_member(node, ctx, member_has_snapshot, drill_gave_up, deadline, err);
 }
 
-int verb_stop_drill(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_stop_drill(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		    struct err *err)
 {
 	return systemd_unit_stop(node, ctx, DRILL_ETCD, deadline, err);
@@ -257,7 +257,7 @@ static int compare_with_snapshot(const struct play_node *self, const struct play
 }
 
 /* wait-drill has seen that ids, voters and alarms are right, and HashKV the same on all. */
-int verb_prove_drill(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_prove_drill(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		     struct err *err)
 {
 	struct play_node *self = play_node(ctx, node);
@@ -279,7 +279,7 @@ int verb_prove_drill(struct node *node, const struct play_ctx *ctx, uint64_t dea
 	return self->drill.snapshot_at_fault ? -1 : 0;
 }
 
-int judge_prove_drill(const struct play_ctx *ctx, struct err *err)
+int evaluate_prove_drill(const struct play_ctx *ctx, struct err *err)
 {
 	for (size_t i = 1; i < ctx->cluster->count; i++)
 		if (ctx->nodes[i].drill.leader != ctx->nodes[0].drill.leader)
@@ -289,7 +289,7 @@ int judge_prove_drill(const struct play_ctx *ctx, struct err *err)
 	return 0;
 }
 
-int verb_write_drill(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_write_drill(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		     struct err *err)
 {
 	struct play_node *self = play_node(ctx, node);
@@ -303,7 +303,7 @@ int verb_write_drill(struct node *node, const struct play_ctx *ctx, uint64_t dea
 	return 0;
 }
 
-int verb_read_drill(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_read_drill(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		    struct err *err)
 {
 	const struct play_node *self = play_node(ctx, node);

@@ -1,5 +1,5 @@
 /*
- * verb_drill_api: runs a temporary API server on the drill's etcd, on one node, to check that it
+ * step_drill_api: runs a temporary API server on the drill's etcd, on one node, to check that it
  * starts, serves the snapshot's objects and decrypts Secrets.  It is read-only, and accepts only
  * our certificate.
  */
@@ -21,7 +21,7 @@ static int write_server_files(struct node *node, const struct play_ctx *ctx, uin
 			      struct err *err)
 {
 	const struct certificate *one = ctx->drill->certificate;
-	scoped(mem) char *folder = path_run(ctx, DRILL_API_FOLDER);
+	scoped(mem) char *directory = path_run(ctx, DRILL_API_DIR);
 	const struct {
 		const char *name, *data;
 		size_t len;
@@ -32,10 +32,10 @@ static int write_server_files(struct node *node, const struct play_ctx *ctx, uin
 		{ APISERVER_POLICY, apiserver_policy, strlen(apiserver_policy) },
 	};
 
-	if (node_run(node, argv("install", "-d", "-m", "0700", folder), deadline, NULL, err))
+	if (node_run(node, argv("install", "-d", "-m", "0700", directory), deadline, NULL, err))
 		return -1;
 	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
-		scoped(mem) char *path = mem_printf("%s/%s", folder, files[i].name);
+		scoped(mem) char *path = mem_printf("%s/%s", directory, files[i].name);
 		if (node_write(node, files[i].data, files[i].len, path, 0600, deadline, err))
 			return -1;
 	}
@@ -47,10 +47,10 @@ static int start_server(struct node *node, const struct play_ctx *ctx, uint64_t 
 {
 	const struct play_node *self = play_node(ctx, node);
 	scoped(arena) struct arena *arena = arena_new();
-	scoped(mem) char *folder = path_run(ctx, DRILL_API_FOLDER);
+	scoped(mem) char *directory = path_run(ctx, DRILL_API_DIR);
 	const struct member *member = self->member ? self->member : &ctx->cluster->members[0];
 	scoped(mem) char *peer = self->member ? NULL : url_host(member->listen_client);
-	const struct apiserver_scratch scratch = { member->client_url, folder,
+	const struct apiserver_scratch scratch = { member->client_url, directory,
 						   ctx->drill->port + DRILL_API };
 	const char *flags[APISERVER_FLAGS_MAX];
 	const struct systemd_unit unit = { .program = DRILL_SERVER,
@@ -160,7 +160,7 @@ static int wait_ready(struct node *node, const struct play_ctx *ctx, uint64_t de
 	return -1;
 }
 
-int verb_start_drill_api(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_start_drill_api(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			 struct err *err)
 {
 	struct play_node *self = play_node(ctx, node);
@@ -188,14 +188,14 @@ int verb_start_drill_api(struct node *node, const struct play_ctx *ctx, uint64_t
 	return 0;
 }
 
-int verb_stop_drill_api(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_stop_drill_api(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			struct err *err)
 {
-	scoped(mem) char *folder = path_run(ctx, DRILL_API_FOLDER);
+	scoped(mem) char *directory = path_run(ctx, DRILL_API_DIR);
 
 	if (systemd_unit_stop(node, ctx, DRILL_SERVER, deadline, err))
 		return -1;
-	return node_run(node, argv("rm", "-rf", "--", folder), deadline, NULL, err);
+	return node_run(node, argv("rm", "-rf", "--", directory), deadline, NULL, err);
 }
 
 /* list: not_served, not_counted or unanswered, which have the same size. */
@@ -271,7 +271,7 @@ static int count_objects(struct node *node, const struct play_ctx *ctx, struct k
 	return 0;
 }
 
-int verb_read_drill_api(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_read_drill_api(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			struct err *err)
 {
 	struct drill_node *drill = &play_node(ctx, node)->drill;

@@ -102,7 +102,7 @@ static int build_member(struct node *node, const struct play_ctx *ctx, uint64_t 
 	return check_ids(play_node(ctx, node), err);
 }
 
-/* Errors are ignored: the whole scratch folder is removed later. */
+/* Errors are ignored: the whole scratch directory is removed later. */
 static int drop_member(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		       struct err *err)
 {
@@ -118,12 +118,12 @@ static int start_etcd(struct node *node, const struct play_ctx *ctx, uint64_t de
 {
 	struct play_node *self = play_node(ctx, node);
 	const struct etcd_scratch scratch = { ctx->initial_cluster, ctx->token, ctx->db_size };
-	const char *words[1 + ETCD_FLAGS_MAX] = { ctx->drill->etcd };
+	const char *message[1 + ETCD_FLAGS_MAX] = { ctx->drill->etcd };
 	scoped(arena) struct arena *arena = arena_new();
 
 	(void)deadline;
-	etcd_flags(arena, self->member, &scratch, words + 1);
-	return start_program(self->member, words, -1, &self->drill.etcd, err);
+	etcd_flags(arena, self->member, &scratch, message + 1);
+	return start_program(self->member, message, -1, &self->drill.etcd, err);
 }
 
 /* No grace period: the last members would wait for their peers, and the data is discarded. */
@@ -136,7 +136,7 @@ static int stop_etcd(struct node *node, const struct play_ctx *ctx, uint64_t dea
 	return 0;
 }
 
-unsigned verb_drill_local_busy_port(const unsigned ports[])
+unsigned step_drill_local_busy_port(const unsigned ports[])
 {
 	const int yes = 1; /* as etcd does, so that a port in TIME_WAIT counts as free */
 
@@ -153,7 +153,7 @@ unsigned verb_drill_local_busy_port(const unsigned ports[])
 	return 0;
 }
 
-bool verb_drill_local_died(const struct play_ctx *ctx, struct err *err)
+bool step_drill_local_died(const struct play_ctx *ctx, struct err *err)
 {
 	for (size_t i = 0; i < ctx->cluster->count; i++) {
 		const struct play_node *one = &ctx->nodes[i];
@@ -175,29 +175,29 @@ bool verb_drill_local_died(const struct play_ctx *ctx, struct err *err)
 
 #define SECONDS(n) ((uint64_t)(n)*1000)
 
-static const struct verb own_verbs[] = {
+static const struct step_type own_step_types[] = {
 	{ "build-member", "drop-member", "restore the snapshot into the scratch directory",
-	  VERB_CHANGES, SECONDS(1800), SECONDS(6 * 3600), .run = build_member },
-	{ "drop-member", "build-member", "remove the restored member", VERB_CHANGES, SECONDS(60),
+	  STEP_CHANGES, SECONDS(1800), SECONDS(6 * 3600), .run = build_member },
+	{ "drop-member", "build-member", "remove the restored member", STEP_CHANGES, SECONDS(60),
 	  SECONDS(600), .run = drop_member },
-	{ "start-drill", "stop-drill", "start a temporary etcd on the restored data", VERB_CHANGES,
+	{ "start-drill", "stop-drill", "start a temporary etcd on the restored data", STEP_CHANGES,
 	  SECONDS(60), SECONDS(600), .run = start_etcd },
-	{ "stop-drill", "start-drill", "stop the temporary etcd", VERB_CHANGES, SECONDS(60),
+	{ "stop-drill", "start-drill", "stop the temporary etcd", STEP_CHANGES, SECONDS(60),
 	  SECONDS(600), .run = stop_etcd },
 };
 
-const struct verb *verb_drill_local(const char *name)
+const struct step_type *step_drill_local(const char *name)
 {
-	/* These need a control-plane node.  Every other verb also runs on this machine. */
+	/* These need a control-plane node.  Every other step also runs on the local machine. */
 	static const char *const skipped[] = { "check-nodes",   "check-build",  "check-start",
 					       "lock-nodes",    "put-snapshot", "start-drill-api",
 					       "read-drill-api" };
 
-	for (size_t i = 0; i < sizeof(own_verbs) / sizeof(own_verbs[0]); i++)
-		if (strcmp(own_verbs[i].name, name) == 0)
-			return &own_verbs[i];
+	for (size_t i = 0; i < sizeof(own_step_types) / sizeof(own_step_types[0]); i++)
+		if (strcmp(own_step_types[i].name, name) == 0)
+			return &own_step_types[i];
 	for (size_t i = 0; i < sizeof(skipped) / sizeof(skipped[0]); i++)
 		if (strcmp(skipped[i], name) == 0)
 			return NULL;
-	return verb_find(name);
+	return step_type_find(name);
 }

@@ -1,5 +1,5 @@
 /*
- * verb_etcd: proves that etcd serves the right data.  Every member must report the expected ids,
+ * step_etcd: proves that etcd serves the right data.  Every member must report the expected ids,
  * all members as voters, a leader, the snapshot's hash, and no new alarm.
  */
 #include "base/log.h"
@@ -51,7 +51,7 @@ static int check_alarms(struct etcd_client *client, const struct play_ctx *ctx, 
 		more & ETCD_ALARM_CORRUPT   ? "CORRUPT"
 		: more & ETCD_ALARM_NOSPACE ? "NOSPACE"
 					    : "of an unknown kind");
-	return err_hint(err, "etcd's log on the nodes says why; try another snapshot");
+	return err_hint(err, "etcd's WAL on the nodes says why; try another snapshot");
 }
 
 static int compare_with_snapshot(struct play_node *self, const struct play_ctx *ctx,
@@ -75,9 +75,9 @@ int member_has_snapshot(struct etcd_client *client, struct play_node *self,
 			const struct play_ctx *ctx, const struct etcd_status *status,
 			uint64_t deadline, struct err *err)
 {
-	/* the revision shows whether the tool could raise it */
-	const uint64_t raised = ctx->snapshot_revision + ctx->bump_revision;
-	const uint64_t revision = status->revision >= raised ? raised : ctx->snapshot_revision;
+	/* the revision shows whether the tool could bump it */
+	const uint64_t bumped = ctx->snapshot_revision + ctx->bump_revision;
+	const uint64_t revision = status->revision >= bumped ? bumped : ctx->snapshot_revision;
 	struct etcd_hash hash;
 
 	if (status->errors[0] && !errors_expected(ctx, status))
@@ -171,14 +171,14 @@ static int wait_service(struct node *node, const struct play_ctx *ctx, member_ch
 	return err->hint[0] || err_is_final(err) ? -1 : service_hint_log(&etcd, "", err);
 }
 
-int verb_wait_etcd(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_wait_etcd(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		   struct err *err)
 {
 	return wait_service(node, ctx, member_has_snapshot, deadline, err);
 }
 
 /* Old data may have alarms, and its revisions may still differ: compare-etcd checks it. */
-int verb_wait_old_etcd(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_wait_old_etcd(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		       struct err *err)
 {
 	return wait_service(node, ctx, NULL, deadline, err);
@@ -190,7 +190,7 @@ static bool has_hash(const struct play_node *node)
 	return node->hash && !node->hash_refused;
 }
 
-int judge_wait_etcd(const struct play_ctx *ctx, struct err *err)
+int evaluate_wait_etcd(const struct play_ctx *ctx, struct err *err)
 {
 	for (size_t i = 1; i < ctx->cluster->count; i++)
 		if (has_hash(&ctx->nodes[i]) && has_hash(&ctx->nodes[0]) &&
@@ -257,7 +257,7 @@ static int compare_by_status(struct etcd_client *client, struct node *node,
 	return 0;
 }
 
-int verb_compare_etcd(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_compare_etcd(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		      struct err *err)
 {
 	struct play_node *self = play_node(ctx, node);
@@ -286,7 +286,7 @@ int verb_compare_etcd(struct node *node, const struct play_ctx *ctx, uint64_t de
  * Members without a hash: one that has applied as many log entries as another cannot have a lower
  * revision.
  */
-static int judge_revisions(const struct play_ctx *ctx, struct err *err)
+static int evaluate_revisions(const struct play_ctx *ctx, struct err *err)
 {
 	for (size_t i = 0; i < ctx->cluster->count; i++)
 		for (size_t k = 0; k < ctx->cluster->count; k++) {
@@ -307,7 +307,7 @@ static int judge_revisions(const struct play_ctx *ctx, struct err *err)
 }
 
 /* A member that cannot be compared with the others may have other data. */
-int judge_compare_etcd(const struct play_ctx *ctx, struct err *err)
+int evaluate_compare_etcd(const struct play_ctx *ctx, struct err *err)
 {
 	const char *answered = NULL, *refused = NULL;
 
@@ -315,7 +315,7 @@ int judge_compare_etcd(const struct play_ctx *ctx, struct err *err)
 		*(ctx->nodes[i].hash_refused ? &refused : &answered) =
 			ctx->cluster->members[i].name;
 	if (!refused || !answered)
-		return judge_wait_etcd(ctx, err) ? -1 : judge_revisions(ctx, err);
+		return evaluate_wait_etcd(ctx, err) ? -1 : evaluate_revisions(ctx, err);
 	err_set(err, ERR_UNSAFE,
 		"%s refuses HashKV because of etcd's auth, and %s does not: their data cannot be "
 		"compared",

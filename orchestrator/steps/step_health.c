@@ -1,5 +1,5 @@
 /*
- * verb_health: "as it was" is a claim about the cluster.  Before anything changes, a run writes
+ * step_health: "as it was" is a claim about the cluster.  Before anything changes, a run writes
  * down what is well on each node, a fact a line.  An undo ends by waiting for the same facts.
  */
 #include "base/clock.h"
@@ -11,12 +11,12 @@
 
 #include <string.h>
 
-enum { ASK_MS = 3000, POLL_MS = 500, FACTS_MAX = 1024 };
+enum { ASK_MS = 3000, POLL_MS = 500, INFO_MAX = 1024 };
 
 #define HEALTH_FILE "health"
 
-static int add_etcd_facts(struct node *node, const struct member *member, struct buf *facts,
-			  struct err *err)
+static int add_etcd_info(struct node *node, const struct member *member, struct buf *info,
+			 struct err *err)
 {
 	const uint64_t soon = deadline_in(ASK_MS);
 	scoped(etcd_client) struct etcd_client *client = etcd_client_new(node, member, soon, err);
@@ -26,25 +26,25 @@ static int add_etcd_facts(struct node *node, const struct member *member, struct
 	if (!client || etcd_status(client, soon, &status, err) ||
 	    etcd_members(client, soon, &members, err))
 		return -1;
-	buf_addf(facts, "etcd answered as member %llx of cluster %llx\netcd listed %zu members\n%s",
+	buf_addf(info, "etcd answered as member %llx of cluster %llx\netcd listed %zu members\n%s",
 		 (unsigned long long)status.member_id, (unsigned long long)status.cluster_id,
 		 members.count, status.leader ? "etcd had a leader\n" : "");
 	return 0;
 }
 
 /* What does not answer twice adds no fact; once may be chance.  -1: CANCELLED, TAKEN. */
-static int read_facts(struct node *node, const struct play_node *self, struct buf *facts,
-		      struct err *err)
+static int read_info(struct node *node, const struct play_node *self, struct buf *info,
+		     struct err *err)
 {
 	struct err etcd = ERR_INIT, api = ERR_INIT;
 
 	for (int left = self->member ? 2 : 0; left && !err_is_final(&etcd); left--)
-		if (!add_etcd_facts(node, self->member, facts, &etcd))
+		if (!add_etcd_info(node, self->member, info, &etcd))
 			break;
 	for (int left = self->has_api ? 2 : 0; left && !err_is_final(&etcd) && !err_is_final(&api);
 	     left--)
 		if (!apiserver_ask_ready(node, self, deadline_in(ASK_MS), &api)) {
-			buf_adds(facts, "kube-apiserver was ready\n");
+			buf_adds(info, "kube-apiserver was ready\n");
 			break;
 		}
 	if (!err_is_final(&etcd) && !err_is_final(&api))
@@ -53,20 +53,20 @@ static int read_facts(struct node *node, const struct play_node *self, struct bu
 	return -1;
 }
 
-int verb_note_health(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_note_health(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		     struct err *err)
 {
 	scoped(mem) char *path = path_run(ctx, HEALTH_FILE);
-	scoped(buf) struct buf facts = BUF_INIT(FACTS_MAX);
+	scoped(buf) struct buf info = BUF_INIT(INFO_MAX);
 	bool noted;
 
 	if (node_exists(node, path, deadline, &noted, err))
 		return -1;
 	if (noted)
 		return 0;
-	if (read_facts(node, play_node(ctx, node), &facts, err))
+	if (read_info(node, play_node(ctx, node), &info, err))
 		return -1;
-	return node_write(node, buf_str(&facts), facts.len, path, 0600, deadline, err);
+	return node_write(node, buf_str(&info), info.len, path, 0600, deadline, err);
 }
 
 /* The first line of `before` that `now` lacks, as a new string; NULL: none. */
@@ -80,7 +80,7 @@ static char *find_lost_fact(const char *before, const char *now)
 	return NULL;
 }
 
-static void note_trouble(struct node *node, const struct play_ctx *ctx, const char *fact)
+static void note_error(struct node *node, const struct play_ctx *ctx, const char *fact)
 {
 	struct play_node *self = play_node(ctx, node);
 	const struct service lost = self->member && strncmp(fact, "etcd", 4) == 0
@@ -89,18 +89,18 @@ static void note_trouble(struct node *node, const struct play_ctx *ctx, const ch
 	struct service_end end = { .line = "" };
 	const bool ended = service_last_end(&lost, NULL, deadline_in(ASK_MS), &end);
 
-	err_set(&self->trouble, ERR_ALARM, "%s: before the run %s, but not now%s%s", node->name,
-		fact, ended ? ": " : "", end.line);
-	err_hint(&self->trouble, "kubectl etcd-backup status shows what is wrong");
+	err_set(&self->error, ERR_ALARM, "%s: before the run %s, but not now%s%s", node->name, fact,
+		ended ? ": " : "", end.line);
+	err_hint(&self->error, "kubectl etcd-backup status shows what is wrong");
 }
 
 /* What does not come back is no failure of this step: its locks must not stand in a repair's way. */
-int verb_compare_health(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_compare_health(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			struct err *err)
 {
 	struct play_node *self = play_node(ctx, node);
 	scoped(mem) char *path = path_run(ctx, HEALTH_FILE);
-	scoped(buf) struct buf before = BUF_INIT(FACTS_MAX);
+	scoped(buf) struct buf before = BUF_INIT(INFO_MAX);
 	bool noted;
 
 	if (play_any_left_out(ctx)) /* the undo has failed already, and etcd may have no quorum */
@@ -109,9 +109,9 @@ int verb_compare_health(struct node *node, const struct play_ctx *ctx, uint64_t 
 	    (noted && node_read(node, path, deadline, &before, err)))
 		return -1;
 	while (before.len) {
-		scoped(buf) struct buf now = BUF_INIT(FACTS_MAX);
+		scoped(buf) struct buf now = BUF_INIT(INFO_MAX);
 		const bool last = now_ms() >= deadline;
-		if (read_facts(node, self, &now, err))
+		if (read_info(node, self, &now, err))
 			return -1;
 		scoped(mem) char *lost = find_lost_fact(buf_str(&before), buf_str(&now));
 		if (!lost)
@@ -119,7 +119,7 @@ int verb_compare_health(struct node *node, const struct play_ctx *ctx, uint64_t 
 		if (last && node_run(node, argv("true"), deadline_in(ASK_MS), NULL, err))
 			return -1; /* it is the node that does not answer */
 		if (last) {
-			note_trouble(node, ctx, lost);
+			note_error(node, ctx, lost);
 			break;
 		}
 		if (probe_pause(node, POLL_MS, err))

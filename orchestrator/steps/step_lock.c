@@ -1,5 +1,5 @@
 /*
- * verb_lock: makes the run's folder on the node and locks the node; and removes both.
+ * step_lock: makes the run's directory on the node and locks the node; and removes both.
  */
 #include "base/mem.h"
 #include "steps/paths.h"
@@ -27,14 +27,14 @@ int probe_lock(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 	const char *phase = "progress unknown";
 	if (!run_state_read(node, lock.run, arena, deadline, &other, &unknown) && other.found)
 		phase = phase_text(other.phase);
-	err_set(err, ERR_UNSAFE, "another run holds the lock: %s (%s)", lock.words, phase);
+	err_set(err, ERR_UNSAFE, "another run holds the lock: %s (%s)", lock.message, phase);
 	return err_hint(
 		err,
 		"if that run's process is gone: kubectl etcd-backup resume %s, or resume %s --undo",
 		lock.run, lock.run);
 }
 
-int verb_lock_nodes(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_lock_nodes(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		    struct err *err)
 {
 	scoped(mem) char *run = path_run(ctx, NULL);
@@ -87,9 +87,9 @@ static int check_nothing_parked(struct node *node, const struct play_ctx *ctx, u
 		       : 0;
 }
 
-/* After an undo nothing of the run stays.  After a success its folder stays: rollback needs it. */
-static int remove_run_folder(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-			     struct err *err)
+/* After an undo nothing of the run stays.  After a success its directory stays: rollback needs it. */
+static int remove_run_dir(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+			  struct err *err)
 {
 	scoped(mem) char *run = path_run(ctx, NULL);
 	int ignored;
@@ -100,23 +100,23 @@ static int remove_run_folder(struct node *node, const struct play_ctx *ctx, uint
 	return node_try(node, argv("rmdir", RUNS), deadline, NULL, &ignored, err);
 }
 
-/* The manifests that are still parked on a blank machine go with the run's folder. */
-int verb_unlock_blank(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+/* The manifests that are still parked on a blank machine go with the run's directory. */
+int step_unlock_blank(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		      struct err *err)
 {
 	bool ours;
 
-	/* in an undo another run may hold the lock by now: leave it, but remove our folder */
+	/* in an undo another run may hold the lock by now: leave it, but remove our directory */
 	if (probe_lock(node, ctx, deadline, &ours, err))
 		return ctx->undoing && err->code == ERR_UNSAFE
-			       ? remove_run_folder(node, ctx, deadline, err)
+			       ? remove_run_dir(node, ctx, deadline, err)
 			       : -1;
 	if (ours && node_run(node, argv("rm", "-f", LOCK_FILE), deadline, NULL, err))
 		return -1;
-	return ctx->undoing ? remove_run_folder(node, ctx, deadline, err) : 0;
+	return ctx->undoing ? remove_run_dir(node, ctx, deadline, err) : 0;
 }
 
-int verb_unlock_nodes(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_unlock_nodes(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		      struct err *err)
 {
 	struct service services[2];
@@ -127,14 +127,14 @@ int verb_unlock_nodes(struct node *node, const struct play_ctx *ctx, uint64_t de
 		if (services[i].driver->finish &&
 		    services[i].driver->finish(&services[i], deadline, err))
 			return -1;
-	return verb_unlock_blank(node, ctx, deadline, err);
+	return step_unlock_blank(node, ctx, deadline, err);
 }
 
-int verb_drop_run(struct node *node, const struct play_ctx *ctx, uint64_t deadline, struct err *err)
+int step_drop_run(struct node *node, const struct play_ctx *ctx, uint64_t deadline, struct err *err)
 {
-	if (verb_unlock_nodes(node, ctx, deadline, err))
+	if (step_unlock_nodes(node, ctx, deadline, err))
 		return -1;
-	return remove_run_folder(node, ctx, deadline, err);
+	return remove_run_dir(node, ctx, deadline, err);
 }
 
 int unlock_unstarted_run(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
@@ -155,7 +155,7 @@ int unlock_unstarted_run(struct node *node, const struct play_ctx *ctx, uint64_t
 	if (run_state_probe(node, ctx, deadline, &at, err))
 		return -1;
 	if (at.phase == PHASE_LOCKED)
-		return verb_unlock_nodes(node, ctx, deadline, err);
+		return step_unlock_nodes(node, ctx, deadline, err);
 	err_set(err, ERR_UNSAFE, "run %s has changed this node (%s), and its state.json is lost",
 		ctx->run, phase_text(at.phase));
 	return err_hint(err, "see \"By hand\" in docs/resume.md for what to put back");

@@ -1,5 +1,5 @@
 /*
- * verb_member: restores the snapshot into a folder inside the data dir, while the live etcd still
+ * step_member: restores the snapshot into a directory inside the data dir, while the live etcd still
  * serves, and compares the ids of the result with the predicted ones.
  */
 #include "base/mem.h"
@@ -42,28 +42,28 @@ static struct args tool_args(const struct node *node, const char *tool)
 	return args;
 }
 
-int probe_compare_ids(const struct play_node *self, const char *wal_folder, uint64_t member_id,
+int probe_compare_ids(const struct play_node *self, const char *wal_directory, uint64_t member_id,
 		      uint64_t cluster_id, struct err *err)
 {
 	if (member_id == self->expected_member && cluster_id == self->expected_cluster)
 		return 0;
 	return err_set(err, ERR_UNSAFE, "%s: member %llx of cluster %llx, expected %llx of %llx",
-		       wal_folder, (unsigned long long)member_id, (unsigned long long)cluster_id,
+		       wal_directory, (unsigned long long)member_id, (unsigned long long)cluster_id,
 		       (unsigned long long)self->expected_member,
 		       (unsigned long long)self->expected_cluster);
 }
 
-int probe_check_ids(struct node *node, const struct play_ctx *ctx, const char *wal_folder,
+int probe_check_ids(struct node *node, const struct play_ctx *ctx, const char *wal_directory,
 		    uint64_t deadline, struct err *err)
 {
 	uint64_t id, cluster;
 
-	if (probe_wal_ids(node, wal_folder, deadline, &id, &cluster, err))
+	if (probe_wal_ids(node, wal_directory, deadline, &id, &cluster, err))
 		return -1;
-	return probe_compare_ids(play_node(ctx, node), wal_folder, id, cluster, err);
+	return probe_compare_ids(play_node(ctx, node), wal_directory, id, cluster, err);
 }
 
-bool build_raises_revision(const struct play_ctx *ctx)
+bool build_bumps_revision(const struct play_ctx *ctx)
 {
 	for (size_t i = 0; i < ctx->cluster->count; i++)
 		if (!ctx->nodes[i].tool_can_bump)
@@ -90,7 +90,7 @@ static int restore_snapshot(struct node *node, const struct play_ctx *ctx, const
 	args_add(&restore, "--initial-cluster", ctx->initial_cluster);
 	args_add(&restore, "--initial-cluster-token", ctx->token);
 	args_add(&restore, "--initial-advertise-peer-urls", member->peer_url);
-	if (build_raises_revision(ctx)) {
+	if (build_bumps_revision(ctx)) {
 		args_add(&restore, "--bump-revision", bump);
 		args_add(&restore, "--mark-compacted", NULL);
 	}
@@ -104,8 +104,8 @@ static int restore_snapshot(struct node *node, const struct play_ctx *ctx, const
 	return node_run(node, defrag.list, deadline, NULL, err);
 }
 
-/* Gives the folder the owner, mode and SELinux label of the live data. */
-static int copy_owner(struct node *node, const struct member *member, const char *folder,
+/* Gives the directory the owner, mode and SELinux label of the live data. */
+static int copy_owner(struct node *node, const struct member *member, const char *directory,
 		      uint64_t deadline, struct err *err)
 {
 	scoped(mem) char *live = mem_printf("%s/member", member->data_dir);
@@ -123,9 +123,9 @@ static int copy_owner(struct node *node, const struct member *member, const char
 			: NULL;
 	if ((user && node_run(node, argv("chown", "--", user, member->data_dir, member->wal_dir),
 			      deadline, NULL, err)) ||
-	    node_run(node, argv("chown", "-R", like, folder), deadline, NULL, err) ||
-	    (found && node_run(node, argv("chmod", like, folder), deadline, NULL, err)) ||
-	    (selinux && node_run(node, argv("chcon", "-R", like, folder), deadline, NULL, err)))
+	    node_run(node, argv("chown", "-R", like, directory), deadline, NULL, err) ||
+	    (found && node_run(node, argv("chmod", like, directory), deadline, NULL, err)) ||
+	    (selinux && node_run(node, argv("chcon", "-R", like, directory), deadline, NULL, err)))
 		return -1;
 	return 0;
 }
@@ -157,7 +157,7 @@ static int is_built(struct node *node, const struct play_ctx *ctx, const char *w
 	return -1;
 }
 
-/* A restore tool survives a lost connection, and would write into the folder that we remove. */
+/* A restore tool survives a lost connection, and would write into the directory that we remove. */
 static int kill_tools(struct node *node, const char *staged, uint64_t deadline, struct err *err)
 {
 	static const char *const names[] = { "etcdutl", "etcdctl" };
@@ -178,7 +178,7 @@ static int kill_tools(struct node *node, const char *staged, uint64_t deadline, 
 	return 0;
 }
 
-int verb_drop_member(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_drop_member(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		     struct err *err)
 {
 	const struct member *member = play_node(ctx, node)->member;
@@ -194,7 +194,7 @@ int verb_drop_member(struct node *node, const struct play_ctx *ctx, uint64_t dea
 			err);
 }
 
-int verb_build_member(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_build_member(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		      struct err *err)
 {
 	const struct member *member = play_node(ctx, node)->member;
@@ -210,7 +210,7 @@ int verb_build_member(struct node *node, const struct play_ctx *ctx, uint64_t de
 		return -1;
 	if (built)
 		return 0;
-	if (verb_drop_member(node, ctx, deadline, err) ||
+	if (step_drop_member(node, ctx, deadline, err) ||
 	    restore_snapshot(node, ctx, staged, wal_staged, deadline, err) ||
 	    copy_owner(node, member, inner, deadline, err) ||
 	    (wal_staged && copy_owner(node, member, wal_staged, deadline, err)))
@@ -218,8 +218,8 @@ int verb_build_member(struct node *node, const struct play_ctx *ctx, uint64_t de
 	return probe_check_ids(node, ctx, wal, deadline, err);
 }
 
-/* The tool syncs files but not their folders.  Only then does the member count as built. */
-int verb_sync_member(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+/* The tool syncs files but not their directories.  Only then does the member count as built. */
+int step_sync_member(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		     struct err *err)
 {
 	if (node_run(node, argv("sync", "-f", play_node(ctx, node)->member->data_dir), deadline,

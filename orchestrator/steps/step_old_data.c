@@ -1,6 +1,6 @@
 /*
- * verb_old_data: what an earlier run, the target, has left on the node: the old data that rollback
- * puts back and clean removes, and the run's folder.
+ * step_old_data: what an earlier run, the target, has left on the node: the old data that rollback
+ * puts back and clean removes, and the run's directory.
  */
 #include "base/mem.h"
 #include "node/scripts.h"
@@ -24,10 +24,10 @@ static struct play_ctx target_ctx(const struct play_ctx *ctx)
 }
 
 /*
- * The folders that clean removes; rollback uses only the first two.  Without a separate WAL dir,
+ * The directories that clean removes; rollback uses only the first two.  Without a separate WAL dir,
  * OLD_WAL equals OLD and STRAY_WAL equals STRAY.
  */
-enum { OLD, OLD_WAL, STRAY, STRAY_WAL, RUN, FOLDERS };
+enum { OLD, OLD_WAL, STRAY, STRAY_WAL, RUN, DIRS };
 
 /* The run checks whether it could be rolled back later.  No rollback has moved anything yet. */
 static bool asks_about_itself(const struct play_ctx *ctx)
@@ -35,27 +35,27 @@ static bool asks_about_itself(const struct play_ctx *ctx)
 	return strcmp(ctx->run, ctx->target_run) == 0;
 }
 
-struct left_folders {
-	char *paths[FOLDERS];
+struct left_dirs {
+	char *paths[DIRS];
 };
 
-static void left_folders_scoped(struct left_folders *left)
+static void left_dirs_scoped(struct left_dirs *left)
 {
-	for (size_t i = 0; i < FOLDERS; i++)
+	for (size_t i = 0; i < DIRS; i++)
 		mem_scoped(&left->paths[i]);
 }
 
-static struct left_folders left_folders(const struct play_ctx *ctx, const struct member *member)
+static struct left_dirs left_dirs(const struct play_ctx *ctx, const struct member *member)
 {
-	const char *data = member ? member->data_dir : RUNS; /* which has no such folders */
+	const char *data = member ? member->data_dir : RUNS; /* which has no such directories */
 	const char *wal = member && member->wal_dir ? member->wal_dir : data;
 	struct play_ctx target = target_ctx(ctx);
 
-	return (struct left_folders){ { [OLD] = path_beside(&target, data, "before", NULL),
-					[OLD_WAL] = path_beside(&target, wal, "before", NULL),
-					[STRAY] = path_beside(&target, data, "stray", NULL),
-					[STRAY_WAL] = path_beside(&target, wal, "stray", NULL),
-					[RUN] = path_run(&target, NULL) } };
+	return (struct left_dirs){ { [OLD] = path_beside(&target, data, "before", NULL),
+				     [OLD_WAL] = path_beside(&target, wal, "before", NULL),
+				     [STRAY] = path_beside(&target, data, "stray", NULL),
+				     [STRAY_WAL] = path_beside(&target, wal, "stray", NULL),
+				     [RUN] = path_run(&target, NULL) } };
 }
 
 /* Runs a command that prints a number first. */
@@ -70,30 +70,30 @@ static int ask_number(struct node *node, const char *const args[], uint64_t dead
 	return 0;
 }
 
-/* Sets the node's old_data_bytes and old_data_time, by the first `count` of the folders. */
+/* Sets the node's old_data_bytes and old_data_time, by the first `count` of the directories. */
 static int measure_old_data(struct node *node, const struct play_ctx *ctx, size_t count,
 			    uint64_t deadline, struct err *err)
 {
 	struct play_node *self = play_node(ctx, node);
-	scoped(left_folders) struct left_folders left = left_folders(ctx, self->member);
-	const char *const *folders = (const char *const *)left.paths;
-	bool there[FOLDERS] = { false };
+	scoped(left_dirs) struct left_dirs left = left_dirs(ctx, self->member);
+	const char *const *directories = (const char *const *)left.paths;
+	bool there[DIRS] = { false };
 
 	self->old_data_bytes = self->old_data_time = 0;
-	if (probe_exist(node, folders, count, deadline, there, err))
+	if (probe_exist(node, directories, count, deadline, there, err))
 		return -1;
-	if (!self->member || !self->member->wal_dir) /* they are the same folders */
+	if (!self->member || !self->member->wal_dir) /* they are the same directories */
 		there[OLD_WAL] = there[STRAY_WAL] = false;
 	for (size_t i = 0; i < count; i++) {
 		uint64_t kib;
 		if (!there[i])
 			continue;
-		if (ask_number(node, argv("du", "-sk", "--", folders[i]), deadline, &kib, err))
+		if (ask_number(node, argv("du", "-sk", "--", directories[i]), deadline, &kib, err))
 			return -1;
 		self->old_data_bytes += kib * 1024;
-		/* the run's folder says nothing about the age of data */
+		/* the run's directory says nothing about the age of data */
 		if (!self->old_data_time && i != RUN &&
-		    ask_number(node, argv("stat", "-c", "%Y", "--", folders[i]), deadline,
+		    ask_number(node, argv("stat", "-c", "%Y", "--", directories[i]), deadline,
 			       &self->old_data_time, err))
 			return -1;
 	}
@@ -114,7 +114,7 @@ static int no_old_data(const struct play_ctx *ctx, struct err *err)
 
 /*
  * Reads the ids that etcd will have after the rollback.  Before the swap that data is in the
- * target's folder; in a run that is resumed after the swap it is in place.
+ * target's directory; in a run that is resumed after the swap it is in place.
  */
 static int read_expected_ids(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			     struct err *err)
@@ -197,25 +197,25 @@ static int check_finished(struct node *node, const struct play_ctx *ctx, uint64_
 			ctx->target_run);
 }
 
-/* Whatever there is will be removed: the folders must be safe. */
-int verb_measure_old_data(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+/* Whatever there is will be removed: the directories must be safe. */
+int step_measure_old_data(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			  struct err *err)
 {
 	if (check_finished(node, ctx, deadline, err) ||
-	    measure_old_data(node, ctx, FOLDERS, deadline, err))
+	    measure_old_data(node, ctx, DIRS, deadline, err))
 		return -1;
 	return probe_safe_member(node, play_node(ctx, node)->member, deadline, err);
 }
 
-int verb_check_old_data(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_check_old_data(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			struct err *err)
 {
 	struct play_node *self = play_node(ctx, node);
 	struct play_ctx target = target_ctx(ctx);
 	scoped(mem) char *old = path_beside(&target, self->member->data_dir, "before", "member");
 	scoped(mem) char *own = path_beside(ctx, self->member->data_dir, "before", NULL);
-	scoped(mem) char *folder = path_beside(&target, self->member->data_dir, "before", NULL);
-	const char *const paths[] = { old, own, folder };
+	scoped(mem) char *directory = path_beside(&target, self->member->data_dir, "before", NULL);
+	const char *const paths[] = { old, own, directory };
 	bool there[3];
 
 	if (check_finished(node, ctx, deadline, err) ||
@@ -236,7 +236,7 @@ int verb_check_old_data(struct node *node, const struct play_ctx *ctx, uint64_t 
 	return check_old_wal(node, ctx, deadline, err);
 }
 
-int judge_check_old_data(const struct play_ctx *ctx, struct err *err)
+int evaluate_check_old_data(const struct play_ctx *ctx, struct err *err)
 {
 	for (size_t i = 1; i < ctx->cluster->count; i++)
 		if (ctx->nodes[i].expected_cluster != ctx->nodes[0].expected_cluster)
@@ -250,11 +250,10 @@ int judge_check_old_data(const struct play_ctx *ctx, struct err *err)
 	return 0;
 }
 
-int verb_drop_old_data(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_drop_old_data(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		       struct err *err)
 {
-	scoped(left_folders) struct left_folders left =
-		left_folders(ctx, play_node(ctx, node)->member);
+	scoped(left_dirs) struct left_dirs left = left_dirs(ctx, play_node(ctx, node)->member);
 
 	return node_run(node,
 			argv("rm", "-rf", "--", left.paths[OLD], left.paths[OLD_WAL],
@@ -263,14 +262,14 @@ int verb_drop_old_data(struct node *node, const struct play_ctx *ctx, uint64_t d
 }
 
 /* rmdir removes only what is empty: nothing can be lost here. */
-int verb_drop_emptied(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_drop_emptied(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		      struct err *err)
 {
 	const struct member *member = play_node(ctx, node)->member;
 	const char *wal = member->wal_dir ? member->wal_dir : member->data_dir;
 	struct play_ctx target = target_ctx(ctx);
 	scoped(mem) char *mark = path_beside(&target, wal, "before", SWAP_MARK);
-	scoped(left_folders) struct left_folders left = left_folders(ctx, member);
+	scoped(left_dirs) struct left_dirs left = left_dirs(ctx, member);
 	int ignored;
 
 	if (node_run(node, argv("rm", "-f", "--", mark), deadline, NULL, err) ||

@@ -1,5 +1,5 @@
 /*
- * verb_adopt: makes the restored objects fit the new control planes: their Nodes, and the ConfigMaps
+ * step_adopt: makes the restored objects fit the new control planes: their Nodes, and the ConfigMaps
  * that say where the API is.  Requests go to the node's own API server, as its admin.conf.
  */
 #include "base/json.h"
@@ -86,7 +86,7 @@ static int keep_trying(struct node *node, const struct play_ctx *ctx,
 	}
 }
 
-static int mend_config_map(const struct talk *t, const char *path, struct err *err)
+static int update_config_map(const struct talk *t, const char *path, struct err *err)
 {
 	struct replacement moves[CLUSTER_MEMBERS_MAX];
 	struct tree *patch = tree_map(t->arena), *data = tree_map(t->arena),
@@ -119,22 +119,22 @@ static int mend_config_map(const struct talk *t, const char *path, struct err *e
 }
 
 /* cluster-info is signed again by itself.  kube-proxy reads its configuration only when it starts. */
-static int mend_server(const struct talk *t, struct err *err)
+static int update_server(const struct talk *t, struct err *err)
 {
-	if (mend_config_map(t, SYSTEM "/configmaps/kubeadm-config", err))
+	if (update_config_map(t, SYSTEM "/configmaps/kubeadm-config", err))
 		return -1;
 	if (!tree_is_true(t->notes, "serverMoved"))
 		return 0;
-	if (mend_config_map(t, "/api/v1/namespaces/kube-public/configmaps/cluster-info", err) ||
-	    mend_config_map(t, SYSTEM "/configmaps/kube-proxy", err))
+	if (update_config_map(t, "/api/v1/namespaces/kube-public/configmaps/cluster-info", err) ||
+	    update_config_map(t, SYSTEM "/configmaps/kube-proxy", err))
 		return -1;
 	return change(t, SYSTEM "/pods?labelSelector=k8s-app%3Dkube-proxy", NULL, err);
 }
 
-int verb_mend_server(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-		     struct err *err)
+int step_update_server(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		       struct err *err)
 {
-	return keep_trying(node, ctx, mend_server, deadline, err);
+	return keep_trying(node, ctx, update_server, deadline, err);
 }
 
 static const struct tree *list_control_planes(const struct talk *t, struct err *err)
@@ -156,7 +156,7 @@ static bool is_node_of(const struct talk *t, const struct tree *object, const st
 	for (const struct tree *at = first_of(tree_at(object, "status", "addresses", NULL));
 	     at && name && address; at = at->next)
 		same |= text_same(tree_string(at, "address"), address);
-	/* a member has the name of its Node, whatever --nodes calls the machine in a resume */
+	/* a member has the name of its Node, whatever --nodes calls the host in a resume */
 	for (size_t i = 0; i < t->ctx->cluster->count; i++)
 		same &= !text_same(name, t->ctx->cluster->members[i].name);
 	return same;
@@ -180,7 +180,7 @@ static void add_taint(struct arena *arena, struct tree *list, const struct tree 
 	tree_add(list, copy);
 }
 
-/* Kubernetes' own taints tell how the old machine was doing. */
+/* Kubernetes' own taints tell how the old host was doing. */
 static struct tree *merge_taints(struct arena *arena, const struct tree *now,
 				 const struct tree *old)
 {
@@ -198,7 +198,7 @@ static struct tree *merge_taints(struct arena *arena, const struct tree *now,
 	return list;
 }
 
-/* What the new Node has already is about the new machine, and stays. */
+/* What the new Node has already is about the new host, and stays. */
 static struct tree *inheritance(struct arena *arena, const struct tree *now, const struct tree *old)
 {
 	struct tree *patch = tree_map(arena), *meta = tree_map(arena), *spec = tree_map(arena),
@@ -256,7 +256,7 @@ static int adopt_node(const struct talk *t, struct err *err)
 }
 
 /* A kubelet that has found no API waits longer and longer before it tries again. */
-int verb_adopt_node(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_adopt_node(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		    struct err *err)
 {
 	if (node_run(node, argv("systemctl", "restart", "kubelet"), deadline, NULL, err))
@@ -286,7 +286,7 @@ static int drop_old_nodes(const struct talk *t, struct err *err)
 	return all ? 0 : -1;
 }
 
-int verb_drop_old_nodes(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_drop_old_nodes(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			struct err *err)
 {
 	/* a node that has failed still needs its labels, when the run is resumed */
@@ -308,7 +308,7 @@ static int ask_endpoint(const struct talk *t, struct err *err)
 }
 
 /* The cluster is rebuilt: a name that still points elsewhere must not fail the run. */
-int verb_check_endpoint(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_check_endpoint(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			struct err *err)
 {
 	struct play_node *self = play_node(ctx, node);
@@ -317,12 +317,12 @@ int verb_check_endpoint(struct node *node, const struct play_ctx *ctx, uint64_t 
 		return 0;
 	if (err_is_final(err))
 		return -1;
-	if (self->trouble.code) {
+	if (self->error.code) {
 		log_at(0, "%s", err->text);
 	} else {
-		err_set(&self->trouble, ERR_ALARM, "%s", err->text);
-		err_hint(&self->trouble, "point it to them now: the pods of workers that do not "
-					 "report are evicted after five minutes");
+		err_set(&self->error, ERR_ALARM, "%s", err->text);
+		err_hint(&self->error, "point it to them now: the pods of workers that do not "
+				       "report are evicted after five minutes");
 	}
 	*err = ERR_INIT;
 	return 0;

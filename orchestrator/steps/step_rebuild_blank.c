@@ -1,4 +1,4 @@
-/* verb_blank: the checks that check-blank makes beside those of every run.  See step_check.c. */
+/* step_blank: the checks that check-blank makes beside those of every run.  See step_check.c. */
 #include "base/mem.h"
 #include "kube/kube_client.h"
 #include "node/scripts.h"
@@ -30,7 +30,7 @@ static int ask_script(struct node *node, const char *script, const struct tree *
 	return 0;
 }
 
-/* An undo runs `kubeadm reset`, which empties these folders: nothing of the user's may be there. */
+/* An undo runs `kubeadm reset`, which empties these directories: nothing of the user's may be there. */
 int blank_check_unused(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		       struct err *err)
 {
@@ -59,10 +59,10 @@ int blank_check_unused(struct node *node, const struct play_ctx *ctx, uint64_t d
 		return -1;
 	if (!sign)
 		return 0;
-	err_set(err, ERR_UNSAFE, "the machine is not blank: it has %s%s",
+	err_set(err, ERR_UNSAFE, "the host is not blank: it has %s%s",
 		*sign == '/' ? "" : "the process ", sign);
 	return err_hint(err, "if it is a control plane of this cluster, use restore: it may have "
-			     "the newest data.  Else take a newly installed machine");
+			     "the newest data.  Else take a newly installed host");
 }
 
 int blank_check_kubeadm(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
@@ -97,7 +97,7 @@ int blank_check_address(struct node *node, const struct play_ctx *ctx, uint64_t 
 		return -1;
 	if (unknown || strstr(buf_str(&list), with_mask) || strstr(buf_str(&list), with_peer))
 		return 0;
-	err_set(err, ERR_UNSAFE, "the machine does not have the address %s", node->address);
+	err_set(err, ERR_UNSAFE, "the host does not have the address %s", node->address);
 	return err_hint(err, "--nodes must name the address that etcd shall listen on.  To log in "
 			     "by another, give it a HostName in ~/.ssh/config, or use --ssh-jump");
 }
@@ -130,7 +130,7 @@ int blank_check_images(struct node *node, const struct play_ctx *ctx, uint64_t d
 		return 0;
 	err_set(err, ERR_UNSAFE, "the image %s is not there, and cannot be pulled", image);
 	return err_hint(err, "see that the container runtime runs; then pull or import the image "
-			     "on that machine.  --dry-run -o wide lists all that are needed");
+			     "on that host.  --dry-run -o wide lists all that are needed");
 }
 
 /*

@@ -1,5 +1,5 @@
 /*
- * verb_set_up: turns a blank machine into a control plane whose pods are all stopped, and back.
+ * step_set_up: turns a blank host into a control plane whose pods are all stopped, and back.
  *
  * Of the old certificates only the CAs return.  kubeadm would keep any other, whatever its names and
  * dates.
@@ -15,7 +15,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* kubeadm's reset empties KUBELET_DIR, where a machine may have had logins for registries. */
+/* kubeadm's reset empties KUBELET_DIR, where a host may have had logins for registries. */
 #define KUBELET_BEFORE "kubelet-before"
 
 enum { NOTES_MAX = 256 * 1024 };
@@ -29,8 +29,8 @@ const struct tree *rebuild_notes_read(struct node *node, const char *run, struct
 	if (node_read(node, path, deadline, &text, err))
 		return NULL;
 	const struct tree *notes = json_parse(arena, buf_str(&text), text.len, NOTES_MAX, err);
-	const char *folder = tree_string(notes, "certificatesDir");
-	if (folder && path_is_plain(folder) && tree_string(notes, "server") &&
+	const char *directory = tree_string(notes, "certificatesDir");
+	if (directory && path_is_plain(directory) && tree_string(notes, "server") &&
 	    tree_get(notes, "old"))
 		return notes;
 	err_set(err, ERR_CONFIG, "%s is damaged", path);
@@ -44,7 +44,7 @@ static int lacks_files(struct err *err)
 }
 
 /* The manifests come first: a locked node must tell whoever resumes the run what its member is. */
-int verb_lock_blank(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_lock_blank(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		    struct err *err)
 {
 	scoped(mem) char *run = path_run(ctx, NULL), *parked = path_run(ctx, "parked"),
@@ -66,14 +66,14 @@ int verb_lock_blank(struct node *node, const struct play_ctx *ctx, uint64_t dead
 		if (node_write(node, at->text, at->len, path, 0600, deadline, err))
 			return -1;
 	}
-	return verb_lock_nodes(node, ctx, deadline, err);
+	return step_lock_nodes(node, ctx, deadline, err);
 }
 
 static int put_file(struct node *node, const char *run, const struct tar_entry *file,
 		    uint64_t deadline, struct err *err)
 {
 	const bool link = file->kind == TAR_LINK;
-	const char *kind = link ? "link" : file->kind == TAR_FOLDER ? "folder" : "file";
+	const char *kind = link ? "link" : file->kind == TAR_DIR ? "directory" : "file";
 	const struct node_input input = { .fd = -1,
 					  .data = link        ? file->link
 						  : file->len ? file->data
@@ -89,7 +89,7 @@ static int put_file(struct node *node, const char *run, const struct tar_entry *
 		       : 0;
 }
 
-int verb_put_files(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_put_files(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		   struct err *err)
 {
 	scoped(mem) char *run = path_run(ctx, NULL), *before = path_run(ctx, KUBELET_BEFORE);
@@ -111,7 +111,7 @@ int verb_put_files(struct node *node, const struct play_ctx *ctx, uint64_t deadl
 	return run_state_mark(node, ctx, MARK_FILES_PUT, deadline, err);
 }
 
-int verb_drop_files(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_drop_files(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		    struct err *err)
 {
 	scoped(mem) char *run = path_run(ctx, NULL);
@@ -134,7 +134,7 @@ static int run_phase(struct node *node, const struct play_ctx *ctx, const char *
 		       : 0;
 }
 
-int verb_set_up_node(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_set_up_node(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		     struct err *err)
 {
 	bool done;
@@ -143,7 +143,7 @@ int verb_set_up_node(struct node *node, const struct play_ctx *ctx, uint64_t dea
 		return -1;
 	if (done)
 		return 0;
-	/* kubelet watches the folder only if it is there when it starts */
+	/* kubelet watches the directory only if it is there when it starts */
 	if (run_state_mark_durable(node, ctx, MARK_SET_UP_BEGUN, deadline, err) ||
 	    node_run(node, argv("mkdir", "-p", MANIFESTS), deadline, NULL, err) ||
 	    run_phase(node, ctx, "certs", "all", deadline, err) ||
@@ -154,7 +154,7 @@ int verb_set_up_node(struct node *node, const struct play_ctx *ctx, uint64_t dea
 	return run_state_mark(node, ctx, MARK_SET_UP, deadline, err);
 }
 
-int verb_reset_node(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_reset_node(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		    struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
@@ -184,8 +184,8 @@ int verb_reset_node(struct node *node, const struct play_ctx *ctx, uint64_t dead
 	return node_run(node, argv("rm", "-f", mark), deadline, NULL, err);
 }
 
-/* From here on the verbs of a restore find the node as if they had stopped its services. */
-int verb_mark_stopped(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+/* From here on the steps of a restore find the node as if they had stopped its services. */
+int step_mark_stopped(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		      struct err *err)
 {
 	play_node(ctx, node)->services.stopped_at = 1; /* long ago: kubelet has no pod to end */
@@ -195,7 +195,7 @@ int verb_mark_stopped(struct node *node, const struct play_ctx *ctx, uint64_t de
 	return run_state_mark_durable(node, ctx, MARK_STOPPED "etcd", deadline, err);
 }
 
-int verb_start_other_pods(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_start_other_pods(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			  struct err *err)
 {
 	scoped(mem) char *pods = path_run(ctx, REBUILD_PODS);
@@ -212,7 +212,7 @@ int verb_start_other_pods(struct node *node, const struct play_ctx *ctx, uint64_
 }
 
 /* kubelet.conf has a certificate for a year.  kubeadm points it to the one that kubelet renews. */
-int verb_finish_kubelet(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_finish_kubelet(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			struct err *err)
 {
 	if (node_run(node, argv("systemctl", "enable", "kubelet"), deadline, NULL, err))

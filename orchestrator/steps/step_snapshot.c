@@ -1,5 +1,5 @@
 /*
- * verb_snapshot: sends the snapshot to the node, with a tool to restore it, and removes both.
+ * step_snapshot: sends the snapshot to the node, with a tool to restore it, and removes both.
  */
 #include "base/mem.h"
 #include "steps/paths.h"
@@ -64,12 +64,12 @@ static int send_snapshot(struct node *node, const struct play_ctx *ctx, const ch
 	return failed;
 }
 
-int verb_put_snapshot(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_put_snapshot(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		      struct err *err)
 {
 	const struct play_node *self = play_node(ctx, node);
 	const char *data_dir = self->member->data_dir;
-	scoped(mem) char *folder = path_beside(ctx, data_dir, "snapshot", NULL);
+	scoped(mem) char *directory = path_beside(ctx, data_dir, "snapshot", NULL);
 	scoped(mem) char *path = path_beside(ctx, data_dir, "snapshot", "snapshot.db");
 	bool same, done;
 
@@ -81,7 +81,7 @@ int verb_put_snapshot(struct node *node, const struct play_ctx *ctx, uint64_t de
 	if (!self->data_existed &&
 	    node_run(node, argv("install", "-d", "-m", "0700", data_dir), deadline, NULL, err))
 		return -1;
-	if (node_run(node, argv("install", "-d", "-m", "0700", folder), deadline, NULL, err) ||
+	if (node_run(node, argv("install", "-d", "-m", "0700", directory), deadline, NULL, err) ||
 	    is_snapshot(node, ctx, path, deadline, &same, err))
 		return -1;
 	if (!same && send_snapshot(node, ctx, path, deadline, err))
@@ -103,19 +103,19 @@ int snapshot_missing(struct node *node, const struct play_ctx *ctx, uint64_t dea
 	return 0;
 }
 
-int verb_drop_snapshot(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_drop_snapshot(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		       struct err *err)
 {
 	const struct play_node *self = play_node(ctx, node);
-	scoped(mem) char *folder = path_beside(ctx, self->member->data_dir, "snapshot", NULL);
+	scoped(mem) char *directory = path_beside(ctx, self->member->data_dir, "snapshot", NULL);
 	scoped(mem) char *tool = path_run(ctx, "tool");
 	int ignored;
 
 	if (restore_tool_return(node, ctx, deadline, err) ||
-	    node_run(node, argv("rm", "-rf", "--", folder, tool), deadline, NULL, err))
+	    node_run(node, argv("rm", "-rf", "--", directory, tool), deadline, NULL, err))
 		return -1;
-	if (!ctx->undoing) /* after a restore: the empty folder that the new data came from */
-		return verb_drop_member(node, ctx, deadline, err);
+	if (!ctx->undoing) /* after a restore: the empty directory that the new data came from */
+		return step_drop_member(node, ctx, deadline, err);
 	/* remove a data dir that this run created, if it is empty */
 	if (!self->data_existed)
 		return node_try(node, argv("rmdir", self->member->data_dir), deadline, NULL,

@@ -1,5 +1,5 @@
 /*
- * verb_stop_start: a service counts as stopped when its driver holds it, and no process, no open
+ * step_stop_start: a service counts as stopped when its driver holds it, and no process, no open
  * port and no lock on the database is left.  A mark follows a stop, and precedes a start.
  */
 #include "base/clock.h"
@@ -67,7 +67,7 @@ static int prepare_service(const struct service *s, const struct play_ctx *ctx, 
 	return port ? run_state_mark(s->node, ctx, marks.served_name, deadline, err) : 0;
 }
 
-int verb_prepare_stop(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_prepare_stop(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		      struct err *err)
 {
 	struct service services[3];
@@ -149,14 +149,14 @@ static int start_service(const struct service *s, const struct play_ctx *ctx, ui
 		return -1;
 	/*
 	 * First the mark: an API server that may have served rules out an undo.  If it was not
-	 * stopped, the run has finished here, and its folder is gone.
+	 * stopped, the run has finished here, and its directory is gone.
 	 */
 	if (marks.stopped && run_state_mark(s->node, ctx, marks.started_name, deadline, err))
 		return -1;
 	return s->driver->start(s, deadline, err);
 }
 
-int verb_stop_controllers(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_stop_controllers(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			  struct err *err)
 {
 	const struct service controllers = play_controllers(node, ctx);
@@ -164,7 +164,7 @@ int verb_stop_controllers(struct node *node, const struct play_ctx *ctx, uint64_
 	return stop_service(&controllers, ctx, deadline, err);
 }
 
-int verb_start_controllers(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_start_controllers(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			   struct err *err)
 {
 	const struct service controllers = play_controllers(node, ctx);
@@ -172,7 +172,7 @@ int verb_start_controllers(struct node *node, const struct play_ctx *ctx, uint64
 	return start_service(&controllers, ctx, deadline, err);
 }
 
-int verb_stop_apiserver(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_stop_apiserver(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			struct err *err)
 {
 	const struct service api = play_apiserver(node, ctx);
@@ -196,7 +196,7 @@ static bool may_reach_new_data(const struct play_ctx *ctx, const struct play_nod
 	       2 * left_out > ctx->cluster->count;
 }
 
-int verb_start_apiserver(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_start_apiserver(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			 struct err *err)
 {
 	const struct service api = play_apiserver(node, ctx);
@@ -206,7 +206,7 @@ int verb_start_apiserver(struct node *node, const struct play_ctx *ctx, uint64_t
 	return start_service(&api, ctx, deadline, err);
 }
 
-int verb_stop_etcd(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_stop_etcd(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		   struct err *err)
 {
 	const struct service etcd = play_etcd(node, ctx);
@@ -266,7 +266,7 @@ static int wait_port_open(const struct service *s, const struct cluster *startin
 	return 0;
 }
 
-int verb_start_etcd(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_start_etcd(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		    struct err *err)
 {
 	const struct service etcd = play_etcd(node, ctx);
@@ -317,7 +317,7 @@ int services_ensure_stopped(struct node *node, const struct play_ctx *ctx, uint6
 	return 0;
 }
 
-int verb_check_stopped(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_check_stopped(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		       struct err *err)
 {
 	const struct service api = play_apiserver(node, ctx);

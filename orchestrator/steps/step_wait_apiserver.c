@@ -1,4 +1,4 @@
-/* verb_wait_apiserver: waits for an API server's /readyz, which needs an etcd with a leader. */
+/* step_wait_apiserver: waits for an API server's /readyz, which needs an etcd with a leader. */
 #include "base/log.h"
 #include "base/mem.h"
 #include "kube/kube_api.h"
@@ -73,7 +73,7 @@ static int wait_ready(struct node *node, const struct play_ctx *ctx, uint64_t de
 	return 0;
 }
 
-int verb_wait_apiserver(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_wait_apiserver(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			struct err *err)
 {
 	struct play_node *self = play_node(ctx, node);
@@ -85,7 +85,7 @@ int verb_wait_apiserver(struct node *node, const struct play_ctx *ctx, uint64_t 
 	return 0;
 }
 
-int judge_wait_apiserver(const struct play_ctx *ctx, struct err *err)
+int evaluate_wait_apiserver(const struct play_ctx *ctx, struct err *err)
 {
 	enum { ENDPOINT_MS = 30 * 1000 };
 
@@ -96,11 +96,11 @@ int judge_wait_apiserver(const struct play_ctx *ctx, struct err *err)
 	if (err->code == ERR_CANCELLED)
 		return -1;
 	/* the data is restored: a broken load balancer must not fail the run */
-	struct err *trouble = &ctx->nodes[ctx->cluster->count - 1].trouble;
-	err_set(trouble, ERR_ALARM,
+	struct err *error = &ctx->nodes[ctx->cluster->count - 1].error;
+	err_set(error, ERR_ALARM,
 		"every API server is ready, but the kubeconfig's address does not answer: %s",
 		err->text);
-	err_hint(trouble, "check the load balancer");
+	err_hint(error, "check the load balancer");
 	*err = ERR_INIT;
 	return 0;
 }

@@ -12,9 +12,9 @@
 #include <stddef.h>
 #include <stdlib.h>
 
-/* The `member` folder of a data dir, and where it moves. */
+/* The `member` directory of a data dir, and where it moves. */
 struct member_paths {
-	char *live, *staged, *old, *old_folder, *stray_folder;
+	char *live, *staged, *old, *old_dir, *stray_dir;
 };
 
 static void member_paths_scoped(struct member_paths *paths)
@@ -22,8 +22,8 @@ static void member_paths_scoped(struct member_paths *paths)
 	mem_scoped(&paths->live);
 	mem_scoped(&paths->staged);
 	mem_scoped(&paths->old);
-	mem_scoped(&paths->old_folder);
-	mem_scoped(&paths->stray_folder);
+	mem_scoped(&paths->old_dir);
+	mem_scoped(&paths->stray_dir);
 }
 
 static struct member_paths member_paths(const struct play_ctx *ctx, const struct node *node)
@@ -34,21 +34,21 @@ static struct member_paths member_paths(const struct play_ctx *ctx, const struct
 		.live = mem_printf("%s/member", dir),
 		.staged = path_new_data(ctx, dir, "member"),
 		.old = path_beside(ctx, dir, "before", "member"),
-		.old_folder = path_beside(ctx, dir, "before", NULL),
-		.stray_folder = path_beside(ctx, dir, "stray", NULL),
+		.old_dir = path_beside(ctx, dir, "before", NULL),
+		.stray_dir = path_beside(ctx, dir, "stray", NULL),
 	};
 }
 
 /* Which of the member_paths exist. */
 struct member_found {
-	bool old_folder, old, staged, live;
+	bool old_dir, old, staged, live;
 	bool stray; /* live data exists although the old and the new data are both aside */
 };
 
 static int find_member(struct node *node, const struct member_paths *at, uint64_t deadline,
 		       struct member_found *out, struct err *err)
 {
-	const char *const paths[] = { at->old_folder, at->old, at->staged, at->live };
+	const char *const paths[] = { at->old_dir, at->old, at->staged, at->live };
 	bool there[4];
 
 	if (probe_exist(node, paths, 4, deadline, there, err))
@@ -70,11 +70,11 @@ static int move_stray_aside(struct node *node, const struct member_paths *at, ui
 
 	for (unsigned number = 1; taken; number++) {
 		free(to);
-		to = mem_printf("%s/%u", at->stray_folder, number);
+		to = mem_printf("%s/%u", at->stray_dir, number);
 		if (node_exists(node, to, deadline, &taken, err))
 			return -1;
 	}
-	if (node_run(node, argv("install", "-d", "-m", "0700", at->stray_folder), deadline, NULL,
+	if (node_run(node, argv("install", "-d", "-m", "0700", at->stray_dir), deadline, NULL,
 		     err) ||
 	    node_move(node, at->live, to, deadline, err))
 		return -1;
@@ -96,8 +96,7 @@ static int swap_member_in(struct node *node, const struct member_paths *at, uint
 		return 0;
 	if (found.stray && move_stray_aside(node, at, deadline, err))
 		return -1;
-	if (node_run(node, argv("install", "-d", "-m", "0700", at->old_folder), deadline, NULL,
-		     err))
+	if (node_run(node, argv("install", "-d", "-m", "0700", at->old_dir), deadline, NULL, err))
 		return -1;
 	if (found.live && !found.stray && node_move(node, at->live, at->old, deadline, err))
 		return -1;
@@ -112,7 +111,7 @@ static int swap_member_out(struct node *node, const struct member_paths *at, uin
 
 	if (find_member(node, at, deadline, &found, err))
 		return -1;
-	if (!found.old_folder) /* nothing was swapped */
+	if (!found.old_dir) /* nothing was swapped */
 		return 0;
 	if (found.stray && move_stray_aside(node, at, deadline, err))
 		return -1;
@@ -120,13 +119,13 @@ static int swap_member_out(struct node *node, const struct member_paths *at, uin
 		return -1;
 	if (found.old && node_move(node, at->old, at->live, deadline, err))
 		return -1;
-	return node_try(node, argv("rmdir", at->old_folder), deadline, NULL, &ignored, err);
+	return node_try(node, argv("rmdir", at->old_dir), deadline, NULL, &ignored, err);
 }
 
 /*
  * A separate WAL dir holds its files directly, so they cannot move in one rename.  First the old
  * files move away, then the new ones move in.  A mark written in between tells a repeated swap
- * whether the files in the folder are old or new.
+ * whether the files in the directory are old or new.
  *
  * An etcd that started in between may have written files of the same names.  They never replace
  * ours: moving away leaves them behind, and moving in renames them so that etcd ignores them.
@@ -194,7 +193,7 @@ static int swap_wal_out(struct node *node, const struct play_ctx *ctx, const cha
 	return node_try(node, argv("rmdir", old), deadline, NULL, &ignored, err);
 }
 
-/* The WAL moves in first and out last, so checking the member folder covers both. */
+/* The WAL moves in first and out last, so checking the member directory covers both. */
 int swap_data_is_done(struct node *node, const struct play_ctx *ctx, uint64_t deadline, bool *done,
 		      struct err *err)
 {
@@ -203,7 +202,7 @@ int swap_data_is_done(struct node *node, const struct play_ctx *ctx, uint64_t de
 
 	if (find_member(node, &at, deadline, &found, err))
 		return -1;
-	*done = found.old_folder && !found.staged;
+	*done = found.old_dir && !found.staged;
 	return 0;
 }
 
@@ -276,7 +275,7 @@ static int swap_stopped(struct node *node, const struct play_ctx *ctx, swap_fn *
 	}
 }
 
-int verb_swap_data(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_swap_data(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		   struct err *err)
 {
 	bool done;
@@ -286,7 +285,7 @@ int verb_swap_data(struct node *node, const struct play_ctx *ctx, uint64_t deadl
 	return done ? 0 : swap_stopped(node, ctx, swap_data_in, deadline, err);
 }
 
-int verb_swap_data_back(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+int step_swap_data_back(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			struct err *err)
 {
 	bool undone;

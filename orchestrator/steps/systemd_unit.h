@@ -1,6 +1,6 @@
 /*
  * systemd_unit: runs a program in the background on a node.  The program is a copy in the run's
- * folder, so its processes can be found by their executable even after we have crashed.
+ * directory, so its processes can be found by their executable even after we have crashed.
  */
 #pragma once
 
@@ -8,7 +8,7 @@
 #include "steps/step.h"
 
 struct systemd_unit {
-	const char *program;     /* in the run's folder: "tool/drill-etcd"; logs to PROGRAM.log */
+	const char *program; /* in the run's directory: "tool/drill-etcd"; logs to PROGRAM.log */
 	const char *const *argv; /* what follows the program; NULL-terminated */
 	uint64_t memory_max;     /* bytes */
 	uint64_t limit_s;        /* seconds until it is killed */

@@ -12,7 +12,7 @@
 
 enum { SMALL = 8 * 1024 * 1024, PIECE = 128 * 1024, PIECES = 8, WRAPPER_MAX = 16 };
 
-static const char *const unpackers[] = {
+static const char *const decompressors[] = {
 	[COMPRESS_NONE] = "cat", [COMPRESS_ZSTD] = "zstd", [COMPRESS_GZIP] = "gzip"
 };
 
@@ -27,7 +27,7 @@ uint64_t upload_estimate(int fd, uint64_t size)
 	if (size < SMALL)
 		return size;
 	hash_stage_init_counting(&out, &nothing);
-	struct sink *zstd = zstd_pack(1, &out.sink);
+	struct sink *zstd = zstd_compress(1, &out.sink);
 	char *piece = mem_alloc(PIECE);
 	for (uint64_t i = 0; i < PIECES; i++) {
 		ssize_t n = pread(fd, piece, PIECE, (off_t)(size / PIECES * i));
@@ -64,27 +64,29 @@ int upload_send(struct node *node, const struct upload *upload, const char *path
 		uint64_t deadline, struct err *err)
 {
 	scoped(mem) char *size = mem_printf("%llu", (unsigned long long)upload->size);
-	const char *const unpack[] = { SH(decompress), unpackers[upload->kind], size, NULL };
-	const char *command[WRAPPER_MAX + sizeof(unpack) / sizeof(unpack[0])];
+	const char *const decompress[] = { SH(decompress), decompressors[upload->kind], size,
+					   NULL };
+	const char *command[WRAPPER_MAX + sizeof(decompress) / sizeof(decompress[0])];
 	struct node_input input = { .fd = upload->fd, .len = upload->size };
-	struct packed *packed = NULL;
+	struct compressed *compressed = NULL;
 	size_t count = 0;
 
 	for (; upload->wrapper && upload->wrapper[count]; count++)
 		command[count] = upload->wrapper[count];
-	memcpy(command + count, unpack, sizeof(unpack));
+	memcpy(command + count, decompress, sizeof(decompress));
 	if (upload->fd < 0)
 		return node_upload_by(node, command, NULL, path, mode, deadline, err);
 	lseek(upload->fd, 0, SEEK_SET);
 	if (upload->kind != COMPRESS_NONE) {
-		log_at(2, "%s: sending %s with %s", node->name, path, unpackers[upload->kind]);
-		packed = packed_open(upload->fd, upload->size, upload->kind, &input.fd, err);
-		if (!packed)
+		log_at(2, "%s: sending %s with %s", node->name, path, decompressors[upload->kind]);
+		compressed =
+			compressed_open(upload->fd, upload->size, upload->kind, &input.fd, err);
+		if (!compressed)
 			return -1;
 		input.len = UINT64_MAX;
 	}
 	int failed = node_upload_by(node, command, &input, path, mode, deadline, err);
-	return packed && packed_close(packed, err) ? -1 : failed;
+	return compressed && compressed_close(compressed, err) ? -1 : failed;
 }
 
 int upload_file(struct node *node, int fd, uint64_t size, const char *path, unsigned mode,
@@ -102,6 +104,6 @@ int upload_file(struct node *node, int fd, uint64_t size, const char *path, unsi
 		return 0;
 	if (err->code == ERR_REMOTE)
 		err_hint(err, "if the node's disk has room, repair or remove its %s",
-			 unpackers[upload.kind]);
+			 decompressors[upload.kind]);
 	return -1;
 }

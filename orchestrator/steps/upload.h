@@ -14,10 +14,10 @@ int upload_file(struct node *node, int fd, uint64_t size, const char *path, unsi
 
 /* --- its parts, for relay.c */
 
-/* About how many bytes are left of the file when it is packed; `size` if that is not worth it. */
+/* About how many bytes are left of the file when it is compressed; `size` if that is not worth it. */
 uint64_t upload_estimate(int fd, uint64_t size);
 
-/* How to pack the file for this node.  -1: as node_run. */
+/* How to compress the file for this node.  -1: as node_run. */
 int upload_choose(struct node *node, int fd, uint64_t size, uint64_t deadline,
 		  enum compress_kind *kind, struct err *err);
 
@@ -25,7 +25,7 @@ struct upload {
 	int fd; /* -1: nothing is sent, for the wrapper gets the stream elsewhere */
 	uint64_t size;
 	enum compress_kind kind;
-	const char *const *wrapper; /* a command that runs the unpacker; NULL: none */
+	const char *const *wrapper; /* a command that runs the decompressor; NULL: none */
 };
 
 /* As upload_file.  A wrapper has at most 16 words. */

@@ -15,7 +15,7 @@ enum {
 struct names {
 	struct arena *arena;
 	struct store_object *list;
-	bool *claimed; /* per object: a recipe refers to it, or might */
+	bool *claimed; /* per object: a metadata file refers to it, or might */
 	size_t count, capacity;
 };
 
@@ -61,13 +61,13 @@ static void claim_object(const struct names *names, const struct store_object *o
 }
 
 /*
- * An unreadable recipe NAME.json might refer to any "NAME.*", so none of those is a stray.  They
+ * An unreadable metadata NAME.json might refer to any "NAME.*", so none of those is a stray.  They
  * are adjacent in the sorted list.
  */
-static void claim_neighbours(const struct names *names, size_t recipe)
+static void claim_neighbours(const struct names *names, size_t metadata)
 {
-	const char *name = names->list[recipe].name;
-	size_t len = strlen(name) - strlen("json"), first = recipe;
+	const char *name = names->list[metadata].name;
+	size_t len = strlen(name) - strlen("json"), first = metadata;
 
 	while (first && strncmp(names->list[first - 1].name, name, len) == 0)
 		first--;
@@ -78,12 +78,12 @@ static void claim_neighbours(const struct names *names, size_t recipe)
 /* Whether save or drill could have created an object with this name. */
 static bool is_name_like_ours(struct arena *arena, const char *name)
 {
-	static const char *const packed[] = { ".age", ".zst", ".gz" };
+	static const char *const compressed[] = { ".age", ".zst", ".gz" };
 	char *stem = arena_strdup(arena, name);
 
 	for (size_t i = 0; i < 3; i++)
-		if (text_ends(stem, packed[i]))
-			stem[strlen(stem) - strlen(packed[i])] = '\0';
+		if (text_ends(stem, compressed[i]))
+			stem[strlen(stem) - strlen(compressed[i])] = '\0';
 	return text_ends(stem, ".db") || text_ends(stem, ".pki.tar") || drill_report_is_name(name);
 }
 
@@ -106,40 +106,41 @@ static int check_object_name(const char *name, const char *object, struct err *e
 
 	if (!object || (strncmp(object, name, len) == 0 && (!object[len] || object[len] == '.')))
 		return 0;
-	return err_set(err, ERR_CONFIG, "the recipe describes another object, %s", object);
+	return err_set(err, ERR_CONFIG, "the metadata describes another object, %s", object);
 }
 
-static const char *snapshot_name(struct arena *arena, const char *recipe)
+static const char *snapshot_name(struct arena *arena, const char *metadata)
 {
-	return arena_strndup(arena, recipe, strlen(recipe) - strlen(".json"));
+	return arena_strndup(arena, metadata, strlen(metadata) - strlen(".json"));
 }
 
-/* -1: the store's error.  An invalid recipe is not an error: the entry is CATALOG_UNREAD. */
-static int read_recipe(struct store *store, struct arena *arena, const char *recipe_name,
-		       struct catalog_entry *out, struct err *err)
+/* -1: the store's error.  An invalid metadata is not an error: the entry is CATALOG_UNREAD. */
+static int read_metadata(struct store *store, struct arena *arena, const char *metadata_name,
+			 struct catalog_entry *out, struct err *err)
 {
-	scoped(buf) struct buf text = BUF_INIT(RECIPE_MAX);
-	struct catalog_entry entry = { .name = snapshot_name(arena, recipe_name) };
-	int failed = store_read(store, recipe_name, &text, err);
+	scoped(buf) struct buf text = BUF_INIT(METADATA_MAX);
+	struct catalog_entry entry = { .name = snapshot_name(arena, metadata_name) };
+	int failed = store_read(store, metadata_name, &text, err);
 
 	if (!failed)
-		failed = recipe_read(arena, buf_str(&text), text.len, &entry.recipe, err);
+		failed = metadata_read(arena, buf_str(&text), text.len, &entry.metadata, err);
 	if (!failed)
-		failed = check_object_name(entry.name, entry.recipe.stored.name, err) ||
-			 check_object_name(entry.name, entry.recipe.control_plane_files.name, err);
+		failed =
+			check_object_name(entry.name, entry.metadata.stored.name, err) ||
+			check_object_name(entry.name, entry.metadata.control_plane_files.name, err);
 	if (failed && err->code != ERR_CONFIG)
 		return -1;
 	if (failed) {
 		entry.state = CATALOG_UNREAD;
-		entry.trouble = arena_strdup(arena, err->text);
-		entry.recipe = (struct recipe){ .taken_at = 0 };
+		entry.error = arena_strdup(arena, err->text);
+		entry.metadata = (struct metadata){ .taken_at = 0 };
 		*err = ERR_INIT;
-	} else if (entry.recipe.wrong_signature) {
+	} else if (entry.metadata.wrong_signature) {
 		entry.state = CATALOG_UNTRUSTED;
-		entry.trouble = RECIPE_WRONG_SIGNATURE;
+		entry.error = METADATA_WRONG_SIGNATURE;
 	}
-	entry.dated_in_future = entry.recipe.taken_at > now_unix() + CLOCK_SKEW_MAX;
-	entry.object = entry.recipe.stored.name ? entry.recipe.stored.name : entry.name;
+	entry.dated_in_future = entry.metadata.taken_at > now_unix() + CLOCK_SKEW_MAX;
+	entry.object = entry.metadata.stored.name ? entry.metadata.stored.name : entry.name;
 	*out = entry;
 	return 0;
 }
@@ -152,11 +153,11 @@ static void check_stored_object(struct arena *arena, struct catalog_entry *entry
 		return;
 	if (!object) {
 		entry->state = CATALOG_MISSING;
-		entry->trouble = arena_printf(arena, "%s is missing", name);
+		entry->error = arena_printf(arena, "%s is missing", name);
 	} else if (object->size != size) {
 		entry->state = CATALOG_SIZE;
-		entry->trouble =
-			arena_printf(arena, "%s has %llu bytes, its recipe says %llu", name,
+		entry->error =
+			arena_printf(arena, "%s has %llu bytes, its metadata says %llu", name,
 				     (unsigned long long)object->size, (unsigned long long)size);
 	}
 }
@@ -165,7 +166,7 @@ static void check_stored_objects(struct arena *arena, struct catalog_entry *entr
 				 const struct store_object *object,
 				 const struct store_object *files)
 {
-	const struct recipe *r = &entry->recipe;
+	const struct metadata *r = &entry->metadata;
 
 	check_stored_object(arena, entry, entry->object, r->stored.name ? r->stored.size : r->size,
 			    object);
@@ -182,8 +183,8 @@ static int by_time(const void *a, const void *b)
 
 	if (unread != other_unread)
 		return unread ? 1 : -1;
-	if (one->recipe.taken_at != other->recipe.taken_at)
-		return one->recipe.taken_at > other->recipe.taken_at ? -1 : 1;
+	if (one->metadata.taken_at != other->metadata.taken_at)
+		return one->metadata.taken_at > other->metadata.taken_at ? -1 : 1;
 	return strcmp(other->name, one->name);
 }
 
@@ -191,15 +192,15 @@ static void find_gaps(struct catalog *catalog)
 {
 	for (size_t i = 0; i < catalog->count; i++) {
 		struct catalog_entry *entry = &catalog->entries[i];
-		entry->previous_missing = entry->recipe.previous != NULL;
+		entry->previous_missing = entry->metadata.previous != NULL;
 		for (size_t k = 0; k < catalog->count && entry->previous_missing; k++) {
 			const struct catalog_entry *other = &catalog->entries[k];
-			if (strcmp(other->name, entry->recipe.previous) != 0)
+			if (strcmp(other->name, entry->metadata.previous) != 0)
 				continue;
 			entry->previous_missing = false;
-			entry->previous_replaced =
-				other->state != CATALOG_UNREAD &&
-				strcmp(other->recipe.sha256, entry->recipe.previous_sha256) != 0;
+			entry->previous_replaced = other->state != CATALOG_UNREAD &&
+						   strcmp(other->metadata.sha256,
+							  entry->metadata.previous_sha256) != 0;
 		}
 	}
 }
@@ -225,7 +226,7 @@ size_t catalog_name_cluster(const char *name, uint64_t *taken_at)
 	return 0;
 }
 
-static bool is_recipe(const char *name)
+static bool is_metadata(const char *name)
 {
 	return text_ends(name, ".json") && !drill_report_is_name(name);
 }
@@ -238,8 +239,8 @@ static int read_drill(struct store *store, struct arena *arena, const char *obje
 
 	if (!store_read(store, object, &text, err) &&
 	    !drill_report_read(arena, buf_str(&text), text.len, &entry->drill, err))
-		entry->drilled = !entry->drill.trouble &&
-				 strcmp(entry->drill.sha256, entry->recipe.sha256) == 0;
+		entry->drilled = !entry->drill.error &&
+				 strcmp(entry->drill.sha256, entry->metadata.sha256) == 0;
 	else if (err->code != ERR_CONFIG)
 		return err_in(err, "%s", object);
 	*err = ERR_INIT;
@@ -261,7 +262,7 @@ static bool is_gone(struct store *store, const char *name, struct err *err)
 
 /* Objects that the store lists but does not let us read. */
 struct refused {
-	size_t recipes;
+	size_t metadata_files;
 	uint64_t ms; /* spent in these calls */
 	struct err first;
 };
@@ -292,53 +293,53 @@ static int read_report(struct store *store, struct arena *arena, const struct na
 		return 0;
 	if (!may_skip(refused, begun, err))
 		return -1;
-	entry->report_trouble = arena_strdup(arena, err->text);
+	entry->report_error = arena_strdup(arena, err->text);
 	*err = ERR_INIT;
 	return 0;
 }
 
-static int read_entry(struct store *store, const struct names *names, size_t recipe,
+static int read_entry(struct store *store, const struct names *names, size_t metadata,
 		      struct arena *arena, struct catalog_entry *entry, struct err *err)
 {
-	if (read_recipe(store, arena, names->list[recipe].name, entry, err))
+	if (read_metadata(store, arena, names->list[metadata].name, entry, err))
 		return -1;
-	const char *pki_name = entry->recipe.control_plane_files.name;
+	const char *pki_name = entry->metadata.control_plane_files.name;
 	const struct store_object *object = find_name(names, entry->object),
 				  *files = pki_name ? find_name(names, pki_name) : NULL;
 	check_stored_objects(arena, entry, object, files);
 	claim_object(names, object);
 	claim_object(names, files);
 	if (entry->state == CATALOG_UNREAD)
-		claim_neighbours(names, recipe);
+		claim_neighbours(names, metadata);
 	return 0;
 }
 
-/* A refused recipe gives a CATALOG_UNREAD entry, which prune leaves alone. */
-static int add_entry(struct store *store, const struct names *names, size_t recipe,
+/* A refused metadata gives a CATALOG_UNREAD entry, which prune leaves alone. */
+static int add_entry(struct store *store, const struct names *names, size_t metadata,
 		     struct catalog *catalog, struct refused *refused, struct err *err)
 {
 	struct catalog_entry *entry = &catalog->entries[catalog->count];
-	const char *name = names->list[recipe].name;
+	const char *name = names->list[metadata].name;
 	const uint64_t begun = now_ms();
 
-	if (!read_entry(store, names, recipe, catalog->arena, entry, err)) {
-		entry->written_at = names->list[recipe].at;
+	if (!read_entry(store, names, metadata, catalog->arena, entry, err)) {
+		entry->written_at = names->list[metadata].at;
 		catalog->count++;
 		return read_report(store, catalog->arena, names, entry, refused, err);
 	}
-	claim_neighbours(names, recipe);
+	claim_neighbours(names, metadata);
 	if (is_gone(store, name, err))
 		return 0;
 	if (!may_skip(refused, begun, err))
 		return -1;
-	if (!refused->recipes++)
+	if (!refused->metadata_files++)
 		refused->first = *err;
 	name = snapshot_name(catalog->arena, name);
 	*entry = (struct catalog_entry){ .name = name,
 					 .object = name,
-					 .written_at = names->list[recipe].at,
+					 .written_at = names->list[metadata].at,
 					 .state = CATALOG_UNREAD,
-					 .trouble = arena_strdup(catalog->arena, err->text) };
+					 .error = arena_strdup(catalog->arena, err->text) };
 	catalog->count++;
 	*err = ERR_INIT;
 	return 0;
@@ -347,20 +348,20 @@ static int add_entry(struct store *store, const struct names *names, size_t reci
 static int read_entries(struct store *store, const struct names *names, struct catalog *catalog,
 			struct err *err)
 {
-	struct refused refused = { .recipes = 0 };
-	size_t recipes = 0;
+	struct refused refused = { .metadata_files = 0 };
+	size_t metadata_files = 0;
 
 	for (size_t i = 0; i < names->count; i++)
-		recipes += is_recipe(names->list[i].name);
-	if (recipes > CATALOG_MAX)
-		return err_set(err, ERR_STORE, "more than %d recipes", CATALOG_MAX);
-	catalog->entries =
-		arena_alloc(catalog->arena, (recipes ? recipes : 1) * sizeof(*catalog->entries));
+		metadata_files += is_metadata(names->list[i].name);
+	if (metadata_files > CATALOG_MAX)
+		return err_set(err, ERR_STORE, "more than %d metadata files", CATALOG_MAX);
+	catalog->entries = arena_alloc(catalog->arena, (metadata_files ? metadata_files : 1) *
+							       sizeof(*catalog->entries));
 	for (size_t i = 0; i < names->count; i++)
-		if (is_recipe(names->list[i].name) &&
+		if (is_metadata(names->list[i].name) &&
 		    add_entry(store, names, i, catalog, &refused, err))
 			return -1;
-	if (!refused.recipes || refused.recipes < catalog->count)
+	if (!refused.metadata_files || refused.metadata_files < catalog->count)
 		return 0;
 	*err = refused.first; /* all were refused: the store itself has a problem */
 	return -1;
@@ -398,10 +399,10 @@ void catalog_release(struct catalog *catalog)
 
 /*
  * Accepts "x" as well as "x.db.zst.age".  Extensions are stripped one at a time, because a snapshot
- * may itself be called "x.db".  The name of an object finds only a recipe of that object.
+ * may itself be called "x.db".  The name of an object finds only a metadata file of that object.
  */
-static int find_recipe(struct store *store, struct arena *arena, const char *name,
-		       struct catalog_entry *out, bool *none, struct err *err)
+static int find_metadata(struct store *store, struct arena *arena, const char *name,
+			 struct catalog_entry *out, bool *none, struct err *err)
 {
 	static const char *const endings[] = { "", ".age", ".zst", ".gz", ".db" };
 	char *stem = arena_strdup(arena, name);
@@ -414,9 +415,9 @@ static int find_recipe(struct store *store, struct arena *arena, const char *nam
 		if (len <= size || strcmp(stem + len - size, endings[i]) != 0)
 			continue;
 		stem[len - size] = '\0';
-		char *recipe = arena_printf(arena, "%s.json", stem);
-		if (store_find(store, recipe, &object, &found, err) ||
-		    (found && read_recipe(store, arena, recipe, out, err)) ||
+		char *metadata = arena_printf(arena, "%s.json", stem);
+		if (store_find(store, metadata, &object, &found, err) ||
+		    (found && read_metadata(store, arena, metadata, out, err)) ||
 		    (found && out->state != CATALOG_UNREAD && strchr(name, '.') &&
 		     !text_same(out->object, name) &&
 		     store_find(store, name, &object, &is_another, err)))
@@ -434,10 +435,10 @@ int catalog_find(struct store *store, struct arena *arena, const char *name,
 {
 	struct catalog_entry entry;
 
-	if (find_recipe(store, arena, name, &entry, none, err))
+	if (find_metadata(store, arena, name, &entry, none, err))
 		return -1;
 	if (entry.state != CATALOG_UNREAD) {
-		const char *pki_name = entry.recipe.control_plane_files.name;
+		const char *pki_name = entry.metadata.control_plane_files.name;
 		struct store_object object, files;
 		bool has_object, has_files = false;
 		if (store_find(store, entry.object, &object, &has_object, err) ||

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-bool clusters_differ(const struct recipe *a, const struct recipe *b)
+bool clusters_differ(const struct metadata *a, const struct metadata *b)
 {
 	const char *one = a->cluster.ca_fingerprint, *other = b->cluster.ca_fingerprint;
 	bool uids = a->cluster_uid && b->cluster_uid,
@@ -19,7 +19,7 @@ bool clusters_differ(const struct recipe *a, const struct recipe *b)
 }
 
 /* etcd's id alone proves nothing: it is made of addresses, which another cluster may get later. */
-bool clusters_same(const struct recipe *a, const struct recipe *b)
+bool clusters_same(const struct metadata *a, const struct metadata *b)
 {
 	if (clusters_differ(a, b))
 		return false;
@@ -36,19 +36,19 @@ static bool share_a_member(const struct cluster *a, const struct cluster *b)
 	return false;
 }
 
-bool clusters_replaced(const struct recipe *now, const struct recipe *then)
+bool clusters_replaced(const struct metadata *now, const struct metadata *before)
 {
-	return now->cluster_uid && then->cluster_uid &&
-	       !text_same(now->cluster_uid, then->cluster_uid) && now->cluster.ca_fingerprint &&
-	       text_same(now->cluster.ca_fingerprint, then->cluster.ca_fingerprint) &&
-	       (text_same(now->cluster.name, then->cluster.name) ||
-		share_a_member(&now->cluster, &then->cluster));
+	return now->cluster_uid && before->cluster_uid &&
+	       !text_same(now->cluster_uid, before->cluster_uid) && now->cluster.ca_fingerprint &&
+	       text_same(now->cluster.ca_fingerprint, before->cluster.ca_fingerprint) &&
+	       (text_same(now->cluster.name, before->cluster.name) ||
+		share_a_member(&now->cluster, &before->cluster));
 }
 
 static bool has_uid(const struct catalog *catalog, size_t at)
 {
 	return catalog->entries[at].state != CATALOG_UNREAD &&
-	       catalog->entries[at].recipe.cluster_uid;
+	       catalog->entries[at].metadata.cluster_uid;
 }
 
 /*
@@ -61,7 +61,7 @@ static size_t find_first_same(const struct catalog *catalog, size_t at, size_t e
 
 	for (size_t i = 0; i < end; i++)
 		if (entries[i].state != CATALOG_UNREAD && has_uid(catalog, i) == uid &&
-		    clusters_same(&entries[i].recipe, &entries[at].recipe))
+		    clusters_same(&entries[i].metadata, &entries[at].metadata))
 			return i;
 	return at;
 }
@@ -72,8 +72,9 @@ static bool fits_several_clusters(const struct catalog *catalog, size_t at, size
 	const struct catalog_entry *entries = catalog->entries;
 
 	for (size_t i = first + 1; i < catalog->count; i++)
-		if (has_uid(catalog, i) && clusters_same(&entries[i].recipe, &entries[at].recipe) &&
-		    clusters_differ(&entries[i].recipe, &entries[first].recipe))
+		if (has_uid(catalog, i) &&
+		    clusters_same(&entries[i].metadata, &entries[at].metadata) &&
+		    clusters_differ(&entries[i].metadata, &entries[first].metadata))
 			return true;
 	return false;
 }
@@ -100,11 +101,11 @@ const size_t *clusters_group(struct arena *arena, const struct catalog *catalog)
 	return first;
 }
 
-const char *clusters_label(const struct recipe *recipe, char room[CLUSTERS_ID])
+const char *clusters_label(const struct metadata *metadata, char room[CLUSTERS_ID])
 {
-	if (recipe->cluster_uid)
-		return recipe->cluster_uid;
-	snprintf(room, CLUSTERS_ID, "etcd:%016llx", (unsigned long long)recipe->cluster.id);
+	if (metadata->cluster_uid)
+		return metadata->cluster_uid;
+	snprintf(room, CLUSTERS_ID, "etcd:%016llx", (unsigned long long)metadata->cluster.id);
 	return room;
 }
 
@@ -113,6 +114,6 @@ bool clusters_selects(const char *cluster, const struct catalog_entry *entry)
 	char label[CLUSTERS_ID];
 
 	return !cluster || entry->state == CATALOG_UNREAD ||
-	       strcmp(entry->recipe.cluster.name, cluster) == 0 ||
-	       strcmp(clusters_label(&entry->recipe, label), cluster) == 0;
+	       strcmp(entry->metadata.cluster.name, cluster) == 0 ||
+	       strcmp(clusters_label(&entry->metadata, label), cluster) == 0;
 }

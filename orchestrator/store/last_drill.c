@@ -35,22 +35,22 @@ static int keep_newest_report(void *arg, const struct store_object *object, stru
 	return 0;
 }
 
-/* *same: the snapshot `name` has a readable recipe and belongs to the cluster of `recipe`. */
+/* *same: the snapshot `name` has a readable metadata and belongs to the cluster of `metadata`. */
 static int is_same_cluster(struct store *store, struct arena *arena, const char *name,
-			   const struct recipe *recipe, bool *same, struct err *err)
+			   const struct metadata *metadata, bool *same, struct err *err)
 {
-	scoped(buf) struct buf text = BUF_INIT(RECIPE_MAX);
+	scoped(buf) struct buf text = BUF_INIT(METADATA_MAX);
 	const char *file = arena_printf(arena, "%s.json", name);
 	struct store_object object;
-	struct recipe other;
+	struct metadata other;
 	bool found;
 
 	*same = false;
 	if (store_find(store, file, &object, &found, err) || !found)
 		return err->code ? -1 : 0;
 	if (!store_read(store, file, &text, err) &&
-	    !recipe_read(arena, buf_str(&text), text.len, &other, err)) {
-		*same = !clusters_differ(recipe, &other);
+	    !metadata_read(arena, buf_str(&text), text.len, &other, err)) {
+		*same = !clusters_differ(metadata, &other);
 		return 0;
 	}
 	if (err->code != ERR_CONFIG)
@@ -61,13 +61,13 @@ static int is_same_cluster(struct store *store, struct arena *arena, const char 
 
 /* *found: the report `object` is valid and belongs to the cluster. */
 static int try_report(struct store *store, struct arena *arena, const char *object,
-		      const struct recipe *recipe, struct drill_report *out, bool *found,
+		      const struct metadata *metadata, struct drill_report *out, bool *found,
 		      struct err *err)
 {
 	scoped(buf) struct buf text = BUF_INIT(DRILL_REPORT_MAX);
 	size_t len = strlen(object) - (sizeof(DRILL_REPORT_ENDING) - 1);
 
-	if (is_same_cluster(store, arena, arena_strndup(arena, object, len), recipe, found, err))
+	if (is_same_cluster(store, arena, arena_strndup(arena, object, len), metadata, found, err))
 		return -1;
 	*found = *found && !store_read(store, object, &text, err) &&
 		 !drill_report_read(arena, buf_str(&text), text.len, out, err);
@@ -76,7 +76,8 @@ static int try_report(struct store *store, struct arena *arena, const char *obje
 	return err->code ? -1 : 0;
 }
 
-int last_drill_find(struct store *store, const struct recipe *recipe, uint64_t *at, struct err *err)
+int last_drill_find(struct store *store, const struct metadata *metadata, uint64_t *at,
+		    struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	struct newest newest = { .arena = arena };
@@ -87,8 +88,8 @@ int last_drill_find(struct store *store, const struct recipe *recipe, uint64_t *
 	if (store_list(store, "", keep_newest_report, &newest, err))
 		return -1;
 	for (size_t i = 0; i < newest.count && !found; i++)
-		if (try_report(store, arena, newest.list[i].name, recipe, &report, &found, err))
+		if (try_report(store, arena, newest.list[i].name, metadata, &report, &found, err))
 			return err_in(err, "%s", newest.list[i].name);
-	*at = report.trouble ? 0 : report.at;
+	*at = report.error ? 0 : report.at;
 	return 0;
 }

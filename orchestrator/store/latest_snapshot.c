@@ -11,8 +11,8 @@
 static bool has_signed(const struct catalog *catalog)
 {
 	for (size_t i = 0; i < catalog->count; i++)
-		if (catalog->entries[i].recipe.signer.ca ||
-		    catalog->entries[i].recipe.wrong_signature)
+		if (catalog->entries[i].metadata.signer.ca ||
+		    catalog->entries[i].metadata.wrong_signature)
 			return true;
 	return false;
 }
@@ -28,20 +28,20 @@ static size_t newest_usable(const struct catalog *catalog, bool future)
 	size_t at = 0;
 
 	while (at < catalog->count &&
-	       (entries[at].state != CATALOG_OK || entries[at].recipe.degraded ||
+	       (entries[at].state != CATALOG_OK || entries[at].metadata.degraded ||
 		entries[at].dated_in_future != future ||
-		(must_be_signed && !entries[at].recipe.signer.ca)))
+		(must_be_signed && !entries[at].metadata.signer.ca)))
 		at++;
 	return at;
 }
 
 static void warn_skipped(const struct catalog_entry *entry, const char *latest)
 {
-	const char *degraded = entry->recipe.degraded;
+	const char *degraded = entry->metadata.degraded;
 	bool complete = entry->state == CATALOG_OK;
 	log_warning("latest is %s: %s is skipped: %s%s", latest, entry->name,
 		    complete && degraded ? "degraded: " : "",
-		    !complete                ? entry->trouble
+		    !complete                ? entry->error
 		    : degraded               ? degraded
 		    : entry->dated_in_future ? "dated in the future: a clock was wrong"
 					     : "it is not signed");
@@ -50,11 +50,11 @@ static void warn_skipped(const struct catalog_entry *entry, const char *latest)
 /* Whether two clusters have that name, so that the error has to show their ids. */
 static bool name_is_shared(const struct catalog *catalog, const size_t *first, size_t at)
 {
-	const char *name = catalog->entries[at].recipe.cluster.name;
+	const char *name = catalog->entries[at].metadata.cluster.name;
 
 	for (size_t i = 0; i < catalog->count; i++)
 		if (i != at && first[i] == i &&
-		    strcmp(catalog->entries[i].recipe.cluster.name, name) == 0)
+		    strcmp(catalog->entries[i].metadata.cluster.name, name) == 0)
 			return true;
 	return false;
 }
@@ -64,23 +64,23 @@ static int check_one_cluster(const struct catalog *catalog, const char *url, str
 {
 	scoped(arena) struct arena *arena = arena_new();
 	const size_t *first = clusters_group(arena, catalog);
-	const struct recipe *one = NULL;
+	const struct metadata *one = NULL;
 	char names[300] = "";
 	size_t count = 0, len = 0;
 
 	for (size_t i = 0; i < catalog->count; i++) {
-		const struct recipe *recipe = &catalog->entries[i].recipe;
+		const struct metadata *metadata = &catalog->entries[i].metadata;
 		bool shared = first[i] == i && name_is_shared(catalog, first, i);
 		char label[CLUSTERS_ID];
 		/* Without a UID a restored cluster forms its own group, which is not an error. */
-		if (first[i] != i || (one && !clusters_differ(one, recipe)))
+		if (first[i] != i || (one && !clusters_differ(one, metadata)))
 			continue;
-		one = one ? one : recipe;
+		one = one ? one : metadata;
 		if (len < sizeof(names) - 110)
 			len += (size_t)snprintf(names + len, sizeof(names) - len, "%s%.60s%s%.40s",
-						count ? ", " : "", recipe->cluster.name,
+						count ? ", " : "", metadata->cluster.name,
 						shared ? " " : "",
-						shared ? clusters_label(recipe, label) : "");
+						shared ? clusters_label(metadata, label) : "");
 		count++;
 	}
 	if (count < 2)
@@ -126,19 +126,19 @@ static size_t latest_good(const struct catalog *catalog)
 
 	if (past == catalog->count || future == catalog->count)
 		return past == catalog->count ? future : past;
-	const struct recipe *a = &catalog->entries[past].recipe;
-	const struct recipe *b = &catalog->entries[future].recipe;
+	const struct metadata *a = &catalog->entries[past].metadata;
+	const struct metadata *b = &catalog->entries[future].metadata;
 	return a->cluster.id == b->cluster.id && b->revision > a->revision ? future : past;
 }
 
-/* Whether the store had that recipe before the latest snapshot was taken. */
+/* Whether the store had that metadata before the latest snapshot was taken. */
 static bool is_older(const struct catalog_entry *unread, const struct catalog_entry *latest)
 {
 	return unread->written_at && !latest->dated_in_future &&
-	       unread->written_at + CLOCK_SKEW_MAX < latest->recipe.taken_at;
+	       unread->written_at + CLOCK_SKEW_MAX < latest->metadata.taken_at;
 }
 
-/* An unreadable recipe may hide a newer snapshot: "latest" must not silently pick an old one. */
+/* An unreadable metadata may hide a newer snapshot: "latest" must not silently pick an old one. */
 static int check_unread(const struct catalog *catalog, const struct catalog_entry *latest,
 			const char *url, struct err *err)
 {
@@ -147,8 +147,9 @@ static int check_unread(const struct catalog *catalog, const struct catalog_entr
 		if (entry->state != CATALOG_UNREAD || is_older(entry, latest))
 			continue;
 		err_set(err, ERR_STORE,
-			"latest: the recipe of %.100s cannot be read, and it may be the newest: %s",
-			entry->name, entry->trouble);
+			"latest: the metadata of %.100s cannot be read, and it may be the newest: "
+			"%s",
+			entry->name, entry->error);
 		return err_hint(
 			err,
 			"check the permissions of %.100s.json in %.100s, or name a snapshot: the "
@@ -163,8 +164,8 @@ static const struct catalog_entry *find_rival(const struct catalog *catalog,
 					      const struct catalog_entry *latest)
 {
 	for (size_t i = 0; i < catalog->count; i++) {
-		const char *ca = catalog->entries[i].recipe.signer.ca;
-		if (ca && !text_same(ca, latest->recipe.signer.ca))
+		const char *ca = catalog->entries[i].metadata.signer.ca;
+		if (ca && !text_same(ca, latest->metadata.signer.ca))
 			return &catalog->entries[i];
 	}
 	return NULL;

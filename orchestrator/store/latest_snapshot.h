@@ -10,7 +10,7 @@
  * If any snapshot is signed, it must be signed, too.
  * A snapshot dated in the future wins only if there is no other, or if it has a higher revision of
  * the same etcd cluster.  NULL (STORE): there is none, the catalog has several clusters, or an
- * unreadable recipe may belong to a newer snapshot.
+ * unreadable metadata may belong to a newer snapshot.
  */
 const struct catalog_entry *latest_snapshot_find(const struct catalog *catalog, const char *url,
 						 struct err *err);

@@ -60,7 +60,7 @@ static int find_store(const struct snapshot_settings *settings, const char *name
 	return 0;
 }
 
-static int suggest_recipe(void *arg, const struct store_object *object, struct err *err)
+static int suggest_metadata(void *arg, const struct store_object *object, struct err *err)
 {
 	scoped(mem) char *name = mem_strdup(object->name);
 
@@ -78,17 +78,17 @@ static int hint_name(const struct stored_at *at, const char *url, struct err *er
 	struct err ignored = ERR_INIT;
 
 	suggest(&s, "latest");
-	if (!store_list(at->store, "", suggest_recipe, &s, &ignored) && s.best[0])
+	if (!store_list(at->store, "", suggest_metadata, &s, &ignored) && s.best[0])
 		return err_hint(err, "did you mean %s?", s.best);
 	return err_hint(err, "to see the available snapshots: kubectl etcd-backup list --from %s",
 			url);
 }
 
 /*
- * An object without a recipe is accepted.  An unreadable recipe is an error, because it might show
+ * An object without a metadata file is accepted.  An unreadable metadata is an error, because it might show
  * that the snapshot belongs to another cluster.
  */
-static int find_stored_recipe(struct stored_at *at, struct snapshot *out, struct err *err)
+static int find_stored_metadata(struct stored_at *at, struct snapshot *out, struct err *err)
 {
 	struct store_object object;
 	struct catalog_entry entry;
@@ -96,31 +96,31 @@ static int find_stored_recipe(struct stored_at *at, struct snapshot *out, struct
 
 	if (!catalog_find(at->store, out->arena, at->name, &entry, &none, err)) {
 		if (entry.state == CATALOG_UNREAD)
-			return err_set(err, ERR_CONFIG, "its recipe: %s", entry.trouble);
-		out->recipe = entry.recipe;
-		out->has_recipe = true;
+			return err_set(err, ERR_CONFIG, "its metadata: %s", entry.error);
+		out->metadata = entry.metadata;
+		out->has_metadata = true;
 		at->name = entry.object;
 		out->name = entry.name;
 		return 0;
 	}
 	if (!none && err->code == ERR_STORE && !err->hint[0])
-		return err_hint(err, "the recipe is needed to tell which cluster the snapshot "
+		return err_hint(err, "the metadata is needed to tell which cluster the snapshot "
 				     "belongs to: check its permissions, or try again");
 	if (!none)
 		return -1;
-	struct err no_recipe = *err;
+	struct err no_metadata = *err;
 	*err = ERR_INIT;
 	if (!store_stat(at->store, at->name, &object, &missing, err))
 		return 0;
 	if (!missing)
 		return -1;
-	*err = no_recipe;
+	*err = no_metadata;
 	return hint_name(at, out->location, err);
 }
 
-static int read_recipe(const char *path, struct snapshot *out, bool *found, struct err *err)
+static int read_metadata(const char *path, struct snapshot *out, bool *found, struct err *err)
 {
-	scoped(mem) char *text = mem_alloc(RECIPE_MAX + 1);
+	scoped(mem) char *text = mem_alloc(METADATA_MAX + 1);
 	scoped(fd) int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	size_t len = 0;
 	ssize_t n;
@@ -130,15 +130,15 @@ static int read_recipe(const char *path, struct snapshot *out, bool *found, stru
 		return 0;
 	if (fd < 0)
 		return err_errno(err, ERR_FILE, "%s", path);
-	while (len <= RECIPE_MAX && (n = read(fd, text + len, RECIPE_MAX + 1 - len)) > 0)
+	while (len <= METADATA_MAX && (n = read(fd, text + len, METADATA_MAX + 1 - len)) > 0)
 		len += (size_t)n;
-	if (recipe_read(out->arena, text, len, &out->recipe, err))
+	if (metadata_read(out->arena, text, len, &out->metadata, err))
 		return err_in(err, "%s", path);
 	return 0;
 }
 
-/* Tries FILE.json, then NAME.json beside NAME.db.zst.age if that recipe refers to this file. */
-static int find_local_recipe(const char *path, struct snapshot *out, struct err *err)
+/* Tries FILE.json, then NAME.json beside NAME.db.zst.age if that metadata refers to this file. */
+static int find_local_metadata(const char *path, struct snapshot *out, struct err *err)
 {
 	static const char *const endings[] = { ".age", ".zst", ".gz", ".db" };
 	char *stem = arena_strdup(out->arena, path);
@@ -147,9 +147,9 @@ static int find_local_recipe(const char *path, struct snapshot *out, struct err 
 	/* "./", so that a relative path with a colon in it is not taken for a URL */
 	out->location = slash ? arena_strndup(out->arena, path, (size_t)(slash - path) + 1) : "./";
 	out->name = arena_strdup(out->arena, base);
-	if (read_recipe(arena_printf(out->arena, "%s.json", path), out, &out->has_recipe, err))
+	if (read_metadata(arena_printf(out->arena, "%s.json", path), out, &out->has_metadata, err))
 		return -1;
-	if (out->has_recipe)
+	if (out->has_metadata)
 		return 0;
 	for (size_t i = 0; i < 4; i++) {
 		size_t len = strlen(stem), size = strlen(endings[i]);
@@ -158,10 +158,10 @@ static int find_local_recipe(const char *path, struct snapshot *out, struct err 
 	}
 	struct err ignored = ERR_INIT;
 	bool found;
-	out->has_recipe =
-		!read_recipe(arena_printf(out->arena, "%s.json", stem), out, &found, &ignored) &&
-		found && out->recipe.stored.name && strcmp(out->recipe.stored.name, base) == 0;
-	if (out->has_recipe)
+	out->has_metadata =
+		!read_metadata(arena_printf(out->arena, "%s.json", stem), out, &found, &ignored) &&
+		found && out->metadata.stored.name && strcmp(out->metadata.stored.name, base) == 0;
+	if (out->has_metadata)
 		out->name = strrchr(stem, '/') ? strrchr(stem, '/') + 1 : stem;
 	return 0;
 }
@@ -183,27 +183,27 @@ static int stream_file(const char *path, struct sink *to, struct err *err)
 	return sink_end(to, err);
 }
 
-static int unpack_stream(const struct stored_at *at, const char *path,
-			 const struct unseal_settings *keys, struct snapshot *out,
-			 struct memory_file *memory, struct err *err)
+static int decompress_stream(const struct stored_at *at, const char *path,
+			     const struct decoder_settings *keys, struct snapshot *out,
+			     struct memory_file *memory, struct err *err)
 {
-	struct unseal *unseal = unseal_new(keys, &memory->sink);
+	struct decoder *decoder = decoder_new(keys, &memory->sink);
 	struct meter_stage meter;
 	struct hash_stage tap;
 
-	hash_stage_init(&tap, unseal_sink(unseal));
+	hash_stage_init(&tap, decoder_sink(decoder));
 	struct sink *first =
-		meter_stage_begin(&meter, out->has_recipe ? out->recipe.stored.size : 0,
+		meter_stage_begin(&meter, out->has_metadata ? out->metadata.stored.size : 0,
 				  !out->shows_progress, &tap.sink);
 	int failed = at->store ? store_get(at->store, at->name, first, err)
 			       : stream_file(path, first, err);
 	meter_stage_end(&meter);
 	out->stored_size = tap.size;
 	memcpy(out->stored_sha256, tap.sha256, sizeof(out->stored_sha256));
-	out->compression = unseal_compression(unseal);
-	out->encryption = unseal_encryption(unseal);
+	out->compression = decoder_compression(decoder);
+	out->encryption = decoder_encryption(decoder);
 	hash_stage_release(&tap);
-	unseal_free(unseal);
+	decoder_free(decoder);
 	return failed ? -1 : 0;
 }
 
@@ -221,31 +221,32 @@ int snapshot_keys_read(const struct snapshot_settings *settings, struct age_iden
 
 int snapshot_from_memory(struct memory_file *memory, struct snapshot *out, struct err *err)
 {
-	int fd = memory_file_take(memory, out->arena, &out->path, &out->folder);
+	int fd = memory_file_take(memory, out->arena, &out->path, &out->directory);
 
 	return snapshot_file_open(fd, out->shown, !out->hash_later, &out->file, err);
 }
 
-static int unpack_snapshot(const struct stored_at *at, const char *path,
-			   const struct snapshot_keys *keys, struct snapshot *out, struct err *err)
+static int decompress_snapshot(const struct stored_at *at, const char *path,
+			       const struct snapshot_keys *keys, struct snapshot *out,
+			       struct err *err)
 {
-	const uint64_t size = out->has_recipe && !out->hash_skipped ? out->recipe.size : 0;
-	struct unseal_settings settings = { keys->identities, keys->passphrase,
-					    size ? size : MEMORY_MAX };
+	const uint64_t size = out->has_metadata && !out->hash_skipped ? out->metadata.size : 0;
+	struct decoder_settings settings = { keys->identities, keys->passphrase,
+					     size ? size : MEMORY_MAX };
 	scoped(memory_file) struct memory_file memory = { .fd = -1 };
 
 	if (memory_file_open(&memory, settings.max, err) ||
 	    memory_file_expect(&memory, size, err) ||
-	    unpack_stream(at, path, &settings, out, &memory, err))
+	    decompress_stream(at, path, &settings, out, &memory, err))
 		return err_in(err, "%s", out->shown);
 	if (out->hash_skipped && snapshot_file_append_hash(memory.fd, err))
 		return err_in(err, "%s", out->shown);
 	return snapshot_from_memory(&memory, out, err);
 }
 
-static int unpack_with_flags(const struct snapshot_settings *settings,
-			     const struct snapshot_keys *read, const struct stored_at *at,
-			     const char *path, struct snapshot *out, struct err *err)
+static int decompress_with_flags(const struct snapshot_settings *settings,
+				 const struct snapshot_keys *read, const struct stored_at *at,
+				 const char *path, struct snapshot *out, struct err *err)
 {
 	scoped(age_identities) struct age_identities identities = { .count = 0 };
 	scoped(buf) struct buf passphrase = BUF_SECRET(AGE_PASSPHRASE_MAX);
@@ -253,23 +254,23 @@ static int unpack_with_flags(const struct snapshot_settings *settings,
 
 	if (!read && snapshot_keys_read(settings, &identities, &passphrase, err))
 		return -1;
-	return unpack_snapshot(at, path, read ? read : &keys, out, err);
+	return decompress_snapshot(at, path, read ? read : &keys, out, err);
 }
 
-/* *packed: it is compressed or encrypted. */
-static int check_packed(const char *path, bool *packed, struct err *err)
+/* *compressed: it is compressed or encrypted. */
+static int check_compressed(const char *path, bool *compressed, struct err *err)
 {
 	scoped(fd) int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-	char head[UNSEAL_HEAD];
+	char head[LAYER_HEAD];
 	struct stat st;
 	ssize_t len;
 
-	*packed = false;
+	*compressed = false;
 	if (fd < 0 || fstat(fd, &st))
 		return err_errno(err, ERR_FILE, "cannot open %s", path);
 	if (!S_ISREG(st.st_mode) || (len = read(fd, head, sizeof(head))) < 0)
 		return 0; /* opening it will say what is wrong */
-	*packed = unseal_kind(head, (size_t)len) != UNSEAL_PLAIN;
+	*compressed = layer_kind(head, (size_t)len) != LAYER_PLAIN;
 	return 0;
 }
 
@@ -298,12 +299,12 @@ static int compute_hash(struct snapshot *snapshot, struct err *err)
 	return 0;
 }
 
-/* --skip-hash-check appended a new hash, so the recipe's hashes and sizes no longer apply. */
+/* --skip-hash-check appended a new hash, so the metadata's hashes and sizes no longer apply. */
 static int use_new_hash(struct snapshot *out, struct err *err)
 {
-	struct recipe *r = &out->recipe;
+	struct metadata *r = &out->metadata;
 
-	if (!out->has_recipe)
+	if (!out->has_metadata)
 		return 0;
 	if (compute_hash(out, err))
 		return -1;
@@ -315,49 +316,49 @@ static int use_new_hash(struct snapshot *out, struct err *err)
 	return 0;
 }
 
-/* The error blames both, as we cannot tell whether the snapshot or its recipe is wrong. */
+/* The error blames both, as we cannot tell whether the snapshot or its metadata is wrong. */
 __attribute__((format(printf, 3, 4))) static int
-err_recipe_mismatch(const struct snapshot *s, struct err *err, const char *fmt, ...)
+err_metadata_mismatch(const struct snapshot *s, struct err *err, const char *fmt, ...)
 {
-	char words[300];
+	char message[300];
 	va_list ap;
 
 	va_start(ap, fmt);
-	vsnprintf(words, sizeof(words), fmt, ap);
+	vsnprintf(message, sizeof(message), fmt, ap);
 	va_end(ap);
-	err_set(err, ERR_CORRUPT, "%s: %s: the snapshot or its recipe was replaced or damaged",
-		s->shown, words);
+	err_set(err, ERR_CORRUPT, "%s: %s: the snapshot or its metadata was replaced or damaged",
+		s->shown, message);
 	return err_hint(
 		err, "replace the snapshot and %s.json with good copies, or use another snapshot",
 		s->name);
 }
 
-static int check_recipe(const struct snapshot *s, struct err *err)
+static int check_metadata(const struct snapshot *s, struct err *err)
 {
-	const struct recipe *r = &s->recipe;
+	const struct metadata *r = &s->metadata;
 
-	if (!s->has_recipe)
+	if (!s->has_metadata)
 		return 0;
 	if (r->wrong_signature)
-		return err_recipe_mismatch(s, err, RECIPE_WRONG_SIGNATURE);
+		return err_metadata_mismatch(s, err, METADATA_WRONG_SIGNATURE);
 	if (s->file.sha256[0] && strcmp(r->sha256, s->file.sha256) != 0)
-		return err_recipe_mismatch(s, err, "its SHA-256 does not match the recipe");
-	if (r->revision != s->file.facts.revision)
-		return err_recipe_mismatch(s, err, "its revision is %llu, but its recipe says %llu",
-					   (unsigned long long)s->file.facts.revision,
-					   (unsigned long long)r->revision);
+		return err_metadata_mismatch(s, err, "its SHA-256 does not match the metadata");
+	if (r->revision != s->file.info.revision)
+		return err_metadata_mismatch(
+			s, err, "its revision is %llu, but its metadata says %llu",
+			(unsigned long long)s->file.info.revision, (unsigned long long)r->revision);
 	if (r->size != s->file.size)
-		return err_recipe_mismatch(
-			s, err, "its size is %llu bytes, but its recipe says %llu",
+		return err_metadata_mismatch(
+			s, err, "its size is %llu bytes, but its metadata says %llu",
 			(unsigned long long)s->file.size, (unsigned long long)r->size);
 	if (!r->stored.name || s->plain_file)
 		return 0;
 	if (s->stored_sha256[0] && strcmp(r->stored.sha256, s->stored_sha256) != 0)
-		return err_recipe_mismatch(
-			s, err, "the SHA-256 of the stored object does not match the recipe");
+		return err_metadata_mismatch(
+			s, err, "the SHA-256 of the stored object does not match the metadata");
 	if (r->stored.size != s->stored_size)
-		return err_recipe_mismatch(
-			s, err, "the stored object has %llu bytes, but its recipe says %llu",
+		return err_metadata_mismatch(
+			s, err, "the stored object has %llu bytes, but its metadata says %llu",
 			(unsigned long long)s->stored_size, (unsigned long long)r->stored.size);
 	return 0;
 }
@@ -366,25 +367,25 @@ static int open_local(const struct snapshot_settings *settings, const char *path
 		      const struct snapshot_keys *keys, struct snapshot *out, struct err *err)
 {
 	const struct stored_at at = { .store = NULL };
-	struct err no_recipe = ERR_INIT;
+	struct err no_metadata = ERR_INIT;
 	struct stat st;
-	bool packed;
+	bool compressed;
 
-	if (check_packed(path, &packed, err)) {
+	if (check_compressed(path, &compressed, err)) {
 		if (!strchr(path, '/') && lstat(path, &st) && errno == ENOENT)
 			err_hint(err, "to open a snapshot in a store, add --from URL; the newest "
 				      "is called latest");
 		return -1;
 	}
-	find_local_recipe(path, out, &no_recipe);
-	out->plain_file = !packed && !out->hash_skipped;
-	if (out->plain_file && open_plain(path, out, err)) /* report damage before a bad recipe */
+	find_local_metadata(path, out, &no_metadata);
+	out->plain_file = !compressed && !out->hash_skipped;
+	if (out->plain_file && open_plain(path, out, err)) /* report damage before a bad metadata */
 		return -1;
-	if (no_recipe.code) {
-		*err = no_recipe;
+	if (no_metadata.code) {
+		*err = no_metadata;
 		return -1;
 	}
-	return out->plain_file ? 0 : unpack_with_flags(settings, keys, &at, path, out, err);
+	return out->plain_file ? 0 : decompress_with_flags(settings, keys, &at, path, out, err);
 }
 
 static int open_named(const struct snapshot_settings *settings, const char *name,
@@ -396,12 +397,12 @@ static int open_named(const struct snapshot_settings *settings, const char *name
 	out->shows_progress = !settings->quiet;
 	if (find_store(settings, name, out, &at, err))
 		return -1;
-	if (at.store && find_stored_recipe(&at, out, err))
+	if (at.store && find_stored_metadata(&at, out, err))
 		return err_in(err, "%s", out->shown);
-	if (at.store ? unpack_with_flags(settings, keys, &at, NULL, out, err)
+	if (at.store ? decompress_with_flags(settings, keys, &at, NULL, out, err)
 		     : open_local(settings, name, keys, out, err))
 		return -1;
-	return (out->hash_skipped && use_new_hash(out, err)) || check_recipe(out, err) ? -1 : 0;
+	return (out->hash_skipped && use_new_hash(out, err)) || check_metadata(out, err) ? -1 : 0;
 }
 
 static struct snapshot snapshot_new(const char *shown, bool hash_later)
@@ -443,7 +444,7 @@ int snapshot_hash_end(struct snapshot_hashing *hashing, struct err *err)
 		pthread_join(hashing->thread, NULL);
 	else
 		hash_in_thread(hashing);
-	if (!hashing->failed && !check_recipe(hashing->snapshot, &hashing->err))
+	if (!hashing->failed && !check_metadata(hashing->snapshot, &hashing->err))
 		return 0;
 	*err = hashing->err;
 	return snapshot_hint_damaged(err);
@@ -454,7 +455,7 @@ static int open_any(const struct snapshot_settings *settings, const char *name,
 		    struct err *err)
 {
 	if (settings->at)
-		return moment_open(settings, name, keys, out, err);
+		return pitr_open(settings, name, keys, out, err);
 	*out = snapshot_new(name, hash_later);
 	return open_named(settings, name, keys, out, err) ? snapshot_hint_damaged(err) : 0;
 }
@@ -491,16 +492,16 @@ int snapshot_open_unhashed(const struct snapshot_settings *settings, const char 
 	return open_new(settings, name, keys, true, out, err);
 }
 
-int snapshot_open_stored(struct store *store, const char *path, const struct recipe *recipe,
+int snapshot_open_stored(struct store *store, const char *path, const struct metadata *metadata,
 			 const struct snapshot_keys *keys, struct snapshot *out, struct err *err)
 {
-	struct snapshot opened = snapshot_new(path ? path : recipe->stored.name, true);
-	const struct stored_at at = { store, recipe->stored.name };
+	struct snapshot opened = snapshot_new(path ? path : metadata->stored.name, true);
+	const struct stored_at at = { store, metadata->stored.name };
 
-	opened.recipe = *recipe;
-	opened.has_recipe = true;
+	opened.metadata = *metadata;
+	opened.has_metadata = true;
 	if (path ? open_plain(path, &opened, err)
-		 : unpack_snapshot(&at, opened.shown, keys, &opened, err)) {
+		 : decompress_snapshot(&at, opened.shown, keys, &opened, err)) {
 		snapshot_release(&opened);
 		return -1;
 	}
@@ -510,13 +511,13 @@ int snapshot_open_stored(struct store *store, const char *path, const struct rec
 
 const char *snapshot_origin(const struct snapshot *snapshot)
 {
-	return snapshot->moment ? snapshot->moment->base_sha256 : snapshot->file.sha256;
+	return snapshot->recovery ? snapshot->recovery->base_sha256 : snapshot->file.sha256;
 }
 
 void snapshot_release(struct snapshot *snapshot)
 {
 	snapshot_file_close(&snapshot->file);
-	temp_dir_scoped(&snapshot->folder);
+	temp_dir_scoped(&snapshot->directory);
 	arena_free(snapshot->arena);
 	snapshot->arena = NULL;
 }

@@ -1,8 +1,8 @@
 /*
  * open_snapshot: opens the snapshot that the user named: a local file, a URL
  * (s3://bucket/prefix/NAME, sftp://...), or a name in the store of --from, where "latest" is the
- * newest good one.  A compressed or encrypted snapshot is unpacked into a memory_file.  With --at it
- * is a moment after that snapshot, and the name may be NULL: see pitr.h.
+ * newest good one.  A compressed or encrypted snapshot is decompressed into a memory_file.  With --at it
+ * is a point in time after that snapshot, and the name may be NULL: see pitr.h.
  */
 #pragma once
 
@@ -18,7 +18,7 @@
 #include <pthread.h>
 
 struct discover_settings;
-struct moment;
+struct recovery;
 
 struct snapshot_settings {
 	const struct store_options *store;
@@ -27,7 +27,7 @@ struct snapshot_settings {
 	bool skip_hash_check, force_cluster, quiet;
 
 	const char *at;                           /* NULL: the snapshot as it is */
-	const struct discover_settings *discover; /* for the members' logs; NULL: ask no node */
+	const struct discover_settings *discover; /* for the members' WALs; NULL: ask no node */
 	const char *etcd, *etcdutl, *scratch;     /* see struct scratch_settings */
 	bool backups_only; /* they are on trial: no member's database serves */
 };
@@ -36,19 +36,19 @@ struct snapshot {
 	struct arena *arena;
 	struct snapshot_file file; /* etcd's own file, plain and open */
 	const char *path;          /* to open it again: the file, or /proc/self/fd/N */
-	struct temp_dir folder;    /* see struct memory_file */
+	struct temp_dir directory; /* see struct memory_file */
 	const char *shown;         /* its name in messages */
-	const char *location;      /* URL of the store, or the folder of a local file */
-	const char *name;          /* within `location`; the recipe is NAME.json */
-	bool has_recipe;
-	struct recipe recipe;
-	const struct moment *moment; /* NULL without --at */
-	bool hash_later;             /* opened by snapshot_open_unhashed */
-	bool hash_skipped;           /* --skip-hash-check */
-	bool hash_differs;           /* with that flag: the recipe was written for other data */
-	bool shows_progress;         /* a bar on the terminal while it is unpacked */
-	bool plain_file;             /* a local file that is neither compressed nor encrypted */
-	char stored_sha256[65];      /* of the object as it is stored; "" until it is known */
+	const char *location;      /* URL of the store, or the directory of a local file */
+	const char *name;          /* within `location`; the metadata is NAME.json */
+	bool has_metadata;
+	struct metadata metadata;
+	const struct recovery *recovery; /* NULL without --at */
+	bool hash_later;                 /* opened by snapshot_open_unhashed */
+	bool hash_skipped;               /* --skip-hash-check */
+	bool hash_differs;      /* with that flag: the metadata was written for other data */
+	bool shows_progress;    /* a bar on the terminal while it is decompressed */
+	bool plain_file;        /* a local file that is neither compressed nor encrypted */
+	char stored_sha256[65]; /* of the object as it is stored; "" until it is known */
 	uint64_t stored_size;
 	const char *compression; /* "none", "zstd", "gzip": detected from the content */
 	const char *encryption;  /* "none", "age" */
@@ -65,15 +65,15 @@ int snapshot_keys_read(const struct snapshot_settings *settings, struct age_iden
 		       struct buf *passphrase, struct err *err);
 
 /*
- * Opens a snapshot, checks its hash and compares it with its recipe.  If `keys` is NULL they are
+ * Opens a snapshot, checks its hash and compares it with its metadata.  If `keys` is NULL they are
  * read from the flags when needed.  On success the caller releases *out.  -1: FILE, STORE, USAGE,
- * CONFIG (wrong key), CORRUPT (damaged, or does not match its recipe, or that has a wrong signature).
+ * CONFIG (wrong key), CORRUPT (damaged, or does not match its metadata, or that has a wrong signature).
  */
 int snapshot_open(const struct snapshot_settings *settings, const char *name,
 		  const struct snapshot_keys *keys, struct snapshot *out, struct err *err);
 
 /*
- * As snapshot_open, but *out keeps what is known (shown, location, name, recipe) even on
+ * As snapshot_open, but *out keeps what is known (shown, location, name, metadata) even on
  * failure.  The caller always releases it.
  */
 int snapshot_open_known(const struct snapshot_settings *settings, const char *name,
@@ -85,7 +85,7 @@ int snapshot_open_unhashed(const struct snapshot_settings *settings, const char 
 
 /*
  * Hashes the snapshot in a background thread.  Meanwhile the caller may read the snapshot, but not
- * its hashes.  snapshot_hash_end must follow: it waits, then compares with the recipe.
+ * its hashes.  snapshot_hash_end must follow: it waits, then compares with the metadata.
  * -1: CORRUPT, FILE; then do not trust what was read meanwhile.
  */
 struct snapshot_hashing {
@@ -99,10 +99,10 @@ void snapshot_hash_begin(struct snapshot_hashing *hashing, struct snapshot *snap
 int snapshot_hash_end(struct snapshot_hashing *hashing, struct err *err);
 
 /*
- * Opens a new snapshot whose recipe is not stored yet: the plain file `path`, or if that is NULL,
- * recipe->stored.name in the store.  Neither hashes it nor compares it with the recipe.
+ * Opens a new snapshot whose metadata is not stored yet: the plain file `path`, or if that is NULL,
+ * metadata->stored.name in the store.  Neither hashes it nor compares it with the metadata.
  */
-int snapshot_open_stored(struct store *store, const char *path, const struct recipe *recipe,
+int snapshot_open_stored(struct store *store, const char *path, const struct metadata *metadata,
 			 const struct snapshot_keys *keys, struct snapshot *out, struct err *err);
 
 /*
@@ -114,7 +114,7 @@ int snapshot_from_memory(struct memory_file *memory, struct snapshot *out, struc
 /* If err is CORRUPT and has no hint, adds one that says what to do.  Returns -1. */
 int snapshot_hint_damaged(struct err *err);
 
-/* What identifies it, with its revision: its SHA-256, or that of a moment's base. */
+/* What identifies it, with its revision: its SHA-256, or that of a point in time's base. */
 const char *snapshot_origin(const struct snapshot *snapshot);
 
 void snapshot_release(struct snapshot *snapshot);

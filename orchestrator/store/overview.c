@@ -104,11 +104,12 @@ static void summarise_saves(struct cluster_overview *c, const struct save *saves
 			((int64_t)last->size - (int64_t)saves[first].size) * DAY / (int64_t)seconds;
 }
 
-/* Returns the new count.  The recipes of --all-members are one save; the largest size counts. */
-static size_t add_save(struct save *saves, size_t count, const struct item *recipe, uint64_t size)
+/* Returns the new count.  The metadata files of --all-members are one save; the largest size counts. */
+static size_t add_save(struct save *saves, size_t count, const struct item *metadata, uint64_t size)
 {
 	/* A name later than the store's timestamp comes from a clock that was ahead. */
-	uint64_t at = recipe->at && recipe->at < recipe->taken_at ? recipe->at : recipe->taken_at;
+	uint64_t at = metadata->at && metadata->at < metadata->taken_at ? metadata->at
+									: metadata->taken_at;
 
 	if (!count || at > saves[count - 1].at) {
 		saves[count++] = (struct save){ at, size };
@@ -129,7 +130,8 @@ static size_t read_cluster(const struct item *items, size_t count, struct save *
 	for (; i < count && strcmp(items[i].cluster, out->name) == 0; i++) {
 		const struct item *item = &items[i];
 		const char *rest = item->name + strlen(item->cluster);
-		size_t stem = strlen(item->name) - strlen("json"); /* of a recipe: "prod-TIME." */
+		size_t stem =
+			strlen(item->name) - strlen("json"); /* of a metadata file: "prod-TIME." */
 		out->stored += item->size;
 		if (drill_report_is_name(item->name))
 			out->last_drill = item->at > out->last_drill ? item->at : out->last_drill;

@@ -9,10 +9,10 @@ int search_one_snapshot(const struct snapshot *snapshot, const struct snapshot_s
 {
 	scoped(bolt_map) struct bolt_map map = { 0 };
 	scoped(etcd_db) struct etcd_db db = { 0 };
-	struct etcd_db_facts facts;
+	struct etcd_db_info info;
 
 	if (bolt_map_hold(snapshot->file.fd, snapshot->file.db_size, &map, err) ||
-	    etcd_db_read(&map, &db, &facts, err))
+	    etcd_db_read(&map, &db, &info, err))
 		return -1;
 	return search->look(search->arg, snapshot, &db, err);
 }
@@ -30,17 +30,17 @@ static int read_catalog(const struct store_options *options, struct catalog *out
 
 static bool is_wanted(struct snapshot_search *search, const struct catalog_entry *entry)
 {
-	const struct recipe *recipe = &entry->recipe;
+	const struct metadata *metadata = &entry->metadata;
 
 	if (entry->state == CATALOG_UNTRUSTED ||
-	    (entry->state == CATALOG_OK && clusters_differ(search->like, recipe))) {
+	    (entry->state == CATALOG_OK && clusters_differ(search->like, metadata))) {
 		search->foreign++;
 		return false;
 	}
-	return entry->state == CATALOG_OK && !recipe->degraded &&
+	return entry->state == CATALOG_OK && !metadata->degraded &&
 	       !text_same(entry->name, search->skip) &&
-	       (!search->until || recipe->taken_at <= search->until) &&
-	       (!search->until_revision || recipe->revision <= search->until_revision);
+	       (!search->until || metadata->taken_at <= search->until) &&
+	       (!search->until_revision || metadata->revision <= search->until_revision);
 }
 
 static int open_and_look(const struct snapshot_settings *settings, const char *name,

@@ -10,7 +10,7 @@
 enum { SEARCH_SNAPSHOTS_MAX = 10 }; /* each is downloaded whole */
 
 struct snapshot_search {
-	const struct recipe *like;        /* only snapshots of its cluster, see clusters_differ() */
+	const struct metadata *like;      /* only snapshots of its cluster, see clusters_differ() */
 	const char *cas;                  /* see signers_distrust(); NULL: any signer */
 	const char *skip;                 /* the name of one that need not be opened; NULL: none */
 	uint64_t until, until_revision;   /* only those up to then (seconds since 1970); 0: all */

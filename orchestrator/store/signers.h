@@ -6,8 +6,8 @@
 
 #include "store/catalog.h"
 
-/* Whether the recipe is signed under one of `cas` (see certificate_fingerprints).  NULL: any CA. */
-bool signers_trust(const struct recipe *recipe, const char *cas);
+/* Whether the metadata is signed under one of `cas` (see certificate_fingerprints).  NULL: any CA. */
+bool signers_trust(const struct metadata *metadata, const char *cas);
 
 /*
  * Sets the state CATALOG_UNTRUSTED on complete snapshots that are signed under a CA other than

@@ -420,5 +420,5 @@ int store_check_hash(struct store *store, const char *object, const char *sha256
 		return -1;
 	return strcmp(tap.sha256, sha256) == 0
 		       ? 0
-		       : err_set(err, ERR_CORRUPT, "its SHA-256 does not match the recipe");
+		       : err_set(err, ERR_CORRUPT, "its SHA-256 does not match the metadata");
 }

@@ -1,6 +1,6 @@
 /*
  * store: where snapshots are kept: a directory (a path or file:///dir), s3://bucket/prefix, or
- * sftp://user@host[:port]/dir.  A store has no folders: one name is one object.
+ * sftp://user@host[:port]/dir.  A store has no directories: one name is one object.
  *
  * Use a store from one thread at a time, and free its puts before you close it.
  */
@@ -161,7 +161,7 @@ extern const struct store_driver store_sftp_driver;
 
 /* --- for the drivers */
 
-/* Whether it counts towards STORE_OBJECTS_MAX.  Pieces of etcd's log have a limit of their own. */
+/* Whether it counts towards STORE_OBJECTS_MAX.  Segments of etcd's WAL have a limit of their own. */
 bool store_name_counts(const char *name);
 
 /*

@@ -29,7 +29,7 @@ struct dir_store {
 
 struct dir_put {
 	struct dir_store *store;
-	int folder, fd; /* -1: none */
+	int directory, fd; /* -1: none */
 	char *name, *part;
 	bool replaces;
 	bool renamed; /* it has its name, but may not be durable yet */
@@ -106,13 +106,13 @@ static void dir_close(void *impl)
 }
 
 /* Ignores EINVAL, because some file systems cannot sync a directory. */
-static int sync_folder(int folder)
+static int sync_dir(int directory)
 {
-	return file_sync(folder) && errno != EINVAL ? -1 : 0;
+	return file_sync(directory) && errno != EINVAL ? -1 : 0;
 }
 
 /* The directory's descriptor; -1 and ERR_STORE, with errno from open(2). */
-static int open_folder(const struct dir_store *store, struct err *err)
+static int open_dir(const struct dir_store *store, struct err *err)
 {
 	int fd = open(store->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	int why = errno;
@@ -130,9 +130,9 @@ static int open_folder(const struct dir_store *store, struct err *err)
 }
 
 /* Does not create parents: a typo or a missing mount must not become a store. */
-static int open_or_create_folder(const struct dir_store *store, struct err *err)
+static int open_or_create_dir(const struct dir_store *store, struct err *err)
 {
-	int fd = open_folder(store, err);
+	int fd = open_dir(store, err);
 
 	if (fd >= 0 || errno != ENOENT)
 		return fd;
@@ -144,37 +144,37 @@ static int open_or_create_folder(const struct dir_store *store, struct err *err)
 				      "and what is mounted, or mkdir -p it");
 		return -1;
 	}
-	if (file_sync_folder(store->path))
+	if (file_sync_dir(store->path))
 		return err_errno(err, ERR_STORE, "cannot sync the parent directory of %s",
 				 store->path);
 	log_at(store->has_warned ? 1 : 0,
 	       "created %s; if it should already exist, check that the disk is mounted",
 	       store->path);
-	return open_folder(store, err);
+	return open_dir(store, err);
 }
 
 /* Removes unfinished files of dead runs, as far as it can. */
 static void remove_stale_parts(struct dir_put *put)
 {
-	int folder = openat(put->folder, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	DIR *entries = folder < 0 ? NULL : fdopendir(folder);
+	int directory = openat(put->directory, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	DIR *entries = directory < 0 ? NULL : fdopendir(directory);
 	const struct dirent *entry;
 	struct stat ours, st;
 
 	put->store->cleaned = true;
-	if (!entries && folder >= 0)
-		close(folder);
+	if (!entries && directory >= 0)
+		close(directory);
 	if (!entries)
 		return;
 	/* Our new file gives the file system's current time, which may differ from ours. */
 	while (!fstat(put->fd, &ours) && (entry = readdir(entries))) {
 		if (entry->d_name[0] != '.' ||
-		    fstatat(folder, entry->d_name, &st, AT_SYMLINK_NOFOLLOW) ||
+		    fstatat(directory, entry->d_name, &st, AT_SYMLINK_NOFOLLOW) ||
 		    !S_ISREG(st.st_mode) ||
 		    !store_part_is_stale(entry->d_name, (uint64_t)st.st_mtime,
 					 (uint64_t)ours.st_mtime))
 			continue;
-		bool gone = !unlinkat(folder, entry->d_name, 0);
+		bool gone = !unlinkat(directory, entry->d_name, 0);
 		log_at(1, "%s: %s, left by a run that was killed, %s", put->store->path,
 		       entry->d_name, gone ? "was removed" : "cannot be removed");
 	}
@@ -185,16 +185,16 @@ static int open_part(struct dir_put *put, struct err *err)
 {
 	struct stat st;
 
-	put->folder = open_or_create_folder(put->store, err);
-	if (put->folder < 0)
+	put->directory = open_or_create_dir(put->store, err);
+	if (put->directory < 0)
 		return -1;
 	if (!put->replaces) {
-		if (!fstatat(put->folder, put->name, &st, AT_SYMLINK_NOFOLLOW))
+		if (!fstatat(put->directory, put->name, &st, AT_SYMLINK_NOFOLLOW))
 			return store_exists_already(put->store->path, put->name, err);
 		if (errno != ENOENT)
 			return dir_failed(put->store, put->name, "cannot stat", err);
 	}
-	put->fd = openat(put->folder, put->part,
+	put->fd = openat(put->directory, put->part,
 			 O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
 	if (put->fd < 0)
 		return dir_failed(put->store, put->part, "cannot create", err);
@@ -209,11 +209,11 @@ static void dir_put_free(void *arg)
 
 	if (put->fd >= 0) {
 		if (!put->done)
-			unlinkat(put->folder, put->renamed ? put->name : put->part, 0);
+			unlinkat(put->directory, put->renamed ? put->name : put->part, 0);
 		close(put->fd);
 	}
-	if (put->folder >= 0)
-		close(put->folder);
+	if (put->directory >= 0)
+		close(put->directory);
 	free(put->name);
 	free(put->part);
 	free(put);
@@ -224,7 +224,7 @@ static void *dir_put_begin(void *impl, const char *name, bool replaces, struct e
 	struct dir_put *put = mem_zalloc(sizeof(*put));
 
 	put->store = impl;
-	put->folder = put->fd = -1;
+	put->directory = put->fd = -1;
 	put->name = mem_strdup(name);
 	put->part = store_part_name(name);
 	put->replaces = replaces;
@@ -248,8 +248,8 @@ static int dir_put_write(void *arg, const void *data, size_t len, struct err *er
 static int give_final_name(struct dir_put *put)
 {
 	if (put->replaces) /* `renamed` stays false, so that we never remove the only object */
-		return renameat(put->folder, put->part, put->folder, put->name);
-	put->renamed = !file_rename_new(put->folder, put->part, put->name);
+		return renameat(put->directory, put->part, put->directory, put->name);
+	put->renamed = !file_rename_new(put->directory, put->part, put->name);
 	return put->renamed ? 0 : -1;
 }
 
@@ -264,7 +264,7 @@ static int dir_put_end(void *arg, struct err *err)
 	if (give_final_name(put))
 		return errno == EEXIST ? store_exists_already(put->store->path, put->name, err)
 				       : dir_failed(put->store, put->name, "cannot create", err);
-	if (sync_folder(put->folder))
+	if (sync_dir(put->directory))
 		return dir_failed(put->store, put->name, "cannot sync to disk", err);
 	put->done = true;
 	return 0;
@@ -274,14 +274,14 @@ static int dir_put_end(void *arg, struct err *err)
 static int open_object(const struct dir_store *store, const char *name, struct stat *st,
 		       bool *missing, struct err *err)
 {
-	scoped(fd) int folder = open_folder(store, err);
+	scoped(fd) int directory = open_dir(store, err);
 
-	if (folder < 0) {
+	if (directory < 0) {
 		*missing = errno == ENOENT;
 		return err_in(err, "no object %s", name);
 	}
 	/* NONBLOCK: do not wait for a fifo of that name, it is refused below */
-	int fd = openat(folder, name, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+	int fd = openat(directory, name, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
 	if (fd < 0) {
 		*missing = errno == ENOENT;
 		return *missing ? err_set(err, ERR_STORE, "%s has no object %s", store->path, name)
@@ -331,54 +331,54 @@ struct listing {
 	void *arg;
 };
 
-static int list_folder(const struct listing *l, int folder, const char *path, struct err *err);
+static int list_dir(const struct listing *l, int directory, const char *path, struct err *err);
 
 /* Does not follow symbolic links, which could form a loop. */
-static int list_below(const struct listing *l, int folder, const char *name, const char *path,
+static int list_below(const struct listing *l, int directory, const char *name, const char *path,
 		      struct err *err)
 {
 	scoped(mem) char *full_name = mem_printf("%s%s/", path, name);
-	int fd = openat(folder, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	int fd = openat(directory, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 
 	if (fd >= 0)
-		return list_folder(l, fd, full_name, err);
+		return list_dir(l, fd, full_name, err);
 	if (errno != ENOENT && errno != ELOOP && errno != ENOTDIR)
 		log_at(0, "%s/%s cannot be read: %s", l->store->path, full_name, strerror(errno));
 	return 0;
 }
 
-static int list_entry(const struct listing *l, int folder, const char *name, const char *path,
+static int list_entry(const struct listing *l, int directory, const char *name, const char *path,
 		      struct err *err)
 {
 	scoped(mem) char *full_name = mem_printf("%s%s", path, name);
 	struct stat st;
 
-	if (fstatat(folder, name, &st, 0)) /* ENOENT: removed meanwhile, or a link to nothing */
+	if (fstatat(directory, name, &st, 0)) /* ENOENT: removed meanwhile, or a link to nothing */
 		return errno == ENOENT ? 0 : dir_failed(l->store, full_name, "cannot stat", err);
 	if (S_ISDIR(st.st_mode) && l->below)
-		return list_below(l, folder, name, path, err);
+		return list_below(l, directory, name, path, err);
 	if (!S_ISREG(st.st_mode))
 		return 0;
 	struct store_object object = { full_name, (uint64_t)st.st_size, (uint64_t)st.st_mtime };
 	return check_cancelled(l->store, err) || l->each(l->arg, &object, err) ? -1 : 0;
 }
 
-/* Closes `folder`.  `path` is the prefix for its names: "" or "prod/". */
-static int list_folder(const struct listing *l, int folder, const char *path, struct err *err)
+/* Closes `directory`.  `path` is the prefix for its names: "" or "prod/". */
+static int list_dir(const struct listing *l, int directory, const char *path, struct err *err)
 {
-	DIR *entries = fdopendir(folder);
+	DIR *entries = fdopendir(directory);
 	const struct dirent *entry;
 	int rc = 0;
 
 	if (!entries) {
 		err_errno(err, ERR_STORE, "store %s", l->store->path);
-		close(folder);
+		close(directory);
 		return -1;
 	}
 	while (!rc && (errno = 0, entry = readdir(entries)))
 		if (entry->d_name[0] != '.' &&
 		    strncmp(entry->d_name, l->prefix, strlen(l->prefix)) == 0)
-			rc = list_entry(l, folder, entry->d_name, path, err);
+			rc = list_entry(l, directory, entry->d_name, path, err);
 	if (!rc && errno)
 		rc = err_errno(err, ERR_STORE, "store %s", l->store->path);
 	closedir(entries);
@@ -389,9 +389,9 @@ static int dir_list(void *impl, const char *prefix, bool below, store_each_fn *e
 		    struct err *err)
 {
 	const struct listing l = { impl, prefix, below, each, arg };
-	int folder = open_folder(impl, err);
+	int directory = open_dir(impl, err);
 
-	return folder < 0 ? -1 : list_folder(&l, folder, "", err);
+	return directory < 0 ? -1 : list_dir(&l, directory, "", err);
 }
 
 static int dir_stat(void *impl, const char *name, struct store_object *out, bool *missing,
@@ -409,13 +409,13 @@ static int dir_stat(void *impl, const char *name, struct store_object *out, bool
 static int dir_remove(void *impl, const char *name, struct err *err)
 {
 	const struct dir_store *store = impl;
-	scoped(fd) int folder = open_folder(store, err);
+	scoped(fd) int directory = open_dir(store, err);
 
-	if (folder < 0)
+	if (directory < 0)
 		return -1;
-	if (unlinkat(folder, name, 0))
+	if (unlinkat(directory, name, 0))
 		return errno == ENOENT ? 0 : dir_failed(store, name, "cannot remove", err);
-	return sync_folder(folder) ? dir_failed(store, name, "cannot sync the removal to disk", err)
+	return sync_dir(directory) ? dir_failed(store, name, "cannot sync the removal to disk", err)
 				   : 0;
 }
 

@@ -6,14 +6,14 @@
 
 #include "store/catalog.h"
 
-/* The first fingerprint that both know, and that differs; RECIPE_FINGERPRINTS: there is none. */
-enum recipe_fingerprint stored_keys_differ(const char *const a[], const char *const b[]);
+/* The first fingerprint that both know, and that differs; METADATA_FINGERPRINTS: there is none. */
+enum metadata_fingerprint stored_keys_differ(const char *const a[], const char *const b[]);
 
 /*
- * The newest complete snapshot whose files count for the one with that recipe, which may be itself.
+ * The newest complete snapshot whose files count for the one with that metadata, which may be itself.
  * If that is signed, the other must be signed under the same CA.  `after` is NULL, or an earlier
  * result to get the next best.  NULL: there is none.
  */
 const struct catalog_entry *stored_keys_find(const struct catalog *catalog,
-					     const struct recipe *recipe,
+					     const struct metadata *metadata,
 					     const struct catalog_entry *after);

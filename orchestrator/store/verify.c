@@ -13,32 +13,32 @@ enum { WORDS_SIZE = 1024 };
 
 void verify_add(struct verification *v, bool ok, const char *name, const char *fmt, ...)
 {
-	char words[WORDS_SIZE];
+	char message[WORDS_SIZE];
 	va_list ap;
 
 	if (v->count == VERIFY_CHECKS_MAX)
 		return;
 	va_start(ap, fmt);
-	vsnprintf(words, sizeof(words), fmt, ap);
+	vsnprintf(message, sizeof(message), fmt, ap);
 	va_end(ap);
-	v->checks[v->count++] = (struct verify_check){ name, ok, arena_strdup(v->arena, words) };
+	v->checks[v->count++] = (struct verify_check){ name, ok, arena_strdup(v->arena, message) };
 }
 
 static const char *no_value_text(const struct verification *v)
 {
-	return v->has_recipe ? "not in the recipe" : "no recipe";
+	return v->has_metadata ? "not in the metadata" : "no metadata";
 }
 
-/* Compares with the recipe, where expected is NULL if it has no such value. */
+/* Compares with the metadata, where expected is NULL if it has no such value. */
 static void compare_text(struct verification *v, const char *name, const char *found,
 			 const char *expected)
 {
 	if (!expected)
 		verify_add(v, true, name, "%s (%s)", found, no_value_text(v));
 	else if (strcmp(found, expected) == 0)
-		verify_add(v, true, name, "%s ok (recipe)", found);
+		verify_add(v, true, name, "%s ok (metadata)", found);
 	else
-		verify_add(v, false, name, "%s, but the recipe says %s", found, expected);
+		verify_add(v, false, name, "%s, but the metadata says %s", found, expected);
 }
 
 static void compare_number(struct verification *v, const char *name, uint64_t found,
@@ -53,18 +53,18 @@ static void compare_number(struct verification *v, const char *name, uint64_t fo
 }
 
 static void compare_bytes(struct verification *v, const char *name, uint64_t size,
-			  const char *sha256, const char *packing, const char *expected)
+			  const char *sha256, const char *compression, const char *expected)
 {
 	bool ok = !expected || strcmp(sha256, expected) == 0;
-	const char *words =
-		arena_printf(v->arena, "%s%llu bytes, sha256", packing, (unsigned long long)size);
+	const char *message = arena_printf(v->arena, "%s%llu bytes, sha256", compression,
+					   (unsigned long long)size);
 
 	if (expected && ok)
-		verify_add(v, true, name, "%s ok (recipe)", words);
+		verify_add(v, true, name, "%s ok (metadata)", message);
 	else if (ok)
-		verify_add(v, true, name, "%s %s (%s)", words, sha256, no_value_text(v));
+		verify_add(v, true, name, "%s %s (%s)", message, sha256, no_value_text(v));
 	else
-		verify_add(v, false, name, "%s %s, but the recipe says %s", words, sha256,
+		verify_add(v, false, name, "%s %s, but the metadata says %s", message, sha256,
 			   expected);
 }
 
@@ -75,16 +75,16 @@ static bool is_plain(const struct snapshot *s)
 
 void verify_add_file(struct verification *v, const struct snapshot *s)
 {
-	const struct recipe *r = s->has_recipe ? &s->recipe : NULL;
-	/* the recipe of a compressed snapshot may also have its unpacked file beside it */
+	const struct metadata *r = s->has_metadata ? &s->metadata : NULL;
+	/* the metadata of a compressed snapshot may also have its decompressed file beside it */
 	const char *expected = !r ? NULL : is_plain(s) ? r->sha256 : r->stored.sha256;
-	const char *packing = is_plain(s)
-				      ? ""
-				      : arena_printf(v->arena, "compression %s, encryption %s, ",
-						     s->compression, s->encryption);
+	const char *compression =
+		is_plain(s) ? ""
+			    : arena_printf(v->arena, "compression %s, encryption %s, ",
+					   s->compression, s->encryption);
 
-	v->has_recipe = s->has_recipe;
-	compare_bytes(v, "stored object", s->stored_size, s->stored_sha256, packing, expected);
+	v->has_metadata = s->has_metadata;
+	compare_bytes(v, "stored object", s->stored_size, s->stored_sha256, compression, expected);
 	if (!is_plain(s))
 		compare_bytes(v, "file in it", s->file.size, s->file.sha256, "",
 			      r ? r->sha256 : NULL);
@@ -103,40 +103,40 @@ static void add_bbolt(struct verification *v, const struct bolt_check *c)
 }
 
 /*
- * The recipe may validly hold the file's finished compaction, its scheduled one, or a later one if
+ * The metadata may validly hold the file's finished compaction, its scheduled one, or a later one if
  * the member compacted again before we asked.  0 means unknown.
  */
 static void compare_compact(struct verification *v, const struct snapshot *s,
-			    const struct etcd_db_facts *facts)
+			    const struct etcd_db_info *info)
 {
-	uint64_t expected = s->has_recipe ? s->recipe.compact_revision : 0;
+	uint64_t expected = s->has_metadata ? s->metadata.compact_revision : 0;
 
-	if (expected && expected == s->file.facts.compact_revision)
+	if (expected && expected == s->file.info.compact_revision)
 		compare_number(v, "compact revision", expected, &expected);
-	else if (expected > facts->compact_revision && expected <= facts->revision)
+	else if (expected > info->compact_revision && expected <= info->revision)
 		verify_add(v, true, "compact revision",
-			   "%llu ok (recipe: the member later compacted to %llu)",
-			   (unsigned long long)facts->compact_revision,
+			   "%llu ok (metadata: the member later compacted to %llu)",
+			   (unsigned long long)info->compact_revision,
 			   (unsigned long long)expected);
 	else
-		compare_number(v, "compact revision", facts->compact_revision,
+		compare_number(v, "compact revision", info->compact_revision,
 			       expected ? &expected : NULL);
 }
 
 void verify_add_db(struct verification *v, const struct snapshot *s,
-		   const struct etcd_db_facts *facts, const struct etcd_hash *hashkv)
+		   const struct etcd_db_info *info, const struct etcd_hash *hashkv)
 {
-	const struct recipe *r = s->has_recipe ? &s->recipe : NULL;
+	const struct metadata *r = s->has_metadata ? &s->metadata : NULL;
 	char hash[9];
 
 	snprintf(hash, sizeof(hash), "%08x", (unsigned)hashkv->hash);
-	add_bbolt(v, &facts->check);
-	compare_number(v, "revision", facts->revision, r ? &r->revision : NULL);
-	compare_compact(v, s, facts);
+	add_bbolt(v, &info->check);
+	compare_number(v, "revision", info->revision, r ? &r->revision : NULL);
+	compare_compact(v, s, info);
 	compare_text(v, "HashKV", hash, r ? r->hashkv : NULL);
 	/* Not compared: just after it starts, a member reports another version than its file. */
 	verify_add(v, true, "storage version", "%s",
-		   *facts->storage_version ? facts->storage_version : "before 3.6");
+		   *info->storage_version ? info->storage_version : "before 3.6");
 }
 
 int verify_verdict(const struct verification *v, struct err *err)
@@ -147,20 +147,20 @@ int verify_verdict(const struct verification *v, struct err *err)
 	for (size_t i = 0; i < v->count; i++) {
 		const struct verify_check *c = &v->checks[i];
 		if (!c->ok)
-			buf_addf(&text, "%s%s is %s", ok ? "" : "; ", c->name, c->words);
+			buf_addf(&text, "%s%s is %s", ok ? "" : "; ", c->name, c->message);
 		ok = ok && c->ok;
 	}
 	if (ok)
 		return 0;
-	err_set(err, ERR_CORRUPT, "%s does not match its recipe: %s", v->shown, buf_str(&text));
-	return err_hint(err, "the snapshot or its recipe was changed, or they do not belong "
+	err_set(err, ERR_CORRUPT, "%s does not match its metadata: %s", v->shown, buf_str(&text));
+	return err_hint(err, "the snapshot or its metadata was changed, or they do not belong "
 			     "together: use another snapshot");
 }
 
 struct db_walk {
 	struct bolt_map map;
 	struct etcd_db db;
-	struct etcd_db_facts facts;
+	struct etcd_db_info info;
 	struct etcd_hash hashkv;
 	const char *check; /* name of the check in progress */
 };
@@ -174,17 +174,17 @@ static void db_walk_scoped(struct db_walk *walk)
 static int walk_db(struct db_walk *w, const struct snapshot *snapshot, verify_look *look, void *arg,
 		   struct err *err)
 {
-	uint64_t compacted = snapshot->has_recipe ? snapshot->recipe.compact_revision : 0;
+	uint64_t compacted = snapshot->has_metadata ? snapshot->metadata.compact_revision : 0;
 
 	w->check = "bbolt";
 	if (bolt_map_hold(snapshot->file.fd, snapshot->file.db_size, &w->map, err) ||
-	    etcd_db_read(&w->map, &w->db, &w->facts, err))
+	    etcd_db_read(&w->map, &w->db, &w->info, err))
 		return -1;
 	w->check = "objects";
 	if (look && look(arg, &w->db, err))
 		return -1;
 	w->check = "HashKV";
-	/* The member may have compacted further before it computed the recipe's HashKV. */
+	/* The member may have compacted further before it computed the metadata's HashKV. */
 	if (compacted > w->db.compact_revision && compacted <= w->db.revision)
 		w->db.compact_revision = compacted;
 	return etcd_db_hashkv(&w->db, 0, &w->hashkv, err);
@@ -211,7 +211,7 @@ int verify_snapshot(struct verification *v, struct snapshot *snapshot, verify_lo
 		err_in(err, "%s", snapshot->shown);
 		return add_failure(v, walk.check, err);
 	}
-	verify_add_db(v, snapshot, &walk.facts, &walk.hashkv);
+	verify_add_db(v, snapshot, &walk.info, &walk.hashkv);
 	return verify_verdict(v, err);
 }
 
@@ -219,12 +219,12 @@ int verify_pages(const struct snapshot *snapshot, struct err *err)
 {
 	scoped(bolt_map) struct bolt_map map = { 0 };
 	scoped(etcd_db) struct etcd_db db = { 0 };
-	struct etcd_db_facts facts;
+	struct etcd_db_info info;
 
 	if (!snapshot->hash_skipped)
 		return 0;
 	if (bolt_map_hold(snapshot->file.fd, snapshot->file.db_size, &map, err) ||
-	    etcd_db_read(&map, &db, &facts, err)) {
+	    etcd_db_read(&map, &db, &info, err)) {
 		err_in(err, "%s", snapshot->shown);
 		return snapshot_hint_damaged(err);
 	}
@@ -234,38 +234,38 @@ int verify_pages(const struct snapshot *snapshot, struct err *err)
 	return 0;
 }
 
-int verify_stored(struct store *store, const char *path, const struct recipe *recipe,
+int verify_stored(struct store *store, const char *path, const struct metadata *metadata,
 		  const struct snapshot_keys *keys, struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	scoped(snapshot) struct snapshot opened = { .file.fd = -1 };
-	struct verification v = { .arena = arena, .shown = recipe->stored.name };
+	struct verification v = { .arena = arena, .shown = metadata->stored.name };
 
-	if (snapshot_open_stored(store, path, recipe, keys, &opened, err))
+	if (snapshot_open_stored(store, path, metadata, keys, &opened, err))
 		return -1;
 	return verify_snapshot(&v, &opened, NULL, NULL, err);
 }
 
-int verify_stored_stream(struct store *store, const struct recipe *recipe,
+int verify_stored_stream(struct store *store, const struct metadata *metadata,
 			 const struct snapshot_keys *keys, struct err *err)
 {
-	const struct unseal_settings settings = { keys->identities, keys->passphrase,
-						  recipe->size };
+	const struct decoder_settings settings = { keys->identities, keys->passphrase,
+						   metadata->size };
 	struct sink nothing = { .write = NULL };
 	struct hash_stage stored, file;
 
 	hash_stage_init(&file, &nothing);
-	struct unseal *unseal = unseal_new(&settings, &file.sink);
-	hash_stage_init(&stored, unseal_sink(unseal));
-	int failed = store_get(store, recipe->stored.name, &stored.sink, err);
+	struct decoder *decoder = decoder_new(&settings, &file.sink);
+	hash_stage_init(&stored, decoder_sink(decoder));
+	int failed = store_get(store, metadata->stored.name, &stored.sink, err);
 	hash_stage_release(&stored);
-	unseal_free(unseal);
+	decoder_free(decoder);
 	hash_stage_release(&file);
 	if (failed)
 		return -1;
-	if (!text_same(stored.sha256, recipe->stored.sha256) ||
-	    !text_same(file.sha256, recipe->sha256))
-		return err_set(err, ERR_CORRUPT, "its SHA-256 does not match the recipe");
+	if (!text_same(stored.sha256, metadata->stored.sha256) ||
+	    !text_same(file.sha256, metadata->sha256))
+		return err_set(err, ERR_CORRUPT, "its SHA-256 does not match the metadata");
 	return 0;
 }
 
@@ -285,7 +285,7 @@ struct tree *verify_document(struct arena *arena, const struct verification *v)
 		struct tree *map = tree_map(arena);
 		tree_set_string(arena, map, "name", v->checks[i].name);
 		tree_set_bool(arena, map, "ok", v->checks[i].ok);
-		tree_set_string(arena, map, "words", v->checks[i].words);
+		tree_set_string(arena, map, "message", v->checks[i].message);
 		tree_add(checks, map);
 	}
 	tree_set_kind(arena, top, "SnapshotVerification");

@@ -1,5 +1,5 @@
 /*
- * verify: hashes a snapshot, walks its database, and compares the results with its recipe.
+ * verify: hashes a snapshot, walks its database, and compares the results with its metadata.
  */
 #pragma once
 
@@ -12,13 +12,13 @@ enum { VERIFY_CHECKS_MAX = 16 };
 struct verify_check {
 	const char *name;
 	bool ok;
-	const char *words; /* what was found; when not ok, also what the recipe says */
+	const char *message; /* what was found; when not ok, also what the metadata says */
 };
 
 struct verification {
 	struct arena *arena; /* the caller's; words live in it */
 	const char *shown;   /* the snapshot's name in messages */
-	bool has_recipe;
+	bool has_metadata;
 	struct verify_check checks[VERIFY_CHECKS_MAX];
 	size_t count;
 };
@@ -34,14 +34,14 @@ int verify_snapshot(struct verification *v, struct snapshot *snapshot, verify_lo
 		    struct err *err);
 
 /* Verifies a new snapshot; parameters as snapshot_open_stored.  -1: CORRUPT, or a read error. */
-int verify_stored(struct store *store, const char *path, const struct recipe *recipe,
+int verify_stored(struct store *store, const char *path, const struct metadata *metadata,
 		  const struct snapshot_keys *keys, struct err *err);
 
 /*
- * Unpacks a new snapshot as a stream, in constant memory, and compares the SHA-256 of etcd's file
- * with the recipe.  Walks no pages.  -1: as verify_stored.
+ * Decompresses a new snapshot as a stream, in constant memory, and compares the SHA-256 of etcd's file
+ * with the metadata.  Walks no pages.  -1: as verify_stored.
  */
-int verify_stored_stream(struct store *store, const struct recipe *recipe,
+int verify_stored_stream(struct store *store, const struct metadata *metadata,
 			 const struct snapshot_keys *keys, struct err *err);
 
 /*
@@ -57,7 +57,7 @@ void verify_add(struct verification *v, bool ok, const char *name, const char *f
 /* The two halves of verify_snapshot.  They only compare values that were already read. */
 void verify_add_file(struct verification *v, const struct snapshot *snapshot);
 void verify_add_db(struct verification *v, const struct snapshot *snapshot,
-		   const struct etcd_db_facts *facts, const struct etcd_hash *hashkv);
+		   const struct etcd_db_info *info, const struct etcd_hash *hashkv);
 
 bool verify_is_intact(const struct verification *v);
 

@@ -367,7 +367,7 @@ struct wal_applier *wal_applier_estimating(void)
 	return a;
 }
 
-struct wal_applier *wal_applier_new(struct etcd_db *base, const struct etcd_db_facts *facts,
+struct wal_applier *wal_applier_new(struct etcd_db *base, const struct etcd_db_info *info,
 				    struct err *err)
 {
 	struct wal_applier *a = wal_applier_estimating();
@@ -375,15 +375,15 @@ struct wal_applier *wal_applier_new(struct etcd_db *base, const struct etcd_db_f
 	const struct bolt_visitor alarms = { .arg = a, .entry = load_alarm };
 
 	a->estimating = false;
-	a->revision = facts->revision;
-	a->compacted = facts->compact_revision;
+	a->revision = info->revision;
+	a->compacted = info->compact_revision;
 	a->checks_reads =
-		facts->storage_version[0] && strncmp(facts->storage_version, "3.6.", 4) != 0;
-	a->doubt = facts->auth ? AUTH_DOUBT : NULL;
+		info->storage_version[0] && strncmp(info->storage_version, "3.6.", 4) != 0;
+	a->doubt = info->auth ? AUTH_DOUBT : NULL;
 	if (!etcd_db_keys_at(base, base->revision, err) &&
 	    !etcd_keys_each(base->keys, load_key, a, err) &&
-	    (!facts->leases || !bolt_walk(base->map, "lease", &leases, err)) &&
-	    (!facts->alarms || !bolt_walk(base->map, "alarm", &alarms, err)))
+	    (!info->leases || !bolt_walk(base->map, "lease", &leases, err)) &&
+	    (!info->alarms || !bolt_walk(base->map, "alarm", &alarms, err)))
 		return a;
 	wal_applier_free(a);
 	return NULL;

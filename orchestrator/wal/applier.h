@@ -31,11 +31,11 @@ typedef void wal_change_fn(void *arg, const struct wal_change *change);
 struct wal_applier;
 
 /* Starts with a database's keys, leases and alarms.  It is not needed afterwards.  NULL: CORRUPT. */
-struct wal_applier *wal_applier_new(struct etcd_db *base, const struct etcd_db_facts *facts,
+struct wal_applier *wal_applier_new(struct etcd_db *base, const struct etcd_db_info *info,
 				    struct err *err);
 
 /*
- * Starts anywhere in a log of Kubernetes, without a base.  It takes the first write to each key for
+ * Starts anywhere in a WAL of Kubernetes, without a base.  It takes the first write to each key for
  * successful, and learns the revision from the ones that later transactions compare with.  So a
  * revision may be off by a few, and is 0 for the first seconds.
  */

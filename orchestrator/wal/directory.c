@@ -24,32 +24,33 @@ static int by_seq(const void *a, const void *b)
 	return (one->seq > other->seq) - (one->seq < other->seq);
 }
 
-/* Adds the names, a line each; none if the folder is missing. */
-static int list_names(const struct wal_folder *folder, struct buf *names, struct err *err)
+/* Adds the names, a line each; none if the directory is missing. */
+static int list_names(const struct wal_directory *directory, struct buf *names, struct err *err)
 {
 	int status;
 
-	if (folder->node)
-		return node_try(folder->node, argv("ls", "--", folder->path), deadline_in(STALL_MS),
-				names, &status, err);
-	DIR *dir = opendir(folder->path);
+	if (directory->node)
+		return node_try(directory->node, argv("ls", "--", directory->path),
+				deadline_in(STALL_MS), names, &status, err);
+	DIR *dir = opendir(directory->path);
 	if (!dir)
-		return errno == ENOENT ? 0 : err_errno(err, ERR_FILE, "%s", folder->path);
+		return errno == ENOENT ? 0 : err_errno(err, ERR_FILE, "%s", directory->path);
 	for (const struct dirent *entry; (entry = readdir(dir));)
 		buf_addf(names, "%s\n", entry->d_name);
 	closedir(dir);
 	return 0;
 }
 
-int wal_folder_list(struct wal_folder *folder, struct err *err)
+int wal_directory_list(struct wal_directory *directory, struct err *err)
 {
 	scoped(buf) struct buf names = BUF_INIT(NODE_OUTPUT_MAX);
 	char name[WAL_FILE_NAME];
 
-	if (list_names(folder, &names, err))
+	if (list_names(directory, &names, err))
 		return -1;
-	folder->files = mem_grow(folder->files, names.len / WAL_FILE_NAME * sizeof(*folder->files));
-	folder->count = 0;
+	directory->files =
+		mem_grow(directory->files, names.len / WAL_FILE_NAME * sizeof(*directory->files));
+	directory->count = 0;
 	for (const char *at = buf_str(&names), *end; (end = strchr(at, '\n')); at = end + 1) {
 		if (end - at != WAL_FILE_NAME - 1)
 			continue;
@@ -57,13 +58,13 @@ int wal_folder_list(struct wal_folder *folder, struct err *err)
 					       strtoull(at + 17, NULL, 16) };
 		wal_file_name(file, name);
 		if (!memcmp(at, name, WAL_FILE_NAME - 1))
-			folder->files[folder->count++] = file;
+			directory->files[directory->count++] = file;
 	}
-	if (!folder->count) {
-		err_set(err, ERR_FILE, "%s has no log files", folder->path);
+	if (!directory->count) {
+		err_set(err, ERR_FILE, "%s has no WAL files", directory->path);
 		return err_because(err, CAUSE_MISSING);
 	}
-	qsort(folder->files, folder->count, sizeof(*folder->files), by_seq);
+	qsort(directory->files, directory->count, sizeof(*directory->files), by_seq);
 	return 0;
 }
 
@@ -78,7 +79,7 @@ static int collect(struct sink *sink, const void *data, size_t len, struct err *
 	struct collecting *c = (struct collecting *)sink;
 
 	if (len > c->left || buf_add(c->out, data, len))
-		return err_set(err, ERR_REMOTE, "more of the log came than was asked for");
+		return err_set(err, ERR_REMOTE, "more of the WAL came than was asked for");
 	c->left -= len;
 	return 0;
 }
@@ -98,19 +99,19 @@ static int read_here(const char *path, uint64_t offset, struct collecting *to, s
 	return n < 0 ? err_errno(err, ERR_FILE, "%s", path) : n && to->left ? -1 : 0;
 }
 
-int wal_folder_read(const struct wal_folder *folder, struct wal_file file, uint64_t offset,
-		    size_t len, struct buf *out, struct err *err)
+int wal_directory_read(const struct wal_directory *directory, struct wal_file file, uint64_t offset,
+		       size_t len, struct buf *out, struct err *err)
 {
 	struct collecting to = { { .write = collect }, out, len };
 	char name[WAL_FILE_NAME];
 
 	wal_file_name(file, name);
-	scoped(mem) char *from = mem_printf("if=%s/%s", folder->path, name);
-	if (!folder->node)
+	scoped(mem) char *from = mem_printf("if=%s/%s", directory->path, name);
+	if (!directory->node)
 		return read_here(from + strlen("if="), offset, &to, err);
 	scoped(mem) char *skip = mem_printf("skip=%llu", (unsigned long long)offset);
 	scoped(mem) char *count = mem_printf("count=%zu", len);
-	return node_stream(folder->node,
+	return node_stream(directory->node,
 			   argv("dd", from, "bs=256K", "iflag=skip_bytes,count_bytes", skip, count,
 				"status=none"),
 			   deadline_in(READ_MS), STALL_MS, &to.sink, err);

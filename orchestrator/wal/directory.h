@@ -1,5 +1,5 @@
 /*
- * folder: the files of a member's log, on a node or on this machine.
+ * directory: the files of a member's WAL, on a node or on the local machine.
  */
 #pragma once
 
@@ -14,16 +14,16 @@ struct wal_file {
 enum { WAL_FILE_NAME = 38 };
 void wal_file_name(struct wal_file file, char out[WAL_FILE_NAME]);
 
-struct wal_folder {
-	struct node *node; /* NULL: this machine, whose image may have no programs */
+struct wal_directory {
+	struct node *node; /* NULL: the local machine, whose image may have no programs */
 	char *path;
 	struct wal_file *files; /* by seq; the owner frees both */
 	size_t count;
 };
 
-/* Lists the files anew.  -1: FILE or the node's error; with CAUSE_MISSING if there are none. */
-int wal_folder_list(struct wal_folder *folder, struct err *err);
+/* Lists the files again.  -1: FILE or the node's error; with CAUSE_MISSING if there are none. */
+int wal_directory_list(struct wal_directory *directory, struct err *err);
 
 /* Adds `len` bytes from `offset` on, or fewer at the file's end.  -1: FILE or the node's error. */
-int wal_folder_read(const struct wal_folder *folder, struct wal_file file, uint64_t offset,
-		    size_t len, struct buf *out, struct err *err);
+int wal_directory_read(const struct wal_directory *directory, struct wal_file file, uint64_t offset,
+		       size_t len, struct buf *out, struct err *err);

@@ -1,5 +1,5 @@
 /*
- * entry: one entry of etcd's raft log, and a source of such entries.  A snapshot with consistent
+ * entry: one entry of etcd's raft WAL, and a source of such entries.  A snapshot with consistent
  * index N and the entries N+1..M give the exact state at M.  Entries hold Secrets as the database does.
  */
 #pragma once

@@ -11,7 +11,7 @@ enum { WINDOW = 1000 }; /* entries up to a snapshot, among which its newest put 
 
 struct slot {
 	struct wal_source *source;
-	struct wal_reader *reader; /* NULL: it is not a member's folder */
+	struct wal_reader *reader; /* NULL: it is not a member's directory */
 	uint64_t cluster_id;
 	uint64_t db_index, db_term;
 	bool foreign; /* of another timeline, in spite of its id */
@@ -21,7 +21,7 @@ struct slot {
 	bool ended;        /* it has given all that it has */
 	uint64_t stuck_at; /* it has failed to give this entry */
 	uint64_t resumes;  /* it has nothing from there to this entry; 0: not known */
-	char trouble[300]; /* why it is stuck; "": it only has a gap */
+	char error[300];   /* why it is stuck; "": it only has a gap */
 };
 
 struct mark {
@@ -47,45 +47,45 @@ struct wal_joined {
 
 struct wal_joined *wal_joined_new(size_t members)
 {
-	struct wal_joined *log = mem_zalloc(sizeof(*log));
+	struct wal_joined *wal = mem_zalloc(sizeof(*wal));
 
-	log->members = log->said_members = members;
-	return log;
+	wal->members = wal->said_members = members;
+	return wal;
 }
 
-void wal_joined_free(struct wal_joined *log)
+void wal_joined_free(struct wal_joined *wal)
 {
-	for (size_t i = 0; log && i < log->count; i++)
-		log->slots[i].source->free(log->slots[i].source);
-	free(log);
+	for (size_t i = 0; wal && i < wal->count; i++)
+		wal->slots[i].source->free(wal->slots[i].source);
+	free(wal);
 }
 
-void wal_joined_scoped(struct wal_joined **log)
+void wal_joined_scoped(struct wal_joined **wal)
 {
-	wal_joined_free(*log);
+	wal_joined_free(*wal);
 }
 
-static void add(struct wal_joined *log, struct slot slot)
+static void add(struct wal_joined *wal, struct slot slot)
 {
-	const size_t place = slot.reader ? log->count : 0;
+	const size_t place = slot.reader ? wal->count : 0;
 
-	if (log->count == WAL_SOURCES_MAX) {
+	if (wal->count == WAL_SOURCES_MAX) {
 		slot.source->free(slot.source);
 		return;
 	}
-	memmove(log->slots + place + 1, log->slots + place, (log->count++ - place) * sizeof(slot));
-	log->slots[place] = slot;
+	memmove(wal->slots + place + 1, wal->slots + place, (wal->count++ - place) * sizeof(slot));
+	wal->slots[place] = slot;
 }
 
-void wal_joined_add(struct wal_joined *log, struct wal_source *source, uint64_t cluster_id)
+void wal_joined_add(struct wal_joined *wal, struct wal_source *source, uint64_t cluster_id)
 {
-	add(log, (struct slot){ .source = source, .cluster_id = cluster_id });
+	add(wal, (struct slot){ .source = source, .cluster_id = cluster_id });
 }
 
-void wal_joined_add_member(struct wal_joined *log, struct wal_reader *reader, uint64_t index,
+void wal_joined_add_member(struct wal_joined *wal, struct wal_reader *reader, uint64_t index,
 			   uint64_t term)
 {
-	add(log, (struct slot){ .source = &reader->source,
+	add(wal, (struct slot){ .source = &reader->source,
 				.reader = reader,
 				.cluster_id = reader->cluster_id,
 				.db_index = index,
@@ -97,9 +97,9 @@ static struct mark mark_of(const struct wal_entry *entry)
 	return (struct mark){ entry->index, entry->term, crc32c(0, entry->data, entry->len) };
 }
 
-static bool is_ours(const struct wal_joined *log, const struct slot *slot)
+static bool is_ours(const struct wal_joined *wal, const struct slot *slot)
 {
-	return slot->cluster_id == log->cluster_id && !slot->foreign;
+	return slot->cluster_id == wal->cluster_id && !slot->foreign;
 }
 
 /* As the source's next(), but goes on after one damaged file, and keeps the first error's text. */
@@ -110,41 +110,40 @@ static int slot_next(struct slot *slot, struct wal_entry *out, struct err *err)
 	if (got >= 0)
 		return got;
 	log_at(1, "%s: %s", slot->source->name, err->text);
-	snprintf(slot->trouble, sizeof(slot->trouble), "%.100s: %.190s", slot->source->name,
-		 err->text);
+	snprintf(slot->error, sizeof(slot->error), "%.100s: %.190s", slot->source->name, err->text);
 	if (!slot->reader || err->code != ERR_CORRUPT)
 		return -1;
 	return slot->source->next(slot->source, out, err) == 1 ? 1 : -1;
 }
 
 /* 1: the current source has the next entry.  0: it has not.  -1: CANCELLED. */
-static int read_current(struct wal_joined *log, struct wal_entry *out, struct err *err)
+static int read_current(struct wal_joined *wal, struct wal_entry *out, struct err *err)
 {
-	struct slot *slot = log->current;
+	struct slot *slot = wal->current;
 	struct err why = ERR_INIT;
 	int got;
 
-	while ((got = slot_next(slot, out, &why)) == 1 && out->index < log->next) {
+	while ((got = slot_next(slot, out, &why)) == 1 && out->index < wal->next) {
 		const struct mark mark = mark_of(out);
-		if (mark.index == log->last.index &&
-		    (mark.term != log->last.term || mark.crc != log->last.crc)) {
+		if (mark.index == wal->last.index &&
+		    (mark.term != wal->last.term || mark.crc != wal->last.crc)) {
 			log_at(1, "%s is of another timeline", slot->source->name);
 			slot->foreign = true;
 			return 0;
 		}
-		slot->met |= mark.index == log->last.index;
+		slot->met |= mark.index == wal->last.index;
 	}
-	if (got == 1 && out->index == log->next) {
-		slot->trouble[0] = '\0';
+	if (got == 1 && out->index == wal->next) {
+		slot->error[0] = '\0';
 		slot->met = true;
 		return 1;
 	}
 	if (!got && slot->reader)
-		slot->met |= wal_reader_unsure(slot->reader, log->last.index, out)
-				     ? out->term == log->last.term
-				     : wal_reader_unsure(slot->reader, log->next, out);
+		slot->met |= wal_reader_unsure(slot->reader, wal->last.index, out)
+				     ? out->term == wal->last.term
+				     : wal_reader_unsure(slot->reader, wal->next, out);
 	slot->ended = !got;
-	slot->stuck_at = log->next;
+	slot->stuck_at = wal->next;
 	slot->resumes = got == 1 ? out->index : 0;
 	if (got >= 0 || !err_is_final(&why))
 		return 0;
@@ -153,35 +152,35 @@ static int read_current(struct wal_joined *log, struct wal_entry *out, struct er
 }
 
 /* Finds a source that may have the next entry.  It begins one earlier, so that the two are compared. */
-static bool choose_source(struct wal_joined *log)
+static bool choose_source(struct wal_joined *wal)
 {
-	for (struct slot *slot = log->slots; slot < log->slots + log->count; slot++) {
-		if (!is_ours(log, slot) || slot->ended || slot->stuck_at == log->next ||
-		    slot->resumes > log->next)
+	for (struct slot *slot = wal->slots; slot < wal->slots + wal->count; slot++) {
+		if (!is_ours(wal, slot) || slot->ended || slot->stuck_at == wal->next ||
+		    slot->resumes > wal->next)
 			continue;
-		slot->source->seek(slot->source, log->next - (log->last.index != 0));
+		slot->source->seek(slot->source, wal->next - (wal->last.index != 0));
 		slot->resumes = 0;
-		slot->trouble[0] = '\0';
-		log->current = slot;
+		slot->error[0] = '\0';
+		wal->current = slot;
 		return true;
 	}
 	return false;
 }
 
-static bool has_ended(const struct wal_joined *log, const struct slot *slot)
+static bool has_ended(const struct wal_joined *wal, const struct slot *slot)
 {
-	return is_ours(log, slot) && slot->reader && slot->ended && slot->met;
+	return is_ours(wal, slot) && slot->reader && slot->ended && slot->met;
 }
 
-/* Members whose log was read to its end; with `entry`, only those that have it there, unsure. */
-static size_t count_members(const struct wal_joined *log, const struct wal_entry *entry)
+/* Members whose WAL was read to its end; with `entry`, only those that have it there, unsure. */
+static size_t count_members(const struct wal_joined *wal, const struct wal_entry *entry)
 {
 	uint64_t ids[WAL_SOURCES_MAX];
 	struct wal_entry own;
 	size_t count = 0;
 
-	for (const struct slot *slot = log->slots; slot < log->slots + log->count; slot++) {
-		if (!has_ended(log, slot) ||
+	for (const struct slot *slot = wal->slots; slot < wal->slots + wal->count; slot++) {
+		if (!has_ended(wal, slot) ||
 		    (entry && (!wal_reader_unsure(slot->reader, entry->index, &own) ||
 			       own.term != entry->term)))
 			continue;
@@ -194,14 +193,14 @@ static size_t count_members(const struct wal_joined *log, const struct wal_entry
 }
 
 /* Of the members that have the next entry unsure, the one that would win an election; or NULL. */
-static const struct wal_reader *best_unsure(const struct wal_joined *log, struct wal_entry *out)
+static const struct wal_reader *best_unsure(const struct wal_joined *wal, struct wal_entry *out)
 {
 	const struct wal_reader *best = NULL;
 	struct wal_entry entry, last, best_last = { 0 };
 
-	for (const struct slot *slot = log->slots; slot < log->slots + log->count; slot++) {
-		if (!has_ended(log, slot) || !wal_reader_unsure(slot->reader, log->next, &entry) ||
-		    entry.term < log->last.term ||
+	for (const struct slot *slot = wal->slots; slot < wal->slots + wal->count; slot++) {
+		if (!has_ended(wal, slot) || !wal_reader_unsure(slot->reader, wal->next, &entry) ||
+		    entry.term < wal->last.term ||
 		    !wal_reader_unsure(slot->reader, wal_reader_last_unsure(slot->reader), &last))
 			continue;
 		if (last.term > best_last.term ||
@@ -218,161 +217,161 @@ static const struct wal_reader *best_unsure(const struct wal_joined *log, struct
  * The commit index in the files lags, so the last acknowledged write has none.  It was committed if a
  * database has applied it or a later one.  It is also taken if most members have it and none has a
  * newer rival.  Raft may not have committed it yet (figure 8 of its paper), but then it has committed
- * no rival either, as that needs one of these logs; and it may have been acknowledged.
+ * no rival either, as that needs one of these WALs; and it may have been acknowledged.
  */
-static bool prove_unsure(const struct wal_joined *log, struct wal_entry *out)
+static bool prove_unsure(const struct wal_joined *wal, struct wal_entry *out)
 {
-	const struct wal_reader *best = best_unsure(log, out);
+	const struct wal_reader *best = best_unsure(wal, out);
 	struct wal_entry applied;
 
 	if (!best)
 		return false;
-	for (const struct slot *slot = log->slots; slot < log->slots + log->count; slot++)
-		if (is_ours(log, slot) && slot->db_index >= log->next &&
+	for (const struct slot *slot = wal->slots; slot < wal->slots + wal->count; slot++)
+		if (is_ours(wal, slot) && slot->db_index >= wal->next &&
 		    wal_reader_unsure(best, slot->db_index, &applied) &&
 		    applied.term == slot->db_term)
 			return true;
-	return 2 * count_members(log, out) > log->members;
+	return 2 * count_members(wal, out) > wal->members;
 }
 
-static void explain_end(struct wal_joined *log)
+static void explain_end(struct wal_joined *wal)
 {
-	const unsigned long long next = log->next;
-	const size_t read = count_members(log, NULL);
-	const size_t unread = read < log->members ? log->members - read : 0;
-	struct wal_end *end = &log->end;
-	const char *trouble = "", *further = NULL;
+	const unsigned long long next = wal->next;
+	const size_t read = count_members(wal, NULL);
+	const size_t unread = read < wal->members ? wal->members - read : 0;
+	struct wal_end *end = &wal->end;
+	const char *error = "", *further = NULL;
 	struct wal_entry unsure;
 	bool store_has_more = false;
 
 	*end = (struct wal_end){ .kind = WAL_BROKEN, .index = next - 1 };
-	for (const struct slot *slot = log->slots; slot < log->slots + log->count; slot++) {
-		if (!is_ours(log, slot))
+	for (const struct slot *slot = wal->slots; slot < wal->slots + wal->count; slot++) {
+		if (!is_ours(wal, slot))
 			continue;
 		if (slot->resumes && (!end->resumes || slot->resumes < end->resumes))
 			end->resumes = slot->resumes;
-		trouble = *trouble ? trouble : slot->trouble;
-		store_has_more |= !slot->reader && slot->trouble[0];
+		error = *error ? error : slot->error;
+		store_has_more |= !slot->reader && slot->error[0];
 		further = slot->db_index >= next ? slot->source->name : further;
 	}
 	if (end->resumes) {
-		snprintf(end->why, sizeof(end->why), "no log has the entries %llu to %llu%s%s",
-			 next, (unsigned long long)end->resumes - 1, *trouble ? "; " : "", trouble);
-	} else if (*trouble && (!read || (store_has_more && 2 * read <= log->members))) {
-		snprintf(end->why, sizeof(end->why), "%s", trouble);
+		snprintf(end->why, sizeof(end->why), "no WAL has the entries %llu to %llu%s%s",
+			 next, (unsigned long long)end->resumes - 1, *error ? "; " : "", error);
+	} else if (*error && (!read || (store_has_more && 2 * read <= wal->members))) {
+		snprintf(end->why, sizeof(end->why), "%s", error);
 	} else if (further) {
 		snprintf(end->why, sizeof(end->why),
-			 "the database beside %.200s has later entries than any log", further);
-	} else if (best_unsure(log, &unsure) &&
-		   2 * (count_members(log, &unsure) + unread) > log->members) {
+			 "the database beside %.200s has later entries than any WAL", further);
+	} else if (best_unsure(wal, &unsure) &&
+		   2 * (count_members(wal, &unsure) + unread) > wal->members) {
 		end->kind = WAL_UNSURE;
 		snprintf(end->why, sizeof(end->why),
-			 "entry %llu may have been committed, but only the logs of %zu of %zu "
+			 "entry %llu may have been committed, but only the WALs of %zu of %zu "
 			 "members "
 			 "were read",
-			 next, read, log->members);
-	} else if (2 * unread > log->members && (read || log->said_members)) {
+			 next, read, wal->members);
+	} else if (2 * unread > wal->members && (read || wal->said_members)) {
 		/* the others were enough to go on without these */
 		end->kind = WAL_UNSURE;
 		snprintf(end->why, sizeof(end->why),
-			 "only the logs of %zu of %zu members were read up to there%s%s", read,
-			 log->members, *trouble ? "; " : "", trouble);
+			 "only the WALs of %zu of %zu members were read up to there%s%s", read,
+			 wal->members, *error ? "; " : "", error);
 	} else {
 		end->kind = WAL_COMPLETE;
 		if (read)
 			snprintf(end->why, sizeof(end->why),
-				 "the logs of %zu of %zu members go no further", read,
+				 "the WALs of %zu of %zu members go no further", read,
 				 read + unread);
 		else
 			snprintf(end->why, sizeof(end->why), "the log in the store ends there");
 	}
 }
 
-static void set_member(struct wal_joined *log, uint64_t id, bool is_member)
+static void set_member(struct wal_joined *wal, uint64_t id, bool is_member)
 {
-	for (size_t i = 0; i < log->id_count; i++)
-		if (log->ids[i] == id)
-			log->ids[i] = log->ids[--log->id_count];
-	if (is_member && log->id_count < CLUSTER_MEMBERS_MAX)
-		log->ids[log->id_count++] = id;
-	log->members = log->id_count > log->said_members ? log->id_count : log->said_members;
+	for (size_t i = 0; i < wal->id_count; i++)
+		if (wal->ids[i] == id)
+			wal->ids[i] = wal->ids[--wal->id_count];
+	if (is_member && wal->id_count < CLUSTER_MEMBERS_MAX)
+		wal->ids[wal->id_count++] = id;
+	wal->members = wal->id_count > wal->said_members ? wal->id_count : wal->said_members;
 }
 
 /* A ConfChange is {2 type, 3 member id}. */
-static void note_members(struct wal_joined *log, const struct wal_entry *entry)
+static void note_members(struct wal_joined *wal, const struct wal_entry *entry)
 {
 	enum { CONF_CHANGE = 1, REMOVE = 1 };
 	struct wal_fields f;
 
 	if (entry->type == CONF_CHANGE &&
 	    wal_fields_read((struct bolt_slice){ entry->data, entry->len }, &f))
-		set_member(log, f.number[3], f.number[2] != REMOVE);
+		set_member(wal, f.number[3], f.number[2] != REMOVE);
 }
 
-int wal_joined_next(struct wal_joined *log, struct wal_entry *out, struct err *err)
+int wal_joined_next(struct wal_joined *wal, struct wal_entry *out, struct err *err)
 {
 	for (;;) {
-		int got = log->current ? read_current(log, out, err) : 0;
+		int got = wal->current ? read_current(wal, out, err) : 0;
 		if (got < 0)
 			return -1;
 		if (!got)
-			log->current = NULL;
-		if (!got && choose_source(log))
+			wal->current = NULL;
+		if (!got && choose_source(wal))
 			continue;
-		if (got || prove_unsure(log, out))
+		if (got || prove_unsure(wal, out))
 			break;
-		explain_end(log);
-		if (!log->from_oldest || !log->end.resumes)
+		explain_end(wal);
+		if (!wal->from_oldest || !wal->end.resumes)
 			return 0;
-		wal_joined_seek(log, log->end.resumes);
+		wal_joined_seek(wal, wal->end.resumes);
 	}
-	log->from_oldest = false;
-	log->last = mark_of(out);
-	log->next++;
-	note_members(log, out);
+	wal->from_oldest = false;
+	wal->last = mark_of(out);
+	wal->next++;
+	note_members(wal, out);
 	return 1;
 }
 
-void wal_joined_seek(struct wal_joined *log, uint64_t index)
+void wal_joined_seek(struct wal_joined *wal, uint64_t index)
 {
-	for (struct slot *slot = log->slots; slot < log->slots + log->count; slot++) {
+	for (struct slot *slot = wal->slots; slot < wal->slots + wal->count; slot++) {
 		slot->ended = false;
 		slot->stuck_at = slot->resumes = 0;
-		slot->trouble[0] = '\0';
+		slot->error[0] = '\0';
 	}
-	log->current = NULL;
-	log->from_oldest = !index;
-	log->next = index ? index : 1;
-	if (log->last.index != log->next - 1)
-		log->last = log->base.index == log->next - 1 ? log->base : (struct mark){ 0 };
+	wal->current = NULL;
+	wal->from_oldest = !index;
+	wal->next = index ? index : 1;
+	if (wal->last.index != wal->next - 1)
+		wal->last = wal->base.index == wal->next - 1 ? wal->base : (struct mark){ 0 };
 }
 
-void wal_joined_choose(struct wal_joined *log, uint64_t cluster_id)
+void wal_joined_choose(struct wal_joined *wal, uint64_t cluster_id)
 {
-	for (size_t i = 0; i < log->count; i++) {
-		log->slots[i].foreign = log->slots[i].met = false;
-		if (!cluster_id && log->slots[i].reader)
-			cluster_id = log->slots[i].cluster_id;
+	for (size_t i = 0; i < wal->count; i++) {
+		wal->slots[i].foreign = wal->slots[i].met = false;
+		if (!cluster_id && wal->slots[i].reader)
+			cluster_id = wal->slots[i].cluster_id;
 	}
-	log->cluster_id = cluster_id || !log->count ? cluster_id : log->slots[0].cluster_id;
-	log->last = log->base = (struct mark){ 0 };
-	log->id_count = 0;
-	wal_joined_seek(log, 0);
+	wal->cluster_id = cluster_id || !wal->count ? cluster_id : wal->slots[0].cluster_id;
+	wal->last = wal->base = (struct mark){ 0 };
+	wal->id_count = 0;
+	wal_joined_seek(wal, 0);
 }
 
-uint64_t wal_joined_cluster(const struct wal_joined *log)
+uint64_t wal_joined_cluster(const struct wal_joined *wal)
 {
-	return log->cluster_id;
+	return wal->cluster_id;
 }
 
-const struct wal_end *wal_joined_end(const struct wal_joined *log)
+const struct wal_end *wal_joined_end(const struct wal_joined *wal)
 {
-	return &log->end;
+	return &wal->end;
 }
 
-/* What a log must have, if it is the snapshot's. */
+/* What a WAL must have, if it is the snapshot's. */
 struct evidence {
-	const struct etcd_db_facts *facts;
+	const struct etcd_db_info *info;
 	struct etcd_kv newest; /* put; its key is empty if that proves nothing */
 	bool found, other_puts;
 	struct mark base;
@@ -403,9 +402,9 @@ static bool is_newest_put(void *arg, const struct wal_write *write)
 enum verdict { FAILED = -1, OUT_OF_REACH, FOREIGN, POSSIBLE, PROVED };
 
 /* Ids and terms can be the same in two timelines: after a restore by hand with the same token. */
-static enum verdict judge(struct slot *slot, struct evidence *e, struct err *err)
+static enum verdict evaluate(struct slot *slot, struct evidence *e, struct err *err)
 {
-	const uint64_t index = e->facts->consistent_index;
+	const uint64_t index = e->info->consistent_index;
 	const uint64_t from = index > WINDOW ? index - WINDOW + 1 : 1;
 	struct wal_entry entry = { 0 };
 	uint64_t seen = 0, at = from;
@@ -425,57 +424,57 @@ static enum verdict judge(struct slot *slot, struct evidence *e, struct err *err
 		e->found |= wal_entry_writes(&entry, is_newest_put, e);
 		seen++;
 	}
-	if (e->facts->term && entry.term != e->facts->term)
+	if (e->info->term && entry.term != e->info->term)
 		return got ? FOREIGN : OUT_OF_REACH;
-	if (!e->found && e->other_puts && seen > index - from && !e->facts->alarms)
+	if (!e->found && e->other_puts && seen > index - from && !e->info->alarms)
 		return FOREIGN;
 	e->base = mark_of(&entry);
 	return e->found ? PROVED : POSSIBLE;
 }
 
-static int refuse(const struct wal_joined *log, enum verdict best, bool any_with_id, uint64_t index,
+static int refuse(const struct wal_joined *wal, enum verdict best, bool any_with_id, uint64_t index,
 		  struct err *err)
 {
-	const char *trouble = "";
+	const char *error = "";
 
-	for (size_t i = 0; i < log->count && !*trouble; i++)
-		trouble = log->slots[i].trouble;
+	for (size_t i = 0; i < wal->count && !*error; i++)
+		error = wal->slots[i].error;
 	if (best == POSSIBLE)
+		return err_set(err, ERR_UNSAFE,
+			       "nothing proves that the WAL belongs to the snapshot, which has no "
+			       "metadata");
+	if (best == FOREIGN || (wal->count && !any_with_id))
 		return err_set(
 			err, ERR_UNSAFE,
-			"nothing proves that the log belongs to the snapshot, which has no recipe");
-	if (best == FOREIGN || (log->count && !any_with_id))
-		return err_set(
-			err, ERR_UNSAFE,
-			"the log does not belong to the snapshot: it is of another cluster, or "
+			"the WAL does not belong to the snapshot: it is of another cluster, or "
 			"a restore lies between them");
-	err_set(err, ERR_UNSAFE, "no log has the snapshot's last entry, %llu%s%s",
-		(unsigned long long)index, *trouble ? "; " : "", trouble);
+	err_set(err, ERR_UNSAFE, "no WAL has the snapshot's last entry, %llu%s%s",
+		(unsigned long long)index, *error ? "; " : "", error);
 	return err_because(err, CAUSE_MISSING);
 }
 
-int wal_joined_follow(struct wal_joined *log, const struct etcd_db *base,
-		      const struct etcd_db_facts *facts, uint64_t cluster_id, struct err *err)
+int wal_joined_follow(struct wal_joined *wal, const struct etcd_db *base,
+		      const struct etcd_db_info *info, uint64_t cluster_id, struct err *err)
 {
-	struct evidence e = { .facts = facts };
+	struct evidence e = { .info = info };
 	const struct bolt_visitor visitor = { .arg = &e.newest, .entry = note_put };
 	enum verdict best = OUT_OF_REACH;
 	bool any_with_id = false;
 
-	if (!facts->consistent_index)
+	if (!info->consistent_index)
 		return err_set(err, ERR_CORRUPT, "the snapshot has no consistent index");
 	if (bolt_walk(base->map, "key", &visitor, err))
 		return -1;
-	if (e.newest.main <= facts->compact_revision && e.newest.main != facts->revision)
+	if (e.newest.main <= info->compact_revision && e.newest.main != info->revision)
 		e.newest.key.len = 0; /* a compaction may have removed newer puts */
-	wal_joined_choose(log, cluster_id);
-	for (struct slot *slot = log->slots; slot < log->slots + log->count && best != PROVED;
+	wal_joined_choose(wal, cluster_id);
+	for (struct slot *slot = wal->slots; slot < wal->slots + wal->count && best != PROVED;
 	     slot++) {
 		struct err why = ERR_INIT;
 		if (cluster_id && slot->cluster_id != cluster_id)
 			continue;
 		any_with_id = true;
-		const enum verdict verdict = judge(slot, &e, &why);
+		const enum verdict verdict = evaluate(slot, &e, &why);
 		if (verdict == FAILED) {
 			*err = why;
 			return -1;
@@ -484,14 +483,14 @@ int wal_joined_follow(struct wal_joined *log, const struct etcd_db *base,
 		slot->met = verdict >= POSSIBLE;
 		if (verdict > best) {
 			best = verdict;
-			log->cluster_id = slot->cluster_id;
+			wal->cluster_id = slot->cluster_id;
 		}
 	}
 	if (best != PROVED && (best != POSSIBLE || !cluster_id))
-		return refuse(log, best, any_with_id, facts->consistent_index, err);
-	log->base = e.base;
-	for (size_t i = 0; i < facts->members.count; i++)
-		set_member(log, facts->members.list[i].id, true);
-	wal_joined_seek(log, facts->consistent_index + 1);
+		return refuse(wal, best, any_with_id, info->consistent_index, err);
+	wal->base = e.base;
+	for (size_t i = 0; i < info->members.count; i++)
+		set_member(wal, info->members.list[i].id, true);
+	wal_joined_seek(wal, info->consistent_index + 1);
 	return 0;
 }

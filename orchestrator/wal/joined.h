@@ -1,9 +1,9 @@
 /*
- * joined: one log out of many sources.  It fills one source's gaps from another, never goes on over
+ * joined: one WAL out of many sources.  It fills one source's gaps from another, never goes on over
  * a gap, never mixes two timelines, and says where and why it ends.
  *
  * A timeline is what one cluster has written between two restores.  etcd itself checks nothing: it
- * applies a log of another timeline without a word.
+ * applies a WAL of another timeline without a word.
  */
 #pragma once
 
@@ -15,7 +15,7 @@ enum { WAL_SOURCES_MAX = 64 };
 struct wal_end {
 	enum {
 		WAL_COMPLETE, /* no source that was read has a later entry */
-		WAL_UNSURE, /* too few logs were read to tell whether later entries were committed */
+		WAL_UNSURE, /* too few WALs were read to tell whether later entries were committed */
 		WAL_BROKEN, /* a gap or damage: later entries were committed, or may have been */
 	} kind;
 	uint64_t index;   /* of the last entry that was given */
@@ -27,41 +27,41 @@ struct wal_joined;
 
 /* `members`: the cluster has at least so many, read or not.  What most of them hold is committed. */
 struct wal_joined *wal_joined_new(size_t members);
-void wal_joined_free(struct wal_joined *log); /* with its sources; NULL is allowed */
-void wal_joined_scoped(struct wal_joined **log);
+void wal_joined_free(struct wal_joined *wal); /* with its sources; NULL is allowed */
+void wal_joined_scoped(struct wal_joined **wal);
 
 /*
  * These take the source, before any reading.  A store is read first, then the members in their order.
  * More than WAL_SOURCES_MAX are dropped.
  */
-void wal_joined_add(struct wal_joined *log, struct wal_source *source, uint64_t cluster_id);
+void wal_joined_add(struct wal_joined *wal, struct wal_source *source, uint64_t cluster_id);
 /* (index, term): the consistent index of the member's database; 0: not known. */
-void wal_joined_add_member(struct wal_joined *log, struct wal_reader *reader, uint64_t index,
+void wal_joined_add_member(struct wal_joined *wal, struct wal_reader *reader, uint64_t index,
 			   uint64_t term);
 
 /*
- * Chooses the timeline that the snapshot belongs to, by cluster id (of its recipe; 0: not known),
+ * Chooses the timeline that the snapshot belongs to, by cluster id (of its metadata; 0: not known),
  * term and content, and goes to the entry after its consistent index.  May be called again with
- * another snapshot.  -1: UNSAFE (the logs are of another cluster or timeline; or, with CAUSE_MISSING,
+ * another snapshot.  -1: UNSAFE (the WALs are of another cluster or timeline; or, with CAUSE_MISSING,
  * none reaches back to the snapshot), CORRUPT (the snapshot), CANCELLED.
  */
-int wal_joined_follow(struct wal_joined *log, const struct etcd_db *base,
-		      const struct etcd_db_facts *facts, uint64_t cluster_id, struct err *err);
+int wal_joined_follow(struct wal_joined *wal, const struct etcd_db *base,
+		      const struct etcd_db_info *info, uint64_t cluster_id, struct err *err);
 
 /* Without a snapshot: chooses the timeline by its id (0: that of the first member), at its oldest entry. */
-void wal_joined_choose(struct wal_joined *log, uint64_t cluster_id);
+void wal_joined_choose(struct wal_joined *wal, uint64_t cluster_id);
 
 /* The id of the chosen timeline. */
-uint64_t wal_joined_cluster(const struct wal_joined *log);
+uint64_t wal_joined_cluster(const struct wal_joined *wal);
 
 /* Goes to an entry of the chosen timeline, forward or back.  0: the oldest that any source has. */
-void wal_joined_seek(struct wal_joined *log, uint64_t index);
+void wal_joined_seek(struct wal_joined *wal, uint64_t index);
 
 /*
  * 1: *out is the next entry, committed, with the index after the last one; valid until the next call.
  * 0: the end, see wal_joined_end().  A source that fails is no error.  -1: CANCELLED.
  * No command runs on a node between two calls.
  */
-int wal_joined_next(struct wal_joined *log, struct wal_entry *out, struct err *err);
+int wal_joined_next(struct wal_joined *wal, struct wal_entry *out, struct err *err);
 
-const struct wal_end *wal_joined_end(const struct wal_joined *log);
+const struct wal_end *wal_joined_end(const struct wal_joined *wal);

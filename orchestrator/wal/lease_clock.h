@@ -1,5 +1,5 @@
 /*
- * lease_clock: tells the time in a log, which has no clock of its own.  Kubernetes' control plane
+ * lease_clock: tells the time in a WAL, which has no clock of its own.  Kubernetes' control plane
  * renews its Leases in kube-system every two seconds, and writes the time into them.  Where they are
  * encrypted or absent, an entry's seen_ms serves.
  */

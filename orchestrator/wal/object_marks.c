@@ -67,7 +67,7 @@ static size_t value_end(struct bolt_slice json, size_t i)
 
 /*
  * Takes the next member of a JSON object, which *rest begins with after one byte.  The API server
- * writes no white space.  A real parser would take most of the time that a log is read in.
+ * writes no white space.  A real parser would take most of the time that a WAL is read in.
  */
 static bool next_member(struct bolt_slice *rest, struct bolt_slice *name, struct bolt_slice *value)
 {

@@ -1,5 +1,5 @@
 /*
- * A log file also holds entries that never happened, so each entry waits in a queue:
+ * A WAL file also holds entries that never happened, so each entry waits in a queue:
  *  - An entry whose index was seen before replaces that one and all after it.
  *  - A state record's commit index makes the entries up to it sure.
  *  - A snapshot record without its entry came from a leader, and overrules all that wait.  They stay
@@ -39,7 +39,7 @@ struct queue {
 
 struct reader {
 	struct wal_reader public;
-	struct wal_folder folder;
+	struct wal_directory directory;
 	struct queue queue;
 	uint64_t wanted; /* earlier entries are not given */
 	bool placed;     /* in a file; else the next call chooses one for `wanted` */
@@ -127,7 +127,7 @@ static void add_snapshot(struct queue *q, uint64_t index, uint64_t term)
 
 static int replaced(const struct reader *r, struct err *err)
 {
-	return err_set(err, ERR_UNSAFE, "the log in %s was replaced by another", r->folder.path);
+	return err_set(err, ERR_UNSAFE, "the log in %s was replaced by another", r->directory.path);
 }
 
 /* The checksum does not cover a record's type, and a state looks much like an empty entry. */
@@ -168,20 +168,20 @@ static int take_record(struct reader *r, const struct wal_record *record, struct
 
 static const struct wal_file *later_file(const struct reader *r)
 {
-	for (size_t i = 0; i < r->folder.count; i++)
-		if (r->folder.files[i].seq > r->file.seq)
-			return &r->folder.files[i];
+	for (size_t i = 0; i < r->directory.count; i++)
+		if (r->directory.files[i].seq > r->file.seq)
+			return &r->directory.files[i];
 	return NULL;
 }
 
 /* The last file that began before the entry: it or a later one has the entry's last version. */
 static struct wal_file file_for(const struct reader *r, uint64_t index)
 {
-	size_t i = r->folder.count - 1;
+	size_t i = r->directory.count - 1;
 
-	while (i && r->folder.files[i].index > index)
+	while (i && r->directory.files[i].index > index)
 		i--;
-	return r->folder.files[i];
+	return r->directory.files[i];
 }
 
 static void forget_piece(struct reader *r)
@@ -204,16 +204,17 @@ static void enter_file(struct reader *r, struct wal_file file, bool continues)
 	forget_piece(r);
 }
 
-/* Reads the file anew from `offset` on: at least `need` bytes, and some of what follows them. */
+/* Reads the file again from `offset` on: at least `need` bytes, and some of what follows them. */
 static int fetch(struct reader *r, size_t need, struct err *err)
 {
 	const size_t overlap = r->offset < OVERLAP ? r->offset : OVERLAP;
 	const size_t len = overlap + need + r->piece_size;
-	const size_t most = r->folder.node ? PIECE_FROM_NODE : PIECE_HERE;
+	const size_t most = r->directory.node ? PIECE_FROM_NODE : PIECE_HERE;
 
 	forget_piece(r);
 	r->closed = later_file(r);
-	int failed = wal_folder_read(&r->folder, r->file, r->offset - overlap, len, &r->piece, err);
+	int failed = wal_directory_read(&r->directory, r->file, r->offset - overlap, len, &r->piece,
+					err);
 	if (!failed &&
 	    (r->piece.len < overlap || memcmp(buf_str(&r->piece), r->behind, overlap) != 0))
 		failed = replaced(r, err);
@@ -233,11 +234,11 @@ static int after_failed_read(struct reader *r, struct err *err)
 	struct err ignored = ERR_INIT;
 
 	if ((err->code != ERR_FILE && err->code != ERR_REMOTE) ||
-	    wal_folder_list(&r->folder, &ignored))
+	    wal_directory_list(&r->directory, &ignored))
 		return -1;
-	for (size_t i = 0; i < r->folder.count; i++)
-		if (r->folder.files[i].seq == r->file.seq)
-			return r->folder.files[i].index == r->file.index ? -1 : replaced(r, err);
+	for (size_t i = 0; i < r->directory.count; i++)
+		if (r->directory.files[i].seq == r->file.seq)
+			return r->directory.files[i].index == r->file.index ? -1 : replaced(r, err);
 	if (!later_file(r))
 		return replaced(r, err);
 	enter_file(r, *later_file(r), false);
@@ -276,7 +277,7 @@ static int read_record(struct reader *r, struct err *err)
 		uint32_t crc = r->crc;
 		const enum wal_frame frame = wal_record_read(buf_str(&r->piece) + r->used,
 							     r->piece.len - r->used, &crc, &record);
-		if (frame == WAL_WHOLE) {
+		if (frame == WAL_INTACT) {
 			const uint32_t before = r->crc;
 			r->crc = crc;
 			if (take_record(r, &record, err)) {
@@ -301,7 +302,7 @@ static int read_record(struct reader *r, struct err *err)
 				forget_piece(r);
 				buf_release(&r->piece); /* a follower may rest here for long */
 				r->piece_size = PIECE_MIN;
-				if (wal_folder_list(&r->folder, err))
+				if (wal_directory_list(&r->directory, err))
 					return -1;
 				if (!later_file(r))
 					return 0;
@@ -328,7 +329,7 @@ static int reader_next(struct wal_source *source, struct wal_entry *out, struct 
 	int got = 1;
 
 	if (!r->placed) {
-		if (wal_folder_list(&r->folder, err))
+		if (wal_directory_list(&r->directory, err))
 			return -1;
 		q->head = q->sure = q->count = q->bytes.len = q->committed = 0;
 		enter_file(r, file_for(r, r->wanted), false);
@@ -350,7 +351,7 @@ static void reader_seek(struct wal_source *source, uint64_t index)
 {
 	struct reader *r = (struct reader *)source;
 
-	if (index < r->wanted || !r->folder.count || file_for(r, index).seq != r->file.seq)
+	if (index < r->wanted || !r->directory.count || file_for(r, index).seq != r->file.seq)
 		r->placed = false;
 	r->wanted = index;
 }
@@ -362,38 +363,39 @@ static void reader_free(struct wal_source *source)
 	buf_release(&r->piece);
 	buf_release(&r->queue.bytes);
 	free(r->queue.list);
-	free(r->folder.files);
-	free(r->folder.path);
+	free(r->directory.files);
+	free(r->directory.path);
 	free(r);
 }
 
 /* From the newest file whose start is whole. */
 static int read_ids(struct reader *r, struct err *err)
 {
-	for (size_t i = r->folder.count; i--;) {
+	for (size_t i = r->directory.count; i--;) {
 		scoped(buf) struct buf head = BUF_SECRET(4096);
-		if (wal_folder_read(&r->folder, r->folder.files[i], 0, head.max, &head, err))
+		if (wal_directory_read(&r->directory, r->directory.files[i], 0, head.max, &head,
+				       err))
 			return -1;
 		if (!wal_read_ids(buf_str(&head), head.len, &r->public.member_id,
 				  &r->public.cluster_id, err))
 			return 0;
 	}
-	return err_in(err, "%s", r->folder.path);
+	return err_in(err, "%s", r->directory.path);
 }
 
-struct wal_reader *wal_reader_open(struct node *node, const char *folder, struct err *err)
+struct wal_reader *wal_reader_open(struct node *node, const char *directory, struct err *err)
 {
-	const size_t name_size = (node ? strlen(node->name) : 0) + strlen(folder) + 2;
+	const size_t name_size = (node ? strlen(node->name) : 0) + strlen(directory) + 2;
 	struct reader *r = mem_zalloc(sizeof(*r) + name_size);
 	char *name = (char *)(r + 1);
 
-	snprintf(name, name_size, "%s%s%s", node ? node->name : "", node ? ":" : "", folder);
+	snprintf(name, name_size, "%s%s%s", node ? node->name : "", node ? ":" : "", directory);
 	r->public.source = (struct wal_source){ name, reader_seek, reader_next, reader_free };
-	r->folder = (struct wal_folder){ .node = node, .path = mem_strdup(folder) };
+	r->directory = (struct wal_directory){ .node = node, .path = mem_strdup(directory) };
 	r->queue.bytes = (struct buf)BUF_SECRET(WAITING_MAX);
 	r->piece = (struct buf)BUF_SECRET(2 * WAL_RECORD_MAX);
 	r->piece_size = PIECE_MIN;
-	if (!wal_folder_list(&r->folder, err) && !read_ids(r, err))
+	if (!wal_directory_list(&r->directory, err) && !read_ids(r, err))
 		return &r->public;
 	reader_free(&r->public.source);
 	return NULL;

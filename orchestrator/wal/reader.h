@@ -1,5 +1,5 @@
 /*
- * reader: reads one member's log files, and gives only entries that are sure to be committed.  The
+ * reader: reads one member's WAL files, and gives only entries that are sure to be committed.  The
  * files may be in use: after next() has returned 0, a later call goes on with what etcd has written
  * since.  It takes no lock and changes nothing.
  *
@@ -15,18 +15,18 @@ struct wal_reader {
 	/*
 	 * Its next() fails with CORRUPT at a damaged record, and the call after that goes on in the next
 	 * file.  A half-written record at the end of the newest file is only the end.  It fails with
-	 * UNSAFE when the folder holds another log by now (a restore, a new member): open a new reader.
+	 * UNSAFE when the directory holds another WAL by now (a restore, a new member): open a new reader.
 	 */
 	struct wal_source source;
 	uint64_t member_id, cluster_id;
 };
 
 /*
- * Opens the folder with the *.wal files, on a node that must outlive the reader; with `node` NULL on
- * this machine, without any command.  It is at the oldest entry.  Free it with source.free().
- * NULL: FILE or the node's error; CAUSE_MISSING if it has no log; CORRUPT.
+ * Opens the directory with the *.wal files, on a node that must outlive the reader; with `node` NULL on
+ * the local machine, without any command.  It is at the oldest entry.  Free it with source.free().
+ * NULL: FILE or the node's error; CAUSE_MISSING if it has no WAL; CORRUPT.
  */
-struct wal_reader *wal_reader_open(struct node *node, const char *folder, struct err *err);
+struct wal_reader *wal_reader_open(struct node *node, const char *directory, struct err *err);
 
 /*
  * After next() has returned 0: the entry of that index among the last ones, which this member has

@@ -35,7 +35,7 @@ enum wal_frame wal_record_read(const void *data, size_t len, uint32_t *crc, stru
 	out->data = body.bytes[4].data;
 	out->len = body.bytes[4].len;
 	*crc = sum;
-	return WAL_WHOLE;
+	return WAL_INTACT;
 }
 
 int wal_read_ids(const void *data, size_t len, uint64_t *member_id, uint64_t *cluster_id,
@@ -46,7 +46,7 @@ int wal_read_ids(const void *data, size_t len, uint64_t *member_id, uint64_t *cl
 	uint32_t crc = 0;
 
 	for (int i = 0;
-	     i < RECORDS_BEFORE_IDS && wal_record_read(at, len, &crc, &record) == WAL_WHOLE; i++) {
+	     i < RECORDS_BEFORE_IDS && wal_record_read(at, len, &crc, &record) == WAL_INTACT; i++) {
 		if (record.type == WAL_METADATA && record.numbers[1] && record.numbers[2]) {
 			*member_id = record.numbers[1];
 			*cluster_id = record.numbers[2];
@@ -55,6 +55,5 @@ int wal_read_ids(const void *data, size_t len, uint64_t *member_id, uint64_t *cl
 		at += record.size;
 		len -= record.size;
 	}
-	return err_set(err, ERR_CORRUPT,
-		       "not an etcd write-ahead log: no member and cluster ids at its start");
+	return err_set(err, ERR_CORRUPT, "not an etcd WAL: no member and cluster ids at its start");
 }

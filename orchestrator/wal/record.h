@@ -1,5 +1,5 @@
 /*
- * record: the records of etcd's write-ahead log files (server/storage/wal in etcd 3.5 to 3.7:
+ * record: the records of etcd's WAL files (server/storage/wal in etcd 3.5 to 3.7:
  * encoder.go, decoder.go, walpb/record.proto).
  *
  * A frame is eight bytes, little-endian, then a record, then zeros up to a multiple of eight.  The
@@ -27,13 +27,13 @@ struct wal_record {
 };
 
 enum wal_frame {
-	WAL_WHOLE,
+	WAL_INTACT,
 	WAL_SHORT, /* more bytes are needed */
 	WAL_END,   /* eight zero bytes: nothing is written here yet */
 	WAL_BAD,   /* damaged, or only half written */
 };
 
-/* Reads the frame at `data`.  *crc is the sum so far (0 at a file's start); only WAL_WHOLE moves it. */
+/* Reads the frame at `data`.  *crc is the sum so far (0 at a file's start); only WAL_INTACT moves it. */
 enum wal_frame wal_record_read(const void *data, size_t len, uint32_t *crc, struct wal_record *out);
 
 /* Reads the ids from the first 4096 bytes of any WAL file. -1 (CORRUPT): no valid ids found. */

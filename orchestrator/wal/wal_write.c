@@ -24,10 +24,10 @@ int wal_writer_begin(struct wal_writer *w, const void *head, size_t len, struct 
 	*w = (struct wal_writer){ .to = to, .pending = BUF_SECRET(INT32_MAX), .index = MEMBERS };
 	if (wal_read_ids(head, len, &w->member_id, &cluster_id, err))
 		return -1;
-	while ((frame = wal_record_read(bytes + at, len - at, &w->crc, &record)) == WAL_WHOLE)
+	while ((frame = wal_record_read(bytes + at, len - at, &w->crc, &record)) == WAL_INTACT)
 		at += record.size;
 	if (frame != WAL_END)
-		return err_set(err, ERR_CORRUPT, "the new log does not end within %zu bytes", len);
+		return err_set(err, ERR_CORRUPT, "the new WAL does not end within %zu bytes", len);
 	return buf_add(&w->pending, head, at);
 }
 

@@ -1,6 +1,6 @@
 /*
- * wal_write: writes the log that makes a scratch etcd apply the requests of another cluster, and
- * then stop.  It continues the log that `etcdutl snapshot restore` has made for one of two members.
+ * wal_write: writes the WAL that makes a scratch etcd apply the requests of another cluster, and
+ * then stop.  It continues the WAL that `etcdutl snapshot restore` has made for one of two members.
  * The other member never runs.  So there is no leader: no lease expires, and nothing is added.
  */
 #pragma once
@@ -21,7 +21,7 @@ struct wal_writer {
 
 /*
  * Begins with the records of `head`, the start of etcdutl's file.  Release the writer even on
- * failure.  -1: CORRUPT, it is no such log.
+ * failure.  -1: CORRUPT, it is no such WAL.
  */
 int wal_writer_begin(struct wal_writer *writer, const void *head, size_t len, struct sink *to,
 		     struct err *err);

@@ -6,7 +6,7 @@ enum { BASES_MS = 3600 * 1000 };
 struct attempt {
 	struct follower follower;
 	struct discovery *found;
-	bool has_series; /* the store has a log of this member's cluster id */
+	bool has_chain; /* the store has a WAL of this member's cluster id */
 	bool store_failed;
 };
 
@@ -15,43 +15,43 @@ static void attempt_scoped(struct attempt *attempt)
 	follower_release(&attempt->follower);
 }
 
-/* False: no snapshot of that cluster id has a log. */
-static bool find_span(const struct log_archive *log, const struct catalog *catalog,
-		      uint64_t cluster_id, struct log_span *out)
+/* False: no snapshot of that cluster id has a WAL. */
+static bool find_span(const struct wal_archive *wal, const struct catalog *catalog,
+		      uint64_t cluster_id, struct wal_span *out)
 {
 	for (size_t i = 0; i < catalog->count; i++) {
 		const struct catalog_entry *entry = &catalog->entries[i];
-		if (entry->state == CATALOG_OK && !entry->recipe.degraded &&
-		    entry->recipe.cluster.id == cluster_id &&
-		    log_archive_span(log, &entry->recipe, out))
+		if (entry->state == CATALOG_OK && !entry->metadata.degraded &&
+		    entry->metadata.cluster.id == cluster_id &&
+		    wal_archive_span(wal, &entry->metadata, out))
 			return true;
 	}
 	return false;
 }
 
-/* Finds the piece to go on from. */
+/* Finds the segment to go on from. */
 static int resume(struct attempt *attempt, struct err *err)
 {
 	struct follower *f = &attempt->follower;
-	scoped(log_archive) struct log_archive log = { .count = 0 };
+	scoped(wal_archive) struct wal_archive wal = { .count = 0 };
 	scoped(catalog) struct catalog catalog = { .arena = NULL };
-	struct log_span span;
+	struct wal_span span;
 	char hash[SHA256_TEXT];
 
-	if (log_archive_list(f->store, &log, err) ||
-	    (log.count && catalog_read(f->store, &catalog, err)))
+	if (wal_archive_list(f->store, &wal, err) ||
+	    (wal.count && catalog_read(f->store, &catalog, err)))
 		return -1;
-	attempt->has_series = find_span(&log, &catalog, f->reader->cluster_id, &span);
-	f->cannot_continue = !attempt->has_series || span.broken;
+	attempt->has_chain = find_span(&wal, &catalog, f->reader->cluster_id, &span);
+	f->cannot_continue = !attempt->has_chain || span.broken;
 	if (f->cannot_continue)
 		return err_set(err, ERR_UNSAFE, "%s",
-			       attempt->has_series ? "a piece of the log is missing in the store"
-						   : "the store has no snapshot with this log");
-	const struct log_piece *last = span.pieces;
+			       attempt->has_chain ? "a segment of the WAL is missing in the store"
+						  : "the store has no snapshot with this WAL");
+	const struct wal_segment *last = span.segments;
 	for (size_t i = 1; i < span.count; i++)
-		last = span.pieces[i].last > last->last ? &span.pieces[i] : last;
+		last = span.segments[i].last > last->last ? &span.segments[i] : last;
 	const char *ca = f->signer ? etcd_client_ca_fingerprint(f->client) : NULL;
-	if (log_piece_get(f->log, last, ca, NULL, NULL, hash, err)) {
+	if (wal_segment_get(f->wal, last, ca, NULL, NULL, hash, err)) {
 		f->cannot_continue = err->code == ERR_CORRUPT;
 		return -1;
 	}
@@ -121,19 +121,19 @@ static void run_and_ship(struct attempt *attempt, size_t member, node_fn *job, s
 		print_warning("the last entries are not stored: %s", why.text);
 }
 
-/* Bases without end, as after each failed piece, would push all good snapshots out of a store. */
+/* Bases without end, as after each failed segment, would push all good snapshots out of a store. */
 static int save_base(struct archive *a, struct err *err)
 {
 	enum { COUNT = sizeof(a->bases_ms) / sizeof(a->bases_ms[0]) };
 
 	if (a->bases_ms[COUNT - 1] && now_ms() < a->bases_ms[COUNT - 1] + BASES_MS)
 		return err_set(err, ERR_UNSAFE,
-			       "the log needs a new snapshot, but has had %d in the last hour",
+			       "the WAL needs a new snapshot, but has had %d in the last hour",
 			       COUNT);
 	if (a->save_base(a->arg, err)) {
 		if (err->code == ERR_UNSAFE) /* its hint names flags that only save has */
 			err_hint(err, "kubectl etcd-backup status says what is wrong");
-		return err_in(err, "the log needs a new snapshot");
+		return err_in(err, "the WAL needs a new snapshot");
 	}
 	memmove(a->bases_ms + 1, a->bases_ms, (COUNT - 1) * sizeof(a->bases_ms[0]));
 	a->bases_ms[0] = now_ms();
@@ -141,9 +141,9 @@ static int save_base(struct archive *a, struct err *err)
 	return 0;
 }
 
-/* `needs`: the members whose logs do not continue the store's.  Takes the first healthy one. */
-static int begin_series(const struct attempt *fresh, const bool needs[], bool is_gap,
-			struct err *err)
+/* `needs`: the members whose WALs do not continue the store's.  Takes the first healthy one. */
+static int begin_chain(const struct attempt *fresh, const bool needs[], bool is_gap,
+		       struct err *err)
 {
 	struct discovery *d = fresh->found;
 	struct archive *a = fresh->follower.archive;
@@ -159,7 +159,7 @@ static int begin_series(const struct attempt *fresh, const bool needs[], bool is
 		}
 		if (is_gap) {
 			a->gap_at = now_unix();
-			print_warning("the log has a gap, so a new snapshot is taken: %s",
+			print_warning("the WAL has a gap, so a new snapshot is taken: %s",
 				      reason.text);
 		}
 		*err = ERR_INIT;
@@ -179,7 +179,7 @@ static int try_members(const struct attempt *fresh, struct err *err)
 	bool needs[CLUSTER_MEMBERS_MAX] = { false }, is_gap = false;
 	struct err reason = ERR_INIT;
 
-	err_set(err, ERR_CONFIG, "no member's log is in reach");
+	err_set(err, ERR_CONFIG, "no member's WAL is in reach");
 	err_hint(err, "--direct works only on a node with etcd's static pod; elsewhere use SSH");
 	for (size_t i = 0; i < d->cluster.count; i++) {
 		scoped(attempt) struct attempt attempt = *fresh;
@@ -189,14 +189,14 @@ static int try_members(const struct attempt *fresh, struct err *err)
 		if (err_is_final(err) || attempt.store_failed || a->shipped > shipped)
 			return -1;
 		needs[i] = attempt.follower.cannot_continue;
-		is_gap |= needs[i] && attempt.has_series;
+		is_gap |= needs[i] && attempt.has_chain;
 		if (needs[i])
 			reason = *err;
 	}
 	if (!reason.code)
 		return -1;
 	*err = reason;
-	return begin_series(fresh, needs, is_gap, err);
+	return begin_chain(fresh, needs, is_gap, err);
 }
 
 int archive_run(struct archive *a, struct err *err)
@@ -206,16 +206,16 @@ int archive_run(struct archive *a, struct err *err)
 						 .direct = a->discover->direct };
 	const struct store_options *options = a->monitoring->store;
 	scoped(store) struct store *store = NULL;
-	scoped(store) struct store *log = NULL;
+	scoped(store) struct store *wal = NULL;
 	uint64_t shipped;
 
 	if (discover(a->discover, NULL, &d, err) || fleet_catch_signals(d.fleet, NULL, NULL, err) ||
 	    store_options_open(options, a->target->url, d.nodes[0].cancel_fd, &store, err) ||
-	    !(log = log_archive_open(store, err)))
+	    !(wal = wal_archive_open(store, err)))
 		return -1;
 	a->cluster = options->cluster_name ? options->cluster_name : d.cluster.name;
 	a->prefix = discover_key_prefix(&d);
-	const struct attempt fresh = { { .archive = a, .store = store, .log = log }, .found = &d };
+	const struct attempt fresh = { { .archive = a, .store = store, .wal = wal }, .found = &d };
 	for (;;) { /* after any progress the next member takes over at once */
 		shipped = a->shipped;
 		try_members(&fresh, err);

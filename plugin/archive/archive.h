@@ -1,5 +1,5 @@
 /*
- * archive: follows a member's log and ships it to a store; pitr/wal_archive.h has what lies there.
+ * archive: follows a member's WAL and ships it to a store; pitr/wal_archive.h has what lies there.
  * It keeps no state of its own: where to go on, it reads from the store.
  */
 #pragma once
@@ -20,53 +20,53 @@ struct archive {
 	const void *arg;
 
 	/* these start as 0 */
-	uint64_t shipped;     /* pieces so far */
+	uint64_t shipped;     /* segments so far */
 	uint64_t gap_at;      /* when a gap was last found, seconds since 1970 */
 	uint64_t reported_ms; /* when the metrics were last sent */
 	uint64_t bases_ms[3]; /* when the last bases were taken, the newest first */
 };
 
 /*
- * Ships from one member after the other, and takes a new base if no member's log continues what the
+ * Ships from one member after the other, and takes a new base if no member's WAL continues what the
  * store has.  Returns only when none of that helps, always with -1: CANCELLED, or why.
  */
 int archive_run(struct archive *archive, struct err *err);
 
-/* --- archive_follow.c: one member's log, for as long as it goes on. */
+/* --- archive_follow.c: one member's WAL, for as long as it goes on. */
 
 struct follower {
 	struct archive *archive;
-	struct store *store, *log;
+	struct store *store, *wal;
 	/* set by follower_open */
 	struct node *node;
 	struct wal_reader *reader;
 	struct etcd_client *client;
-	const struct certificate *signer; /* NULL: the pieces are not signed */
+	const struct certificate *signer; /* NULL: the segments are not signed */
 
-	/* The piece that is being filled.  Its first entry was shipped before, unless it is_first. */
-	struct log_piece piece;
+	/* The segment that is being filled.  Its first entry was shipped before, unless it is_first. */
+	struct wal_segment segment;
 	bool is_first;
-	char wanted[SHA256_TEXT]; /* the hash of entry piece.first, until that has been read */
+	char wanted[SHA256_TEXT]; /* the hash of entry segment.first, until that has been read */
 	struct buf entries;
 	size_t last_offset; /* of the last entry in `entries` */
 	bool matters;       /* it has a change that should not wait */
 	uint64_t shipped_ms;
-	bool cannot_continue; /* it failed because this log does not continue the store's */
+	bool cannot_continue; /* it failed because this WAL does not continue the store's */
 };
 
-/* Opens the member's log and reads its key.  Release the follower even on failure. */
+/* Opens the member's WAL and reads its key.  Release the follower even on failure. */
 int follower_open(struct follower *f, struct node *node, const struct member *member, bool is_local,
 		  struct err *err);
 void follower_release(struct follower *f);
 
-/* Goes on after `last`, a piece in the store whose last entry has that hash. */
-void follower_resume(struct follower *f, const struct log_piece *last, const char *hash);
+/* Goes on after `last`, a segment in the store whose last entry has that hash. */
+void follower_resume(struct follower *f, const struct wal_segment *last, const char *hash);
 
-/* Begins a series, for a base that is taken next.  -1: the member is not healthy. */
+/* Begins a chain, for a base that is taken next.  -1: the member is not healthy. */
 int follower_begin(struct follower *f, struct err *err);
 
 /* Reads and ships until something fails; always -1.  What was read may still need follower_ship. */
 int follower_run(struct follower *f, struct err *err);
 
-/* Stores what was read and is not yet stored, if anything.  -1: as log_piece_put. */
+/* Stores what was read and is not yet stored, if anything.  -1: as wal_segment_put. */
 int follower_ship(struct follower *f, struct err *err);

@@ -1,5 +1,5 @@
 /*
- * archive: ships etcd's log to a store, until it is stopped.
+ * archive: ships etcd's WAL to a store, until it is stopped.
  */
 #include "plugin/archive/archive.h"
 #include "plugin/cli/options.h"
@@ -26,7 +26,7 @@ static void exit_stopped(int number)
 }
 
 /*
- * At the start somebody is watching.  Later, whatever fails may be mended while we wait, and a
+ * At the start somebody is watching.  Later, whatever fails may be fixed while we wait, and a
  * process that was started again and again would take a base each time.
  */
 static bool is_wrong_setting(const struct archive *archive, const struct err *err)
@@ -75,7 +75,7 @@ static const struct flag archive_flags[] = {
 	{ GROUP_STORE, "to", 0, FLAG_TEXT, OPTION(store.to), "URL",
 	  "Store to ship to: a directory, s3://bucket/prefix or sftp://user@host/dir" },
 	{ GROUP_NODES, "direct", 0, FLAG_BOOL, OPTION(discover.direct), NULL,
-	  "On a control-plane node: read this node's log, without any SSH" },
+	  "On a control-plane node: read this node's WAL, without any SSH" },
 	{ GROUP_NODES, "endpoints", 0, FLAG_TEXT, OPTION(discover.endpoints), "URL,...",
 	  "With --direct: get the member list from these members (the local member is tried "
 	  "first)" },
@@ -88,11 +88,11 @@ static const struct flag archive_flags[] = {
 
 const struct command archive_command = {
 	.name = "archive",
-	.about = "Ship etcd's log to a store, so that any moment can be restored",
-	.details = "Follows a member's log until it is stopped.  A change is in the store within\n"
+	.about = "Ship etcd's WAL to a store, so that any moment can be restored",
+	.details = "Follows a member's WAL until it is stopped.  A change is in the store within\n"
 		   "10 seconds; Leases and Events alone wait for 5 minutes.  After a pause it\n"
 		   "catches up.  It takes a snapshot at first, after a restore, and after a gap;\n"
-		   "--timeout limits only that.  The log is compressed, encrypted and signed as a\n"
+		   "--timeout limits only that.  The WAL is compressed, encrypted and signed as a\n"
 		   "snapshot is.",
 	.examples =
 		"  # Try it; schedule --archive keeps it running\n"

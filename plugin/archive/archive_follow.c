@@ -10,7 +10,7 @@
 
 /*
  * A change is marked as committed by the next write, within 2 s.  With a look every 2 s, and 5 s from
- * one piece to the next, it is stored within 10 s.
+ * one segment to the next, it is stored within 10 s.
  */
 enum {
 	LOOK_MS = 2000,
@@ -20,27 +20,27 @@ enum {
 	KEY_MS = 60 * 1000,
 	REPORT_MS = 60 * 1000,
 	STUCK_LOOKS = 3,
-	PIECE_BYTES = 1000 * 1000,
-	LEAD = 1000, /* entries before a base: they prove that the log belongs to it */
+	SEGMENT_BYTES = 1000 * 1000,
+	LEAD = 1000, /* entries before a base: they prove that the WAL belongs to it */
 };
 
 int follower_open(struct follower *f, struct node *node, const struct member *member, bool is_local,
 		  struct err *err)
 {
-	scoped(mem) char *folder = path_wal(member->data_dir, member->wal_dir);
+	scoped(mem) char *directory = path_wal(member->data_dir, member->wal_dir);
 	scoped(buf) struct buf chain = BUF_INIT(SIGNATURE_CHAIN_MAX);
 	struct err why = ERR_INIT;
 
 	f->node = node;
-	f->entries = (struct buf)BUF_SECRET(LOG_PIECE_MAX);
-	f->reader = wal_reader_open(is_local ? NULL : node, folder, err);
+	f->entries = (struct buf)BUF_SECRET(WAL_SEGMENT_MAX);
+	f->reader = wal_reader_open(is_local ? NULL : node, directory, err);
 	f->client = f->reader ? etcd_client_new(node, member, deadline_in(KEY_MS), err) : NULL;
 	if (!f->client)
 		return -1;
 	f->signer = etcd_client_certificate(f->client);
 	if (f->signer &&
 	    signature_chain(f->signer, &chain, &why)) { /* then no snapshot is, either */
-		log_at(0, "the log is not signed: %s", why.text);
+		log_at(0, "the WAL is not signed: %s", why.text);
 		f->signer = NULL;
 	}
 	return 0;
@@ -54,16 +54,16 @@ void follower_release(struct follower *f)
 	buf_release(&f->entries);
 }
 
-void follower_resume(struct follower *f, const struct log_piece *last, const char *hash)
+void follower_resume(struct follower *f, const struct wal_segment *last, const char *hash)
 {
-	f->piece = *last;
-	f->piece.first = last->last;
-	f->piece.since = last->until;
+	f->segment = *last;
+	f->segment.first = last->last;
+	f->segment.since = last->until;
 	memcpy(f->wanted, hash, SHA256_TEXT);
 	f->reader->source.seek(&f->reader->source, last->last);
 }
 
-/* A member that is cut off writes nothing more to its log, which looks like a quiet cluster. */
+/* A member that is cut off writes nothing more to its WAL, which looks like a quiet cluster. */
 static int ask_member(const struct follower *f, struct etcd_status *out, struct err *err)
 {
 	if (etcd_status(f->client, deadline_in(ASK_MS), out, err))
@@ -71,7 +71,7 @@ static int ask_member(const struct follower *f, struct etcd_status *out, struct 
 	if (!out->leader)
 		return err_set(err, ERR_ETCD, "its etcd has no leader");
 	if (out->cluster_id != f->reader->cluster_id)
-		return err_set(err, ERR_ETCD, "its etcd has begun another log");
+		return err_set(err, ERR_ETCD, "its etcd has begun another WAL");
 	return 0;
 }
 
@@ -82,12 +82,12 @@ int follower_begin(struct follower *f, struct err *err)
 	if (ask_member(f, &status, err))
 		return -1;
 	const uint64_t now = now_unix();
-	f->piece = (struct log_piece){ .cluster_id = status.cluster_id,
-				       .series = now,
-				       .first = status.raft_applied,
-				       .last = status.raft_applied,
-				       .since = now,
-				       .until = now };
+	f->segment = (struct wal_segment){ .cluster_id = status.cluster_id,
+					   .chain = now,
+					   .first = status.raft_applied,
+					   .last = status.raft_applied,
+					   .since = now,
+					   .until = now };
 	f->is_first = f->matters = true;
 	f->reader->source.seek(&f->reader->source,
 			       status.raft_applied > LEAD ? status.raft_applied - LEAD : 0);
@@ -98,8 +98,8 @@ static void report(struct follower *f)
 {
 	struct archive *a = f->archive;
 	const struct save_outcome outcome = { .cluster = a->cluster,
-					      .log_until = f->piece.until,
-					      .log_gap = a->gap_at };
+					      .wal_until = f->segment.until,
+					      .wal_gap = a->gap_at };
 
 	if (a->reported_ms && now_ms() < a->reported_ms + REPORT_MS)
 		return;
@@ -109,20 +109,20 @@ static void report(struct follower *f)
 
 int follower_ship(struct follower *f, struct err *err)
 {
-	if (!f->entries.len || (f->piece.first == f->piece.last && !f->is_first))
+	if (!f->entries.len || (f->segment.first == f->segment.last && !f->is_first))
 		return 0;
-	if (log_piece_put(f->log, &f->piece, &f->entries, &f->archive->target->seal, f->signer,
-			  err))
+	if (wal_segment_put(f->wal, &f->segment, &f->entries, &f->archive->target->encoder,
+			    f->signer, err))
 		return -1;
-	log_at(2, "stored the entries %llu to %llu", (unsigned long long)f->piece.first,
-	       (unsigned long long)f->piece.last);
+	log_at(2, "stored the entries %llu to %llu", (unsigned long long)f->segment.first,
+	       (unsigned long long)f->segment.last);
 	if (!f->shipped_ms && !f->archive->quiet)
-		print_notice("shipping etcd's log from %s to %s", f->node->name,
+		print_notice("shipping etcd's WAL from %s to %s", f->node->name,
 			     f->archive->target->url);
 	f->archive->shipped++;
 	report(f);
-	f->piece.first = f->piece.last;
-	f->piece.since = f->piece.until;
+	f->segment.first = f->segment.last;
+	f->segment.since = f->segment.until;
 	buf_drop(&f->entries, f->last_offset);
 	f->last_offset = 0;
 	f->is_first = f->matters = false;
@@ -150,8 +150,8 @@ static bool entry_matters(struct follower *f, const struct wal_entry *entry)
 static int cannot_continue(struct follower *f, const char *why, struct err *err)
 {
 	f->cannot_continue = true;
-	return err_set(err, ERR_UNSAFE, "its log %s entry %llu", why,
-		       (unsigned long long)f->piece.last);
+	return err_set(err, ERR_UNSAFE, "its WAL %s entry %llu", why,
+		       (unsigned long long)f->segment.last);
 }
 
 static uint64_t now_unix_ms(void)
@@ -166,7 +166,7 @@ static int take_entry(struct follower *f, struct wal_entry *entry, struct err *e
 {
 	char hash[SHA256_TEXT];
 
-	if (f->entries.len ? entry->index != f->piece.last + 1 : entry->index > f->piece.last)
+	if (f->entries.len ? entry->index != f->segment.last + 1 : entry->index > f->segment.last)
 		return cannot_continue(f, "has a gap at", err);
 	if (f->wanted[0]) {
 		log_entry_hash(entry, hash);
@@ -175,17 +175,17 @@ static int take_entry(struct follower *f, struct wal_entry *entry, struct err *e
 		f->wanted[0] = '\0';
 	}
 	if (!f->entries.len)
-		f->piece.first = entry->index;
+		f->segment.first = entry->index;
 	entry->seen_ms = now_unix_ms();
 	const size_t offset = f->entries.len;
 	if (log_entry_add(&f->entries, entry))
 		return cannot_continue(f, "has too large an entry after", err);
 	f->last_offset = offset;
-	f->piece.last = entry->index;
-	if (entry->seen_ms / 1000 > f->piece.until) /* the clock may have been set back */
-		f->piece.until = entry->seen_ms / 1000;
+	f->segment.last = entry->index;
+	if (entry->seen_ms / 1000 > f->segment.until) /* the clock may have been set back */
+		f->segment.until = entry->seen_ms / 1000;
 	f->matters = f->matters || entry_matters(f, entry);
-	return f->entries.len < PIECE_BYTES ? 0 : follower_ship(f, err);
+	return f->entries.len < SEGMENT_BYTES ? 0 : follower_ship(f, err);
 }
 
 /* 1: there were new entries. */
@@ -206,7 +206,7 @@ static int take_entries(struct follower *f, struct err *err)
 
 /*
  * In a quiet cluster no write follows to mark the last one as committed, but the member knows.
- * *stuck counts the looks at which it is elsewhere than its log.
+ * *stuck counts the looks at which it is elsewhere than its WAL.
  */
 static int ask_for_commit(struct follower *f, unsigned *stuck, struct err *err)
 {
@@ -218,7 +218,7 @@ static int ask_for_commit(struct follower *f, unsigned *stuck, struct err *err)
 	const int any = take_entries(f, err);
 	if (any < 0)
 		return -1;
-	*stuck = any || (f->entries.len && status.raft_index == f->piece.last) ? 0 : *stuck + 1;
+	*stuck = any || (f->entries.len && status.raft_index == f->segment.last) ? 0 : *stuck + 1;
 	return *stuck < STUCK_LOOKS ? 0 : cannot_continue(f, "does not go on from", err);
 }
 

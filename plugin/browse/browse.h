@@ -70,12 +70,12 @@ void browse_trim(struct plan *plan);
 
 struct browse_kubeconfig {
 	char *path;
-	struct temp_dir scratch; /* its folder; scratch.path is NULL with --write-kubeconfig */
+	struct temp_dir scratch; /* its directory; scratch.path is NULL with --write-kubeconfig */
 };
 
 /*
  * Writes the kubeconfig with mode 0600: to --write-kubeconfig, which must not exist yet, or into a
- * temporary folder.  Also removes the temporary folders of killed browses.  `port` is the proxy's
+ * temporary directory.  Also removes the temporary directories of killed browses.  `port` is the proxy's
  * local port.  -1: FILE.
  */
 int browse_kubeconfig_write(const struct browse *browse, unsigned port,
@@ -126,7 +126,7 @@ struct browse_proxy *browse_proxy_open(const char *name, const char *address,
 				       struct err *err);
 void browse_proxy_close(struct browse_proxy *proxy); /* NULL is allowed */
 
-/* The port on this machine. */
+/* The port on the local machine. */
 unsigned browse_proxy_port(const struct browse_proxy *proxy);
 
 /* The caller polls these, then calls browse_proxy_step().  Returns how many. */

@@ -114,7 +114,7 @@ const struct command browse_command = {
 		    "\n"
 		    "  # A shell whose kubectl sees the snapshot\n"
 		    "  kubectl etcd-backup browse latest --from s3://backups/prod\n",
-	.flags = { browse_flags, moment_flags, snapshot_flags, skip_hash_flags, trial_flags,
+	.flags = { browse_flags, pitr_flags, snapshot_flags, skip_hash_flags, trial_flags,
 		   ssh_flags, cluster_flags, s3_flags },
 	.run = cmd_browse,
 };

@@ -73,13 +73,13 @@ static int write_given_path(const char *path, const struct buf *text, struct err
 static int write_temp_dir(const char *name, const struct buf *text, struct temp_dir *out,
 			  struct err *err)
 {
-	const char *variable = "XDG_RUNTIME_DIR", *folder = getenv(variable);
+	const char *variable = "XDG_RUNTIME_DIR", *directory = getenv(variable);
 
-	if (!folder || access(folder, W_OK)) {
+	if (!directory || access(directory, W_OK)) {
 		variable = "TMPDIR";
-		folder = getenv(variable);
+		directory = getenv(variable);
 	}
-	if (!temp_dir_make(folder && *folder ? folder : "/tmp", "browse", out, err) &&
+	if (!temp_dir_make(directory && *directory ? directory : "/tmp", "browse", out, err) &&
 	    !temp_dir_write(out, name, text->data, text->len, err))
 		return 0;
 	return err_hint(err, "set %s to a writable directory with free space", variable);
@@ -99,7 +99,7 @@ int browse_kubeconfig_write(const struct browse *browse, unsigned port,
 		return -1;
 	out->path = given ? mem_strdup(given) : mem_printf("%s/%s", scratch.path, name);
 	out->scratch = scratch;
-	scratch = (struct temp_dir){ .fd = -1 }; /* out owns the folder now */
+	scratch = (struct temp_dir){ .fd = -1 }; /* out owns the directory now */
 	return 0;
 }
 

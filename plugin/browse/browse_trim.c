@@ -13,25 +13,25 @@ enum { TRIM_MIN_BYTES = 8 * 1024 * 1024 };
 static int trimmed_copy(const struct plan *plan, const char *prefix, struct snapshot *out,
 			struct err *err)
 {
-	const struct snapshot_file *whole = &plan->snapshot.file;
+	const struct snapshot_file *complete = &plan->snapshot.file;
 	scoped(bolt_map) struct bolt_map map = { 0 };
 	scoped(etcd_db) struct etcd_db db = { 0 };
 	scoped(memory_file) struct memory_file memory = { .fd = -1 };
-	struct etcd_db_facts facts;
+	struct etcd_db_info info;
 	uint64_t size;
 
-	if (bolt_map_hold(whole->fd, whole->db_size, &map, err) ||
-	    etcd_db_read(&map, &db, &facts, err) || db_trim_size(&db, prefix, &size, err))
+	if (bolt_map_hold(complete->fd, complete->db_size, &map, err) ||
+	    etcd_db_read(&map, &db, &info, err) || db_trim_size(&db, prefix, &size, err))
 		return -1;
-	if (size > whole->db_size / 2)
+	if (size > complete->db_size / 2)
 		return 0;
 	if (memory_file_open(&memory, MEMORY_MAX, err))
 		return -1;
-	if (whole->db_size > memory.room)
+	if (complete->db_size > memory.room)
 		return err_set(err, ERR_FILE, "there is not enough memory for a smaller copy");
 	if (db_trim_write(&db, prefix, memory.fd, &size, err))
 		return -1;
-	if (size > whole->db_size / 2) /* its pages may be half empty */
+	if (size > complete->db_size / 2) /* its pages may be half empty */
 		return 0;
 	if (snapshot_file_append_hash(memory.fd, err))
 		return -1;
@@ -55,16 +55,16 @@ void browse_trim(struct plan *plan)
 	if (trimmed_copy(plan, prefix, &trimmed, &err))
 		log_at(4, "%s: the whole snapshot is sent: %s", snapshot->shown, err.text);
 	if (trimmed.file.fd < 0) {
-		temp_dir_scoped(&trimmed.folder);
+		temp_dir_scoped(&trimmed.directory);
 		return;
 	}
 	log_at(4, "%s: trimmed from %llu MiB to %llu MiB for the upload", snapshot->shown,
 	       (unsigned long long)(snapshot->file.db_size >> 20),
 	       (unsigned long long)(trimmed.file.db_size >> 20));
 	snapshot_file_close(&snapshot->file);
-	temp_dir_scoped(&snapshot->folder);
+	temp_dir_scoped(&snapshot->directory);
 	snapshot->file = trimmed.file;
-	snapshot->folder = trimmed.folder;
+	snapshot->directory = trimmed.directory;
 	snapshot->path = ctx->snapshot_path = trimmed.path;
 	ctx->snapshot_sha256 = snapshot->file.sha256;
 	ctx->snapshot_size = trimmed.file.size;

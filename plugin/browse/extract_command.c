@@ -66,13 +66,13 @@ static int hint_other_snapshot(const struct browse *browse, struct object_argume
 {
 	const struct options *opts = browse->arg;
 	const struct snapshot *own = &browse->plan->snapshot;
-	struct snapshot_search search = { .like = &own->recipe,
+	struct snapshot_search search = { .like = &own->metadata,
 					  .skip = opts->snapshot.at ? NULL : own->name,
 					  .look = has_object,
 					  .arg = wanted };
 	struct err ignored = ERR_INIT;
 
-	if (opts->store.from && own->has_recipe &&
+	if (opts->store.from && own->has_metadata &&
 	    search_snapshots(&opts->snapshot, &search, &ignored) > 0)
 		return err_hint(err, "the snapshot %s still has %s/%s", wanted->found_in,
 				wanted->found_resource, wanted->name);
@@ -177,7 +177,7 @@ const struct command extract_command = {
 	.examples = "  # Bring one object back\n"
 		    "  kubectl etcd-backup extract prod.db configmap/settings -n shop | "
 		    "kubectl apply -f -\n",
-	.flags = { extract_flags, moment_flags, snapshot_flags, skip_hash_flags, trial_flags,
+	.flags = { extract_flags, pitr_flags, snapshot_flags, skip_hash_flags, trial_flags,
 		   document_flags, ssh_flags, cluster_flags, s3_flags },
 	.run = cmd_extract,
 };

@@ -39,11 +39,10 @@ static int find_entry(struct store *from, const char *url, const char *name, str
 	}
 	if (catalog_find(from, arena, name, out, &none, err))
 		return -1;
-	return out->state == CATALOG_OK ? 0
-					: err_set(err, ERR_CORRUPT, "%s: %s", name, out->trouble);
+	return out->state == CATALOG_OK ? 0 : err_set(err, ERR_CORRUPT, "%s: %s", name, out->error);
 }
 
-/* A sink that commits the new object only if its SHA-256 matches the recipe. */
+/* A sink that commits the new object only if its SHA-256 matches the metadata. */
 struct gate {
 	struct sink sink;
 	struct sink *next;
@@ -61,7 +60,7 @@ static int gate_end(struct sink *sink, struct err *err)
 	const struct gate *gate = (struct gate *)sink;
 
 	if (gate->sha256 && strcmp(gate->sha256, gate->tap->sha256) != 0)
-		return err_set(err, ERR_CORRUPT, "its SHA-256 does not match the recipe");
+		return err_set(err, ERR_CORRUPT, "its SHA-256 does not match the metadata");
 	return sink_end(gate->next, err);
 }
 
@@ -95,19 +94,19 @@ static int copy_if_exists(struct store *from, struct store *to, const char *name
 	return needed ? err_set(err, ERR_STORE, "%s was removed during the copy", name) : 0;
 }
 
-/* The recipe goes last, because it makes the snapshot visible in the store. */
+/* The metadata goes last, because it makes the snapshot visible in the store. */
 static int copy_entry(struct store *from, struct store *to, const struct catalog_entry *entry,
 		      struct err *err)
 {
-	const struct recipe *r = &entry->recipe;
-	scoped(mem) char *recipe = mem_printf("%s.json", entry->name);
+	const struct metadata *r = &entry->metadata;
+	scoped(mem) char *metadata = mem_printf("%s.json", entry->name);
 	scoped(mem) char *report = mem_printf("%s" DRILL_REPORT_ENDING, entry->name);
 	const struct {
 		const char *name, *sha256;
 	} objects[] = { { entry->object, r->stored.name ? r->stored.sha256 : r->sha256 },
 			{ r->control_plane_files.name, r->control_plane_files.sha256 },
 			{ report, NULL },
-			{ recipe, NULL } };
+			{ metadata, NULL } };
 	struct err ignored = ERR_INIT;
 	bool copied[4] = { false };
 
@@ -140,7 +139,7 @@ static int cmd_copy(const struct options *opts, struct err *err)
 		return -1;
 	if (find_entry(from, url, name, arena, &catalog, &entry, err))
 		return err_in(err, "%s", url);
-	const char *encryption = entry.recipe.stored.encryption;
+	const char *encryption = entry.metadata.stored.encryption;
 	if (store_is_remote(opts->store.to) && !opts->save.plaintext &&
 	    (!encryption || strcmp(encryption, "none") == 0)) {
 		err_set(err, ERR_UNSAFE,
@@ -179,7 +178,7 @@ const struct command copy_command = {
 	.args_max = 1,
 	.about = "Copy a snapshot to another store",
 	.details =
-		"Copies the snapshot unchanged, with its recipe, the control plane's files and "
+		"Copies the snapshot unchanged, with its metadata, the control plane's files and "
 		"the\n"
 		"report of its last drill.  SNAPSHOT is a URL, or a name in the store of --from,\n"
 		"where latest is the newest.  An existing snapshot is never overwritten.",

@@ -1,5 +1,5 @@
 /*
- * estimate: forecasts the growth of the database and the store from the stored recipes.
+ * estimate: forecasts the growth of the database and the store from the stored metadata files.
  */
 #include "plugin/catalog/growth.h"
 #include "plugin/catalog/list_print.h"
@@ -8,7 +8,7 @@
 
 /* The intact snapshots of one cluster. */
 struct kept {
-	const struct recipe *newest, *before; /* `before`: the oldest of the last 30 days */
+	const struct metadata *newest, *before; /* `before`: the oldest of the last 30 days */
 	uint64_t count, bytes;
 };
 
@@ -17,7 +17,7 @@ static struct kept find_kept(const struct catalog *catalog, const size_t *first,
 	struct kept kept = { .newest = NULL };
 
 	for (size_t i = 0; i < catalog->count; i++) {
-		const struct recipe *r = &catalog->entries[i].recipe;
+		const struct metadata *r = &catalog->entries[i].metadata;
 		if (first[i] != cluster || catalog->entries[i].state != CATALOG_OK)
 			continue;
 		if (!kept.newest)
@@ -41,7 +41,7 @@ static uint64_t projected_bytes(const struct kept *kept, const struct growth *g,
 
 static struct tree *cluster_tree(struct arena *arena, const struct kept *kept)
 {
-	const struct recipe *r = kept->newest;
+	const struct metadata *r = kept->newest;
 	const struct growth g = growth_between(kept->before, r);
 	struct tree *map = tree_map(arena);
 	char when[21], label[CLUSTERS_ID];
@@ -131,7 +131,7 @@ const struct command estimate_command = {
 	.about = "Show how fast etcd and its backups grow",
 	.details =
 		"Shows when etcd will reach its quota, and how much space the current number of\n"
-		"snapshots will need.  Reads only the recipes in the store, not the nodes.",
+		"snapshots will need.  Reads only the metadata files in the store, not the nodes.",
 	.examples = "  kubectl etcd-backup estimate --from s3://backups/prod\n",
 	.flags = { store_flags, output_flags, ssh_flags, s3_flags },
 	.run = cmd_estimate,

@@ -8,12 +8,12 @@
 
 enum { DAY = 24 * 3600 };
 
-static uint64_t used_bytes(const struct recipe *recipe)
+static uint64_t used_bytes(const struct metadata *metadata)
 {
-	return recipe->db_in_use ? recipe->db_in_use : recipe->db_size;
+	return metadata->db_in_use ? metadata->db_in_use : metadata->db_size;
 }
 
-struct growth growth_between(const struct recipe *before, const struct recipe *newest)
+struct growth growth_between(const struct metadata *before, const struct metadata *newest)
 {
 	struct growth g = { .used = used_bytes(newest), .days_left = UINT64_MAX };
 	const uint64_t seconds =

@@ -1,5 +1,5 @@
 /*
- * growth: how fast a cluster's database grows, by the recipes of its snapshots.
+ * growth: how fast a cluster's database grows, by the metadata files of its snapshots.
  */
 #pragma once
 
@@ -15,8 +15,8 @@ struct growth {
 	uint64_t days_left; /* until the quota is reached; UINT64_MAX: never */
 };
 
-/* Both recipes must belong to the same cluster. */
-struct growth growth_between(const struct recipe *before, const struct recipe *newest);
+/* Both metadata files must belong to the same cluster. */
+struct growth growth_between(const struct metadata *before, const struct metadata *newest);
 
 /* "1Mi/d", "-12Ki/d" */
 enum { GROWTH_TEXT = 24 };

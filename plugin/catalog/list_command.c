@@ -47,12 +47,12 @@ static struct tree *cluster_tree(struct arena *arena, const struct options *opts
 }
 
 static void set_ago(struct arena *arena, struct tree *map, const char *key, uint64_t now,
-		    uint64_t then)
+		    uint64_t before)
 {
 	char ago[16];
 
-	time_ago(now, then, ago);
-	tree_set_string(arena, map, key, then ? ago : NULL);
+	time_ago(now, before, ago);
+	tree_set_string(arena, map, key, before ? ago : NULL);
 }
 
 /* What only the table shows. */
@@ -130,26 +130,26 @@ static int list_clusters(const struct options *opts, struct store *store, struct
 /* Prints the --check warnings for one snapshot.  Returns true if it is damaged. */
 static bool check_snapshot(const struct catalog_entry *entry)
 {
-	if (entry->trouble)
-		print_warning("%s: %s", entry->name, entry->trouble);
+	if (entry->error)
+		print_warning("%s: %s", entry->name, entry->error);
 	else if (entry->previous_missing || entry->previous_replaced)
 		print_warning("%s: the previous snapshot, %s, %s", entry->name,
-			      entry->recipe.previous,
+			      entry->metadata.previous,
 			      entry->previous_missing ? "is missing (pruned or lost)"
 						      : "was replaced by another snapshot");
-	if (entry->state != CATALOG_UNREAD && entry->recipe.degraded)
-		print_warning("%s is degraded: %s", entry->name, entry->recipe.degraded);
-	if (entry->report_trouble)
+	if (entry->state != CATALOG_UNREAD && entry->metadata.degraded)
+		print_warning("%s is degraded: %s", entry->name, entry->metadata.degraded);
+	if (entry->report_error)
 		print_warning("%s: cannot tell whether it was drilled: %s", entry->name,
-			      entry->report_trouble);
+			      entry->report_error);
 	if (entry->dated_in_future)
 		print_warning("%s is dated in the future, because a clock was wrong: latest "
 			      "prefers others, and prune always keeps it",
 			      entry->name);
-	return entry->trouble || entry->previous_replaced;
+	return entry->error || entry->previous_replaced;
 }
 
-/* --check.  -1 (CORRUPT): at least one snapshot is not as its recipe says. */
+/* --check.  -1 (CORRUPT): at least one snapshot is not as its metadata says. */
 static int check_catalog(const struct catalog *catalog, const struct options *opts, struct err *err)
 {
 	size_t bad = 0;
@@ -161,10 +161,11 @@ static int check_catalog(const struct catalog *catalog, const struct options *op
 		const struct store_object *stray = &catalog->strays[i];
 		char age[16];
 		time_ago(now_unix(), stray->at, age);
-		print_warning("%s (%llu bytes, %s old) is not referenced by any recipe: left by a "
-			      "save or prune that was killed, or by one that is running now; it is "
-			      "never removed automatically",
-			      stray->name, (unsigned long long)stray->size, age);
+		print_warning(
+			"%s (%llu bytes, %s old) is not referenced by any metadata: left by a "
+			"save or prune that was killed, or by one that is running now; it is "
+			"never removed automatically",
+			stray->name, (unsigned long long)stray->size, age);
 	}
 	return bad ? err_set(err, ERR_CORRUPT, "%zu of %zu snapshots failed the check", bad,
 			     catalog->count)
@@ -178,9 +179,10 @@ static int cmd_list(const struct options *opts, struct err *err)
 	struct err no_log = ERR_INIT;
 
 	if (opts->all_clusters && (opts->check || opts->store.cluster_name))
-		return err_set(err, ERR_USAGE,
-			       "--all-clusters does not read recipes, so it cannot be used with %s",
-			       opts->check ? "--check" : "--cluster");
+		return err_set(
+			err, ERR_USAGE,
+			"--all-clusters does not read metadata files, so it cannot be used with %s",
+			opts->check ? "--check" : "--cluster");
 	if (!opts->all_clusters && (opts->max_age_ms || opts->max_drill_age_ms))
 		return err_set(err, ERR_USAGE,
 			       "%s needs --all-clusters; for a single cluster, use status",
@@ -191,7 +193,7 @@ static int cmd_list(const struct options *opts, struct err *err)
 		return list_clusters(opts, store, err);
 	if (catalog_read(store, &catalog, err))
 		return -1;
-	if (opts->print.output != OUTPUT_NAME && log_archive_mark(store, &catalog, &no_log))
+	if (opts->print.output != OUTPUT_NAME && wal_archive_mark(store, &catalog, &no_log))
 		print_warning("%s", no_log.text);
 	if (list_print(&catalog, &opts->store, &opts->print, err))
 		return -1;
@@ -200,7 +202,8 @@ static int cmd_list(const struct options *opts, struct err *err)
 
 static const struct flag list_flags[] = {
 	{ GROUP_ACTION, "check", 0, FLAG_BOOL, OPTION(check), NULL,
-	  "Exit with 6 when a snapshot is missing or has the wrong size, a recipe is unreadable "
+	  "Exit with 6 when a snapshot is missing or has the wrong size, a metadata file is "
+	  "unreadable "
 	  "or wrongly signed, or an earlier snapshot was replaced" },
 	{ GROUP_ACTION, "all-clusters", 0, FLAG_BOOL, OPTION(all_clusters), NULL,
 	  "One line per cluster in the store and its subdirectories: last save and drill, size, "
@@ -216,7 +219,8 @@ static const struct flag list_flags[] = {
 const struct command list_command = {
 	.name = "list",
 	.about = "Show the snapshots in a store, newest first",
-	.details = "Reads the recipes in the store, and checks that each snapshot exists and has\n"
+	.details = "Reads the metadata files in the store, and checks that each snapshot exists "
+		   "and has\n"
 		   "the right size.  Use verify to check a snapshot's contents.",
 	.examples = "  # What is in the bucket?\n"
 		    "  kubectl etcd-backup list --from s3://backups/prod\n"

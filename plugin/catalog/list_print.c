@@ -18,19 +18,19 @@ const char *list_state(const struct catalog_entry *entry)
 	case CATALOG_OK:
 		break;
 	}
-	return entry->recipe.degraded ? "degraded" : entry->drilled ? "drilled" : "ok";
+	return entry->metadata.degraded ? "degraded" : entry->drilled ? "drilled" : "ok";
 }
 
 static struct tree *entry_tree(struct arena *arena, const struct catalog_entry *entry)
 {
-	const struct recipe *r = &entry->recipe;
+	const struct metadata *r = &entry->metadata;
 	struct tree *map = tree_map(arena), *tags = tree_list(arena);
 	char when[21];
 
 	tree_set_string(arena, map, "name", entry->name);
 	tree_set_string(arena, map, "object", entry->object);
 	tree_set_string(arena, map, "state", list_state(entry));
-	tree_set_string(arena, map, "trouble", entry->trouble);
+	tree_set_string(arena, map, "error", entry->error);
 	if (entry->state == CATALOG_UNREAD)
 		return map;
 	time_text(r->taken_at, when);
@@ -50,8 +50,8 @@ static struct tree *entry_tree(struct arena *arena, const struct catalog_entry *
 		tree_set_string(arena, map, "drilledAt", when);
 		tree_set_number(arena, map, "drilledMembers", entry->drill.members);
 	}
-	if (entry->log_until)
-		tree_set_time(arena, map, "logUntil", entry->log_until);
+	if (entry->wal_until)
+		tree_set_time(arena, map, "walUntil", entry->wal_until);
 	tree_set_string(arena, map, "etcdVersion", r->etcd_version);
 	tree_set_number(arena, map, "revision", r->revision);
 	tree_set_number(arena, map, "dbSize", r->db_size);
@@ -68,7 +68,7 @@ static struct tree *entry_tree(struct arena *arena, const struct catalog_entry *
 }
 
 /* What only the table shows. */
-static void add_table_values(struct arena *arena, struct tree *map, const struct recipe *r)
+static void add_table_values(struct arena *arena, struct tree *map, const struct metadata *r)
 {
 	char age[16], label[CLUSTERS_ID];
 
@@ -77,20 +77,21 @@ static void add_table_values(struct arena *arena, struct tree *map, const struct
 	tree_set_string(arena, map, "clusterID", clusters_label(r, label));
 }
 
-/* One line for each stretch of the log, at its oldest snapshot. */
+/* One line for each stretch of the WAL, at its oldest snapshot. */
 static void print_wal_spans(const struct catalog *catalog, const char *cluster)
 {
 	for (size_t i = 0; i < catalog->count; i++) {
 		const struct catalog_entry *entry = &catalog->entries[i];
 		char since[21], until[21];
-		if (entry->log_since != entry->recipe.taken_at || !entry->log_until ||
+		if (entry->wal_since != entry->metadata.taken_at || !entry->wal_until ||
 		    !clusters_selects(cluster, entry))
 			continue;
-		time_text(entry->log_since, since);
-		time_text(entry->log_until, until);
-		print_notice("From this store alone, --at restores any moment from %s to %s%s.",
-			     since, until,
-			     entry->log_broken ? "; there a piece of the log is missing" : "");
+		time_text(entry->wal_since, since);
+		time_text(entry->wal_until, until);
+		print_notice(
+			"From this store alone, --at restores any point in time from %s to %s%s.",
+			since, until,
+			entry->wal_broken ? "; there a segment of the WAL is missing" : "");
 	}
 }
 
@@ -126,7 +127,7 @@ int list_print(const struct catalog *catalog, const struct store_options *store,
 			continue;
 		tree_add(items, entry_tree(arena, entry));
 		if (!document && entry->state != CATALOG_UNREAD)
-			add_table_values(arena, items->last, &entry->recipe);
+			add_table_values(arena, items->last, &entry->metadata);
 	}
 	if (!items->first && !document)
 		print_notice(

@@ -7,7 +7,7 @@
 #include "store/catalog.h"
 #include "store/store_options.h"
 
-/* "ok", "drilled", "degraded", "missing" (object), "size" (mismatch) or "unreadable" (recipe). */
+/* "ok", "drilled", "degraded", "missing" (object), "size" (mismatch) or "unreadable" (metadata). */
 const char *list_state(const struct catalog_entry *entry);
 
 /*

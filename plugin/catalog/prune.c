@@ -44,14 +44,14 @@ static size_t newest_with_uid(const struct catalog *catalog)
 	for (size_t i = 0; i < count; i++) {
 		if (entries[i].dated_in_future)
 			continue;
-		if (entries[i].recipe.cluster_uid)
+		if (entries[i].metadata.cluster_uid)
 			return i;
 		found = found == count ? i : found;
 	}
 	return found == count ? 0 : found;
 }
 
-static int err_several_clusters(const struct recipe *one, const struct recipe *other,
+static int err_several_clusters(const struct metadata *one, const struct metadata *other,
 				struct err *err)
 {
 	char labels[2][CLUSTERS_ID];
@@ -70,7 +70,7 @@ static int err_several_clusters(const struct recipe *one, const struct recipe *o
  * A copy restored elsewhere keeps the UID but has a different CA and etcd id.  A cluster that got a
  * new CA can look the same.
  */
-static bool may_be_copy(const struct recipe *a, const struct recipe *b)
+static bool may_be_copy(const struct metadata *a, const struct metadata *b)
 {
 	const char *one = a->cluster.ca_fingerprint, *other = b->cluster.ca_fingerprint;
 
@@ -88,19 +88,21 @@ static int choose_cluster(const struct prune_settings *settings, struct catalog 
 
 	for (size_t i = 0; i < count; i++)
 		if ((first[i] != own &&
-		     clusters_differ(&entries[own].recipe, &entries[i].recipe)) ||
+		     clusters_differ(&entries[own].metadata, &entries[i].metadata)) ||
 		    (first[i] == own && !settings->force &&
-		     may_be_copy(&entries[own].recipe, &entries[i].recipe)))
-			return err_several_clusters(&entries[own].recipe, &entries[i].recipe, err);
+		     may_be_copy(&entries[own].metadata, &entries[i].metadata)))
+			return err_several_clusters(&entries[own].metadata, &entries[i].metadata,
+						    err);
 	catalog->count = 0;
 	for (size_t i = 0; i < count; i++) {
 		if (first[i] == own) {
 			entries[catalog->count++] = entries[i];
 			continue;
 		}
-		print_warning("%s is skipped: its cluster is unknown (the recipe has no UID, and a "
-			      "different cluster name or etcd id)",
-			      entries[i].name);
+		print_warning(
+			"%s is skipped: its cluster is unknown (the metadata has no UID, and a "
+			"different cluster name or etcd id)",
+			entries[i].name);
 	}
 	return 0;
 }
@@ -114,7 +116,7 @@ static void keep_complete(const char *cluster, struct catalog *catalog)
 		if (!clusters_selects(cluster, entry))
 			continue;
 		if (entry->state != CATALOG_OK) {
-			print_warning("%s is skipped: %s", entry->name, entry->trouble);
+			print_warning("%s is skipped: %s", entry->name, entry->error);
 			continue;
 		}
 		catalog->entries[kept++] = *entry;
@@ -133,9 +135,9 @@ static void distrust_other_signers(struct catalog *catalog, const char *saved)
 	for (size_t i = 0; i < catalog->count; i++) {
 		const struct catalog_entry *entry = &catalog->entries[i];
 		if (!newest && !entry->dated_in_future)
-			newest = entry->recipe.signer.ca;
+			newest = entry->metadata.signer.ca;
 		if (text_same(entry->name, saved))
-			own = entry->recipe.signer.ca;
+			own = entry->metadata.signer.ca;
 	}
 	signers_distrust(catalog, own ? own : newest, own != NULL);
 }
@@ -147,7 +149,7 @@ static bool has_object(const struct catalog_entry *entry, const char *object)
 
 	return object && strncmp(object, entry->name, len) == 0 &&
 	       (text_same(object, entry->object) || text_same(object + len, ".json") ||
-		text_same(object, entry->recipe.control_plane_files.name));
+		text_same(object, entry->metadata.control_plane_files.name));
 }
 
 /* NAME.db.json may name the objects of NAME.json: removing the one would destroy the other. */
@@ -157,11 +159,12 @@ static void distrust_shared_objects(struct catalog *catalog)
 		struct catalog_entry *entry = &catalog->entries[i];
 		for (size_t k = 0; k < catalog->count && entry->state == CATALOG_OK; k++) {
 			const struct catalog_entry *other = &catalog->entries[k];
-			if (k == i || (!has_object(other, entry->object) &&
-				       !has_object(other, entry->recipe.control_plane_files.name)))
+			if (k == i ||
+			    (!has_object(other, entry->object) &&
+			     !has_object(other, entry->metadata.control_plane_files.name)))
 				continue;
 			entry->state = CATALOG_UNTRUSTED;
-			entry->trouble = "another snapshot has the same object";
+			entry->error = "another snapshot has the same object";
 		}
 	}
 }
@@ -182,10 +185,10 @@ int prune_check(const struct prune_settings *settings, struct err *err)
 {
 	const struct catalog nothing = { .count = 0 };
 	struct retention_verdict none;
-	struct retention_span log;
+	struct retention_span wal;
 
-	if (settings->log && retention_span_parse(settings->log, &log, err))
-		return err_in(err, "--keep-log");
+	if (settings->wal && retention_span_parse(settings->wal, &wal, err))
+		return err_in(err, "--keep-wal");
 	return prune_decide(settings, &nothing, &none, err);
 }
 
@@ -194,8 +197,8 @@ static void keep_keys(const struct catalog *catalog, struct retention_verdict *v
 {
 	for (size_t i = 0; i < catalog->count; i++) {
 		const struct catalog_entry *entry = &catalog->entries[i], *keys;
-		if (!verdicts[i].keep || entry->recipe.control_plane_files.name ||
-		    !(keys = stored_keys_find(catalog, &entry->recipe, NULL)))
+		if (!verdicts[i].keep || entry->metadata.control_plane_files.name ||
+		    !(keys = stored_keys_find(catalog, &entry->metadata, NULL)))
 			continue;
 		struct retention_verdict *verdict = &verdicts[keys - catalog->entries];
 		if (!verdict->keep)
@@ -214,7 +217,7 @@ int prune_decide(const struct prune_settings *settings, const struct catalog *ca
 
 	for (size_t i = 0; i < catalog->count; i++) {
 		const struct catalog_entry *entry = &catalog->entries[i];
-		const struct recipe *r = &entry->recipe;
+		const struct metadata *r = &entry->metadata;
 		entries[i] = (struct retention_entry){ .name = entry->name,
 						       .taken_at = r->taken_at,
 						       .etcd_id = r->cluster.id,
@@ -224,7 +227,7 @@ int prune_decide(const struct prune_settings *settings, const struct catalog *ca
 						       .verified = !r->degraded,
 						       .dated_in_future = entry->dated_in_future,
 						       .drilled = entry->drilled,
-						       .maybe_drilled = entry->report_trouble,
+						       .maybe_drilled = entry->report_error,
 						       .group = r->set,
 						       .tags = r->tags };
 	}
@@ -243,7 +246,7 @@ static const struct catalog_entry *newest_good(const struct catalog *catalog)
 
 	for (size_t i = 0; i < catalog->count; i++) {
 		const struct catalog_entry *entry = &catalog->entries[i];
-		if (!entry->dated_in_future && !entry->recipe.degraded)
+		if (!entry->dated_in_future && !entry->metadata.degraded)
 			return entry;
 		newest = newest || entry->dated_in_future ? newest : entry;
 	}
@@ -254,7 +257,7 @@ static const struct catalog_entry *newest_good(const struct catalog *catalog)
 static int check_newest(struct store *store, const struct catalog_entry *newest,
 			const char *const proved[], struct err *err)
 {
-	const struct recipe *r = &newest->recipe;
+	const struct metadata *r = &newest->metadata;
 
 	for (size_t i = 0; proved && proved[i]; i++)
 		if (strcmp(proved[i], newest->name) == 0)
@@ -291,7 +294,7 @@ static int print_verdicts(const struct prune_settings *settings, const struct ca
 		char when[21];
 		if (settings->print->output == OUTPUT_NAME && verdicts[i].keep)
 			continue;
-		time_text(catalog->entries[i].recipe.taken_at, when);
+		time_text(catalog->entries[i].metadata.taken_at, when);
 		tree_set_string(arena, row, "name", catalog->entries[i].name);
 		tree_set_string(arena, row, "takenAt", when);
 		tree_set_string(arena, row, "action", verdicts[i].keep ? "keep" : "remove");
@@ -301,19 +304,19 @@ static int print_verdicts(const struct prune_settings *settings, const struct ca
 	return print_items("PruneList", list, columns, settings->print, err);
 }
 
-/* The recipe goes first, so that a half-removed snapshot is not listed. */
+/* The metadata goes first, so that a half-removed snapshot is not listed. */
 static int remove_snapshots(struct store *store, const struct catalog *catalog,
 			    const struct retention_verdict *verdicts, struct err *err)
 {
 	for (size_t i = 0; i < catalog->count; i++) {
 		const struct catalog_entry *entry = &catalog->entries[i];
-		scoped(mem) char *recipe = mem_printf("%s.json", entry->name);
+		scoped(mem) char *metadata = mem_printf("%s.json", entry->name);
 		scoped(mem) char *report = mem_printf("%s" DRILL_REPORT_ENDING, entry->name);
-		const char *files = entry->recipe.control_plane_files.name;
-		if (!verdicts[i].keep &&
-		    (store_remove(store, recipe, err) || store_remove(store, entry->object, err) ||
-		     (files && store_remove(store, files, err)) ||
-		     (entry->has_report && store_remove(store, report, err))))
+		const char *files = entry->metadata.control_plane_files.name;
+		if (!verdicts[i].keep && (store_remove(store, metadata, err) ||
+					  store_remove(store, entry->object, err) ||
+					  (files && store_remove(store, files, err)) ||
+					  (entry->has_report && store_remove(store, report, err))))
 			return err_in(err, "%s", entry->name);
 	}
 	return 0;
@@ -323,26 +326,26 @@ int prune_store(const struct prune_settings *settings, struct store *store, cons
 		const char *const proved[], struct err *err)
 {
 	scoped(catalog) struct catalog catalog = { .arena = NULL };
-	scoped(log_archive) struct log_archive log = { .count = 0 };
+	scoped(wal_archive) struct wal_archive wal = { .count = 0 };
 	struct retention_span span = { 0 };
-	const struct retention_span *keep_log = settings->log ? &span : NULL;
+	const struct retention_span *keep_wal = settings->wal ? &span : NULL;
 
-	if (keep_log && retention_span_parse(settings->log, &span, err))
-		return err_in(err, "--keep-log");
-	if (catalog_read(store, &catalog, err) || log_archive_list(store, &log, err) ||
+	if (keep_wal && retention_span_parse(settings->wal, &span, err))
+		return err_in(err, "--keep-wal");
+	if (catalog_read(store, &catalog, err) || wal_archive_list(store, &wal, err) ||
 	    prune_choose(settings, &catalog, cluster, proved ? proved[0] : NULL, err))
 		return -1;
 	struct retention_verdict *verdicts =
 		arena_alloc(catalog.arena, (catalog.count + 1) * sizeof(*verdicts));
 	if (prune_decide(settings, &catalog, verdicts, err))
 		return -1;
-	if (keep_log) {
-		prune_log_keep_bases(&log, &catalog, keep_log, verdicts);
+	if (keep_wal) {
+		prune_wal_keep_bases(&wal, &catalog, keep_wal, verdicts);
 		keep_keys(&catalog, verdicts);
 	}
-	bool *goes = arena_alloc(catalog.arena, log.count + 1);
-	const size_t pieces = prune_log_decide(&log, &catalog, keep_log, verdicts, goes);
-	bool removes = pieces > 0;
+	bool *goes = arena_alloc(catalog.arena, wal.count + 1);
+	const size_t segments = prune_wal_decide(&wal, &catalog, keep_wal, verdicts, goes);
+	bool removes = segments > 0;
 	for (size_t i = 0; i < catalog.count; i++)
 		removes |= !verdicts[i].keep;
 	/* `save --prune -o json` has printed its own document */
@@ -350,13 +353,13 @@ int prune_store(const struct prune_settings *settings, struct store *store, cons
 	     settings->print->output == OUTPUT_WIDE) &&
 	    print_verdicts(settings, &catalog, verdicts, err))
 		return -1;
-	if (log.count && !settings->print->quiet)
-		print_notice("Of etcd's log, %zu pieces stay and %zu go.", log.count - pieces,
-			     pieces);
+	if (wal.count && !settings->print->quiet)
+		print_notice("Of etcd's WAL, %zu segments stay and %zu go.", wal.count - segments,
+			     segments);
 	if (!removes || settings->dry_run)
 		return 0;
 	if (check_newest(store, newest_good(&catalog), proved, err) ||
-	    prune_log_remove(&log, goes, err))
+	    prune_wal_remove(&wal, goes, err))
 		return -1;
 	return remove_snapshots(store, &catalog, verdicts, err);
 }

@@ -10,7 +10,7 @@
 /* The --keep flags.  The counts are strings, because -1 means "all". */
 struct prune_settings {
 	const struct print_settings *print;
-	const char *last, *hourly, *daily, *weekly, *monthly, *yearly, *within, *log;
+	const char *last, *hourly, *daily, *weekly, *monthly, *yearly, *within, *wal;
 	struct texts tags;
 	bool force, dry_run;
 };

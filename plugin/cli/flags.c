@@ -98,7 +98,7 @@ const struct flag trial_flags[] = {
 	  "First of the three ports to use on each node" },
 	{ GROUP_ACTION, "etcd", 0, FLAG_TEXT, OPTION(plan.etcd), "FILE",
 	  "Copy this etcd to the nodes (default: use the running etcd's binary); --at replays with "
-	  "it on this machine" },
+	  "it on the local machine" },
 	{ GROUP_ACTION, "etcdutl", 0, FLAG_TEXT, OPTION(plan.etcdutl), "FILE",
 	  "Copy this etcdutl to the nodes (default: take it from etcd's image, or from the node's "
 	  "PATH)" },
@@ -118,16 +118,16 @@ const struct flag snapshot_flags[] = {
 	{ 0 },
 };
 
-const struct flag moment_flags[] = {
-	{ GROUP_ACTION, "at", 0, FLAG_TEXT, OPTION(at), "MOMENT",
-	  "Replay etcd's log up to a time (14:02:10, 10m, RFC 3339), a revision, or last; with "
+const struct flag pitr_flags[] = {
+	{ GROUP_ACTION, "at", 0, FLAG_TEXT, OPTION(at), "POINT",
+	  "Replay etcd's WAL up to a time (14:02:10, 10m, RFC 3339), a revision, or last; with "
 	  "--from, SNAPSHOT may be left out" },
 	{ 0 },
 };
 
 const struct flag replay_flags[] = {
 	{ GROUP_ACTION, "etcd", 0, FLAG_TEXT, OPTION(plan.etcd), "FILE",
-	  "With --at: replay on this machine, with this etcd (default: on a node)" },
+	  "With --at: replay on the local machine, with this etcd (default: on a node)" },
 	{ GROUP_ACTION, "etcdutl", 0, FLAG_TEXT, OPTION(plan.etcdutl), "FILE",
 	  "With --at: the etcdutl to use (default: the one beside etcd)" },
 	{ 0 },
@@ -211,8 +211,8 @@ const struct flag keep_flags[] = {
 	  "The same for years" },
 	{ GROUP_ACTION, "keep-within", 0, FLAG_TEXT, OPTION(prune.within), "1y2m3d4h",
 	  "Keep snapshots that are at most this much older than the newest" },
-	{ GROUP_ACTION, "keep-log", 0, FLAG_TEXT, OPTION(prune.log), "7d",
-	  "Keep so much of etcd's log, and the snapshots that it needs (default: back to the "
+	{ GROUP_ACTION, "keep-wal", 0, FLAG_TEXT, OPTION(prune.wal), "7d",
+	  "Keep so much of etcd's WAL, and the snapshots that it needs (default: back to the "
 	  "oldest snapshot that is kept)" },
 	{ GROUP_ACTION, "keep-tag", 0, FLAG_TEXTS, OPTION(prune.tags), "TEXT",
 	  "Keep snapshots with this tag; may be repeated" },

@@ -66,7 +66,7 @@ extern const struct flag restoring_flags[];  /* put a snapshot back on the nodes
 extern const struct flag report_flags[];     /* write a report of the run */
 extern const struct flag trial_flags[];      /* start a snapshot as a cluster of its own */
 extern const struct flag snapshot_flags[];   /* read SNAPSHOT */
-extern const struct flag moment_flags[];     /* go on from SNAPSHOT to a moment */
+extern const struct flag pitr_flags[];       /* go on from SNAPSHOT to a point in time */
 extern const struct flag replay_flags[];     /* programs for that, if no other table has them */
 extern const struct flag store_flags[];      /* read the snapshots in a store */
 extern const struct flag recipient_flags[];  /* name and encrypt new snapshots */

@@ -1,5 +1,5 @@
 /*
- * options: the parsed command line.  It stops at the commands: they hand the folders below them
+ * options: the parsed command line.  It stops at the commands: they hand the directories below them
  * only the settings of those.
  */
 #pragma once
@@ -39,7 +39,7 @@ struct options {
 	uint64_t timeout_ms; /* the whole run; 0: none */
 	const char *report;
 	const char *dry_run; /* "none", "client", "server"; --dry-run without a value is client */
-	const char *at;      /* a moment; for schedule a time of day */
+	const char *at;      /* a point in time; for schedule a time of day */
 	bool force, force_cluster;
 
 	/* only the commands read the rest; a duration of 0 is not given */
@@ -63,7 +63,7 @@ struct options {
 	/* schedule */
 	uint64_t every_ms;
 	const char *cron, *time_zone, *image, *name, *secret, *drill_cron, *drill_secret;
-	bool apply, systemd, ships_log;
+	bool apply, systemd, ships_wal;
 };
 
 /*

@@ -40,7 +40,7 @@ struct options *options_link(struct options *o)
 	o->without.offered = options_takes(o, "without");
 	o->without.names_unstarted = text_same(o->command, "resume");
 	o->discover.warns_of_restore = text_same(o->command, "restore");
-	if (text_same(o->command, "rebuild")) /* blank machines have no log */
+	if (text_same(o->command, "rebuild")) /* blank hosts have no WAL */
 		o->snapshot.discover = NULL;
 	o->plan.refuses_corrupt = options_takes(o, "force-corrupt");
 	o->snapshot.backups_only = text_same(o->command, "drill");

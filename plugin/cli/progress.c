@@ -25,12 +25,13 @@ void progress_line(const struct progress *progress, const char *fmt, ...)
 	print_log(LOG_PROGRESS, line);
 }
 
-static void step_begins(void *arg, size_t number, size_t of, const struct step *step, bool undo)
+static void step_begins(void *arg, size_t number, size_t of, const struct playbook_step *step,
+			bool undo)
 {
 	struct progress *p = arg;
 
 	if (p->count < sizeof(p->steps) / sizeof(p->steps[0]))
-		p->steps[p->count++] = (struct progress_step){ .verb = step->verb,
+		p->steps[p->count++] = (struct progress_step){ .type = step->type,
 							       .undo = undo,
 							       .start = now_ms() - p->began };
 	for (size_t i = 0; p->ctx && i < cluster_host_count(p->ctx->cluster); i++)
@@ -41,13 +42,13 @@ static void step_begins(void *arg, size_t number, size_t of, const struct step *
 	if (p->picture)
 		return;
 	if (undo)
-		progress_line(p, "%s %s", p->cleaning_up ? "clean up:" : "undo", step->verb->name);
+		progress_line(p, "%s %s", p->cleaning_up ? "clean up:" : "undo", step->type->name);
 	else
-		progress_line(p, "step %zu/%zu %s", number, of, step->verb->name);
+		progress_line(p, "step %zu/%zu %s", number, of, step->type->name);
 }
 
-static void node_ended(void *arg, const struct step *step, const struct node *node, uint64_t ms,
-		       const struct err *err)
+static void node_ended(void *arg, const struct playbook_step *step, const struct node *node,
+		       uint64_t ms, const struct err *err)
 {
 	struct progress *p = arg;
 	struct progress_step *now = &p->steps[p->count - 1];
@@ -60,12 +61,13 @@ static void node_ended(void *arg, const struct step *step, const struct node *no
 	if (err && p->arena)
 		now->node_error[node->index] = arena_strdup(p->arena, err->text);
 	if (err)
-		print_notice("%s %s failed: %s", step->verb->name, node->name, err->text);
+		print_notice("%s %s failed: %s", step->type->name, node->name, err->text);
 	else if (!p->picture)
-		progress_line(p, "%s %s ok %.1fs", step->verb->name, node->name, (double)ms / 1000);
+		progress_line(p, "%s %s ok %.1fs", step->type->name, node->name, (double)ms / 1000);
 }
 
-static void step_ended(void *arg, const struct step *step, uint64_t ms, bool failed, bool undo)
+static void step_ended(void *arg, const struct playbook_step *step, uint64_t ms, bool failed,
+		       bool undo)
 {
 	struct progress *p = arg;
 
@@ -115,7 +117,7 @@ void progress_table(const struct progress *p, const struct cluster *cluster)
 		struct tree *row = tree_map(arena);
 		tree_set_string(
 			arena, row, "STEP",
-			arena_printf(arena, "%s%s", step->undo ? "undo " : "", step->verb->name));
+			arena_printf(arena, "%s%s", step->undo ? "undo " : "", step->type->name));
 		for (size_t i = 0; i < cluster_host_count(cluster); i++)
 			if (step->node_ran[i])
 				set_seconds(arena, row, cluster_host(cluster, i).name,
@@ -138,14 +140,14 @@ static size_t node_count(const struct progress *progress)
 	return count;
 }
 
-bool progress_ended_well(const struct progress *progress, const char *verb, bool undo)
+bool progress_ended_well(const struct progress *progress, const char *step_name, bool undo)
 {
 	bool succeeded[CLUSTER_MEMBERS_MAX] = { false }, all = false;
 	size_t count = node_count(progress);
 
 	for (size_t i = 0; i < progress->count; i++) {
 		const struct progress_step *step = &progress->steps[i];
-		if (step->undo != undo || strcmp(step->verb->name, verb) != 0)
+		if (step->undo != undo || strcmp(step->type->name, step_name) != 0)
 			continue;
 		all = !step->failed; /* only the last attempt counts */
 		for (size_t n = 0; n < count; n++) {

@@ -13,7 +13,7 @@
 
 /* Starts are in ms since progress_begin. */
 struct progress_step {
-	const struct verb *verb;
+	const struct step_type *type;
 	bool undo, failed;
 	bool node_skipped[CLUSTER_MEMBERS_MAX]; /* the step is not for that host */
 	uint64_t start, ms;                     /* of the whole step */
@@ -64,7 +64,7 @@ void progress_table(const struct progress *progress, const struct cluster *clust
  * Whether every node completed this step (or its undo) and the last attempt succeeded.  False if
  * the run never reached the step or skipped a node.
  */
-bool progress_ended_well(const struct progress *progress, const char *verb, bool undo);
+bool progress_ended_well(const struct progress *progress, const char *type, bool undo);
 
 /*
  * When the first API server stopped, and when the first was ready again, as now_ms().  0: not seen

@@ -119,7 +119,7 @@ static void draw_picture(void *arg)
 		 : step->undo   ? "GOING BACK, "
 				: "",
 		 p->number, p->of, (unsigned long long)s / 60, (unsigned long long)s % 60);
-	add_line(text, "  %s", step->verb->about);
+	add_line(text, "  %s", step->type->about);
 	for (size_t i = 0; i < cluster_host_count(ctx->cluster); i++)
 		add_node(text, picture, i, all - step->start);
 	add_api(text, ctx);

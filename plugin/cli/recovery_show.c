@@ -9,7 +9,7 @@ static const char *time_of(struct arena *arena, uint64_t ms)
 	return arena_strdup(arena, when);
 }
 
-const char *moment_text(struct arena *arena, const struct found_moment *found)
+const char *recovery_point_text(struct arena *arena, const struct recovery_point *found)
 {
 	return arena_printf(arena, "revision %llu, at %s", (unsigned long long)found->revision,
 			    found->time_ms ? time_of(arena, found->time_ms) : "an unknown time");
@@ -24,17 +24,18 @@ static void show_changes(struct arena *arena, const char *name, const struct cha
 				changes[i].time_ms ? " " : "", change_text(arena, &changes[i]));
 }
 
-void moment_show(const struct moment *m)
+void recovery_show(const struct recovery *m)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	const struct found_moment *found = &m->found;
+	const struct recovery_point *found = &m->found;
 
 	if (found->time_ms && found->next_ms)
-		print_plan_line("moment", "%s, or up to %.1f s later", moment_text(arena, found),
+		print_plan_line("recover to", "%s, or up to %.1f s later",
+				recovery_point_text(arena, found),
 				(double)(found->next_ms - found->time_ms + found->time_ms % 1000) /
 					1000);
 	else
-		print_plan_line("moment", "%s%s", moment_text(arena, found),
+		print_plan_line("recover to", "%s%s", recovery_point_text(arena, found),
 				found->time_ms && m->entries ? ", or a few seconds later" : "");
 	if (found->skew_ms)
 		print_plan_line("WARNING",
@@ -42,14 +43,14 @@ void moment_show(const struct moment *m)
 				(unsigned long long)found->skew_ms / 1000);
 	if (m->lacks)
 		print_plan_line("WARNING", "later changes may be lost: %s", m->lacks);
-	print_plan_line("made of", "%s and %llu entries of etcd's log%s%s", m->base,
+	print_plan_line("made of", "%s and %llu entries of etcd's WAL%s%s", m->base,
 			(unsigned long long)m->entries, m->agrees ? "; same HashKV as " : "",
 			m->agrees ? m->agrees : "");
 	show_changes(arena, "last kept", found->kept, found->kept_count);
 	show_changes(arena, "first lost", found->lost, found->lost_count);
 	if (m->by_time && found->lost_count && found->lost[0].time_ms < found->next_ms)
 		print_plan_line("WARNING",
-				"the log tells the time only roughly, so the first lost change may "
+				"the WAL tells the time only roughly, so the first lost change may "
 				"be from before that time; to keep it: --at %llu",
 				(unsigned long long)found->lost[0].revision);
 }

@@ -32,7 +32,7 @@ static int check_lock(struct node *node, struct err *err)
 
 	if (run_state_read_lock(node, deadline_in(REQUEST_MS), &lock, err) || !lock.run[0])
 		return err->code ? -1 : 0;
-	err_set(err, ERR_UNSAFE, "another run holds the lock: %s", lock.words);
+	err_set(err, ERR_UNSAFE, "another run holds the lock: %s", lock.message);
 	return err_hint(err, "wait for that run to finish; kubectl etcd-backup resume, without "
 			     "arguments, shows its progress");
 }
@@ -47,15 +47,15 @@ static int check_member(struct node *node, void *arg, struct err *err)
 	scoped(etcd_client) struct etcd_client *client =
 		etcd_client_new(node, member, deadline, err);
 	struct etcd_metrics metrics;
-	char words[HEALTH_WORDS];
+	char message[HEALTH_WORDS];
 
 	if (!client || etcd_status(client, deadline, status, err) ||
 	    etcd_versions_check_defrag(status->version, err))
 		return -1;
 	const unsigned health = member_health(status) & ~(unsigned)HEALTH_LEARNER;
-	member_health_text(health, words);
+	member_health_text(health, message);
 	if (health)
-		return err_set(err, ERR_UNSAFE, "the member %s", words);
+		return err_set(err, ERR_UNSAFE, "the member %s", message);
 	if ((!status->learner && etcd_linearizable_revision(client, deadline, &ignored, err)) ||
 	    etcd_metrics(client, deadline, &metrics, err) || check_lock(node, err))
 		return -1;

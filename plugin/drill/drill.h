@@ -1,6 +1,6 @@
 /*
  * drill: restores a snapshot into a temporary cluster, tests that cluster and removes it, on the
- * real cluster's nodes or on this machine.  commands/drill.c calls these parts in order.
+ * real cluster's nodes or on the local machine.  commands/drill.c calls these parts in order.
  */
 #pragma once
 
@@ -16,7 +16,7 @@ struct drill_settings {
 	const struct print_settings *print;
 	const char *report, *scratch;
 	uint64_t timeout_ms; /* 0: none */
-	unsigned members;    /* 0: as many as the recipe names, else 1 */
+	unsigned members;    /* 0: as many as the metadata names, else 1 */
 	unsigned port_base;
 	enum choice api;
 	bool local, no_report;
@@ -35,7 +35,8 @@ struct drill_snapshot {
 struct drill {
 	const struct drill_settings *settings;
 	struct plan plan;
-	struct discovery discovery; /* the real cluster; with --local the members on this machine */
+	struct discovery
+		discovery; /* the real cluster; with --local the members on the local machine */
 	struct drill_snapshot snapshot;
 	struct drill_report report; /* printed, and kept beside the snapshot */
 
@@ -98,7 +99,7 @@ void drill_results_checks(const struct plan *plan, const struct discovery *disco
 /* Adds each step's duration; all undos count as one step, "remove". */
 void drill_results_steps(const struct progress *progress, struct drill_report *report);
 
-/* Sets this machine's name, the program's version, and `way`: "local" or "nodes". */
+/* Sets the local machine's name, the program's version, and `way`: "local" or "nodes". */
 void drill_results_host(const struct plan *plan, const char *way, struct drill_report *report);
 
 /* Sets the member count, the nodes and the etcd version.  Warns of nodes without a memory limit. */
@@ -110,7 +111,7 @@ uint64_t drill_results_forecast(const struct plan *plan, const struct progress *
 /* --- drill_cleanup.c: removes what a killed drill or browse has left on the nodes. */
 
 /*
- * Undoes the drills and browses that are certainly dead: their process on this machine is gone, or
+ * Undoes the drills and browses that are certainly dead: their process on the local machine is gone, or
  * they are well past their time limit.  -1: as find_run and run_playbook.
  */
 int drill_cleanup(const struct drill_settings *settings, const struct discovery *discovery,

@@ -13,13 +13,13 @@ static void publish_outcome(const struct options *opts, const struct drill *dril
 	const struct save_outcome outcome = {
 		.arena = drill->plan.arena,
 		.cluster = opts->store.cluster_name ? opts->store.cluster_name
-			   : snapshot->has_recipe   ? snapshot->recipe.cluster.name
+			   : snapshot->has_metadata ? snapshot->metadata.cluster.name
 						    : "kubernetes",
 		.ended = now_unix(),
 		.snapshot = status ? NULL : snapshot->name,
 		.revision = drill->report.revision,
 		.drilled = status ? 0 : now_unix(),
-		.trouble = status ? err->text : NULL,
+		.error = status ? err->text : NULL,
 		.is_drill = true,
 	};
 
@@ -54,10 +54,11 @@ static int cmd_drill(const struct options *opts, struct err *err)
 
 static const struct flag drill_flags[] = {
 	{ GROUP_ACTION, "local", 0, FLAG_BOOL, OPTION(drill.local), NULL,
-	  "Run the members on this machine, with --etcd and --etcdutl or those on its PATH; needs "
+	  "Run the members on the local machine, with --etcd and --etcdutl or those on its PATH; "
+	  "needs "
 	  "no node" },
 	{ GROUP_ACTION, "members", 0, FLAG_NUMBER, OPTION(drill.members), "N",
-	  "With --local: how many members (default: as many as the recipe names, else 1)" },
+	  "With --local: how many members (default: as many as the metadata names, else 1)" },
 	{ GROUP_ACTION, "scratch", 0, FLAG_TEXT, OPTION(drill.scratch), "DIR",
 	  "With --local: directory for the members' data (default: TMPDIR); /dev/shm keeps it in "
 	  "memory" },
@@ -90,9 +91,9 @@ const struct command drill_command = {
 		    "  # Test a specific snapshot\n"
 		    "  kubectl etcd-backup drill prod-20261121T104107Z --from s3://backups/prod\n"
 		    "\n"
-		    "  # On this machine, in memory\n"
+		    "  # On the local machine, in memory\n"
 		    "  kubectl etcd-backup drill prod.db --local --scratch /dev/shm\n",
-	.flags = { drill_flags, moment_flags, snapshot_flags, skip_hash_flags, trial_flags,
+	.flags = { drill_flags, pitr_flags, snapshot_flags, skip_hash_flags, trial_flags,
 		   output_flags, report_flags, monitoring_flags, ssh_flags, cluster_flags,
 		   s3_flags },
 	.run = cmd_drill,

@@ -1,5 +1,5 @@
 /*
- * All members run on this machine, listen only on 127.0.0.1, and require the drill's certificate.
+ * All members run on the local machine, listen only on 127.0.0.1, and require the drill's certificate.
  */
 #include "steps/step_drill_local.h"
 
@@ -29,7 +29,7 @@ static const char *need_words(size_t members)
 	return members == 1 ? "member needs" : "members need";
 }
 
-static int check_folder(const struct drill *d, const char *folder, uint64_t room, struct err *err)
+static int check_dir(const struct drill *d, const char *directory, uint64_t room, struct err *err)
 {
 	const size_t members = d->report.members;
 	uint64_t need = members * (d->plan.snapshot.file.db_size + WAL_BYTES);
@@ -39,7 +39,7 @@ static int check_folder(const struct drill *d, const char *folder, uint64_t room
 		return 0;
 	size_text(room, has);
 	size_text(need, needs);
-	err_set(err, ERR_FILE, "%s has %s free, but %zu %s %s", folder, has, members,
+	err_set(err, ERR_FILE, "%s has %s free, but %zu %s %s", directory, has, members,
 		need_words(members), needs);
 	return err_hint(err, "choose a directory with more space with --scratch DIR");
 }
@@ -48,7 +48,8 @@ static int check_folder(const struct drill *d, const char *folder, uint64_t room
  * When memory runs out the kernel may kill any process.  On a tmpfs the WAL files use memory, too;
  * the database counts only once, because etcd maps it.
  */
-static int check_memory(const struct drill *d, const char *folder, bool in_memory, struct err *err)
+static int check_memory(const struct drill *d, const char *directory, bool in_memory,
+			struct err *err)
 {
 	const size_t members = d->report.members;
 	uint64_t one =
@@ -62,7 +63,7 @@ static int check_memory(const struct drill *d, const char *folder, bool in_memor
 	size_text(need, needs);
 	err_set(err, ERR_FILE, "%s of memory is available, but %zu %s %s%s%s", has, members,
 		need_words(members), needs, in_memory ? " with the data in " : "",
-		in_memory ? folder : "");
+		in_memory ? directory : "");
 	return err_hint(err,
 			"%s%sdrill on a machine with more memory, or without --local on the nodes",
 			members > 1 ? "use fewer members with --members N, " : "",
@@ -75,7 +76,7 @@ static int check_space(const struct drill *d, const struct temp_dir *scratch, st
 	bool in_memory;
 
 	if (temp_dir_free_space(scratch->path, &room, &in_memory, err) ||
-	    check_folder(d, scratch->path, room, err) ||
+	    check_dir(d, scratch->path, room, err) ||
 	    check_memory(d, scratch->path, in_memory, err))
 		return -1;
 	if (!in_memory && !d->settings->print->quiet)
@@ -85,7 +86,7 @@ static int check_space(const struct drill *d, const struct temp_dir *scratch, st
 	return 0;
 }
 
-/* An image volume may be mounted noexec, so a copy in the scratch folder is run instead. */
+/* An image volume may be mounted noexec, so a copy in the scratch directory is run instead. */
 static char *copy_program(const char *file, const char *name, const struct temp_dir *scratch)
 {
 	scoped(fd) int fd = open(file, O_RDONLY | O_CLOEXEC);
@@ -136,18 +137,19 @@ static const char *find_program(struct drill *d, const char *file, const char *n
 	return arena_strdup(d->plan.arena, path);
 }
 
-/* The drill only tests this machine's etcd: warns if the cluster ran another minor version. */
+/* The drill only tests the local machine's etcd: warns if the cluster ran another minor version. */
 static void compare_versions(struct drill *d)
 {
 	const struct snapshot *snapshot = &d->plan.snapshot;
 	const char *agreed = d->snapshot.side_effects.version;
-	const char *then = snapshot->has_recipe && text_minor_len(snapshot->recipe.etcd_version)
-				   ? snapshot->recipe.etcd_version
-				   : arena_strndup(d->plan.arena, agreed, text_minor_len(agreed));
+	const char *before =
+		snapshot->has_metadata && text_minor_len(snapshot->metadata.etcd_version)
+			? snapshot->metadata.etcd_version
+			: arena_strndup(d->plan.arena, agreed, text_minor_len(agreed));
 
-	if (text_minor_differs(then, d->report.etcd))
+	if (text_minor_differs(before, d->report.etcd))
 		discover_warn(&d->discovery, "%s",
-			      etcd_versions_warning(d->plan.arena, then, d->report.etcd));
+			      etcd_versions_warning(d->plan.arena, before, d->report.etcd));
 	discover_log_warnings(&d->discovery);
 }
 
@@ -164,20 +166,20 @@ static int write_certificate(const struct temp_dir *scratch, struct err *err)
 	return temp_dir_write(scratch, "drill.key", one.key.data, one.key.len, err);
 }
 
-/* Creates a node per member, and catches Ctrl-C so that the scratch folder is always removed. */
+/* Creates a node per member, and catches Ctrl-C so that the scratch directory is always removed. */
 static int make_nodes(struct drill *d, struct err *err)
 {
 	const struct snapshot *snapshot = &d->plan.snapshot;
 	struct discovery *found = &d->discovery;
-	const size_t count = d->settings->members   ? d->settings->members
-			     : snapshot->has_recipe ? snapshot->recipe.cluster.count
-						    : 1;
+	const size_t count = d->settings->members     ? d->settings->members
+			     : snapshot->has_metadata ? snapshot->metadata.cluster.count
+						      : 1;
 
 	found->arena = arena_new();
 	found->cluster =
 		(struct cluster){ .arena = found->arena,
-				  .name = snapshot->has_recipe ? snapshot->recipe.cluster.name
-							       : snapshot->name,
+				  .name = snapshot->has_metadata ? snapshot->metadata.cluster.name
+								 : snapshot->name,
 				  .count = count };
 	for (size_t i = 0; i < count; i++) {
 		found->cluster.members[i].name = arena_printf(found->arena, "drill-%zu", i + 1);
@@ -188,7 +190,7 @@ static int make_nodes(struct drill *d, struct err *err)
 	return fleet_catch_signals(found->fleet, NULL, NULL, err);
 }
 
-static int configure_members(struct drill *d, const char *folder, struct err *err)
+static int configure_members(struct drill *d, const char *directory, struct err *err)
 {
 	struct discovery *found = &d->discovery;
 	struct arena *arena = found->arena;
@@ -201,10 +203,10 @@ static int configure_members(struct drill *d, const char *folder, struct err *er
 		m->version = d->report.etcd;
 		m->client_url = arena_printf(arena, "https://127.0.0.1:%u", port + DRILL_CLIENTS);
 		m->peer_url = arena_printf(arena, "https://127.0.0.1:%u", port + DRILL_PEERS);
-		m->data_dir = arena_printf(arena, "%s/%s", folder, m->name);
-		m->ca_file = m->peer_ca_file = arena_printf(arena, "%s/ca.crt", folder);
-		m->cert_file = m->peer_cert_file = arena_printf(arena, "%s/drill.crt", folder);
-		m->key_file = m->peer_key_file = arena_printf(arena, "%s/drill.key", folder);
+		m->data_dir = arena_printf(arena, "%s/%s", directory, m->name);
+		m->ca_file = m->peer_ca_file = arena_printf(arena, "%s/ca.crt", directory);
+		m->cert_file = m->peer_cert_file = arena_printf(arena, "%s/drill.crt", directory);
+		m->key_file = m->peer_key_file = arena_printf(arena, "%s/drill.key", directory);
 	}
 	return plan_members(&d->plan, &d->discovery, err);
 }
@@ -217,10 +219,10 @@ static int read_playbook(struct drill *d, struct playbook *book, struct err *err
 	if (run_playbook_read(&d->plan, "drill", book, err))
 		return -1;
 	for (size_t i = 0; i < book->count; i++) {
-		struct step step = book->steps[i];
-		step.verb = verb_drill_local(step.verb->name);
-		step.undo = step.undo ? verb_drill_local(step.undo->name) : NULL;
-		if (step.verb)
+		struct playbook_step step = book->steps[i];
+		step.type = step_drill_local(step.type->name);
+		step.undo = step.undo ? step_drill_local(step.undo->name) : NULL;
+		if (step.type)
 			book->steps[kept++] = step;
 	}
 	book->count = book->commit = kept;
@@ -262,16 +264,16 @@ int drill_local(struct drill *d, struct err *err)
 {
 	scoped(temp_dir) struct temp_dir scratch = { .fd = -1 };
 	const char *tmp = getenv("TMPDIR");
-	const char *folder = d->settings->scratch ? d->settings->scratch
-			     : tmp && *tmp        ? tmp
-						  : "/tmp";
+	const char *directory = d->settings->scratch ? d->settings->scratch
+				: tmp && *tmp        ? tmp
+						     : "/tmp";
 	struct err removing = ERR_INIT;
 	struct playbook book;
 
 	drill_results_host(&d->plan, "local", &d->report);
 	if (make_nodes(d, err))
 		return -1;
-	if (temp_dir_make(folder, "drill", &scratch, err))
+	if (temp_dir_make(directory, "drill", &scratch, err))
 		return err_hint(err, "choose a writable directory with --scratch DIR");
 	int status = prepare_local_drill(d, &scratch, &book, err) ? -1 : drill_play(d, &book, err);
 	if (!temp_dir_remove(&scratch, &removing))

@@ -18,11 +18,11 @@ static void print_report(const struct drill_report *r, bool wide)
 	char age[16] = "";
 	uint64_t all = 0;
 
-	if (!wide && !r->trouble)
+	if (!wide && !r->error)
 		print_field("etcd", "every member has the snapshot's data, and can read and write");
 	for (size_t i = 0; i < r->proof_count; i++)
 		if (wide || !is_etcd_proof(&r->proofs[i]))
-			print_field(r->proofs[i].name, "%s", r->proofs[i].words);
+			print_field(r->proofs[i].name, "%s", r->proofs[i].message);
 	for (size_t i = 0; i < r->step_count; i++) {
 		if (wide)
 			print_field(r->steps[i].name, "took %.1f s", (double)r->steps[i].ms / 1000);
@@ -31,11 +31,11 @@ static void print_report(const struct drill_report *r, bool wide)
 	if (r->forecast_ms)
 		print_field("forecast", "a real restore would stop the API for about %llu s",
 			    (unsigned long long)(r->forecast_ms + 500) / 1000);
-	if (r->taken_at && !r->trouble) {
+	if (r->taken_at && !r->error) {
 		time_ago(r->at, r->taken_at, age);
 		print_field("age", "the snapshot is %s old", age);
 	}
-	if (!r->trouble)
+	if (!r->error)
 		print_line(
 			"drilled %s: revision %llu, %llu member%s of etcd %s, %llu.%llu s: passed",
 			r->snapshot, (unsigned long long)r->revision,
@@ -71,7 +71,7 @@ int drill_output_keep(const struct drill *d, struct err *err)
 		return 0;
 	err->code = ERR_ALARM;
 	err_in(err, "the drill %s; its report %s could not be saved in %s",
-	       d->report.trouble ? "failed" : "passed", name, snapshot->location);
+	       d->report.error ? "failed" : "passed", name, snapshot->location);
 	return err_hint(err, "--no-report skips saving the report; -o json prints it");
 }
 
@@ -84,7 +84,7 @@ int drill_output(struct drill *d, int status, struct err *err)
 	d->discovery.fleet = NULL;
 	d->report.at = now_unix();
 	if (status) {
-		d->report.trouble = arena_strdup(d->plan.arena, err->text);
+		d->report.error = arena_strdup(d->plan.arena, err->text);
 		print_results(d, &output_err); /* the drill's own error takes precedence */
 		if (d->report.snapshot_at_fault && drill_output_keep(d, &output_err))
 			print_warning("%s", output_err.text);
@@ -94,7 +94,7 @@ int drill_output(struct drill *d, int status, struct err *err)
 	if (!d->settings->report || !d->page.began_at)
 		return status;
 	d->shown.at = d->report.at;
-	d->shown.trouble = d->report.trouble;
+	d->shown.error = d->report.error;
 	d->page.ctx = &d->plan.ctx;
 	d->page.snapshot = &d->plan.snapshot;
 	d->page.revision_before = discover_newest_revision(&d->discovery);

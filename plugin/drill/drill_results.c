@@ -6,10 +6,10 @@
 #include <string.h>
 #include <unistd.h>
 
-static void add_proof(struct drill_report *report, const char *name, const char *words)
+static void add_proof(struct drill_report *report, const char *name, const char *message)
 {
 	if (report->proof_count < DRILL_PROOFS_MAX)
-		report->proofs[report->proof_count++] = (struct drill_proof){ name, words };
+		report->proofs[report->proof_count++] = (struct drill_proof){ name, message };
 }
 
 static void add_etcd_proofs(const struct plan *plan, const struct progress *progress,
@@ -110,11 +110,12 @@ void drill_results_checks(const struct plan *plan, const struct discovery *disco
 		add_proof(report, "warning", discovery->warnings[i]);
 }
 
-/* The verb must occur only once in the playbook. */
-static uint64_t step_ms(const struct progress *progress, const char *verb)
+/* The step must occur only once in the playbook. */
+static uint64_t step_ms(const struct progress *progress, const char *step_name)
 {
 	for (size_t i = 0; i < progress->count; i++)
-		if (!progress->steps[i].undo && strcmp(progress->steps[i].verb->name, verb) == 0)
+		if (!progress->steps[i].undo &&
+		    strcmp(progress->steps[i].type->name, step_name) == 0)
 			return progress->steps[i].ms;
 	return 0;
 }
@@ -143,7 +144,7 @@ void drill_results_steps(const struct progress *progress, struct drill_report *r
 			removing += step->ms;
 		else if (report->step_count + 1 < DRILL_STEPS_MAX)
 			report->steps[report->step_count++] =
-				(struct drill_step){ step->verb->name, step->ms };
+				(struct drill_step){ step->type->name, step->ms };
 	}
 	report->steps[report->step_count++] = (struct drill_step){ "remove", removing };
 }

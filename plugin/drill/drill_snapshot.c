@@ -81,14 +81,15 @@ static int read_database(void *arg, struct etcd_db *db, struct err *err)
 static void name_snapshot(struct drill *d)
 {
 	const struct snapshot *snapshot = &d->plan.snapshot;
-	/* the report of a moment is kept beside its base, which the replay has restored */
-	const char *sha256 = snapshot->has_recipe && !snapshot->moment ? snapshot->recipe.sha256
-								       : snapshot_origin(snapshot);
+	/* the report of a point in time is kept beside its base, which the replay has restored */
+	const char *sha256 = snapshot->has_metadata && !snapshot->recovery
+				     ? snapshot->metadata.sha256
+				     : snapshot_origin(snapshot);
 
 	if (snapshot->shown)
 		d->report.snapshot = arena_strdup(d->plan.arena, snapshot->shown);
 	d->report.sha256 = *sha256 ? sha256 : NULL;
-	d->report.taken_at = snapshot->has_recipe ? snapshot->recipe.taken_at : 0;
+	d->report.taken_at = snapshot->has_metadata ? snapshot->metadata.taken_at : 0;
 }
 
 /* No drill has started, but a damaged snapshot still gets a report, with verify's findings. */
@@ -103,14 +104,14 @@ static int report_damage(struct drill *d, const struct verification *v, const st
 	name_snapshot(d);
 	drill_results_host(&d->plan, d->settings->local ? "local" : "nodes", &d->report);
 	d->report.at = now_unix();
-	d->report.trouble = err->text;
+	d->report.error = err->text;
 	if (output_is_document(output)) {
 		struct tree *tree = drill_report_tree(arena, &d->report);
 		tree_set(arena, tree, "verification", verify_document(arena, v));
 		print_tree(tree, output, &output_err);
 	}
-	/* without a recipe it may be no snapshot at all */
-	if (d->plan.snapshot.has_recipe && drill_output_keep(d, &output_err))
+	/* without a metadata file it may be no snapshot at all */
+	if (d->plan.snapshot.has_metadata && drill_output_keep(d, &output_err))
 		print_warning("%s", output_err.text);
 	return -1;
 }

@@ -15,11 +15,11 @@ struct reading {
 	struct history *out;
 	struct age_identities identities;
 	struct buf passphrase;
-	struct unseal_settings keys;
+	struct decoder_settings keys;
 	struct store *store;
 	struct catalog catalog;
-	struct log_archive archive;
-	struct wal_joined *log;
+	struct wal_archive archive;
+	struct wal_joined *wal;
 	struct lease_clock clock;
 
 	struct wal_applier *from_base; /* NULL: there is no base */
@@ -31,8 +31,8 @@ static void reading_scoped(struct reading **reading)
 	struct reading *r = *reading;
 
 	wal_applier_free(r->from_base);
-	wal_joined_free(r->log);
-	log_archive_release(&r->archive);
+	wal_joined_free(r->wal);
+	wal_archive_release(&r->archive);
 	catalog_release(&r->catalog);
 	store_close(r->store);
 	age_identities_scoped(&r->identities);
@@ -48,8 +48,8 @@ static const struct catalog_entry *snapshot_at(const struct catalog *catalog, ui
 
 	for (const struct catalog_entry *e = catalog->entries;
 	     e < catalog->entries + catalog->count; e++)
-		if (e->state == CATALOG_OK && e->recipe.cluster.id == cluster_id &&
-		    (!best || best->recipe.taken_at * 1000 > ms))
+		if (e->state == CATALOG_OK && e->metadata.cluster.id == cluster_id &&
+		    (!best || best->metadata.taken_at * 1000 > ms))
 			best = e;
 	return best;
 }
@@ -68,12 +68,12 @@ static int choose_timeline(struct reading *r, uint64_t *id, struct err *err)
 			return err_in(err, "%s", store->from);
 		for (const struct catalog_entry *e = r->catalog.entries; e < end; e++)
 			own = text_same(e->name, latest) ? e : own;
-		*id = own ? own->recipe.cluster.id : 0;
+		*id = own ? own->metadata.cluster.id : 0;
 	}
 	for (const struct catalog_entry *e = r->catalog.entries; own && e < end; e++)
-		if (e->state == CATALOG_OK && e->recipe.taken_at * 1000 <= r->filter->until_ms &&
-		    clusters_same(&e->recipe, &own->recipe)) {
-			*id = e->recipe.cluster.id;
+		if (e->state == CATALOG_OK && e->metadata.taken_at * 1000 <= r->filter->until_ms &&
+		    clusters_same(&e->metadata, &own->metadata)) {
+			*id = e->metadata.cluster.id;
 			break;
 		}
 	return 0;
@@ -86,50 +86,50 @@ static int start_from(struct reading *r, const char *name, struct err *err)
 	scoped(snapshot) struct snapshot snapshot = { .file.fd = -1 };
 	scoped(bolt_map) struct bolt_map map = { 0 };
 	scoped(etcd_db) struct etcd_db db = { 0 };
-	struct etcd_db_facts facts;
+	struct etcd_db_info info;
 
 	if (snapshot_open(r->settings, name, &keys, &snapshot, err))
 		return -1;
 	if (bolt_map_open(snapshot.file.fd, snapshot.file.db_size, &map, err) ||
-	    etcd_db_read(&map, &db, &facts, err) ||
-	    wal_joined_follow(r->log, &db, &facts, snapshot.recipe.cluster.id, err) ||
-	    !(r->from_base = wal_applier_new(&db, &facts, err)))
+	    etcd_db_read(&map, &db, &info, err) ||
+	    wal_joined_follow(r->wal, &db, &info, snapshot.metadata.cluster.id, err) ||
+	    !(r->from_base = wal_applier_new(&db, &info, err)))
 		return err_in(err, "%s", snapshot.shown);
-	r->base_index = facts.consistent_index;
+	r->base_index = info.consistent_index;
 	r->clock.prefix = arena_strdup(r->out->arena, db.prefix);
 	r->out->base = arena_strdup(r->out->arena, snapshot.shown);
-	if (!snapshot.recipe.taken_at || snapshot.recipe.taken_at * 1000 > r->filter->since_ms)
-		wal_joined_seek(r->log, 0);
+	if (!snapshot.metadata.taken_at || snapshot.metadata.taken_at * 1000 > r->filter->since_ms)
+		wal_joined_seek(r->wal, 0);
 	return 0;
 }
 
 /* The series of this snapshot, and those that began after gaps in its timeline. */
 static void add_archive(struct reading *r, const struct catalog_entry *base)
 {
-	const struct log_piece *series, *added = NULL;
+	const struct wal_segment *series, *added = NULL;
 
 	for (const struct catalog_entry *e = r->catalog.entries; e <= base; e++)
-		if (e->state == CATALOG_OK && e->recipe.cluster.id == base->recipe.cluster.id &&
-		    log_archive_series(&r->archive, &e->recipe, &series) && series != added) {
-			wal_joined_add(r->log,
-				       log_archive_source(&r->archive, &e->recipe, &r->keys),
-				       e->recipe.cluster.id);
+		if (e->state == CATALOG_OK && e->metadata.cluster.id == base->metadata.cluster.id &&
+		    wal_archive_chain(&r->archive, &e->metadata, &series) && series != added) {
+			wal_joined_add(r->wal,
+				       wal_archive_source(&r->archive, &e->metadata, &r->keys),
+				       e->metadata.cluster.id);
 			added = series;
 		}
 }
 
-/* Tries the snapshot before --since, then the newest: the nodes keep only some hours of log. */
+/* Tries the snapshot before --since, then the newest: the nodes keep only some hours of WAL. */
 static int start_from_store(struct reading *r, const char *name, struct err *err)
 {
 	const struct store_options *store = r->settings->store;
 	const uint64_t times[] = { r->filter->since_ms,
 				   r->filter->until_ms ? r->filter->until_ms : UINT64_MAX };
 	const struct catalog_entry *tried = NULL;
-	uint64_t id = wal_joined_cluster(r->log);
+	uint64_t id = wal_joined_cluster(r->wal);
 
 	if (store_options_open(store, store->from, -1, &r->store, err) ||
 	    catalog_read(r->store, &r->catalog, err) ||
-	    log_archive_list(r->store, &r->archive, err))
+	    wal_archive_list(r->store, &r->archive, err))
 		return -1;
 	for (size_t i = 0; name && i < r->catalog.count; i++)
 		if (r->catalog.entries[i].state == CATALOG_OK &&
@@ -151,7 +151,7 @@ static int start_from_store(struct reading *r, const char *name, struct err *err
 			print_warning("%s", why.text);
 	}
 	if (!r->from_base)
-		wal_joined_choose(r->log, id);
+		wal_joined_choose(r->wal, id);
 	return 0;
 }
 
@@ -171,7 +171,7 @@ static int read_stretch(struct reading *r, struct err *err)
 	uint64_t last_stamp = r->clock.count;
 	int got;
 
-	while ((got = wal_joined_next(r->log, &entry, err)) == 1) {
+	while ((got = wal_joined_next(r->wal, &entry, err)) == 1) {
 		if (r->from_base && entry.index == r->base_index + 1) {
 			wal_applier_free(applier);
 			applier = r->from_base;
@@ -207,38 +207,38 @@ int history_read(struct discovery *d, const struct snapshot_settings *settings, 
 	r->filter = filter;
 	r->out = out;
 	r->passphrase = (struct buf)BUF_SECRET(AGE_PASSPHRASE_MAX);
-	r->keys = (struct unseal_settings){ &r->identities, &r->passphrase, MEMORY_MAX };
+	r->keys = (struct decoder_settings){ &r->identities, &r->passphrase, MEMORY_MAX };
 	r->clock.prefix = d ? discover_key_prefix(d) : OBJECT_PREFIX_DEFAULT;
 	if (keys)
 		r->keys =
-			(struct unseal_settings){ keys->identities, keys->passphrase, MEMORY_MAX };
+			(struct decoder_settings){ keys->identities, keys->passphrase, MEMORY_MAX };
 	else if (snapshot_keys_read(settings, &r->identities, &r->passphrase, err))
 		return -1;
-	r->log = cluster_log_open(d, NULL, 0);
-	wal_joined_choose(r->log, 0);
+	r->wal = cluster_wal_open(d, NULL, 0);
+	wal_joined_choose(r->wal, 0);
 	if (settings->store->from ? start_from_store(r, name, err)
 				  : name && start_from(r, name, err))
 		return -1;
 
 	out->changes = changes_new(r->clock.prefix, filter);
 	while (!(got = read_stretch(r, err))) {
-		out->end = *wal_joined_end(r->log);
+		out->end = *wal_joined_end(r->wal);
 		if (!out->end.resumes)
 			break;
 		out->gaps = arena_join_list(out->arena, out->gaps, "; ", out->end.why);
-		wal_joined_seek(r->log, out->end.resumes);
+		wal_joined_seek(r->wal, out->end.resumes);
 		out->end = (struct wal_end){ .kind = WAL_COMPLETE };
 	}
 	if (got < 0)
 		return -1;
 	if (out->entries || out->base)
 		return 0;
-	err_set(err, ERR_FILE, "no log of etcd can be read%s%s",
+	err_set(err, ERR_FILE, "no WAL of etcd can be read%s%s",
 		out->end.kind == WAL_BROKEN ? ": " : "",
 		out->end.kind == WAL_BROKEN ? out->end.why : "");
 	if (filter->until_ms)
 		err_hint(err,
-			 "the log before a restore goes with the old data: try without --until");
+			 "the WAL before a restore goes with the old data: try without --until");
 	return err_because(err, CAUSE_MISSING);
 }
 

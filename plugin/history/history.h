@@ -1,5 +1,5 @@
 /*
- * history: what has changed in a cluster lately, from its log.  With a snapshot to start from the
+ * history: what has changed in a cluster lately, from its WAL.  With a snapshot to start from the
  * revisions are exact.  Without one they are estimated (wal_applier_estimating()).
  */
 #pragma once
@@ -13,8 +13,8 @@
 struct history {
 	struct arena *arena;
 	struct changes *changes;
-	uint64_t entries;        /* of the log that were read */
-	uint64_t from_ms, to_ms; /* the span that was seen; 0: the log has no clock */
+	uint64_t entries;        /* of the WAL that were read */
+	uint64_t from_ms, to_ms; /* the span that was seen; 0: the WAL has no clock */
 	const char *base;        /* the snapshot that it started from; NULL: none */
 	const char *gaps;        /* what is missing within the span; NULL: nothing */
 	const char *doubt;       /* see wal_applier_doubt() */
@@ -23,11 +23,11 @@ struct history {
 };
 
 /*
- * Reads the log of d's nodes (NULL: none) and of the store in `settings`, if that names one.  It
+ * Reads the WAL of d's nodes (NULL: none) and of the store in `settings`, if that names one.  It
  * starts from the snapshot `name`; if that is NULL, from the best one in the store, if any.  With
  * filter->deleted this is "what was deleted lately, and at which revision did that begin".
  * `keys`: as for snapshot_open().
- * Always release *out.  -1: there is no log at all (CAUSE_MISSING), `name` is of no use, CANCELLED.
+ * Always release *out.  -1: there is no WAL at all (CAUSE_MISSING), `name` is of no use, CANCELLED.
  */
 int history_read(struct discovery *d, const struct snapshot_settings *settings, const char *name,
 		 const struct snapshot_keys *keys, const struct change_filter *filter,

@@ -8,15 +8,16 @@
 
 static int read_time(const char *flag, const char *text, uint64_t *ms, struct err *err)
 {
-	struct moment_wanted moment;
+	struct recovery_target recovery;
 
 	if (!text)
 		return 0;
-	if (moment_parse(text, now_unix() * 1000, &moment, err) || moment.kind != MOMENT_TIME) {
+	if (recovery_target_parse(text, now_unix() * 1000, &recovery, err) ||
+	    recovery.kind != TARGET_TIME) {
 		err_set(err, ERR_USAGE, "%s: \"%.100s\" is not a time in the past", flag, text);
 		return err_hint(err, "write 2h (ago), 14:02 (local time) or 2026-08-21T14:02:10Z");
 	}
-	*ms = moment.value;
+	*ms = recovery.value;
 	return 0;
 }
 
@@ -58,7 +59,7 @@ static struct tree *change_tree(struct arena *arena, const struct change *c, boo
 	else
 		tree_set_known(arena, map, "revision", c->revision);
 	tree_set_string(arena, map, "change",
-			for_table ? change_effect_text(arena, c) : change_verb(c));
+			for_table ? change_effect_text(arena, c) : change_step(c));
 	tree_set_string(arena, map, "resource", c->resource);
 	tree_set_string(arena, map, "namespace", c->namespace_);
 	tree_set_string(arena, map, "name", c->name);
@@ -120,9 +121,9 @@ static void print_advice(const struct history *h)
 	time_text(h->from_ms / 1000, from);
 	time_text(h->to_ms / 1000, to);
 	if (h->from_ms)
-		print_notice("The log was read from %s to %s.", from, to);
+		print_notice("The WAL was read from %s to %s.", from, to);
 	else
-		print_notice("The log has no Leases that tell the time, so all that was read is "
+		print_notice("The WAL has no Leases that tell the time, so all that was read is "
 			     "listed.");
 	if (!accident) {
 		print_notice("No changes found.  To look further back, use --since; to look before "
@@ -133,7 +134,8 @@ static void print_advice(const struct history *h)
 		print_notice("Revisions are estimated (~) where no snapshot comes before them.%s",
 			     h->base ? "" : "  Name one with --from or --snapshot.");
 	else
-		print_notice("For the moment before a change, take its revision less one.  Before "
+		print_notice("For the recovery point before a change, take its revision less one.  "
+			     "Before "
 			     "\"%s\": "
 			     "--at %llu",
 			     change_text(h->arena, accident),
@@ -193,7 +195,7 @@ static int cmd_history(const struct options *opts, struct err *err)
 	if (!has_nodes)
 		print_warning("only the store is read: %s", err->text);
 	*err = ERR_INIT;
-	progress_line(&progress, "reading the log");
+	progress_line(&progress, "reading the WAL");
 	if (history_read(has_nodes ? &d : NULL, &opts->snapshot, opts->history.snapshot, NULL,
 			 &filter, &h, err))
 		return -1;
@@ -225,9 +227,10 @@ const struct command history_command = {
 	.usage = "[RESOURCE[/NAME]]",
 	.args_max = 1,
 	.about = "List what was created, changed and deleted, and when",
-	.details = "Reads etcd's write-ahead log on the nodes, and in the store of --from.  Works\n"
-		   "while etcd and the API are down.  A deletion is one line, with all that went\n"
-		   "with it.  Prints the --at for the moment before it.  Never shows a value.",
+	.details =
+		"Reads etcd's WAL on the nodes, and in the store of --from.  Works\n"
+		"while etcd and the API are down.  A deletion is one line, with all that went\n"
+		"with it.  Prints the --at for the recovery point before it.  Never shows a value.",
 	.examples = "  # What happened in the last two hours?\n"
 		    "  kubectl etcd-backup history --since 2h --from s3://backups/prod\n"
 		    "\n"

@@ -18,7 +18,7 @@ struct side {
 	struct snapshot snapshot;
 	struct bolt_map map;
 	struct etcd_db db;
-	struct etcd_db_facts facts;
+	struct etcd_db_info info;
 };
 
 static void side_scoped(struct side **side)
@@ -37,7 +37,7 @@ static struct side *side_new(void)
 	return side;
 }
 
-/* Neither a name nor a moment: the live cluster. */
+/* Neither a name nor a point in time: the live cluster. */
 static int open_side(const struct options *opts, const char *name, const char *at,
 		     struct side *side, struct err *err)
 {
@@ -56,7 +56,7 @@ static int open_side(const struct options *opts, const char *name, const char *a
 		      : at ? snapshot->shown
 			   : "the live cluster");
 	if (bolt_map_hold(snapshot->file.fd, snapshot->file.db_size, &side->map, err) ||
-	    etcd_db_read(&side->map, &side->db, &side->facts, err)) {
+	    etcd_db_read(&side->map, &side->db, &side->info, err)) {
 		err_in(err, "%s", snapshot->shown);
 		return name ? snapshot_hint_damaged(err) : -1;
 	}
@@ -93,10 +93,10 @@ static struct tree *side_tree(struct arena *arena, const struct side *side)
 
 	tree_set_string(arena, map, "name", s->shown);
 	tree_set_string(arena, map, "sha256", s->file.sha256);
-	tree_set_number(arena, map, "revision", side->facts.revision);
-	tree_set_time(arena, map, "takenAt", s->recipe.taken_at);
-	tree_set_string(arena, map, "member", s->recipe.member);
-	tree_set_string(arena, map, "cluster", s->recipe.cluster.name);
+	tree_set_number(arena, map, "revision", side->info.revision);
+	tree_set_time(arena, map, "takenAt", s->metadata.taken_at);
+	tree_set_string(arena, map, "member", s->metadata.member);
+	tree_set_string(arena, map, "cluster", s->metadata.cluster.name);
 	return map;
 }
 
@@ -169,10 +169,10 @@ static void print_side(const char *name, const struct side *side)
 	const struct snapshot *s = &side->snapshot;
 	char when[21] = "";
 
-	if (s->recipe.taken_at)
-		time_text(s->recipe.taken_at, when);
+	if (s->metadata.taken_at)
+		time_text(s->metadata.taken_at, when);
 	print_field(name, "%s, revision %llu%s%s", s->shown,
-		    (unsigned long long)side->facts.revision, *when ? ", " : "", when);
+		    (unsigned long long)side->info.revision, *when ? ", " : "", when);
 }
 
 static void print_tables(struct arena *arena, const struct tree *top, const struct db_diff *d,
@@ -268,12 +268,12 @@ static int cmd_diff(const struct options *opts, struct err *err)
 	if (opts->live ? opts->arg_count > 1 : opts->arg_count != (opts->at ? 1 : 2))
 		return err_set(err, ERR_USAGE,
 			       "diff takes two snapshots, or one and --live or --at");
-	/* without a store, a moment can only go on from the first snapshot */
+	/* without a store, a point in time can only go on from the first snapshot */
 	const char *second = opts->args[opts->at && !opts->live && !opts->store.from ? 0 : 1];
 	if (open_side(opts, opts->args[0], opts->live ? opts->at : NULL, from, err) ||
 	    open_side(opts, second, opts->live ? NULL : opts->at, to, err))
 		return -1;
-	const struct recipe *one = &from->snapshot.recipe, *other = &to->snapshot.recipe;
+	const struct metadata *one = &from->snapshot.metadata, *other = &to->snapshot.metadata;
 	if (one->cluster.name && other->cluster.name && clusters_differ(one, other))
 		print_warning("the snapshots are from different clusters");
 	if (db_diff_read(&from->db, &to->db, &diff_options, &d, err) ||
@@ -304,18 +304,18 @@ const struct command diff_command = {
 	.args_min = 1,
 	.args_max = 2,
 	.about = "Compare two snapshots, or a snapshot and the cluster",
-	.details =
-		"Counts the objects that were added, removed and changed from the first to the\n"
-		"second, by resource and namespace.  Leases, events and others that change all\n"
-		"the time are counted separately.  Never shows a value.\n"
-		"\n"
-		"--at compares SNAPSHOT with a moment, or with --live a moment with the cluster.",
+	.details = "Counts the objects that were added, removed and changed from the first to the\n"
+		   "second, by resource and namespace.  Leases, events and others that change all\n"
+		   "the time are counted separately.  Never shows a value.\n"
+		   "\n"
+		   "--at compares SNAPSHOT with a point in time, or with --live a point in time "
+		   "with the cluster.",
 	.examples = "  # What has changed between two snapshots?\n"
 		    "  kubectl etcd-backup diff monday.db tuesday.db\n"
 		    "\n"
 		    "  # What would a restore lose?\n"
 		    "  kubectl etcd-backup diff prod.db --live --names --ssh-user root\n",
-	.flags = { diff_flags, moment_flags, replay_flags, snapshot_flags, skip_hash_flags,
+	.flags = { diff_flags, pitr_flags, replay_flags, snapshot_flags, skip_hash_flags,
 		   output_flags, ssh_flags, cluster_flags, s3_flags },
 	.run = cmd_diff,
 };

@@ -13,24 +13,24 @@ static int inspect_snapshot(const struct snapshot *snapshot, const struct option
 	scoped(bolt_map) struct bolt_map map = { 0 };
 	scoped(etcd_db) struct etcd_db db = { 0 };
 	scoped(object_counts) struct object_counts objects = { 0 };
-	struct etcd_db_facts facts;
+	struct etcd_db_info info;
 	struct inspect_hashes hashes;
 
 	if (bolt_map_hold(snapshot->file.fd, snapshot->file.db_size, &map, err) ||
-	    etcd_db_read(&map, &db, &facts, err) ||
+	    etcd_db_read(&map, &db, &info, err) ||
 	    (opts->hashes && (etcd_db_hashkv(&db, 0, &hashes.hashkv, err) ||
 			      etcd_db_hash(&db, &hashes.etcdutl, err))) ||
 	    object_counts_read(&db, opts->largest, &objects, err)) {
 		err_in(err, "%s", snapshot->shown);
 		return snapshot_hint_damaged(err);
 	}
-	const struct recipe *r = &snapshot->recipe;
+	const struct metadata *r = &snapshot->metadata;
 	const struct inspection all = {
 		.snapshot = snapshot,
-		.facts = &facts,
+		.info = &info,
 		.objects = &objects,
 		.hashes = opts->hashes ? &hashes : NULL,
-		.unlisted = unlisted_members(snapshot->arena, &facts.members, r->cluster.members,
+		.unlisted = unlisted_members(snapshot->arena, &info.members, r->cluster.members,
 					     r->cluster.count, r->etcd_version),
 	};
 	return inspect_print(&all, &opts->print, err);

@@ -30,7 +30,7 @@ static struct tree *snapshot_tree(struct arena *arena, const struct snapshot *s)
 	return map;
 }
 
-static struct tree *recipe_tree(struct arena *arena, const struct recipe *r)
+static struct tree *metadata_tree(struct arena *arena, const struct metadata *r)
 {
 	struct tree *map = tree_map(arena), *cluster = tree_map(arena), *tags = tree_list(arena);
 	char when[21];
@@ -62,7 +62,7 @@ static struct tree *recipe_tree(struct arena *arena, const struct recipe *r)
 	return map;
 }
 
-static struct tree *pages_tree(struct arena *arena, const struct etcd_db_facts *f)
+static struct tree *pages_tree(struct arena *arena, const struct etcd_db_info *f)
 {
 	struct tree *map = tree_map(arena), *metas = tree_list(arena);
 
@@ -79,7 +79,7 @@ static struct tree *pages_tree(struct arena *arena, const struct etcd_db_facts *
 
 static struct tree *database_tree(struct arena *arena, const struct inspection *in)
 {
-	const struct etcd_db_facts *f = in->facts;
+	const struct etcd_db_info *f = in->info;
 	struct tree *map = tree_map(arena), *alarms = tree_map(arena);
 
 	tree_set_number(arena, map, "revision", f->revision);
@@ -103,12 +103,12 @@ static struct tree *database_tree(struct arena *arena, const struct inspection *
 	tree_set_bool(arena, map, "auth", f->auth);
 	tree_set_string(arena, map, "unlistedMembers", in->unlisted);
 	tree_set_number(arena, alarms, "count", f->alarms);
-	tree_set_string(arena, alarms, "words", f->alarm_words);
+	tree_set_string(arena, alarms, "message", f->alarm_names);
 	tree_set(arena, map, "alarms", alarms);
 	return map;
 }
 
-static struct tree *members_tree(struct arena *arena, const struct etcd_db_facts *f)
+static struct tree *members_tree(struct arena *arena, const struct etcd_db_info *f)
 {
 	struct tree *list = tree_list(arena);
 
@@ -176,17 +176,17 @@ static struct tree *inspection_tree(struct arena *arena, const struct inspection
 
 	tree_set_kind(arena, top, "SnapshotInspection");
 	tree_set(arena, top, "snapshot", snapshot_tree(arena, in->snapshot));
-	tree_set(arena, top, "recipe",
-		 in->snapshot->has_recipe ? recipe_tree(arena, &in->snapshot->recipe)
-					  : tree_new_string(arena, NULL));
+	tree_set(arena, top, "metadata",
+		 in->snapshot->has_metadata ? metadata_tree(arena, &in->snapshot->metadata)
+					    : tree_new_string(arena, NULL));
 	tree_set(arena, top, "database", database_tree(arena, in));
-	tree_set(arena, top, "members", members_tree(arena, in->facts));
-	tree_set_number(arena, top, "memberCount", in->facts->members_all);
+	tree_set(arena, top, "members", members_tree(arena, in->info));
+	tree_set_number(arena, top, "memberCount", in->info->members_all);
 	tree_set(arena, top, "objects", objects_tree(arena, in->objects));
 	return top;
 }
 
-static void print_recipe(struct arena *arena, const struct recipe *r)
+static void print_metadata(struct arena *arena, const struct metadata *r)
 {
 	static const struct column lines[] = {
 		{ "cluster", .key = "clusterText" },
@@ -200,7 +200,7 @@ static void print_recipe(struct arena *arena, const struct recipe *r)
 		{ "tags", .key = "tags", .none = "none" },
 		{ 0 },
 	};
-	struct tree *map = recipe_tree(arena, r);
+	struct tree *map = metadata_tree(arena, r);
 
 	tree_set_string(arena, map, "clusterText",
 			arena_printf(arena, "%s (%016llx)", r->cluster.name,
@@ -226,14 +226,14 @@ static void print_database(struct arena *arena, const struct inspection *in)
 		{ "alarms", .key = "alarmText", .none = "none" },
 		{ 0 },
 	};
-	const struct etcd_db_facts *f = in->facts;
+	const struct etcd_db_info *f = in->info;
 	struct tree *map = database_tree(arena, in);
 
 	if (in->hashes) /* as etcdutl prints it in its own table */
 		tree_set_string(arena, map, "hashText",
 				arena_printf(arena, "%x", (unsigned)in->hashes->etcdutl));
 	tree_set_string(arena, map, "authText", f->auth ? "on" : "off");
-	tree_set_string(arena, map, "alarmText", f->alarms ? f->alarm_words : NULL);
+	tree_set_string(arena, map, "alarmText", f->alarms ? f->alarm_names : NULL);
 	print_map(map, lines);
 	for (size_t i = 0; i < 2; i++)
 		if (f->check.meta_bad[i])
@@ -267,7 +267,7 @@ static void print_objects(struct arena *arena, const struct object_counts *objec
 	print_list(tree_get(map, "largest"), largest, print);
 }
 
-static void print_members(struct arena *arena, const struct etcd_db_facts *facts,
+static void print_members(struct arena *arena, const struct etcd_db_info *info,
 			  const struct print_settings *print)
 {
 	static const struct column columns[] = {
@@ -277,10 +277,10 @@ static void print_members(struct arena *arena, const struct etcd_db_facts *facts
 	};
 
 	print_line("%s", "");
-	print_list(members_tree(arena, facts), columns, print);
-	if (facts->members_all > facts->members.count)
+	print_list(members_tree(arena, info), columns, print);
+	if (info->members_all > info->members.count)
 		print_line("%zu more members are not shown",
-			   facts->members_all - facts->members.count);
+			   info->members_all - info->members.count);
 }
 
 int inspect_print(const struct inspection *in, const struct print_settings *print, struct err *err)
@@ -299,12 +299,12 @@ int inspect_print(const struct inspection *in, const struct print_settings *prin
 		    s->encryption, (unsigned long long)s->stored_size);
 	print_field("sha256", "%s",
 		    s->file.sha256[0] ? s->file.sha256 : "not computed (use --hashes or verify)");
-	if (s->has_recipe)
-		print_recipe(arena, &s->recipe);
+	if (s->has_metadata)
+		print_metadata(arena, &s->metadata);
 	else
-		print_field("recipe", "none");
+		print_field("metadata", "none");
 	print_database(arena, in);
-	print_members(arena, in->facts, print);
+	print_members(arena, in->info, print);
 	if (in->unlisted)
 		print_field("advice", "%s", unlisted_advice(arena, in->unlisted));
 	print_objects(arena, in->objects, print);
@@ -321,7 +321,7 @@ int verify_print(const struct verification *v, const struct print_settings *prin
 	}
 	for (size_t i = 0; i < v->count; i++)
 		print_field(v->checks[i].name, "%s%s",
-			    v->checks[i].ok ? "" : "DAMAGED: ", v->checks[i].words);
+			    v->checks[i].ok ? "" : "DAMAGED: ", v->checks[i].message);
 	print_line("%s is %s", v->shown, verify_is_intact(v) ? "intact" : "DAMAGED");
 	return print_flush(err);
 }

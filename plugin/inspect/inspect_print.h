@@ -16,14 +16,14 @@ struct inspect_hashes {
 /* All that is known of a snapshot; nothing is owned. */
 struct inspection {
 	const struct snapshot *snapshot;
-	const struct etcd_db_facts *facts;
+	const struct etcd_db_info *info;
 	const struct object_counts *objects;
 	const struct inspect_hashes *hashes; /* NULL: without --hashes */
-	const char *unlisted;                /* as unlisted_members, by the recipe's cluster */
+	const char *unlisted;                /* as unlisted_members, by the metadata's cluster */
 };
 
 /*
- * Prints to stdout.  -o json, yaml: a SnapshotInspection, whose `recipe` may be null.  -o name: the
+ * Prints to stdout.  -o json, yaml: a SnapshotInspection, whose `metadata` may be null.  -o name: the
  * name.  Otherwise a summary and tables of members, resources (by namespace with -o wide) and the
  * largest objects.  -1: as print_flush.
  */

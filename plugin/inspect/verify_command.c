@@ -1,5 +1,5 @@
 /*
- * verify: reads a whole snapshot, and what was saved beside it, and compares it with its recipe.
+ * verify: reads a whole snapshot, and what was saved beside it, and compares it with its metadata.
  */
 #include "base/mem.h"
 #include "pki/verify_pki.h"
@@ -9,17 +9,17 @@
 #include "snapshot/age/age_keyfile.h"
 #include "store/verify.h"
 
-/* The control plane's files, if the recipe names any. */
+/* The control plane's files, if the metadata names any. */
 static int verify_pki_beside(const struct options *opts, const struct snapshot *snapshot,
 			     const struct snapshot_keys *keys, struct verification *v,
 			     struct err *err)
 {
 	scoped(store) struct store *store = NULL;
 
-	if (!snapshot->has_recipe || !snapshot->recipe.control_plane_files.name)
+	if (!snapshot->has_metadata || !snapshot->metadata.control_plane_files.name)
 		return 0;
 	return store_options_open(&opts->store, snapshot->location, -1, &store, err) ||
-			       verify_pki(v, store, &snapshot->recipe, keys, err)
+			       verify_pki(v, store, &snapshot->metadata, keys, err)
 		       ? err_in(err, "%s", snapshot->shown)
 		       : 0;
 }
@@ -27,9 +27,9 @@ static int verify_pki_beside(const struct options *opts, const struct snapshot *
 /* Without the nodes there is no CA to compare with. */
 static void add_signature(const struct snapshot *snapshot, struct verification *v)
 {
-	const struct signer *signer = &snapshot->recipe.signer;
+	const struct signer *signer = &snapshot->metadata.signer;
 
-	if (snapshot->has_recipe && signer->ca)
+	if (snapshot->has_metadata && signer->ca)
 		verify_add(v, true, "signature",
 			   "by %s, under the CA %s; restore checks whether that is the cluster's",
 			   signer->name, signer->ca);
@@ -82,7 +82,7 @@ const struct command verify_command = {
 	.args_max = 1,
 	.about = "Check that a snapshot is intact",
 	.details = "Reads the entire snapshot: the trailing hash, and every page and key of the\n"
-		   "database.  Compares revision and HashKV with the recipe, and checks the\n"
+		   "database.  Compares revision and HashKV with the metadata, and checks the\n"
 		   "control plane's files.  Exits with 6 when the snapshot is damaged.",
 	.examples = "  # Check a file\n"
 		    "  kubectl etcd-backup verify prod.db\n"

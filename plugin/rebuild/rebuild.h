@@ -1,6 +1,6 @@
 /*
- * rebuild: the plan of a rebuild: which blank machine takes the place of which old control plane, and
- * the files that it gets.  Nothing here changes a machine, but for the workers in rebuild_end().
+ * rebuild: the plan of a rebuild: which blank host takes the place of which old control plane, and
+ * the files that it gets.  Nothing here changes a host, but for the workers in rebuild_end().
  */
 #pragma once
 
@@ -57,24 +57,24 @@ int rebuild_make_nodes(struct rebuild *rebuild, const char *workers, struct clus
 		       struct apiserver apis[], struct err *err);
 
 /*
- * Completes the plan's context for the machines of --nodes, and makes the checks that need none of
+ * Completes the plan's context for the hosts of --nodes, and makes the checks that need none of
  * them; what fails there is noted in *checks.  -1: no plan could be made.
  */
 int rebuild_plan(const struct rebuild_settings *settings, struct rebuild *rebuild,
 		 struct plan *plan, struct discovery *discovery, struct preflight *checks,
 		 struct err *err);
 
-/* Adds the checks that ask somebody: the kubeconfig's server, the workers, and every machine. */
+/* Adds the checks that ask somebody: the kubeconfig's server, the workers, and every host. */
 void rebuild_check(const struct rebuild_settings *settings, struct rebuild *rebuild,
 		   struct plan *plan, struct discovery *discovery, const struct playbook *book,
 		   struct preflight *checks);
 
-/* Prints the plan to stderr.  asked: rebuild_check has logged in to the machines. */
+/* Prints the plan to stderr.  asked: rebuild_check has logged in to the hosts. */
 void rebuild_show(const struct rebuild *rebuild, const struct plan *plan,
 		  struct discovery *discovery, bool asked, bool wide);
 
 /*
- * After a rebuild that has succeeded, whoever began it: mends the workers or says how, and writes the
+ * After a rebuild that has succeeded, whoever began it: fixes the workers or says how, and writes the
  * kubeconfig.  What fails here is a warning, with the way by hand.
  */
 void rebuild_end(const struct rebuild_settings *settings, const struct plan *plan,

@@ -1,6 +1,6 @@
 /*
- * rebuild: makes blank machines the control planes of a cluster whose own are gone.  cmd_rebuild() is
- * the recipe.
+ * rebuild: makes blank hosts the control planes of a cluster whose own are gone.  cmd_rebuild() is
+ * the metadata.
  */
 #include "base/file.h"
 #include "plugin/cli/options.h"
@@ -45,7 +45,7 @@ static int cmd_rebuild(const struct options *opts, struct err *err)
 	if (check_flags(opts, err))
 		return -1;
 
-	/* Prove the snapshot and the keys, and make every machine's files, in memory. */
+	/* Prove the snapshot and the keys, and make every host's files, in memory. */
 	if (opts->arg_count)
 		progress_line(&progress, "reading %s", opts->args[0]);
 	if (rebuild_open(&opts->rebuild, opts->args[0], &plan, &rebuild, err) ||
@@ -55,7 +55,7 @@ static int cmd_rebuild(const struct options *opts, struct err *err)
 
 	/* Files that are not trusted must not even name an image to pull. */
 	if (asks && !checks.first.code) {
-		progress_line(&progress, "checking every machine");
+		progress_line(&progress, "checking every host");
 		rebuild_check(&opts->rebuild, &rebuild, &plan, &discovery, &book, &checks);
 	}
 	if (output_is_document(opts->print.output))
@@ -83,13 +83,14 @@ static const struct flag rebuild_flags[] = {
 	  "Do not ask for confirmation" },
 	{ GROUP_ACTION, "dry-run", 0, FLAG_DRY_RUN, OPTION(dry_run), "none|client|server",
 	  "Show what would be done; client reads only the backup, server also checks every "
-	  "machine, and pulls the images that it lacks" },
+	  "host, and pulls the images that it lacks" },
 	{ GROUP_ACTION, "admin-kubeconfig", 0, FLAG_TEXT, OPTION(rebuild.admin_kubeconfig), "FILE",
 	  "Afterwards, write an administrator's kubeconfig to this new file" },
 	{ GROUP_ACTION, "assume-down", 0, FLAG_BOOL, OPTION(without.assume_down), NULL,
 	  "Assume that whatever answers at the old addresses is not an old control plane" },
 	{ GROUP_ACTION, "etcd", 0, FLAG_TEXT, OPTION(plan.etcd), "FILE",
-	  "With --at: the etcd that replays the log on this machine (default: from the PATH)" },
+	  "With --at: the etcd that replays the log on the local machine (default: from the "
+	  "PATH)" },
 	{ GROUP_ACTION, "force-cluster", 0, FLAG_BOOL, OPTION(force_cluster), NULL,
 	  "Accept files whose CA or Kubernetes version is not that of the snapshot" },
 	{ GROUP_ACTION, "force-corrupt", 0, FLAG_BOOL, OPTION(plan.force_corrupt), NULL,
@@ -109,15 +110,14 @@ const struct command rebuild_command = {
 	.usage = "SNAPSHOT",
 	.args_min = 1,
 	.args_max = 1,
-	.about = "Rebuild the control planes on blank machines, when all are gone",
-	.details =
-		"The machines of --nodes need a container runtime, kubelet and kubeadm, and may\n"
-		"have the old names and addresses or new ones.  They get the saved keys and\n"
-		"manifests, new certificates, and the snapshot.  No API server starts before\n"
-		"the data is there.  Workers come back, and their pods run on.\n"
-		"\n"
-		"Until etcd serves the restored data, a failure, Ctrl-C or --timeout makes the\n"
-		"machines blank again.  While any control plane is left, use restore.",
+	.about = "Rebuild the control planes on blank hosts, when all are gone",
+	.details = "The hosts of --nodes need a container runtime, kubelet and kubeadm, and may\n"
+		   "have the old names and addresses or new ones.  They get the saved keys and\n"
+		   "manifests, new certificates, and the snapshot.  No API server starts before\n"
+		   "the data is there.  Workers come back, and their pods run on.\n"
+		   "\n"
+		   "Until etcd serves the restored data, a failure, Ctrl-C or --timeout makes the\n"
+		   "hosts blank again.  While any control plane is left, use restore.",
 	.examples = "  # From the store alone\n"
 		    "  kubectl etcd-backup rebuild latest --from s3://backups/prod --identity "
 		    "key.txt \\\n"
@@ -126,7 +126,7 @@ const struct command rebuild_command = {
 		    "  # From a snapshot of etcdctl, and a copy of /etc/kubernetes\n"
 		    "  kubectl etcd-backup rebuild snapshot.db --pki ./kubernetes --nodes "
 		    "cp-a=10.0.1.11\n",
-	.flags = { rebuild_flags, moment_flags, restoring_flags, snapshot_flags, skip_hash_flags,
+	.flags = { rebuild_flags, pitr_flags, restoring_flags, snapshot_flags, skip_hash_flags,
 		   report_flags, ssh_flags, cluster_flags, s3_flags },
 	.run = cmd_rebuild,
 };

@@ -20,7 +20,7 @@ static int set_server(struct node *node, void *server, struct err *err)
 	return 0;
 }
 
-static void mend_workers(const struct tree *notes, struct discovery *discovery)
+static void update_workers(const struct tree *notes, struct discovery *discovery)
 {
 	const char *workers = tree_string(notes, "workers");
 	char *server = arena_strdup(discovery->arena, tree_string(notes, "server"));
@@ -29,7 +29,7 @@ static void mend_workers(const struct tree *notes, struct discovery *discovery)
 	if (!tree_is_true(notes, "serverMoved"))
 		return;
 	if (workers && kubelets_call("--workers", workers, discovery, set_server, server, &err))
-		print_warning("cannot mend the kubelet of %s", err.text);
+		print_warning("cannot fix the kubelet of %s", err.text);
 	print_notice("The API has moved to %s: put that into your kubeconfigs.  Run this on every "
 		     "%sworker now, as root, or its pods are evicted in five minutes:\n"
 		     "  sed -i 's|server: .*|server: %s|' /etc/kubernetes/kubelet.conf && "
@@ -57,9 +57,9 @@ void rebuild_end(const struct rebuild_settings *settings, const struct plan *pla
 		rebuild_notes_read(first, plan->ctx.run, plan->arena, deadline_in(ASK_MS), &err);
 
 	if (notes)
-		mend_workers(notes, discovery);
+		update_workers(notes, discovery);
 	else
-		print_warning("%s: cannot tell whether workers must be mended: %s", first->name,
+		print_warning("%s: cannot tell whether workers must be fixed: %s", first->name,
 			      err.text);
 	if (!settings->admin_kubeconfig)
 		return;

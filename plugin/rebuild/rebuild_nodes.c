@@ -78,7 +78,7 @@ static const char *file_text(const struct pki_host *host, const char *path)
 
 /* Only the keys of `with_keys` were checked: another host's files will do if it has the same. */
 static const struct pki_host *pick_files(const struct rebuild *r, const struct old_host *old,
-					 const char *folder)
+					 const char *directory)
 {
 	static const char *const keys[] = { "ca.crt",
 					    "ca.key",
@@ -97,7 +97,7 @@ static const struct pki_host *pick_files(const struct rebuild *r, const struct o
 			    text_same(file_text(host, host->api.encryption_config),
 				      file_text(checked, checked->api.encryption_config));
 		for (size_t i = 0; fits && i < sizeof(keys) / sizeof(keys[0]); i++) {
-			const char *path = arena_printf(r->arena, "%s/%s", folder, keys[i]);
+			const char *path = arena_printf(r->arena, "%s/%s", directory, keys[i]);
 			fits = text_same(file_text(host, path), file_text(checked, path));
 		}
 		if (fits)
@@ -169,8 +169,8 @@ static int make_manifests(struct making *m, const char *initial, struct apiserve
 		"etcd.yaml must have --name=NAME and --initial-cluster=LIST, as kubeadm's does");
 }
 
-/* What kubeadm makes anew, for the new name and address. */
-static bool is_made_anew(const struct making *m, const struct tar_entry *file)
+/* What kubeadm recreates, for the new name and address. */
+static bool is_recreated(const struct making *m, const struct tar_entry *file)
 {
 	static const char *const leaves[] = { "apiserver",         "apiserver-kubelet-client",
 					      "etcd/server",       "apiserver-etcd-client",
@@ -194,7 +194,7 @@ static bool is_made_anew(const struct making *m, const struct tar_entry *file)
 			   "controller-manager.conf bootstrap-kubelet.conf "));
 }
 
-/* kubelet starts whatever lies in its folder.  A copy of a manifest there must not start early. */
+/* kubelet starts whatever lies in its directory.  A copy of a manifest there must not start early. */
 static void add_other_pod(struct making *m, const char *name, const char *text)
 {
 	struct err ignored = ERR_INIT;
@@ -210,35 +210,35 @@ static void add_other_pod(struct making *m, const char *name, const char *text)
 
 static void make_files(struct making *m)
 {
-	const size_t folder = strlen(MANIFESTS);
+	const size_t directory = strlen(MANIFESTS);
 
 	m->out->files = arena_alloc(m->arena, m->from->count * sizeof(*m->out->files));
 	for (size_t i = 0; i < m->from->count; i++) {
 		struct tar_entry file = m->from->files[i];
 		const bool is_text =
 			file.kind == TAR_FILE && file.len && strlen(file.data) == file.len;
-		if (is_made_anew(m, &m->from->files[i]) || text_same(file.path, MANIFESTS))
+		if (is_recreated(m, &m->from->files[i]) || text_same(file.path, MANIFESTS))
 			continue;
 		if (is_text) {
 			file.data = moved(m, file.data);
 			file.len = strlen(file.data);
 		}
-		if (strncmp(file.path, MANIFESTS "/", folder + 1) != 0)
+		if (strncmp(file.path, MANIFESTS "/", directory + 1) != 0)
 			m->out->files[m->out->file_count++] = file;
 		else if (is_text)
-			add_other_pod(m, file.path + folder + 1, file.data);
+			add_other_pod(m, file.path + directory + 1, file.data);
 	}
 }
 
-/* Whether another static pod mounts the socket's folder: then that is the plugin, and starts first. */
+/* Whether another static pod mounts the socket's directory: then that is the plugin, and starts first. */
 static bool is_served_by_pod(const struct making *m, const char *socket)
 {
-	const char *folder =
+	const char *directory =
 		arena_strndup(m->arena, socket, (size_t)(strrchr(socket, '/') - socket));
 
 	for (const struct tree *at = m->out->run_files->first; at; at = at->next)
 		if (strncmp(at->key, REBUILD_PODS "/", strlen(REBUILD_PODS) + 1) == 0 &&
-		    strstr(at->text, folder))
+		    strstr(at->text, directory))
 			return true;
 	return false;
 }
@@ -282,7 +282,7 @@ static void find_needs(struct making *m)
 
 /*
  * kubelet's old flags, as kubeadm's kubeletExtraArgs: a list since v1beta4, a map before.  Some were
- * about the old machine.
+ * about the old host.
  */
 static struct tree *kubelet_flags(const struct making *m, bool as_map)
 {
@@ -331,7 +331,7 @@ static int make_kubeadm_config(struct making *m, const struct rebuild *r, const 
 	if (yaml_write(init, &text, err))
 		return -1;
 	kubelet = kubelet ? kubelet : r->kubelet_config;
-	/* the cluster's own, as mend-server will leave it: every certificate must name the endpoint */
+	/* the cluster's own, as update-server will leave it: every certificate must name the endpoint */
 	const char *cluster = readdress(m->arena, r->kubeadm_config, m->moves + OWN_MOVES,
 					m->move_count - OWN_MOVES);
 	tree_set_string(m->arena, m->out->run_files, REBUILD_KUBEADM,
@@ -379,23 +379,24 @@ int rebuild_make_nodes(struct rebuild *r, const char *workers, struct cluster *c
 	const struct tree *config =
 		yaml_parse(r->arena, r->kubeadm_config, strlen(r->kubeadm_config), TEXT_MAX, err);
 	const char *given = tree_string(config, "certificatesDir");
-	const char *folder = settings_clean_path(r->arena, given ? given : "/etc/kubernetes/pki");
+	const char *directory =
+		settings_clean_path(r->arena, given ? given : "/etc/kubernetes/pki");
 
-	if (!tree_string(config, "apiVersion") || !folder)
+	if (!tree_string(config, "apiVersion") || !directory)
 		return err_set(err, ERR_CONFIG, "kubeadm's ClusterConfiguration is not valid");
 	if (!file_text(&r->archive.hosts[r->archive.with_keys],
-		       arena_printf(r->arena, "%s/ca.key", folder)))
+		       arena_printf(r->arena, "%s/ca.key", directory)))
 		return err_set(err, ERR_CONFIG,
 			       "%s/ca.key is not among the files: kubeadm would make a new CA",
-			       folder);
+			       directory);
 	pair_hosts(r, cluster);
 	for (size_t i = 0; i < cluster->count; i++) {
 		r->play.nodes[i] = (struct rebuild_node){ .run_files = tree_map(r->arena),
 							  .images = tree_list(r->arena),
 							  .needs = tree_list(r->arena),
-							  .certificates_dir = folder };
+							  .certificates_dir = directory };
 		all[i] = (struct making){ .arena = r->arena,
-					  .from = pick_files(r, r->replaces[i], folder),
+					  .from = pick_files(r, r->replaces[i], directory),
 					  .member = &cluster->members[i],
 					  .out = &r->play.nodes[i] };
 		if (check_node(all[i].member, r->replaces[i]->address, err))

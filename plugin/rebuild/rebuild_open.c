@@ -51,15 +51,15 @@ static void add_old_host(struct rebuild *r, const char *name, const char *peer_u
 }
 
 /* kubeadm gives a member the name of its Node.  The database may have members that etcd has not. */
-static void find_old_hosts(struct rebuild *r, const struct recipe *recipe,
+static void find_old_hosts(struct rebuild *r, const struct metadata *metadata,
 			   const struct etcd_members *stored)
 {
 	const struct member *own = &r->archive.hosts[r->archive.with_keys].member;
 
-	for (size_t i = 0; recipe && i < recipe->cluster.count; i++)
-		add_old_host(r, recipe->cluster.members[i].name,
-			     recipe->cluster.members[i].peer_url);
-	for (size_t i = 0; !recipe && i < stored->count; i++)
+	for (size_t i = 0; metadata && i < metadata->cluster.count; i++)
+		add_old_host(r, metadata->cluster.members[i].name,
+			     metadata->cluster.members[i].peer_url);
+	for (size_t i = 0; !metadata && i < stored->count; i++)
 		add_old_host(r, stored->list[i].name, stored->list[i].peer_urls);
 	if (!r->old_count)
 		add_old_host(r, own->name, own->peer_url);
@@ -88,10 +88,10 @@ static int read_cluster(struct rebuild *r, const struct plan *plan, struct err *
 {
 	scoped(bolt_map) struct bolt_map map = { 0 };
 	scoped(etcd_db) struct etcd_db db = { 0 };
-	struct etcd_db_facts facts;
+	struct etcd_db_info info;
 
 	if (bolt_map_open(plan->snapshot.file.fd, plan->snapshot.file.db_size, &map, err) ||
-	    etcd_db_read(&map, &db, &facts, err) || etcd_db_keys_at(&db, db.revision, err))
+	    etcd_db_read(&map, &db, &info, err) || etcd_db_keys_at(&db, db.revision, err))
 		return err_in(err, "%s", plan->snapshot.shown);
 	r->kubelet_config = read_config(&db, r->arena, KUBELET_CONFIG_KEY, "kubelet");
 	r->kubeadm_config = read_config(&db, r->arena, KUBEADM_CONFIG_KEY, "ClusterConfiguration");
@@ -104,7 +104,7 @@ static int read_cluster(struct rebuild *r, const struct plan *plan, struct err *
 				"rebuild needs a cluster that kubeadm has made; see \"By hand\" "
 				"in docs/rebuild.md");
 	}
-	find_old_hosts(r, plan_recipe(plan), &facts.members);
+	find_old_hosts(r, plan_metadata(plan), &info.members);
 	if (!r->old_count)
 		return err_set(err, ERR_CONFIG, "%s names no member", plan->snapshot.shown);
 	r->old_server =
@@ -136,7 +136,7 @@ int rebuild_open(const struct rebuild_settings *settings, const char *name, stru
 	if (snapshot_keys_read(settings->plan->snapshot, &identities, &passphrase, err) ||
 	    plan_open_with(settings->plan, name, &keys, plan, err) || plan_read_keys(plan, err))
 		return -1;
-	if (plan_recipe(plan) && cluster_is_external(&plan_recipe(plan)->cluster))
+	if (plan_metadata(plan) && cluster_is_external(&plan_metadata(plan)->cluster))
 		return refuse_external(err);
 	if (pki_archive_open(settings->plan->snapshot, &plan->snapshot, &keys, settings->pki,
 			     &out->archive, err))

@@ -26,14 +26,14 @@ static int open_kubeconfig(const struct kube_settings *settings, struct kube **o
 		return 0;
 	*out = kube_new(settings, err);
 	return *out ? 0
-		    : err_hint(err, "the saved CA is checked against the kubeconfig: mend that, or "
+		    : err_hint(err, "the saved CA is checked against the kubeconfig: fix that, or "
 				    "choose a --context.  If none of that cluster is left: "
 				    "--kubeconfig /dev/null");
 }
 
 /*
  * No node is left to vouch for anything, so trust begins at the kubeconfig: it has the CA, the files
- * have that CA's key, and their etcd CA has signed the recipe.
+ * have that CA's key, and their etcd CA has signed the metadata.
  */
 static int check_ca(struct rebuild *r, const struct kube *kube, struct err *err)
 {
@@ -74,22 +74,22 @@ static int check_same_cluster(const struct plan_settings *settings, const struct
 static int check_version(const struct rebuild_settings *settings, const struct rebuild *r,
 			 const struct plan *plan, const char *ours, struct err *err)
 {
-	const char *then = plan->after.hazards.kubeadm_version;
+	const char *before = plan->after.hazards.kubeadm_version;
 
 	if ((!settings->pki && !r->archive.earlier) || settings->plan->force_cluster ||
-	    strncmp(ours, "v1.", 3) != 0 || strncmp(then, "v1.", 3) != 0 ||
-	    strtoul(ours + 3, NULL, 10) >= strtoul(then + 3, NULL, 10))
+	    strncmp(ours, "v1.", 3) != 0 || strncmp(before, "v1.", 3) != 0 ||
+	    strtoul(ours + 3, NULL, 10) >= strtoul(before + 3, NULL, 10))
 		return 0;
 	err_set(err, ERR_UNSAFE,
 		"the manifests in %s are of Kubernetes %s, but the snapshot is of %s",
-		r->archive.shown, ours, then);
+		r->archive.shown, ours, before);
 	return err_hint(err, "use a snapshot from before the upgrade.  Or put the newer images "
 			     "into a copy of the "
 			     "manifests, and give that as --pki DIR (kubectl etcd-backup help "
 			     "save).  To start the older ones: --force-cluster");
 }
 
-/* A machine that has taken an old address shows by its own checks that nothing runs there. */
+/* A host that has taken an old address shows by its own checks that nothing runs there. */
 static struct tree *find_old_ports(const struct rebuild *r, const struct discovery *d)
 {
 	const unsigned ports[] = { d->found[0].api.port, url_port(d->cluster.members[0].peer_url) };
@@ -107,7 +107,7 @@ static struct tree *find_old_ports(const struct rebuild *r, const struct discove
 	return list;
 }
 
-/* The discovery gets what the machines will have, so that the rest goes as in a restore. */
+/* The discovery gets what the hosts will have, so that the rest goes as in a restore. */
 static int plan_machines(const struct rebuild_settings *settings, struct rebuild *r,
 			 struct plan *plan, struct discovery *d, struct err *err)
 {
@@ -143,16 +143,17 @@ static void warn_of_workers(const struct rebuild *r, const struct plan *plan, st
 	for (size_t i = 0; i < d->cluster.count; i++)
 		if (!text_same(d->nodes[i].name, r->replaces[i]->name) &&
 		    name_set_has(&plan->after.carried.nodes, d->nodes[i].name))
-			discover_warn(d,
-				      "%s is the name of a worker in the snapshot: this machine "
-				      "takes its Node over",
-				      d->nodes[i].name);
+			discover_warn(
+				d,
+				"%s is the name of a worker in the snapshot: the local machine "
+				"takes its Node over",
+				d->nodes[i].name);
 }
 
 int rebuild_plan(const struct rebuild_settings *settings, struct rebuild *r, struct plan *plan,
 		 struct discovery *d, struct preflight *checks, struct err *err)
 {
-	const struct recipe *recipe = plan_recipe(plan);
+	const struct metadata *metadata = plan_metadata(plan);
 	struct err ca = ERR_INIT, same = ERR_INIT, signature = ERR_INIT, storage = ERR_INIT;
 	scoped(kube) struct kube *kube = NULL;
 
@@ -165,15 +166,15 @@ int rebuild_plan(const struct rebuild_settings *settings, struct rebuild *r, str
 		preflight_add(checks, "ca", &ca);
 	plan->target.name = d->cluster.name = kube && r->ca_checked
 						      ? arena_strdup(d->arena, kube->config.cluster)
-					      : recipe ? recipe->cluster.name
-						       : "kubernetes";
+					      : metadata ? metadata->cluster.name
+							 : "kubernetes";
 	if (!check_same_cluster(settings->plan, r, plan, &same))
 		check_version(settings, r, plan, d->cluster.kubernetes_version, &same);
 	preflight_add(checks, "snapshot", &same);
 	if (plan_signature_check(settings->plan, plan, d, &signature) ||
 	    !plan_signature_doubt(plan, d))
 		preflight_add(checks, "signature", &signature);
-	etcd_versions_check_storage(d, plan->snapshot.file.facts.storage_version, &storage);
+	etcd_versions_check_storage(d, plan->snapshot.file.info.storage_version, &storage);
 	preflight_add(checks, "storage", &storage);
 	discover_compare_count(d);
 	warn_of_workers(r, plan, d);
@@ -228,7 +229,7 @@ void rebuild_check(const struct rebuild_settings *settings, struct rebuild *r, s
 	r->play.server = NULL;
 }
 
-/* What a name stands for on the first machine, as words for the plan. */
+/* What a name stands for on the first host, as words for the plan. */
 static const char *where_it_points(struct discovery *d, const char *host)
 {
 	scoped(buf) struct buf found = BUF_INIT(PEM_MAX);
@@ -263,7 +264,7 @@ static void show_server(const struct rebuild *r, struct discovery *d, bool asked
 	if (asked)
 		now = where_it_points(d, host);
 	if (!now)
-		print_plan_line("endpoint", "%s points to the new machines already", r->server);
+		print_plan_line("endpoint", "%s points to the new hosts already", r->server);
 	else
 		print_plan_line(
 			"endpoint",
@@ -275,25 +276,24 @@ static void show_server(const struct rebuild *r, struct discovery *d, bool asked
 void rebuild_show(const struct rebuild *r, const struct plan *plan, struct discovery *d, bool asked,
 		  bool wide)
 {
-	const struct recipe *recipe = plan_recipe(plan);
+	const struct metadata *metadata = plan_metadata(plan);
 	const char *doubt = plan_signature_doubt(plan, d), *gone = NULL;
 	char when[21] = "an unknown time", size[16];
 
-	if (recipe)
-		time_text(recipe->taken_at, when);
-	print_notice(
-		"This rebuilds cluster \"%s\" (Kubernetes %s) on %zu blank machine%s, from the "
-		"snapshot of %s.",
-		d->cluster.name, d->cluster.kubernetes_version, d->cluster.count,
-		d->cluster.count == 1 ? "" : "s", when);
+	if (metadata)
+		time_text(metadata->taken_at, when);
+	print_notice("This rebuilds cluster \"%s\" (Kubernetes %s) on %zu blank host%s, from the "
+		     "snapshot of %s.",
+		     d->cluster.name, d->cluster.kubernetes_version, d->cluster.count,
+		     d->cluster.count == 1 ? "" : "s", when);
 	size_text(plan->snapshot.file.db_size, size);
 	print_plan_line("snapshot", "revision %llu, %s; everything written since is lost",
 			(unsigned long long)plan->ctx.snapshot_revision, size);
-	if (plan->snapshot.moment)
-		moment_show(plan->snapshot.moment);
-	if (recipe && recipe->degraded)
+	if (plan->snapshot.recovery)
+		recovery_show(plan->snapshot.recovery);
+	if (metadata && metadata->degraded)
 		print_plan_line("WARNING", "it was taken with --allow-degraded: %s",
-				recipe->degraded);
+				metadata->degraded);
 	print_plan_line("keys", "%s", r->archive.shown);
 	print_plan_line("CA", "%.64s: %s", r->archive.cluster_ca,
 			r->ca_checked
@@ -302,7 +302,7 @@ void rebuild_show(const struct rebuild *r, const struct plan *plan, struct disco
 	if (doubt)
 		print_plan_line("origin", "NOT proved: %s", doubt);
 	for (size_t i = 0; i < d->cluster.count; i++)
-		print_plan_line(i ? "" : "machines", "%s=%s, like %s=%s", d->nodes[i].name,
+		print_plan_line(i ? "" : "hosts", "%s=%s, like %s=%s", d->nodes[i].name,
 				d->nodes[i].address, r->replaces[i]->name, r->replaces[i]->address);
 	for (size_t i = 0; i < r->old_count; i++)
 		if (!cluster_by_node(&d->cluster, r->old[i].name))
@@ -314,5 +314,5 @@ void rebuild_show(const struct rebuild *r, const struct plan *plan, struct disco
 	for (const struct tree *at = r->play.nodes[0].images->first; wide && at; at = at->next)
 		print_plan_line("image", "%s", at->text);
 	after_restore_show(plan, d, wide);
-	print_plan_line("on failure", "if etcd does not start, every machine is made blank again");
+	print_plan_line("on failure", "if etcd does not start, every host is made blank again");
 }

@@ -17,12 +17,13 @@ int after_restore_check(const struct plan_settings *settings, const struct plan 
 			struct err *err)
 {
 	const struct side_effects *carried = &plan->after.carried;
-	const struct moment *moment = plan->snapshot.moment;
+	const struct recovery *recovery = plan->snapshot.recovery;
 
 	if (!(carried->alarms & ~(unsigned)ETCD_ALARM_NOSPACE))
 		return 0;
-	/* It is about a member's database, and this data is from none: an earlier snapshot and the log. */
-	if (moment && !moment->from_member && !moment->base_has_alarms && !settings->keep_alarms)
+	/* It is about a member's database, and this data is from none: an earlier snapshot and the WAL. */
+	if (recovery && !recovery->from_member && !recovery->base_has_alarms &&
+	    !settings->keep_alarms)
 		return 0;
 	if (settings->force_corrupt && settings->keep_alarms)
 		return err_set(err, ERR_USAGE,
@@ -33,13 +34,13 @@ int after_restore_check(const struct plan_settings *settings, const struct plan 
 	if (!settings->refuses_corrupt) { /* it changes no cluster */
 		print_warning("%s: the cluster had an alarm when this was saved: %s; its members' "
 			      "data differed, so this data may be wrong",
-			      plan->snapshot.shown, carried->alarm_words);
+			      plan->snapshot.shown, carried->alarm_names);
 		return 0;
 	}
 	err_set(err, ERR_UNSAFE,
 		"%s: the cluster had an alarm when this was saved: %s; its members' data differed, "
 		"so this data may be wrong",
-		plan->snapshot.shown, carried->alarm_words);
+		plan->snapshot.shown, carried->alarm_names);
 	return err_hint(err, "use a snapshot from before the alarm; when there is none, and the "
 			     "data looks good (inspect, diff): --force-corrupt");
 }
@@ -126,11 +127,11 @@ void after_restore_ask(struct plan *plan, struct discovery *discovery)
 	plan->ctx.nodes_joined_later = comma_list(&after->new_nodes, plan->arena);
 }
 
-static void show_alarms(const struct play_ctx *ctx, const char *alarm_words)
+static void show_alarms(const struct play_ctx *ctx, const char *alarm_names)
 {
 	if (!ctx->snapshot_alarms)
 		return;
-	print_plan_line("alarms", "come with the snapshot: %s", alarm_words);
+	print_plan_line("alarms", "come with the snapshot: %s", alarm_names);
 	if (ctx->keep_alarms)
 		print_plan_line("", "they are kept: etcd refuses writes until you disarm them");
 	else if (ctx->snapshot_alarms & ~(unsigned)ETCD_ALARM_NOSPACE)
@@ -159,16 +160,16 @@ const char *after_restore_downgrade(const struct after_restore *after,
 const char *after_restore_kubeadm(const struct after_restore *after, const struct cluster *cluster,
 				  struct arena *arena)
 {
-	const char *then = after->hazards.kubeadm_version, *now = cluster->kubernetes_version;
+	const char *before = after->hazards.kubeadm_version, *now = cluster->kubernetes_version;
 
-	if (!now || *then != 'v' || *now != 'v' || !text_minor_differs(then + 1, now + 1))
+	if (!now || *before != 'v' || *now != 'v' || !text_minor_differs(before + 1, now + 1))
 		return NULL;
 	return arena_printf(
 		arena,
 		"kubeadm-config names %s, but the nodes run %s: that stops kubeadm upgrade.  After "
 		"the restore, "
 		"set kubernetesVersion to %s: kubectl -n kube-system edit configmap kubeadm-config",
-		then, now, now);
+		before, now, now);
 }
 
 static void show_hazard(const char *label, const char *what, const struct hazard_list *list)
@@ -213,11 +214,11 @@ static void show_nodes(const struct after_restore *after, const struct discovery
 				"to be restarted on %zu nodes that joined after the "
 				"snapshot: %s",
 				after->new_nodes.count,
-				name_set_words(&after->new_nodes, SHOWN, discovery->arena));
+				name_set_text(&after->new_nodes, SHOWN, discovery->arena));
 	if (after->returning_nodes.count)
 		print_plan_line("nodes", "%zu deleted since the snapshot will reappear: %s",
 				after->returning_nodes.count,
-				name_set_words(&after->returning_nodes, SHOWN, discovery->arena));
+				name_set_text(&after->returning_nodes, SHOWN, discovery->arena));
 }
 
 void after_restore_show(const struct plan *plan, const struct discovery *discovery, bool wide)
@@ -226,16 +227,16 @@ void after_restore_show(const struct plan *plan, const struct discovery *discove
 	const char *downgrade = after_restore_downgrade(after, plan->ctx.cluster, plan->arena);
 
 	if (plan->ctx.bump_revision && wide)
-		print_plan_line("revisions", "raised by %llu so that controllers notice the change",
+		print_plan_line("revisions", "bumped by %llu so that controllers notice the change",
 				(unsigned long long)plan->ctx.bump_revision);
 	if (!plan->ctx.bump_revision && discovery->fleet)
 		print_plan_line("revisions",
-				"NOT raised: controllers may not notice the change until "
+				"NOT bumped: controllers may not notice the change until "
 				"they are restarted");
 	if (!after->read)
 		return;
 	after_restore_others_show(after, discovery);
-	show_alarms(&plan->ctx, after->carried.alarm_words);
+	show_alarms(&plan->ctx, after->carried.alarm_names);
 	if (after->carried.auth)
 		print_plan_line("auth", "etcd's auth is on in the snapshot: kube-apiserver's "
 					"client certificate must name one of its users");
@@ -249,7 +250,7 @@ void after_restore_show(const struct plan *plan, const struct discovery *discove
 				"%zu of the snapshot's API servers no longer exist: %s; their "
 				"endpoints will expire",
 				after->stale_apis.count,
-				name_set_words(&after->stale_apis, SHOWN, plan->arena));
+				name_set_text(&after->stale_apis, SHOWN, plan->arena));
 	show_hazards(plan);
 	show_nodes(after, discovery);
 	after_restore_rights_show(after);

@@ -38,10 +38,10 @@ static void say_revisions(const struct play_ctx *ctx)
 		return;
 	if (ctx->bump_revision && revision >= ctx->snapshot_revision + ctx->bump_revision)
 		print_notice(
-			"Revisions were raised by %llu, so that controllers reload their data.",
+			"Revisions were bumped by %llu, so that controllers reload their data.",
 			(unsigned long long)ctx->bump_revision);
 	else
-		print_notice("Revisions were not raised: controllers that were running before the "
+		print_notice("Revisions were not bumped: controllers that were running before the "
 			     "restore may not notice changes.  Restart those that do not.");
 }
 
@@ -67,7 +67,7 @@ static void say_hash(const struct play_ctx *ctx, struct arena *arena)
 		     "etcdctl endpoint hashkv --cluster, as a user with that role.",
 		     where,
 		     ctx->target_run
-			     ? "Ids, entries of the log and revisions were compared instead."
+			     ? "Ids, entries of the WAL and revisions were compared instead."
 			     : "Every member was built from the same file, by its SHA-256.");
 }
 
@@ -109,9 +109,8 @@ static void say_alarms(const struct play_ctx *ctx)
 	for (size_t i = 0; i < ctx->cluster->count; i++) {
 		const struct play_node *node = &ctx->nodes[i];
 		size_text(etcd_quota(node->member), quota);
-		if (node->alarm_trouble[0])
-			print_notice("  %s: %s", ctx->cluster->members[i].node,
-				     node->alarm_trouble);
+		if (node->alarm_error[0])
+			print_notice("  %s: %s", ctx->cluster->members[i].node, node->alarm_error);
 		else if (!quota_has_room(node->member, ctx->snapshot_in_use))
 			print_notice("  %s: %s of a quota of %s are in use",
 				     ctx->cluster->members[i].node, in_use, quota);
@@ -119,7 +118,7 @@ static void say_alarms(const struct play_ctx *ctx)
 }
 
 /*
- * Waits until etcd has removed the API servers that are gone: their leases began anew with the
+ * Waits until etcd has removed the API servers that are gone: their leases started over with the
  * restored data.
  */
 static void wait_for_leases(const struct name_set *stale, struct discovery *discovery)
@@ -139,11 +138,11 @@ static void wait_for_leases(const struct name_set *stale, struct discovery *disc
 	if (!left)
 		print_notice(
 			"The Service \"kubernetes\" no longer points to these old API servers: %s",
-			name_set_words(stale, SHOWN, discovery->arena));
+			name_set_text(stale, SHOWN, discovery->arena));
 	else
 		print_warning("the Service \"kubernetes\" may still point to old API servers, "
 			      "until their keys in " KUBE_APIS_BELOW " expire: %s",
-			      name_set_words(stale, SHOWN, discovery->arena));
+			      name_set_text(stale, SHOWN, discovery->arena));
 }
 
 /* Waits until the nodes whose kubelets were restarted are registered again. */
@@ -160,11 +159,11 @@ static void wait_for_nodes(const struct name_set *restarted, struct discovery *d
 	if (missing.count)
 		print_warning(
 			"kubelets were restarted, but these nodes have not registered yet: %s",
-			name_set_words(&missing, SHOWN, discovery->arena));
+			name_set_text(&missing, SHOWN, discovery->arena));
 	else
 		print_notice("Kubelets were restarted, and their nodes have registered: %s.  Set "
 			     "their labels and taints again.",
-			     name_set_words(restarted, SHOWN, discovery->arena));
+			     name_set_text(restarted, SHOWN, discovery->arena));
 }
 
 /* The names in "a,b". */
@@ -240,5 +239,5 @@ void after_restore_end(const struct plan_settings *settings, struct plan *plan,
 		print_notice(
 			"Deleted nodes have reappeared.  Remove them with kubectl delete node: "
 			"%s",
-			name_set_words(&after->returning_nodes, SHOWN, plan->arena));
+			name_set_text(&after->returning_nodes, SHOWN, plan->arena));
 }

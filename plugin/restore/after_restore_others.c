@@ -34,22 +34,22 @@ void after_restore_others_ask(struct after_restore *after, struct discovery *d)
 static bool add_snapshot(const struct after_restore *after, const char *own,
 			 struct other_prefixes *all)
 {
-	const struct other_prefixes *then = &after->hazards.others;
+	const struct other_prefixes *before = &after->hazards.others;
 	scoped(mem) char *ours = mem_printf("%s/", own),
 			 *first = mem_printf("%s/", after->carried.prefix);
 	bool has_ours = !after->carried.uid[0] || strcmp(first, ours) == 0;
 
 	if (!has_ours)
 		other_prefixes_add(all, own, first, strlen(first));
-	for (size_t i = 0; i < then->count; i++) {
-		const char *name = then->list[i];
+	for (size_t i = 0; i < before->count; i++) {
+		const char *name = before->list[i];
 		if (text_ends(name, "/") && strncmp(ours, name, strlen(name)) == 0)
 			has_ours = true;
 		else
 			other_prefixes_add(all, own, name, strlen(name));
 	}
-	all->more |= then->more;
-	return has_ours || then->more;
+	all->more |= before->more;
+	return has_ours || before->more;
 }
 
 void after_restore_others_show(const struct after_restore *after, const struct discovery *d)

@@ -33,13 +33,13 @@ struct missing_list {
 	size_t count;
 };
 
-void left_out_add(struct left_out *left_out, const char *name, const char *words)
+void left_out_add(struct left_out *left_out, const char *name, const char *message)
 {
-	print_notice("%s", words);
+	print_notice("%s", message);
 	if (left_out->count == CLUSTER_MEMBERS_MAX)
 		return;
 	left_out->list[left_out->count].name = name;
-	left_out->list[left_out->count++].words = words;
+	left_out->list[left_out->count++].message = message;
 }
 
 bool left_out_has(const struct left_out *left_out, const char *name)
@@ -98,9 +98,9 @@ static const char *name_of_missing(const struct without_settings *without,
 	return unlisted ? unlisted : missing->name;
 }
 
-/* -1: a member answers, but neither it nor a recipe names the members. */
+/* -1: a member answers, but neither it nor a metadata file names the members. */
 static int find_missing(const struct without_settings *without, struct discovery *discovery,
-			const struct recipe *recipe, struct missing_list *all, struct err *err)
+			const struct metadata *metadata, struct missing_list *all, struct err *err)
 {
 	bool answers = false, refused = false, listed = discover_has_member_list(discovery);
 
@@ -115,12 +115,12 @@ static int find_missing(const struct without_settings *without, struct discovery
 	}
 	if (listed)
 		return 0;
-	for (size_t i = 0; recipe && i < recipe->cluster.count; i++) {
-		const struct member *m = &recipe->cluster.members[i];
+	for (size_t i = 0; metadata && i < metadata->cluster.count; i++) {
+		const struct member *m = &metadata->cluster.members[i];
 		if (m->name && m->peer_url && !cluster_by_name(&discovery->cluster, m->name))
 			add_missing(all, discovery, m->name, m->peer_url);
 	}
-	if (recipe)
+	if (metadata)
 		return 0;
 	if (answers)
 		return err_set(
@@ -164,7 +164,7 @@ static int check_no_answer(struct node *node, void *arg, struct err *err)
 
 /*
  * On its own node: nothing of the control plane runs, and no kubelet would start it.  *silent: the
- * machine does not answer at all, not even by refusing the connection.
+ * host does not answer at all, not even by refusing the connection.
  */
 static int check_node_is_down(struct node *node, bool *silent, struct err *err)
 {
@@ -265,7 +265,7 @@ static int check_down(const struct without_settings *without, struct discovery *
 		if_it_runs);
 }
 
-/* Without a member list: checks the --without members at their address in --nodes or the recipe. */
+/* Without a member list: checks the --without members at their address in --nodes or the metadata. */
 static int check_left_out_nodes(const struct without_settings *without, struct discovery *discovery,
 				struct left_out *left_out, struct err *err)
 {
@@ -313,11 +313,11 @@ static void add_api_host(const struct discovery *d, struct host host, struct mis
 }
 
 /*
- * etcd's list of members does not show an API server on a host of its own.  The recipe does, and its
+ * etcd's list of members does not show an API server on a host of its own.  The metadata does, and its
  * lease in etcd.  One that runs on would serve what it remembers of the old data.
  */
 static int check_other_apiservers(const struct without_settings *without, struct discovery *d,
-				  const struct recipe *recipe, struct missing_list *all,
+				  const struct metadata *metadata, struct missing_list *all,
 				  struct left_out *left_out, struct err *err)
 {
 	struct name_set leases = { .count = 0 };
@@ -326,8 +326,8 @@ static int check_other_apiservers(const struct without_settings *without, struct
 
 	for (size_t i = 0; i < d->left_out.other_count; i++)
 		add_api_host(d, d->left_out.others[i], all);
-	for (size_t i = 0; recipe && i < recipe->cluster.other_count; i++)
-		add_api_host(d, recipe->cluster.others[i], all);
+	for (size_t i = 0; metadata && i < metadata->cluster.other_count; i++)
+		add_api_host(d, metadata->cluster.others[i], all);
 	for (size_t i = 0; i < d->cluster.count; i++)
 		if (d->found[i].answers &&
 		    !after_restore_names(d, i, KUBE_APIS_BELOW, deadline_in(KNOCK_MS), &leases,
@@ -355,12 +355,13 @@ static void add_failure(struct err *first, const struct err *own)
 }
 
 int missing_members_check(const struct without_settings *without, struct discovery *discovery,
-			  const struct recipe *recipe, struct left_out *left_out, struct err *err)
+			  const struct metadata *metadata, struct left_out *left_out,
+			  struct err *err)
 {
 	struct missing_list all;
 	struct err first = ERR_INIT;
 
-	if (find_missing(without, discovery, recipe, &all, err) ||
+	if (find_missing(without, discovery, metadata, &all, err) ||
 	    check_all_in_without(without, discovery->arena, &all, err))
 		return -1;
 	for (size_t i = 0; i < all.count && first.code != ERR_CANCELLED; i++) {
@@ -373,7 +374,8 @@ int missing_members_check(const struct without_settings *without, struct discove
 		else
 			first = own;
 	}
-	if (!first.code && check_other_apiservers(without, discovery, recipe, &all, left_out, err))
+	if (!first.code &&
+	    check_other_apiservers(without, discovery, metadata, &all, left_out, err))
 		return -1;
 	if (!first.code)
 		return discover_has_member_list(discovery)
@@ -430,11 +432,11 @@ static void add_names(const struct cluster *cluster, const struct cluster *but, 
 
 /* A name of --without that is none of the missing members. */
 static int check_name(const struct without_settings *without, struct discovery *discovery,
-		      const struct recipe *recipe, const char *name, struct left_out *left_out,
+		      const struct metadata *metadata, const char *name, struct left_out *left_out,
 		      struct err *err)
 {
 	const struct cluster *here = &discovery->cluster;
-	const struct cluster *then = recipe ? &recipe->cluster : NULL;
+	const struct cluster *earlier = metadata ? &metadata->cluster : NULL;
 	scoped(buf) struct buf names = BUF_INIT(300);
 
 	if (cluster_has(here, name)) {
@@ -442,8 +444,8 @@ static int check_name(const struct without_settings *without, struct discovery *
 		return err_hint(err, "remove it from --nodes, or from --without");
 	}
 	const bool known =
-		cluster_has(&discovery->left_out, name) || (then && cluster_has(then, name));
-	if (!discover_has_member_list(discovery) && (known || !then))
+		cluster_has(&discovery->left_out, name) || (earlier && cluster_has(earlier, name));
+	if (!discover_has_member_list(discovery) && (known || !earlier))
 		return check_assumed_down(without, discovery->arena, name, left_out, err);
 	if (known) {
 		left_out_add(left_out, name,
@@ -453,8 +455,8 @@ static int check_name(const struct without_settings *without, struct discovery *
 		return 0;
 	}
 	add_names(here, NULL, &names);
-	if (then)
-		add_names(then, here, &names);
+	if (earlier)
+		add_names(earlier, here, &names);
 	err_set(err, ERR_USAGE, "--without %s: no such member; the members are %s", name,
 		buf_str(&names));
 	return err_hint(err,
@@ -462,13 +464,14 @@ static int check_name(const struct without_settings *without, struct discovery *
 }
 
 int missing_members_named(const struct without_settings *without, struct discovery *discovery,
-			  const struct recipe *recipe, struct left_out *left_out, struct err *err)
+			  const struct metadata *metadata, struct left_out *left_out,
+			  struct err *err)
 {
 	const char *names[WITHOUT_MAX];
 
 	for (size_t i = 0, count = without_list(without, discovery->arena, names); i < count; i++)
 		if (!left_out_has(left_out, names[i]) &&
-		    check_name(without, discovery, recipe, names[i], left_out, err))
+		    check_name(without, discovery, metadata, names[i], left_out, err))
 			return -1;
 	return 0;
 }

@@ -11,19 +11,19 @@
 struct left_out {
 	struct {
 		const char *name;
-		const char *words; /* what is known of it, as a sentence */
+		const char *message; /* what is known of it, as a sentence */
 	} list[CLUSTER_MEMBERS_MAX];
 	size_t count;
 	const char *flag; /* resume: --without as it was given; NULL: it was not */
 };
 
 /* Adds a member and prints `words` at once.  Both strings must outlive *left_out. */
-void left_out_add(struct left_out *left_out, const char *name, const char *words);
+void left_out_add(struct left_out *left_out, const char *name, const char *message);
 bool left_out_has(const struct left_out *left_out, const char *name);
 
 /*
  * Finds the missing members: in the lists of the members that answer, or, when none answers, in the
- * snapshot's recipe (NULL: there is none).  --without must name each of them.  None may answer on
+ * snapshot's metadata (NULL: there is none).  --without must name each of them.  None may answer on
  * its ports, and its node must show over SSH that neither etcd nor the API server nor kubelet runs;
  * or --assume-down says that it is down.  Nor may an API server on another host
  * answer.  Adds each to *left_out; strings live in the discovery's
@@ -31,7 +31,8 @@ bool left_out_has(const struct left_out *left_out, const char *name);
  * the list of members), SSH, TIMEOUT, CANCELLED.
  */
 int missing_members_check(const struct without_settings *without, struct discovery *discovery,
-			  const struct recipe *recipe, struct left_out *left_out, struct err *err);
+			  const struct metadata *metadata, struct left_out *left_out,
+			  struct err *err);
 
 /*
  * Call after missing_members_check().  When no member could tell the list of members, a member of
@@ -45,7 +46,8 @@ int missing_members_unseen(const struct without_settings *without, struct discov
  * USAGE, with the known names.
  */
 int missing_members_named(const struct without_settings *without, struct discovery *discovery,
-			  const struct recipe *recipe, struct left_out *left_out, struct err *err);
+			  const struct metadata *metadata, struct left_out *left_out,
+			  struct err *err);
 
 /*
  * The first command on a node that is to become a member again, in the arena.  It takes away what

@@ -1,4 +1,4 @@
-/* new_base: the snapshot that ends a restore.  No older one is a base for the log that begins now. */
+/* new_base: the snapshot that ends a restore.  No older one is a base for the WAL that begins now. */
 #include "plugin/cli/options.h"
 
 #include <string.h>
@@ -12,7 +12,7 @@ static const char *known_store(const struct options *opts, const struct snapshot
 
 void save_new_base(const struct options *opts, const struct snapshot *restored)
 {
-	const struct recipe *recipe = &restored->recipe;
+	const struct metadata *metadata = &restored->metadata;
 	const char *url = known_store(opts, restored);
 	struct options save = { .program = opts->program,
 				.command = "save",
@@ -32,14 +32,14 @@ void save_new_base(const struct options *opts, const struct snapshot *restored)
 		return;
 	save.store.to = url;
 	save.store.from = NULL;
-	if (!save.store.cluster_name && recipe->stored.encryption)
-		save.store.cluster_name = recipe->cluster.name;
+	if (!save.store.cluster_name && metadata->stored.encryption)
+		save.store.cluster_name = metadata->cluster.name;
 	if (has_recipients)
 		save.snapshot.passphrase_file = NULL;
 	save.save.is_aside = true;
 	/* it will be the latest, so it must be as secret as the others */
 	save.save.plaintext = !has_key && text_same(restored->location, url) &&
-			      text_same(recipe->stored.encryption, "none");
+			      text_same(metadata->stored.encryption, "none");
 	if (!has_key && !save.save.plaintext)
 		print_notice(
 			"--at needs a snapshot from after this restore.  With your usual keys: "

@@ -18,7 +18,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { FRONT_SLICE_MS = 3000, ASK_MS = 10 * 1000, OLD_DATA_MS = 60 * 1000, RAISES_MAX = 16 };
+enum { FRONT_SLICE_MS = 3000, ASK_MS = 10 * 1000, OLD_DATA_MS = 60 * 1000, BUMPS_MAX = 16 };
 
 /* More than anybody can have written since the snapshot: a week at 1,500 writes a second. */
 static const uint64_t BUMP_UNKNOWN = 1000000000;
@@ -76,10 +76,10 @@ int plan_read_keys(struct plan *plan, struct err *err)
 	const struct snapshot_file *file = &plan->snapshot.file;
 	scoped(bolt_map) struct bolt_map map = { 0 };
 	scoped(etcd_db) struct etcd_db db = { 0 };
-	struct etcd_db_facts facts;
+	struct etcd_db_info info;
 
 	if (!bolt_map_open(file->fd, file->db_size, &map, err) &&
-	    !etcd_db_read(&map, &db, &facts, err) &&
+	    !etcd_db_read(&map, &db, &info, err) &&
 	    !etcd_db_restored_hash(&db, &plan->ctx.snapshot_hash, err) &&
 	    !kube_hazards_read(&db, plan->arena, &plan->after.hazards, err))
 		return 0;
@@ -131,43 +131,43 @@ const char *plan_operator(struct arena *arena)
 /* No real cluster reaches this.  A member that claims more must not make the revision overflow. */
 #define REVISION_MAX ((uint64_t)1 << 53)
 
-uint64_t plan_count_changes(uint64_t then, uint64_t now, const struct earlier_raise raises[],
+uint64_t plan_count_changes(uint64_t earlier, uint64_t now, const struct earlier_bump bumps[],
 			    size_t count)
 {
 	uint64_t changes = 0;
 
 	for (size_t i = 0; i < count; i++) {
-		const uint64_t raised = raises[i].revision + raises[i].by;
-		if (raised <= then || raised > now) /* before the snapshot, or rolled back */
+		const uint64_t bumped = bumps[i].revision + bumps[i].by;
+		if (bumped <= earlier || bumped > now) /* before the snapshot, or rolled back */
 			continue;
-		changes += now - raised;
-		now = raises[i].revision;
+		changes += now - bumped;
+		now = bumps[i].revision;
 	}
-	return changes + (now > then ? now - then : 0);
+	return changes + (now > earlier ? now - earlier : 0);
 }
 
-struct earlier_raises {
-	struct earlier_raise list[RAISES_MAX]; /* newest first */
+struct earlier_bumps {
+	struct earlier_bump list[BUMPS_MAX]; /* newest first */
 	size_t count;
 };
 
-static int read_raises(struct node *node, void *arg, struct err *err)
+static int read_bumps(struct node *node, void *arg, struct err *err)
 {
-	struct earlier_raises *raises = arg;
+	struct earlier_bumps *bumps = arg;
 	scoped(arena) struct arena *arena = arena_new();
-	char runs[RAISES_MAX][RUN_ID_SIZE];
+	char runs[BUMPS_MAX][RUN_ID_SIZE];
 	size_t count, older;
 	uint64_t deadline = deadline_in(ASK_MS);
 
-	if (run_state_list_runs(node, deadline, runs, RAISES_MAX, &count, &older, err))
+	if (run_state_list_runs(node, deadline, runs, BUMPS_MAX, &count, &older, err))
 		return -1;
 	while (count--) {
 		struct run_state run;
 		if (run_state_read(node, runs[count], arena, deadline, &run, err))
 			return -1;
 		if (run.found && run.committed && run.bump_revision)
-			raises->list[raises->count++] =
-				(struct earlier_raise){ run.snapshot_revision, run.bump_revision };
+			bumps->list[bumps->count++] =
+				(struct earlier_bump){ run.snapshot_revision, run.bump_revision };
 	}
 	return 0;
 }
@@ -175,36 +175,36 @@ static int read_raises(struct node *node, void *arg, struct err *err)
 /* A replaced node has no record of older restores, so use the node with the most records. */
 static void count_lost_changes(struct plan *plan, const struct discovery *discovery)
 {
-	const uint64_t then = plan->ctx.snapshot_revision,
+	const uint64_t earlier = plan->ctx.snapshot_revision,
 		       now = discover_newest_revision(discovery);
-	struct earlier_raises raises = { .count = 0 };
+	struct earlier_bumps bumps = { .count = 0 };
 
-	for (size_t i = 0; i < discovery->cluster.count && now > then + BUMP_MARGIN; i++) {
-		struct earlier_raises own = { .count = 0 };
+	for (size_t i = 0; i < discovery->cluster.count && now > earlier + BUMP_MARGIN; i++) {
+		struct earlier_bumps own = { .count = 0 };
 		struct err ignored = ERR_INIT;
 		if (discovery->found[i].reached &&
-		    !fleet_run_on(discovery->fleet, i, read_raises, &own, &ignored) &&
-		    own.count > raises.count)
-			raises = own;
+		    !fleet_run_on(discovery->fleet, i, read_bumps, &own, &ignored) &&
+		    own.count > bumps.count)
+			bumps = own;
 	}
-	plan->lost_changes = plan_count_changes(then, now, raises.list, raises.count);
+	plan->lost_changes = plan_count_changes(earlier, now, bumps.list, bumps.count);
 }
 
 /*
- * By how much the restored revisions must be raised to pass those of the live members, and what is
+ * By how much the restored revisions must be bumped to pass those of the live members, and what is
  * lost.
  */
 static void measure_loss(struct plan *plan, const struct discovery *discovery)
 {
 	struct play_ctx *ctx = &plan->ctx;
-	const uint64_t then = ctx->snapshot_revision, now = discover_newest_revision(discovery);
+	const uint64_t earlier = ctx->snapshot_revision, now = discover_newest_revision(discovery);
 
 	ctx->bump_revision = BUMP_UNKNOWN;
 	if (now > REVISION_MAX)
 		print_warning("a member reports the impossible revision %llu: ignored",
 			      (unsigned long long)now);
-	else if (now >= then) /* else clients have seen revisions that etcd has lost */
-		ctx->bump_revision = BUMP_MARGIN + now - then;
+	else if (now >= earlier) /* else clients have seen revisions that etcd has lost */
+		ctx->bump_revision = BUMP_MARGIN + now - earlier;
 	if (now)
 		count_lost_changes(plan, discovery);
 }
@@ -312,16 +312,16 @@ void plan_use_snapshot(const struct plan_settings *settings, struct plan *plan,
 		       struct discovery *discovery)
 {
 	struct play_ctx *ctx = &plan->ctx;
-	const struct recipe *recipe = plan_recipe(plan);
+	const struct metadata *metadata = plan_metadata(plan);
 
-	if (recipe)
-		pki_fingerprints_compare(discovery, recipe);
+	if (metadata)
+		pki_fingerprints_compare(discovery, metadata);
 	etcd_versions_compare(discovery,
-			      recipe ? recipe->etcd_version : plan->after.carried.version);
+			      metadata ? metadata->etcd_version : plan->after.carried.version);
 	ctx->snapshot_size = plan->snapshot.file.size;
 	ctx->db_size = plan->snapshot.file.db_size;
 	ctx->snapshot_sha256 = plan->snapshot.file.sha256;
-	ctx->snapshot_revision = plan->snapshot.file.facts.revision;
+	ctx->snapshot_revision = plan->snapshot.file.info.revision;
 	ctx->etcdutl = settings->etcdutl;
 	ctx->operator= plan_operator(plan->arena);
 	measure_loss(plan, discovery);
@@ -331,7 +331,7 @@ void plan_use_snapshot(const struct plan_settings *settings, struct plan *plan,
 	after_restore_ask(plan, discovery);
 }
 
-int plan_find_cluster(const struct discover_settings *settings, const struct recipe *inventory,
+int plan_find_cluster(const struct discover_settings *settings, const struct metadata *inventory,
 		      struct discovery *out, struct err *err)
 {
 	if (discover(settings, inventory, out, err))
@@ -389,13 +389,13 @@ int plan_for_browse(const struct plan_settings *settings, const char *node, stru
 		    struct discovery *discovery, struct err *err)
 {
 	discovery->allow_failed_nodes = true;
-	if (plan_find_cluster(settings->discover, plan_recipe(plan), discovery, err) ||
+	if (plan_find_cluster(settings->discover, plan_metadata(plan), discovery, err) ||
 	    keep_answering(node, discovery, err) ||
 	    cluster_members_check(&discovery->cluster, err) ||
 	    plan_signature_check(settings, plan, discovery, err) ||
-	    plan_check_recipe(settings, plan_recipe(plan), &discovery->cluster, err) ||
-	    (!settings->etcd && etcd_versions_check_storage(
-					discovery, plan->snapshot.file.facts.storage_version, err)))
+	    plan_check_metadata(settings, plan_metadata(plan), &discovery->cluster, err) ||
+	    (!settings->etcd &&
+	     etcd_versions_check_storage(discovery, plan->snapshot.file.info.storage_version, err)))
 		return -1;
 	plan_name_run(&plan->ctx);
 	if (plan_members(plan, discovery, err))
@@ -417,7 +417,7 @@ int plan_from_api(const struct discover_settings *settings, struct plan *plan,
 		return -1;
 	}
 	plan->ctx.cluster = &discovery->cluster;
-	plan->ctx.snapshot_revision = plan->snapshot.file.facts.revision;
+	plan->ctx.snapshot_revision = plan->snapshot.file.info.revision;
 	plan->ctx.snapshot_sha256 = plan->snapshot.file.sha256;
 	memcpy(plan->ctx.run, "RUN", sizeof("RUN"));
 	return 0;
@@ -426,7 +426,7 @@ int plan_from_api(const struct discover_settings *settings, struct plan *plan,
 static int check_old_data_on_node(struct node *node, void *arg, struct err *err)
 {
 	return play_node(arg, node)->member
-		       ? verb_check_old_data(node, arg, deadline_in(OLD_DATA_MS), err)
+		       ? step_check_old_data(node, arg, deadline_in(OLD_DATA_MS), err)
 		       : 0;
 }
 
@@ -441,7 +441,7 @@ int plan_check_old_data(const struct plan *plan, struct fleet *fleet, struct err
 	ctx.target_run = ctx.run;
 	if (fleet_run(fleet, check_old_data_on_node, &ctx, NULL, err))
 		return -1;
-	return judge_check_old_data(&ctx, err);
+	return evaluate_check_old_data(&ctx, err);
 }
 
 struct tree *plan_header(const struct plan *plan)
@@ -459,12 +459,12 @@ struct tree *plan_header(const struct plan *plan)
 	tree_set_string(arena, header, "cluster", ctx->cluster->name);
 	if (plan->snapshot.shown)
 		tree_set_string(arena, header, "snapshot", plan->snapshot.shown);
-	if (plan->snapshot.moment) {
-		struct tree *moment = tree_map(arena);
-		tree_set_string(arena, moment, "at", plan->snapshot.moment->at);
-		tree_set_string(arena, moment, "snapshot", plan->snapshot.moment->name);
-		tree_set_string(arena, moment, "from", plan->snapshot.moment->from);
-		tree_set(arena, header, "moment", moment);
+	if (plan->snapshot.recovery) {
+		struct tree *recovery = tree_map(arena);
+		tree_set_string(arena, recovery, "at", plan->snapshot.recovery->at);
+		tree_set_string(arena, recovery, "snapshot", plan->snapshot.recovery->name);
+		tree_set_string(arena, recovery, "from", plan->snapshot.recovery->from);
+		tree_set(arena, header, "recoveryPoint", recovery);
 	}
 	if (ctx->snapshot_sha256)
 		tree_set_string(arena, header, "snapshotSHA256", ctx->snapshot_sha256);

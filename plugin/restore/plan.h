@@ -8,9 +8,9 @@
 #include "base/err.h"
 #include "cluster/discover.h"
 #include "play/play.h"
+#include "plugin/cli/output.h"
 #include "plugin/restore/after_restore.h"
 #include "plugin/restore/missing_members.h"
-#include "plugin/cli/output.h"
 #include "steps/step.h"
 #include "store/open_snapshot.h"
 
@@ -36,7 +36,7 @@ struct plan {
 	struct play_node nodes[CLUSTER_MEMBERS_MAX];
 	struct left_out left_out;
 	uint64_t lost_changes; /* written since the snapshot */
-	bool log_goes_on;      /* see plan_look_further() */
+	bool wal_goes_on;      /* see plan_look_further() */
 	struct after_restore after;
 };
 
@@ -62,34 +62,34 @@ int plan_open_with(const struct plan_settings *settings, const char *name,
  */
 int plan_read_keys(struct plan *plan, struct err *err);
 
-/* Whether the run is a rebuild: its machines were blank, so there is no old data. */
+/* Whether the run is a rebuild: its hosts were blank, so there is no old data. */
 static inline bool plan_is_rebuild(const struct plan *plan)
 {
 	return text_same(plan->ctx.playbook, "rebuild");
 }
 
-/* The snapshot's recipe; NULL: there is none. */
-static inline const struct recipe *plan_recipe(const struct plan *plan)
+/* The snapshot's metadata; NULL: there is none. */
+static inline const struct metadata *plan_metadata(const struct plan *plan)
 {
-	return plan->snapshot.has_recipe ? &plan->snapshot.recipe : NULL;
+	return plan->snapshot.has_metadata ? &plan->snapshot.metadata : NULL;
 }
 
 /*
  * As discover(), but refuses (UNSAFE) a node of another cluster, unless
  * allow_all_failures leaves that to the caller.
  */
-int plan_find_cluster(const struct discover_settings *settings, const struct recipe *inventory,
+int plan_find_cluster(const struct discover_settings *settings, const struct metadata *inventory,
 		      struct discovery *out, struct err *err);
 
 /*
- * -1 (UNSAFE): the recipe is of a cluster with another etcd CA, and --force-cluster is not given.
- * recipe NULL: 0.
+ * -1 (UNSAFE): the metadata is of a cluster with another etcd CA, and --force-cluster is not given.
+ * metadata NULL: 0.
  */
-int plan_check_recipe(const struct plan_settings *settings, const struct recipe *recipe,
-		      const struct cluster *now, struct err *err);
+int plan_check_metadata(const struct plan_settings *settings, const struct metadata *metadata,
+			const struct cluster *now, struct err *err);
 
 /*
- * For a snapshot without a recipe.  -1 (UNSAFE): its own objects are of another cluster than this
+ * For a snapshot without a metadata file.  -1 (UNSAFE): its own objects are of another cluster than this
  * one, by the CA, the uid of kube-system and the names of the nodes, and --force-cluster is not
  * given.  ca: see certificate_fingerprints(); ca and uid may be NULL: not known.
  */
@@ -127,18 +127,18 @@ void plan_name_holder(struct play_ctx *ctx);
 const char *plan_operator(struct arena *arena);
 
 /*
- * A restore that the cluster has seen: the revision of its snapshot, and by how much it raised
+ * A restore that the cluster has seen: the revision of its snapshot, and by how much it bumped
  * that.
  */
-struct earlier_raise {
+struct earlier_bump {
 	uint64_t revision, by;
 };
 
 /*
  * How many changes lie between two revisions, without those by which restores (newest first) have
- * raised the numbers.
+ * bumped the numbers.
  */
-uint64_t plan_count_changes(uint64_t then, uint64_t now, const struct earlier_raise raises[],
+uint64_t plan_count_changes(uint64_t before, uint64_t now, const struct earlier_bump bumps[],
 			    size_t count);
 
 /*
@@ -160,7 +160,7 @@ void plan_use_snapshot(const struct plan_settings *settings, struct plan *plan,
 
 /*
  * Prints to stderr what a restore will replace, what is lost, what stops, and how to go back.
- * `wide` adds what needs no decision: peer URLs, leases, raised revisions.
+ * `wide` adds what needs no decision: peer URLs, leases, bumped revisions.
  */
 void plan_show(const struct plan *plan, const struct discovery *discovery, bool wide);
 /* Call it before: if etcd does not work, finds out whether --at last would keep more. */
@@ -171,7 +171,7 @@ void plan_show_loss(const struct plan *plan, const struct discovery *discovery);
 
 /*
  * For a restore that is resumed before it has swapped any data: counts again what will be lost, and
- * raises the revisions further if the cluster has used up the margin.
+ * bumps the revisions further if the cluster has used up the margin.
  */
 void plan_measure_again(struct plan *plan, const struct discovery *discovery);
 

@@ -16,10 +16,10 @@ enum { PLAN_MAX = 256 * 1024 };
 #define KIND "RestorePlan"
 
 /* The keys of a member in the document; member_value has their values. */
-static const char *moment_revision(const struct plan *plan)
+static const char *recovery_revision(const struct plan *plan)
 {
 	return arena_printf(plan->arena, "%llu",
-			    (unsigned long long)plan->snapshot.file.facts.revision);
+			    (unsigned long long)plan->snapshot.file.info.revision);
 }
 
 static const char *const member_keys[] = { "name",    "node",   "address", "peerURLs",
@@ -40,9 +40,9 @@ static struct tree *steps_list(struct arena *arena, const struct playbook *book)
 
 	for (size_t i = 0; i < book->count; i++) {
 		struct tree *one = tree_map(arena);
-		tree_set_string(arena, one, "do", book->steps[i].verb->name);
-		tree_set_string(arena, one, "about", book->steps[i].verb->about);
-		tree_set_bool(arena, one, "changes", book->steps[i].verb->kind == VERB_CHANGES);
+		tree_set_string(arena, one, "do", book->steps[i].type->name);
+		tree_set_string(arena, one, "about", book->steps[i].type->about);
+		tree_set_bool(arena, one, "changes", book->steps[i].type->kind == STEP_CHANGES);
 		tree_set_bool(arena, one, "undoable", i < book->commit);
 		tree_add(steps, one);
 	}
@@ -51,11 +51,11 @@ static struct tree *steps_list(struct arena *arena, const struct playbook *book)
 
 static const char *left_out_text(struct arena *arena, const struct left_out *left_out)
 {
-	const char *words = "";
+	const char *message = "";
 
 	for (size_t i = 0; i < left_out->count; i++)
-		words = arena_join_list(arena, words, " ", left_out->list[i].words);
-	return words;
+		message = arena_join_list(arena, message, " ", left_out->list[i].message);
+	return message;
 }
 
 /* The hosts without a member, as name=address,...; NULL: there are none. */
@@ -81,11 +81,11 @@ struct tree *plan_document(const struct plan *plan, const struct playbook *book,
 	tree_set_string(arena, doc, "cluster", plan->ctx.cluster->name);
 	tree_set_string(arena, snapshot, "name", plan->snapshot.shown);
 	tree_set_string(arena, snapshot, "sha256", snapshot_origin(&plan->snapshot));
-	tree_set_number(arena, snapshot, "revision", plan->snapshot.file.facts.revision);
-	if (plan->snapshot.moment)
-		tree_set_string(arena, snapshot, "at", moment_revision(plan));
+	tree_set_number(arena, snapshot, "revision", plan->snapshot.file.info.revision);
+	if (plan->snapshot.recovery)
+		tree_set_string(arena, snapshot, "at", recovery_revision(plan));
 	if (plan->ctx.snapshot_alarms)
-		tree_set_string(arena, snapshot, "alarms", plan->after.carried.alarm_words);
+		tree_set_string(arena, snapshot, "alarms", plan->after.carried.alarm_names);
 	tree_set_bool(arena, snapshot, "auth", plan->ctx.snapshot_has_auth);
 	tree_set(arena, doc, "snapshot", snapshot);
 	for (size_t i = 0; i < plan->ctx.cluster->count; i++) {
@@ -112,25 +112,25 @@ static void add_difference(struct err *err, const char *where, const char *fmt, 
 	__attribute__((format(printf, 3, 4)));
 static void add_difference(struct err *err, const char *where, const char *fmt, ...)
 {
-	char was[sizeof(err->text)], words[sizeof(err->text)];
+	char was[sizeof(err->text)], message[sizeof(err->text)];
 	bool first = !err->code;
 	va_list ap;
 
 	va_start(ap, fmt);
-	vsnprintf(words, sizeof(words), fmt, ap);
+	vsnprintf(message, sizeof(message), fmt, ap);
 	va_end(ap);
 	memcpy(was, err->text, sizeof(was));
 	err_set(err, ERR_UNSAFE, "%s%s%s%s%s", first ? "" : was, first ? "" : "; ",
-		where ? where : "", where ? ": " : "", words);
+		where ? where : "", where ? ": " : "", message);
 	err_hint(err, "make a new plan: restore --dry-run=server -o yaml");
 }
 
-static void compare_value(const char *where, const char *what, const char *then, const char *now,
+static void compare_value(const char *where, const char *what, const char *before, const char *now,
 			  struct err *err)
 {
-	if (!text_same(then, now))
+	if (!text_same(before, now))
 		add_difference(err, where, "%s differs from the plan: now %s, planned %s", what,
-			       now ? now : "nothing", then ? then : "nothing");
+			       now ? now : "nothing", before ? before : "nothing");
 }
 
 static void compare_members(struct cluster *now, const struct tree *members, struct err *err)
@@ -185,9 +185,9 @@ int plan_compare(const struct plan *plan, const char *path, struct err *err)
 		      err);
 	compare_value(NULL, "the snapshot's SHA-256", tree_string(snapshot, "sha256"),
 		      snapshot_origin(&plan->snapshot), err);
-	if (plan->snapshot.moment || tree_get(snapshot, "at"))
-		compare_value(NULL, "the moment", tree_string(snapshot, "at"),
-			      moment_revision(plan), err);
+	if (plan->snapshot.recovery || tree_get(snapshot, "at"))
+		compare_value(NULL, "the recovery point", tree_string(snapshot, "at"),
+			      recovery_revision(plan), err);
 	compare_value(NULL, "the playbook", tree_string(doc, "playbookSHA256"),
 		      plan->ctx.playbook_sha256, err);
 	compare_value(NULL, "the list of other hosts", tree_string(doc, "otherHosts"),
@@ -220,17 +220,17 @@ void plan_print_steps(const struct playbook *book, const struct print_settings *
 	struct tree *steps = tree_list(arena);
 
 	for (size_t i = 0; i < book->count; i++) {
-		const struct step *step = &book->steps[i];
+		const struct playbook_step *step = &book->steps[i];
 		const bool major =
-			step->verb->kind == VERB_CHANGES && !step->verb->minor && !step->first_only;
+			step->type->kind == STEP_CHANGES && !step->type->minor && !step->first_only;
 		if (i == book->commit)
 			add_step_row(arena, steps, "commit", "all",
 				     "an error above undoes everything; one below is retried");
 		if (major || print->output == OUTPUT_WIDE)
-			add_step_row(arena, steps, step->verb->name,
+			add_step_row(arena, steps, step->type->name,
 				     arena_printf(arena, "%s%s", step->first_only ? "first " : "",
 						  roles[step->role]),
-				     step->verb->about);
+				     step->type->about);
 	}
 	print_list(steps, columns, print);
 }

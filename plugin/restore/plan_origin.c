@@ -5,19 +5,19 @@
 
 #include <string.h>
 
-int plan_check_recipe(const struct plan_settings *settings, const struct recipe *recipe,
-		      const struct cluster *now, struct err *err)
+int plan_check_metadata(const struct plan_settings *settings, const struct metadata *metadata,
+			const struct cluster *now, struct err *err)
 {
-	if (!recipe || settings->force_cluster || !recipe->cluster.ca_fingerprint ||
+	if (!metadata || settings->force_cluster || !metadata->cluster.ca_fingerprint ||
 	    !now->ca_fingerprint ||
-	    strcmp(recipe->cluster.ca_fingerprint, now->ca_fingerprint) == 0)
+	    strcmp(metadata->cluster.ca_fingerprint, now->ca_fingerprint) == 0)
 		return 0;
 	err_set(err, ERR_UNSAFE,
 		"this snapshot is from another cluster: \"%s\", whose etcd CA is %.16s..., and "
 		"here it is %.16s...",
-		recipe->cluster.name, recipe->cluster.ca_fingerprint, now->ca_fingerprint);
+		metadata->cluster.name, metadata->cluster.ca_fingerprint, now->ca_fingerprint);
 	return err_hint(
-		err, "check --context and --nodes.  If these machines replace lost ones, reset "
+		err, "check --context and --nodes.  If these hosts replace lost ones, reset "
 		     "them and see: kubectl etcd-backup help rebuild.  If the cluster really got "
 		     "a new CA, and you know who has made this snapshot: --force-cluster");
 }
@@ -59,8 +59,8 @@ int plan_check_objects(const struct plan_settings *settings, const struct side_e
 			snapshot->uid, uid);
 	else
 		err_set(err, ERR_UNSAFE, "this snapshot is from another cluster: its nodes are %s",
-			name_set_words(&snapshot->nodes, 5, arena));
+			name_set_text(&snapshot->nodes, 5, arena));
 	return err_hint(
-		err, "if these machines replace lost ones, reset them and see: kubectl "
+		err, "if these hosts replace lost ones, reset them and see: kubectl "
 		     "etcd-backup help rebuild.  If the old keys are lost, too: --force-cluster");
 }

@@ -39,19 +39,19 @@ static const char *nodes_flag(const struct plan *plan)
 
 void plan_show_loss(const struct plan *plan, const struct discovery *discovery)
 {
-	uint64_t then = plan->ctx.snapshot_revision, now = discover_newest_revision(discovery);
+	uint64_t before = plan->ctx.snapshot_revision, now = discover_newest_revision(discovery);
 
 	if (!plan->ctx.nodes) /* no node was asked */
 		return;
-	if (!now && plan->snapshot.moment)
+	if (!now && plan->snapshot.recovery)
 		print_plan_line("now", "no member %s", plan_no_answer(discovery));
 	else if (!now)
 		print_plan_line("now",
 				"no member %s; everything written since the snapshot will be lost",
 				plan_no_answer(discovery));
-	else if (cluster_is_emptied(discovery) && now <= then)
+	else if (cluster_is_emptied(discovery) && now <= before)
 		print_plan_line("now", "etcd has lost its data and started empty");
-	else if (now > then)
+	else if (now > before)
 		print_plan_line(
 			"now",
 			"revision %llu: %s%llu change%s since the %s will be lost "
@@ -60,18 +60,18 @@ void plan_show_loss(const struct plan *plan, const struct discovery *discovery)
 			/* after a clean, nobody knows which numbers a restore has skipped */
 			plan->lost_changes >= BUMP_MARGIN ? "up to " : "",
 			(unsigned long long)plan->lost_changes, plan->lost_changes == 1 ? "" : "s",
-			plan->snapshot.moment ? "moment" : "snapshot");
-	else if (plan->snapshot.moment)
+			plan->snapshot.recovery ? "recoveryPoint" : "snapshot");
+	else if (plan->snapshot.recovery)
 		print_plan_line("now", "revision %llu: no member has more",
 				(unsigned long long)now);
 	else
 		print_plan_line(
 			"now", "revision %llu%s", (unsigned long long)now,
-			now == then
+			now == before
 				? ": nothing was written since the snapshot"
 				: ", lower than the snapshot's: etcd has lost its data, or older "
 				  "data was put back");
-	if (plan->log_goes_on)
+	if (plan->wal_goes_on)
 		print_plan_line("keep more",
 				"later changes are still there.  To keep them, add --at last");
 }
@@ -79,17 +79,17 @@ void plan_show_loss(const struct plan *plan, const struct discovery *discovery)
 void plan_look_further(const struct plan_settings *settings, struct plan *plan,
 		       struct discovery *discovery)
 {
-	plan->log_goes_on = !plan->snapshot.moment &&
+	plan->wal_goes_on = !plan->snapshot.recovery &&
 			    (!has_leader(discovery) || cluster_is_emptied(discovery)) &&
-			    moment_is_later(settings->snapshot, &plan->snapshot, discovery);
+			    pitr_has_later_changes(settings->snapshot, &plan->snapshot, discovery);
 }
 
 /* What was in another etcd then is not in the snapshot.  What is there now is not replaced. */
 static void show_missing_resources(const struct plan *plan, const struct discovery *discovery)
 {
-	const struct recipe *recipe = plan_recipe(plan);
+	const struct metadata *metadata = plan_metadata(plan);
 	const char *missing =
-		other_etcd_resources(discovery, recipe ? recipe->missing_resources : NULL);
+		other_etcd_resources(discovery, metadata ? metadata->missing_resources : NULL);
 
 	if (missing)
 		print_plan_line(
@@ -156,42 +156,42 @@ void plan_show(const struct plan *plan, const struct discovery *discovery, bool 
 {
 	const struct cluster *cluster = &discovery->cluster;
 	const char *doubt = plan_signature_doubt(plan, discovery);
-	const struct moment *moment = plan->snapshot.moment;
+	const struct recovery *recovery = plan->snapshot.recovery;
 	char when[32] = "an unknown time", size[16];
 	struct err other = ERR_INIT;
 
 	const uint64_t taken_at =
-		moment ? moment->found.time_ms / 1000 : plan->snapshot.recipe.taken_at;
+		recovery ? recovery->found.time_ms / 1000 : plan->snapshot.metadata.taken_at;
 	if (taken_at)
 		time_text(taken_at, when);
-	else if (moment)
+	else if (recovery)
 		snprintf(when, sizeof(when), "revision %llu",
-			 (unsigned long long)moment->found.revision);
+			 (unsigned long long)recovery->found.revision);
 	print_notice("This replaces all data of cluster \"%s\" (%zu etcd member%s) with the "
 		     "%s of %s.",
 		     cluster->name, cluster->count, cluster->count == 1 ? "" : "s",
-		     moment ? "state" : "snapshot", when);
+		     recovery ? "state" : "snapshot", when);
 	size_text(plan->snapshot.file.db_size, size);
-	if (moment)
-		moment_show(moment);
+	if (recovery)
+		recovery_show(recovery);
 	else
 		print_plan_line("snapshot", "revision %llu, %s",
 				(unsigned long long)plan->ctx.snapshot_revision, size);
-	if (plan->snapshot.has_recipe && plan->snapshot.recipe.degraded)
+	if (plan->snapshot.has_metadata && plan->snapshot.metadata.degraded)
 		print_plan_line("WARNING",
 				"it was taken with --allow-degraded: %s; it may be stale "
 				"or damaged",
-				plan->snapshot.recipe.degraded);
+				plan->snapshot.metadata.degraded);
 	if (doubt)
 		print_plan_line("origin", "NOT proved: %s", doubt);
 	show_missing_resources(plan, discovery);
 	plan_show_loss(plan, discovery);
 	show_members(plan, wide);
-	if (plan->snapshot.has_recipe && !plan->left_out.count && /* these are named below */
-	    cluster_same_members(cluster, &plan->snapshot.recipe.cluster, &other))
+	if (plan->snapshot.has_metadata && !plan->left_out.count && /* these are named below */
+	    cluster_same_members(cluster, &plan->snapshot.metadata.cluster, &other))
 		print_plan_line("changed", "since the snapshot: %s", other.text);
 	for (size_t i = 0; i < plan->left_out.count; i++)
-		print_plan_line(i ? "" : "left out", "%s", plan->left_out.list[i].words);
+		print_plan_line(i ? "" : "left out", "%s", plan->left_out.list[i].message);
 	if (plan->left_out.count && has_leader(discovery))
 		print_plan_line("WARNING",
 				"etcd still has a quorum.  To lose nothing, do not restore, but "
@@ -248,7 +248,7 @@ const char *plan_next(const struct plan *plan, enum play_outcome outcome, bool c
 	if (outcome != PLAY_DONE || plan->ctx.is_clean_up)
 		return NULL;
 	if (plan_is_rebuild(plan))
-		return "Save a new snapshot now: the saved files name the old machines.";
+		return "Save a new snapshot now: the saved files name the old hosts.";
 	return arena_printf(plan->arena,
 			    "%s%sThe data from before is kept on every node.  %s%s%sTo remove it: "
 			    "kubectl etcd-backup clean %s",

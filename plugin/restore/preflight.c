@@ -41,7 +41,7 @@ static struct preflight_row result_row(const struct preflight *p, const struct n
 	if (!err->code)
 		return row;
 	row.result = PREFLIGHT_FAILED;
-	row.words = arena_strdup(p->arena, err->text);
+	row.message = arena_strdup(p->arena, err->text);
 	row.hint = err->hint[0] ? arena_strdup(p->arena, err->hint)
 				: hint_for(p->arena, check, node, err);
 	if (!row.hint)
@@ -55,7 +55,7 @@ static struct preflight_row not_made_row(const struct node *node, const char *ch
 	return (struct preflight_row){ .node = node ? node->name : NULL,
 				       .check = check,
 				       .result = PREFLIGHT_NOT_MADE,
-				       .words = why };
+				       .message = why };
 }
 
 static void note_first_failure(struct preflight *p, const struct node *node, const char *check,
@@ -183,7 +183,7 @@ static void check_signature(const struct plan_settings *settings, const struct p
 static void check_members(const struct plan_settings *settings, struct plan *plan,
 			  struct discovery *discovery, struct preflight *p)
 {
-	const struct recipe *recipe = plan_recipe(plan);
+	const struct metadata *metadata = plan_metadata(plan);
 	const bool listed = discover_has_member_list(discovery);
 	struct err err = ERR_INIT;
 
@@ -194,32 +194,32 @@ static void check_members(const struct plan_settings *settings, struct plan *pla
 			skip_cluster_check(p, "members", "not every node was read");
 			return;
 		}
-		if (!missing_members_check(settings->without, discovery, recipe, &plan->left_out,
+		if (!missing_members_check(settings->without, discovery, metadata, &plan->left_out,
 					   &err) &&
-		    !missing_members_named(settings->without, discovery, recipe, &plan->left_out,
+		    !missing_members_named(settings->without, discovery, metadata, &plan->left_out,
 					   &err) &&
 		    all_nodes_were_read(discovery))
 			plan_members(plan, discovery, &err);
 	}
-	if (!err.code && !listed && !recipe)
+	if (!err.code && !listed && !metadata)
 		skip_cluster_check(p, "members",
-				   "no member sent the member list, and there is no recipe");
+				   "no member sent the member list, and there is no metadata");
 	else
 		preflight_add(p, "members", &err);
 }
 
-/* Whether the snapshot is of this cluster: by its recipe, or else by its objects. */
+/* Whether the snapshot is of this cluster: by its metadata, or else by its objects. */
 static void check_origin(const struct plan_settings *settings, const struct plan *plan,
 			 struct discovery *discovery, struct preflight *p)
 {
-	const struct recipe *recipe = plan_recipe(plan);
+	const struct metadata *metadata = plan_metadata(plan);
 	const struct cluster *now = &discovery->cluster;
 	struct err err = ERR_INIT;
 
-	if (!recipe && !plan->after.carried.cluster_ca[0] && !plan->after.carried.nodes.count) {
+	if (!metadata && !plan->after.carried.cluster_ca[0] && !plan->after.carried.nodes.count) {
 		skip_cluster_check(p, "snapshot",
 				   "nothing shows which cluster the snapshot is from");
-	} else if (!recipe || !recipe->cluster.ca_fingerprint) {
+	} else if (!metadata || !metadata->cluster.ca_fingerprint) {
 		plan_check_objects(settings, &plan->after.carried, now,
 				   pki_fingerprints_cluster_ca(discovery),
 				   cluster_uid(discovery, false), &err);
@@ -230,7 +230,7 @@ static void check_origin(const struct plan_settings *settings, const struct plan
 		/* clusters whose etcd is external may share its CA */
 		const char *ca =
 			cluster_is_external(now) ? pki_fingerprints_cluster_ca(discovery) : NULL;
-		if (!plan_check_recipe(settings, recipe, now, &err) && ca &&
+		if (!plan_check_metadata(settings, metadata, now, &err) && ca &&
 		    plan->after.carried.cluster_ca[0])
 			plan_check_objects(settings, &plan->after.carried, now, ca, NULL, &err);
 		preflight_add(p, "snapshot", &err);
@@ -260,20 +260,21 @@ static void check_storage(const struct plan_settings *settings, struct discovery
 void preflight_found(const struct plan_settings *settings, struct plan *plan,
 		     struct discovery *discovery, struct preflight *out)
 {
-	const struct recipe *recipe = plan_recipe(plan);
+	const struct metadata *metadata = plan_metadata(plan);
 	const uint64_t now = discover_newest_revision(discovery);
 
 	cluster_find_emptied(discovery);
-	if (recipe && (now < plan->snapshot.file.facts.revision || cluster_is_emptied(discovery)) &&
-	    text_same(recipe->cluster.ca_fingerprint, discovery->cluster.ca_fingerprint))
-		discover_distrust_lists(discovery, &plan->snapshot.recipe.cluster);
+	if (metadata &&
+	    (now < plan->snapshot.file.info.revision || cluster_is_emptied(discovery)) &&
+	    text_same(metadata->cluster.ca_fingerprint, discovery->cluster.ca_fingerprint))
+		discover_distrust_lists(discovery, &plan->snapshot.metadata.cluster);
 	*out = (struct preflight){ .arena = plan->arena };
 	plan_name_run(&plan->ctx);
 	check_all_nodes(out, discovery);
-	check_signature(settings, plan, discovery, out); /* before all that believes the recipe */
+	check_signature(settings, plan, discovery, out); /* before all that believes the metadata */
 	check_members(settings, plan, discovery, out);
 	check_origin(settings, plan, discovery, out);
-	check_storage(settings, discovery, plan->snapshot.file.facts.storage_version, out);
+	check_storage(settings, discovery, plan->snapshot.file.info.storage_version, out);
 	plan_use_snapshot(settings, plan, discovery);
 }
 
@@ -282,7 +283,7 @@ int preflight_cluster(const struct plan_settings *settings, struct plan *plan,
 {
 	*out = (struct preflight){ .arena = plan->arena };
 	discovery->allow_all_failures = true;
-	if (plan_find_cluster(settings->discover, plan_recipe(plan), discovery, err))
+	if (plan_find_cluster(settings->discover, plan_metadata(plan), discovery, err))
 		return -1;
 	preflight_found(settings, plan, discovery, out);
 	return 0;
@@ -331,10 +332,10 @@ void preflight_nodes(struct play_ctx *ctx, struct discovery *discovery, const st
 		return;
 	}
 	/* in the order in which they were played, so the first that has failed made the error */
-	for (size_t i = 0; i < book->count && book->steps[i].verb->kind == VERB_LOOKS; i++)
+	for (size_t i = 0; i < book->count && book->steps[i].type->kind == STEP_READS; i++)
 		for (size_t n = 0; n < cluster_host_count(&discovery->cluster); n++)
 			for (size_t k = 0;
-			     (name = verb_check_name(book->steps[i].verb, &ctx->nodes[n], k));
+			     (name = step_check_name(book->steps[i].type, &ctx->nodes[n], k));
 			     k++) {
 				const struct check *check = find_check(&ctx->nodes[n], name);
 				add_row(out, step_row(out, &discovery->nodes[n],
@@ -403,7 +404,7 @@ int preflight_end(const struct preflight *p, struct err *err)
 		if (text_same(row->node, p->first_node) && text_same(row->check, p->first_check))
 			continue; /* the caller prints it, as the error */
 		print_notice("%s%s%s: %s", row->node ? row->node : "", row->node ? ": " : "",
-			     row->check, row->words);
+			     row->check, row->message);
 		print_notice("hint: %s", row->hint);
 	}
 	return -1;
@@ -417,8 +418,8 @@ static struct tree *row_tree(const struct preflight *p, const struct preflight_r
 		tree_set_string(p->arena, one, "node", row->node);
 	tree_set_string(p->arena, one, "check", row->check);
 	tree_set_string(p->arena, one, "result", result_names[row->result]);
-	if (row->words)
-		tree_set_string(p->arena, one, "words", row->words);
+	if (row->message)
+		tree_set_string(p->arena, one, "message", row->message);
 	if (row->hint)
 		tree_set_string(p->arena, one, "hint", row->hint);
 	return one;
@@ -438,7 +439,7 @@ void preflight_print(const struct preflight *p, const struct print_settings *pri
 	static const struct column columns[] = { { "NODE", .key = "node" },
 						 { "CHECK", .key = "check", .keep = true },
 						 { "RESULT", .key = "result", .good = " ok " },
-						 { "WHY", .key = "words", .wide = true },
+						 { "WHY", .key = "message", .wide = true },
 						 { 0 } };
 	struct tree *failed = tree_list(p->arena);
 	size_t passed = 0;

@@ -16,8 +16,8 @@ struct preflight_row {
 	const char *node; /* NULL: the check is of the whole cluster */
 	const char *check;
 	enum preflight_result result;
-	const char *words; /* FAILED: what is wrong; NOT_MADE: why; OK: NULL */
-	const char *hint;  /* FAILED: what to do; else NULL */
+	const char *message; /* FAILED: what is wrong; NOT_MADE: why; OK: NULL */
+	const char *hint;    /* FAILED: what to do; else NULL */
 };
 
 /* Of each node: ssh, ca, and what the looking steps check; and at most 10 of the whole cluster. */

@@ -15,7 +15,7 @@ static bool is_node_name(const char *name)
 
 const char *rejoin_reset(const struct cluster *cluster, struct arena *arena)
 {
-	const struct member *m = &cluster->members[0]; /* kubeadm gives all the same folders */
+	const struct member *m = &cluster->members[0]; /* kubeadm gives all the same directories */
 
 	return arena_printf(arena,
 			    "kubeadm reset -f --skip-phases remove-etcd-member; rm -rf %s%s%s "

@@ -1,5 +1,5 @@
 /*
- * restore: puts one snapshot back on every member at once.  cmd_restore() is the recipe.
+ * restore: puts one snapshot back on every member at once.  cmd_restore() is the metadata.
  */
 #include "plugin/cli/options.h"
 #include "plugin/cli/progress.h"
@@ -99,7 +99,7 @@ static const struct flag restore_flags[] = {
 	{ GROUP_ACTION, "plan", 0, FLAG_TEXT, OPTION(plan.file), "FILE",
 	  "Stop unless cluster and snapshot are as in this plan, made by --dry-run -o yaml" },
 	{ GROUP_ACTION, "etcd", 0, FLAG_TEXT, OPTION(plan.etcd), "FILE",
-	  "With --at: replay on this machine, with this etcd (default: on a node)" },
+	  "With --at: replay on the local machine, with this etcd (default: on a node)" },
 	{ GROUP_ACTION, "force-cluster", 0, FLAG_BOOL, OPTION(force_cluster), NULL,
 	  "Accept a snapshot of another cluster, and a member that the others do not list" },
 	{ GROUP_ACTION, "force-corrupt", 0, FLAG_BOOL, OPTION(plan.force_corrupt), NULL,
@@ -107,7 +107,7 @@ static const struct flag restore_flags[] = {
 	{ GROUP_ACTION, "keep-alarms", 0, FLAG_BOOL, OPTION(plan.keep_alarms), NULL,
 	  "Keep a NOSPACE alarm of the snapshot (default: clear it when there is room)" },
 	{ GROUP_ACTION, "bump-revision", 0, FLAG_CHOICE, OPTION(plan.bump_revision), "true|false",
-	  "Raise revision numbers, so that controllers notice the change (default: true, where "
+	  "Bump revision numbers, so that controllers notice the change (default: true, where "
 	  "etcdutl can)" },
 	{ GROUP_OUTPUT, "output", 'o', FLAG_OUTPUT, OPTION(print.output), "wide|json|yaml|name",
 	  "wide: more detail; json, yaml: the plan of --dry-run; name: only the run's name" },
@@ -132,7 +132,7 @@ const struct command restore_command = {
 		"\n"
 		"SNAPSHOT is a file, a URL, or a name in the store of --from, where latest is\n"
 		"the newest.  It may be compressed and encrypted.  --at goes on from it in\n"
-		"etcd's log, and can choose it itself.  At the end a new snapshot goes into\n"
+		"etcd's WAL, and can choose it itself.  At the end a new snapshot goes into\n"
 		"that store.",
 	.examples = "  # Restore; asks for the cluster's name\n"
 		    "  kubectl etcd-backup restore prod.db --ssh-user root\n"
@@ -150,7 +150,7 @@ const struct command restore_command = {
 		    "  # Write a plan, and restore only while it still holds\n"
 		    "  kubectl etcd-backup restore prod.db --dry-run=server -o yaml > plan.yaml\n"
 		    "  kubectl etcd-backup restore prod.db --plan plan.yaml --yes\n",
-	.flags = { change_flags, moment_flags, restore_flags, restoring_flags, snapshot_flags,
+	.flags = { change_flags, pitr_flags, restore_flags, restoring_flags, snapshot_flags,
 		   new_base_flags, skip_hash_flags, report_flags, ssh_flags, cluster_flags,
 		   s3_flags },
 	.run = cmd_restore,

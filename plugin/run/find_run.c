@@ -105,7 +105,7 @@ static uint64_t new_cluster_id(const struct earlier_run *earlier)
 }
 
 /*
- * Nodes without the run's folder have finished the run (and were cleaned since) if they serve the
+ * Nodes without the run's directory have finished the run (and were cleaned since) if they serve the
  * cluster that it created, or the same cluster as a node that has noted the commit.
  */
 static bool others_finished(const struct discovery *discovery, const struct earlier_run *earlier)
@@ -129,7 +129,7 @@ static bool others_finished(const struct discovery *discovery, const struct earl
 }
 
 /*
- * The nodes without the run's folder, when etcd answers on none of them: nothing shows whether they
+ * The nodes without the run's directory, when etcd answers on none of them: nothing shows whether they
  * finished the run or undid it.
  */
 static const char *undecided_nodes(const struct discovery *discovery,
@@ -170,7 +170,7 @@ static int merge_state(const struct run_state *state, const char *node, struct e
 	return 0;
 }
 
-/* Nodes that have no record of the run may still have its lock or its folder. */
+/* Nodes that have no record of the run may still have its lock or its directory. */
 static int no_record_error(const struct discovery *discovery, struct earlier_run *earlier,
 			   struct err *err)
 {
@@ -205,7 +205,7 @@ int find_run_merge(const struct discovery *discovery, const bool asked[],
 	}
 	/*
 	 * The commit counts when one node has noted it: the process may have died before it reached
-	 * the others.  But nodes without the folder may have undone the run while this one was
+	 * the others.  But nodes without the directory may have undone the run while this one was
 	 * away; then it is undone here, too.  An API server is started only after it.
 	 */
 	earlier->committed =
@@ -214,7 +214,7 @@ int find_run_merge(const struct discovery *discovery, const bool asked[],
 	if (gone && !earlier->committed) {
 		earlier->undecided = undecided_nodes(discovery, earlier);
 		/*
-		 * every node had the folder before the first step: one that lacks it now has undone
+		 * every node had the directory before the first step: one that lacks it now has undone
 		 * the run
 		 */
 		if (earlier->phase >= PHASE_STAGED)
@@ -293,7 +293,7 @@ static void drill_context(struct plan *plan, struct discovery *discovery,
 	struct run_state *kept = arena_alloc(plan->arena, sizeof(*kept));
 	bool keep[CLUSTER_MEMBERS_MAX] = { false };
 	struct err ignored = ERR_INIT;
-	struct cluster then = { .count = 0 };
+	struct cluster before = { .count = 0 };
 	size_t count = 0;
 
 	drill->port = (unsigned)record->drill_port;
@@ -301,15 +301,15 @@ static void drill_context(struct plan *plan, struct discovery *discovery,
 	drill->limit_s = record->drill_limit_s;
 	plan->ctx.drill = drill;
 	if (!drill->alone || !record->initial_cluster ||
-	    cluster_read_initial(record->initial_cluster, plan->arena, &then, &ignored) ||
-	    !cluster_by_name(&discovery->cluster, then.members[0].name))
+	    cluster_read_initial(record->initial_cluster, plan->arena, &before, &ignored) ||
+	    !cluster_by_name(&discovery->cluster, before.members[0].name))
 		return;
 	*kept = *record; /* the states move */
 	earlier->record = kept;
 	for (size_t i = 0; i < cluster_host_count(&discovery->cluster); i++) {
 		keep[i] = i < discovery->cluster.count
 				  ? text_same(discovery->cluster.members[i].name,
-					      then.members[0].name)
+					      before.members[0].name)
 				  : earlier->states[i].found;
 		if (keep[i])
 			earlier->states[count++] = earlier->states[i];
@@ -375,7 +375,7 @@ int find_run_context(const struct run_settings *settings, struct plan *plan,
 	ctx->snapshot_sha256 = record->snapshot_sha256;
 	ctx->snapshot_revision = record->snapshot_revision;
 	ctx->snapshot_hash = record->snapshot_hash;
-	ctx->bump_revision = 0; /* the highest: a resume that raised it may have been cut off */
+	ctx->bump_revision = 0; /* the highest: a resume that bumped it may have been cut off */
 	ctx->snapshot_in_use = record->snapshot_in_use;
 	ctx->snapshot_alarms = record->snapshot_alarms;
 	ctx->snapshot_has_auth = record->snapshot_has_auth;

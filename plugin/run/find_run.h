@@ -18,7 +18,7 @@ struct earlier_run {
 	bool undoing;
 	bool committed;       /* past the point of no return */
 	bool all_nodes_asked; /* every node answered */
-	/* if no node has a state.json: the nodes that have the lock or folder; NULL: none */
+	/* if no node has a state.json: the nodes that have the lock or directory; NULL: none */
 	const char *leftovers;
 	/* nodes that do not show whether they finished the run or undid it; NULL: none */
 	const char *undecided;
@@ -28,12 +28,12 @@ struct earlier_run {
 	const char *target_voters[CLUSTER_MEMBERS_MAX]; /* voters of the old data; NULL: unknown */
 	uint64_t restored_cluster[CLUSTER_MEMBERS_MAX]; /* see find_run_restored_cluster() */
 
-	bool has_journal; /* this machine has the run's journal */
+	bool has_journal; /* the local machine has the run's journal */
 	struct journal_story journal;
 };
 
 /*
- * Finds the cluster (by discovery->named_nodes, --nodes, this machine's journal of the run, or the
+ * Finds the cluster (by discovery->named_nodes, --nodes, the local machine's journal of the run, or the
  * API) and asks every node what it has of the run.  -1: as discover(); USAGE: `run` cannot be the
  * name of a run; UNSAFE: no node knows it, or the nodes contradict each other.
  */

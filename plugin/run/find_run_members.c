@@ -18,14 +18,14 @@ static bool is_without(const struct without_settings *without, const struct memb
  * has the others.
  */
 static const char *split_left_out(const struct without_settings *without,
-				  struct discovery *discovery, const struct cluster *then,
+				  struct discovery *discovery, const struct cluster *before,
 				  struct cluster *rest)
 {
 	const char *names = NULL;
 
 	*rest = (struct cluster){ .count = 0 };
-	for (size_t i = 0; i < then->count; i++) {
-		const struct member *m = &then->members[i];
+	for (size_t i = 0; i < before->count; i++) {
+		const struct member *m = &before->members[i];
 		if (!is_without(without, m) || cluster_by_name(&discovery->cluster, m->name))
 			rest->members[rest->count++] = *m;
 		else
@@ -69,15 +69,15 @@ void find_run_note_without(const struct without_settings *without, struct discov
 			   const struct earlier_run *earlier, struct left_out *left_out)
 {
 	const char *names[WITHOUT_MAX];
-	struct cluster then, hosts = other_hosts(earlier, discovery->arena);
+	struct cluster before, hosts = other_hosts(earlier, discovery->arena);
 	struct err ignored = ERR_INIT;
 
 	if (!earlier->record->initial_cluster ||
-	    cluster_read_initial(earlier->record->initial_cluster, discovery->arena, &then,
+	    cluster_read_initial(earlier->record->initial_cluster, discovery->arena, &before,
 				 &ignored))
 		return;
 	for (size_t i = 0, count = without_list(without, discovery->arena, names); i < count; i++) {
-		const char *name = member_name(&then, names[i]);
+		const char *name = member_name(&before, names[i]);
 		if (left_out_has(left_out, names[i]) || member_name(&hosts, names[i]))
 			continue;
 		if (earlier->left_out && name)
@@ -210,17 +210,17 @@ int find_run_check_members(const struct run_settings *settings, struct play_ctx 
 {
 	const char *text = earlier->record->initial_cluster;
 	const struct cluster *now = ctx->cluster;
-	struct cluster then, rest;
+	struct cluster before, rest;
 	struct err other = ERR_INIT;
 
 	if (find_run_check_other_hosts(settings->plan->without, discovery, earlier, err))
 		return -1;
-	if (text && !cluster_read_initial(text, discovery->arena, &then, &other)) {
+	if (text && !cluster_read_initial(text, discovery->arena, &before, &other)) {
 		earlier->left_out =
-			split_left_out(settings->plan->without, discovery, &then, &rest);
+			split_left_out(settings->plan->without, discovery, &before, &rest);
 		if (!cluster_same_members(&rest, now, &other)) {
 			if (earlier->left_out &&
-			    check_left_out(settings, ctx, discovery, then.count, earlier, err))
+			    check_left_out(settings, ctx, discovery, before.count, earlier, err))
 				return -1;
 			return check_still_members(ctx, discovery, earlier, err);
 		}

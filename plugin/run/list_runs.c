@@ -11,7 +11,7 @@ enum { ASK_MS = 60 * 1000 };
 /* What one run keeps on one node. */
 struct old_data {
 	uint64_t bytes;
-	bool unusable; /* its log is missing or damaged */
+	bool unusable; /* its WAL is missing or damaged */
 };
 
 /* What one node says; written by its worker. */
@@ -35,7 +35,7 @@ static bool node_is_lost(const struct err *err)
 	return err->code == ERR_SSH || err->code == ERR_TIMEOUT || err->code == ERR_CANCELLED;
 }
 
-/* The run that has the lock is listed even when its folder is gone. */
+/* The run that has the lock is listed even when its directory is gone. */
 static void add_locking_run(struct node_runs *own, const struct lock *lock)
 {
 	bool there = !lock->run[0] || own->count == RUNS_MAX;
@@ -110,10 +110,10 @@ static int list_runs_on_node(struct node *node, void *arg, struct err *err)
 	return 0;
 }
 
-static void add_warning(struct run_list *runs, const char *words)
+static void add_warning(struct run_list *runs, const char *message)
 {
 	if (runs->warning_count < RUNS_WARNINGS_MAX)
-		runs->warnings[runs->warning_count++] = words;
+		runs->warnings[runs->warning_count++] = message;
 }
 
 static void warn_unanswered(struct discovery *discovery, struct run_list *runs, size_t i,
@@ -211,7 +211,7 @@ static void add_run(const struct asking *asking, const char *name, struct run_li
 			one->old_data_bytes = bytes;
 	}
 	if (find_run_merge(discovery, asked, &one->earlier, &err))
-		one->trouble = arena_strdup(discovery->arena, err.text);
+		one->error = arena_strdup(discovery->arena, err.text);
 	out->count += one->earlier.record || one->earlier.leftovers;
 }
 

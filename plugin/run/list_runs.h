@@ -9,7 +9,7 @@ enum { RUNS_MAX = 64, RUNS_WARNINGS_MAX = CLUSTER_MEMBERS_MAX * (RUNS_MAX + 1) }
 
 struct found_run {
 	struct earlier_run earlier; /* `record` or `leftovers` is set */
-	const char *trouble;        /* why resume would refuse the run; NULL: no known reason */
+	const char *error;          /* why resume would refuse the run; NULL: no known reason */
 	uint64_t old_data_bytes;    /* on the node that keeps the most; 0: none keeps any */
 	bool old_data_unusable;     /* on some node, so a rollback would be refused */
 };

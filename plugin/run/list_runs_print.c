@@ -13,8 +13,8 @@ const char *list_runs_need(struct arena *arena, const struct found_run *run)
 
 	if (!record)
 		return "resume --undo: to tidy up";
-	if (run->trouble)
-		return arena_printf(arena, "by hand, resume refuses it: %s", run->trouble);
+	if (run->error)
+		return arena_printf(arena, "by hand, resume refuses it: %s", run->error);
 	if (earlier->undecided)
 		return arena_printf(arena, "resume, when etcd serves on %s", earlier->undecided);
 	switch (find_run_next(earlier)) {

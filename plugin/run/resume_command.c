@@ -129,18 +129,18 @@ static int undo_run(const struct options *opts, struct plan *plan, struct discov
 }
 
 /*
- * A moment was only in the memory of the process that is gone, and no two replays give the same
+ * A point in time was only in the memory of the process that is gone, and no two replays give the same
  * bytes.  Nothing is replaced yet, so the run makes way for a new one.
  */
-static int restore_again(const struct options *opts, const struct tree *moment, struct err *err)
+static int restore_again(const struct options *opts, const struct tree *recovery, struct err *err)
 {
 	struct options again = *opts;
 
 	again.command = "restore";
-	again.at = tree_string(moment, "at");
-	again.args[0] = tree_string(moment, "snapshot");
+	again.at = tree_string(recovery, "at");
+	again.args[0] = tree_string(recovery, "snapshot");
 	again.arg_count = again.args[0] != NULL;
-	again.store.from = tree_string(moment, "from");
+	again.store.from = tree_string(recovery, "from");
 	again.store.by_default = true;
 	return command_find("restore")->run(options_link(&again), err);
 }
@@ -162,7 +162,7 @@ static int remove_leftovers(const struct options *opts, struct plan *plan,
 	plan->ctx.undoing = true;
 	if (journal_use(NULL, earlier->run) == JOURNAL_HELD) {
 		err_set(err, ERR_UNSAFE,
-			"run %s is just starting, in another process on this machine",
+			"run %s is just starting, in another process on the local machine",
 			earlier->run);
 		return -1;
 	}
@@ -186,7 +186,7 @@ static int remove_leftovers(const struct options *opts, struct plan *plan,
 
 struct only_locks {
 	const struct play_ctx *ctx;
-	bool begun[FLEET_MAX]; /* the machine has the run's folder */
+	bool begun[FLEET_MAX]; /* the host has the run's directory */
 	_Atomic bool any;
 };
 
@@ -208,14 +208,14 @@ static int find_only_lock(struct node *node, void *arg, struct err *err)
 
 static int make_blank(struct node *node, void *arg, struct err *err)
 {
-	return verb_drop_files(node, arg, deadline_in(LOOK_MS), err) ||
-			       verb_unlock_blank(node, arg, deadline_in(LOOK_MS), err)
+	return step_drop_files(node, arg, deadline_in(LOOK_MS), err) ||
+			       step_unlock_blank(node, arg, deadline_in(LOOK_MS), err)
 		       ? -1
 		       : 0;
 }
 
 /*
- * A rebuild whose process died while it took its locks, or gave them back: some machines are blank, so
+ * A rebuild whose process died while it took its locks, or gave them back: some hosts are blank, so
  * there is no cluster to find.  For any other run, the error about them stands.
  */
 static int unlock_beside_blank(const struct options *opts, const char *run, struct plan *plan,
@@ -231,11 +231,11 @@ static int unlock_beside_blank(const struct options *opts, const char *run, stru
 	    fleet_run(discovery->fleet, find_only_lock, &found, NULL, &other) || !found.any)
 		return -1;
 	*err = ERR_INIT;
-	print_notice("Run %s has not set up any machine.  This removes its locks.", run);
+	print_notice("Run %s has not set up any host.  This removes its locks.", run);
 	if (run_playbook_ask(&opts->run, discovery->cluster.name, err) ||
 	    fleet_run(discovery->fleet, make_blank, &plan->ctx, found.begun, err))
 		return -1;
-	print_notice("The machines are blank again: run rebuild once more.");
+	print_notice("The hosts are blank again: run rebuild once more.");
 	return 0;
 }
 
@@ -270,18 +270,20 @@ static int resume_run(const struct options *opts, const char *run, struct err *e
 		return undo_run(opts, &plan, &discovery, &earlier, &book, err);
 
 	if (find_snapshot(opts, &plan, discovery.fleet, &earlier, err)) {
-		const struct tree *moment =
-			earlier.has_journal ? tree_get(earlier.journal.header, "moment") : NULL;
-		if (!moment || plan_is_rebuild(&plan) || err->code != ERR_UNSAFE ||
+		const struct tree *recovery =
+			earlier.has_journal ? tree_get(earlier.journal.header, "recoveryPoint")
+					    : NULL;
+		if (!recovery || plan_is_rebuild(&plan) || err->code != ERR_UNSAFE ||
 		    opts->arg_count > 1)
 			return -1;
 		*err = ERR_INIT;
-		print_notice("The moment had not reached every node: the run is undone, and begun "
+		print_notice("The recovery point had not reached every node: the run is undone, "
+			     "and begun "
 			     "again.");
 		const int undone = undo_run(opts, &plan, &discovery, &earlier, &book, err);
 		fleet_free(discovery.fleet); /* it has caught the signals */
 		discovery.fleet = NULL;
-		return undone ? undone : restore_again(opts, moment, err);
+		return undone ? undone : restore_again(opts, recovery, err);
 	}
 	show_what_is_lost(&plan, &discovery, &earlier);
 	run_playbook_say_quorum(&plan, &discovery);
@@ -326,7 +328,7 @@ const struct command resume_command = {
 	.about = "Continue a run that stopped, or undo it",
 	.details =
 		"Asks every node how far the run got, and continues from there.  This works from\n"
-		"any machine.  --undo puts every node back instead; that is possible until the\n"
+		"any host.  --undo puts every node back instead; that is possible until the\n"
 		"point of no return.  If the run was already being undone, the undo continues.\n"
 		"\n"
 		"Without RUN it takes the only unfinished run, or asks which.  With -o, or\n"

@@ -10,7 +10,7 @@
 enum { LOOK_MS = 60 * 1000 };
 
 /*
- * What was written since the run.  It can be counted only after a restore that raised the revision.
+ * What was written since the run.  It can be counted only after a restore that bumped the revision.
  */
 static void show_loss(const struct discovery *discovery, const struct run_state *restore)
 {

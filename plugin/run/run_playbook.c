@@ -73,7 +73,7 @@ static void print_figures(const struct play_ctx *ctx, uint64_t ended)
 			   : strcmp(ctx->playbook, "rebuild") == 0 ? "rebuilt"
 								   : "restored";
 
-	if (play_trouble(ctx))
+	if (play_note_error(ctx))
 		print_line("%s %zu member%s, but the cluster needs attention", done, count, more);
 	else if (!down.from || !down.until) /* another process stopped or started them */
 		print_line("%s %zu member%s", done, count, more);
@@ -196,10 +196,10 @@ static void say_outcome(enum play_outcome outcome, bool committed, bool can_roll
 		print_notice("Nothing was changed.");
 		break;
 	case PLAY_UNDONE:
-		if (play_trouble(&plan->ctx))
+		if (play_note_error(&plan->ctx))
 			print_notice("All changes were undone, but the cluster is NOT as it was.");
 		else if (plan_is_rebuild(plan))
-			print_notice("All changes were undone: the machines are blank again.");
+			print_notice("All changes were undone: the hosts are blank again.");
 		else
 			print_notice("All changes were undone: %s as it was.",
 				     plan->ctx.quorum_lost ? "each remaining node is"
@@ -318,19 +318,19 @@ int run_playbook_end(struct plan *plan, struct discovery *discovery, const struc
 static int final_status(const struct play_ctx *ctx, enum play_outcome outcome, enum run_kind how,
 			struct err *err)
 {
-	const struct err *trouble = play_trouble(ctx);
+	const struct err *error = play_note_error(ctx);
 
-	if (!trouble || (outcome != PLAY_DONE && outcome != PLAY_UNDONE))
+	if (!error || (outcome != PLAY_DONE && outcome != PLAY_UNDONE))
 		return outcome == PLAY_UNDONE && how == RUN_UNDO ? 0 /* the user asked for it */
 								 : play_status(outcome, err);
 	for (size_t i = 0; i < cluster_host_count(ctx->cluster); i++)
-		if (ctx->nodes[i].trouble.code && &ctx->nodes[i].trouble != trouble)
-			print_warning("%s", ctx->nodes[i].trouble.text);
+		if (ctx->nodes[i].error.code && &ctx->nodes[i].error != error)
+			print_warning("%s", ctx->nodes[i].error.text);
 	if (outcome == PLAY_DONE || !err->code) {
-		*err = *trouble;
+		*err = *error;
 	} else {
 		const struct err cause = *err;
-		*err = *trouble;
+		*err = *error;
 		err_in(err, "%.300s; after the undo", cause.text);
 	}
 	return outcome == PLAY_DONE ? err_status(ERR_ALARM) : play_status(PLAY_NEEDS_YOU, err);

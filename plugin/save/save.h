@@ -28,24 +28,24 @@ struct save_settings {
 /* --- save_target.c: the destination, names, compression and encryption of new snapshots. */
 
 struct save_target {
-	const char *url; /* of the store, or the folder of FILE */
+	const char *url; /* of the store, or the directory of FILE */
 	struct arena *arena;
-	struct seal_settings seal;
+	struct encoder_settings encoder;
 	struct age_recipients recipients;
 	struct buf passphrase;
 	struct age_identities identities; /* to read the snapshot back */
 	const char *file;                 /* FILE as given; NULL: --to */
-	bool to_stdout;                   /* FILE is "-": there is no store, and no recipe */
+	bool to_stdout;                   /* FILE is "-": there is no store, and no metadata */
 	bool takes_pki;                   /* it is encrypted, and --with-pki is not false */
 	const char *stem;                 /* CLUSTER-TIME; see save_target_name */
 };
 
 /* The objects of one snapshot.  Each has its own store handle, as workers write in parallel. */
 struct save_object {
-	struct store *store;           /* NULL: standard output */
-	const char *snapshot, *recipe; /* names in the store */
-	const char *pki;               /* NULL unless the target takes_pki */
-	const char *shown;             /* in messages: FILE, or the name without its ending */
+	struct store *store;             /* NULL: standard output */
+	const char *snapshot, *metadata; /* names in the store */
+	const char *pki;                 /* NULL unless the target takes_pki */
+	const char *shown;               /* in messages: FILE, or the name without its ending */
 };
 
 /*
@@ -70,17 +70,18 @@ int save_object_open(struct save_object *object, struct save_target *target,
 		     struct err *err);
 void save_object_release(struct save_object *object);
 
-/* After a failure: removes what was stored without a recipe.  Warns of what cannot be removed. */
+/* After a failure: removes what was stored without a metadata file.  Warns of what cannot be removed. */
 void save_object_remove(struct save_object *object);
 void save_object_remove_pki(struct save_object *object); /* only the control plane's files */
 
 /*
- * Sets recipe->previous to the newest snapshot of the cluster in `own`, if any.  Reads recipes,
+ * Sets metadata->previous to the newest snapshot of the cluster in `own`, if any.  Reads metadata files,
  * because other clusters may have the same name.  If there is none, *former names the newest from
- * before the cluster began anew (see clusters_replaced), if any.  -1: the store cannot be listed.
+ * before the cluster started over (see clusters_replaced), if any.  -1: the store cannot be listed.
  */
-int save_target_previous(struct save_target *target, struct store *store, const struct recipe *own,
-			 struct recipe *recipe, const char **former, struct err *err);
+int save_target_previous(struct save_target *target, struct store *store,
+			 const struct metadata *own, struct metadata *metadata, const char **former,
+			 struct err *err);
 
 /*
  * --- save_extras.c: what a save keeps besides the database: certificate fingerprints, the
@@ -105,41 +106,41 @@ int save_extras_read(struct save_extras *extras, const struct save_settings *set
 		     const struct save_target *target, struct discovery *found, size_t chosen,
 		     uint64_t deadline, struct err *err);
 
-/* Stores the control plane's files; `seal` gets their size and hash.  -1: as store_put. */
+/* Stores the control plane's files; `encoder` gets their size and hash.  -1: as store_put. */
 int save_extras_put(const struct save_extras *extras, const struct save_target *target,
-		    const struct save_object *object, struct seal *seal, struct err *err);
+		    const struct save_object *object, struct encoder *encoder, struct err *err);
 
-/* Copies the extras into the recipe, which borrows strings from `found` and `extras`. */
+/* Copies the extras into the metadata, which borrows strings from `found` and `extras`. */
 void save_extras_fill(const struct save_extras *extras, struct discovery *found,
-		      struct recipe *recipe);
+		      struct metadata *metadata);
 
 void save_extras_release(struct save_extras *extras); /* also when never used */
 
 /* --- The state of a save: one part per chosen member, at that member's index. */
 
 enum save_stage {
-	SAVE_BEGUN,  /* nothing has a name in the store */
-	SAVE_NAMED,  /* the snapshot has its name but no recipe, so `list` does not show it */
-	SAVE_WHOLE,  /* with its recipe */
-	SAVE_FAILED, /* removed again; a warning names what could not be removed */
+	SAVE_BEGUN,    /* nothing has a name in the store */
+	SAVE_NAMED,    /* the snapshot has its name but no metadata, so `list` does not show it */
+	SAVE_COMPLETE, /* with its metadata */
+	SAVE_FAILED,   /* removed again; a warning names what could not be removed */
 };
 
 /* One member's snapshot. */
 struct save_part {
 	enum save_stage stage;
-	struct err err; /* why it failed; at SAVE_WHOLE: why it is unverified, or has no keys */
+	struct err err; /* why it failed; at SAVE_COMPLETE: why it is unverified, or has no keys */
 	struct save_object object;
 	struct store_put *put; /* NULL: to standard output */
-	struct seal seal;
-	struct seal pki_seal;                         /* of --with-pki */
+	struct encoder encoder;
+	struct encoder pki_encoder;                   /* of --with-pki */
 	struct member_snapshot stream;                /* what the member sent */
 	struct etcd_hash hashes[CLUSTER_MEMBERS_MAX]; /* each member's HashKV at that revision */
 	bool compared[CLUSTER_MEMBERS_MAX];           /* hashes[i] is known */
 	bool ask_hash[CLUSTER_MEMBERS_MAX];           /* ask that member (again) */
-	struct etcd_client *signer; /* has the key that signs the recipe; NULL: it was not read */
-	struct recipe recipe;
-	char hashkv[9], degraded[HEALTH_WORDS + 16]; /* texts of the recipe */
-	struct buf recipe_text;                      /* as it was stored */
+	struct etcd_client *signer; /* has the key that signs the metadata; NULL: it was not read */
+	struct metadata metadata;
+	char hashkv[9], degraded[HEALTH_WORDS + 16]; /* texts of the metadata */
+	struct buf metadata_text;                    /* as it was stored */
 };
 
 struct save {
@@ -151,7 +152,7 @@ struct save {
 	const char *previous, *previous_sha256;
 	struct save_extras extras;
 	bool chosen[CLUSTER_MEMBERS_MAX]; /* which members; only those have a part */
-	char set[17];                     /* --all-members: the same in all recipes; else "" */
+	char set[17]; /* --all-members: the same in all metadata files; else "" */
 	struct save_part parts[CLUSTER_MEMBERS_MAX];
 	char not_compared[CLUSTER_MEMBERS_MAX][200]; /* why there is no HashKV, or "" */
 };
@@ -183,22 +184,22 @@ size_t save_lagging(const struct save_part *part, size_t count, bool lagging[], 
 /* -1 (CORRUPT): two members with the same compact revision have different hashes. */
 int save_check_hashes(const struct save *save, const struct save_part *part, struct err *err);
 
-/* --- save_metadata.c: verifies a stored snapshot and writes its recipe. */
+/* --- save_metadata.c: verifies a stored snapshot and writes its metadata. */
 
-/* Fills part->recipe.  Call it after the member's stream has ended. */
-void save_fill_recipe(struct save *save, size_t member);
+/* Fills part->metadata.  Call it after the member's stream has ended. */
+void save_fill_metadata(struct save *save, size_t member);
 
 /*
- * Checks that the part's recipe will be valid, so that no snapshot is taken in vain.  -1: as
- * recipe_write and recipe_read.
+ * Checks that the part's metadata will be valid, so that no snapshot is taken in vain.  -1: as
+ * metadata_write and metadata_read.
  */
-int save_check_recipe(struct save *save, size_t member, struct err *err);
+int save_check_metadata(struct save *save, size_t member, struct err *err);
 
 /*
- * Lists the members for a recipe.  A member whose node could not be read is described from etcd's
+ * Lists the members for a metadata file.  A member whose node could not be read is described from etcd's
  * member list, or failing that from the Kubernetes API.  Strings belong to `found`.
  */
-void save_recipe_members(const struct discovery *found, struct cluster *out);
+void save_metadata_members(const struct discovery *found, struct cluster *out);
 
 /* Warns that the snapshot will have no signature, and why. */
 void save_warn_unsigned(const struct save_part *part, const struct err *why);
@@ -206,7 +207,7 @@ void save_warn_unsigned(const struct save_part *part, const struct err *why);
 enum save_proof {
 	SAVE_PROVE_NOT,
 	SAVE_PROVE_BYTES,  /* the stored bytes are those that were sent */
-	SAVE_PROVE_STREAM, /* and they unpack to the file that etcd sent */
+	SAVE_PROVE_STREAM, /* and they decompress to the file that etcd sent */
 	SAVE_PROVE_ALL,    /* as `verify` */
 };
 
@@ -221,13 +222,13 @@ enum save_proof save_proof(const struct save_settings *settings, const struct sa
 
 /*
  * For fleet_each: verifies the snapshot (see save_proof), stores and verifies the control plane's
- * files, and writes and signs the recipe.  Neither a mere read error nor a fault of these files
+ * files, and writes and signs the metadata.  Neither a mere read error nor a fault of these files
  * stops it: they are left in part->err.
  * -1: CORRUPT, CANCELLED, or the store's error.
  */
 int save_complete(struct node *node, void *save, struct err *err);
 
-/* --- save_run.c: the order of a save: stream, compare, name, read back, write the recipe. */
+/* --- save_run.c: the order of a save: stream, compare, name, read back, write the metadata. */
 
 /*
  * Takes snapshots of all chosen members in parallel.  A failed one is removed and does not stop the
@@ -237,14 +238,14 @@ int save_complete(struct node *node, void *save, struct err *err);
 int save_run(struct save *save, struct err *err);
 void save_release(struct save *save);
 
-/* Begins the part's object, and the seal that writes to it.  -1: as store_put and seal_init. */
-int save_open_seal(const struct save *save, struct save_part *part, struct err *err);
+/* Begins the part's object, and the encoder that writes to it.  -1: as store_put and encoder_init. */
+int save_open_encoder(const struct save *save, struct save_part *part, struct err *err);
 
 /*
- * save_recovered.c.  Instead of save_run: writes a moment to FILE, as part 0.  Its recipe is not signed:
+ * save_recovered.c.  Instead of save_run: writes a point in time to FILE, as part 0.  Its metadata is not signed:
  * no member has sent these bytes.  Needs only `settings` and `target`.  -1: FILE, STORE.
  */
-int save_moment(struct save *save, const struct snapshot *moment, struct err *err);
+int save_recovered(struct save *save, const struct snapshot *recovery, struct err *err);
 
 /* --- save_outcome.c: reports a save or a drill as metrics, and as a CronJob's status. */
 
@@ -262,11 +263,11 @@ struct save_outcome {
 	const char *snapshot;  /* NULL if none was saved; then the next four are 0 */
 	uint64_t size, stored; /* bytes: of the database, and of what is in the store */
 	uint64_t revision;
-	uint64_t drilled;    /* the cluster's last drill, seconds since 1970; 0: unknown */
-	const char *trouble; /* why it failed; NULL: it did not */
-	bool is_drill;       /* a drill of `snapshot`; the sizes are not set */
-	/* of `archive`, seconds since 1970: how far the log is stored; when it had a gap.  0: unset */
-	uint64_t log_until, log_gap;
+	uint64_t drilled;  /* the cluster's last drill, seconds since 1970; 0: unknown */
+	const char *error; /* why it failed; NULL: it did not */
+	bool is_drill;     /* a drill of `snapshot`; the sizes are not set */
+	/* of `archive`, seconds since 1970: how far the WAL is stored; when it had a gap.  0: unset */
+	uint64_t wal_until, wal_gap;
 };
 
 /* Records the result of a save.  Call it while the store is still open. */

@@ -1,5 +1,5 @@
 /*
- * save: writes a snapshot of one member (or each) and its recipe to a file or a store.
+ * save: writes a snapshot of one member (or each) and its metadata to a file or a store.
  */
 #include "base/digest.h"
 #include "base/json.h"
@@ -80,11 +80,11 @@ static int choose_members(const struct options *opts, struct save *save, struct 
 /* Returns -1 if any save failed.  *err is the last failure; earlier ones are printed. */
 static int report_failures(const struct save *save, const struct err why[], struct err *err)
 {
-	size_t count = save->found->cluster.count, whole = save_at(save, SAVE_WHOLE, NULL);
+	size_t count = save->found->cluster.count, complete = save_at(save, SAVE_COMPLETE, NULL);
 	const struct err *last = NULL;
 
 	if (!save->settings->all_members)
-		return whole ? 0 : -1;
+		return complete ? 0 : -1;
 	for (size_t i = 0; i < count; i++) {
 		const struct err *one = save->chosen[i] ? &save->parts[i].err : &why[i];
 		if (!one->code)
@@ -96,7 +96,7 @@ static int report_failures(const struct save *save, const struct err why[], stru
 	if (!last)
 		return 0;
 	*err = *last;
-	return err_in(err, "%zu of %zu members have a snapshot", whole, count);
+	return err_in(err, "%zu of %zu members have a snapshot", complete, count);
 }
 
 struct prune_job {
@@ -125,7 +125,7 @@ static int prune_after_save(const struct options *opts, const struct save *save,
 		const struct save_part *part = &save->parts[i];
 		if (!save->chosen[i])
 			continue;
-		if (part->recipe.degraded) {
+		if (part->metadata.degraded) {
 			print_warning("nothing was pruned: the new snapshot is degraded");
 			return 0;
 		}
@@ -150,14 +150,14 @@ static void warn_unreachable(const struct discovery *d)
 static void warn_alarms(const struct save *save)
 {
 	const struct discovery *d = save->found;
-	unsigned troubles = 0;
+	unsigned errors = 0;
 
 	discover_log_warnings(d);
 	for (size_t i = 0; i < d->cluster.count; i++)
-		troubles |= save->chosen[i] ? d->found[i].status.error_flags : 0;
-	if (troubles & ETCD_NO_SPACE)
+		errors |= save->chosen[i] ? d->found[i].status.error_flags : 0;
+	if (errors & ETCD_NO_SPACE)
 		print_warning("etcd is full (alarm NOSPACE): the snapshot has that alarm, too");
-	if (troubles & ETCD_CORRUPT_ELSEWHERE)
+	if (errors & ETCD_CORRUPT_ELSEWHERE)
 		print_warning(
 			"another member has a CORRUPT alarm: the snapshot has that alarm, too");
 }
@@ -180,63 +180,64 @@ static void warn_about_snapshots(const struct save *save)
 
 	for (size_t i = 0; i < save->found->cluster.count; i++) {
 		const struct save_part *part = &save->parts[i];
-		if (part->stage != SAVE_WHOLE)
+		if (part->stage != SAVE_COMPLETE)
 			continue;
-		if (part->recipe.unlisted_members && !unlisted) {
-			unlisted = part->recipe.unlisted_members;
+		if (part->metadata.unlisted_members && !unlisted) {
+			unlisted = part->metadata.unlisted_members;
 			print_warning("%s", unlisted_advice(save->found->arena, unlisted));
 		}
-		if (part->recipe.degraded)
+		if (part->metadata.degraded)
 			print_warning("%s is degraded: %s; it may be stale or damaged",
-				      part->object.shown, part->recipe.degraded);
+				      part->object.shown, part->metadata.degraded);
 	}
 }
 
 static void print_part(const struct save *save, const struct save_part *part)
 {
-	const struct recipe *recipe = &part->recipe;
+	const struct metadata *metadata = &part->metadata;
 	char size[16];
 
-	size_text(recipe->db_size, size); /* the size that list and restore show */
+	size_text(metadata->db_size, size); /* the size that list and restore show */
 	if (save->settings->is_aside)
 		print_notice("A new snapshot is saved, for --at to start from: %s",
 			     part->object.shown);
 	else if (save->target->to_stdout)
 		print_notice("%s written: revision %llu, from %s", size,
-			     (unsigned long long)recipe->revision, recipe->member);
+			     (unsigned long long)metadata->revision, metadata->member);
 	else if (save->settings->print->output == OUTPUT_NAME)
 		print_line("%s", part->object.shown);
 	else
-		print_line(
-			"snapshot %s saved: revision %llu, %s, from %s%s%s%s", part->object.shown,
-			(unsigned long long)recipe->revision, size, recipe->member,
-			recipe->stored.encryption && strcmp(recipe->stored.encryption, "none") != 0
-				? ", encrypted"
-				: "",
-			recipe->degraded ? "; DEGRADED: " : "",
-			recipe->degraded ? recipe->degraded : "");
+		print_line("snapshot %s saved: revision %llu, %s, from %s%s%s%s",
+			   part->object.shown, (unsigned long long)metadata->revision, size,
+			   metadata->member,
+			   metadata->stored.encryption &&
+					   strcmp(metadata->stored.encryption, "none") != 0
+				   ? ", encrypted"
+				   : "",
+			   metadata->degraded ? "; DEGRADED: " : "",
+			   metadata->degraded ? metadata->degraded : "");
 }
 
-static int print_recipes(const struct save *save, const bool whole[], struct err *err)
+static int print_metadata_files(const struct save *save, const bool complete[], struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	struct tree *top = tree_map(arena), *items = tree_list(arena);
 
 	for (size_t i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
-		const struct buf *text = &save->parts[i].recipe_text;
-		if (!whole[i])
+		const struct buf *text = &save->parts[i].metadata_text;
+		if (!complete[i])
 			continue;
-		const struct tree *recipe =
-			json_parse(arena, buf_str(text), text->len, RECIPE_MAX, err);
-		if (!recipe)
+		const struct tree *metadata =
+			json_parse(arena, buf_str(text), text->len, METADATA_MAX, err);
+		if (!metadata)
 			return -1;
 		if (!save->set[0])
-			return print_tree(recipe, save->settings->print->output, err);
+			return print_tree(metadata, save->settings->print->output, err);
 		struct tree *item = tree_map(arena);
-		item->first = recipe->first;
+		item->first = metadata->first;
 		tree_add(items, item);
 	}
-	tree_set_kind(arena, top, "SnapshotRecipeList");
+	tree_set_kind(arena, top, "SnapshotMetadataList");
 	tree_set(arena, top, "items", items);
 	return print_tree(top, save->settings->print->output, err);
 }
@@ -244,14 +245,14 @@ static int print_recipes(const struct save *save, const bool whole[], struct err
 /* Prints each completed snapshot in the format of -o.  -1: as print_flush(). */
 static int print_snapshots(const struct save *save, struct err *err)
 {
-	bool whole[CLUSTER_MEMBERS_MAX] = { false };
+	bool complete[CLUSTER_MEMBERS_MAX] = { false };
 
-	if (!save_at(save, SAVE_WHOLE, whole))
+	if (!save_at(save, SAVE_COMPLETE, complete))
 		return 0;
 	if (output_is_document(save->settings->print->output))
-		return print_recipes(save, whole, err);
+		return print_metadata_files(save, complete, err);
 	for (size_t i = 0; i < CLUSTER_MEMBERS_MAX; i++)
-		if (whole[i])
+		if (complete[i])
 			print_part(save, &save->parts[i]);
 	return print_flush(err);
 }
@@ -365,19 +366,19 @@ static void exit_interrupted(int number)
 	_exit(130);
 }
 
-static int save_at_moment(const struct options *opts, struct err *err)
+static int save_at_target(const struct options *opts, struct err *err)
 {
 	scoped(save_target) struct save_target target = { .arena = NULL };
-	scoped(snapshot) struct snapshot moment = { .file.fd = -1 };
+	scoped(snapshot) struct snapshot recovery = { .file.fd = -1 };
 	const struct snapshot_keys keys = { &target.identities, &target.passphrase };
 
 	if (save_options_check(opts, err) || save_target_init(&target, &opts->save, err) ||
-	    snapshot_open(&opts->snapshot, NULL, &keys, &moment, err))
+	    snapshot_open(&opts->snapshot, NULL, &keys, &recovery, err))
 		return -1;
 	struct save *save = mem_zalloc(sizeof(*save));
 	save->settings = &opts->save;
 	save->target = &target;
-	int failed = save_moment(save, &moment, err) || print_snapshots(save, err);
+	int failed = save_recovered(save, &recovery, err) || print_snapshots(save, err);
 	save_release(save);
 	free(save);
 	return failed ? -1 : 0;
@@ -386,7 +387,7 @@ static int save_at_moment(const struct options *opts, struct err *err)
 static int cmd_save(const struct options *opts, struct err *err)
 {
 	if (opts->at)
-		return save_at_moment(opts, err);
+		return save_at_target(opts, err);
 	scoped(arena) struct arena *arena = arena_new();
 	struct save_outcome outcome = { .arena = arena,
 					.cluster = opts->store.cluster_name
@@ -410,7 +411,7 @@ static int cmd_save(const struct options *opts, struct err *err)
 		failed = save_once(opts, &outcome, &begun, err);
 	}
 	outcome.ended = now_unix();
-	outcome.trouble = failed ? err->text : NULL;
+	outcome.error = failed ? err->text : NULL;
 	if (begun || err->code != ERR_USAGE)
 		save_outcome_report(&outcome, &opts->monitoring);
 	return failed ? -1 : 0;
@@ -420,7 +421,7 @@ static const struct flag save_flags[] = {
 	{ GROUP_STORE, "to", 0, FLAG_TEXT, OPTION(store.to), "URL",
 	  "Store to save to: a directory, s3://bucket/prefix or sftp://user@host/dir" },
 	{ GROUP_STORE, "from", 0, FLAG_TEXT, OPTION(store.from), "URL",
-	  "With --at: the store that has a snapshot from before that moment" },
+	  "With --at: the store that has a snapshot from before that point in time" },
 	{ GROUP_ACTION, "member", 0, FLAG_TEXT, OPTION(discover.member), "NAME",
 	  "Take the snapshot from this member (default: the healthiest follower)" },
 	{ GROUP_ACTION, "all-members", 0, FLAG_BOOL, OPTION(save.all_members), NULL,
@@ -476,7 +477,7 @@ const struct command save_command = {
 		   "FILE has the format of etcdctl, unless its name ends in .zst, .gz or .age;\n"
 		   "- is standard output.\n"
 		   "With --to the snapshot goes into a store, compressed, and encrypted for the\n"
-		   "keys that you give.  A recipe (.json) is kept beside it: it says which\n"
+		   "keys that you give.  A metadata file (.json) is kept beside it: it says which\n"
 		   "cluster the snapshot is from, and how to restore it.",
 	.examples = "  # Take a snapshot, logging in as root with the keys of your ssh agent\n"
 		    "  kubectl etcd-backup save prod.db --ssh-user root\n"
@@ -486,7 +487,7 @@ const struct command save_command = {
 		    "\n"
 		    "  # Keep one snapshot a day for a week\n"
 		    "  kubectl etcd-backup save --to /srv/backups --prune --keep-daily 7\n",
-	.flags = { save_flags, moment_flags, replay_flags, monitoring_flags, recipient_flags,
+	.flags = { save_flags, pitr_flags, replay_flags, monitoring_flags, recipient_flags,
 		   keep_flags, output_flags, ssh_flags, cluster_flags, s3_flags },
 	.run = cmd_save,
 };

@@ -39,8 +39,8 @@ static int set_status(const struct cronjob *job, const struct save_outcome *o, c
 	struct tree *top = tree_map(arena), *data = tree_map(arena);
 
 	tree_set(arena, top, "data", data);
-	tree_set_string(arena, data, "trouble", o->trouble); /* null removes it */
-	if (o->trouble)
+	tree_set_string(arena, data, "error", o->error); /* null removes it */
+	if (o->error)
 		tree_set_string(arena, data, "lastFailure", when);
 	if (o->snapshot) {
 		tree_set_string(arena, data, o->is_drill ? "lastDrill" : "lastSave", when);
@@ -83,12 +83,12 @@ static int add_event(const struct cronjob *job, const struct save_outcome *o, co
 	tree_set(arena, event, "metadata", metadata);
 	tree_set(arena, event, "involvedObject", about);
 	tree_set(arena, event, "source", source);
-	tree_set_string(arena, event, "type", o->trouble ? "Warning" : "Normal");
-	tree_set_string(arena, event, "reason", reasons[o->is_drill][o->trouble != NULL]);
+	tree_set_string(arena, event, "type", o->error ? "Warning" : "Normal");
+	tree_set_string(arena, event, "reason", reasons[o->is_drill][o->error != NULL]);
 	tree_set_string(arena, event, "message",
-			o->trouble ? o->trouble
-				   : arena_printf(arena, "snapshot %s, revision %llu", o->snapshot,
-						  (unsigned long long)o->revision));
+			o->error ? o->error
+				 : arena_printf(arena, "snapshot %s, revision %llu", o->snapshot,
+						(unsigned long long)o->revision));
 	tree_set_string(arena, event, "firstTimestamp", when);
 	tree_set_string(arena, event, "lastTimestamp", when);
 	tree_set_number(arena, event, "count", 1);

@@ -79,7 +79,7 @@ static void warn_of_gaps(const struct extras_job *job)
 				      d->nodes[i].name);
 		if (job->left_out[i])
 			print_warning("%s: a static pod uses %s: not saved, as it is no file or "
-				      "folder of at most %d MiB",
+				      "directory of at most %d MiB",
 				      d->nodes[i].name, job->left_out[i], PKI_PATH_KIB_MAX / 1024);
 	}
 	if (job->no_kubeadm.code)
@@ -90,8 +90,8 @@ static void warn_of_gaps(const struct extras_job *job)
 			      job->extras->pki.lacks);
 }
 
-/* then: has the fingerprints that the recipe will have. */
-static int read_pki(struct extras_job *job, const bool which[], const struct recipe *then,
+/* then: has the fingerprints that the metadata will have. */
+static int read_pki(struct extras_job *job, const bool which[], const struct metadata *before,
 		    struct err *err)
 {
 	struct pki_archive *pki = &job->extras->pki;
@@ -104,7 +104,7 @@ static int read_pki(struct extras_job *job, const bool which[], const struct rec
 	for (size_t i = 0; i < pki->count; i++)
 		if (which[i] && errs[i].code && err->code != ERR_CANCELLED)
 			*err = errs[i];
-	if (err->code || pki_archive_check(pki, then, err))
+	if (err->code || pki_archive_check(pki, before, err))
 		return -1;
 	warn_of_gaps(job);
 	job->extras->with_pki = true;
@@ -137,7 +137,7 @@ int save_extras_read(struct save_extras *extras, const struct save_settings *set
 		     uint64_t deadline, struct err *err)
 {
 	struct extras_job job = { extras, found, chosen, .prefix = discover_key_prefix(found) };
-	struct recipe then = { .cluster.ca_fingerprint = found->cluster.ca_fingerprint };
+	struct metadata before = { .cluster.ca_fingerprint = found->cluster.ca_fingerprint };
 	bool read[CLUSTER_MEMBERS_MAX] = { false };
 	size_t old_warnings = found->warning_count;
 	struct err *why = &extras->pki_err;
@@ -148,13 +148,13 @@ int save_extras_read(struct save_extras *extras, const struct save_settings *set
 	if (fleet_run(found->fleet, read_fingerprints, &job, read, err))
 		return -1;
 	extras->uid = cluster_uid(found, false);
-	pki_fingerprints_common(found, extras->fingerprints, then.fingerprints);
+	pki_fingerprints_common(found, extras->fingerprints, before.fingerprints);
 	for (size_t i = old_warnings; i < found->warning_count; i++)
 		print_warning("%s", found->warnings[i]);
 	/* A mount that hangs must not use up the time of the snapshot. */
 	const uint64_t now = now_ms();
 	job.deadline = deadline_sooner(deadline > now ? now + (deadline - now) / 2 : now, PKI_MS);
-	if (!wants_pki(settings, target, found) || !read_pki(&job, read, &then, why))
+	if (!wants_pki(settings, target, found) || !read_pki(&job, read, &before, why))
 		return 0;
 	if (why->code == ERR_CANCELLED) {
 		*err = *why;
@@ -164,31 +164,31 @@ int save_extras_read(struct save_extras *extras, const struct save_settings *set
 		why->code = ERR_REMOTE;
 	if (!why->hint[0])
 		err_hint(why, "%s; to save only the snapshot, use --with-pki=false",
-			 has_control_plane(found) ? "mend that on the node"
+			 has_control_plane(found) ? "fix that on the node"
 						  : "run save on a control plane, or name one in "
 						    "--nodes");
 	return 0;
 }
 
 int save_extras_put(const struct save_extras *extras, const struct save_target *target,
-		    const struct save_object *object, struct seal *seal, struct err *err)
+		    const struct save_object *object, struct encoder *encoder, struct err *err)
 {
 	scoped(store_put) struct store_put *put = store_put(object->store, object->pki, err);
 
-	if (put && !seal_init(seal, &target->seal, store_put_sink(put), err) &&
-	    !pki_archive_write(&extras->pki, seal->first, err))
+	if (put && !encoder_init(encoder, &target->encoder, store_put_sink(put), err) &&
+	    !pki_archive_write(&extras->pki, encoder->first, err))
 		return 0;
 	store_put_stop(put);
-	seal_release(seal); /* before `put`, to which it writes */
+	encoder_release(encoder); /* before `put`, to which it writes */
 	return -1;
 }
 
 void save_extras_fill(const struct save_extras *extras, struct discovery *found,
-		      struct recipe *recipe)
+		      struct metadata *metadata)
 {
-	recipe->took_ms = now_ms() - extras->began;
-	recipe->cluster_uid = extras->uid;
-	pki_fingerprints_common(found, extras->fingerprints, recipe->fingerprints);
+	metadata->took_ms = now_ms() - extras->began;
+	metadata->cluster_uid = extras->uid;
+	pki_fingerprints_common(found, extras->fingerprints, metadata->fingerprints);
 }
 
 void save_extras_release(struct save_extras *extras)

@@ -12,8 +12,8 @@
 
 #include <stdio.h>
 
-/* Verifying a compressed or encrypted snapshot unpacks it into memory. */
-static const uint64_t UNPACK_MAX = 256ull << 20;
+/* Verifying a compressed or encrypted snapshot decompresses it into memory. */
+static const uint64_t DECOMPRESS_MAX = 256ull << 20;
 
 static void add_read_member(const struct discovery *d, size_t i, struct cluster *out)
 {
@@ -66,7 +66,7 @@ static void add_unread_member(const struct discovery *d, const struct member *fr
 						      .client_url = from->client_url };
 }
 
-void save_recipe_members(const struct discovery *found, struct cluster *out)
+void save_metadata_members(const struct discovery *found, struct cluster *out)
 {
 	*out = found->cluster;
 	out->count = 0;
@@ -106,17 +106,17 @@ static const struct etcd_hash *own_hash(const struct save_part *part, size_t mem
 		       : NULL;
 }
 
-void save_fill_recipe(struct save *save, size_t member)
+void save_fill_metadata(struct save *save, size_t member)
 {
 	struct save_part *part = &save->parts[member];
 	const struct member_snapshot *stream = &part->stream;
-	const struct seal_settings *seal = &save->target->seal;
+	const struct encoder_settings *encoder = &save->target->encoder;
 	const struct cluster *cluster = &save->found->cluster;
 	const struct etcd_hash *hash = own_hash(part, member);
 	const struct texts *tags = &save->settings->tags;
 	char health[HEALTH_WORDS];
 
-	part->recipe = (struct recipe){
+	part->metadata = (struct metadata){
 		.etcd_version = cluster->members[member].version,
 		.member = cluster->members[member].name,
 		.sha256 = stream->snapshot.file_sha256,
@@ -134,69 +134,69 @@ void save_fill_recipe(struct save *save, size_t member)
 		.previous = save->previous,
 		.previous_sha256 = save->previous_sha256,
 		.stored = { .name = part->object.snapshot,
-			    .sha256 = seal_is_plain(seal) ? stream->snapshot.file_sha256
-							  : part->seal.stored.sha256,
-			    .size = part->seal.stored.size,
-			    .compression = seal_compression(seal),
-			    .encryption = seal_encryption(seal) },
+			    .sha256 = encoder_is_plain(encoder) ? stream->snapshot.file_sha256
+								: part->encoder.stored.sha256,
+			    .size = part->encoder.stored.size,
+			    .compression = encoder_compression(encoder),
+			    .encryption = encoder_encryption(encoder) },
 	};
-	save_recipe_members(save->found, &part->recipe.cluster);
+	save_metadata_members(save->found, &part->metadata.cluster);
 	if (!save->found->listed_count || stream->file)
-		add_members_of_database(save->found, &stream->members, &part->recipe.cluster);
-	part->recipe.unlisted_members =
+		add_members_of_database(save->found, &stream->members, &part->metadata.cluster);
+	part->metadata.unlisted_members =
 		unlisted_members(save->found->arena, &stream->members, save->found->listed,
-				 save->found->listed_count, part->recipe.etcd_version);
-	save_extras_fill(&save->extras, save->found, &part->recipe);
+				 save->found->listed_count, part->metadata.etcd_version);
+	save_extras_fill(&save->extras, save->found, &part->metadata);
 	if (stream->health) {
 		member_health_text(stream->health, health);
 		snprintf(part->degraded, sizeof(part->degraded), "the member %s", health);
-		part->recipe.degraded = part->degraded;
+		part->metadata.degraded = part->degraded;
 	}
 	if (hash) {
 		snprintf(part->hashkv, sizeof(part->hashkv), "%08x", hash->hash);
-		part->recipe.hashkv = part->hashkv;
-		part->recipe.compact_revision = hash->compact_revision;
+		part->metadata.hashkv = part->hashkv;
+		part->metadata.compact_revision = hash->compact_revision;
 	}
 	for (size_t i = 0; i < tags->count; i++)
-		part->recipe.tags[part->recipe.tag_count++] = tags->items[i];
+		part->metadata.tags[part->metadata.tag_count++] = tags->items[i];
 }
 
-/* Parses the result, because a snapshot with an invalid recipe cannot be opened by name. */
-static int write_recipe_text(const struct recipe *recipe, struct buf *text, struct err *err)
+/* Parses the result, because a snapshot with an invalid metadata cannot be opened by name. */
+static int write_metadata_text(const struct metadata *metadata, struct buf *text, struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	struct recipe read;
+	struct metadata read;
 
-	if (recipe_write(recipe, text, err))
+	if (metadata_write(metadata, text, err))
 		return -1;
-	if (!recipe_read(arena, buf_str(text), text->len, &read, err))
+	if (!metadata_read(arena, buf_str(text), text->len, &read, err))
 		return 0;
 	return err_hint(err,
 			"the invalid value comes from the cluster or from a flag: fix it there");
 }
 
-int save_check_recipe(struct save *save, size_t member, struct err *err)
+int save_check_metadata(struct save *save, size_t member, struct err *err)
 {
 	static const char sum[] =
 		"0000000000000000000000000000000000000000000000000000000000000000";
-	scoped(buf) struct buf text = BUF_INIT(RECIPE_MAX);
-	struct recipe *recipe = &save->parts[member].recipe;
+	scoped(buf) struct buf text = BUF_INIT(METADATA_MAX);
+	struct metadata *metadata = &save->parts[member].metadata;
 
-	save_fill_recipe(save, member);
+	save_fill_metadata(save, member);
 	/* These are placeholders for values that only the stream provides. */
-	recipe->sha256 = recipe->stored.sha256 = sum;
-	recipe->db_size = recipe->stored.size = recipe->revision = 1;
-	recipe->size = recipe->db_size + SHA256_SIZE;
-	recipe->taken_at = now_unix();
-	int failed = write_recipe_text(recipe, &text, err);
-	*recipe = (struct recipe){ .size = 0 };
+	metadata->sha256 = metadata->stored.sha256 = sum;
+	metadata->db_size = metadata->stored.size = metadata->revision = 1;
+	metadata->size = metadata->db_size + SHA256_SIZE;
+	metadata->taken_at = now_unix();
+	int failed = write_metadata_text(metadata, &text, err);
+	*metadata = (struct metadata){ .size = 0 };
 	return failed;
 }
 
 /* A plain FILE can be verified in place. */
 static bool is_plain_file(const struct save_target *target)
 {
-	return target->file && seal_is_plain(&target->seal);
+	return target->file && encoder_is_plain(&target->encoder);
 }
 
 enum save_proof save_proof(const struct save_settings *settings, const struct save_target *target,
@@ -209,7 +209,7 @@ enum save_proof save_proof(const struct save_settings *settings, const struct sa
 		return SAVE_PROVE_NOT;
 	if (is_plain_file(target))
 		return SAVE_PROVE_ALL;
-	if (!has_keys || (!asked && db_size > UNPACK_MAX))
+	if (!has_keys || (!asked && db_size > DECOMPRESS_MAX))
 		return SAVE_PROVE_BYTES;
 	/* the index of the keys takes up to a third of the database's size */
 	return db_size + db_size / 3 <= room ? SAVE_PROVE_ALL : SAVE_PROVE_STREAM;
@@ -223,16 +223,16 @@ static int prove_snapshot(const struct save_target *target, const struct save_pa
 	struct store *store = part->object.store;
 
 	if (proof == SAVE_PROVE_BYTES)
-		return store_check_hash(store, part->object.snapshot, part->recipe.stored.sha256,
+		return store_check_hash(store, part->object.snapshot, part->metadata.stored.sha256,
 					err);
 	if (proof == SAVE_PROVE_ALL) {
-		if (!verify_stored(store, in_place, &part->recipe, &keys, err))
+		if (!verify_stored(store, in_place, &part->metadata, &keys, err))
 			return 0;
 		if (in_place || err->code != ERR_FILE) /* FILE: there was no room after all */
 			return -1;
 		*err = ERR_INIT;
 	}
-	if (verify_stored_stream(store, &part->recipe, &keys, err))
+	if (verify_stored_stream(store, &part->metadata, &keys, err))
 		return -1;
 	print_notice(
 		"%s was read back and its SHA-256 is right; there is too little memory to also "
@@ -250,14 +250,14 @@ static int read_back(const struct save *save, const struct save_part *part, bool
 {
 	const struct save_target *target = save->target;
 	const struct snapshot_keys keys = { &target->identities, &target->passphrase };
-	const struct recipe *recipe = &part->recipe;
+	const struct metadata *metadata = &part->metadata;
 	enum save_proof proof =
-		save_proof(save->settings, target, recipe->db_size, memory_room(""));
+		save_proof(save->settings, target, metadata->db_size, memory_room(""));
 	struct err why = ERR_INIT;
 
 	if (proof == SAVE_PROVE_NOT)
 		return 0;
-	if (pki ? !verify_stored_pki(part->object.store, recipe, &keys, &why)
+	if (pki ? !verify_stored_pki(part->object.store, metadata, &keys, &why)
 		: !prove_snapshot(target, part, proof, &why))
 		return 0;
 	err_in(&why, "verifying the stored copy of %s", part->object.shown);
@@ -281,58 +281,58 @@ void save_warn_unsigned(const struct save_part *part, const struct err *why)
 }
 
 /* An unsigned snapshot is better than none. */
-static void sign_recipe_text(struct save_part *part)
+static void sign_metadata_text(struct save_part *part)
 {
 	const struct certificate *by = part->signer ? etcd_client_certificate(part->signer) : NULL;
-	scoped(buf) struct buf text = BUF_INIT(RECIPE_MAX);
+	scoped(buf) struct buf text = BUF_INIT(METADATA_MAX);
 	struct err why = ERR_INIT;
 
-	if (recipe_write_signed(&part->recipe, by, &text, &why)) {
+	if (metadata_write_signed(&part->metadata, by, &text, &why)) {
 		save_warn_unsigned(part, &why);
 		return;
 	}
-	buf_clear(&part->recipe_text);
-	buf_add(&part->recipe_text, text.data, text.len);
+	buf_clear(&part->metadata_text);
+	buf_add(&part->metadata_text, text.data, text.len);
 }
 
-static int store_recipe(struct save_part *part, struct err *err)
+static int store_metadata(struct save_part *part, struct err *err)
 {
 	scoped(store_put) struct store_put *put = NULL;
-	struct buf *text = &part->recipe_text;
+	struct buf *text = &part->metadata_text;
 
-	*text = (struct buf)BUF_INIT(RECIPE_MAX);
-	if (!write_recipe_text(&part->recipe, text, err)) {
-		sign_recipe_text(part);
-		put = store_put(part->object.store, part->object.recipe, err);
+	*text = (struct buf)BUF_INIT(METADATA_MAX);
+	if (!write_metadata_text(&part->metadata, text, err)) {
+		sign_metadata_text(part);
+		put = store_put(part->object.store, part->object.metadata, err);
 		if (put && !sink_write(store_put_sink(put), text->data, text->len, err) &&
 		    !sink_end(store_put_sink(put), err))
 			return 0;
 	}
-	return err_in(err, "the recipe could not be written, so the snapshot is not kept");
+	return err_in(err, "the metadata could not be written, so the snapshot is not kept");
 }
 
-/* Stores the control plane's files, and names them in the recipe.  *unread: see read_back. */
+/* Stores the control plane's files, and names them in the metadata.  *unread: see read_back. */
 static int store_pki(const struct save *save, struct save_part *part, struct err *unread,
 		     struct err *err)
 {
-	const struct seal_settings *seal = &save->target->seal;
+	const struct encoder_settings *encoder = &save->target->encoder;
 
 	*err = save->extras.pki_err;
 	if (!save->extras.with_pki)
 		return err->code ? -1 : 0;
-	if (!save_extras_put(&save->extras, save->target, &part->object, &part->pki_seal, err)) {
-		part->recipe.control_plane_files = (struct recipe_stored){
+	if (!save_extras_put(&save->extras, save->target, &part->object, &part->pki_encoder, err)) {
+		part->metadata.control_plane_files = (struct metadata_stored){
 			.name = part->object.pki,
-			.sha256 = part->pki_seal.stored.sha256, /* always encrypted */
-			.size = part->pki_seal.stored.size,
-			.compression = seal_compression(seal),
-			.encryption = seal_encryption(seal),
+			.sha256 = part->pki_encoder.stored.sha256, /* always encrypted */
+			.size = part->pki_encoder.stored.size,
+			.compression = encoder_compression(encoder),
+			.encryption = encoder_encryption(encoder),
 		};
-		part->recipe.lacking_keys = save->extras.pki.lacks;
+		part->metadata.lacking_keys = save->extras.pki.lacks;
 		if (!read_back(save, part, true, unread, err))
 			return 0;
 	}
-	part->recipe.control_plane_files.name = NULL;
+	part->metadata.control_plane_files.name = NULL;
 	if (err->code != ERR_CANCELLED) /* then all is removed */
 		save_object_remove_pki(&part->object);
 	return -1;
@@ -355,7 +355,7 @@ int save_complete(struct node *node, void *arg, struct err *err)
 		}
 		err_in(&no_pki, "the snapshot is saved, but not the control plane's files");
 	}
-	if (store_recipe(part, err))
+	if (store_metadata(part, err))
 		return -1;
 	part->err = unread.code ? unread : no_pki;
 	return 0;

@@ -29,20 +29,20 @@ static void add_gauge(struct buf *out, const struct save_outcome *o, const char 
 
 static void write_metrics(const struct save_outcome *o, struct buf *out)
 {
-	if (o->trouble && o->is_drill)
+	if (o->error && o->is_drill)
 		add_gauge(out, o, "last_drill_failure_timestamp_seconds",
 			  "When a drill last failed", o->ended);
-	else if (o->trouble)
+	else if (o->error)
 		add_gauge(out, o, "last_failure_timestamp_seconds", "When a save last failed",
 			  o->ended);
 	if (o->drilled)
 		add_gauge(out, o, "last_drill_timestamp_seconds", "When a drill last succeeded",
 			  o->drilled);
-	if (o->log_until) {
-		add_gauge(out, o, "log_timestamp_seconds", "How far etcd's log is in the store",
-			  o->log_until);
-		add_gauge(out, o, "log_gap_timestamp_seconds",
-			  "When this process last found a gap in the log; 0: never", o->log_gap);
+	if (o->wal_until) {
+		add_gauge(out, o, "wal_timestamp_seconds", "How far etcd's WAL is in the store",
+			  o->wal_until);
+		add_gauge(out, o, "wal_gap_timestamp_seconds",
+			  "When this process last found a gap in the WAL; 0: never", o->wal_gap);
 	}
 	if (!o->snapshot || o->is_drill)
 		return;

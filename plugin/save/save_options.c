@@ -6,14 +6,14 @@
 static int check_tags(const struct texts *tags, struct err *err)
 {
 	for (size_t i = 0; i < tags->count; i++) {
-		const char *trouble = recipe_tag_error(tags->items[i], strlen(tags->items[i]));
+		const char *error = metadata_tag_error(tags->items[i], strlen(tags->items[i]));
 		if (strchr(tags->items[i], ',')) {
 			err_set(err, ERR_USAGE, "--tag \"%.40s\" has a comma", tags->items[i]);
 			return err_hint(err, "use a flag for each tag: --tag a --tag b");
 		}
-		if (!trouble)
+		if (!error)
 			continue;
-		err_set(err, ERR_USAGE, "--tag \"%.40s\" %s", tags->items[i], trouble);
+		err_set(err, ERR_USAGE, "--tag \"%.40s\" %s", tags->items[i], error);
 		return err_hint(err, "a tag must be one short line of UTF-8");
 	}
 	return 0;
@@ -36,7 +36,7 @@ static int check_all_members(const struct options *opts, struct err *err)
 static bool has_rules(const struct prune_settings *keep)
 {
 	return keep->last || keep->hourly || keep->daily || keep->weekly || keep->monthly ||
-	       keep->yearly || keep->within || keep->log || keep->tags.count;
+	       keep->yearly || keep->within || keep->wal || keep->tags.count;
 }
 
 static int check_prune(const struct options *opts, struct err *err)
@@ -66,7 +66,7 @@ static int check_choice(const struct options *opts, const char *flag, enum choic
 			file);
 }
 
-static int check_moment(const struct options *opts, struct err *err)
+static int check_recovery_point(const struct options *opts, struct err *err)
 {
 	if (!opts->at && opts->store.from && !opts->store.by_default) {
 		err_set(err, ERR_USAGE, "--from needs --at");
@@ -90,7 +90,8 @@ int save_options_check(const struct options *opts, struct err *err)
 	}
 	if (save_cronjob_check(opts->monitoring.cronjob, err) ||
 	    check_choice(opts, "--compare", opts->save.compare, err) ||
-	    check_choice(opts, "--with-pki", opts->save.with_pki, err) || check_moment(opts, err))
+	    check_choice(opts, "--with-pki", opts->save.with_pki, err) ||
+	    check_recovery_point(opts, err))
 		return -1;
 	if (opts->save.all_members && check_all_members(opts, err))
 		return -1;

@@ -10,17 +10,18 @@ void save_outcome_note(struct save_outcome *outcome, const struct save *save,
 	size_t i = 0;
 
 	outcome->cluster = arena_strdup(outcome->arena, save->found->cluster.name);
-	while (i < CLUSTER_MEMBERS_MAX && !(save->chosen[i] && save->parts[i].stage == SAVE_WHOLE))
+	while (i < CLUSTER_MEMBERS_MAX &&
+	       !(save->chosen[i] && save->parts[i].stage == SAVE_COMPLETE))
 		i++;
 	if (i == CLUSTER_MEMBERS_MAX)
 		return;
 	const struct save_part *part = &save->parts[i];
 	outcome->snapshot = arena_strdup(outcome->arena, part->object.shown);
-	outcome->size = part->recipe.db_size;
-	outcome->stored = part->recipe.stored.size;
-	outcome->revision = part->recipe.revision;
+	outcome->size = part->metadata.db_size;
+	outcome->stored = part->metadata.stored.size;
+	outcome->revision = part->metadata.revision;
 	if (part->object.store && (settings->metrics_file || settings->push_metrics) &&
-	    last_drill_find(part->object.store, &part->recipe, &outcome->drilled, &err))
+	    last_drill_find(part->object.store, &part->metadata, &outcome->drilled, &err))
 		log_at(1, "cannot find the last drill: %s", err.text);
 }
 

@@ -11,7 +11,7 @@ static int write_file(const struct snapshot_file *file, struct sink *to, struct 
 	for (uint64_t at = 0; at < file->size;) {
 		const ssize_t n = pread(file->fd, chunk, CHUNK, (off_t)at);
 		if (n <= 0)
-			return err_errno(err, ERR_FILE, "cannot read the moment");
+			return err_errno(err, ERR_FILE, "cannot read the recovery point");
 		if (sink_write(to, chunk, (size_t)n, err))
 			return -1;
 		at += (uint64_t)n;
@@ -19,50 +19,52 @@ static int write_file(const struct snapshot_file *file, struct sink *to, struct 
 	return sink_end(to, err);
 }
 
-static int write_recipe(const struct save_settings *settings, const struct save_target *target,
-			const struct snapshot *moment, struct save_part *part, struct err *err)
+static int write_metadata(const struct save_settings *settings, const struct save_target *target,
+			  const struct snapshot *recovery, struct save_part *part, struct err *err)
 {
-	const struct seal_settings *seal = &target->seal;
-	struct recipe *recipe = &part->recipe;
+	const struct encoder_settings *encoder = &target->encoder;
+	struct metadata *metadata = &part->metadata;
 
-	recipe->stored = (struct recipe_stored){
+	metadata->stored = (struct metadata_stored){
 		.name = part->object.snapshot,
-		.sha256 = seal_is_plain(seal) ? moment->file.sha256 : part->seal.stored.sha256,
-		.size = part->seal.stored.size,
-		.compression = seal_compression(seal),
-		.encryption = seal_encryption(seal),
+		.sha256 = encoder_is_plain(encoder) ? recovery->file.sha256
+						    : part->encoder.stored.sha256,
+		.size = part->encoder.stored.size,
+		.compression = encoder_compression(encoder),
+		.encryption = encoder_encryption(encoder),
 	};
-	recipe->taken_at = recipe->taken_at ? recipe->taken_at : now_unix();
-	recipe->control_plane_files.name = NULL;
-	recipe->tag_count = settings->tags.count;
-	memcpy(recipe->tags, settings->tags.items, sizeof(settings->tags.items));
-	if (recipe_write(recipe, &part->recipe_text, err))
+	metadata->taken_at = metadata->taken_at ? metadata->taken_at : now_unix();
+	metadata->control_plane_files.name = NULL;
+	metadata->tag_count = settings->tags.count;
+	memcpy(metadata->tags, settings->tags.items, sizeof(settings->tags.items));
+	if (metadata_write(metadata, &part->metadata_text, err))
 		return -1;
 	scoped(store_put) struct store_put *put =
-		store_put(part->object.store, part->object.recipe, err);
+		store_put(part->object.store, part->object.metadata, err);
 	return !put ||
-			       sink_write(store_put_sink(put), part->recipe_text.data,
-					  part->recipe_text.len, err) ||
+			       sink_write(store_put_sink(put), part->metadata_text.data,
+					  part->metadata_text.len, err) ||
 			       sink_end(store_put_sink(put), err)
 		       ? -1
 		       : 0;
 }
 
-int save_moment(struct save *save, const struct snapshot *moment, struct err *err)
+int save_recovered(struct save *save, const struct snapshot *recovery, struct err *err)
 {
 	struct save_part *part = &save->parts[0];
 
 	save->chosen[0] = true;
-	part->recipe_text = (struct buf)BUF_INIT(RECIPE_MAX);
-	part->recipe = moment->recipe;
+	part->metadata_text = (struct buf)BUF_INIT(METADATA_MAX);
+	part->metadata = recovery->metadata;
 	if (save_object_open(&part->object, save->target, save->settings, NULL, -1, err) ||
-	    save_open_seal(save, part, err) || write_file(&moment->file, part->seal.first, err))
+	    save_open_encoder(save, part, err) ||
+	    write_file(&recovery->file, part->encoder.first, err))
 		return -1;
-	if (moment->has_recipe && part->object.store &&
-	    write_recipe(save->settings, save->target, moment, part, err)) {
+	if (recovery->has_metadata && part->object.store &&
+	    write_metadata(save->settings, save->target, recovery, part, err)) {
 		save_object_remove(&part->object);
 		return -1;
 	}
-	part->stage = SAVE_WHOLE;
+	part->stage = SAVE_COMPLETE;
 	return 0;
 }

@@ -30,8 +30,8 @@ static void fail_part(struct save *save, size_t i, const struct err *why)
 			fleet_forget_cancel(save->found->fleet);
 		save_object_remove(&part->object);
 	}
-	store_put_stop(part->put); /* the seal's thread may be waiting for it */
-	seal_release(&part->seal);
+	store_put_stop(part->put); /* the encoder's thread may be waiting for it */
+	encoder_release(&part->encoder);
 	store_put_free(part->put);
 	part->put = NULL;
 	part->stage = SAVE_FAILED;
@@ -42,7 +42,7 @@ static void fail_part(struct save *save, size_t i, const struct err *why)
 static int fail_all(struct save *save, const struct err *why)
 {
 	for (size_t i = 0; i < save->found->cluster.count; i++)
-		if (save->chosen[i] && save->parts[i].stage < SAVE_WHOLE)
+		if (save->chosen[i] && save->parts[i].stage < SAVE_COMPLETE)
 			fail_part(save, i, why);
 	return -1;
 }
@@ -110,8 +110,8 @@ static size_t first_chosen(const struct save *save)
 static int read_previous(struct node *node, void *arg, struct err *err)
 {
 	struct save *save = arg;
-	struct recipe before = { .taken_at = 0 },
-		      own = { .cluster = save->found->cluster, .cluster_uid = save->extras.uid };
+	struct metadata before = { .taken_at = 0 },
+			own = { .cluster = save->found->cluster, .cluster_uid = save->extras.uid };
 	const char *former = NULL;
 
 	if (save_target_previous(save->target, save->parts[node->index].object.store, &own, &before,
@@ -139,27 +139,27 @@ static int write_stdout(struct sink *sink, const void *data, size_t len, struct 
 						    : 0;
 }
 
-int save_open_seal(const struct save *save, struct save_part *part, struct err *err)
+int save_open_encoder(const struct save *save, struct save_part *part, struct err *err)
 {
 	static struct sink to_stdout = { .write = write_stdout };
 
 	if (part->object.store &&
 	    !(part->put = store_put(part->object.store, part->object.snapshot, err)))
 		return -1;
-	return seal_init(&part->seal, &save->target->seal,
-			 part->put ? store_put_sink(part->put) : &to_stdout, err);
+	return encoder_init(&part->encoder, &save->target->encoder,
+			    part->put ? store_put_sink(part->put) : &to_stdout, err);
 }
 
-static int open_seals(struct save *save, struct err *err)
+static int open_encoders(struct save *save, struct err *err)
 {
 	for (size_t i = 0; i < save->found->cluster.count; i++) {
 		struct save_part *part = &save->parts[i];
 		if (!save->chosen[i])
 			continue;
-		if (save_check_recipe(save, i, err))
-			return err_in(err, "the recipe of %s",
+		if (save_check_metadata(save, i, err))
+			return err_in(err, "the metadata of %s",
 				      save->found->cluster.members[i].name);
-		if (save_open_seal(save, part, err))
+		if (save_open_encoder(save, part, err))
 			return -1;
 	}
 	return 0;
@@ -201,13 +201,13 @@ static struct sink *begin_part_again(void *arg, struct err *err)
 	const struct part_of *of = arg;
 	struct save_part *part = of->part;
 
-	seal_release(&part->seal);
+	encoder_release(&part->encoder);
 	store_put_free(part->put);
 	part->put = NULL;
-	return save_open_seal(of->save, part, err) ? NULL : part->seal.first;
+	return save_open_encoder(of->save, part, err) ? NULL : part->encoder.first;
 }
 
-/* Streams the member's snapshot into its seal.  The object has no name in the store yet. */
+/* Streams the member's snapshot into its encoder.  The object has no name in the store yet. */
 static int stream_part(struct node *node, void *arg, struct err *err)
 {
 	struct save *save = arg;
@@ -216,7 +216,7 @@ static int stream_part(struct node *node, void *arg, struct err *err)
 
 	part->stream =
 		(struct member_snapshot){ .member = &save->found->cluster.members[node->index],
-					  .to = part->seal.first,
+					  .to = part->encoder.first,
 					  .begin_again = part->put ? begin_part_again : NULL,
 					  .arg = &of,
 					  .shows_progress = !save->settings->print->quiet &&
@@ -234,7 +234,7 @@ static int name_part(struct node *node, void *arg, struct err *err)
 {
 	struct save *save = arg;
 
-	return sink_end(save->parts[node->index].seal.first, err);
+	return sink_end(save->parts[node->index].encoder.first, err);
 }
 
 static int compare_members(struct save *save, struct err *err)
@@ -268,8 +268,8 @@ static int complete_parts(struct save *save, struct err *err)
 		only[i] = named[i];
 		if (!named[i])
 			continue;
-		save_fill_recipe(save, i);
-		if (run_on_parts(save, save_complete, only, SAVE_WHOLE, err))
+		save_fill_metadata(save, i);
+		if (run_on_parts(save, save_complete, only, SAVE_COMPLETE, err))
 			return -1;
 	}
 	return 0;
@@ -286,7 +286,7 @@ int save_run(struct save *save, struct err *err)
 	    save_extras_read(&save->extras, save->settings, save->target, save->found,
 			     first_chosen(save), save->deadline, err) ||
 	    fleet_run_on(save->found->fleet, first_chosen(save), read_previous, save, err) ||
-	    open_seals(save, err))
+	    open_encoders(save, err))
 		return fail_all(save, err);
 	for (size_t i = 0; i < save->found->cluster.count; i++)
 		if (save->chosen[i])
@@ -312,11 +312,11 @@ void save_release(struct save *save)
 		struct save_part *part = &save->parts[i];
 		if (!save->chosen[i])
 			continue;
-		seal_release(&part->seal);
-		seal_release(&part->pki_seal);
+		encoder_release(&part->encoder);
+		encoder_release(&part->pki_encoder);
 		store_put_free(part->put);
 		save_object_release(&part->object);
-		buf_release(&part->recipe_text);
+		buf_release(&part->metadata_text);
 		etcd_client_free(part->signer);
 	}
 }

@@ -59,8 +59,8 @@ static int read_keys(struct save_target *target, const struct save_settings *set
 	if (target->recipients.count && target->passphrase.len)
 		return err_set(err, ERR_USAGE,
 			       "encrypt for recipients or with a passphrase, not both");
-	target->seal.recipients = &target->recipients;
-	target->seal.passphrase = &target->passphrase;
+	target->encoder.recipients = &target->recipients;
+	target->encoder.passphrase = &target->passphrase;
 	return check_identities(target, err);
 }
 
@@ -124,15 +124,15 @@ static int use_stdout(struct save_target *target, const struct save_settings *se
 static int use_file(struct save_target *target, const char *file, struct err *err)
 {
 	const char *slash = strrchr(file, '/');
-	scoped(mem) char *recipe = mem_printf("%s.json", file);
+	scoped(mem) char *metadata = mem_printf("%s.json", file);
 
-	if (check_no_file(file, err) || check_no_file(recipe, err))
+	if (check_no_file(file, err) || check_no_file(metadata, err))
 		return -1;
 	target->url = slash ? arena_printf(target->arena, "%.*s/", (int)(slash - file), file) : ".";
 	target->file = file;
-	if (drill_report_is_name(recipe))
+	if (drill_report_is_name(metadata))
 		return err_set(err, ERR_USAGE,
-			       "%s: its recipe would be mistaken for a drill report", file);
+			       "%s: its metadata would be mistaken for a drill report", file);
 	return store_name_check(slash ? slash + 1 : file, err);
 }
 
@@ -152,7 +152,7 @@ int save_target_init(struct save_target *target, const struct save_settings *set
 					    : use_file(target, file, err)))
 		return -1;
 	if (compress_parse(settings->compress ? settings->compress : default_compression(file),
-			   &target->seal.compress, err) ||
+			   &target->encoder.compress, err) ||
 	    read_keys(target, settings, err))
 		return -1;
 	target->takes_pki = settings->with_pki != CHOICE_FALSE && !target->to_stdout &&
@@ -214,21 +214,21 @@ int save_object_open(struct save_object *object, struct save_target *target,
 	if (target->file) {
 		object->shown = target->file;
 		object->snapshot = slash ? slash + 1 : target->file;
-		object->recipe = arena_printf(arena, "%s.json", object->snapshot);
+		object->metadata = arena_printf(arena, "%s.json", object->snapshot);
 	} else {
 		object->shown = member ? arena_printf(arena, "%s-%s", target->stem,
 						      safe_name(arena, member))
 				       : target->stem;
-		object->snapshot =
-			arena_printf(arena, "%s%s", object->shown, seal_suffix(&target->seal));
-		object->recipe = arena_printf(arena, "%s.json", object->shown);
+		object->snapshot = arena_printf(arena, "%s%s", object->shown,
+						encoder_suffix(&target->encoder));
+		object->metadata = arena_printf(arena, "%s.json", object->shown);
 	}
 	if (target->takes_pki) /* the snapshot's ending without ".db" */
 		object->pki = arena_printf(arena, "%s.pki.tar%s",
 					   target->file ? object->snapshot : object->shown,
-					   seal_suffix(&target->seal) + strlen(".db"));
+					   encoder_suffix(&target->encoder) + strlen(".db"));
 	if (check_no_object(target, object->store, object->snapshot, err) ||
-	    check_no_object(target, object->store, object->recipe, err))
+	    check_no_object(target, object->store, object->metadata, err))
 		return -1;
 	return object->pki ? check_no_object(target, object->store, object->pki, err) : 0;
 }
@@ -242,8 +242,8 @@ static void remove_stored(struct store *store, const char *name)
 	if (!store || !name || !store_remove(store, name, &why) ||
 	    (store_stat(store, name, &object, &missing, &ignored) && missing))
 		return;
-	log_at(0, "%s could not be removed, and remains in the store without a recipe: %s", name,
-	       why.text);
+	log_at(0, "%s could not be removed, and remains in the store without a metadata file: %s",
+	       name, why.text);
 }
 
 void save_object_remove_pki(struct save_object *object)
@@ -263,13 +263,13 @@ void save_object_release(struct save_object *object)
 	object->store = NULL;
 }
 
-/* How many recipes are read: the newest may belong to other clusters of the same name. */
+/* How many metadata files are read: the newest may belong to other clusters of the same name. */
 enum { CANDIDATES_MAX = 32 };
 
 struct candidates {
 	struct arena *arena;
 	size_t cluster_len;                /* length of the cluster's name in `names` */
-	const char *names[CANDIDATES_MAX]; /* of recipes, newest first */
+	const char *names[CANDIDATES_MAX]; /* of metadata files, newest first */
 	size_t count;
 };
 
@@ -306,15 +306,16 @@ static bool is_new_directory(struct store *store)
 	return store_stat(store, "none.json", &object, &missing, &ignored) && missing;
 }
 
-/* A missing link matters: `list --check` follows the chain of recipes to find lost snapshots. */
+/* A missing link matters: `list --check` follows the chain of metadata files to find lost snapshots. */
 static void warn_no_previous(const char *name, const char *why)
 {
-	log_at(0, "cannot link to %s as the previous snapshot: its recipe cannot be read: %s", name,
-	       why);
+	log_at(0, "cannot link to %s as the previous snapshot: its metadata cannot be read: %s",
+	       name, why);
 }
 
-int save_target_previous(struct save_target *target, struct store *store, const struct recipe *own,
-			 struct recipe *recipe, const char **former, struct err *err)
+int save_target_previous(struct save_target *target, struct store *store,
+			 const struct metadata *own, struct metadata *metadata, const char **former,
+			 struct err *err)
 {
 	struct arena *arena = target->arena;
 	const char *prefix = arena_printf(arena, "%s-", safe_name(arena, own->cluster.name));
@@ -338,18 +339,18 @@ int save_target_previous(struct save_target *target, struct store *store, const 
 			return 0; /* a new snapshot must not fail because of an old one */
 		}
 		if (entry.state == CATALOG_UNREAD)
-			warn_no_previous(name, entry.trouble);
+			warn_no_previous(name, entry.error);
 		if (!*former && entry.state == CATALOG_OK &&
-		    clusters_replaced(own, &entry.recipe) &&
-		    signers_trust(&entry.recipe, own->cluster.ca_fingerprint))
+		    clusters_replaced(own, &entry.metadata) &&
+		    signers_trust(&entry.metadata, own->cluster.ca_fingerprint))
 			*former = name;
-		if (entry.state == CATALOG_UNREAD || entry.recipe.wrong_signature ||
-		    entry.dated_in_future || !clusters_same(own, &entry.recipe))
+		if (entry.state == CATALOG_UNREAD || entry.metadata.wrong_signature ||
+		    entry.dated_in_future || !clusters_same(own, &entry.metadata))
 			continue;
-		if (entry.recipe.cluster_uid)
+		if (entry.metadata.cluster_uid)
 			*former = NULL;
-		recipe->previous = name;
-		recipe->previous_sha256 = entry.recipe.sha256;
+		metadata->previous = name;
+		metadata->previous_sha256 = entry.metadata.sha256;
 		return 0;
 	}
 	return 0;

@@ -1,5 +1,5 @@
 ---
-# Ships etcd's log, for: kubectl etcd-backup restore --at
+# Ships etcd's WAL, for: kubectl etcd-backup restore --at
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -52,11 +52,11 @@ spec:
           readOnlyRootFilesystem: true
           capabilities:
             drop: [ALL]
-            add: [DAC_OVERRIDE]   # the log may belong to etcd's user
+            add: [DAC_OVERRIDE]   # the WAL may belong to etcd's user
           seccompProfile: {type: RuntimeDefault}
         volumeMounts:
-        - {name: log, mountPath: "@log-folder@", readOnly: true}
+        - {name: wal, mountPath: "@wal-directory@", readOnly: true}
         - {name: "@volume@", mountPath: "@file@", readOnly: true}
       volumes:
-      - {name: log, hostPath: {path: "@log-folder@", type: Directory}}
+      - {name: wal, hostPath: {path: "@wal-directory@", type: Directory}}
       - {name: "@volume@", hostPath: {path: "@file@", type: "@file-type@"}}

@@ -58,7 +58,7 @@ spec:
             - --timeout=1h
             - --quiet
             - "@drill-arg@"
-            env: [{name: TMPDIR, value: /scratch}]   # where the log is replayed
+            env: [{name: TMPDIR, value: /scratch}]   # where the WAL is replayed
             envFrom:
             - secretRef: {name: "@secret@", optional: true}
             terminationMessagePolicy: FallbackToLogsOnError

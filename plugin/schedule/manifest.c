@@ -37,7 +37,7 @@ enum value {
 	DRILL_SECRET,
 	ETCD_IMAGE,
 	SAVE_ARG, /* those that only the CronJob gets; ARG is for the Deployment too */
-	LOG_FOLDER,
+	WAL_DIR,
 	VALUES
 };
 
@@ -144,26 +144,27 @@ static const char *client_file(const struct apiserver *api, size_t which)
 	return argv(api->etcd_key, api->etcd_cert, api->etcd_ca)[which];
 }
 
-/* kubespray names these files after each node.  One pod's spec must fit all: it gets their folder. */
+/* kubespray names these files after each node.  One pod's spec must fit all: it gets their directory. */
 static int add_client_file(struct filling *f, size_t which, struct err *err)
 {
 	const char *file = client_file(&f->apis[0], which);
-	const char *folder =
+	const char *directory =
 		file ? arena_strndup(f->arena, file, (size_t)(strrchr(file, '/') - file)) : "";
-	bool same = true, fits = *folder;
+	bool same = true, fits = *directory;
 
 	for (size_t i = 0; i < f->api_count; i++) {
 		const char *own = client_file(&f->apis[i], which);
 		same &= text_same(own, file);
-		fits &= pki_path_within(own, folder) &&
-			!pki_path_within(f->apis[i].ca_file, folder);
+		fits &= pki_path_within(own, directory) &&
+			!pki_path_within(f->apis[i].ca_file, directory);
 	}
 	if (same || fits) {
-		add_mount(f, same ? file : folder, same ? "File" : "Directory");
+		add_mount(f, same ? file : directory, same ? "File" : "Directory");
 		return 0;
 	}
 	err_set(err, ERR_CONFIG,
-		"the API servers have different paths in --etcd-%sfile, and these share no folder "
+		"the API servers have different paths in --etcd-%sfile, and these share no "
+		"directory "
 		"without the cluster's CA",
 		argv("key", "cert", "ca")[which]);
 	return err_hint(err, "use the same path on all control planes; or schedule --systemd");
@@ -190,8 +191,8 @@ static const struct tree *read_needs(struct filling *f, const char *node, struct
 }
 
 /*
- * Mounts what pki_files_read() looks for.  A runtime makes a folder of a path that is missing, so a
- * file that only some hosts have is reached through its folder, or not at all.
+ * Mounts what pki_files_read() looks for.  A runtime makes a directory of a path that is missing, so a
+ * file that only some hosts have is reached through its directory, or not at all.
  */
 static int add_pki(struct filling *f, struct kube *kube, struct err *err)
 {
@@ -203,8 +204,8 @@ static int add_pki(struct filling *f, struct kube *kube, struct err *err)
 	for (size_t i = 0; i < f->node_count; i++)
 		if (!(needs[i] = read_needs(f, f->nodes[i], kube, err)))
 			return -1;
-	add_mount(f, PKI_FOLDER, "Directory"); /* it may be a link that leads elsewhere */
-	add_mount(f, KUBERNETES_FOLDER, "Directory");
+	add_mount(f, PKI_DIR, "Directory"); /* it may be a link that leads elsewhere */
+	add_mount(f, KUBERNETES_DIR, "Directory");
 	add_mount(f, "/var/lib/kubelet/config.yaml", "File");
 	add_mount(f, "/var/lib/kubelet/kubeadm-flags.env", "File");
 	add_mount(f, "/etc/systemd/system", "Directory");
@@ -232,7 +233,7 @@ static void tell_mounts(const struct filling *f)
 
 /*
  * Mounts the host files that the job reads: a client certificate for etcd, the manifest that names
- * it and, for the recipe, the API server's manifest and public keys.
+ * it and, for the metadata, the API server's manifest and public keys.
  */
 static int add_files(struct filling *f, const struct member *m, struct err *err)
 {
@@ -329,7 +330,7 @@ static int add_drill(struct filling *f, const char *cluster, const struct member
 	fill_in(f, DRILL_SECRET, s->drill_secret);
 	fill_in(f, ETCD_IMAGE, m->image);
 	add_flag_to(f, DRILL_ARG, "from", s->save->store->to);
-	add_flag_to(f, DRILL_ARG, "at", s->ships_log ? "last" : NULL);
+	add_flag_to(f, DRILL_ARG, "at", s->ships_wal ? "last" : NULL);
 	add_flag_to(f, DRILL_ARG, "cluster", cluster);
 	add_flag_to(f, DRILL_ARG, "cronjob", arena_printf(f->arena, "%s/%s", s->namespace, name));
 	add_flag_to(f, DRILL_ARG, "push-metrics", s->push_metrics);
@@ -339,7 +340,7 @@ static int add_drill(struct filling *f, const char *cluster, const struct member
 }
 
 /*
- * The pod mounts the whole data directory, because a restore replaces the log's own folder.  It gets
+ * The pod mounts the whole data directory, because a restore replaces the WAL's own directory.  It gets
  * nothing of --with-pki, so call this last.
  */
 static int write_archive(struct filling *f, const struct cluster *cluster, struct buf *out,
@@ -356,9 +357,9 @@ static int write_archive(struct filling *f, const struct cluster *cluster, struc
 			"--archive needs etcd's pods on the control planes, all with the same data "
 			"directory and without --wal-dir");
 		return err_hint(err,
-				"ship the log from another machine: schedule --systemd --archive");
+				"ship the WAL from another machine: schedule --systemd --archive");
 	}
-	fill_in(f, LOG_FOLDER, first->data_dir);
+	fill_in(f, WAL_DIR, first->data_dir);
 	f->values[FILE_].count = f->values[FILE_TYPE].count = f->values[VOLUME].count = 0;
 	return add_files(f, first, err) ? -1
 					: template_fill(text_archive_yaml, f->values, out, err);
@@ -391,7 +392,7 @@ int manifest_write(const struct discover_settings *settings, const struct schedu
 					 [DRILL_SECRET] = { .name = "drill-secret" },
 					 [ETCD_IMAGE] = { .name = "etcd-image" },
 					 [SAVE_ARG] = { .name = "save-arg" },
-					 [LOG_FOLDER] = { .name = "log-folder" } } };
+					 [WAL_DIR] = { .name = "wal-directory" } } };
 
 	fill_in(&f, NAMESPACE, s->namespace);
 	fill_in(&f, NAME, s->name);
@@ -415,5 +416,5 @@ int manifest_write(const struct discover_settings *settings, const struct schedu
 		return -1;
 	if (with_pki)
 		tell_mounts(&f);
-	return s->ships_log ? write_archive(&f, &d.cluster, out, err) : 0;
+	return s->ships_wal ? write_archive(&f, &d.cluster, out, err) : 0;
 }

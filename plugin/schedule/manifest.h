@@ -1,6 +1,6 @@
 /*
  * manifest: generates the save and drill CronJobs from cronjob.yaml and drill.yaml, and the
- * Deployment that ships the log from archive.yaml.
+ * Deployment that ships the WAL from archive.yaml.
  */
 #pragma once
 
@@ -17,7 +17,7 @@ struct schedule {
 	const char *drill_cron;   /* NULL: no drill */
 	const char *drill_secret; /* holds the decryption key, as "identity" */
 	const char *push_metrics;
-	bool ships_log; /* --archive */
+	bool ships_wal; /* --archive */
 	const struct save_settings *save;
 	const struct prune_settings *prune;
 	struct template_value keep, s3; /* those flags as they were given: "--keep-last=7" */

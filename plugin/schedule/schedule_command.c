@@ -76,7 +76,7 @@ static int read_flags(const struct options *opts, struct schedule *s, struct tim
 		.cron = opts->cron ? opts->cron : times->cron,
 		.time_zone = opts->time_zone,
 		.push_metrics = opts->monitoring.push_metrics,
-		.ships_log = opts->ships_log,
+		.ships_wal = opts->ships_wal,
 		.save = &opts->save,
 		.prune = &opts->prune,
 		.image = opts->image,
@@ -120,7 +120,7 @@ static void hint_leftovers(const struct schedule *s, struct kube *kube)
 	scoped(arena) struct arena *arena = arena_new();
 	const char *drill = arena_printf(arena, "/apis/batch/v1/namespaces/%s/cronjobs/%s-drill",
 					 s->namespace, s->name);
-	const char *log = arena_printf(arena, "/apis/apps/v1/namespaces/%s/deployments/%s-archive",
+	const char *wal = arena_printf(arena, "/apis/apps/v1/namespaces/%s/deployments/%s-archive",
 				       s->namespace, s->name);
 	struct err ignored = ERR_INIT;
 
@@ -129,8 +129,8 @@ static void hint_leftovers(const struct schedule *s, struct kube *kube)
 			"The drill CronJob of an earlier schedule still exists.  To remove it:\n"
 			"  kubectl delete cronjob,configmap -n %s %s-drill",
 			s->namespace, s->name);
-	if (!s->ships_log && kube_get(kube, arena, log, deadline_in(REQUEST_MS), &ignored))
-		print_notice("An earlier schedule still ships etcd's log.  To end that:\n"
+	if (!s->ships_wal && kube_get(kube, arena, wal, deadline_in(REQUEST_MS), &ignored))
+		print_notice("An earlier schedule still ships etcd's WAL.  To end that:\n"
 			     "  kubectl delete deployment -n %s %s-archive",
 			     s->namespace, s->name);
 }
@@ -183,8 +183,8 @@ static int cmd_schedule(const struct options *opts, struct err *err)
 	if (read_flags(opts, &s, &times, err))
 		return -1;
 	add_flags(&s.keep, arena, opts, keep_flags);
-	if (s.ships_log && s.keep.count && !opts->prune.log)
-		template_add(&s.keep, "--keep-log=7d");
+	if (s.ships_wal && s.keep.count && !opts->prune.wal)
+		template_add(&s.keep, "--keep-wal=7d");
 	add_flags(&s.s3, arena, opts, s3_flags);
 	if (opts->systemd) {
 		units_print(&s, times.calendar);
@@ -218,8 +218,8 @@ static const struct flag schedule_flags[] = {
 	{ GROUP_ACTION, "with-pki", 0, FLAG_CHOICE, OPTION(save.with_pki), "true|false",
 	  "Also keep the files and keys of the job's node, for a rebuild; its pod can then read "
 	  "them (default: false)" },
-	{ GROUP_ACTION, "archive", 0, FLAG_BOOL, OPTION(ships_log), NULL,
-	  "Also ship etcd's log to the store, for restore --at; with --keep rules, keep 7d of it" },
+	{ GROUP_ACTION, "archive", 0, FLAG_BOOL, OPTION(ships_wal), NULL,
+	  "Also ship etcd's WAL to the store, for restore --at; with --keep rules, keep 7d of it" },
 	{ GROUP_ACTION, "apply", 0, FLAG_BOOL, OPTION(apply), NULL,
 	  "Apply the manifest to the cluster instead of printing it" },
 	{ GROUP_ACTION, "systemd", 0, FLAG_BOOL, OPTION(systemd), NULL,

@@ -60,7 +60,7 @@ void units_print(const struct schedule *s, const char *calendar)
 	print_file(UNITS "etcd-backup-.service.d/common.conf", text_common_conf, settings);
 	print_file(UNITS "etcd-backup-save.service", text_etcd_backup_save_service, settings);
 	print_file(UNITS "etcd-backup-save.timer", text_etcd_backup_save_timer, settings);
-	if (s->ships_log)
+	if (s->ships_wal)
 		print_file(UNITS "etcd-backup-archive.service", text_etcd_backup_archive_service,
 			   settings);
 }

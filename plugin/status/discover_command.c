@@ -30,7 +30,7 @@ static struct tree *member_tree(struct arena *arena, const struct member *m,
 	if (f->answers) {
 		tree_set_number(arena, map, "revision", f->status.revision);
 		tree_set_number(arena, map, "dbSize", f->status.db_size);
-		tree_set_string(arena, map, "trouble",
+		tree_set_string(arena, map, "error",
 				f->reported_problem[0] ? f->reported_problem : NULL);
 	}
 	return map;

@@ -35,7 +35,7 @@ struct backup_status {
 	const char *url;
 	const char *error; /* why the store could not be read */
 	bool replaced; /* the cluster has a new identity: the entries below are of its old one */
-	size_t unreadable; /* recipes that could not be read: they may be of this cluster */
+	size_t unreadable; /* metadata files that could not be read: they may be of this cluster */
 	/* the newest good one; without one, the newest degraded one; else the newest damaged one */
 	const struct catalog_entry *newest;
 	const struct catalog_entry *degraded;      /* newer than every good one */
@@ -45,9 +45,9 @@ struct backup_status {
 	const struct catalog_entry
 		*report_unreadable;       /* the newest with an unreadable drill report */
 	const struct catalog_entry *keys; /* has the control plane's files for `newest`; or NULL */
-	/* the newest that etcd's log goes on from, and the newest of the stretch of log before */
-	const struct catalog_entry *log, *earlier_log;
-	const char *log_error; /* why the log could not be listed */
+	/* the newest that etcd's WAL goes on from, and the newest of the stretch of WAL before */
+	const struct catalog_entry *wal, *earlier_wal;
+	const char *log_error; /* why the WAL could not be listed */
 	/* set by status_find_rebuild(): */
 	const char *no_rebuild;  /* why the store could not rebuild the cluster; NULL: it could */
 	const char *for_rebuild; /* what to do about that */
@@ -68,7 +68,7 @@ struct status {
 
 	struct node_status nodes[CLUSTER_MEMBERS_MAX];
 	struct write_trial trial; /* on the first API server that is ready */
-	/* filled by status_judge() */
+	/* filled by status_find_alarms() */
 	struct member_status members[CLUSTER_MEMBERS_MAX];
 	const char *alarms[STATUS_ALARMS_MAX];
 	size_t alarm_count;                    /* may be more than STATUS_ALARMS_MAX */
@@ -80,22 +80,22 @@ struct status {
  * Finds the snapshots of the cluster that `own` describes, as clusters_differ() compares them.
  * If the cluster is `emptied`, or has only snapshots of an earlier identity, it finds those.
  */
-void status_find_backup(const struct recipe *own, bool emptied, const struct catalog *catalog,
+void status_find_backup(const struct metadata *own, bool emptied, const struct catalog *catalog,
 			struct backup_status *out);
 
 /*
  * Finds out whether out->newest could rebuild the cluster that `own` describes, with the keys and
  * the version that it has now.  In status_rebuild.c.
  */
-void status_find_rebuild(struct arena *arena, const struct recipe *own,
+void status_find_rebuild(struct arena *arena, const struct metadata *own,
 			 const struct catalog *catalog, struct backup_status *out);
 
 /* Fills metrics, data_fault, nodes and trial.  Changes no node; failures are logged.  status_ask.c */
 void status_ask(struct status *status);
 
-void status_judge(struct status *status);
+void status_find_alarms(struct status *status);
 
-/* The last part of status_judge: in status_advice.c. */
+/* The last part of status_find_alarms: in status_advice.c. */
 void status_advise(struct status *status);
 
 /* What to do about members that do not answer.  NULL: all answer, or the case is not clear. */

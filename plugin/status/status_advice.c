@@ -34,7 +34,7 @@ static void add_advice(struct status *s, const char *text)
 static void advise_upgrade(struct status *s, size_t i)
 {
 	const struct catalog_entry *newest = s->backup.newest;
-	const char *unlisted = newest ? newest->recipe.unlisted_members : NULL;
+	const char *unlisted = newest ? newest->metadata.unlisted_members : NULL;
 	const char *advice = unlisted_version_advice(s->arena, s->found->cluster.members[i].version,
 						     s->found->found[i].answers);
 
@@ -76,7 +76,7 @@ static void advise_growth(struct status *s)
 
 	if (!b->before)
 		return;
-	const struct growth g = growth_between(&b->before->recipe, &b->newest->recipe);
+	const struct growth g = growth_between(&b->before->metadata, &b->newest->metadata);
 	growth_text(g.per_day, speed);
 	if (g.days_left < QUOTA_DAYS)
 		add_advice(
@@ -163,7 +163,7 @@ static void advise_restore(struct status *s)
 {
 	const struct discovery *d = s->found;
 	const struct catalog_entry *newest = s->backup.newest;
-	const char *ca = newest ? newest->recipe.cluster.ca_fingerprint : NULL;
+	const char *ca = newest ? newest->metadata.cluster.ca_fingerprint : NULL;
 
 	for (size_t k = 0; k < CHECKS_MAX; k++)
 		advise_check(s, k);
@@ -177,7 +177,7 @@ static void advise_restore(struct status *s)
 			add_advice(s,
 				   arena_printf(s->arena,
 						"%s: etcd has the peer URL %s for it, so no other "
-						"member can join.  A restore mends that, and so "
+						"member can join.  A restore fixes that, and so "
 						"does: etcdctl member update %llx --peer-urls=%s",
 						d->nodes[i].name, d->found[i].listed_peer_url,
 						(unsigned long long)d->found[i].status.member_id,

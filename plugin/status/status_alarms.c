@@ -9,7 +9,7 @@
 
 enum { DAY = 24 * 3600 };
 
-static const uint64_t LOG_LAG_MS = 15 * 60 * 1000; /* an idle cluster ships every 5 minutes */
+static const uint64_t WAL_LAG_MS = 15 * 60 * 1000; /* an idle cluster ships every 5 minutes */
 static const uint64_t ETCD_DEFAULT_QUOTA = 2ull << 30;
 
 /* Ignores duplicates, because every member reports the alarms of the whole cluster. */
@@ -47,7 +47,7 @@ static bool cannot_start(const struct node_status *node)
 }
 
 /* What the next start of etcd or the API server will meet. */
-static void judge_start(struct status *s, size_t i)
+static void evaluate_start(struct status *s, size_t i)
 {
 	const struct play_node *checked = &s->nodes[i].checked;
 	struct member_status *m = &s->members[i];
@@ -65,7 +65,7 @@ static void judge_start(struct status *s, size_t i)
 	if (!end || cannot_start(&s->nodes[i]))
 		return;
 	if (m->certificate_days < 0)
-		alarm_add(s, "%s: by this machine's clock, a certificate has expired", node);
+		alarm_add(s, "%s: by the local machine's clock, a certificate has expired", node);
 	else if (m->certificate_days < CERTIFICATE_DAYS)
 		alarm_add(s,
 			  "%s: a certificate expires in less than %lld days; see: kubeadm certs "
@@ -73,7 +73,7 @@ static void judge_start(struct status *s, size_t i)
 			  node, (long long)m->certificate_days + 1);
 }
 
-static void judge_apiservers(struct status *s)
+static void evaluate_apiservers(struct status *s)
 {
 	const struct discovery *d = s->found;
 	size_t ready = 0, first_down = cluster_host_count(&d->cluster);
@@ -99,7 +99,7 @@ static bool has_lost_data(const struct status *s)
 	return s->backup.replaced || cluster_is_emptied(s->found);
 }
 
-static void judge_lost_data(struct status *s)
+static void evaluate_lost_data(struct status *s)
 {
 	const struct catalog_entry *last = s->backup.newest;
 	const char *sign = cluster_is_emptied(s->found)
@@ -138,14 +138,14 @@ static void alarm_no_answer(struct status *s, size_t i)
 		alarm_add(s, "%s does not answer: %s", node, f->why_no_answer);
 }
 
-static void judge_member(struct status *s, size_t i, const struct found_node *leader)
+static void evaluate_member(struct status *s, size_t i, const struct found_node *leader)
 {
 	const struct found_node *f = &s->found->found[i];
 	const struct member *manifest = &s->found->cluster.members[i];
 	struct member_status *m = &s->members[i];
 	const char *node = s->found->nodes[i].name;
 
-	judge_start(s, i);
+	evaluate_start(s, i);
 	m->role = "";
 	if (manifest->name)
 		m->quota = manifest->quota ? manifest->quota : ETCD_DEFAULT_QUOTA;
@@ -192,7 +192,7 @@ static bool parse_alarm(const char *text, size_t len, uint64_t *member_id, char 
 }
 
 /* An alarm belongs to the member that it names, whoever reports it. */
-static void judge_alarm(struct status *s, uint64_t member_id, const char *kind)
+static void evaluate_alarm(struct status *s, uint64_t member_id, const char *kind)
 {
 	const struct discovery *d = s->found;
 
@@ -207,7 +207,7 @@ static void judge_alarm(struct status *s, uint64_t member_id, const char *kind)
 }
 
 /* The errors that one member reports, separated by "; ". */
-static void judge_errors(struct status *s, size_t i)
+static void evaluate_errors(struct status *s, size_t i)
 {
 	const struct etcd_status *status = &s->found->found[i].status;
 
@@ -217,16 +217,16 @@ static void judge_errors(struct status *s, size_t i)
 		char kind[32];
 		uint64_t member_id;
 		if (parse_alarm(at, len, &member_id, kind)) {
-			judge_alarm(s, member_id, kind);
+			evaluate_alarm(s, member_id, kind);
 		} else if (status->leader) { /* otherwise the error just repeats "no leader" */
-			health_add(&s->members[i], "trouble");
+			health_add(&s->members[i], "error");
 			alarm_add(s, "%s reports: %.*s", s->found->nodes[i].name, (int)len, at);
 		}
 		at += len + (end ? 2 : 0);
 	}
 }
 
-static void judge_cluster(struct status *s)
+static void evaluate_cluster(struct status *s)
 {
 	const struct discovery *d = s->found;
 	size_t first = d->cluster.count;
@@ -259,7 +259,7 @@ static void judge_cluster(struct status *s)
 			  d->node_with_other_ca);
 }
 
-static void judge_other_etcd(struct status *s)
+static void evaluate_other_etcd(struct status *s)
 {
 	const char *missing = other_etcd_resources(s->found, NULL);
 
@@ -271,21 +271,21 @@ static void judge_other_etcd(struct status *s)
 }
 
 /* `what`: "the newest snapshot", "the last drill".  limit_ms 0: any age will do. */
-static void judge_age(struct status *s, const char *what, uint64_t then, uint64_t limit_ms)
+static void evaluate_age(struct status *s, const char *what, uint64_t before, uint64_t limit_ms)
 {
 	uint64_t limit = limit_ms / 1000;
 	char age[16], limit_text[16];
 
-	if (then > s->now + CLOCK_SKEW_MAX) {
+	if (before > s->now + CLOCK_SKEW_MAX) {
 		alarm_add(s, "%s is dated in the future: a clock is wrong", what);
-	} else if (limit && then + limit < s->now) {
-		time_ago(s->now, then, age);
+	} else if (limit && before + limit < s->now) {
+		time_ago(s->now, before, age);
 		time_ago(limit, 0, limit_text);
 		alarm_add(s, "%s is %s old; the limit is %s", what, age, limit_text);
 	}
 }
 
-static void judge_backup(struct status *s)
+static void evaluate_backup(struct status *s)
 {
 	const struct backup_status *b = &s->backup;
 	const uint64_t newest_revision = discover_newest_revision(s->found);
@@ -300,56 +300,56 @@ static void judge_backup(struct status *s)
 		alarm_add(s, "%s has no snapshot of this cluster", b->url);
 	else if (b->newest->state != CATALOG_OK)
 		alarm_add(s, "no snapshot of this cluster is intact: %s: %s", b->newest->name,
-			  b->newest->trouble);
+			  b->newest->error);
 	else
-		judge_age(s, "the newest snapshot", b->newest->recipe.taken_at, s->max_age_ms);
+		evaluate_age(s, "the newest snapshot", b->newest->metadata.taken_at, s->max_age_ms);
 	if (b->newest && b->newest->state == CATALOG_OK && newest_revision && !has_lost_data(s) &&
-	    newest_revision < b->newest->recipe.revision)
+	    newest_revision < b->newest->metadata.revision)
 		alarm_add(s,
 			  "etcd is at revision %llu, but the newest snapshot is at %llu: etcd lost "
 			  "data, or older data was restored (if so, take a new snapshot)",
 			  (unsigned long long)newest_revision,
-			  (unsigned long long)b->newest->recipe.revision);
+			  (unsigned long long)b->newest->metadata.revision);
 	if (b->degraded)
 		alarm_add(s, "the newest snapshot is degraded: %s: %s", b->degraded->name,
-			  b->degraded->recipe.degraded);
+			  b->degraded->metadata.degraded);
 	if (s->max_drill_age_ms && b->drilled)
-		judge_age(s, arena_printf(s->arena, "the last drill, of %s,", b->drilled->name),
-			  b->drilled->drill.at, s->max_drill_age_ms);
+		evaluate_age(s, arena_printf(s->arena, "the last drill, of %s,", b->drilled->name),
+			     b->drilled->drill.at, s->max_drill_age_ms);
 	else if (s->max_drill_age_ms)
 		alarm_add(s, "no snapshot of this cluster in the store was drilled");
 	if (b->newer_damaged)
 		alarm_add(s, "a newer snapshot is damaged: %s: %s", b->newer_damaged->name,
-			  b->newer_damaged->trouble);
+			  b->newer_damaged->error);
 }
 
-/* A gap cannot be mended, so it is an alarm only until the next snapshot. */
-static void judge_log(struct status *s)
+/* A gap cannot be fixed, so it is an alarm only until the next snapshot. */
+static void evaluate_wal(struct status *s)
 {
-	const struct catalog_entry *log = s->backup.log, *earlier = s->backup.earlier_log;
+	const struct catalog_entry *wal = s->backup.wal, *earlier = s->backup.earlier_wal;
 	char from[21], to[21];
 
 	if (s->backup.log_error)
 		alarm_add(s, "%s", s->backup.log_error);
-	if (!log)
+	if (!wal)
 		return;
-	time_text(log->log_until, from);
-	if (log->log_broken)
-		alarm_add(s, "a piece of etcd's log is missing after %s: take a new snapshot",
+	time_text(wal->wal_until, from);
+	if (wal->wal_broken)
+		alarm_add(s, "a segment of etcd's WAL is missing after %s: take a new snapshot",
 			  from);
 	else
-		judge_age(s, "etcd's log in the store", log->log_until, LOG_LAG_MS);
-	if (!earlier || earlier->recipe.cluster.id != log->recipe.cluster.id ||
-	    log->log_since != s->backup.newest->recipe.taken_at)
+		evaluate_age(s, "etcd's WAL in the store", wal->wal_until, WAL_LAG_MS);
+	if (!earlier || earlier->metadata.cluster.id != wal->metadata.cluster.id ||
+	    wal->wal_since != s->backup.newest->metadata.taken_at)
 		return;
-	time_text(earlier->log_until, from);
-	time_text(log->log_since, to);
-	alarm_add(s, "etcd's log has a gap from %s to %s; this alarm ends with the next snapshot",
+	time_text(earlier->wal_until, from);
+	time_text(wal->wal_since, to);
+	alarm_add(s, "etcd's WAL has a gap from %s to %s; this alarm ends with the next snapshot",
 		  from, to);
 }
 
 /* A job whose pod never starts cannot report its own failure. */
-static void judge_job_pod(struct status *s, const struct tree *pod)
+static void evaluate_job_pod(struct status *s, const struct tree *pod)
 {
 	enum { PENDING_MAX_S = 10 * 60 };
 	const struct tree *metadata = tree_get(pod, "metadata"), *status = tree_get(pod, "status");
@@ -372,19 +372,18 @@ static void judge_job_pod(struct status *s, const struct tree *pod)
 		  tree_string(metadata, "name"));
 }
 
-static void judge_cronjobs(struct status *s)
+static void evaluate_cronjobs(struct status *s)
 {
 	for (const struct tree *at = s->job_pods ? s->job_pods->first : NULL; at; at = at->next)
-		judge_job_pod(s, at);
+		evaluate_job_pod(s, at);
 	for (const struct tree *at = s->cronjobs ? s->cronjobs->first : NULL; at; at = at->next) {
-		const char *name = tree_string(at, "cronjob"),
-			   *trouble = tree_string(at, "trouble");
-		if (trouble)
-			alarm_add(s, "the last run of the CronJob %s failed: %s", name, trouble);
+		const char *name = tree_string(at, "cronjob"), *error = tree_string(at, "error");
+		if (error)
+			alarm_add(s, "the last run of the CronJob %s failed: %s", name, error);
 	}
 }
 
-void status_judge(struct status *s)
+void status_find_alarms(struct status *s)
 {
 	const struct discovery *d = s->found;
 	const struct found_node *leader = NULL;
@@ -392,23 +391,23 @@ void status_judge(struct status *s)
 	for (size_t i = 0; i < d->cluster.count; i++)
 		if (!leader && d->found[i].answers && strcmp(d->found[i].role, "leader") == 0)
 			leader = &d->found[i];
-	judge_lost_data(s);
+	evaluate_lost_data(s);
 	for (size_t i = 0; i < d->cluster.count; i++)
-		judge_member(s, i, leader);
+		evaluate_member(s, i, leader);
 	for (size_t i = 0; i < d->cluster.count; i++)
 		if (d->found[i].answers)
-			judge_errors(s, i);
+			evaluate_errors(s, i);
 	for (size_t i = 0; i < d->cluster.count; i++)
 		if (!s->members[i].health[0])
 			health_add(&s->members[i], "ok");
 	for (size_t i = d->cluster.count; i < cluster_host_count(&d->cluster); i++)
-		judge_start(s, i);
-	judge_cluster(s);
-	judge_apiservers(s);
-	judge_other_etcd(s);
-	judge_backup(s);
-	judge_log(s);
-	judge_cronjobs(s);
+		evaluate_start(s, i);
+	evaluate_cluster(s);
+	evaluate_apiservers(s);
+	evaluate_other_etcd(s);
+	evaluate_backup(s);
+	evaluate_wal(s);
+	evaluate_cronjobs(s);
 	status_advise(s);
 }
 
@@ -433,7 +432,7 @@ const char *status_next_step(const struct status *s)
 		       "cluster on "
 		       "purpose, see: kubectl etcd-backup save --help, --force-cluster";
 	if (blocked)
-		return "first mend what keeps etcd or the API server from starting: a restore does "
+		return "first fix what keeps etcd or the API server from starting: a restore does "
 		       "not";
 	if (answering == d->cluster.count)
 		return NULL;

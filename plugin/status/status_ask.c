@@ -24,7 +24,7 @@ static void read_metrics(struct node *node, struct status *s)
 
 /*
  * Whether a member that is down has lost its data decides between a repair and a restore.  Reads
- * only the start of the write-ahead log: damage elsewhere shows in etcd's own log.
+ * only the start of the WAL: damage elsewhere shows in etcd's own log.
  */
 static void read_why_down(struct node *node, struct status *s)
 {
@@ -57,9 +57,9 @@ static void make_restore_checks(struct node *node, const struct discovery *d, st
 			ctx.snapshot_in_use = d->found[i].status.db_in_use;
 		}
 	nodes[node->index] = *out;
-	verb_check_nodes(node, &ctx, deadline_in(CHECKS_MS), &err);
-	verb_check_build(node, &ctx, deadline_in(CHECKS_MS), &err);
-	verb_check_start(node, &ctx, deadline_in(CHECKS_MS), &err);
+	step_check_nodes(node, &ctx, deadline_in(CHECKS_MS), &err);
+	step_check_build(node, &ctx, deadline_in(CHECKS_MS), &err);
+	step_check_start(node, &ctx, deadline_in(CHECKS_MS), &err);
 	*out = nodes[node->index];
 }
 

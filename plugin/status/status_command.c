@@ -69,20 +69,21 @@ static int read_store(const struct options *opts, struct discovery *d, struct ca
 	}
 	signers_distrust(catalog, pki_fingerprints_etcd_cas(d), false);
 	struct err no_log = ERR_INIT;
-	if (log_archive_mark(store, catalog, &no_log))
+	if (wal_archive_mark(store, catalog, &no_log))
 		s->backup.log_error = arena_strdup(s->arena, no_log.text);
-	struct recipe own = { .cluster = d->cluster,
-			      .cluster_uid = cluster_uid(d, cluster_is_emptied(d)) };
+	struct metadata own = { .cluster = d->cluster,
+				.cluster_uid = cluster_uid(d, cluster_is_emptied(d)) };
 	status_find_backup(&own, cluster_is_emptied(d), catalog, &s->backup);
 	pki_fingerprints_now(d, own.fingerprints);
 	status_find_rebuild(s->arena, &own, catalog, &s->backup);
 	if (s->backup.unreadable)
-		print_warning("%zu recipes in %s cannot be read; some may belong to this cluster",
-			      s->backup.unreadable, opts->store.from);
+		print_warning(
+			"%zu metadata files in %s cannot be read; some may belong to this cluster",
+			s->backup.unreadable, opts->store.from);
 	if (s->backup.report_unreadable)
 		print_warning("cannot tell whether %s was drilled: %s",
 			      s->backup.report_unreadable->name,
-			      s->backup.report_unreadable->report_trouble);
+			      s->backup.report_unreadable->report_error);
 	return 0;
 }
 
@@ -109,7 +110,7 @@ static int cmd_status(const struct options *opts, struct err *err)
 		return -1;
 	read_cronjobs(opts, &s);
 	s.now = now_unix();
-	status_judge(&s);
+	status_find_alarms(&s);
 	if (status_print(&s, &opts->print, err))
 		return -1;
 	if (!s.alarm_count)

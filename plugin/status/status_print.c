@@ -20,7 +20,7 @@ static struct tree *host_tree(struct arena *arena, const struct status *s, size_
 	tree_set_string(arena, map, "name", s->found->cluster.members[i].name);
 	tree_set_string(arena, map, "health", m->health);
 	tree_set_bool(arena, map, "answers", f->answers);
-	tree_set_string(arena, map, "trouble", f->answers ? NULL : f->why_no_answer);
+	tree_set_string(arena, map, "error", f->answers ? NULL : f->why_no_answer);
 	tree_set_string(arena, map, "version", f->answers ? f->status.version : NULL);
 	if (m->quota)
 		tree_set_number(arena, map, "quota", m->quota);
@@ -45,9 +45,9 @@ static struct tree *host_tree(struct arena *arena, const struct status *s, size_
 	return map;
 }
 
-static uint64_t seconds_since(const struct status *s, uint64_t then)
+static uint64_t seconds_since(const struct status *s, uint64_t before)
 {
-	return s->now > then ? s->now - then : 0;
+	return s->now > before ? s->now - before : 0;
 }
 
 static struct tree *rebuild_tree(struct arena *arena, const struct backup_status *b)
@@ -56,7 +56,7 @@ static struct tree *rebuild_tree(struct arena *arena, const struct backup_status
 
 	tree_set_bool(arena, map, "ready", !b->no_rebuild);
 	tree_set_string(arena, map, "keysFrom", b->keys ? b->keys->name : NULL);
-	tree_set_string(arena, map, "trouble", b->no_rebuild);
+	tree_set_string(arena, map, "error", b->no_rebuild);
 	tree_set_string(arena, map, "hint", b->for_rebuild);
 	return map;
 }
@@ -69,24 +69,24 @@ static struct tree *backup_tree(struct arena *arena, const struct status *s)
 	if (!s->backup.url)
 		return tree_new_string(arena, NULL);
 	tree_set_string(arena, map, "store", s->backup.url);
-	tree_set_string(arena, map, "trouble",
+	tree_set_string(arena, map, "error",
 			s->backup.error ? s->backup.error
-			: e             ? e->trouble
+			: e             ? e->error
 					: NULL);
-	tree_set_number(arena, map, "unreadableRecipes", s->backup.unreadable);
+	tree_set_number(arena, map, "unreadableMetadata", s->backup.unreadable);
 	tree_set_string(arena, map, "name", e ? e->name : NULL);
 	if (s->backup.keys || s->backup.no_rebuild)
 		tree_set(arena, map, "rebuild", rebuild_tree(arena, &s->backup));
 	if (!e)
 		return map;
 	tree_set_string(arena, map, "state", list_state(e));
-	tree_set_time(arena, map, "takenAt", e->recipe.taken_at);
-	tree_set_number(arena, map, "ageSeconds", seconds_since(s, e->recipe.taken_at));
-	tree_set_number(arena, map, "revision", e->recipe.revision);
-	tree_set_string(arena, map, "member", e->recipe.member);
-	if (s->backup.log) {
-		tree_set_time(arena, map, "logSince", s->backup.log->log_since);
-		tree_set_time(arena, map, "logUntil", s->backup.log->log_until);
+	tree_set_time(arena, map, "takenAt", e->metadata.taken_at);
+	tree_set_number(arena, map, "ageSeconds", seconds_since(s, e->metadata.taken_at));
+	tree_set_number(arena, map, "revision", e->metadata.revision);
+	tree_set_string(arena, map, "member", e->metadata.member);
+	if (s->backup.wal) {
+		tree_set_time(arena, map, "walSince", s->backup.wal->wal_since);
+		tree_set_time(arena, map, "walUntil", s->backup.wal->wal_until);
 	}
 	if (!drilled)
 		return map;
@@ -149,7 +149,7 @@ static void print_hosts(struct arena *arena, const struct status *s,
 		{ "FSYNC-MS", .key = "fsyncP99Ms", .wide = true },
 		{ "COMMIT-MS", .key = "commitP99Ms", .wide = true },
 		{ "CERT-END", .key = "certificateEnd", .wide = true },
-		{ "WHY", .key = "trouble", .wide = true },
+		{ "WHY", .key = "error", .wide = true },
 		{ 0 },
 	};
 	struct tree *rows = tree_list(arena);
@@ -178,16 +178,16 @@ static void print_backup(const struct status *s)
 			    b->url);
 		return;
 	}
-	time_ago(s->now, b->newest->recipe.taken_at, age);
+	time_ago(s->now, b->newest->metadata.taken_at, age);
 	const char *state = list_state(b->newest);
 	const bool ok = text_same(state, "ok"); /* "ok" would read as a verdict on the age */
 	print_field("newest snapshot", "%s in %s, %s old%s%s", b->newest->name, b->url, age,
 		    ok ? "" : ", ", ok ? "" : state);
-	if (b->log) {
+	if (b->wal) {
 		char since[21], until[21];
-		time_text(b->log->log_since, since);
-		time_text(b->log->log_until, until);
-		print_field("log", "any moment from %s to %s", since, until);
+		time_text(b->wal->wal_since, since);
+		time_text(b->wal->wal_until, until);
+		print_field("WAL", "any point in time from %s to %s", since, until);
 	}
 	if (!b->drilled)
 		return;

@@ -1,19 +1,19 @@
 /*
- * status_rebuild: whether the store alone could rebuild the cluster.  It goes by the recipes, so it
+ * status_rebuild: whether the store alone could rebuild the cluster.  It goes by the metadata files, so it
  * needs no secret key.
  */
 #include "cluster/fingerprints.h"
 #include "plugin/status/status.h"
 #include "store/stored_keys.h"
 
-static const char *bare_version(const struct recipe *recipe)
+static const char *bare_version(const struct metadata *metadata)
 {
-	const char *version = recipe->cluster.kubernetes_version;
+	const char *version = metadata->cluster.kubernetes_version;
 
 	return version && *version == 'v' ? version + 1 : version;
 }
 
-static const char *find_obstacle(struct arena *arena, const struct recipe *own,
+static const char *find_obstacle(struct arena *arena, const struct metadata *own,
 				 const struct backup_status *b)
 {
 	if (!b->newest || b->newest->state != CATALOG_OK)
@@ -21,25 +21,25 @@ static const char *find_obstacle(struct arena *arena, const struct recipe *own,
 	if (!b->keys)
 		return "the control plane's files are not saved for the newest snapshot";
 
-	const struct recipe *then = &b->keys->recipe;
-	const enum recipe_fingerprint key =
-		stored_keys_differ(own->fingerprints, then->fingerprints);
-	const char *ca = own->cluster.ca_fingerprint, *old_ca = then->cluster.ca_fingerprint;
+	const struct metadata *before = &b->keys->metadata;
+	const enum metadata_fingerprint key =
+		stored_keys_differ(own->fingerprints, before->fingerprints);
+	const char *ca = own->cluster.ca_fingerprint, *old_ca = before->cluster.ca_fingerprint;
 	const char *changed = NULL;
-	if (key < RECIPE_FINGERPRINTS)
+	if (key < METADATA_FINGERPRINTS)
 		changed = pki_fingerprint_name(key);
 	else if (ca && old_ca && !text_same(ca, old_ca))
 		changed = "the etcd CA";
-	else if (text_minor_differs(bare_version(own), bare_version(then)))
+	else if (text_minor_differs(bare_version(own), bare_version(before)))
 		changed = "the version of Kubernetes";
 	return changed ? arena_printf(arena, "%s has changed since %s", changed, b->keys->name)
 		       : NULL;
 }
 
-void status_find_rebuild(struct arena *arena, const struct recipe *own,
+void status_find_rebuild(struct arena *arena, const struct metadata *own,
 			 const struct catalog *catalog, struct backup_status *out)
 {
-	out->keys = out->newest ? stored_keys_find(catalog, &out->newest->recipe, NULL) : NULL;
+	out->keys = out->newest ? stored_keys_find(catalog, &out->newest->metadata, NULL) : NULL;
 	out->no_rebuild = find_obstacle(arena, own, out);
 	if (out->no_rebuild) {
 		out->for_rebuild = arena_printf(
@@ -49,11 +49,11 @@ void status_find_rebuild(struct arena *arena, const struct recipe *own,
 	} else if (cluster_is_external(&own->cluster)) {
 		out->no_rebuild = "the files are saved, but rebuild makes no external etcd";
 		out->for_rebuild = "for the way by hand, see docs/rebuild.md";
-	} else if (out->keys->recipe.lacking_keys) {
+	} else if (out->keys->metadata.lacking_keys) {
 		out->no_rebuild = arena_printf(arena, "the nodes did not have %s",
-					       out->keys->recipe.lacking_keys);
+					       out->keys->metadata.lacking_keys);
 		out->for_rebuild = "keep that safe, for rebuild --pki DIR";
-	} else if (!own->fingerprints[RECIPE_CLUSTER_CA]) {
+	} else if (!own->fingerprints[METADATA_CLUSTER_CA]) {
 		out->no_rebuild = "no control plane was read, so its keys may have changed";
 		out->for_rebuild = "run status again when one answers";
 	}

@@ -36,14 +36,14 @@ int undelete_check_etcd(struct undelete *u, struct err *err)
 	bool tried = false, refused = false;
 
 	for (size_t i = 0; i < u->items.count; i++)
-		bytes += item_is_written(u->items.list[i]) ? u->items.list[i]->then.len + 256 : 0;
+		bytes += item_is_written(u->items.list[i]) ? u->items.list[i]->before.len + 256 : 0;
 	if (bytes && check_quota(u, bytes, err))
 		return -1;
 	for (size_t i = 0; i < u->items.count; i++) {
 		struct item *item = u->items.list[i];
-		const bool large = item->then.len > ETCD_WRITE_BYTES;
-		struct etcd_write write = { item->then.key, item->then.value,
-					    .len = large ? item->then.len : 0 };
+		const bool large = item->before.len > ETCD_WRITE_BYTES;
+		struct etcd_write write = { item->before.key, item->before.value,
+					    .len = large ? item->before.len : 0 };
 		if (!item_is_written(item) || (tried && !large))
 			continue;
 		tried = true;
@@ -55,7 +55,7 @@ int undelete_check_etcd(struct undelete *u, struct err *err)
 		refused = true;
 		*err = ERR_INIT;
 	}
-	return refused ? undelete_judge(u, err) : 0;
+	return refused ? undelete_classify(u, err) : 0;
 }
 
 /* --- after: one list for each resource; a request for each object would take longer than all else */
@@ -69,7 +69,7 @@ static int compare_ids(const void *left, const void *right)
 	return order ? order : strcmp(a->name, b->name);
 }
 
-static const char *trouble_with(const struct item *item, const struct tree *object)
+static const char *error_with(const struct item *item, const struct tree *object)
 {
 	if (item->uid ? !text_same(item->uid, stored_object_meta(object, "uid"))
 		      : item_is_written(item) && !item->put_at)
@@ -88,7 +88,7 @@ static void note_listed(struct item *group[], size_t count, const struct tree *o
 			     : NULL;
 
 	if (found)
-		(*found)->trouble = trouble_with(*found, object);
+		(*found)->error = error_with(*found, object);
 }
 
 static const char *path_of(struct arena *arena, const struct item *item, const char *space)
@@ -130,25 +130,25 @@ static int remove_unreadable(struct undelete *u, struct item *item, struct err *
 	const char *path = arena_printf(u->arena, "%s/%s", path_of(u->arena, item, item->id.space),
 					item->id.name);
 	/* an encrypted object counts as back only if it has the very bytes of the past */
-	struct etcd_write removal = { item->then.key, .expected = item_is_back(item)
-									  ? item->now->modified
-									  : item->put_at };
+	struct etcd_write removal = { item->before.key, .expected = item_is_back(item)
+									    ? item->now->modified
+									    : item->put_at };
 	scoped(http_answer) struct http_answer answer = { 0 };
 	struct err ignored = ERR_INIT;
 
 	if (!u->locked || !removal.expected ||
-	    !stored_object_is_encrypted(item->then.value, item->then.len) ||
+	    !stored_object_is_encrypted(item->before.value, item->before.len) ||
 	    kube_do(u->api, path, NULL, deadline_in(UNDELETE_ASK_MS), &answer, &ignored))
 		return 0;
 	/* by the status, not the cause: a wrong key may also give bytes that fail to be decoded */
 	if (answer.status == 500) {
 		if (etcd_write(u->etcd, &removal, 1, false, err))
 			return err_in(err, "removing %s, which cannot be decrypted",
-				      item->then.key);
+				      item->before.key);
 		if (!removal.revision)
 			return 0;
 		item->undecryptable = true;
-		item->trouble = "the API server cannot decrypt it, so it was removed again";
+		item->error = "the API server cannot decrypt it, so it was removed again";
 	}
 	return 0;
 }
@@ -159,7 +159,7 @@ static int check_group(struct undelete *u, struct item *group[], size_t count, s
 
 	qsort(group, count, sizeof(struct item *), compare_ids);
 	for (size_t i = 0; i < count; i++)
-		group[i]->trouble = "it is not there";
+		group[i]->error = "it is not there";
 	const bool listed = !list_group(u, group, count, &why);
 	if (err_is_final(&why)) {
 		*err = why;
@@ -167,8 +167,8 @@ static int check_group(struct undelete *u, struct item *group[], size_t count, s
 	}
 	for (size_t i = 0; i < count; i++) {
 		if (!listed)
-			group[i]->trouble = arena_strdup(u->arena, why.text);
-		if (group[i]->trouble && remove_unreadable(u, group[i], err))
+			group[i]->error = arena_strdup(u->arena, why.text);
+		if (group[i]->error && remove_unreadable(u, group[i], err))
 			return -1;
 	}
 	return 0;
@@ -195,7 +195,7 @@ static int check_all(struct undelete *u, bool *hopeful, struct err *err)
 			return -1;
 	}
 	for (size_t i = 0; i < all.count; i++)
-		*hopeful |= all.list[i]->trouble && !all.list[i]->undecryptable;
+		*hopeful |= all.list[i]->error && !all.list[i]->undecryptable;
 	return 0;
 }
 

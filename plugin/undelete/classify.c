@@ -60,15 +60,15 @@ static int read_now(struct undelete *u, struct err *err)
 
 	for (size_t i = 0; i < u->items.count; i++) {
 		struct item *item = u->items.list[i];
-		item->now = etcd_records_find(&u->now, item->then.key);
-		if (!item->chosen || !item->then.value)
+		item->now = etcd_records_find(&u->now, item->before.key);
+		if (!item->chosen || !item->before.value)
 			continue;
-		need(u, needed, item->then.key);
-		need(u, needed, object_id_space_key(arena, u->prefix, &item->id));
-		need(u, needed, object_id_definition_key(arena, u->prefix, &item->id));
+		need(u, needed, item->before.key);
+		need(u, needed, object_id_namespace_key(arena, u->prefix, &item->id));
+		need(u, needed, object_id_crd_key(arena, u->prefix, &item->id));
 		need(u, needed, volume_key(u, item));
 		for (size_t k = 0; k < item->owner_count; k++)
-			need(u, needed, item->owners[k] ? item->owners[k]->then.key : NULL);
+			need(u, needed, item->owners[k] ? item->owners[k]->before.key : NULL);
 		services |= item_is(item, "services");
 	}
 	for (size_t i = 0; i < u->now.count; i++)
@@ -96,22 +96,22 @@ static bool is_same_now(const struct undelete *u, const struct item *item)
 
 	if (!now || item->uid)
 		return now && text_same(item->uid,
-					stored_object_meta(object_now(u, item->then.key), "uid"));
-	return now->created == item->then.created ||
-	       (now->value && item->then.value && now->len == item->then.len &&
-		memcmp(now->value, item->then.value, now->len) == 0);
+					stored_object_meta(object_now(u, item->before.key), "uid"));
+	return now->created == item->before.created ||
+	       (now->value && item->before.value && now->len == item->before.len &&
+		memcmp(now->value, item->before.value, now->len) == 0);
 }
 
 static bool is_deleting_now(const struct undelete *u, const struct item *item)
 {
-	return stored_object_is_deleting(object_now(u, item->then.key));
+	return stored_object_is_deleting(object_now(u, item->before.key));
 }
 
 /* Its kubelet will remove it by its uid, whatever we have written meanwhile. */
 static bool is_dying_pod(const struct undelete *u, const struct item *item)
 {
 	return item_is(item, "pods") && is_deleting_now(u, item) &&
-	       !tree_at(object_now(u, item->then.key), "metadata", "finalizers", NULL);
+	       !tree_at(object_now(u, item->before.key), "metadata", "finalizers", NULL);
 }
 
 /* --- reasons to leave an object out; NULL: none */
@@ -124,7 +124,7 @@ static const char *label(const struct item *item, const char *name)
 }
 
 /* Old pods would be shown as running, and old endpoints have old addresses. */
-static bool is_made_anew(const struct item *item)
+static bool is_recreated(const struct item *item)
 {
 	return (item_is(item, "pods") && item->owner_count) || item_is(item, "leases") ||
 	       item_is(item, "ipaddresses") || item_is(item, "volumeattachments") ||
@@ -141,12 +141,13 @@ static const char *why_never(const struct undelete *u, const struct item *item)
 	for (size_t i = 0; i < u->excluded_count; i++)
 		if (selector_matches(&u->excluded[i], &item->id))
 			return "by --exclude";
-	if (item_is(item, "events") || item->then.lease)
+	if (item_is(item, "events") || item->before.lease)
 		return "they would never expire";
-	if (is_made_anew(item))
+	if (is_recreated(item))
 		return "controllers make these anew";
-	return stored_object_is_deleting(item->object) ? "already being deleted at that moment"
-						       : NULL;
+	return stored_object_is_deleting(item->object)
+		       ? "already being deleted at that point in time"
+		       : NULL;
 }
 
 /* With its volume gone a claim is Lost; and a volume's old key may name storage that is gone. */
@@ -204,7 +205,7 @@ static void add_holds(const struct undelete *u, struct tree *taken, const char *
 }
 
 /* Two Services with one address are both served, and deleting one frees the address of the other. */
-static void judge_services(const struct undelete *u)
+static void evaluate_services(const struct undelete *u)
 {
 	struct tree *taken = tree_map(u->now_arena);
 
@@ -224,7 +225,7 @@ static void judge_services(const struct undelete *u)
 		if (item->reason)
 			item->verdict = VERDICT_LEFT_OUT;
 		else
-			add_holds(u, taken, item->then.key, item->object);
+			add_holds(u, taken, item->before.key, item->object);
 	}
 }
 
@@ -234,10 +235,10 @@ static const char *why_no_key(const struct undelete *u, const struct item *item,
 	for (size_t i = 0; i < cluster_host_count(&u->found.cluster); i++)
 		if (u->found.found[i].has_api &&
 		    !stored_object_has_provider(u->encryption[i], item->id.resource, group,
-						item->then.value, item->then.len))
+						item->before.value, item->before.len))
 			return arena_printf(
 				u->now_arena, "the API server on %s %s", u->found.nodes[i].name,
-				stored_object_is_encrypted(item->then.value, item->then.len)
+				stored_object_is_encrypted(item->before.value, item->before.len)
 					? "no longer has the encryption key"
 					: "no longer reads what is not encrypted");
 	return NULL;
@@ -287,7 +288,7 @@ static bool is_served(const struct undelete *u, const char *path, struct tree *a
 static const char *why_not_served(const struct undelete *u, struct item *item, struct tree *asked)
 {
 	struct arena *arena = u->now_arena;
-	const char *key = object_id_definition_key(arena, u->prefix, &item->id);
+	const char *key = object_id_crd_key(arena, u->prefix, &item->id);
 	const char *stored = tree_string(item->object, "apiVersion");
 	const struct tree *definition = object_now(u, key);
 
@@ -326,16 +327,16 @@ static bool may_replace(const struct undelete *u, const struct item *item)
 	       is_deleting_now(u, space) && !is_dying_pod(u, item);
 }
 
-static void judge_item(const struct undelete *u, struct item *item, struct tree *asked)
+static void evaluate_item(const struct undelete *u, struct item *item, struct tree *asked)
 {
 	item->verdict = !item->now                 ? VERDICT_PUT
-			: !is_same_now(u, item)    ? VERDICT_ANEW
+			: !is_same_now(u, item)    ? VERDICT_RECREATED
 			: is_deleting_now(u, item) ? VERDICT_REPLACE
 						   : VERDICT_THERE;
 	item->data_lost = item->data_doomed = false;
 	item->api = NULL;
 	leave_out(item, item->chosen ? why_never(u, item) : NULL);
-	if (item->reason || !item->chosen || item->verdict == VERDICT_ANEW)
+	if (item->reason || !item->chosen || item->verdict == VERDICT_RECREATED)
 		return;
 	const char *unserved = why_not_served(u, item, asked);
 	if (item->verdict == VERDICT_THERE)
@@ -369,15 +370,16 @@ static const char *why_no_owner(const struct undelete *u, const struct item *ite
 	return !owner ? NULL
 		      : arena_printf(u->now_arena, "the owner %s %s",
 				     object_id_text(u->now_arena, &owner->id),
-				     owner->verdict == VERDICT_ANEW ? "is another object by now"
-				     : owner->chosen                ? "is left out"
-								    : "is gone: undelete that");
+				     owner->verdict == VERDICT_RECREATED
+					     ? "is another object by now"
+				     : owner->chosen ? "is left out"
+						     : "is gone: undelete that");
 }
 
 static const char *why_no_place(const struct undelete *u, const struct item *item)
 {
-	const char *space = object_id_space_key(u->now_arena, u->prefix, &item->id);
-	const char *key = object_id_definition_key(u->now_arena, u->prefix, &item->id);
+	const char *space = object_id_namespace_key(u->now_arena, u->prefix, &item->id);
+	const char *key = object_id_crd_key(u->now_arena, u->prefix, &item->id);
 
 	if (!will_hold(u, item->space, space))
 		return "the namespace is gone, or being deleted";
@@ -391,7 +393,7 @@ static void drop_needless(const struct undelete *u)
 {
 	for (size_t i = 0; i < u->items.count; i++) {
 		struct item *holder = u->items.list[i];
-		bool needed = holder->whole || !item_is_written(holder);
+		bool needed = holder->complete || !item_is_written(holder);
 		for (size_t k = 0; k < u->items.count && !needed; k++) {
 			const struct item *item = u->items.list[k];
 			needed = item_is_written(item) &&
@@ -403,7 +405,7 @@ static void drop_needless(const struct undelete *u)
 }
 
 /* Leaves out what depends on something that is left out, and sets each depth. */
-static void judge_dependents(const struct undelete *u)
+static void evaluate_dependents(const struct undelete *u)
 {
 	enum { DEPTH_MAX = 64 }; /* owners may form a circle */
 
@@ -425,15 +427,15 @@ static void judge_dependents(const struct undelete *u)
 	drop_needless(u);
 }
 
-int undelete_judge(struct undelete *u, struct err *err)
+int undelete_classify(struct undelete *u, struct err *err)
 {
 	if (read_now(u, err))
 		return -1;
 	struct tree *asked = tree_map(u->now_arena);
 	for (size_t i = 0; i < u->items.count; i++)
-		judge_item(u, u->items.list[i], asked);
-	judge_services(u);
-	judge_dependents(u);
+		evaluate_item(u, u->items.list[i], asked);
+	evaluate_services(u);
+	evaluate_dependents(u);
 	return 0;
 }
 
@@ -460,13 +462,13 @@ static struct deletion look_at_deletion(const struct undelete *u)
 	return seen;
 }
 
-int undelete_judge_at_rest(struct undelete *u, struct err *err)
+int undelete_classify_at_rest(struct undelete *u, struct err *err)
 {
 	const uint64_t deadline = deadline_sooner(u->deadline, DELETION_MS);
 	uint64_t progress = 0, at_rest = 0;
 
 	for (;;) {
-		if (undelete_judge(u, err))
+		if (undelete_classify(u, err))
 			return -1;
 		const struct deletion seen = look_at_deletion(u);
 		if (!seen.terminating)

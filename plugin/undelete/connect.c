@@ -35,13 +35,13 @@ const char *object_id_text(struct arena *arena, const struct object_id *id)
 	return arena_printf(arena, "%s/%s", object_id_resource(arena, id), id->name);
 }
 
-const char *object_id_space_key(struct arena *arena, const char *prefix, const struct object_id *id)
+const char *object_id_namespace_key(struct arena *arena, const char *prefix,
+				    const struct object_id *id)
 {
 	return id->space[0] ? arena_printf(arena, "%s/namespaces/%s", prefix, id->space) : NULL;
 }
 
-const char *object_id_definition_key(struct arena *arena, const char *prefix,
-				     const struct object_id *id)
+const char *object_id_crd_key(struct arena *arena, const char *prefix, const struct object_id *id)
 {
 	return id->group[0]
 		       ? arena_printf(arena,

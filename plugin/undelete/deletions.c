@@ -44,7 +44,7 @@ static void read_clock(struct deletions *d, const struct etcd_record *record)
 		return;
 	d->clock = time;
 	d->first_time = d->first_time ? d->first_time : time;
-	if (d->at.kind == MOMENT_TIME && (time + 1) * 1000 <= d->at.value)
+	if (d->at.kind == TARGET_TIME && (time + 1) * 1000 <= d->at.value)
 		d->at_revision = record->modified;
 }
 
@@ -87,7 +87,7 @@ int deletions_read(struct deletions *d, struct err *err)
 	return 0;
 }
 
-bool deletions_read_log(const struct deletions *d, const struct selector *selector,
+bool deletions_read_wal(const struct deletions *d, const struct selector *selector,
 			const struct snapshot_keys *keys, struct history *out)
 {
 	struct change_filter filter = filter_for(d->u, selector);
@@ -95,15 +95,15 @@ bool deletions_read_log(const struct deletions *d, const struct selector *select
 
 	filter.since_ms = d->since * 1000;
 	if (!d->u->settings->print->quiet)
-		print_notice("etcd's own history does not reach that far.  Reading its log.");
+		print_notice("etcd's own history does not reach that far.  Reading its WAL.");
 	if (history_read(&d->u->found, d->u->settings->snapshot, NULL, keys, &filter, out, &err)) {
-		print_warning("the log cannot be read: %s", err.text);
+		print_warning("the WAL cannot be read: %s", err.text);
 		return false;
 	}
 	if (out->gaps)
-		print_warning("the log has gaps: %s", out->gaps);
+		print_warning("the WAL has gaps: %s", out->gaps);
 	if (out->end.kind == WAL_BROKEN)
-		print_warning("the log ends early: %s", out->end.why);
+		print_warning("the WAL ends early: %s", out->end.why);
 	return true;
 }
 

@@ -1,6 +1,6 @@
 /*
  * deletions: what was deleted, and at which revision that began: from etcd's own history, or from its
- * log.  Times are seconds since 1970, by the Leases that the control plane renews.
+ * WAL.  Times are seconds since 1970, by the Leases that the control plane renews.
  */
 #pragma once
 
@@ -12,7 +12,7 @@ struct deletions {
 	/* Set by the caller. */
 	struct undelete *u;
 	uint64_t since; /* 0: no limit */
-	struct moment_wanted at;
+	struct recovery_target at;
 
 	/* Of etcd's own history. */
 	struct changes
@@ -28,8 +28,8 @@ int deletions_read(struct deletions *d, struct err *err);
 void deletions_release(struct deletions *d);
 #define deletions_scoped deletions_release
 
-/* Reads the log, for one object or with NULL for all.  False: it has warned.  Always release *out. */
-bool deletions_read_log(const struct deletions *d, const struct selector *selector,
+/* Reads the WAL, for one object or with NULL for all.  False: it has warned.  Always release *out. */
+bool deletions_read_wal(const struct deletions *d, const struct selector *selector,
 			const struct snapshot_keys *keys, struct history *out);
 
 /* Fills in *wanted from the last deletion that its selector matches, if there is one. */

@@ -1,6 +1,6 @@
 /*
  * The sources, best first: etcd's own history, which the API servers compact after five to ten
- * minutes; a snapshot with the log replayed up to the deletion; the newest snapshot that has it.
+ * minutes; a snapshot with the WAL replayed up to the deletion; the newest snapshot that has it.
  */
 #include "cluster/fingerprints.h"
 #include "kube/kube_objects.h"
@@ -11,7 +11,7 @@
 
 #include <stdlib.h>
 
-enum { ACCIDENT_S = 60 }; /* deletions that are no further apart may share their moment */
+enum { ACCIDENT_S = 60 }; /* deletions that are no further apart may share their recovery point */
 
 struct finder {
 	struct undelete *u;
@@ -63,18 +63,18 @@ static const char *snapshot_words(const struct finder *f, const struct snapshot 
 				  uint64_t revision)
 {
 	struct arena *arena = f->u->arena;
-	const char *unproved = snapshot->recipe.signer.ca ? "" : "; the snapshot is not signed";
+	const char *unproved = snapshot->metadata.signer.ca ? "" : "; the snapshot is not signed";
 
 	if (f->replayed)
-		return arena_printf(arena, "snapshot and log: revision %llu, of %s%s",
+		return arena_printf(arena, "snapshot and WAL: revision %llu, of %s%s",
 				    (unsigned long long)revision,
-				    time_and_age(arena, snapshot->recipe.taken_at), unproved);
+				    time_and_age(arena, snapshot->metadata.taken_at), unproved);
 	return arena_printf(arena, "snapshot %s: the objects are as old as that, %s%s",
-			    snapshot->name, time_and_age(arena, snapshot->recipe.taken_at),
+			    snapshot->name, time_and_age(arena, snapshot->metadata.taken_at),
 			    unproved);
 }
 
-/* A recipe may be wrong about its cluster; the namespace kube-system is not. */
+/* A metadata file may be wrong about its cluster; the namespace kube-system is not. */
 static bool is_ours(const struct finder *f, const struct snapshot *snapshot, struct etcd_db *db)
 {
 	const char *key = arena_printf(f->u->arena, "%s" KUBE_SYSTEM_KEY, f->u->prefix);
@@ -84,7 +84,7 @@ static bool is_ours(const struct finder *f, const struct snapshot *snapshot, str
 	struct bolt_slice value;
 	struct etcd_kv kv;
 
-	if (snapshot->recipe.signer.ca && !signers_trust(&snapshot->recipe, f->search.cas))
+	if (snapshot->metadata.signer.ca && !signers_trust(&snapshot->metadata, f->search.cas))
 		return false;
 	return !ours ||
 	       (etcd_keys_find(db->keys, (struct bolt_slice){ (const uint8_t *)key, strlen(key) },
@@ -112,7 +112,7 @@ static int take_from_snapshot(void *arg, const struct snapshot *snapshot, struct
 static int prepare_search(struct finder *f, struct err *err)
 {
 	struct undelete *u = f->u;
-	struct recipe *like = arena_alloc(u->arena, sizeof(*like));
+	struct metadata *like = arena_alloc(u->arena, sizeof(*like));
 	struct etcd_record *system =
 		etcd_records_find(&u->now, arena_printf(u->arena, "%s" KUBE_SYSTEM_KEY, u->prefix));
 
@@ -130,7 +130,7 @@ static int prepare_search(struct finder *f, struct err *err)
 }
 
 /* A replay that fails is only a warning: a snapshot alone may still do. */
-static int take_from_log(struct finder *f, const char *at, struct err *err)
+static int take_from_wal(struct finder *f, const char *at, struct err *err)
 {
 	struct snapshot_settings settings = *f->u->settings->snapshot;
 	scoped(snapshot) struct snapshot snapshot = { .file.fd = -1 };
@@ -144,7 +144,8 @@ static int take_from_log(struct finder *f, const char *at, struct err *err)
 			*err = why;
 			return -1;
 		}
-		print_warning("snapshot and log do not give the moment %s: %s", at, why.text);
+		print_warning("snapshot and WAL do not give the recovery point %s: %s", at,
+			      why.text);
 		return 0;
 	}
 	f->replayed = true;
@@ -153,18 +154,18 @@ static int take_from_log(struct finder *f, const char *at, struct err *err)
 	return found < 0 ? -1 : 0;
 }
 
-/* From etcd if it still has that revision (0: not known), and else from snapshot and log. */
-static int take_moment(struct finder *f, uint64_t revision, struct wanted group[], size_t count,
-		       struct err *err)
+/* From etcd if it still has that revision (0: not known), and else from snapshot and WAL. */
+static int take_recovery_point(struct finder *f, uint64_t revision, struct wanted group[],
+			       size_t count, struct err *err)
 {
 	struct undelete *u = f->u;
 	const char *at = u->settings->snapshot->at;
 	const char *digits = arena_printf(u->arena, "%llu", (unsigned long long)revision);
 	const struct past past = {
 		.revision = revision,
-		.words = arena_printf(u->arena, "etcd's own history: revision %s%s%s", digits,
-				      group->time ? ", just before the deletion at " : "",
-				      group->time ? time_and_age(u->arena, group->time) : ""),
+		.message = arena_printf(u->arena, "etcd's own history: revision %s%s%s", digits,
+					group->time ? ", just before the deletion at " : "",
+					group->time ? time_and_age(u->arena, group->time) : ""),
 		.by_deletion = !at,
 	};
 
@@ -177,7 +178,7 @@ static int take_moment(struct finder *f, uint64_t revision, struct wanted group[
 	}
 	f->group = group;
 	f->group_count = count;
-	return has_store(u) ? take_from_log(f, at ? at : digits, err) : 0;
+	return has_store(u) ? take_from_wal(f, at ? at : digits, err) : 0;
 }
 
 static int compare_began(const void *left, const void *right)
@@ -189,9 +190,9 @@ static int compare_began(const void *left, const void *right)
 
 /*
  * A prune of 200 objects should not need 200 replays.  An object that has not changed since the first
- * of them went shares that moment.
+ * of them went shares that point in time.
  */
-static bool shares_moment(const struct wanted *first, const struct wanted *next)
+static bool shares_revision(const struct wanted *first, const struct wanted *next)
 {
 	return next->began == first->began || (next->written && next->written < first->began &&
 					       next->time <= first->time + ACCIDENT_S);
@@ -208,9 +209,10 @@ static int take_deletions(struct finder *f, struct err *err)
 		end = first + 1;
 		if (!wanted[first].began)
 			continue;
-		while (end < count && shares_moment(&wanted[first], &wanted[end]))
+		while (end < count && shares_revision(&wanted[first], &wanted[end]))
 			end++;
-		if (take_moment(f, wanted[first].began - 1, wanted + first, end - first, err))
+		if (take_recovery_point(f, wanted[first].began - 1, wanted + first, end - first,
+					err))
 			return -1;
 	}
 	for (size_t i = 0; i < count; i++) {
@@ -229,14 +231,14 @@ static int find_named(struct finder *f, struct err *err)
 	if (take_deletions(f, err))
 		return -1;
 	for (size_t i = 0; i < u->wanted_count && has_store(u); i++) {
-		scoped(history) struct history log = { .arena = NULL };
+		scoped(history) struct history wal = { .arena = NULL };
 		if (u->wanted[i].item)
 			continue;
 		if (read_keys(f, err))
 			return -1;
-		if (!deletions_read_log(&f->deleted, u->wanted[i].selector, &f->keys, &log))
+		if (!deletions_read_wal(&f->deleted, u->wanted[i].selector, &f->keys, &wal))
 			break;
-		deletions_pick_newest(&f->deleted, log.changes, &u->wanted[i]);
+		deletions_pick_newest(&f->deleted, wal.changes, &u->wanted[i]);
 	}
 	return take_deletions(f, err);
 }
@@ -244,15 +246,15 @@ static int find_named(struct finder *f, struct err *err)
 static int find_since(struct finder *f, struct err *err)
 {
 	struct undelete *u = f->u;
-	scoped(history) struct history log = { .arena = NULL };
+	scoped(history) struct history wal = { .arena = NULL };
 	uint64_t seen_from = f->deleted.oldest ? f->deleted.first_time : 0;
-	const bool needs_log = seen_from > f->deleted.since && has_store(u);
+	const bool needs_wal = seen_from > f->deleted.since && has_store(u);
 
-	if (needs_log && read_keys(f, err))
+	if (needs_wal && read_keys(f, err))
 		return -1;
-	if (needs_log && deletions_read_log(&f->deleted, NULL, &f->keys, &log)) {
-		seen_from = log.from_ms / 1000;
-		deletions_pick_since(&f->deleted, log.changes);
+	if (needs_wal && deletions_read_wal(&f->deleted, NULL, &f->keys, &wal)) {
+		seen_from = wal.from_ms / 1000;
+		deletions_pick_since(&f->deleted, wal.changes);
 	} else {
 		deletions_pick_since(&f->deleted, f->deleted.changes[0]);
 	}
@@ -269,8 +271,8 @@ static int find_in_snapshots(struct finder *f, struct err *err)
 
 	f->group = u->wanted;
 	f->group_count = u->wanted_count;
-	f->search.until = f->deleted.at.kind == MOMENT_TIME ? f->deleted.at.value / 1000 : 0;
-	f->search.until_revision = f->deleted.at.kind == MOMENT_REVISION ? f->deleted.at.value : 0;
+	f->search.until = f->deleted.at.kind == TARGET_TIME ? f->deleted.at.value / 1000 : 0;
+	f->search.until_revision = f->deleted.at.kind == TARGET_REVISION ? f->deleted.at.value : 0;
 	if (!has_store(u) || !count_unfound(u->wanted, u->wanted_count))
 		return 0;
 	return read_keys(f, err) || search_snapshots(u->settings->snapshot, &f->search, err) < 0
@@ -297,7 +299,7 @@ static int check_deleted(struct undelete *u, const struct wanted *wanted, struct
 {
 	struct etcd_record *now = find_now(u, wanted->selector);
 
-	if (!now || (wanted->item && wanted->item->then.created != now->created))
+	if (!now || (wanted->item && wanted->item->before.created != now->created))
 		return 0;
 	if (etcd_records_fetch(u->etcd, &now, 1, u->now.revision, u->now_arena, err))
 		return -1;
@@ -333,21 +335,21 @@ static int refuse_unfound(const struct finder *f, const struct selector *s, stru
 					: "An earlier one needs a backup: add --from STORE");
 }
 
-static int parse_moments(struct finder *f, struct err *err)
+static int parse_bounds(struct finder *f, struct err *err)
 {
 	const struct undelete_settings *s = f->u->settings;
 	const uint64_t now = (now_unix() + 1) * 1000;
-	struct moment_wanted since = { .kind = MOMENT_TIME };
+	struct recovery_target since = { .kind = TARGET_TIME };
 
-	if ((s->snapshot->at && moment_parse(s->snapshot->at, now, &f->deleted.at, err)) ||
-	    (s->since && moment_parse(s->since, now, &since, err)))
+	if ((s->snapshot->at && recovery_target_parse(s->snapshot->at, now, &f->deleted.at, err)) ||
+	    (s->since && recovery_target_parse(s->since, now, &since, err)))
 		return -1;
-	if (s->snapshot->at && f->deleted.at.kind == MOMENT_LAST)
+	if (s->snapshot->at && f->deleted.at.kind == TARGET_LAST)
 		return err_set(err, ERR_USAGE, "--at takes a time or revision before the deletion");
-	if (since.kind != MOMENT_TIME)
+	if (since.kind != TARGET_TIME)
 		return err_set(err, ERR_USAGE, "--since takes a time, or a duration such as 10m");
 	f->deleted.since = since.value / 1000;
-	f->deleted.at_revision = f->deleted.at.kind == MOMENT_REVISION ? f->deleted.at.value : 0;
+	f->deleted.at_revision = f->deleted.at.kind == TARGET_REVISION ? f->deleted.at.value : 0;
 	return 0;
 }
 
@@ -356,10 +358,10 @@ int undelete_find(struct undelete *u, struct err *err)
 	scoped(finder) struct finder f = { .u = u, .deleted.u = u };
 	const bool at = u->settings->snapshot->at;
 
-	if (parse_moments(&f, err) || deletions_read(&f.deleted, err) ||
-	    undelete_list_now(u, err) || (has_store(u) && prepare_search(&f, err)))
+	if (parse_bounds(&f, err) || deletions_read(&f.deleted, err) || undelete_list_now(u, err) ||
+	    (has_store(u) && prepare_search(&f, err)))
 		return -1;
-	if (at ? take_moment(&f, f.deleted.at_revision, u->wanted, u->wanted_count, err)
+	if (at ? take_recovery_point(&f, f.deleted.at_revision, u->wanted, u->wanted_count, err)
 	    : u->settings->since ? find_since(&f, err)
 				 : find_named(&f, err))
 		return -1;

@@ -27,7 +27,7 @@ typedef const char *item_word(const struct item *item);
 
 static const char *key_of(const struct item *item)
 {
-	return item->then.key;
+	return item->before.key;
 }
 
 static const char *uid_of(const struct item *item)
@@ -41,9 +41,10 @@ static int compare_items(const void *left, const void *right, item_word *word)
 	const struct item *a = *(struct item *const *)left, *b = *(struct item *const *)right;
 	const int order = strcmp(word(a), word(b));
 
-	if (order || a->whole != b->whole || a->chosen != b->chosen)
-		return order ? order : (b->whole + b->chosen) - (a->whole + a->chosen);
-	return (a->then.modified < b->then.modified) - (a->then.modified > b->then.modified);
+	if (order || a->complete != b->complete || a->chosen != b->chosen)
+		return order ? order : (b->complete + b->chosen) - (a->complete + a->chosen);
+	return (a->before.modified < b->before.modified) -
+	       (a->before.modified > b->before.modified);
 }
 
 static int compare_keys(const void *a, const void *b)
@@ -94,8 +95,8 @@ void items_link(struct items *items, const char *prefix, struct arena *arena)
 		qsort(items->list, items->count, sizeof(struct item *), compare_keys);
 	for (size_t i = 0; i < items->count; i++) {
 		struct item *item = items->list[i];
-		if (i && strcmp(item->then.key, items->list[i - 1]->then.key) == 0)
-			item->chosen = item->whole = false;
+		if (i && strcmp(item->before.key, items->list[i - 1]->before.key) == 0)
+			item->chosen = item->complete = false;
 		if (item->uid)
 			items_add(&by_uid, item);
 	}
@@ -104,9 +105,9 @@ void items_link(struct items *items, const char *prefix, struct arena *arena)
 	for (size_t i = 0; i < items->count; i++) {
 		struct item *item = items->list[i];
 		item->space =
-			find_item(items, key_of, object_id_space_key(keys, prefix, &item->id));
+			find_item(items, key_of, object_id_namespace_key(keys, prefix, &item->id));
 		item->definition =
-			find_item(items, key_of, object_id_definition_key(keys, prefix, &item->id));
+			find_item(items, key_of, object_id_crd_key(keys, prefix, &item->id));
 		if (item_is(item, "endpoints"))
 			item->service =
 				find_item(items, key_of,
@@ -116,17 +117,18 @@ void items_link(struct items *items, const char *prefix, struct arena *arena)
 	}
 }
 
-static bool is_whole(const struct item *item)
+static bool is_complete(const struct item *item)
 {
-	return item && item->whole;
+	return item && item->complete;
 }
 
 static bool is_taken_along(const struct item *item)
 {
 	for (size_t i = 0; i < item->owner_count; i++)
-		if (is_whole(item->owners[i]))
+		if (is_complete(item->owners[i]))
 			return true;
-	return is_whole(item->space) || is_whole(item->definition) || is_whole(item->service);
+	return is_complete(item->space) || is_complete(item->definition) ||
+	       is_complete(item->service);
 }
 
 /* Adds what went with the chosen items; and, without their other content, where they must live. */
@@ -135,15 +137,15 @@ static void choose_dependents(const struct items *items)
 	for (bool more = true; more;) {
 		more = false;
 		for (size_t i = 0; i < items->count; i++)
-			if (!items->list[i]->whole && is_taken_along(items->list[i]))
-				more = items->list[i]->whole = true;
+			if (!items->list[i]->complete && is_taken_along(items->list[i]))
+				more = items->list[i]->complete = true;
 	}
 	for (size_t i = 0; i < items->count; i++) {
 		struct item *item = items->list[i];
-		item->chosen |= item->whole;
-		if (item->whole && item->space)
+		item->chosen |= item->complete;
+		if (item->complete && item->space)
 			item->space->chosen = true;
-		if (item->whole && item->definition)
+		if (item->complete && item->definition)
 			item->definition->chosen = true;
 	}
 }
@@ -219,11 +221,11 @@ static bool is_near(const struct candidate *root, const struct candidate *other)
 									       : root->id.space);
 }
 
-static bool has_changed(const struct undelete *u, const struct etcd_record *then)
+static bool has_changed(const struct undelete *u, const struct etcd_record *before)
 {
-	const struct etcd_record *now = etcd_records_find(&u->now, then->key);
+	const struct etcd_record *now = etcd_records_find(&u->now, before->key);
 
-	return !now || now->modified != then->modified;
+	return !now || now->modified != before->modified;
 }
 
 /* Makes an item, without its value, of each key that may matter.  None if no wanted key is there. */
@@ -252,9 +254,9 @@ static void find_candidates(struct undelete *u, const struct etcd_records *keys,
 		if (!matters)
 			continue;
 		struct item *item = arena_alloc(u->arena, sizeof(*item));
-		item->then = *all[i].record;
-		item->then.key = arena_strdup(u->arena, item->then.key);
-		object_id_of(u->arena, u->prefix, item->then.key, &item->id);
+		item->before = *all[i].record;
+		item->before.key = arena_strdup(u->arena, item->before.key);
+		object_id_of(u->arena, u->prefix, item->before.key, &item->id);
 		items_add(out, item);
 	}
 }
@@ -269,14 +271,14 @@ static int read_items(struct undelete *u, const struct past *past, const struct 
 
 	for (size_t i = 0; i < items->count; i++) {
 		struct item *item = items->list[i];
-		if (!item->then.lease && !item_is(item, "events") && !item_is(item, "leases"))
-			records[count++] = &item->then;
+		if (!item->before.lease && !item_is(item, "events") && !item_is(item, "leases"))
+			records[count++] = &item->before;
 	}
 	if (fetch_values(u, past, records, count, err))
 		return -1;
 	for (size_t i = 0; i < items->count; i++) {
 		struct item *item = items->list[i];
-		item->object = stored_object_read(u->arena, item->then.value, item->then.len);
+		item->object = stored_object_read(u->arena, item->before.value, item->before.len);
 		item->uid = stored_object_meta(item->object, "uid");
 	}
 	return 0;
@@ -309,12 +311,12 @@ int past_take(struct undelete *u, const struct past *past, struct wanted wanted[
 	for (size_t i = 0; i < items.count; i++) {
 		struct item *item = items.list[i];
 		for (size_t k = 0; k < count; k++)
-			if (is_wanted(&wanted[k], item->then.key, &item->id) &&
+			if (is_wanted(&wanted[k], item->before.key, &item->id) &&
 			    (!wanted[k].tried || past->revision < wanted[k].tried) &&
 			    is_intact(past, item) && is_intact(past, item->space) &&
 			    is_intact(past, item->definition)) {
 				wanted[k].item = item;
-				taken = item->whole = true;
+				taken = item->complete = true;
 			}
 	}
 	if (!taken)
@@ -322,6 +324,6 @@ int past_take(struct undelete *u, const struct past *past, struct wanted wanted[
 	choose_dependents(&items);
 	for (size_t i = 0; i < items.count; i++)
 		items_add(&u->items, items.list[i]);
-	tree_add(u->sources, tree_new_string(u->arena, past->words));
+	tree_add(u->sources, tree_new_string(u->arena, past->message));
 	return 0;
 }

@@ -48,12 +48,12 @@ static void run_begin(struct run *run, struct undelete *u)
 static bool may_take_over(const struct run *run, const struct lock *lock)
 {
 	scoped(mem) char *ours = mem_printf(" by %s", run->operator);
-	const char *since = strstr(lock->words, " since ");
+	const char *since = strstr(lock->message, " since ");
 	scoped(mem) char *when = mem_printf("%.20s", since ? since + strlen(" since ") : "");
 	uint64_t time;
 
 	return run_is_undelete(lock->run) &&
-	       (text_ends(lock->words, ours) ||
+	       (text_ends(lock->message, ours) ||
 		(!parse_time(when, &time) && time + ABANDONED_S < now_unix()));
 }
 
@@ -67,7 +67,7 @@ static int check_lock(struct node *node, void *arg, struct err *err)
 	run->left[node->index] = lock.run[0];
 	if (!lock.run[0] || may_take_over(run, &lock))
 		return 0;
-	err_set(err, ERR_UNSAFE, "another run holds the lock: %s", lock.words);
+	err_set(err, ERR_UNSAFE, "another run holds the lock: %s", lock.message);
 	return err_hint(err, "if that run's process is gone: kubectl etcd-backup resume %s",
 			lock.run);
 }
@@ -82,8 +82,8 @@ int undelete_is_unfinished(struct undelete *u, bool *left, struct err *err)
 		return -1;
 	*left = false;
 	for (size_t i = 0; i < u->items.count; i++) {
-		*left |= u->items.list[i]->trouble != NULL;
-		u->items.list[i]->trouble = NULL;
+		*left |= u->items.list[i]->error != NULL;
+		u->items.list[i]->error = NULL;
 	}
 	for (size_t i = 0; i < CLUSTER_MEMBERS_MAX; i++)
 		*left |= run.left[i];
@@ -113,7 +113,7 @@ static int lock_node(struct node *node, void *arg, struct err *err)
 	/* the draft may have been that of another run */
 	return text_same(lock.run, run->name)
 		       ? 0
-		       : err_set(err, ERR_UNSAFE, "another run holds the lock: %s", lock.words);
+		       : err_set(err, ERR_UNSAFE, "another run holds the lock: %s", lock.message);
 }
 
 static int unlock_node(struct node *node, void *arg, struct err *err)
@@ -147,7 +147,7 @@ static int compare_order(const void *left, const void *right)
 			  : holds_others(items[i]->id.resource) ? -1
 								: (int64_t)items[i]->depth;
 	return rank[0] != rank[1] ? (int)(rank[0] > rank[1]) - (int)(rank[0] < rank[1])
-				  : strcmp(items[0]->then.key, items[1]->then.key);
+				  : strcmp(items[0]->before.key, items[1]->before.key);
 }
 
 /* Fills one transaction with up to `most` of the items; returns how many. */
@@ -157,11 +157,11 @@ static size_t fill_writes(struct item *const items[], size_t most, struct etcd_w
 
 	for (size_t bytes = 0; count < most; count++) {
 		const struct item *item = items[count];
-		bytes += item->then.len + 2 * strlen(item->then.key);
+		bytes += item->before.len + 2 * strlen(item->before.key);
 		if (count && bytes > ETCD_WRITE_BYTES)
 			break;
 		writes[count] =
-			(struct etcd_write){ item->then.key, item->then.value, item->then.len,
+			(struct etcd_write){ item->before.key, item->before.value, item->before.len,
 					     .expected = item->now ? item->now->modified : 0 };
 	}
 	return count;
@@ -217,7 +217,7 @@ static const char *event_message(const struct run *run, size_t count)
 /* An earlier run may have been stopped before its Event. */
 static bool was_brought_back(const struct item *item)
 {
-	return item && !item->trouble && (item->put_at || item_is_back(item));
+	return item && !item->error && (item->put_at || item_is_back(item));
 }
 
 /* On the first object that was asked for and is back; else on any that is. */
@@ -267,12 +267,12 @@ static int add_event(const struct run *run, struct err *err)
 /* --- the run.  These functions use all nodes, one after the other, on the worker of one. */
 
 /* The question may have been open for long, and a cascade may have gone on. */
-static int judge_again(struct undelete *u, struct err *err)
+static int evaluate_again(struct undelete *u, struct err *err)
 {
 	const bool ends_deletion = undelete_count(u, VERDICT_REPLACE);
 	const size_t left_out = undelete_count(u, VERDICT_LEFT_OUT);
 
-	if (undelete_judge(u, err))
+	if (undelete_classify(u, err))
 		return -1;
 	if (undelete_count(u, VERDICT_REPLACE) && !ends_deletion)
 		return err_set(err, ERR_UNSAFE, "a namespace was deleted since the plan was made");
@@ -291,7 +291,7 @@ static int put_and_check(struct node *node, void *arg, struct err *err)
 
 	u->locked = true;
 	progress_line(&run->progress, "ending the leading kube-controller-manager");
-	if (pause_begin(u, &run->pause, err) || judge_again(u, err) || write_items(run, err) ||
+	if (pause_begin(u, &run->pause, err) || evaluate_again(u, err) || write_items(run, err) ||
 	    pause_end(u, &run->pause, err))
 		return -1;
 	progress_line(&run->progress, "reading the objects through the API");
@@ -319,10 +319,9 @@ static int report_missing(const struct undelete *u, struct err *err)
 
 	for (size_t i = 0; i < u->items.count; i++) {
 		const struct item *item = u->items.list[i];
-		if (item->trouble && missing++ < 20)
+		if (item->error && missing++ < 20)
 			print_warning("%s%s%s: %s", object_id_text(u->arena, &item->id),
-				      item->id.space[0] ? " in " : "", item->id.space,
-				      item->trouble);
+				      item->id.space[0] ? " in " : "", item->id.space, item->error);
 	}
 	if (!missing)
 		return 0;

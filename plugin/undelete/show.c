@@ -9,15 +9,15 @@ static const struct {
 	[VERDICT_PUT] = { "put", "comes back" },
 	[VERDICT_REPLACE] = { "replace", "overwrites" },
 	[VERDICT_THERE] = { "there", "is there" },
-	[VERDICT_ANEW] = { "anew", "exists anew" },
+	[VERDICT_RECREATED] = { "anew", "exists anew" },
 	[VERDICT_LEFT_OUT] = { "leave", "left out" },
 };
 
 /* A namespace that is only needed, and is there, is not worth a word. */
 static bool is_shown(const struct item *item)
 {
-	return item->chosen &&
-	       (item->whole || (item->verdict != VERDICT_THERE && item->verdict != VERDICT_ANEW));
+	return item->chosen && (item->complete || (item->verdict != VERDICT_THERE &&
+						   item->verdict != VERDICT_RECREATED));
 }
 
 /* --- what else the user must know */
@@ -72,7 +72,7 @@ static void note_item(struct arena *arena, const struct item *item, struct tree 
 				      "%s: its volume has the reclaim policy Delete, and may be "
 				      "erased already or at any moment",
 				      place));
-	if (!item->whole)
+	if (!item->complete)
 		add_note(arena, notes, "needed",
 			 arena_printf(arena,
 				      "%s comes with it, but not all that it held; for that: "
@@ -103,7 +103,7 @@ static bool has_node_port(const struct item *item)
 static bool has_hidden_owner(const struct item *item)
 {
 	return !item->chosen && !item->now &&
-	       stored_object_is_encrypted(item->then.value, item->then.len);
+	       stored_object_is_encrypted(item->before.value, item->before.len);
 }
 
 /* One note for all items of a kind, with up to 20 names. */
@@ -164,7 +164,7 @@ struct tree *undelete_document(const struct undelete *u, bool done, struct arena
 		tree_set_string(arena, row, "action", verdicts[item->verdict].action);
 		tree_set_string(arena, row, "reason", item->reason);
 		if (done)
-			tree_set_string(arena, row, "trouble", item->trouble);
+			tree_set_string(arena, row, "error", item->error);
 		tree_add(objects, row);
 	}
 	tree_set_kind(arena, top, done ? "UndeleteResult" : "UndeletePlan");
@@ -224,7 +224,8 @@ void undelete_show(const struct undelete *u)
 		if (sources++ < SOURCES_SHOWN)
 			print_plan_line(sources == 1 ? "from" : "", "%s", at->text);
 	if (sources > SOURCES_SHOWN)
-		print_plan_line("", "and %zu more moments: -o json", sources - SOURCES_SHOWN);
+		print_plan_line("", "and %zu more points in time: -o json",
+				sources - SOURCES_SHOWN);
 	for (enum verdict verdict = VERDICT_PUT; verdict <= VERDICT_LEFT_OUT; verdict++)
 		show_verdict(arena, tree_get(plan, "objects"), verdict);
 	for (const struct tree *at = stored_first(plan, "notes"); at; at = at->next)

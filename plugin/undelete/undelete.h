@@ -3,7 +3,7 @@
  *
  *   connect.c   finds etcd and an API server; the names that were typed
  *   deletions.c what was deleted, and when
- *   find.c      which source still has the moment before
+ *   find.c      which source still has the recovery point before
  *   past.c      the keys as they were then; which of them went with the object
  *   classify.c     what can be put back into the cluster as it is now
  *   show.c      the plan
@@ -60,25 +60,25 @@ struct wanted {
 
 enum verdict {
 	VERDICT_PUT,
-	VERDICT_REPLACE, /* a terminating namespace, or an object that is held in it */
-	VERDICT_THERE,   /* the very object exists: it was not deleted, or is back */
-	VERDICT_ANEW,    /* another object has its name */
+	VERDICT_REPLACE,   /* a terminating namespace, or an object that is held in it */
+	VERDICT_THERE,     /* the very object exists: it was not deleted, or is back */
+	VERDICT_RECREATED, /* another object has its name */
 	VERDICT_LEFT_OUT,
 };
 
 /* An object of the past. */
 struct item {
-	struct etcd_record then; /* of events and the like without the value */
+	struct etcd_record before; /* of events and the like without the value */
 	struct object_id id;
 	const struct tree *object; /* NULL: it is encrypted, or was not read */
 	const char *uid;           /* NULL: the same */
 	bool chosen;               /* it is in the plan.  The others are only kept as owners */
-	bool whole;                /* with what was deleted with it; else it is only needed */
+	bool complete;             /* with what was deleted with it; else it is only needed */
 	/* Other items; NULL: it has none, or that has not changed. */
 	struct item *space, *definition, *service, **owners;
 	size_t owner_count;
 
-	/* Set by undelete_judge(), until its next call. */
+	/* Set by undelete_classify(), until its next call. */
 	const struct etcd_record *now; /* NULL: the key is absent */
 	enum verdict verdict;
 	const char *reason; /* why it is left out */
@@ -89,7 +89,7 @@ struct item {
 
 	const char *refusal; /* etcd's, if the object is too large for it */
 	uint64_t put_at;     /* revision; 0: we have not written it */
-	const char *trouble; /* why the API does not show it; NULL: it does */
+	const char *error;   /* why the API does not show it; NULL: it does */
 	bool undecryptable;  /* we have removed it again */
 };
 
@@ -146,7 +146,7 @@ static inline bool item_is_written(const struct item *item)
 static inline bool item_is_back(const struct item *item)
 {
 	return item->chosen && item->verdict == VERDICT_THERE &&
-	       item->now->created != item->then.created;
+	       item->now->created != item->before.created;
 }
 
 /* --- connect.c */
@@ -168,10 +168,9 @@ bool object_id_of(struct arena *arena, const char *prefix, const char *key, stru
 const char *object_id_resource(struct arena *arena, const struct object_id *id);
 const char *object_id_text(struct arena *arena, const struct object_id *id);
 /* The keys of its namespace and of its CustomResourceDefinition; NULL: it can have none. */
-const char *object_id_space_key(struct arena *arena, const char *prefix,
-				const struct object_id *id);
-const char *object_id_definition_key(struct arena *arena, const char *prefix,
-				     const struct object_id *id);
+const char *object_id_namespace_key(struct arena *arena, const char *prefix,
+				    const struct object_id *id);
+const char *object_id_crd_key(struct arena *arena, const char *prefix, const struct object_id *id);
 /* Whether keys of that kind are those of the resource. */
 bool object_id_is_of(const struct object_id *id, const struct api_resource *resource);
 bool selector_matches(const struct selector *selector, const struct object_id *id);
@@ -192,8 +191,8 @@ int undelete_find(struct undelete *u, struct err *err);
 struct past {
 	struct etcd_db *db;
 	uint64_t revision;
-	const char *words; /* for the plan */
-	bool by_deletion;  /* the revision was derived from the deletion of what is wanted */
+	const char *message; /* for the plan */
+	bool by_deletion;    /* the revision was derived from the deletion of what is wanted */
 };
 
 /*
@@ -212,10 +211,10 @@ void items_release(struct items *items);
 /* --- classify.c */
 
 /* Looks at the cluster as it is, and gives each chosen item its verdict.  Changes no key. */
-int undelete_judge(struct undelete *u, struct err *err);
+int undelete_classify(struct undelete *u, struct err *err);
 
-/* As undelete_judge(), but first waits until the deletion has ended or is stuck.  -1: also TIMEOUT. */
-int undelete_judge_at_rest(struct undelete *u, struct err *err);
+/* As undelete_classify(), but first waits until the deletion has ended or is stuck.  -1: also TIMEOUT. */
+int undelete_classify_at_rest(struct undelete *u, struct err *err);
 
 /* How many chosen items have that verdict. */
 size_t undelete_count(const struct undelete *u, enum verdict verdict);
@@ -259,7 +258,7 @@ int pause_wait_leader(struct undelete *u, const struct pause *pause, struct err 
 /* --- check.c */
 
 /*
- * After undelete_judge(); leaves out what is too large for etcd.  -1: UNSAFE (the database would pass
+ * After undelete_classify(); leaves out what is too large for etcd.  -1: UNSAFE (the database would pass
  * its quota), ETCD (etcd would refuse all writes).
  */
 int undelete_check_etcd(struct undelete *u, struct err *err);

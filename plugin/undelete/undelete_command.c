@@ -77,7 +77,7 @@ static int cmd_undelete(const struct options *opts, struct err *err)
 		return -1;
 	if (!opts->arg_count && !opts->history.since)
 		return undelete_list(&u, err);
-	if (undelete_find(&u, err) || undelete_judge_at_rest(&u, err))
+	if (undelete_find(&u, err) || undelete_classify_at_rest(&u, err))
 		return -1;
 	const bool refused =
 		undelete_check_etcd(&u, err) || undelete_is_unfinished(&u, &unfinished, err);
@@ -110,7 +110,7 @@ static const struct flag undelete_flags[] = {
 	  "Of the named objects (default: default); without names: only this one" },
 	{ GROUP_ACTION, "since", 0, FLAG_TEXT, OPTION(history.since), "TIME",
 	  "Instead of names: all that was deleted since then, such as 10m or 14:02" },
-	{ GROUP_ACTION, "at", 0, FLAG_TEXT, OPTION(at), "MOMENT",
+	{ GROUP_ACTION, "at", 0, FLAG_TEXT, OPTION(at), "POINT",
 	  "Take the objects as they were at this time or revision (default: just before their "
 	  "newest deletion)" },
 	{ GROUP_ACTION, "exclude", 0, FLAG_TEXTS, OPTION(exclude), "RESOURCE[/NAME]",

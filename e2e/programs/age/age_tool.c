@@ -1,7 +1,7 @@
 /*
  * age_tool: the age stages as a filter from stdin to stdout, for e2e/age.bats.
  *
- *   age_tool seal (-r RECIPIENT | -R FILE)... | -p FILE
+ *   age_tool encrypt (-r RECIPIENT | -R FILE)... | -p FILE
  *   age_tool open (-i FILE)... [-p FILE]
  *
  * Exit status 1 with code and words on stderr.
@@ -60,22 +60,22 @@ static int read_keys(int argc, char *argv[], struct keys *keys, struct err *err)
 	return 0;
 }
 
-static int seal(const struct keys *keys, struct err *err)
+static int encrypt(const struct keys *keys, struct err *err)
 {
 	struct sink last = { .write = to_stdout, .end = end_stdout };
 	struct sink *stage = keys->passphrase.len
-				     ? age_seal_new_passphrase(&keys->passphrase, &last, err)
-				     : age_seal_new(&keys->recipients, &last, err);
+				     ? age_encrypt_new_passphrase(&keys->passphrase, &last, err)
+				     : age_encrypt_new(&keys->recipients, &last, err);
 	int bad = stage ? pump(stage, err) : -1;
 
 	sink_free(stage);
 	return bad;
 }
 
-static int unseal(const struct keys *keys, struct err *err)
+static int decoder(const struct keys *keys, struct err *err)
 {
 	struct sink last = { .write = to_stdout, .end = end_stdout };
-	struct sink *stage = age_open_new(&keys->identities, &keys->passphrase, &last, err);
+	struct sink *stage = age_decrypt_new(&keys->identities, &keys->passphrase, &last, err);
 	int bad = stage ? pump(stage, err) : -1;
 
 	sink_free(stage);
@@ -89,12 +89,12 @@ int main(int argc, char *argv[])
 	struct err err = ERR_INIT;
 	int bad = -1;
 
-	if (strcmp(command, "seal") == 0)
-		bad = read_keys(argc - 2, argv + 2, &keys, &err) || seal(&keys, &err);
+	if (strcmp(command, "encrypt") == 0)
+		bad = read_keys(argc - 2, argv + 2, &keys, &err) || encrypt(&keys, &err);
 	else if (strcmp(command, "open") == 0)
-		bad = read_keys(argc - 2, argv + 2, &keys, &err) || unseal(&keys, &err);
+		bad = read_keys(argc - 2, argv + 2, &keys, &err) || decoder(&keys, &err);
 	else
-		err_set(&err, ERR_USAGE, "seal or open");
+		err_set(&err, ERR_USAGE, "encrypt or open");
 	age_identities_release(&keys.identities);
 	buf_release(&keys.passphrase);
 	if (bad)

@@ -28,11 +28,11 @@ static void ask(struct discovery *d, size_t i)
 }
 
 /* The linker puts these in place of the plugin's own: see run. */
-int __wrap_discover(const struct discover_settings *settings, const struct recipe *inventory,
+int __wrap_discover(const struct discover_settings *settings, const struct metadata *inventory,
 		    struct discovery *d, struct err *err);
 void __wrap_discovery_release(struct discovery *d);
 
-int __wrap_discover(const struct discover_settings *settings, const struct recipe *inventory,
+int __wrap_discover(const struct discover_settings *settings, const struct metadata *inventory,
 		    struct discovery *d, struct err *err)
 {
 	(void)settings;

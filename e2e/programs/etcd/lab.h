@@ -26,11 +26,11 @@ struct lab {
 	size_t count;
 };
 
-/* From the environment: ETCD_BIN, the folder of etcd's programs, and ETCD_WORK, a folder to work in. */
+/* From the environment: ETCD_BIN, the directory of etcd's programs, and ETCD_WORK, a directory to work in. */
 void lab_init(struct lab *lab);
 void lab_release(struct lab *lab); /* kills what still runs */
 
-/* DIR/NAME in the folder to work in; the caller frees. */
+/* DIR/NAME in the directory to work in; the caller frees. */
 char *lab_path(const struct lab *lab, const char *name);
 
 /* A new member with free ports; then the value of --initial-cluster for some of them. */

@@ -25,7 +25,7 @@ extern const struct command save_command, status_command;
 
 static struct lab lab;
 static struct etcd *three[MEMBERS];
-static char *initial, *file, *folder, *recipe, *output;
+static char *initial, *file, *directory, *metadata, *output;
 static bool with_pki;
 static const char *encrypt_to;
 
@@ -88,7 +88,7 @@ static int save(enum output kind, struct buf *out, struct err *err)
 /* The file that is being written; -1: none is. */
 static int part_open(void)
 {
-	DIR *dir = opendir(folder);
+	DIR *dir = opendir(directory);
 	int fd = -1;
 
 	for (struct dirent *entry; dir && fd < 0 && (entry = readdir(dir));)
@@ -110,9 +110,9 @@ static void nothing_left(void)
 {
 	CHECK(!exists(file));
 	CHECK_INT(part_size(), -1);
-	CHECK(!exists(recipe));
+	CHECK(!exists(metadata));
 	unlink(file);
-	unlink(recipe);
+	unlink(metadata);
 }
 
 static void test_start(void)
@@ -132,27 +132,27 @@ static void test_start(void)
 	found_lab.count = MEMBERS;
 	memcpy(found_lab.members, three, sizeof(three));
 	file = lab_path(&lab, "snapshot");
-	folder = lab_path(&lab, ".");
-	recipe = lab_path(&lab, "snapshot.json");
+	directory = lab_path(&lab, ".");
+	metadata = lab_path(&lab, "snapshot.json");
 	output = lab_path(&lab, "output");
 }
 
 static void test_saved(void)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	scoped(buf) struct buf out = BUF_INIT(RECIPE_MAX), text = BUF_INIT(RECIPE_MAX);
+	scoped(buf) struct buf out = BUF_INIT(METADATA_MAX), text = BUF_INIT(METADATA_MAX);
 	scoped(snapshot_file) struct snapshot_file got = { .fd = -1 };
-	struct recipe read = { 0 };
+	struct metadata read = { 0 };
 	struct err err;
 
 	CHECK_INT(save(OUTPUT_TABLE, &out, &err), 0);
 	CHECK_STR(err.text, "");
-	CHECK(exists(file) && exists(recipe) && part_size() < 0);
+	CHECK(exists(file) && exists(metadata) && part_size() < 0);
 	CHECK_HAS(buf_str(&out), "/snapshot saved: revision 25, ");
 	CHECK_INT(snapshot_file_open(open(file, O_RDONLY | O_CLOEXEC), file, true, &got, &err), 0);
-	CHECK_INT(got.facts.revision, VALUES + 1);
-	slurp(recipe, &text);
-	CHECK_INT(recipe_read(arena, buf_str(&text), text.len, &read, &err), 0);
+	CHECK_INT(got.info.revision, VALUES + 1);
+	slurp(metadata, &text);
+	CHECK_INT(metadata_read(arena, buf_str(&text), text.len, &read, &err), 0);
 	CHECK_STR(read.sha256, got.sha256);
 	CHECK_INT(read.size, got.size);
 	CHECK_INT(read.db_size, got.db_size);
@@ -178,15 +178,15 @@ static void test_saved(void)
 	CHECK_STR(read.sha256, got.sha256);
 	unlink(file);
 	CHECK_INT(save(OUTPUT_TABLE, &out, &err), err_status(ERR_FILE));
-	unlink(recipe);
+	unlink(metadata);
 	nothing_left();
 }
 
-/* What status tells of the folder as a store. */
+/* What status tells of the directory as a store. */
 static const char *status(void)
 {
 	struct options opts = { .command = "status",
-				.store.from = folder,
+				.store.from = directory,
 				.print.output = OUTPUT_JSON };
 	struct err err = ERR_INIT;
 
@@ -200,8 +200,8 @@ static void test_uid(void)
 {
 	static const char namespace_[] = "{\"metadata\":{\"uid\":\"0b83b2c2-83f1-4e61\"}}";
 	scoped(arena) struct arena *arena = arena_new();
-	scoped(buf) struct buf out = BUF_INIT(RECIPE_MAX), said = BUF_INIT(RECIPE_MAX);
-	struct recipe read;
+	scoped(buf) struct buf out = BUF_INIT(METADATA_MAX), said = BUF_INIT(METADATA_MAX);
+	struct metadata read;
 	struct err err;
 
 	CHECK_INT(lab_etcdctl(&lab, three[0],
@@ -210,18 +210,18 @@ static void test_uid(void)
 		  0);
 	CHECK_INT(save(OUTPUT_JSON, &out, &err), 0);
 	CHECK_STR(err.text, "");
-	CHECK_INT(recipe_read(arena, buf_str(&out), out.len, &read, &err), 0);
+	CHECK_INT(metadata_read(arena, buf_str(&out), out.len, &read, &err), 0);
 	CHECK_STR(read.cluster_uid, "0b83b2c2-83f1-4e61");
 	CHECK(read.db_in_use > 0 && read.db_in_use <= read.db_size);
 	CHECK_HAS(status(), "\"name\": \"snapshot\"");
-	/* of a cluster that was made anew, with the same name and CA */
+	/* of a cluster that was recreated, with the same name and CA */
 	*strstr(out.data, "0b83b2c2") = '1';
-	FILE *changed = fopen(recipe, "we");
+	FILE *changed = fopen(metadata, "we");
 	CHECK_INT(fwrite(out.data, 1, out.len, changed), out.len);
 	CHECK_INT(fclose(changed), 0);
 	CHECK_HAS(status(), "has no snapshot");
 	unlink(file);
-	unlink(recipe);
+	unlink(metadata);
 	nothing_left();
 }
 
@@ -231,12 +231,12 @@ static void test_compacted(void)
 	static const char *const writes[] = { "del", "put" };
 	scoped(arena) struct arena *arena = arena_new();
 	struct options opts = usual(OUTPUT_JSON);
-	struct recipe read;
+	struct metadata read;
 	struct err err;
 
 	opts.save.compare = CHOICE_TRUE; /* read back, too */
 	for (size_t i = 0; i < 2; i++) {
-		scoped(buf) struct buf out = BUF_INIT(RECIPE_MAX), said = BUF_INIT(RECIPE_MAX);
+		scoped(buf) struct buf out = BUF_INIT(METADATA_MAX), said = BUF_INIT(METADATA_MAX);
 		char revision[24];
 		CHECK_INT(lab_etcdctl(&lab, three[0], argv("put", "gone", "x"), NULL, &said), 0);
 		CHECK_INT(lab_etcdctl(&lab, three[0], argv(writes[i], "gone", i ? "y" : NULL), NULL,
@@ -249,18 +249,18 @@ static void test_compacted(void)
 			  0);
 		CHECK_INT(save_with(&opts, &out, &err), 0);
 		CHECK_STR(err.text, "");
-		CHECK_INT(recipe_read(arena, buf_str(&out), out.len, &read, &err), 0);
+		CHECK_INT(metadata_read(arena, buf_str(&out), out.len, &read, &err), 0);
 		CHECK_INT(read.revision, newest);
 		unlink(file);
-		unlink(recipe);
+		unlink(metadata);
 		nothing_left();
 	}
 }
 
-/* This machine is no control-plane node: that is an error, but the snapshot is kept. */
+/* The local machine is no control-plane node: that is an error, but the snapshot is kept. */
 static void test_with_pki(void)
 {
-	scoped(buf) struct buf out = BUF_INIT(RECIPE_MAX);
+	scoped(buf) struct buf out = BUF_INIT(METADATA_MAX);
 	struct err err;
 
 	with_pki = true;
@@ -272,7 +272,7 @@ static void test_with_pki(void)
 	CHECK_INT(save(OUTPUT_TABLE, &out, &err), 1);
 	CHECK_ERR(err, ERR_REMOTE, "snapshot is saved...kube-apiserver.yaml");
 	CHECK_INT(unlink(file), 0);
-	CHECK_INT(unlink(recipe), 0);
+	CHECK_INT(unlink(metadata), 0);
 	nothing_left();
 	with_pki = false;
 	encrypt_to = NULL;
@@ -281,19 +281,19 @@ static void test_with_pki(void)
 static void test_output(void)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	scoped(buf) struct buf out = BUF_INIT(RECIPE_MAX);
+	scoped(buf) struct buf out = BUF_INIT(METADATA_MAX);
 	scoped(mem) char *line = mem_printf("%s\n", file);
-	struct recipe read;
+	struct metadata read;
 	struct err err;
 
 	CHECK_INT(save(OUTPUT_NAME, &out, &err), 0);
 	CHECK_STR(buf_str(&out), line);
 	unlink(file);
-	unlink(recipe);
+	unlink(metadata);
 	CHECK_INT(save(OUTPUT_JSON, &out, &err), 0);
-	CHECK_INT(recipe_read(arena, buf_str(&out), out.len, &read, &err), 0);
+	CHECK_INT(metadata_read(arena, buf_str(&out), out.len, &read, &err), 0);
 	unlink(file);
-	unlink(recipe);
+	unlink(metadata);
 	nothing_left();
 }
 
@@ -314,7 +314,7 @@ static void *interrupt(void *arg)
 	return NULL;
 }
 
-/* Somebody takes the recipe's name meanwhile. */
+/* Somebody takes the metadata's name meanwhile. */
 static void *take_name(void *arg)
 {
 	if (on_its_way())
@@ -325,7 +325,7 @@ static void *take_name(void *arg)
 static void test_signals(void)
 {
 	static const int numbers[] = { SIGINT, SIGTERM };
-	scoped(buf) struct buf out = BUF_INIT(RECIPE_MAX);
+	scoped(buf) struct buf out = BUF_INIT(METADATA_MAX);
 	struct err err;
 
 	found_lab.slow_us = 10000;
@@ -341,20 +341,20 @@ static void test_signals(void)
 	found_lab.slow_us = 0;
 }
 
-static void test_recipe_fails(void)
+static void test_metadata_fails(void)
 {
-	scoped(buf) struct buf out = BUF_INIT(RECIPE_MAX);
+	scoped(buf) struct buf out = BUF_INIT(METADATA_MAX);
 	struct err err;
 	pthread_t thread;
 
 	found_lab.slow_us = 10000;
-	pthread_create(&thread, NULL, take_name, recipe);
+	pthread_create(&thread, NULL, take_name, metadata);
 	CHECK_INT(save(OUTPUT_TABLE, &out, &err), err_status(ERR_STORE));
 	pthread_join(thread, NULL);
 	found_lab.slow_us = 0;
 	CHECK_ERR(err, ERR_STORE, "not kept");
 	CHECK_INT(out.len, 0);
-	CHECK_INT(rmdir(recipe), 0);
+	CHECK_INT(rmdir(metadata), 0);
 	nothing_left();
 }
 
@@ -371,7 +371,7 @@ static void *damage(void *arg)
 /* What was stored is read back, and what is not as it was sent is removed. */
 static void test_read_back(void)
 {
-	scoped(buf) struct buf out = BUF_INIT(RECIPE_MAX);
+	scoped(buf) struct buf out = BUF_INIT(METADATA_MAX);
 	struct options opts = usual(OUTPUT_TABLE);
 	struct err err;
 	pthread_t thread;
@@ -388,20 +388,20 @@ static void test_read_back(void)
 	opts.save.compare = CHOICE_TRUE;
 	CHECK_INT(save_with(&opts, &out, &err), 0);
 	unlink(file);
-	unlink(recipe);
+	unlink(metadata);
 	opts.save.compare = CHOICE_FALSE;
 	opts.print.output = OUTPUT_JSON;
 	CHECK_INT(save_with(&opts, &out, &err), 0);
 	CHECK(strstr(buf_str(&out), "hashKV") == NULL);
 	unlink(file);
-	unlink(recipe);
+	unlink(metadata);
 }
 
 /* A full etcd is backed up: that is needed before anything is done about it. */
 static void test_full(void)
 {
 	scoped(mem) char *large = lab_path(&lab, "large");
-	scoped(buf) struct buf out = BUF_INIT(RECIPE_MAX);
+	scoped(buf) struct buf out = BUF_INIT(METADATA_MAX);
 	struct err err;
 
 	for (size_t i = 0; i < MEMBERS; i++)
@@ -414,14 +414,14 @@ static void test_full(void)
 	CHECK_INT(save(OUTPUT_TABLE, &out, &err), 0);
 	CHECK_STR(err.text, "");
 	unlink(file);
-	unlink(recipe);
+	unlink(metadata);
 	nothing_left();
 }
 
 /* One of three is left: it would still give a snapshot, if it were asked to. */
 static void test_no_quorum(void)
 {
-	scoped(buf) struct buf out = BUF_INIT(RECIPE_MAX);
+	scoped(buf) struct buf out = BUF_INIT(METADATA_MAX);
 	struct err err;
 
 	lab_end(three[0], SIGKILL);
@@ -441,7 +441,7 @@ static void test_no_quorum(void)
 	CHECK_HAS(buf_str(&out), "\"degraded\": \"the member has no leader\"");
 	CHECK_HAS(buf_str(&out), "\"member\": \"b\"");
 	unlink(file);
-	unlink(recipe);
+	unlink(metadata);
 }
 
 static void test_end(void)
@@ -449,11 +449,11 @@ static void test_end(void)
 	lab_release(&lab);
 	free(initial);
 	free(file);
-	free(folder);
-	free(recipe);
+	free(directory);
+	free(metadata);
 	free(output);
 }
 
 TESTS(TEST(test_start), TEST(test_saved), TEST(test_uid), TEST(test_compacted), TEST(test_with_pki),
-      TEST(test_output), TEST(test_signals), TEST(test_recipe_fails), TEST(test_read_back),
+      TEST(test_output), TEST(test_signals), TEST(test_metadata_fails), TEST(test_read_back),
       TEST(test_full), TEST(test_no_quorum), TEST(test_end))

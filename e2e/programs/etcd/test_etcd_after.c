@@ -138,12 +138,12 @@ static void test_auth(void)
 	/* nothing is written, and what status tells in the place of a hash stands still */
 	CHECK(status.raft_index && status.raft_applied == status.raft_index);
 	/* as the hint of compare-etcd says */
-	static const char *const mend[][4] = { { "user", "add", "server", "--no-password" },
-					       { "user", "grant-role", "server", "root" } };
+	static const char *const repair[][4] = { { "user", "add", "server", "--no-password" },
+						 { "user", "grant-role", "server", "root" } };
 	for (size_t i = 0; i < 2; i++)
 		CHECK_INT(lab_etcdctl(&lab, etcd,
-				      argv("--user=root:x", mend[i][0], mend[i][1], mend[i][2],
-					   mend[i][3]),
+				      argv("--user=root:x", repair[i][0], repair[i][1],
+					   repair[i][2], repair[i][3]),
 				      NULL, &out),
 			  0);
 	err = ERR_INIT;

@@ -71,7 +71,7 @@ static void test_hash(void)
 {
 	scoped(etcd_client) struct etcd_client *client = lab_client(&lab, one);
 	scoped(buf) struct buf out = BUF_INIT(65536);
-	struct etcd_hash now, same, then;
+	struct etcd_hash now, same, before;
 	struct err err = ERR_INIT;
 	uint64_t revision = 0;
 
@@ -79,8 +79,8 @@ static void test_hash(void)
 	CHECK_INT(revision, VALUES + 1);
 	CHECK_INT(etcd_hashkv(client, 0, deadline_in(CALL_MS), &now, &err), 0);
 	CHECK_INT(etcd_hashkv(client, revision, deadline_in(CALL_MS), &same, &err), 0);
-	CHECK_INT(etcd_hashkv(client, revision - 1, deadline_in(CALL_MS), &then, &err), 0);
-	CHECK(now.hash == same.hash && now.hash != then.hash);
+	CHECK_INT(etcd_hashkv(client, revision - 1, deadline_in(CALL_MS), &before, &err), 0);
+	CHECK(now.hash == same.hash && now.hash != before.hash);
 	CHECK_INT(now.revision, revision);
 	CHECK_INT(now.compact_revision, 0);
 
@@ -93,7 +93,7 @@ static void test_hash(void)
 	CHECK_INT(lab_etcdctl(&lab, one, argv("compact", "3"), NULL, &out), 0);
 	CHECK_INT(etcd_hashkv(client, 0, deadline_in(CALL_MS), &now, &err), 0);
 	CHECK_INT(now.compact_revision, 3);
-	CHECK_INT(etcd_hashkv(client, 2, deadline_in(CALL_MS), &then, &err), -1);
+	CHECK_INT(etcd_hashkv(client, 2, deadline_in(CALL_MS), &before, &err), -1);
 	CHECK_INT(err.cause, CAUSE_COMPACTED);
 }
 
@@ -166,7 +166,7 @@ static void test_trust(void)
 	scoped(mem) char *other_cert = lab_path(&lab, "other.crt");
 	scoped(mem) char *other_key = lab_path(&lab, "other.key");
 	struct etcd cases[4];
-	static const char *const words[] = { "certificate", "127.0.0.2", "", "no connection" };
+	static const char *const message[] = { "certificate", "127.0.0.2", "", "no connection" };
 
 	for (size_t i = 0; i < 4; i++)
 		cases[i] = *one;
@@ -180,7 +180,7 @@ static void test_trust(void)
 		struct etcd_status s;
 		struct err err = ERR_INIT;
 		CHECK_INT(etcd_status(client, deadline_in(CALL_MS), &s, &err), -1);
-		CHECK_ERR(err, i == 3 ? ERR_SSH : ERR_ETCD, words[i]);
+		CHECK_ERR(err, i == 3 ? ERR_SSH : ERR_ETCD, message[i]);
 		CHECK(!tcp_node_busy(&lab.node));
 	}
 }
@@ -189,8 +189,8 @@ static void test_new_refuses(void)
 {
 	scoped(mem) char *large = lab_path(&lab, "large");
 	struct etcd cases[5];
-	static const char *const words[] = { "no-such-file", "65536", "contains no certificate",
-					     "--key-file", "client URL" };
+	static const char *const message[] = { "no-such-file", "65536", "contains no certificate",
+					       "--key-file", "client URL" };
 
 	for (size_t i = 0; i < 5; i++) {
 		struct err err = ERR_INIT;
@@ -208,7 +208,7 @@ static void test_new_refuses(void)
 			m->client_url = "unix://x";
 		CHECK(!etcd_client_new(&lab.node, m, deadline_in(CALL_MS), &err));
 		CHECK(err.code != ERR_NONE);
-		CHECK_HAS(err.text, words[i]);
+		CHECK_HAS(err.text, message[i]);
 	}
 }
 

@@ -57,8 +57,7 @@ static void open_map(const char *path, size_t cut, struct bolt_map *map)
 	CHECK_STR(err.text, "");
 }
 
-static void same_status(const char *path, const struct etcd_db *db,
-			const struct etcd_db_facts *facts)
+static void same_status(const char *path, const struct etcd_db *db, const struct etcd_db_info *info)
 {
 	struct err err = ERR_INIT;
 	uint32_t hash = 0;
@@ -68,12 +67,12 @@ static void same_status(const char *path, const struct etcd_db *db,
 	CHECK_INT(etcd_db_hash(db, &hash, &err), 0);
 	CHECK_INT(hash, number_in(&status, "hash"));
 	/* etcd's tools tell that of the last key, which a compaction may have left behind */
-	CHECK_INT(facts->revision,
-		  bolt_newest(number_in(&status, "revision"), facts->compact_revision));
+	CHECK_INT(info->revision,
+		  bolt_newest(number_in(&status, "revision"), info->compact_revision));
 	/* before 3.6 etcdutl counted all there is, and told no version */
-	CHECK_INT(strstr(buf_str(&status), "\"version\"") ? facts->keys : facts->entries,
+	CHECK_INT(strstr(buf_str(&status), "\"version\"") ? info->keys : info->entries,
 		  number_in(&status, "totalKey"));
-	CHECK_INT(facts->size, number_in(&status, "totalSize"));
+	CHECK_INT(info->size, number_in(&status, "totalSize"));
 }
 
 /* At all revisions that the member still knows, in steps; returns how many were compared. */
@@ -108,7 +107,7 @@ static int same_hashkv(struct etcd_db *db, uint64_t revision)
 }
 
 /* Takes a snapshot and compares all of it. */
-static void same(const char *name, struct etcd_db_facts *facts)
+static void same(const char *name, struct etcd_db_info *info)
 {
 	scoped(etcd_client) struct etcd_client *client = lab_client(&lab, one);
 	scoped(mem) char *path = lab_path(&lab, name);
@@ -119,26 +118,26 @@ static void same(const char *name, struct etcd_db_facts *facts)
 	struct err err = ERR_INIT;
 	int compared;
 
-	*facts = (struct etcd_db_facts){ 0 };
+	*info = (struct etcd_db_info){ 0 };
 	ctl(argv("snapshot", "save", path), NULL, &out);
 	CHECK_INT(etcd_status(client, deadline_in(CALL_MS), &status, &err), 0);
 	open_map(path, HASH_SIZE, &map);
-	CHECK_INT(etcd_db_read(&map, &db, facts, &err), 0);
+	CHECK_INT(etcd_db_read(&map, &db, info, &err), 0);
 	CHECK_STR(err.text, "");
-	same_status(path, &db, facts);
-	CHECK_INT(facts->members.count, 1);
-	CHECK_STR(facts->members.list[0].name, "one");
-	CHECK_STR(facts->members.list[0].peer_urls, one->peer);
-	CHECK_STR(facts->members.list[0].client_urls, one->client);
-	CHECK(facts->members.list[0].id == status.member_id);
-	CHECK_INT(facts->term, status.term);
-	CHECK(!facts->auth && !facts->alarms);
-	CHECK(facts->consistent_index > 0 || !facts->history);
+	same_status(path, &db, info);
+	CHECK_INT(info->members.count, 1);
+	CHECK_STR(info->members.list[0].name, "one");
+	CHECK_STR(info->members.list[0].peer_urls, one->peer);
+	CHECK_STR(info->members.list[0].client_urls, one->client);
+	CHECK(info->members.list[0].id == status.member_id);
+	CHECK_INT(info->term, status.term);
+	CHECK(!info->auth && !info->alarms);
+	CHECK(info->consistent_index > 0 || !info->history);
 	compared = same_hashkv(&db, status.revision);
 	CHECK(compared > 0);
 	printf("%s: revision %llu, compacted %llu, keys %llu, history %llu, HashKV at %d\n", name,
-	       (unsigned long long)facts->revision, (unsigned long long)facts->compact_revision,
-	       (unsigned long long)facts->keys, (unsigned long long)facts->history, compared);
+	       (unsigned long long)info->revision, (unsigned long long)info->compact_revision,
+	       (unsigned long long)info->keys, (unsigned long long)info->history, compared);
 }
 
 /* Transactions on keys first..last, each `every` apart: puts, or deletes when value is NULL. */
@@ -176,21 +175,21 @@ static void compact(uint64_t revision)
 
 static void test_fresh(void)
 {
-	struct etcd_db_facts facts;
+	struct etcd_db_info info;
 
 	lab_init(&lab);
 	one = lab_member(&lab, "one", false);
 	initial = lab_initial(&one, 1);
 	lab_start(&lab, one, initial, NULL);
 	lab_wait(&lab, one, true);
-	same("fresh.db", &facts);
-	CHECK_INT(facts.keys, 0);
+	same("fresh.db", &info);
+	CHECK_INT(info.keys, 0);
 }
 
 static void test_filled(void)
 {
 	scoped(buf) struct buf out = BUF_INIT(65536);
-	struct etcd_db_facts facts;
+	struct etcd_db_info info;
 	char lease[32] = "";
 
 	change(0, KEYS, 1, "first-value-");
@@ -200,52 +199,52 @@ static void test_filled(void)
 	ctl(argv("lease", "grant", "3600"), NULL, &out);
 	CHECK_INT(sscanf(buf_str(&out), "lease %31s granted", lease), 1);
 	ctl(argv("put", "leased", "x", "--lease", lease), NULL, &out);
-	same("filled.db", &facts);
-	CHECK_INT(facts.leases, 1);
-	CHECK_INT(facts.keys, KEYS - 429 + 143 + 1);
-	CHECK_INT(facts.compact_revision, 0);
+	same("filled.db", &info);
+	CHECK_INT(info.leases, 1);
+	CHECK_INT(info.keys, KEYS - 429 + 143 + 1);
+	CHECK_INT(info.compact_revision, 0);
 }
 
 static void test_compacted(void)
 {
-	struct etcd_db_facts facts;
+	struct etcd_db_info info;
 
-	same("before.db", &facts);
-	compact(facts.revision / 2 + 3);
-	same("compacted.db", &facts);
-	CHECK(facts.compact_revision > 0);
+	same("before.db", &info);
+	compact(info.revision / 2 + 3);
+	same("compacted.db", &info);
+	CHECK(info.compact_revision > 0);
 	change(3, KEYS, 11, "third-value-");
 	change(2, KEYS, 13, NULL);
 	change(2, KEYS, 39, "back-");
-	same("after.db", &facts);
-	compact(facts.revision - 2);
-	same("again.db", &facts);
+	same("after.db", &info);
+	compact(info.revision - 2);
+	same("again.db", &info);
 }
 
 /* The newest revision is a tombstone, and it is compacted: nothing of it stays in the file. */
 static void test_last_deleted(void)
 {
 	scoped(buf) struct buf out = BUF_INIT(65536);
-	struct etcd_db_facts facts;
+	struct etcd_db_info info;
 
 	ctl(argv("put", "short", "lived"), NULL, &out);
 	ctl(argv("del", "short"), NULL, &out);
-	same("deleted.db", &facts);
-	compact(facts.revision);
-	same("gone.db", &facts);
+	same("deleted.db", &info);
+	compact(info.revision);
+	same("gone.db", &info);
 	ctl(argv("defrag"), NULL, &out);
-	same("defragmented.db", &facts);
+	same("defragmented.db", &info);
 	change(5, KEYS, 17, "fifth-");
-	same("new.db", &facts);
+	same("new.db", &info);
 }
 
 static void open_db(const char *path, size_t cut, struct bolt_map *map, struct etcd_db *db,
-		    struct etcd_db_facts *facts)
+		    struct etcd_db_info *info)
 {
 	struct err err = ERR_INIT;
 
 	open_map(path, cut, map);
-	CHECK_INT(etcd_db_read(map, db, facts, &err), 0);
+	CHECK_INT(etcd_db_read(map, db, info, &err), 0);
 	CHECK_STR(err.text, "");
 }
 
@@ -258,14 +257,14 @@ static void same_present(const char *from, const char *compacted)
 	scoped(mem) char *before = lab_path(&lab, from), *after = lab_path(&lab, compacted);
 	scoped(mem) char *path = lab_path(&lab, "present.db");
 	scoped(fd) int fd = open(path, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-	scoped(bolt_map) struct bolt_map whole = { 0 }, left = { 0 }, present = { 0 };
+	scoped(bolt_map) struct bolt_map complete = { 0 }, left = { 0 }, present = { 0 };
 	scoped(etcd_db) struct etcd_db db = { 0 }, theirs = { 0 }, ours = { 0 };
-	struct etcd_db_facts facts, want, got;
+	struct etcd_db_info info, want, got;
 	struct etcd_hash want_hash, got_hash;
 	struct err err = ERR_INIT;
 	uint64_t size = 0;
 
-	open_db(before, HASH_SIZE, &whole, &db, &facts);
+	open_db(before, HASH_SIZE, &complete, &db, &info);
 	open_db(after, HASH_SIZE, &left, &theirs, &want);
 	CHECK_INT(db_trim_write(&db, "", fd, &size, &err), 0);
 	open_db(path, 0, &present, &ours, &got);
@@ -282,11 +281,11 @@ static void same_present(const char *from, const char *compacted)
 
 static void test_present(void)
 {
-	struct etcd_db_facts facts;
+	struct etcd_db_info info;
 
-	same("new.db", &facts);
-	compact(facts.revision);
-	same("new-compacted.db", &facts);
+	same("new.db", &info);
+	compact(info.revision);
+	same("new-compacted.db", &info);
 	same_present("new.db", "new-compacted.db");
 	same_present("deleted.db", "gone.db");
 }
@@ -309,16 +308,16 @@ static void test_objects(void)
 	scoped(bolt_map) struct bolt_map map;
 	scoped(etcd_db) struct etcd_db db = { 0 };
 	scoped(object_counts) struct object_counts objects = { 0 };
-	struct etcd_db_facts facts;
+	struct etcd_db_info info;
 	struct err err = ERR_INIT;
 
 	open_map(path, HASH_SIZE, &map);
-	CHECK_INT(etcd_db_read(&map, &db, &facts, &err), 0);
+	CHECK_INT(etcd_db_read(&map, &db, &info, &err), 0);
 	CHECK_INT(object_counts_read(&db, 10, &objects, &err), 0);
-	CHECK_INT(objects.all.count, facts.keys);
+	CHECK_INT(objects.all.count, info.keys);
 	CHECK_INT(objects.resource_count, 3); /* "leased" is of none */
 	CHECK_INT(objects.largest_count, 10);
-	CHECK_INT(facts.keys, live_keys(""));
+	CHECK_INT(info.keys, live_keys(""));
 	for (size_t i = 0; i < objects.resource_count; i++) {
 		scoped(mem) char *prefix =
 			mem_printf("/registry/%s/", strcmp(objects.resources[i].resource, "pods")
@@ -334,16 +333,16 @@ static void test_objects(void)
 static void test_all_deleted(void)
 {
 	scoped(buf) struct buf out = BUF_INIT(65536);
-	struct etcd_db_facts facts;
+	struct etcd_db_info info;
 
 	ctl(argv("del", "", "--prefix"), NULL, &out);
-	same("empty.db", &facts);
-	CHECK_INT(facts.keys, 0);
-	compact(facts.revision);
-	same("empty-compacted.db", &facts);
+	same("empty.db", &info);
+	CHECK_INT(info.keys, 0);
+	compact(info.revision);
+	same("empty-compacted.db", &info);
 }
 
-/* A restore of that snapshot with a raised revision has the HashKV that we predict. */
+/* A restore of that snapshot with a bumped revision has the HashKV that we predict. */
 static void same_restored(const char *name)
 {
 	struct etcd *etcd = lab_member(&lab, name, false);
@@ -357,20 +356,20 @@ static void same_restored(const char *name)
 	scoped(bolt_map) struct bolt_map map;
 	scoped(etcd_db) struct etcd_db db = { 0 };
 	struct etcd_restored_hash restored;
-	struct etcd_db_facts facts;
+	struct etcd_db_info info;
 	struct etcd_hash theirs;
 	struct err err = ERR_INIT;
 	uint32_t ours = 0;
 
 	open_map(path, HASH_SIZE, &map);
-	CHECK(!etcd_db_read(&map, &db, &facts, &err) &&
+	CHECK(!etcd_db_read(&map, &db, &info, &err) &&
 	      !etcd_db_restored_hash(&db, &restored, &err));
 	CHECK_INT(system(restore), 0);
 	lab_start(&lab, etcd, peers, NULL);
-	const uint64_t raised = lab_wait(&lab, etcd, true).revision;
+	const uint64_t bumped = lab_wait(&lab, etcd, true).revision;
 	scoped(etcd_client) struct etcd_client *client = lab_client(&lab, etcd);
 	for (int i = 0; i < 100; i++) { /* it ends the compaction in the background */
-		CHECK_INT(cluster_check_hash(client, raised, deadline_in(CALL_MS), &theirs, &err),
+		CHECK_INT(cluster_check_hash(client, bumped, deadline_in(CALL_MS), &theirs, &err),
 			  0);
 		if (etcd_restored_hash_at(&restored, &theirs, &ours))
 			break;
@@ -395,7 +394,7 @@ static void test_data_dir(void)
 	scoped(buf) struct buf out = BUF_INIT(65536);
 	scoped(bolt_map) struct bolt_map map;
 	scoped(etcd_db) struct etcd_db db = { 0 };
-	struct etcd_db_facts facts = { 0 };
+	struct etcd_db_info info = { 0 };
 	struct err err = ERR_INIT;
 
 	ctl(argv("user", "add", "root:secret"), NULL, &out);
@@ -404,10 +403,10 @@ static void test_data_dir(void)
 	ctl(argv("auth", "enable"), NULL, &out);
 	lab_end(one, SIGTERM);
 	open_map(path, 0, &map);
-	CHECK_INT(etcd_db_read(&map, &db, &facts, &err), 0);
+	CHECK_INT(etcd_db_read(&map, &db, &info, &err), 0);
 	CHECK_STR(err.text, "");
-	CHECK(facts.auth);
-	CHECK(facts.size <= map.given && facts.size_in_use <= facts.size);
+	CHECK(info.auth);
+	CHECK(info.size <= map.given && info.size_in_use <= info.size);
 	lab_release(&lab);
 	free(initial);
 }

@@ -76,12 +76,12 @@ static void test_save(void)
 	CHECK_STR(err.text, "");
 	CHECK_INT(snapshot_file_open(open(path, O_RDONLY | O_CLOEXEC), path, true, &file, &err), 0);
 	CHECK_INT(file.db_size, snapshot.size);
-	CHECK_INT(file.facts.revision, revision);
+	CHECK_INT(file.info.revision, revision);
 	CHECK_INT(lab_snapshot_status(&lab, path, &status), 0);
-	CHECK_INT(number_in(&status, "revision"), file.facts.revision);
+	CHECK_INT(number_in(&status, "revision"), file.info.revision);
 	CHECK_INT(number_in(&status, "totalSize"), snapshot.size);
 	printf("%.1f MB, revision %llu\n", (double)snapshot.size / 1e6,
-	       (unsigned long long)file.facts.revision);
+	       (unsigned long long)file.info.revision);
 }
 
 static int stream_on(void *arg, const void *data, size_t len, struct err *err)
@@ -128,15 +128,15 @@ static void test_compacted(void)
 	CHECK_INT(lab_etcdctl(&lab, one, argv("compact", "--physical", "5"), NULL, &out), 0);
 	CHECK_INT(take_into(client, path, &snapshot, &err), 0);
 	CHECK_INT(snapshot_file_open(open(path, O_RDONLY | O_CLOEXEC), path, true, &file, &err), 0);
-	CHECK_INT(file.facts.compact_revision, 5);
+	CHECK_INT(file.info.compact_revision, 5);
 	CHECK_INT(etcd_hashkv(client, 0, deadline_in(CALL_MS), &hash, &err), 0);
 	CHECK_INT(hash.compact_revision, 5);
 }
 
-enum trouble { NONE, TERM, KILL, STOP, FAIL, CANCEL };
+enum error { NONE, TERM, KILL, STOP, FAIL, CANCEL };
 
 struct taker {
-	enum trouble trouble;
+	enum error error;
 	bool done;
 	size_t got;
 	int cancel; /* written to */
@@ -152,7 +152,7 @@ static int take(void *arg, const void *data, size_t len, struct err *err)
 	if (t->got < MIDDLE || t->done)
 		return 0;
 	t->done = true;
-	switch (t->trouble) {
+	switch (t->error) {
 	case TERM:
 		kill(one->pid, SIGTERM);
 		usleep(1500000);
@@ -174,24 +174,24 @@ static int take(void *arg, const void *data, size_t len, struct err *err)
 	return 0;
 }
 
-static void ended(enum trouble trouble, uint64_t deadline_ms, struct err *err)
+static void ended(enum error error, uint64_t deadline_ms, struct err *err)
 {
 	scoped(etcd_client) struct etcd_client *client = lab_client(&lab, one);
-	struct taker taker = { .trouble = trouble };
+	struct taker taker = { .error = error };
 	struct etcd_snapshot snapshot = { .size = 7 };
 	uint64_t start = now_ms();
 	int ends[2];
 
 	CHECK_INT(pipe(ends), 0);
 	taker.cancel = ends[1];
-	lab.node.cancel_fd = trouble == CANCEL ? ends[0] : -1;
+	lab.node.cancel_fd = error == CANCEL ? ends[0] : -1;
 	*err = ERR_INIT;
 	CHECK_INT(etcd_snapshot(client, true, deadline_in(deadline_ms), STALL_MS, take, &taker,
 				&snapshot, err),
 		  -1);
 	lab.node.cancel_fd = -1;
 	/* a busy etcd takes its time to end */
-	CHECK(taker.got < (size_t)VALUES << 20 || trouble == TERM);
+	CHECK(taker.got < (size_t)VALUES << 20 || error == TERM);
 	CHECK_INT(snapshot.size, 7); /* untouched */
 	CHECK(!tcp_node_busy(&lab.node));
 	CHECK(now_ms() - start < 10000);

@@ -84,7 +84,7 @@ static size_t files(const char *ending, bool remove)
 	return found;
 }
 
-/* The recipes that are there, each beside its object, and nothing else. */
+/* The metadata files that are there, each beside its object, and nothing else. */
 static void check_files(size_t want)
 {
 	CHECK_INT(files(".json", false), want);
@@ -162,7 +162,7 @@ static void test_start(void)
 static void test_all(void)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	scoped(buf) struct buf out = BUF_INIT(4 * RECIPE_MAX);
+	scoped(buf) struct buf out = BUF_INIT(4 * METADATA_MAX);
 	struct options opts = { .save.all_members = true,
 				.save.compare = CHOICE_TRUE,
 				.print.output = OUTPUT_JSON };
@@ -174,8 +174,8 @@ static void test_all(void)
 	CHECK_STR(err.text, "");
 	check_files(MEMBERS);
 	const struct tree *top =
-		json_parse(arena, buf_str(&out), out.len, 4 * (size_t)RECIPE_MAX, &err);
-	CHECK_STR(tree_string(top, "kind"), "SnapshotRecipeList");
+		json_parse(arena, buf_str(&out), out.len, 4 * (size_t)METADATA_MAX, &err);
+	CHECK_STR(tree_string(top, "kind"), "SnapshotMetadataList");
 	const struct tree *items = tree_get(top, "items");
 	CHECK_INT(items ? tree_count(items) : 0, MEMBERS);
 	for (const struct tree *one = items ? items->first : NULL; one; one = one->next, i++) {
@@ -208,7 +208,7 @@ static void test_usage(void)
 {
 	static const struct {
 		struct options opts;
-		const char *words;
+		const char *message;
 	} cases[] = {
 		{ { .save.all_members = true, .args = { "/x" }, .arg_count = 1 },
 		  "FILE...only one" },
@@ -222,12 +222,12 @@ static void test_usage(void)
 		{ { .force = true }, "--force needs --prune" },
 		{ { .discover.member = "nobody" }, "no member...nobody" },
 	};
-	scoped(buf) struct buf out = BUF_INIT(RECIPE_MAX);
+	scoped(buf) struct buf out = BUF_INIT(METADATA_MAX);
 	struct err err;
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		CHECK_INT(save(&cases[i].opts, &out, &err), err_status(ERR_USAGE));
-		CHECK_HAS(err.text, cases[i].words);
+		CHECK_HAS(err.text, cases[i].message);
 		CHECK_INT(out.len, 0);
 	}
 	check_files(0);
@@ -236,7 +236,7 @@ static void test_usage(void)
 /* A set counts once, stays and goes as one. */
 static void test_prune(void)
 {
-	scoped(buf) struct buf out = BUF_INIT(RECIPE_MAX);
+	scoped(buf) struct buf out = BUF_INIT(METADATA_MAX);
 	struct options opts = { .save.all_members = true };
 	struct err err;
 
@@ -260,12 +260,12 @@ static void test_prune(void)
 	files("", true);
 }
 
-/* No room to unpack it: it is read back as a stream, and the older one is pruned. */
+/* No room to decompress it: it is read back as a stream, and the older one is pruned. */
 static void test_no_room(void)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	scoped(mem) char *zeros = lab_path(&lab, "zeros");
-	scoped(buf) struct buf out = BUF_INIT(RECIPE_MAX);
+	scoped(buf) struct buf out = BUF_INIT(METADATA_MAX);
 	struct options opts = { .save.prune = true,
 				.prune.last = "1",
 				.print.output = OUTPUT_JSON };
@@ -280,8 +280,8 @@ static void test_no_room(void)
 	CHECK_INT(lab_etcdctl(&lab, four[0], argv("put", "more"), zeros, &out), 0);
 	CHECK_INT(save(&opts, &out, &err), 0);
 	check_files(1);
-	const struct tree *recipe = json_parse(arena, buf_str(&out), out.len, RECIPE_MAX, &err);
-	CHECK_INT(parse_uint(tree_string(tree_get(recipe, "stored"), "size"), 1 << 30, &size), 0);
+	const struct tree *metadata = json_parse(arena, buf_str(&out), out.len, METADATA_MAX, &err);
+	CHECK_INT(parse_uint(tree_string(tree_get(metadata, "stored"), "size"), 1 << 30, &size), 0);
 	wait_second();
 	signal(SIGXFSZ, SIG_IGN);
 	getrlimit(RLIMIT_FSIZE, &usual);
@@ -299,18 +299,18 @@ static void test_no_room(void)
 static void say_hash(const char *path, const struct etcd_hash *hash)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	scoped(buf) struct buf text = BUF_INIT(RECIPE_MAX);
-	struct recipe recipe = { .taken_at = 0 };
+	scoped(buf) struct buf text = BUF_INIT(METADATA_MAX);
+	struct metadata metadata = { .taken_at = 0 };
 	struct err err = ERR_INIT;
 	char digits[9];
 
 	slurp(path, &text);
-	CHECK_INT(recipe_read(arena, buf_str(&text), text.len, &recipe, &err), 0);
+	CHECK_INT(metadata_read(arena, buf_str(&text), text.len, &metadata, &err), 0);
 	snprintf(digits, sizeof(digits), "%08x", (unsigned)hash->hash);
-	recipe.hashkv = digits;
-	recipe.compact_revision = hash->compact_revision;
+	metadata.hashkv = digits;
+	metadata.compact_revision = hash->compact_revision;
 	buf_clear(&text);
-	CHECK_INT(recipe_write(&recipe, &text, &err), 0);
+	CHECK_INT(metadata_write(&metadata, &text, &err), 0);
 	scoped(fd) int fd = open(path, O_WRONLY | O_TRUNC | O_CLOEXEC);
 	CHECK(write(fd, text.data, text.len) == (ssize_t)text.len);
 }
@@ -329,15 +329,15 @@ static int verify(const char *file, struct err *err)
 static void test_compacted_since(void)
 {
 	scoped(mem) char *file = lab_path(&lab, "plain");
-	scoped(mem) char *recipe = lab_path(&lab, "plain.json");
-	scoped(buf) struct buf out = BUF_INIT(RECIPE_MAX);
+	scoped(mem) char *metadata = lab_path(&lab, "plain.json");
+	scoped(buf) struct buf out = BUF_INIT(METADATA_MAX);
 	scoped(snapshot_file) struct snapshot_file got = { .fd = -1 };
 	scoped(bolt_map) struct bolt_map map = { 0 };
 	scoped(etcd_db) struct etcd_db db = { 0 };
 	scoped(etcd_client) struct etcd_client *client = lab_client(&lab, four[0]);
 	struct options opts = { .args = { file }, .arg_count = 1, .discover.member = "a" };
-	struct etcd_hash then, now, computed;
-	struct etcd_db_facts facts;
+	struct etcd_hash before, now, computed;
+	struct etcd_db_info info;
 	char at[24];
 	struct err err;
 
@@ -349,25 +349,25 @@ static void test_compacted_since(void)
 	CHECK_INT(save(&opts, &out, &err), 0);
 	CHECK_INT(snapshot_file_open(open(file, O_RDONLY | O_CLOEXEC), file, true, &got, &err), 0);
 	CHECK_INT(bolt_map_open(got.fd, got.db_size, &map, &err), 0);
-	CHECK_INT(etcd_db_read(&map, &db, &facts, &err), 0);
-	CHECK_INT(etcd_hashkv(client, facts.revision, deadline_in(CALL_MS), &then, &err), 0);
-	snprintf(at, sizeof(at), "%llu", (unsigned long long)facts.revision - 1);
+	CHECK_INT(etcd_db_read(&map, &db, &info, &err), 0);
+	CHECK_INT(etcd_hashkv(client, info.revision, deadline_in(CALL_MS), &before, &err), 0);
+	snprintf(at, sizeof(at), "%llu", (unsigned long long)info.revision - 1);
 	CHECK_INT(lab_etcdctl(&lab, four[0], argv("compact", at, "--physical"), NULL, &out), 0);
-	CHECK_INT(etcd_hashkv(client, facts.revision, deadline_in(CALL_MS), &now, &err), 0);
-	CHECK(then.hash != now.hash && then.compact_revision < now.compact_revision);
+	CHECK_INT(etcd_hashkv(client, info.revision, deadline_in(CALL_MS), &now, &err), 0);
+	CHECK(before.hash != now.hash && before.compact_revision < now.compact_revision);
 	CHECK_INT(etcd_db_hashkv(&db, 0, &computed, &err), 0);
-	CHECK_INT(computed.hash, then.hash);
+	CHECK_INT(computed.hash, before.hash);
 	db.compact_revision = now.compact_revision;
 	CHECK_INT(etcd_db_hashkv(&db, 0, &computed, &err), 0);
 	CHECK_INT(computed.hash, now.hash);
-	say_hash(recipe, &now);
+	say_hash(metadata, &now);
 	CHECK_INT(verify(file, &err), 0);
 	now.hash ^= 1;
-	say_hash(recipe, &now);
+	say_hash(metadata, &now);
 	CHECK_INT(verify(file, &err), err_status(ERR_CORRUPT));
 	CHECK_HAS(err.text, "HashKV is ");
 	unlink(file);
-	unlink(recipe);
+	unlink(metadata);
 }
 
 static void *kill_last(void *arg)
@@ -392,7 +392,7 @@ static void *kill_last(void *arg)
 /* What is whole stays, and the command fails: when one dies on the way, and when it does not answer at all. */
 static void test_one_fails(void)
 {
-	scoped(buf) struct buf out = BUF_INIT(RECIPE_MAX);
+	scoped(buf) struct buf out = BUF_INIT(METADATA_MAX);
 	struct options opts = { .save.all_members = true, .save.prune = true, .prune.last = "1" };
 	struct err err;
 	pthread_t thread;
@@ -421,7 +421,7 @@ static void test_one_fails(void)
 
 static void test_corrupt(void)
 {
-	scoped(buf) struct buf out = BUF_INIT(RECIPE_MAX);
+	scoped(buf) struct buf out = BUF_INIT(METADATA_MAX);
 	struct options opts = { .discover.member = "a", .print.output = OUTPUT_JSON };
 	struct etcd_status a = lab_wait(&lab, four[0], true);
 	struct err err;
@@ -465,7 +465,7 @@ static void add_learner(void)
 
 static void test_learner(void)
 {
-	scoped(buf) struct buf out = BUF_INIT(RECIPE_MAX);
+	scoped(buf) struct buf out = BUF_INIT(METADATA_MAX);
 	struct options opts = { .discover.member = "d" };
 	struct err err;
 
@@ -515,7 +515,7 @@ static void falsify(struct etcd *etcd)
 
 static void test_differ(void)
 {
-	scoped(buf) struct buf out = BUF_INIT(RECIPE_MAX);
+	scoped(buf) struct buf out = BUF_INIT(METADATA_MAX);
 	struct options opts = { .print.quiet = true };
 	struct err err;
 
@@ -540,8 +540,8 @@ static void test_differ(void)
 static void test_survivor(void)
 {
 	scoped(mem) char *path = lab_path(&lab, "left.db"),
-			 *recipe = lab_path(&lab, "left.db.json");
-	scoped(buf) struct buf out = BUF_INIT(RECIPE_MAX), status = BUF_INIT(4096);
+			 *metadata = lab_path(&lab, "left.db.json");
+	scoped(buf) struct buf out = BUF_INIT(METADATA_MAX), status = BUF_INIT(4096);
 	struct options opts = { .args = { path }, .arg_count = 1 };
 	struct err err;
 
@@ -554,7 +554,7 @@ static void test_survivor(void)
 	CHECK_INT(save(&opts, &out, &err), 0);
 	CHECK_HAS(buf_str(&out), "DEGRADED...no leader");
 	unlink(path);
-	unlink(recipe);
+	unlink(metadata);
 
 	lab_end(four[0], SIGKILL);
 	lab_start(&lab, four[0], initial, NULL);
@@ -564,7 +564,7 @@ static void test_survivor(void)
 	CHECK_HAS(buf_str(&out), "DEGRADED...not answer");
 	CHECK_INT(lab_snapshot_status(&lab, path, &status), 0);
 	CHECK_HAS(buf_str(&status), "revision");
-	slurp(recipe, &out);
+	slurp(metadata, &out);
 	CHECK_HAS(buf_str(&out), "\"name\": \"c\""); /* it may come back with the old data */
 }
 

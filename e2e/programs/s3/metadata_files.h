@@ -1,5 +1,5 @@
 /*
- * recipes: a store that lists recipes and does not give them all, for test_store_s3.c.
+ * metadata files: a store that lists metadata files and does not give them all, for test_store_s3.c.
  */
 #pragma once
 
@@ -7,10 +7,10 @@
 #include "store/catalog.h"
 
 /* One that was removed since the listing is none; one that is refused is told beside the others. */
-static void faults_recipes(void)
+static void faults_metadata_files(void)
 {
 	static const char *const names[] = { "bad.json", "gone.json", "shut.json" };
-	struct place place = at_faults("recipes");
+	struct place place = at_faults("metadata");
 	scoped(store) struct store *store = open_store(&place);
 	scoped(catalog) struct catalog catalog = { .arena = NULL };
 	struct err err = ERR_INIT;
@@ -22,6 +22,6 @@ static void faults_recipes(void)
 	CHECK_INT(catalog.count, 2);
 	CHECK_STR(catalog.entries[0].name, "shut");
 	CHECK_INT(catalog.entries[0].state, CATALOG_UNREAD);
-	CHECK_HAS(catalog.entries[0].trouble, "403 AccessDenied");
+	CHECK_HAS(catalog.entries[0].error, "403 AccessDenied");
 	CHECK_STR(catalog.entries[1].name, "bad");
 }

@@ -59,11 +59,11 @@ static struct store_settings settings_of(const struct place *place)
 					.shares_memory = place->shares_memory };
 }
 
-static void *open_folder(const struct place *place, const char *folder)
+static void *open_dir(const struct place *place, const char *directory)
 {
 	struct store_settings settings = settings_of(place);
 	struct err err = ERR_INIT;
-	scoped(mem) char *url = mem_printf("s3://%s/%s", place->bucket, folder);
+	scoped(mem) char *url = mem_printf("s3://%s/%s", place->bucket, directory);
 	void *store = s3->open(url, &settings, &err);
 
 	if (!store) {
@@ -75,7 +75,7 @@ static void *open_folder(const struct place *place, const char *folder)
 
 static void *open_place(const struct place *place)
 {
-	return open_folder(place, "a b/prod");
+	return open_dir(place, "a b/prod");
 }
 
 /* Bytes that are no pattern, the same each time. */
@@ -278,7 +278,7 @@ static void sizes(const struct place *place)
 
 static void listing(const struct place *place)
 {
-	void *store = open_place(place), *above = open_folder(place, "a b");
+	void *store = open_place(place), *above = open_dir(place, "a b");
 	struct names all = { .count = 0 }, some = { .count = 0 }, below = { .count = 0 };
 	struct err err = ERR_INIT;
 

@@ -31,7 +31,7 @@ static void faults_none(void)
 	left_alone(&place);
 }
 
-/* Bad moments that pass, and answers that did not come though the request was done. */
+/* Bad points in time that pass, and answers that did not come though the request was done. */
 static void faults_passing(void)
 {
 	static const char *const buckets[] = { "flaky", "drops",    "dropafter", "unconditional",
@@ -46,7 +46,7 @@ static void faults_passing(void)
 }
 
 struct refusal {
-	const char *bucket, *words, *more, *hint;
+	const char *bucket, *message, *more, *hint;
 };
 
 static const struct refusal refusals[] = {
@@ -72,7 +72,7 @@ static void faults_refused(void)
 		struct err err = ERR_INIT;
 
 		CHECK_INT(s3->list(store, "", false, take_name, &names, &err), -1);
-		CHECK_ERR(err, ERR_STORE, r->words);
+		CHECK_ERR(err, ERR_STORE, r->message);
 		CHECK_HAS(err.text, r->more);
 		CHECK_HAS(err.hint, r->hint);
 		if (i == 0) { /* each call is tried for seconds; what follows is the others' */
@@ -81,9 +81,9 @@ static void faults_refused(void)
 		}
 		CHECK_INT(get(store, "x", &c, NULL, &err), -1);
 		CHECK(!c.ended);
-		CHECK_HAS(err.text, r->words);
+		CHECK_HAS(err.text, r->message);
 		CHECK(!s3->put_begin(store, "x", false, &err)); /* before anything is streamed */
-		CHECK_ERR(err, ERR_STORE, r->words);
+		CHECK_ERR(err, ERR_STORE, r->message);
 		CHECK(!strstr(err.text, "SKTEST") && !strstr(err.hint, "SKTEST"));
 		CHECK_INT(s3->remove(store, "x", &err), -1);
 		s3->close(store);
@@ -145,13 +145,13 @@ static void faults_listing(void)
 
 		CHECK(store != NULL);
 		CHECK_INT(s3->list(store, prefix, false, take_name, &names, &err), -1);
-		CHECK_ERR(err, ERR_STORE, listings[i].words);
+		CHECK_ERR(err, ERR_STORE, listings[i].message);
 		CHECK_HAS(err.text, listings[i].more);
 		s3->close(store);
 	}
 }
 
-static void get_from(const char *bucket, size_t fail_at, bool good, const char *words)
+static void get_from(const char *bucket, size_t fail_at, bool good, const char *message)
 {
 	struct place place = at_faults(bucket);
 	void *store = open_place(&place);
@@ -165,7 +165,7 @@ static void get_from(const char *bucket, size_t fail_at, bool good, const char *
 	CHECK(c.ended == good);
 	if (good)
 		CHECK_STR(came, sent);
-	CHECK_HAS(err.text, words);
+	CHECK_HAS(err.text, message);
 	CHECK_INT(s3->remove(store, "it", &err), 0);
 	s3->close(store);
 }
@@ -515,7 +515,7 @@ TESTS(TEST(test_init), TEST(bad_urls), TEST(places), TEST(faults_none), TEST(fau
       TEST(faults_not_replaced), TEST(faults_passing), TEST(faults_refused), TEST(faults_listing),
       TEST(faults_get), TEST(faults_get_short), TEST(faults_stall), TEST(faults_bad_part),
       TEST(faults_stop), TEST(faults_stop_at_begin), TEST(faults_given_up), TEST(faults_uncertain),
-      TEST(faults_nobody), TEST(faults_leftovers), TEST(faults_recipes), TEST(faults_sse),
+      TEST(faults_nobody), TEST(faults_leftovers), TEST(faults_metadata_files), TEST(faults_sse),
       TEST(faults_tls), TEST(real_sizes), TEST(real_replaced), TEST(real_virtual_host),
       TEST(real_100_mib), TEST(real_unfinished), TEST(real_refused), TEST(real_kms),
       TEST(real_aes256))

@@ -27,7 +27,7 @@
 
 enum { MUCH = 16 * 1024 * 1024, STRETCH = 64 * 1024 };
 
-static bool unpacked;       /* a node was sent something compressed */
+static bool decompressed;   /* a node was sent something compressed */
 static atomic_int warnings; /* how often it was told that the program ssh logs in */
 
 static const char *env(const char *name)
@@ -401,9 +401,9 @@ static void test_files(void)
 	CHECK_INT(node_write(&node, "x", 1, path, 0600, deadline_in(30000), &err), 0);
 	CHECK_INT(node_move(&node, path, moved, deadline_in(30000), &err), -1);
 	CHECK_HAS(err.text, "already exists");
-	CHECK_INT(node_write(&node, "x", 1, "/no/such/folder/x", 0600, deadline_in(30000), &err),
+	CHECK_INT(node_write(&node, "x", 1, "/no/such/directory/x", 0600, deadline_in(30000), &err),
 		  -1);
-	CHECK_HAS(err.text, "/no/such/folder/x");
+	CHECK_HAS(err.text, "/no/such/directory/x");
 	node_ssh_release(&node);
 }
 
@@ -423,10 +423,10 @@ static int make_file(char *data)
 }
 
 /* What gets much smaller goes compressed. */
-static void test_packed(void)
+static void test_compressed(void)
 {
 	struct ssh_settings s = settings("T_PORT", "T_KNOWN");
-	scoped(mem) char *path = mem_printf("%s/packed", env("T_DIR"));
+	scoped(mem) char *path = mem_printf("%s/compressed", env("T_DIR"));
 	scoped(mem) char *data = mem_alloc(MUCH);
 	scoped(fd) int fd = make_file(data);
 	struct node node;
@@ -437,10 +437,10 @@ static void test_packed(void)
 	digest_sha256(data, MUCH, sum);
 	digest_hex(sum, 32, want);
 	CHECK_INT(open_node(&node, &s, &err), 0);
-	unpacked = false;
+	decompressed = false;
 	CHECK_INT(upload_file(&node, fd, MUCH, path, 0600, deadline_in(120000), &err), 0);
 	CHECK_STR(err.text, "");
-	CHECK(unpacked);
+	CHECK(decompressed);
 	CHECK_INT(node_sha256(&node, path, deadline_in(30000), got, &err), 0);
 	CHECK_STR(got, want);
 	node_ssh_release(&node);
@@ -488,11 +488,11 @@ static void fill_disk(const char *port)
 	CHECK_INT(node_upload(&node, fd, MUCH, path, 0600, deadline_in(30000), &err), -1);
 	CHECK_HAS(err.text, "No space left");
 	err = ERR_INIT;
-	unpacked = false;
+	decompressed = false;
 	CHECK_INT(lseek(fd, 0, SEEK_SET), 0);
 	CHECK_INT(upload_file(&node, fd, MUCH, path, 0600, deadline_in(120000), &err), -1);
 	CHECK_HAS(err.text, "No space left");
-	CHECK(unpacked);
+	CHECK(decompressed);
 	CHECK_INT(node_run(&node, argv("ls", "-A", env("T_SMALL")), deadline_in(30000), &out, &err),
 		  0);
 	CHECK_STR(buf_str(&out), "");
@@ -673,7 +673,7 @@ static void test_beyond(void)
 /* The jump host's session ends in the middle: that of the node is lost, and the next call has a new one. */
 static void test_way_cut(void)
 {
-	/* with the port: the tests of somebody else may run on this machine */
+	/* with the port: the tests of somebody else may run on the local machine */
 	scoped(mem) char *way = mem_printf("ssh.* -W \\[127.0.0.1\\]:%s", env("T_PORT"));
 	struct ssh_settings s;
 	struct node node;
@@ -1017,7 +1017,7 @@ static void test_waiting(void)
 static void see_line(int level, const char *line)
 {
 	if (strstr(line, "ulimit -f"))
-		unpacked = true;
+		decompressed = true;
 	if (!level && strstr(line, "with the ssh program"))
 		warnings++;
 }
@@ -1034,7 +1034,7 @@ static void init_once(void)
 TESTS(TEST(init_once), TEST(test_runs), TEST(test_no_exit_status), TEST(test_statuses),
       TEST(test_outputs), TEST(test_lines), TEST(test_input_is_no_command), TEST(test_shell_ends),
       TEST(test_node_sleeps), TEST(test_one_session), TEST(test_host_key), TEST(test_deadline),
-      TEST(test_stream), TEST(test_endless), TEST(test_files), TEST(test_packed),
+      TEST(test_stream), TEST(test_endless), TEST(test_files), TEST(test_compressed),
       TEST(test_both_ways), TEST(test_disk_full), TEST(test_chatty), TEST(test_host_keys),
       TEST(test_key_type), TEST(test_ways), TEST(test_beyond), TEST(test_way_cut),
       TEST(test_no_way), TEST(test_only_named_keys), TEST(test_new_host), TEST(test_agent),

@@ -299,28 +299,28 @@ static void test_cut_put(void)
 /* A sink that the server's death surprises, and one that has enough itself. */
 static int cut_once(struct sink *sink, const void *data, size_t len, struct err *err)
 {
-	struct judge *judge = (struct judge *)sink;
+	struct evaluate *evaluate = (struct evaluate *)sink;
 
-	if (judge->got == 0)
+	if (evaluate->got == 0)
 		cut_sessions();
-	return judge_write(sink, data, len, err);
+	return evaluate_write(sink, data, len, err);
 }
 
 static void test_cut_get(void)
 {
 	scoped(mem) char *path = NULL;
 	scoped(store) struct store *store = begin("cutget", &path);
-	struct judge judge = judge_new();
+	struct evaluate evaluate = evaluate_new();
 	struct err err = ERR_INIT;
 
 	CHECK_INT(put_object(store, "a", BIG, 1000000, &err), 0);
-	judge.sink.write = cut_once;
-	CHECK_INT(store_get(store, "a", &judge.sink, &err), -1);
+	evaluate.sink.write = cut_once;
+	CHECK_INT(store_get(store, "a", &evaluate.sink, &err), -1);
 	CHECK_INT(err.code, ERR_SSH);
-	CHECK(!judge.ended && !judge.wrong);
-	judge = judge_new();
-	judge.stop_at = MIB;
-	CHECK_INT(store_get(store, "a", &judge.sink, &err), -1);
+	CHECK(!evaluate.ended && !evaluate.wrong);
+	evaluate = evaluate_new();
+	evaluate.stop_at = MIB;
+	CHECK_INT(store_get(store, "a", &evaluate.sink, &err), -1);
 	CHECK_STR(err.text, "the sink has had enough");
 	check_list(store, "", "a:67108864 ");
 	CHECK_INT(store_remove(store, "a", &err), 0);
@@ -394,7 +394,7 @@ static void test_server_dies(void)
 }
 
 static void refused(const char *port, const char *path, const char *known, enum err_code code,
-		    const char *words, const char *hint)
+		    const char *message, const char *hint)
 {
 	scoped(store) struct store *store = open_at(port, path, known, -1);
 	struct err err = ERR_INIT;
@@ -402,7 +402,7 @@ static void refused(const char *port, const char *path, const char *known, enum 
 	uint64_t start = now_ms();
 
 	CHECK(!store_put(store, "a", &err));
-	CHECK_ERR(err, code, in_its_words ? "" : words);
+	CHECK_ERR(err, code, in_its_words ? "" : message);
 	CHECK_HAS(err.text, "sftp://");
 	CHECK_HAS(err.hint, in_its_words ? "" : hint);
 	CHECK(now_ms() - start < 5000);
@@ -417,7 +417,7 @@ static void test_refused(void)
 	refused("T_PORT", "/tmp", "T_KNOWN_NONE", ERR_HOSTKEY, "is not known", "ssh-keyscan");
 	refused("T_PORT", "/tmp", "T_KNOWN_OTHER", ERR_HOSTKEY, "has CHANGED", "");
 	refused("T_PORT_CLOSED", "/tmp", "T_KNOWN", ERR_SSH, "Connection refused", "");
-	refused("T_PORT", "/no/such/folder", "T_KNOWN", ERR_STORE, "no such file or directory",
+	refused("T_PORT", "/no/such/directory", "T_KNOWN", ERR_STORE, "no such file or directory",
 		"parent directory");
 	refused("T_PORT", env("T_KNOWN"), "T_KNOWN", ERR_STORE, "is not a directory", "");
 }

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 /*
- * A TCP port that is free on 127.0.0.1 at this moment, another one each time.  It lies below those
+ * A TCP port that is free on 127.0.0.1 at this recovery point, another one each time.  It lies below those
  * that the kernel gives to whoever asks for any: one of those may be another's before the server
  * has come up.
  */

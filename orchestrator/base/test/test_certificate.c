@@ -10,11 +10,11 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-static char folder[] = "/tmp/test-certificate-XXXXXX";
+static char directory[] = "/tmp/test-certificate-XXXXXX";
 
 static char *keep(const char *name, const struct buf *text)
 {
-	char *path = mem_printf("%s/%s", folder, name);
+	char *path = mem_printf("%s/%s", directory, name);
 	FILE *file = fopen(path, "w");
 
 	CHECK(file && fwrite(text->data, 1, text->len, file) == text->len);
@@ -28,14 +28,14 @@ static void test_made(void)
 	struct err err = ERR_INIT;
 	scoped(certificate) struct certificate one = { .ca = BUF_INIT(1) };
 	scoped(certificate) struct certificate two = { .ca = BUF_INIT(1) };
-	scoped(buf) struct buf words = BUF_INIT(16 * 1024);
+	scoped(buf) struct buf message = BUF_INIT(16 * 1024);
 	scoped(buf) struct buf of_key = BUF_INIT(16 * 1024);
 	scoped(buf) struct buf of_cert = BUF_INIT(16 * 1024);
 	struct validity valid = { 0 };
 
 	CHECK_INT(certificate_make("root", "127.0.0.1", 25, &one, &err), 0);
 	CHECK_INT(certificate_make("root", "127.0.0.1", 25, &two, &err), 0);
-	CHECK(mkdtemp(folder) != NULL);
+	CHECK(mkdtemp(directory) != NULL);
 	scoped(mem) char *ca = keep("ca", &one.ca);
 	scoped(mem) char *cert = keep("cert", &one.cert);
 	scoped(mem) char *key = keep("key", &one.key);
@@ -50,11 +50,12 @@ static void test_made(void)
 
 	CHECK_INT(run_tool(verify, NULL, NULL), 0);
 	CHECK(run_tool(verify_other, NULL, NULL) != 0);
-	CHECK_INT(run_tool(show, NULL, &words), 0);
-	CHECK_HAS(buf_str(&words), "Subject: CN = root");
-	CHECK_HAS(buf_str(&words), "IP Address:127.0.0.1");
-	CHECK_HAS(buf_str(&words), "TLS Web Server Authentication, TLS Web Client Authentication");
-	CHECK_HAS(buf_str(&words), "CA:FALSE");
+	CHECK_INT(run_tool(show, NULL, &message), 0);
+	CHECK_HAS(buf_str(&message), "Subject: CN = root");
+	CHECK_HAS(buf_str(&message), "IP Address:127.0.0.1");
+	CHECK_HAS(buf_str(&message),
+		  "TLS Web Server Authentication, TLS Web Client Authentication");
+	CHECK_HAS(buf_str(&message), "CA:FALSE");
 	CHECK_INT(run_tool(key_of, NULL, &of_key), 0);
 	CHECK_INT(run_tool(cert_of, NULL, &of_cert), 0);
 	CHECK_STR(buf_str(&of_key), buf_str(&of_cert));
@@ -65,7 +66,7 @@ static void test_made(void)
 	unlink(cert);
 	unlink(key);
 	unlink(other);
-	rmdir(folder);
+	rmdir(directory);
 }
 
 static void test_bad_address(void)

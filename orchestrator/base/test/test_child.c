@@ -87,10 +87,10 @@ static void test_environment(void)
 	setenv("X", "0", 1);
 	const char *const changes[] = { "X=1", "AWS_SECRET_ACCESS_KEY", NULL }, *const none = NULL;
 	const char *const *bare = child_environment(arena, changes);
-	const char *const *whole = child_environment(arena, &none);
-	CHECK(has(bare, "X=1") && !has(bare, "X=0") && has(whole, "X=0"));
+	const char *const *complete = child_environment(arena, &none);
+	CHECK(has(bare, "X=1") && !has(bare, "X=0") && has(complete, "X=0"));
 	CHECK(has(bare, "AWS_PROFILE=p") && !has(bare, "AWS_SECRET_ACCESS_KEY=hidden"));
-	CHECK(has(whole, "AWS_PROFILE=p") && has(whole, "AWS_SECRET_ACCESS_KEY=hidden"));
+	CHECK(has(complete, "AWS_PROFILE=p") && has(complete, "AWS_SECRET_ACCESS_KEY=hidden"));
 	unsetenv("AWS_SECRET_ACCESS_KEY");
 	unsetenv("AWS_PROFILE");
 }
@@ -160,12 +160,12 @@ static void test_path(void)
 	scoped(mem) char *sh = child_program("sh");
 	scoped(mem) char *given = child_program("/bin/sh");
 	scoped(mem) char *none = child_program("no-such-program");
-	scoped(mem) char *folder = child_program("/bin/");
+	scoped(mem) char *directory = child_program("/bin/");
 
 	CHECK(sh && sh[0] == '/');
 	CHECK_STR(given, "/bin/sh");
 	CHECK(!none);
-	CHECK(!folder);
+	CHECK(!directory);
 	setenv("PATH", ".:", 1);
 	CHECK_INT(chdir("/bin"), 0);
 	scoped(mem) char *here = child_program("sh");

@@ -84,7 +84,7 @@ static void test_hkdf(void)
 static const char sunscreen[] =
 	"Ladies and Gentlemen of the class of '99: If I could offer you only one tip for the "
 	"future, sunscreen would be it.";
-static const char sealed_hex[] =
+static const char encrypted_hex[] =
 	"d31a8d34648e60db7b86afbc53ef7ec2a4aded51296e08fea9e2b5a736ee62d63dbea45e8ca9671282fafb69da"
 	"92"
 	"728b1a71de0a9e060b2905d6a5b67ecd3b3692ddbd7f2d778b8c9803aee328091b58fab324e4fad67594558580"
@@ -97,36 +97,38 @@ static void test_aead(void)
 		"808182838485868788898a8b8c8d8e8f909192939495969798999a9b9c9d9e9f";
 	const uint8_t *nonce = bytes("070000004041424344454647");
 	struct crypto_aad aad = { bytes("50515253c0c1c2c3c4c5c6c7"), 12 };
-	uint8_t sealed[114 + CRYPTO_TAG], plain[114];
+	uint8_t encrypted[114 + CRYPTO_TAG], plain[114];
 	size_t len = sizeof(sunscreen) - 1;
 
 	CHECK_INT(len, 114);
-	crypto_seal(bytes(key), nonce, aad, sunscreen, len, sealed);
-	CHECK_STR(hex(sealed, sizeof(sealed)), sealed_hex);
-	CHECK_INT(crypto_open(bytes(key), nonce, aad, sealed, sizeof(sealed), plain), 0);
+	crypto_encrypt(bytes(key), nonce, aad, sunscreen, len, encrypted);
+	CHECK_STR(hex(encrypted, sizeof(encrypted)), encrypted_hex);
+	CHECK_INT(crypto_decrypt(bytes(key), nonce, aad, encrypted, sizeof(encrypted), plain), 0);
 	CHECK(memcmp(plain, sunscreen, len) == 0);
 
-	for (size_t i = 0; i < sizeof(sealed); i += 13) {
+	for (size_t i = 0; i < sizeof(encrypted); i += 13) {
 		memset(plain, 1, sizeof(plain));
-		sealed[i] ^= 0x40;
-		CHECK_INT(crypto_open(bytes(key), nonce, aad, sealed, sizeof(sealed), plain), -1);
-		sealed[i] ^= 0x40;
+		encrypted[i] ^= 0x40;
+		CHECK_INT(
+			crypto_decrypt(bytes(key), nonce, aad, encrypted, sizeof(encrypted), plain),
+			-1);
+		encrypted[i] ^= 0x40;
 		CHECK(plain[0] == 0 && plain[113] == 0); /* nothing of it can be used */
 	}
 	aad.len--;
-	CHECK_INT(crypto_open(bytes(key), nonce, aad, sealed, sizeof(sealed), plain), -1);
-	CHECK_INT(crypto_open(bytes(key), nonce, aad, sealed, CRYPTO_TAG - 1, plain), -1);
+	CHECK_INT(crypto_decrypt(bytes(key), nonce, aad, encrypted, sizeof(encrypted), plain), -1);
+	CHECK_INT(crypto_decrypt(bytes(key), nonce, aad, encrypted, CRYPTO_TAG - 1, plain), -1);
 }
 
 static void test_aead_empty(void)
 {
-	uint8_t key[CRYPTO_KEY] = { 1 }, nonce[CRYPTO_NONCE] = { 2 }, sealed[CRYPTO_TAG];
+	uint8_t key[CRYPTO_KEY] = { 1 }, nonce[CRYPTO_NONCE] = { 2 }, encrypted[CRYPTO_TAG];
 	struct crypto_aad none = { NULL, 0 };
 
-	crypto_seal(key, nonce, none, NULL, 0, sealed);
-	CHECK_INT(crypto_open(key, nonce, none, sealed, sizeof(sealed), NULL), 0);
-	sealed[3] ^= 1;
-	CHECK_INT(crypto_open(key, nonce, none, sealed, sizeof(sealed), NULL), -1);
+	crypto_encrypt(key, nonce, none, NULL, 0, encrypted);
+	CHECK_INT(crypto_decrypt(key, nonce, none, encrypted, sizeof(encrypted), NULL), 0);
+	encrypted[3] ^= 1;
+	CHECK_INT(crypto_decrypt(key, nonce, none, encrypted, sizeof(encrypted), NULL), -1);
 }
 
 static void test_scrypt(void)

@@ -58,22 +58,22 @@ static void test_errno(void)
 static void test_long(void)
 {
 	struct err err = ERR_INIT;
-	char words[2000];
+	char message[2000];
 
-	memset(words, 'x', sizeof(words) - 1);
-	words[sizeof(words) - 1] = '\0';
-	err_set(&err, ERR_ETCD, "%s", words);
+	memset(message, 'x', sizeof(message) - 1);
+	message[sizeof(message) - 1] = '\0';
+	err_set(&err, ERR_ETCD, "%s", message);
 	CHECK_INT(strlen(err.text), sizeof(err.text) - 1);
 	err_in(&err, "cp-1");
 	CHECK(strncmp(err.text, "cp-1: xxx", 9) == 0);
 	CHECK_INT(strlen(err.text), sizeof(err.text) - 1);
-	err_hint(&err, "%s", words);
+	err_hint(&err, "%s", message);
 	CHECK_INT(strlen(err.hint), sizeof(err.hint) - 1);
 
 	/* no room for more than what is put in front; and each place where the room ends */
 	for (size_t len = sizeof(err.text) - 5; len < sizeof(err.text) + 2; len++) {
 		err_set(&err, ERR_ETCD, "tail");
-		err_in(&err, "%.*s", (int)len, words);
+		err_in(&err, "%.*s", (int)len, message);
 		CHECK_INT(strspn(err.text, "x"),
 			  len < sizeof(err.text) ? len : sizeof(err.text) - 1);
 		CHECK(strlen(err.text) < sizeof(err.text));

@@ -1,6 +1,6 @@
 /*
  * test_file: whole reads and writes, also through a pipe that gives and takes little at a time;
- * limits; the folder.
+ * limits; the directory.
  */
 #include "base/file.h"
 
@@ -63,7 +63,7 @@ static void test_limits(void)
 	scoped(buf) struct buf small = BUF_INIT(4);
 
 	CHECK_INT(file_write(fd, "five!", 5), 0);
-	CHECK_INT(file_sync_folder(path), 0);
+	CHECK_INT(file_sync_dir(path), 0);
 	CHECK_INT(file_read_path(path, 0, &exact), 0);
 	CHECK_STR(buf_str(&exact), "five!");
 	CHECK_INT(file_read_path(path, 0, &small), -1);
@@ -73,7 +73,7 @@ static void test_limits(void)
 	CHECK_INT(errno, ENOENT);
 	CHECK_INT(file_read_path("/tmp", 0, &small), -1);
 	CHECK_INT(errno, EISDIR);
-	CHECK_INT(file_sync_folder("/nowhere/file"), -1);
+	CHECK_INT(file_sync_dir("/nowhere/file"), -1);
 	CHECK_INT(errno, ENOENT);
 }
 

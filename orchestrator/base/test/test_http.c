@@ -166,9 +166,9 @@ static void test_wanted(void)
 	struct server s = { .says = { { 0, "HTTP/1.1 100 Continue\r\nX-B: early\r\n\r\n" },
 				      { 0, "HTTP/1.1 404 No\r\nETag: \"a\"\r\nEtag:  \"b\" \r\n"
 					   "Content-Length: 5\r\n\r\nhello" } } };
-	struct http_wanted_header wanted[] = { { .name = "etag" },
-					       { .name = "x-b" },
-					       { .name = NULL } };
+	struct http_requested_header wanted[] = { { .name = "etag" },
+						  { .name = "x-b" },
+						  { .name = NULL } };
 	struct http_answer answer;
 	struct err err = ERR_INIT;
 
@@ -190,7 +190,7 @@ static void test_wanted(void)
 static void test_head(void)
 {
 	struct server s = { .says = { { 0, "HTTP/1.1 200 OK\r\nContent-Length: 99\r\n\r\n" } } };
-	struct http_wanted_header wanted[] = { { .name = "content-length" }, { .name = NULL } };
+	struct http_requested_header wanted[] = { { .name = "content-length" }, { .name = NULL } };
 	struct http_answer answer;
 	struct err err = ERR_INIT;
 
@@ -225,7 +225,7 @@ struct failing {
 	bool hangs;
 	uint64_t deadline_ms, stall_ms;
 	enum err_code code;
-	const char *words;
+	const char *message;
 };
 
 static const struct failing failing[] = {
@@ -285,7 +285,7 @@ static void test_failing(void)
 		CHECK_INT(http_do(&request, &answer, &err), -1);
 		CHECK(now_ms() - start < 2000);
 		server_stop(&s);
-		CHECK_ERR(err, f->code, f->words);
+		CHECK_ERR(err, f->code, f->message);
 		CHECK(!strstr(err.text, "abcdef") && !strstr(err.text, "secret"));
 		http_answer_release(&answer);
 		if (check_failures != before)

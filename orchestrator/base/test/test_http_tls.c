@@ -150,7 +150,7 @@ struct trust {
 	const char *about;
 	struct http_tls tls;
 	enum err_code code;
-	const char *words;
+	const char *message;
 };
 
 static void try(const struct tls *t, const struct trust *trust)
@@ -161,7 +161,7 @@ static void try(const struct tls *t, const struct trust *trust)
 	int before = check_failures;
 
 	CHECK_INT(http_do(&request, &answer, &err), trust->code ? -1 : 0);
-	CHECK_ERR(err, trust->code, trust->words);
+	CHECK_ERR(err, trust->code, trust->message);
 	if (!trust->code)
 		CHECK_INT(answer.status, 200);
 	http_answer_release(&answer);

@@ -50,7 +50,7 @@ static void test_read(void)
 static void test_bad(void)
 {
 	static const struct {
-		const char *text, *words;
+		const char *text, *message;
 	} bad[] = {
 		{ "", "JSON line 1" },
 		{ "{", "JSON line 1" },
@@ -72,7 +72,7 @@ static void test_bad(void)
 		scoped(arena) struct arena *arena = arena_new();
 		struct err err;
 		CHECK(parse(arena, bad[i].text, &err) == NULL);
-		CHECK_ERR(err, ERR_CONFIG, bad[i].words);
+		CHECK_ERR(err, ERR_CONFIG, bad[i].message);
 	}
 }
 

@@ -17,7 +17,7 @@ struct said {
 	const char *path, *text;
 };
 
-/* The room in a root folder with those files. */
+/* The room in a root directory with those files. */
 static uint64_t room(const struct said files[], size_t count)
 {
 	char root[] = "/tmp/test_memory.XXXXXX";

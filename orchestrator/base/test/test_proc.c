@@ -14,13 +14,13 @@
 
 static struct proc_request shell(const char *script)
 {
-	static const char *words[4];
+	static const char *message[4];
 
-	words[0] = "sh";
-	words[1] = "-c";
-	words[2] = script;
+	message[0] = "sh";
+	message[1] = "-c";
+	message[2] = script;
 	return (struct proc_request){
-		.argv = words, .input_fd = -1, .cancel_fd = -1, .deadline = deadline_in(20000)
+		.argv = message, .input_fd = -1, .cancel_fd = -1, .deadline = deadline_in(20000)
 	};
 }
 

@@ -27,11 +27,11 @@ static inline int run_tool(const char *const args[], const struct buf *input, st
 	return status;
 }
 
-/* The same of `sh -ec`, with the test's folder as $1. */
-static inline int shell(const char *folder, const char *script, const struct buf *input,
+/* The same of `sh -ec`, with the test's directory as $1. */
+static inline int shell(const char *directory, const char *script, const struct buf *input,
 			struct buf *out)
 {
-	const char *const args[] = { "sh", "-ec", script, "sh", folder, NULL };
+	const char *const args[] = { "sh", "-ec", script, "sh", directory, NULL };
 
 	return run_tool(args, input, out);
 }

@@ -19,7 +19,7 @@ static struct {
 	struct node_dir dirs[NODES];
 	bool down[NODES];
 	const char *nodes;
-	const struct recipe *recipe;
+	const struct metadata *metadata;
 	struct discovery found;
 	struct err err;
 } lab;
@@ -148,7 +148,7 @@ static int look(bool may_fail)
 	discovery_release(&lab.found);
 	lab.found = (struct discovery){ .allow_failed_nodes = may_fail };
 	lab.err = ERR_INIT;
-	return discover(&options_link(&opts)->discover, lab.recipe, &lab.found, &lab.err);
+	return discover(&options_link(&opts)->discover, lab.metadata, &lab.found, &lab.err);
 }
 
 static void test_all_read(void)
@@ -193,16 +193,16 @@ static void test_no_etcd(void)
 
 static void test_hosts_of_etcd_servers(void)
 {
-	struct recipe recipe = { .cluster.count = 2 };
+	struct metadata metadata = { .cluster.count = 2 };
 
 	make_split_nodes();
 	CHECK_INT(look(false), 0);
 	CHECK_STR(roles(), "10.0.0.1:m1 10.0.0.2:m2 10.0.0.3:m3 api-4:+api api-5:+api");
 	CHECK_INT(plan_run(), 0);
-	/* a recipe knows their names; it need not have a member's node */
-	recipe.cluster.members[0] = (struct member){ .node = "e-1", .address = "10.0.0.1" };
-	recipe.cluster.members[1] = (struct member){ .name = "m2", .address = "10.0.0.2" };
-	lab.recipe = &recipe;
+	/* a metadata file knows their names; it need not have a member's node */
+	metadata.cluster.members[0] = (struct member){ .node = "e-1", .address = "10.0.0.1" };
+	metadata.cluster.members[1] = (struct member){ .name = "m2", .address = "10.0.0.2" };
+	lab.metadata = &metadata;
 	CHECK_INT(look(false), 0);
 	CHECK_STR(roles(), "e-1:m1 m2:m2 10.0.0.3:m3 api-4:+api api-5:+api");
 	/* who names one member names them all */
@@ -213,14 +213,14 @@ static void test_hosts_of_etcd_servers(void)
 }
 
 /* Neither the API nor --nodes names them. */
-static void test_hosts_of_recipe(void)
+static void test_hosts_of_metadata(void)
 {
-	struct recipe recipe = { .cluster = { .name = "c", .count = 1, .other_count = 1 } };
+	struct metadata metadata = { .cluster = { .name = "c", .count = 1, .other_count = 1 } };
 
 	make_split_nodes();
-	recipe.cluster.members[0] = (struct member){ .node = "e-1", .address = "10.0.0.1" };
-	recipe.cluster.others[0] = (struct host){ .name = "api-4", .address = "10.0.0.4" };
-	lab.recipe = &recipe;
+	metadata.cluster.members[0] = (struct member){ .node = "e-1", .address = "10.0.0.1" };
+	metadata.cluster.others[0] = (struct host){ .name = "api-4", .address = "10.0.0.4" };
+	lab.metadata = &metadata;
 	lab.nodes = NULL;
 	CHECK_INT(look(false), 0);
 	CHECK_STR(roles(), "e-1:m1 api-4:+api");
@@ -347,7 +347,7 @@ static void test_warn(void)
 }
 
 TESTS(TEST(test_all_read), TEST(test_one_down), TEST(test_no_etcd), TEST(test_unfinished_run),
-      TEST(test_hosts_of_etcd_servers), TEST(test_hosts_of_recipe), TEST(test_second_name),
+      TEST(test_hosts_of_etcd_servers), TEST(test_hosts_of_metadata), TEST(test_second_name),
       TEST(test_three_members_two_apiservers), TEST(test_no_api_manifest),
       TEST(test_role_of_a_dead_host), TEST(test_other_etcd), TEST(test_other_etcd_on_these_hosts),
       TEST(test_warn))

@@ -188,7 +188,7 @@ static void test_goes_on(void)
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		struct discovery d = { .cluster.count = 3 };
 		struct err errs[3] = { ERR_INIT, ERR_INIT, ERR_INIT };
-		err_set(&errs[2], cases[i].code, "words");
+		err_set(&errs[2], cases[i].code, "message");
 		err_because(&errs[2], cases[i].cause);
 		err_hint(&errs[2], "a hint changes nothing");
 		CHECK(!discover_tolerates(&d, errs));

@@ -1,5 +1,5 @@
 /*
- * test_discover_nodes: where to look: --nodes, the recipe's inventory, and --without.
+ * test_discover_nodes: where to look: --nodes, the metadata's inventory, and --without.
  */
 #include "base/test/tool.h"
 #include "cluster/discover_parts.h"
@@ -36,7 +36,7 @@ static void test_nodes(void)
 static void test_nodes_bad(void)
 {
 	static const struct {
-		const char *text, *words;
+		const char *text, *message;
 	} bad[] = {
 		{ "", "--nodes is empty" },
 		{ ",", "expected name=address" },
@@ -54,11 +54,11 @@ static void test_nodes_bad(void)
 		struct cluster cluster = { 0 };
 		struct err err = ERR_INIT;
 		CHECK_INT(discover_parse_nodes(bad[i].text, arena, &cluster, &err), -1);
-		CHECK_ERR(err, ERR_USAGE, bad[i].words);
+		CHECK_ERR(err, ERR_USAGE, bad[i].message);
 	}
 }
 
-static const struct recipe three_nodes = {
+static const struct metadata three_nodes = {
 	.cluster = { .count = 3,
 		     .members = { { .name = "m1", .node = "cp-1", .address = "10.0.0.1" },
 				  { .name = "m2", .node = "cp-2", .address = "10.0.0.2" },
@@ -133,7 +133,7 @@ static void test_where_without_two(void)
  */
 static void test_where_unread(void)
 {
-	const struct recipe recipe = {
+	const struct metadata metadata = {
 		.cluster = { .count = 3,
 			     .members = { { .name = "m1", .node = "n1", .address = "10.0.0.1" },
 					  { .name = "m2", .peer_url = "https://[fd00::2]:2380" },
@@ -149,7 +149,7 @@ static void test_where_unread(void)
 	struct cluster where = { 0 };
 	struct err err = ERR_INIT;
 
-	CHECK_INT(discover_nodes(&options_link(&opts)->discover, &recipe, &d, &where, &err), 0);
+	CHECK_INT(discover_nodes(&options_link(&opts)->discover, &metadata, &d, &where, &err), 0);
 	CHECK_INT(where.count, 3);
 	for (size_t i = 0; i < 3; i++) {
 		CHECK_STR(where.members[i].node, want[i][0]);
@@ -167,13 +167,13 @@ static void write_text(const char *path, const char *text)
 		fclose(file);
 }
 
-/* The newest recipe of that cluster in a store. */
-static void write_recipe(const char *folder, const char *name, const char *cluster,
-			 const char *address, uint64_t at)
+/* The newest metadata of that cluster in a store. */
+static void write_metadata(const char *directory, const char *name, const char *cluster,
+			   const char *address, uint64_t at)
 {
 	static const char sum[] =
 		"00000000000000000000000000000000000000000000000000000000000000aa";
-	const struct recipe recipe = {
+	const struct metadata metadata = {
 		.member = "m1",
 		.sha256 = sum,
 		.size = 4096 + 32,
@@ -187,11 +187,11 @@ static void write_recipe(const char *folder, const char *name, const char *clust
 					    .data_dir = "/d",
 					    .peer_url = "https://10.0.0.1:2380" } } }
 	};
-	scoped(buf) struct buf text = BUF_INIT(RECIPE_MAX);
-	scoped(mem) char *path = mem_printf("%s/%s.json", folder, name);
+	scoped(buf) struct buf text = BUF_INIT(METADATA_MAX);
+	scoped(mem) char *path = mem_printf("%s/%s.json", directory, name);
 	struct err err = ERR_INIT;
 
-	CHECK_INT(recipe_write(&recipe, &text, &err), 0);
+	CHECK_INT(metadata_write(&metadata, &text, &err), 0);
 	write_text(path, buf_str(&text));
 }
 
@@ -209,16 +209,16 @@ static const char *address_found(struct options *opts, bool earlier, struct err 
 	return address;
 }
 
-/* The API is dead, and no recipe is at hand: the newest one of that cluster in the store, else the last run from here. */
+/* The API is dead, and no metadata is at hand: the newest one of that cluster in the store, else the last run from here. */
 static void test_earlier(void)
 {
-	char folder[] = "/tmp/test-nodes-XXXXXX";
-	CHECK(mkdtemp(folder) != NULL);
-	scoped(mem) char *config = mem_printf("%s/config", folder);
-	struct options opts = { .kube.kubeconfig = config, .store.to = folder };
+	char directory[] = "/tmp/test-nodes-XXXXXX";
+	CHECK(mkdtemp(directory) != NULL);
+	scoped(mem) char *config = mem_printf("%s/config", directory);
+	struct options opts = { .kube.kubeconfig = config, .store.to = directory };
 	struct err err = ERR_INIT;
 
-	setenv("XDG_STATE_HOME", folder, 1);
+	setenv("XDG_STATE_HOME", directory, 1);
 	write_text(config, "{current-context: c, contexts: [{name: c, context: {cluster: prod}}], "
 			   "clusters: [{name: prod, cluster: {server: 'http://127.0.0.1:1'}}]}");
 	CHECK_STR(address_found(&opts, true, &err), "");
@@ -239,11 +239,11 @@ static void test_earlier(void)
 	CHECK_STR(address_found(&opts, true, &err), "10.0.0.9");
 	CHECK_STR(address_found(&opts, false, &err), "");
 
-	write_recipe(folder, "old", "prod", "10.0.0.1", 1700000000);
-	write_recipe(folder, "new", "prod", "10.0.0.2", 1700000001);
-	write_recipe(folder, "other", "staging", "10.0.0.3", 1700000002);
+	write_metadata(directory, "old", "prod", "10.0.0.1", 1700000000);
+	write_metadata(directory, "new", "prod", "10.0.0.2", 1700000001);
+	write_metadata(directory, "other", "staging", "10.0.0.3", 1700000002);
 	CHECK_STR(address_found(&opts, true, &err), "10.0.0.2");
-	CHECK_INT(shell(folder, "rm -r $1", NULL, NULL), 0);
+	CHECK_INT(shell(directory, "rm -r $1", NULL, NULL), 0);
 }
 
 TESTS(TEST(test_nodes), TEST(test_nodes_bad), TEST(test_where_without),

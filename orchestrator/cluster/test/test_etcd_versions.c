@@ -8,7 +8,7 @@ static void test_etcd(void)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	static const struct {
-		const char *then, *members[2], *others; /* others NULL: nothing is said */
+		const char *before, *members[2], *others; /* others NULL: nothing is said */
 	} cases[] = {
 		{ "3.5.16", { "3.5.16", "3.5.21" }, NULL },
 		{ "3.5.16", { "3.5.16", "3.7.4" }, "3.5.16...: cp-2 3.7.4;" },
@@ -26,7 +26,7 @@ static void test_etcd(void)
 		d.cluster.members[1].name = "cp-2";
 		for (size_t k = 0; k < 2; k++)
 			d.cluster.members[k].version = cases[i].members[k];
-		etcd_versions_compare(&d, cases[i].then);
+		etcd_versions_compare(&d, cases[i].before);
 		CHECK_INT(d.warning_count, cases[i].others ? 1 : 0);
 		if (d.warning_count)
 			CHECK_HAS(d.warnings[0], cases[i].others);

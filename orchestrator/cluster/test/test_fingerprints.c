@@ -1,6 +1,6 @@
 /*
  * test_pki_fingerprints: fingerprints of nodes that are directories, against openssl's and
- * sha256sum's own; and what is said when they are not those of a recipe.
+ * sha256sum's own; and what is said when they are not those of a metadata file.
  */
 #include "base/test/tool.h"
 #include "cluster/fingerprints.h"
@@ -75,7 +75,7 @@ static void test_read(void)
 	scoped(buf) struct buf ca = BUF_INIT(200), front = BUF_INIT(200), token = BUF_INIT(200),
 			       config = BUF_INIT(200);
 	struct pki_fingerprints planes[NODES];
-	const char *prints[RECIPE_FINGERPRINTS];
+	const char *prints[METADATA_FINGERPRINTS];
 	struct discovery d;
 
 	make_nodes(&d);
@@ -89,15 +89,15 @@ static void test_read(void)
 	print_of("sha256sum < $1/0/pki/sa.pub | cut -c1-64", &token);
 	print_of("sha256sum < $1/0/pki/enc.yaml | cut -c1-64", &config);
 	read_all(&d, planes);
-	CHECK_STR(planes[0].prints[RECIPE_CLUSTER_CA], buf_str(&ca));
-	CHECK_STR(planes[0].prints[RECIPE_FRONT_PROXY_CA], buf_str(&front));
-	CHECK_STR(planes[0].prints[RECIPE_TOKEN_KEY], buf_str(&token));
-	CHECK_STR(planes[0].prints[RECIPE_ENCRYPTION], buf_str(&config));
-	CHECK_STR(planes[1].prints[RECIPE_ENCRYPTION], "none");
-	CHECK_STR(planes[2].prints[RECIPE_ENCRYPTION], "");
-	CHECK_STR(planes[2].prints[RECIPE_TOKEN_KEY], "");
+	CHECK_STR(planes[0].prints[METADATA_CLUSTER_CA], buf_str(&ca));
+	CHECK_STR(planes[0].prints[METADATA_FRONT_PROXY_CA], buf_str(&front));
+	CHECK_STR(planes[0].prints[METADATA_TOKEN_KEY], buf_str(&token));
+	CHECK_STR(planes[0].prints[METADATA_ENCRYPTION], buf_str(&config));
+	CHECK_STR(planes[1].prints[METADATA_ENCRYPTION], "none");
+	CHECK_STR(planes[2].prints[METADATA_ENCRYPTION], "");
+	CHECK_STR(planes[2].prints[METADATA_TOKEN_KEY], "");
 	pki_fingerprints_common(&d, planes, prints);
-	CHECK_STR(prints[RECIPE_TOKEN_KEY], buf_str(&token));
+	CHECK_STR(prints[METADATA_TOKEN_KEY], buf_str(&token));
 	CHECK_INT(d.warning_count, 1); /* one encrypts, the other does not */
 	CHECK_HAS(d.warnings[0], "encryption...of cp-2 differs");
 	free_nodes(&d);
@@ -107,7 +107,7 @@ static void test_read(void)
 static void test_unknown(void)
 {
 	struct pki_fingerprints planes[NODES];
-	const char *prints[RECIPE_FINGERPRINTS];
+	const char *prints[METADATA_FINGERPRINTS];
 	struct discovery d;
 
 	make_nodes(&d);
@@ -116,10 +116,10 @@ static void test_unknown(void)
 	d.found[0].api.token_key = NULL;
 	d.found[0].api.encrypts = true;
 	read_all(&d, planes);
-	for (size_t i = 0; i < RECIPE_FINGERPRINTS; i++)
+	for (size_t i = 0; i < METADATA_FINGERPRINTS; i++)
 		CHECK_STR(planes[0].prints[i], "");
 	pki_fingerprints_common(&d, planes, prints);
-	CHECK_STR(prints[RECIPE_CLUSTER_CA], planes[1].prints[RECIPE_CLUSTER_CA]);
+	CHECK_STR(prints[METADATA_CLUSTER_CA], planes[1].prints[METADATA_CLUSTER_CA]);
 	CHECK_INT(d.warning_count, 0);
 	free_nodes(&d);
 }
@@ -129,25 +129,25 @@ static void test_unknown(void)
 static void test_compare(void)
 {
 	struct pki_fingerprints planes[NODES];
-	struct recipe then = { .revision = 1 };
+	struct metadata before = { .revision = 1 };
 	struct discovery d;
 
 	make_nodes(&d);
 	read_all(&d, planes);
-	pki_fingerprints_common(&d, planes, then.fingerprints);
-	pki_fingerprints_compare(&d, &then);
+	pki_fingerprints_common(&d, planes, before.fingerprints);
+	pki_fingerprints_compare(&d, &before);
 	CHECK_INT(d.warning_count, 0); /* nothing has changed */
 
 	CHECK_INT(shell(root, "echo another > $1/1/pki/sa.pub", NULL, NULL), 0);
-	pki_fingerprints_compare(&d, &then);
+	pki_fingerprints_compare(&d, &before);
 	CHECK_INT(d.warning_count, 1);
 	CHECK_HAS(d.warnings[0], "cp-2: sa.pub differs");
 	CHECK_HAS(d.warnings[0], "tokens issued before");
 
 	d.warning_count = 0;
-	then.fingerprints[RECIPE_ENCRYPTION] = OTHER;
-	then.fingerprints[RECIPE_TOKEN_KEY] = OTHER;
-	pki_fingerprints_compare(&d, &then);
+	before.fingerprints[METADATA_ENCRYPTION] = OTHER;
+	before.fingerprints[METADATA_TOKEN_KEY] = OTHER;
+	pki_fingerprints_compare(&d, &before);
 	CHECK_INT(d.warning_count, 3); /* of sa.pub there are two, one for cp-1 and cp-3 */
 	CHECK_HAS(d.warnings[0], "cp-1, cp-3: sa.pub differs");
 	CHECK_HAS(d.warnings[1], "cp-2: sa.pub differs");
@@ -159,19 +159,19 @@ static void test_compare(void)
 static void test_words(void)
 {
 	struct pki_fingerprints planes[NODES] = { { .prints = { "" } } };
-	struct recipe then = { .cluster.ca_fingerprint = OTHER };
+	struct metadata before = { .cluster.ca_fingerprint = OTHER };
 	struct discovery d;
 
 	make_nodes(&d);
 	d.cluster.ca_fingerprint = OTHER;
-	for (size_t i = 0; i < RECIPE_FINGERPRINTS; i++)
-		then.fingerprints[i] = OTHER;
-	pki_fingerprints_judge(&d, planes, &then);
+	for (size_t i = 0; i < METADATA_FINGERPRINTS; i++)
+		before.fingerprints[i] = OTHER;
+	pki_fingerprints_evaluate(&d, planes, &before);
 	CHECK_INT(d.warning_count, 0); /* nothing is known of now */
-	for (size_t i = 0; i < RECIPE_FINGERPRINTS; i++)
+	for (size_t i = 0; i < METADATA_FINGERPRINTS; i++)
 		memset(planes[2].prints[i], 'a', 64);
 	d.cluster.ca_fingerprint = "aa";
-	pki_fingerprints_judge(&d, planes, &then);
+	pki_fingerprints_evaluate(&d, planes, &before);
 	CHECK_INT(d.warning_count, 5);
 	CHECK_HAS(d.warnings[0], "the etcd CA differs");
 	CHECK_HAS(d.warnings[1], "cp-3: the cluster CA differs");
@@ -179,12 +179,12 @@ static void test_words(void)
 	CHECK_HAS(d.warnings[3], "cp-3: sa.pub differs");
 	CHECK_HAS(d.warnings[4], "cp-3: ...encryption...differs");
 	d.warning_count = 0;
-	then.cluster.ca_fingerprint = "aa";
-	memset(then.fingerprints, 0, sizeof(then.fingerprints)); /* a recipe of before */
-	pki_fingerprints_judge(&d, planes, &then);
+	before.cluster.ca_fingerprint = "aa";
+	memset(before.fingerprints, 0, sizeof(before.fingerprints)); /* a metadata file of before */
+	pki_fingerprints_evaluate(&d, planes, &before);
 	CHECK_INT(d.warning_count, 0);
-	then.fingerprints[RECIPE_ENCRYPTION] = "none";
-	pki_fingerprints_judge(&d, planes, &then);
+	before.fingerprints[METADATA_ENCRYPTION] = "none";
+	pki_fingerprints_evaluate(&d, planes, &before);
 	CHECK_INT(d.warning_count, 1);
 	CHECK_HAS(d.warnings[0], "cp-3: ...is an encryption");
 	free_nodes(&d);

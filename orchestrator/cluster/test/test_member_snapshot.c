@@ -1,5 +1,5 @@
 /*
- * test_member_snapshot: which way is taken when packers misbehave.  http_do() below is etcd, behind a
+ * test_member_snapshot: which way is taken when compressors misbehave.  http_do() below is etcd, behind a
  * line that pauses after the first messages.  e2e/save-slow-link.bats has the real programs.
  */
 #include "base/test/check.h"
@@ -33,14 +33,15 @@ static struct to_buf to_got = { { .write = add_to_buf }, &got };
 
 static int send_frame(struct sink *to, const struct buf *message, bool gzip, struct err *err)
 {
-	scoped(buf) struct buf packed = BUF_INIT(TOO_MUCH);
-	struct to_buf to_packed = { { .write = add_to_buf }, &packed };
+	scoped(buf) struct buf compressed = BUF_INIT(TOO_MUCH);
+	struct to_buf to_compressed = { { .write = add_to_buf }, &compressed };
 
 	if (gzip) {
-		struct sink *pack = gzip_pack(1, &to_packed.sink);
-		CHECK(!sink_write(pack, message->data, message->len, err) && !sink_end(pack, err));
-		sink_free(pack);
-		message = &packed;
+		struct sink *compress = gzip_compress(1, &to_compressed.sink);
+		CHECK(!sink_write(compress, message->data, message->len, err) &&
+		      !sink_end(compress, err));
+		sink_free(compress);
+		message = &compressed;
 	}
 	const size_t len = message->len;
 	const uint8_t head[] = { gzip, 0, (uint8_t)(len >> 16), (uint8_t)(len >> 8), (uint8_t)len };
@@ -132,9 +133,9 @@ static int run_zstd(struct node *node, const char *const args[], const struct no
 		failed = sink_write(node->output.to, skipped, sizeof(skipped), err);
 	if (failed || *status)
 		return failed;
-	struct sink *pack = zstd_pack(1, node->output.to);
-	failed = send_snapshot(pack, zstd_fault, false, err) || sink_end(pack, err);
-	sink_free(pack);
+	struct sink *compress = zstd_compress(1, node->output.to);
+	failed = send_snapshot(compress, zstd_fault, false, err) || sink_end(compress, err);
+	sink_free(compress);
 	return failed ? -1 : 0;
 }
 
@@ -203,7 +204,7 @@ static void test_etcd_refuses_gzip(void)
 	CHECK_STR(ways(FAILS, FAILS, false), "-zg-");
 }
 
-static void test_packers_lie(void)
+static void test_compressors_lie(void)
 {
 	CHECK_STR(ways(LIES, LIES, false), "-zg-");
 }
@@ -213,18 +214,18 @@ static void test_too_large(void)
 	CHECK_STR(ways(TOO_LARGE, TOO_LARGE, false), "-zg-");
 }
 
-static void test_packer_never_ends(void)
+static void test_compressor_never_ends(void)
 {
 	CHECK_STR(ways(ENDLESS, WORKS, false), "-zg");
 }
 
-static void test_one_pause_is_no_thin_line(void)
+static void test_one_pause_is_no_slow_link(void)
 {
 	pauses = 1;
 	CHECK_STR(ways(WORKS, WORKS, true), "-");
 	pauses = 2;
 }
 
-TESTS(TEST(test_one_pause_is_no_thin_line), TEST(test_direct_runs_no_command),
-      TEST(test_etcd_refuses_gzip), TEST(test_packers_lie), TEST(test_too_large),
-      TEST(test_packer_never_ends))
+TESTS(TEST(test_one_pause_is_no_slow_link), TEST(test_direct_runs_no_command),
+      TEST(test_etcd_refuses_gzip), TEST(test_compressors_lie), TEST(test_too_large),
+      TEST(test_compressor_never_ends))

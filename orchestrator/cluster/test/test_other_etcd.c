@@ -56,7 +56,7 @@ static void test_resources(void)
 	}
 }
 
-static void test_with_recipe(void)
+static void test_with_metadata(void)
 {
 	scoped(arena) struct arena *arena = arena_new();
 
@@ -71,7 +71,7 @@ static size_t count_alarms(const char *flag)
 
 	read_manifests(arena, flag, NULL);
 	d.nodes[0].name = d.nodes[1].name = "cp";
-	status_judge(&s);
+	status_find_alarms(&s);
 	return s.alarm_count;
 }
 
@@ -83,4 +83,4 @@ static void test_alarm(void)
 	CHECK_INT(count_alarms(FLAG "/pods#https://a:2379"), others + 1);
 }
 
-TESTS(TEST(test_resources), TEST(test_with_recipe), TEST(test_alarm))
+TESTS(TEST(test_resources), TEST(test_with_metadata), TEST(test_alarm))

@@ -5,7 +5,7 @@
 #include "cluster/pick_member.h"
 
 /* A member: its node's name is n1, n2, ... */
-static void add_member(struct discovery *d, const char *role, unsigned troubles, uint64_t applied)
+static void add_member(struct discovery *d, const char *role, unsigned errors, uint64_t applied)
 {
 	static const char *const names[] = { "n1", "n2", "n3", "n4" };
 	static const char *const members[] = { "m1", "m2", "m3", "m4" };
@@ -16,9 +16,9 @@ static void add_member(struct discovery *d, const char *role, unsigned troubles,
 	d->found[i] = (struct found_node){ .answers = role != NULL,
 					   .role = role,
 					   .status.learner = role && strcmp(role, "learner") == 0,
-					   .status.error_flags = troubles,
+					   .status.error_flags = errors,
 					   .status.raft_applied = applied,
-					   .status.leader = troubles & ETCD_NO_LEADER ? 0 : 1,
+					   .status.leader = errors & ETCD_NO_LEADER ? 0 : 1,
 					   .cluster_id = 7,
 					   .reported_problem = "words of etcd" };
 }
@@ -64,8 +64,8 @@ static void test_refused(void)
 {
 	static const struct {
 		const char *role;
-		unsigned troubles;
-		const char *words;
+		unsigned errors;
+		const char *message;
 		bool allowed;
 	} cases[] = {
 		{ "learner", 0, "n1: is a learner", true },
@@ -79,9 +79,9 @@ static void test_refused(void)
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		struct discovery d = { .arena = NULL };
 		struct err err;
-		add_member(&d, cases[i].role, cases[i].troubles, 5);
+		add_member(&d, cases[i].role, cases[i].errors, 5);
 		CHECK_INT(picked(&d, NULL, false, &err), 0);
-		CHECK_ERR(err, ERR_UNSAFE, cases[i].words);
+		CHECK_ERR(err, ERR_UNSAFE, cases[i].message);
 		CHECK_INT(strstr(err.hint, "--allow-degraded") != NULL, cases[i].allowed);
 		CHECK_INT(picked(&d, NULL, true, &err), cases[i].allowed);
 		/* never while another one is well */

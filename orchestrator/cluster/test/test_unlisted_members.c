@@ -12,7 +12,7 @@ static void test_members(void)
 			  { .id = 9, .name = "cp-1", .peer_urls = "https://10.0.0.1:2380" } },
 		.count = 2
 	};
-	/* the second one is the first before it was added anew */
+	/* the second one is the first before it was added again */
 	struct member listed[] = { { .id = 1 }, { .id = 2 } };
 	scoped(arena) struct arena *arena = arena_new();
 

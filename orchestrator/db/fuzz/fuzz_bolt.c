@@ -11,7 +11,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
 	struct bolt_file file = { .page_size = PAGE, .pages = METAS + (len + PAGE - 1) / PAGE };
-	struct bolt_facts facts;
+	struct bolt_info info;
 	struct err err = ERR_INIT;
 
 	file.size = file.pages * PAGE;
@@ -21,7 +21,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	if (len)
 		memcpy(file.data + METAS * PAGE, data, len);
 	scoped(fd) int fd = bolt_fd(&file);
-	if (!bolt_facts(fd, file.size, &facts, &err) != !err.code)
+	if (!bolt_info(fd, file.size, &info, &err) != !err.code)
 		abort();
 	free(file.data);
 	return 0;

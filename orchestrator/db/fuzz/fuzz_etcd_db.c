@@ -72,12 +72,12 @@ static void fix_meta(uint8_t *page)
 }
 
 /* A good database can be trimmed, unless it has nested buckets, and the copy is good too. */
-static void write_trimmed(struct etcd_db *db, const struct etcd_db_facts *facts)
+static void write_trimmed(struct etcd_db *db, const struct etcd_db_info *info)
 {
 	scoped(fd) int fd = memfd_create("present", MFD_CLOEXEC);
 	scoped(bolt_map) struct bolt_map map = { 0 };
 	scoped(etcd_db) struct etcd_db present = { 0 };
-	struct etcd_db_facts now;
+	struct etcd_db_info now;
 	struct err err = ERR_INIT;
 	uint64_t size;
 
@@ -87,9 +87,9 @@ static void write_trimmed(struct etcd_db *db, const struct etcd_db_facts *facts)
 		return;
 	}
 	if (bolt_map_open(fd, size, &map, &err) || etcd_db_read(&map, &present, &now, &err) ||
-	    now.revision != facts->revision || now.leases != facts->leases)
+	    now.revision != info->revision || now.leases != info->leases)
 		abort();
-	if (now.keys != facts->keys)
+	if (now.keys != info->keys)
 		abort();
 }
 
@@ -98,7 +98,7 @@ static void read_all(const struct bolt_file *file)
 	scoped(bolt_map) struct bolt_map map = { 0 };
 	scoped(etcd_db) struct etcd_db db = { 0 };
 	scoped(object_counts) struct object_counts objects = { 0 };
-	struct etcd_db_facts facts;
+	struct etcd_db_info info;
 	scoped(arena) struct arena *arena = arena_new();
 	struct side_effects carried;
 	struct etcd_hash hash;
@@ -110,22 +110,22 @@ static void read_all(const struct bolt_file *file)
 	bool read = !failed && !side_effects_read(&map, arena, &carried, &other);
 	if (!failed && read == (other.code != ERR_NONE))
 		abort();
-	failed = failed || etcd_db_read(&map, &db, &facts, &err);
+	failed = failed || etcd_db_read(&map, &db, &info, &err);
 	if (!failed != !err.code)
 		abort();
 	if (failed)
 		return;
-	/* bolt_facts must accept it too, and say the same */
-	if (!read || carried.alarms != facts.alarm_kinds || carried.auth != facts.auth ||
-	    carried.leases != facts.leases || carried.in_use > facts.size_in_use)
+	/* bolt_info must accept it too, and say the same */
+	if (!read || carried.alarms != info.alarm_kinds || carried.auth != info.auth ||
+	    carried.leases != info.leases || carried.in_use > info.size_in_use)
 		abort();
 	for (uint64_t at = 0; at < 9; at++) {
 		if (etcd_db_hashkv(&db, at, &hash, &err) && err.code != ERR_USAGE)
 			abort(); /* a good database can be hashed */
 	}
-	if (object_counts_read(&db, 2, &objects, &err) || objects.all.count != facts.keys)
+	if (object_counts_read(&db, 2, &objects, &err) || objects.all.count != info.keys)
 		abort();
-	write_trimmed(&db, &facts);
+	write_trimmed(&db, &info);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)

@@ -54,7 +54,7 @@ struct bolt_damage {
 	size_t page, at;
 	int bytes;
 	uint64_t value;
-	const char *words;
+	const char *message;
 };
 
 static inline void bolt_do_damage(const struct bolt_file *file, const struct bolt_damage *d)

@@ -202,7 +202,7 @@ static void test_damage(void)
 		struct err err;
 		bolt_do_damage(&file, d);
 		CHECK_INT(check_of(&file, &check, &err), -1);
-		CHECK_ERR(err, ERR_CORRUPT, d->words);
+		CHECK_ERR(err, ERR_CORRUPT, d->message);
 		CHECK_INT(check.pages, 0); /* untouched */
 		free(file.data);
 	}
@@ -332,7 +332,7 @@ static void test_freelist(void)
 	static const struct {
 		uint64_t ids[3];
 		size_t count;
-		const char *words;
+		const char *message;
 	} lists[] = {
 		{ { 7 }, 1, NULL },
 		{ { 0 }, 0, "page 7 ...neither used" },
@@ -356,9 +356,9 @@ static void test_freelist(void)
 		bolt_meta(&file, 1, 9);
 		set_freelist(&file, lists[i].ids, lists[i].count > 3 ? 2 : lists[i].count);
 		bolt_put(file.data + 2 * 4096 + 10, 2, lists[i].count);
-		CHECK_INT(check_of(&file, &check, &err), lists[i].words ? -1 : 0);
-		if (lists[i].words)
-			CHECK_HAS(err.text, lists[i].words);
+		CHECK_INT(check_of(&file, &check, &err), lists[i].message ? -1 : 0);
+		if (lists[i].message)
+			CHECK_HAS(err.text, lists[i].message);
 		else
 			CHECK(check.freelist && check.used == 7);
 		free(file.data);

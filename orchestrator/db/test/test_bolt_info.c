@@ -1,5 +1,5 @@
 /*
- * test_bolt_facts: reads small databases, and refuses damaged ones.
+ * test_bolt_info: reads small databases, and refuses damaged ones.
  */
 #include "base/test/check.h"
 #include "db/bolt_info.h"
@@ -14,19 +14,19 @@ static int read_made(void *arg, uint64_t offset, size_t len, uint8_t *to, struct
 	return 0;
 }
 
-static int facts_of(const struct bolt_file *file, struct bolt_facts *facts, struct err *err)
+static int info_of(const struct bolt_file *file, struct bolt_info *info, struct err *err)
 {
 	scoped(fd) int fd = bolt_fd(file);
 
 	*err = ERR_INIT;
-	*facts = (struct bolt_facts){ 0 };
-	return bolt_facts(fd, file->size, facts, err);
+	*info = (struct bolt_info){ 0 };
+	return bolt_info(fd, file->size, info, err);
 }
 
 static void test_good(void)
 {
 	static const size_t page_sizes[] = { 1024, 4096, 16384, 65536 };
-	struct bolt_facts facts;
+	struct bolt_info info;
 	struct err err;
 
 	for (size_t i = 0; i < 4; i++) {
@@ -35,13 +35,13 @@ static void test_good(void)
 					  .compacted = 8800000,
 					  .version = "3.6.0" };
 		struct bolt_file file = make_bolt(&want);
-		CHECK_INT(facts_of(&file, &facts, &err), 0);
-		CHECK_INT(facts.revision, 8812093);
-		CHECK_INT(facts.compact_revision, 8800000);
-		CHECK_STR(facts.storage_version, "3.6.0");
-		facts.revision = 0;
-		CHECK_INT(bolt_facts_fetch(read_made, &file, file.size, &facts, &err), 0);
-		CHECK_INT(facts.revision, 8812093);
+		CHECK_INT(info_of(&file, &info, &err), 0);
+		CHECK_INT(info.revision, 8812093);
+		CHECK_INT(info.compact_revision, 8800000);
+		CHECK_STR(info.storage_version, "3.6.0");
+		info.revision = 0;
+		CHECK_INT(bolt_info_fetch(read_made, &file, file.size, &info, &err), 0);
+		CHECK_INT(info.revision, 8812093);
 		free(file.data);
 	}
 }
@@ -50,19 +50,19 @@ static void test_absent(void)
 {
 	struct bolt_want want = { .revision = 5 };
 	struct bolt_file file = make_bolt(&want);
-	struct bolt_facts facts;
+	struct bolt_info info;
 	struct err err;
 
-	CHECK_INT(facts_of(&file, &facts, &err), 0);
-	CHECK_INT(facts.revision, 5);
-	CHECK_INT(facts.compact_revision, 0);
-	CHECK_STR(facts.storage_version, "");
+	CHECK_INT(info_of(&file, &info, &err), 0);
+	CHECK_INT(info.revision, 5);
+	CHECK_INT(info.compact_revision, 0);
+	CHECK_STR(info.storage_version, "");
 	free(file.data);
 
 	want.empty = true;
 	file = make_bolt(&want);
-	CHECK_INT(facts_of(&file, &facts, &err), 0);
-	CHECK_INT(facts.revision, 1); /* a new etcd has revision 1 */
+	CHECK_INT(info_of(&file, &info, &err), 0);
+	CHECK_INT(info.revision, 1); /* a new etcd has revision 1 */
 	free(file.data);
 }
 
@@ -73,14 +73,14 @@ static void test_compacted_later(void)
 		{ .revision = 77, .compacted = 80 },
 		{ .revision = 77, .compacted = 60, .scheduled = 80 },
 	};
-	struct bolt_facts facts;
+	struct bolt_info info;
 	struct err err;
 
 	for (size_t i = 0; i < 2; i++) {
 		struct bolt_file file = make_bolt(&wants[i]);
-		CHECK_INT(facts_of(&file, &facts, &err), 0);
-		CHECK_INT(facts.revision, 80);
-		CHECK_INT(facts.compact_revision, wants[i].compacted);
+		CHECK_INT(info_of(&file, &info, &err), 0);
+		CHECK_INT(info.revision, 80);
+		CHECK_INT(info.compact_revision, wants[i].compacted);
 		free(file.data);
 	}
 }
@@ -90,11 +90,11 @@ static void test_large_value(void)
 {
 	struct bolt_want want = { .revision = 77, .large = 9 * 1024 * 1024 };
 	struct bolt_file file = make_bolt(&want);
-	struct bolt_facts facts;
+	struct bolt_info info;
 	struct err err;
 
-	CHECK_INT(facts_of(&file, &facts, &err), 0);
-	CHECK_INT(facts.revision, 77);
+	CHECK_INT(info_of(&file, &info, &err), 0);
+	CHECK_INT(info.revision, 77);
 	free(file.data);
 }
 
@@ -102,14 +102,14 @@ static void test_metas(void)
 {
 	struct bolt_want want = { .revision = 5 };
 	struct bolt_file file = make_bolt(&want);
-	struct bolt_facts facts;
+	struct bolt_info info;
 	struct err err;
 
 	file.data[16] ^= 1; /* the first meta's magic: the second one is used */
-	CHECK_INT(facts_of(&file, &facts, &err), 0);
-	CHECK_INT(facts.revision, 5);
+	CHECK_INT(info_of(&file, &info, &err), 0);
+	CHECK_INT(info.revision, 5);
 	file.data[4096 + 16 + 50] ^= 1; /* the second one's txid: its checksum is wrong now */
-	CHECK_INT(facts_of(&file, &facts, &err), -1);
+	CHECK_INT(info_of(&file, &info, &err), -1);
 	CHECK_ERR(err, ERR_CORRUPT, "no valid meta");
 	free(file.data);
 
@@ -117,10 +117,10 @@ static void test_metas(void)
 	struct bolt_file other = make_bolt(&want);
 	other.pages = 99;
 	bolt_meta(&other, 1, 11); /* newer: it counts, and its size is wrong */
-	CHECK_INT(facts_of(&other, &facts, &err), -1);
+	CHECK_INT(info_of(&other, &info, &err), -1);
 	CHECK_HAS(err.text, "99 pages");
 	bolt_meta(&other, 1, 9); /* older: it does not count */
-	CHECK_INT(facts_of(&other, &facts, &err), 0);
+	CHECK_INT(info_of(&other, &info, &err), 0);
 	free(file.data);
 	free(other.data);
 }
@@ -129,17 +129,17 @@ static void test_metas(void)
 static void test_value_like_meta(void)
 {
 	struct bolt_want want = { .page_size = 1024, .revision = 5, .large = 100 * 1024 };
-	struct bolt_facts facts;
+	struct bolt_info info;
 	struct err err;
 
 	for (size_t at = 8192; at <= 65536; at *= 2) {
 		struct bolt_file file = make_bolt(&want);
 		struct bolt_file other = { .page_size = at, .pages = 99, .data = file.data };
 		bolt_meta(&other, 1, 1000);
-		CHECK_INT(facts_of(&file, &facts, &err), 0);
-		CHECK_INT(facts.revision, 5);
+		CHECK_INT(info_of(&file, &info, &err), 0);
+		CHECK_INT(info.revision, 5);
 		file.data[16] ^= 1; /* the first meta's magic: the real second one is nearer */
-		CHECK_INT(facts_of(&file, &facts, &err), 0);
+		CHECK_INT(info_of(&file, &info, &err), 0);
 		free(file.data);
 	}
 }
@@ -148,17 +148,17 @@ static void test_size(void)
 {
 	struct bolt_want want = { .revision = 5 };
 	struct bolt_file file = make_bolt(&want);
-	struct bolt_facts facts;
+	struct bolt_info info;
 	struct err err;
 	scoped(fd) int fd = bolt_fd(&file);
 
 	err = ERR_INIT;
-	CHECK_INT(bolt_facts(fd, file.size - 4096, &facts, &err), -1);
+	CHECK_INT(bolt_info(fd, file.size - 4096, &info, &err), -1);
 	CHECK_INT(err.code, ERR_CORRUPT);
-	CHECK_INT(bolt_facts(fd, file.size + 4096, &facts, &err), -1);
-	CHECK_INT(bolt_facts(fd, 0, &facts, &err), -1);
+	CHECK_INT(bolt_info(fd, file.size + 4096, &info, &err), -1);
+	CHECK_INT(bolt_info(fd, 0, &info, &err), -1);
 	CHECK_INT(ftruncate(fd, (off_t)file.size - 4096), 0); /* shorter than db_size */
-	CHECK_INT(bolt_facts(fd, file.size, &facts, &err), -1);
+	CHECK_INT(bolt_info(fd, file.size, &info, &err), -1);
 	CHECK_INT(err.code, ERR_CORRUPT);
 	free(file.data);
 }
@@ -185,12 +185,12 @@ static void test_damage(void)
 		const struct bolt_damage *d = &damages[i];
 		struct bolt_want want = { .revision = 5 };
 		struct bolt_file file = make_bolt(&want);
-		struct bolt_facts facts;
+		struct bolt_info info;
 		struct err err;
 		bolt_do_damage(&file, d);
-		CHECK_INT(facts_of(&file, &facts, &err), -1);
-		CHECK_ERR(err, ERR_CORRUPT, d->words);
-		CHECK_INT(facts.revision, 0); /* untouched */
+		CHECK_INT(info_of(&file, &info, &err), -1);
+		CHECK_ERR(err, ERR_CORRUPT, d->message);
+		CHECK_INT(info.revision, 0); /* untouched */
 		free(file.data);
 	}
 }
@@ -202,9 +202,9 @@ static void test_buckets_missing(void)
 	for (size_t i = 0; i < 2; i++) {
 		struct bolt_want want = { .revision = 5, .no_bucket = names[i] };
 		struct bolt_file file = make_bolt(&want);
-		struct bolt_facts facts;
+		struct bolt_info info;
 		struct err err;
-		CHECK_INT(facts_of(&file, &facts, &err), -1);
+		CHECK_INT(info_of(&file, &info, &err), -1);
 		CHECK_HAS(err.text, names[i]);
 		free(file.data);
 	}
@@ -218,14 +218,14 @@ static void test_every_byte(void)
 	};
 	struct bolt_file file = make_bolt(&want);
 	scoped(fd) int fd = bolt_fd(&file);
-	struct bolt_facts facts;
+	struct bolt_info info;
 	size_t refused = 0;
 
 	for (size_t i = 0; i < file.size; i++) {
 		struct err err = ERR_INIT;
 		uint8_t byte = (uint8_t)~file.data[i];
 		CHECK_INT(pwrite(fd, &byte, 1, (off_t)i), 1);
-		int failed = bolt_facts(fd, file.size, &facts, &err);
+		int failed = bolt_info(fd, file.size, &info, &err);
 		CHECK(!failed == !err.code);
 		refused += failed != 0;
 		CHECK_INT(pwrite(fd, file.data + i, 1, (off_t)i), 1);

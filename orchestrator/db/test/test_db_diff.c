@@ -12,7 +12,7 @@ struct side {
 	struct bolt_file file;
 	struct bolt_map map;
 	struct etcd_db db;
-	struct etcd_db_facts facts;
+	struct etcd_db_info info;
 };
 
 static void open_side(const struct db_change *changes, size_t count, struct side *out)
@@ -27,7 +27,7 @@ static void open_side(const struct db_change *changes, size_t count, struct side
 
 	*out = (struct side){ .file = make_db(&want) };
 	CHECK_INT(bolt_map_of(out->file.data, out->file.size, &out->map, &err), 0);
-	CHECK_INT(etcd_db_read(&out->map, &out->db, &out->facts, &err), 0);
+	CHECK_INT(etcd_db_read(&out->map, &out->db, &out->info, &err), 0);
 	CHECK_STR(err.text, "");
 }
 
@@ -170,11 +170,11 @@ static void test_with_itself(void)
 }
 
 static void check_name(const struct diff_name *name, enum diff_change change, const char *resource,
-		       const char *words)
+		       const char *message)
 {
 	CHECK_INT(name->change, change);
 	CHECK_STR(name->place ? name->place->resource : NULL, resource);
-	CHECK_STR(name->name, words);
+	CHECK_STR(name->name, message);
 }
 
 static void test_names(void)
@@ -201,18 +201,18 @@ static void test_names(void)
 static void test_few_names(void)
 {
 	const struct diff_options all = { .names = 100, .also_self_changing = true };
-	scoped(db_diff) struct db_diff whole = { 0 };
+	scoped(db_diff) struct db_diff complete = { 0 };
 
-	compare_sides(&all, false, &whole);
+	compare_sides(&all, false, &complete);
 	for (size_t n = 1; n < 12; n++) {
 		const struct diff_options wish = { .names = n, .also_self_changing = true };
 		scoped(db_diff) struct db_diff d = { 0 };
 		compare_sides(&wish, false, &d);
 		CHECK_INT(d.name_count, n);
 		CHECK_INT(d.names_left_out, 12 - n);
-		for (size_t i = 0; i < d.name_count && i < whole.name_count; i++)
-			check_name(&d.names[i], whole.names[i].change,
-				   whole.names[i].place->resource, whole.names[i].name);
+		for (size_t i = 0; i < d.name_count && i < complete.name_count; i++)
+			check_name(&d.names[i], complete.names[i].change,
+				   complete.names[i].place->resource, complete.names[i].name);
 	}
 }
 

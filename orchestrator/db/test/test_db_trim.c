@@ -68,30 +68,30 @@ static void check_trimmed(size_t change_count, size_t marks, const char *prefix,
 	scoped(etcd_db) struct etcd_db db = { 0 }, read = { 0 };
 	struct left left = { .count = 0 };
 	const struct bolt_visitor visitor = { .arg = &left, .entry = see_entry };
-	struct etcd_db_facts facts, then;
+	struct etcd_db_info info, earlier;
 	struct err err = ERR_INIT;
 	uint64_t size = 0, about = 0;
 
 	bolt_revision(compacted, 2, 0);
 	struct bolt_file file = make_db(&want);
 	CHECK_INT(bolt_map_of(file.data, file.size, &map, &err), 0);
-	CHECK_INT(etcd_db_read(&map, &db, &facts, &err), 0);
+	CHECK_INT(etcd_db_read(&map, &db, &info, &err), 0);
 	CHECK_INT(db_trim_size(&db, prefix, &about, &err), 0);
 	CHECK_INT(db_trim_write(&db, prefix, fd, &size, &err), 0);
 	CHECK(about < size);
 	CHECK_INT(bolt_map_open(fd, size, &present, &err), 0);
-	CHECK_INT(etcd_db_read(&present, &read, &then, &err), 0);
+	CHECK_INT(etcd_db_read(&present, &read, &earlier, &err), 0);
 	CHECK_STR(err.text, "");
-	left.newest = facts.revision;
+	left.newest = info.revision;
 	CHECK_INT(bolt_walk(&present, NULL, &visitor, &err), 0);
 	CHECK_INT(left.count, count);
 	for (size_t i = 0; i < count && i < left.count; i++)
 		CHECK_INT(left.revisions[i], revisions[i]);
 	CHECK_INT(left.marks, 2);
 	CHECK_INT(left.others, 2);
-	CHECK_INT(then.revision, facts.revision);
-	CHECK_INT(then.compact_revision, facts.revision);
-	CHECK_INT(then.leases, facts.leases);
+	CHECK_INT(earlier.revision, info.revision);
+	CHECK_INT(earlier.compact_revision, info.revision);
+	CHECK_INT(earlier.leases, info.leases);
 	free(file.data);
 }
 

@@ -73,15 +73,14 @@ static void add_small_buckets(struct made *m, uint64_t compacted)
 }
 
 static int read_made(struct made *m, struct bolt_map *map, struct etcd_db *db,
-		     struct etcd_db_facts *facts, struct err *err)
+		     struct etcd_db_info *info, struct err *err)
 {
 	*err = ERR_INIT;
 	*map = (struct bolt_map){ 0 };
 	*db = (struct etcd_db){ 0 };
-	*facts = (struct etcd_db_facts){ 0 };
+	*info = (struct etcd_db_info){ 0 };
 	m->file = make_db(&m->want);
-	return bolt_map_of(m->file.data, m->file.size, map, err) ||
-			       etcd_db_read(map, db, facts, err)
+	return bolt_map_of(m->file.data, m->file.size, map, err) || etcd_db_read(map, db, info, err)
 		       ? -1
 		       : 0;
 }
@@ -135,10 +134,10 @@ static uint32_t hashkv(uint64_t revision, uint64_t compacted)
 	return crc;
 }
 
-static void test_facts(void)
+static void test_info(void)
 {
 	static const size_t page_sizes[] = { 4096, 65536 };
-	struct etcd_db_facts facts;
+	struct etcd_db_info info;
 	uint32_t hash = 0;
 	struct made m;
 	struct err err;
@@ -148,24 +147,24 @@ static void test_facts(void)
 		scoped(etcd_db) struct etcd_db db;
 		add_small_buckets(&m, 5);
 		m.want.page_size = page_sizes[i];
-		CHECK_INT(read_made(&m, &map, &db, &facts, &err), 0);
+		CHECK_INT(read_made(&m, &map, &db, &info, &err), 0);
 		CHECK_STR(err.text, "");
 		CHECK_INT(etcd_db_hash(&db, &hash, &err), 0);
 		CHECK_INT(hash, status_hash(&m));
-		CHECK_INT(facts.size, m.file.size);
-		CHECK_INT(facts.size_in_use, m.file.size - 2 * page_sizes[i]); /* 2 and 4 */
-		CHECK_INT(facts.revision, 10);
-		CHECK_INT(facts.compact_revision, 5);
-		CHECK_INT(facts.entries, CHANGES + 9);
-		CHECK_INT(facts.history, CHANGES);
-		CHECK_INT(facts.keys, 5); /* a, b, w, the node, compact_rev_key */
-		CHECK_INT(facts.leases, 2);
-		CHECK_INT(facts.consistent_index, 17);
-		CHECK_INT(facts.term, 256);
-		CHECK(facts.auth);
-		CHECK_INT(facts.alarms, 1);
-		CHECK_STR(facts.alarm_words, "NOSPACE on 1a2b");
-		CHECK_STR(facts.storage_version, "3.6.0");
+		CHECK_INT(info.size, m.file.size);
+		CHECK_INT(info.size_in_use, m.file.size - 2 * page_sizes[i]); /* 2 and 4 */
+		CHECK_INT(info.revision, 10);
+		CHECK_INT(info.compact_revision, 5);
+		CHECK_INT(info.entries, CHANGES + 9);
+		CHECK_INT(info.history, CHANGES);
+		CHECK_INT(info.keys, 5); /* a, b, w, the node, compact_rev_key */
+		CHECK_INT(info.leases, 2);
+		CHECK_INT(info.consistent_index, 17);
+		CHECK_INT(info.term, 256);
+		CHECK(info.auth);
+		CHECK_INT(info.alarms, 1);
+		CHECK_STR(info.alarm_names, "NOSPACE on 1a2b");
+		CHECK_STR(info.storage_version, "3.6.0");
 		free(m.file.data);
 	}
 }
@@ -174,15 +173,15 @@ static void test_members(void)
 {
 	scoped(bolt_map) struct bolt_map map;
 	scoped(etcd_db) struct etcd_db db;
-	struct etcd_db_facts facts = { 0 };
-	const struct etcd_member *member = &facts.members.list[0];
+	struct etcd_db_info info = { 0 };
+	const struct etcd_member *member = &info.members.list[0];
 	struct made m;
 	struct err err;
 
 	add_small_buckets(&m, 5);
-	CHECK_INT(read_made(&m, &map, &db, &facts, &err), 0);
-	CHECK_INT(facts.members.count, 1);
-	CHECK_INT(facts.members_all, 1);
+	CHECK_INT(read_made(&m, &map, &db, &info, &err), 0);
+	CHECK_INT(info.members.count, 1);
+	CHECK_INT(info.members_all, 1);
 	CHECK(member->id == 0xac7c97ef0ec193b0);
 	CHECK_STR(member->name, "cp-1");
 	CHECK_STR(member->peer_urls, "https://10.0.0.1:2380,https://x:1");
@@ -195,7 +194,7 @@ static void test_members(void)
 static void test_members_stream(void)
 {
 	scoped(bolt_stream) struct bolt_stream *stream = bolt_stream_new(0);
-	struct etcd_db_facts facts = { 0 };
+	struct etcd_db_info info = { 0 };
 	struct bolt_map map;
 	struct made m;
 	struct err err = ERR_INIT;
@@ -208,16 +207,16 @@ static void test_members_stream(void)
 				m.file.size - at < 1000 ? m.file.size - at : 1000);
 	CHECK_INT(bolt_stream_age(stream, m.file.size, &(struct bolt_age){ 0 }, &err), 0);
 	CHECK_INT(bolt_stream_members(stream, &map, &err), 0);
-	CHECK_INT(etcd_db_read_members(&map, &facts, &err), 0);
-	CHECK_INT(facts.members.count, 1);
-	CHECK_STR(facts.members.list[0].name, "cp-1");
+	CHECK_INT(etcd_db_read_members(&map, &info, &err), 0);
+	CHECK_INT(info.members.count, 1);
+	CHECK_STR(info.members.list[0].name, "cp-1");
 	free(m.file.data);
 }
 
 static void test_hashkv(void)
 {
 	static const uint64_t compacted[] = { 0, 2, 5, 6, 7, 10 };
-	struct etcd_db_facts facts;
+	struct etcd_db_info info;
 	struct etcd_hash hash;
 	struct made m;
 	struct err err;
@@ -226,7 +225,7 @@ static void test_hashkv(void)
 		scoped(bolt_map) struct bolt_map map;
 		scoped(etcd_db) struct etcd_db db;
 		add_small_buckets(&m, compacted[i]);
-		CHECK_INT(read_made(&m, &map, &db, &facts, &err), 0);
+		CHECK_INT(read_made(&m, &map, &db, &info, &err), 0);
 		CHECK_INT(etcd_db_hashkv(&db, 0, &hash, &err), 0);
 		CHECK_INT(hash.hash, hashkv(10, compacted[i]));
 		CHECK_INT(hash.revision, 10);
@@ -248,13 +247,13 @@ static void test_objects(void)
 	scoped(bolt_map) struct bolt_map map;
 	scoped(etcd_db) struct etcd_db db;
 	scoped(object_counts) struct object_counts objects = { 0 };
-	struct etcd_db_facts facts;
+	struct etcd_db_info info;
 	struct etcd_hash hash;
 	struct made m;
 	struct err err;
 
 	add_small_buckets(&m, 5);
-	CHECK_INT(read_made(&m, &map, &db, &facts, &err), 0);
+	CHECK_INT(read_made(&m, &map, &db, &info, &err), 0);
 	CHECK_INT(etcd_db_hashkv(&db, 5, &hash, &err), 0); /* keys are those of 5 now */
 	CHECK_INT(object_counts_read(&db, 2, &objects, &err), 0);
 	CHECK_INT(objects.all.count, 5);
@@ -299,13 +298,13 @@ static void test_object_names(void)
 		scoped(bolt_map) struct bolt_map map;
 		scoped(etcd_db) struct etcd_db db;
 		scoped(object_counts) struct object_counts objects = { 0 };
-		struct etcd_db_facts facts;
+		struct etcd_db_info info;
 		struct made m;
 		struct err err;
 		add_small_buckets(&m, 0);
 		m.want.changes = &one;
 		m.want.change_count = 1;
-		CHECK_INT(read_made(&m, &map, &db, &facts, &err), 0);
+		CHECK_INT(read_made(&m, &map, &db, &info, &err), 0);
 		CHECK_INT(object_counts_read(&db, 9, &objects, &err), 0);
 		CHECK_INT(objects.place_count, 1);
 		CHECK_STR(objects.places[0].resource, names[i].resource);
@@ -320,7 +319,7 @@ static void check_few(const struct db_change few[], size_t count, uint64_t revis
 	scoped(bolt_map) struct bolt_map map;
 	scoped(etcd_db) struct etcd_db db;
 	scoped(object_counts) struct object_counts objects = { 0 };
-	struct etcd_db_facts facts;
+	struct etcd_db_info info;
 	struct etcd_hash hash;
 	struct made m;
 	struct err err;
@@ -331,9 +330,9 @@ static void check_few(const struct db_change few[], size_t count, uint64_t revis
 	m.want.change_count = count;
 	for (size_t i = 0; i < count; i++)
 		all = add_change(all, &few[i]);
-	CHECK_INT(read_made(&m, &map, &db, &facts, &err), 0);
-	CHECK_INT(facts.revision, revision);
-	CHECK_INT(facts.keys, keys);
+	CHECK_INT(read_made(&m, &map, &db, &info, &err), 0);
+	CHECK_INT(info.revision, revision);
+	CHECK_INT(info.keys, keys);
 	CHECK_INT(etcd_db_hashkv(&db, 0, &hash, &err), 0);
 	CHECK_INT(hash.hash, all);
 	CHECK_INT(object_counts_read(&db, 9, &objects, &err), 0);
@@ -355,16 +354,16 @@ static void test_few(void)
 	check_few(bumped, 2, 1000002, 1);
 }
 
-static void check_refused(struct made *m, const char *words)
+static void check_refused(struct made *m, const char *message)
 {
 	scoped(bolt_map) struct bolt_map map;
 	scoped(etcd_db) struct etcd_db db;
-	struct etcd_db_facts facts;
+	struct etcd_db_info info;
 	struct err err;
 
-	CHECK_INT(read_made(m, &map, &db, &facts, &err), -1);
-	CHECK_ERR(err, ERR_CORRUPT, words);
-	CHECK_INT(facts.size, 0);
+	CHECK_INT(read_made(m, &map, &db, &info, &err), -1);
+	CHECK_ERR(err, ERR_CORRUPT, message);
+	CHECK_INT(info.size, 0);
 	free(m->file.data);
 }
 
@@ -406,7 +405,7 @@ static void test_refused_key(void)
 	static const struct {
 		size_t at;
 		uint8_t byte;
-		const char *words;
+		const char *message;
 	} damages[] = {
 		{ 64 + 8, 'a', "bucket \"key\": page 6, element 0 (byte 24592)...not a revision" },
 		{ 64 + 9, 0x80, "not a revision" },
@@ -417,7 +416,7 @@ static void test_refused_key(void)
 
 	for (size_t i = 0; i < sizeof(damages) / sizeof(damages[0]); i++) {
 		scoped(etcd_db) struct etcd_db db = { 0 };
-		struct etcd_db_facts facts;
+		struct etcd_db_info info;
 		struct bolt_map map;
 		struct made m;
 		struct err err = ERR_INIT;
@@ -425,8 +424,8 @@ static void test_refused_key(void)
 		m.file = make_db(&m.want);
 		m.file.data[DB_FIRST_LEAF * 4096 + damages[i].at] = damages[i].byte;
 		CHECK_INT(bolt_map_of(m.file.data, m.file.size, &map, &err), 0);
-		CHECK_INT(etcd_db_read(&map, &db, &facts, &err), -1);
-		CHECK_ERR(err, ERR_CORRUPT, damages[i].words);
+		CHECK_INT(etcd_db_read(&map, &db, &info, &err), -1);
+		CHECK_ERR(err, ERR_CORRUPT, damages[i].message);
 		free(m.file.data);
 	}
 }
@@ -435,7 +434,7 @@ static void test_refused_key(void)
 static void test_two_keys(void)
 {
 	scoped(etcd_db) struct etcd_db db = { 0 };
-	struct etcd_db_facts facts;
+	struct etcd_db_info info;
 	struct bolt_map map;
 	struct made m;
 	struct err err = ERR_INIT;
@@ -447,7 +446,7 @@ static void test_two_keys(void)
 	CHECK_INT(*tag, 5 << 3 | 2);
 	*tag = 1 << 3 | 2;
 	CHECK_INT(bolt_map_of(m.file.data, m.file.size, &map, &err), 0);
-	CHECK_INT(etcd_db_read(&map, &db, &facts, &err), -1);
+	CHECK_INT(etcd_db_read(&map, &db, &info, &err), -1);
 	CHECK_ERR(err, ERR_CORRUPT, "two keys");
 	free(m.file.data);
 }
@@ -471,6 +470,6 @@ static void test_too_many(void)
 	CHECK_INT(etcd_keys_live(keys), 0);
 }
 
-TESTS(TEST(test_facts), TEST(test_members), TEST(test_members_stream), TEST(test_hashkv),
+TESTS(TEST(test_info), TEST(test_members), TEST(test_members_stream), TEST(test_hashkv),
       TEST(test_objects), TEST(test_object_names), TEST(test_few), TEST(test_refused),
       TEST(test_refused_key), TEST(test_two_keys), TEST(test_too_many))

@@ -54,7 +54,7 @@ static void test_initial(void)
 static void test_initial_bad(void)
 {
 	static const struct {
-		const char *name, *url, *words;
+		const char *name, *url, *message;
 	} bad[] = {
 		{ NULL, "https://x:1", "no name" },
 		{ "", "https://x:1", "no name" },
@@ -75,7 +75,7 @@ static void test_initial_bad(void)
 		cluster.members[1].name = bad[i].name;
 		cluster.members[1].peer_url = bad[i].url;
 		CHECK_INT(cluster_write_initial(&cluster, &out, &err), -1);
-		CHECK_ERR(err, ERR_CONFIG, bad[i].words);
+		CHECK_ERR(err, ERR_CONFIG, bad[i].message);
 		CHECK_INT(out.len, 0);
 	}
 	struct cluster none = { .count = 0 };

@@ -76,12 +76,12 @@ static int play_stream(const struct buf *bytes, size_t chunk, struct taken *take
 /* The SHA-256 of etcdctl's file: the database, followed by its hash. */
 static void file_sum(const uint8_t db[DB], const uint8_t sum[SHA256_SIZE], char out[SHA256_TEXT])
 {
-	uint8_t file[DB + SHA256_SIZE], whole[SHA256_SIZE];
+	uint8_t file[DB + SHA256_SIZE], complete[SHA256_SIZE];
 
 	memcpy(file, db, DB);
 	memcpy(file + DB, sum, SHA256_SIZE);
-	digest_sha256(file, sizeof(file), whole);
-	digest_hex(whole, sizeof(whole), out);
+	digest_sha256(file, sizeof(file), complete);
+	digest_hex(complete, sizeof(complete), out);
 }
 
 static void test_whole(void)
@@ -151,7 +151,7 @@ enum bad {
 
 static const struct {
 	enum err_code code;
-	const char *words;
+	const char *message;
 } bads[BAD_COUNT] = {
 	[EMPTY_PART] = { ERR_ETCD, "an empty chunk" },
 	[NO_HASH] = { ERR_CORRUPT, "without its hash" },
@@ -226,7 +226,7 @@ static void test_bad(void)
 		int before = check_failures;
 		make_bad(&bytes, bad);
 		CHECK_INT(play_stream(&bytes, 100, &taken, &got, &err), -1);
-		CHECK_ERR(err, bads[bad].code, bads[bad].words);
+		CHECK_ERR(err, bads[bad].code, bads[bad].message);
 		CHECK_INT(got.size, 7);
 		buf_release(&taken.data);
 		if (check_failures != before)

@@ -20,28 +20,28 @@ static void test_order(void)
 	for (size_t i = 0; i < 6; i++)
 		add_name(&set, arena, names[i]);
 	CHECK_INT(set.count, 4);
-	CHECK_STR(name_set_words(&set, 9, arena), "a, b, worker-1, worker-10");
-	CHECK_STR(name_set_words(&set, 3, arena), "a, b, worker-1 and 1 more");
+	CHECK_STR(name_set_text(&set, 9, arena), "a, b, worker-1, worker-10");
+	CHECK_STR(name_set_text(&set, 3, arena), "a, b, worker-1 and 1 more");
 	CHECK(name_set_has(&set, "worker-1") && !name_set_has(&set, "worker-"));
 	name_set_remove(&set, "worker-1", 8);
 	name_set_remove(&set, "worker-1", 8);
-	CHECK_STR(name_set_words(&set, 9, arena), "a, b, worker-10");
+	CHECK_STR(name_set_text(&set, 9, arena), "a, b, worker-10");
 	CHECK(!set.incomplete);
 }
 
 static void test_minus(void)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	struct name_set now = { .count = 0 }, then = { .count = 0 };
+	struct name_set now = { .count = 0 }, before = { .count = 0 };
 
 	add_name(&now, arena, "cp-1");
 	add_name(&now, arena, "worker-9");
-	add_name(&then, arena, "cp-1");
-	add_name(&then, arena, "worker-2");
-	struct name_set joined = name_set_minus(&now, &then, arena);
-	struct name_set gone = name_set_minus(&then, &now, arena);
-	CHECK_STR(name_set_words(&joined, 9, arena), "worker-9");
-	CHECK_STR(name_set_words(&gone, 9, arena), "worker-2");
+	add_name(&before, arena, "cp-1");
+	add_name(&before, arena, "worker-2");
+	struct name_set joined = name_set_minus(&now, &before, arena);
+	struct name_set gone = name_set_minus(&before, &now, arena);
+	CHECK_STR(name_set_text(&joined, 9, arena), "worker-9");
+	CHECK_STR(name_set_text(&gone, 9, arena), "worker-2");
 	CHECK_INT(name_set_minus(&now, &now, arena).count, 0);
 }
 

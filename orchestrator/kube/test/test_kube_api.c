@@ -108,7 +108,7 @@ static void test_forbidden(void)
 	CHECK_INT(no_rights.pods, 1);
 	CHECK(!no_rights.acted); /* who may not act as another one lacks rights, too */
 
-	/* as when it is down: discover() then names --nodes, or looks into the recipe */
+	/* as when it is down: discover() then names --nodes, or looks into the metadata */
 	CHECK(!get_pods(&no_etcd, &err));
 	CHECK_HAS(err.text, "RBAC...etcd");
 	CHECK_STR(err.hint, "");

@@ -1,5 +1,5 @@
 /*
- * test_kubeconfig: files in a temporary folder: which of them counts, what they give, and every
+ * test_kubeconfig: files in a temporary directory: which of them counts, what they give, and every
  * word said when something is missing.
  */
 #include "base/test/check.h"
@@ -9,11 +9,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-static char folder[] = "/tmp/test-kubeconfig-XXXXXX";
+static char directory[] = "/tmp/test-kubeconfig-XXXXXX";
 
 static void write_text(const char *name, const char *text)
 {
-	scoped(mem) char *path = mem_printf("%s/%s", folder, name);
+	scoped(mem) char *path = mem_printf("%s/%s", directory, name);
 	FILE *file = fopen(path, "w");
 
 	CHECK(file != NULL);
@@ -25,14 +25,14 @@ static void write_text(const char *name, const char *text)
 
 static int load(const char *name, const char *context, struct kubeconfig *out, struct err *err)
 {
-	scoped(mem) char *path = mem_printf("%s/%s", folder, name);
+	scoped(mem) char *path = mem_printf("%s/%s", directory, name);
 
 	*err = ERR_INIT;
 	return kubeconfig_load(&(struct kube_settings){ .kubeconfig = path, .context = context },
 			       out, err);
 }
 
-/* KUBECONFIG from names in the folder, "one:two". */
+/* KUBECONFIG from names in the directory, "one:two". */
 static int load_list(const char *names, const char *context, struct kubeconfig *out,
 		     struct err *err)
 {
@@ -41,7 +41,7 @@ static int load_list(const char *names, const char *context, struct kubeconfig *
 	for (const char *at = names; *at;) {
 		size_t len = strcspn(at, ":");
 		if (len)
-			buf_addf(&list, "%s/%.*s", folder, (int)len, at);
+			buf_addf(&list, "%s/%.*s", directory, (int)len, at);
 		at += len;
 		if (*at == ':')
 			buf_adds(&list, *at++ ? ":" : "");
@@ -61,8 +61,8 @@ static int load_list(const char *names, const char *context, struct kubeconfig *
 
 static void make_files(void)
 {
-	CHECK(mkdtemp(folder) != NULL);
-	scoped(mem) char *sub = mem_printf("%s/sub", folder);
+	CHECK(mkdtemp(directory) != NULL);
+	scoped(mem) char *sub = mem_printf("%s/sub", directory);
 	CHECK_INT(mkdir(sub, 0700), 0);
 	write_text("sub/ca.pem", "the ca\n");
 	write_text("sub/cert.pem", "the cert\n");
@@ -135,7 +135,7 @@ static void test_paths(void)
 	CHECK(c.tls_server_name == NULL && c.proxy_url == NULL);
 	kubeconfig_release(&c);
 
-	CHECK_INT(chdir(folder), 0);
+	CHECK_INT(chdir(directory), 0);
 	CHECK_INT(kubeconfig_load(&(struct kube_settings){ .kubeconfig = "sub/paths" }, &c, &err),
 		  0);
 	CHECK_STR(buf_str(&c.ca), "the ca\n");
@@ -271,7 +271,7 @@ static void test_merge(void)
 
 static void test_where(void)
 {
-	scoped(mem) char *home = mem_printf("%s/home", folder);
+	scoped(mem) char *home = mem_printf("%s/home", directory);
 	scoped(mem) char *kube = mem_printf("%s/.kube", home);
 	struct kubeconfig c;
 	struct err err = ERR_INIT;
@@ -294,11 +294,11 @@ static void test_where(void)
 	CHECK_STR(c.server, "https://home:6443");
 	kubeconfig_release(&c);
 
-	/* the flag beats the variable, which beats the home folder */
+	/* the flag beats the variable, which beats the home directory */
 	CHECK_INT(load_list("two", NULL, &c, &err), 0);
 	CHECK_STR(c.server, "https://own:6443");
 	kubeconfig_release(&c);
-	scoped(mem) char *two = mem_printf("%s/two", folder);
+	scoped(mem) char *two = mem_printf("%s/two", directory);
 	setenv("KUBECONFIG", two, 1);
 	CHECK_INT(load("data", NULL, &c, &err), 0);
 	CHECK_STR(c.server, "https://a:6443");
@@ -311,7 +311,7 @@ static void test_where(void)
 static void test_bad(void)
 {
 	static const struct {
-		const char *text, *context, *words, *hint;
+		const char *text, *context, *message, *hint;
 	} bad[] = {
 		{ "", NULL, "no context is set", "" },
 		{ "current-context: ''\n", NULL, "no context is set", "" },
@@ -369,7 +369,7 @@ static void test_bad(void)
 		struct err err;
 		write_text("bad", bad[i].text);
 		CHECK_INT(load("bad", bad[i].context, &c, &err), -1);
-		CHECK_ERR(err, ERR_CONFIG, bad[i].words);
+		CHECK_ERR(err, ERR_CONFIG, bad[i].message);
 		CHECK_HAS(err.hint, bad[i].hint);
 		CHECK(!strstr(err.text, "a2V5a")); /* never a secret */
 	}
@@ -399,18 +399,18 @@ static void test_files(void)
 	CHECK_HAS(err.text, "more than 32 files");
 
 	write_text("big", "x: ");
-	scoped(mem) char *big = mem_printf("%s/big", folder);
+	scoped(mem) char *big = mem_printf("%s/big", directory);
 	CHECK_INT(truncate(big, 8 * 1024 * 1024 + 1), 0);
 	CHECK_INT(load("big", NULL, &c, &err), -1);
 	CHECK_HAS(err.text, "/big is larger than 8388608 bytes");
 }
 
-static void drop_folder(void)
+static void drop_dir(void)
 {
-	scoped(mem) char *command = mem_printf("rm -rf '%s'", folder);
+	scoped(mem) char *command = mem_printf("rm -rf '%s'", directory);
 
 	CHECK_INT(system(command), 0);
 }
 
 TESTS(TEST(make_files), TEST(test_paths), TEST(test_data), TEST(test_lenient), TEST(test_merge),
-      TEST(test_where), TEST(test_bad), TEST(test_files), TEST(drop_folder))
+      TEST(test_where), TEST(test_bad), TEST(test_files), TEST(drop_dir))

@@ -61,11 +61,11 @@ static void test_names(void)
 
 	CHECK_INT(read_made(&want, arena, &carried, &err), 0);
 	CHECK_STR(err.text, "");
-	CHECK_STR(name_set_words(&carried.nodes, 9, arena), "back, cp-1, worker-2");
-	CHECK_STR(name_set_words(&carried.api_servers, 9, arena), "10.9.9.9");
-	CHECK_STR(name_set_words(&carried.bindings, 9, arena), "cluster-admins");
+	CHECK_STR(name_set_text(&carried.nodes, 9, arena), "back, cp-1, worker-2");
+	CHECK_STR(name_set_text(&carried.api_servers, 9, arena), "10.9.9.9");
+	CHECK_STR(name_set_text(&carried.bindings, 9, arena), "cluster-admins");
 	CHECK_INT(carried.alarms, 0);
-	CHECK_STR(carried.alarm_words, "");
+	CHECK_STR(carried.alarm_names, "");
 	CHECK(!carried.auth);
 	CHECK_INT(carried.leases, 0);
 	/* two metas, the root, a branch and five leaves, but no free page */
@@ -88,7 +88,7 @@ static void test_prefix(void)
 
 	CHECK_INT(read_made(&want, arena, &carried, &err), 0);
 	CHECK_STR(carried.prefix, "/k8s/prod");
-	CHECK_STR(name_set_words(&carried.nodes, 9, arena), "cp-1");
+	CHECK_STR(name_set_text(&carried.nodes, 9, arena), "cp-1");
 }
 
 /* The CA that kubeadm publishes, which tells of which cluster a snapshot is. */
@@ -134,7 +134,7 @@ static void test_alarms(void)
 
 	CHECK_INT(read_made(&want, arena, &carried, &err), 0);
 	CHECK_INT(carried.alarms, ETCD_ALARM_NOSPACE);
-	CHECK_STR(carried.alarm_words, "NOSPACE on 7");
+	CHECK_STR(carried.alarm_names, "NOSPACE on 7");
 	CHECK(carried.auth);
 	CHECK_INT(carried.leases, 1);
 
@@ -143,14 +143,14 @@ static void test_alarms(void)
 	buckets[0].count = 2;
 	CHECK_INT(read_made(&want, arena, &carried, &err), 0);
 	CHECK_INT(carried.alarms, ETCD_ALARM_NOSPACE | ETCD_ALARM_CORRUPT);
-	CHECK_STR(carried.alarm_words, "NOSPACE on 7; CORRUPT on 1a2b");
+	CHECK_STR(carried.alarm_names, "NOSPACE on 7; CORRUPT on 1a2b");
 
 	/* an unknown kind, of a future etcd */
 	buckets[0].items[0] = (struct bolt_item){ other, alarm_of(7, 9, other), "", 0, 0 };
 	buckets[0].count = 1;
 	CHECK_INT(read_made(&want, arena, &carried, &err), 0);
 	CHECK_INT(carried.alarms, ETCD_ALARM_OTHER);
-	CHECK_STR(carried.alarm_words, "unknown on 7");
+	CHECK_STR(carried.alarm_names, "unknown on 7");
 
 	static const char off[1] = { 0 };
 	buckets[1].items[0].value = off;

@@ -6,14 +6,14 @@
 #include "kube/static_pod.h"
 
 /* A pod with this command, volumeMounts and volumes, in flow style. */
-#define POD(words, mounts, volumes, more)                                                       \
-	"apiVersion: v1\nkind: Pod\nmetadata:\n  name: etcd\nspec:\n  containers:\n"            \
-	"  - name: etcd\n    image: registry.example/etcd:3.5.16-0\n    command: [" words "]\n" \
+#define POD(message, mounts, volumes, more)                                                       \
+	"apiVersion: v1\nkind: Pod\nmetadata:\n  name: etcd\nspec:\n  containers:\n"              \
+	"  - name: etcd\n    image: registry.example/etcd:3.5.16-0\n    command: [" message "]\n" \
 	"    volumeMounts: [" mounts "]\n" more "  volumes: [" volumes "]\n"
 #define NEEDED "etcd, --name=a, '--initial-advertise-peer-urls=https://10.0.0.1:2380'"
 #define MOUNT "{name: data, mountPath: /var/lib/etcd}"
 #define VOLUME "{name: data, hostPath: {path: /var/lib/etcd-backup}}"
-#define SIMPLE(words) POD(NEEDED ", --data-dir=/var/lib/etcd, " words, MOUNT, VOLUME, "")
+#define SIMPLE(message) POD(NEEDED ", --data-dir=/var/lib/etcd, " message, MOUNT, VOLUME, "")
 
 static const char kubeadm[] =
 	"apiVersion: v1\n"
@@ -221,7 +221,7 @@ static void test_paths(void)
 static void test_refused(void)
 {
 	static const struct {
-		const char *pod, *words;
+		const char *pod, *message;
 	} cases[] = {
 		{ "kind: Pod\nspec:\n  containers:\n  - name: other\n",
 		  "no container called etcd" },
@@ -264,7 +264,7 @@ static void test_refused(void)
 		struct member m;
 		struct err err;
 		CHECK_INT(read_pod(arena, cases[i].pod, &m, &err), -1);
-		CHECK_ERR(err, ERR_CONFIG, cases[i].words);
+		CHECK_ERR(err, ERR_CONFIG, cases[i].message);
 		CHECK_STR(m.name, NULL); /* untouched */
 	}
 }
@@ -431,7 +431,7 @@ static void test_apiserver(void)
 	CHECK_INT(static_pod_apiserver(arena, pod, &api, &err), -1);
 
 	static const struct {
-		const char *flag, *words;
+		const char *flag, *message;
 	} bad[] = { { "--secure-port=0", "--secure-port=0: not a port" },
 		    { "--client-ca-file=/x/ca.crt", "/x/ca.crt is not on a hostPath" },
 		    { "--client-ca-file=/x/$(Y)", "refers to a variable" },
@@ -446,7 +446,7 @@ static void test_apiserver(void)
 		err = ERR_INIT;
 		pod = yaml_parse(arena, other, strlen(other), MANIFEST_MAX, &err);
 		CHECK_INT(static_pod_apiserver(arena, pod, &api, &err), -1);
-		CHECK_HAS(err.text, bad[i].words);
+		CHECK_HAS(err.text, bad[i].message);
 	}
 }
 

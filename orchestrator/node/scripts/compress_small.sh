@@ -1,5 +1,5 @@
 #!/bin/sh
-# compress_small ROOT KIB PATTERN...: prints a tar archive of the files and folders at these paths below
+# compress_small ROOT KIB PATTERN...: prints a tar archive of the files and directories at these paths below
 # ROOT, through links.  Leaves out a path that does not exist or holds more than KIB, and sockets.
 cd "$1" || exit
 most=$2

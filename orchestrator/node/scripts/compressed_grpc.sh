@@ -1,6 +1,6 @@
 #!/bin/sh
 # compressed_grpc URL CURL-FLAG...: makes a gRPC call with an empty message, and prints the frames of the
-# answer, packed by zstd.  Fails if either program does.  An error of gRPC only ends the answer early.
+# answer, compressed by zstd.  Fails if either program does.  An error of gRPC only ends the answer early.
 for c in curl zstd; do
 	command -v "$c" >/dev/null || { echo "there is no $c" >&2; exit 127; }
 done

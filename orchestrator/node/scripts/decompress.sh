@@ -1,5 +1,5 @@
 #!/bin/sh
-# unpack PROGRAM SIZE FILE: writes the standard input there, through zstd, gzip or cat.  That must
+# decompress PROGRAM SIZE FILE: writes the standard input there, through zstd, gzip or cat.  That must
 # give SIZE bytes.  A program that does not end cannot fill the disk.
 trap '' XFSZ
 ulimit -f $(($2 / 512 + 1))

@@ -1,5 +1,5 @@
 #!/bin/sh
-# drop_files RUN-FOLDER: undoes put_file.sh, the last one first.  A folder stays unless it is empty.
+# drop_files RUN-DIR: undoes put_file.sh, the last one first.  A directory stays unless it is empty.
 set -e
 [ -e "$1/made" ] || exit 0
 tac "$1/made" | while read -r path; do

@@ -4,7 +4,7 @@
 # database open.  DATABASE and UNIT may be empty.
 #
 # A static pod's UID has 32 digits, that of a pod from the API has dashes.  kubelet mounts each
-# container's termination log from a folder that has the container's name.  In a user namespace
+# container's termination log from a directory that has the container's name.  In a user namespace
 # anybody could make up both.  The kernel keeps 15 bytes of a process name.
 # shellcheck disable=SC3013 # every sh has -ef
 database=$1 program=$2 unit=$3

@@ -1,5 +1,5 @@
 #!/bin/sh
-# in_use PATH...: prints a sign that this machine is not blank: a file at or below one of the paths,
+# in_use PATH...: prints a sign that the local machine is not blank: a file at or below one of the paths,
 # or the process of a control plane.  kubelet's package ships .kubelet-keep.
 for p; do
 	[ ! -e "$p" ] || find -H "$p" ! -type d ! -name .kubelet-keep -print -quit || exit

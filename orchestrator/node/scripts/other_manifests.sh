@@ -1,5 +1,5 @@
 #!/bin/sh
-# other_manifests FOLDER: prints the files that mention etcd or kube-apiserver, and are not its own.
+# other_manifests DIR: prints the files that mention etcd or kube-apiserver, and are not its own.
 cd "$1" || exit
 for f in *; do
 	for c in etcd kube-apiserver; do

@@ -1,7 +1,7 @@
 #!/bin/sh
 # pod_signs NAME...: what kubelet still has of these static pods, a line each:
-# "NAME c", a cgroup: kubelet starts, runs or ends it;  "NAME f", only its folder;
-# "NAME p", a process (for a kubelet that keeps its folders elsewhere).
+# "NAME c", a cgroup: kubelet starts, runs or ends it;  "NAME f", only its directory;
+# "NAME p", a process (for a kubelet that keeps its directories elsewhere).
 # A static pod's UID has 32 characters, that of a pod from the API has 36.
 for n; do
 	for p in $(pgrep -x "$(printf %.15s "$n")"); do

@@ -1,18 +1,18 @@
 #!/bin/sh
-# put_file RUN-FOLDER PATH KIND MODE OWNER: makes PATH a file with the standard input, a link to the
-# path in the standard input, or a folder.  First it notes in RUN-FOLDER/made what does not exist yet,
-# and copies what it replaces to RUN-FOLDER/replaced: drop_files.sh needs both.
+# put_file RUN-DIR PATH KIND MODE OWNER: makes PATH a file with the standard input, a link to the
+# path in the standard input, or a directory.  First it notes in RUN-DIR/made what does not exist yet,
+# and copies what it replaces to RUN-DIR/replaced: drop_files.sh needs both.
 set -e
 run=$1 path=$2 kind=$3 mode=$4 owner=$5 new=${2%/*}/.${2##*/}.new
-make_folder() {
+make_dir() {
 	[ ! -d "${1:-/}" ] || return 0
-	make_folder "${1%/*}"
+	make_dir "${1%/*}"
 	echo "$1" >>"$run/made"
 	mkdir -m 755 "$1"
 }
-make_folder "${path%/*}"
-if [ "$kind" = folder ]; then
-	[ -d "$path" ] || { make_folder "$path" && chown "$owner" "$path" && chmod "$mode" "$path"; }
+make_dir "${path%/*}"
+if [ "$kind" = directory ]; then
+	[ -d "$path" ] || { make_dir "$path" && chown "$owner" "$path" && chmod "$mode" "$path"; }
 	exit
 fi
 [ "$kind" != link ] || [ -L "$path" ] || [ ! -d "$path" ] || rmdir "$path"

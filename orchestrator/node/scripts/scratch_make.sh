@@ -1,5 +1,5 @@
 #!/bin/sh
-# scratch_make FOLDER MANIFEST: makes a folder for a replay, which has a cluster's Secrets.  When
+# scratch_make DIR MANIFEST: makes a directory for a replay, which has a cluster's Secrets.  When
 # nothing in it has changed for an hour, a watcher removes it and the manifest: we may have been
 # killed.  What a reboot has left of earlier replays is removed now.
 in_use() { [ -n "$(find "$1" -mmin -60 2>/dev/null | head -n 1)" ]; }

@@ -1,6 +1,6 @@
 #!/bin/sh
-# scratch_run FOLDER COMMAND...: runs it there, and prints all that it says.  The live etcd goes
-# first, and the OOM killer takes the command first.  The folder counts as in use meanwhile.
+# scratch_run DIR COMMAND...: runs it there, and prints all that it says.  The live etcd goes
+# first, and the OOM killer takes the command first.  The directory counts as in use meanwhile.
 umask 077
 cd "$1" || exit
 shift

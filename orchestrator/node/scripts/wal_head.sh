@@ -1,6 +1,6 @@
 #!/bin/sh
-# wal_head FOLDER: prints the start of the oldest log file, which has the ids; nothing if there is
-# none.  Ends with 3 then.
+# wal_head DIR: prints the start of the oldest WAL file, which has the ids; nothing if there is
+# none.  Exits with status 3 then.
 for f in "$1"/*.wal; do
 	[ -e "$f" ] || exit 3
 	head -c 4096 "$f"

@@ -1,5 +1,5 @@
 #!/bin/sh
-# wals_before DATA-DIR WAL-DIR: prints the folders of the logs that restores have set aside.
+# wals_before DATA-DIR WAL-DIR: prints the directories of the WALs that restores have set aside.
 for f in "$1"/.before-*/member/wal "$2"/.before-*; do
 	[ ! -d "$f" ] || echo "$f"
 done

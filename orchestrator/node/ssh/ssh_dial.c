@@ -280,9 +280,9 @@ void ssh_disconnect(struct ssh *ssh)
 	child_stop(&ssh->proxy, GRACE_MS);
 	if (ssh->proxy_errors >= 0)
 		close(ssh->proxy_errors);
-	if (ssh->folder)
-		file_remove_tree(ssh->folder);
-	free(ssh->folder);
+	if (ssh->directory)
+		file_remove_tree(ssh->directory);
+	free(ssh->directory);
 	free(ssh->socket);
 	free(ssh->share);
 }

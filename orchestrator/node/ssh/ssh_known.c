@@ -269,14 +269,14 @@ static bool lacks_newline(int fd)
 }
 
 /* If this fails, opening the file says why. */
-static void make_folder_of(const char *path)
+static void make_dir_of(const char *path)
 {
-	scoped(mem) char *folder = mem_strdup(path);
-	char *slash = strrchr(folder, '/');
+	scoped(mem) char *directory = mem_strdup(path);
+	char *slash = strrchr(directory, '/');
 
-	if (slash && slash != folder) {
+	if (slash && slash != directory) {
 		*slash = '\0';
-		mkdir(folder, 0700);
+		mkdir(directory, 0700);
 	}
 }
 
@@ -284,7 +284,7 @@ int ssh_known_add(const char *path, const char *name, bool hashed, const char *k
 {
 	scoped(buf) struct buf line = BUF_INIT(NEW_LINE_MAX);
 
-	make_folder_of(path);
+	make_dir_of(path);
 	scoped(fd) int fd = open(path, O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC, 0600);
 	if (fd < 0)
 		return err_errno(err, ERR_CONFIG, "%s", path);

@@ -56,12 +56,12 @@ static bool master_ends(struct ssh *ssh, uint64_t ms)
 
 int ssh_login_by_program(struct ssh *ssh, const struct ssh_target *target, struct err *err)
 {
-	char folder[] = "/tmp/etcd-backup-XXXXXX"; /* a socket path is limited to 104 bytes */
+	char directory[] = "/tmp/etcd-backup-XXXXXX"; /* a socket path is limited to 104 bytes */
 
-	if (!mkdtemp(folder))
-		return err_errno(err, ERR_SSH, "%s", folder);
-	ssh->folder = mem_strdup(folder);
-	ssh->socket = mem_printf("%s/ssh", folder);
+	if (!mkdtemp(directory))
+		return err_errno(err, ERR_SSH, "%s", directory);
+	ssh->directory = mem_strdup(directory);
+	ssh->socket = mem_printf("%s/ssh", directory);
 	ssh->share = mem_printf(SHARE, target->program);
 	const char *const argv[] = { "/bin/sh", "-c", target->master, ssh->socket, NULL };
 	ssh->fd = ssh_start_program(argv, &ssh->proxy, &ssh->proxy_errors, err);

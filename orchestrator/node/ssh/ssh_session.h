@@ -64,8 +64,8 @@ struct ssh {
 	struct buf host_key;        /* "ssh-ed25519 AAAA..." */
 	const char *unsupported;    /* the feature libssh2 lacks, if the login failed on one */
 	struct buf unsent;          /* bytes the socket has not taken yet; see send_all() */
-	/* with the ssh program: a private folder, the master's socket in it, a shell line to use that */
-	char *folder, *socket, *share;
+	/* with the ssh program: a private directory, the master's socket in it, a shell line to use that */
+	char *directory, *socket, *share;
 };
 
 #define SSH_HINT_BLOCKED                                                             \

@@ -39,21 +39,21 @@ static void begin_on(struct ssh_sftp_file *file, enum packet type, const char *e
 }
 
 /* If the server omits attributes, which is rare, we assume a regular file of size 0. */
-static struct ssh_sftp_facts get_facts(struct ssh_sftp *sftp)
+static struct ssh_sftp_info get_info(struct ssh_sftp *sftp)
 {
 	const uint64_t has = packet_get_number(sftp, 4);
-	struct ssh_sftp_facts facts = { .size = has & HAS_SIZE ? packet_get_number(sftp, 8) : 0 };
+	struct ssh_sftp_info info = { .size = has & HAS_SIZE ? packet_get_number(sftp, 8) : 0 };
 
 	packet_get_bytes(sftp, has & HAS_OWNER ? 8 : 0);
 	const uint64_t mode = has & HAS_MODE ? packet_get_number(sftp, 4) : S_IFREG;
-	facts.regular = S_ISREG(mode);
-	facts.folder = S_ISDIR(mode);
-	facts.at = has & HAS_TIMES ? (uint32_t)packet_get_number(sftp, 8)
-				   : 0; /* after the last access */
+	info.regular = S_ISREG(mode);
+	info.directory = S_ISDIR(mode);
+	info.at = has & HAS_TIMES ? (uint32_t)packet_get_number(sftp, 8)
+				  : 0; /* after the last access */
 	for (uint64_t n = has >> HAS_MORE_BIT ? 2 * packet_get_number(sftp, 4) : 0;
 	     n && !packet_is_cut(sftp); n--)
 		packet_get_bytes(sftp, packet_get_number(sftp, 4));
-	return facts;
+	return info;
 }
 
 struct ssh_sftp *ssh_sftp_open(struct ssh *ssh, uint64_t stall_ms, struct err *err)
@@ -103,7 +103,7 @@ enum ssh_sftp_answer ssh_sftp_answer(const struct ssh_sftp *sftp)
 	return sftp->answer;
 }
 
-int ssh_sftp_stat(struct ssh_sftp *sftp, const char *path, struct ssh_sftp_facts *out,
+int ssh_sftp_stat(struct ssh_sftp *sftp, const char *path, struct ssh_sftp_info *out,
 		  struct err *err)
 {
 	static const char what[] = "cannot read the file's attributes";
@@ -111,7 +111,7 @@ int ssh_sftp_stat(struct ssh_sftp *sftp, const char *path, struct ssh_sftp_facts
 	packet_begin(sftp, STAT, path);
 	if (packet_ask(sftp, ATTRS, what, err))
 		return -1;
-	*out = get_facts(sftp);
+	*out = get_info(sftp);
 	return packet_is_cut(sftp) ? packet_invalid(sftp, what, err) : 0;
 }
 
@@ -300,12 +300,13 @@ void ssh_sftp_file_close(struct ssh_sftp_file *file)
 }
 
 /* Asks for the next names.  1: there were some, 0: no more, -1: err. */
-static int list_some(struct ssh_sftp_file *folder, ssh_sftp_each *each, void *arg, struct err *err)
+static int list_some(struct ssh_sftp_file *directory, ssh_sftp_each *each, void *arg,
+		     struct err *err)
 {
 	static const char what[] = "cannot list the directory";
-	struct ssh_sftp *sftp = folder->sftp;
+	struct ssh_sftp *sftp = directory->sftp;
 
-	begin_on(folder, READDIR, NULL);
+	begin_on(directory, READDIR, NULL);
 	if (packet_ask(sftp, NAME, what, err))
 		return -1;
 	const uint64_t count = packet_get_number(sftp, 4);
@@ -313,11 +314,11 @@ static int list_some(struct ssh_sftp_file *folder, ssh_sftp_each *each, void *ar
 		const size_t len = packet_get_number(sftp, 4);
 		const char *bytes = packet_get_bytes(sftp, len);
 		packet_get_bytes(sftp, packet_get_number(sftp, 4)); /* a line as from ls -l */
-		const struct ssh_sftp_facts facts = get_facts(sftp);
+		const struct ssh_sftp_info info = get_info(sftp);
 		if (packet_is_cut(sftp))
 			break;
 		scoped(mem) char *name = mem_printf("%.*s", (int)len, bytes);
-		if (each(arg, name, &facts, err))
+		if (each(arg, name, &info, err))
 			return -1;
 	}
 	return packet_is_cut(sftp) ? packet_invalid(sftp, what, err) : count > 0;
@@ -327,11 +328,11 @@ int ssh_sftp_list(struct ssh_sftp *sftp, const char *path, ssh_sftp_each *each, 
 		  struct err *err)
 {
 	packet_begin(sftp, OPENDIR, path);
-	struct ssh_sftp_file *folder = ask_for_file(sftp, "cannot open the directory", err);
-	int more = folder ? 1 : -1;
+	struct ssh_sftp_file *directory = ask_for_file(sftp, "cannot open the directory", err);
+	int more = directory ? 1 : -1;
 
 	while (more > 0)
-		more = list_some(folder, each, arg, err);
-	ssh_sftp_file_close(folder);
+		more = list_some(directory, each, arg, err);
+	ssh_sftp_file_close(directory);
 	return more;
 }

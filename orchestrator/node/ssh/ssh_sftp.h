@@ -31,10 +31,10 @@ enum ssh_sftp_answer {
 	SSH_SFTP_UNSUPPORTED,
 };
 
-struct ssh_sftp_facts {
+struct ssh_sftp_info {
 	uint64_t size;
 	uint64_t at; /* last change, seconds since 1970 */
-	bool regular, folder;
+	bool regular, directory;
 };
 
 /* Starts the subsystem; the session is borrowed.  NULL: SSH (no subsystem), TIMEOUT, CANCELLED. */
@@ -45,7 +45,7 @@ void ssh_sftp_close(struct ssh_sftp *sftp);
 
 enum ssh_sftp_answer ssh_sftp_answer(const struct ssh_sftp *sftp);
 
-int ssh_sftp_stat(struct ssh_sftp *sftp, const char *path, struct ssh_sftp_facts *out,
+int ssh_sftp_stat(struct ssh_sftp *sftp, const char *path, struct ssh_sftp_info *out,
 		  struct err *err);
 int ssh_sftp_mkdir(struct ssh_sftp *sftp, const char *path, unsigned mode, struct err *err);
 int ssh_sftp_unlink(struct ssh_sftp *sftp, const char *path, struct err *err);
@@ -63,7 +63,7 @@ int ssh_sftp_room(struct ssh_sftp *sftp, const char *path, uint64_t *out, struct
  * Calls `each` for every entry of a directory, including "." and "..".  `each` must not use this
  * sftp; if it returns -1, the listing stops and fails.
  */
-typedef int ssh_sftp_each(void *arg, const char *name, const struct ssh_sftp_facts *facts,
+typedef int ssh_sftp_each(void *arg, const char *name, const struct ssh_sftp_info *info,
 			  struct err *err);
 int ssh_sftp_list(struct ssh_sftp *sftp, const char *path, ssh_sftp_each *each, void *arg,
 		  struct err *err);

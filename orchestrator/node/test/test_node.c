@@ -14,12 +14,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-static char folder[] = "/tmp/test_node.XXXXXX";
+static char directory[] = "/tmp/test_node.XXXXXX";
 static const char abc[] = "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad";
 
 static char *make(const char *name, const char *text, mode_t mode)
 {
-	char *path = mem_printf("%s/%s", folder, name);
+	char *path = mem_printf("%s/%s", directory, name);
 	FILE *file = fopen(path, "w");
 
 	if (!file || fputs(text, file) < 0 || fclose(file) || chmod(path, mode))
@@ -42,7 +42,7 @@ static int sum(const char *path, char out[65], struct err *err)
 static void only(const char *openssl)
 {
 	static const char *const links[] = { "sh", "sha256sum" };
-	scoped(mem) char *bin = mem_printf("%s/bin", folder);
+	scoped(mem) char *bin = mem_printf("%s/bin", directory);
 
 	mkdir(bin, 0700);
 	for (size_t i = 0; i < 2; i++) {
@@ -57,13 +57,13 @@ static void only(const char *openssl)
 
 static void test_start(void)
 {
-	CHECK(mkdtemp(folder) != NULL);
+	CHECK(mkdtemp(directory) != NULL);
 }
 
 static void test_sum(void)
 {
 	scoped(mem) char *path = make("a b\\c", "abc", 0600);
-	scoped(mem) char *missing = mem_printf("%s/none", folder);
+	scoped(mem) char *missing = mem_printf("%s/none", directory);
 	char out[65];
 	struct err err;
 
@@ -99,7 +99,7 @@ static void test_openssl_comes_first(void)
 
 static void test_end(void)
 {
-	scoped(mem) char *command = mem_printf("/usr/bin/rm -rf %s", folder);
+	scoped(mem) char *command = mem_printf("/usr/bin/rm -rf %s", directory);
 
 	CHECK_INT(system(command), 0);
 }
@@ -148,8 +148,8 @@ static void test_guard(void)
 		{ NULL, true, true },
 		{ NULL, false, false },
 	};
-	scoped(mem) char *path = mem_printf("%s/holder", folder);
-	scoped(mem) char *made = mem_printf("%s/made", folder);
+	scoped(mem) char *path = mem_printf("%s/holder", directory);
+	scoped(mem) char *made = mem_printf("%s/made", directory);
 	struct node_guard guard = { .path = path, .text = "this one", .message = "taken" };
 	struct node node;
 
@@ -195,7 +195,7 @@ static void test_texts(void)
 	scoped(mem) char *one = make("one", "first\nlines\n", 0600);
 	scoped(mem) char *none = make("none", "", 0600);
 	scoped(mem) char *more = make("more", "x", 0600);
-	scoped(mem) char *missing = mem_printf("%s/missing", folder);
+	scoped(mem) char *missing = mem_printf("%s/missing", directory);
 	struct node node;
 
 	node_local_init(&node, "here");

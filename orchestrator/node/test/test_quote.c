@@ -130,11 +130,11 @@ static void tell_shell(const struct buf *line, size_t len, struct buf *out)
  */
 static void test_cut_line(void)
 {
-	char folder[] = "/tmp/test_quote-XXXXXX";
+	char directory[] = "/tmp/test_quote-XXXXXX";
 	scoped(buf) struct buf line = BUF_INIT(4000), out = BUF_INIT(4000);
 
-	CHECK(mkdtemp(folder));
-	scoped(mem) char *path = mem_printf("%s/made", folder);
+	CHECK(mkdtemp(directory));
+	scoped(mem) char *path = mem_printf("%s/made", directory);
 	scoped(mem) char *command = mem_printf("touch %s", path);
 	CHECK_INT(quote_line(command, "MARK", &line), 0);
 	for (size_t len = 0; len + 1 < line.len; len++) {
@@ -145,7 +145,7 @@ static void test_cut_line(void)
 	tell_shell(&line, line.len, &out);
 	CHECK_STR(buf_str(&out), "MARK:000");
 	CHECK_INT(unlink(path), 0);
-	CHECK_INT(rmdir(folder), 0);
+	CHECK_INT(rmdir(directory), 0);
 }
 
 TESTS(TEST(test_text), TEST(test_prefix), TEST(test_bad), TEST(test_shell), TEST(test_cut_line))

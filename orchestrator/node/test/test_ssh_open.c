@@ -127,7 +127,7 @@ static void open_by_command(const char *program, uint64_t ms, int cancel_fd, str
 	char note[] = "/tmp/test_ssh_open-XXXXXX";
 	scoped(fd) int fd = mkstemp(note);
 	scoped(mem) char *master = mem_printf("printf %%s \"${0%%/*}\" >>%s; %s", note, program);
-	scoped(buf) struct buf folder = BUF_INIT(200);
+	scoped(buf) struct buf directory = BUF_INIT(200);
 	const struct ssh_target target = { .host = "cp-1",
 					   .port = 22,
 					   .program = "ssh",
@@ -139,8 +139,8 @@ static void open_by_command(const char *program, uint64_t ms, int cancel_fd, str
 	*err = ERR_INIT;
 	CHECK(!ssh_open(&target, deadline_in(ms), err));
 	CHECK(waitpid(-1, NULL, WNOHANG) < 0 && errno == ECHILD);
-	CHECK_INT(file_read(fd, &folder) | unlink(note), 0);
-	CHECK_INT(access(buf_str(&folder), F_OK), -1); /* where the control socket was to be */
+	CHECK_INT(file_read(fd, &directory) | unlink(note), 0);
+	CHECK_INT(access(buf_str(&directory), F_OK), -1); /* where the control socket was to be */
 }
 
 /* The user's ssh logs in and never ends: it goes with us. */

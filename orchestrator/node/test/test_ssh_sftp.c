@@ -12,7 +12,7 @@ enum { INIT = 1, OPEN = 3, READ = 5, OPENDIR = 11, READDIR = 12, STAT = 17 };
 
 #define BYTES(text) text, sizeof(text) - 1
 /* all kinds of attributes: 7 bytes, an owner, a regular file, changed at 9, one extension */
-#define FACTS                \
+#define INFO                 \
 	"\x80\0\0\x0f"       \
 	"\0\0\0\0\0\0\0\7"   \
 	"uid.gid."           \
@@ -79,12 +79,12 @@ static ssize_t fake_write(struct ssh_channel *channel, const void *data, size_t 
 	else if (type == READ)
 		answer_read(request, number_at(request + len - 8), number_at(request + len - 4));
 	else if (type == STAT)
-		answer(request, 105, BYTES(FACTS) - server.cut);
+		answer(request, 105, BYTES(INFO) - server.cut);
 	else if (type == READDIR && !server.listed)
 		answer(request, 104,
 		       BYTES("\0\0\0\1"
 			     "\0\0\0\1n"
-			     "\0\0\0\2ls" FACTS) -
+			     "\0\0\0\2ls" INFO) -
 			       server.cut);
 	else
 		answer(request, 101, type == READDIR ? "\0\0\0\1" : "\0\0\0\0", 4);
@@ -180,12 +180,11 @@ static void test_other_size(void)
 	}
 }
 
-static int see_entry(void *arg, const char *name, const struct ssh_sftp_facts *facts,
-		     struct err *err)
+static int see_entry(void *arg, const char *name, const struct ssh_sftp_info *info, struct err *err)
 {
 	(void)err;
 	CHECK_STR(name, "n");
-	*(struct ssh_sftp_facts *)arg = *facts;
+	*(struct ssh_sftp_info *)arg = *info;
 	return 0;
 }
 
@@ -193,15 +192,15 @@ static int see_entry(void *arg, const char *name, const struct ssh_sftp_facts *f
 static void test_cut_answers(void)
 {
 	for (int lists = 0; lists < 2; lists++)
-		for (server.cut = 0; server.cut < sizeof(FACTS) + (lists ? 15 : 0); server.cut++) {
+		for (server.cut = 0; server.cut < sizeof(INFO) + (lists ? 15 : 0); server.cut++) {
 			struct ssh_sftp *sftp = start();
-			struct ssh_sftp_facts facts = { .size = 0 };
+			struct ssh_sftp_info info = { .size = 0 };
 			struct err err = ERR_INIT;
-			CHECK_INT(lists ? ssh_sftp_list(sftp, "d", see_entry, &facts, &err)
-					: ssh_sftp_stat(sftp, "f", &facts, &err),
+			CHECK_INT(lists ? ssh_sftp_list(sftp, "d", see_entry, &info, &err)
+					: ssh_sftp_stat(sftp, "f", &info, &err),
 				  server.cut ? -1 : 0);
 			CHECK(server.cut ? err.code == ERR_SSH
-					 : facts.regular && facts.size == 7 && facts.at == 9);
+					 : info.regular && info.size == 7 && info.at == 9);
 			ssh_sftp_close(sftp);
 		}
 }

@@ -29,7 +29,7 @@ static const char *lines(bool with_base, struct change_filter filter,
 
 	base_make(&base, 1, 1, "k1");
 	scoped(wal_applier) struct wal_applier *applier =
-		with_base ? wal_applier_new(&base.db, &base.facts, &err) : wal_applier_estimating();
+		with_base ? wal_applier_new(&base.db, &base.info, &err) : wal_applier_estimating();
 	for (size_t i = 0; i < count; i++)
 		wal_applier_apply(
 			applier,
@@ -47,7 +47,7 @@ static const char *lines(bool with_base, struct change_filter filter,
 
 static void test_a_namespace(void)
 {
-	const struct bolt_slice log[] = {
+	const struct bolt_slice wal[] = {
 		put(R "secrets/shop/tls", text("k8s:enc:...")),
 		put(R "pods/shop/web", object("p", NULL, false)),
 		put(R "events/shop/e", text("")),
@@ -62,24 +62,24 @@ static void test_a_namespace(void)
 		del(R "secrets/shop/tls"),
 	};
 
-	CHECK_STR(LINES(log, .deleted = true, .namespace_ = "shop"),
+	CHECK_STR(LINES(wal, .deleted = true, .namespace_ = "shop"),
 		  "14 namespaces/shop deleted, with 2 objects; 22 secrets/tls in shop deleted; ");
-	CHECK_STR(lines(true, (struct change_filter){ .deleted = true }, log, 5),
+	CHECK_STR(lines(true, (struct change_filter){ .deleted = true }, wal, 5),
 		  "14 namespaces/shop being deleted, with 1 object; ");
 	CHECK_STR(
-		LINES(log, .resource = "po"),
+		LINES(wal, .resource = "po"),
 		"12 pods/web in shop created; 15 pods/web in shop deleted, with namespaces/shop; ");
-	CHECK_STR(LINES(log, .resource = "event", .until_ms = 13000),
+	CHECK_STR(LINES(wal, .resource = "event", .until_ms = 13000),
 		  "13 events/e in shop created; ");
-	CHECK_STR(LINES(log, .since_ms = 22000), "22 secrets/tls in shop deleted; ");
-	CHECK_STR(LINES(log, .max = 1), "22 secrets/tls in shop deleted; ");
-	CHECK_STR(LINES(log, .namespace_ = "other"), "");
+	CHECK_STR(LINES(wal, .since_ms = 22000), "22 secrets/tls in shop deleted; ");
+	CHECK_STR(LINES(wal, .max = 1), "22 secrets/tls in shop deleted; ");
+	CHECK_STR(LINES(wal, .namespace_ = "other"), "");
 }
 
 static void test_owners_and_crds(void)
 {
 	const char *crd = R "apiextensions.k8s.io/customresourcedefinitions/policies.example.com";
-	const struct bolt_slice log[] = {
+	const struct bolt_slice wal[] = {
 		put(R "deployments/a/web", object("d", NULL, false)),
 		put(R "example.com/policies/a/owned",
 		    text("{\"data\":{\"metadata\":\"}\\\"\"},\"metadata\":{\"deletionTimestamp\":"
@@ -98,29 +98,29 @@ static void test_owners_and_crds(void)
 	};
 
 	CHECK_HAS(
-		LINES(log, .deleted = true),
+		LINES(wal, .deleted = true),
 		"15 deployments/web in a deleted, with 2 objects; 18 ...deleted, with 1 object; ");
-	CHECK_HAS(LINES(log, .resource = "Policy.example.com", .name = "free"), "14 ...; 19 ");
-	CHECK_STR(LINES(log, .resource = "policies.example.org"), "");
+	CHECK_HAS(LINES(wal, .resource = "Policy.example.com", .name = "free"), "14 ...; 19 ");
+	CHECK_STR(LINES(wal, .resource = "policies.example.org"), "");
 }
 
 static void test_a_status_is_no_change(void)
 {
-	const struct bolt_slice log[] = {
+	const struct bolt_slice wal[] = {
 		put(R "pods/a/b", object("p", NULL, false)),
 		put(R "pods/a/b", object("p", NULL, false)),
 		put(R "pods/a/b", envelope(bytes(1, number(7, 2)))),
 		put(R "pods/a/b", envelope(bytes(1, JOIN(number(7, 2), bytes(11, text("label")))))),
 	};
 
-	CHECK_STR(LINES(log, .since_ms = 12000),
+	CHECK_STR(LINES(wal, .since_ms = 12000),
 		  "13 pods/b in a changed; 14 pods/b in a changed; ");
-	CHECK_HAS(LINES(log, .all = true), "12 pods/b");
+	CHECK_HAS(LINES(wal, .all = true), "12 pods/b");
 }
 
 static void test_revisions_without_a_base(void)
 {
-	const struct bolt_slice log[] = {
+	const struct bolt_slice wal[] = {
 		if_at("a", 70, put("a", text(""))), /* 100 */
 		if_at("a", 70, put("a", text(""))), /* a conflict */
 		if_at("a", 100, put("a", text(""))),
@@ -132,21 +132,21 @@ static void test_revisions_without_a_base(void)
 		if_at("a", 105, del("a")),
 	};
 
-	CHECK_STR(lines(false, (struct change_filter){ 0 }, log, sizeof(log) / sizeof(log[0])),
+	CHECK_STR(lines(false, (struct change_filter){ 0 }, wal, sizeof(wal) / sizeof(wal[0])),
 		  "0 a changed; 101 a changed; 102 b created; 103 c deleted; 104 a changed; "
 		  "106 a deleted; ");
 }
 
 static void test_estimates_do_not_fall_back(void)
 {
-	const struct bolt_slice log[] = {
+	const struct bolt_slice wal[] = {
 		if_at("a", 70, put("a", text(""))),
 		if_at("a", 100, put("a", text(""))),
 		if_at("b", 5, put("b", text(""))), /* a conflict that we cannot see */
 		if_at("b", 7, del("b")),
 	};
 
-	CHECK_HAS(lines(false, (struct change_filter){ 0 }, log, sizeof(log) / sizeof(log[0])),
+	CHECK_HAS(lines(false, (struct change_filter){ 0 }, wal, sizeof(wal) / sizeof(wal[0])),
 		  "103 b deleted");
 }
 

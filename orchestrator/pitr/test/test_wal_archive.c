@@ -1,5 +1,5 @@
 /*
- * test_log_archive: pieces in a directory, read back as entries; and each way to spoil them.
+ * test_wal_archive: segments in a directory, read back as entries; and each way to spoil them.
  */
 #include "base/file.h"
 #include "base/test/check.h"
@@ -9,16 +9,16 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { ID = 0xabc, SERIES = 1000000 };
+enum { ID = 0xabc, CHAIN = 1000000 };
 
-static const struct seal_settings zstd = { .compress = { COMPRESS_ZSTD, 3 } };
-static const struct unseal_settings no_keys = { .max = 0 };
+static const struct encoder_settings zstd = { .compress = { COMPRESS_ZSTD, 3 } };
+static const struct decoder_settings no_keys = { .max = 0 };
 
 struct bench {
 	char dir[32];
-	struct store *store, *log;
+	struct store *store, *wal;
 	struct certificate own;
-	struct recipe base;
+	struct metadata base;
 	struct arena *arena;
 };
 
@@ -30,12 +30,12 @@ static struct bench bench_new(void)
 	struct err err = ERR_INIT;
 
 	struct bench b = { .dir = "/tmp/log-archive-XXXXXX",
-			   .base = { .cluster.id = ID, .taken_at = SERIES + 1 },
+			   .base = { .cluster.id = ID, .taken_at = CHAIN + 1 },
 			   .arena = arena_new() };
 	CHECK(mkdtemp(b.dir));
 	b.store = store_open(b.dir, &settings, &err);
-	b.log = log_archive_open(b.store, &err);
-	buf_adds(&text, "a recipe");
+	b.wal = wal_archive_open(b.store, &err);
+	buf_adds(&text, "a metadata file");
 	CHECK(!certificate_make("etcd", "127.0.0.1", 1, &b.own, &err) &&
 	      !signature_chain(&b.own, &chain, &err) &&
 	      !signature_make(&b.own, &text, &signature, &err) &&
@@ -45,57 +45,57 @@ static struct bench bench_new(void)
 
 static void bench_scoped(struct bench *b)
 {
-	store_close(b->log);
+	store_close(b->wal);
 	store_close(b->store);
 	certificate_release(&b->own);
 	arena_free(b->arena);
 	CHECK_INT(file_remove_tree(b->dir), 0);
 }
 
-/* Entry N is read N minutes after the series began. */
-static struct log_piece piece_of(uint64_t first, uint64_t last)
+/* Entry N is read N minutes after the chain began. */
+static struct wal_segment segment_of(uint64_t first, uint64_t last)
 {
-	return (struct log_piece){
-		ID, SERIES, first, last, SERIES + (first - 1) * 60, SERIES + last * 60, 0
+	return (struct wal_segment){
+		ID, CHAIN, first, last, CHAIN + (first - 1) * 60, CHAIN + last * 60, 0
 	};
 }
 
-static void put_as(struct bench *b, struct log_piece piece, const char *request,
-		   const struct seal_settings *seal, const struct certificate *by)
+static void put_as(struct bench *b, struct wal_segment segment, const char *request,
+		   const struct encoder_settings *encoder, const struct certificate *by)
 {
 	scoped(buf) struct buf entries = BUF_INIT(4096);
 	struct err err = ERR_INIT;
 
-	for (uint64_t i = piece.first; i <= piece.last; i++)
+	for (uint64_t i = segment.first; i <= segment.last; i++)
 		log_entry_add(&entries, &(struct wal_entry){ i, 2, 0, (const uint8_t *)request,
 							     strlen(request), 1000 + i });
-	CHECK_INT(log_piece_put(b->log, &piece, &entries, seal, by, &err), 0);
+	CHECK_INT(wal_segment_put(b->wal, &segment, &entries, encoder, by, &err), 0);
 }
 
 static void put(struct bench *b, uint64_t first, uint64_t last)
 {
-	put_as(b, piece_of(first, last), "put", &zstd, &b->own);
+	put_as(b, segment_of(first, last), "put", &zstd, &b->own);
 }
 
 static const char *path_of(struct bench *b, uint64_t first, uint64_t last)
 {
-	const struct log_piece piece = piece_of(first, last);
-	char name[LOG_PIECE_NAME];
+	const struct wal_segment segment = segment_of(first, last);
+	char name[WAL_SEGMENT_NAME];
 
-	log_piece_name(&piece, name);
+	wal_segment_name(&segment, name);
 	return arena_printf(b->arena, "%s/log/%s", b->dir, name);
 }
 
 /* Reads on from `from`, which must give first..last (0: nothing).  Returns how it has ended. */
 static struct err read_all(struct bench *b, uint64_t from, uint64_t first, uint64_t last)
 {
-	scoped(log_archive) struct log_archive archive = { .count = 0 };
+	scoped(wal_archive) struct wal_archive archive = { .count = 0 };
 	struct err err = ERR_INIT;
 	struct wal_entry entry;
 	uint64_t reached = 0;
 
-	CHECK_INT(log_archive_list(b->store, &archive, &err), 0);
-	struct wal_source *source = log_archive_source(&archive, &b->base, &no_keys);
+	CHECK_INT(wal_archive_list(b->store, &archive, &err), 0);
+	struct wal_source *source = wal_archive_source(&archive, &b->base, &no_keys);
 	source->seek(source, from);
 	while (source->next(source, &entry, &err) == 1) {
 		CHECK_INT(entry.index, reached ? reached + 1 : first);
@@ -108,20 +108,20 @@ static struct err read_all(struct bench *b, uint64_t from, uint64_t first, uint6
 	return err;
 }
 
-/* In minutes, as piece_of(); negative if a piece is missing there. */
+/* In minutes, as segment_of(); negative if a segment is missing there. */
 static int reach_of(struct bench *b)
 {
-	scoped(log_archive) struct log_archive archive = { .count = 0 };
+	scoped(wal_archive) struct wal_archive archive = { .count = 0 };
 	struct err err = ERR_INIT;
-	struct log_span span;
+	struct wal_span span;
 
-	CHECK_INT(log_archive_list(b->store, &archive, &err), 0);
-	if (!log_archive_span(&archive, &b->base, &span))
+	CHECK_INT(wal_archive_list(b->store, &archive, &err), 0);
+	if (!wal_archive_span(&archive, &b->base, &span))
 		return 0;
-	return (int)(span.until - SERIES) / 60 * (span.broken ? -1 : 1);
+	return (int)(span.until - CHAIN) / 60 * (span.broken ? -1 : 1);
 }
 
-static void test_no_log(void)
+static void test_no_wal(void)
 {
 	scoped(bench) struct bench b = bench_new();
 
@@ -129,7 +129,7 @@ static void test_no_log(void)
 	CHECK_INT(reach_of(&b), 0);
 }
 
-static void test_overlapping_pieces_give_each_entry_once(void)
+static void test_overlapping_segments_give_each_entry_once(void)
 {
 	scoped(bench) struct bench b = bench_new();
 
@@ -143,7 +143,7 @@ static void test_overlapping_pieces_give_each_entry_once(void)
 	CHECK_INT(reach_of(&b), 12);
 }
 
-static void test_missing_piece(void)
+static void test_missing_segment(void)
 {
 	scoped(bench) struct bench b = bench_new();
 
@@ -152,11 +152,11 @@ static void test_missing_piece(void)
 	CHECK_INT(read_all(&b, 1, 1, 4).code, ERR_CORRUPT);
 	CHECK_INT(read_all(&b, 5, 5, 9).code, ERR_NONE);
 	CHECK_INT(reach_of(&b), -4);
-	b.base.taken_at = SERIES + 6 * 60;
+	b.base.taken_at = CHAIN + 6 * 60;
 	CHECK_INT(reach_of(&b), 9);
 }
 
-static void test_changed_piece_and_its_twin(void)
+static void test_changed_segment_and_its_twin(void)
 {
 	scoped(bench) struct bench b = bench_new();
 
@@ -170,7 +170,7 @@ static void test_changed_piece_and_its_twin(void)
 	CHECK_INT(read_all(&b, 1, 1, 7).code, ERR_NONE);
 }
 
-static void test_piece_under_another_name(void)
+static void test_segment_under_another_name(void)
 {
 	scoped(bench) struct bench b = bench_new();
 
@@ -180,17 +180,17 @@ static void test_piece_under_another_name(void)
 	CHECK_ERR(err, ERR_CORRUPT, "another name");
 }
 
-static void test_piece_of_another_timeline(void)
+static void test_segment_of_another_timeline(void)
 {
 	scoped(bench) struct bench b = bench_new();
 
 	put(&b, 1, 4);
-	put_as(&b, piece_of(4, 7), "del", &zstd, &b.own);
+	put_as(&b, segment_of(4, 7), "del", &zstd, &b.own);
 	struct err err = read_all(&b, 1, 1, 4);
 	CHECK_ERR(err, ERR_CORRUPT, "timeline");
 }
 
-static void test_forged_pieces(void)
+static void test_forged_segments(void)
 {
 	scoped(bench) struct bench b = bench_new();
 	struct certificate other;
@@ -198,8 +198,8 @@ static void test_forged_pieces(void)
 
 	CHECK_INT(certificate_make("etcd", "127.0.0.1", 1, &other, &err), 0);
 	put(&b, 1, 4);
-	put_as(&b, piece_of(4, 6), "put", &zstd, NULL);
-	put_as(&b, piece_of(4, 7), "put", &zstd, &other);
+	put_as(&b, segment_of(4, 6), "put", &zstd, NULL);
+	put_as(&b, segment_of(4, 7), "put", &zstd, &other);
 	certificate_release(&other);
 	err = read_all(&b, 1, 1, 4);
 	CHECK_ERR(err, ERR_CORRUPT, "signed");
@@ -207,21 +207,21 @@ static void test_forged_pieces(void)
 	CHECK_INT(read_all(&b, 1, 1, 7).code, ERR_NONE);
 }
 
-static void test_log_of_other_snapshots(void)
+static void test_wal_of_other_snapshots(void)
 {
 	scoped(bench) struct bench b = bench_new();
-	struct log_piece later = piece_of(4, 7);
+	struct wal_segment later = segment_of(4, 7);
 
 	put(&b, 1, 4);
-	later.series += 2;
+	later.chain += 2;
 	put_as(&b, later, "put", &zstd, &b.own);
 	CHECK_INT(read_all(&b, 1, 1, 4).code, ERR_NONE);
-	b.base.taken_at = SERIES - 1;
+	b.base.taken_at = CHAIN - 1;
 	CHECK_INT(read_all(&b, 1, 0, 0).code, ERR_NONE);
 	b.base.taken_at =
-		SERIES + 3600; /* long after the last piece: there may have been a restore */
+		CHAIN + 3600; /* long after the last segment: there may have been a restore */
 	CHECK_INT(read_all(&b, 1, 0, 0).code, ERR_NONE);
-	b.base = (struct recipe){ .cluster.id = ID + 1, .taken_at = SERIES + 1 };
+	b.base = (struct metadata){ .cluster.id = ID + 1, .taken_at = CHAIN + 1 };
 	CHECK_INT(read_all(&b, 1, 0, 0).code, ERR_NONE);
 }
 
@@ -233,14 +233,15 @@ static void test_names(void)
 		"0000000000000abc_1_000000000005_000000000004_1_2.log",
 		"0000000000000abc_+1_000000000001_000000000004_1_2.log"
 	};
-	struct log_piece piece;
+	struct wal_segment segment;
 
-	CHECK(log_piece_parse_name("0000000000000abc_1_000000000001_000000000004_1_2.log", &piece));
+	CHECK(wal_segment_parse_name("0000000000000abc_1_000000000001_000000000004_1_2.log",
+				     &segment));
 	for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
-		CHECK(!log_piece_parse_name(others[i], &piece));
+		CHECK(!wal_segment_parse_name(others[i], &segment));
 }
 
-TESTS(TEST(test_no_log), TEST(test_overlapping_pieces_give_each_entry_once),
-      TEST(test_missing_piece), TEST(test_changed_piece_and_its_twin),
-      TEST(test_piece_under_another_name), TEST(test_piece_of_another_timeline),
-      TEST(test_forged_pieces), TEST(test_log_of_other_snapshots), TEST(test_names))
+TESTS(TEST(test_no_wal), TEST(test_overlapping_segments_give_each_entry_once),
+      TEST(test_missing_segment), TEST(test_changed_segment_and_its_twin),
+      TEST(test_segment_under_another_name), TEST(test_segment_of_another_timeline),
+      TEST(test_forged_segments), TEST(test_wal_of_other_snapshots), TEST(test_names))

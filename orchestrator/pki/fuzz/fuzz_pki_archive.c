@@ -13,7 +13,7 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
 /* Headers with a right sum, or nearly no input would get past it. */
-static void mend(uint8_t *data, size_t len)
+static void repair(uint8_t *data, size_t len)
 {
 	for (size_t at = 0; at + 512 <= len; at += 512) {
 		unsigned sum = 8 * ' ';
@@ -33,7 +33,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	struct err err = ERR_INIT;
 
 	memcpy(copy, data, len);
-	mend((uint8_t *)copy, len);
+	repair((uint8_t *)copy, len);
 	if (pki_archive_parse(copy, len, &one, &err))
 		return 0;
 	pki_archive_check(&one, NULL, &err);

@@ -1,12 +1,12 @@
 /*
- * made_host: a folder that looks like the root of one of kubeadm's control planes, for tests.
+ * made_host: a directory that looks like the root of one of kubeadm's control planes, for tests.
  */
 #pragma once
 
 #include "base/test/tool.h"
 
 /*
- * Runs a script in the folder `root`/`name`, which is made anew first.  Its keys are the same for
+ * Runs a script in the directory `root`/`name`, which is recreated first.  Its keys are the same for
  * all hosts below `root`.  The script may call `pod NAME "MOUNT..." FLAG...` and `ca PATH`.
  */
 static inline void made_host(const char *root, const char *name, const char *script)

@@ -34,8 +34,8 @@ static int show_unit(struct node *node, const char *const args[], const struct n
 /* Returns what was left out. */
 static const char *read_as_node(const struct member *member, struct pki_host *host)
 {
-	scoped(mem) char *folder = mem_printf("%s/host", root);
-	struct node_dir dir = { .root = folder, .hook = show_unit };
+	scoped(mem) char *directory = mem_printf("%s/host", root);
+	struct node_dir dir = { .root = directory, .hook = show_unit };
 	const char *left_out = NULL;
 	struct err err = ERR_INIT;
 	struct node node;
@@ -54,7 +54,7 @@ static const char *other_files(const struct pki_host *host)
 
 	for (const struct tar_entry *at = host->files; at < host->files + host->count; at++)
 		if (at->kind == TAR_FILE && !pki_path_within(at->path, MANIFESTS) &&
-		    !pki_path_within(at->path, pki_host_resolve(host, PKI_FOLDER)))
+		    !pki_path_within(at->path, pki_host_resolve(host, PKI_DIR)))
 			list = arena_printf(host->arena, "%s%s ", list, at->path);
 	return list;
 }
@@ -62,7 +62,7 @@ static const char *other_files(const struct pki_host *host)
 /* Both ways of reading give the same. */
 static void check_read(struct pki_host *host, const char *files, const char *left_out)
 {
-	scoped(mem) char *folder = mem_printf("%s/host", root);
+	scoped(mem) char *directory = mem_printf("%s/host", root);
 	scoped(pki_host) struct pki_host local;
 	const char *said = NULL;
 	struct err err = ERR_INIT;
@@ -70,7 +70,7 @@ static void check_read(struct pki_host *host, const char *files, const char *lef
 	CHECK_STR(read_as_node(NULL, host), left_out);
 	CHECK_STR(other_files(host), files);
 	pki_host_init(&local, "host");
-	CHECK_INT(pki_files_read_folder(folder, &local, &said, &err), 0);
+	CHECK_INT(pki_files_read_dir(directory, &local, &said, &err), 0);
 	CHECK_STR(said ? said : "", left_out);
 	CHECK_INT(local.count, host->count);
 	for (size_t i = 0; i < local.count && i < host->count; i++) {
@@ -98,8 +98,8 @@ static void test_settings_but_no_old_data(void)
 		   "/var/lib/kubelet/kubeadm-flags.env ",
 		   "");
 	CHECK(host.has_api && host.has_etcd);
-	CHECK_STR(pki_host_find(&host, PKI_FOLDER "/sa.key")->data, "private\n");
-	CHECK_INT(pki_host_find(&host, PKI_FOLDER "/sa.key")->mode, 0600);
+	CHECK_STR(pki_host_find(&host, PKI_DIR "/sa.key")->data, "private\n");
+	CHECK_INT(pki_host_find(&host, PKI_DIR "/sa.key")->mode, 0600);
 }
 
 static void test_mounts_but_no_logs_or_bundles(void)
@@ -136,8 +136,8 @@ static void test_pki_is_a_link(void)
 
 	made_host(root, "host", "mv .$p etc/kubernetes/ssl; ln -s ssl .$p");
 	check_read(&host, "", "");
-	CHECK_STR(pki_host_resolve(&host, PKI_FOLDER "/etcd"), "/etc/kubernetes/ssl/etcd");
-	CHECK_STR(pki_host_find(&host, PKI_FOLDER "/sa.key")->path, "/etc/kubernetes/ssl/sa.key");
+	CHECK_STR(pki_host_resolve(&host, PKI_DIR "/etcd"), "/etc/kubernetes/ssl/etcd");
+	CHECK_STR(pki_host_find(&host, PKI_DIR "/sa.key")->path, "/etc/kubernetes/ssl/sa.key");
 }
 
 static void test_host_of_a_unit(void)

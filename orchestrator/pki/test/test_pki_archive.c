@@ -1,6 +1,6 @@
 /*
- * test_pki_archive: the control plane's files from a store and from a folder: which are taken, what
- * is refused, and what `verify` says.  The real tar packs them, as in earlier versions.
+ * test_pki_archive: the control plane's files from a store and from a directory: which are taken, what
+ * is refused, and what `verify` says.  The real tar compresses them, as in earlier versions.
  */
 #include "pki/pki_archive.h"
 #include "pki/test/made_host.h"
@@ -13,7 +13,7 @@
 enum { MAX = 1024 * 1024 };
 
 #define SUM "0000000000000000000000000000000000000000000000000000000000000001"
-#define PACK "tar -c --format=ustar -C $1 "
+#define COMPRESS "tar -c --format=ustar -C $1 "
 #define EXTERNAL_CA "rm .$p/ca.key; pod kube-controller-manager $p --cluster-signing-key-file="
 
 static char root[] = "/tmp/test_pki_archive-XXXXXX";
@@ -24,7 +24,7 @@ static const struct snapshot_keys keys = { &ours, &no_phrase };
 static const struct ssh_settings ssh;
 static const struct store_options store_options = { .ssh = &ssh };
 static struct store *store;
-static const char *folder, *ca;
+static const char *directory, *ca;
 
 static void test_start(void)
 {
@@ -34,9 +34,9 @@ static void test_start(void)
 
 	CHECK(mkdtemp(root) != NULL);
 	arena = arena_new();
-	folder = arena_printf(arena, "%s/store", root);
+	directory = arena_printf(arena, "%s/store", root);
 	made_host(root, "cp-1", "mkdir ../store");
-	store = store_open(folder, &settings, &err);
+	store = store_open(directory, &settings, &err);
 	age_identity_new(&ours.items[0]);
 	age_identity_new(&others.items[0]);
 	ours.count = others.count = 1;
@@ -44,56 +44,56 @@ static void test_start(void)
 	ca = arena_strndup(arena, buf_str(&print), 64);
 }
 
-static void put(const char *name, const struct buf *data, struct seal *seal)
+static void put(const char *name, const struct buf *data, struct encoder *encoder)
 {
 	struct age_recipients to = { .count = 1 };
-	struct seal_settings settings = { .compress = { COMPRESS_ZSTD, 3 }, .recipients = &to };
+	struct encoder_settings settings = { .compress = { COMPRESS_ZSTD, 3 }, .recipients = &to };
 	struct err err = ERR_INIT;
 
 	memcpy(to.items[0], ours.items[0].recipient, AGE_KEY);
 	CHECK_INT(store_remove(store, name, &err), 0);
 	scoped(store_put) struct store_put *object = store_put(store, name, &err);
-	if (seal)
-		CHECK_INT(seal_init(seal, &settings, store_put_sink(object), &err), 0);
-	struct sink *first = seal ? seal->first : store_put_sink(object);
+	if (encoder)
+		CHECK_INT(encoder_init(encoder, &settings, store_put_sink(object), &err), 0);
+	struct sink *first = encoder ? encoder->first : store_put_sink(object);
 	CHECK_INT(sink_write(first, data->data, data->len, &err) || sink_end(first, &err), 0);
-	if (seal)
-		seal_release(seal);
+	if (encoder)
+		encoder_release(encoder);
 }
 
-/* Stores a snapshot of that day.  `pack` prints its archive; NULL: it has none. */
-static struct snapshot saved(unsigned day, const char *pack)
+/* Stores a snapshot of that day.  `compress` prints its archive; NULL: it has none. */
+static struct snapshot saved(unsigned day, const char *compress)
 {
 	struct snapshot s = { .shown = arena_printf(arena, "d%u", day),
-			      .location = folder,
-			      .has_recipe = true,
-			      .recipe = { .cluster = { .name = "prod", .id = 1, .count = 1 },
-					  .member = "cp-1",
-					  .sha256 = SUM,
-					  .size = 33,
-					  .db_size = 1,
-					  .revision = day,
-					  .taken_at = day * 86400ull,
-					  .fingerprints[RECIPE_CLUSTER_CA] = ca } };
+			      .location = directory,
+			      .has_metadata = true,
+			      .metadata = { .cluster = { .name = "prod", .id = 1, .count = 1 },
+					    .member = "cp-1",
+					    .sha256 = SUM,
+					    .size = 33,
+					    .db_size = 1,
+					    .revision = day,
+					    .taken_at = day * 86400ull,
+					    .fingerprints[METADATA_CLUSTER_CA] = ca } };
 	scoped(buf) struct buf text = BUF_INIT(MAX), tar = BUF_INIT(MAX);
 	struct err err = ERR_INIT;
-	static struct seal seal;
+	static struct encoder encoder;
 
-	s.recipe.cluster.members[0] = (struct member){
+	s.metadata.cluster.members[0] = (struct member){
 		.name = "cp-1", .node = "cp-1", .address = "a", .peer_url = "a", .data_dir = "/d"
 	};
-	if (pack) {
+	if (compress) {
 		const char *name = arena_printf(arena, "%s.pki.tar.zst.age", s.shown);
-		CHECK_INT(shell(root, pack, NULL, &tar), 0);
-		put(name, &tar, &seal);
-		s.recipe.control_plane_files =
-			(struct recipe_stored){ name, arena_strdup(arena, seal.stored.sha256),
-						seal.stored.size, "zstd", "age" };
+		CHECK_INT(shell(root, compress, NULL, &tar), 0);
+		put(name, &tar, &encoder);
+		s.metadata.control_plane_files =
+			(struct metadata_stored){ name, arena_strdup(arena, encoder.stored.sha256),
+						  encoder.stored.size, "zstd", "age" };
 	}
 	buf_addf(&text, "%33s", "");
 	put(s.shown, &text, NULL);
 	buf_clear(&text);
-	CHECK_INT(recipe_write(&s.recipe, &text, &err), 0);
+	CHECK_INT(metadata_write(&s.metadata, &text, &err), 0);
 	put(arena_printf(arena, "%s.json", s.shown), &text, NULL);
 	return s;
 }
@@ -116,22 +116,22 @@ static const char *verify(const struct snapshot *s, const struct age_identities 
 	struct verification v = { .arena = arena, .shown = "prod" };
 
 	*err = ERR_INIT;
-	const int failed =
-		verify_pki(&v, store, &s->recipe, &(struct snapshot_keys){ with, &no_phrase }, err);
+	const int failed = verify_pki(&v, store, &s->metadata,
+				      &(struct snapshot_keys){ with, &no_phrase }, err);
 	CHECK_INT(v.checks[0].ok, !failed);
-	return v.checks[0].words;
+	return v.checks[0].message;
 }
 
 /* Neither `verify` nor a rebuild takes it. */
-static void check_refused(const struct snapshot *s, const char *words)
+static void check_refused(const struct snapshot *s, const char *message)
 {
 	scoped(pki_archive) struct pki_archive a = { .count = 0 };
 	struct err err;
 
 	verify(s, &ours, &err);
-	CHECK_ERR(err, ERR_CORRUPT, words);
+	CHECK_ERR(err, ERR_CORRUPT, message);
 	CHECK_INT(open_files(s, NULL, &a, &err), -1);
-	CHECK_HAS(err.text, words);
+	CHECK_HAS(err.text, message);
 	CHECK(err.hint[0]);
 }
 
@@ -141,7 +141,7 @@ static void test_whole(void)
 	struct err err;
 
 	made_host(root, "cp-0", "rm .$p/sa.key; echo 'kind: X' >../kubeadm-config.yaml");
-	const struct snapshot s = saved(1, PACK "cp-0 cp-1 kubeadm-config.yaml");
+	const struct snapshot s = saved(1, COMPRESS "cp-0 cp-1 kubeadm-config.yaml");
 	CHECK_INT(open_files(&s, NULL, &a, &err), 0);
 	CHECK_STR(a.hosts[a.with_keys].name, "cp-1");
 	CHECK_STR(a.cluster_ca, ca);
@@ -167,7 +167,7 @@ static void test_link_is_written_again(void)
 	CHECK_INT(pki_archive_parse(tar.got.data, tar.got.len, &again, &err), 0);
 	CHECK_INT(pki_archive_check(&again, NULL, &err), 0);
 	CHECK_STR(again.hosts[0].name, "cp-1");
-	CHECK_STR(pki_host_resolve(&again.hosts[0], PKI_FOLDER), "/etc/kubernetes/ssl");
+	CHECK_STR(pki_host_resolve(&again.hosts[0], PKI_DIR), "/etc/kubernetes/ssl");
 }
 
 static void test_a_copy_is_given_to_root(void)
@@ -177,19 +177,19 @@ static void test_a_copy_is_given_to_root(void)
 
 	made_host(root, "cp-1", "chmod -R a+rwX .; chown -R 1000 . 2>/dev/null || true");
 	CHECK_INT(open_files(&(struct snapshot){ .shown = "" }, "cp-1", &a, &err), 0);
-	CHECK_INT(pki_host_find(a.hosts, PKI_FOLDER "/ca.key")->uid, 0);
-	CHECK_INT(pki_host_find(a.hosts, PKI_FOLDER "/ca.key")->mode, 0600);
-	CHECK_INT(pki_host_find(a.hosts, PKI_FOLDER "/ca.crt")->mode, 0644);
-	CHECK_INT(pki_host_find(a.hosts, PKI_FOLDER)->mode, 0755);
+	CHECK_INT(pki_host_find(a.hosts, PKI_DIR "/ca.key")->uid, 0);
+	CHECK_INT(pki_host_find(a.hosts, PKI_DIR "/ca.key")->mode, 0600);
+	CHECK_INT(pki_host_find(a.hosts, PKI_DIR "/ca.crt")->mode, 0644);
+	CHECK_INT(pki_host_find(a.hosts, PKI_DIR)->mode, 0755);
 }
 
-static void test_link_that_was_saved_as_a_folder(void)
+static void test_link_that_was_saved_as_a_dir(void)
 {
 	scoped(pki_archive) struct pki_archive a = { .count = 0 };
 	struct err err;
 
 	made_host(root, "cp-1", "sed -i s,/pki,/ssl,g etc/kubernetes/manifests/*");
-	const struct snapshot s = saved(1, PACK "cp-1");
+	const struct snapshot s = saved(1, COMPRESS "cp-1");
 	CHECK_INT(open_files(&s, NULL, &a, &err), 0);
 	CHECK(pki_host_find(&a.hosts[0], "/etc/kubernetes/ssl/etcd/ca.key") != NULL);
 }
@@ -197,7 +197,7 @@ static void test_link_that_was_saved_as_a_folder(void)
 static void test_bad_contents(void)
 {
 	static const struct {
-		const char *script, *words;
+		const char *script, *message;
 	} cases[] = {
 		{ "rm .$p/ca.key", "pki/ca.key is missing" },
 		{ "rm .$p/sa.key", "pki/sa.key is missing" },
@@ -211,8 +211,8 @@ static void test_bad_contents(void)
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		made_host(root, "cp-1", cases[i].script);
-		const struct snapshot s = saved(1, PACK "cp-1");
-		check_refused(&s, cases[i].words);
+		const struct snapshot s = saved(1, COMPRESS "cp-1");
+		check_refused(&s, cases[i].message);
 	}
 }
 
@@ -220,8 +220,8 @@ static void test_file_below_a_link(void)
 {
 	made_host(root, "cp-1", "ln -s kubernetes etc/link");
 	const struct snapshot s = saved(
-		1, PACK "--transform s,^kubernetes,/etc/kubernetes,RH --hard-dereference cp-1 "
-			"cp-1/etc/link/pki/sa.pub");
+		1, COMPRESS "--transform s,^kubernetes,/etc/kubernetes,RH --hard-dereference cp-1 "
+			    "cp-1/etc/link/pki/sa.pub");
 	check_refused(&s, "lies below /etc/link");
 }
 
@@ -232,7 +232,7 @@ static void test_only_the_ca_with_the_key_counts(void)
 	struct err err;
 
 	made_host(root, "cp-1", "cd .$p; ca own; cat own.crt >>ca.crt; mv own.key ca.key");
-	const struct snapshot s = saved(1, PACK "cp-1");
+	const struct snapshot s = saved(1, COMPRESS "cp-1");
 	CHECK_INT(open_files(&s, NULL, &a, &err), 0);
 	CHECK(!strstr(a.cluster_ca, ca));
 }
@@ -243,12 +243,12 @@ static void test_external_ca(void)
 	struct err err;
 
 	made_host(root, "cp-1", EXTERNAL_CA);
-	const struct snapshot s = saved(1, PACK "cp-1");
+	const struct snapshot s = saved(1, COMPRESS "cp-1");
 	CHECK_HAS(verify(&s, &ours, &err), "pki/ca.key");
 	CHECK_INT(err.code, ERR_NONE);
 	CHECK_INT(open_files(&s, NULL, &a, &err), -1);
 	CHECK_ERR(err, ERR_CONFIG, "pki/ca.key");
-	CHECK_INT(shell(root, "cp $1/keys/ca.key $1/cp-1" PKI_FOLDER, NULL, NULL), 0);
+	CHECK_INT(shell(root, "cp $1/keys/ca.key $1/cp-1" PKI_DIR, NULL, NULL), 0);
 	CHECK_INT(open_files(&s, "cp-1", &a, &err), 0);
 }
 
@@ -257,17 +257,17 @@ static void test_damaged(void)
 	struct err err;
 
 	made_host(root, "cp-1", "");
-	struct snapshot s = saved(1, PACK "cp-1");
-	s.recipe.cluster.members[0].node = "cp-2";
+	struct snapshot s = saved(1, COMPRESS "cp-1");
+	s.metadata.cluster.members[0].node = "cp-2";
 	verify(&s, &ours, &err);
 	CHECK_ERR(err, ERR_CORRUPT, "no files of cp-2");
-	s.recipe.control_plane_files.sha256 = SUM;
+	s.metadata.control_plane_files.sha256 = SUM;
 	check_refused(&s, "SHA-256...not match");
 	verify(&s, &none, &err);
 	CHECK_INT(err.code, ERR_CORRUPT);
-	s.recipe.control_plane_files.size++;
+	s.metadata.control_plane_files.size++;
 	check_refused(&s, "bytes, but");
-	CHECK_INT(store_remove(store, s.recipe.control_plane_files.name, &err), 0);
+	CHECK_INT(store_remove(store, s.metadata.control_plane_files.name, &err), 0);
 	check_refused(&s, "but missing");
 }
 
@@ -279,13 +279,13 @@ static void test_earlier_files(void)
 
 	CHECK_INT(open_files(&s, NULL, &a, &err), -1);
 	CHECK_INT(err.cause, CAUSE_MISSING);
-	saved(2, PACK "cp-1");
+	saved(2, COMPRESS "cp-1");
 	const struct snapshot damaged = saved(3, "echo not-a-tar");
 	CHECK_INT(open_files(&s, NULL, &a, &err), 0);
 	CHECK_STR(a.earlier, "d2");
 	CHECK_INT(open_files(&damaged, NULL, &a, &err), 0);
 	CHECK_STR(a.earlier, "d2");
-	s.recipe.fingerprints[RECIPE_CLUSTER_CA] = SUM;
+	s.metadata.fingerprints[METADATA_CLUSTER_CA] = SUM;
 	CHECK_INT(open_files(&s, NULL, &a, &err), -1);
 	CHECK_INT(err.cause, CAUSE_MISSING);
 	CHECK_INT(open_files(&s, "cp-1", &a, &err), -1);
@@ -300,7 +300,7 @@ static void test_end(void)
 }
 
 TESTS(TEST(test_start), TEST(test_whole), TEST(test_link_is_written_again),
-      TEST(test_a_copy_is_given_to_root), TEST(test_link_that_was_saved_as_a_folder),
+      TEST(test_a_copy_is_given_to_root), TEST(test_link_that_was_saved_as_a_dir),
       TEST(test_bad_contents), TEST(test_file_below_a_link),
       TEST(test_only_the_ca_with_the_key_counts), TEST(test_external_ca), TEST(test_damaged),
       TEST(test_earlier_files), TEST(test_end))

@@ -19,9 +19,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	if (!book.count || book.commit > book.count)
 		abort();
 	for (size_t i = 0; i < book.count; i++) {
-		const struct step *step = &book.steps[i];
-		if (!step->timeout_ms || step->timeout_ms > step->verb->timeout_max_ms ||
-		    (i < book.commit && step->verb->kind == VERB_CHANGES && !step->undo))
+		const struct playbook_step *step = &book.steps[i];
+		if (!step->timeout_ms || step->timeout_ms > step->type->timeout_max_ms ||
+		    (i < book.commit && step->type->kind == STEP_CHANGES && !step->undo))
 			abort();
 	}
 	return 0;

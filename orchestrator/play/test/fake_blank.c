@@ -1,5 +1,5 @@
 /*
- * fake_blank: what a rebuild asks of a blank machine: its scripts, and a kubeadm that makes one file in
+ * fake_blank: what a rebuild asks of a blank host: its scripts, and a kubeadm that makes one file in
  * each phase.  e2e/scripts.bats runs the real scripts.
  */
 #include "base/mem.h"
@@ -10,7 +10,7 @@
 #include <stdio.h>
 
 #define CA_KEY "/etc/kubernetes/pki/ca.key"
-#define OWN_FLAGS "/etc/kubelet-flags" /* the machine has this file already */
+#define OWN_FLAGS "/etc/kubelet-flags" /* the host has this file already */
 
 static const struct {
 	const char *phase, *makes;
@@ -33,8 +33,8 @@ void fake_blank_make(struct fake_world *world, size_t index, const char *etcd, c
 	const struct fake_node *fake = &world->nodes[index];
 	struct tree *run_files = tree_map(arena);
 
-	fake_make_folders(below(arena, fake, "/etc/kubernetes/pki"));
-	fake_make_folders(below(arena, fake, "/var/lib/kubelet/pki"));
+	fake_make_dirs(below(arena, fake, "/etc/kubernetes/pki"));
+	fake_make_dirs(below(arena, fake, "/var/lib/kubelet/pki"));
 	fake_write(below(arena, fake, OWN_FLAGS), "own", 3, 0600);
 	tree_set_string(arena, run_files, "parked/etcd.yaml", etcd);
 	for (size_t i = 0; api_pods[i]; i++)

@@ -21,11 +21,11 @@ static size_t add_varint(unsigned char *out, size_t at, uint64_t value)
 }
 
 /* The metadata record, as a restore writes it. */
-static void write_wal(const char *folder, uint64_t member, uint64_t cluster)
+static void write_wal(const char *directory, uint64_t member, uint64_t cluster)
 {
 	unsigned char meta[24], record[64], file[96] = { 0 };
 	size_t m = 0, r = 0;
-	scoped(mem) char *path = mem_printf("%s/0000000000000000-0000000000000000.wal", folder);
+	scoped(mem) char *path = mem_printf("%s/0000000000000000-0000000000000000.wal", directory);
 
 	for (int field = 1; field <= 2; field++) {
 		meta[m++] = (unsigned char)(field << 3);
@@ -66,7 +66,7 @@ void fake_data_write(const char *root, const char *dir, const char *wal, const c
 	scoped(mem) char *snap = mem_printf("%s%s/member/snap", root, dir);
 	scoped(mem) char *db = mem_printf("%s/db", snap);
 	scoped(mem) char *text = mem_printf("%s\n%s\n", token, initial);
-	scoped(mem) char *wal_folder =
+	scoped(mem) char *wal_directory =
 		wal ? mem_printf("%s%s", root, wal) : mem_printf("%s%s/member/wal", root, dir);
 
 	snprintf(room, sizeof(room), "%s", initial);
@@ -74,9 +74,9 @@ void fake_data_write(const char *root, const char *dir, const char *wal, const c
 	const struct member *self = cluster_by_name(&cluster, name);
 	if (!self)
 		abort();
-	fake_make_folders(snap);
-	fake_make_folders(wal_folder);
-	write_wal(wal_folder, member_id(self, token), cluster_id(&cluster, token));
+	fake_make_dirs(snap);
+	fake_make_dirs(wal_directory);
+	write_wal(wal_directory, member_id(self, token), cluster_id(&cluster, token));
 	if (!half)
 		fake_write(db, text, strlen(text), 0600);
 }
@@ -107,7 +107,7 @@ int fake_data_read(const char *root, const struct member *member, struct fake_da
 			*mark = '\0';
 	}
 	const struct member *self = cluster_by_name(&out->cluster, member->name);
-	/* database and log of two different clusters: etcd would not start */
+	/* database and WAL of two different clusters: etcd would not start */
 	return self && out->member_id == member_id(self, out->token) ? 0 : -1;
 }
 

@@ -1,5 +1,5 @@
 /*
- * fake_data: what etcd keeps in its folders, as far as verbs read it: a WAL that begins with ids,
+ * fake_data: what etcd keeps in its directories, as far as steps read it: a WAL that begins with ids,
  * and a database that is two lines: token and members; and a third when it was defragmented.
  */
 #pragma once
@@ -22,7 +22,7 @@ void fake_data_write(const char *root, const char *dir, const char *wal, const c
  * learner.
  */
 
-/* What stands in the live folders.  -1: no data, or none that etcd could start with. */
+/* What stands in the live directories.  -1: no data, or none that etcd could start with. */
 struct fake_data {
 	char token[64], room[512];
 	struct cluster cluster; /* names and peer URLs, in room */

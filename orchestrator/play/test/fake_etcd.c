@@ -113,7 +113,7 @@ static uint64_t kind_of(const struct etcd_client *client)
 	return kind ? (uint64_t)kind : 1;
 }
 
-static unsigned trouble_of(const struct etcd_client *client)
+static unsigned error_of(const struct etcd_client *client)
 {
 	uint64_t kind = kind_of(client);
 
@@ -149,8 +149,7 @@ int etcd_status(struct etcd_client *client, uint64_t deadline, struct etcd_statu
 				     .raft_applied = 20 - fake->behind,
 				     .member_id = data.member_id,
 				     .cluster_id = data.cluster_id,
-				     .error_flags =
-					     alarmed(client, &data) ? trouble_of(client) : 0 };
+				     .error_flags = alarmed(client, &data) ? error_of(client) : 0 };
 	snprintf(out->errors, sizeof(out->errors), "%s", out->error_flags ? "alarm:NOSPACE" : "");
 	return 0;
 }

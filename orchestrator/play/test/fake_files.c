@@ -19,7 +19,7 @@ static void must(bool well, const char *what, const char *path)
 	abort();
 }
 
-char *fake_folder(const char *name)
+char *fake_dir(const char *name)
 {
 	static const char *const places[] = { "/dev/shm", "/tmp" };
 
@@ -38,10 +38,10 @@ static int by_name(const void *a, const void *b)
 	return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
-struct fake_names fake_list(const char *folder)
+struct fake_names fake_list(const char *directory)
 {
 	struct fake_names names = { NULL, 0 };
-	DIR *dir = opendir(folder);
+	DIR *dir = opendir(directory);
 
 	for (struct dirent *entry; dir && (entry = readdir(dir));) {
 		if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0)
@@ -63,7 +63,7 @@ void fake_names_scoped(struct fake_names *names)
 	free(names->list);
 }
 
-void fake_make_folders(const char *path)
+void fake_make_dirs(const char *path)
 {
 	if (!mkdir(path, 0700) || errno == EEXIST) /* as a rule those above are there */
 		return;
@@ -161,13 +161,13 @@ static void add_file(const char *path, struct buf *out)
 			out->data[at] = 1;
 }
 
-static void add_tree(const char *folder, const char *shown, struct buf *out)
+static void add_tree(const char *directory, const char *shown, struct buf *out)
 {
-	scoped(fake_names) struct fake_names names = fake_list(folder);
+	scoped(fake_names) struct fake_names names = fake_list(directory);
 	struct stat st;
 
 	for (size_t i = 0; i < names.count; i++) {
-		scoped(mem) char *path = mem_printf("%s/%s", folder, names.list[i]);
+		scoped(mem) char *path = mem_printf("%s/%s", directory, names.list[i]);
 		scoped(mem) char *name = mem_printf("%s/%s", shown, names.list[i]);
 		must(!lstat(path, &st), "lstat", path);
 		if (strcmp(names.list[i], "proc") == 0)
@@ -183,7 +183,7 @@ static void add_tree(const char *folder, const char *shown, struct buf *out)
 	}
 }
 
-void fake_tree(const char *folder, struct buf *out)
+void fake_tree(const char *directory, struct buf *out)
 {
-	add_tree(folder, "", out);
+	add_tree(directory, "", out);
 }

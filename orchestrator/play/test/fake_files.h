@@ -1,5 +1,5 @@
 /*
- * fake_files: files and folders of fake nodes, handled in this process.  What cannot be done ends
+ * fake_files: files and directories of fake nodes, handled in this process.  What cannot be done ends
  * the test.
  */
 #pragma once
@@ -9,18 +9,18 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* A folder for tests, where it costs no disk if that can be had.  A new string. */
-char *fake_folder(const char *name);
+/* A directory for tests, where it costs no disk if that can be had.  A new string. */
+char *fake_dir(const char *name);
 
-/* The names in a folder, sorted; count 0 when there is no such folder. */
+/* The names in a directory, sorted; count 0 when there is no such directory. */
 struct fake_names {
 	char **list;
 	size_t count;
 };
-struct fake_names fake_list(const char *folder);
+struct fake_names fake_list(const char *directory);
 void fake_names_scoped(struct fake_names *names);
 
-void fake_make_folders(const char *path); /* it and those above it, 0700 */
+void fake_make_dirs(const char *path); /* it and those above it, 0700 */
 void fake_write(const char *path, const void *data, size_t len, unsigned mode);
 bool fake_read(const char *path, struct buf *out); /* false: not there */
 bool fake_exists(const char *path);
@@ -32,7 +32,7 @@ size_t fake_remove(const char *path, long limit);
 void fake_copy(const char *from, const char *to);
 
 /*
- * Appends a line a thing: name, kind, mode, contents; without folders called "proc".  Times do not
+ * Appends a line a thing: name, kind, mode, contents; without directories called "proc".  Times do not
  * count.
  */
-void fake_tree(const char *folder, struct buf *out);
+void fake_tree(const char *directory, struct buf *out);

@@ -18,16 +18,16 @@
 
 static const struct {
 	int acts;
-	const char *words;
+	const char *message;
 } faults[FAULTS] = {
-#define X(name, acts, words) { acts, words },
+#define X(name, acts, message) { acts, message },
 	FAULT_LIST(X)
 #undef X
 };
 
-const char *fault_words(enum fault fault)
+const char *fault_message(enum fault fault)
 {
-	return faults[fault].words;
+	return faults[fault].message;
 }
 
 struct fake_node *fake_of(const struct node *node)
@@ -102,7 +102,7 @@ static void start_etcd(struct fake_node *fake)
 	fake->machine->etcd_data[0] = '\0';
 	scoped(mem) char *bin = mem_printf("%s/proc/%d/root", fake->root, fake->machine->etcd_pid);
 	scoped(mem) char *tool = mem_printf("%s/etcdutl", bin);
-	fake_make_folders(bin);
+	fake_make_dirs(bin);
 	fake_write(tool, help, sizeof(help) - 1, 0755);
 	if (fake_data_read(fake->root, fake->member, &data))
 		broken(fake, "etcd started over no data, or half of it");
@@ -238,7 +238,7 @@ static int answer_tool_pod(const struct fake_node *fake, struct buf *out)
 
 	if (!fake_exists(manifest))
 		return 1;
-	fake_make_folders(bin);
+	fake_make_dirs(bin);
 	fake_write(tool, help, sizeof(help) - 1, 0755);
 	buf_adds(out, "9 etcdctl\n");
 	return 1;
@@ -321,8 +321,8 @@ static int answer_tool(struct fake_node *fake, const char *const args[], bool ha
 		buf_adds(out, "--initial-cluster-token --bump-revision --mark-compacted");
 		return 1;
 	}
-	scoped(mem) char *folder = mem_printf("%s%s", fake->root, dir);
-	if (fake_exists(folder)) { /* it does not write over anything */
+	scoped(mem) char *directory = mem_printf("%s%s", fake->root, dir);
+	if (fake_exists(directory)) { /* it does not write over anything */
 		*status = 1;
 		return 1;
 	}
@@ -446,7 +446,7 @@ static void guard_drill(struct fake_node *fake, const char *const args[])
 static void guard_sync(struct fake_node *fake, const char *const args[])
 {
 	if (strcmp(args[0], "sync") == 0 && args[1][0] != '-')
-		broken(fake, "sync without -d (folders) or -f (a file system)");
+		broken(fake, "sync without -d (directories) or -f (a file system)");
 }
 
 static int act(struct fake_node *fake, const char *const args[], const struct node_input *input,

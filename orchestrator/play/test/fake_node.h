@@ -46,11 +46,11 @@ enum fake_layout {
 	X(CANCELLED, 0, "is interrupted")
 
 enum fault {
-#define X(name, acts, words) FAULT_##name,
+#define X(name, acts, message) FAULT_##name,
 	FAULT_LIST(X) FAULTS
 #undef X
 };
-const char *fault_words(enum fault fault);
+const char *fault_message(enum fault fault);
 static inline bool fault_kills(enum fault fault)
 {
 	return fault >= FAULT_KILLED_BEFORE && fault <= FAULT_KILLED_AFTER;
@@ -143,7 +143,7 @@ struct fake_node {
 };
 
 struct fake_world {
-	char *folder, *nodes_folder;
+	char *directory, *nodes_dir;
 	size_t count; /* of hosts */
 	struct fake_machine *machines;
 	struct fake_node nodes[FAKE_NODES_MAX];
@@ -163,7 +163,7 @@ struct fake_world {
 };
 
 /*
- * A cluster of that many members, with data of FAKE_OLD_TOKEN; with a WAL folder of its own if so
+ * A cluster of that many members, with data of FAKE_OLD_TOKEN; with a WAL directory of its own if so
  * wanted.
  */
 void fake_world_open(struct fake_world *world, size_t count, bool wal_dir);
@@ -180,7 +180,7 @@ void fake_world_survivor(struct fake_world *world);
 void fake_world_close(struct fake_world *world);
 
 /* Faults are over: every node answers again. */
-void fake_world_mend(struct fake_world *world);
+void fake_world_repair(struct fake_world *world);
 
 /*
  * Everything that stands on the nodes but what the kernel shows: names, modes, contents.  A new
@@ -199,7 +199,7 @@ bool fake_world_alarmed(const struct fake_world *world);
 
 /* Files and processes as they are, put aside in `slot` and back. */
 struct fake_saved {
-	char *folder;
+	char *directory;
 	struct fake_machine machines[FAKE_NODES_MAX];
 };
 void fake_world_save(struct fake_world *world, struct fake_saved *slot);

@@ -17,7 +17,7 @@ enum { WORDS_MAX = 64, FILE_MAX = 1024 * 1024 };
 
 /* A command with its paths below the root. */
 struct command {
-	char *words[WORDS_MAX + 1];
+	char *message[WORDS_MAX + 1];
 	size_t count, first; /* first: the first that is no option */
 	const char *root;
 	const struct node_input *input;
@@ -29,13 +29,13 @@ struct command {
 static void command_scoped(struct command *command)
 {
 	for (size_t i = 0; i < command->count; i++)
-		free(command->words[i]);
+		free(command->message[i]);
 }
 
 static bool has_word(const struct command *c, const char *word)
 {
 	for (size_t i = 1; i < c->count; i++)
-		if (strcmp(c->words[i], word) == 0)
+		if (strcmp(c->message[i], word) == 0)
 			return true;
 	return false;
 }
@@ -44,39 +44,39 @@ static void fail(const struct command *c, const char *path)
 {
 	*c->status = 1;
 	if (c->errs)
-		buf_addf(c->errs, "%s: %s: %s\n", c->words[0], path, strerror(errno));
+		buf_addf(c->errs, "%s: %s: %s\n", c->message[0], path, strerror(errno));
 }
 
-static bool has_folder(const struct command *c, const char *path)
+static bool has_dir(const struct command *c, const char *path)
 {
-	scoped(mem) char *folder = mem_strdup(path);
+	scoped(mem) char *directory = mem_strdup(path);
 
-	*strrchr(folder, '/') = '\0';
-	if (fake_exists(folder))
+	*strrchr(directory, '/') = '\0';
+	if (fake_exists(directory))
 		return true;
 	errno = ENOENT;
 	fail(c, path);
 	return false;
 }
 
-/* install -d -m MODE FOLDER...; install -m MODE /dev/null FILE */
+/* install -d -m MODE DIR...; install -m MODE /dev/null FILE */
 static void do_install(const struct command *c)
 {
-	bool folders = has_word(c, "-d");
-	size_t first = folders ? 4 : 4, end = c->count;
-	unsigned mode = (unsigned)strtoul(c->words[folders ? 3 : 2], NULL, 8);
+	bool directories = has_word(c, "-d");
+	size_t first = directories ? 4 : 4, end = c->count;
+	unsigned mode = (unsigned)strtoul(c->message[directories ? 3 : 2], NULL, 8);
 
 	if (c->half)
 		end = first + (c->count - first) / 2;
 	for (size_t i = first; i < end; i++) {
-		if (folders) {
-			fake_make_folders(c->words[i]);
-			chmod(c->words[i], mode);
+		if (directories) {
+			fake_make_dirs(c->message[i]);
+			chmod(c->message[i], mode);
 			continue;
 		}
-		if (!has_folder(c, c->words[i]))
+		if (!has_dir(c, c->message[i]))
 			return;
-		fake_write(c->words[i], "", 0, mode);
+		fake_write(c->message[i], "", 0, mode);
 	}
 }
 
@@ -86,9 +86,9 @@ static void do_rm(const struct command *c)
 	long limit = -1, removed = 0, all = 0;
 
 	for (size_t i = c->first; i < c->count; i++)
-		if (c->half && fake_exists(c->words[i])) {
+		if (c->half && fake_exists(c->message[i])) {
 			struct buf text = BUF_INIT(FILE_MAX);
-			fake_tree(c->words[i], &text);
+			fake_tree(c->message[i], &text);
 			for (size_t at = 0; at < text.len; at++)
 				all += text.data[at] == '\n';
 			all++;
@@ -97,27 +97,28 @@ static void do_rm(const struct command *c)
 	if (c->half)
 		limit = all / 2;
 	for (size_t i = c->first; i < c->count; i++)
-		removed += (long)fake_remove(c->words[i], limit < 0         ? -1
-							  : limit > removed ? limit - removed
-									    : 0);
+		removed += (long)fake_remove(c->message[i], limit < 0         ? -1
+							    : limit > removed ? limit - removed
+									      : 0);
 }
 
-/* mv -T FROM TO; mv -t FOLDER -- FILE... */
+/* mv -T FROM TO; mv -t DIR -- FILE... */
 static void do_mv(const struct command *c)
 {
 	size_t files = c->count - 4;
 
-	if (strcmp(c->words[1], "-t") == 0) {
+	if (strcmp(c->message[1], "-t") == 0) {
 		for (size_t i = 0; i < (c->half ? files / 2 : files); i++) {
-			const char *from = c->words[4 + i];
-			scoped(mem) char *to = mem_printf("%s%s", c->words[2], strrchr(from, '/'));
+			const char *from = c->message[4 + i];
+			scoped(mem) char *to =
+				mem_printf("%s%s", c->message[2], strrchr(from, '/'));
 			if (rename(from, to))
 				fail(c, from);
 		}
 		return;
 	}
-	if (rename(c->words[2], c->words[3]))
-		fail(c, c->words[2]);
+	if (rename(c->message[2], c->message[3]))
+		fail(c, c->message[2]);
 }
 
 /* dd of=FILE ... < input */
@@ -136,17 +137,17 @@ static void do_dd(const struct command *c)
 	}
 	if (data.len != len)
 		abort();
-	if (!has_folder(c, c->words[1] + 3))
+	if (!has_dir(c, c->message[1] + 3))
 		return;
-	fake_write(c->words[1] + 3, data.data ? data.data : "", c->half ? len / 2 : len, 0600);
+	fake_write(c->message[1] + 3, data.data ? data.data : "", c->half ? len / 2 : len, 0600);
 }
 
 static void do_cat(const struct command *c)
 {
 	scoped(buf) struct buf text = BUF_INIT(FILE_MAX);
 
-	if (!fake_read(c->words[c->first], &text))
-		fail(c, c->words[c->first]);
+	if (!fake_read(c->message[c->first], &text))
+		fail(c, c->message[c->first]);
 	else if (c->out)
 		buf_add(c->out, text.data, text.len);
 }
@@ -155,35 +156,36 @@ static void do_grep(const struct command *c)
 {
 	scoped(buf) struct buf text = BUF_INIT(FILE_MAX);
 	/* of "a\|b" only the first */
-	scoped(mem) char *first = mem_printf("%.*s", (int)strcspn(c->words[2], "\\"), c->words[2]);
+	scoped(mem) char *first =
+		mem_printf("%.*s", (int)strcspn(c->message[2], "\\"), c->message[2]);
 
-	*c->status = fake_read(c->words[3], &text) ? !strstr(buf_str(&text), first) : 2;
+	*c->status = fake_read(c->message[3], &text) ? !strstr(buf_str(&text), first) : 2;
 }
 
 /* find FROM ... ! -name MARK -exec mv -n|--backup=numbered -t TO -- {} + */
 static void do_find(const struct command *c)
 {
-	scoped(fake_names) struct fake_names names = fake_list(c->words[1]);
+	scoped(fake_names) struct fake_names names = fake_list(c->message[1]);
 	const char *mark = NULL, *to = NULL;
 	bool leaves = false;
 	size_t files = 0, moved = 0;
 	struct stat st;
 
 	for (size_t i = 2; i + 1 < c->count; i++) {
-		if (strcmp(c->words[i], "-name") == 0)
-			mark = c->words[i + 1];
-		if (strcmp(c->words[i], "-t") == 0)
-			to = c->words[i + 1];
-		leaves |= strcmp(c->words[i], "-n") == 0;
+		if (strcmp(c->message[i], "-name") == 0)
+			mark = c->message[i + 1];
+		if (strcmp(c->message[i], "-t") == 0)
+			to = c->message[i + 1];
+		leaves |= strcmp(c->message[i], "-n") == 0;
 	}
-	if (!mark || !to || !fake_exists(c->words[1]) || !fake_exists(to)) {
+	if (!mark || !to || !fake_exists(c->message[1]) || !fake_exists(to)) {
 		errno = ENOENT;
-		fail(c, c->words[1]);
+		fail(c, c->message[1]);
 		return;
 	}
 	for (int pass = 0; pass < 2; pass++)
 		for (size_t i = 0; i < names.count; i++) {
-			scoped(mem) char *from = mem_printf("%s/%s", c->words[1], names.list[i]);
+			scoped(mem) char *from = mem_printf("%s/%s", c->message[1], names.list[i]);
 			scoped(mem) char *there = mem_printf("%s/%s", to, names.list[i]);
 			scoped(mem) char *backup = mem_printf("%s.~1~", there);
 			if (lstat(from, &st) || !S_ISREG(st.st_mode) ||
@@ -199,7 +201,7 @@ static void do_find(const struct command *c)
 
 static void do_ls(const struct command *c)
 {
-	scoped(fake_names) struct fake_names names = fake_list(c->words[c->first]);
+	scoped(fake_names) struct fake_names names = fake_list(c->message[c->first]);
 
 	for (size_t i = 0; i < names.count; i++)
 		if (names.list[i][0] != '.')
@@ -208,67 +210,68 @@ static void do_ls(const struct command *c)
 
 static void do_cp(const struct command *c)
 {
-	if (fake_exists(c->words[2]))
-		fake_copy(c->words[2], c->words[3]);
+	if (fake_exists(c->message[2]))
+		fake_copy(c->message[2], c->message[3]);
 	else
-		fail(c, c->words[2]);
+		fail(c, c->message[2]);
 }
 
 static void do_ln(const struct command *c)
 {
-	if (link(c->words[2], c->words[3]))
-		fail(c, c->words[3]);
+	if (link(c->message[2], c->message[3]))
+		fail(c, c->message[3]);
 }
 
 static void do_rmdir(const struct command *c)
 {
-	if (rmdir(c->words[1]))
-		fail(c, c->words[1]);
+	if (rmdir(c->message[1]))
+		fail(c, c->message[1]);
 }
 
 static void do_test(const struct command *c)
 {
 	struct stat st;
 
-	*c->status = strcmp(c->words[1], "-L") == 0
-			     ? lstat(c->words[2], &st) || !S_ISLNK(st.st_mode)
-			     : stat(c->words[2], &st) != 0;
+	*c->status = strcmp(c->message[1], "-L") == 0
+			     ? lstat(c->message[2], &st) || !S_ISLNK(st.st_mode)
+			     : stat(c->message[2], &st) != 0;
 }
 
 static void do_chown(const struct command *c)
 {
-	if (!fake_exists(c->words[c->count - 1]) ||
-	    !fake_exists(strchr(c->words[c->count - 2], '=') + 1))
-		fail(c, c->words[c->count - 1]);
+	if (!fake_exists(c->message[c->count - 1]) ||
+	    !fake_exists(strchr(c->message[c->count - 2], '=') + 1))
+		fail(c, c->message[c->count - 1]);
 }
 
 static void do_du(const struct command *c)
 {
-	if (fake_exists(c->words[c->first]))
-		buf_addf(c->out, "8\t%s\n", c->words[c->first]);
+	if (fake_exists(c->message[c->first]))
+		buf_addf(c->out, "8\t%s\n", c->message[c->first]);
 	else
-		fail(c, c->words[c->first]);
+		fail(c, c->message[c->first]);
 }
 
 static void do_stat(const struct command *c)
 {
-	if (strcmp(c->words[1], "-f") == 0) {
+	if (strcmp(c->message[1], "-f") == 0) {
 		buf_adds(c->out, "cgroup2fs\n");
 		return;
 	}
-	if (strchr(c->words[2], '|')) /* of the folders on the way: nothing is wrong with them */
+	if (strchr(c->message[2],
+		   '|')) /* of the directories on the way: nothing is wrong with them */
 		return;
-	if (fake_exists(c->words[c->count - 1]))
+	if (fake_exists(c->message[c->count - 1]))
 		buf_adds(c->out, "1795257600\n");
 	else
-		fail(c, c->words[c->count - 1]);
+		fail(c, c->message[c->count - 1]);
 }
 
 static void do_sync(const struct command *c)
 {
 	for (size_t i = c->first; i < c->count; i++)
-		if (!fake_exists(c->words[i]))
-			fail(c, c->words[i]);
+		if (!fake_exists(c->message[i]))
+			fail(c, c->message[i]);
 }
 
 static void do_nothing(const struct command *c)
@@ -280,20 +283,20 @@ static void do_nothing(const struct command *c)
 static void do_exist(const struct command *c)
 {
 	for (size_t i = 4; i < c->count; i++)
-		if (fake_exists(c->words[i]))
+		if (fake_exists(c->message[i]))
 			buf_addf(c->out, "%zu\n", i - 4);
 	buf_adds(c->out, "end\n");
 }
 
 static void do_wal_head(const struct command *c)
 {
-	scoped(fake_names) struct fake_names names = fake_list(c->words[4]);
+	scoped(fake_names) struct fake_names names = fake_list(c->message[4]);
 
 	for (size_t i = 0; i < names.count; i++) {
 		size_t len = strlen(names.list[i]);
 		if (len < 4 || strcmp(names.list[i] + len - 4, ".wal") != 0)
 			continue;
-		scoped(mem) char *path = mem_printf("%s/%s", c->words[4], names.list[i]);
+		scoped(mem) char *path = mem_printf("%s/%s", c->message[4], names.list[i]);
 		scoped(buf) struct buf text = BUF_INIT(FILE_MAX);
 		fake_read(path, &text);
 		buf_add(c->out, text.data, text.len < 4096 ? text.len : 4096);
@@ -308,33 +311,33 @@ static void do_sha256(const struct command *c)
 	uint8_t digest[SHA256_SIZE];
 	char hex[SHA256_TEXT];
 
-	if (!fake_read(c->words[4], &text)) {
-		fail(c, c->words[4]);
+	if (!fake_read(c->message[4], &text)) {
+		fail(c, c->message[4]);
 		return;
 	}
 	digest_sha256(text.data ? text.data : "", text.len, digest);
 	digest_hex(digest, sizeof(digest), hex);
-	buf_addf(c->out, "%s  %s\n", hex, c->words[4]);
+	buf_addf(c->out, "%s  %s\n", hex, c->message[4]);
 }
 
 static void do_texts(const struct command *c)
 {
-	for (size_t i = 4; c->words[i]; i++) {
-		if (!fake_read(c->words[i], c->out)) {
-			fail(c, c->words[i]);
+	for (size_t i = 4; c->message[i]; i++) {
+		if (!fake_read(c->message[i], c->out)) {
+			fail(c, c->message[i]);
 			return;
 		}
 		buf_add(c->out, "", 1);
 	}
 }
 
-/* Files of a folder that mention a pod, but for its own manifest. */
+/* Files of a directory that mention a pod, but for its own manifest. */
 static void do_mentions(const struct command *c)
 {
-	scoped(fake_names) struct fake_names names = fake_list(c->words[4]);
+	scoped(fake_names) struct fake_names names = fake_list(c->message[4]);
 
 	for (size_t i = 0; i < names.count; i++) {
-		scoped(mem) char *path = mem_printf("%s/%s", c->words[4], names.list[i]);
+		scoped(mem) char *path = mem_printf("%s/%s", c->message[4], names.list[i]);
 		scoped(buf) struct buf text = BUF_INIT(FILE_MAX);
 		bool own_etcd = strcmp(names.list[i], "etcd.yaml") == 0;
 		bool own_api = strcmp(names.list[i], "kube-apiserver.yaml") == 0;
@@ -347,7 +350,8 @@ static void do_mentions(const struct command *c)
 
 static void do_list_tools(const struct command *c)
 {
-	scoped(mem) char *tool = mem_printf("%s/etcdutl", c->count > 4 ? c->words[4] : "/nowhere");
+	scoped(mem) char *tool =
+		mem_printf("%s/etcdutl", c->count > 4 ? c->message[4] : "/nowhere");
 
 	if (fake_exists(tool))
 		buf_addf(c->out, "%s\n", tool + strlen(c->root));
@@ -421,10 +425,10 @@ int fake_shell(const char *root, const char *const args[], const struct node_inp
 	if (!known)
 		return 0;
 	while (command.count < WORDS_MAX && args[command.count]) {
-		command.words[command.count] = node_dir_path(root, args[command.count]);
+		command.message[command.count] = node_dir_path(root, args[command.count]);
 		command.count++;
 	}
-	while (command.first < command.count && command.words[command.first][0] == '-')
+	while (command.first < command.count && command.message[command.first][0] == '-')
 		command.first++;
 	*status = 0;
 	known->run(&command);

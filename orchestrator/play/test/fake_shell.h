@@ -1,5 +1,5 @@
 /*
- * fake_shell: does what the verbs' commands do to files, below a fake node's root, without a
+ * fake_shell: does what the steps' commands do to files, below a fake node's root, without a
  * process.  test_play plays one restore with the real commands, so that both agree.
  */
 #pragma once

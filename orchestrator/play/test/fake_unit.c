@@ -14,12 +14,13 @@ bool fake_unit_is_held(const struct fake_node *fake)
 
 static void reload(struct fake_node *fake)
 {
-	scoped(mem) char *folder = mem_printf("%s/etc/systemd/system/" FAKE_UNIT ".d", fake->root);
-	scoped(fake_names) struct fake_names names = fake_list(folder);
+	scoped(mem) char *directory =
+		mem_printf("%s/etc/systemd/system/" FAKE_UNIT ".d", fake->root);
+	scoped(fake_names) struct fake_names names = fake_list(directory);
 
 	fake->machine->unit_held[0] = '\0';
 	for (size_t i = 0; i < names.count; i++) {
-		scoped(mem) char *path = mem_printf("%s/%s", folder, names.list[i]);
+		scoped(mem) char *path = mem_printf("%s/%s", directory, names.list[i]);
 		scoped(buf) struct buf text = BUF_INIT(4096);
 		if (names.list[i][0] != '.' && fake_read(path, &text))
 			sscanf(strstr(buf_str(&text), "[Unit]"),

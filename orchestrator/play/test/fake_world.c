@@ -24,9 +24,9 @@ static const char other_yaml[] = "apiVersion: v1\nkind: Pod\nmetadata:\n  name: 
 
 static void write_text(const char *root, const char *path, const char *text)
 {
-	scoped(mem) char *whole = mem_printf("%s%s", root, path);
+	scoped(mem) char *complete = mem_printf("%s%s", root, path);
 
-	fake_write(whole, text, strlen(text), 0600);
+	fake_write(complete, text, strlen(text), 0600);
 }
 
 static void make_member(struct fake_world *world, size_t i, bool is_unit, bool wal_dir)
@@ -55,8 +55,8 @@ static void make_member_files(const char *root, const struct member *m, const ch
 	scoped(mem) char *tools = mem_printf("%s/opt", root);
 
 	if (m->unit) {
-		fake_make_folders(units);
-		fake_make_folders(tools);
+		fake_make_dirs(units);
+		fake_make_dirs(tools);
 		write_text(root, "/opt/etcdutl", "");
 	} else {
 		write_text(root, MANIFESTS "/etcd.yaml", etcd_yaml);
@@ -74,13 +74,13 @@ static void make_node(struct fake_world *world, size_t i, bool blank)
 	const struct host host = cluster_host(&world->cluster, i);
 
 	world->machines[i] = (struct fake_machine){ .next_pid = 100 };
-	*fake = (struct fake_node){ .root = mem_printf("%s/%s", world->nodes_folder, host.name),
+	*fake = (struct fake_node){ .root = mem_printf("%s/%s", world->nodes_dir, host.name),
 				    .world = world,
 				    .member = host.member,
 				    .has_api = !host.member || !world->cluster.other_count,
 				    .machine = &world->machines[i] };
 	scoped(mem) char *manifests = mem_printf("%s" MANIFESTS, fake->root);
-	fake_make_folders(manifests);
+	fake_make_dirs(manifests);
 	for (size_t k = 0; !blank && fake->has_api && api_pods[k]; k++) {
 		scoped(mem) char *path = mem_printf(MANIFESTS "/%s.yaml", api_pods[k]);
 		write_text(fake->root, path, other_yaml);
@@ -116,7 +116,7 @@ static void make_context(struct fake_world *world)
 
 	digest_sha256("a snapshot", 10, digest);
 	digest_hex(digest, sizeof(digest), world->snapshot_sha256);
-	world->snapshot = mem_printf("%s/snapshot.db", world->folder);
+	world->snapshot = mem_printf("%s/snapshot.db", world->directory);
 	write_text(world->snapshot, "", "a snapshot");
 	world->ctx = (struct play_ctx){ .run = FAKE_RUN,
 					.token = FAKE_TOKEN,
@@ -148,8 +148,8 @@ void fake_world_open_as(struct fake_world *world, unsigned layout, size_t count,
 	size_t size = FAKE_NODES_MAX * sizeof(struct fake_machine);
 	struct err err = ERR_INIT;
 
-	*world = (struct fake_world){ .folder = fake_folder("fake-world"), .count = count };
-	world->nodes_folder = mem_printf("%s/nodes", world->folder);
+	*world = (struct fake_world){ .directory = fake_dir("fake-world"), .count = count };
+	world->nodes_dir = mem_printf("%s/nodes", world->directory);
 	world->machines =
 		mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 	if (world->machines == MAP_FAILED)
@@ -186,17 +186,17 @@ void fake_world_survivor(struct fake_world *world)
 void fake_world_close(struct fake_world *world)
 {
 	fleet_free(world->fleet);
-	fake_remove(world->folder, -1);
+	fake_remove(world->directory, -1);
 	munmap(world->machines, FAKE_NODES_MAX * sizeof(struct fake_machine));
 	for (size_t i = 0; i < world->count; i++)
 		free(world->nodes[i].root);
 	free(world->snapshot);
-	free(world->nodes_folder);
-	free(world->folder);
+	free(world->nodes_dir);
+	free(world->directory);
 	arena_free(world->cluster.arena);
 }
 
-void fake_world_mend(struct fake_world *world)
+void fake_world_repair(struct fake_world *world)
 {
 	for (size_t i = 0; i < world->count; i++) {
 		world->nodes[i].lost = false;
@@ -210,7 +210,7 @@ char *fake_world_tree(struct fake_world *world)
 {
 	scoped(buf) struct buf out = BUF_INIT(TREE_MAX);
 
-	fake_tree(world->nodes_folder, &out);
+	fake_tree(world->nodes_dir, &out);
 	return mem_strdup(buf_str(&out));
 }
 
@@ -253,35 +253,35 @@ bool fake_world_alarmed(const struct fake_world *world)
 
 void fake_world_save(struct fake_world *world, struct fake_saved *slot)
 {
-	if (!slot->folder)
-		slot->folder = fake_folder("fake-saved");
-	fake_remove(slot->folder, -1);
-	fake_copy(world->nodes_folder, slot->folder);
+	if (!slot->directory)
+		slot->directory = fake_dir("fake-saved");
+	fake_remove(slot->directory, -1);
+	fake_copy(world->nodes_dir, slot->directory);
 	memcpy(slot->machines, world->machines, sizeof(slot->machines));
 }
 
 void fake_world_load(struct fake_world *world, const struct fake_saved *slot)
 {
-	fake_remove(world->nodes_folder, -1);
-	fake_copy(slot->folder, world->nodes_folder);
+	fake_remove(world->nodes_dir, -1);
+	fake_copy(slot->directory, world->nodes_dir);
 	memcpy(world->machines, slot->machines, sizeof(slot->machines));
-	fake_world_mend(world);
+	fake_world_repair(world);
 }
 
 void fake_world_take(struct fake_world *world, struct fake_saved *slot)
 {
-	fake_remove(world->nodes_folder, -1);
-	if (rename(slot->folder, world->nodes_folder))
+	fake_remove(world->nodes_dir, -1);
+	if (rename(slot->directory, world->nodes_dir))
 		abort();
-	free(slot->folder);
-	slot->folder = NULL;
+	free(slot->directory);
+	slot->directory = NULL;
 	memcpy(world->machines, slot->machines, sizeof(slot->machines));
-	fake_world_mend(world);
+	fake_world_repair(world);
 }
 
 void fake_saved_scoped(struct fake_saved *slot)
 {
-	if (slot->folder)
-		fake_remove(slot->folder, -1);
-	free(slot->folder);
+	if (slot->directory)
+		fake_remove(slot->directory, -1);
+	free(slot->directory);
 }

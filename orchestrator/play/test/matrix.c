@@ -147,15 +147,15 @@ static size_t count_without(const struct stage *stage)
 	size_t without = 0;
 
 	for (size_t i = 0; i < (matrix->undo ? book->commit : book->count); i++) {
-		const struct step *step = &book->steps[i];
+		const struct playbook_step *step = &book->steps[i];
 		size_t slot = i + (matrix->undo ? (size_t)SLOT_UNDO : (size_t)SLOT_STEP);
-		const struct verb *verb = matrix->undo ? step->undo : step->verb;
+		const struct step_type *type = matrix->undo ? step->undo : step->type;
 		for (size_t node = 0; node < matrix->nodes; node++) {
-			if (!verb || !step_runs_on(step, &stage->world.ctx, node) ||
+			if (!type || !step_runs_on(step, &stage->world.ctx, node) ||
 			    !has_faults(stage, node) || has_case(stage, slot, node))
 				continue;
 			fprintf(stderr, "%s, %zu nodes: %s%s on node %zu has no case\n", book->name,
-				matrix->nodes, matrix->undo ? "undo of " : "", step->verb->name,
+				matrix->nodes, matrix->undo ? "undo of " : "", step->type->name,
 				node + 1);
 			without++;
 		}
@@ -304,7 +304,7 @@ static void print_matrix(const struct matrix *m, size_t count, const struct tall
 	printf("%s%s%s%s%s%s%s%s%s, %zu node%s: %zu cases, stride %zu", m->playbook,
 	       m->layout & FAKE_UNITS ? " of units" : "",
 	       m->layout & FAKE_SPLIT ? " with split roles" : "",
-	       m->wal_dir ? " with a WAL folder" : "", m->survivor ? " on one of three" : "",
+	       m->wal_dir ? " with a WAL directory" : "", m->survivor ? " on one of three" : "",
 	       m->alarm ? " with an alarm" : "", m->undo ? ", undo" : "",
 	       m->taken ? ", taken over" : "", m->journal ? ", journal's disk full" : "", m->nodes,
 	       m->nodes == 1 ? "" : "s", count, m->stride);

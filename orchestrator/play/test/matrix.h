@@ -13,7 +13,7 @@ struct matrix {
 	const char *playbook;
 	size_t nodes;
 	unsigned layout; /* see enum fake_layout */
-	bool wal_dir;    /* a WAL folder of its own */
+	bool wal_dir;    /* a WAL directory of its own */
 	bool undo; /* the last step before the commit is refused, and the faults are in the undo */
 	bool survivor; /* its one node is what is left of three */
 	bool alarm;    /* the snapshot has a NOSPACE alarm */
@@ -41,7 +41,7 @@ size_t matrix_play(const struct matrix *matrix, size_t *cases);
 /* Plays all wanted matrices of a playbook, with these strides. */
 struct matrix_strides {
 	size_t three, five;
-	size_t few;  /* of a WAL folder, and of undos, where the nodes are few */
+	size_t few;  /* of a WAL directory, and of undos, where the nodes are few */
 	size_t undo; /* of undos with 3 nodes */
 };
 size_t matrix_play_all(const char *playbook, const struct matrix_strides *strides);

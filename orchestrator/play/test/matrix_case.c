@@ -34,12 +34,12 @@ static bool report_failure(const struct stage *stage, struct tally *tally, const
 			   : c->slot == SLOT_TAKE   ? "take over"
 			   : c->slot == SLOT_COMMIT ? "the commit"
 			   : undo                   ? stage->book.steps[index].undo->name
-						    : stage->book.steps[index].verb->name;
+						    : stage->book.steps[index].type->name;
 
 	if (__atomic_add_fetch(&tally->failed, 1, __ATOMIC_SEQ_CST) <= SHOWN_MAX)
 		fprintf(stderr, "%s, %zu nodes: %s%s on node %zu, command %u, %s: %s: %s: %s\n",
 			stage->matrix->playbook, stage->matrix->nodes, undo ? "undo by " : "", name,
-			c->node + 1, c->command, fault_words(c->fault), when, what, more);
+			c->node + 1, c->command, fault_message(c->fault), when, what, more);
 	return false;
 }
 
@@ -54,9 +54,9 @@ static bool same_tree(const struct stage *stage, struct tally *tally, const char
 	for (; got[at] && got[at] == want[at]; at++)
 		if (got[at] == '\n')
 			line = at + 1;
-	scoped(mem) char *words =
+	scoped(mem) char *message =
 		mem_printf("\n\tis     %.200s\n\tshould %.200s", got + line, want + line);
-	return report_failure(stage, tally, when, what, words);
+	return report_failure(stage, tally, when, what, message);
 }
 
 /* The nodes are what the outcome says: all as before, or all as after. */
@@ -139,7 +139,7 @@ static bool recover_unknown(struct stage *stage, struct tally *tally, bool undo)
 	struct err err = ERR_INIT;
 	world->ctx.undoing = true;
 	for (size_t i = 0; i < world->count; i++)
-		if ((world->rebuild ? verb_unlock_blank : unlock_unstarted_run)(
+		if ((world->rebuild ? step_unlock_blank : unlock_unstarted_run)(
 			    &world->fleet_nodes[i], &world->ctx, deadline_in(SHORT_MS), &err))
 			return report_failure(stage, tally, "tidying up", "fails", err.text);
 	scoped(mem) char *now = matrix_tree(world);
@@ -202,8 +202,8 @@ static bool any_lacks_files(struct fake_world *world)
 /* From a stop half-way, as another machine would: on to the end, or back. */
 static bool recover(struct stage *stage, struct tally *tally, struct recovery *way)
 {
-	static const char *const words[] = { "run", "resume", "resume after the commit",
-					     "resume --undo" };
+	static const char *const message[] = { "run", "resume", "resume after the commit",
+					       "resume --undo" };
 	scoped(arena) struct arena *arena = arena_new();
 	struct fake_world *world = &stage->world;
 	scoped(mem) char *run = mem_strdup(world->ctx.run);
@@ -211,7 +211,7 @@ static bool recover(struct stage *stage, struct tally *tally, struct recovery *w
 	struct found found;
 
 	way->watch.slot = SLOTS;
-	fake_world_mend(world);
+	fake_world_repair(world);
 	if (matrix_find(world, &stage->book, run, arena, &found, &err))
 		return report_failure(stage, tally, "looking at the nodes", "failed", err.text);
 	if (!found.known)
@@ -233,22 +233,22 @@ static bool recover(struct stage *stage, struct tally *tally, struct recovery *w
 		wanted = PLAY_UNDONE;
 	struct run_result result = matrix_run(world, &stage->book, how, way->kill, &way->watch);
 	if (way->kill)
-		return result.killed || report_failure(stage, tally, words[how],
+		return result.killed || report_failure(stage, tally, message[how],
 						       "the second kill did not strike", "");
 	if (result.outcome != wanted)
-		return report_failure(stage, tally, words[how],
+		return report_failure(stage, tally, message[how],
 				      way->without ? "without the snapshot ends otherwise"
 						   : "fails",
 				      result.err.text);
-	return wanted == PLAY_UNDONE ? check_undone(stage, tally, words[how], &result)
-				     : check_outcome(stage, tally, words[how], &result);
+	return wanted == PLAY_UNDONE ? check_undone(stage, tally, message[how], &result)
+				     : check_outcome(stage, tally, message[how], &result);
 }
 
 void matrix_forget_journals(const struct stage *stage)
 {
-	scoped(mem) char *folder = mem_printf("%s/journals", stage->world.folder);
+	scoped(mem) char *directory = mem_printf("%s/journals", stage->world.directory);
 
-	fake_remove(folder, -1);
+	fake_remove(directory, -1);
 }
 
 /*
@@ -302,7 +302,7 @@ static bool kill_again(struct stage *stage, struct tally *tally, const struct re
 {
 	struct matrix_case second;
 	struct recovery way = { .undo = played->undo, .kill = &second };
-	struct fake_saved stopped = { .folder = NULL };
+	struct fake_saved stopped = { .directory = NULL };
 	bool well = true;
 
 	if (played->watch.slot == SLOTS || !choose_kill(stage, &played->watch, &second))
@@ -332,7 +332,7 @@ static bool recover_every_way(struct stage *stage, struct tally *tally)
 	const struct matrix_case *c = stage->now;
 	bool again = stage->matrix->again && stage->number % stage->matrix->again == 0;
 	bool sends = c->slot >= SLOT_STEP && c->slot < SLOT_UNDO &&
-		     strcmp(stage->book.steps[c->slot - SLOT_STEP].verb->name, "put-snapshot") == 0;
+		     strcmp(stage->book.steps[c->slot - SLOT_STEP].type->name, "put-snapshot") == 0;
 
 	bool lacks = plays(stage, "restore") && (again || sends);
 
@@ -368,7 +368,7 @@ static const char *not_the_case(const struct stage *stage, const struct run_resu
 }
 
 bool matrix_take_over(struct stage *stage, const struct matrix_case *stop,
-		      const struct matrix_case *then, struct run_result *result,
+		      const struct matrix_case *earlier, struct run_result *result,
 		      struct watch *watch)
 {
 	scoped(arena) struct arena *arena = arena_new();
@@ -380,11 +380,11 @@ bool matrix_take_over(struct stage *stage, const struct matrix_case *stop,
 	*result = matrix_run(world, &stage->book, HOW_RUN, stop, watch);
 	if (!result->killed)
 		return false;
-	fake_world_mend(world);
+	fake_world_repair(world);
 	matrix_forget_journals(stage);
 	if (matrix_find(world, &stage->book, run, arena, &found, &result->err) || !found.known)
 		return false;
-	*result = matrix_run(world, &stage->book, choose_how(stage, &found, &way), then, watch);
+	*result = matrix_run(world, &stage->book, choose_how(stage, &found, &way), earlier, watch);
 	return true;
 }
 
@@ -396,7 +396,7 @@ bool matrix_case_play(struct stage *stage, struct tally *tally)
 	struct run_result result;
 
 	if (stage->as_before)
-		fake_world_mend(world);
+		fake_world_repair(world);
 	else
 		fake_world_load(world, &stage->first);
 	stage->as_before = false;

@@ -39,7 +39,7 @@ bool matrix_case_play(struct stage *stage, struct tally *tally);
  * was not killed, or cannot be found again.
  */
 bool matrix_take_over(struct stage *stage, const struct matrix_case *stop,
-		      const struct matrix_case *then, struct run_result *result,
+		      const struct matrix_case *earlier, struct run_result *result,
 		      struct watch *watch);
 
 /* How a run without a fault ends: a drill is undone. */

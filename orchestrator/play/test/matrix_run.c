@@ -127,7 +127,8 @@ static void count_slot(struct watch *watch)
 	}
 }
 
-static void on_begin(void *arg, size_t number, size_t of, const struct step *step, bool undo)
+static void on_begin(void *arg, size_t number, size_t of, const struct playbook_step *step,
+		     bool undo)
 {
 	struct watch *watch = arg;
 
@@ -138,7 +139,7 @@ static void on_begin(void *arg, size_t number, size_t of, const struct step *ste
 	slot_begins(watch, number - 1 + (undo ? (size_t)SLOT_UNDO : (size_t)SLOT_STEP));
 }
 
-static void on_end(void *arg, const struct step *step, uint64_t ms, bool failed, bool undo)
+static void on_end(void *arg, const struct playbook_step *step, uint64_t ms, bool failed, bool undo)
 {
 	struct watch *watch = arg;
 
@@ -169,7 +170,7 @@ static void on_commit(void *arg, const char *text)
 static struct journal *open_journal(struct fake_world *world, enum how how)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	scoped(mem) char *folder = mem_printf("%s/journals", world->folder);
+	scoped(mem) char *directory = mem_printf("%s/journals", world->directory);
 	struct tree *header = tree_map(arena);
 	struct err err = ERR_INIT;
 
@@ -178,8 +179,8 @@ static struct journal *open_journal(struct fake_world *world, enum how how)
 	tree_set_string(arena, header, "cluster", "test");
 	tree_set_string(arena, header, "run", world->ctx.run);
 	struct journal *journal =
-		how == HOW_RUN ? journal_new(folder, "test", world->ctx.run, header, &err)
-			       : journal_reopen(folder, "test", world->ctx.run, header, &err);
+		how == HOW_RUN ? journal_new(directory, "test", world->ctx.run, header, &err)
+			       : journal_reopen(directory, "test", world->ctx.run, header, &err);
 	if (!journal) {
 		fprintf(stderr, "%s\n", err.text);
 		abort();
@@ -376,9 +377,9 @@ char *matrix_tree(struct fake_world *world)
 const char *matrix_journal(struct fake_world *world, const char *run,
 			   const struct run_result *result)
 {
-	static const char *const words[] = { "done", "untouched", "undone", NULL };
+	static const char *const message[] = { "done", "untouched", "undone", NULL };
 	scoped(arena) struct arena *arena = arena_new();
-	scoped(mem) char *path = mem_printf("%s/journals/test/%s.jsonl", world->folder, run);
+	scoped(mem) char *path = mem_printf("%s/journals/test/%s.jsonl", world->directory, run);
 	struct journal_story story;
 	struct err err = ERR_INIT;
 
@@ -399,7 +400,7 @@ const char *matrix_journal(struct fake_world *world, const char *run,
 			       ? "the journal says that all is well"
 			       : NULL;
 	/* a drill that went well is undone, and called done */
-	return strcmp(story.outcome, result->went_well ? "done" : words[result->outcome]) == 0
+	return strcmp(story.outcome, result->went_well ? "done" : message[result->outcome]) == 0
 		       ? NULL
 		       : "the journal's outcome is another";
 }

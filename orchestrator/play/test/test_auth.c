@@ -23,7 +23,7 @@ struct scene {
 
 static struct run_result play_new(struct scene *s, const char *playbook)
 {
-	scoped(mem) char *journals = mem_printf("%s/journals", s->world.folder);
+	scoped(mem) char *journals = mem_printf("%s/journals", s->world.directory);
 
 	fake_remove(journals, -1); /* of the rollback before: its run has the same name */
 	matrix_book(s->arena, playbook, &s->book);
@@ -52,12 +52,12 @@ static void scene_close(struct scene *s)
 }
 
 /* The rollback is undone: the restored data serves, and why is said. */
-static struct run_result check_undone(struct scene *s, const char *words)
+static struct run_result check_undone(struct scene *s, const char *message)
 {
 	struct run_result result = play_new(s, "rollback");
 
 	CHECK_INT(result.outcome, PLAY_UNDONE);
-	CHECK_HAS(result.err.text, words);
+	CHECK_HAS(result.err.text, message);
 	CHECK(fake_world_serves(&s->world, FAKE_TOKEN));
 	CHECK_STR(fake_world_broken(&s->world), NULL);
 	scoped(mem) char *now = fake_world_tree(&s->world);
@@ -145,10 +145,10 @@ static void test_resumed(void)
 	matrix_book(s.arena, "rollback", &s.book);
 	matrix_context(&s.world, &s.book);
 	for (size_t i = 0; i < s.book.count; i++)
-		if (strcmp(s.book.steps[i].verb->name, "compare-etcd") == 0)
+		if (strcmp(s.book.steps[i].type->name, "compare-etcd") == 0)
 			killed.slot = i + SLOT_STEP;
 	CHECK(matrix_run(&s.world, &s.book, HOW_RUN, &killed, &s.watch).killed);
-	fake_world_mend(&s.world);
+	fake_world_repair(&s.world);
 	CHECK_INT(matrix_find(&s.world, &s.book, ROLLBACK_RUN, s.arena, &found, &err), 0);
 	CHECK(!found.committed && !s.world.play_nodes[1].hash_refused);
 	struct run_result result = matrix_run(&s.world, &s.book, HOW_RESUME, NULL, &s.watch);

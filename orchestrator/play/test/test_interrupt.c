@@ -21,7 +21,7 @@ static struct {
 } at;
 
 /* Which signals come, and when. */
-struct moment {
+struct recovery {
 	size_t step; /* from 1 */
 	bool at_end; /* of the step; else at its beginning */
 	int first;
@@ -30,20 +30,21 @@ struct moment {
 };
 
 struct watch {
-	const struct moment *moment;
+	const struct recovery *recovery;
 	bool sent, sent_again;
 	size_t number; /* of the step that is played */
 };
 
 static void send_second(struct watch *watch)
 {
-	if (watch->sent && !watch->sent_again && watch->moment->second) {
+	if (watch->sent && !watch->sent_again && watch->recovery->second) {
 		watch->sent_again = true;
-		kill(getpid(), watch->moment->second);
+		kill(getpid(), watch->recovery->second);
 	}
 }
 
-static void on_begin(void *arg, size_t number, size_t of, const struct step *step, bool undo)
+static void on_begin(void *arg, size_t number, size_t of, const struct playbook_step *step,
+		     bool undo)
 {
 	struct watch *watch = arg;
 
@@ -51,31 +52,31 @@ static void on_begin(void *arg, size_t number, size_t of, const struct step *ste
 	(void)step;
 	watch->number = number;
 	send_second(watch);
-	if (!undo && !watch->moment->at_end && number == watch->moment->step && !watch->sent) {
+	if (!undo && !watch->recovery->at_end && number == watch->recovery->step && !watch->sent) {
 		watch->sent = true;
-		kill(getpid(), watch->moment->first);
+		kill(getpid(), watch->recovery->first);
 		if (number > at.commit)
 			send_second(watch);
 	}
 }
 
-static void on_end(void *arg, const struct step *step, uint64_t ms, bool failed, bool undo)
+static void on_end(void *arg, const struct playbook_step *step, uint64_t ms, bool failed, bool undo)
 {
 	struct watch *watch = arg;
 	(void)step;
 	(void)ms;
 	(void)failed;
-	if (!undo && watch->moment->at_end && watch->number == watch->moment->step &&
+	if (!undo && watch->recovery->at_end && watch->number == watch->recovery->step &&
 	    !watch->sent) {
 		watch->sent = true;
-		kill(getpid(), watch->moment->first);
+		kill(getpid(), watch->recovery->first);
 	}
 }
 
 static size_t number_of(const struct playbook *book, const char *name)
 {
 	for (size_t i = 0; i < book->count; i++)
-		if (strcmp(book->steps[i].verb->name, name) == 0)
+		if (strcmp(book->steps[i].type->name, name) == 0)
 			return i + 1;
 	abort();
 }
@@ -97,13 +98,13 @@ static void find_steps(void)
 
 enum way { RUN, FINISH, UNDO };
 
-/* Plays in this process; moment NULL: nothing comes. */
+/* Plays in this process; recovery point NULL: nothing comes. */
 static enum play_outcome play_book(struct fake_world *world, enum way way,
-				   const struct moment *moment, struct err *err)
+				   const struct recovery *recovery, struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	const struct playbook_text *text = playbook_text_find("restore");
-	struct watch watch = { .moment = moment };
+	struct watch watch = { .recovery = recovery };
 	struct playbook book;
 	struct play play = { .playbook = &book, .fleet = world->fleet, .ctx = &world->ctx };
 
@@ -112,7 +113,7 @@ static enum play_outcome play_book(struct fake_world *world, enum way way,
 	for (size_t i = 0; i < book.count; i++)
 		if (book.steps[i].timeout_ms > SHORT_MS)
 			book.steps[i].timeout_ms = SHORT_MS;
-	if (moment)
+	if (recovery)
 		play.events = (struct play_events){ .arg = &watch,
 						    .step_begins = on_begin,
 						    .step_ended = on_end };
@@ -126,7 +127,7 @@ static enum play_outcome play_book(struct fake_world *world, enum way way,
  * when it stopped at once.
  */
 enum { STOPPED_AT_ONCE = 5, CANCELLED = 50 };
-static int play_child(struct fake_world *world, const struct moment *moment)
+static int play_child(struct fake_world *world, const struct recovery *recovery)
 {
 	int status = 0;
 
@@ -137,8 +138,8 @@ static int play_child(struct fake_world *world, const struct moment *moment)
 		/* libuv's threads do not live through a fork: a fleet of its own */
 		world->fleet = fleet_new(world->fleet_nodes, world->count);
 		fake_exit_counts();
-		signal(SIGHUP, moment->nohup ? SIG_IGN : SIG_DFL);
-		int outcome = (int)play_book(world, RUN, moment, &err);
+		signal(SIGHUP, recovery->nohup ? SIG_IGN : SIG_DFL);
+		int outcome = (int)play_book(world, RUN, recovery, &err);
 		if (outcome == PLAY_NEEDS_YOU && !err.hint[0])
 			outcome = 99; /* the way on is missing */
 		_exit(outcome + (err.code == ERR_CANCELLED ? CANCELLED : 0));
@@ -150,13 +151,13 @@ static int play_child(struct fake_world *world, const struct moment *moment)
 
 static const int signals[] = { SIGINT, SIGTERM, SIGHUP };
 
-static void check_undone(const struct moment *moment)
+static void check_undone(const struct recovery *recovery)
 {
 	struct fake_world world;
 
 	fake_world_open(&world, NODES, false);
 	scoped(mem) char *before = fake_world_tree(&world);
-	CHECK_INT(play_child(&world, moment), CANCELLED + PLAY_UNDONE);
+	CHECK_INT(play_child(&world, recovery), CANCELLED + PLAY_UNDONE);
 	scoped(mem) char *now = fake_world_tree(&world);
 	CHECK_STR(now, before);
 	CHECK(fake_world_serves(&world, FAKE_OLD_TOKEN));
@@ -168,17 +169,17 @@ static void test_undoes(void)
 {
 	for (size_t s = 0; s < 3; s++)
 		for (size_t step = at.lock + 1; step <= at.commit; step++) {
-			const struct moment moment = { .step = step, .first = signals[s] };
-			check_undone(&moment);
+			const struct recovery recovery = { .step = step, .first = signals[s] };
+			check_undone(&recovery);
 		}
 }
 
 /* When the last step before the commit has just ended it is not too late. */
 static void test_undoes_just_before_the_commit(void)
 {
-	const struct moment moment = { .step = at.commit, .at_end = true, .first = SIGINT };
+	const struct recovery recovery = { .step = at.commit, .at_end = true, .first = SIGINT };
 
-	check_undone(&moment);
+	check_undone(&recovery);
 }
 
 /* Past the commit: the step is ended, the next is not begun, and a resume goes to the end. */
@@ -186,11 +187,11 @@ static void test_stops_past_the_commit(void)
 {
 	for (size_t s = 0; s < 3; s++)
 		for (size_t step = at.commit + 1; step <= at.last; step++) {
-			const struct moment moment = { .step = step, .first = signals[s] };
+			const struct recovery recovery = { .step = step, .first = signals[s] };
 			struct fake_world world;
 			struct err err = ERR_INIT;
 			fake_world_open(&world, NODES, false);
-			int status = play_child(&world, &moment);
+			int status = play_child(&world, &recovery);
 			CHECK_INT(status, step == at.last ? PLAY_DONE : CANCELLED + PLAY_NEEDS_YOU);
 			/* its API servers are started only by the step that does that */
 			bool served = fake_world_serves(&world, FAKE_TOKEN);
@@ -206,13 +207,15 @@ static void test_stops_past_the_commit(void)
 /* The second Ctrl-C ends the undo where it is, and what is left can be undone. */
 static void test_second_stops_at_once(void)
 {
-	const struct moment moment = { .step = at.stop_etcd, .first = SIGINT, .second = SIGINT };
+	const struct recovery recovery = { .step = at.stop_etcd,
+					   .first = SIGINT,
+					   .second = SIGINT };
 	struct fake_world world;
 	struct err err = ERR_INIT;
 
 	fake_world_open(&world, NODES, false);
 	scoped(mem) char *before = fake_world_tree(&world);
-	CHECK_INT(play_child(&world, &moment), STOPPED_AT_ONCE);
+	CHECK_INT(play_child(&world, &recovery), STOPPED_AT_ONCE);
 	scoped(mem) char *middle = fake_world_tree(&world);
 	CHECK(strcmp(middle, before) != 0);
 	CHECK_INT(play_book(&world, UNDO, NULL, &err), PLAY_UNDONE);
@@ -224,14 +227,14 @@ static void test_second_stops_at_once(void)
 /* So does it past the commit. */
 static void test_second_stops_at_once_past_the_commit(void)
 {
-	const struct moment moment = { .step = at.start_apiserver + 1,
-				       .first = SIGTERM,
-				       .second = SIGINT };
+	const struct recovery recovery = { .step = at.start_apiserver + 1,
+					   .first = SIGTERM,
+					   .second = SIGINT };
 	struct fake_world world;
 	struct err err = ERR_INIT;
 
 	fake_world_open(&world, NODES, false);
-	CHECK_INT(play_child(&world, &moment), STOPPED_AT_ONCE);
+	CHECK_INT(play_child(&world, &recovery), STOPPED_AT_ONCE);
 	CHECK_INT(play_book(&world, FINISH, NULL, &err), PLAY_DONE);
 	CHECK(fake_world_serves(&world, FAKE_TOKEN));
 	fake_world_close(&world);
@@ -244,18 +247,18 @@ static void test_second_stops_at_once_past_the_commit(void)
 static void test_second_hangup_is_no_hurry(void)
 {
 	for (size_t s = 1; s < 3; s++) {
-		const struct moment moment = { .step = at.stop_etcd,
-					       .first = SIGHUP,
-					       .second = signals[s] };
-		check_undone(&moment);
+		const struct recovery recovery = { .step = at.stop_etcd,
+						   .first = SIGHUP,
+						   .second = signals[s] };
+		check_undone(&recovery);
 	}
 }
 
 /* Under nohup a lost terminal is nothing; Ctrl-C still is something. */
 static void test_nohup(void)
 {
-	const struct moment hangup = { .step = at.stop_etcd, .first = SIGHUP, .nohup = true };
-	const struct moment both = { .step = at.stop_etcd, .first = SIGTERM, .nohup = true };
+	const struct recovery hangup = { .step = at.stop_etcd, .first = SIGHUP, .nohup = true };
+	const struct recovery both = { .step = at.stop_etcd, .first = SIGTERM, .nohup = true };
 	struct fake_world world;
 
 	fake_world_open(&world, NODES, false);

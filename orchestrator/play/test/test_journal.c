@@ -14,7 +14,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-static char folder[] = "/tmp/test-journal-XXXXXX";
+static char directory[] = "/tmp/test-journal-XXXXXX";
 
 /* What was synced: paths that end in it, in their order. */
 static char synced[4096];
@@ -37,9 +37,9 @@ int ftruncate(int fd, off_t size)
 	return keeps_all ? -1 : (int)syscall(SYS_ftruncate, fd, size);
 }
 
-static void make_folder(void)
+static void make_dir(void)
 {
-	CHECK(mkdtemp(folder) != NULL);
+	CHECK(mkdtemp(directory) != NULL);
 }
 
 static struct tree *header(struct arena *arena)
@@ -64,7 +64,7 @@ static unsigned mode_of(const char *path)
 static void test_lines(void)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	scoped(mem) char *state = mem_printf("%s/a/b", folder);
+	scoped(mem) char *state = mem_printf("%s/a/b", directory);
 	scoped(mem) char *cluster = mem_printf("%s/prod", state);
 	scoped(mem) char *path = mem_printf("%s/run-1.jsonl", cluster);
 	scoped(buf) struct buf text = BUF_INIT(64 * 1024);
@@ -134,10 +134,11 @@ static void test_names(void)
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		scoped(arena) struct arena *arena = arena_new();
 		scoped(mem) char *run = mem_printf("name-%zu", i);
-		scoped(mem) char *want = mem_printf("%s/%s/%s.jsonl", folder, cases[i].part, run);
+		scoped(mem) char *want =
+			mem_printf("%s/%s/%s.jsonl", directory, cases[i].part, run);
 		struct err err = ERR_INIT;
 		struct journal *journal =
-			journal_new(folder, cases[i].cluster, run, header(arena), &err);
+			journal_new(directory, cases[i].cluster, run, header(arena), &err);
 		CHECK(journal != NULL);
 		if (journal)
 			CHECK_STR(journal_path(journal), want);
@@ -149,10 +150,10 @@ static void test_names(void)
 static void test_places(void)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	scoped(mem) char *state = mem_printf("%s/state", folder);
+	scoped(mem) char *state = mem_printf("%s/state", directory);
 	struct err err = ERR_INIT;
 
-	setenv("HOME", folder, 1);
+	setenv("HOME", directory, 1);
 	setenv("XDG_STATE_HOME", state, 1);
 	struct journal *journal = journal_new(NULL, "c", "r", header(arena), &err);
 	scoped(mem) char *one = mem_printf("%s/kubectl-etcd-backup/c/r.jsonl", state);
@@ -162,7 +163,8 @@ static void test_places(void)
 	/* what is not absolute does not count */
 	setenv("XDG_STATE_HOME", "relative", 1);
 	journal = journal_new(NULL, "c", "r", header(arena), &err);
-	scoped(mem) char *two = mem_printf("%s/.local/state/kubectl-etcd-backup/c/r.jsonl", folder);
+	scoped(mem) char *two =
+		mem_printf("%s/.local/state/kubectl-etcd-backup/c/r.jsonl", directory);
 	CHECK_STR(journal ? journal_path(journal) : NULL, two);
 	journal_free(journal);
 }
@@ -170,16 +172,16 @@ static void test_places(void)
 static void test_errors(void)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	scoped(mem) char *file = mem_printf("%s/file", folder);
+	scoped(mem) char *file = mem_printf("%s/file", directory);
 	struct err err = ERR_INIT;
 
 	/* no journal is written over */
-	struct journal *journal = journal_new(folder, "twice", "r", header(arena), &err);
+	struct journal *journal = journal_new(directory, "twice", "r", header(arena), &err);
 	CHECK(journal != NULL);
-	CHECK(journal_new(folder, "twice", "r", header(arena), &err) == NULL);
+	CHECK(journal_new(directory, "twice", "r", header(arena), &err) == NULL);
 	CHECK_ERR(err, ERR_FILE, "twice/r.jsonl");
 
-	/* a file where a folder must be */
+	/* a file where a directory must be */
 	close(open(file, O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
 	err = ERR_INIT;
 	CHECK(journal_new(file, "c", "r", header(arena), &err) == NULL);
@@ -231,7 +233,7 @@ static void test_half_a_line(void)
 		struct journal_story story = { .outcome = NULL };
 		struct err err = ERR_INIT;
 		struct journal *journal =
-			journal_new(folder, i ? "stuck" : "half", "r", header(arena), &err);
+			journal_new(directory, i ? "stuck" : "half", "r", header(arena), &err);
 		CHECK(journal != NULL);
 		if (!journal)
 			return;
@@ -246,13 +248,13 @@ static void test_half_a_line(void)
 	}
 }
 
-/* Each new folder's name, the file's, and the file itself; not again where they are there. */
+/* Each new directory's name, the file's, and the file itself; not again where they are there. */
 static void test_synced(void)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	scoped(mem) char *state = mem_printf("%s/new/state", folder);
-	scoped(mem) char *want =
-		mem_printf("%s %s/new %s %s/c %s/c/r.jsonl ", folder, folder, state, state, state);
+	scoped(mem) char *state = mem_printf("%s/new/state", directory);
+	scoped(mem) char *want = mem_printf("%s %s/new %s %s/c %s/c/r.jsonl ", directory, directory,
+					    state, state, state);
 	scoped(mem) char *again = mem_printf("%s/c %s/c/r-2.jsonl ", state, state);
 	struct err err = ERR_INIT;
 
@@ -269,37 +271,37 @@ static void test_synced(void)
 static void test_reopened(void)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	scoped(mem) char *path = mem_printf("%s/again/r.jsonl", folder);
+	scoped(mem) char *path = mem_printf("%s/again/r.jsonl", directory);
 	struct err err = ERR_INIT;
-	struct journal *journal = journal_new(folder, "again", "r", header(arena), &err);
+	struct journal *journal = journal_new(directory, "again", "r", header(arena), &err);
 
 	CHECK(journal != NULL);
-	CHECK(journal_reopen(folder, "again", "r", header(arena), &err) == NULL);
+	CHECK(journal_reopen(directory, "again", "r", header(arena), &err) == NULL);
 	CHECK_ERR(err, ERR_UNSAFE, "still working");
 	journal_free(journal);
 
 	err = ERR_INIT;
 	CHECK_INT(unlink(path), 0);
 	CHECK_INT(mkdir(path, 0700), 0);
-	CHECK(journal_reopen(folder, "again", "r", header(arena), &err) == NULL);
+	CHECK(journal_reopen(directory, "again", "r", header(arena), &err) == NULL);
 	CHECK_ERR(err, ERR_FILE, path);
 
 	/* what a line has room for */
-	scoped(mem) char *words = mem_zalloc(100 * 1024);
-	memset(words, 'x', 100 * 1024 - 1);
+	scoped(mem) char *message = mem_zalloc(100 * 1024);
+	memset(message, 'x', 100 * 1024 - 1);
 	err = ERR_INIT;
-	journal = journal_new(folder, "long", "r", header(arena), &err);
-	CHECK_INT(journal ? journal_add(journal, "failed", "x", NULL, words, &err) : 0, -1);
+	journal = journal_new(directory, "long", "r", header(arena), &err);
+	CHECK_INT(journal ? journal_add(journal, "failed", "x", NULL, message, &err) : 0, -1);
 	CHECK(err.code != ERR_NONE);
 	journal_free(journal);
 }
 
-static void drop_folder(void)
+static void drop_dir(void)
 {
-	scoped(mem) char *command = mem_printf("rm -rf '%s'", folder);
+	scoped(mem) char *command = mem_printf("rm -rf '%s'", directory);
 
 	CHECK_INT(system(command), 0);
 }
 
-TESTS(TEST(make_folder), TEST(test_lines), TEST(test_names), TEST(test_places), TEST(test_errors),
-      TEST(test_half_a_line), TEST(test_synced), TEST(test_reopened), TEST(drop_folder))
+TESTS(TEST(make_dir), TEST(test_lines), TEST(test_names), TEST(test_places), TEST(test_errors),
+      TEST(test_half_a_line), TEST(test_synced), TEST(test_reopened), TEST(drop_dir))

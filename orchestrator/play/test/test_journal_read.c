@@ -19,19 +19,19 @@
 #define END "{\"time\": \"t3\", \"event\": \"end\"}\n"
 #define UNDONE "{\"time\": \"t3\", \"event\": \"end\", \"error\": \"undone\"}\n"
 
-static char *folder;
+static char *directory;
 
-static void make_folder(void)
+static void make_dir(void)
 {
-	folder = fake_folder("test-journal-read");
+	directory = fake_dir("test-journal-read");
 }
 
 static char *write_journal(const char *cluster, const char *run, const char *text)
 {
-	scoped(mem) char *part = mem_printf("%s/%s", folder, cluster);
+	scoped(mem) char *part = mem_printf("%s/%s", directory, cluster);
 	char *path = mem_printf("%s/%s.jsonl", part, run);
 
-	fake_make_folders(part);
+	fake_make_dirs(part);
 	fake_write(path, text, strlen(text), 0600);
 	return path;
 }
@@ -86,7 +86,7 @@ static void test_zeros(void)
 	CHECK(story.committed);
 	CHECK_STR(story.outcome, "done");
 	/* and what is added is seen */
-	struct journal *journal = journal_reopen(folder, "zeros", "r-1", header, &err);
+	struct journal *journal = journal_reopen(directory, "zeros", "r-1", header, &err);
 	CHECK_STR(journal ? journal_path(journal) : NULL, path);
 	if (!journal)
 		return;
@@ -104,7 +104,7 @@ static void test_zeros(void)
 static void test_refused(void)
 {
 	static const struct {
-		const char *text, *words;
+		const char *text, *message;
 	} cases[] = {
 		{ "", "empty" },
 		{ "\n", "not the journal" },
@@ -123,11 +123,11 @@ static void test_refused(void)
 		struct journal_story story;
 		struct err err = ERR_INIT;
 		CHECK_INT(journal_read(path, arena, &story, &err), -1);
-		CHECK_ERR(err, ERR_CONFIG, cases[i].words);
+		CHECK_ERR(err, ERR_CONFIG, cases[i].message);
 		CHECK_HAS(err.text, path);
 	}
 	scoped(arena) struct arena *arena = arena_new();
-	scoped(mem) char *link_path = mem_printf("%s/bad/link.jsonl", folder);
+	scoped(mem) char *link_path = mem_printf("%s/bad/link.jsonl", directory);
 	struct journal_story story;
 	struct err err = ERR_INIT;
 	CHECK_INT(journal_read("/nowhere/x.jsonl", arena, &story, &err), -1);
@@ -147,7 +147,7 @@ static void test_reopened(void)
 	struct err err = ERR_INIT;
 	struct stat st;
 
-	struct journal *journal = journal_reopen(folder, "c", "r-1", header, &err);
+	struct journal *journal = journal_reopen(directory, "c", "r-1", header, &err);
 	CHECK(journal != NULL);
 	if (!journal)
 		return;
@@ -165,7 +165,7 @@ static void test_reopened(void)
 	tree_set_string(arena, header, "apiVersion", "etcd-backup/v1");
 	tree_set_string(arena, header, "cluster", "d");
 	tree_set_string(arena, header, "run", "r-3");
-	journal = journal_reopen(folder, "d", "r-3", header, &err);
+	journal = journal_reopen(directory, "d", "r-3", header, &err);
 	CHECK(journal != NULL);
 	if (!journal)
 		return;
@@ -176,7 +176,7 @@ static void test_reopened(void)
 }
 
 /* A torn line that cannot be ended: what comes after it would be lost with it. */
-static void test_not_mended(void)
+static void test_not_repaired(void)
 {
 	scoped(mem) char *path = write_journal("full", "r-1", HEADER BEGIN "{\"event\": \"o");
 	struct rlimit was, none;
@@ -187,25 +187,25 @@ static void test_not_mended(void)
 	none = (struct rlimit){ (rlim_t)st.st_size, was.rlim_max };
 	signal(SIGXFSZ, SIG_IGN);
 	CHECK_INT(setrlimit(RLIMIT_FSIZE, &none), 0);
-	CHECK(journal_reopen(folder, "full", "r-1", NULL, &err) == NULL);
+	CHECK(journal_reopen(directory, "full", "r-1", NULL, &err) == NULL);
 	CHECK_INT(setrlimit(RLIMIT_FSIZE, &was), 0);
 	CHECK_ERR(err, ERR_FILE, path);
 	CHECK_INT(unlink(path), 0);
 }
 
 struct seen {
-	char words[512];
+	char message[512];
 	size_t bad, stop_at, count;
 };
 
 static int see(void *arg, const struct journal_story *story, const struct err *bad)
 {
 	struct seen *seen = arg;
-	size_t len = strlen(seen->words);
+	size_t len = strlen(seen->message);
 
 	seen->bad += bad != NULL;
 	CHECK(story->path != NULL);
-	snprintf(seen->words + len, sizeof(seen->words) - len, "%s ", bad ? "-" : story->run);
+	snprintf(seen->message + len, sizeof(seen->message) - len, "%s ", bad ? "-" : story->run);
 	return ++seen->count == seen->stop_at ? -1 : 0;
 }
 
@@ -214,7 +214,7 @@ static void count_good(const char *run, size_t good, size_t bad)
 	scoped(arena) struct arena *arena = arena_new();
 	struct seen seen = { .bad = 0 };
 
-	CHECK_INT(journal_each(folder, run, arena, see, &seen), 0);
+	CHECK_INT(journal_each(directory, run, arena, see, &seen), 0);
 	CHECK_INT(seen.count - seen.bad, good);
 	CHECK_INT(seen.bad, bad);
 }
@@ -240,7 +240,7 @@ static void test_beside(void)
 	tree_set_string(arena, header, "run", "r-5");
 	for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
 		scoped(mem) char *path = write_journal("beside", "r-5", others[i]);
-		scoped(mem) char *second = mem_printf("%s/beside/r-5.2.jsonl", folder);
+		scoped(mem) char *second = mem_printf("%s/beside/r-5.2.jsonl", directory);
 		struct journal_story story;
 		struct err err = ERR_INIT;
 		struct stat before, after;
@@ -248,15 +248,15 @@ static void test_beside(void)
 		/* the second time it goes on in it */
 		for (int n = 0; n < 2; n++) {
 			struct journal *journal =
-				journal_reopen(folder, "beside", "r-5", header, &err);
+				journal_reopen(directory, "beside", "r-5", header, &err);
 			CHECK_STR(err.text, "");
 			CHECK_STR(journal ? journal_path(journal) : NULL, second);
 			if (!journal)
 				return;
-			CHECK_INT(journal_use(folder, "r-5"), JOURNAL_HELD);
+			CHECK_INT(journal_use(directory, "r-5"), JOURNAL_HELD);
 			CHECK_INT(journal_add(journal, "end", NULL, NULL, NULL, &err), 0);
 			journal_free(journal);
-			CHECK_INT(journal_use(folder, "r-5"), JOURNAL_IDLE);
+			CHECK_INT(journal_use(directory, "r-5"), JOURNAL_IDLE);
 		}
 		CHECK(stat(path, &after) == 0 && before.st_size == after.st_size);
 		CHECK_INT(journal_read(second, arena, &story, &err), 0);
@@ -272,9 +272,9 @@ static void test_beside(void)
 		scoped(mem) char *path = write_journal("beside", run, "x");
 		CHECK(fake_exists(path));
 	}
-	CHECK(journal_reopen(folder, "beside", "r-5", header, &err) == NULL);
+	CHECK(journal_reopen(directory, "beside", "r-5", header, &err) == NULL);
 	CHECK_ERR(err, ERR_FILE, "beside/r-5.9.jsonl");
-	scoped(mem) char *all = mem_printf("%s/beside", folder);
+	scoped(mem) char *all = mem_printf("%s/beside", directory);
 	fake_remove(all, -1);
 }
 
@@ -299,26 +299,26 @@ static void test_each(void)
 		    none = { .bad = 0 };
 
 	/* so far: bad/link, bad/r-2, c/r-1, d/r-3 */
-	CHECK_INT(journal_each(folder, NULL, arena, see, &all), 0);
-	CHECK_STR(all.words, "- r-1 - r-3 ");
+	CHECK_INT(journal_each(directory, NULL, arena, see, &all), 0);
+	CHECK_STR(all.message, "- r-1 - r-3 ");
 	CHECK_INT(all.bad, 2);
-	CHECK_INT(journal_each(folder, "r-3", arena, see, &one), 0);
-	CHECK_STR(one.words, "r-3 ");
-	CHECK_INT(journal_each(folder, NULL, arena, see, &first), -1);
+	CHECK_INT(journal_each(directory, "r-3", arena, see, &one), 0);
+	CHECK_STR(one.message, "r-3 ");
+	CHECK_INT(journal_each(directory, NULL, arena, see, &first), -1);
 	CHECK_INT(first.count, 1);
 	CHECK_INT(journal_each("/nowhere", NULL, arena, see, &none), 0);
 	CHECK_INT(none.count, 0);
 
-	/* what is no journal, and more folders than are looked into */
-	scoped(mem) char *notes = mem_printf("%s/c/notes.txt", folder);
+	/* what is no journal, and more directories than are looked into */
+	scoped(mem) char *notes = mem_printf("%s/c/notes.txt", directory);
 	fake_write(notes, "x", 1, 0600);
 	struct seen same = { .bad = 0 };
-	CHECK_INT(journal_each(folder, NULL, arena, see, &same), 0);
-	CHECK_STR(same.words, all.words);
-	scoped(mem) char *many = mem_printf("%s/many", folder);
+	CHECK_INT(journal_each(directory, NULL, arena, see, &same), 0);
+	CHECK_STR(same.message, all.message);
+	scoped(mem) char *many = mem_printf("%s/many", directory);
 	for (unsigned i = 0; i < 4200; i++) {
 		scoped(mem) char *cluster = mem_printf("%s/%u", many, i);
-		fake_make_folders(cluster);
+		fake_make_dirs(cluster);
 	}
 	struct seen empty = { .bad = 0 };
 	CHECK_INT(journal_each(many, NULL, arena, see, &empty), 0);
@@ -329,7 +329,7 @@ static void test_each(void)
 	scoped(mem) char *path = write_journal("c", "other-r-3", HEADER);
 	struct seen again = { .bad = 0 };
 	CHECK(fake_exists(path));
-	CHECK_INT(journal_each(folder, "r-3", arena, see, &again), 0);
+	CHECK_INT(journal_each(directory, "r-3", arena, see, &again), 0);
 	CHECK_INT(again.count, 1);
 }
 
@@ -344,25 +344,25 @@ static void test_use(void)
 	tree_set_string(arena, header, "apiVersion", "etcd-backup/v1");
 	tree_set_string(arena, header, "cluster", "used");
 	tree_set_string(arena, header, "run", "r-use");
-	struct journal *journal = journal_new(folder, "used", "r-use", header, &err);
+	struct journal *journal = journal_new(directory, "used", "r-use", header, &err);
 
 	CHECK(journal);
-	CHECK_INT(journal_use(folder, "r-nobodys"), JOURNAL_UNKNOWN);
-	CHECK_INT(journal_use(folder, "r-use"), JOURNAL_HELD);
+	CHECK_INT(journal_use(directory, "r-nobodys"), JOURNAL_UNKNOWN);
+	CHECK_INT(journal_use(directory, "r-use"), JOURNAL_HELD);
 	journal_free(journal);
-	CHECK_INT(journal_use(folder, "r-use"), JOURNAL_IDLE);
+	CHECK_INT(journal_use(directory, "r-use"), JOURNAL_IDLE);
 	/* asking does not hold it */
-	journal = journal_reopen(folder, "used", "r-use", header, &err);
+	journal = journal_reopen(directory, "used", "r-use", header, &err);
 	CHECK(journal);
 	journal_free(journal);
 }
 
-static void drop_folder(void)
+static void drop_dir(void)
 {
-	fake_remove(folder, -1);
-	free(folder);
+	fake_remove(directory, -1);
+	free(directory);
 }
 
-TESTS(TEST(make_folder), TEST(test_stories), TEST(test_zeros), TEST(test_refused),
-      TEST(test_reopened), TEST(test_not_mended), TEST(test_beside), TEST(test_endless),
-      TEST(test_each), TEST(test_use), TEST(drop_folder))
+TESTS(TEST(make_dir), TEST(test_stories), TEST(test_zeros), TEST(test_refused), TEST(test_reopened),
+      TEST(test_not_repaired), TEST(test_beside), TEST(test_endless), TEST(test_each),
+      TEST(test_use), TEST(drop_dir))

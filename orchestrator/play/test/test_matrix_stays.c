@@ -1,5 +1,5 @@
 /*
- * test_matrix_stays: faults that nobody mends: over the restored data an API server never gets ready, no controller takes its
+ * test_matrix_stays: faults that nobody fixes: over the restored data an API server never gets ready, no controller takes its
  * lease, or the load balancer never answers.  A run must end all the same, or say which command ends it: that very command is run.
  */
 #include "base/test/check.h"
@@ -67,10 +67,10 @@ static void write_manifests(void)
 			"kube-apiserver:v1.37.2\n"
 			"    command:\n    - kube-apiserver\n"
 			"    - --etcd-servers=https://127.0.0.1:2379\n";
-		scoped(mem) char *folder =
+		scoped(mem) char *directory =
 			mem_printf("%s/etc/kubernetes/manifests", world.nodes[i].root);
-		scoped(mem) char *etcd_path = mem_printf("%s/etcd.yaml", folder);
-		scoped(mem) char *api_path = mem_printf("%s/kube-apiserver.yaml", folder);
+		scoped(mem) char *etcd_path = mem_printf("%s/etcd.yaml", directory);
+		scoped(mem) char *api_path = mem_printf("%s/kube-apiserver.yaml", directory);
 		fake_write(etcd_path, etcd, strlen(etcd), 0600);
 		fake_write(api_path, api, sizeof(api) - 1, 0600);
 	}
@@ -113,9 +113,9 @@ static int play(const struct stuck *stuck, const char *playbook, struct err *err
 }
 
 /* Runs a command as it stands in a message. */
-static int run_command(const char *words, struct err *err)
+static int run_command(const char *message, struct err *err)
 {
-	scoped(mem) char *copy = mem_printf("%.*s", (int)strcspn(words, "\n"), words);
+	scoped(mem) char *copy = mem_printf("%.*s", (int)strcspn(message, "\n"), message);
 	scoped(mem) char *nodes = mem_printf("--nodes=%s", opts.discover.nodes);
 	char program[] = "kubectl-etcd_backup", yes[] = "--yes";
 	char *argv[16] = { program }, *rest = copy;
@@ -216,7 +216,7 @@ static bool play_case(const struct stuck *stuck, size_t nodes)
 	bool well = true;
 
 	fake_world_open(&world, nodes, false);
-	setenv("XDG_STATE_HOME", world.folder, 1);
+	setenv("XDG_STATE_HOME", world.directory, 1);
 	write_manifests();
 	for (size_t i = 0; i < nodes; i++)
 		buf_addf(&list, "%s%s=10.0.0.%zu", i ? "," : "", world.cluster.members[i].node,

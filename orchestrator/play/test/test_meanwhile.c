@@ -14,13 +14,14 @@ enum { LIMIT_MS = 2000 };
 
 static struct fake_world world;
 
-static int call_verb(const char *name, struct err *err)
+static int call_step(const char *name, struct err *err)
 {
 	*err = ERR_INIT;
-	return verb_find(name)->run(&world.fleet_nodes[0], &world.ctx, deadline_in(LIMIT_MS), err);
+	return step_type_find(name)->run(&world.fleet_nodes[0], &world.ctx, deadline_in(LIMIT_MS),
+					 err);
 }
 
-/* Where the run was cleaned the commit is not noted, and no folder comes back for it. */
+/* Where the run was cleaned the commit is not noted, and no directory comes back for it. */
 static void test_cleaned(void)
 {
 	const struct playbook book = { .count = 2, .commit = 1 };
@@ -29,12 +30,12 @@ static void test_cleaned(void)
 
 	fake_world_open(&world, 1, false);
 	struct play play = { .playbook = &book, .fleet = world.fleet, .ctx = &world.ctx };
-	scoped(mem) char *folder = path_run(&world.ctx, NULL);
-	scoped(mem) char *there = mem_printf("%s%s", world.nodes[0].root, folder);
+	scoped(mem) char *directory = path_run(&world.ctx, NULL);
+	scoped(mem) char *there = mem_printf("%s%s", world.nodes[0].root, directory);
 	err = ERR_INIT;
 	CHECK(play_note_commit(&play, left_out, &err));
 	CHECK(!fake_exists(there));
-	CHECK_INT(call_verb("lock-nodes", &err), 0);
+	CHECK_INT(call_step("lock-nodes", &err), 0);
 	CHECK(play_note_commit(&play, left_out, &err));
 	CHECK(fake_exists(there));
 	CHECK(!left_out[0]);
@@ -53,7 +54,7 @@ static void test_gone_on(void)
 	struct err err;
 
 	fake_world_open(&world, 1, false);
-	CHECK_INT(call_verb("lock-nodes", &err), 0);
+	CHECK_INT(call_step("lock-nodes", &err), 0);
 	CHECK_INT(unlock_unstarted_run(&world.fleet_nodes[0], &world.ctx, deadline_in(LIMIT_MS),
 				       &err),
 		  -1);
@@ -75,9 +76,9 @@ static void test_unread(void)
 	struct err err;
 
 	fake_world_open(&world, 1, false);
-	CHECK_INT(call_verb("lock-nodes", &err), 0);
-	CHECK_INT(call_verb("stop-apiserver", &err), 0);
-	CHECK_INT(call_verb("start-apiserver", &err), 0);
+	CHECK_INT(call_step("lock-nodes", &err), 0);
+	CHECK_INT(call_step("stop-apiserver", &err), 0);
+	CHECK_INT(call_step("start-apiserver", &err), 0);
 	world.nodes[0].answers = unread;
 	CHECK_INT(manifests_changed(&world.fleet_nodes[0], world.ctx.run, deadline_in(LIMIT_MS),
 				    names, &err),

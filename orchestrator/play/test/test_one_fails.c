@@ -16,34 +16,35 @@
 
 enum { NODES = 3 };
 
-struct trouble {
+struct failure {
 	struct fake_world *world;
-	const char *verb; /* at whose forward beginning it comes; NULL: it has come */
+	const char *step_name; /* at whose forward beginning it comes; NULL: it has come */
 	void (*comes)(struct fake_world *world);
 	void (*ends)(struct fake_world *world); /* with the step; NULL: it stays */
 };
 
-static void on_begin(void *arg, size_t number, size_t of, const struct step *step, bool undo)
+static void on_begin(void *arg, size_t number, size_t of, const struct playbook_step *step,
+		     bool undo)
 {
-	struct trouble *t = arg;
+	struct failure *t = arg;
 
 	(void)number;
 	(void)of;
-	if (undo || !t->verb || strcmp(step->verb->name, t->verb) != 0)
+	if (undo || !t->step_name || strcmp(step->type->name, t->step_name) != 0)
 		return;
-	t->verb = NULL;
+	t->step_name = NULL;
 	t->comes(t->world);
 }
 
-static void on_end(void *arg, const struct step *step, uint64_t ms, bool failed, bool undo)
+static void on_end(void *arg, const struct playbook_step *step, uint64_t ms, bool failed, bool undo)
 {
-	const struct trouble *t = arg;
+	const struct failure *t = arg;
 
 	(void)step;
 	(void)ms;
 	(void)failed;
 	(void)undo;
-	if (!t->verb && t->ends)
+	if (!t->step_name && t->ends)
 		t->ends(t->world);
 }
 
@@ -52,25 +53,26 @@ struct scene {
 	struct fake_world world;
 	struct arena *arena;
 	struct playbook book;
-	struct trouble trouble;
+	struct failure failure;
 	struct play play;
 	char *before; /* the nodes */
 	struct err err;
 };
 
-static void scene_open(struct scene *s, const char *verb, void (*comes)(struct fake_world *world))
+static void scene_open(struct scene *s, const char *step_name,
+		       void (*comes)(struct fake_world *world))
 {
 	*s = (struct scene){ .arena = arena_new(), .err = ERR_INIT };
 	fake_clock_stand_still();
 	fake_world_open(&s->world, NODES, false);
 	matrix_book(s->arena, "restore", &s->book);
 	matrix_context(&s->world, &s->book);
-	s->trouble = (struct trouble){ .world = &s->world, .verb = verb, .comes = comes };
+	s->failure = (struct failure){ .world = &s->world, .step_name = step_name, .comes = comes };
 	s->play = (struct play){
 		.playbook = &s->book,
 		.fleet = s->world.fleet,
 		.ctx = &s->world.ctx,
-		.events = { .arg = &s->trouble, .step_begins = on_begin, .step_ended = on_end }
+		.events = { .arg = &s->failure, .step_begins = on_begin, .step_ended = on_end }
 	};
 	s->before = fake_world_tree(&s->world);
 }
@@ -111,11 +113,11 @@ static void last_dies(struct fake_world *world)
  * The last node dies at one step and stays away: the others serve the old data again, and keep the
  * lock; when it is back, the undo is led to its end.
  */
-static void check_dies_at(const char *verb)
+static void check_dies_at(const char *step_name)
 {
 	struct scene s;
 
-	scene_open(&s, verb, last_dies);
+	scene_open(&s, step_name, last_dies);
 	CHECK_INT(play_run(&s.play, &s.err), PLAY_NEEDS_YOU);
 	CHECK_HAS(s.err.text, "cp-3: ");
 	CHECK_HAS(s.err.text, "; then undoing failed: cp-3: ");
@@ -144,11 +146,11 @@ static void test_dies(void)
  * The last node dies past the commit and stays away: the API servers of the others are started all
  * the same, and the lock stays; when it is back, the run is led to its end.
  */
-static void check_dies_after(const char *verb)
+static void check_dies_after(const char *step_name)
 {
 	struct scene s;
 
-	scene_open(&s, verb, last_dies);
+	scene_open(&s, step_name, last_dies);
 	CHECK_INT(play_run(&s.play, &s.err), PLAY_NEEDS_YOU);
 	CHECK_HAS(s.err.text, "cp-3: ");
 	CHECK_HAS(s.err.text, "other nodes continued...locked");

@@ -34,7 +34,7 @@ static enum play_outcome play_book(struct fake_world *world, struct err *err)
 	read_book("restore", arena, &book);
 	/* but real programs on a busy machine */
 	for (size_t i = 0; i < book.count && world->nodes[0].real_commands; i++)
-		book.steps[i].timeout_ms = book.steps[i].verb->timeout_ms;
+		book.steps[i].timeout_ms = book.steps[i].type->timeout_ms;
 	return play_run(&play, err);
 }
 
@@ -92,7 +92,7 @@ static void test_real_commands(void)
 	}
 }
 
-/* In a WAL folder of its own the old files are put aside, and only the restored one is left. */
+/* In a WAL directory of its own the old files are put aside, and only the restored one is left. */
 static void test_wal_dir(void)
 {
 	struct fake_world world;
@@ -115,7 +115,7 @@ static void test_wal_dir(void)
 }
 
 /* Runs with one thing wrong; everything must be as before. */
-static void check_undone(void (*spoil)(struct fake_world *), const char *words)
+static void check_undone(void (*spoil)(struct fake_world *), const char *message)
 {
 	struct fake_world world;
 	struct err err = ERR_INIT;
@@ -127,7 +127,7 @@ static void check_undone(void (*spoil)(struct fake_world *), const char *words)
 	scoped(mem) char *now = fake_world_tree(&world);
 	CHECK(outcome == PLAY_UNDONE || outcome == PLAY_UNTOUCHED);
 	CHECK_STR(now, before);
-	CHECK_HAS(err.text, words);
+	CHECK_HAS(err.text, message);
 	fake_world_close(&world);
 }
 
@@ -175,28 +175,29 @@ struct order {
 	bool first_ready;
 };
 
-static void note_start(void *arg, const struct step *step, const struct node *node, uint64_t ms,
-		       const struct err *err)
+static void note_start(void *arg, const struct playbook_step *step, const struct node *node,
+		       uint64_t ms, const struct err *err)
 {
 	struct order *order = arg;
 	size_t len = strlen(order->nodes);
 
 	(void)ms;
-	if (strcmp(step->verb->name, "start-apiserver") != 0 || len + 2 >= sizeof(order->nodes))
+	if (strcmp(step->type->name, "start-apiserver") != 0 || len + 2 >= sizeof(order->nodes))
 		return;
 	order->nodes[len] = err ? 'x' : (char)('1' + node->index);
 	if (!err && node->index)
 		order->first_ready &= order->world->play_nodes[0].api_ready_at != 0;
 }
 
-static void arm_first_start(void *arg, size_t number, size_t of, const struct step *step, bool undo)
+static void arm_first_start(void *arg, size_t number, size_t of, const struct playbook_step *step,
+			    bool undo)
 {
 	struct order *order = arg;
 	struct fake_node *fake = &order->world->nodes[0];
 
 	(void)number;
 	(void)of;
-	fake->fault = !undo && strcmp(step->verb->name, "start-apiserver") == 0 &&
+	fake->fault = !undo && strcmp(step->type->name, "start-apiserver") == 0 &&
 				      !fake->machine->fault_hit
 			      ? FAULT_BEFORE
 			      : FAULT_NONE;
@@ -250,7 +251,8 @@ static void test_after_the_commit(void)
  * Somebody else goes on with the run, as the API servers stop: this process makes no change more, and
  * undoes nothing.
  */
-static void take_over(void *arg, size_t number, size_t of, const struct step *step, bool undo)
+static void take_over(void *arg, size_t number, size_t of, const struct playbook_step *step,
+		      bool undo)
 {
 	struct fake_world *world = arg;
 	struct play_ctx other = world->ctx;
@@ -258,7 +260,7 @@ static void take_over(void *arg, size_t number, size_t of, const struct step *st
 
 	(void)number;
 	(void)of;
-	if (undo || strcmp(step->verb->name, "stop-apiserver") != 0)
+	if (undo || strcmp(step->type->name, "stop-apiserver") != 0)
 		return;
 	snprintf(other.holder, sizeof(other.holder), "another");
 	for (size_t i = 0; i < NODES; i++)
@@ -281,7 +283,7 @@ static void test_taken_over(void)
 			     .fleet = world.fleet,
 			     .ctx = &world.ctx,
 			     .events = { .arg = &world, .step_begins = take_over } };
-	play.journal = journal_new(world.folder, "test", world.ctx.run, tree_map(arena), &err);
+	play.journal = journal_new(world.directory, "test", world.ctx.run, tree_map(arena), &err);
 	CHECK_INT(play_run(&play, &err), PLAY_NEEDS_YOU);
 	journal_free(play.journal);
 	play.journal = NULL;
@@ -303,11 +305,11 @@ static void test_taken_over(void)
 }
 
 /* Ctrl-C at the same moment */
-static void take_over_and_cancel(void *arg, size_t number, size_t of, const struct step *step,
-				 bool undo)
+static void take_over_and_cancel(void *arg, size_t number, size_t of,
+				 const struct playbook_step *step, bool undo)
 {
 	take_over(arg, number, of, step, undo);
-	if (!undo && strcmp(step->verb->name, "stop-apiserver") == 0)
+	if (!undo && strcmp(step->type->name, "stop-apiserver") == 0)
 		fleet_cancel(((struct fake_world *)arg)->fleet);
 }
 
@@ -408,13 +410,14 @@ static void test_status(void)
 }
 
 /* --timeout expired between two steps: undone. */
-static void let_pass(void *arg, const struct step *step, uint64_t ms, bool failed, bool undo)
+static void let_pass(void *arg, const struct playbook_step *step, uint64_t ms, bool failed,
+		     bool undo)
 {
 	struct play *play = arg;
 
 	(void)ms;
 	(void)failed;
-	if (!undo && strcmp(step->verb->name, "stop-apiserver") == 0)
+	if (!undo && strcmp(step->type->name, "stop-apiserver") == 0)
 		play->deadline = 1;
 }
 
@@ -464,7 +467,7 @@ static void test_undo_fails_for_good(void)
 	tree_set_string(arena, header, "apiVersion", "etcd-backup/v1");
 	tree_set_string(arena, header, "cluster", "test");
 	tree_set_string(arena, header, "run", world.ctx.run);
-	struct journal *journal = journal_new(world.folder, "test", world.ctx.run, header, &err);
+	struct journal *journal = journal_new(world.directory, "test", world.ctx.run, header, &err);
 	struct play play = {
 		.playbook = &book, .fleet = world.fleet, .ctx = &world.ctx, .journal = journal
 	};

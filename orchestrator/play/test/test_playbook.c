@@ -25,18 +25,18 @@ static void test_restore(void)
 	CHECK_STR(err.text, "");
 	CHECK_STR(book.name, "restore");
 	CHECK_INT(strlen(book.sha256), 64);
-	CHECK_STR(book.steps[0].verb->name, "check-nodes");
+	CHECK_STR(book.steps[0].type->name, "check-nodes");
 	CHECK(book.commit > 0 && book.commit < book.count);
-	CHECK_STR(book.steps[book.commit - 1].verb->name, "wait-etcd");
+	CHECK_STR(book.steps[book.commit - 1].type->name, "wait-etcd");
 	CHECK_HAS(book.commit_text, "a failed step is retried");
-	CHECK_STR(book.steps[book.count - 1].verb->name, "unlock-nodes");
+	CHECK_STR(book.steps[book.count - 1].type->name, "unlock-nodes");
 	for (size_t i = 0; i < book.count; i++) {
-		const struct step *step = &book.steps[i];
-		if (i < book.commit && step->verb->kind == VERB_CHANGES)
-			CHECK_STR(step->undo ? step->undo->name : NULL, step->verb->inverse);
+		const struct playbook_step *step = &book.steps[i];
+		if (i < book.commit && step->type->kind == STEP_CHANGES)
+			CHECK_STR(step->undo ? step->undo->name : NULL, step->type->inverse);
 		if (i >= book.commit)
 			CHECK(step->undo == NULL);
-		CHECK_INT(step->timeout_ms, step->verb->timeout_ms);
+		CHECK_INT(step->timeout_ms, step->type->timeout_ms);
 	}
 	CHECK(playbook_text_find("no-such") == NULL);
 }
@@ -90,7 +90,7 @@ static void test_read(void)
 #define CHECKS HEAD "- do: check-nodes\n"
 
 static const struct {
-	const char *text, *words;
+	const char *text, *message;
 } bad[] = {
 	/* the document */
 	{ "", "list of steps" },
@@ -106,15 +106,15 @@ static const struct {
 	{ CHECKS "---\n" CHECKS, "more than one document" },
 	{ "name: x\nname: y\nsteps: [do: check-nodes]\n", "line 2: duplicate key \"name\"" },
 	{ HEAD "- do: [\n", "playbook: YAML line 4" },
-	/* keys and verbs */
+	/* keys and steps */
 	{ CHECKS "  when: never\n", "line 4: unknown key \"when\"" },
-	{ CHECKS "- check-nodes\n", "line 4: ...do: VERB" },
-	{ CHECKS "- undo: stop-etcd\n", "line 4: ...do: VERB" },
-	{ CHECKS "-\n", "a step needs do: VERB" },
-	{ CHECKS "- do: [check-nodes]\n", "line 4: ...do: VERB" },
-	{ CHECKS "- do: no-such\n", "line 4: unknown verb \"no-such\"" },
-	{ CHECKS "- do: Check-Nodes\n", "line 4: unknown verb" },
-	{ CHECKS "- do: ''\n", "line 4: unknown verb" },
+	{ CHECKS "- check-nodes\n", "line 4: ...do: STEP" },
+	{ CHECKS "- undo: stop-etcd\n", "line 4: ...do: STEP" },
+	{ CHECKS "-\n", "a step needs do: STEP" },
+	{ CHECKS "- do: [check-nodes]\n", "line 4: ...do: STEP" },
+	{ CHECKS "- do: no-such\n", "line 4: unknown step \"no-such\"" },
+	{ CHECKS "- do: Check-Nodes\n", "line 4: unknown step" },
+	{ CHECKS "- do: ''\n", "line 4: unknown step" },
 	{ CHECKS "- do: check-nodes\n  do: check-nodes\n", "line 5: duplicate key \"do\"" },
 	/* undo */
 	{ HEAD "- do: stop-etcd\n  undo: start-apiserver\n",
@@ -130,7 +130,7 @@ static const struct {
 	/* commit */
 	{ HEAD "- commit: one\n- do: check-nodes\n- commit: two\n", "line 5: a second commit" },
 	{ CHECKS "- commit: here\n  do: check-nodes\n", "line 5: unknown key \"do\"" },
-	{ CHECKS "- commit:\n", "line 4: ...do: VERB" },
+	{ CHECKS "- commit:\n", "line 4: ...do: STEP" },
 	/* on */
 	{ CHECKS "  on: last\n", "line 3: on: \"last\"" },
 	{ CHECKS "  on: first\n", "line 3: on: \"first\"" },
@@ -138,7 +138,7 @@ static const struct {
 	{ CHECKS "  order: any\n", "line 3: order: \"any\"" },
 	{ CHECKS "  on: [first]\n", "line 4: on: ...one word" },
 	/* ahead */
-	{ CHECKS "  ahead: nothing\n", "ahead: \"nothing\": want a read-only verb" },
+	{ CHECKS "  ahead: nothing\n", "ahead: \"nothing\": want a read-only step" },
 	{ CHECKS "  ahead: stop-etcd\n", "line 3: ahead: \"stop-etcd\"...read-only" },
 	{ CHECKS "  on: first etcd\n  ahead: wait-etcd\n", "runs on all nodes" },
 	{ CHECKS "  ahead: [wait-etcd]\n", "line 4: ahead: ...one word" },
@@ -165,7 +165,7 @@ static void test_bad(void)
 		struct playbook book;
 		struct err err;
 		CHECK_INT(read_text(arena, bad[i].text, &book, &err), -1);
-		CHECK_ERR(err, ERR_CONFIG, bad[i].words);
+		CHECK_ERR(err, ERR_CONFIG, bad[i].message);
 	}
 }
 
@@ -195,20 +195,20 @@ static void test_limits(void)
 	CHECK_HAS(err.text, "more than 65536 bytes");
 }
 
-/* Of the table of verbs: an inverse is a verb, and its inverse is the first. */
+/* Of the table of steps: an inverse is a step, and its inverse is the first. */
 static void test_inverses(void)
 {
-	for (const struct verb *verb = verbs; verb->name; verb++) {
-		CHECK(verb_find(verb->name) == verb);
-		CHECK(verb->timeout_ms && verb->timeout_ms <= verb->timeout_max_ms);
-		if (!verb->inverse)
+	for (const struct step_type *type = step_types; type->name; type++) {
+		CHECK(step_type_find(type->name) == type);
+		CHECK(type->timeout_ms && type->timeout_ms <= type->timeout_max_ms);
+		if (!type->inverse)
 			continue;
-		const struct verb *inverse = verb_find(verb->inverse);
+		const struct step_type *inverse = step_type_find(type->inverse);
 		CHECK(inverse != NULL);
-		CHECK_STR(inverse ? inverse->inverse : NULL, verb->name);
-		CHECK_INT(verb->kind, VERB_CHANGES);
+		CHECK_STR(inverse ? inverse->inverse : NULL, type->name);
+		CHECK_INT(type->kind, STEP_CHANGES);
 	}
-	CHECK(verb_find("") == NULL);
+	CHECK(step_type_find("") == NULL);
 }
 
 TESTS(TEST(test_restore), TEST(test_read), TEST(test_bad), TEST(test_limits), TEST(test_inverses))

@@ -1,6 +1,6 @@
 /*
  * test_recorded: a restore that an earlier version has finished can be rolled back and cleaned.
- * e2e/recorded has the run's folder, as that version left it on these fake nodes.
+ * e2e/recorded has the run's directory, as that version left it on these fake nodes.
  */
 #include "base/test/check.h"
 #include "matrix_run.h"

@@ -47,7 +47,8 @@ static void test_undo_leaves_a_unit_down_that_was_down(void)
 	fake_world_close(&world);
 }
 
-static void lose_in_undo(void *hosts, size_t number, size_t of, const struct step *step, bool undo)
+static void lose_in_undo(void *hosts, size_t number, size_t of, const struct playbook_step *step,
+			 bool undo)
 {
 	(void)number, (void)of, (void)step;
 	if (undo)
@@ -75,7 +76,7 @@ static void test_undo_starts_apiservers_only_over_a_majority(void)
 		for (size_t host = MEMBERS; host < HOSTS; host++)
 			CHECK_INT(world.machines[host].api_pid != 0, i / 2 == 0);
 
-		fake_world_mend(&world);
+		fake_world_repair(&world);
 		CHECK_INT(matrix_find(&world, &book, FAKE_RUN, arena, &found, &err), 0);
 		CHECK_INT(matrix_run(&world, &book, HOW_UNDO, NULL, &watch).outcome, PLAY_UNDONE);
 		CHECK(fake_world_serves(&world, FAKE_OLD_TOKEN));
@@ -97,7 +98,7 @@ static void test_commit_needs_a_majority_of_members(void)
 		struct err err = ERR_INIT;
 
 		for (size_t host = 0; host < HOSTS; host++)
-			CHECK_INT(verb_lock_nodes(&world.fleet_nodes[host], &world.ctx,
+			CHECK_INT(step_lock_nodes(&world.fleet_nodes[host], &world.ctx,
 						  deadline_in(SHORT_MS), &err),
 				  0);
 		lose(cases[i].lost);
@@ -119,10 +120,10 @@ static void test_start_is_marked_first(void)
 	struct run_state state;
 
 	open_restore(arena, FAKE_SPLIT, 2);
-	CHECK_INT(verb_lock_nodes(node, &world.ctx, deadline_in(SHORT_MS), &err), 0);
-	CHECK_INT(verb_stop_apiserver(node, &world.ctx, deadline_in(SHORT_MS), &err), 0);
+	CHECK_INT(step_lock_nodes(node, &world.ctx, deadline_in(SHORT_MS), &err), 0);
+	CHECK_INT(step_stop_apiserver(node, &world.ctx, deadline_in(SHORT_MS), &err), 0);
 	world.nodes[1].answers = cut;
-	CHECK_INT(verb_start_apiserver(node, &world.ctx, deadline_in(SHORT_MS), &err), -1);
+	CHECK_INT(step_start_apiserver(node, &world.ctx, deadline_in(SHORT_MS), &err), -1);
 	CHECK_INT(run_state_read(node, FAKE_RUN, arena, deadline_in(SHORT_MS), &state, &err), 0);
 	CHECK(world.machines[1].api_pid);
 	CHECK_INT(state.phase, PHASE_API_STARTED);

@@ -109,22 +109,22 @@ static void test_safe_paths(void)
 {
 	static const struct {
 		const char *line;
-		enum folder_role role;
+		enum dir_role role;
 		const char *wrong; /* NULL: nothing */
 	} cases[] = {
-		{ "755 0 0 directory|/var/lib", FOLDER_OF_ROOT, NULL },
-		{ "775 0 0 directory|/var/lib", FOLDER_OF_ROOT, NULL },
-		{ "700 0 0 directory|/var/lib/etcd", FOLDER_OF_ETCD, NULL },
-		{ "700 999 998 directory|/var/lib/etcd", FOLDER_OF_ETCD, NULL },
-		{ "777 0 0 symbolic link|/var/lib/etcd", FOLDER_OF_ETCD, NULL },
-		{ "777 999 0 symbolic link|/var/lib/etcd/wal", FOLDER_OF_ETCD, "symbolic link" },
-		{ "775 997 997 directory|/etc/kubernetes", FOLDER_OF_KUBELET, NULL },
-		{ "777 997 997 directory|/etc/kubernetes", FOLDER_OF_KUBELET, "world-writable" },
-		{ "1777 0 0 directory|/tmp", FOLDER_OF_ROOT, "/tmp is world-writable (mode 1777)" },
-		{ "2775 0 50 directory|/data", FOLDER_OF_ROOT,
+		{ "755 0 0 directory|/var/lib", DIR_OF_ROOT, NULL },
+		{ "775 0 0 directory|/var/lib", DIR_OF_ROOT, NULL },
+		{ "700 0 0 directory|/var/lib/etcd", DIR_OF_ETCD, NULL },
+		{ "700 999 998 directory|/var/lib/etcd", DIR_OF_ETCD, NULL },
+		{ "777 0 0 symbolic link|/var/lib/etcd", DIR_OF_ETCD, NULL },
+		{ "777 999 0 symbolic link|/var/lib/etcd/wal", DIR_OF_ETCD, "symbolic link" },
+		{ "775 997 997 directory|/etc/kubernetes", DIR_OF_KUBELET, NULL },
+		{ "777 997 997 directory|/etc/kubernetes", DIR_OF_KUBELET, "world-writable" },
+		{ "1777 0 0 directory|/tmp", DIR_OF_ROOT, "/tmp is world-writable (mode 1777)" },
+		{ "2775 0 50 directory|/data", DIR_OF_ROOT,
 		  "/data is group-writable (gid 50, mode 2775)" },
-		{ "770 999 998 directory|/data/etcd", FOLDER_OF_ETCD, "is group-writable" },
-		{ "755 1000 1000 directory|/data", FOLDER_OF_ROOT, "/data ...uid 1000" },
+		{ "770 999 998 directory|/data/etcd", DIR_OF_ETCD, "is group-writable" },
+		{ "755 1000 1000 directory|/data", DIR_OF_ROOT, "/data ...uid 1000" },
 	};
 	static const char *const bad[] = {
 		"", "nonsense", "755", "755 0", "755 0 0", "755 0 0 directory", "755 directory|/var"
@@ -142,22 +142,23 @@ static void test_safe_paths(void)
 		CHECK(err.hint[0] != 0);
 	}
 	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
-		CHECK_INT(probe_parse_safe(bad[i], FOLDER_OF_ROOT, &is_link, &err), -1);
+		CHECK_INT(probe_parse_safe(bad[i], DIR_OF_ROOT, &is_link, &err), -1);
 		CHECK_INT(err.code, ERR_REMOTE);
 	}
 }
 
-/* Root's own link is followed, and all folders on that way count, too. */
+/* Root's own link is followed, and all directories on that way count, too. */
 static void test_linked_data_dir(void)
 {
-	char folder[] = "/var/lib/test_probe.XXXXXX";
+	char directory[] = "/var/lib/test_probe.XXXXXX";
 	struct err err = ERR_INIT;
 	struct node node;
 
-	if (geteuid() || !mkdtemp(folder))
-		SKIP("only root can make a folder that root trusts");
-	scoped(mem) char *link = mem_printf("%s/etcd", folder),
-			 *disk = mem_printf("%s/disk", folder), *data = mem_printf("%s/etcd", disk);
+	if (geteuid() || !mkdtemp(directory))
+		SKIP("only root can make a directory that root trusts");
+	scoped(mem) char *link = mem_printf("%s/etcd", directory),
+			 *disk = mem_printf("%s/disk", directory),
+			 *data = mem_printf("%s/etcd", disk);
 	const struct member member = { .data_dir = link };
 	node_local_init(&node, "here");
 	CHECK(!mkdir(disk, 0755) && !symlink("disk/etcd/", link));
@@ -168,7 +169,7 @@ static void test_linked_data_dir(void)
 	CHECK(!chown(disk, 1000, 0));
 	CHECK_INT(probe_safe_member(&node, &member, deadline_in(20000), &err), -1);
 	CHECK_ERR(err, ERR_UNSAFE, "/disk ...uid 1000");
-	CHECK(!unlink(link) && !rmdir(data) && !rmdir(disk) && !rmdir(folder));
+	CHECK(!unlink(link) && !rmdir(data) && !rmdir(disk) && !rmdir(directory));
 }
 
 TESTS(TEST(test_safe_paths), TEST(test_linked_data_dir), TEST(test_pids), TEST(test_pids_max),

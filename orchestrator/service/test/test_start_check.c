@@ -50,10 +50,10 @@ static struct service etcd;
 
 static void put(const char *path, const char *text)
 {
-	scoped(mem) char *folder = mem_printf("%.*s", (int)(strrchr(path, '/') - path), path);
+	scoped(mem) char *directory = mem_printf("%.*s", (int)(strrchr(path, '/') - path), path);
 	struct err err = ERR_INIT;
 
-	CHECK_INT(node_run(&node, argv("mkdir", "-p", folder), deadline_in(SOON_MS), NULL, &err),
+	CHECK_INT(node_run(&node, argv("mkdir", "-p", directory), deadline_in(SOON_MS), NULL, &err),
 		  0);
 	CHECK_INT(node_write(&node, text, strlen(text), path, 0600, deadline_in(SOON_MS), &err), 0);
 }

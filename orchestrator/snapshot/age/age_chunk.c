@@ -20,22 +20,22 @@ static void make_nonce(uint64_t number, bool last, uint8_t out[CRYPTO_NONCE])
 	out[11] = last;
 }
 
-void age_chunk_seal(struct age_chunks *chunks, const void *plain, size_t len, bool last,
-		    uint8_t *out)
+void age_chunk_encrypt(struct age_chunks *chunks, const void *plain, size_t len, bool last,
+		       uint8_t *out)
 {
 	uint8_t nonce[CRYPTO_NONCE];
 
 	make_nonce(chunks->number++, last, nonce);
-	crypto_seal(chunks->key, nonce, no_aad, plain, len, out);
+	crypto_encrypt(chunks->key, nonce, no_aad, plain, len, out);
 }
 
-int age_chunk_open(struct age_chunks *chunks, const void *sealed, size_t len, bool last,
-		   uint8_t *out)
+int age_chunk_decrypt(struct age_chunks *chunks, const void *encrypted, size_t len, bool last,
+		      uint8_t *out)
 {
 	uint8_t nonce[CRYPTO_NONCE];
 
 	make_nonce(chunks->number, last, nonce);
-	if (crypto_open(chunks->key, nonce, no_aad, sealed, len, out))
+	if (crypto_decrypt(chunks->key, nonce, no_aad, encrypted, len, out))
 		return -1;
 	chunks->number++;
 	return 0;

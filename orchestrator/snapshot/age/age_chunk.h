@@ -8,9 +8,9 @@
 #include "snapshot/age/age_header.h"
 
 enum {
-	AGE_CHUNK = 64 * 1024,               /* plain bytes of every chunk but the last */
-	AGE_SEALED = AGE_CHUNK + CRYPTO_TAG, /* the same, encrypted */
-	AGE_NONCE = 16,                      /* bytes in front of the payload */
+	AGE_CHUNK = 64 * 1024,                  /* plain bytes of every chunk but the last */
+	AGE_ENCRYPTED = AGE_CHUNK + CRYPTO_TAG, /* the same, encrypted */
+	AGE_NONCE = 16,                         /* bytes in front of the payload */
 };
 
 /* The payload's key, and the number of the next chunk.  The owner wipes it. */
@@ -23,12 +23,12 @@ void age_chunks_begin(struct age_chunks *chunks, const uint8_t file_key[AGE_FILE
 		      const uint8_t nonce[AGE_NONCE]);
 
 /* Encrypts the next chunk: out has len + CRYPTO_TAG bytes. */
-void age_chunk_seal(struct age_chunks *chunks, const void *plain, size_t len, bool last,
-		    uint8_t *out);
+void age_chunk_encrypt(struct age_chunks *chunks, const void *plain, size_t len, bool last,
+		       uint8_t *out);
 
 /*
  * Decrypts the next chunk into len - CRYPTO_TAG bytes. -1 if it is damaged or out of order; out is
  * then wiped, and the chunk number does not advance.
  */
-int age_chunk_open(struct age_chunks *chunks, const void *sealed, size_t len, bool last,
-		   uint8_t *out);
+int age_chunk_decrypt(struct age_chunks *chunks, const void *encrypted, size_t len, bool last,
+		      uint8_t *out);

@@ -10,7 +10,7 @@
 
 enum { SLICE = 32 * 1024 };
 
-struct age_open {
+struct age_decrypt {
 	struct sink sink; /* must be first: the callbacks cast it to this struct */
 	struct sink *next;
 	enum { HEADER, NONCE, PAYLOAD } state;
@@ -21,9 +21,9 @@ struct age_open {
 	struct buf header; /* collected until complete */
 	uint8_t file_key[AGE_FILE_KEY];
 	struct age_chunks chunks;
-	size_t len; /* bytes in `sealed`, which first collects the nonce */
-	uint8_t sealed[AGE_SEALED];
-	uint8_t plain[AGE_SEALED];
+	size_t len; /* bytes in `encrypted`, which first collects the nonce */
+	uint8_t encrypted[AGE_ENCRYPTED];
+	uint8_t plain[AGE_ENCRYPTED];
 };
 
 static int hint_other_copy(struct err *err)
@@ -38,7 +38,7 @@ static int report_truncated(struct err *err, const char *where)
 }
 
 /* Unwraps the file key from the complete header, and verifies the header's MAC with it. */
-static int read_header(struct age_open *open, struct err *err)
+static int read_header(struct age_decrypt *open, struct err *err)
 {
 	struct age_header *header = mem_zalloc(sizeof(*header));
 	int bad = age_header_parse(buf_str(&open->header), open->header.len, header, err) ||
@@ -53,7 +53,7 @@ static int read_header(struct age_open *open, struct err *err)
 }
 
 /* Adds bytes to the header; *taken says how many belong to it. */
-static int add_to_header(struct age_open *open, const uint8_t *data, size_t len, size_t *taken,
+static int add_to_header(struct age_decrypt *open, const uint8_t *data, size_t len, size_t *taken,
 			 struct err *err)
 {
 	size_t before = open->header.len, length;
@@ -71,14 +71,14 @@ static int add_to_header(struct age_open *open, const uint8_t *data, size_t len,
 	return read_header(open, err);
 }
 
-static size_t add_to_nonce(struct age_open *open, const uint8_t *data, size_t len)
+static size_t add_to_nonce(struct age_decrypt *open, const uint8_t *data, size_t len)
 {
 	size_t n = AGE_NONCE - open->len < len ? AGE_NONCE - open->len : len;
 
-	memcpy(open->sealed + open->len, data, n);
+	memcpy(open->encrypted + open->len, data, n);
 	open->len += n;
 	if (open->len == AGE_NONCE) {
-		age_chunks_begin(&open->chunks, open->file_key, open->sealed);
+		age_chunks_begin(&open->chunks, open->file_key, open->encrypted);
 		mem_wipe(open->file_key, sizeof(open->file_key));
 		open->state = PAYLOAD;
 		open->len = 0;
@@ -86,7 +86,7 @@ static size_t add_to_nonce(struct age_open *open, const uint8_t *data, size_t le
 	return n;
 }
 
-static unsigned long long chunk_number(const struct age_open *open)
+static unsigned long long chunk_number(const struct age_decrypt *open)
 {
 	return open->chunks.number + 1;
 }
@@ -95,11 +95,12 @@ static unsigned long long chunk_number(const struct age_open *open)
  * Explains a failed decryption. If the chunk decrypts with the opposite `last` flag, the chunk is
  * intact, and the file is truncated or has trailing data.
  */
-static int report_chunk(struct age_open *open, bool last, struct err *err)
+static int report_chunk(struct age_decrypt *open, bool last, struct err *err)
 {
-	bool intact = !age_chunk_open(&open->chunks, open->sealed, open->len, !last, open->plain);
+	bool intact =
+		!age_chunk_decrypt(&open->chunks, open->encrypted, open->len, !last, open->plain);
 
-	if (intact) /* age_chunk_open() has counted it */
+	if (intact) /* age_chunk_decrypt() has counted it */
 		open->chunks.number--;
 	mem_wipe(open->plain, sizeof(open->plain));
 	if (intact && last)
@@ -117,24 +118,25 @@ static int report_chunk(struct age_open *open, bool last, struct err *err)
 	return hint_other_copy(err);
 }
 
-static int decrypt_chunk(struct age_open *open, bool last, struct err *err)
+static int decrypt_chunk(struct age_decrypt *open, bool last, struct err *err)
 {
 	size_t len = open->len - CRYPTO_TAG;
 
-	if (age_chunk_open(&open->chunks, open->sealed, open->len, last, open->plain))
+	if (age_chunk_decrypt(&open->chunks, open->encrypted, open->len, last, open->plain))
 		return report_chunk(open, last, err);
 	open->len = 0;
 	return len ? sink_write(open->next, open->plain, len, err) : 0;
 }
 
 /* A full chunk waits for the next byte, which shows that it is not the last chunk. */
-static int add_to_payload(struct age_open *open, const uint8_t *data, size_t len, struct err *err)
+static int add_to_payload(struct age_decrypt *open, const uint8_t *data, size_t len,
+			  struct err *err)
 {
 	while (len) {
-		if (open->len == AGE_SEALED && decrypt_chunk(open, false, err))
+		if (open->len == AGE_ENCRYPTED && decrypt_chunk(open, false, err))
 			return -1;
-		size_t n = AGE_SEALED - open->len < len ? AGE_SEALED - open->len : len;
-		memcpy(open->sealed + open->len, data, n);
+		size_t n = AGE_ENCRYPTED - open->len < len ? AGE_ENCRYPTED - open->len : len;
+		memcpy(open->encrypted + open->len, data, n);
 		open->len += n;
 		data += n;
 		len -= n;
@@ -143,7 +145,7 @@ static int add_to_payload(struct age_open *open, const uint8_t *data, size_t len
 }
 
 /* Adds bytes of the binary form. */
-static int add_bytes(struct age_open *open, const uint8_t *data, size_t len, struct err *err)
+static int add_bytes(struct age_decrypt *open, const uint8_t *data, size_t len, struct err *err)
 {
 	size_t n = 0;
 
@@ -160,7 +162,7 @@ static int add_bytes(struct age_open *open, const uint8_t *data, size_t len, str
 
 static int open_write(struct sink *sink, const void *data, size_t len, struct err *err)
 {
-	struct age_open *open = (struct age_open *)sink;
+	struct age_decrypt *open = (struct age_decrypt *)sink;
 	const uint8_t *in = data;
 
 	while (len) {
@@ -180,7 +182,7 @@ static int open_write(struct sink *sink, const void *data, size_t len, struct er
 
 static int open_end(struct sink *sink, struct err *err)
 {
-	struct age_open *open = (struct age_open *)sink;
+	struct age_decrypt *open = (struct age_decrypt *)sink;
 
 	if (age_armor_end(&open->armor, err))
 		return -1;
@@ -209,7 +211,7 @@ static int open_end(struct sink *sink, struct err *err)
 
 static void open_free(struct sink *sink)
 {
-	struct age_open *open = (struct age_open *)sink;
+	struct age_decrypt *open = (struct age_decrypt *)sink;
 
 	buf_release(&open->unarmored);
 	buf_release(&open->passphrase);
@@ -218,13 +220,13 @@ static void open_free(struct sink *sink)
 	free(open);
 }
 
-struct sink *age_open_new(const struct age_identities *identities, const struct buf *passphrase,
-			  struct sink *next, struct err *err)
+struct sink *age_decrypt_new(const struct age_identities *identities, const struct buf *passphrase,
+			     struct sink *next, struct err *err)
 {
 	if (crypto_ready(err))
 		return NULL;
 
-	struct age_open *open = mem_zalloc(sizeof(*open));
+	struct age_decrypt *open = mem_zalloc(sizeof(*open));
 	open->sink = (struct sink){ open_write, open_end, open_free };
 	open->next = next;
 	open->unarmored = (struct buf)BUF_INIT(SLICE + 64);

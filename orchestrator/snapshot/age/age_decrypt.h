@@ -1,5 +1,5 @@
 /*
- * age_open: a stage that decrypts an age file (age-encryption.org/v1, binary or armored). Each
+ * age_decrypt: a stage that decrypts an age file (age-encryption.org/v1, binary or armored). Each
  * chunk is authenticated before it is passed on, but the file is known to be complete only when
  * `end` returns 0.
  */
@@ -14,5 +14,5 @@
  * NULL: CONFIG (see crypto_ready). The stage fails with CORRUPT if the file is damaged, truncated,
  * reordered or has trailing data, and with CONFIG if no key matches.
  */
-struct sink *age_open_new(const struct age_identities *identities, const struct buf *passphrase,
-			  struct sink *next, struct err *err);
+struct sink *age_decrypt_new(const struct age_identities *identities, const struct buf *passphrase,
+			     struct sink *next, struct err *err);

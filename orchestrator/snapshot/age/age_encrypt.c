@@ -8,61 +8,61 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct age_seal {
+struct age_encrypt {
 	struct sink sink; /* must be first: the callbacks cast it to this struct */
 	struct sink *next;
 	struct age_chunks chunks;
 	struct buf head; /* header and nonce, until they are sent */
 	size_t len;      /* bytes in `plain` */
 	uint8_t plain[AGE_CHUNK];
-	uint8_t sealed[AGE_SEALED];
+	uint8_t encrypted[AGE_ENCRYPTED];
 };
 
-static int send_head(struct age_seal *seal, struct err *err)
+static int send_head(struct age_encrypt *encrypt, struct err *err)
 {
-	if (!seal->head.len)
+	if (!encrypt->head.len)
 		return 0;
-	if (sink_write(seal->next, seal->head.data, seal->head.len, err))
+	if (sink_write(encrypt->next, encrypt->head.data, encrypt->head.len, err))
 		return -1;
-	buf_release(&seal->head);
+	buf_release(&encrypt->head);
 	return 0;
 }
 
-static int send_chunk(struct age_seal *seal, bool last, struct err *err)
+static int send_chunk(struct age_encrypt *encrypt, bool last, struct err *err)
 {
-	age_chunk_seal(&seal->chunks, seal->plain, seal->len, last, seal->sealed);
-	size_t len = seal->len + CRYPTO_TAG;
-	seal->len = 0;
-	return sink_write(seal->next, seal->sealed, len, err);
+	age_chunk_encrypt(&encrypt->chunks, encrypt->plain, encrypt->len, last, encrypt->encrypted);
+	size_t len = encrypt->len + CRYPTO_TAG;
+	encrypt->len = 0;
+	return sink_write(encrypt->next, encrypt->encrypted, len, err);
 }
 
 /* A full chunk waits for the next byte, which shows that it is not the last chunk. */
-static int seal_write(struct sink *sink, const void *data, size_t len, struct err *err)
+static int encrypt_write(struct sink *sink, const void *data, size_t len, struct err *err)
 {
-	struct age_seal *seal = (struct age_seal *)sink;
+	struct age_encrypt *encrypt = (struct age_encrypt *)sink;
 	const uint8_t *in = data;
 
-	if (send_head(seal, err))
+	if (send_head(encrypt, err))
 		return -1;
 	while (len) {
-		if (seal->len == AGE_CHUNK && send_chunk(seal, false, err))
+		if (encrypt->len == AGE_CHUNK && send_chunk(encrypt, false, err))
 			return -1;
-		size_t n = AGE_CHUNK - seal->len < len ? AGE_CHUNK - seal->len : len;
-		memcpy(seal->plain + seal->len, in, n);
-		seal->len += n;
+		size_t n = AGE_CHUNK - encrypt->len < len ? AGE_CHUNK - encrypt->len : len;
+		memcpy(encrypt->plain + encrypt->len, in, n);
+		encrypt->len += n;
 		in += n;
 		len -= n;
 	}
 	return 0;
 }
 
-static int seal_end(struct sink *sink, struct err *err)
+static int encrypt_end(struct sink *sink, struct err *err)
 {
-	struct age_seal *seal = (struct age_seal *)sink;
+	struct age_encrypt *encrypt = (struct age_encrypt *)sink;
 
-	if (send_head(seal, err) || send_chunk(seal, true, err))
+	if (send_head(encrypt, err) || send_chunk(encrypt, true, err))
 		return -1;
-	return sink_end(seal->next, err);
+	return sink_end(encrypt->next, err);
 }
 
 static int add_stanzas(const struct age_recipients *recipients, const struct buf *passphrase,
@@ -76,21 +76,21 @@ static int add_stanzas(const struct age_recipients *recipients, const struct buf
 	return 0;
 }
 
-static void seal_free(struct sink *sink)
+static void encrypt_free(struct sink *sink)
 {
-	struct age_seal *seal = (struct age_seal *)sink;
+	struct age_encrypt *encrypt = (struct age_encrypt *)sink;
 
-	buf_release(&seal->head);
-	mem_wipe(seal, sizeof(*seal));
-	free(seal);
+	buf_release(&encrypt->head);
+	mem_wipe(encrypt, sizeof(*encrypt));
+	free(encrypt);
 }
 
-static struct sink *seal_new(const struct age_recipients *recipients, const struct buf *passphrase,
-			     struct sink *next, struct err *err)
+static struct sink *encrypt_new(const struct age_recipients *recipients,
+				const struct buf *passphrase, struct sink *next, struct err *err)
 {
 	scoped(buf) struct buf head = BUF_INIT(AGE_HEADER_MAX + AGE_NONCE);
 	uint8_t file_key[AGE_FILE_KEY], nonce[AGE_NONCE];
-	struct age_seal *seal = NULL;
+	struct age_encrypt *encrypt = NULL;
 
 	if (crypto_ready(err))
 		return NULL;
@@ -103,34 +103,34 @@ static struct sink *seal_new(const struct age_recipients *recipients, const stru
 		goto out;
 	}
 
-	seal = mem_zalloc(sizeof(*seal));
-	seal->sink = (struct sink){ seal_write, seal_end, seal_free };
-	seal->next = next;
-	seal->head = head;
+	encrypt = mem_zalloc(sizeof(*encrypt));
+	encrypt->sink = (struct sink){ encrypt_write, encrypt_end, encrypt_free };
+	encrypt->next = next;
+	encrypt->head = head;
 	head = (struct buf)BUF_INIT(0);
-	age_chunks_begin(&seal->chunks, file_key, nonce);
+	age_chunks_begin(&encrypt->chunks, file_key, nonce);
 out:
 	mem_wipe(file_key, sizeof(file_key));
-	return seal ? &seal->sink : NULL;
+	return encrypt ? &encrypt->sink : NULL;
 }
 
-struct sink *age_seal_new(const struct age_recipients *recipients, struct sink *next,
-			  struct err *err)
+struct sink *age_encrypt_new(const struct age_recipients *recipients, struct sink *next,
+			     struct err *err)
 {
 	if (!recipients->count) {
 		err_set(err, ERR_CONFIG, "no recipient to encrypt for");
 		err_hint(err, "specify at least one age1... key; age-keygen creates one");
 		return NULL;
 	}
-	return seal_new(recipients, NULL, next, err);
+	return encrypt_new(recipients, NULL, next, err);
 }
 
-struct sink *age_seal_new_passphrase(const struct buf *passphrase, struct sink *next,
-				     struct err *err)
+struct sink *age_encrypt_new_passphrase(const struct buf *passphrase, struct sink *next,
+					struct err *err)
 {
 	if (!passphrase->len) {
 		err_set(err, ERR_CONFIG, "the passphrase is empty");
 		return NULL;
 	}
-	return seal_new(NULL, passphrase, next, err);
+	return encrypt_new(NULL, passphrase, next, err);
 }

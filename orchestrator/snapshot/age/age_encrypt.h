@@ -1,4 +1,4 @@
-/* age_seal: a stage that encrypts its input as an age file (age-encryption.org/v1). */
+/* age_encrypt: a stage that encrypts its input as an age file (age-encryption.org/v1). */
 #pragma once
 
 #include "snapshot/age/age_key.h"
@@ -9,7 +9,7 @@
  * a second and 256 MiB.  Neither may be empty.  `next` is borrowed, and gets nothing before the
  * first write or the end.  NULL: CONFIG.
  */
-struct sink *age_seal_new(const struct age_recipients *recipients, struct sink *next,
-			  struct err *err);
-struct sink *age_seal_new_passphrase(const struct buf *passphrase, struct sink *next,
-				     struct err *err);
+struct sink *age_encrypt_new(const struct age_recipients *recipients, struct sink *next,
+			     struct err *err);
+struct sink *age_encrypt_new_passphrase(const struct buf *passphrase, struct sink *next,
+					struct err *err);

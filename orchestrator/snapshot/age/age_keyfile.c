@@ -179,7 +179,7 @@ static int write_new(const char *path, const struct buf *text, struct err *err)
 	if (fd < 0)
 		return err_errno(err, ERR_FILE, "%s", path);
 	/* Sync the directory too: losing the key loses every backup encrypted for it. */
-	if (file_write(fd, text->data, text->len) || file_sync(fd) || file_sync_folder(path)) {
+	if (file_write(fd, text->data, text->len) || file_sync(fd) || file_sync_dir(path)) {
 		err_errno(err, ERR_FILE, "%s", path);
 		unlink(path);
 		return -1;

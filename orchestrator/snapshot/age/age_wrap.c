@@ -37,7 +37,7 @@ static int add_stanza(struct buf *header, const struct buf *args, uint8_t key[AG
 {
 	uint8_t body[WRAPPED];
 
-	crypto_seal(key, zero_nonce, no_aad, file_key, AGE_FILE_KEY, body);
+	crypto_encrypt(key, zero_nonce, no_aad, file_key, AGE_FILE_KEY, body);
 	mem_wipe(key, AGE_KEY);
 	if (age_header_stanza(header, buf_str(args), body, WRAPPED))
 		return err_set(err, ERR_CONFIG, "too many recipients for an age file");
@@ -52,7 +52,7 @@ static bool open_stanza(const struct age_stanza *stanza, uint8_t key[AGE_KEY],
 			uint8_t file_key[AGE_FILE_KEY])
 {
 	uint8_t opened[AGE_FILE_KEY];
-	bool ours = !crypto_open(key, zero_nonce, no_aad, stanza->body, WRAPPED, opened);
+	bool ours = !crypto_decrypt(key, zero_nonce, no_aad, stanza->body, WRAPPED, opened);
 
 	mem_wipe(key, AGE_KEY);
 	if (ours)

@@ -1,6 +1,6 @@
 /*
  * fuzz_age_payload: an age file is made for a known key and then changed as the input says: bytes,
- * cuts, chunks moved, bytes added.  What comes out of age_open must be a beginning of the
+ * cuts, chunks moved, bytes added.  What comes out of age_decrypt must be a beginning of the
  * plaintext, in whole chunks, and all of it if and only if nothing was changed.  Or the input says
  * which chunks, rightly encrypted, stand in the file.
  */
@@ -55,18 +55,18 @@ static void make_head(const struct age_identities *ids, struct age_chunks *chunk
 static void add_chunk(struct age_chunks *chunks, const uint8_t *plain, size_t len, bool last,
 		      struct buf *file)
 {
-	uint8_t sealed[AGE_SEALED];
+	uint8_t encrypted[AGE_ENCRYPTED];
 
-	age_chunk_seal(chunks, plain, len, last, sealed);
-	if (buf_add(file, sealed, len + CRYPTO_TAG))
+	age_chunk_encrypt(chunks, plain, len, last, encrypted);
+	if (buf_add(file, encrypted, len + CRYPTO_TAG))
 		abort();
 }
 
 /* One change of what follows the header. */
 static void change(struct input *in, size_t head, struct buf *file)
 {
-	size_t len = file->len - head, chunks = len / AGE_SEALED;
-	char *body = file->data + head, kept[AGE_SEALED];
+	size_t len = file->len - head, chunks = len / AGE_ENCRYPTED;
+	char *body = file->data + head, kept[AGE_ENCRYPTED];
 	size_t at = next_below(in, len);
 
 	switch (next(in) % 5) {
@@ -83,15 +83,15 @@ static void change(struct input *in, size_t head, struct buf *file)
 		break;
 	case 3: /* a chunk in the place of another */
 		if (chunks > 1)
-			memmove(body + next(in) % chunks * AGE_SEALED,
-				body + next(in) % chunks * AGE_SEALED, AGE_SEALED);
+			memmove(body + next(in) % chunks * AGE_ENCRYPTED,
+				body + next(in) % chunks * AGE_ENCRYPTED, AGE_ENCRYPTED);
 		break;
 	default: /* the first two change places */
 		if (chunks < 2)
 			break;
-		memcpy(kept, body, AGE_SEALED);
-		memcpy(body, body + AGE_SEALED, AGE_SEALED);
-		memcpy(body + AGE_SEALED, kept, AGE_SEALED);
+		memcpy(kept, body, AGE_ENCRYPTED);
+		memcpy(body, body + AGE_ENCRYPTED, AGE_ENCRYPTED);
+		memcpy(body + AGE_ENCRYPTED, kept, AGE_ENCRYPTED);
 	}
 }
 
@@ -99,7 +99,7 @@ static int read_back(const struct age_identities *ids, const struct buf *file, s
 		     struct collect *out)
 {
 	struct err err = ERR_INIT;
-	struct sink *sink = age_open_new(ids, NULL, &out->sink, &err);
+	struct sink *sink = age_decrypt_new(ids, NULL, &out->sink, &err);
 	int bad = sink ? 0 : -1;
 
 	for (size_t at = 0; !bad && at < file->len; at += piece)
@@ -114,7 +114,7 @@ static int read_back(const struct age_identities *ids, const struct buf *file, s
 
 static void changed(const struct age_identities *ids, struct input *in)
 {
-	scoped(buf) struct buf file = BUF_INIT(BIG), whole = BUF_INIT(BIG);
+	scoped(buf) struct buf file = BUF_INIT(BIG), complete = BUF_INIT(BIG);
 	static uint8_t plain[PLAIN_MAX];
 	size_t len = next_below(in, PLAIN_MAX + 1), piece = 1 + next_below(in, 100000), at = 0;
 	scoped(collect) struct collect out;
@@ -127,11 +127,11 @@ static void changed(const struct age_identities *ids, struct input *in)
 	for (; len - at > AGE_CHUNK; at += AGE_CHUNK)
 		add_chunk(&chunks, plain + at, AGE_CHUNK, false, &file);
 	add_chunk(&chunks, plain + at, len - at, true, &file);
-	buf_add(&whole, file.data, file.len);
+	buf_add(&complete, file.data, file.len);
 	for (unsigned count = next(in) % 3; count; count--)
 		change(in, head, &file);
 
-	bool same = file.len == whole.len && memcmp(file.data, whole.data, whole.len) == 0;
+	bool same = file.len == complete.len && memcmp(file.data, complete.data, complete.len) == 0;
 	collect_init(&out, BIG);
 	int bad = read_back(ids, &file, piece < 64 ? 64 : piece, &out);
 	if ((bad == 0) != same || (same && out.got.len != len) || out.ended != same)

@@ -1,5 +1,5 @@
 /*
- * test_age_stream: what age_seal writes age_open reads; and whatever is done to a file on the way
+ * test_age_stream: what age_encrypt writes age_decrypt reads; and whatever is done to a file on the way
  * is found.
  */
 #include "base/mem.h"
@@ -51,14 +51,14 @@ static int feed(struct sink *sink, const void *data, size_t len, size_t piece, s
 	return sink_end(sink, err);
 }
 
-static void seal(const struct age_recipients *to, const char *plain, size_t len,
-		 struct collect *out)
+static void encoder(const struct age_recipients *to, const char *plain, size_t len,
+		    struct collect *out)
 {
 	struct err err = ERR_INIT;
 	struct sink *sink;
 
 	collect_init(out, BIG);
-	sink = age_seal_new(to, &out->sink, &err);
+	sink = age_encrypt_new(to, &out->sink, &err);
 	CHECK(sink != NULL);
 	CHECK_INT(out->got.len, 0);
 	CHECK_INT(feed(sink, plain, len, 9973, &err), 0);
@@ -67,10 +67,10 @@ static void seal(const struct age_recipients *to, const char *plain, size_t len,
 }
 
 /* What comes out of a file; -1 with err when it is refused: then the end was not passed on. */
-static int unseal(const struct age_identities *ids, const struct buf *passphrase, const void *file,
-		  size_t len, size_t piece, struct collect *out, struct err *err)
+static int decoder(const struct age_identities *ids, const struct buf *passphrase, const void *file,
+		   size_t len, size_t piece, struct collect *out, struct err *err)
 {
-	struct sink *sink = age_open_new(ids, passphrase, &out->sink, err);
+	struct sink *sink = age_decrypt_new(ids, passphrase, &out->sink, err);
 	int result = feed(sink, file, len, piece, err);
 
 	CHECK_INT(out->ended, result ? 0 : 1);
@@ -88,13 +88,13 @@ static void test_round(void)
 		static const size_t pieces[] = { 1000, 65536, 65552, BIG };
 		scoped(mem) char *plain = plain_of(sizes[i]);
 		scoped(collect) struct collect file;
-		seal(&to, plain, sizes[i], &file);
+		encoder(&to, plain, sizes[i], &file);
 		for (size_t k = 0; k < 4; k++) {
 			scoped(collect) struct collect out;
 			struct err err = ERR_INIT;
 			collect_init(&out, BIG);
-			CHECK_INT(unseal(&ids, NULL, file.got.data, file.got.len, pieces[k], &out,
-					 &err),
+			CHECK_INT(decoder(&ids, NULL, file.got.data, file.got.len, pieces[k], &out,
+					  &err),
 				  0);
 			CHECK_STR(err.text, "");
 			CHECK_INT(out.got.len, sizes[i]);
@@ -113,12 +113,12 @@ static void test_bytes(void)
 	struct err err = ERR_INIT;
 
 	make_keys(1, &ids, &to);
-	seal(&to, "abc", 3, &file);
-	seal(&to, "abc", 3, &other);
+	encoder(&to, "abc", 3, &file);
+	encoder(&to, "abc", 3, &other);
 	CHECK_INT(file.got.len, other.got.len);
 	CHECK(memcmp(file.got.data + 60, other.got.data + 60, file.got.len - 60) != 0);
 	collect_init(&out, 100);
-	CHECK_INT(unseal(&ids, NULL, file.got.data, file.got.len, 1, &out, &err), 0);
+	CHECK_INT(decoder(&ids, NULL, file.got.data, file.got.len, 1, &out, &err), 0);
 	CHECK_STR(buf_str(&out.got), "abc");
 }
 
@@ -131,27 +131,27 @@ static void test_recipients(void)
 
 	make_keys(3, &ids, &to);
 	make_keys(2, &strange, &none);
-	seal(&to, "abc", 3, &file);
+	encoder(&to, "abc", 3, &file);
 	for (size_t i = 0; i < 3; i++) {
 		struct age_identities one = { .count = 2 };
 		one.items[0] = strange.items[0];
 		one.items[1] = ids.items[i];
 		collect_init(&out, 100);
-		CHECK_INT(unseal(&one, NULL, file.got.data, file.got.len, BIG, &out, &err), 0);
+		CHECK_INT(decoder(&one, NULL, file.got.data, file.got.len, BIG, &out, &err), 0);
 		CHECK_STR(buf_str(&out.got), "abc");
 		buf_release(&out.got);
 	}
 	collect_init(&out, 100);
-	CHECK_INT(unseal(&strange, NULL, file.got.data, file.got.len, BIG, &out, &err), -1);
+	CHECK_INT(decoder(&strange, NULL, file.got.data, file.got.len, BIG, &out, &err), -1);
 	CHECK_ERR(err, ERR_CONFIG, "2 identities...3 recipients");
-	CHECK_INT(unseal(NULL, NULL, file.got.data, file.got.len, BIG, &out, &err), -1);
+	CHECK_INT(decoder(NULL, NULL, file.got.data, file.got.len, BIG, &out, &err), -1);
 	CHECK_ERR(err, ERR_CONFIG, "no identity was given");
 
 	none.count = 0;
-	CHECK(!age_seal_new(&none, &out.sink, &err));
+	CHECK(!age_encrypt_new(&none, &out.sink, &err));
 	CHECK_INT(err.code, ERR_CONFIG);
 	memset(to.items[1], 0, AGE_KEY);
-	CHECK(!age_seal_new(&to, &out.sink, &err));
+	CHECK(!age_encrypt_new(&to, &out.sink, &err));
 	CHECK_ERR(err, ERR_CONFIG, "recipient 2: ");
 	CHECK_HAS(err.text, "low order");
 }
@@ -167,7 +167,7 @@ static void damaged(const struct age_identities *ids, const void *file, size_t l
 	struct err err = ERR_INIT;
 
 	collect_init(&out, BIG);
-	CHECK_INT(unseal(ids, NULL, file, len, 5000, &out, &err), -1);
+	CHECK_INT(decoder(ids, NULL, file, len, 5000, &out, &err), -1);
 	CHECK_INT(err.code, ERR_CORRUPT);
 	CHECK(err.hint[0]);
 	if (error)
@@ -194,10 +194,10 @@ static void test_cut_off(void)
 	struct age_recipients to;
 
 	make_keys(1, &ids, &to);
-	seal(&to, plain, plain_len, &file);
+	encoder(&to, plain, plain_len, &file);
 	const char *data = file.got.data;
 	size_t head = header_of(&file.got), body = head + AGE_NONCE;
-	CHECK_INT(file.got.len, body + 2 * AGE_SEALED + 100 + CRYPTO_TAG);
+	CHECK_INT(file.got.len, body + 2 * AGE_ENCRYPTED + 100 + CRYPTO_TAG);
 
 	damaged(&ids, data, 0, plain, plain_len, "ends before its header");
 	for (size_t len = 1; len < head; len++)
@@ -207,9 +207,9 @@ static void test_cut_off(void)
 	damaged(&ids, data, body, plain, plain_len, "ends in chunk 1");
 	damaged(&ids, data, body + 15, plain, plain_len, "ends in chunk 1");
 	damaged(&ids, data, body + 16, plain, plain_len, "chunk 1 ...damaged");
-	damaged(&ids, data, body + AGE_SEALED, plain, plain_len, "chunk 1,...not the last");
-	damaged(&ids, data, body + AGE_SEALED + 1, plain, plain_len, "ends in chunk 2");
-	damaged(&ids, data, body + 2 * AGE_SEALED, plain, plain_len, "chunk 2,...not the last");
+	damaged(&ids, data, body + AGE_ENCRYPTED, plain, plain_len, "chunk 1,...not the last");
+	damaged(&ids, data, body + AGE_ENCRYPTED + 1, plain, plain_len, "ends in chunk 2");
+	damaged(&ids, data, body + 2 * AGE_ENCRYPTED, plain, plain_len, "chunk 2,...not the last");
 	damaged(&ids, data, file.got.len - 1, plain, plain_len, "chunk 3 ...damaged");
 }
 
@@ -222,29 +222,29 @@ static void test_changed(void)
 	struct age_recipients to;
 
 	make_keys(1, &ids, &to);
-	seal(&to, plain, plain_len, &file);
+	encoder(&to, plain, plain_len, &file);
 	char *data = file.got.data;
 	size_t body = header_of(&file.got) + AGE_NONCE;
-	char *one = data + body, *two = one + AGE_SEALED, *three = two + AGE_SEALED;
-	scoped(mem) char *kept = mem_alloc(AGE_SEALED);
+	char *one = data + body, *two = one + AGE_ENCRYPTED, *three = two + AGE_ENCRYPTED;
+	scoped(mem) char *kept = mem_alloc(AGE_ENCRYPTED);
 
 	for (size_t at = body - AGE_NONCE; at < file.got.len; at += 16411) {
 		data[at] ^= 1;
 		damaged(&ids, data, file.got.len, plain, plain_len, "is damaged");
 		data[at] ^= 1;
 	}
-	memcpy(kept, one, AGE_SEALED); /* swapped */
-	memcpy(one, two, AGE_SEALED);
-	memcpy(two, kept, AGE_SEALED);
+	memcpy(kept, one, AGE_ENCRYPTED); /* swapped */
+	memcpy(one, two, AGE_ENCRYPTED);
+	memcpy(two, kept, AGE_ENCRYPTED);
 	damaged(&ids, data, file.got.len, plain, plain_len, "chunk 1 ...damaged");
-	memcpy(two, one, AGE_SEALED); /* twice the same, not the first */
-	memcpy(one, kept, AGE_SEALED);
-	memcpy(kept, two, AGE_SEALED);
-	memcpy(two, one, AGE_SEALED);
+	memcpy(two, one, AGE_ENCRYPTED); /* twice the same, not the first */
+	memcpy(one, kept, AGE_ENCRYPTED);
+	memcpy(kept, two, AGE_ENCRYPTED);
+	memcpy(two, one, AGE_ENCRYPTED);
 	damaged(&ids, data, file.got.len, plain, plain_len, "chunk 2 ...damaged");
-	memcpy(two, three, AGE_SEALED); /* one left out */
-	damaged(&ids, data, file.got.len - AGE_SEALED, plain, plain_len, "chunk 2 ...damaged");
-	memcpy(two, kept, AGE_SEALED);
+	memcpy(two, three, AGE_ENCRYPTED); /* one left out */
+	damaged(&ids, data, file.got.len - AGE_ENCRYPTED, plain, plain_len, "chunk 2 ...damaged");
+	memcpy(two, kept, AGE_ENCRYPTED);
 	buf_add(&file.got, "x", 1); /* the last chunk is a full one */
 	damaged(&ids, file.got.data, file.got.len, plain, plain_len, "data after...chunk 3");
 }
@@ -256,14 +256,14 @@ static void test_changed_header(void)
 	struct age_recipients to;
 
 	make_keys(3, &ids, &to);
-	seal(&to, "abc", 3, &file);
+	encoder(&to, "abc", 3, &file);
 	size_t head = header_of(&file.got);
 	for (size_t i = 0; i < head; i++) {
 		scoped(collect) struct collect out;
 		struct err err = ERR_INIT;
 		file.got.data[i] ^= 1;
 		collect_init(&out, 100);
-		CHECK_INT(unseal(&ids, NULL, file.got.data, file.got.len, BIG, &out, &err), -1);
+		CHECK_INT(decoder(&ids, NULL, file.got.data, file.got.len, BIG, &out, &err), -1);
 		CHECK(err.code == ERR_CORRUPT);
 		CHECK_INT(out.got.len, 0);
 		file.got.data[i] ^= 1;
@@ -277,7 +277,7 @@ static void test_empty_last(void)
 {
 	scoped(buf) struct buf file = BUF_INIT(BIG);
 	scoped(mem) char *plain = plain_of(AGE_CHUNK);
-	uint8_t key[AGE_FILE_KEY] = { 3 }, nonce[AGE_NONCE] = { 4 }, sealed[AGE_SEALED];
+	uint8_t key[AGE_FILE_KEY] = { 3 }, nonce[AGE_NONCE] = { 4 }, encrypted[AGE_ENCRYPTED];
 	struct age_identities ids;
 	struct age_recipients to;
 	struct age_chunks chunks;
@@ -288,10 +288,10 @@ static void test_empty_last(void)
 			  age_header_end(&file, key) || buf_add(&file, nonce, sizeof(nonce)),
 		  0);
 	age_chunks_begin(&chunks, key, nonce);
-	age_chunk_seal(&chunks, plain, AGE_CHUNK, false, sealed);
-	buf_add(&file, sealed, AGE_SEALED);
-	age_chunk_seal(&chunks, NULL, 0, true, sealed);
-	buf_add(&file, sealed, CRYPTO_TAG);
+	age_chunk_encrypt(&chunks, plain, AGE_CHUNK, false, encrypted);
+	buf_add(&file, encrypted, AGE_ENCRYPTED);
+	age_chunk_encrypt(&chunks, NULL, 0, true, encrypted);
+	buf_add(&file, encrypted, CRYPTO_TAG);
 	damaged(&ids, file.data, file.len, plain, AGE_CHUNK, "chunk 2...empty");
 }
 
@@ -313,7 +313,7 @@ static void stanza(const char *args, size_t body_len, bool twice, enum err_code 
 			  age_header_end(&file, key),
 		  0);
 	collect_init(&out, 100);
-	CHECK_INT(unseal(&ids, &passphrase, file.data, file.len, BIG, &out, &err), -1);
+	CHECK_INT(decoder(&ids, &passphrase, file.data, file.len, BIG, &out, &err), -1);
 	CHECK_ERR(err, code, error);
 	CHECK(err.hint[0]);
 }
@@ -383,21 +383,21 @@ static void test_passphrase(void)
 	make_keys(1, &ids, &to);
 	collect_init(&file, BIG);
 	collect_init(&out, 100);
-	CHECK(!age_seal_new_passphrase(&right, &file.sink, &err));
+	CHECK(!age_encrypt_new_passphrase(&right, &file.sink, &err));
 	CHECK_HAS(err.text, "empty");
 	buf_adds(&right, "correct horse");
 	buf_adds(&wrong, "correct horsf");
-	sink = age_seal_new_passphrase(&right, &file.sink, &err);
+	sink = age_encrypt_new_passphrase(&right, &file.sink, &err);
 	CHECK_INT(feed(sink, "abc", 3, 1, &err), 0);
 	sink_free(sink);
 	CHECK_HAS(buf_str(&file.got), "\n-> scrypt ");
 	CHECK_HAS(buf_str(&file.got), " 18\n");
 
-	CHECK_INT(unseal(&ids, &wrong, file.got.data, file.got.len, BIG, &out, &err), -1);
+	CHECK_INT(decoder(&ids, &wrong, file.got.data, file.got.len, BIG, &out, &err), -1);
 	CHECK_ERR(err, ERR_CONFIG, "wrong passphrase");
-	CHECK_INT(unseal(&ids, NULL, file.got.data, file.got.len, BIG, &out, &err), -1);
+	CHECK_INT(decoder(&ids, NULL, file.got.data, file.got.len, BIG, &out, &err), -1);
 	CHECK_ERR(err, ERR_CONFIG, "needs a passphrase");
-	CHECK_INT(unseal(NULL, &right, file.got.data, file.got.len, BIG, &out, &err), 0);
+	CHECK_INT(decoder(NULL, &right, file.got.data, file.got.len, BIG, &out, &err), 0);
 	CHECK_STR(buf_str(&out.got), "abc");
 }
 
@@ -413,14 +413,14 @@ static void test_next_fails(void)
 
 	make_keys(1, &ids, &to);
 	collect_init(&out, 100000);
-	sink = age_seal_new(&to, &out.sink, &err);
+	sink = age_encrypt_new(&to, &out.sink, &err);
 	CHECK_INT(feed(sink, plain, 200000, BIG, &err), -1);
 	CHECK_HAS(err.text, "the disk is full");
 	CHECK_INT(out.ended, 0);
 	sink_free(sink);
 	buf_clear(&out.got);
-	seal(&to, plain, 200000, &file);
-	CHECK_INT(unseal(&ids, NULL, file.got.data, file.got.len, BIG, &out, &err), -1);
+	encoder(&to, plain, 200000, &file);
+	CHECK_INT(decoder(&ids, NULL, file.got.data, file.got.len, BIG, &out, &err), -1);
 	CHECK_HAS(err.text, "the disk is full");
 }
 

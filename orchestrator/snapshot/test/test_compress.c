@@ -43,53 +43,54 @@ static char *content(size_t len)
 	return data;
 }
 
-static struct sink *packer(enum compress_kind kind, struct sink *next)
+static struct sink *compressor(enum compress_kind kind, struct sink *next)
 {
-	return kind == COMPRESS_ZSTD ? zstd_pack(3, next) : gzip_pack(6, next);
+	return kind == COMPRESS_ZSTD ? zstd_compress(3, next) : gzip_compress(6, next);
 }
 
-static struct sink *unpacker(enum compress_kind kind, uint64_t max, struct sink *next)
+static struct sink *decompressor(enum compress_kind kind, uint64_t max, struct sink *next)
 {
-	return kind == COMPRESS_ZSTD ? zstd_unpack(max, next) : gzip_unpack(max, next);
+	return kind == COMPRESS_ZSTD ? zstd_decompress(max, next) : gzip_decompress(max, next);
 }
 
-static void drop(enum compress_kind kind, struct sink *pack, struct sink *unpack)
+static void drop(enum compress_kind kind, struct sink *compress, struct sink *decompress)
 {
 	if (kind == COMPRESS_ZSTD) {
-		sink_free(pack);
-		sink_free(unpack);
+		sink_free(compress);
+		sink_free(decompress);
 	} else {
-		sink_free(pack);
-		sink_free(unpack);
+		sink_free(compress);
+		sink_free(decompress);
 	}
 }
 
-static void pack_all(enum compress_kind kind, const char *data, size_t len, struct collect *out)
+static void compress_all(enum compress_kind kind, const char *data, size_t len, struct collect *out)
 {
-	struct sink *pack = packer(kind, &out->sink);
+	struct sink *compress = compressor(kind, &out->sink);
 	struct err err = ERR_INIT;
 
 	for (size_t at = 0; at < len; at += 100000)
-		CHECK_INT(sink_write(pack, data + at, len - at < 100000 ? len - at : 100000, &err),
+		CHECK_INT(sink_write(compress, data + at, len - at < 100000 ? len - at : 100000,
+				     &err),
 			  0);
-	CHECK_INT(sink_end(pack, &err), 0);
+	CHECK_INT(sink_end(compress, &err), 0);
 	CHECK(out->ended);
-	drop(kind, pack, NULL);
+	drop(kind, compress, NULL);
 }
 
 /* In pieces of a size; -1 with err where the stream is not whole. */
-static int unpack_all(enum compress_kind kind, const struct buf *in, size_t piece, uint64_t max,
-		      struct collect *out, struct err *err)
+static int decompress_all(enum compress_kind kind, const struct buf *in, size_t piece, uint64_t max,
+			  struct collect *out, struct err *err)
 {
-	struct sink *unpack = unpacker(kind, max, &out->sink);
+	struct sink *decompress = decompressor(kind, max, &out->sink);
 	int failed = 0;
 
 	for (size_t at = 0; at < in->len && !failed; at += piece)
-		failed = sink_write(unpack, in->data + at,
+		failed = sink_write(decompress, in->data + at,
 				    in->len - at < piece ? in->len - at : piece, err);
 	if (!failed)
-		failed = sink_end(unpack, err);
-	drop(kind, NULL, unpack);
+		failed = sink_end(decompress, err);
+	drop(kind, NULL, decompress);
 	return failed;
 }
 
@@ -100,16 +101,16 @@ static void test_there_and_back(void)
 	for (enum compress_kind kind = COMPRESS_ZSTD; kind <= COMPRESS_GZIP; kind++)
 		for (size_t i = 0; i < 5; i++) {
 			scoped(mem) char *data = content(sizes[i]);
-			struct collect packed = collect_new(MOST), back = collect_new(MOST);
+			struct collect compressed = collect_new(MOST), back = collect_new(MOST);
 			struct err err = ERR_INIT;
-			pack_all(kind, data, sizes[i], &packed);
-			CHECK_INT(unpack_all(kind, &packed.got, i % 2 ? 7777 : 1 << 20, sizes[i],
-					     &back, &err),
+			compress_all(kind, data, sizes[i], &compressed);
+			CHECK_INT(decompress_all(kind, &compressed.got, i % 2 ? 7777 : 1 << 20,
+						 sizes[i], &back, &err),
 				  0);
 			CHECK_STR(err.text, "");
 			CHECK_INT(back.got.len, sizes[i]);
 			CHECK(back.ended && (!sizes[i] || !memcmp(back.got.data, data, sizes[i])));
-			buf_release(&packed.got);
+			buf_release(&compressed.got);
 			buf_release(&back.got);
 		}
 }
@@ -119,35 +120,35 @@ static void test_not_whole(void)
 	scoped(mem) char *data = content(200000);
 
 	for (enum compress_kind kind = COMPRESS_ZSTD; kind <= COMPRESS_GZIP; kind++) {
-		struct collect packed = collect_new(MOST), back = collect_new(MOST);
+		struct collect compressed = collect_new(MOST), back = collect_new(MOST);
 		struct err err = ERR_INIT;
-		pack_all(kind, data, 200000, &packed);
-		size_t whole = packed.got.len;
+		compress_all(kind, data, 200000, &compressed);
+		size_t complete = compressed.got.len;
 		/* cut short, at some places; never an end that looks like one */
-		for (size_t len = 0; len < whole; len += len < 40 ? 1 : whole / 13) {
-			struct buf cut = { .data = packed.got.data, .len = len };
+		for (size_t len = 0; len < complete; len += len < 40 ? 1 : complete / 13) {
+			struct buf cut = { .data = compressed.got.data, .len = len };
 			back.ended = false;
-			CHECK_INT(unpack_all(kind, &cut, 5000, MOST, &back, &err), -1);
+			CHECK_INT(decompress_all(kind, &cut, 5000, MOST, &back, &err), -1);
 			CHECK_INT(err.code, ERR_CORRUPT);
 			CHECK(!back.ended);
 			buf_clear(&back.got);
 		}
 		/* more than was said */
-		CHECK_INT(unpack_all(kind, &packed.got, 5000, 199999, &back, &err), -1);
+		CHECK_INT(decompress_all(kind, &compressed.got, 5000, 199999, &back, &err), -1);
 		CHECK_HAS(err.text, "more than... 199999 bytes");
 		buf_clear(&back.got);
 		/* a flipped byte in the part that does not compress */
-		packed.got.data[whole / 2] ^= 0x20;
+		compressed.got.data[complete / 2] ^= 0x20;
 		back.ended = false;
-		CHECK_INT(unpack_all(kind, &packed.got, 5000, MOST, &back, &err), -1);
+		CHECK_INT(decompress_all(kind, &compressed.got, 5000, MOST, &back, &err), -1);
 		CHECK(!back.ended);
-		packed.got.data[whole / 2] ^= 0x20;
+		compressed.got.data[complete / 2] ^= 0x20;
 		buf_clear(&back.got);
 		/* bytes after the end */
-		buf_adds(&packed.got, "and more");
-		CHECK_INT(unpack_all(kind, &packed.got, 5000, MOST, &back, &err), -1);
+		buf_adds(&compressed.got, "and more");
+		CHECK_INT(decompress_all(kind, &compressed.got, 5000, MOST, &back, &err), -1);
 		CHECK_INT(err.code, ERR_CORRUPT);
-		buf_release(&packed.got);
+		buf_release(&compressed.got);
 		buf_release(&back.got);
 	}
 }
@@ -156,14 +157,14 @@ static void test_not_whole(void)
 static void test_two(void)
 {
 	for (enum compress_kind kind = COMPRESS_ZSTD; kind <= COMPRESS_GZIP; kind++) {
-		struct collect packed = collect_new(MOST), back = collect_new(MOST);
+		struct collect compressed = collect_new(MOST), back = collect_new(MOST);
 		struct err err = ERR_INIT;
-		pack_all(kind, "one", 3, &packed);
-		packed.ended = false;
-		pack_all(kind, "two", 3, &packed);
-		CHECK_INT(unpack_all(kind, &packed.got, 3, MOST, &back, &err), 0);
+		compress_all(kind, "one", 3, &compressed);
+		compressed.ended = false;
+		compress_all(kind, "two", 3, &compressed);
+		CHECK_INT(decompress_all(kind, &compressed.got, 3, MOST, &back, &err), 0);
 		CHECK_STR(buf_str(&back.got), "onetwo");
-		buf_release(&packed.got);
+		buf_release(&compressed.got);
 		buf_release(&back.got);
 	}
 }
@@ -188,23 +189,25 @@ static void add_skipped(struct buf *out, unsigned nibble, uint32_t size, size_t 
 static void test_skipped(void)
 {
 	static const size_t pieces[] = { 1, 3, 9, 5000, MOST };
-	struct collect packed = collect_new(MOST);
+	struct collect compressed = collect_new(MOST);
 	struct err err = ERR_INIT;
 
-	add_skipped(&packed.got, 0, 4, 4);
-	pack_all(COMPRESS_ZSTD, "one", 3, &packed);
-	add_skipped(&packed.got, 0xf, 300000, 300000);
-	add_skipped(&packed.got, 7, 0, 0);
-	packed.ended = false;
-	pack_all(COMPRESS_ZSTD, "two", 3, &packed);
-	add_skipped(&packed.got, 3, 1, 1);
+	add_skipped(&compressed.got, 0, 4, 4);
+	compress_all(COMPRESS_ZSTD, "one", 3, &compressed);
+	add_skipped(&compressed.got, 0xf, 300000, 300000);
+	add_skipped(&compressed.got, 7, 0, 0);
+	compressed.ended = false;
+	compress_all(COMPRESS_ZSTD, "two", 3, &compressed);
+	add_skipped(&compressed.got, 3, 1, 1);
 	for (size_t i = 0; i < sizeof(pieces) / sizeof(pieces[0]); i++) {
 		struct collect back = collect_new(MOST);
-		CHECK_INT(unpack_all(COMPRESS_ZSTD, &packed.got, pieces[i], 6, &back, &err), 0);
+		CHECK_INT(decompress_all(COMPRESS_ZSTD, &compressed.got, pieces[i], 6, &back, &err),
+			  0);
 		CHECK_STR(err.text, "");
 		CHECK_STR(buf_str(&back.got), "onetwo");
 		CHECK_INT(back.ended, 1);
-		CHECK_INT(unpack_all(COMPRESS_ZSTD, &packed.got, pieces[i], 5, &back, &err), -1);
+		CHECK_INT(decompress_all(COMPRESS_ZSTD, &compressed.got, pieces[i], 5, &back, &err),
+			  -1);
 		CHECK_HAS(err.text, "more than... 5 bytes");
 		err = ERR_INIT;
 		buf_release(&back.got);
@@ -214,11 +217,11 @@ static void test_skipped(void)
 		scoped(buf) struct buf cut = BUF_INIT(MOST);
 		scoped(collect) struct collect back = collect_new(MOST);
 		add_skipped(&cut, 0, i ? UINT32_MAX : 5, 4);
-		CHECK_INT(unpack_all(COMPRESS_ZSTD, &cut, 5000, MOST, &back, &err), -1);
+		CHECK_INT(decompress_all(COMPRESS_ZSTD, &cut, 5000, MOST, &back, &err), -1);
 		CHECK_ERR(err, ERR_CORRUPT, "is truncated");
 		CHECK(!back.ended);
 	}
-	buf_release(&packed.got);
+	buf_release(&compressed.got);
 }
 
 TESTS(TEST(test_parse), TEST(test_there_and_back), TEST(test_not_whole), TEST(test_two),

@@ -51,7 +51,7 @@ static void test_both_ways(void)
 	CHECK_STR(back.sha256, "ab12");
 	CHECK_INT(back.at, 1800003600);
 	CHECK_INT(back.members, 3);
-	CHECK_STR(back.trouble, NULL);
+	CHECK_STR(back.error, NULL);
 }
 
 static void test_failed(void)
@@ -61,11 +61,11 @@ static void test_failed(void)
 	struct drill_report report = good(), back;
 	struct err err = ERR_INIT;
 
-	report.trouble = "it hangs";
+	report.error = "it hangs";
 	write(&report, &text);
 	CHECK_HAS(buf_str(&text), "\"ok\": false");
 	CHECK_INT(drill_report_read(arena, text.data, text.len, &back, &err), 0);
-	CHECK_STR(back.trouble, "it hangs");
+	CHECK_STR(back.error, "it hangs");
 }
 
 static void test_bad(void)
@@ -74,7 +74,7 @@ static void test_bad(void)
 		"",
 		"{",
 		"[]",
-		"{\"kind\": \"SnapshotRecipe\", \"apiVersion\": \"etcd-backup/v1\"}",
+		"{\"kind\": \"SnapshotMetadata\", \"apiVersion\": \"etcd-backup/v1\"}",
 		"{\"kind\": \"DrillReport\", \"apiVersion\": \"etcd-backup/v2\"}",
 		"{\"kind\": \"DrillReport\", \"apiVersion\": \"etcd-backup/v1\"}",
 		"{\"kind\": \"DrillReport\", \"apiVersion\": \"etcd-backup/v1\", \"ok\": true, "
@@ -97,7 +97,7 @@ static void test_bad(void)
 	}
 	struct err err = ERR_INIT;
 	CHECK_INT(drill_report_read(arena, no_ok, strlen(no_ok), &back, &err), 0);
-	CHECK(back.trouble != NULL); /* what does not say that it went well did not */
+	CHECK(back.error != NULL); /* what does not say that it went well did not */
 }
 
 static void test_names(void)

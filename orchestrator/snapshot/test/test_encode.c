@@ -1,4 +1,4 @@
-/* seal and unseal: every way there is the way back; what was done is told by content. */
+/* encrypt and decode: every way there is the way back; what was done is told by content. */
 #include "base/digest.h"
 #include "base/test/check.h"
 #include "snapshot/decode.h"
@@ -34,53 +34,53 @@ static void sum_of(const struct buf *bytes, char out[SHA256_TEXT])
 	digest_hex(sum, sizeof(sum), out);
 }
 
-static int there(const struct seal_settings *settings, struct collect *out, struct err *err)
+static int there(const struct encoder_settings *settings, struct collect *out, struct err *err)
 {
-	struct seal seal;
+	struct encoder encoder;
 	char sum[SHA256_TEXT];
-	int failed = seal_init(&seal, settings, &out->sink, err);
+	int failed = encoder_init(&encoder, settings, &out->sink, err);
 
 	for (size_t at = 0; at < SIZE && !failed; at += 32768)
-		failed = sink_write(seal.first, content + at, SIZE - at < 32768 ? SIZE - at : 32768,
-				    err);
-	failed = failed || sink_end(seal.first, err);
-	CHECK_INT(seal.stored.size, out->got.len);
+		failed = sink_write(encoder.first, content + at,
+				    SIZE - at < 32768 ? SIZE - at : 32768, err);
+	failed = failed || sink_end(encoder.first, err);
+	CHECK_INT(encoder.stored.size, out->got.len);
 	sum_of(&out->got, sum);
-	CHECK_STR(seal.stored.sha256, seal_is_plain(settings) ? "" : sum);
-	seal_release(&seal);
+	CHECK_STR(encoder.stored.sha256, encoder_is_plain(settings) ? "" : sum);
+	encoder_release(&encoder);
 	return failed ? -1 : 0;
 }
 
-static int back(const struct buf *in, const struct unseal_settings *settings, struct collect *out,
+static int back(const struct buf *in, const struct decoder_settings *settings, struct collect *out,
 		const char *compression, const char *encryption, struct err *err)
 {
-	struct unseal *unseal = unseal_new(settings, &out->sink);
+	struct decoder *decoder = decoder_new(settings, &out->sink);
 	int failed = 0;
 
 	for (size_t at = 0; at < in->len && !failed; at += 10007)
-		failed = sink_write(unseal_sink(unseal), in->data + at,
+		failed = sink_write(decoder_sink(decoder), in->data + at,
 				    in->len - at < 10007 ? in->len - at : 10007, err);
-	failed = failed || sink_end(unseal_sink(unseal), err);
+	failed = failed || sink_end(decoder_sink(decoder), err);
 	if (!failed) {
-		CHECK_STR(unseal_compression(unseal), compression);
-		CHECK_STR(unseal_encryption(unseal), encryption);
+		CHECK_STR(decoder_compression(decoder), compression);
+		CHECK_STR(decoder_encryption(decoder), encryption);
 	}
-	unseal_free(unseal);
+	decoder_free(decoder);
 	return failed ? -1 : 0;
 }
 
 static void test_every_way(void)
 {
 	for (enum compress_kind kind = COMPRESS_NONE; kind <= COMPRESS_GZIP; kind++)
-		for (int sealed = 0; sealed < 2; sealed++) {
-			struct seal_settings s = { .compress = { kind, 3 },
-						   .recipients = sealed ? &to_me : NULL };
-			struct unseal_settings u = { .identities = &mine, .max = SIZE };
+		for (int encrypted = 0; encrypted < 2; encrypted++) {
+			struct encoder_settings s = { .compress = { kind, 3 },
+						      .recipients = encrypted ? &to_me : NULL };
+			struct decoder_settings u = { .identities = &mine, .max = SIZE };
 			struct collect stored = collect_new(MOST), got = collect_new(MOST);
 			struct err err = ERR_INIT;
 			CHECK_INT(there(&s, &stored, &err), 0);
-			CHECK_INT(back(&stored.got, &u, &got, seal_compression(&s),
-				       seal_encryption(&s), &err),
+			CHECK_INT(back(&stored.got, &u, &got, encoder_compression(&s),
+				       encoder_encryption(&s), &err),
 				  0);
 			CHECK_STR(err.text, "");
 			CHECK(got.ended && got.got.len == SIZE &&
@@ -93,8 +93,8 @@ static void test_every_way(void)
 
 static void test_refused(void)
 {
-	struct seal_settings s = { .compress = { COMPRESS_ZSTD, 3 }, .recipients = &to_me };
-	struct unseal_settings u = { .max = SIZE };
+	struct encoder_settings s = { .compress = { COMPRESS_ZSTD, 3 }, .recipients = &to_me };
+	struct decoder_settings u = { .max = SIZE };
 	struct age_identities other = { .count = 1 };
 	struct collect stored = collect_new(MOST), got = collect_new(MOST);
 	struct err err = ERR_INIT;
@@ -122,22 +122,22 @@ static void test_refused(void)
 	buf_release(&got.got);
 }
 
-/* Packed again and again: a bomb, or a mistake. */
+/* Compressed again and again: a bomb, or a mistake. */
 static void test_layers(void)
 {
 	struct collect one = collect_new(MOST), two = collect_new(MOST), got = collect_new(MOST);
-	struct unseal_settings u = { .max = MOST };
+	struct decoder_settings u = { .max = MOST };
 	struct err err = ERR_INIT;
 	struct collect *from = &one, *to = &two;
 
 	buf_adds(&one.got, "plain");
 	for (int layers = 0; layers < 4; layers++) {
-		struct sink *pack = gzip_pack(6, &to->sink);
+		struct sink *compressor = gzip_compress(6, &to->sink);
 		buf_clear(&to->got);
 		to->ended = false;
-		CHECK_INT(sink_write(pack, from->got.data, from->got.len, &err), 0);
-		CHECK_INT(sink_end(pack, &err), 0);
-		sink_free(pack);
+		CHECK_INT(sink_write(compressor, from->got.data, from->got.len, &err), 0);
+		CHECK_INT(sink_end(compressor, &err), 0);
+		sink_free(compressor);
 		got.ended = false;
 		buf_clear(&got.got);
 		if (layers < 3)
@@ -157,7 +157,7 @@ static void test_layers(void)
 /* Nothing at all, and less than the first look wants. */
 static void test_short(void)
 {
-	struct unseal_settings u = { .max = MOST };
+	struct decoder_settings u = { .max = MOST };
 	struct collect got = collect_new(MOST);
 	char few_text[] = "abc";
 	struct buf few = { .data = few_text, .len = 3 }, none = { .data = NULL };
@@ -172,28 +172,28 @@ static void test_short(void)
 }
 
 /*
- * A store that is full, and a seal that is given up in the middle: no end is passed on, and the
+ * A store that is full, and an encoder that is given up in the middle: no end is passed on, and the
  * words come back.
  */
 static void test_given_up(void)
 {
 	for (enum compress_kind kind = COMPRESS_NONE; kind <= COMPRESS_GZIP; kind++)
 		for (int how = 0; how < 4; how++) {
-			struct seal_settings s = { .compress = { kind, 1 },
-						   .recipients = how & 1 ? &to_me : NULL };
+			struct encoder_settings s = { .compress = { kind, 1 },
+						      .recipients = how & 1 ? &to_me : NULL };
 			struct collect out = collect_new(how & 2 ? 100000 : MOST);
 			struct err err = ERR_INIT;
-			struct seal seal;
-			int failed = seal_init(&seal, &s, &out.sink, &err);
+			struct encoder encoder;
+			int failed = encoder_init(&encoder, &s, &out.sink, &err);
 			for (size_t at = 0; at < SIZE && !failed; at += 32768)
-				failed = sink_write(seal.first, content + at,
+				failed = sink_write(encoder.first, content + at,
 						    SIZE - at < 32768 ? SIZE - at : 32768, &err);
 			if (how & 2)
-				failed = failed || sink_end(seal.first, &err);
+				failed = failed || sink_end(encoder.first, &err);
 			CHECK_INT(failed != 0, how >> 1);
 			CHECK_STR(err.text, how & 2 ? "the disk is full" : "");
-			seal_release(&seal);
-			seal_release(&seal);
+			encoder_release(&encoder);
+			encoder_release(&encoder);
 			CHECK_INT(out.ended, 0);
 			buf_release(&out.got);
 		}

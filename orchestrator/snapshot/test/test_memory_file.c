@@ -37,7 +37,7 @@ static void test_moves_to_disk(void)
 	scoped(memory_file) struct memory_file memory = { .fd = -1 };
 	scoped(arena) struct arena *arena = arena_new();
 	struct err err = ERR_INIT;
-	struct temp_dir folder;
+	struct temp_dir directory;
 	const char *path;
 	char text[16] = "";
 	struct stat st;
@@ -45,7 +45,7 @@ static void test_moves_to_disk(void)
 	begin(&memory, 8, NULL);
 	CHECK_INT(sink_write(&memory.sink, "67", 2, &err), 0);
 	CHECK_STR(memory.dir, "/var/tmp");
-	scoped(fd) int fd = memory_file_take(&memory, arena, &path, &folder);
+	scoped(fd) int fd = memory_file_take(&memory, arena, &path, &directory);
 	CHECK_INT(fstat(fd, &st), 0);
 	CHECK_INT(st.st_nlink, 0);
 	CHECK_INT(st.st_mode & 0777, 0600);

@@ -1,5 +1,5 @@
 /*
- * test_recipe: a recipe written and read back is the same; what is not in order is refused, never
+ * test_metadata: a metadata file written and read back is the same; what is not in order is refused, never
  * repaired.
  */
 #include "base/test/check.h"
@@ -9,9 +9,9 @@
 
 #define SHA "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
 
-static struct recipe example(void)
+static struct metadata example(void)
 {
-	return (struct recipe){
+	return (struct metadata){
 		.cluster = { .name = "prod",
 			     .kubernetes_version = "v1.32.11",
 			     .ca_fingerprint = SHA,
@@ -107,7 +107,7 @@ static void check_member(const struct member *got, const struct member *want)
 /* For e2e/metadata-schema.bats, which holds the schema against it. */
 static void write_example(const struct buf *text)
 {
-	const char *path = getenv("RECIPE_EXAMPLE");
+	const char *path = getenv("METADATA_EXAMPLE");
 	FILE *file = path ? fopen(path, "we") : NULL;
 
 	if (!file)
@@ -119,16 +119,16 @@ static void write_example(const struct buf *text)
 static void test_round(void)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	scoped(buf) struct buf text = BUF_INIT(RECIPE_MAX);
-	struct recipe want = example(), got;
+	scoped(buf) struct buf text = BUF_INIT(METADATA_MAX);
+	struct metadata want = example(), got;
 	struct err err = ERR_INIT;
 
-	CHECK_INT(recipe_write(&want, &text, &err), 0);
-	CHECK_HAS(buf_str(&text), "\"kind\": \"SnapshotRecipe\"");
+	CHECK_INT(metadata_write(&want, &text, &err), 0);
+	CHECK_HAS(buf_str(&text), "\"kind\": \"SnapshotMetadata\"");
 	CHECK_HAS(buf_str(&text), "\"apiVersion\": \"etcd-backup/v1\"");
 	CHECK_HAS(buf_str(&text), "\"takenAt\": \"2026-08-21T10:41:07Z\"");
 	CHECK_HAS(buf_str(&text), "\"id\": \"0e8f62e9af41c9c6\"");
-	CHECK_INT(recipe_read(arena, buf_str(&text), text.len, &got, &err), 0);
+	CHECK_INT(metadata_read(arena, buf_str(&text), text.len, &got, &err), 0);
 	CHECK_STR(got.cluster.name, want.cluster.name);
 	CHECK_STR(got.cluster.kubernetes_version, want.cluster.kubernetes_version);
 	CHECK_STR(got.cluster.ca_fingerprint, want.cluster.ca_fingerprint);
@@ -166,10 +166,10 @@ static void test_round(void)
 	CHECK_STR(got.previous, "prod-0");
 	CHECK_STR(got.previous_sha256, SHA);
 	CHECK_INT(got.took_ms, 4711);
-	CHECK_STR(got.fingerprints[RECIPE_CLUSTER_CA], SHA);
-	CHECK_STR(got.fingerprints[RECIPE_FRONT_PROXY_CA], SHA);
-	CHECK_STR(got.fingerprints[RECIPE_TOKEN_KEY], SHA);
-	CHECK_STR(got.fingerprints[RECIPE_ENCRYPTION], "none");
+	CHECK_STR(got.fingerprints[METADATA_CLUSTER_CA], SHA);
+	CHECK_STR(got.fingerprints[METADATA_FRONT_PROXY_CA], SHA);
+	CHECK_STR(got.fingerprints[METADATA_TOKEN_KEY], SHA);
+	CHECK_STR(got.fingerprints[METADATA_ENCRYPTION], "none");
 	CHECK_STR(got.control_plane_files.name, "prod-1.pki.tar.zst.age");
 	CHECK_STR(got.control_plane_files.sha256, SHA);
 	CHECK_INT(got.control_plane_files.size, 4567);
@@ -186,35 +186,35 @@ static void test_other_fields(void)
 		"\"imageID\"",     "\"hostKey\"",      "\"tookMs\"",
 		"\"dbSizeInUse\"", "\"fingerprints\"", "\"controlPlane\""
 	};
-	scoped(buf) struct buf text = BUF_INIT(RECIPE_MAX);
+	scoped(buf) struct buf text = BUF_INIT(METADATA_MAX);
 	scoped(arena) struct arena *arena = arena_new();
-	struct recipe recipe = example(), got = { 0 };
+	struct metadata metadata = example(), got = { 0 };
 	struct err err = ERR_INIT;
 
-	CHECK_INT(recipe_write(&recipe, &text, &err), 0);
+	CHECK_INT(metadata_write(&metadata, &text, &err), 0);
 	for (size_t i = 0; i < sizeof(few) / sizeof(few[0]); i++) {
 		char *at = strstr(text.data, few[i]);
 		CHECK(at != NULL);
 		if (at)
 			at[1] = 'X';
 	}
-	CHECK_INT(recipe_read(arena, buf_str(&text), text.len, &got, &err), 0);
+	CHECK_INT(metadata_read(arena, buf_str(&text), text.len, &got, &err), 0);
 	CHECK_STR(err.text, "");
 	CHECK(!got.cluster.members[0].image_id && !got.cluster.members[0].host_key);
 	CHECK(!got.took_ms && !got.db_in_use && !got.control_plane_files.name);
-	for (size_t i = 0; i < RECIPE_FINGERPRINTS; i++)
+	for (size_t i = 0; i < METADATA_FINGERPRINTS; i++)
 		CHECK(got.fingerprints[i] == NULL);
 }
 
 /* The example with one piece of its text replaced. */
-static int read_changed(const char *from, const char *to, struct recipe *got, struct err *err)
+static int read_changed(const char *from, const char *to, struct metadata *got, struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	scoped(buf) struct buf text = BUF_INIT(RECIPE_MAX), changed = BUF_INIT(RECIPE_MAX);
-	struct recipe recipe = example();
+	scoped(buf) struct buf text = BUF_INIT(METADATA_MAX), changed = BUF_INIT(METADATA_MAX);
+	struct metadata metadata = example();
 
 	*err = ERR_INIT;
-	CHECK_INT(recipe_write(&recipe, &text, err), 0);
+	CHECK_INT(metadata_write(&metadata, &text, err), 0);
 	const char *at = strstr(buf_str(&text), from);
 	CHECK(at != NULL);
 	if (!at)
@@ -222,21 +222,21 @@ static int read_changed(const char *from, const char *to, struct recipe *got, st
 	buf_add(&changed, text.data, (size_t)(at - text.data));
 	buf_adds(&changed, to);
 	buf_adds(&changed, at + strlen(from));
-	return recipe_read(arena, buf_str(&changed), changed.len, got, err);
+	return metadata_read(arena, buf_str(&changed), changed.len, got, err);
 }
 
 static void test_refused(void)
 {
 	static const struct {
-		const char *from, *to, *words;
+		const char *from, *to, *message;
 	} cases[] = {
-		{ "SnapshotRecipe", "Snapshot", "kind" },
+		{ "SnapshotMetadata", "Snapshot", "kind" },
 		{ "etcd-backup/v1", "etcd-backup/v2", "apiVersion" },
 		{ "\"size\": 158000032", "\"size\": -1", "size" },
 		{ "\"size\": 158000032", "\"size\": 1.5", "size" },
 		{ "\"size\": 158000032", "\"size\": \"158000032\"", "size" },
 		{ "\"size\": 158000032", "\"size\": 158000000", "32 bytes" },
-		{ "\"size\": 158000032", "\"size\": 99999999999999999999", "recipe" },
+		{ "\"size\": 158000032", "\"size\": 99999999999999999999", "metadata" },
 		{ "\"revision\": 8812093", "\"revision\": null", "revision" },
 		{ "\"dbSize\": 158000000,", "", "dbSize" },
 		{ "2026-08-21T10:41:07Z", "2026-08-21 10:41:07", "takenAt" },
@@ -251,7 +251,7 @@ static void test_refused(void)
 		{ "\"name\": \"prod\"", "\"name\": \"pr\\u001bod\"", "control character" },
 		{ "\"name\": \"prod\"", "\"name\": \"pr\\u007fod\"", "control character" },
 		{ "\"name\": \"prod\"", "\"name\": 17", "name" },
-		{ "\"name\": \"prod\"", "\"name\": \"a\", \"name\": \"b\"", "recipe" },
+		{ "\"name\": \"prod\"", "\"name\": \"a\", \"name\": \"b\"", "metadata" },
 		{ "\"name\": \"cp-1\"", "\"name\": \"\"", "empty name" },
 		{ "\"name\": \"cp-1\",", "", "name" },
 		{ "\"address\": \"10.0.0.11\"", "\"address\": null", "address" },
@@ -285,7 +285,7 @@ static void test_refused(void)
 		{ "is a learner", "is\\u001b[2J", "control character" },
 		{ "\"pre-upgrade\"", "17", "tags" },
 		{ "\"v1.32\"", "\"a\\u001bb\"", "tags...control character" },
-		{ "\"v1.32\"", "\"a\\u0000b\"", "recipe" },
+		{ "\"v1.32\"", "\"a\\u0000b\"", "metadata" },
 		{ "\"tags\": [\n", "\"tags\": {}, \"x\": [\n", "tags" },
 		{ "\"tookMs\": 4711", "\"tookMs\": -1", "tookMs" },
 		{ "\"clusterCA\": \"0", "\"clusterCA\": \"", "clusterCA" },
@@ -296,15 +296,15 @@ static void test_refused(void)
 		{ "\"prod-1.pki.tar.zst.age\"", "\"../x\"", "plain file name" },
 		{ "\"size\": 4567", "\"size\": null", "size" },
 		{ "AAAAIJ==\"", "AAAAIJ==\\n@revoked\"", "control character" },
-		{ "{", "[", "recipe" },
+		{ "{", "[", "metadata" },
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		struct recipe got = { .revision = 7 };
+		struct metadata got = { .revision = 7 };
 		struct err err;
 		int before = check_failures;
 		CHECK_INT(read_changed(cases[i].from, cases[i].to, &got, &err), -1);
-		CHECK_ERR(err, ERR_CONFIG, cases[i].words);
+		CHECK_ERR(err, ERR_CONFIG, cases[i].message);
 		CHECK_INT(got.revision, 7); /* untouched */
 		if (check_failures != before)
 			fprintf(stderr, "with %s\n", cases[i].to);
@@ -315,42 +315,42 @@ static void test_refused(void)
 static void test_unread(void)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	scoped(buf) struct buf text = BUF_INIT(RECIPE_MAX);
-	struct recipe want = example(), got;
+	scoped(buf) struct buf text = BUF_INIT(METADATA_MAX);
+	struct metadata want = example(), got;
 	struct err err = ERR_INIT;
 
 	want.cluster.members[0] = want.cluster.members[2];
 	want.cluster.members[0].node = "n3";
 	want.cluster.members[0].address = "10.0.0.13";
 	want.cluster.count = 1;
-	CHECK_INT(recipe_write(&want, &text, &err), 0);
+	CHECK_INT(metadata_write(&want, &text, &err), 0);
 	CHECK(!strstr(buf_str(&text), "dataDir") && !strstr(buf_str(&text), "image"));
-	CHECK_INT(recipe_read(arena, buf_str(&text), text.len, &got, &err), 0);
+	CHECK_INT(metadata_read(arena, buf_str(&text), text.len, &got, &err), 0);
 	check_member(&got.cluster.members[0], &want.cluster.members[0]);
 }
 
 static void test_sizes(void)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	scoped(mem) char *many = mem_alloc(RECIPE_MAX + 2);
-	struct recipe got = { 0 };
+	scoped(mem) char *many = mem_alloc(METADATA_MAX + 2);
+	struct metadata got = { 0 };
 	struct err err = ERR_INIT;
 
-	memset(many, ' ', RECIPE_MAX + 1);
-	CHECK_INT(recipe_read(arena, many, RECIPE_MAX + 1, &got, &err), -1);
+	memset(many, ' ', METADATA_MAX + 1);
+	CHECK_INT(metadata_read(arena, many, METADATA_MAX + 1, &got, &err), -1);
 	CHECK_INT(err.code, ERR_CONFIG);
-	CHECK_INT(recipe_read(arena, "", 0, &got, &err), -1);
+	CHECK_INT(metadata_read(arena, "", 0, &got, &err), -1);
 
 	scoped(mem) char *name = mem_printf("\"name\": \"%2100s\"", "x");
 	CHECK_INT(read_changed("\"name\": \"prod\"", name, &got, &err), -1);
-	struct recipe large = example();
-	scoped(buf) struct buf text = BUF_INIT(RECIPE_MAX);
+	struct metadata large = example();
+	scoped(buf) struct buf text = BUF_INIT(METADATA_MAX);
 	large.cluster.count = CLUSTER_MEMBERS_MAX;
 	large.cluster.other_count = 0;
 	for (size_t i = 2; i < CLUSTER_MEMBERS_MAX; i++)
 		large.cluster.members[i] = large.cluster.members[1];
-	CHECK_INT(recipe_write(&large, &text, &err), 0);
-	CHECK_INT(recipe_read(arena, buf_str(&text), text.len, &got, &err), 0);
+	CHECK_INT(metadata_write(&large, &text, &err), 0);
+	CHECK_INT(metadata_read(arena, buf_str(&text), text.len, &got, &err), 0);
 	CHECK_INT(got.cluster.count, CLUSTER_MEMBERS_MAX);
 }
 
@@ -360,12 +360,12 @@ static const char *signer_after(struct arena *arena, const char *text, const cha
 {
 	const char *at = strstr(text, from);
 	struct err err = ERR_INIT;
-	struct recipe got;
+	struct metadata got;
 
 	if (!at)
 		return "no such text";
 	text = arena_printf(arena, "%.*s%s%s", (int)(at - text), text, to, at + strlen(from));
-	if (recipe_read(arena, text, strlen(text), &got, &err))
+	if (metadata_read(arena, text, strlen(text), &got, &err))
 		return "unreadable";
 	CHECK(!got.wrong_signature || !got.signer.ca);
 	return got.wrong_signature ? "wrong" : got.signer.ca ? got.signer.name : "none";
@@ -387,24 +387,26 @@ static void test_signed(void)
 		{ "\"signature\"", "\"other\"", "none" },
 	};
 	scoped(arena) struct arena *arena = arena_new();
-	scoped(buf) struct buf text = BUF_INIT(RECIPE_MAX);
+	scoped(buf) struct buf text = BUF_INIT(METADATA_MAX);
 	scoped(certificate) struct certificate by = { .ca.len = 0 }, other = by;
-	const struct recipe recipe = example();
+	const struct metadata metadata = example();
 	struct err err = ERR_INIT;
 
 	CHECK_INT(certificate_make("cp-1", "10.0.0.11", 1, &by, &err), 0);
 	CHECK_INT(certificate_make("cp-1", "10.0.0.11", 1, &other, &err), 0);
-	CHECK_INT(recipe_write_signed(&recipe, &by, &text, &err), 0);
+	CHECK_INT(metadata_write_signed(&metadata, &by, &text, &err), 0);
 	write_example(&text);
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
 		CHECK_STR(signer_after(arena, buf_str(&text), cases[i][0], cases[i][1]),
 			  cases[i][2]);
 	/* no signature is made that would be refused later */
-	CHECK_INT(recipe_write_signed(&recipe, &(struct certificate){ by.ca, by.cert, other.key },
-				      &text, &err),
+	CHECK_INT(metadata_write_signed(&metadata,
+					&(struct certificate){ by.ca, by.cert, other.key }, &text,
+					&err),
 		  -1);
-	CHECK_INT(recipe_write_signed(&recipe, &(struct certificate){ other.ca, by.cert, by.key },
-				      &text, &err),
+	CHECK_INT(metadata_write_signed(&metadata,
+					&(struct certificate){ other.ca, by.cert, by.key }, &text,
+					&err),
 		  -1);
 }
 
@@ -422,16 +424,16 @@ static void test_apiserver_hosts(void)
 		      { 1, "a\nb", -1 } };
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		scoped(buf) struct buf text = BUF_INIT(RECIPE_MAX);
-		struct recipe recipe = example(), got;
+		scoped(buf) struct buf text = BUF_INIT(METADATA_MAX);
+		struct metadata metadata = example(), got;
 		struct err err = ERR_INIT;
-		recipe.cluster.other_count = cases[i].count;
+		metadata.cluster.other_count = cases[i].count;
 		for (size_t k = 0; k < cases[i].count; k++)
-			recipe.cluster.others[k] =
+			metadata.cluster.others[k] =
 				(struct host){ .name = "api", .address = cases[i].address };
-		CHECK_INT(recipe_write(&recipe, &text, &err), 0);
+		CHECK_INT(metadata_write(&metadata, &text, &err), 0);
 		CHECK_INT(strstr(buf_str(&text), "apiServerHosts") != NULL, cases[i].count != 0);
-		CHECK_INT(recipe_read(arena, buf_str(&text), text.len, &got, &err),
+		CHECK_INT(metadata_read(arena, buf_str(&text), text.len, &got, &err),
 			  cases[i].result);
 	}
 }

@@ -72,7 +72,7 @@ static void test_open(void)
 		  0);
 	CHECK_INT(got.size, file.size + 32);
 	CHECK_INT(got.db_size, file.size);
-	CHECK_INT(got.facts.revision, 42);
+	CHECK_INT(got.info.revision, 42);
 	digest_sha256(file.data, file.size, sum);
 	digest_hex(sum, 32, hex);
 	CHECK_STR(got.db_sha256, hex);
@@ -150,7 +150,7 @@ static void test_archives(void)
 {
 	static const struct {
 		size_t at;
-		const char *magic, *words, *hint;
+		const char *magic, *message, *hint;
 	} kinds[] = {
 		{ 0, "PK\3\4", "a is a zip", "unzip" },
 		{ 0, "BZh9", "compressed with bzip2", "bunzip2" },
@@ -172,7 +172,7 @@ static void test_archives(void)
 		CHECK_INT(snapshot_file_open(open(path_of("a"), O_RDONLY | O_CLOEXEC), path_of("a"),
 					     true, &file, &err),
 			  -1);
-		CHECK_ERR(err, ERR_CONFIG, kinds[i].words);
+		CHECK_ERR(err, ERR_CONFIG, kinds[i].message);
 		CHECK_HAS(err.hint, kinds[i].hint);
 	}
 	end();

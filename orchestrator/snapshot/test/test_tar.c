@@ -67,10 +67,10 @@ struct change {
 	size_t at; /* in the first header */
 	const char *bytes;
 	size_t len;
-	const char *words;
+	const char *message;
 };
 
-static void mend(char *header)
+static void repair(char *header)
 {
 	unsigned sum = 8 * ' ';
 
@@ -108,9 +108,9 @@ static void test_refused(void)
 		struct err err = ERR_INIT;
 		buf_add(&bad, one.data, one.len);
 		memcpy(bad.data + changes[i].at, changes[i].bytes, changes[i].len);
-		mend(bad.data);
+		repair(bad.data);
 		CHECK_INT(copy(bad.data, bad.len, &err), -1);
-		CHECK_ERR(err, ERR_CORRUPT, changes[i].words);
+		CHECK_ERR(err, ERR_CORRUPT, changes[i].message);
 	}
 	struct err err = ERR_INIT;
 	one.data[one.len - 1] = 1;

@@ -69,35 +69,36 @@ static inline void trial_play(struct trial *t)
 }
 
 /* It fails as it says, having changed something or nothing. */
-static inline void check_fails(struct trial *t, enum play_outcome outcome, const char *words)
+static inline void check_fails(struct trial *t, enum play_outcome outcome, const char *message)
 {
 	trial_play(t);
 	CHECK_INT(t->outcome, outcome);
-	CHECK_HAS(t->err.text, words);
+	CHECK_HAS(t->err.text, message);
 	trial_close(t);
 }
 
 /* What happens when a step begins. */
-struct moment {
+struct instant {
 	struct trial *trial;
 	const char *step;
 	void (*what)(struct fake_world *world);
 };
 
-static inline void on_begin(void *arg, size_t number, size_t of, const struct step *step, bool undo)
+static inline void on_begin(void *arg, size_t number, size_t of, const struct playbook_step *step,
+			    bool undo)
 {
-	struct moment *moment = arg;
+	struct instant *instant = arg;
 
 	(void)number;
 	(void)of;
-	if (!undo && strcmp(step->verb->name, moment->step) == 0)
-		moment->what(&moment->trial->world);
+	if (!undo && strcmp(step->type->name, instant->step) == 0)
+		instant->what(&instant->trial->world);
 }
 
-static inline void arrange(struct trial *t, struct moment *moment, const char *step,
+static inline void arrange(struct trial *t, struct instant *instant, const char *step,
 			   void (*what)(struct fake_world *world))
 {
 	trial_open(t);
-	*moment = (struct moment){ .trial = t, .step = step, .what = what };
-	t->events = (struct play_events){ .arg = moment, .step_begins = on_begin };
+	*instant = (struct instant){ .trial = t, .step = step, .what = what };
+	t->events = (struct play_events){ .arg = instant, .step_begins = on_begin };
 }

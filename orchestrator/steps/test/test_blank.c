@@ -18,7 +18,7 @@ static const char *failing(struct fake_answer answer, const char *need)
 	if (need)
 		tree_add(world.rebuild->nodes[0].needs, tree_new_string(world.cluster.arena, need));
 	scoped(mem) char *before = fake_world_tree(&world);
-	const int failed = verb_check_blank(world.fleet_nodes, &world.ctx, deadline_in(5000), &err);
+	const int failed = step_check_blank(world.fleet_nodes, &world.ctx, deadline_in(5000), &err);
 	scoped(mem) char *after = fake_world_tree(&world);
 
 	CHECK_STR(after, before);

@@ -218,7 +218,7 @@ static void test_lock(void)
 
 	trial_open(&t);
 	struct play_ctx drill = t.world.ctx;
-	CHECK_INT(verb_lock_nodes(&t.world.fleet_nodes[1], &drill, deadline_in(5000), &err), 0);
+	CHECK_INT(step_lock_nodes(&t.world.fleet_nodes[1], &drill, deadline_in(5000), &err), 0);
 	matrix_book(t.arena, "restore", &restore);
 	matrix_context(&t.world, &restore);
 	memcpy(t.world.ctx.run, "20261121t104108-0000", 21);
@@ -226,11 +226,11 @@ static void test_lock(void)
 	CHECK_INT(play_run(&play, &err), PLAY_UNTOUCHED);
 	CHECK_HAS(err.text, "cp-2: check-nodes: ...lock: run " FAKE_RUN);
 	struct err second = ERR_INIT;
-	CHECK_INT(verb_unlock_nodes(&t.world.fleet_nodes[1], &drill, deadline_in(5000), &second),
+	CHECK_INT(step_unlock_nodes(&t.world.fleet_nodes[1], &drill, deadline_in(5000), &second),
 		  0);
 
 	CHECK_INT(
-		verb_lock_nodes(&t.world.fleet_nodes[1], &t.world.ctx, deadline_in(5000), &second),
+		step_lock_nodes(&t.world.fleet_nodes[1], &t.world.ctx, deadline_in(5000), &second),
 		0);
 	t.world.ctx = drill;
 	play.playbook = &t.book;
@@ -247,7 +247,7 @@ static void test_state(void)
 	struct trial t;
 
 	trial_open(&t);
-	CHECK_INT(verb_lock_nodes(&t.world.fleet_nodes[0], &t.world.ctx, deadline_in(5000), &err),
+	CHECK_INT(step_lock_nodes(&t.world.fleet_nodes[0], &t.world.ctx, deadline_in(5000), &err),
 		  0);
 	CHECK_INT(run_state_read(&t.world.fleet_nodes[0], FAKE_RUN, arena, deadline_in(5000),
 				 &state, &err),
@@ -306,11 +306,12 @@ struct cut {
 	unsigned at;
 };
 
-static void cut_on_begin(void *arg, size_t number, size_t of, const struct step *step, bool undo)
+static void cut_on_begin(void *arg, size_t number, size_t of, const struct playbook_step *step,
+			 bool undo)
 {
 	struct cut *cut = arg;
 	struct fake_node *fake = &cut->trial->world.nodes[0];
-	bool here = !undo && strcmp(step->verb->name, cut->step) == 0;
+	bool here = !undo && strcmp(step->type->name, cut->step) == 0;
 
 	(void)number;
 	(void)of;
@@ -318,7 +319,8 @@ static void cut_on_begin(void *arg, size_t number, size_t of, const struct step 
 	fake->fault_at = cut->at;
 }
 
-static void cut_on_end(void *arg, const struct step *step, uint64_t ms, bool failed, bool undo)
+static void cut_on_end(void *arg, const struct playbook_step *step, uint64_t ms, bool failed,
+		       bool undo)
 {
 	(void)step;
 	(void)ms;

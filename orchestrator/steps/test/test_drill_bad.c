@@ -20,7 +20,7 @@ enum { NO_API = 3 };
 
 /* The looking steps only; `words` NULL: nothing is in the way. */
 static void check_looks(const struct play_ctx *more, size_t node, const struct fake_answer *answer,
-			const char *words)
+			const char *message)
 {
 	const struct fake_answer answers[] = { *answer,
 					       { "--output=size", 0, "1B-blocks\n0\n", { 0 } },
@@ -37,9 +37,9 @@ static void check_looks(const struct play_ctx *more, size_t node, const struct f
 	}
 	t.world.nodes[node % NODES].answers = answers;
 	struct play play = { .playbook = &t.book, .fleet = t.world.fleet, .ctx = &t.world.ctx };
-	CHECK_INT(play_checks(&play, (bool[FLEET_MAX]){ false }, &t.err), words ? -1 : 0);
-	CHECK_HAS(t.err.text, words ? words : "");
-	if (!words)
+	CHECK_INT(play_checks(&play, (bool[FLEET_MAX]){ false }, &t.err), message ? -1 : 0);
+	CHECK_HAS(t.err.text, message ? message : "");
+	if (!message)
 		CHECK_STR(t.err.text, "");
 	scoped(mem) char *after = fake_world_tree(&t.world);
 	CHECK_STR(after, t.before);
@@ -51,7 +51,7 @@ static void test_no_room(void)
 	static const struct {
 		size_t node;
 		struct fake_answer answer;
-		const char *words;
+		const char *message;
 	} cases[] = {
 		/* two WAL segments and room to breathe, and the programs; one more where the API server is */
 		{ 2,
@@ -75,7 +75,7 @@ static void test_no_room(void)
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
-		check_looks(NULL, cases[i].node, &cases[i].answer, cases[i].words);
+		check_looks(NULL, cases[i].node, &cases[i].answer, cases[i].message);
 }
 
 /* The fakes have 100 GB free, and a node without an API server needs 320 MiB of them. */
@@ -189,10 +189,10 @@ static void has_learner(struct fake_world *world)
 
 static void test_learner(void)
 {
-	struct moment moment;
+	struct instant instant;
 	struct trial t;
 
-	arrange(&t, &moment, "wait-drill", has_learner);
+	arrange(&t, &instant, "wait-drill", has_learner);
 	check_fails(&t, PLAY_UNDONE, "wait-drill: ...not healthy...: member ");
 	CHECK_HAS(t.err.text, " is a learner");
 }
@@ -215,15 +215,15 @@ static void has_more(struct fake_world *world)
 
 static void test_odd_members(void)
 {
-	struct moment moment;
+	struct instant instant;
 	struct trial t;
 
-	arrange(&t, &moment, "prove-drill", has_other_leader);
+	arrange(&t, &instant, "prove-drill", has_other_leader);
 	check_fails(&t, PLAY_UNDONE, "prove-drill: cp-1 and cp-2 follow different leaders");
-	arrange(&t, &moment, "prove-drill", lacks_one);
+	arrange(&t, &instant, "prove-drill", lacks_one);
 	check_fails(&t, PLAY_UNDONE, "prove-drill: ...revision 6...at 7");
 	CHECK(t.snapshot_at_fault);
-	arrange(&t, &moment, "prove-drill", has_more);
+	arrange(&t, &instant, "prove-drill", has_more);
 	trial_play(&t);
 	CHECK_INT(t.outcome, PLAY_DONE);
 	CHECK_STR(t.err.text, "");
@@ -269,11 +269,11 @@ static void test_programs(void)
 	static const struct fake_answer deaf[] = { { "/proc/net/tcp", 0, SOCKETS, { 0 } },
 						   { .has = NULL } };
 	struct play_drill drill = fake_drill;
-	struct moment moment;
+	struct instant instant;
 	struct trial t;
 
 	/* the user's own */
-	arrange(&t, &moment, "start-drill", etcd_stands);
+	arrange(&t, &instant, "start-drill", etcd_stands);
 	drill.etcd = t.world.snapshot;
 	t.world.ctx.drill = &drill;
 	trial_play(&t);
@@ -284,7 +284,7 @@ static void test_programs(void)
 	t.world.ctx.drill = &drill;
 	check_fails(&t, PLAY_UNDONE, "start-drill: /nowhere/etcd: No such file");
 	/* there is none to copy */
-	arrange(&t, &moment, "start-drill", etcd_stands);
+	arrange(&t, &instant, "start-drill", etcd_stands);
 	check_fails(&t, PLAY_UNDONE, "cp-2: start-drill: ...not running");
 	CHECK_HAS(t.err.hint, "--etcd FILE");
 	/* it waits for others that it does not reach */
@@ -331,7 +331,7 @@ static void test_decoys(void)
 static void set_patience(struct trial *t)
 {
 	for (size_t i = 0; i < t->book.count; i++)
-		if (strcmp(t->book.steps[i].verb->name, "start-drill-api") == 0)
+		if (strcmp(t->book.steps[i].type->name, "start-drill-api") == 0)
 			t->book.steps[i].timeout_ms = 60 * 1000;
 }
 
@@ -348,12 +348,12 @@ static void is_interrupted(struct fake_world *world)
 
 static void test_api_server(void)
 {
-	struct moment moment;
+	struct instant instant;
 	struct trial t;
 
-	arrange(&t, &moment, "start-drill-api", cannot_be_asked);
+	arrange(&t, &instant, "start-drill-api", cannot_be_asked);
 	check_fails(&t, PLAY_UNDONE, "cp-1: start-drill-api: no certificate");
-	arrange(&t, &moment, "start-drill-api", is_interrupted);
+	arrange(&t, &instant, "start-drill-api", is_interrupted);
 	set_patience(&t);
 	check_fails(&t, PLAY_UNDONE, "cp-1: start-drill-api: interrupted");
 	CHECK(!t.snapshot_at_fault);
@@ -401,11 +401,11 @@ static void node_dies(struct fake_world *world)
 /* The others are undone; what is on it is told, and undone when it is back. */
 static void check_node_dies(const char *step, enum play_outcome outcome)
 {
-	struct moment moment;
+	struct instant instant;
 	struct trial t;
 	struct err err = ERR_INIT;
 
-	arrange(&t, &moment, step, node_dies);
+	arrange(&t, &instant, step, node_dies);
 	struct play play = {
 		.playbook = &t.book, .fleet = t.world.fleet, .ctx = &t.world.ctx, .events = t.events
 	};
@@ -414,7 +414,7 @@ static void check_node_dies(const char *step, enum play_outcome outcome)
 		CHECK_INT(play_undo(&play, &t.err), PLAY_NEEDS_YOU);
 	CHECK_HAS(t.err.text, "cp-2: ");
 	CHECK_INT(t.world.machines[0].drill_etcd + t.world.machines[2].drill_etcd, 0);
-	fake_world_mend(&t.world);
+	fake_world_repair(&t.world);
 	CHECK_INT(play_undo(&play, &err), PLAY_UNDONE);
 	CHECK_STR(err.text, "");
 	scoped(mem) char *after = fake_world_tree(&t.world);
@@ -449,32 +449,32 @@ static void other_comes(struct fake_world *world)
 	struct err err = ERR_INIT;
 
 	node->guard = NULL;
-	CHECK_INT(verb_lock_nodes(node, &other, deadline_in(5000), &err), 0);
+	CHECK_INT(step_lock_nodes(node, &other, deadline_in(5000), &err), 0);
 	run_state_forget_holder(node, &other);
 	node->guard = guard;
 }
 
 /* The other one is told of, and keeps its lock, whether it was there before or came meanwhile. */
-static void check_two(const char *step, enum play_outcome outcome, const char *words)
+static void check_two(const char *step, enum play_outcome outcome, const char *message)
 {
-	struct moment moment;
+	struct instant instant;
 	struct trial t;
 	struct err err = ERR_INIT;
 	struct lock lock;
 
-	arrange(&t, &moment, step, other_comes);
+	arrange(&t, &instant, step, other_comes);
 	if (!step[0])
 		other_comes(&t.world);
 	struct play play = {
 		.playbook = &t.book, .fleet = t.world.fleet, .ctx = &t.world.ctx, .events = t.events
 	};
 	CHECK_INT(play_run(&play, &t.err), outcome);
-	CHECK_HAS(t.err.text, words);
+	CHECK_HAS(t.err.text, message);
 	CHECK_INT(run_state_read_lock(&t.world.fleet_nodes[2], deadline_in(5000), &lock, &err), 0);
 	CHECK_STR(lock.run, NEXT_RUN);
 	struct play_ctx other = other_run(&t.world);
 	other.undoing = true;
-	CHECK_INT(verb_unlock_nodes(&t.world.fleet_nodes[2], &other, deadline_in(5000), &err), 0);
+	CHECK_INT(step_unlock_nodes(&t.world.fleet_nodes[2], &other, deadline_in(5000), &err), 0);
 	scoped(mem) char *after = fake_world_tree(&t.world);
 	CHECK_STR(after, t.before);
 	trial_close(&t);

@@ -22,10 +22,10 @@ static enum systemd_unit_killed killed_by(const char *log)
 	struct trial t;
 
 	trial_open(&t);
-	scoped(mem) char *text = mem_printf("%s/log", t.world.folder);
-	scoped(mem) char *program = mem_printf("%s/dmesg", t.world.folder);
+	scoped(mem) char *text = mem_printf("%s/log", t.world.directory);
+	scoped(mem) char *program = mem_printf("%s/dmesg", t.world.directory);
 	scoped(mem) char *script = mem_printf("#!/bin/sh\nexec cat '%s'\n", text);
-	scoped(mem) char *with = mem_printf("%s:%s", t.world.folder, path);
+	scoped(mem) char *with = mem_printf("%s:%s", t.world.directory, path);
 	fake_write(text, log, strlen(log), 0600);
 	fake_write(program, script, strlen(script), 0700);
 	t.world.nodes[0].real_commands = true;
@@ -100,30 +100,30 @@ static void test_ends(void)
 {
 	static const char *const steps[] = { "wait-drill", "prove-drill", "write-drill",
 					     "read-drill" };
-	struct moment moment;
+	struct instant instant;
 	struct trial t;
 
 	for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
-		scoped(mem) char *words =
+		scoped(mem) char *message =
 			mem_printf("cp-2: %s: ...etcd...exited: last words", steps[i]);
-		arrange(&t, &moment, steps[i], etcd_dies);
+		arrange(&t, &instant, steps[i], etcd_dies);
 		uint64_t began = now_ms();
-		check_fails(&t, PLAY_UNDONE, words);
+		check_fails(&t, PLAY_UNDONE, message);
 		CHECK(now_ms() - began < 60 * 1000);
 	}
-	arrange(&t, &moment, "read-drill-api", api_dies);
+	arrange(&t, &instant, "read-drill-api", api_dies);
 	check_fails(&t, PLAY_UNDONE, "cp-1: read-drill-api: ...API server...exited: last words");
 }
 
 /* It does not get ready without its etcd, and that is said, long before the time is over. */
 static void test_etcd_of_server(void)
 {
-	struct moment moment;
+	struct instant instant;
 	struct trial t;
 
-	arrange(&t, &moment, "start-drill-api", first_etcd_dies);
+	arrange(&t, &instant, "start-drill-api", first_etcd_dies);
 	for (size_t i = 0; i < t.book.count; i++)
-		if (strcmp(t.book.steps[i].verb->name, "start-drill-api") == 0)
+		if (strcmp(t.book.steps[i].type->name, "start-drill-api") == 0)
 			t.book.steps[i].timeout_ms = 600 * 1000;
 	uint64_t began = now_ms();
 	check_fails(&t, PLAY_UNDONE, "cp-1: start-drill-api: ...etcd...exited: last words");
@@ -160,27 +160,27 @@ static void api_goes_first(struct fake_world *world)
 	api_dies(world);
 }
 
-static void check_hint(struct trial *t, const char *words, const char *hint)
+static void check_hint(struct trial *t, const char *message, const char *hint)
 {
 	struct err *err = &t->err;
 
 	trial_play(t);
 	CHECK_INT(t->outcome, PLAY_UNDONE);
-	CHECK_ERR(*err, ERR_REMOTE, words);
+	CHECK_ERR(*err, ERR_REMOTE, message);
 	CHECK_HAS(err->hint, hint);
 	trial_close(t);
 }
 
 static void test_memory(void)
 {
-	struct moment moment;
+	struct instant instant;
 	struct trial t;
 
-	arrange(&t, &moment, "wait-drill", etcd_is_killed);
+	arrange(&t, &instant, "wait-drill", etcd_is_killed);
 	check_hint(&t, "cp-2: wait-drill: out of memory...etcd...512 MiB", "drill --local");
-	arrange(&t, &moment, "read-drill-api", api_is_killed);
+	arrange(&t, &instant, "read-drill-api", api_is_killed);
 	check_hint(&t, "cp-1: read-drill-api: out of memory...API server...768 MiB", "--api=false");
-	arrange(&t, &moment, "read-drill-api", api_goes_first);
+	arrange(&t, &instant, "read-drill-api", api_goes_first);
 	check_hint(&t, "cp-1: read-drill-api: ...node...memory...API server",
 		   "retry...drill --local");
 }
@@ -190,7 +190,7 @@ static void test_browse(void)
 {
 	static const struct {
 		const struct fake_answer *answers;
-		const char *words, *hint;
+		const char *message, *hint;
 	} cases[] = {
 		{ api_over, "memory...snapshot's API server at", "fewer objects" },
 		{ api_first_to_go, "node...memory...snapshot's", "retry...--node NAME" },
@@ -211,7 +211,7 @@ static void test_browse(void)
 		api_dies(&t.world);
 		CHECK(!drill_why_ended(&t.world.fleet_nodes[0], &t.world.ctx, false, &err));
 		CHECK(drill_why_ended(&t.world.fleet_nodes[0], &t.world.ctx, true, &err));
-		CHECK_HAS(err.text, cases[i].words);
+		CHECK_HAS(err.text, cases[i].message);
 		CHECK_HAS(err.hint, cases[i].hint);
 		t.world.nodes[0].answers = NULL;
 		err = ERR_INIT;

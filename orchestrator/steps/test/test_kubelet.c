@@ -7,12 +7,12 @@
 
 static struct fake_world world;
 
-static void run_verbs(const char *const names[])
+static void run_steps(const char *const names[])
 {
 	for (; *names; names++) {
-		const struct verb *verb = verb_find(*names);
+		const struct step_type *type = step_type_find(*names);
 		struct err err = ERR_INIT;
-		verb->run(&world.fleet_nodes[0], &world.ctx, deadline_in(verb->timeout_ms), &err);
+		type->run(&world.fleet_nodes[0], &world.ctx, deadline_in(type->timeout_ms), &err);
 		CHECK_STR(err.text, "");
 		fake_tick(&world.nodes[0]);
 	}
@@ -24,7 +24,7 @@ static struct fake_machine *restore_until_stop(bool offline, const struct fake_a
 	fake_world_open(&world, 1, false);
 	world.nodes[0].machine->kubelet_offline = offline;
 	world.nodes[0].answers = answers;
-	run_verbs(argv("check-nodes", "lock-nodes", "put-snapshot", "build-member", "prepare-stop",
+	run_steps(argv("check-nodes", "lock-nodes", "put-snapshot", "build-member", "prepare-stop",
 		       "stop-controllers"));
 	return world.nodes[0].machine;
 }
@@ -34,13 +34,13 @@ static struct fake_machine *restore_until_etcd_starts(bool offline,
 {
 	struct fake_machine *machine = restore_until_stop(offline, answers);
 
-	run_verbs(argv("stop-apiserver", "stop-etcd", "swap-data", "start-etcd"));
+	run_steps(argv("stop-apiserver", "stop-etcd", "swap-data", "start-etcd"));
 	return machine;
 }
 
 static void check_all_pods_run(const struct fake_machine *machine, const char *token)
 {
-	run_verbs(argv("start-apiserver", "start-controllers"));
+	run_steps(argv("start-apiserver", "start-controllers"));
 	CHECK(machine->etcd_pid && machine->api_pid && machine->controllers[0]);
 	CHECK_STR(machine->etcd_data, token);
 }
@@ -68,7 +68,7 @@ static void test_undo(void)
 		world.ctx.undoing = true;
 		if (hidden) /* and another process does the undo */
 			world.play_nodes[0].services.kubelet_restarted = false;
-		run_verbs(argv("stop-etcd", "swap-data-back", "start-etcd"));
+		run_steps(argv("stop-etcd", "swap-data-back", "start-etcd"));
 		check_all_pods_run(machine, FAKE_OLD_TOKEN);
 		fake_world_close(&world);
 	}
@@ -79,10 +79,10 @@ static void test_late_apiserver_is_killed(void)
 {
 	struct fake_machine *machine = restore_until_stop(true, NULL);
 
-	run_verbs(argv("stop-apiserver", "stop-etcd", "swap-data"));
+	run_steps(argv("stop-apiserver", "stop-etcd", "swap-data"));
 	machine->api_pid = ++machine->next_pid;
 	machine->api_data[0] = '\0';
-	run_verbs(argv("start-etcd"));
+	run_steps(argv("start-etcd"));
 	CHECK(machine->etcd_pid && !machine->api_pid);
 	fake_world_close(&world);
 }
@@ -94,10 +94,10 @@ static void test_undo_with_unkillable_process(void)
 	struct err err = ERR_INIT;
 
 	world.nodes[0].stubborn = true;
-	verb_stop_apiserver(&world.fleet_nodes[0], &world.ctx, deadline_in(60000), &err);
+	step_stop_apiserver(&world.fleet_nodes[0], &world.ctx, deadline_in(60000), &err);
 	CHECK_INT(err.code, ERR_TIMEOUT);
 	world.ctx.undoing = true;
-	run_verbs(argv("start-apiserver"));
+	run_steps(argv("start-apiserver"));
 	CHECK(machine->manifests[0] && machine->manifests[1]);
 	fake_world_close(&world);
 }

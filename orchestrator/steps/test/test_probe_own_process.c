@@ -18,7 +18,7 @@ enum { SOON_MS = 20 * 1000 };
 /* Programs of these names, which do nothing until their input ends. */
 #define WAITS " -c 'read x' sh --name look-own-1"
 
-static char folder[] = "/tmp/test_look_own.XXXXXX";
+static char directory[] = "/tmp/test_look_own.XXXXXX";
 static struct node node;
 static struct member member = { .name = "look-own-1" };
 static struct play_node self = { .member = &member };
@@ -41,12 +41,12 @@ static FILE *begin(const char *fmt, ...)
 
 static void prepare(void)
 {
-	if (!mkdtemp(folder))
+	if (!mkdtemp(directory))
 		abort();
 	pclose(begin("cd %s && mkdir -p data/member/snap other && cp /bin/sh etcd && cp /bin/sh "
 		     "kube-apiserver && touch data/member/snap/db other/db",
-		     folder));
-	member.data_dir = mem_printf("%s/data", folder);
+		     directory));
+	member.data_dir = mem_printf("%s/data", directory);
 	node_local_init(&node, "look-own-1");
 }
 
@@ -86,15 +86,16 @@ static void test_etcd(void)
 {
 	const bool apart = system("unshare --net true 2>/dev/null") == 0; /* only root may */
 	FILE *decoys[] = {
-		begin("exec %s/etcd" WAITS, folder),
-		begin("exec %s/etcd" WAITS " 3<%s/other/db", folder, folder),
-		begin("exec %s %s/etcd" WAITS " 3<%s/%s/db", apart ? "unshare --net" : "", folder,
-		      folder, apart ? "data/member/snap" : "other"),
+		begin("exec %s/etcd" WAITS, directory),
+		begin("exec %s/etcd" WAITS " 3<%s/other/db", directory, directory),
+		begin("exec %s %s/etcd" WAITS " 3<%s/%s/db", apart ? "unshare --net" : "",
+		      directory, directory, apart ? "data/member/snap" : "other"),
 	};
 	const size_t count = sizeof(decoys) / sizeof(decoys[0]);
 
 	check_own("etcd", count, NULL);
-	FILE *own = begin("exec %s/etcd" WAITS " own 3<%s/data/member/snap/db", folder, folder);
+	FILE *own =
+		begin("exec %s/etcd" WAITS " own 3<%s/data/member/snap/db", directory, directory);
 	check_own("etcd", count + 1, "own");
 	pclose(own);
 	for (size_t i = 0; i < count; i++)
@@ -104,8 +105,9 @@ static void test_etcd(void)
 /* What probe_etcd finds gets SIGKILL.  Another etcd may have the member's name. */
 static void test_only_the_member_is_stopped(void)
 {
-	FILE *other = begin("exec %s/etcd" WAITS " 3<%s/other/db", folder, folder);
-	FILE *own = begin("exec %s/etcd" WAITS " own 3<%s/data/member/snap/db", folder, folder);
+	FILE *other = begin("exec %s/etcd" WAITS " 3<%s/other/db", directory, directory);
+	FILE *own =
+		begin("exec %s/etcd" WAITS " own 3<%s/data/member/snap/db", directory, directory);
 	struct pids found = { .count = 0 };
 	struct err err = ERR_INIT;
 
@@ -136,14 +138,14 @@ static int listens(unsigned *port)
 static void test_apiserver(void)
 {
 	unsigned port;
-	FILE *silent = begin("exec %s/kube-apiserver" WAITS, folder);
+	FILE *silent = begin("exec %s/kube-apiserver" WAITS, directory);
 	int elsewhere = listens(&port);
-	FILE *other = begin("exec %s/kube-apiserver" WAITS, folder);
+	FILE *other = begin("exec %s/kube-apiserver" WAITS, directory);
 
 	close(elsewhere);
 	int fd = listens(&self.api.port);
 	check_own("kube-apiserver", 2, NULL);
-	FILE *own = begin("exec %s/kube-apiserver" WAITS " own", folder);
+	FILE *own = begin("exec %s/kube-apiserver" WAITS " own", directory);
 	close(fd);
 	check_own("kube-apiserver", 3, "own");
 	pclose(own);
@@ -156,12 +158,12 @@ static void test_apiserver(void)
 static FILE *begin_container(const char *cgroup, const char *container, const char *unshare,
 			     const char *word)
 {
-	scoped(mem) char *log = mem_printf("%s/%032d/containers/%s/log", folder, 0, container);
+	scoped(mem) char *log = mem_printf("%s/%032d/containers/%s/log", directory, 0, container);
 
 	pclose(begin("mkdir -p %s", log));
 	return begin("echo $$ >%s/cgroup.procs; exec unshare --mount %s sh -c \"mount --bind %s "
 		     "%s/other && exec %s/look-own-pod" WAITS " %s\"",
-		     cgroup, unshare, log, folder, folder, word);
+		     cgroup, unshare, log, directory, directory, word);
 }
 
 /*
@@ -181,9 +183,9 @@ static void test_static_pod(void)
 
 	if (mkdir(own, 0700) || mkdir(other, 0700))
 		SKIP("no cgroup can be made");
-	pclose(begin("cp /bin/sh %s/%s", folder, program[0]));
+	pclose(begin("cp /bin/sh %s/%s", directory, program[0]));
 	FILE *processes[] = {
-		begin("exec %s/%s" WAITS, folder, program[0]),
+		begin("exec %s/%s" WAITS, directory, program[0]),
 		begin_container(other, program[0], "", ""),
 		begin_container(own, program[0], "--net", ""),
 		begin_container(own, "second", "", ""),
@@ -230,9 +232,9 @@ static void test_no_pgrep(void)
 	const char *path = getenv("PATH");
 	scoped(mem) char *before = mem_strdup(path ? path : "");
 
-	pclose(begin("mkdir %s/bin && ln -s /bin/sh \"$(command -v systemctl)\" %s/bin", folder,
-		     folder));
-	scoped(mem) char *no_pgrep = mem_printf("%s/bin", folder);
+	pclose(begin("mkdir %s/bin && ln -s /bin/sh \"$(command -v systemctl)\" %s/bin", directory,
+		     directory));
+	scoped(mem) char *no_pgrep = mem_printf("%s/bin", directory);
 	setenv("PATH", no_pgrep, 1);
 	CHECK_INT(probe_control_plane(&node, deadline_in(SOON_MS), &runs, &err), -1);
 	CHECK_INT(err.code, ERR_REMOTE);
@@ -241,7 +243,7 @@ static void test_no_pgrep(void)
 
 static void clean_up(void)
 {
-	pclose(begin("rm -rf %s", folder));
+	pclose(begin("rm -rf %s", directory));
 	free((char *)(uintptr_t)member.data_dir);
 }
 

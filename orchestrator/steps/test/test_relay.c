@@ -17,13 +17,13 @@
 
 enum { COUNT = 3, MIB = 1024 * 1024 };
 
-enum trouble { NONE, FAST_LINE, STRANGER_ASKS, STRANGER_OFFERS, BYTES_LOST };
-static enum trouble trouble;
+enum error { NONE, FAST_LINE, STRANGER_ASKS, STRANGER_OFFERS, BYTES_LOST };
+static enum error error;
 static bool arrived[COUNT];
 
-static void shell(const char *script, const char *folder)
+static void shell(const char *script, const char *directory)
 {
-	scoped(mem) char *line = mem_printf("set -e; cd %s; %s", folder, script);
+	scoped(mem) char *line = mem_printf("set -e; cd %s; %s", directory, script);
 
 	CHECK_INT(system(line), 0);
 }
@@ -43,16 +43,16 @@ static int hook(struct node *node, const char *const args[], const struct node_i
 	const char *root = node->address;
 
 	(void)deadline, (void)out, (void)errs, (void)err;
-	if (relays && ((trouble == STRANGER_ASKS && node->index == 2) ||
-		       (trouble == STRANGER_OFFERS && node->index == 0)))
+	if (relays && ((error == STRANGER_ASKS && node->index == 2) ||
+		       (error == STRANGER_OFFERS && node->index == 0)))
 		shell("cp ../stranger/key ../stranger/crt .", root);
-	if (relays && trouble == BYTES_LOST && input) {
+	if (relays && error == BYTES_LOST && input) {
 		char lost[100];
 		CHECK(read(input->fd, lost, sizeof(lost)) > 0);
 	}
 	if (strcmp(args[0], "wc") != 0)
 		return 0;
-	if (trouble != FAST_LINE)
+	if (error != FAST_LINE)
 		usleep(400 * 1000);
 	*status = 0;
 	return 1;
@@ -68,9 +68,9 @@ static int relay(struct node *node, void *arg, struct err *err)
 }
 
 /* want: a letter for each node, y if it gets the file. */
-static void check_relay(enum trouble what, const char *want)
+static void check_relay(enum error what, const char *want)
 {
-	char folder[] = "/tmp/test_relay.XXXXXX";
+	char directory[] = "/tmp/test_relay.XXXXXX";
 	scoped(arena) struct arena *arena = arena_new();
 	struct cluster cluster = { .count = COUNT };
 	struct play_node hosts[COUNT] = { 0 };
@@ -80,12 +80,12 @@ static void check_relay(enum trouble what, const char *want)
 	const int pid = getpid();
 
 	signal(SIGPIPE, SIG_IGN); /* as the program does */
-	CHECK(mkdtemp(folder) != NULL);
-	shell(make_files, folder);
-	/* the first is packed, the second is not */
+	CHECK(mkdtemp(directory) != NULL);
+	shell(make_files, directory);
+	/* the first is compressed, the second is not */
 	shell(what == NONE ? "openssl rand 12582912 >snapshot; truncate -s 24M snapshot"
 			   : "openssl rand 9437184 >snapshot",
-	      folder);
+	      directory);
 	for (size_t i = 0; i < COUNT; i++) {
 		cluster.members[i] = (struct member){
 			.node = "cp",
@@ -95,16 +95,16 @@ static void check_relay(enum trouble what, const char *want)
 			.peer_key_file = "/key"
 		};
 		hosts[i].member = &cluster.members[i];
-		dirs[i] = (struct node_dir){ .root = arena_printf(arena, "%s/%zu", folder, i),
+		dirs[i] = (struct node_dir){ .root = arena_printf(arena, "%s/%zu", directory, i),
 					     .hook = hook };
 		node_dir_init(&nodes[i], "cp", &dirs[i]);
 	}
 	struct play_ctx ctx = { .cluster = &cluster,
 				.nodes = hosts,
-				.snapshot_path = arena_printf(arena, "%s/snapshot", folder),
+				.snapshot_path = arena_printf(arena, "%s/snapshot", directory),
 				.snapshot_size = (what == NONE ? 24 : 9) * MIB };
 	struct fleet *fleet = fleet_new(nodes, COUNT);
-	trouble = what;
+	error = what;
 	CHECK_INT(fleet_run(fleet, relay, &ctx, NULL, &err), 0);
 	CHECK_STR(err.text, "");
 	fleet_free(fleet);
@@ -114,7 +114,7 @@ static void check_relay(enum trouble what, const char *want)
 				 : "rmdir data",
 		      dirs[i].root);
 	}
-	CHECK_INT(file_remove_tree(folder), 0);
+	CHECK_INT(file_remove_tree(directory), 0);
 }
 
 static void test_passed_on(void)

@@ -20,12 +20,13 @@ static char root[] = "/tmp/test_tool.XXXXXX";
 
 static void sh(const char *script)
 {
-	scoped(mem) char *whole = mem_printf("PATH=/usr/bin:/bin; cd %s && { %s; }", root, script);
+	scoped(mem) char *complete =
+		mem_printf("PATH=/usr/bin:/bin; cd %s && { %s; }", root, script);
 
-	CHECK_INT(system(whole), 0);
+	CHECK_INT(system(complete), 0);
 }
 
-/* A program of the node; $R is the folder that stands for it. */
+/* A program of the node; $R is the directory that stands for it. */
 static void program(const char *path, const char *script)
 {
 	scoped(mem) char *full = mem_printf("%s/%s", root, path);

@@ -9,7 +9,7 @@
 #include "play/test/fake_node.h"
 #include "steps/step.h"
 
-#define RUNS_FOLDER "/etc/kubernetes/etcd-backup"
+#define RUNS_DIR "/etc/kubernetes/etcd-backup"
 
 static uint64_t soon(void)
 {
@@ -18,12 +18,12 @@ static uint64_t soon(void)
 
 static void write_on_node(struct fake_world *world, const char *path, const char *text)
 {
-	scoped(mem) char *whole = mem_printf("%s%s", world->nodes[0].root, path);
-	scoped(mem) char *folder = mem_strdup(whole);
+	scoped(mem) char *complete = mem_printf("%s%s", world->nodes[0].root, path);
+	scoped(mem) char *directory = mem_strdup(complete);
 
-	*strrchr(folder, '/') = '\0';
-	fake_make_folders(folder);
-	fake_write(whole, text, strlen(text), 0600);
+	*strrchr(directory, '/') = '\0';
+	fake_make_dirs(directory);
+	fake_write(complete, text, strlen(text), 0600);
 }
 
 static void test_round_trip(void)
@@ -38,7 +38,7 @@ static void test_round_trip(void)
 	CHECK_INT(run_state_read(node, FAKE_RUN, arena, soon(), &state, &err), 0);
 	CHECK(!state.found && !state.locked && state.phase == PHASE_NOTHING);
 
-	write_on_node(&world, RUNS_FOLDER "/" FAKE_RUN "/x", "");
+	write_on_node(&world, RUNS_DIR "/" FAKE_RUN "/x", "");
 	world.play_nodes[0].data_existed = true;
 	world.ctx.target_run = "20200101t000000-beef";
 	world.ctx.bump_revision = INT64_MAX;
@@ -70,7 +70,7 @@ static void test_round_trip(void)
 	CHECK_INT(run_state_marked(node, &world.ctx, "undoing", soon(), &marked, &err), 0);
 	CHECK(!marked);
 	CHECK_INT(run_state_mark(node, &world.ctx, "undoing", soon(), &err), 0);
-	write_on_node(&world, RUNS_FOLDER "/lock", "run " FAKE_RUN " since x by y\n");
+	write_on_node(&world, RUNS_DIR "/lock", "run " FAKE_RUN " since x by y\n");
 	CHECK_INT(run_state_read(node, FAKE_RUN, arena, soon(), &state, &err), 0);
 	CHECK(state.undoing && state.locked && !state.committed);
 	CHECK_INT(run_state_mark_durable(node, &world.ctx, MARK_COMMITTED, soon(), &err), 0);
@@ -88,8 +88,8 @@ static void test_host_without_member(void)
 
 	fake_world_open_as(&world, FAKE_SPLIT, 4, true);
 	struct node *node = &world.fleet_nodes[3];
-	CHECK_INT(verb_lock_nodes(node, &world.ctx, soon(), &err), 0);
-	CHECK_INT(verb_stop_apiserver(node, &world.ctx, soon(), &err), 0);
+	CHECK_INT(step_lock_nodes(node, &world.ctx, soon(), &err), 0);
+	CHECK_INT(step_stop_apiserver(node, &world.ctx, soon(), &err), 0);
 	CHECK_INT(run_state_read(node, FAKE_RUN, arena, soon(), &state, &err), 0);
 	CHECK(state.found && state.locked && !state.member && !state.data_dir && !state.wal_dir);
 	CHECK_INT(state.format, RUN_FORMAT);
@@ -106,15 +106,15 @@ static void test_phases(void)
 		const char *path;
 		enum run_phase phase;
 	} steps[] = {
-		{ RUNS_FOLDER "/" FAKE_RUN "/tool", PHASE_LOCKED },
+		{ RUNS_DIR "/" FAKE_RUN "/tool", PHASE_LOCKED },
 		{ "/var/lib/etcd/.snapshot-" FAKE_RUN "/snapshot.db", PHASE_STAGED },
 		{ "/var/lib/wal/.restoring-" FAKE_RUN "/0.wal", PHASE_STAGED },
-		{ RUNS_FOLDER "/" FAKE_RUN "/stopped-kube-controller-manager", PHASE_API_STOPPED },
-		{ RUNS_FOLDER "/" FAKE_RUN "/stopped-etcd", PHASE_ETCD_STOPPED },
+		{ RUNS_DIR "/" FAKE_RUN "/stopped-kube-controller-manager", PHASE_API_STOPPED },
+		{ RUNS_DIR "/" FAKE_RUN "/stopped-etcd", PHASE_ETCD_STOPPED },
 		{ "/var/lib/wal/.before-" FAKE_RUN "/0.wal", PHASE_SWAPPED },
 		{ "/var/lib/etcd/.before-" FAKE_RUN "/member/x", PHASE_SWAPPED },
-		{ RUNS_FOLDER "/" FAKE_RUN "/started-etcd", PHASE_ETCD_STARTED },
-		{ RUNS_FOLDER "/" FAKE_RUN "/started-kube-apiserver", PHASE_API_STARTED },
+		{ RUNS_DIR "/" FAKE_RUN "/started-etcd", PHASE_ETCD_STARTED },
+		{ RUNS_DIR "/" FAKE_RUN "/started-kube-apiserver", PHASE_API_STARTED },
 	};
 	scoped(arena) struct arena *arena = arena_new();
 	struct fake_world world;
@@ -122,7 +122,7 @@ static void test_phases(void)
 	struct err err = ERR_INIT;
 
 	fake_world_open(&world, 1, true);
-	write_on_node(&world, RUNS_FOLDER "/" FAKE_RUN "/x", "");
+	write_on_node(&world, RUNS_DIR "/" FAKE_RUN "/x", "");
 	CHECK_INT(run_state_write(&world.fleet_nodes[0], &world.ctx, soon(), &err), 0);
 	for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
 		write_on_node(&world, steps[i].path, "x");
@@ -148,21 +148,21 @@ static void test_tidy(void)
 	struct node *node = &world.fleet_nodes[0];
 	scoped(mem) char *before = fake_world_tree(&world);
 	world.ctx.undoing = true;
-	write_on_node(&world, RUNS_FOLDER "/lock", "run " FAKE_RUN " since x by y\n");
+	write_on_node(&world, RUNS_DIR "/lock", "run " FAKE_RUN " since x by y\n");
 	CHECK_INT(unlock_unstarted_run(node, &world.ctx, soon(), &err), 0);
-	write_on_node(&world, RUNS_FOLDER "/" FAKE_RUN "/originals/x", "");
+	write_on_node(&world, RUNS_DIR "/" FAKE_RUN "/originals/x", "");
 	CHECK_INT(unlock_unstarted_run(node, &world.ctx, soon(), &err), 0);
 	scoped(mem) char *now = fake_world_tree(&world);
 	CHECK_STR(now, before);
 	/* parked, and not yet marked: only the lock leads to the manifest */
-	write_on_node(&world, RUNS_FOLDER "/lock", "run " FAKE_RUN " since x by y\n");
-	write_on_node(&world, RUNS_FOLDER "/" FAKE_RUN "/parked/etcd.yaml", "");
+	write_on_node(&world, RUNS_DIR "/lock", "run " FAKE_RUN " since x by y\n");
+	write_on_node(&world, RUNS_DIR "/" FAKE_RUN "/parked/etcd.yaml", "");
 	scoped(mem) char *parked = fake_world_tree(&world);
 	CHECK_INT(unlock_unstarted_run(node, &world.ctx, soon(), &err), -1);
 	CHECK_INT(err.code, ERR_UNSAFE);
 	scoped(mem) char *refused = fake_world_tree(&world);
 	CHECK_STR(refused, parked);
-	write_on_node(&world, RUNS_FOLDER "/" FAKE_RUN "/stopped-etcd", "");
+	write_on_node(&world, RUNS_DIR "/" FAKE_RUN "/stopped-etcd", "");
 	CHECK_INT(unlock_unstarted_run(node, &world.ctx, soon(), &err), -1);
 	CHECK_ERR(err, ERR_UNSAFE, "(etcd stopped)...state.json is lost");
 	world.nodes[0].lost = true;
@@ -172,7 +172,7 @@ static void test_tidy(void)
 }
 
 /*
- * Who goes on with a run takes it where it has the lock, or has left its folder; elsewhere nothing
+ * Who goes on with a run takes it where it has the lock, or has left its directory; elsewhere nothing
  * is made.
  */
 static void test_take_over(void)
@@ -183,18 +183,18 @@ static void test_take_over(void)
 
 	fake_world_open(&world, 1, false);
 	struct node *node = &world.fleet_nodes[0];
-	const char *holder = RUNS_FOLDER "/" FAKE_RUN "/holder";
+	const char *holder = RUNS_DIR "/" FAKE_RUN "/holder";
 	memcpy(world.ctx.holder, "us", sizeof("us"));
 	scoped(mem) char *before = fake_world_tree(&world);
 	CHECK_INT(run_state_take_over(node, &world.ctx, soon(), &err), 0);
 	scoped(mem) char *now = fake_world_tree(&world);
 	CHECK_STR(now, before);
-	/* its folder was removed by hand */
-	write_on_node(&world, RUNS_FOLDER "/lock", "run " FAKE_RUN " since x by y\n");
+	/* its directory was removed by hand */
+	write_on_node(&world, RUNS_DIR "/lock", "run " FAKE_RUN " since x by y\n");
 	CHECK_INT(run_state_take_over(node, &world.ctx, soon(), &err), 0);
 	CHECK(!node_exists(node, holder, soon(), &there, &err) && there);
-	/* another run has begun since, and ours had left its folder */
-	write_on_node(&world, RUNS_FOLDER "/lock", "run 20261121t104107-0000 since x by y\n");
+	/* another run has begun since, and ours had left its directory */
+	write_on_node(&world, RUNS_DIR "/lock", "run 20261121t104107-0000 since x by y\n");
 	write_on_node(&world, holder, "somebody");
 	CHECK_INT(run_state_take_over(node, &world.ctx, soon(), &err), 0);
 	scoped(buf) struct buf text = BUF_INIT(256);
@@ -206,7 +206,7 @@ static void test_take_over(void)
 static void test_damaged(void)
 {
 	static const struct {
-		const char *text, *words;
+		const char *text, *message;
 	} cases[] = {
 		{ "", "state.json" },
 		{ "{", "state.json" },
@@ -254,11 +254,11 @@ static void test_damaged(void)
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		struct err err = ERR_INIT;
 		struct run_state state;
-		write_on_node(&world, RUNS_FOLDER "/" FAKE_RUN "/state.json", cases[i].text);
+		write_on_node(&world, RUNS_DIR "/" FAKE_RUN "/state.json", cases[i].text);
 		CHECK_INT(run_state_read(&world.fleet_nodes[0], FAKE_RUN, arena, soon(), &state,
 					 &err),
 			  -1);
-		CHECK_ERR(err, ERR_CONFIG, cases[i].words);
+		CHECK_ERR(err, ERR_CONFIG, cases[i].message);
 		CHECK(!state.found);
 	}
 	fake_world_close(&world);
@@ -267,7 +267,7 @@ static void test_damaged(void)
 static void test_lock(void)
 {
 	static const struct {
-		const char *text, *run, *words;
+		const char *text, *run, *message;
 	} cases[] = {
 		{ "run " FAKE_RUN " since 2026-11-21T10:41:07Z by root at desk\n", FAKE_RUN,
 		  "run " FAKE_RUN " since 2026-11-21T10:41:07Z by root at desk" },
@@ -289,20 +289,20 @@ static void test_lock(void)
 	CHECK_STR(lock.run, "");
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		err = ERR_INIT;
-		write_on_node(&world, RUNS_FOLDER "/lock", cases[i].text);
+		write_on_node(&world, RUNS_DIR "/lock", cases[i].text);
 		CHECK_INT(run_state_read_lock(&world.fleet_nodes[0], soon(), &lock, &err),
 			  cases[i].run ? 0 : -1);
 		CHECK_STR(lock.run, cases[i].run ? cases[i].run : "");
 		if (cases[i].run)
-			CHECK_STR(lock.words, cases[i].words);
+			CHECK_STR(lock.message, cases[i].message);
 		else
 			CHECK_INT(err.code, ERR_REMOTE);
 	}
 	/* its words are cut, not its end */
 	scoped(mem) char *longer = mem_printf("run " FAKE_RUN " by %01000d\n", 0);
-	write_on_node(&world, RUNS_FOLDER "/lock", longer);
+	write_on_node(&world, RUNS_DIR "/lock", longer);
 	CHECK_INT(run_state_read_lock(&world.fleet_nodes[0], soon(), &lock, &err), 0);
-	CHECK_INT(strlen(lock.words), sizeof(lock.words) - 1);
+	CHECK_INT(strlen(lock.message), sizeof(lock.message) - 1);
 	fake_world_close(&world);
 }
 
@@ -342,10 +342,10 @@ static void test_runs(void)
 		  0);
 	CHECK_INT(count, 0);
 	CHECK_INT(older, 0);
-	write_on_node(&world, RUNS_FOLDER "/lock", "");
-	write_on_node(&world, RUNS_FOLDER "/README-X/x", "");
-	write_on_node(&world, RUNS_FOLDER "/20260102t000000-0002/x", "");
-	write_on_node(&world, RUNS_FOLDER "/20260101t000000-0001/x", "");
+	write_on_node(&world, RUNS_DIR "/lock", "");
+	write_on_node(&world, RUNS_DIR "/README-X/x", "");
+	write_on_node(&world, RUNS_DIR "/20260102t000000-0002/x", "");
+	write_on_node(&world, RUNS_DIR "/20260101t000000-0001/x", "");
 	CHECK_INT(run_state_list_runs(&world.fleet_nodes[0], soon(), runs, 3, &count, &older, &err),
 		  0);
 	CHECK_INT(count, 2);
@@ -375,12 +375,12 @@ static void test_manifest(void)
 	mem_scoped(&path);
 	CHECK_INT(run_state_find_manifest(node, "other", soon(), &path, &err), 0);
 	CHECK_STR(path, NULL);
-	write_on_node(&world, RUNS_FOLDER "/" FAKE_RUN "/parked/other.yaml", "");
+	write_on_node(&world, RUNS_DIR "/" FAKE_RUN "/parked/other.yaml", "");
 	CHECK_INT(run_state_find_manifest(node, "other", soon(), &path, &err), 0);
 	CHECK_STR(path, NULL);
-	write_on_node(&world, RUNS_FOLDER "/lock", "run " FAKE_RUN "\n");
+	write_on_node(&world, RUNS_DIR "/lock", "run " FAKE_RUN "\n");
 	CHECK_INT(run_state_find_manifest(node, "other", soon(), &path, &err), 0);
-	CHECK_STR(path, RUNS_FOLDER "/" FAKE_RUN "/parked/other.yaml");
+	CHECK_STR(path, RUNS_DIR "/" FAKE_RUN "/parked/other.yaml");
 	mem_scoped(&path);
 	CHECK_INT(run_state_find_manifest(node, "none", soon(), &path, &err), 0);
 	CHECK_STR(path, NULL);

@@ -1,5 +1,5 @@
 /*
- * test_verb_table: what single verbs say of nodes on which something is not as it should be.
+ * test_step_table: what single steps say of nodes on which something is not as it should be.
  */
 #include "base/log.h"
 #include "base/mem.h"
@@ -23,18 +23,19 @@ enum { LIMIT_MS = 1000, QUOTA = 500, SPARE = 256 * 1024 * 1024 };
 
 static struct fake_world world;
 
-/* Calls a verb on the first node. */
-static int call_verb(const char *name, struct err *err)
+/* Calls a step on the first node. */
+static int call_step(const char *name, struct err *err)
 {
 	*err = ERR_INIT;
-	return verb_find(name)->run(&world.fleet_nodes[0], &world.ctx, deadline_in(LIMIT_MS), err);
+	return step_type_find(name)->run(&world.fleet_nodes[0], &world.ctx, deadline_in(LIMIT_MS),
+					 err);
 }
 
-static void works(const char *verb)
+static void works(const char *step_name)
 {
 	struct err err;
 
-	if (call_verb(verb, &err))
+	if (call_step(step_name, &err))
 		CHECK_STR(err.text, "no error");
 }
 
@@ -52,22 +53,22 @@ static void play_to(const char *last)
 	}
 }
 
-static void fails(const char *verb, enum err_code code, const char *words)
+static void fails(const char *step_name, enum err_code code, const char *message)
 {
 	struct err err;
 
-	CHECK_INT(call_verb(verb, &err), -1);
-	CHECK_ERR(err, code, words);
+	CHECK_INT(call_step(step_name, &err), -1);
+	CHECK_ERR(err, code, message);
 }
 
 static void write_file(const char *path, const char *text)
 {
-	scoped(mem) char *whole = mem_printf("%s%s", world.nodes[0].root, path);
-	scoped(mem) char *folder = mem_strdup(whole);
+	scoped(mem) char *complete = mem_printf("%s%s", world.nodes[0].root, path);
+	scoped(mem) char *directory = mem_strdup(complete);
 
-	*strrchr(folder, '/') = '\0';
-	fake_make_folders(folder);
-	fake_write(whole, text, strlen(text), 0600);
+	*strrchr(directory, '/') = '\0';
+	fake_make_dirs(directory);
+	fake_write(complete, text, strlen(text), 0600);
 }
 
 static void answers(const struct fake_answer *list)
@@ -76,15 +77,15 @@ static void answers(const struct fake_answer *list)
 }
 
 /* One command is answered so; then that check fails, with what to do. */
-static void check_fails(const char *has, int status, const char *out, const char *words,
+static void check_fails(const char *has, int status, const char *out, const char *message,
 			const char *hint)
 {
 	const struct fake_answer list[] = { { has, status, out, ERR_INIT }, { .has = NULL } };
 	struct err err;
 
 	answers(list);
-	CHECK_INT(call_verb("check-nodes", &err), -1);
-	CHECK_HAS(err.text, words);
+	CHECK_INT(call_step("check-nodes", &err), -1);
+	CHECK_HAS(err.text, message);
 	CHECK_HAS(err.hint, hint);
 	answers(NULL);
 	works("check-nodes");
@@ -133,7 +134,7 @@ static void test_checks(void)
 	fails("check-nodes", ERR_UNSAFE, "is inside /var/lib/etcd/member");
 	m->wal_dir = NULL;
 
-	/* a data dir that is not there yet: the space is that of the folder above it */
+	/* a data dir that is not there yet: the space is that of the directory above it */
 	m->data_dir = "/var/lib/new/etcd";
 	works("check-nodes");
 	CHECK(!world.play_nodes[0].data_existed);
@@ -204,7 +205,7 @@ static void test_alarms_expected(void)
 	static const struct {
 		int kind;
 		unsigned flag;
-		const char *words;
+		const char *message;
 	} kinds[] = { { 1, ETCD_ALARM_NOSPACE, "NOSPACE" },
 		      { 2, ETCD_ALARM_CORRUPT, "CORRUPT" },
 		      { 3, ETCD_ALARM_OTHER, "not known" } };
@@ -218,7 +219,7 @@ static void test_alarms_expected(void)
 		fails("wait-etcd", ERR_ETCD, "not healthy...reports: alarm:");
 		/* the last try is cut short: the error says what the one before it found */
 		world.nodes[0].answers_left = 2;
-		CHECK_INT(call_verb("wait-etcd", &err), -1);
+		CHECK_INT(call_step("wait-etcd", &err), -1);
 		CHECK_HAS(err.text, "in time...reports: alarm:");
 		CHECK_HAS(err.hint, "/var/log/pods/kube-system_etcd-");
 		world.nodes[0].answers_left = 0;
@@ -231,12 +232,12 @@ static void test_alarms_expected(void)
 
 static void test_alarms_only_listed(void)
 {
-	static const char *const words[] = { "NOSPACE", "CORRUPT", "of an unknown kind" };
+	static const char *const message[] = { "NOSPACE", "CORRUPT", "of an unknown kind" };
 
 	for (int kind = 1; kind <= 3; kind++) {
 		open_started(kind, 0);
 		world.alarm_unsaid = true;
-		fails("wait-etcd", ERR_UNSAFE, words[kind - 1]);
+		fails("wait-etcd", ERR_UNSAFE, message[kind - 1]);
 		fake_world_close(&world);
 	}
 }
@@ -259,7 +260,7 @@ static void test_clear_full(void)
 	world.nodes[0].disarm_error = ERR_ETCD;
 	works("clear-alarms");
 	CHECK_INT(play_alarms_left(&world.ctx), ETCD_ALARM_NOSPACE);
-	CHECK_HAS(self->alarm_trouble, "not allowed");
+	CHECK_HAS(self->alarm_error, "not allowed");
 	works("wait-controllers"); /* nobody can renew anything */
 	fake_world_close(&world);
 
@@ -325,7 +326,7 @@ static void test_auth(void)
 	/* no hash for another reason */
 	world.play_nodes[0].hash_refused = false;
 	world.nodes[0].compacted = true;
-	CHECK_INT(call_verb("compare-etcd", &err), -1);
+	CHECK_INT(call_step("compare-etcd", &err), -1);
 	CHECK(!world.play_nodes[0].hash_refused);
 	fake_world_close(&world);
 
@@ -372,7 +373,7 @@ static void test_api(void)
 	fake->api_status = 500;
 	fails("wait-apiserver", ERR_KUBE, "/readyz: HTTP 500");
 	world.ctx.snapshot_has_auth = true;
-	CHECK(call_verb("wait-apiserver", &err));
+	CHECK(call_step("wait-apiserver", &err));
 	CHECK_HAS(err.hint, "etcdctl user add");
 	world.ctx.snapshot_has_auth = false;
 	fake->api_status = 0;
@@ -459,7 +460,7 @@ static void test_unreachable(void)
 static void test_other_manifests(void)
 {
 	static const struct {
-		const char *name, *text, *words; /* words NULL: it is no problem */
+		const char *name, *text, *message; /* words NULL: it is no problem */
 	} files[] = {
 		{ "kube-apiserver.yaml",
 		  "spec: {containers: [{name: kube-apiserver, args: [--etcd-servers=x]}]}\n",
@@ -479,8 +480,8 @@ static void test_other_manifests(void)
 		fake_world_open(&world, 1, false);
 		scoped(mem) char *path = mem_printf("/etc/kubernetes/manifests/%s", files[i].name);
 		write_file(path, files[i].text);
-		if (files[i].words)
-			fails("check-nodes", ERR_UNSAFE, files[i].words);
+		if (files[i].message)
+			fails("check-nodes", ERR_UNSAFE, files[i].message);
 		else
 			CHECK_INT(manifests_check(&world.fleet_nodes[0], deadline_in(1000), &err),
 				  0);
@@ -575,7 +576,7 @@ static void test_ports(void)
 					      { .has = NULL } };
 	world.ctx.undoing = true;
 	answers(nobody);
-	CHECK_INT(call_verb("start-etcd", &err), -1);
+	CHECK_INT(call_step("start-etcd", &err), -1);
 	CHECK_HAS(err.text, "nothing listens...2379");
 	CHECK_HAS(err.hint, "journalctl -u kubelet");
 
@@ -591,7 +592,7 @@ static void test_ports(void)
 /* What compare-health says of a node that was well, after `change`; "": it is as it was. */
 static const char *compared(void (*change)(struct fake_node *))
 {
-	static struct err trouble;
+	static struct err error;
 
 	fake_world_open(&world, 3, false);
 	play_to("lock-nodes");
@@ -599,9 +600,9 @@ static const char *compared(void (*change)(struct fake_node *))
 	change(&world.nodes[0]);
 	works("note-health"); /* a resume does not take the damage for normal */
 	works("compare-health");
-	trouble = world.play_nodes[0].trouble;
+	error = world.play_nodes[0].error;
 	fake_world_close(&world);
-	return trouble.text;
+	return error.text;
 }
 
 static void change_nothing(struct fake_node *fake)
@@ -640,7 +641,7 @@ static void test_ready_again(void)
 	break_api(&world.nodes[0]);
 	works("note-health");
 	works("compare-health");
-	CHECK(!play_trouble(&world.ctx));
+	CHECK(!play_note_error(&world.ctx));
 	fake_world_close(&world);
 }
 
@@ -653,25 +654,25 @@ static void test_restored_and_nothing_works(void)
 	works("start-controllers");
 	world.nodes[0].write_status = 403; /* a policy that works */
 	works("check-cluster");
-	CHECK(!self->write_accepted && self->controllers_work && !self->trouble.code);
+	CHECK(!self->write_accepted && self->controllers_work && !self->error.code);
 	self->controllers_work = false;
 	world.nodes[0].write_status = 0;
 	world.nodes[0].no_leader_election = true;
 	self->api.etcd_overrides = "coordination.k8s.io/leases#https://10.0.0.9:2379";
 	works("check-cluster");
-	CHECK(self->write_accepted && !self->controllers_work && !self->trouble.code);
+	CHECK(self->write_accepted && !self->controllers_work && !self->error.code);
 	self->api.etcd_overrides = NULL;
 	works("check-cluster");
-	CHECK_ERR(self->trouble, ERR_ALARM, "kube-controller-manager");
+	CHECK_ERR(self->error, ERR_ALARM, "kube-controller-manager");
 	write_file("/etc/kubernetes/manifests/kube-controller-manager.yaml",
 		   "--leader-elect=false");
 	works("check-cluster");
-	CHECK_ERR(self->trouble, ERR_ALARM, "kube-scheduler");
+	CHECK_ERR(self->error, ERR_ALARM, "kube-scheduler");
 	fake_clock_stand_still(); /* for good, so this is the last test */
 	world.nodes[0].write_status = 500;
 	works("check-cluster");
-	CHECK_ERR(self->trouble, ERR_ALARM, "a.example");
-	CHECK_HAS(self->trouble.hint, "kubectl delete validatingwebhookconfiguration policy");
+	CHECK_ERR(self->error, ERR_ALARM, "a.example");
+	CHECK_HAS(self->error.hint, "kubectl delete validatingwebhookconfiguration policy");
 	fake_world_close(&world);
 }
 
@@ -689,7 +690,7 @@ static void test_hash_of_snapshot(void)
 	fake_world_close(&world);
 }
 
-/* Members with different raises would become one cluster with two revisions. */
+/* Members with different bumps would become one cluster with two revisions. */
 static void test_resume_with_higher_bump(void)
 {
 	scoped(arena) struct arena *arena = arena_new();
@@ -815,7 +816,7 @@ static void test_made(void)
 	fake_world_close(&world);
 }
 
-/* A WAL in the data dir of etcd's own user; but no folder of that user elsewhere on the way. */
+/* A WAL in the data dir of etcd's own user; but no directory of that user elsewhere on the way. */
 static void test_wal_in_data_dir(void)
 {
 	const struct fake_answer list[] = {
@@ -865,10 +866,10 @@ static void test_front(void)
 	struct err err = ERR_INIT;
 
 	fake_world_open(&world, 1, false);
-	CHECK_INT(verb_find("wait-apiserver")->judge(&world.ctx, &err), 0);
+	CHECK_INT(step_type_find("wait-apiserver")->evaluate(&world.ctx, &err), 0);
 	world.ctx.endpoint_ready = front_says_no;
 	/* a warning: the data is restored */
-	CHECK_INT(verb_find("wait-apiserver")->judge(&world.ctx, &err), 0);
+	CHECK_INT(step_type_find("wait-apiserver")->evaluate(&world.ctx, &err), 0);
 	fake_world_close(&world);
 }
 
@@ -876,7 +877,7 @@ static void test_front(void)
 static void test_come_back(void)
 {
 	static const struct {
-		const char *has, *out, *words;
+		const char *has, *out, *message;
 	} signs[] = {
 		{ "snap/db   etcd", "7 etcd --name=cp-1\n", "etcd is still running (process 7)" },
 		{ "sh    kube-apiserver", "8 \n", "kube-apiserver is still running (process 8)" }
@@ -888,7 +889,7 @@ static void test_come_back(void)
 		const struct fake_answer list[] = { { signs[i].has, 0, signs[i].out, ERR_INIT },
 						    { .has = NULL } };
 		answers(list);
-		fails("swap-data", ERR_TIMEOUT, signs[i].words);
+		fails("swap-data", ERR_TIMEOUT, signs[i].message);
 		answers(NULL);
 		world.nodes[0].machine->api_pid = 77;
 		works("swap-data");
@@ -913,14 +914,14 @@ static void test_stray(void)
 	play_to("stop-etcd");
 	const char *root = world.nodes[0].root;
 	scoped(mem) char *live = mem_printf("%s/var/lib/etcd/member", root);
-	scoped(mem) char *folder = mem_printf("%s/var/lib/etcd/.before-" FAKE_RUN, root);
-	scoped(mem) char *old = mem_printf("%s/member", folder);
+	scoped(mem) char *directory = mem_printf("%s/var/lib/etcd/.before-" FAKE_RUN, root);
+	scoped(mem) char *old = mem_printf("%s/member", directory);
 	scoped(mem) char *stray = mem_printf("%s/var/lib/etcd/.stray-" FAKE_RUN "/1", root);
-	fake_make_folders(folder);
+	fake_make_dirs(directory);
 	CHECK_INT(rename(live, old), 0);
-	fake_make_folders(live);
+	fake_make_dirs(live);
 	answers(list);
-	CHECK(call_verb("swap-data", &err));
+	CHECK(call_step("swap-data", &err));
 	CHECK_INT(err.code, ERR_REMOTE);
 	CHECK(!fake_exists(stray));
 	answers(NULL);
@@ -943,11 +944,11 @@ static void test_cut_short(void)
 	fake_world_open(&world, 1, false);
 	play_to("stop-etcd");
 	answers(list);
-	CHECK(call_verb("stop-etcd", &err));
+	CHECK(call_step("stop-etcd", &err));
 	CHECK_ERR(err, ERR_TIMEOUT, "running (process 7)...kill: no answer in time");
 	CHECK_HAS(err.hint, "ps -o state,wchan:30,args -p 7");
 	answers(lost);
-	CHECK(call_verb("stop-etcd", &err));
+	CHECK(call_step("stop-etcd", &err));
 	CHECK_STR(err.text, late.text);
 	fake_world_close(&world);
 }
@@ -1014,7 +1015,7 @@ static void test_others(void)
 	struct play_ctx ours = world.ctx;
 	memcpy(world.ctx.run, "20261122t080000-0b0b", sizeof("20261122t080000-0b0b"));
 	fails("lock-nodes", ERR_UNSAFE, "another run holds");
-	CHECK_INT(call_verb("lock-nodes", &err), -1);
+	CHECK_INT(call_step("lock-nodes", &err), -1);
 	CHECK_HAS(err.text, "etcd stopped");
 	world.ctx.target_run = ours.run;
 	fails("check-kept", ERR_UNSAFE, "not finished: etcd stopped");
@@ -1028,13 +1029,13 @@ static void test_others(void)
 
 static void put_old_data(const char *path)
 {
-	scoped(mem) char *whole = mem_printf("%s%s", world.nodes[0].root, path);
+	scoped(mem) char *complete = mem_printf("%s%s", world.nodes[0].root, path);
 
-	fake_make_folders(whole);
+	fake_make_dirs(complete);
 }
 
 /*
- * All that clean removes is counted, 8 KiB a folder here; a rollback puts the old data back, and
+ * All that clean removes is counted, 8 KiB a directory here; a rollback puts the old data back, and
  * its WAL.  An undone run may have left no more than a stray.
  */
 static void test_kept_size(void)
@@ -1071,7 +1072,7 @@ static void test_kept_size(void)
 	put_old_data("/var/lib/etcd/.before-20260101t000000-aaaa/member");
 	works("measure-kept");
 	CHECK_INT(self->old_data_bytes, 24 << 10);
-	call_verb("check-kept", &err); /* there are no ids in it */
+	call_step("check-kept", &err); /* there are no ids in it */
 	CHECK_INT(self->old_data_bytes, 16 << 10);
 	/* where the WAL is with the data it is not counted twice */
 	world.cluster.members[0].wal_dir = NULL;
@@ -1082,9 +1083,9 @@ static void test_kept_size(void)
 
 static void put_text(const char *path, const char *text)
 {
-	scoped(mem) char *whole = mem_printf("%s%s", world.nodes[0].root, path);
+	scoped(mem) char *complete = mem_printf("%s%s", world.nodes[0].root, path);
 
-	fake_write(whole, text, strlen(text), 0600);
+	fake_write(complete, text, strlen(text), 0600);
 }
 
 /* Old data over which its etcd did not start is not put back under the same one. */
@@ -1109,7 +1110,7 @@ static void test_old_log(void)
 	works("check-kept");
 	put_text(log, "\x12\3PUT\x1a /0/members/a1d096beb07c310c/attributes");
 	fails("check-kept", ERR_UNSAFE, "WAL...etcd 3.5");
-	CHECK_INT(call_verb("check-kept", &err), -1);
+	CHECK_INT(call_step("check-kept", &err), -1);
 	CHECK_HAS(err.hint, "originals/etcd.yaml");
 	put_text(manifest, "    image: registry.example/etcd:3.7.4-0\n");
 	works("check-kept");
@@ -1120,7 +1121,7 @@ static void test_old_log(void)
 	fake_world_close(&world);
 }
 
-/* A restore after the data was lost has kept an empty folder, or a member without a log. */
+/* A restore after the data was lost has kept an empty directory, or a member without a log. */
 static void test_no_old_data(void)
 {
 	static const char kept[] = "/var/lib/etcd/.before-20260101t000000-aaaa";
@@ -1143,10 +1144,10 @@ static void test_kept_of_two_clusters(void)
 	fake_world_open(&world, 2, false);
 	world.play_nodes[0].expected_cluster = 1;
 	world.play_nodes[1].expected_cluster = 2;
-	CHECK_INT(verb_find("check-kept")->judge(&world.ctx, &err), -1);
+	CHECK_INT(step_type_find("check-kept")->evaluate(&world.ctx, &err), -1);
 	CHECK_HAS(err.text, "cp-1...cluster 1...cp-2...cluster 2");
 	world.play_nodes[1].expected_cluster = 1;
-	CHECK_INT(verb_find("check-kept")->judge(&world.ctx, &err), 0);
+	CHECK_INT(step_type_find("check-kept")->evaluate(&world.ctx, &err), 0);
 	fake_world_close(&world);
 }
 

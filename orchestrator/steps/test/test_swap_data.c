@@ -1,5 +1,5 @@
 /*
- * test_swap_data: the old data out and the new in, and back, with a WAL folder of its own and
+ * test_swap_data: the old data out and the new in, and back, with a WAL directory of its own and
  * without; cut off at every command, before it, half-way through it and after it, and begun again.
  */
 #include "steps/swap_data.h"
@@ -122,7 +122,7 @@ static void test_cut(void)
 		check_is(&world, swap_data_out, old_tree, false);
 		size_t cases = cut_everywhere(&world, &before, swap_data_in, old_tree, new_tree);
 		cases += cut_everywhere(&world, &after, swap_data_out, old_tree, new_tree);
-		printf("%s: %zu cuts\n", wal_dir ? "WAL folder" : "one folder", cases);
+		printf("%s: %zu cuts\n", wal_dir ? "WAL directory" : "one directory", cases);
 		CHECK(cases > (wal_dir ? 60 : 30));
 		fake_world_close(&world);
 	}
@@ -149,10 +149,11 @@ static void test_no_old_data(void)
 /* What an etcd leaves that was started over an empty data dir. */
 static void write_stray(const struct fake_world *world)
 {
-	scoped(mem) char *folder = mem_printf("%s/var/lib/etcd/member/snap", world->nodes[0].root);
-	scoped(mem) char *db = mem_printf("%s/db", folder);
+	scoped(mem) char *directory =
+		mem_printf("%s/var/lib/etcd/member/snap", world->nodes[0].root);
+	scoped(mem) char *db = mem_printf("%s/db", directory);
 
-	fake_make_folders(folder);
+	fake_make_dirs(directory);
 	fake_write(db, "stray\n", 6, 0600);
 }
 
@@ -186,10 +187,10 @@ static void test_stray(void)
 	scoped(mem) char *live = mem_printf("%s/var/lib/etcd/member", root);
 	scoped(mem) char *staged =
 		mem_printf("%s/var/lib/etcd/.restoring-" FAKE_RUN "/member", root);
-	scoped(mem) char *folder = mem_printf("%s/var/lib/etcd/.before-" FAKE_RUN, root);
-	scoped(mem) char *old = mem_printf("%s/member", folder);
+	scoped(mem) char *directory = mem_printf("%s/var/lib/etcd/.before-" FAKE_RUN, root);
+	scoped(mem) char *old = mem_printf("%s/member", directory);
 	CHECK(!swap_sees_stray(&world));
-	fake_make_folders(folder);
+	fake_make_dirs(directory);
 	CHECK_INT(rename(live, old), 0);
 	CHECK(!swap_sees_stray(&world));
 	write_stray(&world);
@@ -206,7 +207,7 @@ static void test_stray(void)
 }
 
 /*
- * The same in a WAL folder of its own, when the old files are away: a stray's file has the name of
+ * The same in a WAL directory of its own, when the old files are away: a stray's file has the name of
  * a new one.
  */
 static void test_stray_wal(void)
@@ -220,7 +221,7 @@ static void test_stray_wal(void)
 	scoped(mem) char *mark = mem_printf("%s/" SWAP_MARK, before);
 	scoped(mem) char *staged = mem_printf("%s/.restoring-" FAKE_RUN, dir);
 	scoped(fake_names) struct fake_names old = fake_list(dir), new = fake_list(staged);
-	fake_make_folders(before);
+	fake_make_dirs(before);
 	for (size_t i = 0; i < old.count; i++) {
 		scoped(mem) char *from = mem_printf("%s/%s", dir, old.list[i]);
 		scoped(mem) char *to = mem_printf("%s/%s", before, old.list[i]);

@@ -21,16 +21,16 @@
 
 enum { SIZE = 17 * 1024 * 1024 + 7 }; /* more than a frame, and than the ring */
 
-static char way; /* 'z'std, 'g'zip; 0: not packed */
+static char way; /* 'z'std, 'g'zip; 0: not compressed */
 static char programs[] = "/tmp/test_send_bin.XXXXXX";
-static _Atomic int packers;
+static _Atomic int compressors;
 
 static void see_line(int level, const char *line)
 {
 	(void)level;
 	if (strstr(line, "with zstd") || strstr(line, "with gzip"))
 		way = line[strlen(line) - 4];
-	packers += strncmp(line, "packed ", 7) == 0;
+	compressors += strncmp(line, "compressed ", 7) == 0;
 }
 
 static void init_once(void)
@@ -129,7 +129,7 @@ static void test_ways(void)
 }
 
 /* It passes the trial.  Then it dies, writes too little, or writes too much. */
-static void test_bad_unpacker(void)
+static void test_bad_decompressor(void)
 {
 	static const char *const ends[] = { "kill -9 $$", "true", "head -c 20000000 /dev/zero" };
 	scoped(mem) char *data = mem_alloc(SIZE);
@@ -146,8 +146,8 @@ static void test_bad_unpacker(void)
 	}
 }
 
-/* One packer serves both, and goes on when the one that began it leaves. */
-static void test_packs_once(void)
+/* One compressor serves both, and goes on when the one that began it leaves. */
+static void test_compresses_once(void)
 {
 	scoped(mem) char *data = mem_alloc(SIZE);
 	scoped(fd) int fd = make_file(data, SIZE, false);
@@ -156,20 +156,20 @@ static void test_packs_once(void)
 	struct err err = ERR_INIT;
 	int unread, stream;
 
-	packers = 0;
-	struct packed *first = packed_open(fd, SIZE, COMPRESS_ZSTD, &unread, &err);
-	struct packed *second = packed_open(fd, SIZE, COMPRESS_ZSTD, &stream, &err);
-	CHECK_INT(packed_close(first, &err), 0);
+	compressors = 0;
+	struct compressed *first = compressed_open(fd, SIZE, COMPRESS_ZSTD, &unread, &err);
+	struct compressed *second = compressed_open(fd, SIZE, COMPRESS_ZSTD, &stream, &err);
+	CHECK_INT(compressed_close(first, &err), 0);
 	CHECK_INT(file_read(stream, &got), 0);
-	CHECK_INT(packed_close(second, &err), 0);
-	CHECK_INT(packers, 1);
+	CHECK_INT(compressed_close(second, &err), 0);
+	CHECK_INT(compressors, 1);
 	CHECK_INT(lseek(fd, 0, SEEK_CUR), SIZE);
-	struct sink *zstd = zstd_unpack(SIZE, &nothing);
+	struct sink *zstd = zstd_decompress(SIZE, &nothing);
 	CHECK(!sink_write(zstd, got.data, got.len, &err) && !sink_end(zstd, &err));
 	sink_free(zstd);
 }
 
-/* A file that shrank: that is said, and not that the node could not unpack it. */
+/* A file that shrank: that is said, and not that the node could not decompress it. */
 static void test_short(void)
 {
 	char *data = mem_alloc(SIZE);
@@ -181,4 +181,4 @@ static void test_short(void)
 	free(data);
 }
 
-TESTS(TEST(test_ways), TEST(test_bad_unpacker), TEST(test_packs_once), TEST(test_short))
+TESTS(TEST(test_ways), TEST(test_bad_decompressor), TEST(test_compresses_once), TEST(test_short))

@@ -259,8 +259,8 @@ static int get_metadata(const struct aws_client *client, const char *token, cons
 
 	while (len && url[len - 1] == '/')
 		len--;
-	const char *whole = arena_printf(client->arena, "%.*s/latest/%s", (int)len, url, path);
-	if (send_request(client, strcmp(path, "api/token") == 0 ? "PUT" : "GET", whole, headers,
+	const char *complete = arena_printf(client->arena, "%.*s/latest/%s", (int)len, url, path);
+	if (send_request(client, strcmp(path, "api/token") == 0 ? "PUT" : "GET", complete, headers,
 			 NULL, INSTANCE_MS, answer, err))
 		return err_in(err, "EC2 instance metadata");
 	buf_trim(&answer->body);

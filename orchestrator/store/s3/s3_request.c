@@ -331,10 +331,10 @@ static int set_forbidden_error(const struct s3 *s3, const char *where, const cha
 	err_set(err, ERR_STORE, "%s: 403 %s (request id %s, region %s, endpoint %s, key id %.128s)",
 		where, reason, id, s3->env.region, s3->base, s3->env.keys.id);
 	if (skewed)
-		return err_hint(
-			err,
-			"this machine's clock is %lld s %s the server's: correct it and try again",
-			ahead < 0 ? -ahead : ahead, ahead < 0 ? "behind" : "ahead of");
+		return err_hint(err,
+				"the local machine's clock is %lld s %s the server's: correct it "
+				"and try again",
+				ahead < 0 ? -ahead : ahead, ahead < 0 ? "behind" : "ahead of");
 	return err_hint(err,
 			"the credentials came from %.100s: check that the secret key matches the "
 			"key id and has access to the bucket",

@@ -62,7 +62,7 @@ struct s3_call {
 	const void *body;
 	size_t body_len;
 	/* As http_request.on_body, for status 2xx only.  No retry after it was called. */
-	int (*on_body)(void *arg, const struct http_wanted_header *headers, const void *data,
+	int (*on_body)(void *arg, const struct http_requested_header *headers, const void *data,
 		       size_t len, struct err *err);
 	void *arg;
 	uint64_t cancel_ms; /* as http_request.cancel_ms */
@@ -70,7 +70,7 @@ struct s3_call {
 
 struct s3_answer {
 	struct http_answer http; /* status 0: no response */
-	struct http_wanted_header headers[S3_HEADERS + 1];
+	struct http_requested_header headers[S3_HEADERS + 1];
 	struct s3_refusal refusal;
 	unsigned sent; /* number of attempts */
 	bool broken;   /* a connection broke, so the request may have taken effect */

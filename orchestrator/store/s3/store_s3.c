@@ -92,7 +92,7 @@ int store_s3_hint_not_s3(struct err *err)
 
 /* --- HEAD */
 
-static int drop_body(void *arg, const struct http_wanted_header *headers, const void *data,
+static int drop_body(void *arg, const struct http_requested_header *headers, const void *data,
 		     size_t len, struct err *err)
 {
 	(void)arg, (void)headers, (void)data, (void)len, (void)err;
@@ -165,7 +165,7 @@ struct download {
 };
 
 /* The first response gives the size.  Later ones must resume where the previous one stopped. */
-static int check_first_piece(struct download *d, const struct http_wanted_header *headers,
+static int check_first_piece(struct download *d, const struct http_requested_header *headers,
 			     struct err *err)
 {
 	scoped(mem) char *range = mem_printf("bytes %llu-", (unsigned long long)d->got);
@@ -187,7 +187,7 @@ struct answer_body {
 	bool started;
 };
 
-static int receive_piece(void *arg, const struct http_wanted_header *headers, const void *data,
+static int receive_piece(void *arg, const struct http_requested_header *headers, const void *data,
 			 size_t len, struct err *err)
 {
 	struct answer_body *body = arg;
@@ -335,9 +335,9 @@ static int store_s3_list(void *impl, const char *prefix, bool below, store_each_
 			 struct err *err)
 {
 	struct store_s3 *store = impl;
-	scoped(mem) char *whole = store_s3_key(store, prefix);
+	scoped(mem) char *complete = store_s3_key(store, prefix);
 	struct listing l = {
-		.store = store, .prefix = whole, .below = below, .each = each, .arg = arg
+		.store = store, .prefix = complete, .below = below, .each = each, .arg = arg
 	};
 	bool each_failed = false;
 	int more;

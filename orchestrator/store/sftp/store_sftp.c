@@ -52,10 +52,10 @@ struct sftp_link *sftp_connect(const struct sftp_store *store, int cancel_fd, ui
 static bool is_session_alive(struct sftp_link *link)
 {
 	struct err ignored = ERR_INIT;
-	struct ssh_sftp_facts facts;
+	struct ssh_sftp_info info;
 
 	if (!ssh_broken(link->ssh) && now_ms() - link->used > IDLE_MS)
-		ssh_sftp_stat(link->sftp, ".", &facts, &ignored);
+		ssh_sftp_stat(link->sftp, ".", &info, &ignored);
 	return !ssh_broken(link->ssh);
 }
 
@@ -77,9 +77,9 @@ struct ssh_sftp *sftp_session(struct sftp_store *store, struct err *err)
 
 char *sftp_path_in(const struct sftp_store *store, const char *name)
 {
-	const char *folder = store->url.path;
+	const char *directory = store->url.path;
 
-	return mem_printf("%s%s%s", folder, strcmp(folder, "/") == 0 ? "" : "/", name);
+	return mem_printf("%s%s%s", directory, strcmp(directory, "/") == 0 ? "" : "/", name);
 }
 
 int sftp_set_error(const struct sftp_store *store, const char *name, struct err *err)
@@ -135,17 +135,17 @@ static void *sftp_open(const char *url, const struct store_settings *settings, s
 }
 
 static int stat_object(struct sftp_store *store, struct ssh_sftp *sftp, const char *name,
-		       struct ssh_sftp_facts *facts, bool *missing, struct err *err)
+		       struct ssh_sftp_info *info, bool *missing, struct err *err)
 {
 	scoped(mem) char *path = sftp_path_in(store, name);
 
 	*missing = false;
-	if (ssh_sftp_stat(sftp, path, facts, err)) {
+	if (ssh_sftp_stat(sftp, path, info, err)) {
 		*missing = sftp_is_missing(sftp, err);
 		return *missing ? err_set(err, ERR_STORE, "%s has no object %s", store->label, name)
 				: sftp_set_error(store, name, err);
 	}
-	if (facts->regular)
+	if (info->regular)
 		return 0;
 	return err_set(err, ERR_STORE, "%s/%s is not a regular file", store->label, name);
 }
@@ -155,11 +155,11 @@ static int sftp_stat(void *impl, const char *name, struct store_object *out, boo
 {
 	struct sftp_store *store = impl;
 	struct ssh_sftp *sftp = sftp_session(store, err);
-	struct ssh_sftp_facts facts;
+	struct ssh_sftp_info info;
 
-	if (!sftp || stat_object(store, sftp, name, &facts, missing, err))
+	if (!sftp || stat_object(store, sftp, name, &info, missing, err))
 		return -1;
-	*out = (struct store_object){ name, facts.size, facts.at };
+	*out = (struct store_object){ name, info.size, info.at };
 	return 0;
 }
 
@@ -187,11 +187,11 @@ static int sftp_get(void *impl, const char *name, struct sink *to, struct err *e
 {
 	struct sftp_store *store = impl;
 	struct ssh_sftp *sftp = sftp_session(store, err);
-	struct ssh_sftp_facts facts;
+	struct ssh_sftp_info info;
 	bool ignored;
 
 	/* Stat first, because opening a FIFO would block the server. */
-	if (!sftp || stat_object(store, sftp, name, &facts, &ignored, err))
+	if (!sftp || stat_object(store, sftp, name, &info, &ignored, err))
 		return -1;
 	scoped(mem) char *path = sftp_path_in(store, name);
 	struct ssh_sftp_file *file = ssh_sftp_read_open(sftp, path, err);
@@ -199,7 +199,7 @@ static int sftp_get(void *impl, const char *name, struct sink *to, struct err *e
 		return sftp_set_error(store, name, err);
 	struct sftp_link *link = store->link; /* the sink may make the store reconnect */
 	link->users++;
-	int rc = send_object(store, file, name, facts.size, to, err);
+	int rc = send_object(store, file, name, info.size, to, err);
 	ssh_sftp_file_close(file);
 	sftp_link_release(link);
 	return rc;
@@ -212,21 +212,21 @@ struct listing {
 	store_each_fn *each;
 	void *arg;
 	struct arena *arena;
-	struct tree *folders; /* subdirectories still to be listed */
+	struct tree *directories; /* subdirectories still to be listed */
 	bool stopped;
 };
 
-static int list_entry(void *arg, const char *name, const struct ssh_sftp_facts *facts,
+static int list_entry(void *arg, const char *name, const struct ssh_sftp_info *info,
 		      struct err *err)
 {
 	struct listing *l = arg;
 	scoped(mem) char *full_name = mem_printf("%s%s", l->path, name);
-	struct store_object object = { full_name, facts->size, facts->at };
+	struct store_object object = { full_name, info->size, info->at };
 
-	if (facts->folder && l->below && name[0] != '.')
-		tree_add(l->folders,
+	if (info->directory && l->below && name[0] != '.')
+		tree_add(l->directories,
 			 tree_new_string(l->arena, arena_printf(l->arena, "%s/", full_name)));
-	l->stopped = facts->regular && l->each(l->arg, &object, err);
+	l->stopped = info->regular && l->each(l->arg, &object, err);
 	return l->stopped ? -1 : 0;
 }
 
@@ -246,7 +246,7 @@ static int sftp_list(void *impl, const char *prefix, bool below, store_each_fn *
 			err_because(err, CAUSE_MISSING);
 		return l.stopped ? -1 : sftp_set_error(store, NULL, err);
 	}
-	for (const struct tree *at = l.folders->first; at; at = at->next) {
+	for (const struct tree *at = l.directories->first; at; at = at->next) {
 		scoped(mem) char *path = sftp_path_in(store, at->text);
 		l.path = at->text;
 		if (!ssh_sftp_list(sftp, path, list_entry, &l, err))

@@ -33,20 +33,20 @@ struct sftp_put {
 static int check_name_is_free(const struct sftp_put *put, struct err *err)
 {
 	struct ssh_sftp *sftp = put->link->sftp;
-	struct ssh_sftp_facts facts;
+	struct ssh_sftp_info info;
 
-	if (!ssh_sftp_stat(sftp, put->path, &facts, err))
+	if (!ssh_sftp_stat(sftp, put->path, &info, err))
 		return store_exists_already(put->store->label, put->name, err);
 	return sftp_is_missing(sftp, err) ? 0 : sftp_set_error(put->store, put->name, err);
 }
 
 /* Creates the store's directory, but not its parent. */
-static int create_folder(struct sftp_store *store, struct ssh_sftp *sftp, struct err *err)
+static int create_dir(struct sftp_store *store, struct ssh_sftp *sftp, struct err *err)
 {
-	struct ssh_sftp_facts facts;
+	struct ssh_sftp_info info;
 
-	if (!ssh_sftp_stat(sftp, store->url.path, &facts, err)) {
-		if (facts.regular)
+	if (!ssh_sftp_stat(sftp, store->url.path, &info, err)) {
+		if (info.regular)
 			return err_set(err, ERR_STORE, "store %s is not a directory", store->label);
 		return 0;
 	}
@@ -71,14 +71,14 @@ struct stale_parts {
 	size_t count;
 };
 
-static int collect_stale_part(void *arg, const char *name, const struct ssh_sftp_facts *facts,
+static int collect_stale_part(void *arg, const char *name, const struct ssh_sftp_info *info,
 			      struct err *err)
 {
 	struct stale_parts *stale = arg;
 
 	(void)err;
-	if (facts->regular && stale->count < STALE_MAX &&
-	    store_part_is_stale(name, facts->at, stale->now))
+	if (info->regular && stale->count < STALE_MAX &&
+	    store_part_is_stale(name, info->at, stale->now))
 		stale->names[stale->count++] = mem_strdup(name);
 	return 0;
 }
@@ -88,7 +88,7 @@ static void remove_stale_parts(struct sftp_put *put, struct ssh_sftp *sftp)
 {
 	const struct sftp_store *store = put->store;
 	struct stale_parts stale = { .count = 0 };
-	struct ssh_sftp_facts ours;
+	struct ssh_sftp_info ours;
 	struct err ignored = ERR_INIT;
 
 	put->store->cleaned = true;
@@ -111,7 +111,7 @@ static int open_part(struct sftp_put *put, struct err *err)
 	struct sftp_store *store = put->store;
 	struct ssh_sftp *sftp = sftp_session(store, err);
 
-	if (!sftp || create_folder(store, sftp, err))
+	if (!sftp || create_dir(store, sftp, err))
 		return -1;
 	put->link = store->link;
 	put->link->users++;
@@ -217,21 +217,21 @@ int sftp_put_write(void *arg, const void *data, size_t len, struct err *err)
 
 static int check_size(struct sftp_put *put, struct err *err)
 {
-	struct ssh_sftp_facts facts;
+	struct ssh_sftp_info info;
 
-	if (ssh_sftp_stat(put->link->sftp, put->part, &facts, err))
+	if (ssh_sftp_stat(put->link->sftp, put->part, &info, err))
 		return sftp_set_error(put->store, put->name, err);
-	if (facts.size == put->sent)
+	if (info.size == put->sent)
 		return 0;
 	return err_set(err, ERR_STORE, "%s/%s: the server has %llu bytes, but %llu were sent",
-		       put->store->label, put->name, (unsigned long long)facts.size,
+		       put->store->label, put->name, (unsigned long long)info.size,
 		       (unsigned long long)put->sent);
 }
 
 static int rename_to_new(struct sftp_put *put, struct err *err)
 {
 	struct ssh_sftp *sftp = put->link->sftp;
-	struct ssh_sftp_facts facts;
+	struct ssh_sftp_info info;
 	struct err other = ERR_INIT;
 
 	/* Some servers violate the protocol and rename over an existing file. */
@@ -243,7 +243,7 @@ static int rename_to_new(struct sftp_put *put, struct err *err)
 	if (err->code != ERR_REMOTE)
 		return sftp_set_error(put->store, put->name, err);
 	put->renaming = false; /* refused, so it was not done */
-	if (!ssh_sftp_stat(sftp, put->path, &facts, &other))
+	if (!ssh_sftp_stat(sftp, put->path, &info, &other))
 		return store_exists_already(put->store->label, put->name, err);
 	return sftp_set_error(put->store, put->name, err);
 }
@@ -256,12 +256,12 @@ static int rename_in_steps(struct sftp_put *put, struct err *err)
 {
 	struct ssh_sftp *sftp = put->link->sftp;
 	scoped(mem) char *name = store_part_name(put->name);
-	struct ssh_sftp_facts facts;
+	struct ssh_sftp_info info;
 	struct err ignored = ERR_INIT;
 
-	if (ssh_sftp_stat(sftp, put->path, &facts, err))
+	if (ssh_sftp_stat(sftp, put->path, &info, err))
 		return -1;
-	if (!facts.regular)
+	if (!info.regular)
 		return err_set(err, ERR_STORE, "it exists and is not a regular file");
 	put->old = sftp_path_in(put->store, name);
 	if (ssh_sftp_rename(sftp, put->path, put->old, err) ||

@@ -47,50 +47,50 @@ static inline int put_object(struct store *store, const char *name, uint64_t siz
 }
 
 /* A sink that compares the bytes. */
-struct judge {
+struct evaluate {
 	struct sink sink;
 	uint64_t got, stop_at; /* 0: never */
 	bool ended, wrong;
 };
 
-static inline int judge_write(struct sink *sink, const void *data, size_t len, struct err *err)
+static inline int evaluate_write(struct sink *sink, const void *data, size_t len, struct err *err)
 {
-	struct judge *judge = (struct judge *)sink;
+	struct evaluate *evaluate = (struct evaluate *)sink;
 
 	for (size_t i = 0; i < len; i++)
-		judge->wrong |= ((const unsigned char *)data)[i] != byte_at(judge->got + i);
-	judge->got += len;
-	if (judge->stop_at && judge->got >= judge->stop_at)
+		evaluate->wrong |= ((const unsigned char *)data)[i] != byte_at(evaluate->got + i);
+	evaluate->got += len;
+	if (evaluate->stop_at && evaluate->got >= evaluate->stop_at)
 		return err_set(err, ERR_FILE, "the sink has had enough");
 	return 0;
 }
 
-static inline int judge_end(struct sink *sink, struct err *err)
+static inline int evaluate_end(struct sink *sink, struct err *err)
 {
-	struct judge *judge = (struct judge *)sink;
+	struct evaluate *evaluate = (struct evaluate *)sink;
 
 	(void)err;
-	judge->ended = true;
+	evaluate->ended = true;
 	return 0;
 }
 
-static inline struct judge judge_new(void)
+static inline struct evaluate evaluate_new(void)
 {
-	return (struct judge){ .sink = { .write = judge_write, .end = judge_end } };
+	return (struct evaluate){ .sink = { .write = evaluate_write, .end = evaluate_end } };
 }
 
 /* The object exists, with the right bytes. */
 static inline void check_object(struct store *store, const char *name, uint64_t size)
 {
-	struct judge judge = judge_new();
+	struct evaluate evaluate = evaluate_new();
 	struct store_object object = { NULL, 0, 0 };
 	struct err err = ERR_INIT;
 	bool missing = true;
 
-	CHECK_INT(store_get(store, name, &judge.sink, &err), 0);
+	CHECK_INT(store_get(store, name, &evaluate.sink, &err), 0);
 	CHECK_STR(err.text, "");
-	CHECK(judge.ended && !judge.wrong);
-	CHECK_INT(judge.got, size);
+	CHECK(evaluate.ended && !evaluate.wrong);
+	CHECK_INT(evaluate.got, size);
 	CHECK_INT(store_stat(store, name, &object, &missing, &err), 0);
 	CHECK_STR(object.name, name);
 	CHECK_INT(object.size, size);
@@ -100,7 +100,7 @@ static inline void check_object(struct store *store, const char *name, uint64_t 
 
 static inline void check_missing(struct store *store, const char *name)
 {
-	struct judge judge = judge_new();
+	struct evaluate evaluate = evaluate_new();
 	struct store_object object = { NULL, 0, 0 };
 	struct err err = ERR_INIT;
 	bool missing = false;
@@ -108,9 +108,9 @@ static inline void check_missing(struct store *store, const char *name)
 	CHECK_INT(store_stat(store, name, &object, &missing, &err), -1);
 	CHECK_INT(err.code, ERR_STORE);
 	CHECK(missing);
-	CHECK_INT(store_get(store, name, &judge.sink, &err), -1);
+	CHECK_INT(store_get(store, name, &evaluate.sink, &err), -1);
 	CHECK_ERR(err, ERR_STORE, name);
-	CHECK(!judge.ended);
+	CHECK(!evaluate.ended);
 }
 
 static inline int add_name(void *arg, const struct store_object *object, struct err *err)
@@ -131,7 +131,7 @@ static inline void check_list(struct store *store, const char *prefix, const cha
 	CHECK_STR(err.text, "");
 }
 
-/* `path` is the store's folder here, and empty: of folders below only real ones are read. */
+/* `path` is the store's directory here, and empty: of directories below only real ones are read. */
 static inline void check_list_below(struct store *store, const char *path)
 {
 	scoped(mem) char *command =

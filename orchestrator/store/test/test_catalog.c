@@ -1,5 +1,5 @@
 /*
- * test_catalog: reads the recipes in a directory, with missing, wrong and unreadable files.
+ * test_catalog: reads the metadata files in a directory, with missing, wrong and unreadable files.
  */
 #include "base/test/check.h"
 #include "store/catalog.h"
@@ -34,17 +34,17 @@ static void write_object(struct store *store, const char *name, const void *data
 	CHECK_STR(err.text, "");
 }
 
-/* The next recipes name this object of 5 bytes as the control plane's files. */
+/* The next metadata files name this object of 5 bytes as the control plane's files. */
 static const char *files;
 
-/* Writes a recipe of an object of 7 bytes; object NULL: the recipe names none. */
-static void write_recipe(struct store *store, const char *name, const char *object, uint64_t at,
-			 const char *previous)
+/* Writes a metadata file of an object of 7 bytes; object NULL: the metadata names none. */
+static void write_metadata(struct store *store, const char *name, const char *object, uint64_t at,
+			   const char *previous)
 {
-	scoped(buf) struct buf text = BUF_INIT(RECIPE_MAX);
+	scoped(buf) struct buf text = BUF_INIT(METADATA_MAX);
 	scoped(mem) char *file = mem_printf("%s.json", name);
 	struct err err = ERR_INIT;
-	struct recipe recipe = {
+	struct metadata metadata = {
 		.cluster = { .name = "prod",
 			     .count = 1,
 			     .members = { { .name = "a",
@@ -71,7 +71,7 @@ static void write_recipe(struct store *store, const char *name, const char *obje
 		.previous_sha256 = previous ? SHA : NULL,
 	};
 
-	CHECK_INT(recipe_write(&recipe, &text, &err), 0);
+	CHECK_INT(metadata_write(&metadata, &text, &err), 0);
 	write_object(store, file, text.data, text.len);
 }
 
@@ -99,12 +99,12 @@ static void test_read(void)
 	struct err err = ERR_INIT;
 
 	write_object(store, "one.db", "1234567", 7);
-	write_recipe(store, "one", "one.db", 1000, NULL);
+	write_metadata(store, "one", "one.db", 1000, NULL);
 	write_object(store, "two.db", "123456", 6);
-	write_recipe(store, "two", "two.db", 2000, "one");
-	write_recipe(store, "three", "three.db", 3000, "gone");
+	write_metadata(store, "two", "two.db", 2000, "one");
+	write_metadata(store, "three", "three.db", 3000, "gone");
 	write_object(store, "plain.db", "0123456789012345678901234567890123456789", 39);
-	write_recipe(store, "plain.db", NULL, 1500, NULL);
+	write_metadata(store, "plain.db", NULL, 1500, NULL);
 	write_object(store, "bad.json", "{", 1);
 	write_object(store, "stray", "x", 1);
 	CHECK_INT(catalog_read(store, &catalog, &err), 0);
@@ -124,10 +124,10 @@ static void test_read(void)
 	CHECK_INT(entry_of(&catalog, "three")->state, CATALOG_MISSING);
 	CHECK(entry_of(&catalog, "three")->previous_missing);
 	CHECK_INT(entry_of(&catalog, "bad")->state, CATALOG_UNREAD);
-	CHECK(entry_of(&catalog, "bad")->trouble != NULL);
+	CHECK(entry_of(&catalog, "bad")->error != NULL);
 }
 
-/* The name of an object means that object, whatever recipe somebody adds. */
+/* The name of an object means that object, whatever metadata somebody adds. */
 static void test_find_by_object(void)
 {
 	scoped(store) struct store *store = open_store();
@@ -136,8 +136,8 @@ static void test_find_by_object(void)
 	struct err err = ERR_INIT;
 
 	write_object(store, "real.db", "1234567", 7);
-	write_recipe(store, "real", "real.db", 1000, NULL);
-	write_recipe(store, "real.db", "real.db.x", 1000, NULL);
+	write_metadata(store, "real", "real.db", 1000, NULL);
+	write_metadata(store, "real.db", "real.db.x", 1000, NULL);
 	CHECK_INT(find_by_name(store, arena, "real.db", &entry, &err), 0);
 	CHECK_STR(entry.object, "real.db");
 }
@@ -150,8 +150,8 @@ static void test_future(void)
 	struct catalog_entry entry;
 	struct err err = ERR_INIT;
 
-	write_recipe(store, "ahead", "ahead.db", now_unix() + 200, NULL);
-	write_recipe(store, "wrong", "wrong.db", now_unix() + 400, NULL);
+	write_metadata(store, "ahead", "ahead.db", now_unix() + 200, NULL);
+	write_metadata(store, "wrong", "wrong.db", now_unix() + 400, NULL);
 	CHECK_INT(find_by_name(store, arena, "ahead", &entry, &err), 0);
 	CHECK(!entry.dated_in_future);
 	CHECK_INT(find_by_name(store, arena, "wrong", &entry, &err), 0);
@@ -180,23 +180,23 @@ static void test_find(void)
 	CHECK_ERR(err, ERR_STORE, "snapshot nosuch not found");
 }
 
-/* A recipe that the store refuses is not a missing one. */
+/* A metadata file that the store refuses is not a missing one. */
 static void test_none(void)
 {
 	scoped(store) struct store *store = open_store();
 	scoped(arena) struct arena *arena = arena_new();
-	scoped(mem) char *recipe = mem_printf("%s/shut.json", dir);
+	scoped(mem) char *metadata = mem_printf("%s/shut.json", dir);
 	struct catalog_entry entry;
 	struct err err = ERR_INIT;
 	bool none;
 
 	CHECK_INT(catalog_find(store, arena, "shut.db", &entry, &none, &err), -1);
 	CHECK(none);
-	CHECK_INT(mkdir(recipe, 0700), 0);
+	CHECK_INT(mkdir(metadata, 0700), 0);
 	CHECK_INT(catalog_find(store, arena, "shut.db", &entry, &none, &err), -1);
 	CHECK(!none);
 	CHECK_HAS(err.text, "shut.json");
-	CHECK_INT(rmdir(recipe), 0);
+	CHECK_INT(rmdir(metadata), 0);
 }
 
 static void test_replaced(void)
@@ -205,8 +205,8 @@ static void test_replaced(void)
 	scoped(catalog) struct catalog catalog = { .arena = NULL };
 	struct err err = ERR_INIT;
 
-	write_recipe(store, "four", "four.db", 4000, "five");
-	write_recipe(store, "five", "five.db", 3500, NULL);
+	write_metadata(store, "four", "four.db", 4000, "five");
+	write_metadata(store, "five", "five.db", 3500, NULL);
 	CHECK_INT(catalog_read(store, &catalog, &err), 0);
 	CHECK(!entry_of(&catalog, "four")->previous_replaced);
 	catalog_release(&catalog);
@@ -218,7 +218,7 @@ static void test_replaced(void)
 }
 
 /*
- * Objects with names like ours that no recipe names, but not if an unreadable recipe may name them.
+ * Objects with names like ours that no metadata names, but not if an unreadable metadata may name them.
  */
 static void test_strays(void)
 {
@@ -243,7 +243,7 @@ static void test_strays(void)
 		write_object(store, others[i], "12345", 5);
 	write_object(store, "broken.json", "{", 1);
 	files = "fine.pki.tar.age";
-	write_recipe(store, "fine", "fine.db", 1000, NULL);
+	write_metadata(store, "fine", "fine.db", 1000, NULL);
 	files = NULL;
 	CHECK_INT(catalog_read(store, &catalog, &err), 0);
 	CHECK_INT(catalog.stray_count, 7);
@@ -261,7 +261,7 @@ static void test_strays(void)
 	CHECK_INT(store_remove(store, "fine.json", &err), 0);
 }
 
-/* A recipe must not name another snapshot's object: prune would remove that. */
+/* A metadata file must not name another snapshot's object: prune would remove that. */
 static void test_foreign(void)
 {
 	static const char *const objects[] = { "one.db", "nineteen.db", "ni", "nine-2.db" };
@@ -271,15 +271,15 @@ static void test_foreign(void)
 	struct err err = ERR_INIT;
 
 	for (size_t i = 0; i < sizeof(objects) / sizeof(objects[0]); i++) {
-		write_recipe(store, "nine", objects[i], 5000, NULL);
+		write_metadata(store, "nine", objects[i], 5000, NULL);
 		CHECK_INT(find_by_name(store, arena, "nine", &entry, &err), 0);
 		CHECK_INT(entry.state, CATALOG_UNREAD);
-		CHECK_HAS(entry.trouble, "another object");
+		CHECK_HAS(entry.error, "another object");
 		CHECK_STR(entry.object, "nine");
-		CHECK(!entry.recipe.stored.name && !entry.recipe.previous);
+		CHECK(!entry.metadata.stored.name && !entry.metadata.previous);
 		CHECK_INT(store_remove(store, "nine.json", &err), 0);
 	}
-	write_recipe(store, "nine", "nine.db.zst.age", 5000, NULL);
+	write_metadata(store, "nine", "nine.db.zst.age", 5000, NULL);
 	CHECK_INT(find_by_name(store, arena, "nine", &entry, &err), 0);
 	CHECK_INT(entry.state, CATALOG_MISSING);
 }
@@ -294,11 +294,11 @@ static void test_files(void)
 
 	files = "six.pki.tar.age";
 	write_object(store, "six.db", "1234567", 7);
-	write_recipe(store, "six", "six.db", 6000, NULL);
+	write_metadata(store, "six", "six.db", 6000, NULL);
 	CHECK_INT(catalog_read(store, &catalog, &err), 0);
 	size_t count = catalog.count;
 	CHECK_INT(entry_of(&catalog, "six")->state, CATALOG_MISSING);
-	CHECK_HAS(entry_of(&catalog, "six")->trouble, "six.pki.tar.age is missing");
+	CHECK_HAS(entry_of(&catalog, "six")->error, "six.pki.tar.age is missing");
 	CHECK_INT(find_by_name(store, catalog.arena, "six", &entry, &err), 0);
 	CHECK_INT(entry.state, CATALOG_MISSING);
 	catalog_release(&catalog);
@@ -313,7 +313,7 @@ static void test_files(void)
 	write_object(store, files, "1234", 4);
 	CHECK_INT(catalog_read(store, &catalog, &err), 0);
 	CHECK_INT(entry_of(&catalog, "six")->state, CATALOG_SIZE);
-	CHECK_HAS(entry_of(&catalog, "six")->trouble, "six.pki.tar.age has 4 bytes");
+	CHECK_HAS(entry_of(&catalog, "six")->error, "six.pki.tar.age has 4 bytes");
 	CHECK_INT(find_by_name(store, catalog.arena, files, &entry, &err), -1);
 	files = NULL;
 	CHECK_INT(store_remove(store, "six.json", &err), 0); /* the next test needs another one */
@@ -338,7 +338,7 @@ static void test_drilled(void)
 	struct err err = ERR_INIT;
 
 	write_object(store, "seven.db", "1234567", 7);
-	write_recipe(store, "seven", "seven.db", 7000, NULL);
+	write_metadata(store, "seven", "seven.db", 7000, NULL);
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		scoped(catalog) struct catalog catalog = { .arena = NULL };
 		scoped(catalog) struct catalog before = { .arena = NULL };
@@ -368,7 +368,7 @@ static void make_unreadable(const char *name, bool is_shut)
 	CHECK_INT(is_shut ? symlink("/proc/self/mem", path) : unlink(path), 0);
 }
 
-/* A refused recipe spoils only its own entry. */
+/* A refused metadata spoils only its own entry. */
 static void test_shut(void)
 {
 	scoped(store) struct store *store = open_store();
@@ -382,8 +382,8 @@ static void test_shut(void)
 	CHECK_INT(entry_of(&catalog, "one")->state, CATALOG_OK);
 	const struct catalog_entry *entry = entry_of(&catalog, "nine");
 	CHECK_INT(entry->state, CATALOG_UNREAD);
-	CHECK_HAS(entry->trouble, "nine.json");
-	CHECK(entry->recipe.cluster.name == NULL);
+	CHECK_HAS(entry->error, "nine.json");
+	CHECK(entry->metadata.cluster.name == NULL);
 	CHECK(entry->written_at != 0);
 	for (size_t k = 0; k < catalog.stray_count; k++)
 		CHECK(strcmp(catalog.strays[k].name, "nine.db") != 0);
@@ -391,7 +391,7 @@ static void test_shut(void)
 	CHECK_INT(store_remove(store, "nine.db", &err), 0);
 }
 
-/* If all recipes are refused, the store has a problem, not the snapshots. */
+/* If all metadata files are refused, the store has a problem, not the snapshots. */
 static void test_all_shut(void)
 {
 	scoped(store) struct store *store = open_store();
@@ -414,17 +414,17 @@ static void test_report_shut(void)
 	struct err err = ERR_INIT;
 
 	write_object(store, "ten.db", "1234567", 7);
-	write_recipe(store, "ten", "ten.db", 7000, NULL);
+	write_metadata(store, "ten", "ten.db", 7000, NULL);
 	make_unreadable("ten.drill.json", true);
 	CHECK_INT(catalog_read(store, &catalog, &err), 0);
 	CHECK_STR(err.text, "");
 	CHECK_INT(catalog.count, 1);
 	const struct catalog_entry *entry = &catalog.entries[0];
 	CHECK_INT(entry->state, CATALOG_OK);
-	CHECK_STR(entry->trouble, NULL);
-	CHECK_INT(entry->recipe.taken_at, 7000);
+	CHECK_STR(entry->error, NULL);
+	CHECK_INT(entry->metadata.taken_at, 7000);
 	CHECK(entry->has_report && !entry->drilled);
-	CHECK_HAS(entry->report_trouble, "ten.drill.json");
+	CHECK_HAS(entry->report_error, "ten.drill.json");
 	CHECK_INT(catalog.stray_count, 0);
 	make_unreadable("ten.drill.json", false);
 	CHECK_INT(store_remove(store, "ten.json", &err), 0);

@@ -1,5 +1,5 @@
 /*
- * test_clusters: tables of recipes, and which of them are of the same cluster.
+ * test_clusters: tables of metadata files, and which of them are of the same cluster.
  */
 #include "base/test/check.h"
 #include "store/clusters.h"
@@ -8,14 +8,14 @@
 
 enum { MANY = 8 };
 
-/* name, UID, etcd's id, CA; name NULL: unreadable recipe */
+/* name, UID, etcd's id, CA; name NULL: unreadable metadata */
 struct said {
 	const char *name, *uid;
 	uint64_t id;
 	const char *ca;
 };
 
-/* "aab": one letter for each cluster; "?" for an unreadable recipe. */
+/* "aab": one letter for each cluster; "?" for an unreadable metadata. */
 static const char *clusters(const struct said *said, size_t count)
 {
 	static char text[MANY + 1];
@@ -27,10 +27,10 @@ static const char *clusters(const struct said *said, size_t count)
 	for (size_t i = 0; i < count; i++)
 		entries[i] = (struct catalog_entry){
 			.state = said[i].name ? CATALOG_OK : CATALOG_UNREAD,
-			.recipe = { .cluster = { .name = said[i].name,
-						 .id = said[i].id,
-						 .ca_fingerprint = said[i].ca },
-				    .cluster_uid = said[i].uid },
+			.metadata = { .cluster = { .name = said[i].name,
+						   .id = said[i].id,
+						   .ca_fingerprint = said[i].ca },
+				      .cluster_uid = said[i].uid },
 		};
 	const size_t *first = clusters_group(arena, &catalog);
 	memset(text, 0, sizeof(text));
@@ -93,12 +93,12 @@ static void test_find(void)
 
 static void test_id(void)
 {
-	struct recipe recipe = { .cluster.id = 0xaa };
+	struct metadata metadata = { .cluster.id = 0xaa };
 	char room[CLUSTERS_ID];
 
-	CHECK_STR(clusters_label(&recipe, room), "etcd:00000000000000aa");
-	recipe.cluster_uid = "0b83b2c2";
-	CHECK_STR(clusters_label(&recipe, room), "0b83b2c2");
+	CHECK_STR(clusters_label(&metadata, room), "etcd:00000000000000aa");
+	metadata.cluster_uid = "0b83b2c2";
+	CHECK_STR(clusters_label(&metadata, room), "0b83b2c2");
 }
 
 TESTS(TEST(test_find), TEST(test_id))

@@ -43,9 +43,9 @@ static void put_report(const char *name, time_t at)
 	put_result(name, at, "true");
 }
 
-static struct recipe recipe_of(const char *cluster, const char *ca)
+static struct metadata metadata_of(const char *cluster, const char *ca)
 {
-	return (struct recipe){
+	return (struct metadata){
 		.cluster = { .name = cluster,
 			     .ca_fingerprint = ca,
 			     .count = 1,
@@ -62,63 +62,64 @@ static struct recipe recipe_of(const char *cluster, const char *ca)
 	};
 }
 
-static void put_recipe(const char *name, const char *cluster, const char *ca)
+static void put_metadata(const char *name, const char *cluster, const char *ca)
 {
-	scoped(buf) struct buf text = BUF_INIT(RECIPE_MAX);
-	struct recipe recipe = recipe_of(cluster, ca);
+	scoped(buf) struct buf text = BUF_INIT(METADATA_MAX);
+	struct metadata metadata = metadata_of(cluster, ca);
 	struct err err = ERR_INIT;
 
-	CHECK_INT(recipe_write(&recipe, &text, &err), 0);
+	CHECK_INT(metadata_write(&metadata, &text, &err), 0);
 	CHECK_STR(err.text, "");
 	put_at(name, ".json", text.data, text.len, 1000);
 }
 
-static uint64_t drilled_at(const struct recipe *recipe)
+static uint64_t drilled_at(const struct metadata *metadata)
 {
 	struct store_settings settings = { .cancel_fd = -1 };
 	struct err err = ERR_INIT;
 	scoped(store) struct store *store = store_open(dir, &settings, &err);
 	uint64_t at = 1;
 
-	CHECK_INT(last_drill_find(store, recipe, &at, &err), 0);
+	CHECK_INT(last_drill_find(store, metadata, &at, &err), 0);
 	CHECK_STR(err.text, "");
 	return at;
 }
 
 static void test_cluster(void)
 {
-	const struct recipe prod = recipe_of("prod", CA_1), nameless = recipe_of("prod", NULL);
+	const struct metadata prod = metadata_of("prod", CA_1),
+			      nameless = metadata_of("prod", NULL);
 
 	CHECK_INT(drilled_at(&prod), 0);
 	put_report("same", 300);
-	put_recipe("same", "renamed", CA_1);
+	put_metadata("same", "renamed", CA_1);
 	CHECK_INT(drilled_at(&prod), 300);
 	CHECK_INT(drilled_at(&nameless), 0);
 	/* the newest of this cluster, not of another one with the same name */
 	put_report("other", 400);
-	put_recipe("other", "prod", CA_2);
+	put_metadata("other", "prod", CA_2);
 	CHECK_INT(drilled_at(&prod), 300);
 	CHECK_INT(drilled_at(&nameless), 400);
-	put_report("no-recipe", 500);
+	put_report("no-metadata", 500);
 	CHECK_INT(drilled_at(&prod), 300);
 	put_report("older", 50);
-	put_recipe("older", "prod", CA_1);
+	put_metadata("older", "prod", CA_1);
 	CHECK_INT(drilled_at(&prod), 300);
 }
 
-/* Invalid reports and recipes are skipped. */
+/* Invalid reports and metadata files are skipped. */
 static void test_odd(void)
 {
-	const struct recipe prod = recipe_of("prod", CA_1);
+	const struct metadata prod = metadata_of("prod", CA_1);
 	scoped(mem) char *large = mem_zalloc(100 * 1024);
 
 	put_at("odd", ".drill.json", "{", 1, 600);
-	put_recipe("odd", "prod", CA_1);
+	put_metadata("odd", "prod", CA_1);
 	put_report("bad", 700);
 	put_at("bad", ".json", "[]", 2, 700);
 	memset(large, ' ', 100 * 1024);
 	put_at("large", ".drill.json", large, 100 * 1024, 800);
-	put_recipe("large", "prod", CA_1);
+	put_metadata("large", "prod", CA_1);
 	CHECK_INT(drilled_at(&prod), 300);
 	for (int i = 0; i < 40; i++) {
 		char name[24];
@@ -126,16 +127,16 @@ static void test_odd(void)
 		put_report(name, 1000 + i);
 	}
 	CHECK_INT(drilled_at(&prod), 0);
-	put_recipe("many-20", "prod", CA_1);
+	put_metadata("many-20", "prod", CA_1);
 	CHECK_INT(drilled_at(&prod), 1020);
 }
 
 static void test_failed(void)
 {
-	const struct recipe prod = recipe_of("prod", CA_1);
+	const struct metadata prod = metadata_of("prod", CA_1);
 
 	put_result("failed", 2000, "false");
-	put_recipe("failed", "prod", CA_1);
+	put_metadata("failed", "prod", CA_1);
 	CHECK_INT(drilled_at(&prod), 0);
 }
 
@@ -144,7 +145,7 @@ static void test_no_store(void)
 	struct store_settings settings = { .cancel_fd = -1 };
 	struct err err = ERR_INIT;
 	scoped(store) struct store *store = store_open("/nowhere/at/all", &settings, &err);
-	const struct recipe prod = recipe_of("prod", CA_1);
+	const struct metadata prod = metadata_of("prod", CA_1);
 	uint64_t at = 1;
 
 	CHECK_INT(last_drill_find(store, &prod, &at, &err), -1);

@@ -17,8 +17,8 @@ static void add_snapshot(struct made *m, const char *name, const char *cluster,
 	m->entries[m->catalog.count++] = (struct catalog_entry){
 		.name = name,
 		.state = state,
-		.trouble = state == CATALOG_OK ? NULL : "its object is not there",
-		.recipe = { .cluster.name = cluster, .degraded = degraded },
+		.error = state == CATALOG_OK ? NULL : "its object is not there",
+		.metadata = { .cluster.name = cluster, .degraded = degraded },
 	};
 }
 
@@ -54,10 +54,10 @@ static void test_unread(void)
 
 	add_snapshot(&m, "p-3", "prod", CATALOG_OK, NULL);
 	add_snapshot(&m, "x", NULL, CATALOG_UNREAD, NULL);
-	good->recipe.taken_at = 100000;
+	good->metadata.taken_at = 100000;
 	unread->written_at = 200000;
 	CHECK_STR(find_latest(&m, &said, &err), NULL);
-	CHECK_ERR(err, ERR_STORE, "recipe of x ...newest");
+	CHECK_ERR(err, ERR_STORE, "metadata of x ...newest");
 	CHECK_HAS(err.hint, "newest...p-3");
 	CHECK_STR(said, "");
 	unread->written_at = 0;
@@ -137,20 +137,20 @@ static void test_one_name(void)
 	add_snapshot(&m, "k-3", "kubernetes", CATALOG_OK, NULL);
 	add_snapshot(&m, "k-2", "kubernetes", CATALOG_OK, NULL);
 	add_snapshot(&m, "k-1", "kubernetes", CATALOG_OK, NULL);
-	m.entries[0].recipe.cluster_uid = m.entries[2].recipe.cluster_uid = "uid-a";
-	m.entries[0].recipe.cluster.id = 2; /* it was restored */
+	m.entries[0].metadata.cluster_uid = m.entries[2].metadata.cluster_uid = "uid-a";
+	m.entries[0].metadata.cluster.id = 2; /* it was restored */
 	CHECK_STR(find_latest(&m, &said, &err), "k-3");
-	m.entries[1].recipe.cluster_uid = "uid-b";
+	m.entries[1].metadata.cluster_uid = "uid-b";
 	CHECK_STR(find_latest(&m, &said, &err), NULL);
 	CHECK_HAS(err.text, "2 clusters (kubernetes uid-a, kubernetes uid-b)");
 	CHECK_HAS(err.hint, "list --from /srv/b -o wide");
 	/* from before a restore, without a UID: nothing says that it is another one */
-	m.entries[1].recipe.cluster_uid = NULL;
-	m.entries[1].recipe.cluster.id = 3;
+	m.entries[1].metadata.cluster_uid = NULL;
+	m.entries[1].metadata.cluster.id = 3;
 	CHECK_STR(find_latest(&m, &said, &err), "k-3");
-	m.entries[1].recipe.cluster.ca_fingerprint = "x";
-	m.entries[0].recipe.cluster.ca_fingerprint = m.entries[2].recipe.cluster.ca_fingerprint =
-		"y";
+	m.entries[1].metadata.cluster.ca_fingerprint = "x";
+	m.entries[0].metadata.cluster.ca_fingerprint =
+		m.entries[2].metadata.cluster.ca_fingerprint = "y";
 	CHECK_STR(find_latest(&m, &said, &err), NULL);
 	CHECK_HAS(err.text, "(kubernetes uid-a, kubernetes etcd:0000000000000003)");
 }
@@ -166,11 +166,11 @@ static void test_future(void)
 	m.entries[0].dated_in_future = true;
 	CHECK_STR(find_latest(&m, &said, &err), "p-2");
 	CHECK_HAS(said, "p-9 ...skipped...future");
-	m.entries[0].recipe.revision = 9; /* it is our own clock that is behind */
+	m.entries[0].metadata.revision = 9; /* it is our own clock that is behind */
 	CHECK_STR(find_latest(&m, &said, &err), "p-9");
-	m.entries[0].recipe.cluster.id = 1;
+	m.entries[0].metadata.cluster.id = 1;
 	CHECK_STR(find_latest(&m, &said, &err), "p-2");
-	m.entries[1].recipe.degraded = "the member is a learner";
+	m.entries[1].metadata.degraded = "the member is a learner";
 	CHECK_STR(find_latest(&m, &said, &err), "p-9"); /* there is no other */
 	CHECK_STR(said, "");
 }
@@ -184,15 +184,15 @@ static void test_unsigned(void)
 	add_snapshot(&m, "p-3", "prod", CATALOG_OK, NULL);
 	add_snapshot(&m, "p-2", "prod", CATALOG_OK, NULL);
 	add_snapshot(&m, "p-1", "prod", CATALOG_OK, NULL);
-	m.entries[1].recipe.signer.ca = "aa";
+	m.entries[1].metadata.signer.ca = "aa";
 	CHECK_STR(find_latest(&m, &said, &err), "p-2");
 	CHECK_HAS(said, "p-3 ");
 	m.entries[0].dated_in_future = true;
-	m.entries[0].recipe.revision = 9;
+	m.entries[0].metadata.revision = 9;
 	CHECK_STR(find_latest(&m, &said, &err), "p-2");
 	m.entries[1].state = CATALOG_UNTRUSTED;
-	m.entries[1].recipe.signer.ca = NULL;
-	m.entries[1].recipe.wrong_signature = true;
+	m.entries[1].metadata.signer.ca = NULL;
+	m.entries[1].metadata.wrong_signature = true;
 	CHECK_STR(find_latest(&m, &said, &err), NULL);
 }
 

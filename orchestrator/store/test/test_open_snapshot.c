@@ -1,5 +1,5 @@
 /*
- * test_open_snapshot: a snapshot in a store that has a recipe is not used without it; where it is unpacked to.
+ * test_open_snapshot: a snapshot in a store that has a metadata file is not used without it; where it is decompressed to.
  */
 #include "base/mem.h"
 #include "base/test/check.h"
@@ -28,7 +28,7 @@ static void put_object(const char *dir, const char *name)
 	CHECK_INT(sink_end(store_put_sink(to), &err), 0);
 }
 
-static void test_recipe_unreadable(void)
+static void test_metadata_unreadable(void)
 {
 	char dir[] = "/tmp/test_snapshot.XXXXXX";
 	struct snapshot snapshot;
@@ -36,7 +36,7 @@ static void test_recipe_unreadable(void)
 
 	if (!mkdtemp(dir))
 		abort();
-	scoped(mem) char *recipe = mem_printf("%s/one.json", dir);
+	scoped(mem) char *metadata = mem_printf("%s/one.json", dir);
 	scoped(mem) char *remove = mem_printf("rm -r %s", dir);
 	struct options opts = { .store.from = dir };
 	put_object(dir, "one.db");
@@ -46,12 +46,12 @@ static void test_recipe_unreadable(void)
 		  -1);
 	CHECK_INT(err.code, ERR_CORRUPT);
 	/* one that the store does not give */
-	CHECK_INT(mkdir(recipe, 0700), 0);
+	CHECK_INT(mkdir(metadata, 0700), 0);
 	CHECK_INT(snapshot_open_unhashed(&options_link(&opts)->snapshot, "one.db", NULL, &snapshot,
 					 &err),
 		  -1);
 	CHECK_ERR(err, ERR_STORE, "one.json ...not a regular");
-	CHECK_HAS(err.hint, "the recipe is needed");
+	CHECK_HAS(err.hint, "the metadata is needed");
 	CHECK_INT(system(remove), 0);
 }
 
@@ -64,7 +64,7 @@ int memfd_create(const char *name, unsigned flags)
 	return like_macos ? -1 : (int)syscall(SYS_memfd_create, name, flags);
 }
 
-/* Nothing is left of a snapshot that is unpacked to a disk; until then it can be opened again. */
+/* Nothing is left of a snapshot that is decompressed to a disk; until then it can be opened again. */
 static void test_no_memory_file(struct options *opts, const char *path, const char *dir)
 {
 	struct err err = ERR_INIT;
@@ -74,15 +74,15 @@ static void test_no_memory_file(struct options *opts, const char *path, const ch
 	like_macos = true;
 	CHECK_INT(setenv("TMPDIR", dir, 1), 0);
 	CHECK_INT(snapshot_open(&options_link(opts)->snapshot, path, NULL, &snapshot, &err), 0);
-	scoped(mem) char *unpacked = mem_strdup(snapshot.path);
-	CHECK_HAS(unpacked, dir);
-	CHECK(!fstat(snapshot.file.fd, &there) && !stat(unpacked, &again));
+	scoped(mem) char *decompressed = mem_strdup(snapshot.path);
+	CHECK_HAS(decompressed, dir);
+	CHECK(!fstat(snapshot.file.fd, &there) && !stat(decompressed, &again));
 	CHECK_INT(again.st_ino, there.st_ino);
 	CHECK_INT(again.st_mode & 0777, 0600);
 	snapshot_release(&snapshot);
-	CHECK_INT(stat(unpacked, &again), -1);
+	CHECK_INT(stat(decompressed, &again), -1);
 
-	/* Ctrl-C leaves the folder, without the snapshot; the next command removes it */
+	/* Ctrl-C leaves the directory, without the snapshot; the next command removes it */
 	pid_t pid = fork();
 	if (pid == 0) {
 		snapshot_open(&options_link(opts)->snapshot, path, NULL, &snapshot, &err);
@@ -120,7 +120,7 @@ static void test_no_hash(void)
 	err = ERR_INIT;
 	CHECK_INT(snapshot_open(&options_link(&opts)->snapshot, path, NULL, &snapshot, &err), 0);
 	CHECK_INT(snapshot.file.db_size, file.size);
-	CHECK_INT(snapshot.file.facts.revision, 42);
+	CHECK_INT(snapshot.file.info.revision, 42);
 	snapshot_release(&snapshot);
 	test_no_memory_file(&opts, path, dir);
 	CHECK_INT(ftruncate(fd, (off_t)file.size - 4096), 0);
@@ -131,4 +131,4 @@ static void test_no_hash(void)
 	free(file.data);
 }
 
-TESTS(TEST(test_recipe_unreadable), TEST(test_no_hash))
+TESTS(TEST(test_metadata_unreadable), TEST(test_no_hash))

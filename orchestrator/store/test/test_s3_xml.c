@@ -71,7 +71,7 @@ static void test_list_uploads(void)
 }
 
 static const struct {
-	const char *text, *words;
+	const char *text, *message;
 } bad[] = {
 	{ "", "not XML" },
 	{ "<ListBucketResult>", "not XML" },
@@ -101,7 +101,7 @@ static void test_bad_lists(void)
 		struct err err = ERR_INIT;
 
 		CHECK_INT(s3_xml_list(arena, bad[i].text, strlen(bad[i].text), &list, &err), -1);
-		CHECK_ERR(err, ERR_STORE, bad[i].words);
+		CHECK_ERR(err, ERR_STORE, bad[i].message);
 	}
 }
 

@@ -18,7 +18,7 @@ static void test_names(void)
 		"part",     "a.parts",   "\xf0\x9f\x92\xbe"
 	};
 	static const struct {
-		const char *name, *words;
+		const char *name, *message;
 	} bad[] = {
 		{ "", "is empty" },
 		{ "a/b", "has a '/'" },
@@ -48,7 +48,7 @@ static void test_names(void)
 	CHECK_STR(err.text, "");
 	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
 		CHECK_INT(store_name_check(bad[i].name, &err), -1);
-		CHECK_ERR(err, ERR_USAGE, bad[i].words);
+		CHECK_ERR(err, ERR_USAGE, bad[i].message);
 	}
 	memset(longest, 'x', sizeof(longest));
 	longest[STORE_NAME_MAX] = '\0';
@@ -132,7 +132,7 @@ static void test_sftp_urls(void)
 		{ "sftp://[fe80::1%eth0]/d@e", NULL, "fe80::1%eth0", "/d@e", 0 },
 	};
 	static const struct {
-		const char *url, *words;
+		const char *url, *message;
 	} bad[] = {
 		{ "sftp://h", "no directory" },  { "sftp:///d", "host name" },
 		{ "sftp://@h/d", "empty user" }, { "sftp://me:secret@h/d", "password" },
@@ -156,7 +156,7 @@ static void test_sftp_urls(void)
 	CHECK_STR(err.text, "");
 	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
 		CHECK_INT(sftp_url_parse(bad[i].url, &got, &err), -1);
-		CHECK_ERR(err, ERR_USAGE, bad[i].words);
+		CHECK_ERR(err, ERR_USAGE, bad[i].message);
 		CHECK(!strstr(err.text, "secret"));
 	}
 }

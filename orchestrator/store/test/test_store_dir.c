@@ -204,9 +204,9 @@ static void test_strangers(void)
 {
 	struct store *store = open_test_store();
 	scoped(mem) char *fifo = mem_printf("%s/fifo", dir);
-	scoped(mem) char *folder = mem_printf("%s/folder", dir);
+	scoped(mem) char *directory = mem_printf("%s/directory", dir);
 	scoped(mem) char *link = mem_printf("%s/dangling", dir);
-	struct judge judge = judge_new();
+	struct checker checker = evaluate_new();
 	struct store_object object;
 	struct err err = ERR_INIT;
 	bool missing = true;
@@ -215,16 +215,16 @@ static void test_strangers(void)
 	make_file(".a.part-0123");
 	make_file("a.part");
 	make_file("new\nline");
-	CHECK_INT(mkfifo(fifo, 0600) | mkdir(folder, 0700) | symlink("nowhere", link), 0);
+	CHECK_INT(mkfifo(fifo, 0600) | mkdir(directory, 0700) | symlink("nowhere", link), 0);
 	check_list(store, "", "");
-	CHECK_INT(store_get(store, "fifo", &judge.sink, &err), -1);
+	CHECK_INT(store_get(store, "fifo", &checker.sink, &err), -1);
 	CHECK_HAS(err.text, "not a regular");
-	CHECK_INT(store_get(store, "folder", &judge.sink, &err), -1);
+	CHECK_INT(store_get(store, "directory", &checker.sink, &err), -1);
 	CHECK_INT(store_stat(store, "fifo", &object, &missing, &err), -1);
 	CHECK(!missing);
 	CHECK(!store_put(store, "dangling", &err));
 	CHECK_HAS(err.text, "already exists");
-	CHECK_INT(store_remove(store, "folder", &err), -1);
+	CHECK_INT(store_remove(store, "directory", &err), -1);
 	CHECK_INT(err.code, ERR_STORE);
 	close_test_store(store);
 }
@@ -397,10 +397,10 @@ static void test_cancel(void)
 	CHECK_INT(put_bytes(store_put_sink(put), 0, 1000, 1000, &err), -1);
 	CHECK_INT(err.code, ERR_CANCELLED);
 	store_put_free(put);
-	struct judge judge = judge_new();
-	CHECK_INT(store_get(store, "a", &judge.sink, &err), -1);
+	struct checker checker = evaluate_new();
+	CHECK_INT(store_get(store, "a", &checker.sink, &err), -1);
 	CHECK_INT(err.code, ERR_CANCELLED);
-	CHECK(!judge.ended);
+	CHECK(!checker.ended);
 	CHECK_INT(files_in(dir), 1);
 	store_close(store);
 	close(ends[0]);
@@ -418,14 +418,14 @@ static int stop_here(void *arg, const struct store_object *object, struct err *e
 static void test_sink_fails(void)
 {
 	struct store *store = open_test_store();
-	struct judge judge = judge_new();
+	struct checker checker = evaluate_new();
 	struct err err = ERR_INIT;
 
 	CHECK_INT(put_object(store, "a", 3000000, 100000, &err), 0);
-	judge.stop_at = 1000000;
-	CHECK_INT(store_get(store, "a", &judge.sink, &err), -1);
+	checker.stop_at = 1000000;
+	CHECK_INT(store_get(store, "a", &checker.sink, &err), -1);
 	CHECK_STR(err.text, "the sink has had enough");
-	CHECK(!judge.ended);
+	CHECK(!checker.ended);
 	CHECK_INT(store_list(store, "", stop_here, NULL, &err), -1);
 	CHECK_STR(err.text, "stopped at a");
 	close_test_store(store);

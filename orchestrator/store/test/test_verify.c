@@ -1,5 +1,5 @@
 /*
- * test_verify: which checks hold for which recipe, how they are printed, and that a wrong hash is reported before all that
+ * test_verify: which checks hold for which metadata, how they are printed, and that a wrong hash is reported before all that
  * follows from it.
  */
 #include "base/digest.h"
@@ -20,27 +20,27 @@ static struct snapshot make_snapshot(void)
 {
 	return (struct snapshot){
 		.shown = "prod.db",
-		.file = { .size = 4128, .sha256 = SHA_A, .facts.compact_revision = 40 },
+		.file = { .size = 4128, .sha256 = SHA_A, .info.compact_revision = 40 },
 		.stored_sha256 = SHA_A,
 		.stored_size = 4128,
 		.compression = "none",
 		.encryption = "none",
-		.has_recipe = true,
-		.recipe = { .sha256 = SHA_A, .size = 4128, .revision = 77, .hashkv = "0000beef" },
+		.has_metadata = true,
+		.metadata = { .sha256 = SHA_A, .size = 4128, .revision = 77, .hashkv = "0000beef" },
 	};
 }
 
 static void add_checks(struct verification *v, const struct snapshot *snapshot)
 {
-	const struct etcd_db_facts facts = { .revision = 77,
-					     .compact_revision = 50,
-					     .check = { .pages = 10, .used = 8, .meta = 0 } };
+	const struct etcd_db_info info = { .revision = 77,
+					   .compact_revision = 50,
+					   .check = { .pages = 10, .used = 8, .meta = 0 } };
 	const struct etcd_hash hashkv = { .hash = 0xbeef, .revision = 77 };
 
 	v->shown = snapshot->shown;
 	v->count = 0;
 	verify_add_file(v, snapshot);
-	verify_add_db(v, snapshot, &facts, &hashkv);
+	verify_add_db(v, snapshot, &info, &hashkv);
 }
 
 /* The words of one check; "!" in front when it is not ok; "" when there is none. */
@@ -49,7 +49,7 @@ static const char *check_text(const struct verification *v, const char *name)
 	for (size_t i = 0; i < v->count; i++)
 		if (strcmp(v->checks[i].name, name) == 0)
 			return arena_printf(v->arena, "%s%s", v->checks[i].ok ? "" : "!",
-					    v->checks[i].words);
+					    v->checks[i].message);
 	return "";
 }
 
@@ -61,45 +61,45 @@ static void test_holds(void)
 	struct err err = ERR_INIT;
 
 	add_checks(&v, &snapshot);
-	CHECK_STR(check_text(&v, "stored object"), "4128 bytes, sha256 ok (recipe)");
+	CHECK_STR(check_text(&v, "stored object"), "4128 bytes, sha256 ok (metadata)");
 	CHECK_STR(check_text(&v, "file in it"), "");
 	CHECK_STR(check_text(&v, "hash at the end"), "ok");
 	CHECK_STR(check_text(&v, "bbolt"), "10 pages, 8 used, both metas ok");
-	CHECK_STR(check_text(&v, "revision"), "77 ok (recipe)");
-	CHECK_STR(check_text(&v, "compact revision"), "50 (not in the recipe)");
-	CHECK_STR(check_text(&v, "HashKV"), "0000beef ok (recipe)");
+	CHECK_STR(check_text(&v, "revision"), "77 ok (metadata)");
+	CHECK_STR(check_text(&v, "compact revision"), "50 (not in the metadata)");
+	CHECK_STR(check_text(&v, "HashKV"), "0000beef ok (metadata)");
 	CHECK_STR(check_text(&v, "storage version"), "before 3.6");
 	CHECK_INT(verify_verdict(&v, &err), 0);
 
-	snapshot.recipe.compact_revision = 40;
+	snapshot.metadata.compact_revision = 40;
 	add_checks(&v, &snapshot);
-	CHECK_STR(check_text(&v, "compact revision"), "40 ok (recipe)");
-	snapshot.recipe.compact_revision = 50;
+	CHECK_STR(check_text(&v, "compact revision"), "40 ok (metadata)");
+	snapshot.metadata.compact_revision = 50;
 	add_checks(&v, &snapshot);
-	CHECK_STR(check_text(&v, "compact revision"), "50 ok (recipe)");
+	CHECK_STR(check_text(&v, "compact revision"), "50 ok (metadata)");
 	CHECK_INT(verify_verdict(&v, &err), 0);
-	snapshot.recipe.compact_revision = 77; /* the member compacted before it was asked */
+	snapshot.metadata.compact_revision = 77; /* the member compacted before it was asked */
 	add_checks(&v, &snapshot);
 	CHECK_HAS(check_text(&v, "compact revision"), "50 ok...compacted to 77");
 	CHECK_INT(verify_verdict(&v, &err), 0);
-	snapshot.recipe.compact_revision = 78; /* and then it could not have told */
+	snapshot.metadata.compact_revision = 78; /* and then it could not have told */
 	add_checks(&v, &snapshot);
-	CHECK_STR(check_text(&v, "compact revision"), "!50, but the recipe says 78");
+	CHECK_STR(check_text(&v, "compact revision"), "!50, but the metadata says 78");
 	CHECK_INT(verify_verdict(&v, &err), -1);
 }
 
-static void test_no_recipe(void)
+static void test_no_metadata(void)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	struct verification v = { .arena = arena };
 	struct snapshot snapshot = make_snapshot();
 	struct err err = ERR_INIT;
 
-	snapshot.has_recipe = false;
+	snapshot.has_metadata = false;
 	add_checks(&v, &snapshot);
-	CHECK_STR(check_text(&v, "stored object"), "4128 bytes, sha256 " SHA_A " (no recipe)");
-	CHECK_STR(check_text(&v, "revision"), "77 (no recipe)");
-	CHECK_STR(check_text(&v, "HashKV"), "0000beef (no recipe)");
+	CHECK_STR(check_text(&v, "stored object"), "4128 bytes, sha256 " SHA_A " (no metadata)");
+	CHECK_STR(check_text(&v, "revision"), "77 (no metadata)");
+	CHECK_STR(check_text(&v, "HashKV"), "0000beef (no metadata)");
 	CHECK_INT(verify_verdict(&v, &err), 0);
 }
 
@@ -111,20 +111,20 @@ static void test_stored(void)
 
 	snapshot.compression = "zstd";
 	snapshot.encryption = "age";
-	snapshot.recipe.stored = (struct recipe_stored){ .name = "x.zst.age", .sha256 = SHA_B };
+	snapshot.metadata.stored = (struct metadata_stored){ .name = "x.zst.age", .sha256 = SHA_B };
 	snapshot.stored_size = 99;
 	memcpy(snapshot.stored_sha256, SHA_B, sizeof(SHA_B));
 	add_checks(&v, &snapshot);
 	CHECK_STR(check_text(&v, "stored object"),
-		  "compression zstd, encryption age, 99 bytes, sha256 ok (recipe)");
-	CHECK_STR(check_text(&v, "file in it"), "4128 bytes, sha256 ok (recipe)");
+		  "compression zstd, encryption age, 99 bytes, sha256 ok (metadata)");
+	CHECK_STR(check_text(&v, "file in it"), "4128 bytes, sha256 ok (metadata)");
 
-	/* the same, unpacked beside the recipe */
+	/* the same, decompressed beside the metadata */
 	snapshot.compression = snapshot.encryption = "none";
 	snapshot.stored_size = 4128;
 	memcpy(snapshot.stored_sha256, SHA_A, sizeof(SHA_A));
 	add_checks(&v, &snapshot);
-	CHECK_STR(check_text(&v, "stored object"), "4128 bytes, sha256 ok (recipe)");
+	CHECK_STR(check_text(&v, "stored object"), "4128 bytes, sha256 ok (metadata)");
 	CHECK_STR(check_text(&v, "file in it"), "");
 }
 
@@ -135,22 +135,22 @@ static void test_lies(void)
 	struct snapshot snapshot = make_snapshot();
 	struct err err = ERR_INIT;
 
-	snapshot.recipe.revision = 78;
-	snapshot.recipe.hashkv = "0000dead";
-	snapshot.recipe.sha256 = SHA_B;
-	snapshot.recipe.size = 4640;
-	snapshot.recipe.compact_revision = 45;
-	snapshot.recipe.storage_version = "3.5.0"; /* this one does not */
+	snapshot.metadata.revision = 78;
+	snapshot.metadata.hashkv = "0000dead";
+	snapshot.metadata.sha256 = SHA_B;
+	snapshot.metadata.size = 4640;
+	snapshot.metadata.compact_revision = 45;
+	snapshot.metadata.storage_version = "3.5.0"; /* this one does not */
 	add_checks(&v, &snapshot);
-	CHECK_STR(check_text(&v, "revision"), "!77, but the recipe says 78");
-	CHECK_STR(check_text(&v, "HashKV"), "!0000beef, but the recipe says 0000dead");
+	CHECK_STR(check_text(&v, "revision"), "!77, but the metadata says 78");
+	CHECK_STR(check_text(&v, "HashKV"), "!0000beef, but the metadata says 0000dead");
 	CHECK_STR(check_text(&v, "stored object"),
-		  "!4128 bytes, sha256 " SHA_A ", but the recipe says " SHA_B);
-	CHECK_STR(check_text(&v, "size"), "!4128, but the recipe says 4640");
-	CHECK_STR(check_text(&v, "compact revision"), "!50, but the recipe says 45");
+		  "!4128 bytes, sha256 " SHA_A ", but the metadata says " SHA_B);
+	CHECK_STR(check_text(&v, "size"), "!4128, but the metadata says 4640");
+	CHECK_STR(check_text(&v, "compact revision"), "!50, but the metadata says 45");
 	CHECK_STR(check_text(&v, "storage version"), "before 3.6");
 	CHECK_INT(verify_verdict(&v, &err), -1);
-	CHECK_ERR(err, ERR_CORRUPT, "prod.db ...recipe... 4128 bytes, sha256 ");
+	CHECK_ERR(err, ERR_CORRUPT, "prod.db ...metadata... 4128 bytes, sha256 ");
 	CHECK_HAS(err.text, "revision is 77...78");
 	CHECK_HAS(err.text, "HashKV is 0000beef...0000dead");
 	const struct tree *tree = verify_document(arena, &v);
@@ -164,11 +164,11 @@ static void test_meta(void)
 	scoped(arena) struct arena *arena = arena_new();
 	struct verification v = { .arena = arena };
 	struct snapshot snapshot = make_snapshot();
-	struct etcd_db_facts facts = { .check = { .pages = 10, .used = 8, .meta = 1 } };
+	struct etcd_db_info info = { .check = { .pages = 10, .used = 8, .meta = 1 } };
 	const struct etcd_hash hashkv = { 0 };
 
-	facts.check.meta_bad[0] = "its checksum is wrong";
-	verify_add_db(&v, &snapshot, &facts, &hashkv);
+	info.check.meta_bad[0] = "its checksum is wrong";
+	verify_add_db(&v, &snapshot, &info, &hashkv);
 	CHECK_HAS(check_text(&v, "bbolt"),
 		  "10 pages, 8 used, meta 0 ...bad: its checksum is wrong");
 }
@@ -296,5 +296,5 @@ static void test_no_tree(void)
 	free(file.data);
 }
 
-TESTS(TEST(test_holds), TEST(test_no_recipe), TEST(test_stored), TEST(test_lies), TEST(test_meta),
+TESTS(TEST(test_holds), TEST(test_no_metadata), TEST(test_stored), TEST(test_lies), TEST(test_meta),
       TEST(test_print), TEST(test_whole), TEST(test_damaged), TEST(test_no_tree))

@@ -1,5 +1,5 @@
 /*
- * fuzz_wal: the input as a log file, as one request, and as a stored object.  No fuzzer finds a
+ * fuzz_wal: the input as a WAL file, as one request, and as a stored object.  No fuzzer finds a
  * checksum, so it is also cut into records (a byte of type, a byte of length), which get theirs.
  */
 #include "base/crc32c.h"
@@ -49,15 +49,15 @@ static void read_file(struct buf *file, struct wal_applier *applier, struct leas
 {
 	static const struct node_ops ops = { .run = run };
 	struct node node = { .name = "node", .ops = &ops, .impl = file };
-	scoped(wal_joined) struct wal_joined *log = wal_joined_new(1);
+	scoped(wal_joined) struct wal_joined *wal = wal_joined_new(1);
 	struct err err = ERR_INIT;
 	struct wal_reader *reader = wal_reader_open(&node, "/wal", &err);
 	struct wal_entry entry;
 
 	if (reader)
-		wal_joined_add_member(log, reader, 0, 0);
-	wal_joined_choose(log, 0);
-	for (uint64_t last = 0; wal_joined_next(log, &entry, &err) == 1; last = entry.index) {
+		wal_joined_add_member(wal, reader, 0, 0);
+	wal_joined_choose(wal, 0);
+	for (uint64_t last = 0; wal_joined_next(wal, &entry, &err) == 1; last = entry.index) {
 		if (last && entry.index != last + 1)
 			abort();
 		lease_clock_read(clock, &entry);

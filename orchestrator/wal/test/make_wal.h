@@ -1,5 +1,5 @@
 /*
- * make_wal: writes log files, requests and Kubernetes objects as etcd and the API server would.
+ * make_wal: writes WAL files, requests and Kubernetes objects as etcd and the API server would.
  * What the functions return lives until made_end().
  */
 #pragma once
@@ -104,82 +104,82 @@ static inline struct bolt_slice renewal(const char *key, uint64_t seconds)
 }
 
 struct made_log {
-	const char *folder, *path; /* path: of the newest file */
+	const char *directory, *path; /* path: of the newest file */
 	uint64_t member, cluster, seq, last;
 	uint32_t crc;
 	size_t size;
 };
 
 /* Like etcd, it leaves zeros after the last record. */
-static inline void log_record(struct made_log *log, unsigned type, struct bolt_slice data)
+static inline void log_record(struct made_log *wal, unsigned type, struct bolt_slice data)
 {
 	static const uint8_t zeros[256];
-	scoped(fd) int fd = open(log->path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+	scoped(fd) int fd = open(wal->path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 	uint8_t head[8];
 
-	log->crc = crc32c(log->crc, data.data, data.len);
-	const struct bolt_slice record = JOIN(number(1, type), number(2, log->crc), bytes(3, data));
+	wal->crc = crc32c(wal->crc, data.data, data.len);
+	const struct bolt_slice record = JOIN(number(1, type), number(2, wal->crc), bytes(3, data));
 	const uint64_t pad = -record.len % 8;
 	bolt_put(head, 8, record.len | (pad ? (0x80 | pad) << 56 : 0));
 	const struct bolt_slice frame = JOIN({ head, 8 }, record, { zeros, sizeof(zeros) });
-	CHECK_INT(pwrite(fd, frame.data, frame.len, (off_t)log->size), frame.len);
-	log->size += 8 + record.len + pad;
+	CHECK_INT(pwrite(fd, frame.data, frame.len, (off_t)wal->size), frame.len);
+	wal->size += 8 + record.len + pad;
 }
 
-static inline void log_next_file(struct made_log *log)
+static inline void log_next_file(struct made_log *wal)
 {
 	char name[WAL_FILE_NAME];
 
-	if (log->path)
-		CHECK_INT(truncate(log->path, (off_t)log->size), 0);
-	wal_file_name((struct wal_file){ log->seq, log->seq ? log->last + 1 : 0 }, name);
-	log->seq++;
-	log->path = arena_printf(made(), "%s/%s", log->folder, name);
-	log->size = 0;
-	log_record(log, WAL_CRC, text(""));
-	log_record(log, WAL_METADATA, JOIN(number(1, log->member), number(2, log->cluster)));
+	if (wal->path)
+		CHECK_INT(truncate(wal->path, (off_t)wal->size), 0);
+	wal_file_name((struct wal_file){ wal->seq, wal->seq ? wal->last + 1 : 0 }, name);
+	wal->seq++;
+	wal->path = arena_printf(made(), "%s/%s", wal->directory, name);
+	wal->size = 0;
+	log_record(wal, WAL_CRC, text(""));
+	log_record(wal, WAL_METADATA, JOIN(number(1, wal->member), number(2, wal->cluster)));
 }
 
 static inline struct made_log log_new(uint64_t member, uint64_t cluster)
 {
 	if (!made_root)
 		made_root = mkdtemp(arena_strdup(made(), "/tmp/test_wal.XXXXXX"));
-	struct made_log log = { .folder = mkdtemp(arena_printf(made(), "%s/XXXXXX", made_root)),
+	struct made_log wal = { .directory = mkdtemp(arena_printf(made(), "%s/XXXXXX", made_root)),
 				.member = member,
 				.cluster = cluster };
 
-	log_next_file(&log);
-	return log;
+	log_next_file(&wal);
+	return wal;
 }
 
-static inline void log_entry(struct made_log *log, uint64_t term, struct bolt_slice request)
+static inline void log_entry(struct made_log *wal, uint64_t term, struct bolt_slice request)
 {
-	log_record(log, WAL_ENTRY,
-		   JOIN(number(2, term), number(3, ++log->last), bytes(4, request)));
+	log_record(wal, WAL_ENTRY,
+		   JOIN(number(2, term), number(3, ++wal->last), bytes(4, request)));
 }
 
 /* Each puts the key "kINDEX". */
-static inline void log_entries(struct made_log *log, uint64_t term, uint64_t first, uint64_t last)
+static inline void log_entries(struct made_log *wal, uint64_t term, uint64_t first, uint64_t last)
 {
-	for (log->last = first - 1; log->last < last;)
-		log_entry(log, term,
-			  put(arena_printf(made(), "k%d", (int)log->last + 1), text("v")));
+	for (wal->last = first - 1; wal->last < last;)
+		log_entry(wal, term,
+			  put(arena_printf(made(), "k%d", (int)wal->last + 1), text("v")));
 }
 
-static inline void log_commit(struct made_log *log, uint64_t index)
+static inline void log_commit(struct made_log *wal, uint64_t index)
 {
-	log_record(log, WAL_STATE, JOIN(number(1, 1), number(2, UINT64_MAX), number(3, index)));
+	log_record(wal, WAL_STATE, JOIN(number(1, 1), number(2, UINT64_MAX), number(3, index)));
 }
 
-static inline void log_committed(struct made_log *log, uint64_t term, uint64_t first, uint64_t last)
+static inline void log_committed(struct made_log *wal, uint64_t term, uint64_t first, uint64_t last)
 {
-	log_entries(log, term, first, last);
-	log_commit(log, last);
+	log_entries(wal, term, first, last);
+	log_commit(wal, last);
 }
 
-static inline void log_snapshot(struct made_log *log, uint64_t index, uint64_t term)
+static inline void log_snapshot(struct made_log *wal, uint64_t index, uint64_t term)
 {
-	log_record(log, WAL_SNAPSHOT, JOIN(number(1, index), number(2, term)));
+	log_record(wal, WAL_SNAPSHOT, JOIN(number(1, index), number(2, term)));
 }
 
 static inline void flip_bit(const char *path, size_t offset, int bit)
@@ -192,10 +192,10 @@ static inline void flip_bit(const char *path, size_t offset, int bit)
 	CHECK_INT(pwrite(fd, &byte, 1, (off_t)offset), 1);
 }
 
-static inline struct wal_reader *log_open(const struct made_log *log)
+static inline struct wal_reader *log_open(const struct made_log *wal)
 {
 	struct err err = ERR_INIT;
-	struct wal_reader *reader = wal_reader_open(NULL, log->folder, &err);
+	struct wal_reader *reader = wal_reader_open(NULL, wal->directory, &err);
 
 	if (!reader)
 		abort();
@@ -206,7 +206,7 @@ static inline struct wal_reader *log_open(const struct made_log *log)
 struct made_base {
 	struct bolt_map map;
 	struct etcd_db db;
-	struct etcd_db_facts facts;
+	struct etcd_db_info info;
 };
 
 static inline void base_make(struct made_base *out, uint64_t index, uint64_t term, const char *key)
@@ -226,7 +226,7 @@ static inline void base_make(struct made_base *out, uint64_t index, uint64_t ter
 
 	*out = (struct made_base){ 0 };
 	CHECK(!bolt_map_of(JOIN({ file.data, file.size }).data, file.size, &out->map, &err) &&
-	      !etcd_db_read(&out->map, &out->db, &out->facts, &err));
+	      !etcd_db_read(&out->map, &out->db, &out->info, &err));
 	free(file.data);
 }
 

@@ -1,61 +1,61 @@
 /*
- * test_joined: one log out of several members' logs, and whether it belongs to a snapshot.
+ * test_joined: one WAL out of several members' WALs, and whether it belongs to a snapshot.
  */
 #include "wal/test/make_wal.h"
 
-static struct wal_joined *joined(size_t members, const struct made_log logs[], size_t count)
+static struct wal_joined *joined(size_t members, const struct made_log wals[], size_t count)
 {
-	struct wal_joined *log = wal_joined_new(members);
+	struct wal_joined *wal = wal_joined_new(members);
 
 	for (size_t i = 0; i < count; i++)
-		wal_joined_add_member(log, log_open(&logs[i]), 0, 0);
-	wal_joined_choose(log, 0);
-	return log;
+		wal_joined_add_member(wal, log_open(&wals[i]), 0, 0);
+	wal_joined_choose(wal, 0);
+	return wal;
 }
 
 /* The first index, the term of each entry, and how it ends: "3: 1122 complete". */
-static const char *rest(struct wal_joined *log)
+static const char *rest(struct wal_joined *wal)
 {
 	static const char *const kinds[] = { "complete", "unsure", "broken" };
 	struct err err = ERR_INIT;
 	struct wal_entry entry;
 	const char *all = NULL;
 
-	while (wal_joined_next(log, &entry, &err) == 1)
+	while (wal_joined_next(wal, &entry, &err) == 1)
 		all = arena_printf(made(), "%s%d",
 				   all ? all : arena_printf(made(), "%d: ", (int)entry.index),
 				   (int)entry.term);
-	return arena_join_list(made(), all, " ", kinds[wal_joined_end(log)->kind]);
+	return arena_join_list(made(), all, " ", kinds[wal_joined_end(wal)->kind]);
 }
 
-static const char *all_of(size_t members, const struct made_log logs[], size_t count)
+static const char *all_of(size_t members, const struct made_log wals[], size_t count)
 {
-	scoped(wal_joined) struct wal_joined *log = joined(members, logs, count);
+	scoped(wal_joined) struct wal_joined *wal = joined(members, wals, count);
 
-	return rest(log);
+	return rest(wal);
 }
 
 /* Three members with the entries 1 and 2. */
-static void begin(struct made_log logs[3])
+static void begin(struct made_log wals[3])
 {
 	for (size_t i = 0; i < 3; i++) {
-		logs[i] = log_new(i + 1, CLUSTER);
-		log_committed(&logs[i], 1, 1, 2);
+		wals[i] = log_new(i + 1, CLUSTER);
+		log_committed(&wals[i], 1, 1, 2);
 	}
 }
 
 static void test_the_deposed_leaders_gap_is_filled(void)
 {
-	struct made_log logs[3];
+	struct made_log wals[3];
 
-	begin(logs);
-	log_entries(&logs[0], 1, 3, 4);
-	log_snapshot(&logs[0], 4, 2);
-	log_committed(&logs[0], 2, 5, 7);
-	log_committed(&logs[1], 2, 3, 5);
-	CHECK_STR(all_of(3, logs, 2), "1: 1122222 complete");
+	begin(wals);
+	log_entries(&wals[0], 1, 3, 4);
+	log_snapshot(&wals[0], 4, 2);
+	log_committed(&wals[0], 2, 5, 7);
+	log_committed(&wals[1], 2, 3, 5);
+	CHECK_STR(all_of(3, wals, 2), "1: 1122222 complete");
 
-	scoped(wal_joined) struct wal_joined *alone = joined(3, logs, 1);
+	scoped(wal_joined) struct wal_joined *alone = joined(3, wals, 1);
 	CHECK_STR(rest(alone), "1: 11 broken");
 	CHECK(wal_joined_end(alone)->index == 2 && wal_joined_end(alone)->resumes == 5);
 	wal_joined_seek(alone, 5);
@@ -64,91 +64,91 @@ static void test_the_deposed_leaders_gap_is_filled(void)
 
 static void test_the_oldest_entry_of_any_member(void)
 {
-	struct made_log logs[] = { log_new(1, CLUSTER), log_new(2, CLUSTER) };
+	struct made_log wals[] = { log_new(1, CLUSTER), log_new(2, CLUSTER) };
 
-	log_committed(&logs[0], 1, 8, 9);
-	log_committed(&logs[1], 1, 6, 7);
-	CHECK_STR(all_of(2, logs, 2), "6: 1111 complete");
+	log_committed(&wals[0], 1, 8, 9);
+	log_committed(&wals[1], 1, 6, 7);
+	CHECK_STR(all_of(2, wals, 2), "6: 1111 complete");
 }
 
 static void test_damage(void)
 {
-	struct made_log logs[3];
+	struct made_log wals[3];
 
-	begin(logs);
-	const size_t at = logs[0].size + 20;
+	begin(wals);
+	const size_t at = wals[0].size + 20;
 	for (size_t i = 0; i < 3; i++)
-		log_committed(&logs[i], 1, 3, 4);
-	flip_bit(logs[0].path, at, 0);
-	CHECK_STR(all_of(3, logs, 3), "1: 1111 complete");
+		log_committed(&wals[i], 1, 3, 4);
+	flip_bit(wals[0].path, at, 0);
+	CHECK_STR(all_of(3, wals, 3), "1: 1111 complete");
 
-	scoped(wal_joined) struct wal_joined *alone = joined(1, logs, 1);
+	scoped(wal_joined) struct wal_joined *alone = joined(1, wals, 1);
 	CHECK_STR(rest(alone), "1: 11 broken");
-	CHECK_HAS(wal_joined_end(alone)->why, logs[0].folder);
+	CHECK_HAS(wal_joined_end(alone)->why, wals[0].directory);
 }
 
 static void test_the_last_write_needs_a_majority(void)
 {
-	struct made_log logs[3];
+	struct made_log wals[3];
 
-	begin(logs);
-	log_entries(&logs[0], 1, 3, 4);
-	log_entries(&logs[2], 1, 3, 3);
-	CHECK_STR(all_of(3, logs, 3), "1: 111 complete");
-	CHECK_STR(all_of(3, logs, 2), "1: 11 unsure");
-	CHECK_STR(all_of(1, logs, 1), "1: 1111 complete");
-	logs[1] = logs[0];
-	CHECK_STR(all_of(3, logs, 2), "1: 11 unsure");
+	begin(wals);
+	log_entries(&wals[0], 1, 3, 4);
+	log_entries(&wals[2], 1, 3, 3);
+	CHECK_STR(all_of(3, wals, 3), "1: 111 complete");
+	CHECK_STR(all_of(3, wals, 2), "1: 11 unsure");
+	CHECK_STR(all_of(1, wals, 1), "1: 1111 complete");
+	wals[1] = wals[0];
+	CHECK_STR(all_of(3, wals, 2), "1: 11 unsure");
 }
 
 static void test_the_end_needs_a_majority(void)
 {
-	struct made_log logs[3];
+	struct made_log wals[3];
 
-	begin(logs);
-	CHECK_STR(all_of(3, logs, 2), "1: 11 complete");
-	CHECK_STR(all_of(3, logs, 1), "1: 11 unsure");
+	begin(wals);
+	CHECK_STR(all_of(3, wals, 2), "1: 11 complete");
+	CHECK_STR(all_of(3, wals, 1), "1: 11 unsure");
 }
 
 /* kubeadm's first member has the same ids again when it starts empty. */
 static void test_an_emptied_member_hides_no_damage(void)
 {
-	struct made_log logs[] = { log_new(1, CLUSTER), log_new(1, CLUSTER) };
+	struct made_log wals[] = { log_new(1, CLUSTER), log_new(1, CLUSTER) };
 
-	log_committed(&logs[0], 1, 1, 5);
-	const size_t at = logs[0].size + 20;
-	log_committed(&logs[0], 1, 6, 7);
-	flip_bit(logs[0].path, at, 0);
-	log_committed(&logs[1], 1, 1, 2);
-	CHECK_STR(all_of(1, logs, 2), "1: 11111 broken");
+	log_committed(&wals[0], 1, 1, 5);
+	const size_t at = wals[0].size + 20;
+	log_committed(&wals[0], 1, 6, 7);
+	flip_bit(wals[0].path, at, 0);
+	log_committed(&wals[1], 1, 1, 2);
+	CHECK_STR(all_of(1, wals, 2), "1: 11111 broken");
 }
 
 static void test_members_that_joined_count(void)
 {
-	struct made_log log = log_new(1, CLUSTER);
+	struct made_log wal = log_new(1, CLUSTER);
 
 	for (uint64_t id = 1; id <= 2; id++)
 		log_record(
-			&log, WAL_ENTRY,
+			&wal, WAL_ENTRY,
 			JOIN(number(1, 1), number(2, 1), number(3, id), bytes(4, number(3, id))));
-	log_commit(&log, 2);
-	log_entries(&log, 1, 3, 3);
-	CHECK_STR(all_of(1, &log, 1), "1: 11 unsure");
+	log_commit(&wal, 2);
+	log_entries(&wal, 1, 3, 3);
+	CHECK_STR(all_of(1, &wal, 1), "1: 11 unsure");
 }
 
 /* Figure 8 of the Raft paper: the rival may still be elected, unless the others have a newer entry. */
 static void test_a_majority_with_a_newer_rival(void)
 {
-	struct made_log logs[3];
+	struct made_log wals[3];
 
-	begin(logs);
-	log_entries(&logs[0], 2, 3, 3);
-	log_entries(&logs[1], 2, 3, 3);
-	log_entries(&logs[2], 3, 3, 3);
-	CHECK_STR(all_of(3, logs, 3), "1: 11 complete");
-	log_entries(&logs[0], 4, 4, 4);
-	log_entries(&logs[1], 4, 4, 4);
-	CHECK_STR(all_of(3, logs, 3), "1: 1124 complete");
+	begin(wals);
+	log_entries(&wals[0], 2, 3, 3);
+	log_entries(&wals[1], 2, 3, 3);
+	log_entries(&wals[2], 3, 3, 3);
+	CHECK_STR(all_of(3, wals, 3), "1: 11 complete");
+	log_entries(&wals[0], 4, 4, 4);
+	log_entries(&wals[1], 4, 4, 4);
+	CHECK_STR(all_of(3, wals, 3), "1: 1124 complete");
 }
 
 static void test_a_database_proves_the_last_write(void)
@@ -159,80 +159,80 @@ static void test_a_database_proves_the_last_write(void)
 	} cases[] = { { 3, 1, "1: 111 unsure" },
 		      { 3, 2, "1: 11 broken" },
 		      { 9, 1, "1: 11 broken" } };
-	struct made_log logs[3];
+	struct made_log wals[3];
 
-	begin(logs);
-	log_entries(&logs[0], 1, 3, 4);
+	begin(wals);
+	log_entries(&wals[0], 1, 3, 4);
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		scoped(wal_joined) struct wal_joined *log = wal_joined_new(3);
-		wal_joined_add_member(log, log_open(&logs[0]), cases[i].index, cases[i].term);
-		wal_joined_choose(log, 0);
-		CHECK_STR(rest(log), cases[i].want);
+		scoped(wal_joined) struct wal_joined *wal = wal_joined_new(3);
+		wal_joined_add_member(wal, log_open(&wals[0]), cases[i].index, cases[i].term);
+		wal_joined_choose(wal, 0);
+		CHECK_STR(rest(wal), cases[i].want);
 	}
 }
 
 static void test_timelines_are_not_mixed(void)
 {
-	struct made_log logs[] = { log_new(1, CLUSTER), log_new(2, CLUSTER + 1),
+	struct made_log wals[] = { log_new(1, CLUSTER), log_new(2, CLUSTER + 1),
 				   log_new(1, CLUSTER) };
 
-	log_committed(&logs[0], 1, 1, 2);
-	log_committed(&logs[1], 1, 1, 4);
-	log_entries(&logs[2], 1, 1, 1);
-	log_entry(&logs[2], 1, put("other", text("v")));
-	log_committed(&logs[2], 1, 3, 4);
-	CHECK_STR(all_of(1, logs, 3), "1: 11 complete");
+	log_committed(&wals[0], 1, 1, 2);
+	log_committed(&wals[1], 1, 1, 4);
+	log_entries(&wals[2], 1, 1, 1);
+	log_entry(&wals[2], 1, put("other", text("v")));
+	log_committed(&wals[2], 1, 3, 4);
+	CHECK_STR(all_of(1, wals, 3), "1: 11 complete");
 }
 
 /* What follows the snapshot, or "foreign", or "missing". */
-static const char *follow(const struct made_log logs[], size_t count, uint64_t cluster_id,
+static const char *follow(const struct made_log wals[], size_t count, uint64_t cluster_id,
 			  uint64_t index, uint64_t term, const char *newest_key)
 {
-	scoped(wal_joined) struct wal_joined *log = joined(3, logs, count);
+	scoped(wal_joined) struct wal_joined *wal = joined(3, wals, count);
 	scoped(made_base) struct made_base base;
 	struct err err = ERR_INIT;
 
 	base_make(&base, index, term, newest_key);
-	if (!wal_joined_follow(log, &base.db, &base.facts, cluster_id, &err))
-		return rest(log);
+	if (!wal_joined_follow(wal, &base.db, &base.info, cluster_id, &err))
+		return rest(wal);
 	CHECK_INT(err.code, ERR_UNSAFE);
 	return err.cause == CAUSE_MISSING ? "missing" : "foreign";
 }
 
-static void test_a_snapshot_needs_its_own_log(void)
+static void test_a_snapshot_needs_its_own_wal(void)
 {
-	struct made_log log = log_new(1, CLUSTER);
+	struct made_log wal = log_new(1, CLUSTER);
 
-	log_committed(&log, 1, 1, 4);
-	log_entries(&log, 1, 5, 5);
-	CHECK_STR(follow(&log, 1, CLUSTER, 3, 1, "k2"), "4: 1 unsure");
-	CHECK_STR(follow(&log, 1, 0, 3, 1, "k3"), "4: 1 unsure");
-	CHECK_STR(follow(&log, 1, CLUSTER, 5, 1, "k5"), "unsure");
-	CHECK_STR(follow(&log, 1, CLUSTER + 1, 3, 1, "k3"), "foreign");
-	CHECK_STR(follow(&log, 1, CLUSTER, 3, 2, "k3"), "foreign");
-	CHECK_STR(follow(&log, 1, CLUSTER, 3, 1, "k4"), "foreign");
-	CHECK_STR(follow(&log, 1, CLUSTER, 6, 1, "k6"), "missing");
+	log_committed(&wal, 1, 1, 4);
+	log_entries(&wal, 1, 5, 5);
+	CHECK_STR(follow(&wal, 1, CLUSTER, 3, 1, "k2"), "4: 1 unsure");
+	CHECK_STR(follow(&wal, 1, 0, 3, 1, "k3"), "4: 1 unsure");
+	CHECK_STR(follow(&wal, 1, CLUSTER, 5, 1, "k5"), "unsure");
+	CHECK_STR(follow(&wal, 1, CLUSTER + 1, 3, 1, "k3"), "foreign");
+	CHECK_STR(follow(&wal, 1, CLUSTER, 3, 2, "k3"), "foreign");
+	CHECK_STR(follow(&wal, 1, CLUSTER, 3, 1, "k4"), "foreign");
+	CHECK_STR(follow(&wal, 1, CLUSTER, 6, 1, "k6"), "missing");
 }
 
-static void test_a_log_that_begins_after_the_snapshot(void)
+static void test_a_wal_that_begins_after_the_snapshot(void)
 {
-	struct made_log log = log_new(1, CLUSTER);
+	struct made_log wal = log_new(1, CLUSTER);
 
-	log_committed(&log, 1, 5, 6);
-	CHECK_STR(follow(&log, 1, CLUSTER, 3, 1, "k3"), "missing");
-	CHECK_STR(follow(&log, 1, CLUSTER, 4, 1, "k4"), "5: 11 unsure");
-	CHECK_STR(follow(&log, 1, 0, 4, 1, "k4"), "foreign");
+	log_committed(&wal, 1, 5, 6);
+	CHECK_STR(follow(&wal, 1, CLUSTER, 3, 1, "k3"), "missing");
+	CHECK_STR(follow(&wal, 1, CLUSTER, 4, 1, "k4"), "5: 11 unsure");
+	CHECK_STR(follow(&wal, 1, 0, 4, 1, "k4"), "foreign");
 }
 
-static void test_the_log_before_a_restore_is_found(void)
+static void test_the_wal_before_a_restore_is_found(void)
 {
 	for (uint64_t new_id = CLUSTER; new_id <= CLUSTER + 1; new_id++) {
-		struct made_log logs[] = { log_new(1, new_id), log_new(1, CLUSTER) };
-		while (logs[0].last < 9)
-			log_entry(&logs[0], 1, put("new", text("v")));
-		log_commit(&logs[0], 9);
-		log_committed(&logs[1], 1, 1, 4);
-		CHECK_STR(follow(logs, 2, 0, 3, 1, "k3"), "4: 1 unsure");
+		struct made_log wals[] = { log_new(1, new_id), log_new(1, CLUSTER) };
+		while (wals[0].last < 9)
+			log_entry(&wals[0], 1, put("new", text("v")));
+		log_commit(&wals[0], 9);
+		log_committed(&wals[1], 1, 1, 4);
+		CHECK_STR(follow(wals, 2, 0, 3, 1, "k3"), "4: 1 unsure");
 	}
 }
 
@@ -241,5 +241,5 @@ TESTS(TEST(test_the_deposed_leaders_gap_is_filled), TEST(test_the_oldest_entry_o
       TEST(test_the_end_needs_a_majority), TEST(test_an_emptied_member_hides_no_damage),
       TEST(test_members_that_joined_count), TEST(test_a_majority_with_a_newer_rival),
       TEST(test_a_database_proves_the_last_write), TEST(test_timelines_are_not_mixed),
-      TEST(test_a_snapshot_needs_its_own_log), TEST(test_a_log_that_begins_after_the_snapshot),
-      TEST(test_the_log_before_a_restore_is_found))
+      TEST(test_a_snapshot_needs_its_own_wal), TEST(test_a_wal_that_begins_after_the_snapshot),
+      TEST(test_the_wal_before_a_restore_is_found))

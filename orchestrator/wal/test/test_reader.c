@@ -26,21 +26,21 @@ static const char *rest(struct wal_reader *reader)
 	return all;
 }
 
-static const char *all_of(const struct made_log *log)
+static const char *all_of(const struct made_log *wal)
 {
-	scoped(wal_reader) struct wal_reader *reader = log_open(log);
+	scoped(wal_reader) struct wal_reader *reader = log_open(wal);
 
 	return rest(reader);
 }
 
 static void test_only_what_is_committed(void)
 {
-	struct made_log log = log_new(1, CLUSTER);
+	struct made_log wal = log_new(1, CLUSTER);
 	struct wal_entry entry;
 
-	log_entries(&log, 1, 1, 4);
-	log_commit(&log, 2);
-	scoped(wal_reader) struct wal_reader *reader = log_open(&log);
+	log_entries(&wal, 1, 1, 4);
+	log_commit(&wal, 2);
+	scoped(wal_reader) struct wal_reader *reader = log_open(&wal);
 	CHECK(reader->member_id == 1 && reader->cluster_id == CLUSTER);
 	CHECK_STR(rest(reader), "1:1 2:1");
 	CHECK_INT(wal_reader_last_unsure(reader), 4);
@@ -54,132 +54,132 @@ static void test_only_what_is_committed(void)
 
 static void test_an_entry_replaces_all_after_it(void)
 {
-	struct made_log log = log_new(1, CLUSTER);
+	struct made_log wal = log_new(1, CLUSTER);
 
-	log_committed(&log, 1, 1, 1);
-	log_entries(&log, 1, 2, 5);
-	log_next_file(&log);
-	log_entries(&log, 2, 3, 3);
-	log_commit(&log, 5);
-	CHECK_STR(all_of(&log), "1:1 2:1 3:2");
+	log_committed(&wal, 1, 1, 1);
+	log_entries(&wal, 1, 2, 5);
+	log_next_file(&wal);
+	log_entries(&wal, 2, 3, 3);
+	log_commit(&wal, 5);
+	CHECK_STR(all_of(&wal), "1:1 2:1 3:2");
 }
 
 /* Its lost entries lie below the later commit index, and the numbers have no gap. */
 static void test_deposed_leader(void)
 {
-	struct made_log log = log_new(1, CLUSTER);
+	struct made_log wal = log_new(1, CLUSTER);
 
-	log_committed(&log, 1, 1, 2);
-	log_entries(&log, 1, 3, 5);
-	log_snapshot(&log, 5, 2);
-	log_committed(&log, 2, 6, 7);
-	CHECK_STR(all_of(&log), "1:1 2:1 6:2 7:2");
+	log_committed(&wal, 1, 1, 2);
+	log_entries(&wal, 1, 3, 5);
+	log_snapshot(&wal, 5, 2);
+	log_committed(&wal, 2, 6, 7);
+	CHECK_STR(all_of(&wal), "1:1 2:1 6:2 7:2");
 }
 
 static void test_its_own_snapshot_drops_nothing(void)
 {
-	struct made_log log = log_new(1, CLUSTER);
+	struct made_log wal = log_new(1, CLUSTER);
 
-	log_committed(&log, 1, 1, 2);
-	log_entries(&log, 1, 3, 5);
-	log_snapshot(&log, 1, 1);
-	log_snapshot(&log, 4, 1);
-	log_commit(&log, 5);
-	CHECK_STR(all_of(&log), "1:1 2:1 3:1 4:1 5:1");
+	log_committed(&wal, 1, 1, 2);
+	log_entries(&wal, 1, 3, 5);
+	log_snapshot(&wal, 1, 1);
+	log_snapshot(&wal, 4, 1);
+	log_commit(&wal, 5);
+	CHECK_STR(all_of(&wal), "1:1 2:1 3:1 4:1 5:1");
 }
 
 /* What is lost may have overruled entry 2. */
 static void test_lost_file_or_end_of_file(void)
 {
-	for (int whole = 0; whole < 2; whole++) {
-		struct made_log log = log_new(1, CLUSTER);
-		log_committed(&log, 1, 1, 1);
-		log_entries(&log, 1, 2, 2);
-		if (whole)
-			log_next_file(&log);
-		const struct made_log lost = log;
-		log_entries(&log, 2, 2, 2);
-		log_next_file(&log);
-		log_committed(&log, 2, 3, 3);
-		CHECK_INT(whole ? unlink(lost.path) : truncate(lost.path, (off_t)lost.size), 0);
-		CHECK_STR(all_of(&log), "1:1 3:2");
+	for (int complete = 0; complete < 2; complete++) {
+		struct made_log wal = log_new(1, CLUSTER);
+		log_committed(&wal, 1, 1, 1);
+		log_entries(&wal, 1, 2, 2);
+		if (complete)
+			log_next_file(&wal);
+		const struct made_log lost = wal;
+		log_entries(&wal, 2, 2, 2);
+		log_next_file(&wal);
+		log_committed(&wal, 2, 3, 3);
+		CHECK_INT(complete ? unlink(lost.path) : truncate(lost.path, (off_t)lost.size), 0);
+		CHECK_STR(all_of(&wal), "1:1 3:2");
 	}
 }
 
 static void test_torn_end_is_read_again(void)
 {
-	struct made_log log = log_new(1, CLUSTER);
+	struct made_log wal = log_new(1, CLUSTER);
 
-	log_committed(&log, 1, 1, 1);
-	log_entries(&log, 1, 2, 2);
-	log_commit(&log, 2);
-	flip_bit(log.path, log.size - 12, 0);
-	scoped(wal_reader) struct wal_reader *reader = log_open(&log);
+	log_committed(&wal, 1, 1, 1);
+	log_entries(&wal, 1, 2, 2);
+	log_commit(&wal, 2);
+	flip_bit(wal.path, wal.size - 12, 0);
+	scoped(wal_reader) struct wal_reader *reader = log_open(&wal);
 	CHECK_STR(rest(reader), "1:1");
-	flip_bit(log.path, log.size - 12, 0);
+	flip_bit(wal.path, wal.size - 12, 0);
 	CHECK_STR(rest(reader), "2:1");
 	CHECK_STR(rest(reader), "");
-	log_entries(&log, 1, 3, 3);
-	log_next_file(&log);
-	log_committed(&log, 1, 4, 4);
+	log_entries(&wal, 1, 3, 3);
+	log_next_file(&wal);
+	log_committed(&wal, 1, 4, 4);
 	CHECK_STR(rest(reader), "3:1 4:1");
 }
 
 static void test_damage_is_no_end(void)
 {
-	struct made_log log = log_new(1, CLUSTER);
+	struct made_log wal = log_new(1, CLUSTER);
 
-	log_committed(&log, 1, 1, 1);
-	const size_t at = log.size + 20;
-	log_committed(&log, 1, 2, 3);
-	flip_bit(log.path, at, 0);
-	CHECK_STR(all_of(&log), "1:1 !");
-	log_next_file(&log);
-	log_committed(&log, 1, 4, 4);
-	CHECK_STR(all_of(&log), "1:1 ! 4:1");
+	log_committed(&wal, 1, 1, 1);
+	const size_t at = wal.size + 20;
+	log_committed(&wal, 1, 2, 3);
+	flip_bit(wal.path, at, 0);
+	CHECK_STR(all_of(&wal), "1:1 !");
+	log_next_file(&wal);
+	log_committed(&wal, 1, 4, 4);
+	CHECK_STR(all_of(&wal), "1:1 ! 4:1");
 }
 
 /* The checksum covers neither the frames nor the records' types. */
 static void test_no_bit_makes_a_wrong_entry(void)
 {
-	struct made_log log = log_new(1, CLUSTER);
-	const size_t start = log.size;
+	struct made_log wal = log_new(1, CLUSTER);
+	const size_t start = wal.size;
 
-	log_committed(&log, 1, 1, 1);
-	log_entry(&log, 1, text(""));
-	log_entries(&log, 1, 3, 3);
-	log_snapshot(&log, 3, 2);
-	log_entries(&log, 2, 4, 5);
-	log_commit(&log, 4);
-	for (size_t bit = start * 8; bit < log.size * 8; bit++) {
-		flip_bit(log.path, bit / 8, bit % 8);
-		const char *got = all_of(&log);
+	log_committed(&wal, 1, 1, 1);
+	log_entry(&wal, 1, text(""));
+	log_entries(&wal, 1, 3, 3);
+	log_snapshot(&wal, 3, 2);
+	log_entries(&wal, 2, 4, 5);
+	log_commit(&wal, 4);
+	for (size_t bit = start * 8; bit < wal.size * 8; bit++) {
+		flip_bit(wal.path, bit / 8, bit % 8);
+		const char *got = all_of(&wal);
 		if (!text_among(got, " 1:1 4:2 ! 1:1 ! ") && *got)
 			CHECK_STR(got, "1:1 4:2");
-		flip_bit(log.path, bit / 8, bit % 8);
+		flip_bit(wal.path, bit / 8, bit % 8);
 	}
 }
 
 static void test_a_committed_entry_never_changes(void)
 {
-	struct made_log log = log_new(1, CLUSTER);
+	struct made_log wal = log_new(1, CLUSTER);
 
-	log_committed(&log, 1, 1, 2);
-	log_committed(&log, 2, 2, 3);
-	CHECK_STR(all_of(&log), "1:1 2:1 !");
+	log_committed(&wal, 1, 1, 2);
+	log_committed(&wal, 2, 2, 3);
+	CHECK_STR(all_of(&wal), "1:1 2:1 !");
 }
 
 static void test_purged_while_paused(void)
 {
-	struct made_log log = log_new(1, CLUSTER);
-	const char *first = log.path;
+	struct made_log wal = log_new(1, CLUSTER);
+	const char *first = wal.path;
 
-	log_committed(&log, 1, 1, 1);
-	scoped(wal_reader) struct wal_reader *reader = log_open(&log);
+	log_committed(&wal, 1, 1, 1);
+	scoped(wal_reader) struct wal_reader *reader = log_open(&wal);
 	CHECK_STR(rest(reader), "1:1");
-	log_committed(&log, 1, 2, 2);
-	log_next_file(&log);
-	log_committed(&log, 1, 3, 3);
+	log_committed(&wal, 1, 2, 2);
+	log_next_file(&wal);
+	log_committed(&wal, 1, 3, 3);
 	CHECK_INT(unlink(first), 0);
 	CHECK_STR(rest(reader), "3:1");
 }
@@ -187,16 +187,16 @@ static void test_purged_while_paused(void)
 /* A restore by hand: the same file name, and the same ids. */
 static void test_replaced_while_followed(void)
 {
-	struct made_log log = log_new(1, CLUSTER), other = log_new(1, CLUSTER);
+	struct made_log wal = log_new(1, CLUSTER), other = log_new(1, CLUSTER);
 	struct err err = ERR_INIT;
 	struct wal_entry entry;
 
-	log_committed(&log, 1, 1, 3);
+	log_committed(&wal, 1, 1, 3);
 	log_committed(&other, 2, 1, 3);
 	log_committed(&other, 2, 4, 4);
-	scoped(wal_reader) struct wal_reader *reader = log_open(&log);
+	scoped(wal_reader) struct wal_reader *reader = log_open(&wal);
 	rest(reader);
-	CHECK_INT(rename(other.path, log.path), 0);
+	CHECK_INT(rename(other.path, wal.path), 0);
 	CHECK_INT(reader->source.next(&reader->source, &entry, &err), -1);
 	CHECK_INT(err.code, ERR_UNSAFE);
 }
@@ -204,16 +204,16 @@ static void test_replaced_while_followed(void)
 static void test_seek_with_large_entries_on_a_node(void)
 {
 	enum { LARGE = 1500 * 1000 };
-	struct made_log log = log_new(1, CLUSTER);
+	struct made_log wal = log_new(1, CLUSTER);
 	struct err err = ERR_INIT;
 	struct node node;
 
-	log_committed(&log, 1, 1, 2);
-	log_next_file(&log);
-	log_entry(&log, 1, put("large", (struct bolt_slice){ arena_alloc(made(), LARGE), LARGE }));
-	log_committed(&log, 1, 4, 4);
+	log_committed(&wal, 1, 1, 2);
+	log_next_file(&wal);
+	log_entry(&wal, 1, put("large", (struct bolt_slice){ arena_alloc(made(), LARGE), LARGE }));
+	log_committed(&wal, 1, 4, 4);
 	node_local_init(&node, "cp-1");
-	scoped(wal_reader) struct wal_reader *reader = wal_reader_open(&node, log.folder, &err);
+	scoped(wal_reader) struct wal_reader *reader = wal_reader_open(&node, wal.directory, &err);
 	reader->source.seek(&reader->source, 4);
 	CHECK_STR(rest(reader), "4:1");
 	reader->source.seek(&reader->source, 2);

@@ -1,5 +1,5 @@
 /*
- * test_record: the start of a log that etcdutl 3.5.16 wrote for a restored member, also damaged.
+ * test_record: the start of a WAL that etcdutl 3.5.16 wrote for a restored member, also damaged.
  */
 #include "base/test/check.h"
 #include "wal/record.h"

@@ -11,10 +11,11 @@
 static void test_command(void)
 {
 	char sh[] = "sh", c[] = "-c",
-	     words[] = "[ \"$KUBECONFIG\" = /k ] && [ \"$PS1\" = mine ] && [ -z \"${GONE+x}\" ] && "
-		       "exit 3";
+	     message[] =
+		     "[ \"$KUBECONFIG\" = /k ] && [ \"$PS1\" = mine ] && [ -z \"${GONE+x}\" ] && "
+		     "exit 3";
 	char nothing[] = "/nothing/is/here", kubeconfig[] = "KUBECONFIG=/k", gone[] = "GONE";
-	char *const good[] = { sh, c, words, NULL }, *const bad[] = { nothing, NULL },
+	char *const good[] = { sh, c, message, NULL }, *const bad[] = { nothing, NULL },
 		    *const changes[] = { kubeconfig, gone, NULL };
 	struct err err = ERR_INIT;
 	struct browse_process child;

@@ -50,24 +50,24 @@ static int run_shell(const char *home, const char *rc, const char *path, const c
 }
 
 /* Reads until the words were seen. */
-static bool read_until(int fd, const char *words)
+static bool read_until(int fd, const char *message)
 {
 	uint64_t end = deadline_in(WAIT_MS);
 
-	while (!strstr(seen, words) && len < SEEN_MAX - 1) {
+	while (!strstr(seen, message) && len < SEEN_MAX - 1) {
 		struct pollfd one = { fd, POLLIN, 0 };
 		if (poll(&one, 1, ms_until(end)) <= 0)
 			return false;
 		ssize_t n = read(fd, seen + len, SEEN_MAX - 1 - len);
 		if (n <= 0)
-			return strstr(seen, words) != NULL;
+			return strstr(seen, message) != NULL;
 		for (ssize_t i = 0; i < n; i++) /* strstr must see all of it */
 			if (!seen[len + (size_t)i])
 				seen[len + (size_t)i] = '?';
 		len += (size_t)n;
 		seen[len] = '\0';
 	}
-	return strstr(seen, words) != NULL;
+	return strstr(seen, message) != NULL;
 }
 
 /* Types a line at the prompt; what the shell says stands in `seen`. */

@@ -66,29 +66,29 @@ static void leaves(const char *prefix, bool smaller, uint64_t keys)
 {
 	struct plan plan;
 	struct err err = ERR_INIT;
-	struct etcd_db_facts facts = { 0 };
+	struct etcd_db_info info = { 0 };
 
 	plan_begin(&plan);
 	make_snapshot(&plan.snapshot.file);
 	const struct snapshot_file *file = &plan.snapshot.file;
-	uint64_t whole = file->size;
+	uint64_t complete = file->size;
 	plan.ctx.snapshot_path = "as it was";
 	plan.target = (struct cluster){ .count = 1, .other_count = 1 };
 	plan.ctx.cluster = &plan.target;
 	plan.ctx.nodes = plan.nodes;
 	plan.nodes[1] = (struct play_node){ .has_api = true, .api.etcd_prefix = prefix };
 	browse_trim(&plan);
-	CHECK(smaller == (file->size < whole / 2));
+	CHECK(smaller == (file->size < complete / 2));
 	CHECK(smaller == (strncmp(plan.ctx.snapshot_path, "/proc/self/fd/", 14) == 0));
 	CHECK_INT(plan.ctx.snapshot_size, smaller ? file->size : 0);
-	CHECK_INT(file->facts.revision, 5);
+	CHECK_INT(file->info.revision, 5);
 	{
 		scoped(bolt_map) struct bolt_map map = { 0 };
 		scoped(etcd_db) struct etcd_db db = { 0 };
 		CHECK_INT(bolt_map_open(file->fd, file->db_size, &map, &err), 0);
-		CHECK_INT(etcd_db_read(&map, &db, &facts, &err), 0);
+		CHECK_INT(etcd_db_read(&map, &db, &info, &err), 0);
 	}
-	CHECK_INT(facts.keys, keys);
+	CHECK_INT(info.keys, keys);
 	plan_release(&plan);
 }
 

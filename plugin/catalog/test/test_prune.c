@@ -14,18 +14,18 @@ struct made {
 };
 
 /* Each a day older than the one before. */
-static struct recipe *add_snapshot(struct made *m, const char *name, const char *uid, uint64_t id)
+static struct metadata *add_snapshot(struct made *m, const char *name, const char *uid, uint64_t id)
 {
 	struct catalog_entry *entry = &m->entries[m->catalog.count];
 
 	m->catalog.entries = m->entries;
 	*entry = (struct catalog_entry){
 		.name = name,
-		.recipe = { .cluster = { .name = "kubernetes", .id = id },
-			    .cluster_uid = uid,
-			    .taken_at = 1767225600 - 86400 * m->catalog.count++ },
+		.metadata = { .cluster = { .name = "kubernetes", .id = id },
+			      .cluster_uid = uid,
+			      .taken_at = 1767225600 - 86400 * m->catalog.count++ },
 	};
-	return &entry->recipe;
+	return &entry->metadata;
 }
 
 /* Which are left, and a '+' behind those that --keep-last 1 and the tags keep. */
@@ -97,11 +97,11 @@ static void test_many_tags(void)
 	struct err err;
 
 	add_snapshot(&m, "a2", "uid-a", 1);
-	struct recipe *recipe = add_snapshot(&m, "a1", "uid-a", 1);
-	while (recipe->tag_count < RECIPE_TAGS_MAX)
-		recipe->tags[recipe->tag_count++] = "t";
+	struct metadata *metadata = add_snapshot(&m, "a1", "uid-a", 1);
+	while (metadata->tag_count < METADATA_TAGS_MAX)
+		metadata->tags[metadata->tag_count++] = "t";
 	CHECK_STR(choose_and_decide(&m, &settings, &said, &err), "a2+ a1 ");
-	recipe->tags[RECIPE_TAGS_MAX - 1] = "x";
+	metadata->tags[METADATA_TAGS_MAX - 1] = "x";
 	m.catalog.count = 2;
 	CHECK_STR(choose_and_decide(&m, &settings, &said, &err), "a2+ a1+ ");
 }

@@ -66,9 +66,9 @@ static void test_words(void)
 	}
 }
 
-static void write_file(const char *folder, const char *name, const char *text)
+static void write_file(const char *directory, const char *name, const char *text)
 {
-	scoped(mem) char *path = mem_printf("%s/%s", folder, name);
+	scoped(mem) char *path = mem_printf("%s/%s", directory, name);
 	FILE *file = fopen(path, "w");
 
 	CHECK(file && fputs(text, file) >= 0 && fclose(file) == 0);
@@ -76,22 +76,22 @@ static void write_file(const char *folder, const char *name, const char *text)
 
 static void test_names(void)
 {
-	char folder[] = "/tmp/complete-XXXXXX";
+	char directory[] = "/tmp/complete-XXXXXX";
 
-	CHECK(mkdtemp(folder) != NULL);
-	write_file(folder, "prod-1.json", "");
-	write_file(folder, "prod-1.drill.json", "");
-	write_file(folder, "prod-1.db", "");
-	write_file(folder, "config", "contexts: [{name: east}, {name: west}]\n");
-	scoped(mem) char *restore = mem_printf("x restore --from %s ", folder);
+	CHECK(mkdtemp(directory) != NULL);
+	write_file(directory, "prod-1.json", "");
+	write_file(directory, "prod-1.drill.json", "");
+	write_file(directory, "prod-1.db", "");
+	write_file(directory, "config", "contexts: [{name: east}, {name: west}]\n");
+	scoped(mem) char *restore = mem_printf("x restore --from %s ", directory);
 	CHECK_STR(answer(restore), "latest\tThe newest snapshot\nprod-1\n:0\n");
 	scoped(mem) char *context =
-		mem_printf("x restore --kubeconfig %s/config --context ", folder);
+		mem_printf("x restore --kubeconfig %s/config --context ", directory);
 	CHECK_STR(answer(context), "east\nwest\n:4\n");
 
 	/* a container may run as any uid, with the HOME of root */
-	scoped(mem) char *closed = mem_printf("%s/closed", folder);
-	CHECK_INT(mkdir(closed, 0700) || chmod(folder, 0755), 0);
+	scoped(mem) char *closed = mem_printf("%s/closed", directory);
+	CHECK_INT(mkdir(closed, 0700) || chmod(directory, 0755), 0);
 	unsetenv("XDG_CONFIG_HOME");
 	setenv("HOME", closed, 1);
 	if (!seteuid(12345)) {
@@ -99,17 +99,17 @@ static void test_names(void)
 		CHECK_INT(seteuid(0), 0);
 	}
 
-	setenv("XDG_CONFIG_HOME", folder, 1);
-	setenv("HOME", folder, 1);
+	setenv("XDG_CONFIG_HOME", directory, 1);
+	setenv("HOME", directory, 1);
 	unsetenv("KUBECONFIG");
-	scoped(mem) char *settings = mem_printf("%s/kubectl-etcd-backup", folder);
-	scoped(mem) char *profile = mem_printf("profiles: {east: {store: %s}}", folder);
+	scoped(mem) char *settings = mem_printf("%s/kubectl-etcd-backup", directory);
+	scoped(mem) char *profile = mem_printf("profiles: {east: {store: %s}}", directory);
 	CHECK_INT(mkdir(settings, 0700), 0);
 	write_file(settings, "config.yaml", profile);
 	CHECK_STR(answer("x verify --context east "), "latest\tThe newest snapshot\nprod-1\n:0\n");
 	CHECK_STR(answer("x verify "), ":0\n"); /* there is no kubeconfig */
 
-	setenv("XDG_STATE_HOME", folder, 1);
+	setenv("XDG_STATE_HOME", directory, 1);
 	scoped(arena) struct arena *arena = arena_new();
 	struct err err = ERR_INIT;
 	struct tree *header = tree_map(arena);
@@ -121,7 +121,7 @@ static void test_names(void)
 	journal_free(journal_new(NULL, "prod", "20261121t104107-7f3a", header, &err));
 	CHECK_STR(err.text, "");
 	CHECK_STR(answer("x rollback "), "20261121t104107-7f3a\trestore of prod: unfinished\n:4\n");
-	scoped(mem) char *remove = mem_printf("rm -r %s", folder);
+	scoped(mem) char *remove = mem_printf("rm -r %s", directory);
 	CHECK_INT(system(remove), 0);
 }
 

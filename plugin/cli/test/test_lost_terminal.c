@@ -16,7 +16,7 @@ enum { WELL = 42 };
 static void say_everything(void)
 {
 	static struct cluster cluster = { .count = 1, .members[0].node = "cp-1" };
-	const struct step step = { .verb = verb_find("stop-etcd") };
+	const struct playbook_step step = { .type = step_type_find("stop-etcd") };
 	const struct node node = { .name = "cp-1" };
 	struct err err = ERR_INIT;
 	struct progress progress;
@@ -31,7 +31,7 @@ static void say_everything(void)
 		events.step_begins(events.arg, 1, 16, &step, i % 2);
 		events.node_ended(events.arg, &step, &node, 10, i % 3 ? NULL : &err);
 		events.step_ended(events.arg, &step, 10, i % 3 == 0, i % 2);
-		events.committed(events.arg, "words");
+		events.committed(events.arg, "message");
 	}
 	progress_table(&progress, &cluster);
 	print_line("restored %d members", 1);

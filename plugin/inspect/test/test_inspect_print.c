@@ -1,5 +1,5 @@
 /*
- * test_inspect_print: what `inspect` prints of facts that are made up here: hostile names, too many of them, no recipe.
+ * test_inspect_print: what `inspect` prints of facts that are made up here: hostile names, too many of them, no metadata.
  */
 #include "base/json.h"
 #include "base/mem.h"
@@ -11,7 +11,7 @@ enum { MANY = 1000 };
 
 struct made {
 	struct snapshot snapshot;
-	struct etcd_db_facts facts;
+	struct etcd_db_info info;
 	struct inspect_hashes hashes;
 	struct object_counts objects;
 	struct object_count resources[2], places[MANY];
@@ -27,18 +27,18 @@ static void make_inspection(struct made *m)
 	m->snapshot.encryption = "age";
 	m->snapshot.stored_size = 1000;
 	strcpy(m->snapshot.file.sha256, "abcd");
-	m->facts = (struct etcd_db_facts){ .revision = 8812093,
-					   .compact_revision = 8800000,
-					   .keys = 3,
-					   .history = 17,
-					   .size = 1048576,
-					   .size_in_use = 4096,
-					   .auth = true,
-					   .members.count = 1,
-					   .members_all = 1 };
-	strcpy(m->facts.members.list[0].name, "cp-1");
-	strcpy(m->facts.members.list[0].peer_urls, "https://10.0.0.1:2380");
-	m->facts.members.list[0].id = 0x1a2b;
+	m->info = (struct etcd_db_info){ .revision = 8812093,
+					 .compact_revision = 8800000,
+					 .keys = 3,
+					 .history = 17,
+					 .size = 1048576,
+					 .size_in_use = 4096,
+					 .auth = true,
+					 .members.count = 1,
+					 .members_all = 1 };
+	strcpy(m->info.members.list[0].name, "cp-1");
+	strcpy(m->info.members.list[0].peer_urls, "https://10.0.0.1:2380");
+	m->info.members.list[0].id = 0x1a2b;
 	m->hashes = (struct inspect_hashes){ { .hash = 0x1a2b3c, .revision = 8812093 }, 0xabc };
 	m->resources[0] = (struct object_count){ "pods", "", 2, 300 };
 	m->resources[1] = (struct object_count){ "", "", 1, 20 };
@@ -54,18 +54,18 @@ static void make_inspection(struct made *m)
 					     .largest_count = 2,
 					     .all = { .count = 3, .bytes = 320 } };
 	m->inspection =
-		(struct inspection){ &m->snapshot, &m->facts, &m->objects, &m->hashes, NULL };
+		(struct inspection){ &m->snapshot, &m->info, &m->objects, &m->hashes, NULL };
 }
 
-static void make_recipe(struct recipe *r)
+static void make_metadata(struct metadata *r)
 {
-	*r = (struct recipe){ .cluster = { .name = "prod", .id = 0xfeed },
-			      .etcd_version = "3.5.16",
-			      .member = "cp-1",
-			      .revision = 8812093,
-			      .taken_at = 1700000000,
-			      .tags = { "a", "before upgrade" },
-			      .tag_count = 2 };
+	*r = (struct metadata){ .cluster = { .name = "prod", .id = 0xfeed },
+				.etcd_version = "3.5.16",
+				.member = "cp-1",
+				.revision = 8812093,
+				.taken_at = 1700000000,
+				.tags = { "a", "before upgrade" },
+				.tag_count = 2 };
 }
 
 /* What inspect_print wrote; valid until the next call. */
@@ -97,7 +97,7 @@ static void test_lines(void)
 	CHECK_HAS(text, "snapshot          prod.db\n"
 			"stored as         compression zstd, encryption age, 1000 bytes\n"
 			"sha256            abcd\n"
-			"recipe            none\n"
+			"metadata            none\n"
 			"revision          8812093\n"
 			"compact revision  8800000\n"
 			"keys              3\n"
@@ -116,14 +116,14 @@ static void test_lines(void)
 	CHECK(!strstr(text, "NAMESPACE"));
 }
 
-static void test_recipe(void)
+static void test_metadata(void)
 {
 	static struct made m;
 	const struct print_settings print = { 0 };
 
 	make_inspection(&m);
-	m.snapshot.has_recipe = true;
-	make_recipe(&m.snapshot.recipe);
+	m.snapshot.has_metadata = true;
+	make_metadata(&m.snapshot.metadata);
 	const char *text = printed(&m.inspection, &print);
 	CHECK_HAS(text, "cluster           prod (000000000000feed)\n"
 			"taken at          2023-11-14T22:13:20Z\n"
@@ -134,9 +134,9 @@ static void test_recipe(void)
 			"Kubernetes        unknown\n"
 			"etcd              3.5.16\n"
 			"tags              a, before upgrade\n");
-	m.snapshot.recipe.degraded = "the member is a learner";
-	m.snapshot.recipe.set = "00000000000000a1";
-	m.snapshot.recipe.term = 7;
+	m.snapshot.metadata.degraded = "the member is a learner";
+	m.snapshot.metadata.set = "00000000000000a1";
+	m.snapshot.metadata.term = 7;
 	CHECK_HAS(printed(&m.inspection, &print), "degraded          the member is a learner\n"
 						  "set               00000000000000a1\n"
 						  "term              7\n");
@@ -168,11 +168,11 @@ static void test_hostile(void)
 	m.snapshot.shown = "x\nauth              off";
 	m.largest[0].key = "/registry/\x1b[2J\n/registry/forged";
 	m.resources[0].resource = "\x1b]0;title\x07\r";
-	strcpy(m.facts.members.list[0].name, "cp\n\x1b[1m");
-	m.facts.alarms = 1;
-	strcpy(m.facts.alarm_words, "\xc2\x9b"
-				    "31m");
-	m.facts.check.meta_bad[1] = "checksum";
+	strcpy(m.info.members.list[0].name, "cp\n\x1b[1m");
+	m.info.alarms = 1;
+	strcpy(m.info.alarm_names, "\xc2\x9b"
+				   "31m");
+	m.info.check.meta_bad[1] = "checksum";
 	const char *text = printed(&m.inspection, &print);
 	CHECK_HAS(text, "snapshot          x?auth              off\n");
 	CHECK_HAS(text, "/registry/^[[2J?/registry/forged");
@@ -195,7 +195,7 @@ static void test_document(void)
 	CHECK(top != NULL);
 	CHECK_STR(tree_string(top, "kind"), "SnapshotInspection");
 	CHECK_STR(tree_string(top, "apiVersion"), "etcd-backup/v1");
-	CHECK_INT(tree_get(top, "recipe")->kind, TREE_NULL);
+	CHECK_INT(tree_get(top, "metadata")->kind, TREE_NULL);
 	CHECK_STR(tree_text(tree_at(top, "snapshot", "stored", "compression", NULL)), "zstd");
 	CHECK_STR(tree_text(tree_at(top, "database", "hashKV", NULL)), "001a2b3c");
 	CHECK_STR(tree_text(tree_at(top, "database", "hash", NULL)), "2748");
@@ -205,22 +205,23 @@ static void test_document(void)
 	CHECK_STR(tree_text(tree_at(top, "objects", "all", "bytes", NULL)), "320");
 	CHECK_STR(tree_string(tree_get(top, "members")->first, "id"), "0000000000001a2b");
 
-	m.snapshot.has_recipe = true;
-	make_recipe(&m.snapshot.recipe);
+	m.snapshot.has_metadata = true;
+	make_metadata(&m.snapshot.metadata);
 	top = printed_json(arena, &m.inspection);
-	CHECK_STR(tree_text(tree_at(top, "recipe", "cluster", "id", NULL)), "000000000000feed");
-	CHECK_INT(tree_count(tree_at(top, "recipe", "tags", NULL)), 2);
-	CHECK_INT(tree_at(top, "recipe", "term", NULL)->kind, TREE_NULL);
-	CHECK_INT(tree_at(top, "recipe", "degraded", NULL)->kind, TREE_NULL);
-	m.snapshot.recipe.degraded = "the member is a learner";
-	m.snapshot.recipe.set = "00000000000000a1";
-	m.snapshot.recipe.term = 7;
-	m.snapshot.recipe.compact_revision = 8800000;
+	CHECK_STR(tree_text(tree_at(top, "metadata", "cluster", "id", NULL)), "000000000000feed");
+	CHECK_INT(tree_count(tree_at(top, "metadata", "tags", NULL)), 2);
+	CHECK_INT(tree_at(top, "metadata", "term", NULL)->kind, TREE_NULL);
+	CHECK_INT(tree_at(top, "metadata", "degraded", NULL)->kind, TREE_NULL);
+	m.snapshot.metadata.degraded = "the member is a learner";
+	m.snapshot.metadata.set = "00000000000000a1";
+	m.snapshot.metadata.term = 7;
+	m.snapshot.metadata.compact_revision = 8800000;
 	top = printed_json(arena, &m.inspection);
-	CHECK_STR(tree_text(tree_at(top, "recipe", "degraded", NULL)), "the member is a learner");
-	CHECK_STR(tree_text(tree_at(top, "recipe", "set", NULL)), "00000000000000a1");
-	CHECK_STR(tree_text(tree_at(top, "recipe", "term", NULL)), "7");
-	CHECK_STR(tree_text(tree_at(top, "recipe", "compactRevision", NULL)), "8800000");
+	CHECK_STR(tree_text(tree_at(top, "metadata", "degraded", NULL)), "the member is a learner");
+	CHECK_STR(tree_text(tree_at(top, "metadata", "set", NULL)), "00000000000000a1");
+	CHECK_STR(tree_text(tree_at(top, "metadata", "term", NULL)), "7");
+	CHECK_STR(tree_text(tree_at(top, "metadata", "compactRevision", NULL)), "8800000");
 }
 
-TESTS(TEST(test_lines), TEST(test_recipe), TEST(test_wide), TEST(test_hostile), TEST(test_document))
+TESTS(TEST(test_lines), TEST(test_metadata), TEST(test_wide), TEST(test_hostile),
+      TEST(test_document))

@@ -1,4 +1,4 @@
-/* What new machines get of the files of three old ones, of which only the first was saved. */
+/* What new hosts get of the files of three old ones, of which only the first was saved. */
 #include "base/test/check.h"
 #include "cluster/discover_parts.h"
 #include "plugin/rebuild/rebuild.h"

@@ -8,7 +8,7 @@
 
 static struct discovery discovery;
 static struct left_out left_out;
-static struct recipe recipe;
+static struct metadata metadata;
 
 /* A cluster of which one node was found. */
 static void begin(void)
@@ -17,7 +17,7 @@ static void begin(void)
 	discovery.cluster.members[0] =
 		(struct member){ .name = "cp-1", .client_url = "https://10.0.0.1:2379" };
 	left_out = (struct left_out){ .count = 0 };
-	recipe = (struct recipe){ .cluster.count = 0 };
+	metadata = (struct metadata){ .cluster.count = 0 };
 }
 
 static void add_missing(const char *name, const char *url)
@@ -84,7 +84,7 @@ static void test_never_started(void)
 						&left_out, &err),
 			  resume == 1 ? 0 : -1);
 		if (resume == 1)
-			CHECK_HAS(left_out.list[0].words, "cp-2 does not answer");
+			CHECK_HAS(left_out.list[0].message, "cp-2 does not answer");
 		else
 			CHECK_HAS(err.text, "member https://127.0.0.1:1 ...on none");
 		if (resume != 1)
@@ -136,12 +136,12 @@ static void test_two(void)
 	for (int i = 0; i < 2; i++) {
 		CHECK_INT(leave_out_two(i ? both : apart, true, &err), 0);
 		CHECK_INT(left_out.count, 2);
-		CHECK_HAS(left_out.list[0].words, "cp-2 does not answer");
-		CHECK_HAS(left_out.list[1].words, "cp-3 does not answer");
-		CHECK_HAS(left_out.list[1].words, "shows old data");
+		CHECK_HAS(left_out.list[0].message, "cp-2 does not answer");
+		CHECK_HAS(left_out.list[1].message, "cp-3 does not answer");
+		CHECK_HAS(left_out.list[1].message, "shows old data");
 		discovery_release(&discovery);
 	}
-	/* a machine that refuses the connection is on */
+	/* a host that refuses the connection is on */
 	CHECK_INT(leave_out_two(both, false, &err), -1);
 	CHECK_HAS(err.text, "whether etcd runs on cp-2");
 	CHECK_HAS(err.text, "whether etcd runs on cp-3");
@@ -157,7 +157,7 @@ static void test_two(void)
 	discovery_release(&discovery);
 }
 
-/* --without is enough for machines that are switched off. */
+/* --without is enough for hosts that are switched off. */
 static void test_switched_off(void)
 {
 	static const char *const both[] = { "cp-2,cp-3", NULL };
@@ -167,9 +167,9 @@ static void test_switched_off(void)
 	CHECK_INT(leave_out_two(both, false, &err), 0);
 	CHECK_STR(err.text, "");
 	CHECK_INT(left_out.count, 2);
-	CHECK_HAS(left_out.list[0].words, "cp-2 ...switched off");
+	CHECK_HAS(left_out.list[0].message, "cp-2 ...switched off");
 	discovery_release(&discovery);
-	/* a machine that refuses the login or has another key is on */
+	/* a host that refuses the login or has another key is on */
 	for (int i = 0; i < 2; i++) {
 		ssh_command = i ? "sh -c 'echo root@127.0.0.1: Permission denied >&2; exit 255'"
 				: "sh -c 'echo Host key verification failed. >&2; exit 255'";
@@ -180,24 +180,24 @@ static void test_switched_off(void)
 	ssh_command = NULL;
 }
 
-/* Of a member whose node was not read when the snapshot was taken the recipe has the name and the URL: it is missed all the same. */
-static void test_recipe(void)
+/* Of a member whose node was not read when the snapshot was taken the metadata has the name and the URL: it is missed all the same. */
+static void test_metadata(void)
 {
 	struct options opts = { .command = "restore" };
 	struct err err = ERR_INIT;
 
 	begin();
-	recipe.cluster = discovery.cluster;
-	recipe.cluster.members[recipe.cluster.count++] =
+	metadata.cluster = discovery.cluster;
+	metadata.cluster.members[metadata.cluster.count++] =
 		(struct member){ .name = "cp-3", .peer_url = "https://10.0.0.3:2380" };
-	CHECK_INT(missing_members_check(&options_link(&opts)->without, &discovery, &recipe,
+	CHECK_INT(missing_members_check(&options_link(&opts)->without, &discovery, &metadata,
 					&left_out, &err),
 		  -1);
 	CHECK_ERR(err, ERR_UNSAFE, "member cp-3 ...on none");
 	discovery_release(&discovery);
 }
 
-enum { SILENT, ANSWERS, RECIPE };
+enum { SILENT, ANSWERS, METADATA };
 enum { TOLD_MAX = 400 };
 
 /* `restore --without NAME` on the nodes cp-1 and cp-2, both read, of a cluster of which that much is known. */
@@ -213,15 +213,15 @@ static int leave_out_one(const char *name, int known, bool assume, char told[TOL
 	discovery.cluster.members[0] = (struct member){ .name = "cp-1", .node = "n1" };
 	discovery.cluster.members[1] = (struct member){ .name = "cp-2", .node = "n2" };
 	discovery.found[0].answers = discovery.found[0].sent_member_list = known == ANSWERS;
-	if (known == RECIPE)
-		recipe.cluster = discovery.cluster;
+	if (known == METADATA)
+		metadata.cluster = discovery.cluster;
 	*err = ERR_INIT;
 	CHECK_INT(missing_members_check(&options_link(&opts)->without, &discovery,
-					known == RECIPE ? &recipe : NULL, &left_out, err),
+					known == METADATA ? &metadata : NULL, &left_out, err),
 		  0);
 	int failed = missing_members_named(&options_link(&opts)->without, &discovery,
-					   known == RECIPE ? &recipe : NULL, &left_out, err);
-	snprintf(told, TOLD_MAX, "%s", left_out.count ? left_out.list[0].words : "");
+					   known == METADATA ? &metadata : NULL, &left_out, err);
+	snprintf(told, TOLD_MAX, "%s", left_out.count ? left_out.list[0].message : "");
 	discovery_release(&discovery);
 	return failed;
 }
@@ -241,14 +241,14 @@ static void test_unknown(void)
 	CHECK_HAS(told, "shows old data");
 	CHECK_INT(leave_out_one(NULL, SILENT, false, told, &err), 0);
 	CHECK_STR(told, "");
-	for (int known = ANSWERS; known <= RECIPE; known++)
+	for (int known = ANSWERS; known <= METADATA; known++)
 		for (int assume = 0; assume < 2; assume++) {
 			CHECK_INT(leave_out_one("cp-9", known, assume, told, &err), -1);
 			CHECK_ERR(err, ERR_USAGE, "--without cp-9: no such member");
 			CHECK_HAS(err.text, "cp-1, cp-2");
 		}
 	/* a node that is restored, too: by the member's name or the node's */
-	for (int known = SILENT; known <= RECIPE; known++)
+	for (int known = SILENT; known <= METADATA; known++)
 		for (int i = 0; i < 2; i++) {
 			CHECK_INT(leave_out_one(i ? "n2" : "cp-2", known, true, told, &err), -1);
 			CHECK_INT(err.code, ERR_USAGE);
@@ -256,7 +256,7 @@ static void test_unknown(void)
 		}
 }
 
-/* The recipe or the API still names it, and those that answer do not; or nobody answers. */
+/* The metadata or the API still names it, and those that answer do not; or nobody answers. */
 static void test_no_member_any_more(void)
 {
 	struct options opts = { .command = "restore", .without.names = { { "cp-3" }, 1 } };
@@ -269,14 +269,14 @@ static void test_no_member_any_more(void)
 		discovery.found[0].answers = discovery.found[0].sent_member_list = i < 2;
 		discovery.left_out.count = i != 0;
 		discovery.left_out.members[0] = (struct member){ .name = "cp-3" };
-		recipe.cluster.count = i == 0;
-		recipe.cluster.members[0] =
+		metadata.cluster.count = i == 0;
+		metadata.cluster.members[0] =
 			(struct member){ .name = "cp-3", .peer_url = "https://10.0.0.3:2380" };
-		CHECK_INT(missing_members_named(&options_link(&opts)->without, &discovery, &recipe,
-						&left_out, &err),
+		CHECK_INT(missing_members_named(&options_link(&opts)->without, &discovery,
+						&metadata, &left_out, &err),
 			  i < 2 ? 0 : -1);
 		if (i < 2)
-			CHECK_HAS(left_out.list[0].words, "cp-3 ...no longer");
+			CHECK_HAS(left_out.list[0].message, "cp-3 ...no longer");
 		discovery_release(&discovery);
 	}
 	CHECK_INT(err.code, ERR_UNSAFE);
@@ -327,14 +327,14 @@ static int knock(struct node *node, const char *host, unsigned port, uint64_t de
 		       : err_set(err, ERR_SSH, "connection refused");
 }
 
-/* The recipe has an API server at 10.0.0.9.  The run's one host is at `address`. */
+/* The metadata has an API server at 10.0.0.9.  The run's one host is at `address`. */
 static int check_beside_api(const char *address, bool has_api, struct err *err)
 {
 	struct options opts = { .command = "restore" };
 	struct node_dir dir = { .root = "/nonexistent" };
 
 	begin();
-	recipe.cluster.others[recipe.cluster.other_count++] =
+	metadata.cluster.others[metadata.cluster.other_count++] =
 		(struct host){ .name = "api-1", .address = "10.0.0.9" };
 	discovery.found[0] = (struct found_node){ .read = true, .has_api = has_api };
 	discovery.found[0].api.port = 6443;
@@ -345,7 +345,7 @@ static int check_beside_api(const char *address, bool has_api, struct err *err)
 	discovery.nodes[0].address = address;
 	discovery.fleet = fleet_new(discovery.nodes, 1);
 	*err = ERR_INIT;
-	int failed = missing_members_check(&options_link(&opts)->without, &discovery, &recipe,
+	int failed = missing_members_check(&options_link(&opts)->without, &discovery, &metadata,
 					   &left_out, err);
 	discovery_release(&discovery);
 	return failed;
@@ -396,5 +396,5 @@ static void test_keep(void)
 }
 
 TESTS(TEST(test_hints), TEST(test_never_started), TEST(test_two), TEST(test_switched_off),
-      TEST(test_recipe), TEST(test_unknown), TEST(test_no_member_any_more), TEST(test_no_list),
+      TEST(test_metadata), TEST(test_unknown), TEST(test_no_member_any_more), TEST(test_no_list),
       TEST(test_other_apiserver), TEST(test_keep))

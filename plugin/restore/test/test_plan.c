@@ -6,22 +6,22 @@
 
 #include <string.h>
 
-/* A restore raises all revisions by a million: these are no changes that somebody made. */
+/* A restore bumps all revisions by a million: these are no changes that somebody made. */
 static void test_changes(void)
 {
-	static const struct earlier_raise raises[] = { { 2000150, 1000070 }, { 100, 1000050 } };
+	static const struct earlier_bump bumps[] = { { 2000150, 1000070 }, { 100, 1000050 } };
 
 	CHECK_INT(plan_count_changes(100, 140, NULL, 0), 40);
 	/* 20 since the newest restore, whose snapshot was taken 50 after the one that is restored now */
-	CHECK_INT(plan_count_changes(2000100, 3000240, raises, 1), 70);
+	CHECK_INT(plan_count_changes(2000100, 3000240, bumps, 1), 70);
 	/* two of them since the snapshot */
-	CHECK_INT(plan_count_changes(100, 3000240, raises, 2), 20 + 2000150 - 1000150);
+	CHECK_INT(plan_count_changes(100, 3000240, bumps, 2), 20 + 2000150 - 1000150);
 	/* one that was rolled back, and one before the snapshot */
-	CHECK_INT(plan_count_changes(1000200, 1000260, raises, 2), 60);
-	CHECK_INT(plan_count_changes(200, 100, raises, 0), 0);
+	CHECK_INT(plan_count_changes(1000200, 1000260, bumps, 2), 60);
+	CHECK_INT(plan_count_changes(200, 100, bumps, 0), 0);
 }
 
-/* A file of `etcdctl snapshot save` has no recipe: its objects tell whose it is. */
+/* A file of `etcdctl snapshot save` has no metadata: its objects tell whose it is. */
 static void test_objects(void)
 {
 	static const char *names[] = { "cp-1", "worker-1" };

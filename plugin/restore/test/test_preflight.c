@@ -37,7 +37,8 @@ static long closed_port(void)
 
 static const struct preflight_row *find_row(const char *node, const char *check)
 {
-	static const struct preflight_row none = { .result = PREFLIGHT_OK, .words = "no such row" };
+	static const struct preflight_row none = { .result = PREFLIGHT_OK,
+						   .message = "no such row" };
 
 	for (size_t i = 0; i < checks.count; i++) {
 		const struct preflight_row *r = &checks.rows[i];
@@ -50,15 +51,15 @@ static const struct preflight_row *find_row(const char *node, const char *check)
 }
 
 static void check_row(const char *node, const char *check, enum preflight_result result,
-		      const char *words)
+		      const char *message)
 {
 	const struct preflight_row *r = find_row(node, check);
 
 	CHECK_INT(r->result, result);
-	if (words)
-		CHECK_HAS(r->words, words);
+	if (message)
+		CHECK_HAS(r->message, message);
 	else
-		CHECK_STR(r->words, NULL);
+		CHECK_STR(r->message, NULL);
 	CHECK((r->result == PREFLIGHT_FAILED) == (r->hint && *r->hint));
 }
 
@@ -167,13 +168,13 @@ static void open_cluster(const char *playbook)
 	d->fleet = fleet_new(d->nodes, 4);
 }
 
-static void fail_node(size_t n, bool reached, enum err_code code, const char *words)
+static void fail_node(size_t n, bool reached, enum err_code code, const char *message)
 {
 	struct found_node *found = &discovery.found[n];
 
 	*found = (struct found_node){ .reached = reached };
 	discovery.cluster.members[n] = (struct member){ .node = discovery.nodes[n].name };
-	err_set(&found->read_error, code, "%s", words);
+	err_set(&found->read_error, code, "%s", message);
 }
 
 static void close_cluster(void)
@@ -203,8 +204,8 @@ static void test_each(void)
 	fail_node(2, true, ERR_CONFIG, "etcd.yaml: line 3: no YAML");
 	discovery.nodes[3].ops = &silent;
 	discovery.cluster.members[3].version = "3.6.1";
-	snprintf(plan.snapshot.file.facts.storage_version,
-		 sizeof(plan.snapshot.file.facts.storage_version), "3.7.0");
+	snprintf(plan.snapshot.file.info.storage_version,
+		 sizeof(plan.snapshot.file.info.storage_version), "3.7.0");
 	check_all(&opts, &err);
 	CHECK_INT(err.code, ERR_CONFIG);
 	CHECK_STR(err.text, "cp-3: etcd.yaml: line 3: no YAML");
@@ -272,7 +273,7 @@ static void test_members(void)
 
 /*
  * The data of every member was deleted.  The control plane that kubeadm made first begins a new cluster, which lists only itself: all members of
- * the recipe are to be restored, and none may be forgotten.
+ * the metadata are to be restored, and none may be forgotten.
  */
 static void test_lost_data(void)
 {
@@ -283,9 +284,9 @@ static void test_lost_data(void)
 		open_cluster("restore");
 		struct cluster *here = &discovery.cluster;
 		here->ca_fingerprint = "aa";
-		plan.snapshot.has_recipe = true;
-		plan.snapshot.recipe.cluster = *here;
-		plan.snapshot.file.facts.revision = 1065;
+		plan.snapshot.has_metadata = true;
+		plan.snapshot.metadata.cluster = *here;
+		plan.snapshot.file.info.revision = 1065;
 		discovery.found[0].answers = true;
 		discovery.found[0].status.revision = 38;
 		for (size_t i = 1; i < 4; i++)

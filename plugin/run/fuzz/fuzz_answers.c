@@ -1,5 +1,5 @@
 /*
- * fuzz_answers: the node is the attacker (hostile_node.h).  Every verb, and whatever reads what runs have left on a node (run_state.c, list_runs.c), asks
+ * fuzz_answers: the node is the attacker (hostile_node.h).  Every step, and whatever reads what runs have left on a node (run_state.c, list_runs.c), asks
  * nodes that answer what the input says: it ends by its deadline, with an error that has words, or with what can be believed.
  */
 #include "plugin/run/fuzz/hostile_node.h"
@@ -60,8 +60,8 @@ static const struct play_drill *make_drill(void)
 	return &drill;
 }
 
-/* As the playbooks use it: some verbs need what only their run has. */
-static void run_verb(const struct verb *verb, uint8_t how)
+/* As the playbooks use it: some steps need what only their run has. */
+static void run_step(const struct step_type *type, uint8_t how)
 {
 	struct cluster *cluster = &discovery.cluster;
 	static const char file[] = "/etc/kubernetes/pki/x";
@@ -91,9 +91,9 @@ static void run_verb(const struct verb *verb, uint8_t how)
 				.snapshot_alarms = how & 8 ? 1 : 0 };
 	struct err err = ERR_INIT;
 
-	if (strstr(verb->name, "kept") || strstr(verb->name, "emptied") || how & 0x10)
+	if (strstr(type->name, "kept") || strstr(type->name, "emptied") || how & 0x10)
 		ctx.target_run = OTHER;
-	if (strstr(verb->name, "drill"))
+	if (strstr(type->name, "drill"))
 		ctx.drill = make_drill();
 	for (size_t i = 0; i < NODES; i++) {
 		cluster->members[i].wal_dir = how & 0x40 ? WAL : NULL;
@@ -107,13 +107,13 @@ static void run_verb(const struct verb *verb, uint8_t how)
 					       .drill = { .written = 8 } };
 	}
 	for (size_t i = 0; i < NODES; i++)
-		if (verb->run(&discovery.nodes[i], &ctx, the.now + LIMIT_MS, &err)) {
+		if (type->run(&discovery.nodes[i], &ctx, the.now + LIMIT_MS, &err)) {
 			if (!err.code || !err.text[0])
 				abort();
 			return;
 		}
-	if (verb->judge)
-		verb->judge(&ctx, &err);
+	if (type->evaluate)
+		type->evaluate(&ctx, &err);
 }
 
 static void find_runs(void)
@@ -167,7 +167,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 
 	if (!discovery.fleet)
 		make_nodes();
-	while (verbs[count].name)
+	while (step_types[count].name)
 		count++;
 	the.at = data;
 	the.end = data + len;
@@ -175,7 +175,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	the.late = 0;
 	size_t what = take_byte() % (count + STATES + 1);
 	if (what < count)
-		run_verb(&verbs[what], take_byte());
+		run_step(&step_types[what], take_byte());
 	else if (what < count + STATES)
 		read_state((uint8_t)(what - count));
 	else

@@ -3,7 +3,7 @@
  * is what a node would say, or the text that follows in the input.  Its time is ours (the Makefile puts these functions in the place of the real ones).
  *
  * Whatever is sent to it is looked at: nobody asks for ever, and no command has a path that is not plain, or changes something outside of the
- * folders of a run.  What does not hold aborts.
+ * directories of a run.  What does not hold aborts.
  */
 #pragma once
 
@@ -123,11 +123,11 @@ static bool is_script(const char *const args[], const char *script)
 	return strcmp(args[0], "sh") == 0 && strcmp(args[2], script) == 0;
 }
 
-static bool is_below(const char *path, const char *folder)
+static bool is_below(const char *path, const char *directory)
 {
-	size_t len = strlen(folder);
+	size_t len = strlen(directory);
 
-	return strncmp(path, folder, len) == 0 && (path[len] == '/' || !path[len]);
+	return strncmp(path, directory, len) == 0 && (path[len] == '/' || !path[len]);
 }
 
 static void check_path(const char *path, bool changes, bool removes)
@@ -152,7 +152,7 @@ static void check_path(const char *path, bool changes, bool removes)
 }
 
 /*
- * Looking may go wherever the node says that its data is; but a path is a plain one.  What changes something stays in the run's folders; only
+ * Looking may go wherever the node says that its data is; but a path is a plain one.  What changes something stays in the run's directories; only
  * the last word of `install` is changed.
  */
 static void check_words(const char *const args[])

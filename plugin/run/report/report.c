@@ -23,7 +23,8 @@ static const char *drill_outcome_text(const struct report *r, bool local)
 {
 	switch (r->outcome) {
 	case PLAY_DONE:
-		return local ? "The snapshot was restored on this machine, verified and removed."
+		return local ? "The snapshot was restored on the local machine, verified and "
+			       "removed."
 			     : "The snapshot was restored beside the live cluster, verified and "
 			       "removed.";
 	case PLAY_UNTOUCHED:
@@ -35,7 +36,7 @@ static const char *drill_outcome_text(const struct report *r, bool local)
 	case PLAY_NEEDS_YOU:
 		break;
 	}
-	return local ? "The drill left files or processes on this machine."
+	return local ? "The drill left files or processes on the local machine."
 		     : "The drill left files or processes on the nodes; the live cluster was not "
 		       "touched.";
 }
@@ -51,7 +52,7 @@ static const char *outcome_text(struct arena *arena, const struct report *r)
 	if (ctx->quorum_lost && (r->outcome == PLAY_DONE || r->outcome == PLAY_UNDONE))
 		return "The run ended on the remaining nodes, but they have no quorum: etcd is not "
 		       "serving.";
-	if (play_trouble(ctx) && (r->outcome == PLAY_DONE || r->outcome == PLAY_UNDONE))
+	if (play_note_error(ctx) && (r->outcome == PLAY_DONE || r->outcome == PLAY_UNDONE))
 		return r->outcome == PLAY_DONE
 			       ? "The data is in place, but the cluster needs your attention."
 			       : "All changes were undone, but the cluster is not as it was.";
@@ -115,21 +116,21 @@ static struct tree *snapshot_tree(struct arena *arena, const struct play_ctx *ct
 	tree_set_string(arena, map, "sha256", ctx->snapshot_sha256);
 	tree_set_known(arena, map, "size", ctx->snapshot_size);
 	tree_set_known(arena, map, "revision", ctx->snapshot_revision);
-	if (build_raises_revision(ctx))
-		tree_set_number(arena, map, "revisionRaisedBy", ctx->bump_revision);
+	if (build_bumps_revision(ctx))
+		tree_set_number(arena, map, "revisionBumpedBy", ctx->bump_revision);
 	if (snapshot->shown && snapshot->stored_sha256[0]) {
 		tree_set_string(arena, map, "storedSHA256", snapshot->stored_sha256);
 		tree_set_string(arena, map, "compression", snapshot->compression);
 		tree_set_string(arena, map, "encryption", snapshot->encryption);
 	}
-	if (snapshot->has_recipe) {
-		const struct recipe *recipe = &snapshot->recipe;
-		tree_set_time(arena, map, "takenAt", recipe->taken_at);
-		tree_set_string(arena, map, "cluster", recipe->cluster.name);
-		tree_set_string(arena, map, "member", recipe->member);
-		tree_set_string(arena, map, "etcdVersion", recipe->etcd_version);
-		tree_set_string(arena, map, "hashKV", recipe->hashkv);
-		tree_set_string(arena, map, "degraded", recipe->degraded);
+	if (snapshot->has_metadata) {
+		const struct metadata *metadata = &snapshot->metadata;
+		tree_set_time(arena, map, "takenAt", metadata->taken_at);
+		tree_set_string(arena, map, "cluster", metadata->cluster.name);
+		tree_set_string(arena, map, "member", metadata->member);
+		tree_set_string(arena, map, "etcdVersion", metadata->etcd_version);
+		tree_set_string(arena, map, "hashKV", metadata->hashkv);
+		tree_set_string(arena, map, "degraded", metadata->degraded);
 	}
 	return map;
 }
@@ -169,9 +170,9 @@ static struct tree *step_tree(struct arena *arena, const struct report *r, size_
 	struct tree *map = tree_map(arena), *nodes = tree_list(arena);
 
 	tree_set_number(arena, map, "number", number + 1);
-	tree_set_string(arena, map, "name", step->verb->name);
-	tree_set_string(arena, map, "about", step->verb->about);
-	tree_set_bool(arena, map, "changes", step->verb->kind == VERB_CHANGES);
+	tree_set_string(arena, map, "name", step->type->name);
+	tree_set_string(arena, map, "about", step->type->about);
+	tree_set_bool(arena, map, "changes", step->type->kind == STEP_CHANGES);
 	tree_set_bool(arena, map, "undo", step->undo);
 	tree_set_bool(arena, map, "failed", step->failed);
 	tree_set_number(arena, map, "startMs", step->start);
@@ -197,7 +198,7 @@ static uint64_t api_undone_at(const struct progress *progress)
 
 	for (size_t i = 0; i < progress->count; i++) {
 		const struct progress_step *step = &progress->steps[i];
-		if (step->undo && !step->failed && strcmp(step->verb->name, "start-apiserver") == 0)
+		if (step->undo && !step->failed && strcmp(step->type->name, "start-apiserver") == 0)
 			at = step->start + step->ms;
 	}
 	return at;
@@ -218,7 +219,7 @@ static struct tree *api_down_tree(struct arena *arena, const struct report *r)
 	tree_set_string(arena, map, "until", !until ? NULL : down.until ? "ready" : "listening");
 	tree_set_number(arena, map, "untilMs", until ? until : r->ended);
 	tree_set_number(arena, map, "ms", (until ? until : r->ended) - from);
-	if (r->outcome == PLAY_DONE && !play_trouble(r->ctx))
+	if (r->outcome == PLAY_DONE && !play_note_error(r->ctx))
 		tree_set_number(arena, map, "allReadyAfterMs", r->ended - from);
 	return map;
 }

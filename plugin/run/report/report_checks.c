@@ -1,4 +1,4 @@
-/* Each entry describes what a verb checks.  Update the entry when you change the verb. */
+/* Each entry describes what a step checks.  Update the entry when you change the step. */
 #include "plugin/run/report/report.h"
 
 #include "base/text.h"
@@ -18,14 +18,14 @@ static const struct step_check step_checks[] = {
 	  "Each node computed the SHA-256 of the file it received; it matches the one in this "
 	  "report." },
 	{ "build-member", false, false, "restore", "Each member was built with the expected ids.",
-	  "Before anything was stopped, the ids in the new write-ahead log were compared with "
+	  "Before anything was stopped, the ids in the new WAL were compared with "
 	  "those derived from the peer URLs and the run's token." },
 	{ "build-member", false, false, "drill", "Each member was built with the expected ids.",
-	  "The ids in the new write-ahead log were compared with those derived from the drill's "
+	  "The ids in the new WAL were compared with those derived from the drill's "
 	  "peer URLs and token." },
 	{ "check-kept", false, true, "rollback",
 	  "Every node has its old data, and all of it belongs to the same cluster.",
-	  "The ids were read from the write-ahead logs of the old data." },
+	  "The ids were read from the WALs of the old data." },
 	{ "stop-apiserver", false, false, NULL, "No API server could write any more.",
 	  "No node had a kube-apiserver process left, or anything listening on its port." },
 	{ "stop-etcd", false, false, NULL, "No member was still using the data.",
@@ -148,7 +148,7 @@ static bool checked_nothing(const struct play_ctx *ctx, const char *step)
 	if (strcmp(step, "check-cluster") == 0)
 		return !ctx->nodes[play_first(ctx, ROLE_APISERVER)].write_accepted;
 	if (strcmp(step, "compare-health") == 0)
-		return play_trouble(ctx) || play_any_left_out(ctx);
+		return play_note_error(ctx) || play_any_left_out(ctx);
 	return strcmp(step, "wait-controllers") == 0 &&
 	       !ctx->nodes[play_first(ctx, ROLE_APISERVER)].controllers_work;
 }
@@ -201,7 +201,7 @@ static void add_drill_checks(struct arena *arena, struct tree *list, const struc
 					    "could not be counted.",
 					    (unsigned long long)d->unserved);
 		add_check(arena, list, c->step, what,
-			  arena_printf(arena, "%s: %s.", c->how, d->proofs[i].words));
+			  arena_printf(arena, "%s: %s.", c->how, d->proofs[i].message));
 	}
 }
 
@@ -212,8 +212,9 @@ struct tree *report_drill_remarks(struct arena *arena, const struct drill_report
 	for (size_t i = 0; i < drill->proof_count; i++) {
 		const struct drill_proof *one = &drill->proofs[i];
 		if (!find_drill_check(one->name))
-			tree_add(list, tree_new_string(arena, arena_printf(arena, "%s: %s",
-									   one->name, one->words)));
+			tree_add(list,
+				 tree_new_string(arena, arena_printf(arena, "%s: %s", one->name,
+								     one->message)));
 	}
 	return list;
 }
@@ -223,9 +224,9 @@ static const char *how_snapshot_was_read(const struct report *r)
 	if (!r->drill && r->earlier)
 		return "Checked before the first step: the SHA-256 at the end of the file, and "
 		       "that the database's recorded size matches the file.";
-	return r->snapshot->has_recipe
+	return r->snapshot->has_metadata
 		       ? "Checked before the first step: the SHA-256 at the end of the file, every "
-			 "page and key of the database, and that the snapshot matches its recipe."
+			 "page and key of the database, and that the snapshot matches its metadata."
 		       : "Checked before the first step: the SHA-256 at the end of the file, and "
 			 "every page and key of the database.";
 }
@@ -244,7 +245,7 @@ struct tree *report_checks(struct arena *arena, const struct report *r)
 	if (all_hashes_proved(r->ctx) && progress_ended_well(r->progress, "wait-etcd", false))
 		add_check(arena, list, "wait-etcd", "Every member has the snapshot's data.",
 			  "Each member's HashKV was compared with the one computed from the file.");
-	if (r->ctx->endpoint_ready && !play_trouble(r->ctx) && !play_any_left_out(r->ctx) &&
+	if (r->ctx->endpoint_ready && !play_note_error(r->ctx) && !play_any_left_out(r->ctx) &&
 	    progress_ended_well(r->progress, "wait-apiserver", false))
 		add_check(arena, list, "wait-apiserver",
 			  "The API is ready at the address that clients use.",

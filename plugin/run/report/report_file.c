@@ -41,12 +41,12 @@ int report_file_check(const char *path, struct err *err)
 		return err_set(err, ERR_USAGE, "--report: %s must end in .html or .json", path);
 	const char *slash = strrchr(path, '/');
 	scoped(mem) char *part = mem_printf("%s.part", path);
-	scoped(mem) char *folder =
+	scoped(mem) char *directory =
 		slash ? mem_printf("%.*s/", (int)(slash - path), path) : mem_strdup(".");
 	if (check_is_new(path, err) || check_is_new(part, err))
 		return -1;
-	if (access(folder, W_OK | X_OK))
-		return err_errno(err, ERR_FILE, "--report: cannot write to %s", folder);
+	if (access(directory, W_OK | X_OK))
+		return err_errno(err, ERR_FILE, "--report: cannot write to %s", directory);
 	return 0;
 }
 

@@ -77,13 +77,13 @@ static bool is_drill(const struct tree *report)
 	return tree_count(tree_get(report, "drill")) > 0;
 }
 
-/* Whether the report is from a drill on this machine. */
+/* Whether the report is from a drill on the local machine. */
 static bool is_local(const struct tree *report)
 {
 	return text_same(tree_string(tree_get(report, "drill"), "way"), "local");
 }
 
-static const char *outcome_words(const struct tree *report)
+static const char *outcome_message(const struct tree *report)
 {
 	const char *outcome = tree_string(report, "outcome");
 	bool needs_you = strcmp(outcome, "needs-you") == 0;
@@ -116,12 +116,12 @@ static void write_head(struct html *html, const struct tree *report)
 	html_raw(html, head);
 	html_raw(html, "<title>");
 	write_title(html, report);
-	html_print(html, ": %s</title>\n<style>", outcome_words(report));
+	html_print(html, ": %s</title>\n<style>", outcome_message(report));
 	html_raw(html, text_report_css);
 	html_raw(html, "</style>\n</head>\n<body>\n<main>\n<header><h1>");
 	write_title(html, report);
 	html_print(html, "</h1><span class=\"pill %s\">%s</span>\n<p class=\"lead\">%s</p>",
-		   failed ? "failed" : outcome, outcome_words(report),
+		   failed ? "failed" : outcome, outcome_message(report),
 		   tree_string(report, "outcomeText"));
 	html_print(html, "<p class=\"faint\">%s by %s%s%s, exit status %s</p></header>\n",
 		   tree_string(report, "beganAt"), tree_string(report, "operator"),
@@ -171,7 +171,7 @@ static void write_failed_step(struct html *html, const struct tree *report)
 	html_raw(html, ".</p>");
 }
 
-static void write_trouble(struct html *html, const struct tree *report)
+static void write_error(struct html *html, const struct tree *report)
 {
 	const struct tree *error = tree_get(report, "error");
 	const char *hint = tree_string(error, "hint");
@@ -243,7 +243,7 @@ static void write_snapshot(struct html *html, const struct tree *report)
 	write_key_row(html, s, "etcd", "etcdVersion");
 	write_key_row(html, s, "degraded", "degraded");
 	write_key_row(html, s, "revision", "revision");
-	write_key_row(html, s, "raised by", "revisionRaisedBy");
+	write_key_row(html, s, "bumped by", "revisionBumpedBy");
 	write_key_row(html, s, "bytes", "size");
 	write_mono_row(html, s, "SHA-256", "sha256");
 	write_mono_row(html, s, "HashKV", "hashKV");
@@ -348,7 +348,8 @@ static void write_drill_rows(struct html *html, const struct tree *report)
 	char age[16];
 
 	write_row(html, "where",
-		  is_local(report) ? "on this machine" : "on the nodes, beside the live cluster",
+		  is_local(report) ? "on the local machine"
+				   : "on the nodes, beside the live cluster",
 		  false);
 	write_key_row(html, drill, "started on", "host");
 	write_key_row(html, drill, "etcd", "etcdVersion");
@@ -396,7 +397,7 @@ int report_html(const struct tree *report, struct buf *out, struct err *err)
 
 	write_head(&html, report);
 	write_figures(&html, report);
-	write_trouble(&html, report);
+	write_error(&html, report);
 	write_timeline(&html, report);
 	write_proved(&html, report);
 	write_snapshot(&html, report);

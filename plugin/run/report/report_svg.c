@@ -108,7 +108,7 @@ static void draw_bars(const struct picture *p, size_t lane, const struct tree *m
 
 /* Writes a label between two positions in percent, and never over an edge. */
 static void draw_label(const struct picture *p, const char *class, double from, double to, size_t y,
-		       const char *words)
+		       const char *message)
 {
 	double middle = (from + to) / 2;
 	const char *anchor = middle < 25 ? "start" : middle > 75 ? "end" : "middle";
@@ -116,14 +116,14 @@ static void draw_label(const struct picture *p, const char *class, double from, 
 
 	html_rawf(p->html, "<text class=\"%s\" x=\"%.3f%%\" y=\"%zu\" text-anchor=\"%s\">", class,
 		  x, y, anchor);
-	html_text(p->html, words);
+	html_text(p->html, message);
 	html_raw(p->html, "</text>\n");
 }
 
 static void draw_api_down(const struct picture *p)
 {
 	const struct tree *down = tree_get(p->report, "apiDown");
-	char words[40];
+	char message[40];
 
 	if (!tree_count(down))
 		return;
@@ -132,8 +132,9 @@ static void draw_api_down(const struct picture *p)
 	html_rawf(p->html,
 		  "<rect class=\"down\" x=\"%.3f%%\" y=\"18\" width=\"%.3f%%\" height=\"%zu\"/>\n",
 		  from, to - from, floor_y(p) - 18);
-	snprintf(words, sizeof(words), "API down %.1f s", (double)report_number(down, "ms") / 1000);
-	draw_label(p, "down-words", from, to, 12, words);
+	snprintf(message, sizeof(message), "API down %.1f s",
+		 (double)report_number(down, "ms") / 1000);
+	draw_label(p, "down-words", from, to, 12, message);
 }
 
 static void draw_commit(const struct picture *p)

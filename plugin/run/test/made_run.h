@@ -37,15 +37,15 @@ struct made_run {
 	" \"quoted\" & 'single' \x1b[31mred"
 
 /* Adds a step that takes `ms` on every node but the last, which takes half as long. */
-static inline void made_step(struct made_run *made, const char *verb, uint64_t ms, bool undo)
+static inline void made_step(struct made_run *made, const char *step_name, uint64_t ms, bool undo)
 {
 	struct progress *p = &made->progress;
 	struct progress_step *last = p->count ? &p->steps[p->count - 1] : NULL;
 	struct progress_step *step = &p->steps[p->count++];
 	size_t count = made->discovery.cluster.count;
-	bool first = strcmp(verb, "wait-controllers") == 0 || strstr(verb, "drill-api");
+	bool first = strcmp(step_name, "wait-controllers") == 0 || strstr(step_name, "drill-api");
 
-	*step = (struct progress_step){ .verb = verb_find(verb),
+	*step = (struct progress_step){ .type = step_type_find(step_name),
 					.undo = undo,
 					.start = last ? last->start + last->ms + 2 : 1,
 					.ms = ms + 1 };
@@ -110,12 +110,12 @@ static inline void made_snapshot(struct plan *plan)
 	struct snapshot *snapshot = &plan->snapshot;
 
 	snapshot->shown = "s3://backups/prod/prod-20261121T062512Z";
-	snapshot->has_recipe = true;
-	snapshot->recipe = (struct recipe){ .taken_at = 1795242312,
-					    .member = "ha-control-plane2",
-					    .etcd_version = "3.5.16",
-					    .cluster.name = "kind-ha",
-					    .hashkv = "5d2c11aa" };
+	snapshot->has_metadata = true;
+	snapshot->metadata = (struct metadata){ .taken_at = 1795242312,
+						.member = "ha-control-plane2",
+						.etcd_version = "3.5.16",
+						.cluster.name = "kind-ha",
+						.hashkv = "5d2c11aa" };
 	memset(snapshot->file.sha256, 'a', 64);
 	memset(snapshot->stored_sha256, 'b', 64);
 	snapshot->compression = "zstd";
@@ -260,8 +260,8 @@ static inline void made_drill(struct made_run *made, enum made_kind kind)
 	*drill = (struct drill_report){ .snapshot = made->plan.snapshot.shown,
 					.sha256 = made->plan.snapshot.file.sha256,
 					.revision = 972,
-					.taken_at = made->plan.snapshot.recipe.taken_at,
-					.at = made->plan.snapshot.recipe.taken_at + 644,
+					.taken_at = made->plan.snapshot.metadata.taken_at,
+					.at = made->plan.snapshot.metadata.taken_at + 644,
 					.host = "bastion",
 					.way = "nodes",
 					.program = "0.1.0" };
@@ -278,7 +278,7 @@ static inline void made_drill(struct made_run *made, enum made_kind kind)
 		err_set(&made->err, ERR_UNSAFE, "ha-control-plane2: read-drill: %s", MADE_ERROR);
 		made->report.outcome = PLAY_UNDONE;
 		made->report.status = 1;
-		drill->trouble = made->err.text;
+		drill->error = made->err.text;
 	} else {
 		made_step(made, "start-drill-api", 7300, false);
 		made_step(made, "read-drill-api", 1400, false);

@@ -63,7 +63,7 @@ static void check_goes_on(const char *left_out)
 	plan_release(&plan);
 }
 
-static void check_refused(const char *words, const char *hint)
+static void check_refused(const char *message, const char *hint)
 {
 	struct playbook book;
 	struct err err = ERR_INIT;
@@ -71,7 +71,7 @@ static void check_refused(const char *words, const char *hint)
 	CHECK_INT(find_run_context(&options_link(&opts)->run, &plan, &discovery, &earlier, &book,
 				   &err),
 		  -1);
-	CHECK_ERR(err, ERR_UNSAFE, words);
+	CHECK_ERR(err, ERR_UNSAFE, message);
 	CHECK_HAS(err.hint, hint);
 	plan_release(&plan);
 }

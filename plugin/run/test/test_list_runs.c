@@ -18,7 +18,7 @@
 enum { NODES = 3 };
 
 static struct {
-	char folder[40];
+	char directory[40];
 	struct node_dir dirs[NODES];
 	struct discovery discovery;
 	struct run_list *runs;
@@ -44,15 +44,15 @@ static void lab_open(void)
 	static const char *const names[NODES] = { "cp-1", "cp-2", "cp-3" };
 
 	memset(&lab, 0, sizeof(lab));
-	snprintf(lab.folder, sizeof(lab.folder), "/tmp/test-runs-find-XXXXXX");
-	CHECK(mkdtemp(lab.folder) != NULL);
+	snprintf(lab.directory, sizeof(lab.directory), "/tmp/test-runs-find-XXXXXX");
+	CHECK(mkdtemp(lab.directory) != NULL);
 	struct discovery *d = &lab.discovery;
 	d->arena = arena_new();
 	d->cluster.count = d->node_count = NODES;
 	for (size_t i = 0; i < NODES; i++) {
 		d->arenas[i] = arena_new();
-		lab.dirs[i] = (struct node_dir){ .root = arena_printf(d->arena, "%s/%s", lab.folder,
-								      names[i]),
+		lab.dirs[i] = (struct node_dir){ .root = arena_printf(d->arena, "%s/%s",
+								      lab.directory, names[i]),
 						 .hook = answer_command };
 		node_dir_init(&d->nodes[i], names[i], &lab.dirs[i]);
 		d->found[i].reached = true;
@@ -64,7 +64,7 @@ static void lab_open(void)
 static void lab_close(void)
 {
 	struct discovery *d = &lab.discovery;
-	scoped(mem) char *command = mem_printf("rm -rf '%s'", lab.folder);
+	scoped(mem) char *command = mem_printf("rm -rf '%s'", lab.directory);
 
 	CHECK_INT(system(command), 0);
 	fleet_free(d->fleet);
@@ -73,17 +73,17 @@ static void lab_close(void)
 	arena_free(d->arena);
 }
 
-/* A file on a node, with the folders above it. */
+/* A file on a node, with the directories above it. */
 static void write_file(size_t node, const char *path, const char *text)
 {
-	scoped(mem) char *whole = mem_printf("%s/%s", lab.dirs[node].root, path);
+	scoped(mem) char *complete = mem_printf("%s/%s", lab.dirs[node].root, path);
 
-	for (char *at = strchr(whole + 1, '/'); at; at = strchr(at + 1, '/')) {
+	for (char *at = strchr(complete + 1, '/'); at; at = strchr(at + 1, '/')) {
 		*at = '\0';
-		mkdir(whole, 0700);
+		mkdir(complete, 0700);
 		*at = '/';
 	}
-	scoped(fd) int fd = open(whole, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	scoped(fd) int fd = open(complete, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
 	CHECK(fd >= 0 && !file_write(fd, text, strlen(text)));
 }
 
@@ -115,13 +115,13 @@ static int list_all(void)
 }
 
 /* The first of the list. */
-static void check_needs(const char *words)
+static void check_needs(const char *message)
 {
 	CHECK_INT(list_all(), 0);
 	CHECK_STR(lab.err.text, "");
 	CHECK(lab.runs->count);
 	if (lab.runs->count)
-		CHECK_STR(list_runs_need(lab.discovery.arena, &lab.runs->list[0]), words);
+		CHECK_STR(list_runs_need(lab.discovery.arena, &lab.runs->list[0]), message);
 }
 
 static void test_none(void)
@@ -245,7 +245,7 @@ static void test_left_behind(void)
 	lab_close();
 }
 
-/* Killed before any node had a state.json: a folder, or a lock whose folder is lost. */
+/* Killed before any node had a state.json: a directory, or a lock whose directory is lost. */
 static void test_traces(void)
 {
 	lab_open();
@@ -347,7 +347,7 @@ static void test_restore(void)
 }
 
 /* Recorded runs were played on the fake nodes, and copied just after the swap and at the end. */
-static struct earlier_run *list_recorded(const char *folder, size_t hosts, const char *needs)
+static struct earlier_run *list_recorded(const char *directory, size_t hosts, const char *needs)
 {
 	struct discovery *d = &lab.discovery;
 
@@ -363,7 +363,7 @@ static struct earlier_run *list_recorded(const char *folder, size_t hosts, const
 		CHECK_INT(system(arena_printf(d->arena,
 					      "mkdir -p %s/etc/kubernetes && cp -r "
 					      "e2e/recorded/%s/%s %s/" RUNS_PATH,
-					      root, folder, d->nodes[i].name, root)),
+					      root, directory, d->nodes[i].name, root)),
 			  0);
 	}
 	write_file(0, "var/lib/etcd/.before-20261121t104107-7f3a/member/snap/db", "data");

@@ -38,7 +38,7 @@ static void test_done(void)
 	CHECK_STR(tree_string(member, "foundID"), "beef000000000001");
 	CHECK_STR(tree_string(member, "hashKV"), "5d2c11aa");
 	CHECK_STR(tree_string(tree_get(top, "snapshot"), "takenAt"), "2026-11-21T06:25:12Z");
-	CHECK_STR(tree_string(tree_get(top, "snapshot"), "revisionRaisedBy"), "1000038");
+	CHECK_STR(tree_string(tree_get(top, "snapshot"), "revisionBumpedBy"), "1000038");
 	CHECK_INT(tree_count(tree_get(top, "steps")), 15);
 	const struct tree *step = tree_get(top, "steps")->first->next->next;
 	CHECK_STR(tree_string(step, "name"), "put-snapshot");
@@ -50,10 +50,10 @@ static void test_done(void)
 	made_free(&made);
 }
 
-static struct progress_step *step_of(const char *verb)
+static struct progress_step *step_of(const char *step_name)
 {
 	for (size_t i = 0; i < made.progress.count; i++)
-		if (strcmp(made.progress.steps[i].verb->name, verb) == 0)
+		if (strcmp(made.progress.steps[i].type->name, step_name) == 0)
 			return &made.progress.steps[i];
 	abort();
 }
@@ -70,7 +70,7 @@ static void test_left_out(void)
 	step->failed = step->node_ran[1] = true;
 	step->node_error[1] = "no answer";
 	again = &made.progress.steps[made.progress.count++];
-	*again = (struct progress_step){ .verb = step->verb, .node_ran = { false, true } };
+	*again = (struct progress_step){ .type = step->type, .node_ran = { false, true } };
 	CHECK(proves(made_tree(&made), "wait-apiserver"));
 	step = step_of("wait-controllers");
 	CHECK(proves(made_tree(&made), "wait-controllers"));
@@ -275,18 +275,18 @@ static void test_picture(void)
 	struct html html = { .out = &out };
 	char want[100];
 	const struct tree *top = make_report(MADE_DONE);
-	double whole = (double)report_number(top, "ms");
+	double complete = (double)report_number(top, "ms");
 
 	report_svg(&html, top);
 	CHECK(!html.failed);
 	CHECK_INT(count_of(buf_str(&out), "class=\"track\""), 3);
 	CHECK_INT(count_of(buf_str(&out), "class=\"bar "), 14 * 3 + 1);
 	snprintf(want, sizeof(want), "<rect class=\"down\" x=\"%.3f%%\" y=\"18\" width=\"%.3f%%\"",
-		 660000 / whole, 1330000 / whole);
+		 660000 / complete, 1330000 / complete);
 	CHECK_HAS(buf_str(&out), want);
 	snprintf(want, sizeof(want),
 		 "put-snapshot: 2.4 s</title><rect class=\"bar changes\" x=\"%.3f%%\"",
-		 106700 / whole);
+		 106700 / complete);
 	CHECK_HAS(buf_str(&out), want);
 	CHECK_HAS(buf_str(&out), ">API down 13.3 s</text>");
 	made_free(&made);
@@ -315,14 +315,14 @@ static void read_file(const char *path, struct buf *out)
 
 static void test_file(void)
 {
-	char folder[] = "/tmp/report.XXXXXX", path[100], part[110];
+	char directory[] = "/tmp/report.XXXXXX", path[100], part[110];
 	scoped(buf) struct buf text = BUF_INIT(1 << 20);
 	scoped(arena) struct arena *arena = arena_new();
 	struct err err = ERR_INIT;
 	struct stat st;
 
-	CHECK(mkdtemp(folder));
-	snprintf(path, sizeof(path), "%s/r.json", folder);
+	CHECK(mkdtemp(directory));
+	snprintf(path, sizeof(path), "%s/r.json", directory);
 	snprintf(part, sizeof(part), "%s.part", path);
 	CHECK_INT(report_file_check(NULL, &err), 0);
 	CHECK_INT(report_file_check(path, &err), 0);
@@ -342,7 +342,7 @@ static void test_file(void)
 	CHECK(access(part, F_OK));
 	made_free(&made);
 	unlink(path);
-	rmdir(folder);
+	rmdir(directory);
 	CHECK_INT(report_file_check(path, &err), -1);
 	CHECK_INT(err.code, ERR_FILE);
 	CHECK_INT(report_file_check("r.txt", &err), -1);
@@ -355,7 +355,7 @@ static void test_progress(void)
 {
 	static struct progress progress;
 	scoped(arena) struct arena *arena = arena_new();
-	struct step step = { .verb = verb_find("stop-etcd") };
+	struct playbook_step step = { .type = step_type_find("stop-etcd") };
 	struct node node = { .name = "cp-2", .index = 1 };
 	struct err err = ERR_INIT;
 

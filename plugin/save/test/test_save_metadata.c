@@ -1,5 +1,5 @@
 /*
- * test_save_recipe: what a recipe says, that only one we can read is stored, and how a snapshot is read back.
+ * test_save_metadata: what a metadata file says, that only one we can read is stored, and how a snapshot is read back.
  */
 #include "base/mem.h"
 #include "base/test/check.h"
@@ -15,17 +15,17 @@ static struct save_settings given;
 static struct discovery found;
 static struct save_target target;
 
-/* Completes a snapshot of a member of that name, in an empty folder; *stored: its recipe is there. */
+/* Completes a snapshot of a member of that name, in an empty directory; *stored: its metadata is there. */
 static int complete_part(const char *member, const char *tag, bool *stored, struct err *err)
 {
 	struct store_settings settings = { .cancel_fd = -1 };
-	char dir[] = "/tmp/test_save_recipe.XXXXXX";
+	char dir[] = "/tmp/test_save_metadata.XXXXXX";
 	struct node node = { .index = 0 };
 	struct save_part *part = &save.parts[0];
 
 	if (!mkdtemp(dir))
 		abort();
-	scoped(mem) char *recipe = mem_printf("%s/s.json", dir);
+	scoped(mem) char *metadata = mem_printf("%s/s.json", dir);
 	*err = ERR_INIT;
 	given = (struct save_settings){ .compare = CHOICE_FALSE };
 	target = (struct save_target){ .url = dir };
@@ -46,12 +46,12 @@ static int complete_part(const char *member, const char *tag, bool *stored, stru
 	part->stream.snapshot.size = 100;
 	part->object.store = store_open(dir, &settings, err);
 	part->object.snapshot = "s.db";
-	part->object.recipe = "s.json";
+	part->object.metadata = "s.json";
 	part->object.shown = "s";
-	save_fill_recipe(&save, 0);
+	save_fill_metadata(&save, 0);
 	int failed = save_complete(&node, &save, err);
-	*stored = access(recipe, F_OK) == 0;
-	unlink(recipe);
+	*stored = access(metadata, F_OK) == 0;
+	unlink(metadata);
 	CHECK_INT(rmdir(dir), 0); /* and nothing else was left there */
 	store_close(part->object.store);
 	return failed;
@@ -60,14 +60,14 @@ static int complete_part(const char *member, const char *tag, bool *stored, stru
 static void test_read_again(void)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	struct recipe got = { 0 };
+	struct metadata got = { 0 };
 	struct err err;
 	bool stored;
 
 	CHECK_INT(complete_part("cp-1", "gold", &stored, &err), 0);
 	CHECK(stored);
-	const struct buf *text = &save.parts[0].recipe_text;
-	CHECK_INT(recipe_read(arena, text->data, text->len, &got, &err), 0);
+	const struct buf *text = &save.parts[0].metadata_text;
+	CHECK_INT(metadata_read(arena, text->data, text->len, &got, &err), 0);
 	CHECK_STR(got.tags[0], "gold");
 	CHECK_STR(got.storage_version, "3.6.0");
 	CHECK_STR(got.sha256, SHA);
@@ -75,17 +75,17 @@ static void test_read_again(void)
 	CHECK_INT(got.size, 132);
 	CHECK_INT(got.db_in_use, 60);
 	/* what is known before the stream is looked at before it */
-	CHECK_INT(save_check_recipe(&save, 0, &err), 0);
+	CHECK_INT(save_check_metadata(&save, 0, &err), 0);
 	found.cluster.members[0].peer_url = "https://10.0.0.1:2380, https://10.0.1.1:2380";
-	CHECK_INT(save_check_recipe(&save, 0, &err), -1);
+	CHECK_INT(save_check_metadata(&save, 0, &err), -1);
 	CHECK_INT(err.code, ERR_CONFIG);
-	buf_release(&save.parts[0].recipe_text);
+	buf_release(&save.parts[0].metadata_text);
 }
 
 static void test_not_readable(void)
 {
 	static const struct {
-		const char *member, *tag, *words;
+		const char *member, *tag, *message;
 	} cases[] = {
 		{ "cp-1", "a\x1b[2J", "tags...control character" },
 		{ "cp\n1", NULL, "control character" },
@@ -96,31 +96,31 @@ static void test_not_readable(void)
 		struct err err;
 		bool stored;
 		CHECK_INT(complete_part(cases[i].member, cases[i].tag, &stored, &err), -1);
-		CHECK_ERR(err, ERR_CONFIG, cases[i].words);
+		CHECK_ERR(err, ERR_CONFIG, cases[i].message);
 		CHECK_HAS(err.text, "not kept");
 		CHECK(!stored);
-		CHECK_INT(save_check_recipe(&save, 0, &err), -1);
-		CHECK_HAS(err.text, cases[i].words);
-		buf_release(&save.parts[0].recipe_text);
+		CHECK_INT(save_check_metadata(&save, 0, &err), -1);
+		CHECK_HAS(err.text, cases[i].message);
+		buf_release(&save.parts[0].metadata_text);
 	}
 }
 
-/* Of what was packed the sum is another one than of what was in it. */
-static void test_packed(void)
+/* Of what was compressed the sum is another one than of what was in it. */
+static void test_compressed(void)
 {
 	struct save_part *part = &save.parts[0];
 
-	target = (struct save_target){ .seal.compress.kind = COMPRESS_ZSTD };
+	target = (struct save_target){ .encoder.compress.kind = COMPRESS_ZSTD };
 	save = (struct save){ .settings = &given, .found = &found, .target = &target };
 	strcpy(part->stream.snapshot.file_sha256, SHA);
 	part->stream.snapshot.size = 100;
-	strcpy(part->seal.stored.sha256, "5e");
-	part->seal.stored.size = 77;
-	save_fill_recipe(&save, 0);
-	CHECK_STR(part->recipe.sha256, SHA);
-	CHECK_INT(part->recipe.size, 132);
-	CHECK_STR(part->recipe.stored.sha256, "5e");
-	CHECK_INT(part->recipe.stored.size, 77);
+	strcpy(part->encoder.stored.sha256, "5e");
+	part->encoder.stored.size = 77;
+	save_fill_metadata(&save, 0);
+	CHECK_STR(part->metadata.sha256, SHA);
+	CHECK_INT(part->metadata.size, 132);
+	CHECK_STR(part->metadata.stored.sha256, "5e");
+	CHECK_INT(part->metadata.stored.size, 77);
 }
 
 /* What another member says may be of another part of the history. */
@@ -133,20 +133,20 @@ static void test_hash(void)
 	found.cluster.count = 2;
 	part->compared[1] = true;
 	part->hashes[1] = (struct etcd_hash){ .hash = 0xbad, .compact_revision = 6 };
-	save_fill_recipe(&save, 0);
-	CHECK_STR(part->recipe.hashkv, NULL);
-	CHECK_INT(part->recipe.compact_revision, 0);
+	save_fill_metadata(&save, 0);
+	CHECK_STR(part->metadata.hashkv, NULL);
+	CHECK_INT(part->metadata.compact_revision, 0);
 	part->compared[0] = true;
 	part->hashes[0] = (struct etcd_hash){ .hash = 0xbeef, .compact_revision = 5 };
-	save_fill_recipe(&save, 0);
-	CHECK_STR(part->recipe.hashkv, "0000beef");
-	CHECK_INT(part->recipe.compact_revision, 5);
+	save_fill_metadata(&save, 0);
+	CHECK_STR(part->metadata.hashkv, "0000beef");
+	CHECK_INT(part->metadata.compact_revision, 5);
 	part->stream.age.finished = 6;
 	part->stream.age.compacted =
 		7; /* the member remembered that hash: the file is compacted further */
-	save_fill_recipe(&save, 0);
-	CHECK_STR(part->recipe.hashkv, NULL);
-	CHECK_INT(part->recipe.compact_revision, 6);
+	save_fill_metadata(&save, 0);
+	CHECK_STR(part->metadata.hashkv, NULL);
+	CHECK_INT(part->metadata.compact_revision, 6);
 	found.cluster.count = 1;
 }
 
@@ -181,7 +181,7 @@ static void test_members(void)
 	d.listed[2] = listed_member("m2", "https://10.0.0.2:2380");
 	d.listed[2].learner = true;
 	d.listed[3] = listed_member("cp-1", "https://10.0.0.1:2380");
-	save_recipe_members(&d, &out);
+	save_metadata_members(&d, &out);
 	CHECK_INT(out.count, 4);
 	CHECK_STR(out.members[0].name, "cp-1");
 	CHECK_STR(out.members[0].data_dir, "/d");
@@ -200,7 +200,7 @@ static void test_members(void)
 						.peer_url = "https://10.0.0.2:2380",
 						.data_dir = "/d" };
 	d.listed_count = 0;
-	save_recipe_members(&d, &out);
+	save_metadata_members(&d, &out);
 	CHECK_INT(out.count, 2);
 	CHECK_STR(out.members[1].name, "m2");
 	CHECK_STR(out.members[1].node, "n2");
@@ -243,17 +243,17 @@ static void test_proof(void)
 		const struct save_target to = {
 			.url = p >= S3 ? "s3://b/p" : "/dir",
 			.file = p <= FILE_ZSTD ? "f" : NULL,
-			.seal.compress.kind = p == FILE_PLAIN ? COMPRESS_NONE : COMPRESS_ZSTD,
+			.encoder.compress.kind = p == FILE_PLAIN ? COMPRESS_NONE : COMPRESS_ZSTD,
 			.recipients.count = p == DIR_AGE || p == DIR_AGE_KEY || p == S3_AGE,
 			.identities.count = p == DIR_AGE_KEY,
 		};
 		const uint64_t size = cases[i].mib << 20;
-		const bool unpacks = cases[i].want == SAVE_PROVE_ALL && p != FILE_PLAIN;
+		const bool decompresses = cases[i].want == SAVE_PROVE_ALL && p != FILE_PLAIN;
 		CHECK_INT(save_proof(&flags, &to, size, 2 * size), cases[i].want);
 		CHECK_INT(save_proof(&flags, &to, size, size),
-			  unpacks ? SAVE_PROVE_STREAM : cases[i].want);
+			  decompresses ? SAVE_PROVE_STREAM : cases[i].want);
 	}
 }
 
-TESTS(TEST(test_read_again), TEST(test_not_readable), TEST(test_packed), TEST(test_hash),
+TESTS(TEST(test_read_again), TEST(test_not_readable), TEST(test_compressed), TEST(test_hash),
       TEST(test_members), TEST(test_proof))

@@ -20,7 +20,7 @@ static int check_tag(const char *tag, struct err *err)
 static void test_tags(void)
 {
 	static const struct {
-		const char *tag, *words;
+		const char *tag, *message;
 	} cases[] = {
 		{ "v1.32", NULL },
 		{ "", NULL },
@@ -39,11 +39,11 @@ static void test_tags(void)
 	struct err err;
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		CHECK_INT(check_tag(cases[i].tag, &err), cases[i].words ? -1 : 0);
-		if (!cases[i].words)
+		CHECK_INT(check_tag(cases[i].tag, &err), cases[i].message ? -1 : 0);
+		if (!cases[i].message)
 			continue;
 		CHECK_ERR(err, ERR_USAGE, "--tag");
-		CHECK_HAS(err.text, cases[i].words);
+		CHECK_HAS(err.text, cases[i].message);
 		CHECK_HAS(err.hint, "UTF-8");
 	}
 	/* --keep-tag a,b is for those that have both, and would never find it */

@@ -14,9 +14,9 @@
 
 #define SHA "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
 
-static struct recipe recipe_of(const char *cluster, const char *uid, uint64_t id)
+static struct metadata metadata_of(const char *cluster, const char *uid, uint64_t id)
 {
-	return (struct recipe){
+	return (struct metadata){
 		.cluster = { .name = cluster,
 			     .id = id,
 			     .ca_fingerprint = SHA,
@@ -31,14 +31,14 @@ static struct recipe recipe_of(const char *cluster, const char *uid, uint64_t id
 	};
 }
 
-static void put_recipe(struct store *store, const char *name, struct recipe recipe)
+static void put_metadata(struct store *store, const char *name, struct metadata metadata)
 {
-	scoped(buf) struct buf text = BUF_INIT(RECIPE_MAX);
+	scoped(buf) struct buf text = BUF_INIT(METADATA_MAX);
 	scoped(mem) char *file = mem_printf("%s.json", name);
 	struct err err = ERR_INIT;
 	scoped(store_put) struct store_put *to = store_put(store, file, &err);
 
-	CHECK_INT(recipe_write(&recipe, &text, &err), 0);
+	CHECK_INT(metadata_write(&metadata, &text, &err), 0);
 	CHECK_INT(sink_write(store_put_sink(to), text.data, text.len, &err), 0);
 	CHECK_INT(sink_end(store_put_sink(to), &err), 0);
 }
@@ -46,10 +46,10 @@ static void put_recipe(struct store *store, const char *name, struct recipe reci
 static const char *former; /* of the last check_previous(); only whether it is NULL counts */
 
 /* The name of the predecessor of a snapshot of that cluster; "": none. */
-static void check_previous(struct store *store, struct recipe own, const char *want)
+static void check_previous(struct store *store, struct metadata own, const char *want)
 {
 	struct save_target target = { .arena = arena_new() };
-	struct recipe out = { .taken_at = 0 };
+	struct metadata out = { .taken_at = 0 };
 	struct err err = ERR_INIT;
 
 	former = NULL;
@@ -64,38 +64,38 @@ static void test_previous(void)
 	struct store_settings settings = { .cancel_fd = -1 };
 	char dir[] = "/tmp/test_save_target.XXXXXX";
 	struct err err = ERR_INIT;
-	struct recipe late = recipe_of("prod", "u1", 1);
+	struct metadata late = metadata_of("prod", "u1", 1);
 
 	if (!mkdtemp(dir))
 		abort();
 	scoped(mem) char *remove = mem_printf("rm -r %s", dir);
 	scoped(store) struct store *store = store_open(dir, &settings, &err);
-	check_previous(store, recipe_of("prod", "u1", 1), "");
-	put_recipe(store, "prod-20260101T000000Z", recipe_of("prod", "u1", 1));
-	put_recipe(store, "prod-20260102T000000Z-cp-1", recipe_of("prod", "u1", 1));
-	check_previous(store, recipe_of("prod", "u1", 1), "prod-20260102T000000Z-cp-1");
+	check_previous(store, metadata_of("prod", "u1", 1), "");
+	put_metadata(store, "prod-20260101T000000Z", metadata_of("prod", "u1", 1));
+	put_metadata(store, "prod-20260102T000000Z-cp-1", metadata_of("prod", "u1", 1));
+	check_previous(store, metadata_of("prod", "u1", 1), "prod-20260102T000000Z-cp-1");
 	/* names that begin as this one's do */
-	put_recipe(store, "prod-2-20260103T000000Z", recipe_of("prod-2", "u2", 2));
-	put_recipe(store, "prod-2eu", recipe_of("prod", "u1", 1));
-	check_previous(store, recipe_of("prod", "u1", 1), "prod-20260102T000000Z-cp-1");
-	check_previous(store, recipe_of("prod-2", "u2", 2), "prod-2-20260103T000000Z");
+	put_metadata(store, "prod-2-20260103T000000Z", metadata_of("prod-2", "u2", 2));
+	put_metadata(store, "prod-2eu", metadata_of("prod", "u1", 1));
+	check_previous(store, metadata_of("prod", "u1", 1), "prod-20260102T000000Z-cp-1");
+	check_previous(store, metadata_of("prod-2", "u2", 2), "prod-2-20260103T000000Z");
 	CHECK(!former);
-	/* the same name and CA; but anybody may have written a recipe that is not signed */
+	/* the same name and CA; but anybody may have written a metadata file that is not signed */
 	scoped(store_put) struct store_put *object =
 		store_put(store, "prod-20260101T000000Z", &err);
 	CHECK(!sink_write(store_put_sink(object), SHA, 39, &err) &&
 	      !sink_end(store_put_sink(object), &err));
-	check_previous(store, recipe_of("prod", "u3", 1), "");
+	check_previous(store, metadata_of("prod", "u3", 1), "");
 	CHECK(!former);
 	/* another cluster of the same name; after a restore etcd has another id */
-	put_recipe(store, "prod-20260104T000000Z", recipe_of("prod", "u3", 3));
-	check_previous(store, recipe_of("prod", "u1", 9), "prod-20260102T000000Z-cp-1");
-	check_previous(store, recipe_of("prod", NULL, 3), "prod-20260104T000000Z");
-	check_previous(store, recipe_of("prod", NULL, 4), "");
+	put_metadata(store, "prod-20260104T000000Z", metadata_of("prod", "u3", 3));
+	check_previous(store, metadata_of("prod", "u1", 9), "prod-20260102T000000Z-cp-1");
+	check_previous(store, metadata_of("prod", NULL, 3), "prod-20260104T000000Z");
+	check_previous(store, metadata_of("prod", NULL, 4), "");
 	/* a clock was wrong */
 	late.taken_at = 4070908800; /* 2099 */
-	put_recipe(store, "prod-20990101T000000Z", late);
-	check_previous(store, recipe_of("prod", "u1", 1), "prod-20260102T000000Z-cp-1");
+	put_metadata(store, "prod-20990101T000000Z", late);
+	check_previous(store, metadata_of("prod", "u1", 1), "prod-20260102T000000Z-cp-1");
 	CHECK_INT(system(remove), 0);
 }
 
@@ -136,17 +136,17 @@ static void test_unread(void)
 	scoped(mem) char *shut = mem_printf("%s/prod-20260103T000000Z.json", dir);
 	scoped(store) struct store *store = store_open(dir, &settings, &err);
 	log_to(keep_words, 0);
-	put_recipe(store, "prod-20260101T000000Z", recipe_of("prod", "u1", 1));
-	check_previous(store, recipe_of("prod", "u1", 1), "prod-20260101T000000Z");
+	put_metadata(store, "prod-20260101T000000Z", metadata_of("prod", "u1", 1));
+	check_previous(store, metadata_of("prod", "u1", 1), "prod-20260101T000000Z");
 	CHECK_STR(said, "");
-	/* it is no recipe */
+	/* it is no metadata */
 	scoped(mem) char *spoil = mem_printf("echo x > %s/prod-20260102T000000Z.json", dir);
 	CHECK_INT(system(spoil), 0);
-	check_previous(store, recipe_of("prod", "u1", 1), "prod-20260101T000000Z");
+	check_previous(store, metadata_of("prod", "u1", 1), "prod-20260101T000000Z");
 	CHECK_HAS(said, "link to prod-20260102T000000Z");
 	/* the store does not give it, to nobody */
 	CHECK_INT(symlink("/proc/self/mem", shut), 0);
-	check_previous(store, recipe_of("prod", "u1", 1), "");
+	check_previous(store, metadata_of("prod", "u1", 1), "");
 	CHECK_HAS(said, "link to prod-20260103T000000Z");
 	CHECK_HAS(said, "cannot read");
 	log_to(NULL, 0);
@@ -170,7 +170,7 @@ static void test_clear(void)
 				      .pki = "one.pki.tar.json" };
 	said[0] = '\0';
 	log_to(keep_words, 0);
-	put_recipe(store, "one.pki.tar", recipe_of("prod", "u1", 1));
+	put_metadata(store, "one.pki.tar", metadata_of("prod", "u1", 1));
 	save_object_remove(&object);
 	save_object_remove(&object); /* when there is nothing */
 	CHECK_STR(said, "");

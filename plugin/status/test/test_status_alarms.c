@@ -62,30 +62,30 @@ static void add_entry(struct made *m, const char *name, const char *cluster, con
 	m->entries[m->catalog.count++] = (struct catalog_entry){
 		.name = name,
 		.state = state,
-		.trouble = state == CATALOG_OK ? NULL : "its object is not there",
-		.recipe = { .taken_at = NOW - age,
-			    .cluster = { .name = cluster, .ca_fingerprint = ca },
-			    .revision = 900,
-			    .member = "cp-2" },
+		.error = state == CATALOG_OK ? NULL : "its object is not there",
+		.metadata = { .taken_at = NOW - age,
+			      .cluster = { .name = cluster, .ca_fingerprint = ca },
+			      .revision = 900,
+			      .member = "cp-2" },
 	};
 }
 
-static void judge_backup(struct made *m, uint64_t max_age_s)
+static void evaluate_backup(struct made *m, uint64_t max_age_s)
 {
-	const struct recipe own = { .cluster = m->d.cluster, .cluster_uid = m->uid };
+	const struct metadata own = { .cluster = m->d.cluster, .cluster_uid = m->uid };
 
 	m->s.max_age_ms = max_age_s * 1000;
 	m->s.backup.url = "/srv/backups";
 	status_find_backup(&own, m->d.found[0].emptied, &m->catalog, &m->s.backup);
-	status_judge(&m->s);
+	status_find_alarms(&m->s);
 }
 
 /* Exactly this one alarm; NULL: none. */
-static void check_alarm(const struct made *m, const char *words)
+static void check_alarm(const struct made *m, const char *message)
 {
-	CHECK_INT(m->s.alarm_count, words ? 1 : 0);
-	if (m->s.alarm_count && words)
-		CHECK_HAS(m->s.alarms[0], words);
+	CHECK_INT(m->s.alarm_count, message ? 1 : 0);
+	if (m->s.alarm_count && message)
+		CHECK_HAS(m->s.alarms[0], message);
 }
 
 static void test_well(void)
@@ -96,7 +96,7 @@ static void test_well(void)
 	m.d.cluster.members[1].quota = 8ull << 30;
 	m.d.found[2].status.quota = 4ull << 30;
 	m.d.found[2].status.raft_applied = 5003; /* asked later than the leader */
-	status_judge(&m.s);
+	status_find_alarms(&m.s);
 	check_alarm(&m, NULL);
 	CHECK_STR(m.s.members[0].role, "leader");
 	CHECK_STR(m.s.members[1].role, "follower");
@@ -118,7 +118,7 @@ static void test_down(void)
 
 	make_cluster(&m);
 	m.d.found[0] = (struct found_node){ .why_no_answer = "connection refused" };
-	status_judge(&m.s);
+	status_find_alarms(&m.s);
 	check_alarm(&m, "cp-1 ...not answer: connection refused");
 	CHECK_STR(m.s.members[0].health, "down");
 	CHECK_STR(m.s.members[0].role, "");
@@ -128,7 +128,7 @@ static void test_down(void)
 
 	make_cluster(&m); /* its sshd keeps us from asking: nobody knows that it is down */
 	m.d.found[0] = (struct found_node){ .not_asked = true, .why_no_answer = "forbidden" };
-	status_judge(&m.s);
+	status_find_alarms(&m.s);
 	check_alarm(&m, "cp-1 ...queried: forbidden");
 	CHECK_STR(m.s.members[0].health, "unknown");
 	free_cluster(&m);
@@ -136,7 +136,7 @@ static void test_down(void)
 	make_cluster(&m); /* by etcd's auth: it is not down */
 	m.d.found[0] = (struct found_node){ .refused_by_auth = true,
 					    .why_no_answer = "permission denied" };
-	status_judge(&m.s);
+	status_find_alarms(&m.s);
 	check_alarm(&m, "cp-1 ...certificate: permission denied");
 	CHECK_STR(m.s.members[0].health, "refused");
 	free_cluster(&m);
@@ -149,7 +149,7 @@ static void test_no_leader(void)
 	make_cluster(&m);
 	m.d.found[1].status.leader = 0;
 	strcpy(m.d.found[1].status.errors, "etcdserver: no leader");
-	status_judge(&m.s);
+	status_find_alarms(&m.s);
 	check_alarm(&m, "cp-2 ...no quorum");
 	CHECK_STR(m.s.members[1].health, "no-leader");
 	free_cluster(&m);
@@ -165,7 +165,7 @@ static void test_alarms(void)
 		strcpy(m.d.found[i].status.errors,
 		       "memberID:102 alarm:NOSPACE ; memberID:102 alarm:CORRUPT ; "
 		       "memberID:10501334649042878790 alarm:NOSPACE ");
-	status_judge(&m.s);
+	status_find_alarms(&m.s);
 	CHECK_INT(m.s.alarm_count, 3);
 	CHECK_STR(m.s.alarms[0], "cp-3: alarm NOSPACE");
 	CHECK_STR(m.s.alarms[1], "cp-3: alarm CORRUPT");
@@ -185,11 +185,11 @@ static void test_other_errors(void)
 		struct made m;
 		make_cluster(&m);
 		strcpy(m.d.found[2].status.errors, odd[i]);
-		status_judge(&m.s);
+		status_find_alarms(&m.s);
 		CHECK_INT(m.s.alarm_count, 1);
 		CHECK_HAS(m.s.alarms[0], "cp-3 reports: ");
 		CHECK_HAS(m.s.alarms[0], odd[i]);
-		CHECK_STR(m.s.members[2].health, "trouble");
+		CHECK_STR(m.s.members[2].health, "error");
 		free_cluster(&m);
 	}
 }
@@ -212,7 +212,7 @@ static void test_certificates(void)
 		struct made m;
 		make_cluster(&m);
 		m.s.nodes[1].checked.certificate_end = (uint64_t)(NOW + cases[i].left);
-		status_judge(&m.s);
+		status_find_alarms(&m.s);
 		check_alarm(&m, cases[i].alarm);
 		CHECK_INT(m.s.members[1].certificate_days, cases[i].days);
 		free_cluster(&m);
@@ -230,7 +230,7 @@ static void test_cluster(void)
 	m.d.node_with_other_ca = "cp-3";
 	m.d.unlisted_member = "cp-3: its member cp-3 is not in the list of members of cp-1";
 	m.d.found[1].status.member_id = m.d.found[0].status.member_id;
-	status_judge(&m.s);
+	status_find_alarms(&m.s);
 	CHECK_INT(m.s.alarm_count, 5);
 	CHECK_HAS(m.s.alarms[0], "cp-1 and cp-3...different");
 	CHECK_HAS(m.s.alarms[1], "cp-1 and cp-2...same member");
@@ -258,7 +258,7 @@ static void test_backup_age(void)
 		struct made m;
 		make_cluster(&m);
 		add_entry(&m, "s", "prod", "aa", CATALOG_OK, cases[i].age);
-		judge_backup(&m, cases[i].max_age);
+		evaluate_backup(&m, cases[i].max_age);
 		check_alarm(&m, cases[i].alarm);
 		free_cluster(&m);
 	}
@@ -270,9 +270,9 @@ static void test_log_lag(void)
 		struct made m;
 		make_cluster(&m);
 		add_entry(&m, "s", "prod", "aa", CATALOG_OK, HOUR);
-		m.catalog.entries[0].log_since = NOW - HOUR;
-		m.catalog.entries[0].log_until = NOW - lag;
-		judge_backup(&m, 0);
+		m.catalog.entries[0].wal_since = NOW - HOUR;
+		m.catalog.entries[0].wal_until = NOW - lag;
+		evaluate_backup(&m, 0);
 		check_alarm(&m, lag == 6 * 60 ? NULL : "log... 36m old");
 		free_cluster(&m);
 	}
@@ -303,21 +303,21 @@ static void test_drill_age(void)
 		entry->drilled = cases[i].drilled;
 		entry->drill.at = NOW - cases[i].age;
 		m.s.max_drill_age_ms = cases[i].max_age * 1000;
-		judge_backup(&m, 0);
+		evaluate_backup(&m, 0);
 		check_alarm(&m, cases[i].alarm);
 		free_cluster(&m);
 	}
 }
 
-/* A member whose data was deleted may begin anew, and say that it is well. */
+/* A member whose data was deleted may start over, and say that it is well. */
 static void test_lost_data(void)
 {
 	struct made m;
 
 	make_cluster(&m);
 	add_entry(&m, "newest", "prod", "aa", CATALOG_OK, 5);
-	m.entries[0].recipe.revision = 1065;
-	judge_backup(&m, 0);
+	m.entries[0].metadata.revision = 1065;
+	evaluate_backup(&m, 0);
 	check_alarm(&m, "revision 972...1065");
 	free_cluster(&m);
 }
@@ -336,7 +336,7 @@ static void test_drilled_is_gone(void)
 		m.catalog.entries[i].drill.at = NOW - 1;
 	}
 	m.s.max_drill_age_ms = DAY * 1000;
-	judge_backup(&m, 0);
+	evaluate_backup(&m, 0);
 	check_alarm(&m, "no snapshot...drilled");
 	free_cluster(&m);
 }
@@ -351,7 +351,7 @@ static void test_which_backup(void)
 	add_entry(&m, "own", "renamed", "aa", CATALOG_OK, 3);
 	add_entry(&m, "older", "prod", NULL, CATALOG_OK, 4);
 	add_entry(&m, "older-bad", "prod", "aa", CATALOG_MISSING, 5);
-	judge_backup(&m, HOUR);
+	evaluate_backup(&m, HOUR);
 	check_alarm(&m, NULL);
 	CHECK_STR(m.s.backup.newest->name, "own");
 	free_cluster(&m);
@@ -359,7 +359,7 @@ static void test_which_backup(void)
 	make_cluster(&m);
 	add_entry(&m, "bad", "prod", "aa", CATALOG_SIZE, 1);
 	add_entry(&m, "good", "prod", NULL, CATALOG_OK, 7200);
-	judge_backup(&m, HOUR);
+	evaluate_backup(&m, HOUR);
 	CHECK_INT(m.s.alarm_count, 2);
 	CHECK_HAS(m.s.alarms[0], "120m old... 60m");
 	CHECK_HAS(m.s.alarms[1], "damaged: bad: its object is not there");
@@ -367,7 +367,7 @@ static void test_which_backup(void)
 	free_cluster(&m);
 }
 
-/* A cluster that was made anew over the old CA, and one whose CA was renewed. */
+/* A cluster that was recreated over the old CA, and one whose CA was renewed. */
 static void test_uid(void)
 {
 	struct made m;
@@ -377,10 +377,10 @@ static void test_uid(void)
 	add_entry(&m, "other", "prod", "aa", CATALOG_OK, 1);
 	add_entry(&m, "own", "prod", "bb", CATALOG_OK, 2);
 	add_entry(&m, "no-uid", "prod", "aa", CATALOG_OK, 3);
-	m.entries[0].recipe.cluster_uid = "uid-b";
-	m.entries[1].recipe.cluster_uid = "uid-a";
-	m.entries[0].report_trouble = m.entries[1].report_trouble = "403";
-	judge_backup(&m, HOUR);
+	m.entries[0].metadata.cluster_uid = "uid-b";
+	m.entries[1].metadata.cluster_uid = "uid-a";
+	m.entries[0].report_error = m.entries[1].report_error = "403";
+	evaluate_backup(&m, HOUR);
 	check_alarm(&m, NULL);
 	CHECK_STR(m.s.backup.newest->name, "own");
 	CHECK_STR(m.s.backup.report_unreadable->name, "own");
@@ -390,25 +390,25 @@ static void test_uid(void)
 /* A snapshot of a member that was not well is no reason to be content. */
 static void test_degraded(void)
 {
-	static const char words[] = "degraded: newest: ...learner";
+	static const char message[] = "degraded: newest: ...learner";
 	struct made m;
 
 	make_cluster(&m);
 	add_entry(&m, "newest", "prod", "aa", CATALOG_OK, 5);
-	m.entries[0].recipe.degraded = "the member is a learner";
-	judge_backup(&m, HOUR);
-	check_alarm(&m, words);
+	m.entries[0].metadata.degraded = "the member is a learner";
+	evaluate_backup(&m, HOUR);
+	check_alarm(&m, message);
 	CHECK_STR(m.s.backup.newest->name, "newest");
 	free_cluster(&m);
 
 	make_cluster(&m);
 	add_entry(&m, "newest", "prod", "aa", CATALOG_OK, 5);
 	add_entry(&m, "good", "prod", "aa", CATALOG_OK, 2 * HOUR);
-	m.entries[0].recipe.degraded = "the member is a learner";
-	judge_backup(&m, HOUR);
+	m.entries[0].metadata.degraded = "the member is a learner";
+	evaluate_backup(&m, HOUR);
 	CHECK_INT(m.s.alarm_count, 2);
 	CHECK_HAS(m.s.alarms[0], "120m old... 60m");
-	CHECK_HAS(m.s.alarms[1], words);
+	CHECK_HAS(m.s.alarms[1], message);
 	CHECK_STR(m.s.backup.newest->name, "good");
 	free_cluster(&m);
 
@@ -416,8 +416,8 @@ static void test_degraded(void)
 	add_entry(&m, "b", "prod", "aa", CATALOG_OK, 5);
 	add_entry(&m, "a", "prod", "aa", CATALOG_OK, 5);
 	add_entry(&m, "older", "prod", "aa", CATALOG_OK, 6);
-	m.entries[0].recipe.degraded = m.entries[2].recipe.degraded = "the member is a learner";
-	judge_backup(&m, HOUR);
+	m.entries[0].metadata.degraded = m.entries[2].metadata.degraded = "the member is a learner";
+	evaluate_backup(&m, HOUR);
 	check_alarm(&m, NULL);
 	CHECK_STR(m.s.backup.newest->name, "a");
 	free_cluster(&m);
@@ -426,10 +426,10 @@ static void test_degraded(void)
 	add_entry(&m, "bad", "prod", "aa", CATALOG_MISSING, 4);
 	add_entry(&m, "newest", "prod", "aa", CATALOG_OK, 5);
 	add_entry(&m, "old-bad", "prod", "aa", CATALOG_MISSING, 6);
-	m.entries[1].recipe.degraded = "the member is a learner";
-	judge_backup(&m, HOUR);
+	m.entries[1].metadata.degraded = "the member is a learner";
+	evaluate_backup(&m, HOUR);
 	CHECK_INT(m.s.alarm_count, 2);
-	CHECK_HAS(m.s.alarms[0], words);
+	CHECK_HAS(m.s.alarms[0], message);
 	CHECK_HAS(m.s.alarms[1], "damaged: bad: ");
 	free_cluster(&m);
 }
@@ -441,20 +441,20 @@ static void test_no_backup(void)
 	make_cluster(&m);
 	add_entry(&m, "other", "test", "bb", CATALOG_OK, 1);
 	add_entry(&m, "unread", NULL, NULL, CATALOG_UNREAD, 1);
-	judge_backup(&m, 0);
+	evaluate_backup(&m, 0);
 	check_alarm(&m, "/srv/backups ...no snapshot");
 	CHECK_INT(m.s.backup.unreadable, 1);
 	free_cluster(&m);
 
 	make_cluster(&m);
 	add_entry(&m, "bad", "prod", "aa", CATALOG_MISSING, 1);
-	judge_backup(&m, 0);
+	evaluate_backup(&m, 0);
 	check_alarm(&m, "intact: bad: its object is not there");
 	free_cluster(&m);
 
 	make_cluster(&m);
 	m.s.backup = (struct backup_status){ .url = "/srv", .error = "no such directory" };
-	status_judge(&m.s);
+	status_find_alarms(&m.s);
 	check_alarm(&m, "store...no such directory");
 	free_cluster(&m);
 }
@@ -474,7 +474,7 @@ static void test_many_alarms(void)
 		for (size_t k = 0, len = 0; k < 9; k++)
 			len += (size_t)snprintf(f->status.errors + len, 20, "e%zu%zu; ", i, k);
 	}
-	status_judge(&m.s);
+	status_find_alarms(&m.s);
 	CHECK(m.s.alarm_count > STATUS_ALARMS_MAX);
 	free_cluster(&m);
 }
@@ -497,13 +497,13 @@ static void make_new_cluster(struct made *m)
 		m->d.cluster.members[i].version = "3.7.4";
 }
 
-static void check_advice(struct made *m, const char *words)
+static void check_advice(struct made *m, const char *message)
 {
-	status_judge(&m->s);
+	status_find_alarms(&m->s);
 	check_alarm(m, NULL);
-	CHECK_INT(m->s.advice_count, words ? 1 : 0);
-	if (words && m->s.advice_count)
-		CHECK_HAS(m->s.advice[0], words);
+	CHECK_INT(m->s.advice_count, message ? 1 : 0);
+	if (message && m->s.advice_count)
+		CHECK_HAS(m->s.advice[0], message);
 	free_cluster(m);
 }
 
@@ -542,7 +542,7 @@ static void test_advice(void)
 	make_new_cluster(&m); /* in an outage it would distract */
 	m.s.metrics[1].fsync_ms = 11;
 	m.d.found[2].answers = false;
-	status_judge(&m.s);
+	status_find_alarms(&m.s);
 	CHECK_INT(m.s.advice_count, 0);
 	free_cluster(&m);
 
@@ -572,10 +572,10 @@ static void test_growth(void)
 	add_entry(&m, "prod-1", "prod", "aa", CATALOG_MISSING, 20 * DAY);
 	add_entry(&m, "prod-0", "prod", "aa", CATALOG_OK, 40 * DAY);
 	for (size_t i = 0; i < m.catalog.count; i++)
-		m.entries[i].recipe.cluster.count = 1;
-	m.entries[0].recipe.db_size = 1ull << 30;
-	m.entries[1].recipe.db_size = 1ull << 29;
-	judge_backup(&m, 0);
+		m.entries[i].metadata.cluster.count = 1;
+	m.entries[0].metadata.db_size = 1ull << 30;
+	m.entries[1].metadata.db_size = 1ull << 29;
+	evaluate_backup(&m, 0);
 	CHECK_INT(m.s.advice_count, 1);
 	CHECK_HAS(m.s.advice[0], "51Mi/d... 20 days");
 	free_cluster(&m);
@@ -593,7 +593,7 @@ static void test_table(void)
 		(struct found_node){ .why_no_answer = "connect to 10.0.0.1: \x1b[31mrefused\n" };
 	m.s.nodes[1].checked.certificate_end = NOW;
 	add_entry(&m, "prod-1", "prod", "aa", CATALOG_OK, 7200);
-	judge_backup(&m, 0);
+	evaluate_backup(&m, 0);
 	CHECK_HAS(print_status(&m.s, &narrow),
 		  "NAME   ROLE       ETCD     REVISION   DB       USED     QUOTA    LAG      CERT  "
 		  "    API     HEALTH\n"
@@ -616,7 +616,7 @@ static void test_table(void)
 	free_cluster(&m);
 }
 
-static void test_began_anew(void)
+static void test_started_empty(void)
 {
 	struct made m;
 
@@ -625,13 +625,13 @@ static void test_began_anew(void)
 		m.uid = "new";
 		if (emptied) { /* an older version has saved the empty cluster */
 			add_entry(&m, "prod-2", "prod", "aa", CATALOG_OK, 60);
-			m.entries[0].recipe.cluster_uid = "new";
+			m.entries[0].metadata.cluster_uid = "new";
 		}
 		add_entry(&m, "prod-1", "prod", "aa", CATALOG_OK, HOUR);
-		m.entries[emptied].recipe.cluster_uid = "old";
+		m.entries[emptied].metadata.cluster_uid = "old";
 		for (size_t i = 0; i < 3; i++)
 			m.d.found[i].emptied = emptied;
-		judge_backup(&m, 0);
+		evaluate_backup(&m, 0);
 		check_alarm(&m, "lost its data...prod-1");
 		CHECK_STR(m.s.members[0].health, "empty");
 		free_cluster(&m);
@@ -641,9 +641,9 @@ static void test_began_anew(void)
 	m.uid = "new";
 	add_entry(&m, "prod-2", "prod", "aa", CATALOG_OK, 60);
 	add_entry(&m, "prod-1", "prod", "aa", CATALOG_OK, HOUR);
-	m.entries[0].recipe.cluster_uid = "new";
-	m.entries[1].recipe.cluster_uid = "old";
-	judge_backup(&m, 0);
+	m.entries[0].metadata.cluster_uid = "new";
+	m.entries[1].metadata.cluster_uid = "old";
+	evaluate_backup(&m, 0);
 	check_alarm(&m, NULL);
 	free_cluster(&m);
 }
@@ -656,7 +656,7 @@ static void test_apiservers(void)
 		make_cluster(&m);
 		for (size_t i = 0; i < down; i++)
 			err_set(&m.s.nodes[i].api_err, ERR_KUBE, "refused");
-		status_judge(&m.s);
+		status_find_alarms(&m.s);
 		check_alarm(&m, down == 3 ? "no API server...refused" : "cp-1...refused");
 		free_cluster(&m);
 	}
@@ -674,7 +674,7 @@ static void test_checks_of_a_restore(void)
 	}
 	m.s.nodes[1].checked.checks[1].of_start = true;
 	err_set(&m.s.nodes[1].checked.checks[1].err, ERR_UNSAFE, "--force-new-cluster");
-	status_judge(&m.s);
+	status_find_alarms(&m.s);
 	check_alarm(&m, "cp-2: --force-new-cluster");
 	CHECK_HAS(m.s.advice[0], "cp-1, cp-2, cp-3: etcd.yaml.bak");
 	CHECK(!strstr(m.s.advice[1], "etcd.yaml.bak"));
@@ -690,7 +690,7 @@ static void test_document(void)
 	CHECK_INT(tree_get(top, "backup")->kind, TREE_NULL);
 	m.d.found[2] = (struct found_node){ .why_no_answer = "refused" };
 	add_entry(&m, "prod-1", "prod", "aa", CATALOG_OK, 7200);
-	judge_backup(&m, HOUR);
+	evaluate_backup(&m, HOUR);
 	top = status_document(m.s.arena, &m.s);
 	CHECK_STR(tree_string(top, "kind"), "ClusterStatus");
 	CHECK_STR(tree_string(top, "ok"), "false");
@@ -699,7 +699,7 @@ static void test_document(void)
 	CHECK_STR(tree_string(members->first, "role"), "leader");
 	CHECK_STR(tree_string(members->first, "lag"), "0");
 	CHECK_STR(tree_string(members->first, "certificateEnd"), "2028-01-14T09:00:00Z");
-	CHECK_STR(tree_string(members->first->next->next, "trouble"), "refused");
+	CHECK_STR(tree_string(members->first->next->next, "error"), "refused");
 	CHECK(!tree_get(members->first->next->next, "role"));
 	CHECK_STR(tree_string(tree_get(top, "backup"), "ageSeconds"), "7200");
 	CHECK_STR(tree_string(tree_get(top, "backup"), "state"), "ok");
@@ -712,5 +712,5 @@ TESTS(TEST(test_well), TEST(test_down), TEST(test_no_leader), TEST(test_alarms),
       TEST(test_drill_age), TEST(test_lost_data), TEST(test_drilled_is_gone),
       TEST(test_which_backup), TEST(test_uid), TEST(test_degraded), TEST(test_no_backup),
       TEST(test_many_alarms), TEST(test_advice), TEST(test_next_step), TEST(test_growth),
-      TEST(test_table), TEST(test_began_anew), TEST(test_apiservers),
+      TEST(test_table), TEST(test_started_empty), TEST(test_apiservers),
       TEST(test_checks_of_a_restore), TEST(test_document), TEST(test_log_lag))

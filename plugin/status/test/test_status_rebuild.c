@@ -4,16 +4,16 @@
 #include "base/test/check.h"
 #include "plugin/status/status.h"
 
-static const struct recipe saved = {
+static const struct metadata saved = {
 	.cluster = { .name = "prod", .ca_fingerprint = "e", .kubernetes_version = "v1.37.2" },
-	.fingerprints[RECIPE_CLUSTER_CA] = "c",
+	.fingerprints[METADATA_CLUSTER_CA] = "c",
 	.control_plane_files.name = "one.pki.tar.age",
 };
 
-static bool is_ready(const struct recipe *now)
+static bool is_ready(const struct metadata *now)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	struct catalog_entry entry = { .name = "one", .recipe = saved };
+	struct catalog_entry entry = { .name = "one", .metadata = saved };
 	struct backup_status b = { .url = "/store", .newest = &entry };
 
 	status_find_rebuild(arena, now, &(struct catalog){ .entries = &entry, .count = 1 }, &b);
@@ -23,7 +23,7 @@ static bool is_ready(const struct recipe *now)
 
 static void test_upgrade(void)
 {
-	struct recipe now = saved;
+	struct metadata now = saved;
 
 	now.cluster.kubernetes_version = "v1.37.3";
 	CHECK(is_ready(&now));
@@ -33,7 +33,7 @@ static void test_upgrade(void)
 
 static void test_external_etcd(void)
 {
-	struct recipe now = saved;
+	struct metadata now = saved;
 
 	now.cluster.members[0].unit = "etcd.service";
 	CHECK(!is_ready(&now));
@@ -41,9 +41,9 @@ static void test_external_etcd(void)
 
 static void test_keys_not_read(void)
 {
-	struct recipe now = saved;
+	struct metadata now = saved;
 
-	now.fingerprints[RECIPE_CLUSTER_CA] = NULL;
+	now.fingerprints[METADATA_CLUSTER_CA] = NULL;
 	CHECK(!is_ready(&now));
 }
 

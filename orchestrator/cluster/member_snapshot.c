@@ -2,10 +2,10 @@
 
 #include "base/log.h"
 #include "base/mem.h"
-#include "cluster/database_copy.h"
 #include "cluster/member_health.h"
 #include "db/etcd_db_meta.h"
 #include "etcd/etcd_snapshot.h"
+#include "snapshot/database_copy.h"
 #include "snapshot/meter_stage.h"
 
 #include <stdlib.h>

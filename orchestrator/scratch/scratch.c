@@ -5,13 +5,13 @@
 #include "base/file.h"
 #include "base/memory_room.h"
 #include "base/proc.h"
-#include "cluster/database_copy.h"
 #include "cluster/database_files.h"
 #include "node/node_local.h"
 #include "node/scripts.h"
+#include "snapshot/database_copy.h"
 #include "snapshot/snapshot_file.h"
+#include "snapshot/upload.h"
 #include "steps/restore_tool.h"
-#include "steps/upload.h"
 
 #include <fcntl.h>
 #include <stdio.h>

@@ -5,8 +5,8 @@
 #include "base/mem.h"
 #include "node/scripts.h"
 #include "service/probe.h"
+#include "snapshot/upload.h"
 #include "steps/step.h"
-#include "steps/upload.h"
 
 #include <stdio.h>
 #include <string.h>

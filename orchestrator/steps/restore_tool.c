@@ -9,9 +9,9 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "node/scripts.h"
+#include "snapshot/upload.h"
 #include "steps/paths.h"
 #include "steps/probe_own_process.h"
-#include "steps/upload.h"
 
 #include <fcntl.h>
 #include <stdio.h>

@@ -5,12 +5,12 @@
 #include "base/mem.h"
 #include "etcd/etcd_alarm.h"
 #include "etcd/etcd_flags.h"
+#include "snapshot/upload.h"
 #include "steps/drill.h"
 #include "steps/paths.h"
 #include "steps/probe_own_process.h"
 #include "steps/step_drill_local.h"
 #include "steps/systemd_unit.h"
-#include "steps/upload.h"
 
 #include <fcntl.h>
 #include <stdio.h>

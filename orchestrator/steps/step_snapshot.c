@@ -2,11 +2,11 @@
  * step_snapshot: sends the snapshot to the node, with a tool to restore it, and removes both.
  */
 #include "base/mem.h"
+#include "snapshot/upload.h"
 #include "steps/paths.h"
 #include "steps/restore_tool.h"
 #include "steps/step.h"
 #include "steps/swap_data.h"
-#include "steps/upload.h"
 
 #include <fcntl.h>
 #include <string.h>

@@ -12,7 +12,7 @@
 #include "node/node_ssh.h"
 #include "node/ssh/ssh.h"
 #include "node/test/stream_checks.h"
-#include "steps/upload.h"
+#include "snapshot/upload.h"
 
 #include <poll.h>
 #include <pthread.h>

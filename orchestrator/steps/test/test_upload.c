@@ -2,14 +2,14 @@
  * test_upload: what reaches a node is what was sent, whichever way it goes; and the way that is
  * taken.
  */
-#include "steps/upload.h"
+#include "snapshot/upload.h"
 
 #include "base/file.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/test/check.h"
 #include "node/test/node_dir.h"
-#include "steps/compression.h"
+#include "snapshot/compression.h"
 
 #include <fcntl.h>
 #include <signal.h>

@@ -2,7 +2,7 @@
  * etcd may still be writing, but bolt keeps a transaction's pages until the next one commits: an
  * unchanged transaction ID proves a consistent copy.
  */
-#include "cluster/database_copy.h"
+#include "snapshot/database_copy.h"
 
 #include "base/mem.h"
 #include "db/bolt_meta.h"

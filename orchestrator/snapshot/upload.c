@@ -1,10 +1,10 @@
-#include "steps/upload.h"
+#include "snapshot/upload.h"
 
 #include "base/log.h"
 #include "base/mem.h"
 #include "node/scripts.h"
+#include "snapshot/compression.h"
 #include "snapshot/hash_stage.h"
-#include "steps/compression.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* One thread compresses into a ring.  For each reader another thread copies from the ring to a pipe. */
-#include "steps/compression.h"
+#include "snapshot/compression.h"
 
 #include "base/file.h"
 #include "base/log.h"

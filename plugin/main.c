@@ -76,6 +76,7 @@ int main(int argc, char *argv[])
 		return 0;
 	}
 	int status = run_command(argc, argv, &opts, arena, &err);
+	snapshot_keys_release(&opts.keys);
 	if (status && err.code) { /* browse may return its child's status without an error */
 		options_hint_help(&opts, &err);
 		print_error(&err);

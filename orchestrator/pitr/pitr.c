@@ -5,7 +5,6 @@
 #include "pitr/replay.h"
 #include "pitr/search.h"
 #include "plugin/cli/prompt.h"
-#include "snapshot/age/age_keyfile.h"
 
 enum { HASH_MS = 5 * 60 * 1000 };
 
@@ -209,17 +208,14 @@ static int build(struct search *s, const char *name, struct base *base, struct e
 	return 0;
 }
 
-int pitr_open(const struct snapshot_settings *settings, const char *name,
-	      const struct snapshot_keys *keys, struct snapshot *out, struct err *err)
+int pitr_open(const struct snapshot_settings *settings, const char *name, struct snapshot *out,
+	      struct err *err)
 {
-	scoped(age_identities) struct age_identities identities = { .count = 0 };
-	scoped(buf) struct buf passphrase = BUF_SECRET(AGE_PASSPHRASE_MAX);
 	scoped(search) struct search *s = search_new(settings);
 
 	*out = (struct snapshot){ .file.fd = -1 };
-	s->keys = keys ? *keys : (struct snapshot_keys){ &identities, &passphrase };
 	if (recovery_target_parse(settings->at, now_unix() * 1000, &s->target, err) ||
-	    (!keys && snapshot_keys_read(settings, &identities, &passphrase, err)))
+	    snapshot_keys_read(settings->keys, err))
 		return -1;
 	struct base *base = search_run(s, name, err);
 	int failed = !base || build(s, name, base, err);

@@ -29,8 +29,8 @@ struct recovery {
  * *out even on failure: it may tell of a damaged base.
  * -1: as snapshot_open and replay.h; USAGE; UNSAFE (out of reach, or the result cannot be proved).
  */
-int pitr_open(const struct snapshot_settings *settings, const char *name,
-	      const struct snapshot_keys *keys, struct snapshot *out, struct err *err);
+int pitr_open(const struct snapshot_settings *settings, const char *name, struct snapshot *out,
+	      struct err *err);
 
 /*
  * Whether a member's database, a member's WAL, or the log in the snapshot's store has changes that

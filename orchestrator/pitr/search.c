@@ -74,7 +74,7 @@ static int open_saved(struct search *s, const char *name, struct err *err)
 	struct snapshot_settings plain = *s->settings;
 
 	plain.at = NULL;
-	return snapshot_open_known(&plain, name, &s->keys, &s->saved.snapshot, err);
+	return snapshot_open_known(&plain, name, &s->saved.snapshot, err);
 }
 
 /*
@@ -173,8 +173,8 @@ static int open_log(struct search *s, struct err *err)
 	const struct snapshot *saved = &s->saved.snapshot;
 	struct err why = ERR_INIT;
 
-	s->decoder =
-		(struct decoder_settings){ s->keys.identities, s->keys.passphrase, MEMORY_MAX };
+	s->decoder = (struct decoder_settings){ &s->settings->keys->identities,
+						&s->settings->keys->passphrase, MEMORY_MAX };
 	if (saved->has_metadata && list_archive(s->settings, saved, &s->store, &s->archive, &why))
 		log_warning("%s", why.text);
 	if (s->no_nodes.code && !s->archive.count && s->target.kind != TARGET_LAST) {

@@ -23,7 +23,6 @@ struct search {
 	const struct snapshot_settings *settings;
 	struct recovery_target target;
 	uint64_t deadline;
-	struct snapshot_keys keys;
 	struct decoder_settings decoder;
 	struct discovery discovery, *nodes; /* NULL: there are none */
 	struct err no_nodes;                /* why */
@@ -39,7 +38,7 @@ struct search {
 	struct base saved, survived; /* a snapshot; a member's database */
 };
 
-/* The caller sets `wanted` and `keys`. */
+/* The caller sets `target`. */
 struct search *search_new(const struct snapshot_settings *settings);
 void search_scoped(struct search **search);
 

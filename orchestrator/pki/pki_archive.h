@@ -38,8 +38,7 @@ void pki_archive_release(struct pki_archive *archive);
  * UNSAFE, FILE, or the store's error.  In pki_archive_open.c.
  */
 int pki_archive_open(const struct snapshot_settings *settings, const struct snapshot *snapshot,
-		     const struct snapshot_keys *keys, const char *directory,
-		     struct pki_archive *out, struct err *err);
+		     const char *directory, struct pki_archive *out, struct err *err);
 
 /*
  * Reads the archive that a metadata file names, without pki_archive_check.  -1: CORRUPT (also if it is

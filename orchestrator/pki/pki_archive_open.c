@@ -48,7 +48,7 @@ static int read_encrypted(struct store *store, const struct metadata_stored *exp
 int pki_archive_load(struct store *store, const struct metadata *metadata,
 		     const struct snapshot_keys *keys, struct pki_archive *out, struct err *err)
 {
-	const struct decoder_settings settings = { keys->identities, keys->passphrase,
+	const struct decoder_settings settings = { &keys->identities, &keys->passphrase,
 						   ARCHIVE_MAX };
 	scoped(buf) struct buf encrypted = BUF_INIT(ARCHIVE_MAX);
 	scoped(buf) struct buf plain = BUF_SECRET(ARCHIVE_MAX);
@@ -174,8 +174,7 @@ static int err_none(const struct snapshot *snapshot, struct err *err)
 }
 
 int pki_archive_open(const struct snapshot_settings *settings, const struct snapshot *snapshot,
-		     const struct snapshot_keys *keys, const char *directory,
-		     struct pki_archive *out, struct err *err)
+		     const char *directory, struct pki_archive *out, struct err *err)
 {
 	const struct metadata *metadata = snapshot->has_metadata ? &snapshot->metadata : NULL;
 	scoped(store) struct store *store = NULL;
@@ -187,11 +186,12 @@ int pki_archive_open(const struct snapshot_settings *settings, const struct snap
 		return err_none(snapshot, err);
 	if (store_options_open(settings->store, snapshot->location, -1, &store, err))
 		return -1;
-	if (metadata->control_plane_files.name && !open_stored(store, metadata, keys, out, &failed))
+	if (metadata->control_plane_files.name &&
+	    !open_stored(store, metadata, settings->keys, out, &failed))
 		return 0;
 	/* If the store does not answer, older files are no way out. */
 	if ((!failed.code || failed.code == ERR_CORRUPT || failed.code == ERR_CONFIG) &&
-	    !open_earlier(store, snapshot, keys, out, &failed)) {
+	    !open_earlier(store, snapshot, settings->keys, out, &failed)) {
 		if (failed.code)
 			log_warning("%s; those of %s are used", failed.text, out->earlier);
 		return 0;

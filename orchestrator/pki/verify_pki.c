@@ -25,7 +25,7 @@ static int check_pki(struct verification *v, struct store *store, const struct m
 	size_t files = 0;
 
 	if (pki_archive_load(store, metadata, keys, &archive, err)) {
-		if (err->code != ERR_CONFIG || keys->identities->count || keys->passphrase->len)
+		if (err->code != ERR_CONFIG || keys->identities.count || keys->passphrase.len)
 			return -1;
 		*err = ERR_INIT;
 		*result = "not opened: no key was given";

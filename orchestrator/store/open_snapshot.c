@@ -4,7 +4,6 @@
 #include "base/suggest.h"
 #include "base/text.h"
 #include "pitr/pitr.h"
-#include "snapshot/age/age_keyfile.h"
 #include "snapshot/decode.h"
 #include "snapshot/drill_report.h"
 #include "snapshot/hash_stage.h"
@@ -207,18 +206,6 @@ static int decompress_stream(const struct stored_at *at, const char *path,
 	return failed ? -1 : 0;
 }
 
-int snapshot_keys_read(const struct snapshot_settings *settings, struct age_identities *identities,
-		       struct buf *passphrase, struct err *err)
-{
-	if (age_identities_files(identities, settings->identities.items, settings->identities.count,
-				 err))
-		return err_in(err, "--identity");
-	if (settings->passphrase_file &&
-	    age_passphrase_file(settings->passphrase_file, passphrase, err))
-		return err_in(err, "--passphrase-file");
-	return 0;
-}
-
 int snapshot_from_memory(struct memory_file *memory, struct snapshot *out, struct err *err)
 {
 	int fd = memory_file_take(memory, out->arena, &out->path, &out->directory);
@@ -231,7 +218,7 @@ static int decompress_snapshot(const struct stored_at *at, const char *path,
 			       struct err *err)
 {
 	const uint64_t size = out->has_metadata && !out->hash_skipped ? out->metadata.size : 0;
-	struct decoder_settings settings = { keys->identities, keys->passphrase,
+	struct decoder_settings settings = { &keys->identities, &keys->passphrase,
 					     size ? size : MEMORY_MAX };
 	scoped(memory_file) struct memory_file memory = { .fd = -1 };
 
@@ -242,19 +229,6 @@ static int decompress_snapshot(const struct stored_at *at, const char *path,
 	if (out->hash_skipped && snapshot_file_append_hash(memory.fd, err))
 		return err_in(err, "%s", out->shown);
 	return snapshot_from_memory(&memory, out, err);
-}
-
-static int decompress_with_flags(const struct snapshot_settings *settings,
-				 const struct snapshot_keys *read, const struct stored_at *at,
-				 const char *path, struct snapshot *out, struct err *err)
-{
-	scoped(age_identities) struct age_identities identities = { .count = 0 };
-	scoped(buf) struct buf passphrase = BUF_SECRET(AGE_PASSPHRASE_MAX);
-	struct snapshot_keys keys = { &identities, &passphrase };
-
-	if (!read && snapshot_keys_read(settings, &identities, &passphrase, err))
-		return -1;
-	return decompress_snapshot(at, path, read ? read : &keys, out, err);
 }
 
 /* *compressed: it is compressed or encrypted. */
@@ -364,7 +338,7 @@ static int check_metadata(const struct snapshot *s, struct err *err)
 }
 
 static int open_local(const struct snapshot_settings *settings, const char *path,
-		      const struct snapshot_keys *keys, struct snapshot *out, struct err *err)
+		      struct snapshot *out, struct err *err)
 {
 	const struct stored_at at = { .store = NULL };
 	struct err no_metadata = ERR_INIT;
@@ -385,11 +359,14 @@ static int open_local(const struct snapshot_settings *settings, const char *path
 		*err = no_metadata;
 		return -1;
 	}
-	return out->plain_file ? 0 : decompress_with_flags(settings, keys, &at, path, out, err);
+	if (!out->plain_file && (snapshot_keys_read(settings->keys, err) ||
+				 decompress_snapshot(&at, path, settings->keys, out, err)))
+		return -1;
+	return 0;
 }
 
 static int open_named(const struct snapshot_settings *settings, const char *name,
-		      const struct snapshot_keys *keys, struct snapshot *out, struct err *err)
+		      struct snapshot *out, struct err *err)
 {
 	scoped(stored_at) struct stored_at at = { .store = NULL };
 
@@ -399,8 +376,9 @@ static int open_named(const struct snapshot_settings *settings, const char *name
 		return -1;
 	if (at.store && find_stored_metadata(&at, out, err))
 		return err_in(err, "%s", out->shown);
-	if (at.store ? decompress_with_flags(settings, keys, &at, NULL, out, err)
-		     : open_local(settings, name, keys, out, err))
+	if (at.store ? snapshot_keys_read(settings->keys, err) ||
+			       decompress_snapshot(&at, NULL, settings->keys, out, err)
+		     : open_local(settings, name, out, err))
 		return -1;
 	return (out->hash_skipped && use_new_hash(out, err)) || check_metadata(out, err) ? -1 : 0;
 }
@@ -450,23 +428,21 @@ int snapshot_hash_end(struct snapshot_hashing *hashing, struct err *err)
 	return snapshot_hint_damaged(err);
 }
 
-static int open_any(const struct snapshot_settings *settings, const char *name,
-		    const struct snapshot_keys *keys, bool hash_later, struct snapshot *out,
-		    struct err *err)
+static int open_any(const struct snapshot_settings *settings, const char *name, bool hash_later,
+		    struct snapshot *out, struct err *err)
 {
 	if (settings->at)
-		return pitr_open(settings, name, keys, out, err);
+		return pitr_open(settings, name, out, err);
 	*out = snapshot_new(name, hash_later);
-	return open_named(settings, name, keys, out, err) ? snapshot_hint_damaged(err) : 0;
+	return open_named(settings, name, out, err) ? snapshot_hint_damaged(err) : 0;
 }
 
-static int open_new(const struct snapshot_settings *settings, const char *name,
-		    const struct snapshot_keys *keys, bool hash_later, struct snapshot *out,
-		    struct err *err)
+static int open_new(const struct snapshot_settings *settings, const char *name, bool hash_later,
+		    struct snapshot *out, struct err *err)
 {
 	struct snapshot opened;
 
-	if (open_any(settings, name, keys, hash_later, &opened, err)) {
+	if (open_any(settings, name, hash_later, &opened, err)) {
 		snapshot_release(&opened);
 		return -1;
 	}
@@ -474,22 +450,22 @@ static int open_new(const struct snapshot_settings *settings, const char *name,
 	return 0;
 }
 
-int snapshot_open(const struct snapshot_settings *settings, const char *name,
-		  const struct snapshot_keys *keys, struct snapshot *out, struct err *err)
+int snapshot_open(const struct snapshot_settings *settings, const char *name, struct snapshot *out,
+		  struct err *err)
 {
-	return open_new(settings, name, keys, false, out, err);
+	return open_new(settings, name, false, out, err);
 }
 
 int snapshot_open_known(const struct snapshot_settings *settings, const char *name,
-			const struct snapshot_keys *keys, struct snapshot *out, struct err *err)
+			struct snapshot *out, struct err *err)
 {
-	return open_any(settings, name, keys, false, out, err);
+	return open_any(settings, name, false, out, err);
 }
 
 int snapshot_open_unhashed(const struct snapshot_settings *settings, const char *name,
-			   const struct snapshot_keys *keys, struct snapshot *out, struct err *err)
+			   struct snapshot *out, struct err *err)
 {
-	return open_new(settings, name, keys, true, out, err);
+	return open_new(settings, name, true, out, err);
 }
 
 int snapshot_open_stored(struct store *store, const char *path, const struct metadata *metadata,

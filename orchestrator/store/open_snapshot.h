@@ -9,7 +9,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "snapshot/age/age_key.h"
+#include "snapshot/keys.h"
 #include "snapshot/memory_file.h"
 #include "snapshot/metadata.h"
 #include "snapshot/snapshot_file.h"
@@ -22,8 +22,7 @@ struct recovery;
 
 struct snapshot_settings {
 	const struct store_options *store;
-	struct texts identities;
-	const char *passphrase_file;
+	struct snapshot_keys *keys; /* they are read when a snapshot needs them */
 	bool skip_hash_check, force_cluster, quiet;
 
 	const char *at;                           /* NULL: the snapshot as it is */
@@ -54,34 +53,24 @@ struct snapshot {
 	const char *encryption;  /* "none", "age" */
 };
 
-/* Neither pointer is NULL; both are empty if no key was given. */
-struct snapshot_keys {
-	const struct age_identities *identities;
-	const struct buf *passphrase;
-};
-
-/* Reads --identity and --passphrase-file.  Call it once: they may be pipes.  -1: FILE, CONFIG. */
-int snapshot_keys_read(const struct snapshot_settings *settings, struct age_identities *identities,
-		       struct buf *passphrase, struct err *err);
-
 /*
- * Opens a snapshot, checks its hash and compares it with its metadata.  If `keys` is NULL they are
- * read from the flags when needed.  On success the caller releases *out.  -1: FILE, STORE, USAGE,
- * CONFIG (wrong key), CORRUPT (damaged, or does not match its metadata, or that has a wrong signature).
+ * Opens a snapshot, checks its hash and compares it with its metadata.  On success the caller
+ * releases *out.  -1: FILE, STORE, USAGE, CONFIG (wrong key), CORRUPT (damaged, or does not match
+ * its metadata, or that has a wrong signature).
  */
-int snapshot_open(const struct snapshot_settings *settings, const char *name,
-		  const struct snapshot_keys *keys, struct snapshot *out, struct err *err);
+int snapshot_open(const struct snapshot_settings *settings, const char *name, struct snapshot *out,
+		  struct err *err);
 
 /*
  * As snapshot_open, but *out keeps what is known (shown, location, name, metadata) even on
  * failure.  The caller always releases it.
  */
 int snapshot_open_known(const struct snapshot_settings *settings, const char *name,
-			const struct snapshot_keys *keys, struct snapshot *out, struct err *err);
+			struct snapshot *out, struct err *err);
 
 /* As snapshot_open, but leaves the slow hash check to snapshot_hash_begin and _end. */
 int snapshot_open_unhashed(const struct snapshot_settings *settings, const char *name,
-			   const struct snapshot_keys *keys, struct snapshot *out, struct err *err);
+			   struct snapshot *out, struct err *err);
 
 /*
  * Hashes the snapshot in a background thread.  Meanwhile the caller may read the snapshot, but not

@@ -1,6 +1,5 @@
 #include "store/search_snapshots.h"
 
-#include "snapshot/age/age_keyfile.h"
 #include "store/clusters.h"
 #include "store/signers.h"
 
@@ -44,14 +43,13 @@ static bool is_wanted(struct snapshot_search *search, const struct catalog_entry
 }
 
 static int open_and_look(const struct snapshot_settings *settings, const char *name,
-			 const struct snapshot_keys *keys, const struct snapshot_search *search,
-			 struct err *err)
+			 const struct snapshot_search *search, struct err *err)
 {
 	scoped(snapshot) struct snapshot snapshot = { .file.fd = -1 };
 
 	if (!settings->quiet)
 		log_notice("Looking into %s.", name);
-	if (snapshot_open(settings, name, keys, &snapshot, err))
+	if (snapshot_open(settings, name, &snapshot, err))
 		return -1;
 	return search_one_snapshot(&snapshot, search, err);
 }
@@ -60,15 +58,11 @@ int search_snapshots(const struct snapshot_settings *settings, struct snapshot_s
 		     struct err *err)
 {
 	scoped(catalog) struct catalog catalog = { .arena = NULL };
-	scoped(age_identities) struct age_identities identities = { .count = 0 };
-	scoped(buf) struct buf passphrase = BUF_SECRET(AGE_PASSPHRASE_MAX);
-	const struct snapshot_keys keys = { &identities, &passphrase };
 	struct snapshot_settings plain = *settings;
 	int found = 0;
 
 	plain.at = NULL;
-	if (read_catalog(settings->store, &catalog, err) ||
-	    (!search->keys && snapshot_keys_read(settings, &identities, &passphrase, err)))
+	if (read_catalog(settings->store, &catalog, err))
 		return -1;
 	if (search->cas)
 		signers_distrust(&catalog, search->cas, false);
@@ -77,8 +71,7 @@ int search_snapshots(const struct snapshot_settings *settings, struct snapshot_s
 		if (!is_wanted(search, &catalog.entries[i]))
 			continue;
 		search->opened++;
-		found = open_and_look(&plain, catalog.entries[i].name,
-				      search->keys ? search->keys : &keys, search, err);
+		found = open_and_look(&plain, catalog.entries[i].name, search, err);
 		if (found < 0 && err->code == ERR_CORRUPT) {
 			log_warning("%s", err->text);
 			*err = ERR_INIT;

@@ -10,11 +10,10 @@
 enum { SEARCH_SNAPSHOTS_MAX = 10 }; /* each is downloaded whole */
 
 struct snapshot_search {
-	const struct metadata *like;      /* only snapshots of its cluster, see clusters_differ() */
-	const char *cas;                  /* see signers_distrust(); NULL: any signer */
-	const char *skip;                 /* the name of one that need not be opened; NULL: none */
-	uint64_t until, until_revision;   /* only those up to then (seconds since 1970); 0: all */
-	const struct snapshot_keys *keys; /* as for snapshot_open() */
+	const struct metadata *like;    /* only snapshots of its cluster, see clusters_differ() */
+	const char *cas;                /* see signers_distrust(); NULL: any signer */
+	const char *skip;               /* the name of one that need not be opened; NULL: none */
+	uint64_t until, until_revision; /* only those up to then (seconds since 1970); 0: all */
 	/* 1: found, which ends the search; 0: not here; -1: an error. */
 	int (*look)(void *arg, const struct snapshot *snapshot, struct etcd_db *db,
 		    struct err *err);

@@ -249,7 +249,7 @@ int verify_stored(struct store *store, const char *path, const struct metadata *
 int verify_stored_stream(struct store *store, const struct metadata *metadata,
 			 const struct snapshot_keys *keys, struct err *err)
 {
-	const struct decoder_settings settings = { keys->identities, keys->passphrase,
+	const struct decoder_settings settings = { &keys->identities, &keys->passphrase,
 						   metadata->size };
 	struct sink nothing = { .write = NULL };
 	struct hash_stage stored, file;

@@ -111,9 +111,9 @@ const struct flag snapshot_flags[] = {
 	{ GROUP_STORE, "from", 0, FLAG_TEXT, OPTION(store.from), "URL",
 	  "The store that holds SNAPSHOT: a directory, s3://bucket/prefix or "
 	  "sftp://user@host/dir" },
-	{ GROUP_STORE, "identity", 0, FLAG_TEXTS, OPTION(snapshot.identities), "FILE",
+	{ GROUP_STORE, "identity", 0, FLAG_TEXTS, OPTION(keys.identity_files), "FILE",
 	  "File with age identities to decrypt with; may be repeated" },
-	{ GROUP_STORE, "passphrase-file", 0, FLAG_TEXT, OPTION(snapshot.passphrase_file), "FILE",
+	{ GROUP_STORE, "passphrase-file", 0, FLAG_TEXT, OPTION(keys.passphrase_file), "FILE",
 	  "File with the passphrase; /dev/fd/N is an open descriptor" },
 	{ 0 },
 };

@@ -25,6 +25,7 @@ struct options {
 	struct store_options store;
 	struct without_settings without;
 	struct discover_settings discover;
+	struct snapshot_keys keys; /* main() releases them */
 	struct snapshot_settings snapshot;
 	struct prune_settings prune;
 	struct save_settings save;

@@ -15,7 +15,8 @@ struct options *options_link(struct options *o)
 	o->discover.store = o->snapshot.store = o->save.store = o->monitoring.store = &o->store;
 	o->discover.without = o->plan.without = &o->without;
 	o->plan.discover = &o->discover;
-	o->save.keys = o->plan.snapshot = &o->snapshot;
+	o->save.keys = o->snapshot.keys = &o->keys;
+	o->plan.snapshot = &o->snapshot;
 	o->run.plan = o->drill.plan = &o->plan;
 	o->rebuild.plan = &o->plan;
 	o->run.rebuild = &o->rebuild;

@@ -124,8 +124,8 @@ int drill_snapshot_read(struct drill *d, struct err *err)
 	uint64_t began = now_ms();
 
 	progress_line(&progress, "reading %s", d->report.snapshot);
-	int failed = snapshot_open_known(d->settings->plan->snapshot, d->report.snapshot, NULL,
-					 snapshot, err);
+	int failed =
+		snapshot_open_known(d->settings->plan->snapshot, d->report.snapshot, snapshot, err);
 	v.shown = snapshot->shown ? snapshot->shown : d->report.snapshot;
 	if (failed)
 		verify_add(&v, false, "stored object", "%s", err->text);

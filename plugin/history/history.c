@@ -2,7 +2,6 @@
 
 #include "pitr/cluster_wal.h"
 #include "pitr/wal_archive.h"
-#include "snapshot/age/age_keyfile.h"
 #include "store/clusters.h"
 #include "store/latest_snapshot.h"
 #include "wal/lease_clock.h"
@@ -13,8 +12,6 @@ struct reading {
 	const struct snapshot_settings *settings;
 	const struct change_filter *filter;
 	struct history *out;
-	struct age_identities identities;
-	struct buf passphrase;
 	struct decoder_settings keys;
 	struct store *store;
 	struct catalog catalog;
@@ -35,8 +32,6 @@ static void reading_scoped(struct reading **reading)
 	wal_archive_release(&r->archive);
 	catalog_release(&r->catalog);
 	store_close(r->store);
-	age_identities_scoped(&r->identities);
-	buf_release(&r->passphrase);
 	free(r);
 }
 
@@ -82,13 +77,12 @@ static int choose_timeline(struct reading *r, uint64_t *id, struct err *err)
 /* Its keys go into r->from_base, so the snapshot is open only meanwhile. */
 static int start_from(struct reading *r, const char *name, struct err *err)
 {
-	const struct snapshot_keys keys = { r->keys.identities, r->keys.passphrase };
 	scoped(snapshot) struct snapshot snapshot = { .file.fd = -1 };
 	scoped(bolt_map) struct bolt_map map = { 0 };
 	scoped(etcd_db) struct etcd_db db = { 0 };
 	struct etcd_db_info info;
 
-	if (snapshot_open(r->settings, name, &keys, &snapshot, err))
+	if (snapshot_open(r->settings, name, &snapshot, err))
 		return -1;
 	if (bolt_map_open(snapshot.file.fd, snapshot.file.db_size, &map, err) ||
 	    etcd_db_read(&map, &db, &info, err) ||
@@ -196,8 +190,7 @@ static int read_stretch(struct reading *r, struct err *err)
 }
 
 int history_read(struct discovery *d, const struct snapshot_settings *settings, const char *name,
-		 const struct snapshot_keys *keys, const struct change_filter *filter,
-		 struct history *out, struct err *err)
+		 const struct change_filter *filter, struct history *out, struct err *err)
 {
 	scoped(reading) struct reading *r = mem_zalloc(sizeof(*r));
 	int got;
@@ -206,13 +199,10 @@ int history_read(struct discovery *d, const struct snapshot_settings *settings, 
 	r->settings = settings;
 	r->filter = filter;
 	r->out = out;
-	r->passphrase = (struct buf)BUF_SECRET(AGE_PASSPHRASE_MAX);
-	r->keys = (struct decoder_settings){ &r->identities, &r->passphrase, MEMORY_MAX };
+	r->keys = (struct decoder_settings){ &settings->keys->identities,
+					     &settings->keys->passphrase, MEMORY_MAX };
 	r->clock.prefix = d ? discover_key_prefix(d) : OBJECT_PREFIX_DEFAULT;
-	if (keys)
-		r->keys =
-			(struct decoder_settings){ keys->identities, keys->passphrase, MEMORY_MAX };
-	else if (snapshot_keys_read(settings, &r->identities, &r->passphrase, err))
+	if (snapshot_keys_read(settings->keys, err))
 		return -1;
 	r->wal = cluster_wal_open(d, NULL, 0);
 	wal_joined_choose(r->wal, 0);

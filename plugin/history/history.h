@@ -26,12 +26,10 @@ struct history {
  * Reads the WAL of d's nodes (NULL: none) and of the store in `settings`, if that names one.  It
  * starts from the snapshot `name`; if that is NULL, from the best one in the store, if any.  With
  * filter->deleted this is "what was deleted lately, and at which revision did that begin".
- * `keys`: as for snapshot_open().
  * Always release *out.  -1: there is no WAL at all (CAUSE_MISSING), `name` is of no use, CANCELLED.
  */
 int history_read(struct discovery *d, const struct snapshot_settings *settings, const char *name,
-		 const struct snapshot_keys *keys, const struct change_filter *filter,
-		 struct history *out, struct err *err);
+		 const struct change_filter *filter, struct history *out, struct err *err);
 
 void history_release(struct history *history);
 #define history_scoped history_release

@@ -196,8 +196,8 @@ static int cmd_history(const struct options *opts, struct err *err)
 		print_warning("only the store is read: %s", err->text);
 	*err = ERR_INIT;
 	progress_line(&progress, "reading the WAL");
-	if (history_read(has_nodes ? &d : NULL, &opts->snapshot, opts->history.snapshot, NULL,
-			 &filter, &h, err))
+	if (history_read(has_nodes ? &d : NULL, &opts->snapshot, opts->history.snapshot, &filter,
+			 &h, err))
 		return -1;
 	return print_history(&h, &opts->print, err);
 }

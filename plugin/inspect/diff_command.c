@@ -48,7 +48,7 @@ static int open_side(const struct options *opts, const char *name, const char *a
 	settings.at = at;
 	if (name)
 		progress_line(&progress, "reading %s", name);
-	if (name || at ? snapshot_open(&settings, name, NULL, snapshot, err)
+	if (name || at ? snapshot_open(&settings, name, snapshot, err)
 		       : live_snapshot_open(&opts->discover, opts->print.quiet, snapshot, err))
 		return -1;
 	progress_line(&progress, "reading the objects of %s",

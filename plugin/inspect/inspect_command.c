@@ -45,7 +45,7 @@ static int cmd_inspect(const struct options *opts, struct err *err)
 		return err_set(err, ERR_USAGE, "--largest must be at most %d", OBJECT_LARGEST_MAX);
 	progress_line(&progress, "reading %s", opts->args[0]);
 	if ((opts->hashes ? snapshot_open : snapshot_open_unhashed)(&opts->snapshot, opts->args[0],
-								    NULL, &snapshot, err))
+								    &snapshot, err))
 		return -1;
 	progress_line(&progress, "reading the objects");
 	return inspect_snapshot(&snapshot, opts, err);

@@ -6,20 +6,18 @@
 #include "plugin/cli/options.h"
 #include "plugin/cli/progress.h"
 #include "plugin/inspect/inspect_print.h"
-#include "snapshot/age/age_keyfile.h"
 #include "store/verify.h"
 
 /* The control plane's files, if the metadata names any. */
 static int verify_pki_beside(const struct options *opts, const struct snapshot *snapshot,
-			     const struct snapshot_keys *keys, struct verification *v,
-			     struct err *err)
+			     struct verification *v, struct err *err)
 {
 	scoped(store) struct store *store = NULL;
 
 	if (!snapshot->has_metadata || !snapshot->metadata.control_plane_files.name)
 		return 0;
 	return store_options_open(&opts->store, snapshot->location, -1, &store, err) ||
-			       verify_pki(v, store, &snapshot->metadata, keys, err)
+			       verify_pki(v, store, &snapshot->metadata, &opts->keys, err)
 		       ? err_in(err, "%s", snapshot->shown)
 		       : 0;
 }
@@ -39,17 +37,14 @@ static void add_signature(const struct snapshot *snapshot, struct verification *
 
 static int verify_named(const struct options *opts, struct verification *v, struct err *err)
 {
-	scoped(age_identities) struct age_identities identities = { .count = 0 };
-	scoped(buf) struct buf passphrase = BUF_SECRET(AGE_PASSPHRASE_MAX);
 	scoped(snapshot) struct snapshot snapshot = { .file.fd = -1 };
-	const struct snapshot_keys keys = { &identities, &passphrase };
 	const struct progress progress = { .quiet = opts->print.quiet };
 
-	if (snapshot_keys_read(&opts->snapshot, &identities, &passphrase, err))
+	if (snapshot_keys_read(opts->snapshot.keys, err))
 		return -1;
 
 	progress_line(&progress, "reading %s", opts->args[0]);
-	if (snapshot_open_unhashed(&opts->snapshot, opts->args[0], &keys, &snapshot, err)) {
+	if (snapshot_open_unhashed(&opts->snapshot, opts->args[0], &snapshot, err)) {
 		verify_add(v, false, "stored object", "%s", err->text);
 		return -1;
 	}
@@ -58,7 +53,7 @@ static int verify_named(const struct options *opts, struct verification *v, stru
 	if (verify_snapshot(v, &snapshot, NULL, NULL, err))
 		return -1;
 	add_signature(&snapshot, v);
-	return verify_pki_beside(opts, &snapshot, &keys, v, err);
+	return verify_pki_beside(opts, &snapshot, v, err);
 }
 
 static int cmd_verify(const struct options *opts, struct err *err)

@@ -2,7 +2,6 @@
 #include "plugin/rebuild/rebuild.h"
 
 #include "base/yaml.h"
-#include "snapshot/age/age_keyfile.h"
 
 #include <string.h>
 
@@ -128,17 +127,13 @@ static int refuse_external(struct err *err)
 int rebuild_open(const struct rebuild_settings *settings, const char *name, struct plan *plan,
 		 struct rebuild *out, struct err *err)
 {
-	scoped(age_identities) struct age_identities identities = { 0 };
-	scoped(buf) struct buf passphrase = BUF_SECRET(AGE_PASSPHRASE_MAX);
-	const struct snapshot_keys keys = { &identities, &passphrase };
-
 	out->arena = arena_new();
-	if (snapshot_keys_read(settings->plan->snapshot, &identities, &passphrase, err) ||
-	    plan_open_with(settings->plan, name, &keys, plan, err) || plan_read_keys(plan, err))
+	if (snapshot_keys_read(settings->plan->snapshot->keys, err) ||
+	    plan_open(settings->plan, name, plan, err) || plan_read_keys(plan, err))
 		return -1;
 	if (plan_metadata(plan) && cluster_is_external(&plan_metadata(plan)->cluster))
 		return refuse_external(err);
-	if (pki_archive_open(settings->plan->snapshot, &plan->snapshot, &keys, settings->pki,
+	if (pki_archive_open(settings->plan->snapshot, &plan->snapshot, settings->pki,
 			     &out->archive, err))
 		return -1;
 	if (!out->archive.hosts[out->archive.with_keys].has_etcd)

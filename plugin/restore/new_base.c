@@ -21,10 +21,10 @@ void save_new_base(const struct options *opts, const struct snapshot *restored)
 				.ssh = opts->ssh,
 				.store = opts->store,
 				.discover.nodes = opts->discover.nodes,
-				.snapshot.passphrase_file = opts->snapshot.passphrase_file,
+				.keys.passphrase_file = opts->keys.passphrase_file,
 				.save = opts->save };
 	const bool has_recipients = opts->save.recipients_file || opts->save.encrypt_to.count;
-	const bool has_key = has_recipients || opts->snapshot.passphrase_file;
+	const bool has_key = has_recipients || opts->keys.passphrase_file;
 	struct err err = ERR_INIT;
 
 	/* the store may be another cluster's, and this would become its latest snapshot */
@@ -35,7 +35,7 @@ void save_new_base(const struct options *opts, const struct snapshot *restored)
 	if (!save.store.cluster_name && metadata->stored.encryption)
 		save.store.cluster_name = metadata->cluster.name;
 	if (has_recipients)
-		save.snapshot.passphrase_file = NULL;
+		save.keys.passphrase_file = NULL;
 	save.save.is_aside = true;
 	/* it will be the latest, so it must be as secret as the others */
 	save.save.plaintext = !has_key && text_same(restored->location, url) &&

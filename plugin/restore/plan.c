@@ -55,14 +55,8 @@ static int read_snapshot(const struct plan_settings *settings, struct plan *plan
 int plan_open(const struct plan_settings *settings, const char *name, struct plan *plan,
 	      struct err *err)
 {
-	return plan_open_with(settings, name, NULL, plan, err);
-}
-
-int plan_open_with(const struct plan_settings *settings, const char *name,
-		   const struct snapshot_keys *keys, struct plan *plan, struct err *err)
-{
 	plan_begin(plan);
-	if (snapshot_open_unhashed(settings->snapshot, name, keys, &plan->snapshot, err) ||
+	if (snapshot_open_unhashed(settings->snapshot, name, &plan->snapshot, err) ||
 	    verify_pages(&plan->snapshot, err) || read_snapshot(settings, plan, err)) {
 		plan_release(plan);
 		return -1;

@@ -52,9 +52,6 @@ void plan_release(struct plan *plan);
  */
 int plan_open(const struct plan_settings *settings, const char *name, struct plan *plan,
 	      struct err *err);
-/* The same for a caller that needs the keys again: they can be read only once. */
-int plan_open_with(const struct plan_settings *settings, const char *name,
-		   const struct snapshot_keys *keys, struct plan *plan, struct err *err);
 
 /*
  * For a restore, after plan_open: checks every page of the snapshot, and reads the hash that the

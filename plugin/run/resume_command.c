@@ -48,7 +48,7 @@ static int find_snapshot(const struct options *opts, struct plan *plan, struct f
 		return 0;
 	if (!named && !journalled)
 		return check_snapshot_on_nodes(&plan->ctx, fleet, err);
-	if (snapshot_open(&opts->snapshot, named ? named : journalled, NULL, &plan->snapshot,
+	if (snapshot_open(&opts->snapshot, named ? named : journalled, &plan->snapshot,
 			  named ? err : &ignored)) {
 		plan->snapshot.file.fd = -1;
 		return named ? -1 : check_snapshot_on_nodes(&plan->ctx, fleet, err);

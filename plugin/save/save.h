@@ -15,8 +15,8 @@
 struct save_settings {
 	const struct print_settings *print;
 	const struct store_options *store;
-	const struct snapshot_settings *keys; /* to read back; its passphrase also encrypts */
-	const char *file;                     /* FILE; NULL: --to */
+	struct snapshot_keys *keys; /* to read back; the passphrase also encrypts */
+	const char *file;           /* FILE; NULL: --to */
 	const char *database, *compress, *recipients_file;
 	struct texts encrypt_to, tags;
 	enum choice compare, with_pki;
@@ -32,8 +32,7 @@ struct save_target {
 	struct arena *arena;
 	struct encoder_settings encoder;
 	struct age_recipients recipients;
-	struct buf passphrase;
-	struct age_identities identities; /* to read the snapshot back */
+	const struct snapshot_keys *keys; /* they have been read */
 	const char *file;                 /* FILE as given; NULL: --to */
 	bool to_stdout;                   /* FILE is "-": there is no store, and no metadata */
 	bool takes_pki;                   /* it is encrypted, and --with-pki is not false */

@@ -370,10 +370,9 @@ static int save_at_target(const struct options *opts, struct err *err)
 {
 	scoped(save_target) struct save_target target = { .arena = NULL };
 	scoped(snapshot) struct snapshot recovery = { .file.fd = -1 };
-	const struct snapshot_keys keys = { &target.identities, &target.passphrase };
 
 	if (save_options_check(opts, err) || save_target_init(&target, &opts->save, err) ||
-	    snapshot_open(&opts->snapshot, NULL, &keys, &recovery, err))
+	    snapshot_open(&opts->snapshot, NULL, &recovery, err))
 		return -1;
 	struct save *save = mem_zalloc(sizeof(*save));
 	save->settings = &opts->save;
@@ -453,9 +452,9 @@ static const struct flag save_flags[] = {
 	  "After verifying the new snapshot, remove snapshots that no --keep rule keeps" },
 	{ GROUP_STORE, "compress", 0, FLAG_TEXT, OPTION(save.compress), "none|zstd[:N]|gzip[:N]",
 	  "Compression (default: zstd in a store; for a FILE, by its extension)" },
-	{ GROUP_STORE, "passphrase-file", 0, FLAG_TEXT, OPTION(snapshot.passphrase_file), "FILE",
+	{ GROUP_STORE, "passphrase-file", 0, FLAG_TEXT, OPTION(keys.passphrase_file), "FILE",
 	  "Encrypt with the passphrase in this file; /dev/fd/N is an open descriptor" },
-	{ GROUP_STORE, "identity", 0, FLAG_TEXTS, OPTION(snapshot.identities), "FILE",
+	{ GROUP_STORE, "identity", 0, FLAG_TEXTS, OPTION(keys.identity_files), "FILE",
 	  "File with age identities, to read the snapshot back; may be repeated" },
 	{ GROUP_ACTION, "with-pki", 0, FLAG_CHOICE, OPTION(save.with_pki), "true|false",
 	  "Also keep the control plane's keys, manifests and settings, for a rebuild; must be "

@@ -203,7 +203,7 @@ enum save_proof save_proof(const struct save_settings *settings, const struct sa
 			   uint64_t db_size, uint64_t room)
 {
 	bool asked = settings->prune || settings->compare == CHOICE_TRUE;
-	bool has_keys = !target->recipients.count || target->identities.count;
+	bool has_keys = !target->recipients.count || target->keys->identities.count;
 
 	if (!asked && (!save_compares(settings->compare, db_size) || store_is_remote(target->url)))
 		return SAVE_PROVE_NOT;
@@ -218,7 +218,6 @@ enum save_proof save_proof(const struct save_settings *settings, const struct sa
 static int prove_snapshot(const struct save_target *target, const struct save_part *part,
 			  enum save_proof proof, struct err *err)
 {
-	const struct snapshot_keys keys = { &target->identities, &target->passphrase };
 	const char *in_place = is_plain_file(target) ? target->file : NULL;
 	struct store *store = part->object.store;
 
@@ -226,13 +225,13 @@ static int prove_snapshot(const struct save_target *target, const struct save_pa
 		return store_check_hash(store, part->object.snapshot, part->metadata.stored.sha256,
 					err);
 	if (proof == SAVE_PROVE_ALL) {
-		if (!verify_stored(store, in_place, &part->metadata, &keys, err))
+		if (!verify_stored(store, in_place, &part->metadata, target->keys, err))
 			return 0;
 		if (in_place || err->code != ERR_FILE) /* FILE: there was no room after all */
 			return -1;
 		*err = ERR_INIT;
 	}
-	if (verify_stored_stream(store, &part->metadata, &keys, err))
+	if (verify_stored_stream(store, &part->metadata, target->keys, err))
 		return -1;
 	print_notice(
 		"%s was read back and its SHA-256 is right; there is too little memory to also "
@@ -249,7 +248,6 @@ static int read_back(const struct save *save, const struct save_part *part, bool
 		     struct err *unread, struct err *err)
 {
 	const struct save_target *target = save->target;
-	const struct snapshot_keys keys = { &target->identities, &target->passphrase };
 	const struct metadata *metadata = &part->metadata;
 	enum save_proof proof =
 		save_proof(save->settings, target, metadata->db_size, memory_room(""));
@@ -257,7 +255,7 @@ static int read_back(const struct save *save, const struct save_part *part, bool
 
 	if (proof == SAVE_PROVE_NOT)
 		return 0;
-	if (pki ? !verify_stored_pki(part->object.store, metadata, &keys, &why)
+	if (pki ? !verify_stored_pki(part->object.store, metadata, target->keys, &why)
 		: !prove_snapshot(target, part, proof, &why))
 		return 0;
 	err_in(&why, "verifying the stored copy of %s", part->object.shown);

@@ -29,12 +29,12 @@ static int check_identities(const struct save_target *target, struct err *err)
 {
 	const struct age_recipients *to = &target->recipients;
 
-	for (size_t i = 0; i < target->identities.count; i++)
+	for (size_t i = 0; i < target->keys->identities.count; i++)
 		for (size_t k = 0; k < to->count; k++)
-			if (memcmp(target->identities.items[i].recipient, to->items[k], AGE_KEY) ==
-			    0)
+			if (memcmp(target->keys->identities.items[i].recipient, to->items[k],
+				   AGE_KEY) == 0)
 				return 0;
-	if (!target->identities.count || !to->count)
+	if (!target->keys->identities.count || !to->count)
 		return 0;
 	err_set(err, ERR_USAGE, "no --identity matches a recipient of this snapshot");
 	return err_hint(err, "save uses the identity to verify the stored snapshot: remove "
@@ -50,24 +50,20 @@ static int read_keys(struct save_target *target, const struct save_settings *set
 	if (settings->recipients_file &&
 	    age_recipients_file(&target->recipients, settings->recipients_file, err))
 		return err_in(err, "--recipients-file");
-	if (settings->keys->passphrase_file &&
-	    age_passphrase_file(settings->keys->passphrase_file, &target->passphrase, err))
-		return err_in(err, "--passphrase-file");
-	if (age_identities_files(&target->identities, settings->keys->identities.items,
-				 settings->keys->identities.count, err))
-		return err_in(err, "--identity");
-	if (target->recipients.count && target->passphrase.len)
+	if (snapshot_keys_read(settings->keys, err))
+		return -1;
+	if (target->recipients.count && target->keys->passphrase.len)
 		return err_set(err, ERR_USAGE,
 			       "encrypt for recipients or with a passphrase, not both");
 	target->encoder.recipients = &target->recipients;
-	target->encoder.passphrase = &target->passphrase;
+	target->encoder.passphrase = &target->keys->passphrase;
 	return check_identities(target, err);
 }
 
 static int check_encryption(const struct save_target *target, const struct save_settings *settings,
 			    const char *file, struct err *err)
 {
-	bool encrypted = target->recipients.count || target->passphrase.len;
+	bool encrypted = target->recipients.count || target->keys->passphrase.len;
 
 	if (settings->with_pki == CHOICE_TRUE && !encrypted) {
 		err_set(err, ERR_UNSAFE,
@@ -141,8 +137,7 @@ int save_target_init(struct save_target *target, const struct save_settings *set
 {
 	const char *file = settings->file;
 
-	*target = (struct save_target){ .arena = arena_new(),
-					.passphrase = BUF_SECRET(AGE_PASSPHRASE_MAX) };
+	*target = (struct save_target){ .arena = arena_new(), .keys = settings->keys };
 	if (!file == !settings->store->to) {
 		return err_set(err, ERR_USAGE, "save needs FILE or --to URL%s",
 			       file ? ", not both" : "");
@@ -156,7 +151,7 @@ int save_target_init(struct save_target *target, const struct save_settings *set
 	    read_keys(target, settings, err))
 		return -1;
 	target->takes_pki = settings->with_pki != CHOICE_FALSE && !target->to_stdout &&
-			    (target->recipients.count || target->passphrase.len);
+			    (target->recipients.count || target->keys->passphrase.len);
 	return check_encryption(target, settings, file, err);
 }
 
@@ -358,8 +353,6 @@ int save_target_previous(struct save_target *target, struct store *store,
 
 void save_target_release(struct save_target *target)
 {
-	age_identities_release(&target->identities);
-	buf_release(&target->passphrase);
 	arena_free(target->arena);
 	*target = (struct save_target){ .arena = NULL };
 }

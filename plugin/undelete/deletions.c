@@ -88,7 +88,7 @@ int deletions_read(struct deletions *d, struct err *err)
 }
 
 bool deletions_read_wal(const struct deletions *d, const struct selector *selector,
-			const struct snapshot_keys *keys, struct history *out)
+			struct history *out)
 {
 	struct change_filter filter = filter_for(d->u, selector);
 	struct err err = ERR_INIT;
@@ -96,7 +96,7 @@ bool deletions_read_wal(const struct deletions *d, const struct selector *select
 	filter.since_ms = d->since * 1000;
 	if (!d->u->settings->print->quiet)
 		print_notice("etcd's own history does not reach that far.  Reading its WAL.");
-	if (history_read(&d->u->found, d->u->settings->snapshot, NULL, keys, &filter, out, &err)) {
+	if (history_read(&d->u->found, d->u->settings->snapshot, NULL, &filter, out, &err)) {
 		print_warning("the WAL cannot be read: %s", err.text);
 		return false;
 	}

@@ -30,7 +30,7 @@ void deletions_release(struct deletions *d);
 
 /* Reads the WAL, for one object or with NULL for all.  False: it has warned.  Always release *out. */
 bool deletions_read_wal(const struct deletions *d, const struct selector *selector,
-			const struct snapshot_keys *keys, struct history *out);
+			struct history *out);
 
 /* Fills in *wanted from the last deletion that its selector matches, if there is one. */
 void deletions_pick_newest(const struct deletions *d, const struct changes *changes,

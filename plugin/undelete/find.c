@@ -5,7 +5,6 @@
 #include "cluster/fingerprints.h"
 #include "kube/kube_objects.h"
 #include "plugin/undelete/deletions.h"
-#include "snapshot/age/age_keyfile.h"
 #include "store/search_snapshots.h"
 #include "store/signers.h"
 
@@ -16,9 +15,6 @@ enum { ACCIDENT_S = 60 }; /* deletions that are no further apart may share their
 struct finder {
 	struct undelete *u;
 	struct deletions deleted;
-	struct age_identities identities;
-	struct buf passphrase;
-	struct snapshot_keys keys;
 
 	/* for take_from_snapshot() */
 	struct wanted *group;
@@ -30,24 +26,11 @@ struct finder {
 static void finder_scoped(struct finder *f)
 {
 	deletions_release(&f->deleted);
-	age_identities_release(&f->identities);
-	buf_release(&f->passphrase);
 }
 
 static bool has_store(const struct undelete *u)
 {
 	return u->settings->snapshot->store->from != NULL;
-}
-
-/* Once, for they may be pipes; and only when etcd's own history is not enough. */
-static int read_keys(struct finder *f, struct err *err)
-{
-	if (f->search.keys)
-		return 0;
-	f->passphrase = (struct buf)BUF_SECRET(AGE_PASSPHRASE_MAX);
-	f->keys = (struct snapshot_keys){ &f->identities, &f->passphrase };
-	f->search.keys = &f->keys;
-	return snapshot_keys_read(f->u->settings->snapshot, &f->identities, &f->passphrase, err);
 }
 
 static size_t count_unfound(const struct wanted wanted[], size_t count)
@@ -137,9 +120,9 @@ static int take_from_wal(struct finder *f, const char *at, struct err *err)
 	struct err why = ERR_INIT;
 
 	settings.at = at;
-	if (read_keys(f, err))
+	if (snapshot_keys_read(f->u->settings->snapshot->keys, err))
 		return -1;
-	if (snapshot_open(&settings, NULL, &f->keys, &snapshot, &why)) {
+	if (snapshot_open(&settings, NULL, &snapshot, &why)) {
 		if (err_is_final(&why)) {
 			*err = why;
 			return -1;
@@ -234,9 +217,9 @@ static int find_named(struct finder *f, struct err *err)
 		scoped(history) struct history wal = { .arena = NULL };
 		if (u->wanted[i].item)
 			continue;
-		if (read_keys(f, err))
+		if (snapshot_keys_read(f->u->settings->snapshot->keys, err))
 			return -1;
-		if (!deletions_read_wal(&f->deleted, u->wanted[i].selector, &f->keys, &wal))
+		if (!deletions_read_wal(&f->deleted, u->wanted[i].selector, &wal))
 			break;
 		deletions_pick_newest(&f->deleted, wal.changes, &u->wanted[i]);
 	}
@@ -250,9 +233,9 @@ static int find_since(struct finder *f, struct err *err)
 	uint64_t seen_from = f->deleted.oldest ? f->deleted.first_time : 0;
 	const bool needs_wal = seen_from > f->deleted.since && has_store(u);
 
-	if (needs_wal && read_keys(f, err))
+	if (needs_wal && snapshot_keys_read(f->u->settings->snapshot->keys, err))
 		return -1;
-	if (needs_wal && deletions_read_wal(&f->deleted, NULL, &f->keys, &wal)) {
+	if (needs_wal && deletions_read_wal(&f->deleted, NULL, &wal)) {
 		seen_from = wal.from_ms / 1000;
 		deletions_pick_since(&f->deleted, wal.changes);
 	} else {
@@ -275,9 +258,7 @@ static int find_in_snapshots(struct finder *f, struct err *err)
 	f->search.until_revision = f->deleted.at.kind == TARGET_REVISION ? f->deleted.at.value : 0;
 	if (!has_store(u) || !count_unfound(u->wanted, u->wanted_count))
 		return 0;
-	return read_keys(f, err) || search_snapshots(u->settings->snapshot, &f->search, err) < 0
-		       ? -1
-		       : 0;
+	return search_snapshots(u->settings->snapshot, &f->search, err) < 0 ? -1 : 0;
 }
 
 /* --- what was not found */

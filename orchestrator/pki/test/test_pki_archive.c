@@ -18,9 +18,7 @@ enum { MAX = 1024 * 1024 };
 
 static char root[] = "/tmp/test_pki_archive-XXXXXX";
 static struct arena *arena;
-static struct age_identities ours, others, none;
-static struct buf no_phrase;
-static const struct snapshot_keys keys = { &ours, &no_phrase };
+static struct snapshot_keys ours, others, none;
 static const struct ssh_settings ssh;
 static const struct store_options store_options = { .ssh = &ssh };
 static struct store *store;
@@ -37,9 +35,9 @@ static void test_start(void)
 	directory = arena_printf(arena, "%s/store", root);
 	made_host(root, "cp-1", "mkdir ../store");
 	store = store_open(directory, &settings, &err);
-	age_identity_new(&ours.items[0]);
-	age_identity_new(&others.items[0]);
-	ours.count = others.count = 1;
+	age_identity_new(&ours.identities.items[0]);
+	age_identity_new(&others.identities.items[0]);
+	ours.identities.count = others.identities.count = 1;
 	shell(root, "openssl x509 -in $1/keys/ca.crt -outform der | sha256sum", NULL, &print);
 	ca = arena_strndup(arena, buf_str(&print), 64);
 }
@@ -50,7 +48,7 @@ static void put(const char *name, const struct buf *data, struct encoder *encode
 	struct encoder_settings settings = { .compress = { COMPRESS_ZSTD, 3 }, .recipients = &to };
 	struct err err = ERR_INIT;
 
-	memcpy(to.items[0], ours.items[0].recipient, AGE_KEY);
+	memcpy(to.items[0], ours.identities.items[0].recipient, AGE_KEY);
 	CHECK_INT(store_remove(store, name, &err), 0);
 	scoped(store_put) struct store_put *object = store_put(store, name, &err);
 	if (encoder)
@@ -101,23 +99,22 @@ static struct snapshot saved(unsigned day, const char *compress)
 static int open_files(const struct snapshot *s, const char *dir, struct pki_archive *out,
 		      struct err *err)
 {
-	const struct snapshot_settings settings = { .store = &store_options };
+	const struct snapshot_settings settings = { .keys = &ours, .store = &store_options };
 
 	*err = ERR_INIT;
 	pki_archive_release(out);
-	return pki_archive_open(&settings, s, &keys,
-				dir ? arena_printf(arena, "%s/%s", root, dir) : NULL, out, err);
+	return pki_archive_open(&settings, s, dir ? arena_printf(arena, "%s/%s", root, dir) : NULL,
+				out, err);
 }
 
 /* Returns its words. */
-static const char *verify(const struct snapshot *s, const struct age_identities *with,
+static const char *verify(const struct snapshot *s, const struct snapshot_keys *with,
 			  struct err *err)
 {
 	struct verification v = { .arena = arena, .shown = "prod" };
 
 	*err = ERR_INIT;
-	const int failed = verify_pki(&v, store, &s->metadata,
-				      &(struct snapshot_keys){ with, &no_phrase }, err);
+	const int failed = verify_pki(&v, store, &s->metadata, with, err);
 	CHECK_INT(v.checks[0].ok, !failed);
 	return v.checks[0].message;
 }

@@ -41,14 +41,12 @@ static void test_metadata_unreadable(void)
 	struct options opts = { .store.from = dir };
 	put_object(dir, "one.db");
 	/* none: the object is taken as it is, and looked into */
-	CHECK_INT(snapshot_open_unhashed(&options_link(&opts)->snapshot, "one.db", NULL, &snapshot,
-					 &err),
+	CHECK_INT(snapshot_open_unhashed(&options_link(&opts)->snapshot, "one.db", &snapshot, &err),
 		  -1);
 	CHECK_INT(err.code, ERR_CORRUPT);
 	/* one that the store does not give */
 	CHECK_INT(mkdir(metadata, 0700), 0);
-	CHECK_INT(snapshot_open_unhashed(&options_link(&opts)->snapshot, "one.db", NULL, &snapshot,
-					 &err),
+	CHECK_INT(snapshot_open_unhashed(&options_link(&opts)->snapshot, "one.db", &snapshot, &err),
 		  -1);
 	CHECK_ERR(err, ERR_STORE, "one.json ...not a regular");
 	CHECK_HAS(err.hint, "the metadata is needed");
@@ -73,7 +71,7 @@ static void test_no_memory_file(struct options *opts, const char *path, const ch
 
 	like_macos = true;
 	CHECK_INT(setenv("TMPDIR", dir, 1), 0);
-	CHECK_INT(snapshot_open(&options_link(opts)->snapshot, path, NULL, &snapshot, &err), 0);
+	CHECK_INT(snapshot_open(&options_link(opts)->snapshot, path, &snapshot, &err), 0);
 	scoped(mem) char *decompressed = mem_strdup(snapshot.path);
 	CHECK_HAS(decompressed, dir);
 	CHECK(!fstat(snapshot.file.fd, &there) && !stat(decompressed, &again));
@@ -85,14 +83,14 @@ static void test_no_memory_file(struct options *opts, const char *path, const ch
 	/* Ctrl-C leaves the directory, without the snapshot; the next command removes it */
 	pid_t pid = fork();
 	if (pid == 0) {
-		snapshot_open(&options_link(opts)->snapshot, path, NULL, &snapshot, &err);
+		snapshot_open(&options_link(opts)->snapshot, path, &snapshot, &err);
 		raise(SIGINT);
 		_exit(1);
 	}
 	int status;
 	CHECK_INT(waitpid(pid, &status, 0), pid);
 	CHECK_INT(WEXITSTATUS(status), 130);
-	CHECK_INT(snapshot_open(&options_link(opts)->snapshot, path, NULL, &snapshot, &err), 0);
+	CHECK_INT(snapshot_open(&options_link(opts)->snapshot, path, &snapshot, &err), 0);
 	snapshot_release(&snapshot);
 	like_macos = false;
 }
@@ -113,18 +111,18 @@ static void test_no_hash(void)
 	scoped(fd) int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	CHECK_INT(pwrite(fd, file.data, file.size, 0), file.size);
 	CHECK_INT(ftruncate(fd, (off_t)file.size + 8192), 0);
-	CHECK_INT(snapshot_open(&options_link(&opts)->snapshot, path, NULL, &snapshot, &err), -1);
+	CHECK_INT(snapshot_open(&options_link(&opts)->snapshot, path, &snapshot, &err), -1);
 	CHECK_HAS(err.text, "no hash");
 	CHECK_HAS(err.hint, "--skip-hash-check");
 	opts.snapshot.skip_hash_check = true;
 	err = ERR_INIT;
-	CHECK_INT(snapshot_open(&options_link(&opts)->snapshot, path, NULL, &snapshot, &err), 0);
+	CHECK_INT(snapshot_open(&options_link(&opts)->snapshot, path, &snapshot, &err), 0);
 	CHECK_INT(snapshot.file.db_size, file.size);
 	CHECK_INT(snapshot.file.info.revision, 42);
 	snapshot_release(&snapshot);
 	test_no_memory_file(&opts, path, dir);
 	CHECK_INT(ftruncate(fd, (off_t)file.size - 4096), 0);
-	CHECK_INT(snapshot_open(&options_link(&opts)->snapshot, path, NULL, &snapshot, &err), -1);
+	CHECK_INT(snapshot_open(&options_link(&opts)->snapshot, path, &snapshot, &err), -1);
 	CHECK_HAS(err.text, "but has only");
 	CHECK_INT(unlink(path), 0);
 	CHECK_INT(rmdir(dir), 0);

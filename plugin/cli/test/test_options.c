@@ -459,7 +459,7 @@ static void test_inspect(void)
 	CHECK_INT(opts.largest, 0);
 	CHECK_STR(opts.store.from, "dir");
 	CHECK_INT(parse("x verify f --identity a -o json", &opts, &err), 0);
-	CHECK_INT(opts.snapshot.identities.count, 1);
+	CHECK_INT(opts.keys.identity_files.count, 1);
 	CHECK_INT(parse("x verify f --largest 3", &opts, &err), -1);
 	CHECK_INT(err.code, ERR_USAGE);
 	CHECK_INT(parse("x verify", &opts, &err), -1);
@@ -597,10 +597,10 @@ static void test_defaults(void)
 	CHECK(opts.store.by_default);
 	CHECK_INT(parse("x save", &opts, &err), 0);
 	CHECK_STR(opts.store.to, "/env");
-	CHECK_STR(opts.snapshot.identities.items[0], "key");
+	CHECK_STR(opts.keys.identity_files.items[0], "key");
 	CHECK_INT(parse("x save f", &opts, &err), 0);
 	CHECK_STR(opts.store.to, NULL);
-	CHECK_INT(opts.snapshot.identities.count, 0);
+	CHECK_INT(opts.keys.identity_files.count, 0);
 	CHECK_INT(parse("x copy latest --to /flag", &opts, &err), 0);
 	CHECK_STR(opts.store.from, "/env");
 	CHECK_STR(opts.store.to, "/flag");
@@ -612,7 +612,7 @@ static void test_defaults(void)
 	CHECK_INT(options_set_default(&opts, "identity", "other", &err), 0);
 	CHECK_STR(opts.store.from, "/flag");
 	CHECK_STR(opts.ssh.user, "ops");
-	CHECK_INT(opts.snapshot.identities.count, 1);
+	CHECK_INT(opts.keys.identity_files.count, 1);
 	CHECK_INT(options_set_default(&opts, "yes", "true", &err), -1);
 	CHECK_HAS(err.text, "unknown setting \"yes\"");
 	unsetenv("ETCD_BACKUP_STORE");

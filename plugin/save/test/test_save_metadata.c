@@ -245,7 +245,7 @@ static void test_proof(void)
 			.file = p <= FILE_ZSTD ? "f" : NULL,
 			.encoder.compress.kind = p == FILE_PLAIN ? COMPRESS_NONE : COMPRESS_ZSTD,
 			.recipients.count = p == DIR_AGE || p == DIR_AGE_KEY || p == S3_AGE,
-			.identities.count = p == DIR_AGE_KEY,
+			.keys = &(struct snapshot_keys){ .identities.count = p == DIR_AGE_KEY },
 		};
 		const uint64_t size = cases[i].mib << 20;
 		const bool decompresses = cases[i].want == SAVE_PROVE_ALL && p != FILE_PLAIN;

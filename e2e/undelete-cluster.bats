@@ -104,7 +104,7 @@ delete_mall() { timeout 120 "$KUBECTL" delete namespace mall 3>&-; }
 
 # The collector that has seen these owners go would delete their dependents again.
 # bats test_tags=long
-@test "a definition and a Deployment come back, and nothing is collected within a minute" {
+@test "a CRD and a Deployment come back, and nothing is collected within a minute" {
 	k delete crd widgets.example.com
 	m delete deployment web
 	run -0 plugin undelete crd/widgets.example.com deployment/web -n mall --yes

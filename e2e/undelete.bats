@@ -63,7 +63,7 @@ tick() {
 
 put_widget() {
 	k apply -f e2e/data/custom-resources.yaml
-	wait_for 30 "the definition" n apply -f e2e/data/custom-objects.yaml
+	wait_for 30 "the CRD" n apply -f e2e/data/custom-objects.yaml
 }
 
 @test "a namespace comes back as it was before its deletion began, and nothing is overwritten" {
@@ -91,9 +91,9 @@ put_widget() {
 	assert_output --partial "$(id -un) at $(hostname)"
 
 	n delete configmap settings
-	n create configmap settings --from-literal=a=anew
+	n create configmap settings --from-literal=a=new
 	plan "namespace/$NS"
-	assert_planned settings anew
+	assert_planned settings recreated
 	assert_planned pay there
 }
 
@@ -204,7 +204,7 @@ put_widget() {
 	assert_planned custom leave v0
 	assert_planned huge leave 'too large'
 	assert_planned orphan leave configmaps/owner
-	assert_planned owned leave anew
+	assert_planned owned leave recreate
 	assert_planned disk leave volume
 	assert_json '[.objects[] | select(.action == "put").name] | sort ==
 		["bare", "doomed", "encrypted", "free", "g1", "good", "nightly", "w1"]'
@@ -212,7 +212,7 @@ put_widget() {
 	assert_equal "$(etcdctl get "/registry/podtemplates/$NS/huge" --keys-only)" ''
 }
 
-@test "an object whose namespace and definition are gone is offered with them" {
+@test "an object whose namespace and CRD are gone is offered with them" {
 	put_widget
 	n create configmap other
 	delete_namespace widgets,gadgets,configmaps

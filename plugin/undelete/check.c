@@ -64,7 +64,7 @@ static int compare_ids(const void *left, const void *right)
 {
 	const struct object_id *a = &(*(struct item *const *)left)->id,
 			       *b = &(*(struct item *const *)right)->id;
-	const int order = strcmp(a->space, b->space);
+	const int order = strcmp(a->namespace_, b->namespace_);
 
 	return order ? order : strcmp(a->name, b->name);
 }
@@ -79,8 +79,8 @@ static const char *error_with(const struct item *item, const struct tree *object
 
 static void note_listed(struct item *group[], size_t count, const struct tree *object)
 {
-	const char *space = stored_object_meta(object, "namespace");
-	const struct item like = { .id = { .space = space ? space : "",
+	const char *namespace_ = stored_object_meta(object, "namespace");
+	const struct item like = { .id = { .namespace_ = namespace_ ? namespace_ : "",
 					   .name = stored_object_meta(object, "name") } };
 	const struct item *key = &like;
 	struct item **found =
@@ -91,10 +91,10 @@ static void note_listed(struct item *group[], size_t count, const struct tree *o
 		(*found)->error = error_with(*found, object);
 }
 
-static const char *path_of(struct arena *arena, const struct item *item, const char *space)
+static const char *path_of(struct arena *arena, const struct item *item, const char *namespace_)
 {
-	return arena_printf(arena, "%s%s%s/%s", item->api, *space ? "/namespaces/" : "", space,
-			    item->id.resource);
+	return arena_printf(arena, "%s%s%s/%s", item->api, *namespace_ ? "/namespaces/" : "",
+			    namespace_, item->id.resource);
 }
 
 static const struct kube_request only_metadata = {
@@ -105,13 +105,14 @@ static const struct kube_request only_metadata = {
 /* `group`: items of one resource, sorted by compare_ids(). */
 static int list_group(struct undelete *u, struct item *group[], size_t count, struct err *err)
 {
-	const char *space =
-		text_same(group[0]->id.space, group[count - 1]->id.space) ? group[0]->id.space : "";
+	const char *namespace_ = text_same(group[0]->id.namespace_, group[count - 1]->id.namespace_)
+					 ? group[0]->id.namespace_
+					 : "";
 
 	for (const char *next = ""; next;) {
 		scoped(arena) struct arena *arena = arena_new();
 		const char *path = arena_printf(arena, "%s?limit=500&continue=%s",
-						path_of(arena, group[0], space), next);
+						path_of(arena, group[0], namespace_), next);
 		const struct tree *list = kube_send(u->api, arena, path, &only_metadata,
 						    deadline_in(UNDELETE_ASK_MS), err);
 		if (!list)
@@ -127,9 +128,9 @@ static int list_group(struct undelete *u, struct item *group[], size_t count, st
 /* A key may have the name of a retired one.  Then the object breaks every list of its resource. */
 static int remove_unreadable(struct undelete *u, struct item *item, struct err *err)
 {
-	const char *path = arena_printf(u->arena, "%s/%s", path_of(u->arena, item, item->id.space),
-					item->id.name);
-	/* an encrypted object counts as back only if it has the very bytes of the past */
+	const char *path = arena_printf(
+		u->arena, "%s/%s", path_of(u->arena, item, item->id.namespace_), item->id.name);
+	/* an encrypted object counts as back only if it has the very bytes that it had before */
 	struct etcd_write removal = { item->before.key, .expected = item_is_back(item)
 									    ? item->now->modified
 									    : item->put_at };
@@ -174,7 +175,7 @@ static int check_group(struct undelete *u, struct item *group[], size_t count, s
 	return 0;
 }
 
-/* *hopeful: one is missing that may still come, as the objects of a definition that is new. */
+/* *hopeful: one is missing that may still come, as the objects of a CRD that is new. */
 static int check_all(struct undelete *u, bool *hopeful, struct err *err)
 {
 	scoped(items) struct items all = { .list = NULL };

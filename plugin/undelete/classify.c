@@ -23,11 +23,11 @@ size_t undelete_count(const struct undelete *u, enum verdict verdict)
 
 /* --- the cluster as it is */
 
-static const char *volume_key(const struct undelete *u, const struct item *claim)
+static const char *volume_key(const struct undelete *u, const struct item *pvc)
 {
-	const char *name = tree_text(tree_at(claim->object, "spec", "volumeName", NULL));
+	const char *name = tree_text(tree_at(pvc->object, "spec", "volumeName", NULL));
 
-	return name && item_is(claim, "persistentvolumeclaims")
+	return name && item_is(pvc, "persistentvolumeclaims")
 		       ? arena_printf(u->now_arena, "%s/persistentvolumes/%s", u->prefix, name)
 		       : NULL;
 }
@@ -144,13 +144,13 @@ static const char *why_never(const struct undelete *u, const struct item *item)
 	if (item_is(item, "events") || item->before.lease)
 		return "they would never expire";
 	if (is_recreated(item))
-		return "controllers make these anew";
+		return "controllers recreate these";
 	return stored_object_is_deleting(item->object)
 		       ? "already being deleted at that point in time"
 		       : NULL;
 }
 
-/* With its volume gone a claim is Lost; and a volume's old key may name storage that is gone. */
+/* With its volume gone a PVC is Lost; and a volume's old key may name storage that is gone. */
 static const char *why_no_volume(const struct undelete *u, struct item *item)
 {
 	const char *key = volume_key(u, item);
@@ -158,18 +158,18 @@ static const char *why_no_volume(const struct undelete *u, struct item *item)
 	const struct tree *claim = tree_at(volume, "spec", "claimRef", NULL);
 
 	if (item_is(item, "persistentvolumes"))
-		return "the storage may be gone; if it is not, create the volume anew";
+		return "the storage may be gone; if it is not, recreate the volume";
 	if (!key)
 		return NULL;
 	item->data_lost = !etcd_records_find(&u->now, key) || stored_object_is_deleting(volume);
 	if (item->data_lost)
 		return "the volume is gone";
-	item->data_doomed =
+	item->data_at_risk =
 		!item->now &&
 		text_same(tree_text(tree_at(volume, "spec", "persistentVolumeReclaimPolicy", NULL)),
 			  "Delete");
 	return claim && !text_same(tree_string(claim, "uid"), item->uid)
-		       ? arena_printf(u->now_arena, "volume %s is another claim's by now",
+		       ? arena_printf(u->now_arena, "volume %s is another PVC's by now",
 				      strrchr(key, '/') + 1)
 		       : NULL;
 }
@@ -205,7 +205,7 @@ static void add_holds(const struct undelete *u, struct tree *taken, const char *
 }
 
 /* Two Services with one address are both served, and deleting one frees the address of the other. */
-static void evaluate_services(const struct undelete *u)
+static void classify_services(const struct undelete *u)
 {
 	struct tree *taken = tree_map(u->now_arena);
 
@@ -253,12 +253,12 @@ static const char *stored_version(const struct item *item)
 
 /* Sets item->api.  A version that is no longer served can be read as long as it is defined. */
 static const char *why_not_defined(const struct undelete *u, struct item *item,
-				   const struct tree *definition)
+				   const struct tree *crd)
 {
 	const char *stored = stored_version(item), *served = NULL;
 	bool defined = !stored;
 
-	for (const struct tree *at = stored_first(tree_get(definition, "spec"), "versions"); at;
+	for (const struct tree *at = stored_first(tree_get(crd, "spec"), "versions"); at;
 	     at = at->next) {
 		const bool is_stored = stored && text_same(tree_string(at, "name"), stored);
 		defined |= is_stored;
@@ -290,12 +290,12 @@ static const char *why_not_served(const struct undelete *u, struct item *item, s
 	struct arena *arena = u->now_arena;
 	const char *key = object_id_crd_key(arena, u->prefix, &item->id);
 	const char *stored = tree_string(item->object, "apiVersion");
-	const struct tree *definition = object_now(u, key);
+	const struct tree *crd = object_now(u, key);
 
-	if (!definition && item->definition && item->definition->chosen)
-		definition = item->definition->object;
-	if (definition)
-		return why_not_defined(u, item, definition);
+	if (!crd && item->crd && item->crd->chosen)
+		crd = item->crd->object;
+	if (crd)
+		return why_not_defined(u, item, crd);
 	for (size_t i = 0; i < u->resources.count; i++) {
 		const struct api_resource *r = &u->resources.list[i];
 		if (!object_id_is_of(&item->id, r))
@@ -321,19 +321,20 @@ static void leave_out(struct item *item, const char *reason)
 
 static bool may_replace(const struct undelete *u, const struct item *item)
 {
-	const struct item *space = item_is(item, "namespaces") ? item : item->space;
+	const struct item *namespace_ = item_is(item, "namespaces") ? item : item->namespace_;
 
-	return space && space->chosen && !why_never(u, space) && is_same_now(u, space) &&
-	       is_deleting_now(u, space) && !is_dying_pod(u, item);
+	return namespace_ && namespace_->chosen && !why_never(u, namespace_) &&
+	       is_same_now(u, namespace_) && is_deleting_now(u, namespace_) &&
+	       !is_dying_pod(u, item);
 }
 
-static void evaluate_item(const struct undelete *u, struct item *item, struct tree *asked)
+static void classify_item(const struct undelete *u, struct item *item, struct tree *asked)
 {
 	item->verdict = !item->now                 ? VERDICT_PUT
 			: !is_same_now(u, item)    ? VERDICT_RECREATED
 			: is_deleting_now(u, item) ? VERDICT_REPLACE
 						   : VERDICT_THERE;
-	item->data_lost = item->data_doomed = false;
+	item->data_lost = item->data_at_risk = false;
 	item->api = NULL;
 	leave_out(item, item->chosen ? why_never(u, item) : NULL);
 	if (item->reason || !item->chosen || item->verdict == VERDICT_RECREATED)
@@ -349,7 +350,7 @@ static void evaluate_item(const struct undelete *u, struct item *item, struct tr
 						: why_no_volume(u, item));
 }
 
-/* Whether the namespace or definition with that key (NULL: none is needed) will be there. */
+/* Whether the namespace or CRD with that key (NULL: none is needed) will be there. */
 static bool will_hold(const struct undelete *u, const struct item *holder, const char *key)
 {
 	return !key || (holder && item_is_written(holder)) ||
@@ -378,17 +379,17 @@ static const char *why_no_owner(const struct undelete *u, const struct item *ite
 
 static const char *why_no_place(const struct undelete *u, const struct item *item)
 {
-	const char *space = object_id_namespace_key(u->now_arena, u->prefix, &item->id);
+	const char *namespace_ = object_id_namespace_key(u->now_arena, u->prefix, &item->id);
 	const char *key = object_id_crd_key(u->now_arena, u->prefix, &item->id);
 
-	if (!will_hold(u, item->space, space))
+	if (!will_hold(u, item->namespace_, namespace_))
 		return "the namespace is gone, or being deleted";
-	if ((item->definition || object_now(u, key)) && !will_hold(u, item->definition, key))
-		return "the definition is gone, or being deleted";
+	if ((item->crd || object_now(u, key)) && !will_hold(u, item->crd, key))
+		return "the CRD is gone, or being deleted";
 	return why_no_owner(u, item);
 }
 
-/* A namespace or definition that was not asked for comes only for the sake of another object. */
+/* A namespace or CRD that was not asked for comes only for the sake of another object. */
 static void drop_needless(const struct undelete *u)
 {
 	for (size_t i = 0; i < u->items.count; i++) {
@@ -397,7 +398,7 @@ static void drop_needless(const struct undelete *u)
 		for (size_t k = 0; k < u->items.count && !needed; k++) {
 			const struct item *item = u->items.list[k];
 			needed = item_is_written(item) &&
-				 (item->space == holder || item->definition == holder);
+				 (item->namespace_ == holder || item->crd == holder);
 		}
 		if (!needed)
 			leave_out(holder, "nothing that needs it comes back");
@@ -405,7 +406,7 @@ static void drop_needless(const struct undelete *u)
 }
 
 /* Leaves out what depends on something that is left out, and sets each depth. */
-static void evaluate_dependents(const struct undelete *u)
+static void classify_dependents(const struct undelete *u)
 {
 	enum { DEPTH_MAX = 64 }; /* owners may form a circle */
 
@@ -433,9 +434,9 @@ int undelete_classify(struct undelete *u, struct err *err)
 		return -1;
 	struct tree *asked = tree_map(u->now_arena);
 	for (size_t i = 0; i < u->items.count; i++)
-		evaluate_item(u, u->items.list[i], asked);
-	evaluate_services(u);
-	evaluate_dependents(u);
+		classify_item(u, u->items.list[i], asked);
+	classify_services(u);
+	classify_dependents(u);
 	return 0;
 }
 

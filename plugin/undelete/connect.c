@@ -38,7 +38,8 @@ const char *object_id_text(struct arena *arena, const struct object_id *id)
 const char *object_id_namespace_key(struct arena *arena, const char *prefix,
 				    const struct object_id *id)
 {
-	return id->space[0] ? arena_printf(arena, "%s/namespaces/%s", prefix, id->space) : NULL;
+	return id->namespace_[0] ? arena_printf(arena, "%s/namespaces/%s", prefix, id->namespace_)
+				 : NULL;
 }
 
 const char *object_id_crd_key(struct arena *arena, const char *prefix, const struct object_id *id)
@@ -59,7 +60,7 @@ bool object_id_is_of(const struct object_id *id, const struct api_resource *reso
 	       (id->group[0] ? strcmp(id->group, resource->group) == 0 : built_in);
 }
 
-/* Once a definition is gone, only the plural in the keys is left to go by. */
+/* Once a CRD is gone, only the plural in the keys is left to go by. */
 static bool may_be_called(const struct object_id *id, const char *word)
 {
 	const size_t len = strcspn(word, "."), stem = len - (len && word[len - 1] == 'y');
@@ -76,7 +77,8 @@ static bool may_be_called(const struct object_id *id, const char *word)
 bool selector_matches(const struct selector *s, const struct object_id *id)
 {
 	return (!s->name || strcmp(s->name, id->name) == 0) &&
-	       (!s->space || !id->space[0] || strcmp(s->space, id->space) == 0) &&
+	       (!s->namespace_ || !id->namespace_[0] ||
+		strcmp(s->namespace_, id->namespace_) == 0) &&
 	       (s->resource ? object_id_is_of(id, s->resource) : may_be_called(id, s->word));
 }
 
@@ -98,13 +100,13 @@ static int parse_names(struct undelete *u, struct selector named[], struct err *
 {
 	const struct undelete_settings *s = u->settings;
 
-	u->wanted = arena_alloc(u->arena, s->name_count * sizeof(*u->wanted));
+	u->targets = arena_alloc(u->arena, s->name_count * sizeof(*u->targets));
 	u->excluded = arena_alloc(u->arena, s->exclude->count * sizeof(*u->excluded));
 	for (size_t i = 0; i < s->name_count; i++) {
 		if (parse_selector(u->arena, s->names[i], true, &named[i], err))
 			return -1;
-		named[i].space = s->namespace_ ? s->namespace_ : "default";
-		u->wanted[u->wanted_count++].selector = &named[i];
+		named[i].namespace_ = s->namespace_ ? s->namespace_ : "default";
+		u->targets[u->target_count++].selector = &named[i];
 	}
 	for (size_t i = 0; i < s->exclude->count; i++)
 		if (parse_selector(u->arena, s->exclude->items[i], false,

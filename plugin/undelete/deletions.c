@@ -23,7 +23,7 @@ static struct change_filter filter_for(const struct undelete *u, const struct se
 	return (struct change_filter){
 		.deleted = true,
 		.resource = s->resource ? s->resource->name : s->word,
-		.namespace_ = s->resource && s->resource->namespaced ? s->space : NULL,
+		.namespace_ = s->resource && s->resource->namespaced ? s->namespace_ : NULL,
 		.name = s->name,
 	};
 }
@@ -78,9 +78,9 @@ int deletions_read(struct deletions *d, struct err *err)
 
 	do {
 		const struct change_filter filter =
-			filter_for(u, u->wanted_count ? u->wanted[d->count].selector : NULL);
+			filter_for(u, u->target_count ? u->targets[d->count].selector : NULL);
 		d->changes[d->count++] = changes_new(u->prefix, &filter);
-	} while (d->count < u->wanted_count);
+	} while (d->count < u->target_count);
 	if (etcd_history(u->etcd, add_event, d, &d->oldest, err))
 		return err_in(err, "%s: cannot read etcd's history", u->node->name);
 	d->first_time = d->first_time ? d->first_time : now_unix();
@@ -108,13 +108,13 @@ bool deletions_read_wal(const struct deletions *d, const struct selector *select
 }
 
 /* A deletion before the first Lease in etcd's history counts as of that time. */
-static struct wanted wanted_of(const struct deletions *d, const struct change *change)
+static struct target target_of(const struct deletions *d, const struct change *change)
 {
 	const struct change *cause = change;
 
 	while (cause->with)
 		cause = cause->with;
-	return (struct wanted){ .key = arena_strdup(d->u->arena, change->key),
+	return (struct target){ .key = arena_strdup(d->u->arena, change->key),
 				.began = cause->revision,
 				.written = holds_others(cause->resource) ? 0 : cause->written,
 				.time = cause->time_ms                ? cause->time_ms / 1000
@@ -123,9 +123,9 @@ static struct wanted wanted_of(const struct deletions *d, const struct change *c
 }
 
 void deletions_pick_newest(const struct deletions *d, const struct changes *changes,
-			   struct wanted *wanted)
+			   struct target *target)
 {
-	const struct selector *selector = wanted->selector;
+	const struct selector *selector = target->selector;
 	struct object_id id;
 
 	for (size_t i = changes_count(changes); i-- > 0;) {
@@ -133,8 +133,8 @@ void deletions_pick_newest(const struct deletions *d, const struct changes *chan
 		if (!object_id_of(d->u->arena, d->u->prefix, change->key, &id) ||
 		    !selector_matches(selector, &id))
 			continue;
-		*wanted = wanted_of(d, change);
-		wanted->selector = selector;
+		*target = target_of(d, change);
+		target->selector = selector;
 		return;
 	}
 }
@@ -151,11 +151,11 @@ void deletions_pick_since(const struct deletions *d, const struct changes *chang
 
 	if (changes_dropped(changes))
 		print_warning("only the last %zu deletions are seen", changes_count(changes));
-	u->wanted = arena_alloc(u->arena, changes_count(changes) * sizeof(*u->wanted));
+	u->targets = arena_alloc(u->arena, changes_count(changes) * sizeof(*u->targets));
 	for (size_t i = 0; i < changes_count(changes); i++) {
-		const struct wanted one = wanted_of(d, changes_at(changes, i));
+		const struct target one = target_of(d, changes_at(changes, i));
 		if (is_accident(changes_at(changes, i)) && one.time >= d->since)
-			u->wanted[u->wanted_count++] = one;
+			u->targets[u->target_count++] = one;
 	}
 }
 
@@ -175,7 +175,7 @@ int undelete_list(struct undelete *u, struct err *err)
 		const struct change *change = changes_at(d.changes[0], i);
 		if (!is_accident(change))
 			continue;
-		const struct wanted one = wanted_of(&d, change);
+		const struct target one = target_of(&d, change);
 		struct tree *row = tree_map(u->arena);
 		tree_set_string(u->arena, row, "name",
 				arena_printf(u->arena, "%s/%s", change->resource, change->name));

@@ -16,7 +16,7 @@ struct deletions {
 
 	/* Of etcd's own history. */
 	struct changes
-		*changes[TEXTS_MAX]; /* one for each of u->wanted; without any, one for all */
+		*changes[TEXTS_MAX]; /* one for each of u->targets; without any, one for all */
 	size_t count;
 	uint64_t oldest;            /* revision that etcd still has; 0: all */
 	uint64_t first_time, clock; /* when it begins and ends */
@@ -32,11 +32,11 @@ void deletions_release(struct deletions *d);
 bool deletions_read_wal(const struct deletions *d, const struct selector *selector,
 			struct history *out);
 
-/* Fills in *wanted from the last deletion that its selector matches, if there is one. */
+/* Fills in *target from the last deletion that its selector matches, if there is one. */
 void deletions_pick_newest(const struct deletions *d, const struct changes *changes,
-			   struct wanted *wanted);
+			   struct target *target);
 
-/* Sets u->wanted to the deletions from d->since on. */
+/* Sets u->targets to the deletions from d->since on. */
 void deletions_pick_since(const struct deletions *d, const struct changes *changes);
 
 /* "2026-11-21T10:41:07Z (3m12s ago)" */

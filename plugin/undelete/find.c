@@ -17,7 +17,7 @@ struct finder {
 	struct deletions deleted;
 
 	/* for take_from_snapshot() */
-	struct wanted *group;
+	struct target *group;
 	size_t group_count;
 	bool replayed;
 	struct snapshot_search search;
@@ -33,17 +33,17 @@ static bool has_store(const struct undelete *u)
 	return u->settings->snapshot->store->from != NULL;
 }
 
-static size_t count_unfound(const struct wanted wanted[], size_t count)
+static size_t count_unfound(const struct target targets[], size_t count)
 {
 	size_t unfound = 0;
 
 	for (size_t i = 0; i < count; i++)
-		unfound += !wanted[i].item;
+		unfound += !targets[i].item;
 	return unfound;
 }
 
-static const char *snapshot_words(const struct finder *f, const struct snapshot *snapshot,
-				  uint64_t revision)
+static const char *snapshot_description(const struct finder *f, const struct snapshot *snapshot,
+					uint64_t revision)
 {
 	struct arena *arena = f->u->arena;
 	const char *unproved = snapshot->metadata.signer.ca ? "" : "; the snapshot is not signed";
@@ -80,14 +80,16 @@ static int take_from_snapshot(void *arg, const struct snapshot *snapshot, struct
 			      struct err *err)
 {
 	struct finder *f = arg;
-	const struct past past = { db, db->revision, snapshot_words(f, snapshot, db->revision),
-				   .by_deletion = f->replayed && !f->u->settings->snapshot->at };
+	const struct source source = { db, db->revision,
+				       snapshot_description(f, snapshot, db->revision),
+				       .by_deletion =
+					       f->replayed && !f->u->settings->snapshot->at };
 
 	if (!is_ours(f, snapshot, db)) {
 		f->search.foreign++;
 		return 0;
 	}
-	if (past_take(f->u, &past, f->group, f->group_count, err))
+	if (source_take(f->u, &source, f->group, f->group_count, err))
 		return -1;
 	return !count_unfound(f->group, f->group_count);
 }
@@ -138,22 +140,22 @@ static int take_from_wal(struct finder *f, const char *at, struct err *err)
 }
 
 /* From etcd if it still has that revision (0: not known), and else from snapshot and WAL. */
-static int take_recovery_point(struct finder *f, uint64_t revision, struct wanted group[],
+static int take_recovery_point(struct finder *f, uint64_t revision, struct target group[],
 			       size_t count, struct err *err)
 {
 	struct undelete *u = f->u;
 	const char *at = u->settings->snapshot->at;
 	const char *digits = arena_printf(u->arena, "%llu", (unsigned long long)revision);
-	const struct past past = {
+	const struct source source = {
 		.revision = revision,
-		.message = arena_printf(u->arena, "etcd's own history: revision %s%s%s", digits,
-					group->time ? ", just before the deletion at " : "",
-					group->time ? time_and_age(u->arena, group->time) : ""),
+		.description = arena_printf(u->arena, "etcd's own history: revision %s%s%s", digits,
+					    group->time ? ", just before the deletion at " : "",
+					    group->time ? time_and_age(u->arena, group->time) : ""),
 		.by_deletion = !at,
 	};
 
 	if (revision && revision >= f->deleted.oldest) {
-		if (!past_take(u, &past, group, count, err))
+		if (!source_take(u, &source, group, count, err))
 			return 0;
 		if (err->cause != CAUSE_COMPACTED)
 			return err_in(err, "%s", u->node->name);
@@ -166,7 +168,7 @@ static int take_recovery_point(struct finder *f, uint64_t revision, struct wante
 
 static int compare_began(const void *left, const void *right)
 {
-	const struct wanted *a = left, *b = right;
+	const struct target *a = left, *b = right;
 
 	return (a->began > b->began) - (a->began < b->began);
 }
@@ -175,7 +177,7 @@ static int compare_began(const void *left, const void *right)
  * A prune of 200 objects should not need 200 replays.  An object that has not changed since the first
  * of them went shares that point in time.
  */
-static bool shares_revision(const struct wanted *first, const struct wanted *next)
+static bool shares_revision(const struct target *first, const struct target *next)
 {
 	return next->began == first->began || (next->written && next->written < first->began &&
 					       next->time <= first->time + ACCIDENT_S);
@@ -184,23 +186,23 @@ static bool shares_revision(const struct wanted *first, const struct wanted *nex
 /* Tries each deletion that is known once, and forgets its revision. */
 static int take_deletions(struct finder *f, struct err *err)
 {
-	struct wanted *wanted = f->u->wanted;
-	const size_t count = f->u->wanted_count;
+	struct target *targets = f->u->targets;
+	const size_t count = f->u->target_count;
 
-	qsort(wanted, count, sizeof(*wanted), compare_began);
+	qsort(targets, count, sizeof(*targets), compare_began);
 	for (size_t first = 0, end; first < count; first = end) {
 		end = first + 1;
-		if (!wanted[first].began)
+		if (!targets[first].began)
 			continue;
-		while (end < count && shares_revision(&wanted[first], &wanted[end]))
+		while (end < count && shares_revision(&targets[first], &targets[end]))
 			end++;
-		if (take_recovery_point(f, wanted[first].began - 1, wanted + first, end - first,
+		if (take_recovery_point(f, targets[first].began - 1, targets + first, end - first,
 					err))
 			return -1;
 	}
 	for (size_t i = 0; i < count; i++) {
-		wanted[i].tried = wanted[i].began ? wanted[i].began : wanted[i].tried;
-		wanted[i].began = 0;
+		targets[i].tried = targets[i].began ? targets[i].began : targets[i].tried;
+		targets[i].began = 0;
 	}
 	return 0;
 }
@@ -209,19 +211,19 @@ static int find_named(struct finder *f, struct err *err)
 {
 	struct undelete *u = f->u;
 
-	for (size_t i = 0; i < u->wanted_count; i++)
-		deletions_pick_newest(&f->deleted, f->deleted.changes[i], &u->wanted[i]);
+	for (size_t i = 0; i < u->target_count; i++)
+		deletions_pick_newest(&f->deleted, f->deleted.changes[i], &u->targets[i]);
 	if (take_deletions(f, err))
 		return -1;
-	for (size_t i = 0; i < u->wanted_count && has_store(u); i++) {
+	for (size_t i = 0; i < u->target_count && has_store(u); i++) {
 		scoped(history) struct history wal = { .arena = NULL };
-		if (u->wanted[i].item)
+		if (u->targets[i].item)
 			continue;
 		if (snapshot_keys_read(f->u->settings->snapshot->keys, err))
 			return -1;
-		if (!deletions_read_wal(&f->deleted, u->wanted[i].selector, &wal))
+		if (!deletions_read_wal(&f->deleted, u->targets[i].selector, &wal))
 			break;
-		deletions_pick_newest(&f->deleted, wal.changes, &u->wanted[i]);
+		deletions_pick_newest(&f->deleted, wal.changes, &u->targets[i]);
 	}
 	return take_deletions(f, err);
 }
@@ -252,11 +254,11 @@ static int find_in_snapshots(struct finder *f, struct err *err)
 {
 	struct undelete *u = f->u;
 
-	f->group = u->wanted;
-	f->group_count = u->wanted_count;
+	f->group = u->targets;
+	f->group_count = u->target_count;
 	f->search.until = f->deleted.at.kind == TARGET_TIME ? f->deleted.at.value / 1000 : 0;
 	f->search.until_revision = f->deleted.at.kind == TARGET_REVISION ? f->deleted.at.value : 0;
-	if (!has_store(u) || !count_unfound(u->wanted, u->wanted_count))
+	if (!has_store(u) || !count_unfound(u->targets, u->target_count))
 		return 0;
 	return search_snapshots(u->settings->snapshot, &f->search, err) < 0 ? -1 : 0;
 }
@@ -276,18 +278,18 @@ static struct etcd_record *find_now(struct undelete *u, const struct selector *s
 }
 
 /* A snapshot has nearly every object: that does not show that this one was ever deleted. */
-static int check_deleted(struct undelete *u, const struct wanted *wanted, struct err *err)
+static int check_deleted(struct undelete *u, const struct target *target, struct err *err)
 {
-	struct etcd_record *now = find_now(u, wanted->selector);
+	struct etcd_record *now = find_now(u, target->selector);
 
-	if (!now || (wanted->item && wanted->item->before.created != now->created))
+	if (!now || (target->item && target->item->before.created != now->created))
 		return 0;
 	if (etcd_records_fetch(u->etcd, &now, 1, u->now.revision, u->now_arena, err))
 		return -1;
 	if (stored_object_is_deleting(stored_object_read(u->now_arena, now->value, now->len)))
 		return 0;
 	err_set(err, ERR_KUBE, "%s exists, and no deletion of it is known",
-		wanted->selector->typed);
+		target->selector->typed);
 	return err_hint(err, "to bring back all that was deleted in a namespace: kubectl "
 			     "etcd-backup undelete --since 10m -n NAMESPACE");
 }
@@ -296,7 +298,7 @@ static int refuse_unfound(const struct finder *f, const struct selector *s, stru
 {
 	struct arena *arena = f->u->arena;
 	const char *where = s->resource && s->resource->namespaced
-				    ? arena_printf(arena, " in namespace %s", s->space)
+				    ? arena_printf(arena, " in namespace %s", s->namespace_)
 				    : "";
 	const char *store =
 		!has_store(f->u)
@@ -342,21 +344,21 @@ int undelete_find(struct undelete *u, struct err *err)
 	if (parse_bounds(&f, err) || deletions_read(&f.deleted, err) || undelete_list_now(u, err) ||
 	    (has_store(u) && prepare_search(&f, err)))
 		return -1;
-	if (at ? take_recovery_point(&f, f.deleted.at_revision, u->wanted, u->wanted_count, err)
+	if (at ? take_recovery_point(&f, f.deleted.at_revision, u->targets, u->target_count, err)
 	    : u->settings->since ? find_since(&f, err)
 				 : find_named(&f, err))
 		return -1;
 	if (find_in_snapshots(&f, err))
 		return -1;
-	for (size_t i = 0; i < u->wanted_count; i++) {
-		const struct wanted *wanted = &u->wanted[i];
-		if (!at && !wanted->key && check_deleted(u, wanted, err))
+	for (size_t i = 0; i < u->target_count; i++) {
+		const struct target *target = &u->targets[i];
+		if (!at && !target->key && check_deleted(u, target, err))
 			return -1;
-		if (!wanted->item && wanted->selector)
-			return refuse_unfound(&f, wanted->selector, err);
-		if (!wanted->item)
+		if (!target->item && target->selector)
+			return refuse_unfound(&f, target->selector, err);
+		if (!target->item)
 			print_warning("%s: nothing has it as it was before its deletion",
-				      wanted->key);
+				      target->key);
 	}
 	items_link(&u->items, u->prefix, u->arena);
 	for (size_t i = 0; i < u->excluded_count; i++) {

@@ -18,7 +18,7 @@
 
 enum {
 	ABANDONED_S = 10 * 60, /* after that, somebody else's lock is taken over, too */
-	SERVED_MS = 15 * 1000, /* for a definition to be served */
+	SERVED_MS = 15 * 1000, /* for a CRD to be served */
 	SETTLE_MS = 3000,      /* for the new garbage collector to look at the objects */
 };
 
@@ -134,7 +134,7 @@ static int unlock_node(struct node *node, void *arg, struct err *err)
 /* --- the writes */
 
 /*
- * If the run is stopped, controllers find only a part.  So a definition comes before its objects, an
+ * If the run is stopped, controllers find only a part.  So a CRD comes before its objects, an
  * owner before its dependents, and a namespace last: until then nobody can create anything in it.
  */
 static int compare_order(const void *left, const void *right)
@@ -205,12 +205,12 @@ static const char *event_message(const struct run *run, size_t count)
 	struct undelete *u = run->u;
 	const char *names = NULL;
 
-	for (size_t i = 0, shown = 0; i < u->wanted_count && shown < 10; i++)
-		if (u->wanted[i].item && ++shown)
+	for (size_t i = 0, shown = 0; i < u->target_count && shown < 10; i++)
+		if (u->targets[i].item && ++shown)
 			names = arena_join_list(u->arena, names, ", ",
-						object_id_text(u->arena, &u->wanted[i].item->id));
+						object_id_text(u->arena, &u->targets[i].item->id));
 	return arena_printf(u->arena, "%s brought back %.600s%s (%zu objects), from %.250s",
-			    run->operator, names, u->wanted_count > 10 ? ", ..." : "", count,
+			    run->operator, names, u->target_count > 10 ? ", ..." : "", count,
 			    u->sources->first->text);
 }
 
@@ -235,16 +235,16 @@ static int add_event(const struct run *run, struct err *err)
 	for (size_t i = 0; i < u->items.count; i++)
 		if (was_brought_back(u->items.list[i]) && !count++)
 			item = u->items.list[i];
-	for (size_t i = u->wanted_count; i-- > 0;)
-		if (was_brought_back(u->wanted[i].item))
-			item = u->wanted[i].item;
+	for (size_t i = u->target_count; i-- > 0;)
+		if (was_brought_back(u->targets[i].item))
+			item = u->targets[i].item;
 	if (!item)
 		return 0;
 	time_text(now_unix(), now);
 	tree_set_string(arena, metadata, "generateName", UNDELETE_RUN);
 	tree_set_string(arena, about, "apiVersion", tree_string(item->object, "apiVersion"));
 	tree_set_string(arena, about, "kind", tree_string(item->object, "kind"));
-	tree_set_string(arena, about, "namespace", item->id.space);
+	tree_set_string(arena, about, "namespace", item->id.namespace_);
 	tree_set_string(arena, about, "name", item->id.name);
 	tree_set_string(arena, about, "uid", item->uid);
 	tree_set_string(arena, source, "component", "etcd-backup");
@@ -260,14 +260,14 @@ static int add_event(const struct run *run, struct err *err)
 		return -1;
 	const struct kube_request request = { "POST", "application/json", .body = buf_str(&body) };
 	const char *path = arena_printf(arena, "/api/v1/namespaces/%s/events",
-					item->id.space[0] ? item->id.space : "default");
+					item->id.namespace_[0] ? item->id.namespace_ : "default");
 	return kube_send(u->api, arena, path, &request, deadline_in(UNDELETE_ASK_MS), err) ? 0 : -1;
 }
 
 /* --- the run.  These functions use all nodes, one after the other, on the worker of one. */
 
 /* The question may have been open for long, and a cascade may have gone on. */
-static int evaluate_again(struct undelete *u, struct err *err)
+static int classify_again(struct undelete *u, struct err *err)
 {
 	const bool ends_deletion = undelete_count(u, VERDICT_REPLACE);
 	const size_t left_out = undelete_count(u, VERDICT_LEFT_OUT);
@@ -291,7 +291,7 @@ static int put_and_check(struct node *node, void *arg, struct err *err)
 
 	u->locked = true;
 	progress_line(&run->progress, "ending the leading kube-controller-manager");
-	if (pause_begin(u, &run->pause, err) || evaluate_again(u, err) || write_items(run, err) ||
+	if (pause_begin(u, &run->pause, err) || classify_again(u, err) || write_items(run, err) ||
 	    pause_end(u, &run->pause, err))
 		return -1;
 	progress_line(&run->progress, "reading the objects through the API");
@@ -321,7 +321,8 @@ static int report_missing(const struct undelete *u, struct err *err)
 		const struct item *item = u->items.list[i];
 		if (item->error && missing++ < 20)
 			print_warning("%s%s%s: %s", object_id_text(u->arena, &item->id),
-				      item->id.space[0] ? " in " : "", item->id.space, item->error);
+				      item->id.namespace_[0] ? " in " : "", item->id.namespace_,
+				      item->error);
 	}
 	if (!missing)
 		return 0;

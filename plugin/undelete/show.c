@@ -9,7 +9,7 @@ static const struct {
 	[VERDICT_PUT] = { "put", "comes back" },
 	[VERDICT_REPLACE] = { "replace", "overwrites" },
 	[VERDICT_THERE] = { "there", "is there" },
-	[VERDICT_RECREATED] = { "anew", "exists anew" },
+	[VERDICT_RECREATED] = { "recreated", "recreated" },
 	[VERDICT_LEFT_OUT] = { "leave", "left out" },
 };
 
@@ -34,7 +34,7 @@ static void add_note(struct arena *arena, struct tree *notes, const char *topic,
 static const char *place_of(struct arena *arena, const struct item *item)
 {
 	return arena_printf(arena, "%s%s%s", object_id_text(arena, &item->id),
-			    item->id.space[0] ? " in " : "", item->id.space);
+			    item->id.namespace_[0] ? " in " : "", item->id.namespace_);
 }
 
 static const char *cron_job_note(struct arena *arena, const struct item *item)
@@ -66,7 +66,7 @@ static void note_item(struct arena *arena, const struct item *item, struct tree 
 	if (item->verdict == VERDICT_REPLACE && item_is(item, "namespaces"))
 		add_note(arena, notes, "terminating",
 			 arena_printf(arena, "%s is stuck in its deletion: this ends that", place));
-	if (item->data_doomed)
+	if (item->data_at_risk)
 		add_note(arena, notes, "data at risk",
 			 arena_printf(arena,
 				      "%s: its volume has the reclaim policy Delete, and may be "
@@ -158,7 +158,8 @@ struct tree *undelete_document(const struct undelete *u, bool done, struct arena
 			continue;
 		struct tree *row = tree_map(arena);
 		tree_set_string(arena, row, "resource", object_id_resource(arena, &item->id));
-		tree_set_string(arena, row, "namespace", item->id.space[0] ? item->id.space : NULL);
+		tree_set_string(arena, row, "namespace",
+				item->id.namespace_[0] ? item->id.namespace_ : NULL);
 		tree_set_string(arena, row, "name", item->id.name);
 		tree_set_string(arena, row, "uid", item->uid);
 		tree_set_string(arena, row, "action", verdicts[item->verdict].action);

@@ -4,7 +4,7 @@
  *   connect.c   finds etcd and an API server; the names that were typed
  *   deletions.c what was deleted, and when
  *   find.c      which source still has the recovery point before
- *   past.c      the keys as they were then; which of them went with the object
+ *   source.c    the keys as they were then; which of them went with the object
  *   classify.c     what can be put back into the cluster as it is now
  *   show.c      the plan
  *   put.c       the lock, the writes, the Event; pause.c: the controller-manager meanwhile
@@ -35,20 +35,20 @@ struct undelete_settings {
 	const struct texts *exclude;
 };
 
-/* What a key says.  `group` is "" for most built-in resources, `space` for cluster-wide objects. */
+/* What a key says.  `group` is "" for most built-in resources, `namespace_` for cluster-wide objects. */
 struct object_id {
-	const char *resource, *group, *space, *name;
+	const char *resource, *group, *namespace_, *name;
 };
 
 /* RESOURCE[/NAME], as it was typed. */
 struct selector {
 	const char *typed, *word, *name;     /* name NULL: any */
 	const struct api_resource *resource; /* NULL: the API does not know the word (any more) */
-	const char *space;                   /* NULL: any */
+	const char *namespace_;              /* NULL: any */
 };
 
 /* An object that is asked for: by name, or by --since. */
-struct wanted {
+struct target {
 	const struct selector *selector; /* NULL: by --since */
 	const char *key;                 /* NULL: not known yet */
 	uint64_t began; /* revision of its deletion, or of that which took it along; 0: not known */
@@ -66,7 +66,7 @@ enum verdict {
 	VERDICT_LEFT_OUT,
 };
 
-/* An object of the past. */
+/* An object as it was before. */
 struct item {
 	struct etcd_record before; /* of events and the like without the value */
 	struct object_id id;
@@ -75,15 +75,15 @@ struct item {
 	bool chosen;               /* it is in the plan.  The others are only kept as owners */
 	bool complete;             /* with what was deleted with it; else it is only needed */
 	/* Other items; NULL: it has none, or that has not changed. */
-	struct item *space, *definition, *service, **owners;
+	struct item *namespace_, *crd, *service, **owners;
 	size_t owner_count;
 
 	/* Set by undelete_classify(), until its next call. */
 	const struct etcd_record *now; /* NULL: the key is absent */
 	enum verdict verdict;
 	const char *reason; /* why it is left out */
-	bool data_doomed;   /* a claim whose volume goes with it, and is not gone yet */
-	bool data_lost;     /* a claim whose volume is gone */
+	bool data_at_risk;  /* a PVC whose volume goes with it, and is not gone yet */
+	bool data_lost;     /* a PVC whose volume is gone */
 	const char *api;    /* where it is served: "/apis/apps/v1" */
 	unsigned depth;     /* of owners above it */
 
@@ -112,8 +112,8 @@ struct undelete {
 	size_t excluded_count;
 	bool locked; /* we hold the cluster's lock */
 
-	struct wanted *wanted;
-	size_t wanted_count;
+	struct target *targets;
+	size_t target_count;
 	struct tree *sources; /* list of texts: where the items come from */
 	struct items items;
 
@@ -159,7 +159,7 @@ int undelete_connect(const struct undelete_settings *settings, struct undelete *
 void undelete_release(struct undelete *u);
 #define undelete_scoped undelete_release
 
-/* Reads u->now anew, without values.  What was in u->now_arena is gone. */
+/* Reads u->now again, without values.  What was in u->now_arena is gone. */
 int undelete_list_now(struct undelete *u, struct err *err);
 
 /* False: the key is not that of an object. */
@@ -185,22 +185,22 @@ int undelete_list(struct undelete *u, struct err *err);
 /* Fills u->items and u->sources.  -1: KUBE, with CAUSE_MISSING: no source has what was named. */
 int undelete_find(struct undelete *u, struct err *err);
 
-/* --- past.c */
+/* --- source.c */
 
 /* The keys as they were at a revision: in a database, or with `db` NULL in etcd's own history. */
-struct past {
+struct source {
 	struct etcd_db *db;
 	uint64_t revision;
-	const char *message; /* for the plan */
-	bool by_deletion;    /* the revision was derived from the deletion of what is wanted */
+	const char *description; /* for the plan */
+	bool by_deletion;        /* the revision was derived from the deletion of a target */
 };
 
 /*
- * Adds to u->items each of the wanted objects that has no item yet and is whole in that past, with
+ * Adds to u->items each of the targets that has no item yet and is whole in that source, with
  * all that belongs to it, and sets its `item`.  -1: as etcd_records_list(), CORRUPT.
  */
-int past_take(struct undelete *u, const struct past *past, struct wanted wanted[], size_t count,
-	      struct err *err);
+int source_take(struct undelete *u, const struct source *source, struct target targets[],
+		size_t count, struct err *err);
 
 /* Points the items at each other, preferring chosen ones.  Sorts them by key. */
 void items_link(struct items *items, const char *prefix, struct arena *arena);

@@ -34,8 +34,8 @@ static int check_any_exists(const struct undelete *u, struct err *err)
 {
 	bool exists = false;
 
-	for (size_t i = 0; i < u->wanted_count; i++)
-		exists |= u->wanted[i].item && u->wanted[i].item->verdict != VERDICT_LEFT_OUT;
+	for (size_t i = 0; i < u->target_count; i++)
+		exists |= u->targets[i].item && u->targets[i].item->verdict != VERDICT_LEFT_OUT;
 	return exists ? 0 : err_set(err, ERR_KUBE, "nothing can be brought back");
 }
 
@@ -84,7 +84,7 @@ static int cmd_undelete(const struct options *opts, struct err *err)
 	const bool has_work = undelete_count(&u, VERDICT_PUT) ||
 			      undelete_count(&u, VERDICT_REPLACE) || unfinished;
 
-	if (!u.wanted_count && !refused)
+	if (!u.target_count && !refused)
 		return err_set(err, ERR_KUBE, "no deletion since %s was found",
 			       opts->history.since);
 	if (!options_is_dry_run(opts) || !output_is_document(opts->print.output) || refused)

@@ -58,18 +58,18 @@ static int compare_uids(const void *a, const void *b)
 }
 
 /* The first item with that word, in a list that is sorted by it. */
-static struct item *find_item(const struct items *items, item_word *word, const char *wanted)
+static struct item *find_item(const struct items *items, item_word *word, const char *text)
 {
-	size_t low = 0, high = wanted ? items->count : 0;
+	size_t low = 0, high = text ? items->count : 0;
 
 	while (low < high) {
 		const size_t middle = low + (high - low) / 2;
-		if (strcmp(word(items->list[middle]), wanted) < 0)
+		if (strcmp(word(items->list[middle]), text) < 0)
 			low = middle + 1;
 		else
 			high = middle;
 	}
-	return wanted && low < items->count && strcmp(word(items->list[low]), wanted) == 0
+	return text && low < items->count && strcmp(word(items->list[low]), text) == 0
 		       ? items->list[low]
 		       : NULL;
 }
@@ -104,15 +104,14 @@ void items_link(struct items *items, const char *prefix, struct arena *arena)
 		qsort(by_uid.list, by_uid.count, sizeof(struct item *), compare_uids);
 	for (size_t i = 0; i < items->count; i++) {
 		struct item *item = items->list[i];
-		item->space =
+		item->namespace_ =
 			find_item(items, key_of, object_id_namespace_key(keys, prefix, &item->id));
-		item->definition =
-			find_item(items, key_of, object_id_crd_key(keys, prefix, &item->id));
+		item->crd = find_item(items, key_of, object_id_crd_key(keys, prefix, &item->id));
 		if (item_is(item, "endpoints"))
 			item->service =
 				find_item(items, key_of,
 					  arena_printf(keys, "%s/services/specs/%s/%s", prefix,
-						       item->id.space, item->id.name));
+						       item->id.namespace_, item->id.name));
 		link_owners(item, &by_uid, arena);
 	}
 }
@@ -127,7 +126,7 @@ static bool is_taken_along(const struct item *item)
 	for (size_t i = 0; i < item->owner_count; i++)
 		if (is_complete(item->owners[i]))
 			return true;
-	return is_complete(item->space) || is_complete(item->definition) ||
+	return is_complete(item->namespace_) || is_complete(item->crd) ||
 	       is_complete(item->service);
 }
 
@@ -143,10 +142,10 @@ static void choose_dependents(const struct items *items)
 	for (size_t i = 0; i < items->count; i++) {
 		struct item *item = items->list[i];
 		item->chosen |= item->complete;
-		if (item->complete && item->space)
-			item->space->chosen = true;
-		if (item->complete && item->definition)
-			item->definition->chosen = true;
+		if (item->complete && item->namespace_)
+			item->namespace_->chosen = true;
+		if (item->complete && item->crd)
+			item->crd->chosen = true;
 	}
 }
 
@@ -168,24 +167,25 @@ static int add_stored_key(void *arg, const struct etcd_kv *kv, struct err *err)
 	return 0;
 }
 
-static int list_keys(struct undelete *u, const struct past *past, struct arena *arena,
+static int list_keys(struct undelete *u, const struct source *source, struct arena *arena,
 		     struct etcd_records *out, struct err *err)
 {
-	return past->db ? etcd_keys_each(past->db->keys, add_stored_key,
-					 &(struct listing){ arena, out }, err)
-			: etcd_records_list(u->etcd, u->prefix, past->revision, arena, out, err);
+	return source->db
+		       ? etcd_keys_each(source->db->keys, add_stored_key,
+					&(struct listing){ arena, out }, err)
+		       : etcd_records_list(u->etcd, u->prefix, source->revision, arena, out, err);
 }
 
-static int fetch_values(struct undelete *u, const struct past *past,
+static int fetch_values(struct undelete *u, const struct source *source,
 			struct etcd_record *const records[], size_t count, struct err *err)
 {
-	if (!past->db)
-		return etcd_records_fetch(u->etcd, records, count, past->revision, u->arena, err);
+	if (!source->db)
+		return etcd_records_fetch(u->etcd, records, count, source->revision, u->arena, err);
 	for (size_t i = 0; i < count; i++) {
 		const struct bolt_slice key = { (const uint8_t *)records[i]->key,
 						strlen(records[i]->key) };
 		struct etcd_kv kv;
-		if (!etcd_keys_find(past->db->keys, key, &kv) ||
+		if (!etcd_keys_find(source->db->keys, key, &kv) ||
 		    !etcd_record_decode(u->arena, kv.stored.data, kv.stored.len, true, records[i]))
 			return err_set(err, ERR_CORRUPT, "%.200s cannot be read", records[i]->key);
 	}
@@ -199,10 +199,10 @@ struct candidate {
 	struct object_id id;
 };
 
-static bool is_wanted(const struct wanted *wanted, const char *key, const struct object_id *id)
+static bool is_target(const struct target *target, const char *key, const struct object_id *id)
 {
-	return !wanted->item && (wanted->key ? strcmp(wanted->key, key) == 0
-					     : selector_matches(wanted->selector, id));
+	return !target->item && (target->key ? strcmp(target->key, key) == 0
+					     : selector_matches(target->selector, id));
 }
 
 /* A deletion may still be at work, so what has not changed yet may go with the root, too. */
@@ -211,14 +211,15 @@ static bool is_near(const struct candidate *root, const struct candidate *other)
 	const struct object_id *id = &other->id;
 	const size_t len = strlen(id->resource);
 
-	if (!id->space[0] && !id->group[0])
+	if (!id->namespace_[0] && !id->group[0])
 		return false;
 	if (text_same(root->id.resource, "customresourcedefinitions"))
 		return strncmp(root->id.name, id->resource, len) == 0 &&
 		       root->id.name[len] == '.' && strcmp(root->id.name + len + 1, id->group) == 0;
-	return id->space[0] &&
-	       text_same(id->space, text_same(root->id.resource, "namespaces") ? root->id.name
-									       : root->id.space);
+	return id->namespace_[0] &&
+	       text_same(id->namespace_, text_same(root->id.resource, "namespaces")
+						 ? root->id.name
+						 : root->id.namespace_);
 }
 
 static bool has_changed(const struct undelete *u, const struct etcd_record *before)
@@ -228,9 +229,9 @@ static bool has_changed(const struct undelete *u, const struct etcd_record *befo
 	return !now || now->modified != before->modified;
 }
 
-/* Makes an item, without its value, of each key that may matter.  None if no wanted key is there. */
+/* Makes an item, without its value, of each key that may matter.  None if no target is there. */
 static void find_candidates(struct undelete *u, const struct etcd_records *keys,
-			    const struct wanted wanted[], size_t count, struct items *out)
+			    const struct target targets[], size_t count, struct items *out)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	struct candidate *all = arena_alloc(arena, keys->count * sizeof(*all));
@@ -244,7 +245,7 @@ static void find_candidates(struct undelete *u, const struct etcd_records *keys,
 			continue;
 		known++;
 		for (size_t k = 0; k < count && found < count; k++)
-			if (is_wanted(&wanted[k], one->record->key, &one->id))
+			if (is_target(&targets[k], one->record->key, &one->id))
 				roots[found++] = one;
 	}
 	for (size_t i = 0; found && i < known; i++) {
@@ -261,7 +262,7 @@ static void find_candidates(struct undelete *u, const struct etcd_records *keys,
 	}
 }
 
-static int read_items(struct undelete *u, const struct past *past, const struct items *items,
+static int read_items(struct undelete *u, const struct source *source, const struct items *items,
 		      struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
@@ -274,7 +275,7 @@ static int read_items(struct undelete *u, const struct past *past, const struct 
 		if (!item->before.lease && !item_is(item, "events") && !item_is(item, "leases"))
 			records[count++] = &item->before;
 	}
-	if (fetch_values(u, past, records, count, err))
+	if (fetch_values(u, source, records, count, err))
 		return -1;
 	for (size_t i = 0; i < items->count; i++) {
 		struct item *item = items->list[i];
@@ -288,34 +289,35 @@ static int read_items(struct undelete *u, const struct past *past, const struct 
  * Else the deletion began earlier than this source knows.  An encrypted namespace does not show its
  * deletionTimestamp: by the time that its key goes, it is empty.
  */
-static bool is_intact(const struct past *past, const struct item *item)
+static bool is_intact(const struct source *source, const struct item *item)
 {
-	return !item || (!stored_object_is_deleting(item->object) &&
-			 (item->object || !holds_others(item->id.resource) || !past->by_deletion));
+	return !item ||
+	       (!stored_object_is_deleting(item->object) &&
+		(item->object || !holds_others(item->id.resource) || !source->by_deletion));
 }
 
-int past_take(struct undelete *u, const struct past *past, struct wanted wanted[], size_t count,
-	      struct err *err)
+int source_take(struct undelete *u, const struct source *source, struct target targets[],
+		size_t count, struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	scoped(etcd_records) struct etcd_records keys = { .list = NULL };
 	scoped(items) struct items items = { .list = NULL };
 	bool taken = false;
 
-	if (list_keys(u, past, arena, &keys, err))
+	if (list_keys(u, source, arena, &keys, err))
 		return -1;
-	find_candidates(u, &keys, wanted, count, &items);
-	if (read_items(u, past, &items, err))
+	find_candidates(u, &keys, targets, count, &items);
+	if (read_items(u, source, &items, err))
 		return -1;
 	items_link(&items, u->prefix, u->arena);
 	for (size_t i = 0; i < items.count; i++) {
 		struct item *item = items.list[i];
 		for (size_t k = 0; k < count; k++)
-			if (is_wanted(&wanted[k], item->before.key, &item->id) &&
-			    (!wanted[k].tried || past->revision < wanted[k].tried) &&
-			    is_intact(past, item) && is_intact(past, item->space) &&
-			    is_intact(past, item->definition)) {
-				wanted[k].item = item;
+			if (is_target(&targets[k], item->before.key, &item->id) &&
+			    (!targets[k].tried || source->revision < targets[k].tried) &&
+			    is_intact(source, item) && is_intact(source, item->namespace_) &&
+			    is_intact(source, item->crd)) {
+				targets[k].item = item;
 				taken = item->complete = true;
 			}
 	}
@@ -324,6 +326,6 @@ int past_take(struct undelete *u, const struct past *past, struct wanted wanted[
 	choose_dependents(&items);
 	for (size_t i = 0; i < items.count; i++)
 		items_add(&u->items, items.list[i]);
-	tree_add(u->sources, tree_new_string(u->arena, past->message));
+	tree_add(u->sources, tree_new_string(u->arena, source->description));
 	return 0;
 }

@@ -98,7 +98,7 @@ delete_mall() { timeout 120 "$KUBECTL" delete namespace mall 3>&-; }
 	background "$WORK/log" "$PLUGIN" undelete namespace/mall --yes
 	wait_for 120 "the writes" grep -q putting "$WORK/log" || fail "$(<"$WORK/log")"
 	end_process "$PID"
-	assert_not_equal "$(leftovers)" ''
+	run -0 plugin resume "$(locking_run)" --yes
 	comes_back
 }
 

@@ -236,7 +236,7 @@ put_widget() {
 	assert_output ''
 }
 
-@test "a run that was stopped is finished by the same command; another run's lock is respected" {
+@test "a run that was stopped is finished by the same command; no lock is ever taken over" {
 	local before
 	n create configmap owner
 	n create -f - <<-Y
@@ -249,13 +249,12 @@ put_widget() {
 		etcdctl put "/registry/configmaps/$NS/owner"
 	defer in_node rm -rf "${LOCK%/*}"
 
-	lock undelete-1 'ann at bastion'
+	lock undelete-1 "$(id -un) at $(hostname)"
 	run -1 undelete configmap/owner --yes
-	assert_output --partial 'ann at bastion'
+	assert_line --regexp '^hint: .*resume undelete-1'
 	run -0 on_node resume undelete-1 --yes
 	assert_output --partial 'undelete command'
 	run ! in_node test -e "$LOCK"
-	lock undelete-1 "$(id -un) at $(hostname)"
 	run -0 undelete configmap/owner --yes
 	n get configmap dependent
 	run ! in_node test -e "$LOCK"

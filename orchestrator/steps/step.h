@@ -237,6 +237,11 @@ int step_drop_run(struct node *, const struct play_ctx *, uint64_t, struct err *
 int probe_lock(struct node *node, const struct play_ctx *ctx, uint64_t deadline, bool *ours,
 	       struct err *err);
 /*
+ * Takes the lock for a run that plays no playbook; step_unlock_blank() with ctx->undoing removes all
+ * of it again.  ctx needs only run, operator and nodes.  -1: as probe_lock().
+ */
+int lock_without_state(struct node *, const struct play_ctx *, uint64_t, struct err *);
+/*
  * Removes lock and directory of a run that died before it wrote its state.json on any node.
  * ctx->undoing is set.  -1: UNSAFE, when the run did more than that, or has gone on meanwhile.
  */

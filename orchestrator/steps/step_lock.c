@@ -34,40 +34,59 @@ int probe_lock(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		lock.run, lock.run);
 }
 
-int step_lock_nodes(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-		    struct err *err)
+static int make_run_directory(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+			      struct err *err)
 {
 	scoped(mem) char *run = path_run(ctx, NULL);
 	scoped(mem) char *parked = path_run(ctx, "parked");
 	scoped(mem) char *originals = path_run(ctx, "originals");
 	scoped(mem) char *annotated = path_run(ctx, "annotated");
+
+	return node_run(
+		node, argv("install", "-d", "-m", "0700", RUNS, run, parked, originals, annotated),
+		deadline, NULL, err);
+}
+
+static int link_lock(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		     struct err *err)
+{
 	scoped(mem) char *text_path = path_run(ctx, "lock");
 	char when[21];
 	bool ours;
 	int status;
 
+	time_text(now_unix(), when);
+	scoped(mem) char *text =
+		mem_printf("run %s since %s by %s\n", ctx->run, when, ctx->operator);
+	/* link(2) fails when the name is taken: of two runs only one gets the lock */
+	if (node_write(node, text, strlen(text), text_path, 0600, deadline, err) ||
+	    node_try(node, argv("ln", "-T", text_path, LOCK_FILE), deadline, NULL, &status, err) ||
+	    probe_lock(node, ctx, deadline, &ours, err))
+		return -1;
+	return ours ? 0 : err_set(err, ERR_REMOTE, "cannot take the lock: ln: exit %d", status);
+}
+
+int lock_without_state(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		       struct err *err)
+{
+	return make_run_directory(node, ctx, deadline, err) ? -1
+							    : link_lock(node, ctx, deadline, err);
+}
+
+int step_lock_nodes(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		    struct err *err)
+{
+	scoped(mem) char *run = path_run(ctx, NULL);
+	bool ours;
+
 	if (probe_lock(node, ctx, deadline, &ours, err))
 		return -1;
 	if (ours)
 		return run_state_update_bump(node, ctx, deadline, err);
-	if (node_run(node,
-		     argv("install", "-d", "-m", "0700", RUNS, run, parked, originals, annotated),
-		     deadline, NULL, err))
+	if (make_run_directory(node, ctx, deadline, err) ||
+	    (ctx->holder[0] && run_state_write_holder(node, ctx, deadline, err)) ||
+	    run_state_write(node, ctx, deadline, err) || link_lock(node, ctx, deadline, err))
 		return -1;
-	time_text(now_unix(), when);
-	scoped(mem) char *text =
-		mem_printf("run %s since %s by %s\n", ctx->run, when, ctx->operator);
-	if ((ctx->holder[0] && run_state_write_holder(node, ctx, deadline, err)) ||
-	    run_state_write(node, ctx, deadline, err) ||
-	    node_write(node, text, strlen(text), text_path, 0600, deadline, err))
-		return -1;
-	/* link(2) fails when the name is taken: of two runs only one gets the lock */
-	if (node_try(node, argv("ln", "-T", text_path, LOCK_FILE), deadline, NULL, &status, err))
-		return -1;
-	if (probe_lock(node, ctx, deadline, &ours, err))
-		return -1;
-	if (!ours)
-		return err_set(err, ERR_REMOTE, "cannot take the lock: ln: exit %d", status);
 	return node_run(node, argv("sync", "-d", RUNS, run), deadline, NULL, err);
 }
 

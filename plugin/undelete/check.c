@@ -137,7 +137,7 @@ static int remove_unreadable(struct undelete *u, struct item *item, struct err *
 	scoped(http_answer) struct http_answer answer = { 0 };
 	struct err ignored = ERR_INIT;
 
-	if (!u->locked || !removal.expected ||
+	if (!u->run || !removal.expected ||
 	    !stored_object_is_encrypted(item->before.value, item->before.len) ||
 	    kube_do(u->api, path, NULL, deadline_in(UNDELETE_ASK_MS), &answer, &ignored))
 		return 0;
@@ -183,7 +183,7 @@ static int check_all(struct undelete *u, bool *hopeful, struct err *err)
 	*hopeful = false;
 	for (size_t i = 0; i < u->items.count; i++) {
 		struct item *item = u->items.list[i];
-		if (((u->locked && item_is_written(item)) || item_is_back(item)) && item->api &&
+		if (((u->run && item_is_written(item)) || item_is_back(item)) && item->api &&
 		    !item->undecryptable)
 			items_add(&all, item);
 	}

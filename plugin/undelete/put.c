@@ -1,6 +1,6 @@
 /*
  * No journal is needed: each key is put only if it is absent, so the next run finds what is left to
- * do.  For that it may take over the lock of a run that was stopped.
+ * do.
  */
 #include "plugin/undelete/undelete.h"
 
@@ -9,75 +9,76 @@
 #include "plugin/cli/progress.h"
 #include "plugin/restore/plan.h"
 #include "plugin/run/find_run.h"
-#include "service/service.h"
-#include "steps/run_state.h"
 
 #include <stdlib.h>
 
-#define DRAFT RUNS "/.undelete-lock"
-
 enum {
-	ABANDONED_S = 10 * 60, /* after that, somebody else's lock is taken over, too */
 	SERVED_MS = 15 * 1000, /* for a CRD to be served */
 	SETTLE_MS = 3000,      /* for the new garbage collector to look at the objects */
 };
 
 struct run {
 	struct undelete *u;
-	const char *name, *operator;
-	bool reached[CLUSTER_MEMBERS_MAX], left[CLUSTER_MEMBERS_MAX];
 	struct pause pause;
 	struct progress progress;
 };
 
-static void run_begin(struct run *run, struct undelete *u)
+/* --- the cluster's lock */
+
+static int run_on_reached(struct undelete *u, node_fn *fn, struct play_ctx *ctx, struct err *err)
 {
+	bool reached[FLEET_MAX] = { false };
+
+	for (size_t i = 0; i < cluster_host_count(&u->found.cluster); i++)
+		reached[i] = u->found.found[i].reached;
+	return fleet_run(u->found.fleet, fn, ctx, reached, err);
+}
+
+static int check_lock(struct node *node, void *ctx, struct err *err)
+{
+	bool ours;
+
+	return probe_lock(node, ctx, deadline_in(UNDELETE_ASK_MS), &ours, err);
+}
+
+static int lock_node(struct node *node, void *ctx, struct err *err)
+{
+	return lock_without_state(node, ctx, deadline_in(UNDELETE_ASK_MS), err);
+}
+
+static int unlock_node(struct node *node, void *ctx, struct err *err)
+{
+	return step_unlock_blank(node, ctx, deadline_in(UNDELETE_ASK_MS), err);
+}
+
+int undelete_locked(struct undelete *u, node_fn *fn, void *arg, struct err *err)
+{
+	struct fleet *fleet = u->found.fleet;
+	struct play_ctx ctx = {
+		.operator= plan_operator(u->arena),
+		.nodes = arena_alloc(u->arena, FLEET_MAX * sizeof(struct play_node)),
+		.undoing = true, /* so that nothing of the run stays */
+	};
+	struct err why = ERR_INIT;
 	uint32_t random;
 
 	random_bytes(&random, sizeof(random));
-	*run = (struct run){ .u = u,
-			     .name = arena_printf(u->arena, UNDELETE_RUN "%08x", random),
-			     .operator= plan_operator(u->arena),
-			     .progress.quiet = u->settings->print->quiet };
-	for (size_t i = 0; i < cluster_host_count(&u->found.cluster); i++)
-		run->reached[i] = u->found.found[i].reached;
-}
-
-/* --- the lock: "run NAME since TIME by WHO", as a playbook writes it */
-
-static bool may_take_over(const struct run *run, const struct lock *lock)
-{
-	scoped(mem) char *ours = mem_printf(" by %s", run->operator);
-	const char *since = strstr(lock->message, " since ");
-	scoped(mem) char *when = mem_printf("%.20s", since ? since + strlen(" since ") : "");
-	uint64_t time;
-
-	return run_is_undelete(lock->run) &&
-	       (text_ends(lock->message, ours) ||
-		(!parse_time(when, &time) && time + ABANDONED_S < now_unix()));
-}
-
-static int check_lock(struct node *node, void *arg, struct err *err)
-{
-	struct run *run = arg;
-	struct lock lock;
-
-	if (run_state_read_lock(node, deadline_in(UNDELETE_ASK_MS), &lock, err))
+	snprintf(ctx.run, sizeof(ctx.run), UNDELETE_RUN "%08x", random);
+	u->run = arena_strdup(u->arena, ctx.run);
+	if (fleet_catch_signals(fleet, NULL, NULL, err))
 		return -1;
-	run->left[node->index] = lock.run[0];
-	if (!lock.run[0] || may_take_over(run, &lock))
-		return 0;
-	err_set(err, ERR_UNSAFE, "another run holds the lock: %s", lock.message);
-	return err_hint(err, "if that run's process is gone: kubectl etcd-backup resume %s",
-			lock.run);
+	const int failed = run_on_reached(u, lock_node, &ctx, err) ||
+			   fleet_run_on(fleet, u->node->index, fn, arg, err);
+	fleet_forget_cancel(fleet);
+	if (run_on_reached(u, unlock_node, &ctx, &why))
+		print_warning("the lock stays: %s.  To remove it: kubectl etcd-backup resume %s",
+			      why.text, ctx.run);
+	return failed ? -1 : 0;
 }
 
 int undelete_is_unfinished(struct undelete *u, bool *left, struct err *err)
 {
-	struct run run;
-
-	run_begin(&run, u);
-	if (fleet_run(u->found.fleet, check_lock, &run, run.reached, err) ||
+	if (run_on_reached(u, check_lock, &(struct play_ctx){ .run = "" }, err) ||
 	    undelete_check(u, 0, err))
 		return -1;
 	*left = false;
@@ -85,50 +86,7 @@ int undelete_is_unfinished(struct undelete *u, bool *left, struct err *err)
 		*left |= u->items.list[i]->error != NULL;
 		u->items.list[i]->error = NULL;
 	}
-	for (size_t i = 0; i < CLUSTER_MEMBERS_MAX; i++)
-		*left |= run.left[i];
 	return 0;
-}
-
-static int lock_node(struct node *node, void *arg, struct err *err)
-{
-	struct run *run = arg;
-	const uint64_t deadline = deadline_in(UNDELETE_ASK_MS);
-	struct lock lock;
-	char now[21];
-
-	time_text(now_unix(), now);
-	scoped(mem) char *text =
-		mem_printf("run %s since %s by %s\n", run->name, now, run->operator);
-	if (check_lock(node, run, err) ||
-	    node_run(node, argv("install", "-d", "-m", "0700", RUNS), deadline, NULL, err) ||
-	    node_write(node, text, strlen(text), DRAFT, 0600, deadline, err))
-		return -1;
-	/* link(2) fails when the name is taken: of two runs only one gets the lock */
-	if (node_run(node, argv("ln", run->left[node->index] ? "-fT" : "-T", DRAFT, LOCK_FILE),
-		     deadline, NULL, err) ||
-	    node_run(node, argv("rm", "-f", DRAFT), deadline, NULL, err) ||
-	    run_state_read_lock(node, deadline, &lock, err))
-		return err_in(err, "cannot take the lock");
-	/* the draft may have been that of another run */
-	return text_same(lock.run, run->name)
-		       ? 0
-		       : err_set(err, ERR_UNSAFE, "another run holds the lock: %s", lock.message);
-}
-
-static int unlock_node(struct node *node, void *arg, struct err *err)
-{
-	const struct run *run = arg;
-	const uint64_t deadline = deadline_in(UNDELETE_ASK_MS);
-	struct lock lock;
-	int ignored;
-
-	if (run_state_read_lock(node, deadline, &lock, err) ||
-	    node_run(node,
-		     argv("rm", "-f", DRAFT, text_same(lock.run, run->name) ? LOCK_FILE : NULL),
-		     deadline, NULL, err))
-		return -1;
-	return node_try(node, argv("rmdir", RUNS), deadline, NULL, &ignored, err);
 }
 
 /* --- the writes */
@@ -210,8 +168,8 @@ static const char *event_message(const struct run *run, size_t count)
 			names = arena_join_list(u->arena, names, ", ",
 						object_id_text(u->arena, &u->targets[i].item->id));
 	return arena_printf(u->arena, "%s brought back %.600s%s (%zu objects), from %.250s",
-			    run->operator, names, u->target_count > 10 ? ", ..." : "", count,
-			    u->sources->first->text);
+			    plan_operator(u->arena), names, u->target_count > 10 ? ", ..." : "",
+			    count, u->sources->first->text);
 }
 
 /* An earlier run may have been stopped before its Event. */
@@ -289,7 +247,6 @@ static int put_and_check(struct node *node, void *arg, struct err *err)
 	struct undelete *u = run->u;
 	struct err why = ERR_INIT;
 
-	u->locked = true;
 	progress_line(&run->progress, "ending the leading kube-controller-manager");
 	if (pause_begin(u, &run->pause, err) || classify_again(u, err) || write_items(run, err) ||
 	    pause_end(u, &run->pause, err))
@@ -303,14 +260,6 @@ static int put_and_check(struct node *node, void *arg, struct err *err)
 	if (pause_wait_leader(u, &run->pause, err) || probe_pause(node, SETTLE_MS, err))
 		return -1;
 	return undelete_check(u, 0, err);
-}
-
-static int end_pause(struct node *node, void *arg, struct err *err)
-{
-	struct run *run = arg;
-
-	(void)node;
-	return pause_end(run->u, &run->pause, err);
 }
 
 static int report_missing(const struct undelete *u, struct err *err)
@@ -335,21 +284,12 @@ static int report_missing(const struct undelete *u, struct err *err)
 
 int undelete_put(struct undelete *u, struct err *err)
 {
-	struct fleet *fleet = u->found.fleet;
+	struct run run = { .u = u, .progress.quiet = u->settings->print->quiet };
 	struct err why = ERR_INIT;
-	struct run run;
+	const int failed = undelete_locked(u, put_and_check, &run, err);
 
-	run_begin(&run, u);
-	if (fleet_catch_signals(fleet, NULL, NULL, err))
-		return -1;
-	int failed = fleet_run(fleet, lock_node, &run, run.reached, err) ||
-		     fleet_run_on(fleet, u->node->index, put_and_check, &run, err);
-	fleet_forget_cancel(fleet);
-	if (fleet_run_on(fleet, u->node->index, end_pause, &run, &why))
+	if (pause_end(u, &run.pause, &why))
 		print_warning("controllers start in half a minute: %s", why.text);
-	if (fleet_run(fleet, unlock_node, &run, run.reached, &why))
-		print_warning("the lock stays: %s.  To remove it: kubectl etcd-backup resume %s",
-			      why.text, run.name);
 	if (failed && !err->hint[0])
 		err_hint(err, "the same command finishes the work");
 	return failed ? -1 : report_missing(u, err);

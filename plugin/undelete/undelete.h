@@ -110,7 +110,7 @@ struct undelete {
 	struct api_resources resources;
 	struct selector *excluded;
 	size_t excluded_count;
-	bool locked; /* we hold the cluster's lock */
+	const char *run; /* its name in the cluster's lock; NULL: we have only looked so far */
 
 	struct target *targets;
 	size_t target_count;
@@ -228,10 +228,16 @@ struct tree *undelete_document(const struct undelete *u, bool done, struct arena
 /* --- put.c */
 
 /*
- * Whether a run that was stopped has left its lock, or objects that the API does not show.  Changes
- * nothing.  -1: UNSAFE, another run holds the lock.
+ * Whether a run that was stopped has left objects that the API does not show.  Changes nothing.
+ * -1: UNSAFE, another run holds the lock.
  */
 int undelete_is_unfinished(struct undelete *u, bool *left, struct err *err);
+
+/*
+ * Calls fn on the worker of u->node, with the lock of every node that answers.  Signals cancel it.
+ * -1: UNSAFE (another run holds the lock), or fn's error.
+ */
+int undelete_locked(struct undelete *u, node_fn *fn, void *arg, struct err *err);
 
 /*
  * Carries out the plan, and checks the result.  Catches signals.  -1: ALARM (an object is missing at
@@ -265,7 +271,7 @@ int undelete_check_etcd(struct undelete *u, struct err *err);
 
 /*
  * Reads what was written, or is back, through the API, and sets each `trouble`.  Waits up to
- * `patience_ms` for what is missing.  With u->locked, an object that we or an earlier run wrote and
+ * `patience_ms` for what is missing.  With u->run, an object that we or an earlier run wrote and
  * the API server cannot decrypt is removed again.
  * -1: only if the run must end (CANCELLED), or that removal fails.
  */

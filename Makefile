@@ -118,7 +118,7 @@ $(BUILD)/$(1)/plugin.a: $(patsubst %.c,$(BUILD)/$(1)/%.o,$(filter-out plugin/mai
 $(patsubst %.c,$(BUILD)/$(1)/test/%,$(filter-out $(PLAY_TESTS),$(TEST_SRC) $(E2E_SRC))): $(BUILD)/$(1)/test/%: \
 		$(BUILD)/$(1)/%.o $(BUILD)/$(1)/orchestrator/node/test/node_dir.o $(BUILD)/$(1)/plugin.a $(BUILD)/$(1)/lib.a
 	@mkdir -p $$(@D)
-	$$(CC) $(2) $(FAST_LD) -o $$@ $$^ $(BUILD)/$(1)/lib.a $$(PKG_LIBS) -lpthread
+	$$(CC) $(2) $(FAST_LD) -o $$@ -Wl,--start-group $$^ -Wl,--end-group $$(PKG_LIBS) -lpthread
 
 # Playbooks run on fake nodes: fake_etcd.c stands in for etcd_api.c and kube_client.c, fake_clock.c for time, fake_journal.c for the journal's disk.
 # muldefs: if a function is defined twice, the fake wins.
@@ -126,7 +126,7 @@ $(patsubst %.c,$(BUILD)/$(1)/test/%,$(PLAY_TESTS)): $(BUILD)/$(1)/test/%: \
 		$(BUILD)/$(1)/%.o $(FAKES:%.c=$(BUILD)/$(1)/%.o) $(BUILD)/$(1)/orchestrator/node/test/node_dir.o \
 		$(BUILD)/$(1)/plugin.a $(BUILD)/$(1)/lib.a
 	@mkdir -p $$(@D)
-	$$(CC) $(2) $(FAST_LD) $(FAKE_TIME) -Wl,-z,muldefs -o $$@ $$^ $(BUILD)/$(1)/lib.a $$(PKG_LIBS) -lpthread
+	$$(CC) $(2) $(FAST_LD) $(FAKE_TIME) -Wl,-z,muldefs -o $$@ -Wl,--start-group $$^ -Wl,--end-group $$(PKG_LIBS) -lpthread
 endef
 $(eval $(call flavour,plain,$(HARDEN)))
 $(eval $(call flavour,asan,$(SAN_asan)))

@@ -299,28 +299,28 @@ static void test_cut_put(void)
 /* A sink that the server's death surprises, and one that has enough itself. */
 static int cut_once(struct sink *sink, const void *data, size_t len, struct err *err)
 {
-	struct evaluate *evaluate = (struct evaluate *)sink;
+	struct checker *checker = (struct checker *)sink;
 
-	if (evaluate->got == 0)
+	if (checker->got == 0)
 		cut_sessions();
-	return evaluate_write(sink, data, len, err);
+	return checker_write(sink, data, len, err);
 }
 
 static void test_cut_get(void)
 {
 	scoped(mem) char *path = NULL;
 	scoped(store) struct store *store = begin("cutget", &path);
-	struct evaluate evaluate = evaluate_new();
+	struct checker checker = checker_new();
 	struct err err = ERR_INIT;
 
 	CHECK_INT(put_object(store, "a", BIG, 1000000, &err), 0);
-	evaluate.sink.write = cut_once;
-	CHECK_INT(store_get(store, "a", &evaluate.sink, &err), -1);
+	checker.sink.write = cut_once;
+	CHECK_INT(store_get(store, "a", &checker.sink, &err), -1);
 	CHECK_INT(err.code, ERR_SSH);
-	CHECK(!evaluate.ended && !evaluate.wrong);
-	evaluate = evaluate_new();
-	evaluate.stop_at = MIB;
-	CHECK_INT(store_get(store, "a", &evaluate.sink, &err), -1);
+	CHECK(!checker.ended && !checker.wrong);
+	checker = checker_new();
+	checker.stop_at = MIB;
+	CHECK_INT(store_get(store, "a", &checker.sink, &err), -1);
 	CHECK_STR(err.text, "the sink has had enough");
 	check_list(store, "", "a:67108864 ");
 	CHECK_INT(store_remove(store, "a", &err), 0);

@@ -47,50 +47,50 @@ static inline int put_object(struct store *store, const char *name, uint64_t siz
 }
 
 /* A sink that compares the bytes. */
-struct evaluate {
+struct checker {
 	struct sink sink;
 	uint64_t got, stop_at; /* 0: never */
 	bool ended, wrong;
 };
 
-static inline int evaluate_write(struct sink *sink, const void *data, size_t len, struct err *err)
+static inline int checker_write(struct sink *sink, const void *data, size_t len, struct err *err)
 {
-	struct evaluate *evaluate = (struct evaluate *)sink;
+	struct checker *checker = (struct checker *)sink;
 
 	for (size_t i = 0; i < len; i++)
-		evaluate->wrong |= ((const unsigned char *)data)[i] != byte_at(evaluate->got + i);
-	evaluate->got += len;
-	if (evaluate->stop_at && evaluate->got >= evaluate->stop_at)
+		checker->wrong |= ((const unsigned char *)data)[i] != byte_at(checker->got + i);
+	checker->got += len;
+	if (checker->stop_at && checker->got >= checker->stop_at)
 		return err_set(err, ERR_FILE, "the sink has had enough");
 	return 0;
 }
 
-static inline int evaluate_end(struct sink *sink, struct err *err)
+static inline int checker_end(struct sink *sink, struct err *err)
 {
-	struct evaluate *evaluate = (struct evaluate *)sink;
+	struct checker *checker = (struct checker *)sink;
 
 	(void)err;
-	evaluate->ended = true;
+	checker->ended = true;
 	return 0;
 }
 
-static inline struct evaluate evaluate_new(void)
+static inline struct checker checker_new(void)
 {
-	return (struct evaluate){ .sink = { .write = evaluate_write, .end = evaluate_end } };
+	return (struct checker){ .sink = { .write = checker_write, .end = checker_end } };
 }
 
 /* The object exists, with the right bytes. */
 static inline void check_object(struct store *store, const char *name, uint64_t size)
 {
-	struct evaluate evaluate = evaluate_new();
+	struct checker checker = checker_new();
 	struct store_object object = { NULL, 0, 0 };
 	struct err err = ERR_INIT;
 	bool missing = true;
 
-	CHECK_INT(store_get(store, name, &evaluate.sink, &err), 0);
+	CHECK_INT(store_get(store, name, &checker.sink, &err), 0);
 	CHECK_STR(err.text, "");
-	CHECK(evaluate.ended && !evaluate.wrong);
-	CHECK_INT(evaluate.got, size);
+	CHECK(checker.ended && !checker.wrong);
+	CHECK_INT(checker.got, size);
 	CHECK_INT(store_stat(store, name, &object, &missing, &err), 0);
 	CHECK_STR(object.name, name);
 	CHECK_INT(object.size, size);
@@ -100,7 +100,7 @@ static inline void check_object(struct store *store, const char *name, uint64_t 
 
 static inline void check_missing(struct store *store, const char *name)
 {
-	struct evaluate evaluate = evaluate_new();
+	struct checker checker = checker_new();
 	struct store_object object = { NULL, 0, 0 };
 	struct err err = ERR_INIT;
 	bool missing = false;
@@ -108,9 +108,9 @@ static inline void check_missing(struct store *store, const char *name)
 	CHECK_INT(store_stat(store, name, &object, &missing, &err), -1);
 	CHECK_INT(err.code, ERR_STORE);
 	CHECK(missing);
-	CHECK_INT(store_get(store, name, &evaluate.sink, &err), -1);
+	CHECK_INT(store_get(store, name, &checker.sink, &err), -1);
 	CHECK_ERR(err, ERR_STORE, name);
-	CHECK(!evaluate.ended);
+	CHECK(!checker.ended);
 }
 
 static inline int add_name(void *arg, const struct store_object *object, struct err *err)

@@ -206,7 +206,7 @@ static void test_strangers(void)
 	scoped(mem) char *fifo = mem_printf("%s/fifo", dir);
 	scoped(mem) char *directory = mem_printf("%s/directory", dir);
 	scoped(mem) char *link = mem_printf("%s/dangling", dir);
-	struct checker checker = evaluate_new();
+	struct checker checker = checker_new();
 	struct store_object object;
 	struct err err = ERR_INIT;
 	bool missing = true;
@@ -397,7 +397,7 @@ static void test_cancel(void)
 	CHECK_INT(put_bytes(store_put_sink(put), 0, 1000, 1000, &err), -1);
 	CHECK_INT(err.code, ERR_CANCELLED);
 	store_put_free(put);
-	struct checker checker = evaluate_new();
+	struct checker checker = checker_new();
 	CHECK_INT(store_get(store, "a", &checker.sink, &err), -1);
 	CHECK_INT(err.code, ERR_CANCELLED);
 	CHECK(!checker.ended);
@@ -418,7 +418,7 @@ static int stop_here(void *arg, const struct store_object *object, struct err *e
 static void test_sink_fails(void)
 {
 	struct store *store = open_test_store();
-	struct checker checker = evaluate_new();
+	struct checker checker = checker_new();
 	struct err err = ERR_INIT;
 
 	CHECK_INT(put_object(store, "a", 3000000, 100000, &err), 0);

@@ -264,7 +264,7 @@ static void test_backup_age(void)
 	}
 }
 
-static void test_log_lag(void)
+static void test_wal_lag(void)
 {
 	for (uint64_t lag = 6 * 60; lag < HOUR; lag += 30 * 60) {
 		struct made m;
@@ -273,7 +273,7 @@ static void test_log_lag(void)
 		m.catalog.entries[0].wal_since = NOW - HOUR;
 		m.catalog.entries[0].wal_until = NOW - lag;
 		evaluate_backup(&m, 0);
-		check_alarm(&m, lag == 6 * 60 ? NULL : "log... 36m old");
+		check_alarm(&m, lag == 6 * 60 ? NULL : "WAL... 36m old");
 		free_cluster(&m);
 	}
 }
@@ -713,4 +713,4 @@ TESTS(TEST(test_well), TEST(test_down), TEST(test_no_leader), TEST(test_alarms),
       TEST(test_which_backup), TEST(test_uid), TEST(test_degraded), TEST(test_no_backup),
       TEST(test_many_alarms), TEST(test_advice), TEST(test_next_step), TEST(test_growth),
       TEST(test_table), TEST(test_started_empty), TEST(test_apiservers),
-      TEST(test_checks_of_a_restore), TEST(test_document), TEST(test_log_lag))
+      TEST(test_checks_of_a_restore), TEST(test_document), TEST(test_wal_lag))

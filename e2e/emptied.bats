@@ -30,7 +30,11 @@ setup() {
 	etcdctl del --prefix /registry
 	put_uid 22222222
 	sleep 1 # times are in whole seconds
-	on_node save --to "$WORK/store" --force-cluster
+	run -1 on_node save --to "$WORK/store" --allow-recreated
+	assert_line --regexp '^hint: .*--allow-empty'
+	run -1 on_node save --to "$WORK/store" --allow-empty
+	assert_line --regexp '^hint: .*--allow-recreated'
+	on_node save --to "$WORK/store" --allow-empty --allow-recreated
 	run -3 on_node status --from "$WORK/store"
 	assert_line --regexp "^alarm .*lost its data.*last good snapshot is $GOOD"
 }

@@ -152,7 +152,7 @@ shim() {
 		--initial-advertise-peer-urls "$peer"
 	etcd_start
 	sleep 1 # for another name
-	on_node save --to "$STORE" --force-cluster
+	on_node save --to "$STORE"
 	etcd_stop
 	rm -r "$data"
 	mv "$WORK/before" "$data"

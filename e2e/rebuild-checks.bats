@@ -62,5 +62,5 @@ serve() {
 	sed -i s/:v1.37.2/:v1.36.3/ "$WORK"/root/etc/kubernetes/manifests/*
 	run -1 rebuild "${flags[@]}"
 	assert_line --regexp '^error: .*v1.36.3.*v1.37.2'
-	run -0 rebuild "${flags[@]}" --force-cluster
+	run -0 rebuild "${flags[@]}" --force-version
 }

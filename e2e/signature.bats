@@ -93,7 +93,7 @@ assert_harmless() {
 	run -6 plugin inspect "$STORE/forged.db"
 	run -6 plugin copy forged --from "$STORE" --to "$WORK/copy"
 	run -6 plugin list --from "$STORE" --check
-	run -6 on_node restore forged --from "$STORE" --dry-run=server --force-cluster --skip-hash-check
+	run -6 on_node restore forged --from "$STORE" --dry-run=server --force-signer --skip-hash-check
 	assert_good_is_latest
 	assert_harmless
 }
@@ -116,7 +116,7 @@ assert_harmless() {
 	forge_as_stranger .
 	run -0 plugin verify forged --from "$STORE"
 	assert_line --regexp "^signature .*CN=evil.*$EVIL_CA"
-	assert_plan 6 failed forged --force-cluster
+	assert_plan 6 failed forged --force-signer
 	run -6 on_node drill forged --from "$STORE"
 	run -6 on_node extract forged node/cp-1 --from "$STORE"
 	assert_harmless
@@ -129,11 +129,14 @@ assert_harmless() {
 	assert_plan 0 not-made forged --skip-hash-check
 }
 
-@test "a snapshot that names the stranger's CA needs --force-cluster and the snapshot's name" {
+@test "a snapshot that names the stranger's CA needs two flags and the snapshot's name" {
 	forge_as_stranger ".cluster.caFingerprint = \"$EVIL_CA\""
 	assert_plan 6 failed latest
-	run -1 on_node restore latest --from "$STORE" --dry-run=server --force-cluster
-	assert_plan 0 not-made forged --force-cluster
+	run -1 on_node restore latest --from "$STORE" --dry-run=server --force-signer
+	assert_plan 6 failed forged --force-other-cluster
+	run -1 on_node restore forged --from "$STORE" --dry-run=server --force-signer
+	assert_line --regexp '^hint: .*--force-other-cluster'
+	assert_plan 0 not-made forged --force-signer --force-other-cluster
 	assert_harmless
 }
 

@@ -175,7 +175,7 @@ void pki_fingerprints_evaluate(struct discovery *d, const struct pki_fingerprint
 {
 	const char *ca = before->cluster.ca_fingerprint;
 
-	/* without --force-cluster that is an error, found earlier */
+	/* without --force-other-cluster that is an error, found earlier */
 	if (ca && d->cluster.ca_fingerprint && strcmp(ca, d->cluster.ca_fingerprint) != 0)
 		discover_warn(d, "the etcd CA differs from that of the snapshot: the snapshot is "
 				 "from a different cluster, or this cluster's CA was replaced");

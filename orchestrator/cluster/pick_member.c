@@ -129,7 +129,7 @@ static int refuse_all(const struct discovery *d, const char *name, bool degraded
 	err->lasts = true;
 	return err_hint(err,
 			"restore a snapshot: kubectl etcd-backup help disaster.  If the cluster is "
-			"meant to be like this: save --force-cluster");
+			"meant to be like this: save --allow-empty");
 }
 
 int pick_member(const struct discovery *d, const char *name, bool degraded, size_t *chosen,

@@ -40,8 +40,8 @@ const struct catalog_entry *base_snapshot_choose(const struct snapshot_settings 
 	for (size_t i = 0; i < all; i++)
 		if (clusters_selects(settings->store->cluster_name, &catalog->entries[i]))
 			catalog->entries[catalog->count++] = catalog->entries[i];
-	const struct catalog_entry *oldest = latest_snapshot_choose(catalog, settings->store->from,
-								    settings->force_cluster, err);
+	const struct catalog_entry *oldest =
+		latest_snapshot_choose(catalog, settings->store->from, settings->force_signer, err);
 	if (!oldest || base_snapshot_is_before(&oldest->metadata, target))
 		return oldest;
 	const struct catalog_entry *base = base_snapshot_older(catalog, oldest, target, 0);

@@ -120,7 +120,7 @@ int step_check_drill(struct node *node, const struct play_ctx *ctx, uint64_t dea
 	return check_ports(node, ctx, deadline, err);
 }
 
-/* Copies the binary of --etcd, or else of the running etcd, into the run's directory. */
+/* Copies the binary of --upload-etcd, or else of the running etcd, into the run's directory. */
 static int fetch_etcd(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		      struct err *err)
 {
@@ -135,9 +135,9 @@ static int fetch_etcd(struct node *node, const struct play_ctx *ctx, uint64_t de
 	}
 	if (!own_program_fetch(node, ctx, "etcd", DRILL_ETCD, deadline, err))
 		return 0;
-	return err->code == ERR_REMOTE
-		       ? err_hint(err, "pass --etcd FILE; it must match the cluster's etcd version")
-		       : -1;
+	return err->code == ERR_REMOTE ? err_hint(err, "pass --upload-etcd FILE; it must match the "
+						       "cluster's etcd version")
+				       : -1;
 }
 
 /* The program may need libraries that only its image has. */
@@ -156,9 +156,8 @@ static int try_etcd(struct node *node, const struct play_ctx *ctx, uint64_t dead
 	if (status || !at) {
 		err_set(err, ERR_REMOTE,
 			"the etcd binary does not run outside its container: exit %d", status);
-		return err_hint(
-			err,
-			"pass a statically linked etcd of the cluster's version with --etcd FILE");
+		return err_hint(err, "pass a statically linked etcd of the cluster's version with "
+				     "--upload-etcd FILE");
 	}
 	at += strlen(message);
 	snprintf(drill->version, sizeof(drill->version), "%.*s", (int)strcspn(at, "\r\n "), at);

@@ -198,22 +198,22 @@ const struct catalog_entry *latest_snapshot_find(const struct catalog *catalog, 
 }
 
 const struct catalog_entry *latest_snapshot_choose(const struct catalog *catalog, const char *url,
-						   bool force_cluster, struct err *err)
+						   bool force_signer, struct err *err)
 {
 	const struct catalog_entry *latest = latest_snapshot_find(catalog, url, err);
 
 	if (!latest)
 		return NULL;
-	if (!force_cluster || !find_rival(catalog, latest))
+	if (!force_signer || !find_rival(catalog, latest))
 		return latest;
 	err_set(err, ERR_UNSAFE,
-		"latest: with --force-cluster nothing tells which of these CAs was yours");
+		"latest: with --force-signer nothing tells which of these CAs was yours");
 	err_hint(err, "name a snapshot: list --from %s -o json shows the signerCA of each", url);
 	return NULL;
 }
 
 const char *latest_snapshot_name(struct store *store, const char *url, const char *cluster,
-				 bool force_cluster, struct arena *arena, struct err *err)
+				 bool force_signer, struct arena *arena, struct err *err)
 {
 	scoped(catalog) struct catalog catalog = { .arena = NULL };
 
@@ -225,6 +225,6 @@ const char *latest_snapshot_name(struct store *store, const char *url, const cha
 		if (clusters_selects(cluster, &catalog.entries[i]))
 			catalog.entries[catalog.count++] = catalog.entries[i];
 	const struct catalog_entry *latest =
-		latest_snapshot_choose(&catalog, url, force_cluster, err);
+		latest_snapshot_choose(&catalog, url, force_signer, err);
 	return latest ? arena_strdup(arena, latest->name) : NULL;
 }

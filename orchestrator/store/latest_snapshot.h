@@ -15,10 +15,10 @@
 const struct catalog_entry *latest_snapshot_find(const struct catalog *catalog, const char *url,
 						 struct err *err);
 
-/* The same, but also UNSAFE: there are signatures of several CAs, and --force-cluster would accept any. */
+/* The same, but also UNSAFE: there are signatures of several CAs, and --force-signer would accept any. */
 const struct catalog_entry *latest_snapshot_choose(const struct catalog *catalog, const char *url,
-						   bool force_cluster, struct err *err);
+						   bool force_signer, struct err *err);
 
 /* The name of that snapshot, in the arena, among those of `cluster`.  NULL: also the store's error. */
 const char *latest_snapshot_name(struct store *store, const char *url, const char *cluster,
-				 bool force_cluster, struct arena *arena, struct err *err);
+				 bool force_signer, struct arena *arena, struct err *err);

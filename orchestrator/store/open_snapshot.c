@@ -51,7 +51,7 @@ static int find_store(const struct snapshot_settings *settings, const char *name
 	if (strcmp(at->name, "latest") != 0)
 		return 0;
 	const char *latest = latest_snapshot_name(at->store, url, settings->store->cluster_name,
-						  settings->force_cluster, out->arena, err);
+						  settings->force_signer, out->arena, err);
 	if (!latest)
 		return err_in(err, "%s", url);
 	at->name = out->name = latest;

@@ -23,7 +23,9 @@ struct recovery;
 struct snapshot_settings {
 	const struct store_options *store;
 	struct snapshot_keys *keys; /* they are read when a snapshot needs them */
-	bool skip_hash_check, force_cluster, quiet;
+	bool force_signer;          /* it may be signed under another etcd CA than the cluster's */
+	bool force_pki; /* the control plane's files may have other keys than it names */
+	bool skip_hash_check, quiet;
 
 	const char *at;                           /* NULL: the snapshot as it is */
 	const struct discover_settings *discover; /* for the members' WALs; NULL: ask no node */

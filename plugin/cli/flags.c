@@ -47,6 +47,19 @@ const struct flag ssh_flags[] = {
 	{ 0 },
 };
 
+const struct flag direct_flags[] = {
+	{ GROUP_DIRECT, "endpoints", 0, FLAG_TEXT, OPTION(discover.endpoints), "URL,...",
+	  "With --direct: get the member list from these members (the local member is tried "
+	  "first)" },
+	{ GROUP_DIRECT, "cacert", 0, FLAG_TEXT, OPTION(discover.cacert), "FILE",
+	  "With --direct: etcd's CA (default: from this node's manifests)" },
+	{ GROUP_DIRECT, "cert", 0, FLAG_TEXT, OPTION(discover.cert), "FILE",
+	  "With --direct: client certificate (default: from this node's manifests)" },
+	{ GROUP_DIRECT, "key", 0, FLAG_TEXT, OPTION(discover.key), "FILE",
+	  "With --direct: client key (default: from this node's manifests)" },
+	{ 0 },
+};
+
 const struct flag output_flags[] = {
 	{ GROUP_OUTPUT, "output", 'o', FLAG_OUTPUT, OPTION(print.output), "wide|json|yaml|name",
 	  "Output format" },
@@ -96,14 +109,21 @@ const struct flag report_flags[] = {
 const struct flag trial_flags[] = {
 	{ GROUP_ACTION, "port-base", 0, FLAG_NUMBER, OPTION(drill.port_base), "12379",
 	  "First of the three ports to use on each node" },
-	{ GROUP_ACTION, "etcd", 0, FLAG_TEXT, OPTION(plan.etcd), "FILE",
-	  "Copy this etcd to the nodes (default: use the running etcd's binary); --at replays with "
-	  "it on the local machine" },
+	{ GROUP_ACTION, "upload-etcd", 0, FLAG_TEXT, OPTION(plan.etcd), "FILE",
+	  "Copy this etcd to the nodes (default: use the running etcd's binary)" },
+	{ GROUP_ACTION, "etcd", 0, FLAG_TEXT, OPTION(snapshot.etcd), "FILE",
+	  "Run this etcd on the local machine, for the replay of --at or for drill --local" },
 	{ GROUP_ACTION, "etcdutl", 0, FLAG_TEXT, OPTION(plan.etcdutl), "FILE",
 	  "Copy this etcdutl to the nodes (default: take it from etcd's image, or from the node's "
 	  "PATH)" },
-	{ GROUP_ACTION, "force-cluster", 0, FLAG_BOOL, OPTION(force_cluster), NULL,
-	  "Accept a snapshot from a different cluster" },
+	{ 0 },
+};
+
+const struct flag origin_flags[] = {
+	{ GROUP_ACTION, "force-other-cluster", 0, FLAG_BOOL, OPTION(plan.force_other_cluster), NULL,
+	  "Accept a snapshot of another cluster" },
+	{ GROUP_ACTION, "force-signer", 0, FLAG_BOOL, OPTION(snapshot.force_signer), NULL,
+	  "Accept a snapshot that is signed under another etcd CA, and so may be forged" },
 	{ 0 },
 };
 
@@ -126,7 +146,7 @@ const struct flag pitr_flags[] = {
 };
 
 const struct flag replay_flags[] = {
-	{ GROUP_ACTION, "etcd", 0, FLAG_TEXT, OPTION(plan.etcd), "FILE",
+	{ GROUP_ACTION, "etcd", 0, FLAG_TEXT, OPTION(snapshot.etcd), "FILE",
 	  "With --at: replay on the local machine, with this etcd (default: on a node)" },
 	{ GROUP_ACTION, "etcdutl", 0, FLAG_TEXT, OPTION(plan.etcdutl), "FILE",
 	  "With --at: the etcdutl to use (default: the one beside etcd)" },
@@ -169,11 +189,11 @@ const struct flag skip_hash_flags[] = {
 };
 
 const struct flag monitoring_flags[] = {
-	{ GROUP_OUTPUT, "metrics-file", 0, FLAG_TEXT, OPTION(monitoring.metrics_file), "FILE.prom",
-	  "Write metrics for node_exporter's textfile collector" },
-	{ GROUP_OUTPUT, "push-metrics", 0, FLAG_TEXT, OPTION(monitoring.push_metrics), "URL",
+	{ GROUP_MONITORING, "metrics-file", 0, FLAG_TEXT, OPTION(monitoring.metrics_file),
+	  "FILE.prom", "Write metrics for node_exporter's textfile collector" },
+	{ GROUP_MONITORING, "push-metrics", 0, FLAG_TEXT, OPTION(monitoring.push_metrics), "URL",
 	  "Send metrics to this Pushgateway" },
-	{ GROUP_OUTPUT, "cronjob", 0, FLAG_TEXT, OPTION(monitoring.cronjob), "NAMESPACE/NAME",
+	{ GROUP_MONITORING, "cronjob", 0, FLAG_TEXT, OPTION(monitoring.cronjob), "NAMESPACE/NAME",
 	  "When run by this CronJob: record an Event on it, and the outcome for `status`" },
 	{ 0 },
 };
@@ -216,7 +236,7 @@ const struct flag keep_flags[] = {
 	  "oldest snapshot that is kept)" },
 	{ GROUP_ACTION, "keep-tag", 0, FLAG_TEXTS, OPTION(prune.tags), "TEXT",
 	  "Keep snapshots with this tag; may be repeated" },
-	{ GROUP_ACTION, "force", 0, FLAG_BOOL, OPTION(force), NULL,
+	{ GROUP_ACTION, "force", 0, FLAG_BOOL, OPTION(prune.force), NULL,
 	  "Prune even if the newest snapshot looks wrong: much smaller, or a lower revision" },
 	{ 0 },
 };

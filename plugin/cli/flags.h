@@ -15,7 +15,9 @@ enum flag_group {
 	GROUP_OUTPUT,
 	GROUP_API,
 	GROUP_SSH,
+	GROUP_DIRECT,
 	GROUP_S3,
+	GROUP_MONITORING,
 	GROUP_GENERAL,
 	GROUP_COUNT
 };
@@ -58,6 +60,7 @@ bool flag_variable(const struct flag *flag, char out[FLAG_VARIABLE_SIZE]);
 extern const struct flag global_flags[];     /* every command takes them */
 extern const struct flag cluster_flags[];    /* find the cluster and its nodes */
 extern const struct flag ssh_flags[];        /* log in to nodes, or to an SFTP server */
+extern const struct flag direct_flags[];     /* reach etcd with --direct */
 extern const struct flag output_flags[];     /* print a table or a document */
 extern const struct flag document_flags[];   /* print a document, but no table or names */
 extern const struct flag run_name_flags[];   /* print the name of a run */
@@ -65,6 +68,7 @@ extern const struct flag change_flags[];     /* change the cluster's nodes */
 extern const struct flag restoring_flags[];  /* put a snapshot back on the nodes */
 extern const struct flag report_flags[];     /* write a report of the run */
 extern const struct flag trial_flags[];      /* start a snapshot as a cluster of its own */
+extern const struct flag origin_flags[];     /* accept a snapshot that is not proved to be ours */
 extern const struct flag snapshot_flags[];   /* read SNAPSHOT */
 extern const struct flag pitr_flags[];       /* go on from SNAPSHOT to a point in time */
 extern const struct flag replay_flags[];     /* programs for that, if no other table has them */

@@ -15,7 +15,9 @@ static const char *const titles[GROUP_COUNT] = {
 	[GROUP_OUTPUT] = "Output",
 	[GROUP_API] = "Kubernetes API",
 	[GROUP_SSH] = "SSH",
+	[GROUP_DIRECT] = "Direct access to etcd",
 	[GROUP_S3] = "S3",
+	[GROUP_MONITORING] = "Monitoring",
 	[GROUP_GENERAL] = "Every command",
 };
 
@@ -96,12 +98,21 @@ static bool print_group(const struct flag *flag, enum flag_group group, bool has
 	return has_title;
 }
 
+static bool is_listed(const struct command *command, const struct flag *table)
+{
+	for (size_t i = 0; command->unlisted[i]; i++)
+		if (command->unlisted[i] == table)
+			return false;
+	return true;
+}
+
 void help_print_flags(const struct command *command, enum flag_group first, enum flag_group end)
 {
 	for (enum flag_group group = first; group < end; group++) {
 		bool has_title = false;
 		for (size_t i = 0; command->flags[i]; i++)
-			has_title = print_group(command->flags[i], group, has_title);
+			if (is_listed(command, command->flags[i]))
+				has_title = print_group(command->flags[i], group, has_title);
 		print_group(global_flags, group, has_title);
 	}
 }
@@ -112,7 +123,8 @@ static void print_command(const struct options *opts, const struct command *comm
 	       command->details, command->examples, opts->program, command->name,
 	       command->usage ? " " : "", command->usage ? command->usage : "");
 	help_print_flags(command, GROUP_ACTION, GROUP_API);
-	printf("\nUse \"%s options\" for more flags: Kubernetes API, SSH, S3.\n", opts->program);
+	printf("\n%sUse \"%s options\" for more flags: Kubernetes API, SSH, S3, monitoring.\n",
+	       command->see_also ? command->see_also : "", opts->program);
 }
 
 static const char exit_codes[] =

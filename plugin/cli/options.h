@@ -40,8 +40,7 @@ struct options {
 	uint64_t timeout_ms; /* the whole run; 0: none */
 	const char *report;
 	const char *dry_run; /* "none", "client", "server"; --dry-run without a value is client */
-	const char *at;      /* a point in time; for schedule a time of day */
-	bool force, force_cluster;
+	const char *at;      /* the recovery target */
 
 	/* only the commands read the rest; a duration of 0 is not given */
 	bool help, version;
@@ -50,6 +49,7 @@ struct options {
 	uint64_t max_age_ms, max_drill_age_ms; /* status, list */
 	bool check, all_clusters;              /* list */
 	bool live, names, exit_code;           /* diff */
+	bool always;                           /* defrag */
 	bool hashes;                           /* inspect */
 	unsigned largest;                      /* inspect */
 	bool install, uninstall;               /* completion */
@@ -63,7 +63,8 @@ struct options {
 
 	/* schedule */
 	uint64_t every_ms;
-	const char *cron, *time_zone, *image, *name, *secret, *drill_cron, *drill_secret;
+	const char *time_of_day, *cron, *time_zone, *image, *name, *secret, *drill_cron,
+		*drill_secret;
 	bool apply, systemd, ships_wal;
 };
 
@@ -115,6 +116,9 @@ struct command {
 	const char *details;       /* sentences */
 	const char *examples;
 	const struct flag *flags[16]; /* tables of flags; global_flags are always taken */
+	const struct flag
+		*unlisted[5]; /* those of the tables that belong to another command's help */
+	const char *see_also; /* lines that say where they are described */
 	/* Returns the exit status, or -1 if the status follows from err->code. */
 	int (*run)(const struct options *opts, struct err *err);
 };

@@ -23,8 +23,6 @@ struct options *options_link(struct options *o)
 	o->browse.drill = &o->drill;
 
 	o->discover.timeout_ms = o->run.timeout_ms = o->drill.timeout_ms = o->timeout_ms;
-	o->snapshot.force_cluster = o->force_cluster;
-	o->save.force_cluster = o->plan.force_cluster = o->force_cluster;
 	o->run.report = o->drill.report = o->report;
 	o->discover.file = o->save.file = o->args[0];
 	o->snapshot.quiet = o->print.quiet;
@@ -32,9 +30,7 @@ struct options *options_link(struct options *o)
 	o->snapshot.discover = o->drill.local && !o->discover.nodes ? NULL : &o->discover;
 	o->snapshot.scratch = o->drill.scratch;
 	o->snapshot.etcdutl = o->plan.etcdutl;
-	o->snapshot.etcd = o->plan.etcd ? o->plan.etcd : o->snapshot.etcd;
 	o->store.shares_memory = o->save.all_members;
-	o->prune.force = o->force;
 	o->prune.dry_run = options_is_dry_run(o);
 
 	o->store.title = o->run.title = o->command;
@@ -45,7 +41,5 @@ struct options *options_link(struct options *o)
 		o->snapshot.discover = NULL;
 	o->plan.refuses_corrupt = options_takes(o, "force-corrupt");
 	o->snapshot.backups_only = text_same(o->command, "drill");
-	if (!options_takes(o, "port-base")) /* no etcd of ours will run on the nodes */
-		o->plan.etcd = NULL;
 	return o;
 }

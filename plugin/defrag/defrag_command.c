@@ -82,7 +82,7 @@ static int check_members(struct defrag *defrag, struct err *err)
 
 static bool needs_defrag(const struct defrag *defrag, size_t i)
 {
-	return defrag->opts->force || member_wastes_space(&defrag->before[i]);
+	return defrag->opts->always || member_wastes_space(&defrag->before[i]);
 }
 
 static bool is_leader(const struct etcd_status *status)
@@ -236,7 +236,7 @@ static int cmd_defrag(const struct options *opts, struct err *err)
 static const struct flag defrag_flags[] = {
 	{ GROUP_ACTION, "dry-run", 0, FLAG_DRY_RUN, OPTION(dry_run), "none|client",
 	  "client: only show which members would be defragmented" },
-	{ GROUP_ACTION, "force", 0, FLAG_BOOL, OPTION(force), NULL,
+	{ GROUP_ACTION, "always", 0, FLAG_BOOL, OPTION(always), NULL,
 	  "Defragment even if there is little space to reclaim" },
 	{ 0 },
 };

@@ -55,8 +55,7 @@ static int cmd_drill(const struct options *opts, struct err *err)
 static const struct flag drill_flags[] = {
 	{ GROUP_ACTION, "local", 0, FLAG_BOOL, OPTION(drill.local), NULL,
 	  "Run the members on the local machine, with --etcd and --etcdutl or those on its PATH; "
-	  "needs "
-	  "no node" },
+	  "needs no node" },
 	{ GROUP_ACTION, "members", 0, FLAG_NUMBER, OPTION(drill.members), "N",
 	  "With --local: how many members (default: as many as the metadata names, else 1)" },
 	{ GROUP_ACTION, "scratch", 0, FLAG_TEXT, OPTION(drill.scratch), "DIR",
@@ -94,7 +93,7 @@ const struct command drill_command = {
 		    "  # On the local machine, in memory\n"
 		    "  kubectl etcd-backup drill prod.db --local --scratch /dev/shm\n",
 	.flags = { drill_flags, pitr_flags, snapshot_flags, skip_hash_flags, trial_flags,
-		   output_flags, report_flags, monitoring_flags, ssh_flags, cluster_flags,
-		   s3_flags },
+		   origin_flags, output_flags, report_flags, monitoring_flags, ssh_flags,
+		   cluster_flags, s3_flags },
 	.run = cmd_drill,
 };

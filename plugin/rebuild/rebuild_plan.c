@@ -59,7 +59,7 @@ static int check_same_cluster(const struct plan_settings *settings, const struct
 {
 	const char *stored = plan->after.carried.cluster_ca;
 
-	if (!*stored || settings->force_cluster ||
+	if (!*stored || settings->snapshot->force_pki ||
 	    certificate_fingerprints_share(stored, r->archive.cluster_ca))
 		return 0;
 	err_set(err, ERR_UNSAFE,
@@ -67,7 +67,7 @@ static int check_same_cluster(const struct plan_settings *settings, const struct
 		"has %.16s...",
 		r->archive.shown, r->archive.cluster_ca, stored);
 	return err_hint(err, "if the cluster got a new CA, and cluster-info still had the old one: "
-			     "--force-cluster");
+			     "--force-pki");
 }
 
 /* Files of another time may be from before an upgrade.  An API server cannot read newer objects. */
@@ -76,7 +76,7 @@ static int check_version(const struct rebuild_settings *settings, const struct r
 {
 	const char *before = plan->after.hazards.kubeadm_version;
 
-	if ((!settings->pki && !r->archive.earlier) || settings->plan->force_cluster ||
+	if ((!settings->pki && !r->archive.earlier) || settings->plan->force_version ||
 	    strncmp(ours, "v1.", 3) != 0 || strncmp(before, "v1.", 3) != 0 ||
 	    strtoul(ours + 3, NULL, 10) >= strtoul(before + 3, NULL, 10))
 		return 0;
@@ -86,7 +86,7 @@ static int check_version(const struct rebuild_settings *settings, const struct r
 	return err_hint(err, "use a snapshot from before the upgrade.  Or put the newer images "
 			     "into a copy of the "
 			     "manifests, and give that as --pki DIR (kubectl etcd-backup help "
-			     "save).  To start the older ones: --force-cluster");
+			     "save).  To start the older ones: --force-version");
 }
 
 /* A host that has taken an old address shows by its own checks that nothing runs there. */

@@ -28,7 +28,7 @@ void save_new_base(const struct options *opts, const struct snapshot *restored)
 	struct err err = ERR_INIT;
 
 	/* the store may be another cluster's, and this would become its latest snapshot */
-	if (!url || opts->force_cluster)
+	if (!url || opts->plan.force_other_cluster || opts->snapshot.force_signer)
 		return;
 	save.store.to = url;
 	save.store.from = NULL;

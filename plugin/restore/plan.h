@@ -24,7 +24,7 @@ struct plan_settings {
 	const char *etcdutl, *etcd, *restart_kubelets;
 	const char *file; /* --plan */
 	enum choice bump_revision;
-	bool force_cluster, force_corrupt, keep_alarms;
+	bool force_other_cluster, force_unlisted_member, force_version, force_corrupt, keep_alarms;
 	bool refuses_corrupt; /* without --force-corrupt; false: a CORRUPT alarm is only a warning */
 };
 
@@ -79,7 +79,7 @@ int plan_find_cluster(const struct discover_settings *settings, const struct met
 		      struct discovery *out, struct err *err);
 
 /*
- * -1 (UNSAFE): the metadata is of a cluster with another etcd CA, and --force-cluster is not given.
+ * -1 (UNSAFE): the metadata is of a cluster with another etcd CA, and --force-other-cluster is not given.
  * metadata NULL: 0.
  */
 int plan_check_metadata(const struct plan_settings *settings, const struct metadata *metadata,
@@ -87,7 +87,7 @@ int plan_check_metadata(const struct plan_settings *settings, const struct metad
 
 /*
  * For a snapshot without a metadata file.  -1 (UNSAFE): its own objects are of another cluster than this
- * one, by the CA, the uid of kube-system and the names of the nodes, and --force-cluster is not
+ * one, by the CA, the uid of kube-system and the names of the nodes, and --force-other-cluster is not
  * given.  ca: see certificate_fingerprints(); ca and uid may be NULL: not known.
  */
 int plan_check_objects(const struct plan_settings *settings, const struct side_effects *snapshot,

@@ -30,7 +30,7 @@ int plan_signature_check(const struct plan_settings *settings, const struct plan
 		return 0;
 	const bool lies =
 		text_same(metadata->cluster.ca_fingerprint, discovery->cluster.ca_fingerprint);
-	if (settings->force_cluster && !lies)
+	if (settings->snapshot->force_signer && !lies)
 		return 0;
 	err_set(err, ERR_CORRUPT,
 		"%s was not signed by this cluster, and may be forged: it is signed under the CA "
@@ -43,6 +43,6 @@ int plan_signature_check(const struct plan_settings *settings, const struct plan
 			"check --context and --nodes, or name another snapshot.  If these hosts "
 			"replace lost ones, reset them and see: kubectl etcd-backup help rebuild.  "
 			"Whoever can write "
-			"to the store can make such a one: use --force-cluster only if you know "
+			"to the store can make such a one: use --force-signer only if you know "
 			"that this CA was yours");
 }

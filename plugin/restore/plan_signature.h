@@ -9,7 +9,7 @@
 const char *plan_signature_doubt(const struct plan *plan, const struct discovery *discovery);
 
 /*
- * -1 (CORRUPT): the snapshot is signed under another CA than that on the nodes.  --force-cluster
+ * -1 (CORRUPT): the snapshot is signed under another CA than that on the nodes.  --force-signer
  * accepts that, unless the metadata claims to be of this CA.  An unsigned snapshot passes.
  */
 int plan_signature_check(const struct plan_settings *settings, const struct plan *plan,

@@ -238,7 +238,7 @@ static void check_origin(const struct plan_settings *settings, const struct plan
 }
 
 /*
- * Whether each member's etcd reads the snapshot's storage version; one that comes with --etcd does.
+ * Whether each member's etcd reads the snapshot's storage version; one that comes with --upload-etcd does.
  */
 static void check_storage(const struct plan_settings *settings, struct discovery *discovery,
 			  const char *version, struct preflight *p)
@@ -360,11 +360,11 @@ static void check_unlisted_members(const struct plan_settings *settings,
 		skip_cluster_check(p, "unlisted-members", "no member sent the member list");
 		return;
 	}
-	if (discovery->unlisted_member && !settings->force_cluster) {
+	if (discovery->unlisted_member && !settings->force_unlisted_member) {
 		err_set(&err, ERR_UNSAFE, "%s; a restore would add it to the cluster",
 			discovery->unlisted_member);
 		err_hint(&err, "leave its node out of --nodes; or, to make it a member again: "
-			       "--force-cluster");
+			       "--force-unlisted-member");
 	}
 	preflight_add(p, "unlisted-members", &err);
 }

@@ -98,10 +98,10 @@ static const struct flag restore_flags[] = {
 	  "looks at every node" },
 	{ GROUP_ACTION, "plan", 0, FLAG_TEXT, OPTION(plan.file), "FILE",
 	  "Stop unless cluster and snapshot are as in this plan, made by --dry-run -o yaml" },
-	{ GROUP_ACTION, "etcd", 0, FLAG_TEXT, OPTION(plan.etcd), "FILE",
+	{ GROUP_ACTION, "etcd", 0, FLAG_TEXT, OPTION(snapshot.etcd), "FILE",
 	  "With --at: replay on the local machine, with this etcd (default: on a node)" },
-	{ GROUP_ACTION, "force-cluster", 0, FLAG_BOOL, OPTION(force_cluster), NULL,
-	  "Accept a snapshot of another cluster, and a member that the others do not list" },
+	{ GROUP_ACTION, "force-unlisted-member", 0, FLAG_BOOL, OPTION(plan.force_unlisted_member),
+	  NULL, "Make a node a member again although the other members do not list it" },
 	{ GROUP_ACTION, "force-corrupt", 0, FLAG_BOOL, OPTION(plan.force_corrupt), NULL,
 	  "Accept a snapshot with a CORRUPT alarm, and clear the alarm" },
 	{ GROUP_ACTION, "keep-alarms", 0, FLAG_BOOL, OPTION(plan.keep_alarms), NULL,
@@ -150,8 +150,8 @@ const struct command restore_command = {
 		    "  # Write a plan, and restore only while it still holds\n"
 		    "  kubectl etcd-backup restore prod.db --dry-run=server -o yaml > plan.yaml\n"
 		    "  kubectl etcd-backup restore prod.db --plan plan.yaml --yes\n",
-	.flags = { change_flags, pitr_flags, restore_flags, restoring_flags, snapshot_flags,
-		   new_base_flags, skip_hash_flags, report_flags, ssh_flags, cluster_flags,
-		   s3_flags },
+	.flags = { change_flags, pitr_flags, restore_flags, origin_flags, restoring_flags,
+		   snapshot_flags, new_base_flags, skip_hash_flags, report_flags, ssh_flags,
+		   cluster_flags, s3_flags },
 	.run = cmd_restore,
 };

@@ -21,7 +21,7 @@ struct save_settings {
 	struct texts encrypt_to, tags;
 	enum choice compare, with_pki;
 	uint64_t retry_ms; /* 0: one try */
-	bool all_members, allow_degraded, force_cluster, prune, plaintext;
+	bool all_members, allow_degraded, allow_empty, allow_recreated, prune, plaintext;
 	bool is_aside; /* another command owns standard output */
 };
 

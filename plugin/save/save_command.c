@@ -28,7 +28,7 @@ enum { DAY_MS = 24 * 3600 * 1000, RETRY_FIRST_MS = 10 * 1000, RETRY_LAST_MS = 5 
  */
 static void find_emptied(const struct options *opts, struct discovery *d)
 {
-	if (opts->force_cluster)
+	if (opts->save.allow_empty)
 		return;
 	cluster_find_emptied(d);
 	if (opts->store.to || !cluster_is_emptied(d) ||
@@ -55,7 +55,7 @@ static void examine_members(const struct options *opts, struct discovery *d)
 	if (opts->save.allow_degraded &&
 	    (opts->save.all_members ||
 	     pick_member(d, opts->discover.member, false, &healthy, &ignored)))
-		database_files_survey(d, opts->force_cluster);
+		database_files_survey(d, opts->save.allow_empty);
 }
 
 /* Sets save->chosen.  With --all-members why[i] says why a member cannot be saved. */
@@ -419,8 +419,6 @@ static int cmd_save(const struct options *opts, struct err *err)
 static const struct flag save_flags[] = {
 	{ GROUP_STORE, "to", 0, FLAG_TEXT, OPTION(store.to), "URL",
 	  "Store to save to: a directory, s3://bucket/prefix or sftp://user@host/dir" },
-	{ GROUP_STORE, "from", 0, FLAG_TEXT, OPTION(store.from), "URL",
-	  "With --at: the store that has a snapshot from before that point in time" },
 	{ GROUP_ACTION, "member", 0, FLAG_TEXT, OPTION(discover.member), "NAME",
 	  "Take the snapshot from this member (default: the healthiest follower)" },
 	{ GROUP_ACTION, "all-members", 0, FLAG_BOOL, OPTION(save.all_members), NULL,
@@ -429,20 +427,13 @@ static const struct flag save_flags[] = {
 	  "Without a healthy member take the one with the newest data, even if it is down" },
 	{ GROUP_ACTION, "database", 0, FLAG_TEXT, OPTION(save.database), "PATH",
 	  "Copy this database file on the node of --member, such as one that kubeadm has kept" },
-	{ GROUP_ACTION, "force-cluster", 0, FLAG_BOOL, OPTION(force_cluster), NULL,
-	  "Save a cluster that seems to have lost its data" },
+	{ GROUP_ACTION, "allow-empty", 0, FLAG_BOOL, OPTION(save.allow_empty), NULL,
+	  "Save a cluster that lacks kubeadm's ConfigMaps, and so seems to have lost its data" },
+	{ GROUP_ACTION, "allow-recreated", 0, FLAG_BOOL, OPTION(save.allow_recreated), NULL,
+	  "Save a cluster that has the CA of the store's snapshots, but another kube-system" },
 	{ GROUP_NODES, "direct", 0, FLAG_BOOL, OPTION(discover.direct), NULL,
 	  "Connect to etcd's client URL; on a control-plane node, or with --endpoints, without "
 	  "any SSH" },
-	{ GROUP_NODES, "endpoints", 0, FLAG_TEXT, OPTION(discover.endpoints), "URL,...",
-	  "With --direct: get the member list from these members (the local member is tried "
-	  "first)" },
-	{ GROUP_NODES, "cacert", 0, FLAG_TEXT, OPTION(discover.cacert), "FILE",
-	  "With --direct: etcd's CA (default: from this node's manifests)" },
-	{ GROUP_NODES, "cert", 0, FLAG_TEXT, OPTION(discover.cert), "FILE",
-	  "With --direct: client certificate (default: from this node's manifests)" },
-	{ GROUP_NODES, "key", 0, FLAG_TEXT, OPTION(discover.key), "FILE",
-	  "With --direct: client key (default: from this node's manifests)" },
 	{ GROUP_ACTION, "retry", 0, FLAG_DURATION, OPTION(save.retry_ms), "0",
 	  "Try again for this long when the store or the cluster does not answer" },
 	{ GROUP_ACTION, "compare", 0, FLAG_CHOICE, OPTION(save.compare), "true|false",
@@ -461,6 +452,12 @@ static const struct flag save_flags[] = {
 	  "encrypted (default: if encrypted, and over SSH)" },
 	{ GROUP_ACTION, "tag", 0, FLAG_TEXTS, OPTION(save.tags), "TEXT",
 	  "Tag for the snapshot, without commas; may be repeated" },
+	{ 0 },
+};
+
+static const struct flag from_flags[] = {
+	{ GROUP_STORE, "from", 0, FLAG_TEXT, OPTION(store.from), "URL",
+	  "With --at: the store that has a snapshot from before that point in time" },
 	{ 0 },
 };
 
@@ -486,7 +483,11 @@ const struct command save_command = {
 		    "\n"
 		    "  # Keep one snapshot a day for a week\n"
 		    "  kubectl etcd-backup save --to /srv/backups --prune --keep-daily 7\n",
-	.flags = { save_flags, pitr_flags, replay_flags, monitoring_flags, recipient_flags,
-		   keep_flags, output_flags, ssh_flags, cluster_flags, s3_flags },
+	.flags = { save_flags, direct_flags, from_flags, pitr_flags, replay_flags, monitoring_flags,
+		   recipient_flags, keep_flags, output_flags, ssh_flags, cluster_flags, s3_flags },
+	.unlisted = { from_flags, pitr_flags, replay_flags, keep_flags },
+	.see_also = "Use \"kubectl etcd-backup prune --help\" for the --keep rules of --prune.\n"
+		    "Use \"kubectl etcd-backup restore --help\" for --at, which saves a point in "
+		    "time to FILE.\n",
 	.run = cmd_save,
 };

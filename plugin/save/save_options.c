@@ -43,7 +43,7 @@ static int check_prune(const struct options *opts, struct err *err)
 {
 	if (!opts->save.prune) {
 		err_set(err, ERR_USAGE, "%s needs --prune",
-			opts->force ? "--force" : "a --keep rule");
+			opts->prune.force ? "--force" : "a --keep rule");
 		return err_hint(err, "add --prune, or remove the flag");
 	}
 	if (!opts->store.to) {
@@ -104,7 +104,7 @@ int save_options_check(const struct options *opts, struct err *err)
 	}
 	if (check_tags(&opts->save.tags, err))
 		return -1;
-	if (opts->save.prune || opts->force || has_rules(&opts->prune))
+	if (opts->save.prune || opts->prune.force || has_rules(&opts->prune))
 		return check_prune(opts, err);
 	return 0;
 }

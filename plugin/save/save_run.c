@@ -117,7 +117,7 @@ static int read_previous(struct node *node, void *arg, struct err *err)
 	if (save_target_previous(save->target, save->parts[node->index].object.store, &own, &before,
 				 &former, err))
 		return -1;
-	if (former && !save->settings->force_cluster) {
+	if (former && !save->settings->allow_recreated) {
 		err_set(err, ERR_UNSAFE,
 			"this cluster has lost its data: it has the CA of snapshot %s, but another "
 			"kube-system",
@@ -125,7 +125,7 @@ static int read_previous(struct node *node, void *arg, struct err *err)
 		err->lasts = true;
 		return err_hint(err, "restore that snapshot: kubectl etcd-backup help disaster.  "
 				     "If this is a new cluster, "
-				     "save it to another store, or add --force-cluster");
+				     "save it to another store, or add --allow-recreated");
 	}
 	save->previous = before.previous;
 	save->previous_sha256 = before.previous_sha256;

@@ -44,11 +44,11 @@ static int read_flags(const struct options *opts, struct schedule *s, struct tim
 	     opts->store.cluster_name || opts->monitoring.push_metrics || opts->drill_cron ||
 	     opts->save.plaintext || opts->save.recipients_file ||
 	     opts->save.with_pki == CHOICE_FALSE))
-		return err_set(
-			err, ERR_USAGE,
-			"--systemd takes only --to, --every, --at, --time-zone, --keep rules, "
-			"--archive, --encrypt-to and the S3 flags; set the rest in "
-			"/etc/etcd-backup/env");
+		return err_set(err, ERR_USAGE,
+			       "--systemd takes only --to, --every, --time-of-day, --time-zone, "
+			       "--keep rules, "
+			       "--archive, --encrypt-to and the S3 flags; set the rest in "
+			       "/etc/etcd-backup/env");
 	if (opts->print.output != OUTPUT_TABLE && (opts->systemd || opts->apply))
 		return err_set(err, ERR_USAGE, "-o cannot be used with --systemd or --apply");
 	if (!opts->systemd && (!opts->store.to || strncmp(opts->store.to, "s3://", 5) != 0))
@@ -62,13 +62,14 @@ static int read_flags(const struct options *opts, struct schedule *s, struct tim
 	if (opts->drill_cron && strcmp(opts->drill_cron, "weekly") != 0 &&
 	    !strpbrk(opts->drill_cron, " @"))
 		return err_set(err, ERR_USAGE, "--drill takes weekly or a cron expression");
-	if (opts->cron && (opts->every_ms || opts->at))
-		return err_set(err, ERR_USAGE, "--cron cannot be used with --every or --at");
+	if (opts->cron && (opts->every_ms || opts->time_of_day))
+		return err_set(err, ERR_USAGE,
+			       "--cron cannot be used with --every or --time-of-day");
 	if (opts->monitoring.push_metrics && strchr(opts->monitoring.push_metrics, '@'))
 		return err_set(err, ERR_USAGE,
 			       "--push-metrics must not contain a password: anyone who can read "
 			       "the CronJob would see it");
-	if (!opts->cron && times_read(opts->every_ms, opts->at, times, err))
+	if (!opts->cron && times_read(opts->every_ms, opts->time_of_day, times, err))
 		return -1;
 	*s = (struct schedule){
 		.namespace = opts->namespace_ ? opts->namespace_ : "etcd-backup",
@@ -205,10 +206,10 @@ static const struct flag schedule_flags[] = {
 	  "Store for the snapshots" },
 	{ GROUP_ACTION, "every", 0, FLAG_DURATION, OPTION(every_ms), "1d",
 	  "Interval between snapshots: must divide an hour or a day evenly, or be 1d or 7d" },
-	{ GROUP_ACTION, "at", 0, FLAG_TEXT, OPTION(at), "02:15",
+	{ GROUP_ACTION, "time-of-day", 0, FLAG_TEXT, OPTION(time_of_day), "02:15",
 	  "Time of day that the interval is aligned to" },
 	{ GROUP_ACTION, "cron", 0, FLAG_TEXT, OPTION(cron), "'15 2 * * *'",
-	  "Cron expression, instead of --every and --at" },
+	  "Cron expression, instead of --every and --time-of-day" },
 	{ GROUP_ACTION, "time-zone", 0, FLAG_TEXT, OPTION(time_zone), "Europe/Berlin",
 	  "Time zone of the schedule (default: kube-controller-manager's, usually UTC)" },
 	{ GROUP_ACTION, "image", 0, FLAG_TEXT, OPTION(image), "NAME",

@@ -14,7 +14,7 @@ int times_read(uint64_t every_ms, const char *at, struct times *out, struct err 
 
 	if (at &&
 	    (sscanf(at, "%2u:%2u%c", &hour, &minute, &extra) != 2 || hour >= 24 || minute >= 60))
-		return err_set(err, ERR_USAGE, "--at %s: expected a time like 02:15", at);
+		return err_set(err, ERR_USAGE, "--time-of-day %s: expected a time like 02:15", at);
 	if (every && every < HOUR && HOUR % every == 0) {
 		unsigned first = minute % (unsigned)every;
 		snprintf(out->cron, sizeof(out->cron), "%u-59/%u * * * *", first, (unsigned)every);

@@ -1,5 +1,5 @@
 /*
- * times: converts --every and --at to a cron expression and a systemd OnCalendar value.
+ * times: converts --every and --time-of-day to a cron expression and a systemd OnCalendar value.
  */
 #pragma once
 

@@ -430,7 +430,7 @@ const char *status_next_step(const struct status *s)
 	if (has_lost_data(s))
 		return "restore it; see: kubectl etcd-backup help disaster.  If it is a new "
 		       "cluster on "
-		       "purpose, see: kubectl etcd-backup save --help, --force-cluster";
+		       "purpose, see: kubectl etcd-backup save --help, --allow-empty";
 	if (blocked)
 		return "first fix what keeps etcd or the API server from starting: a restore does "
 		       "not";

@@ -25,7 +25,7 @@ static int check_quota(const struct undelete *u, uint64_t bytes, struct err *err
 			"%s: the database has no room: it has %s, of a quota of %s%s",
 			u->found.nodes[i].name, size, limit,
 			status->error_flags & ETCD_NO_SPACE ? ", and the alarm NOSPACE" : "");
-		return err_hint(err, "make room first: kubectl etcd-backup defrag --force");
+		return err_hint(err, "make room first: kubectl etcd-backup defrag --always");
 	}
 	return 0;
 }

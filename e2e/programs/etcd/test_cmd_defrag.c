@@ -36,9 +36,9 @@ static void start_members(void)
 }
 
 /* Returns what it printed to that stream. */
-static const char *defrag(FILE *stream, bool force, const char *dry_run, int want, struct err *err)
+static const char *defrag(FILE *stream, bool always, const char *dry_run, int want, struct err *err)
 {
-	struct options opts = { .command = "defrag", .force = force, .dry_run = dry_run };
+	struct options opts = { .command = "defrag", .always = always, .dry_run = dry_run };
 
 	*err = ERR_INIT;
 	take_begin(stream);

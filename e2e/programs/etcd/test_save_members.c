@@ -219,7 +219,7 @@ static void test_usage(void)
 		{ { .save.prune = true, .prune.last = "1", .args = { "/x" }, .arg_count = 1 },
 		  "--to" },
 		{ { .prune.last = "1" }, "--prune" },
-		{ { .force = true }, "--force needs --prune" },
+		{ { .prune.force = true }, "--force needs --prune" },
 		{ { .discover.member = "nobody" }, "no member...nobody" },
 	};
 	scoped(buf) struct buf out = BUF_INIT(METADATA_MAX);

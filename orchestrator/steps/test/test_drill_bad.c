@@ -286,7 +286,7 @@ static void test_programs(void)
 	/* there is none to copy */
 	arrange(&t, &instant, "start-drill", etcd_stands);
 	check_fails(&t, PLAY_UNDONE, "cp-2: start-drill: ...not running");
-	CHECK_HAS(t.err.hint, "--etcd FILE");
+	CHECK_HAS(t.err.hint, "--upload-etcd FILE");
 	/* it waits for others that it does not reach */
 	trial_open(&t);
 	t.world.nodes[1].answers = deaf;

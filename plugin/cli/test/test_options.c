@@ -137,11 +137,12 @@ static void test_all_flags(void)
 	CHECK_INT(opts.verbose, 4);
 	CHECK_INT(opts.kube.request_timeout_ms, 10 * 1000);
 	CHECK_INT(opts.timeout_ms, 0);
-	CHECK(!opts.force_cluster);
-	CHECK_INT(parse("x restore f --etcdutl e --force-cluster -v6 --timeout 1h", &opts, &err),
+	CHECK(!opts.plan.force_other_cluster);
+	CHECK_INT(parse("x restore f --etcdutl e --force-other-cluster -v6 --timeout 1h", &opts,
+			&err),
 		  0);
 	CHECK_STR(opts.plan.etcdutl, "e");
-	CHECK(opts.force_cluster);
+	CHECK(opts.plan.force_other_cluster);
 	CHECK_INT(opts.verbose, 6);
 	CHECK_INT(opts.timeout_ms, 3600 * 1000);
 	CHECK_INT(parse("x drill f --local --report r.html --no-report", &opts, &err), 0);
@@ -367,9 +368,13 @@ static void test_help(void)
 	text = help_text(&opts, "rollback");
 	CHECK(!strstr(text, "--etcdutl")); /* only the flags that it takes */
 
+	text = help_text(&opts, "save");
+	CHECK(!strstr(text, "--keep-last") && !strstr(text, "--etcd") && !strstr(text, "--cacert"));
+	CHECK_HAS(text, "prune --help");
+
 	text = help_text(&opts, "discover");
 	CHECK_HAS(text, "-o, --output=wide|json|yaml|name");
-	CHECK(!strstr(text, "--force-cluster"));
+	CHECK(!strstr(text, "--force-other-cluster"));
 
 	CHECK_INT(parse("kubectl-etcd_backup help disaster", &opts, &err), 0);
 	text = help_text(&opts, opts.command);
@@ -392,6 +397,10 @@ static void test_help_whole(void)
 		take_begin(stdout);
 		help_print(&opts, (*c)->name);
 		help_print_flags(*c, GROUP_API, GROUP_COUNT);
+		if ((*c)->see_also) { /* the commands that it points to */
+			help_print_flags(command_find("prune"), GROUP_ACTION, GROUP_API);
+			help_print_flags(command_find("restore"), GROUP_ACTION, GROUP_API);
+		}
 		const char *text = take_end(stdout);
 		for (size_t i = 0; (*c)->flags[i]; i++)
 			for (const struct flag *f = (*c)->flags[i]; f->name; f++) {

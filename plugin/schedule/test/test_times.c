@@ -1,5 +1,5 @@
 /*
- * test_times: --every and --at as cron and as systemd have them.
+ * test_times: --every and --time-of-day as cron and as systemd have them.
  */
 #include "plugin/schedule/times.h"
 

@@ -84,7 +84,7 @@ static int collect(struct sink *sink, const void *data, size_t len, struct err *
 	return 0;
 }
 
-static int read_here(const char *path, uint64_t offset, struct collecting *to, struct err *err)
+static int read_local(const char *path, uint64_t offset, struct collecting *to, struct err *err)
 {
 	scoped(fd) int fd = open(path, O_RDONLY | O_CLOEXEC);
 	char block[BLOCK];
@@ -108,7 +108,7 @@ int wal_directory_read(const struct wal_directory *directory, struct wal_file fi
 	wal_file_name(file, name);
 	scoped(mem) char *from = mem_printf("if=%s/%s", directory->path, name);
 	if (!directory->node)
-		return read_here(from + strlen("if="), offset, &to, err);
+		return read_local(from + strlen("if="), offset, &to, err);
 	scoped(mem) char *skip = mem_printf("skip=%llu", (unsigned long long)offset);
 	scoped(mem) char *count = mem_printf("count=%zu", len);
 	return node_stream(directory->node,

@@ -1,5 +1,5 @@
 /*
- * entry: one entry of etcd's raft WAL, and a source of such entries.  A snapshot with consistent
+ * entry: one entry of etcd's raft log, and a source of such entries.  A snapshot with consistent
  * index N and the entries N+1..M give the exact state at M.  Entries hold Secrets as the database does.
  */
 #pragma once
@@ -20,7 +20,7 @@ struct wal_entry {
 	uint64_t seen_ms;    /* it was written before this time, in ms since 1970; 0: not known */
 };
 
-/* Gives committed entries of one cluster: a member's files (reader.h), or the pieces in a store. */
+/* Gives committed entries of one cluster: a member's files (reader.h), or the segments in a store. */
 struct wal_source {
 	const char *name; /* for messages: "cp-1:/var/lib/etcd/member/wal" */
 	/* Makes next() go on at `index`, or at the first entry after it that the source has. */

@@ -139,9 +139,9 @@ static int read_current(struct wal_joined *wal, struct wal_entry *out, struct er
 		return 1;
 	}
 	if (!got && slot->reader)
-		slot->met |= wal_reader_unsure(slot->reader, wal->last.index, out)
+		slot->met |= wal_reader_pending(slot->reader, wal->last.index, out)
 				     ? out->term == wal->last.term
-				     : wal_reader_unsure(slot->reader, wal->next, out);
+				     : wal_reader_pending(slot->reader, wal->next, out);
 	slot->ended = !got;
 	slot->stuck_at = wal->next;
 	slot->resumes = got == 1 ? out->index : 0;
@@ -172,7 +172,7 @@ static bool has_ended(const struct wal_joined *wal, const struct slot *slot)
 	return is_ours(wal, slot) && slot->reader && slot->ended && slot->met;
 }
 
-/* Members whose WAL was read to its end; with `entry`, only those that have it there, unsure. */
+/* Members whose WAL was read to its end; with `entry`, only those that have it there, pending. */
 static size_t count_members(const struct wal_joined *wal, const struct wal_entry *entry)
 {
 	uint64_t ids[WAL_SOURCES_MAX];
@@ -181,7 +181,7 @@ static size_t count_members(const struct wal_joined *wal, const struct wal_entry
 
 	for (const struct slot *slot = wal->slots; slot < wal->slots + wal->count; slot++) {
 		if (!has_ended(wal, slot) ||
-		    (entry && (!wal_reader_unsure(slot->reader, entry->index, &own) ||
+		    (entry && (!wal_reader_pending(slot->reader, entry->index, &own) ||
 			       own.term != entry->term)))
 			continue;
 		size_t i = 0;
@@ -192,16 +192,16 @@ static size_t count_members(const struct wal_joined *wal, const struct wal_entry
 	return count;
 }
 
-/* Of the members that have the next entry unsure, the one that would win an election; or NULL. */
-static const struct wal_reader *best_unsure(const struct wal_joined *wal, struct wal_entry *out)
+/* Of the members that have the next entry pending, the one that would win an election; or NULL. */
+static const struct wal_reader *best_pending(const struct wal_joined *wal, struct wal_entry *out)
 {
 	const struct wal_reader *best = NULL;
 	struct wal_entry entry, last, best_last = { 0 };
 
 	for (const struct slot *slot = wal->slots; slot < wal->slots + wal->count; slot++) {
-		if (!has_ended(wal, slot) || !wal_reader_unsure(slot->reader, wal->next, &entry) ||
+		if (!has_ended(wal, slot) || !wal_reader_pending(slot->reader, wal->next, &entry) ||
 		    entry.term < wal->last.term ||
-		    !wal_reader_unsure(slot->reader, wal_reader_last_unsure(slot->reader), &last))
+		    !wal_reader_pending(slot->reader, wal_reader_last_pending(slot->reader), &last))
 			continue;
 		if (last.term > best_last.term ||
 		    (last.term == best_last.term && last.index > best_last.index)) {
@@ -219,16 +219,16 @@ static const struct wal_reader *best_unsure(const struct wal_joined *wal, struct
  * newer rival.  Raft may not have committed it yet (figure 8 of its paper), but then it has committed
  * no rival either, as that needs one of these WALs; and it may have been acknowledged.
  */
-static bool prove_unsure(const struct wal_joined *wal, struct wal_entry *out)
+static bool prove_pending(const struct wal_joined *wal, struct wal_entry *out)
 {
-	const struct wal_reader *best = best_unsure(wal, out);
+	const struct wal_reader *best = best_pending(wal, out);
 	struct wal_entry applied;
 
 	if (!best)
 		return false;
 	for (const struct slot *slot = wal->slots; slot < wal->slots + wal->count; slot++)
 		if (is_ours(wal, slot) && slot->db_index >= wal->next &&
-		    wal_reader_unsure(best, slot->db_index, &applied) &&
+		    wal_reader_pending(best, slot->db_index, &applied) &&
 		    applied.term == slot->db_term)
 			return true;
 	return 2 * count_members(wal, out) > wal->members;
@@ -241,7 +241,7 @@ static void explain_end(struct wal_joined *wal)
 	const size_t unread = read < wal->members ? wal->members - read : 0;
 	struct wal_end *end = &wal->end;
 	const char *error = "", *further = NULL;
-	struct wal_entry unsure;
+	struct wal_entry pending;
 	bool store_has_more = false;
 
 	*end = (struct wal_end){ .kind = WAL_BROKEN, .index = next - 1 };
@@ -262,9 +262,9 @@ static void explain_end(struct wal_joined *wal)
 	} else if (further) {
 		snprintf(end->why, sizeof(end->why),
 			 "the database beside %.200s has later entries than any WAL", further);
-	} else if (best_unsure(wal, &unsure) &&
-		   2 * (count_members(wal, &unsure) + unread) > wal->members) {
-		end->kind = WAL_UNSURE;
+	} else if (best_pending(wal, &pending) &&
+		   2 * (count_members(wal, &pending) + unread) > wal->members) {
+		end->kind = WAL_UNCERTAIN;
 		snprintf(end->why, sizeof(end->why),
 			 "entry %llu may have been committed, but only the WALs of %zu of %zu "
 			 "members "
@@ -272,7 +272,7 @@ static void explain_end(struct wal_joined *wal)
 			 next, read, wal->members);
 	} else if (2 * unread > wal->members && (read || wal->said_members)) {
 		/* the others were enough to go on without these */
-		end->kind = WAL_UNSURE;
+		end->kind = WAL_UNCERTAIN;
 		snprintf(end->why, sizeof(end->why),
 			 "only the WALs of %zu of %zu members were read up to there%s%s", read,
 			 wal->members, *error ? "; " : "", error);
@@ -283,7 +283,7 @@ static void explain_end(struct wal_joined *wal)
 				 "the WALs of %zu of %zu members go no further", read,
 				 read + unread);
 		else
-			snprintf(end->why, sizeof(end->why), "the log in the store ends there");
+			snprintf(end->why, sizeof(end->why), "the WAL in the store ends there");
 	}
 }
 
@@ -318,7 +318,7 @@ int wal_joined_next(struct wal_joined *wal, struct wal_entry *out, struct err *e
 			wal->current = NULL;
 		if (!got && choose_source(wal))
 			continue;
-		if (got || prove_unsure(wal, out))
+		if (got || prove_pending(wal, out))
 			break;
 		explain_end(wal);
 		if (!wal->from_oldest || !wal->end.resumes)
@@ -417,7 +417,7 @@ static enum verdict evaluate(struct slot *slot, struct evidence *e, struct err *
 		if (got < 0)
 			return err_is_final(err) ? FAILED : OUT_OF_REACH;
 		/* the snapshot itself proves the last entries, if the term is right */
-		if (!got && !(slot->reader && wal_reader_unsure(slot->reader, at, &entry)))
+		if (!got && !(slot->reader && wal_reader_pending(slot->reader, at, &entry)))
 			return OUT_OF_REACH;
 		if (entry.index > index)
 			return entry.index == index + 1 ? POSSIBLE : OUT_OF_REACH;

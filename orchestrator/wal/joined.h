@@ -15,7 +15,7 @@ enum { WAL_SOURCES_MAX = 64 };
 struct wal_end {
 	enum {
 		WAL_COMPLETE, /* no source that was read has a later entry */
-		WAL_UNSURE, /* too few WALs were read to tell whether later entries were committed */
+		WAL_UNCERTAIN, /* too few WALs were read to tell whether later entries were committed */
 		WAL_BROKEN, /* a gap or damage: later entries were committed, or may have been */
 	} kind;
 	uint64_t index;   /* of the last entry that was given */

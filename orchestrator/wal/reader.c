@@ -1,7 +1,7 @@
 /*
  * A WAL file also holds entries that never happened, so each entry waits in a queue:
  *  - An entry whose index was seen before replaces that one and all after it.
- *  - A state record's commit index makes the entries up to it sure.
+ *  - A state record's commit index makes the entries up to it committed.
  *  - A snapshot record without its entry came from a leader, and overrules all that wait.  They stay
  *    in the file, below the next commit index (findings/etcd-wal-keeps-what-was-overruled.sh).
  *  - So does any break: what we have not read may have overruled them.
@@ -16,9 +16,9 @@
 #include <stdlib.h>
 
 enum {
-	PIECE_MIN = 32 * 1024,
-	PIECE_HERE = 256 * 1024,
-	PIECE_FROM_NODE = 4 * 1024 * 1024,
+	CHUNK_MIN = 32 * 1024,
+	CHUNK_LOCAL = 256 * 1024,
+	CHUNK_FROM_NODE = 4 * 1024 * 1024,
 	OVERLAP = 64, /* bytes that are read again, to see that the file is still the same */
 	WAITING_MAX = 512 * 1024 * 1024,
 };
@@ -29,10 +29,10 @@ struct waiting {
 	size_t at, len; /* in `bytes` */
 };
 
-/* The entries from `head` to `sure` are committed.  Those from `sure` to `count` have no gap. */
+/* The entries from `head` to `pending` are committed.  Those from `pending` to `count` have no gap. */
 struct queue {
 	struct waiting *list;
-	size_t head, sure, count, room;
+	size_t head, pending, count, room;
 	struct buf bytes;
 	uint64_t committed; /* the highest index that is known to be */
 };
@@ -41,8 +41,8 @@ struct reader {
 	struct wal_reader public;
 	struct wal_directory directory;
 	struct queue queue;
-	uint64_t wanted; /* earlier entries are not given */
-	bool placed;     /* in a file; else the next call chooses one for `wanted` */
+	uint64_t next; /* earlier entries are not given */
+	bool placed;   /* in a file; else the next call chooses one for `next` */
 
 	struct wal_file file;
 	uint64_t offset; /* of the next frame */
@@ -50,11 +50,11 @@ struct reader {
 	uint32_t crc_before; /* at the end of the file before; 0: not known */
 	uint8_t behind[OVERLAP];
 
-	struct buf piece; /* of the file; empty: it must be fetched */
+	struct buf chunk; /* of the file; empty: it must be fetched */
 	size_t used;      /* bytes of it that lie before `offset` */
-	size_t piece_size;
-	bool at_file_end; /* the piece reaches it */
-	bool closed;      /* a later file was there before the piece was read */
+	size_t chunk_size;
+	bool at_file_end; /* the chunk reaches it */
+	bool closed;      /* a later file was there before the chunk was read */
 };
 
 static void drop_from(struct queue *q, size_t i)
@@ -72,36 +72,36 @@ static void drop_given(struct queue *q)
 		return;
 	buf_drop(&q->bytes, bytes);
 	q->count -= q->head;
-	q->sure -= q->head;
+	q->pending -= q->head;
 	memmove(q->list, q->list + q->head, q->count * sizeof(*q->list));
 	q->head = 0;
 	for (size_t i = 0; i < q->count; i++)
 		q->list[i].at -= bytes;
 }
 
-static const struct waiting *find_unsure(const struct queue *q, uint64_t index)
+static const struct waiting *find_pending(const struct queue *q, uint64_t index)
 {
-	if (q->sure == q->count || index - q->list[q->sure].index >= q->count - q->sure)
+	if (q->pending == q->count || index - q->list[q->pending].index >= q->count - q->pending)
 		return NULL;
-	return &q->list[q->sure + (index - q->list[q->sure].index)];
+	return &q->list[q->pending + (index - q->list[q->pending].index)];
 }
 
 static void commit(struct queue *q, uint64_t index)
 {
-	while (q->sure < q->count && q->list[q->sure].index <= index)
-		q->sure++;
+	while (q->pending < q->count && q->list[q->pending].index <= index)
+		q->pending++;
 	q->committed = index > q->committed ? index : q->committed;
 }
 
 static int add_entry(struct queue *q, const struct wal_record *record, struct err *err)
 {
 	const uint64_t index = record->numbers[3];
-	const struct waiting *before = find_unsure(q, index - 1);
+	const struct waiting *before = find_pending(q, index - 1);
 
 	if (index <= q->committed)
 		return err_set(err, ERR_CORRUPT, "entry %llu is written again after its commit",
 			       (unsigned long long)index);
-	drop_from(q, before ? (size_t)(before - q->list) + 1 : q->sure);
+	drop_from(q, before ? (size_t)(before - q->list) + 1 : q->pending);
 	if (q->count == q->room) {
 		q->room = 2 * q->room + 64;
 		q->list = mem_grow(q->list, q->room * sizeof(*q->list));
@@ -117,17 +117,17 @@ static int add_entry(struct queue *q, const struct wal_record *record, struct er
 
 static void add_snapshot(struct queue *q, uint64_t index, uint64_t term)
 {
-	const struct waiting *own = find_unsure(q, index);
+	const struct waiting *own = find_pending(q, index);
 
 	if (own && own->term == term)
 		commit(q, index);
 	else if (index > q->committed)
-		drop_from(q, q->sure);
+		drop_from(q, q->pending);
 }
 
 static int replaced(const struct reader *r, struct err *err)
 {
-	return err_set(err, ERR_UNSAFE, "the log in %s was replaced by another", r->directory.path);
+	return err_set(err, ERR_UNSAFE, "the WAL in %s was replaced by another", r->directory.path);
 }
 
 /* The checksum does not cover a record's type, and a state looks much like an empty entry. */
@@ -148,7 +148,7 @@ static int take_record(struct reader *r, const struct wal_record *record, struct
 	switch (record->type) {
 	case WAL_CRC:
 		if (r->crc != r->crc_before)
-			drop_from(&r->queue, r->queue.sure);
+			drop_from(&r->queue, r->queue.pending);
 		return 0;
 	case WAL_METADATA:
 		return record->numbers[1] == r->public.member_id &&
@@ -184,47 +184,47 @@ static struct wal_file file_for(const struct reader *r, uint64_t index)
 	return r->directory.files[i];
 }
 
-static void forget_piece(struct reader *r)
+static void forget_chunk(struct reader *r)
 {
 	const size_t n = r->offset < OVERLAP ? r->offset : OVERLAP;
 
-	if (r->piece.len)
-		memcpy(r->behind, r->piece.data + r->used - n, n);
-	r->piece.len = r->used = 0;
+	if (r->chunk.len)
+		memcpy(r->behind, r->chunk.data + r->used - n, n);
+	r->chunk.len = r->used = 0;
 	r->at_file_end = false;
 }
 
 static void enter_file(struct reader *r, struct wal_file file, bool continues)
 {
 	if (!continues || file.seq != r->file.seq + 1)
-		drop_from(&r->queue, r->queue.sure);
+		drop_from(&r->queue, r->queue.pending);
 	r->file = file;
 	r->crc_before = r->crc;
 	r->offset = r->crc = 0;
-	forget_piece(r);
+	forget_chunk(r);
 }
 
 /* Reads the file again from `offset` on: at least `need` bytes, and some of what follows them. */
 static int fetch(struct reader *r, size_t need, struct err *err)
 {
 	const size_t overlap = r->offset < OVERLAP ? r->offset : OVERLAP;
-	const size_t len = overlap + need + r->piece_size;
-	const size_t most = r->directory.node ? PIECE_FROM_NODE : PIECE_HERE;
+	const size_t len = overlap + need + r->chunk_size;
+	const size_t most = r->directory.node ? CHUNK_FROM_NODE : CHUNK_LOCAL;
 
-	forget_piece(r);
+	forget_chunk(r);
 	r->closed = later_file(r);
-	int failed = wal_directory_read(&r->directory, r->file, r->offset - overlap, len, &r->piece,
+	int failed = wal_directory_read(&r->directory, r->file, r->offset - overlap, len, &r->chunk,
 					err);
 	if (!failed &&
-	    (r->piece.len < overlap || memcmp(buf_str(&r->piece), r->behind, overlap) != 0))
+	    (r->chunk.len < overlap || memcmp(buf_str(&r->chunk), r->behind, overlap) != 0))
 		failed = replaced(r, err);
 	if (failed) {
-		r->piece.len = 0;
+		r->chunk.len = 0;
 		return -1;
 	}
 	r->used = overlap;
-	r->at_file_end = r->piece.len < len;
-	r->piece_size = 4 * r->piece_size < most ? 4 * r->piece_size : most;
+	r->at_file_end = r->chunk.len < len;
+	r->chunk_size = 4 * r->chunk_size < most ? 4 * r->chunk_size : most;
 	return 0;
 }
 
@@ -252,7 +252,7 @@ static int damaged(struct reader *r, struct err *err)
 
 	wal_file_name(r->file, name);
 	err_in(err, "%s, byte %llu", name, (unsigned long long)r->offset);
-	forget_piece(r);
+	forget_chunk(r);
 	if (later_file(r))
 		enter_file(r, *later_file(r), false);
 	return -1;
@@ -260,8 +260,8 @@ static int damaged(struct reader *r, struct err *err)
 
 static bool data_follows(const struct reader *r, size_t frame_size)
 {
-	for (size_t i = r->used + frame_size; i < r->piece.len; i++)
-		if (r->piece.data[i])
+	for (size_t i = r->used + frame_size; i < r->chunk.len; i++)
+		if (r->chunk.data[i])
 			return true;
 	return false;
 }
@@ -275,8 +275,8 @@ static int read_record(struct reader *r, struct err *err)
 	for (bool again = false;;) {
 		struct wal_record record;
 		uint32_t crc = r->crc;
-		const enum wal_frame frame = wal_record_read(buf_str(&r->piece) + r->used,
-							     r->piece.len - r->used, &crc, &record);
+		const enum wal_frame frame = wal_record_read(buf_str(&r->chunk) + r->used,
+							     r->chunk.len - r->used, &crc, &record);
 		if (frame == WAL_INTACT) {
 			const uint32_t before = r->crc;
 			r->crc = crc;
@@ -289,7 +289,7 @@ static int read_record(struct reader *r, struct err *err)
 			return 1;
 		}
 		if (frame != WAL_SHORT || r->at_file_end) {
-			const bool clean = frame == WAL_END || r->used == r->piece.len;
+			const bool clean = frame == WAL_END || r->used == r->chunk.len;
 			if (data_follows(r, record.size) || (r->closed && !clean)) {
 				if (again) {
 					err_set(err, ERR_CORRUPT, "a record is damaged");
@@ -299,9 +299,9 @@ static int read_record(struct reader *r, struct err *err)
 			} else if (r->closed && later_file(r)) {
 				enter_file(r, *later_file(r), true);
 			} else {
-				forget_piece(r);
-				buf_release(&r->piece); /* a follower may rest here for long */
-				r->piece_size = PIECE_MIN;
+				forget_chunk(r);
+				buf_release(&r->chunk); /* a follower may rest here for long */
+				r->chunk_size = CHUNK_MIN;
 				if (wal_directory_list(&r->directory, err))
 					return -1;
 				if (!later_file(r))
@@ -331,15 +331,15 @@ static int reader_next(struct wal_source *source, struct wal_entry *out, struct 
 	if (!r->placed) {
 		if (wal_directory_list(&r->directory, err))
 			return -1;
-		q->head = q->sure = q->count = q->bytes.len = q->committed = 0;
-		enter_file(r, file_for(r, r->wanted), false);
+		q->head = q->pending = q->count = q->bytes.len = q->committed = 0;
+		enter_file(r, file_for(r, r->next), false);
 		r->placed = true;
 	}
 	for (; got == 1; got = read_record(r, err)) {
-		while (q->head < q->sure)
-			if (q->list[q->head++].index >= r->wanted) {
+		while (q->head < q->pending)
+			if (q->list[q->head++].index >= r->next) {
 				*out = entry_of(q, &q->list[q->head - 1]);
-				r->wanted = out->index + 1;
+				r->next = out->index + 1;
 				return 1;
 			}
 		drop_given(q);
@@ -351,16 +351,16 @@ static void reader_seek(struct wal_source *source, uint64_t index)
 {
 	struct reader *r = (struct reader *)source;
 
-	if (index < r->wanted || !r->directory.count || file_for(r, index).seq != r->file.seq)
+	if (index < r->next || !r->directory.count || file_for(r, index).seq != r->file.seq)
 		r->placed = false;
-	r->wanted = index;
+	r->next = index;
 }
 
 static void reader_free(struct wal_source *source)
 {
 	struct reader *r = (struct reader *)source;
 
-	buf_release(&r->piece);
+	buf_release(&r->chunk);
 	buf_release(&r->queue.bytes);
 	free(r->queue.list);
 	free(r->directory.files);
@@ -393,35 +393,35 @@ struct wal_reader *wal_reader_open(struct node *node, const char *directory, str
 	r->public.source = (struct wal_source){ name, reader_seek, reader_next, reader_free };
 	r->directory = (struct wal_directory){ .node = node, .path = mem_strdup(directory) };
 	r->queue.bytes = (struct buf)BUF_SECRET(WAITING_MAX);
-	r->piece = (struct buf)BUF_SECRET(2 * WAL_RECORD_MAX);
-	r->piece_size = PIECE_MIN;
+	r->chunk = (struct buf)BUF_SECRET(2 * WAL_RECORD_MAX);
+	r->chunk_size = CHUNK_MIN;
 	if (!wal_directory_list(&r->directory, err) && !read_ids(r, err))
 		return &r->public;
 	reader_free(&r->public.source);
 	return NULL;
 }
 
-bool wal_reader_unsure(const struct wal_reader *reader, uint64_t index, struct wal_entry *out)
+bool wal_reader_pending(const struct wal_reader *reader, uint64_t index, struct wal_entry *out)
 {
 	const struct queue *q = &((const struct reader *)reader)->queue;
-	const struct waiting *w = find_unsure(q, index);
+	const struct waiting *w = find_pending(q, index);
 
 	if (w)
 		*out = entry_of(q, w);
 	return w;
 }
 
-uint64_t wal_reader_last_unsure(const struct wal_reader *reader)
+uint64_t wal_reader_last_pending(const struct wal_reader *reader)
 {
 	const struct queue *q = &((const struct reader *)reader)->queue;
 
-	return q->sure < q->count ? q->list[q->count - 1].index : 0;
+	return q->pending < q->count ? q->list[q->count - 1].index : 0;
 }
 
 bool wal_reader_commit(struct wal_reader *reader, uint64_t index, uint64_t term)
 {
 	struct queue *q = &((struct reader *)reader)->queue;
-	const struct waiting *w = find_unsure(q, index);
+	const struct waiting *w = find_pending(q, index);
 
 	if (!w || w->term != term)
 		return false;

@@ -1,9 +1,9 @@
 /*
- * reader: reads one member's WAL files, and gives only entries that are sure to be committed.  The
+ * reader: reads one member's WAL files, and gives only entries that are known to be committed.  The
  * files may be in use: after next() has returned 0, a later call goes on with what etcd has written
  * since.  It takes no lock and changes nothing.
  *
- * Memory: a piece of a file (4 MiB from a node, 256 KiB here), and the entries that are not yet
+ * Memory: a chunk of a file (4 MiB from a node, 256 KiB locally), and the entries that are not yet
  * known to be committed.
  */
 #pragma once
@@ -33,13 +33,13 @@ struct wal_reader *wal_reader_open(struct node *node, const char *directory, str
  * stored but not marked as committed.  It may never have happened.  The mark lags: in a quiet cluster
  * the last acknowledged write is here.  False: there is none.  Valid until the next next().
  */
-bool wal_reader_unsure(const struct wal_reader *reader, uint64_t index, struct wal_entry *out);
+bool wal_reader_pending(const struct wal_reader *reader, uint64_t index, struct wal_entry *out);
 
 /* The index of the last such entry; 0: there is none. */
-uint64_t wal_reader_last_unsure(const struct wal_reader *reader);
+uint64_t wal_reader_last_pending(const struct wal_reader *reader);
 
 /*
  * Says that the entry (index, term) is known to be committed, for example from the member's status.
- * If it is among the unsure ones, next() gives it and those before it: true.
+ * If it is among the pending ones, next() gives it and those before it: true.
  */
 bool wal_reader_commit(struct wal_reader *reader, uint64_t index, uint64_t term);

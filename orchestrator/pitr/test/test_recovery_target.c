@@ -13,27 +13,27 @@ enum { BASE_TIME = 1000 };
 static struct err err;
 
 /* The base is at entry 1, revision 10.  Each later entry makes one revision. */
-static struct made_log begin(void)
+static struct made_wal begin(void)
 {
-	struct made_log wal = log_new(1, CLUSTER);
+	struct made_wal wal = made_new(1, CLUSTER);
 
-	log_committed(&wal, 1, 1, 1);
+	made_committed(&wal, 1, 1, 1);
 	return wal;
 }
 
 /* For each time a renewal, then a ConfigMap that is named after it. */
-static void add_seconds(struct made_log *wal, int from, int to, int ahead)
+static void add_seconds(struct made_wal *wal, int from, int to, int ahead)
 {
 	for (int time = from; time <= to; time += 2) {
-		log_entry(wal, 1, renewal(LEASE, (uint64_t)time + (uint64_t)ahead));
-		log_entry(wal, 1,
-			  put(arena_printf(made(), "/registry/configmaps/a/%d", time), text("")));
+		made_entry(wal, 1, renewal(LEASE, (uint64_t)time + (uint64_t)ahead));
+		made_entry(wal, 1,
+			   put(arena_printf(made(), "/registry/configmaps/a/%d", time), text("")));
 	}
-	log_commit(wal, wal->last);
+	made_commit(wal, wal->last);
 }
 
 /* The index is 0 after an error. */
-static struct recovery_point find(const struct made_log *made_log, int kind, uint64_t value)
+static struct recovery_point find(const struct made_wal *made_wal, int kind, uint64_t value)
 {
 	scoped(wal_joined) struct wal_joined *wal = wal_joined_new(1);
 	scoped(made_base) struct made_base base;
@@ -41,7 +41,7 @@ static struct recovery_point find(const struct made_log *made_log, int kind, uin
 
 	err = ERR_INIT;
 	base_make(&base, 1, 1, "k1");
-	wal_joined_add_member(wal, log_open(made_log), 0, 0);
+	wal_joined_add_member(wal, made_open(made_wal), 0, 0);
 	CHECK_INT(wal_joined_follow(wal, &base.db, &base.info, CLUSTER, &err), 0);
 	recovery_point_find(
 		wal, &base.db, &base.info, BASE_TIME * 1000,
@@ -52,9 +52,9 @@ static struct recovery_point find(const struct made_log *made_log, int kind, uin
 
 static void test_revision(void)
 {
-	struct made_log wal = begin();
+	struct made_wal wal = begin();
 
-	log_entry(&wal, 1, del("nothing"));
+	made_entry(&wal, 1, del("nothing"));
 	add_seconds(&wal, 1002, 1030, 0);
 	struct recovery_point found = find(&wal, TARGET_REVISION, 24);
 	CHECK(found.index == 16 && found.revision == 24 && !found.falls_short && !found.at_end);
@@ -70,7 +70,7 @@ static void test_revision(void)
 /* The ConfigMap 1008 may have been written at any time before the renewal of 1010 was committed. */
 static void test_a_time_never_lands_later(void)
 {
-	struct made_log wal = begin();
+	struct made_wal wal = begin();
 
 	add_seconds(&wal, 1002, 1020, 0);
 	for (uint64_t time = 1009; time <= 1010; time++) {
@@ -86,7 +86,7 @@ static void test_a_time_never_lands_later(void)
 static void test_a_wrong_clock_is_told_and_lands_earlier(void)
 {
 	for (int ahead = -600; ahead <= 600; ahead += 1200) {
-		struct made_log wal = begin();
+		struct made_wal wal = begin();
 		for (int time = 1002; time < 1030; time += 4) {
 			add_seconds(&wal, time, time, 0);
 			add_seconds(&wal, time + 2, time + 2, ahead);
@@ -99,7 +99,7 @@ static void test_a_wrong_clock_is_told_and_lands_earlier(void)
 
 static void test_only_a_late_clock_is_heard_at_first(void)
 {
-	struct made_log wal = begin();
+	struct made_wal wal = begin();
 
 	add_seconds(&wal, 1002, 1008, -600);
 	add_seconds(&wal, 1010, 1012, 0);
@@ -108,25 +108,25 @@ static void test_only_a_late_clock_is_heard_at_first(void)
 
 static void test_last_stops_at_a_gap(void)
 {
-	struct made_log wal = begin();
+	struct made_wal wal = begin();
 
 	add_seconds(&wal, 1002, 1004, 0);
 	struct recovery_point found = find(&wal, TARGET_LAST, 0);
 	CHECK(found.index == 5 && found.at_end && !found.falls_short);
-	log_committed(&wal, 1, 7, 8);
+	made_committed(&wal, 1, 7, 8);
 	found = find(&wal, TARGET_LAST, 0);
 	CHECK(found.index == 5 && found.falls_short && found.end.kind == WAL_BROKEN);
 }
 
 static void test_encrypted_leases(void)
 {
-	struct made_log wal = begin();
+	struct made_wal wal = begin();
 	const struct bolt_slice request = put(LEASE, text("k8s:enc:aescbc:v1:key:..."));
 	struct lease_clock clock = { .prefix = "/registry" };
 
-	log_entry(&wal, 1, request);
-	log_entry(&wal, 1, renewal("/registry/leases/kube-node-lease/worker", 1002));
-	log_commit(&wal, 3);
+	made_entry(&wal, 1, request);
+	made_entry(&wal, 1, renewal("/registry/leases/kube-node-lease/worker", 1002));
+	made_commit(&wal, 3);
 	CHECK(!find(&wal, TARGET_TIME, 1010).index && err.code == ERR_USAGE);
 	CHECK_INT(find(&wal, TARGET_REVISION, 11).index, 2);
 	CHECK(lease_clock_read(

@@ -103,7 +103,7 @@ static inline struct bolt_slice renewal(const char *key, uint64_t seconds)
 	return put(key, envelope(bytes(2, bytes(4, number(1, seconds)))));
 }
 
-struct made_log {
+struct made_wal {
 	const char *directory, *path; /* path: of the newest file */
 	uint64_t member, cluster, seq, last;
 	uint32_t crc;
@@ -111,7 +111,7 @@ struct made_log {
 };
 
 /* Like etcd, it leaves zeros after the last record. */
-static inline void log_record(struct made_log *wal, unsigned type, struct bolt_slice data)
+static inline void made_record(struct made_wal *wal, unsigned type, struct bolt_slice data)
 {
 	static const uint8_t zeros[256];
 	scoped(fd) int fd = open(wal->path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
@@ -126,7 +126,7 @@ static inline void log_record(struct made_log *wal, unsigned type, struct bolt_s
 	wal->size += 8 + record.len + pad;
 }
 
-static inline void log_next_file(struct made_log *wal)
+static inline void made_next_file(struct made_wal *wal)
 {
 	char name[WAL_FILE_NAME];
 
@@ -136,50 +136,51 @@ static inline void log_next_file(struct made_log *wal)
 	wal->seq++;
 	wal->path = arena_printf(made(), "%s/%s", wal->directory, name);
 	wal->size = 0;
-	log_record(wal, WAL_CRC, text(""));
-	log_record(wal, WAL_METADATA, JOIN(number(1, wal->member), number(2, wal->cluster)));
+	made_record(wal, WAL_CRC, text(""));
+	made_record(wal, WAL_METADATA, JOIN(number(1, wal->member), number(2, wal->cluster)));
 }
 
-static inline struct made_log log_new(uint64_t member, uint64_t cluster)
+static inline struct made_wal made_new(uint64_t member, uint64_t cluster)
 {
 	if (!made_root)
 		made_root = mkdtemp(arena_strdup(made(), "/tmp/test_wal.XXXXXX"));
-	struct made_log wal = { .directory = mkdtemp(arena_printf(made(), "%s/XXXXXX", made_root)),
+	struct made_wal wal = { .directory = mkdtemp(arena_printf(made(), "%s/XXXXXX", made_root)),
 				.member = member,
 				.cluster = cluster };
 
-	log_next_file(&wal);
+	made_next_file(&wal);
 	return wal;
 }
 
-static inline void log_entry(struct made_log *wal, uint64_t term, struct bolt_slice request)
+static inline void made_entry(struct made_wal *wal, uint64_t term, struct bolt_slice request)
 {
-	log_record(wal, WAL_ENTRY,
-		   JOIN(number(2, term), number(3, ++wal->last), bytes(4, request)));
+	made_record(wal, WAL_ENTRY,
+		    JOIN(number(2, term), number(3, ++wal->last), bytes(4, request)));
 }
 
 /* Each puts the key "kINDEX". */
-static inline void log_entries(struct made_log *wal, uint64_t term, uint64_t first, uint64_t last)
+static inline void made_entries(struct made_wal *wal, uint64_t term, uint64_t first, uint64_t last)
 {
 	for (wal->last = first - 1; wal->last < last;)
-		log_entry(wal, term,
-			  put(arena_printf(made(), "k%d", (int)wal->last + 1), text("v")));
+		made_entry(wal, term,
+			   put(arena_printf(made(), "k%d", (int)wal->last + 1), text("v")));
 }
 
-static inline void log_commit(struct made_log *wal, uint64_t index)
+static inline void made_commit(struct made_wal *wal, uint64_t index)
 {
-	log_record(wal, WAL_STATE, JOIN(number(1, 1), number(2, UINT64_MAX), number(3, index)));
+	made_record(wal, WAL_STATE, JOIN(number(1, 1), number(2, UINT64_MAX), number(3, index)));
 }
 
-static inline void log_committed(struct made_log *wal, uint64_t term, uint64_t first, uint64_t last)
+static inline void made_committed(struct made_wal *wal, uint64_t term, uint64_t first,
+				  uint64_t last)
 {
-	log_entries(wal, term, first, last);
-	log_commit(wal, last);
+	made_entries(wal, term, first, last);
+	made_commit(wal, last);
 }
 
-static inline void log_snapshot(struct made_log *wal, uint64_t index, uint64_t term)
+static inline void made_snapshot(struct made_wal *wal, uint64_t index, uint64_t term)
 {
-	log_record(wal, WAL_SNAPSHOT, JOIN(number(1, index), number(2, term)));
+	made_record(wal, WAL_SNAPSHOT, JOIN(number(1, index), number(2, term)));
 }
 
 static inline void flip_bit(const char *path, size_t offset, int bit)
@@ -192,7 +193,7 @@ static inline void flip_bit(const char *path, size_t offset, int bit)
 	CHECK_INT(pwrite(fd, &byte, 1, (off_t)offset), 1);
 }
 
-static inline struct wal_reader *log_open(const struct made_log *wal)
+static inline struct wal_reader *made_open(const struct made_wal *wal)
 {
 	struct err err = ERR_INIT;
 	struct wal_reader *reader = wal_reader_open(NULL, wal->directory, &err);

@@ -3,12 +3,12 @@
  */
 #include "wal/test/make_wal.h"
 
-static struct wal_joined *joined(size_t members, const struct made_log wals[], size_t count)
+static struct wal_joined *joined(size_t members, const struct made_wal wals[], size_t count)
 {
 	struct wal_joined *wal = wal_joined_new(members);
 
 	for (size_t i = 0; i < count; i++)
-		wal_joined_add_member(wal, log_open(&wals[i]), 0, 0);
+		wal_joined_add_member(wal, made_open(&wals[i]), 0, 0);
 	wal_joined_choose(wal, 0);
 	return wal;
 }
@@ -16,7 +16,7 @@ static struct wal_joined *joined(size_t members, const struct made_log wals[], s
 /* The first index, the term of each entry, and how it ends: "3: 1122 complete". */
 static const char *rest(struct wal_joined *wal)
 {
-	static const char *const kinds[] = { "complete", "unsure", "broken" };
+	static const char *const kinds[] = { "complete", "pending", "broken" };
 	struct err err = ERR_INIT;
 	struct wal_entry entry;
 	const char *all = NULL;
@@ -28,7 +28,7 @@ static const char *rest(struct wal_joined *wal)
 	return arena_join_list(made(), all, " ", kinds[wal_joined_end(wal)->kind]);
 }
 
-static const char *all_of(size_t members, const struct made_log wals[], size_t count)
+static const char *all_of(size_t members, const struct made_wal wals[], size_t count)
 {
 	scoped(wal_joined) struct wal_joined *wal = joined(members, wals, count);
 
@@ -36,49 +36,49 @@ static const char *all_of(size_t members, const struct made_log wals[], size_t c
 }
 
 /* Three members with the entries 1 and 2. */
-static void begin(struct made_log wals[3])
+static void begin(struct made_wal wals[3])
 {
 	for (size_t i = 0; i < 3; i++) {
-		wals[i] = log_new(i + 1, CLUSTER);
-		log_committed(&wals[i], 1, 1, 2);
+		wals[i] = made_new(i + 1, CLUSTER);
+		made_committed(&wals[i], 1, 1, 2);
 	}
 }
 
 static void test_the_deposed_leaders_gap_is_filled(void)
 {
-	struct made_log wals[3];
+	struct made_wal wals[3];
 
 	begin(wals);
-	log_entries(&wals[0], 1, 3, 4);
-	log_snapshot(&wals[0], 4, 2);
-	log_committed(&wals[0], 2, 5, 7);
-	log_committed(&wals[1], 2, 3, 5);
+	made_entries(&wals[0], 1, 3, 4);
+	made_snapshot(&wals[0], 4, 2);
+	made_committed(&wals[0], 2, 5, 7);
+	made_committed(&wals[1], 2, 3, 5);
 	CHECK_STR(all_of(3, wals, 2), "1: 1122222 complete");
 
 	scoped(wal_joined) struct wal_joined *alone = joined(3, wals, 1);
 	CHECK_STR(rest(alone), "1: 11 broken");
 	CHECK(wal_joined_end(alone)->index == 2 && wal_joined_end(alone)->resumes == 5);
 	wal_joined_seek(alone, 5);
-	CHECK_STR(rest(alone), "5: 222 unsure");
+	CHECK_STR(rest(alone), "5: 222 pending");
 }
 
 static void test_the_oldest_entry_of_any_member(void)
 {
-	struct made_log wals[] = { log_new(1, CLUSTER), log_new(2, CLUSTER) };
+	struct made_wal wals[] = { made_new(1, CLUSTER), made_new(2, CLUSTER) };
 
-	log_committed(&wals[0], 1, 8, 9);
-	log_committed(&wals[1], 1, 6, 7);
+	made_committed(&wals[0], 1, 8, 9);
+	made_committed(&wals[1], 1, 6, 7);
 	CHECK_STR(all_of(2, wals, 2), "6: 1111 complete");
 }
 
 static void test_damage(void)
 {
-	struct made_log wals[3];
+	struct made_wal wals[3];
 
 	begin(wals);
 	const size_t at = wals[0].size + 20;
 	for (size_t i = 0; i < 3; i++)
-		log_committed(&wals[i], 1, 3, 4);
+		made_committed(&wals[i], 1, 3, 4);
 	flip_bit(wals[0].path, at, 0);
 	CHECK_STR(all_of(3, wals, 3), "1: 1111 complete");
 
@@ -89,65 +89,65 @@ static void test_damage(void)
 
 static void test_the_last_write_needs_a_majority(void)
 {
-	struct made_log wals[3];
+	struct made_wal wals[3];
 
 	begin(wals);
-	log_entries(&wals[0], 1, 3, 4);
-	log_entries(&wals[2], 1, 3, 3);
+	made_entries(&wals[0], 1, 3, 4);
+	made_entries(&wals[2], 1, 3, 3);
 	CHECK_STR(all_of(3, wals, 3), "1: 111 complete");
-	CHECK_STR(all_of(3, wals, 2), "1: 11 unsure");
+	CHECK_STR(all_of(3, wals, 2), "1: 11 pending");
 	CHECK_STR(all_of(1, wals, 1), "1: 1111 complete");
 	wals[1] = wals[0];
-	CHECK_STR(all_of(3, wals, 2), "1: 11 unsure");
+	CHECK_STR(all_of(3, wals, 2), "1: 11 pending");
 }
 
 static void test_the_end_needs_a_majority(void)
 {
-	struct made_log wals[3];
+	struct made_wal wals[3];
 
 	begin(wals);
 	CHECK_STR(all_of(3, wals, 2), "1: 11 complete");
-	CHECK_STR(all_of(3, wals, 1), "1: 11 unsure");
+	CHECK_STR(all_of(3, wals, 1), "1: 11 pending");
 }
 
 /* kubeadm's first member has the same ids again when it starts empty. */
 static void test_an_emptied_member_hides_no_damage(void)
 {
-	struct made_log wals[] = { log_new(1, CLUSTER), log_new(1, CLUSTER) };
+	struct made_wal wals[] = { made_new(1, CLUSTER), made_new(1, CLUSTER) };
 
-	log_committed(&wals[0], 1, 1, 5);
+	made_committed(&wals[0], 1, 1, 5);
 	const size_t at = wals[0].size + 20;
-	log_committed(&wals[0], 1, 6, 7);
+	made_committed(&wals[0], 1, 6, 7);
 	flip_bit(wals[0].path, at, 0);
-	log_committed(&wals[1], 1, 1, 2);
+	made_committed(&wals[1], 1, 1, 2);
 	CHECK_STR(all_of(1, wals, 2), "1: 11111 broken");
 }
 
 static void test_members_that_joined_count(void)
 {
-	struct made_log wal = log_new(1, CLUSTER);
+	struct made_wal wal = made_new(1, CLUSTER);
 
 	for (uint64_t id = 1; id <= 2; id++)
-		log_record(
+		made_record(
 			&wal, WAL_ENTRY,
 			JOIN(number(1, 1), number(2, 1), number(3, id), bytes(4, number(3, id))));
-	log_commit(&wal, 2);
-	log_entries(&wal, 1, 3, 3);
-	CHECK_STR(all_of(1, &wal, 1), "1: 11 unsure");
+	made_commit(&wal, 2);
+	made_entries(&wal, 1, 3, 3);
+	CHECK_STR(all_of(1, &wal, 1), "1: 11 pending");
 }
 
 /* Figure 8 of the Raft paper: the rival may still be elected, unless the others have a newer entry. */
 static void test_a_majority_with_a_newer_rival(void)
 {
-	struct made_log wals[3];
+	struct made_wal wals[3];
 
 	begin(wals);
-	log_entries(&wals[0], 2, 3, 3);
-	log_entries(&wals[1], 2, 3, 3);
-	log_entries(&wals[2], 3, 3, 3);
+	made_entries(&wals[0], 2, 3, 3);
+	made_entries(&wals[1], 2, 3, 3);
+	made_entries(&wals[2], 3, 3, 3);
 	CHECK_STR(all_of(3, wals, 3), "1: 11 complete");
-	log_entries(&wals[0], 4, 4, 4);
-	log_entries(&wals[1], 4, 4, 4);
+	made_entries(&wals[0], 4, 4, 4);
+	made_entries(&wals[1], 4, 4, 4);
 	CHECK_STR(all_of(3, wals, 3), "1: 1124 complete");
 }
 
@@ -156,16 +156,16 @@ static void test_a_database_proves_the_last_write(void)
 	static const struct {
 		uint64_t index, term;
 		const char *want;
-	} cases[] = { { 3, 1, "1: 111 unsure" },
+	} cases[] = { { 3, 1, "1: 111 pending" },
 		      { 3, 2, "1: 11 broken" },
 		      { 9, 1, "1: 11 broken" } };
-	struct made_log wals[3];
+	struct made_wal wals[3];
 
 	begin(wals);
-	log_entries(&wals[0], 1, 3, 4);
+	made_entries(&wals[0], 1, 3, 4);
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		scoped(wal_joined) struct wal_joined *wal = wal_joined_new(3);
-		wal_joined_add_member(wal, log_open(&wals[0]), cases[i].index, cases[i].term);
+		wal_joined_add_member(wal, made_open(&wals[0]), cases[i].index, cases[i].term);
 		wal_joined_choose(wal, 0);
 		CHECK_STR(rest(wal), cases[i].want);
 	}
@@ -173,19 +173,19 @@ static void test_a_database_proves_the_last_write(void)
 
 static void test_timelines_are_not_mixed(void)
 {
-	struct made_log wals[] = { log_new(1, CLUSTER), log_new(2, CLUSTER + 1),
-				   log_new(1, CLUSTER) };
+	struct made_wal wals[] = { made_new(1, CLUSTER), made_new(2, CLUSTER + 1),
+				   made_new(1, CLUSTER) };
 
-	log_committed(&wals[0], 1, 1, 2);
-	log_committed(&wals[1], 1, 1, 4);
-	log_entries(&wals[2], 1, 1, 1);
-	log_entry(&wals[2], 1, put("other", text("v")));
-	log_committed(&wals[2], 1, 3, 4);
+	made_committed(&wals[0], 1, 1, 2);
+	made_committed(&wals[1], 1, 1, 4);
+	made_entries(&wals[2], 1, 1, 1);
+	made_entry(&wals[2], 1, put("other", text("v")));
+	made_committed(&wals[2], 1, 3, 4);
 	CHECK_STR(all_of(1, wals, 3), "1: 11 complete");
 }
 
 /* What follows the snapshot, or "foreign", or "missing". */
-static const char *follow(const struct made_log wals[], size_t count, uint64_t cluster_id,
+static const char *follow(const struct made_wal wals[], size_t count, uint64_t cluster_id,
 			  uint64_t index, uint64_t term, const char *newest_key)
 {
 	scoped(wal_joined) struct wal_joined *wal = joined(3, wals, count);
@@ -201,13 +201,13 @@ static const char *follow(const struct made_log wals[], size_t count, uint64_t c
 
 static void test_a_snapshot_needs_its_own_wal(void)
 {
-	struct made_log wal = log_new(1, CLUSTER);
+	struct made_wal wal = made_new(1, CLUSTER);
 
-	log_committed(&wal, 1, 1, 4);
-	log_entries(&wal, 1, 5, 5);
-	CHECK_STR(follow(&wal, 1, CLUSTER, 3, 1, "k2"), "4: 1 unsure");
-	CHECK_STR(follow(&wal, 1, 0, 3, 1, "k3"), "4: 1 unsure");
-	CHECK_STR(follow(&wal, 1, CLUSTER, 5, 1, "k5"), "unsure");
+	made_committed(&wal, 1, 1, 4);
+	made_entries(&wal, 1, 5, 5);
+	CHECK_STR(follow(&wal, 1, CLUSTER, 3, 1, "k2"), "4: 1 pending");
+	CHECK_STR(follow(&wal, 1, 0, 3, 1, "k3"), "4: 1 pending");
+	CHECK_STR(follow(&wal, 1, CLUSTER, 5, 1, "k5"), "pending");
 	CHECK_STR(follow(&wal, 1, CLUSTER + 1, 3, 1, "k3"), "foreign");
 	CHECK_STR(follow(&wal, 1, CLUSTER, 3, 2, "k3"), "foreign");
 	CHECK_STR(follow(&wal, 1, CLUSTER, 3, 1, "k4"), "foreign");
@@ -216,23 +216,23 @@ static void test_a_snapshot_needs_its_own_wal(void)
 
 static void test_a_wal_that_begins_after_the_snapshot(void)
 {
-	struct made_log wal = log_new(1, CLUSTER);
+	struct made_wal wal = made_new(1, CLUSTER);
 
-	log_committed(&wal, 1, 5, 6);
+	made_committed(&wal, 1, 5, 6);
 	CHECK_STR(follow(&wal, 1, CLUSTER, 3, 1, "k3"), "missing");
-	CHECK_STR(follow(&wal, 1, CLUSTER, 4, 1, "k4"), "5: 11 unsure");
+	CHECK_STR(follow(&wal, 1, CLUSTER, 4, 1, "k4"), "5: 11 pending");
 	CHECK_STR(follow(&wal, 1, 0, 4, 1, "k4"), "foreign");
 }
 
 static void test_the_wal_before_a_restore_is_found(void)
 {
 	for (uint64_t new_id = CLUSTER; new_id <= CLUSTER + 1; new_id++) {
-		struct made_log wals[] = { log_new(1, new_id), log_new(1, CLUSTER) };
+		struct made_wal wals[] = { made_new(1, new_id), made_new(1, CLUSTER) };
 		while (wals[0].last < 9)
-			log_entry(&wals[0], 1, put("new", text("v")));
-		log_commit(&wals[0], 9);
-		log_committed(&wals[1], 1, 1, 4);
-		CHECK_STR(follow(wals, 2, 0, 3, 1, "k3"), "4: 1 unsure");
+			made_entry(&wals[0], 1, put("new", text("v")));
+		made_commit(&wals[0], 9);
+		made_committed(&wals[1], 1, 1, 4);
+		CHECK_STR(follow(wals, 2, 0, 3, 1, "k3"), "4: 1 pending");
 	}
 }
 

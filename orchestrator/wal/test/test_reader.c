@@ -1,5 +1,5 @@
 /*
- * test_reader: which entries of one member's files are sure.
+ * test_reader: which entries of one member's files are committed.
  */
 #include "node/node_local.h"
 #include "wal/test/make_wal.h"
@@ -26,65 +26,65 @@ static const char *rest(struct wal_reader *reader)
 	return all;
 }
 
-static const char *all_of(const struct made_log *wal)
+static const char *all_of(const struct made_wal *wal)
 {
-	scoped(wal_reader) struct wal_reader *reader = log_open(wal);
+	scoped(wal_reader) struct wal_reader *reader = made_open(wal);
 
 	return rest(reader);
 }
 
 static void test_only_what_is_committed(void)
 {
-	struct made_log wal = log_new(1, CLUSTER);
+	struct made_wal wal = made_new(1, CLUSTER);
 	struct wal_entry entry;
 
-	log_entries(&wal, 1, 1, 4);
-	log_commit(&wal, 2);
-	scoped(wal_reader) struct wal_reader *reader = log_open(&wal);
+	made_entries(&wal, 1, 1, 4);
+	made_commit(&wal, 2);
+	scoped(wal_reader) struct wal_reader *reader = made_open(&wal);
 	CHECK(reader->member_id == 1 && reader->cluster_id == CLUSTER);
 	CHECK_STR(rest(reader), "1:1 2:1");
-	CHECK_INT(wal_reader_last_unsure(reader), 4);
-	CHECK(!wal_reader_unsure(reader, 2, &entry) && !wal_reader_unsure(reader, 5, &entry));
+	CHECK_INT(wal_reader_last_pending(reader), 4);
+	CHECK(!wal_reader_pending(reader, 2, &entry) && !wal_reader_pending(reader, 5, &entry));
 	CHECK(!wal_reader_commit(reader, 3, 2));
 	CHECK(wal_reader_commit(reader, 3, 1));
 	CHECK_STR(rest(reader), "3:1");
-	CHECK(wal_reader_unsure(reader, 4, &entry) &&
+	CHECK(wal_reader_pending(reader, 4, &entry) &&
 	      !bolt_compare((struct bolt_slice){ entry.data, entry.len }, put("k4", text("v"))));
 }
 
 static void test_an_entry_replaces_all_after_it(void)
 {
-	struct made_log wal = log_new(1, CLUSTER);
+	struct made_wal wal = made_new(1, CLUSTER);
 
-	log_committed(&wal, 1, 1, 1);
-	log_entries(&wal, 1, 2, 5);
-	log_next_file(&wal);
-	log_entries(&wal, 2, 3, 3);
-	log_commit(&wal, 5);
+	made_committed(&wal, 1, 1, 1);
+	made_entries(&wal, 1, 2, 5);
+	made_next_file(&wal);
+	made_entries(&wal, 2, 3, 3);
+	made_commit(&wal, 5);
 	CHECK_STR(all_of(&wal), "1:1 2:1 3:2");
 }
 
 /* Its lost entries lie below the later commit index, and the numbers have no gap. */
 static void test_deposed_leader(void)
 {
-	struct made_log wal = log_new(1, CLUSTER);
+	struct made_wal wal = made_new(1, CLUSTER);
 
-	log_committed(&wal, 1, 1, 2);
-	log_entries(&wal, 1, 3, 5);
-	log_snapshot(&wal, 5, 2);
-	log_committed(&wal, 2, 6, 7);
+	made_committed(&wal, 1, 1, 2);
+	made_entries(&wal, 1, 3, 5);
+	made_snapshot(&wal, 5, 2);
+	made_committed(&wal, 2, 6, 7);
 	CHECK_STR(all_of(&wal), "1:1 2:1 6:2 7:2");
 }
 
 static void test_its_own_snapshot_drops_nothing(void)
 {
-	struct made_log wal = log_new(1, CLUSTER);
+	struct made_wal wal = made_new(1, CLUSTER);
 
-	log_committed(&wal, 1, 1, 2);
-	log_entries(&wal, 1, 3, 5);
-	log_snapshot(&wal, 1, 1);
-	log_snapshot(&wal, 4, 1);
-	log_commit(&wal, 5);
+	made_committed(&wal, 1, 1, 2);
+	made_entries(&wal, 1, 3, 5);
+	made_snapshot(&wal, 1, 1);
+	made_snapshot(&wal, 4, 1);
+	made_commit(&wal, 5);
 	CHECK_STR(all_of(&wal), "1:1 2:1 3:1 4:1 5:1");
 }
 
@@ -92,15 +92,15 @@ static void test_its_own_snapshot_drops_nothing(void)
 static void test_lost_file_or_end_of_file(void)
 {
 	for (int complete = 0; complete < 2; complete++) {
-		struct made_log wal = log_new(1, CLUSTER);
-		log_committed(&wal, 1, 1, 1);
-		log_entries(&wal, 1, 2, 2);
+		struct made_wal wal = made_new(1, CLUSTER);
+		made_committed(&wal, 1, 1, 1);
+		made_entries(&wal, 1, 2, 2);
 		if (complete)
-			log_next_file(&wal);
-		const struct made_log lost = wal;
-		log_entries(&wal, 2, 2, 2);
-		log_next_file(&wal);
-		log_committed(&wal, 2, 3, 3);
+			made_next_file(&wal);
+		const struct made_wal lost = wal;
+		made_entries(&wal, 2, 2, 2);
+		made_next_file(&wal);
+		made_committed(&wal, 2, 3, 3);
 		CHECK_INT(complete ? unlink(lost.path) : truncate(lost.path, (off_t)lost.size), 0);
 		CHECK_STR(all_of(&wal), "1:1 3:2");
 	}
@@ -108,49 +108,49 @@ static void test_lost_file_or_end_of_file(void)
 
 static void test_torn_end_is_read_again(void)
 {
-	struct made_log wal = log_new(1, CLUSTER);
+	struct made_wal wal = made_new(1, CLUSTER);
 
-	log_committed(&wal, 1, 1, 1);
-	log_entries(&wal, 1, 2, 2);
-	log_commit(&wal, 2);
+	made_committed(&wal, 1, 1, 1);
+	made_entries(&wal, 1, 2, 2);
+	made_commit(&wal, 2);
 	flip_bit(wal.path, wal.size - 12, 0);
-	scoped(wal_reader) struct wal_reader *reader = log_open(&wal);
+	scoped(wal_reader) struct wal_reader *reader = made_open(&wal);
 	CHECK_STR(rest(reader), "1:1");
 	flip_bit(wal.path, wal.size - 12, 0);
 	CHECK_STR(rest(reader), "2:1");
 	CHECK_STR(rest(reader), "");
-	log_entries(&wal, 1, 3, 3);
-	log_next_file(&wal);
-	log_committed(&wal, 1, 4, 4);
+	made_entries(&wal, 1, 3, 3);
+	made_next_file(&wal);
+	made_committed(&wal, 1, 4, 4);
 	CHECK_STR(rest(reader), "3:1 4:1");
 }
 
 static void test_damage_is_no_end(void)
 {
-	struct made_log wal = log_new(1, CLUSTER);
+	struct made_wal wal = made_new(1, CLUSTER);
 
-	log_committed(&wal, 1, 1, 1);
+	made_committed(&wal, 1, 1, 1);
 	const size_t at = wal.size + 20;
-	log_committed(&wal, 1, 2, 3);
+	made_committed(&wal, 1, 2, 3);
 	flip_bit(wal.path, at, 0);
 	CHECK_STR(all_of(&wal), "1:1 !");
-	log_next_file(&wal);
-	log_committed(&wal, 1, 4, 4);
+	made_next_file(&wal);
+	made_committed(&wal, 1, 4, 4);
 	CHECK_STR(all_of(&wal), "1:1 ! 4:1");
 }
 
 /* The checksum covers neither the frames nor the records' types. */
 static void test_no_bit_makes_a_wrong_entry(void)
 {
-	struct made_log wal = log_new(1, CLUSTER);
+	struct made_wal wal = made_new(1, CLUSTER);
 	const size_t start = wal.size;
 
-	log_committed(&wal, 1, 1, 1);
-	log_entry(&wal, 1, text(""));
-	log_entries(&wal, 1, 3, 3);
-	log_snapshot(&wal, 3, 2);
-	log_entries(&wal, 2, 4, 5);
-	log_commit(&wal, 4);
+	made_committed(&wal, 1, 1, 1);
+	made_entry(&wal, 1, text(""));
+	made_entries(&wal, 1, 3, 3);
+	made_snapshot(&wal, 3, 2);
+	made_entries(&wal, 2, 4, 5);
+	made_commit(&wal, 4);
 	for (size_t bit = start * 8; bit < wal.size * 8; bit++) {
 		flip_bit(wal.path, bit / 8, bit % 8);
 		const char *got = all_of(&wal);
@@ -162,24 +162,24 @@ static void test_no_bit_makes_a_wrong_entry(void)
 
 static void test_a_committed_entry_never_changes(void)
 {
-	struct made_log wal = log_new(1, CLUSTER);
+	struct made_wal wal = made_new(1, CLUSTER);
 
-	log_committed(&wal, 1, 1, 2);
-	log_committed(&wal, 2, 2, 3);
+	made_committed(&wal, 1, 1, 2);
+	made_committed(&wal, 2, 2, 3);
 	CHECK_STR(all_of(&wal), "1:1 2:1 !");
 }
 
 static void test_purged_while_paused(void)
 {
-	struct made_log wal = log_new(1, CLUSTER);
+	struct made_wal wal = made_new(1, CLUSTER);
 	const char *first = wal.path;
 
-	log_committed(&wal, 1, 1, 1);
-	scoped(wal_reader) struct wal_reader *reader = log_open(&wal);
+	made_committed(&wal, 1, 1, 1);
+	scoped(wal_reader) struct wal_reader *reader = made_open(&wal);
 	CHECK_STR(rest(reader), "1:1");
-	log_committed(&wal, 1, 2, 2);
-	log_next_file(&wal);
-	log_committed(&wal, 1, 3, 3);
+	made_committed(&wal, 1, 2, 2);
+	made_next_file(&wal);
+	made_committed(&wal, 1, 3, 3);
 	CHECK_INT(unlink(first), 0);
 	CHECK_STR(rest(reader), "3:1");
 }
@@ -187,14 +187,14 @@ static void test_purged_while_paused(void)
 /* A restore by hand: the same file name, and the same ids. */
 static void test_replaced_while_followed(void)
 {
-	struct made_log wal = log_new(1, CLUSTER), other = log_new(1, CLUSTER);
+	struct made_wal wal = made_new(1, CLUSTER), other = made_new(1, CLUSTER);
 	struct err err = ERR_INIT;
 	struct wal_entry entry;
 
-	log_committed(&wal, 1, 1, 3);
-	log_committed(&other, 2, 1, 3);
-	log_committed(&other, 2, 4, 4);
-	scoped(wal_reader) struct wal_reader *reader = log_open(&wal);
+	made_committed(&wal, 1, 1, 3);
+	made_committed(&other, 2, 1, 3);
+	made_committed(&other, 2, 4, 4);
+	scoped(wal_reader) struct wal_reader *reader = made_open(&wal);
 	rest(reader);
 	CHECK_INT(rename(other.path, wal.path), 0);
 	CHECK_INT(reader->source.next(&reader->source, &entry, &err), -1);
@@ -204,14 +204,14 @@ static void test_replaced_while_followed(void)
 static void test_seek_with_large_entries_on_a_node(void)
 {
 	enum { LARGE = 1500 * 1000 };
-	struct made_log wal = log_new(1, CLUSTER);
+	struct made_wal wal = made_new(1, CLUSTER);
 	struct err err = ERR_INIT;
 	struct node node;
 
-	log_committed(&wal, 1, 1, 2);
-	log_next_file(&wal);
-	log_entry(&wal, 1, put("large", (struct bolt_slice){ arena_alloc(made(), LARGE), LARGE }));
-	log_committed(&wal, 1, 4, 4);
+	made_committed(&wal, 1, 1, 2);
+	made_next_file(&wal);
+	made_entry(&wal, 1, put("large", (struct bolt_slice){ arena_alloc(made(), LARGE), LARGE }));
+	made_committed(&wal, 1, 4, 4);
 	node_local_init(&node, "cp-1");
 	scoped(wal_reader) struct wal_reader *reader = wal_reader_open(&node, wal.directory, &err);
 	reader->source.seek(&reader->source, 4);

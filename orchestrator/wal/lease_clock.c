@@ -6,29 +6,20 @@
 
 #define SECONDS_MAX 253402300799 /* the end of the year 9999 */
 
-struct stamp {
-	const char *prefix;
-	uint64_t ms;
-};
-
-/* A Lease is {2 spec: {4 renewTime: {1 seconds, 2 nanoseconds}}}. */
-static bool read_stamp(void *arg, const struct wal_write *write)
+/* A Lease is {2 spec: {4 renewTime: {1 seconds, 2 nanoseconds}}}.  0: it is none of kube-system. */
+static uint64_t renew_time(const char *prefix, struct bolt_slice key, struct bolt_slice value)
 {
-	struct stamp *stamp = arg;
-	const size_t skip = strlen(stamp->prefix);
-	struct bolt_slice spec, renewed;
+	const size_t skip = strlen(prefix);
+	struct bolt_slice lease = object_unwrap(value), spec, renewed;
 	struct wal_fields time;
 
-	if (!etcd_key_below(write->key, stamp->prefix) ||
-	    !etcd_key_below((struct bolt_slice){ write->key.data + skip, write->key.len - skip },
-			    "/leases/kube-system/"))
-		return false;
-	struct bolt_slice lease = object_unwrap(write->value);
-	if (!wal_field_next(&lease, 2, &spec) || !wal_field_next(&spec, 4, &renewed) ||
-	    !wal_fields_read(renewed, &time) || !time.number[1] || time.number[1] > SECONDS_MAX)
-		return false;
-	stamp->ms = time.number[1] * 1000 + time.number[2] / 1000000 % 1000;
-	return true;
+	if (!etcd_key_below(key, prefix) ||
+	    !etcd_key_below((struct bolt_slice){ key.data + skip, key.len - skip },
+			    "/leases/kube-system/") ||
+	    !wal_field_next(&lease, 2, &spec) || !wal_field_next(&spec, 4, &renewed) ||
+	    !wal_fields_read(renewed, &time) || time.number[1] > SECONDS_MAX)
+		return 0;
+	return time.number[1] * 1000 + time.number[2] / 1000000 % 1000;
 }
 
 /* Only the recent stamps count, so that a clock that was far ahead for a while is forgotten. */
@@ -45,15 +36,25 @@ static void add_stamp(struct lease_clock *clock, uint64_t ms)
 		clock->skew_ms = clock->now_ms - ms;
 }
 
-bool lease_clock_read(struct lease_clock *clock, const struct wal_entry *entry)
+bool lease_clock_read_put(struct lease_clock *clock, struct bolt_slice key, struct bolt_slice value)
 {
-	struct stamp stamp = { .prefix = clock->prefix };
+	const uint64_t ms = renew_time(clock->prefix, key, value);
 	const uint64_t before = clock->count ? clock->now_ms : 0;
 
-	if (wal_entry_writes(entry, read_stamp, &stamp)) {
-		add_stamp(clock, stamp.ms);
-		return clock->now_ms > before;
-	}
+	if (ms)
+		add_stamp(clock, ms);
+	return ms && clock->now_ms > before;
+}
+
+static bool read_write(void *clock, const struct wal_write *write)
+{
+	return lease_clock_read_put(clock, write->key, write->value);
+}
+
+bool lease_clock_read(struct lease_clock *clock, const struct wal_entry *entry)
+{
+	if (wal_entry_writes(entry, read_write, clock))
+		return true;
 	if (clock->count || !entry->seen_ms)
 		return false;
 	clock->now_ms = entry->seen_ms;

@@ -5,6 +5,7 @@
  */
 #pragma once
 
+#include "db/bolt_map.h"
 #include "wal/entry.h"
 
 enum {
@@ -28,3 +29,6 @@ struct lease_clock {
 
 /* Takes the next entry.  True: now_ms is that entry's own time. */
 bool lease_clock_read(struct lease_clock *clock, const struct wal_entry *entry);
+/* The same for a put that comes from etcd's own history. */
+bool lease_clock_read_put(struct lease_clock *clock, struct bolt_slice key,
+			  struct bolt_slice value);

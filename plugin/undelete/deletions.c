@@ -28,26 +28,6 @@ static struct change_filter filter_for(const struct undelete *u, const struct se
 	};
 }
 
-static void read_clock(struct deletions *d, const struct etcd_record *record)
-{
-	const size_t len = strlen(d->u->prefix);
-	static const char leases[] = "/leases/kube-system/";
-	uint64_t time;
-
-	if (strncmp(record->key, d->u->prefix, len) != 0 ||
-	    strncmp(record->key + len, leases, strlen(leases)) != 0)
-		return;
-	scoped(arena) struct arena *arena = arena_new();
-	const char *renewed = tree_text(tree_at(
-		stored_object_read(arena, record->value, record->len), "spec", "renewTime", NULL));
-	if (!renewed || parse_time(renewed, &time) || time < d->clock)
-		return;
-	d->clock = time;
-	d->first_time = d->first_time ? d->first_time : time;
-	if (d->at.kind == TARGET_TIME && (time + 1) * 1000 <= d->at.value)
-		d->at_revision = record->modified;
-}
-
 static struct bolt_slice slice_of(const char *data, size_t len)
 {
 	return (struct bolt_slice){ (const uint8_t *)data, len };
@@ -56,6 +36,7 @@ static struct bolt_slice slice_of(const char *data, size_t len)
 static void add_event(void *arg, const struct etcd_event *event)
 {
 	struct deletions *d = arg;
+	const struct bolt_slice value = slice_of(event->now.value, event->now.len);
 	const struct wal_change change = {
 		.effect = event->deleted      ? WAL_DELETED
 			  : event->before.key ? WAL_CHANGED
@@ -64,12 +45,16 @@ static void add_event(void *arg, const struct etcd_event *event)
 		.revision = event->now.modified,
 		.written = event->before.modified,
 		.before = object_marks_of(slice_of(event->before.value, event->before.len)),
-		.after = object_marks_of(slice_of(event->now.value, event->now.len)),
+		.after = object_marks_of(value),
 	};
 
-	read_clock(d, &event->now);
+	if (lease_clock_read_put(&d->clock, change.key, value)) {
+		d->first_time = d->first_time ? d->first_time : d->clock.now_ms / 1000;
+		if (d->at.kind == TARGET_TIME && d->clock.now_ms / 1000 < d->at.value / 1000)
+			d->at_revision = change.revision;
+	}
 	for (size_t i = 0; i < d->count; i++)
-		changes_add(d->changes[i], &change, d->clock * 1000);
+		changes_add(d->changes[i], &change, d->clock.now_ms);
 }
 
 int deletions_read(struct deletions *d, struct err *err)
@@ -81,6 +66,7 @@ int deletions_read(struct deletions *d, struct err *err)
 			filter_for(u, u->target_count ? u->targets[d->count].selector : NULL);
 		d->changes[d->count++] = changes_new(u->prefix, &filter);
 	} while (d->count < u->target_count);
+	d->clock.prefix = u->prefix;
 	if (etcd_history(u->etcd, add_event, d, &d->oldest, err))
 		return err_in(err, "%s: cannot read etcd's history", u->node->name);
 	d->first_time = d->first_time ? d->first_time : now_unix();

@@ -7,6 +7,7 @@
 #include "pitr/recovery_target.h"
 #include "plugin/history/history.h"
 #include "plugin/undelete/undelete.h"
+#include "wal/lease_clock.h"
 
 struct deletions {
 	/* Set by the caller. */
@@ -18,9 +19,10 @@ struct deletions {
 	struct changes
 		*changes[TEXTS_MAX]; /* one for each of u->targets; without any, one for all */
 	size_t count;
-	uint64_t oldest;            /* revision that etcd still has; 0: all */
-	uint64_t first_time, clock; /* when it begins and ends */
-	uint64_t at_revision;       /* of `at`: for a time the last one before it; 0: none */
+	struct lease_clock clock;
+	uint64_t oldest;      /* revision that etcd still has; 0: all */
+	uint64_t first_time;  /* when it begins */
+	uint64_t at_revision; /* of `at`: for a time the last one before it; 0: none */
 };
 
 /* Reads etcd's own history.  Always release *d.  -1: as etcd_history(). */

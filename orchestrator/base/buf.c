@@ -1,6 +1,7 @@
 #include "base/buf.h"
 
 #include "base/mem.h"
+#include "base/sink.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -104,4 +105,18 @@ void buf_release(struct buf *buf)
 bool buf_same(const struct buf *a, const struct buf *b)
 {
 	return a->len == b->len && memcmp(buf_str(a), buf_str(b), a->len) == 0;
+}
+
+static int append(struct sink *sink, const void *data, size_t len, struct err *err)
+{
+	const struct buf_sink *to = (struct buf_sink *)sink;
+
+	return buf_add(to->out, data, len)
+		       ? err_set(err, to->code, "it is larger than %zu bytes", to->out->max)
+		       : 0;
+}
+
+struct buf_sink buf_sink_to(struct buf *out, enum err_code code)
+{
+	return (struct buf_sink){ { .write = append }, out, code };
 }

@@ -3,6 +3,7 @@
  */
 #pragma once
 
+#include "base/buf.h"
 #include "base/err.h"
 
 #include <stddef.h>
@@ -38,3 +39,11 @@ static inline void sink_free(struct sink *sink)
 	if (sink && sink->free)
 		sink->free(sink);
 }
+
+/* A last stage that appends to `out`, and fails with `code` when that is full. */
+struct buf_sink {
+	struct sink sink;
+	struct buf *out;
+	enum err_code code;
+};
+struct buf_sink buf_sink_to(struct buf *out, enum err_code code);

@@ -12,24 +12,12 @@ static size_t frame_len(const unsigned char *head)
 	return (size_t)head[1] << 24 | (size_t)head[2] << 16 | (size_t)head[3] << 8 | head[4];
 }
 
-struct decompressed {
-	struct sink sink;
-	struct buf *message;
-};
-
-static int keep_decompressed(struct sink *sink, const void *data, size_t len, struct err *err)
-{
-	return buf_add(((struct decompressed *)sink)->message, data, len)
-		       ? err_set(err, ERR_ETCD, "etcd sent a message that is too long")
-		       : 0;
-}
-
 /* Each compressed message is a gzip stream of its own. */
 static int use_compressed(const struct grpc_frames *frames, const void *data, size_t len,
 			  struct err *err)
 {
 	scoped(buf) struct buf message = BUF_SECRET(GRPC_MESSAGE_MAX);
-	struct decompressed decompressed = { { .write = keep_decompressed }, &message };
+	struct buf_sink decompressed = buf_sink_to(&message, ERR_ETCD);
 	struct sink *gunzip = frames->gunzip(GRPC_MESSAGE_MAX, &decompressed.sink);
 	int failed = sink_write(gunzip, data, len, err) || sink_end(gunzip, err);
 

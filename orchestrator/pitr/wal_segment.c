@@ -119,22 +119,10 @@ static bool check_entries(const struct buf *entries, const struct wal_segment *s
 	return offset == entries->len;
 }
 
-struct collector {
-	struct sink sink;
-	struct buf *out;
-};
-
-static int collect(struct sink *sink, const void *data, size_t len, struct err *err)
-{
-	return buf_add(((struct collector *)sink)->out, data, len)
-		       ? err_set(err, ERR_CORRUPT, "it is too large")
-		       : 0;
-}
-
 static int encode_entries(const struct buf *entries, const struct encoder_settings *settings,
 			  struct buf *out, struct err *err)
 {
-	struct collector to = { { .write = collect }, out };
+	struct buf_sink to = buf_sink_to(out, ERR_CORRUPT);
 	struct encoder encoder;
 	int failed = encoder_init(&encoder, settings, &to.sink, err) ||
 		     sink_write(encoder.first, entries->data, entries->len, err) ||
@@ -216,7 +204,7 @@ static int decode_entries(const char *encrypted, size_t len, const struct decode
 			  struct buf *out, struct err *err)
 {
 	struct decoder_settings settings = { keys->identities, keys->passphrase, WAL_SEGMENT_MAX };
-	struct collector to = { { .write = collect }, out };
+	struct buf_sink to = buf_sink_to(out, ERR_CORRUPT);
 	struct decoder *decoder = decoder_new(&settings, &to.sink);
 
 	buf_clear(out);
@@ -256,7 +244,7 @@ int wal_segment_get(struct store *wal, const struct wal_segment *segment, const 
 		    char last_hash[SHA256_TEXT], struct err *err)
 {
 	scoped(buf) struct buf object = BUF_SECRET(WAL_SEGMENT_MAX);
-	struct collector to = { { .write = collect }, &object };
+	struct buf_sink to = buf_sink_to(&object, ERR_CORRUPT);
 	char name[WAL_SEGMENT_NAME];
 
 	wal_segment_name(segment, name);

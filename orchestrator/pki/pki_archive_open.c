@@ -6,18 +6,6 @@
 
 enum { ARCHIVE_MAX = (CLUSTER_MEMBERS_MAX + 1) * PKI_HOST_BYTES_MAX };
 
-struct into_buf {
-	struct sink sink;
-	struct buf *buf;
-};
-
-static int write_into_buf(struct sink *sink, const void *data, size_t len, struct err *err)
-{
-	return buf_add(((struct into_buf *)sink)->buf, data, len)
-		       ? err_set(err, ERR_CORRUPT, "the archive is too large")
-		       : 0;
-}
-
 static int read_encrypted(struct store *store, const struct metadata_stored *expected,
 			  struct buf *out, struct err *err)
 {
@@ -52,7 +40,7 @@ int pki_archive_load(struct store *store, const struct metadata *metadata,
 						   ARCHIVE_MAX };
 	scoped(buf) struct buf encrypted = BUF_INIT(ARCHIVE_MAX);
 	scoped(buf) struct buf plain = BUF_SECRET(ARCHIVE_MAX);
-	struct into_buf to = { { .write = write_into_buf }, &plain };
+	struct buf_sink to = buf_sink_to(&plain, ERR_CORRUPT);
 
 	if (read_encrypted(store, &metadata->control_plane_files, &encrypted, err))
 		return -1;

@@ -243,23 +243,9 @@ int store_get(struct store *store, const char *name, struct sink *to, struct err
 	return store->driver->get(store->impl, name, to, err);
 }
 
-struct buf_sink {
-	struct sink sink;
-	struct buf *out;
-};
-
-static int buf_sink_write(struct sink *sink, const void *data, size_t len, struct err *err)
-{
-	struct buf *out = ((struct buf_sink *)sink)->out;
-
-	return buf_add(out, data, len)
-		       ? err_set(err, ERR_CONFIG, "the object is larger than %zu bytes", out->max)
-		       : 0;
-}
-
 int store_read(struct store *store, const char *name, struct buf *out, struct err *err)
 {
-	struct buf_sink to = { { .write = buf_sink_write }, out };
+	struct buf_sink to = buf_sink_to(out, ERR_CONFIG);
 
 	return store_get(store, name, &to.sink, err);
 }

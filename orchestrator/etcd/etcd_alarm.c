@@ -18,17 +18,11 @@ unsigned etcd_alarm_kind(uint64_t kind)
 
 bool etcd_alarm_read(const void *data, size_t len, struct etcd_alarm *out)
 {
-	struct proto p = proto_of(data, len);
-	struct proto_field f;
+	struct proto_field f[3];
+	const bool parsed = proto_read(data, len, f, 3);
 
-	*out = (struct etcd_alarm){ 0 };
-	while (proto_next(&p, &f)) {
-		if (f.number == 1 && f.type == 0)
-			out->member = f.value;
-		else if (f.number == 2 && f.type == 0)
-			out->kind = f.value;
-	}
-	return !p.bad;
+	*out = (struct etcd_alarm){ .member = f[1].value, .kind = f[2].value };
+	return parsed;
 }
 
 void etcd_alarm_add_name(const struct etcd_alarm *alarm, char *message, size_t size)

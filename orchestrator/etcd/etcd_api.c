@@ -93,30 +93,24 @@ const struct certificate *etcd_client_certificate(const struct etcd_client *clie
 	return client->pems.ca.len ? &client->pems : NULL;
 }
 
-struct header {
-	uint64_t cluster, member, revision, term;
+/* The fields of a response by number, and those of its header, which is field 1 of all. */
+enum { CLUSTER_ID = 1, MEMBER_ID, REVISION, TERM, HEADER_FIELDS, RESPONSE_FIELDS = 13 };
+struct response {
+	struct proto_field header[HEADER_FIELDS], field[RESPONSE_FIELDS];
 };
 
-static void read_header(const struct proto_field *field, struct header *out)
+static int malformed(const char *call, struct err *err)
 {
-	struct proto p = proto_of(field->data, field->len);
-	struct proto_field f;
-
-	while (field->type == 2 && proto_next(&p, &f)) {
-		if (f.number == 1)
-			out->cluster = f.value;
-		else if (f.number == 2)
-			out->member = f.value;
-		else if (f.number == 3)
-			out->revision = f.value;
-		else if (f.number == 4)
-			out->term = f.value;
-	}
+	return err_set(err, ERR_ETCD, "%s: malformed response", call);
 }
 
-static int check_parsed(const struct proto *p, const char *what, struct err *err)
+static int read_response(const void *data, size_t len, const char *call, struct response *out,
+			 struct err *err)
 {
-	return p->bad ? err_set(err, ERR_ETCD, "%s: malformed response", what) : 0;
+	const bool parsed = proto_read(data, len, out->field, RESPONSE_FIELDS);
+
+	proto_read(out->field[1].data, out->field[1].len, out->header, HEADER_FIELDS);
+	return parsed ? 0 : malformed(call, err);
 }
 
 static void add_error_text(char *out, size_t size, const struct proto_field *f)
@@ -155,65 +149,29 @@ static void read_status_error(const struct proto_field *f, struct etcd_status *s
 	s->error_flags |= etcd_error_flag(text, s->member_id);
 }
 
-static void read_status_field(const struct proto_field *f, struct etcd_status *s)
-{
-	switch (f->number) {
-	case 2:
-		proto_text(f, s->version, sizeof(s->version));
-		break;
-	case 3:
-		s->db_size = f->value;
-		break;
-	case 4:
-		s->leader = f->value;
-		break;
-	case 5:
-		s->raft_index = f->value;
-		break;
-	case 7:
-		s->raft_applied = f->value;
-		break;
-	case 8:
-		read_status_error(f, s);
-		break;
-	case 9:
-		s->db_in_use = f->value;
-		break;
-	case 10:
-		s->learner = f->value;
-		break;
-	case 11:
-		proto_text(f, s->storage_version, sizeof(s->storage_version));
-		break;
-	case 12:
-		s->quota = f->value;
-		break;
-	default:
-		break;
-	}
-}
-
 int etcd_status_decode(const void *data, size_t len, struct etcd_status *out, struct err *err)
 {
-	struct etcd_status s = { 0 };
-	struct header h = { 0 };
+	struct response r;
 	struct proto_field f;
-	struct proto p = proto_of(data, len);
 
-	while (proto_next(&p, &f))
-		if (f.number == 1)
-			read_header(&f, &h);
-	s.cluster_id = h.cluster;
-	s.member_id = h.member;
-	s.revision = h.revision;
-	s.term = h.term;
-	/* errors name members, so they are read in a second pass, when our own id is known */
-	p = proto_of(data, len);
-	while (proto_next(&p, &f))
-		read_status_field(&f, &s);
-	if (check_parsed(&p, "Status", err))
+	if (read_response(data, len, "Status", &r, err))
 		return -1;
-	*out = s;
+	*out = (struct etcd_status){ .cluster_id = r.header[CLUSTER_ID].value,
+				     .member_id = r.header[MEMBER_ID].value,
+				     .revision = r.header[REVISION].value,
+				     .term = r.header[TERM].value,
+				     .db_size = r.field[3].value,
+				     .leader = r.field[4].value,
+				     .raft_index = r.field[5].value,
+				     .raft_applied = r.field[7].value,
+				     .db_in_use = r.field[9].value,
+				     .learner = r.field[10].value,
+				     .quota = r.field[12].value };
+	proto_text(&r.field[2], out->version, sizeof(out->version));
+	proto_text(&r.field[11], out->storage_version, sizeof(out->storage_version));
+	for (struct proto p = proto_of(data, len); proto_next(&p, &f);)
+		if (f.number == 8)
+			read_status_error(&f, out);
 	return 0;
 }
 
@@ -263,24 +221,21 @@ static bool read_member(const struct proto_field *field, struct etcd_member *m)
 
 int etcd_members_decode(const void *data, size_t len, struct etcd_members *out, struct err *err)
 {
-	struct etcd_members found = { .count = 0 };
-	struct header h = { 0 };
+	struct response r;
 	struct proto_field f;
-	struct proto p = proto_of(data, len);
 
-	while (proto_next(&p, &f)) {
-		if (f.number == 1)
-			read_header(&f, &h);
+	if (read_response(data, len, "MemberList", &r, err))
+		return -1;
+	struct etcd_members found = { .cluster_id = r.header[CLUSTER_ID].value };
+	for (struct proto p = proto_of(data, len); proto_next(&p, &f);) {
 		if (f.number != 2 || f.type != 2)
 			continue;
 		if (found.count == CLUSTER_MEMBERS_MAX)
 			return err_set(err, ERR_ETCD, "MemberList: more than %d members",
 				       CLUSTER_MEMBERS_MAX);
-		p.bad |= !read_member(&f, &found.list[found.count++]);
+		if (!read_member(&f, &found.list[found.count++]))
+			return malformed("MemberList", err);
 	}
-	if (check_parsed(&p, "MemberList", err))
-		return -1;
-	found.cluster_id = h.cluster;
 	*out = found;
 	return 0;
 }
@@ -299,23 +254,14 @@ int etcd_members(struct etcd_client *client, uint64_t deadline, struct etcd_memb
 
 int etcd_hash_decode(const void *data, size_t len, struct etcd_hash *out, struct err *err)
 {
-	struct etcd_hash hash = { 0 };
-	struct header h = { 0 };
-	struct proto_field f;
-	struct proto p = proto_of(data, len);
+	struct response r;
 
-	while (proto_next(&p, &f)) {
-		if (f.number == 1)
-			read_header(&f, &h);
-		else if (f.number == 2)
-			hash.hash = (uint32_t)f.value;
-		else if (f.number == 3) /* -1: never compacted */
-			hash.compact_revision = f.value == UINT64_MAX ? 0 : f.value;
-	}
-	if (check_parsed(&p, "HashKV", err))
+	if (read_response(data, len, "HashKV", &r, err))
 		return -1;
-	hash.revision = h.revision;
-	*out = hash;
+	const uint64_t compacted = r.field[3].value; /* -1: never */
+	*out = (struct etcd_hash){ .hash = (uint32_t)r.field[2].value,
+				   .revision = r.header[REVISION].value,
+				   .compact_revision = compacted == UINT64_MAX ? 0 : compacted };
 	return 0;
 }
 
@@ -340,21 +286,13 @@ static int call_for_revision(struct etcd_client *client, const char *method,
 {
 	scoped(buf) struct buf answer = BUF_INIT(64 * 1024);
 	const char *name = strrchr(method, '.') + 1; /* "KV/Put" */
-	struct header h = { 0 };
-	struct proto_field f;
+	struct response r;
 
-	if (grpc_unary(client, method, message, true, deadline, &answer, err))
+	if (grpc_unary(client, method, message, true, deadline, &answer, err) ||
+	    read_response(buf_str(&answer), answer.len, name, &r, err))
 		return -1;
-	struct proto p = proto_of(buf_str(&answer), answer.len);
-	while (proto_next(&p, &f))
-		if (f.number == 1)
-			read_header(&f, &h);
-	if (check_parsed(&p, name, err))
-		return -1;
-	if (!h.revision)
-		return err_set(err, ERR_ETCD, "%s: the response has no revision", name);
-	*revision = h.revision;
-	return 0;
+	*revision = r.header[REVISION].value;
+	return *revision ? 0 : err_set(err, ERR_ETCD, "%s: the response has no revision", name);
 }
 
 int etcd_linearizable_revision(struct etcd_client *client, uint64_t deadline, uint64_t *revision,
@@ -369,42 +307,24 @@ int etcd_linearizable_revision(struct etcd_client *client, uint64_t deadline, ui
 				 err);
 }
 
-/* mvccpb.KeyValue: the value is field 5. */
-static int read_value(const struct proto_field *kv, struct buf *out, struct err *err)
-{
-	struct proto p = proto_of(kv->data, kv->len);
-	struct proto_field f;
-
-	while (proto_next(&p, &f))
-		if (f.number == 5 && f.type == 2 && buf_add(out, f.data, f.len))
-			return err_set(err, ERR_ETCD, "the value is larger than %zu bytes",
-				       out->max);
-	return check_parsed(&p, "Range", err);
-}
-
 int etcd_get_value(struct etcd_client *client, const char *key, uint64_t deadline, struct buf *out,
 		   bool *found, struct err *err)
 {
 	scoped(buf) struct buf message = BUF_INIT(4096);
 	scoped(buf) struct buf answer = BUF_SECRET(out->max + 4096);
-	struct proto_field f;
-	bool exists = false;
+	struct proto_field kv[6]; /* mvccpb.KeyValue: the value is field 5 */
+	struct response r;
 
 	proto_add_bytes(&message, 1, key, strlen(key));
 	proto_add_varint(&message, 7, 1); /* serializable */
-	if (grpc_unary(client, "/etcdserverpb.KV/Range", &message, false, deadline, &answer, err))
+	if (grpc_unary(client, "/etcdserverpb.KV/Range", &message, false, deadline, &answer, err) ||
+	    read_response(buf_str(&answer), answer.len, "Range", &r, err))
 		return -1;
-	struct proto p = proto_of(buf_str(&answer), answer.len);
-	while (proto_next(&p, &f)) {
-		if (f.number != 2 || f.type != 2 || exists)
-			continue;
-		exists = true;
-		if (read_value(&f, out, err))
-			return -1;
-	}
-	if (check_parsed(&p, "Range", err))
-		return -1;
-	*found = exists;
+	if (!proto_read(r.field[2].data, r.field[2].len, kv, 6))
+		return malformed("Range", err);
+	if (kv[5].len && buf_add(out, kv[5].data, kv[5].len))
+		return err_set(err, ERR_ETCD, "the value is larger than %zu bytes", out->max);
+	*found = r.field[2].type == 2;
 	return 0;
 }
 

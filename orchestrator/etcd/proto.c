@@ -65,6 +65,18 @@ bool proto_next(struct proto *p, struct proto_field *field)
 	return ok;
 }
 
+bool proto_read(const void *data, size_t len, struct proto_field out[], size_t count)
+{
+	struct proto p = proto_of(data, len);
+	struct proto_field f;
+
+	memset(out, 0, count * sizeof(*out));
+	while (proto_next(&p, &f))
+		if (f.number < count)
+			out[f.number] = f;
+	return !p.bad;
+}
+
 static void write_varint(struct buf *out, uint64_t value)
 {
 	do {

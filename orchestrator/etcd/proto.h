@@ -34,6 +34,12 @@ static inline struct proto proto_of(const void *data, size_t len)
 /* Reads the next field.  False at the end, or when it does not parse (`bad`). */
 bool proto_next(struct proto *proto, struct proto_field *field);
 
+/*
+ * Reads a message whose fields do not repeat: out[N] is field N, for N < count, and all zero if the
+ * message lacks it.  False if the message does not parse.
+ */
+bool proto_read(const void *data, size_t len, struct proto_field out[], size_t count);
+
 /* Append one field to a message, also when it is 0 or empty. */
 void proto_add_varint(struct buf *out, unsigned number, uint64_t value);
 void proto_add_bytes(struct buf *out, unsigned number, const void *data, size_t len);

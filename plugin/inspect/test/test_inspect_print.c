@@ -97,7 +97,7 @@ static void test_lines(void)
 	CHECK_HAS(text, "snapshot          prod.db\n"
 			"stored as         compression zstd, encryption age, 1000 bytes\n"
 			"sha256            abcd\n"
-			"metadata            none\n"
+			"metadata          none\n"
 			"revision          8812093\n"
 			"compact revision  8800000\n"
 			"keys              3\n"

@@ -141,7 +141,7 @@ static void test_rights(void)
 	CHECK(!strstr(plan_says(), "kubeadm:") && !strstr(end_says(), "kubeadm:"));
 	name_set_add(&after->bindings, made.plan.arena, admins, sizeof(admins) - 1);
 	name_set_add(&after->bindings, made.plan.arena, kubelets, sizeof(kubelets) - 1);
-	CHECK_HAS(plan_says(), "afterwards kubectl WALs");
+	CHECK_HAS(plan_says(), "afterwards kubectl logs");
 	const char *said = end_says();
 	CHECK_HAS(said, "kubectl create clusterrolebinding kubeadm:apiserver-kubelet-client ");
 	CHECK(!strstr(said, "kubeadm:cluster-admins"));

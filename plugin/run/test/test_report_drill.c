@@ -125,7 +125,7 @@ static void test_drill_local(void)
 		made.discovery.cluster.members[i].node = "bastion";
 	const struct tree *top = made_tree(&made);
 	CHECK_INT(tree_get(top, "run")->kind, TREE_NULL);
-	CHECK_HAS(tree_string(top, "outcomeText"), "on this machine");
+	CHECK_HAS(tree_string(top, "outcomeText"), "on the local machine");
 	report_html(top, &page, &err);
 	CHECK_INT(count_of(buf_str(&page), "class=\"track\""), 1);
 	CHECK_HAS(buf_str(&page), "<h3>ha-control-plane2</h3><dl><dt>on</dt><dd>bastion</dd>");

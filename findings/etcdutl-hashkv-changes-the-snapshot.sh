@@ -5,7 +5,7 @@
 # Seen: the file has other bytes of the same size, its SHA-256 at the end no longer fits, and `etcdutl snapshot restore` refuses it.  The
 # data is whole: `--skip-hash-check` restores it.  So compute the hash of a copy.
 #
-# Needs Go.  Installs go.etcd.io/etcd 3.7.4 in a temporary folder.
+# Needs Go.  Installs go.etcd.io/etcd 3.7.4 in a temporary directory.
 set -euo pipefail
 work=$(mktemp -d)
 trap 'kill "${etcd:-}" 2>/dev/null || true; chmod -R u+w "$work"; rm -rf "$work"' EXIT

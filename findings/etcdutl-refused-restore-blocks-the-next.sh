@@ -5,7 +5,7 @@
 # Seen: the check of the hash comes after the copy.  DATA-DIR/member/snap/db stays, unproved, and the same command with `--skip-hash-check`
 # says that the directory is not empty.  A script that looks only for the file member/snap/db would start etcd over it.
 #
-# Needs Go.  Installs go.etcd.io/etcd 3.7.4 in a temporary folder.
+# Needs Go.  Installs go.etcd.io/etcd 3.7.4 in a temporary directory.
 set -euo pipefail
 work=$(mktemp -d)
 trap 'kill "${etcd:-}" 2>/dev/null || true; chmod -R u+w "$work"; rm -rf "$work"' EXIT

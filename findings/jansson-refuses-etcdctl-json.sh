@@ -6,7 +6,7 @@
 # integer", though it rounds 1e20 without a word.  Ids are hashes, so it works on the first cluster and fails on the next.
 # (JSON_DECODE_INT_AS_REAL reads it, and loses the last digits.)
 #
-# Needs Go and a C compiler.  Installs go.etcd.io/etcd 3.7.4 and jansson 2.14 in a temporary folder.
+# Needs Go and a C compiler.  Installs go.etcd.io/etcd 3.7.4 and jansson 2.14 in a temporary directory.
 set -euo pipefail
 work=$(mktemp -d)
 trap 'kill "${etcd:-}" 2>/dev/null || true; chmod -R u+w "$work"; rm -rf "$work"' EXIT

@@ -5,7 +5,7 @@
 # Seen: with links there and no receipts, krew takes the folder for one of krew 0.2 and says "This version of Krew is not supported
 # anymore", also for `install`.  It happens to who puts a completion link beside a plugin and then uninstalls that plugin, if it was the last.
 #
-# Needs Go.  Installs sigs.k8s.io/krew 0.5.0 in a temporary folder.
+# Needs Go.  Installs sigs.k8s.io/krew 0.5.0 in a temporary directory.
 set -euo pipefail
 work=$(mktemp -d)
 trap 'chmod -R u+w "$work"; rm -rf "$work"' EXIT

@@ -6,7 +6,7 @@
 # made anew for each file, so that readers learn to skip what they do not know.  A reader that splits types at "-" or counts stanzas fails
 # on some files only.
 #
-# Needs Python with venv.  Installs pyrage in a temporary folder.
+# Needs Python with venv.  Installs pyrage in a temporary directory.
 set -euo pipefail
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT

@@ -5,7 +5,7 @@
 # Seen: it links, without a warning, and the answer is 0 for every feature, for musl and for glibc.  So a release runs the slow function
 # on every machine, while the developer's own build is fast.  __get_cpuid() tells the truth in both.
 #
-# Needs an x86-64 machine and Python with venv.  Installs ziglang (440 MB) in a temporary folder.
+# Needs an x86-64 machine and Python with venv.  Installs ziglang (440 MB) in a temporary directory.
 set -euo pipefail
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT

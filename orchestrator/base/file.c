@@ -15,20 +15,20 @@
 
 int file_read(int fd, struct buf *out)
 {
-	char piece[16 * 1024];
+	char chunk[16 * 1024];
 	int failed = 0;
 	ssize_t n;
 
-	while (!failed && (n = read(fd, piece, sizeof(piece))) != 0) {
+	while (!failed && (n = read(fd, chunk, sizeof(chunk))) != 0) {
 		if (n < 0 && errno == EINTR)
 			continue;
 		if (n < 0) {
 			failed = errno;
-		} else if (buf_add(out, piece, (size_t)n)) {
+		} else if (buf_add(out, chunk, (size_t)n)) {
 			failed = EFBIG;
 		}
 	}
-	mem_wipe(piece, sizeof(piece));
+	mem_wipe(chunk, sizeof(chunk));
 	errno = failed;
 	return failed ? -1 : 0;
 }

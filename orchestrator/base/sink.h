@@ -1,5 +1,5 @@
 /*
- * sink: takes a stream of bytes, piece by piece.  A write blocks until they are taken.
+ * sink: takes a stream of bytes, chunk by chunk.  A write blocks until they are taken.
  */
 #pragma once
 

@@ -7,7 +7,7 @@
 #include "cluster/discover.h"
 #include "db/bolt_info.h"
 
-/* The facts of one such file.  -1: CORRUPT, or as node_run. */
+/* What one such file says of itself.  -1: CORRUPT, or as node_run. */
 int database_file_info(struct node *node, const char *path, struct bolt_info *out, struct err *err);
 
 /*

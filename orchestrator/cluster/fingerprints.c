@@ -24,7 +24,7 @@ static const struct {
 				      "restarted" },
 	[METADATA_TOKEN_KEY] = { "sa.pub",
 				 "tokens that one API server issued are not accepted by another",
-				 "service account tokens issued before the change are not "
+				 "ServiceAccount tokens issued before the change are not "
 				 "accepted, "
 				 "including those in the snapshot's Secrets" },
 	[METADATA_ENCRYPTION] = { "the encryption provider configuration",

@@ -75,7 +75,7 @@ struct attempt {
 	struct sink *to;
 	struct bolt_stream *bolt; /* checks the database on its way */
 	uint64_t size, max;       /* bytes so far, and their limit */
-	/* While the line is measured, all bytes wait here: two snapshots cannot be joined. */
+	/* While the link is measured, all bytes wait here: two snapshots cannot be joined. */
 	char *held;
 	uint64_t first_byte, last_byte; /* now_ms() */
 	uint64_t pause;                 /* the longest so far, in ms.  One alone is no slow link. */
@@ -127,7 +127,7 @@ static int probe_line(struct attempt *a, const void *data, size_t len, struct er
 	a->slow = (a->source->size - got) * ms / got >= WORTH_MS;
 	if (!a->slow)
 		return pass_on_held(a, err);
-	return err_set(err, ERR_TIMEOUT, "the line carries only %llu kB/s",
+	return err_set(err, ERR_TIMEOUT, "the link carries only %llu kB/s",
 		       (unsigned long long)(got / ms));
 }
 
@@ -183,7 +183,7 @@ static int try_way(struct attempt *a, enum compress_kind compressor, bool probes
 	return failed ? -1 : 0;
 }
 
-/* Whether another way may do better.  None fixes a line that broke. */
+/* Whether another way may do better.  None helps if the link broke. */
 static bool is_fault_of_way(const struct attempt *a, const struct err *err)
 {
 	const struct member_snapshot *job = a->source->job;
@@ -193,7 +193,7 @@ static bool is_fault_of_way(const struct attempt *a, const struct err *err)
 	       (!a->passed_on || job->begin_again);
 }
 
-/* Begins uncompressed, so that a fast line loses nothing, and ends so if no compressor works. */
+/* Begins uncompressed, so that a fast link loses nothing, and ends so if no compressor works. */
 static int try_ways(struct attempt *a, struct err *err)
 {
 	static const struct {

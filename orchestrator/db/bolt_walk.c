@@ -47,7 +47,7 @@ static int set_damage_error(const struct walk *w, const struct bolt_page *page, 
 
 /*
  * In a database that has been in use, a branch's children lie anywhere.  Asks for all of them at
- * once: first where they begin, neighbours in one piece; then for the rest, as their headers tell.
+ * once: first where they begin, neighbours together; then for the rest, as their headers tell.
  */
 static void ask_for_children(const struct bolt_map *map, const struct bolt_page *branch)
 {

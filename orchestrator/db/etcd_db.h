@@ -45,7 +45,7 @@ struct etcd_db {
 };
 
 /*
- * Checks the whole database (bolt_check) and reads the facts, in one walk.  In bucket "key" the
+ * Checks the whole database (bolt_check) and fills `info`, in one walk.  In bucket "key" the
  * revisions must ascend, and each value must be an mvccpb.KeyValue.  -1: CORRUPT, FILE (too many
  * keys for etcd_keys).  The map must live as long as `out`.
  */

@@ -80,7 +80,7 @@ static int add_files(struct files *files, const char *path, struct err *err)
 }
 
 /*
- * In a pod, uses the service account.  It replaces all other files, so that none can redirect its
+ * In a pod, uses the ServiceAccount.  It replaces all other files, so that none can redirect its
  * token.  The cluster name "kubernetes" matches the default for --nodes.
  */
 static int use_service_account(struct files *files, struct err *err)

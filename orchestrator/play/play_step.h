@@ -10,7 +10,7 @@
  * Runs a step, or its undo, with journal and events.  done: nodes to skip; may be NULL.
  *
  * -1 with the first failure in err and each node's in errs (FLEET_MAX entries).  If errs has no
- * failure, the nodes disagree (see step.judge), or the journal could not be written.
+ * failure, the nodes disagree (see step_type.evaluate), or the journal could not be written.
  */
 int play_step(struct play *play, size_t index, bool undo, const bool done[], struct err errs[],
 	      struct err *err);

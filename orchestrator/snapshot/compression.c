@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 enum {
-	PIECE = 128 * 1024,
+	CHUNK = 128 * 1024,
 	FRAME = 16 * 1024 * 1024, /* of the file; each frame has a level of its own */
 	AHEAD = 4 * 1024 * 1024,  /* of the slowest reader, at most */
 	RING = 16 * 1024 * 1024,  /* a reader can join until the stream's start is overwritten */
@@ -81,7 +81,7 @@ static int write_ring(struct sink *sink, const void *data, size_t len, struct er
 	for (size_t done = 0, n; done < len; done += n) {
 		while (compressor->written - slowest(compressor) > AHEAD)
 			pthread_cond_wait(&changed, &lock);
-		n = least(least(len - done, PIECE), RING - compressor->written % RING);
+		n = least(least(len - done, CHUNK), RING - compressor->written % RING);
 		memcpy(compressor->ring + compressor->written % RING, (const char *)data + done, n);
 		compressor->written += n;
 		pthread_cond_broadcast(&changed);
@@ -92,19 +92,19 @@ static int write_ring(struct sink *sink, const void *data, size_t len, struct er
 	return wanted ? 0 : err_set(err, ERR_CANCELLED, "nobody reads the stream");
 }
 
-static int compress_frame(struct compressor *compressor, struct sink *stage, char *piece,
+static int compress_frame(struct compressor *compressor, struct sink *stage, char *chunk,
 			  struct err *err)
 {
 	const uint64_t end = least(compressor->taken + FRAME, compressor->size);
 
 	while (compressor->taken < end) {
-		ssize_t n = pread(compressor->file, piece, least(end - compressor->taken, PIECE),
+		ssize_t n = pread(compressor->file, chunk, least(end - compressor->taken, CHUNK),
 				  (off_t)compressor->taken);
 		if (n < 0)
 			return err_errno(err, ERR_FILE, "cannot read the file to send");
 		if (n == 0)
 			return err_set(err, ERR_FILE, "the file shrank during the upload");
-		if (sink_write(stage, piece, (size_t)n, err))
+		if (sink_write(stage, chunk, (size_t)n, err))
 			return -1;
 		pthread_mutex_lock(&lock);
 		compressor->taken += (uint64_t)n;
@@ -127,7 +127,7 @@ static int next_level(const struct compressor *compressor, int level, uint64_t b
 	if (ms < SETTLE_MS)
 		return level;
 	if (compressor->written - sent <=
-	    2 * PIECE) /* below 4 gzip is much worse, and hardly faster */
+	    2 * CHUNK) /* below 4 gzip is much worse, and hardly faster */
 		return level - (level > (compressor->kind == COMPRESS_ZSTD ? 1 : 4));
 	return level + (level < LEVEL_MAX && bytes * ms > 2 * busy_ms * sent);
 }
@@ -137,7 +137,7 @@ static void *compress_thread(void *arg)
 	struct compressor *compressor = arg;
 	const bool zstd = compressor->kind == COMPRESS_ZSTD;
 	const uint64_t began = now_ms();
-	char *piece = mem_alloc(PIECE);
+	char *chunk = mem_alloc(CHUNK);
 	int level = zstd ? 3 : 6, failed = 0;
 
 	while (!failed && compressor->taken < compressor->size) {
@@ -145,7 +145,7 @@ static void *compress_thread(void *arg)
 		struct sink *stage =
 			(zstd ? zstd_compress : gzip_compress)(level, &compressor->sink);
 		compressor->waited_ms = 0;
-		failed = compress_frame(compressor, stage, piece, &compressor->err);
+		failed = compress_frame(compressor, stage, chunk, &compressor->err);
 		sink_free(stage);
 		level = next_level(compressor, level, compressor->written - before,
 				   now_ms() - start - compressor->waited_ms, now_ms() - began);
@@ -153,8 +153,8 @@ static void *compress_thread(void *arg)
 	log_at(4, "compressed %llu bytes into %llu, in the end at level %d",
 	       (unsigned long long)compressor->taken, (unsigned long long)compressor->written,
 	       level);
-	mem_wipe(piece, PIECE);
-	free(piece);
+	mem_wipe(chunk, CHUNK);
+	free(chunk);
 	pthread_mutex_lock(&lock);
 	compressor->ended = true;
 	tell_and_unlock();
@@ -173,7 +173,7 @@ static void *feed_thread(void *arg)
 		pthread_cond_broadcast(&changed);
 		while (reader->at == compressor->written && !compressor->ended && !reader->closing)
 			pthread_cond_wait(&changed, &lock);
-		n = least(least(compressor->written - reader->at, PIECE), RING - reader->at % RING);
+		n = least(least(compressor->written - reader->at, CHUNK), RING - reader->at % RING);
 		const double part =
 			reader->at ? (double)reader->at / (double)compressor->written : 0;
 		const off_t offset = (off_t)(part * (double)compressor->taken);

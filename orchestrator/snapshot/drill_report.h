@@ -55,7 +55,7 @@ struct drill_report {
 struct tree *drill_report_tree(struct arena *arena, const struct drill_report *report);
 
 /*
- * Reads a report, but only these fields: sha256, at, members, trouble.
+ * Reads a report, but only these fields: sha256, at, members, error.
  * -1 (CONFIG): it is not JSON, or of another kind or version, or has no time.
  */
 int drill_report_read(struct arena *arena, const char *text, size_t len, struct drill_report *out,

@@ -13,7 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { PIECE = 256 * 1024, UNWRITTEN_MAX = 8 * 1024 * 1024 };
+enum { CHUNK = 256 * 1024, UNWRITTEN_MAX = 8 * 1024 * 1024 };
 
 static unsigned long long mib(uint64_t bytes)
 {
@@ -85,15 +85,15 @@ static int open_on_disk(struct memory_file *m, const char *dir, uint64_t need, s
 
 static int copy_from(struct memory_file *m, int from, uint64_t size, struct err *err)
 {
-	scoped(mem) char *piece = mem_alloc(PIECE);
+	scoped(mem) char *chunk = mem_alloc(CHUNK);
 	int failed = 0;
 
 	while (!failed && m->size < size) {
-		ssize_t n = pread(from, piece, PIECE, (off_t)m->size);
-		failed = n > 0 ? append(m, piece, (size_t)n, err)
+		ssize_t n = pread(from, chunk, CHUNK, (off_t)m->size);
+		failed = n > 0 ? append(m, chunk, (size_t)n, err)
 			       : err_errno(err, ERR_FILE, "cannot move the snapshot to %s", m->dir);
 	}
-	mem_wipe(piece, PIECE);
+	mem_wipe(chunk, CHUNK);
 	return failed;
 }
 

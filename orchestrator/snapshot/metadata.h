@@ -39,7 +39,7 @@ enum metadata_fingerprint {
 struct metadata {
 	/*
 	 * Name, id, CA fingerprint, Kubernetes version, and all members that etcd listed. If a
-	 * member's node could not be read, it has no data_dir, and only name and peer_url are sure
+	 * member's node could not be read, it has no data_dir, and only name and peer_url are always set
 	 * to be set.
 	 */
 	struct cluster cluster;

@@ -1,6 +1,6 @@
 /*
  * A ring buffer between two threads.  Each wakes the other only for WAKE_BYTES or more: bytes
- * come in pieces of 32 KiB, and a thread switch for each costs more than copying it.
+ * come in chunks of 32 KiB, and a thread switch for each costs more than copying it.
  */
 #include "snapshot/thread_stage.h"
 

@@ -10,13 +10,13 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { SMALL = 8 * 1024 * 1024, PIECE = 128 * 1024, PIECES = 8, WRAPPER_MAX = 16 };
+enum { SMALL = 8 * 1024 * 1024, CHUNK = 128 * 1024, CHUNKS = 8, WRAPPER_MAX = 16 };
 
 static const char *const decompressors[] = {
 	[COMPRESS_NONE] = "cat", [COMPRESS_ZSTD] = "zstd", [COMPRESS_GZIP] = "gzip"
 };
 
-/* Tries pieces from all over the file.  They must get smaller by a third. */
+/* Tries chunks from all over the file.  They must get smaller by a third. */
 uint64_t upload_estimate(int fd, uint64_t size)
 {
 	struct sink nothing = { .write = NULL };
@@ -28,18 +28,18 @@ uint64_t upload_estimate(int fd, uint64_t size)
 		return size;
 	hash_stage_init_counting(&out, &nothing);
 	struct sink *zstd = zstd_compress(1, &out.sink);
-	char *piece = mem_alloc(PIECE);
-	for (uint64_t i = 0; i < PIECES; i++) {
-		ssize_t n = pread(fd, piece, PIECE, (off_t)(size / PIECES * i));
-		if (n > 0 && !sink_write(zstd, piece, (size_t)n, &ignored))
+	char *chunk = mem_alloc(CHUNK);
+	for (uint64_t i = 0; i < CHUNKS; i++) {
+		ssize_t n = pread(fd, chunk, CHUNK, (off_t)(size / CHUNKS * i));
+		if (n > 0 && !sink_write(zstd, chunk, (size_t)n, &ignored))
 			in += (uint64_t)n;
 	}
 	if (!sink_end(zstd, &ignored) && in && out.size < in / 3 * 2)
 		size = size / in * out.size;
 	sink_free(zstd);
 	hash_stage_release(&out);
-	mem_wipe(piece, PIECE);
-	free(piece);
+	mem_wipe(chunk, CHUNK);
+	free(chunk);
 	return size;
 }
 

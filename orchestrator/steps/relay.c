@@ -63,7 +63,7 @@ static int wait_while(struct node *node, const struct relay *other, enum relay_s
 }
 
 /*
- * *ms: how long a command takes with a MiB of input.  A far or busy node makes the line look thinner
+ * *ms: how long a command takes with a MiB of input.  A far or busy node makes the link look slower
  * than it is, which costs much less than the opposite.
  */
 static int measure_line(struct node *node, uint64_t deadline, uint64_t *ms, struct err *err)

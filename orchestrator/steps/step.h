@@ -211,7 +211,7 @@ size_t play_services(struct node *node, const struct play_ctx *ctx, struct servi
 /* Whether a node has failed in an undo or after the commit. */
 bool play_any_left_out(const struct play_ctx *ctx);
 
-/* The first node's `trouble`; NULL: no node has any. */
+/* The first node's `error`; NULL: no node has any. */
 const struct err *play_note_error(const struct play_ctx *ctx);
 
 /* step_check.c */

@@ -20,7 +20,7 @@ enum catalog_state {
 	CATALOG_MISSING,   /* an object is missing */
 	CATALOG_SIZE,      /* an object has another size */
 	CATALOG_UNTRUSTED, /* its signature is wrong; or see signers_distrust */
-	CATALOG_UNREAD,    /* the metadata cannot be read: only name and trouble are set */
+	CATALOG_UNREAD,    /* the metadata cannot be read: only name and error are set */
 };
 
 struct catalog_entry {
@@ -42,7 +42,7 @@ struct catalog_entry {
 	 * snapshot or its neighbours, and the WAL.  0: no WAL goes on from it.
 	 */
 	uint64_t wal_since, wal_until;
-	bool wal_broken; /* a piece is missing at wal_until */
+	bool wal_broken; /* a segment is missing at wal_until */
 };
 
 struct catalog {

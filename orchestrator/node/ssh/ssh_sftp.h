@@ -83,7 +83,7 @@ int ssh_sftp_write(struct ssh_sftp_file *file, const void *data, size_t len, str
 int ssh_sftp_sync(struct ssh_sftp_file *file, bool *done, struct err *err);
 
 /*
- * Reads the next piece of a file that should have `size` bytes; *got is 0 at the end.  Of a longer
+ * Reads the next chunk of a file that should have `size` bytes; *got is 0 at the end.  Of a longer
  * file it reads more than that, but maybe not all.
  */
 int ssh_sftp_read(struct ssh_sftp_file *file, uint64_t size, char out[SSH_SFTP_CHUNK], size_t *got,

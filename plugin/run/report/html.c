@@ -19,16 +19,16 @@ void html_raw(struct html *html, const char *markup)
 
 void html_rawf(struct html *html, const char *fmt, ...)
 {
-	char piece[1024];
+	char chunk[1024];
 	va_list ap;
 
 	va_start(ap, fmt);
-	int len = vsnprintf(piece, sizeof(piece), fmt, ap);
+	int len = vsnprintf(chunk, sizeof(chunk), fmt, ap);
 	va_end(ap);
-	if (len < 0 || (size_t)len >= sizeof(piece))
+	if (len < 0 || (size_t)len >= sizeof(chunk))
 		html->failed = true;
 	else
-		html_append(html, piece, (size_t)len);
+		html_append(html, chunk, (size_t)len);
 }
 
 void html_text(struct html *html, const char *text)

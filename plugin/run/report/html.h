@@ -1,5 +1,5 @@
 /*
- * html: writes a page, piece by piece, into a buffer.  Text from outside must go through
+ * html: writes a page, chunk by chunk, into a buffer.  Text from outside must go through
  * html_print() or html_text().
  */
 #pragma once

@@ -182,7 +182,7 @@ static void write_error(struct html *html, const struct tree *report)
 			 "shown cover only the process that finished it.</p></section>\n");
 	if (!tree_count(error))
 		return;
-	html_print(html, "<section class=\"trouble\"><h2>What failed</h2><p>%s</p>",
+	html_print(html, "<section class=\"error\"><h2>What failed</h2><p>%s</p>",
 		   tree_string(error, "text"));
 	if (hint)
 		html_print(html, "<p class=\"faint\">Hint: %s</p>", hint);

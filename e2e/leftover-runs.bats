@@ -14,7 +14,7 @@ state_of() {
 
 unfinished_run() {
 	state_of $RUN '{"apiVersion": "etcd-backup/v1", "member": "cp-1", "cluster": "c",
-		"dataDir": "/nowhere", "playbook": "restore", "initialClusterToken": "t"}'
+		"dataDir": "/nowhere", "playbook": "restore", "initialClusterToken": "t", "format": 2}'
 }
 
 @test "resume lists the runs that it can read, and warns of a silent node and of a newer format" {

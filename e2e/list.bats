@@ -7,15 +7,6 @@ setup() { five_days; }
 
 list() { plugin list --from "$STORE" "$@"; }
 
-# named_save DIR/CLUSTER HOURS-AGO BYTES: files with the names and the size of a real save.
-named_save() {
-	local name
-	name=$STORE/$1-$(date -u -d "$2 hours ago" +%Y%m%dT%H%M%SZ)
-	mkdir -p "${name%/*}"
-	truncate -s "$3" "$name.db.zst.age"
-	echo {} >"$name.json"
-}
-
 @test "list shows the snapshots that have a metadata file, the newest first" {
 	touch "$STORE/stray.db"
 	add_pki d2
@@ -106,34 +97,13 @@ named_save() {
 		and .storedSize == 5000 and .storedSizeIn30Days == 35000'
 }
 
-@test "--all-clusters sums up each cluster by the names alone, the late ones first" {
-	rm "$STORE"/*
-	for day in 0 1 2 3; do named_save prod $((24 * day + 1)) $((20000 - 1000 * day)); done
-	for day in 2 3 4; do named_save eu/prod $((24 * day)) 1000; done
-	run -0 list --all-clusters -o json
-	assert_json '[.items[] | [.name, .saves, .size, .growthPerDay, .late]]
-		== [["eu/prod", 3, 1000, 0, ["save"]], ["prod", 4, 20000, 1000, []]]'
-}
-
-@test "--all-clusters exits with status 3 if a save or a drill is too old, or there is none" {
-	rm "$STORE"/*
-	run -3 list --all-clusters --max-age 2h
-	named_save prod 1 1000
-	run -0 list --all-clusters --max-age 2h
-	run -3 list --all-clusters --max-age 30m
-	run -3 list --all-clusters --max-drill-age 7d
-	saves=("$STORE"/*.json)
-	touch "${saves[0]%json}drill.json"
-	run -0 list --all-clusters --max-drill-age 7d
-}
-
-@test "a late cluster is coloured only on a terminal, and not with NO_COLOR" {
-	for day in 2 3 4; do named_save prod $((24 * day)) 1000; done
-	TERM=xterm NO_COLOR='' run -0 at_terminal '' list --from "$STORE" --all-clusters
+@test "a missing snapshot is coloured only on a terminal, and not with NO_COLOR" {
+	rm "$STORE"/d1.db*
+	TERM=xterm NO_COLOR='' run -0 at_terminal '' list --from "$STORE"
 	assert_output --partial $'\e['
-	TERM=xterm NO_COLOR=1 run -0 at_terminal '' list --from "$STORE" --all-clusters
+	TERM=xterm NO_COLOR=1 run -0 at_terminal '' list --from "$STORE"
 	refute_output --partial $'\e['
-	TERM=xterm NO_COLOR='' run -0 list --all-clusters
+	TERM=xterm NO_COLOR='' run -0 list
 	refute_output --partial $'\e['
 }
 

@@ -166,10 +166,19 @@ static int state_from_json(const struct tree *state, struct run_state *out, stru
 {
 	const char *version = tree_string(state, "apiVersion");
 	const char *existed = tree_string(state, "dataDirExisted");
+	const uint64_t format = get_number(state, "format");
 
 	if (!version || strcmp(version, API_VERSION) != 0)
 		return err_set(err, ERR_CONFIG, "apiVersion is %s, but this program reads %s",
 			       version ? version : "missing", API_VERSION);
+	if (format != RUN_FORMAT) {
+		err_set(err, ERR_CONFIG,
+			"this run was started by %s version, which notes its progress in another "
+			"way",
+			format < RUN_FORMAT ? "an earlier" : "a later");
+		return err_hint(err, "finish or undo it, and clean it, with that version; or see "
+				     "\"By hand\" in docs/resume.md");
+	}
 	out->operator= tree_string(state, "operator");
 	out->since = tree_string(state, "since");
 	out->cluster = tree_string(state, "cluster");
@@ -177,7 +186,6 @@ static int state_from_json(const struct tree *state, struct run_state *out, stru
 	out->playbook_sha256 = tree_string(state, "playbookSHA256");
 	out->playbook_text = tree_string(state, "playbookText");
 	out->target_run = tree_string(state, "target");
-	out->format = tree_get(state, "format") ? get_number(state, "format") : 1;
 	out->other_hosts = tree_string(state, "otherHosts");
 	out->member = tree_string(state, "member");
 	out->data_dir = tree_string(state, "dataDir");
@@ -246,7 +254,7 @@ int run_state_probe(struct node *node, const struct play_ctx *ctx, uint64_t dead
 		return -1;
 	out->undoing = there[0];
 	out->committed = there[1];
-	out->phase = out->committed && out->format == 1 ? PHASE_API_STARTED : PHASE_LOCKED;
+	out->phase = PHASE_LOCKED;
 	for (size_t i = 0; i < SIGNS; i++)
 		if (there[i] && signs[i].phase > out->phase)
 			out->phase = signs[i].phase;

@@ -26,7 +26,7 @@ enum run_phase {
 	PHASE_API_STARTED,  /* the API server, too: the run has passed its commit */
 };
 
-/* Of state.json and the marks.  Format 1 had no marks of its progress, and no roles. */
+/* Of state.json and the marks.  A run of another format is refused. */
 enum { RUN_FORMAT = 2 };
 const char *phase_text(enum run_phase phase); /* "etcd stopped" */
 
@@ -38,7 +38,6 @@ struct run_state {
 	bool undoing;   /* an undo has begun */
 	bool committed; /* the run has passed its commit */
 	enum run_phase phase;
-	uint64_t format;
 	const char *operator, * since, *cluster;
 	const char *member, *data_dir, *wal_dir; /* NULL on a host without the role etcd */
 	const char *other_hosts; /* "name=address,...": those of the run that have no member */

@@ -266,9 +266,8 @@ bool store_name_counts(const char *name)
 static int list_good_name(void *arg, const struct store_object *object, struct err *err)
 {
 	struct listing *listing = arg;
-	const char *slash = strrchr(object->name, '/'); /* store_list_below yields paths */
 
-	if (name_fault(slash ? slash + 1 : object->name) ||
+	if (name_fault(object->name) ||
 	    strncmp(object->name, listing->prefix, strlen(listing->prefix)) != 0)
 		return 0;
 	if (store_name_counts(object->name) && ++listing->count > STORE_OBJECTS_MAX)
@@ -282,14 +281,7 @@ int store_list(struct store *store, const char *prefix, store_each_fn *each, voi
 {
 	struct listing listing = { prefix, each, arg, 0 };
 
-	return store->driver->list(store->impl, prefix, false, list_good_name, &listing, err);
-}
-
-int store_list_below(struct store *store, store_each_fn *each, void *arg, struct err *err)
-{
-	struct listing listing = { "", each, arg, 0 };
-
-	return store->driver->list(store->impl, "", true, list_good_name, &listing, err);
+	return store->driver->list(store->impl, prefix, list_good_name, &listing, err);
 }
 
 int store_stat(struct store *store, const char *name, struct store_object *out, bool *missing,

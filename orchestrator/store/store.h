@@ -116,12 +116,6 @@ typedef int store_each_fn(void *arg, const struct store_object *object, struct e
 int store_list(struct store *store, const char *prefix, store_each_fn *each, void *arg,
 	       struct err *err);
 
-/*
- * As store_list, for all objects including those in subdirectories ("prod/NAME"), which are stores
- * of their own.  Does not follow links to directories, and warns of unreadable ones.
- */
-int store_list_below(struct store *store, store_each_fn *each, void *arg, struct err *err);
-
 /* Size and time of an object.  -1: STORE, with *missing true if there is no such object. */
 int store_stat(struct store *store, const char *name, struct store_object *out, bool *missing,
 	       struct err *err);
@@ -148,7 +142,7 @@ struct store_driver {
 	void (*put_stop)(void *put); /* NULL: the driver never waits for long */
 	void (*put_free)(void *put);
 	int (*get)(void *impl, const char *name, struct sink *to, struct err *err);
-	int (*list)(void *impl, const char *prefix, bool below, store_each_fn *each, void *arg,
+	int (*list)(void *impl, const char *prefix, store_each_fn *each, void *arg,
 		    struct err *err);
 	int (*stat)(void *impl, const char *name, struct store_object *out, bool *missing,
 		    struct err *err);

@@ -322,76 +322,41 @@ static int dir_get(void *impl, const char *name, struct sink *to, struct err *er
 	return sink_end(to, err);
 }
 
-/* The arguments of dir_list. */
-struct listing {
-	const struct dir_store *store;
-	const char *prefix;
-	bool below;
-	store_each_fn *each;
-	void *arg;
-};
-
-static int list_dir(const struct listing *l, int directory, const char *path, struct err *err);
-
-/* Does not follow symbolic links, which could form a loop. */
-static int list_below(const struct listing *l, int directory, const char *name, const char *path,
-		      struct err *err)
+static int list_entry(const struct dir_store *store, int directory, const char *name,
+		      store_each_fn *each, void *arg, struct err *err)
 {
-	scoped(mem) char *full_name = mem_printf("%s%s/", path, name);
-	int fd = openat(directory, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-
-	if (fd >= 0)
-		return list_dir(l, fd, full_name, err);
-	if (errno != ENOENT && errno != ELOOP && errno != ENOTDIR)
-		log_at(0, "%s/%s cannot be read: %s", l->store->path, full_name, strerror(errno));
-	return 0;
-}
-
-static int list_entry(const struct listing *l, int directory, const char *name, const char *path,
-		      struct err *err)
-{
-	scoped(mem) char *full_name = mem_printf("%s%s", path, name);
 	struct stat st;
 
 	if (fstatat(directory, name, &st, 0)) /* ENOENT: removed meanwhile, or a link to nothing */
-		return errno == ENOENT ? 0 : dir_failed(l->store, full_name, "cannot stat", err);
-	if (S_ISDIR(st.st_mode) && l->below)
-		return list_below(l, directory, name, path, err);
+		return errno == ENOENT ? 0 : dir_failed(store, name, "cannot stat", err);
 	if (!S_ISREG(st.st_mode))
 		return 0;
-	struct store_object object = { full_name, (uint64_t)st.st_size, (uint64_t)st.st_mtime };
-	return check_cancelled(l->store, err) || l->each(l->arg, &object, err) ? -1 : 0;
+	struct store_object object = { name, (uint64_t)st.st_size, (uint64_t)st.st_mtime };
+	return check_cancelled(store, err) || each(arg, &object, err) ? -1 : 0;
 }
 
-/* Closes `directory`.  `path` is the prefix for its names: "" or "prod/". */
-static int list_dir(const struct listing *l, int directory, const char *path, struct err *err)
+static int dir_list(void *impl, const char *prefix, store_each_fn *each, void *arg, struct err *err)
 {
-	DIR *entries = fdopendir(directory);
+	struct dir_store *store = impl;
+	const int directory = open_dir(store, err);
 	const struct dirent *entry;
 	int rc = 0;
 
+	if (directory < 0)
+		return -1;
+	DIR *entries = fdopendir(directory);
 	if (!entries) {
-		err_errno(err, ERR_STORE, "store %s", l->store->path);
+		err_errno(err, ERR_STORE, "store %s", store->path);
 		close(directory);
 		return -1;
 	}
 	while (!rc && (errno = 0, entry = readdir(entries)))
-		if (entry->d_name[0] != '.' &&
-		    strncmp(entry->d_name, l->prefix, strlen(l->prefix)) == 0)
-			rc = list_entry(l, directory, entry->d_name, path, err);
+		if (entry->d_name[0] != '.' && strncmp(entry->d_name, prefix, strlen(prefix)) == 0)
+			rc = list_entry(store, directory, entry->d_name, each, arg, err);
 	if (!rc && errno)
-		rc = err_errno(err, ERR_STORE, "store %s", l->store->path);
+		rc = err_errno(err, ERR_STORE, "store %s", store->path);
 	closedir(entries);
 	return rc;
-}
-
-static int dir_list(void *impl, const char *prefix, bool below, store_each_fn *each, void *arg,
-		    struct err *err)
-{
-	const struct listing l = { impl, prefix, below, each, arg };
-	int directory = open_dir(impl, err);
-
-	return directory < 0 ? -1 : list_dir(&l, directory, "", err);
 }
 
 static int dir_stat(void *impl, const char *name, struct store_object *out, bool *missing,

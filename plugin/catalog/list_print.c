@@ -130,9 +130,8 @@ int list_print(const struct catalog *catalog, const struct store_options *store,
 			add_table_values(arena, items->last, &entry->metadata);
 	}
 	if (!items->first && !document)
-		print_notice(
-			"No snapshots found in %s.  To include subdirectories: list --all-clusters",
-			store->from);
+		print_notice("No snapshots found in %s.  Each subdirectory is a store of its own.",
+			     store->from);
 	if (print_items("SnapshotList", items, columns, print, err))
 		return -1;
 	if (!document && !print->quiet)

@@ -46,8 +46,8 @@ struct options {
 	bool help, version;
 	unsigned verbose;
 	uint64_t older_than_ms;                /* clean */
-	uint64_t max_age_ms, max_drill_age_ms; /* status, list */
-	bool check, all_clusters;              /* list */
+	uint64_t max_age_ms, max_drill_age_ms; /* status */
+	bool check;                            /* list */
 	bool live, names, exit_code;           /* diff */
 	bool always;                           /* defrag */
 	bool hashes;                           /* inspect */

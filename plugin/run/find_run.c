@@ -324,14 +324,6 @@ static int read_playbook_of_run(struct plan *plan, const struct earlier_run *ear
 	const struct run_state *record = earlier->record;
 	const char *text = record->playbook_text;
 
-	if (record->format != RUN_FORMAT) {
-		err_set(err, ERR_CONFIG,
-			"run %s was started by %s version, which notes its progress "
-			"in another way",
-			earlier->run, record->format < RUN_FORMAT ? "an earlier" : "a later");
-		return err_hint(err, "finish or undo it with that version; or see \"By hand\" in "
-				     "docs/resume.md");
-	}
 	if (run_playbook_read(plan, record->playbook, book, err))
 		return -1;
 	if (text_same(record->playbook_sha256, book->sha256))

@@ -242,7 +242,7 @@ static void round_trip(const struct place *place, const char *name, size_t size)
 	CHECK(c.ended);
 	CHECK_INT(c.len, size);
 	CHECK_STR(came, sent);
-	CHECK_INT(s3->list(store, name, false, take_name, &names, &err), 0);
+	CHECK_INT(s3->list(store, name, take_name, &names, &err), 0);
 	CHECK_STR(err.text, "");
 	CHECK_INT(names.count, 1);
 	CHECK_STR(names.first, name);
@@ -286,16 +286,14 @@ static void listing(const struct place *place)
 		scoped(mem) char *name = mem_printf("%s-%d", i < 3 ? "x" : "y +", i);
 		CHECK_INT(put(store, name, 5, true, NULL, &err), 0);
 	}
-	CHECK_INT(s3->list(store, "", false, take_name, &all, &err), 0);
-	CHECK_INT(s3->list(store, "y +", false, take_name, &some, &err), 0);
+	CHECK_INT(s3->list(store, "", take_name, &all, &err), 0);
+	CHECK_INT(s3->list(store, "y +", take_name, &some, &err), 0);
 	CHECK_STR(err.text, "");
 	CHECK_INT(all.count, 7);
 	CHECK_INT(some.count, 4);
 	CHECK_INT(some.sizes, 20);
-	CHECK_INT(s3->list(above, "prod/y", true, take_name, &below, &err), 0);
-	CHECK_INT(below.count, 4);
-	CHECK_INT(s3->list(above, "prod", false, take_name, &below, &err), 0);
-	CHECK_INT(below.count, 4);
+	CHECK_INT(s3->list(above, "prod", take_name, &below, &err), 0);
+	CHECK_INT(below.count, 0);
 	for (int i = 0; i < 7; i++) {
 		scoped(mem) char *name = mem_printf("%s-%d", i < 3 ? "x" : "y +", i);
 		CHECK_INT(s3->remove(store, name, &err), 0);

@@ -71,7 +71,7 @@ static void faults_refused(void)
 		struct names names = { .count = 0 };
 		struct err err = ERR_INIT;
 
-		CHECK_INT(s3->list(store, "", false, take_name, &names, &err), -1);
+		CHECK_INT(s3->list(store, "", take_name, &names, &err), -1);
 		CHECK_ERR(err, ERR_STORE, r->message);
 		CHECK_HAS(err.text, r->more);
 		CHECK_HAS(err.hint, r->hint);
@@ -144,7 +144,7 @@ static void faults_listing(void)
 		const char *prefix = strcmp(place.bucket, "unasked") == 0 ? "mine" : "";
 
 		CHECK(store != NULL);
-		CHECK_INT(s3->list(store, prefix, false, take_name, &names, &err), -1);
+		CHECK_INT(s3->list(store, prefix, take_name, &names, &err), -1);
 		CHECK_ERR(err, ERR_STORE, listings[i].message);
 		CHECK_HAS(err.text, listings[i].more);
 		s3->close(store);
@@ -288,7 +288,7 @@ static void faults_nobody(void)
 
 	place.endpoint = "http://127.0.0.1:1";
 	void *store = open_place(&place);
-	CHECK_INT(s3->list(store, "", false, take_name, &names, &err), -1);
+	CHECK_INT(s3->list(store, "", take_name, &names, &err), -1);
 	CHECK_ERR(err, ERR_STORE, "Connection refused");
 	s3->close(store);
 }
@@ -398,7 +398,7 @@ static void real_refused(void)
 
 	place.bucket = "no-such-bucket";
 	void *store = open_place(&place);
-	CHECK_INT(s3->list(store, "", false, take_name, &names, &err), -1);
+	CHECK_INT(s3->list(store, "", take_name, &names, &err), -1);
 	CHECK_HAS(err.text, "NoSuchBucket");
 	CHECK_INT(put(store, "x", 10, true, NULL, &err), -1);
 	CHECK_HAS(err.text, "NoSuchBucket");
@@ -491,7 +491,7 @@ static void faults_tls(void)
 	place.ca_file = NULL;
 	void *store = open_place(&place);
 	uint64_t before = now_ms();
-	CHECK_INT(s3->list(store, "", false, take_name, &names, &err), -1);
+	CHECK_INT(s3->list(store, "", take_name, &names, &err), -1);
 	CHECK_ERR(err, ERR_STORE, "certificate");
 	CHECK(now_ms() - before < 60000);
 	s3->close(store);

@@ -47,7 +47,6 @@ static struct ssh_sftp_info get_info(struct ssh_sftp *sftp)
 	packet_get_bytes(sftp, has & HAS_OWNER ? 8 : 0);
 	const uint64_t mode = has & HAS_MODE ? packet_get_number(sftp, 4) : S_IFREG;
 	info.regular = S_ISREG(mode);
-	info.directory = S_ISDIR(mode);
 	info.at = has & HAS_TIMES ? (uint32_t)packet_get_number(sftp, 8)
 				  : 0; /* after the last access */
 	for (uint64_t n = has >> HAS_MORE_BIT ? 2 * packet_get_number(sftp, 4) : 0;

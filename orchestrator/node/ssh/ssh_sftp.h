@@ -34,7 +34,7 @@ enum ssh_sftp_answer {
 struct ssh_sftp_info {
 	uint64_t size;
 	uint64_t at; /* last change, seconds since 1970 */
-	bool regular, directory;
+	bool regular;
 };
 
 /* Starts the subsystem; the session is borrowed.  NULL: SSH (no subsystem), TIMEOUT, CANCELLED. */

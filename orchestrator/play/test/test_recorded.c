@@ -47,14 +47,9 @@ static void check_format(int format, unsigned layout, size_t hosts)
 	}
 }
 
-static void test_format_1(void)
-{
-	check_format(1, FAKE_STACKED, 1);
-}
-
 static void test_format_2(void)
 {
 	check_format(2, FAKE_UNITS | FAKE_SPLIT, 2);
 }
 
-TESTS(TEST(test_format_1), TEST(test_format_2))
+TESTS(TEST(test_format_2))

@@ -92,7 +92,6 @@ static void test_host_without_member(void)
 	CHECK_INT(step_stop_apiserver(node, &world.ctx, soon(), &err), 0);
 	CHECK_INT(run_state_read(node, FAKE_RUN, arena, soon(), &state, &err), 0);
 	CHECK(state.found && state.locked && !state.member && !state.data_dir && !state.wal_dir);
-	CHECK_INT(state.format, RUN_FORMAT);
 	CHECK_INT(state.phase, PHASE_API_STOPPED);
 	CHECK_STR(state.other_hosts, "api-1=127.0.0.1,api-2=127.0.0.1");
 	CHECK_STR(state.initial_cluster, world.initial);
@@ -210,16 +209,21 @@ static void test_damaged(void)
 	} cases[] = {
 		{ "", "state.json" },
 		{ "{", "state.json" },
-		{ "{\"apiVersion\": \"etcd-backup/v1\", \"member\": \"cp", "state.json" },
+		{ "{\"apiVersion\": \"etcd-backup/v1\", \"format\": 2, \"member\": \"cp",
+		  "state.json" },
 		{ "[]", "apiVersion is missing" },
 		{ "{}", "apiVersion is missing" },
 		{ "{\"apiVersion\": \"etcd-backup/v2\"}", "apiVersion is etcd-backup/v2" },
-		{ "{\"apiVersion\": \"etcd-backup/v1\"}", "is missing" },
-		{ "{\"apiVersion\": \"etcd-backup/v1\", \"member\": \"a\", \"dataDir\": \"/d\", "
+		{ "{\"apiVersion\": \"etcd-backup/v1\"}", "an earlier version" },
+		{ "{\"apiVersion\": \"etcd-backup/v1\", \"format\": 3}", "a later version" },
+		{ "{\"apiVersion\": \"etcd-backup/v1\", \"format\": 2}", "is missing" },
+		{ "{\"apiVersion\": \"etcd-backup/v1\", \"format\": 2, \"member\": \"a\", "
+		  "\"dataDir\": \"/d\", "
 		  "\"playbook\": \"restore\"}",
 		  "token is missing" },
-#define REST                                                                           \
-	"\"apiVersion\": \"etcd-backup/v1\", \"member\": \"a\", \"dataDir\": \"/d\", " \
+#define REST                                                                                  \
+	"\"apiVersion\": \"etcd-backup/v1\", \"format\": 2, \"member\": \"a\", \"dataDir\": " \
+	"\"/d\", "                                                                            \
 	"\"initialClusterToken\": \"t\""
 		{ "{" REST ", \"playbook\": \"restore\"}", "cluster is missing" },
 		{ "{" REST ", \"cluster\": \"c\", \"playbook\": \"rollback\"}",
@@ -232,8 +236,9 @@ static void test_damaged(void)
 		  "\"20261121t104107-7f3a-and-much-longer\"}",
 		  "target is not" },
 #undef REST
-#define DIRS(dirs)                                                                     \
-	"{\"apiVersion\": \"etcd-backup/v1\", \"member\": \"a\", \"cluster\": \"c\", " \
+#define DIRS(dirs)                                                                             \
+	"{\"apiVersion\": \"etcd-backup/v1\", \"format\": 2, \"member\": \"a\", \"cluster\": " \
+	"\"c\", "                                                                              \
 	"\"playbook\": \"restore\", \"initialClusterToken\": \"t\", " dirs "}"
 		{ DIRS("\"dataDir\": \"etcd\""), "dataDir...plain path" },
 		{ DIRS("\"dataDir\": \"\""), "dataDir...plain path" },
@@ -242,7 +247,8 @@ static void test_damaged(void)
 		{ DIRS("\"dataDir\": \"/d\\u001b[2J\""), "dataDir...plain path" },
 		{ DIRS("\"dataDir\": \"/d\", \"walDir\": \"wal\""), "walDir...plain path" },
 #undef DIRS
-		{ "{\"apiVersion\": \"etcd-backup/v1\", \"otherHosts\": \"a=b\", \"cluster\": "
+		{ "{\"apiVersion\": \"etcd-backup/v1\", \"format\": 2, \"otherHosts\": \"a=b\", "
+		  "\"cluster\": "
 		  "\"c\", "
 		  "\"playbook\": \"restore\", \"initialClusterToken\": \"t\", \"walDir\": \"wal\"}",
 		  "walDir...plain path" },

@@ -261,7 +261,6 @@ static int store_s3_get(void *impl, const char *name, struct sink *to, struct er
 struct listing {
 	const struct store_s3 *store;
 	const char *prefix; /* of the keys */
-	bool below;
 	store_each_fn *each;
 	void *arg;
 	size_t count, pages;
@@ -272,8 +271,7 @@ static int write_page_query(const struct listing *l, struct buf *out, struct err
 {
 	if ((l->token && (buf_adds(out, "continuation-token=") ||
 			  sigv4_encode(out, l->token, false) || buf_adds(out, "&"))) ||
-	    buf_adds(out, l->below ? "" : "delimiter=%2F&") ||
-	    buf_adds(out, "encoding-type=url&list-type=2&max-keys=1000&prefix=") ||
+	    buf_adds(out, "delimiter=%2F&encoding-type=url&list-type=2&max-keys=1000&prefix=") ||
 	    sigv4_encode(out, l->prefix, false))
 		return err_set(err, ERR_STORE, "the listing's continuation token is too long");
 	return 0;
@@ -331,14 +329,12 @@ static int list_page(struct listing *l, bool *each_failed, struct err *err)
 	return 1;
 }
 
-static int store_s3_list(void *impl, const char *prefix, bool below, store_each_fn *each, void *arg,
+static int store_s3_list(void *impl, const char *prefix, store_each_fn *each, void *arg,
 			 struct err *err)
 {
 	struct store_s3 *store = impl;
 	scoped(mem) char *complete = store_s3_key(store, prefix);
-	struct listing l = {
-		.store = store, .prefix = complete, .below = below, .each = each, .arg = arg
-	};
+	struct listing l = { .store = store, .prefix = complete, .each = each, .arg = arg };
 	bool each_failed = false;
 	int more;
 

@@ -207,12 +207,8 @@ static int sftp_get(void *impl, const char *name, struct sink *to, struct err *e
 
 /* The state of sftp_list. */
 struct listing {
-	const char *path; /* prefix for the current directory's names: "" or "prod/" */
-	bool below;
 	store_each_fn *each;
 	void *arg;
-	struct arena *arena;
-	struct tree *directories; /* subdirectories still to be listed */
 	bool stopped;
 };
 
@@ -220,43 +216,27 @@ static int list_entry(void *arg, const char *name, const struct ssh_sftp_info *i
 		      struct err *err)
 {
 	struct listing *l = arg;
-	scoped(mem) char *full_name = mem_printf("%s%s", l->path, name);
-	struct store_object object = { full_name, info->size, info->at };
+	struct store_object object = { name, info->size, info->at };
 
-	if (info->directory && l->below && name[0] != '.')
-		tree_add(l->directories,
-			 tree_new_string(l->arena, arena_printf(l->arena, "%s/", full_name)));
 	l->stopped = info->regular && l->each(l->arg, &object, err);
 	return l->stopped ? -1 : 0;
 }
 
-static int sftp_list(void *impl, const char *prefix, bool below, store_each_fn *each, void *arg,
+static int sftp_list(void *impl, const char *prefix, store_each_fn *each, void *arg,
 		     struct err *err)
 {
-	scoped(arena) struct arena *arena = arena_new();
 	struct sftp_store *store = impl;
-	struct listing l = { "", below, each, arg, arena, tree_list(arena), false };
+	struct listing l = { each, arg, false };
 	struct ssh_sftp *sftp = sftp_session(store, err);
 
 	(void)prefix; /* SFTP cannot filter, so store.c does */
 	if (!sftp)
 		return -1;
-	if (ssh_sftp_list(sftp, store->url.path, list_entry, &l, err)) {
-		if (!l.stopped && sftp_is_missing(sftp, err))
-			err_because(err, CAUSE_MISSING);
-		return l.stopped ? -1 : sftp_set_error(store, NULL, err);
-	}
-	for (const struct tree *at = l.directories->first; at; at = at->next) {
-		scoped(mem) char *path = sftp_path_in(store, at->text);
-		l.path = at->text;
-		if (!ssh_sftp_list(sftp, path, list_entry, &l, err))
-			continue;
-		if (l.stopped || err->code != ERR_REMOTE)
-			return l.stopped ? -1 : sftp_set_error(store, at->text, err);
-		log_at(0, "%s/%s cannot be read: %s", store->label, at->text, err->text);
-		*err = ERR_INIT;
-	}
-	return 0;
+	if (!ssh_sftp_list(sftp, store->url.path, list_entry, &l, err))
+		return 0;
+	if (!l.stopped && sftp_is_missing(sftp, err))
+		err_because(err, CAUSE_MISSING);
+	return l.stopped ? -1 : sftp_set_error(store, NULL, err);
 }
 
 static int sftp_remove(void *impl, const char *name, struct err *err)

@@ -131,20 +131,15 @@ static inline void check_list(struct store *store, const char *prefix, const cha
 	CHECK_STR(err.text, "");
 }
 
-/* `path` is the store's directory here, and empty: of directories below only real ones are read. */
+/* `path` is the store's directory here, and empty: what lies in subdirectories is not listed. */
 static inline void check_list_below(struct store *store, const char *path)
 {
 	scoped(mem) char *command =
 		mem_printf("cd '%s' && mkdir -p eu/prod .old && echo 1234 | tee "
 			   "a eu/prod/b eu/.c .old/d >/dev/null && ln -s .. eu/up",
 			   path);
-	scoped(buf) struct buf names = BUF_INIT(4096);
-	struct err err = ERR_INIT;
 
 	CHECK_INT(system(command), 0);
-	CHECK_INT(store_list_below(store, add_name, &names, &err), 0);
-	CHECK(!strcmp(buf_str(&names), "a:5 eu/prod/b:5 ") ||
-	      !strcmp(buf_str(&names), "eu/prod/b:5 a:5 "));
 	check_list(store, "", "a:5 ");
 }
 

@@ -35,7 +35,6 @@ static void make_run(const char *playbook, const char *without, enum run_phase p
 	CHECK_INT(run_playbook_read(&plan, playbook, &book, &err), 0);
 	record = (struct run_state){ .found = true,
 				     .locked = true,
-				     .format = RUN_FORMAT,
 				     .playbook = playbook,
 				     .playbook_sha256 = plan.ctx.playbook_sha256,
 				     .cluster = "prod",

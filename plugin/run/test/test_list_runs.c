@@ -384,18 +384,6 @@ static int plan_resume(struct earlier_run *run)
 				&lab.err);
 }
 
-static void test_recorded_format_1(void)
-{
-	CHECK_INT(plan_resume(list_recorded("run-format-1/half", 1, "resume or resume --undo")),
-		  -1);
-	CHECK_ERR(lab.err, ERR_CONFIG, "earlier version");
-	CHECK_HAS(lab.err.hint, "that version...docs/resume.md");
-	lab_close();
-	list_recorded("run-format-1/done", 1, "nothing");
-	CHECK(run_has_ended(&lab.runs->list[0].earlier));
-	lab_close();
-}
-
 static void test_recorded_format_2(void)
 {
 	struct earlier_run *run = list_recorded("run-format-2/half", 2, "resume or resume --undo");
@@ -455,5 +443,4 @@ static void test_older(void)
 
 TESTS(TEST(test_none), TEST(test_silent), TEST(test_damaged), TEST(test_committed),
       TEST(test_left_behind), TEST(test_traces), TEST(test_many), TEST(test_restore),
-      TEST(test_old_wal_counts), TEST(test_others), TEST(test_older), TEST(test_recorded_format_1),
-      TEST(test_recorded_format_2))
+      TEST(test_old_wal_counts), TEST(test_others), TEST(test_older), TEST(test_recorded_format_2))

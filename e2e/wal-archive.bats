@@ -65,6 +65,15 @@ assert_snapshots() { assert_equal "$(plugin list --from "$STORE" -o name | wc -l
 	assert_equal "$(hash_of last.db)" "$(hash_of true.db)"
 }
 
+@test "the WAL is shipped after one snapshot, even if the control plane's files cannot be saved" {
+	node_with_keys
+	rm "$NODE/pki/sa.key"
+	ship
+	stop
+	assert_snapshots 1
+	grep "^warning: .*not the control plane's files" "$WORK/log"
+}
+
 @test "history reads the store alone, with the archive's clock" {
 	ship
 	stop

@@ -121,24 +121,48 @@ static void run_and_ship(struct attempt *attempt, size_t member, node_fn *job, s
 		print_warning("the last entries are not stored: %s", why.text);
 }
 
-/* Bases without end, as after each failed segment, would push all good snapshots out of a store. */
+/* The archive's own discovery may be days old, so this asks the members again. */
+static int take_snapshot(const struct archive *a, bool *streamed, struct err *err)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	scoped(discovery) struct discovery d = { .arena = NULL };
+	scoped(save_result) struct save_result saved = { .count = 0 };
+	struct save_outcome outcome = { .arena = arena, .cluster = a->cluster, .began = now_ms() };
+
+	if (save_discover(a->discover, &d, err) || snapshot_save(a->target, &d, NULL, &saved, err))
+		outcome.error = err->text;
+	outcome.ended = now_unix();
+	save_outcome_note(&outcome, &saved, a->monitoring);
+	save_outcome_report(&outcome, a->monitoring);
+	*streamed = saved.streamed;
+	if (!saved.count)
+		return -1;
+	if (outcome.error) /* what is missing does not keep it from being a base snapshot */
+		print_warning("%s", outcome.error);
+	print_notice("snapshot %s saved", outcome.snapshot);
+	*err = ERR_INIT;
+	return 0;
+}
+
+/* Snapshots without end would burden etcd, and push all good ones out of the store. */
 static int save_base(struct archive *a, struct err *err)
 {
 	enum { COUNT = sizeof(a->bases_ms) / sizeof(a->bases_ms[0]) };
+	bool streamed;
 
 	if (a->bases_ms[COUNT - 1] && now_ms() < a->bases_ms[COUNT - 1] + BASES_MS)
 		return err_set(err, ERR_UNSAFE,
 			       "the WAL needs a new snapshot, but has had %d in the last hour",
 			       COUNT);
-	if (a->save_base(a->arg, err)) {
-		if (err->code == ERR_UNSAFE) /* its hint names flags that only save has */
-			err_hint(err, "kubectl etcd-backup status says what is wrong");
-		return err_in(err, "the WAL needs a new snapshot");
+	const int failed = take_snapshot(a, &streamed, err);
+	if (streamed) {
+		memmove(a->bases_ms + 1, a->bases_ms, (COUNT - 1) * sizeof(a->bases_ms[0]));
+		a->bases_ms[0] = now_ms();
 	}
-	memmove(a->bases_ms + 1, a->bases_ms, (COUNT - 1) * sizeof(a->bases_ms[0]));
-	a->bases_ms[0] = now_ms();
 	a->reported_ms = 0;
-	return 0;
+	if (failed && err->code == ERR_UNSAFE) /* its hint names flags that only save has */
+		err_hint(err, "kubectl etcd-backup status says what is wrong");
+	return failed ? err_in(err, "the WAL needs a new snapshot") : 0;
 }
 
 /* `needs`: the members whose WALs do not continue the store's.  Takes the first healthy one. */

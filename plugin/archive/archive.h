@@ -5,7 +5,8 @@
 #pragma once
 
 #include "pitr/wal_archive.h"
-#include "plugin/save/save.h"
+#include "plugin/cli/output.h"
+#include "plugin/save/outcome.h"
 #include "wal/reader.h"
 
 struct archive {
@@ -14,10 +15,6 @@ struct archive {
 	const struct save_target *target;
 	const char *prefix; /* of Kubernetes' keys */
 	const char *cluster;
-	bool quiet;
-	/* Saves a snapshot into the store.  Called on the main thread. */
-	int (*save_base)(const void *arg, struct err *err);
-	const void *arg;
 
 	/* these start as 0 */
 	uint64_t shipped;     /* segments so far */

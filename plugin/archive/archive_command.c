@@ -13,11 +13,6 @@
 
 enum { RETRY_FIRST_MS = 1000, RETRY_LAST_MS = 30 * 1000 };
 
-static int save_base(const void *opts, struct err *err)
-{
-	return command_find("save")->run(opts, err);
-}
-
 /* Between two runs nothing is left to ship.  PID 1 in a container would ignore the signal. */
 static void exit_stopped(int number)
 {
@@ -41,10 +36,7 @@ static int cmd_archive(const struct options *opts, struct err *err)
 	scoped(save_target) struct save_target target = { .arena = NULL };
 	struct archive archive = { .discover = &opts->discover,
 				   .monitoring = &opts->monitoring,
-				   .target = &target,
-				   .quiet = opts->print.quiet,
-				   .save_base = save_base,
-				   .arg = opts };
+				   .target = &target };
 
 	if (!opts->store.to)
 		return err_set(err, ERR_USAGE, "archive needs --to URL");

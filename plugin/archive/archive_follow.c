@@ -116,7 +116,7 @@ int follower_ship(struct follower *f, struct err *err)
 		return -1;
 	log_at(2, "stored the entries %llu to %llu", (unsigned long long)f->segment.first,
 	       (unsigned long long)f->segment.last);
-	if (!f->shipped_ms && !f->archive->quiet)
+	if (!f->shipped_ms && !f->archive->target->settings->quiet)
 		print_notice("shipping etcd's WAL from %s to %s", f->node->name,
 			     f->archive->target->url);
 	f->archive->shipped++;

@@ -9,7 +9,7 @@
 #include "plugin/cli/flags.h"
 #include "plugin/drill/drill.h"
 #include "plugin/run/run_playbook.h"
-#include "plugin/save/save.h"
+#include "plugin/save/outcome.h"
 
 struct options {
 	const char *program;         /* "kubectl etcd-backup" or the plain name */
@@ -93,12 +93,6 @@ bool options_takes(const struct options *opts, const char *flag);
 
 /* For `save`.  -1 (USAGE): conflicting flags, one without the one it needs, or an invalid --tag. */
 int save_options_check(const struct options *opts, struct err *err);
-
-/*
- * After a restore of `restored`, which has begun a new timeline: saves a snapshot into the store, if
- * one is known, for --at to start from.  Prints only to stderr; a failure is a warning.
- */
-void save_new_base(const struct options *opts, const struct snapshot *restored);
 
 /* Adds a "see --help" hint to a USAGE error that has no hint yet. */
 void options_hint_help(const struct options *opts, struct err *err);

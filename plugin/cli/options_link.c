@@ -9,7 +9,7 @@ bool options_is_dry_run(const struct options *opts)
 
 struct options *options_link(struct options *o)
 {
-	o->prune.print = o->save.print = o->run.print = o->drill.print = &o->print;
+	o->prune.print = o->run.print = o->drill.print = &o->print;
 	o->discover.kube = o->monitoring.kube = &o->kube;
 	o->store.ssh = o->discover.ssh = &o->ssh;
 	o->discover.store = o->snapshot.store = o->save.store = o->monitoring.store = &o->store;
@@ -22,10 +22,11 @@ struct options *options_link(struct options *o)
 	o->run.rebuild = &o->rebuild;
 	o->browse.drill = &o->drill;
 
+	o->save.timeout_ms = o->timeout_ms;
 	o->discover.timeout_ms = o->run.timeout_ms = o->drill.timeout_ms = o->timeout_ms;
 	o->run.report = o->drill.report = o->report;
 	o->discover.file = o->save.file = o->args[0];
-	o->snapshot.quiet = o->print.quiet;
+	o->save.quiet = o->snapshot.quiet = o->print.quiet;
 	o->snapshot.at = o->at;
 	o->snapshot.discover = o->drill.local && !o->discover.nodes ? NULL : &o->discover;
 	o->snapshot.scratch = o->drill.scratch;

@@ -4,7 +4,7 @@
 #include "plugin/cli/options.h"
 #include "plugin/drill/drill.h"
 #include "plugin/run/report/report.h"
-#include "plugin/save/save.h"
+#include "plugin/save/outcome.h"
 
 static void publish_outcome(const struct options *opts, const struct drill *drill, int status,
 			    const struct err *err)

@@ -1,52 +1,65 @@
-/* new_base: the snapshot that ends a restore.  No older one is a base for the WAL that begins now. */
-#include "plugin/cli/options.h"
+#include "plugin/restore/new_base.h"
+
+#include "plugin/cli/output.h"
 
 #include <string.h>
 
-/* NULL: none is known. */
-static const char *known_store(const struct options *opts, const struct snapshot *restored)
-{
-	return restored->location && strstr(restored->location, "://") ? restored->location
-								       : opts->store.from;
-}
+#define NEEDED "--at needs a snapshot from after this restore"
 
-void save_new_base(const struct options *opts, const struct snapshot *restored)
+static void take_snapshot(const struct save_settings *settings,
+			  const struct discover_settings *access)
 {
-	const struct metadata *metadata = &restored->metadata;
-	const char *url = known_store(opts, restored);
-	struct options save = { .program = opts->program,
-				.command = "save",
-				.print.quiet = true,
-				.kube = opts->kube,
-				.ssh = opts->ssh,
-				.store = opts->store,
-				.discover.nodes = opts->discover.nodes,
-				.keys.passphrase_file = opts->keys.passphrase_file,
-				.save = opts->save };
-	const bool has_recipients = opts->save.recipients_file || opts->save.encrypt_to.count;
-	const bool has_key = has_recipients || opts->keys.passphrase_file;
+	const struct without_settings none = { .assume_down = false };
+	const struct discover_settings after = { .kube = access->kube,
+						 .ssh = access->ssh,
+						 .without = &none,
+						 .store = settings->store,
+						 .nodes = access->nodes };
+	scoped(save_target) struct save_target target = { .arena = NULL };
+	scoped(discovery) struct discovery d = { .arena = NULL };
+	scoped(save_result) struct save_result saved = { .count = 0 };
 	struct err err = ERR_INIT;
 
-	/* the store may be another cluster's, and this would become its latest snapshot */
-	if (!url || opts->plan.force_other_cluster || opts->snapshot.force_signer)
+	if (save_target_init(&target, settings, &err) || save_discover(&after, &d, &err) ||
+	    snapshot_save(&target, &d, NULL, &saved, &err))
+		print_warning("%s%s.  Try again: kubectl etcd-backup save --to %s",
+			      saved.count ? "" : NEEDED ", but none was saved: ", err.text,
+			      settings->store->to);
+	if (saved.count)
+		print_notice("A new snapshot is saved, for --at to start from: %s",
+			     saved.snapshots[0].name);
+}
+
+void save_new_base(const struct save_settings *given, const struct discover_settings *access,
+		   const struct snapshot *restored)
+{
+	const struct metadata *metadata = &restored->metadata;
+	const bool has_url = restored->location && strstr(restored->location, "://");
+	const bool has_recipients = given->recipients_file || given->encrypt_to.count;
+	const bool has_key = has_recipients || given->keys->passphrase_file;
+	struct store_options store = *given->store;
+	struct snapshot_keys no_keys = { .is_read = true };
+	struct save_settings settings = {
+		.store = &store,
+		/* those that opened the old snapshot need not fit the recipients */
+		.keys = has_recipients ? &no_keys : given->keys,
+		.recipients_file = given->recipients_file,
+		.encrypt_to = given->encrypt_to,
+		.quiet = true
+	};
+
+	store.to = has_url ? restored->location : store.from;
+	store.from = NULL;
+	if (!store.to)
 		return;
-	save.store.to = url;
-	save.store.from = NULL;
-	if (!save.store.cluster_name && metadata->stored.encryption)
-		save.store.cluster_name = metadata->cluster.name;
-	if (has_recipients)
-		save.keys.passphrase_file = NULL;
-	save.save.is_aside = true;
+	if (!store.cluster_name && metadata->stored.encryption)
+		store.cluster_name = metadata->cluster.name;
 	/* it will be the latest, so it must be as secret as the others */
-	save.save.plaintext = !has_key && text_same(restored->location, url) &&
-			      text_same(metadata->stored.encryption, "none");
-	if (!has_key && !save.save.plaintext)
-		print_notice(
-			"--at needs a snapshot from after this restore.  With your usual keys: "
-			"kubectl etcd-backup save --to %s",
-			url);
-	else if (command_find("save")->run(options_link(&save), &err))
-		print_warning("--at needs a snapshot from after this restore, but none was saved: "
-			      "%s.  Try again: kubectl etcd-backup save --to %s",
-			      err.text, url);
+	settings.plaintext = !has_key && text_same(restored->location, store.to) &&
+			     text_same(metadata->stored.encryption, "none");
+	if (has_key || settings.plaintext)
+		take_snapshot(&settings, access);
+	else
+		print_notice(NEEDED ".  With your usual keys: kubectl etcd-backup save --to %s",
+			     store.to);
 }

@@ -3,6 +3,7 @@
  */
 #include "plugin/cli/options.h"
 #include "plugin/cli/progress.h"
+#include "plugin/restore/new_base.h"
 #include "plugin/restore/plan_document.h"
 #include "plugin/restore/preflight.h"
 #include "plugin/run/run_playbook.h"
@@ -87,8 +88,9 @@ static int cmd_restore(const struct options *opts, struct err *err)
 	/* From here on the cluster changes. */
 	const int status = run_playbook(&opts->run, &plan, &discovery, &book, RUN_PLAYBOOK, err);
 	discovery_release(&discovery); /* Ctrl-C ends us again */
-	if (!status)
-		save_new_base(opts, &plan.snapshot);
+	/* the store may be another cluster's, and this would become its latest snapshot */
+	if (!status && !opts->plan.force_other_cluster && !opts->snapshot.force_signer)
+		save_new_base(&opts->save, &opts->discover, &plan.snapshot);
 	return status;
 }
 

@@ -2,6 +2,7 @@
  * resume: finishes a run that stopped half-way, or undoes it.
  */
 #include "play/journal.h"
+#include "plugin/restore/new_base.h"
 #include "plugin/run/choose_run.h"
 #include "plugin/run/find_run.h"
 #include "steps/rebuild.h"
@@ -296,7 +297,7 @@ static int resume_run(const struct options *opts, const char *run, struct err *e
 			      !plan_is_rebuild(&plan);
 	discovery_release(&discovery); /* Ctrl-C ends us again */
 	if (restored)
-		save_new_base(opts, &plan.snapshot);
+		save_new_base(&opts->save, &opts->discover, &plan.snapshot);
 	return status;
 }
 

@@ -1,355 +1,240 @@
 /*
  * save: writes a snapshot of one member (or each) and its metadata to a file or a store.
  */
-#include "base/digest.h"
 #include "base/json.h"
-#include "base/mem.h"
 #include "cluster/cluster_uid.h"
 #include "cluster/database_files.h"
-#include "cluster/other_etcd.h"
-#include "cluster/pick_member.h"
-#include "cluster/unlisted_members.h"
-#include "db/object_name.h"
-#include "plugin/catalog/prune.h"
 #include "plugin/cli/options.h"
-#include "plugin/save/save.h"
 
 #include <poll.h>
 #include <signal.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-enum { DAY_MS = 24 * 3600 * 1000, RETRY_FIRST_MS = 10 * 1000, RETRY_LAST_MS = 5 * 60 * 1000 };
+enum { RETRY_FIRST_MS = 10 * 1000, RETRY_LAST_MS = 5 * 60 * 1000 };
 
-/*
- * Under an --etcd-prefix of its own, the cluster's data may lie under an earlier prefix.  A FILE of
- * that is worth having, and takes no other snapshot's place.
- */
-static void find_emptied(const struct options *opts, struct discovery *d)
+/* An invalid tag must be rejected before the snapshot is taken. */
+static int check_tags(const struct texts *tags, struct err *err)
 {
-	if (opts->save.allow_empty)
-		return;
-	cluster_find_emptied(d);
-	if (opts->store.to || !cluster_is_emptied(d) ||
-	    text_same(discover_key_prefix(d), OBJECT_PREFIX_DEFAULT))
-		return;
-	print_warning("etcd has no kubeadm-config under %s: has this cluster lost its data?",
-		      discover_key_prefix(d));
-	for (size_t i = 0; i < d->cluster.count; i++)
-		d->found[i].emptied = false;
-}
-
-/* Finds out which members have this cluster's data. */
-static void examine_members(const struct options *opts, struct discovery *d)
-{
-	struct err ignored = ERR_INIT;
-	size_t healthy;
-
-	if (opts->save.database) { /* what runs there now says nothing about that file */
-		for (size_t i = 0; i < d->cluster.count; i++)
-			d->found[i].answers = false;
-		return;
+	for (size_t i = 0; i < tags->count; i++) {
+		const char *error = metadata_tag_error(tags->items[i], strlen(tags->items[i]));
+		if (strchr(tags->items[i], ',')) {
+			err_set(err, ERR_USAGE, "--tag \"%.40s\" has a comma", tags->items[i]);
+			return err_hint(err, "use a flag for each tag: --tag a --tag b");
+		}
+		if (!error)
+			continue;
+		err_set(err, ERR_USAGE, "--tag \"%.40s\" %s", tags->items[i], error);
+		return err_hint(err, "a tag must be one short line of UTF-8");
 	}
-	find_emptied(opts, d);
-	if (opts->save.allow_degraded &&
-	    (opts->save.all_members ||
-	     pick_member(d, opts->discover.member, false, &healthy, &ignored)))
-		database_files_survey(d, opts->save.allow_empty);
-}
-
-/* Sets save->chosen.  With --all-members why[i] says why a member cannot be saved. */
-static int choose_members(const struct options *opts, struct save *save, struct err why[],
-			  struct err *err)
-{
-	uint8_t id[8];
-	size_t chosen;
-
-	if (opts->save.all_members) {
-		random_bytes(id, sizeof(id));
-		digest_hex(id, sizeof(id), save->set);
-		return pick_members(save->found, opts->save.allow_degraded, save->chosen, why, err);
-	}
-	if (pick_member(save->found, opts->discover.member,
-			opts->save.allow_degraded || opts->save.database, &chosen, err))
-		return -1;
-	save->chosen[chosen] = true;
 	return 0;
 }
 
-/* Returns -1 if any save failed.  *err is the last failure; earlier ones are printed. */
-static int report_failures(const struct save *save, const struct err why[], struct err *err)
+static int check_all_members(const struct options *opts, struct err *err)
 {
-	size_t count = save->found->cluster.count, complete = save_at(save, SAVE_COMPLETE, NULL);
-	const struct err *last = NULL;
-
-	if (!save->settings->all_members)
-		return complete ? 0 : -1;
-	for (size_t i = 0; i < count; i++) {
-		const struct err *one = save->chosen[i] ? &save->parts[i].err : &why[i];
-		if (!one->code)
-			continue;
-		if (last && strcmp(last->text, one->text) != 0)
-			print_error(last);
-		last = one;
+	if (opts->arg_count) {
+		err_set(err, ERR_USAGE,
+			"--all-members takes several snapshots, but FILE can hold only one");
+		return err_hint(err, "use --to URL: each snapshot is named after its member there");
 	}
-	if (!last)
+	if (opts->discover.member) {
+		err_set(err, ERR_USAGE, "--all-members cannot be combined with --member");
+		return err_hint(err, "remove one of the two flags");
+	}
+	return 0;
+}
+
+static bool has_rules(const struct prune_settings *keep)
+{
+	return keep->last || keep->hourly || keep->daily || keep->weekly || keep->monthly ||
+	       keep->yearly || keep->within || keep->wal || keep->tags.count;
+}
+
+static int check_prune(const struct options *opts, struct err *err)
+{
+	if (!opts->save.prune) {
+		err_set(err, ERR_USAGE, "%s needs --prune",
+			opts->prune.force ? "--force" : "a --keep rule");
+		return err_hint(err, "add --prune, or remove the flag");
+	}
+	if (!opts->store.to) {
+		err_set(err, ERR_USAGE, "--prune needs --to URL");
+		return err_hint(err, "only a store has older snapshots to prune");
+	}
+	return prune_check(&opts->prune, err) ? err_in(err, "--prune") : 0;
+}
+
+/* `--compare false` would write a snapshot to the file "false". */
+static int check_choice(const struct options *opts, const char *flag, enum choice value,
+			struct err *err)
+{
+	const char *file = opts->arg_count ? opts->args[0] : "";
+
+	if (value != CHOICE_TRUE || (strcmp(file, "false") != 0 && strcmp(file, "true") != 0))
 		return 0;
-	*err = *last;
-	return err_in(err, "%zu of %zu members have a snapshot", complete, count);
+	err_set(err, ERR_USAGE, "%s %s: \"%s\" would be taken as the file name", flag, file, file);
+	return err_hint(err, "use %s=%s; to save to a file of that name, use ./%s", flag, file,
+			file);
 }
 
-struct prune_job {
-	const struct prune_settings *settings;
-	const char *cluster;
-	struct store *store;
-	const char *proved[CLUSTER_MEMBERS_MAX + 1]; /* names, ended by NULL */
-};
-
-/* On a worker, so that Ctrl-C ends it. */
-static int run_prune(struct node *node, void *arg, struct err *err)
+static int check_recovery_point(const struct options *opts, struct err *err)
 {
-	const struct prune_job *p = arg;
-
-	(void)node;
-	return prune_store(p->settings, p->store, p->cluster, p->proved, err);
-}
-
-/* Prunes this cluster's snapshots only, and nothing if the new one is degraded. */
-static int prune_after_save(const struct options *opts, const struct save *save, struct err *err)
-{
-	struct prune_job p = { .settings = &opts->prune, .cluster = save->found->cluster.name };
-	size_t count = 0;
-
-	for (size_t i = 0; i < save->found->cluster.count; i++) {
-		const struct save_part *part = &save->parts[i];
-		if (!save->chosen[i])
-			continue;
-		if (part->metadata.degraded) {
-			print_warning("nothing was pruned: the new snapshot is degraded");
-			return 0;
-		}
-		p.proved[count++] = part->object.shown;
-		p.store = part->object.store;
+	if (!opts->at && opts->store.from && !opts->store.by_default) {
+		err_set(err, ERR_USAGE, "--from needs --at");
+		return err_hint(err, "did you mean --to %s?", opts->store.from);
 	}
-	if (!fleet_run_on(save->found->fleet, 0, run_prune, &p, err))
-		return 0;
-	return err_in(err, "the snapshot is saved, but pruning failed");
+	if (opts->at &&
+	    (!opts->arg_count || opts->discover.member || opts->save.all_members ||
+	     opts->save.with_pki == CHOICE_TRUE || opts->save.retry_ms || opts->monitoring.cronjob))
+		return err_set(err, ERR_USAGE,
+			       "--at writes one FILE, and cannot be combined with --to, --member, "
+			       "--all-members, --with-pki, --retry or --cronjob");
+	return 0;
 }
 
-static void warn_unreachable(const struct discovery *d)
+int save_options_check(const struct options *opts, struct err *err)
 {
-	for (size_t i = 0; i < d->cluster.count; i++) {
-		if (d->found[i].read || d->found[i].answers)
-			continue;
-		print_warning("%s does not answer and is skipped: %s", d->nodes[i].name,
-			      d->found[i].why_no_answer);
+	if (!opts->discover.direct && (opts->discover.endpoints || opts->discover.cacert ||
+				       opts->discover.cert || opts->discover.key)) {
+		err_set(err, ERR_USAGE, "--endpoints, --cacert, --cert and --key need --direct");
+		return err_hint(err, "add --direct to connect to etcd without SSH");
 	}
-}
-
-static void warn_alarms(const struct save *save)
-{
-	const struct discovery *d = save->found;
-	unsigned errors = 0;
-
-	discover_log_warnings(d);
-	for (size_t i = 0; i < d->cluster.count; i++)
-		errors |= save->chosen[i] ? d->found[i].status.error_flags : 0;
-	if (errors & ETCD_NO_SPACE)
-		print_warning("etcd is full (alarm NOSPACE): the snapshot has that alarm, too");
-	if (errors & ETCD_CORRUPT_ELSEWHERE)
-		print_warning(
-			"another member has a CORRUPT alarm: the snapshot has that alarm, too");
-}
-
-static void warn_missing_resources(const struct save *save)
-{
-	const char *missing = other_etcd_resources(save->found, NULL);
-
-	if (other_etcd_matters(missing))
-		print_warning("the snapshot lacks %s: kube-apiserver keeps them in another etcd "
-			      "(--etcd-servers-overrides), which needs a backup of its own",
-			      missing);
-	else if (missing && !save->settings->print->quiet)
-		print_notice("Events are kept in another etcd, and are not in the snapshot.");
-}
-
-static void warn_about_snapshots(const struct save *save)
-{
-	const char *unlisted = NULL; /* the same in all snapshots */
-
-	for (size_t i = 0; i < save->found->cluster.count; i++) {
-		const struct save_part *part = &save->parts[i];
-		if (part->stage != SAVE_COMPLETE)
-			continue;
-		if (part->metadata.unlisted_members && !unlisted) {
-			unlisted = part->metadata.unlisted_members;
-			print_warning("%s", unlisted_advice(save->found->arena, unlisted));
-		}
-		if (part->metadata.degraded)
-			print_warning("%s is degraded: %s; it may be stale or damaged",
-				      part->object.shown, part->metadata.degraded);
+	if (save_cronjob_check(opts->monitoring.cronjob, err) ||
+	    check_choice(opts, "--compare", opts->save.compare, err) ||
+	    check_choice(opts, "--with-pki", opts->save.with_pki, err) ||
+	    check_recovery_point(opts, err))
+		return -1;
+	if (text_same(opts->args[0], "-") && opts->print.output != OUTPUT_TABLE)
+		return err_set(err, ERR_USAGE,
+			       "save - cannot be combined with -o: only the snapshot goes to "
+			       "standard output");
+	if (opts->save.all_members && check_all_members(opts, err))
+		return -1;
+	if (opts->save.database &&
+	    (!opts->discover.member || opts->save.database[0] != '/' || opts->discover.direct)) {
+		err_set(err, ERR_USAGE, "--database needs an absolute path, --member, and SSH");
+		return err_hint(
+			err,
+			"save FILE --member NODE --database /path/on/that/node/member/snap/db");
 	}
+	if (check_tags(&opts->save.tags, err))
+		return -1;
+	if (opts->save.prune || opts->prune.force || has_rules(&opts->prune))
+		return check_prune(opts, err);
+	return 0;
 }
 
-static void print_part(const struct save *save, const struct save_part *part)
+static void print_snapshot(const struct saved_snapshot *snapshot, enum output output)
 {
-	const struct metadata *metadata = &part->metadata;
+	const struct metadata *metadata = snapshot->metadata;
+	const char *encryption = metadata->stored.encryption;
 	char size[16];
 
 	size_text(metadata->db_size, size); /* the size that list and restore show */
-	if (save->settings->is_aside)
-		print_notice("A new snapshot is saved, for --at to start from: %s",
-			     part->object.shown);
-	else if (save->target->to_stdout)
+	if (!snapshot->store)
 		print_notice("%s written: revision %llu, from %s", size,
 			     (unsigned long long)metadata->revision, metadata->member);
-	else if (save->settings->print->output == OUTPUT_NAME)
-		print_line("%s", part->object.shown);
+	else if (output == OUTPUT_NAME)
+		print_line("%s", snapshot->name);
 	else
-		print_line("snapshot %s saved: revision %llu, %s, from %s%s%s%s",
-			   part->object.shown, (unsigned long long)metadata->revision, size,
-			   metadata->member,
-			   metadata->stored.encryption &&
-					   strcmp(metadata->stored.encryption, "none") != 0
-				   ? ", encrypted"
-				   : "",
+		print_line("snapshot %s saved: revision %llu, %s, from %s%s%s%s", snapshot->name,
+			   (unsigned long long)metadata->revision, size, metadata->member,
+			   encryption && !text_same(encryption, "none") ? ", encrypted" : "",
 			   metadata->degraded ? "; DEGRADED: " : "",
 			   metadata->degraded ? metadata->degraded : "");
 }
 
-static int print_metadata_files(const struct save *save, const bool complete[], struct err *err)
+static int print_metadata_files(const struct options *opts, const struct save_result *saved,
+				struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	struct tree *top = tree_map(arena), *items = tree_list(arena);
 
-	for (size_t i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
-		const struct buf *text = &save->parts[i].metadata_text;
-		if (!complete[i])
-			continue;
+	for (size_t i = 0; i < saved->count; i++) {
+		const struct buf *text = saved->snapshots[i].json;
 		const struct tree *metadata =
 			json_parse(arena, buf_str(text), text->len, METADATA_MAX, err);
 		if (!metadata)
 			return -1;
-		if (!save->set[0])
-			return print_tree(metadata, save->settings->print->output, err);
+		if (!opts->save.all_members)
+			return print_tree(metadata, opts->print.output, err);
 		struct tree *item = tree_map(arena);
 		item->first = metadata->first;
 		tree_add(items, item);
 	}
 	tree_set_kind(arena, top, "SnapshotMetadataList");
 	tree_set(arena, top, "items", items);
-	return print_tree(top, save->settings->print->output, err);
+	return print_tree(top, opts->print.output, err);
 }
 
-/* Prints each completed snapshot in the format of -o.  -1: as print_flush(). */
-static int print_snapshots(const struct save *save, struct err *err)
+/* Prints each snapshot in the format of -o.  -1: as print_flush(). */
+static int print_snapshots(const struct options *opts, const struct save_result *saved,
+			   struct err *err)
 {
-	bool complete[CLUSTER_MEMBERS_MAX] = { false };
-
-	if (!save_at(save, SAVE_COMPLETE, complete))
-		return 0;
-	if (output_is_document(save->settings->print->output))
-		return print_metadata_files(save, complete, err);
-	for (size_t i = 0; i < CLUSTER_MEMBERS_MAX; i++)
-		if (complete[i])
-			print_part(save, &save->parts[i]);
+	if (saved->count && output_is_document(opts->print.output))
+		return print_metadata_files(opts, saved, err);
+	for (size_t i = 0; i < saved->count; i++)
+		print_snapshot(&saved->snapshots[i], opts->print.output);
 	return print_flush(err);
 }
 
-static int save_cluster(const struct options *opts, struct save *save, struct err *err)
-{
-	struct err why[CLUSTER_MEMBERS_MAX], print_err = ERR_INIT;
+struct prune_job {
+	const struct prune_settings *settings;
+	const struct save_result *saved;
+};
 
-	for (size_t i = 0; i < CLUSTER_MEMBERS_MAX; i++)
-		why[i] = ERR_INIT;
-	if (choose_members(opts, save, why, err))
-		return -1;
-	warn_alarms(save);
-	warn_missing_resources(save);
-	int failed = save_run(save, err);
-	warn_about_snapshots(save);
-	if (print_snapshots(save, &print_err) && !failed) {
-		*err = print_err;
-		return -1;
+/* Prunes this cluster's snapshots only.  It runs on a worker, so that Ctrl-C ends it. */
+static int prune_after_save(struct node *node, void *arg, struct err *err)
+{
+	const struct prune_job *job = arg;
+	const struct saved_snapshot *saved = job->saved->snapshots;
+	const char *proved[CLUSTER_MEMBERS_MAX + 1] = { NULL };
+
+	(void)node;
+	for (size_t i = 0; i < job->saved->count; i++) {
+		if (saved[i].metadata->degraded) {
+			print_warning("nothing was pruned: the new snapshot is degraded");
+			return 0;
+		}
+		proved[i] = saved[i].name;
 	}
-	if (report_failures(save, why, err) || failed)
-		return -1;
-	return save->settings->prune ? prune_after_save(opts, save, err) : 0;
+	if (prune_store(job->settings, saved->store, saved->metadata->cluster.name, proved, err))
+		return err_in(err, "the snapshot is saved, but pruning failed");
+	return 0;
 }
 
-/*
- * The damage of a database file may show only while it is copied.  True: it is noted as a fault of
- * that member, and the next best can be tried.
- */
-static bool give_up_file(const struct save *save, struct err *err)
+/* If no member has data that is fit to be saved, an older database may be left on the nodes. */
+static void offer_databases(const struct options *opts, struct discovery *d, const struct err *err)
 {
-	struct discovery *d = save->found;
+	const bool lost =
+		err->code == ERR_CORRUPT ||
+		(err->code == ERR_UNSAFE && (opts->save.allow_degraded || cluster_is_emptied(d)));
 
-	if (err->code != ERR_CORRUPT || save->set[0] || save->target->to_stdout)
-		return false;
-	for (size_t i = 0; i < d->cluster.count; i++) {
-		if (!save->chosen[i] || !save->parts[i].stream.file)
-			continue;
-		print_warning("%s; trying another member", err->text);
-		d->found[i].file_fault = "it is damaged";
-		*err = ERR_INIT;
-		return true;
-	}
-	return false;
-}
-
-static int save_found(const struct options *opts, const struct save *fresh,
-		      struct save_outcome *outcome, struct err *err)
-{
-	struct discovery *d = fresh->found;
-	struct save *save = mem_alloc(sizeof(*save));
-	bool again = true;
-	int failed = 0;
-
-	while (again) {
-		*save = *fresh;
-		failed = save_cluster(opts, save, err);
-		again = failed && !opts->discover.member && give_up_file(save, err);
-		save_outcome_note(outcome, save, &opts->monitoring);
-		save_release(save);
-	}
-	free(save);
-	if (failed && !outcome->snapshot && !d->no_ssh && !opts->save.database &&
-	    (err->code == ERR_CORRUPT ||
-	     (err->code == ERR_UNSAFE && (opts->save.allow_degraded || cluster_is_emptied(d)))) &&
+	if (lost && !d->no_ssh && !opts->save.database &&
 	    !database_files_print(d, opts->discover.nodes))
 		print_notice("No other database of this cluster is left on the nodes.");
-	return failed;
 }
 
-/* Sets *begun once the flags have passed validation. */
-static int save_once(const struct options *opts, struct save_outcome *outcome, bool *begun,
-		     struct err *err)
+static int save_once(const struct options *opts, const struct save_target *target,
+		     struct save_outcome *outcome, struct err *err)
 {
-	scoped(discovery) struct discovery d = { .allow_unreachable_nodes = true,
-						 .use_earlier_nodes = true,
-						 .direct = opts->discover.direct };
-	scoped(save_target) struct save_target target = { .arena = NULL };
-	const struct save fresh = { .settings = &opts->save,
-				    .found = &d,
-				    .target = &target,
-				    .deadline = deadline_in(opts->timeout_ms ? opts->timeout_ms
-									     : DAY_MS) };
+	scoped(discovery) struct discovery d = { .arena = NULL };
+	scoped(save_result) struct save_result saved = { .count = 0 };
+	struct prune_job job = { &opts->prune, &saved };
+	struct err ignored = ERR_INIT;
 
-	if (save_options_check(opts, err) || save_target_init(&target, &opts->save, err))
+	int failed = save_discover(&opts->discover, &d, err);
+	outcome->cluster = arena_strdup(outcome->arena, d.cluster.name);
+	if (failed)
 		return -1;
-	*begun = true;
-	int failed = discover(&opts->discover, NULL, &d, err);
-	if (opts->store.cluster_name)
-		d.cluster.name = opts->store.cluster_name;
-	if (failed) {
-		save_outcome_note(outcome, &fresh, &opts->monitoring);
-		return -1;
-	}
-	warn_unreachable(&d);
-	examine_members(opts, &d);
-	return save_found(opts, &fresh, outcome, err);
+	failed = snapshot_save(target, &d, opts->discover.member, &saved, err);
+	if (failed && !saved.count)
+		offer_databases(opts, &d, err);
+	failed |= print_snapshots(opts, &saved, failed ? &ignored : err);
+	if (!failed && opts->save.prune)
+		failed = fleet_run_on(d.fleet, 0, prune_after_save, &job, err);
+	save_outcome_note(outcome, &saved, &opts->monitoring);
+	return failed;
 }
 
 /* An outage of the store or of etcd may end, but wrong settings stay wrong. */
@@ -366,53 +251,55 @@ static void exit_interrupted(int number)
 	_exit(130);
 }
 
-static int save_at_target(const struct options *opts, struct err *err)
+static int save_with_retries(const struct options *opts, const struct save_target *target,
+			     struct save_outcome *outcome, struct err *err)
 {
-	scoped(save_target) struct save_target target = { .arena = NULL };
-	scoped(snapshot) struct snapshot recovery = { .file.fd = -1 };
-
-	if (save_options_check(opts, err) || save_target_init(&target, &opts->save, err) ||
-	    snapshot_open(&opts->snapshot, NULL, &recovery, err))
-		return -1;
-	struct save *save = mem_zalloc(sizeof(*save));
-	save->settings = &opts->save;
-	save->target = &target;
-	int failed = save_recovered(save, &recovery, err) || print_snapshots(save, err);
-	save_release(save);
-	free(save);
-	return failed ? -1 : 0;
-}
-
-static int cmd_save(const struct options *opts, struct err *err)
-{
-	if (opts->at)
-		return save_at_target(opts, err);
-	scoped(arena) struct arena *arena = arena_new();
-	struct save_outcome outcome = { .arena = arena,
-					.cluster = opts->store.cluster_name
-							   ? opts->store.cluster_name
-							   : "kubernetes",
-					.began = now_ms() };
 	const uint64_t end = deadline_in(opts->save.retry_ms);
-	uint64_t pause = RETRY_FIRST_MS;
-	bool begun = false;
 
-	int failed = save_once(opts, &outcome, &begun, err);
-	while (failed && begun && !outcome.snapshot && is_retryable(err) &&
-	       now_ms() + pause < end) {
+	for (uint64_t pause = RETRY_FIRST_MS; save_once(opts, target, outcome, err);
+	     pause = pause < RETRY_LAST_MS / 2 ? pause * 2 : RETRY_LAST_MS) {
+		if (outcome->snapshot || !is_retryable(err) || now_ms() + pause >= end)
+			return -1;
 		print_error(err);
 		print_notice("trying again in %llu s", (unsigned long long)pause / 1000);
 		*err = ERR_INIT;
 		if (getpid() == 1) /* PID 1 in a container ignores SIGTERM by default */
 			signal(SIGTERM, exit_interrupted);
 		poll(NULL, 0, (int)pause);
-		pause = pause < RETRY_LAST_MS / 2 ? pause * 2 : RETRY_LAST_MS;
-		failed = save_once(opts, &outcome, &begun, err);
 	}
+	return 0;
+}
+
+static int save_recovery_point(const struct options *opts, const struct save_target *target,
+			       struct err *err)
+{
+	scoped(snapshot) struct snapshot recovered = { .file.fd = -1 };
+	scoped(save_result) struct save_result saved = { .count = 0 };
+
+	if (snapshot_open(&opts->snapshot, NULL, &recovered, err) ||
+	    save_recovered(target, &recovered, &saved, err))
+		return -1;
+	return print_snapshots(opts, &saved, err);
+}
+
+static int cmd_save(const struct options *opts, struct err *err)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	scoped(save_target) struct save_target target = { .arena = NULL };
+	const char *cluster = opts->store.cluster_name;
+	struct save_outcome outcome = { .arena = arena,
+					.cluster = cluster ? cluster : "kubernetes",
+					.began = now_ms() };
+
+	int failed = save_options_check(opts, err) || save_target_init(&target, &opts->save, err);
+	if (failed && (opts->at || err->code == ERR_USAGE))
+		return -1;
+	if (opts->at)
+		return save_recovery_point(opts, &target, err);
+	failed = failed || save_with_retries(opts, &target, &outcome, err);
 	outcome.ended = now_unix();
 	outcome.error = failed ? err->text : NULL;
-	if (begun || err->code != ERR_USAGE)
-		save_outcome_report(&outcome, &opts->monitoring);
+	save_outcome_report(&outcome, &opts->monitoring);
 	return failed ? -1 : 0;
 }
 

@@ -5,7 +5,7 @@
  */
 #include "base/json.h"
 #include "kube/kube_api.h"
-#include "plugin/save/save.h"
+#include "plugin/save/outcome.h"
 
 #include <string.h>
 

@@ -7,7 +7,7 @@
 #include "base/file.h"
 #include "base/http.h"
 #include "base/text.h"
-#include "plugin/save/save.h"
+#include "plugin/save/outcome.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,27 +1,22 @@
-#include "plugin/save/save.h"
+#include "plugin/save/outcome.h"
 
 #include "base/log.h"
 #include "store/last_drill.h"
 
-void save_outcome_note(struct save_outcome *outcome, const struct save *save,
+void save_outcome_note(struct save_outcome *outcome, const struct save_result *saved,
 		       const struct monitoring_settings *settings)
 {
+	const struct saved_snapshot *first = saved->snapshots;
 	struct err err = ERR_INIT;
-	size_t i = 0;
 
-	outcome->cluster = arena_strdup(outcome->arena, save->found->cluster.name);
-	while (i < CLUSTER_MEMBERS_MAX &&
-	       !(save->chosen[i] && save->parts[i].stage == SAVE_COMPLETE))
-		i++;
-	if (i == CLUSTER_MEMBERS_MAX)
+	if (!saved->count)
 		return;
-	const struct save_part *part = &save->parts[i];
-	outcome->snapshot = arena_strdup(outcome->arena, part->object.shown);
-	outcome->size = part->metadata.db_size;
-	outcome->stored = part->metadata.stored.size;
-	outcome->revision = part->metadata.revision;
-	if (part->object.store && (settings->metrics_file || settings->push_metrics) &&
-	    last_drill_find(part->object.store, &part->metadata, &outcome->drilled, &err))
+	outcome->snapshot = arena_strdup(outcome->arena, first->name);
+	outcome->size = first->metadata->db_size;
+	outcome->stored = first->metadata->stored.size;
+	outcome->revision = first->metadata->revision;
+	if (first->store && (settings->metrics_file || settings->push_metrics) &&
+	    last_drill_find(first->store, first->metadata, &outcome->drilled, &err))
 		log_at(1, "cannot find the last drill: %s", err.text);
 }
 

@@ -1,4 +1,5 @@
 #include "plugin/schedule/manifest.h"
+#include "pki/pki_host.h"
 
 #include "kube/static_pod.h"
 #include "pki/pod_needs.h"

@@ -4,9 +4,9 @@
  */
 #pragma once
 
+#include "backup/save.h"
 #include "kube/kube_api.h"
 #include "plugin/catalog/prune.h"
-#include "plugin/save/save.h"
 #include "plugin/schedule/template.h"
 
 struct schedule {

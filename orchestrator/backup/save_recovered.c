@@ -1,4 +1,4 @@
-#include "plugin/save/save.h"
+#include "backup/save_parts.h"
 
 #include <unistd.h>
 
@@ -20,14 +20,14 @@ static int write_file(const struct snapshot_file *file, struct sink *to, struct 
 }
 
 static int write_metadata(const struct save_settings *settings, const struct save_target *target,
-			  const struct snapshot *recovery, struct save_part *part, struct err *err)
+			  const struct snapshot *recovered, struct save_part *part, struct err *err)
 {
 	const struct encoder_settings *encoder = &target->encoder;
 	struct metadata *metadata = &part->metadata;
 
 	metadata->stored = (struct metadata_stored){
 		.name = part->object.snapshot,
-		.sha256 = encoder_is_plain(encoder) ? recovery->file.sha256
+		.sha256 = encoder_is_plain(encoder) ? recovered->file.sha256
 						    : part->encoder.stored.sha256,
 		.size = part->encoder.stored.size,
 		.compression = encoder_compression(encoder),
@@ -49,22 +49,25 @@ static int write_metadata(const struct save_settings *settings, const struct sav
 		       : 0;
 }
 
-int save_recovered(struct save *save, const struct snapshot *recovery, struct err *err)
+int save_recovered(const struct save_target *target, const struct snapshot *recovered,
+		   struct save_result *out, struct err *err)
 {
+	struct save *save = save_result_begin(out, target);
 	struct save_part *part = &save->parts[0];
 
 	save->chosen[0] = true;
 	part->metadata_text = (struct buf)BUF_INIT(METADATA_MAX);
-	part->metadata = recovery->metadata;
+	part->metadata = recovered->metadata;
 	if (save_object_open(&part->object, save->target, save->settings, NULL, -1, err) ||
 	    save_open_encoder(save, part, err) ||
-	    write_file(&recovery->file, part->encoder.first, err))
+	    write_file(&recovered->file, part->encoder.first, err))
 		return -1;
-	if (recovery->has_metadata && part->object.store &&
-	    write_metadata(save->settings, save->target, recovery, part, err)) {
+	if (recovered->has_metadata && part->object.store &&
+	    write_metadata(save->settings, save->target, recovered, part, err)) {
 		save_object_remove(&part->object);
 		return -1;
 	}
 	part->stage = SAVE_COMPLETE;
+	save_result_fill(out);
 	return 0;
 }

@@ -1,9 +1,9 @@
 /*
  * test_save_metadata: what a metadata file says, that only one we can read is stored, and how a snapshot is read back.
  */
+#include "backup/save_parts.h"
 #include "base/mem.h"
 #include "base/test/check.h"
-#include "plugin/save/save.h"
 
 #include <stdlib.h>
 #include <unistd.h>

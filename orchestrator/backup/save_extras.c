@@ -1,9 +1,8 @@
-#include "plugin/save/save.h"
+#include "backup/save_parts.h"
 
 #include "cluster/cluster_uid.h"
 #include "kube/kube_objects.h"
 #include "pki/collect.h"
-#include "plugin/cli/output.h"
 
 enum { FINGERPRINTS_MS = 20 * 1000, PKI_MS = 120 * 1000, ETCD_MS = 10 * 1000 };
 
@@ -75,19 +74,19 @@ static void warn_of_gaps(const struct extras_job *job)
 
 	for (size_t i = 0; i < job->extras->pki.count; i++) {
 		if (!was_read(&d->found[i]) && !d->no_ssh)
-			print_warning("%s could not be read, so its files are not saved",
-				      d->nodes[i].name);
+			log_warning("%s could not be read, so its files are not saved",
+				    d->nodes[i].name);
 		if (job->left_out[i])
-			print_warning("%s: a static pod uses %s: not saved, as it is no file or "
-				      "directory of at most %d MiB",
-				      d->nodes[i].name, job->left_out[i], PKI_PATH_KIB_MAX / 1024);
+			log_warning("%s: a static pod uses %s: not saved, as it is no file or "
+				    "directory of at most %d MiB",
+				    d->nodes[i].name, job->left_out[i], PKI_PATH_KIB_MAX / 1024);
 	}
 	if (job->no_kubeadm.code)
-		print_warning("kubeadm-config is not among the control plane's files: %s",
-			      job->no_kubeadm.text);
+		log_warning("kubeadm-config is not among the control plane's files: %s",
+			    job->no_kubeadm.text);
 	if (job->extras->pki.lacks)
-		print_warning("the nodes do not have %s: a rebuild needs that too, so keep it safe",
-			      job->extras->pki.lacks);
+		log_warning("the nodes do not have %s: a rebuild needs that too, so keep it safe",
+			    job->extras->pki.lacks);
 }
 
 /* then: has the fingerprints that the metadata will have. */
@@ -127,8 +126,8 @@ static bool wants_pki(const struct save_settings *settings, const struct save_ta
 		return true;
 	if (!target->takes_pki || d->no_ssh)
 		return false;
-	if (!has_control_plane(d) && !settings->print->quiet)
-		print_notice("No control plane was read, so its files and keys are not saved.");
+	if (!has_control_plane(d) && !settings->quiet)
+		log_notice("No control plane was read, so its files and keys are not saved.");
 	return has_control_plane(d);
 }
 
@@ -150,7 +149,7 @@ int save_extras_read(struct save_extras *extras, const struct save_settings *set
 	extras->uid = cluster_uid(found, false);
 	pki_fingerprints_common(found, extras->fingerprints, before.fingerprints);
 	for (size_t i = old_warnings; i < found->warning_count; i++)
-		print_warning("%s", found->warnings[i]);
+		log_warning("%s", found->warnings[i]);
 	/* A mount that hangs must not use up the time of the snapshot. */
 	const uint64_t now = now_ms();
 	job.deadline = deadline_sooner(deadline > now ? now + (deadline - now) / 2 : now, PKI_MS);

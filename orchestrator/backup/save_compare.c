@@ -1,8 +1,7 @@
-#include "plugin/save/save.h"
+#include "backup/save_parts.h"
 
 #include "base/log.h"
 #include "base/mem.h"
-#include "plugin/cli/output.h"
 
 #include <poll.h>
 #include <stdio.h>
@@ -127,8 +126,8 @@ static void warn_not_compared(const struct save *save)
 		bool answers = save->found->found[i].answers;
 		if (save->settings->compare == CHOICE_TRUE &&
 		    (save->not_compared[i][0] || !answers))
-			print_warning("%s was not compared: %s", save->found->nodes[i].name,
-				      answers ? save->not_compared[i] : "it does not answer");
+			log_warning("%s was not compared: %s", save->found->nodes[i].name,
+				    answers ? save->not_compared[i] : "it does not answer");
 	}
 }
 
@@ -148,13 +147,12 @@ static void warn_lagging(const struct save *save)
 			if (!lagging[k] || warned[k])
 				continue;
 			warned[k] = true;
-			print_warning(
-				"%s was not compared with %s: it has compacted up to revision "
-				"%llu, and %s up to %llu; the next save compares them again",
-				save->found->nodes[k].name, save->found->nodes[furthest].name,
-				(unsigned long long)part->hashes[k].compact_revision,
-				save->found->nodes[furthest].name,
-				(unsigned long long)part->hashes[furthest].compact_revision);
+			log_warning("%s was not compared with %s: it has compacted up to revision "
+				    "%llu, and %s up to %llu; the next save compares them again",
+				    save->found->nodes[k].name, save->found->nodes[furthest].name,
+				    (unsigned long long)part->hashes[k].compact_revision,
+				    save->found->nodes[furthest].name,
+				    (unsigned long long)part->hashes[furthest].compact_revision);
 		}
 	}
 }

@@ -1,7 +1,6 @@
-#include "plugin/save/save.h"
+#include "backup/save_parts.h"
 
 #include "base/file.h"
-#include "plugin/cli/progress.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -219,7 +218,7 @@ static int stream_part(struct node *node, void *arg, struct err *err)
 					  .to = part->encoder.first,
 					  .begin_again = part->put ? begin_part_again : NULL,
 					  .arg = &of,
-					  .shows_progress = !save->settings->print->quiet &&
+					  .shows_progress = !save->settings->quiet &&
 							    node->index == first_chosen(save),
 					  .deadline = save->deadline,
 					  .allow_degraded = save->settings->allow_degraded,
@@ -277,7 +276,6 @@ static int complete_parts(struct save *save, struct err *err)
 
 int save_run(struct save *save, struct err *err)
 {
-	const struct progress progress = { .quiet = save->settings->print->quiet };
 	bool begun[CLUSTER_MEMBERS_MAX] = { false };
 
 	save_target_name(save->target, save->found->cluster.name);
@@ -289,15 +287,14 @@ int save_run(struct save *save, struct err *err)
 	    open_encoders(save, err))
 		return fail_all(save, err);
 	for (size_t i = 0; i < save->found->cluster.count; i++)
-		if (save->chosen[i])
-			progress_line(&progress, "taking a snapshot on %s",
-				      save->found->nodes[i].name);
+		if (save->chosen[i] && !save->settings->quiet)
+			log_progress("taking a snapshot on %s", save->found->nodes[i].name);
 	save_at(save, SAVE_BEGUN, begun);
 	if (run_on_parts(save, stream_part, begun, SAVE_BEGUN, err))
 		return -1;
-	save->taken_at = now_unix();
 	if (!save_at(save, SAVE_BEGUN, begun))
 		return first_error(save, err);
+	save->taken_at = now_unix();
 	if (compare_members(save, err))
 		return fail_all(save, err);
 	if (run_on_parts(save, name_part, begun, SAVE_NAMED, err) || complete_parts(save, err))

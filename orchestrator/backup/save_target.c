@@ -1,4 +1,4 @@
-#include "plugin/save/save.h"
+#include "backup/save_parts.h"
 
 #include "base/log.h"
 #include "base/mem.h"
@@ -102,10 +102,9 @@ static int use_stdout(struct save_target *target, const struct save_settings *se
 {
 	target->to_stdout = true;
 	target->url = target->file = "-";
-	if (settings->with_pki == CHOICE_TRUE || settings->compare == CHOICE_TRUE ||
-	    settings->print->output != OUTPUT_TABLE)
+	if (settings->with_pki == CHOICE_TRUE || settings->compare == CHOICE_TRUE)
 		return err_set(err, ERR_USAGE,
-			       "save - cannot be combined with --with-pki, --compare or -o: only "
+			       "save - cannot be combined with --with-pki or --compare: only "
 			       "the snapshot goes to standard output");
 	if (settings->retry_ms)
 		return err_set(err, ERR_USAGE,
@@ -137,7 +136,9 @@ int save_target_init(struct save_target *target, const struct save_settings *set
 {
 	const char *file = settings->file;
 
-	*target = (struct save_target){ .arena = arena_new(), .keys = settings->keys };
+	*target = (struct save_target){ .settings = settings,
+					.arena = arena_new(),
+					.keys = settings->keys };
 	if (!file == !settings->store->to) {
 		return err_set(err, ERR_USAGE, "save needs FILE or --to URL%s",
 			       file ? ", not both" : "");

@@ -1,4 +1,4 @@
-#include "plugin/save/save.h"
+#include "backup/save_parts.h"
 
 #include "base/digest.h"
 #include "base/memory_room.h"
@@ -6,7 +6,6 @@
 #include "cluster/other_etcd.h"
 #include "cluster/unlisted_members.h"
 #include "pki/verify_pki.h"
-#include "plugin/cli/output.h"
 #include "store/store.h"
 #include "store/verify.h"
 
@@ -233,10 +232,9 @@ static int prove_snapshot(const struct save_target *target, const struct save_pa
 	}
 	if (verify_stored_stream(store, &part->metadata, target->keys, err))
 		return -1;
-	print_notice(
-		"%s was read back and its SHA-256 is right; there is too little memory to also "
-		"check its pages and keys, as verify does",
-		part->object.shown);
+	log_notice("%s was read back and its SHA-256 is right; there is too little memory to also "
+		   "check its pages and keys, as verify does",
+		   part->object.shown);
 	return 0;
 }
 
@@ -274,8 +272,8 @@ static int read_back(const struct save *save, const struct save_part *part, bool
 
 void save_warn_unsigned(const struct save_part *part, const struct err *why)
 {
-	print_warning("%s is not signed, so latest will skip it if others are: %s",
-		      part->object.shown, why->text);
+	log_warning("%s is not signed, so latest will skip it if others are: %s",
+		    part->object.shown, why->text);
 }
 
 /* An unsigned snapshot is better than none. */

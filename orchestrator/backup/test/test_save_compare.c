@@ -2,11 +2,11 @@
  * test_save_compare: which members disagree; those that have compacted less than others are asked again, and named if they stay
  * behind.
  */
+#include "backup/save_parts.h"
 #include "base/mem.h"
 #include "base/test/check.h"
 #include "node/test/node_dir.h"
 #include "plugin/cli/test/captured.h"
-#include "plugin/save/save.h"
 
 #include <stdlib.h>
 

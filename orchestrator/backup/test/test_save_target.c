@@ -1,11 +1,11 @@
 /*
  * test_save_target: which snapshot a new one names as its predecessor, and what goes when it fails.
  */
+#include "backup/save_parts.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/test/check.h"
 #include "plugin/cli/options.h"
-#include "plugin/save/save.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,43 +1,15 @@
 /*
- * save: the parts of a save, in their order.  commands/save.c puts them together.
+ * save_parts: the stages of snapshot_save(), in their order.  Only this directory includes it.
  */
 #pragma once
 
-#include "cluster/discover.h"
+#include "backup/save.h"
 #include "cluster/fingerprints.h"
 #include "cluster/member_health.h"
 #include "cluster/member_snapshot.h"
 #include "pki/pki_archive.h"
-#include "plugin/cli/output.h"
-#include "snapshot/encode.h"
-#include "snapshot/metadata.h"
-
-struct save_settings {
-	const struct print_settings *print;
-	const struct store_options *store;
-	struct snapshot_keys *keys; /* to read back; the passphrase also encrypts */
-	const char *file;           /* FILE; NULL: --to */
-	const char *database, *compress, *recipients_file;
-	struct texts encrypt_to, tags;
-	enum choice compare, with_pki;
-	uint64_t retry_ms; /* 0: one try */
-	bool all_members, allow_degraded, allow_empty, allow_recreated, prune, plaintext;
-	bool is_aside; /* another command owns standard output */
-};
 
 /* --- save_target.c: the destination, names, compression and encryption of new snapshots. */
-
-struct save_target {
-	const char *url; /* of the store, or the directory of FILE */
-	struct arena *arena;
-	struct encoder_settings encoder;
-	struct age_recipients recipients;
-	const struct snapshot_keys *keys; /* they have been read */
-	const char *file;                 /* FILE as given; NULL: --to */
-	bool to_stdout;                   /* FILE is "-": there is no store, and no metadata */
-	bool takes_pki;                   /* it is encrypted, and --with-pki is not false */
-	const char *stem;                 /* CLUSTER-TIME; see save_target_name */
-};
 
 /* The objects of one snapshot.  Each has its own store handle, as workers write in parallel. */
 struct save_object {
@@ -46,16 +18,6 @@ struct save_object {
 	const char *pki;                 /* NULL unless the target takes_pki */
 	const char *shown;               /* in messages: FILE, or the name without its ending */
 };
-
-/*
- * Reads FILE or --to, compression and keys from the flags; connects to nothing.  Release the target
- * even on failure.  -1: USAGE, CONFIG (bad key), FILE (it exists), UNSAFE (encryption is required,
- * but no key was given).
- */
-int save_target_init(struct save_target *target, const struct save_settings *settings,
-		     struct err *err);
-void save_target_release(struct save_target *target);
-#define save_target_scoped save_target_release
 
 /* Sets the stem: all snapshots of this save begin with it. */
 void save_target_name(struct save_target *target, const char *cluster);
@@ -147,7 +109,7 @@ struct save {
 	struct discovery *found;
 	struct save_target *target;
 	uint64_t deadline;
-	uint64_t taken_at; /* when all streams had ended */
+	uint64_t taken_at; /* when the streams had ended; 0: none was complete */
 	const char *previous, *previous_sha256;
 	struct save_extras extras;
 	bool chosen[CLUSTER_MEMBERS_MAX]; /* which members; only those have a part */
@@ -237,52 +199,11 @@ int save_complete(struct node *node, void *save, struct err *err);
 int save_run(struct save *save, struct err *err);
 void save_release(struct save *save);
 
+/* Gives *out a new run, which it returns; an earlier one is released. */
+struct save *save_result_begin(struct save_result *out, const struct save_target *target);
+
+/* Adds the complete parts of out->run to out->snapshots. */
+void save_result_fill(struct save_result *out);
+
 /* Begins the part's object, and the encoder that writes to it.  -1: as store_put and encoder_init. */
 int save_open_encoder(const struct save *save, struct save_part *part, struct err *err);
-
-/*
- * save_recovered.c.  Instead of save_run: writes a point in time to FILE, as part 0.  Its metadata is not signed:
- * no member has sent these bytes.  Needs only `settings` and `target`.  -1: FILE, STORE.
- */
-int save_recovered(struct save *save, const struct snapshot *recovery, struct err *err);
-
-/* --- save_outcome.c: reports a save or a drill as metrics, and as a CronJob's status. */
-
-struct monitoring_settings {
-	const struct kube_settings *kube;
-	const struct store_options *store;
-	const char *metrics_file, *push_metrics, *cronjob;
-};
-
-struct save_outcome {
-	struct arena *arena;
-	const char *cluster;   /* its name; NULL: the save ended before it was known */
-	uint64_t began;        /* milliseconds, monotonic */
-	uint64_t ended;        /* seconds since 1970 */
-	const char *snapshot;  /* NULL if none was saved; then the next four are 0 */
-	uint64_t size, stored; /* bytes: of the database, and of what is in the store */
-	uint64_t revision;
-	uint64_t drilled;  /* the cluster's last drill, seconds since 1970; 0: unknown */
-	const char *error; /* why it failed; NULL: it did not */
-	bool is_drill;     /* a drill of `snapshot`; the sizes are not set */
-	/* of `archive`, seconds since 1970: how far the WAL is stored; when it had a gap.  0: unset */
-	uint64_t wal_until, wal_gap;
-};
-
-/* Records the result of a save.  Call it while the store is still open. */
-void save_outcome_note(struct save_outcome *outcome, const struct save *save,
-		       const struct monitoring_settings *settings);
-
-/* Reports to --metrics-file, --push-metrics and --cronjob.  Failures are only warnings. */
-void save_outcome_report(const struct save_outcome *outcome,
-			 const struct monitoring_settings *settings);
-
-/* For the metrics see docs/schedule.md.  -1: FILE, KUBE (no response), STORE (refused). */
-int save_metrics_write(const struct save_outcome *outcome, const char *path, struct err *err);
-int save_metrics_push(const struct save_outcome *outcome, const char *url, struct err *err);
-
-/* -1 (USAGE): it is not "namespace/name".  NULL is allowed. */
-int save_cronjob_check(const char *cronjob, struct err *err);
-/* Adds an Event to the CronJob and updates the ConfigMap of the same name.  -1: as kube_send. */
-int save_cronjob_report(const struct save_outcome *outcome,
-			const struct monitoring_settings *settings, struct err *err);

@@ -1,12 +1,6 @@
-/* KV/Range; field numbers are those of rpc.proto. */
 #include "etcd/etcd_names.h"
 
-#include "etcd/grpc.h"
-#include "etcd/proto.h"
-
-#include <string.h>
-
-enum { PAGE = 1000, PREFIX_MAX = 256, ANSWER_MAX = 1024 * 1024, KEY_MAX = 1024 };
+#include "etcd/etcd_records.h"
 
 /*
  * kube-apiserver puts one slash before each part (staging/src/k8s.io/apiserver
@@ -23,84 +17,23 @@ const char *kube_key_prefix(struct arena *arena, const char *etcd_prefix)
 	return prefix;
 }
 
-struct page {
-	size_t limit;    /* of keys */
-	struct buf last; /* its last key */
-	size_t count;
-	bool more;
-};
-
-static bool read_key(const struct proto_field *kv, size_t prefix, struct arena *arena,
-		     struct name_set *out, struct page *page)
-{
-	struct proto p = proto_of(kv->data, kv->len);
-	struct proto_field f;
-
-	while (proto_next(&p, &f)) {
-		if (f.number != 1 || f.type != 2)
-			continue;
-		if (f.len < prefix)
-			return false;
-		if (out)
-			name_set_add(out, arena, (const char *)f.data + prefix, f.len - prefix);
-		page->last.len = 0;
-		if (buf_add(&page->last, f.data, f.len))
-			return false;
-		page->count++;
-	}
-	return !p.bad;
-}
-
-static int read_page(struct etcd_client *client, const struct buf *from, const struct buf *end,
-		     size_t prefix, uint64_t deadline, struct arena *arena, struct name_set *out,
-		     struct page *page, struct err *err)
-{
-	scoped(buf) struct buf message = BUF_INIT(4096);
-	scoped(buf) struct buf answer = BUF_INIT(ANSWER_MAX);
-	struct proto_field f;
-	bool bad = false;
-
-	proto_add_bytes(&message, 1, from->data, from->len);
-	proto_add_bytes(&message, 2, end->data, end->len);
-	proto_add_varint(&message, 3, page->limit);
-	proto_add_varint(&message, 7, 1); /* serializable */
-	proto_add_varint(&message, 8, 1); /* keys_only */
-	if (grpc_unary(client, "/etcdserverpb.KV/Range", &message, false, deadline, &answer, err))
-		return -1;
-	struct proto p = proto_of(buf_str(&answer), answer.len);
-	page->more = false;
-	page->count = 0;
-	while (proto_next(&p, &f)) {
-		if (f.number == 2 && f.type == 2)
-			bad |= !read_key(&f, prefix, arena, out, page);
-		else if (f.number == 3)
-			page->more = f.value != 0;
-	}
-	return bad || p.bad ? err_set(err, ERR_ETCD, "Range: malformed response") : 0;
-}
-
 int etcd_names_read(struct etcd_client *client, const char *prefix, uint64_t deadline,
 		    struct arena *arena, struct name_set *out, struct err *err)
 {
-	scoped(buf) struct buf from = BUF_INIT(KEY_MAX + 1), end = BUF_INIT(PREFIX_MAX);
-	struct page page = { .limit = PAGE, .last = BUF_INIT(KEY_MAX), .more = true };
-	size_t len = strlen(prefix);
-	int failed = 0;
+	scoped(etcd_records) struct etcd_records keys = { .list = NULL };
+	const size_t len = strlen(prefix);
+	char *end = arena_strdup(arena, prefix);
 
-	if (buf_add(&from, prefix, len) || buf_add(&end, prefix, len))
-		return err_set(err, ERR_BUG, "the key prefix is too long (%zu bytes)", len);
-	end.data[len - 1]++; /* the first key past the prefix: "/registry/minions0" */
-	for (size_t seen = 0; page.more && !failed && seen < NAME_SET_MAX; seen += page.count) {
-		failed = read_page(client, &from, &end, len, deadline, arena, out, &page, err);
-		if (failed || !page.count)
-			break;
-		from.len = 0; /* from the key after the last one */
-		buf_add(&from, page.last.data, page.last.len);
-		buf_add(&from, "\0", 1);
+	end[len - 1]++; /* the first key past the prefix: "/registry/minions0" */
+	const struct etcd_range range = { prefix, end, NAME_SET_MAX, .serializable = true,
+					  deadline };
+	const int more = etcd_records_page(client, &range, arena, &keys, err);
+	for (size_t i = 0; i < keys.count; i++) {
+		const char *name = keys.list[i].key + strnlen(keys.list[i].key, len);
+		name_set_add(out, arena, name, strlen(name));
 	}
-	out->incomplete |= page.more && !failed;
-	buf_release(&page.last);
-	return failed;
+	out->incomplete |= more > 0;
+	return more < 0 ? -1 : 0;
 }
 
 size_t other_prefixes_add(struct other_prefixes *set, const char *own, const char *key, size_t len)
@@ -130,25 +63,21 @@ size_t other_prefixes_add(struct other_prefixes *set, const char *own, const cha
 int other_prefixes_read(struct etcd_client *client, const char *own, uint64_t deadline,
 			struct other_prefixes *out, struct err *err)
 {
-	scoped(buf) struct buf from = BUF_INIT(KEY_MAX + 1), end = BUF_INIT(1);
-	struct page page = { .limit = 1, .last = BUF_INIT(KEY_MAX) };
-	int failed = 0;
+	scoped(arena) struct arena *arena = arena_new();
+	struct etcd_range range = { "", "", .limit = 1, .serializable = true, deadline };
+	int more = 1;
 
-	buf_add(&from, "\0", 1);
-	buf_add(&end, "\0", 1); /* to etcd: no end */
 	/* ours, compact_rev_key, and one to learn that there are more */
-	for (size_t asked = 0; asked < OTHER_PREFIXES_MAX + 3; asked++) {
-		failed = read_page(client, &from, &end, 0, deadline, NULL, NULL, &page, err);
-		if (failed || !page.count || !page.last.len)
+	for (size_t asked = 0; more > 0 && asked < OTHER_PREFIXES_MAX + 3; asked++) {
+		scoped(etcd_records) struct etcd_records first = { .list = NULL };
+		more = etcd_records_page(client, &range, arena, &first, err);
+		if (!first.count)
 			break;
-		from.len = 0;
-		buf_add(&from, page.last.data,
-			other_prefixes_add(out, own, page.last.data, page.last.len));
-		if (from.data[from.len - 1] == '/')
-			from.data[from.len - 1]++; /* past all keys below it */
-		else
-			buf_add(&from, "\0", 1);
+		const char *key = first.list[0].key;
+		const int len = (int)other_prefixes_add(out, own, key, strlen(key));
+		/* no key below a prefix goes on with \xff, which is not UTF-8 */
+		range.after =
+			arena_printf(arena, "%.*s%s", len, key, key[len - 1] == '/' ? "\xff" : "");
 	}
-	buf_release(&page.last);
-	return failed;
+	return more < 0 ? -1 : 0;
 }

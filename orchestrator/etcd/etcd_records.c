@@ -17,25 +17,9 @@ static int refuse_answer(const char *method, struct err *err)
 	return err_set(err, ERR_ETCD, "%s: malformed response", method);
 }
 
-/* The last field of that number; all 0 if there is none. */
-static struct proto_field field_of(const void *data, size_t len, unsigned number)
-{
-	struct proto_field f, found = { 0 };
-
-	for (struct proto p = proto_of(data, len); proto_next(&p, &f);)
-		if (f.number == number)
-			found = f;
-	return found;
-}
-
-static struct proto_field field_in(struct proto_field message, unsigned number)
-{
-	return field_of(message.data, message.len, number);
-}
-
 static uint64_t header_revision(const void *data, size_t len)
 {
-	return field_in(field_of(data, len, 1), 3).value;
+	return proto_in(proto_get(data, len, 1), 3).value;
 }
 
 /* Appends `inner` as a field, and empties it. */
@@ -48,14 +32,14 @@ static void move_message(struct buf *out, unsigned number, struct buf *inner)
 bool etcd_record_decode(struct arena *arena, const void *data, size_t len, bool with_value,
 			struct etcd_record *out)
 {
-	const struct proto_field key = field_of(data, len, 1), value = field_of(data, len, 5);
+	const struct proto_field key = proto_get(data, len, 1), value = proto_get(data, len, 5);
 
 	if (!key.len || memchr(key.data, 0, key.len))
 		return false;
 	*out = (struct etcd_record){ .key = arena_strndup(arena, (const char *)key.data, key.len),
-				     .created = field_of(data, len, 2).value,
-				     .modified = field_of(data, len, 3).value,
-				     .lease = field_of(data, len, 6).value };
+				     .created = proto_get(data, len, 2).value,
+				     .modified = proto_get(data, len, 3).value,
+				     .lease = proto_get(data, len, 6).value };
 	if (with_value) {
 		out->value =
 			value.len ? arena_strndup(arena, (const char *)value.data, value.len) : "";
@@ -93,42 +77,48 @@ void etcd_records_release(struct etcd_records *records)
 
 /* --- reading */
 
+int etcd_records_page(struct etcd_client *client, const struct etcd_range *range,
+		      struct arena *arena, struct etcd_records *out, struct err *err)
+{
+	scoped(buf) struct buf message = BUF_INIT(MESSAGE_MAX), answer = BUF_INIT(MESSAGE_MAX);
+	const size_t before = out->count;
+	struct etcd_record record;
+
+	/* A key with its NUL is the first one after it.  As the end, a NUL alone means "none". */
+	proto_add_bytes(&message, 1, range->after, strlen(range->after) + 1);
+	proto_add_bytes(&message, 2, range->end, *range->end ? strlen(range->end) : 1);
+	proto_add_varint(&message, 3, range->limit);
+	proto_add_varint(&message, 4, out->revision);
+	proto_add_varint(&message, 7, range->serializable);
+	proto_add_varint(&message, 8, 1); /* keys_only */
+	if (grpc_unary(client, "/etcdserverpb.KV/Range", &message, !range->serializable,
+		       range->deadline, &answer, err))
+		return -1;
+	struct proto p = proto_of(buf_str(&answer), answer.len);
+	for (struct proto_field f; proto_next(&p, &f);)
+		if (f.number == 2 && etcd_record_decode(arena, f.data, f.len, false, &record))
+			etcd_records_add(out, record);
+	if (!out->revision)
+		out->revision = header_revision(buf_str(&answer), answer.len);
+	const bool more = proto_get(buf_str(&answer), answer.len, 3).value;
+	return p.bad || (more && out->count == before) ? refuse_answer("KV/Range", err) : more;
+}
+
 int etcd_records_list(struct etcd_client *client, const char *prefix, uint64_t revision,
 		      struct arena *arena, struct etcd_records *out, struct err *err)
 {
-	const char *from = arena_printf(arena, "%s/", prefix);
-	const char *end = arena_printf(arena, "%s0", prefix); /* '0' follows '/' */
+	struct etcd_range range = { .after = arena_printf(arena, "%s/", prefix),
+				    .end = arena_printf(arena, "%s0", prefix), /* '0' follows '/' */
+				    .limit = PAGE };
 
 	out->count = 0;
 	out->revision = revision;
-	for (bool more = true; more;) {
-		scoped(buf) struct buf message = BUF_INIT(MESSAGE_MAX);
-		scoped(buf) struct buf answer = BUF_INIT(MESSAGE_MAX);
-		const size_t before = out->count;
-		struct etcd_record record;
-		struct proto_field f;
-		/* with its NUL, the last key so far is the first one after it */
-		proto_add_bytes(&message, 1, from, strlen(from) + 1);
-		proto_add_bytes(&message, 2, end, strlen(end));
-		proto_add_varint(&message, 3, PAGE);
-		proto_add_varint(&message, 4, out->revision);
-		proto_add_varint(&message, 8, 1); /* keys_only */
-		if (grpc_unary(client, "/etcdserverpb.KV/Range", &message, true,
-			       deadline_in(CALL_MS), &answer, err))
-			return -1;
-		struct proto p = proto_of(buf_str(&answer), answer.len);
-		while (proto_next(&p, &f))
-			if (f.number == 2 &&
-			    etcd_record_decode(arena, f.data, f.len, false, &record))
-				etcd_records_add(out, record);
-		if (!out->revision)
-			out->revision = header_revision(buf_str(&answer), answer.len);
-		more = field_of(buf_str(&answer), answer.len, 3).value;
-		if (p.bad || (more && out->count == before))
-			return refuse_answer("KV/Range", err);
-		from = more ? out->list[out->count - 1].key : end;
+	for (;; range.after = out->list[out->count - 1].key) {
+		range.deadline = deadline_in(CALL_MS);
+		const int more = etcd_records_page(client, &range, arena, out, err);
+		if (more <= 0)
+			return more;
 	}
-	return 0;
 }
 
 /* One transaction of reads: each call costs a tunnel and a TLS handshake. */
@@ -153,7 +143,7 @@ static int fetch_some(struct etcd_client *client, struct etcd_record *const reco
 		struct etcd_record got;
 		if (f.number != 3)
 			continue;
-		const struct proto_field kv = field_in(field_in(f, 1), 2);
+		const struct proto_field kv = proto_in(proto_in(f, 1), 2);
 		if (done == count || !etcd_record_decode(arena, kv.data, kv.len, true, &got) ||
 		    strcmp(got.key, records[done]->key) != 0)
 			return refuse_answer("KV/Txn", err);
@@ -190,11 +180,11 @@ struct watch {
 
 static void pass_event(struct watch *watch, struct proto_field message)
 {
-	const struct proto_field now = field_in(message, 2), before = field_in(message, 3);
-	struct etcd_event event = { .deleted = field_in(message, 1).value == 1 };
+	const struct proto_field now = proto_in(message, 2), before = proto_in(message, 3);
+	struct etcd_event event = { .deleted = proto_in(message, 1).value == 1 };
 	struct arena *arena = arena_new();
 
-	watch->seen = field_in(now, 3).value;
+	watch->seen = proto_in(now, 3).value;
 	etcd_record_decode(arena, before.data, before.len, true, &event.before);
 	if (etcd_record_decode(arena, now.data, now.len, true, &event.now))
 		watch->each(watch->arg, &event);
@@ -216,13 +206,13 @@ static int on_watch_message(void *arg, const void *data, size_t len, struct err 
 		watch->last = header_revision(data, len);
 	if (p.bad || !watch->last)
 		return refuse_answer("Watch", err);
-	watch->compacted = field_of(data, len, 5).value;
-	if (!watch->compacted && field_of(data, len, 4).value) {
-		f = field_of(data, len, 6);
+	watch->compacted = proto_get(data, len, 5).value;
+	if (!watch->compacted && proto_get(data, len, 4).value) {
+		f = proto_get(data, len, 6);
 		proto_text(&f, reason, sizeof(reason));
 		return err_set(err, ERR_ETCD, "etcd has cancelled the watch: %s", reason);
 	}
-	const bool fragment = field_of(data, len, 7).value;
+	const bool fragment = proto_get(data, len, 7).value;
 	watch->ended = watch->compacted || (watch->seen >= watch->last && !fragment);
 	return watch->ended ? err_set(err, ERR_ETCD, "the watch has ended") : 0;
 }
@@ -313,6 +303,6 @@ int etcd_write(struct etcd_client *client, struct etcd_write writes[], size_t co
 	const uint64_t revision = header_revision(buf_str(&answer), answer.len);
 	for (struct proto p = proto_of(buf_str(&answer), answer.len); proto_next(&p, &f);)
 		if (f.number == 3 && done < count)
-			writes[done++].revision = field_in(field_in(f, 4), 2).value ? revision : 0;
+			writes[done++].revision = proto_in(proto_in(f, 4), 2).value ? revision : 0;
 	return trial || done == count ? 0 : refuse_answer("KV/Txn", err);
 }

@@ -32,6 +32,20 @@ struct etcd_record *etcd_records_find(const struct etcd_records *records, const 
 void etcd_records_release(struct etcd_records *records);
 #define etcd_records_scoped etcd_records_release
 
+struct etcd_range {
+	const char *after, *end; /* neither is included; "": no limit */
+	size_t limit;            /* of keys */
+	bool serializable;       /* the member answers by itself, without quorum */
+	uint64_t deadline;
+};
+
+/*
+ * Appends the first keys of a range, without their values, as of out->revision; if that is 0, it is
+ * set to the newest.  1: the range has more keys.  0: it has not.
+ */
+int etcd_records_page(struct etcd_client *client, const struct etcd_range *range,
+		      struct arena *arena, struct etcd_records *out, struct err *err);
+
 /*
  * Replaces *out by the keys below `prefix` ("/registry") at a revision (0: the newest), without
  * their values.  Always release *out.

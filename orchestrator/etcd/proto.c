@@ -77,6 +77,17 @@ bool proto_read(const void *data, size_t len, struct proto_field out[], size_t c
 	return !p.bad;
 }
 
+struct proto_field proto_get(const void *data, size_t len, unsigned number)
+{
+	struct proto p = proto_of(data, len);
+	struct proto_field f, found = { 0 };
+
+	while (proto_next(&p, &f))
+		if (f.number == number)
+			found = f;
+	return p.bad ? (struct proto_field){ 0 } : found;
+}
+
 static void write_varint(struct buf *out, uint64_t value)
 {
 	do {

@@ -40,6 +40,14 @@ bool proto_next(struct proto *proto, struct proto_field *field);
  */
 bool proto_read(const void *data, size_t len, struct proto_field out[], size_t count);
 
+/* The last field of that number in a message; all 0 if there is none, or the message is malformed. */
+struct proto_field proto_get(const void *data, size_t len, unsigned number);
+
+static inline struct proto_field proto_in(struct proto_field message, unsigned number)
+{
+	return proto_get(message.data, message.len, number);
+}
+
 /* Append one field to a message, also when it is 0 or empty. */
 void proto_add_varint(struct buf *out, unsigned number, uint64_t value);
 void proto_add_bytes(struct buf *out, unsigned number, const void *data, size_t len);

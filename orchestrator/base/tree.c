@@ -27,6 +27,13 @@ const struct tree *tree_at(const struct tree *map, ...)
 	return map;
 }
 
+const struct tree *tree_first(const struct tree *map, const char *key)
+{
+	const struct tree *list = tree_get(map, key);
+
+	return list ? list->first : NULL;
+}
+
 const char *tree_text(const struct tree *scalar)
 {
 	if (!scalar || scalar->kind == TREE_NULL || scalar->kind == TREE_LIST ||

@@ -33,6 +33,9 @@ const struct tree *tree_get(const struct tree *map, const char *key);
 /* As tree_get, several maps deep: tree_at(pod, "metadata", "name", NULL). */
 const struct tree *tree_at(const struct tree *map, ...) __attribute__((sentinel));
 
+/* The first child of the list or map under that key; NULL: there is none. */
+const struct tree *tree_first(const struct tree *map, const char *key);
+
 /* The text of a string, number or bool; NULL for everything else, NULL included. */
 const char *tree_text(const struct tree *scalar);
 

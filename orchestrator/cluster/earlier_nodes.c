@@ -65,10 +65,8 @@ static const char *find_metadata(const struct store_options *settings, const cha
 
 void earlier_nodes_of_run(const struct tree *header, struct cluster *out)
 {
-	const struct tree *members = tree_get(header, "members");
-
 	*out = (struct cluster){ .count = 0 };
-	for (const struct tree *at = members ? members->first : NULL;
+	for (const struct tree *at = tree_first(header, "members");
 	     at && out->count < CLUSTER_MEMBERS_MAX; at = at->next) {
 		struct member *m = &out->members[out->count++];
 		*m = (struct member){ .name = tree_string(at, "name"),

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "base/err.h"
+#include "base/mem.h"
 #include "db/bolt_meta.h"
 
 #include <stdbool.h>
@@ -94,6 +95,16 @@ bool bolt_element_at(const struct bolt_map *map, uint64_t at, struct bolt_elemen
 
 /* Compares bytes, as memcmp does. */
 int bolt_compare(struct bolt_slice a, struct bolt_slice b);
+
+static inline struct bolt_slice bolt_text(const char *text)
+{
+	return (struct bolt_slice){ (const uint8_t *)text, strlen(text) };
+}
+
+static inline char *bolt_strdup(struct arena *arena, struct bolt_slice slice)
+{
+	return arena_strndup(arena, slice.len ? (const char *)slice.data : "", slice.len);
+}
 
 static inline bool bolt_is(struct bolt_slice a, const char *text)
 {

@@ -99,6 +99,51 @@ void object_resource_text(const struct object_name *name, char out[OBJECT_RESOUR
 	copy_word(name->group, out + len);
 }
 
+bool object_resource_is_called(const char *word, struct bolt_slice plural, struct bolt_slice group)
+{
+	static const char *const short_names[][2] = {
+		{ "cj", "cronjobs" },
+		{ "cm", "configmaps" },
+		{ "crd", "customresourcedefinitions" },
+		{ "crds", "customresourcedefinitions" },
+		{ "deploy", "deployments" },
+		{ "ds", "daemonsets" },
+		{ "ep", "endpoints" },
+		{ "ev", "events" },
+		{ "hpa", "horizontalpodautoscalers" },
+		{ "ing", "ingresses" },
+		{ "netpol", "networkpolicies" },
+		{ "no", "nodes" },
+		{ "ns", "namespaces" },
+		{ "pdb", "poddisruptionbudgets" },
+		{ "po", "pods" },
+		{ "pv", "persistentvolumes" },
+		{ "pvc", "persistentvolumeclaims" },
+		{ "quota", "resourcequotas" },
+		{ "rs", "replicasets" },
+		{ "sa", "serviceaccounts" },
+		{ "sc", "storageclasses" },
+		{ "sts", "statefulsets" },
+		{ "svc", "services" },
+	};
+	const size_t len = strcspn(word, ".");
+	/* the keys of most built-in resources do not name their group */
+	const bool built_in =
+		!word[len] || !strchr(word + len + 1, '.') || text_ends(word, ".k8s.io");
+
+	if (!len || (word[len] && (group.len ? !bolt_is(group, word + len + 1) : !built_in)))
+		return false;
+	for (size_t i = 0; i < sizeof(short_names) / sizeof(short_names[0]); i++)
+		if (!strcmp(word, short_names[i][0]))
+			return bolt_is(plural, short_names[i][1]);
+	const size_t stem = len - (word[len - 1] == 'y' && plural.len == len + 2);
+	if (plural.len < len || strncasecmp(word, (const char *)plural.data, stem) != 0)
+		return false;
+	const struct bolt_slice ending = { plural.data + stem, plural.len - stem };
+	return stem < len ? bolt_is(ending, "ies")
+			  : !ending.len || bolt_is(ending, "s") || bolt_is(ending, "es");
+}
+
 bool object_changes_by_itself(const struct object_name *name)
 {
 	static const char *const resources[] = { "events", "leases", "masterleases",

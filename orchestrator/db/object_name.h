@@ -34,6 +34,12 @@ bool object_prefix_of(struct bolt_slice key, char prefix[OBJECT_PREFIX_SIZE]);
 void object_resource_text(const struct object_name *name, char out[OBJECT_RESOURCE_TEXT]);
 
 /*
+ * Whether kubectl would take `word` ("po", "Widget", "widgets.example.com") for that resource, judging
+ * by the key alone: the API may be down, or the CRD gone.
+ */
+bool object_resource_is_called(const char *word, struct bolt_slice plural, struct bolt_slice group);
+
+/*
  * Whether the object changes all the time without a user: events, leases, masterleases,
  * kube-apiserver's mark of the last compaction, and the key without a name that a restore with
  * --bump-revision writes.

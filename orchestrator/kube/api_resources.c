@@ -9,9 +9,7 @@
 
 static bool can_list(const struct tree *resource)
 {
-	const struct tree *verbs = tree_get(resource, "verbs");
-
-	for (const struct tree *at = verbs ? verbs->first : NULL; at; at = at->next)
+	for (const struct tree *at = tree_first(resource, "verbs"); at; at = at->next)
 		if (text_same(tree_text(at), "list"))
 			return true;
 	return false;
@@ -39,11 +37,10 @@ static int read_version(struct kube *client, struct arena *arena, const char *gr
 			struct err *err)
 {
 	const struct tree *top = kube_get(client, arena, path, deadline, err);
-	const struct tree *list = tree_get(top, "resources");
 
 	if (!top)
 		return -1;
-	for (const struct tree *at = list ? list->first : NULL; at; at = at->next) {
+	for (const struct tree *at = tree_first(top, "resources"); at; at = at->next) {
 		const char *name = tree_string(at, "name");
 		if (!name || strchr(name, '/') || !can_list(at) ||
 		    out->count == API_RESOURCES_MAX || has_resource(out, group, name))
@@ -114,13 +111,12 @@ static int read_group(struct kube *client, struct arena *arena, const struct tre
 {
 	const char *name = tree_string(group, "name");
 	const char *preferred = tree_text(tree_at(group, "preferredVersion", "groupVersion", NULL));
-	const struct tree *versions = tree_get(group, "versions");
 
 	if (!name || !preferred)
 		return 0;
 	if (try_version(client, arena, name, preferred, deadline, out, err))
 		return -1;
-	for (const struct tree *at = versions ? versions->first : NULL; at; at = at->next) {
+	for (const struct tree *at = tree_first(group, "versions"); at; at = at->next) {
 		const char *version = tree_string(at, "groupVersion");
 		if (version && strcmp(version, preferred) != 0 &&
 		    try_version(client, arena, name, version, deadline, out, err))
@@ -138,8 +134,7 @@ int api_resources_read(struct kube *client, struct arena *arena, uint64_t deadli
 	const struct tree *top = NULL;
 	if (!read_version(client, arena, "", "/api/v1", deadline, out, err))
 		top = kube_get(client, arena, "/apis", deadline, err);
-	const struct tree *groups = tree_get(top, "groups");
-	for (const struct tree *at = groups ? groups->first : NULL; at; at = at->next)
+	for (const struct tree *at = tree_first(top, "groups"); at; at = at->next)
 		if (read_group(client, arena, at, deadline, out, err))
 			return -1;
 	return top ? 0 : -1;

@@ -263,8 +263,7 @@ static int read_cluster(const struct files *files, struct kubeconfig *c, struct 
 	if (!map || read_server(map, c, err))
 		return -1;
 	c->tls_server_name = arena_strdup(c->arena, find_text(map, "tls-server-name"));
-	const struct tree *extensions = tree_get(map, "extensions");
-	for (const struct tree *at = extensions ? extensions->first : NULL; at; at = at->next)
+	for (const struct tree *at = tree_first(map, "extensions"); at; at = at->next)
 		if (text_same(tree_string(at, "name"), "client.authentication.k8s.io/exec"))
 			c->exec_config = tree_get(at, "extension");
 	c->proxy_url = arena_strdup(c->arena, find_text(map, "proxy-url"));
@@ -419,8 +418,8 @@ const struct tree *kubeconfig_contexts(const struct kube_settings *settings, str
 	int failed = add_files(&files, settings->kubeconfig, err);
 
 	for (size_t i = 0; !failed && i < files.count; i++) {
-		const struct tree *all = tree_get(files.trees[i], "contexts");
-		for (const struct tree *at = all ? all->first : NULL; at; at = at->next)
+		for (const struct tree *at = tree_first(files.trees[i], "contexts"); at;
+		     at = at->next)
 			if (tree_string(at, "name"))
 				tree_add(names, tree_new_string(arena, tree_string(at, "name")));
 	}

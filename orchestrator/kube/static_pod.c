@@ -32,9 +32,7 @@ bool static_pod_has_container(const struct tree *pod, const char *container)
 
 static const struct tree *find_host_path(const struct pod *pod, const char *volume)
 {
-	const struct tree *volumes = tree_get(pod->spec, "volumes");
-
-	for (const struct tree *at = volumes ? volumes->first : NULL; at; at = at->next) {
+	for (const struct tree *at = tree_first(pod->spec, "volumes"); at; at = at->next) {
 		const char *name = tree_string(at, "name");
 		if (name && volume && strcmp(name, volume) == 0)
 			return tree_at(at, "hostPath", "path", NULL);
@@ -103,9 +101,7 @@ static int resolve_path(const struct settings *settings, const char *given, cons
 /* kubelet creates only the volumes whose type says so. */
 static void add_volumes(const struct pod *pod, struct tree *needs)
 {
-	const struct tree *volumes = tree_get(pod->spec, "volumes");
-
-	for (const struct tree *at = volumes ? volumes->first : NULL; at; at = at->next) {
+	for (const struct tree *at = tree_first(pod->spec, "volumes"); at; at = at->next) {
 		const char *path = tree_string(tree_get(at, "hostPath"), "path");
 		const char *type = tree_string(tree_get(at, "hostPath"), "type");
 		if (path && type && text_among(type, " File Directory Socket "))
@@ -128,8 +124,7 @@ struct settings static_pod_settings(struct arena *arena, const struct tree *tree
 		for (const struct tree *at = words ? words->first : NULL; at; at = at->next)
 			tree_add(settings.words, tree_new_string(arena, tree_text(at)));
 	}
-	const struct tree *env = tree_get(pod->container, "env");
-	for (const struct tree *at = env ? env->first : NULL; at; at = at->next) {
+	for (const struct tree *at = tree_first(pod->container, "env"); at; at = at->next) {
 		const char *key = tree_string(at, "name"), *value = tree_string(at, "value");
 		if (key && value)
 			tree_add(settings.variables,

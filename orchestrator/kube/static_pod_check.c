@@ -59,9 +59,7 @@ int static_pod_check_program(const struct tree *container, struct err *err)
 /* etcd also reads each flag from a variable, whose value may come from another object. */
 static int check_env(const struct tree *container, struct err *err)
 {
-	const struct tree *env = tree_get(container, "env");
-
-	for (const struct tree *at = env ? env->first : NULL; at; at = at->next) {
+	for (const struct tree *at = tree_first(container, "env"); at; at = at->next) {
 		const char *name = tree_string(at, "name");
 		if (!name || strncmp(name, "ETCD_", 5) != 0)
 			continue;

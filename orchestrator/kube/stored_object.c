@@ -186,7 +186,7 @@ static bool provider_reads(const struct tree *provider, const void *value, size_
 	if (text_same(provider->key, "kms"))
 		return has_key("kms", tree_string(provider, "apiVersion"),
 			       tree_string(provider, "name"), value, len);
-	for (const struct tree *key = stored_first(provider, "keys"); key && provider->key;
+	for (const struct tree *key = tree_first(provider, "keys"); key && provider->key;
 	     key = key->next)
 		if (has_key(provider->key, NULL, tree_string(key, "name"), value, len))
 			return true;
@@ -199,7 +199,7 @@ static bool names_resource(const struct tree *entry, const char *resource, const
 	scoped(mem) char *names =
 		mem_printf(" %s%s%s *.%s *.* ", resource, *group ? "." : "", group, group);
 
-	for (const struct tree *at = stored_first(entry, "resources"); at; at = at->next)
+	for (const struct tree *at = tree_first(entry, "resources"); at; at = at->next)
 		if (tree_text(at) && text_among(tree_text(at), names))
 			return true;
 	return false;
@@ -208,11 +208,11 @@ static bool names_resource(const struct tree *entry, const char *resource, const
 bool stored_object_has_provider(const struct tree *config, const char *resource, const char *group,
 				const void *value, size_t len)
 {
-	const struct tree *entry = stored_first(config, "resources");
+	const struct tree *entry = tree_first(config, "resources");
 
 	while (entry && !names_resource(entry, resource, group))
 		entry = entry->next;
-	for (const struct tree *at = stored_first(entry, "providers"); at; at = at->next)
+	for (const struct tree *at = tree_first(entry, "providers"); at; at = at->next)
 		if (at->first && provider_reads(at->first, value, len))
 			return true;
 	return !entry && !stored_object_is_encrypted(value, len);

@@ -15,14 +15,6 @@ const struct tree *stored_object_read(struct arena *arena, const void *value, si
 /* metadata.NAME as a text; NULL if there is none, or no object. */
 const char *stored_object_meta(const struct tree *object, const char *name);
 
-/* The first element of the list under that key; NULL: there is none. */
-static inline const struct tree *stored_first(const struct tree *map, const char *key)
-{
-	const struct tree *list = tree_get(map, key);
-
-	return list ? list->first : NULL;
-}
-
 /* Whether it has a deletionTimestamp.  NULL has none. */
 bool stored_object_is_deleting(const struct tree *object);
 

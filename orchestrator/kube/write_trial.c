@@ -11,21 +11,14 @@
 /* A webhook has 30 s at most. */
 enum { ASK_MS = 10 * 1000, WRITE_MS = 35 * 1000 };
 
-static const struct tree *first_of(const struct tree *map, const char *key)
-{
-	const struct tree *list = tree_get(map, key);
-
-	return list ? list->first : NULL;
-}
-
 static void note_dead_services(struct arena *arena, const struct tree *list,
 			       struct write_trial *out)
 {
 	const char *names = NULL;
 
-	for (const struct tree *at = first_of(list, "items"); at; at = at->next) {
+	for (const struct tree *at = tree_first(list, "items"); at; at = at->next) {
 		const char *name = tree_text(tree_at(at, "metadata", "name", NULL));
-		for (const struct tree *is = first_of(tree_get(at, "status"), "conditions"); is;
+		for (const struct tree *is = tree_first(tree_get(at, "status"), "conditions"); is;
 		     is = is->next)
 			if (name && text_same(tree_string(is, "type"), "Available") &&
 			    text_same(tree_string(is, "status"), "False"))
@@ -49,10 +42,10 @@ static void hint_webhook(struct kube *client, struct arena *arena, const char *m
 		const char *path = arena_printf(
 			arena, "/apis/admissionregistration.k8s.io/v1/%swebhookconfigurations",
 			kinds[i]);
-		for (const struct tree *at = first_of(
+		for (const struct tree *at = tree_first(
 			     kube_get(client, arena, path, deadline_in(ASK_MS), &ignored), "items");
 		     at; at = at->next)
-			for (const struct tree *hook = first_of(at, "webhooks"); hook;
+			for (const struct tree *hook = tree_first(at, "webhooks"); hook;
 			     hook = hook->next) {
 				const char *name = tree_string(hook, "name"),
 					   *owner =

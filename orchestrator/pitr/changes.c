@@ -60,50 +60,6 @@ void changes_scoped(struct changes **c)
 	changes_free(*c);
 }
 
-/* The API may be down, so its list of names cannot be asked. */
-static bool names_resource(const char *word, const struct object_name *name)
-{
-	static const char *const short_names[][2] = {
-		{ "cj", "cronjobs" },
-		{ "cm", "configmaps" },
-		{ "crd", "customresourcedefinitions" },
-		{ "crds", "customresourcedefinitions" },
-		{ "deploy", "deployments" },
-		{ "ds", "daemonsets" },
-		{ "ep", "endpoints" },
-		{ "ev", "events" },
-		{ "hpa", "horizontalpodautoscalers" },
-		{ "ing", "ingresses" },
-		{ "netpol", "networkpolicies" },
-		{ "no", "nodes" },
-		{ "ns", "namespaces" },
-		{ "pdb", "poddisruptionbudgets" },
-		{ "po", "pods" },
-		{ "pv", "persistentvolumes" },
-		{ "pvc", "persistentvolumeclaims" },
-		{ "quota", "resourcequotas" },
-		{ "rs", "replicasets" },
-		{ "sa", "serviceaccounts" },
-		{ "sc", "storageclasses" },
-		{ "sts", "statefulsets" },
-		{ "svc", "services" },
-	};
-	const size_t len = strcspn(word, ".");
-	const struct bolt_slice plural = name->resource;
-
-	if (!len || (word[len] && name->group.len && !bolt_is(name->group, word + len + 1)))
-		return false;
-	for (size_t i = 0; i < sizeof(short_names) / sizeof(short_names[0]); i++)
-		if (!strcmp(word, short_names[i][0]))
-			return bolt_is(plural, short_names[i][1]);
-	const size_t stem = len - (word[len - 1] == 'y' && plural.len == len + 2);
-	if (plural.len < len || strncasecmp(word, (const char *)plural.data, stem) != 0)
-		return false;
-	const struct bolt_slice ending = { plural.data + stem, plural.len - stem };
-	return stem < len ? bolt_is(ending, "ies")
-			  : !ending.len || bolt_is(ending, "s") || bolt_is(ending, "es");
-}
-
 static bool is_namespace(const struct object_name *name)
 {
 	return bolt_is(name->resource, "namespaces") && !name->group.len;
@@ -111,7 +67,8 @@ static bool is_namespace(const struct object_name *name)
 
 static bool is_selected(const struct change_filter *f, const struct object_name *name)
 {
-	return (!f->resource || names_resource(f->resource, name)) &&
+	return (!f->resource ||
+		object_resource_is_called(f->resource, name->resource, name->group)) &&
 	       (!f->name || bolt_is(name->name, f->name)) &&
 	       (!f->namespace_ ||
 		bolt_is(is_namespace(name) ? name->name : name->space, f->namespace_));
@@ -120,11 +77,6 @@ static bool is_selected(const struct change_filter *f, const struct object_name 
 static bool is_in_span(const struct change_filter *f, uint64_t time_ms)
 {
 	return !time_ms || (time_ms >= f->since_ms && (!f->until_ms || time_ms <= f->until_ms));
-}
-
-static struct bolt_slice slice_of(const char *text)
-{
-	return (struct bolt_slice){ (const uint8_t *)text, strlen(text) };
 }
 
 static const char *copy_text(char **room, struct bolt_slice text)
@@ -154,7 +106,7 @@ static struct change *line_new(struct changes *c, const struct wal_change *chang
 				 .revision = change->revision,
 				 .estimated = change->estimated };
 	line->key = copy_text(&room, change->key);
-	line->resource = copy_text(&room, slice_of(resource));
+	line->resource = copy_text(&room, bolt_text(resource));
 	line->namespace_ = copy_text(&room, name->space);
 	line->name = copy_text(&room, name->name);
 	return line;
@@ -200,14 +152,14 @@ static struct change *find_cause(const struct changes *c, const struct object_na
 	if (!cause && owner)
 		cause = lookup(&c->by_uid, key_of(owner));
 	object_resource_text(name, resource);
-	return cause ? cause : lookup(&c->by_resource, slice_of(resource));
+	return cause ? cause : lookup(&c->by_resource, bolt_text(resource));
 }
 
 static bool is_shown(const struct changes *c, const struct change *line)
 {
 	struct object_name name;
 
-	object_name_of(c->prefix, slice_of(line->key), &name);
+	object_name_of(c->prefix, bolt_text(line->key), &name);
 	return is_selected(&c->filter, &name) && is_in_span(&c->filter, line->time_ms);
 }
 
@@ -261,7 +213,7 @@ void changes_add(struct changes *c, const struct wal_change *change, uint64_t ti
 	c->dated |= time_ms != 0;
 	object_name_of(c->prefix, change->key, &name);
 	if (!f->all && object_changes_by_itself(&name) &&
-	    !(f->resource && names_resource(f->resource, &name)))
+	    !(f->resource && object_resource_is_called(f->resource, name.resource, name.group)))
 		return;
 
 	if (change->before.deleting && !change->after.deleting)

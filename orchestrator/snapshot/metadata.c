@@ -360,8 +360,7 @@ static int read_cluster(struct arena *arena, const struct tree *map, struct meta
 		    read_peer_urls(arena, at, &m->peer_url, err) || check_member(m, err))
 			return -1;
 	}
-	const struct tree *others = tree_get(map, "apiServerHosts");
-	for (const struct tree *at = others ? others->first : NULL; at; at = at->next) {
+	for (const struct tree *at = tree_first(map, "apiServerHosts"); at; at = at->next) {
 		if (cluster_host_count(&r->cluster) == CLUSTER_MEMBERS_MAX)
 			return err_set(err, ERR_CONFIG, "metadata: more than %d hosts",
 				       CLUSTER_MEMBERS_MAX);

@@ -32,11 +32,6 @@ static bool is_url_safe(struct bolt_slice word)
 	return word.len != 0;
 }
 
-static char *copy_slice(struct arena *arena, struct bolt_slice word)
-{
-	return arena_strndup(arena, (const char *)word.data, word.len);
-}
-
 /* Remembers the first Secret for each encryption key. */
 static int note_secret(void *arg, const struct etcd_kv *kv, struct err *err)
 {
@@ -57,9 +52,9 @@ static int note_secret(void *arg, const struct etcd_kv *kv, struct err *err)
 		    memcmp(s->secrets[i].key, value.data, len) == 0)
 			return 0;
 	s->secrets[s->secret_count++] = (struct drill_secret){
-		.namespace_ = copy_slice(d->plan.arena, name.space),
-		.name = copy_slice(d->plan.arena, name.name),
-		.key = copy_slice(d->plan.arena, (struct bolt_slice){ value.data, len }),
+		.namespace_ = bolt_strdup(d->plan.arena, name.space),
+		.name = bolt_strdup(d->plan.arena, name.name),
+		.key = bolt_strdup(d->plan.arena, (struct bolt_slice){ value.data, len }),
 	};
 	return 0;
 }

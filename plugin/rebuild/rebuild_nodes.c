@@ -253,9 +253,7 @@ static void find_kms_sockets(struct making *m, const struct settings *api)
 
 	for (const struct tree *resource = list ? list->first : NULL; resource;
 	     resource = resource->next) {
-		const struct tree *providers = tree_get(resource, "providers");
-		for (const struct tree *at = providers ? providers->first : NULL; at;
-		     at = at->next) {
+		for (const struct tree *at = tree_first(resource, "providers"); at; at = at->next) {
 			const char *url = tree_text(tree_at(at, "kms", "endpoint", NULL));
 			if (url && strncmp(url, "unix:///", 8) == 0 && url[8] != '@' &&
 			    !api->resolve(api, url + 7, &socket, &ignored) &&

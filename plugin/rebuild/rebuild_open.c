@@ -68,9 +68,9 @@ static void find_old_hosts(struct rebuild *r, const struct metadata *metadata,
 static const char *find_old_server(const struct rebuild *r, const char *cluster_info)
 {
 	const struct apiserver *api = &r->archive.hosts[r->archive.with_keys].api;
-	const struct tree *list = tree_get(parse_or_null(r->arena, cluster_info), "clusters");
 	const char *server =
-		tree_text(tree_at(list ? list->first : NULL, "cluster", "server", NULL));
+		tree_text(tree_at(tree_first(parse_or_null(r->arena, cluster_info), "clusters"),
+				  "cluster", "server", NULL));
 	const char *endpoint =
 		tree_string(parse_or_null(r->arena, r->kubeadm_config), "controlPlaneEndpoint");
 	const char *address = r->old[0].address;

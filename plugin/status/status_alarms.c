@@ -353,9 +353,8 @@ static void evaluate_job_pod(struct status *s, const struct tree *pod)
 {
 	enum { PENDING_MAX_S = 10 * 60 };
 	const struct tree *metadata = tree_get(pod, "metadata"), *status = tree_get(pod, "status");
-	const struct tree *containers = tree_get(status, "containerStatuses");
-	const char *reason = tree_text(
-		tree_at(containers ? containers->first : NULL, "state", "waiting", "reason", NULL));
+	const char *reason = tree_text(tree_at(tree_first(status, "containerStatuses"), "state",
+					       "waiting", "reason", NULL));
 	const char *created = tree_string(metadata, "creationTimestamp");
 	uint64_t since;
 

@@ -117,7 +117,7 @@ static int list_group(struct undelete *u, struct item *group[], size_t count, st
 						    deadline_in(UNDELETE_ASK_MS), err);
 		if (!list)
 			return -1;
-		for (const struct tree *at = stored_first(list, "items"); at; at = at->next)
+		for (const struct tree *at = tree_first(list, "items"); at; at = at->next)
 			note_listed(group, count, at);
 		next = stored_object_meta(list, "continue");
 		next = next && *next ? arena_strdup(u->arena, next) : NULL;

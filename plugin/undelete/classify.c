@@ -180,11 +180,11 @@ static const struct tree *service_holds(struct arena *arena, const struct tree *
 	const struct tree *spec = tree_get(service, "spec");
 	struct tree *holds = tree_list(arena);
 
-	for (const struct tree *at = stored_first(spec, "clusterIPs"); at; at = at->next)
+	for (const struct tree *at = tree_first(spec, "clusterIPs"); at; at = at->next)
 		if (tree_text(at) && !text_same(tree_text(at), "None"))
 			tree_add(holds, tree_new_string(arena, arena_printf(arena, "clusterIP %s",
 									    tree_text(at))));
-	for (const struct tree *at = stored_first(spec, "ports");; at = at->next) {
+	for (const struct tree *at = tree_first(spec, "ports");; at = at->next) {
 		const char *port =
 			at ? tree_string(at, "nodePort") : tree_string(spec, "healthCheckNodePort");
 		if (port)
@@ -258,7 +258,7 @@ static const char *why_not_defined(const struct undelete *u, struct item *item,
 	const char *stored = stored_version(item), *served = NULL;
 	bool defined = !stored;
 
-	for (const struct tree *at = stored_first(tree_get(crd, "spec"), "versions"); at;
+	for (const struct tree *at = tree_first(tree_get(crd, "spec"), "versions"); at;
 	     at = at->next) {
 		const bool is_stored = stored && text_same(tree_string(at, "name"), stored);
 		defined |= is_stored;

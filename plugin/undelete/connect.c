@@ -10,18 +10,14 @@
 
 /* --- names */
 
-static const char *slice_text(struct arena *arena, struct bolt_slice slice)
-{
-	return slice.len ? arena_strndup(arena, (const char *)slice.data, slice.len) : "";
-}
-
 bool object_id_of(struct arena *arena, const char *prefix, const char *key, struct object_id *out)
 {
 	struct object_name name;
 
-	object_name_of(prefix, (struct bolt_slice){ (const uint8_t *)key, strlen(key) }, &name);
-	*out = (struct object_id){ slice_text(arena, name.resource), slice_text(arena, name.group),
-				   slice_text(arena, name.space), slice_text(arena, name.name) };
+	object_name_of(prefix, bolt_text(key), &name);
+	*out = (struct object_id){ bolt_strdup(arena, name.resource),
+				   bolt_strdup(arena, name.group), bolt_strdup(arena, name.space),
+				   bolt_strdup(arena, name.name) };
 	return name.resource.len;
 }
 
@@ -60,26 +56,14 @@ bool object_id_is_of(const struct object_id *id, const struct api_resource *reso
 	       (id->group[0] ? strcmp(id->group, resource->group) == 0 : built_in);
 }
 
-/* Once a CRD is gone, only the plural in the keys is left to go by. */
-static bool may_be_called(const struct object_id *id, const char *word)
-{
-	const size_t len = strcspn(word, "."), stem = len - (len && word[len - 1] == 'y');
-	const char *plural = id->resource;
-
-	if (word[len] && strcmp(word + len + 1, id->group) != 0)
-		return false;
-	return (strncasecmp(plural, word, len) == 0 &&
-		(!plural[len] || text_among(plural + len, " s es "))) ||
-	       (stem < len && strncasecmp(plural, word, stem) == 0 &&
-		text_same(plural + stem, "ies"));
-}
-
 bool selector_matches(const struct selector *s, const struct object_id *id)
 {
 	return (!s->name || strcmp(s->name, id->name) == 0) &&
 	       (!s->namespace_ || !id->namespace_[0] ||
 		strcmp(s->namespace_, id->namespace_) == 0) &&
-	       (s->resource ? object_id_is_of(id, s->resource) : may_be_called(id, s->word));
+	       (s->resource ? object_id_is_of(id, s->resource)
+			    : object_resource_is_called(s->word, bolt_text(id->resource),
+							bolt_text(id->group)));
 }
 
 static int parse_selector(struct arena *arena, const char *text, bool needs_name,
@@ -211,7 +195,7 @@ static int read_encryption(struct undelete *u, struct err *err)
 			return err_in(err, "%s", u->found.nodes[i].name);
 		u->encryption[i] =
 			yaml_parse(u->arena, buf_str(&text), text.len, MANIFEST_MAX, &unquoted);
-		if (!stored_first(u->encryption[i], "resources"))
+		if (!tree_first(u->encryption[i], "resources"))
 			return err_set(
 				err, ERR_CONFIG,
 				"%s: cannot read the API server's --encryption-provider-config",

@@ -96,7 +96,7 @@ static bool gives_access(const struct item *item)
 static bool has_node_port(const struct item *item)
 {
 	return item_is_written(item) && item_is(item, "services") &&
-	       tree_get(stored_first(tree_get(item->object, "spec"), "ports"), "nodePort");
+	       tree_get(tree_first(tree_get(item->object, "spec"), "ports"), "nodePort");
 }
 
 /* It may have belonged to something that comes back. */
@@ -229,7 +229,7 @@ void undelete_show(const struct undelete *u)
 				sources - SOURCES_SHOWN);
 	for (enum verdict verdict = VERDICT_PUT; verdict <= VERDICT_LEFT_OUT; verdict++)
 		show_verdict(arena, tree_get(plan, "objects"), verdict);
-	for (const struct tree *at = stored_first(plan, "notes"); at; at = at->next)
+	for (const struct tree *at = tree_first(plan, "notes"); at; at = at->next)
 		print_plan_line(tree_string(at, "topic"), "%s", tree_string(at, "text"));
 	if (count)
 		print_plan_line(

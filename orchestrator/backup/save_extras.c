@@ -1,7 +1,7 @@
 #include "backup/save_parts.h"
 
 #include "cluster/cluster_uid.h"
-#include "kube/kube_objects.h"
+#include "kube/stored_object.h"
 #include "pki/collect.h"
 
 enum { FINGERPRINTS_MS = 20 * 1000, PKI_MS = 120 * 1000, ETCD_MS = 10 * 1000 };
@@ -37,7 +37,6 @@ static int read_kubeadm(struct node *node, const struct extras_job *job, struct 
 	scoped(etcd_client) struct etcd_client *client =
 		etcd_client_new(node, &job->found->cluster.members[node->index], deadline, err);
 	scoped(buf) struct buf value = BUF_INIT(KUBE_STORED_MAX);
-	scoped(buf) struct buf text = BUF_SECRET(KUBE_STORED_MAX);
 	scoped(mem) char *key = mem_printf("%s" KUBEADM_CONFIG_KEY, job->prefix);
 	bool found = false;
 
@@ -45,10 +44,13 @@ static int read_kubeadm(struct node *node, const struct extras_job *job, struct 
 		return -1;
 	if (!found)
 		return err_set(err, ERR_ETCD, "%s does not exist", key);
-	if (kube_object_config(value.data, value.len, "ClusterConfiguration", &text, err))
-		return -1;
-	job->extras->pki.kubeadm_config = arena_strdup(job->extras->pki.arena, buf_str(&text));
-	return 0;
+	job->extras->pki.kubeadm_config =
+		stored_config(stored_object_read(job->extras->pki.arena, value.data, value.len),
+			      "ClusterConfiguration");
+	return job->extras->pki.kubeadm_config
+		       ? 0
+		       : err_set(err, ERR_CONFIG, "%s is encrypted, or has no ClusterConfiguration",
+				 key);
 }
 
 static int read_files(struct node *node, void *arg, struct err *err)

@@ -1,14 +1,14 @@
 #include "cluster/cluster_uid.h"
 
 #include "base/log.h"
-#include "kube/kube_objects.h"
+#include "kube/stored_object.h"
 
 enum { ASK_MS = 5 * 1000 };
 
 struct request {
 	const struct discovery *d;
 	const char *key;
-	char uid[KUBE_UID_SIZE];
+	const char *uid;
 };
 
 static int read_uid(struct node *node, void *arg, struct err *err)
@@ -22,7 +22,9 @@ static int read_uid(struct node *node, void *arg, struct err *err)
 
 	if (!client || etcd_get_value(client, request->key, deadline, &value, &exists, err))
 		return -1;
-	return exists ? kube_object_uid(value.data, value.len, request->uid, err) : 0;
+	request->uid =
+		stored_object_uid(stored_object_read(request->d->arena, value.data, value.len));
+	return 0;
 }
 
 const char *cluster_uid(struct discovery *d, bool of_emptied)
@@ -39,7 +41,7 @@ const char *cluster_uid(struct discovery *d, bool of_emptied)
 		return NULL;
 	if (fleet_run_on(d->fleet, i, read_uid, &request, &err))
 		log_at(1, "%s: cannot read the UID of kube-system: %s", d->nodes[i].name, err.text);
-	return request.uid[0] ? arena_strdup(d->arena, request.uid) : NULL;
+	return request.uid;
 }
 
 struct emptied_request {

@@ -3,7 +3,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "kube/kube_objects.h"
+#include "kube/stored_object.h"
 #include "node/scripts.h"
 #include "service/probe.h"
 #include "steps/paths.h"

@@ -3,18 +3,14 @@
 
 #include "base/base64.h"
 #include "base/json.h"
-#include "base/yaml.h"
 #include "db/bolt_walk.h"
 #include "db/etcd_db_meta.h"
 #include "etcd/etcd_names.h"
-#include "kube/kube_objects.h"
+#include "kube/stored_object.h"
 
 #include <stdio.h>
 
 enum { DOWNGRADE_MAX = 4096, KUBECONFIG_MAX = 64 * 1024 };
-
-/* kubeadm publishes the cluster's CA there, for nodes that join. */
-#define CLUSTER_INFO "/configmaps/kube-public/cluster-info"
 
 struct reading {
 	struct arena *arena;
@@ -45,35 +41,33 @@ static void update_names(struct reading *r, struct name_set *set, const struct e
 		name_set_add(set, r->arena, name, len);
 }
 
-static void read_cluster_ca(struct reading *r, const struct etcd_kv *kv)
+/* NULL also for a tombstone, which has no value. */
+static const struct tree *read_object(const struct reading *r, const struct etcd_kv *kv)
 {
-	scoped(buf) struct buf text = BUF_INIT(KUBECONFIG_MAX), pem = BUF_INIT(KUBECONFIG_MAX);
 	struct bolt_slice value;
-	struct err ignored = ERR_INIT;
+
+	return etcd_kv_value(kv, &value) ? stored_object_read(r->arena, value.data, value.len)
+					 : NULL;
+}
+
+/* kubeadm publishes the cluster's CA in cluster-info, for nodes that join. */
+static void read_cluster_ca(struct reading *r, const struct tree *cluster_info)
+{
+	scoped(buf) struct buf pem = BUF_INIT(KUBECONFIG_MAX);
+	const struct tree *config = stored_config_yaml(r->arena, cluster_info, "kubeconfig");
+	const char *ca = tree_string(tree_get(tree_first(config, "clusters"), "cluster"),
+				     "certificate-authority-data");
 
 	r->out->cluster_ca[0] = '\0';
-	if (kv->tombstone || !etcd_kv_value(kv, &value) ||
-	    kube_object_config(value.data, value.len, "kubeconfig", &text, &ignored))
-		return;
-	const struct tree *config =
-		yaml_parse(r->arena, buf_str(&text), text.len, KUBECONFIG_MAX, &ignored);
-	const struct tree *clusters = config ? tree_get(config, "clusters") : NULL;
-	const char *ca = clusters && clusters->first
-				 ? tree_text(tree_at(clusters->first, "cluster",
-						     "certificate-authority-data", NULL))
-				 : NULL;
 	if (ca && !base64_decode(ca, strlen(ca), &pem))
 		certificate_fingerprints(buf_str(&pem), pem.len, r->out->cluster_ca);
 }
 
-static void read_uid(struct reading *r, const struct etcd_kv *kv)
+static void read_uid(struct reading *r, const struct tree *kube_system)
 {
-	struct bolt_slice value;
-	struct err ignored = ERR_INIT;
+	const char *uid = stored_object_uid(kube_system);
 
-	r->out->uid[0] = '\0';
-	if (!kv->tombstone && etcd_kv_value(kv, &value))
-		kube_object_uid(value.data, value.len, r->out->uid, &ignored);
+	snprintf(r->out->uid, sizeof(r->out->uid), "%s", uid ? uid : "");
 }
 
 static int visit_key(struct reading *r, const struct bolt_entry *entry, struct err *err)
@@ -93,10 +87,10 @@ static int visit_key(struct reading *r, const struct bolt_entry *entry, struct e
 		update_names(r, &r->out->api_servers, &kv, strlen(KUBE_APIS_BELOW));
 	else if (etcd_key_below(kv.key, KUBEADM_BINDINGS))
 		update_names(r, &r->out->bindings, &kv, strlen(KUBEADM_BINDINGS));
-	else if (bolt_is(kv.key, CLUSTER_INFO))
-		read_cluster_ca(r, &kv);
+	else if (bolt_is(kv.key, CLUSTER_INFO_KEY))
+		read_cluster_ca(r, read_object(r, &kv));
 	else if (bolt_is(kv.key, KUBE_SYSTEM_KEY))
-		read_uid(r, &kv);
+		read_uid(r, read_object(r, &kv));
 	return 0;
 }
 

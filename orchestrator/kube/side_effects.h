@@ -8,7 +8,7 @@
 #include "db/bolt_map.h"
 #include "db/object_name.h"
 #include "etcd/name_set.h"
-#include "kube/kube_objects.h"
+#include "kube/stored_object.h"
 
 struct side_effects {
 	unsigned alarms;                 /* ETCD_ALARM_ flags */

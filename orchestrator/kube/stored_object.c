@@ -1,151 +1,267 @@
-/* Field numbers are those of generated.proto in k8s.io/apimachinery and k8s.io/api. */
 #include "kube/stored_object.h"
 
 #include "base/json.h"
-#include "kube/kube_objects.h"
+#include "base/yaml.h"
+#include "etcd/proto.h"
 
-/* A field of a message.  Arrays of them end with number 0. */
-struct shape {
+#include <ctype.h>
+#include <stdio.h>
+
+#define SECONDS_MAX 253402300799 /* the end of the year 9999 */
+
+/* --- the table.  Field numbers are those of generated.proto in k8s.io/apimachinery and k8s.io/api. */
+
+struct stored_shape {
 	unsigned number;
 	const char *name;
 	enum { TEXT, NUMBER, FLAG, TIME, MESSAGE, TEXT_MAP } type;
 	bool repeated;
-	const struct shape *fields; /* of a MESSAGE */
+	const struct stored_shape *fields; /* of a MESSAGE; they end with number 0 */
 };
 
-#define FIELD(n, key, what, list)                                                \
-	{                                                                        \
-		.number = (n), .name = (key), .type = (what), .repeated = (list) \
-	}
-#define PART(n, key, of, list)                                                                    \
-	{                                                                                         \
-		.number = (n), .name = (key), .type = MESSAGE, .repeated = (list), .fields = (of) \
-	}
+/* clang-format off */
+#define FIELDS(...) ((const struct stored_shape[]){ __VA_ARGS__, { 0 } })
+#define ONE(number, name, type) { number, name, type, false, NULL }
+#define MANY(number, name, type) { number, name, type, true, NULL }
+#define PART(number, name, ...) { number, name, MESSAGE, false, FIELDS(__VA_ARGS__) }
+#define PARTS(number, name, ...) { number, name, MESSAGE, true, FIELDS(__VA_ARGS__) }
+#define KIND(name, ...) PART(0, name, { 1, "metadata", MESSAGE, false, object_meta }, __VA_ARGS__)
 
-static const struct shape type_meta[] = { FIELD(1, "apiVersion", TEXT, false),
-					  FIELD(2, "kind", TEXT, false),
-					  { 0 } };
-static const struct shape reference[] = { FIELD(1, "kind", TEXT, false),
-					  FIELD(3, "name", TEXT, false),
-					  FIELD(4, "uid", TEXT, false),
-					  { 0 } };
-static const struct shape object_meta[] = {
-	FIELD(5, "uid", TEXT, false),         FIELD(9, "deletionTimestamp", TIME, false),
-	FIELD(11, "labels", TEXT_MAP, false), PART(13, "ownerReferences", reference, true),
-	FIELD(14, "finalizers", TEXT, true),  { 0 }
-};
-static const struct shape any_object[] = { PART(1, "metadata", object_meta, false), { 0 } };
-
-static const struct shape service_port[] = { FIELD(5, "nodePort", NUMBER, false), { 0 } };
-static const struct shape service[] = {
-	PART(1, "ports", service_port, true), FIELD(2, "selector", TEXT_MAP, false),
-	FIELD(4, "type", TEXT, false),        FIELD(12, "healthCheckNodePort", NUMBER, false),
-	FIELD(18, "clusterIPs", TEXT, true),  { 0 }
-};
-static const struct shape claim[] = { FIELD(3, "volumeName", TEXT, false), { 0 } };
-static const struct shape volume[] = { PART(4, "claimRef", reference, false),
-				       FIELD(5, "persistentVolumeReclaimPolicy", TEXT, false),
-				       { 0 } };
-static const struct shape cron_job[] = { FIELD(1, "schedule", TEXT, false),
-					 FIELD(4, "suspend", FLAG, false),
-					 { 0 } };
-static const struct shape cron_job_status[] = { FIELD(4, "lastScheduleTime", TIME, false), { 0 } };
-static const struct shape lease[] = { FIELD(4, "renewTime", TIME, false), { 0 } };
-
-static const struct {
-	const char *kind;
-	struct shape fields[3];
-} kinds[] = {
-	{ "Service", { PART(2, "spec", service, false) } },
-	{ "PersistentVolumeClaim", { PART(2, "spec", claim, false) } },
-	{ "PersistentVolume", { PART(2, "spec", volume, false) } },
-	{ "CronJob",
-	  { PART(2, "spec", cron_job, false), PART(3, "status", cron_job_status, false) } },
-	{ "Lease", { PART(2, "spec", lease, false) } },
+static const struct stored_shape object_meta[] = {
+	ONE(1, "name", TEXT), ONE(3, "namespace", TEXT), ONE(5, "uid", TEXT),
+	ONE(7, "generation", NUMBER), ONE(8, "creationTimestamp", TIME),
+	ONE(9, "deletionTimestamp", TIME), ONE(10, "deletionGracePeriodSeconds", NUMBER),
+	ONE(11, "labels", TEXT_MAP), ONE(12, "annotations", TEXT_MAP), MANY(14, "finalizers", TEXT),
+	PARTS(13, "ownerReferences", ONE(1, "kind", TEXT), ONE(3, "name", TEXT), ONE(4, "uid", TEXT)),
+	PARTS(17, "managedFields", ONE(1, "manager", TEXT), ONE(2, "operation", TEXT),
+	      ONE(4, "time", TIME), ONE(8, "subresource", TEXT)),
+	{ 0 }
 };
 
-static const char *field_text(struct arena *arena, const struct proto_field *f)
+#define WEBHOOKS PARTS(2, "webhooks", ONE(1, "name", TEXT), ONE(4, "failurePolicy", TEXT), \
+	PART(2, "clientConfig", PART(1, "service", ONE(1, "namespace", TEXT), ONE(2, "name", TEXT))))
+
+/* The last one is for all other kinds. */
+static const struct stored_shape kinds[] = {
+	KIND("ConfigMap", ONE(2, "data", TEXT_MAP)),
+	KIND("CronJob", PART(2, "spec", ONE(1, "schedule", TEXT), ONE(4, "suspend", FLAG)),
+	     PART(3, "status", ONE(4, "lastScheduleTime", TIME))),
+	KIND("Endpoints", PARTS(2, "subsets", PARTS(1, "addresses", ONE(1, "ip", TEXT)))),
+	KIND("Job", PART(2, "spec", ONE(10, "suspend", FLAG)),
+	     PART(3, "status", PARTS(1, "conditions", ONE(1, "type", TEXT), ONE(2, "status", TEXT)))),
+	KIND("Lease", PART(2, "spec", ONE(4, "renewTime", TIME))),
+	KIND("MutatingWebhookConfiguration", WEBHOOKS),
+	KIND("Node", PART(2, "spec", MANY(7, "podCIDRs", TEXT))),
+	KIND("PersistentVolume", PART(3, "status", ONE(1, "phase", TEXT)),
+	     PART(2, "spec", ONE(5, "persistentVolumeReclaimPolicy", TEXT),
+		  PART(4, "claimRef", ONE(2, "namespace", TEXT), ONE(3, "name", TEXT),
+		       ONE(4, "uid", TEXT)))),
+	KIND("PersistentVolumeClaim", PART(2, "spec", ONE(3, "volumeName", TEXT))),
+	KIND("Service", PART(2, "spec", PARTS(1, "ports", ONE(5, "nodePort", NUMBER)),
+			     ONE(2, "selector", TEXT_MAP), ONE(4, "type", TEXT),
+			     ONE(12, "healthCheckNodePort", NUMBER), MANY(18, "clusterIPs", TEXT))),
+	KIND("ValidatingWebhookConfiguration", WEBHOOKS),
+	KIND("", { 0 }),
+};
+/* clang-format on */
+
+/* --- field by field */
+
+static struct bolt_slice bytes_in(struct bolt_slice message, unsigned number)
 {
-	return f->len ? arena_strndup(arena, (const char *)f->data, f->len) : "";
+	const struct proto_field f = proto_get(message.data, message.len, number);
+
+	return (struct bolt_slice){ f.data, f.len };
 }
 
-static void read_fields(struct arena *arena, const struct proto_field *message,
-			const struct shape fields[], struct tree *out);
-
-/* A meta.v1.Time begins with its seconds. */
-static struct tree *read_time(struct arena *arena, const struct proto_field *f)
+/* After "k8s\0" comes a runtime.Unknown: {1: {1 apiVersion, 2 kind}, 2: the object}. */
+static struct bolt_slice envelope_part(struct bolt_slice value, unsigned number)
 {
-	struct proto p = proto_of(f->data, f->len);
-	struct proto_field seconds;
+	return value.len > 4 && !memcmp(value.data, "k8s", 4)
+		       ? bytes_in((struct bolt_slice){ value.data + 4, value.len - 4 }, number)
+		       : (struct bolt_slice){ NULL, 0 };
+}
+
+struct stored_field stored_object_open(struct bolt_slice value, const char *kind)
+{
+	if (value.len && value.data[0] == '{')
+		return (struct stored_field){ .bytes = value };
+	const struct bolt_slice name =
+		kind ? bolt_text(kind) : bytes_in(envelope_part(value, 1), 2);
+	const struct stored_shape *shape = kinds;
+	while (*shape->name && !bolt_is(name, shape->name))
+		shape++;
+	return (struct stored_field){ .bytes = envelope_part(value, 2), .shape = shape };
+}
+
+static bool next_protobuf(struct stored_field *in, struct stored_field *out)
+{
+	struct proto p = proto_of(in->bytes.data, in->bytes.len);
+	struct proto_field f;
+
+	while (in->shape->fields && proto_next(&p, &f))
+		for (const struct stored_shape *shape = in->shape->fields; shape->number; shape++)
+			if (shape->number == f.number && (f.len || f.value)) {
+				in->bytes = (struct bolt_slice){ p.at, (size_t)(p.end - p.at) };
+				*out = (struct stored_field){ bolt_text(shape->name),
+							      { f.data, f.len },
+							      f.value,
+							      .shape = shape };
+				return true;
+			}
+	return false;
+}
+
+/*
+ * Takes the JSON that follows the first byte of *rest, up to the next comma, colon or closing bracket
+ * of that level.  A string loses its quotes.
+ */
+static struct bolt_slice take_json(struct bolt_slice *rest)
+{
+	const uint8_t *json = rest->data;
+	size_t i = 1;
+
+	for (size_t depth = 0; i < rest->len; i++) {
+		const uint8_t c = json[i];
+		if (c == '"')
+			for (i++; i < rest->len && json[i] != '"'; i++)
+				i += json[i] == '\\';
+		else if (c == '{' || c == '[')
+			depth++;
+		else if (c == '}' || c == ']' ? !depth-- : !depth && (c == ',' || c == ':'))
+			break;
+	}
+	if (i >= rest->len)
+		return *rest = (struct bolt_slice){ NULL, 0 };
+	*rest = (struct bolt_slice){ json + i, rest->len - i };
+	return json[1] == '"' ? (struct bolt_slice){ json + 2, i - 3 }
+			      : (struct bolt_slice){ json + 1, i - 1 };
+}
+
+/* The API server writes no white space.  A real parser would take most of the time of `history`. */
+static bool next_json(struct stored_field *in, struct stored_field *out)
+{
+	struct bolt_slice *rest = &in->bytes;
+
+	do {
+		*out = (struct stored_field){ .name = in->list.len ? in->list : take_json(rest) };
+		if (rest->len < 2 || (!in->list.len && rest->data[0] != ':'))
+			return false;
+		if (!in->list.len && rest->data[1] == '[') {
+			in->list = out->name;
+			*rest = (struct bolt_slice){ rest->data + 1, rest->len - 1 };
+		}
+		out->bytes = take_json(rest);
+		if (rest->len && rest->data[0] == ']') {
+			in->list.len = 0;
+			*rest = (struct bolt_slice){ rest->data + 1, rest->len - 1 };
+		}
+	} while (!out->bytes.len || bolt_is(out->bytes, "null"));
+	return true;
+}
+
+bool stored_field_next(struct stored_field *in, struct stored_field *out)
+{
+	return in->shape ? next_protobuf(in, out) : next_json(in, out);
+}
+
+struct stored_field stored_field_get(struct stored_field in, const char *name)
+{
+	for (struct stored_field f; stored_field_next(&in, &f);)
+		if (bolt_is(f.name, name))
+			return f;
+	return (struct stored_field){ .shape = NULL };
+}
+
+/* {1 seconds, 2 nanoseconds}; in JSON "2026-12-24T18:00:00Z", or with ".123456" before the Z. */
+uint64_t stored_field_time_ms(struct stored_field time)
+{
+	const struct bolt_slice b = time.bytes;
+	uint64_t seconds = 0, ms = 0;
 	char text[21];
 
-	if (!proto_next(&p, &seconds) || seconds.number != 1 || seconds.value > UINT32_MAX)
-		return NULL;
-	time_text(seconds.value, text);
-	return tree_new_string(arena, text);
-}
-
-/* Adds one occurrence of a field to `parent`, which is a list or a map if the field repeats. */
-static void read_field(struct arena *arena, const struct proto_field *f, const struct shape *shape,
-		       struct tree *parent)
-{
-	struct proto_field key, text;
-	struct tree *value = NULL;
-
-	if (shape->type == TEXT_MAP && kube_field(f, 1, &key) && kube_field(f, 2, &text))
-		tree_set_string(arena, parent, field_text(arena, &key), field_text(arena, &text));
-	else if (shape->type == FLAG)
-		tree_set_bool(arena, parent, shape->name, true);
-	else if (shape->type == TEXT)
-		value = tree_new_string(arena, field_text(arena, f));
-	else if (shape->type == NUMBER)
-		value = tree_new_number(arena, f->value);
-	else if (shape->type == TIME)
-		value = read_time(arena, f);
-	else if (shape->type == MESSAGE)
-		read_fields(arena, f, shape->fields, value = tree_map(arena));
-	if (value && shape->repeated)
-		tree_add(parent, value);
-	else if (value)
-		tree_set(arena, parent, shape->name, value);
-}
-
-static void read_fields(struct arena *arena, const struct proto_field *message,
-			const struct shape fields[], struct tree *out)
-{
-	for (const struct shape *shape = fields; shape->number; shape++) {
-		struct tree *parent = shape->repeated           ? tree_list(arena)
-				      : shape->type == TEXT_MAP ? tree_map(arena)
-								: out;
-		struct proto_field f;
-		for (struct proto p = proto_of(message->data, message->len); proto_next(&p, &f);)
-			if (f.number == shape->number && (f.len || f.value))
-				read_field(arena, &f, shape, parent);
-		if (parent != out && parent->first)
-			tree_set(arena, out, shape->name, parent);
+	if (time.shape) {
+		seconds = proto_get(b.data, b.len, 1).value;
+		ms = proto_get(b.data, b.len, 2).value / 1000000 % 1000;
+	} else if (b.len >= 20 && b.data[b.len - 1] == 'Z') {
+		snprintf(text, sizeof(text), "%.19sZ", (const char *)b.data);
+		parse_time(text, &seconds);
+		for (size_t i = 20; b.len > 23 && i < 23 && isdigit(b.data[i]); i++)
+			ms = 10 * ms + (uint64_t)(b.data[i] - '0');
 	}
+	return seconds && seconds <= SECONDS_MAX ? seconds * 1000 + ms : 0;
+}
+
+/* --- as a tree */
+
+/* The list or map under that key, which is added if it is not there yet. */
+static struct tree *container(struct arena *arena, struct tree *map,
+			      const struct stored_shape *shape)
+{
+	for (struct tree *at = map->first; at; at = at->next)
+		if (strcmp(at->key, shape->name) == 0)
+			return at;
+	tree_set(arena, map, shape->name, shape->repeated ? tree_list(arena) : tree_map(arena));
+	return map->last;
+}
+
+static struct tree *read_message(struct arena *arena, struct stored_field message)
+{
+	struct tree *map = tree_map(arena);
+
+	for (struct stored_field f; next_protobuf(&message, &f);) {
+		const struct stored_shape *shape = f.shape;
+		if (shape->type == TEXT_MAP) {
+			tree_set_string(arena, container(arena, map, shape),
+					bolt_strdup(arena, bytes_in(f.bytes, 1)),
+					bolt_strdup(arena, bytes_in(f.bytes, 2)));
+		} else if (shape->type == FLAG) {
+			tree_set_bool(arena, map, shape->name, true);
+		} else if (shape->type == NUMBER) {
+			tree_set_number(arena, map, shape->name, f.number);
+		} else if (shape->type == TIME) {
+			tree_set_time(arena, map, shape->name, stored_field_time_ms(f) / 1000);
+		} else {
+			struct tree *value =
+				shape->type == MESSAGE
+					? read_message(arena, f)
+					: tree_new_string(arena, bolt_strdup(arena, f.bytes));
+			if (shape->repeated)
+				tree_add(container(arena, map, shape), value);
+			else
+				tree_set(arena, map, shape->name, value);
+		}
+	}
+	return map;
 }
 
 const struct tree *stored_object_read(struct arena *arena, const void *value, size_t len)
 {
+	const struct bolt_slice stored = { value, len }, type = envelope_part(stored, 1);
+	const struct stored_field opened = stored_object_open(stored, NULL);
 	struct err ignored = ERR_INIT;
-	struct proto_field raw, type;
 
-	if (!kube_object_message(value, len, &raw))
-		return len && *(const char *)value == '{'
-			       ? json_parse(arena, value, len, len, &ignored)
-			       : NULL;
-	const struct proto_field envelope = { .type = 2,
-					      .data = (const uint8_t *)value + 4,
-					      .len = len - 4 };
-	struct tree *object = tree_map(arena);
-	if (kube_field(&envelope, 1, &type))
-		read_fields(arena, &type, type_meta, object);
-	read_fields(arena, &raw, any_object, object);
-	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
-		if (text_same(tree_string(object, "kind"), kinds[i].kind))
-			read_fields(arena, &raw, kinds[i].fields, object);
+	if (!opened.bytes.len)
+		return NULL;
+	if (!opened.shape)
+		return json_parse(arena, value, len, len, &ignored);
+	struct tree *object = read_message(arena, opened);
+	tree_set_string(arena, object, "apiVersion", bolt_strdup(arena, bytes_in(type, 1)));
+	tree_set_string(arena, object, "kind", bolt_strdup(arena, bytes_in(type, 2)));
 	return object;
+}
+
+const struct tree *stored_object_find(const struct etcd_db *db, struct arena *arena,
+				      const char *below)
+{
+	struct bolt_slice value;
+	struct etcd_kv kv;
+
+	return etcd_keys_find(db->keys, bolt_text(arena_printf(arena, "%s%s", db->prefix, below)),
+			      &kv) &&
+			       etcd_kv_value(&kv, &value)
+		       ? stored_object_read(arena, value.data, value.len)
+		       : NULL;
 }
 
 const char *stored_object_meta(const struct tree *object, const char *name)
@@ -153,9 +269,33 @@ const char *stored_object_meta(const struct tree *object, const char *name)
 	return tree_string(tree_get(object, "metadata"), name);
 }
 
+const char *stored_object_uid(const struct tree *object)
+{
+	const char *uid = stored_object_meta(object, "uid");
+	size_t len = 0;
+
+	while (uid && (isalnum((unsigned char)uid[len]) || uid[len] == '-'))
+		len++;
+	return len && len < KUBE_UID_SIZE && !uid[len] ? uid : NULL;
+}
+
 bool stored_object_is_deleting(const struct tree *object)
 {
 	return stored_object_meta(object, "deletionTimestamp") != NULL;
+}
+
+const char *stored_config(const struct tree *object, const char *key)
+{
+	return tree_string(tree_get(object, "data"), key);
+}
+
+const struct tree *stored_config_yaml(struct arena *arena, const struct tree *object,
+				      const char *key)
+{
+	const char *text = stored_config(object, key);
+	struct err ignored = ERR_INIT;
+
+	return text ? yaml_parse(arena, text, strlen(text), KUBE_STORED_MAX, &ignored) : NULL;
 }
 
 /* --- encryption at rest: k8s.io/apiserver, pkg/server/options/encryptionconfig */
@@ -194,7 +334,7 @@ static bool provider_reads(const struct tree *provider, const void *value, size_
 }
 
 /* "secrets", "widgets.example.com", "*.apps", "*." (the core group) or "*.*" */
-static bool names_resource(const struct tree *entry, const char *resource, const char *group)
+static bool entry_covers(const struct tree *entry, const char *resource, const char *group)
 {
 	scoped(mem) char *names =
 		mem_printf(" %s%s%s *.%s *.* ", resource, *group ? "." : "", group, group);
@@ -210,7 +350,7 @@ bool stored_object_has_provider(const struct tree *config, const char *resource,
 {
 	const struct tree *entry = tree_first(config, "resources");
 
-	while (entry && !names_resource(entry, resource, group))
+	while (entry && !entry_covers(entry, resource, group))
 		entry = entry->next;
 	for (const struct tree *at = tree_first(entry, "providers"); at; at = at->next)
 		if (at->first && provider_reads(at->first, value, len))

@@ -1,22 +1,71 @@
 /*
- * stored_object: a Kubernetes object as kube-apiserver stores it in etcd, as a tree; and whether an
- * API server could read it.
+ * stored_object: the decoder of Kubernetes objects as kube-apiserver stores them in etcd: as JSON, or
+ * as "k8s\0" and a protocol buffer.  It also tells whether an API server could decrypt a value.
+ *
+ * Fields have the names of their JSON form.  Of a protocol buffer only those in the table of
+ * stored_object.c are seen, and none that is 0 or empty.
  */
 #pragma once
 
 #include "base/tree.h"
+#include "db/etcd_db.h"
 
-/*
- * The object in the arena, with the names of its JSON form.  Of a protocol buffer it has only the
- * fields in stored_object.c, and none that is 0 or empty.  NULL: it is encrypted, or in another format.
- */
+enum { KUBE_STORED_MAX = 2 * 1024 * 1024, KUBE_UID_SIZE = 64 };
+
+/* etcd keys, after the --etcd-prefix. */
+#define KUBE_SYSTEM_KEY "/namespaces/kube-system"
+#define KUBEADM_CONFIG_KEY "/configmaps/kube-system/kubeadm-config"
+#define KUBELET_CONFIG_KEY "/configmaps/kube-system/kubelet-config"
+#define CLUSTER_INFO_KEY "/configmaps/kube-public/cluster-info"
+
+/* --- as a tree in the arena.  The functions that take an object also take NULL. */
+
+/* NULL: the value is encrypted, damaged, or in another format. */
 const struct tree *stored_object_read(struct arena *arena, const void *value, size_t len);
 
-/* metadata.NAME as a text; NULL if there is none, or no object. */
+/* The object in db->keys whose key is db->prefix and `below`.  NULL: as above, or there is none. */
+const struct tree *stored_object_find(const struct etcd_db *db, struct arena *arena,
+				      const char *below);
+
+/* metadata.NAME as a text; NULL if there is none. */
 const char *stored_object_meta(const struct tree *object, const char *name);
 
-/* Whether it has a deletionTimestamp.  NULL has none. */
+/* metadata.uid; NULL unless it fits KUBE_UID_SIZE, and has only letters, digits and '-'. */
+const char *stored_object_uid(const struct tree *object);
+
+/* Whether it has a deletionTimestamp. */
 bool stored_object_is_deleting(const struct tree *object);
+
+/* An entry of a ConfigMap, as a text or parsed.  NULL: there is none, or it is not YAML. */
+const char *stored_config(const struct tree *object, const char *key);
+const struct tree *stored_config_yaml(struct arena *arena, const struct tree *object,
+				      const char *key);
+
+/* --- field by field, without allocating: for those who look at every entry of a WAL */
+
+/* An object or one of its fields.  The slices point into the value; all 0 is "none". */
+struct stored_field {
+	struct bolt_slice name;
+	struct bolt_slice bytes; /* a JSON string is without its quotes, but not unescaped */
+	uint64_t number;         /* of a protocol buffer; in JSON the digits are in `bytes` */
+
+	const struct stored_shape *shape; /* NULL: it is JSON */
+	struct bolt_slice list;           /* the name of the JSON list that is being read */
+};
+
+/* `kind` chooses the fields beyond metadata: "Lease"; "" for none; NULL for the value's own kind. */
+struct stored_field stored_object_open(struct bolt_slice value, const char *kind);
+
+/* Takes the next field out of *in.  Each element of a list comes as a field with the list's name. */
+bool stored_field_next(struct stored_field *in, struct stored_field *out);
+
+/* The first field of that name. */
+struct stored_field stored_field_get(struct stored_field in, const char *name);
+
+/* A Time or MicroTime in milliseconds since 1970; 0: it is none. */
+uint64_t stored_field_time_ms(struct stored_field time);
+
+/* --- encryption at rest */
 
 bool stored_object_is_encrypted(const void *value, size_t len);
 

@@ -1,25 +1,21 @@
 #include "wal/lease_clock.h"
 
 #include "db/etcd_keys.h"
-#include "wal/object_marks.h"
+#include "kube/stored_object.h"
 #include "wal/request.h"
 
-#define SECONDS_MAX 253402300799 /* the end of the year 9999 */
-
-/* A Lease is {2 spec: {4 renewTime: {1 seconds, 2 nanoseconds}}}.  0: it is none of kube-system. */
+/* 0: it is no Lease of kube-system. */
 static uint64_t renew_time(const char *prefix, struct bolt_slice key, struct bolt_slice value)
 {
 	const size_t skip = strlen(prefix);
-	struct bolt_slice lease = object_unwrap(value), spec, renewed;
-	struct wal_fields time;
 
 	if (!etcd_key_below(key, prefix) ||
 	    !etcd_key_below((struct bolt_slice){ key.data + skip, key.len - skip },
-			    "/leases/kube-system/") ||
-	    !wal_field_next(&lease, 2, &spec) || !wal_field_next(&spec, 4, &renewed) ||
-	    !wal_fields_read(renewed, &time) || time.number[1] > SECONDS_MAX)
+			    "/leases/kube-system/"))
 		return 0;
-	return time.number[1] * 1000 + time.number[2] / 1000000 % 1000;
+	const struct stored_field spec =
+		stored_field_get(stored_object_open(value, "Lease"), "spec");
+	return stored_field_time_ms(stored_field_get(spec, "renewTime"));
 }
 
 /* Only the recent stamps count, so that a clock that was far ahead for a while is forgotten. */

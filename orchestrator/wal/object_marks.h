@@ -14,6 +14,3 @@ struct object_marks {
 
 /* Reads protobuf and JSON.  All is 0 for any other value, such as an encrypted one. */
 struct object_marks object_marks_of(struct bolt_slice value);
-
-/* The object inside a value in Kubernetes' protobuf envelope; empty if it is none. */
-struct bolt_slice object_unwrap(struct bolt_slice value);

@@ -5,31 +5,11 @@
 
 #include <string.h>
 
-#define CLUSTER_INFO_KEY "/configmaps/kube-public/cluster-info"
-
 void rebuild_release(struct rebuild *rebuild)
 {
 	pki_archive_release(&rebuild->archive);
 	arena_wipe(rebuild->arena);
 	rebuild->arena = NULL;
-}
-
-/* The text of one entry of a ConfigMap; NULL: there is none, or it is encrypted. */
-static const char *read_config(const struct etcd_db *db, struct arena *arena, const char *below,
-			       const char *entry)
-{
-	scoped(buf) struct buf text = BUF_INIT(KUBE_STORED_MAX);
-	const char *key = arena_printf(arena, "%s%s", db->prefix, below);
-	struct err ignored = ERR_INIT;
-	struct bolt_slice value;
-	struct etcd_kv kv;
-
-	return etcd_keys_find(db->keys, (struct bolt_slice){ (const uint8_t *)key, strlen(key) },
-			      &kv) &&
-			       etcd_kv_value(&kv, &value) &&
-			       !kube_object_config(value.data, value.len, entry, &text, &ignored)
-		       ? arena_strdup(arena, buf_str(&text))
-		       : NULL;
 }
 
 static const struct tree *parse_or_null(struct arena *arena, const char *text)
@@ -92,8 +72,10 @@ static int read_cluster(struct rebuild *r, const struct plan *plan, struct err *
 	if (bolt_map_open(plan->snapshot.file.fd, plan->snapshot.file.db_size, &map, err) ||
 	    etcd_db_read(&map, &db, &info, err) || etcd_db_keys_at(&db, db.revision, err))
 		return err_in(err, "%s", plan->snapshot.shown);
-	r->kubelet_config = read_config(&db, r->arena, KUBELET_CONFIG_KEY, "kubelet");
-	r->kubeadm_config = read_config(&db, r->arena, KUBEADM_CONFIG_KEY, "ClusterConfiguration");
+	r->kubelet_config =
+		stored_config(stored_object_find(&db, r->arena, KUBELET_CONFIG_KEY), "kubelet");
+	r->kubeadm_config = stored_config(stored_object_find(&db, r->arena, KUBEADM_CONFIG_KEY),
+					  "ClusterConfiguration");
 	if (!r->kubeadm_config)
 		r->kubeadm_config = r->archive.kubeadm_config;
 	if (!tree_string(parse_or_null(r->arena, r->kubeadm_config), "apiVersion")) {
@@ -106,8 +88,9 @@ static int read_cluster(struct rebuild *r, const struct plan *plan, struct err *
 	find_old_hosts(r, plan_metadata(plan), &info.members);
 	if (!r->old_count)
 		return err_set(err, ERR_CONFIG, "%s names no member", plan->snapshot.shown);
-	r->old_server =
-		find_old_server(r, read_config(&db, r->arena, CLUSTER_INFO_KEY, "kubeconfig"));
+	r->old_server = find_old_server(
+		r,
+		stored_config(stored_object_find(&db, r->arena, CLUSTER_INFO_KEY), "kubeconfig"));
 	/* it becomes a part of commands, which people paste */
 	if (strncmp(r->old_server, "https://", 8) == 0 &&
 	    !r->old_server[strspn(r->old_server, "abcdefghijklmnopqrstuvwxyz0123456789.-:/[]"

@@ -3,7 +3,6 @@
  * minutes; a snapshot with the WAL replayed up to the deletion; the newest snapshot that has it.
  */
 #include "cluster/fingerprints.h"
-#include "kube/kube_objects.h"
 #include "plugin/undelete/deletions.h"
 #include "store/search_snapshots.h"
 #include "store/signers.h"
@@ -60,20 +59,13 @@ static const char *snapshot_description(const struct finder *f, const struct sna
 /* A metadata file may be wrong about its cluster; the namespace kube-system is not. */
 static bool is_ours(const struct finder *f, const struct snapshot *snapshot, struct etcd_db *db)
 {
-	const char *key = arena_printf(f->u->arena, "%s" KUBE_SYSTEM_KEY, f->u->prefix);
 	const char *ours = f->search.like->cluster_uid;
-	struct err ignored = ERR_INIT;
-	char uid[KUBE_UID_SIZE];
-	struct bolt_slice value;
-	struct etcd_kv kv;
 
 	if (snapshot->metadata.signer.ca && !signers_trust(&snapshot->metadata, f->search.cas))
 		return false;
 	return !ours ||
-	       (etcd_keys_find(db->keys, (struct bolt_slice){ (const uint8_t *)key, strlen(key) },
-			       &kv) &&
-		etcd_kv_value(&kv, &value) &&
-		!kube_object_uid(value.data, value.len, uid, &ignored) && strcmp(uid, ours) == 0);
+	       text_same(ours,
+			 stored_object_uid(stored_object_find(db, f->u->arena, KUBE_SYSTEM_KEY)));
 }
 
 static int take_from_snapshot(void *arg, const struct snapshot *snapshot, struct etcd_db *db,

@@ -156,8 +156,8 @@ const char *kube_node_address(struct kube *kube, struct arena *arena, const char
 		return NULL;
 	}
 	const struct tree *object = kube_get(kube, arena, path, deadline, err);
-	const struct tree *list = tree_at(object, "status", "addresses", NULL);
-	for (const struct tree *at = list ? list->first : NULL; at; at = at->next) {
+	for (const struct tree *at = tree_first(tree_get(object, "status"), "addresses"); at;
+	     at = at->next) {
 		const char *type = tree_string(at, "type");
 		if (type && strcmp(type, "InternalIP") == 0 && tree_string(at, "address"))
 			return tree_string(at, "address");

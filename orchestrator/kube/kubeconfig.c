@@ -118,8 +118,7 @@ static const struct tree *find_entry(const struct files *files, const char *list
 	const struct tree *found = NULL;
 
 	for (size_t i = 0; name && !found && i < files->count; i++) {
-		const struct tree *all = tree_get(files->trees[i], list);
-		for (const struct tree *at = all ? all->first : NULL; at; at = at->next) {
+		for (const struct tree *at = tree_first(files->trees[i], list); at; at = at->next) {
 			const char *called = tree_string(at, "name");
 			if (!called || strcmp(called, name) != 0)
 				continue;

@@ -6,7 +6,6 @@
 #include "db/bolt_walk.h"
 #include "db/etcd_db_meta.h"
 #include "etcd/etcd_names.h"
-#include "kube/stored_object.h"
 
 #include <stdio.h>
 

@@ -120,8 +120,8 @@ struct settings static_pod_settings(struct arena *arena, const struct tree *tree
 	settings.resolve = resolve_path;
 	settings.view = pod;
 	for (size_t i = 0; i < 2; i++) {
-		const struct tree *words = tree_get(pod->container, lists[i]);
-		for (const struct tree *at = words ? words->first : NULL; at; at = at->next)
+		for (const struct tree *at = tree_first(pod->container, lists[i]); at;
+		     at = at->next)
 			tree_add(settings.words, tree_new_string(arena, tree_text(at)));
 	}
 	for (const struct tree *at = tree_first(pod->container, "env"); at; at = at->next) {
@@ -166,9 +166,8 @@ static bool is_image_id(const char *text)
 /* "registry.example/etcd@sha256:...", or a local id if the image was loaded on the node */
 static const char *find_running_image(struct arena *arena, const struct tree *tree)
 {
-	const struct tree *list = tree_at(tree, "status", "containerStatuses", NULL);
-
-	for (const struct tree *at = list ? list->first : NULL; at; at = at->next) {
+	for (const struct tree *at = tree_first(tree_get(tree, "status"), "containerStatuses"); at;
+	     at = at->next) {
 		const char *name = tree_string(at, "name"), *id = tree_string(at, "imageID");
 		if (name && id && is_image_id(id) && strcmp(name, "etcd") == 0)
 			return arena_strdup(arena, id);

@@ -29,10 +29,9 @@ static bool is_shell(const char *word)
 /* Looks for a shell before the first flag, even after a wrapper such as env, nice or tini. */
 static int find_shell(const struct tree *container, const char *list, struct err *err)
 {
-	const struct tree *words = tree_get(container, list);
 	const char *name = tree_string(container, "name");
 
-	for (const struct tree *at = words ? words->first : NULL; at; at = at->next) {
+	for (const struct tree *at = tree_first(container, list); at; at = at->next) {
 		const char *word = tree_text(at);
 		if (!word)
 			return err_set(err, ERR_CONFIG, "%s's %s has an entry that is not a string",
@@ -82,8 +81,8 @@ int static_pod_check_etcd(const struct tree *container, struct err *err)
 	if (static_pod_check_program(container, err))
 		return -1;
 	for (size_t i = 0; i < 2; i++) {
-		const struct tree *words = tree_get(container, word_lists[i]);
-		for (const struct tree *at = words ? words->first : NULL; at; at = at->next) {
+		for (const struct tree *at = tree_first(container, word_lists[i]); at;
+		     at = at->next) {
 			if (!tree_text(at))
 				return err_set(err, ERR_CONFIG,
 					       "etcd's %s has an entry that is not a string",

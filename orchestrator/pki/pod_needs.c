@@ -63,9 +63,8 @@ static void add_named(struct named *named, const struct settings *settings)
 
 static void add_containers(struct named *named, const struct tree *pod)
 {
-	const struct tree *containers = tree_at(pod, "spec", "containers", NULL);
-
-	for (const struct tree *at = containers ? containers->first : NULL; at; at = at->next) {
+	for (const struct tree *at = tree_first(tree_get(pod, "spec"), "containers"); at;
+	     at = at->next) {
 		const struct settings settings =
 			static_pod_settings(named->arena, pod, tree_string(at, "name"), NULL);
 		add_named(named, &settings);
@@ -96,9 +95,8 @@ static void add_need(const struct named *named, const char *path, const char *ty
 
 static void add_mounts(const struct named *named, const struct tree *pod, struct tree *needs)
 {
-	const struct tree *volumes = tree_at(pod, "spec", "volumes", NULL);
-
-	for (const struct tree *at = volumes ? volumes->first : NULL; at; at = at->next) {
+	for (const struct tree *at = tree_first(tree_get(pod, "spec"), "volumes"); at;
+	     at = at->next) {
 		const char *given = tree_string(tree_get(at, "hostPath"), "path"),
 			   *type = tree_string(tree_get(at, "hostPath"), "type"),
 			   *path = given ? settings_clean_path(named->arena, given) : NULL;

@@ -17,7 +17,7 @@ lines_said() { (($(grep -c "$2" "$WORK/log") >= $1)); }
 is_shipped() {
 	local segment
 	for segment in "$WORK"/store/log/*.log; do
-		tail -n +2 "$piece" | age -d -i "$WORK/key" | zstd -d
+		tail -n +2 "$segment" | age -d -i "$WORK/key" | zstd -d
 	done | grep -ac "$1"
 }
 

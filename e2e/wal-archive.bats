@@ -33,7 +33,7 @@ put() { etcdctl put "/registry/${2:-configmaps}/ns/$1" "value of $1." >/dev/null
 is_stored() {
 	local segment
 	for segment in "$STORE"/log/*.log; do
-		tail -n +2 "$piece" | age -d -i "$SHARED/key" | zstd -d
+		tail -n +2 "$segment" | age -d -i "$SHARED/key" | zstd -d
 	done | grep -ac "value of $1\."
 }
 await_stored() { wait_for 90 "$1 in the store" is_stored "$1" || fail "$(<"$WORK/log")"; }

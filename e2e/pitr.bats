@@ -60,6 +60,18 @@ shim() {
 	run -1 "${restore[@]}" --at last --plan "$WORK/plan"
 }
 
+@test "restore --at and diff --live --at log in to the node once" {
+	local before
+	logins() { grep -c '^Accepted publickey' "$NODE/sshd.log"; }
+	before=$(logins)
+	run -0 on_node restore --at "$REVISION" --from "$STORE" --dry-run=server \
+		--etcdutl "$ETCD/etcdutl"
+	assert_output --partial 'entries on cp-1'
+	assert_equal "$(($(logins) - before))" 1
+	on_node diff --live --at "$REVISION" --from "$STORE" --etcd "$ETCD/etcd"
+	assert_equal "$(($(logins) - before))" 2
+}
+
 @test "diff and drill take a point in time; the drill counts for its snapshot" {
 	run -0 --separate-stderr on_node diff --live --at "$REVISION" --from "$STORE" -o name \
 		--etcd "$ETCD/etcd"
@@ -91,7 +103,7 @@ shim() {
 	assert [ ! -e "$WORK/recovered.db" ]
 }
 
-@test "a moment before the snapshot or in the future is refused" {
+@test "a target before the snapshot or in the future is refused" {
 	run -2 recovered 1
 	run -2 recovered 1h
 	run -2 recovered 2099-01-01T00:00:00Z

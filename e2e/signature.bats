@@ -211,3 +211,29 @@ node_with() {
 	run -1 save
 	assert_line --regexp '^error: .*lost its data'
 }
+
+@test "--at replays nothing on a node before the signer is accepted" {
+	local at=(--at last --from "$STORE" --etcdutl "$ETCD/etcdutl")
+	refused() {
+		run "-$1" on_node "${@:3}" "${at[@]}"
+		assert_line --regexp "^error: .*$2"
+		refute_output --partial replaying
+	}
+	rm -r "$STORE"
+	cluster_start
+	GOOD=$(save)
+	etcdctl put /registry/minions/later x
+	forge_as_stranger ".cluster.caFingerprint = \"$EVIL_CA\""
+	refused 6 'may be forged' restore forged --dry-run=server
+	refused 6 'may be forged' restore forged --dry-run=client
+	refused 6 'may be forged' diff forged --live
+	forge 'del(.signature)'
+	mv "$STORE/$GOOD".* "$WORK"
+	refused 1 'not signed' save "$WORK/s.db"
+	run -0 on_node diff forged --live "${at[@]}"
+	assert_output --partial 'entries on cp-1'
+	mv "$WORK/$GOOD".* "$STORE"
+	forge_as_stranger .
+	rm "$STORE/$GOOD".*
+	refused 6 'may be forged' save "$WORK/s.db"
+}

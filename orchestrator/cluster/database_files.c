@@ -83,7 +83,8 @@ void database_files_applied(struct node *node, const char *data_dir, uint64_t *i
 }
 
 struct survey {
-	struct discovery *d;
+	const struct discovery *d;
+	struct found_node *found; /* those of `d`, if they are to be filled in */
 	bool empty_will_do;
 	struct database_file files[CLUSTER_MEMBERS_MAX]
 				  [FILES_MAX]; /* by node; path NULL ends them */
@@ -93,7 +94,7 @@ static int survey_member(struct node *node, void *arg, struct err *err)
 {
 	struct survey *survey = arg;
 	const struct member *m = &survey->d->cluster.members[node->index];
-	struct found_node *found = &survey->d->found[node->index];
+	struct found_node *found = &survey->found[node->index];
 	scoped(mem) char *path = mem_printf("%s/member/snap/db", m->data_dir);
 	scoped(mem) char *wal = path_wal(m->data_dir, m->wal_dir);
 	struct database_file file = { .node = node, .path = path };
@@ -112,7 +113,7 @@ static int survey_member(struct node *node, void *arg, struct err *err)
 
 void database_files_survey(struct discovery *d, bool empty_will_do)
 {
-	struct survey survey = { .d = d, .empty_will_do = empty_will_do };
+	struct survey survey = { .d = d, .found = d->found, .empty_will_do = empty_will_do };
 	struct err ignored = ERR_INIT;
 
 	fleet_run(d->fleet, survey_member, &survey, NULL, &ignored);
@@ -148,7 +149,7 @@ static int find_files(struct node *node, void *arg, struct err *err)
 	return 0;
 }
 
-size_t database_files_print(struct discovery *d, const char *nodes)
+size_t database_files_print(const struct discovery *d, const char *nodes)
 {
 	struct survey survey = { .d = d };
 	const struct database_file *newest = NULL;

@@ -24,4 +24,4 @@ void database_files_applied(struct node *node, const char *data_dir, uint64_t *i
  * Prints to stderr the databases that are left on the nodes and have a cluster's data, with a
  * command that saves the newest.  `nodes`: the value of --nodes, or NULL.  Returns how many.
  */
-size_t database_files_print(struct discovery *d, const char *nodes);
+size_t database_files_print(const struct discovery *d, const char *nodes);

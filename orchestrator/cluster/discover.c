@@ -338,6 +338,14 @@ int discover(const struct discover_settings *settings, const struct metadata *in
 	return 0;
 }
 
+void discover_refresh(struct discovery *d)
+{
+	struct survey survey = { .d = d, .end = UINT64_MAX };
+	struct err ignored = ERR_INIT;
+
+	fleet_run(d->fleet, query_member, &survey, NULL, &ignored);
+}
+
 int discover_blank(const struct discover_settings *settings, struct discovery *d, struct err *err)
 {
 	struct cluster where = { .count = 0 };
@@ -357,7 +365,6 @@ void discovery_release(struct discovery *d)
 	if (!d->arena)
 		return;
 	close_nodes(d);
-	kube_free(d->front);
 	arena_free(d->arena);
 	d->arena = NULL;
 }

@@ -18,8 +18,6 @@
 #include "node/node_ssh.h"
 #include "snapshot/metadata.h"
 
-struct kube;
-
 enum { WARNINGS_MAX = 32 };
 
 struct discover_settings {
@@ -90,8 +88,6 @@ struct discovery {
 	struct arena *arenas[CLUSTER_MEMBERS_MAX]; /* each used by one thread only */
 	size_t node_count; /* with those that discover_keep_nodes() dropped */
 	struct fleet *fleet;
-	/* The API at the kubeconfig's address; NULL if unknown or not needed. */
-	struct kube *front;
 
 	/* Started members, from the lists that members sent, each once: name, URLs, id, learner. */
 	struct member listed[CLUSTER_MEMBERS_MAX];
@@ -124,6 +120,17 @@ struct discovery {
  */
 int discover(const struct discover_settings *settings, const struct metadata *inventory,
 	     struct discovery *out, struct err *err);
+
+/* As discover(), unless the command has done that with *out already. */
+static inline int discover_once(const struct discover_settings *settings,
+				const struct metadata *inventory, struct discovery *out,
+				struct err *err)
+{
+	return out->arena ? 0 : discover(settings, inventory, out, err);
+}
+
+/* Asks the members that have answered for their status again, over the same sessions. */
+void discover_refresh(struct discovery *d);
 
 /* Fills only cluster.members, from the etcd pods in the Kubernetes API, without SSH. */
 int discover_api(const struct discover_settings *settings, struct discovery *out, struct err *err);

@@ -25,8 +25,8 @@ static struct sink *empty_memory(void *arg, struct err *err)
 	return memory_file_open(memory, MEMORY_MAX, err) ? NULL : &memory->sink;
 }
 
-int live_snapshot_of(struct discovery *d, size_t chosen, struct member_snapshot *stream, bool quiet,
-		     struct snapshot *out, struct err *err)
+int live_snapshot_of(const struct discovery *d, size_t chosen, struct member_snapshot *stream,
+		     bool quiet, struct snapshot *out, struct err *err)
 {
 	scoped(memory_file) struct memory_file memory = { .fd = -1 };
 
@@ -54,24 +54,15 @@ int live_snapshot_of(struct discovery *d, size_t chosen, struct member_snapshot 
 	return snapshot_from_memory(&memory, out, err);
 }
 
-int live_snapshot_open(const struct discover_settings *settings, bool quiet, struct snapshot *out,
-		       struct err *err)
+int live_snapshot_open(const struct discover_settings *settings, const struct discovery *d,
+		       bool quiet, struct snapshot *out, struct err *err)
 {
-	scoped(discovery) struct discovery d = { 0 };
-	struct member_snapshot stream = { .member = NULL };
-	struct snapshot opened;
+	struct member_snapshot stream = {
+		.deadline = deadline_in(settings->timeout_ms ? settings->timeout_ms : DAY_MS)
+	};
 	size_t chosen;
 
-	if (discover(settings, NULL, &d, err))
+	if (pick_member(d, settings->member, false, &chosen, err))
 		return -1;
-	discover_log_warnings(&d);
-	if (pick_member(&d, settings->member, false, &chosen, err))
-		return -1;
-	stream.deadline = deadline_in(settings->timeout_ms ? settings->timeout_ms : DAY_MS);
-	if (live_snapshot_of(&d, chosen, &stream, quiet, &opened, err)) {
-		snapshot_release(&opened);
-		return -1;
-	}
-	*out = opened;
-	return 0;
+	return live_snapshot_of(d, chosen, &stream, quiet, out, err);
 }

@@ -202,11 +202,11 @@ int fleet_catch_signals(struct fleet *fleet, void (*on_second)(void *arg), void 
 
 	fleet->on_second = on_second;
 	fleet->on_second_arg = arg;
-	for (size_t i = fleet->signal_count; i < 3; i++) {
-		if (uv_signal_init(&fleet->loop, &fleet->signals[i]))
+	for (size_t i = 0; i < 3; i++) {
+		if (i == fleet->signal_count && uv_signal_init(&fleet->loop, &fleet->signals[i]))
 			return err_set(err, ERR_BUG, "cannot catch signals");
 		fleet->signals[i].data = fleet;
-		fleet->signal_count++;
+		fleet->signal_count += i == fleet->signal_count;
 		if (!is_ignored(numbers[i]) &&
 		    uv_signal_start(&fleet->signals[i], on_signal, numbers[i]))
 			return err_set(err, ERR_BUG, "cannot catch signals");
@@ -226,6 +226,15 @@ bool fleet_cancelled(const struct fleet *fleet)
 	uv_run((uv_loop_t *)(uintptr_t)&fleet->loop, UV_RUN_NOWAIT);
 	uv_unref(signal);
 	return fleet->cancelled;
+}
+
+bool fleet_release_signals(struct fleet *fleet)
+{
+	const bool cancelled = fleet_cancelled(fleet);
+
+	for (size_t i = 0; i < fleet->signal_count; i++)
+		uv_signal_stop(&fleet->signals[i]);
+	return cancelled;
 }
 
 int fleet_take_signal(struct fleet *fleet)

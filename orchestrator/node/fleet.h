@@ -49,6 +49,9 @@ void fleet_tick(struct fleet *fleet, void (*fn)(void *arg), void *arg);
 int fleet_catch_signals(struct fleet *fleet, void (*on_second)(void *arg), void *arg,
 			struct err *err);
 
+/* From now on signals end the process again.  Returns fleet_cancelled(). */
+bool fleet_release_signals(struct fleet *fleet);
+
 /* Whether a signal has arrived, or fleet_cancel() was called. */
 bool fleet_cancelled(const struct fleet *fleet);
 void fleet_cancel(struct fleet *fleet);

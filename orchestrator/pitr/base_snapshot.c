@@ -1,12 +1,19 @@
 #include "pitr/base_snapshot.h"
 
-#include "base/log.h"
-#include "cluster/cluster_uid.h"
-#include "cluster/database_files.h"
-#include "cluster/live_snapshot.h"
-#include "cluster/pick_member.h"
-#include "store/clusters.h"
-#include "store/latest_snapshot.h"
+struct base_candidates base_candidates_from(const struct catalog *catalog,
+					    const struct catalog_entry *latest)
+{
+	return (struct base_candidates){ latest, catalog->entries + catalog->count,
+					 latest->metadata.signer.ca != NULL };
+}
+
+static bool is_usable(struct base_candidates candidates, const struct catalog_entry *entry,
+		      uint64_t timeline)
+{
+	return entry->state == CATALOG_OK && !entry->metadata.degraded &&
+	       (entry->metadata.signer.ca || !candidates.must_be_signed) &&
+	       (!timeline || entry->metadata.cluster.id == timeline);
+}
 
 /* takenAt is cut to the second, so the snapshot may have all of that second. */
 bool base_snapshot_is_before(const struct metadata *metadata, struct recovery_target target)
@@ -16,112 +23,48 @@ bool base_snapshot_is_before(const struct metadata *metadata, struct recovery_ta
 					   : metadata->revision) <= target.value;
 }
 
-const struct catalog_entry *base_snapshot_older(const struct catalog *catalog,
-						const struct catalog_entry *than,
-						struct recovery_target target, uint64_t timeline)
+const struct catalog_entry *base_snapshot_choose(struct base_candidates candidates,
+						 struct recovery_target target, uint64_t timeline)
 {
-	for (const struct catalog_entry *e = than + 1; e < catalog->entries + catalog->count; e++)
-		if (e->state == CATALOG_OK && !e->metadata.degraded &&
-		    (e->metadata.signer.ca || !than->metadata.signer.ca) &&
-		    (!timeline || e->metadata.cluster.id == timeline) &&
+	for (const struct catalog_entry *e = candidates.first; e != candidates.end; e++)
+		if (is_usable(candidates, e, timeline) &&
 		    base_snapshot_is_before(&e->metadata, target))
 			return e;
 	return NULL;
 }
 
-/* "latest" sees all snapshots: those after the recovery point also tell which ones are to be trusted. */
-const struct catalog_entry *base_snapshot_choose(const struct snapshot_settings *settings,
-						 struct catalog *catalog,
-						 struct recovery_target target, struct err *err)
+const struct catalog_entry *base_snapshot_oldest(struct base_candidates candidates,
+						 uint64_t timeline)
 {
-	const size_t all = catalog->count;
-
-	catalog->count = 0;
-	for (size_t i = 0; i < all; i++)
-		if (clusters_selects(settings->store->cluster_name, &catalog->entries[i]))
-			catalog->entries[catalog->count++] = catalog->entries[i];
-	const struct catalog_entry *oldest =
-		latest_snapshot_choose(catalog, settings->store->from, settings->force_signer, err);
-	if (!oldest || base_snapshot_is_before(&oldest->metadata, target))
-		return oldest;
-	const struct catalog_entry *base = base_snapshot_older(catalog, oldest, target, 0);
-	if (base)
-		return base;
-	while ((base = base_snapshot_older(catalog, oldest,
-					   (struct recovery_target){ TARGET_LAST, 0 }, 0)))
-		oldest = base;
-	char when[21];
-	time_text(oldest->metadata.taken_at, when);
-	err_set(err, ERR_USAGE, "--at %s is before the oldest snapshot: revision %llu, taken at %s",
-		settings->at, (unsigned long long)oldest->metadata.revision, when);
-	err_hint(err, "use that snapshot without --at: %s; or name an older one", oldest->name);
+	for (const struct catalog_entry *e = candidates.end; e != candidates.first; e--)
+		if (is_usable(candidates, e - 1, timeline))
+			return e - 1;
 	return NULL;
 }
 
-void base_snapshot_survey(struct discovery *d)
+uint64_t timeline_choose(struct base_candidates candidates,
+			 const struct timeline_evidence *evidence, struct recovery_target target)
 {
-	cluster_find_emptied(d);
-	database_files_survey(d, false);
-	for (size_t i = 0; i < d->cluster.count; i++)
-		if (d->found[i].status.error_flags & ETCD_CORRUPT)
-			d->found[i].file_fault = "etcd has found it corrupt";
-}
+	const struct catalog_entry *newest = base_snapshot_choose(candidates, target, 0);
+	const uint64_t limit_ms = target.kind == TARGET_TIME ? target.value : UINT64_MAX;
+	struct sighting last = { 0 };
 
-uint64_t base_snapshot_timeline(const struct discovery *d)
-{
-	uint64_t id = 0;
-
-	for (size_t i = 0; i < d->cluster.count; i++) {
-		const struct found_node *f = &d->found[i];
-		/* a file that can be read, and is of no use, is that of an etcd that started empty */
-		if (!f->cluster_id || f->emptied || (f->file_revision && f->file_fault))
-			continue;
-		if (id && id != f->cluster_id)
-			return 0;
-		id = f->cluster_id;
+	if (target.kind == TARGET_LAST && evidence->present)
+		return evidence->present;
+	if (newest)
+		last = (struct sighting){ newest->metadata.cluster.id,
+					  newest->metadata.taken_at * 1000 };
+	if (target.kind == TARGET_REVISION)
+		return last.timeline;
+	/* After a rollback no snapshot may show that the old timeline goes on, but its WAL does. */
+	for (size_t i = 0; i < evidence->archive->count; i++) {
+		const struct wal_segment *segment = &evidence->archive->segments[i];
+		const struct sighting seen = { segment->cluster_id, segment->until * 1000 };
+		/* a WAL without any snapshot may be that of another cluster in the same store */
+		if (seen.ms > last.ms && seen.ms <= limit_ms &&
+		    (seen.timeline == last.timeline ||
+		     base_snapshot_oldest(candidates, seen.timeline)))
+			last = seen;
 	}
-	return id;
-}
-
-uint64_t base_snapshot_member(const struct discovery *d, size_t *member)
-{
-	struct err why = ERR_INIT;
-
-	if (!pick_member(d, NULL, true, member, &why))
-		return d->found[*member].answers ? d->found[*member].status.revision
-						 : d->found[*member].file_revision;
-	log_at(1, "%s", why.text);
-	return 0;
-}
-
-int base_snapshot_copy(struct discovery *d, size_t member, uint64_t deadline, bool quiet,
-		       struct snapshot *out, struct err *err)
-{
-	const struct member *m = &d->cluster.members[member];
-	struct member_snapshot stream = { .deadline = deadline, .allow_degraded = true };
-	struct cluster *cluster = &out->metadata.cluster;
-
-	if (!d->found[member].answers)
-		stream.file = arena_printf(d->arena, "%s/member/snap/db", m->data_dir);
-	if (live_snapshot_of(d, member, &stream, quiet, out, err))
-		return -1;
-	out->shown = arena_printf(out->arena, "the database of %s", m->node);
-	out->name = arena_strdup(out->arena, m->node);
-	out->has_metadata = true;
-	if (stream.file || stream.health) /* it has stopped applying, who knows when */
-		out->metadata.taken_at = 0;
-	out->metadata.etcd_version = arena_strdup(out->arena, m->version);
-	cluster->id = d->found[member].cluster_id;
-	/* a restore must know every member that has old data */
-	for (size_t i = 0; i < stream.members.count; i++) {
-		const struct etcd_member *listed = &stream.members.list[i];
-		if (listed->name[0])
-			cluster->members[cluster->count++] =
-				(struct member){ .name = arena_strdup(out->arena, listed->name),
-						 .peer_url = arena_strdup(out->arena,
-									  listed->peer_urls),
-						 .id = listed->id,
-						 .learner = listed->learner };
-	}
-	return 0;
+	return evidence->on_nodes.ms > last.ms ? evidence->on_nodes.timeline : last.timeline;
 }

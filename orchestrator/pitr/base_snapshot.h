@@ -1,42 +1,53 @@
 /*
- * base_snapshot: what a moment is built on: a snapshot from before it, or a member's database that
- * has survived.
+ * base_snapshot: chooses the timeline and the base snapshot for a recovery target.  `--at`,
+ * `history`, `undelete` and `drill` all choose here.  These functions read nothing: sources.h
+ * gathers their input, and test/test_base_snapshot.c has a table of cases.
+ *
+ * A restore begins a timeline, and a rollback returns to an earlier one.  A timeline is known by
+ * etcd's cluster id.
  */
 #pragma once
 
-#include "cluster/discover.h"
 #include "pitr/recovery_target.h"
-#include "store/catalog.h"
-#include "store/open_snapshot.h"
+#include "pitr/wal_archive.h"
 
-/* Whether the snapshot has nothing from after that point in time. */
+/* A range of a catalog, newest first.  Only its intact snapshots of healthy members count. */
+struct base_candidates {
+	const struct catalog_entry *first, *end;
+	bool must_be_signed;
+};
+
+/* `latest` (see latest_snapshot.h) and all that are older.  If it is signed, they must be, too. */
+struct base_candidates base_candidates_from(const struct catalog *catalog,
+					    const struct catalog_entry *latest);
+
+/* Whether the snapshot has nothing from after the target. */
 bool base_snapshot_is_before(const struct metadata *metadata, struct recovery_target target);
 
-/*
- * The newest snapshot before the recovery point, by the rules of "latest".  Drops those that --cluster does not
- * name from the catalog.  NULL: USAGE (all are later), or as latest_snapshot_choose().
- */
-const struct catalog_entry *base_snapshot_choose(const struct snapshot_settings *settings,
-						 struct catalog *catalog,
-						 struct recovery_target target, struct err *err);
+/* The newest snapshot before the target in that timeline (0: in any).  NULL: there is none. */
+const struct catalog_entry *base_snapshot_choose(struct base_candidates candidates,
+						 struct recovery_target target, uint64_t timeline);
 
-/* The next older such snapshot, of that etcd cluster id (0: any).  NULL: there is none. */
-const struct catalog_entry *base_snapshot_older(const struct catalog *catalog,
-						const struct catalog_entry *than,
-						struct recovery_target target, uint64_t timeline);
+/* The oldest snapshot of that timeline (0: of any).  NULL: there is none. */
+const struct catalog_entry *base_snapshot_oldest(struct base_candidates candidates,
+						 uint64_t timeline);
 
-/* Finds out what each member has left: see cluster_find_emptied() and database_files_survey(). */
-void base_snapshot_survey(struct discovery *d);
+/* A timeline is known to have served at that time, in milliseconds since 1970. */
+struct sighting {
+	uint64_t timeline, ms;
+};
 
-/* After the survey: etcd's cluster id on the nodes, unless they differ or have started empty: 0. */
-uint64_t base_snapshot_timeline(const struct discovery *d);
-
-/* After the survey: the member with the newest usable database, and its revision.  0: none. */
-uint64_t base_snapshot_member(const struct discovery *d, size_t *member);
+/* What tells which timeline served when, besides the snapshots. */
+struct timeline_evidence {
+	const struct wal_archive *archive;
+	uint64_t present;         /* the timeline of the nodes' data; 0: not known */
+	struct sighting on_nodes; /* the last one in the nodes' WALs that is not after the target */
+};
 
 /*
- * Copies that member's database into *out, with a metadata file that is not signed.  Release it even on
- * failure.  -1: as member_snapshot_stream.
+ * The timeline of a target.  A time belongs to the one that was last seen serving by then.  "last"
+ * belongs to the present one, or else to the one that was seen last.  A revision belongs to that of
+ * the newest snapshot before it.  0: nothing is known from before the target.
  */
-int base_snapshot_copy(struct discovery *d, size_t member, uint64_t deadline, bool quiet,
-		       struct snapshot *out, struct err *err);
+uint64_t timeline_choose(struct base_candidates candidates,
+			 const struct timeline_evidence *evidence, struct recovery_target target);

@@ -54,8 +54,7 @@ static int open_wals(struct node *node, void *arg, struct err *err)
 	return wals->live ? 0 : -1;
 }
 
-struct wal_joined *cluster_wal_open(struct discovery *d, struct wal_source *archive,
-				    uint64_t archive_id)
+struct wal_joined *cluster_wal_open(const struct discovery *d)
 {
 	const size_t count = d ? d->cluster.count : 0;
 	struct wal_joined *wal =
@@ -64,8 +63,6 @@ struct wal_joined *cluster_wal_open(struct discovery *d, struct wal_source *arch
 	struct err errs[FLEET_MAX];
 	bool only[FLEET_MAX] = { false };
 
-	if (archive)
-		wal_joined_add(wal, archive, archive_id);
 	for (size_t i = 0; i < count; i++)
 		only[i] = d->found[i].read && d->cluster.members[i].data_dir;
 	if (count && d->fleet && fleet_each(d->fleet, open_wals, &g, only, errs, NULL, NULL))

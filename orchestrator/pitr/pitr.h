@@ -1,6 +1,7 @@
 /*
- * pitr: what --at makes of a snapshot and etcd's WAL.  A point in time is a snapshot: open_snapshot.c
- * calls pitr_open(), and no command knows about WALs.  docs/point-in-time.md has the rules.
+ * pitr: point-in-time recovery.  It makes a snapshot of a past state out of a base snapshot and
+ * etcd's WAL.  The functions are called in the order in which they stand here: plugin/cli/recover.c
+ * does that for every command.  docs/point-in-time.md has the rules.
  */
 #pragma once
 
@@ -8,14 +9,23 @@
 #include "pitr/recovery_target.h"
 #include "store/open_snapshot.h"
 
-/* How a point in time came about.  It lives in its snapshot's arena. */
+struct pitr_settings {
+	const struct snapshot_settings *snapshot;
+	const char *at;                           /* the recovery target, as it was typed */
+	const struct discover_settings *discover; /* NULL: the command asks no node */
+	const char *etcd, *etcdutl, *scratch;     /* see struct scratch_settings */
+	uint64_t timeout_ms;                      /* 0: none */
+	bool backups_only; /* they are on trial: no member's database serves */
+};
+
+/* How a recovered snapshot came about.  It lives in that snapshot's arena. */
 struct recovery {
 	struct recovery_point found;
 	const char *base;        /* as it is shown: a snapshot, or a member's database */
-	const char *base_sha256; /* the recovery point's own differs from one replay to the next */
+	const char *base_sha256; /* that of the result differs from one replay to the next */
 	bool from_member;        /* the base is a member's database */
 	bool by_time;            /* --at was a time */
-	bool base_has_alarms;    /* else any alarm of the recovery point comes from the WAL */
+	bool base_has_alarms;    /* else any alarm of the result comes from the WAL */
 	uint64_t entries;        /* of the WAL, after the base */
 	const char *agrees;      /* a member that has the same HashKV; NULL: none could tell */
 	const char *lacks;       /* why later changes may be missing; NULL: none is known of */
@@ -23,26 +33,56 @@ struct recovery {
 	const char *name, *from, *at;
 };
 
-/*
- * Builds the recovery point settings->at from the snapshot `name`, or if that is NULL from the best one in
- * the store.  If a time or a revision is out of reach, it offers the last committed point.  Release
- * *out even on failure: it may tell of a damaged base.
- * -1: as snapshot_open and replay.h; USAGE; UNSAFE (out of reach, or the result cannot be proved).
- */
-int pitr_open(const struct snapshot_settings *settings, const char *name, struct snapshot *out,
-	      struct err *err);
+struct pitr;
 
 /*
- * Whether a member's database, a member's WAL, or the log in the snapshot's store has changes that
- * go on from this snapshot.  Only a hint: what cannot be read does not count.
+ * Begins a recovery from the snapshot `name`.  With NULL or "latest" the base snapshot is chosen
+ * from the store.  Both arguments are borrowed.
  */
-bool pitr_has_later_changes(const struct snapshot_settings *settings,
-			    const struct snapshot *snapshot, struct discovery *d);
+struct pitr *pitr_new(const struct pitr_settings *settings, const char *name);
+void pitr_scoped(struct pitr **pitr);
 
-/* --- recovery_show.c */
+/*
+ * Parses the target, and opens the named snapshot or lists those in the store.  *inventory (NULL:
+ * none) is metadata that names the nodes, for discover().  -1: USAGE, or as snapshot_open().
+ */
+int pitr_open(struct pitr *pitr, const struct metadata **inventory, struct err *err);
+
+/*
+ * Chooses the timeline and the base, and finds the recovery point in the WAL.  It only reads from
+ * the nodes.  `cluster` (NULL: no nodes) is borrowed; for "last" it must have been surveyed, see
+ * member_database.h.  -1: as snapshot_open(); USAGE (the target is before the base); UNSAFE.
+ */
+int pitr_plan(struct pitr *pitr, const struct discovery *cluster, struct err *err);
+
+/* Whether what comes from the store may be used for this cluster.  -1: as signer_check(); UNSAFE. */
+int pitr_check_signer(const struct pitr *pitr, struct err *err);
+
+/* -1 (UNSAFE): the recovery point falls short of the target.  The user may still want it. */
+int pitr_check_reach(const struct pitr *pitr, struct err *err);
+
+/* Builds the recovery point on a scratch etcd.  -1: as replay.h; UNSAFE (a wrong revision). */
+int pitr_replay(struct pitr *pitr, struct err *err);
+
+/* Compares the result with the members.  -1: UNSAFE (they differ; the user may still want it). */
+int pitr_verify(struct pitr *pitr, struct err *err);
+
+/*
+ * Hands the result to the caller, who releases it.  If nothing was built, *out is the base snapshot
+ * as far as it is known: it may be the damaged one.
+ */
+void pitr_take(struct pitr *pitr, struct snapshot *out);
+
+/*
+ * Whether a member's database, a member's WAL, or the archive in the snapshot's store has changes
+ * that go on from this snapshot.  It is only a hint: what cannot be read does not count.  The
+ * cluster must have been surveyed.
+ */
+bool pitr_has_later_changes(const struct pitr_settings *settings, const struct snapshot *snapshot,
+			    const struct discovery *cluster);
+
+/* What identifies a snapshot, with its revision: its SHA-256, or that of a recovery's base. */
+const char *snapshot_origin(const struct snapshot *snapshot);
 
 /* "revision 1234, at 2026-11-21T10:41:07Z", in the arena. */
 const char *recovery_point_text(struct arena *arena, const struct recovery_point *found);
-
-/* The lines of a plan: which point in time it is, how sure, and what is kept and lost. */
-void recovery_show(const struct recovery *recovery);

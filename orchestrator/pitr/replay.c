@@ -102,8 +102,9 @@ static int run_step(struct replay *r, node_fn *step, void *arg, struct err *err)
 	return err_in(err, "the replay on %s", r->scratch.node->name);
 }
 
-int replay_begin(struct replay *r, const struct scratch_settings *settings, struct discovery *d,
-		 const struct snapshot_file *base, uint64_t wal_size, struct err *err)
+int replay_begin(struct replay *r, const struct scratch_settings *settings,
+		 const struct discovery *d, const struct snapshot_file *base, uint64_t wal_size,
+		 struct err *err)
 {
 	*r = (struct replay){ .settings = *settings, .base = base, .wal.fd = -1 };
 	r->settings.disk = disk_for(base->db_size, wal_size < ROUND_MAX ? wal_size : ROUND_MAX);

@@ -24,7 +24,7 @@ struct replay {
  * added.  *replay must not move, and borrows `d`; `base` only until this returns.  Release it even on failure.
  */
 int replay_begin(struct replay *replay, const struct scratch_settings *settings,
-		 struct discovery *d, const struct snapshot_file *base, uint64_t wal_size,
+		 const struct discovery *d, const struct snapshot_file *base, uint64_t wal_size,
 		 struct err *err);
 
 /* Adds the next entry.  -1: as replay_end. */

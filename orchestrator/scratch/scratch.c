@@ -330,7 +330,7 @@ static unsigned rank_of(const struct found_node *found)
 }
 
 /* 0 also if no node was read: then s->node stays NULL. */
-static int open_on_any_node(struct scratch *s, struct discovery *d, struct err *err)
+static int open_on_any_node(struct scratch *s, const struct discovery *d, struct err *err)
 {
 	uint32_t random;
 
@@ -348,7 +348,7 @@ static int open_on_any_node(struct scratch *s, struct discovery *d, struct err *
 			if (err->code)
 				log_warning("%s; trying another node", err->text);
 			*err = ERR_INIT;
-			s->node = &d->nodes[i];
+			s->node = fleet_node(d->fleet, i);
 			s->member = &d->cluster.members[i];
 			if (!fleet_run_on(s->fleet, i, open_on_node, &opening, err))
 				return 0;
@@ -404,8 +404,8 @@ static int open_here(struct scratch *s, struct err *err)
 			"SNAPSHOT` names the version.  Or name a snapshot, without --at");
 }
 
-int scratch_open(const struct scratch_settings *settings, struct discovery *d, struct scratch *out,
-		 struct err *err)
+int scratch_open(const struct scratch_settings *settings, const struct discovery *d,
+		 struct scratch *out, struct err *err)
 {
 	*out = (struct scratch){ .settings = settings, .arena = arena_new(), .local.fd = -1 };
 	if (!settings->etcd && d && open_on_any_node(out, d, err))

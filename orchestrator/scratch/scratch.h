@@ -35,8 +35,8 @@ struct scratch {
  * programs of that member's image or unit, whether it runs or not; failing that here, with those on
  * the PATH.  From now on signals cancel.  *out must not move; close it even on failure.
  */
-int scratch_open(const struct scratch_settings *settings, struct discovery *d, struct scratch *out,
-		 struct err *err);
+int scratch_open(const struct scratch_settings *settings, const struct discovery *d,
+		 struct scratch *out, struct err *err);
 
 /* -1 (CAUSE_NO_SPACE): that many more bytes do not fit. */
 int scratch_check_room(struct scratch *scratch, uint64_t bytes, struct err *err);

@@ -3,7 +3,6 @@
 #include "base/mem.h"
 #include "base/suggest.h"
 #include "base/text.h"
-#include "pitr/pitr.h"
 #include "snapshot/decode.h"
 #include "snapshot/drill_report.h"
 #include "snapshot/hash_stage.h"
@@ -431,8 +430,6 @@ int snapshot_hash_end(struct snapshot_hashing *hashing, struct err *err)
 static int open_any(const struct snapshot_settings *settings, const char *name, bool hash_later,
 		    struct snapshot *out, struct err *err)
 {
-	if (settings->at)
-		return pitr_open(settings, name, out, err);
 	*out = snapshot_new(name, hash_later);
 	return open_named(settings, name, out, err) ? snapshot_hint_damaged(err) : 0;
 }
@@ -483,11 +480,6 @@ int snapshot_open_stored(struct store *store, const char *path, const struct met
 	}
 	*out = opened;
 	return 0;
-}
-
-const char *snapshot_origin(const struct snapshot *snapshot)
-{
-	return snapshot->recovery ? snapshot->recovery->base_sha256 : snapshot->file.sha256;
 }
 
 void snapshot_release(struct snapshot *snapshot)

@@ -1,8 +1,7 @@
 /*
  * open_snapshot: opens the snapshot that the user named: a local file, a URL
  * (s3://bucket/prefix/NAME, sftp://...), or a name in the store of --from, where "latest" is the
- * newest good one.  A compressed or encrypted snapshot is decompressed into a memory_file.  With --at it
- * is a point in time after that snapshot, and the name may be NULL: see pitr.h.
+ * newest good one.  A compressed or encrypted snapshot is decompressed into a memory_file.
  */
 #pragma once
 
@@ -17,7 +16,6 @@
 
 #include <pthread.h>
 
-struct discover_settings;
 struct recovery;
 
 struct snapshot_settings {
@@ -26,11 +24,6 @@ struct snapshot_settings {
 	bool force_signer;          /* it may be signed under another etcd CA than the cluster's */
 	bool force_pki; /* the control plane's files may have other keys than it names */
 	bool skip_hash_check, quiet;
-
-	const char *at;                           /* NULL: the snapshot as it is */
-	const struct discover_settings *discover; /* for the members' WALs; NULL: ask no node */
-	const char *etcd, *etcdutl, *scratch;     /* see struct scratch_settings */
-	bool backups_only; /* they are on trial: no member's database serves */
 };
 
 struct snapshot {
@@ -44,8 +37,9 @@ struct snapshot {
 	bool has_metadata;
 	struct metadata metadata;
 	const struct recovery *recovery; /* NULL without --at */
-	bool hash_later;                 /* opened by snapshot_open_unhashed */
-	bool hash_skipped;               /* --skip-hash-check */
+	bool from_member;       /* it was read from a member just now, so it needs no signature */
+	bool hash_later;        /* opened by snapshot_open_unhashed */
+	bool hash_skipped;      /* --skip-hash-check */
 	bool hash_differs;      /* with that flag: the metadata was written for other data */
 	bool shows_progress;    /* a bar on the terminal while it is decompressed */
 	bool plain_file;        /* a local file that is neither compressed nor encrypted */
@@ -104,9 +98,6 @@ int snapshot_from_memory(struct memory_file *memory, struct snapshot *out, struc
 
 /* If err is CORRUPT and has no hint, adds one that says what to do.  Returns -1. */
 int snapshot_hint_damaged(struct err *err);
-
-/* What identifies it, with its revision: its SHA-256, or that of a point in time's base. */
-const char *snapshot_origin(const struct snapshot *snapshot);
 
 void snapshot_release(struct snapshot *snapshot);
 #define snapshot_scoped snapshot_release

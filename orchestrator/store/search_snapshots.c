@@ -58,10 +58,8 @@ int search_snapshots(const struct snapshot_settings *settings, struct snapshot_s
 		     struct err *err)
 {
 	scoped(catalog) struct catalog catalog = { .arena = NULL };
-	struct snapshot_settings plain = *settings;
 	int found = 0;
 
-	plain.at = NULL;
 	if (read_catalog(settings->store, &catalog, err))
 		return -1;
 	if (search->cas)
@@ -71,7 +69,7 @@ int search_snapshots(const struct snapshot_settings *settings, struct snapshot_s
 		if (!is_wanted(search, &catalog.entries[i]))
 			continue;
 		search->opened++;
-		found = open_and_look(&plain, catalog.entries[i].name, search, err);
+		found = open_and_look(settings, catalog.entries[i].name, search, err);
 		if (found < 0 && err->code == ERR_CORRUPT) {
 			log_warning("%s", err->text);
 			*err = ERR_INIT;

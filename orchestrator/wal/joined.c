@@ -92,6 +92,27 @@ void wal_joined_add_member(struct wal_joined *wal, struct wal_reader *reader, ui
 				.db_term = term });
 }
 
+void wal_joined_drop_stores(struct wal_joined *wal)
+{
+	while (wal->count && !wal->slots[0].reader) {
+		wal->slots[0].source->free(wal->slots[0].source);
+		memmove(wal->slots, wal->slots + 1, --wal->count * sizeof(wal->slots[0]));
+	}
+}
+
+size_t wal_joined_timelines(const struct wal_joined *wal, uint64_t ids[WAL_SOURCES_MAX])
+{
+	size_t count = 0;
+
+	for (const struct slot *slot = wal->slots; slot < wal->slots + wal->count; slot++) {
+		size_t i = 0;
+		for (ids[count] = slot->cluster_id; ids[i] != ids[count];)
+			i++;
+		count += slot->reader && i == count;
+	}
+	return count;
+}
+
 static struct mark mark_of(const struct wal_entry *entry)
 {
 	return (struct mark){ entry->index, entry->term, crc32c(0, entry->data, entry->len) };

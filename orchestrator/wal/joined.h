@@ -51,6 +51,12 @@ int wal_joined_follow(struct wal_joined *wal, const struct etcd_db *base,
 /* Without a snapshot: chooses the timeline by its id (0: that of the first member), at its oldest entry. */
 void wal_joined_choose(struct wal_joined *wal, uint64_t cluster_id);
 
+/* Frees the sources that wal_joined_add() has taken.  Then choose a timeline again. */
+void wal_joined_drop_stores(struct wal_joined *wal);
+
+/* Writes the ids of the timelines that the members have a WAL of, and returns how many. */
+size_t wal_joined_timelines(const struct wal_joined *wal, uint64_t ids[WAL_SOURCES_MAX]);
+
 /* The id of the chosen timeline. */
 uint64_t wal_joined_cluster(const struct wal_joined *wal);
 

@@ -138,7 +138,7 @@ int browse_run(const struct browse_settings *settings, const char *name, browse_
 	       browse_fn *work, const void *arg, struct err *err)
 {
 	scoped(certificate) struct certificate certificate = { .ca = BUF_INIT(1) };
-	scoped(discovery) struct discovery discovery = { .arena = NULL };
+	scoped(discovery) struct discovery discovery = { .allow_failed_nodes = true };
 	scoped(plan) struct plan plan = { .arena = NULL };
 	struct playbook book;
 	struct browse browse = { .settings = settings,
@@ -151,8 +151,8 @@ int browse_run(const struct browse_settings *settings, const char *name, browse_
 						     : 0 };
 
 	if (drill_nodes_check_flags(settings->drill, err) ||
-	    plan_open(settings->drill->plan, name, &plan, err) || (look && look(&browse, err)) ||
-	    prepare_plan(&browse, &certificate, &book, err))
+	    plan_open(settings->drill->plan, name, &plan, &discovery, err) ||
+	    (look && look(&browse, err)) || prepare_plan(&browse, &certificate, &book, err))
 		return -1;
 	return play_browse(&browse, &book, work, err);
 }

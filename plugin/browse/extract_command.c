@@ -67,7 +67,7 @@ static int hint_other_snapshot(const struct browse *browse, struct object_argume
 	const struct options *opts = browse->arg;
 	const struct snapshot *own = &browse->plan->snapshot;
 	struct snapshot_search search = { .like = &own->metadata,
-					  .skip = opts->snapshot.at ? NULL : own->name,
+					  .skip = opts->pitr.at ? NULL : own->name,
 					  .look = has_object,
 					  .arg = wanted };
 	struct err ignored = ERR_INIT;

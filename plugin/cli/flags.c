@@ -111,7 +111,7 @@ const struct flag trial_flags[] = {
 	  "First of the three ports to use on each node" },
 	{ GROUP_ACTION, "upload-etcd", 0, FLAG_TEXT, OPTION(plan.etcd), "FILE",
 	  "Copy this etcd to the nodes (default: use the running etcd's binary)" },
-	{ GROUP_ACTION, "etcd", 0, FLAG_TEXT, OPTION(snapshot.etcd), "FILE",
+	{ GROUP_ACTION, "etcd", 0, FLAG_TEXT, OPTION(pitr.etcd), "FILE",
 	  "Run this etcd on the local machine, for the replay of --at or for drill --local" },
 	{ GROUP_ACTION, "etcdutl", 0, FLAG_TEXT, OPTION(plan.etcdutl), "FILE",
 	  "Copy this etcdutl to the nodes (default: take it from etcd's image, or from the node's "
@@ -146,7 +146,7 @@ const struct flag pitr_flags[] = {
 };
 
 const struct flag replay_flags[] = {
-	{ GROUP_ACTION, "etcd", 0, FLAG_TEXT, OPTION(snapshot.etcd), "FILE",
+	{ GROUP_ACTION, "etcd", 0, FLAG_TEXT, OPTION(pitr.etcd), "FILE",
 	  "With --at: replay on the local machine, with this etcd (default: on a node)" },
 	{ GROUP_ACTION, "etcdutl", 0, FLAG_TEXT, OPTION(plan.etcdutl), "FILE",
 	  "With --at: the etcdutl to use (default: the one beside etcd)" },

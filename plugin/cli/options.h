@@ -27,6 +27,7 @@ struct options {
 	struct discover_settings discover;
 	struct snapshot_keys keys; /* main() releases them */
 	struct snapshot_settings snapshot;
+	struct pitr_settings pitr;
 	struct prune_settings prune;
 	struct save_settings save;
 	struct monitoring_settings monitoring;

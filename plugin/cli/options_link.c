@@ -16,7 +16,8 @@ struct options *options_link(struct options *o)
 	o->discover.without = o->plan.without = &o->without;
 	o->plan.discover = &o->discover;
 	o->save.keys = o->snapshot.keys = &o->keys;
-	o->plan.snapshot = &o->snapshot;
+	o->plan.snapshot = o->pitr.snapshot = &o->snapshot;
+	o->plan.pitr = &o->pitr;
 	o->run.plan = o->drill.plan = &o->plan;
 	o->rebuild.plan = &o->plan;
 	o->run.rebuild = &o->rebuild;
@@ -27,10 +28,11 @@ struct options *options_link(struct options *o)
 	o->run.report = o->drill.report = o->report;
 	o->discover.file = o->save.file = o->args[0];
 	o->save.quiet = o->snapshot.quiet = o->print.quiet;
-	o->snapshot.at = o->at;
-	o->snapshot.discover = o->drill.local && !o->discover.nodes ? NULL : &o->discover;
-	o->snapshot.scratch = o->drill.scratch;
-	o->snapshot.etcdutl = o->plan.etcdutl;
+	o->pitr.at = o->at;
+	o->pitr.timeout_ms = o->timeout_ms;
+	o->pitr.discover = o->drill.local && !o->discover.nodes ? NULL : &o->discover;
+	o->pitr.scratch = o->drill.scratch;
+	o->pitr.etcdutl = o->plan.etcdutl;
 	o->store.shares_memory = o->save.all_members;
 	o->prune.dry_run = options_is_dry_run(o);
 
@@ -39,8 +41,8 @@ struct options *options_link(struct options *o)
 	o->without.names_unstarted = text_same(o->command, "resume");
 	o->discover.warns_of_restore = text_same(o->command, "restore");
 	if (text_same(o->command, "rebuild")) /* blank hosts have no WAL */
-		o->snapshot.discover = NULL;
+		o->pitr.discover = NULL;
 	o->plan.refuses_corrupt = options_takes(o, "force-corrupt");
-	o->snapshot.backups_only = text_same(o->command, "drill");
+	o->pitr.backups_only = text_same(o->command, "drill");
 	return o;
 }

@@ -1,5 +1,5 @@
-#include "pitr/pitr.h"
 #include "plugin/cli/output.h"
+#include "plugin/cli/recover.h"
 
 static const char *time_of(struct arena *arena, uint64_t ms)
 {
@@ -7,12 +7,6 @@ static const char *time_of(struct arena *arena, uint64_t ms)
 
 	time_text(ms / 1000, when);
 	return arena_strdup(arena, when);
-}
-
-const char *recovery_point_text(struct arena *arena, const struct recovery_point *found)
-{
-	return arena_printf(arena, "revision %llu, at %s", (unsigned long long)found->revision,
-			    found->time_ms ? time_of(arena, found->time_ms) : "an unknown time");
 }
 
 static void show_changes(struct arena *arena, const char *name, const struct change changes[],

@@ -237,8 +237,8 @@ static int prepare_local_drill(struct drill *d, const struct temp_dir *scratch,
 	struct play_ctx *ctx = &d->plan.ctx;
 	const char *tool_version;
 
-	drill->etcd = find_program(d, d->settings->plan->snapshot->etcd, "etcd", "--version",
-				   scratch, &d->report.etcd, err);
+	drill->etcd = find_program(d, d->settings->plan->pitr->etcd, "etcd", "--version", scratch,
+				   &d->report.etcd, err);
 	ctx->etcdutl = drill->etcd ? find_program(d, d->settings->plan->etcdutl, "etcdutl",
 						  "version", scratch, &tool_version, err)
 				   : NULL;

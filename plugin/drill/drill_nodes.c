@@ -8,7 +8,7 @@ enum { LIMIT_S = 3600, CERTIFICATE_HOURS = 25, LOWEST_PORT = 1024, HIGHEST_PORT 
 
 int drill_nodes_check_flags(const struct drill_settings *settings, struct err *err)
 {
-	const struct snapshot_settings *snapshot = settings->plan->snapshot;
+	const struct pitr_settings *pitr = settings->plan->pitr;
 	unsigned members = settings->members ? settings->members : CLUSTER_MEMBERS_MAX;
 
 	if (!settings->local && (settings->members || settings->scratch))
@@ -16,7 +16,7 @@ int drill_nodes_check_flags(const struct drill_settings *settings, struct err *e
 			       "--%s requires --local: a drill on the nodes uses the cluster's "
 			       "members and their disks",
 			       settings->members ? "members" : "scratch");
-	if (settings->local ? settings->plan->etcd != NULL : snapshot->etcd && !snapshot->at)
+	if (settings->local ? settings->plan->etcd != NULL : pitr->etcd && !pitr->at)
 		return err_set(err, ERR_USAGE,
 			       "--etcd is for the local machine (--local, --at), and --upload-etcd "
 			       "for the nodes");

@@ -1,4 +1,5 @@
 #include "plugin/cli/output.h"
+#include "plugin/cli/recover.h"
 #include "plugin/drill/drill.h"
 #include "store/verify.h"
 
@@ -119,8 +120,8 @@ int drill_snapshot_read(struct drill *d, struct err *err)
 	uint64_t began = now_ms();
 
 	progress_line(&progress, "reading %s", d->report.snapshot);
-	int failed =
-		snapshot_open_known(d->settings->plan->snapshot, d->report.snapshot, snapshot, err);
+	int failed = recover_snapshot(d->settings->plan->pitr, d->report.snapshot,
+				      d->settings->local ? NULL : &d->discovery, snapshot, err);
 	v.shown = snapshot->shown ? snapshot->shown : d->report.snapshot;
 	if (failed)
 		verify_add(&v, false, "stored object", "%s", err->text);

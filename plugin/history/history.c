@@ -1,151 +1,88 @@
 #include "plugin/history/history.h"
 
-#include "pitr/cluster_wal.h"
-#include "pitr/wal_archive.h"
-#include "store/clusters.h"
-#include "store/latest_snapshot.h"
+#include "pitr/sources.h"
 #include "wal/lease_clock.h"
 
-#include <stdlib.h>
-
 struct reading {
-	const struct snapshot_settings *settings;
 	const struct change_filter *filter;
 	struct history *out;
-	struct decoder_settings keys;
-	struct store *store;
-	struct catalog catalog;
-	struct wal_archive archive;
-	struct wal_joined *wal;
+	struct sources sources;
+	struct snapshot base; /* only its metadata, which the sources borrow */
 	struct lease_clock clock;
 
 	struct wal_applier *from_base; /* NULL: there is no base */
 	uint64_t base_index;
 };
 
-static void reading_scoped(struct reading **reading)
+static void reading_scoped(struct reading *r)
 {
-	struct reading *r = *reading;
-
 	wal_applier_free(r->from_base);
-	wal_joined_free(r->wal);
-	wal_archive_release(&r->archive);
-	catalog_release(&r->catalog);
-	store_close(r->store);
-	free(r);
+	sources_release(&r->sources);
+	snapshot_release(&r->base);
 }
 
-/* The newest snapshot of a timeline that was taken by then, or else its oldest; NULL: it has none. */
-static const struct catalog_entry *snapshot_at(const struct catalog *catalog, uint64_t cluster_id,
-					       uint64_t ms)
+/* Puts the keys of r->base into r->from_base. */
+static int follow_base(struct reading *r, struct err *err)
 {
-	const struct catalog_entry *best = NULL;
-
-	for (const struct catalog_entry *e = catalog->entries;
-	     e < catalog->entries + catalog->count; e++)
-		if (e->state == CATALOG_OK && e->metadata.cluster.id == cluster_id &&
-		    (!best || best->metadata.taken_at * 1000 > ms))
-			best = e;
-	return best;
-}
-
-/* The nodes' timeline; without nodes that of `latest`; an earlier one if --until lies in it. */
-static int choose_timeline(struct reading *r, uint64_t *id, struct err *err)
-{
-	const struct store_options *store = r->settings->store;
-	const struct catalog_entry *own = snapshot_at(&r->catalog, *id, UINT64_MAX);
-	const struct catalog_entry *end = r->catalog.entries + r->catalog.count;
-
-	if (!*id) {
-		const char *latest = latest_snapshot_name(
-			r->store, store->from, store->cluster_name, false, r->out->arena, err);
-		if (!latest)
-			return err_in(err, "%s", store->from);
-		for (const struct catalog_entry *e = r->catalog.entries; e < end; e++)
-			own = text_same(e->name, latest) ? e : own;
-		*id = own ? own->metadata.cluster.id : 0;
-	}
-	for (const struct catalog_entry *e = r->catalog.entries; own && e < end; e++)
-		if (e->state == CATALOG_OK && e->metadata.taken_at * 1000 <= r->filter->until_ms &&
-		    clusters_same(&e->metadata, &own->metadata)) {
-			*id = e->metadata.cluster.id;
-			break;
-		}
-	return 0;
-}
-
-/* Its keys go into r->from_base, so the snapshot is open only meanwhile. */
-static int start_from(struct reading *r, const char *name, struct err *err)
-{
-	scoped(snapshot) struct snapshot snapshot = { .file.fd = -1 };
+	const struct snapshot *base = &r->base;
 	scoped(bolt_map) struct bolt_map map = { 0 };
 	scoped(etcd_db) struct etcd_db db = { 0 };
 	struct etcd_db_info info;
 
-	if (snapshot_open(r->settings, name, &snapshot, err))
-		return -1;
-	if (bolt_map_open(snapshot.file.fd, snapshot.file.db_size, &map, err) ||
+	if (bolt_map_open(base->file.fd, base->file.db_size, &map, err) ||
 	    etcd_db_read(&map, &db, &info, err) ||
-	    wal_joined_follow(r->wal, &db, &info, snapshot.metadata.cluster.id, err) ||
+	    wal_joined_follow(r->sources.wal, &db, &info, base->metadata.cluster.id, err) ||
 	    !(r->from_base = wal_applier_new(&db, &info, err)))
-		return err_in(err, "%s", snapshot.shown);
+		return err_in(err, "%s", base->shown);
 	r->base_index = info.consistent_index;
 	r->clock.prefix = arena_strdup(r->out->arena, db.prefix);
-	r->out->base = arena_strdup(r->out->arena, snapshot.shown);
-	if (!snapshot.metadata.taken_at || snapshot.metadata.taken_at * 1000 > r->filter->since_ms)
-		wal_joined_seek(r->wal, 0);
+	r->out->base = arena_strdup(r->out->arena, base->shown);
+	if (!base->metadata.taken_at || base->metadata.taken_at * 1000 > r->filter->since_ms)
+		wal_joined_seek(r->sources.wal, 0);
 	return 0;
 }
 
-/* The series of this snapshot, and those that began after gaps in its timeline. */
-static void add_archive(struct reading *r, const struct catalog_entry *base)
+static int start_from(struct reading *r, const char *name, struct err *err)
 {
-	const struct wal_segment *series, *added = NULL;
-
-	for (const struct catalog_entry *e = r->catalog.entries; e <= base; e++)
-		if (e->state == CATALOG_OK && e->metadata.cluster.id == base->metadata.cluster.id &&
-		    wal_archive_chain(&r->archive, &e->metadata, &series) && series != added) {
-			wal_joined_add(r->wal,
-				       wal_archive_source(&r->archive, &e->metadata, &r->keys),
-				       e->metadata.cluster.id);
-			added = series;
-		}
+	snapshot_release(&r->base);
+	if (snapshot_open_known(r->sources.settings, name, &r->base, err))
+		return -1;
+	if (!r->sources.candidates.first) /* the user has named it */
+		sources_use_archive(&r->sources, &r->base.metadata);
+	if (follow_base(r, err))
+		return -1;
+	snapshot_file_close(&r->base.file);
+	return 0;
 }
 
 /* Tries the snapshot before --since, then the newest: the nodes keep only some hours of WAL. */
-static int start_from_store(struct reading *r, const char *name, struct err *err)
+static int start_from_store(struct reading *r, struct err *err)
 {
-	const struct store_options *store = r->settings->store;
-	const uint64_t times[] = { r->filter->since_ms,
-				   r->filter->until_ms ? r->filter->until_ms : UINT64_MAX };
-	const struct catalog_entry *tried = NULL;
-	uint64_t id = wal_joined_cluster(r->wal);
+	const struct recovery_target since = { TARGET_TIME, r->filter->since_ms },
+				     until = { r->filter->until_ms ? TARGET_TIME : TARGET_LAST,
+					       r->filter->until_ms };
+	const uint64_t present = wal_joined_cluster(r->sources.wal);
+	struct sources *s = &r->sources;
+	struct err why = ERR_INIT;
 
-	if (store_options_open(store, store->from, -1, &r->store, err) ||
-	    catalog_read(r->store, &r->catalog, err) ||
-	    wal_archive_list(r->store, &r->archive, err))
-		return -1;
-	for (size_t i = 0; name && i < r->catalog.count; i++)
-		if (r->catalog.entries[i].state == CATALOG_OK &&
-		    text_same(r->catalog.entries[i].name, name))
-			add_archive(r, &r->catalog.entries[i]);
-	if (name)
-		return start_from(r, name, err);
-	if (choose_timeline(r, &id, err))
-		return -1;
-	for (size_t i = 0; i < 2 && !r->from_base; i++) {
-		const struct catalog_entry *base = snapshot_at(&r->catalog, id, times[i]);
-		struct err why = ERR_INIT;
-		if (!base || base == tried)
-			continue;
-		if (!tried)
-			add_archive(r, base);
-		tried = base;
-		if (start_from(r, base->name, &why))
-			print_warning("%s", why.text);
+	/* the nodes' WAL is of use even if a store that was read has no snapshot for it */
+	if (sources_list_snapshots(s, present, &why) && (!present || !s->catalog_is_read)) {
+		*err = why;
+		return err_in(err, "%s", s->settings->store->from);
 	}
+	const uint64_t timeline = sources_choose_timeline(s, until, present);
+	const struct catalog_entry *before = base_snapshot_choose(s->candidates, since, timeline);
+	const struct catalog_entry *bases[] = {
+		before ? before : base_snapshot_oldest(s->candidates, timeline),
+		base_snapshot_choose(s->candidates, until, timeline)
+	};
+	if (bases[0])
+		sources_use_archive(s, &bases[0]->metadata);
+	for (size_t i = 0; i < 2 && !r->from_base; i++)
+		if (bases[i] && (!i || bases[1] != bases[0]) && start_from(r, bases[i]->name, &why))
+			print_warning("%s", why.text);
 	if (!r->from_base)
-		wal_joined_choose(r->wal, id);
+		wal_joined_choose(r->sources.wal, timeline);
 	return 0;
 }
 
@@ -165,7 +102,7 @@ static int read_stretch(struct reading *r, struct err *err)
 	uint64_t last_stamp = r->clock.count;
 	int got;
 
-	while ((got = wal_joined_next(r->wal, &entry, err)) == 1) {
+	while ((got = wal_joined_next(r->sources.wal, &entry, err)) == 1) {
 		if (r->from_base && entry.index == r->base_index + 1) {
 			wal_applier_free(applier);
 			applier = r->from_base;
@@ -189,34 +126,32 @@ static int read_stretch(struct reading *r, struct err *err)
 	return got;
 }
 
-int history_read(struct discovery *d, const struct snapshot_settings *settings, const char *name,
-		 const struct change_filter *filter, struct history *out, struct err *err)
+int history_read(const struct discovery *d, const struct snapshot_settings *settings,
+		 const char *name, const struct change_filter *filter, struct history *out,
+		 struct err *err)
 {
-	scoped(reading) struct reading *r = mem_zalloc(sizeof(*r));
+	scoped(reading) struct reading reading = { filter, out, .sources.settings = settings,
+						   .base.file.fd = -1 };
+	struct reading *r = &reading;
 	int got;
 
 	*out = (struct history){ .arena = arena_new() };
-	r->settings = settings;
-	r->filter = filter;
-	r->out = out;
-	r->keys = (struct decoder_settings){ &settings->keys->identities,
-					     &settings->keys->passphrase, MEMORY_MAX };
-	r->clock.prefix = d ? discover_key_prefix(d) : OBJECT_PREFIX_DEFAULT;
-	if (snapshot_keys_read(settings->keys, err))
+	if (snapshot_keys_read(settings->keys, err) ||
+	    (settings->store->from && sources_list_archive(&r->sources, NULL, err)))
 		return -1;
-	r->wal = cluster_wal_open(d, NULL, 0);
-	wal_joined_choose(r->wal, 0);
-	if (settings->store->from ? start_from_store(r, name, err)
-				  : name && start_from(r, name, err))
+	sources_open_nodes(&r->sources, d);
+	r->clock.prefix = r->sources.key_prefix;
+	wal_joined_choose(r->sources.wal, 0);
+	if (name ? start_from(r, name, err) : settings->store->from && start_from_store(r, err))
 		return -1;
 
 	out->changes = changes_new(r->clock.prefix, filter);
 	while (!(got = read_stretch(r, err))) {
-		out->end = *wal_joined_end(r->wal);
+		out->end = *wal_joined_end(r->sources.wal);
 		if (!out->end.resumes)
 			break;
 		out->gaps = arena_join_list(out->arena, out->gaps, "; ", out->end.why);
-		wal_joined_seek(r->wal, out->end.resumes);
+		wal_joined_seek(r->sources.wal, out->end.resumes);
 		out->end = (struct wal_end){ .kind = WAL_COMPLETE };
 	}
 	if (got < 0)

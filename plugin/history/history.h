@@ -28,8 +28,9 @@ struct history {
  * filter->deleted this is "what was deleted lately, and at which revision did that begin".
  * Always release *out.  -1: there is no WAL at all (CAUSE_MISSING), `name` is of no use, CANCELLED.
  */
-int history_read(struct discovery *d, const struct snapshot_settings *settings, const char *name,
-		 const struct change_filter *filter, struct history *out, struct err *err);
+int history_read(const struct discovery *d, const struct snapshot_settings *settings,
+		 const char *name, const struct change_filter *filter, struct history *out,
+		 struct err *err);
 
 void history_release(struct history *history);
 #define history_scoped history_release

@@ -6,6 +6,7 @@
 #include "db/db_diff.h"
 #include "plugin/cli/options.h"
 #include "plugin/cli/progress.h"
+#include "plugin/cli/recover.h"
 #include "store/clusters.h"
 #include "store/open_snapshot.h"
 
@@ -37,19 +38,28 @@ static struct side *side_new(void)
 	return side;
 }
 
-/* Neither a name nor a point in time: the live cluster. */
-static int open_side(const struct options *opts, const char *name, const char *at,
-		     struct side *side, struct err *err)
+static int open_live(const struct options *opts, struct discovery *cluster, struct snapshot *out,
+		     struct err *err)
 {
-	struct snapshot_settings settings = opts->snapshot;
+	if (discover_once(&opts->discover, NULL, cluster, err))
+		return -1;
+	discover_log_warnings(cluster);
+	return live_snapshot_open(&opts->discover, cluster, opts->print.quiet, out, err);
+}
+
+/* Neither a name nor a point in time: the live cluster.  `cluster` is NULL without --live. */
+static int open_side(const struct options *opts, const char *name, const char *at,
+		     struct discovery *cluster, struct side *side, struct err *err)
+{
+	struct pitr_settings settings = opts->pitr;
 	const struct progress progress = { .quiet = opts->print.quiet };
 	struct snapshot *snapshot = &side->snapshot;
 
 	settings.at = at;
 	if (name)
 		progress_line(&progress, "reading %s", name);
-	if (name || at ? snapshot_open(&settings, name, snapshot, err)
-		       : live_snapshot_open(&opts->discover, opts->print.quiet, snapshot, err))
+	if (name || at ? recover_snapshot(&settings, name, cluster, snapshot, err)
+		       : open_live(opts, cluster, snapshot, err))
 		return -1;
 	progress_line(&progress, "reading the objects of %s",
 		      name ? name
@@ -259,6 +269,8 @@ static int print_diff(const struct side *from, const struct side *to, const stru
 static int cmd_diff(const struct options *opts, struct err *err)
 {
 	scoped(side) struct side *from = side_new(), *to = side_new();
+	scoped(discovery) struct discovery live = { .arena = NULL };
+	struct discovery *cluster = opts->live ? &live : NULL;
 	scoped(db_diff) struct db_diff d = { 0 };
 	const struct diff_options diff_options = {
 		.names = opts->names || opts->print.output == OUTPUT_NAME ? DIFF_NAMES_MAX : 0,
@@ -270,8 +282,8 @@ static int cmd_diff(const struct options *opts, struct err *err)
 			       "diff takes two snapshots, or one and --live or --at");
 	/* without a store, a point in time can only go on from the first snapshot */
 	const char *second = opts->args[opts->at && !opts->live && !opts->store.from ? 0 : 1];
-	if (open_side(opts, opts->args[0], opts->live ? opts->at : NULL, from, err) ||
-	    open_side(opts, second, opts->live ? NULL : opts->at, to, err))
+	if (open_side(opts, opts->args[0], opts->live ? opts->at : NULL, cluster, from, err) ||
+	    open_side(opts, second, opts->live ? NULL : opts->at, cluster, to, err))
 		return -1;
 	const struct metadata *one = &from->snapshot.metadata, *other = &to->snapshot.metadata;
 	if (one->cluster.name && other->cluster.name && clusters_differ(one, other))

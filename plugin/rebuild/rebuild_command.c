@@ -88,7 +88,7 @@ static const struct flag rebuild_flags[] = {
 	  "Afterwards, write an administrator's kubeconfig to this new file" },
 	{ GROUP_ACTION, "assume-down", 0, FLAG_BOOL, OPTION(without.assume_down), NULL,
 	  "Assume that whatever answers at the old addresses is not an old control plane" },
-	{ GROUP_ACTION, "etcd", 0, FLAG_TEXT, OPTION(snapshot.etcd), "FILE",
+	{ GROUP_ACTION, "etcd", 0, FLAG_TEXT, OPTION(pitr.etcd), "FILE",
 	  "With --at: the etcd that replays the log on the local machine (default: from the "
 	  "PATH)" },
 	{ GROUP_ACTION, "force-signer", 0, FLAG_BOOL, OPTION(snapshot.force_signer), NULL,

@@ -112,7 +112,7 @@ int rebuild_open(const struct rebuild_settings *settings, const char *name, stru
 {
 	out->arena = arena_new();
 	if (snapshot_keys_read(settings->plan->snapshot->keys, err) ||
-	    plan_open(settings->plan, name, plan, err) || plan_read_keys(plan, err))
+	    plan_open(settings->plan, name, plan, NULL, err) || plan_read_keys(plan, err))
 		return -1;
 	if (plan_metadata(plan) && cluster_is_external(&plan_metadata(plan)->cluster))
 		return refuse_external(err);

@@ -3,9 +3,9 @@
 
 #include "cluster/discover_parts.h"
 #include "cluster/etcd_versions.h"
+#include "cluster/signer_check.h"
 #include "kube/kube_api.h"
-#include "pitr/pitr.h"
-#include "plugin/restore/plan_signature.h"
+#include "plugin/cli/recover.h"
 #include "plugin/restore/restart_kubelets.h"
 
 #include <stdlib.h>
@@ -171,8 +171,8 @@ int rebuild_plan(const struct rebuild_settings *settings, struct rebuild *r, str
 	if (!check_same_cluster(settings->plan, r, plan, &same))
 		check_version(settings, r, plan, d->cluster.kubernetes_version, &same);
 	preflight_add(checks, "snapshot", &same);
-	if (plan_signature_check(settings->plan, plan, d, &signature) ||
-	    !plan_signature_doubt(plan, d))
+	if (signer_check(settings->plan->snapshot, &plan->snapshot, d, &signature) ||
+	    !signer_doubt(&plan->snapshot, d))
 		preflight_add(checks, "signature", &signature);
 	etcd_versions_check_storage(d, plan->snapshot.file.info.storage_version, &storage);
 	preflight_add(checks, "storage", &storage);
@@ -277,7 +277,7 @@ void rebuild_show(const struct rebuild *r, const struct plan *plan, struct disco
 		  bool wide)
 {
 	const struct metadata *metadata = plan_metadata(plan);
-	const char *doubt = plan_signature_doubt(plan, d), *gone = NULL;
+	const char *doubt = signer_doubt(&plan->snapshot, d), *gone = NULL;
 	char when[21] = "an unknown time", size[16];
 
 	if (metadata)

@@ -4,7 +4,6 @@
 #include "base/text.h"
 #include "etcd/etcd_alarm.h"
 #include "etcd/etcd_names.h"
-#include "pitr/pitr.h"
 #include "plugin/cli/output.h"
 #include "plugin/restore/plan.h"
 

@@ -5,11 +5,11 @@
 #include "base/tree.h"
 #include "cluster/etcd_versions.h"
 #include "cluster/fingerprints.h"
+#include "cluster/signer_check.h"
 #include "kube/kube_api.h"
-#include "pitr/pitr.h"
 #include "plugin/cli/output.h"
+#include "plugin/cli/recover.h"
 #include "plugin/restore/missing_members.h"
-#include "plugin/restore/plan_signature.h"
 #include "steps/run_state.h"
 #include "store/verify.h"
 
@@ -32,6 +32,7 @@ void plan_release(struct plan *plan)
 {
 	if (!plan->arena)
 		return;
+	kube_free(plan->front);
 	snapshot_release(&plan->snapshot);
 	arena_free(plan->arena);
 	plan->arena = NULL;
@@ -53,10 +54,12 @@ static int read_snapshot(const struct plan_settings *settings, struct plan *plan
 }
 
 int plan_open(const struct plan_settings *settings, const char *name, struct plan *plan,
-	      struct err *err)
+	      struct discovery *discovery, struct err *err)
 {
 	plan_begin(plan);
-	if (snapshot_open_unhashed(settings->snapshot, name, &plan->snapshot, err) ||
+	if ((settings->pitr->at
+		     ? recover_snapshot(settings->pitr, name, discovery, &plan->snapshot, err)
+		     : snapshot_open_unhashed(settings->snapshot, name, &plan->snapshot, err)) ||
 	    verify_pages(&plan->snapshot, err) || read_snapshot(settings, plan, err)) {
 		plan_release(plan);
 		return -1;
@@ -216,13 +219,12 @@ void plan_measure_again(struct plan *plan, const struct discovery *discovery)
 /* In slices: a second Ctrl-C, which stops at once, is noticed between them. */
 static int front_ready(void *arg, uint64_t deadline, struct err *err)
 {
-	const struct discovery *discovery = arg;
+	const struct plan *plan = arg;
 
 	for (;;) {
-		if (!kube_wait_ready(discovery->front, deadline_sooner(deadline, FRONT_SLICE_MS),
-				     err))
+		if (!kube_wait_ready(plan->front, deadline_sooner(deadline, FRONT_SLICE_MS), err))
 			return 0;
-		fleet_cancelled(discovery->fleet);
+		fleet_cancelled(plan->fleet);
 		if (err->code == ERR_CANCELLED || now_ms() >= deadline)
 			return -1;
 	}
@@ -232,19 +234,20 @@ static int front_ready(void *arg, uint64_t deadline, struct err *err)
  * At the end the address that users have is asked, too, if it is known: as a rule that of a load
  * balancer.
  */
-static void find_front(const struct kube_settings *kube, struct play_ctx *ctx,
-		       struct discovery *discovery)
+static void find_front(const struct kube_settings *kube, struct plan *plan,
+		       const struct discovery *discovery)
 {
 	struct err ignored = ERR_INIT;
 
 	if (discovery->named_nodes && !kube->kubeconfig && !kube->context)
 		return;
-	discovery->front = kube_new(kube, &ignored);
-	if (!discovery->front)
+	plan->front = kube_new(kube, &ignored);
+	if (!plan->front)
 		return;
-	discovery->front->cancel_fd = discovery->nodes[0].cancel_fd;
-	ctx->endpoint_ready = front_ready;
-	ctx->endpoint_arg = discovery;
+	plan->front->cancel_fd = discovery->nodes[0].cancel_fd;
+	plan->fleet = discovery->fleet;
+	plan->ctx.endpoint_ready = front_ready;
+	plan->ctx.endpoint_arg = plan;
 }
 
 int plan_members_read(struct plan *plan, struct discovery *discovery, struct err *err)
@@ -321,14 +324,14 @@ void plan_use_snapshot(const struct plan_settings *settings, struct plan *plan,
 	measure_loss(plan, discovery);
 	if (settings->bump_revision == CHOICE_FALSE)
 		ctx->bump_revision = 0;
-	find_front(settings->discover->kube, &plan->ctx, discovery);
+	find_front(settings->discover->kube, plan, discovery);
 	after_restore_ask(plan, discovery);
 }
 
 int plan_find_cluster(const struct discover_settings *settings, const struct metadata *inventory,
 		      struct discovery *out, struct err *err)
 {
-	if (discover(settings, inventory, out, err))
+	if (discover_once(settings, inventory, out, err))
 		return -1;
 	if (out->node_with_other_ca && !out->allow_all_failures)
 		return err_set(err, ERR_UNSAFE,
@@ -347,7 +350,7 @@ int plan_without_snapshot(const struct plan_settings *settings, struct plan *pla
 	plan->ctx.etcdutl = settings->etcdutl;
 	plan->ctx.operator= plan_operator(plan->arena);
 	measure_loss(plan, discovery);
-	find_front(settings->discover->kube, &plan->ctx, discovery);
+	find_front(settings->discover->kube, plan, discovery);
 	return 0;
 }
 
@@ -382,11 +385,10 @@ static int keep_answering(const char *node, struct discovery *d, struct err *err
 int plan_for_browse(const struct plan_settings *settings, const char *node, struct plan *plan,
 		    struct discovery *discovery, struct err *err)
 {
-	discovery->allow_failed_nodes = true;
 	if (plan_find_cluster(settings->discover, plan_metadata(plan), discovery, err) ||
 	    keep_answering(node, discovery, err) ||
 	    cluster_members_check(&discovery->cluster, err) ||
-	    plan_signature_check(settings, plan, discovery, err) ||
+	    signer_check(settings->snapshot, &plan->snapshot, discovery, err) ||
 	    plan_check_metadata(settings, plan_metadata(plan), &discovery->cluster, err) ||
 	    (!settings->etcd &&
 	     etcd_versions_check_storage(discovery, plan->snapshot.file.info.storage_version, err)))

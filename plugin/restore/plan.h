@@ -7,12 +7,12 @@
 
 #include "base/err.h"
 #include "cluster/discover.h"
+#include "pitr/pitr.h"
 #include "play/play.h"
 #include "plugin/cli/output.h"
 #include "plugin/restore/after_restore.h"
 #include "plugin/restore/missing_members.h"
 #include "steps/step.h"
-#include "store/open_snapshot.h"
 
 /* Room for what is written between a member's answer and the stop of everything. */
 enum { BUMP_MARGIN = 1000000 };
@@ -21,6 +21,7 @@ struct plan_settings {
 	const struct discover_settings *discover;
 	const struct without_settings *without;
 	const struct snapshot_settings *snapshot;
+	const struct pitr_settings *pitr;
 	const char *etcdutl, *etcd, *restart_kubelets;
 	const char *file; /* --plan */
 	enum choice bump_revision;
@@ -38,6 +39,8 @@ struct plan {
 	uint64_t lost_changes; /* written since the snapshot */
 	bool wal_goes_on;      /* see plan_look_further() */
 	struct after_restore after;
+	struct kube *front; /* the API at the kubeconfig's address; NULL if unknown or not needed */
+	struct fleet *fleet; /* the discovery's, whose signals end the wait for `front` */
 };
 
 /* An empty plan with an arena; plan_release frees it. */
@@ -47,11 +50,11 @@ void plan_release(struct plan *plan);
 #define plan_scoped plan_release
 
 /*
- * Begins a plan with the snapshot that the user named, and proves it: see snapshot_open and
- * after_restore_read.  Asks no node.
+ * Begins a plan with the snapshot that the user named, and proves it: see recover_snapshot(), which
+ * takes `discovery`, and after_restore_read().  Without --at it asks no node.
  */
 int plan_open(const struct plan_settings *settings, const char *name, struct plan *plan,
-	      struct err *err);
+	      struct discovery *discovery, struct err *err);
 
 /*
  * For a restore, after plan_open: checks every page of the snapshot, and reads the hash that the
@@ -72,7 +75,7 @@ static inline const struct metadata *plan_metadata(const struct plan *plan)
 }
 
 /*
- * As discover(), but refuses (UNSAFE) a node of another cluster, unless
+ * As discover_once(), but refuses (UNSAFE) a node of another cluster, unless
  * allow_all_failures leaves that to the caller.
  */
 int plan_find_cluster(const struct discover_settings *settings, const struct metadata *inventory,

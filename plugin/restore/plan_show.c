@@ -2,10 +2,11 @@
 #include "plugin/restore/plan.h"
 
 #include "cluster/cluster_uid.h"
+#include "cluster/database_files.h"
 #include "cluster/other_etcd.h"
-#include "pitr/pitr.h"
+#include "cluster/signer_check.h"
 #include "plugin/cli/output.h"
-#include "plugin/restore/plan_signature.h"
+#include "plugin/cli/recover.h"
 
 const char *plan_no_answer(const struct discovery *discovery)
 {
@@ -79,9 +80,10 @@ void plan_show_loss(const struct plan *plan, const struct discovery *discovery)
 void plan_look_further(const struct plan_settings *settings, struct plan *plan,
 		       struct discovery *discovery)
 {
-	plan->wal_goes_on = !plan->snapshot.recovery &&
-			    (!has_leader(discovery) || cluster_is_emptied(discovery)) &&
-			    pitr_has_later_changes(settings->snapshot, &plan->snapshot, discovery);
+	if (plan->snapshot.recovery || (has_leader(discovery) && !cluster_is_emptied(discovery)))
+		return;
+	database_files_survey(discovery, false);
+	plan->wal_goes_on = pitr_has_later_changes(settings->pitr, &plan->snapshot, discovery);
 }
 
 /* What was in another etcd then is not in the snapshot.  What is there now is not replaced. */
@@ -155,7 +157,7 @@ static void show_members(const struct plan *plan, bool wide)
 void plan_show(const struct plan *plan, const struct discovery *discovery, bool wide)
 {
 	const struct cluster *cluster = &discovery->cluster;
-	const char *doubt = plan_signature_doubt(plan, discovery);
+	const char *doubt = signer_doubt(&plan->snapshot, discovery);
 	const struct recovery *recovery = plan->snapshot.recovery;
 	char when[32] = "an unknown time", size[16];
 	struct err other = ERR_INIT;

@@ -5,11 +5,11 @@
 #include "cluster/discover.h"
 #include "cluster/etcd_versions.h"
 #include "cluster/fingerprints.h"
+#include "cluster/signer_check.h"
 #include "play/play.h"
 #include "plugin/cli/output.h"
 #include "plugin/restore/missing_members.h"
 #include "plugin/restore/plan_document.h"
-#include "plugin/restore/plan_signature.h"
 #include "plugin/restore/restart_kubelets.h"
 
 #include <string.h>
@@ -170,10 +170,10 @@ static void check_all_nodes(struct preflight *p, const struct discovery *discove
 static void check_signature(const struct plan_settings *settings, const struct plan *plan,
 			    const struct discovery *discovery, struct preflight *p)
 {
-	const char *doubt = plan_signature_doubt(plan, discovery);
+	const char *doubt = signer_doubt(&plan->snapshot, discovery);
 	struct err err = ERR_INIT;
 
-	if (!plan_signature_check(settings, plan, discovery, &err) && doubt)
+	if (!signer_check(settings->snapshot, &plan->snapshot, discovery, &err) && doubt)
 		skip_cluster_check(p, "signature", doubt);
 	else
 		preflight_add(p, "signature", &err);
@@ -282,7 +282,6 @@ int preflight_cluster(const struct plan_settings *settings, struct plan *plan,
 		      struct discovery *discovery, struct preflight *out, struct err *err)
 {
 	*out = (struct preflight){ .arena = plan->arena };
-	discovery->allow_all_failures = true;
 	if (plan_find_cluster(settings->discover, plan_metadata(plan), discovery, err))
 		return -1;
 	preflight_found(settings, plan, discovery, out);

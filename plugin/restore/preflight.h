@@ -33,7 +33,7 @@ struct preflight {
 };
 
 /*
- * Logs in to every node and checks whether they are one cluster, which can take the snapshot; then
+ * Finds the cluster, which must have allow_all_failures set, and checks whether they are one cluster, which can take the snapshot; then
  * the plan's context is complete.  What fails is noted in *out.  -1: nothing could be checked (as
  * discover()).
  */

@@ -51,9 +51,10 @@ static int dry_run(const struct options *opts, struct plan *plan, struct discove
 
 static int cmd_restore(const struct options *opts, struct err *err)
 {
-	scoped(discovery) struct discovery discovery = { .arena = NULL };
+	scoped(discovery) struct discovery discovery = { .allow_all_failures = true };
 	scoped(plan) struct plan plan = { .arena = NULL };
 	const struct progress progress = { .quiet = opts->print.quiet };
+	const bool needs_nodes = !text_same(opts->dry_run, "client");
 	struct preflight checks;
 	struct playbook book;
 
@@ -66,8 +67,8 @@ static int cmd_restore(const struct options *opts, struct err *err)
 	/* Prove the snapshot before anything is sent to a node. */
 	if (opts->arg_count)
 		progress_line(&progress, "reading %s", opts->args[0]);
-	if (plan_open(&opts->plan, opts->args[0], &plan, err) || plan_read_keys(&plan, err) ||
-	    run_playbook_read(&plan, "restore", &book, err))
+	if (plan_open(&opts->plan, opts->args[0], &plan, needs_nodes ? &discovery : NULL, err) ||
+	    plan_read_keys(&plan, err) || run_playbook_read(&plan, "restore", &book, err))
 		return -1;
 
 	progress_line(&progress, "checking every node");
@@ -100,7 +101,7 @@ static const struct flag restore_flags[] = {
 	  "looks at every node" },
 	{ GROUP_ACTION, "plan", 0, FLAG_TEXT, OPTION(plan.file), "FILE",
 	  "Stop unless cluster and snapshot are as in this plan, made by --dry-run -o yaml" },
-	{ GROUP_ACTION, "etcd", 0, FLAG_TEXT, OPTION(snapshot.etcd), "FILE",
+	{ GROUP_ACTION, "etcd", 0, FLAG_TEXT, OPTION(pitr.etcd), "FILE",
 	  "With --at: replay on the local machine, with this etcd (default: on a node)" },
 	{ GROUP_ACTION, "force-unlisted-member", 0, FLAG_BOOL, OPTION(plan.force_unlisted_member),
 	  NULL, "Make a node a member again although the other members do not list it" },

@@ -282,8 +282,7 @@ static int resume_run(const struct options *opts, const char *run, struct err *e
 			     "and begun "
 			     "again.");
 		const int undone = undo_run(opts, &plan, &discovery, &earlier, &book, err);
-		fleet_free(discovery.fleet); /* it has caught the signals */
-		discovery.fleet = NULL;
+		discovery_release(&discovery); /* it has caught the signals */
 		return undone ? undone : restore_again(opts, recovery, err);
 	}
 	show_what_is_lost(&plan, &discovery, &earlier);

@@ -5,6 +5,7 @@
 #include "cluster/cluster_uid.h"
 #include "cluster/database_files.h"
 #include "plugin/cli/options.h"
+#include "plugin/cli/recover.h"
 
 #include <poll.h>
 #include <signal.h>
@@ -276,7 +277,7 @@ static int save_recovery_point(const struct options *opts, const struct save_tar
 	scoped(snapshot) struct snapshot recovered = { .file.fd = -1 };
 	scoped(save_result) struct save_result saved = { .count = 0 };
 
-	if (snapshot_open(&opts->snapshot, NULL, &recovered, err) ||
+	if (recover_snapshot(&opts->pitr, NULL, NULL, &recovered, err) ||
 	    save_recovered(target, &recovered, &saved, err))
 		return -1;
 	return print_snapshots(opts, &saved, err);

@@ -3,6 +3,7 @@
  * minutes; a snapshot with the WAL replayed up to the deletion; the newest snapshot that has it.
  */
 #include "cluster/fingerprints.h"
+#include "plugin/cli/recover.h"
 #include "plugin/undelete/deletions.h"
 #include "store/search_snapshots.h"
 #include "store/signers.h"
@@ -74,8 +75,7 @@ static int take_from_snapshot(void *arg, const struct snapshot *snapshot, struct
 	struct finder *f = arg;
 	const struct source source = { db, db->revision,
 				       snapshot_description(f, snapshot, db->revision),
-				       .by_deletion =
-					       f->replayed && !f->u->settings->snapshot->at };
+				       .by_deletion = f->replayed && !f->u->settings->pitr->at };
 
 	if (!is_ours(f, snapshot, db)) {
 		f->search.foreign++;
@@ -109,14 +109,14 @@ static int prepare_search(struct finder *f, struct err *err)
 /* A replay that fails is only a warning: a snapshot alone may still do. */
 static int take_from_wal(struct finder *f, const char *at, struct err *err)
 {
-	struct snapshot_settings settings = *f->u->settings->snapshot;
+	struct pitr_settings settings = *f->u->settings->pitr;
 	scoped(snapshot) struct snapshot snapshot = { .file.fd = -1 };
 	struct err why = ERR_INIT;
 
 	settings.at = at;
 	if (snapshot_keys_read(f->u->settings->snapshot->keys, err))
 		return -1;
-	if (snapshot_open(&settings, NULL, &snapshot, &why)) {
+	if (recover_snapshot(&settings, NULL, &f->u->found, &snapshot, &why)) {
 		if (err_is_final(&why)) {
 			*err = why;
 			return -1;
@@ -136,7 +136,7 @@ static int take_recovery_point(struct finder *f, uint64_t revision, struct targe
 			       size_t count, struct err *err)
 {
 	struct undelete *u = f->u;
-	const char *at = u->settings->snapshot->at;
+	const char *at = u->settings->pitr->at;
 	const char *digits = arena_printf(u->arena, "%llu", (unsigned long long)revision);
 	const struct source source = {
 		.revision = revision,
@@ -316,10 +316,10 @@ static int parse_bounds(struct finder *f, struct err *err)
 	const uint64_t now = (now_unix() + 1) * 1000;
 	struct recovery_target since = { .kind = TARGET_TIME };
 
-	if ((s->snapshot->at && recovery_target_parse(s->snapshot->at, now, &f->deleted.at, err)) ||
+	if ((s->pitr->at && recovery_target_parse(s->pitr->at, now, &f->deleted.at, err)) ||
 	    (s->since && recovery_target_parse(s->since, now, &since, err)))
 		return -1;
-	if (s->snapshot->at && f->deleted.at.kind == TARGET_LAST)
+	if (s->pitr->at && f->deleted.at.kind == TARGET_LAST)
 		return err_set(err, ERR_USAGE, "--at takes a time or revision before the deletion");
 	if (since.kind != TARGET_TIME)
 		return err_set(err, ERR_USAGE, "--since takes a time, or a duration such as 10m");
@@ -331,7 +331,7 @@ static int parse_bounds(struct finder *f, struct err *err)
 int undelete_find(struct undelete *u, struct err *err)
 {
 	scoped(finder) struct finder f = { .u = u, .deleted.u = u };
-	const bool at = u->settings->snapshot->at;
+	const bool at = u->settings->pitr->at;
 
 	if (parse_bounds(&f, err) || deletions_read(&f.deleted, err) || undelete_list_now(u, err) ||
 	    (has_store(u) && prepare_search(&f, err)))

@@ -17,8 +17,8 @@
 #include "etcd/etcd_records.h"
 #include "kube/api_resources.h"
 #include "kube/stored_object.h"
+#include "pitr/pitr.h"
 #include "plugin/cli/output.h"
-#include "store/open_snapshot.h"
 
 #define UNDELETE_LEASES "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases"
 
@@ -27,7 +27,8 @@ enum { UNDELETE_ASK_MS = 30 * 1000 };
 /* All is borrowed; NULL: not given. */
 struct undelete_settings {
 	const struct discover_settings *discover;
-	const struct snapshot_settings *snapshot; /* with the store, and --at */
+	const struct snapshot_settings *snapshot; /* with the store */
+	const struct pitr_settings *pitr;         /* with --at */
 	const struct print_settings *print;
 	const char *const *names; /* RESOURCE/NAME */
 	size_t name_count;

@@ -10,7 +10,7 @@ static int check_options(const struct options *opts, struct err *err)
 {
 	if (opts->history.since && opts->arg_count)
 		return err_set(err, ERR_USAGE, "give either names or --since");
-	if (opts->snapshot.at && !opts->arg_count)
+	if (opts->pitr.at && !opts->arg_count)
 		return err_set(err, ERR_USAGE, "--at needs the names of objects");
 	if ((!opts->arg_count && !opts->history.since) || opts->run.yes ||
 	    options_is_dry_run(opts) || prompt_possible())
@@ -63,6 +63,7 @@ static int cmd_undelete(const struct options *opts, struct err *err)
 	const struct undelete_settings settings = {
 		.discover = &opts->discover,
 		.snapshot = &opts->snapshot,
+		.pitr = &opts->pitr,
 		.print = &opts->print,
 		.names = opts->args,
 		.name_count = opts->arg_count,

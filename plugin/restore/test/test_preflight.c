@@ -75,6 +75,7 @@ static void test_no_node(void)
 	struct err err = ERR_INIT;
 
 	plan_begin(&plan);
+	discovery = (struct discovery){ .allow_all_failures = true };
 	CHECK_INT(run_playbook_read(&plan, "restore", &book, &err), 0);
 	CHECK_INT(preflight_restore(&options_link(&opts)->plan, &plan, &discovery, &book, &checks,
 				    &err),

@@ -1,0 +1,39 @@
+/* pitr_parts: what pitr_plan.c, which finds the recovery point, hands to pitr.c, which builds it. */
+#pragma once
+
+#include "pitr/pitr.h"
+#include "pitr/sources.h"
+
+/* A snapshot that is open as a database, and how far the WAL leads from it. */
+struct base {
+	struct snapshot snapshot;
+	struct bolt_map map;
+	struct etcd_db db;
+	struct etcd_db_info info;
+	struct recovery recovery;
+	uint64_t timeline; /* the cluster id of the WAL that goes on from it; 0: there is none */
+	bool must_ask; /* recovery.lacks is more than a doubt: there are signs of later changes */
+};
+
+struct pitr {
+	const struct pitr_settings *settings;
+	const char *name;
+	struct recovery_target target;
+	uint64_t deadline;
+	const struct discovery *cluster; /* NULL: there are no nodes */
+	struct sources sources;
+	struct err no_snapshot;      /* why "last" has to do without the store */
+	struct base saved, survived; /* a snapshot; a member's database */
+	struct base *base;           /* the one of these that serves; NULL: not planned */
+	const struct base *followed; /* by the WAL, last */
+};
+
+/* Whether the user has chosen the base snapshot. */
+bool pitr_is_named(const struct pitr *pitr);
+
+/* Makes the WAL go on from that base.  -1: as wal_joined_follow(). */
+int pitr_follow(struct pitr *pitr, const struct base *base, struct err *err);
+
+/* Opens a snapshot as `map`, `db` and `info`, until base_close().  -1: CORRUPT, FILE. */
+int base_read(const struct snapshot *snapshot, struct base *into, struct err *err);
+void base_close(struct base *base);

@@ -1,0 +1,124 @@
+#include "pitr/sources.h"
+
+#include "pitr/cluster_wal.h"
+#include "store/clusters.h"
+#include "store/latest_snapshot.h"
+#include "wal/lease_clock.h"
+
+int sources_list_snapshots(struct sources *s, uint64_t timeline, struct err *err)
+{
+	const struct store_options *options = s->settings->store;
+	scoped(store) struct store *store = NULL;
+	struct catalog *catalog = &s->catalog;
+	struct metadata own = { .cluster.id = 0 };
+	size_t kept = 0;
+
+	if (store_options_open(options, options->from, -1, &store, err) ||
+	    catalog_read(store, catalog, err))
+		return -1;
+	for (size_t i = 0; timeline && i < catalog->count; i++)
+		if (catalog->entries[i].metadata.cluster.id == timeline)
+			own = catalog->entries[i].metadata;
+	for (size_t i = 0; i < catalog->count; i++)
+		if (own.cluster.id ? catalog->entries[i].state != CATALOG_UNREAD &&
+					     !clusters_differ(&own, &catalog->entries[i].metadata)
+				   : clusters_selects(options->cluster_name, &catalog->entries[i]))
+			catalog->entries[kept++] = catalog->entries[i];
+	catalog->count = kept;
+	s->catalog_is_read = true;
+	/* "latest" sees all snapshots: those after the target also tell which are to be trusted */
+	const struct catalog_entry *latest =
+		latest_snapshot_choose(catalog, options->from, s->settings->force_signer, err);
+	if (!latest)
+		return -1;
+	s->candidates = base_candidates_from(catalog, latest);
+	return 0;
+}
+
+int sources_list_archive(struct sources *s, const struct snapshot *beside, struct err *err)
+{
+	const char *url = s->settings->store->from;
+	scoped(store) struct store *store = NULL;
+
+	if (beside && (!url || strstr(beside->location, "://")))
+		url = beside->location;
+	return store_options_open(s->settings->store, url, -1, &store, err) ||
+			       wal_archive_list(store, &s->archive, err)
+		       ? err_in(err, "%s", url)
+		       : 0;
+}
+
+void sources_open_nodes(struct sources *s, const struct discovery *cluster)
+{
+	s->wal = cluster_wal_open(cluster);
+	s->key_prefix = cluster ? discover_key_prefix(cluster) : OBJECT_PREFIX_DEFAULT;
+}
+
+/* The last time in the nodes' WAL of a timeline that is not after limit_ms; 0: there is none. */
+static uint64_t last_seen(struct sources *s, uint64_t timeline, uint64_t limit_ms)
+{
+	struct lease_clock clock = { .prefix = s->key_prefix };
+	struct err ignored = ERR_INIT; /* whoever goes on in that timeline meets the same error */
+	struct wal_entry entry;
+	uint64_t seen_ms = 0;
+
+	wal_joined_choose(s->wal, timeline);
+	for (;;) {
+		const int got = wal_joined_next(s->wal, &entry, &ignored);
+		if (got < 0 || (!got && !wal_joined_end(s->wal)->resumes))
+			return seen_ms;
+		if (!got)
+			wal_joined_seek(s->wal, wal_joined_end(s->wal)->resumes);
+		else if (lease_clock_read(&clock, &entry) && clock.now_ms <= limit_ms &&
+			 clock.now_ms > seen_ms)
+			seen_ms = clock.now_ms;
+	}
+}
+
+uint64_t sources_choose_timeline(struct sources *s, struct recovery_target target, uint64_t present)
+{
+	struct timeline_evidence evidence = { &s->archive, present, { 0 } };
+	const uint64_t by_store = timeline_choose(s->candidates, &evidence, target);
+	uint64_t ids[WAL_SOURCES_MAX];
+	const size_t count = wal_joined_timelines(s->wal, ids);
+
+	if (target.kind != TARGET_TIME || (count == 1 && ids[0] == by_store))
+		return by_store;
+	for (size_t i = 0; i < count; i++) {
+		const struct sighting seen = { ids[i], last_seen(s, ids[i], target.value) };
+		if (seen.ms > evidence.on_nodes.ms)
+			evidence.on_nodes = seen;
+	}
+	const uint64_t chosen = timeline_choose(s->candidates, &evidence, target);
+	return chosen ? chosen : present;
+}
+
+void sources_use_archive(struct sources *s, const struct metadata *base)
+{
+	struct metadata later = *base;
+
+	s->keys = (struct decoder_settings){ &s->settings->keys->identities,
+					     &s->settings->keys->passphrase, MEMORY_MAX };
+	wal_joined_drop_stores(s->wal);
+	later.took_ms = 0;
+	/* the source that is added last is read first */
+	for (size_t i = s->archive.count; i--;) {
+		const struct wal_segment *segment = &s->archive.segments[i];
+		if (segment->cluster_id != base->cluster.id || segment->chain <= base->taken_at ||
+		    segment->chain == later.taken_at)
+			continue;
+		later.taken_at = segment->chain;
+		wal_joined_add(s->wal, wal_archive_source(&s->archive, &later, &s->keys),
+			       base->cluster.id);
+	}
+	if (s->archive.count)
+		wal_joined_add(s->wal, wal_archive_source(&s->archive, base, &s->keys),
+			       base->cluster.id);
+}
+
+void sources_release(struct sources *s)
+{
+	wal_joined_free(s->wal);
+	wal_archive_release(&s->archive);
+	catalog_release(&s->catalog);
+}

@@ -1,0 +1,63 @@
+#include "plugin/cli/recover.h"
+
+#include "cluster/cluster_uid.h"
+#include "cluster/database_files.h"
+#include "plugin/cli/output.h"
+#include "plugin/cli/prompt.h"
+
+/* *err says what is wrong.  0: the user wants to go on.  --yes is no answer to this. */
+static int ask(struct err *err)
+{
+	struct err answer = ERR_INIT;
+
+	if (err->code != ERR_UNSAFE || !prompt_possible())
+		return -1;
+	print_warning("%s", err->text);
+	if (prompt_typed("Type yes to take that point in time", "yes", &answer))
+		return -1;
+	*err = ERR_INIT;
+	return 0;
+}
+
+/* If the nodes are optional and out of reach, *cluster is left without an arena. */
+static int find_nodes(const struct pitr_settings *settings, const struct metadata *inventory,
+		      bool optional, struct discovery *cluster, struct err *err)
+{
+	cluster->use_earlier_nodes = true;
+	if (!discover_once(settings->discover, inventory, cluster, err)) {
+		if (text_same(settings->at, "last")) {
+			cluster_find_emptied(cluster);
+			database_files_survey(cluster, false);
+		}
+		return 0;
+	}
+	if (!optional || err->code == ERR_USAGE || err_is_final(err))
+		return -1;
+	print_warning("no node's WAL is read: %s", err->text);
+	*err = ERR_INIT;
+	discovery_release(cluster);
+	return 0;
+}
+
+int recover_snapshot(const struct pitr_settings *settings, const char *name,
+		     struct discovery *cluster, struct snapshot *out, struct err *err)
+{
+	if (!settings->at)
+		return snapshot_open_known(settings->snapshot, name, out, err);
+	scoped(discovery) struct discovery own = { .allow_failed_nodes = true };
+	scoped(pitr) struct pitr *pitr = pitr_new(settings, name);
+	struct discovery *nodes = cluster ? cluster : &own;
+	const bool optional = !cluster && (name || settings->snapshot->store->from);
+	const struct metadata *inventory;
+
+	const bool failed =
+		pitr_open(pitr, &inventory, err) ||
+		(settings->discover && find_nodes(settings, inventory, optional, nodes, err)) ||
+		pitr_plan(pitr, nodes->arena ? nodes : NULL, err) || pitr_check_signer(pitr, err) ||
+		(pitr_check_reach(pitr, err) && ask(err)) || pitr_replay(pitr, err) ||
+		(pitr_verify(pitr, err) && ask(err));
+	pitr_take(pitr, out);
+	if (!failed && cluster) /* a replay can take an hour */
+		discover_refresh(cluster);
+	return failed ? -1 : 0;
+}

@@ -1,12 +1,10 @@
 /*
- * restore: puts one snapshot back on every member at once.  cmd_restore() is the metadata.
+ * restore: puts one snapshot back on every member at once.  Its flow is in run/run_restore.c.
  */
 #include "plugin/cli/options.h"
-#include "plugin/cli/progress.h"
-#include "plugin/restore/new_base.h"
 #include "plugin/restore/plan_document.h"
 #include "plugin/restore/preflight.h"
-#include "plugin/run/run_playbook.h"
+#include "plugin/run/run_restore.h"
 
 #include <string.h>
 
@@ -51,48 +49,19 @@ static int dry_run(const struct options *opts, struct plan *plan, struct discove
 
 static int cmd_restore(const struct options *opts, struct err *err)
 {
+	if (!options_is_dry_run(opts))
+		return run_restore(&opts->run, &opts->save, opts->args[0], err);
 	scoped(discovery) struct discovery discovery = { .allow_all_failures = true };
 	scoped(plan) struct plan plan = { .arena = NULL };
-	const struct progress progress = { .quiet = opts->print.quiet };
 	const bool needs_nodes = !text_same(opts->dry_run, "client");
-	struct preflight checks;
 	struct playbook book;
 
-	/* Refuse bad flags before anything takes time. */
-	if (!options_is_dry_run(opts) && run_playbook_may_ask(&opts->run, err))
-		return -1;
-	if (options_is_dry_run(opts) && opts->print.output == OUTPUT_NAME)
+	if (opts->print.output == OUTPUT_NAME)
 		return err_set(err, ERR_USAGE, "a dry run has no name: use -o json or -o yaml");
-
-	/* Prove the snapshot before anything is sent to a node. */
-	if (opts->arg_count)
-		progress_line(&progress, "reading %s", opts->args[0]);
-	if (plan_open(&opts->plan, opts->args[0], &plan, needs_nodes ? &discovery : NULL, err) ||
-	    plan_read_keys(&plan, err) || run_playbook_read(&plan, "restore", &book, err))
+	if (run_restore_open(&opts->run, opts->args[0], &plan, needs_nodes ? &discovery : NULL,
+			     &book, err))
 		return -1;
-
-	progress_line(&progress, "checking every node");
-	if (options_is_dry_run(opts))
-		return dry_run(opts, &plan, &discovery, &book, err);
-
-	/* Find the cluster and make every check on every node. */
-	if (preflight_restore(&opts->plan, &plan, &discovery, &book, &checks, err))
-		return -1;
-
-	/* Show what will be replaced, and ask. */
-	discover_log_warnings(&discovery);
-	plan_look_further(&opts->plan, &plan, &discovery);
-	plan_show(&plan, &discovery, opts->print.output == OUTPUT_WIDE);
-	if (run_playbook_ask(&opts->run, discovery.cluster.name, err))
-		return -1;
-
-	/* From here on the cluster changes. */
-	const int status = run_playbook(&opts->run, &plan, &discovery, &book, RUN_PLAYBOOK, err);
-	discovery_release(&discovery); /* Ctrl-C ends us again */
-	/* the store may be another cluster's, and this would become its latest snapshot */
-	if (!status && !opts->plan.force_other_cluster && !opts->snapshot.force_signer)
-		save_new_base(&opts->save, &opts->discover, &plan.snapshot);
-	return status;
+	return dry_run(opts, &plan, &discovery, &book, err);
 }
 
 static const struct flag restore_flags[] = {

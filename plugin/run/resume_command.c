@@ -5,6 +5,7 @@
 #include "plugin/restore/new_base.h"
 #include "plugin/run/choose_run.h"
 #include "plugin/run/find_run.h"
+#include "plugin/run/run_restore.h"
 #include "steps/rebuild.h"
 #include "steps/step.h"
 
@@ -135,15 +136,23 @@ static int undo_run(const struct options *opts, struct plan *plan, struct discov
  */
 static int restore_again(const struct options *opts, const struct tree *recovery, struct err *err)
 {
-	struct options again = *opts;
+	struct store_options store = opts->store;
+	struct snapshot_settings snapshot = opts->snapshot;
+	struct pitr_settings pitr = opts->pitr;
+	struct plan_settings plan = opts->plan;
+	struct run_settings run = opts->run;
+	struct save_settings save = opts->save;
 
-	again.command = "restore";
-	again.at = tree_string(recovery, "at");
-	again.args[0] = tree_string(recovery, "snapshot");
-	again.arg_count = again.args[0] != NULL;
-	again.store.from = tree_string(recovery, "from");
-	again.store.by_default = true;
-	return command_find("restore")->run(options_link(&again), err);
+	/* The store and the recovery target are those of the journal. */
+	store.from = tree_string(recovery, "from");
+	store.by_default = true;
+	save.store = snapshot.store = &store;
+	plan.snapshot = pitr.snapshot = &snapshot;
+	pitr.at = tree_string(recovery, "at");
+	plan.pitr = &pitr;
+	plan.refuses_corrupt = true;
+	run.plan = &plan;
+	return run_restore(&run, &save, tree_string(recovery, "snapshot"), err);
 }
 
 static int remove_lock_on_node(struct node *node, void *arg, struct err *err)

@@ -1,9 +1,5 @@
 #include "cluster/live_snapshot.h"
 
-#include "cluster/pick_member.h"
-
-enum { DAY_MS = 24 * 3600 * 1000 };
-
 /* Copies the texts, because the discovery is released before the snapshot. */
 static void fill_metadata(struct snapshot *out, const struct discovery *d, size_t chosen)
 {
@@ -52,17 +48,4 @@ int live_snapshot_of(const struct discovery *d, size_t chosen, struct member_sna
 	stream->health = job.health;
 	out->stored_size = memory.size;
 	return snapshot_from_memory(&memory, out, err);
-}
-
-int live_snapshot_open(const struct discover_settings *settings, const struct discovery *d,
-		       bool quiet, struct snapshot *out, struct err *err)
-{
-	struct member_snapshot stream = {
-		.deadline = deadline_in(settings->timeout_ms ? settings->timeout_ms : DAY_MS)
-	};
-	size_t chosen;
-
-	if (pick_member(d, settings->member, false, &chosen, err))
-		return -1;
-	return live_snapshot_of(d, chosen, &stream, quiet, out, err);
 }

@@ -8,16 +8,10 @@
 #include "store/open_snapshot.h"
 
 /*
- * Picks a member (--member), streams its snapshot and checks the hash.  The
- * metadata has only the cluster's name and CA fingerprint, the member and the time.  The
- * caller always releases *out.  -1: as pick_member and member_snapshot_stream.
- */
-int live_snapshot_open(const struct discover_settings *settings, const struct discovery *d,
-		       bool quiet, struct snapshot *out, struct err *err);
-
-/*
- * The same of one member.  The caller sets `deadline`, `allow_degraded` and `file` of the stream, gets
- * its `members` and `health`, and releases *out even on failure.
+ * Streams a snapshot of that member and checks its hash.  The metadata has only the cluster's name
+ * and CA fingerprint, the member and the time.  The caller sets `deadline`, `allow_degraded` and
+ * `file` of the stream, gets its `members` and `health`, and releases *out even on failure.
+ * -1: as member_snapshot_stream().
  */
 int live_snapshot_of(const struct discovery *d, size_t member, struct member_snapshot *stream,
 		     bool quiet, struct snapshot *out, struct err *err);

@@ -68,7 +68,7 @@ static bool wants_the_present(const struct pitr *p)
 static int open_saved(struct pitr *p, const char *name, struct err *err)
 {
 	base_release(&p->saved);
-	return snapshot_open_known(p->settings->snapshot, name, &p->saved.snapshot, err);
+	return snapshot_open(p->settings->snapshot, name, &p->saved.snapshot, err);
 }
 
 /* A store that is away, empty or damaged must not keep anybody from a database that has survived. */

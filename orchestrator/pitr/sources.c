@@ -20,15 +20,15 @@ int sources_list_snapshots(struct sources *s, uint64_t timeline, struct err *err
 		if (catalog->entries[i].metadata.cluster.id == timeline)
 			own = catalog->entries[i].metadata;
 	for (size_t i = 0; i < catalog->count; i++)
-		if (own.cluster.id ? catalog->entries[i].state != CATALOG_UNREAD &&
-					     !clusters_differ(&own, &catalog->entries[i].metadata)
-				   : clusters_selects(options->cluster_name, &catalog->entries[i]))
+		if (!own.cluster.id || (catalog->entries[i].state != CATALOG_UNREAD &&
+					!clusters_differ(&own, &catalog->entries[i].metadata)))
 			catalog->entries[kept++] = catalog->entries[i];
 	catalog->count = kept;
 	s->catalog_is_read = true;
 	/* "latest" sees all snapshots: those after the target also tell which are to be trusted */
-	const struct catalog_entry *latest =
-		latest_snapshot_choose(catalog, options->from, s->settings->force_signer, err);
+	const struct catalog_entry *latest = latest_snapshot_choose(
+		catalog, options->from, own.cluster.id ? NULL : options->cluster_name,
+		s->settings->force_signer, err);
 	if (!latest)
 		return -1;
 	s->candidates = base_candidates_from(catalog, latest);

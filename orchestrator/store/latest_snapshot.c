@@ -197,11 +197,17 @@ const struct catalog_entry *latest_snapshot_find(const struct catalog *catalog, 
 	return &catalog->entries[at];
 }
 
-const struct catalog_entry *latest_snapshot_choose(const struct catalog *catalog, const char *url,
-						   bool force_signer, struct err *err)
+const struct catalog_entry *latest_snapshot_choose(struct catalog *catalog, const char *url,
+						   const char *cluster, bool force_signer,
+						   struct err *err)
 {
-	const struct catalog_entry *latest = latest_snapshot_find(catalog, url, err);
+	const size_t all = catalog->count;
 
+	catalog->count = 0;
+	for (size_t i = 0; i < all; i++)
+		if (clusters_selects(cluster, &catalog->entries[i]))
+			catalog->entries[catalog->count++] = catalog->entries[i];
+	const struct catalog_entry *latest = latest_snapshot_find(catalog, url, err);
 	if (!latest)
 		return NULL;
 	if (!force_signer || !find_rival(catalog, latest))
@@ -210,21 +216,4 @@ const struct catalog_entry *latest_snapshot_choose(const struct catalog *catalog
 		"latest: with --force-signer nothing tells which of these CAs was yours");
 	err_hint(err, "name a snapshot: list --from %s -o json shows the signerCA of each", url);
 	return NULL;
-}
-
-const char *latest_snapshot_name(struct store *store, const char *url, const char *cluster,
-				 bool force_signer, struct arena *arena, struct err *err)
-{
-	scoped(catalog) struct catalog catalog = { .arena = NULL };
-
-	if (catalog_read(store, &catalog, err))
-		return NULL;
-	const size_t all = catalog.count;
-	catalog.count = 0;
-	for (size_t i = 0; i < all; i++)
-		if (clusters_selects(cluster, &catalog.entries[i]))
-			catalog.entries[catalog.count++] = catalog.entries[i];
-	const struct catalog_entry *latest =
-		latest_snapshot_choose(&catalog, url, force_signer, err);
-	return latest ? arena_strdup(arena, latest->name) : NULL;
 }

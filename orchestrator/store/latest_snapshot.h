@@ -15,10 +15,10 @@
 const struct catalog_entry *latest_snapshot_find(const struct catalog *catalog, const char *url,
 						 struct err *err);
 
-/* The same, but also UNSAFE: there are signatures of several CAs, and --force-signer would accept any. */
-const struct catalog_entry *latest_snapshot_choose(const struct catalog *catalog, const char *url,
-						   bool force_signer, struct err *err);
-
-/* The name of that snapshot, in the arena, among those of `cluster`.  NULL: also the store's error. */
-const char *latest_snapshot_name(struct store *store, const char *url, const char *cluster,
-				 bool force_signer, struct arena *arena, struct err *err);
+/*
+ * The same among the snapshots of `cluster` (NULL: any); it drops the others from the catalog.  NULL:
+ * also UNSAFE: there are signatures of several CAs, and --force-signer would accept any.
+ */
+const struct catalog_entry *latest_snapshot_choose(struct catalog *catalog, const char *url,
+						   const char *cluster, bool force_signer,
+						   struct err *err);

@@ -49,11 +49,15 @@ static int find_store(const struct snapshot_settings *settings, const char *name
 		return -1;
 	if (strcmp(at->name, "latest") != 0)
 		return 0;
-	const char *latest = latest_snapshot_name(at->store, url, settings->store->cluster_name,
-						  settings->force_signer, out->arena, err);
+	scoped(catalog) struct catalog catalog = { .arena = NULL };
+	const struct catalog_entry *latest =
+		catalog_read(at->store, &catalog, err)
+			? NULL
+			: latest_snapshot_choose(&catalog, url, settings->store->cluster_name,
+						 settings->force_signer, err);
 	if (!latest)
 		return err_in(err, "%s", url);
-	at->name = out->name = latest;
+	at->name = out->name = arena_strdup(out->arena, latest->name);
 	out->shown = arena_printf(out->arena, "%s/%s", url, at->name);
 	return 0;
 }
@@ -427,42 +431,18 @@ int snapshot_hash_end(struct snapshot_hashing *hashing, struct err *err)
 	return snapshot_hint_damaged(err);
 }
 
-static int open_any(const struct snapshot_settings *settings, const char *name, bool hash_later,
-		    struct snapshot *out, struct err *err)
-{
-	*out = snapshot_new(name, hash_later);
-	return open_named(settings, name, out, err) ? snapshot_hint_damaged(err) : 0;
-}
-
-static int open_new(const struct snapshot_settings *settings, const char *name, bool hash_later,
-		    struct snapshot *out, struct err *err)
-{
-	struct snapshot opened;
-
-	if (open_any(settings, name, hash_later, &opened, err)) {
-		snapshot_release(&opened);
-		return -1;
-	}
-	*out = opened;
-	return 0;
-}
-
 int snapshot_open(const struct snapshot_settings *settings, const char *name, struct snapshot *out,
 		  struct err *err)
 {
-	return open_new(settings, name, false, out, err);
-}
-
-int snapshot_open_known(const struct snapshot_settings *settings, const char *name,
-			struct snapshot *out, struct err *err)
-{
-	return open_any(settings, name, false, out, err);
+	*out = snapshot_new(name, false);
+	return open_named(settings, name, out, err) ? snapshot_hint_damaged(err) : 0;
 }
 
 int snapshot_open_unhashed(const struct snapshot_settings *settings, const char *name,
 			   struct snapshot *out, struct err *err)
 {
-	return open_new(settings, name, true, out, err);
+	*out = snapshot_new(name, true);
+	return open_named(settings, name, out, err) ? snapshot_hint_damaged(err) : 0;
 }
 
 int snapshot_open_stored(struct store *store, const char *path, const struct metadata *metadata,

@@ -50,19 +50,12 @@ struct snapshot {
 };
 
 /*
- * Opens a snapshot, checks its hash and compares it with its metadata.  On success the caller
- * releases *out.  -1: FILE, STORE, USAGE, CONFIG (wrong key), CORRUPT (damaged, or does not match
- * its metadata, or that has a wrong signature).
+ * Opens a snapshot, checks its hash and compares it with its metadata.  Always release *out: after a
+ * failure it has what is known (shown, location, name, metadata).  -1: FILE, STORE, USAGE, CONFIG
+ * (wrong key), CORRUPT (damaged, or does not match its metadata, or that has a wrong signature).
  */
 int snapshot_open(const struct snapshot_settings *settings, const char *name, struct snapshot *out,
 		  struct err *err);
-
-/*
- * As snapshot_open, but *out keeps what is known (shown, location, name, metadata) even on
- * failure.  The caller always releases it.
- */
-int snapshot_open_known(const struct snapshot_settings *settings, const char *name,
-			struct snapshot *out, struct err *err);
 
 /* As snapshot_open, but leaves the slow hash check to snapshot_hash_begin and _end. */
 int snapshot_open_unhashed(const struct snapshot_settings *settings, const char *name,

@@ -16,17 +16,6 @@ int search_one_snapshot(const struct snapshot *snapshot, const struct snapshot_s
 	return search->look(search->arg, snapshot, &db, err);
 }
 
-static int read_catalog(const struct store_options *options, struct catalog *out, struct err *err)
-{
-	struct store *store;
-
-	if (store_options_open(options, options->from, -1, &store, err))
-		return -1;
-	int failed = catalog_read(store, out, err);
-	store_close(store);
-	return failed ? err_in(err, "%s", options->from) : 0;
-}
-
 static bool is_wanted(struct snapshot_search *search, const struct catalog_entry *entry)
 {
 	const struct metadata *metadata = &entry->metadata;
@@ -57,11 +46,14 @@ static int open_and_look(const struct snapshot_settings *settings, const char *n
 int search_snapshots(const struct snapshot_settings *settings, struct snapshot_search *search,
 		     struct err *err)
 {
+	scoped(store) struct store *store = NULL;
 	scoped(catalog) struct catalog catalog = { .arena = NULL };
 	int found = 0;
 
-	if (read_catalog(settings->store, &catalog, err))
+	if (store_options_open(settings->store, settings->store->from, -1, &store, err))
 		return -1;
+	if (catalog_read(store, &catalog, err))
+		return err_in(err, "%s", settings->store->from);
 	if (search->cas)
 		signers_distrust(&catalog, search->cas, false);
 	for (size_t i = 0; i < catalog.count && !found && search->opened < SEARCH_SNAPSHOTS_MAX;

@@ -43,7 +43,7 @@ int recover_snapshot(const struct pitr_settings *settings, const char *name,
 		     struct discovery *cluster, struct snapshot *out, struct err *err)
 {
 	if (!settings->at)
-		return snapshot_open_known(settings->snapshot, name, out, err);
+		return snapshot_open(settings->snapshot, name, out, err);
 	scoped(discovery) struct discovery own = { .allow_failed_nodes = true };
 	scoped(pitr) struct pitr *pitr = pitr_new(settings, name);
 	struct discovery *nodes = cluster ? cluster : &own;

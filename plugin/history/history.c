@@ -45,7 +45,7 @@ static int follow_base(struct reading *r, struct err *err)
 static int start_from(struct reading *r, const char *name, struct err *err)
 {
 	snapshot_release(&r->base);
-	if (snapshot_open_known(r->sources.settings, name, &r->base, err))
+	if (snapshot_open(r->sources.settings, name, &r->base, err))
 		return -1;
 	if (!r->sources.candidates.first) /* the user has named it */
 		sources_use_archive(&r->sources, &r->base.metadata);

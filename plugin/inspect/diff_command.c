@@ -3,6 +3,7 @@
  */
 #include "base/mem.h"
 #include "cluster/live_snapshot.h"
+#include "cluster/pick_member.h"
 #include "db/db_diff.h"
 #include "plugin/cli/options.h"
 #include "plugin/cli/progress.h"
@@ -41,10 +42,17 @@ static struct side *side_new(void)
 static int open_live(const struct options *opts, struct discovery *cluster, struct snapshot *out,
 		     struct err *err)
 {
+	struct member_snapshot stream = {
+		.deadline = deadline_in(opts->timeout_ms ? opts->timeout_ms : 24 * 3600 * 1000)
+	};
+	size_t member;
+
 	if (discover_once(&opts->discover, NULL, cluster, err))
 		return -1;
 	discover_log_warnings(cluster);
-	return live_snapshot_open(&opts->discover, cluster, opts->print.quiet, out, err);
+	if (pick_member(cluster, opts->discover.member, false, &member, err))
+		return -1;
+	return live_snapshot_of(cluster, member, &stream, opts->print.quiet, out, err);
 }
 
 /* Neither a name nor a point in time: the live cluster.  `cluster` is NULL without --live. */

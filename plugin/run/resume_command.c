@@ -52,7 +52,8 @@ static int find_snapshot(const struct options *opts, struct plan *plan, struct f
 		return check_snapshot_on_nodes(&plan->ctx, fleet, err);
 	if (snapshot_open(&opts->snapshot, named ? named : journalled, &plan->snapshot,
 			  named ? err : &ignored)) {
-		plan->snapshot.file.fd = -1;
+		snapshot_release(&plan->snapshot);
+		plan->snapshot = (struct snapshot){ .file.fd = -1 };
 		return named ? -1 : check_snapshot_on_nodes(&plan->ctx, fleet, err);
 	}
 	if (strcmp(plan->snapshot.file.sha256, earlier->record->snapshot_sha256) == 0)

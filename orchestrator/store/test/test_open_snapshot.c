@@ -43,11 +43,13 @@ static void test_metadata_unreadable(void)
 	/* none: the object is taken as it is, and looked into */
 	CHECK_INT(snapshot_open_unhashed(&options_link(&opts)->snapshot, "one.db", &snapshot, &err),
 		  -1);
+	snapshot_release(&snapshot);
 	CHECK_INT(err.code, ERR_CORRUPT);
 	/* one that the store does not give */
 	CHECK_INT(mkdir(metadata, 0700), 0);
 	CHECK_INT(snapshot_open_unhashed(&options_link(&opts)->snapshot, "one.db", &snapshot, &err),
 		  -1);
+	snapshot_release(&snapshot);
 	CHECK_ERR(err, ERR_STORE, "one.json ...not a regular");
 	CHECK_HAS(err.hint, "the metadata is needed");
 	CHECK_INT(system(remove), 0);
@@ -112,6 +114,7 @@ static void test_no_hash(void)
 	CHECK_INT(pwrite(fd, file.data, file.size, 0), file.size);
 	CHECK_INT(ftruncate(fd, (off_t)file.size + 8192), 0);
 	CHECK_INT(snapshot_open(&options_link(&opts)->snapshot, path, &snapshot, &err), -1);
+	snapshot_release(&snapshot);
 	CHECK_HAS(err.text, "no hash");
 	CHECK_HAS(err.hint, "--skip-hash-check");
 	opts.snapshot.skip_hash_check = true;
@@ -123,6 +126,7 @@ static void test_no_hash(void)
 	test_no_memory_file(&opts, path, dir);
 	CHECK_INT(ftruncate(fd, (off_t)file.size - 4096), 0);
 	CHECK_INT(snapshot_open(&options_link(&opts)->snapshot, path, &snapshot, &err), -1);
+	snapshot_release(&snapshot);
 	CHECK_HAS(err.text, "but has only");
 	CHECK_INT(unlink(path), 0);
 	CHECK_INT(rmdir(dir), 0);

@@ -233,6 +233,7 @@ static int verify_file(const struct bolt_file *file, struct verification *v, str
 	CHECK_INT(write(fd, file->data, file->size + 32), file->size + 32);
 	*err = ERR_INIT;
 	if (snapshot_open_unhashed(&options_link(&opts)->snapshot, path, &snapshot, err)) {
+		snapshot_release(&snapshot);
 		unlink(path);
 		return -1;
 	}

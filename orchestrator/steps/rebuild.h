@@ -45,10 +45,12 @@ struct play_rebuild {
  *   old              a list of {name, address, now} of all; `now` is the new address
  *   server           the URL by which workers must reach the API
  *   serverMoved      true: they know another one
- *   workers          the value of --workers; may be null
  *   certificatesDir  kubeadm's
  *
  * NULL: as node_read; CONFIG, it is damaged.
  */
 const struct tree *rebuild_notes_read(struct node *node, const char *run, struct arena *arena,
 				      uint64_t deadline, struct err *err);
+
+/* Whether this can be the API's URL.  It becomes a part of commands, which people paste, too. */
+bool rebuild_server_is_plain(const char *url);

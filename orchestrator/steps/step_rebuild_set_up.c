@@ -20,6 +20,13 @@
 
 enum { NOTES_MAX = 256 * 1024 };
 
+bool rebuild_server_is_plain(const char *url)
+{
+	return url && strncmp(url, "https://", 8) == 0 &&
+	       !url[strspn(url, "abcdefghijklmnopqrstuvwxyz0123456789.-:/[]"
+				"ABCDEFGHIJKLMNOPQRSTUVWXYZ")];
+}
+
 const struct tree *rebuild_notes_read(struct node *node, const char *run, struct arena *arena,
 				      uint64_t deadline, struct err *err)
 {
@@ -30,8 +37,8 @@ const struct tree *rebuild_notes_read(struct node *node, const char *run, struct
 		return NULL;
 	const struct tree *notes = json_parse(arena, buf_str(&text), text.len, NOTES_MAX, err);
 	const char *directory = tree_string(notes, "certificatesDir");
-	if (directory && path_is_plain(directory) && tree_string(notes, "server") &&
-	    tree_get(notes, "old"))
+	if (directory && path_is_plain(directory) &&
+	    rebuild_server_is_plain(tree_string(notes, "server")) && tree_get(notes, "old"))
 		return notes;
 	err_set(err, ERR_CONFIG, "%s is damaged", path);
 	return NULL;

@@ -53,8 +53,8 @@ int rebuild_open(const struct rebuild_settings *settings, const char *name, stru
  * Then makes its files, and reads the member and apis[i] from them.  -1: USAGE (a name or address
  * will not do), CONFIG (the old manifests cannot be understood).
  */
-int rebuild_make_nodes(struct rebuild *rebuild, const char *workers, struct cluster *cluster,
-		       struct apiserver apis[], struct err *err);
+int rebuild_make_nodes(struct rebuild *rebuild, struct cluster *cluster, struct apiserver apis[],
+		       struct err *err);
 
 /*
  * Completes the plan's context for the hosts of --nodes, and makes the checks that need none of

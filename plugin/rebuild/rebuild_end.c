@@ -2,6 +2,7 @@
 #include "plugin/rebuild/rebuild.h"
 
 #include "base/file.h"
+#include "base/yaml.h"
 #include "node/scripts.h"
 #include "plugin/restore/restart_kubelets.h"
 
@@ -20,9 +21,9 @@ static int set_server(struct node *node, void *server, struct err *err)
 	return 0;
 }
 
-static void update_workers(const struct tree *notes, struct discovery *discovery)
+static void update_workers(const struct tree *notes, const char *workers,
+			   struct discovery *discovery)
 {
-	const char *workers = tree_string(notes, "workers");
 	char *server = arena_strdup(discovery->arena, tree_string(notes, "server"));
 	struct err err = ERR_INIT;
 
@@ -37,11 +38,40 @@ static void update_workers(const struct tree *notes, struct discovery *discovery
 		     server, workers ? "other " : "", server);
 }
 
-static int write_kubeconfig(struct node *node, const char *path, struct err *err)
+/* A key that kubeadm does not write; NULL: none.  With others, kubectl runs programs or reads files. */
+static const char *unknown_key(const struct tree *tree)
+{
+	const char *key = NULL;
+
+	if (tree->key &&
+	    !text_among(tree->key,
+			" apiVersion kind preferences current-context name contexts context "
+			"clusters cluster server certificate-authority-data users user "
+			"client-certificate-data client-key-data "))
+		return tree->key;
+	for (const struct tree *at = tree->first; at && !key; at = at->next)
+		key = unknown_key(at);
+	return key;
+}
+
+/* Writes what we have parsed, not the node's text: kubectl might read more into that. */
+static int write_kubeconfig(struct node *node, struct arena *secret, const char *path,
+			    struct err *err)
 {
 	scoped(buf) struct buf text = BUF_SECRET(KUBECONFIG_MAX);
+	struct err unquoted = ERR_INIT; /* it may quote the key */
 
 	if (node_read(node, ADMIN_CONF, deadline_in(ASK_MS), &text, err))
+		return -1;
+	const struct tree *config =
+		yaml_parse(secret, buf_str(&text), text.len, KUBECONFIG_MAX, &unquoted);
+	if (!config)
+		return err_set(err, ERR_CONFIG, "it is not YAML");
+	if (unknown_key(config))
+		return err_set(err, ERR_UNSAFE, "it has \"%.30s\", which kubeadm does not write",
+			       unknown_key(config));
+	buf_clear(&text);
+	if (yaml_write(config, &text, err))
 		return -1;
 	scoped(fd) int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	return fd < 0 || file_write(fd, text.data, text.len) ? err_errno(err, ERR_FILE, "%s", path)
@@ -53,18 +83,22 @@ void rebuild_end(const struct rebuild_settings *settings, const struct plan *pla
 {
 	struct node *first = &discovery->nodes[0];
 	struct err err = ERR_INIT;
-	const struct tree *notes =
-		rebuild_notes_read(first, plan->ctx.run, plan->arena, deadline_in(ASK_MS), &err);
+	/* the node's notes only serve to tell the user: it must not name hosts to log in to */
+	const struct tree *notes = plan->own ? plan->own
+					     : rebuild_notes_read(first, plan->ctx.run, plan->arena,
+								  deadline_in(ASK_MS), &err);
 
 	if (notes)
-		update_workers(notes, discovery);
+		update_workers(notes, tree_string(plan->own, "workers"), discovery);
 	else
 		print_warning("%s: cannot tell whether workers must be fixed: %s", first->name,
 			      err.text);
 	if (!settings->admin_kubeconfig)
 		return;
-	if (write_kubeconfig(first, settings->admin_kubeconfig, &err))
-		print_warning("%s; copy " ADMIN_CONF " from %s", err.text, first->name);
+	struct arena *secret = arena_new();
+	if (write_kubeconfig(first, secret, settings->admin_kubeconfig, &err))
+		print_warning("%s: " ADMIN_CONF " was not copied: %s", first->name, err.text);
 	else
 		print_notice("An administrator's kubeconfig is in %s.", settings->admin_kubeconfig);
+	arena_wipe(secret);
 }

@@ -349,7 +349,7 @@ static struct tree *host_tree(struct arena *arena, const struct old_host *host)
 }
 
 static int make_notes(struct making *m, const struct rebuild *r, const struct old_host *replaces,
-		      const char *workers, struct err *err)
+		      struct err *err)
 {
 	struct tree *notes = tree_map(m->arena), *old = tree_list(m->arena);
 	scoped(buf) struct buf text = BUF_INIT(TEXT_MAX);
@@ -361,7 +361,6 @@ static int make_notes(struct making *m, const struct rebuild *r, const struct ol
 	tree_set(m->arena, notes, "old", old);
 	tree_set_string(m->arena, notes, "server", r->server);
 	tree_set_bool(m->arena, notes, "serverMoved", !text_same(r->server, r->old_server));
-	tree_set_string(m->arena, notes, "workers", workers);
 	tree_set_string(m->arena, notes, "certificatesDir", m->out->certificates_dir);
 	if (json_write(notes, false, &text, err))
 		return -1;
@@ -369,8 +368,8 @@ static int make_notes(struct making *m, const struct rebuild *r, const struct ol
 	return 0;
 }
 
-int rebuild_make_nodes(struct rebuild *r, const char *workers, struct cluster *cluster,
-		       struct apiserver apis[], struct err *err)
+int rebuild_make_nodes(struct rebuild *r, struct cluster *cluster, struct apiserver apis[],
+		       struct err *err)
 {
 	struct making *all = arena_alloc(r->arena, cluster->count * sizeof(*all));
 	scoped(buf) struct buf initial = BUF_INIT(TEXT_MAX);
@@ -408,7 +407,7 @@ int rebuild_make_nodes(struct rebuild *r, const char *workers, struct cluster *c
 		if (make_manifests(&all[i], buf_str(&initial), &apis[i], err) ||
 		    make_kubeadm_config(&all[i], r, tree_string(config, "apiVersion"), apis[i].port,
 					err) ||
-		    make_notes(&all[i], r, r->replaces[i], workers, err))
+		    make_notes(&all[i], r, r->replaces[i], err))
 			return err_in(err, "the files of %s", all[i].from->name);
 		make_files(&all[i]);
 		find_needs(&all[i]);

@@ -91,10 +91,7 @@ static int read_cluster(struct rebuild *r, const struct plan *plan, struct err *
 	r->old_server = find_old_server(
 		r,
 		stored_config(stored_object_find(&db, r->arena, CLUSTER_INFO_KEY), "kubeconfig"));
-	/* it becomes a part of commands, which people paste */
-	if (strncmp(r->old_server, "https://", 8) == 0 &&
-	    !r->old_server[strspn(r->old_server, "abcdefghijklmnopqrstuvwxyz0123456789.-:/[]"
-						 "ABCDEFGHIJKLMNOPQRSTUVWXYZ")])
+	if (rebuild_server_is_plain(r->old_server))
 		return 0;
 	return err_set(err, ERR_CONFIG, "the API's URL is not valid: %.200s", r->old_server);
 }

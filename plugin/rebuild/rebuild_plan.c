@@ -113,8 +113,13 @@ static int plan_machines(const struct rebuild_settings *settings, struct rebuild
 {
 	struct apiserver apis[CLUSTER_MEMBERS_MAX];
 
-	if (rebuild_make_nodes(r, settings->workers, &d->cluster, apis, err))
+	if (rebuild_make_nodes(r, &d->cluster, apis, err))
 		return -1;
+	struct tree *own = tree_map(plan->arena); /* for rebuild_end() */
+	tree_set_string(plan->arena, own, "server", r->server);
+	tree_set_bool(plan->arena, own, "serverMoved", !text_same(r->server, r->old_server));
+	tree_set_string(plan->arena, own, "workers", settings->workers);
+	plan->own = own;
 	d->cluster.kubernetes_version =
 		apis[0].version ? apis[0].version : plan->after.hazards.kubeadm_version;
 	if (*d->cluster.kubernetes_version != 'v')

@@ -125,9 +125,6 @@ const char *plan_operator(struct arena *arena)
 	return arena_printf(arena, "%s at %s", found->pw_name, host);
 }
 
-/* No real cluster reaches this.  A member that claims more must not make the revision overflow. */
-#define REVISION_MAX ((uint64_t)1 << 53)
-
 uint64_t plan_count_changes(uint64_t earlier, uint64_t now, const struct earlier_bump bumps[],
 			    size_t count)
 {
@@ -466,6 +463,11 @@ struct tree *plan_header(const struct plan *plan)
 		tree_set_string(arena, header, "snapshotSHA256", ctx->snapshot_sha256);
 	if (ctx->target_run)
 		tree_set_string(arena, header, "target", ctx->target_run);
+	if (plan->own) {
+		struct tree *own = tree_map(arena);
+		own->first = plan->own->first;
+		tree_set(arena, header, "own", own);
+	}
 	tree_set_string(arena, header, "playbook", ctx->playbook);
 	tree_set_string(arena, header, "playbookSHA256", ctx->playbook_sha256);
 	tree_set_string(arena, header, "initialCluster", ctx->initial_cluster);

@@ -17,6 +17,9 @@
 /* Room for what is written between a member's answer and the stop of everything. */
 enum { BUMP_MARGIN = 1000000 };
 
+/* No real cluster reaches this.  A node that claims more must not make the revision overflow. */
+#define REVISION_MAX ((uint64_t)1 << 53)
+
 struct plan_settings {
 	const struct discover_settings *discover;
 	const struct without_settings *without;
@@ -41,6 +44,11 @@ struct plan {
 	struct after_restore after;
 	struct kube *front; /* the API at the kubeconfig's address; NULL if unknown or not needed */
 	struct fleet *fleet; /* the discovery's, whose signals end the wait for `front` */
+	/*
+	 * What this type of run needs again if it is resumed, and must not take from a node.  It is kept
+	 * in the journal.  NULL: nothing, or the local machine has no journal of the run.
+	 */
+	const struct tree *own;
 };
 
 /* An empty plan with an arena; plan_release frees it. */

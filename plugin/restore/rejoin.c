@@ -1,5 +1,6 @@
 /* rejoin: the part of missing_members.h that says how a node becomes a member again. */
 #include "base/mem.h"
+#include "node/quote.h"
 #include "plugin/restore/missing_members.h"
 
 #include <string.h>
@@ -16,11 +17,15 @@ static bool is_node_name(const char *name)
 const char *rejoin_reset(const struct cluster *cluster, struct arena *arena)
 {
 	const struct member *m = &cluster->members[0]; /* kubeadm gives all the same directories */
+	scoped(buf) struct buf paths = BUF_INIT(64 * 1024);
 
+	/* one node has named them, and the user runs this on another */
+	quote_word(m->data_dir, &paths);
+	if (m->wal_dir && !buf_adds(&paths, " "))
+		quote_word(m->wal_dir, &paths);
 	return arena_printf(arena,
-			    "kubeadm reset -f --skip-phases remove-etcd-member; rm -rf %s%s%s "
-			    "/etc/kubernetes/etcd-backup",
-			    m->data_dir, m->wal_dir ? " " : "", m->wal_dir ? m->wal_dir : "");
+			    "kubeadm reset -f --skip-phases remove-etcd-member; rm -rf %s " RUNS,
+			    buf_str(&paths));
 }
 
 const char *rejoin_steps(const struct left_out *left_out, const struct play_ctx *ctx,

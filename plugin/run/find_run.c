@@ -160,6 +160,8 @@ static int merge_state(const struct run_state *state, const char *node, struct e
 	if (!earlier->record)
 		earlier->record = state;
 	if (!text_same(state->token, earlier->record->token) ||
+	    !text_same(state->playbook, earlier->record->playbook) ||
+	    state->drill_port != earlier->record->drill_port ||
 	    !text_same(state->playbook_sha256, earlier->record->playbook_sha256) ||
 	    !text_same(state->snapshot_sha256, earlier->record->snapshot_sha256) ||
 	    !text_same(state->target_run, earlier->record->target_run))
@@ -317,12 +319,49 @@ static void drill_context(struct plan *plan, struct discovery *discovery,
 	discover_keep_nodes(discovery, keep);
 }
 
-/* The steps that the run was begun with.  After an upgrade they come from the nodes. */
-static int read_playbook_of_run(struct plan *plan, const struct earlier_run *earlier,
-				struct playbook *book, struct err *err)
+/* Nodes may say anything: if the run began here, they must say what its journal says. */
+static int check_record(const struct discovery *discovery, const struct earlier_run *earlier,
+			struct err *err)
 {
 	const struct run_state *record = earlier->record;
-	const char *text = record->playbook_text;
+	const char *const fields[][2] = { { "playbook", record->playbook },
+					  { "playbookSHA256", record->playbook_sha256 },
+					  { "initialClusterToken", record->token },
+					  { "snapshotSHA256", record->snapshot_sha256 },
+					  { "target", record->target_run } };
+
+	for (size_t i = 0; earlier->journal.header && i < sizeof(fields) / sizeof(fields[0]); i++)
+		if (!text_same(fields[i][1], tree_string(earlier->journal.header, fields[i][0])))
+			return err_set(err, ERR_UNSAFE,
+				       "the nodes' state.json of run %s has another %s than %s",
+				       earlier->run, fields[i][0], earlier->journal.path);
+	for (size_t i = 0; i < cluster_host_count(&discovery->cluster); i++)
+		if (earlier->states[i].bump_revision > 2 * REVISION_MAX)
+			return err_set(err, ERR_UNSAFE,
+				       "%s: run %s has an impossible revision bump",
+				       cluster_host(&discovery->cluster, i).name, earlier->run);
+	if (strlen(record->token) >= TOKEN_SIZE)
+		return err_set(err, ERR_CONFIG, "the token of run %s is too long", earlier->run);
+	return 0;
+}
+
+/* Whether the journal vouches for the record, or else every node that its steps would run on. */
+static bool is_vouched_for(const struct discovery *discovery, const struct earlier_run *earlier)
+{
+	bool everywhere = true;
+
+	for (size_t i = 0; i < cluster_host_count(&discovery->cluster); i++)
+		everywhere &= earlier->states[i].found;
+	return everywhere || earlier->journal.header;
+}
+
+/* The steps that the run was begun with.  After an upgrade they come from the nodes. */
+static int read_playbook_of_run(struct plan *plan, const struct discovery *discovery,
+				const struct earlier_run *earlier, struct playbook *book,
+				struct err *err)
+{
+	const struct run_state *record = earlier->record;
+	const char *text = is_vouched_for(discovery, earlier) ? record->playbook_text : NULL;
 
 	if (run_playbook_read(plan, record->playbook, book, err))
 		return -1;
@@ -346,10 +385,10 @@ int find_run_context(const struct run_settings *settings, struct plan *plan,
 	const struct run_state *record = earlier->record;
 	struct play_ctx *ctx = &plan->ctx;
 
-	if (read_playbook_of_run(plan, earlier, book, err))
+	if (check_record(discovery, earlier, err) ||
+	    read_playbook_of_run(plan, discovery, earlier, book, err))
 		return -1;
-	if (strlen(record->token) >= TOKEN_SIZE)
-		return err_set(err, ERR_CONFIG, "the token of run %s is too long", earlier->run);
+	plan->own = tree_get(earlier->journal.header, "own");
 	if (record->drill_port)
 		drill_context(plan, discovery, earlier);
 	record = earlier->record;

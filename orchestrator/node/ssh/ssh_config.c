@@ -10,6 +10,7 @@
 #include "base/proc.h"
 #include "node/quote.h"
 
+#include <ctype.h>
 #include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -306,7 +307,7 @@ static const char *ssh_command(const char *program, const struct ssh_settings *s
 		      { "-o UserKnownHostsFile=", settings->known_hosts },
 		      { "-l ", settings->user },
 		      { "-p ", port },
-		      { host[0] == '-' ? "-- " : "", host } };
+		      { "", host } };
 	scoped(buf) struct buf out = BUF_INIT(COMMAND_MAX);
 
 	buf_adds(&out, program);
@@ -470,6 +471,15 @@ static int print_options(const struct ssh_settings *settings, const char *host, 
 			ssh_command("ssh -G", settings, host, arena));
 }
 
+/* A node may have named the host, and "%h" in a ProxyCommand or Match exec gives it to a shell. */
+static bool is_plain_host(const char *host)
+{
+	for (const char *at = host; *at; at++)
+		if (!isalnum((unsigned char)*at) && !strchr("._-:%@+/", *at))
+			return false;
+	return *host != '-';
+}
+
 int ssh_config_read(const struct ssh_settings *settings, const char *host, uint64_t deadline,
 		    int cancel_fd, struct arena *arena, struct ssh_target *out, struct err *err)
 {
@@ -478,6 +488,9 @@ int ssh_config_read(const struct ssh_settings *settings, const char *host, uint6
 	const char *name, *home;
 
 	*out = (struct ssh_target){ .cancel_fd = cancel_fd };
+	if (!is_plain_host(host))
+		return err_set(err, ERR_CONFIG, "\"%.200s\" cannot be a host's name or address",
+			       host);
 	if (!ssh)
 		return use_defaults(settings, host, "is not on the PATH", arena, out, err);
 	if (!current_user(arena, &name, &home))

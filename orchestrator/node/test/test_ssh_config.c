@@ -251,6 +251,21 @@ static void test_real_ssh(void)
 	CHECK_INT(err.code, ERR_CONFIG);
 }
 
+/* Nodes name other hosts, and a ProxyCommand gives the name to a shell.  Old versions of ssh let it pass. */
+static void test_host_is_plain(void)
+{
+	static const char *const hosts[] = { "a b", "a;", "a$", "a`", "a'", "-a", "a*" };
+	const struct ssh_settings settings = { .config = "none" };
+	scoped(arena) struct arena *arena = arena_new();
+	struct ssh_target to;
+
+	for (size_t i = 0; i < sizeof(hosts) / sizeof(hosts[0]); i++) {
+		struct err err = ERR_INIT;
+		CHECK_INT(read_for(&settings, hosts[i], arena, &to, &err), -1);
+		CHECK_ERR(err, ERR_CONFIG, "cannot be a host");
+	}
+}
+
 /* A node that is a jump host itself is reached through those before it. */
 static void test_jump_host_itself(void)
 {
@@ -365,5 +380,5 @@ static void test_accept_new(void)
 }
 
 TESTS(TEST(test_parse), TEST(test_accept_new), TEST(test_refused), TEST(test_old_ssh),
-      TEST(test_beyond), TEST(test_nothing_beyond), TEST(test_real_ssh),
+      TEST(test_beyond), TEST(test_nothing_beyond), TEST(test_real_ssh), TEST(test_host_is_plain),
       TEST(test_jump_host_itself), TEST(test_bad_file), TEST(test_no_ssh), TEST(test_no_name))

@@ -59,7 +59,7 @@ static int make(struct rebuild *r, const char *nodes, struct cluster *cluster, s
 	*cluster = (struct cluster){ .count = 0 };
 	if (pki_host_finish(host, err) || discover_parse_nodes(nodes, r->arena, cluster, err))
 		return -1;
-	return rebuild_make_nodes(r, NULL, cluster, apis, err);
+	return rebuild_make_nodes(r, cluster, apis, err);
 }
 
 static void test_pairs_by_name_then_address(void)

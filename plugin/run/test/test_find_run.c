@@ -27,6 +27,7 @@ static void make_run(const char *playbook, const char *without, enum run_phase p
 	discovery = (struct discovery){ .arena = plan.arena, .cluster.count = 2 };
 	discovery.cluster.members[0] = (struct member){ .name = "m1",
 							.node = "cp-1",
+							.data_dir = "/var/lib/etcd",
 							.peer_url = "https://10.0.0.1:2380" };
 	discovery.cluster.members[1] = (struct member){ .name = "m2",
 							.node = "cp-2",
@@ -93,12 +94,73 @@ static void test_other_version(void)
 
 	err = ERR_INIT;
 	record.playbook_text = text;
+	earlier.states[0] = record; /* one node alone must not choose the steps for the others */
+	CHECK_INT(find_run_context(&options_link(&opts)->run, &plan, &discovery, &earlier, &book,
+				   &err),
+		  -1);
+	CHECK_ERR(err, ERR_CONFIG, "another version of playbook");
+
+	err = ERR_INIT;
+	earlier.states[1] = record;
 	CHECK_INT(find_run_context(&options_link(&opts)->run, &plan, &discovery, &earlier, &book,
 				   &err),
 		  0);
 	CHECK_INT(book.count, 1);
 	CHECK_STR(plan.ctx.playbook_sha256, record.playbook_sha256);
 	plan_release(&plan);
+}
+
+/* What the nodes have of a run is held against the journal, and against the limits of a new run. */
+static void test_record_is_checked(void)
+{
+	static const char *const keys[] = { "playbook", "playbookSHA256", "initialClusterToken",
+					    "snapshotSHA256", "target" };
+
+	for (size_t changed = 0; changed <= 5; changed++) {
+		make_run("restore", NULL, PHASE_STAGED);
+		record.initial_cluster = "m1=https://10.0.0.1:2380,m2=https://10.0.0.2:2380";
+		const char *values[] = { "restore", record.playbook_sha256, record.token, NULL,
+					 NULL };
+		struct tree *header = tree_map(plan.arena);
+		for (size_t i = 0; i < 5; i++)
+			if (i == changed || values[i])
+				tree_set_string(plan.arena, header, keys[i],
+						i == changed ? "other" : values[i]);
+		earlier.has_journal = true;
+		earlier.journal = (struct journal_story){ .header = header, .path = "run.jsonl" };
+		if (changed < 5)
+			check_refused("run.jsonl", "");
+		else
+			check_goes_on(NULL);
+	}
+	make_run("restore", NULL, PHASE_STAGED);
+	record.initial_cluster = "m1=https://10.0.0.1:2380,m2=https://10.0.0.2:2380";
+	earlier.states[1].bump_revision = ((uint64_t)1 << 54) + 1;
+	check_refused("cp-2...bump", "");
+}
+
+static void test_nodes_disagree(void)
+{
+	for (int i = 0; i < 3; i++) {
+		struct err err = ERR_INIT;
+		make_run("restore", NULL, PHASE_STAGED);
+		discovery.nodes[1].name = "cp-2";
+		earlier.states[0] = earlier.states[1] = record;
+		earlier.states[1].playbook = i == 1 ? "clean" : "restore";
+		earlier.states[1].drill_port = i == 2;
+		CHECK_INT(find_run_merge(&discovery, NULL, &earlier, &err), i ? -1 : 0);
+		CHECK_HAS(err.text, i ? "cp-2 disagrees" : "");
+		plan_release(&plan);
+	}
+}
+
+/* The user pastes this on another node. */
+static void test_reset_is_quoted(void)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	const struct cluster cluster = { .members = { { .data_dir = "/a b", .wal_dir = "/c;" } } };
+
+	CHECK_HAS(rejoin_reset(&cluster, arena), "rm -rf '/a b' '/c;' /etc/");
 }
 
 static void test_members(void)
@@ -299,4 +361,5 @@ static void test_old_data_text(void)
 
 TESTS(TEST(test_old_data_text), TEST(test_members), TEST(test_other_version), TEST(test_without),
       TEST(test_two), TEST(test_voters), TEST(test_target), TEST(test_outside),
-      TEST(test_host_without_member))
+      TEST(test_host_without_member), TEST(test_record_is_checked), TEST(test_nodes_disagree),
+      TEST(test_reset_is_quoted))

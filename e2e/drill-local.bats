@@ -45,7 +45,7 @@ drill_stalls() {
 	stall drill-3
 	background "$WORK/log" env --default-signal=INT "$PLUGIN" drill "$SNAPSHOT" "${FLAGS[@]}" \
 		--members 3
-	wait_for 60 "the members" grep -q ' wait-drill$' "$WORK/log"
+	wait_for 60 "the members" grep -q ' start-drill$' "$WORK/log"
 	wait_for 10 "three members" members_are 3
 }
 
@@ -186,16 +186,26 @@ assert_status() {
 	# shellcheck disable=SC2016 # for the wrapper
 	wrap etcd '[[ $1 = --version ]] || set -- "$@" --heartbeat-interval=0'
 	run -1 drill --report "$WORK/run.json"
-	assert_line --regexp '^error: .*wait-drill: .*heartbeat-interval'
+	assert_line --regexp '^error: .*start-drill: .*heartbeat-interval'
 	assert_json '.outcome == "undone" and
-		[.steps[] | select(.failed).name] == ["wait-drill"]' "$WORK/run.json"
+		[.steps[] | select(.failed).name] == ["start-drill"]' "$WORK/run.json"
 	assert [ ! -e "$SNAPSHOT.drill.json" ]
+}
+
+@test "a member has a memory limit, and the error says when it is reached" {
+	wrap etcd "[[ \$1 = --version ]] || $(memory_probe 400 600) >$WORK/limit"
+	run -0 drill
+	assert_equal "$(<"$WORK/limit")" limited
+	# shellcheck disable=SC2016 # for the wrapper
+	wrap etcd '[[ $1 = --version ]] || { echo "fatal error: out of memory"; seq 9; exit 2; }'
+	run -1 drill
+	assert_line --regexp "^error: .*the drill's etcd at its limit of 512 MiB"
 }
 
 @test "--timeout ends a drill whose member never answers" {
 	stall drill-1
 	run -1 drill --timeout 10s
-	assert_line --regexp '^error: .*wait-drill: .*not healthy'
+	assert_line --regexp '^error: .*start-drill: .*timed out'
 }
 
 @test "a good drill whose report cannot be kept exits with 3" {

@@ -86,7 +86,7 @@ shim() {
 @test "with little memory a long WAL goes in rounds" {
 	etcd_fill 20
 	write after
-	shim grep '[ "$1" != MemAvailable: ] || exec echo MemAvailable: 1 kB'
+	shim cat '[ "$1" != /proc/meminfo ] || exec echo MemAvailable: 1 kB'
 	run -0 recovered last -v 6
 	assert_count 3 ' mv -T .*/round-[0-9]/member/wal/'
 	assert_equal "$(added)" 'after kept lost'
@@ -200,6 +200,17 @@ shim() {
 	etcd_start
 	run -1 recovered "$REVISION" --etcd "$ETCD/etcd"
 	assert_line --regexp '^error: .*HashKV'
+}
+
+@test "the replay's etcd has a memory limit, on a node and on the local machine" {
+	local probe
+	probe="$(memory_probe 400 600) >>$WORK/limits"
+	printf '#!/bin/sh\n%s\nexec %s "$@"\n' "$probe" "$ETCD/etcd" >"$WORK/etcd"
+	chmod +x "$WORK/etcd"
+	shim env "case \$* in *--unsafe-no-fsync*) $probe ;; esac"
+	run -0 recovered last
+	run -0 recovered last --etcd "$WORK/etcd"
+	assert_equal "$(xargs <"$WORK/limits")" 'limited limited'
 }
 
 @test "Ctrl-C during the replay leaves nothing on the node" {

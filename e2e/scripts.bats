@@ -5,7 +5,7 @@
 # decompressor (test_upload.c), relay_offer and relay_fetch (test_relay.c), compress_small
 # (test_collect.c).
 # save-slow-link.bats runs compressed_grpc and file_through.
-# pitr.bats runs copy_etcd and scratch_run.
+# pitr.bats runs copy_etcd.
 # etcd_units and unit_log need systemd: they are tested on the cluster.
 # rebuild.bats runs listeners, and rebuild-more.bats set_server.
 # shellcheck disable=SC2016 # for inner shells
@@ -162,9 +162,19 @@ sleeper() {
 	assert_output "$WORK/bin/etcdutl"
 }
 
-@test "logged keeps both outputs private, and passes the status on" {
-	run -7 on_node logged log sh -c 'cat /proc/self/oom_score_adj; echo bad >&2; exit 7'
-	assert_equal "$(stat -c %a log) $(xargs <log)" '600 1000 bad'
+@test "scratch_run keeps both outputs private, sets the limit, and passes the status on" {
+	stub program 'cat /proc/self/oom_score_adj; ulimit -d; echo "$GOMEMLIMIT$HOME" >&2; exit 7'
+	run -7 on_node scratch_run "$WORK" 40000 "$WORK/bin/program"
+	assert_equal "$(stat -c %a bin/program.log) $(xargs <bin/program.log)" '600 1000 40000 30000KiB'
+}
+
+@test "last_words prefers Go's fatal error to the end of the log" {
+	seq 5000 >log
+	run -0 on_node last_words log
+	assert_equal "${lines[-1]}" 5000
+	sed -i '7i fatal error: runtime: out of memory' log
+	run -0 on_node last_words log
+	assert_output 'fatal error: runtime: out of memory'
 }
 
 @test "hang_up closes the connections to its URLs, and no other" {

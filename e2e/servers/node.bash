@@ -31,6 +31,11 @@ etcd_fill() {
 	done
 }
 
+# memory_probe LOW HIGH: prints a command that says "limited" if it can get LOW MiB, but not HIGH.
+memory_probe() {
+	echo "{ dd if=/dev/null bs=$1M && ! dd if=/dev/null bs=$2M && echo limited; } 2>/dev/null"
+}
+
 # node_issue NAME SUBJECT [EXTENSION...]: pki/NAME.crt and pki/NAME.key, signed by the node's CA.
 node_issue() {
 	local pki=$NODE/pki

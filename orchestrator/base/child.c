@@ -11,6 +11,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -34,6 +35,9 @@ _Noreturn static void run_program(const struct child_request *request, pid_t par
 	sigset_t none;
 
 	sigemptyset(&none);
+	if (request->memory_max) /* this fails only if the limit is lower already */
+		(void)prlimit(0, RLIMIT_DATA,
+			      &(struct rlimit){ request->memory_max, request->memory_max }, NULL);
 	in = move_above_stdio(in);
 	out = move_above_stdio(out);
 	errs = move_above_stdio(errs);

@@ -19,8 +19,9 @@ struct child_request {
 	int input_fd;            /* its standard input; -1: /dev/null */
 	int output_fd;           /* its standard output and error */
 	int error_fd;            /* its standard error; 0: output_fd */
-	bool no_terminal;        /* in a session of its own: it cannot use our terminal */
-	bool asks_user;          /* it may use our terminal: it stays in our process group */
+	uint64_t memory_max; /* on Linux: bytes of heap that it may have (RLIMIT_DATA); 0: as we */
+	bool no_terminal;    /* in a session of its own: it cannot use our terminal */
+	bool asks_user;      /* it may use our terminal: it stays in our process group */
 };
 
 struct child {

@@ -1,6 +1,7 @@
 /*
  * linux: Linux-only calls, with stubs for other systems. So on macOS, child processes survive when
- * we are killed, a debugger can read our memory, and there are no memory-only files.
+ * we are killed and have no memory limit, a debugger can read our memory, and there are no
+ * memory-only files.
  */
 #pragma once
 
@@ -13,6 +14,7 @@
 #else
 #include <errno.h>
 #define prctl(...) 0
+#define prlimit(...) 0
 #define memfd_create(...) (errno = ENOSYS, -1)
 #define sync_file_range(...) 0
 #define O_TMPFILE 0 /* opening the directory for writing then fails */

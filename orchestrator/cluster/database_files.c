@@ -6,51 +6,13 @@
 #include "kube/stored_object.h"
 #include "node/scripts.h"
 #include "service/probe.h"
+#include "snapshot/database_copy.h"
 #include "steps/paths.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-enum { LOOK_MS = 5 * 60 * 1000, BLOCK = 512, FILES_MAX = 32, LIST_MAX = 64 * 1024 };
-
-struct database_file {
-	struct node *node;
-	const char *path;
-	uint64_t size, written_at, revision;
-};
-
-static int read_bytes(void *arg, uint64_t offset, size_t len, uint8_t *to, struct err *err)
-{
-	const struct database_file *file = arg;
-	scoped(buf) struct buf bytes = BUF_SECRET(len);
-	scoped(mem) char *from = mem_printf("if=%s", file->path);
-	scoped(mem) char *skip = mem_printf("skip=%llu", (unsigned long long)offset / BLOCK);
-	scoped(mem) char *count = mem_printf("count=%zu", len / BLOCK);
-
-	if (node_run(file->node, argv("dd", from, "bs=512", skip, count, "status=none"),
-		     deadline_in(LOOK_MS), &bytes, err))
-		return -1;
-	memcpy(to, buf_str(&bytes), bytes.len);
-	return 0;
-}
-
-static int read_info(struct database_file *file, struct bolt_info *out, struct err *err)
-{
-	scoped(buf) struct buf text = BUF_INIT(4096);
-	char *rest;
-
-	if (node_run(file->node, argv("stat", "-L", "-c", "%s %Y", "--", file->path),
-		     deadline_in(LOOK_MS), &text, err))
-		return -1;
-	file->size = strtoull(buf_str(&text), &rest, 10);
-	file->written_at = strtoull(rest, NULL, 10);
-	return bolt_info_fetch(read_bytes, file, file->size, out, err);
-}
-
-int database_file_info(struct node *node, const char *path, struct bolt_info *out, struct err *err)
-{
-	return read_info(&(struct database_file){ .node = node, .path = path }, out, err);
-}
+enum { LOOK_MS = 5 * 60 * 1000, FILES_MAX = 32, LIST_MAX = 64 * 1024 };
 
 /* Fills in the rest of *file.  -1: CORRUPT, UNSAFE (it has no kubeadm-config), or as node_run. */
 static int look_at(struct database_file *file, bool needs_kubeadm, struct err *err)
@@ -58,7 +20,7 @@ static int look_at(struct database_file *file, bool needs_kubeadm, struct err *e
 	struct bolt_info info;
 	int lacks = 0;
 
-	if (read_info(file, &info, err) ||
+	if (database_file_info(file, &info, err) ||
 	    (needs_kubeadm && node_try(file->node,
 				       argv("grep", "-qF", "-e", KUBEADM_CONFIG_KEY, "-e",
 					    KUBELET_CONFIG_KEY, file->path),
@@ -76,7 +38,8 @@ void database_files_applied(struct node *node, const char *data_dir, uint64_t *i
 	scoped(mem) char *path = mem_printf("%s/member/snap/db", data_dir);
 	struct err ignored = ERR_INIT;
 	struct bolt_info info;
-	const bool known = !database_file_info(node, path, &info, &ignored);
+	const bool known = !database_file_info(
+		&(struct database_file){ .node = node, .path = path }, &info, &ignored);
 
 	*index = known ? info.consistent_index : 0;
 	*term = known ? info.term : 0;

@@ -5,10 +5,6 @@
 #pragma once
 
 #include "cluster/discover.h"
-#include "db/bolt_info.h"
-
-/* What one such file says of itself.  -1: CORRUPT, or as node_run. */
-int database_file_info(struct node *node, const char *path, struct bolt_info *out, struct err *err);
 
 /*
  * Sets file_revision, file_fault and cluster_id of each member that does not answer, and whose node

@@ -1,7 +1,7 @@
 #include "pitr/replay.h"
 
 #define MIB ((uint64_t)1 << 20)
-/* etcd needs 3.2 times a round in memory, and 1 GiB is the limit. */
+/* etcd needs 3.2 times a round in memory: 1 GiB for the largest. */
 #define ROUND_MAX (304 * MIB)
 #define ROUND_MIN (8 * MIB)
 /* The programs, and two files of 64 MB that etcd allocates for its WAL. */
@@ -15,11 +15,11 @@ enum { SIGNALS_EVERY = 256 }; /* entries; between two steps nobody else looks fo
 
 static const char *in_round(struct replay *r, unsigned round, const char *name)
 {
-	return arena_printf(r->scratch.arena, "round-%u%s", round, name);
+	return arena_printf(r->arena, "round-%u%s", round, name);
 }
 
 #define DATABASE "/member/snap/db"
-#define LOG "/member/wal/0000000000000000-0000000000000000.wal"
+#define WAL "/member/wal/0000000000000000-0000000000000000.wal"
 
 /* The database is there twice while it is restored.  Then it grows, by up to twice the WAL. */
 static uint64_t disk_for(uint64_t db_size, uint64_t wal_size)
@@ -27,28 +27,45 @@ static uint64_t disk_for(uint64_t db_size, uint64_t wal_size)
 	return 2 * db_size + 3 * wal_size + DISK_EXTRA;
 }
 
+/* The first round is as large as the free memory allows, and leaves about half of it. */
+static int put_base(struct replay *r, struct err *err)
+{
+	struct scratch *s = &r->scratch;
+	uint64_t memory;
+
+	if (s->driver->free_memory(s, r->settings.deadline, &memory, err))
+		return -1;
+	const uint64_t fits = memory / 6;
+	r->round_max = fits < ROUND_MIN ? ROUND_MIN : fits < ROUND_MAX ? fits : ROUND_MAX;
+	return s->driver->put(s, r->base->fd, r->base->size, "base.db", 0600, r->settings.deadline,
+			      err);
+}
+
 /* Restores the base, or the result of the last round, and begins the WAL of that new member. */
 static int begin_round(struct node *node, void *arg, struct err *err)
 {
 	struct replay *r = arg;
 	struct scratch *s = &r->scratch;
+	const uint64_t deadline = r->settings.deadline;
 	const unsigned last = r->rounds++;
 	scoped(buf) struct buf head = BUF_INIT(WAL_WRITE_HEAD);
-
-	(void)node;
-	if (last ? scratch_check_room(s, r->db_size + 3 * r->round_max, err)
-		 : scratch_put(s, r->base->fd, r->base->size, "base.db", err))
-		return -1;
-	if (scratch_run(s,
-			argv(s->etcdutl, "snapshot", "restore",
-			     last ? in_round(r, last, DATABASE) : "base.db", "--name=replay",
-			     "--data-dir", in_round(r, r->rounds, ""),
+	const struct scratch_program restore = {
+		.file = r->restore_tool,
+		.title = "etcdutl",
+		.args = argv("snapshot", "restore", last ? in_round(r, last, DATABASE) : "base.db",
+			     "--name=replay", "--data-dir", in_round(r, r->rounds, ""),
 			     "--initial-cluster=replay=" PEER ",absent=unix://absent:1",
 			     "--initial-advertise-peer-urls=" PEER,
 			     last ? "--skip-hash-check" : NULL),
-			err) ||
-	    scratch_remove(s, last ? in_round(r, last, "") : "base.db", err) ||
-	    scratch_head(s, in_round(r, r->rounds, LOG), &head, err) ||
+		.memory_max = 2 * scratch_etcd_memory(r->db_size),
+	};
+
+	(void)node;
+	if ((last ? s->driver->check_disk(s, r->db_size + 3 * r->round_max, deadline, err)
+		  : put_base(r, err)) ||
+	    scratch_run(s, &restore, deadline, err) ||
+	    s->driver->remove(s, last ? in_round(r, last, "") : "base.db", deadline, err) ||
+	    s->driver->head(s, in_round(r, r->rounds, WAL), deadline, &head, err) ||
 	    memory_file_open(&r->wal, MEMORY_MAX, err))
 		return -1;
 	return wal_writer_begin(&r->writer, buf_str(&head), head.len, &r->wal.sink, err);
@@ -60,28 +77,30 @@ static int end_round(struct node *node, void *arg, struct err *err)
 	struct scratch *s = &r->scratch;
 	struct err ended = ERR_INIT;
 	struct bolt_info info;
-
-	(void)node;
-	if (wal_writer_end(&r->writer, err) ||
-	    scratch_put(s, r->wal.fd, r->wal.size, in_round(r, r->rounds, LOG), err))
-		return -1;
-	memory_file_release(&r->wal);
-	wal_writer_release(&r->writer);
-	/*
-	 * Keep the default election timeout: the shortest time to live of a lease follows from it.
-	 * A member that is removed exits with 0 or 1, by chance, so only its database tells.
-	 */
-	if (scratch_run(s,
-			argv(s->etcd, "--name=replay", "--data-dir", in_round(r, r->rounds, ""),
+	/* Keep the default election timeout: the shortest time to live of a lease follows from it. */
+	const struct scratch_program etcd = {
+		.file = SCRATCH_ETCD,
+		.title = "the replay's etcd",
+		.args = argv("--name=replay", "--data-dir", in_round(r, r->rounds, ""),
 			     "--listen-peer-urls=" PEER, "--initial-advertise-peer-urls=" PEER,
 			     "--listen-client-urls=" CLIENT, "--advertise-client-urls=" CLIENT,
 			     "--quota-backend-bytes=-1", "--unsafe-no-fsync", "--log-level=error"),
-			&ended) &&
-	    ended.code != ERR_REMOTE) {
+		.memory_max = 2 * scratch_etcd_memory(r->db_size) + 5 * r->wal.size,
+	};
+
+	(void)node;
+	if (wal_writer_end(&r->writer, err) ||
+	    s->driver->put(s, r->wal.fd, r->wal.size, in_round(r, r->rounds, WAL), 0600,
+			   r->settings.deadline, err))
+		return -1;
+	memory_file_release(&r->wal);
+	wal_writer_release(&r->writer);
+	/* A member that is removed exits with 0 or 1, by chance, so only its database tells. */
+	if (scratch_run(s, &etcd, r->settings.deadline, &ended) && ended.code != ERR_REMOTE) {
 		*err = ended;
 		return -1;
 	}
-	if (scratch_info(s, in_round(r, r->rounds, DATABASE), &info, err))
+	if (s->driver->info(s, in_round(r, r->rounds, DATABASE), &info, err))
 		return -1;
 	r->db_size = info.db_size;
 	if (info.consistent_index == r->writer.index)
@@ -93,12 +112,11 @@ static int end_round(struct node *node, void *arg, struct err *err)
 
 static int run_step(struct replay *r, node_fn *step, void *arg, struct err *err)
 {
-	if (!fleet_run_on(r->scratch.fleet, r->scratch.node->index, step, arg, err))
+	if (!fleet_run_on(r->fleet, r->scratch.node->index, step, arg, err))
 		return 0;
 	if (err->code == ERR_REMOTE && !err->hint[0])
 		err_hint(err, "the cluster's data is unchanged; --etcd FILE replays on the local "
-			      "machine, "
-			      "with an etcd that is not older than the snapshot's");
+			      "machine, with an etcd that is not older than the snapshot's");
 	return err_in(err, "the replay on %s", r->scratch.node->name);
 }
 
@@ -106,18 +124,18 @@ int replay_begin(struct replay *r, const struct scratch_settings *settings,
 		 const struct discovery *d, const struct snapshot_file *base, uint64_t wal_size,
 		 struct err *err)
 {
-	*r = (struct replay){ .settings = *settings, .base = base, .wal.fd = -1 };
-	r->settings.disk = disk_for(base->db_size, wal_size < ROUND_MAX ? wal_size : ROUND_MAX);
-	if (scratch_open(&r->settings, d, &r->scratch, err))
-		return -1;
-	const uint64_t fits = r->scratch.memory / 6; /* leaves about half of it */
-	r->round_max = fits < ROUND_MIN ? ROUND_MIN : fits < ROUND_MAX ? fits : ROUND_MAX;
-	return run_step(r, begin_round, r, err);
+	*r = (struct replay){ .settings = *settings,
+			      .base = base,
+			      .db_size = base->db_size,
+			      .wal.fd = -1,
+			      .arena = arena_new() };
+	r->disk = disk_for(base->db_size, wal_size < ROUND_MAX ? wal_size : ROUND_MAX);
+	return replay_place_open(r, d, err) ? -1 : run_step(r, begin_round, r, err);
 }
 
 int replay_add(struct replay *r, const struct wal_entry *entry, struct err *err)
 {
-	if (entry->index % SIGNALS_EVERY == 0 && fleet_cancelled(r->scratch.fleet))
+	if (entry->index % SIGNALS_EVERY == 0 && fleet_cancelled(r->fleet))
 		return err_set(err, ERR_CANCELLED, "interrupted");
 	if (r->wal.size >= r->round_max &&
 	    (run_step(r, end_round, r, err) || run_step(r, begin_round, r, err)))
@@ -136,7 +154,8 @@ static int get_result(struct node *node, void *arg, struct err *err)
 	struct replay *r = result->replay;
 
 	(void)node;
-	return scratch_get(&r->scratch, in_round(r, r->rounds, DATABASE), result->to, err);
+	return r->scratch.driver->get(&r->scratch, in_round(r, r->rounds, DATABASE),
+				      r->settings.deadline, result->to, err);
 }
 
 int replay_end(struct replay *r, struct memory_file *to, struct err *err)
@@ -152,6 +171,7 @@ void replay_release(struct replay *r)
 		return;
 	wal_writer_release(&r->writer);
 	memory_file_release(&r->wal);
-	scratch_close(&r->scratch);
+	replay_place_close(r);
+	arena_free(r->arena);
 	r->base = NULL;
 }

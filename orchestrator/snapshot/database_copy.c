@@ -8,7 +8,38 @@
 #include "db/bolt_meta.h"
 #include "node/scripts.h"
 
+#include <stdlib.h>
 #include <string.h>
+
+enum { LOOK_MS = 5 * 60 * 1000, BLOCK = 512 };
+
+static int read_bytes(void *arg, uint64_t offset, size_t len, uint8_t *to, struct err *err)
+{
+	const struct database_file *file = arg;
+	scoped(buf) struct buf bytes = BUF_SECRET(len);
+	scoped(mem) char *from = mem_printf("if=%s", file->path);
+	scoped(mem) char *skip = mem_printf("skip=%llu", (unsigned long long)offset / BLOCK);
+	scoped(mem) char *count = mem_printf("count=%zu", len / BLOCK);
+
+	if (node_run(file->node, argv("dd", from, "bs=512", skip, count, "status=none"),
+		     deadline_in(LOOK_MS), &bytes, err))
+		return -1;
+	memcpy(to, buf_str(&bytes), bytes.len);
+	return 0;
+}
+
+int database_file_info(struct database_file *file, struct bolt_info *out, struct err *err)
+{
+	scoped(buf) struct buf text = BUF_INIT(4096);
+	char *rest;
+
+	if (node_run(file->node, argv("stat", "-L", "-c", "%s %Y", "--", file->path),
+		     deadline_in(LOOK_MS), &text, err))
+		return -1;
+	file->size = strtoull(buf_str(&text), &rest, 10);
+	file->written_at = strtoull(rest, NULL, 10);
+	return bolt_info_fetch(read_bytes, file, file->size, out, err);
+}
 
 static int incomplete(const struct database_copy *copy, struct err *err)
 {

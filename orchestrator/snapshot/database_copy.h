@@ -1,10 +1,20 @@
 /*
- * database_copy: makes a snapshot of a database file on a node, without its etcd.
+ * database_copy: reads a database file on a node, or makes a snapshot of it, without its etcd.
  */
 #pragma once
 
+#include "db/bolt_info.h"
 #include "etcd/etcd_snapshot.h"
 #include "snapshot/compress.h"
+
+struct database_file {
+	struct node *node;
+	const char *path;
+	uint64_t size, written_at, revision; /* bytes; unix seconds; for the caller */
+};
+
+/* Reads a few of its pages, and sets its size and written_at.  -1: CORRUPT, or as node_run. */
+int database_file_info(struct database_file *file, struct bolt_info *out, struct err *err);
 
 struct database_copy {
 	const char *path;

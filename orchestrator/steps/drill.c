@@ -5,23 +5,41 @@
 #include "kube/kube_api.h"
 #include "steps/paths.h"
 #include "steps/probe_own_process.h"
-#include "steps/step_drill_local.h"
-#include "steps/systemd_unit.h"
 
 #include <string.h>
 
 static const uint64_t MIB = 1024 * 1024;
 
-/* etcd maps the whole database, and keeps an index of all keys. */
-uint64_t drill_etcd_memory(uint64_t db_size)
+struct scratch *drill_scratch(struct node *node, const struct play_ctx *ctx)
 {
-	return db_size + 256 * MIB;
+	struct scratch *s = &play_node(ctx, node)->drill.scratch;
+	const struct scratch *local = ctx->drill->local;
+
+	s->driver = local ? local->driver : &scratch_node_driver;
+	s->local = local ? local->local : NULL;
+	s->run = local ? NULL : ctx->run;
+	s->node = node;
+	return s;
 }
 
-/* The API server runs without a watch cache, but holds a list twice while it builds it. */
-uint64_t drill_api_memory(uint64_t db_size)
+struct scratch_program drill_program(const struct play_ctx *ctx, bool server)
 {
-	return db_size / 2 + 384 * MIB;
+	const struct play_drill *drill = ctx->drill;
+
+	if (!server)
+		return (struct scratch_program){
+			.file = drill->local ? SCRATCH_ETCD : DRILL_ETCD,
+			.title = drill->alone ? "the snapshot's etcd" : "the drill's etcd",
+			.memory_max = 2 * scratch_etcd_memory(ctx->db_size),
+			.limit_s = drill->limit_s,
+		};
+	return (struct scratch_program){
+		.file = DRILL_SERVER,
+		.title = drill->alone ? "the snapshot's API server" : "the drill's API server",
+		/* it runs without a watch cache, but holds a list twice while it builds it */
+		.memory_max = 2 * (ctx->db_size / 2 + 384 * MIB),
+		.limit_s = drill->limit_s,
+	};
 }
 
 /* Today's etcd and etcdutl are 40 MiB together, and kube-apiserver up to 130. */
@@ -123,69 +141,38 @@ uint64_t drill_forecast_api_down(const struct drill_measured *m)
 
 enum { LOOK_MS = 10 * 1000 };
 
-static int set_over_limit(const struct play_ctx *ctx, bool server, const char *name,
-			  struct err *err)
+static void hint_at_memory(enum scratch_end end, const struct play_drill *drill, bool server,
+			   struct err *err)
 {
-	uint64_t need = server ? drill_api_memory(ctx->db_size) : drill_etcd_memory(ctx->db_size);
-
-	err_set(err, ERR_REMOTE,
-		"out of memory: the kernel killed %s at its limit of %llu MiB, twice what it "
-		"should need",
-		name, (unsigned long long)(2 * need / MIB));
-	if (ctx->drill->alone)
-		return err_hint(err, "request fewer objects at once, or restore the snapshot into "
-				     "a scratch cluster");
-	return server ? err_hint(err, "--api=false runs the drill without the API server")
-		      : err_hint(err, "drill --local on another machine has no such limit");
-}
-
-static int set_no_memory(const struct play_ctx *ctx, const char *name, struct err *err)
-{
-	err_set(err, ERR_REMOTE,
-		"the node is out of memory: the kernel killed %s, which has the lowest priority",
-		name);
-	return err_hint(err, "retry when the node is less busy, or %s",
-			ctx->drill->alone ? "choose another node with --node NAME"
-					  : "run drill --local on another machine");
-}
-
-static int set_why_it_ended(struct node *node, const struct play_ctx *ctx, bool server,
-			    struct err *err)
-{
-	const char *program = server ? DRILL_SERVER : DRILL_ETCD;
-	bool alone = ctx->drill->alone;
-	const char *name = server ? (alone ? "the snapshot's API server" : "the drill's API server")
-				  : (alone ? "the snapshot's etcd" : "the drill's etcd");
-
-	switch (systemd_unit_killed(node, ctx, program)) {
-	case UNIT_OVER_LIMIT:
-		return set_over_limit(ctx, server, name, err);
-	case UNIT_NO_MEMORY:
-		return set_no_memory(ctx, name, err);
-	case UNIT_NOT_KILLED:
-		break;
-	}
-	err_set(err, ERR_REMOTE, "%s has exited", name);
-	return systemd_unit_add_log(node, ctx, program, err);
+	if (end == SCRATCH_NO_MEMORY)
+		err_hint(err, "retry when the node is less busy, or %s",
+			 drill->alone ? "choose another node with --node NAME"
+				      : "run drill --local on another machine");
+	else if (end == SCRATCH_OVER_LIMIT && drill->alone)
+		err_hint(err, "request fewer objects at once, or restore the snapshot into a test "
+			      "cluster");
+	else if (end == SCRATCH_OVER_LIMIT && server)
+		err_hint(err, "--api=false runs the drill without the API server");
+	else if (end == SCRATCH_OVER_LIMIT)
+		err_hint(err, "that is twice what it should need; verify checks the snapshot "
+			      "without etcd");
 }
 
 bool drill_why_ended(struct node *node, const struct play_ctx *ctx, bool server, struct err *err)
 {
-	const char *const programs[] = { DRILL_ETCD, DRILL_SERVER };
+	struct scratch *s = drill_scratch(node, ctx);
 
 	if (err->code == ERR_CANCELLED || err->code == ERR_UNSAFE)
 		return false;
-	if (ctx->drill->local)
-		return step_drill_local_died(ctx, err);
 	/* check etcd first: the API server exits when etcd does */
 	for (size_t i = !play_node(ctx, node)->member; i < (server ? 2 : 1); i++) {
+		const struct scratch_program program = drill_program(ctx, i == 1);
 		struct err ignored = ERR_INIT;
-		struct pids pids;
-		if (systemd_unit_probe(node, ctx, programs[i], deadline_in(LOOK_MS), &pids,
-				       &ignored))
+		bool running;
+		if (s->driver->is_running(s, &program, deadline_in(LOOK_MS), &running, &ignored))
 			return false;
-		if (!pids.count) {
-			set_why_it_ended(node, ctx, i == 1, err);
+		if (!running) {
+			hint_at_memory(scratch_explain(s, &program, err), ctx->drill, i == 1, err);
 			return true;
 		}
 	}

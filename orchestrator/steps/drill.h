@@ -6,17 +6,13 @@
 #pragma once
 
 #include "base/certificate.h"
-#include "base/child.h"
-#include "base/err.h"
 #include "kube/object_counts.h"
-
-#include <stdbool.h>
-#include <stdint.h>
+#include "scratch/scratch.h"
 
 struct kube;
 struct cluster;
-struct node;
 struct play_ctx;
+struct step_type;
 
 enum { DRILL_CLIENTS, DRILL_PEERS, DRILL_API }; /* offsets from play_drill.port */
 
@@ -29,8 +25,8 @@ struct drill_secret {
 
 /* The same for all nodes, read-only while a step runs. */
 struct play_drill {
-	unsigned port; /* the first port; a node uses three, a local member two */
-	bool local; /* drill --local: all members are on the local machine, see step_drill_local.h */
+	unsigned port;               /* the first port; a node uses three, a local member two */
+	const struct scratch *local; /* drill --local: where all members are; NULL: on the nodes */
 	bool alone;       /* a browse: one member, whose port for peers is on loopback, too */
 	bool api;         /* with an API server, on the first host that has one */
 	bool remote_api;  /* that node has no member: members listen for clients on the network */
@@ -46,15 +42,13 @@ struct play_drill {
 
 /* What a drill knows of one node; written by that node's worker only. */
 struct drill_node {
-	struct child etcd; /* local: the member's process */
-	uint64_t memory_free, memory_need;
-	char unlimited[200];     /* why not; "": not known */
-	uint64_t leader;         /* as this member says */
-	uint64_t revision;       /* of a linearizable read, before anything was written */
-	uint64_t written;        /* the revision of its test write */
-	uint64_t started_ms;     /* from the start of its etcd until it served */
-	bool snapshot_at_fault;  /* the failure is the snapshot's fault, not the node's */
-	char version[32];        /* of etcd */
+	struct scratch scratch; /* see drill_scratch() */
+	uint64_t leader;        /* as this member says */
+	uint64_t revision;      /* of a linearizable read, before anything was written */
+	uint64_t written;       /* the revision of its test write */
+	uint64_t started_ms;    /* from the start of its etcd until it served */
+	bool snapshot_at_fault; /* the failure is the snapshot's fault, not the node's */
+	char version[SCRATCH_VERSION_SIZE]; /* of etcd */
 	uint64_t api_started_ms; /* from the start of its API server until it was ready */
 	uint64_t api_objects, api_resources; /* counted, and equal to the snapshot's */
 	char not_served[200];    /* resources of the snapshot that the API server does not know */
@@ -71,9 +65,17 @@ struct drill_node {
  */
 int drill_cluster(struct cluster *cluster, const struct play_drill *drill, struct err *err);
 
-/* The memory that each server needs, in bytes: its limit is twice that. */
-uint64_t drill_etcd_memory(uint64_t db_size);
-uint64_t drill_api_memory(uint64_t db_size);
+/* Where the drill's programs run on that node.  It belongs to the context. */
+struct scratch *drill_scratch(struct node *node, const struct play_ctx *ctx);
+
+/* The drill's etcd, or with `server` its API server, without arguments.  The limit is twice its need. */
+struct scratch_program drill_program(const struct play_ctx *ctx, bool server);
+
+/*
+ * step_drill_local.c: what takes the place of a step of playbooks/drill.yaml in `drill --local`; NULL:
+ * nothing.  Each member's data_dir must have the member's name, in the directory of drill->local.
+ */
+const struct step_type *drill_local_step(const struct step_type *type);
 
 /* The disk space for copies of programs and their logs in the run's directory, in bytes. */
 uint64_t drill_program_space(bool api);

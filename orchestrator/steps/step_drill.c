@@ -5,19 +5,12 @@
 #include "base/mem.h"
 #include "etcd/etcd_alarm.h"
 #include "etcd/etcd_flags.h"
-#include "snapshot/upload.h"
 #include "steps/drill.h"
 #include "steps/paths.h"
-#include "steps/probe_own_process.h"
-#include "steps/step_drill_local.h"
-#include "steps/systemd_unit.h"
 
 #include <fcntl.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-
-enum { MEMINFO_MAX = 64 * 1024, HELP_MAX = 64 * 1024 };
 
 #define KEY "/etcd-backup/drill/"
 
@@ -28,30 +21,26 @@ static bool runs_api(const struct node *node, const struct play_ctx *ctx)
 	return ctx->drill->api && node->index == play_first(ctx, ROLE_APISERVER);
 }
 
+/* Members on the local machine have two ports each. */
+static unsigned first_port(const struct node *node, const struct play_ctx *ctx)
+{
+	return ctx->drill->port + (ctx->drill->local ? 2 * (unsigned)node->index : 0);
+}
+
 static int check_memory(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			struct err *err)
 {
-	struct drill_node *drill = &play_node(ctx, node)->drill;
-	scoped(buf) struct buf text = BUF_INIT(MEMINFO_MAX);
-	uint64_t kib;
+	struct scratch *s = drill_scratch(node, ctx);
+	uint64_t has, need = play_node(ctx, node)->member ? scratch_etcd_memory(ctx->db_size) : 0;
 
-	if (node_run(node, argv("cat", "/proc/meminfo"), deadline, &text, err))
-		return -1;
-	const char *at = strstr(buf_str(&text), "MemAvailable:");
-	at = at ? at + strlen("MemAvailable:") : "";
-	at += strspn(at, " ");
-	scoped(mem) char *digits = mem_printf("%.*s", (int)strspn(at, "0123456789"), at);
-	if (parse_uint(digits, UINT64_MAX / 1024, &kib))
-		return err_set(err, ERR_REMOTE, "/proc/meminfo has no MemAvailable");
-	drill->memory_free = kib * 1024;
-	drill->memory_need = play_node(ctx, node)->member ? drill_etcd_memory(ctx->db_size) : 0;
 	if (runs_api(node, ctx))
-		drill->memory_need += drill_api_memory(ctx->db_size);
-	if (drill->memory_free >= drill->memory_need)
+		need += drill_program(ctx, true).memory_max / 2;
+	if (s->driver->free_memory(s, deadline, &has, err))
+		return -1;
+	if (has >= need)
 		return 0;
 	err_set(err, ERR_REMOTE, "%llu MiB of memory are available, but a drill needs %llu MiB",
-		(unsigned long long)(drill->memory_free / MIB),
-		(unsigned long long)(drill->memory_need / MIB));
+		(unsigned long long)(has / MIB), (unsigned long long)(need / MIB));
 	return err_hint(
 		err, "retry when the node is less busy, or run drill --local on another machine");
 }
@@ -59,14 +48,13 @@ static int check_memory(struct node *node, const struct play_ctx *ctx, uint64_t 
 static int check_ports(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		       struct err *err)
 {
-	/* members on one machine have two ports each */
-	const unsigned base =
-		ctx->drill->port + (ctx->drill->local ? 2 * (unsigned)node->index : 0);
-	const unsigned wanted[] = { base + DRILL_CLIENTS, base + DRILL_PEERS,
-				    runs_api(node, ctx) ? base + DRILL_API : 0, 0 };
-	unsigned port = ctx->drill->local ? step_drill_local_busy_port(wanted) : 0;
+	struct scratch *s = drill_scratch(node, ctx);
+	const unsigned base = first_port(node, ctx);
+	const unsigned ports[] = { base + DRILL_CLIENTS, base + DRILL_PEERS,
+				   runs_api(node, ctx) ? base + DRILL_API : 0, 0 };
+	unsigned port;
 
-	if (!ctx->drill->local && probe_listening(node, NULL, wanted, deadline, &port, err))
+	if (s->driver->find_port(s, ports, deadline, &port, err))
 		return -1;
 	if (!port)
 		return 0;
@@ -80,10 +68,10 @@ static int check_disk_margin(struct node *node, const struct play_ctx *ctx, uint
 			     struct err *err)
 {
 	const struct play_node *self = play_node(ctx, node);
-	uint64_t need = drill_program_space(runs_api(node, ctx)), avail;
+	const uint64_t need = drill_program_space(runs_api(node, ctx));
+	struct scratch *s = drill_scratch(node, ctx);
 
-	if (!probe_space(node, RUNS, need, deadline, &avail, err) &&
-	    !probe_margin(node, RUNS, avail, need, deadline, err) &&
+	if (!s->driver->check_disk(s, need, deadline, err) &&
 	    /* the programs usually land on the same file system as the data */
 	    (!self->member || !probe_margin(node, self->member->data_dir, self->free_bytes,
 					    self->need_bytes + need, deadline, err)))
@@ -124,14 +112,14 @@ int step_check_drill(struct node *node, const struct play_ctx *ctx, uint64_t dea
 static int fetch_etcd(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		      struct err *err)
 {
-	scoped(mem) char *path = path_run(ctx, DRILL_ETCD);
+	struct scratch *s = drill_scratch(node, ctx);
 	struct stat st;
 
 	if (ctx->drill->etcd) {
 		scoped(fd) int fd = open(ctx->drill->etcd, O_RDONLY | O_CLOEXEC);
 		if (fd < 0 || fstat(fd, &st))
 			return err_errno(err, ERR_FILE, "%s", ctx->drill->etcd);
-		return upload_file(node, fd, (uint64_t)st.st_size, path, 0700, deadline, err);
+		return s->driver->put(s, fd, (uint64_t)st.st_size, DRILL_ETCD, 0700, deadline, err);
 	}
 	if (!own_program_fetch(node, ctx, "etcd", DRILL_ETCD, deadline, err))
 		return 0;
@@ -144,24 +132,15 @@ static int fetch_etcd(struct node *node, const struct play_ctx *ctx, uint64_t de
 static int try_etcd(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		    struct err *err)
 {
-	struct drill_node *drill = &play_node(ctx, node)->drill;
-	scoped(mem) char *path = path_run(ctx, DRILL_ETCD);
-	scoped(buf) struct buf text = BUF_INIT(HELP_MAX);
-	static const char message[] = "etcd Version: ";
-	int status;
-
-	if (node_try(node, argv(path, "--version"), deadline, &text, &status, err))
+	if (!scratch_version(drill_scratch(node, ctx), DRILL_ETCD, "--version", deadline,
+			     play_node(ctx, node)->drill.version, err))
+		return 0;
+	if (err->code != ERR_REMOTE)
 		return -1;
-	const char *at = strstr(buf_str(&text), message);
-	if (status || !at) {
-		err_set(err, ERR_REMOTE,
-			"the etcd binary does not run outside its container: exit %d", status);
-		return err_hint(err, "pass a statically linked etcd of the cluster's version with "
-				     "--upload-etcd FILE");
-	}
-	at += strlen(message);
-	snprintf(drill->version, sizeof(drill->version), "%.*s", (int)strcspn(at, "\r\n "), at);
-	return 0;
+	err_in(err, "the etcd binary does not run outside its container");
+	return err_hint(
+		err,
+		"pass a statically linked etcd of the cluster's version with --upload-etcd FILE");
 }
 
 static int start_etcd(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
@@ -176,15 +155,14 @@ static int start_etcd(struct node *node, const struct play_ctx *ctx, uint64_t de
 	const struct etcd_scratch scratch = { ctx->initial_cluster, ctx->token, ctx->db_size };
 	const char *flags[ETCD_FLAGS_MAX];
 	struct member staged = *self->member;
-	const struct systemd_unit unit = { .program = DRILL_ETCD,
-					   .argv = flags,
-					   .memory_max = 2 * drill_etcd_memory(ctx->db_size),
-					   .limit_s = ctx->drill->limit_s };
+	struct scratch *s = drill_scratch(node, ctx);
+	struct scratch_program etcd = drill_program(ctx, false);
 
+	etcd.args = flags;
 	staged.data_dir = data;
 	staged.wal_dir = wal;
 	etcd_flags(arena, &staged, &scratch, flags);
-	return systemd_unit_start(node, ctx, &unit, deadline, err);
+	return s->driver->start(s, &etcd, deadline, err);
 }
 
 /* If the drill's etcd has exited, replaces err with the reason.  Returns -1. */
@@ -198,19 +176,20 @@ int step_start_drill(struct node *node, const struct play_ctx *ctx, uint64_t dea
 		     struct err *err)
 {
 	struct play_node *self = play_node(ctx, node);
-	struct pids pids;
+	struct scratch *s = drill_scratch(node, ctx);
+	const struct scratch_program etcd = drill_program(ctx, false);
+	bool running;
 
-	if (systemd_unit_probe(node, ctx, DRILL_ETCD, deadline, &pids, err))
+	if (s->driver->is_running(s, &etcd, deadline, &running, err))
 		return -1;
-	if (!pids.count &&
+	if (!running && !ctx->drill->local &&
 	    (fetch_etcd(node, ctx, deadline, err) || try_etcd(node, ctx, deadline, err)))
 		return -1;
 	uint64_t began = now_ms(); /* after the copy, which a restore does not make */
-	if (!pids.count && start_etcd(node, ctx, deadline, err))
+	if (!running && start_etcd(node, ctx, deadline, err))
 		return -1;
-	if (systemd_unit_wait(node, ctx, DRILL_ETCD, ctx->drill->port + DRILL_CLIENTS, deadline,
-			      err)) {
-		if (err->code == ERR_TIMEOUT)
+	if (scratch_wait_port(s, &etcd, first_port(node, ctx) + DRILL_CLIENTS, deadline, err)) {
+		if (err->code == ERR_TIMEOUT && !ctx->drill->local)
 			err_hint(err,
 				 "the nodes must reach each other on port %u: check the firewall",
 				 ctx->drill->port + DRILL_PEERS);
@@ -236,7 +215,10 @@ int step_wait_drill(struct node *node, const struct play_ctx *ctx, uint64_t dead
 int step_stop_drill(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		    struct err *err)
 {
-	return systemd_unit_stop(node, ctx, DRILL_ETCD, deadline, err);
+	struct scratch *s = drill_scratch(node, ctx);
+	const struct scratch_program etcd = drill_program(ctx, false);
+
+	return s->driver->stop(s, &etcd, deadline, err);
 }
 
 static int compare_with_snapshot(const struct play_node *self, const struct play_ctx *ctx,

@@ -9,8 +9,6 @@
 #include "kube/apiserver_flags.h"
 #include "steps/drill.h"
 #include "steps/paths.h"
-#include "steps/probe_own_process.h"
-#include "steps/systemd_unit.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -53,18 +51,25 @@ static int start_server(struct node *node, const struct play_ctx *ctx, uint64_t 
 	const struct apiserver_scratch scratch = { member->client_url, directory,
 						   ctx->drill->port + DRILL_API };
 	const char *flags[APISERVER_FLAGS_MAX];
-	const struct systemd_unit unit = { .program = DRILL_SERVER,
-					   .argv = flags,
-					   .memory_max = 2 * drill_api_memory(ctx->db_size),
-					   .limit_s = ctx->drill->limit_s,
-					   /* a name would have to be looked up */
-					   .loopback = !peer || text_same(member->client_url,
-									  member->listen_client),
-					   .peer = peer };
+	struct scratch *s = drill_scratch(node, ctx);
+	struct scratch_program server = drill_program(ctx, true);
 
+	server.args = flags;
+	server.peer = peer;
+	/* a name would have to be looked up */
+	server.loopback = !peer || text_same(member->client_url, member->listen_client);
 	return apiserver_flags(arena, &self->api, &scratch, flags, err)
-		       ? systemd_unit_start(node, ctx, &unit, deadline, err)
+		       ? s->driver->start(s, &server, deadline, err)
 		       : -1;
+}
+
+static int server_is_running(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+			     bool *running, struct err *err)
+{
+	struct scratch *s = drill_scratch(node, ctx);
+	const struct scratch_program server = drill_program(ctx, true);
+
+	return s->driver->is_running(s, &server, deadline, running, err);
 }
 
 /* Reading one Secret shows that the API server has the key it was encrypted with. */
@@ -106,10 +111,10 @@ static int check_may_get_ready(struct node *node, const struct play_ctx *ctx, st
 {
 	uint64_t soon = deadline_in(ASK_MS);
 	struct err why = ERR_INIT;
-	struct pids pids;
+	bool running;
 
-	if (systemd_unit_probe(node, ctx, DRILL_SERVER, soon, &pids, err) ||
-	    ((!pids.count || late) && drill_why_ended(node, ctx, true, err)))
+	if (server_is_running(node, ctx, soon, &running, err) ||
+	    ((!running || late) && drill_why_ended(node, ctx, true, err)))
 		return -1;
 	/* a decryption failure is permanent; a busy server may recover */
 	if (!late || !answer->status || !read_secrets(node, ctx, client, soon, &why) ||
@@ -131,6 +136,7 @@ static int wait_ready(struct node *node, const struct play_ctx *ctx, uint64_t de
 		      struct err *err)
 {
 	scoped(kube) struct kube *client = drill_api_client(node, ctx, deadline, err);
+	const struct scratch_program server = drill_program(ctx, true);
 	uint64_t diagnose_at = deadline_in(DIAGNOSE_MS);
 
 	while (client) {
@@ -152,7 +158,7 @@ static int wait_ready(struct node *node, const struct play_ctx *ctx, uint64_t de
 		if (now_ms() + MARGIN_MS >= deadline) {
 			err_set(err, ERR_TIMEOUT,
 				"the drill's API server did not become ready in time");
-			return systemd_unit_add_log(node, ctx, DRILL_SERVER, err);
+			return scratch_add_log(drill_scratch(node, ctx), &server, err);
 		}
 		if (probe_pause(node, POLL_MS, err))
 			return -1;
@@ -164,21 +170,22 @@ int step_start_drill_api(struct node *node, const struct play_ctx *ctx, uint64_t
 			 struct err *err)
 {
 	struct play_node *self = play_node(ctx, node);
-	struct pids pids;
+	const struct scratch_program server = drill_program(ctx, true);
+	bool running;
 
 	if (!ctx->drill->api)
 		return 0;
-	if (systemd_unit_probe(node, ctx, DRILL_SERVER, deadline, &pids, err))
+	if (server_is_running(node, ctx, deadline, &running, err))
 		return -1;
-	if (!pids.count &&
+	if (!running &&
 	    (own_program_fetch(node, ctx, "kube-apiserver", DRILL_SERVER, deadline, err) ||
 	     write_server_files(node, ctx, deadline, err)))
 		return -1;
 	uint64_t began = now_ms(); /* after the copy, which a restore does not make */
-	if (!pids.count && start_server(node, ctx, deadline, err))
+	if (!running && start_server(node, ctx, deadline, err))
 		return -1;
-	if (systemd_unit_wait(node, ctx, DRILL_SERVER, ctx->drill->port + DRILL_API, deadline,
-			      err)) {
+	if (scratch_wait_port(drill_scratch(node, ctx), &server, ctx->drill->port + DRILL_API,
+			      deadline, err)) {
 		drill_why_ended(node, ctx, true, err);
 		return -1;
 	}
@@ -191,11 +198,12 @@ int step_start_drill_api(struct node *node, const struct play_ctx *ctx, uint64_t
 int step_stop_drill_api(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			struct err *err)
 {
-	scoped(mem) char *directory = path_run(ctx, DRILL_API_DIR);
+	struct scratch *s = drill_scratch(node, ctx);
+	const struct scratch_program server = drill_program(ctx, true);
 
-	if (systemd_unit_stop(node, ctx, DRILL_SERVER, deadline, err))
+	if (s->driver->stop(s, &server, deadline, err))
 		return -1;
-	return node_run(node, argv("rm", "-rf", "--", directory), deadline, NULL, err);
+	return s->driver->remove(s, DRILL_API_DIR, deadline, err);
 }
 
 /* list: not_served, not_counted or unanswered, which have the same size. */

@@ -9,7 +9,7 @@
 #include <string.h>
 
 /* The node kills the browse's processes after LIMIT_S, even if this program is gone. */
-enum { LIMIT_S = 12 * 3600, MARGIN_S = 60, HOUR_S = 3600, STATUS_LEFT = 5 };
+enum { LIMIT_S = 12 * 3600, MARGIN_S = 60, HOUR_S = 3600 };
 
 /* One host of each role: --node for the roles that it has, else the first; the same one if possible. */
 static int pick_hosts(const char *node, const struct discovery *d, bool keep[], struct err *err)
@@ -69,8 +69,9 @@ static int prepare_plan(const struct browse *browse, struct certificate *certifi
 }
 
 /* The API server runs now.  From here on `work` decides what a signal means. */
-static int call_work(struct browse *browse, browse_fn *work, struct err *err)
+static int call_work(void *arg, struct err *err)
 {
+	struct browse *browse = arg;
 	struct plan *plan = browse->plan;
 	struct err died = ERR_INIT;
 
@@ -78,7 +79,7 @@ static int call_work(struct browse *browse, browse_fn *work, struct err *err)
 	browse->name = plan->snapshot.name;
 	int status = fleet_catch_signals(browse->discovery->fleet, NULL, NULL, err)
 			     ? -1
-			     : work(browse, err);
+			     : browse->work(browse, err);
 	/* if its etcd or API server has crashed, the user only saw that nothing answers */
 	if (drill_why_ended(browse_node(browse), &plan->ctx, true, &died) ||
 	    (plan->target.other_count &&
@@ -90,50 +91,6 @@ static int call_work(struct browse *browse, browse_fn *work, struct err *err)
 	return status;
 }
 
-/* Plays the playbook, calls `work` when it is done, and undoes the playbook. */
-static int play_browse(struct browse *browse, const struct playbook *book, browse_fn *work,
-		       struct err *err)
-{
-	struct plan *plan = browse->plan;
-	struct progress progress;
-	struct err undo_err = ERR_INIT;
-	struct tree *header = plan_header(plan);
-
-	struct journal *journal =
-		journal_new(NULL, plan->ctx.cluster->name, plan->ctx.run, header, err);
-	struct play play = { .playbook = book,
-			     .fleet = browse->discovery->fleet,
-			     .ctx = &plan->ctx,
-			     .journal = journal,
-			     .events = progress_events(&progress),
-			     .deadline = browse->deadline };
-	int status = -1;
-
-	progress_begin(&progress, plan->arena, browse->settings->drill->print->quiet);
-	if (!journal)
-		return -1;
-	if (!browse->deadline)
-		browse->deadline = deadline_in((LIMIT_S - MARGIN_S) * 1000ULL);
-	progress_show(&progress, &plan->ctx, browse->discovery->fleet);
-	enum play_outcome outcome = play_run(&play, err);
-	progress_hide(&progress);
-	if (outcome == PLAY_DONE) {
-		status = call_work(browse, work, err);
-		progress.cleaning_up = true;
-		/* On a terminal, leave the user's result as the last thing on the screen. */
-		progress.quiet |= picture_possible();
-		if (play_undo(&play, &undo_err) != PLAY_UNDONE) {
-			*err = undo_err;
-			outcome = PLAY_NEEDS_YOU;
-		}
-	}
-	journal_free(journal);
-	if (outcome != PLAY_NEEDS_YOU)
-		return status;
-	drill_cleanup_hint(plan);
-	return STATUS_LEFT;
-}
-
 int browse_run(const struct browse_settings *settings, const char *name, browse_fn *look,
 	       browse_fn *work, const void *arg, struct err *err)
 {
@@ -141,7 +98,10 @@ int browse_run(const struct browse_settings *settings, const char *name, browse_
 	scoped(discovery) struct discovery discovery = { .allow_failed_nodes = true };
 	scoped(plan) struct plan plan = { .arena = NULL };
 	struct playbook book;
+	struct progress progress;
+	struct report unused;
 	struct browse browse = { .settings = settings,
+				 .work = work,
 				 .arg = arg,
 				 .plan = &plan,
 				 .discovery = &discovery,
@@ -154,7 +114,13 @@ int browse_run(const struct browse_settings *settings, const char *name, browse_
 	    plan_open(settings->drill->plan, name, &plan, &discovery, err) ||
 	    (look && look(&browse, err)) || prepare_plan(&browse, &certificate, &book, err))
 		return -1;
-	return play_browse(&browse, &book, work, err);
+	struct play play = { .playbook = &book,
+			     .fleet = discovery.fleet,
+			     .deadline = browse.deadline };
+	if (!browse.deadline)
+		browse.deadline = deadline_in((LIMIT_S - MARGIN_S) * 1000ULL);
+	progress_begin(&progress, plan.arena, settings->drill->print->quiet);
+	return drill_play_and_undo(&plan, &play, &progress, call_work, &browse, &unused, err);
 }
 
 int browse_timed_out(const struct browse *browse, struct err *err)

@@ -24,7 +24,8 @@ struct browse_settings {
 /* The snapshot while its API server runs. */
 struct browse {
 	const struct browse_settings *settings;
-	const void *arg; /* of browse_run() */
+	int (*work)(struct browse *browse, struct err *err); /* this and `arg`: of browse_run() */
+	const void *arg;
 	struct plan *plan;
 	/* has one node; signals do not cancel its fleet, see fleet_take_signal() */
 	struct discovery *discovery;

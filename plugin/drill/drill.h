@@ -66,6 +66,15 @@ int drill_local(struct drill *drill, struct err *err);
 int drill_play(struct drill *drill, const struct playbook *book, struct err *err);
 
 /*
+ * For drill and browse: plays play->playbook for the plan with a journal, calls `work` (may be NULL)
+ * when that is done, and undoes it.  *progress must have been begun.  Returns the result of `work`,
+ * or as drill_play().  The page gets the journal, the outcome and the times.
+ */
+typedef int drill_work_fn(void *arg, struct err *err);
+int drill_play_and_undo(struct plan *plan, struct play *play, struct progress *progress,
+			drill_work_fn *work, void *arg, struct report *page, struct err *err);
+
+/*
  * drill_output.c.  Keeps the report beside the snapshot, unless --no-report.  -1: ALARM, which is
  * exit status 3.
  */
@@ -116,6 +125,3 @@ uint64_t drill_results_forecast(const struct plan *plan, const struct progress *
  */
 int drill_cleanup(const struct drill_settings *settings, const struct discovery *discovery,
 		  struct err *err);
-
-/* Tells how to remove what this drill or browse itself could not remove. */
-void drill_cleanup_hint(const struct plan *plan);

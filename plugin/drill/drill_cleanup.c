@@ -173,10 +173,3 @@ int drill_cleanup(const struct drill_settings *settings, const struct discovery 
 	}
 	return 0;
 }
-
-void drill_cleanup_hint(const struct plan *plan)
-{
-	print_notice("The cleanup on the nodes is incomplete.  To finish it: kubectl etcd-backup "
-		     "resume %s --undo",
-		     plan->ctx.run);
-}

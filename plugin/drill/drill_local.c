@@ -1,140 +1,76 @@
 /*
  * All members run on the local machine, listen only on 127.0.0.1, and require the drill's certificate.
  */
-#include "steps/step_drill_local.h"
+#include "plugin/drill/drill.h"
 
-#include "base/mapped_file.h"
 #include "base/memory_room.h"
-#include "base/temp_dir.h"
 #include "base/text.h"
 #include "cluster/discover.h"
 #include "cluster/etcd_versions.h"
 #include "node/node_local.h"
 #include "plugin/cli/output.h"
-#include "plugin/drill/drill.h"
 #include "plugin/run/run_playbook.h"
-
-#include <fcntl.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
 
 enum { CERTIFICATE_HOURS = 25, VERSION_MS = 10 * 1000 };
 
 /* Besides its database each member has two preallocated WAL files of 64 MiB. */
 static const uint64_t WAL_BYTES = 128ull << 20;
 
-static const char *need_words(size_t members)
-{
-	return members == 1 ? "member needs" : "members need";
-}
-
-static int check_dir(const struct drill *d, const char *directory, uint64_t room, struct err *err)
-{
-	const size_t members = d->report.members;
-	uint64_t need = members * (d->plan.snapshot.file.db_size + WAL_BYTES);
-	char has[16], needs[16];
-
-	if (room >= need)
-		return 0;
-	size_text(room, has);
-	size_text(need, needs);
-	err_set(err, ERR_FILE, "%s has %s free, but %zu %s %s", directory, has, members,
-		need_words(members), needs);
-	return err_hint(err, "choose a directory with more space with --scratch DIR");
-}
-
 /*
  * When memory runs out the kernel may kill any process.  On a tmpfs the WAL files use memory, too;
  * the database counts only once, because etcd maps it.
  */
-static int check_memory(const struct drill *d, const char *directory, bool in_memory,
-			struct err *err)
+static int check_room(const struct drill *d, struct scratch *s, struct err *err)
 {
-	const size_t members = d->report.members;
-	uint64_t one =
-		drill_etcd_memory(d->plan.snapshot.file.db_size) + (in_memory ? WAL_BYTES : 0);
-	uint64_t room = memory_room(""), need = members * one;
+	const uint64_t members = d->report.members, db_size = d->plan.snapshot.file.db_size;
+	uint64_t ignored;
+	bool in_memory;
 	char has[16], needs[16];
 
-	if (room >= need)
-		return 0;
-	size_text(room, has);
-	size_text(need, needs);
-	err_set(err, ERR_FILE, "%s of memory is available, but %zu %s %s%s%s", has, members,
-		need_words(members), needs, in_memory ? " with the data in " : "",
-		in_memory ? directory : "");
-	return err_hint(err,
+	if (temp_dir_free_space(s->local, &ignored, &in_memory, err) ||
+	    s->driver->check_disk(s, members * (db_size + WAL_BYTES), 0, err))
+		return err_hint(err, "choose a directory with more space with --scratch DIR");
+	const uint64_t room = memory_room(""), need = members * (scratch_etcd_memory(db_size) +
+								 (in_memory ? WAL_BYTES : 0));
+	if (room < need) {
+		size_text(room, has);
+		size_text(need, needs);
+		err_set(err, ERR_FILE, "%s of memory is available, but %s are needed%s%s", has,
+			needs, in_memory ? " with the data in " : "", in_memory ? s->local : "");
+		return err_hint(
+			err,
 			"%s%sdrill on a machine with more memory, or without --local on the nodes",
 			members > 1 ? "use fewer members with --members N, " : "",
 			in_memory ? "use a directory on disk with --scratch DIR, " : "");
-}
-
-static int check_space(const struct drill *d, const struct temp_dir *scratch, struct err *err)
-{
-	uint64_t room;
-	bool in_memory;
-
-	if (temp_dir_free_space(scratch->path, &room, &in_memory, err) ||
-	    check_dir(d, scratch->path, room, err) ||
-	    check_memory(d, scratch->path, in_memory, err))
-		return -1;
+	}
 	if (!in_memory && !d->settings->print->quiet)
 		print_warning("until the drill ends, the cluster's data is stored in plain text on "
 			      "the disk of %s; --scratch /dev/shm keeps it in memory",
-			      scratch->path);
+			      s->local);
 	return 0;
 }
 
-/* An image volume may be mounted noexec, so a copy in the scratch directory is run instead. */
-static char *copy_program(const char *file, const char *name, const struct temp_dir *scratch)
+static int open_scratch(struct drill *d, struct temp_dir *directory, struct scratch *s,
+			struct err *err)
 {
-	scoped(fd) int fd = open(file, O_RDONLY | O_CLOEXEC);
-	char *path = mem_printf("%s/%s", scratch->path, name);
-	struct err ignored = ERR_INIT;
-	struct stat st;
-	const void *data = fd < 0 || fstat(fd, &st) || !(st.st_mode & 0111)
-				   ? NULL
-				   : mapped_file_open(fd, (size_t)st.st_size);
-	bool copied = data && !temp_dir_write(scratch, name, data, (size_t)st.st_size, &ignored) &&
-		      !chmod(path, 0700);
+	const struct scratch_settings settings = { .etcd = d->settings->plan->pitr->etcd,
+						   .etcdutl = d->settings->plan->etcdutl,
+						   .directory = d->settings->scratch };
+	char etcd[SCRATCH_VERSION_SIZE], etcdutl[SCRATCH_VERSION_SIZE];
 
-	if (data)
-		mapped_file_close(data, (size_t)st.st_size);
-	if (copied)
-		return path;
-	free(path);
-	return NULL;
-}
-
-/* Returns the path of `file`, or else of `name` on the PATH.  *version: "3.5.16". */
-static const char *find_program(struct drill *d, const char *file, const char *name,
-				const char *version_arg, const struct temp_dir *scratch,
-				const char **version, struct err *err)
-{
-	scoped(mem) char *path = child_program(file ? file : name);
-	scoped(buf) struct buf out = BUF_INIT(4096);
-
-	if (!path && file)
-		path = copy_program(file, name, scratch);
-	if (!path) {
-		err_set(err, ERR_REMOTE, "cannot find the program %s%s", file ? file : name,
-			file ? "" : " on the PATH");
-		err_hint(err, "pass etcd and etcdutl of the cluster's version with --etcd FILE and "
-			      "--etcdutl FILE");
-		return NULL;
-	}
-	if (node_run(&d->discovery.nodes[0], argv(path, version_arg), deadline_in(VERSION_MS), &out,
-		     err))
-		return NULL;
-	const char *at = strcasestr(buf_str(&out), "version: ");
-	if (!at) {
-		err_set(err, ERR_REMOTE, "%s %s did not print a version", path, version_arg);
-		return NULL;
-	}
-	at += strlen("version: ");
-	*version = arena_strndup(d->plan.arena, at, strcspn(at, "\r\n "));
-	return arena_strdup(d->plan.arena, path);
+	if (scratch_local_open(&settings, "drill", directory, s, err))
+		return err_hint(err, err->cause == CAUSE_MISSING
+					     ? "pass etcd and etcdutl of the cluster's version "
+					       "with --etcd FILE and "
+					       "--etcdutl FILE"
+					     : "choose a writable directory with --scratch DIR");
+	s->node = &d->discovery.nodes[0];
+	if (scratch_version(s, SCRATCH_ETCD, "--version", deadline_in(VERSION_MS), etcd, err) ||
+	    scratch_version(s, SCRATCH_ETCDUTL, "version", deadline_in(VERSION_MS), etcdutl, err))
+		return -1;
+	d->report.etcd = arena_strdup(d->plan.arena, etcd);
+	d->report.restored_by = arena_printf(d->plan.arena, "etcdutl %s", etcdutl);
+	return check_room(d, s, err);
 }
 
 /* The drill only tests the local machine's etcd: warns if the cluster ran another minor version. */
@@ -220,8 +156,8 @@ static int read_playbook(struct drill *d, struct playbook *book, struct err *err
 		return -1;
 	for (size_t i = 0; i < book->count; i++) {
 		struct playbook_step step = book->steps[i];
-		step.type = step_drill_local(step.type->name);
-		step.undo = step.undo ? step_drill_local(step.undo->name) : NULL;
+		step.type = drill_local_step(step.type);
+		step.undo = step.undo ? drill_local_step(step.undo) : NULL;
 		if (step.type)
 			book->steps[kept++] = step;
 	}
@@ -229,24 +165,18 @@ static int read_playbook(struct drill *d, struct playbook *book, struct err *err
 	return 0;
 }
 
-static int prepare_local_drill(struct drill *d, const struct temp_dir *scratch,
-			       struct playbook *book, struct err *err)
+static int prepare_local_drill(struct drill *d, struct temp_dir *directory, struct playbook *book,
+			       struct err *err)
 {
 	const struct snapshot *snapshot = &d->plan.snapshot;
 	struct play_drill *drill = arena_alloc(d->plan.arena, sizeof(*drill));
 	struct play_ctx *ctx = &d->plan.ctx;
-	const char *tool_version;
+	struct scratch *scratch = arena_alloc(d->plan.arena, sizeof(*scratch));
 
-	drill->etcd = find_program(d, d->settings->plan->pitr->etcd, "etcd", "--version", scratch,
-				   &d->report.etcd, err);
-	ctx->etcdutl = drill->etcd ? find_program(d, d->settings->plan->etcdutl, "etcdutl",
-						  "version", scratch, &tool_version, err)
-				   : NULL;
-	if (!ctx->etcdutl || check_space(d, scratch, err) || write_certificate(scratch, err))
+	if (open_scratch(d, directory, scratch, err) || write_certificate(directory, err))
 		return -1;
-	d->report.restored_by = arena_printf(d->plan.arena, "etcdutl %s", tool_version);
 	compare_versions(d);
-	drill->local = true;
+	drill->local = scratch;
 	drill->port = d->settings->port_base;
 	drill_snapshot_expect(d, ctx, drill);
 	ctx->drill = drill;
@@ -257,26 +187,21 @@ static int prepare_local_drill(struct drill *d, const struct temp_dir *scratch,
 	ctx->db_size = snapshot->file.db_size;
 	ctx->snapshot_revision = d->snapshot.hash.revision;
 	plan_new_token(ctx);
-	return configure_members(d, scratch->path, err) || read_playbook(d, book, err) ? -1 : 0;
+	return configure_members(d, directory->path, err) || read_playbook(d, book, err) ? -1 : 0;
 }
 
 int drill_local(struct drill *d, struct err *err)
 {
-	scoped(temp_dir) struct temp_dir scratch = { .fd = -1 };
-	const char *tmp = getenv("TMPDIR");
-	const char *directory = d->settings->scratch ? d->settings->scratch
-				: tmp && *tmp        ? tmp
-						     : "/tmp";
+	struct temp_dir directory = { .fd = -1 };
 	struct err removing = ERR_INIT;
 	struct playbook book;
 
 	drill_results_host(&d->plan, "local", &d->report);
 	if (make_nodes(d, err))
 		return -1;
-	if (temp_dir_make(directory, "drill", &scratch, err))
-		return err_hint(err, "choose a writable directory with --scratch DIR");
-	int status = prepare_local_drill(d, &scratch, &book, err) ? -1 : drill_play(d, &book, err);
-	if (!temp_dir_remove(&scratch, &removing))
+	int status =
+		prepare_local_drill(d, &directory, &book, err) ? -1 : drill_play(d, &book, err);
+	if (!temp_dir_remove(&directory, &removing))
 		return status;
 	d->page.outcome = PLAY_NEEDS_YOU;
 	if (status)

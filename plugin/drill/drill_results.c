@@ -169,10 +169,10 @@ void drill_results_nodes(const struct plan *plan, struct drill_report *report)
 	for (size_t i = 0; i < plan->ctx.cluster->count; i++) {
 		const struct drill_node *drill = &plan->nodes[i].drill;
 		report->nodes[report->node_count++] = plan->ctx.cluster->members[i].node;
-		if (drill->unlimited[0])
-			print_warning("%s: the drill ran without a cgroup, so without a memory "
-				      "limit (%s)",
-				      plan->ctx.cluster->members[i].node, drill->unlimited);
+		if (drill->scratch.no_cgroup)
+			print_warning("%s: the drill ran without a cgroup, so its traffic was not "
+				      "restricted (systemd-run: exit %d)",
+				      plan->ctx.cluster->members[i].node, drill->scratch.no_cgroup);
 	}
 	report->etcd = arena_strdup(plan->arena, first->drill.version);
 	report->restored_by =

@@ -1,9 +1,11 @@
 #!/bin/sh
-# scratch_run DIR COMMAND...: runs it there, and prints all that it says.  The live etcd goes
-# first, and the OOM killer takes the command first.  The directory counts as in use meanwhile.
+# scratch_run DIRECTORY KIB PROGRAM ARGUMENT...: runs it there, with at most so much memory.  Only
+# root can read its log, PROGRAM.log.  The live etcd goes first, and the OOM killer takes this first.
 umask 077
 cd "$1" || exit
-shift
+# shellcheck disable=SC3045 # dash, bash and busybox have it; it fails if the limit is lower already
+ulimit -d "$2" 2>/dev/null
+collect=GOMEMLIMIT=$(($2 * 3 / 4))KiB
+shift 2
 echo 1000 2>/dev/null >/proc/self/oom_score_adj
-while kill -0 $$ && touch .; do sleep 2; done >/dev/null 2>&1 &
-exec nice -n19 env -i "$@" </dev/null 2>&1
+exec nice -n19 env -i "$collect" "$@" </dev/null >"$1.log" 2>&1

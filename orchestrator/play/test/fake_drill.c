@@ -99,7 +99,7 @@ int fake_drill_answer(struct fake_node *fake, const char *const args[], struct b
 		return stop(fake, args[2]);
 	if (ends_with(args[0], "/tool/drill-etcd") && strcmp(args[1], "--version") == 0)
 		return buf_adds(out, "etcd Version: 3.5.16\n"), 1;
-	if (strcmp(args[0], "tail") == 0)
+	if (fake_is_script(args, script_last_words))
 		return buf_adds(out, "one\nlast words\n"), 1;
 	if (strcmp(args[0], "cat") == 0 && strcmp(args[1], "/proc/meminfo") == 0)
 		return buf_adds(out, fake->little_memory ? "MemAvailable:    1024 kB\n"

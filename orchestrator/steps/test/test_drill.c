@@ -16,7 +16,7 @@ static void test_good(void)
 	CHECK_STR(t.err.text, "");
 	for (size_t i = 0; i < NODES; i++) {
 		const struct drill_node *drill = &t.world.play_nodes[i].drill;
-		CHECK(!drill->unlimited[0]);
+		CHECK(!drill->scratch.no_cgroup);
 		CHECK_STR(drill->version, "3.5.16");
 		CHECK_INT(drill->revision, 7);
 		CHECK_INT(drill->written, 8 + i);
@@ -88,9 +88,8 @@ static void test_without_systemd(void)
 	t.world.nodes[1].no_systemd = true;
 	trial_play(&t);
 	CHECK_INT(t.outcome, PLAY_DONE);
-	CHECK(!t.world.play_nodes[0].drill.unlimited[0]);
-	CHECK(t.world.play_nodes[1].drill.unlimited[0]);
-	CHECK_STR(t.world.play_nodes[1].drill.unlimited, "systemd-run: exit 1");
+	CHECK(!t.world.play_nodes[0].drill.scratch.no_cgroup);
+	CHECK(t.world.play_nodes[1].drill.scratch.no_cgroup);
 	trial_close(&t);
 }
 

@@ -290,8 +290,7 @@ static void test_programs(void)
 	/* it waits for others that it does not reach */
 	trial_open(&t);
 	t.world.nodes[1].answers = deaf;
-	check_fails(&t, PLAY_UNDONE,
-		    "cp-2: start-drill: timed out...tool/drill-etcd...12379: last");
+	check_fails(&t, PLAY_UNDONE, "cp-2: start-drill: timed out...drill's etcd...12379: last");
 	CHECK_HAS(t.err.hint, "port 12380");
 }
 

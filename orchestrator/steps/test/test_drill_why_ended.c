@@ -6,7 +6,6 @@
 #include "play/test/fake_clock.h"
 #include "play/test/fake_files.h"
 #include "steps/drill.h"
-#include "steps/systemd_unit.h"
 
 #define ETCD_UNIT "kubectl-etcd-backup-" FAKE_RUN "-drill-etcd.service"
 #define API_UNIT "kubectl-etcd-backup-" FAKE_RUN "-drill-apiserver.service"
@@ -15,10 +14,10 @@
 #define TASK(unit) ",task_memcg=/" unit ",task=drill,pid=77,uid=0\n"
 
 /* What this machine's own grep makes of what a kernel wrote. */
-static enum systemd_unit_killed killed_by(const char *log)
+static enum scratch_end killed_by(const char *log)
 {
 	scoped(mem) char *path = mem_strdup(getenv("PATH"));
-	enum systemd_unit_killed killed;
+	enum scratch_end killed;
 	struct trial t;
 
 	trial_open(&t);
@@ -30,7 +29,8 @@ static enum systemd_unit_killed killed_by(const char *log)
 	fake_write(program, script, strlen(script), 0700);
 	t.world.nodes[0].real_commands = true;
 	setenv("PATH", with, 1);
-	killed = systemd_unit_killed(&t.world.fleet_nodes[0], &t.world.ctx, DRILL_ETCD);
+	struct scratch *s = drill_scratch(&t.world.fleet_nodes[0], &t.world.ctx);
+	killed = s->driver->why_killed(s, &(struct scratch_program){ .file = DRILL_ETCD });
 	setenv("PATH", path, 1);
 	trial_close(&t);
 	return killed;
@@ -40,34 +40,33 @@ static void test_kernel_log(void)
 {
 	static const struct {
 		const char *log;
-		enum systemd_unit_killed want;
+		enum scratch_end want;
 	} cases[] = {
-		{ "", UNIT_NOT_KILLED },
-		{ OOM "MEMCG" SETS "oom_memcg=/" ETCD_UNIT TASK(ETCD_UNIT), UNIT_OVER_LIMIT },
+		{ "", SCRATCH_EXITED },
+		{ OOM "MEMCG" SETS "oom_memcg=/" ETCD_UNIT TASK(ETCD_UNIT), SCRATCH_OVER_LIMIT },
 		{ "[1.0] " ETCD_UNIT "\n" OOM "MEMCG" SETS
 		  "oom_memcg=/docker/7f/system.slice/" ETCD_UNIT
 		  ",task_memcg=/docker/7f/system.slice/" ETCD_UNIT
 		  ",task=drill-etcd,pid=77,uid=0\n[8.0] oom_reaper: reaped process 77\n",
-		  UNIT_OVER_LIMIT },
-		{ OOM "MEMCG" SETS "oom_memcg=/docker/7f" TASK(ETCD_UNIT), UNIT_NO_MEMORY },
-		{ OOM "NONE" SETS "global_oom" TASK(ETCD_UNIT), UNIT_NO_MEMORY },
+		  SCRATCH_OVER_LIMIT },
+		{ OOM "MEMCG" SETS "oom_memcg=/docker/7f" TASK(ETCD_UNIT), SCRATCH_NO_MEMORY },
+		{ OOM "NONE" SETS "global_oom" TASK(ETCD_UNIT), SCRATCH_NO_MEMORY },
 		{ "[ 9.1] Task in /" ETCD_UNIT " killed as a result of limit of /" ETCD_UNIT "\n",
-		  UNIT_OVER_LIMIT },
+		  SCRATCH_OVER_LIMIT },
 		{ "[ 9.1] Task in /a/" ETCD_UNIT " killed as a result of limit of /a\n",
-		  UNIT_NO_MEMORY },
+		  SCRATCH_NO_MEMORY },
 		/* another process of this drill; another drill; a bystander of ours; words of systemd */
-		{ OOM "MEMCG" SETS "oom_memcg=/" API_UNIT TASK(API_UNIT), UNIT_NOT_KILLED },
-		{ OOM "MEMCG" SETS "oom_memcg=/x-" ETCD_UNIT TASK("x-" ETCD_UNIT),
-		  UNIT_NOT_KILLED },
+		{ OOM "MEMCG" SETS "oom_memcg=/" API_UNIT TASK(API_UNIT), SCRATCH_EXITED },
+		{ OOM "MEMCG" SETS "oom_memcg=/x-" ETCD_UNIT TASK("x-" ETCD_UNIT), SCRATCH_EXITED },
 		{ OOM "NONE,nodemask=(null),cpuset=" ETCD_UNIT
 		      ",mems_allowed=0,global_oom" TASK("kubepods/burstable/pod1"),
-		  UNIT_NOT_KILLED },
+		  SCRATCH_EXITED },
 		{ "systemd[1]: " ETCD_UNIT ": Main process exited, code=killed, status=9/KILL\n",
-		  UNIT_NOT_KILLED },
+		  SCRATCH_EXITED },
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		enum systemd_unit_killed killed = killed_by(cases[i].log);
+		enum scratch_end killed = killed_by(cases[i].log);
 		CHECK_INT(killed, cases[i].want);
 		if (killed != cases[i].want)
 			fprintf(stderr, "in: %s\n", cases[i].log);
@@ -177,7 +176,7 @@ static void test_memory(void)
 	struct trial t;
 
 	arrange(&t, &instant, "wait-drill", etcd_is_killed);
-	check_hint(&t, "cp-2: wait-drill: out of memory...etcd...512 MiB", "drill --local");
+	check_hint(&t, "cp-2: wait-drill: out of memory...etcd...512 MiB", "verify");
 	arrange(&t, &instant, "read-drill-api", api_is_killed);
 	check_hint(&t, "cp-1: read-drill-api: out of memory...API server...768 MiB", "--api=false");
 	arrange(&t, &instant, "read-drill-api", api_goes_first);

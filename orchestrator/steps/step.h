@@ -148,8 +148,7 @@ struct play_ctx {
 	void *endpoint_arg;
 	/* too many members are lost for a quorum: skip every step that waits for etcd */
 	bool quorum_lost;
-	bool is_clean_up; /* a clean; for plans and reports */
-	bool undoing;     /* the step that runs is an undo */
+	bool undoing; /* the step that runs is an undo */
 };
 
 typedef int step_fn(struct node *node, const struct play_ctx *ctx, uint64_t deadline,

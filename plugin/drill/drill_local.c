@@ -180,6 +180,7 @@ static int prepare_local_drill(struct drill *d, struct temp_dir *directory, stru
 	drill->port = d->settings->port_base;
 	drill_snapshot_expect(d, ctx, drill);
 	ctx->drill = drill;
+	d->plan.without_api = true;
 	ctx->operator= plan_operator(d->plan.arena);
 	ctx->snapshot_path = snapshot->path;
 	ctx->snapshot_sha256 = snapshot->file.sha256;

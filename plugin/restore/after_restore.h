@@ -89,9 +89,10 @@ void after_restore_rights_show(const struct after_restore *after);
 void after_restore_rights_end(const struct after_restore *after);
 
 /*
- * After a restore or rollback that succeeded: says what could not be compared and what is left to
- * do.  After a restore it first waits, half a minute at most, until API servers that are gone are
- * no longer announced, and restarts the kubelets of --restart-kubelets.
+ * After a restore that succeeded: says what could not be compared and what is left to do.  It first
+ * waits, half a minute at most, until API servers that are gone are no longer announced, and restarts
+ * the kubelets of --restart-kubelets.  After a rollback there is nothing to wait for.
  */
 void after_restore_end(const struct plan_settings *settings, struct plan *plan,
 		       struct discovery *discovery);
+void after_rollback_end(const struct plan *plan);

@@ -74,7 +74,7 @@ static void say_hash(const struct play_ctx *ctx, struct arena *arena)
 /* What is not known because another process began the run. */
 static void say_unseen(const struct play_ctx *ctx, bool snapshot_read)
 {
-	if (!snapshot_read && !ctx->target_run)
+	if (!snapshot_read)
 		print_notice(
 			"Another process began this run.  Check these yourself:\n"
 			"  API servers that no longer exist: kubectl get endpoints kubernetes\n"
@@ -212,16 +212,6 @@ void after_restore_end(const struct plan_settings *settings, struct plan *plan,
 	/* the run has ended: a second Ctrl-C ends only the waiting here */
 	fleet_catch_signals(discovery->fleet, NULL, NULL, &ignored);
 	say_unseen(&plan->ctx, after->read);
-	if (plan->ctx.target_run) {
-		say_hash(&plan->ctx, plan->arena);
-		say_alarms(&plan->ctx);
-		print_notice(
-			"A rollback lowers the revision numbers, so kubelets can miss changes.  "
-			"Run this on each worker node, if you have any: systemctl restart kubelet");
-		print_notice("Save a new snapshot now: your newest one may hold what you have just "
-			     "undone.  For a store: kubectl etcd-backup save --to STORE");
-		return;
-	}
 	say_revisions(&plan->ctx);
 	say_alarms(&plan->ctx);
 	if (plan->ctx.snapshot_has_auth)
@@ -240,4 +230,15 @@ void after_restore_end(const struct plan_settings *settings, struct plan *plan,
 			"Deleted nodes have reappeared.  Remove them with kubectl delete node: "
 			"%s",
 			name_set_text(&after->returning_nodes, SHOWN, plan->arena));
+}
+
+void after_rollback_end(const struct plan *plan)
+{
+	say_unseen(&plan->ctx, true);
+	say_hash(&plan->ctx, plan->arena);
+	say_alarms(&plan->ctx);
+	print_notice("A rollback lowers the revision numbers, so kubelets can miss changes.  "
+		     "Run this on each worker node, if you have any: systemctl restart kubelet");
+	print_notice("Save a new snapshot now: your newest one may hold what you have just "
+		     "undone.  For a store: kubectl etcd-backup save --to STORE");
 }

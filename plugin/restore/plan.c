@@ -250,12 +250,11 @@ static void find_front(const struct kube_settings *kube, struct plan *plan,
 int plan_members_read(struct plan *plan, struct discovery *discovery, struct err *err)
 {
 	struct cluster *cluster = &plan->target;
-	const struct play_drill *drill = plan->ctx.drill;
 	scoped(buf) struct buf initial = BUF_INIT(64 * 1024);
 	struct cluster read = { .count = 0 };
 
 	*cluster = discovery->cluster;
-	if (drill && !drill->local && drill_cluster(cluster, drill, err))
+	if (plan->type.place_members && plan->type.place_members(cluster, &plan->ctx, err))
 		return -1;
 	plan->ctx.cluster = cluster;
 	plan->ctx.found = &discovery->cluster;
@@ -295,8 +294,7 @@ int plan_members(struct plan *plan, struct discovery *discovery, struct err *err
 		return err_hint(err, "if somebody moved it away, put it back, even if that API "
 				     "server does not work: the run stops and starts it");
 	}
-	if (plan->nodes[play_first(ctx, ROLE_APISERVER)].has_api ||
-	    (ctx->drill && !ctx->drill->api))
+	if (plan->nodes[play_first(ctx, ROLE_APISERVER)].has_api || plan->without_api)
 		return 0;
 	err_set(err, ERR_UNSAFE, "no kube-apiserver manifest on any of the hosts");
 	return err_hint(err, "add the control planes to --nodes: their API servers must stop, too");

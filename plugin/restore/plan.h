@@ -12,6 +12,7 @@
 #include "plugin/cli/output.h"
 #include "plugin/restore/after_restore.h"
 #include "plugin/restore/missing_members.h"
+#include "plugin/restore/run_type.h"
 #include "steps/step.h"
 
 /* Room for what is written between a member's answer and the stop of everything. */
@@ -36,6 +37,8 @@ struct plan {
 	struct arena *arena;      /* of all texts here */
 	struct snapshot snapshot; /* empty for a run without a snapshot */
 	struct cluster target;    /* what shall run; the discovery has what was found */
+	struct run_type type;
+	bool without_api; /* no step needs a host with an API server */
 	struct play_ctx ctx;
 	struct play_node nodes[CLUSTER_MEMBERS_MAX];
 	struct left_out left_out;
@@ -69,12 +72,6 @@ int plan_open(const struct plan_settings *settings, const char *name, struct pla
  * members must have, and the objects that may hurt afterwards.  -1: CORRUPT, FILE.
  */
 int plan_read_keys(struct plan *plan, struct err *err);
-
-/* Whether the run is a rebuild: its hosts were blank, so there is no old data. */
-static inline bool plan_is_rebuild(const struct plan *plan)
-{
-	return text_same(plan->ctx.playbook, "rebuild");
-}
 
 /* The snapshot's metadata; NULL: there is none. */
 static inline const struct metadata *plan_metadata(const struct plan *plan)

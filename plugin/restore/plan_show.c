@@ -218,7 +218,7 @@ bool plan_can_roll_back(const struct plan *plan)
 
 	for (size_t i = 0; i < here->count; i++)
 		voters[i] = plan->nodes[i].voters_before;
-	return !plan->left_out.count && !plan_is_rebuild(plan) &&
+	return !plan->left_out.count && !plan->type.on_blank_hosts && !plan->type.spares_cluster &&
 	       cluster_has_all_voters(here, voters);
 }
 
@@ -234,7 +234,7 @@ const char *plan_next(const struct plan *plan, enum play_outcome outcome, bool c
 	const char *run = plan->ctx.run,
 		   *rejoin = rejoin_steps(&plan->left_out, &plan->ctx, plan->arena);
 
-	if (plan->ctx.drill)
+	if (plan->type.always_undone)
 		return outcome == PLAY_NEEDS_YOU
 			       ? arena_printf(plan->arena,
 					      "To remove what is left: kubectl etcd-backup resume "
@@ -247,10 +247,10 @@ const char *plan_next(const struct plan *plan, enum play_outcome outcome, bool c
 		return arena_printf(plan->arena,
 				    "Restore a snapshot on the nodes that are left: %s",
 				    plan_restore_command(plan));
-	if (outcome != PLAY_DONE || plan->ctx.is_clean_up)
+	if (outcome != PLAY_DONE || plan->type.spares_cluster)
 		return NULL;
-	if (plan_is_rebuild(plan))
-		return "Save a new snapshot now: the saved files name the old hosts.";
+	if (plan->type.next)
+		return plan->type.next;
 	return arena_printf(plan->arena,
 			    "%s%sThe data from before is kept on every node.  %s%s%sTo remove it: "
 			    "kubectl etcd-backup clean %s",

@@ -42,7 +42,7 @@ const char *rejoin_steps(const struct left_out *left_out, const struct play_ctx 
 		else
 			first = name;
 	}
-	if (!first || ctx->is_clean_up || ctx->drill)
+	if (!first)
 		return NULL;
 	if (cluster_is_external(ctx->cluster))
 		return arena_printf(

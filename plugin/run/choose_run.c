@@ -16,8 +16,9 @@ bool run_has_ended(const struct earlier_run *run)
 
 bool run_keeps_data(const struct earlier_run *run)
 {
-	return run->record && run->committed && !run->record->drill_port &&
-	       !text_among(run->record->playbook, " clean rebuild ");
+	const struct run_type *type = run->record ? run_type_find(run->record->playbook) : NULL;
+
+	return type && run->committed && !type->spares_cluster && !type->on_blank_hosts;
 }
 
 static bool is_older(const struct earlier_run *run, uint64_t age_ms)

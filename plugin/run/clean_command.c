@@ -53,7 +53,6 @@ static int clean_run(const struct options *opts, const char *run, struct err *er
 	}
 	plan_name_run(&plan.ctx);
 	plan.ctx.target_run = run;
-	plan.ctx.is_clean_up = true;
 	if (run_playbook_read(&plan, "clean", &book, err) || plan_members(&plan, &discovery, err) ||
 	    run_playbook_checks(&plan.ctx, &discovery, &book, err))
 		return -1;

@@ -59,7 +59,7 @@ uint64_t find_run_restored_cluster(struct node *node, const struct run_state *st
 	uint64_t member, cluster = 0;
 
 	/* before that the data in place may still be that from before the rollback */
-	if (!state->found || !wal || strcmp(state->playbook, "rollback") != 0 ||
+	if (!state->found || !wal || !run_type_find(state->playbook)->from_old_data ||
 	    state->phase < PHASE_ETCD_STARTED)
 		return 0;
 	return probe_wal_ids(node, wal, deadline_in(ASK_MS), &member, &cluster, &ignored) ? 0
@@ -75,7 +75,7 @@ static int read_run_on_node(struct node *node, void *arg, struct err *err)
 
 	if (run_state_read(node, asking->earlier->run, arena, deadline_in(ASK_MS), state, err))
 		return -1;
-	if (!state->found || strcmp(state->playbook, "rollback") != 0)
+	if (!state->found || !run_type_find(state->playbook)->from_old_data)
 		return 0;
 	asking->earlier->restored_cluster[node->index] = find_run_restored_cluster(node, state);
 	/* when the target's state cannot be read its voters are not known */
@@ -97,8 +97,8 @@ static uint64_t new_cluster_id(const struct earlier_run *earlier)
 	for (size_t i = 0; i < CLUSTER_MEMBERS_MAX; i++)
 		if (earlier->restored_cluster[i])
 			return earlier->restored_cluster[i];
-	if (!record || !text_among(record->playbook, " restore rebuild ") ||
-	    !record->initial_cluster ||
+	const struct run_type *type = run_type_find(record ? record->playbook : NULL);
+	if (!record || type->spares_cluster || type->from_old_data || !record->initial_cluster ||
 	    cluster_read_initial(record->initial_cluster, arena, &made, &ignored))
 		return 0;
 	return cluster_id(&made, record->token);
@@ -227,13 +227,13 @@ int find_run_merge(const struct discovery *discovery, const bool asked[],
 
 enum find_run_next find_run_next(const struct earlier_run *earlier)
 {
-	const struct run_state *record = earlier->record;
+	const struct run_type *type = run_type_find(earlier->record->playbook);
 
 	if (earlier->committed && !earlier->locked)
 		return NEXT_NOTHING;
-	if (record->drill_port) /* a drill that has died is of no use */
+	if (type->always_undone)
 		return NEXT_UNDO;
-	if (strcmp(record->playbook, "clean") == 0)
+	if (type->never_undone)
 		return NEXT_RESUME;
 	/* without a lock before the commit: it was undone but for the last step */
 	if (earlier->undoing || !earlier->locked)
@@ -284,39 +284,6 @@ int find_run(const struct plan_settings *settings, const char *run, struct plan 
 		out->undecided, run);
 	return err_hint(err, "try again when etcd serves there; if those nodes will never return: "
 			     "--without MEMBER,...");
-}
-
-/* A drill's members have ports of their own; a browse has one host of each role only. */
-static void drill_context(struct plan *plan, struct discovery *discovery,
-			  struct earlier_run *earlier)
-{
-	const struct run_state *record = earlier->record;
-	struct play_drill *drill = arena_alloc(plan->arena, sizeof(*drill));
-	struct run_state *kept = arena_alloc(plan->arena, sizeof(*kept));
-	bool keep[CLUSTER_MEMBERS_MAX] = { false };
-	struct err ignored = ERR_INIT;
-	struct cluster before = { .count = 0 };
-	size_t count = 0;
-
-	drill->port = (unsigned)record->drill_port;
-	drill->alone = strcmp(record->playbook, "browse") == 0;
-	drill->limit_s = record->drill_limit_s;
-	plan->ctx.drill = drill;
-	if (!drill->alone || !record->initial_cluster ||
-	    cluster_read_initial(record->initial_cluster, plan->arena, &before, &ignored) ||
-	    !cluster_by_name(&discovery->cluster, before.members[0].name))
-		return;
-	*kept = *record; /* the states move */
-	earlier->record = kept;
-	for (size_t i = 0; i < cluster_host_count(&discovery->cluster); i++) {
-		keep[i] = i < discovery->cluster.count
-				  ? text_same(discovery->cluster.members[i].name,
-					      before.members[0].name)
-				  : earlier->states[i].found;
-		if (keep[i])
-			earlier->states[count++] = earlier->states[i];
-	}
-	discover_keep_nodes(discovery, keep);
 }
 
 /* Nodes may say anything: if the run began here, they must say what its journal says. */
@@ -389,8 +356,8 @@ int find_run_context(const struct run_settings *settings, struct plan *plan,
 	    read_playbook_of_run(plan, discovery, earlier, book, err))
 		return -1;
 	plan->own = tree_get(earlier->journal.header, "own");
-	if (record->drill_port)
-		drill_context(plan, discovery, earlier);
+	if (plan->type.reopen)
+		plan->type.reopen(plan, discovery, earlier);
 	record = earlier->record;
 	discovery->cluster.name = arena_strdup(plan->arena, record->cluster);
 	memcpy(ctx->run, earlier->run, strlen(earlier->run) + 1);
@@ -400,7 +367,6 @@ int find_run_context(const struct run_settings *settings, struct plan *plan,
 		return -1;
 	find_run_note_without(settings->plan->without, discovery, earlier, &plan->left_out);
 	ctx->target_run = record->target_run;
-	ctx->is_clean_up = strcmp(record->playbook, "clean") == 0;
 	ctx->snapshot_size = record->snapshot_size;
 	ctx->db_size = record->db_size;
 	ctx->snapshot_sha256 = record->snapshot_sha256;

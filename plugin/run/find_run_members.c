@@ -118,20 +118,20 @@ static int check_left_out(const struct run_settings *settings, struct play_ctx *
 {
 	const char *without = without_text(settings->plan->without, discovery->arena);
 
-	if (strcmp(earlier->record->playbook, "clean") == 0) /* a clean needs no quorum */
+	if (run_type_find(earlier->record->playbook)->spares_cluster)
 		return 0;
-	ctx->quorum_lost = !ctx->drill && !can_serve(settings, ctx->cluster, earlier, count);
+	ctx->quorum_lost = !can_serve(settings, ctx->cluster, earlier, count);
 	/* the journal may not know that the run was being undone, but the nodes do */
 	bool past = earlier->committed ||
 		    (!earlier->undoing && earlier->has_journal && earlier->journal.committed);
-	if (past && settings->undo && !ctx->drill) {
+	if (past && settings->undo) {
 		err_set(err, ERR_UNSAFE, "run %s is past its point of no return: %s", earlier->run,
 			find_run_why_committed(discovery, earlier));
 		return err_hint(err, "kubectl etcd-backup resume %s --without %s", earlier->run,
 				without);
 	}
 	earlier->committed = past;
-	if (settings->undo || earlier->undoing || past || ctx->drill)
+	if (settings->undo || earlier->undoing || past)
 		return 0;
 	err_set(err, ERR_UNSAFE,
 		"run %s has not reached its point of no return: without %s it can only be undone",
@@ -163,7 +163,7 @@ static int check_still_members(const struct play_ctx *ctx, const struct discover
 	const char *voters = current_voters(discovery, earlier);
 	const char *names = NULL;
 
-	if (!voters || ctx->drill || strcmp(earlier->record->playbook, "clean") == 0)
+	if (!voters || run_type_find(earlier->record->playbook)->spares_cluster)
 		return 0;
 	for (size_t i = 0; i < discovery->cluster.count; i++)
 		if (earlier->states[i].locked &&

@@ -21,12 +21,13 @@ const char *list_runs_need(struct arena *arena, const struct found_run *run)
 	case NEXT_NOTHING:
 		return "nothing";
 	case NEXT_RESUME:
-		return strcmp(record->playbook, "clean") == 0 ? "resume: a clean cannot be undone"
-							      : "resume";
+		return run_type_find(record->playbook)->never_undone
+			       ? "resume: a clean cannot be undone"
+			       : "resume";
 	case NEXT_UNDO:
-		return record->drill_port ? "resume --undo"
-		       : !earlier->locked ? "resume --undo: to tidy up"
-					  : "resume: finishes the undo";
+		return run_type_find(record->playbook)->always_undone ? "resume --undo"
+		       : !earlier->locked                             ? "resume --undo: to tidy up"
+								      : "resume: finishes the undo";
 	case NEXT_RESUME_OR_UNDO:
 		break;
 	}

@@ -77,9 +77,9 @@ static void show_what_is_lost(struct plan *plan, const struct discovery *discove
 	for (size_t i = 0; i < discovery->cluster.count; i++)
 		served_on |= earlier->states[i].phase < PHASE_ETCD_STOPPED;
 	if (!served_on || earlier->phase >= PHASE_SWAPPED || earlier->committed ||
-	    ctx->is_clean_up || plan_is_rebuild(plan)) {
+	    plan->type.spares_cluster || plan->type.on_blank_hosts) {
 		print_notice("The run continues from there.");
-		for (size_t i = 0; !ctx->is_clean_up && i < discovery->cluster.count; i++)
+		for (size_t i = 0; !plan->type.spares_cluster && i < discovery->cluster.count; i++)
 			if (discovery->found[i].answers && earlier->states[i].phase < PHASE_SWAPPED)
 				print_warning(
 					"%s still serves the old data, at revision %llu: all that "
@@ -108,7 +108,7 @@ static void show_what_is_lost(struct plan *plan, const struct discovery *discove
 static int undo_run(const struct options *opts, struct plan *plan, struct discovery *discovery,
 		    struct earlier_run *earlier, const struct playbook *book, struct err *err)
 {
-	if (plan->ctx.is_clean_up) {
+	if (plan->type.never_undone) {
 		err_set(err, ERR_UNSAFE, "run %s removes old data: that cannot be undone",
 			earlier->run);
 		err_hint(err, "kubectl etcd-backup resume %s finishes it", earlier->run);
@@ -117,7 +117,7 @@ static int undo_run(const struct options *opts, struct plan *plan, struct discov
 	if (earlier->committed) {
 		err_set(err, ERR_UNSAFE, "run %s is past its point of no return: %s", earlier->run,
 			find_run_why_committed(discovery, earlier));
-		if (plan_is_rebuild(plan))
+		if (plan->type.on_blank_hosts)
 			return err_hint(err, "finish it: kubectl etcd-backup resume %s",
 					earlier->run);
 		err_hint(err, "to go back to the old data: kubectl etcd-backup rollback %s",
@@ -284,7 +284,7 @@ static int resume_run(const struct options *opts, const char *run, struct err *e
 		const struct tree *recovery =
 			earlier.has_journal ? tree_get(earlier.journal.header, "recoveryPoint")
 					    : NULL;
-		if (!recovery || plan_is_rebuild(&plan) || err->code != ERR_UNSAFE ||
+		if (!recovery || plan.type.on_blank_hosts || err->code != ERR_UNSAFE ||
 		    opts->arg_count > 1)
 			return -1;
 		*err = ERR_INIT;
@@ -303,7 +303,7 @@ static int resume_run(const struct options *opts, const char *run, struct err *e
 					earlier.committed ? RUN_FINISH : RUN_RESUME, err);
 	/* a rebuild may be a rehearsal, which must not become the latest snapshot */
 	const bool restored = !status && plan.ctx.snapshot_sha256 && !plan.ctx.quorum_lost &&
-			      !plan_is_rebuild(&plan);
+			      !plan.type.on_blank_hosts;
 	discovery_release(&discovery); /* Ctrl-C ends us again */
 	if (restored)
 		save_new_base(&opts->save, &opts->discover, &plan.snapshot);

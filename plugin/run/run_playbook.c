@@ -22,6 +22,7 @@ int run_playbook_read(struct plan *plan, const char *name, struct playbook *book
 		return err_set(err, ERR_CONFIG, "this program has no playbook \"%.40s\"", name);
 	if (playbook_read(plan->arena, text->text, text->len, book, err))
 		return -1;
+	plan->type = *run_type_find(name);
 	plan->ctx.playbook = text->name;
 	plan->ctx.playbook_text = text->text;
 	plan->ctx.playbook_sha256 = arena_strdup(plan->arena, book->sha256);
@@ -64,14 +65,11 @@ int run_playbook_ask(const struct run_settings *settings, const char *cluster_na
  * How long the API was down: from the first API server stopped to the first one, and to the last
  * one, ready again.
  */
-static void print_figures(const struct play_ctx *ctx, uint64_t ended)
+static void print_figures(const char *done, const struct play_ctx *ctx, uint64_t ended)
 {
 	const size_t count = ctx->cluster->count;
 	const char *more = count == 1 ? "" : "s";
 	struct api_down down = progress_api_down(ctx);
-	const char *done = strcmp(ctx->playbook, "rollback") == 0  ? "rolled back"
-			   : strcmp(ctx->playbook, "rebuild") == 0 ? "rebuilt"
-								   : "restored";
 
 	if (play_note_error(ctx))
 		print_line("%s %zu member%s, but the cluster needs attention", done, count, more);
@@ -108,30 +106,34 @@ static bool check_rollback(const struct plan *plan, struct fleet *fleet)
 }
 
 /* The result of a run that is done: all that goes to stdout. */
-static void print_result(const struct print_settings *print, const struct play_ctx *ctx,
+static void print_result(const struct print_settings *print, const struct plan *plan,
 			 const struct report *report)
 {
+	const struct play_ctx *ctx = &plan->ctx;
+	/* a run that leaves the cluster alone is about the run whose files it has changed */
+	const char *run = plan->type.spares_cluster ? ctx->target_run : ctx->run;
+
 	if (print->output == OUTPUT_NAME) {
 		if (!report->earlier) /* resume prints the name itself */
-			print_line("%s", ctx->is_clean_up ? ctx->target_run : ctx->run);
-	} else if (ctx->is_clean_up) {
-		print_line("cleaned run %s", ctx->target_run);
+			print_line("%s", run);
+	} else if (plan->type.spares_cluster) {
+		print_line("%s run %s", plan->type.done, run);
 	} else if (ctx->quorum_lost) {
 		print_line("ended run %s", ctx->run);
 	} else {
 		/* for logs: on a terminal it would push the plan off the screen */
 		if (!terminal_width(stdout) || print->output == OUTPUT_WIDE)
 			progress_table(report->progress, ctx->cluster);
-		print_figures(ctx, report->progress->began + report->ended);
+		print_figures(plan->type.done, ctx, report->progress->began + report->ended);
 	}
 }
 
 static void say_done(const struct plan *plan, bool can_roll_back)
 {
-	if (plan->ctx.is_clean_up || plan->ctx.quorum_lost)
+	if (plan->type.spares_cluster || plan->ctx.quorum_lost)
 		return;
-	if (plan_is_rebuild(plan)) {
-		print_notice("%s", plan_next(plan, PLAY_DONE, false));
+	if (plan->type.next) {
+		print_notice("%s", plan->type.next);
 		return;
 	}
 	print_notice("The data that this %s replaced is in %s/.before-%s.", plan->ctx.playbook,
@@ -149,7 +151,7 @@ static void say_left_out(const struct plan *plan, const struct discovery *discov
 
 	run_playbook_say_quorum(plan, discovery);
 	/* without a quorum a restore comes first, and says it at its own end */
-	if (text && !plan->ctx.quorum_lost)
+	if (text && !plan->ctx.quorum_lost && !plan->type.spares_cluster)
 		print_notice("%s", text);
 }
 
@@ -198,8 +200,8 @@ static void say_outcome(enum play_outcome outcome, bool committed, bool can_roll
 	case PLAY_UNDONE:
 		if (play_note_error(&plan->ctx))
 			print_notice("All changes were undone, but the cluster is NOT as it was.");
-		else if (plan_is_rebuild(plan))
-			print_notice("All changes were undone: the hosts are blank again.");
+		else if (plan->type.undone)
+			print_notice("All changes were undone: %s.", plan->type.undone);
 		else
 			print_notice("All changes were undone: %s as it was.",
 				     plan->ctx.quorum_lost ? "each remaining node is"
@@ -216,7 +218,7 @@ static void say_outcome(enum play_outcome outcome, bool committed, bool can_roll
 			print_notice("To go back to the old data instead: kubectl etcd-backup "
 				     "rollback %s",
 				     plan->ctx.run);
-		else if (!committed && !plan->ctx.is_clean_up)
+		else if (!committed && !plan->type.never_undone)
 			print_notice("To put every node back instead, add --undo.");
 		break;
 	}
@@ -345,12 +347,10 @@ static void conclude_run(const struct run_settings *settings, struct plan *plan,
 	const struct err *err = report->err;
 
 	if (outcome == PLAY_DONE)
-		print_result(settings->print, &plan->ctx, report);
-	if (outcome == PLAY_DONE && plan_is_rebuild(plan))
-		rebuild_end(settings->rebuild, plan, discovery);
-	if (outcome == PLAY_DONE && !plan->ctx.is_clean_up && !plan->ctx.quorum_lost)
-		after_restore_end(settings->plan, plan, discovery);
-	bool can_roll_back = !plan->ctx.is_clean_up && plan_can_roll_back(plan);
+		print_result(settings->print, plan, report);
+	if (outcome == PLAY_DONE && plan->type.end && !plan->ctx.quorum_lost)
+		plan->type.end(settings, plan, discovery);
+	bool can_roll_back = plan_can_roll_back(plan);
 	if (can_roll_back && (outcome == PLAY_DONE || (committed && err->code == ERR_KUBE)))
 		can_roll_back = check_rollback(plan, discovery->fleet);
 	if (unready) {
@@ -372,6 +372,7 @@ int run_playbook(const struct run_settings *settings, struct plan *plan,
 	struct report report = { .ctx = &plan->ctx,
 				 .snapshot = &plan->snapshot,
 				 .revision_before = discover_newest_revision(discovery),
+				 .done_text = plan->type.done_text,
 				 .progress = &progress,
 				 .earlier = how != RUN_PLAYBOOK,
 				 .undo = how == RUN_UNDO,

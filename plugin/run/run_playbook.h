@@ -25,7 +25,10 @@ enum run_kind {
 	RUN_UNDO,     /* undo one that another process began */
 };
 
-/* Reads a built-in playbook, and notes it in the plan's context.  -1: CONFIG. */
+/* run_types.c: the type of the runs of a playbook; that of a restore for a name that is not known. */
+const struct run_type *run_type_find(const char *playbook);
+
+/* Reads a built-in playbook, and notes it and its type in the plan.  -1: CONFIG. */
 int run_playbook_read(struct plan *plan, const char *name, struct playbook *book, struct err *err);
 
 /*

@@ -69,8 +69,7 @@ void matrix_context(struct fake_world *world, const struct playbook *book)
 				  .initial_cluster = world->initial,
 				  .playbook = book->name,
 				  .playbook_sha256 = book->sha256,
-				  .target_run = restore ? NULL : FAKE_RUN,
-				  .is_clean_up = strcmp(book->name, "clean") == 0 };
+				  .target_run = restore ? NULL : FAKE_RUN };
 	memcpy(ctx->run, run, strlen(run) + 1);
 	name_holder(world);
 	if (restore) {
@@ -333,8 +332,7 @@ int matrix_find(struct fake_world *world, const struct playbook *book, const cha
 					.operator= "test",
 					.initial_cluster = world->initial,
 					.playbook = book->name,
-					.playbook_sha256 = book->sha256,
-					.is_clean_up = strcmp(book->name, "clean") == 0 };
+					.playbook_sha256 = book->sha256 };
 	memcpy(world->ctx.run, run, strlen(run) + 1);
 	for (size_t i = 0; i < world->count; i++) {
 		const struct run_state *state = &states[i];

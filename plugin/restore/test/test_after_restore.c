@@ -34,8 +34,11 @@ static void run_close(void)
 static const char *end_says(void)
 {
 	take_begin(stderr);
-	after_restore_end(&(struct plan_settings){ .restart_kubelets = NULL }, &made.plan,
-			  &made.discovery);
+	if (made.plan.ctx.target_run)
+		after_rollback_end(&made.plan);
+	else
+		after_restore_end(&(struct plan_settings){ .restart_kubelets = NULL }, &made.plan,
+				  &made.discovery);
 	return take_end(stderr);
 }
 

@@ -86,7 +86,6 @@ static void run_step(const struct step_type *type, uint8_t how)
 				.initial_cluster = "cp-1=https://10.0.0.1:2380",
 				.playbook = "restore",
 				.undoing = how & 1,
-				.is_clean_up = how & 2,
 				.quorum_lost = how & 4,
 				.snapshot_alarms = how & 8 ? 1 : 0 };
 	struct err err = ERR_INIT;

@@ -58,8 +58,8 @@ static const char *outcome_text(struct arena *arena, const struct report *r)
 			       : "All changes were undone, but the cluster is not as it was.";
 	switch (r->outcome) {
 	case PLAY_DONE:
-		if (ctx->is_clean_up)
-			return "The data kept by the run was removed.";
+		if (r->done_text)
+			return r->done_text;
 		return ctx->target_run
 			       ? arena_printf(arena,
 					      "The cluster serves the data from before run %s.",

@@ -19,6 +19,8 @@ struct report {
 	const struct snapshot *snapshot; /* what was restored; empty for a run without a snapshot */
 	uint64_t revision_before;        /* of the live cluster; 0: not known */
 	const char *next;                /* what the user may want to do now; NULL: nothing */
+	const char *
+		done_text; /* what a run that is done has achieved; NULL: the cluster serves its data */
 	const struct progress *progress;
 	bool earlier; /* an earlier process began the run */
 	bool undo;    /* the user asked to undo the run */

@@ -268,6 +268,7 @@ static inline void made_drill(struct made_run *made, enum made_kind kind)
 	made->play_drill = (struct play_drill){ .port = 12379, .api = true, .secret_count = 1 };
 	made->play_drill.secrets[0].key = "k8s:enc:aescbc:v1:key1";
 	made->plan.ctx.drill = &made->play_drill;
+	made->plan.type.always_undone = true;
 	made->plan.ctx.bump_revision = 0;
 	made->report.drill = drill;
 	made_drill_nodes(made);

@@ -1,0 +1,38 @@
+/*
+ * run_type: how the runs of one playbook differ from a restore.  The code that plans, plays, finds
+ * and resumes runs asks this, and never the playbook's name.  plugin/run/run_types.c has the table.
+ */
+#pragma once
+
+#include <stdbool.h>
+
+struct cluster;
+struct discovery;
+struct earlier_run;
+struct err;
+struct plan;
+struct play_ctx;
+struct run_settings;
+
+/* False and NULL mean "as in a restore", or for a hook "nothing". */
+struct run_type {
+	const char *playbook;
+	bool spares_cluster; /* it replaces neither data nor members, so it needs no quorum */
+	bool on_blank_hosts; /* there is no old data to lose, or to keep */
+	bool from_old_data;  /* the cluster gets the data and the ids from before another run */
+	bool always_undone;  /* if it stops half-way, it cannot be finished */
+	bool never_undone;   /* it can only be finished */
+
+	const char *done;      /* in its result: "restored" */
+	const char *done_text; /* the same in its report, as a sentence */
+	const char *undone;    /* after "All changes were undone: " */
+	const char *next;      /* what to do when it is done, as a sentence */
+
+	/* Changes a copy of the cluster that was found into the one that shall run. */
+	int (*place_members)(struct cluster *cluster, const struct play_ctx *ctx, struct err *err);
+	/* For a resume: puts the run's own state into the plan, before the members are planned. */
+	void (*reopen)(struct plan *plan, struct discovery *discovery, struct earlier_run *earlier);
+	/* When its last step is done and etcd has a quorum.  What fails here is a warning. */
+	void (*end)(const struct run_settings *settings, struct plan *plan,
+		    struct discovery *discovery);
+};

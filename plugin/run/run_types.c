@@ -1,0 +1,85 @@
+/* The table of plugin/restore/run_type.h. */
+#include "plugin/run/find_run.h"
+
+static void end_restore(const struct run_settings *settings, struct plan *plan,
+			struct discovery *discovery)
+{
+	after_restore_end(settings->plan, plan, discovery);
+}
+
+static void end_rollback(const struct run_settings *settings, struct plan *plan,
+			 struct discovery *discovery)
+{
+	(void)settings, (void)discovery;
+	after_rollback_end(plan);
+}
+
+static void end_rebuild(const struct run_settings *settings, struct plan *plan,
+			struct discovery *discovery)
+{
+	rebuild_end(settings->rebuild, plan, discovery);
+	after_restore_end(settings->plan, plan, discovery);
+}
+
+/* The checks of a drill come first, and are those of the real members. */
+static int place_drill(struct cluster *cluster, const struct play_ctx *ctx, struct err *err)
+{
+	return ctx->drill && !ctx->drill->local ? drill_cluster(cluster, ctx->drill, err) : 0;
+}
+
+/* A drill's members have ports of their own; a browse has one host of each role only. */
+static void reopen_drill(struct plan *plan, struct discovery *discovery,
+			 struct earlier_run *earlier)
+{
+	const struct run_state *record = earlier->record;
+	struct play_drill *drill = arena_alloc(plan->arena, sizeof(*drill));
+	struct run_state *kept = arena_alloc(plan->arena, sizeof(*kept));
+	bool keep[CLUSTER_MEMBERS_MAX] = { false };
+	struct err ignored = ERR_INIT;
+	struct cluster before = { .count = 0 };
+	size_t count = 0;
+
+	drill->port = (unsigned)record->drill_port;
+	drill->alone = strcmp(record->playbook, "browse") == 0;
+	drill->limit_s = record->drill_limit_s;
+	plan->ctx.drill = drill;
+	plan->without_api = true;
+	if (!drill->alone || !record->initial_cluster ||
+	    cluster_read_initial(record->initial_cluster, plan->arena, &before, &ignored) ||
+	    !cluster_by_name(&discovery->cluster, before.members[0].name))
+		return;
+	*kept = *record; /* the states move */
+	earlier->record = kept;
+	for (size_t i = 0; i < cluster_host_count(&discovery->cluster); i++) {
+		keep[i] = i < discovery->cluster.count
+				  ? text_same(discovery->cluster.members[i].name,
+					      before.members[0].name)
+				  : earlier->states[i].found;
+		if (keep[i])
+			earlier->states[count++] = earlier->states[i];
+	}
+	discover_keep_nodes(discovery, keep);
+}
+
+static const struct run_type types[] = {
+	{ "restore", .done = "restored", .end = end_restore },
+	{ "rollback", .from_old_data = true, .done = "rolled back", .end = end_rollback },
+	{ "rebuild", .on_blank_hosts = true, .done = "rebuilt",
+	  .undone = "the hosts are blank again",
+	  .next = "Save a new snapshot now: the saved files name the old hosts.",
+	  .end = end_rebuild },
+	{ "clean", .spares_cluster = true, .never_undone = true, .done = "cleaned",
+	  .done_text = "The data kept by the run was removed." },
+	{ "drill", .spares_cluster = true, .always_undone = true, .place_members = place_drill,
+	  .reopen = reopen_drill },
+	{ "browse", .spares_cluster = true, .always_undone = true, .place_members = place_drill,
+	  .reopen = reopen_drill },
+};
+
+const struct run_type *run_type_find(const char *playbook)
+{
+	for (size_t i = 1; i < sizeof(types) / sizeof(types[0]); i++)
+		if (text_same(types[i].playbook, playbook))
+			return &types[i];
+	return &types[0];
+}

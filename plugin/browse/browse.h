@@ -83,34 +83,18 @@ int browse_kubeconfig_write(const struct browse *browse, unsigned port,
 			    struct browse_kubeconfig *out, struct err *err);
 void browse_kubeconfig_remove(struct browse_kubeconfig *config);
 
-/* --- browse_process.c: the command or shell that works with the snapshot, at our terminal. */
+/* --- browse_shell.c: the command or shell that works with the snapshot, at our terminal. */
 
-struct browse_process {
-	pid_t pid;
-};
-
-/*
- * argv[0] is searched in the PATH.  `changes` to our environment, ended by NULL: "NAME=value" sets,
- * "NAME" removes.  -1 (REMOTE): it cannot be started.
- */
-int browse_process_start(char *const argv[], char *const changes[], struct browse_process *out,
+/* argv[0] is searched in the PATH.  `changes`: see child_environment().  -1 (REMOTE): it cannot be started. */
+int browse_command_start(const char *const argv[], const char *const changes[], struct child *out,
 			 struct err *err);
 
-/* Whether the process has exited; does not wait.  *status: its exit status, or 128 + signal. */
-bool browse_process_ended(struct browse_process *child, int *status);
-
-/* Stops the process with SIGTERM and SIGHUP, and after 5 seconds with SIGKILL. */
-void browse_process_stop(struct browse_process *child);
-
 /*
- * --- browse_shell.c: a shell whose kubectl sees the snapshot and whose prompt says so.  It reads
- * no startup files: they often set another KUBECONFIG, and nobody should mistake the live cluster
- * for the snapshot.
+ * Starts bash, or else sh, with `shown` in the prompt.  It reads no startup files: they often set another
+ * KUBECONFIG, and nobody should mistake the live cluster for the snapshot.  -1: as above.
  */
-
-/* Starts bash, or else sh.  `shown` appears in the prompt.  -1 (REMOTE): it cannot be started. */
-int browse_shell_start(const struct browse_kubeconfig *config, const char *shown,
-		       struct browse_process *out, struct err *err);
+int browse_shell_start(const struct browse_kubeconfig *config, const char *shown, struct child *out,
+		       struct err *err);
 
 /* --- browse_proxy.c: forwards a local loopback port to a node's loopback port, through SSH. */
 

@@ -9,18 +9,17 @@
 #include <signal.h>
 #include <unistd.h>
 
-enum { WAIT_MS = 1000, POLL_CHILD_MS = 50 };
+enum { STOP_MS = 5000, WAIT_MS = 1000, POLL_CHILD_MS = 50 };
 
 /* Starts the command or the shell; child->pid stays 0 if only a kubeconfig is wanted. */
 static int start_child(const struct browse *browse, const struct browse_kubeconfig *config,
-		       struct browse_process *child, struct err *err)
+		       struct child *child, struct err *err)
 {
-	char *const *command = browse->arg;
+	const char *const *command = browse->arg;
 
 	if (command) {
 		scoped(mem) char *kubeconfig = mem_printf("KUBECONFIG=%s", config->path);
-		char *const changes[] = { kubeconfig, NULL };
-		return browse_process_start(command, changes, child, err);
+		return browse_command_start(command, argv(kubeconfig), child, err);
 	}
 	print_notice("The kubeconfig for %s (read-only): %s", browse->plan->snapshot.shown,
 		     config->path);
@@ -35,10 +34,9 @@ static int start_child(const struct browse *browse, const struct browse_kubeconf
 
 /* Until the child has ended, a signal says stop, or the time is over.  Returns the exit status. */
 static int serve_kubectl(const struct browse *browse, struct browse_proxy *proxy,
-			 struct browse_process *child, struct err *err)
+			 struct child *child, struct err *err)
 {
 	struct fleet *fleet = browse->discovery->fleet;
-	int status = 0;
 
 	for (;;) {
 		struct pollfd fds[BROWSE_PROXY_FDS + 2];
@@ -48,18 +46,19 @@ static int serve_kubectl(const struct browse *browse, struct browse_proxy *proxy
 		fds[count++] = (struct pollfd){ fleet_signal_fd(fleet), POLLIN, 0 };
 		poll(fds, count, left_ms < wait_ms ? left_ms : wait_ms);
 		browse_proxy_step(proxy);
-		if (child->pid && browse_process_ended(child, &status))
-			return status;
+		if (child->pid && child_ended(child))
+			return child->status;
 		int signal_number = fleet_take_signal(fleet);
 		bool over = now_ms() >= browse->deadline;
 		/* The child got Ctrl-C from the terminal too, and may continue, as a shell does. */
 		if (!over && (!signal_number || (child->pid && signal_number == SIGINT)))
 			continue;
-		if (child->pid)
-			browse_process_stop(child);
-		if (over)
-			return browse_timed_out(browse, err);
-		return child->pid ? 128 + signal_number : 0;
+		const int status = child->pid ? 128 + signal_number : 0;
+		if (child->pid &&
+		    !kill(child->pid, SIGHUP)) /* an interactive shell ignores SIGTERM */
+			kill(child->pid, SIGCONT);
+		child_stop(child, STOP_MS);
+		return over ? browse_timed_out(browse, err) : status;
 	}
 }
 
@@ -69,7 +68,7 @@ static int browse_with_kubectl(struct browse *browse, struct err *err)
 	struct browse_proxy *proxy = browse_proxy_open(node->name, node->address,
 						       &browse->discovery->ssh, browse->port, err);
 	struct browse_kubeconfig config;
-	struct browse_process child = { .pid = 0 };
+	struct child child = { .pid = 0 };
 	int status = -1;
 
 	if (!proxy)

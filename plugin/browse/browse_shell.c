@@ -5,8 +5,26 @@
 
 #include <ctype.h>
 #include <string.h>
+#include <unistd.h>
 
 enum { SHOWN_MAX = 200 };
+
+int browse_command_start(const char *const argv[], const char *const changes[], struct child *out,
+			 struct err *err)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	scoped(mem) char *program = child_program(argv[0]);
+	const struct child_request request = { .program = program,
+					       .argv = argv,
+					       .env = child_environment(arena, changes),
+					       .input_fd = STDIN_FILENO,
+					       .output_fd = STDOUT_FILENO,
+					       .error_fd = STDERR_FILENO,
+					       .asks_user = true };
+
+	return program ? child_start(&request, out, err)
+		       : err_set(err, ERR_REMOTE, "cannot find the program %s", argv[0]);
+}
 
 /* Shells expand $(...) in a prompt, and a snapshot's name may come from anybody. */
 static char *harmless_name(struct arena *arena, const char *shown)
@@ -19,18 +37,16 @@ static char *harmless_name(struct arena *arena, const char *shown)
 	return name;
 }
 
-int browse_shell_start(const struct browse_kubeconfig *config, const char *shown,
-		       struct browse_process *out, struct err *err)
+int browse_shell_start(const struct browse_kubeconfig *config, const char *shown, struct child *out,
+		       struct err *err)
 {
-	static char sh[] = "/bin/sh", norc[] = "--norc", env[] = "ENV", hook[] = "PROMPT_COMMAND";
-	/* without the user's settings, bash would cut their history file to 500 lines */
-	static char no_history[] = "HISTFILE=";
 	scoped(arena) struct arena *arena = arena_new();
 	scoped(mem) char *bash = child_program("bash");
 	char *kubeconfig = arena_printf(arena, "KUBECONFIG=%s", config->path);
 	char *prompt = arena_printf(arena, "PS1=[%s, read-only] $ ", harmless_name(arena, shown));
-	char *const argv[] = { bash ? bash : sh, bash ? norc : NULL, NULL };
-	char *const changes[] = { kubeconfig, prompt, env, hook, no_history, NULL };
 
-	return browse_process_start(argv, changes, out, err);
+	/* without the user's settings, bash would cut their history file to 500 lines */
+	return browse_command_start(argv(bash ? bash : "/bin/sh", bash ? "--norc" : NULL),
+				    argv(kubeconfig, prompt, "ENV", "PROMPT_COMMAND", "HISTFILE="),
+				    out, err);
 }

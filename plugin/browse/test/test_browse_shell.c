@@ -32,8 +32,7 @@ static int run_shell(const char *home, const char *rc, const char *path, const c
 	static char file[] = "/a place/it's";
 	struct browse_kubeconfig config = { .path = file };
 	struct err err = ERR_INIT;
-	struct browse_process child;
-	int status = BAD;
+	struct child child;
 
 	setenv("HOME", home, 1);
 	setenv("PATH", path, 1);
@@ -44,9 +43,9 @@ static int run_shell(const char *home, const char *rc, const char *path, const c
 	unsetenv("HISTFILE");
 	if (browse_shell_start(&config, name, &child, &err))
 		return BAD;
-	while (!browse_process_ended(&child, &status))
+	while (!child_ended(&child))
 		poll(NULL, 0, 20);
-	return status;
+	return child.status;
 }
 
 /* Reads until the words were seen. */

@@ -214,21 +214,14 @@ bool play_any_left_out(const struct play_ctx *ctx);
 const struct err *play_note_error(const struct play_ctx *ctx);
 
 /* step_check.c */
-int step_check_nodes(struct node *, const struct play_ctx *, uint64_t, struct err *);
+step_fn step_check_nodes, step_check_start, step_check_build, step_check_blank;
 int evaluate_check_nodes(const struct play_ctx *, struct err *);
-int step_check_start(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int step_check_build(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int step_check_blank(struct node *, const struct play_ctx *, uint64_t, struct err *);
 
 /* step_health.c */
-int step_note_health(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int step_compare_health(struct node *, const struct play_ctx *, uint64_t, struct err *);
+step_fn step_note_health, step_compare_health;
 
 /* step_lock.c */
-int step_lock_nodes(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int step_unlock_nodes(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int step_unlock_blank(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int step_drop_run(struct node *, const struct play_ctx *, uint64_t, struct err *);
+step_fn step_lock_nodes, step_unlock_nodes, step_unlock_blank, step_drop_run;
 /*
  * *ours: this run holds the node's lock; else nobody does.  -1: UNSAFE, when another run holds it;
  * the text says who, since when, and how far that run is.
@@ -248,26 +241,19 @@ int unlock_unstarted_run(struct node *node, const struct play_ctx *ctx, uint64_t
 			 struct err *err);
 
 /* step_snapshot.c */
-int step_put_snapshot(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int step_drop_snapshot(struct node *, const struct play_ctx *, uint64_t, struct err *);
+step_fn step_put_snapshot, step_drop_snapshot;
 /* *missing: put-snapshot would have to send the snapshot. */
 int snapshot_missing(struct node *, const struct play_ctx *, uint64_t, bool *missing, struct err *);
 
 /* swap_data.c */
-int step_swap_data(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int step_swap_data_back(struct node *, const struct play_ctx *, uint64_t, struct err *);
+step_fn step_swap_data, step_swap_data_back;
 
 /* step_old_data.c */
-int step_check_old_data(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int step_measure_old_data(struct node *, const struct play_ctx *, uint64_t, struct err *);
+step_fn step_check_old_data, step_measure_old_data, step_drop_old_data, step_drop_emptied;
 int evaluate_check_old_data(const struct play_ctx *, struct err *);
-int step_drop_old_data(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int step_drop_emptied(struct node *, const struct play_ctx *, uint64_t, struct err *);
 
 /* step_member.c */
-int step_build_member(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int step_sync_member(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int step_drop_member(struct node *, const struct play_ctx *, uint64_t, struct err *);
+step_fn step_build_member, step_sync_member, step_drop_member;
 /*
  * Whether revisions are bumped: only if every node's tool can do it, since members must not differ.
  */
@@ -280,14 +266,8 @@ int probe_check_ids(struct node *node, const struct play_ctx *ctx, const char *w
 		    uint64_t deadline, struct err *err);
 
 /* step_stop_start.c */
-int step_stop_controllers(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int step_prepare_stop(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int step_check_stopped(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int step_stop_apiserver(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int step_start_apiserver(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int step_start_controllers(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int step_stop_etcd(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int step_start_etcd(struct node *, const struct play_ctx *, uint64_t, struct err *);
+step_fn step_stop_controllers, step_prepare_stop, step_check_stopped, step_stop_apiserver,
+	step_start_apiserver, step_start_controllers, step_stop_etcd, step_start_etcd;
 bool etcd_starts_one_by_one(const struct play_ctx *);
 /*
  * Call just before data is moved: etcd must not have it open, and an API server that lived on would
@@ -299,8 +279,7 @@ int services_ensure_stopped(struct node *node, const struct play_ctx *ctx, uint6
 			    struct err *err);
 
 /* step_etcd.c */
-int step_wait_etcd(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int step_wait_old_etcd(struct node *, const struct play_ctx *, uint64_t, struct err *);
+step_fn step_wait_etcd, step_wait_old_etcd, step_compare_etcd;
 /*
  * The loop of these: waits until the member has the expected ids, voters and a leader, and passes
  * `check` (NULL: nothing more).  gave_up is asked after each failure; true ends the wait with err.
@@ -315,12 +294,10 @@ int wait_member(struct node *node, const struct play_ctx *ctx, member_check *che
 		member_gave_up *gave_up, uint64_t deadline, struct err *err);
 member_check member_has_snapshot; /* its data and its alarms are the snapshot's */
 int evaluate_wait_etcd(const struct play_ctx *, struct err *);
-int step_compare_etcd(struct node *, const struct play_ctx *, uint64_t, struct err *);
 int evaluate_compare_etcd(const struct play_ctx *, struct err *);
 
 /* step_alarms.c */
-int step_clear_alarms(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int step_list_alarms(struct node *, const struct play_ctx *, uint64_t, struct err *);
+step_fn step_clear_alarms, step_list_alarms;
 uint64_t etcd_quota(const struct member *member); /* --quota-backend-bytes, or etcd's default */
 /* Whether a database of so many bytes leaves a sixteenth of the quota free. */
 bool quota_has_room(const struct member *member, uint64_t bytes);
@@ -336,24 +313,14 @@ int apiserver_ask_ready(struct node *node, const struct play_node *self, uint64_
 			struct err *err);
 
 /* step_controllers.c */
-int step_drop_leases(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int step_restart_kubelets(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int step_wait_controllers(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int step_check_cluster(struct node *, const struct play_ctx *, uint64_t, struct err *);
+step_fn step_drop_leases, step_restart_kubelets, step_wait_controllers, step_check_cluster;
 
 /* step_drill.c */
-int step_check_drill(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int step_start_drill(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int step_wait_drill(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int step_stop_drill(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int step_prove_drill(struct node *, const struct play_ctx *, uint64_t, struct err *);
+step_fn step_check_drill, step_start_drill, step_wait_drill, step_stop_drill, step_prove_drill,
+	step_write_drill, step_read_drill, step_start_drill_api, step_stop_drill_api,
+	step_read_drill_api;
 int evaluate_prove_drill(const struct play_ctx *, struct err *);
-int step_write_drill(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int step_read_drill(struct node *, const struct play_ctx *, uint64_t, struct err *);
 /* step_drill_api.c */
-int step_start_drill_api(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int step_stop_drill_api(struct node *, const struct play_ctx *, uint64_t, struct err *);
-int step_read_drill_api(struct node *, const struct play_ctx *, uint64_t, struct err *);
 
 /* rebuild/step_rebuild_blank.c: parts of check-blank */
 step_fn blank_check_unused, blank_check_kubeadm, blank_check_address, blank_check_needs,

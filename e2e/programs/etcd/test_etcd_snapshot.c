@@ -142,7 +142,7 @@ struct taker {
 	int cancel; /* written to */
 };
 
-/* In the middle the trouble; from then on slowly, so that the rest has time not to come. */
+/* In the middle the fault; from then on slowly, so that the rest has time not to come. */
 static int take(void *arg, const void *data, size_t len, struct err *err)
 {
 	struct taker *t = arg;

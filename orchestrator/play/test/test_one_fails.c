@@ -48,7 +48,7 @@ static void on_end(void *arg, const struct playbook_step *step, uint64_t ms, boo
 		t->ends(t->world);
 }
 
-/* The restore of three nodes, with a trouble in it. */
+/* The restore of three nodes, with a failure in it. */
 struct scene {
 	struct fake_world world;
 	struct arena *arena;

@@ -63,7 +63,7 @@ static void check_row(const char *node, const char *check, enum preflight_result
 	CHECK((r->result == PREFLIGHT_FAILED) == (r->hint && *r->hint));
 }
 
-/* Nobody lets us in: the table is there all the same, with each node's own trouble. */
+/* Nobody lets us in: the table is there all the same, with each node's own error. */
 static void test_no_node(void)
 {
 	struct options opts = { .command = "restore",

@@ -1,5 +1,5 @@
 /*
- * pki_fingerprints: fingerprints of the files that a restored cluster needs besides etcd's data:
+ * fingerprints: fingerprints of the files that a restored cluster needs besides etcd's data:
  * CAs, the key for ServiceAccount tokens, the encryption provider configuration.  A metadata file keeps
  * those of its time; a restore warns of what has changed since.
  */

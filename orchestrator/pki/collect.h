@@ -1,5 +1,5 @@
 /*
- * pki_files: reads all that a control plane needs for a start, besides etcd's data: certificates and
+ * collect: reads all that a control plane needs for a start, besides etcd's data: certificates and
  * keys, kubeconfigs, all static pods and what they need (pod_needs.h), kubelet's settings; etcd's
  * certificates and the files of its unit, wherever they lie.  Links are followed, but a `pki` that
  * is one stays one.  The caller must encrypt the files before they leave the local machine.

@@ -1,5 +1,5 @@
 /*
- * step_adopt: makes the restored objects fit the new control planes: their Nodes, and the ConfigMaps
+ * step_rebuild_adopt: makes the restored objects fit the new control planes: their Nodes, and the ConfigMaps
  * that say where the API is.  Requests go to the node's own API server, as its admin.conf.
  */
 #include "base/json.h"

@@ -1,4 +1,4 @@
-/* step_blank: the checks that check-blank makes beside those of every run.  See step_check.c. */
+/* step_rebuild_blank: the checks that check-blank makes beside those of every run.  See step_check.c. */
 #include "base/mem.h"
 #include "kube/kube_client.h"
 #include "node/scripts.h"

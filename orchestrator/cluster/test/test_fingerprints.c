@@ -1,5 +1,5 @@
 /*
- * test_pki_fingerprints: fingerprints of nodes that are directories, against openssl's and
+ * test_fingerprints: fingerprints of nodes that are directories, against openssl's and
  * sha256sum's own; and what is said when they are not those of a metadata file.
  */
 #include "base/test/tool.h"

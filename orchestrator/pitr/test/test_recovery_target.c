@@ -1,5 +1,5 @@
 /*
- * test_find_moment: which entry a time, a revision or "last" stands for.
+ * test_recovery_target: which entry a time, a revision or "last" stands for.
  */
 #include "pitr/recovery_target.h"
 #include "wal/lease_clock.h"

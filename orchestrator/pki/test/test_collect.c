@@ -1,5 +1,5 @@
 /*
- * test_pki_files: which files of a host are read, by commands and without them.
+ * test_collect: which files of a host are read, by commands and without them.
  */
 #include "node/test/node_dir.h"
 #include "pki/collect.h"

@@ -1,4 +1,4 @@
-/* compress: there and back, and what is no whole stream. */
+/* test_compress: there and back, and what is no whole stream. */
 #include "base/digest.h"
 #include "base/mem.h"
 #include "base/test/check.h"

@@ -1,5 +1,5 @@
 /*
- * test_decoder: what a stored object is, by its first bytes, and the way back through its layers.
+ * test_decode: what a stored object is, by its first bytes, and the way back through its layers.
  */
 #include "base/mem.h"
 #include "base/test/check.h"

@@ -1,5 +1,5 @@
 /*
- * test_status: what is not as it should be, by what members and a store say; and the table and
+ * test_status_alarms: what is not as it should be, by what members and a store say; and the table and
  * document of it.
  */
 #include "base/test/check.h"

@@ -41,7 +41,7 @@ uint64_t now_unix(void)
 	return (uint64_t)time(NULL);
 }
 
-void time_text(uint64_t unix_seconds, char out[21])
+char *time_text(uint64_t unix_seconds, char out[21])
 {
 	time_t when = (time_t)unix_seconds;
 	struct tm tm;
@@ -49,6 +49,7 @@ void time_text(uint64_t unix_seconds, char out[21])
 	if (!gmtime_r(&when, &tm) || tm.tm_year > 8099 ||
 	    strftime(out, 21, "%Y-%m-%dT%H:%M:%SZ", &tm) == 0)
 		memcpy(out, "0000-00-00T00:00:00Z", 21);
+	return out;
 }
 
 int parse_time(const char *text, uint64_t *unix_seconds)
@@ -100,7 +101,7 @@ enum { MINUTE = 60, HOUR = 60 * MINUTE, DAY = 24 * HOUR };
 
 static const unsigned long long LONGEST = 365000ull * DAY; /* more would not fit into 16 bytes */
 
-void time_ago(uint64_t now, uint64_t before, char out[16])
+char *time_ago(uint64_t now, uint64_t before, char out[16])
 {
 	unsigned long long s = now > before ? now - before : 0;
 
@@ -120,4 +121,5 @@ void time_ago(uint64_t now, uint64_t before, char out[16])
 		snprintf(out, 16, "%llud%lluh", s / DAY, s % DAY / HOUR);
 	else
 		snprintf(out, 16, "%llud", s / DAY);
+	return out;
 }

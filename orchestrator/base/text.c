@@ -112,7 +112,7 @@ bool text_is_address(const char *host)
 	return strchr(host, ':') || (*host && !host[strspn(host, "0123456789.")]);
 }
 
-void size_text(uint64_t bytes, char out[16])
+char *size_text(uint64_t bytes, char out[16])
 {
 	static const char *const units[] = { "", "Ki", "Mi", "Gi", "Ti", "Pi" };
 	double value = (double)bytes;
@@ -126,4 +126,5 @@ void size_text(uint64_t bytes, char out[16])
 		snprintf(out, 16, "%.1f%s", value, units[unit]);
 	else
 		snprintf(out, 16, "%.0f%s", value, units[unit]);
+	return out;
 }

@@ -51,7 +51,9 @@ char *url_host(const char *url);
 int parse_uint(const char *text, uint64_t max, uint64_t *out);
 
 /* "151Mi", "1.2Gi"; "0" for nothing. */
-void size_text(uint64_t bytes, char out[16]);
+char *size_text(uint64_t bytes, char out[16]); /* returns out */
+/* The same for an argument of a call: the text lives until the end of the enclosing block. */
+#define SIZE_TEXT(bytes) size_text(bytes, (char[16]){ "" })
 
 /* A boolean flag whose default depends on the situation. */
 enum choice { CHOICE_DEFAULT, CHOICE_TRUE, CHOICE_FALSE };

@@ -124,13 +124,11 @@ size_t database_files_print(const struct discovery *d, const char *nodes)
 	for (size_t i = 0; i < d->cluster.count; i++)
 		for (const struct database_file *f = survey.files[i];
 		     f < survey.files[i] + FILES_MAX && f->path; f++) {
-			char when[21], size[16];
-			time_text(f->written_at, when);
-			size_text(f->size, size);
 			if (!count++)
 				log_notice("These databases are left on the nodes:");
 			log_notice("  %s: %s: revision %llu, %s, written %s", f->node->name,
-				   f->path, (unsigned long long)f->revision, size, when);
+				   f->path, (unsigned long long)f->revision, SIZE_TEXT(f->size),
+				   TIME_TEXT(f->written_at));
 			newest = !newest || f->written_at > newest->written_at ? f : newest;
 		}
 	if (newest)

@@ -88,11 +88,10 @@ static int go_on_without_store(struct pitr *p, struct err *err)
 static int refuse_too_early(const struct pitr *p, struct err *err)
 {
 	const struct catalog_entry *oldest = base_snapshot_oldest(p->sources.candidates, 0);
-	char when[21];
 
-	time_text(oldest->metadata.taken_at, when);
 	err_set(err, ERR_USAGE, "--at %s is before the oldest snapshot: revision %llu, taken at %s",
-		p->settings->at, (unsigned long long)oldest->metadata.revision, when);
+		p->settings->at, (unsigned long long)oldest->metadata.revision,
+		TIME_TEXT(oldest->metadata.taken_at));
 	return err_hint(err, "use that snapshot without --at: %s; or name an older one",
 			oldest->name);
 }

@@ -215,10 +215,8 @@ int journal_add(struct journal *journal, const char *event, const char *step, co
 {
 	scoped(arena) struct arena *arena = arena_new();
 	struct tree *line = tree_map(arena);
-	char when[21];
 
-	time_text(now_unix(), when);
-	tree_set_string(arena, line, "time", when);
+	tree_set_string(arena, line, "time", TIME_TEXT(now_unix()));
 	tree_set_string(arena, line, "event", event);
 	if (step)
 		tree_set_string(arena, line, "step", step);

@@ -42,13 +42,11 @@ static struct tree *state_to_json(struct node *node, const struct play_ctx *ctx,
 	const struct play_node *self = play_node(ctx, node);
 	struct tree *state = tree_map(arena);
 	const char *others = NULL;
-	char when[21];
 
-	time_text(now_unix(), when);
 	tree_set_kind(arena, state, "RunState");
 	tree_set_number(arena, state, "format", RUN_FORMAT);
 	tree_set_string(arena, state, "run", ctx->run);
-	tree_set_string(arena, state, "since", when);
+	tree_set_string(arena, state, "since", TIME_TEXT(now_unix()));
 	tree_set_string(arena, state, "operator", ctx->operator);
 	tree_set_string(arena, state, "cluster", ctx->cluster->name);
 	tree_set_string(arena, state, "playbook", ctx->playbook);

@@ -51,13 +51,11 @@ static int link_lock(struct node *node, const struct play_ctx *ctx, uint64_t dea
 		     struct err *err)
 {
 	scoped(mem) char *text_path = path_run(ctx, "lock");
-	char when[21];
 	bool ours;
 	int status;
 
-	time_text(now_unix(), when);
-	scoped(mem) char *text =
-		mem_printf("run %s since %s by %s\n", ctx->run, when, ctx->operator);
+	scoped(mem) char *text = mem_printf("run %s since %s by %s\n", ctx->run,
+					    TIME_TEXT(now_unix()), ctx->operator);
 	/* link(2) fails when the name is taken: of two runs only one gets the lock */
 	if (node_write(node, text, strlen(text), text_path, 0600, deadline, err) ||
 	    node_try(node, argv("ln", "-T", text_path, LOCK_FILE), deadline, NULL, &status, err) ||

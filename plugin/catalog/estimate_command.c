@@ -44,12 +44,11 @@ static struct tree *cluster_tree(struct arena *arena, const struct kept *kept)
 	const struct metadata *r = kept->newest;
 	const struct growth g = growth_between(kept->before, r);
 	struct tree *map = tree_map(arena);
-	char when[21], label[CLUSTERS_ID];
+	char label[CLUSTERS_ID];
 
-	time_text(r->taken_at, when);
 	tree_set_string(arena, map, "cluster", r->cluster.name);
 	tree_set_string(arena, map, "clusterID", clusters_label(r, label));
-	tree_set_string(arena, map, "takenAt", when);
+	tree_set_string(arena, map, "takenAt", TIME_TEXT(r->taken_at));
 	tree_set_number(arena, map, "dbSize", r->db_size);
 	tree_set_number(arena, map, "dbSizeInUse", g.used);
 	tree_set_number(arena, map, "quota", g.quota);

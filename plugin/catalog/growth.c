@@ -34,8 +34,6 @@ struct growth growth_between(const struct metadata *before, const struct metadat
 
 void growth_text(int64_t per_day, char out[GROWTH_TEXT])
 {
-	char size[16];
-
-	size_text((uint64_t)llabs(per_day), size);
-	snprintf(out, GROWTH_TEXT, "%s%s/d", per_day < 0 ? "-" : "", size);
+	snprintf(out, GROWTH_TEXT, "%s%s/d", per_day < 0 ? "-" : "",
+		 SIZE_TEXT((uint64_t)llabs(per_day)));
 }

@@ -25,7 +25,6 @@ static struct tree *entry_tree(struct arena *arena, const struct catalog_entry *
 {
 	const struct metadata *r = &entry->metadata;
 	struct tree *map = tree_map(arena), *tags = tree_list(arena);
-	char when[21];
 
 	tree_set_string(arena, map, "name", entry->name);
 	tree_set_string(arena, map, "object", entry->object);
@@ -33,8 +32,7 @@ static struct tree *entry_tree(struct arena *arena, const struct catalog_entry *
 	tree_set_string(arena, map, "error", entry->error);
 	if (entry->state == CATALOG_UNREAD)
 		return map;
-	time_text(r->taken_at, when);
-	tree_set_string(arena, map, "takenAt", when);
+	tree_set_string(arena, map, "takenAt", TIME_TEXT(r->taken_at));
 	tree_set_string(arena, map, "cluster", r->cluster.name);
 	tree_set_string(arena, map, "clusterUID", r->cluster_uid);
 	tree_set_string(arena, map, "member", r->member);
@@ -46,8 +44,7 @@ static struct tree *entry_tree(struct arena *arena, const struct catalog_entry *
 	if (r->degraded)
 		tree_set_string(arena, map, "degraded", r->degraded);
 	if (entry->drilled) {
-		time_text(entry->drill.at, when);
-		tree_set_string(arena, map, "drilledAt", when);
+		tree_set_string(arena, map, "drilledAt", TIME_TEXT(entry->drill.at));
 		tree_set_number(arena, map, "drilledMembers", entry->drill.members);
 	}
 	if (entry->wal_until)
@@ -70,10 +67,9 @@ static struct tree *entry_tree(struct arena *arena, const struct catalog_entry *
 /* What only the table shows. */
 static void add_table_values(struct arena *arena, struct tree *map, const struct metadata *r)
 {
-	char age[16], label[CLUSTERS_ID];
+	char label[CLUSTERS_ID];
 
-	time_ago(now_unix(), r->taken_at, age);
-	tree_set_string(arena, map, "age", age);
+	tree_set_string(arena, map, "age", TIME_AGO(now_unix(), r->taken_at));
 	tree_set_string(arena, map, "clusterID", clusters_label(r, label));
 }
 
@@ -82,15 +78,12 @@ static void print_wal_spans(const struct catalog *catalog, const char *cluster)
 {
 	for (size_t i = 0; i < catalog->count; i++) {
 		const struct catalog_entry *entry = &catalog->entries[i];
-		char since[21], until[21];
 		if (entry->wal_since != entry->metadata.taken_at || !entry->wal_until ||
 		    !clusters_selects(cluster, entry))
 			continue;
-		time_text(entry->wal_since, since);
-		time_text(entry->wal_until, until);
 		print_notice(
 			"From this store alone, --at restores any point in time from %s to %s%s.",
-			since, until,
+			TIME_TEXT(entry->wal_since), TIME_TEXT(entry->wal_until),
 			entry->wal_broken ? "; there a segment of the WAL is missing" : "");
 	}
 }

@@ -291,12 +291,11 @@ static int print_verdicts(const struct prune_settings *settings, const struct ca
 
 	for (size_t i = 0; i < catalog->count; i++) {
 		struct tree *row = tree_map(arena);
-		char when[21];
 		if (settings->print->output == OUTPUT_NAME && verdicts[i].keep)
 			continue;
-		time_text(catalog->entries[i].metadata.taken_at, when);
 		tree_set_string(arena, row, "name", catalog->entries[i].name);
-		tree_set_string(arena, row, "takenAt", when);
+		tree_set_string(arena, row, "takenAt",
+				TIME_TEXT(catalog->entries[i].metadata.taken_at));
 		tree_set_string(arena, row, "action", verdicts[i].keep ? "keep" : "remove");
 		tree_set_string(arena, row, "reasons", verdicts[i].reasons);
 		tree_add(list, row);

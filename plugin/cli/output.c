@@ -250,11 +250,8 @@ void print_warning(const char *fmt, ...)
 
 void print_log(int level, const char *line)
 {
-	char when[21];
-
-	time_text(now_unix(), when);
 	if (level == LOG_PROGRESS)
-		print_notice("%.8s %s", when + 11, line);
+		print_notice("%.8s %s", TIME_TEXT(now_unix()) + 11, line);
 	else if (level > 0)
 		print_notice("%d: %s", level, line);
 	else

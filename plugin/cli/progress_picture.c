@@ -43,7 +43,7 @@ __attribute__((format(printf, 2, 3))) static void add_line(struct buf *text, con
 
 static void add_bar(struct buf *text, const char *name, uint64_t sent, uint64_t size, uint64_t ms)
 {
-	char bar[BAR + 1], done[16], all[16], rate[16];
+	char bar[BAR + 1];
 	const size_t length =
 		terminal_width(stderr) < 90 ? BAR / 2 : BAR; /* room for the numbers */
 	const uint64_t bytes_per_second = sent * 1000 / (ms + 1) + 1;
@@ -53,11 +53,9 @@ static void add_bar(struct buf *text, const char *name, uint64_t sent, uint64_t 
 	for (size_t i = 0; i < length; i++)
 		bar[i] = i < percent * length / 100 ? '#' : '-';
 	bar[length] = '\0';
-	size_text(sent, done);
-	size_text(size, all);
-	size_text(bytes_per_second, rate);
 	add_line(text, "  %-20s [%s] %3llu%%  %s of %s, %s/s, %llu s left", name, bar,
-		 (unsigned long long)percent, done, all, rate,
+		 (unsigned long long)percent, SIZE_TEXT(sent), SIZE_TEXT(size),
+		 SIZE_TEXT(bytes_per_second),
 		 (unsigned long long)((size - sent) / bytes_per_second));
 }
 
@@ -160,13 +158,11 @@ void progress_meter(uint64_t done, uint64_t size, uint64_t ms)
 {
 	static struct buf shown; /* print_picture() borrows it */
 	struct buf text = BUF_INIT(PICTURE_MAX);
-	char amount[16];
 
-	size_text(done, amount);
 	if (done && size)
 		add_bar(&text, "snapshot", done, size, ms);
 	else if (done)
-		add_line(&text, "  %-20s %s", "snapshot", amount);
+		add_line(&text, "  %-20s %s", "snapshot", SIZE_TEXT(done));
 	print_picture(done ? buf_str(&text) : "");
 	buf_release(&shown);
 	shown = text;

@@ -33,13 +33,11 @@ static struct tree *snapshot_tree(struct arena *arena, const struct snapshot *s)
 static struct tree *metadata_tree(struct arena *arena, const struct metadata *r)
 {
 	struct tree *map = tree_map(arena), *cluster = tree_map(arena), *tags = tree_list(arena);
-	char when[21];
 	uint64_t voters = 0;
 
 	for (size_t i = 0; i < r->cluster.count; i++)
 		voters += !r->cluster.members[i].learner;
-	time_text(r->taken_at, when);
-	tree_set_string(arena, map, "takenAt", when);
+	tree_set_string(arena, map, "takenAt", TIME_TEXT(r->taken_at));
 	tree_set_string(arena, map, "member", r->member);
 	tree_set_string(arena, map, "etcdVersion", r->etcd_version);
 	tree_set_number(arena, map, "revision", r->revision);

@@ -89,7 +89,6 @@ static void say_unseen(const struct play_ctx *ctx, bool snapshot_read)
 static void say_alarms(const struct play_ctx *ctx)
 {
 	unsigned left = play_alarms_left(ctx);
-	char in_use[16], quota[16];
 
 	if (!ctx->snapshot_alarms && !left)
 		return;
@@ -105,15 +104,14 @@ static void say_alarms(const struct play_ctx *ctx)
 		      ctx->target_run ? "old data" : "snapshot");
 	if (ctx->target_run) /* how much room there is was only looked at for a restore */
 		return;
-	size_text(ctx->snapshot_in_use, in_use);
 	for (size_t i = 0; i < ctx->cluster->count; i++) {
 		const struct play_node *node = &ctx->nodes[i];
-		size_text(etcd_quota(node->member), quota);
 		if (node->alarm_error[0])
 			print_notice("  %s: %s", ctx->cluster->members[i].node, node->alarm_error);
 		else if (!quota_has_room(node->member, ctx->snapshot_in_use))
 			print_notice("  %s: %s of a quota of %s are in use",
-				     ctx->cluster->members[i].node, in_use, quota);
+				     ctx->cluster->members[i].node, SIZE_TEXT(ctx->snapshot_in_use),
+				     SIZE_TEXT(etcd_quota(node->member)));
 	}
 }
 

@@ -440,11 +440,9 @@ struct tree *plan_header(const struct plan *plan)
 	const struct play_ctx *ctx = &plan->ctx;
 	struct arena *arena = plan->arena;
 	struct tree *header = tree_map(arena), *members = tree_list(arena);
-	char when[21];
 
-	time_text(now_unix(), when);
 	tree_set_kind(arena, header, "RunJournal");
-	tree_set_string(arena, header, "time", when);
+	tree_set_string(arena, header, "time", TIME_TEXT(now_unix()));
 	tree_set_string(arena, header, "run", ctx->run);
 	tree_set_string(arena, header, "operator", ctx->operator);
 	tree_set_string(arena, header, "cluster", ctx->cluster->name);

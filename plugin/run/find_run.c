@@ -420,11 +420,9 @@ void find_run_show(const struct discovery *discovery, const struct earlier_run *
 
 const char *old_data_text(struct arena *arena, const struct play_node *node, uint64_t now)
 {
-	char size[16], age[16];
+	const char *size = SIZE_TEXT(node->old_data_bytes);
 
-	size_text(node->old_data_bytes, size);
 	if (!node->old_data_time)
 		return arena_printf(arena, "%s, no old data", size);
-	time_ago(now, node->old_data_time, age);
-	return arena_printf(arena, "%s, replaced %s ago", size, age);
+	return arena_printf(arena, "%s, replaced %s ago", size, TIME_AGO(now, node->old_data_time));
 }

@@ -41,7 +41,6 @@ static struct tree *run_tree(struct arena *arena, const struct found_run *run, b
 	const char *state = phase_text(run->earlier.phase);
 	struct tree *map = tree_map(arena);
 	uint64_t since;
-	char age[16];
 
 	if (run->earlier.record && find_run_next(&run->earlier) == NEXT_NOTHING)
 		state = for_table && run->old_data_unusable ? "done, cannot be undone" : "done";
@@ -56,10 +55,8 @@ static struct tree *run_tree(struct arena *arena, const struct found_run *run, b
 	tree_set_number(arena, map, "oldDataBytes", run->old_data_bytes);
 	tree_set_bool(arena, map, "oldDataUnusable", run->old_data_unusable);
 	tree_set_bool(arena, map, "locked", run->earlier.locked);
-	if (for_table && record->since && !parse_time(record->since, &since)) {
-		time_ago(now_unix(), since, age);
-		tree_set_string(arena, map, "age", age);
-	}
+	if (for_table && record->since && !parse_time(record->since, &since))
+		tree_set_string(arena, map, "age", TIME_AGO(now_unix(), since));
 	return map;
 }
 
@@ -100,11 +97,9 @@ int list_runs_offer(const struct print_settings *print, struct arena *arena,
 	for (size_t i = 0; i < runs->count; i++) {
 		const struct tree *row = run_tree(arena, &runs->list[i], true);
 		const char *command = tree_string(row, "playbook"), *age = tree_string(row, "age");
-		char size[16];
-		size_text(runs->list[i].old_data_bytes, size);
 		print_notice("%s: %s, %s; old data %s; age %s", runs->list[i].earlier.run,
-			     command ? command : "?", tree_string(row, "state"), size,
-			     age ? age : "?");
+			     command ? command : "?", tree_string(row, "state"),
+			     SIZE_TEXT(runs->list[i].old_data_bytes), age ? age : "?");
 	}
 	return 0;
 }

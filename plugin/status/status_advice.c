@@ -48,16 +48,15 @@ static void advise_space(struct status *s, size_t i)
 	const struct etcd_status *status = &s->found->found[i].status;
 	const char *node = s->found->nodes[i].name;
 	const uint64_t quota = s->members[i].quota;
-	char size[16], unused[16], quota_text[16];
+	char size[16];
 
 	size_text(status->db_size, size);
-	size_text(quota, quota_text);
 	if (member_wastes_space(status)) {
-		size_text(status->db_size - status->db_in_use, unused);
 		add_advice(s, arena_printf(s->arena,
 					   "%s: %s of %s in its database is unused: reclaim the "
 					   "space with kubectl etcd-backup defrag",
-					   node, unused, size));
+					   node, SIZE_TEXT(status->db_size - status->db_in_use),
+					   size));
 	} else if (quota && status->db_size * 100 >= quota * QUOTA_PERCENT) {
 		add_advice(
 			s,
@@ -65,7 +64,7 @@ static void advise_space(struct status *s, size_t i)
 				s->arena,
 				"%s: its database is %s, and etcd rejects writes at %s: raise "
 				"--quota-backend-bytes, or run inspect to see what uses the space",
-				node, size, quota_text));
+				node, size, SIZE_TEXT(quota)));
 	}
 }
 
@@ -90,7 +89,6 @@ static void advise_growth(struct status *s)
 static void advise_compaction(struct status *s)
 {
 	uint64_t last = 0;
-	char age[16];
 
 	for (size_t i = 0; i < s->found->cluster.count; i++) {
 		const struct etcd_metrics *m = &s->metrics[i];
@@ -99,12 +97,11 @@ static void advise_compaction(struct status *s)
 	}
 	if (!last || last + COMPACTION_S > s->now)
 		return;
-	time_ago(s->now, last, age);
 	add_advice(s,
 		   arena_printf(s->arena,
 				"etcd's history has not been compacted for %s and keeps growing: "
 				"is an API server running with --etcd-compaction-interval above 0?",
-				age));
+				TIME_AGO(s->now, last)));
 }
 
 static void advise_disks(struct status *s)

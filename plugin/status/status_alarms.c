@@ -274,14 +274,12 @@ static void evaluate_other_etcd(struct status *s)
 static void evaluate_age(struct status *s, const char *what, uint64_t before, uint64_t limit_ms)
 {
 	uint64_t limit = limit_ms / 1000;
-	char age[16], limit_text[16];
 
 	if (before > s->now + CLOCK_SKEW_MAX) {
 		alarm_add(s, "%s is dated in the future: a clock is wrong", what);
 	} else if (limit && before + limit < s->now) {
-		time_ago(s->now, before, age);
-		time_ago(limit, 0, limit_text);
-		alarm_add(s, "%s is %s old; the limit is %s", what, age, limit_text);
+		alarm_add(s, "%s is %s old; the limit is %s", what, TIME_AGO(s->now, before),
+			  TIME_AGO(limit, 0));
 	}
 }
 
@@ -327,25 +325,21 @@ static void evaluate_backup(struct status *s)
 static void evaluate_wal(struct status *s)
 {
 	const struct catalog_entry *wal = s->backup.wal, *earlier = s->backup.earlier_wal;
-	char from[21], to[21];
 
 	if (s->backup.log_error)
 		alarm_add(s, "%s", s->backup.log_error);
 	if (!wal)
 		return;
-	time_text(wal->wal_until, from);
 	if (wal->wal_broken)
 		alarm_add(s, "a segment of etcd's WAL is missing after %s: take a new snapshot",
-			  from);
+			  TIME_TEXT(wal->wal_until));
 	else
 		evaluate_age(s, "etcd's WAL in the store", wal->wal_until, WAL_LAG_MS);
 	if (!earlier || earlier->metadata.cluster.id != wal->metadata.cluster.id ||
 	    wal->wal_since != s->backup.newest->metadata.taken_at)
 		return;
-	time_text(earlier->wal_until, from);
-	time_text(wal->wal_since, to);
 	alarm_add(s, "etcd's WAL has a gap from %s to %s; this alarm ends with the next snapshot",
-		  from, to);
+		  TIME_TEXT(earlier->wal_until), TIME_TEXT(wal->wal_since));
 }
 
 /* A job whose pod never starts cannot report its own failure. */

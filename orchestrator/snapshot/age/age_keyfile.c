@@ -190,15 +190,14 @@ static int write_new(const char *path, const struct buf *text, struct err *err)
 int age_keygen(const char *path, char recipient[AGE_RECIPIENT_TEXT], struct err *err)
 {
 	scoped(buf) struct buf text = BUF_SECRET(1024);
-	char created[21], public[AGE_RECIPIENT_TEXT];
+	char public[AGE_RECIPIENT_TEXT];
 	struct age_identity identity;
 
 	if (crypto_ready(err))
 		return -1;
 	age_identity_new(&identity);
 	age_recipient_text(identity.recipient, public);
-	time_text(now_unix(), created);
-	buf_addf(&text, "# created: %s\n# public key: %s\n", created, public);
+	buf_addf(&text, "# created: %s\n# public key: %s\n", TIME_TEXT(now_unix()), public);
 	int bad = age_identity_text(&identity, &text) || buf_adds(&text, "\n");
 	mem_wipe(&identity, sizeof(identity));
 	if (bad)

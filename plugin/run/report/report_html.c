@@ -345,7 +345,6 @@ static void write_steps(struct html *html, const struct tree *report)
 static void write_drill_rows(struct html *html, const struct tree *report)
 {
 	const struct tree *drill = tree_get(report, "drill");
-	char age[16];
 
 	write_row(html, "where",
 		  is_local(report) ? "on the local machine"
@@ -354,10 +353,9 @@ static void write_drill_rows(struct html *html, const struct tree *report)
 	write_key_row(html, drill, "started on", "host");
 	write_key_row(html, drill, "etcd", "etcdVersion");
 	write_key_row(html, drill, "restored by", "restoredBy");
-	if (tree_string(drill, "snapshotAgeSeconds")) {
-		time_ago(report_number(drill, "snapshotAgeSeconds"), 0, age);
-		write_row(html, "age of the snapshot", age, false);
-	}
+	if (tree_string(drill, "snapshotAgeSeconds"))
+		write_row(html, "age of the snapshot",
+			  TIME_AGO(report_number(drill, "snapshotAgeSeconds"), 0), false);
 	for (const struct tree *one = tree_get(drill, "remarks")->first; one; one = one->next)
 		write_row(html, "remark", tree_text(one), false);
 }

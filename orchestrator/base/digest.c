@@ -35,6 +35,14 @@ void digest_sha256(const void *data, size_t len, uint8_t out[SHA256_SIZE])
 	abort_unless(EVP_Digest(data, len, out, NULL, EVP_sha256(), NULL));
 }
 
+void digest_sha256_hex(const void *data, size_t len, char out[SHA256_TEXT])
+{
+	uint8_t sum[SHA256_SIZE];
+
+	digest_sha256(data, len, sum);
+	digest_hex(sum, sizeof(sum), out);
+}
+
 void hmac_sha1(const void *key, size_t key_len, const void *data, size_t len,
 	       uint8_t out[SHA1_SIZE])
 {

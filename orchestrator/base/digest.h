@@ -13,6 +13,7 @@ enum { MD5_SIZE = 16, SHA1_SIZE = 20, SHA256_SIZE = 32, SHA256_TEXT = 65 };
 int digest_md5(const void *data, size_t len, uint8_t out[MD5_SIZE]);
 void digest_sha1(const void *data, size_t len, uint8_t out[SHA1_SIZE]);
 void digest_sha256(const void *data, size_t len, uint8_t out[SHA256_SIZE]);
+void digest_sha256_hex(const void *data, size_t len, char out[SHA256_TEXT]);
 
 void hmac_sha1(const void *key, size_t key_len, const void *data, size_t len,
 	       uint8_t out[SHA1_SIZE]);

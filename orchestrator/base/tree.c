@@ -1,6 +1,7 @@
 #include "base/tree.h"
 
 #include "base/clock.h"
+#include "base/text.h"
 
 #include <stdarg.h>
 #include <string.h>
@@ -45,6 +46,14 @@ const char *tree_text(const struct tree *scalar)
 const char *tree_string(const struct tree *map, const char *key)
 {
 	return tree_text(tree_get(map, key));
+}
+
+uint64_t tree_number(const struct tree *map, const char *key)
+{
+	const char *text = tree_string(map, key);
+	uint64_t value;
+
+	return text && !parse_uint(text, UINT64_MAX, &value) ? value : 0;
 }
 
 bool tree_is_true(const struct tree *map, const char *key)

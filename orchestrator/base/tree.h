@@ -42,6 +42,9 @@ const char *tree_text(const struct tree *scalar);
 /* tree_text(tree_get(map, key)). */
 const char *tree_string(const struct tree *map, const char *key);
 
+/* The value of the key as a number; 0 if it is missing, or no decimal number. */
+uint64_t tree_number(const struct tree *map, const char *key);
+
 /* Whether the key exists and its value is true. */
 bool tree_is_true(const struct tree *map, const char *key);
 

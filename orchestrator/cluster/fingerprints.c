@@ -67,12 +67,10 @@ static int hash_key(struct node *node, const char *path, uint64_t deadline, char
 		    struct err *err)
 {
 	scoped(buf) struct buf text = BUF_SECRET(CERTIFICATE_MAX);
-	uint8_t sum[SHA256_SIZE];
 
 	if (node_read(node, path, deadline, &text, err))
 		return -1;
-	digest_sha256(buf_str(&text), text.len, sum);
-	digest_hex(sum, sizeof(sum), out);
+	digest_sha256_hex(buf_str(&text), text.len, out);
 	return 0;
 }
 

@@ -99,10 +99,7 @@ void log_entry_hash(const struct wal_entry *entry, char out[SHA256_TEXT])
 
 static void hash_bytes(const void *data, size_t len, char out[SHA256_TEXT])
 {
-	uint8_t sum[SHA256_SIZE];
-
-	digest_sha256(data, len, sum);
-	digest_hex(sum, sizeof(sum), out);
+	digest_sha256_hex(data, len, out);
 }
 
 /* Whether `entries` are those that the name promises, and nothing else. */

@@ -200,14 +200,11 @@ static int check_hashed(const struct pki_host *host, const char *path, const str
 {
 	const struct tar_entry *file;
 	char print[SHA256_TEXT] = "none";
-	uint8_t sum[SHA256_SIZE];
 
 	if (need_file(host, path, &file, err))
 		return -1;
-	if (file) {
-		digest_sha256(file->data, file->len, sum);
-		digest_hex(sum, sizeof(sum), print);
-	}
+	if (file)
+		digest_sha256_hex(file->data, file->len, print);
 	return compare(pki_fingerprint_name(which), print, r->fingerprints[which], err);
 }
 

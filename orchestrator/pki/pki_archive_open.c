@@ -11,7 +11,6 @@ static int read_encrypted(struct store *store, const struct metadata_stored *exp
 {
 	struct store_object object;
 	bool missing = false;
-	uint8_t sum[SHA256_SIZE];
 	char text[SHA256_TEXT];
 
 	if (store_stat(store, expected->name, &object, &missing, err))
@@ -26,8 +25,7 @@ static int read_encrypted(struct store *store, const struct metadata_stored *exp
 			err->code = ERR_CORRUPT;
 		return -1;
 	}
-	digest_sha256(buf_str(out), out->len, sum);
-	digest_hex(sum, sizeof(sum), text);
+	digest_sha256_hex(buf_str(out), out->len, text);
 	return text_same(text, expected->sha256)
 		       ? 0
 		       : err_set(err, ERR_CORRUPT, "its SHA-256 does not match the metadata");

@@ -170,7 +170,6 @@ int playbook_read(struct arena *arena, const char *text, size_t len, struct play
 		  struct err *err)
 {
 	static const char *const known[] = { "apiVersion", "kind", "name", "steps", NULL };
-	uint8_t sum[SHA256_SIZE];
 	const struct tree *tree = yaml_parse(arena, text, len, PLAYBOOK_MAX, err);
 
 	*out = (struct playbook){ 0 };
@@ -184,7 +183,6 @@ int playbook_read(struct arena *arena, const char *text, size_t len, struct play
 		return -1;
 	if (!out->count)
 		return err_set(err, ERR_CONFIG, "playbook: no steps");
-	digest_sha256(text, len, sum);
-	digest_hex(sum, sizeof(sum), out->sha256);
+	digest_sha256_hex(text, len, out->sha256);
 	return 0;
 }

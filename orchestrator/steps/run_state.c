@@ -104,14 +104,6 @@ int run_state_write(struct node *node, const struct play_ctx *ctx, uint64_t dead
 	return node_write(node, text.data, text.len, path, 0600, deadline, err);
 }
 
-static uint64_t get_number(const struct tree *state, const char *key)
-{
-	const char *text = tree_string(state, key);
-	uint64_t value;
-
-	return text && !parse_uint(text, UINT64_MAX, &value) ? value : 0;
-}
-
 int run_state_update_bump(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			  struct err *err)
 {
@@ -127,7 +119,7 @@ int run_state_update_bump(struct node *node, const struct play_ctx *ctx, uint64_
 	const struct tree *state = json_parse(arena, buf_str(&text), text.len, STATE_MAX, err);
 	if (!state)
 		return err_in(err, "%s", path);
-	if (get_number(state, "bumpRevision") == ctx->bump_revision)
+	if (tree_number(state, "bumpRevision") == ctx->bump_revision)
 		return 0;
 	for (struct tree *at = state->first; at; at = at->next)
 		if (text_same(at->key, "bumpRevision")) {
@@ -164,7 +156,7 @@ static int state_from_json(const struct tree *state, struct run_state *out, stru
 {
 	const char *version = tree_string(state, "apiVersion");
 	const char *existed = tree_string(state, "dataDirExisted");
-	const uint64_t format = get_number(state, "format");
+	const uint64_t format = tree_number(state, "format");
 
 	if (!version || strcmp(version, API_VERSION) != 0)
 		return err_set(err, ERR_CONFIG, "apiVersion is %s, but this program reads %s",
@@ -191,25 +183,25 @@ static int state_from_json(const struct tree *state, struct run_state *out, stru
 	out->initial_cluster = tree_string(state, "initialCluster");
 	out->token = tree_string(state, "initialClusterToken");
 	out->snapshot_sha256 = tree_string(state, "snapshotSHA256");
-	out->snapshot_size = get_number(state, "snapshotSize");
-	out->db_size = get_number(state, "snapshotDbSize");
-	out->snapshot_revision = get_number(state, "snapshotRevision");
-	out->bump_revision = get_number(state, "bumpRevision");
-	out->snapshot_in_use = get_number(state, "snapshotInUse");
+	out->snapshot_size = tree_number(state, "snapshotSize");
+	out->db_size = tree_number(state, "snapshotDbSize");
+	out->snapshot_revision = tree_number(state, "snapshotRevision");
+	out->bump_revision = tree_number(state, "bumpRevision");
+	out->snapshot_in_use = tree_number(state, "snapshotInUse");
 	out->snapshot_hash = (struct etcd_restored_hash){
 		.known = tree_get(state, "snapshotHashKV") != NULL,
-		.plain = { .hash = (uint32_t)get_number(state, "snapshotHashKV"),
-			   .compact_revision = get_number(state, "snapshotCompactRevision"),
+		.plain = { .hash = (uint32_t)tree_number(state, "snapshotHashKV"),
+			   .compact_revision = tree_number(state, "snapshotCompactRevision"),
 			   .revision = out->snapshot_revision },
-		.compacted = (uint32_t)get_number(state, "snapshotCompactedSum"),
+		.compacted = (uint32_t)tree_number(state, "snapshotCompactedSum"),
 	};
-	out->snapshot_alarms = (unsigned)get_number(state, "carriedAlarms");
+	out->snapshot_alarms = (unsigned)tree_number(state, "carriedAlarms");
 	out->snapshot_has_auth = tree_is_true(state, "carriedAuth");
 	out->keep_alarms = tree_is_true(state, "keepAlarms");
 	out->nodes_joined_later = tree_string(state, "unknownNodes");
 	out->voters_before = tree_string(state, "votersBefore");
-	out->drill_port = get_number(state, "drillPort");
-	out->drill_limit_s = get_number(state, "drillLimitSeconds");
+	out->drill_port = tree_number(state, "drillPort");
+	out->drill_limit_s = tree_number(state, "drillLimitSeconds");
 	out->data_existed = !existed || strcmp(existed, "true") == 0;
 	if ((!out->other_hosts && !out->member) || !out->member != !out->data_dir ||
 	    !out->playbook || !out->token)

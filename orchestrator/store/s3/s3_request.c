@@ -275,15 +275,13 @@ int s3_wait_before_retry(const struct s3 *s3, unsigned attempt, struct err *err)
 int s3_do(const struct s3 *s3, const struct s3_call *call, struct s3_answer *answer,
 	  struct err *err)
 {
-	uint8_t hash[SHA256_SIZE];
 	char sha256[SHA256_TEXT];
 	bool begun = false;
 
 	*answer = (struct s3_answer){ .sent = 0 };
 	for (size_t i = 0; i < S3_HEADERS; i++)
 		answer->headers[i].name = header_names[i];
-	digest_sha256(call->body ? call->body : "", call->body_len, hash);
-	digest_hex(hash, sizeof(hash), sha256);
+	digest_sha256_hex(call->body ? call->body : "", call->body_len, sha256);
 	for (;;) {
 		answer->sent++;
 		int failed = try_once(s3, call, sha256, answer, &begun, err);

@@ -296,13 +296,3 @@ struct tree *report_tree(struct arena *arena, const struct report *r)
 	tree_set(arena, top, "steps", steps);
 	return top;
 }
-
-uint64_t report_number(const struct tree *map, const char *key)
-{
-	const char *text = tree_string(map, key);
-	uint64_t value = 0;
-
-	if (text && parse_uint(text, UINT64_MAX, &value))
-		return 0;
-	return value;
-}

@@ -36,9 +36,6 @@ struct report {
 /* Builds the report document in the arena. */
 struct tree *report_tree(struct arena *arena, const struct report *report);
 
-/* map[key] as a number; 0 when it is missing. */
-uint64_t report_number(const struct tree *map, const char *key);
-
 /* --- report_checks.c: what a run has verified, and how. */
 
 /*

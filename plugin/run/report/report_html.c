@@ -51,7 +51,7 @@ static void write_ms_row(struct html *html, const struct tree *map, const char *
 
 	if (!tree_string(map, key))
 		return;
-	seconds_text(text, report_number(map, key));
+	seconds_text(text, tree_number(map, key));
 	write_row(html, name, text, false);
 }
 
@@ -68,7 +68,7 @@ static void write_ms_figure(struct html *html, const struct tree *map, const cha
 
 	if (!tree_string(map, key))
 		return;
-	seconds_text(text, report_number(map, key));
+	seconds_text(text, tree_number(map, key));
 	write_figure(html, text, name);
 }
 
@@ -314,12 +314,12 @@ static void write_step(struct html *html, const struct tree *step)
 	html_print(html, "%s</span>", tree_string(step, "name"));
 	html_rawf(html,
 		  "<span class=\"second faint\">%.1f</span><span class=\"second\">%.1f</span>",
-		  (double)report_number(step, "startMs") / 1000,
-		  (double)report_number(step, "ms") / 1000);
+		  (double)tree_number(step, "startMs") / 1000,
+		  (double)tree_number(step, "ms") / 1000);
 	html_raw(html, "<div class=\"chips\">");
 	for (const struct tree *node = nodes->first; node; node = node->next) {
 		html_print(html, "<span>%s", tree_string(node, "node"));
-		html_rawf(html, " <b>%.1f</b></span>", (double)report_number(node, "ms") / 1000);
+		html_rawf(html, " <b>%.1f</b></span>", (double)tree_number(node, "ms") / 1000);
 	}
 	html_raw(html, "</div>");
 	for (const struct tree *node = nodes->first; node; node = node->next)
@@ -355,7 +355,7 @@ static void write_drill_rows(struct html *html, const struct tree *report)
 	write_key_row(html, drill, "restored by", "restoredBy");
 	if (tree_string(drill, "snapshotAgeSeconds"))
 		write_row(html, "age of the snapshot",
-			  TIME_AGO(report_number(drill, "snapshotAgeSeconds"), 0), false);
+			  TIME_AGO(tree_number(drill, "snapshotAgeSeconds"), 0), false);
 	for (const struct tree *one = tree_get(drill, "remarks")->first; one; one = one->next)
 		write_row(html, "remark", tree_text(one), false);
 }

@@ -46,8 +46,8 @@ static void draw_bar(const struct picture *p, size_t lane, const struct tree *st
 		     const struct tree *node)
 {
 	bool failed = tree_string(node, "error") != NULL;
-	uint64_t ms = report_number(node, "ms");
-	double x = percent_of_run(p, report_number(node, "startMs")), width = percent_of_run(p, ms);
+	uint64_t ms = tree_number(node, "ms");
+	double x = percent_of_run(p, tree_number(node, "startMs")), width = percent_of_run(p, ms);
 	double min_width = failed ? 1.2 : 0.3; /* a narrower bar cannot be seen */
 	size_t y = p->head + lane * LANE + NAME + 5;
 
@@ -127,19 +127,19 @@ static void draw_api_down(const struct picture *p)
 
 	if (!tree_count(down))
 		return;
-	double from = percent_of_run(p, report_number(down, "fromMs"));
-	double to = percent_of_run(p, report_number(down, "untilMs"));
+	double from = percent_of_run(p, tree_number(down, "fromMs"));
+	double to = percent_of_run(p, tree_number(down, "untilMs"));
 	html_rawf(p->html,
 		  "<rect class=\"down\" x=\"%.3f%%\" y=\"18\" width=\"%.3f%%\" height=\"%zu\"/>\n",
 		  from, to - from, floor_y(p) - 18);
 	snprintf(message, sizeof(message), "API down %.1f s",
-		 (double)report_number(down, "ms") / 1000);
+		 (double)tree_number(down, "ms") / 1000);
 	draw_label(p, "down-words", from, to, 12, message);
 }
 
 static void draw_commit(const struct picture *p)
 {
-	double x = percent_of_run(p, report_number(p->report, "committedMs"));
+	double x = percent_of_run(p, tree_number(p->report, "committedMs"));
 
 	if (!tree_get(p->report, "committedMs"))
 		return;
@@ -184,7 +184,7 @@ static void draw_axis(const struct picture *p)
 void report_svg(struct html *html, const struct tree *report)
 {
 	const struct tree *members = tree_get(report, "members");
-	uint64_t ms = report_number(report, "ms");
+	uint64_t ms = tree_number(report, "ms");
 	struct picture p = { .html = html, .report = report, .total_ms = ms ? (double)ms : 1 };
 	const struct tree *others = tree_get(report, "apiServerHosts");
 	size_t lane = 0;

@@ -27,12 +27,12 @@ static void test_done(void)
 	CHECK_STR(tree_string(top, "exitStatus"), "0");
 	CHECK_STR(tree_string(top, "beganAt"), "2026-11-21T06:25:36Z");
 	CHECK_INT(tree_get(top, "error")->kind, TREE_NULL);
-	CHECK_INT(report_number(down, "fromMs"), 6600);
-	CHECK_INT(report_number(down, "untilMs"), 19900);
-	CHECK_INT(report_number(down, "ms"), 13300);
+	CHECK_INT(tree_number(down, "fromMs"), 6600);
+	CHECK_INT(tree_number(down, "untilMs"), 19900);
+	CHECK_INT(tree_number(down, "ms"), 13300);
 	CHECK_STR(tree_string(down, "until"), "ready");
-	CHECK_INT(report_number(down, "allReadyAfterMs"), report_number(top, "ms") - 6600);
-	CHECK(report_number(top, "committedMs") > 6600);
+	CHECK_INT(tree_number(down, "allReadyAfterMs"), tree_number(top, "ms") - 6600);
+	CHECK(tree_number(top, "committedMs") > 6600);
 	const struct tree *member = tree_get(top, "members")->first->next;
 	CHECK_STR(tree_string(member, "expectedID"), "beef000000000001");
 	CHECK_STR(tree_string(member, "foundID"), "beef000000000001");
@@ -185,7 +185,7 @@ static void test_others(void)
 	CHECK_STR(tree_string(top, "outcome"), "needs-you");
 	CHECK_HAS(tree_string(top, "next"), "resume 20261121t062536-f346");
 	CHECK_INT(tree_get(tree_get(top, "apiDown"), "until")->kind, TREE_NULL);
-	CHECK_INT(report_number(tree_get(top, "apiDown"), "untilMs"), 24000);
+	CHECK_INT(tree_number(tree_get(top, "apiDown"), "untilMs"), 24000);
 	CHECK(proves(top, "wait-etcd") && !proves(top, "wait-apiserver"));
 	made_free(&made);
 
@@ -275,7 +275,7 @@ static void test_picture(void)
 	struct html html = { .out = &out };
 	char want[100];
 	const struct tree *top = make_report(MADE_DONE);
-	double complete = (double)report_number(top, "ms");
+	double complete = (double)tree_number(top, "ms");
 
 	report_svg(&html, top);
 	CHECK(!html.failed);

@@ -259,20 +259,17 @@ static int check_earlier_nodes(const struct discover_settings *settings, struct 
 {
 	struct err ignored = ERR_INIT;
 	char wanted[FINGERPRINTS_SIZE];
-	const char *nodes = NULL, *found;
+	const char *found;
 	scoped(kube) struct kube *kube = kube_new(settings->kube, &ignored);
 
 	if (has_ca_of(kube, d, &found, wanted) != CHOICE_FALSE)
 		return 0;
-	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++)
-		nodes = arena_join_list(
-			d->arena, nodes, ",",
-			arena_printf(d->arena, "%s=%s", d->nodes[i].name, d->nodes[i].address));
 	err_set(err, ERR_UNSAFE,
 		"these nodes do not belong to the kubeconfig's cluster \"%s\": their CA is "
 		"%.16s..., but the kubeconfig has %.16s...",
 		kube->config.cluster, found, wanted);
-	return err_hint(err, "check --context; to use these nodes anyway: --nodes %s", nodes);
+	return err_hint(err, "check --context; to use these nodes anyway: --nodes %s",
+			cluster_hosts_text(&d->cluster, 0, d->arena));
 }
 
 /*

@@ -252,6 +252,18 @@ uint64_t cluster_id(const struct cluster *cluster, const char *token)
 	return id_from_sha1(sum);
 }
 
+const char *cluster_hosts_text(const struct cluster *cluster, size_t first, struct arena *arena)
+{
+	const char *list = NULL;
+
+	for (size_t i = first; i < cluster_host_count(cluster); i++) {
+		const struct host host = cluster_host(cluster, i);
+		list = arena_join_list(arena, list, ",",
+				       arena_printf(arena, "%s=%s", host.name, host.address));
+	}
+	return list;
+}
+
 struct member *cluster_by_node(struct cluster *cluster, const char *node)
 {
 	for (size_t i = 0; i < cluster->count; i++)

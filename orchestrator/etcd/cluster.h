@@ -128,6 +128,9 @@ uint64_t member_id(const struct member *member, const char *token);
 /* The cluster's id: the same hash over the sorted member ids, 8 bytes each (cluster.go). */
 uint64_t cluster_id(const struct cluster *cluster, const char *token);
 
+/* The hosts from number `first` on, as --nodes takes them: "name=address,..."; NULL: none. */
+const char *cluster_hosts_text(const struct cluster *cluster, size_t first, struct arena *arena);
+
 /* The member on a node, or with an etcd name; NULL: none. */
 struct member *cluster_by_node(struct cluster *cluster, const char *node);
 struct member *cluster_by_name(struct cluster *cluster, const char *name);

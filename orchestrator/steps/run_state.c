@@ -41,7 +41,6 @@ static struct tree *state_to_json(struct node *node, const struct play_ctx *ctx,
 {
 	const struct play_node *self = play_node(ctx, node);
 	struct tree *state = tree_map(arena);
-	const char *others = NULL;
 
 	tree_set_kind(arena, state, "RunState");
 	tree_set_number(arena, state, "format", RUN_FORMAT);
@@ -59,12 +58,8 @@ static struct tree *state_to_json(struct node *node, const struct play_ctx *ctx,
 		tree_set_string(arena, state, "walDir", self->member->wal_dir);
 		tree_set_bool(arena, state, "dataDirExisted", self->data_existed);
 	}
-	for (size_t i = 0; i < ctx->cluster->other_count; i++) {
-		const struct host *host = &ctx->cluster->others[i];
-		others = arena_join_list(arena, others, ",",
-					 arena_printf(arena, "%s=%s", host->name, host->address));
-	}
-	tree_set_string(arena, state, "otherHosts", others);
+	tree_set_string(arena, state, "otherHosts",
+			cluster_hosts_text(ctx->cluster, ctx->cluster->count, arena));
 	tree_set_string(arena, state, "initialCluster", ctx->initial_cluster);
 	tree_set_string(arena, state, "initialClusterToken", ctx->token);
 	tree_set_string(arena, state, "snapshotSHA256", ctx->snapshot_sha256);

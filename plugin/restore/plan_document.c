@@ -15,13 +15,13 @@ enum { PLAN_MAX = 256 * 1024 };
 
 #define KIND "RestorePlan"
 
-/* The keys of a member in the document; member_value has their values. */
 static const char *recovery_revision(const struct plan *plan)
 {
 	return arena_printf(plan->arena, "%llu",
 			    (unsigned long long)plan->snapshot.file.info.revision);
 }
 
+/* The keys of a member in the document; member_value has their values. */
 static const char *const member_keys[] = { "name",    "node",   "address", "peerURLs",
 					   "dataDir", "walDir", "unit" };
 enum { MEMBER_KEYS = 7 };
@@ -58,18 +58,6 @@ static const char *left_out_text(struct arena *arena, const struct left_out *lef
 	return message;
 }
 
-/* The hosts without a member, as name=address,...; NULL: there are none. */
-static const char *other_hosts(struct arena *arena, const struct cluster *cluster)
-{
-	const char *list = NULL;
-
-	for (size_t i = 0; i < cluster->other_count; i++)
-		list = arena_join_list(arena, list, ",",
-				       arena_printf(arena, "%s=%s", cluster->others[i].name,
-						    cluster->others[i].address));
-	return list;
-}
-
 struct tree *plan_document(const struct plan *plan, const struct playbook *book,
 			   const struct preflight *checks)
 {
@@ -96,7 +84,8 @@ struct tree *plan_document(const struct plan *plan, const struct playbook *book,
 		tree_add(members, one);
 	}
 	tree_set(arena, doc, "members", members);
-	tree_set_string(arena, doc, "otherHosts", other_hosts(arena, plan->ctx.cluster));
+	tree_set_string(arena, doc, "otherHosts",
+			cluster_hosts_text(plan->ctx.cluster, plan->ctx.cluster->count, arena));
 	if (plan->left_out.count)
 		tree_set_string(arena, doc, "leftOut", left_out_text(arena, &plan->left_out));
 	tree_set_string(arena, doc, "playbook", book->name);
@@ -191,7 +180,8 @@ int plan_compare(const struct plan *plan, const char *path, struct err *err)
 	compare_value(NULL, "the playbook", tree_string(doc, "playbookSHA256"),
 		      plan->ctx.playbook_sha256, err);
 	compare_value(NULL, "the list of other hosts", tree_string(doc, "otherHosts"),
-		      other_hosts(plan->arena, plan->ctx.cluster), err);
+		      cluster_hosts_text(plan->ctx.cluster, plan->ctx.cluster->count, plan->arena),
+		      err);
 	compare_members(plan->ctx.cluster, tree_get(doc, "members"), err);
 	return err->code ? -1 : 0;
 }

@@ -24,20 +24,6 @@ static bool has_leader(const struct discovery *discovery)
 	return false;
 }
 
-/* The value of --nodes that names the plan's nodes. */
-static const char *nodes_flag(const struct plan *plan)
-{
-	const struct cluster *cluster = plan->ctx.cluster;
-	const char *nodes = NULL;
-
-	for (size_t i = 0; i < cluster_host_count(cluster); i++)
-		nodes = arena_join_list(plan->arena, nodes, ",",
-					arena_printf(plan->arena, "%s=%s",
-						     cluster_host(cluster, i).name,
-						     cluster_host(cluster, i).address));
-	return nodes;
-}
-
 void plan_show_loss(const struct plan *plan, const struct discovery *discovery)
 {
 	uint64_t before = plan->ctx.snapshot_revision, now = discover_newest_revision(discovery);
@@ -206,9 +192,10 @@ void plan_show(const struct plan *plan, const struct discovery *discovery, bool 
 
 const char *plan_restore_command(const struct plan *plan)
 {
-	return arena_printf(
-		plan->arena, "kubectl etcd-backup restore SNAPSHOT --nodes %s --without %s",
-		nodes_flag(plan), plan->left_out.flag ? plan->left_out.flag : "MEMBER,...");
+	return arena_printf(plan->arena,
+			    "kubectl etcd-backup restore SNAPSHOT --nodes %s --without %s",
+			    cluster_hosts_text(plan->ctx.cluster, 0, plan->arena),
+			    plan->left_out.flag ? plan->left_out.flag : "MEMBER,...");
 }
 
 bool plan_can_roll_back(const struct plan *plan)

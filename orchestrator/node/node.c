@@ -94,8 +94,9 @@ int node_try(struct node *node, const char *const args[], uint64_t deadline, str
 	     int *status, struct err *err)
 {
 	scoped(buf) struct buf errs = BUF_INIT(ERRORS_MAX);
+	int ignored;
 
-	return run_command(node, args, NULL, deadline, out, &errs, status, err);
+	return run_command(node, args, NULL, deadline, out, &errs, status ? status : &ignored, err);
 }
 
 int node_run(struct node *node, const char *const args[], uint64_t deadline, struct buf *out,

@@ -101,7 +101,7 @@ int node_open(struct node *node, uint64_t deadline, struct err *err);
 int node_run(struct node *node, const char *const argv[], uint64_t deadline, struct buf *out,
 	     struct err *err);
 
-/* As node_run, but every exit status is a success: 0 with *status. */
+/* As node_run, but every exit status is a success: 0 with *status, unless that is NULL. */
 int node_try(struct node *node, const char *const argv[], uint64_t deadline, struct buf *out,
 	     int *status, struct err *err);
 

@@ -85,10 +85,9 @@ static int note_if_down(const struct service *s, uint64_t deadline, struct err *
 {
 	scoped(buf) struct buf state = BUF_INIT(256);
 	scoped(mem) char *path = service_path(s->run, WAS_DOWN);
-	int ignored;
 
 	if (node_try(s->node, argv("systemctl", "is-active", "--", s->member->unit), deadline,
-		     &state, &ignored, err))
+		     &state, NULL, err))
 		return -1;
 	if (!strcmp(buf_str(&state), "inactive\n") || !strcmp(buf_str(&state), "failed\n"))
 		return make_file(s, WAS_DOWN, deadline, err);
@@ -141,7 +140,6 @@ static int start(const struct service *s, uint64_t deadline, struct err *err)
 			 *parked = service_path(s->run, "parked");
 	const char *unit = s->member->unit;
 	bool guarded = true, was_down = false;
-	int ignored;
 
 	if (s->undoing && (has_file(s, GUARDED, deadline, &guarded, err) ||
 			   has_file(s, WAS_DOWN, deadline, &was_down, err)))
@@ -150,8 +148,8 @@ static int start(const struct service *s, uint64_t deadline, struct err *err)
 		return 0;
 	if (node_run(s->node, argv("rm", "-f", held), deadline, NULL, err) ||
 	    node_run(s->node, argv("sync", "-d", parked), deadline, NULL, err) ||
-	    node_try(s->node, argv("systemctl", "reset-failed", "--", unit), deadline, NULL,
-		     &ignored, err))
+	    node_try(s->node, argv("systemctl", "reset-failed", "--", unit), deadline, NULL, NULL,
+		     err))
 		return -1;
 	return was_down ? 0
 			: node_run(s->node, argv("systemctl", "start", "--no-block", "--", unit),
@@ -164,14 +162,13 @@ static int finish(const struct service *s, uint64_t deadline, struct err *err)
 	scoped(mem) char *draft = mem_printf("%s/.%s.new", directory, strrchr(path, '/') + 1);
 	scoped(mem) char *mark = service_path(s->run, GUARDED);
 	bool guarded;
-	int ignored;
 
 	if (node_exists(s->node, mark, deadline, &guarded, err))
 		return -1;
 	if (!guarded)
 		return 0;
 	if (node_run(s->node, argv("rm", "-f", path, draft), deadline, NULL, err) ||
-	    node_try(s->node, argv("rmdir", directory), deadline, NULL, &ignored, err) ||
+	    node_try(s->node, argv("rmdir", directory), deadline, NULL, NULL, err) ||
 	    node_run(s->node, argv("systemctl", "daemon-reload"), deadline, NULL, err))
 		return -1;
 	return node_run(s->node, argv("rm", "-f", mark), deadline, NULL, err);

@@ -94,9 +94,8 @@ static int check_nothing_parked(struct node *node, const struct play_ctx *ctx, u
 {
 	scoped(mem) char *parked = path_run(ctx, "parked");
 	scoped(buf) struct buf names = BUF_INIT(4096);
-	int ignored;
 
-	if (node_try(node, argv("ls", "-1", parked), deadline, &names, &ignored, err))
+	if (node_try(node, argv("ls", "-1", parked), deadline, &names, NULL, err))
 		return -1;
 	return names.len
 		       ? err_set(err, ERR_UNSAFE, "%s/%.*s is still parked: the node stays locked",
@@ -109,12 +108,11 @@ static int remove_run_dir(struct node *node, const struct play_ctx *ctx, uint64_
 			  struct err *err)
 {
 	scoped(mem) char *run = path_run(ctx, NULL);
-	int ignored;
 
 	run_state_forget_holder(node, ctx);
 	if (node_run(node, argv("rm", "-rf", "--", run), deadline, NULL, err))
 		return -1;
-	return node_try(node, argv("rmdir", RUNS), deadline, NULL, &ignored, err);
+	return node_try(node, argv("rmdir", RUNS), deadline, NULL, NULL, err);
 }
 
 /* The manifests that are still parked on a blank machine go with the run's directory. */

@@ -164,13 +164,12 @@ static int kill_tools(struct node *node, const char *staged, uint64_t deadline, 
 
 	for (size_t i = 0; i < 2; i++) {
 		struct pids pids;
-		int ignored;
 		do {
 			if (probe_processes(node, names[i], "--data-dir", staged, deadline, &pids,
 					    err))
 				return -1;
 			if (pids.count && (node_try(node, argv("kill", "-KILL", pids.list[0]),
-						    deadline, NULL, &ignored, err) ||
+						    deadline, NULL, NULL, err) ||
 					   probe_pause(node, 50, err)))
 				return -1;
 		} while (pids.count && now_ms() < deadline);

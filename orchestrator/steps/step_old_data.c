@@ -270,10 +270,9 @@ int step_drop_emptied(struct node *node, const struct play_ctx *ctx, uint64_t de
 	struct play_ctx target = target_ctx(ctx);
 	scoped(mem) char *mark = path_beside(&target, wal, "before", SWAP_MARK);
 	scoped(left_dirs) struct left_dirs left = left_dirs(ctx, member);
-	int ignored;
 
 	if (node_run(node, argv("rm", "-f", "--", mark), deadline, NULL, err) ||
-	    node_try(node, argv("rmdir", left.paths[OLD]), deadline, NULL, &ignored, err))
+	    node_try(node, argv("rmdir", left.paths[OLD]), deadline, NULL, NULL, err))
 		return -1;
-	return node_try(node, argv("rmdir", left.paths[OLD_WAL]), deadline, NULL, &ignored, err);
+	return node_try(node, argv("rmdir", left.paths[OLD_WAL]), deadline, NULL, NULL, err);
 }

@@ -28,11 +28,6 @@ struct talk {
 	struct kube *api;
 };
 
-static const struct tree *first_of(const struct tree *list)
-{
-	return list ? list->first : NULL;
-}
-
 static const struct tree *get(const struct talk *t, const char *path, struct err *err)
 {
 	return kube_get(t->api, t->arena, path, deadline_in(ASK_MS), err);
@@ -101,12 +96,12 @@ static int update_config_map(const struct talk *t, const char *path, struct err 
 	if (text_same(tree_text(tree_at(map, "metadata", "annotations", RUN_ANNOTATION, NULL)),
 		      t->ctx->run))
 		return 0;
-	for (const struct tree *at = first_of(tree_get(t->notes, "old"));
-	     at && count < CLUSTER_MEMBERS_MAX; at = at->next)
+	for (const struct tree *at = tree_first(t->notes, "old"); at && count < CLUSTER_MEMBERS_MAX;
+	     at = at->next)
 		if (tree_string(at, "now"))
 			moves[count++] = (struct replacement){ tree_string(at, "address"),
 							       tree_string(at, "now") };
-	for (const struct tree *at = first_of(tree_get(map, "data")); at; at = at->next) {
+	for (const struct tree *at = tree_first(map, "data"); at; at = at->next) {
 		const char *now = at->text ? readdress(t->arena, at->text, moves, count) : NULL;
 		if (at->key && !text_same(now, at->text))
 			tree_set_string(t->arena, data, at->key, now);
@@ -153,7 +148,7 @@ static bool is_node_of(const struct talk *t, const struct tree *object, const st
 	const char *name = name_of(object), *address = tree_string(old, "address");
 	bool same = name && text_same(name, tree_string(old, "name"));
 
-	for (const struct tree *at = first_of(tree_at(object, "status", "addresses", NULL));
+	for (const struct tree *at = tree_first(tree_get(object, "status"), "addresses");
 	     at && name && address; at = at->next)
 		same |= text_same(tree_string(at, "address"), address);
 	/* a member has the name of its Node, whatever --nodes calls the host in a resume */
@@ -164,7 +159,7 @@ static bool is_node_of(const struct talk *t, const struct tree *object, const st
 
 static bool has_taint(const struct tree *list, const struct tree *taint)
 {
-	for (const struct tree *at = first_of(list); at; at = at->next)
+	for (const struct tree *at = list->first; at; at = at->next)
 		if (text_same(tree_string(at, "key"), tree_string(taint, "key")) &&
 		    text_same(tree_string(at, "effect"), tree_string(taint, "effect")))
 			return true;
@@ -180,15 +175,16 @@ static void add_taint(struct arena *arena, struct tree *list, const struct tree 
 	tree_add(list, copy);
 }
 
-/* Kubernetes' own taints tell how the old host was doing. */
+/* Those of two Nodes.  Kubernetes' own taints tell how the old host was doing. */
 static struct tree *merge_taints(struct arena *arena, const struct tree *now,
 				 const struct tree *old)
 {
 	struct tree *list = tree_list(arena);
 
-	for (const struct tree *at = first_of(now); at; at = at->next)
+	for (const struct tree *at = tree_first(tree_get(now, "spec"), "taints"); at; at = at->next)
 		add_taint(arena, list, at);
-	for (const struct tree *at = first_of(old); at; at = at->next) {
+	for (const struct tree *at = tree_first(tree_get(old, "spec"), "taints"); at;
+	     at = at->next) {
 		const char *key = tree_string(at, "key");
 		if (key && strncmp(key, "node.kubernetes.io/", 19) != 0 &&
 		    strncmp(key, "node.cloudprovider.kubernetes.io/", 33) != 0 &&
@@ -205,7 +201,7 @@ static struct tree *inheritance(struct arena *arena, const struct tree *now, con
 		    *labels = tree_map(arena), *annotations = tree_map(arena);
 	const char *socket = tree_text(tree_at(old, "metadata", "annotations", SOCKET, NULL));
 
-	for (const struct tree *at = first_of(tree_at(old, "metadata", "labels", NULL)); at;
+	for (const struct tree *at = tree_first(tree_get(old, "metadata"), "labels"); at;
 	     at = at->next)
 		if (at->key && !tree_at(now, "metadata", "labels", at->key, NULL))
 			tree_set_string(arena, labels, at->key, tree_text(at));
@@ -215,9 +211,7 @@ static struct tree *inheritance(struct arena *arena, const struct tree *now, con
 			tree_text(tree_at(now, "metadata", "resourceVersion", NULL)));
 	tree_set(arena, meta, "labels", labels);
 	tree_set(arena, meta, "annotations", annotations);
-	tree_set(arena, spec, "taints",
-		 merge_taints(arena, tree_at(now, "spec", "taints", NULL),
-			      tree_at(old, "spec", "taints", NULL)));
+	tree_set(arena, spec, "taints", merge_taints(arena, now, old));
 	tree_set(arena, patch, "metadata", meta);
 	tree_set(arena, patch, "spec", spec);
 	return patch;
@@ -243,12 +237,12 @@ static int adopt_node(const struct talk *t, struct err *err)
 		return -1;
 	if (tree_at(now, "metadata", "labels", ROLE, NULL))
 		return 0;
-	for (old = first_of(tree_get(all, "items")); old; old = old->next)
+	for (old = tree_first(all, "items"); old; old = old->next)
 		if (is_node_of(t, old, tree_get(t->notes, "replaces")))
 			break;
 	/* a further node takes after one that has kept its name */
 	const char *like = tree_text(tree_at(t->notes, "replaces", "name", NULL));
-	for (const struct tree *at = first_of(tree_get(all, "items")); at && !old; at = at->next)
+	for (const struct tree *at = tree_first(all, "items"); at && !old; at = at->next)
 		old = text_same(name_of(at), like) ? at : NULL;
 	if (!old)
 		old = json_parse(t->arena, usual, strlen(usual), PATCH_MAX, err);
@@ -269,8 +263,8 @@ static int drop_old_nodes(const struct talk *t, struct err *err)
 {
 	const struct tree *all = list_control_planes(t, err);
 
-	for (const struct tree *at = first_of(tree_get(all, "items")); at; at = at->next) {
-		const struct tree *old = first_of(tree_get(t->notes, "old"));
+	for (const struct tree *at = tree_first(all, "items"); at; at = at->next) {
+		const struct tree *old = tree_first(t->notes, "old");
 		while (old && !is_node_of(t, at, old))
 			old = old->next;
 		if (!old)

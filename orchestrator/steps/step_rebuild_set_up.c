@@ -169,7 +169,6 @@ int step_reset_node(struct node *node, const struct play_ctx *ctx, uint64_t dead
 	scoped(mem) char *mark = path_run(ctx, MARK_SET_UP_BEGUN),
 			 *before = path_run(ctx, KUBELET_BEFORE);
 	bool begun;
-	int ignored;
 
 	if (node_exists(node, mark, deadline, &begun, err))
 		return -1;
@@ -186,7 +185,7 @@ int step_reset_node(struct node *node, const struct play_ctx *ctx, uint64_t dead
 		return -1;
 	/* drop-snapshot has done the same for the data dir */
 	if (self->member->wal_dir && !self->data_existed &&
-	    node_try(node, argv("rmdir", self->member->wal_dir), deadline, NULL, &ignored, err))
+	    node_try(node, argv("rmdir", self->member->wal_dir), deadline, NULL, NULL, err))
 		return -1;
 	return node_run(node, argv("rm", "-f", mark), deadline, NULL, err);
 }

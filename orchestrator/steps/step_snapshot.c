@@ -109,7 +109,6 @@ int step_drop_snapshot(struct node *node, const struct play_ctx *ctx, uint64_t d
 	const struct play_node *self = play_node(ctx, node);
 	scoped(mem) char *directory = path_beside(ctx, self->member->data_dir, "snapshot", NULL);
 	scoped(mem) char *tool = path_run(ctx, "tool");
-	int ignored;
 
 	if (restore_tool_return(node, ctx, deadline, err) ||
 	    node_run(node, argv("rm", "-rf", "--", directory, tool), deadline, NULL, err))
@@ -118,7 +117,7 @@ int step_drop_snapshot(struct node *node, const struct play_ctx *ctx, uint64_t d
 		return step_drop_member(node, ctx, deadline, err);
 	/* remove a data dir that this run created, if it is empty */
 	if (!self->data_existed)
-		return node_try(node, argv("rmdir", self->member->data_dir), deadline, NULL,
-				&ignored, err);
+		return node_try(node, argv("rmdir", self->member->data_dir), deadline, NULL, NULL,
+				err);
 	return 0;
 }

@@ -107,7 +107,6 @@ static int swap_member_out(struct node *node, const struct member_paths *at, uin
 			   struct err *err)
 {
 	struct member_found found;
-	int ignored;
 
 	if (find_member(node, at, deadline, &found, err))
 		return -1;
@@ -119,7 +118,7 @@ static int swap_member_out(struct node *node, const struct member_paths *at, uin
 		return -1;
 	if (found.old && node_move(node, at->old, at->live, deadline, err))
 		return -1;
-	return node_try(node, argv("rmdir", at->old_dir), deadline, NULL, &ignored, err);
+	return node_try(node, argv("rmdir", at->old_dir), deadline, NULL, NULL, err);
 }
 
 /*
@@ -177,7 +176,6 @@ static int swap_wal_out(struct node *node, const struct play_ctx *ctx, const cha
 	scoped(mem) char *mark = path_beside(ctx, dir, "before", SWAP_MARK);
 	const char *const paths[] = { old, mark };
 	bool there[2];
-	int ignored;
 
 	if (probe_exist(node, paths, 2, deadline, there, err))
 		return -1;
@@ -190,7 +188,7 @@ static int swap_wal_out(struct node *node, const struct play_ctx *ctx, const cha
 	if (move_files(node, old, IN, dir, deadline, err) ||
 	    node_run(node, argv("sync", "-d", dir), deadline, NULL, err))
 		return -1;
-	return node_try(node, argv("rmdir", old), deadline, NULL, &ignored, err);
+	return node_try(node, argv("rmdir", old), deadline, NULL, NULL, err);
 }
 
 /* The WAL moves in first and out last, so checking the member directory covers both. */

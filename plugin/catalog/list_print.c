@@ -6,18 +6,13 @@
 
 const char *list_state(const struct catalog_entry *entry)
 {
-	switch (entry->state) {
-	case CATALOG_MISSING:
-		return "missing";
-	case CATALOG_SIZE:
-		return "size";
-	case CATALOG_UNTRUSTED:
-		return "untrusted";
-	case CATALOG_UNREAD:
-		return "unreadable";
-	case CATALOG_OK:
-		break;
-	}
+	static const char *const faults[] = { [CATALOG_MISSING] = "missing",
+					      [CATALOG_SIZE] = "size",
+					      [CATALOG_UNTRUSTED] = "untrusted",
+					      [CATALOG_UNREAD] = "unreadable" };
+
+	if (entry->state != CATALOG_OK)
+		return faults[entry->state];
 	return entry->metadata.degraded ? "degraded" : entry->drilled ? "drilled" : "ok";
 }
 

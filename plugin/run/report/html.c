@@ -33,30 +33,19 @@ void html_rawf(struct html *html, const char *fmt, ...)
 
 void html_text(struct html *html, const char *text)
 {
+	static const char *const entities[256] = {
+		['&'] = "&amp;", ['<'] = "&lt;", ['>'] = "&gt;", ['"'] = "&quot;", ['\''] = "&#39;"
+	};
 	size_t size = text ? 2 * strlen(text) + 4 : 4;
 	scoped(mem) char *safe = mem_alloc(size);
 
 	escape_text(text ? text : "", true, safe, size);
 	for (const char *at = safe; *at; at++) {
-		switch (*at) {
-		case '&':
-			html_raw(html, "&amp;");
-			break;
-		case '<':
-			html_raw(html, "&lt;");
-			break;
-		case '>':
-			html_raw(html, "&gt;");
-			break;
-		case '"':
-			html_raw(html, "&quot;");
-			break;
-		case '\'':
-			html_raw(html, "&#39;");
-			break;
-		default:
+		const char *entity = entities[(unsigned char)*at];
+		if (entity)
+			html_raw(html, entity);
+		else
 			html_append(html, at, 1);
-		}
 	}
 }
 

@@ -4,20 +4,10 @@
 
 #include <string.h>
 
-static const char *outcome_word(enum play_outcome outcome)
-{
-	switch (outcome) {
-	case PLAY_DONE:
-		return "done";
-	case PLAY_UNTOUCHED:
-		return "untouched";
-	case PLAY_UNDONE:
-		return "undone";
-	case PLAY_NEEDS_YOU:
-		break;
-	}
-	return "needs-you";
-}
+static const char *const outcome_words[] = { [PLAY_DONE] = "done",
+					     [PLAY_UNTOUCHED] = "untouched",
+					     [PLAY_UNDONE] = "undone",
+					     [PLAY_NEEDS_YOU] = "needs-you" };
 
 static const char *drill_outcome_text(const struct report *r, bool local)
 {
@@ -238,7 +228,7 @@ static void add_run(struct arena *arena, struct tree *top, const struct report *
 	tree_set_bool(arena, top, "begunEarlier", r->earlier);
 	tree_set_time(arena, top, "beganAt", r->began_at);
 	tree_set_number(arena, top, "ms", r->ended);
-	tree_set_string(arena, top, "outcome", outcome_word(r->outcome));
+	tree_set_string(arena, top, "outcome", outcome_words[r->outcome]);
 	tree_set_string(arena, top, "outcomeText", outcome_text(arena, r));
 	tree_set_number(arena, top, "exitStatus", (uint64_t)r->status);
 	/* an error that a retry overcame is shown only with its step */

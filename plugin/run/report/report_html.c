@@ -39,9 +39,11 @@ static void write_mono_row(struct html *html, const struct tree *map, const char
 	write_row(html, name, tree_string(map, key), true);
 }
 
-static void seconds_text(char out[24], uint64_t ms)
+/* map[key], which is in milliseconds, as "1.5 s" in `out`; NULL: it has no value. */
+static const char *seconds_text(const struct tree *map, const char *key, char out[24])
 {
-	snprintf(out, 24, "%.1f s", (double)ms / 1000);
+	snprintf(out, 24, "%.1f s", (double)tree_number(map, key) / 1000);
+	return tree_string(map, key) ? out : NULL;
 }
 
 static void write_ms_row(struct html *html, const struct tree *map, const char *name,
@@ -49,10 +51,7 @@ static void write_ms_row(struct html *html, const struct tree *map, const char *
 {
 	char text[24];
 
-	if (!tree_string(map, key))
-		return;
-	seconds_text(text, tree_number(map, key));
-	write_row(html, name, text, false);
+	write_row(html, name, seconds_text(map, key, text), false);
 }
 
 static void write_figure(struct html *html, const char *value, const char *name)
@@ -66,10 +65,8 @@ static void write_ms_figure(struct html *html, const struct tree *map, const cha
 {
 	char text[24];
 
-	if (!tree_string(map, key))
-		return;
-	seconds_text(text, tree_number(map, key));
-	write_figure(html, text, name);
+	if (seconds_text(map, key, text))
+		write_figure(html, text, name);
 }
 
 static bool is_drill(const struct tree *report)

@@ -17,7 +17,8 @@ enum {
 struct picture {
 	struct html *html;
 	const struct tree *report;
-	double total_ms; /* ms of the whole run, never 0 */
+	double total_ms;                        /* ms of the whole run, never 0 */
+	const char *names[CLUSTER_MEMBERS_MAX]; /* of the lanes */
 	size_t lanes, head;
 };
 
@@ -69,9 +70,9 @@ static void draw_bar(const struct picture *p, size_t lane, const struct tree *st
 	html_raw(p->html, "</g>\n");
 }
 
-static void draw_lane(const struct picture *p, size_t lane, const struct tree *member)
+static void draw_lane(const struct picture *p, size_t lane)
 {
-	const char *name = tree_string(member, "node");
+	const char *name = p->names[lane];
 	size_t y = p->head + lane * LANE;
 
 	html_rawf(p->html, "<text class=\"name\" x=\"0\" y=\"%zu\">", y + NAME);
@@ -82,20 +83,22 @@ static void draw_lane(const struct picture *p, size_t lane, const struct tree *m
 		  y + NAME + 5, BAR);
 }
 
-/* Members on the same machine share its lane: false for all but the first. */
-static bool has_lane(const struct tree *members, const struct tree *member)
+/* Adds a lane for each host of the list.  Members on the same machine share one. */
+static void add_lanes(struct picture *p, const struct tree *hosts)
 {
-	const char *name = tree_string(member, "node");
-
-	for (const struct tree *m = members->first; name && m != member; m = m->next)
-		if (text_same(tree_string(m, "node"), name))
-			return false;
-	return true;
+	for (const struct tree *at = hosts; at && p->lanes < CLUSTER_MEMBERS_MAX; at = at->next) {
+		const char *name = tree_string(at, "node");
+		bool is_new = true;
+		for (size_t i = 0; name && i < p->lanes; i++)
+			is_new &= !text_same(p->names[i], name);
+		if (is_new)
+			p->names[p->lanes++] = name;
+	}
 }
 
-static void draw_bars(const struct picture *p, size_t lane, const struct tree *member)
+static void draw_bars(const struct picture *p, size_t lane)
 {
-	const char *name = tree_string(member, "node");
+	const char *name = p->names[lane];
 	const struct tree *steps = tree_get(p->report, "steps");
 
 	for (const struct tree *step = steps->first; step; step = step->next) {
@@ -183,33 +186,22 @@ static void draw_axis(const struct picture *p)
 
 void report_svg(struct html *html, const struct tree *report)
 {
-	const struct tree *members = tree_get(report, "members");
 	uint64_t ms = tree_number(report, "ms");
 	struct picture p = { .html = html, .report = report, .total_ms = ms ? (double)ms : 1 };
-	const struct tree *others = tree_get(report, "apiServerHosts");
-	size_t lane = 0;
 
-	p.lanes = tree_count(others);
-	for (const struct tree *m = members->first; m; m = m->next)
-		p.lanes += has_lane(members, m);
+	add_lanes(&p, tree_first(report, "members"));
+	add_lanes(&p, tree_first(report, "apiServerHosts"));
 	if (tree_count(tree_get(report, "apiDown")) || tree_get(report, "committedMs"))
 		p.head = HEAD;
 	html_rawf(html,
 		  "<svg role=\"img\" aria-label=\"When each node did which step\" "
 		  "xmlns=\"http://www.w3.org/2000/svg\" width=\"100%%\" height=\"%zu\">\n",
 		  floor_y(&p) + AXIS);
-	for (const struct tree *m = members->first; m; m = m->next)
-		if (has_lane(members, m))
-			draw_lane(&p, lane++, m);
-	for (const struct tree *m = others ? others->first : NULL; m; m = m->next)
-		draw_lane(&p, lane++, m);
+	for (size_t lane = 0; lane < p.lanes; lane++)
+		draw_lane(&p, lane);
 	draw_api_down(&p); /* over the lanes, but under the bars, whose colours must stay */
-	lane = 0;
-	for (const struct tree *m = members->first; m; m = m->next)
-		if (has_lane(members, m))
-			draw_bars(&p, lane++, m);
-	for (const struct tree *m = others ? others->first : NULL; m; m = m->next)
-		draw_bars(&p, lane++, m);
+	for (size_t lane = 0; lane < p.lanes; lane++)
+		draw_bars(&p, lane);
 	draw_commit(&p);
 	draw_axis(&p);
 	html_raw(html, "</svg>\n");

@@ -390,8 +390,6 @@ int discover_check_servers(const struct without_settings *without, const struct 
 {
 	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++) {
 		const char *servers = d->found[i].api.etcd_servers;
-		if (d->no_ssh && !d->found[i].read) /* those servers have listed the members */
-			continue;
 		/* it may have named only members that are gone */
 		if (!servers || (d->cluster.count && (uses_this_etcd(d, servers) ||
 						      (without_any(without) && !d->listed_count))))

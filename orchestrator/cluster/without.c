@@ -3,25 +3,12 @@
 #include "base/mem.h"
 #include "base/text.h"
 
-/* One name in without->names. */
-struct cursor {
-	const char *at; /* NULL: before the first */
-	size_t len;
-	size_t item; /* the index in without->names of the text that `at` points into */
-};
-
-static bool next_name(const struct without_settings *without, struct cursor *cursor)
+/* The name after the one at `at` in "a,b"; NULL: that was the last. */
+static const char *next_name(const char *at)
 {
-	if (cursor->at && cursor->at[cursor->len] == ',') {
-		cursor->at += cursor->len + 1;
-	} else {
-		cursor->item += cursor->at != NULL;
-		if (cursor->item >= without->names.count)
-			return false;
-		cursor->at = without->names.items[cursor->item];
-	}
-	cursor->len = strcspn(cursor->at, ",");
-	return true;
+	const char *comma = strchr(at, ',');
+
+	return comma ? comma + 1 : NULL;
 }
 
 bool without_any(const struct without_settings *without)
@@ -31,9 +18,11 @@ bool without_any(const struct without_settings *without)
 
 bool without_has(const struct without_settings *without, const char *name)
 {
-	for (struct cursor cursor = { 0 }; name && next_name(without, &cursor);)
-		if (strlen(name) == cursor.len && strncmp(cursor.at, name, cursor.len) == 0)
-			return true;
+	for (size_t i = 0; name && i < without->names.count; i++)
+		for (const char *at = without->names.items[i]; at; at = next_name(at))
+			if (strcspn(at, ",") == strlen(name) &&
+			    strncmp(at, name, strlen(name)) == 0)
+				return true;
 	return false;
 }
 
@@ -50,11 +39,13 @@ size_t without_list(const struct without_settings *without, struct arena *arena,
 {
 	size_t count = 0;
 
-	for (struct cursor cursor = { 0 }; count < WITHOUT_MAX && next_name(without, &cursor);) {
-		const char *name = arena_strndup(arena, cursor.at, cursor.len);
-		if (!has_text(names, count, name))
-			names[count++] = name;
-	}
+	for (size_t i = 0; i < without->names.count; i++)
+		for (const char *at = without->names.items[i]; at && count < WITHOUT_MAX;
+		     at = next_name(at)) {
+			const char *name = arena_strndup(arena, at, strcspn(at, ","));
+			if (!has_text(names, count, name))
+				names[count++] = name;
+		}
 	return count;
 }
 

@@ -10,7 +10,6 @@
 enum { DAY = 24 * 3600 };
 
 static const uint64_t WAL_LAG_MS = 15 * 60 * 1000; /* an idle cluster ships every 5 minutes */
-static const uint64_t ETCD_DEFAULT_QUOTA = 2ull << 30;
 
 /* Ignores duplicates, because every member reports the alarms of the whole cluster. */
 __attribute__((format(printf, 2, 3))) static void alarm_add(struct status *s, const char *fmt, ...)
@@ -148,7 +147,7 @@ static void evaluate_member(struct status *s, size_t i, const struct found_node 
 	evaluate_start(s, i);
 	m->role = "";
 	if (manifest->name)
-		m->quota = manifest->quota ? manifest->quota : ETCD_DEFAULT_QUOTA;
+		m->quota = etcd_quota(manifest);
 	if (f->refused_by_auth) {
 		health_add(m, "refused");
 		alarm_add(s, "%s refuses its own certificate: %s", node, f->why_no_answer);

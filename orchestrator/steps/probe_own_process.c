@@ -3,7 +3,6 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "node/scripts.h"
-#include "steps/paths.h"
 
 #include <string.h>
 

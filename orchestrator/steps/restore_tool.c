@@ -4,7 +4,6 @@
  */
 #include "steps/restore_tool.h"
 
-#include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/text.h"

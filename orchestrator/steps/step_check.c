@@ -6,7 +6,6 @@
 #include "node/scripts.h"
 #include "service/probe.h"
 #include "service/start_check.h"
-#include "steps/paths.h"
 #include "steps/restore_tool.h"
 #include "steps/step.h"
 

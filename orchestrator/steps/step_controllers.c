@@ -12,7 +12,6 @@
 #include "kube/write_trial.h"
 #include "service/park_manifest.h"
 #include "service/probe.h"
-#include "steps/paths.h"
 #include "steps/step.h"
 
 #include <string.h>

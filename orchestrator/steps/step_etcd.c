@@ -7,7 +7,6 @@
 #include "etcd/cluster_check.h"
 #include "etcd/etcd_alarm.h"
 #include "service/probe.h"
-#include "steps/drill.h"
 #include "steps/step.h"
 
 enum { ASK_MS = 5000, POLL_MS = 100 };

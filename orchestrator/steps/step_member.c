@@ -11,8 +11,6 @@
 #include "steps/swap_data.h"
 
 #include <ctype.h>
-#include <stdio.h>
-#include <string.h>
 
 enum { ARGS_MAX = 40 };
 

@@ -3,10 +3,7 @@
 #include "base/mem.h"
 #include "kube/kube_api.h"
 #include "service/probe.h"
-#include "steps/paths.h"
 #include "steps/step.h"
-
-#include <string.h>
 
 enum { ASK_MS = 3000, POLL_MS = 100 };
 

@@ -5,8 +5,6 @@
 #include "db/db_trim.h"
 #include "etcd/etcd_names.h"
 
-#include <string.h>
-
 enum { TRIM_MIN_BYTES = 8 * 1024 * 1024 };
 
 /* Leaves *out unopened if the copy would be more than half the size of the original. */

@@ -2,7 +2,6 @@
  * estimate: forecasts the growth of the database and the store from the stored metadata files.
  */
 #include "plugin/catalog/growth.h"
-#include "plugin/catalog/list_print.h"
 #include "plugin/cli/options.h"
 #include "store/clusters.h"
 

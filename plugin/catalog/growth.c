@@ -1,6 +1,5 @@
 #include "plugin/catalog/growth.h"
 
-#include "plugin/cli/output.h"
 #include "steps/step.h"
 
 #include <stdio.h>

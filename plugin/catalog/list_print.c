@@ -2,8 +2,6 @@
 
 #include "store/clusters.h"
 
-#include <string.h>
-
 const char *list_state(const struct catalog_entry *entry)
 {
 	static const char *const faults[] = { [CATALOG_MISSING] = "missing",

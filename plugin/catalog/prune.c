@@ -1,7 +1,6 @@
 #include "plugin/catalog/prune.h"
 
 #include "pitr/prune_wal.h"
-#include "plugin/catalog/list_print.h"
 #include "store/clusters.h"
 #include "store/signers.h"
 #include "store/store.h"

@@ -5,8 +5,6 @@
 #include "plugin/catalog/prune.h"
 #include "plugin/cli/options.h"
 
-#include <string.h>
-
 static int cmd_prune(const struct options *opts, struct err *err)
 {
 	scoped(store) struct store *store = NULL;

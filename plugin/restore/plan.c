@@ -1,6 +1,5 @@
 #include "plugin/restore/plan.h"
 
-#include "base/certificate.h"
 #include "base/digest.h"
 #include "base/tree.h"
 #include "cluster/etcd_versions.h"

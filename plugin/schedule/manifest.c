@@ -3,7 +3,6 @@
 
 #include "kube/static_pod.h"
 #include "pki/pod_needs.h"
-#include "steps/paths.h"
 
 #include <stdlib.h>
 #include <string.h>

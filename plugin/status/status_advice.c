@@ -6,7 +6,6 @@
 #include "cluster/member_health.h"
 #include "cluster/unlisted_members.h"
 #include "plugin/catalog/growth.h"
-#include "plugin/cli/output.h"
 #include "plugin/status/status.h"
 
 #include <string.h>

@@ -2,7 +2,6 @@
 
 #include "cluster/cluster_uid.h"
 #include "cluster/other_etcd.h"
-#include "plugin/cli/output.h"
 
 #include <stdio.h>
 #include <string.h>

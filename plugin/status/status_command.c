@@ -12,8 +12,6 @@
 #include "plugin/status/status_print.h"
 #include "store/signers.h"
 
-#include <string.h>
-
 enum { REQUEST_MS = 10 * 1000 };
 
 #define OUR_LABEL "?labelSelector=app.kubernetes.io%2Fname%3Detcd-backup"

@@ -1,6 +1,5 @@
 #include "plugin/run/report/report.h"
 
-#include "plugin/cli/output.h"
 #include "plugin/run/report/html.h"
 
 #include <ctype.h>

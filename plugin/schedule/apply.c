@@ -28,11 +28,11 @@ const struct tree *manifest_read(struct arena *arena, const char *text, struct e
 
 static bool saves_to(const struct tree *cronjob, const char *url)
 {
-	const struct tree *containers = tree_at(cronjob, "spec", "jobTemplate", "spec", "template",
-						"spec", "containers", NULL);
-	const struct tree *args = tree_get(containers ? containers->first : NULL, "args");
+	const struct tree *pod =
+		tree_at(cronjob, "spec", "jobTemplate", "spec", "template", "spec", NULL);
 
-	for (const struct tree *at = args ? args->first : NULL; at; at = at->next) {
+	for (const struct tree *at = tree_first(tree_first(pod, "containers"), "args"); at;
+	     at = at->next) {
 		const char *arg = tree_text(at);
 		if (arg && strncmp(arg, "--to=", 5) == 0 && strcmp(arg + 5, url) == 0)
 			return true;
@@ -48,9 +48,8 @@ int apply_check_others(struct kube *kube, const char *namespace, const char *nam
 		kube, arena,
 		"/apis/batch/v1/cronjobs?labelSelector=app.kubernetes.io%2Fname%3Detcd-backup",
 		deadline_in(REQUEST_MS), err);
-	const struct tree *items = tree_get(list, "items");
 
-	for (const struct tree *at = items ? items->first : NULL; at; at = at->next) {
+	for (const struct tree *at = tree_first(list, "items"); at; at = at->next) {
 		const struct tree *metadata = tree_get(at, "metadata");
 		const char *other = tree_string(metadata, "name"),
 			   *where = tree_string(metadata, "namespace");

@@ -177,11 +177,10 @@ static const struct tree *read_needs(struct filling *f, const char *node, struct
 	const char *path = arena_printf(
 		f->arena, "/api/v1/namespaces/kube-system/pods?fieldSelector=spec.nodeName%%3D%s",
 		node);
-	const struct tree *list = kube_get(kube, f->arena, path, deadline_in(REQUEST_MS), err),
-			  *items = tree_get(list, "items");
+	const struct tree *list = kube_get(kube, f->arena, path, deadline_in(REQUEST_MS), err);
 	struct tree *pods = tree_list(f->arena);
 
-	for (const struct tree *at = items ? items->first : NULL; at; at = at->next) {
+	for (const struct tree *at = tree_first(list, "items"); at; at = at->next) {
 		struct tree *pod = tree_map(f->arena);
 		pod->first = at->first;
 		if (tree_at(at, "metadata", "annotations", "kubernetes.io/config.mirror", NULL))

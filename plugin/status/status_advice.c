@@ -47,9 +47,8 @@ static void advise_space(struct status *s, size_t i)
 	const struct etcd_status *status = &s->found->found[i].status;
 	const char *node = s->found->nodes[i].name;
 	const uint64_t quota = s->members[i].quota;
-	char size[16];
+	const char *size = SIZE_TEXT(status->db_size);
 
-	size_text(status->db_size, size);
 	if (member_wastes_space(status)) {
 		add_advice(s, arena_printf(s->arena,
 					   "%s: %s of %s in its database is unused: reclaim the "

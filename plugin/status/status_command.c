@@ -37,14 +37,12 @@ static void read_cronjobs(const struct options *opts, struct status *s)
 	if (err.code)
 		log_at(1, "cannot read the status of the CronJobs: %s", err.text);
 	for (const struct tree *at = items ? items->first : NULL; at; at = at->next) {
-		const struct tree *metadata = tree_get(at, "metadata"),
-				  *data = tree_get(at, "data");
+		const struct tree *metadata = tree_get(at, "metadata");
 		struct tree *job = tree_map(arena);
 		tree_set_string(arena, job, "cronjob",
 				arena_printf(arena, "%s/%s", tree_string(metadata, "namespace"),
 					     tree_string(metadata, "name")));
-		for (const struct tree *value = data ? data->first : NULL; value;
-		     value = value->next)
+		for (const struct tree *value = tree_first(at, "data"); value; value = value->next)
 			tree_set_string(arena, job, value->key, tree_text(value));
 		tree_add(out, job);
 	}

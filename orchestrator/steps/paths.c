@@ -14,17 +14,15 @@ char *path_wal(const char *data_dir, const char *wal_dir)
 	return wal_dir ? mem_strdup(wal_dir) : mem_printf("%s/member/wal", data_dir);
 }
 
-char *path_beside(const struct play_ctx *ctx, const char *dir, const char *kind, const char *name)
+char *path_beside(const char *run, const char *dir, const char *kind, const char *name)
 {
-	return mem_printf("%s/.%s-%s%s%s", dir, kind, ctx->run, name ? "/" : "", name ? name : "");
+	return mem_printf("%s/.%s-%s%s%s", dir, kind, run, name ? "/" : "", name ? name : "");
 }
 
 char *path_new_data(const struct play_ctx *ctx, const char *dir, const char *name)
 {
-	if (!ctx->target_run)
-		return path_beside(ctx, dir, "restoring", name);
-	return mem_printf("%s/.before-%s%s%s", dir, ctx->target_run, name ? "/" : "",
-			  name ? name : "");
+	return ctx->target_run ? path_beside(ctx->target_run, dir, "before", name)
+			       : path_beside(ctx->run, dir, "restoring", name);
 }
 
 bool path_is_plain(const char *path)

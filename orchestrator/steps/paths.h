@@ -23,7 +23,7 @@ char *path_wal(const char *data_dir, const char *wal_dir);
  * DIR/.KIND-RUN/name for a data or WAL dir.  kind: "snapshot", "restoring", "before" or "stray";
  * name NULL: the directory.
  */
-char *path_beside(const struct play_ctx *ctx, const char *dir, const char *kind, const char *name);
+char *path_beside(const char *run, const char *dir, const char *kind, const char *name);
 
 /*
  * The same for the data that will be swapped in: .restoring-RUN, or in a rollback .before-TARGET of

@@ -204,8 +204,8 @@ static int state_from_json(const struct tree *state, struct run_state *out, stru
 	return check_paths(out, err);
 }
 
-int run_state_probe(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-		    struct run_state *out, struct err *err)
+int run_state_probe(struct node *node, const char *run, uint64_t deadline, struct run_state *out,
+		    struct err *err)
 {
 	const char *data = out->data_dir ? out->data_dir : RUNS; /* which has no such directories */
 	const char *wal = out->wal_dir ? out->wal_dir : data;
@@ -213,18 +213,18 @@ int run_state_probe(struct node *node, const struct play_ctx *ctx, uint64_t dead
 		char *path;
 		enum run_phase phase;
 	} signs[] = {
-		{ path_run(ctx, "undoing"), PHASE_LOCKED },
-		{ path_run(ctx, MARK_COMMITTED), PHASE_LOCKED },
-		{ path_beside(ctx, data, "snapshot", NULL), PHASE_STAGED },
-		{ path_beside(ctx, data, "restoring", NULL), PHASE_STAGED },
-		{ path_beside(ctx, wal, "restoring", NULL), PHASE_STAGED },
-		{ path_run(ctx, MARK_STOPPED "kube-controller-manager"), PHASE_API_STOPPED },
-		{ path_run(ctx, MARK_STOPPED "kube-apiserver"), PHASE_API_STOPPED },
-		{ path_run(ctx, MARK_STOPPED "etcd"), PHASE_ETCD_STOPPED },
-		{ path_beside(ctx, data, "before", NULL), PHASE_SWAPPED },
-		{ path_beside(ctx, wal, "before", NULL), PHASE_SWAPPED },
-		{ path_run(ctx, MARK_STARTED "etcd"), PHASE_ETCD_STARTED },
-		{ path_run(ctx, MARK_STARTED "kube-apiserver"), PHASE_API_STARTED },
+		{ service_path(run, "undoing"), PHASE_LOCKED },
+		{ service_path(run, MARK_COMMITTED), PHASE_LOCKED },
+		{ path_beside(run, data, "snapshot", NULL), PHASE_STAGED },
+		{ path_beside(run, data, "restoring", NULL), PHASE_STAGED },
+		{ path_beside(run, wal, "restoring", NULL), PHASE_STAGED },
+		{ service_path(run, MARK_STOPPED "kube-controller-manager"), PHASE_API_STOPPED },
+		{ service_path(run, MARK_STOPPED "kube-apiserver"), PHASE_API_STOPPED },
+		{ service_path(run, MARK_STOPPED "etcd"), PHASE_ETCD_STOPPED },
+		{ path_beside(run, data, "before", NULL), PHASE_SWAPPED },
+		{ path_beside(run, wal, "before", NULL), PHASE_SWAPPED },
+		{ service_path(run, MARK_STARTED "etcd"), PHASE_ETCD_STARTED },
+		{ service_path(run, MARK_STARTED "kube-apiserver"), PHASE_API_STARTED },
 	};
 	enum { SIGNS = sizeof(signs) / sizeof(signs[0]) };
 	const char *paths[SIGNS];
@@ -250,16 +250,14 @@ int run_state_read(struct node *node, const char *run, struct arena *arena, uint
 		   struct run_state *out, struct err *err)
 {
 	scoped(buf) struct buf text = BUF_INIT(STATE_MAX);
-	struct play_ctx ctx = { .run = "" };
 	struct lock lock;
 	bool there[2];
 
 	*out = (struct run_state){ .found = false };
 	if (!is_run_name(run))
 		return err_set(err, ERR_USAGE, "\"%.40s\" is not the name of a run", run);
-	memcpy(ctx.run, run, strlen(run) + 1);
-	scoped(mem) char *directory = path_run(&ctx, NULL);
-	scoped(mem) char *path = path_run(&ctx, "state.json");
+	scoped(mem) char *directory = service_path(run, NULL);
+	scoped(mem) char *path = service_path(run, "state.json");
 	const char *const paths[] = { directory, path };
 	if (run_state_read_lock(node, deadline, &lock, err) ||
 	    probe_exist(node, paths, 2, deadline, there, err))
@@ -274,7 +272,7 @@ int run_state_read(struct node *node, const char *run, struct arena *arena, uint
 	if (!state || state_from_json(state, out, err))
 		return err_in(err, "%s", path);
 	out->found = true;
-	return run_state_probe(node, &ctx, deadline, out, err);
+	return run_state_probe(node, run, deadline, out, err);
 }
 
 int run_state_mark(struct node *node, const struct play_ctx *ctx, const char *mark,

@@ -73,8 +73,8 @@ int run_state_update_bump(struct node *node, const struct play_ctx *ctx, uint64_
 			  struct err *err);
 
 /* Sets phase, undoing and committed.  out->data_dir and wal_dir must be set. */
-int run_state_probe(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
-		    struct run_state *out, struct err *err);
+int run_state_probe(struct node *node, const char *run, uint64_t deadline, struct run_state *out,
+		    struct err *err);
 
 /*
  * A mark is an empty file in the run's directory ("undoing", "served-etcd").  These create one, create

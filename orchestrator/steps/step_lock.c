@@ -167,7 +167,7 @@ int unlock_unstarted_run(struct node *node, const struct play_ctx *ctx, uint64_t
 		return err_set(err, ERR_UNSAFE,
 			       "run %s has made progress in the meantime: resume it again",
 			       ctx->run);
-	if (run_state_probe(node, ctx, deadline, &at, err))
+	if (run_state_probe(node, ctx->run, deadline, &at, err))
 		return -1;
 	if (at.phase == PHASE_LOCKED)
 		return step_unlock_nodes(node, ctx, deadline, err);

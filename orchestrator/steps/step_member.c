@@ -75,7 +75,7 @@ static int restore_snapshot(struct node *node, const struct play_ctx *ctx, const
 {
 	const struct member *member = play_node(ctx, node)->member;
 	scoped(mem) char *tool = restore_tool_path(ctx, play_node(ctx, node));
-	scoped(mem) char *file = path_beside(ctx, member->data_dir, "snapshot", "snapshot.db");
+	scoped(mem) char *file = path_beside(ctx->run, member->data_dir, "snapshot", "snapshot.db");
 	scoped(mem) char *bump = mem_printf("%llu", (unsigned long long)ctx->bump_revision);
 	struct args restore = tool_args(node, tool), defrag = restore;
 
@@ -180,8 +180,8 @@ int step_drop_member(struct node *node, const struct play_ctx *ctx, uint64_t dea
 {
 	const struct member *member = play_node(ctx, node)->member;
 	const char *wal = member->wal_dir ? member->wal_dir : member->data_dir;
-	scoped(mem) char *staged = path_beside(ctx, member->data_dir, "restoring", NULL);
-	scoped(mem) char *wal_staged = path_beside(ctx, wal, "restoring", NULL);
+	scoped(mem) char *staged = path_beside(ctx->run, member->data_dir, "restoring", NULL);
+	scoped(mem) char *wal_staged = path_beside(ctx->run, wal, "restoring", NULL);
 	scoped(mem) char *built = path_run(ctx, MARK_BUILT);
 
 	if (kill_tools(node, staged, deadline, err))
@@ -195,11 +195,12 @@ int step_build_member(struct node *node, const struct play_ctx *ctx, uint64_t de
 		      struct err *err)
 {
 	const struct member *member = play_node(ctx, node)->member;
-	scoped(mem) char *staged = path_beside(ctx, member->data_dir, "restoring", NULL);
-	scoped(mem) char *inner = path_beside(ctx, member->data_dir, "restoring", "member");
-	scoped(mem) char *inner_wal = path_beside(ctx, member->data_dir, "restoring", "member/wal");
+	scoped(mem) char *staged = path_beside(ctx->run, member->data_dir, "restoring", NULL);
+	scoped(mem) char *inner = path_beside(ctx->run, member->data_dir, "restoring", "member");
+	scoped(mem) char *inner_wal =
+		path_beside(ctx->run, member->data_dir, "restoring", "member/wal");
 	scoped(mem) char *wal_staged =
-		member->wal_dir ? path_beside(ctx, member->wal_dir, "restoring", NULL) : NULL;
+		member->wal_dir ? path_beside(ctx->run, member->wal_dir, "restoring", NULL) : NULL;
 	const char *wal = wal_staged ? wal_staged : inner_wal;
 	bool built;
 

@@ -14,15 +14,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A context that names the target, for its paths. */
-static struct play_ctx target_ctx(const struct play_ctx *ctx)
-{
-	struct play_ctx target = { .run = "" };
-
-	memcpy(target.run, ctx->target_run, strlen(ctx->target_run) + 1);
-	return target;
-}
-
 /*
  * The directories that clean removes; rollback uses only the first two.  Without a separate WAL dir,
  * OLD_WAL equals OLD and STRAY_WAL equals STRAY.
@@ -49,13 +40,12 @@ static struct left_dirs left_dirs(const struct play_ctx *ctx, const struct membe
 {
 	const char *data = member ? member->data_dir : RUNS; /* which has no such directories */
 	const char *wal = member && member->wal_dir ? member->wal_dir : data;
-	struct play_ctx target = target_ctx(ctx);
 
-	return (struct left_dirs){ { [OLD] = path_beside(&target, data, "before", NULL),
-				     [OLD_WAL] = path_beside(&target, wal, "before", NULL),
-				     [STRAY] = path_beside(&target, data, "stray", NULL),
-				     [STRAY_WAL] = path_beside(&target, wal, "stray", NULL),
-				     [RUN] = path_run(&target, NULL) } };
+	return (struct left_dirs){ { [OLD] = path_beside(ctx->target_run, data, "before", NULL),
+				     [OLD_WAL] = path_beside(ctx->target_run, wal, "before", NULL),
+				     [STRAY] = path_beside(ctx->target_run, data, "stray", NULL),
+				     [STRAY_WAL] = path_beside(ctx->target_run, wal, "stray", NULL),
+				     [RUN] = service_path(ctx->target_run, NULL) } };
 }
 
 /* Runs a command that prints a number first. */
@@ -158,13 +148,13 @@ static int check_old_wal(struct node *node, const struct play_ctx *ctx, uint64_t
 			 struct err *err)
 {
 	const struct member *member = play_node(ctx, node)->member;
-	struct play_ctx target = target_ctx(ctx);
 	scoped(mem) char *original = path_of_run(ctx->target_run, "originals", "etcd");
 	scoped(mem) char *live = path_manifest("etcd");
-	scoped(mem) char *served = path_run(&target, MARK_SERVED "etcd");
+	scoped(mem) char *served = service_path(ctx->target_run, MARK_SERVED "etcd");
 	scoped(mem) char *log =
-		member->wal_dir ? path_beside(&target, member->wal_dir, "before", NULL)
-				: path_beside(&target, member->data_dir, "before", "member/wal");
+		member->wal_dir
+			? path_beside(ctx->target_run, member->wal_dir, "before", NULL)
+			: path_beside(ctx->target_run, member->data_dir, "before", "member/wal");
 	scoped(buf) struct buf manifest = BUF_INIT(4096);
 
 	if (node_run(node, argv(SH(old_wal), original, live, served, log), deadline, &manifest,
@@ -211,10 +201,11 @@ int step_check_old_data(struct node *node, const struct play_ctx *ctx, uint64_t 
 			struct err *err)
 {
 	struct play_node *self = play_node(ctx, node);
-	struct play_ctx target = target_ctx(ctx);
-	scoped(mem) char *old = path_beside(&target, self->member->data_dir, "before", "member");
-	scoped(mem) char *own = path_beside(ctx, self->member->data_dir, "before", NULL);
-	scoped(mem) char *directory = path_beside(&target, self->member->data_dir, "before", NULL);
+	scoped(mem) char *old =
+		path_beside(ctx->target_run, self->member->data_dir, "before", "member");
+	scoped(mem) char *own = path_beside(ctx->run, self->member->data_dir, "before", NULL);
+	scoped(mem) char *directory =
+		path_beside(ctx->target_run, self->member->data_dir, "before", NULL);
 	const char *const paths[] = { old, own, directory };
 	bool there[3];
 
@@ -267,8 +258,7 @@ int step_drop_emptied(struct node *node, const struct play_ctx *ctx, uint64_t de
 {
 	const struct member *member = play_node(ctx, node)->member;
 	const char *wal = member->wal_dir ? member->wal_dir : member->data_dir;
-	struct play_ctx target = target_ctx(ctx);
-	scoped(mem) char *mark = path_beside(&target, wal, "before", SWAP_MARK);
+	scoped(mem) char *mark = path_beside(ctx->target_run, wal, "before", SWAP_MARK);
 	scoped(left_dirs) struct left_dirs left = left_dirs(ctx, member);
 
 	if (node_run(node, argv("rm", "-f", "--", mark), deadline, NULL, err) ||

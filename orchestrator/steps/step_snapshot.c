@@ -69,8 +69,8 @@ int step_put_snapshot(struct node *node, const struct play_ctx *ctx, uint64_t de
 {
 	const struct play_node *self = play_node(ctx, node);
 	const char *data_dir = self->member->data_dir;
-	scoped(mem) char *directory = path_beside(ctx, data_dir, "snapshot", NULL);
-	scoped(mem) char *path = path_beside(ctx, data_dir, "snapshot", "snapshot.db");
+	scoped(mem) char *directory = path_beside(ctx->run, data_dir, "snapshot", NULL);
+	scoped(mem) char *path = path_beside(ctx->run, data_dir, "snapshot", "snapshot.db");
 	bool same, done;
 
 	if (swap_data_is_done(node, ctx, deadline, &done, err))
@@ -93,7 +93,7 @@ int snapshot_missing(struct node *node, const struct play_ctx *ctx, uint64_t dea
 		     bool *missing, struct err *err)
 {
 	const struct member *member = play_node(ctx, node)->member;
-	scoped(mem) char *path = path_beside(ctx, member->data_dir, "snapshot", "snapshot.db");
+	scoped(mem) char *path = path_beside(ctx->run, member->data_dir, "snapshot", "snapshot.db");
 	bool same = false, done;
 
 	if (swap_data_is_done(node, ctx, deadline, &done, err) ||
@@ -107,7 +107,8 @@ int step_drop_snapshot(struct node *node, const struct play_ctx *ctx, uint64_t d
 		       struct err *err)
 {
 	const struct play_node *self = play_node(ctx, node);
-	scoped(mem) char *directory = path_beside(ctx, self->member->data_dir, "snapshot", NULL);
+	scoped(mem) char *directory =
+		path_beside(ctx->run, self->member->data_dir, "snapshot", NULL);
 	scoped(mem) char *tool = path_run(ctx, "tool");
 
 	if (restore_tool_return(node, ctx, deadline, err) ||

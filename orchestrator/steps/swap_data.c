@@ -33,9 +33,9 @@ static struct member_paths member_paths(const struct play_ctx *ctx, const struct
 	return (struct member_paths){
 		.live = mem_printf("%s/member", dir),
 		.staged = path_new_data(ctx, dir, "member"),
-		.old = path_beside(ctx, dir, "before", "member"),
-		.old_dir = path_beside(ctx, dir, "before", NULL),
-		.stray_dir = path_beside(ctx, dir, "stray", NULL),
+		.old = path_beside(ctx->run, dir, "before", "member"),
+		.old_dir = path_beside(ctx->run, dir, "before", NULL),
+		.stray_dir = path_beside(ctx->run, dir, "stray", NULL),
 	};
 }
 
@@ -147,8 +147,8 @@ static int swap_wal_in(struct node *node, const struct play_ctx *ctx, const char
 		       uint64_t deadline, struct err *err)
 {
 	scoped(mem) char *staged = path_new_data(ctx, dir, NULL);
-	scoped(mem) char *old = path_beside(ctx, dir, "before", NULL);
-	scoped(mem) char *mark = path_beside(ctx, dir, "before", SWAP_MARK);
+	scoped(mem) char *old = path_beside(ctx->run, dir, "before", NULL);
+	scoped(mem) char *mark = path_beside(ctx->run, dir, "before", SWAP_MARK);
 	const char *const paths[] = { staged, mark };
 	bool there[2];
 
@@ -172,8 +172,8 @@ static int swap_wal_out(struct node *node, const struct play_ctx *ctx, const cha
 			uint64_t deadline, struct err *err)
 {
 	scoped(mem) char *staged = path_new_data(ctx, dir, NULL);
-	scoped(mem) char *old = path_beside(ctx, dir, "before", NULL);
-	scoped(mem) char *mark = path_beside(ctx, dir, "before", SWAP_MARK);
+	scoped(mem) char *old = path_beside(ctx->run, dir, "before", NULL);
+	scoped(mem) char *mark = path_beside(ctx->run, dir, "before", SWAP_MARK);
 	const char *const paths[] = { old, mark };
 	bool there[2];
 
@@ -209,8 +209,8 @@ int swap_data_is_undone(struct node *node, const struct play_ctx *ctx, uint64_t 
 {
 	const struct member *member = play_node(ctx, node)->member;
 	const char *wal = member->wal_dir ? member->wal_dir : member->data_dir;
-	scoped(mem) char *old = path_beside(ctx, member->data_dir, "before", NULL);
-	scoped(mem) char *wal_old = path_beside(ctx, wal, "before", NULL);
+	scoped(mem) char *old = path_beside(ctx->run, member->data_dir, "before", NULL);
+	scoped(mem) char *wal_old = path_beside(ctx->run, wal, "before", NULL);
 	const char *const paths[] = { old, wal_old };
 	bool there[2];
 

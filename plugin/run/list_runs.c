@@ -50,7 +50,6 @@ static void add_locking_run(struct node_runs *own, const struct lock *lock)
 static int read_old_data(struct node *node, const char *run, const struct run_state *state,
 			 uint64_t deadline, struct old_data *out, struct err *err)
 {
-	struct play_ctx ctx = { .run = "" };
 	scoped(buf) struct buf kib = BUF_INIT(4096);
 	struct err why = ERR_INIT;
 	uint64_t member_id, cluster_id;
@@ -58,10 +57,9 @@ static int read_old_data(struct node *node, const char *run, const struct run_st
 
 	if (!state->found || !state->data_dir || state->phase < PHASE_SWAPPED)
 		return 0;
-	memcpy(ctx.run, run, strlen(run) + 1);
-	scoped(mem) char *data = path_beside(&ctx, state->data_dir, "before", "member");
+	scoped(mem) char *data = path_beside(run, state->data_dir, "before", "member");
 	scoped(mem) char *wal =
-		state->wal_dir ? path_beside(&ctx, state->wal_dir, "before", NULL) : NULL;
+		state->wal_dir ? path_beside(run, state->wal_dir, "before", NULL) : NULL;
 	/* without a separate WAL dir, `wal` ends the arguments */
 	if (node_try(node, argv("du", "-sk", "--", data, wal), deadline, &kib, &status, err))
 		return -1;

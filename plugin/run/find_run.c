@@ -17,7 +17,6 @@ static int note_journal(void *arg, const struct journal_story *story, const stru
 
 	if (!bad && strcmp(story->run, earlier->run) == 0) {
 		earlier->journal = *story;
-		earlier->has_journal = true;
 		return 0;
 	}
 	if (bad)
@@ -254,7 +253,7 @@ int find_run(const struct plan_settings *settings, const char *run, struct plan 
 	if (!is_run_name(run))
 		return err_set(err, ERR_USAGE, "\"%.40s\" is not a valid run name", run);
 	journal_each(NULL, run, plan->arena, note_journal, out);
-	if (!named && out->has_journal)
+	if (!named && out->journal.header)
 		discovery->named_nodes =
 			journal_nodes(out->journal.header, settings->without, plan->arena);
 	int failed = plan_without_snapshot(settings, plan, discovery, err);
@@ -397,9 +396,8 @@ const char *find_run_why_committed(const struct discovery *discovery,
 		if (earlier->states[i].committed)
 			return arena_printf(discovery->arena, "%s has recorded it",
 					    discovery->nodes[i].name);
-	return earlier->has_journal && earlier->journal.committed
-		       ? "the local journal has recorded it"
-		       : "the other nodes have finished the run";
+	return earlier->journal.committed ? "the local journal has recorded it"
+					  : "the other nodes have finished the run";
 }
 
 void find_run_show(const struct discovery *discovery, const struct earlier_run *earlier)

@@ -28,8 +28,7 @@ struct earlier_run {
 	const char *target_voters[CLUSTER_MEMBERS_MAX]; /* voters of the old data; NULL: unknown */
 	uint64_t restored_cluster[CLUSTER_MEMBERS_MAX]; /* see find_run_restored_cluster() */
 
-	bool has_journal; /* the local machine has the run's journal */
-	struct journal_story journal;
+	struct journal_story journal; /* the local machine's; all 0: it has none of this run */
 };
 
 /*

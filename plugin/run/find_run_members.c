@@ -122,8 +122,7 @@ static int check_left_out(const struct run_settings *settings, struct play_ctx *
 		return 0;
 	ctx->quorum_lost = !can_serve(settings, ctx->cluster, earlier, count);
 	/* the journal may not know that the run was being undone, but the nodes do */
-	bool past = earlier->committed ||
-		    (!earlier->undoing && earlier->has_journal && earlier->journal.committed);
+	bool past = earlier->committed || (!earlier->undoing && earlier->journal.committed);
 	if (past && settings->undo) {
 		err_set(err, ERR_UNSAFE, "run %s is past its point of no return: %s", earlier->run,
 			find_run_why_committed(discovery, earlier));

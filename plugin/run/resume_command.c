@@ -42,8 +42,7 @@ static int find_snapshot(const struct options *opts, struct plan *plan, struct f
 			 const struct earlier_run *earlier, struct err *err)
 {
 	const char *named = opts->arg_count > 1 ? opts->args[1] : NULL;
-	const char *journalled =
-		earlier->has_journal ? tree_string(earlier->journal.header, "snapshot") : NULL;
+	const char *journalled = tree_string(earlier->journal.header, "snapshot");
 	struct err ignored = ERR_INIT;
 
 	if (!earlier->record->snapshot_sha256 || earlier->phase > PHASE_STAGED)
@@ -281,9 +280,7 @@ static int resume_run(const struct options *opts, const char *run, struct err *e
 		return undo_run(opts, &plan, &discovery, &earlier, &book, err);
 
 	if (find_snapshot(opts, &plan, discovery.fleet, &earlier, err)) {
-		const struct tree *recovery =
-			earlier.has_journal ? tree_get(earlier.journal.header, "recoveryPoint")
-					    : NULL;
+		const struct tree *recovery = tree_get(earlier.journal.header, "recoveryPoint");
 		if (!recovery || plan.type.on_blank_hosts || err->code != ERR_UNSAFE ||
 		    opts->arg_count > 1)
 			return -1;

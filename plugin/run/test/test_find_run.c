@@ -126,7 +126,6 @@ static void test_record_is_checked(void)
 			if (i == changed || values[i])
 				tree_set_string(plan.arena, header, keys[i],
 						i == changed ? "other" : values[i]);
-		earlier.has_journal = true;
 		earlier.journal = (struct journal_story){ .header = header, .path = "run.jsonl" };
 		if (changed < 5)
 			check_refused("run.jsonl", "");
@@ -197,14 +196,14 @@ static void test_without(void)
 	opts.run.undo = true;
 	check_refused("past...API server", "resume 20261122t101112-abcd --without m3");
 	make_run("restore", "m3", PHASE_ETCD_STARTED);
-	earlier.has_journal = earlier.journal.committed = opts.run.undo = true;
+	earlier.journal.committed = opts.run.undo = true;
 	check_refused("past...local journal", "resume 20261122t101112-abcd --without m3");
 	make_run("restore", "m3", PHASE_ETCD_STARTED);
-	earlier.has_journal = earlier.journal.committed = true;
+	earlier.journal.committed = true;
 	check_goes_on("m3");
 	/* which had it noted nowhere, and went back: another node dies, and that is led to its end */
 	make_run("restore", "m3", PHASE_ETCD_STARTED);
-	earlier.has_journal = earlier.journal.committed = earlier.undoing = opts.run.undo = true;
+	earlier.journal.committed = earlier.undoing = opts.run.undo = true;
 	check_goes_on("m3");
 	CHECK(!earlier.committed);
 	/* one that was never started has no name in the lists */

@@ -4,8 +4,6 @@
 #include "plugin/cli/output.h"
 #include "plugin/restore/plan.h"
 
-#include <string.h>
-
 const char *list_runs_need(struct arena *arena, const struct found_run *run)
 {
 	const struct earlier_run *earlier = &run->earlier;

@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <ftw.h>
 #include <libgen.h>
+#include <poll.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <sys/socket.h>
@@ -22,11 +23,10 @@ int file_read(int fd, struct buf *out)
 	while (!failed && (n = read(fd, chunk, sizeof(chunk))) != 0) {
 		if (n < 0 && errno == EINTR)
 			continue;
-		if (n < 0) {
+		if (n < 0)
 			failed = errno;
-		} else if (buf_add(out, chunk, (size_t)n)) {
+		else if (buf_add(out, chunk, (size_t)n))
 			failed = EFBIG;
-		}
 	}
 	mem_wipe(chunk, sizeof(chunk));
 	errno = failed;
@@ -45,6 +45,19 @@ bool file_is_missing(const char *path)
 	struct stat st;
 
 	return stat(path, &st) && (errno == ENOENT || errno == ENOTDIR || errno == EACCES);
+}
+
+void file_close(int *fd)
+{
+	fd_scoped(fd);
+	*fd = -1;
+}
+
+int file_wait_cancel(int cancel_fd, int ms, struct err *err)
+{
+	struct pollfd cancel = { cancel_fd, POLLIN, 0 };
+
+	return poll(&cancel, 1, ms) > 0 ? err_set(err, ERR_CANCELLED, "interrupted") : 0;
 }
 
 int file_write(int fd, const void *data, size_t len)

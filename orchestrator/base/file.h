@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/buf.h"
+#include "base/err.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -20,6 +21,12 @@ int file_read_path(const char *path, int flags, struct buf *out);
  * job may run with another user's HOME.
  */
 bool file_is_missing(const char *path);
+
+/* Closes *fd unless it is negative, and sets it to -1. */
+void file_close(int *fd);
+
+/* Waits `ms` milliseconds (0: only looks).  -1 (CANCELLED) as soon as `cancel_fd` is readable. */
+int file_wait_cancel(int cancel_fd, int ms, struct err *err);
 
 /* Writes all `len` bytes. -1 with errno. */
 int file_write(int fd, const void *data, size_t len);

@@ -63,7 +63,5 @@ int local_socket_accept(struct local_socket *listening, int *fd, struct err *err
 
 void local_socket_close(struct local_socket *listening)
 {
-	if (listening->fd >= 0)
-		close(listening->fd);
-	listening->fd = -1;
+	file_close(&listening->fd);
 }

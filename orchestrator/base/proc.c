@@ -16,25 +16,14 @@ struct process {
 	size_t sent;
 };
 
-static void close_fd(int *fd)
+static int make_pipe(int *to_read, int *to_write, struct err *err)
 {
-	if (*fd >= 0)
-		close(*fd);
-	*fd = -1;
-}
+	int ends[2];
 
-/* pipes[0..1] input, [2..3] output, [4..5] errors */
-static int make_pipes(int pipes[6], struct err *err)
-{
-	for (int i = 0; i < 6; i++)
-		pipes[i] = -1;
-	for (int i = 0; i < 6; i += 2)
-		if (file_pipe(&pipes[i])) {
-			err_errno(err, ERR_BUG, "pipe");
-			for (int k = 0; k < 6; k++)
-				close_fd(&pipes[k]);
-			return -1;
-		}
+	if (file_pipe(ends))
+		return err_errno(err, ERR_BUG, "pipe");
+	*to_read = ends[0];
+	*to_write = ends[1];
 	return 0;
 }
 
@@ -43,33 +32,27 @@ static int start_process(const struct proc_request *request, struct process *pro
 {
 	const char *name = request->argv[0];
 	scoped(mem) char *path = strchr(name, '/') ? mem_strdup(name) : child_program(name);
-	int pipes[6];
+	scoped(fd) int in = -1, out = -1, errs = -1; /* the child's ends */
 
 	if (!path) {
 		errno = ENOENT;
 		return err_errno(err, ERR_REMOTE, "%s", name);
 	}
-	if (make_pipes(pipes, err))
+	if (make_pipe(&in, &process->in, err) || make_pipe(&process->out, &out, err) ||
+	    make_pipe(&process->errs, &errs, err))
 		return -1;
 	const struct child_request child = {
 		.program = path,
 		.argv = request->argv,
 		.env = request->env,
 		.directory = request->directory,
-		.input_fd = request->input_fd >= 0 ? request->input_fd : pipes[0],
-		.output_fd = pipes[3],
-		.error_fd = request->asks_user ? STDERR_FILENO : pipes[5],
+		.input_fd = request->input_fd >= 0 ? request->input_fd : in,
+		.output_fd = out,
+		.error_fd = request->asks_user ? STDERR_FILENO : errs,
 		.asks_user = request->asks_user,
 	};
-	process->in = pipes[1];
-	process->out = pipes[2];
-	process->errs = pipes[4];
 	fcntl(process->in, F_SETFL, O_NONBLOCK);
-	int failed = child_start(&child, &process->child, err);
-	close_fd(&pipes[0]);
-	close_fd(&pipes[3]);
-	close_fd(&pipes[5]);
-	return failed;
+	return child_start(&child, &process->child, err);
 }
 
 static void write_input(const struct proc_request *request, struct process *process)
@@ -81,9 +64,9 @@ static void write_input(const struct proc_request *request, struct process *proc
 		if (n > 0)
 			process->sent += (size_t)n;
 		else if (n < 0 && errno != EAGAIN && errno != EINTR)
-			close_fd(&process->in); /* the child closed its stdin */
+			file_close(&process->in); /* the child closed its stdin */
 	} else {
-		close_fd(&process->in);
+		file_close(&process->in);
 	}
 }
 
@@ -94,7 +77,7 @@ static int read_output(int *fd, struct buf *out, struct sink *to, const char *na
 
 	if (n <= 0) {
 		if (n == 0 || errno != EINTR)
-			close_fd(fd);
+			file_close(fd);
 		return 0;
 	}
 	int failed = 0;
@@ -146,9 +129,9 @@ int proc_run(const struct proc_request *request, struct buf *out, struct buf *er
 	int failed = start_process(request, &process, err) ||
 		     exchange_bytes(request, &process, out, errs, err);
 
-	close_fd(&process.in);
-	close_fd(&process.out);
-	close_fd(&process.errs);
+	file_close(&process.in);
+	file_close(&process.out);
+	file_close(&process.errs);
 	/* The child may still be running after it has closed its output. */
 	failed = failed ||
 		 child_wait(&process.child, next_deadline(request), request->cancel_fd, err);

@@ -6,7 +6,6 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
@@ -59,8 +58,7 @@ static int make_locked_dir(const char *parent, const char *prefix, struct temp_d
 		*out = dir;
 		return 0;
 	}
-	if (dir.fd >= 0)
-		close(dir.fd);
+	file_close(&dir.fd);
 	free(dir.path);
 	return 0;
 }

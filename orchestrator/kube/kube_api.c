@@ -1,9 +1,9 @@
 #include "kube/kube_api.h"
 
+#include "base/file.h"
 #include "base/json.h"
 #include "kube/exec_plugin.h"
 
-#include <poll.h>
 #include <string.h>
 
 enum { READYZ_MS = 3000, ROLES_MS = 5000, PAUSE_MS = 500 };
@@ -82,7 +82,6 @@ static int get_waiting_for_rbac(struct kube *kube, const char *path, uint64_t de
 	const uint64_t end = deadline_sooner(deadline, ROLES_MS);
 
 	for (;;) {
-		struct pollfd cancel = { kube->cancel_fd, POLLIN, 0 };
 		scoped(http_answer) struct http_answer version = { 0 };
 		struct err ignored = ERR_INIT;
 		if (kube_do(kube, path, NULL, deadline, answer, err))
@@ -97,8 +96,8 @@ static int get_waiting_for_rbac(struct kube *kube, const char *path, uint64_t de
 				"the API server (%s) forbids everything, even /version: it has not "
 				"loaded its RBAC roles, usually because its etcd does not answer",
 				kube->config.server);
-		if (poll(&cancel, 1, PAUSE_MS) > 0)
-			return err_set(err, ERR_CANCELLED, "interrupted");
+		if (file_wait_cancel(kube->cancel_fd, PAUSE_MS, err))
+			return -1;
 		http_answer_release(answer);
 	}
 }
@@ -170,7 +169,6 @@ const char *kube_node_address(struct kube *kube, struct arena *arena, const char
 int kube_wait_ready(struct kube *kube, uint64_t deadline, struct err *err)
 {
 	for (;;) {
-		struct pollfd cancel = { kube->cancel_fd, POLLIN, 0 };
 		scoped(http_answer) struct http_answer answer = { 0 };
 		if (!get_waiting_for_rbac(kube, "/readyz", deadline_sooner(deadline, READYZ_MS),
 					  &answer, err)) {
@@ -179,9 +177,8 @@ int kube_wait_ready(struct kube *kube, uint64_t deadline, struct err *err)
 				return 0;
 			err_set(err, ERR_KUBE, "/readyz: HTTP %ld", answer.status);
 		}
-		if (err->code == ERR_CANCELLED || now_ms() >= deadline)
+		if (err->code == ERR_CANCELLED || now_ms() >= deadline ||
+		    file_wait_cancel(kube->cancel_fd, 100, err))
 			return -1;
-		if (poll(&cancel, 1, 100) > 0)
-			return err_set(err, ERR_CANCELLED, "interrupted");
 	}
 }

@@ -1,13 +1,13 @@
 #include "service/probe.h"
 
 #include "base/digest.h"
+#include "base/file.h"
 #include "base/mem.h"
 #include "base/text.h"
 #include "node/scripts.h"
 #include "wal/record.h"
 
 #include <arpa/inet.h>
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -348,9 +348,5 @@ int probe_wal_ids(struct node *node, const char *wal_directory, uint64_t deadlin
 
 int probe_pause(struct node *node, unsigned ms, struct err *err)
 {
-	struct pollfd cancel = { node->cancel_fd, POLLIN, 0 };
-
-	if (poll(&cancel, 1, (int)ms) > 0)
-		return err_set(err, ERR_CANCELLED, "interrupted");
-	return 0;
+	return file_wait_cancel(node->cancel_fd, (int)ms, err);
 }

@@ -203,8 +203,6 @@ int memory_file_take(struct memory_file *memory, struct arena *arena, const char
 
 void memory_file_release(struct memory_file *memory)
 {
-	if (memory->fd >= 0)
-		close(memory->fd);
-	memory->fd = -1;
+	file_close(&memory->fd);
 	temp_dir_scoped(&memory->directory);
 }

@@ -5,7 +5,6 @@
 #include "base/mem.h"
 #include "db/bolt_map.h"
 
-#include <fcntl.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
@@ -170,7 +169,5 @@ int snapshot_file_open(int fd, const char *name, bool check_hash, struct snapsho
 
 void snapshot_file_close(struct snapshot_file *file)
 {
-	if (file->fd >= 0)
-		close(file->fd);
-	file->fd = -1;
+	file_close(&file->fd);
 }

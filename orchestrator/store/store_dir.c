@@ -11,7 +11,6 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -54,15 +53,6 @@ static int dir_failed(const struct dir_store *store, const char *name, const cha
 				"raise the quota",
 				store->path);
 	return -1;
-}
-
-static int check_cancelled(const struct dir_store *store, struct err *err)
-{
-	struct pollfd cancel = { store->cancel_fd, POLLIN, 0 };
-
-	if (store->cancel_fd >= 0 && poll(&cancel, 1, 0) > 0)
-		return err_set(err, ERR_CANCELLED, "interrupted");
-	return 0;
 }
 
 static char *path_from_url(const char *url, struct err *err)
@@ -162,10 +152,10 @@ static void remove_stale_parts(struct dir_put *put)
 	struct stat ours, st;
 
 	put->store->cleaned = true;
-	if (!entries && directory >= 0)
-		close(directory);
-	if (!entries)
+	if (!entries) {
+		file_close(&directory);
 		return;
+	}
 	/* Our new file gives the file system's current time, which may differ from ours. */
 	while (!fstat(put->fd, &ours) && (entry = readdir(entries))) {
 		if (entry->d_name[0] != '.' ||
@@ -207,13 +197,10 @@ static void dir_put_free(void *arg)
 {
 	struct dir_put *put = arg;
 
-	if (put->fd >= 0) {
-		if (!put->done)
-			unlinkat(put->directory, put->renamed ? put->name : put->part, 0);
-		close(put->fd);
-	}
-	if (put->directory >= 0)
-		close(put->directory);
+	if (put->fd >= 0 && !put->done)
+		unlinkat(put->directory, put->renamed ? put->name : put->part, 0);
+	file_close(&put->fd);
+	file_close(&put->directory);
 	free(put->name);
 	free(put->part);
 	free(put);
@@ -238,7 +225,7 @@ static int dir_put_write(void *arg, const void *data, size_t len, struct err *er
 {
 	struct dir_put *put = arg;
 
-	if (check_cancelled(put->store, err))
+	if (file_wait_cancel(put->store->cancel_fd, 0, err))
 		return -1;
 	return file_write(put->fd, data, len)
 		       ? dir_failed(put->store, put->name, "cannot write", err)
@@ -257,7 +244,7 @@ static int dir_put_end(void *arg, struct err *err)
 {
 	struct dir_put *put = arg;
 
-	if (check_cancelled(put->store, err))
+	if (file_wait_cancel(put->store->cancel_fd, 0, err))
 		return -1;
 	if (file_sync(put->fd))
 		return dir_failed(put->store, put->name, "cannot sync to disk", err);
@@ -313,7 +300,8 @@ static int dir_get(void *impl, const char *name, struct sink *to, struct err *er
 		if (n == 0)
 			break;
 		got += (uint64_t)n;
-		if (check_cancelled(store, err) || sink_write(to, chunk, (size_t)n, err))
+		if (file_wait_cancel(store->cancel_fd, 0, err) ||
+		    sink_write(to, chunk, (size_t)n, err))
 			return -1;
 	}
 	if (got != (uint64_t)st.st_size)
@@ -332,7 +320,7 @@ static int list_entry(const struct dir_store *store, int directory, const char *
 	if (!S_ISREG(st.st_mode))
 		return 0;
 	struct store_object object = { name, (uint64_t)st.st_size, (uint64_t)st.st_mtime };
-	return check_cancelled(store, err) || each(arg, &object, err) ? -1 : 0;
+	return file_wait_cancel(store->cancel_fd, 0, err) || each(arg, &object, err) ? -1 : 0;
 }
 
 static int dir_list(void *impl, const char *prefix, store_each_fn *each, void *arg, struct err *err)

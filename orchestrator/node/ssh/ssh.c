@@ -231,10 +231,8 @@ bool ssh_wait(struct ssh *ssh, long rc, struct err *err)
 
 int ssh_check_limits(const struct ssh *ssh, struct err *err)
 {
-	struct pollfd cancel = { ssh->cancel_fd, POLLIN, 0 };
-
-	if (poll(&cancel, 1, 0) > 0)
-		return err_set(err, ERR_CANCELLED, "interrupted");
+	if (file_wait_cancel(ssh->cancel_fd, 0, err))
+		return -1;
 	return ms_until(ssh->deadline) ? 0 : err_set(err, ERR_TIMEOUT, "not done in time");
 }
 

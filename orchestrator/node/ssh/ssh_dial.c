@@ -275,11 +275,9 @@ void ssh_add_proxy_error(const struct ssh *ssh, struct err *err)
 
 void ssh_disconnect(struct ssh *ssh)
 {
-	if (ssh->fd >= 0)
-		close(ssh->fd);
+	file_close(&ssh->fd);
 	child_stop(&ssh->proxy, GRACE_MS);
-	if (ssh->proxy_errors >= 0)
-		close(ssh->proxy_errors);
+	file_close(&ssh->proxy_errors);
 	if (ssh->directory)
 		file_remove_tree(ssh->directory);
 	free(ssh->directory);

@@ -127,15 +127,8 @@ void certificate_release(struct certificate *certificate)
 	buf_release(&certificate->key);
 }
 
-/* Keeps OpenSSL from prompting on the terminal when a certificate is encrypted. */
-static int refuse_password(char *out, int size, int writing, void *arg)
-{
-	(void)out;
-	(void)size;
-	(void)writing;
-	(void)arg;
-	return -1;
-}
+/* As the password, it keeps OpenSSL from prompting when a certificate is encrypted. */
+static char no_password[] = "";
 
 int certificate_fingerprints(const char *pem, size_t len, char out[FINGERPRINTS_SIZE])
 {
@@ -145,7 +138,7 @@ int certificate_fingerprints(const char *pem, size_t len, char out[FINGERPRINTS_
 	X509 *cert;
 
 	while (bio && at < FINGERPRINTS_SIZE &&
-	       (cert = PEM_read_bio_X509(bio, NULL, refuse_password, NULL))) {
+	       (cert = PEM_read_bio_X509(bio, NULL, NULL, no_password))) {
 		if (X509_digest(cert, EVP_sha256(), sum, NULL)) {
 			if (at)
 				out[at - 1] = ' ';
@@ -191,7 +184,7 @@ int certificate_validity(const char *pem, size_t len, bool bundle, struct validi
 	X509 *cert;
 
 	while (bio && !failed && (bundle || !count) &&
-	       (cert = PEM_read_bio_X509(bio, NULL, refuse_password, NULL))) {
+	       (cert = PEM_read_bio_X509(bio, NULL, NULL, no_password))) {
 		failed = read_time(X509_get0_notBefore(cert), &one.from) ||
 			 read_time(X509_get0_notAfter(cert), &one.until);
 		all.from = !count++ || one.from < all.from ? one.from : all.from;

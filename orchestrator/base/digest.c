@@ -1,17 +1,11 @@
 #include "base/digest.h"
 
-#include "base/mem.h"
-
 #include <limits.h>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 #include <openssl/rand.h>
 #include <stdbool.h>
 #include <stdlib.h>
-
-struct digest {
-	EVP_MD_CTX *ctx;
-};
 
 /* OpenSSL fails here only when out of memory, or if it was built without the algorithm. */
 static void abort_unless(bool worked)
@@ -57,40 +51,37 @@ void hmac_sha256(const void *key, size_t key_len, const void *data, size_t len,
 		     HMAC(EVP_sha256(), key, (int)key_len, data, len, out, NULL));
 }
 
+/* A `struct digest` is OpenSSL's context, under a name that needs none of its headers. */
 struct digest *digest_sha256_begin(void)
 {
-	struct digest *digest = mem_zalloc(sizeof(*digest));
+	EVP_MD_CTX *ctx = EVP_MD_CTX_new();
 
-	digest->ctx = EVP_MD_CTX_new();
-	abort_unless(digest->ctx && EVP_DigestInit_ex(digest->ctx, EVP_sha256(), NULL));
-	return digest;
+	abort_unless(ctx && EVP_DigestInit_ex(ctx, EVP_sha256(), NULL));
+	return (struct digest *)ctx;
 }
 
 struct digest *digest_copy(const struct digest *digest)
 {
 	struct digest *copy = digest_sha256_begin();
 
-	abort_unless(EVP_MD_CTX_copy_ex(copy->ctx, digest->ctx));
+	abort_unless(EVP_MD_CTX_copy_ex((EVP_MD_CTX *)copy, (const EVP_MD_CTX *)digest));
 	return copy;
 }
 
 void digest_add(struct digest *digest, const void *data, size_t len)
 {
-	abort_unless(EVP_DigestUpdate(digest->ctx, data, len));
+	abort_unless(EVP_DigestUpdate((EVP_MD_CTX *)digest, data, len));
 }
 
 void digest_end(struct digest *digest, uint8_t out[SHA256_SIZE])
 {
-	abort_unless(EVP_DigestFinal_ex(digest->ctx, out, NULL));
+	abort_unless(EVP_DigestFinal_ex((EVP_MD_CTX *)digest, out, NULL));
 	digest_free(digest);
 }
 
 void digest_free(struct digest *digest)
 {
-	if (!digest)
-		return;
-	EVP_MD_CTX_free(digest->ctx);
-	free(digest);
+	EVP_MD_CTX_free((EVP_MD_CTX *)digest);
 }
 
 void digest_hex(const uint8_t *data, size_t len, char *out)

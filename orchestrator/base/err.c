@@ -45,22 +45,15 @@ void err_add_earlier(struct err *err, const struct err *before)
 int err_in(struct err *err, const char *fmt, ...)
 {
 	va_list ap;
-	char text[sizeof(err->text)];
-	char old[sizeof(err->text)];
+	char text[2 * sizeof(err->text) + 2];
 
-	memcpy(old, err->text, sizeof(old));
 	va_start(ap, fmt);
-	vsnprintf(text, sizeof(text), fmt, ap);
+	vsnprintf(text, sizeof(err->text), fmt, ap);
 	va_end(ap);
-	size_t len = strlen(text), room = sizeof(err->text) - 1 - len, rest = strlen(old);
-	memcpy(err->text, text, len + 1);
-	if (room > 2) {
-		memcpy(err->text + len, ": ", 2);
-		if (rest > room - 2)
-			rest = room - 2;
-		memcpy(err->text + len + 2, old, rest);
-		err->text[len + 2 + rest] = '\0';
-	}
+	if (strlen(text) + strlen(": ") < sizeof(err->text) - 1)
+		stpcpy(stpcpy(text + strlen(text), ": "), err->text);
+	text[sizeof(err->text) - 1] = '\0';
+	memcpy(err->text, text, strlen(text) + 1);
 	return -1;
 }
 

@@ -17,8 +17,18 @@ struct gzip {
 	z_stream z;
 	uint64_t max, total_out;
 	bool at_boundary; /* decompressing: a member has ended and no other has begun */
+	int (*release)(z_stream *z);
 	unsigned char buffer[BUFFER_SIZE];
 };
+
+static void stage_free(struct sink *sink)
+{
+	struct gzip *g = (struct gzip *)sink;
+
+	g->release(&g->z);
+	mem_wipe(g->buffer, BUFFER_SIZE);
+	free(g);
+}
 
 /* Gives zlib the input, or as much of it as its counter can hold. */
 static size_t set_input(struct gzip *g, const unsigned char *data, size_t len)
@@ -72,21 +82,13 @@ static int compress_end(struct sink *sink, struct err *err)
 	return sink_end(g->next, err);
 }
 
-static void compress_free(struct sink *sink)
-{
-	struct gzip *g = (struct gzip *)sink;
-
-	deflateEnd(&g->z);
-	mem_wipe(g->buffer, BUFFER_SIZE);
-	free(g);
-}
-
 struct sink *gzip_compress(int level, struct sink *next)
 {
 	struct gzip *g = mem_zalloc(sizeof(*g));
 
 	g->next = next;
-	g->sink = (struct sink){ compress_write, compress_end, compress_free };
+	g->sink = (struct sink){ compress_write, compress_end, stage_free };
+	g->release = deflateEnd;
 	if (deflateInit2(&g->z, level, Z_DEFLATED, GZIP_WINDOW, 8, Z_DEFAULT_STRATEGY) != Z_OK)
 		abort(); /* out of memory */
 	return &g->sink;
@@ -143,21 +145,13 @@ static int decompress_end(struct sink *sink, struct err *err)
 	return sink_end(g->next, err);
 }
 
-static void decompress_free(struct sink *sink)
-{
-	struct gzip *g = (struct gzip *)sink;
-
-	inflateEnd(&g->z);
-	mem_wipe(g->buffer, BUFFER_SIZE);
-	free(g);
-}
-
 struct sink *gzip_decompress(uint64_t max, struct sink *next)
 {
 	struct gzip *g = mem_zalloc(sizeof(*g));
 
 	g->next = next;
-	g->sink = (struct sink){ decompress_write, decompress_end, decompress_free };
+	g->sink = (struct sink){ decompress_write, decompress_end, stage_free };
+	g->release = inflateEnd;
 	g->max = max;
 	if (inflateInit2(&g->z, GZIP_WINDOW) != Z_OK)
 		abort(); /* out of memory */

@@ -97,12 +97,10 @@ static struct sink *make_stage(struct layer *layer, struct err *err)
 /* Called when `head` is full or the input has ended. */
 static int begin_layer(struct layer *layer, struct err *err)
 {
-	struct sink *to = make_stage(layer, err);
-
-	if (!to)
+	layer->to = make_stage(layer, err);
+	if (!layer->to)
 		return -1;
-	layer->to = to;
-	return layer->held ? sink_write(to, layer->head, layer->held, err) : 0;
+	return layer->held ? sink_write(layer->to, layer->head, layer->held, err) : 0;
 }
 
 static int layer_write(struct sink *sink, const void *data, size_t len, struct err *err)

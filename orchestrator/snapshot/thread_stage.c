@@ -30,7 +30,7 @@ struct thread_stage {
 	bool dropped; /* the stage is being freed: write nothing more */
 	bool stopped; /* the thread takes no more bytes */
 	bool joined;
-	int failed;
+	int failed; /* these two are the thread's own until it has stopped */
 	struct err err;
 };
 
@@ -67,12 +67,9 @@ static int write_to_next(struct thread_stage *relay, struct err *err)
 static void *relay_thread(void *arg)
 {
 	struct thread_stage *relay = arg;
-	struct err err = ERR_INIT;
-	int failed = write_to_next(relay, &err);
 
+	relay->failed = write_to_next(relay, &relay->err);
 	pthread_mutex_lock(&relay->lock);
-	relay->failed = failed;
-	relay->err = err;
 	relay->stopped = true;
 	pthread_cond_signal(&relay->drained);
 	pthread_mutex_unlock(&relay->lock);

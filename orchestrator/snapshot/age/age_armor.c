@@ -2,8 +2,6 @@
 
 #include "snapshot/age/age_header.h"
 
-#include <string.h>
-
 enum { LINE = 64, BLANKS_MAX = 1024 };
 
 static const char begin[] = "-----BEGIN AGE ENCRYPTED FILE-----";
@@ -99,12 +97,11 @@ int age_armor_end(struct age_armor *armor, struct err *err)
 	if (armor->state == AGE_ARMOR_UNKNOWN || armor->state == AGE_ARMOR_NONE ||
 	    armor->state == AGE_ARMOR_AFTER)
 		return 0;
-	if (armor->state == AGE_ARMOR_BODY) { /* the last line needs no newline */
-		struct age_text line = { armor->line, armor->len };
-		if (age_text_is(line, end)) {
-			armor->state = AGE_ARMOR_AFTER;
-			return 0;
-		}
+	/* the last line needs no newline */
+	if (armor->state == AGE_ARMOR_BODY &&
+	    age_text_is((struct age_text){ armor->line, armor->len }, end)) {
+		armor->state = AGE_ARMOR_AFTER;
+		return 0;
 	}
 	return report_damage(armor, "the END line is missing", err);
 }

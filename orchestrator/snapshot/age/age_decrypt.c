@@ -129,35 +129,27 @@ static int decrypt_chunk(struct age_decrypt *open, bool last, struct err *err)
 }
 
 /* A full chunk waits for the next byte, which shows that it is not the last chunk. */
-static int add_to_payload(struct age_decrypt *open, const uint8_t *data, size_t len,
+static int add_to_payload(struct age_decrypt *open, const uint8_t *data, size_t len, size_t *taken,
 			  struct err *err)
 {
-	while (len) {
-		if (open->len == AGE_ENCRYPTED && decrypt_chunk(open, false, err))
-			return -1;
-		size_t n = AGE_ENCRYPTED - open->len < len ? AGE_ENCRYPTED - open->len : len;
-		memcpy(open->encrypted + open->len, data, n);
-		open->len += n;
-		data += n;
-		len -= n;
-	}
+	if (open->len == AGE_ENCRYPTED && decrypt_chunk(open, false, err))
+		return -1;
+	*taken = AGE_ENCRYPTED - open->len < len ? AGE_ENCRYPTED - open->len : len;
+	memcpy(open->encrypted + open->len, data, *taken);
+	open->len += *taken;
 	return 0;
 }
 
 /* Adds bytes of the binary form. */
 static int add_bytes(struct age_decrypt *open, const uint8_t *data, size_t len, struct err *err)
 {
-	size_t n = 0;
-
-	while (len && open->state != PAYLOAD) {
+	for (size_t n = 0; len; data += n, len -= n)
 		if (open->state == NONCE)
 			n = add_to_nonce(open, data, len);
-		else if (add_to_header(open, data, len, &n, err))
+		else if (open->state == HEADER ? add_to_header(open, data, len, &n, err)
+					       : add_to_payload(open, data, len, &n, err))
 			return -1;
-		data += n;
-		len -= n;
-	}
-	return len ? add_to_payload(open, data, len, err) : 0;
+	return 0;
 }
 
 static int open_write(struct sink *sink, const void *data, size_t len, struct err *err)

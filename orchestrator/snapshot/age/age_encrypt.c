@@ -88,30 +88,27 @@ static void encrypt_free(struct sink *sink)
 static struct sink *encrypt_new(const struct age_recipients *recipients,
 				const struct buf *passphrase, struct sink *next, struct err *err)
 {
-	scoped(buf) struct buf head = BUF_INIT(AGE_HEADER_MAX + AGE_NONCE);
 	uint8_t file_key[AGE_FILE_KEY], nonce[AGE_NONCE];
-	struct age_encrypt *encrypt = NULL;
 
 	if (crypto_ready(err))
 		return NULL;
-	random_bytes(file_key, sizeof(file_key));
-	random_bytes(nonce, sizeof(nonce));
-	if (age_header_begin(&head) || add_stanzas(recipients, passphrase, file_key, &head, err))
-		goto out;
-	if (age_header_end(&head, file_key) || buf_add(&head, nonce, sizeof(nonce))) {
-		err_set(err, ERR_CONFIG, "too many recipients for an age file");
-		goto out;
-	}
-
-	encrypt = mem_zalloc(sizeof(*encrypt));
+	struct age_encrypt *encrypt = mem_zalloc(sizeof(*encrypt));
+	struct buf *head = &encrypt->head;
 	encrypt->sink = (struct sink){ encrypt_write, encrypt_end, encrypt_free };
 	encrypt->next = next;
-	encrypt->head = head;
-	head = (struct buf)BUF_INIT(0);
+	*head = (struct buf)BUF_INIT(AGE_HEADER_MAX + AGE_NONCE);
+	random_bytes(file_key, sizeof(file_key));
+	random_bytes(nonce, sizeof(nonce));
 	age_chunks_begin(&encrypt->chunks, file_key, nonce);
-out:
+	int failed =
+		age_header_begin(head) || add_stanzas(recipients, passphrase, file_key, head, err);
+	if (!failed && (age_header_end(head, file_key) || buf_add(head, nonce, sizeof(nonce))))
+		failed = err_set(err, ERR_CONFIG, "too many recipients for an age file");
 	mem_wipe(file_key, sizeof(file_key));
-	return encrypt ? &encrypt->sink : NULL;
+	if (!failed)
+		return &encrypt->sink;
+	encrypt_free(&encrypt->sink);
+	return NULL;
 }
 
 struct sink *age_encrypt_new(const struct age_recipients *recipients, struct sink *next,

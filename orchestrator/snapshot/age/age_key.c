@@ -82,24 +82,19 @@ static int report_identity(const char *text, struct err *err)
 
 int age_identities_add(struct age_identities *identities, const char *text, struct err *err)
 {
-	struct age_identity *new = &identities->items[identities->count];
-	uint8_t secret[AGE_KEY];
+	struct age_identity new;
 
-	if (age_bech32_decode(text, identity_prefix, secret, sizeof(secret)))
+	if (age_bech32_decode(text, identity_prefix, new.secret, sizeof(new.secret)))
 		return report_identity(text, err);
-	if (identities->count == AGE_KEYS_MAX) {
-		mem_wipe(secret, sizeof(secret));
-		return err_set(err, ERR_CONFIG, "more than %d identities", AGE_KEYS_MAX);
+	int failed = identities->count == AGE_KEYS_MAX
+			     ? err_set(err, ERR_CONFIG, "more than %d identities", AGE_KEYS_MAX)
+			     : crypto_ready(err);
+	if (!failed) {
+		crypto_x25519_public(new.secret, new.recipient);
+		identities->items[identities->count++] = new;
 	}
-	if (crypto_ready(err)) {
-		mem_wipe(secret, sizeof(secret));
-		return -1;
-	}
-	memcpy(new->secret, secret, sizeof(secret));
-	crypto_x25519_public(secret, new->recipient);
-	mem_wipe(secret, sizeof(secret));
-	identities->count++;
-	return 0;
+	mem_wipe(&new, sizeof(new));
+	return failed;
 }
 
 void age_recipient_text(const uint8_t recipient[AGE_KEY], char out[AGE_RECIPIENT_TEXT])

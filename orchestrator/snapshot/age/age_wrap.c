@@ -138,10 +138,8 @@ static int read_work_factor(struct age_text text, unsigned *out, struct err *err
 {
 	unsigned work = 0;
 
-	if (text.at[0] == '0')
-		return report_stanza(err, "scrypt", "has an invalid work factor");
 	for (size_t i = 0; i < text.len; i++) {
-		if (text.at[i] < '0' || text.at[i] > '9')
+		if (text.at[0] == '0' || text.at[i] < '0' || text.at[i] > '9')
 			return report_stanza(err, "scrypt", "has an invalid work factor");
 		work = work > 1000 ? work : 10 * work + (unsigned)(text.at[i] - '0');
 	}

@@ -57,21 +57,16 @@ struct bolt_write *bolt_write_new(int fd, uint64_t page_size)
 	return write;
 }
 
-void bolt_write_free(struct bolt_write *write)
+void bolt_write_scoped(struct bolt_write **owner)
 {
-	if (!write)
-		return;
+	struct bolt_write *write = *owner;
+
 	for (size_t i = 0; i < LAYERS; i++) {
 		free(write->top.layers[i].items);
 		free(write->bucket.layers[i].items);
 	}
 	mem_wipe(write->out, sizeof(write->out));
 	free(write);
-}
-
-void bolt_write_scoped(struct bolt_write **write)
-{
-	bolt_write_free(*write);
 }
 
 static int flush_output(struct bolt_write *write, struct err *err)

@@ -13,7 +13,6 @@ struct bolt_write;
  * bolt_write_end(). Memory: 256 KiB, plus a few pages per tree level.
  */
 struct bolt_write *bolt_write_new(int fd, uint64_t page_size);
-void bolt_write_free(struct bolt_write *write); /* NULL is allowed */
 void bolt_write_scoped(struct bolt_write **write);
 
 /*
@@ -26,5 +25,5 @@ int bolt_write_bucket(struct bolt_write *write, struct bolt_slice name, struct e
 int bolt_write_entry(struct bolt_write *write, struct bolt_slice key, struct bolt_slice value,
 		     struct err *err);
 
-/* Completes the file and sets *size in bytes. Only bolt_write_free() may follow. -1: FILE. */
+/* Completes the file and sets *size in bytes. Nothing more may be written. -1: FILE. */
 int bolt_write_end(struct bolt_write *write, uint64_t *size, struct err *err);

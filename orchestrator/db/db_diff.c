@@ -22,7 +22,7 @@ struct comparison {
 	struct object_places places;
 	struct diff_count *counts; /* indexed by place number */
 	struct diff_options options;
-	struct changed_key *names; /* a max-heap by key */
+	struct changed_key *names; /* room for twice options.names */
 	size_t name_count;
 	struct db_diff diff;
 };
@@ -34,42 +34,14 @@ static int compare_by_key(const void *left, const void *right)
 	return bolt_compare(a->key, b->key);
 }
 
-static void swap_names(struct changed_key *a, struct changed_key *b)
+/* Sorts the names, and keeps those with the lowest keys. */
+static void drop_highest_names(struct comparison *r)
 {
-	struct changed_key kept = *a;
-
-	*a = *b;
-	*b = kept;
-}
-
-static void sift_down(struct changed_key *heap, size_t count)
-{
-	for (size_t i = 0, child; (child = 2 * i + 1) < count; i = child) {
-		if (child + 1 < count && compare_by_key(&heap[child], &heap[child + 1]) < 0)
-			child++;
-		if (compare_by_key(&heap[i], &heap[child]) >= 0)
-			break;
-		swap_names(&heap[i], &heap[child]);
-	}
-}
-
-/* Names arrive unsorted; the heap keeps those with the lowest keys. */
-static void keep_name(struct comparison *r, const struct changed_key *name)
-{
-	struct changed_key *heap = r->names;
-
-	if (r->name_count < r->options.names) {
-		size_t i = r->name_count++;
-		heap[i] = *name;
-		for (; i && compare_by_key(&heap[(i - 1) / 2], &heap[i]) < 0; i = (i - 1) / 2)
-			swap_names(&heap[(i - 1) / 2], &heap[i]);
+	qsort(r->names, r->name_count, sizeof(*r->names), compare_by_key);
+	if (r->name_count <= r->options.names)
 		return;
-	}
-	r->diff.names_left_out++;
-	if (r->options.names && compare_by_key(name, heap) < 0) {
-		*heap = *name;
-		sift_down(heap, r->name_count);
-	}
+	r->diff.names_left_out += r->name_count - r->options.names;
+	r->name_count = r->options.names;
 }
 
 static void add_change(struct comparison *r, struct bolt_slice key, enum diff_change change)
@@ -89,7 +61,9 @@ static void add_change(struct comparison *r, struct bolt_slice key, enum diff_ch
 	else
 		(self_changing ? r->counts[i].self_changing : r->counts[i].count)[change]++;
 	if (r->options.names && (!self_changing || r->options.also_self_changing))
-		keep_name(r, &(struct changed_key){ key, name.name, change, i });
+		r->names[r->name_count++] = (struct changed_key){ key, name.name, change, i };
+	if (r->name_count && r->name_count == 2 * r->options.names)
+		drop_highest_names(r);
 }
 
 static int compare_key(void *arg, const struct etcd_kv *kv, struct err *err)
@@ -120,8 +94,7 @@ struct sorted_count {
 
 static int compare_by_place(const void *left, const void *right)
 {
-	const struct diff_count *a = &((const struct sorted_count *)left)->count,
-				*b = &((const struct sorted_count *)right)->count;
+	const struct diff_count *a = left, *b = right; /* the first member of a sorted_count */
 	int order = strcmp(a->resource, b->resource);
 
 	return order ? order : strcmp(a->namespace_, b->namespace_);
@@ -152,7 +125,7 @@ static void copy_names(struct comparison *r, const size_t moved[])
 {
 	struct db_diff *d = &r->diff;
 
-	qsort(r->names, r->name_count, sizeof(*r->names), compare_by_key);
+	drop_highest_names(r);
 	d->names = arena_alloc(d->arena, (r->name_count + 1) * sizeof(*d->names));
 	d->name_count = r->name_count;
 	for (size_t i = 0; i < r->name_count; i++) {
@@ -190,7 +163,7 @@ int db_diff_read(struct etcd_db *from, struct etcd_db *to, const struct diff_opt
 		r.options.names = DIFF_NAMES_MAX;
 	r.places = object_places_new(arena, DIFF_PLACES_MAX);
 	r.counts = mem_zalloc(DIFF_PLACES_MAX * sizeof(*r.counts));
-	r.names = mem_alloc(r.options.names * sizeof(*r.names));
+	r.names = mem_alloc(2 * r.options.names * sizeof(*r.names));
 	int failed = compare_databases(&r, from, to, err);
 	if (failed) {
 		arena_free(arena);

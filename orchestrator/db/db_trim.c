@@ -3,6 +3,8 @@
 #include "base/mem.h"
 #include "db/bolt_write.h"
 
+static const char *const marks[] = { "finishedCompactRev", "scheduledCompactRev" };
+
 struct trim {
 	struct bolt_write *write;
 	const struct etcd_keys *keys;
@@ -34,21 +36,14 @@ static int copy_key(struct trim *t, const struct bolt_entry *entry, struct err *
 
 /*
  * Keys must be written in order, so this writes the compaction marks that sort at or before `key`
- * (NULL: all that remain). Sets *replaced if `key` is itself a mark.
+ * (NULL: all that remain).
  */
-static int write_marks(struct trim *t, const struct bolt_slice *key, bool *replaced,
-		       struct err *err)
+static int write_marks(struct trim *t, const struct bolt_slice *key, struct err *err)
 {
-	static const char *const names[] = { "finishedCompactRev", "scheduledCompactRev" };
-
-	*replaced = false;
-	while (t->marks < sizeof(names) / sizeof(names[0])) {
-		struct bolt_slice name = { (const uint8_t *)names[t->marks],
-					   strlen(names[t->marks]) };
-		int order = key ? bolt_compare(name, *key) : -1;
-		if (order > 0)
+	while (t->marks < sizeof(marks) / sizeof(marks[0])) {
+		struct bolt_slice name = bolt_text(marks[t->marks]);
+		if (key && bolt_compare(name, *key) > 0)
 			return 0;
-		*replaced = order == 0;
 		t->marks++;
 		if (bolt_write_entry(t->write, name,
 				     (struct bolt_slice){ t->compacted, BOLT_REVISION }, err))
@@ -59,24 +54,22 @@ static int write_marks(struct trim *t, const struct bolt_slice *key, bool *repla
 
 static int copy_meta(struct trim *t, const struct bolt_entry *entry, struct err *err)
 {
-	bool replaced;
-
-	if (write_marks(t, &entry->key, &replaced, err))
+	if (write_marks(t, &entry->key, err))
 		return -1;
-	return replaced ? 0 : write_entry(t, entry, err);
+	return bolt_is(entry->key, marks[0]) || bolt_is(entry->key, marks[1])
+		       ? 0
+		       : write_entry(t, entry, err);
 }
 
 static int end_bucket(struct trim *t, struct err *err)
 {
-	bool ignored;
-
 	/*
 	 * The last entry carries the newest revision and counts towards HashKV. Keep it even if it
 	 * is a tombstone, as etcd does since 3.5.
 	 */
 	if (bolt_is(t->bucket, "key") && t->last.key.len && !t->last_written)
 		return write_entry(t, &t->last, err);
-	return bolt_is(t->bucket, "meta") ? write_marks(t, NULL, &ignored, err) : 0;
+	return bolt_is(t->bucket, "meta") ? write_marks(t, NULL, err) : 0;
 }
 
 static int copy_entry(void *arg, const struct bolt_entry *entry, struct err *err)

@@ -259,8 +259,7 @@ uint64_t etcd_keys_named(const struct etcd_keys *keys)
 {
 	struct etcd_kv mark;
 
-	return keys->live -
-	       etcd_keys_find(keys, (struct bolt_slice){ (const uint8_t *)"", 0 }, &mark);
+	return keys->live - etcd_keys_find(keys, bolt_text(""), &mark);
 }
 
 /* Compares offsets and no keys: the other entry may be far away on a disk. */

@@ -32,8 +32,7 @@ static struct bolt_slice current_resource_name(struct bolt_slice resource)
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
 		if (bolt_is(resource, names[i][0]))
-			return (struct bolt_slice){ (const uint8_t *)names[i][1],
-						    strlen(names[i][1]) };
+			return bolt_text(names[i][1]);
 	return resource;
 }
 
@@ -172,38 +171,22 @@ void object_places_release(struct object_places *places)
 	*places = (struct object_places){ .arena = NULL };
 }
 
-static char *copy_word_to_arena(struct arena *arena, struct bolt_slice name)
-{
-	size_t len = name.len < OBJECT_WORD_SHOWN ? name.len : OBJECT_WORD_SHOWN;
-
-	return arena_strndup(arena, len ? (const char *)name.data : "", len);
-}
-
-static bool is_same_word(const char *text, struct bolt_slice name)
-{
-	size_t len = name.len < OBJECT_WORD_SHOWN ? name.len : OBJECT_WORD_SHOWN;
-
-	if (!len)
-		return !*text;
-	/* the copy ended at a NUL, if the name has one */
-	return strlen(text) == strnlen((const char *)name.data, len) &&
-	       !memcmp(text, name.data, strlen(text));
-}
-
 size_t object_places_number(struct object_places *p, const char *resource, struct bolt_slice space)
 {
+	char word[OBJECT_WORD_SHOWN + 1];
 	uint32_t hash = crc32c(crc32c(0, resource, strlen(resource)), space.data, space.len);
 	size_t size = 2 * p->max, i = hash % size;
 
+	copy_word(space, word);
 	for (; p->index[i]; i = i + 1 == size ? 0 : i + 1) {
 		const struct object_place *place = &p->list[p->index[i] - 1];
-		if (!strcmp(place->resource, resource) && is_same_word(place->namespace_, space))
+		if (!strcmp(place->resource, resource) && !strcmp(place->namespace_, word))
 			return p->index[i] - 1u;
 	}
 	if (p->count == p->max)
 		return p->max;
 	p->index[i] = (uint16_t)(p->count + 1);
 	p->list[p->count] = (struct object_place){ arena_strdup(p->arena, resource),
-						   copy_word_to_arena(p->arena, space) };
+						   arena_strdup(p->arena, word) };
 	return p->count++;
 }

@@ -3,7 +3,6 @@
 #include "base/base64.h"
 #include "base/digest.h"
 
-#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 

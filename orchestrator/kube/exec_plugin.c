@@ -46,13 +46,12 @@ static const char *const *make_environment(struct arena *arena, const struct kub
 	struct err ignored = ERR_INIT;
 	struct tree *map = tree_map(arena), *spec = tree_map(arena);
 	const struct tree *env = tree_get(c->exec, "env");
-	const char *cluster = tree_string(c->exec, "provideClusterInfo");
 	const char **changes = arena_alloc(arena, (tree_count(env) + 2) * sizeof(*changes));
 	size_t n = 0;
 
 	tree_set_string(arena, map, "kind", "ExecCredential");
 	tree_set_string(arena, map, "apiVersion", tree_string(c->exec, "apiVersion"));
-	if (text_same(cluster, "true"))
+	if (text_same(tree_string(c->exec, "provideClusterInfo"), "true"))
 		tree_set(arena, spec, "cluster", describe_cluster(arena, c));
 	tree_set_bool(arena, spec, "interactive", interactive);
 	tree_set(arena, map, "spec", spec);

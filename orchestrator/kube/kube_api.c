@@ -156,11 +156,9 @@ const char *kube_node_address(struct kube *kube, struct arena *arena, const char
 	}
 	const struct tree *object = kube_get(kube, arena, path, deadline, err);
 	for (const struct tree *at = tree_first(tree_get(object, "status"), "addresses"); at;
-	     at = at->next) {
-		const char *type = tree_string(at, "type");
-		if (type && strcmp(type, "InternalIP") == 0 && tree_string(at, "address"))
+	     at = at->next)
+		if (text_same(tree_string(at, "type"), "InternalIP") && tree_string(at, "address"))
 			return tree_string(at, "address");
-	}
 	if (object)
 		err_set(err, ERR_KUBE, "node %s has no InternalIP", node);
 	return NULL;

@@ -69,13 +69,9 @@ static int add_files(struct files *files, const char *path, struct err *err)
 		scoped(mem) char *own = mem_printf("%s/.kube/config", home ? home : "");
 		return add_file(files, own, false, err);
 	}
-	while (*list) {
-		size_t len = strcspn(list, ":");
-		scoped(mem) char *one = mem_printf("%.*s", (int)len, list);
-		if (len && add_file(files, one, false, err))
+	for (char *rest = arena_strdup(files->arena, list), *one; (one = strsep(&rest, ":"));)
+		if (*one && add_file(files, one, false, err))
 			return -1;
-		list += len + (list[len] == ':');
-	}
 	return 0;
 }
 
@@ -119,8 +115,7 @@ static const struct tree *find_entry(const struct files *files, const char *list
 
 	for (size_t i = 0; name && !found && i < files->count; i++) {
 		for (const struct tree *at = tree_first(files->trees[i], list); at; at = at->next) {
-			const char *called = tree_string(at, "name");
-			if (!called || strcmp(called, name) != 0)
+			if (!text_same(tree_string(at, "name"), name))
 				continue;
 			if (found) {
 				err_set(err, ERR_CONFIG, "%s has two entries for %s \"%s\"",

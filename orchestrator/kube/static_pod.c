@@ -3,9 +3,7 @@
 
 #include "kube/static_pod_check.h"
 
-#include <stdio.h>
 #include <string.h>
-#include <strings.h>
 
 enum { IMAGE_ID_LONGEST = 1024 };
 
@@ -17,9 +15,10 @@ struct pod {
 
 static const struct tree *find_container(const struct tree *tree, const char *name)
 {
-	const struct tree *containers = tree_at(tree, "spec", "containers", NULL), *found = NULL;
+	const struct tree *found = NULL;
 
-	for (const struct tree *at = containers ? containers->first : NULL; at; at = at->next)
+	for (const struct tree *at = tree_first(tree_get(tree, "spec"), "containers"); at;
+	     at = at->next)
 		if (text_same(tree_string(at, "name"), name))
 			found = at;
 	return found;
@@ -32,11 +31,9 @@ bool static_pod_has_container(const struct tree *pod, const char *container)
 
 static const struct tree *find_host_path(const struct pod *pod, const char *volume)
 {
-	for (const struct tree *at = tree_first(pod->spec, "volumes"); at; at = at->next) {
-		const char *name = tree_string(at, "name");
-		if (name && volume && strcmp(name, volume) == 0)
+	for (const struct tree *at = tree_first(pod->spec, "volumes"); volume && at; at = at->next)
+		if (text_same(tree_string(at, "name"), volume))
 			return tree_at(at, "hostPath", "path", NULL);
-	}
 	return NULL;
 }
 

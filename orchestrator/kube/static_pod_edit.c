@@ -125,51 +125,32 @@ static int write_quoted(const char *value, struct buf *out, struct err *err)
 	return buf_adds(out, "\"") ? err_set(err, ERR_CONFIG, "an annotation is too long") : 0;
 }
 
-static bool same_tree(const struct tree *a, const struct tree *b)
+static const struct tree *skip_key(const struct tree *at, const char *key)
+{
+	return key && at && text_same(at->key, key) ? at->next : at;
+}
+
+/* Whether both are equal, apart from their children called `except` (may be NULL). */
+static bool same_tree(const struct tree *a, const struct tree *b, const char *except)
 {
 	if (a->kind != b->kind || !text_same(a->key, b->key) || !text_same(a->text, b->text))
 		return false; /* never reached: we know no text for which the edit changes more */
-	for (a = a->first, b = b->first; a && b; a = a->next, b = b->next)
-		if (!same_tree(a, b))
+	for (a = skip_key(a->first, except), b = skip_key(b->first, except); a && b;
+	     a = skip_key(a->next, except), b = skip_key(b->next, except))
+		if (!same_tree(a, b, NULL))
 			return false; /* never reached, as above */
 	return a == b;                /* both ended */
 }
 
-/* A copy of a map without one key. */
-static const struct tree *copy_without_key(struct arena *arena, const struct tree *map,
-					   const char *key)
-{
-	struct tree *copy = arena_alloc(arena, sizeof(*copy)), **end = &copy->first;
-
-	*copy = *map;
-	copy->first = copy->next = NULL;
-	for (const struct tree *at = map->first; at; at = at->next) {
-		if (strcmp(at->key, key) == 0)
-			continue;
-		*end = arena_alloc(arena, sizeof(**end));
-		**end = *at;
-		(*end)->next = NULL;
-		end = &(*end)->next;
-	}
-	return copy;
-}
-
 /* Whether the two pods are equal except for one annotation. */
-static bool differs_only_in(struct arena *arena, const struct tree *old, const struct tree *now,
-			    const char *key)
+static bool differs_only_in(const struct tree *old, const struct tree *now, const char *key)
 {
 	const struct tree *was = tree_at(old, "metadata", "annotations", NULL);
 	const struct tree *is = tree_at(now, "metadata", "annotations", NULL);
-	const struct tree *meta = tree_get(old, "metadata"), *meta_now = tree_get(now, "metadata");
 
-	if (was && !same_tree(copy_without_key(arena, was, key), copy_without_key(arena, is, key)))
-		return false; /* never reached, as above */
-	if (!was && tree_count(is) != 1)
-		return false; /* never reached, as above */
-	return same_tree(copy_without_key(arena, meta, "annotations"),
-			 copy_without_key(arena, meta_now, "annotations")) &&
-	       same_tree(copy_without_key(arena, old, "metadata"),
-			 copy_without_key(arena, now, "metadata"));
+	return (was ? same_tree(was, is, key) : tree_count(is) == 1) &&
+	       same_tree(tree_get(old, "metadata"), tree_get(now, "metadata"), "annotations") &&
+	       same_tree(old, now, "metadata");
 }
 
 static int check_edited(struct arena *arena, const struct tree *old, const struct buf *out,
@@ -180,7 +161,7 @@ static int check_edited(struct arena *arena, const struct tree *old, const struc
 	if (!pod)
 		return err_in(err, "after adding an annotation");
 	if (!text_same(tree_text(tree_at(pod, "metadata", "annotations", key, NULL)), value) ||
-	    !differs_only_in(arena, old, pod, key))
+	    !differs_only_in(old, pod, key))
 		return err_set(err, ERR_CONFIG,
 			       "cannot add an annotation: the manifest's layout is not supported");
 	return 0;

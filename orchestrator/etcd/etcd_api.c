@@ -40,7 +40,12 @@ static int read_pems(struct etcd_client *client, const struct member *member, ui
 	for (size_t i = 0; i < 3; i++)
 		if (!files[i].path)
 			return err_set(err, ERR_CONFIG, "etcd has no %s", flags[i]);
-	return node_read_texts(client->node, files, 3, deadline, err);
+	if (node_read_texts(client->node, files, 3, deadline, err))
+		return -1;
+	if (certificate_fingerprints(buf_str(&client->pems.ca), client->pems.ca.len,
+				     client->fingerprints))
+		return err_set(err, ERR_CONFIG, "%s contains no certificate", member->ca_file);
+	return 0;
 }
 
 struct etcd_client *etcd_client_new(struct node *node, const struct member *member,
@@ -52,20 +57,10 @@ struct etcd_client *etcd_client_new(struct node *node, const struct member *memb
 	client->pems.ca = (struct buf)BUF_INIT(PEM_MAX);
 	client->pems.cert = (struct buf)BUF_INIT(PEM_MAX);
 	client->pems.key = (struct buf)BUF_SECRET(PEM_MAX);
-	if (set_client_url(client, member->client_url ? member->client_url : member->listen_client,
-			   err))
-		goto failed;
-	if (strncmp(client->url, "https://", 8) != 0)
+	if (!set_client_url(client, member->client_url ? member->client_url : member->listen_client,
+			    err) &&
+	    (strncmp(client->url, "https://", 8) != 0 || !read_pems(client, member, deadline, err)))
 		return client;
-	if (read_pems(client, member, deadline, err))
-		goto failed;
-	if (certificate_fingerprints(buf_str(&client->pems.ca), client->pems.ca.len,
-				     client->fingerprints)) {
-		err_set(err, ERR_CONFIG, "%s contains no certificate", member->ca_file);
-		goto failed;
-	}
-	return client;
-failed:
 	etcd_client_free(client);
 	return NULL;
 }

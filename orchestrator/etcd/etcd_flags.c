@@ -5,29 +5,19 @@
 /* In bytes; large enough that etcd starts on a database that had reached its quota. */
 static const uint64_t QUOTA_MIN = 8ull << 30;
 
-struct pair {
-	const char *flag, *value;
-};
-
 static bool is_tls(const char *url)
 {
 	return strncmp(url, "https://", 8) == 0;
-}
-
-static size_t add_flags(struct arena *arena, const struct pair pairs[], size_t count,
-			const char *out[], size_t at)
-{
-	for (size_t i = 0; i < count; i++)
-		if (pairs[i].value)
-			out[at++] = arena_printf(arena, "--%s=%s", pairs[i].flag, pairs[i].value);
-	return at;
 }
 
 size_t etcd_flags(struct arena *arena, const struct member *m, const struct etcd_scratch *scratch,
 		  const char *out[ETCD_FLAGS_MAX])
 {
 	uint64_t quota = 2 * scratch->db_size > QUOTA_MIN ? 2 * scratch->db_size : QUOTA_MIN;
-	const struct pair common[] = {
+	const bool clients = is_tls(m->client_url), peers = is_tls(m->peer_url);
+	const struct {
+		const char *flag, *value; /* NULL: the flag is left out */
+	} pairs[] = {
 		{ "logger", "zap" },
 		{ "log-level", "warn" },
 		{ "initial-cluster-state", "new" },
@@ -41,25 +31,21 @@ size_t etcd_flags(struct arena *arena, const struct member *m, const struct etcd
 		{ "initial-cluster", scratch->initial_cluster },
 		{ "initial-cluster-token", scratch->token },
 		{ "quota-backend-bytes", arena_printf(arena, "%llu", (unsigned long long)quota) },
+		{ "client-cert-auth", clients ? "true" : NULL },
+		{ "trusted-ca-file", clients ? m->ca_file : NULL },
+		{ "cert-file", clients ? m->cert_file : NULL },
+		{ "key-file", clients ? m->key_file : NULL },
+		{ "peer-client-cert-auth", peers ? "true" : NULL },
+		{ "peer-trusted-ca-file", peers ? m->peer_ca_file : NULL },
+		{ "peer-cert-file", peers ? m->peer_cert_file : NULL },
+		{ "peer-key-file", peers ? m->peer_key_file : NULL },
 	};
-	const struct pair clients[] = {
-		{ "client-cert-auth", "true" },
-		{ "trusted-ca-file", m->ca_file },
-		{ "cert-file", m->cert_file },
-		{ "key-file", m->key_file },
-	};
-	const struct pair peers[] = {
-		{ "peer-client-cert-auth", "true" },
-		{ "peer-trusted-ca-file", m->peer_ca_file },
-		{ "peer-cert-file", m->peer_cert_file },
-		{ "peer-key-file", m->peer_key_file },
-	};
-	size_t count = add_flags(arena, common, sizeof(common) / sizeof(common[0]), out, 0);
+	size_t count = 0;
 
-	if (is_tls(m->client_url))
-		count = add_flags(arena, clients, 4, out, count);
-	if (is_tls(m->peer_url))
-		count = add_flags(arena, peers, 4, out, count);
+	for (size_t i = 0; i < sizeof(pairs) / sizeof(pairs[0]); i++)
+		if (pairs[i].value)
+			out[count++] =
+				arena_printf(arena, "--%s=%s", pairs[i].flag, pairs[i].value);
 	out[count] = NULL;
 	return count;
 }

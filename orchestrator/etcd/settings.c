@@ -58,13 +58,8 @@ struct settings settings_new(struct arena *arena, const char *source, const char
  */
 static bool is_cumulative(const char *flag)
 {
-	static const char *const flags[] = { "etcd-servers", "etcd-servers-overrides",
-					     "feature-gates", "runtime-config" };
-
-	for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++)
-		if (strcmp(flag, flags[i]) == 0)
-			return true;
-	return false;
+	return text_among(flag,
+			  " etcd-servers etcd-servers-overrides feature-gates runtime-config ");
 }
 
 /* The value of --flag=value or --flag value at this word; NULL if the word is another flag. */
@@ -175,12 +170,9 @@ static bool has_gate(struct arena *arena, const char *gates, const char *wanted)
 	const size_t name = strlen(wanted);
 	bool on = false;
 
-	for (const char *at = gates ? gates : ""; *at;) {
-		size_t len = strcspn(at, ",");
-		if (len > name && at[name] == '=' && strncmp(at, wanted, name) == 0)
-			on = settings_is_true(arena_strndup(arena, at + name + 1, len - name - 1));
-		at += len + (at[len] == ',');
-	}
+	for (char *rest = arena_strdup(arena, gates), *gate; (gate = strsep(&rest, ","));)
+		if (strncmp(gate, wanted, name) == 0 && gate[name] == '=')
+			on = settings_is_true(gate + name + 1);
 	return on;
 }
 

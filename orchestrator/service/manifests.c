@@ -66,13 +66,9 @@ int manifests_check(struct node *node, uint64_t deadline, struct err *err)
 
 	if (node_run(node, argv(SH(other_manifests), MANIFESTS), deadline, &names, err))
 		return -1;
-	for (const char *at = buf_str(&names); *at;) {
-		size_t len = strcspn(at, "\n");
-		scoped(mem) char *name = mem_printf("%.*s", (int)len, at);
-		if (check_file(node, name, deadline, err))
+	for (char *rest = names.data; rest && *rest;)
+		if (check_file(node, strsep(&rest, "\n"), deadline, err))
 			return -1;
-		at += len + (at[len] == '\n');
-	}
 	return 0;
 }
 
@@ -83,8 +79,7 @@ static bool is_unchanged(const struct buf *before, const struct buf *now)
 	scoped(buf) struct buf marked = BUF_INIT(2 * MANIFEST_MAX);
 	struct err ignored = ERR_INIT;
 	const struct tree *tree = yaml_parse(arena, buf_str(now), now->len, MANIFEST_MAX, &ignored);
-	const char *run = tree_text(
-		tree ? tree_at(tree, "metadata", "annotations", RUN_ANNOTATION, NULL) : NULL);
+	const char *run = tree_text(tree_at(tree, "metadata", "annotations", RUN_ANNOTATION, NULL));
 
 	if (buf_same(before, now))
 		return true;

@@ -6,7 +6,6 @@
 #include "service/probe.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #define ANNOTATED "annotated"
 

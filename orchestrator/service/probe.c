@@ -200,37 +200,20 @@ int probe_listening(struct node *node, const char *address, const unsigned wante
 	return 0;
 }
 
-/* *out: the directory itself, or the nearest one above it that exists. */
-static int find_existing_dir(struct node *node, const char *path, uint64_t deadline, char **out,
-			     struct err *err)
+/* *out: one column of df, in bytes.  Cuts `path` to the nearest directory that exists. */
+static int ask_df(struct node *node, char *path, const char *column, uint64_t deadline,
+		  uint64_t *out, struct err *err)
 {
-	char *directory = mem_strdup(path);
-	bool found = false;
+	scoped(buf) struct buf text = BUF_INIT(4096);
 
-	for (;;) {
-		if (node_exists(node, directory, deadline, &found, err)) {
-			free(directory);
+	for (bool found;;) {
+		if (node_exists(node, path, deadline, &found, err))
 			return -1;
-		}
-		char *slash = strrchr(directory, '/');
-		if (found || !slash || slash == directory)
+		char *slash = strrchr(path, '/');
+		if (found || !slash || slash == path)
 			break;
 		*slash = '\0';
 	}
-	*out = directory;
-	return 0;
-}
-
-/* *out: one column of df, in bytes.  *there: the directory that was measured; the caller frees it. */
-static int ask_df(struct node *node, const char *directory, const char *column, uint64_t deadline,
-		  char **there, uint64_t *out, struct err *err)
-{
-	scoped(buf) struct buf text = BUF_INIT(4096);
-	char *path = NULL;
-
-	if (find_existing_dir(node, directory, deadline, &path, err))
-		return -1;
-	*there = path;
 	if (node_run(node, argv("df", "-B1", column, path), deadline, &text, err))
 		return -1;
 	buf_trim(&text);
@@ -245,9 +228,9 @@ static int ask_df(struct node *node, const char *directory, const char *column, 
 int probe_space(struct node *node, const char *directory, uint64_t need, uint64_t deadline,
 		uint64_t *avail, struct err *err)
 {
-	scoped(mem) char *path = NULL;
+	scoped(mem) char *path = mem_strdup(directory);
 
-	if (ask_df(node, directory, "--output=avail", deadline, &path, avail, err))
+	if (ask_df(node, path, "--output=avail", deadline, avail, err))
 		return -1;
 	if (*avail < need) {
 		err_set(err, ERR_REMOTE, "%s has %llu MiB free, but %llu MiB are needed", path,
@@ -262,10 +245,10 @@ int probe_space(struct node *node, const char *directory, uint64_t need, uint64_
 int probe_margin(struct node *node, const char *directory, uint64_t avail, uint64_t need,
 		 uint64_t deadline, struct err *err)
 {
-	scoped(mem) char *path = NULL;
+	scoped(mem) char *path = mem_strdup(directory);
 	uint64_t size;
 
-	if (ask_df(node, directory, "--output=size", deadline, &path, &size, err))
+	if (ask_df(node, path, "--output=size", deadline, &size, err))
 		return -1;
 	if (avail >= need + size / 10)
 		return 0;
@@ -331,7 +314,6 @@ int probe_wal_ids(struct node *node, const char *wal_directory, uint64_t deadlin
 		  uint64_t *member_id, uint64_t *cluster_id, struct err *err)
 {
 	scoped(buf) struct buf head = BUF_INIT(WAL_HEAD);
-
 	int status;
 
 	if (node_try(node, argv(SH(wal_head), wal_directory), deadline, &head, &status, err))

@@ -102,16 +102,14 @@ static int check_path(struct walk *w, const char *path, enum dir_role role, stru
 	args[4 + count] = path;
 	if (node_try(w->node, args, w->deadline, &out, &status, err))
 		return -1;
-	for (const char *at = buf_str(&out); *at;) {
-		const size_t len = strcspn(at, "\n");
-		const char *line = arena_strndup(arena, at, len), *bar = strchr(line, '|');
+	for (char *rest = out.data; rest && *rest;) {
+		const char *line = strsep(&rest, "\n"), *bar = strchr(line, '|');
 		const char *directory = bar && bar[1] == '/' ? bar + 1 : path;
 		const enum dir_role own = role_of(w, directory, path, role);
 		bool is_link = false;
 		if (probe_parse_safe(line, own, &is_link, err) ||
 		    (is_link && check_link(w, directory, own, err)))
 			return -1;
-		at += len + (at[len] == '\n');
 	}
 	return 0;
 }

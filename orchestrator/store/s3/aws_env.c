@@ -293,7 +293,6 @@ int aws_env_read(const struct store_s3_settings *flags, int cancel_fd, struct aw
 
 void aws_env_release(struct aws_env *env)
 {
-	if (env->arena)
-		arena_wipe(env->arena);
+	arena_wipe(env->arena);
 	*env = (struct aws_env){ .arena = NULL };
 }

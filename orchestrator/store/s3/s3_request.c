@@ -215,29 +215,23 @@ static int send_once(struct attempt *a, struct err *err)
 }
 
 /* Returns 0 for any HTTP status. */
-static int try_once(const struct s3 *s3, const struct s3_call *call, const char *sha256,
-		    struct s3_answer *answer, bool *begun, struct err *err)
+static int try_once(struct attempt *a, struct err *err)
 {
-	struct attempt a = { .s3 = s3,
-			     .call = call,
-			     .answer = answer,
-			     .sha256 = sha256,
-			     .arena = arena_new(),
-			     .path = BUF_INIT(URL_MAX),
-			     .url = BUF_INIT(URL_MAX) };
+	struct s3_answer *answer = a->answer;
 
+	a->arena = arena_new();
+	a->path = a->url = (struct buf)BUF_INIT(URL_MAX);
 	http_answer_release(&answer->http);
 	answer->http = (struct http_answer){ .status = 0 };
 	answer->refusal = (struct s3_refusal){ .code = "" };
-	int failed = send_once(&a, err);
+	int failed = send_once(a, err);
 	if (!failed && answer->http.status >= 300)
 		s3_xml_error(answer->http.body.data, answer->http.body.len, &answer->refusal);
-	log_at(6, "s3: %s %s: %ld %s", call->method, buf_str(&a.url),
+	log_at(6, "s3: %s %s: %ld %s", a->call->method, buf_str(&a->url),
 	       failed ? 0 : answer->http.status, failed ? err->text : answer->refusal.code);
-	*begun = a.begun;
-	buf_release(&a.path);
-	buf_release(&a.url);
-	arena_wipe(a.arena);
+	buf_release(&a->path);
+	buf_release(&a->url);
+	arena_wipe(a->arena);
 	if (failed)
 		answer->http.status = 0;
 	return failed;
@@ -276,7 +270,7 @@ int s3_do(const struct s3 *s3, const struct s3_call *call, struct s3_answer *ans
 	  struct err *err)
 {
 	char sha256[SHA256_TEXT];
-	bool begun = false;
+	struct attempt a = { s3, call, answer, .sha256 = sha256 };
 
 	*answer = (struct s3_answer){ .sent = 0 };
 	for (size_t i = 0; i < S3_HEADERS; i++)
@@ -284,8 +278,8 @@ int s3_do(const struct s3 *s3, const struct s3_call *call, struct s3_answer *ans
 	digest_sha256_hex(call->body ? call->body : "", call->body_len, sha256);
 	for (;;) {
 		answer->sent++;
-		int failed = try_once(s3, call, sha256, answer, &begun, err);
-		bool again = failed ? answer->http.broken && !begun : may_retry_status(answer);
+		int failed = try_once(&a, err);
+		bool again = failed ? answer->http.broken && !a.begun : may_retry_status(answer);
 		answer->broken |= failed && answer->http.broken;
 		if (!failed && answer->http.status >= 200 && answer->http.status < 300) {
 			if (answer->sent > 1)
@@ -299,7 +293,7 @@ int s3_do(const struct s3 *s3, const struct s3_call *call, struct s3_answer *ans
 		}
 		if (!failed)
 			return s3_set_refusal_error(s3, call, answer, err);
-		if (begun && !answer->http.broken && err->code != ERR_TIMEOUT &&
+		if (a.begun && !answer->http.broken && err->code != ERR_TIMEOUT &&
 		    err->code != ERR_CANCELLED)
 			return -1; /* the error of on_body */
 		return err_in(err, "s3://%s/%.300s: %s", s3->bucket, call->key ? call->key : "",
@@ -337,14 +331,6 @@ static int set_forbidden_error(const struct s3 *s3, const char *where, const cha
 			"the credentials came from %.100s: check that the secret key matches the "
 			"key id and has access to the bucket",
 			s3->env.keys_from);
-}
-
-static int set_region_error(const struct s3 *s3, const char *where, const char *reason,
-			    const char *region, struct err *err)
-{
-	err_set(err, ERR_STORE, "%s: %s: the bucket is in region %.63s, not in %s", where, reason,
-		region, s3->env.region);
-	return err_hint(err, "set AWS_REGION=%.63s, or --s3-region", region);
 }
 
 static int set_status_error(const struct s3 *s3, long status, const char *where, const char *reason,
@@ -390,12 +376,15 @@ int s3_set_refusal_error(const struct s3 *s3, const struct s3_call *call,
 
 	id = *id ? id : *refusal->request_id ? refusal->request_id : "none";
 	if (*region && strcmp(region, s3->env.region) != 0 &&
-	    ((status >= 300 && status < 400) || status == 400 || status == 403))
-		set_region_error(s3, where, reason, region, err);
-	else if (status == 403)
+	    ((status >= 300 && status < 400) || status == 400 || status == 403)) {
+		err_set(err, ERR_STORE, "%s: %s: the bucket is in region %.63s, not in %s", where,
+			reason, region, s3->env.region);
+		err_hint(err, "set AWS_REGION=%.63s, or --s3-region", region);
+	} else if (status == 403) {
 		set_forbidden_error(s3, where, reason, id, answer, err);
-	else
+	} else {
 		set_status_error(s3, status, where, reason, refusal, err);
+	}
 	err->lasts = status >= 300 && !may_retry_status(answer) && !is_transient(refusal->code);
 	return -1;
 }

@@ -24,8 +24,9 @@ struct reader {
 	bool stopped;
 };
 
-static void stop_parser(struct reader *r)
+static void stop_parser(struct reader *r, const char *why)
 {
+	err_set(r->err, ERR_STORE, "%s", why);
 	r->stopped = true;
 	XML_StopParser(r->parser, XML_FALSE);
 }
@@ -39,8 +40,7 @@ static void XMLCALL on_start(void *arg, const XML_Char *name, const XML_Char **a
 		return;
 	buf_clear(&r->text);
 	if (r->depth == DEPTH_MAX || r->elements++ == ELEMENTS_MAX) {
-		err_set(r->err, ERR_STORE, "the XML response is too deep or too long");
-		stop_parser(r);
+		stop_parser(r, "the XML response is too deep or too long");
 		return;
 	}
 	struct tree *element = tree_map(r->arena);
@@ -67,20 +67,15 @@ static void XMLCALL on_text(void *arg, const XML_Char *text, int len)
 {
 	struct reader *r = arg;
 
-	if (r->stopped || !buf_add(&r->text, text, (size_t)len))
-		return;
-	err_set(r->err, ERR_STORE, "a value in the XML response is too long");
-	stop_parser(r);
+	if (!r->stopped && buf_add(&r->text, text, (size_t)len))
+		stop_parser(r, "a value in the XML response is too long");
 }
 
 static void XMLCALL on_doctype(void *arg, const XML_Char *name, const XML_Char *system,
 			       const XML_Char *public, int internal)
 {
-	struct reader *r = arg;
-
 	(void)name, (void)system, (void)public, (void)internal;
-	err_set(r->err, ERR_STORE, "the XML response has a document type, which S3 never sends");
-	stop_parser(r);
+	stop_parser(arg, "the XML response has a document type, which S3 never sends");
 }
 
 /*

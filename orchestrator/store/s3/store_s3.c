@@ -51,10 +51,10 @@ static void *store_s3_open(const char *url, const struct store_settings *setting
 		err_set(err, ERR_USAGE, "\"%.200s\" is not s3://bucket/prefix", url);
 		return NULL;
 	}
-	const char *bucket = url + 5, *slash = strchr(bucket, '/');
-	scoped(mem) char *name =
-		slash ? mem_printf("%.*s", (int)(slash - bucket), bucket) : mem_strdup(bucket);
-	scoped(mem) char *prefix = mem_strdup(slash ? slash + 1 : "");
+	scoped(mem) char *name = mem_strdup(url + 5);
+	char *prefix = name + strcspn(name, "/");
+	if (*prefix)
+		*prefix++ = '\0';
 	size_t len = strlen(prefix);
 	while (len && prefix[len - 1] == '/')
 		prefix[--len] = '\0';
@@ -160,6 +160,7 @@ struct download {
 	struct sink *to;
 	uint64_t got, size;
 	bool size_known;
+	bool started;     /* the body of the current response */
 	bool sink_failed; /* pass its error on as it is */
 	char etag[256];
 };
@@ -182,20 +183,14 @@ static int check_first_piece(struct download *d, const struct http_requested_hea
 	return 0;
 }
 
-struct answer_body {
-	struct download *d;
-	bool started;
-};
-
 static int receive_piece(void *arg, const struct http_requested_header *headers, const void *data,
 			 size_t len, struct err *err)
 {
-	struct answer_body *body = arg;
-	struct download *d = body->d;
+	struct download *d = arg;
 
-	if (!body->started && check_first_piece(d, headers, err))
+	if (!d->started && check_first_piece(d, headers, err))
 		return -1;
-	body->started = true;
+	d->started = true;
 	if (len > d->size - d->got)
 		return err_set(err, ERR_STORE, "the server sent more bytes than it had announced");
 	d->got += len;
@@ -210,16 +205,16 @@ static int get_rest(const struct store_s3 *store, const char *key, struct downlo
 	scoped(mem) char *range = mem_printf("Range: bytes=%llu-", (unsigned long long)d->got);
 	scoped(mem) char *match = mem_printf("If-Match: %s", d->etag);
 	const char *const headers[] = { range, match, NULL };
-	struct answer_body body = { .d = d };
 	struct s3_call call = { .method = "GET",
 				.key = key,
 				.headers = d->size_known ? headers : NULL,
 				.on_body = receive_piece,
-				.arg = &body };
+				.arg = d };
 	scoped(s3_answer) struct s3_answer answer;
 
+	d->started = false;
 	if (!s3_do(&store->s3, &call, &answer, err)) {
-		if (!body.started && check_first_piece(d, answer.headers, err))
+		if (!d->started && check_first_piece(d, answer.headers, err))
 			return err_in(err, "s3://%s/%s", store->s3.bucket, key);
 		return 0;
 	}

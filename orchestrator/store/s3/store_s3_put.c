@@ -19,8 +19,6 @@ enum { SLOTS = S3_PARTS_AT_ONCE + 1, PARTS_MAX = 10000 };
 enum { CLEANUP_MS = 10 * 1000, CLEANUP_ATTEMPTS = 3, HEADERS_MAX = 8 };
 enum { BODY_MAX = PARTS_MAX * (6 * S3_ETAG_SIZE + 100) };
 
-struct s3_put;
-
 struct part {
 	struct s3_put *put;
 	pthread_t thread;
@@ -134,7 +132,7 @@ void *store_s3_put_begin(void *impl, const char *name, bool replaces, struct err
 	put->s3 = store->s3;
 	put->s3.stopped = &put->stopped;
 	put->arena = arena_new();
-	put->key = store_s3_key(store, name);
+	put->key = arena_printf(put->arena, "%s%s", store->prefix, name);
 	random_bytes(id, sizeof(id));
 	digest_hex(id, sizeof(id), put->id);
 	put->replaces = replaces;
@@ -253,7 +251,7 @@ static int join_part(struct s3_put *put, struct part *part, struct err *err)
 		return 0;
 	pthread_join(part->thread, NULL);
 	part->running = false;
-	mem_unmap(part->data, part->put->store->part_size);
+	mem_unmap(part->data, put->store->part_size);
 	part->data = NULL;
 	part->len = 0;
 	put->in_flight--;
@@ -293,7 +291,6 @@ static int start_part(struct s3_put *put, struct err *err)
 	part->number = ++put->parts;
 	part->put = put;
 	part->err = ERR_INIT;
-	part->failed = 0;
 	if (pthread_create(&part->thread, NULL, run_part_thread, part))
 		return err_set(err, ERR_STORE, "cannot start a thread for a part");
 	part->running = true;
@@ -466,14 +463,13 @@ void store_s3_put_free(void *impl)
 
 	if (put->in_flight)
 		store_s3_put_stop(put);
-	for (size_t i = 0; i < SLOTS; i++)
+	for (size_t i = 0; i < SLOTS; i++) {
 		join_part(put, &put->slots[i], &ignored);
+		mem_unmap(put->slots[i].data, put->store->part_size);
+	}
 	if (!put->done)
 		undo_put(put);
-	for (size_t i = 0; i < SLOTS; i++)
-		mem_unmap(put->slots[i].data, put->store->part_size);
 	free(put->etags);
-	free(put->key);
 	arena_free(put->arena);
 	free(put);
 }

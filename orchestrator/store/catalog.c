@@ -22,7 +22,6 @@ struct names {
 static void names_scoped(struct names *names)
 {
 	free(names->list);
-	free(names->claimed);
 }
 
 static int add_name(void *arg, const struct store_object *object, struct err *err)
@@ -355,8 +354,8 @@ static int read_entries(struct store *store, const struct names *names, struct c
 		metadata_files += is_metadata(names->list[i].name);
 	if (metadata_files > CATALOG_MAX)
 		return err_set(err, ERR_STORE, "more than %d metadata files", CATALOG_MAX);
-	catalog->entries = arena_alloc(catalog->arena, (metadata_files ? metadata_files : 1) *
-							       sizeof(*catalog->entries));
+	catalog->entries =
+		arena_alloc(catalog->arena, (metadata_files + 1) * sizeof(*catalog->entries));
 	for (size_t i = 0; i < names->count; i++)
 		if (is_metadata(names->list[i].name) &&
 		    add_entry(store, names, i, catalog, &refused, err))
@@ -369,25 +368,21 @@ static int read_entries(struct store *store, const struct names *names, struct c
 
 int catalog_read(struct store *store, struct catalog *out, struct err *err)
 {
-	struct catalog catalog = { .arena = arena_new() };
+	scoped(catalog) struct catalog catalog = { .arena = arena_new() };
 	scoped(names) struct names names = { .arena = catalog.arena };
 
-	if (store_list(store, "", add_name, &names, err)) {
-		arena_free(catalog.arena);
+	if (store_list(store, "", add_name, &names, err))
 		return -1;
-	}
 	if (names.count)
 		qsort(names.list, names.count, sizeof(*names.list), by_name);
-	names.claimed = mem_zalloc(names.count + 1);
-	if (read_entries(store, &names, &catalog, err)) {
-		arena_free(catalog.arena);
+	names.claimed = arena_alloc(catalog.arena, names.count);
+	if (read_entries(store, &names, &catalog, err))
 		return -1;
-	}
-	if (catalog.count)
-		qsort(catalog.entries, catalog.count, sizeof(*catalog.entries), by_time);
+	qsort(catalog.entries, catalog.count, sizeof(*catalog.entries), by_time);
 	find_gaps(&catalog);
 	find_strays(&names, &catalog);
 	*out = catalog;
+	catalog.arena = NULL;
 	return 0;
 }
 

@@ -35,42 +35,26 @@ static int keep_newest_report(void *arg, const struct store_object *object, stru
 	return 0;
 }
 
-/* *same: the snapshot `name` has a readable metadata and belongs to the cluster of `metadata`. */
-static int is_same_cluster(struct store *store, struct arena *arena, const char *name,
-			   const struct metadata *metadata, bool *same, struct err *err)
-{
-	scoped(buf) struct buf text = BUF_INIT(METADATA_MAX);
-	const char *file = arena_printf(arena, "%s.json", name);
-	struct store_object object;
-	struct metadata other;
-	bool found;
-
-	*same = false;
-	if (store_find(store, file, &object, &found, err) || !found)
-		return err->code ? -1 : 0;
-	if (!store_read(store, file, &text, err) &&
-	    !metadata_read(arena, buf_str(&text), text.len, &other, err)) {
-		*same = !clusters_differ(metadata, &other);
-		return 0;
-	}
-	if (err->code != ERR_CONFIG)
-		return -1;
-	*err = ERR_INIT;
-	return 0;
-}
-
-/* *found: the report `object` is valid and belongs to the cluster. */
+/*
+ * *found: the report `object` is valid, and its snapshot has readable metadata and belongs to the
+ * cluster of `metadata`.
+ */
 static int try_report(struct store *store, struct arena *arena, const char *object,
 		      const struct metadata *metadata, struct drill_report *out, bool *found,
 		      struct err *err)
 {
-	scoped(buf) struct buf text = BUF_INIT(DRILL_REPORT_MAX);
-	size_t len = strlen(object) - (sizeof(DRILL_REPORT_ENDING) - 1);
+	scoped(buf) struct buf text = BUF_INIT(METADATA_MAX), report = BUF_INIT(DRILL_REPORT_MAX);
+	const int len = (int)(strlen(object) - strlen(DRILL_REPORT_ENDING));
+	const char *file = arena_printf(arena, "%.*s.json", len, object);
+	struct store_object ignored;
+	struct metadata other;
 
-	if (is_same_cluster(store, arena, arena_strndup(arena, object, len), metadata, found, err))
+	if (store_find(store, file, &ignored, found, err))
 		return -1;
-	*found = *found && !store_read(store, object, &text, err) &&
-		 !drill_report_read(arena, buf_str(&text), text.len, out, err);
+	*found = *found && !store_read(store, file, &text, err) &&
+		 !metadata_read(arena, buf_str(&text), text.len, &other, err) &&
+		 !clusters_differ(metadata, &other) && !store_read(store, object, &report, err) &&
+		 !drill_report_read(arena, buf_str(&report), report.len, out, err);
 	if (err->code == ERR_CONFIG)
 		*err = ERR_INIT;
 	return err->code ? -1 : 0;

@@ -99,19 +99,16 @@ static void add_to_group(struct group *group, const struct retention_entry *entr
 
 static void make_groups(struct removal_plan *plan)
 {
-	const struct retention_entry *before = NULL;
 	struct group *group = plan->groups;
 
 	qsort(plan->sorted, plan->count, sizeof(struct retention_entry *), compare_by_group);
 	for (size_t i = 0; i < plan->count; i++) {
 		const struct retention_entry *entry = plan->sorted[i];
-		if (!before || !entry->group || !before->group ||
-		    strcmp(entry->group, before->group) != 0) {
+		if (!i || !entry->group || !text_same(entry->group, plan->sorted[i - 1]->group)) {
 			group = &plan->groups[plan->group_count++];
 			group->first = i;
 		}
 		add_to_group(group, entry);
-		before = entry;
 	}
 	qsort(plan->groups, plan->group_count, sizeof(struct group), compare_newest_first);
 }
@@ -219,24 +216,18 @@ static void keep_within(const struct removal_plan *plan, const struct retention_
 			keep_group(&plan->groups[i], reason);
 }
 
-static bool has_tag(const struct retention_entry *entry, const char *tag, size_t len)
-{
-	for (const char *const *at = entry->tags; at && *at; at++)
-		if (strlen(*at) == len && memcmp(*at, tag, len) == 0)
-			return true;
-	return false;
-}
-
 static bool has_tags(const struct retention_entry *entry, const char *tags)
 {
-	for (const char *at = tags;;) {
-		size_t len = strcspn(at, ",");
-		if (!has_tag(entry, at, len))
+	scoped(mem) char *copy = mem_strdup(tags);
+
+	for (char *rest = copy, *tag; (tag = strsep(&rest, ","));) {
+		const char *const *at = entry->tags;
+		while (at && *at && strcmp(*at, tag) != 0)
+			at++;
+		if (!at || !*at)
 			return false;
-		if (!at[len])
-			return true;
-		at += len + 1;
 	}
+	return true;
 }
 
 static void keep_tag(const struct removal_plan *plan, const char *tags)

@@ -3,11 +3,12 @@
  */
 #include "store/retention.h"
 
-#include "base/mem.h"
+#include "base/text.h"
 
+#include <stdlib.h>
 #include <string.h>
 
-enum { COUNT_MAX = 1000000, SPAN_MAX = 100000 };
+enum { COUNT_MAX = 1000000, SPAN_MAX = 100000, DIGITS_MAX = 15 };
 
 static int refuse_span(const char *text, struct err *err)
 {
@@ -22,15 +23,10 @@ int retention_span_parse(const char *text, struct retention_span *out, struct er
 	bool seen[4] = { false, false, false, false };
 
 	for (const char *at = text; *at; at++) {
-		char digits[16];
-		uint64_t value;
 		size_t len = strspn(at, "0123456789");
 		const char *unit = at[len] ? strchr(units, at[len]) : NULL;
-		if (!unit || len == 0 || len >= sizeof(digits) || seen[unit - units])
-			return refuse_span(text, err);
-		memcpy(digits, at, len);
-		digits[len] = '\0';
-		if (parse_uint(digits, SPAN_MAX, &value))
+		const uint64_t value = strtoull(at, NULL, 10);
+		if (!unit || len == 0 || len > DIGITS_MAX || seen[unit - units] || value > SPAN_MAX)
 			return refuse_span(text, err);
 		seen[unit - units] = true;
 		values[unit - units] = (unsigned)value;

@@ -16,9 +16,6 @@ int store_options_open(const struct store_options *settings, const char *url, in
 		return err_set(err, ERR_USAGE, "%s needs --from URL", settings->title);
 	if (all.s3.kms_key_id && !text_same(all.s3.sse, "aws:kms"))
 		return err_set(err, ERR_USAGE, "--s3-kms-key-id needs --s3-sse=aws:kms");
-	struct store *store = store_open(url, &all, err);
-	if (!store)
-		return -1;
-	*out = store;
-	return 0;
+	*out = store_open(url, &all, err);
+	return *out ? 0 : -1;
 }

@@ -44,12 +44,9 @@ static void compare_text(struct verification *v, const char *name, const char *f
 static void compare_number(struct verification *v, const char *name, uint64_t found,
 			   const uint64_t *expected)
 {
-	char text[24], expected_text[24];
-
-	snprintf(text, sizeof(text), "%llu", (unsigned long long)found);
-	snprintf(expected_text, sizeof(expected_text), "%llu",
-		 (unsigned long long)(expected ? *expected : 0));
-	compare_text(v, name, text, expected ? expected_text : NULL);
+	compare_text(v, name, arena_printf(v->arena, "%llu", (unsigned long long)found),
+		     expected ? arena_printf(v->arena, "%llu", (unsigned long long)*expected)
+			      : NULL);
 }
 
 static void compare_bytes(struct verification *v, const char *name, uint64_t size,
@@ -142,16 +139,12 @@ void verify_add_db(struct verification *v, const struct snapshot *s,
 int verify_verdict(const struct verification *v, struct err *err)
 {
 	scoped(buf) struct buf text = BUF_INIT(2 * WORDS_SIZE);
-	bool ok = true;
 
-	for (size_t i = 0; i < v->count; i++) {
-		const struct verify_check *c = &v->checks[i];
-		if (!c->ok)
-			buf_addf(&text, "%s%s is %s", ok ? "" : "; ", c->name, c->message);
-		ok = ok && c->ok;
-	}
-	if (ok)
+	if (verify_is_intact(v))
 		return 0;
+	for (const struct verify_check *c = v->checks; c < v->checks + v->count; c++)
+		if (!c->ok)
+			buf_addf(&text, "%s%s is %s", text.len ? "; " : "", c->name, c->message);
 	err_set(err, ERR_CORRUPT, "%s does not match its metadata: %s", v->shown, buf_str(&text));
 	return err_hint(err, "the snapshot or its metadata was changed, or they do not belong "
 			     "together: use another snapshot");

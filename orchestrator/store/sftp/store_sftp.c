@@ -7,7 +7,6 @@
 
 #include "base/log.h"
 #include "base/mem.h"
-#include "base/tree.h"
 
 #include <stdlib.h>
 #include <string.h>

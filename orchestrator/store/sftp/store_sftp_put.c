@@ -8,7 +8,6 @@
 #include "store/sftp/store_sftp.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 enum {
 	CLEANUP_MS = 10 * 1000, /* for cleaning up after a failed put, also when cancelled */

@@ -276,24 +276,18 @@ void fleet_shield(struct fleet *fleet)
 
 int fleet_first_error(const struct fleet *fleet, const struct err errs[], struct err *err)
 {
-	size_t more = 0;
-	const struct err *first = NULL;
+	size_t failed = 0;
 
 	for (size_t i = 0; i < fleet->count; i++) {
-		if (errs[i].code == ERR_NONE)
+		if (errs[i].code == ERR_NONE || failed++)
 			continue;
-		if (!first) {
-			first = &errs[i];
-			*err = *first;
-			err_in(err, "%s", fleet->nodes[i].name);
-		} else {
-			more++;
-		}
+		*err = errs[i];
+		err_in(err, "%s", fleet->nodes[i].name);
 	}
-	if (more) {
+	if (failed > 1) {
 		size_t len = strlen(err->text);
 		snprintf(err->text + len, sizeof(err->text) - len, " (%zu more node%s failed)",
-			 more, more == 1 ? "" : "s");
+			 failed - 1, failed == 2 ? "" : "s");
 	}
 	return -1;
 }

@@ -12,7 +12,7 @@ enum { ERRORS_MAX = 4096, SUM_MAX = 64 + 2 * 4096, GUARDED_MAX = 128, GUARD_STAT
 
 int node_open(struct node *node, uint64_t deadline, struct err *err)
 {
-	return node->ops->open(node, deadline, err);
+	return node->ops->open ? node->ops->open(node, deadline, err) : 0;
 }
 
 /*
@@ -373,5 +373,6 @@ void node_tunnel_close(struct node *node)
 
 void node_close(struct node *node)
 {
-	node->ops->close(node);
+	if (node->ops->close)
+		node->ops->close(node);
 }

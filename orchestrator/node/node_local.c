@@ -5,14 +5,6 @@
 
 #include <errno.h>
 
-static int local_open(struct node *node, uint64_t deadline, struct err *err)
-{
-	(void)node;
-	(void)deadline;
-	(void)err;
-	return 0;
-}
-
 static int local_run(struct node *node, const char *const args[], const struct node_input *input,
 		     uint64_t deadline, struct buf *out, struct buf *errs, int *status,
 		     struct err *err)
@@ -31,11 +23,6 @@ static int local_run(struct node *node, const char *const args[], const struct n
 	return proc_run(&request, out, errs, status, err);
 }
 
-static void local_close(struct node *node)
-{
-	(void)node;
-}
-
 /* Without a command: a container image with this program alone has no cat. */
 static int local_read(struct node *node, const char *path, struct buf *out, struct err *err)
 {
@@ -48,9 +35,7 @@ static int local_read(struct node *node, const char *path, struct buf *out, stru
 }
 
 static const struct node_ops local_ops = {
-	.open = local_open,
 	.run = local_run,
-	.close = local_close,
 	.read = local_read,
 };
 

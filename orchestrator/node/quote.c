@@ -11,17 +11,9 @@ int quote_word(const char *word, struct buf *out)
 		return buf_adds(out, word);
 	if (buf_adds(out, "'"))
 		return -1;
-	for (const char *at = word; *at;) {
-		size_t len = strcspn(at, "'");
-		if (buf_add(out, at, len))
+	for (const char *at = word; *at; at++)
+		if (*at == '\'' ? buf_adds(out, "'\\''") : buf_add(out, at, 1))
 			return -1;
-		at += len;
-		if (*at == '\'') {
-			if (buf_adds(out, "'\\''"))
-				return -1;
-			at++;
-		}
-	}
 	return buf_adds(out, "'");
 }
 

@@ -27,7 +27,7 @@ enum {
 };
 
 struct files {
-	const char *path[FILES_MAX + 1];
+	const char *path[FILES_MAX + 1]; /* ends with NULL */
 	size_t count;
 };
 
@@ -168,25 +168,11 @@ static void read_option(struct arena *arena, const char *key, const char *value,
 
 static void read_options(struct arena *arena, const char *printed, struct options *out)
 {
-	while (*printed) {
-		size_t len = strcspn(printed, "\n");
-		char *line = arena_strndup(arena, printed, len);
-		char *space = strchr(line, ' ');
-		if (space) {
-			*space = '\0';
-			read_option(arena, line, space + 1, out);
-		}
-		printed += len + (printed[len] == '\n');
+	for (char *rest = arena_strdup(arena, printed), *line; (line = strsep(&rest, "\n"));) {
+		const char *key = strsep(&line, " ");
+		if (line)
+			read_option(arena, key, line, out);
 	}
-}
-
-static const char *const *make_list(struct arena *arena, const struct files *files)
-{
-	const char **list = arena_alloc(arena, (files->count + 1) * sizeof(*list));
-
-	for (size_t i = 0; i < files->count; i++)
-		list[i] = files->path[i];
-	return list;
 }
 
 /*
@@ -349,6 +335,7 @@ static bool has_certificate(const struct files *keys)
 	return found;
 }
 
+/* `options` is in the arena: the target points into it. */
 static int make_target(const struct ssh_settings *settings, const char *host,
 		       struct options *options, const char *ssh, struct arena *arena,
 		       struct ssh_target *to, struct err *err)
@@ -375,10 +362,10 @@ static int make_target(const struct ssh_settings *settings, const char *host,
 			known->path[i] = expand_tokens(arena, known->path[i], to, host);
 	if (apply_named_files(settings, options, err))
 		return -1;
-	to->keys = make_list(arena, keys);
+	to->keys = keys->path;
 	to->keys_first = settings->key != NULL;
 	to->identities_only = options->identities_only && !settings->key;
-	to->known_hosts = make_list(arena, known);
+	to->known_hosts = known->path;
 	to->accept_new = options->accept_new;
 	to->program = settings->command ? settings->command : "ssh";
 	if (ssh || settings->command)

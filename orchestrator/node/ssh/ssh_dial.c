@@ -56,28 +56,21 @@ static int connect_to_address(const struct addrinfo *ai, const struct ssh_target
 			      uint64_t deadline, struct err *err)
 {
 	int fd = file_socket(ai->ai_family);
-	int error = 0, one = 1;
-	socklen_t len = sizeof(error);
+	struct pollfd fds[] = { { fd, POLLOUT, 0 }, { target->cancel_fd, POLLIN, 0 } };
+	int one = 1, n = 1;
 
 	if (fd < 0)
 		return err_errno(err, ERR_SSH, "socket");
-	if (connect(fd, ai->ai_addr, ai->ai_addrlen) && errno != EINPROGRESS) {
-		err_errno(err, is_unreachable(errno) ? ERR_TIMEOUT : ERR_SSH,
-			  "connect to %s port %u", target->host, target->port);
-		close(fd);
-		return err_because(err, CAUSE_UNREACHABLE);
-	}
-	struct pollfd fds[] = { { fd, POLLOUT, 0 }, { target->cancel_fd, POLLIN, 0 } };
-	int n;
-	do
-		n = poll(fds, 2, ms_until(deadline));
-	while (n < 0 && errno == EINTR);
+	int error = connect(fd, ai->ai_addr, ai->ai_addrlen) && errno != EINPROGRESS ? errno : 0;
+	socklen_t len = sizeof(error);
+	while (!error && (n = poll(fds, 2, ms_until(deadline))) < 0 && errno == EINTR)
+		;
 	if (n > 0 && fds[1].revents) {
 		err_set(err, ERR_CANCELLED, "interrupted");
 	} else if (n <= 0) {
 		err_set(err, ERR_TIMEOUT, "connect to %s port %u: no answer in time", target->host,
 			target->port);
-	} else if (getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &len) || error) {
+	} else if (error || getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &len) || error) {
 		errno = error;
 		err_errno(err, is_unreachable(error) ? ERR_TIMEOUT : ERR_SSH,
 			  "connect to %s port %u", target->host, target->port);

@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
+#include <libgen.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
@@ -15,7 +16,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { LINE_MAX_BYTES = 64 * 1024, HOST_MAX = 300, NEW_LINE_MAX = 4096 };
+enum { LINE_MAX_BYTES = 64 * 1024, HOST_MAX = 300, HASHED_MAX = 128, NEW_LINE_MAX = 4096 };
 
 struct field {
 	const char *text;
@@ -71,19 +72,14 @@ static bool parse_line(const char *start, const char *end, struct known_line *ou
 /* |1|base64(salt)|base64(HMAC-SHA1(salt, host)) */
 static bool hashed_matches(struct field pattern, const char *host)
 {
-	char text[128];
+	const char *text = pattern.text + strlen("|1|"), *end = pattern.text + pattern.len;
+	const char *bar = memchr(text, '|', (size_t)(end - text));
 	scoped(buf) struct buf salt = BUF_INIT(64), want = BUF_INIT(64);
 	uint8_t got[SHA1_SIZE];
 
-	if (pattern.len >= sizeof(text))
-		return false;
-	memcpy(text, pattern.text, pattern.len);
-	text[pattern.len] = '\0';
-	char *bar = strchr(text + 3, '|');
-	if (!bar)
-		return false;
-	if (base64_decode(text + 3, (size_t)(bar - text - 3), &salt) ||
-	    base64_decode(bar + 1, strlen(bar + 1), &want) || !salt.len || want.len != sizeof(got))
+	if (pattern.len >= HASHED_MAX || !bar || base64_decode(text, (size_t)(bar - text), &salt) ||
+	    base64_decode(bar + 1, (size_t)(end - bar - 1), &want) || !salt.len ||
+	    want.len != sizeof(got))
 		return false;
 	hmac_sha1(salt.data, salt.len, host, strlen(host), got);
 	return memcmp(got, want.data, sizeof(got)) == 0;
@@ -91,12 +87,9 @@ static bool hashed_matches(struct field pattern, const char *host)
 
 static bool pattern_matches(struct field pattern, const char *host)
 {
-	char text[HOST_MAX];
-
-	if (pattern.len >= sizeof(text))
+	if (pattern.len >= HOST_MAX)
 		return false;
-	memcpy(text, pattern.text, pattern.len);
-	text[pattern.len] = '\0';
+	scoped(mem) char *text = mem_printf("%.*s", (int)pattern.len, pattern.text);
 	if (!strpbrk(text, "*?"))
 		return strcasecmp(text, host) == 0;
 	/* fnmatch() treats brackets as a character class, but in [host]:port they are literal */
@@ -214,15 +207,10 @@ struct types {
 
 static bool is_in_list(const char *list, struct field type)
 {
-	const char *at = list;
+	scoped(mem) char *all = mem_printf(",%s,", list);
+	scoped(mem) char *one = mem_printf(",%.*s,", (int)type.len, type.text);
 
-	while ((at = memmem(at, strlen(at), type.text, type.len))) {
-		bool starts = at == list || at[-1] == ',';
-		if (starts && (at[type.len] == ',' || at[type.len] == '\0'))
-			return true;
-		at++;
-	}
-	return false;
+	return strstr(all, one);
 }
 
 static bool add_type(void *arg, const struct known_line *line, size_t number)
@@ -271,13 +259,9 @@ static bool lacks_newline(int fd)
 /* If this fails, opening the file says why. */
 static void make_dir_of(const char *path)
 {
-	scoped(mem) char *directory = mem_strdup(path);
-	char *slash = strrchr(directory, '/');
+	scoped(mem) char *copy = mem_strdup(path);
 
-	if (slash && slash != directory) {
-		*slash = '\0';
-		mkdir(directory, 0700);
-	}
+	mkdir(dirname(copy), 0700);
 }
 
 int ssh_known_add(const char *path, const char *name, bool hashed, const char *key, struct err *err)

@@ -3,6 +3,7 @@
  * socket that libcurl can use.  One thread serves both: the loop of the HTTP request calls
  * tunnel_step(), which moves bytes between the socket and the channel until both would block.
  */
+#include "base/file.h"
 #include "base/local_socket.h"
 #include "base/mem.h"
 #include "node/ssh/ssh_channel.h"
@@ -10,9 +11,7 @@
 #include <errno.h>
 #include <poll.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 enum { ROUNDS_MAX = 256 }; /* per step, so that the HTTP request gets its turn */
 
@@ -161,11 +160,8 @@ int ssh_tunnel(struct ssh *ssh, const char *host, unsigned port, uint64_t deadli
 		ssh_channel_close(&channel);
 		return -1;
 	}
-	struct ssh_tunnel *t = mem_zalloc(sizeof(*t));
-	t->ssh = ssh;
-	t->channel = channel;
-	t->listener = listener;
-	t->local = -1;
+	struct ssh_tunnel *t = mem_alloc(sizeof(*t));
+	*t = (struct ssh_tunnel){ ssh, channel, listener, .local = -1 };
 	ssh->tunnel = t;
 	*carrier = (struct http_carrier){ &t->listener, t, tunnel_step, tunnel_fds };
 	return 0;
@@ -181,8 +177,7 @@ void ssh_tunnel_close(struct ssh *ssh)
 	SSH_CALL(ssh, deadline_in(5000), &err);
 	ssh->tunnel = NULL;
 	local_socket_close(&t->listener);
-	if (t->local >= 0)
-		close(t->local);
+	file_close(&t->local);
 	ssh_channel_close(&t->channel);
 	mem_wipe(&t->down, sizeof(t->down));
 	mem_wipe(&t->up, sizeof(t->up));

@@ -3,7 +3,6 @@
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/x509_vfy.h>
-#include <string.h>
 
 /* As the password, it keeps OpenSSL from prompting on the terminal. */
 static char no_password[] = "";

@@ -40,46 +40,31 @@ static void remove_unlocked_dirs(const char *parent, const char *prefix)
 		closedir(dir);
 }
 
-/* Sets *lost if another process removed the new directory as stale before we locked it. */
-static int make_locked_dir(const char *parent, const char *prefix, struct temp_dir *out, bool *lost,
-			   struct err *err)
-{
-	struct temp_dir dir = { .path = mem_printf("%s/%sXXXXXX", parent, prefix), .fd = -1 };
-	struct stat st;
-
-	if (!mkdtemp(dir.path)) {
-		err_errno(err, ERR_FILE, "cannot create a temporary directory in %s", parent);
-		free(dir.path);
-		return -1;
-	}
-	dir.fd = open(dir.path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-	*lost = dir.fd < 0 || flock(dir.fd, LOCK_EX) || fstat(dir.fd, &st) || st.st_nlink == 0;
-	if (!*lost) {
-		*out = dir;
-		return 0;
-	}
-	file_close(&dir.fd);
-	free(dir.path);
-	return 0;
-}
-
 int temp_dir_make(const char *parent, const char *kind, struct temp_dir *out, struct err *err)
 {
-	bool lost = true;
 	scoped(mem) char *real = realpath(parent, NULL);
 	scoped(mem) char *prefix = mem_printf("etcd-backup-%s-", kind);
+	struct stat st;
 
 	if (!real)
 		return err_errno(err, ERR_FILE, "temporary directory %s", parent);
 	remove_unlocked_dirs(real, prefix);
-	for (int i = 0; i < TRIES && lost; i++)
-		if (make_locked_dir(real, prefix, out, &lost, err))
-			return -1;
-	return lost ? err_set(err, ERR_FILE,
-			      "cannot create a temporary directory in %s: another process keeps "
-			      "removing it",
-			      real)
-		    : 0;
+	for (int i = 0; i < TRIES; i++) {
+		scoped(mem) char *path = mem_printf("%s/%sXXXXXX", real, prefix);
+		if (!mkdtemp(path))
+			return err_errno(err, ERR_FILE, "cannot create a temporary directory in %s",
+					 real);
+		int fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+		if (fd >= 0 && !flock(fd, LOCK_EX) && !fstat(fd, &st) && st.st_nlink) {
+			*out = (struct temp_dir){ .path = mem_strdup(path), .fd = fd };
+			return 0;
+		}
+		file_close(&fd); /* another process removed it as stale before we locked it */
+	}
+	return err_set(err, ERR_FILE,
+		       "cannot create a temporary directory in %s: another process keeps "
+		       "removing it",
+		       real);
 }
 
 int temp_dir_free_space(const char *path, uint64_t *free_bytes, bool *memory, struct err *err)

@@ -234,7 +234,7 @@ const struct tree *yaml_parse(struct arena *arena, const char *text, size_t len,
 			      struct err *err)
 {
 	yaml_parser_t parser;
-	yaml_document_t doc, second;
+	yaml_document_t doc;
 	const struct tree *tree = NULL;
 
 	if (len > max) {
@@ -251,20 +251,17 @@ const struct tree *yaml_parse(struct arena *arena, const char *text, size_t len,
 					 .doc = &doc,
 					 .bytes_max = EXPANSION_MAX * (len + 1),
 					 .err = err };
-		if (yaml_document_get_root_node(&doc))
-			tree = read_node(&reader, 1, 0);
-		else
-			tree = arena_alloc(arena, sizeof(*tree));
+		tree = read_node(&reader, 1, 0); /* the root; an empty document gives null */
 		yaml_document_delete(&doc);
-		if (tree && load_document(&parser, &second, err)) {
+	}
+	if (!tree || load_document(&parser, &doc, err)) {
+		tree = NULL;
+	} else {
+		if (yaml_document_get_root_node(&doc)) {
+			err_set(err, ERR_CONFIG, "YAML: more than one document");
 			tree = NULL;
-		} else if (tree) {
-			if (yaml_document_get_root_node(&second)) {
-				err_set(err, ERR_CONFIG, "YAML: more than one document");
-				tree = NULL;
-			}
-			yaml_document_delete(&second);
 		}
+		yaml_document_delete(&doc);
 	}
 	yaml_parser_delete(&parser);
 	return tree;

@@ -2,6 +2,7 @@
 #include "store/store.h"
 
 #include "base/digest.h"
+#include "base/json.h"
 #include "base/mem.h"
 #include "snapshot/hash_stage.h"
 
@@ -97,27 +98,13 @@ void store_scoped(struct store **store)
 	store_close(*store);
 }
 
-/* Bytes of the UTF-8 character at `text`; 0: not UTF-8, or a control character. */
-static size_t utf8_len(const unsigned char *text)
+/* Whether it is UTF-8 without control characters, which include U+0080 to U+009F. */
+static bool is_plain_text(const char *text)
 {
-	static const uint32_t lowest[] = { 0, 0x20, 0xa0, 0x800, 0x10000 };
-	unsigned char first = *text;
-	size_t len = first < 0x80           ? 1
-		     : (first >> 5) == 0x06 ? 2
-		     : (first >> 4) == 0x0e ? 3
-		     : (first >> 3) == 0x1e ? 4
-					    : 0;
-	uint32_t code = len == 1 ? first : first & (0x7fu >> len);
-
-	for (size_t i = 1; i < len; i++) {
-		if ((text[i] & 0xc0) != 0x80) /* also stops at the NUL */
-			return 0;
-		code = code << 6 | (text[i] & 0x3f);
-	}
-	if (!len || code < lowest[len] || code == 0x7f || code > 0x10ffff ||
-	    (code >= 0xd800 && code <= 0xdfff))
-		return 0;
-	return len;
+	for (const char *at = text; (at = strchr(at, '\xc2')); at++)
+		if ((unsigned char)at[1] < 0xa0)
+			return false;
+	return text_is_printable(text) && json_is_text(text, strlen(text));
 }
 
 /* What is wrong with a name; NULL: nothing. */
@@ -129,12 +116,8 @@ static const char *name_fault(const char *name)
 		return "it is empty";
 	if (len > STORE_NAME_MAX)
 		return "it has more than 255 bytes";
-	for (const char *at = name; *at;) {
-		size_t step = utf8_len((const unsigned char *)at);
-		if (!step)
-			return "it has a control character or a byte that is not UTF-8";
-		at += step;
-	}
+	if (!is_plain_text(name))
+		return "it has a control character or a byte that is not UTF-8";
 	if (strchr(name, '/'))
 		return "it has a '/'";
 	if (name[0] == '.')

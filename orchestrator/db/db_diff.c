@@ -87,41 +87,29 @@ static int compare_key(void *arg, const struct etcd_kv *kv, struct err *err)
 	return 0;
 }
 
-struct sorted_count {
-	struct diff_count count;
-	size_t old_index; /* its index before sorting */
-};
-
 static int compare_by_place(const void *left, const void *right)
 {
-	const struct diff_count *a = left, *b = right; /* the first member of a sorted_count */
+	const struct diff_count *a = left, *b = right;
 	int order = strcmp(a->resource, b->resource);
 
 	return order ? order : strcmp(a->namespace_, b->namespace_);
 }
 
-/* Sorts the counts.  moved[i]: the new index of number i. */
-static void sort_places(struct comparison *r, size_t moved[])
+static void copy_places(struct comparison *r)
 {
 	struct db_diff *d = &r->diff;
-	size_t count = d->place_count = r->places.count;
-	struct sorted_count *sorted_count = mem_alloc(count * sizeof(*sorted_count));
 
-	for (size_t i = 0; i < count; i++) {
-		sorted_count[i] = (struct sorted_count){ r->counts[i], i };
-		sorted_count[i].count.resource = r->places.list[i].resource;
-		sorted_count[i].count.namespace_ = r->places.list[i].namespace_;
+	d->place_count = r->places.count;
+	d->places = arena_alloc(d->arena, (d->place_count + 1) * sizeof(*d->places));
+	for (size_t i = 0; i < d->place_count; i++) {
+		r->counts[i].resource = r->places.list[i].resource;
+		r->counts[i].namespace_ = r->places.list[i].namespace_;
+		d->places[i] = r->counts[i];
 	}
-	qsort(sorted_count, count, sizeof(*sorted_count), compare_by_place);
-	d->places = arena_alloc(d->arena, (count + 1) * sizeof(*d->places));
-	for (size_t i = 0; i < count; i++) {
-		d->places[i] = sorted_count[i].count;
-		moved[sorted_count[i].old_index] = i;
-	}
-	free(sorted_count);
+	qsort(d->places, d->place_count, sizeof(*d->places), compare_by_place);
 }
 
-static void copy_names(struct comparison *r, const size_t moved[])
+static void copy_names(struct comparison *r)
 {
 	struct db_diff *d = &r->diff;
 
@@ -132,7 +120,9 @@ static void copy_names(struct comparison *r, const size_t moved[])
 		const struct changed_key *n = &r->names[i];
 		size_t len = n->name.len < OBJECT_KEY_SHOWN ? n->name.len : OBJECT_KEY_SHOWN;
 		d->names[i].change = n->change;
-		d->names[i].place = n->place == r->places.max ? NULL : &d->places[moved[n->place]];
+		if (n->place < r->places.max)
+			d->names[i].place = bsearch(&r->counts[n->place], d->places, d->place_count,
+						    sizeof(*d->places), compare_by_place);
 		d->names[i].name =
 			arena_strndup(d->arena, len ? (const char *)n->name.data : "", len);
 	}
@@ -168,11 +158,8 @@ int db_diff_read(struct etcd_db *from, struct etcd_db *to, const struct diff_opt
 	if (failed) {
 		arena_free(arena);
 	} else {
-		size_t *moved = mem_alloc(r.places.count * sizeof(*moved));
-
-		sort_places(&r, moved);
-		copy_names(&r, moved);
-		free(moved);
+		copy_places(&r);
+		copy_names(&r);
 		*out = r.diff;
 	}
 	object_places_release(&r.places);

@@ -153,13 +153,9 @@ static int decode_base64_lines(const char *text, struct buf *out)
 {
 	scoped(buf) struct buf joined = BUF_SECRET(FILE_SIZE_MAX);
 
-	while (*text) {
-		size_t len = strcspn(text, "\r\n");
-		if (buf_add(&joined, text, len))
+	for (; *text; text++)
+		if (!strchr("\r\n", *text) && buf_add(&joined, text, 1))
 			return -1;
-		text += len;
-		text += strspn(text, "\r\n");
-	}
 	return base64_decode(buf_str(&joined), joined.len, out);
 }
 

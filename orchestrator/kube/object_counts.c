@@ -10,11 +10,17 @@ struct table {
 	struct object_count *sums;
 };
 
+/* Its bytes are still in the database. */
+struct large_key {
+	struct bolt_slice key;
+	uint64_t bytes;
+};
+
 struct reading {
 	struct arena *arena;
 	const char *prefix;
 	struct table resources, places;
-	struct object_large *largest; /* the largest first */
+	struct large_key largest[OBJECT_LARGEST_MAX]; /* the largest first */
 	size_t largest_count, largest_max;
 	struct object_count all, left_out;
 };
@@ -47,29 +53,24 @@ static void add_object(struct object_count *to, uint64_t bytes)
 }
 
 /* Ties are broken by name, so that the result does not depend on the visiting order. */
-static bool is_larger(uint64_t bytes, struct bolt_slice key, const struct object_large *other)
+static bool is_larger(uint64_t bytes, struct bolt_slice key, const struct large_key *other)
 {
-	struct bolt_slice name = { (const uint8_t *)other->key, strlen(other->key) };
-
-	return bytes != other->bytes ? bytes > other->bytes : bolt_compare(key, name) < 0;
+	return bytes != other->bytes ? bytes > other->bytes : bolt_compare(key, other->key) < 0;
 }
 
 static void keep_if_large(struct reading *r, struct bolt_slice key, uint64_t bytes)
 {
 	size_t n = r->largest_count, i;
-	char *text;
 
 	if (key.len > OBJECT_KEY_SHOWN)
 		key.len = OBJECT_KEY_SHOWN;
 	if (!r->largest_max || (n == r->largest_max && !is_larger(bytes, key, &r->largest[n - 1])))
 		return;
-	text = mem_zalloc(key.len + 1);
-	memcpy(text, key.data, key.len);
 	if (n == r->largest_max)
-		free((char *)(uintptr_t)r->largest[--n].key);
+		n--;
 	for (i = n; i && is_larger(bytes, key, &r->largest[i - 1]); i--)
 		r->largest[i] = r->largest[i - 1];
-	r->largest[i] = (struct object_large){ text, bytes };
+	r->largest[i] = (struct large_key){ key, bytes };
 	r->largest_count = n + 1;
 }
 
@@ -124,7 +125,7 @@ static void write_result(struct reading *r, struct object_counts *out)
 		arena_alloc(r->arena, (r->largest_count + 1) * sizeof(*largest));
 
 	for (size_t i = 0; i < r->largest_count; i++)
-		largest[i] = (struct object_large){ arena_strdup(r->arena, r->largest[i].key),
+		largest[i] = (struct object_large){ bolt_strdup(r->arena, r->largest[i].key),
 						    r->largest[i].bytes };
 	r->all.resource = r->all.namespace_ = "";
 	r->left_out.resource = r->left_out.namespace_ = "";
@@ -142,25 +143,20 @@ static void write_result(struct reading *r, struct object_counts *out)
 int object_counts_read(struct etcd_db *db, size_t largest, struct object_counts *out,
 		       struct err *err)
 {
-	struct object_large large[OBJECT_LARGEST_MAX];
 	struct reading r = { .prefix = db->prefix,
-			     .largest = large,
 			     .largest_max =
 				     largest < OBJECT_LARGEST_MAX ? largest : OBJECT_LARGEST_MAX };
-	int failed = etcd_db_keys_at(db, db->revision, err);
 
-	if (failed)
+	if (etcd_db_keys_at(db, db->revision, err))
 		return -1;
 	r.arena = arena_new();
 	r.resources = table_new(r.arena, OBJECT_RESOURCES_MAX);
 	r.places = table_new(r.arena, OBJECT_PLACES_MAX);
-	failed = etcd_keys_each(db->keys, count_object, &r, err);
+	int failed = etcd_keys_each(db->keys, count_object, &r, err);
 	if (failed)
 		arena_free(r.arena);
 	else
 		write_result(&r, out);
-	for (size_t i = 0; i < r.largest_count; i++)
-		free((char *)(uintptr_t)r.largest[i].key);
 	table_free(&r.resources);
 	table_free(&r.places);
 	return failed;

@@ -215,10 +215,12 @@ bool cluster_has_all_voters(const struct cluster *here, const char *const voters
 	return true;
 }
 
-static uint64_t id_from_sha1(const uint8_t sum[SHA1_SIZE])
+static uint64_t id_from_bytes(const void *data, size_t len)
 {
+	uint8_t sum[SHA1_SIZE];
 	uint64_t id = 0;
 
+	digest_sha1(data, len, sum);
 	for (size_t i = 0; i < 8; i++)
 		id = id << 8 | sum[i];
 	return id;
@@ -228,19 +230,17 @@ uint64_t member_id(const struct member *member, const char *token)
 {
 	scoped(urls) struct urls urls = split_and_sort_urls(member->peer_url);
 	scoped(buf) struct buf text = BUF_INIT(SIZE_MAX / 4);
-	uint8_t sum[SHA1_SIZE];
 
 	for (size_t i = 0; i < urls.count; i++)
 		buf_adds(&text, urls.list[i]);
 	buf_adds(&text, token);
-	digest_sha1(buf_str(&text), text.len, sum);
-	return id_from_sha1(sum);
+	return id_from_bytes(buf_str(&text), text.len);
 }
 
 uint64_t cluster_id(const struct cluster *cluster, const char *token)
 {
 	uint64_t ids[CLUSTER_MEMBERS_MAX] = { 0 };
-	uint8_t bytes[8 * CLUSTER_MEMBERS_MAX], sum[SHA1_SIZE];
+	uint8_t bytes[8 * CLUSTER_MEMBERS_MAX];
 
 	for (size_t i = 0; i < cluster->count; i++)
 		ids[i] = member_id(&cluster->members[i], token);
@@ -248,8 +248,7 @@ uint64_t cluster_id(const struct cluster *cluster, const char *token)
 	for (size_t i = 0; i < cluster->count; i++)
 		for (size_t k = 0; k < 8; k++)
 			bytes[8 * i + k] = (uint8_t)(ids[i] >> (56 - 8 * k));
-	digest_sha1(bytes, 8 * cluster->count, sum);
-	return id_from_sha1(sum);
+	return id_from_bytes(bytes, 8 * cluster->count);
 }
 
 const char *cluster_hosts_text(const struct cluster *cluster, size_t first, struct arena *arena)

@@ -203,8 +203,10 @@ static int read_paths(const struct settings *s, struct member *m, struct err *er
 	return 0;
 }
 
-static int read_names(const struct settings *s, struct member *m, struct err *err)
+int settings_member(const struct settings *s, struct member *m, struct err *err)
 {
+	const char *quota = settings_get(s, "quota-backend-bytes");
+
 	m->name = settings_get(s, "name");
 	if (!m->name || !*m->name) {
 		err_set(err, ERR_CONFIG, "etcd has no --name");
@@ -213,13 +215,8 @@ static int read_names(const struct settings *s, struct member *m, struct err *er
 	m->peer_url = settings_get(s, "initial-advertise-peer-urls");
 	if (!m->peer_url)
 		return err_set(err, ERR_CONFIG, "etcd has no --initial-advertise-peer-urls");
-	return 0;
-}
-
-static int read_settings(const struct settings *s, struct member *m, struct err *err)
-{
-	const char *quota = settings_get(s, "quota-backend-bytes");
-
+	if (read_paths(s, m, err))
+		return -1;
 	m->client_url = first_in_list(s->arena, settings_get(s, "advertise-client-urls"));
 	m->listen_client = first_in_list(s->arena, settings_get(s, "listen-client-urls"));
 	m->listen_peer = first_in_list(s->arena, settings_get(s, "listen-peer-urls"));
@@ -236,12 +233,4 @@ static int read_settings(const struct settings *s, struct member *m, struct err 
 		return err_set(err, ERR_CONFIG, "--quota-backend-bytes=%s: not a number of bytes",
 			       quota);
 	return 0;
-}
-
-int settings_member(const struct settings *s, struct member *member, struct err *err)
-{
-	return read_names(s, member, err) || read_paths(s, member, err) ||
-			       read_settings(s, member, err)
-		       ? -1
-		       : 0;
 }

@@ -64,7 +64,7 @@ static int read_sums(const char *path, struct snapshot_file *file, uint8_t tail[
 		     uint8_t db_sum[SHA256_SIZE], struct err *err)
 {
 	scoped(mem) char *chunk = mem_alloc(CHUNK);
-	struct digest *complete = digest_sha256_begin(), *db;
+	struct digest *complete = digest_sha256_begin();
 	uint8_t sum[SHA256_SIZE];
 	uint64_t at = 0;
 	ssize_t n = 0;
@@ -77,13 +77,12 @@ static int read_sums(const char *path, struct snapshot_file *file, uint8_t tail[
 		digest_add(complete, chunk, (size_t)n);
 	}
 	mem_wipe(chunk, CHUNK);
-	db = digest_copy(complete);
+	digest_end(digest_copy(complete), db_sum);
 	if (at == file->db_size) {
 		n = pread(file->fd, tail, HASH_SIZE, (off_t)at);
 		if (n > 0)
 			digest_add(complete, tail, (size_t)n);
 	}
-	digest_end(db, db_sum);
 	digest_end(complete, sum);
 	digest_hex(db_sum, sizeof(sum), file->db_sha256);
 	digest_hex(sum, sizeof(sum), file->sha256);

@@ -33,12 +33,6 @@ static unsigned compute_sum(const struct header *h)
 	return sum;
 }
 
-static void set_sum(struct header *h)
-{
-	snprintf(h->sum, sizeof(h->sum), "%06o", compute_sum(h));
-	h->sum[7] = ' ';
-}
-
 /* Octal digits, then blanks or NULs.  -1 when there is anything else. */
 static int read_octal(const char *text, size_t size, uint64_t *out)
 {
@@ -124,7 +118,8 @@ int tar_add(struct sink *to, const struct tar_entry *entry, struct err *err)
 	set_octal(h.gid, sizeof(h.gid), entry->gid <= ID_MAX ? entry->gid : 0);
 	set_octal(h.size, sizeof(h.size), entry->len);
 	set_octal(h.mtime, sizeof(h.mtime), entry->mtime);
-	set_sum(&h);
+	snprintf(h.sum, sizeof(h.sum), "%06o", compute_sum(&h));
+	h.sum[7] = ' ';
 	if (sink_write(to, &h, TAR_BLOCK, err) ||
 	    write_unless_empty(to, entry->data, entry->len, err))
 		return -1;

@@ -64,9 +64,8 @@ static void start_keepalive(struct ssh *ssh)
 	ssh->stop_write_fd = ends[1];
 	if (!pthread_create(&ssh->keepalive_thread, NULL, keep_alive, ssh))
 		return;
-	close(ssh->stop_read_fd); /* not fatal: most sshds need no keepalives */
-	close(ssh->stop_write_fd);
-	ssh->stop_read_fd = -1;
+	file_close(&ssh->stop_read_fd); /* not fatal: most sshds need no keepalives */
+	file_close(&ssh->stop_write_fd);
 }
 
 static void stop_keepalive(struct ssh *ssh)
@@ -75,8 +74,7 @@ static void stop_keepalive(struct ssh *ssh)
 		return;
 	close(ssh->stop_write_fd);
 	pthread_join(ssh->keepalive_thread, NULL);
-	close(ssh->stop_read_fd);
-	ssh->stop_read_fd = -1;
+	file_close(&ssh->stop_read_fd);
 }
 
 /* One login attempt.  On failure *unsupported names the feature libssh2 lacks, or is NULL. */

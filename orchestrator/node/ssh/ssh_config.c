@@ -12,7 +12,6 @@
 
 #include <ctype.h>
 #include <pwd.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -426,7 +425,7 @@ static int print_options(const struct ssh_settings *settings, const char *host, 
 						       "AWS_CONTAINER_AUTHORIZATION_TOKEN", NULL };
 	scoped(buf) struct buf errs = BUF_INIT(ERRORS_MAX);
 	scoped(arena) struct arena *arena = arena_new();
-	char port[16];
+	const char *port = arena_printf(arena, "%u", settings->port);
 	const char *argv[16] = { ssh, "-G", "-T" };
 	const char *const flags[][2] = { { "-F", settings->config },
 					 { "-l", settings->user },
@@ -435,7 +434,6 @@ static int print_options(const struct ssh_settings *settings, const char *host, 
 	size_t n = 3;
 	int status;
 
-	snprintf(port, sizeof(port), "%u", settings->port);
 	for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++)
 		if (flags[i][1]) {
 			argv[n++] = flags[i][0];

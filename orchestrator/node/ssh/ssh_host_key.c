@@ -78,41 +78,29 @@ static char *describe_line(const struct known_hosts *known, size_t line)
 static void prefer_methods(struct ssh *ssh, int kind, const char *wanted)
 {
 	const char **supported = NULL;
-	char list[METHODS_MAX] = "";
-	size_t n = 0;
+	scoped(buf) struct buf list = BUF_INIT(METHODS_MAX);
+	scoped(mem) char *copy = mem_strdup(wanted);
 	int count = libssh2_session_supported_algs(ssh->session, kind, &supported);
 
-	for (const char *at = wanted; *at;) {
-		size_t len = strcspn(at, ",");
+	for (char *rest = copy, *name; (name = strsep(&rest, ","));)
 		for (int i = 0; i < count; i++)
-			if (strlen(supported[i]) == len && memcmp(supported[i], at, len) == 0 &&
-			    n + len + 2 < sizeof(list))
-				n += (size_t)snprintf(list + n, sizeof(list) - n, "%s%s",
-						      n ? "," : "", supported[i]);
-		at += len + (at[len] == ',');
-	}
+			if (strcmp(supported[i], name) == 0)
+				buf_addf(&list, "%s%s", list.len ? "," : "", name);
 	if (count > 0)
 		libssh2_free(ssh->session, (void *)(uintptr_t)supported);
-	if (n)
-		libssh2_session_method_pref(ssh->session, kind, list);
+	if (list.len)
+		libssh2_session_method_pref(ssh->session, kind, list.data);
 }
 
 /* Asks for key types that known_hosts has: a key of another type would look like a changed one. */
-static void prefer_host_keys(struct ssh *ssh, const char *types)
+static void prefer_host_keys(struct ssh *ssh, char *types)
 {
-	char list[METHODS_MAX] = "";
-	size_t n = 0;
+	scoped(buf) struct buf list = BUF_INIT(METHODS_MAX);
 
-	for (const char *at = types; *at;) {
-		size_t len = strcspn(at, ",");
-		bool rsa = len == 7 && memcmp(at, "ssh-rsa", 7) == 0;
-		n += (size_t)snprintf(list + n, sizeof(list) - n, "%s%s%.*s", n ? "," : "",
-				      rsa ? "rsa-sha2-512,rsa-sha2-256," : "", (int)len, at);
-		if (n >= sizeof(list))
-			return;
-		at += len + (at[len] == ',');
-	}
-	prefer_methods(ssh, LIBSSH2_METHOD_HOSTKEY, list);
+	for (const char *type; (type = strsep(&types, ","));)
+		buf_addf(&list, "%s%s,",
+			 strcmp(type, "ssh-rsa") ? "" : "rsa-sha2-512,rsa-sha2-256,", type);
+	prefer_methods(ssh, LIBSSH2_METHOD_HOSTKEY, buf_str(&list));
 }
 
 /* The key's first string is the name of its type (RFC 4253, 6.6). */

@@ -166,27 +166,20 @@ static bool check_line(void *arg, const struct known_line *line, size_t number)
 	if (base64_decode(line->key.text, line->key.len, &key)) /* an old or broken line */
 		return false;
 	bool same = key.len == check->blob_len && memcmp(key.data, check->blob, key.len) == 0;
+	bool is_key = !line->revoked && !line->authority;
 
-	if (line->revoked) {
-		if (!same)
-			return false;
+	if (line->revoked && same)
 		check->answer = SSH_KNOWN_REVOKED;
-		check->line = number;
-		return true;
-	}
-	if (line->authority) {
-		if (check->answer != SSH_KNOWN_YES) {
-			check->answer = SSH_KNOWN_AUTHORITY;
-			check->line = number;
-		}
-	} else if (same && field_is(line->type, check->type)) {
+	else if (line->authority && check->answer != SSH_KNOWN_YES)
+		check->answer = SSH_KNOWN_AUTHORITY;
+	else if (is_key && same && field_is(line->type, check->type))
 		check->answer = SSH_KNOWN_YES;
-		check->line = number;
-	} else if (check->answer == SSH_KNOWN_NO) {
+	else if (is_key && check->answer == SSH_KNOWN_NO)
 		check->answer = SSH_KNOWN_CHANGED;
-		check->line = number;
-	}
-	return false; /* a later line may still revoke */
+	else
+		return false;
+	check->line = number;
+	return line->revoked; /* otherwise a later line may still revoke */
 }
 
 enum ssh_known ssh_known_check(const char *text, size_t len, const char *host, unsigned port,

@@ -171,14 +171,13 @@ static int put_whole(struct s3_put *put, bool is_new, struct err *err)
 
 /* --- an object in parts */
 
-static void abort_stale_uploads(const struct s3_put *put)
+/* Cleaning up must not take long. */
+static struct s3 for_cleanup(struct s3 s3, unsigned attempts)
 {
-	struct s3 s3 = put->s3;
-
-	s3.attempts = 1;
+	s3.attempts = attempts;
 	if (s3.stall_ms > CLEANUP_MS)
 		s3.stall_ms = CLEANUP_MS;
-	store_s3_abort_stale(&s3, put->key, strlen(put->store->prefix));
+	return s3;
 }
 
 static int begin_upload(struct s3_put *put, struct err *err)
@@ -190,9 +189,10 @@ static int begin_upload(struct s3_put *put, struct err *err)
 				.headers = headers,
 				.body = "",
 				.cancel_ms = CLEANUP_MS }; /* aborting needs the upload id */
+	const struct s3 cleanup = for_cleanup(put->s3, 1);
 	scoped(s3_answer) struct s3_answer answer;
 
-	abort_stale_uploads(put);
+	store_s3_abort_stale(&cleanup, put->key, strlen(put->store->prefix));
 	set_create_headers(put, false, headers);
 	if (s3_do(&put->s3, &call, &answer, err))
 		return -1;
@@ -437,12 +437,9 @@ static void remove_object(const struct s3_put *put, const struct s3 *cleanup)
 /* After a failed put: removes what is on the server, also when the caller was interrupted. */
 static void undo_put(struct s3_put *put)
 {
-	struct s3 cleanup = put->store->s3;
+	struct s3 cleanup = for_cleanup(put->store->s3, CLEANUP_ATTEMPTS);
 
 	cleanup.cancel_fd = -1;
-	cleanup.attempts = CLEANUP_ATTEMPTS;
-	if (cleanup.stall_ms > CLEANUP_MS)
-		cleanup.stall_ms = CLEANUP_MS;
 	if (put->upload_id)
 		store_s3_abort(&cleanup, put->key, put->upload_id);
 	if (put->uncertain && !put->replaces) /* when replacing, ours may be the only one left */

@@ -43,7 +43,7 @@ struct bolt_stream {
 	uint64_t min_revision;
 	uint64_t size; /* bytes so far */
 	uint64_t page_size, root, pages;
-	const char *bad;        /* why this is not a database; NULL: no fault so far */
+	bool bad;               /* it has no valid meta page */
 	uint8_t *head;          /* bytes that are not handled yet */
 	size_t held;            /* bytes in head */
 	uint64_t page;          /* number of the first page in head */
@@ -123,7 +123,7 @@ static void read_metas(struct bolt_stream *s)
 	const struct bolt_meta *meta = bolt_metas_read(s->head, s->held, metas);
 
 	if (!meta) {
-		s->bad = "it has no valid meta page";
+		s->bad = true;
 		return;
 	}
 	s->page_size = meta->page_size;
@@ -424,9 +424,8 @@ int bolt_stream_age(struct bolt_stream *s, uint64_t db_size, struct bolt_age *ou
 		if (s->page_size)
 			read_held_pages(s);
 	}
-	if (s->bad || !s->page_size)
-		return err_set(err, ERR_CORRUPT, "not an etcd database: %s",
-			       s->bad ? s->bad : "it is empty");
+	if (s->bad)
+		return err_set(err, ERR_CORRUPT, "not an etcd database: it has no valid meta page");
 	if (s->pages > UINT64_MAX / s->page_size || s->pages * s->page_size != db_size ||
 	    s->size < db_size)
 		return err_set(

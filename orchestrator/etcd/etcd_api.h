@@ -120,17 +120,6 @@ struct etcd_snapshot {
 };
 
 /*
- * Maintenance/Snapshot.  Passes the database and then the 32 bytes of its SHA-256 to on_data:
- * together the file that etcdctl writes.  With has_leader a member without a leader refuses.
- *
- * 0 only if the stream was complete and the hash is right.  After an error throw away what on_data
- * got.  -1: as above, CORRUPT, TIMEOUT also after stall_ms without a byte, or the error of on_data.
- */
-int etcd_snapshot(struct etcd_client *client, bool has_leader, uint64_t deadline, uint64_t stall_ms,
-		  int (*on_data)(void *arg, const void *data, size_t len, struct err *err),
-		  void *arg, struct etcd_snapshot *out, struct err *err);
-
-/*
  * Whether a call failed because etcd's auth refused our certificate: it belongs to no user, or to
  * one without the permission.  Other errors never look like this.
  */

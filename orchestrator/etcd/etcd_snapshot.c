@@ -118,15 +118,6 @@ int etcd_snapshot_gzip(struct etcd_client *client, const struct snapshot_call *c
 	return failed ? -1 : 0;
 }
 
-int etcd_snapshot(struct etcd_client *client, bool has_leader, uint64_t deadline, uint64_t stall_ms,
-		  int (*on_data)(void *arg, const void *data, size_t len, struct err *err),
-		  void *arg, struct etcd_snapshot *out, struct err *err)
-{
-	const struct snapshot_call call = { has_leader, deadline, stall_ms, on_data, arg };
-
-	return etcd_snapshot_gzip(client, &call, NULL, out, err);
-}
-
 struct frames_sink {
 	struct sink sink;
 	struct grpc_frames frames;

@@ -1,6 +1,5 @@
 /*
  * etcd_snapshot: decodes a snapshot stream (Maintenance/Snapshot) and checks that it is complete.
- * The call itself is etcd_snapshot() in etcd_api.h.
  */
 #pragma once
 
@@ -40,14 +39,19 @@ struct snapshot_call {
 };
 
 /*
- * As etcd_snapshot(), but etcd compresses each message with gzip; `gunzip` is gzip_decompress, or NULL for
- * no compression.  -1 (ETCD) also if that etcd has no gzip.
+ * Maintenance/Snapshot.  Passes the database and then the 32 bytes of its SHA-256 to on_data:
+ * together the file that etcdctl writes.  With has_leader a member without a leader refuses.
+ *
+ * 0 only if the stream was complete and the hash is right.  After an error throw away what on_data
+ * got.  -1: as all calls of etcd_api.h; CORRUPT; TIMEOUT also after stall_ms without a byte; or the
+ * error of on_data.
+ * With `gunzip` (gzip_decompress; may be NULL) etcd compresses each message; -1 (ETCD) if it cannot.
  */
 int etcd_snapshot_gzip(struct etcd_client *client, const struct snapshot_call *call,
 		       decompress_fn *gunzip, struct etcd_snapshot *out, struct err *err);
 
 /*
- * As etcd_snapshot(), but the node's curl makes the call with the member's certificate, and its zstd
+ * As etcd_snapshot_gzip(), but the node's curl makes the call with the member's certificate, and its zstd
  * compresses the answer; `unzstd` is zstd_decompress.  -1 also with REMOTE (a program is missing or failed),
  * and CORRUPT after `max` bytes, compressed or not.  If etcd refuses, the reason is lost.
  */

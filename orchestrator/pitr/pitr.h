@@ -9,6 +9,10 @@
 #include "pitr/recovery_target.h"
 #include "store/open_snapshot.h"
 
+enum {
+	PITR_RETRY_MS = 3 * 60 * 1000, /* how long an outage of the store is waited for */
+};
+
 struct pitr_settings {
 	const struct snapshot_settings *snapshot;
 	const char *at;                           /* the recovery target, as it was typed */

@@ -1,17 +1,21 @@
 /* Picks the driver by the URL and checks names, so that a driver only sees good ones. */
 #include "store/store.h"
 
+#include "base/clock.h"
 #include "base/digest.h"
 #include "base/json.h"
+#include "base/log.h"
 #include "base/mem.h"
 #include "snapshot/hash_stage.h"
 
 #include <ctype.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 enum { PART_STEM_MAX = 200 }; /* bytes of NAME in a part's name: file systems take 255 in all */
+enum { RETRY_PAUSE_MS = 2000 };
 
 struct store {
 	const struct store_driver *driver;
@@ -219,11 +223,64 @@ void store_put_scoped(struct store_put **put)
 	store_put_free(*put);
 }
 
+/*
+ * After a failed read: if the store may come back, waits a little, clears *err and returns true.
+ * *end starts as 0.  A store that has been given up is not waited for again.
+ */
+static bool wait_to_retry(struct store *store, uint64_t *end, struct err *err)
+{
+	struct pollfd cancel = { store->settings.cancel_fd, POLLIN, 0 };
+
+	if (!store->settings.retry_ms ||
+	    (err->cause != CAUSE_NO_ANSWER && err->cause != CAUSE_UNREACHABLE))
+		return false;
+	if (!*end) {
+		*end = deadline_in(store->settings.retry_ms);
+		log_warning("%s; trying again for up to %llu s", err->text,
+			    (unsigned long long)store->settings.retry_ms / 1000);
+	}
+	if (now_ms() >= *end || poll(&cancel, 1, RETRY_PAUSE_MS) > 0) {
+		store->settings.retry_ms = 0;
+		return false;
+	}
+	*err = ERR_INIT;
+	return true;
+}
+
+/* Passes on only what an earlier attempt has not.  Readers check the whole against a hash. */
+struct resuming_sink {
+	struct sink sink, *to;
+	uint64_t received, passed_on;
+};
+
+static int resuming_write(struct sink *sink, const void *data, size_t len, struct err *err)
+{
+	struct resuming_sink *r = (struct resuming_sink *)sink;
+
+	r->received += len;
+	if (r->received <= r->passed_on)
+		return 0;
+	const size_t fresh = (size_t)(r->received - r->passed_on);
+	r->passed_on = r->received;
+	return sink_write(r->to, (const char *)data + len - fresh, fresh, err);
+}
+
+static int resuming_end(struct sink *sink, struct err *err)
+{
+	return sink_end(((struct resuming_sink *)sink)->to, err);
+}
+
 int store_get(struct store *store, const char *name, struct sink *to, struct err *err)
 {
+	struct resuming_sink r = { { .write = resuming_write, .end = resuming_end }, .to = to };
+	uint64_t end = 0;
+
 	if (store_name_check(name, err))
 		return -1;
-	return store->driver->get(store->impl, name, to, err);
+	for (; store->driver->get(store->impl, name, &r.sink, err); r.received = 0)
+		if (!wait_to_retry(store, &end, err))
+			return -1;
+	return 0;
 }
 
 int store_read(struct store *store, const char *name, struct buf *out, struct err *err)
@@ -239,6 +296,7 @@ struct listing {
 	store_each_fn *each;
 	void *arg;
 	size_t count;
+	size_t received, passed_on; /* as in struct resuming_sink */
 };
 
 bool store_name_counts(const char *name)
@@ -251,8 +309,10 @@ static int list_good_name(void *arg, const struct store_object *object, struct e
 	struct listing *listing = arg;
 
 	if (name_fault(object->name) ||
-	    strncmp(object->name, listing->prefix, strlen(listing->prefix)) != 0)
+	    strncmp(object->name, listing->prefix, strlen(listing->prefix)) != 0 ||
+	    ++listing->received <= listing->passed_on)
 		return 0;
+	listing->passed_on++;
 	if (store_name_counts(object->name) && ++listing->count > STORE_OBJECTS_MAX)
 		return err_set(err, ERR_STORE, "the store has more than %d objects",
 			       STORE_OBJECTS_MAX);
@@ -262,19 +322,28 @@ static int list_good_name(void *arg, const struct store_object *object, struct e
 int store_list(struct store *store, const char *prefix, store_each_fn *each, void *arg,
 	       struct err *err)
 {
-	struct listing listing = { prefix, each, arg, 0 };
+	struct listing listing = { prefix, each, arg, .count = 0 };
+	uint64_t end = 0;
 
-	return store->driver->list(store->impl, prefix, list_good_name, &listing, err);
+	while (store->driver->list(store->impl, prefix, list_good_name, &listing, err)) {
+		if (!wait_to_retry(store, &end, err))
+			return -1;
+		listing.received = 0;
+	}
+	return 0;
 }
 
 int store_stat(struct store *store, const char *name, struct store_object *out, bool *missing,
 	       struct err *err)
 {
+	uint64_t end = 0;
+
 	*missing = false;
 	if (store_name_check(name, err))
 		return -1;
-	if (store->driver->stat(store->impl, name, out, missing, err))
-		return -1;
+	while (store->driver->stat(store->impl, name, out, missing, err))
+		if (!wait_to_retry(store, &end, err))
+			return -1;
 	out->name = name;
 	return 0;
 }

@@ -37,6 +37,7 @@ struct store_settings {
 	struct ssh_settings ssh; /* for sftp:// */
 	int cancel_fd;           /* readable: give up with CANCELLED; -1: none */
 	uint64_t stall_ms;       /* give up after so long without a byte; 0: 60 s */
+	uint64_t retry_ms;       /* a read outlasts an outage of this length; 0: it fails soon */
 	bool shares_memory;      /* several stores are written to at once: each uses less memory */
 	bool has_warned;         /* of these settings, for another store */
 };

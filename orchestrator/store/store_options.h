@@ -10,6 +10,7 @@ struct store_options {
 	struct store_s3_settings s3; /* without its path_style */
 	const char *path_style;      /* "true", "false"; NULL: true if an endpoint is set */
 	const char *from, *to, *cluster_name;
+	uint64_t retry_ms;  /* see struct store_settings */
 	bool by_default;    /* --from was not typed, so a local file takes precedence */
 	bool shares_memory; /* see struct store_settings */
 	const char *title;  /* for messages: who needs the store */

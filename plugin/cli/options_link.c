@@ -33,6 +33,9 @@ struct options *options_link(struct options *o)
 	o->pitr.discover = o->drill.local && !o->discover.nodes ? NULL : &o->discover;
 	o->pitr.scratch = o->drill.scratch;
 	o->pitr.etcdutl = o->plan.etcdutl;
+	if (o->at)
+		o->store.retry_ms = o->timeout_ms && o->timeout_ms < PITR_RETRY_MS ? o->timeout_ms
+										   : PITR_RETRY_MS;
 	o->store.shares_memory = o->save.all_members;
 	o->prune.dry_run = options_is_dry_run(o);
 

@@ -296,6 +296,8 @@ int s3_do(const struct s3 *s3, const struct s3_call *call, struct s3_answer *ans
 		if (a.begun && !answer->http.broken && err->code != ERR_TIMEOUT &&
 		    err->code != ERR_CANCELLED)
 			return -1; /* the error of on_body */
+		if (answer->http.broken)
+			err_because(err, CAUSE_NO_ANSWER);
 		return err_in(err, "s3://%s/%.300s: %s", s3->bucket, call->key ? call->key : "",
 			      call->method);
 	}
@@ -385,6 +387,8 @@ int s3_set_refusal_error(const struct s3 *s3, const struct s3_call *call,
 	} else {
 		set_status_error(s3, status, where, reason, refusal, err);
 	}
+	if (may_retry_status(answer))
+		err_because(err, CAUSE_NO_ANSWER);
 	err->lasts = status >= 300 && !may_retry_status(answer) && !is_transient(refusal->code);
 	return -1;
 }

@@ -89,6 +89,7 @@ int sftp_set_error(const struct sftp_store *store, const char *name, struct err 
 			mem_printf("%.*s", (int)strcspn(err->text, ":"), err->text);
 		log_at(2, "%s: %s", store->label, err->text);
 		err_set(err, ERR_SSH, "%s: the connection was lost", what);
+		err_because(err, CAUSE_NO_ANSWER);
 		err_hint(err, "try again; the log of sshd on %s may say why", store->url.host);
 	}
 	if (err->code == ERR_REMOTE)

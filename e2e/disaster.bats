@@ -51,7 +51,7 @@ has_started_empty() { on_nodes discover | grep ' leader '; }
 	read -r -a words < <(sed -n 's/^To save the newest.*etcd-backup //p' <<<"$output")
 	(cd "$WORK" && on_nodes "${words[@]}" && plugin verify left.db)
 
-	run -0 play "$LOST" 1 "$YES"
+	run -0 play "$LOST" 1 "$YES; / restore /s/$/ --allow-incomplete/"
 	assert_equal "$(configmap settings)" saved
 	assert_line --partial 'A new snapshot is saved'
 	refute_output --regexp 'delete node|etcd-backup rollback'

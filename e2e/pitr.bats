@@ -72,15 +72,25 @@ shim() {
 	assert_equal "$(($(logins) - before))" 2
 }
 
-@test "diff and drill take a point in time; the drill counts for its snapshot" {
+@test "diff takes a point in time" {
 	run -0 --separate-stderr on_node diff --live --at "$REVISION" --from "$STORE" -o name \
 		--etcd "$ETCD/etcd"
 	assert_output configmaps/ns/c-lost
-	run -0 on_node drill --local --at last --from "$STORE" --port-base "$(free_port 2)" \
-		--etcd "$ETCD/etcd" --etcdutl "$ETCD/etcdutl"
-	assert_line --regexp "^drilled .*revision $((REVISION + 1)),"
-	run -0 plugin list --from "$STORE"
-	assert_output --partial drilled
+}
+
+@test "if the newest snapshot is damaged, the one before it serves; less than it has needs a flag" {
+	local newest
+	sleep 1 # for another name
+	newest=$STORE/$(on_node save --to "$STORE" -o name).db.zst
+	flip_bit "$newest" 300
+	run -0 recovered "$((REVISION + 1))" --etcd "$ETCD/etcd"
+	assert_line --regexp '^warning: .*the snapshot before it'
+	etcd_stop
+	rm -r "$NODE/etcd-data"
+	run -1 recovered last
+	assert_line --regexp '^hint: .*--allow-incomplete'
+	run -0 recovered last --allow-incomplete
+	assert_output --partial "the recovery point is revision $((REVISION - 1)),"
 }
 
 @test "with little memory a long WAL goes in rounds" {
@@ -126,7 +136,7 @@ shim() {
 	assert_line --regexp 'last kept .*c-kept'
 }
 
-@test "at a damaged record it stops, and asks; a drill fails, and so does --yes" {
+@test "at a damaged record it stops, and asks; --yes is no answer" {
 	local log=$NODE/etcd-data/member/wal/0000000000000000-0000000000000000.wal
 	write after
 	etcd_stop
@@ -137,8 +147,6 @@ shim() {
 	run -0 at_terminal yes save "$WORK/recovered.db" --nodes cp-1=127.0.0.1 --from "$STORE" \
 		--etcd "$ETCD/etcd" --at $((REVISION + 2))
 	assert_regex "[$(added)]" '^.(kept)?.$'
-	run -1 on_node drill --local --at last --from "$STORE" --etcd "$ETCD/etcd"
-	assert_line --regexp '^error: .*out of reach'
 	rm "$NODE/etcd-data/member/snap/db"
 	run -1 on_node restore --at last --from "$STORE" --etcd "$ETCD/etcd" --yes
 	assert_line --regexp '^error: .*out of reach'
@@ -153,18 +161,47 @@ shim() {
 	assert_line --regexp '^error: .*out of reach'
 }
 
-@test "after a rollback a time is found in the timeline that goes on" {
-	local data=$NODE/etcd-data peer time
+# restore_by_hand TOKEN: begins a timeline from the data in $WORK/before, and saves a snapshot of it.
+restore_by_hand() {
+	local peer
 	peer=$(sed -n 's/^--initial-advertise-peer-urls=//p' "$NODE/etcd.flags")
-	renew_lease() { sleep 2 && e2e/programs/etcd/load.py updates 1 1000000; }
-	etcd_stop
-	mv "$data" "$WORK/before"
 	"$ETCD/etcdutl" snapshot restore "$WORK/before/member/snap/db" --skip-hash-check --name cp-1 \
-		--data-dir "$data" --initial-cluster "cp-1=$peer" --initial-cluster-token restored \
+		--data-dir "$NODE/etcd-data" --initial-cluster "cp-1=$peer" --initial-cluster-token "$1" \
 		--initial-advertise-peer-urls "$peer"
 	etcd_start
 	sleep 1 # for another name
 	on_node save --to "$STORE"
+}
+
+@test "a revision of two timelines is refused, and each --at that is printed gives its own state" {
+	local at hinted
+	etcdctl defrag # commits the database
+	cp -a "$NODE/etcd-data" "$WORK/before"
+	REVISION=$(write old)
+	etcd_stop
+	mv "$NODE/etcd-data" "$WORK/old"
+	restore_by_hand restored
+	mv "$WORK/old" "$NODE/etcd-data/.before-1"
+	assert_equal "$(write new)" "$REVISION"
+	etcdctl del "$KEY-new"
+	has() { plugin inspect "$WORK/recovered.db" -o json | grep -oE 'c-(old|new)' | sort -u; }
+
+	run -1 recovered "$REVISION"
+	assert_line --regexp '^error: .*names two states'
+	hinted=$(grep -oE "$REVISION@[^,;]+" <<<"$output" | head -n 1)
+	recovered "$hinted" --etcd "$ETCD/etcd"
+	assert_equal "$(has)" c-old
+	at=$(on_node history --from "$STORE" --deleted -o json | jq -r '.items[0].atBefore')
+	recovered "$at" --etcd "$ETCD/etcd"
+	assert_equal "$(has)" c-new
+}
+
+@test "after a rollback a time is found in the timeline that goes on" {
+	local data=$NODE/etcd-data time
+	renew_lease() { sleep 2 && e2e/programs/etcd/load.py updates 1 1000000; }
+	etcd_stop
+	mv "$data" "$WORK/before"
+	restore_by_hand restored
 	etcd_stop
 	rm -r "$data"
 	mv "$WORK/before" "$data"

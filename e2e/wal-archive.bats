@@ -74,6 +74,61 @@ assert_snapshots() { assert_equal "$(plugin list --from "$STORE" -o name | wc -l
 	grep "^warning: .*not the control plane's files" "$WORK/log"
 }
 
+@test "a drill proves the store alone, up to a recent point that it names" {
+	local segment
+	drill() {
+		on_node drill --local --at last --from "$STORE" --identity "$SHARED/key" \
+			--port-base "$(free_port 2)" --etcd "$ETCD/etcd" --etcdutl "$ETCD/etcdutl" "$@"
+	}
+	ship
+	stop
+	put unshipped
+	run -0 drill
+	assert_line --regexp '^recovered +revision 2, at 20.*from the store alone'
+	run -0 plugin list --from "$STORE"
+	assert_output --partial drilled
+	run -1 drill --max-age 1s
+	assert_line --regexp '^error: .*more than 1 s old'
+	for segment in "$STORE"/log/*.log; do flip_bit "$segment" $(($(stat -c %s "$segment") - 9)); done
+	run -1 drill
+	assert_line --regexp '^error: .*out of reach of the store alone'
+	rm -r "$STORE/log"
+	run -1 drill
+	assert_line --regexp '^error: .*out of reach of the store alone'
+}
+
+@test "a WAL that cannot be read is not taken for one that is not there" {
+	local url=s3://outage/prod
+	local last=(save "$WORK/last.db" --at last --from "$url" --identity "$SHARED/key"
+		--nodes cp-1=127.0.0.9 --etcd "$ETCD/etcd" --etcdutl "$ETCD/etcdutl")
+	export OUTAGE=$WORK/outage AWS_ACCESS_KEY_ID=a AWS_SECRET_ACCESS_KEY=s AWS_REGION=us-east-1
+	background "$WORK/port" e2e/servers/s3_faults.py
+	wait_for 30 "the S3 server" test -s "$WORK/port"
+	AWS_ENDPOINT_URL_S3=http://127.0.0.1:$(head -n 1 "$WORK/port")
+	export AWS_ENDPOINT_URL_S3
+	ship
+	stop
+	(cd "$STORE" && find . -type f -printf '%P\n') | while read -r name; do
+		curl -fsS --aws-sigv4 aws:amz:us-east-1:s3 --user a:s -T "$STORE/$name" \
+			-H "x-amz-content-sha256: $(sha256 <"$STORE/$name")" \
+			"$AWS_ENDPOINT_URL_S3/outage/prod/$name"
+	done
+
+	for refused in prefix=prod/log .log; do # the listing; the segments
+		echo "403 $refused" >"$OUTAGE"
+		run -1 plugin "${last[@]}"
+		assert_line --regexp '^error: .*more than could be read.*403'
+		assert_line --regexp '^hint: .*try again'
+	done
+	echo '503 .log' >"$OUTAGE"
+	background "$WORK/log" "$PLUGIN" "${last[@]}"
+	await_said 'trying again'
+	rm "$OUTAGE"
+	await "$PID" "$WORK/log"
+	assert_success
+	assert_output --partial 'the recovery point is revision 2,'
+}
+
 @test "history reads the store alone, with the archive's clock" {
 	ship
 	stop

@@ -5,6 +5,7 @@ Prints its port; with the files of a certificate and its key as arguments it spe
 """
 import base64
 import hashlib
+import os
 import socket
 import ssl
 import sys
@@ -101,6 +102,18 @@ class Handler(BaseHTTPRequestHandler):
 
     def fault_always500(self, _body):
         self.refuse(500, "InternalError", "We had a bad day")
+        return True
+
+    def fault_outage(self, _body):
+        """While the file $OUTAGE exists, it has a status and a text: a request with that text gets it."""
+        try:
+            with open(os.environ["OUTAGE"]) as file:
+                status, text = file.read().split()
+        except (FileNotFoundError, ValueError):
+            return False
+        if text not in urllib.parse.unquote(self.path):
+            return False
+        self.refuse(int(status), "AccessDenied" if status == "403" else "SlowDown")
         return True
 
     def fault_drops(self, _body):

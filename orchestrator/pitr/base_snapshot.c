@@ -42,6 +42,30 @@ const struct catalog_entry *base_snapshot_oldest(struct base_candidates candidat
 	return NULL;
 }
 
+size_t base_snapshots_for_revision(struct base_candidates candidates, uint64_t revision,
+				   struct revision_base out[REVISION_BASES_MAX])
+{
+	size_t count = 0;
+
+	for (const struct catalog_entry *e = candidates.first;
+	     e != candidates.end && count < REVISION_BASES_MAX; e++) {
+		const struct metadata *own = &e->metadata;
+		if (!is_usable(candidates, e, 0) || own->revision > revision)
+			continue;
+		const struct base_candidates newer = { candidates.first, e,
+						       candidates.must_be_signed };
+		const struct catalog_entry *next = base_snapshot_oldest(newer, own->cluster.id);
+		/* the members of one save differ a little, in any order */
+		const bool is_last =
+			!next || (next->metadata.revision < own->revision &&
+				  !(own->set && text_same(own->set, next->metadata.set)));
+		if (is_last || next->metadata.revision > revision)
+			out[count++] =
+				(struct revision_base){ e, !is_last || own->revision == revision };
+	}
+	return count;
+}
+
 uint64_t timeline_choose(struct base_candidates candidates,
 			 const struct timeline_evidence *evidence, struct recovery_target target)
 {

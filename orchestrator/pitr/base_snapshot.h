@@ -32,6 +32,22 @@ const struct catalog_entry *base_snapshot_choose(struct base_candidates candidat
 const struct catalog_entry *base_snapshot_oldest(struct base_candidates candidates,
 						 uint64_t timeline);
 
+/* A snapshot from which a revision may be reached. */
+struct revision_base {
+	const struct catalog_entry *entry;
+	bool had_it; /* a snapshot shows that its timeline has come that far */
+};
+
+enum { REVISION_BASES_MAX = 32 };
+
+/*
+ * Timelines can use the same revision for different states.  This finds the newest snapshot up to
+ * the revision in each of them, newest first, and returns how many.  Where revisions fall back under
+ * one cluster id, as on a VM that was reverted, another timeline begins, too.
+ */
+size_t base_snapshots_for_revision(struct base_candidates candidates, uint64_t revision,
+				   struct revision_base out[REVISION_BASES_MAX]);
+
 /* A timeline is known to have served at that time, in milliseconds since 1970. */
 struct sighting {
 	uint64_t timeline, ms;
@@ -47,7 +63,8 @@ struct timeline_evidence {
 /*
  * The timeline of a target.  A time belongs to the one that was last seen serving by then.  "last"
  * belongs to the present one, or else to the one that was seen last.  A revision belongs to that of
- * the newest snapshot before it.  0: nothing is known from before the target.
+ * the newest snapshot before it, unless base_snapshots_for_revision() finds several.
+ * 0: nothing is known from before the target.
  */
 uint64_t timeline_choose(struct base_candidates candidates,
 			 const struct timeline_evidence *evidence, struct recovery_target target);

@@ -38,32 +38,73 @@ int pitr_check_signer(const struct pitr *p, struct err *err)
 	err_set(err, ERR_UNSAFE, "%s is not signed, so it is not replayed on a node unasked",
 		saved->shown);
 	return err_hint(err,
-			"if you know who has made it, name it: %s --at %s.  Or replay it on the "
+			"if you know who has made it, name it: --at %s@%s.  Or replay it on the "
 			"local machine: --etcd FILE",
-			saved->name, p->settings->at);
+			p->point, saved->name);
 }
 
-/* "last" is whatever can be proved, but nobody must pass a gap without having seen it. */
+/* A drill passes only if the store has all that was asked for, and "last" is recent. */
+static int check_store_reach(const struct pitr *p, const char *point, struct err *err)
+{
+	const struct recovery *m = &p->base->recovery;
+	const uint64_t max_age_ms =
+		p->settings->max_age_ms ? p->settings->max_age_ms : PITR_MAX_AGE_MS;
+
+	if (m->lacks) {
+		err_set(err, ERR_STORE,
+			"--at %s is out of reach of the store alone: %s.  It reaches %s",
+			p->settings->at, m->lacks, point);
+		return err_hint(
+			err, "%s",
+			p->base->shortfall == SHORTFALL_UNREADABLE
+				? "fix that error, and try again"
+				: "check that `archive` runs, and take a new snapshot; without "
+				  "an archive, drill without --at");
+	}
+	if (p->target.kind != TARGET_LAST || m->found.time_ms + max_age_ms >= now_unix() * 1000)
+		return 0;
+	err_set(err, ERR_STORE, "the store's last recovery point is more than %llu s old: %s",
+		(unsigned long long)max_age_ms / 1000, point);
+	return err_hint(err, "check that `archive` runs; --max-age sets another limit");
+}
+
 int pitr_check_reach(const struct pitr *p, struct err *err)
 {
 	const struct base *base = p->base;
 	const struct recovery *m = &base->recovery;
-	const char *point = recovery_point_text(base->snapshot.arena, &m->found);
+	struct arena *arena = base->snapshot.arena;
+	const char *point = recovery_point_text(arena, &m->found);
 
+	if (p->settings->store_only)
+		return check_store_reach(p, point, err);
 	if (!m->lacks)
 		return 0;
-	if (p->target.kind == TARGET_LAST && !base->must_ask) {
+	if (p->settings->allow_incomplete ||
+	    (p->target.kind == TARGET_LAST && base->shortfall == SHORTFALL_DOUBT)) {
 		log_warning("the last committed point is %s: %s", point, m->lacks);
 		return 0;
 	}
+	if (base->shortfall == SHORTFALL_UNREADABLE) {
+		err_set(err, ERR_UNSAFE,
+			"--at %s needs more than could be read: %s.  Without that, the last point "
+			"is %s",
+			p->settings->at, m->lacks, point);
+		return err_hint(err,
+				"the data may all be there: fix that error, and try again.  Only "
+				"if it can never be read, add --allow-incomplete");
+	}
 	err_set(err, ERR_UNSAFE, "--at %s is out of reach: %s.  The last committed point is %s",
 		p->settings->at, m->lacks, point);
-	if (m->from_member)
-		err_hint(err, "to take that point in time, run this at a terminal");
-	else
-		err_hint(err, "to take that point in time: --at %llu",
-			 (unsigned long long)m->found.revision);
-	return -1;
+	return err_hint(
+		err, "%sto take that point and lose what came after, add --allow-incomplete%s",
+		base->shortfall == SHORTFALL_PURGED
+			? "etcd keeps only its newest WAL files, so nothing between this snapshot "
+			  "and the next can be restored.  For the future, run `archive`, or save "
+			  "more often.  For now, "
+			: "",
+		m->from_member ? ""
+			       : arena_printf(arena, ", or use --at %llu%s",
+					      (unsigned long long)m->found.revision, m->suffix));
 }
 
 static int feed(struct pitr *p, const struct base *base, struct replay *replay, struct err *err)
@@ -140,9 +181,9 @@ static void describe(const struct pitr *p, struct base *base)
 	m->name = p->name;
 	m->by_time = p->target.kind == TARGET_TIME;
 	m->from = p->settings->snapshot->store->from;
-	m->at = m->from_member
-			? "last"
-			: arena_printf(out->arena, "%llu", (unsigned long long)m->found.revision);
+	m->at = m->from_member ? "last"
+			       : arena_printf(out->arena, "%llu%s",
+					      (unsigned long long)m->found.revision, m->suffix);
 	out->shown = arena_printf(out->arena, "%s at revision %llu", m->base,
 				  (unsigned long long)m->found.revision);
 	out->compression = out->encryption = "none";

@@ -10,16 +10,24 @@
 #include "store/open_snapshot.h"
 
 enum {
-	PITR_RETRY_MS = 3 * 60 * 1000, /* how long an outage of the store is waited for */
+	PITR_RETRY_MS = 3 * 60 * 1000,    /* how long an outage of the store is waited for */
+	PITR_MAX_AGE_MS = 15 * 60 * 1000, /* `archive` stores a segment at least every 5 minutes */
 };
 
 struct pitr_settings {
 	const struct snapshot_settings *snapshot;
-	const char *at;                           /* the recovery target, as it was typed */
+	const char *at; /* the recovery target: POINT, or POINT@SNAPSHOT */
 	const struct discover_settings *discover; /* NULL: the command asks no node */
 	const char *etcd, *etcdutl, *scratch;     /* see struct scratch_settings */
 	uint64_t timeout_ms;                      /* 0: none */
-	bool backups_only; /* they are on trial: no member's database serves */
+	bool allow_incomplete; /* if the target is out of reach, take the last point that is not */
+	bool prefers_present; /* a revision that several timelines have is that of the nodes' data */
+	/*
+	 * The store is on trial: the nodes fill in nothing, no older snapshot stands in for a damaged
+	 * one, and "last" must be at most max_age_ms old (0: PITR_MAX_AGE_MS).
+	 */
+	bool store_only;
+	uint64_t max_age_ms;
 };
 
 /* How a recovered snapshot came about.  It lives in that snapshot's arena. */
@@ -33,6 +41,7 @@ struct recovery {
 	uint64_t entries;        /* of the WAL, after the base */
 	const char *agrees;      /* a member that has the same HashKV; NULL: none could tell */
 	const char *lacks;       /* why later changes may be missing; NULL: none is known of */
+	const char *suffix;      /* of a revision in --at: see sources_revision_suffix() */
 	/* What opens it again: SNAPSHOT (NULL: none), --from (NULL: none) and --at. */
 	const char *name, *from, *at;
 };
@@ -55,14 +64,18 @@ int pitr_open(struct pitr *pitr, const struct metadata **inventory, struct err *
 /*
  * Chooses the timeline and the base, and finds the recovery point in the WAL.  It only reads from
  * the nodes.  `cluster` (NULL: no nodes) is borrowed; for "last" it must have been surveyed, see
- * member_database.h.  -1: as snapshot_open(); USAGE (the target is before the base); UNSAFE.
+ * member_database.h.  -1: as snapshot_open(); USAGE (the target is before the base); UNSAFE
+ * (there is no base, or the revision names several states).
  */
 int pitr_plan(struct pitr *pitr, const struct discovery *cluster, struct err *err);
 
 /* Whether what comes from the store may be used for this cluster.  -1: as signer_check(); UNSAFE. */
 int pitr_check_signer(const struct pitr *pitr, struct err *err);
 
-/* -1 (UNSAFE): the recovery point falls short of the target.  The user may still want it. */
+/*
+ * -1: UNSAFE, the recovery point falls short of the target, and the user may still want it; STORE,
+ * the same for settings->store_only, where nobody may.
+ */
 int pitr_check_reach(const struct pitr *pitr, struct err *err);
 
 /* Builds the recovery point on a scratch etcd.  -1: as replay.h; UNSAFE (a wrong revision). */

@@ -12,17 +12,25 @@ struct base {
 	struct etcd_db_info info;
 	struct recovery recovery;
 	uint64_t timeline; /* the cluster id of the WAL that goes on from it; 0: there is none */
-	bool must_ask; /* recovery.lacks is more than a doubt: there are signs of later changes */
+	/* What recovery.lacks amounts to.  Only a doubt lets "last" go on unasked. */
+	enum shortfall {
+		SHORTFALL_DOUBT,  /* all that is left was read, and nothing shows a later change */
+		SHORTFALL_LOST,   /* later changes are missing or damaged */
+		SHORTFALL_PURGED, /* no WAL reaches back to the snapshot */
+		SHORTFALL_UNREADABLE, /* something could not be read, so another try may get further */
+	} shortfall;
 };
 
 struct pitr {
 	const struct pitr_settings *settings;
 	const char *name;
+	char *point; /* --at without its @SNAPSHOT */
 	struct recovery_target target;
 	uint64_t deadline;
 	const struct discovery *cluster; /* NULL: there are no nodes */
 	struct sources sources;
 	struct err no_snapshot;      /* why "last" has to do without the store */
+	struct err no_archive;       /* why the WAL archive was not listed */
 	struct base saved, survived; /* a snapshot; a member's database */
 	struct base *base;           /* the one of these that serves; NULL: not planned */
 	const struct base *followed; /* by the WAL, last */

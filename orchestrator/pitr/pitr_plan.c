@@ -51,6 +51,7 @@ void pitr_scoped(struct pitr **pitr)
 	sources_release(&(*pitr)->sources);
 	base_release(&(*pitr)->saved);
 	base_release(&(*pitr)->survived);
+	free((*pitr)->point);
 	free(*pitr);
 }
 
@@ -62,12 +63,19 @@ bool pitr_is_named(const struct pitr *p)
 /* Whether a member's database may serve. */
 static bool wants_the_present(const struct pitr *p)
 {
-	return p->target.kind == TARGET_LAST && p->settings->discover && !p->settings->backups_only;
+	return p->target.kind == TARGET_LAST && p->settings->discover && !p->settings->store_only;
+}
+
+static void release_saved(struct pitr *p)
+{
+	if (p->sources.wal) /* the archive's sources borrow its metadata */
+		wal_joined_drop_stores(p->sources.wal);
+	base_release(&p->saved);
 }
 
 static int open_saved(struct pitr *p, const char *name, struct err *err)
 {
-	base_release(&p->saved);
+	release_saved(p);
 	return snapshot_open(p->settings->snapshot, name, &p->saved.snapshot, err);
 }
 
@@ -81,7 +89,7 @@ static int go_on_without_store(struct pitr *p, struct err *err)
 	log_warning("%s; looking for a member's database", err->text);
 	p->no_snapshot = *err;
 	*err = ERR_INIT;
-	base_release(&p->saved);
+	release_saved(p);
 	return 0;
 }
 
@@ -98,8 +106,15 @@ static int refuse_too_early(const struct pitr *p, struct err *err)
 
 int pitr_open(struct pitr *p, const struct metadata **inventory, struct err *err)
 {
+	const char *at = p->settings->at, *sign = strchr(at, '@');
+
 	*inventory = NULL;
-	if (recovery_target_parse(p->settings->at, now_unix() * 1000, &p->target, err) ||
+	if (sign && pitr_is_named(p) && strcmp(p->name, sign + 1) != 0)
+		return err_set(err, ERR_USAGE, "--at %s names another snapshot than %s", at,
+			       p->name);
+	p->name = sign ? sign + 1 : p->name;
+	p->point = mem_printf("%.*s", (int)strcspn(at, "@"), at);
+	if (recovery_target_parse(p->point, now_unix() * 1000, &p->target, err) ||
 	    snapshot_keys_read(p->settings->snapshot->keys, err))
 		return -1;
 	if (pitr_is_named(p)) {
@@ -128,6 +143,46 @@ int pitr_follow(struct pitr *p, const struct base *base, struct err *err)
 				 base->snapshot.metadata.cluster.id, err);
 }
 
+static void set_shortfall(struct base *base, enum shortfall shortfall, const char *why)
+{
+	base->shortfall = shortfall;
+	base->recovery.lacks = arena_strdup(base->snapshot.arena, why);
+}
+
+/* What cannot be read is not lost, so such an error explains a shortfall before anything else. */
+static void note_shortfall(const struct pitr *p, struct base *base, enum shortfall shortfall,
+			   const char *why)
+{
+	const char *error = wal_joined_read_error(p->sources.wal);
+
+	if (!error && p->no_archive.code)
+		error = p->no_archive.text;
+	if (!error && p->no_snapshot.code && !p->sources.catalog_is_read &&
+	    p->no_snapshot.cause != CAUSE_MISSING)
+		error = p->no_snapshot.text;
+	for (size_t i = 0;
+	     !error && p->cluster && !p->settings->store_only && i < p->cluster->cluster.count; i++)
+		if (!p->cluster->found[i].read)
+			error = arena_printf(base->snapshot.arena, "%s; %s was not read: %s", why,
+					     p->cluster->nodes[i].name,
+					     p->cluster->found[i].why_no_answer);
+	set_shortfall(base, error ? SHORTFALL_UNREADABLE : shortfall, error ? error : why);
+}
+
+/* Leases wait some minutes before they are archived, so a snapshot can be the store's last point. */
+static bool is_ahead_of_archive(const struct pitr *p, const struct base *base)
+{
+	const struct metadata *metadata = &base->snapshot.metadata;
+	const struct wal_archive *archive = &p->sources.archive;
+	const struct wal_segment *last = NULL;
+
+	for (size_t i = 0; i < archive->count; i++)
+		if (archive->segments[i].cluster_id == metadata->cluster.id)
+			last = &archive->segments[i];
+	return last && last->last < base->info.consistent_index &&
+	       last->until + PITR_MAX_AGE_MS / 1000 >= metadata->taken_at;
+}
+
 /* Fills base->recovery.  Without a WAL that goes on from it, that is the base itself. */
 static int find_from(struct pitr *p, struct base *base, struct err *err)
 {
@@ -151,9 +206,11 @@ static int find_from(struct pitr *p, struct base *base, struct err *err)
 		base->recovery.entries = found->index - base->info.consistent_index;
 		if (base->recovery.entries && found->time_ms == taken_ms) /* the WAL has no clock */
 			found->time_ms = 0;
-		base->recovery.lacks =
-			found->falls_short ? arena_strdup(snapshot->arena, found->end.why) : NULL;
-		base->must_ask = found->end.kind == WAL_BROKEN;
+		if (found->falls_short)
+			note_shortfall(p, base,
+				       found->end.kind == WAL_BROKEN ? SHORTFALL_LOST
+								     : SHORTFALL_DOUBT,
+				       found->end.why);
 		return 0;
 	}
 	if (why.code != ERR_UNSAFE) {
@@ -161,8 +218,16 @@ static int find_from(struct pitr *p, struct base *base, struct err *err)
 		return -1;
 	}
 	*found = (struct recovery_point){ .revision = base->info.revision, .time_ms = taken_ms };
+	if (p->target.kind == TARGET_LAST && (!p->cluster || p->settings->store_only) &&
+	    is_ahead_of_archive(p, base))
+		return 0;
+	/* a member's database is about as new as its WAL was; a snapshot is not */
 	if (p->target.kind != TARGET_REVISION || p->target.value != found->revision)
-		base->recovery.lacks = arena_strdup(snapshot->arena, why.text);
+		note_shortfall(p, base,
+			       snapshot->from_member        ? SHORTFALL_DOUBT
+			       : why.cause == CAUSE_MISSING ? SHORTFALL_PURGED
+							    : SHORTFALL_LOST,
+			       why.text);
 	return 0;
 }
 
@@ -172,28 +237,107 @@ static int find_from_saved(struct pitr *p, struct err *err)
 	return find_from(p, &p->saved, err);
 }
 
+/* If that snapshot is damaged, the one before it and more of the WAL lead to the same state. */
+static int find_from_entry(struct pitr *p, const struct catalog_entry *entry, struct err *err)
+{
+	struct base_candidates older = p->sources.candidates;
+
+	for (;;) {
+		if (!p->settings->snapshot->quiet)
+			log_progress("reading %s", entry->name);
+		if (!open_saved(p, entry->name, err) && !find_from_saved(p, err))
+			return 0;
+		older.first = entry + 1;
+		entry = base_snapshot_choose(older, p->target, entry->metadata.cluster.id);
+		if (!entry || err->code != ERR_CORRUPT || p->settings->store_only)
+			return -1;
+		log_warning("%s; going on with the snapshot before it", err->text);
+		*err = ERR_INIT;
+	}
+}
+
+static int refuse_ambiguous(const struct pitr *p, const struct catalog_entry *one,
+			    const struct catalog_entry *other, struct err *err)
+{
+	char one_taken[21], other_taken[21];
+
+	time_text(one->metadata.taken_at, one_taken);
+	time_text(other->metadata.taken_at, other_taken);
+	err_set(err, ERR_UNSAFE,
+		"revision %s names two states, because older data was put back in between: one "
+		"after %s, and one after %s",
+		p->point, one_taken, other_taken);
+	return err_hint(err,
+			"say which timeline you mean: --at %s@%s, or --at %s@%s; or name a time",
+			p->point, one->name, p->point, other->name);
+}
+
+static int refuse_unknown_timeline(const struct pitr *p, const struct catalog_entry *newest,
+				   struct err *err)
+{
+	err_set(err, ERR_UNSAFE, "cannot tell which timeline has revision %s: %s", p->point,
+		p->saved.recovery.lacks);
+	return err_hint(err,
+			"fix that error, and try again; or name the timeline by a snapshot, such "
+			"as --at %s@%s",
+			p->point, newest->name);
+}
+
+/* Reads the WAL of each timeline that may have had the revision.  Exactly one must. */
+static int find_revision(struct pitr *p, struct err *err)
+{
+	struct revision_base bases[REVISION_BASES_MAX];
+	const size_t count =
+		base_snapshots_for_revision(p->sources.candidates, p->target.value, bases);
+	const uint64_t present =
+		p->cluster && p->settings->prefers_present ? p->cluster->cluster.id : 0;
+	const struct catalog_entry *reaches = NULL, *nearest = bases[0].entry, *opened = NULL;
+
+	for (size_t i = 0; i < count; i++)
+		if (present && bases[i].entry->metadata.cluster.id == present)
+			return find_from_entry(p, bases[i].entry, err);
+	for (size_t i = count; i--;) { /* the newest last: most likely it can stay open */
+		const struct catalog_entry *entry = bases[i].entry;
+		if (entry->metadata.revision > nearest->metadata.revision)
+			nearest = entry;
+		if (!bases[i].had_it) {
+			if (!p->no_archive.code &&
+			    !sources_may_continue(&p->sources, &entry->metadata))
+				continue;
+			if (find_from_entry(p, opened = entry, err))
+				return -1;
+			if (p->saved.recovery.lacks && count > 1 &&
+			    (p->no_archive.code || wal_joined_read_error(p->sources.wal)))
+				return refuse_unknown_timeline(p, bases[0].entry, err);
+			if (p->saved.recovery.lacks)
+				continue;
+		}
+		if (reaches)
+			return refuse_ambiguous(p, reaches, entry, err);
+		reaches = entry;
+	}
+	reaches = reaches ? reaches : nearest;
+	return reaches == opened ? 0 : find_from_entry(p, reaches, err);
+}
+
 static int find_from_store(struct pitr *p, struct err *err)
 {
+	if (p->target.kind == TARGET_REVISION)
+		return find_revision(p, err);
 	const uint64_t present =
 		p->cluster && wants_the_present(p) ? member_database_timeline(p->cluster) : 0;
 	const uint64_t timeline = sources_choose_timeline(&p->sources, p->target, present);
 	const struct catalog_entry *own =
 		base_snapshot_choose(p->sources.candidates, p->target, timeline);
-	const struct catalog_entry *entry =
-		own ? own : base_snapshot_choose(p->sources.candidates, p->target, 0);
 
-	if (!p->settings->snapshot->quiet)
-		log_progress("reading %s", entry->name);
-	if (open_saved(p, entry->name, err))
+	if (find_from_entry(
+		    p, own ? own : base_snapshot_choose(p->sources.candidates, p->target, 0), err))
 		return go_on_without_store(p, err);
-	if (find_from_saved(p, err))
-		return -1;
 	/* the WAL of a timeline that a restore has ended is complete, but does not lead there */
-	if (!own) {
-		p->saved.recovery.lacks = "a restore has begun another timeline, and the store has "
-					  "no snapshot of it from before the target";
-		p->saved.must_ask = true;
-	}
+	if (!own)
+		set_shortfall(&p->saved, SHORTFALL_LOST,
+			      "a restore has begun another timeline, and the store has no snapshot "
+			      "of it from before the target");
 	return 0;
 }
 
@@ -220,6 +364,19 @@ static void keep_store(const struct snapshot *saved, struct snapshot *out)
 		arena_strdup(out->arena, saved->metadata.stored.encryption);
 }
 
+/* A cluster that works is never behind its own store, unless it was set back under the same id. */
+static void note_reverted(struct pitr *p, size_t member)
+{
+	const struct etcd_status *live = &p->cluster->found[member].status;
+	struct base *saved = &p->saved;
+
+	if (live->leader && live->revision < saved->recovery.found.revision &&
+	    saved->recovery.lacks && saved->shortfall != SHORTFALL_UNREADABLE && !pitr_is_named(p))
+		set_shortfall(saved, SHORTFALL_LOST,
+			      "the store is ahead of the running cluster, so that was set back and "
+			      "is another timeline; what it has written since is not in the store");
+}
+
 /*
  * Takes the newest database of the members if the snapshot and the WAL do not reach it.  A snapshot
  * that was named stands for its own timeline.  A file that turns out damaged makes way for the next.
@@ -235,9 +392,13 @@ static int find_survivor(struct pitr *p, struct err *err)
 	while ((revision = member_database_newest(p->cluster, damaged, &member))) {
 		const uint64_t its_id = p->cluster->found[member].cluster_id;
 		struct err why = ERR_INIT;
-		if (id && its_id && id != its_id ? pitr_is_named(p)
-						 : revision <= saved->recovery.found.revision)
+		/* it is of use at the same revision, too, if that shows that nothing is missing */
+		const uint64_t needed =
+			saved->recovery.found.revision + (saved->shortfall == SHORTFALL_DOUBT);
+		if (id && its_id && id != its_id ? pitr_is_named(p) : revision < needed) {
+			note_reverted(p, member);
 			return 0;
+		}
 		if (!member_database_copy(p->cluster, member, p->deadline,
 					  p->settings->snapshot->quiet, &survived->snapshot,
 					  &why) &&
@@ -278,36 +439,68 @@ static int check_newest(const struct pitr *p, struct base *base, struct err *err
 	    m->found.revision >= newest->metadata.revision ||
 	    m->found.time_ms / 1000 >= newest->metadata.taken_at)
 		return 0;
-	m->lacks = arena_printf(base->snapshot.arena,
-				"snapshot %s is of another timeline than the nodes' data, and may "
-				"be later; if so, name it",
-				newest->name);
-	base->must_ask = true;
+	set_shortfall(
+		base, SHORTFALL_LOST,
+		arena_printf(base->snapshot.arena,
+			     "snapshot %s is of another timeline than the nodes' data, and may "
+			     "be later; if so, name it",
+			     newest->name));
 	if (!m->found.time_ms)
 		return 0;
 	err_set(err, ERR_UNSAFE,
 		"the nodes' data ends before snapshot %s was taken, which is of another timeline",
 		newest->name);
-	return err_hint(err, "name the snapshot to go on from: %s --at last", newest->name);
+	return err_hint(err, "name the snapshot to go on from: --at last@%s", newest->name);
+}
+
+/* A newer snapshot that could not serve still shows how far its timeline has come. */
+static void check_passed_over(const struct pitr *p, struct base *base)
+{
+	const struct catalog *catalog = &p->sources.catalog;
+
+	if (p->target.kind != TARGET_LAST || base != &p->saved ||
+	    base->shortfall != SHORTFALL_DOUBT)
+		return;
+	for (size_t i = 0; i < catalog->count; i++) {
+		const struct metadata *newer = &catalog->entries[i].metadata,
+				      *own = &base->snapshot.metadata;
+		if (newer->cluster.id == own->cluster.id && newer->taken_at > own->taken_at &&
+		    newer->revision > base->recovery.found.revision &&
+		    text_same(newer->signer.ca ? newer->signer.ca : "",
+			      own->signer.ca ? own->signer.ca : ""))
+			note_shortfall(
+				p, base, SHORTFALL_LOST,
+				arena_printf(base->snapshot.arena,
+					     "snapshot %s has later changes, but it is damaged or "
+					     "degraded, and the WAL ends before it",
+					     catalog->entries[i].name));
+	}
 }
 
 int pitr_plan(struct pitr *p, const struct discovery *cluster, struct err *err)
 {
 	const struct snapshot *named = pitr_is_named(p) ? &p->saved.snapshot : NULL;
 	const bool from_store = p->sources.candidates.first != NULL;
-	struct err why = ERR_INIT;
 
 	p->cluster = cluster;
 	if ((named ? named->has_metadata : from_store) &&
-	    sources_list_archive(&p->sources, named, &why))
-		log_warning("%s", why.text);
-	sources_open_nodes(&p->sources, cluster);
+	    sources_list_archive(&p->sources, named, &p->no_archive))
+		log_warning("%s", p->no_archive.text);
+	sources_open_nodes(&p->sources, p->settings->store_only ? NULL : cluster);
 	if ((named && find_from_saved(p, err)) || (from_store && find_from_store(p, err)) ||
 	    (cluster && wants_the_present(p) && find_survivor(p, err)))
 		return -1;
 	p->base = p->survived.snapshot.arena ? &p->survived : &p->saved;
-	if (p->base->snapshot.arena)
+	if (p->base->snapshot.arena) {
+		struct snapshot *base = &p->base->snapshot;
+		p->base->recovery.suffix =
+			strchr(p->settings->at, '@') ? strchr(p->settings->at, '@')
+			: base->from_member
+				? ""
+				: sources_revision_suffix(&p->sources, base, base->arena);
+		check_passed_over(p, p->base);
 		return check_newest(p, p->base, err);
+	}
 	if (p->no_snapshot.code) {
 		*err = p->no_snapshot;
 		return -1;

@@ -116,6 +116,28 @@ void sources_use_archive(struct sources *s, const struct metadata *base)
 			       base->cluster.id);
 }
 
+bool sources_may_continue(const struct sources *s, const struct metadata *base)
+{
+	uint64_t ids[WAL_SOURCES_MAX];
+	bool found = false;
+
+	for (size_t i = wal_joined_timelines(s->wal, ids); i--;)
+		found |= ids[i] == base->cluster.id;
+	for (size_t i = 0; i < s->archive.count; i++)
+		found |= s->archive.segments[i].cluster_id == base->cluster.id;
+	return found;
+}
+
+const char *sources_revision_suffix(const struct sources *s, const struct snapshot *base,
+				    struct arena *arena)
+{
+	struct revision_base bases[REVISION_BASES_MAX];
+
+	return base_snapshots_for_revision(s->candidates, UINT64_MAX, bases) > 1
+		       ? arena_printf(arena, "@%s", base->name)
+		       : "";
+}
+
 void sources_release(struct sources *s)
 {
 	wal_joined_free(s->wal);

@@ -46,5 +46,15 @@ uint64_t sources_choose_timeline(struct sources *sources, struct recovery_target
  */
 void sources_use_archive(struct sources *sources, const struct metadata *base);
 
+/* Whether the archive or a node may have a WAL that goes on from this snapshot.  It reads none. */
+bool sources_may_continue(const struct sources *sources, const struct metadata *base);
+
+/*
+ * What must follow a revision in --at, so that it names one state: "@" and the name of its base
+ * snapshot, in the arena.  "" if the store knows only one timeline.
+ */
+const char *sources_revision_suffix(const struct sources *sources, const struct snapshot *base,
+				    struct arena *arena);
+
 void sources_release(struct sources *sources);
 #define sources_scoped sources_release

@@ -22,6 +22,7 @@ struct slot {
 	uint64_t stuck_at; /* it has failed to give this entry */
 	uint64_t resumes;  /* it has nothing from there to this entry; 0: not known */
 	char error[300];   /* why it is stuck; "": it only has a gap */
+	bool unreadable;   /* that error is no damage: what it has there is not known */
 };
 
 struct mark {
@@ -132,7 +133,8 @@ static int slot_next(struct slot *slot, struct wal_entry *out, struct err *err)
 		return got;
 	log_at(1, "%s: %s", slot->source->name, err->text);
 	snprintf(slot->error, sizeof(slot->error), "%.100s: %.190s", slot->source->name, err->text);
-	if (!slot->reader || err->code != ERR_CORRUPT)
+	slot->unreadable = err->code != ERR_CORRUPT;
+	if (!slot->reader || slot->unreadable)
 		return -1;
 	return slot->source->next(slot->source, out, err) == 1 ? 1 : -1;
 }
@@ -383,6 +385,14 @@ void wal_joined_choose(struct wal_joined *wal, uint64_t cluster_id)
 uint64_t wal_joined_cluster(const struct wal_joined *wal)
 {
 	return wal->cluster_id;
+}
+
+const char *wal_joined_read_error(const struct wal_joined *wal)
+{
+	for (const struct slot *slot = wal->slots; slot < wal->slots + wal->count; slot++)
+		if (slot->unreadable && slot->error[0])
+			return slot->error;
+	return NULL;
 }
 
 const struct wal_end *wal_joined_end(const struct wal_joined *wal)

@@ -71,3 +71,9 @@ void wal_joined_seek(struct wal_joined *wal, uint64_t index);
 int wal_joined_next(struct wal_joined *wal, struct wal_entry *out, struct err *err);
 
 const struct wal_end *wal_joined_end(const struct wal_joined *wal);
+
+/*
+ * After an end, or a refusal of wal_joined_follow(): the error of a source that could not be read,
+ * and so may have more.  NULL: what is missing is lost or damaged.  Valid until the next call.
+ */
+const char *wal_joined_read_error(const struct wal_joined *wal);

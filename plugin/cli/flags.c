@@ -141,7 +141,9 @@ const struct flag snapshot_flags[] = {
 const struct flag pitr_flags[] = {
 	{ GROUP_ACTION, "at", 0, FLAG_TEXT, OPTION(at), "POINT",
 	  "Replay etcd's WAL up to a time (14:02:10, 10m, RFC 3339), a revision, or last; with "
-	  "--from, SNAPSHOT may be left out" },
+	  "--from, SNAPSHOT may be left out, or given as POINT@SNAPSHOT" },
+	{ GROUP_ACTION, "allow-incomplete", 0, FLAG_BOOL, OPTION(pitr.allow_incomplete), NULL,
+	  "If --at is out of reach, take the last point before it, and lose what came after" },
 	{ 0 },
 };
 

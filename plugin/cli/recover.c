@@ -25,7 +25,7 @@ static int find_nodes(const struct pitr_settings *settings, const struct metadat
 {
 	cluster->use_earlier_nodes = true;
 	if (!discover_once(settings->discover, inventory, cluster, err)) {
-		if (text_same(settings->at, "last")) {
+		if (!strncmp(settings->at, "last", strlen("last"))) {
 			cluster_find_emptied(cluster);
 			database_files_survey(cluster, false);
 		}

@@ -45,6 +45,6 @@ void recovery_show(const struct recovery *m)
 	if (m->by_time && found->lost_count && found->lost[0].time_ms < found->next_ms)
 		print_plan_line("WARNING",
 				"the WAL tells the time only roughly, so the first lost change may "
-				"be from before that time; to keep it: --at %llu",
-				(unsigned long long)found->lost[0].revision);
+				"be from before that time; to keep it: --at %llu%s",
+				(unsigned long long)found->lost[0].revision, m->suffix);
 }

@@ -64,6 +64,8 @@ static const struct flag drill_flags[] = {
 	  "memory" },
 	{ GROUP_ACTION, "api", 0, FLAG_CHOICE, OPTION(drill.api), "true|false",
 	  "Also start an API server, on the first node (default: true; not with --local)" },
+	{ GROUP_ACTION, "max-age", 0, FLAG_DURATION, OPTION(pitr.max_age_ms), "15m",
+	  "With --at last: fail if the store's last recovery point is older (default: 15m)" },
 	{ GROUP_STORE, "cluster", 0, FLAG_TEXT, OPTION(store.cluster_name), "NAME",
 	  "The cluster that latest refers to, and its name in metrics (default: the snapshot's)" },
 	{ GROUP_OUTPUT, "no-report", 0, FLAG_BOOL, OPTION(drill.no_report), NULL,
@@ -84,7 +86,9 @@ const struct command drill_command = {
 		   "\n"
 		   "Without SNAPSHOT it takes the latest in the store of --from.  The result is\n"
 		   "kept beside the snapshot as NAME.drill.json: list shows the snapshot as\n"
-		   "drilled, and status --max-drill-age looks for it.",
+		   "drilled, and status --max-drill-age looks for it.\n"
+		   "\n"
+		   "With --at it proves the store alone: the nodes' WAL fills no gap.",
 	.examples = "  # Can last night's snapshot be restored?\n"
 		    "  kubectl etcd-backup drill --from s3://backups/prod\n"
 		    "\n"

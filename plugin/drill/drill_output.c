@@ -49,6 +49,9 @@ static int print_results(const struct drill *d, struct err *err)
 
 	if (output_is_document(output))
 		return print_tree(drill_report_tree(d->plan.arena, &d->report), output, err);
+	if (d->plan.snapshot.recovery && output != OUTPUT_NAME)
+		print_field("recovered", "%s, from the store alone",
+			    recovery_point_text(d->plan.arena, &d->plan.snapshot.recovery->found));
 	if (output == OUTPUT_NAME)
 		print_line("%s", d->report.snapshot);
 	else

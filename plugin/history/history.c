@@ -34,6 +34,7 @@ static int follow_base(struct reading *r, struct err *err)
 	    wal_joined_follow(r->sources.wal, &db, &info, base->metadata.cluster.id, err) ||
 	    !(r->from_base = wal_applier_new(&db, &info, err)))
 		return err_in(err, "%s", base->shown);
+	r->out->suffix = sources_revision_suffix(&r->sources, base, r->out->arena);
 	r->base_index = info.consistent_index;
 	r->clock.prefix = arena_strdup(r->out->arena, db.prefix);
 	r->out->base = arena_strdup(r->out->arena, base->shown);
@@ -135,7 +136,7 @@ int history_read(const struct discovery *d, const struct snapshot_settings *sett
 	struct reading *r = &reading;
 	int got;
 
-	*out = (struct history){ .arena = arena_new() };
+	*out = (struct history){ .arena = arena_new(), .suffix = "" };
 	if (snapshot_keys_read(settings->keys, err) ||
 	    (settings->store->from && sources_list_archive(&r->sources, NULL, err)))
 		return -1;

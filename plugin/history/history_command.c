@@ -48,8 +48,10 @@ static int read_filter(const struct options *opts, struct arena *arena, struct c
 	return 0;
 }
 
-static struct tree *change_tree(struct arena *arena, const struct change *c, bool for_table)
+static struct tree *change_tree(const struct history *h, const struct change *c, bool for_table)
 {
+	const uint64_t before = c->estimated ? 0 : (c->with ? c->with : c)->revision - 1;
+	struct arena *arena = h->arena;
 	struct tree *map = tree_map(arena);
 
 	tree_set_time(arena, map, "time", c->time_ms / 1000);
@@ -66,8 +68,12 @@ static struct tree *change_tree(struct arena *arena, const struct change *c, boo
 	if (for_table)
 		return map;
 	tree_set_bool(arena, map, "revisionEstimated", c->estimated);
-	tree_set_known(arena, map, "atBefore",
-		       c->estimated ? 0 : (c->with ? c->with : c)->revision - 1);
+	if (before && *h->suffix)
+		tree_set_string(
+			arena, map, "atBefore",
+			arena_printf(arena, "%llu%s", (unsigned long long)before, h->suffix));
+	else
+		tree_set_known(arena, map, "atBefore", before);
 	tree_set_number(arena, map, "dependents", c->dependents);
 	tree_set_bool(arena, map, "terminating", c->unfinished);
 	tree_set_string(arena, map, "deletedWith",
@@ -137,9 +143,9 @@ static void print_advice(const struct history *h)
 		print_notice("For the recovery point before a change, take its revision less one.  "
 			     "Before "
 			     "\"%s\": "
-			     "--at %llu",
+			     "--at %llu%s",
 			     change_text(h->arena, accident),
-			     (unsigned long long)accident->revision - 1);
+			     (unsigned long long)accident->revision - 1, h->suffix);
 }
 
 static int print_history(const struct history *h, const struct print_settings *print,
@@ -156,7 +162,7 @@ static int print_history(const struct history *h, const struct print_settings *p
 	struct tree *top = tree_map(h->arena), *items = tree_list(h->arena);
 
 	for (size_t i = 0; i < changes_count(h->changes); i++)
-		tree_add(items, change_tree(h->arena, changes_at(h->changes, i), for_table));
+		tree_add(items, change_tree(h, changes_at(h->changes, i), for_table));
 	print_warnings(h);
 	if (for_table) {
 		print_list(items, columns, print);

@@ -106,6 +106,43 @@ static void test_base_and_timeline(void)
 	}
 }
 
+/* In `want`, "!" follows a snapshot whose timeline is known to have had the revision. */
+static void check_revision(struct catalog store, uint64_t revision, const char *want)
+{
+	scoped(buf) struct buf got = BUF_INIT(100);
+	struct revision_base bases[REVISION_BASES_MAX];
+	const size_t count = base_snapshots_for_revision(
+		base_candidates_from(&store, store.entries), revision, bases);
+
+	for (size_t i = 0; i < count; i++)
+		buf_addf(&got, "%s%s%s", i ? " " : "", bases[i].entry->name,
+			 bases[i].had_it ? "!" : "");
+	CHECK_STR(buf_str(&got), want);
+}
+
+static void test_revision_in_several_timelines(void)
+{
+	static struct catalog_entry reverted[] = { SNAPSHOT("after", A, 300, 70, SIGNED),
+						   SNAPSHOT("before", A, 200, 100, SIGNED),
+						   SNAPSHOT("first", A, 100, 10, SIGNED) };
+	static struct catalog_entry one_save[] = {
+		SNAPSHOT("slow", A, 101, 19, .metadata.set = "s"),
+		SNAPSHOT("fast", A, 100, 20, .metadata.set = "s")
+	};
+	const struct catalog vm = { .entries = reverted, .count = 3 };
+
+	check_revision(catalog, 9, "");
+	check_revision(catalog, 15, "a1!");
+	check_revision(catalog, 20, "a2!");
+	check_revision(catalog, 999, "a2");
+	check_revision(catalog, 1000, "b! a2");
+	check_revision(catalog, 1200, "c b a2");
+	check_revision(vm, 50, "first!");
+	check_revision(vm, 90, "after first!");
+	check_revision(vm, 110, "after before");
+	check_revision((struct catalog){ .entries = one_save, .count = 2 }, 30, "slow");
+}
+
 static void test_oldest(void)
 {
 	const struct base_candidates all = base_candidates_from(&catalog, entries);
@@ -115,4 +152,4 @@ static void test_oldest(void)
 	CHECK(!base_snapshot_oldest(all, NO_SNAPSHOT));
 }
 
-TESTS(TEST(test_base_and_timeline), TEST(test_oldest))
+TESTS(TEST(test_base_and_timeline), TEST(test_revision_in_several_timelines), TEST(test_oldest))

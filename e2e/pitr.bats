@@ -196,6 +196,14 @@ restore_by_hand() {
 	assert_equal "$(has)" c-new
 }
 
+@test "a restore bumps its revisions above those of a timeline that was rolled back" {
+	etcdctl snapshot save "$WORK/now.db"
+	"$ETCD/etcdutl" snapshot restore "$WORK/now.db" --data-dir "$NODE/etcd-data/.before-1" \
+		--bump-revision 5000000 --mark-compacted
+	run -0 on_node restore latest --from "$STORE" --dry-run=server -o wide
+	assert_line --regexp 'revisions +bumped by 600000[0-9]'
+}
+
 @test "after a rollback a time is found in the timeline that goes on" {
 	local data=$NODE/etcd-data time
 	renew_lease() { sleep 2 && e2e/programs/etcd/load.py updates 1 1000000; }

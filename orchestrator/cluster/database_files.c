@@ -102,14 +102,32 @@ static int find_files(struct node *node, void *arg, struct err *err)
 					      .path = arena_strndup(survey->d->arenas[node->index],
 								    at, (size_t)(end - at)) };
 		struct err why = ERR_INIT;
-		if (!path_is_plain(file.path) || (found->file_fault && text_same(file.path, live)))
+		/* of a member that answers, the status tells the revision */
+		const bool skips_live =
+			found->file_fault || (survey->empty_will_do && found->answers);
+		if (!path_is_plain(file.path) || (skips_live && text_same(file.path, live)))
 			continue;
-		if (look_at(&file, m->by_kubeadm, &why))
+		if (look_at(&file, m->by_kubeadm && !survey->empty_will_do, &why))
 			log_at(1, "%s: %s: %s", node->name, file.path, why.text);
 		else
 			files[count++] = file;
 	}
 	return 0;
+}
+
+uint64_t database_files_highest_revision(const struct discovery *d)
+{
+	struct survey survey = { .d = d, .empty_will_do = true };
+	struct err err = ERR_INIT;
+	uint64_t highest = 0;
+
+	if (fleet_run(d->fleet, find_files, &survey, NULL, &err))
+		log_at(1, "cannot look for other databases on %s", err.text);
+	for (size_t i = 0; i < d->cluster.count; i++)
+		for (size_t k = 0; k < FILES_MAX; k++)
+			if (survey.files[i][k].revision > highest)
+				highest = survey.files[i][k].revision;
+	return highest;
 }
 
 size_t database_files_print(const struct discovery *d, const char *nodes)

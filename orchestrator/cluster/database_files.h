@@ -16,6 +16,9 @@ void database_files_survey(struct discovery *d, bool empty_will_do);
 void database_files_applied(struct node *node, const char *data_dir, uint64_t *index,
 			    uint64_t *term);
 
+/* The highest revision in the files that no running member serves; 0: none can be read. */
+uint64_t database_files_highest_revision(const struct discovery *d);
+
 /*
  * Prints to stderr the databases that are left on the nodes and have a cluster's data, with a
  * command that saves the newest.  `nodes`: the value of --nodes, or NULL.  Returns how many.

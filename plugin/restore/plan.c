@@ -2,6 +2,7 @@
 
 #include "base/digest.h"
 #include "base/tree.h"
+#include "cluster/database_files.h"
 #include "cluster/etcd_versions.h"
 #include "cluster/fingerprints.h"
 #include "cluster/signer_check.h"
@@ -200,6 +201,16 @@ static void measure_loss(struct plan *plan, const struct discovery *discovery)
 		ctx->bump_revision = BUMP_MARGIN + now - earlier;
 	if (now)
 		count_lost_changes(plan, discovery);
+}
+
+void plan_bump_past_old_data(struct plan *plan, const struct discovery *discovery)
+{
+	struct play_ctx *ctx = &plan->ctx;
+	const uint64_t used = ctx->bump_revision ? database_files_highest_revision(discovery) : 0;
+
+	if (used && used <= REVISION_MAX &&
+	    used + BUMP_MARGIN > ctx->snapshot_revision + ctx->bump_revision)
+		ctx->bump_revision = used + BUMP_MARGIN - ctx->snapshot_revision;
 }
 
 void plan_measure_again(struct plan *plan, const struct discovery *discovery)

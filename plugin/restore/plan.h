@@ -164,6 +164,12 @@ void plan_use_snapshot(const struct plan_settings *settings, struct plan *plan,
 		       struct discovery *discovery);
 
 /*
+ * For a restore, after plan_use_snapshot: bumps the revisions above those of all data that is left on
+ * the nodes, too.  Else a timeline that was rolled back would share its revisions with the new one.
+ */
+void plan_bump_past_old_data(struct plan *plan, const struct discovery *discovery);
+
+/*
  * Prints to stderr what a restore will replace, what is lost, what stops, and how to go back.
  * `wide` adds what needs no decision: peer URLs, leases, bumped revisions.
  */

@@ -374,6 +374,7 @@ int preflight_restore(const struct plan_settings *settings, struct plan *plan,
 {
 	if (preflight_cluster(settings, plan, discovery, out, err))
 		return -1;
+	plan_bump_past_old_data(plan, discovery);
 	check_unlisted_members(settings, discovery, out);
 	if (settings->restart_kubelets) {
 		struct err kubelets = ERR_INIT;

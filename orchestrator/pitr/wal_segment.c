@@ -245,8 +245,9 @@ int wal_segment_get(struct store *wal, const struct wal_segment *segment, const 
 	char name[WAL_SEGMENT_NAME];
 
 	wal_segment_name(segment, name);
-	if (store_get(wal, name, &to.sink, err) ||
-	    wal_segment_open(&object, segment, ca, keys, entries, last_hash, err))
+	if (store_get(wal, name, &to.sink, err)) /* its error names the object */
+		return -1;
+	if (wal_segment_open(&object, segment, ca, keys, entries, last_hash, err))
 		return err_in(err, "log/%s", name);
 	return 0;
 }

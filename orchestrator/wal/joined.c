@@ -18,11 +18,11 @@ struct slot {
 	/* It has shared an entry with the timeline.  An etcd that started empty may have the same ids. */
 	bool met;
 	/* since the last wal_joined_seek() */
-	bool ended;        /* it has given all that it has */
-	uint64_t stuck_at; /* it has failed to give this entry */
-	uint64_t resumes;  /* it has nothing from there to this entry; 0: not known */
-	char error[300];   /* why it is stuck; "": it only has a gap */
-	bool unreadable;   /* that error is no damage: what it has there is not known */
+	bool ended;           /* it has given all that it has */
+	uint64_t stuck_at;    /* it has failed to give this entry */
+	uint64_t resumes;     /* it has nothing from there to this entry; 0: not known */
+	char error[300];      /* why it is stuck; "": it only has a gap */
+	char read_error[450]; /* that error in full, unless it is damage; else "" */
 };
 
 struct mark {
@@ -133,8 +133,9 @@ static int slot_next(struct slot *slot, struct wal_entry *out, struct err *err)
 		return got;
 	log_at(1, "%s: %s", slot->source->name, err->text);
 	snprintf(slot->error, sizeof(slot->error), "%.100s: %.190s", slot->source->name, err->text);
-	slot->unreadable = err->code != ERR_CORRUPT;
-	if (!slot->reader || slot->unreadable)
+	snprintf(slot->read_error, sizeof(slot->read_error), "%.449s",
+		 err->code == ERR_CORRUPT ? "" : err->text);
+	if (!slot->reader || err->code != ERR_CORRUPT)
 		return -1;
 	return slot->source->next(slot->source, out, err) == 1 ? 1 : -1;
 }
@@ -390,8 +391,8 @@ uint64_t wal_joined_cluster(const struct wal_joined *wal)
 const char *wal_joined_read_error(const struct wal_joined *wal)
 {
 	for (const struct slot *slot = wal->slots; slot < wal->slots + wal->count; slot++)
-		if (slot->unreadable && slot->error[0])
-			return slot->error;
+		if (slot->error[0] && slot->read_error[0])
+			return slot->read_error;
 	return NULL;
 }
 

@@ -41,6 +41,8 @@ struct backup_status {
 	const struct catalog_entry *degraded;      /* newer than every good one */
 	const struct catalog_entry *newer_damaged; /* newer than `newest` */
 	const struct catalog_entry *before; /* the oldest of the 30 days before `newest`; or NULL */
+	const struct catalog_entry
+		*furthest; /* the highest revision under etcd's present cluster id */
 	const struct catalog_entry *drilled; /* the one with the latest successful drill */
 	const struct catalog_entry
 		*report_unreadable;       /* the newest with an unreadable drill report */

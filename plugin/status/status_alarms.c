@@ -306,6 +306,15 @@ static void evaluate_backup(struct status *s)
 			  "data, or older data was restored (if so, take a new snapshot)",
 			  (unsigned long long)newest_revision,
 			  (unsigned long long)b->newest->metadata.revision);
+	else if (b->furthest && newest_revision && !has_lost_data(s) &&
+		 newest_revision < b->furthest->metadata.revision)
+		/* a new snapshot, which `archive` takes by itself, must not end this alarm */
+		alarm_add(s,
+			  "etcd is at revision %llu, but snapshot %s is at %llu: the cluster was "
+			  "set back.  If that was meant, move the snapshots of the old timeline "
+			  "out of the store",
+			  (unsigned long long)newest_revision, b->furthest->name,
+			  (unsigned long long)b->furthest->metadata.revision);
 	if (b->degraded)
 		alarm_add(s, "the newest snapshot is degraded: %s: %s", b->degraded->name,
 			  b->degraded->metadata.degraded);

@@ -25,6 +25,10 @@ static void find_snapshots(const struct metadata *own, const struct catalog *cat
 		else if (entry->wal_until && !out->earlier_wal &&
 			 entry->wal_since != out->wal->wal_since)
 			out->earlier_wal = entry;
+		if (entry->state == CATALOG_OK && own->cluster.id &&
+		    entry->metadata.cluster.id == own->cluster.id &&
+		    (!out->furthest || entry->metadata.revision > out->furthest->metadata.revision))
+			out->furthest = entry;
 		if (entry->report_error && !out->report_unreadable)
 			out->report_unreadable = entry;
 		if (entry->drilled && entry->state == CATALOG_OK &&

@@ -264,6 +264,23 @@ static void test_backup_age(void)
 	}
 }
 
+/* A rollback leaves snapshots with higher revisions, too, but those have another cluster id. */
+static void test_store_is_ahead(void)
+{
+	for (uint64_t id = 7; id <= 8; id++) {
+		struct made m;
+		make_cluster(&m);
+		add_entry(&m, "after", "prod", "aa", CATALOG_OK, HOUR);
+		add_entry(&m, "before", "prod", "aa", CATALOG_OK, 2 * HOUR);
+		m.d.cluster.id = m.entries[0].metadata.cluster.id = 7;
+		m.entries[1].metadata.cluster.id = id;
+		m.entries[1].metadata.revision = 5000;
+		evaluate_backup(&m, 0);
+		check_alarm(&m, id == 7 ? "snapshot before is at 5000...set back" : NULL);
+		free_cluster(&m);
+	}
+}
+
 static void test_wal_lag(void)
 {
 	for (uint64_t lag = 6 * 60; lag < HOUR; lag += 30 * 60) {
@@ -709,8 +726,8 @@ static void test_document(void)
 
 TESTS(TEST(test_well), TEST(test_down), TEST(test_no_leader), TEST(test_alarms),
       TEST(test_other_errors), TEST(test_certificates), TEST(test_cluster), TEST(test_backup_age),
-      TEST(test_drill_age), TEST(test_lost_data), TEST(test_drilled_is_gone),
-      TEST(test_which_backup), TEST(test_uid), TEST(test_degraded), TEST(test_no_backup),
-      TEST(test_many_alarms), TEST(test_advice), TEST(test_next_step), TEST(test_growth),
-      TEST(test_table), TEST(test_started_empty), TEST(test_apiservers),
+      TEST(test_store_is_ahead), TEST(test_drill_age), TEST(test_lost_data),
+      TEST(test_drilled_is_gone), TEST(test_which_backup), TEST(test_uid), TEST(test_degraded),
+      TEST(test_no_backup), TEST(test_many_alarms), TEST(test_advice), TEST(test_next_step),
+      TEST(test_growth), TEST(test_table), TEST(test_started_empty), TEST(test_apiservers),
       TEST(test_checks_of_a_restore), TEST(test_document), TEST(test_wal_lag))

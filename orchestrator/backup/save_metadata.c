@@ -125,6 +125,7 @@ void save_fill_metadata(struct save *save, size_t member)
 		.revision = stream->age.revision,
 		.compact_revision = stream->age.finished,
 		.term = stream->status.term,
+		.raft_applied = stream->status.raft_applied,
 		.storage_version =
 			*stream->status.storage_version ? stream->status.storage_version : NULL,
 		.taken_at = save->taken_at,

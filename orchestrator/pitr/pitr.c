@@ -195,7 +195,7 @@ static void describe(const struct pitr *p, struct base *base)
 	r->revision = m->found.revision;
 	r->taken_at = m->found.time_ms ? m->found.time_ms / 1000 : r->taken_at;
 	r->stored.name = r->hashkv = r->set = r->previous = r->previous_sha256 = NULL;
-	r->compact_revision = r->term = r->db_in_use = r->took_ms = 0;
+	r->compact_revision = r->term = r->raft_applied = r->db_in_use = r->took_ms = 0;
 }
 
 int pitr_replay(struct pitr *p, struct err *err)

@@ -30,6 +30,7 @@ static const struct field snapshot_fields[] = {
 	{ "sha256", HEX_64, REQUIRED, offsetof(struct metadata, sha256) },
 	{ "dbSizeInUse", NUMBER, OPTIONAL, offsetof(struct metadata, db_in_use) },
 	{ "term", NUMBER, OPTIONAL, offsetof(struct metadata, term) },
+	{ "raftApplied", NUMBER, OPTIONAL, offsetof(struct metadata, raft_applied) },
 	{ "compactRevision", NUMBER, OPTIONAL, offsetof(struct metadata, compact_revision) },
 	{ "hashKV", HEX_8, OPTIONAL, offsetof(struct metadata, hashkv) },
 	{ "tookMs", NUMBER, OPTIONAL, offsetof(struct metadata, took_ms) },

@@ -55,6 +55,7 @@ struct metadata {
 	const char *cluster_uid;     /* of namespace kube-system; NULL: not known */
 	const char *storage_version; /* 3.6 and later; NULL: not known */
 	uint64_t term;               /* Raft term of `member`; 0: unknown */
+	uint64_t raft_applied; /* the WAL entry that `member` had applied just before; 0: unknown */
 	uint64_t compact_revision;
 	const char *hashkv; /* at the revision, 8 hex digits; NULL: not compared */
 	/* 16 hex digits, the same in all snapshots of one save; NULL: there was only one */

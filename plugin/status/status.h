@@ -27,7 +27,9 @@ struct node_status {
 	struct play_node checked; /* the checks of a restore, and certificate_end */
 	bool has_api_role;        /* it is a control plane, whether it has the manifest or not */
 	struct err api_err;       /* why its API server is not ready */
-	char etcd_log[320];       /* of an etcd that has ended: its fatal line */
+	/* The first entry of its WAL, and the index at which its oldest file begins.  Only with a store. */
+	uint64_t wal_first, wal_purged;
+	char etcd_log[320]; /* of an etcd that has ended: its fatal line */
 };
 
 /* The snapshots of this cluster in the store of --from; all NULL without --from. */
@@ -50,6 +52,10 @@ struct backup_status {
 	/* the newest that etcd's WAL goes on from, and the newest of the stretch of WAL before */
 	const struct catalog_entry *wal, *earlier_wal;
 	const char *log_error; /* why the WAL could not be listed */
+	/* set by status_find_span(): */
+	const struct catalog_entry *base; /* the oldest that the nodes' WAL goes on from; or NULL */
+	const char *no_base; /* why there is none; NULL: there is, or no snapshot at all */
+	bool out_of_reach;   /* that is certain, and not merely unknown */
 	/* set by status_find_rebuild(): */
 	const char *no_rebuild;  /* why the store could not rebuild the cluster; NULL: it could */
 	const char *for_rebuild; /* what to do about that */
@@ -91,6 +97,12 @@ void status_find_backup(const struct metadata *own, bool emptied, const struct c
  */
 void status_find_rebuild(struct arena *arena, const struct metadata *own,
 			 const struct catalog *catalog, struct backup_status *out);
+
+/*
+ * Finds the span that the snapshots and the nodes' WAL can restore without an archive.  Call it after
+ * status_ask() and status_find_backup().
+ */
+void status_find_span(struct status *status, const struct catalog *catalog);
 
 /* Fills metrics, data_fault, nodes and trial.  Changes no node; failures are logged.  status_ask.c */
 void status_ask(struct status *status);

@@ -181,9 +181,26 @@ static void advise_restore(struct status *s)
 		add_advice(s, s->trial.dead_services);
 }
 
+/* Snapshots alone are a choice that one may make, so this is no alarm.  An archive has its own. */
+static void advise_span(struct status *s)
+{
+	const struct backup_status *b = &s->backup;
+
+	if (b->out_of_reach && !b->wal)
+		add_advice(
+			s,
+			arena_printf(
+				s->arena,
+				"--at cannot restore anything after %s.  Take a snapshot now, and "
+				"keep this running, with your usual keys: kubectl etcd-backup "
+				"archive --to %s.  Or save more often, or raise etcd's --max-wals",
+				b->newest->name, b->url));
+}
+
 void status_advise(struct status *s)
 {
 	advise_restore(s);
+	advise_span(s);
 	for (size_t i = 0; i < s->found->cluster.count; i++)
 		advise_upgrade(s, i);
 	for (size_t i = 0; i < s->found->cluster.count; i++)

@@ -5,8 +5,11 @@
 #include "plugin/status/status.h"
 #include "service/probe.h"
 #include "steps/paths.h"
+#include "wal/directory.h"
+#include "wal/reader.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 enum { ASK_MS = 10 * 1000, CHECKS_MS = 30 * 1000 };
@@ -42,6 +45,29 @@ static void read_why_down(struct node *node, struct status *s)
 		s->data_fault[node->index] = "missing";
 	else if (service_last_end(&etcd, NULL, deadline_in(ASK_MS), &end))
 		memcpy(s->nodes[node->index].etcd_log, end.line, sizeof(end.line));
+}
+
+/* Reads only the names of the files, and the head of the oldest. */
+static void read_wal_start(struct node *node, struct status *s)
+{
+	const struct member *m = &s->found->cluster.members[node->index];
+	scoped(mem) char *path = path_wal(m->data_dir, m->wal_dir);
+	struct wal_directory directory = { .node = node, .path = path };
+	struct err err = ERR_INIT;
+	struct wal_entry first;
+	struct wal_reader *reader =
+		wal_directory_list(&directory, &err) ? NULL : wal_reader_open(node, path, &err);
+
+	if (reader && reader->cluster_id == s->found->cluster.id &&
+	    reader->source.next(&reader->source, &first, &err) == 1) {
+		s->nodes[node->index].wal_first = first.index;
+		s->nodes[node->index].wal_purged = directory.files[0].index;
+	} else {
+		log_at(1, "%s: the start of its WAL was not read: %s", node->name, err.text);
+	}
+	if (reader)
+		reader->source.free(&reader->source);
+	free(directory.files);
 }
 
 /* As for a snapshot of today's size. */
@@ -101,6 +127,8 @@ static int ask_node(struct node *node, void *arg, struct err *err)
 	if (found->read && !found->answers &&
 	    !found->unfinished_run) /* a run may be swapping the data right now */
 		read_why_down(node, s);
+	if (found->read && found->answers && s->backup.url)
+		read_wal_start(node, s);
 	own->checked =
 		(struct play_node){ .member = found->read ? &s->found->cluster.members[node->index]
 							  : NULL,

@@ -72,3 +72,55 @@ void status_find_backup(const struct metadata *own, bool emptied, const struct c
 	out->replaced = former && (emptied || !has_own);
 	find_snapshots(out->replaced ? former : own, catalog, out);
 }
+
+/*
+ * The first entry from which the nodes have the whole WAL; 0: none was read.  A member that joined
+ * later lacks early entries that the others have.  One that was down for long has old files with a gap
+ * after them, so only what no member has purged counts.
+ */
+static uint64_t wal_start(const struct status *s)
+{
+	uint64_t first = 0, purged = 0;
+
+	for (const struct node_status *n = s->nodes; n < s->nodes + s->found->cluster.count; n++) {
+		if (n->wal_first && (!first || n->wal_first < first))
+			first = n->wal_first;
+		purged = n->wal_purged > purged ? n->wal_purged : purged;
+	}
+	return first && purged > first ? purged : first;
+}
+
+void status_find_span(struct status *s, const struct catalog *catalog)
+{
+	struct backup_status *b = &s->backup;
+	const uint64_t start = wal_start(s), timeline = s->found->cluster.id;
+
+	if (!b->newest || b->newest->state != CATALOG_OK || b->replaced)
+		return;
+	for (const struct catalog_entry *e = b->newest; e < catalog->entries + catalog->count;
+	     e++) {
+		const struct metadata *m = &e->metadata;
+		/* a restore by hand may keep the cluster's id, but its indexes begin again */
+		if (b->base && m->cluster.id == timeline &&
+		    m->raft_applied > b->base->metadata.raft_applied)
+			break;
+		if (start && e->state == CATALOG_OK && !m->degraded && m->cluster.id == timeline &&
+		    m->raft_applied + 1 >= start)
+			b->base = e;
+	}
+	if (b->base)
+		return;
+	const struct metadata *newest = &b->newest->metadata;
+	if (!start) {
+		b->no_base = "no member's WAL was read";
+	} else if (newest->cluster.id != timeline) {
+		b->no_base = "the newest snapshot is of another timeline, from before a restore or "
+			     "rollback";
+		b->out_of_reach = true;
+	} else if (!newest->raft_applied || newest->degraded) {
+		b->no_base = "the newest snapshot does not say where in the WAL it was taken";
+	} else {
+		b->no_base = "the nodes' WAL no longer reaches back to the newest snapshot";
+		b->out_of_reach = true;
+	}
+}

@@ -55,7 +55,6 @@ static int read_store(const struct options *opts, struct discovery *d, struct ca
 {
 	scoped(store) struct store *store = NULL;
 
-	s->backup.url = opts->store.from;
 	if (store_options_open(&opts->store, opts->store.from, -1, &store, err))
 		return -1;
 	if (catalog_read(store, catalog, err)) {
@@ -70,6 +69,7 @@ static int read_store(const struct options *opts, struct discovery *d, struct ca
 	struct metadata own = { .cluster = d->cluster,
 				.cluster_uid = cluster_uid(d, cluster_is_emptied(d)) };
 	status_find_backup(&own, cluster_is_emptied(d), catalog, &s->backup);
+	status_find_span(s, catalog);
 	pki_fingerprints_now(d, own.fingerprints);
 	status_find_rebuild(s->arena, &own, catalog, &s->backup);
 	if (s->backup.unreadable)
@@ -91,6 +91,7 @@ static int cmd_status(const struct options *opts, struct err *err)
 	scoped(catalog) struct catalog catalog = { .arena = NULL };
 	struct status s = { .arena = arena,
 			    .found = &d,
+			    .backup.url = opts->store.from,
 			    .max_age_ms = opts->max_age_ms,
 			    .max_drill_age_ms = opts->max_drill_age_ms };
 
@@ -137,11 +138,13 @@ static const struct flag status_flags[] = {
 const struct command status_command = {
 	.name = "status",
 	.about = "Show the members' health and the newest snapshot",
-	.details = "Shows each member's role, revision, size and alarms, how far it is behind the\n"
-		   "leader, and when its certificates expire.  With --from it also shows this\n"
-		   "cluster's newest snapshot, and whether the store could rebuild the cluster.\n"
-		   "It asks the API servers, too, and makes the checks of a restore.  Exits with\n"
-		   "3 when something is wrong.",
+	.details =
+		"Shows each member's role, revision, size and alarms, how far it is behind the\n"
+		"leader, and when its certificates expire.  With --from it also shows this\n"
+		"cluster's newest snapshot, the span of time that --at can restore, and whether\n"
+		"the store could rebuild the cluster.\n"
+		"It asks the API servers, too, and makes the checks of a restore.  Exits with\n"
+		"3 when something is wrong.",
 	.examples = "  # Are the members healthy?\n"
 		    "  kubectl etcd-backup status --ssh-user root\n"
 		    "\n"

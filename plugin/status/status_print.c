@@ -88,6 +88,10 @@ static struct tree *backup_tree(struct arena *arena, const struct status *s)
 		tree_set_time(arena, map, "walSince", s->backup.wal->wal_since);
 		tree_set_time(arena, map, "walUntil", s->backup.wal->wal_until);
 	}
+	if (s->backup.base)
+		tree_set_time(arena, map, "nodesWalSince", s->backup.base->metadata.taken_at);
+	if (s->backup.no_base)
+		tree_set_string(arena, map, "nodesWalError", s->backup.no_base);
 	if (!drilled)
 		return map;
 	tree_set_string(arena, drill, "name", drilled->name);
@@ -168,6 +172,28 @@ static void print_hosts(struct arena *arena, const struct status *s,
 	print_list(rows, columns, print);
 }
 
+/* Which points in time --at can restore. */
+static void print_spans(const struct backup_status *b)
+{
+	char since[21], until[21];
+
+	if (b->wal) {
+		time_text(b->wal->wal_since, since);
+		time_text(b->wal->wal_until, until);
+		print_field("WAL", "any point in time from %s to %s", since, until);
+	}
+	if (b->base) {
+		time_text(b->base->metadata.taken_at, since);
+		print_field("WAL on nodes", "any point in time from %s to now%s", since,
+			    b->wal ? "" : ", until etcd purges it; archive would keep it");
+	} else if (b->no_base && !b->wal) {
+		print_field("WAL on nodes", "%s: %s",
+			    b->out_of_reach ? "only the snapshots can be restored"
+					    : "the span is not known",
+			    b->no_base);
+	}
+}
+
 static void print_backup(const struct status *s)
 {
 	const struct backup_status *b = &s->backup;
@@ -183,12 +209,7 @@ static void print_backup(const struct status *s)
 	const bool ok = text_same(state, "ok"); /* "ok" would read as a verdict on the age */
 	print_field("newest snapshot", "%s in %s, %s old%s%s", b->newest->name, b->url, age,
 		    ok ? "" : ", ", ok ? "" : state);
-	if (b->wal) {
-		char since[21], until[21];
-		time_text(b->wal->wal_since, since);
-		time_text(b->wal->wal_until, until);
-		print_field("WAL", "any point in time from %s to %s", since, until);
-	}
+	print_spans(b);
 	if (!b->drilled)
 		return;
 	time_ago(s->now, b->drilled->drill.at, age);

@@ -77,6 +77,7 @@ static void evaluate_backup(struct made *m, uint64_t max_age_s)
 	m->s.max_age_ms = max_age_s * 1000;
 	m->s.backup.url = "/srv/backups";
 	status_find_backup(&own, m->d.found[0].emptied, &m->catalog, &m->s.backup);
+	status_find_span(&m->s, &m->catalog);
 	status_find_alarms(&m->s);
 }
 
@@ -579,6 +580,54 @@ static void test_advice(void)
 }
 
 /* 30 days ago it had half a GiB less, and a damaged snapshot says nothing. */
+static void test_span(void)
+{
+	static const struct {
+		uint64_t first[2], purged[2]; /* of two members' WALs */
+		uint64_t applied[2];          /* of the snapshots "new" and "old" */
+		uint64_t timeline;            /* of the nodes; the snapshots have 7 */
+		const char *base, *why;
+		bool advice;
+	} cases[] = {
+		{ { 1, 1 }, { 0, 0 }, { 900, 100 }, 7, "old", NULL, false },
+		{ { 101, 101 }, { 101, 101 }, { 900, 100 }, 7, "old", NULL, false },
+		{ { 102, 102 }, { 102, 102 }, { 900, 100 }, 7, "new", NULL, false },
+		{ { 950, 950 }, { 950, 950 }, { 900, 100 }, 7, NULL, "no longer reaches", true },
+		/* one member joined later; both did; one was down while the other purged */
+		{ { 1, 950 }, { 0, 0 }, { 900, 100 }, 7, "old", NULL, false },
+		{ { 940, 950 }, { 0, 0 }, { 900, 100 }, 7, NULL, "no longer reaches", true },
+		{ { 1, 950 }, { 0, 950 }, { 900, 100 }, 7, NULL, "no longer reaches", true },
+		/* a restore by hand between the two; one that gave a new id */
+		{ { 1, 1 }, { 0, 0 }, { 20, 100 }, 7, "new", NULL, false },
+		{ { 1, 1 }, { 0, 0 }, { 900, 100 }, 8, NULL, "another timeline", true },
+		/* metadata of an earlier version */
+		{ { 1, 1 }, { 0, 0 }, { 0, 0 }, 7, "old", NULL, false },
+		{ { 950, 950 }, { 950, 950 }, { 0, 0 }, 7, NULL, "does not say", false },
+		{ { 0, 0 }, { 0, 0 }, { 900, 100 }, 7, NULL, "no member's WAL", false },
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		struct made m;
+		make_cluster(&m);
+		m.d.cluster.id = cases[i].timeline;
+		add_entry(&m, "new", "prod", "aa", CATALOG_OK, HOUR);
+		add_entry(&m, "old", "prod", "aa", CATALOG_OK, DAY);
+		for (size_t k = 0; k < 2; k++) {
+			m.s.nodes[k].wal_first = cases[i].first[k];
+			m.s.nodes[k].wal_purged = cases[i].purged[k];
+			m.entries[k].metadata.raft_applied = cases[i].applied[k];
+			m.entries[k].metadata.cluster.id = 7;
+		}
+		evaluate_backup(&m, 0);
+		CHECK_STR(m.s.backup.base ? m.s.backup.base->name : NULL, cases[i].base);
+		if (cases[i].why)
+			CHECK_HAS(m.s.backup.no_base, cases[i].why);
+		CHECK_INT(m.s.advice_count && strstr(m.s.advice[0], "archive --to /srv/backups"),
+			  cases[i].advice);
+		free_cluster(&m);
+	}
+}
+
 static void test_growth(void)
 {
 	struct made m;
@@ -622,6 +671,7 @@ static void test_table(void)
 		  "364d      ready   down\n"
 		  "\n"
 		  "newest snapshot   prod-1 in /srv/backups, 120m old\n"
+		  "WAL on nodes      the span is not known: no member's WAL was read\n"
 		  "advice            etcd 3.5.16: ...3.5.26...\n"
 		  "alarm             cp-2: ...expired\n"
 		  "alarm             cp-3 ...connect to 10.0.0.1: ^[[31mrefused?\n");
@@ -729,5 +779,6 @@ TESTS(TEST(test_well), TEST(test_down), TEST(test_no_leader), TEST(test_alarms),
       TEST(test_store_is_ahead), TEST(test_drill_age), TEST(test_lost_data),
       TEST(test_drilled_is_gone), TEST(test_which_backup), TEST(test_uid), TEST(test_degraded),
       TEST(test_no_backup), TEST(test_many_alarms), TEST(test_advice), TEST(test_next_step),
-      TEST(test_growth), TEST(test_table), TEST(test_started_empty), TEST(test_apiservers),
-      TEST(test_checks_of_a_restore), TEST(test_document), TEST(test_wal_lag))
+      TEST(test_growth), TEST(test_span), TEST(test_table), TEST(test_started_empty),
+      TEST(test_apiservers), TEST(test_checks_of_a_restore), TEST(test_document),
+      TEST(test_wal_lag))

@@ -107,7 +107,7 @@ int pitr_check_reach(const struct pitr *p, struct err *err)
 					      (unsigned long long)m->found.revision, m->suffix));
 }
 
-static int feed(struct pitr *p, const struct base *base, struct replay *replay, struct err *err)
+static int feed(struct pitr *p, struct base *base, struct replay *replay, struct err *err)
 {
 	struct wal_entry entry = { .index = base->info.consistent_index };
 
@@ -121,6 +121,8 @@ static int feed(struct pitr *p, const struct base *base, struct replay *replay, 
 		}
 		if (got < 0 || replay_add(replay, &entry, err))
 			return -1;
+		if (entry.checkpoint.has_hash)
+			base->recovery.checkpoint = entry.checkpoint;
 	}
 	return 0;
 }
@@ -204,6 +206,7 @@ int pitr_replay(struct pitr *p, struct err *err)
 	struct snapshot *snapshot = &base->snapshot;
 
 	base->recovery.base = snapshot->shown;
+	base->recovery.base_revision = base->info.revision;
 	base->recovery.base_sha256 = arena_strdup(snapshot->arena, snapshot->file.sha256);
 	if (base->recovery.entries && (replay_on(p, base, err) || check_revision(p, base, err)))
 		return -1;
@@ -237,38 +240,111 @@ static bool ask_hash(struct pitr *p, size_t member, struct base *base, struct et
 	return false;
 }
 
+enum match { MATCH_UNKNOWN, MATCH_SAME, MATCH_DIFFERENT };
+
+/* Compares the result with a HashKV, unless the result has compacted what that covers. */
+static int match_hash(struct base *base, const struct etcd_hash *theirs, enum match *out,
+		      struct err *err)
+{
+	struct etcd_hash ours;
+
+	*out = MATCH_UNKNOWN;
+	if (!base->db.map && base_read(&base->snapshot, base, err))
+		return -1;
+	if (theirs->compact_revision < base->info.compact_revision)
+		return 0;
+	base->db.compact_revision = theirs->compact_revision;
+	if (etcd_db_hashkv(&base->db, theirs->revision, &ours, err))
+		return -1;
+	*out = ours.hash == theirs->hash ? MATCH_SAME : MATCH_DIFFERENT;
+	return 0;
+}
+
+static int refuse_different(struct base *base, uint64_t revision, const char *other,
+			    struct err *err)
+{
+	base->recovery.verified =
+		arena_printf(base->snapshot.arena, "NO: its HashKV differs from that of %s", other);
+	err_set(err, ERR_UNSAFE,
+		"at revision %llu the replay and %s have different data (HashKV): one is damaged",
+		(unsigned long long)revision, other);
+	return err_hint(
+		err, "use a snapshot without --at; or stop that member, if it is the damaged one");
+}
+
 /* One member that agrees is enough: another may be the damaged one. */
+static int verify_by_members(struct pitr *p, struct base *base, struct err *err)
+{
+	const uint64_t revision = base->recovery.found.revision;
+	const char *differs = NULL;
+
+	for (size_t i = 0; p->cluster && i < p->cluster->cluster.count; i++) {
+		const char *name = p->cluster->nodes[i].name;
+		struct etcd_hash theirs;
+		enum match match;
+		if (!ask_hash(p, i, base, &theirs))
+			continue;
+		theirs.revision = revision;
+		if (match_hash(base, &theirs, &match, err))
+			return -1;
+		if (match == MATCH_SAME) {
+			base->recovery.verified =
+				arena_printf(base->snapshot.arena, "yes: same HashKV as %s", name);
+			return 0;
+		}
+		differs = match == MATCH_DIFFERENT ? name : differs;
+	}
+	return differs ? refuse_different(base, revision, differs, err) : 0;
+}
+
+/* If no member can tell, the archive may know what one said earlier. */
+static int verify_by_checkpoint(struct base *base, struct err *err)
+{
+	struct recovery *m = &base->recovery;
+	const struct etcd_hash theirs = { .hash = m->checkpoint.hash,
+					  .revision = m->checkpoint.revision,
+					  .compact_revision = m->checkpoint.compact_revision };
+	const unsigned long long revision = theirs.revision,
+				 confirmed = m->found.confirmed < m->found.revision
+						     ? m->found.confirmed
+						     : m->found.revision;
+	struct arena *arena = base->snapshot.arena;
+	enum match match = MATCH_UNKNOWN;
+
+	if (revision && revision <= m->found.revision && match_hash(base, &theirs, &match, err))
+		return -1;
+	if (match == MATCH_DIFFERENT) {
+		refuse_different(base, revision, "the archive's checkpoint", err);
+		return err_hint(err, "use a snapshot without --at, or an earlier --at");
+	}
+	if (match == MATCH_SAME && revision == m->found.revision)
+		m->verified = "yes: same HashKV as the archive's checkpoint";
+	else if (match == MATCH_SAME)
+		m->verified = arena_printf(
+			arena, "up to revision %llu: same HashKV as the archive's checkpoint",
+			revision);
+	else
+		m->verified = "NO: neither a member nor the archive has a HashKV to compare with";
+	if (confirmed > (match == MATCH_SAME ? revision : m->base_revision))
+		m->verified = arena_printf(arena,
+					   "%s; Kubernetes' own comparisons show that no write is "
+					   "missing up to revision %llu",
+					   m->verified, confirmed);
+	return 0;
+}
+
 int pitr_verify(struct pitr *p, struct err *err)
 {
 	struct base *base = p->base;
-	const char *differs = NULL;
 
-	for (size_t i = 0; p->cluster && base->recovery.entries && i < p->cluster->cluster.count;
-	     i++) {
-		struct etcd_hash theirs, ours;
-		if (!ask_hash(p, i, base, &theirs))
-			continue;
-		if (!base->db.map && base_read(&base->snapshot, base, err))
-			return -1;
-		if (theirs.compact_revision < base->info.compact_revision)
-			continue;
-		base->db.compact_revision = theirs.compact_revision;
-		if (etcd_db_hashkv(&base->db, 0, &ours, err))
-			return -1;
-		if (ours.hash == theirs.hash) {
-			base->recovery.agrees =
-				arena_strdup(base->snapshot.arena, p->cluster->nodes[i].name);
-			return 0;
-		}
-		differs = p->cluster->nodes[i].name;
-	}
-	if (!differs)
-		return 0;
-	err_set(err, ERR_UNSAFE,
-		"at revision %llu the replay and %s have different data (HashKV): one is damaged",
-		(unsigned long long)base->recovery.found.revision, differs);
-	return err_hint(
-		err, "use a snapshot without --at; or stop that member, if it is the damaged one");
+	if (!base->recovery.entries)
+		base->recovery.verified = "nothing was replayed, so there is nothing to compare";
+	else if (verify_by_members(p, base, err) ||
+		 (!base->recovery.verified && verify_by_checkpoint(base, err)))
+		return -1;
+	if (!p->settings->snapshot->quiet)
+		log_progress("verified: %s", base->recovery.verified);
+	return 0;
 }
 
 void pitr_take(struct pitr *p, struct snapshot *out)

@@ -39,9 +39,11 @@ struct recovery {
 	bool by_time;            /* --at was a time */
 	bool base_has_alarms;    /* else any alarm of the result comes from the WAL */
 	uint64_t entries;        /* of the WAL, after the base */
-	const char *agrees;      /* a member that has the same HashKV; NULL: none could tell */
+	const char *verified;    /* how the result was checked, or that it was not */
 	const char *lacks;       /* why later changes may be missing; NULL: none is known of */
 	const char *suffix;      /* of a revision in --at: see sources_revision_suffix() */
+	uint64_t base_revision;
+	struct wal_checkpoint checkpoint; /* the last one with a hash among the entries */
 	/* What opens it again: SNAPSHOT (NULL: none), --from (NULL: none) and --at. */
 	const char *name, *from, *at;
 };
@@ -81,7 +83,10 @@ int pitr_check_reach(const struct pitr *pitr, struct err *err);
 /* Builds the recovery point on a scratch etcd.  -1: as replay.h; UNSAFE (a wrong revision). */
 int pitr_replay(struct pitr *pitr, struct err *err);
 
-/* Compares the result with the members.  -1: UNSAFE (they differ; the user may still want it). */
+/*
+ * Compares the result's HashKV with that of a member, or else with a checkpoint of the archive, and
+ * says how in recovery.verified.  -1: UNSAFE (they differ; the user may still want it).
+ */
 int pitr_verify(struct pitr *pitr, struct err *err);
 
 /*

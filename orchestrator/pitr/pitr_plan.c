@@ -9,6 +9,7 @@
 #include "pitr/pitr_parts.h"
 #include "wal/request.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 enum { DAY_MS = 24 * 3600 * 1000 };
@@ -183,6 +184,34 @@ static bool is_ahead_of_archive(const struct pitr *p, const struct base *base)
 	       last->until + PITR_MAX_AGE_MS / 1000 >= metadata->taken_at;
 }
 
+/* As recovery_point_find(), but it stops before a write that the WAL lacks, as it does at a gap. */
+static int find_point(struct pitr *p, struct base *base, struct err *err)
+{
+	const uint64_t taken_ms = base->snapshot.metadata.taken_at * 1000;
+	struct recovery_point *found = &base->recovery.found;
+	struct arena *arena = base->snapshot.arena;
+
+	if (recovery_point_find(p->sources.wal, &base->db, &base->info, taken_ms, p->target, arena,
+				found, err))
+		return -1;
+	const struct recovery_target safe = { TARGET_REVISION, found->confirmed };
+	/* a time that lands on that revision may still lie after the missing write */
+	const bool is_safe = p->target.kind == TARGET_REVISION ? p->target.value <= safe.value
+							       : found->revision < safe.value;
+	if (!found->lacks_write || is_safe)
+		return 0;
+	if (recovery_point_find(p->sources.wal, &base->db, &base->info, taken_ms, safe, arena,
+				found, err))
+		return -1;
+	found->falls_short = true;
+	found->end = (struct wal_end){ .kind = WAL_BROKEN, .index = found->index };
+	snprintf(found->end.why, sizeof(found->end.why),
+		 "after revision %llu the WAL lacks a write that etcd has applied, as after a "
+		 "power cut; only a later snapshot leads further",
+		 (unsigned long long)safe.value);
+	return 0;
+}
+
 /* Fills base->recovery.  Without a WAL that goes on from it, that is the base itself. */
 static int find_from(struct pitr *p, struct base *base, struct err *err)
 {
@@ -200,8 +229,7 @@ static int find_from(struct pitr *p, struct base *base, struct err *err)
 		log_progress("reading the WAL after %s", snapshot->shown);
 	if (!pitr_follow(p, base, &why)) {
 		base->timeline = wal_joined_cluster(p->sources.wal);
-		if (recovery_point_find(p->sources.wal, &base->db, &base->info, taken_ms, p->target,
-					snapshot->arena, found, err))
+		if (find_point(p, base, err))
 			return -1;
 		base->recovery.entries = found->index - base->info.consistent_index;
 		if (base->recovery.entries && found->time_ms == taken_ms) /* the WAL has no clock */

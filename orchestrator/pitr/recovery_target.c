@@ -194,6 +194,8 @@ int recovery_point_find(struct wal_joined *wal, struct etcd_db *base,
 							 : !s.passed_at;
 	found.skew_ms = s.clock.skew_ms;
 	found.doubt = wal_applier_doubt(applier);
+	found.confirmed = wal_applier_confirmed(applier);
+	found.lacks_write = wal_applier_lacks_write(applier);
 	pick_changes(changes, arena, &found);
 	*out = found;
 	return 0;

@@ -26,8 +26,10 @@ struct recovery_point {
 	uint64_t bytes;    /* of the requests up to there */
 	/* The state is that of a time from time_ms (0: not known) to before next_ms (0: not known). */
 	uint64_t time_ms, next_ms;
-	uint64_t skew_ms;  /* the nodes' clocks differ by this much; 0: they agree */
-	const char *doubt; /* see wal_applier_doubt() */
+	uint64_t skew_ms;   /* the nodes' clocks differ by this much; 0: they agree */
+	const char *doubt;  /* see wal_applier_doubt() */
+	uint64_t confirmed; /* see wal_applier_confirmed(); it may lie after the recovery point */
+	bool lacks_write;   /* see wal_applier_lacks_write() */
 	/* The WAL ends before what was wanted, or for "last" is not WAL_COMPLETE: say so, and ask. */
 	bool falls_short;
 	bool at_end;        /* it is the last entry of the WAL */

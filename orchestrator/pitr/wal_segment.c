@@ -15,10 +15,10 @@
 #define KIND "WALSegment"
 #define EARLIER_KIND "LogPiece"
 
-enum { HEAD_MAX = 2 * SIGNATURE_CHAIN_MAX, FIELDS_ROOM = 80 };
+enum { HEAD_MAX = 2 * SIGNATURE_CHAIN_MAX, FIELDS_ROOM = 120 };
 
 /* The numbers of an entry's fields.  The first four are those of raftpb.Entry. */
-enum { TYPE = 1, TERM, INDEX, DATA, SEEN };
+enum { TYPE = 1, TERM, INDEX, DATA, SEEN, REVISION, COMPACT_REVISION, HASH };
 
 void wal_segment_name(const struct wal_segment *p, char out[WAL_SEGMENT_NAME])
 {
@@ -61,7 +61,38 @@ int log_entry_add(struct buf *out, const struct wal_entry *entry)
 	proto_add_varint(out, INDEX, entry->index);
 	proto_add_bytes(out, DATA, entry->len ? entry->data : (const uint8_t *)"", entry->len);
 	proto_add_varint(out, SEEN, entry->seen_ms);
+	if (entry->checkpoint.revision)
+		proto_add_varint(out, REVISION, entry->checkpoint.revision);
+	if (entry->checkpoint.has_hash) {
+		proto_add_varint(out, COMPACT_REVISION, entry->checkpoint.compact_revision);
+		proto_add_varint(out, HASH, entry->checkpoint.hash);
+	}
 	return 0;
+}
+
+/* Reads the next field only if it is that number.  False: it is another, and *p is unchanged. */
+static bool read_optional(struct proto *p, unsigned number, uint64_t *out)
+{
+	struct proto ahead = *p;
+	struct proto_field field;
+
+	if (!proto_next(&ahead, &field) || field.number != number || field.type != 0)
+		return false;
+	*p = ahead;
+	*out = field.value;
+	return true;
+}
+
+static struct wal_checkpoint read_checkpoint(struct proto *p)
+{
+	struct wal_checkpoint checkpoint = { .revision = 0 };
+	uint64_t hash = 0;
+
+	checkpoint.has_hash = read_optional(p, REVISION, &checkpoint.revision) &&
+			      read_optional(p, COMPACT_REVISION, &checkpoint.compact_revision) &&
+			      read_optional(p, HASH, &hash);
+	checkpoint.hash = (uint32_t)hash;
+	return checkpoint;
 }
 
 bool log_entry_next(const struct buf *entries, size_t *offset, struct wal_entry *out)
@@ -77,7 +108,8 @@ bool log_entry_next(const struct buf *entries, size_t *offset, struct wal_entry 
 				   .type = (unsigned)f[TYPE].value,
 				   .data = f[DATA].data,
 				   .len = f[DATA].len,
-				   .seen_ms = f[SEEN].value };
+				   .seen_ms = f[SEEN].value,
+				   .checkpoint = read_checkpoint(&p) };
 	*offset = entries->len - (size_t)(p.end - p.at);
 	return true;
 }

@@ -31,6 +31,8 @@ struct wal_applier {
 	uint64_t revision, compacted;
 	bool checks_reads; /* 3.7 refuses a transaction that reads at a revision it does not have */
 	const char *doubt;
+	uint64_t confirmed;    /* see wal_applier_confirmed() */
+	uint64_t suspected_at; /* our revision when etcd was first seen to be ahead; 0: never */
 
 	/* Without a base `revision` only counts; our count `anchor` was etcd's `anchor + offset`. */
 	bool estimating;
@@ -190,6 +192,30 @@ static bool key_passes(const struct key *key, uint64_t target, uint64_t result, 
 				     : result != LESS || is < other;
 }
 
+static void suspect_missing_write(struct wal_applier *a)
+{
+	a->suspected_at = a->suspected_at ? a->suspected_at : a->revision;
+}
+
+/*
+ * Kubernetes compares a key only with a revision at which it has read that key.  If that is the one
+ * that we gave it, we have counted as etcd has.  If it is higher, etcd has applied a write that we
+ * have not seen, unless a later revision is confirmed: then a client has made that number up.
+ */
+static void check_read_revision(struct wal_applier *a, struct bolt_slice name, uint64_t revision)
+{
+	const struct key *key = find_live(a, name);
+
+	if (!name.len || name.data[0] != '/') /* not a key of Kubernetes */
+		return;
+	if (revision > (key ? key->is[MOD] : a->revision))
+		suspect_missing_write(a);
+	else if (key && revision == key->is[MOD] && revision > a->confirmed)
+		a->confirmed = revision;
+	if (a->confirmed > a->suspected_at)
+		a->suspected_at = 0;
+}
+
 /* A Compare is {1 result, 2 target, 3 key, 4 + target: what to compare with, 64 end of a range}. */
 static bool holds(struct wal_applier *a, struct bolt_slice compare)
 {
@@ -207,6 +233,8 @@ static bool holds(struct wal_applier *a, struct bolt_slice compare)
 	if (a->estimating)
 		return result != EQUAL || target > MOD ||
 		       guess_equal(a, f.bytes[3], target, number);
+	if (target == MOD && result == EQUAL && !end.len)
+		check_read_revision(a, f.bytes[3], number);
 	if (target == VALUE && (result == GREATER || result == LESS))
 		a->doubt = "a transaction has compared values by their order";
 	if (!end.len)
@@ -291,15 +319,10 @@ static void set_alarm(struct wal_applier *a, struct etcd_alarm alarm, bool on)
 	*is_on = on;
 }
 
-void wal_applier_apply(struct wal_applier *a, const struct wal_entry *entry, wal_change_fn *each,
-		       void *arg)
+static void apply_request(struct wal_applier *a, struct wal_request request)
 {
-	const struct wal_request request = wal_request_of(entry);
 	struct wal_fields f;
 
-	a->each = each;
-	a->arg = arg;
-	a->wrote = false;
 	wal_fields_read(request.body, &f);
 	if (request.kind == WAL_AUTH_FIRST)
 		a->doubt = AUTH_DOUBT;
@@ -318,6 +341,17 @@ void wal_applier_apply(struct wal_applier *a, const struct wal_entry *entry, wal
 	else if (request.kind == WAL_COMPACTION && f.number[1] > a->compacted &&
 		 f.number[1] <= a->revision)
 		a->compacted = f.number[1];
+}
+
+void wal_applier_apply(struct wal_applier *a, const struct wal_entry *entry, wal_change_fn *each,
+		       void *arg)
+{
+	a->each = each;
+	a->arg = arg;
+	a->wrote = false;
+	apply_request(a, wal_request_of(entry));
+	if (!a->estimating && entry->checkpoint.revision > a->revision)
+		suspect_missing_write(a);
 }
 
 /* A KeyValue is {1 key, 2 create revision, 3 mod revision, 4 version, 5 value, 6 lease}. */
@@ -375,7 +409,7 @@ struct wal_applier *wal_applier_new(struct etcd_db *base, const struct etcd_db_i
 	const struct bolt_visitor alarms = { .arg = a, .entry = load_alarm };
 
 	a->estimating = false;
-	a->revision = info->revision;
+	a->revision = a->confirmed = info->revision;
 	a->compacted = info->compact_revision;
 	a->checks_reads =
 		info->storage_version[0] && strncmp(info->storage_version, "3.6.", 4) != 0;
@@ -413,4 +447,14 @@ uint64_t wal_applier_revision(const struct wal_applier *a)
 const char *wal_applier_doubt(const struct wal_applier *a)
 {
 	return a->doubt;
+}
+
+uint64_t wal_applier_confirmed(const struct wal_applier *a)
+{
+	return a->confirmed;
+}
+
+bool wal_applier_lacks_write(const struct wal_applier *a)
+{
+	return a->suspected_at && !a->doubt;
 }

@@ -52,3 +52,16 @@ uint64_t wal_applier_revision(const struct wal_applier *applier);
 
 /* Why etcd may have decided otherwise, such as "etcd's own authentication is on"; or NULL. */
 const char *wal_applier_doubt(const struct wal_applier *applier);
+
+/*
+ * The highest revision that a client has shown to be right, by comparing a key with the revision that
+ * we gave it; at first the base's.  No write is missing up to there.  0 without a base.
+ */
+uint64_t wal_applier_confirmed(const struct wal_applier *applier);
+
+/*
+ * Whether etcd has applied a write that the entries lack, as a comparison or a checkpoint shows.  A
+ * disk's cache can lose it in a power cut, while the database keeps it.  Every state after the
+ * confirmed revision may then be wrong, in a replay by etcd as well.
+ */
+bool wal_applier_lacks_write(const struct wal_applier *applier);

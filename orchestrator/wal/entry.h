@@ -12,12 +12,24 @@
 /* etcd takes requests of 1.5 MiB unless told otherwise, and advises against more than 10 MiB. */
 enum { WAL_RECORD_MAX = 64 * 1024 * 1024 };
 
+/*
+ * What a live member said of its data, no later than the entry that carries it.  It comes from the
+ * member's database, so it is a check of a replay that does not depend on the WAL.
+ */
+struct wal_checkpoint {
+	uint64_t revision; /* 0: there is no checkpoint */
+	uint64_t compact_revision;
+	uint32_t hash; /* HashKV at these two revisions */
+	bool has_hash;
+};
+
 struct wal_entry {
 	uint64_t index, term;
 	unsigned type;       /* 0: normal; else a change of members */
 	const uint8_t *data; /* of a normal entry: its request (request.h); borrowed */
 	size_t len;          /* 0: a new leader's empty entry */
 	uint64_t seen_ms;    /* it was written before this time, in ms since 1970; 0: not known */
+	struct wal_checkpoint checkpoint; /* only the archive has any */
 };
 
 /* Gives committed entries of one cluster: a member's files (reader.h), or the segments in a store. */

@@ -48,7 +48,11 @@ struct follower {
 	size_t last_offset; /* of the last entry in `entries` */
 	bool matters;       /* it has a change that should not wait */
 	uint64_t shipped_ms;
-	bool cannot_continue; /* it failed because this WAL does not continue the store's */
+	/* It waits for the entry `checkpoint_index`, or a later one, to carry it. */
+	struct wal_checkpoint checkpoint;
+	uint64_t checkpoint_index;
+	uint64_t next_checkpoint_ms; /* when the next one is due; 0: now */
+	bool cannot_continue;        /* it failed because this WAL does not continue the store's */
 };
 
 /* Opens the member's WAL and reads its key.  Release the follower even on failure. */

@@ -19,6 +19,9 @@ enum {
 	ASK_MS = 5000,
 	KEY_MS = 60 * 1000,
 	REPORT_MS = 60 * 1000,
+	CHECKPOINT_MS = 10 * 60 * 1000,
+	HASH_MS = 30 * 1000,
+	HASH_DB_MAX = 1 << 30, /* bytes; HashKV blocks a member's writes for 0.3 s per GiB */
 	STUCK_LOOKS = 3,
 	SEGMENT_BYTES = 1000 * 1000,
 	LEAD = 1000, /* entries before a base: they prove that the WAL belongs to it */
@@ -73,6 +76,35 @@ static int ask_member(const struct follower *f, struct etcd_status *out, struct 
 	if (out->cluster_id != f->reader->cluster_id)
 		return err_set(err, ERR_ETCD, "its etcd has begun another WAL");
 	return 0;
+}
+
+/*
+ * Asks the member for its revision and HashKV.  The second status has an index at which that revision
+ * was reached.  The WAL is worth shipping without a checkpoint, so a failure is only logged.
+ */
+static void take_checkpoint(struct follower *f)
+{
+	struct etcd_status before, after;
+	struct etcd_hash hash = { .hash = 0 };
+	struct err why = ERR_INIT;
+
+	f->next_checkpoint_ms = now_ms() + CHECKPOINT_MS;
+	if (ask_member(f, &before, &why)) {
+		f->next_checkpoint_ms = 0; /* it may be just starting */
+		return;
+	}
+	const bool has_hash =
+		before.db_size <= HASH_DB_MAX &&
+		!etcd_hashkv(f->client, before.revision, deadline_in(HASH_MS), &hash, &why) &&
+		hash.compact_revision < before.revision;
+	/* a member that is behind what we have read may have been restored, with the same ids */
+	if (!ask_member(f, &after, &why) && after.raft_index >= f->segment.last) {
+		f->checkpoint = (struct wal_checkpoint){ before.revision, hash.compact_revision,
+							 hash.hash, has_hash };
+		f->checkpoint_index = after.raft_index;
+	}
+	if (why.code)
+		log_at(1, "%s: no HashKV for a checkpoint: %s", f->node->name, why.text);
 }
 
 int follower_begin(struct follower *f, struct err *err)
@@ -162,6 +194,18 @@ static uint64_t now_unix_ms(void)
 	return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000 + 1;
 }
 
+/* A replay can check a HashKV only until the next compaction, so each is followed by a new one. */
+static void add_checkpoint(struct follower *f, struct wal_entry *entry)
+{
+	if (wal_request_of(entry).kind == WAL_COMPACTION)
+		f->next_checkpoint_ms = 0;
+	/* readers skip the entry that a segment shares with the one before */
+	if (entry->index < f->checkpoint_index || (!f->entries.len && !f->is_first))
+		return;
+	entry->checkpoint = f->checkpoint;
+	f->checkpoint = (struct wal_checkpoint){ .revision = 0 };
+}
+
 static int take_entry(struct follower *f, struct wal_entry *entry, struct err *err)
 {
 	char hash[SHA256_TEXT];
@@ -177,6 +221,7 @@ static int take_entry(struct follower *f, struct wal_entry *entry, struct err *e
 	if (!f->entries.len)
 		f->segment.first = entry->index;
 	entry->seen_ms = now_unix_ms();
+	add_checkpoint(f, entry);
 	const size_t offset = f->entries.len;
 	if (log_entry_add(&f->entries, entry))
 		return cannot_continue(f, "has too large an entry after", err);
@@ -228,6 +273,8 @@ int follower_run(struct follower *f, struct err *err)
 	unsigned stuck = 0;
 
 	do {
+		if (now_ms() >= f->next_checkpoint_ms)
+			take_checkpoint(f);
 		const int any = take_entries(f, err);
 		if (any)
 			stuck = 0;

@@ -37,9 +37,9 @@ void recovery_show(const struct recovery *m)
 				(unsigned long long)found->skew_ms / 1000);
 	if (m->lacks)
 		print_plan_line("WARNING", "later changes may be lost: %s", m->lacks);
-	print_plan_line("made of", "%s and %llu entries of etcd's WAL%s%s", m->base,
-			(unsigned long long)m->entries, m->agrees ? "; same HashKV as " : "",
-			m->agrees ? m->agrees : "");
+	print_plan_line("made of", "%s and %llu entries of etcd's WAL", m->base,
+			(unsigned long long)m->entries);
+	print_plan_line("verified", "%s", m->verified);
 	show_changes(arena, "last kept", found->kept, found->kept_count);
 	show_changes(arena, "first lost", found->lost, found->lost_count);
 	if (m->by_time && found->lost_count && found->lost[0].time_ms < found->next_ms)

@@ -123,6 +123,8 @@ static int read_stretch(struct reading *r, struct err *err)
 			break;
 	}
 	out->doubt = out->doubt ? out->doubt : wal_applier_doubt(applier);
+	if (wal_applier_lacks_write(applier))
+		out->doubt = "the WAL lacks a write that etcd has applied";
 	out->skew_ms = r->clock.skew_ms;
 	return got;
 }

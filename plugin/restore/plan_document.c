@@ -70,8 +70,10 @@ struct tree *plan_document(const struct plan *plan, const struct playbook *book,
 	tree_set_string(arena, snapshot, "name", plan->snapshot.shown);
 	tree_set_string(arena, snapshot, "sha256", snapshot_origin(&plan->snapshot));
 	tree_set_number(arena, snapshot, "revision", plan->snapshot.file.info.revision);
-	if (plan->snapshot.recovery)
+	if (plan->snapshot.recovery) {
 		tree_set_string(arena, snapshot, "at", recovery_revision(plan));
+		tree_set_string(arena, snapshot, "verified", plan->snapshot.recovery->verified);
+	}
 	if (plan->ctx.snapshot_alarms)
 		tree_set_string(arena, snapshot, "alarms", plan->after.carried.alarm_names);
 	tree_set_bool(arena, snapshot, "auth", plan->ctx.snapshot_has_auth);

@@ -45,6 +45,50 @@ static const char *lines(bool with_base, struct change_filter filter,
 	lines(true, (struct change_filter){ __VA_ARGS__ }, requests, \
 	      sizeof(requests) / sizeof(requests[0]))
 
+/* Each case begins with puts of a and b, which get the revisions 11 and 12. */
+static void test_missing_write(void)
+{
+#define UPDATE(key, revision) if_at(key, revision, put(key, text("v")))
+	const struct {
+		struct bolt_slice wal[3];
+		uint64_t checkpoint; /* its revision, on the last entry */
+		uint64_t confirmed;
+		bool lacks_write;
+	} cases[] = {
+		{ { UPDATE("/a", 11), UPDATE("/a", 13) }, 14, 13, false },
+		/* a writer has lost a race, or the key was deleted */
+		{ { UPDATE("/a", 11), UPDATE("/a", 11), UPDATE("/gone", 12) }, 0, 11, false },
+		/* a revision that is not reached yet; one that is, but not by this key */
+		{ { UPDATE("/a", 11), UPDATE("/c", 14) }, 0, 11, true },
+		{ { UPDATE("/b", 12), UPDATE("/a", 13) }, 0, 12, true },
+		/* what was written before the loss is still confirmed, and does not end the suspicion */
+		{ { UPDATE("/a", 13), UPDATE("/b", 12) }, 0, 12, true },
+		/* a client has made a number up */
+		{ { UPDATE("/a", 99), UPDATE("/b", 12), UPDATE("/b", 13) }, 0, 13, false },
+		{ { UPDATE("not-kubernetes", 99) }, 0, 10, false },
+		/* only the member's own revision shows it */
+		{ { put("/c", text("v")) }, 14, 10, true },
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		const struct bolt_slice *more = cases[i].wal;
+		const struct bolt_slice wal[] = { put("/a", text("v")), put("/b", text("v")),
+						  more[0], more[1], more[2] };
+		scoped(made_base) struct made_base base;
+		struct err err = ERR_INIT;
+		base_make(&base, 1, 1, "k1");
+		scoped(wal_applier) struct wal_applier *applier =
+			wal_applier_new(&base.db, &base.info, &err);
+		for (size_t k = 0; k < 5; k++) {
+			struct wal_entry entry = { .data = wal[k].data, .len = wal[k].len };
+			entry.checkpoint.revision = k == 4 ? cases[i].checkpoint : 0;
+			wal_applier_apply(applier, &entry, NULL, NULL);
+		}
+		CHECK_INT(wal_applier_confirmed(applier), cases[i].confirmed);
+		CHECK_INT(wal_applier_lacks_write(applier), cases[i].lacks_write);
+	}
+}
+
 static void test_a_namespace(void)
 {
 	const struct bolt_slice wal[] = {
@@ -150,5 +194,6 @@ static void test_estimates_do_not_fall_back(void)
 		  "103 b deleted");
 }
 
-TESTS(TEST(test_estimates_do_not_fall_back), TEST(test_a_namespace), TEST(test_owners_and_crds),
-      TEST(test_a_status_is_no_change), TEST(test_revisions_without_a_base))
+TESTS(TEST(test_missing_write), TEST(test_estimates_do_not_fall_back), TEST(test_a_namespace),
+      TEST(test_owners_and_crds), TEST(test_a_status_is_no_change),
+      TEST(test_revisions_without_a_base))

@@ -67,8 +67,13 @@ static void put_as(struct bench *b, struct wal_segment segment, const char *requ
 	struct err err = ERR_INIT;
 
 	for (uint64_t i = segment.first; i <= segment.last; i++)
-		log_entry_add(&entries, &(struct wal_entry){ i, 2, 0, (const uint8_t *)request,
-							     strlen(request), 1000 + i });
+		log_entry_add(&entries, &(struct wal_entry){ i,
+							     2,
+							     0,
+							     (const uint8_t *)request,
+							     strlen(request),
+							     1000 + i,
+							     { 0 } });
 	CHECK_INT(wal_segment_put(b->wal, &segment, &entries, encoder, by, &err), 0);
 }
 

@@ -42,6 +42,8 @@ struct exchange {
 	CURL *easy;
 	const char *error;
 	struct curl_slist *headers, *connect_to;
+	bool ended; /* the transfer of `easy` */
+	CURLcode result;
 };
 
 void http_init(void)
@@ -355,6 +357,7 @@ static struct attempt *add_attempt(struct exchange *x, CURL *easy)
 	curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, attempt->error);
 	curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, on_connected);
 	curl_easy_setopt(easy, CURLOPT_PREREQDATA, attempt);
+	curl_easy_setopt(easy, CURLOPT_PRIVATE, x);
 	return attempt;
 }
 
@@ -370,18 +373,21 @@ static bool needs_another_attempt(const struct exchange *x)
 					     x->attempt_count * x->request->reconnect_ms;
 }
 
-/* Whether the transfer of x->easy has ended.  The other attempts' results do not matter. */
-static bool has_ended(const struct exchange *x, CURLM *multi, CURLcode *result)
+/* Notes the end of each exchange's `easy`.  The other attempts' results do not matter. */
+static void note_ended(CURLM *multi)
 {
 	const CURLMsg *message;
 	int queued;
 
 	while ((message = curl_multi_info_read(multi, &queued))) {
-		*result = message->data.result;
-		if (message->easy_handle == x->easy)
-			return true;
+		char *exchange = NULL;
+		curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &exchange);
+		struct exchange *x = (void *)exchange;
+		if (message->easy_handle == x->easy) {
+			x->ended = true;
+			x->result = message->data.result;
+		}
 	}
-	return false;
 }
 
 /* Waits for curl's sockets, the carrier's and the cancel pipe; checks all limits. */
@@ -423,12 +429,12 @@ static int wait_for_any(struct exchange *x, CURLM *multi)
 }
 
 /* Serves curl and the carrier until the transfer has ended. */
-static int run_transfer(struct exchange *x, CURLM *multi, CURLcode *result)
+static int run_transfer(struct exchange *x, CURLM *multi)
 {
 	const struct http_carrier *carrier = x->request->carrier;
 	int running;
 
-	for (;;) {
+	while (!x->ended) {
 		if (carrier && carrier->step(carrier->arg, x->err))
 			return -1;
 		if (needs_another_attempt(x))
@@ -436,16 +442,16 @@ static int run_transfer(struct exchange *x, CURLM *multi, CURLcode *result)
 					      add_attempt(x, curl_easy_duphandle(x->easy))->easy);
 		if (curl_multi_perform(multi, &running))
 			return err_set(x->err, ERR_BUG, "curl_multi_perform failed");
-		if (x->aborted)
-			return -1;
-		if (has_ended(x, multi, result))
-			return 0;
+		note_ended(multi);
+		if (x->aborted || x->ended)
+			break;
 		/* pass on what curl has just written before we wait */
 		if (carrier && carrier->step(carrier->arg, x->err))
 			return -1;
 		if (wait_for_any(x, multi))
 			return -1;
 	}
+	return x->aborted ? -1 : 0;
 }
 
 /* Whether the connection was not made or broke; refused certificates are not among these. */
@@ -503,40 +509,67 @@ static int read_status(struct exchange *x)
 	return 0;
 }
 
-int http_do(const struct http_request *request, struct http_answer *answer, struct err *err)
+static void exchange_begin(struct exchange *x, const struct http_request *request,
+			   struct http_answer *answer, struct err *err)
 {
-	struct exchange x = { .request = request,
-			      .answer = answer,
-			      .err = err,
-			      .began = now_ms(),
-			      .last_byte = now_ms() };
-	CURLcode result = CURLE_OK;
-
+	*x = (struct exchange){ .request = request,
+				.answer = answer,
+				.err = err,
+				.began = now_ms(),
+				.last_byte = now_ms() };
 	*answer = (struct http_answer){ .grpc_status = -1 };
 	for (struct http_requested_header *at = request->headers_to_keep; at && at->name; at++)
 		at->value[0] = '\0';
 	answer->body.max = request->body_max;
 	answer->body.secret = request->secret;
-	x.easy = add_attempt(&x, curl_easy_init())->easy;
-	x.error = x.attempts[0].error;
+	x->easy = add_attempt(x, curl_easy_init())->easy;
+	x->error = x->attempts[0].error;
+}
+
+static void exchange_end(struct exchange *x, CURLM *multi)
+{
+	for (size_t i = 0; i < x->attempt_count; i++) {
+		curl_multi_remove_handle(multi, x->attempts[i].easy);
+		curl_easy_cleanup(x->attempts[i].easy);
+	}
+	for (struct curl_slist *at = x->headers; at; at = at->next)
+		mem_wipe(at->data, strlen(at->data)); /* headers may contain credentials */
+	curl_slist_free_all(x->headers);
+	curl_slist_free_all(x->connect_to);
+}
+
+int http_do_all(const struct http_request requests[], struct http_answer answers[], size_t count,
+		struct err *err)
+{
+	struct exchange *all = mem_alloc(count * sizeof(*all));
 	CURLM *multi = curl_multi_init();
+	int failed = 0;
+
 	if (!multi)
 		abort();
-	int failed = set_request(&x);
-	if (!failed) {
-		curl_multi_add_handle(multi, x.easy);
-		failed = run_transfer(&x, multi, &result);
+	if (count > 1)
+		curl_multi_setopt(multi, CURLMOPT_MAX_HOST_CONNECTIONS, 1L);
+	for (size_t i = 0; i < count; i++) {
+		exchange_begin(&all[i], &requests[i], &answers[i], err);
+		curl_easy_setopt(all[i].easy, CURLOPT_PIPEWAIT, (long)(count > 1));
+		failed = failed ? failed : set_request(&all[i]);
 		if (!failed)
-			failed = result != CURLE_OK ? report_error(&x, result) : read_status(&x);
+			curl_multi_add_handle(multi, all[i].easy);
 	}
-	for (size_t i = 0; i < x.attempt_count; i++) {
-		curl_multi_remove_handle(multi, x.attempts[i].easy);
-		curl_easy_cleanup(x.attempts[i].easy);
+	for (struct exchange *x = all; x < all + count && !failed; x++) {
+		failed = run_transfer(x, multi);
+		if (!failed)
+			failed =
+				x->result != CURLE_OK ? report_error(x, x->result) : read_status(x);
 	}
+	for (size_t i = 0; i < count; i++)
+		exchange_end(&all[i], multi);
 	curl_multi_cleanup(multi);
-	for (struct curl_slist *at = x.headers; at; at = at->next)
-		mem_wipe(at->data, strlen(at->data)); /* headers may contain credentials */
-	curl_slist_free_all(x.headers);
-	curl_slist_free_all(x.connect_to);
+	free(all);
 	return failed ? -1 : 0;
+}
+
+int http_do(const struct http_request *request, struct http_answer *answer, struct err *err)
+{
+	return http_do_all(request, answer, 1, err);
 }

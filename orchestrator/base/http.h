@@ -92,5 +92,15 @@ void http_init(void);
  * has to be released in either case.
  */
 int http_do(const struct http_request *request, struct http_answer *answer, struct err *err);
+
+/*
+ * The same for up to HTTP_STREAMS_MAX requests to one HTTP/2 server, with the same carrier and TLS
+ * settings.  They share one connection, and the server may handle them in any order.  After -1 any
+ * of them may have been handled.
+ */
+enum { HTTP_STREAMS_MAX = 100 };
+int http_do_all(const struct http_request requests[], struct http_answer answers[], size_t count,
+		struct err *err);
+
 void http_answer_release(struct http_answer *answer);
 #define http_answer_scoped http_answer_release

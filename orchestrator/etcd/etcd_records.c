@@ -8,7 +8,9 @@
 
 enum {
 	CALL_MS = 60 * 1000,
-	PAGE = 10000, /* keys without values */
+	READS_MAX = 120,               /* in one transaction; a default etcd takes 128 */
+	WRITE_BYTES = 4 * 1024 * 1024, /* that are on their way at once */
+	PAGE = 10000,                  /* keys without values */
 	MESSAGE_MAX = 256 * 1024 * 1024,
 };
 
@@ -155,7 +157,7 @@ static int fetch_some(struct etcd_client *client, struct etcd_record *const reco
 int etcd_records_fetch(struct etcd_client *client, struct etcd_record *const records[],
 		       size_t count, uint64_t revision, struct arena *arena, struct err *err)
 {
-	for (size_t at = 0, most = ETCD_WRITES_MAX; at < count;) {
+	for (size_t at = 0, most = READS_MAX; at < count;) {
 		const size_t some = count - at < most ? count - at : most;
 		if (!fetch_some(client, records + at, some, revision, arena, err))
 			at += some;
@@ -258,51 +260,88 @@ int etcd_history(struct etcd_client *client,
 /* --- writing */
 
 enum comparison { EQUAL = 0, LESS = 2 };
+enum compared { CREATED = 1, MODIFIED = 2 }; /* both revisions are 0 for an absent key */
 
-static void add_compare(struct buf *txn, const char *key, enum comparison how, uint64_t modified)
+static void add_compare(struct buf *txn, const char *key, enum compared what, enum comparison how,
+			uint64_t revision)
 {
 	scoped(buf) struct buf compare = BUF_INIT(MESSAGE_MAX);
 
 	proto_add_varint(&compare, 1, how);
-	proto_add_varint(&compare, 2, 2); /* of the mod revision, which is 0 for an absent key */
+	proto_add_varint(&compare, 2, what);
 	proto_add_bytes(&compare, 3, key, strlen(key));
-	proto_add_varint(&compare, 6, modified);
+	proto_add_varint(&compare, what == CREATED ? 5 : 6, revision);
 	move_message(txn, 1, &compare);
 }
 
-/* As a transaction of its own inside the outer one, so that one key cannot fail the others. */
-static void add_write(struct buf *outer, const struct etcd_write *write)
+static void encode_write(const struct etcd_write *write, bool trial, struct buf *txn)
 {
-	scoped(buf) struct buf request = BUF_SECRET(MESSAGE_MAX), op = BUF_SECRET(MESSAGE_MAX),
-			       txn = BUF_SECRET(MESSAGE_MAX);
+	scoped(buf) struct buf request = BUF_SECRET(MESSAGE_MAX), op = BUF_SECRET(MESSAGE_MAX);
 
-	add_compare(&txn, write->key, EQUAL, write->expected);
+	if (trial)
+		add_compare(txn, write->key, MODIFIED, LESS, 0);
+	if (write->unless_recreated)
+		add_compare(txn, write->key, CREATED, LESS, write->expected + 1);
+	else
+		add_compare(txn, write->key, MODIFIED, EQUAL, write->expected);
 	proto_add_bytes(&request, 1, write->key, strlen(write->key));
 	if (write->value)
 		proto_add_bytes(&request, 2, write->value, write->len);
 	move_message(&op, write->value ? 2 : 3, &request);
-	move_message(&txn, 2, &op);
-	move_message(&op, 4, &txn);
-	move_message(outer, 2, &op);
+	move_message(txn, 2, &op);
+}
+
+#define UNANSWERED UINT64_MAX
+
+static int on_written(void *arg, const void *data, size_t len, struct err *err)
+{
+	struct etcd_write *write = arg;
+	const uint64_t revision = header_revision(data, len);
+
+	write->revision = proto_get(data, len, 2).value ? revision : 0;
+	return revision ? 0 : refuse_answer("KV/Txn", err);
+}
+
+/* The calls share a connection: a tunnel and a TLS handshake for each would take most of the time. */
+static int write_some(struct etcd_client *client, struct etcd_write writes[], size_t count,
+		      bool trial, struct err *err)
+{
+	struct buf messages[HTTP_STREAMS_MAX];
+	struct grpc_call calls[HTTP_STREAMS_MAX];
+
+	for (size_t i = 0; i < count; i++) {
+		messages[i] = (struct buf)BUF_SECRET(MESSAGE_MAX);
+		encode_write(&writes[i], trial, &messages[i]);
+		writes[i].revision = UNANSWERED;
+		calls[i] = (struct grpc_call){ .method = "/etcdserverpb.KV/Txn",
+					       .message = &messages[i],
+					       .has_leader = true,
+					       .deadline = deadline_in(CALL_MS),
+					       .on_message = on_written,
+					       .arg = &writes[i] };
+	}
+	int failed = grpc_do_all(client, calls, count, err);
+	for (size_t i = 0; i < count; i++) {
+		buf_release(&messages[i]);
+		if (writes[i].revision != UNANSWERED)
+			continue;
+		writes[i].revision = 0;
+		failed = failed ? failed : refuse_answer("KV/Txn", err);
+	}
+	return failed;
 }
 
 int etcd_write(struct etcd_client *client, struct etcd_write writes[], size_t count, bool trial,
 	       struct err *err)
 {
-	scoped(buf) struct buf message = BUF_SECRET(MESSAGE_MAX), answer = BUF_INIT(1024 * 1024);
-	struct proto_field f;
-	size_t done = 0;
+	/* without TLS, curl 7.88 cannot use an HTTP/2 connection twice */
+	const size_t most = strncmp(client->url, "https:", 6) == 0 ? HTTP_STREAMS_MAX : 1;
 
-	if (trial)
-		add_compare(&message, writes[0].key, LESS, 0);
-	for (size_t i = 0; i < count; i++)
-		add_write(&message, &writes[i]);
-	if (grpc_unary(client, "/etcdserverpb.KV/Txn", &message, true, deadline_in(CALL_MS),
-		       &answer, err))
-		return -1;
-	const uint64_t revision = header_revision(buf_str(&answer), answer.len);
-	for (struct proto p = proto_of(buf_str(&answer), answer.len); proto_next(&p, &f);)
-		if (f.number == 3 && done < count)
-			writes[done++].revision = proto_in(proto_in(f, 4), 2).value ? revision : 0;
-	return trial || done == count ? 0 : refuse_answer("KV/Txn", err);
+	for (size_t first = 0, end = 0; first < count; first = end) {
+		for (size_t bytes = 0; end < count && end - first < most && bytes < WRITE_BYTES;)
+			bytes += writes[end++].len;
+		if (write_some(client, writes + first, end - first, trial, err))
+			return -1;
+	}
+	return 0;
 }

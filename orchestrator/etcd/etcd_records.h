@@ -77,16 +77,21 @@ struct etcd_write {
 	const char *key, *value;
 	size_t len;
 	uint64_t expected; /* it is made only if the key was last modified then; 0: is absent */
+	/* it is enough that the key was not created after `expected`: it may have changed, or gone */
+	bool unless_recreated;
 	uint64_t revision; /* set by the call; 0: the key was not as expected */
 };
 
-/* What a default etcd takes in one transaction, with room to spare. */
-enum { ETCD_WRITES_MAX = 120, ETCD_WRITE_BYTES = 1024 * 1024 };
+/* The size of a value that a default etcd takes, with room to spare. */
+enum { ETCD_WRITE_BYTES = 1024 * 1024 };
 
 /*
- * Makes the writes in one transaction; each has its own condition.  As a `trial` it changes no key,
- * but fails if etcd would refuse it for its size or for lack of rights.  Beyond etcd's quota even a
- * trial raises the alarm NOSPACE.
+ * Makes each write in a transaction of its own, many at a time and in any order.  Keys of one
+ * transaction would share a resourceVersion, and a watch that resumes after it would never see the
+ * rest of them.  After -1 any of the writes may have been made.
+ *
+ * As a `trial` it changes no key, but fails if etcd would refuse a write for its size or for lack of
+ * rights.  Beyond etcd's quota even a trial raises the alarm NOSPACE.
  */
 int etcd_write(struct etcd_client *client, struct etcd_write writes[], size_t count, bool trial,
 	       struct err *err);

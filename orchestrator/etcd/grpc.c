@@ -124,73 +124,109 @@ static const char *short_name(const char *path)
 	return dot ? dot + 1 : path;
 }
 
-int etcd_client_do(struct etcd_client *client, const char *path, struct http_request *request,
-		   struct http_answer *answer, struct err *err)
+static int send_requests(struct etcd_client *client, const char *path,
+			 struct http_request requests[], struct http_answer answers[], size_t count,
+			 struct err *err)
 {
 	scoped(mem) char *url = mem_printf("%s%s", client->url, path);
 	struct http_carrier carrier;
 
-	*answer = (struct http_answer){ .grpc_status = -1 };
+	for (size_t i = 0; i < count; i++)
+		answers[i] = (struct http_answer){ .grpc_status = -1 };
 	if (client->node->direct && strncmp(client->url, "http://", 7) == 0 &&
 	    !text_is_loopback(client->host)) {
 		err_set(err, ERR_UNSAFE, "%s is not encrypted, and a snapshot holds every Secret",
 			client->url);
 		return err_hint(err, "omit --direct to connect through SSH");
 	}
-	if (node_tunnel(client->node, client->host, client->port, request->deadline, &carrier, err))
+	if (node_tunnel(client->node, client->host, client->port, requests->deadline, &carrier,
+			err))
 		return -1;
-	request->url = url;
-	request->carrier = carrier.local ? &carrier : NULL;
-	request->proxy = carrier.local ? NULL : ""; /* a member is never behind a proxy */
-	request->cancel_fd = client->node->cancel_fd;
-	if (client->pems.ca.len)
-		request->tls = (struct http_tls){
-			.ca = buf_str(&client->pems.ca),
-			.cert = client->pems.cert.len ? buf_str(&client->pems.cert) : NULL,
-			.key = client->pems.key.len ? buf_str(&client->pems.key) : NULL
-		};
-	int failed = http_do(request, answer, err);
+	for (struct http_request *request = requests; request < requests + count; request++) {
+		request->url = url;
+		request->carrier = carrier.local ? &carrier : NULL;
+		request->proxy = carrier.local ? NULL : ""; /* a member is never behind a proxy */
+		request->cancel_fd = client->node->cancel_fd;
+		if (client->pems.ca.len)
+			request->tls = (struct http_tls){
+				.ca = buf_str(&client->pems.ca),
+				.cert = client->pems.cert.len ? buf_str(&client->pems.cert) : NULL,
+				.key = client->pems.key.len ? buf_str(&client->pems.key) : NULL
+			};
+	}
+	int failed = http_do_all(requests, answers, count, err);
 	if (failed && err->code == ERR_KUBE) /* http.c sets it when a server does not answer */
 		err->code = ERR_ETCD;
 	node_tunnel_close(client->node);
 	return failed ? err_in(err, "%s", short_name(path)) : 0;
 }
 
+int etcd_client_do(struct etcd_client *client, const char *path, struct http_request *request,
+		   struct http_answer *answer, struct err *err)
+{
+	return send_requests(client, path, request, answer, 1, err);
+}
+
+/* What a request points to while it runs. */
+struct stream {
+	const char *headers[5];
+	struct buf body;
+	struct grpc_frames frames;
+};
+
+static struct http_request request_for(const struct grpc_call *call, struct stream *stream)
+{
+	const size_t len = call->message->len;
+	char head[HEAD] = { 0, (char)(len >> 24), (char)(len >> 16), (char)(len >> 8), (char)len };
+	size_t count = 2;
+
+	*stream = (struct stream){ .headers = { "content-type: application/grpc", "te: trailers" },
+				   .body = BUF_SECRET(HEAD + len),
+				   .frames = { .gunzip = call->gunzip,
+					       .max = call->max,
+					       .on_message = call->on_message,
+					       .arg = call->arg } };
+	if (call->has_leader)
+		stream->headers[count++] = "hasleader: true";
+	if (call->gunzip) /* etcd answers in the request's encoding, and ignores what we accept */
+		stream->headers[count] = "grpc-encoding: gzip";
+	buf_add(&stream->body, head, HEAD);
+	buf_add(&stream->body, buf_str(call->message), len);
+	return (struct http_request){ .method = "POST",
+				      .headers = stream->headers,
+				      .body = stream->body.data,
+				      .body_len = stream->body.len,
+				      .http2 = true,
+				      .deadline = call->deadline,
+				      .stall_ms = call->stall_ms,
+				      .on_body = on_body,
+				      .arg = &stream->frames };
+}
+
+int grpc_do_all(struct etcd_client *client, const struct grpc_call calls[], size_t count,
+		struct err *err)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	struct stream *streams = arena_alloc(arena, count * sizeof(*streams));
+	struct http_request *requests = arena_alloc(arena, count * sizeof(*requests));
+	struct http_answer *answers = arena_alloc(arena, count * sizeof(*answers));
+
+	for (size_t i = 0; i < count; i++)
+		requests[i] = request_for(&calls[i], &streams[i]);
+	int failed = send_requests(client, calls->method, requests, answers, count, err);
+	for (size_t i = 0; i < count; i++) {
+		failed = failed || check_answer(short_name(calls->method), &answers[i],
+						&streams[i].frames, err);
+		http_answer_release(&answers[i]);
+		grpc_frames_release(&streams[i].frames);
+		buf_release(&streams[i].body);
+	}
+	return failed ? -1 : 0;
+}
+
 int grpc_do(struct etcd_client *client, const struct grpc_call *call, struct err *err)
 {
-	const char *headers[5] = { "content-type: application/grpc", "te: trailers" };
-	size_t count = 2;
-	scoped(buf) struct buf body = BUF_SECRET(HEAD + call->message->len);
-	struct grpc_frames frames = { .gunzip = call->gunzip,
-				      .max = call->max,
-				      .on_message = call->on_message,
-				      .arg = call->arg };
-	size_t len = call->message->len;
-	char head[HEAD] = { 0, (char)(len >> 24), (char)(len >> 16), (char)(len >> 8), (char)len };
-
-	if (call->has_leader)
-		headers[count++] = "hasleader: true";
-	if (call->gunzip) /* etcd answers in the request's encoding, and ignores what we accept */
-		headers[count] = "grpc-encoding: gzip";
-	buf_add(&body, head, HEAD);
-	buf_add(&body, buf_str(call->message), len);
-	struct http_request request = {
-		.method = "POST",
-		.headers = headers,
-		.body = body.data,
-		.body_len = body.len,
-		.http2 = true,
-		.deadline = call->deadline,
-		.stall_ms = call->stall_ms,
-		.on_body = on_body,
-		.arg = &frames,
-	};
-	struct http_answer answer;
-	int failed = etcd_client_do(client, call->method, &request, &answer, err) ||
-		     check_answer(short_name(call->method), &answer, &frames, err);
-	http_answer_release(&answer);
-	grpc_frames_release(&frames);
-	return failed ? -1 : 0;
+	return grpc_do_all(client, call, 1, err);
 }
 
 struct unary_answer {

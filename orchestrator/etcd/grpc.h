@@ -58,6 +58,10 @@ struct grpc_call {
  */
 int grpc_do(struct etcd_client *client, const struct grpc_call *call, struct err *err);
 
+/* The same for calls of one method, all at once: see http_do_all(). */
+int grpc_do_all(struct etcd_client *client, const struct grpc_call calls[], size_t count,
+		struct err *err);
+
 /*
  * A call with exactly one message as its answer, which is appended to `answer`.  -1 also when it
  * does not fit.

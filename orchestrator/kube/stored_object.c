@@ -38,8 +38,14 @@ static const struct stored_shape object_meta[] = {
 	{ 0 }
 };
 
-#define WEBHOOKS PARTS(2, "webhooks", ONE(1, "name", TEXT), ONE(4, "failurePolicy", TEXT), \
-	PART(2, "clientConfig", PART(1, "service", ONE(1, "namespace", TEXT), ONE(2, "name", TEXT))))
+#define SELECTOR(number, name) PART(number, name, ONE(1, "matchLabels", TEXT_MAP), \
+	PARTS(2, "matchExpressions", ONE(1, "key", TEXT), ONE(2, "operator", TEXT), \
+	      MANY(3, "values", TEXT)))
+#define WEBHOOKS(objects) PARTS(2, "webhooks", ONE(1, "name", TEXT), ONE(4, "failurePolicy", TEXT), \
+	PART(2, "clientConfig", PART(1, "service", ONE(1, "namespace", TEXT), ONE(2, "name", TEXT))), \
+	PARTS(3, "rules", MANY(1, "operations", TEXT), \
+	      PART(2, "rule", MANY(1, "apiGroups", TEXT), MANY(3, "resources", TEXT))), \
+	SELECTOR(5, "namespaceSelector"), SELECTOR(objects, "objectSelector"))
 
 /* The last one is for all other kinds. */
 static const struct stored_shape kinds[] = {
@@ -50,7 +56,7 @@ static const struct stored_shape kinds[] = {
 	KIND("Job", PART(2, "spec", ONE(10, "suspend", FLAG)),
 	     PART(3, "status", PARTS(1, "conditions", ONE(1, "type", TEXT), ONE(2, "status", TEXT)))),
 	KIND("Lease", PART(2, "spec", ONE(4, "renewTime", TIME))),
-	KIND("MutatingWebhookConfiguration", WEBHOOKS),
+	KIND("MutatingWebhookConfiguration", WEBHOOKS(11)),
 	KIND("Node", PART(2, "spec", MANY(7, "podCIDRs", TEXT))),
 	KIND("PersistentVolume", PART(3, "status", ONE(1, "phase", TEXT)),
 	     PART(2, "spec", ONE(5, "persistentVolumeReclaimPolicy", TEXT),
@@ -60,7 +66,7 @@ static const struct stored_shape kinds[] = {
 	KIND("Service", PART(2, "spec", PARTS(1, "ports", ONE(5, "nodePort", NUMBER)),
 			     ONE(2, "selector", TEXT_MAP), ONE(4, "type", TEXT),
 			     ONE(12, "healthCheckNodePort", NUMBER), MANY(18, "clusterIPs", TEXT))),
-	KIND("ValidatingWebhookConfiguration", WEBHOOKS),
+	KIND("ValidatingWebhookConfiguration", WEBHOOKS(10)),
 	KIND("", { 0 }),
 };
 /* clang-format on */

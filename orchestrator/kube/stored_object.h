@@ -67,6 +67,12 @@ uint64_t stored_field_time_ms(struct stored_field time);
 
 /* --- encryption at rest */
 
+/*
+ * The value as it would be if its deletion had not begun, in the arena; *len is its length, before
+ * and after.  It is `value` itself if that has no deletionTimestamp, or cannot be read.
+ */
+const char *stored_object_undeleted(struct arena *arena, const char *value, size_t *len);
+
 bool stored_object_is_encrypted(const void *value, size_t len);
 
 /*

@@ -170,7 +170,7 @@ static void begin_deletion(struct changes *c, const struct wal_change *change,
 	const struct object_marks marks = goes_on ? change->after : change->before;
 	struct change *cause = find_cause(c, name, marks.owner), *line = NULL;
 	const bool shown = is_selected(&c->filter, name) && is_in_span(&c->filter, time_ms) &&
-			   !(cause && is_shown(c, cause));
+			   (c->filter.dependents || !cause || !is_shown(c, cause));
 
 	if (cause)
 		cause->dependents++;

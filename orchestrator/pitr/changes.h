@@ -29,9 +29,10 @@ struct change_filter {
 	/* A dependent gets a line of its own if it matches these three and its cause does not. */
 	const char *resource; /* plural, singular or short, as for kubectl; also selects Leases */
 	const char *namespace_, *name;
-	bool deleted; /* only deletions */
-	bool all;     /* also what changes by itself, and changes of an object's status alone */
-	size_t max;   /* lines that are kept, the newest; 0: CHANGES_MAX */
+	bool deleted;    /* only deletions */
+	bool dependents; /* every dependent gets a line of its own */
+	bool all;        /* also what changes by itself, and changes of an object's status alone */
+	size_t max;      /* lines that are kept, the newest; 0: CHANGES_MAX */
 };
 
 enum { CHANGES_MAX = 40000 };

@@ -80,6 +80,66 @@ delete_mall() { timeout 120 "$KUBECTL" delete namespace mall 3>&-; }
 	comes_back
 }
 
+# No provisioner erases a hostPath volume: with the policy Delete it would become Failed.
+@test "the deletion of a PVC in use is cancelled, and no controller-manager is restarted" {
+	local policy='{"spec": {"persistentVolumeReclaimPolicy": "%s"}}'
+	defer k patch pv mall -p "${policy/\%s/Retain}"
+	k patch pv mall -p "${policy/\%s/Delete}"
+	m delete pvc data-db-0 --wait=false
+	run -0 plugin undelete pvc/data-db-0 -n mall --yes
+	assert_line --regexp '^First aid'
+
+	m delete pod db-0
+	wait_for 120 "the pods" pods_are_ready
+	assert_equal "$(uids)" "$BEFORE"
+	assert_equal "$(data_in_pod)" orders
+	run -0 k get pv mall -o 'jsonpath={.status.phase} {.spec.persistentVolumeReclaimPolicy}'
+	assert_output 'Bound Delete'
+	assert_equal "$(leader)" "$LEADER"
+}
+
+# The watcher does what an informer does after the API server has ended its watch: it resumes after
+# the last resourceVersion that it has seen.  Here that happens after every 70 events.
+@test "a watcher that is cut off again and again ends with all 250 objects" {
+	local list=/api/v1/namespaces/mall/configmaps version events began
+	began=$(date -u +%FT%TZ)
+	sleep 3 # until a Lease has been renewed: that tells the time
+	jq -n '{apiVersion: "v1", kind: "List", items: [range(250) |
+		{apiVersion: "v1", kind: "ConfigMap", metadata: {name: "c\(.)", labels: {many: ""}}}]}' |
+		m create -f - >/dev/null
+	defer k delete --raw "$list?labelSelector=many"
+	k delete --raw "$list?labelSelector=many" >/dev/null
+	version=$(k get --raw "$list" | jq -r .metadata.resourceVersion)
+	run -0 plugin undelete --since "$began" -n mall --yes
+
+	: >"$WORK/seen"
+	while events=$(k get --raw "$list?watch=1&timeoutSeconds=1&resourceVersion=$version" |
+		jq -cs '.[:70][].object.metadata') && [[ $events ]]; do
+		jq -r .name <<<"$events" >>"$WORK/seen"
+		version=$(tail -n 1 <<<"$events" | jq -r .resourceVersion)
+	done
+	assert_equal "$(sort -u "$WORK/seen" | grep -c '^c[0-9]')" 250
+}
+
+# bats test_tags=long
+@test "each restart gives the controller-manager a new pod, so kubelet does not back off" {
+	local round pod before
+	# pod_state: the hash of its manifest, and how often kubelet has restarted it.
+	pod_state() {
+		k -n kube-system get pod "$pod" -o json | jq -r '.metadata.annotations[
+			"kubernetes.io/config.hash"], .status.containerStatuses[0].restartCount' | xargs
+	}
+	is_new_pod() { [[ $(pod_state) = *' 0' && $(pod_state) != "${before% *}"* ]]; }
+	for ((round = 0; round < 3; round++)); do
+		pod=kube-controller-manager-$(leader | cut -d _ -f 1)
+		before=$(pod_state)
+		m delete deployment web
+		run -0 plugin undelete deployment/web -n mall --yes
+		wait_for 120 "a new pod" is_new_pod
+	done
+	assert_equal "$(uids)" "$BEFORE"
+}
+
 # bats test_tags=long
 @test "after a compaction it comes back from snapshot and WAL" {
 	mkdir "$WORK/store"
@@ -93,7 +153,7 @@ delete_mall() { timeout 120 "$KUBECTL" delete namespace mall 3>&-; }
 }
 
 # bats test_tags=long
-@test "a deletion that has only begun is waited for; after kill -9 the same command finishes" {
+@test "a deletion that has only begun is cancelled; after kill -9 the same command finishes" {
 	k delete namespace mall --wait=false
 	background "$WORK/log" "$PLUGIN" undelete namespace/mall --yes
 	wait_for 120 "the writes" grep -q putting "$WORK/log" || fail "$(<"$WORK/log")"

@@ -61,6 +61,53 @@ tick() {
 	sleep 1
 }
 
+# put_volume POLICY: a PV that is named as the namespace, and is bound to the PVC "data".
+put_volume() {
+	local common='accessModes: [ReadWriteOnce], storageClassName: ""'
+	n create -f - <<-Y
+		{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data},
+		 spec: {$common, volumeName: $NS, resources: {requests: {storage: 1Gi}}}}
+	Y
+	k create -f - <<-Y
+		{apiVersion: v1, kind: PersistentVolume, metadata: {name: $NS},
+		 spec: {$common, capacity: {storage: 1Gi}, hostPath: {path: /tmp/x},
+		        claimRef: {namespace: $NS, name: data, uid: $(uids pvc/data)},
+		        persistentVolumeReclaimPolicy: $1}}
+	Y
+	volume_is Bound
+}
+volume_is() { k patch pv "$NS" --subresource=status -p "{\"status\": {\"phase\": \"$1\"}}"; }
+policy() { k get pv "$NS" -o 'jsonpath={.spec.persistentVolumeReclaimPolicy}'; }
+
+# finish_deletion OBJECT...: as the controllers behind their finalizers would.
+finish_deletion() {
+	n delete "$@" --wait=false
+	n patch "$@" --type merge -p '{"metadata": {"finalizers": null}}'
+}
+
+# put_release: the objects and Secrets that Helm has after an install and an upgrade.
+put_release() {
+	n create configmap settings
+	k create clusterrole "$NS" --verb=list --resource=nodes
+	n annotate configmap/settings "clusterrole/$NS" meta.helm.sh/release-{name=shop,namespace="$NS"}
+	for version in 1 2; do n create secret generic "$RELEASE$version"; done
+	n label secret "${RELEASE}1" owner=helm status=superseded
+	n label secret "${RELEASE}2" owner=helm status=deployed
+}
+RELEASE=sh.helm.release.v1.shop.v
+release_status() { n get secret "${RELEASE}2" -o 'jsonpath={.metadata.labels.status}'; }
+
+# uninstall [--keep-history]: the writes of `helm uninstall`.
+uninstall() {
+	n label secret "${RELEASE}2" status=uninstalling --overwrite
+	n delete configmap/settings "clusterrole/$NS"
+	if [[ ${1:-} ]]; then
+		n label secret "${RELEASE}2" status=uninstalled --overwrite
+	else
+		n delete secret "$RELEASE"{1,2}
+	fi
+}
+
 put_widget() {
 	k apply -f e2e/data/custom-resources.yaml
 	wait_for 30 "the CRD" n apply -f e2e/data/custom-objects.yaml
@@ -87,14 +134,133 @@ put_widget() {
 	assert_equal "$(n get secret pay -o 'jsonpath={.data.key}' | base64 -d)" word
 	assert_equal "$(n get serviceaccounts -o name)" ''
 	run ! in_node test -e "${LOCK%/*}"
+	# a watch that resumes after a resourceVersion would miss the other objects that have it
+	run -0 n get configmaps -o json
+	assert_json '[.items[].metadata.resourceVersion] | unique | length == 4'
 	run -0 k get events --field-selector "reason=Undeleted,involvedObject.name=$NS"
 	assert_output --partial "$(id -un) at $(hostname)"
 
-	n delete configmap settings
-	n create configmap settings --from-literal=a=new
-	plan "namespace/$NS"
-	assert_planned settings recreated
-	assert_planned pay there
+	run -0 undelete "namespace/$NS" --exclude sa/revoked --yes
+	assert_line 'Nothing is left to do.'
+
+	n delete secret pay
+	n create secret generic pay --from-literal=key=new
+	run -3 undelete "namespace/$NS" --exclude sa/revoked --yes
+	refute_line 'Nothing is left to do.'
+	assert_line --regexp '^warning: secrets/pay .*old passwords'
+	assert_line --regexp "^hint: .* revert secrets/pay -n $NS --at [0-9]+$"
+	assert_equal "$(n get secret pay -o 'jsonpath={.data.key}' | base64 -d)" new
+}
+
+@test "a PVC in use is kept, also without any history; first aid is taken back after a no" {
+	local before
+	put_volume Delete
+	before=$(uids pvc/data)
+	n delete pvc data --wait=false
+
+	run -0 undelete pvc/data --dry-run=client
+	assert_output --partial "kubectl patch pv $NS -p"
+	assert_equal "$(policy)" Delete
+	run -1 at_terminal no undelete --nodes cp-1=127.0.0.1 pvc/data -n "$NS"
+	assert_output --regexp 'First aid.*Type the cluster.*Delete again'
+	assert_equal "$(policy)" Delete
+
+	etcdctl compact "$(revision)"
+	run -0 undelete pvc/data --yes
+	assert_equal "$(n get pvc data -o 'jsonpath={..deletionTimestamp}{.metadata.uid}')" "$before"
+	assert_equal "$(policy)" Delete
+
+	# by now the policy Delete would erase it at once
+	finish_deletion pvc/data
+	volume_is Released
+	run -1 at_terminal no undelete --nodes cp-1=127.0.0.1 pvc/data -n "$NS"
+	assert_equal "$(policy)" Retain
+}
+
+@test "a deleted volume comes back with its PVC if it was retained in the end" {
+	local before
+	put_volume Delete
+	before=$(uids pvc/data "pv/$NS")
+	finish_deletion pvc/data
+	k patch pv "$NS" -p '{"spec": {"persistentVolumeReclaimPolicy": "Retain"}}'
+	finish_deletion "pv/$NS"
+
+	run -0 undelete pvc/data --yes
+	refute_output --partial 'data lost'
+	assert_equal "$(uids pvc/data "pv/$NS")" "$before"
+	assert_equal "$(policy)" Retain
+}
+
+@test "an encrypted Secret comes back with its owner, and from before its deletion began" {
+	n create configmap owner
+	n create -f - <<-Y
+		{apiVersion: v1, kind: Secret,
+		 metadata: {name: owned, ownerReferences: $(owned_by ConfigMap owner)}}
+		---
+		{apiVersion: v1, kind: Secret, metadata: {name: held, finalizers: [example.com/hold]}}
+	Y
+	n delete configmap/owner secret/owned
+	finish_deletion secret/held
+
+	run -0 undelete configmap/owner secret/held --yes
+	run -0 n get secret owned held -o 'jsonpath={..deletionTimestamp}'
+	assert_output ''
+}
+
+@test "an incident is listed, named in a plan, and taken as a whole; its release is deployed" {
+	local incident
+	put_release
+	etcdctl compact "$(revision)"
+	uninstall
+	delete_namespace configmaps
+
+	run -0 --separate-stderr undelete -o json
+	assert_json '.items | length == 1 and (.[0].summary | startswith("release/shop, namespaces/"))'
+	incident=$(jq '.items[0].incident' <<<"$output")
+	run -0 undelete "namespace/$NS" --dry-run=client
+	assert_line --regexp "^ +incident .*release/shop.*clusterroles/$NS.* --incident $incident$"
+	refute_line --regexp '^ +restart '
+
+	run -0 on_node undelete --incident "$incident" --yes
+	assert_equal "$(release_status)" deployed
+	n get configmap/settings "clusterrole/$NS" "secret/${RELEASE}1"
+}
+
+@test "release/NAME undoes an uninstall, and --since undoes one that kept its history" {
+	put_release
+	uninstall
+	run -0 undelete release/shop --yes
+	assert_equal "$(release_status)" deployed
+	n get configmap/settings "clusterrole/$NS" "secret/${RELEASE}1"
+
+	etcdctl compact "$(revision)"
+	uninstall --keep-history
+	run -0 undelete --since 10m --yes
+	assert_equal "$(release_status)" deployed
+	n get configmap/settings "clusterrole/$NS"
+}
+
+@test "a podCIDR that is taken is named, and so is a webhook that would block its own pods" {
+	n create service clusterip hook --tcp=443
+	n create deployment hook --image=x
+	node() {
+		echo "{apiVersion: v1, kind: Node, metadata: {name: $1}, spec: {podCIDR: 10.9.0.0/24}}"
+	}
+	webhook() {
+		echo "{apiVersion: admissionregistration.k8s.io/v1, kind: $1WebhookConfiguration,
+			metadata: {name: $NS}, webhooks: [{name: a.example.com, sideEffects: None,
+			admissionReviewVersions: [v1], clientConfig: {service: {namespace: $NS, name: hook}},
+			rules: [{operations: [CREATE], apiGroups: [''], apiVersions: [v1], resources: [pods]}],
+			namespaceSelector: {matchExpressions:
+				[{key: kubernetes.io/metadata.name, operator: $2, values: [$3]}]}}]}" | tr -d '\t'
+	}
+	k create -f <(node old) -f <(webhook Validating In "$NS") -f <(webhook Mutating In other)
+	n delete {service,deployment}/hook node/old {validating,mutating}webhookconfiguration/"$NS"
+	k create -f <(node new)
+
+	plan {service,deployment}/hook node/old {validating,mutating}webhookconfiguration/"$NS"
+	assert_planned old leave 'podCIDR 10.9.0.0/24 .*Node new'
+	assert_json '[.objects[] | select(.resource | test("webhook")).action] == ["put", "leave"]'
 }
 
 @test "of two deletions the newest is taken, and the list has the --at for the other" {
@@ -109,8 +275,9 @@ put_widget() {
 	plan cm/twice
 	assert_json "[.objects[].uid] == [\"$second\"]"
 	run -0 --separate-stderr undelete -o json
-	assert_json '[.items[].name] == ["configmaps/twice", "configmaps/twice"]'
-	plan cm/twice --at "$(jq '.items[0].at' <<<"$output")"
+	output=$(jq "[.items[].deletions[] | select(.namespace == \"$NS\")]" <<<"$output")
+	assert_json '[.[].name] == ["configmaps/twice", "configmaps/twice"]'
+	plan cm/twice --at "$(jq '.[0].at' <<<"$output")"
 	assert_json "[.objects[].uid] == [\"$first\"]"
 }
 
@@ -234,6 +401,15 @@ put_widget() {
 	assert_equal "$(k get namespace "$NS" -o 'jsonpath={.status.phase}')" Active
 	run -0 n get configmap gone held -o 'jsonpath={..deletionTimestamp}'
 	assert_output ''
+
+	# without any history only what is left can be kept
+	k delete namespace "$NS" --wait=false
+	n delete configmaps --all --wait=false
+	etcdctl compact "$(revision)"
+	run -3 undelete "namespace/$NS" --yes
+	assert_line --regexp '^warning: .*--from'
+	assert_equal "$(k get namespace "$NS" -o 'jsonpath={.status.phase}')" Active
+	assert_equal "$(n get configmaps -o 'jsonpath={..deletionTimestamp}{..metadata.name}')" held
 }
 
 @test "a run that was stopped is finished by the same command; no lock is ever taken over" {
@@ -309,9 +485,9 @@ put_widget() {
 	save
 	etcdctl compact "$(revision)"
 	stored configmap/twice --at "$at"
-	assert_json "[.objects[].uid] == [\"$first\"] and (.sources[0] | test(\"and log\"))"
+	assert_json "[.objects[].uid] == [\"$first\"] and (.sources[0] | test(\"and WAL\"))"
 	stored --since "$began"
-	assert_json "[.objects[].uid] == [\"$first\"] and (.sources[0] | test(\"and log\"))"
+	assert_json "[.objects[].uid] == [\"$first\"] and (.sources[0] | test(\"and WAL\"))"
 	# without a replay: not the newer snapshot, which has another object of that name
 	stored configmap/twice --etcd /bin/false
 	assert_json "[.objects[].uid] == [\"$first\"] and (.sources[0] | test(\"as old as\"))"
@@ -360,4 +536,72 @@ put_widget() {
 	assert_equal "$(etcdctl get "/registry/secrets/$NS/bad" --keys-only)" ''
 	wait_for 30 "a list of Secrets" n get secrets
 	n get secret good
+}
+
+# fault_matrix POINTS: the connection to the node is cut at so many points of the writing, or hangs
+# there until the process is killed.  All requests to etcd and to the API server go through it.
+fault_matrix() {
+	local before from to point fault lock door_pid
+	put_volume Delete
+	n create secret generic key
+	n create configmap owner
+	n create -f - <<-Y
+		{apiVersion: v1, kind: ConfigMap,
+		 metadata: {name: dependent, ownerReferences: $(owned_by ConfigMap owner)}}
+	Y
+	before=$(uids pvc,secrets,configmaps)
+	defer in_node rm -rf "${LOCK%/*}"
+	accident() {
+		etcdctl compact "$(revision)"
+		finish_deletion pvc/data
+		n delete secret/key configmap/{owner,dependent}
+	}
+	open_door() {
+		[[ -z ${door_pid:-} ]] || end_process "$door_pid"
+		rm -f "$WORK/door.log"
+		node_door "$@"
+		door_pid=$PID
+	}
+	# bytes_of FLAG: sets $BYTES to what a whole run needs.
+	bytes_of() {
+		open_door 999999999 cut
+		undelete --since 10m --ssh-port "$DOOR" "$1"
+		wait_for 10 "the door" grep -q passed "$WORK/door.log"
+		BYTES=$(sed -n 's/^passed //p' "$WORK/door.log")
+	}
+	accident
+	bytes_of --dry-run=client
+	from=$BYTES
+	bytes_of --yes
+	to=$BYTES
+
+	for ((point = 0; point < $1; point++)); do
+		accident
+		fault=$( ((point % 2)) && echo hang || echo cut)
+		open_door $((from + (to - from) * (2 * point + 1) / (2 * $1))) "$fault"
+		background "$WORK/log" "$PLUGIN" undelete --nodes cp-1=127.0.0.1 --since 10m -n "$NS" \
+			--ssh-port "$DOOR" --yes
+		wait_for 60 "fault $point" grep -q 'reached\|passed' "$WORK/door.log"
+		if [[ $fault = hang ]]; then end_process "$PID"; else await "$PID" "$WORK/log"; fi
+		echo "point $point, $fault: $(<"$WORK/log")"
+		[[ $fault = hang || $status != 0 ]] ||
+			assert_equal "$(uids pvc,secrets,configmaps)" "$before"
+		# once the volume is protected, it stays so until its PVC is back
+		! grep -q 'First aid' "$WORK/log" || n get pvc data || assert_equal "$(policy)" Retain
+
+		for lock in $(in_node ls "${LOCK%/*}" | grep undelete-); do on_node resume "$lock" --yes; done
+		run -0 undelete --since 10m --yes
+		assert_equal "$(uids pvc,secrets,configmaps)" "$before"
+		run ! in_node test -e "$LOCK"
+		k patch pv "$NS" -p '{"spec": {"persistentVolumeReclaimPolicy": "Delete"}}'
+	done
+}
+
+@test "wherever the writing fails or is killed, the volume is safe and the same command finishes" {
+	fault_matrix 4
+}
+
+# bats test_tags=long
+@test "the same holds at about every request" {
+	fault_matrix 60
 }

@@ -3,7 +3,7 @@
 
 When so many bytes have passed on a connection, both ways together, it prints "reached".  Then it
 ends that connection (cut), or keeps it and passes nothing on any more (hang).  With RATE it
-is a slow link, of so many bytes a second."""
+is a slow link, of so many bytes a second.  At the end of a connection it prints "passed BYTES"."""
 
 import asyncio
 import sys
@@ -32,6 +32,7 @@ async def serve(client_reader, client):
         target.close()
 
     await asyncio.gather(pump(client_reader, target), pump(target_reader, client))
+    print("passed", passed, flush=True)
 
 
 async def main():

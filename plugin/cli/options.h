@@ -55,6 +55,7 @@ struct options {
 	unsigned largest;                      /* inspect */
 	bool install, uninstall;               /* completion */
 	const char *namespace_;                /* extract, schedule */
+	const char *incident;                  /* undelete */
 	struct texts exclude;                  /* undelete */
 
 	struct {

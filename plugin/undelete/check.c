@@ -69,110 +69,144 @@ static int compare_ids(const void *left, const void *right)
 	return order ? order : strcmp(a->name, b->name);
 }
 
-static const char *error_with(const struct item *item, const struct tree *object)
+/* The revision at which we or an earlier run have put these very bytes; 0: nobody has. */
+static uint64_t written_at(const struct item *item)
+{
+	if (!item_is_back(item))
+		return item->verdict == VERDICT_PUT ? item->put_at : 0;
+	return item->now->value && item->now->len == item->before.len &&
+			       memcmp(item->now->value, item->before.value, item->now->len) == 0
+		       ? item->now->modified
+		       : 0;
+}
+
+static const char *error_with(struct item *item, const struct tree *object)
 {
 	if (item->uid ? !text_same(item->uid, stored_object_meta(object, "uid"))
 		      : item_is_written(item) && !item->put_at)
 		return "another object has taken its name";
-	return stored_object_is_deleting(object) ? "it is being deleted again" : NULL;
+	const char *version = stored_object_meta(object, "resourceVersion");
+	uint64_t revision;
+	item->was_leaving = item_is_opaque(item) && object_is_leaving(&item->id, object) &&
+			    version && !parse_uint(version, UINT64_MAX, &revision) &&
+			    revision == written_at(item);
+	return item->was_leaving || stored_object_is_deleting(object) ? "it is being deleted again"
+								      : NULL;
 }
 
-static void note_listed(struct item *group[], size_t count, const struct tree *object)
+/* Items of one resource, sorted by compare_ids(). */
+struct group {
+	struct item **list;
+	size_t count;
+};
+
+static void note_listed(void *arg, const struct tree *object)
 {
+	const struct group *group = arg;
 	const char *namespace_ = stored_object_meta(object, "namespace");
 	const struct item like = { .id = { .namespace_ = namespace_ ? namespace_ : "",
 					   .name = stored_object_meta(object, "name") } };
 	const struct item *key = &like;
-	struct item **found =
-		like.id.name ? bsearch(&key, group, count, sizeof(struct item *), compare_ids)
-			     : NULL;
+	struct item **found = like.id.name ? bsearch(&key, group->list, group->count,
+						     sizeof(struct item *), compare_ids)
+					   : NULL;
 
 	if (found)
 		(*found)->error = error_with(*found, object);
 }
 
-static const char *path_of(struct arena *arena, const struct item *item, const char *namespace_)
+/* The messages are those of k8s.io/apiserver, pkg/storage/value/encrypt, and of Go's AES-GCM. */
+bool api_cannot_decrypt(long status, const char *body)
 {
-	return arena_printf(arena, "%s%s%s/%s", item->api, *namespace_ ? "/namespaces/" : "",
-			    namespace_, item->id.resource);
-}
+	static const char *const proofs[] = {
+		"invalid padding on input",      "invalid PKCS7 data",
+		"message authentication failed", "output array was not large enough for encryption",
+		"no matching key was found",     "no matching prefix found"
+	};
 
-static const struct kube_request only_metadata = {
-	.accept =
-		"application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json"
-};
-
-/* `group`: items of one resource, sorted by compare_ids(). */
-static int list_group(struct undelete *u, struct item *group[], size_t count, struct err *err)
-{
-	const char *namespace_ = text_same(group[0]->id.namespace_, group[count - 1]->id.namespace_)
-					 ? group[0]->id.namespace_
-					 : "";
-
-	for (const char *next = ""; next;) {
-		scoped(arena) struct arena *arena = arena_new();
-		const char *path = arena_printf(arena, "%s?limit=500&continue=%s",
-						path_of(arena, group[0], namespace_), next);
-		const struct tree *list = kube_send(u->api, arena, path, &only_metadata,
-						    deadline_in(UNDELETE_ASK_MS), err);
-		if (!list)
-			return -1;
-		for (const struct tree *at = tree_first(list, "items"); at; at = at->next)
-			note_listed(group, count, at);
-		next = stored_object_meta(list, "continue");
-		next = next && *next ? arena_strdup(u->arena, next) : NULL;
-	}
-	return 0;
+	for (size_t i = 0; status == 500 && i < sizeof(proofs) / sizeof(proofs[0]); i++)
+		if (strstr(body, proofs[i]))
+			return true;
+	return false;
 }
 
 /* A key may have the name of a retired one.  Then the object breaks every list of its resource. */
-static int remove_unreadable(struct undelete *u, struct item *item, struct err *err)
+static bool is_undecryptable(struct undelete *u, const struct item *item)
 {
-	const char *path = arena_printf(
-		u->arena, "%s/%s", path_of(u->arena, item, item->id.namespace_), item->id.name);
-	/* an encrypted object counts as back only if it has the very bytes that it had before */
-	struct etcd_write removal = { item->before.key, .expected = item_is_back(item)
-									    ? item->now->modified
-									    : item->put_at };
+	const char *path = arena_printf(u->arena, "%s%s%s/%s/%s", item->api,
+					*item->id.namespace_ ? "/namespaces/" : "",
+					item->id.namespace_, item->id.resource, item->id.name);
 	scoped(http_answer) struct http_answer answer = { 0 };
 	struct err ignored = ERR_INIT;
 
-	if (!u->run || !removal.expected ||
-	    !stored_object_is_encrypted(item->before.value, item->before.len) ||
-	    kube_do(u->api, path, NULL, deadline_in(UNDELETE_ASK_MS), &answer, &ignored))
+	return !kube_do(u->api, path, NULL, deadline_in(UNDELETE_ASK_MS), &answer, &ignored) &&
+	       api_cannot_decrypt(answer.status, buf_str(&answer.body));
+}
+
+/* Only an object that nobody could read beforehand can turn out to be harmful. */
+static int remove_if_harmful(struct undelete *u, struct item *item, struct err *err)
+{
+	struct etcd_write removal = { item->before.key, .expected = written_at(item) };
+
+	if (!u->run || !removal.expected || !item_is_opaque(item) ||
+	    (!item->was_leaving && !is_undecryptable(u, item)))
 		return 0;
-	/* by the status, not the cause: a wrong key may also give bytes that fail to be decoded */
-	if (answer.status == 500) {
-		if (etcd_write(u->etcd, &removal, 1, false, err))
-			return err_in(err, "removing %s, which cannot be decrypted",
-				      item->before.key);
-		if (!removal.revision)
-			return 0;
-		item->undecryptable = true;
+	if (etcd_write(u->etcd, &removal, 1, false, err))
+		return err_in(err, "removing %s again", item->before.key);
+	item->removed = removal.revision;
+	if (item->removed && !item->was_leaving)
 		item->error = "the API server cannot decrypt it, so it was removed again";
-	}
+	else if (item->removed)
+		item->error = arena_printf(
+			u->arena,
+			"its deletion had begun in that version, so it was removed again.  For the "
+			"version before: kubectl etcd-backup undelete %s",
+			undelete_arguments(u, item, item->before.modified - 1));
 	return 0;
 }
 
-static int check_group(struct undelete *u, struct item *group[], size_t count, struct err *err)
+static int check_group(struct undelete *u, struct group *group, struct err *err)
 {
+	scoped(arena) struct arena *arena = arena_new();
+	struct item **items = group->list;
 	struct err why = ERR_INIT;
 
-	qsort(group, count, sizeof(struct item *), compare_ids);
-	for (size_t i = 0; i < count; i++)
-		group[i]->error = "it is not there";
-	const bool listed = !list_group(u, group, count, &why);
+	qsort(items, group->count, sizeof(struct item *), compare_ids);
+	const char *namespace_ = items[0]->id.namespace_;
+	const struct object_list list = {
+		.api = items[0]->api,
+		.namespace_ = text_same(namespace_, items[group->count - 1]->id.namespace_)
+				      ? namespace_
+				      : "",
+		.resource = items[0]->id.resource,
+		.arena = arena,
+		.each = note_listed,
+		.arg = group,
+	};
+	for (size_t i = 0; i < group->count; i++)
+		items[i]->error = "it is not there";
+	const bool listed = !undelete_list_objects(u, &list, &why);
 	if (err_is_final(&why)) {
 		*err = why;
 		return -1;
 	}
-	for (size_t i = 0; i < count; i++) {
+	for (size_t i = 0; i < group->count; i++) {
 		if (!listed)
-			group[i]->error = arena_strdup(u->arena, why.text);
-		if (group[i]->error && remove_unreadable(u, group[i], err))
+			items[i]->error = arena_strdup(u->arena, why.text);
+		if (items[i]->error && remove_if_harmful(u, items[i], err))
 			return -1;
 	}
 	return 0;
+}
+
+/* The deletion of a namespace or CRD may have taken one more object just before it was cancelled. */
+static bool is_checked(const struct undelete *u, const struct item *item)
+{
+	const bool spared = item->chosen && item->verdict == VERDICT_THERE &&
+			    (item_is_written(item->namespace_) || item_is_written(item->crd));
+
+	return item->api && !item->removed &&
+	       (item_is_back(item) || (u->run && (item_is_written(item) || spared)));
 }
 
 /* *hopeful: one is missing that may still come, as the objects of a CRD that is new. */
@@ -181,22 +215,19 @@ static int check_all(struct undelete *u, bool *hopeful, struct err *err)
 	scoped(items) struct items all = { .list = NULL };
 
 	*hopeful = false;
-	for (size_t i = 0; i < u->items.count; i++) {
-		struct item *item = u->items.list[i];
-		if (((u->run && item_is_written(item)) || item_is_back(item)) && item->api &&
-		    !item->undecryptable)
-			items_add(&all, item);
-	}
+	for (size_t i = 0; i < u->items.count; i++)
+		if (is_checked(u, u->items.list[i]))
+			items_add(&all, u->items.list[i]);
 	for (size_t first = 0, end = 0; first < all.count; first = end) {
 		const struct item *one = all.list[first];
 		while (end < all.count && text_same(all.list[end]->api, one->api) &&
 		       text_same(all.list[end]->id.resource, one->id.resource))
 			end++;
-		if (check_group(u, all.list + first, end - first, err))
+		if (check_group(u, &(struct group){ all.list + first, end - first }, err))
 			return -1;
 	}
 	for (size_t i = 0; i < all.count; i++)
-		*hopeful |= all.list[i]->error && !all.list[i]->undecryptable;
+		*hopeful |= all.list[i]->error && !all.list[i]->removed;
 	return 0;
 }
 

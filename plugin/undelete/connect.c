@@ -6,65 +6,8 @@
 
 #include "base/yaml.h"
 #include "cluster/member_health.h"
-#include "db/object_name.h"
 
-/* --- names */
-
-bool object_id_of(struct arena *arena, const char *prefix, const char *key, struct object_id *out)
-{
-	struct object_name name;
-
-	object_name_of(prefix, bolt_text(key), &name);
-	*out = (struct object_id){ bolt_strdup(arena, name.resource),
-				   bolt_strdup(arena, name.group), bolt_strdup(arena, name.space),
-				   bolt_strdup(arena, name.name) };
-	return name.resource.len;
-}
-
-const char *object_id_resource(struct arena *arena, const struct object_id *id)
-{
-	return id->group[0] ? arena_printf(arena, "%s.%s", id->resource, id->group) : id->resource;
-}
-
-const char *object_id_text(struct arena *arena, const struct object_id *id)
-{
-	return arena_printf(arena, "%s/%s", object_id_resource(arena, id), id->name);
-}
-
-const char *object_id_namespace_key(struct arena *arena, const char *prefix,
-				    const struct object_id *id)
-{
-	return id->namespace_[0] ? arena_printf(arena, "%s/namespaces/%s", prefix, id->namespace_)
-				 : NULL;
-}
-
-const char *object_id_crd_key(struct arena *arena, const char *prefix, const struct object_id *id)
-{
-	return id->group[0]
-		       ? arena_printf(arena,
-				      "%s/apiextensions.k8s.io/customresourcedefinitions/%s.%s",
-				      prefix, id->resource, id->group)
-		       : NULL;
-}
-
-bool object_id_is_of(const struct object_id *id, const struct api_resource *resource)
-{
-	const bool built_in =
-		!strchr(resource->group, '.') || text_ends(resource->group, ".k8s.io");
-
-	return strcmp(id->resource, resource->name) == 0 &&
-	       (id->group[0] ? strcmp(id->group, resource->group) == 0 : built_in);
-}
-
-bool selector_matches(const struct selector *s, const struct object_id *id)
-{
-	return (!s->name || strcmp(s->name, id->name) == 0) &&
-	       (!s->namespace_ || !id->namespace_[0] ||
-		strcmp(s->namespace_, id->namespace_) == 0) &&
-	       (s->resource ? object_id_is_of(id, s->resource)
-			    : object_resource_is_called(s->word, bolt_text(id->resource),
-							bolt_text(id->group)));
-}
+/* --- what was typed */
 
 static int parse_selector(struct arena *arena, const char *text, bool needs_name,
 			  struct selector *out, struct err *err)
@@ -214,13 +157,18 @@ int undelete_connect(const struct undelete_settings *settings, struct undelete *
 	u->deadline = settings->discover->timeout_ms ? deadline_in(settings->discover->timeout_ms)
 						     : UINT64_MAX;
 	u->sources = tree_list(u->arena);
+	u->gaps = tree_list(u->arena);
 	if (parse_names(u, named, err) || discover(settings->discover, NULL, &u->found, err) ||
 	    connect_etcd(u, err) || connect_api(u, err) || read_encryption(u, err))
 		return -1;
 	*err = ERR_INIT;
 	u->prefix = discover_key_prefix(&u->found);
-	for (size_t i = 0; i < settings->name_count; i++)
-		named[i].resource = api_resources_find(&u->resources, named[i].word);
+	for (size_t i = 0; i < settings->name_count; i++) {
+		/* a CRD of that kind needs its group: releases.example.com/NAME */
+		named[i].release = text_same(named[i].word, "release");
+		named[i].resource = api_resources_find(
+			&u->resources, named[i].release ? "secrets" : named[i].word);
+	}
 	for (size_t i = 0; i < u->excluded_count; i++)
 		u->excluded[i].resource = api_resources_find(&u->resources, u->excluded[i].word);
 	return 0;

@@ -1,10 +1,10 @@
 #include "plugin/undelete/deletions.h"
 
-void deletions_release(struct deletions *d)
-{
-	for (size_t i = 0; i < d->count; i++)
-		changes_free(d->changes[i]);
-}
+enum { NAMES_SHOWN = 3 };
+
+static const struct change_filter all_deletions = { .deleted = true,
+						    .dependents = true,
+						    .max = 5 * CHANGES_MAX };
 
 const char *time_and_age(struct arena *arena, uint64_t time)
 {
@@ -13,19 +13,6 @@ const char *time_and_age(struct arena *arena, uint64_t time)
 	time_text(time, text);
 	time_ago(now_unix(), time, ago);
 	return arena_printf(arena, "%s (%s ago)", text, ago);
-}
-
-static struct change_filter filter_for(const struct undelete *u, const struct selector *s)
-{
-	if (!s)
-		return (struct change_filter){ .deleted = true,
-					       .namespace_ = u->settings->namespace_ };
-	return (struct change_filter){
-		.deleted = true,
-		.resource = s->resource ? s->resource->name : s->word,
-		.namespace_ = s->resource && s->resource->namespaced ? s->namespace_ : NULL,
-		.name = s->name,
-	};
 }
 
 static struct bolt_slice slice_of(const char *data, size_t len)
@@ -53,130 +40,238 @@ static void add_event(void *arg, const struct etcd_event *event)
 		if (d->at.kind == TARGET_TIME && d->clock.now_ms / 1000 < d->at.value / 1000)
 			d->at_revision = change.revision;
 	}
-	for (size_t i = 0; i < d->count; i++)
-		changes_add(d->changes[i], &change, d->clock.now_ms);
+	changes_add(d->changes, &change, d->clock.now_ms);
+}
+
+/* What has an owner that stays was deleted by its controller, as the pods of a rollout are. */
+static bool is_routine(const struct change *root)
+{
+	return root->owned || text_among(root->resource, " ipaddresses volumeattachments ");
+}
+
+static void keep_deletions(const struct deletions *d, const struct changes *changes)
+{
+	struct undelete *u = d->u;
+	struct deletion_list *all = &u->deletions;
+
+	if (changes_dropped(changes))
+		print_warning("only the last %zu deletions are seen", changes_count(changes));
+	all->count = 0;
+	all->list = arena_alloc(u->arena, changes_count(changes) * sizeof(*all->list));
+	for (size_t i = 0; i < changes_count(changes); i++) {
+		const struct change *change = changes_at(changes, i), *root = change;
+		while (root->with)
+			root = root->with;
+		struct deletion one = {
+			.key = arena_strdup(u->arena, change->key),
+			.revision = change->revision,
+			.dependents = change->dependents,
+			.along = change->with,
+			.began = root->revision,
+			.written = root->written,
+			/* one before the first Lease in etcd's history counts as of that time */
+			.time = root->time_ms                ? root->time_ms / 1000
+				: root->revision > d->oldest ? d->first_time
+							     : 0,
+			.routine = is_routine(root),
+		};
+		struct object_id of_root;
+		object_id_of(u->arena, u->prefix, root->key, &of_root);
+		one.scope =
+			object_id_is(&of_root, "namespaces") ? of_root.name : of_root.namespace_;
+		if (object_id_holds_others(&of_root))
+			one.written = 0;
+		if (object_id_of(u->arena, u->prefix, one.key, &one.id))
+			all->list[all->count++] = one;
+	}
+	incidents_assign(all);
 }
 
 int deletions_read(struct deletions *d, struct err *err)
 {
 	struct undelete *u = d->u;
+	scoped(changes) struct changes *changes = changes_new(u->prefix, &all_deletions);
 
-	do {
-		const struct change_filter filter =
-			filter_for(u, u->target_count ? u->targets[d->count].selector : NULL);
-		d->changes[d->count++] = changes_new(u->prefix, &filter);
-	} while (d->count < u->target_count);
+	d->changes = changes;
 	d->clock.prefix = u->prefix;
 	if (etcd_history(u->etcd, add_event, d, &d->oldest, err))
 		return err_in(err, "%s: cannot read etcd's history", u->node->name);
 	d->first_time = d->first_time ? d->first_time : now_unix();
+	keep_deletions(d, changes);
 	return 0;
 }
 
-bool deletions_read_wal(const struct deletions *d, const struct selector *selector,
-			struct history *out)
+bool deletions_read_wal(const struct deletions *d, uint64_t *from)
 {
-	struct change_filter filter = filter_for(d->u, selector);
+	scoped(history) struct history wal = { .arena = NULL };
+	struct change_filter filter = all_deletions;
 	struct err err = ERR_INIT;
 
 	filter.since_ms = d->since * 1000;
 	if (!d->u->settings->print->quiet)
 		print_notice("etcd's own history does not reach that far.  Reading its WAL.");
-	if (history_read(&d->u->found, d->u->settings->snapshot, NULL, &filter, out, &err)) {
+	if (history_read(&d->u->found, d->u->settings->snapshot, NULL, &filter, &wal, &err)) {
 		print_warning("the WAL cannot be read: %s", err.text);
 		return false;
 	}
-	if (out->gaps)
-		print_warning("the WAL has gaps: %s", out->gaps);
-	if (out->end.kind == WAL_BROKEN)
-		print_warning("the WAL ends early: %s", out->end.why);
+	if (wal.gaps)
+		print_warning("the WAL has gaps: %s", wal.gaps);
+	if (wal.end.kind == WAL_BROKEN)
+		print_warning("the WAL ends early: %s", wal.end.why);
+	*from = wal.from_ms / 1000;
+	keep_deletions(d, wal.changes);
 	return true;
 }
 
-/* A deletion before the first Lease in etcd's history counts as of that time. */
-static struct target target_of(const struct deletions *d, const struct change *change)
+static struct target target_of(const struct deletion *deletion)
 {
-	const struct change *cause = change;
-
-	while (cause->with)
-		cause = cause->with;
-	return (struct target){ .key = arena_strdup(d->u->arena, change->key),
-				.began = cause->revision,
-				.written = holds_others(cause->resource) ? 0 : cause->written,
-				.time = cause->time_ms                ? cause->time_ms / 1000
-					: cause->revision > d->oldest ? d->first_time
-								      : 0 };
+	return (struct target){ .key = deletion->key,
+				.along = deletion->along,
+				.deleted = deletion->began,
+				.began = deletion->began,
+				.written = deletion->written,
+				.time = deletion->time };
 }
 
-void deletions_pick_newest(const struct deletions *d, const struct changes *changes,
-			   struct target *target)
+bool deletions_pick_newest(const struct undelete *u, struct target *target)
 {
 	const struct selector *selector = target->selector;
-	struct object_id id;
 
-	for (size_t i = changes_count(changes); i-- > 0;) {
-		const struct change *change = changes_at(changes, i);
-		if (!object_id_of(d->u->arena, d->u->prefix, change->key, &id) ||
-		    !selector_matches(selector, &id))
+	for (size_t i = u->deletions.count; i-- > 0;) {
+		const struct deletion *one = &u->deletions.list[i];
+		if (selector ? !selector_matches(selector, &one->id)
+			     : strcmp(target->key, one->key) != 0)
 			continue;
-		*target = target_of(d, change);
+		*target = target_of(one);
 		target->selector = selector;
-		return;
+		return true;
 	}
+	return false;
 }
 
-/* What has an owner that stays was deleted by its controller, as the pods of a rollout are. */
-static bool is_accident(const struct change *change)
+/* Whether it is a root in that namespace (NULL: anywhere), or went with a root that is elsewhere. */
+static bool stands_for_itself(const struct deletion *one, const char *namespace_)
 {
-	return change->resource[0] && (change->with || !change->owned);
+	if (!namespace_)
+		return !one->routine && !one->along;
+	return !one->routine &&
+	       (text_same(one->scope, namespace_) ? !one->along
+						  : text_same(one->id.namespace_, namespace_));
 }
 
-void deletions_pick_since(const struct deletions *d, const struct changes *changes)
+void deletions_pick_since(const struct deletions *d)
 {
 	struct undelete *u = d->u;
 
-	if (changes_dropped(changes))
-		print_warning("only the last %zu deletions are seen", changes_count(changes));
-	u->targets = arena_alloc(u->arena, changes_count(changes) * sizeof(*u->targets));
-	for (size_t i = 0; i < changes_count(changes); i++) {
-		const struct target one = target_of(d, changes_at(changes, i));
-		if (is_accident(changes_at(changes, i)) && one.time >= d->since)
-			u->targets[u->target_count++] = one;
+	u->targets = arena_alloc(u->arena, u->deletions.count * sizeof(*u->targets));
+	for (size_t i = 0; i < u->deletions.count; i++) {
+		const struct deletion *one = &u->deletions.list[i];
+		if (stands_for_itself(one, u->settings->namespace_) && one->time >= d->since)
+			u->targets[u->target_count++] = target_of(one);
 	}
+}
+
+/* Of two deletions of a key the first counts: the second object was made during the incident. */
+void deletions_pick_incident(struct undelete *u, uint64_t revision)
+{
+	const uint64_t incident = incident_at(&u->deletions, revision);
+
+	u->target_count = 0;
+	u->targets = arena_alloc(u->arena, u->deletions.count * sizeof(*u->targets));
+	for (size_t i = 0; i < u->deletions.count; i++) {
+		const struct deletion *one = &u->deletions.list[i];
+		bool wanted = incident && one->incident == incident && !one->along;
+		for (size_t k = 0; k < u->target_count && wanted; k++)
+			wanted = strcmp(u->targets[k].key, one->key) != 0;
+		if (wanted)
+			u->targets[u->target_count++] = target_of(one);
+	}
+}
+
+/* --- the list of incidents */
+
+static struct tree *deletion_row(struct arena *arena, const struct deletion *one)
+{
+	struct tree *row = tree_map(arena);
+
+	tree_set_string(arena, row, "name", object_id_text(arena, &one->id));
+	tree_set_string(arena, row, "namespace", one->id.namespace_);
+	tree_set_time(arena, row, "deleted", one->time);
+	tree_set_number(arena, row, "dependents", one->dependents);
+	tree_set_number(arena, row, "at", one->began - 1);
+	return row;
+}
+
+/* NULL: nothing of the incident is in the namespace of -n.  `roots` is room for all deletions. */
+static struct tree *incident_row(struct undelete *u, uint64_t incident,
+				 const struct deletion *roots[])
+{
+	struct arena *arena = u->arena;
+	struct tree *row = tree_map(arena), *deletions = tree_list(arena),
+		    *namespaces = tree_list(arena), *seen = tree_map(arena);
+	size_t count = 0, objects = 0;
+	bool shown = false;
+
+	for (size_t i = 0; i < u->deletions.count; i++) {
+		const struct deletion *one = &u->deletions.list[i];
+		if (one->incident != incident)
+			continue;
+		objects++;
+		shown |= stands_for_itself(one, u->settings->namespace_);
+		if (one->along)
+			continue;
+		roots[count++] = one;
+		tree_add(deletions, deletion_row(arena, one));
+		if (!one->scope[0] || tree_get(seen, one->scope))
+			continue;
+		tree_set_bool(arena, seen, one->scope, true);
+		tree_add(namespaces, tree_new_string(arena, one->scope));
+	}
+	if (!shown || !count)
+		return NULL;
+	tree_set_number(arena, row, "incident", incident);
+	tree_set_time(arena, row, "deleted", roots[0]->time);
+	tree_set_string(arena, row, "summary", incident_text(arena, roots, count, NAMES_SHOWN));
+	tree_set(arena, row, "namespaces", namespaces);
+	tree_set_number(arena, row, "objects", objects);
+	tree_set_string(arena, row, "command",
+			arena_printf(arena, "kubectl etcd-backup undelete --incident %llu",
+				     (unsigned long long)incident));
+	tree_set(arena, row, "deletions", deletions);
+	return row;
 }
 
 int undelete_list(struct undelete *u, struct err *err)
 {
-	static const struct column columns[] = {
-		{ "NAME", .key = "name" },           { "NAMESPACE", .key = "namespace" },
-		{ "DELETED", .key = "deleted" },     { "DEPENDENTS", .key = "dependents" },
-		{ "AT", .key = "at", .keep = true }, { 0 }
-	};
-	scoped(deletions) struct deletions d = { .u = u };
+	static const struct column columns[] = { { "WHAT", .key = "summary" },
+						 { "DELETED", .key = "deleted" },
+						 { "NAMESPACES", .key = "namespaces" },
+						 { "OBJECTS", .key = "objects" },
+						 { "TO BRING IT BACK", .key = "command",
+						   .keep = true },
+						 { 0 } };
+	struct deletions d = { .u = u };
 	struct tree *rows = tree_list(u->arena);
+	uint64_t last = 0;
 
 	if (deletions_read(&d, err))
 		return -1;
-	for (size_t i = 0; i < changes_count(d.changes[0]); i++) {
-		const struct change *change = changes_at(d.changes[0], i);
-		if (!is_accident(change))
+	const struct deletion **roots =
+		arena_alloc(u->arena, u->deletions.count * sizeof(struct deletion *));
+	for (size_t i = 0; i < u->deletions.count; i++) {
+		if (u->deletions.list[i].incident <= last)
 			continue;
-		const struct target one = target_of(&d, change);
-		struct tree *row = tree_map(u->arena);
-		tree_set_string(u->arena, row, "name",
-				arena_printf(u->arena, "%s/%s", change->resource, change->name));
-		tree_set_string(u->arena, row, "namespace", change->namespace_);
-		tree_set_time(u->arena, row, "deleted", one.time);
-		tree_set_number(u->arena, row, "dependents", change->dependents);
-		tree_set_number(u->arena, row, "at", one.began - 1);
-		tree_add(rows, row);
+		last = u->deletions.list[i].incident;
+		struct tree *row = incident_row(u, last, roots);
+		if (row)
+			tree_add(rows, row);
 	}
-	if (print_items("DeletionList", rows, columns, u->settings->print, err))
+	if (print_items("IncidentList", rows, columns, u->settings->print, err))
 		return -1;
 	if (!u->settings->print->quiet)
 		print_notice(
 			"%s since %s.  For earlier ones: kubectl etcd-backup history --deleted",
-			rows->first ? "These are the deletions" : "No deletions",
+			rows->first ? "These are the incidents" : "No deletions",
 			time_and_age(u->arena, d.first_time));
 	return 0;
 }

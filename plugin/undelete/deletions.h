@@ -16,30 +16,28 @@ struct deletions {
 	struct recovery_target at;
 
 	/* Of etcd's own history. */
-	struct changes
-		*changes[TEXTS_MAX]; /* one for each of u->targets; without any, one for all */
-	size_t count;
+	struct changes *changes; /* while it is read */
 	struct lease_clock clock;
 	uint64_t oldest;      /* revision that etcd still has; 0: all */
 	uint64_t first_time;  /* when it begins */
 	uint64_t at_revision; /* of `at`: for a time the last one before it; 0: none */
 };
 
-/* Reads etcd's own history.  Always release *d.  -1: as etcd_history(). */
+/* Reads etcd's own history into u->deletions.  -1: as etcd_history(). */
 int deletions_read(struct deletions *d, struct err *err);
-void deletions_release(struct deletions *d);
-#define deletions_scoped deletions_release
 
-/* Reads the WAL, for one object or with NULL for all.  False: it has warned.  Always release *out. */
-bool deletions_read_wal(const struct deletions *d, const struct selector *selector,
-			struct history *out);
+/*
+ * Replaces u->deletions by those in the WAL; *from: the time at which that begins.  False: it has
+ * warned, and changed nothing.
+ */
+bool deletions_read_wal(const struct deletions *d, uint64_t *from);
 
-/* Fills in *target from the last deletion that its selector matches, if there is one. */
-void deletions_pick_newest(const struct deletions *d, const struct changes *changes,
-			   struct target *target);
+/* Fills in *target from the last deletion of its key, or that its selector matches; false: none. */
+bool deletions_pick_newest(const struct undelete *u, struct target *target);
 
-/* Sets u->targets to the deletions from d->since on. */
-void deletions_pick_since(const struct deletions *d, const struct changes *changes);
+/* These set u->targets: to the deletions from d->since on, and to the incident at that revision. */
+void deletions_pick_since(const struct deletions *d);
+void deletions_pick_incident(struct undelete *u, uint64_t revision);
 
 /* "2026-11-21T10:41:07Z (3m12s ago)" */
 const char *time_and_age(struct arena *arena, uint64_t time);

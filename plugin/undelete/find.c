@@ -1,6 +1,7 @@
 /*
  * The sources, best first: etcd's own history, which the API servers compact after five to ten
  * minutes; a snapshot with the WAL replayed up to the deletion; the newest snapshot that has it.
+ * An object that is still being deleted is its own source, if there is no better one.
  */
 #include "cluster/fingerprints.h"
 #include "plugin/cli/recover.h"
@@ -23,14 +24,19 @@ struct finder {
 	struct snapshot_search search;
 };
 
-static void finder_scoped(struct finder *f)
-{
-	deletions_release(&f->deleted);
-}
-
 static bool has_store(const struct undelete *u)
 {
 	return u->settings->snapshot->store->from != NULL;
+}
+
+static void add_gap(struct undelete *u, const char *key, const char *why)
+{
+	struct object_id id;
+
+	object_id_of(u->arena, u->prefix, key, &id);
+	tree_add(u->gaps,
+		 tree_new_string(u->arena, arena_printf(u->arena, "%s: %s",
+							object_id_place(u->arena, &id), why)));
 }
 
 static size_t count_unfound(const struct target targets[], size_t count)
@@ -175,8 +181,8 @@ static bool shares_revision(const struct target *first, const struct target *nex
 					       next->time <= first->time + ACCIDENT_S);
 }
 
-/* Tries each deletion that is known once, and forgets its revision. */
-static int take_deletions(struct finder *f, struct err *err)
+/* Tries each deletion that is known once.  *again: a source has shown that one began earlier. */
+static int take_round(struct finder *f, bool *again, struct err *err)
 {
 	struct target *targets = f->u->targets;
 	const size_t count = f->u->target_count;
@@ -192,54 +198,217 @@ static int take_deletions(struct finder *f, struct err *err)
 					err))
 			return -1;
 	}
-	for (size_t i = 0; i < count; i++) {
-		targets[i].tried = targets[i].began ? targets[i].began : targets[i].tried;
-		targets[i].began = 0;
+	*again = false;
+	for (struct target *target = targets; target < targets + count; target++) {
+		target->tried = target->began ? target->began : target->tried;
+		target->began = target->item ? 0 : target->earlier;
+		target->earlier = target->written = 0;
+		*again |= target->began != 0;
 	}
 	return 0;
 }
 
-static int find_named(struct finder *f, struct err *err)
+/*
+ * The history does not show when Helm marked a release, nor when an encrypted object got its
+ * deletionTimestamp.  So this goes back write by write, until the object is intact.
+ */
+static int take_deletions(struct finder *f, struct err *err)
+{
+	enum { ROUNDS_MAX = 32 };
+	bool again = true;
+
+	for (int round = 0; again && round < ROUNDS_MAX; round++)
+		if (take_round(f, &again, err))
+			return -1;
+	return 0;
+}
+
+/* --- deletions that are under way */
+
+/* Of several matches, the one that was written last. */
+static struct etcd_record *find_now(struct undelete *u, const struct target *target)
+{
+	const struct selector *selector = target->selector;
+	struct etcd_record *found = selector ? NULL : etcd_records_find(&u->now, target->key);
+	struct object_id id;
+
+	for (struct etcd_record *at = u->now.list; selector && at < u->now.list + u->now.count;
+	     at++)
+		if (strstr(at->key, selector->name) &&
+		    object_id_of(u->now_arena, u->prefix, at->key, &id) &&
+		    selector_matches(selector, &id) && (!found || at->modified > found->modified))
+			found = at;
+	return found;
+}
+
+/* Sets target->leaving.  If the history does not have that deletion, the object's last write must do. */
+static int look_if_leaving(struct undelete *u, struct target *target, struct err *err)
+{
+	struct etcd_record *now = find_now(u, target);
+	struct object_id id;
+
+	if (!now || undelete_read_now(u, &now, 1, err))
+		return now ? -1 : 0;
+	object_id_of(u->now_arena, u->prefix, now->key, &id);
+	if (!object_is_leaving(&id, u->now_objects[now - u->now.list]))
+		return 0;
+	if (target->began < now->created || !text_same(target->key, now->key))
+		*target = (struct target){ .selector = target->selector,
+					   .key = arena_strdup(u->arena, now->key),
+					   .began = now->modified };
+	target->leaving = true;
+	return 0;
+}
+
+/* What a namespace or CRD has lost already is not there, so for those a snapshot is better. */
+static int take_live(struct finder *f, bool holders, struct err *err)
+{
+	struct undelete *u = f->u;
+	const struct source live = { .revision = u->now.revision,
+				     .description = "the objects themselves, as they are now",
+				     .live = true };
+	struct object_id id;
+
+	for (struct target *target = u->targets; target < u->targets + u->target_count; target++) {
+		if (target->item || !target->leaving ||
+		    !object_id_of(u->arena, u->prefix, target->key, &id) ||
+		    object_id_holds_others(&id) != holders)
+			continue;
+		if (source_take(u, &live, target, 1, err))
+			return err_in(err, "%s", u->node->name);
+		if (target->item && holders)
+			add_gap(u, target->key,
+				"what its deletion has taken so far needs --from STORE");
+	}
+	return 0;
+}
+
+/* --- the targets */
+
+/* 1: u->deletions is now that of the WAL, which begins at *from. */
+static int read_wal(struct finder *f, uint64_t *from, struct err *err)
+{
+	if (!has_store(f->u))
+		return 0;
+	if (snapshot_keys_read(f->u->settings->snapshot->keys, err))
+		return -1;
+	return deletions_read_wal(&f->deleted, from);
+}
+
+static int pick_named(struct finder *f, struct err *err)
 {
 	struct undelete *u = f->u;
 
-	for (size_t i = 0; i < u->target_count; i++)
-		deletions_pick_newest(&f->deleted, f->deleted.changes[i], &u->targets[i]);
-	if (take_deletions(f, err))
-		return -1;
-	for (size_t i = 0; i < u->target_count && has_store(u); i++) {
-		scoped(history) struct history wal = { .arena = NULL };
-		if (u->targets[i].item)
+	for (struct target *target = u->targets; target < u->targets + u->target_count; target++) {
+		if (target->item)
 			continue;
-		if (snapshot_keys_read(f->u->settings->snapshot->keys, err))
+		deletions_pick_newest(u, target);
+		if (look_if_leaving(u, target, err))
 			return -1;
-		if (!deletions_read_wal(&f->deleted, u->targets[i].selector, &wal))
-			break;
-		deletions_pick_newest(&f->deleted, wal.changes, &u->targets[i]);
 	}
 	return take_deletions(f, err);
 }
 
+static int find_named(struct finder *f, struct err *err)
+{
+	uint64_t from;
+
+	if (pick_named(f, err))
+		return -1;
+	const int read =
+		count_unfound(f->u->targets, f->u->target_count) ? read_wal(f, &from, err) : 0;
+	return read < 0 || (read && pick_named(f, err)) ? -1 : 0;
+}
+
 static int find_since(struct finder *f, struct err *err)
 {
-	struct undelete *u = f->u;
-	scoped(history) struct history wal = { .arena = NULL };
-	uint64_t seen_from = f->deleted.oldest ? f->deleted.first_time : 0;
-	const bool needs_wal = seen_from > f->deleted.since && has_store(u);
+	uint64_t from = f->deleted.oldest ? f->deleted.first_time : 0;
 
-	if (needs_wal && snapshot_keys_read(f->u->settings->snapshot->keys, err))
+	if (from > f->deleted.since && read_wal(f, &from, err) < 0)
 		return -1;
-	if (needs_wal && deletions_read_wal(&f->deleted, NULL, &wal)) {
-		seen_from = wal.from_ms / 1000;
-		deletions_pick_since(&f->deleted, wal.changes);
-	} else {
-		deletions_pick_since(&f->deleted, f->deleted.changes[0]);
-	}
-	if (seen_from > f->deleted.since)
+	if (from > f->deleted.since)
 		print_warning("only deletions since %s can be seen%s",
-			      time_and_age(u->arena, seen_from),
-			      has_store(u) ? "" : "; earlier ones need --from STORE");
+			      time_and_age(f->u->arena, from),
+			      has_store(f->u) ? "" : "; earlier ones need --from STORE");
+	deletions_pick_since(&f->deleted);
 	return take_deletions(f, err);
+}
+
+static int find_incident(struct finder *f, struct err *err)
+{
+	struct undelete *u = f->u;
+	uint64_t revision, from = f->deleted.oldest ? f->deleted.first_time : 0;
+
+	if (parse_uint(u->settings->incident, INT64_MAX, &revision))
+		return err_set(err, ERR_USAGE, "--incident takes a revision, as undelete lists it");
+	deletions_pick_incident(u, revision);
+	if (!u->target_count || u->targets->time <= from + INCIDENT_GAP_S) {
+		if (read_wal(f, &from, err) < 0)
+			return -1;
+		deletions_pick_incident(u, revision);
+	}
+	if (!u->target_count) {
+		err_set(err, ERR_KUBE, "no incident is known at revision %llu",
+			(unsigned long long)revision);
+		return err_hint(err,
+				"kubectl etcd-backup undelete, without arguments, lists them%s",
+				has_store(u) ? "" : ".  An earlier one needs --from STORE");
+	}
+	if (u->targets->time <= from + INCIDENT_GAP_S)
+		print_warning("the incident may have begun before %s, which cannot be seen%s",
+			      time_and_age(u->arena, from),
+			      has_store(u) ? "" : " without --from STORE");
+	return take_deletions(f, err);
+}
+
+/* The volume of a PVC, or the release of an object, if that has a deletion of its own. */
+static int find_related_to(struct undelete *u, const struct item *item, struct tree *seen,
+			   struct target *out, struct err *err)
+{
+	const struct tree *annotations = tree_at(item->object, "metadata", "annotations", NULL);
+	const struct selector release = { .typed = "its release",
+					  .release = true,
+					  .name = tree_string(annotations, HELM_RELEASE),
+					  .namespace_ = tree_string(annotations, HELM_NAMESPACE) };
+
+	if (item_volume_name(item)) {
+		out->key = arena_printf(u->arena, "%s/persistentvolumes/%s", u->prefix,
+					item_volume_name(item));
+		if (!etcd_records_find(&u->now, out->key))
+			deletions_pick_newest(u, out);
+		return look_if_leaving(u, out, err);
+	}
+	if (u->settings->name_count || !release.name || !release.namespace_)
+		return 0;
+	/* `helm uninstall --keep-history` only marks the release's Secret */
+	const char *name = arena_printf(u->arena, "%s/%s", release.namespace_, release.name);
+	if (tree_get(seen, name))
+		return 0;
+	tree_set_bool(u->arena, seen, name, true);
+	out->selector = memcpy(arena_alloc(u->arena, sizeof(release)), &release, sizeof(release));
+	return look_if_leaving(u, out, err);
+}
+
+static int find_related(struct finder *f, struct err *err)
+{
+	struct undelete *u = f->u;
+	struct target *targets =
+		arena_alloc(u->arena, (u->target_count + u->items.count) * sizeof(*targets));
+	struct tree *seen = tree_map(u->arena);
+
+	for (size_t i = 0; i < u->target_count; i++)
+		targets[i] = u->targets[i];
+	u->targets = targets;
+	for (size_t i = 0; i < u->items.count; i++) {
+		struct target related = { .key = NULL };
+		if (u->items.list[i]->requested &&
+		    find_related_to(u, u->items.list[i], seen, &related, err))
+			return -1;
+		related.optional = true;
+		if (related.began)
+			u->targets[u->target_count++] = related;
+	}
+	return take_deletions(f, err) ? -1 : take_live(f, false, err);
 }
 
 static int find_in_snapshots(struct finder *f, struct err *err)
@@ -257,28 +426,12 @@ static int find_in_snapshots(struct finder *f, struct err *err)
 
 /* --- what was not found */
 
-static struct etcd_record *find_now(struct undelete *u, const struct selector *selector)
-{
-	struct object_id id;
-
-	for (size_t i = 0; i < u->now.count; i++)
-		if (text_ends(u->now.list[i].key, selector->name) &&
-		    object_id_of(u->now_arena, u->prefix, u->now.list[i].key, &id) &&
-		    selector_matches(selector, &id))
-			return &u->now.list[i];
-	return NULL;
-}
-
 /* A snapshot has nearly every object: that does not show that this one was ever deleted. */
 static int check_deleted(struct undelete *u, const struct target *target, struct err *err)
 {
-	struct etcd_record *now = find_now(u, target->selector);
+	const struct etcd_record *now = find_now(u, target);
 
 	if (!now || (target->item && target->item->before.created != now->created))
-		return 0;
-	if (etcd_records_fetch(u->etcd, &now, 1, u->now.revision, u->now_arena, err))
-		return -1;
-	if (stored_object_is_deleting(stored_object_read(u->now_arena, now->value, now->len)))
 		return 0;
 	err_set(err, ERR_KUBE, "%s exists, and no deletion of it is known",
 		target->selector->typed);
@@ -305,7 +458,7 @@ static int refuse_unfound(const struct finder *f, const struct selector *s, stru
 	err_because(err, CAUSE_MISSING);
 	return err_hint(err,
 			"check the name and -n: kubectl etcd-backup undelete, without arguments, "
-			"lists the deletions.  %s",
+			"lists the incidents.  %s",
 			has_store(f->u) ? "For older snapshots add --at TIME"
 					: "An earlier one needs a backup: add --from STORE");
 }
@@ -328,30 +481,51 @@ static int parse_bounds(struct finder *f, struct err *err)
 	return 0;
 }
 
+static int check_found(const struct finder *f, bool at, struct err *err)
+{
+	struct undelete *u = f->u;
+
+	for (size_t i = 0; i < u->target_count; i++) {
+		const struct target *target = &u->targets[i];
+		if (!at && !target->key && check_deleted(u, target, err))
+			return -1;
+		if (target->item || target->optional)
+			continue;
+		if (target->selector)
+			return refuse_unfound(f, target->selector, err);
+		add_gap(u, target->key, "no source has it as it was before its deletion");
+	}
+	return 0;
+}
+
+static int find_deleted(struct finder *f, struct err *err)
+{
+	const struct undelete_settings *s = f->u->settings;
+
+	if (s->incident ? find_incident(f, err)
+	    : s->since  ? find_since(f, err)
+			: find_named(f, err))
+		return -1;
+	return take_live(f, false, err) || find_in_snapshots(f, err) || take_live(f, true, err) ||
+			       find_related(f, err)
+		       ? -1
+		       : 0;
+}
+
 int undelete_find(struct undelete *u, struct err *err)
 {
-	scoped(finder) struct finder f = { .u = u, .deleted.u = u };
+	struct finder f = { .u = u, .deleted.u = u };
 	const bool at = u->settings->pitr->at;
 
 	if (parse_bounds(&f, err) || deletions_read(&f.deleted, err) || undelete_list_now(u, err) ||
 	    (has_store(u) && prepare_search(&f, err)))
 		return -1;
-	if (at ? take_recovery_point(&f, f.deleted.at_revision, u->targets, u->target_count, err)
-	    : u->settings->since ? find_since(&f, err)
-				 : find_named(&f, err))
+	if (at ? take_recovery_point(&f, f.deleted.at_revision, u->targets, u->target_count, err) ||
+			    find_in_snapshots(&f, err)
+	       : find_deleted(&f, err))
 		return -1;
-	if (find_in_snapshots(&f, err))
+	if (check_found(&f, at, err))
 		return -1;
-	for (size_t i = 0; i < u->target_count; i++) {
-		const struct target *target = &u->targets[i];
-		if (!at && !target->key && check_deleted(u, target, err))
-			return -1;
-		if (!target->item && target->selector)
-			return refuse_unfound(&f, target->selector, err);
-		if (!target->item)
-			print_warning("%s: nothing has it as it was before its deletion",
-				      target->key);
-	}
 	items_link(&u->items, u->prefix, u->arena);
 	for (size_t i = 0; i < u->excluded_count; i++) {
 		bool known = u->excluded[i].resource && !u->excluded[i].name;

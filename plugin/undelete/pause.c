@@ -9,7 +9,7 @@
 #include "plugin/undelete/undelete.h"
 
 #include "base/json.h"
-#include "service/service.h"
+#include "service/park_manifest.h"
 
 #define LEASE UNDELETE_LEASES "/kube-controller-manager"
 #define HOLDER "etcd-backup-undelete:" /* then the former holder, for a run that takes over */
@@ -81,16 +81,22 @@ static int take_lease(struct undelete *u, struct pause *pause, const char **form
 	return -1;
 }
 
-/* A holder is called HOSTNAME_UUID.  Without one, each may be at work.  Its kubelet starts it again. */
-static int end_leader(struct node *node, const char *holder, bool *ended, struct err *err)
+/*
+ * A holder is called HOSTNAME_UUID.  Without one, each may be at work.  kubelet would count the end as
+ * a crash, and back off for up to five minutes; but with another annotation it is a new pod.
+ */
+static int end_leader(const struct undelete *u, struct node *node, const char *holder, bool *ended,
+		      struct err *err)
 {
 	static const char *const programs[] = { "kube-controller-manager", NULL };
 	const uint64_t deadline = deadline_in(UNDELETE_ASK_MS);
 	struct service manager = service_controllers(node);
 	scoped(buf) struct buf host = BUF_INIT(1024);
 	struct pids pids = { .count = 0 };
+	struct err why = ERR_INIT;
 
 	manager.programs = programs;
+	manager.run = u->run;
 	if (node_run(node, argv("uname", "-n"), deadline, &host, err))
 		return -1;
 	buf_trim(&host);
@@ -98,8 +104,13 @@ static int end_leader(struct node *node, const char *holder, bool *ended, struct
 		return 0;
 	if (service_find(&manager, deadline, &pids, err))
 		return -1;
-	*ended |= pids.count > 0;
-	return pids.count ? service_kill_once(&manager, deadline, err) : 0;
+	if (!pids.count)
+		return 0;
+	*ended = true;
+	if (renew_manifest(&manager, programs[0], 1, deadline, &why))
+		print_warning("%s: kubelet may be slow to restart kube-controller-manager: %s",
+			      node->name, why.text);
+	return service_kill_once(&manager, deadline, err);
 }
 
 int pause_begin(struct undelete *u, struct pause *pause, struct err *err)
@@ -115,7 +126,7 @@ int pause_begin(struct undelete *u, struct pause *pause, struct err *err)
 		return 0;
 	for (size_t i = 0; i < cluster_host_count(&u->found.cluster) && !(former && ended); i++)
 		if (u->found.found[i].has_api &&
-		    end_leader(&u->found.nodes[i], former, &ended, err))
+		    end_leader(u, &u->found.nodes[i], former, &ended, err))
 			return err_in(err, "%s: ending kube-controller-manager",
 				      u->found.nodes[i].name);
 	/* a leader that is out of our reach ends by itself, before its Lease would have run out */

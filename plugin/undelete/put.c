@@ -1,5 +1,5 @@
 /*
- * No journal is needed: each key is put only if it is absent, so the next run finds what is left to
+ * No journal is needed: a key is put only if nobody has recreated it, so the next run finds what is left to
  * do.
  */
 #include "plugin/undelete/undelete.h"
@@ -9,12 +9,12 @@
 #include "plugin/cli/progress.h"
 #include "plugin/restore/plan.h"
 #include "plugin/run/find_run.h"
-
-#include <stdlib.h>
+#include "service/probe.h"
 
 enum {
 	SERVED_MS = 15 * 1000, /* for a CRD to be served */
-	SETTLE_MS = 3000,      /* for the new garbage collector to look at the objects */
+	CATCH_UP_MS = 1000, /* for the watches of operators, and for requests that are under way */
+	SETTLE_MS = 3000,   /* for the new garbage collector to look at the objects */
 };
 
 struct run {
@@ -91,68 +91,53 @@ int undelete_is_unfinished(struct undelete *u, bool *left, struct err *err)
 
 /* --- the writes */
 
-/*
- * If the run is stopped, controllers find only a part.  So a CRD comes before its objects, an
- * owner before its dependents, and a namespace last: until then nobody can create anything in it.
- */
-static int compare_order(const void *left, const void *right)
+/* `items` have one rank.  The pause is renewed between batches. */
+static int write_batch(struct run *run, struct item *const items[], size_t count, struct err *err)
 {
-	const struct item *items[] = { *(struct item *const *)left, *(struct item *const *)right };
-	int64_t rank[2];
+	struct undelete *u = run->u;
+	struct etcd_write writes[HTTP_STREAMS_MAX];
 
-	for (size_t i = 0; i < 2; i++)
-		rank[i] = item_is(items[i], "namespaces")       ? INT32_MAX
-			  : holds_others(items[i]->id.resource) ? -1
-								: (int64_t)items[i]->depth;
-	return rank[0] != rank[1] ? (int)(rank[0] > rank[1]) - (int)(rank[0] < rank[1])
-				  : strcmp(items[0]->before.key, items[1]->before.key);
+	for (size_t i = 0; i < count; i++)
+		writes[i] = (struct etcd_write){ items[i]->before.key, items[i]->before.value,
+						 items[i]->before.len,
+						 .expected = items[i]->now ? items[i]->now->modified
+									   : 0,
+						 .unless_recreated = true };
+	if (pause_renew(u, &run->pause, err))
+		return -1;
+	if (etcd_write(u->etcd, writes, count, false, err))
+		return err_in(err, "%s", u->node->name);
+	for (size_t i = 0; i < count; i++)
+		items[i]->put_at = writes[i].revision;
+	return 0;
 }
 
-/* Fills one transaction with up to `most` of the items; returns how many. */
-static size_t fill_writes(struct item *const items[], size_t most, struct etcd_write writes[])
+/* An operator watches each resource by itself, and one watch may lag behind another. */
+static bool needs_catching_up(const struct item *last, const struct item *next)
 {
-	size_t count = 0;
+	const enum stage stage = item_stage(next);
 
-	for (size_t bytes = 0; count < most; count++) {
-		const struct item *item = items[count];
-		bytes += item->before.len + 2 * strlen(item->before.key);
-		if (count && bytes > ETCD_WRITE_BYTES)
-			break;
-		writes[count] =
-			(struct etcd_write){ item->before.key, item->before.value, item->before.len,
-					     .expected = item->now ? item->now->modified : 0 };
-	}
-	return count;
+	return item_stage(last) != stage && item_stage(last) != STAGE_CRDS &&
+	       (stage == STAGE_CUSTOM || stage == STAGE_DEPLOYERS);
 }
 
 static int write_items(struct run *run, struct err *err)
 {
-	struct undelete *u = run->u;
 	scoped(items) struct items order = { .list = NULL };
-	struct etcd_write writes[ETCD_WRITES_MAX];
 
-	for (size_t i = 0; i < u->items.count; i++)
-		if (item_is_written(u->items.list[i]))
-			items_add(&order, u->items.list[i]);
-	if (order.count)
-		qsort(order.list, order.count, sizeof(struct item *), compare_order);
+	items_order(&run->u->items, &order);
 	progress_line(&run->progress, "putting %zu key%s", order.count,
 		      order.count == 1 ? "" : "s");
-	for (size_t at = 0, most = ETCD_WRITES_MAX; at < order.count;) {
-		const size_t count = fill_writes(
-			order.list + at, order.count - at < most ? order.count - at : most, writes);
-		if (pause_renew(u, &run->pause, err))
+	for (size_t first = 0, end = 0; first < order.count; first = end) {
+		while (end < order.count && end - first < HTTP_STREAMS_MAX &&
+		       item_rank(order.list[end]) == item_rank(order.list[first]))
+			end++;
+		if (first && needs_catching_up(order.list[first - 1], order.list[first]) &&
+		    probe_pause(run->u->node, CATCH_UP_MS, err))
 			return -1;
-		if (!etcd_write(u->etcd, writes, count, false, err)) {
-			for (size_t i = 0; i < count; i++)
-				order.list[at++]->put_at = writes[i].revision;
-		} else if (err->code == ERR_ETCD && !err->cause && count > 1) {
-			most = count / 2; /* this etcd may have lower limits than the default */
-		} else {
-			return err_in(err, "%s", u->node->name);
-		}
+		if (write_batch(run, order.list + first, end - first, err))
+			return -1;
 	}
-	*err = ERR_INIT;
 	return 0;
 }
 
@@ -198,10 +183,11 @@ static int add_event(const struct run *run, struct err *err)
 			item = u->targets[i].item;
 	if (!item)
 		return 0;
+	const struct tree *stored = item_is_encrypted(item) ? NULL : item->object;
 	time_text(now_unix(), now);
 	tree_set_string(arena, metadata, "generateName", UNDELETE_RUN);
-	tree_set_string(arena, about, "apiVersion", tree_string(item->object, "apiVersion"));
-	tree_set_string(arena, about, "kind", tree_string(item->object, "kind"));
+	tree_set_string(arena, about, "apiVersion", tree_string(stored, "apiVersion"));
+	tree_set_string(arena, about, "kind", tree_string(stored, "kind"));
 	tree_set_string(arena, about, "namespace", item->id.namespace_);
 	tree_set_string(arena, about, "name", item->id.name);
 	tree_set_string(arena, about, "uid", item->uid);
@@ -227,18 +213,55 @@ static int add_event(const struct run *run, struct err *err)
 /* The question may have been open for long, and a cascade may have gone on. */
 static int classify_again(struct undelete *u, struct err *err)
 {
-	const bool ends_deletion = undelete_count(u, VERDICT_REPLACE);
-	const size_t left_out = undelete_count(u, VERDICT_LEFT_OUT);
+	scoped(items) struct items intact = { .list = NULL };
+	const size_t left_out = items_count(&u->items, VERDICT_LEFT_OUT);
 
+	for (size_t i = 0; i < u->items.count; i++)
+		if (u->items.list[i]->verdict == VERDICT_THERE && !u->items.list[i]->put_at &&
+		    object_id_holds_others(&u->items.list[i]->id))
+			items_add(&intact, u->items.list[i]);
 	if (undelete_classify(u, err))
 		return -1;
-	if (undelete_count(u, VERDICT_REPLACE) && !ends_deletion)
-		return err_set(err, ERR_UNSAFE, "a namespace was deleted since the plan was made");
-	if (undelete_count(u, VERDICT_LEFT_OUT) > left_out) {
+	for (size_t i = 0; i < intact.count; i++)
+		if (item_is_written(intact.list[i]))
+			return err_set(err, ERR_UNSAFE, "%s was deleted since the plan was made",
+				       object_id_text(u->arena, &intact.list[i]->id));
+	if (items_count(&u->items, VERDICT_LEFT_OUT) > left_out) {
 		print_warning("the cluster has changed since the plan was made; more is left out:");
 		undelete_show(u);
 	}
 	return 0;
+}
+
+static int put_items(struct run *run, struct err *err)
+{
+	struct undelete *u = run->u;
+
+	if (undelete_wait_for_crds(u, err) || classify_again(u, err))
+		return -1;
+	if (items_need_restart(&u->items)) {
+		progress_line(&run->progress, "restarting the leading kube-controller-manager");
+		if (pause_begin(u, &run->pause, err) ||
+		    (items_count(&u->items, VERDICT_CANCEL) &&
+		     probe_pause(u->node, CATCH_UP_MS, err)) ||
+		    classify_again(u, err))
+			return -1;
+	}
+	return write_items(run, err) || pause_end(u, &run->pause, err) ? -1 : 0;
+}
+
+/* All else is back by now, so the wait costs nothing. */
+static int put_ending_pods(struct run *run, struct err *err)
+{
+	struct undelete *u = run->u;
+
+	if (!items_have_ending_pod(&u->items))
+		return 0;
+	progress_line(&run->progress,
+		      "waiting until kubelet has ended the pods that have no owner");
+	return undelete_wait_for_pods(u, err) || classify_again(u, err) || write_items(run, err)
+		       ? -1
+		       : 0;
 }
 
 static int put_and_check(struct node *node, void *arg, struct err *err)
@@ -247,15 +270,15 @@ static int put_and_check(struct node *node, void *arg, struct err *err)
 	struct undelete *u = run->u;
 	struct err why = ERR_INIT;
 
-	progress_line(&run->progress, "ending the leading kube-controller-manager");
-	if (pause_begin(u, &run->pause, err) || classify_again(u, err) || write_items(run, err) ||
-	    pause_end(u, &run->pause, err))
+	if (put_items(run, err) || put_ending_pods(run, err))
 		return -1;
 	progress_line(&run->progress, "reading the objects through the API");
 	if (undelete_check(u, SERVED_MS, err))
 		return -1;
 	if (add_event(run, &why))
 		print_warning("no Event was recorded: %s", why.text);
+	if (!run->pause.version)
+		return 0;
 	progress_line(&run->progress, "waiting for the controllers, to read the objects again");
 	if (pause_wait_leader(u, &run->pause, err) || probe_pause(node, SETTLE_MS, err))
 		return -1;
@@ -269,9 +292,7 @@ static int report_missing(const struct undelete *u, struct err *err)
 	for (size_t i = 0; i < u->items.count; i++) {
 		const struct item *item = u->items.list[i];
 		if (item->error && missing++ < 20)
-			print_warning("%s%s%s: %s", object_id_text(u->arena, &item->id),
-				      item->id.namespace_[0] ? " in " : "", item->id.namespace_,
-				      item->error);
+			print_warning("%s: %s", object_id_place(u->arena, &item->id), item->error);
 	}
 	if (!missing)
 		return 0;
@@ -290,6 +311,7 @@ int undelete_put(struct undelete *u, struct err *err)
 
 	if (pause_end(u, &run.pause, &why))
 		print_warning("controllers start in half a minute: %s", why.text);
+	first_aid_end(u, failed ? FIRST_AID_FAILED : FIRST_AID_DONE);
 	if (failed && !err->hint[0])
 		err_hint(err, "the same command finishes the work");
 	return failed ? -1 : report_missing(u, err);

@@ -7,7 +7,7 @@ static const struct {
 	const char *action, *heading;
 } verdicts[] = {
 	[VERDICT_PUT] = { "put", "comes back" },
-	[VERDICT_REPLACE] = { "replace", "overwrites" },
+	[VERDICT_CANCEL] = { "cancel", "is kept" },
 	[VERDICT_THERE] = { "there", "is there" },
 	[VERDICT_RECREATED] = { "recreated", "recreated" },
 	[VERDICT_LEFT_OUT] = { "leave", "left out" },
@@ -16,8 +16,21 @@ static const struct {
 /* A namespace that is only needed, and is there, is not worth a word. */
 static bool is_shown(const struct item *item)
 {
-	return item->chosen && (item->complete || (item->verdict != VERDICT_THERE &&
-						   item->verdict != VERDICT_RECREATED));
+	return item->chosen && (item->requested || (item->verdict != VERDICT_THERE &&
+						    item->verdict != VERDICT_RECREATED));
+}
+
+static const char *from_flag(const struct undelete *u)
+{
+	const char *from = u->settings->snapshot->store->from;
+
+	return from ? arena_printf(u->arena, " --from %s", from) : "";
+}
+
+const char *undelete_arguments(const struct undelete *u, const struct item *item, uint64_t revision)
+{
+	return arena_printf(u->arena, "%s --at %llu%s", object_id_arguments(u->arena, &item->id),
+			    (unsigned long long)revision, from_flag(u));
 }
 
 /* --- what else the user must know */
@@ -31,12 +44,6 @@ static void add_note(struct arena *arena, struct tree *notes, const char *topic,
 	tree_add(notes, note);
 }
 
-static const char *place_of(struct arena *arena, const struct item *item)
-{
-	return arena_printf(arena, "%s%s%s", object_id_text(arena, &item->id),
-			    item->id.namespace_[0] ? " in " : "", item->id.namespace_);
-}
-
 static const char *cron_job_note(struct arena *arena, const struct item *item)
 {
 	const struct tree *spec = tree_get(item->object, "spec");
@@ -46,44 +53,62 @@ static const char *cron_job_note(struct arena *arena, const struct item *item)
 	    tree_is_true(spec, "suspend"))
 		return NULL;
 	return arena_printf(arena, "%s runs at once if \"%s\" was due since %s",
-			    place_of(arena, item), tree_string(spec, "schedule"),
+			    object_id_place(arena, &item->id), tree_string(spec, "schedule"),
 			    last ? last : "it was created");
+}
+
+static void note_data(struct arena *arena, const struct item *item, struct tree *notes)
+{
+	const char *place = object_id_place(arena, &item->id);
+
+	if (item->verdict == VERDICT_LEFT_OUT && item->data_lost)
+		add_note(arena, notes, "data lost",
+			 arena_printf(arena,
+				      "%s: volume %s was deleted; a StatefulSet gets an empty one",
+				      place, item_volume_name(item)));
+	if (item->protected)
+		add_note(arena, notes, "first aid",
+			 arena_printf(
+				 arena,
+				 "%s: its volume has the reclaim policy Retain until the PVC is "
+				 "back, or you say no",
+				 place));
+	else if (item->data_at_risk)
+		add_note(arena, notes, "data at risk",
+			 arena_printf(arena,
+				      "%s: its volume is erased as soon as the PVC is gone.  To "
+				      "prevent that now: %s",
+				      place, first_aid_command(arena, item, "Retain")));
 }
 
 static void note_item(struct arena *arena, const struct item *item, struct tree *notes)
 {
-	const char *place = place_of(arena, item);
+	const char *place = object_id_place(arena, &item->id);
 
-	if (item->verdict == VERDICT_LEFT_OUT && item->data_lost)
-		add_note(
-			arena, notes, "data lost",
-			arena_printf(arena,
-				     "%s: volume %s was deleted; a StatefulSet gets an empty one",
-				     place,
-				     tree_text(tree_at(item->object, "spec", "volumeName", NULL))));
+	note_data(arena, item, notes);
 	if (!item_is_written(item))
 		return;
-	if (item->verdict == VERDICT_REPLACE && item_is(item, "namespaces"))
-		add_note(arena, notes, "terminating",
-			 arena_printf(arena, "%s is stuck in its deletion: this ends that", place));
-	if (item->data_at_risk)
-		add_note(arena, notes, "data at risk",
-			 arena_printf(arena,
-				      "%s: its volume has the reclaim policy Delete, and may be "
-				      "erased already or at any moment",
-				      place));
-	if (!item->complete)
+	if (!item->requested && object_id_holds_others(&item->id))
 		add_note(arena, notes, "needed",
 			 arena_printf(arena,
 				      "%s comes with it, but not all that it held; for that: "
 				      "kubectl etcd-backup undelete %s",
 				      place, place));
+	if (item->blocked_by)
+		add_note(arena, notes, "webhook",
+			 arena_printf(arena, "%s: %s", place, item->blocked_by));
 	if (cron_job_note(arena, item))
 		add_note(arena, notes, "cronjob", cron_job_note(arena, item));
-	if (!item->object && (item_is(item, "services") || item_is(item, "persistentvolumeclaims")))
-		add_note(arena, notes, "encrypted",
-			 arena_printf(arena, "%s: its addresses or volume cannot be checked",
-				      place));
+}
+
+static bool is_cancelled(const struct item *item)
+{
+	return item->chosen && item->verdict == VERDICT_CANCEL;
+}
+
+static bool is_written_unseen(const struct item *item)
+{
+	return item_is_written(item) && item_is_opaque(item);
 }
 
 static bool gives_access(const struct item *item)
@@ -102,8 +127,7 @@ static bool has_node_port(const struct item *item)
 /* It may have belonged to something that comes back. */
 static bool has_hidden_owner(const struct item *item)
 {
-	return !item->chosen && !item->now &&
-	       stored_object_is_encrypted(item->before.value, item->before.len);
+	return !item->chosen && !item->now && item_is_opaque(item);
 }
 
 /* One note for all items of a kind, with up to 20 names. */
@@ -123,6 +147,46 @@ static void note_all(const struct undelete *u, struct arena *arena, struct tree 
 		add_note(arena, notes, topic, arena_printf(arena, "%s: %s", text, names));
 }
 
+/* Names the deletions of the incident that are neither undone nor in the plan. */
+static void note_incident(const struct undelete *u, struct arena *arena, uint64_t incident,
+			  struct tree *notes)
+{
+	const struct deletion **rest =
+		arena_alloc(arena, u->deletions.count * sizeof(struct deletion *));
+	size_t count = 0;
+
+	for (size_t i = 0; i < u->deletions.count; i++) {
+		const struct deletion *one = &u->deletions.list[i];
+		const struct item *item = items_find(&u->items, one->key);
+		const struct etcd_record *now = etcd_records_find(&u->now, one->key);
+		if (one->incident == incident && !one->along && !(item && item->chosen) &&
+		    !(now && now->created > one->revision))
+			rest[count++] = one;
+	}
+	if (count)
+		add_note(arena, notes, "incident",
+			 arena_printf(
+				 arena,
+				 "also deleted then, and not in this plan: %s.  To take it all: "
+				 "kubectl etcd-backup undelete --incident %llu%s",
+				 incident_text(arena, rest, count, 4 * NAMES_SHOWN),
+				 (unsigned long long)incident, from_flag(u)));
+}
+
+static void note_incidents(const struct undelete *u, struct arena *arena, struct tree *notes)
+{
+	for (uint64_t last = 0, next;; last = next) {
+		next = UINT64_MAX;
+		for (size_t i = 0; i < u->target_count; i++) {
+			const uint64_t incident = incident_at(&u->deletions, u->targets[i].deleted);
+			next = incident > last && incident < next ? incident : next;
+		}
+		if (next == UINT64_MAX)
+			return;
+		note_incident(u, arena, next, notes);
+	}
+}
+
 static struct tree *make_notes(const struct undelete *u, struct arena *arena)
 {
 	struct tree *notes = tree_list(arena);
@@ -131,6 +195,14 @@ static struct tree *make_notes(const struct undelete *u, struct arena *arena)
 	for (size_t i = 0; i < u->items.count; i++)
 		if (u->items.list[i]->chosen)
 			note_item(arena, u->items.list[i], notes);
+	for (const struct tree *at = u->gaps->first; at; at = at->next)
+		add_note(arena, notes, "not found", at->text);
+	note_incidents(u, arena, notes);
+	note_all(u, arena, notes, is_cancelled, "terminating",
+		 "this cancels the deletion that is under way");
+	note_all(u, arena, notes, is_written_unseen, "encrypted",
+		 "the plan cannot see the owners, addresses or volumes of these, nor whether their "
+		 "deletion had begun");
 	note_all(u, arena, notes, gives_access, "access",
 		 "old tokens and rights work again, unless you --exclude them");
 	note_all(u, arena, notes, has_node_port, "node ports",
@@ -216,7 +288,8 @@ void undelete_show(const struct undelete *u)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	const struct tree *plan = undelete_document(u, false, arena);
-	const size_t count = undelete_count(u, VERDICT_PUT) + undelete_count(u, VERDICT_REPLACE);
+	const size_t count =
+		items_count(&u->items, VERDICT_PUT) + items_count(&u->items, VERDICT_CANCEL);
 	size_t sources = 0;
 
 	print_notice("This puts %zu object%s back into cluster \"%s\".", count,
@@ -231,9 +304,49 @@ void undelete_show(const struct undelete *u)
 		show_verdict(arena, tree_get(plan, "objects"), verdict);
 	for (const struct tree *at = tree_first(plan, "notes"); at; at = at->next)
 		print_plan_line(tree_string(at, "topic"), "%s", tree_string(at, "text"));
+	const struct item *cause = items_need_restart(&u->items);
 	if (count)
+		print_plan_line("how",
+				"straight into etcd: admission and the audit log do not see it");
+	if (cause)
 		print_plan_line(
-			"how",
-			"straight into etcd: admission and the audit log do not see it.  "
-			"The leading kube-controller-manager is restarted; the API stays up");
+			"restart",
+			"the leading kube-controller-manager, which would delete what belongs "
+			"to %s again; the API stays up",
+			object_id_text(arena, &cause->id));
+}
+
+int undelete_report_shortfalls(const struct undelete *u, struct err *err)
+{
+	const struct item *revertible = NULL, *pvc = NULL;
+	size_t count = tree_count(u->gaps);
+
+	for (const struct tree *at = u->gaps->first; at; at = at->next)
+		print_warning("%s", at->text);
+	for (size_t i = 0; i < u->items.count; i++) {
+		const struct item *item = u->items.list[i];
+		if (!item_shortfall(item))
+			continue;
+		if (count++ < 4 * NAMES_SHOWN)
+			print_warning("%s: %s", object_id_place(u->arena, &item->id),
+				      item_shortfall(item));
+		if (item->verdict == VERDICT_RECREATED && item_volume_name(item))
+			pvc = item;
+		else if (item->verdict == VERDICT_RECREATED &&
+			 (!revertible ||
+			  (item_is(item, "secrets") && !item_is(revertible, "secrets"))))
+			revertible = item;
+	}
+	if (!count)
+		return 0;
+	err_set(err, ERR_ALARM, "%zu of the objects %s not as %s", count, count == 1 ? "is" : "are",
+		count == 1 ? "it was" : "they were");
+	if (revertible)
+		return err_hint(
+			err,
+			"to give a recreated object its old content: kubectl etcd-backup revert %s",
+			undelete_arguments(u, revertible, revertible->revision));
+	return pvc ? err_hint(err, "revert cannot give a PVC its old volume: see \"Recreated\" in "
+				   "docs/undelete.md")
+		   : -1;
 }

@@ -4,151 +4,6 @@
  */
 #include "plugin/undelete/undelete.h"
 
-#include <stdlib.h>
-
-void items_add(struct items *items, struct item *item)
-{
-	if (items->count == items->room) {
-		items->room = items->room ? 2 * items->room : 256;
-		items->list = mem_grow(items->list, items->room * sizeof(struct item *));
-	}
-	items->list[items->count++] = item;
-}
-
-void items_release(struct items *items)
-{
-	free(items->list);
-	*items = (struct items){ .list = NULL };
-}
-
-/* --- who belongs to whom */
-
-typedef const char *item_word(const struct item *item);
-
-static const char *key_of(const struct item *item)
-{
-	return item->before.key;
-}
-
-static const char *uid_of(const struct item *item)
-{
-	return item->uid;
-}
-
-/* Of two versions of an object the chosen one comes first, and else the newer. */
-static int compare_items(const void *left, const void *right, item_word *word)
-{
-	const struct item *a = *(struct item *const *)left, *b = *(struct item *const *)right;
-	const int order = strcmp(word(a), word(b));
-
-	if (order || a->complete != b->complete || a->chosen != b->chosen)
-		return order ? order : (b->complete + b->chosen) - (a->complete + a->chosen);
-	return (a->before.modified < b->before.modified) -
-	       (a->before.modified > b->before.modified);
-}
-
-static int compare_keys(const void *a, const void *b)
-{
-	return compare_items(a, b, key_of);
-}
-
-static int compare_uids(const void *a, const void *b)
-{
-	return compare_items(a, b, uid_of);
-}
-
-/* The first item with that word, in a list that is sorted by it. */
-static struct item *find_item(const struct items *items, item_word *word, const char *text)
-{
-	size_t low = 0, high = text ? items->count : 0;
-
-	while (low < high) {
-		const size_t middle = low + (high - low) / 2;
-		if (strcmp(word(items->list[middle]), text) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return text && low < items->count && strcmp(word(items->list[low]), text) == 0
-		       ? items->list[low]
-		       : NULL;
-}
-
-static void link_owners(struct item *item, const struct items *by_uid, struct arena *arena)
-{
-	const struct tree *owners = tree_at(item->object, "metadata", "ownerReferences", NULL);
-
-	item->owner_count = 0;
-	item->owners =
-		arena_alloc(arena, (owners ? tree_count(owners) : 0) * sizeof(struct item *));
-	for (const struct tree *at = owners ? owners->first : NULL; at; at = at->next)
-		item->owners[item->owner_count++] =
-			find_item(by_uid, uid_of, tree_string(at, "uid"));
-}
-
-void items_link(struct items *items, const char *prefix, struct arena *arena)
-{
-	scoped(arena) struct arena *keys = arena_new();
-	scoped(items) struct items by_uid = { .list = NULL };
-
-	if (items->count)
-		qsort(items->list, items->count, sizeof(struct item *), compare_keys);
-	for (size_t i = 0; i < items->count; i++) {
-		struct item *item = items->list[i];
-		if (i && strcmp(item->before.key, items->list[i - 1]->before.key) == 0)
-			item->chosen = item->complete = false;
-		if (item->uid)
-			items_add(&by_uid, item);
-	}
-	if (by_uid.count)
-		qsort(by_uid.list, by_uid.count, sizeof(struct item *), compare_uids);
-	for (size_t i = 0; i < items->count; i++) {
-		struct item *item = items->list[i];
-		item->namespace_ =
-			find_item(items, key_of, object_id_namespace_key(keys, prefix, &item->id));
-		item->crd = find_item(items, key_of, object_id_crd_key(keys, prefix, &item->id));
-		if (item_is(item, "endpoints"))
-			item->service =
-				find_item(items, key_of,
-					  arena_printf(keys, "%s/services/specs/%s/%s", prefix,
-						       item->id.namespace_, item->id.name));
-		link_owners(item, &by_uid, arena);
-	}
-}
-
-static bool is_complete(const struct item *item)
-{
-	return item && item->complete;
-}
-
-static bool is_taken_along(const struct item *item)
-{
-	for (size_t i = 0; i < item->owner_count; i++)
-		if (is_complete(item->owners[i]))
-			return true;
-	return is_complete(item->namespace_) || is_complete(item->crd) ||
-	       is_complete(item->service);
-}
-
-/* Adds what went with the chosen items; and, without their other content, where they must live. */
-static void choose_dependents(const struct items *items)
-{
-	for (bool more = true; more;) {
-		more = false;
-		for (size_t i = 0; i < items->count; i++)
-			if (!items->list[i]->complete && is_taken_along(items->list[i]))
-				more = items->list[i]->complete = true;
-	}
-	for (size_t i = 0; i < items->count; i++) {
-		struct item *item = items->list[i];
-		item->chosen |= item->complete;
-		if (item->complete && item->namespace_)
-			item->namespace_->chosen = true;
-		if (item->complete && item->crd)
-			item->crd->chosen = true;
-	}
-}
-
 /* --- the two kinds of source */
 
 struct listing {
@@ -199,12 +54,6 @@ struct candidate {
 	struct object_id id;
 };
 
-static bool is_target(const struct target *target, const char *key, const struct object_id *id)
-{
-	return !target->item && (target->key ? strcmp(target->key, key) == 0
-					     : selector_matches(target->selector, id));
-}
-
 /* A deletion may still be at work, so what has not changed yet may go with the root, too. */
 static bool is_near(const struct candidate *root, const struct candidate *other)
 {
@@ -229,9 +78,27 @@ static bool has_changed(const struct undelete *u, const struct etcd_record *befo
 	return !now || now->modified != before->modified;
 }
 
-/* Makes an item, without its value, of each key that may matter.  None if no target is there. */
+/* The candidate that the target stands for.  Of a release's Secrets that is the one written last. */
+static const struct candidate *find_root(const struct target *target, const struct candidate all[],
+					 size_t count)
+{
+	const struct candidate *root = NULL;
+
+	for (size_t i = 0; i < count && !target->item; i++)
+		if ((target->key ? strcmp(target->key, all[i].record->key) == 0
+				 : selector_matches(target->selector, &all[i].id)) &&
+		    (!root || all[i].record->modified > root->record->modified))
+			root = &all[i];
+	return root;
+}
+
+/*
+ * Makes an item, without its value, of each key that may matter, and sets the key of each target's
+ * item in root_keys.  It makes none if no target is there.
+ */
 static void find_candidates(struct undelete *u, const struct etcd_records *keys,
-			    const struct target targets[], size_t count, struct items *out)
+			    const struct target targets[], size_t count, const char *root_keys[],
+			    struct items *out)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	struct candidate *all = arena_alloc(arena, keys->count * sizeof(*all));
@@ -239,15 +106,12 @@ static void find_candidates(struct undelete *u, const struct etcd_records *keys,
 	size_t known = 0, found = 0;
 
 	for (size_t i = 0; i < keys->count; i++) {
-		struct candidate *one = &all[known];
-		one->record = &keys->list[i];
-		if (!object_id_of(arena, u->prefix, one->record->key, &one->id))
-			continue;
-		known++;
-		for (size_t k = 0; k < count && found < count; k++)
-			if (is_target(&targets[k], one->record->key, &one->id))
-				roots[found++] = one;
+		all[known].record = &keys->list[i];
+		known += object_id_of(arena, u->prefix, keys->list[i].key, &all[known].id);
 	}
+	for (size_t k = 0; k < count; k++)
+		if ((roots[found] = find_root(&targets[k], all, known)))
+			root_keys[k] = roots[found++]->record->key;
 	for (size_t i = 0; found && i < known; i++) {
 		bool matters = has_changed(u, all[i].record);
 		for (size_t k = 0; k < found && !matters; k++)
@@ -266,34 +130,92 @@ static int read_items(struct undelete *u, const struct source *source, const str
 		      struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
+	scoped(items) struct items read = { .list = NULL };
 	struct etcd_record **records =
 		arena_alloc(arena, items->count * sizeof(struct etcd_record *));
-	size_t count = 0;
+	const struct tree **objects = arena_alloc(arena, items->count * sizeof(struct tree *));
 
 	for (size_t i = 0; i < items->count; i++) {
 		struct item *item = items->list[i];
-		if (!item->before.lease && !item_is(item, "events") && !item_is(item, "leases"))
-			records[count++] = &item->before;
+		item->revision = source->revision;
+		if (item->before.lease || item_is(item, "events") || item_is(item, "leases"))
+			continue;
+		records[read.count] = &item->before;
+		items_add(&read, item);
 	}
-	if (fetch_values(u, source, records, count, err))
+	if (fetch_values(u, source, records, read.count, err))
 		return -1;
-	for (size_t i = 0; i < items->count; i++) {
-		struct item *item = items->list[i];
-		item->object = stored_object_read(u->arena, item->before.value, item->before.len);
-		item->uid = stored_object_meta(item->object, "uid");
+	for (size_t i = 0; source->live && i < read.count; i++)
+		records[i]->value =
+			stored_object_undeleted(u->arena, records[i]->value, &records[i]->len);
+	if (undelete_decode(u, records, read.count, source->db ? 0 : source->revision, u->arena,
+			    objects, err))
+		return -1;
+	for (size_t i = 0; i < read.count; i++) {
+		read.list[i]->object = objects[i];
+		read.list[i]->uid = stored_object_meta(objects[i], "uid");
 	}
 	return 0;
 }
 
-/*
- * Else the deletion began earlier than this source knows.  An encrypted namespace does not show its
- * deletionTimestamp: by the time that its key goes, it is empty.
- */
-static bool is_intact(const struct source *source, const struct item *item)
+/* The item, its namespace or its CRD, if the deletion of that had begun in this source; else NULL. */
+static const struct item *find_leaving(const struct item *item)
 {
-	return !item ||
-	       (!stored_object_is_deleting(item->object) &&
-		(item->object || !holds_others(item->id.resource) || !source->by_deletion));
+	const struct item *all[] = { item->namespace_, item->crd, item };
+
+	for (size_t i = 0; i < 3; i++)
+		if (all[i] && object_is_leaving(&all[i]->id, all[i]->object))
+			return all[i];
+	return NULL;
+}
+
+/* An opaque namespace does not show its deletionTimestamp: by the time its key goes, it is empty. */
+static bool may_be_emptied(const struct source *source, const struct item *item)
+{
+	const struct item *all[] = { item->namespace_, item->crd, item };
+
+	for (size_t i = 0; i < 3 && source->by_deletion; i++)
+		if (all[i] && item_is_opaque(all[i]) && object_id_holds_others(&all[i]->id))
+			return true;
+	return false;
+}
+
+/* Gives the target its item, or else tells it which earlier revision may do. */
+static void take_target(struct undelete *u, const struct source *source, struct target *target,
+			struct item *item)
+{
+	const bool release = target->selector && target->selector->release;
+	const struct item *leaving = find_leaving(item);
+
+	/* the last write of `helm uninstall` is the mark, even if we cannot read it */
+	if (!leaving && release && item_is_opaque(item) && source->by_deletion && !target->along &&
+	    target->deleted && !target->tried)
+		leaving = item;
+	if (leaving)
+		target->earlier = leaving->before.modified;
+	if (leaving || may_be_emptied(source, item) ||
+	    (target->tried && !source->live && source->revision >= target->tried))
+		return;
+	target->item = item;
+	item->requested = true;
+	item->whole_release =
+		release || (item->object && object_id_release(u->arena, &item->id) &&
+			    !text_same(object_label(item->object, "status"), "superseded"));
+}
+
+static void note_same_incident(const struct undelete *u, const struct items *items,
+			       const struct target *target)
+{
+	const uint64_t incident = incident_at(&u->deletions, target->deleted);
+
+	for (size_t i = 0; incident && i < u->deletions.count; i++) {
+		const struct deletion *one = &u->deletions.list[i];
+		struct item *item = one->incident == incident && one->revision > target->deleted
+					    ? items_find(items, one->key)
+					    : NULL;
+		if (item)
+			item->same_incident = true;
+	}
 }
 
 int source_take(struct undelete *u, const struct source *source, struct target targets[],
@@ -302,28 +224,27 @@ int source_take(struct undelete *u, const struct source *source, struct target t
 	scoped(arena) struct arena *arena = arena_new();
 	scoped(etcd_records) struct etcd_records keys = { .list = NULL };
 	scoped(items) struct items items = { .list = NULL };
+	const char **root_keys = arena_alloc(arena, count * sizeof(char *));
 	bool taken = false;
 
 	if (list_keys(u, source, arena, &keys, err))
 		return -1;
-	find_candidates(u, &keys, targets, count, &items);
+	find_candidates(u, &keys, targets, count, root_keys, &items);
 	if (read_items(u, source, &items, err))
 		return -1;
 	items_link(&items, u->prefix, u->arena);
-	for (size_t i = 0; i < items.count; i++) {
-		struct item *item = items.list[i];
-		for (size_t k = 0; k < count; k++)
-			if (is_target(&targets[k], item->before.key, &item->id) &&
-			    (!targets[k].tried || source->revision < targets[k].tried) &&
-			    is_intact(source, item) && is_intact(source, item->namespace_) &&
-			    is_intact(source, item->crd)) {
-				targets[k].item = item;
-				taken = item->complete = true;
-			}
+	for (size_t k = 0; k < count; k++) {
+		if (root_keys[k])
+			take_target(u, source, &targets[k], items_find(&items, root_keys[k]));
+		if (!root_keys[k] || !targets[k].item)
+			continue;
+		if (!taken && source->by_deletion)
+			note_same_incident(u, &items, &targets[k]);
+		taken = true;
 	}
 	if (!taken)
 		return 0;
-	choose_dependents(&items);
+	items_choose(&items);
 	for (size_t i = 0; i < items.count; i++)
 		items_add(&u->items, items.list[i]);
 	tree_add(u->sources, tree_new_string(u->arena, source->description));

@@ -1,24 +1,22 @@
 /*
  * undelete: puts deleted objects back into the etcd of a cluster that serves, byte for byte.
  *
- *   connect.c   finds etcd and an API server; the names that were typed
- *   deletions.c what was deleted, and when
- *   find.c      which source still has the recovery point before
- *   source.c    the keys as they were then; which of them went with the object
- *   classify.c     what can be put back into the cluster as it is now
- *   show.c      the plan
- *   put.c       the lock, the writes, the Event; pause.c: the controller-manager meanwhile
- *   check.c     before: would etcd take it?  After: does the API show it?
+ *   connect.c    finds etcd and an API server
+ *   deletions.c  what was deleted, and when; the list of incidents
+ *   find.c       which source still has the state before; source.c: reads that
+ *   live.c       the cluster as it is now
+ *   plan.h       what comes back, in which order, and why; show.c: the plan for people
+ *   first_aid.c  keeps volumes from being erased meanwhile
+ *   put.c        the lock, the writes, the Event; pause.c: the controller-manager meanwhile
+ *   check.c      before: would etcd take it?  After: does the API show it?
  */
 #pragma once
 
 #include "cluster/discover.h"
 #include "db/etcd_db.h"
-#include "etcd/etcd_records.h"
-#include "kube/api_resources.h"
-#include "kube/stored_object.h"
 #include "pitr/pitr.h"
 #include "plugin/cli/output.h"
+#include "plugin/undelete/plan.h"
 
 #define UNDELETE_LEASES "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases"
 
@@ -33,70 +31,27 @@ struct undelete_settings {
 	const char *const *names; /* RESOURCE/NAME */
 	size_t name_count;
 	const char *namespace_, *since;
+	const char *incident; /* a revision */
 	const struct texts *exclude;
 };
 
-/* What a key says.  `group` is "" for most built-in resources, `namespace_` for cluster-wide objects. */
-struct object_id {
-	const char *resource, *group, *namespace_, *name;
-};
-
-/* RESOURCE[/NAME], as it was typed. */
-struct selector {
-	const char *typed, *word, *name;     /* name NULL: any */
-	const struct api_resource *resource; /* NULL: the API does not know the word (any more) */
-	const char *namespace_;              /* NULL: any */
-};
-
-/* An object that is asked for: by name, or by --since. */
+/* An object that is asked for: by name, by --since or --incident, or for the sake of another. */
 struct target {
-	const struct selector *selector; /* NULL: by --since */
+	const struct selector *selector; /* NULL: not by name */
 	const char *key;                 /* NULL: not known yet */
-	uint64_t began; /* revision of its deletion, or of that which took it along; 0: not known */
-	uint64_t tried; /* what `began` was: later snapshots are of no use */
-	uint64_t written;  /* revision of its last change before that; 0: not known */
-	uint64_t time;     /* of `began`, in seconds since 1970; 0: not known */
+	bool optional;                   /* it is no loss if no source has it */
+	bool leaving;                    /* it exists, and its deletion has begun */
+	bool along;                      /* another deletion took it along */
+
+	/* Revisions; 0: not known. */
+	uint64_t deleted; /* of its deletion, or of that which took it along */
+	uint64_t began; /* the same, or an earlier sign of it: the one before is to be read next */
+	uint64_t earlier; /* a source has shown that the deletion had begun by then */
+	uint64_t tried;   /* what `began` was: later snapshots are of no use */
+	uint64_t written; /* of its last change before `began` */
+
+	uint64_t time;     /* of `deleted`, in seconds since 1970; 0: not known */
 	struct item *item; /* NULL: no source had it yet */
-};
-
-enum verdict {
-	VERDICT_PUT,
-	VERDICT_REPLACE,   /* a terminating namespace, or an object that is held in it */
-	VERDICT_THERE,     /* the very object exists: it was not deleted, or is back */
-	VERDICT_RECREATED, /* another object has its name */
-	VERDICT_LEFT_OUT,
-};
-
-/* An object as it was before. */
-struct item {
-	struct etcd_record before; /* of events and the like without the value */
-	struct object_id id;
-	const struct tree *object; /* NULL: it is encrypted, or was not read */
-	const char *uid;           /* NULL: the same */
-	bool chosen;               /* it is in the plan.  The others are only kept as owners */
-	bool complete;             /* with what was deleted with it; else it is only needed */
-	/* Other items; NULL: it has none, or that has not changed. */
-	struct item *namespace_, *crd, *service, **owners;
-	size_t owner_count;
-
-	/* Set by undelete_classify(), until its next call. */
-	const struct etcd_record *now; /* NULL: the key is absent */
-	enum verdict verdict;
-	const char *reason; /* why it is left out */
-	bool data_at_risk;  /* a PVC whose volume goes with it, and is not gone yet */
-	bool data_lost;     /* a PVC whose volume is gone */
-	const char *api;    /* where it is served: "/apis/apps/v1" */
-	unsigned depth;     /* of owners above it */
-
-	const char *refusal; /* etcd's, if the object is too large for it */
-	uint64_t put_at;     /* revision; 0: we have not written it */
-	const char *error;   /* why the API does not show it; NULL: it does */
-	bool undecryptable;  /* we have removed it again */
-};
-
-struct items {
-	struct item **list;
-	size_t count, room;
 };
 
 struct undelete {
@@ -117,6 +72,8 @@ struct undelete {
 	size_t target_count;
 	struct tree *sources; /* list of texts: where the items come from */
 	struct items items;
+	struct deletion_list deletions; /* all that are known */
+	struct tree *gaps;              /* list of texts: what was asked for, and no source has */
 
 	/* etcd as it is; only some values are read.  See undelete_list_now(). */
 	struct arena *now_arena;
@@ -125,30 +82,6 @@ struct undelete {
 	/* The API servers' configurations for encryption at rest, by host; NULL: none. */
 	const struct tree *encryption[CLUSTER_MEMBERS_MAX];
 };
-
-/* Whether other objects live in one of that resource, and change while it does not. */
-static inline bool holds_others(const char *resource)
-{
-	return text_among(resource, " namespaces customresourcedefinitions "
-				    "customresourcedefinitions.apiextensions.k8s.io ");
-}
-
-static inline bool item_is(const struct item *item, const char *resource)
-{
-	return !item->id.group[0] && strcmp(item->id.resource, resource) == 0;
-}
-
-static inline bool item_is_written(const struct item *item)
-{
-	return item->chosen && (item->verdict == VERDICT_PUT || item->verdict == VERDICT_REPLACE);
-}
-
-/* An earlier run has put it back. */
-static inline bool item_is_back(const struct item *item)
-{
-	return item->chosen && item->verdict == VERDICT_THERE &&
-	       item->now->created != item->before.created;
-}
 
 /* --- connect.c */
 
@@ -163,22 +96,9 @@ void undelete_release(struct undelete *u);
 /* Reads u->now again, without values.  What was in u->now_arena is gone. */
 int undelete_list_now(struct undelete *u, struct err *err);
 
-/* False: the key is not that of an object. */
-bool object_id_of(struct arena *arena, const char *prefix, const char *key, struct object_id *out);
-/* "widgets.example.com", and "widgets.example.com/w1". */
-const char *object_id_resource(struct arena *arena, const struct object_id *id);
-const char *object_id_text(struct arena *arena, const struct object_id *id);
-/* The keys of its namespace and of its CustomResourceDefinition; NULL: it can have none. */
-const char *object_id_namespace_key(struct arena *arena, const char *prefix,
-				    const struct object_id *id);
-const char *object_id_crd_key(struct arena *arena, const char *prefix, const struct object_id *id);
-/* Whether keys of that kind are those of the resource. */
-bool object_id_is_of(const struct object_id *id, const struct api_resource *resource);
-bool selector_matches(const struct selector *selector, const struct object_id *id);
-
 /* --- deletions.c */
 
-/* Prints what was deleted lately. */
+/* Prints the incidents in etcd's history. */
 int undelete_list(struct undelete *u, struct err *err);
 
 /* --- find.c */
@@ -194,6 +114,7 @@ struct source {
 	uint64_t revision;
 	const char *description; /* for the plan */
 	bool by_deletion;        /* the revision was derived from the deletion of a target */
+	bool live;               /* it is the present, with the marks of each deletion taken off */
 };
 
 /*
@@ -203,28 +124,72 @@ struct source {
 int source_take(struct undelete *u, const struct source *source, struct target targets[],
 		size_t count, struct err *err);
 
-/* Points the items at each other, preferring chosen ones.  Sorts them by key. */
-void items_link(struct items *items, const char *prefix, struct arena *arena);
-void items_add(struct items *items, struct item *item);
-void items_release(struct items *items);
-#define items_scoped items_release
+/* --- live.c */
 
-/* --- classify.c */
+/* A list request to the API server.  `each` gets the objects, which stay in `arena`. */
+struct object_list {
+	const char *api, *namespace_, *resource; /* "/apis/apps/v1"; "": all namespaces */
+	uint64_t revision;                       /* 0: the newest */
+	bool whole;                              /* else only their metadata */
+	struct arena *arena;
+	void (*each)(void *arg, const struct tree *object);
+	void *arg;
+};
+int undelete_list_objects(struct undelete *u, const struct object_list *list, struct err *err);
 
-/* Looks at the cluster as it is, and gives each chosen item its verdict.  Changes no key. */
+/*
+ * Sets objects[i] from the value of records[i]; the records are sorted by key.  For encrypted values it
+ * asks the API server for that revision (0: it cannot have it), and leaves NULL if that fails.
+ * -1: CANCELLED.
+ */
+int undelete_decode(struct undelete *u, struct etcd_record *const records[], size_t count,
+		    uint64_t revision, struct arena *arena, const struct tree *objects[],
+		    struct err *err);
+
+/* Reads the values of some records of u->now, sorted by key, and sets their u->now_objects. */
+int undelete_read_now(struct undelete *u, struct etcd_record *const records[], size_t count,
+		      struct err *err);
+
+/* Looks at the cluster as it is, and gives each item its verdict.  Changes no key. */
 int undelete_classify(struct undelete *u, struct err *err);
 
-/* As undelete_classify(), but first waits until the deletion has ended or is stuck.  -1: also TIMEOUT. */
-int undelete_classify_at_rest(struct undelete *u, struct err *err);
+/*
+ * Nothing stops the API server while it deletes the objects of a CRD, nor a kubelet while it ends a
+ * pod.  These wait for the items that are in that state, for five minutes or until --timeout.
+ */
+int undelete_wait_for_crds(struct undelete *u, struct err *err);
+int undelete_wait_for_pods(struct undelete *u, struct err *err);
 
-/* How many chosen items have that verdict. */
-size_t undelete_count(const struct undelete *u, enum verdict verdict);
+/* --- first_aid.c.  Failures are printed as warnings. */
+
+/* Gives the reclaim policy Retain to the volume of each PVC whose data is at risk, and says so. */
+void first_aid_give(struct undelete *u);
+
+/*
+ * Gives those volumes the policy Delete again, but never one that is not bound: that would erase it.
+ * Sets the `error` of a PVC whose volume is gone.
+ */
+enum first_aid_end { FIRST_AID_DONE, FIRST_AID_DECLINED, FIRST_AID_FAILED };
+void first_aid_end(struct undelete *u, enum first_aid_end how);
+
+/* The kubectl command that sets the policy of the PVC's volume. */
+const char *first_aid_command(struct arena *arena, const struct item *pvc, const char *policy);
 
 /* --- show.c */
+
+/* For a hint: "secrets/db -n shop --at 1417 --from STORE", in u->arena. */
+const char *undelete_arguments(const struct undelete *u, const struct item *item,
+			       uint64_t revision);
 
 void undelete_show(const struct undelete *u); /* the plan, to stderr */
 /* The plan as a document; if `done`, with what the API showed at the end. */
 struct tree *undelete_document(const struct undelete *u, bool done, struct arena *arena);
+
+/*
+ * The verdict on the whole: prints what is not as it was, also after the plan is carried out.
+ * -1: ALARM, there is something.
+ */
+int undelete_report_shortfalls(const struct undelete *u, struct err *err);
 
 /* --- put.c */
 
@@ -254,7 +219,7 @@ struct pause {
 	uint64_t renewed;    /* now_ms() */
 };
 
-/* Ends the controller-manager that leads, and keeps the others from leading.  -1: KUBE, REMOTE. */
+/* Restarts the controller-manager that leads, and keeps the others from leading.  -1: KUBE, REMOTE. */
 int pause_begin(struct undelete *u, struct pause *pause, struct err *err);
 /* Call it every few seconds: without that the pause ends by itself after half a minute. */
 int pause_renew(struct undelete *u, struct pause *pause, struct err *err);
@@ -264,6 +229,9 @@ int pause_wait_leader(struct undelete *u, const struct pause *pause, struct err 
 
 /* --- check.c */
 
+/* Whether the API server's answer proves that its keys do not fit a value.  HTTP 500 alone does not. */
+bool api_cannot_decrypt(long status, const char *body);
+
 /*
  * After undelete_classify(); leaves out what is too large for etcd.  -1: UNSAFE (the database would pass
  * its quota), ETCD (etcd would refuse all writes).
@@ -272,8 +240,8 @@ int undelete_check_etcd(struct undelete *u, struct err *err);
 
 /*
  * Reads what was written, or is back, through the API, and sets each `trouble`.  Waits up to
- * `patience_ms` for what is missing.  With u->run, an object that we or an earlier run wrote and
- * the API server cannot decrypt is removed again.
+ * `patience_ms` for what is missing.  With u->run, an object that we or an earlier run wrote is
+ * removed again if the API server cannot decrypt it, or shows that its deletion had begun.
  * -1: only if the run must end (CANCELLED), or that removal fails.
  */
 int undelete_check(struct undelete *u, uint64_t patience_ms, struct err *err);

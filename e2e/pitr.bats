@@ -93,6 +93,18 @@ shim() {
 	assert_output --partial "the recovery point is revision $((REVISION - 1)),"
 }
 
+@test "a key that the nodes lack is refused, and the last --at that fits is named" {
+	local restore=(on_node restore --from "$STORE" --etcd "$ETCD/etcd" --dry-run=server)
+	local secret=/registry/secrets/ns/s fits=$((REVISION + 1))
+	etcdctl put $secret k8s:enc:aescbc:v1:new:first
+	etcdctl put $secret k8s:enc:aescbc:v1:new:second
+	etcdctl compact $((fits + 2)) # only the WAL tells when the key was first used
+	run -1 "${restore[@]}" --at last
+	assert_line --regexp '^error: cp-1 would lack .*k8s:enc:aescbc:v1:new,'
+	assert_line --regexp "^hint: .* --at $fits,"
+	run -0 "${restore[@]}" --at $fits
+}
+
 @test "with little memory a long WAL goes in rounds" {
 	etcd_fill 20
 	write after

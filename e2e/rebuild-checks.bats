@@ -61,6 +61,19 @@ serve() {
 	run -0 rebuild "${flags[@]}"
 	sed -i s/:v1.37.2/:v1.36.3/ "$WORK"/root/etc/kubernetes/manifests/*
 	run -1 rebuild "${flags[@]}"
-	assert_line --regexp '^error: .*v1.36.3.*v1.37.2'
+	assert_line --regexp '^error: .*v1.36.3.*v1.37 '
 	run -0 rebuild "${flags[@]}" --force-version
+}
+
+@test "the files that were saved with the snapshot are refused, too, if they cannot serve it" {
+	local flags=(--kubeconfig /dev/null --dry-run=client) STORE=$WORK/store revision
+	export ETCD_BACKUP_IDENTITY=$WORK/key
+	defer etcdctl del /registry/secrets/ns/s
+	revision=$(etcdctl put /registry/secrets/ns/s k8s:enc:kms:v2:vault:x -w json |
+		jq .header.revision)
+	on_node save --to "$STORE" --encrypt-to "$(plugin keygen "$WORK/key")"
+	run -1 rebuild "${flags[@]}"
+	assert_line --regexp '^error: cp-1 would lack .*k8s:enc:kms:v2:vault,'
+	assert_line --regexp "^hint: .* --at $((revision - 1)),"
+	run -0 rebuild "${flags[@]}" --force-encryption
 }

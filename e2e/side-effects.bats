@@ -41,6 +41,29 @@ plan() { on_node restore "$@" --dry-run=server; }
 	refute_line --regexp '^  (alarms|auth) |taken from etcd'
 }
 
+@test "data of a newer Kubernetes, or under a key that the API server lacks, is refused" {
+	local config='{"data": {"ClusterConfiguration": "kubernetesVersion: v1.38.0"}}'
+	node_start
+	node_restorable "--encryption-provider-config=$NODE/encryption.yaml"
+	etcdctl put /registry/configmaps/kube-system/kubeadm-config "$config"
+	etcdctl put /registry/secrets/ns/s k8s:enc:aescbc:v1:key2:x
+	etcdctl snapshot save "$WORK/s.db"
+	echo 'resources: [{providers: [{aescbc: {keys: [{name: key1, secret: planted}]}}]}]' \
+		>"$NODE/encryption.yaml"
+	run -1 on_node restore "$WORK/s.db" --yes
+	assert_line --regexp '^error: cp-1 would run Kubernetes v1.37.2, .* v1.38 '
+	refute in_node test -e /etc/kubernetes/etcd-backup
+	run -1 plan "$WORK/s.db" --force-version
+	assert_line --regexp '^error: cp-1 would lack .*:key2,'
+	refute_output --partial planted
+	run -0 plan "$WORK/s.db" --force-version --force-encryption
+	sed -i s/key1/key2/ "$NODE/encryption.yaml"
+	run -0 plan "$WORK/s.db" --force-version
+	rm "$NODE/encryption.yaml"
+	run -1 plan "$WORK/s.db" --force-version
+	assert_line --regexp '^error: cp-1: .*encryption.yaml'
+}
+
 @test "the plan tells what --keep-alarms and --bump-revision=false lead to" {
 	run -0 plan "$SHARED/NOSPACE.db" --keep-alarms --bump-revision=false
 	assert_line --regexp 'alarms .*NOSPACE on 7'

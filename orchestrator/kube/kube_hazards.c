@@ -66,12 +66,15 @@ static int visit_object(void *arg, const struct etcd_kv *kv, struct err *err)
 
 	(void)err;
 	other_prefixes_add(&r->out->others, r->db->prefix, (const char *)kv->key.data, kv->key.len);
+	if (!etcd_kv_value(kv, &value))
+		return 0;
+	data_needs_add(&r->out->needs, r->db->prefix, kv->key, value, kv->main);
 	object_name_of(r->db->prefix, kv->key, &object);
 	const bool job = bolt_is(object.resource, "jobs") && !object.group.len;
 	const bool api_service = bolt_is(object.resource, "apiservices");
 	const bool webhook = bolt_is(object.resource, "validatingwebhookconfigurations") ||
 			     bolt_is(object.resource, "mutatingwebhookconfigurations");
-	if ((!job && !api_service && !webhook) || !etcd_kv_value(kv, &value))
+	if (!job && !api_service && !webhook)
 		return 0;
 	scoped(arena) struct arena *arena = arena_new();
 	const struct tree *stored = stored_object_read(arena, value.data, value.len);

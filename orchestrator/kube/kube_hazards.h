@@ -6,6 +6,7 @@
 
 #include "db/etcd_db.h"
 #include "etcd/etcd_names.h"
+#include "kube/data_needs.h"
 
 enum { HAZARDS_SHOWN = 5 };
 
@@ -21,6 +22,7 @@ struct kube_hazards {
 	struct hazard_list api_services; /* have no backend: "v1beta1.metrics.k8s.io" */
 	struct hazard_list jobs;         /* have not ended, and are not suspended: "shop/import" */
 	char kubeadm_version[32];        /* kubernetesVersion in kubeadm-config; "": not known */
+	struct data_needs needs;         /* of the current objects */
 	struct other_prefixes others;    /* of keys that are not below the database's prefix */
 };
 

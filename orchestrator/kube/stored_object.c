@@ -316,6 +316,22 @@ bool stored_object_is_encrypted(const void *value, size_t len)
 	return begins_with(value, len, "k8s:enc:");
 }
 
+size_t stored_object_key_name(struct bolt_slice value)
+{
+	enum { NAME_MAX_BYTES = 128, COLONS = 5 };
+	size_t colons = 0;
+
+	if (!stored_object_is_encrypted(value.data, value.len))
+		return 0;
+	for (size_t i = 0; i < value.len && i < NAME_MAX_BYTES; i++) {
+		if (value.data[i] < ' ' || value.data[i] > '~')
+			return 0;
+		if (value.data[i] == ':' && ++colons == COLONS)
+			return i;
+	}
+	return 0;
+}
+
 static bool has_key(const char *provider, const char *version, const char *name, const void *value,
 		    size_t len)
 {
@@ -336,6 +352,17 @@ static bool provider_reads(const struct tree *provider, const void *value, size_
 	     key = key->next)
 		if (has_key(provider->key, NULL, tree_string(key, "name"), value, len))
 			return true;
+	return false;
+}
+
+bool stored_object_has_key(const struct tree *config, const char *name)
+{
+	scoped(mem) char *start = mem_printf("%s:", name);
+
+	for (const struct tree *entry = tree_first(config, "resources"); entry; entry = entry->next)
+		for (const struct tree *at = tree_first(entry, "providers"); at; at = at->next)
+			if (at->first && provider_reads(at->first, start, strlen(start)))
+				return true;
 	return false;
 }
 

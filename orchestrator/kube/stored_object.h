@@ -76,6 +76,15 @@ const char *stored_object_undeleted(struct arena *arena, const char *value, size
 bool stored_object_is_encrypted(const void *value, size_t len);
 
 /*
+ * The length of the name of the value's key, "k8s:enc:aescbc:v1:key1", with which it begins.  It is
+ * printable, and at most 128 bytes long.  0: the value has none.
+ */
+size_t stored_object_key_name(struct bolt_slice value);
+
+/* Whether an EncryptionConfiguration (NULL: none) has a key of that name, for any resource. */
+bool stored_object_has_key(const struct tree *config, const char *name);
+
+/*
  * Whether an API server with this EncryptionConfiguration (NULL: none) has a provider for the value,
  * judging by the name of its key.  `group` is "" for the core group.
  */

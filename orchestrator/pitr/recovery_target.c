@@ -89,6 +89,8 @@ static void add_change(void *arg, const struct wal_change *change)
 	struct search *s = arg;
 
 	changes_add(s->changes, change, s->clock.now_ms);
+	data_needs_add(&s->found->needs, s->clock.prefix, change->key, change->value,
+		       change->revision);
 }
 
 /* Only an entry with a time of its own is known to lie before a time. */

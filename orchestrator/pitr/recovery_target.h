@@ -3,6 +3,7 @@
  */
 #pragma once
 
+#include "kube/data_needs.h"
 #include "pitr/changes.h"
 #include "wal/joined.h"
 
@@ -37,6 +38,7 @@ struct recovery_point {
 	/* The last changes up to it and the first after it, oldest first, in the arena. */
 	struct change kept[RECOVERY_CHANGES], lost[RECOVERY_CHANGES];
 	size_t kept_count, lost_count;
+	struct data_needs needs; /* of all that was read of the WAL, also beyond the point */
 };
 
 /*

@@ -113,7 +113,8 @@ static void put(struct wal_applier *a, const struct wal_write *write)
 				     .key = write->key,
 				     .written = key->is[MOD],
 				     .before = before,
-				     .after = key->marks });
+				     .after = key->marks,
+				     .value = write->value });
 	key->is[MOD] = a->revision;
 	if (created)
 		key->is[CREATE] = a->revision;

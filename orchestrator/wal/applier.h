@@ -24,6 +24,7 @@ struct wal_change {
 	uint64_t written;  /* revision of the key's change before this one; 0: not known */
 	bool estimated;    /* the applier has no base */
 	struct object_marks before, after; /* all 0 where there is no object, or it is not known */
+	struct bolt_slice value;           /* that was put; empty for a deletion */
 };
 
 typedef void wal_change_fn(void *arg, const struct wal_change *change);

@@ -1,28 +1,10 @@
+#include "kube/stored_object.h"
 #include "plugin/cli/output.h"
 #include "plugin/cli/recover.h"
 #include "plugin/drill/drill.h"
 #include "store/verify.h"
 
 #include <string.h>
-
-enum { KEY_MAX = 128, COLONS = 5 };
-
-/* The length of the prefix "k8s:enc:aescbc:v1:key1" of an encrypted value; 0: not encrypted. */
-static size_t encryption_key(struct bolt_slice value)
-{
-	static const char prefix[] = "k8s:enc:";
-	size_t colons = 0;
-
-	if (value.len < sizeof(prefix) - 1 || memcmp(value.data, prefix, sizeof(prefix) - 1) != 0)
-		return 0;
-	for (size_t i = 0; i < value.len && i < KEY_MAX; i++) {
-		if (value.data[i] <= ' ' || value.data[i] > '~')
-			return 0;
-		if (value.data[i] == ':' && ++colons == COLONS)
-			return i;
-	}
-	return 0;
-}
 
 /* Whether the word can be part of a URL without escaping. */
 static bool is_url_safe(struct bolt_slice word)
@@ -47,7 +29,7 @@ static int note_secret(void *arg, const struct etcd_kv *kv, struct err *err)
 	    name.group.len || !is_url_safe(name.space) || !is_url_safe(name.name) ||
 	    !etcd_kv_value(kv, &value))
 		return 0;
-	size_t len = encryption_key(value);
+	size_t len = stored_object_key_name(value);
 	for (size_t i = 0; i < s->secret_count; i++)
 		if (strlen(s->secrets[i].key) == len &&
 		    memcmp(s->secrets[i].key, value.data, len) == 0)

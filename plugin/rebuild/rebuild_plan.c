@@ -8,7 +8,6 @@
 #include "plugin/cli/recover.h"
 #include "plugin/restore/restart_kubelets.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 enum { ASK_MS = 5000, LOGIN_MS = 15 * 1000, PEM_MAX = 256 * 1024 };
@@ -70,23 +69,16 @@ static int check_same_cluster(const struct plan_settings *settings, const struct
 			     "--force-pki");
 }
 
-/* Files of another time may be from before an upgrade.  An API server cannot read newer objects. */
-static int check_version(const struct rebuild_settings *settings, const struct rebuild *r,
-			 const struct plan *plan, const char *ours, struct err *err)
+/* The files are those of the snapshot, or older ones; with --at the data is newer than both. */
+static void check_data(const struct rebuild_settings *settings, const struct rebuild *r,
+		       const struct plan *plan, const struct discovery *d, struct preflight *checks)
 {
-	const char *before = plan->after.hazards.kubeadm_version;
+	const struct pki_host *keys = &r->archive.hosts[r->archive.with_keys];
+	const struct tar_entry *encryption = pki_host_find(keys, keys->api.encryption_config);
+	struct err misfit = ERR_INIT;
 
-	if ((!settings->pki && !r->archive.earlier) || settings->plan->force_version ||
-	    strncmp(ours, "v1.", 3) != 0 || strncmp(before, "v1.", 3) != 0 ||
-	    strtoul(ours + 3, NULL, 10) >= strtoul(before + 3, NULL, 10))
-		return 0;
-	err_set(err, ERR_UNSAFE,
-		"the manifests in %s are of Kubernetes %s, but the snapshot is of %s",
-		r->archive.shown, ours, before);
-	return err_hint(err, "use a snapshot from before the upgrade.  Or put the newer images "
-			     "into a copy of the "
-			     "manifests, and give that as --pki DIR (kubectl etcd-backup help "
-			     "save).  To start the older ones: --force-version");
+	plan_check_data(settings->plan, plan, d, encryption ? encryption->data : "", &misfit);
+	preflight_add(checks, "data", &misfit);
 }
 
 /* A host that has taken an old address shows by its own checks that nothing runs there. */
@@ -173,14 +165,14 @@ int rebuild_plan(const struct rebuild_settings *settings, struct rebuild *r, str
 						      ? arena_strdup(d->arena, kube->config.cluster)
 					      : metadata ? metadata->cluster.name
 							 : "kubernetes";
-	if (!check_same_cluster(settings->plan, r, plan, &same))
-		check_version(settings, r, plan, d->cluster.kubernetes_version, &same);
+	check_same_cluster(settings->plan, r, plan, &same);
 	preflight_add(checks, "snapshot", &same);
 	if (signer_check(settings->plan->snapshot, &plan->snapshot, d, &signature) ||
 	    !signer_doubt(&plan->snapshot, d))
 		preflight_add(checks, "signature", &signature);
 	etcd_versions_check_storage(d, plan->snapshot.file.info.storage_version, &storage);
 	preflight_add(checks, "storage", &storage);
+	check_data(settings, r, plan, d, checks);
 	discover_compare_count(d);
 	warn_of_workers(r, plan, d);
 	return 0;

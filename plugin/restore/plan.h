@@ -29,7 +29,8 @@ struct plan_settings {
 	const char *etcdutl, *etcd, *restart_kubelets;
 	const char *file; /* --plan */
 	enum choice bump_revision;
-	bool force_other_cluster, force_unlisted_member, force_version, force_corrupt, keep_alarms;
+	bool force_other_cluster, force_unlisted_member, force_version, force_encryption,
+		force_corrupt, keep_alarms;
 	bool refuses_corrupt; /* without --force-corrupt; false: a CORRUPT alarm is only a warning */
 };
 
@@ -100,6 +101,14 @@ int plan_check_metadata(const struct plan_settings *settings, const struct metad
  */
 int plan_check_objects(const struct plan_settings *settings, const struct side_effects *snapshot,
 		       const struct cluster *now, const char *ca, const char *uid, struct err *err);
+
+/*
+ * After plan_read_keys: whether the API servers of `d` can serve the data, see data_needs.h.
+ * `encryption` is the text of their EncryptionConfiguration; NULL: it is read from each node.
+ * -1: UNSAFE, with the last --at that can fit; CONFIG or as node_read, if the keys cannot be read.
+ */
+int plan_check_data(const struct plan_settings *settings, const struct plan *plan,
+		    const struct discovery *d, const char *encryption, struct err *err);
 
 /*
  * For a run without a snapshot: finds the cluster, and refuses one whose members are not all named,

@@ -376,6 +376,11 @@ int preflight_restore(const struct plan_settings *settings, struct plan *plan,
 		return -1;
 	plan_bump_past_old_data(plan, discovery);
 	check_unlisted_members(settings, discovery, out);
+	if (all_nodes_were_read(discovery)) {
+		struct err misfit = ERR_INIT;
+		plan_check_data(settings, plan, discovery, NULL, &misfit);
+		preflight_add(out, "data", &misfit);
+	}
 	if (settings->restart_kubelets) {
 		struct err kubelets = ERR_INIT;
 		restart_kubelets_check(settings->restart_kubelets, discovery, &kubelets);

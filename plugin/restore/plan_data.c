@@ -1,0 +1,91 @@
+/* plan_data: whether the API servers that will start can read the data.  Part of plan.h. */
+#include "plugin/restore/plan.h"
+
+#include "base/yaml.h"
+
+enum { READ_MS = 30 * 1000 };
+
+static bool needs_keys(const struct data_needs *needs)
+{
+	return data_needs_check_keys(needs, &(struct data_server){ .host = NULL }, 1).need;
+}
+
+/* The text has the keys, so a parser's error is not shown: it may quote them. */
+static int read_encryption(const struct discovery *d, size_t host, const char *saved,
+			   struct arena *secret, const struct tree **out, struct err *err)
+{
+	const char *path = d->found[host].api.encryption_config;
+	scoped(buf) struct buf text = BUF_SECRET(MANIFEST_MAX);
+	struct err unquoted = ERR_INIT;
+
+	if (!saved && path &&
+	    node_read(fleet_node(d->fleet, host), path, deadline_in(READ_MS), &text, err))
+		return err_in(err, "%s", d->nodes[host].name);
+	saved = saved ? saved : buf_str(&text);
+	*out = yaml_parse(secret, saved, strlen(saved), MANIFEST_MAX, &unquoted);
+	if (tree_get(*out, "resources"))
+		return 0;
+	return err_set(err, ERR_CONFIG,
+		       "%s: cannot read the API server's --encryption-provider-config",
+		       d->nodes[host].name);
+}
+
+static int refuse(struct data_misfit version, struct data_misfit key, struct err *err)
+{
+	const bool by_version =
+		version.need && (!key.need || version.need->since <= key.need->since);
+	const struct data_misfit first = by_version ? version : key;
+	const unsigned long long since = first.need->since;
+
+	if (by_version)
+		err_set(err, ERR_UNSAFE,
+			"%s would run Kubernetes %s, but the data is of %s since revision %llu",
+			first.server->host, first.server->version, first.need->name, since);
+	else
+		err_set(err, ERR_UNSAFE,
+			"%s would lack the encryption key %s, which the data needs since revision "
+			"%llu",
+			first.server->host, first.need->name, since);
+	return err_hint(
+		err,
+		"the last point that can fit is --at %llu, with a snapshot from before it.  To "
+		"keep the later data, put %s first: on the nodes, or for rebuild in a copy of the "
+		"files, given as --pki DIR.  To go on as it is: %s",
+		since - 1,
+		by_version ? "the newer images into the manifests"
+			   : "that key into the encryption configuration",
+		by_version ? "--force-version" : "--force-encryption");
+}
+
+int plan_check_data(const struct plan_settings *settings, const struct plan *plan,
+		    const struct discovery *d, const char *encryption, struct err *err)
+{
+	struct data_needs needs = plan->after.hazards.needs;
+	struct data_server servers[CLUSTER_MEMBERS_MAX];
+	struct data_misfit version = { NULL, NULL }, key = { NULL, NULL };
+	struct arena *secret = arena_new();
+	size_t count = 0;
+	int failed = 0;
+
+	if (plan->snapshot.recovery)
+		data_needs_backdate(&needs, &plan->snapshot.recovery->found.needs);
+	const bool keys = !settings->force_encryption && needs_keys(&needs);
+	for (size_t i = 0; i < cluster_host_count(&d->cluster) && !failed; i++) {
+		if (!d->found[i].has_api)
+			continue;
+		servers[count] =
+			(struct data_server){ d->nodes[i].name, d->found[i].api.version, NULL };
+		if (keys && d->found[i].api.encrypts)
+			failed = read_encryption(d, i, encryption, secret,
+						 &servers[count].encryption, err);
+		count++;
+	}
+	if (!failed && !settings->force_version)
+		version = data_needs_check_version(&needs, servers, count);
+	if (!failed && keys)
+		key = data_needs_check_keys(&needs, servers, count);
+	arena_wipe(secret);
+	if (failed)
+		return err_hint(err, "to go on without comparing the keys: --force-encryption");
+	return version.need || key.need ? refuse(version, key, err) : 0;
+}

@@ -15,6 +15,7 @@ setup_file() {
 	node_start
 	node_restorable
 	printf 'put /registry/minions/%s x\n' cp-1 worker-1 | etcd_write
+	printf 'put /registry/persistentvolumes/%s x\n' pv-same pv-old | etcd_write
 	lease=$(etcdctl lease grant 3600 | cut -d ' ' -f 2)
 	etcdctl put /registry/masterleases/10.0.0.1 x --lease "$lease"
 	etcdctl put /registry/masterleases/10.9.9.9 x --lease "$lease"
@@ -25,6 +26,7 @@ setup_file() {
 		alarm DEACTIVATE $kind
 	done
 	etcdctl del /registry/masterleases/10.9.9.9
+	printf '%s /registry/persistentvolumes/%s\n' put 'pv-new x' del pv-old | etcd_write
 	printf '%s\n' 'put /registry/minions/worker-'{8,9}' x' 'del /registry/minions/worker-1' |
 		etcd_write
 }
@@ -39,6 +41,13 @@ plan() { on_node restore "$@" --dry-run=server; }
 	assert_line --regexp 'leases +1;'
 	assert_line --regexp 'revisions +bumped by [0-9]+'
 	refute_line --regexp '^  (alarms|auth) |taken from etcd'
+}
+
+@test "the plan names the volumes that were created or deleted since the snapshot" {
+	run -0 plan "$SHARED/s.db"
+	assert_line --regexp 'volumes +1 created .*without a PersistentVolume: pv-new$'
+	assert_line --regexp ' 1 deleted .*without .* data: pv-old$'
+	refute_output --partial pv-same
 }
 
 @test "data of a newer Kubernetes, or under a key that the API server lacks, is refused" {

@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { ASK_MS = 15 * 1000, SHOWN = 5, UNKNOWN_TEXT_MAX = 16 * 1024 };
+enum { ASK_MS = 15 * 1000, SHOWN = 5, SHOWN_WIDE = 500, UNKNOWN_TEXT_MAX = 16 * 1024 };
 
 int after_restore_check(const struct plan_settings *settings, const struct plan *plan,
 			struct err *err)
@@ -99,6 +99,25 @@ int after_restore_names(struct discovery *discovery, size_t member, const char *
 	return client ? etcd_names_read(client, prefix, deadline, discovery->arena, out, err) : -1;
 }
 
+/* A member that is behind the snapshot, or has started empty, knows nothing of the time since. */
+static void ask_volumes(struct plan *plan, struct discovery *discovery, size_t member)
+{
+	struct after_restore *after = &plan->after;
+	const struct found_node *found = &discovery->found[member];
+	struct name_set now = { .count = 0 };
+	struct err ignored = ERR_INIT;
+
+	after->volumes_known = found->answers && !found->emptied &&
+			       found->status.revision >= plan->ctx.snapshot_revision &&
+			       !after_restore_names(discovery, member, KUBE_VOLUMES_BELOW,
+						    deadline_in(ASK_MS), &now, &ignored) &&
+			       !now.incomplete && !after->carried.volumes.incomplete;
+	if (!after->volumes_known)
+		return;
+	after->new_volumes = name_set_minus(&now, &after->carried.volumes, plan->arena);
+	after->returning_volumes = name_set_minus(&after->carried.volumes, &now, plan->arena);
+}
+
 void after_restore_ask(struct plan *plan, struct discovery *discovery)
 {
 	struct after_restore *after = &plan->after;
@@ -108,6 +127,8 @@ void after_restore_ask(struct plan *plan, struct discovery *discovery)
 		return;
 	after_restore_others_ask(after, discovery);
 	after->stale_apis = find_stale_apis(&after->carried.api_servers, discovery);
+	for (size_t i = 0; i < discovery->cluster.count && !after->volumes_known; i++)
+		ask_volumes(plan, discovery, i);
 	for (size_t i = 0; i < discovery->cluster.count && !after->nodes_known; i++) {
 		struct err err = ERR_INIT;
 		if (!discovery->found[i].answers)
@@ -220,6 +241,31 @@ static void show_nodes(const struct after_restore *after, const struct discovery
 				name_set_text(&after->returning_nodes, SHOWN, discovery->arena));
 }
 
+/* The storage does not go back in time with etcd. */
+static void show_volumes(const struct plan *plan, bool wide)
+{
+	const struct after_restore *after = &plan->after;
+	const size_t shown = wide ? SHOWN_WIDE : SHOWN;
+
+	if (!after->volumes_known && after->carried.volumes.count)
+		print_plan_line("volumes",
+				"any that were deleted since will reappear without their data, and "
+				"newer ones lose their PersistentVolume (cannot check: no member "
+				"lists them)");
+	if (after->new_volumes.count)
+		print_plan_line(
+			"volumes",
+			"%zu created since will stay in the storage without a PersistentVolume: %s",
+			after->new_volumes.count,
+			name_set_text(&after->new_volumes, shown, plan->arena));
+	if (after->returning_volumes.count)
+		print_plan_line(after->new_volumes.count ? "" : "volumes",
+				"%zu deleted since will reappear, also as Bound, but without their "
+				"data: %s",
+				after->returning_volumes.count,
+				name_set_text(&after->returning_volumes, shown, plan->arena));
+}
+
 void after_restore_show(const struct plan *plan, const struct discovery *discovery, bool wide)
 {
 	const struct after_restore *after = &plan->after;
@@ -252,5 +298,6 @@ void after_restore_show(const struct plan *plan, const struct discovery *discove
 				name_set_text(&after->stale_apis, SHOWN, plan->arena));
 	show_hazards(plan);
 	show_nodes(after, discovery);
+	show_volumes(plan, wide);
 	after_restore_rights_show(after);
 }

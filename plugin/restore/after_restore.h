@@ -24,6 +24,10 @@ struct after_restore {
 	struct name_set new_nodes; /* joined after the snapshot was taken */
 	struct name_set returning_nodes; /* removed since: they come back */
 
+	bool volumes_known; /* a live member that has the later data named all current ones */
+	struct name_set new_volumes,
+		returning_volumes; /* created, and deleted, since the snapshot */
+
 	struct other_prefixes others; /* in the live etcd */
 
 	bool bindings_known;      /* a live member answered: `bindings` is set */

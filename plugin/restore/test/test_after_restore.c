@@ -151,6 +151,18 @@ static void test_rights(void)
 	run_close();
 }
 
+/* Without a member that answers, the plan does not pretend that no volume has changed. */
+static void test_volumes_unknown(void)
+{
+	run_open(MADE_DONE);
+	CHECK(!strstr(plan_says(), "volumes"));
+	name_set_add(&made.plan.after.carried.volumes, made.plan.arena, "pv-1", 4);
+	after_restore_ask(&made.plan, &made.discovery);
+	CHECK_HAS(plan_says(), "volumes...cannot check");
+	CHECK(!strstr(plan_says(), "pv-1"));
+	run_close();
+}
+
 /* A downgrade goes on where members have not arrived. */
 static void test_downgrade(void)
 {
@@ -164,4 +176,4 @@ static void test_downgrade(void)
 }
 
 TESTS(TEST(test_not_asked), TEST(test_rights), TEST(test_downgrade), TEST(test_nothing_refused),
-      TEST(test_hash_refused), TEST(test_unseen))
+      TEST(test_hash_refused), TEST(test_unseen), TEST(test_volumes_unknown))

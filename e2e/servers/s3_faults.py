@@ -204,7 +204,7 @@ class Handler(BaseHTTPRequestHandler):
         self.refuse(403, "QuotaExceeded", "no more")
         return True
 
-    def fault_metadata_files(self, _body):
+    def fault_metadata(self, _body):
         if self.command in ("GET", "HEAD") and self.key.endswith("/gone.json"):
             self.refuse(404, "NoSuchKey")
         elif self.command in ("GET", "HEAD") and self.key.endswith("/shut.json"):

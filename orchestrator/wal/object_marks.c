@@ -17,14 +17,15 @@ struct object_marks object_marks_of(struct bolt_slice value)
 
 	for (struct stored_field f; stored_field_next(&meta, &f);) {
 		has_generation |= bolt_is(f.name, "generation");
+		const bool owner = bolt_is(f.name, "ownerReferences");
 		if (bolt_is(f.name, "uid"))
 			marks.uid = uid_hash(f);
-		else if (bolt_is(f.name, "deletionTimestamp"))
+		if (bolt_is(f.name, "deletionTimestamp"))
 			marks.deleting = true;
-		else if (bolt_is(f.name, "ownerReferences") && !marks.owner)
+		if (owner && !marks.owner)
 			marks.owner = uid_hash(stored_field_get(f, "uid"));
-		else if (bolt_is(f.name, "generation") || bolt_is(f.name, "labels") ||
-			 bolt_is(f.name, "annotations"))
+		if (owner || bolt_is(f.name, "generation") || bolt_is(f.name, "labels") ||
+		    bolt_is(f.name, "annotations") || bolt_is(f.name, "finalizers"))
 			marks.intent = crc32c(marks.intent + (uint32_t)f.number, f.bytes.data,
 					      f.bytes.len);
 	}

@@ -8,8 +8,9 @@
 
 struct object_marks {
 	uint64_t uid, owner; /* hashes of its uid and of its first owner's; 0: none */
-	uint32_t intent; /* hash of generation, labels and annotations; 0: it has no generation */
-	bool deleting;   /* it has a deletionTimestamp */
+	/* A hash of generation, labels, annotations, finalizers and owners; 0: it has no generation. */
+	uint32_t intent;
+	bool deleting; /* it has a deletionTimestamp */
 };
 
 /* Reads protobuf and JSON.  All is 0 for any other value, such as an encrypted one. */

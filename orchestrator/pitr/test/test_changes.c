@@ -162,6 +162,20 @@ static void test_a_status_is_no_change(void)
 	CHECK_HAS(LINES(wal, .all = true), "12 pods/b");
 }
 
+static void test_a_new_finalizer_or_owner_is_a_change(void)
+{
+	const struct bolt_slice wal[] = {
+		put(R "pods/a/b", object("p", NULL, false)),
+		put(R "pods/a/b", object("p", "owner", false)),
+		put(R "x.io/w/a/b", text("{\"metadata\":{\"generation\":1}}")),
+		put(R "x.io/w/a/b",
+		    text("{\"metadata\":{\"finalizers\":[\"f\"],\"generation\":1}}")),
+	};
+
+	CHECK_STR(LINES(wal, .max = 3),
+		  "12 pods/b in a changed; 13 w.x.io/b in a created; 14 w.x.io/b in a changed; ");
+}
+
 static void test_revisions_without_a_base(void)
 {
 	const struct bolt_slice wal[] = {
@@ -196,4 +210,4 @@ static void test_estimates_do_not_fall_back(void)
 
 TESTS(TEST(test_missing_write), TEST(test_estimates_do_not_fall_back), TEST(test_a_namespace),
       TEST(test_owners_and_crds), TEST(test_a_status_is_no_change),
-      TEST(test_revisions_without_a_base))
+      TEST(test_a_new_finalizer_or_owner_is_a_change), TEST(test_revisions_without_a_base))

@@ -72,6 +72,20 @@ size_t tree_count(const struct tree *list_or_map)
 	return n;
 }
 
+bool tree_same(const struct tree *a, const struct tree *b)
+{
+	if (!a || !b)
+		return a == b;
+	if (a->kind != b->kind || tree_count(a) != tree_count(b) ||
+	    !text_same(tree_text(a), tree_text(b)))
+		return false;
+	for (const struct tree *at = a->first, *other = b->first; at && other;
+	     at = at->next, other = other->next)
+		if (!tree_same(at, text_same(at->key, other->key) ? other : tree_get(b, at->key)))
+			return false;
+	return true;
+}
+
 static struct tree *new_tree(struct arena *arena, enum tree_kind kind)
 {
 	struct tree *tree = arena_alloc(arena, sizeof(*tree));
@@ -103,6 +117,27 @@ void tree_set(struct arena *arena, struct tree *map, const char *key, struct tre
 {
 	value->key = arena_strdup(arena, key);
 	tree_add(map, value);
+}
+
+void tree_set_shared(struct arena *arena, struct tree *map, const char *key,
+		     const struct tree *value)
+{
+	if (!value)
+		return;
+	struct tree *copy = arena_alloc(arena, sizeof(*copy));
+	*copy = *value;
+	copy->next = NULL;
+	tree_set(arena, map, key, copy);
+}
+
+struct tree *tree_without(struct arena *arena, const struct tree *map, const char *keys)
+{
+	struct tree *copy = tree_map(arena);
+
+	for (const struct tree *at = map ? map->first : NULL; at; at = at->next)
+		if (at->key && !text_among(at->key, keys))
+			tree_set_shared(arena, copy, at->key, at);
+	return copy;
 }
 
 static struct tree *new_scalar(struct arena *arena, enum tree_kind kind, const char *text)

@@ -50,6 +50,9 @@ bool tree_is_true(const struct tree *map, const char *key);
 
 size_t tree_count(const struct tree *list_or_map);
 
+/* Whether both have the same value, or are both NULL.  The order of a map's keys does not count. */
+bool tree_same(const struct tree *a, const struct tree *b);
+
 /* Building.  Keys and texts are copied into the arena.  A NULL text is JSON's null. */
 struct tree *tree_map(struct arena *arena);
 struct tree *tree_list(struct arena *arena);
@@ -67,6 +70,11 @@ void tree_set_id(struct arena *arena, struct tree *map, const char *key, uint64_
 void tree_set_time(struct arena *arena, struct tree *map, const char *key, uint64_t unix_seconds);
 /* Sets "kind" and "apiVersion", the first keys of every document that we write. */
 void tree_set_kind(struct arena *arena, struct tree *map, const char *kind);
+/* Adds `value` of another tree, whose children both then share.  A NULL adds nothing; a list has no key. */
+void tree_set_shared(struct arena *arena, struct tree *map, const char *key,
+		     const struct tree *value);
+/* A new map that shares all entries of `map` (may be NULL) but those among `keys`: " uid name ". */
+struct tree *tree_without(struct arena *arena, const struct tree *map, const char *keys);
 void tree_add(struct tree *list, struct tree *value);
 struct tree *tree_new_string(struct arena *arena, const char *text);
 struct tree *tree_new_number(struct arena *arena, uint64_t value);

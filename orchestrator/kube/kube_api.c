@@ -11,6 +11,7 @@ enum { READYZ_MS = 3000, ROLES_MS = 5000, PAUSE_MS = 500 };
 static enum err_cause find_cause(long status, const char *reason, const char *message)
 {
 	static const char internal[] = "Internal error occurred: ";
+	static const char in_a_list[] = "data from the storage is not transformable";
 
 	if (status == 404)
 		return CAUSE_MISSING;
@@ -19,7 +20,8 @@ static enum err_cause find_cause(long status, const char *reason, const char *me
 	if (strstr(message, "conversion webhook for "))
 		return CAUSE_CONVERSION;
 	/* a timeout or an unreachable KMS provider is not the fault of what is stored */
-	if (status == 500 && strncmp(message, internal, strlen(internal)) == 0 &&
+	if (status == 500 &&
+	    (strncmp(message, internal, strlen(internal)) == 0 || strstr(message, in_a_list)) &&
 	    !strstr(message, "code = Unavailable") && !strstr(message, "code = DeadlineExceeded"))
 		return CAUSE_UNREADABLE;
 	return CAUSE_NONE;

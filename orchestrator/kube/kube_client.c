@@ -157,7 +157,8 @@ int kube_do(struct kube *kube, const char *path, const struct kube_request *requ
 		.url = arena_printf(arena, "%.*s%s", (int)len, c->server, path),
 		.headers = make_headers(arena, c, request, &login),
 		.body = request->body,
-		.body_len = request->body ? strlen(request->body) : 0,
+		.body_len = request->body && !request->body_len ? strlen(request->body)
+								: request->body_len,
 		.deadline = deadline,
 		.body_max = ANSWER_MAX,
 		.secret = true,

@@ -44,6 +44,7 @@ struct kube_request {
 	const char *type, *body; /* "application/json", and such a text; NULL: no body */
 	const char *accept;      /* NULL: "application/json" */
 	bool as_self;            /* without impersonation */
+	size_t body_len;         /* 0: the body is a string */
 };
 
 /*

@@ -1,5 +1,6 @@
 #include "kube/stored_object.h"
 
+#include "base/base64.h"
 #include "base/json.h"
 #include "base/yaml.h"
 #include "etcd/proto.h"
@@ -14,7 +15,7 @@
 struct stored_shape {
 	unsigned number;
 	const char *name;
-	enum { TEXT, NUMBER, FLAG, TIME, MESSAGE, TEXT_MAP } type;
+	enum { TEXT, NUMBER, FLAG, TIME, MESSAGE, TEXT_MAP, BYTES_MAP } type;
 	bool repeated;
 	const struct stored_shape *fields; /* of a MESSAGE; they end with number 0 */
 };
@@ -49,7 +50,8 @@ static const struct stored_shape object_meta[] = {
 
 /* The last one is for all other kinds. */
 static const struct stored_shape kinds[] = {
-	KIND("ConfigMap", ONE(2, "data", TEXT_MAP)),
+	KIND("ConfigMap", ONE(2, "data", TEXT_MAP), ONE(3, "binaryData", BYTES_MAP),
+	     ONE(4, "immutable", FLAG)),
 	KIND("CronJob", PART(2, "spec", ONE(1, "schedule", TEXT), ONE(4, "suspend", FLAG)),
 	     PART(3, "status", ONE(4, "lastScheduleTime", TIME))),
 	KIND("Endpoints", PARTS(2, "subsets", PARTS(1, "addresses", ONE(1, "ip", TEXT)))),
@@ -63,6 +65,7 @@ static const struct stored_shape kinds[] = {
 		  PART(4, "claimRef", ONE(2, "namespace", TEXT), ONE(3, "name", TEXT),
 		       ONE(4, "uid", TEXT)))),
 	KIND("PersistentVolumeClaim", PART(2, "spec", ONE(3, "volumeName", TEXT))),
+	KIND("Secret", ONE(2, "data", BYTES_MAP), ONE(3, "type", TEXT), ONE(5, "immutable", FLAG)),
 	KIND("Service", PART(2, "spec", PARTS(1, "ports", ONE(5, "nodePort", NUMBER)),
 			     ONE(2, "selector", TEXT_MAP), ONE(4, "type", TEXT),
 			     ONE(12, "healthCheckNodePort", NUMBER), MANY(18, "clusterIPs", TEXT))),
@@ -211,16 +214,27 @@ static struct tree *container(struct arena *arena, struct tree *map,
 	return map->last;
 }
 
+/* An entry of a map is {1 key, 2 value}.  In JSON, bytes are written as base64. */
+static void add_entry(struct arena *arena, struct tree *map, struct stored_field entry)
+{
+	const struct bolt_slice value = bytes_in(entry.bytes, 2);
+	const bool binary = entry.shape->type == BYTES_MAP;
+	scoped(buf) struct buf base64 = BUF_SECRET(2 * value.len + 4);
+
+	if (binary)
+		base64_encode(value.data, value.len, true, &base64);
+	tree_set_string(arena, map, bolt_strdup(arena, bytes_in(entry.bytes, 1)),
+			binary ? buf_str(&base64) : bolt_strdup(arena, value));
+}
+
 static struct tree *read_message(struct arena *arena, struct stored_field message)
 {
 	struct tree *map = tree_map(arena);
 
 	for (struct stored_field f; next_protobuf(&message, &f);) {
 		const struct stored_shape *shape = f.shape;
-		if (shape->type == TEXT_MAP) {
-			tree_set_string(arena, container(arena, map, shape),
-					bolt_strdup(arena, bytes_in(f.bytes, 1)),
-					bolt_strdup(arena, bytes_in(f.bytes, 2)));
+		if (shape->type == TEXT_MAP || shape->type == BYTES_MAP) {
+			add_entry(arena, container(arena, map, shape), f);
 		} else if (shape->type == FLAG) {
 			tree_set_bool(arena, map, shape->name, true);
 		} else if (shape->type == NUMBER) {
@@ -302,6 +316,23 @@ const struct tree *stored_config_yaml(struct arena *arena, const struct tree *ob
 	struct err ignored = ERR_INIT;
 
 	return text ? yaml_parse(arena, text, strlen(text), KUBE_STORED_MAX, &ignored) : NULL;
+}
+
+/* A message that comes twice is merged, and of two texts the second counts. */
+void stored_object_as_update(struct bolt_slice value, const struct tree *now, struct buf *out)
+{
+	scoped(buf) struct buf object = BUF_SECRET(out->max), meta = BUF_INIT(1024);
+	const struct bolt_slice type = envelope_part(value, 1), old = envelope_part(value, 2);
+	const char *uid = stored_object_uid(now),
+		   *version = stored_object_meta(now, "resourceVersion");
+
+	proto_add_bytes(&meta, 5, uid ? uid : "", uid ? strlen(uid) : 0);
+	proto_add_bytes(&meta, 6, version ? version : "", version ? strlen(version) : 0);
+	buf_add(&object, old.data, old.len);
+	proto_add_bytes(&object, 1, meta.data, meta.len);
+	buf_add(out, "k8s", 4);
+	proto_add_bytes(out, 1, type.data, type.len);
+	proto_add_bytes(out, 2, object.data, object.len);
 }
 
 /* --- encryption at rest: k8s.io/apiserver, pkg/server/options/encryptionconfig */

@@ -41,6 +41,9 @@ const char *stored_config(const struct tree *object, const char *key);
 const struct tree *stored_config_yaml(struct arena *arena, const struct tree *object,
 				      const char *key);
 
+/* Appends a stored protocol buffer with the uid and resourceVersion of `now`, as the body of a PUT. */
+void stored_object_as_update(struct bolt_slice value, const struct tree *now, struct buf *out);
+
 /* --- field by field, without allocating: for those who look at every entry of a WAL */
 
 /* An object or one of its fields.  The slices point into the value; all 0 is "none". */

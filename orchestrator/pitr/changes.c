@@ -16,6 +16,7 @@ struct changes {
 	/* All of struct change *.  The first three give the deletion that takes others along. */
 	struct key_table by_uid, by_namespace, by_resource;
 	struct key_table terminating; /* by key: the object's own line */
+	struct key_table values; /* struct buf by wal_value_hash(), until a change replaces it */
 };
 
 struct changes *changes_new(const char *prefix, const struct change_filter *filter)
@@ -29,6 +30,7 @@ struct changes *changes_new(const char *prefix, const struct change_filter *filt
 	c->lines = mem_zalloc(c->filter.max * sizeof(void *));
 	c->by_uid.value_size = sizeof(uint64_t);
 	c->by_namespace = c->by_resource = c->terminating = c->by_uid;
+	c->values.value_size = sizeof(struct buf);
 	return c;
 }
 
@@ -46,11 +48,16 @@ void changes_free(struct changes *c)
 		return;
 	while (c->count)
 		drop_oldest(c);
+	struct bolt_slice hash;
+	for (size_t i = 0; i < c->values.size; i++)
+		if (key_table_at(&c->values, i, &hash))
+			buf_release(key_table_at(&c->values, i, &hash));
+	key_table_release(&c->values);
 	key_table_release(&c->by_uid);
 	key_table_release(&c->by_namespace);
 	key_table_release(&c->by_resource);
 	key_table_release(&c->terminating);
-	arena_free(c->arena);
+	arena_wipe(c->arena);
 	free(c->lines);
 	free(c);
 }
@@ -201,6 +208,50 @@ static void end_deletion(struct changes *c, struct bolt_slice key, const struct 
 	remember_holder(c, name, NULL);
 }
 
+static void keep_value(struct changes *c, struct bolt_slice value)
+{
+	const uint64_t hash = wal_value_hash(value);
+	struct buf *kept = key_table_add(&c->values, key_of(hash));
+
+	buf_release(kept);
+	*kept = (struct buf)BUF_SECRET(value.len);
+	buf_add(kept, value.len ? (const char *)value.data : "", value.len);
+}
+
+static int add_base_key(void *arg, const struct etcd_kv *kv, struct err *err)
+{
+	struct changes *c = arg;
+	struct object_name name;
+	struct bolt_slice value;
+
+	(void)err;
+	object_name_of(c->prefix, kv->key, &name);
+	if (is_selected(&c->filter, &name) && etcd_kv_value(kv, &value))
+		keep_value(c, value);
+	return 0;
+}
+
+int changes_add_base(struct changes *c, const struct etcd_db *base, struct err *err)
+{
+	return c->filter.values ? etcd_keys_each(base->keys, add_base_key, c, err) : 0;
+}
+
+/* Gives both values to the line (NULL: the change gets none), and remembers the new one. */
+static void note_values(struct changes *c, const struct wal_change *change, struct change *line)
+{
+	struct buf *old = key_table_add(&c->values, key_of(change->old_hash));
+
+	if (line) {
+		line->old_value = (struct bolt_slice){
+			(uint8_t *)arena_strndup(c->arena, buf_str(old), old->len), old->len
+		};
+		line->value = (struct bolt_slice){ (uint8_t *)bolt_strdup(c->arena, change->value),
+						   change->value.len };
+	}
+	buf_release(old);
+	keep_value(c, change->value);
+}
+
 void changes_add(struct changes *c, const struct wal_change *change, uint64_t time_ms)
 {
 	const struct change_filter *f = &c->filter;
@@ -228,8 +279,15 @@ void changes_add(struct changes *c, const struct wal_change *change, uint64_t ti
 		remember(&c->by_uid, key_of(change->after.uid), NULL); /* it was brought back */
 	const bool minor = deleting || (change->before.intent && !change->before.deleting &&
 					change->before.intent == change->after.intent);
-	if (!f->deleted && (f->all || !minor) && is_in_span(f, time_ms) && is_selected(f, &name))
-		keep_line(c, line_new(c, change, change->effect, &name, time_ms));
+	if (!is_selected(f, &name))
+		return;
+	struct change *line = !f->deleted && (f->all || !minor) && is_in_span(f, time_ms)
+				      ? line_new(c, change, change->effect, &name, time_ms)
+				      : NULL;
+	if (f->values)
+		note_values(c, change, line);
+	if (line)
+		keep_line(c, line);
 }
 
 size_t changes_count(const struct changes *c)

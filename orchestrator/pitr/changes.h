@@ -15,6 +15,8 @@ struct change {
 	const char *key;   /* in etcd */
 	/* As kubectl names them: "widgets.example.com".  "" for what it does not have. */
 	const char *resource, *namespace_, *name;
+	struct bolt_slice value,
+		old_value; /* with filter.values; empty: there is none, or not known */
 	/* Of a deletion: */
 	uint64_t dependents;       /* objects that went with it */
 	uint64_t written;          /* revision of its last change before; 0: not known */
@@ -32,6 +34,7 @@ struct change_filter {
 	bool deleted;    /* only deletions */
 	bool dependents; /* every dependent gets a line of its own */
 	bool all;        /* also what changes by itself, and changes of an object's status alone */
+	bool values;     /* keep the values, which may be Secrets; only with `name` */
 	size_t max;      /* lines that are kept, the newest; 0: CHANGES_MAX */
 };
 
@@ -43,6 +46,9 @@ struct changes;
 struct changes *changes_new(const char *prefix, const struct change_filter *filter);
 void changes_free(struct changes *changes); /* NULL is allowed */
 void changes_scoped(struct changes **changes);
+
+/* For filter.values: notes those of a base snapshot, which the first changes replace.  -1: CORRUPT. */
+int changes_add_base(struct changes *changes, const struct etcd_db *base, struct err *err);
 
 /* Takes the next changed key. */
 void changes_add(struct changes *changes, const struct wal_change *change, uint64_t time_ms);

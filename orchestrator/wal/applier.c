@@ -46,7 +46,7 @@ struct wal_applier {
 	void *arg;
 };
 
-static uint64_t value_hash(struct bolt_slice value)
+uint64_t wal_value_hash(struct bolt_slice value)
 {
 	return (uint64_t)value.len << 32 | crc32c(0, value.data, value.len);
 }
@@ -101,10 +101,11 @@ static void put(struct wal_applier *a, const struct wal_write *write)
 {
 	struct key *key = key_table_add(&a->keys, write->key);
 	const struct object_marks before = key->marks;
+	const uint64_t old_hash = key->is[VALUE];
 	const bool created = !key->is[VERSION]++;
 
 	if (!write->ignore_value) {
-		key->is[VALUE] = value_hash(write->value);
+		key->is[VALUE] = wal_value_hash(write->value);
 		key->marks = object_marks_of(write->value);
 	}
 	if (!write->ignore_lease)
@@ -114,7 +115,8 @@ static void put(struct wal_applier *a, const struct wal_write *write)
 				     .written = key->is[MOD],
 				     .before = before,
 				     .after = key->marks,
-				     .value = write->value });
+				     .value = write->value,
+				     .old_hash = old_hash });
 	key->is[MOD] = a->revision;
 	if (created)
 		key->is[CREATE] = a->revision;
@@ -230,7 +232,7 @@ static bool holds(struct wal_applier *a, struct bolt_slice compare)
 	if (target >= TARGETS)
 		return result == EQUAL;
 	const uint64_t number =
-		target == VALUE ? value_hash(f.bytes[4 + VALUE]) : f.number[4 + target];
+		target == VALUE ? wal_value_hash(f.bytes[4 + VALUE]) : f.number[4 + target];
 	if (a->estimating)
 		return result != EQUAL || target > MOD ||
 		       guess_equal(a, f.bytes[3], target, number);
@@ -367,7 +369,7 @@ static int load_key(void *arg, const struct etcd_kv *kv, struct err *err)
 	key->is[VERSION] = f.number[4] ? f.number[4] : 1;
 	key->is[CREATE] = f.number[2];
 	key->is[MOD] = f.number[3];
-	key->is[VALUE] = value_hash(f.bytes[5]);
+	key->is[VALUE] = wal_value_hash(f.bytes[5]);
 	key->marks = object_marks_of(f.bytes[5]);
 	attach(a, key, f.number[6]);
 	return 0;

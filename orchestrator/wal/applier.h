@@ -25,7 +25,10 @@ struct wal_change {
 	bool estimated;    /* the applier has no base */
 	struct object_marks before, after; /* all 0 where there is no object, or it is not known */
 	struct bolt_slice value;           /* that was put; empty for a deletion */
+	uint64_t old_hash; /* wal_value_hash() of the value before a put; 0: not known */
 };
+
+uint64_t wal_value_hash(struct bolt_slice value);
 
 typedef void wal_change_fn(void *arg, const struct wal_change *change);
 

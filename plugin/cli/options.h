@@ -60,7 +60,7 @@ struct options {
 
 	struct {
 		const char *since, *until, *snapshot;
-		bool deleted, all;
+		bool deleted, all, diff;
 	} history;
 
 	/* schedule */

@@ -37,10 +37,11 @@ static int follow_base(struct reading *r, struct err *err)
 	r->out->suffix = sources_revision_suffix(&r->sources, base, r->out->arena);
 	r->base_index = info.consistent_index;
 	r->clock.prefix = arena_strdup(r->out->arena, db.prefix);
+	r->out->changes = changes_new(db.prefix, r->filter);
 	r->out->base = arena_strdup(r->out->arena, base->shown);
 	if (!base->metadata.taken_at || base->metadata.taken_at * 1000 > r->filter->since_ms)
 		wal_joined_seek(r->sources.wal, 0);
-	return 0;
+	return changes_add_base(r->out->changes, &db, err);
 }
 
 static int start_from(struct reading *r, const char *name, struct err *err)
@@ -148,7 +149,8 @@ int history_read(const struct discovery *d, const struct snapshot_settings *sett
 	if (name ? start_from(r, name, err) : settings->store->from && start_from_store(r, err))
 		return -1;
 
-	out->changes = changes_new(r->clock.prefix, filter);
+	if (!out->changes)
+		out->changes = changes_new(r->clock.prefix, filter);
 	while (!(got = read_stretch(r, err))) {
 		out->end = *wal_joined_end(r->sources.wal);
 		if (!out->end.resumes)

@@ -5,6 +5,10 @@
 #include "plugin/cli/options.h"
 #include "plugin/cli/progress.h"
 #include "plugin/history/history.h"
+#include "plugin/history/history_diff.h"
+#include "plugin/undelete/undelete.h"
+
+enum { DIFFS_MAX = 100 }; /* each may cost requests to an API server */
 
 static int read_time(const char *flag, const char *text, uint64_t *ms, struct err *err)
 {
@@ -32,7 +36,11 @@ static int read_filter(const struct options *opts, struct arena *arena, struct c
 		.namespace_ = opts->namespace_,
 		.deleted = opts->history.deleted,
 		.all = opts->history.all,
+		.values = opts->history.diff,
+		.max = opts->history.diff ? DIFFS_MAX : 0,
 	};
+	if (opts->history.diff && !slash)
+		return err_set(err, ERR_USAGE, "--diff needs RESOURCE/NAME, as in secret/db");
 	if (slash && (slash == what || !slash[1]))
 		return err_set(err, ERR_USAGE, "\"%.100s\" is not RESOURCE or RESOURCE/NAME", what);
 	if (read_time("--since", opts->history.since, &out->since_ms, err) ||
@@ -119,7 +127,41 @@ static const struct change *likely_accident(const struct changes *changes)
 	return first->with ? first->with : first;
 }
 
-static void print_advice(const struct history *h)
+/* A name may come from a store, and the command will be pasted. */
+static bool is_plain_word(const char *word)
+{
+	return word[0] != '-' &&
+	       !word[strspn(word,
+			    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.:-_")];
+}
+
+/* The smaller remedy comes first.  Without --at, both commands find the exact revision themselves. */
+static void print_commands(const struct options *opts, const struct history *h,
+			   const struct change *c)
+{
+	struct arena *arena = h->arena;
+	const char *from =
+		opts->store.from ? arena_printf(arena, " --from %s", opts->store.from) : "";
+	const char *at = c->estimated ? ""
+				      : arena_printf(arena, " --at %llu",
+						     (unsigned long long)c->revision - 1);
+	const bool deleted = c->effect == WAL_DELETED;
+
+	if (c->effect != WAL_CREATED && *c->resource && is_plain_word(c->resource) &&
+	    is_plain_word(c->name) && is_plain_word(c->namespace_))
+		print_notice("To undo only \"%s\": kubectl etcd-backup %s %s/%s%s%s%s%s",
+			     change_text(arena, c), deleted ? "undelete" : "revert", c->resource,
+			     c->name, *c->namespace_ ? " -n " : "", c->namespace_,
+			     deleted ? "" : at, from);
+	if (!c->estimated)
+		print_notice("To take the whole cluster back to just before \"%s\": kubectl "
+			     "etcd-backup restore%s%s%s%s%s",
+			     change_text(arena, c), opts->history.snapshot ? " " : "",
+			     opts->history.snapshot ? opts->history.snapshot : "", at, h->suffix,
+			     from);
+}
+
+static void print_advice(const struct options *opts, const struct history *h)
 {
 	const struct change *accident = likely_accident(h->changes);
 	char from[21], to[21];
@@ -139,17 +181,29 @@ static void print_advice(const struct history *h)
 	if (accident->estimated)
 		print_notice("Revisions are estimated (~) where no snapshot comes before them.%s",
 			     h->base ? "" : "  Name one with --from or --snapshot.");
-	else
-		print_notice("For the recovery point before a change, take its revision less one.  "
-			     "Before "
-			     "\"%s\": "
-			     "--at %llu%s",
-			     change_text(h->arena, accident),
-			     (unsigned long long)accident->revision - 1, h->suffix);
+	print_commands(opts, h, accident);
 }
 
-static int print_history(const struct history *h, const struct print_settings *print,
-			 struct err *err)
+static void print_with_differences(const struct tree *items)
+{
+	for (const struct tree *at = items->first; at; at = at->next) {
+		const char *time = tree_string(at, "time"), *revision = tree_string(at, "revision");
+		const char *namespace_ = tree_string(at, "namespace"),
+			   *manager = tree_string(at, "manager");
+		print_line("%s%srevision %s  %s/%s%s%s %s%s%s", time ? time : "", time ? "  " : "",
+			   revision ? revision : "unknown", tree_string(at, "resource"),
+			   tree_string(at, "name"), *namespace_ ? " in " : "", namespace_,
+			   tree_string(at, "change"), manager ? " by " : "",
+			   manager ? manager : "");
+		differences_print(tree_get(at, "differences"), print_line);
+		if (tree_string(at, "limit"))
+			print_line("  (not all is shown: %s)", tree_string(at, "limit"));
+	}
+}
+
+/* `diff` NULL: without --diff. */
+static int print_history(const struct options *opts, const struct history *h,
+			 const struct history_diff *diff, struct err *err)
 {
 	static const struct column columns[] = { { "TIME", .key = "time" },
 						 { "REVISION", .key = "revision" },
@@ -158,18 +212,25 @@ static int print_history(const struct history *h, const struct print_settings *p
 						 { "NAMESPACE", .key = "namespace", .keep = true },
 						 { "NAME", .key = "name", .keep = true },
 						 { 0 } };
+	const struct print_settings *print = &opts->print;
 	const bool for_table = !output_is_document(print->output);
 	struct tree *top = tree_map(h->arena), *items = tree_list(h->arena);
 
-	for (size_t i = 0; i < changes_count(h->changes); i++)
+	for (size_t i = 0; i < changes_count(h->changes); i++) {
 		tree_add(items, change_tree(h, changes_at(h->changes, i), for_table));
+		if (diff)
+			history_diff_describe(diff, changes_at(h->changes, i), items->last);
+	}
 	print_warnings(h);
 	if (for_table) {
-		print_list(items, columns, print);
+		if (diff)
+			print_with_differences(items);
+		else
+			print_list(items, columns, print);
 		if (print_flush(err))
 			return -1;
 		if (!print->quiet)
-			print_advice(h);
+			print_advice(opts, h);
 		return 0;
 	}
 	tree_set_kind(h->arena, top, "History");
@@ -182,6 +243,22 @@ static int print_history(const struct history *h, const struct print_settings *p
 	return print_tree(top, print->output, err);
 }
 
+/* For --diff.  Without a cluster that serves, less is shown.  -1: only if the command must end. */
+static int connect_for_diff(const struct undelete_settings *settings, const char *name,
+			    struct undelete *u, struct history_diff *diff, struct err *err)
+{
+	if (undelete_connect(settings, u, err) ||
+	    history_diff_read_versions(diff, u->etcd, name, err)) {
+		if (err_is_final(err))
+			return -1;
+		print_warning("no API server decodes the objects: %s", err->text);
+		return 0;
+	}
+	diff->api = u->api;
+	diff->resources = &u->resources;
+	return 0;
+}
+
 static int cmd_history(const struct options *opts, struct err *err)
 {
 	const struct progress progress = { .quiet = opts->print.quiet };
@@ -190,22 +267,29 @@ static int cmd_history(const struct options *opts, struct err *err)
 						 .use_earlier_nodes = true };
 	scoped(history) struct history h = { 0 };
 	struct discover_settings where = opts->discover;
+	const struct undelete_settings login = { .discover = &opts->discover,
+						 .exclude = &opts->exclude };
+	scoped(undelete) struct undelete u = { .arena = NULL };
+	scoped(history_diff) struct history_diff diff = { .arena = arena_new() };
 	struct change_filter filter;
 
-	if (read_filter(opts, arena, &filter, err))
+	if (read_filter(opts, arena, &filter, err) ||
+	    (filter.values && connect_for_diff(&login, filter.name, &u, &diff, err)))
 		return -1;
 	where.file = opts->history.snapshot;
-	const bool has_nodes = !discover(&where, NULL, &d, err);
+	const bool has_nodes = diff.api || !discover(&where, NULL, &d, err);
 	if (!has_nodes && (!opts->store.from || err->code == ERR_USAGE || err_is_final(err)))
 		return -1;
 	if (!has_nodes)
 		print_warning("only the store is read: %s", err->text);
 	*err = ERR_INIT;
 	progress_line(&progress, "reading the WAL");
-	if (history_read(has_nodes ? &d : NULL, &opts->snapshot, opts->history.snapshot, &filter,
-			 &h, err))
+	if (history_read(diff.api    ? &u.found
+			 : has_nodes ? &d
+				     : NULL,
+			 &opts->snapshot, opts->history.snapshot, &filter, &h, err))
 		return -1;
-	return print_history(&h, &opts->print, err);
+	return print_history(opts, &h, filter.values ? &diff : NULL, err);
 }
 
 static const struct flag history_flags[] = {
@@ -215,6 +299,8 @@ static const struct flag history_flags[] = {
 	{ GROUP_ACTION, "namespace", 'n', FLAG_TEXT, OPTION(namespace_), "NAMESPACE",
 	  "Only this namespace (default: all)" },
 	{ GROUP_ACTION, "deleted", 0, FLAG_BOOL, OPTION(history.deleted), NULL, "Only deletions" },
+	{ GROUP_ACTION, "diff", 0, FLAG_BOOL, OPTION(history.diff), NULL,
+	  "For RESOURCE/NAME: what each change did, and which field manager made it" },
 	{ GROUP_ACTION, "all", 0, FLAG_BOOL, OPTION(history.all), NULL,
 	  "Also Leases, events, and changes of a status alone" },
 	{ GROUP_ACTION, "snapshot", 0, FLAG_TEXT, OPTION(history.snapshot), "SNAPSHOT",
@@ -233,15 +319,18 @@ const struct command history_command = {
 	.usage = "[RESOURCE[/NAME]]",
 	.args_max = 1,
 	.about = "List what was created, changed and deleted, and when",
-	.details =
-		"Reads etcd's WAL on the nodes, and in the store of --from.  Works\n"
-		"while etcd and the API are down.  A deletion is one line, with all that went\n"
-		"with it.  Prints the --at for the recovery point before it.  Never shows a value.",
+	.details = "Reads etcd's WAL on the nodes, and in the store of --from.  Works\n"
+		   "while etcd and the API are down.  A deletion is one line, with all that went\n"
+		   "with it.  Ends with the commands that undo it.  Only --diff shows values, and\n"
+		   "never those of a Secret.",
 	.examples = "  # What happened in the last two hours?\n"
 		    "  kubectl etcd-backup history --since 2h --from s3://backups/prod\n"
 		    "\n"
 		    "  # When was this deleted?\n"
-		    "  kubectl etcd-backup history deployment/web -n shop --deleted\n",
+		    "  kubectl etcd-backup history deployment/web -n shop --deleted\n"
+		    "\n"
+		    "  # Who has changed this, and how?\n"
+		    "  kubectl etcd-backup history secret/db -n shop --diff\n",
 	.flags = { history_flags, snapshot_flags, ssh_flags, cluster_flags, s3_flags },
 	.run = cmd_history,
 };

@@ -173,7 +173,7 @@ shim() {
 	assert_line --regexp '^error: .*out of reach'
 }
 
-# restore_by_hand TOKEN: begins a timeline from the data in $WORK/before, and saves a snapshot of it.
+# restore_by_hand TOKEN: begins a timeline from the data in $WORK/before, and saves a snapshot.
 restore_by_hand() {
 	local peer
 	peer=$(sed -n 's/^--initial-advertise-peer-urls=//p' "$NODE/etcd.flags")

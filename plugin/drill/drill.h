@@ -111,7 +111,7 @@ void drill_results_steps(const struct progress *progress, struct drill_report *r
 /* Sets the local machine's name, the program's version, and `way`: "local" or "nodes". */
 void drill_results_host(const struct plan *plan, const char *way, struct drill_report *report);
 
-/* Sets the member count, the nodes and the etcd version.  Warns of nodes without a memory limit. */
+/* Sets the member count, the nodes and the etcd version.  Warns of nodes without a cgroup. */
 void drill_results_nodes(const struct plan *plan, struct drill_report *report);
 
 /* Estimates a restore's API downtime from the drill's timings, in ms. */

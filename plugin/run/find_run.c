@@ -348,7 +348,6 @@ int find_run_context(const struct run_settings *settings, struct plan *plan,
 		     struct discovery *discovery, struct earlier_run *earlier,
 		     struct playbook *book, struct err *err)
 {
-	const struct run_state *record = earlier->record;
 	struct play_ctx *ctx = &plan->ctx;
 
 	if (check_record(discovery, earlier, err) ||
@@ -357,7 +356,7 @@ int find_run_context(const struct run_settings *settings, struct plan *plan,
 	plan->own = tree_get(earlier->journal.header, "own");
 	if (plan->type.reopen)
 		plan->type.reopen(plan, discovery, earlier);
-	record = earlier->record;
+	const struct run_state *record = earlier->record; /* the hook may have moved it */
 	discovery->cluster.name = arena_strdup(plan->arena, record->cluster);
 	memcpy(ctx->run, earlier->run, strlen(earlier->run) + 1);
 	memcpy(ctx->token, record->token, strlen(record->token) + 1);

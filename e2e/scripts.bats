@@ -263,6 +263,18 @@ sleeper() {
 	assert_output "$(printf %04096d 0)"
 }
 
+@test "wal_rest tells zeros from data, also without cmp" {
+	printf 'ab\0\0' >file
+	for _ in with without; do
+		run -0 on_node wal_rest file 2
+		assert_output 0
+		run -0 on_node wal_rest file 1
+		assert_output 1
+		run ! on_node wal_rest missing 0
+		ln -sf /bin/false bin/cmp
+	done
+}
+
 @test "put_file and drop_files leave the machine as it was, also when each runs twice" {
 	mkdir run machine machine/pki
 	put machine/flags own

@@ -1,6 +1,7 @@
 #include "wal/directory.h"
 
 #include "base/mem.h"
+#include "node/scripts.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -115,4 +116,30 @@ int wal_directory_read(const struct wal_directory *directory, struct wal_file fi
 			   argv("dd", from, "bs=256K", "iflag=skip_bytes,count_bytes", skip, count,
 				"status=none"),
 			   deadline_in(READ_MS), STALL_MS, &to.sink, err);
+}
+
+int wal_directory_has_data(const struct wal_directory *directory, struct wal_file file,
+			   uint64_t offset, struct err *err)
+{
+	scoped(buf) struct buf block = BUF_SECRET(16 * BLOCK);
+	char name[WAL_FILE_NAME];
+
+	if (directory->node) {
+		wal_file_name(file, name);
+		scoped(mem) char *path = mem_printf("%s/%s", directory->path, name);
+		scoped(mem) char *skip = mem_printf("%llu", (unsigned long long)offset);
+		if (node_run(directory->node, argv(SH(wal_rest), path, skip), deadline_in(READ_MS),
+			     &block, err))
+			return -1;
+		return strcmp(buf_str(&block), "0\n") != 0;
+	}
+	for (;; offset += block.len) {
+		block.len = 0;
+		if (wal_directory_read(directory, file, offset, block.max, &block, err))
+			return -1;
+		if (!block.len)
+			return 0;
+		if (block.data[0] || memcmp(block.data, block.data + 1, block.len - 1) != 0)
+			return 1;
+	}
 }

@@ -27,3 +27,10 @@ int wal_directory_list(struct wal_directory *directory, struct err *err);
 /* Adds `len` bytes from `offset` on, or fewer at the file's end.  -1: FILE or the node's error. */
 int wal_directory_read(const struct wal_directory *directory, struct wal_file file, uint64_t offset,
 		       size_t len, struct buf *out, struct err *err);
+
+/*
+ * Looks at all of the file from `offset` on, without fetching it from the node.  1: it has other
+ * bytes than zeros there.  0: it has not.  -1: FILE or the node's error.
+ */
+int wal_directory_has_data(const struct wal_directory *directory, struct wal_file file,
+			   uint64_t offset, struct err *err);

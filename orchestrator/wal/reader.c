@@ -49,6 +49,7 @@ struct reader {
 	uint32_t crc;
 	uint32_t crc_before; /* at the end of the file before; 0: not known */
 	uint8_t behind[OVERLAP];
+	uint64_t searched; /* 1 + the seq of the file that was found to end in zeros; 0: none */
 
 	struct buf chunk; /* of the file; empty: it must be fetched */
 	size_t used;      /* bytes of it that lie before `offset` */
@@ -258,12 +259,22 @@ static int damaged(struct reader *r, struct err *err)
 	return -1;
 }
 
-static bool data_follows(const struct reader *r, size_t frame_size)
+/*
+ * 1: there are other bytes than zeros after this frame, so it is not the end.  A disk may give zeros
+ * for a long stretch.  But a file has 64 MB, and is only appended to, so its rest is searched once.
+ */
+static int data_follows(struct reader *r, size_t frame_size, struct err *err)
 {
 	for (size_t i = r->used + frame_size; i < r->chunk.len; i++)
 		if (r->chunk.data[i])
-			return true;
-	return false;
+			return 1;
+	if (r->at_file_end || r->searched == r->file.seq + 1)
+		return 0;
+	const int found = wal_directory_has_data(&r->directory, r->file,
+						 r->offset - r->used + r->chunk.len, err);
+	if (!found)
+		r->searched = r->file.seq + 1;
+	return found;
 }
 
 /*
@@ -290,7 +301,10 @@ static int read_record(struct reader *r, struct err *err)
 		}
 		if (frame != WAL_SHORT || r->at_file_end) {
 			const bool clean = frame == WAL_END || r->used == r->chunk.len;
-			if (data_follows(r, record.size) || (r->closed && !clean)) {
+			const int follows = data_follows(r, record.size, err);
+			if (follows < 0)
+				return -1;
+			if (follows || (r->closed && !clean)) {
 				if (again) {
 					err_set(err, ERR_CORRUPT, "a record is damaged");
 					return damaged(r, err);

@@ -14,7 +14,7 @@
 struct wal_reader {
 	/*
 	 * Its next() fails with CORRUPT at a damaged record, and the call after that goes on in the next
-	 * file.  A half-written record at the end of the newest file is only the end.  It fails with
+	 * file.  Zeros or a half-written record are the end only if nothing follows them.  It fails with
 	 * UNSAFE when the directory holds another WAL by now (a restore, a new member): open a new reader.
 	 */
 	struct wal_source source;

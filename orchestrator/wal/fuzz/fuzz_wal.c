@@ -23,6 +23,8 @@ static int run(struct node *node, const char *const args[], const struct node_in
 	*status = 0;
 	if (!strcmp(args[0], "ls"))
 		return buf_adds(out, "0000000000000000-0000000000000000.wal\n");
+	if (!strcmp(args[0], "sh")) /* wal_rest */
+		return buf_adds(out, "0\n");
 	const size_t skip = strtoull(args[4] + strlen("skip="), NULL, 10);
 	const size_t count = strtoull(args[5] + strlen("count="), NULL, 10);
 	return buf_add(out, buf_str(file) + skip,

@@ -139,6 +139,33 @@ static void test_damage_is_no_end(void)
 	CHECK_STR(all_of(&wal), "1:1 ! 4:1");
 }
 
+/* They begin at a record or within one, and are longer than any chunk that is read at once. */
+static void test_zeros_are_no_end_if_records_follow(void)
+{
+	struct err err = ERR_INIT;
+	struct node node;
+
+	node_local_init(&node, "cp-1");
+	for (int i = 0; i < 4; i++) {
+		struct made_wal wal = made_new(1, CLUSTER);
+		struct node *where = i % 2 ? &node : NULL;
+		made_committed(&wal, 1, 1, 1);
+		if (i / 2) {
+			made_entries(&wal, 1, 2, 2);
+			CHECK_INT(truncate(wal.path, (off_t)wal.size - 12), 0);
+		}
+		wal.size += 6 * 1024 * 1024;
+		CHECK_INT(truncate(wal.path, (off_t)wal.size), 0);
+		scoped(wal_reader) struct wal_reader *ends =
+			wal_reader_open(where, wal.directory, &err);
+		CHECK_STR(rest(ends), "1:1");
+		made_committed(&wal, 1, 9, 9);
+		scoped(wal_reader) struct wal_reader *goes_on =
+			wal_reader_open(where, wal.directory, &err);
+		CHECK_STR(rest(goes_on), "1:1 !");
+	}
+}
+
 /* The checksum covers neither the frames nor the records' types. */
 static void test_no_bit_makes_a_wrong_entry(void)
 {
@@ -224,6 +251,7 @@ static void test_seek_with_large_entries_on_a_node(void)
 TESTS(TEST(test_only_what_is_committed), TEST(test_an_entry_replaces_all_after_it),
       TEST(test_deposed_leader), TEST(test_its_own_snapshot_drops_nothing),
       TEST(test_lost_file_or_end_of_file), TEST(test_torn_end_is_read_again),
-      TEST(test_damage_is_no_end), TEST(test_no_bit_makes_a_wrong_entry),
-      TEST(test_a_committed_entry_never_changes), TEST(test_purged_while_paused),
-      TEST(test_replaced_while_followed), TEST(test_seek_with_large_entries_on_a_node))
+      TEST(test_damage_is_no_end), TEST(test_zeros_are_no_end_if_records_follow),
+      TEST(test_no_bit_makes_a_wrong_entry), TEST(test_a_committed_entry_never_changes),
+      TEST(test_purged_while_paused), TEST(test_replaced_while_followed),
+      TEST(test_seek_with_large_entries_on_a_node))

@@ -8,6 +8,7 @@
 #   make test-unit only tests that need neither a cluster nor a server
 #   make test-all everything, plus tests that take hours: every fault on the real cluster (kill -9, reboots, cut networks), nodes that rejoin with kubeadm,
 #                 the README's examples, faults on every node of the matrices
+#   make robustness SEEDS=N  point-in-time recovery under random faults, with the seeds 1 to N (300); SEED=N: only that one
 #   make fuzz     every fuzzer for FUZZ_SECONDS (60), as many at a time as there are processors; crashing inputs are kept in build/fuzz
 #   make coverage line coverage of the code that changes nodes, from the unit tests and fault matrices
 #   make release  a self-contained binary for each of PLATFORMS, in build/release; krew/release lists the files
@@ -64,7 +65,7 @@ SAN_asan := -g1 -fsanitize=address,undefined -fno-sanitize-recover=undefined -fn
 SAN_tsan := -g1 -fsanitize=thread -fno-omit-frame-pointer -O1
 
 .PHONY: all install uninstall image packages coverage deps deps-test check check-format check-layers check-c check-cppcheck check-shell \
-        check-workflows publish test test-unit test-all test-release test-archive fuzz release demo recording drill bench clean format
+        check-workflows publish test test-unit test-all test-release test-archive robustness fuzz release demo recording drill bench clean format
 .DELETE_ON_ERROR:
 .SECONDARY:
 .SUFFIXES:
@@ -285,6 +286,11 @@ test-release: deps-test release
 # builds nothing, so that it runs on a Mac
 test-archive:
 	@e2e/archive $(BUILD)/release $(VERSION)
+
+SEEDS ?= 300
+robustness: deps-test all
+	@[ -d $(ETCD) ] || $(call build,$(ETCD))
+	@ETCD=$(ETCD) PLUGIN=$(abspath $(BUILD))/kubectl-etcd_backup e2e/robustness/run $(or $(SEED),1-$(SEEDS))
 
 test-unit:
 	@e2e/run-tests 'test_*'

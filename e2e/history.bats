@@ -44,6 +44,16 @@ agrees_with_etcd() {
 	refute_output --partial hidden
 }
 
+@test "a deletion after the last renewal is listed however late, at a local time with its zone" {
+	node_start
+	etcdctl put /registry/secrets/shop/tls a
+	load_etcd renew -600
+	etcdctl del /registry/secrets/shop/tls
+	TZ=EST5 run -0 on_node history --deleted --since 1m
+	assert_line --regexp '^20[-0-9]+T[0-9:]+-05:00 .* deleted +secrets'
+	assert_line --regexp "^warning: no Lease was renewed from .* until the WAL's end"
+}
+
 @test "without the key of the snapshot it still lists the changes" {
 	node_start
 	etcdctl put /registry/secrets/shop/tls a

@@ -32,6 +32,9 @@ assert_nothing_left() {
 	assert_equal "$(ls -A "$TMPDIR"; in_node find /etc/kubernetes -name '*replay*')" ''
 }
 
+# renew_lease [OFFSET]: in a later second, by a clock that is off by so many seconds.
+renew_lease() { sleep 1 && e2e/programs/etcd/load.py renew "${1:-0}"; }
+
 # shim PROGRAM SCRIPT: on the node, the script runs before that program.
 shim() {
 	printf '#!/bin/sh\n%s\nexec /usr/bin/%s "$@"\n' "$2" "$1" >"$NODE/bin/$1"
@@ -218,7 +221,6 @@ restore_by_hand() {
 
 @test "after a rollback a time is found in the timeline that goes on" {
 	local data=$NODE/etcd-data time
-	renew_lease() { sleep 2 && e2e/programs/etcd/load.py updates 1 1000000; }
 	etcd_stop
 	mv "$data" "$WORK/before"
 	restore_by_hand restored
@@ -228,14 +230,31 @@ restore_by_hand() {
 	etcd_start
 	write after
 	renew_lease
-	sleep 2
+	renew_lease
 	time=$(date -u +%FT%TZ)
-	etcdctl del /registry/leases/kube-system/kube-scheduler
+	renew_lease
 	renew_lease
 
 	run -0 recovered "$time" --etcd "$ETCD/etcd"
 	run -0 plugin inspect "$WORK/recovered.db" -o json
 	assert_output --partial c-after
+}
+
+@test "a time is not passed if the node's clock is behind; the plan has zone, day and age" {
+	local time
+	shim date 'set -- -d "4 seconds ago" "$@"'
+	renew_lease -4
+	renew_lease -4
+	sleep 4
+	time=$(TZ=EST5 date +%FT%T%:z)
+	sleep 1
+	etcdctl del "$KEY-saved"
+	for _ in 1 2 3 4 5; do renew_lease -4; done
+	TZ=EST5 run -0 on_node restore --at "$time" --from "$STORE" --etcd "$ETCD/etcd" --dry-run=server
+	assert_line --regexp 'first lost .*c-saved in ns deleted|^ +20.*c-saved in ns deleted'
+	refute_line --regexp 'last kept .*deleted'
+	assert_line --regexp '^warning: the clock of cp-1 is [0-9]+ s behind'
+	assert_line --regexp "target +$time \\([A-Za-z]+day, EST, [0-9ms]+ ago\\)"
 }
 
 @test "last takes the member's database if the WAL is lost, or the store" {

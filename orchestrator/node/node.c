@@ -326,6 +326,18 @@ int node_sha256(struct node *node, const char *path, uint64_t deadline, char out
 	return 0;
 }
 
+int node_read_clock(struct node *node, uint64_t deadline, uint64_t *now, struct err *err)
+{
+	scoped(buf) struct buf text = BUF_INIT(64);
+
+	if (node_run(node, argv("date", "+%s"), deadline, &text, err))
+		return -1;
+	buf_trim(&text);
+	return parse_uint(buf_str(&text), INT64_MAX / 4000, now)
+		       ? err_set(err, ERR_REMOTE, "date: unexpected output: %s", buf_str(&text))
+		       : 0;
+}
+
 int node_exists(struct node *node, const char *path, uint64_t deadline, bool *found,
 		struct err *err)
 {

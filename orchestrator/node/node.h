@@ -172,6 +172,9 @@ int node_read_texts(struct node *node, const struct node_text texts[], size_t co
 int node_sha256(struct node *node, const char *path, uint64_t deadline, char out[65],
 		struct err *err);
 
+/* The node's time of day, in seconds since 1970. */
+int node_read_clock(struct node *node, uint64_t deadline, uint64_t *now, struct err *err);
+
 /* *found: whether path exists.  A dangling link does not. */
 int node_exists(struct node *node, const char *path, uint64_t deadline, bool *found,
 		struct err *err);

@@ -12,7 +12,7 @@ struct changes {
 	struct change **lines; /* a ring of filter.max */
 	size_t first, count;
 	uint64_t dropped;
-	bool dated; /* a change with a time has come */
+	uint64_t time_ms; /* of the last change */
 	/* All of struct change *.  The first three give the deletion that takes others along. */
 	struct key_table by_uid, by_namespace, by_resource;
 	struct key_table terminating; /* by key: the object's own line */
@@ -81,9 +81,14 @@ static bool is_selected(const struct change_filter *f, const struct object_name 
 		bolt_is(is_namespace(name) ? name->name : name->space, f->namespace_));
 }
 
-static bool is_in_span(const struct change_filter *f, uint64_t time_ms)
+static bool is_until(const struct change_filter *f, uint64_t time_ms)
 {
-	return !time_ms || (time_ms >= f->since_ms && (!f->until_ms || time_ms <= f->until_ms));
+	return !f->until_ms || time_ms <= f->until_ms;
+}
+
+static bool is_since(const struct change_filter *f, const struct change *line)
+{
+	return line->time_ms >= f->since_ms || !line->latest_ms || line->latest_ms > f->since_ms;
 }
 
 static const char *copy_text(char **room, struct bolt_slice text)
@@ -167,7 +172,8 @@ static bool is_shown(const struct changes *c, const struct change *line)
 	struct object_name name;
 
 	object_name_of(c->prefix, bolt_text(line->key), &name);
-	return is_selected(&c->filter, &name) && is_in_span(&c->filter, line->time_ms);
+	return is_selected(&c->filter, &name) && is_since(&c->filter, line) &&
+	       is_until(&c->filter, line->time_ms);
 }
 
 static void begin_deletion(struct changes *c, const struct wal_change *change,
@@ -176,7 +182,7 @@ static void begin_deletion(struct changes *c, const struct wal_change *change,
 	const bool goes_on = change->effect != WAL_DELETED;
 	const struct object_marks marks = goes_on ? change->after : change->before;
 	struct change *cause = find_cause(c, name, marks.owner), *line = NULL;
-	const bool shown = is_selected(&c->filter, name) && is_in_span(&c->filter, time_ms) &&
+	const bool shown = is_selected(&c->filter, name) && is_until(&c->filter, time_ms) &&
 			   (c->filter.dependents || !cause || !is_shown(c, cause));
 
 	if (cause)
@@ -252,16 +258,31 @@ static void note_values(struct changes *c, const struct wal_change *change, stru
 	keep_value(c, change->value);
 }
 
+/* The clock has moved.  Only now is it known whether the last lines are from before --since. */
+static void close_lines(struct changes *c, uint64_t time_ms)
+{
+	for (size_t i = c->count; i--;) {
+		struct change *line = c->lines[(c->first + i) % c->filter.max];
+		if (line->latest_ms)
+			break;
+		line->latest_ms = time_ms > line->time_ms ? time_ms : line->time_ms;
+		if (is_since(&c->filter, line))
+			continue;
+		c->count--; /* these lines all have the same times */
+		if (line->effect != WAL_DELETED)
+			free(line);
+	}
+	c->time_ms = time_ms;
+}
+
 void changes_add(struct changes *c, const struct wal_change *change, uint64_t time_ms)
 {
 	const struct change_filter *f = &c->filter;
 	const bool deleting = change->effect == WAL_DELETED || change->after.deleting;
 	struct object_name name;
 
-	/* what came before the clock's first time is no later than that */
-	while (!c->dated && time_ms && time_ms < f->since_ms && c->count)
-		drop_oldest(c);
-	c->dated |= time_ms != 0;
+	if (time_ms != c->time_ms)
+		close_lines(c, time_ms);
 	object_name_of(c->prefix, change->key, &name);
 	if (!f->all && object_changes_by_itself(&name) &&
 	    !(f->resource && object_resource_is_called(f->resource, name.resource, name.group)))
@@ -281,7 +302,7 @@ void changes_add(struct changes *c, const struct wal_change *change, uint64_t ti
 					change->before.intent == change->after.intent);
 	if (!is_selected(f, &name))
 		return;
-	struct change *line = !f->deleted && (f->all || !minor) && is_in_span(f, time_ms)
+	struct change *line = !f->deleted && (f->all || !minor) && is_until(f, time_ms)
 				      ? line_new(c, change, change->effect, &name, time_ms)
 				      : NULL;
 	if (f->values)

@@ -9,7 +9,8 @@
 
 struct change {
 	enum wal_effect effect;
-	uint64_t time_ms;  /* since 1970, see lease_clock.h; 0: not known */
+	/* It happened between these two of the WAL's times (lease_clock.h); 0: that one is not known. */
+	uint64_t time_ms, latest_ms;
 	uint64_t revision; /* 0: not known.  "Just before this" is one less */
 	bool estimated;    /* the revision may be off by a few: no snapshot came before it */
 	const char *key;   /* in etcd */
@@ -27,7 +28,7 @@ struct change {
 
 /* All zeros: every change but those of Leases, events and the like, or of a status. */
 struct change_filter {
-	uint64_t since_ms, until_ms; /* 0: no limit */
+	uint64_t since_ms, until_ms; /* keeps what may have happened between them; 0: no limit */
 	/* A dependent gets a line of its own if it matches these three and its cause does not. */
 	const char *resource; /* plural, singular or short, as for kubectl; also selects Leases */
 	const char *namespace_, *name;
@@ -50,7 +51,7 @@ void changes_scoped(struct changes **changes);
 /* For filter.values: notes those of a base snapshot, which the first changes replace.  -1: CORRUPT. */
 int changes_add_base(struct changes *changes, const struct etcd_db *base, struct err *err);
 
-/* Takes the next changed key. */
+/* Takes the next changed key, with the clock's time. */
 void changes_add(struct changes *changes, const struct wal_change *change, uint64_t time_ms);
 
 /* The lines, oldest first; valid until the next changes_add().  `dropped`: older ones beyond max. */

@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "cluster/database_files.h"
+#include "cluster/node_clocks.h"
 #include "node/scripts.h"
 #include "steps/paths.h"
 
@@ -63,6 +64,7 @@ struct wal_joined *cluster_wal_open(const struct discovery *d)
 	struct err errs[FLEET_MAX];
 	bool only[FLEET_MAX] = { false };
 
+	*wal_joined_clocks(wal) = node_clocks_ask(d);
 	for (size_t i = 0; i < count; i++)
 		only[i] = d->found[i].read && d->cluster.members[i].data_dir;
 	if (count && d->fleet && fleet_each(d->fleet, open_wals, &g, only, errs, NULL, NULL))

@@ -14,12 +14,15 @@ const char *snapshot_origin(const struct snapshot *snapshot)
 
 const char *recovery_point_text(struct arena *arena, const struct recovery_point *found)
 {
-	char when[21] = "an unknown time";
+	const char *text = arena_printf(
+		arena, "revision %llu, at %s", (unsigned long long)found->revision,
+		found->time_ms ? recovery_time_text(arena, found->time_ms) : "an unknown time");
 
-	if (found->time_ms)
-		time_text(found->time_ms / 1000, when);
-	return arena_printf(arena, "revision %llu, at %s", (unsigned long long)found->revision,
-			    when);
+	if (!found->time_ms || found->target_ms < found->time_ms)
+		return text;
+	const uint64_t early_ms = found->target_ms - found->time_ms + found->clocks.doubt_ms;
+	return arena_printf(arena, "%s, up to %llu s before the target", text,
+			    (unsigned long long)(early_ms + found->skew_ms + 999) / 1000);
 }
 
 /* The archive's segments are signed as their snapshot is, also if a member's database is the base. */
@@ -181,7 +184,6 @@ static void describe(const struct pitr *p, struct base *base)
 	struct metadata *r = &out->metadata;
 
 	m->name = p->name;
-	m->by_time = p->target.kind == TARGET_TIME;
 	m->from = p->settings->snapshot->store->from;
 	m->at = m->from_member ? "last"
 			       : arena_printf(out->arena, "%llu%s",

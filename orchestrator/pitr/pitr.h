@@ -36,7 +36,6 @@ struct recovery {
 	const char *base;        /* as it is shown: a snapshot, or a member's database */
 	const char *base_sha256; /* that of the result differs from one replay to the next */
 	bool from_member;        /* the base is a member's database */
-	bool by_time;            /* --at was a time */
 	bool base_has_alarms;    /* else any alarm of the result comes from the WAL */
 	uint64_t entries;        /* of the WAL, after the base */
 	const char *verified;    /* how the result was checked, or that it was not */
@@ -106,5 +105,5 @@ bool pitr_has_later_changes(const struct pitr_settings *settings, const struct s
 /* What identifies a snapshot, with its revision: its SHA-256, or that of a recovery's base. */
 const char *snapshot_origin(const struct snapshot *snapshot);
 
-/* "revision 1234, at 2026-11-21T10:41:07Z", in the arena. */
+/* "revision 1234, at 2026-11-21T10:41:07Z, up to 3 s before the target", in the arena. */
 const char *recovery_point_text(struct arena *arena, const struct recovery_point *found);

@@ -2,49 +2,88 @@
 
 #include "wal/lease_clock.h"
 
+#include <stdlib.h>
 #include <time.h>
 
-enum {
-	LATENCY_MS = 1000, /* from a Lease's time to its commit, which other writes may overtake */
-	LOOK_AHEAD =
-		20000, /* entries after the recovery point, in which lost changes are looked for */
-};
+enum { LOOK_AHEAD = 20000 }; /* entries after the recovery point, to look for lost changes in */
 
-/* "14:02" or "14:02:10": today, or else yesterday. */
+const char *recovery_time_text(struct arena *arena, uint64_t ms)
+{
+	const time_t when = (time_t)(ms / 1000);
+	char text[32] = "";
+	struct tm tm = { 0 };
+
+	if (localtime_r(&when, &tm))
+		strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%S", &tm);
+	if (!tm.tm_gmtoff)
+		return arena_printf(arena, "%sZ", text);
+	return arena_printf(arena, "%s%c%02ld:%02ld", text, tm.tm_gmtoff < 0 ? '-' : '+',
+			    labs(tm.tm_gmtoff) / 3600, labs(tm.tm_gmtoff) / 60 % 60);
+}
+
+/* "Z" or "+02:00", as seconds east of UTC. */
+static bool parse_zone(const char *text, time_t *east)
+{
+	struct tm zone = { 0 };
+	const char *end = *text == '+' || *text == '-' ? strptime(text + 1, "%H:%M", &zone)
+			  : *text == 'Z'               ? text + 1
+						       : NULL;
+
+	*east = (time_t)(*text == '-' ? -60 : 60) * (zone.tm_hour * 60 + zone.tm_min);
+	return end && !*end;
+}
+
+/* "14:02" or "14:02:10" on the day of `now`; in local time, unless a zone follows. */
 static bool parse_time_of_day(const char *text, time_t now, time_t *out)
 {
 	struct tm day, typed = { 0 };
-	const char *end = strptime(text, strlen(text) > 5 ? "%H:%M:%S" : "%H:%M", &typed);
+	const char *zone = strptime(text, "%H:%M", &typed);
+	time_t east = 0;
 
-	if (!end || *end || !localtime_r(&now, &day))
+	if (zone && *zone == ':')
+		zone = strptime(zone + 1, "%S", &typed);
+	if (!zone || (*zone && !parse_zone(zone, &east)))
 		return false;
-	for (int back = 0; back < 2 && (!back || *out > now); back++) {
-		struct tm tm = day;
-		tm.tm_mday -= back;
-		tm.tm_hour = typed.tm_hour;
-		tm.tm_min = typed.tm_min;
-		tm.tm_sec = typed.tm_sec;
-		tm.tm_isdst = -1;
-		*out = mktime(&tm);
-	}
+	now += east;
+	if (!(*zone ? gmtime_r : localtime_r)(&now, &day))
+		return false;
+	day.tm_hour = typed.tm_hour;
+	day.tm_min = typed.tm_min;
+	day.tm_sec = typed.tm_sec;
+	day.tm_isdst = -1;
+	*out = *zone ? timegm(&day) - east : mktime(&day);
 	return true;
 }
 
 /* Fractions of a second are cut off. */
 static bool parse_rfc3339(const char *text, time_t *out)
 {
-	struct tm tm = { 0 }, zone = { 0 };
+	struct tm tm = { 0 };
 	const char *at = strptime(text, "%Y-%m-%dT%H:%M:%S", &tm);
+	time_t east;
 
-	if (!at)
-		return false;
-	if (*at == '.')
+	if (at && *at == '.')
 		at += 1 + strspn(at + 1, "0123456789");
-	const char *end = *at == '+' || *at == '-' ? strptime(at + 1, "%H:%M", &zone)
-			  : *at == 'Z'             ? at + 1
-						   : NULL;
-	*out = timegm(&tm) - (time_t)(*at == '-' ? -60 : 60) * (zone.tm_hour * 60 + zone.tm_min);
-	return end && !*end;
+	if (!at || !parse_zone(at, &east))
+		return false;
+	*out = timegm(&tm) - east;
+	return true;
+}
+
+/* A time of day that is still to come was more often copied from another zone than meant for yesterday. */
+static int refuse_future(const char *text, uint64_t now_ms, struct err *err)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	time_t yesterday;
+
+	err_set(err, ERR_USAGE, "%s is in the future: it is now %s", text,
+		recovery_time_text(arena, now_ms));
+	if (!parse_time_of_day(text, (time_t)(now_ms / 1000) - 24 * 3600, &yesterday))
+		return -1;
+	return err_hint(
+		err,
+		"a time of day is today's, and local unless it ends in Z; for yesterday write %s",
+		recovery_time_text(arena, (uint64_t)yesterday * 1000));
 }
 
 int recovery_target_parse(const char *text, uint64_t now_ms, struct recovery_target *out,
@@ -63,7 +102,7 @@ int recovery_target_parse(const char *text, uint64_t now_ms, struct recovery_tar
 		    parse_time_of_day(text, (time_t)(now_ms / 1000), &when)) &&
 		   when > 0) {
 		if ((uint64_t)when * 1000 > now_ms)
-			return err_set(err, ERR_USAGE, "%s is in the future", text);
+			return refuse_future(text, now_ms, err);
 		*out = (struct recovery_target){ TARGET_TIME, (uint64_t)when * 1000 };
 	} else {
 		err_set(err, ERR_USAGE, "\"%.100s\" is not a point in time", text);
@@ -93,30 +132,47 @@ static void add_change(void *arg, const struct wal_change *change)
 		       change->revision);
 }
 
-/* Only an entry with a time of its own is known to lie before a time. */
-static void consider(struct search *s, uint64_t index, uint64_t revision, bool has_time)
+/* Takes the point after the next entry.  `has_time`: that entry has set the clock. */
+static void consider(struct search *s, struct wal_point point, bool has_time)
 {
-	const uint64_t target = s->target.value, now = s->clock.now_ms;
 	struct recovery_point *found = s->found;
-	bool take = !s->passed_at;
+	const uint64_t index = point.index, now = point.time_ms;
+	bool is_passed = s->target.kind == TARGET_REVISION && point.revision == s->target.value;
 
-	if (take && s->target.kind == TARGET_TIME) {
-		take = has_time && now + (s->clock.count ? LATENCY_MS : 0) <= target;
-		/* the archive's time is that of a whole segment: a Lease may still tell better */
-		if (has_time && !take && (s->clock.count || index > found->index + LOOK_AHEAD))
-			s->passed_at = index;
+	if (s->target.kind == TARGET_TIME) {
+		lease_clock_mark(&s->clock, point);
+		point = s->clock.before_target;
+		/* the archiver may have seen an entry long after it was written: a Lease tells better */
+		is_passed = now > s->target.value &&
+			    (s->clock.count || index > found->index + LOOK_AHEAD);
 	}
-	if (take) {
-		found->index = index;
-		found->revision = revision;
-		found->bytes = s->bytes;
-		found->time_ms = now ? now : found->time_ms;
+	if (!s->passed_at && point.index > found->index) {
+		found->index = point.index;
+		found->revision = point.revision;
+		found->bytes = point.bytes;
+		found->time_ms = point.time_ms ? point.time_ms : found->time_ms;
 		found->next_ms = 0;
 	} else if (has_time && !found->next_ms) {
 		found->next_ms = now;
 	}
-	if (take && s->target.kind == TARGET_REVISION && revision == target)
+	if (!s->passed_at && is_passed)
 		s->passed_at = index;
+}
+
+/* The base's own time may be by a clock that is behind, too, so a time needs a proof from the WAL. */
+static int check_time(const struct search *s, uint64_t base_ms, struct err *err)
+{
+	if (!s->clock.now_ms) {
+		err_set(err, ERR_USAGE,
+			"the WAL does not tell the time: it has no Leases that can be "
+			"read, and is not from an archive");
+		return err_hint(err, "name a revision instead: kubectl etcd-backup history");
+	}
+	if (s->clock.before_target.index ||
+	    (base_ms && base_ms + s->clock.behind_ms <= s->target.value))
+		return 0;
+	err_set(err, ERR_USAGE, "that point in time may be before the snapshot");
+	return err_hint(err, "name an older snapshot: kubectl etcd-backup list shows them");
 }
 
 static struct change copy_change(struct arena *arena, const struct change *change)
@@ -158,8 +214,16 @@ int recovery_point_find(struct wal_joined *wal, struct etcd_db *base,
 		changes_new(base->prefix, &(struct change_filter){ 0 });
 	struct recovery_point found = { .index = info->consistent_index,
 					.revision = info->revision,
-					.time_ms = base_ms };
-	struct search s = { target, { .prefix = base->prefix }, changes, .found = &found };
+					.time_ms = base_ms,
+					.target_ms = target.kind == TARGET_TIME ? target.value : 0,
+					.clocks = *wal_joined_clocks(wal) };
+	struct search s = { target,
+			    { .prefix = base->prefix,
+			      .behind_ms = found.clocks.behind_ms,
+			      .start_ms = base_ms,
+			      .target_ms = found.target_ms },
+			    changes,
+			    .found = &found };
 	struct wal_entry entry = { .index = found.index };
 	int got = 1;
 
@@ -170,30 +234,24 @@ int recovery_point_find(struct wal_joined *wal, struct etcd_db *base,
 	wal_joined_seek(wal, found.index + 1);
 	while ((!s.passed_at || entry.index < s.passed_at + LOOK_AHEAD) &&
 	       (got = wal_joined_next(wal, &entry, err)) == 1) {
-		/* a time from before the base is that of a clock that is behind */
-		const bool has_time = lease_clock_read(&s.clock, &entry) &&
-				      s.clock.now_ms + LEASE_CLOCK_SKEW_MS >= base_ms;
+		const bool has_time = lease_clock_read(&s.clock, &entry);
 		wal_applier_apply(applier, &entry, add_change, &s);
 		s.bytes += entry.len;
-		consider(&s, entry.index, wal_applier_revision(applier), has_time);
+		consider(&s,
+			 (struct wal_point){ entry.index, wal_applier_revision(applier), s.bytes,
+					     s.clock.now_ms },
+			 has_time);
 	}
-	if (got < 0)
+	if (got < 0 || (target.kind == TARGET_TIME && check_time(&s, base_ms, err)))
 		return -1;
-	if (target.kind == TARGET_TIME && !s.clock.now_ms) {
-		err_set(err, ERR_USAGE,
-			"the WAL does not tell the time: it has no Leases that can be "
-			"read, and is not from an archive");
-		return err_hint(err, "name a revision instead: kubectl etcd-backup history");
-	}
-	if (target.kind == TARGET_TIME && !base_ms && found.index == info->consistent_index)
-		return err_set(err, ERR_USAGE, "that point in time may be before the snapshot");
 
 	if (!got)
 		found.end = *wal_joined_end(wal);
 	found.at_end = !got && found.index == found.end.index;
-	found.falls_short = target.kind == TARGET_LAST   ? found.end.kind != WAL_COMPLETE
-			    : target.kind == TARGET_TIME ? !found.next_ms
-							 : !s.passed_at;
+	found.falls_short = target.kind == TARGET_LAST ? found.end.kind != WAL_COMPLETE
+			    : target.kind == TARGET_TIME
+				    ? !s.passed_at && s.clock.now_ms <= target.value
+				    : !s.passed_at;
 	found.skew_ms = s.clock.skew_ms;
 	found.doubt = wal_applier_doubt(applier);
 	found.confirmed = wal_applier_confirmed(applier);

@@ -13,11 +13,17 @@ struct recovery_target {
 };
 
 /*
- * Parses "last", a revision, RFC 3339, a local time of day ("14:02", "14:02:10": the last such time),
- * or how long ago ("10m", "1h30m", "2d").  -1: USAGE, also for a time in the future.
+ * Parses "last", a revision, RFC 3339, a time of today ("14:02", "14:02:10": local, unless a zone such
+ * as "Z" follows), or how long ago ("10m", "1h30m", "2d").  -1: USAGE, also for a time in the future.
  */
 int recovery_target_parse(const char *text, uint64_t now_ms, struct recovery_target *out,
 			  struct err *err);
+
+/*
+ * A time for people, in the arena: "2026-08-21T14:02:10+02:00".  It is local, so both the whole and
+ * its time of day can be pasted into --at.
+ */
+const char *recovery_time_text(struct arena *arena, uint64_t ms);
 
 enum { RECOVERY_CHANGES = 5 };
 
@@ -27,8 +33,10 @@ struct recovery_point {
 	uint64_t bytes;    /* of the requests up to there */
 	/* The state is that of a time from time_ms (0: not known) to before next_ms (0: not known). */
 	uint64_t time_ms, next_ms;
-	uint64_t skew_ms;   /* the nodes' clocks differ by this much; 0: they agree */
-	const char *doubt;  /* see wal_applier_doubt() */
+	uint64_t target_ms;          /* the time that was asked for; 0: none was */
+	struct clock_offsets clocks; /* as the nodes tell them now */
+	uint64_t skew_ms;            /* Leases have disagreed by this much; 0: they agree */
+	const char *doubt;           /* see wal_applier_doubt() */
 	uint64_t confirmed; /* see wal_applier_confirmed(); it may lie after the recovery point */
 	bool lacks_write;   /* see wal_applier_lacks_write() */
 	/* The WAL ends before what was wanted, or for "last" is not WAL_COMPLETE: say so, and ask. */
@@ -43,10 +51,9 @@ struct recovery_point {
 
 /*
  * Reads the WAL from the base on; wal_joined_follow() must have accepted that base.  `base_ms`: when
- * the base was taken; 0: not known.  A time never lands after the one that is wanted, as long as one
- * control plane's clock is not behind; it lands up to 4 s before it.  Afterwards wal_joined_seek()
- * goes back for the replay.  -1: USAGE (the recovery point is before the base; a time is wanted, and the WAL
- * has no clock), CORRUPT (the base), CANCELLED.
+ * the base was taken; 0: not known.  A time gives the last point that is proved to be before it
+ * (lease_clock.h).  Afterwards wal_joined_seek() goes back for the replay.  -1: USAGE (the target is
+ * or may be before the base; it is a time, and the WAL has no clock), CORRUPT (the base), CANCELLED.
  */
 int recovery_point_find(struct wal_joined *wal, struct etcd_db *base,
 			const struct etcd_db_info *info, uint64_t base_ms,

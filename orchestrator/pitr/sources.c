@@ -57,7 +57,8 @@ void sources_open_nodes(struct sources *s, const struct discovery *cluster)
 /* The last time in the nodes' WAL of a timeline that is not after limit_ms; 0: there is none. */
 static uint64_t last_seen(struct sources *s, uint64_t timeline, uint64_t limit_ms)
 {
-	struct lease_clock clock = { .prefix = s->key_prefix };
+	struct lease_clock clock = { .prefix = s->key_prefix,
+				     .behind_ms = wal_joined_clocks(s->wal)->behind_ms };
 	struct err ignored = ERR_INIT; /* whoever goes on in that timeline meets the same error */
 	struct wal_entry entry;
 	uint64_t seen_ms = 0;

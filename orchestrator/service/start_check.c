@@ -116,18 +116,6 @@ static int check_files(const struct start *s, struct err *err)
 			s->settings.source);
 }
 
-static int read_clock(const struct start *s, uint64_t *now, struct err *err)
-{
-	scoped(buf) struct buf text = BUF_INIT(64);
-
-	if (node_run(s->node, argv("date", "+%s"), s->deadline, &text, err))
-		return -1;
-	buf_trim(&text);
-	return parse_uint(buf_str(&text), INT64_MAX, now)
-		       ? err_set(err, ERR_REMOTE, "date: unexpected output: %s", buf_str(&text))
-		       : 0;
-}
-
 static int evaluate_certificate(const struct start *s, const char *path, bool is_ca,
 				const struct validity *valid, uint64_t now, struct err *err)
 {
@@ -166,7 +154,7 @@ static int check_certificates(const struct start *s, uint64_t *end, struct err *
 		struct validity valid;
 		if (!path)
 			continue;
-		if ((!now && read_clock(s, &now, err)) ||
+		if ((!now && node_read_clock(s->node, s->deadline, &now, err)) ||
 		    node_read(s->node, path, s->deadline, &pem, err))
 			return -1;
 		if (certificate_validity(buf_str(&pem), pem.len, is_ca, &valid)) {

@@ -44,6 +44,7 @@ struct wal_joined {
 	struct mark last; /* the entry that was given last */
 	struct mark base; /* the entry at the snapshot's consistent index */
 	struct wal_end end;
+	struct clock_offsets clocks;
 };
 
 struct wal_joined *wal_joined_new(size_t members)
@@ -399,6 +400,11 @@ const char *wal_joined_read_error(const struct wal_joined *wal)
 const struct wal_end *wal_joined_end(const struct wal_joined *wal)
 {
 	return &wal->end;
+}
+
+struct clock_offsets *wal_joined_clocks(struct wal_joined *wal)
+{
+	return &wal->clocks;
 }
 
 /* What a WAL must have, if it is the snapshot's. */

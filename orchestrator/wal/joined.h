@@ -23,6 +23,13 @@ struct wal_end {
 	char why[400];    /* a phrase for people, also when it is complete */
 };
 
+/* How the clocks that have written the times into the WAL compare with the local one. */
+struct clock_offsets {
+	uint64_t behind_ms; /* the most by which one is behind; add it to the WAL's times */
+	uint64_t doubt_ms;  /* those sums may then be too late by this much */
+	bool all_asked;     /* else the others may be off by any time */
+};
+
 struct wal_joined;
 
 /* `members`: the cluster has at least so many, read or not.  What most of them hold is committed. */
@@ -77,3 +84,6 @@ const struct wal_end *wal_joined_end(const struct wal_joined *wal);
  * and so may have more.  NULL: what is missing is lost or damaged.  Valid until the next call.
  */
 const char *wal_joined_read_error(const struct wal_joined *wal);
+
+/* All zeros, until whoever adds the members fills it in. */
+struct clock_offsets *wal_joined_clocks(struct wal_joined *wal);

@@ -1,12 +1,19 @@
 #include "plugin/cli/output.h"
 #include "plugin/cli/recover.h"
 
-static const char *time_of(struct arena *arena, uint64_t ms)
-{
-	char when[21];
+#include <time.h>
 
-	time_text(ms / 1000, when);
-	return arena_strdup(arena, when);
+/* "Friday, CEST, 12m ago": a time that is wrong by hours or by a day must catch the eye. */
+static const char *day_zone_age(struct arena *arena, uint64_t ms)
+{
+	const time_t when = (time_t)(ms / 1000);
+	char day_zone[48] = "", ago[16];
+	struct tm tm;
+
+	if (localtime_r(&when, &tm))
+		strftime(day_zone, sizeof(day_zone), "%A, %Z", &tm);
+	time_ago(now_unix(), ms / 1000, ago);
+	return arena_printf(arena, "%s, %s ago", day_zone, ago);
 }
 
 static void show_changes(struct arena *arena, const char *name, const struct change changes[],
@@ -14,8 +21,41 @@ static void show_changes(struct arena *arena, const char *name, const struct cha
 {
 	for (size_t i = 0; i < count; i++)
 		print_plan_line(i ? "" : name, "%s%s%s",
-				changes[i].time_ms ? time_of(arena, changes[i].time_ms) : "",
+				changes[i].time_ms ? recovery_time_text(arena, changes[i].time_ms)
+						   : "",
 				changes[i].time_ms ? " " : "", change_text(arena, &changes[i]));
+}
+
+static void show_times(struct arena *arena, const struct recovery *m)
+{
+	const struct recovery_point *found = &m->found;
+	const uint64_t second_ms = found->time_ms - found->time_ms % 1000;
+	const char *when = "";
+
+	if (found->time_ms && found->next_ms > second_ms && !found->target_ms)
+		when = arena_printf(arena, ", or up to %.1f s later",
+				    (double)(found->next_ms - second_ms) / 1000);
+	else if (found->time_ms && m->entries && !found->target_ms)
+		when = ", or later";
+	if (found->target_ms)
+		print_plan_line("target", "%s (%s)", recovery_time_text(arena, found->target_ms),
+				day_zone_age(arena, found->target_ms));
+	else if (found->time_ms)
+		when = arena_printf(arena, "%s (%s)", when, day_zone_age(arena, found->time_ms));
+	print_plan_line("recover to", "%s%s", recovery_point_text(arena, found), when);
+	if (found->skew_ms)
+		print_plan_line("WARNING",
+				"the Leases' times differ by %llu s, and so may that time",
+				(unsigned long long)found->skew_ms / 1000);
+	if (found->clocks.doubt_ms)
+		print_plan_line("WARNING",
+				"a node's clock differs from this machine's, so that time may be "
+				"up to %llu s too late",
+				(unsigned long long)found->clocks.doubt_ms / 1000);
+	if (found->target_ms && !found->clocks.all_asked)
+		print_plan_line("WARNING",
+				"not all nodes could be asked for their time; if a clock was "
+				"behind, the result may be later than the target by as much");
 }
 
 void recovery_show(const struct recovery *m)
@@ -23,18 +63,7 @@ void recovery_show(const struct recovery *m)
 	scoped(arena) struct arena *arena = arena_new();
 	const struct recovery_point *found = &m->found;
 
-	if (found->time_ms && found->next_ms)
-		print_plan_line("recover to", "%s, or up to %.1f s later",
-				recovery_point_text(arena, found),
-				(double)(found->next_ms - found->time_ms + found->time_ms % 1000) /
-					1000);
-	else
-		print_plan_line("recover to", "%s%s", recovery_point_text(arena, found),
-				found->time_ms && m->entries ? ", or a few seconds later" : "");
-	if (found->skew_ms)
-		print_plan_line("WARNING",
-				"the nodes' clocks differ by %llu s, and so may that time",
-				(unsigned long long)found->skew_ms / 1000);
+	show_times(arena, m);
 	if (m->lacks)
 		print_plan_line("WARNING", "later changes may be lost: %s", m->lacks);
 	print_plan_line("made of", "%s and %llu entries of etcd's WAL", m->base,
@@ -42,7 +71,7 @@ void recovery_show(const struct recovery *m)
 	print_plan_line("verified", "%s", m->verified);
 	show_changes(arena, "last kept", found->kept, found->kept_count);
 	show_changes(arena, "first lost", found->lost, found->lost_count);
-	if (m->by_time && found->lost_count && found->lost[0].time_ms < found->next_ms)
+	if (found->lost_count && found->lost[0].time_ms < found->target_ms)
 		print_plan_line("WARNING",
 				"the WAL tells the time only roughly, so the first lost change may "
 				"be from before that time; to keep it: --at %llu%s",

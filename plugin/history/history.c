@@ -149,6 +149,7 @@ int history_read(const struct discovery *d, const struct snapshot_settings *sett
 	if (name ? start_from(r, name, err) : settings->store->from && start_from_store(r, err))
 		return -1;
 
+	r->clock.behind_ms = wal_joined_clocks(r->sources.wal)->behind_ms;
 	if (!out->changes)
 		out->changes = changes_new(r->clock.prefix, filter);
 	while (!(got = read_stretch(r, err))) {

@@ -7,6 +7,7 @@
 #include "plugin/history/history.h"
 #include "plugin/history/history_diff.h"
 #include "plugin/undelete/undelete.h"
+#include "wal/lease_clock.h"
 
 enum { DIFFS_MAX = 100 }; /* each may cost requests to an API server */
 
@@ -16,8 +17,10 @@ static int read_time(const char *flag, const char *text, uint64_t *ms, struct er
 
 	if (!text)
 		return 0;
-	if (recovery_target_parse(text, now_unix() * 1000, &recovery, err) ||
-	    recovery.kind != TARGET_TIME) {
+	const int failed = recovery_target_parse(text, now_unix() * 1000, &recovery, err);
+	if (failed && strchr(text, ':'))
+		return err_in(err, "%s", flag);
+	if (failed || recovery.kind != TARGET_TIME) {
 		err_set(err, ERR_USAGE, "%s: \"%.100s\" is not a time in the past", flag, text);
 		return err_hint(err, "write 2h (ago), 14:02 (local time) or 2026-08-21T14:02:10Z");
 	}
@@ -62,7 +65,10 @@ static struct tree *change_tree(const struct history *h, const struct change *c,
 	struct arena *arena = h->arena;
 	struct tree *map = tree_map(arena);
 
-	tree_set_time(arena, map, "time", c->time_ms / 1000);
+	if (for_table && c->time_ms)
+		tree_set_string(arena, map, "time", recovery_time_text(arena, c->time_ms));
+	else
+		tree_set_time(arena, map, "time", c->time_ms / 1000);
 	if (for_table && c->estimated && c->revision)
 		tree_set_string(arena, map, "revision",
 				arena_printf(arena, "~%llu", (unsigned long long)c->revision));
@@ -75,6 +81,7 @@ static struct tree *change_tree(const struct history *h, const struct change *c,
 	tree_set_string(arena, map, "name", c->name);
 	if (for_table)
 		return map;
+	tree_set_time(arena, map, "latestTime", (c->latest_ms + 999) / 1000);
 	tree_set_bool(arena, map, "revisionEstimated", c->estimated);
 	if (before && *h->suffix)
 		tree_set_string(
@@ -90,8 +97,29 @@ static struct tree *change_tree(const struct history *h, const struct change *c,
 	return map;
 }
 
+/* No Lease is renewed under NOSPACE, or while the control plane is down. */
+static void warn_of_pauses(const struct history *h)
+{
+	uint64_t told_ms = 0;
+
+	for (size_t i = 0; i < changes_count(h->changes); i++) {
+		const struct change *c = changes_at(h->changes, i);
+		const uint64_t latest_ms = c->latest_ms ? c->latest_ms : now_unix() * 1000;
+		if (!c->time_ms || c->time_ms == told_ms ||
+		    latest_ms <= c->time_ms + LEASE_CLOCK_STEP_MS)
+			continue;
+		told_ms = c->time_ms;
+		print_warning(
+			"no Lease was renewed from %s until %s, so the changes with the first "
+			"of these times may have happened as late as that",
+			recovery_time_text(h->arena, c->time_ms),
+			c->latest_ms ? recovery_time_text(h->arena, latest_ms) : "the WAL's end");
+	}
+}
+
 static void print_warnings(const struct history *h)
 {
+	warn_of_pauses(h);
 	if (h->gaps)
 		print_warning("changes are missing: %s", h->gaps);
 	if (h->end.kind != WAL_COMPLETE)
@@ -164,12 +192,11 @@ static void print_commands(const struct options *opts, const struct history *h,
 static void print_advice(const struct options *opts, const struct history *h)
 {
 	const struct change *accident = likely_accident(h->changes);
-	char from[21], to[21];
 
-	time_text(h->from_ms / 1000, from);
-	time_text(h->to_ms / 1000, to);
 	if (h->from_ms)
-		print_notice("The WAL was read from %s to %s.", from, to);
+		print_notice("The WAL was read from %s to %s.",
+			     recovery_time_text(h->arena, h->from_ms),
+			     recovery_time_text(h->arena, h->to_ms));
 	else
 		print_notice("The WAL has no Leases that tell the time, so all that was read is "
 			     "listed.");

@@ -150,7 +150,10 @@ void plan_show(const struct plan *plan, const struct discovery *discovery, bool 
 
 	const uint64_t taken_at =
 		recovery ? recovery->found.time_ms / 1000 : plan->snapshot.metadata.taken_at;
-	if (taken_at)
+	if (taken_at && recovery)
+		snprintf(when, sizeof(when), "%s",
+			 recovery_time_text(plan->snapshot.arena, taken_at * 1000));
+	else if (taken_at)
 		time_text(taken_at, when);
 	else if (recovery)
 		snprintf(when, sizeof(when), "revision %llu",

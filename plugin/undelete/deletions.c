@@ -1,5 +1,7 @@
 #include "plugin/undelete/deletions.h"
 
+#include "cluster/node_clocks.h"
+
 enum { NAMES_SHOWN = 3 };
 
 static const struct change_filter all_deletions = { .deleted = true,
@@ -8,11 +10,10 @@ static const struct change_filter all_deletions = { .deleted = true,
 
 const char *time_and_age(struct arena *arena, uint64_t time)
 {
-	char text[21], ago[16];
+	char ago[16];
 
-	time_text(time, text);
 	time_ago(now_unix(), time, ago);
-	return arena_printf(arena, "%s (%s ago)", text, ago);
+	return arena_printf(arena, "%s (%s ago)", recovery_time_text(arena, time * 1000), ago);
 }
 
 static struct bolt_slice slice_of(const char *data, size_t len)
@@ -35,11 +36,12 @@ static void add_event(void *arg, const struct etcd_event *event)
 		.after = object_marks_of(value),
 	};
 
-	if (lease_clock_read_put(&d->clock, change.key, value)) {
-		d->first_time = d->first_time ? d->first_time : d->clock.now_ms / 1000;
-		if (d->at.kind == TARGET_TIME && d->clock.now_ms / 1000 < d->at.value / 1000)
-			d->at_revision = change.revision;
-	}
+	if (lease_clock_read_put(&d->clock, change.key, value) && !d->first_time)
+		d->first_time = d->clock.now_ms / 1000;
+	lease_clock_mark(&d->clock, (struct wal_point){ .index = change.revision,
+							.revision = change.revision });
+	if (d->clock.target_ms)
+		d->at_revision = d->clock.before_target.revision;
 	changes_add(d->changes, &change, d->clock.now_ms);
 }
 
@@ -93,7 +95,9 @@ int deletions_read(struct deletions *d, struct err *err)
 	scoped(changes) struct changes *changes = changes_new(u->prefix, &all_deletions);
 
 	d->changes = changes;
-	d->clock.prefix = u->prefix;
+	d->clock = (struct lease_clock){ .prefix = u->prefix,
+					 .behind_ms = node_clocks_ask(&u->found).behind_ms,
+					 .target_ms = d->at.kind == TARGET_TIME ? d->at.value : 0 };
 	if (etcd_history(u->etcd, add_event, d, &d->oldest, err))
 		return err_in(err, "%s: cannot read etcd's history", u->node->name);
 	d->first_time = d->first_time ? d->first_time : now_unix();

@@ -3,6 +3,7 @@
 
 load.py random SEED COUNT   requests of every kind, of which many change nothing
 load.py updates MB BYTES    ConfigMaps of that size, and a Lease, written as Kubernetes does
+load.py renew OFFSET        renews a Lease, by a clock that is off by so many seconds
 load.py changes REVISION    prints etcd's own record of what changed after that revision
 """
 import base64
@@ -78,8 +79,8 @@ def field(number, data):
     return bytes([number << 3 | 2, len(data)]) + data
 
 
-def lease():
-    seconds = int(time.time())
+def lease(offset=0):
+    seconds = int(time.time()) + offset
     varint = bytes(seconds >> 7 * i & 127 | 128 * (i < 4) for i in range(5))
     return b"k8s\0" + field(2, field(2, field(4, b"\x08" + varint)))
 
@@ -95,6 +96,10 @@ def send_updates(megabytes, size):
         revisions[key] = answer["header"]["revision"]
 
 
+def renew(offset):
+    call("kv/put", key=b"/registry/leases/kube-system/kube-scheduler", value=lease(offset))
+
+
 def print_changes(after):
     newest = int(call("kv/range", key=b"a")["header"]["revision"])
     watch = send("watch", create_request={"key": b"\0", "range_end": b"\0", "start_revision": after + 1})
@@ -106,4 +111,4 @@ def print_changes(after):
             print(after, verb, base64.b64decode(kv["key"]).decode())
 
 
-{"random": send_random, "updates": send_updates, "changes": print_changes}[sys.argv[1]](*map(int, sys.argv[2:]))
+{"random": send_random, "updates": send_updates, "renew": renew, "changes": print_changes}[sys.argv[1]](*map(int, sys.argv[2:]))

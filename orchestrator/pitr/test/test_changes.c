@@ -176,6 +176,21 @@ static void test_a_new_finalizer_or_owner_is_a_change(void)
 		  "12 pods/b in a changed; 13 w.x.io/b in a created; 14 w.x.io/b in a changed; ");
 }
 
+/* Under NOSPACE no Lease is renewed, so a deletion may be far later than the last time before it. */
+static void test_since_keeps_what_may_be_later(void)
+{
+	scoped(changes) struct changes *changes =
+		changes_new("/registry", &(struct change_filter){ .since_ms = 50000 });
+	struct wal_change change = { .effect = WAL_DELETED, .key = text(R "secrets/a/b") };
+
+	changes_add(changes, &change, 8000);
+	changes_add(changes, &change, 10000);
+	CHECK_INT(changes_count(changes), 1);
+	change.key = text(R "leases/kube-system/a");
+	changes_add(changes, &change, 60000);
+	CHECK(changes_count(changes) == 1 && changes_at(changes, 0)->time_ms == 10000);
+}
+
 static void test_revisions_without_a_base(void)
 {
 	const struct bolt_slice wal[] = {
@@ -210,4 +225,5 @@ static void test_estimates_do_not_fall_back(void)
 
 TESTS(TEST(test_missing_write), TEST(test_estimates_do_not_fall_back), TEST(test_a_namespace),
       TEST(test_owners_and_crds), TEST(test_a_status_is_no_change),
-      TEST(test_a_new_finalizer_or_owner_is_a_change), TEST(test_revisions_without_a_base))
+      TEST(test_since_keeps_what_may_be_later), TEST(test_a_new_finalizer_or_owner_is_a_change),
+      TEST(test_revisions_without_a_base))

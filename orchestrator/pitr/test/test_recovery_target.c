@@ -67,43 +67,82 @@ static void test_revision(void)
 	CHECK(found.revision == 40 && found.falls_short);
 }
 
-/* The ConfigMap 1008 may have been written at any time before the renewal of 1010 was committed. */
-static void test_a_time_never_lands_later(void)
+/*
+ * Makes a WAL of words.  "a1002" renews the Lease a with that time, "m1002" puts a ConfigMap whose
+ * managedFields have that time, and "x" deletes a key.  "|" is left out, and its index is returned.
+ */
+static uint64_t add_words(struct made_wal *wal, const char *words)
+{
+	uint64_t bar = 0;
+
+	for (char *end; *words; words = end + (*end == ' ')) {
+		const uint64_t time = strtoull(words + 1, &end, 10);
+		const struct bolt_slice managed = bytes(1, bytes(17, bytes(4, number(1, time))));
+		if (*words == '|')
+			bar = wal->last;
+		else if (*words == 'x')
+			made_entry(wal, 1, del("k1"));
+		else if (*words == 'm')
+			made_entry(wal, 1, put("/registry/configmaps/a/m", envelope(managed)));
+		else
+			made_entry(wal, 1, renewal(arena_printf(made(), LEASE "%c", *words), time));
+	}
+	made_commit(wal, wal->last);
+	return bar;
+}
+
+static void test_where_a_time_lands(void)
+{
+	static const struct {
+		const char *name;
+		uint64_t target;
+		const char *words;
+	} cases[] = {
+		{ "the next renewal proves one", 1007, "a1002 a1004 | x a1006 a1008" },
+		{ "another Lease proves nothing", 1007, "a1002 b1003 a1004 | b1005 a1006 b1008" },
+		{ "nothing is proved", 1003, "| a1002 a1004" },
+		{ "a webhook holds a1005 up until after x", 1006, "a1002 | x a1005 a1010" },
+		{ "a write that renews nothing", 1005, "a1002 | a1004 x a1004 a1006" },
+		{ "managedFields show that the Leases are behind", 1008,
+		  "a1002 | a1004 m1009 x a1006 a1008 a1010" },
+		{ "old managedFields", 1007, "m5 a1002 m5 a1004 | a1006 m5 a1008" },
+		{ "a Lease from the future", 1009, "a1002 f4600 a1004 a1006 | a1008 a1010" },
+		{ "it comes first, and again", 1009,
+		  "f4600 a1002 f4602 a1004 f4604 f4606 a1006 | a1008 f4608 a1010" },
+		{ "an object from the future", 1009,
+		  "a1002 m4600 m4600 m4600 a1004 a1006 | a1008 a1010" },
+		{ "a Lease that is behind proves nothing", 1031,
+		  "a1014 a1028 | a1030 x p1010 x p1012 a1032" },
+		{ "times from before the base", 1003, "| a400 a402 a404 a1010 a1012" },
+		{ "after a pause", 2005, "a1002 a2000 a2002 | a2004 a2006" },
+		{ "the future does not join a pause", 2009,
+		  "a1002 a2000 a2002 f9000 a2004 a2006 | a2008 a2010" },
+		{ "within a pause", 1500, "a1002 | a1004 x a2000 a2002 a2004" },
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		struct made_wal wal = begin();
+		const uint64_t index = add_words(&wal, cases[i].words);
+		const struct recovery_point found = find(&wal, TARGET_TIME, cases[i].target);
+		CHECK_STR(found.index == index && !found.falls_short ? "" : cases[i].name, "");
+	}
+}
+
+static void test_a_time_out_of_reach(void)
 {
 	struct made_wal wal = begin();
 
-	add_seconds(&wal, 1002, 1020, 0);
-	for (uint64_t time = 1009; time <= 1010; time++) {
-		const struct recovery_point found = find(&wal, TARGET_TIME, time);
-		CHECK_STR(found.lost[0].name, "1008");
-		CHECK(found.time_ms == 1008000 && found.next_ms == 1010000 && !found.falls_short);
-	}
-	CHECK_INT(find(&wal, TARGET_TIME, BASE_TIME).index, 1);
+	add_words(&wal, "a1002 a1004 f4600");
 	CHECK(!find(&wal, TARGET_TIME, BASE_TIME - 1).index && err.code == ERR_USAGE);
 	CHECK(find(&wal, TARGET_TIME, 2000).falls_short);
 }
 
-static void test_a_wrong_clock_is_told_and_lands_earlier(void)
-{
-	for (int ahead = -600; ahead <= 600; ahead += 1200) {
-		struct made_wal wal = begin();
-		for (int time = 1002; time < 1030; time += 4) {
-			add_seconds(&wal, time, time, 0);
-			add_seconds(&wal, time + 2, time + 2, ahead);
-		}
-		const struct recovery_point found = find(&wal, TARGET_TIME, 1015);
-		CHECK_STR(found.lost[0].name, ahead < 0 ? "1014" : "1002");
-		CHECK(found.skew_ms > 590000);
-	}
-}
-
-static void test_only_a_late_clock_is_heard_at_first(void)
+static void test_clocks_that_differ_are_told(void)
 {
 	struct made_wal wal = begin();
 
-	add_seconds(&wal, 1002, 1008, -600);
-	add_seconds(&wal, 1010, 1012, 0);
-	CHECK_INT(find(&wal, TARGET_TIME, 1003).index, 1);
+	add_words(&wal, "a1002 a1014 a1028 p1008 a1030");
+	CHECK_INT(find(&wal, TARGET_TIME, 1029).skew_ms, 20000);
 }
 
 static void test_last_stops_at_a_gap(void)
@@ -147,7 +186,8 @@ static void test_parse(void)
 		      { "2026-08-21T13:00:00.75+02:00", HOUR },
 		      { "2026-08-21T06:30:00-04:30", HOUR },
 		      { "13:59:50", 10 },
-		      { "15:00", 23 * HOUR },
+		      { "15:00", -1 },
+		      { "11:59:50Z", 10 },
 		      { "2026-08-21T12:00:01Z", -1 },
 		      { "2026-08-21T11:00:00", -1 },
 		      { "25:00", -1 },
@@ -167,7 +207,6 @@ static void test_parse(void)
 	CHECK(!recovery_target_parse("last", 1, &got, &err) && got.kind == TARGET_LAST);
 }
 
-TESTS(TEST(test_revision), TEST(test_a_time_never_lands_later),
-      TEST(test_a_wrong_clock_is_told_and_lands_earlier),
-      TEST(test_only_a_late_clock_is_heard_at_first), TEST(test_last_stops_at_a_gap),
+TESTS(TEST(test_revision), TEST(test_where_a_time_lands), TEST(test_a_time_out_of_reach),
+      TEST(test_clocks_that_differ_are_told), TEST(test_last_stops_at_a_gap),
       TEST(test_encrypted_leases), TEST(test_parse))

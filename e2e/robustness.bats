@@ -1,0 +1,9 @@
+# Fixed seeds of the robustness test, which robustness/run explains.  `make robustness` runs more.
+# Together these seeds have most kinds of fault.
+
+load lib/test
+
+@test "under random faults, a recovery gives the exact state or a refusal that is true" {
+	need_etcd
+	ETCD=$ETCD PLUGIN=$PLUGIN e2e/robustness/run --jobs 8 1 5 7 12 23 27 28 54 3>&-
+}

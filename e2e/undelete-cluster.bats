@@ -106,7 +106,7 @@ delete_mall() { timeout 120 "$KUBECTL" delete namespace mall 3>&-; }
 	sleep 3 # until a Lease has been renewed: that tells the time
 	jq -n '{apiVersion: "v1", kind: "List", items: [range(250) |
 		{apiVersion: "v1", kind: "ConfigMap", metadata: {name: "c\(.)", labels: {many: ""}}}]}' |
-		m create -f - >/dev/null
+		m create --validate=false -f - >/dev/null
 	defer k delete --raw "$list?labelSelector=many"
 	k delete --raw "$list?labelSelector=many" >/dev/null
 	version=$(k get --raw "$list" | jq -r .metadata.resourceVersion)

@@ -307,7 +307,7 @@ static int write_some(struct etcd_client *client, struct etcd_write writes[], si
 		      bool trial, struct err *err)
 {
 	struct buf messages[HTTP_STREAMS_MAX];
-	struct grpc_call calls[HTTP_STREAMS_MAX];
+	struct grpc_call calls[HTTP_STREAMS_MAX] = { 0 };
 
 	for (size_t i = 0; i < count; i++) {
 		messages[i] = (struct buf)BUF_SECRET(MESSAGE_MAX);

@@ -298,10 +298,13 @@ put_widget() {
 	n create -f - <<-Y
 		{apiVersion: v1, kind: ConfigMap,
 		 metadata: {name: rolled, ownerReferences: $(owned_by ConfigMap stays)}}
+		---
+		{apiVersion: v1, kind: Secret,
+		 metadata: {name: encrypted, ownerReferences: $(owned_by ConfigMap stays)}}
 	Y
 	for name in first second third; do n create configmap $name --from-literal=a=old; done
 	k create configmap "elsewhere-$NS"
-	n delete configmap first rolled second
+	n delete configmap/{first,rolled,second} secret/encrypted
 	n patch configmap third -p '{"data": {"a": "new"}}'
 	n delete configmap third
 	k delete configmap "elsewhere-$NS"

@@ -149,7 +149,7 @@ static const char *event_message(const struct run *run, size_t count)
 	const char *names = NULL;
 
 	for (size_t i = 0, shown = 0; i < u->target_count && shown < 10; i++)
-		if (u->targets[i].item && ++shown)
+		if (u->targets[i].item && u->targets[i].item->chosen && ++shown)
 			names = arena_join_list(u->arena, names, ", ",
 						object_id_text(u->arena, &u->targets[i].item->id));
 	return arena_printf(u->arena, "%s brought back %.600s%s (%zu objects), from %.250s",

@@ -197,6 +197,9 @@ static void take_target(struct undelete *u, const struct source *source, struct 
 	    (target->tried && !source->live && source->revision >= target->tried))
 		return;
 	target->item = item;
+	/* the history could not see its owner: it comes only with that, as any other dependent */
+	if (!target->selector && !target->along && item_is_encrypted(item) && item->owner_count)
+		return;
 	item->requested = true;
 	item->whole_release =
 		release || (item->object && object_id_release(u->arena, &item->id) &&

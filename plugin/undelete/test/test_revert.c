@@ -9,7 +9,12 @@
 #include "kube/stored_object.h"
 #include "plugin/undelete/revert.h"
 
-static struct arena *arena;
+static struct arena *arena; /* for all tests */
+
+__attribute__((constructor)) static void make_arena(void)
+{
+	arena = arena_new();
+}
 
 static const struct tree *parse(const char *text)
 {
@@ -47,7 +52,6 @@ static void the_method_follows_from_what_can_be_read(void)
 		{ "persistentvolumeclaims", "{spec: {volumeName: b}}", "{spec: {volumeName: a}}",
 		  .refusal = "volume", .recreated = true },
 	};
-	scoped(arena) struct arena *own = arena = arena_new();
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		struct reversion r = { .resource = cases[i].resource,
@@ -57,7 +61,7 @@ static void the_method_follows_from_what_can_be_read(void)
 				       .recreated = cases[i].recreated,
 				       .key_retired = cases[i].key_retired };
 		struct err err = ERR_INIT;
-		CHECK_INT(revert_decide(own, &r, &err), cases[i].refusal ? -1 : 0);
+		CHECK_INT(revert_decide(arena, &r, &err), cases[i].refusal ? -1 : 0);
 		if (cases[i].refusal)
 			CHECK_ERR(err, ERR_UNSAFE, cases[i].refusal);
 		else
@@ -92,13 +96,13 @@ static void the_update_has_the_old_content_and_the_new_identity(void)
 		  "{spec: {clusterIP: old, selector: old}}",
 		  "{metadata: {}, spec: {clusterIP: new, selector: old}}", true },
 	};
-	scoped(arena) struct arena *own = arena = arena_new();
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		const struct reversion r = { .resource = cases[i].resource,
 					     .before.object = parse(cases[i].before),
 					     .recreated = cases[i].recreated };
-		CHECK(tree_same(revert_merge(own, &r, parse(cases[i].now)), parse(cases[i].want)));
+		CHECK(tree_same(revert_merge(arena, &r, parse(cases[i].now)),
+				parse(cases[i].want)));
 	}
 }
 
@@ -263,8 +267,6 @@ static void check_fault(enum revert_method method, const char *now, enum fault f
 
 static void after_any_fault_it_is_old_or_new_and_success_means_old(void)
 {
-	scoped(arena) struct arena *own = arena = arena_new();
-
 	for (enum fault fault = 0; fault < FAULTS; fault++)
 		for (int at = 1; at <= 8; at++) {
 			check_fault(REVERT_UPDATE, NEW, fault, at);
@@ -275,7 +277,6 @@ static void after_any_fault_it_is_old_or_new_and_success_means_old(void)
 
 static void an_old_version_that_cannot_be_read_does_not_stay(void)
 {
-	scoped(arena) struct arena *own = arena = arena_new();
 	const struct fake sound = { .fault_at = 99 };
 	struct err err = ERR_INIT;
 
@@ -287,7 +288,6 @@ static void an_old_version_that_cannot_be_read_does_not_stay(void)
 
 static void a_result_that_differs_is_an_alarm(void)
 {
-	scoped(arena) struct arena *own = arena = arena_new();
 	struct err err = ERR_INIT;
 
 	CHECK_INT(write_with(REVERT_UPDATE, NEW, OLD,

@@ -55,7 +55,7 @@ static void add_change(struct comparison *r, struct bolt_slice key, enum diff_ch
 	object_resource_text(&name, resource);
 	self_changing = object_changes_by_itself(&name);
 	(self_changing ? r->diff.self_changing : r->diff.count)[change]++;
-	i = object_places_number(&r->places, resource, name.space);
+	i = object_places_number(&r->places, resource, name.namespace_);
 	if (i == r->places.max)
 		r->diff.left_out[change]++;
 	else

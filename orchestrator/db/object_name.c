@@ -74,7 +74,7 @@ void object_name_of(const char *prefix, struct bolt_slice key, struct object_nam
 	if (grouped)
 		out->group = words[0];
 	if (n == 3)
-		out->space = word[1];
+		out->namespace_ = word[1];
 	out->name = word[n - 1];
 }
 
@@ -171,13 +171,15 @@ void object_places_release(struct object_places *places)
 	*places = (struct object_places){ .arena = NULL };
 }
 
-size_t object_places_number(struct object_places *p, const char *resource, struct bolt_slice space)
+size_t object_places_number(struct object_places *p, const char *resource,
+			    struct bolt_slice namespace_)
 {
 	char word[OBJECT_WORD_SHOWN + 1];
-	uint32_t hash = crc32c(crc32c(0, resource, strlen(resource)), space.data, space.len);
+	uint32_t hash =
+		crc32c(crc32c(0, resource, strlen(resource)), namespace_.data, namespace_.len);
 	size_t size = 2 * p->max, i = hash % size;
 
-	copy_word(space, word);
+	copy_word(namespace_, word);
 	for (; p->index[i]; i = i + 1 == size ? 0 : i + 1) {
 		const struct object_place *place = &p->list[p->index[i] - 1];
 		if (!strcmp(place->resource, resource) && !strcmp(place->namespace_, word))

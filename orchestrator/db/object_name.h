@@ -16,7 +16,7 @@ enum {
 
 /* Slices of the key. For a non-Kubernetes key, `resource` is empty and `name` is the whole key. */
 struct object_name {
-	struct bolt_slice resource, group, space, name;
+	struct bolt_slice resource, group, namespace_, name;
 };
 
 /* prefix: kube-apiserver's --etcd-prefix, without a slash at its end: "/registry". */
@@ -65,4 +65,4 @@ void object_places_release(struct object_places *places);
 
 /* Returns the index of a place, adding it if new. Returns places->max if the table is full. */
 size_t object_places_number(struct object_places *places, const char *resource,
-			    struct bolt_slice space);
+			    struct bolt_slice namespace_);

@@ -182,14 +182,15 @@ bool api_resource_is_stored_as(const struct api_resource *resource, const char *
 	return text_same(resource->storage_hash, buf_str(&text));
 }
 
-char *api_resources_path(const struct api_resource *resource, const char *space, const char *name)
+char *api_resources_path(const struct api_resource *resource, const char *namespace_,
+			 const char *name)
 {
 	int base = (int)(strlen(resource->path) - strlen(resource->name));
 
 	if (!resource->namespaced)
 		return mem_printf("%s/%s", resource->path, name);
-	return mem_printf("%.*snamespaces/%s/%s/%s", base, resource->path, space, resource->name,
-			  name);
+	return mem_printf("%.*snamespaces/%s/%s/%s", base, resource->path, namespace_,
+			  resource->name, name);
 }
 
 int api_resources_count(struct kube *client, const struct api_resource *resource, uint64_t revision,

@@ -58,10 +58,11 @@ bool api_resources_may_have(const struct api_resources *resources, const char *n
 bool api_resource_is_stored_as(const struct api_resource *resource, const char *api_version);
 
 /*
- * The path of one object; `space` is ignored if the resource has no namespaces.  The caller
+ * The path of one object; `namespace_` is ignored if the resource has no namespaces.  The caller
  * frees it.
  */
-char *api_resources_path(const struct api_resource *resource, const char *space, const char *name);
+char *api_resources_path(const struct api_resource *resource, const char *namespace_,
+			 const char *name);
 
 /*
  * Counts the objects of a resource at a revision of etcd.  -1: KUBE with the API server's message,

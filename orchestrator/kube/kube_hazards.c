@@ -80,8 +80,9 @@ static int visit_object(void *arg, const struct etcd_kv *kv, struct err *err)
 	const struct tree *stored = stored_object_read(arena, value.data, value.len);
 	const char *name = bolt_strdup(arena, object.name);
 	if (job && is_unfinished_job(stored))
-		add_hazard(r, &r->out->jobs,
-			   arena_printf(arena, "%s/%s", bolt_strdup(arena, object.space), name));
+		add_hazard(
+			r, &r->out->jobs,
+			arena_printf(arena, "%s/%s", bolt_strdup(arena, object.namespace_), name));
 	if (api_service && has_no_backend(r, arena, tree_at(stored, "spec", "service", NULL)))
 		add_hazard(r, &r->out->api_services, name);
 	if (webhook && has_dead_webhook(r, arena, stored))

@@ -39,9 +39,9 @@ static void table_free(struct table *table)
 
 /* NULL: the table is full. */
 static struct object_count *table_row(struct table *table, const char *resource,
-				      struct bolt_slice space)
+				      struct bolt_slice namespace_)
 {
-	size_t i = object_places_number(&table->places, resource, space);
+	size_t i = object_places_number(&table->places, resource, namespace_);
 
 	return i == table->places.max ? NULL : &table->sums[i];
 }
@@ -89,7 +89,7 @@ static int count_object(void *arg, const struct etcd_kv *kv, struct err *err)
 	row = table_row(&r->resources, resource, (struct bolt_slice){ 0 });
 	if (row)
 		add_object(row, bytes);
-	row = table_row(&r->places, resource, name.space);
+	row = table_row(&r->places, resource, name.namespace_);
 	add_object(row ? row : &r->left_out, bytes);
 	keep_if_large(r, kv->key, bytes);
 	return 0;

@@ -78,7 +78,7 @@ static bool is_selected(const struct change_filter *f, const struct object_name 
 		object_resource_is_called(f->resource, name->resource, name->group)) &&
 	       (!f->name || bolt_is(name->name, f->name)) &&
 	       (!f->namespace_ ||
-		bolt_is(is_namespace(name) ? name->name : name->space, f->namespace_));
+		bolt_is(is_namespace(name) ? name->name : name->namespace_, f->namespace_));
 }
 
 static bool is_until(const struct change_filter *f, uint64_t time_ms)
@@ -109,7 +109,7 @@ static struct change *line_new(struct changes *c, const struct wal_change *chang
 
 	object_resource_text(name, resource);
 	const size_t size = sizeof(struct change) + change->key.len + strlen(resource) +
-			    name->space.len + name->name.len + 4;
+			    name->namespace_.len + name->name.len + 4;
 	struct change *line =
 		effect == WAL_DELETED ? arena_alloc(c->arena, size) : mem_zalloc(size);
 	char *room = (char *)(line + 1);
@@ -119,7 +119,7 @@ static struct change *line_new(struct changes *c, const struct wal_change *chang
 				 .estimated = change->estimated };
 	line->key = copy_text(&room, change->key);
 	line->resource = copy_text(&room, bolt_text(resource));
-	line->namespace_ = copy_text(&room, name->space);
+	line->namespace_ = copy_text(&room, name->namespace_);
 	line->name = copy_text(&room, name->name);
 	return line;
 }
@@ -158,7 +158,7 @@ static void remember_holder(struct changes *c, const struct object_name *name, s
 static struct change *find_cause(const struct changes *c, const struct object_name *name,
 				 uint64_t owner)
 {
-	struct change *cause = lookup(&c->by_namespace, name->space);
+	struct change *cause = lookup(&c->by_namespace, name->namespace_);
 	char resource[OBJECT_RESOURCE_TEXT];
 
 	if (!cause && owner)

@@ -80,7 +80,7 @@ static const struct flag archive_flags[] = {
 
 const struct command archive_command = {
 	.name = "archive",
-	.about = "Ship etcd's WAL to a store, so that any moment can be restored",
+	.about = "Ship etcd's WAL to a store, for point-in-time recovery",
 	.details = "Follows a member's WAL until it is stopped.  A change is in the store within\n"
 		   "10 seconds; Leases and Events alone wait for 5 minutes.  After a pause it\n"
 		   "catches up.  It takes a snapshot at first, after a restore, and after a gap;\n"

@@ -141,4 +141,5 @@ bool extract_parse(const char *text, char *resource, char *name, size_t size);
  * Whether an etcd key may belong to an object of this name, in the namespace or cluster-scoped.
  * Only an API server can tell its resource.
  */
-bool extract_may_be(const char *prefix, struct bolt_slice key, const char *space, const char *name);
+bool extract_may_be(const char *prefix, struct bolt_slice key, const char *namespace_,
+		    const char *name);

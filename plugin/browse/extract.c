@@ -58,7 +58,8 @@ bool extract_parse(const char *text, char *resource, char *name, size_t size)
 	return true;
 }
 
-bool extract_may_be(const char *prefix, struct bolt_slice key, const char *space, const char *name)
+bool extract_may_be(const char *prefix, struct bolt_slice key, const char *namespace_,
+		    const char *name)
 {
 	const size_t len = strlen(name);
 	struct object_name object;
@@ -68,5 +69,6 @@ bool extract_may_be(const char *prefix, struct bolt_slice key, const char *space
 		return false;
 	object_name_of(prefix, key, &object);
 	/* of a key that is not understood, the namespace is not known */
-	return !object.resource.len || !object.space.len || bolt_is(object.space, space);
+	return !object.resource.len || !object.namespace_.len ||
+	       bolt_is(object.namespace_, namespace_);
 }

@@ -16,25 +16,25 @@ enum { REQUESTS_MS = 60 * 1000, WORD_MAX = 256 };
 struct object_argument {
 	const char *prefix; /* of the snapshot's keys */
 	char resource[WORD_MAX], name[WORD_MAX];
-	const char *space;  /* its namespace */
-	const char *plural; /* of its resource; NULL: not known yet */
+	const char *namespace_; /* its namespace */
+	const char *plural;     /* of its resource; NULL: not known yet */
 	char found_in[WORD_MAX], found_resource[OBJECT_RESOURCE_TEXT];
 };
 
 static int parse_arguments(const struct options *opts, struct object_argument *out, struct err *err)
 {
 	const char *object = opts->args[opts->arg_count - 1];
-	char resource[WORD_MAX], space[WORD_MAX];
+	char resource[WORD_MAX], namespace_[WORD_MAX];
 
-	out->space = opts->namespace_ ? opts->namespace_ : "default";
-	scoped(mem) char *namespace_path = mem_printf("n/%s", out->space);
+	out->namespace_ = opts->namespace_ ? opts->namespace_ : "default";
+	scoped(mem) char *namespace_path = mem_printf("n/%s", out->namespace_);
 	if (!extract_parse(object, out->resource, out->name, WORD_MAX))
 		return err_set(err, ERR_USAGE,
 			       "\"%.80s\": expected RESOURCE/NAME, as in configmap/settings",
 			       object);
-	if (!extract_parse(namespace_path, resource, space, WORD_MAX))
+	if (!extract_parse(namespace_path, resource, namespace_, WORD_MAX))
 		return err_set(err, ERR_USAGE, "--namespace=%.80s is not a valid namespace",
-			       out->space);
+			       out->namespace_);
 	return 0;
 }
 
@@ -44,7 +44,7 @@ static int key_matches(void *arg, const struct etcd_kv *kv, struct err *err)
 	struct object_name name;
 
 	(void)err;
-	if (!extract_may_be(wanted->prefix, kv->key, wanted->space, wanted->name))
+	if (!extract_may_be(wanted->prefix, kv->key, wanted->namespace_, wanted->name))
 		return 0;
 	object_name_of(wanted->prefix, kv->key, &name);
 	object_resource_text(&name, wanted->found_resource);
@@ -93,7 +93,7 @@ static int check_object_exists(struct browse *browse, struct err *err)
 	if (found)
 		return found < 0 ? -1 : 0;
 	err_set(err, ERR_KUBE, "%s has no %s \"%s\" in namespace %s", snapshot->shown,
-		wanted.resource, wanted.name, wanted.space);
+		wanted.resource, wanted.name, wanted.namespace_);
 	return hint_other_snapshot(browse, &wanted, err);
 }
 
@@ -113,7 +113,7 @@ static struct tree *fetch_object(struct kube *client, struct object_argument *wa
 			resources.unanswered_groups ? resources.unanswered_groups : "");
 		return NULL;
 	}
-	scoped(mem) char *path = api_resources_path(resource, wanted->space, wanted->name);
+	scoped(mem) char *path = api_resources_path(resource, wanted->namespace_, wanted->name);
 	const struct tree *object = kube_get(client, arena, path, deadline, err);
 	wanted->plural = resource->name;
 	if (object && object->kind != TREE_MAP) {

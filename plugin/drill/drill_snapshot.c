@@ -26,7 +26,7 @@ static int note_secret(void *arg, const struct etcd_kv *kv, struct err *err)
 	(void)err;
 	object_name_of(s->side_effects.prefix, kv->key, &name);
 	if (s->secret_count == DRILL_SECRETS_MAX || !bolt_is(name.resource, "secrets") ||
-	    name.group.len || !is_url_safe(name.space) || !is_url_safe(name.name) ||
+	    name.group.len || !is_url_safe(name.namespace_) || !is_url_safe(name.name) ||
 	    !etcd_kv_value(kv, &value))
 		return 0;
 	size_t len = stored_object_key_name(value);
@@ -35,7 +35,7 @@ static int note_secret(void *arg, const struct etcd_kv *kv, struct err *err)
 		    memcmp(s->secrets[i].key, value.data, len) == 0)
 			return 0;
 	s->secrets[s->secret_count++] = (struct drill_secret){
-		.namespace_ = bolt_strdup(d->plan.arena, name.space),
+		.namespace_ = bolt_strdup(d->plan.arena, name.namespace_),
 		.name = bolt_strdup(d->plan.arena, name.name),
 		.key = bolt_strdup(d->plan.arena, (struct bolt_slice){ value.data, len }),
 	};

@@ -233,10 +233,10 @@ static void print_names(const struct db_diff *d)
 	for (size_t i = 0; i < d->name_count; i++) {
 		const struct diff_name *n = &d->names[i];
 		const char *resource = n->place ? n->place->resource : "?";
-		const char *space = n->place ? n->place->namespace_ : "";
+		const char *namespace_ = n->place ? n->place->namespace_ : "";
 		char name[NAME_SIZE], safe[2 * NAME_SIZE];
-		snprintf(name, sizeof(name), "%s%s%s%s%s", resource, *resource ? "/" : "", space,
-			 *space ? "/" : "", n->name);
+		snprintf(name, sizeof(name), "%s%s%s%s%s", resource, *resource ? "/" : "",
+			 namespace_, *namespace_ ? "/" : "", n->name);
 		escape_text(name, false, safe, sizeof(safe));
 		print_line("%s", safe);
 	}

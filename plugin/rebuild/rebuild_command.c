@@ -1,6 +1,6 @@
 /*
  * rebuild: makes blank hosts the control planes of a cluster whose own are gone.  cmd_rebuild() is
- * the metadata.
+ * its flow.
  */
 #include "base/file.h"
 #include "plugin/cli/options.h"

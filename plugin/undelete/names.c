@@ -8,7 +8,8 @@ bool object_id_of(struct arena *arena, const char *prefix, const char *key, stru
 
 	object_name_of(prefix, bolt_text(key), &name);
 	*out = (struct object_id){ bolt_strdup(arena, name.resource),
-				   bolt_strdup(arena, name.group), bolt_strdup(arena, name.space),
+				   bolt_strdup(arena, name.group),
+				   bolt_strdup(arena, name.namespace_),
 				   bolt_strdup(arena, name.name) };
 	return name.resource.len;
 }

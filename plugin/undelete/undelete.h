@@ -239,7 +239,7 @@ bool api_cannot_decrypt(long status, const char *body);
 int undelete_check_etcd(struct undelete *u, struct err *err);
 
 /*
- * Reads what was written, or is back, through the API, and sets each `trouble`.  Waits up to
+ * Reads what was written, or is back, through the API, and sets each `error`.  Waits up to
  * `patience_ms` for what is missing.  With u->run, an object that we or an earlier run wrote is
  * removed again if the API server cannot decrypt it, or shows that its deletion had begun.
  * -1: only if the run must end (CANCELLED), or that removal fails.

@@ -89,10 +89,11 @@ static void check_counts(const uint64_t count[DIFF_CHANGES], uint64_t added, uin
 	CHECK_INT(count[DIFF_CHANGED], changed);
 }
 
-static void check_place(const struct diff_count *place, const char *resource, const char *space)
+static void check_place(const struct diff_count *place, const char *resource,
+			const char *namespace_)
 {
 	CHECK_STR(place->resource, resource);
-	CHECK_STR(place->namespace_, space);
+	CHECK_STR(place->namespace_, namespace_);
 }
 
 static void compare_sides(const struct diff_options *wish, bool backwards, struct db_diff *out)
@@ -233,7 +234,7 @@ static void test_names_of_all(void)
 static void test_object_names(void)
 {
 	static const struct {
-		const char *key, *resource, *space, *name;
+		const char *key, *resource, *namespace_, *name;
 		bool itself;
 	} cases[] = {
 		{ "/registry/pods/ns/a", "pods", "ns", "a", false },
@@ -259,7 +260,8 @@ static void test_object_names(void)
 		object_name_of("/registry", key, &name);
 		object_resource_text(&name, resource);
 		CHECK_STR(resource, cases[i].resource);
-		CHECK(name.space.len ? bolt_is(name.space, cases[i].space) : !*cases[i].space);
+		CHECK(name.namespace_.len ? bolt_is(name.namespace_, cases[i].namespace_)
+					  : !*cases[i].namespace_);
 		CHECK(bolt_is(name.name, cases[i].name));
 		CHECK_INT(object_changes_by_itself(&name), cases[i].itself);
 	}

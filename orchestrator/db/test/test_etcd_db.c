@@ -277,7 +277,7 @@ static void test_objects(void)
 static void test_object_names(void)
 {
 	static const struct {
-		const char *key, *resource, *space;
+		const char *key, *resource, *namespace_;
 	} names[] = {
 		{ "/registry/services/specs/ns/x", "services", "ns" },
 		{ "/registry/services/endpoints/ns/x", "endpoints", "ns" },
@@ -308,7 +308,7 @@ static void test_object_names(void)
 		CHECK_INT(object_counts_read(&db, 9, &objects, &err), 0);
 		CHECK_INT(objects.place_count, 1);
 		CHECK_STR(objects.places[0].resource, names[i].resource);
-		CHECK_STR(objects.places[0].namespace_, names[i].space);
+		CHECK_STR(objects.places[0].namespace_, names[i].namespace_);
 		free(m.file.data);
 	}
 }

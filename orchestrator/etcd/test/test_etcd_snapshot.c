@@ -54,7 +54,7 @@ static void add_parts(struct buf *out, const uint8_t db[DB], size_t parts)
 		add_message(out, DB - (i + 1) * PART, db + i * PART, PART);
 }
 
-/* As etcd_snapshot(), but reads the stream from memory, in pieces of `chunk` bytes. */
+/* As etcd_snapshot_gzip(), but reads the stream from memory, in chunks of `chunk` bytes. */
 static int play_stream(const struct buf *bytes, size_t chunk, struct taken *taken,
 		       struct etcd_snapshot *out, struct err *err)
 {

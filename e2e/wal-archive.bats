@@ -87,6 +87,7 @@ assert_snapshots() { assert_equal "$(plugin list --from "$STORE" -o name | wc -l
 	assert_line --regexp '^recovered +revision 2, at 20.*from the store alone'
 	run -0 plugin list --from "$STORE"
 	assert_output --partial drilled
+	sleep 2 # times are compared in whole seconds
 	run -1 drill --max-age 1s
 	assert_line --regexp '^error: .*more than 1 s old'
 	for segment in "$STORE"/log/*.log; do flip_bit "$segment" $(($(stat -c %s "$segment") - 9)); done
@@ -103,7 +104,7 @@ assert_snapshots() { assert_equal "$(plugin list --from "$STORE" -o name | wc -l
 		--nodes cp-1=127.0.0.9 --etcd "$ETCD/etcd" --etcdutl "$ETCD/etcdutl")
 	export OUTAGE=$WORK/outage AWS_ACCESS_KEY_ID=a AWS_SECRET_ACCESS_KEY=s AWS_REGION=us-east-1
 	background "$WORK/port" e2e/servers/s3_faults.py
-	wait_for 30 "the S3 server" test -s "$WORK/port"
+	wait_for 120 "the S3 server" test -s "$WORK/port"
 	AWS_ENDPOINT_URL_S3=http://127.0.0.1:$(head -n 1 "$WORK/port")
 	export AWS_ENDPOINT_URL_S3
 	ship

@@ -90,7 +90,9 @@ assert_snapshots() { assert_equal "$(plugin list --from "$STORE" -o name | wc -l
 	sleep 2 # times are compared in whole seconds
 	run -1 drill --max-age 1s
 	assert_line --regexp '^error: .*more than 1 s old'
-	for segment in "$STORE"/log/*.log; do flip_bit "$segment" $(($(stat -c %s "$segment") - 9)); done
+	for segment in "$STORE"/log/*.log; do
+		flip_bit "$segment" $(($(stat -c %s "$segment") - 9))
+	done
 	run -1 drill
 	assert_line --regexp '^error: .*out of reach of the store alone'
 	rm -r "$STORE/log"

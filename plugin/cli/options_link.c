@@ -29,6 +29,7 @@ struct options *options_link(struct options *o)
 	o->discover.file = o->save.file = o->args[0];
 	o->save.quiet = o->snapshot.quiet = o->print.quiet;
 	o->pitr.at = o->at;
+	o->pitr.max_age_ms = o->max_age_ms;
 	o->pitr.timeout_ms = o->timeout_ms;
 	o->pitr.discover = o->drill.local && !o->discover.nodes ? NULL : &o->discover;
 	o->pitr.scratch = o->drill.scratch;

@@ -64,7 +64,7 @@ static const struct flag drill_flags[] = {
 	  "memory" },
 	{ GROUP_ACTION, "api", 0, FLAG_CHOICE, OPTION(drill.api), "true|false",
 	  "Also start an API server, on the first node (default: true; not with --local)" },
-	{ GROUP_ACTION, "max-age", 0, FLAG_DURATION, OPTION(pitr.max_age_ms), "15m",
+	{ GROUP_ACTION, "max-age", 0, FLAG_DURATION, OPTION(max_age_ms), "15m",
 	  "With --at last: fail if the store's last recovery point is older (default: 15m)" },
 	{ GROUP_STORE, "cluster", 0, FLAG_TEXT, OPTION(store.cluster_name), "NAME",
 	  "The cluster that latest refers to, and its name in metrics (default: the snapshot's)" },

@@ -226,6 +226,29 @@ put_widget() {
 	n get configmap/settings "clusterrole/$NS" "secret/${RELEASE}1"
 }
 
+# bats test_tags=long
+@test "an incident that ends with the namespace gives each object as it was before the incident" {
+	local before incident
+	put_volume Delete
+	put_release
+	n create secret generic key
+	before=$(uids pvc/data secret/key)
+	etcdctl compact "$(revision)"
+	uninstall --keep-history
+	n delete pvc/data secret/key --wait=false
+	n create secret generic key
+	k delete namespace "$NS" --wait=false
+	n delete secret key "${RELEASE}2"
+
+	run -0 undelete "namespace/$NS" --dry-run=client
+	assert_line --regexp '^ +incident .*persistentvolumeclaims/data.* --incident [0-9]+$'
+	incident=$(sed -n 's/.* --incident //p' <<<"$output")
+	run -0 on_node undelete --incident "$incident" --yes
+	assert_equal "$(uids pvc/data secret/key)" "$before"
+	assert_equal "$(n get pvc data -o 'jsonpath={..deletionTimestamp}')" ''
+	assert_equal "$(release_status)" deployed
+}
+
 @test "release/NAME undoes an uninstall, and --since undoes one that kept its history" {
 	put_release
 	uninstall

@@ -31,14 +31,21 @@ static const char *uid_of(const struct item *item)
 	return item->uid;
 }
 
-/* Of two versions of an object the chosen one comes first, and else the newer. */
+/* A namespace that was deleted second has what went first as Terminating, or as recreated. */
+static int preference(const struct item *item)
+{
+	return 4 * (item->requested + item->chosen) +
+	       2 * !object_is_leaving(&item->id, item->object) + item->before_incident;
+}
+
+/* Of two versions of an object the preferred one comes first, and else the newer. */
 static int compare_items(const void *left, const void *right, item_word *word)
 {
 	const struct item *a = *(struct item *const *)left, *b = *(struct item *const *)right;
 	const int order = strcmp(word(a), word(b));
 
-	if (order || a->requested != b->requested || a->chosen != b->chosen)
-		return order ? order : (b->requested + b->chosen) - (a->requested + a->chosen);
+	if (order || preference(a) != preference(b))
+		return order ? order : preference(b) - preference(a);
 	return (a->before.modified < b->before.modified) -
 	       (a->before.modified > b->before.modified);
 }

@@ -384,6 +384,9 @@ static const char *why_no_storage(const struct items *items, const struct cluste
 		return NULL;
 	if (!volume->now || !record_now(state, key))
 		return "its reclaim policy was not Retain, so its storage is probably erased";
+	if (!text_same(stored_object_uid(state_object(state, key)),
+		       tree_text(tree_at(volume->object, "spec", "claimRef", "uid", NULL))))
+		return "its PVC was recreated, so its old reclaim policy would erase it";
 	return stored_object_is_deleting(state_object(state, key)) &&
 			       !item_is_written(items_find(items, key))
 		       ? "its PVC is being deleted, too: name that as well"

@@ -361,6 +361,21 @@ static int find_incident(struct finder *f, struct err *err)
 	return take_deletions(f, err);
 }
 
+/* The marked Secret may have gone with its namespace since.  An uninstall before `item` went is no accident. */
+static void pick_marked_secret(const struct undelete *u, const struct item *item,
+			       struct target *out)
+{
+	for (size_t i = 0; i < u->items.count; i++) {
+		const struct item *secret = u->items.list[i];
+		if (secret->requested && secret->before.modified > item->revision &&
+		    selector_matches(out->selector, &secret->id) &&
+		    object_is_leaving(&secret->id, secret->object)) {
+			out->key = secret->before.key;
+			out->began = secret->before.modified;
+		}
+	}
+}
+
 /* The volume of a PVC, or the release of an object, if that has a deletion of its own. */
 static int find_related_to(struct undelete *u, const struct item *item, struct tree *seen,
 			   struct target *out, struct err *err)
@@ -386,6 +401,7 @@ static int find_related_to(struct undelete *u, const struct item *item, struct t
 		return 0;
 	tree_set_bool(u->arena, seen, name, true);
 	out->selector = memcpy(arena_alloc(u->arena, sizeof(release)), &release, sizeof(release));
+	pick_marked_secret(u, item, out);
 	return look_if_leaving(u, out, err);
 }
 

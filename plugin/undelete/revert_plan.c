@@ -83,6 +83,18 @@ bool revert_changes_volume(const struct reversion *r, const struct tree *before)
 	       !text_same(volume_of(r->now.object), volume_of(before));
 }
 
+/* A volume with the policy Delete is erased as soon as it names a PVC that does not exist. */
+static bool may_erase_volume(const struct reversion *r, const struct tree *before)
+{
+	const struct tree *spec = tree_get(before, "spec"), *now = r->now.object;
+	const char *claim = tree_text(tree_at(spec, "claimRef", "uid", NULL));
+
+	return now && claim && text_same(r->resource, "persistentvolumes") &&
+	       text_same(tree_string(spec, "persistentVolumeReclaimPolicy"), "Delete") &&
+	       !(text_same(tree_text(tree_at(now, "status", "phase", NULL)), "Bound") &&
+		 text_same(tree_text(tree_at(now, "spec", "claimRef", "uid", NULL)), claim));
+}
+
 int revert_decide(struct arena *arena, struct reversion *r, struct err *err)
 {
 	const struct tree *now = r->now.object, *before = r->before.object;
@@ -107,6 +119,13 @@ int revert_decide(struct arena *arena, struct reversion *r, struct err *err)
 		return refuse(
 			"it was not bound to this volume then, and a PVC cannot change its volume",
 			"see \"A recreated PVC\" in docs/revert.md", err);
+	if (may_erase_volume(r, stored))
+		return refuse(
+			"that version has the reclaim policy Delete, and a PVC that the volume "
+			"is not bound to now: its data would be erased",
+			"to bring that PVC back: kubectl etcd-backup undelete pvc/NAME -n "
+			"NAMESPACE",
+			err);
 	/* a controller would act on the old bytes, and write its status into them */
 	if (now && !before && !text_among(r->resource, " secrets configmaps "))
 		return refuse("etcd has forgotten that version, and the API server cannot be given "

@@ -81,7 +81,8 @@ static void note_data(struct arena *arena, const struct item *item, struct tree 
 				      place, first_aid_command(arena, item, "Retain")));
 }
 
-static void note_item(struct arena *arena, const struct item *item, struct tree *notes)
+static void note_item(const struct undelete *u, struct arena *arena, const struct item *item,
+		      struct tree *notes)
 {
 	const char *place = object_id_place(arena, &item->id);
 
@@ -92,8 +93,8 @@ static void note_item(struct arena *arena, const struct item *item, struct tree 
 		add_note(arena, notes, "needed",
 			 arena_printf(arena,
 				      "%s comes with it, but not all that it held; for that: "
-				      "kubectl etcd-backup undelete %s",
-				      place, place));
+				      "kubectl etcd-backup undelete %s%s",
+				      place, place, from_flag(u)));
 	if (item->blocked_by)
 		add_note(arena, notes, "webhook",
 			 arena_printf(arena, "%s: %s", place, item->blocked_by));
@@ -159,7 +160,9 @@ static void note_incident(const struct undelete *u, struct arena *arena, uint64_
 		const struct deletion *one = &u->deletions.list[i];
 		const struct item *item = items_find(&u->items, one->key);
 		const struct etcd_record *now = etcd_records_find(&u->now, one->key);
-		if (one->incident == incident && !one->along && !(item && item->chosen) &&
+		const bool planned =
+			item && item->chosen && !stored_object_is_deleting(item->object);
+		if (one->incident == incident && !one->along && !planned &&
 		    !(now && now->created > one->revision))
 			rest[count++] = one;
 	}
@@ -194,7 +197,7 @@ static struct tree *make_notes(const struct undelete *u, struct arena *arena)
 
 	for (size_t i = 0; i < u->items.count; i++)
 		if (u->items.list[i]->chosen)
-			note_item(arena, u->items.list[i], notes);
+			note_item(u, arena, u->items.list[i], notes);
 	for (const struct tree *at = u->gaps->first; at; at = at->next)
 		add_note(arena, notes, "not found", at->text);
 	note_incidents(u, arena, notes);

@@ -201,6 +201,7 @@ static void take_target(struct undelete *u, const struct source *source, struct 
 	if (!target->selector && !target->along && item_is_encrypted(item) && item->owner_count)
 		return;
 	item->requested = true;
+	item->before_incident = u->settings->incident;
 	item->whole_release =
 		release || (item->object && object_id_release(u->arena, &item->id) &&
 			    !text_same(object_label(item->object, "status"), "superseded"));

@@ -23,6 +23,10 @@ static const struct tree *parse(const char *text)
 	return text ? yaml_parse(arena, text, strlen(text), 4096, &ignored) : NULL;
 }
 
+#define VOLUME(policy, claim, phase)                                                       \
+	"{spec: {persistentVolumeReclaimPolicy: " policy ", claimRef: {uid: " claim "}}, " \
+	"status: {phase: " phase "}}"
+
 static void the_method_follows_from_what_can_be_read(void)
 {
 	static const char deleting[] = "{metadata: {deletionTimestamp: t}}";
@@ -51,6 +55,12 @@ static void the_method_follows_from_what_can_be_read(void)
 		{ "secrets", "{}", owned, .method = REVERT_NOTHING, .recreated = true },
 		{ "persistentvolumeclaims", "{spec: {volumeName: b}}", "{spec: {volumeName: a}}",
 		  .refusal = "volume", .recreated = true },
+		{ "persistentvolumes", VOLUME("Retain", "a", "Released"),
+		  VOLUME("Delete", "a", "Bound"), .refusal = "erased" },
+		{ "persistentvolumes", VOLUME("Delete", "b", "Bound"),
+		  VOLUME("Delete", "a", "Bound"), .refusal = "erased" },
+		{ "persistentvolumes", VOLUME("Retain", "a", "Bound"),
+		  VOLUME("Delete", "a", "Bound"), .method = REVERT_UPDATE },
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {

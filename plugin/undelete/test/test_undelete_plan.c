@@ -88,6 +88,11 @@ static const struct row rows[] = {
 	  .order = "a",
 	  "data at risk",
 	  .restart = true },
+	{ "of two versions of it the intact one is taken, not the newer",
+	  { "*" PVC ON_PV, "*" PVC DELETING "," ON_PV },
+	  { NS, PVC DELETING "," ON_PV, PV("Delete") },
+	  .order = "data",
+	  "data at risk" },
 	{ "a pod must end first",
 	  { "*pods/a/pod" },
 	  { NS, "pods/a/pod metadata: {deletionTimestamp: t}" },
@@ -113,6 +118,12 @@ static const struct row rows[] = {
 	  { NS, PVC DELETING "," ON_PV, PV("Retain") "," DELETING },
 	  .order = "",
 	  "pv: its PVC is being deleted",
+	  "pv" },
+	{ "nor if another PVC has that name",
+	  { "*" PV("Delete") },
+	  { NS, PVC " metadata: {uid: new}", PV("Retain") "," DELETING },
+	  .order = "",
+	  "pv: its PVC was recreated",
 	  "pv" },
 	{ "and never without it",
 	  { "*" PV("Delete") },
@@ -239,8 +250,10 @@ static void check_row(const struct row *row)
 	const struct cluster_state state = make_state(arena, row);
 	const char *written = "", *says = "", *shortfall = NULL;
 
-	for (size_t i = 0; row->before[i]; i++)
+	for (size_t i = 0; row->before[i]; i++) {
 		items_add(&items, parse_item(arena, row->before[i]));
+		items.list[i]->before.modified = i + 1;
+	}
 	items_link(&items, "/registry", arena);
 	items_choose(&items);
 	items_classify(&items, &state);

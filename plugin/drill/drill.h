@@ -96,8 +96,8 @@ int drill_nodes_check_flags(const struct drill_settings *settings, struct err *e
  * `drill`; the caller sets its other fields.  -1: as drill_cluster and plan_members.
  */
 int drill_nodes_settle(const struct drill_settings *settings, struct plan *plan,
-		       struct discovery *discovery, struct play_drill *drill, uint64_t limit_s,
-		       struct err *err);
+		       const struct discovery *discovery, struct play_drill *drill,
+		       uint64_t limit_s, struct err *err);
 
 /* --- drill_results.c: what a drill has proved and measured, put into its report. */
 

@@ -33,8 +33,8 @@ int drill_nodes_check_flags(const struct drill_settings *settings, struct err *e
 }
 
 int drill_nodes_settle(const struct drill_settings *settings, struct plan *plan,
-		       struct discovery *discovery, struct play_drill *drill, uint64_t limit_s,
-		       struct err *err)
+		       const struct discovery *discovery, struct play_drill *drill,
+		       uint64_t limit_s, struct err *err)
 {
 	drill->port = settings->port_base;
 	drill->limit_s = settings->timeout_ms ? settings->timeout_ms / 1000 + 60 : limit_s;

@@ -66,8 +66,8 @@ int rebuild_plan(const struct rebuild_settings *settings, struct rebuild *rebuil
 
 /* Adds the checks that ask somebody: the kubeconfig's server, the workers, and every host. */
 void rebuild_check(const struct rebuild_settings *settings, struct rebuild *rebuild,
-		   struct plan *plan, struct discovery *discovery, const struct playbook *book,
-		   struct preflight *checks);
+		   struct plan *plan, const struct discovery *discovery,
+		   const struct playbook *book, struct preflight *checks);
 
 /* Prints the plan to stderr.  asked: rebuild_check has logged in to the hosts. */
 void rebuild_show(const struct rebuild *rebuild, const struct plan *plan,
@@ -78,4 +78,4 @@ void rebuild_show(const struct rebuild *rebuild, const struct plan *plan,
  * kubeconfig.  What fails here is a warning, with the way by hand.
  */
 void rebuild_end(const struct rebuild_settings *settings, const struct plan *plan,
-		 struct discovery *discovery);
+		 const struct discovery *discovery);

@@ -22,7 +22,7 @@ static int set_server(struct node *node, void *server, struct err *err)
 }
 
 static void update_workers(const struct tree *notes, const char *workers,
-			   struct discovery *discovery)
+			   const struct discovery *discovery)
 {
 	char *server = arena_strdup(discovery->arena, tree_string(notes, "server"));
 	struct err err = ERR_INIT;
@@ -79,9 +79,9 @@ static int write_kubeconfig(struct node *node, struct arena *secret, const char 
 }
 
 void rebuild_end(const struct rebuild_settings *settings, const struct plan *plan,
-		 struct discovery *discovery)
+		 const struct discovery *discovery)
 {
-	struct node *first = &discovery->nodes[0];
+	struct node *first = fleet_node(discovery->fleet, 0);
 	struct err err = ERR_INIT;
 	/* the node's notes only serve to tell the user: it must not name hosts to log in to */
 	const struct tree *notes = plan->own ? plan->own

@@ -209,7 +209,7 @@ static int check_worker(struct node *node, void *arg, struct err *err)
 }
 
 void rebuild_check(const struct rebuild_settings *settings, struct rebuild *r, struct plan *plan,
-		   struct discovery *d, const struct playbook *book, struct preflight *checks)
+		   const struct discovery *d, const struct playbook *book, struct preflight *checks)
 {
 	struct err api = ERR_INIT, workers = ERR_INIT;
 
@@ -227,13 +227,13 @@ void rebuild_check(const struct rebuild_settings *settings, struct rebuild *r, s
 }
 
 /* What a name stands for on the first host, as words for the plan. */
-static const char *where_it_points(struct discovery *d, const char *host)
+static const char *where_it_points(const struct discovery *d, const char *host)
 {
 	scoped(buf) struct buf found = BUF_INIT(PEM_MAX);
 	struct err ignored = ERR_INIT;
 
-	if (node_run(&d->nodes[0], argv("getent", "ahosts", "--", host), deadline_in(LOGIN_MS),
-		     &found, &ignored))
+	if (node_run(fleet_node(d->fleet, 0), argv("getent", "ahosts", "--", host),
+		     deadline_in(LOGIN_MS), &found, &ignored))
 		return "now it has no address";
 	const char *address =
 		arena_strndup(d->arena, buf_str(&found), strcspn(buf_str(&found), " "));
@@ -244,7 +244,7 @@ static const char *where_it_points(struct discovery *d, const char *host)
 			    address);
 }
 
-static void show_server(const struct rebuild *r, struct discovery *d, bool asked)
+static void show_server(const struct rebuild *r, const struct discovery *d, bool asked)
 {
 	scoped(mem) char *host = url_host(r->server);
 	const char *all = NULL, *now = "";

@@ -87,11 +87,12 @@ static const char *comma_list(const struct name_set *names, struct arena *arena)
 	return text.len ? arena_strdup(arena, buf_str(&text)) : NULL;
 }
 
-int after_restore_names(struct discovery *discovery, size_t member, const char *below,
+int after_restore_names(const struct discovery *discovery, size_t member, const char *below,
 			uint64_t deadline, struct name_set *out, struct err *err)
 {
-	scoped(etcd_client) struct etcd_client *client = etcd_client_new(
-		&discovery->nodes[member], &discovery->cluster.members[member], deadline, err);
+	scoped(etcd_client) struct etcd_client *client =
+		etcd_client_new(fleet_node(discovery->fleet, member),
+				&discovery->cluster.members[member], deadline, err);
 
 	const char *prefix =
 		arena_printf(discovery->arena, "%s%s", discover_key_prefix(discovery), below);
@@ -100,7 +101,7 @@ int after_restore_names(struct discovery *discovery, size_t member, const char *
 }
 
 /* A member that is behind the snapshot, or has started empty, knows nothing of the time since. */
-static void ask_volumes(struct plan *plan, struct discovery *discovery, size_t member)
+static void ask_volumes(struct plan *plan, const struct discovery *discovery, size_t member)
 {
 	struct after_restore *after = &plan->after;
 	const struct found_node *found = &discovery->found[member];
@@ -118,7 +119,7 @@ static void ask_volumes(struct plan *plan, struct discovery *discovery, size_t m
 	after->returning_volumes = name_set_minus(&after->carried.volumes, &now, plan->arena);
 }
 
-void after_restore_ask(struct plan *plan, struct discovery *discovery)
+void after_restore_ask(struct plan *plan, const struct discovery *discovery)
 {
 	struct after_restore *after = &plan->after;
 	struct name_set nodes = { .count = 0 };

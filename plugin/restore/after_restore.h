@@ -48,20 +48,20 @@ int after_restore_check(const struct plan_settings *settings, const struct plan 
  * Compares the snapshot with the cluster that was found: asks a live member for the names of its
  * nodes.
  */
-void after_restore_ask(struct plan *plan, struct discovery *discovery);
+void after_restore_ask(struct plan *plan, const struct discovery *discovery);
 
 /*
  * Adds the names of the keys `below` ("/minions/"), as that member has them now; they live in the
  * discovery's arena.  -1: it cannot be asked.
  */
-int after_restore_names(struct discovery *discovery, size_t member, const char *below,
+int after_restore_names(const struct discovery *discovery, size_t member, const char *below,
 			uint64_t deadline, struct name_set *out, struct err *err);
 
 /*
  * Others that keep keys in this etcd go back in time with it.  _ask asks a live member for their
  * prefixes.  _show prints the plan's warning, with those of the snapshot if it was read.
  */
-void after_restore_others_ask(struct after_restore *after, struct discovery *discovery);
+void after_restore_others_ask(struct after_restore *after, const struct discovery *discovery);
 void after_restore_others_show(const struct after_restore *after,
 			       const struct discovery *discovery);
 
@@ -87,7 +87,7 @@ const char *after_restore_kubeadm(const struct after_restore *after, const struc
  * them now; _show says in the plan, and _end after the run, what does not work without them and how
  * to make them again.
  */
-void after_restore_rights_ask(struct after_restore *after, struct discovery *discovery,
+void after_restore_rights_ask(struct after_restore *after, const struct discovery *discovery,
 			      size_t member, uint64_t deadline);
 void after_restore_rights_show(const struct after_restore *after);
 void after_restore_rights_end(const struct after_restore *after);
@@ -98,5 +98,5 @@ void after_restore_rights_end(const struct after_restore *after);
  * the kubelets of --restart-kubelets.  After a rollback there is nothing to wait for.
  */
 void after_restore_end(const struct plan_settings *settings, struct plan *plan,
-		       struct discovery *discovery);
+		       const struct discovery *discovery);
 void after_rollback_end(const struct plan *plan);

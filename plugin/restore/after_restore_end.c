@@ -13,7 +13,8 @@ enum { ASK_MS = 10 * 1000, LEASES_MS = 30 * 1000, NODES_MS = 90 * 1000, AGAIN_US
 enum { SHOWN = 20 };
 
 /* The names below a prefix, as the first member has them now.  -1: it cannot be asked. */
-static int current_names(struct discovery *discovery, const char *prefix, struct name_set *out)
+static int current_names(const struct discovery *discovery, const char *prefix,
+			 struct name_set *out)
 {
 	struct err ignored = ERR_INIT;
 
@@ -119,7 +120,7 @@ static void say_alarms(const struct play_ctx *ctx)
  * Waits until etcd has removed the API servers that are gone: their leases started over with the
  * restored data.
  */
-static void wait_for_leases(const struct name_set *stale, struct discovery *discovery)
+static void wait_for_leases(const struct name_set *stale, const struct discovery *discovery)
 {
 	uint64_t deadline = deadline_in(LEASES_MS);
 	size_t left = stale->count;
@@ -144,7 +145,7 @@ static void wait_for_leases(const struct name_set *stale, struct discovery *disc
 }
 
 /* Waits until the nodes whose kubelets were restarted are registered again. */
-static void wait_for_nodes(const struct name_set *restarted, struct discovery *discovery)
+static void wait_for_nodes(const struct name_set *restarted, const struct discovery *discovery)
 {
 	uint64_t deadline = deadline_in(NODES_MS);
 	struct name_set now = { .count = 0 };
@@ -178,7 +179,7 @@ static struct name_set read_names(const char *list, struct arena *arena)
 }
 
 static void register_new_nodes(const struct plan_settings *settings, const char *unknown_nodes,
-			       struct discovery *discovery)
+			       const struct discovery *discovery)
 {
 	struct arena *arena = discovery->arena;
 	struct name_set done = { .count = 0 }, all = read_names(unknown_nodes, arena);
@@ -200,7 +201,7 @@ static void register_new_nodes(const struct plan_settings *settings, const char 
 }
 
 void after_restore_end(const struct plan_settings *settings, struct plan *plan,
-		       struct discovery *discovery)
+		       const struct discovery *discovery)
 {
 	const struct after_restore *after = &plan->after;
 	const char *downgrade = after_restore_downgrade(after, plan->ctx.cluster, plan->arena);

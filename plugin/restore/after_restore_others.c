@@ -9,7 +9,7 @@
 
 enum { ASK_MS = 15 * 1000 };
 
-void after_restore_others_ask(struct after_restore *after, struct discovery *d)
+void after_restore_others_ask(struct after_restore *after, const struct discovery *d)
 {
 	const uint64_t deadline = deadline_in(ASK_MS);
 
@@ -17,8 +17,8 @@ void after_restore_others_ask(struct after_restore *after, struct discovery *d)
 		struct err err = ERR_INIT;
 		if (!d->found[i].answers)
 			continue;
-		scoped(etcd_client) struct etcd_client *client =
-			etcd_client_new(&d->nodes[i], &d->cluster.members[i], deadline, &err);
+		scoped(etcd_client) struct etcd_client *client = etcd_client_new(
+			fleet_node(d->fleet, i), &d->cluster.members[i], deadline, &err);
 		if (client && !other_prefixes_read(client, discover_key_prefix(d), deadline,
 						   &after->others, &err))
 			return;

@@ -31,7 +31,7 @@ static bool may_be_lost(const struct after_restore *after, const struct right *r
 	       (!after->bindings_known || name_set_has(&after->bindings, right->name));
 }
 
-void after_restore_rights_ask(struct after_restore *after, struct discovery *discovery,
+void after_restore_rights_ask(struct after_restore *after, const struct discovery *discovery,
 			      size_t member, uint64_t deadline)
 {
 	struct err ignored = ERR_INIT;

@@ -229,7 +229,7 @@ static int check_all_in_without(const struct without_settings *without, struct a
  * Nothing may answer on its ports.  Its node must show that nothing runs, or not answer at all, or
  * --assume-down says so.
  */
-static int check_down(const struct without_settings *without, struct discovery *discovery,
+static int check_down(const struct without_settings *without, const struct discovery *discovery,
 		      struct missing *missing, struct left_out *left_out, struct err *err)
 {
 	struct node node;
@@ -266,8 +266,9 @@ static int check_down(const struct without_settings *without, struct discovery *
 }
 
 /* Without a member list: checks the --without members at their address in --nodes or the metadata. */
-static int check_left_out_nodes(const struct without_settings *without, struct discovery *discovery,
-				struct left_out *left_out, struct err *err)
+static int check_left_out_nodes(const struct without_settings *without,
+				const struct discovery *discovery, struct left_out *left_out,
+				struct err *err)
 {
 	const struct found_node *found = &discovery->found[0];
 	const struct member *first = &discovery->cluster.members[0];
@@ -316,7 +317,7 @@ static void add_api_host(const struct discovery *d, struct host host, struct mis
  * etcd's list of members does not show an API server on a host of its own.  The metadata does, and its
  * lease in etcd.  One that runs on would serve what it remembers of the old data.
  */
-static int check_other_apiservers(const struct without_settings *without, struct discovery *d,
+static int check_other_apiservers(const struct without_settings *without, const struct discovery *d,
 				  const struct metadata *metadata, struct missing_list *all,
 				  struct left_out *left_out, struct err *err)
 {
@@ -406,8 +407,9 @@ static int check_assumed_down(const struct without_settings *without, struct are
 		if_it_runs);
 }
 
-int missing_members_unseen(const struct without_settings *without, struct discovery *discovery,
-			   struct left_out *left_out, struct err *err)
+int missing_members_unseen(const struct without_settings *without,
+			   const struct discovery *discovery, struct left_out *left_out,
+			   struct err *err)
 {
 	const char *names[WITHOUT_MAX];
 
@@ -431,7 +433,7 @@ static void add_names(const struct cluster *cluster, const struct cluster *but, 
 }
 
 /* A name of --without that is none of the missing members. */
-static int check_name(const struct without_settings *without, struct discovery *discovery,
+static int check_name(const struct without_settings *without, const struct discovery *discovery,
 		      const struct metadata *metadata, const char *name, struct left_out *left_out,
 		      struct err *err)
 {
@@ -463,7 +465,7 @@ static int check_name(const struct without_settings *without, struct discovery *
 			"use one of these names if its node will never return; or omit --without");
 }
 
-int missing_members_named(const struct without_settings *without, struct discovery *discovery,
+int missing_members_named(const struct without_settings *without, const struct discovery *discovery,
 			  const struct metadata *metadata, struct left_out *left_out,
 			  struct err *err)
 {

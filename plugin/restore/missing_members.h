@@ -38,14 +38,15 @@ int missing_members_check(const struct without_settings *without, struct discove
  * Call after missing_members_check().  When no member could tell the list of members, a member of
  * --without that was not found needs --assume-down.  -1: UNSAFE.
  */
-int missing_members_unseen(const struct without_settings *without, struct discovery *discovery,
-			   struct left_out *left_out, struct err *err);
+int missing_members_unseen(const struct without_settings *without,
+			   const struct discovery *discovery, struct left_out *left_out,
+			   struct err *err);
 
 /*
  * As missing_members_unseen(); also, each name in --without must be a missing member.  -1 also:
  * USAGE, with the known names.
  */
-int missing_members_named(const struct without_settings *without, struct discovery *discovery,
+int missing_members_named(const struct without_settings *without, const struct discovery *discovery,
 			  const struct metadata *metadata, struct left_out *left_out,
 			  struct err *err);
 

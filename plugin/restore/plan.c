@@ -257,7 +257,7 @@ static void find_front(const struct kube_settings *kube, struct plan *plan,
 	plan->ctx.endpoint_arg = plan;
 }
 
-int plan_members_read(struct plan *plan, struct discovery *discovery, struct err *err)
+int plan_members_read(struct plan *plan, const struct discovery *discovery, struct err *err)
 {
 	struct cluster *cluster = &plan->target;
 	scoped(buf) struct buf initial = BUF_INIT(64 * 1024);
@@ -287,7 +287,7 @@ int plan_members_read(struct plan *plan, struct discovery *discovery, struct err
 	return 0;
 }
 
-int plan_members(struct plan *plan, struct discovery *discovery, struct err *err)
+int plan_members(struct plan *plan, const struct discovery *discovery, struct err *err)
 {
 	const struct play_ctx *ctx = &plan->ctx;
 

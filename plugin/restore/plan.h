@@ -159,12 +159,12 @@ uint64_t plan_count_changes(uint64_t before, uint64_t now, const struct earlier_
  * Puts the members that were read into the context, with their --initial-cluster.  -1 (CONFIG):
  * they cannot be one cluster.
  */
-int plan_members_read(struct plan *plan, struct discovery *discovery, struct err *err);
+int plan_members_read(struct plan *plan, const struct discovery *discovery, struct err *err);
 /*
  * All members, with the ids that the context's token gives them.  -1 also (UNSAFE) if a control
  * plane lacks its kube-apiserver manifest, or no host has one.
  */
-int plan_members(struct plan *plan, struct discovery *discovery, struct err *err);
+int plan_members(struct plan *plan, const struct discovery *discovery, struct err *err);
 /*
  * What the context has of the snapshot, and what follows from it for this cluster; adds warnings to
  * the discovery.

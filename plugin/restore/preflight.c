@@ -312,8 +312,8 @@ static struct preflight_row step_row(const struct preflight *p, const struct nod
 						   : "it did not answer");
 }
 
-void preflight_nodes(struct play_ctx *ctx, struct discovery *discovery, const struct playbook *book,
-		     struct preflight *out)
+void preflight_nodes(struct play_ctx *ctx, const struct discovery *discovery,
+		     const struct playbook *book, struct preflight *out)
 {
 	struct play look = { .playbook = book, .fleet = discovery->fleet, .ctx = ctx };
 	bool left_out[FLEET_MAX] = { false };

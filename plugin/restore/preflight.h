@@ -48,8 +48,8 @@ void preflight_found(const struct plan_settings *settings, struct plan *plan,
  * Plays the looking steps of the playbook on every node that was read, and adds their checks.
  * Interrupted: *out has no rows.
  */
-void preflight_nodes(struct play_ctx *ctx, struct discovery *discovery, const struct playbook *book,
-		     struct preflight *out);
+void preflight_nodes(struct play_ctx *ctx, const struct discovery *discovery,
+		     const struct playbook *book, struct preflight *out);
 
 /* Adds the result of a check of the whole cluster; code NONE: it has passed. */
 void preflight_add(struct preflight *preflight, const char *check, const struct err *err);

@@ -34,5 +34,5 @@ struct run_type {
 	void (*reopen)(struct plan *plan, struct discovery *discovery, struct earlier_run *earlier);
 	/* When its last step is done and etcd has a quorum.  What fails here is a warning. */
 	void (*end)(const struct run_settings *settings, struct plan *plan,
-		    struct discovery *discovery);
+		    const struct discovery *discovery);
 };

@@ -114,7 +114,7 @@ static void add_warning(struct run_list *runs, const char *message)
 		runs->warnings[runs->warning_count++] = message;
 }
 
-static void warn_unanswered(struct discovery *discovery, struct run_list *runs, size_t i,
+static void warn_unanswered(const struct discovery *discovery, struct run_list *runs, size_t i,
 			    const char *why)
 {
 	runs->partial = true;

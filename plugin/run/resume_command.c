@@ -104,8 +104,9 @@ static void show_what_is_lost(struct plan *plan, const struct discovery *discove
 			plan_resume_command(plan));
 }
 
-static int undo_run(const struct options *opts, struct plan *plan, struct discovery *discovery,
-		    struct earlier_run *earlier, const struct playbook *book, struct err *err)
+static int undo_run(const struct options *opts, struct plan *plan,
+		    const struct discovery *discovery, struct earlier_run *earlier,
+		    const struct playbook *book, struct err *err)
 {
 	if (plan->type.never_undone) {
 		err_set(err, ERR_UNSAFE, "run %s removes old data: that cannot be undone",
@@ -164,7 +165,7 @@ static int remove_lock_on_node(struct node *node, void *arg, struct err *err)
 
 /* A run whose process died while it took the locks: it has changed nothing else. */
 static int remove_leftovers(const struct options *opts, struct plan *plan,
-			    struct discovery *discovery, const struct earlier_run *earlier,
+			    const struct discovery *discovery, const struct earlier_run *earlier,
 			    struct err *err)
 {
 	*err = ERR_INIT;
@@ -229,7 +230,7 @@ static int make_blank(struct node *node, void *arg, struct err *err)
  * there is no cluster to find.  For any other run, the error about them stands.
  */
 static int unlock_beside_blank(const struct options *opts, const char *run, struct plan *plan,
-			       struct discovery *discovery, struct err *err)
+			       const struct discovery *discovery, struct err *err)
 {
 	struct only_locks found = { .ctx = &plan->ctx };
 	struct err other = ERR_INIT;

@@ -44,7 +44,8 @@ static int find_manifest_changes(struct node *node, void *arg, struct err *err)
 }
 
 /* The manifests come back with the data: shows what was changed in them since, which is lost. */
-static int show_manifest_changes(const char *run, struct discovery *discovery, struct err *err)
+static int show_manifest_changes(const char *run, const struct discovery *discovery,
+				 struct err *err)
 {
 	struct manifest_changes changes = { .run = run };
 	const char *label = "manifests";

@@ -29,7 +29,7 @@ int run_playbook_read(struct plan *plan, const char *name, struct playbook *book
 	return 0;
 }
 
-int run_playbook_checks(struct play_ctx *ctx, struct discovery *discovery,
+int run_playbook_checks(struct play_ctx *ctx, const struct discovery *discovery,
 			const struct playbook *book, struct err *err)
 {
 	struct preflight checks = { .arena = discovery->arena };
@@ -291,8 +291,8 @@ static int take_run_over(struct play_ctx *ctx, struct fleet *fleet, bool undo, b
 	return 0;
 }
 
-int run_playbook_end(struct plan *plan, struct discovery *discovery, const struct playbook *book,
-		     struct err *err)
+int run_playbook_end(struct plan *plan, const struct discovery *discovery,
+		     const struct playbook *book, struct err *err)
 {
 	struct progress silent = { .quiet = true };
 	struct journal *journal = journal_reopen(NULL, plan->ctx.cluster->name, plan->ctx.run,
@@ -340,7 +340,7 @@ static int final_status(const struct play_ctx *ctx, enum play_outcome outcome, e
 
 /* Prints how the run ended, and sets report->next to what the user can do now. */
 static void conclude_run(const struct run_settings *settings, struct plan *plan,
-			 struct discovery *discovery, bool committed, bool unready,
+			 const struct discovery *discovery, bool committed, bool unready,
 			 struct report *report)
 {
 	const enum play_outcome outcome = report->outcome;
@@ -365,7 +365,7 @@ static void conclude_run(const struct run_settings *settings, struct plan *plan,
 }
 
 int run_playbook(const struct run_settings *settings, struct plan *plan,
-		 struct discovery *discovery, const struct playbook *book, enum run_kind how,
+		 const struct discovery *discovery, const struct playbook *book, enum run_kind how,
 		 struct err *err)
 {
 	struct progress progress;

@@ -35,7 +35,7 @@ int run_playbook_read(struct plan *plan, const char *name, struct playbook *book
  * Makes the checks of the playbook on every node; when more than one fails all are printed.  -1:
  * the first of them.
  */
-int run_playbook_checks(struct play_ctx *ctx, struct discovery *discovery,
+int run_playbook_checks(struct play_ctx *ctx, const struct discovery *discovery,
 			const struct playbook *book, struct err *err);
 
 /*
@@ -43,7 +43,7 @@ int run_playbook_checks(struct play_ctx *ctx, struct discovery *discovery,
  * when that is err's.
  */
 int run_playbook(const struct run_settings *settings, struct plan *plan,
-		 struct discovery *discovery, const struct playbook *book, enum run_kind how,
+		 const struct discovery *discovery, const struct playbook *book, enum run_kind how,
 		 struct err *err);
 
 /*
@@ -51,8 +51,8 @@ int run_playbook(const struct run_settings *settings, struct plan *plan,
  * locks.  This allows a rollback when no API server starts on the restored data.  -1: a node
  * failed.
  */
-int run_playbook_end(struct plan *plan, struct discovery *discovery, const struct playbook *book,
-		     struct err *err);
+int run_playbook_end(struct plan *plan, const struct discovery *discovery,
+		     const struct playbook *book, struct err *err);
 
 /* Asks the user to type the cluster's name, unless --yes is given.  -1: not confirmed. */
 int run_playbook_ask(const struct run_settings *settings, const char *cluster_name,

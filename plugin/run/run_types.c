@@ -2,20 +2,20 @@
 #include "plugin/run/find_run.h"
 
 static void end_restore(const struct run_settings *settings, struct plan *plan,
-			struct discovery *discovery)
+			const struct discovery *discovery)
 {
 	after_restore_end(settings->plan, plan, discovery);
 }
 
 static void end_rollback(const struct run_settings *settings, struct plan *plan,
-			 struct discovery *discovery)
+			 const struct discovery *discovery)
 {
 	(void)settings, (void)discovery;
 	after_rollback_end(plan);
 }
 
 static void end_rebuild(const struct run_settings *settings, struct plan *plan,
-			struct discovery *discovery)
+			const struct discovery *discovery)
 {
 	rebuild_end(settings->rebuild, plan, discovery);
 	after_restore_end(settings->plan, plan, discovery);

@@ -205,7 +205,8 @@ static int prune_after_save(struct node *node, void *arg, struct err *err)
 }
 
 /* If no member has data that is fit to be saved, an older database may be left on the nodes. */
-static void offer_databases(const struct options *opts, struct discovery *d, const struct err *err)
+static void offer_databases(const struct options *opts, const struct discovery *d,
+			    const struct err *err)
 {
 	const bool lost =
 		err->code == ERR_CORRUPT ||

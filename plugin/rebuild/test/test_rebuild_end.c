@@ -32,8 +32,10 @@ static const char *end_with(const struct rebuild_settings *settings, struct plan
 
 	d = (struct discovery){ .arena = plan->arena, .ssh = { .port = 1, .config = "none" } };
 	d.nodes[0] = (struct node){ .name = "cp-1", .ops = &ops, .cancel_fd = -1 };
+	d.fleet = fleet_new(d.nodes, 1);
 	take_begin(stderr);
 	rebuild_end(settings, plan, &d);
+	fleet_free(d.fleet);
 	return take_end(stderr);
 }
 

@@ -227,6 +227,8 @@ node_with() {
 	refused 6 'may be forged' restore forged --dry-run=server
 	refused 6 'may be forged' restore forged --dry-run=client
 	refused 6 'may be forged' diff forged --live
+	run -0 on_node diff forged --live --force-signer "${at[@]}" # as the hint says
+	run -0 on_node save "$WORK/forced.db" --force-signer "${at[@]:2}" --at last@forged
 	forge 'del(.signature)'
 	mv "$STORE/$GOOD".* "$WORK"
 	refused 1 'not signed' save "$WORK/s.db"

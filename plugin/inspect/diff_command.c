@@ -315,6 +315,9 @@ static const struct flag diff_flags[] = {
 	  "List the objects as well as counting them" },
 	{ GROUP_OUTPUT, "exit-code", 0, FLAG_BOOL, OPTION(exit_code), NULL,
 	  "Exit with 3 when they differ (default: 0)" },
+	{ GROUP_ACTION, "force-signer", 0, FLAG_BOOL, OPTION(snapshot.force_signer), NULL,
+	  "With --at: accept a snapshot that is signed under another etcd CA, and so may be "
+	  "forged" },
 	{ 0 },
 };
 

@@ -347,6 +347,9 @@ static const struct flag save_flags[] = {
 static const struct flag from_flags[] = {
 	{ GROUP_STORE, "from", 0, FLAG_TEXT, OPTION(store.from), "URL",
 	  "With --at: the store that has a snapshot from before that point in time" },
+	{ GROUP_ACTION, "force-signer", 0, FLAG_BOOL, OPTION(snapshot.force_signer), NULL,
+	  "With --at: accept a snapshot that is signed under another etcd CA, and so may be "
+	  "forged" },
 	{ 0 },
 };
 

@@ -268,6 +268,31 @@ restore_by_hand() {
 	assert_line --regexp '^warning: .*looking for a member'
 }
 
+@test "last does not settle for a member's database that is older than a snapshot out of reach" {
+	etcd_stop
+	cp -a "$NODE/etcd-data" "$WORK/stale"
+	etcd_start
+	write later
+	rm "$STORE"/*.json "$STORE"/*.db.zst
+	on_node save --to "$STORE"
+	flip_bit "$STORE"/*.db.zst 300
+	etcd_stop
+	rm -r "$NODE/etcd-data"
+	mv "$WORK/stale" "$NODE/etcd-data"
+	run -1 recovered last
+	assert_line --regexp '^error: .*has later changes'
+	run -0 recovered last --allow-incomplete
+}
+
+@test "last does not advise to give up a member's database that could not be read" {
+	etcdctl defrag # commits the database
+	etcd_stop
+	rm -r "$NODE/etcd-data/member/wal"
+	shim head 'case $* in *snap/db*) echo Input/output error >&2 && exit 1 ;; esac'
+	run -1 recovered last
+	assert_line --regexp '^hint: .*try again'
+}
+
 @test "a member whose data differs from the replay is not passed over in silence" {
 	REVISION=$(etcdctl put "$KEY-odd" right-value -w json | jq .header.revision)
 	etcdctl defrag # commits the database

@@ -31,6 +31,8 @@ struct pitr {
 	struct sources sources;
 	struct err no_snapshot;      /* why "last" has to do without the store */
 	struct err no_archive;       /* why the WAL archive was not listed */
+	struct err no_database;      /* why a member's database could not be read */
+	uint64_t unread_revision;    /* of that database */
 	struct base saved, survived; /* a snapshot; a member's database */
 	struct base *base;           /* the one of these that serves; NULL: not planned */
 	const struct base *followed; /* by the WAL, last */

@@ -158,8 +158,9 @@ static void note_shortfall(const struct pitr *p, struct base *base, enum shortfa
 
 	if (!error && p->no_archive.code)
 		error = p->no_archive.text;
-	if (!error && p->no_snapshot.code && !p->sources.catalog_is_read &&
-	    p->no_snapshot.cause != CAUSE_MISSING)
+	if (!error && p->no_snapshot.code && p->no_snapshot.code != ERR_CORRUPT &&
+	    p->no_snapshot.cause != CAUSE_MISSING &&
+	    (!p->sources.catalog_is_read || p->sources.catalog.count))
 		error = p->no_snapshot.text;
 	for (size_t i = 0;
 	     !error && p->cluster && !p->settings->store_only && i < p->cluster->cluster.count; i++)
@@ -443,6 +444,10 @@ static int find_survivor(struct pitr *p, struct err *err)
 		}
 		log_warning("the database of %s is of no use: %s", p->cluster->nodes[member].name,
 			    why.text);
+		if (revision > p->unread_revision && why.code != ERR_CORRUPT) {
+			p->unread_revision = revision;
+			p->no_database = why;
+		}
 		damaged[member] = true;
 		base_release(survived);
 	}
@@ -481,21 +486,29 @@ static int check_newest(const struct pitr *p, struct base *base, struct err *err
 	return err_hint(err, "name the snapshot to go on from: --at last@%s", newest->name);
 }
 
-/* A newer snapshot that could not serve still shows how far its timeline has come. */
+/* A database or a newer snapshot that could not serve still shows how far its timeline has come. */
 static void check_passed_over(const struct pitr *p, struct base *base)
 {
 	const struct catalog *catalog = &p->sources.catalog;
+	const struct catalog_entry *latest = p->sources.candidates.first;
+	const struct metadata *own = &base->snapshot.metadata;
+	const bool from_member = base->snapshot.from_member;
+	const char *ca = from_member && latest ? latest->metadata.signer.ca : own->signer.ca;
 
-	if (p->target.kind != TARGET_LAST || base != &p->saved ||
-	    base->shortfall != SHORTFALL_DOUBT)
+	if (base->recovery.lacks && p->unread_revision > base->recovery.found.revision)
+		set_shortfall(base, SHORTFALL_UNREADABLE,
+			      arena_printf(base->snapshot.arena,
+					   "a member's database has revision %llu, but: %s",
+					   (unsigned long long)p->unread_revision,
+					   p->no_database.text));
+	if (p->target.kind != TARGET_LAST || base->shortfall != SHORTFALL_DOUBT)
 		return;
 	for (size_t i = 0; i < catalog->count; i++) {
-		const struct metadata *newer = &catalog->entries[i].metadata,
-				      *own = &base->snapshot.metadata;
-		if (newer->cluster.id == own->cluster.id && newer->taken_at > own->taken_at &&
+		const struct metadata *newer = &catalog->entries[i].metadata;
+		if (newer->cluster.id == own->cluster.id &&
+		    (from_member || newer->taken_at > own->taken_at) &&
 		    newer->revision > base->recovery.found.revision &&
-		    text_same(newer->signer.ca ? newer->signer.ca : "",
-			      own->signer.ca ? own->signer.ca : ""))
+		    text_same(newer->signer.ca ? newer->signer.ca : "", ca ? ca : ""))
 			note_shortfall(
 				p, base, SHORTFALL_LOST,
 				arena_printf(base->snapshot.arena,

@@ -325,3 +325,18 @@ restore_by_hand() {
 	assert_nothing_left
 	wait_for 30 "its etcd to end" test ! -e "/proc/$(<"$WORK/runs")/exe"
 }
+
+@test "without the node's etcd CA, nothing from the store is replayed there unasked" {
+	mv "$NODE/pki/ca.crt" "$WORK/ca.crt"
+	run -1 recovered "$REVISION"
+	assert_output --partial 'cannot be checked without the etcd CA of a node'
+	run -0 recovered "$REVISION" --etcd "$ETCD/etcd"
+	assert_equal "$(added)" kept
+}
+
+@test "last does not settle for the store when a node refuses the login" {
+	run -1 recovered last --ssh-user nobody --etcd "$ETCD/etcd"
+	assert_output --partial 'the nodes may have later changes than the store'
+	run -0 recovered last --ssh-user nobody --etcd "$ETCD/etcd" --allow-incomplete
+	assert_equal "$(added)" ''
+}

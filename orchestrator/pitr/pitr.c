@@ -25,6 +25,15 @@ const char *recovery_point_text(struct arena *arena, const struct recovery_point
 			    (unsigned long long)(early_ms + found->skew_ms + 999) / 1000);
 }
 
+/* Whether a member that was read has a CA, even if that file could not be read. */
+static bool uses_tls(const struct discovery *d)
+{
+	for (size_t i = 0; i < d->cluster.count; i++)
+		if (d->found[i].read && d->cluster.members[i].ca_file)
+			return true;
+	return false;
+}
+
 /* The archive's segments are signed as their snapshot is, also if a member's database is the base. */
 int pitr_check_signer(const struct pitr *p, struct err *err)
 {
@@ -35,11 +44,12 @@ int pitr_check_signer(const struct pitr *p, struct err *err)
 		return 0;
 	if (signer_check(p->settings->snapshot, saved, p->cluster, err))
 		return -1;
-	if (saved->metadata.signer.ca || pitr_is_named(p) || !entries || p->settings->etcd ||
-	    !pki_fingerprints_etcd_cas(p->cluster))
+	const bool has_cas = pki_fingerprints_etcd_cas(p->cluster) != NULL;
+	const bool accepted = has_cas ? saved->metadata.signer.ca != NULL : !uses_tls(p->cluster);
+	if (accepted || pitr_is_named(p) || !entries || p->settings->etcd)
 		return 0;
-	err_set(err, ERR_UNSAFE, "%s is not signed, so it is not replayed on a node unasked",
-		saved->shown);
+	err_set(err, ERR_UNSAFE, "%s %s, so it is not replayed on a node unasked", saved->shown,
+		has_cas ? "is not signed" : "cannot be checked without the etcd CA of a node");
 	return err_hint(err,
 			"if you know who has made it, name it: --at %s@%s.  Or replay it on the "
 			"local machine: --etcd FILE",

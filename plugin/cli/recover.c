@@ -23,9 +23,11 @@ static int ask(struct err *err)
 static int find_nodes(const struct pitr_settings *settings, const struct metadata *inventory,
 		      bool optional, struct discovery *cluster, struct err *err)
 {
+	const bool wants_last = !strncmp(settings->at, "last", strlen("last"));
+
 	cluster->use_earlier_nodes = true;
 	if (!discover_once(settings->discover, inventory, cluster, err)) {
-		if (!strncmp(settings->at, "last", strlen("last"))) {
+		if (wants_last) {
 			cluster_find_emptied(cluster);
 			database_files_survey(cluster, false);
 		}
@@ -33,6 +35,11 @@ static int find_nodes(const struct pitr_settings *settings, const struct metadat
 	}
 	if (!optional || err->code == ERR_USAGE || err_is_final(err))
 		return -1;
+	const bool refused =
+		err->code == ERR_HOSTKEY || (err->code == ERR_SSH && !discover_is_unreachable(err));
+	if (refused && wants_last && !settings->allow_incomplete)
+		return err_in(err, "the nodes may have later changes than the store "
+				   "(--allow-incomplete does without them)");
 	print_warning("no node's WAL is read: %s", err->text);
 	*err = ERR_INIT;
 	discovery_release(cluster);

@@ -252,7 +252,7 @@ $(BUILD)/fuzz/%: $(BUILD)/fuzz-obj/%.o $(BUILD)/fuzz-obj/lib.a
 
 # This fuzzer simulates the nodes, etcd and the clock from its input.
 $(BUILD)/fuzz/plugin/run/fuzz/fuzz_answers: FUZZ_WRAP := \
-	$(foreach f,now_ms deadline_in ms_until probe_pause fleet_each http_do,-Wl$(comma)--wrap=$(f))
+	$(foreach f,now_ms deadline_in ms_until probe_pause fleet_each http_do http_do_all,-Wl$(comma)--wrap=$(f))
 
 # every fork copies the page tables of the quarantine, which is 256 MB by default
 export ASAN_OPTIONS = detect_leaks=1:abort_on_error=0:quarantine_size_mb=16

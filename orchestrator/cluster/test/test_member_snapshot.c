@@ -113,12 +113,11 @@ int http_do(const struct http_request *request, struct http_answer *answer, stru
 				   : send_snapshot(&to.sink, gzip ? gzip_fault : WORKS, gzip, err);
 }
 
-/* Defined only so that the real http.c is not linked. */
 int http_do_all(const struct http_request requests[], struct http_answer answers[], size_t count,
 		struct err *err)
 {
-	(void)requests, (void)answers, (void)count;
-	return err_set(err, ERR_BUG, "a snapshot is one request");
+	CHECK_INT(count, 1);
+	return http_do(requests, answers, err);
 }
 
 void http_answer_release(struct http_answer *answer)

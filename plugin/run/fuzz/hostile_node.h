@@ -36,6 +36,8 @@ int __wrap_probe_pause(struct node *node, unsigned ms, struct err *err);
 int __wrap_fleet_each(struct fleet *fleet, node_fn *fn, void *arg, const bool only[],
 		      struct err errs[], fleet_ended *ended, void *ended_arg);
 int __wrap_http_do(const struct http_request *request, struct http_answer *answer, struct err *err);
+int __wrap_http_do_all(const struct http_request requests[], struct http_answer answers[],
+		       size_t count, struct err *err);
 
 /* What is left of the input, and the time, which passes only by asking and waiting. */
 static struct {
@@ -456,3 +458,13 @@ static const struct node_ops ops = { .open = node_opens,
 				     .tunnel = node_tunnels,
 				     .tunnel_close = node_does_nothing,
 				     .close = node_does_nothing };
+
+int __wrap_http_do_all(const struct http_request requests[], struct http_answer answers[],
+		       size_t count, struct err *err)
+{
+	int failed = 0;
+
+	for (size_t i = 0; i < count; i++)
+		failed |= __wrap_http_do(&requests[i], &answers[i], err);
+	return failed;
+}

@@ -72,6 +72,7 @@ static struct metadata example(void)
 		.tag_count = 2,
 		.previous = "prod-0",
 		.previous_sha256 = SHA,
+		.raft_applied = 8812100,
 		.took_ms = 4711,
 		.fingerprints = { SHA, SHA, SHA, "none" },
 		.control_plane_files = { .name = "prod-1.pki.tar.zst.age",

@@ -37,7 +37,7 @@ setup_file() {
 setup() { cp -a "$SHARED/store" "$WORK/"; }
 
 signed_bytes() {
-	echo "kubectl-etcd-backup: the signature of a snapshot's metadata, version 1"
+	echo "kubectl-etcd-backup: the signature of a snapshot's recipe, version 1"
 	jq -c 'del(.signature)' "$1"
 }
 

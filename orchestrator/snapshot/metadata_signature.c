@@ -6,10 +6,10 @@
 
 /*
  * The same key signs TLS handshakes.  In TLS 1.2 the peer chooses the first 32 bytes of what is
- * signed, so this is longer than that.
+ * signed, so this is longer than that.  Stored signatures cover these very bytes: never change them.
  */
 static const char context[] =
-	"kubectl-etcd-backup: the signature of a snapshot's metadata, version 1\n";
+	"kubectl-etcd-backup: the signature of a snapshot's recipe, version 1\n";
 
 /* Works on the tree, so that keys which we do not know are signed too. */
 static int write_signed_bytes(const struct tree *metadata, struct buf *out, struct err *err)

@@ -212,14 +212,14 @@ is_purged() { ! compgen -G "$NODE/etcd-data/member/wal/000000000000000[01]-*"; }
 	segments=("$STORE"/log/*)
 	rm "${segments[-2]}"
 	run -3 on_node status --from "$STORE"
-	assert_line --regexp "^alarm.*log is missing"
+	assert_line --regexp "^alarm.*WAL is missing"
 
 	ship
 	stop
 	assert_snapshots 2
 	grep '^etcd_backup_wal_gap_timestamp_seconds{.*} [1-9]' "$WORK/metrics"
 	run -3 on_node status --from "$STORE"
-	assert_line --regexp "^alarm.*log has a gap"
+	assert_line --regexp "^alarm.*WAL has a gap"
 
 	plugin prune --from "$STORE" --keep-last 1 --force
 	assert_snapshots 1

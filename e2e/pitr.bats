@@ -281,7 +281,7 @@ restore_by_hand() {
 	mv "$WORK/stale" "$NODE/etcd-data"
 	run -1 recovered last
 	assert_line --regexp '^error: .*has later changes'
-	run -0 recovered last --allow-incomplete
+	run -0 recovered last --allow-incomplete --etcd "$ETCD/etcd"
 }
 
 @test "last does not advise to give up a member's database that could not be read" {

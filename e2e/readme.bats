@@ -8,7 +8,7 @@ load lib/page
 PAGE=README.md
 
 @test "after the demo, the lines that it prints are enough for every example" {
-	local heading yes='s/ *#.*//; / \(restore\|undelete\|revert\) /s/$/ --yes/'
+	local heading restore yes='s/ *#.*//; / \(restore\|undelete\|revert\) /s/$/ --yes/'
 	(need_cluster)
 	PLUGIN=$PLUGIN run -0 e2e/demo 3>&-
 	# shellcheck disable=SC1090
@@ -21,8 +21,9 @@ PAGE=README.md
 		echo "$heading:"
 		run -0 play "$heading" 1 "$yes"
 	done
+	restore=$(run_of)
 	run -0 play 'Get something back' 2 "$yes"
-	run -0 play 'Undo a restore' 1 "/ rollback/s/\$/ $(run_of) --yes/"
+	run -0 play 'Undo a restore' 1 "/ rollback/s/\$/ $restore --yes/"
 	run -0 play 'Save every night, and get an alert' 1
 	assert_equal "$(configmap settings)" example
 }

@@ -207,6 +207,7 @@ static int leave_out_one(const char *name, int known, bool assume, char told[TOL
 	struct options opts = { .command = "restore",
 				.without.names = { { name }, name != NULL },
 				.without.assume_down = assume };
+	struct node_dir dir = { .root = "/nonexistent" };
 
 	begin();
 	discovery.cluster.count = 2;
@@ -215,6 +216,8 @@ static int leave_out_one(const char *name, int known, bool assume, char told[TOL
 	discovery.found[0].answers = discovery.found[0].sent_member_list = known == ANSWERS;
 	if (known == METADATA)
 		metadata.cluster = discovery.cluster;
+	node_dir_init(&discovery.nodes[0], "n1", &dir);
+	discovery.fleet = fleet_new(discovery.nodes, 1);
 	*err = ERR_INIT;
 	CHECK_INT(missing_members_check(&options_link(&opts)->without, &discovery,
 					known == METADATA ? &metadata : NULL, &left_out, err),
@@ -222,6 +225,8 @@ static int leave_out_one(const char *name, int known, bool assume, char told[TOL
 	int failed = missing_members_named(&options_link(&opts)->without, &discovery,
 					   known == METADATA ? &metadata : NULL, &left_out, err);
 	snprintf(told, TOLD_MAX, "%s", left_out.count ? left_out.list[0].message : "");
+	fleet_free(discovery.fleet);
+	discovery.fleet = NULL;
 	discovery_release(&discovery);
 	return failed;
 }

@@ -66,8 +66,8 @@ static int open_side(const struct options *opts, const char *name, const char *a
 	settings.at = at;
 	if (name)
 		progress_line(&progress, "reading %s", name);
-	if (name || at ? recover_snapshot(&settings, name, cluster, snapshot, err)
-		       : open_live(opts, cluster, snapshot, err))
+	if (cluster && !name && !at ? open_live(opts, cluster, snapshot, err)
+				    : recover_snapshot(&settings, name, cluster, snapshot, err))
 		return -1;
 	progress_line(&progress, "reading the objects of %s",
 		      name ? name

@@ -67,8 +67,9 @@ static const char *pvc_key(const struct cluster_state *state, const struct item 
 /* The rest of the key, if it is in that directory below the prefix; else NULL. */
 static const char *key_in(const struct cluster_state *state, const char *key, const char *directory)
 {
-	key += strlen(state->prefix);
-	return strncmp(key, directory, strlen(directory)) == 0 ? key + strlen(directory) : NULL;
+	const size_t at = strlen(state->prefix), len = strlen(directory);
+
+	return strncmp(key + at, directory, len) == 0 ? key + at + len : NULL;
 }
 
 static bool is_webhook_key(const struct cluster_state *state, const char *key)

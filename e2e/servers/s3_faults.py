@@ -256,6 +256,8 @@ class Handler(BaseHTTPRequestHandler):
             return self.put_part(body)
         if self.command == "PUT" and self.key:
             return self.put(body, dict(self.headers))
+        if self.command == "POST" and "delete" in self.query:
+            return self.refuse(501, "NotImplemented")  # as Google's does
         if self.command == "POST":
             return self.post(body)
         if self.command == "DELETE":

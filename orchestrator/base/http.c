@@ -9,6 +9,7 @@
 
 #include <curl/curl.h>
 #include <errno.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,6 +17,16 @@
 #include <unistd.h>
 
 enum { POLL_MS = 1000, STOP_MS = 100, HEADERS_MAX = 256 * 1024, ATTEMPTS_MAX = 3 };
+
+/* A firewall may forget an idle connection, and a request on that would hang. */
+enum { POOL_MAX = 64, IDLE_S = 20 };
+
+/* A multi handle owns its connections, and serves one thread at a time. */
+struct http_pool {
+	pthread_mutex_t lock;
+	CURLM *idle[POOL_MAX];
+	size_t count;
+};
 
 /* One connection that may get to carry the request: see http_request.reconnect_ms. */
 struct attempt {
@@ -50,6 +61,51 @@ void http_init(void)
 {
 	if (curl_global_init(CURL_GLOBAL_DEFAULT))
 		abort();
+}
+
+struct http_pool *http_pool_new(void)
+{
+	struct http_pool *pool = mem_zalloc(sizeof(*pool));
+
+	pthread_mutex_init(&pool->lock, NULL);
+	return pool;
+}
+
+void http_pool_free(struct http_pool *pool)
+{
+	if (!pool)
+		return;
+	while (pool->count)
+		curl_multi_cleanup(pool->idle[--pool->count]);
+	pthread_mutex_destroy(&pool->lock);
+	free(pool);
+}
+
+static CURLM *pool_take(struct http_pool *pool)
+{
+	CURLM *multi = NULL;
+
+	if (pool) {
+		pthread_mutex_lock(&pool->lock);
+		multi = pool->count ? pool->idle[--pool->count] : NULL;
+		pthread_mutex_unlock(&pool->lock);
+	}
+	return multi ? multi : curl_multi_init();
+}
+
+static void pool_return(struct http_pool *pool, CURLM *multi)
+{
+	bool is_kept = false;
+
+	if (pool) {
+		pthread_mutex_lock(&pool->lock);
+		is_kept = pool->count < POOL_MAX;
+		if (is_kept)
+			pool->idle[pool->count++] = multi;
+		pthread_mutex_unlock(&pool->lock);
+	}
+	if (!is_kept)
+		curl_multi_cleanup(multi);
 }
 
 void http_answer_release(struct http_answer *answer)
@@ -297,6 +353,7 @@ static int set_request(struct exchange *x)
 		return -1;
 	curl_easy_setopt(easy, CURLOPT_HTTPHEADER, x->headers);
 	curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
+	curl_easy_setopt(easy, CURLOPT_MAXAGE_CONN, (long)IDLE_S);
 	curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
 	curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, request->method);
 	if (strcmp(request->method, "HEAD") == 0)
@@ -542,7 +599,8 @@ int http_do_all(const struct http_request requests[], struct http_answer answers
 		struct err *err)
 {
 	struct exchange *all = mem_alloc(count * sizeof(*all));
-	CURLM *multi = curl_multi_init();
+	struct http_pool *pool = count == 1 ? requests->pool : NULL;
+	CURLM *multi = pool_take(pool);
 	int failed = 0;
 
 	if (!multi)
@@ -564,7 +622,7 @@ int http_do_all(const struct http_request requests[], struct http_answer answers
 	}
 	for (size_t i = 0; i < count; i++)
 		exchange_end(&all[i], multi);
-	curl_multi_cleanup(multi);
+	pool_return(failed ? NULL : pool, multi);
 	free(all);
 	return failed ? -1 : 0;
 }

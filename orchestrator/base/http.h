@@ -41,6 +41,15 @@ struct http_requested_header {
 	char value[256];  /* "" when missing; cut when longer */
 };
 
+/*
+ * Keeps the connections of finished requests for later ones with the same TLS settings.  Several
+ * threads may use it.  If a kept connection turns out to be dead, the request is sent again without
+ * a word, so use it only for requests that may be repeated.
+ */
+struct http_pool;
+struct http_pool *http_pool_new(void);
+void http_pool_free(struct http_pool *pool); /* NULL is allowed */
+
 struct http_request {
 	const char *method; /* "GET", "POST", "HEAD", "PUT", "DELETE" */
 	const char *url;
@@ -51,6 +60,7 @@ struct http_request {
 	struct http_tls tls;
 	const char *proxy; /* URL; NULL: as the environment says; ignored with a carrier */
 	const struct http_carrier *carrier; /* NULL: connect to the URL's host */
+	struct http_pool *pool;             /* NULL: a connection of its own.  Not with a carrier */
 	uint64_t deadline;                  /* see clock.h */
 	uint64_t stall_ms;                  /* fail after this long without traffic; 0: never */
 	/*

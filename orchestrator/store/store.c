@@ -283,6 +283,19 @@ int store_get(struct store *store, const char *name, struct sink *to, struct err
 	return 0;
 }
 
+bool store_can_get_aside(const struct store *store)
+{
+	return store->driver->get_aside != NULL;
+}
+
+int store_get_aside(const struct store *store, const char *name, struct sink *to,
+		    const atomic_bool *stopped, struct err *err)
+{
+	if (store_name_check(name, err))
+		return -1;
+	return store->driver->get_aside(store->impl, name, to, stopped, err);
+}
+
 int store_read(struct store *store, const char *name, struct buf *out, struct err *err)
 {
 	struct buf_sink to = buf_sink_to(out, ERR_CONFIG);
@@ -366,6 +379,21 @@ int store_remove(struct store *store, const char *name, struct err *err)
 	if (store_name_check(name, err))
 		return -1;
 	return store->driver->remove(store->impl, name, err);
+}
+
+int store_remove_all(struct store *store, const char *const names[], size_t count, struct err *err)
+{
+	for (size_t i = 0; i < count; i++)
+		if (store_name_check(names[i], err))
+			return -1;
+	if (count > 1 && store->driver->remove_batch &&
+	    store->driver->remove_batch(store->impl, names, count))
+		return 0;
+	/* Not every server knows batches, and a single request has the better error. */
+	for (size_t i = 0; i < count; i++)
+		if (store->driver->remove(store->impl, names[i], err))
+			return -1;
+	return 0;
 }
 
 char *store_part_name(const char *name)

@@ -10,6 +10,7 @@
 #include "node/node_ssh.h"
 #include "snapshot/stream.h"
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
@@ -19,6 +20,7 @@ enum {
 	STORE_OBJECTS_MAX = 100000,
 	STORE_PART_OLD_S = 24 * 3600, /* an unfinished file of this age belongs to a dead run */
 	STORE_DOCUMENT_MAX = 1024 * 1024,
+	STORE_BATCH_MAX = 1000, /* names; the limit of S3's DeleteObjects */
 };
 
 /* NULL: from the environment and the profile, see aws_env.h. */
@@ -103,6 +105,16 @@ int store_replace(struct store *store, const char *name, const void *data, size_
  */
 int store_get(struct store *store, const char *name, struct sink *to, struct err *err);
 
+/* Whether store_get_aside() works in this store. */
+bool store_can_get_aside(const struct store *store);
+
+/*
+ * One try of store_get, which any number of threads may make while another uses the store.  It
+ * gives up soon after *stopped becomes true.  For read_ahead.h.
+ */
+int store_get_aside(const struct store *store, const char *name, struct sink *to,
+		    const atomic_bool *stopped, struct err *err);
+
 /* Appends a small object to the buffer.  -1: CONFIG when it does not fit, else as store_get. */
 int store_read(struct store *store, const char *name, struct buf *out, struct err *err);
 
@@ -129,6 +141,12 @@ int store_find(struct store *store, const char *name, struct store_object *out, 
 int store_remove(struct store *store, const char *name, struct err *err);
 
 /*
+ * Removes up to STORE_BATCH_MAX objects, with one request where the store can.  After -1 any of
+ * them may be gone.
+ */
+int store_remove_all(struct store *store, const char *const names[], size_t count, struct err *err);
+
+/*
  * One kind of store.  store.c checks names before it calls a driver, and filters what `list` gives.
  * `put_begin` with `replaces` is for store_replace().  The drivers: store_dir.c, store_s3.c,
  * store_sftp.c.
@@ -148,6 +166,10 @@ struct store_driver {
 	int (*stat)(void *impl, const char *name, struct store_object *out, bool *missing,
 		    struct err *err);
 	int (*remove)(void *impl, const char *name, struct err *err);
+	/* These two may be NULL.  After false the objects are removed one by one. */
+	int (*get_aside)(const void *impl, const char *name, struct sink *to,
+			 const atomic_bool *stopped, struct err *err);
+	bool (*remove_batch)(void *impl, const char *const names[], size_t count);
 };
 
 extern const struct store_driver store_dir_driver;
@@ -156,7 +178,7 @@ extern const struct store_driver store_sftp_driver;
 
 /* --- for the drivers */
 
-/* Whether it counts towards STORE_OBJECTS_MAX.  Segments of etcd's WAL have a limit of their own. */
+/* Whether it counts towards STORE_OBJECTS_MAX.  Segments of etcd's WAL have no limit. */
 bool store_name_counts(const char *name);
 
 /*

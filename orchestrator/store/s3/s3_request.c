@@ -85,11 +85,13 @@ int s3_open(const char *bucket, const struct store_settings *settings, struct s3
 	set_address(&s3, settings->s3.path_style, settings->has_warned);
 	*out = s3;
 	out->keys = s3_keys_new(&settings->s3, &out->env);
+	out->pool = http_pool_new();
 	return 0;
 }
 
 void s3_release(struct s3 *s3)
 {
+	http_pool_free(s3->pool);
 	s3_keys_free(s3->keys);
 	aws_env_release(&s3->env);
 }
@@ -126,15 +128,16 @@ static int pass_body(void *arg, const void *data, size_t len, struct err *err)
 }
 
 /*
- * A bucket with Object Lock refuses a PUT without a checksum.  Every server knows this one; a
- * machine that does not allow MD5 sends none.
+ * A bucket with Object Lock refuses a PUT without a checksum, and every bucket a DeleteObjects.
+ * Every server knows this one; a machine that does not allow MD5 sends none.
  */
 static const char *content_md5(struct arena *arena, const struct s3_call *call)
 {
 	scoped(buf) struct buf text = BUF_INIT(64);
 	uint8_t md5[MD5_SIZE];
 
-	if (strcmp(call->method, "PUT") != 0 || digest_md5(call->body, call->body_len, md5) ||
+	if ((!text_same(call->method, "PUT") && !text_same(call->query, S3_DELETE_QUERY)) ||
+	    digest_md5(call->body, call->body_len, md5) ||
 	    base64_encode(md5, sizeof(md5), true, &text))
 		return NULL;
 	return arena_printf(arena, "Content-MD5: %s", buf_str(&text));
@@ -192,12 +195,15 @@ static int send_once(struct attempt *a, struct err *err)
 		return err_set(err, ERR_USAGE, "the object name is too long");
 	if (set_signed_headers(a, err))
 		return -1;
+	/* after a write we must know how often it was sent */
+	const bool may_repeat = text_among(call->method, " GET HEAD DELETE ");
 	struct http_request request = { .method = call->method,
 					.url = buf_str(&a->url),
 					.headers = a->headers,
 					.body = call->body,
 					.body_len = call->body_len,
 					.tls.ca = a->s3->env.ca,
+					.pool = may_repeat ? a->s3->pool : NULL,
 					.deadline = deadline_in(LONGEST_MS),
 					.stall_ms = a->s3->stall_ms,
 					.cancel_fd = a->s3->cancel_fd,

@@ -20,6 +20,7 @@
 struct s3 {
 	struct aws_env env; /* for valid keys ask s3_keys_now */
 	struct s3_keys *keys;
+	struct http_pool *pool;
 	const char *bucket;
 	const char *base; /* "https://host[:port]" */
 	const char *host; /* as in the Host header */
@@ -53,6 +54,8 @@ enum s3_header {
 
 /* Metadata of an object: the random id of the put that wrote it. */
 #define S3_PUT_ID_HEADER "x-amz-meta-etcd-backup-put"
+
+#define S3_DELETE_QUERY "delete=" /* of DeleteObjects */
 
 struct s3_call {
 	const char *method;

@@ -318,3 +318,24 @@ int s3_xml_write_complete(char (*etags)[S3_ETAG_SIZE], unsigned parts, struct bu
 			 add_escaped(out, etags[i]) || buf_adds(out, "</ETag></Part>");
 	return failed || buf_adds(out, "</CompleteMultipartUpload>") ? -1 : 0;
 }
+
+int s3_xml_write_delete(const char *prefix, const char *const names[], size_t count,
+			struct buf *out)
+{
+	int failed = buf_adds(out, "<Delete xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">"
+				   "<Quiet>true</Quiet>");
+
+	for (size_t i = 0; i < count && !failed; i++)
+		failed = buf_adds(out, "<Object><Key>") || add_escaped(out, prefix) ||
+			 add_escaped(out, names[i]) || buf_adds(out, "</Key></Object>");
+	return failed || buf_adds(out, "</Delete>") ? -1 : 0;
+}
+
+bool s3_xml_all_deleted(const char *text, size_t len)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	struct err ignored = ERR_INIT;
+	const struct tree *root = len ? parse_xml(arena, text, len, &ignored) : NULL;
+
+	return root && text_same(root->key, "DeleteResult") && !tree_get(root, "Error");
+}

@@ -1,5 +1,5 @@
 /*
- * s3_xml: the XML documents that S3 and STS send, and the one that we send.  Answers are not
+ * s3_xml: the XML documents that S3 and STS send, and those that we send.  Answers are not
  * trusted: sizes, depth and counts are limited, and a document type is refused, as it could define
  * entities.
  */
@@ -67,6 +67,13 @@ void s3_xml_error(const char *text, size_t len, struct s3_refusal *out);
  * their ETags.  -1: out is full.
  */
 int s3_xml_write_complete(char (*etags)[S3_ETAG_SIZE], unsigned parts, struct buf *out);
+
+/* Writes the body of DeleteObjects for the keys PREFIX + NAME.  -1: out is full. */
+int s3_xml_write_delete(const char *prefix, const char *const names[], size_t count,
+			struct buf *out);
+
+/* Whether this is its answer, and names no object that has stayed. */
+bool s3_xml_all_deleted(const char *text, size_t len);
 
 /*
  * Seconds since 1970 of "2026-11-21T10:35:18.000Z" (or with an offset such as +01:00), and of

@@ -251,6 +251,16 @@ static int store_s3_get(void *impl, const char *name, struct sink *to, struct er
 	return sink_end(to, err);
 }
 
+static int store_s3_get_aside(const void *impl, const char *name, struct sink *to,
+			      const atomic_bool *stopped, struct err *err)
+{
+	struct store_s3 own = *(const struct store_s3 *)impl;
+
+	own.s3.stopped = stopped;
+	own.s3.attempts = 1;
+	return store_s3_get(&own, name, to, err);
+}
+
 /* --- list */
 
 struct listing {
@@ -258,8 +268,8 @@ struct listing {
 	const char *prefix; /* of the keys */
 	store_each_fn *each;
 	void *arg;
-	size_t count, pages;
-	char *token; /* of the next page; NULL: the first */
+	size_t count, pages; /* those with segments of the WAL do not count */
+	char *token;         /* of the next page; NULL: the first */
 };
 
 static int write_page_query(const struct listing *l, struct buf *out, struct err *err)
@@ -284,7 +294,9 @@ static int list_page_objects(struct listing *l, const struct s3_list *page, stru
 				       "requested prefix",
 				       from->key);
 		struct store_object object = { from->key + skip, from->size, from->at };
-		if (store_name_counts(object.name) && l->count++ == STORE_OBJECTS_MAX)
+		if (!store_name_counts(object.name))
+			l->pages = 0;
+		else if (l->count++ == STORE_OBJECTS_MAX)
 			return err_set(err, ERR_STORE, "the listing has more than %d objects",
 				       STORE_OBJECTS_MAX);
 		if (l->each(l->arg, &object, err))
@@ -359,6 +371,22 @@ static int store_s3_remove(void *impl, const char *name, struct err *err)
 	return -1;
 }
 
+static bool store_s3_remove_batch(void *impl, const char *const names[], size_t count)
+{
+	struct store_s3 *store = impl;
+	scoped(buf) struct buf body = BUF_INIT(S3_XML_MAX);
+	scoped(s3_answer) struct s3_answer answer = { .sent = 0 };
+	struct err ignored = ERR_INIT;
+
+	if (s3_xml_write_delete(store->prefix, names, count, &body))
+		return false;
+	const struct s3_call call = {
+		.method = "POST", .query = S3_DELETE_QUERY, .body = body.data, .body_len = body.len
+	};
+	return !s3_do(&store->s3, &call, &answer, &ignored) &&
+	       s3_xml_all_deleted(answer.http.body.data, answer.http.body.len);
+}
+
 const struct store_driver store_s3_driver = {
 	.scheme = "s3",
 	.open = store_s3_open,
@@ -369,7 +397,9 @@ const struct store_driver store_s3_driver = {
 	.put_stop = store_s3_put_stop,
 	.put_free = store_s3_put_free,
 	.get = store_s3_get,
+	.get_aside = store_s3_get_aside,
 	.list = store_s3_list,
 	.stat = store_s3_stat,
 	.remove = store_s3_remove,
+	.remove_batch = store_s3_remove_batch,
 };

@@ -3,6 +3,9 @@
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/x509_vfy.h>
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
 
 /* As the password, it keeps OpenSSL from prompting on the terminal. */
 static char no_password[] = "";
@@ -99,31 +102,60 @@ int signature_make(const struct certificate *by, const struct buf *data, struct 
 	return 0;
 }
 
+/* A chain whose first certificate leads to its last. */
+struct checked_chain {
+	char *pem;
+	EVP_PKEY *key;
+	char name[128], ca[SHA256_TEXT];
+};
+
+static int check_chain(const char *pem, struct checked_chain *out)
+{
+	scoped(held) struct held held = { .certs = read_certificates(pem),
+					  .cas = sk_X509_new_null() };
+	X509 *cert = sk_X509_value(held.certs, 0);
+	X509 *ca = sk_X509_value(held.certs, sk_X509_num(held.certs) - 1);
+	struct checked_chain chain = { .key = cert ? X509_get0_pubkey(cert) : NULL };
+	uint8_t sum[SHA256_SIZE];
+
+	if (!chain.key || !X509_add_cert(held.cas, ca, X509_ADD_FLAG_UP_REF) ||
+	    !find_chain(&held) || !X509_digest(ca, EVP_sha256(), sum, NULL) ||
+	    !X509_NAME_oneline(X509_get_subject_name(cert), chain.name, sizeof(chain.name)) ||
+	    !EVP_PKEY_up_ref(chain.key))
+		return -1;
+	digest_hex(sum, sizeof(sum), chain.ca);
+	chain.pem = mem_strdup(pem);
+	free(out->pem);
+	EVP_PKEY_free(out->key);
+	*out = chain;
+	return 0;
+}
+
+static bool is_signed_by(EVP_PKEY *key, const struct buf *data, const struct buf *signature)
+{
+	scoped(held) struct held held = { .md = EVP_MD_CTX_new() };
+
+	return held.md && EVP_DigestVerifyInit(held.md, NULL, digest_for(key), NULL, key) == 1 &&
+	       EVP_DigestVerify(held.md, (const uint8_t *)buf_str(signature), signature->len,
+				(const uint8_t *)buf_str(data), data->len) == 1;
+}
+
 int signature_check(const char *chain, const struct buf *data, const struct buf *signature,
 		    struct arena *arena, struct signer *out)
 {
-	scoped(held) struct held held = { .certs = read_certificates(chain),
-					  .cas = sk_X509_new_null(),
-					  .md = EVP_MD_CTX_new() };
-	X509 *cert = sk_X509_value(held.certs, 0);
-	X509 *ca = sk_X509_value(held.certs, sk_X509_num(held.certs) - 1);
-	EVP_PKEY *key = cert ? X509_get0_pubkey(cert) : NULL;
-	char name[128], fingerprint[SHA256_TEXT];
-	uint8_t sum[SHA256_SIZE];
+	/* Parsing a chain takes far longer than a check, and thousands of segments have the same. */
+	static struct checked_chain last;
+	static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 
-	if (!key || !held.md || !X509_add_cert(held.cas, ca, X509_ADD_FLAG_UP_REF) ||
-	    !find_chain(&held))
-		return -1;
-	if (EVP_DigestVerifyInit(held.md, NULL, digest_for(key), NULL, key) != 1 ||
-	    EVP_DigestVerify(held.md, (const uint8_t *)buf_str(signature), signature->len,
-			     (const uint8_t *)buf_str(data), data->len) != 1)
-		return -1;
-	if (!X509_digest(ca, EVP_sha256(), sum, NULL) ||
-	    !X509_NAME_oneline(X509_get_subject_name(cert), name, sizeof(name)))
-		return -1;
-	digest_hex(sum, sizeof(sum), fingerprint);
-	*out = (struct signer){ arena_strdup(arena, name), arena_strdup(arena, fingerprint) };
-	return 0;
+	pthread_mutex_lock(&lock);
+	const bool is_good =
+		((last.pem && !strcmp(last.pem, chain)) || !check_chain(chain, &last)) &&
+		is_signed_by(last.key, data, signature);
+	if (is_good)
+		*out = (struct signer){ arena_strdup(arena, last.name),
+					arena_strdup(arena, last.ca) };
+	pthread_mutex_unlock(&lock);
+	return is_good ? 0 : -1;
 }
 
 static bool key_signs_for(EVP_PKEY *key, const X509 *cert, EVP_MD_CTX *md)

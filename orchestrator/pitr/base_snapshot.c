@@ -83,7 +83,10 @@ uint64_t timeline_choose(struct base_candidates candidates,
 	/* After a rollback no snapshot may show that the old timeline goes on, but its WAL does. */
 	for (size_t i = 0; i < evidence->archive->count; i++) {
 		const struct wal_segment *segment = &evidence->archive->segments[i];
-		const struct sighting seen = { segment->cluster_id, segment->until * 1000 };
+		/* the target may lie within a large segment */
+		const uint64_t at =
+			segment->until * 1000 <= limit_ms ? segment->until : segment->since;
+		const struct sighting seen = { segment->cluster_id, at * 1000 };
 		/* a WAL without any snapshot may be that of another cluster in the same store */
 		if (seen.ms > last.ms && seen.ms <= limit_ms &&
 		    (seen.timeline == last.timeline ||

@@ -179,7 +179,9 @@ static bool is_ahead_of_archive(const struct pitr *p, const struct base *base)
 	const struct wal_segment *last = NULL;
 
 	for (size_t i = 0; i < archive->count; i++)
-		if (archive->segments[i].cluster_id == metadata->cluster.id)
+		if (archive->segments[i].cluster_id == metadata->cluster.id &&
+		    (!last || last->chain != archive->segments[i].chain ||
+		     last->last < archive->segments[i].last))
 			last = &archive->segments[i];
 	return last && last->last < base->info.consistent_index &&
 	       last->until + PITR_MAX_AGE_MS / 1000 >= metadata->taken_at;

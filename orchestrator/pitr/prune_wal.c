@@ -1,5 +1,7 @@
 #include "pitr/prune_wal.h"
 
+#include "base/log.h"
+
 #include <stdio.h>
 
 /* The oldest recovery point that is kept.  Months and years count as long ones. */
@@ -91,14 +93,85 @@ size_t prune_wal_decide(const struct wal_archive *archive, const struct catalog 
 	return going;
 }
 
-int prune_wal_remove(const struct wal_archive *archive, const bool goes[], struct err *err)
+/* Its times count, too: they tell which snapshots a segment goes on from. */
+static bool covers(const struct wal_segment *large, const struct wal_segment *small)
 {
-	char name[WAL_SEGMENT_NAME];
+	return large->cluster_id == small->cluster_id && large->chain == small->chain &&
+	       large->first <= small->first && large->last >= small->last &&
+	       large->since <= small->since && large->until >= small->until;
+}
 
-	for (size_t i = 0; i < archive->count; i++) {
-		wal_segment_name(&archive->segments[i], name);
-		if (goes[i] && store_remove(archive->wal, name, err))
-			return err_in(err, "log/%s", name);
+static bool is_intact(const struct wal_archive *archive, const struct wal_segment *large,
+		      const char *ca)
+{
+	struct err why = ERR_INIT;
+	char hash[SHA256_TEXT];
+
+	if (!wal_segment_get(archive->wal, large, ca, NULL, NULL, hash, &why))
+		return true;
+	log_warning("%s; the small segments that it covers stay", why.text);
+	return false;
+}
+
+size_t prune_wal_find_merged(const struct wal_archive *archive, uint64_t timeline, const char *ca,
+			     uint64_t now, bool goes[])
+{
+	const struct wal_segment *segments = archive->segments;
+	size_t going = 0;
+
+	for (size_t i = 0, end; i < archive->count; i = end) {
+		size_t staying = 0;
+		for (end = i + 1; end < archive->count && covers(&segments[i], &segments[end]);
+		     end++)
+			staying += !goes[end];
+		if (!staying || goes[i] || segments[i].cluster_id != timeline ||
+		    segments[i].until + PRUNE_WAL_GRACE_S > now ||
+		    !is_intact(archive, &segments[i], ca))
+			continue;
+		memset(goes + i + 1, true, end - i - 1);
+		going += staying;
 	}
-	return 0;
+	return going;
+}
+
+size_t prune_wal_find_all_merged(const struct wal_archive *archive, const struct catalog *catalog,
+				 bool goes[])
+{
+	size_t going = 0;
+
+	for (size_t i = 0; i < catalog->count; i++) {
+		const struct metadata *own = &catalog->entries[i].metadata;
+		size_t newest = 0;
+		while (catalog->entries[newest].metadata.cluster.id != own->cluster.id)
+			newest++;
+		if (newest == i)
+			going += prune_wal_find_merged(archive, own->cluster.id, own->signer.ca,
+						       now_unix(), goes);
+	}
+	return going;
+}
+
+ssize_t prune_wal_remove(const struct wal_archive *archive, bool goes[], size_t max,
+			 struct err *err)
+{
+	scoped(mem) char *texts = mem_alloc((size_t)STORE_BATCH_MAX * WAL_SEGMENT_NAME);
+	const char *names[STORE_BATCH_MAX];
+	size_t removed = 0;
+
+	for (size_t i = 0; i < archive->count && removed < max;) {
+		size_t count = 0;
+		for (; i < archive->count && count < STORE_BATCH_MAX && removed + count < max;
+		     i++) {
+			char *name = texts + count * WAL_SEGMENT_NAME;
+			if (!goes[i])
+				continue;
+			wal_segment_name(&archive->segments[i], name);
+			names[count++] = name;
+			goes[i] = false;
+		}
+		if (store_remove_all(archive->wal, names, count, err))
+			return err_in(err, "cannot remove segments of the WAL");
+		removed += count;
+	}
+	return (ssize_t)removed;
 }

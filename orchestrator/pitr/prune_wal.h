@@ -23,5 +23,24 @@ size_t prune_wal_decide(const struct wal_archive *archive, const struct catalog 
 			const struct retention_span *keep, const struct retention_verdict *verdicts,
 			bool goes[]);
 
-/* Removes them, the oldest first.  -1: the store's error. */
-int prune_wal_remove(const struct wal_archive *archive, const bool goes[], struct err *err);
+/* A listing is not atomic.  One that takes less than this sees the small segments or the large one. */
+enum { PRUNE_WAL_GRACE_S = 10 * 60 };
+
+/*
+ * Also sets goes[] for the segments of a timeline that a larger one has covered for PRUNE_WAL_GRACE_S
+ * by `now`, and returns for how many.  It first reads that one, which must be intact and, unless
+ * `ca` is NULL, signed under that CA.  If it is not, that is a warning.
+ */
+size_t prune_wal_find_merged(const struct wal_archive *archive, uint64_t timeline, const char *ca,
+			     uint64_t now, bool goes[]);
+
+/* The same for each timeline in the catalog, with the CA of its newest snapshot. */
+size_t prune_wal_find_all_merged(const struct wal_archive *archive, const struct catalog *catalog,
+				 bool goes[]);
+
+/*
+ * Removes at most `max` of the segments that go, the oldest first and in batches, and clears their
+ * goes[].  Returns how many; -1: the store's error.
+ */
+ssize_t prune_wal_remove(const struct wal_archive *archive, bool goes[], size_t max,
+			 struct err *err);

@@ -189,6 +189,14 @@ int memory_file_open(struct memory_file *memory, uint64_t max, struct err *err)
 	return open_in_dir(memory, err) ? hint_tmpdir(err) : 0;
 }
 
+int memory_file_open_on_disk(struct memory_file *memory, uint64_t max, struct err *err)
+{
+	const char *tmp = getenv("TMPDIR");
+
+	*memory = (struct memory_file){ .sink = { .write = memory_write }, .fd = -1, .max = max };
+	return open_on_disk(memory, tmp && *tmp ? tmp : "/var/tmp", 0, err);
+}
+
 int memory_file_take(struct memory_file *memory, struct arena *arena, const char **path,
 		     struct temp_dir *directory)
 {

@@ -29,6 +29,9 @@ struct memory_file {
  */
 int memory_file_open(struct memory_file *memory, uint64_t max, struct err *err);
 
+/* The same on the disk from the start, for data that is encrypted. */
+int memory_file_open_on_disk(struct memory_file *memory, uint64_t max, struct err *err);
+
 /*
  * Makes room for `size` bytes in all.  The sink does so too; call it early to spare a copy, or a
  * late error.  -1: FILE (neither memory nor the disk has room, or the directory is in memory).

@@ -32,6 +32,11 @@ struct wal_entry {
 	struct wal_checkpoint checkpoint; /* only the archive has any */
 };
 
+/* The indexes from `first` to `last`. */
+struct wal_range {
+	uint64_t first, last;
+};
+
 /* Gives committed entries of one cluster: a member's files (reader.h), or the segments in a store. */
 struct wal_source {
 	const char *name; /* for messages: "cp-1:/var/lib/etcd/member/wal" */

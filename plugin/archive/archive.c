@@ -55,6 +55,7 @@ static int resume(struct attempt *attempt, struct err *err)
 		f->cannot_continue = err->code == ERR_CORRUPT;
 		return -1;
 	}
+	merge_leftovers(f, &span, &catalog);
 	follower_resume(f, last, hash);
 	return 0;
 }

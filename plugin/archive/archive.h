@@ -31,6 +31,18 @@ int archive_run(struct archive *archive, struct err *err);
 
 /* --- archive_follow.c: one member's WAL, for as long as it goes on. */
 
+enum { SEGMENT_BYTES = 1000 * 1000 }; /* a segment is shipped as soon as it has so many */
+
+/* What archive_merge.c keeps.  It starts as all zeros. */
+struct merger {
+	struct wal_segment large; /* the range of `entries` */
+	struct buf entries;       /* of the segments that were shipped since the last large one */
+	size_t parts;             /* how many those are */
+	struct wal_archive listed;
+	bool *goes;       /* for each listed segment; NULL: none is waiting to be removed */
+	uint64_t tidy_at; /* when to list again, in seconds since 1970 */
+};
+
 struct follower {
 	struct archive *archive;
 	struct store *store, *wal;
@@ -48,6 +60,7 @@ struct follower {
 	size_t last_offset; /* of the last entry in `entries` */
 	bool matters;       /* it has a change that should not wait */
 	uint64_t shipped_ms;
+	struct merger merger;
 	/* It waits for the entry `checkpoint_index`, or a later one, to carry it. */
 	struct wal_checkpoint checkpoint;
 	uint64_t checkpoint_index;
@@ -69,5 +82,25 @@ int follower_begin(struct follower *f, struct err *err);
 /* Reads and ships until something fails; always -1.  What was read may still need follower_ship. */
 int follower_run(struct follower *f, struct err *err);
 
-/* Stores what was read and is not yet stored, if anything.  -1: as wal_segment_put. */
+/* At the end: stores what was read and is not yet stored, if anything.  -1: as wal_segment_put. */
 int follower_ship(struct follower *f, struct err *err);
+
+/*
+ * --- archive_merge.c: replaces small segments by large ones.  The small ones are safe in the store,
+ * so whatever fails here is only a warning.
+ */
+
+/* Takes f->segment, which was just shipped.  Stores a large one, or removes small ones, when due. */
+void merge_add(struct follower *f);
+
+/* Stores a large segment before its hour is over, if that is worth it. */
+void merge_finish(struct follower *f);
+
+/*
+ * Merges the small segments that a killed process has left at the end of the span.  It moves
+ * f->reader, so call it before follower_resume().
+ */
+void merge_leftovers(struct follower *f, const struct wal_span *span,
+		     const struct catalog *catalog);
+
+void merger_release(struct merger *merger);

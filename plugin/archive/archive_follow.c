@@ -23,7 +23,6 @@ enum {
 	HASH_MS = 30 * 1000,
 	HASH_DB_MAX = 1 << 30, /* bytes; HashKV blocks a member's writes for 0.3 s per GiB */
 	STUCK_LOOKS = 3,
-	SEGMENT_BYTES = 1000 * 1000,
 	LEAD = 1000, /* entries before a base: they prove that the WAL belongs to it */
 };
 
@@ -55,6 +54,7 @@ void follower_release(struct follower *f)
 		f->reader->source.free(&f->reader->source);
 	etcd_client_free(f->client);
 	buf_release(&f->entries);
+	merger_release(&f->merger);
 }
 
 void follower_resume(struct follower *f, const struct wal_segment *last, const char *hash)
@@ -139,7 +139,7 @@ static void report(struct follower *f)
 	save_outcome_report(&outcome, a->monitoring);
 }
 
-int follower_ship(struct follower *f, struct err *err)
+static int ship_segment(struct follower *f, struct err *err)
 {
 	if (!f->entries.len || (f->segment.first == f->segment.last && !f->is_first))
 		return 0;
@@ -153,12 +153,21 @@ int follower_ship(struct follower *f, struct err *err)
 			     f->archive->target->url);
 	f->archive->shipped++;
 	report(f);
+	merge_add(f);
 	f->segment.first = f->segment.last;
 	f->segment.since = f->segment.until;
 	buf_drop(&f->entries, f->last_offset);
 	f->last_offset = 0;
 	f->is_first = f->matters = false;
 	f->shipped_ms = now_ms();
+	return 0;
+}
+
+int follower_ship(struct follower *f, struct err *err)
+{
+	if (ship_segment(f, err))
+		return -1;
+	merge_finish(f);
 	return 0;
 }
 
@@ -230,7 +239,7 @@ static int take_entry(struct follower *f, struct wal_entry *entry, struct err *e
 	if (entry->seen_ms / 1000 > f->segment.until) /* the clock may have been set back */
 		f->segment.until = entry->seen_ms / 1000;
 	f->matters = f->matters || entry_matters(f, entry);
-	return f->entries.len < SEGMENT_BYTES ? 0 : follower_ship(f, err);
+	return f->entries.len < SEGMENT_BYTES ? 0 : ship_segment(f, err);
 }
 
 /* 1: there were new entries. */
@@ -282,7 +291,7 @@ int follower_run(struct follower *f, struct err *err)
 			return -1;
 		const bool due = !f->shipped_ms ||
 				 now_ms() >= f->shipped_ms + (f->matters ? BUSY_MS : IDLE_MS);
-		if (due && follower_ship(f, err))
+		if (due && ship_segment(f, err))
 			return -1;
 	} while (poll(&cancel, 1, LOOK_MS) <= 0);
 	return err_set(err, ERR_CANCELLED, "interrupted");

@@ -342,7 +342,8 @@ int prune_store(const struct prune_settings *settings, struct store *store, cons
 		keep_keys(&catalog, verdicts);
 	}
 	bool *goes = arena_alloc(catalog.arena, wal.count + 1);
-	const size_t segments = prune_wal_decide(&wal, &catalog, keep_wal, verdicts, goes);
+	size_t segments = prune_wal_decide(&wal, &catalog, keep_wal, verdicts, goes);
+	segments += prune_wal_find_all_merged(&wal, &catalog, goes);
 	bool removes = segments > 0;
 	for (size_t i = 0; i < catalog.count; i++)
 		removes |= !verdicts[i].keep;
@@ -357,7 +358,7 @@ int prune_store(const struct prune_settings *settings, struct store *store, cons
 	if (!removes || settings->dry_run)
 		return 0;
 	if (check_newest(store, newest_good(&catalog), proved, err) ||
-	    prune_wal_remove(&wal, goes, err))
+	    prune_wal_remove(&wal, goes, SIZE_MAX, err) < 0)
 		return -1;
 	return remove_snapshots(store, &catalog, verdicts, err);
 }

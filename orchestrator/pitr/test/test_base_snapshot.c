@@ -41,8 +41,9 @@ static const struct catalog catalog = { .entries = entries,
 					.count = sizeof(entries) / sizeof(entries[0]) };
 
 static struct wal_segment segments[] = {
-	{ .cluster_id = A, .until = 290 },        { .cluster_id = A, .until = 505 },
-	{ .cluster_id = A, .until = 690 },        { .cluster_id = B, .until = 490 },
+	{ .cluster_id = A, .until = 290 },
+	{ .cluster_id = A, .since = 505, .until = 690 },
+	{ .cluster_id = B, .until = 490 },
 	{ .cluster_id = STRANGER, .until = 900 },
 };
 
@@ -86,8 +87,8 @@ static void test_base_and_timeline(void)
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		const struct wal_archive archive = {
-			NULL, segments,
-			cases[i].has_archive ? sizeof(segments) / sizeof(segments[0]) : 0
+			.segments = segments,
+			.count = cases[i].has_archive ? sizeof(segments) / sizeof(segments[0]) : 0
 		};
 		const struct timeline_evidence evidence = { &archive, cases[i].present,
 							    cases[i].on_nodes };

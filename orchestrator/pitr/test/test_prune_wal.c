@@ -14,7 +14,7 @@ static void check_prune(const char *by_rules, unsigned keep_hours, uint64_t seco
 	const struct retention_span keep = { .hours = keep_hours };
 	struct retention_verdict verdicts[SNAPSHOTS] = { { false, "" } };
 	struct wal_segment segments[HOURS + 1];
-	const struct wal_archive archive = { NULL, segments, HOURS + 1 };
+	const struct wal_archive archive = { .segments = segments, .count = HOURS + 1 };
 	char kept[SNAPSHOTS + 1] = "", stays[HOURS + 1] = "";
 	bool goes[HOURS + 1] = { false };
 

@@ -3,7 +3,7 @@
  */
 #include "base/file.h"
 #include "base/test/check.h"
-#include "pitr/wal_archive.h"
+#include "pitr/prune_wal.h"
 
 #include <fcntl.h>
 #include <stdlib.h>
@@ -230,6 +230,81 @@ static void test_wal_of_other_snapshots(void)
 	CHECK_INT(read_all(&b, 1, 0, 0).code, ERR_NONE);
 }
 
+static void put_small_and_large(struct bench *b)
+{
+	for (uint64_t first = 1; first < 13; first += 3)
+		put(b, first, first + 3);
+	put(b, 4, 10);
+}
+
+static void test_large_segment_or_the_small_ones(void)
+{
+	scoped(bench) struct bench b = bench_new();
+
+	put_small_and_large(&b);
+	CHECK_INT(truncate(path_of(&b, 4, 10), 100), 0);
+	CHECK_INT(read_all(&b, 1, 1, 13).code, ERR_NONE);
+	CHECK_INT(unlink(path_of(&b, 4, 10)), 0);
+	put(&b, 4, 10);
+	CHECK_INT(unlink(path_of(&b, 4, 7)), 0); /* a removal was cut short */
+	CHECK_INT(read_all(&b, 1, 1, 13).code, ERR_NONE);
+	CHECK_INT(read_all(&b, 8, 8, 13).code, ERR_NONE);
+	CHECK_INT(reach_of(&b), 13);
+}
+
+static void test_segments_are_merged_after_the_listing(void)
+{
+	for (int is_merged = 0; is_merged < 2; is_merged++) {
+		scoped(bench) struct bench b = bench_new();
+		scoped(wal_archive) struct wal_archive archive = { .count = 0 };
+		struct err err = ERR_INIT;
+		struct wal_entry entry = { 0 };
+
+		put(&b, 1, 4);
+		put(&b, 4, 7);
+		CHECK_INT(wal_archive_list(b.store, &archive, &err), 0);
+		if (is_merged)
+			put(&b, 1, 7);
+		CHECK_INT(unlink(path_of(&b, 4, 7)), 0);
+		struct wal_source *source = wal_archive_source(&archive, &b.base, &no_keys);
+		while (source->next(source, &entry, &err) == 1)
+			;
+		CHECK_INT(entry.index, is_merged ? 7 : 4);
+		CHECK_INT(err.code, is_merged ? ERR_NONE : ERR_STORE);
+		source->free(source);
+	}
+}
+
+/* Returns how many segments are removed so many seconds after the entry 10 was read. */
+static ssize_t remove_merged(struct bench *b, uint64_t seconds)
+{
+	scoped(wal_archive) struct wal_archive archive = { .count = 0 };
+	struct err err = ERR_INIT;
+	bool goes[8] = { false };
+
+	CHECK_INT(wal_archive_list(b->store, &archive, &err), 0);
+	prune_wal_find_merged(&archive, ID, b->base.signer.ca, segment_of(4, 10).until + seconds,
+			      goes);
+	return prune_wal_remove(&archive, goes, SIZE_MAX, &err);
+}
+
+static void test_small_segments_go_only_for_a_good_large_one(void)
+{
+	scoped(bench) struct bench b = bench_new();
+
+	put_small_and_large(&b);
+	CHECK_INT(remove_merged(&b, PRUNE_WAL_GRACE_S - 1), 0);
+	CHECK_INT(truncate(path_of(&b, 4, 10), 100), 0);
+	CHECK_INT(remove_merged(&b, PRUNE_WAL_GRACE_S), 0);
+	CHECK_INT(unlink(path_of(&b, 4, 10)), 0);
+	put_as(&b, segment_of(4, 10), "put", &zstd, NULL); /* anybody could write this one */
+	CHECK_INT(remove_merged(&b, PRUNE_WAL_GRACE_S), 0);
+	CHECK_INT(unlink(path_of(&b, 4, 10)), 0);
+	put(&b, 4, 10);
+	CHECK_INT(remove_merged(&b, PRUNE_WAL_GRACE_S), 2);
+	CHECK_INT(read_all(&b, 1, 1, 13).code, ERR_NONE);
+}
+
 static void test_names(void)
 {
 	static const char *const others[] = {
@@ -249,4 +324,6 @@ static void test_names(void)
 TESTS(TEST(test_no_wal), TEST(test_overlapping_segments_give_each_entry_once),
       TEST(test_missing_segment), TEST(test_changed_segment_and_its_twin),
       TEST(test_segment_under_another_name), TEST(test_segment_of_another_timeline),
-      TEST(test_forged_segments), TEST(test_wal_of_other_snapshots), TEST(test_names))
+      TEST(test_forged_segments), TEST(test_wal_of_other_snapshots),
+      TEST(test_large_segment_or_the_small_ones), TEST(test_segments_are_merged_after_the_listing),
+      TEST(test_small_segments_go_only_for_a_good_large_one), TEST(test_names))

@@ -113,6 +113,8 @@ assert_replays_are_exact() {
 		run -0 plugin save "$later.replayed" --at "$(jq .revision <<<"$want")" --from "$STORE" \
 			--nodes $NODES --etcd "$NODE_ETCD/etcd"
 		assert_equal "$(state_of "$later.replayed")" "$want"
+		[[ $(jq .compactRevision <<<"$want") = 0 ]] ||
+			assert [ "$(stat -c %s "$later.replayed")" -le "$(stat -c %s "$later")" ]
 	done
 
 	# only the WALs are left, and nothing marks the last write as committed

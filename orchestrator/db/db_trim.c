@@ -8,7 +8,8 @@ static const char *const marks[] = { "finishedCompactRev", "scheduledCompactRev"
 struct trim {
 	struct bolt_write *write;
 	const struct etcd_keys *keys;
-	const char *prefix;
+	uint64_t revision;        /* of the compaction */
+	const char *prefix;       /* NULL: all keys stay, as in etcd's own compaction */
 	struct bolt_slice bucket; /* the bucket being written; empty: none */
 	struct bolt_entry last;   /* the last entry of bucket "key" */
 	bool last_written;
@@ -21,6 +22,15 @@ static int write_entry(struct trim *t, const struct bolt_entry *entry, struct er
 	return bolt_write_entry(t->write, entry->key, entry->value, err);
 }
 
+/* etcd keeps a deletion at the compact revision, because a watch may begin there. */
+static bool stays(const struct trim *t, const struct etcd_kv *kv)
+{
+	if (!t->prefix && (kv->main > t->revision || (kv->main == t->revision && kv->tombstone)))
+		return true;
+	return !kv->tombstone && (!t->prefix || etcd_key_below(kv->key, t->prefix)) &&
+	       etcd_keys_newest(t->keys, kv, etcd_keys_hash(t->keys, kv));
+}
+
 static int copy_key(struct trim *t, const struct bolt_entry *entry, struct err *err)
 {
 	struct etcd_kv kv;
@@ -29,8 +39,7 @@ static int copy_key(struct trim *t, const struct bolt_entry *entry, struct err *
 	if (problem)
 		return err_set(err, ERR_CORRUPT, "%s", problem);
 	t->last = *entry;
-	t->last_written = !kv.tombstone && etcd_key_below(kv.key, t->prefix) &&
-			  etcd_keys_newest(t->keys, &kv, etcd_keys_hash(t->keys, &kv));
+	t->last_written = stays(t, &kv);
 	return t->last_written ? write_entry(t, entry, err) : 0;
 }
 
@@ -40,7 +49,7 @@ static int copy_key(struct trim *t, const struct bolt_entry *entry, struct err *
  */
 static int write_marks(struct trim *t, const struct bolt_slice *key, struct err *err)
 {
-	while (t->marks < sizeof(marks) / sizeof(marks[0])) {
+	while (t->revision && t->marks < sizeof(marks) / sizeof(marks[0])) {
 		struct bolt_slice name = bolt_text(marks[t->marks]);
 		if (key && bolt_compare(name, *key) > 0)
 			return 0;
@@ -91,19 +100,32 @@ static int copy_entry(void *arg, const struct bolt_entry *entry, struct err *err
 	return write_entry(t, entry, err);
 }
 
-int db_trim_write(struct etcd_db *db, const char *prefix, int fd, uint64_t *size, struct err *err)
+static int write_copy(struct etcd_db *db, uint64_t revision, const char *prefix, int fd,
+		      uint64_t *size, struct err *err)
 {
 	scoped(bolt_write) struct bolt_write *write = bolt_write_new(fd, db->map->page_size);
-	struct trim t = { .write = write, .keys = db->keys, .prefix = prefix };
+	struct trim t = {
+		.write = write, .keys = db->keys, .revision = revision, .prefix = prefix
+	};
 	const struct bolt_visitor visitor = { .arg = &t, .entry = copy_entry };
 
 	/* A revision is: main (big endian), '_', sub (here 0). */
-	bolt_set_u64(t.compacted, __builtin_bswap64(db->revision));
-	t.compacted[sizeof(db->revision)] = '_';
-	if (etcd_db_keys_at(db, db->revision, err) || bolt_walk(db->map, NULL, &visitor, err) ||
+	bolt_set_u64(t.compacted, __builtin_bswap64(revision));
+	t.compacted[sizeof(revision)] = '_';
+	if (etcd_db_keys_at(db, revision, err) || bolt_walk(db->map, NULL, &visitor, err) ||
 	    end_bucket(&t, err))
 		return -1;
 	return bolt_write_end(write, size, err);
+}
+
+int db_trim_write(struct etcd_db *db, const char *prefix, int fd, uint64_t *size, struct err *err)
+{
+	return write_copy(db, db->revision, prefix, fd, size, err);
+}
+
+int db_compact_write(struct etcd_db *db, int fd, uint64_t *size, struct err *err)
+{
+	return write_copy(db, db->compact_revision, NULL, fd, size, err);
 }
 
 struct size_sum {

@@ -13,3 +13,9 @@ int db_trim_size(struct etcd_db *db, const char *prefix, uint64_t *size, struct 
 
 /* Writes the copy to the borrowed, empty file `fd`, and sets *size in bytes. -1: FILE, CORRUPT. */
 int db_trim_write(struct etcd_db *db, const char *prefix, int fd, uint64_t *size, struct err *err);
+
+/*
+ * The same, but it only finishes the database's last compaction, and defragments it.  The copy has
+ * every key and every revision that etcd would serve, and so the same HashKV.
+ */
+int db_compact_write(struct etcd_db *db, int fd, uint64_t *size, struct err *err);

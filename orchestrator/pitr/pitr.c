@@ -123,6 +123,7 @@ int pitr_check_reach(const struct pitr *p, struct err *err)
 static int feed(struct pitr *p, struct base *base, struct replay *replay, struct err *err)
 {
 	struct wal_entry entry = { .index = base->info.consistent_index };
+	scoped(buf) struct buf stripped = BUF_INIT(WAL_RECORD_MAX);
 
 	wal_joined_seek(p->sources.wal, entry.index + 1);
 	while (entry.index < base->recovery.found.index) {
@@ -132,7 +133,10 @@ static int feed(struct pitr *p, struct base *base, struct replay *replay, struct
 				wal_joined_end(p->sources.wal)->why);
 			return err_hint(err, "try again");
 		}
-		if (got < 0 || replay_add(replay, &entry, err))
+		if (got < 0)
+			return -1;
+		superseded_strip(base->recovery.found.superseded, &entry, &stripped);
+		if (replay_add(replay, &entry, err))
 			return -1;
 		if (entry.checkpoint.has_hash)
 			base->recovery.checkpoint = entry.checkpoint;
@@ -150,6 +154,7 @@ static int replay_on(struct pitr *p, struct base *base, struct err *err)
 	struct snapshot *snapshot = &base->snapshot;
 	scoped(memory_file) struct memory_file result = { .fd = -1 };
 	scoped(replay) struct replay replay = { .base = NULL };
+	scoped(bolt_map) struct bolt_map map = { 0 };
 
 	if (p->followed != base && pitr_follow(p, base, err))
 		return -1;
@@ -164,10 +169,11 @@ static int replay_on(struct pitr *p, struct base *base, struct err *err)
 		return -1;
 	snapshot_file_close(&snapshot->file);
 	temp_dir_scoped(&snapshot->directory);
-	return memory_file_open(&result, MEMORY_MAX, err) || replay_end(&replay, &result, err) ||
-			       snapshot_from_memory(&result, snapshot, err)
-		       ? -1
-		       : 0;
+	if (memory_file_open(&result, MEMORY_MAX, err) || replay_end(&replay, &result, err) ||
+	    snapshot_from_memory(&result, snapshot, err) ||
+	    bolt_map_open(snapshot->file.fd, snapshot->file.db_size, &map, err))
+		return -1;
+	return superseded_check(base->recovery.found.superseded, &map, err);
 }
 
 static int check_revision(const struct pitr *p, struct base *base, struct err *err)

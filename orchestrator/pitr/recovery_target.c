@@ -121,6 +121,8 @@ struct search {
 	uint64_t
 		passed_at; /* the entry that has shown that no later one can be the recovery point; or 0 */
 	struct recovery_point *found;
+	uint64_t index;     /* of the entry at hand */
+	uint64_t compacted; /* at the recovery point */
 };
 
 static void add_change(void *arg, const struct wal_change *change)
@@ -128,6 +130,7 @@ static void add_change(void *arg, const struct wal_change *change)
 	struct search *s = arg;
 
 	changes_add(s->changes, change, s->clock.now_ms);
+	superseded_add(s->found->superseded, s->index, change);
 	data_needs_add(&s->found->needs, s->clock.prefix, change->key, change->value,
 		       change->revision);
 }
@@ -152,6 +155,7 @@ static void consider(struct search *s, struct wal_point point, bool has_time)
 		found->bytes = point.bytes;
 		found->time_ms = point.time_ms ? point.time_ms : found->time_ms;
 		found->next_ms = 0;
+		s->compacted = point.compacted;
 	} else if (has_time && !found->next_ms) {
 		found->next_ms = now;
 	}
@@ -201,6 +205,18 @@ static void pick_changes(const struct changes *changes, struct arena *arena,
 		found->lost[found->lost_count++] = copy_change(arena, changes_at(changes, i));
 }
 
+/* Values can be left out only if we know that etcd will decide as the applier has. */
+static void note_certainty(const struct search *s, const struct wal_applier *applier)
+{
+	struct recovery_point *found = s->found;
+
+	found->doubt = wal_applier_doubt(applier);
+	found->confirmed = wal_applier_confirmed(applier);
+	found->lacks_write = wal_applier_lacks_write(applier);
+	if (!found->doubt && !wal_applier_reads_values(applier))
+		superseded_compact(found->superseded, s->compacted);
+}
+
 int recovery_point_find(struct wal_joined *wal, struct etcd_db *base,
 			const struct etcd_db_info *info, uint64_t base_ms,
 			struct recovery_target target, struct arena *arena,
@@ -229,17 +245,19 @@ int recovery_point_find(struct wal_joined *wal, struct etcd_db *base,
 
 	if (!applier)
 		return -1;
+	found.superseded = superseded_new(arena, found.revision, found.index);
 	if (target.kind == TARGET_REVISION && target.value == found.revision)
 		s.passed_at = found.index;
 	wal_joined_seek(wal, found.index + 1);
 	while ((!s.passed_at || entry.index < s.passed_at + LOOK_AHEAD) &&
 	       (got = wal_joined_next(wal, &entry, err)) == 1) {
 		const bool has_time = lease_clock_read(&s.clock, &entry);
+		s.index = entry.index;
 		wal_applier_apply(applier, &entry, add_change, &s);
 		s.bytes += entry.len;
 		consider(&s,
 			 (struct wal_point){ entry.index, wal_applier_revision(applier), s.bytes,
-					     s.clock.now_ms },
+					     s.clock.now_ms, wal_applier_compacted(applier) },
 			 has_time);
 	}
 	if (got < 0 || (target.kind == TARGET_TIME && check_time(&s, base_ms, err)))
@@ -253,9 +271,7 @@ int recovery_point_find(struct wal_joined *wal, struct etcd_db *base,
 				    ? !s.passed_at && s.clock.now_ms <= target.value
 				    : !s.passed_at;
 	found.skew_ms = s.clock.skew_ms;
-	found.doubt = wal_applier_doubt(applier);
-	found.confirmed = wal_applier_confirmed(applier);
-	found.lacks_write = wal_applier_lacks_write(applier);
+	note_certainty(&s, applier);
 	pick_changes(changes, arena, &found);
 	*out = found;
 	return 0;

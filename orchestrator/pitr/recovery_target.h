@@ -6,6 +6,7 @@
 #include "kube/data_needs.h"
 #include "pitr/changes.h"
 #include "wal/joined.h"
+#include "wal/superseded.h"
 
 struct recovery_target {
 	enum { TARGET_LAST, TARGET_TIME, TARGET_REVISION } kind;
@@ -46,7 +47,8 @@ struct recovery_point {
 	/* The last changes up to it and the first after it, oldest first, in the arena. */
 	struct change kept[RECOVERY_CHANGES], lost[RECOVERY_CHANGES];
 	size_t kept_count, lost_count;
-	struct data_needs needs; /* of all that was read of the WAL, also beyond the point */
+	struct data_needs needs;       /* of all that was read of the WAL, also beyond the point */
+	struct superseded *superseded; /* the values that a replay up to the point can do without */
 };
 
 /*

@@ -1,8 +1,12 @@
 #include "pitr/replay.h"
 
+#include "db/db_trim.h"
+#include "wal/request.h"
+
 #define MIB ((uint64_t)1 << 20)
 /* etcd needs 3.2 times a round in memory: 1 GiB for the largest. */
 #define ROUND_MAX (304 * MIB)
+#define ROUND_USUAL (96 * MIB)
 #define ROUND_MIN (8 * MIB)
 /* The programs, and two files of 64 MB that etcd allocates for its WAL. */
 #define DISK_EXTRA (256 * MIB)
@@ -27,7 +31,10 @@ static uint64_t disk_for(uint64_t db_size, uint64_t wal_size)
 	return 2 * db_size + 3 * wal_size + DISK_EXTRA;
 }
 
-/* The first round is as large as the free memory allows, and leaves about half of it. */
+/*
+ * Each round copies the database, so a large one gets larger rounds.  They leave about half of the
+ * free memory.
+ */
 static int put_base(struct replay *r, struct err *err)
 {
 	struct scratch *s = &r->scratch;
@@ -35,7 +42,8 @@ static int put_base(struct replay *r, struct err *err)
 
 	if (s->driver->free_memory(s, r->settings.deadline, &memory, err))
 		return -1;
-	const uint64_t fits = memory / 6;
+	const uint64_t wanted = r->db_size / 2 > ROUND_USUAL ? r->db_size / 2 : ROUND_USUAL;
+	const uint64_t fits = memory / 6 < wanted ? memory / 6 : wanted;
 	r->round_max = fits < ROUND_MIN ? ROUND_MIN : fits < ROUND_MAX ? fits : ROUND_MAX;
 	return s->driver->put(s, r->base->fd, r->base->size, "base.db", 0600, r->settings.deadline,
 			      err);
@@ -140,6 +148,7 @@ int replay_add(struct replay *r, const struct wal_entry *entry, struct err *err)
 	if (r->wal.size >= r->round_max &&
 	    (run_step(r, end_round, r, err) || run_step(r, begin_round, r, err)))
 		return -1;
+	r->compacts |= wal_request_of(entry).kind == WAL_COMPACTION;
 	return wal_writer_add(&r->writer, entry, err);
 }
 
@@ -158,11 +167,32 @@ static int get_result(struct node *node, void *arg, struct err *err)
 				      r->settings.deadline, result->to, err);
 }
 
+/* etcd compacts in the background, and a replay leaves it no time for that. */
+static int finish_compaction(const struct memory_file *built, struct memory_file *to,
+			     struct err *err)
+{
+	scoped(bolt_map) struct bolt_map map = { 0 };
+	scoped(etcd_db) struct etcd_db db = { 0 };
+	struct etcd_db_info info;
+	uint64_t size;
+
+	if (bolt_map_open(built->fd, built->size, &map, err) ||
+	    etcd_db_read(&map, &db, &info, err) || memory_file_expect(to, info.size_in_use, err) ||
+	    db_compact_write(&db, to->fd, &size, err))
+		return err_in(err, "the result of the replay");
+	return snapshot_file_append_hash(to->fd, err);
+}
+
 int replay_end(struct replay *r, struct memory_file *to, struct err *err)
 {
-	struct result result = { r, to };
+	scoped(memory_file) struct memory_file built = { .fd = -1 };
+	struct result result = { r, r->compacts ? &built : to };
 
-	return run_step(r, end_round, r, err) || run_step(r, get_result, &result, err) ? -1 : 0;
+	if (run_step(r, end_round, r, err) ||
+	    (r->compacts && memory_file_open(&built, MEMORY_MAX, err)) ||
+	    run_step(r, get_result, &result, err))
+		return -1;
+	return r->compacts ? finish_compaction(&built, to, err) : 0;
 }
 
 void replay_release(struct replay *r)

@@ -17,6 +17,7 @@ struct replay {
 	uint64_t db_size;                 /* after the last round */
 	uint64_t round_max; /* bytes of WAL in a round; may be lowered after replay_begin */
 	unsigned rounds;    /* that were begun */
+	bool compacts;      /* an entry has asked for a compaction */
 	struct memory_file wal;
 	struct wal_writer writer;
 
@@ -44,7 +45,8 @@ int replay_add(struct replay *replay, const struct wal_entry *entry, struct err 
 
 /*
  * Writes the result to `to`, an empty file, as a snapshot.  Its members and its consistent index
- * are those of the scratch etcd.  -1: REMOTE (etcd has failed), CANCELLED, or as scratch.h.
+ * are those of the scratch etcd.  If the entries have compacted it, it is also defragmented.
+ * -1: REMOTE (etcd has failed), CANCELLED, or as scratch.h.
  */
 int replay_end(struct replay *replay, struct memory_file *to, struct err *err);
 

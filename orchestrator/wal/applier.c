@@ -30,6 +30,7 @@ struct wal_applier {
 	uint64_t raised[CORRUPT + 1]; /* alarms of each kind */
 	uint64_t revision, compacted;
 	bool checks_reads; /* 3.7 refuses a transaction that reads at a revision it does not have */
+	bool reads_values;
 	const char *doubt;
 	uint64_t confirmed;    /* see wal_applier_confirmed() */
 	uint64_t suspected_at; /* our revision when etcd was first seen to be ahead; 0: never */
@@ -104,6 +105,7 @@ static void put(struct wal_applier *a, const struct wal_write *write)
 	const uint64_t old_hash = key->is[VALUE];
 	const bool created = !key->is[VERSION]++;
 
+	a->reads_values |= write->ignore_value;
 	if (!write->ignore_value) {
 		key->is[VALUE] = wal_value_hash(write->value);
 		key->marks = object_marks_of(write->value);
@@ -238,6 +240,7 @@ static bool holds(struct wal_applier *a, struct bolt_slice compare)
 		       guess_equal(a, f.bytes[3], target, number);
 	if (target == MOD && result == EQUAL && !end.len)
 		check_read_revision(a, f.bytes[3], number);
+	a->reads_values |= target == VALUE;
 	if (target == VALUE && (result == GREATER || result == LESS))
 		a->doubt = "a transaction has compared values by their order";
 	if (!end.len)
@@ -445,6 +448,16 @@ void wal_applier_scoped(struct wal_applier **a)
 uint64_t wal_applier_revision(const struct wal_applier *a)
 {
 	return a->estimating && !a->anchor ? 0 : a->revision + a->offset;
+}
+
+uint64_t wal_applier_compacted(const struct wal_applier *a)
+{
+	return a->compacted;
+}
+
+bool wal_applier_reads_values(const struct wal_applier *a)
+{
+	return a->reads_values;
 }
 
 const char *wal_applier_doubt(const struct wal_applier *a)

@@ -54,6 +54,12 @@ void wal_applier_apply(struct wal_applier *applier, const struct wal_entry *entr
 
 uint64_t wal_applier_revision(const struct wal_applier *applier);
 
+/* The revision of the last compaction; 0: there was none. */
+uint64_t wal_applier_compacted(const struct wal_applier *applier);
+
+/* Whether a request has depended on a stored value: by comparing it, or by putting it again. */
+bool wal_applier_reads_values(const struct wal_applier *applier);
+
 /* Why etcd may have decided otherwise, such as "etcd's own authentication is on"; or NULL. */
 const char *wal_applier_doubt(const struct wal_applier *applier);
 

@@ -23,8 +23,9 @@ enum {
 /* The state after an entry. */
 struct wal_point {
 	uint64_t index, revision;
-	uint64_t bytes;   /* of the requests up to there */
-	uint64_t time_ms; /* the clock's time there; 0: not known */
+	uint64_t bytes;     /* of the requests up to there */
+	uint64_t time_ms;   /* the clock's time there; 0: not known */
+	uint64_t compacted; /* the revision of the last compaction */
 };
 
 /* Times are milliseconds since 1970.  It starts as all zeros, but for what the caller sets. */

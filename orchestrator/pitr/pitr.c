@@ -120,14 +120,17 @@ int pitr_check_reach(const struct pitr *p, struct err *err)
 					      (unsigned long long)m->found.revision, m->suffix));
 }
 
+/* Without a spool, the WAL is read a second time. */
 static int feed(struct pitr *p, struct base *base, struct replay *replay, struct err *err)
 {
 	struct wal_entry entry = { .index = base->info.consistent_index };
 	scoped(buf) struct buf stripped = BUF_INIT(WAL_RECORD_MAX);
 
-	wal_joined_seek(p->sources.wal, entry.index + 1);
+	if (!base->spool)
+		wal_joined_seek(p->sources.wal, entry.index + 1);
 	while (entry.index < base->recovery.found.index) {
-		const int got = wal_joined_next(p->sources.wal, &entry, err);
+		const int got = base->spool ? wal_spool_next(base->spool, &entry, err)
+					    : wal_joined_next(p->sources.wal, &entry, err);
 		if (!got) {
 			err_set(err, ERR_UNSAFE, "the WAL has changed while it was read: %s",
 				wal_joined_end(p->sources.wal)->why);
@@ -156,7 +159,9 @@ static int replay_on(struct pitr *p, struct base *base, struct err *err)
 	scoped(replay) struct replay replay = { .base = NULL };
 	scoped(bolt_map) struct bolt_map map = { 0 };
 
-	if (p->followed != base && pitr_follow(p, base, err))
+	if (!wal_spool_end(base->spool))
+		wal_spool_scoped(&base->spool);
+	if (!base->spool && p->followed != base && pitr_follow(p, base, err))
 		return -1;
 	base_close(base);
 	if (replay_begin(&replay, &settings, p->cluster, &snapshot->file,
@@ -167,6 +172,7 @@ static int replay_on(struct pitr *p, struct base *base, struct err *err)
 			     (unsigned long long)base->recovery.entries, replay.scratch.node->name);
 	if (feed(p, base, &replay, err))
 		return -1;
+	wal_spool_scoped(&base->spool);
 	snapshot_file_close(&snapshot->file);
 	temp_dir_scoped(&snapshot->directory);
 	if (memory_file_open(&result, MEMORY_MAX, err) || replay_end(&replay, &result, err) ||

@@ -11,6 +11,7 @@ struct base {
 	struct etcd_db db;
 	struct etcd_db_info info;
 	struct recovery recovery;
+	struct wal_spool *spool; /* the entries that go on from it, or NULL */
 	uint64_t timeline; /* the cluster id of the WAL that goes on from it; 0: there is none */
 	/* What recovery.lacks amounts to.  Only a doubt lets "last" go on unasked. */
 	enum shortfall {

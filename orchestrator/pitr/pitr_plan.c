@@ -31,6 +31,7 @@ void base_close(struct base *base)
 static void base_release(struct base *base)
 {
 	base_close(base);
+	wal_spool_scoped(&base->spool);
 	snapshot_release(&base->snapshot);
 	*base = (struct base){ .snapshot.file.fd = -1 };
 }
@@ -194,8 +195,10 @@ static int find_point(struct pitr *p, struct base *base, struct err *err)
 	struct recovery_point *found = &base->recovery.found;
 	struct arena *arena = base->snapshot.arena;
 
-	if (recovery_point_find(p->sources.wal, &base->db, &base->info, taken_ms, p->target, arena,
-				found, err))
+	wal_spool_scoped(&base->spool);
+	base->spool = wal_spool_new();
+	if (recovery_point_find(p->sources.wal, &base->db, &base->info, taken_ms, p->target,
+				base->spool, arena, found, err))
 		return -1;
 	const struct recovery_target safe = { TARGET_REVISION, found->confirmed };
 	/* a time that lands on that revision may still lie after the missing write */
@@ -203,7 +206,7 @@ static int find_point(struct pitr *p, struct base *base, struct err *err)
 							       : found->revision < safe.value;
 	if (!found->lacks_write || is_safe)
 		return 0;
-	if (recovery_point_find(p->sources.wal, &base->db, &base->info, taken_ms, safe, arena,
+	if (recovery_point_find(p->sources.wal, &base->db, &base->info, taken_ms, safe, NULL, arena,
 				found, err))
 		return -1;
 	found->falls_short = true;

@@ -219,7 +219,7 @@ static void note_certainty(const struct search *s, const struct wal_applier *app
 
 int recovery_point_find(struct wal_joined *wal, struct etcd_db *base,
 			const struct etcd_db_info *info, uint64_t base_ms,
-			struct recovery_target target, struct arena *arena,
+			struct recovery_target target, struct wal_spool *spool, struct arena *arena,
 			struct recovery_point *out, struct err *err)
 {
 	if (target.kind != TARGET_LAST &&
@@ -252,6 +252,8 @@ int recovery_point_find(struct wal_joined *wal, struct etcd_db *base,
 	while ((!s.passed_at || entry.index < s.passed_at + LOOK_AHEAD) &&
 	       (got = wal_joined_next(wal, &entry, err)) == 1) {
 		const bool has_time = lease_clock_read(&s.clock, &entry);
+		if (spool)
+			wal_spool_add(spool, &entry);
 		s.index = entry.index;
 		wal_applier_apply(applier, &entry, add_change, &s);
 		s.bytes += entry.len;

@@ -5,6 +5,7 @@
 
 #include "kube/data_needs.h"
 #include "pitr/changes.h"
+#include "pitr/spool.h"
 #include "wal/joined.h"
 #include "wal/superseded.h"
 
@@ -54,10 +55,10 @@ struct recovery_point {
 /*
  * Reads the WAL from the base on; wal_joined_follow() must have accepted that base.  `base_ms`: when
  * the base was taken; 0: not known.  A time gives the last point that is proved to be before it
- * (lease_clock.h).  Afterwards wal_joined_seek() goes back for the replay.  -1: USAGE (the target is
- * or may be before the base; it is a time, and the WAL has no clock), CORRUPT (the base), CANCELLED.
+ * (lease_clock.h).  Each entry that is read goes to `spool`, unless that is NULL.  -1: USAGE (the
+ * target is or may be before the base; it is a time, and the WAL has no clock), CORRUPT (the base), CANCELLED.
  */
 int recovery_point_find(struct wal_joined *wal, struct etcd_db *base,
 			const struct etcd_db_info *info, uint64_t base_ms,
-			struct recovery_target target, struct arena *arena,
+			struct recovery_target target, struct wal_spool *spool, struct arena *arena,
 			struct recovery_point *out, struct err *err);

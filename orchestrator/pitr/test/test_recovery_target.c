@@ -45,7 +45,7 @@ static struct recovery_point find(const struct made_wal *made_wal, int kind, uin
 	CHECK_INT(wal_joined_follow(wal, &base.db, &base.info, CLUSTER, &err), 0);
 	recovery_point_find(
 		wal, &base.db, &base.info, BASE_TIME * 1000,
-		(struct recovery_target){ kind, kind == TARGET_TIME ? value * 1000 : value },
+		(struct recovery_target){ kind, kind == TARGET_TIME ? value * 1000 : value }, NULL,
 		made(), &found, &err);
 	return found;
 }

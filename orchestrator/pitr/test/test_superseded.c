@@ -46,7 +46,8 @@ static struct recovery_point find(const struct bolt_slice requests[], uint64_t r
 	base_make(&base, 1, 1, "k1");
 	wal_joined_add_member(wal, made_open(&file), 0, 0);
 	CHECK_INT(wal_joined_follow(wal, &base.db, &base.info, CLUSTER, &err), 0);
-	CHECK_INT(recovery_point_find(wal, &base.db, &base.info, 0, target, made(), &found, &err),
+	CHECK_INT(recovery_point_find(wal, &base.db, &base.info, 0, target, NULL, made(), &found,
+				      &err),
 		  0);
 	return found;
 }

@@ -9,10 +9,11 @@ STORE=s3://bucket/test-${BATS_TEST_NUMBER:-}
 # s3 PATH [CURL-FLAG...]: a signed request, without our code.
 s3() {
 	curl -fsS --aws-sigv4 aws:amz:us-east-1:s3 --user AKTEST:SKTEST "${@:2}" \
-		-H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' "$AWS_ENDPOINT_URL_S3/bucket$1"
+		-H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' "$AWS_ENDPOINT_URL_S3/${BUCKET:-bucket}$1"
 }
 # objects URL: prints the keys below it.
 objects() { s3 "?list-type=2&prefix=${1##*/}%2F" | { grep -oP '<Key>\K[^<]*' || true; }; }
+has_segments() { (($(objects "$1" | grep -c /log/) >= $2)); }
 upload_is_open() { s3 '?uploads=' | grep '<UploadId>'; }
 
 save() { on_node save --encrypt-to "$RECIPIENT" -o name --to "$@"; }
@@ -59,6 +60,36 @@ setup_file() {
 	run -0 objects "$STORE"
 	refute_output --partial "$old"
 	assert_count 4 "$new"
+}
+
+@test "a bucket with Object Lock is read as it was before everything was deleted or overwritten" {
+	local BUCKET=locked url=s3://locked/prod key before
+	local last=(save "$WORK/last.db" --at last --from "$url" --identity "$SHARED/key"
+		--nodes cp-1=127.0.0.9 --etcd "$ETCD/etcd" --etcdutl "$ETCD/etcdutl")
+	s3 '' -X PUT -H 'x-amz-bucket-object-lock-enabled: true'
+	node_start # a small one
+	background "$WORK/log" "$PLUGIN" archive --nodes cp-1=127.0.0.1 --to $url \
+		--encrypt-to "$RECIPIENT"
+	wait_for 120 "the WAL" grep -q shipping "$WORK/log" || fail "$(<"$WORK/log")"
+	etcdctl put /registry/configmaps/ns/late value
+	wait_for 120 "the change" has_segments $url 2
+	kill "$PID"
+	await "$PID" "$WORK/log"
+	before=$(date -u +%FT%TZ)
+	sleep 1 # versions are chosen by the second
+	for key in $(objects $url); do
+		s3 "/$key" -X PUT -d ransom
+		[[ $key = *.json ]] || s3 "/$key" -X DELETE
+	done
+
+	run -1 plugin "${last[@]}"
+	assert_line --regexp '^hint: .*--s3-version-at'
+	run -0 plugin "${last[@]}" --s3-version-at "$before"
+	assert_output --partial 'the recovery point is revision 2,'
+	run -0 plugin list --from $url --s3-version-at 2020-01-01T01:00:00+01:00 -o name
+	refute_output --partial kubernetes-
+	plugin copy latest --from $url --s3-version-at "$before" --to "$STORE"
+	plugin verify latest --from "$STORE" --identity "$SHARED/key"
 }
 
 @test "Ctrl-C in the middle of an upload leaves no object and no part" {

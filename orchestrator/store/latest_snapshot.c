@@ -171,6 +171,18 @@ static const struct catalog_entry *find_rival(const struct catalog *catalog,
 	return NULL;
 }
 
+/* Whoever has deleted or overwritten the snapshots may not have been able to destroy them. */
+static void hint_versions(const char *url, struct err *err)
+{
+	scoped(mem) char *hint = mem_strdup(err->hint);
+
+	if (strncmp(url, "s3://", strlen("s3://")) == 0)
+		err_hint(err,
+			 "%s%s  If the bucket has versioning or Object Lock, --s3-version-at TIME "
+			 "reads it as it was before",
+			 hint, text_ends(hint, "?") ? "" : ".");
+}
+
 const struct catalog_entry *latest_snapshot_find(const struct catalog *catalog, const char *url,
 						 struct err *err)
 {
@@ -181,10 +193,13 @@ const struct catalog_entry *latest_snapshot_find(const struct catalog *catalog, 
 	at = latest_good(catalog);
 	if (at == catalog->count) {
 		err_no_snapshot(catalog, url, err);
+		hint_versions(url, err);
 		return NULL;
 	}
-	if (check_unread(catalog, &catalog->entries[at], url, err))
+	if (check_unread(catalog, &catalog->entries[at], url, err)) {
+		hint_versions(url, err);
 		return NULL;
+	}
 	for (size_t i = 0; i < catalog->count; i++)
 		if (i < at || catalog->entries[i].state == CATALOG_UNREAD)
 			warn_skipped(&catalog->entries[i], catalog->entries[at].name);

@@ -40,6 +40,7 @@ struct store_settings {
 	int cancel_fd;           /* readable: give up with CANCELLED; -1: none */
 	uint64_t stall_ms;       /* give up after so long without a byte; 0: 60 s */
 	uint64_t retry_ms;       /* a read outlasts an outage of this length; 0: it fails soon */
+	uint64_t version_at;     /* s3://: read it as it was at the end of this second; 0: now */
 	bool shares_memory;      /* several stores are written to at once: each uses less memory */
 	bool has_warned;         /* of these settings, for another store */
 };

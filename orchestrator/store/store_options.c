@@ -1,6 +1,7 @@
 #include "store/store_options.h"
 
 #include "base/text.h"
+#include "store/s3/s3_xml.h"
 
 int store_options_open(const struct store_options *settings, const char *url, int cancel_fd,
 		       struct store **out, struct err *err)
@@ -17,6 +18,13 @@ int store_options_open(const struct store_options *settings, const char *url, in
 		return err_set(err, ERR_USAGE, "%s needs --from URL", settings->title);
 	if (all.s3.kms_key_id && !text_same(all.s3.sse, "aws:kms"))
 		return err_set(err, ERR_USAGE, "--s3-kms-key-id needs --s3-sse=aws:kms");
+	if (settings->version_at &&
+	    (s3_time_iso(settings->version_at, &all.version_at) || !all.version_at))
+		return err_set(err, ERR_USAGE,
+			       "--s3-version-at needs a time such as 2026-08-21T14:02:10Z");
+	/* by identity: a copy may go from the past of a store to its present */
+	if (url == settings->to && url != settings->from)
+		all.version_at = 0;
 	*out = store_open(url, &all, err);
 	return *out ? 0 : -1;
 }

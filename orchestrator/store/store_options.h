@@ -9,6 +9,7 @@ struct store_options {
 	const struct ssh_settings *ssh;
 	struct store_s3_settings s3; /* without its path_style */
 	const char *path_style;      /* "true", "false"; NULL: true if an endpoint is set */
+	const char *version_at;      /* RFC 3339; it does not apply to `to` */
 	const char *from, *to, *cluster_name;
 	uint64_t retry_ms;  /* see struct store_settings */
 	bool by_default;    /* --from was not typed, so a local file takes precedence */

@@ -216,6 +216,9 @@ const struct flag s3_flags[] = {
 	  "Server-side encryption" },
 	{ GROUP_S3, "s3-kms-key-id", 0, FLAG_TEXT, OPTION(store.s3.kms_key_id), "ID",
 	  "Key for --s3-sse=aws:kms" },
+	{ GROUP_S3, "s3-version-at", 0, FLAG_TEXT, OPTION(store.version_at), "TIME",
+	  "Read a versioned bucket as it was at this time (RFC 3339), before objects were deleted "
+	  "or overwritten" },
 	{ 0 },
 };
 
@@ -234,8 +237,8 @@ const struct flag keep_flags[] = {
 	{ GROUP_ACTION, "keep-within", 0, FLAG_TEXT, OPTION(prune.within), "1y2m3d4h",
 	  "Keep snapshots that are at most this much older than the newest" },
 	{ GROUP_ACTION, "keep-wal", 0, FLAG_TEXT, OPTION(prune.wal), "7d",
-	  "Keep so much of etcd's WAL, and the snapshots that it needs (default: back to the "
-	  "oldest snapshot that is kept)" },
+	  "Keep so much of etcd's WAL, and the snapshots that it needs; -1: back to the "
+	  "oldest snapshot that is kept (default: " KEEP_WAL_DEFAULT ")" },
 	{ GROUP_ACTION, "keep-tag", 0, FLAG_TEXTS, OPTION(prune.tags), "TEXT",
 	  "Keep snapshots with this tag; may be repeated" },
 	{ GROUP_ACTION, "force", 0, FLAG_BOOL, OPTION(prune.force), NULL,

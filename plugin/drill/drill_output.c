@@ -66,7 +66,7 @@ int drill_output_keep(const struct drill *d, struct err *err)
 	scoped(buf) struct buf text = BUF_INIT(DRILL_REPORT_MAX);
 	const char *name = arena_printf(d->plan.arena, "%s" DRILL_REPORT_ENDING, snapshot->name);
 
-	if (d->settings->no_report ||
+	if (d->settings->no_report || d->settings->plan->snapshot->store->version_at ||
 	    (!json_write(drill_report_tree(d->plan.arena, &d->report), false, &text, err) &&
 	     !store_options_open(d->settings->plan->snapshot->store, snapshot->location, -1, &store,
 				 err) &&

@@ -28,6 +28,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 				abort();
 		}
 	}
+	if (!s3_xml_versions(arena, text, len, &list, &err) && list.count &&
+	    !list.objects[0].version)
+		abort();
 	if (!s3_xml_upload_id(arena, text, len, &id, &err) && !*id)
 		abort();
 	if (!s3_xml_sts_keys(arena, text, len, &keys, &err) && (!*keys.id || !*keys.secret))

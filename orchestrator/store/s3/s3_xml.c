@@ -146,7 +146,16 @@ static bool is_error(const struct tree *root)
 	return strcmp(root->key, "Error") == 0;
 }
 
-/* Contents or Upload of a listing. */
+static int decode_key(char *key, struct err *err)
+{
+	for (char *plus = key; (plus = strchr(plus, '+'));)
+		*plus = ' ';
+	return store_percent_decode(key) == (ssize_t)strlen(key) /* also rejects a NUL */
+		       ? 0
+		       : err_set(err, ERR_STORE, "a key in the listing is badly encoded");
+}
+
+/* Contents, Upload, Version or DeleteMarker of a listing. */
 static int read_object(struct arena *arena, const struct tree *from, bool encoded,
 		       struct s3_object *out, struct err *err)
 {
@@ -164,13 +173,7 @@ static int read_object(struct arena *arena, const struct tree *from, bool encode
 		out->at = 0;
 	out->upload_id = tree_string(from, "UploadId");
 	out->key = key;
-	if (!encoded)
-		return 0;
-	for (char *plus = key; (plus = strchr(plus, '+'));)
-		*plus = ' ';
-	return store_percent_decode(key) == (ssize_t)strlen(key) /* also rejects a NUL */
-		       ? 0
-		       : err_set(err, ERR_STORE, "a key in the listing is badly encoded");
+	return encoded ? decode_key(key, err) : 0;
 }
 
 /* Servers differ in the name of the root element. */
@@ -199,6 +202,64 @@ int s3_xml_list(struct arena *arena, const char *text, size_t len, struct s3_lis
 	if (is_error(root) || (!list.count && !tree_get(root, "IsTruncated") &&
 			       strcmp(root->key, "ListBucketResult") != 0))
 		return err_set(err, ERR_STORE, "expected a listing, got <%.40s>", root->key);
+	*out = list;
+	return 0;
+}
+
+static int by_key_and_age(const void *a, const void *b)
+{
+	const struct s3_object *one = a, *other = b;
+	const int order = strcmp(one->key, other->key);
+
+	if (order || one->at != other->at)
+		return order ? order : one->at > other->at ? -1 : 1;
+	return (one->rank > other->rank) - (one->rank < other->rank);
+}
+
+/* Some servers list the delete markers apart from the versions, so their order counts last. */
+static int read_version(struct arena *arena, const struct tree *from, bool encoded, size_t position,
+			struct s3_object *out, struct err *err)
+{
+	const char *at = tree_string(from, "LastModified");
+
+	if (read_object(arena, from, encoded, out, err))
+		return -1;
+	out->version = tree_string(from, "VersionId");
+	out->is_deleted = strcmp(from->key, "DeleteMarker") == 0;
+	if (!out->version || !at || !out->at)
+		return err_set(err, ERR_STORE, "a version in the listing has no id or no time");
+	const char *fraction = strchr(at, '.');
+	const uint64_t ms = fraction ? strtoull(fraction + 1, NULL, 10) : 0;
+	out->rank = (ms < 1000 ? 1000 - ms : 0) * ELEMENTS_MAX + position;
+	return 0;
+}
+
+int s3_xml_versions(struct arena *arena, const char *text, size_t len, struct s3_list *out,
+		    struct err *err)
+{
+	const struct tree *root = parse_xml(arena, text, len, err);
+	const bool encoded = text_same(tree_string(root, "EncodingType"), "url");
+	const char *version = tree_string(root, "NextVersionIdMarker");
+	char *next = arena_strdup(arena, tree_string(root, "NextKeyMarker"));
+	struct s3_list list = { .truncated = tree_is_true(root, "IsTruncated"),
+				.next = next && *next ? next : NULL,
+				.next_version = version && *version ? version : NULL };
+
+	if (!root || (next && encoded && decode_key(next, err)))
+		return -1;
+	/* a server without versioning may answer with the present objects */
+	if (strcmp(root->key, "ListVersionsResult") != 0)
+		return err_set(err, ERR_STORE, "expected a listing of versions, got <%.40s>",
+			       root->key);
+	list.objects = arena_alloc(arena, (tree_count(root) + 1) * sizeof(*list.objects));
+	for (const struct tree *at = root->first; at; at = at->next) {
+		if (strcmp(at->key, "Version") != 0 && strcmp(at->key, "DeleteMarker") != 0)
+			continue;
+		if (read_version(arena, at, encoded, list.count, &list.objects[list.count], err))
+			return -1;
+		list.count++;
+	}
+	qsort(list.objects, list.count, sizeof(*list.objects), by_key_and_age);
 	*out = list;
 	return 0;
 }

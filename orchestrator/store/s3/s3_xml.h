@@ -21,14 +21,19 @@ struct s3_object {
 	uint64_t size;
 	uint64_t at;           /* last change, seconds since 1970; 0: not given */
 	const char *upload_id; /* of an unfinished upload in parts */
+	/* of s3_xml_versions(): */
+	const char *version;
+	bool is_deleted; /* it is a delete marker */
+	uint64_t rank;   /* private: among those of the same second, the newest has the lowest */
 };
 
-/* One page of ListObjectsV2 or ListMultipartUploads. */
+/* One page of ListObjectsV2, ListMultipartUploads or ListObjectVersions. */
 struct s3_list {
 	struct s3_object *objects;
 	size_t count;
 	bool truncated;
-	const char *next; /* token of the next page; NULL: none */
+	const char *next;         /* token of the next page; NULL: none */
+	const char *next_version; /* for versions, `next` is a key, and this goes with it */
 };
 
 /* An Error document. */
@@ -45,6 +50,9 @@ struct s3_refusal {
  */
 int s3_xml_list(struct arena *arena, const char *text, size_t len, struct s3_list *out,
 		struct err *err);
+/* Sorts the versions by key, and those of one key with the newest first. */
+int s3_xml_versions(struct arena *arena, const char *text, size_t len, struct s3_list *out,
+		    struct err *err);
 int s3_xml_upload_id(struct arena *arena, const char *text, size_t len, const char **out,
 		     struct err *err);
 int s3_xml_sts_keys(struct arena *arena, const char *text, size_t len, struct aws_keys *out,

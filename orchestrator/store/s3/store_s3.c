@@ -45,7 +45,7 @@ static int check_settings(const struct store_s3_settings *s3, struct err *err)
 
 static void *store_s3_open(const char *url, const struct store_settings *settings, struct err *err)
 {
-	struct store_s3 store = { .prefix = "" };
+	struct store_s3 store = { .prefix = "", .version_at = settings->version_at };
 
 	if (strncmp(url, "s3://", 5) != 0) {
 		err_set(err, ERR_USAGE, "\"%.200s\" is not s3://bucket/prefix", url);
@@ -146,6 +146,8 @@ static int store_s3_stat(void *impl, const char *name, struct store_object *out,
 	scoped(mem) char *key = store_s3_key(store, name);
 	scoped(s3_answer) struct s3_answer answer = { .sent = 0 };
 
+	if (store->version_at)
+		return store_s3_find_version(store, key, out, NULL, missing, err);
 	if (store_s3_head(&store->s3, key, &answer, &object.size, missing, err))
 		return -1;
 	if (s3_time_http(s3_header(&answer, S3_MODIFIED), &object.at))
@@ -158,6 +160,7 @@ static int store_s3_stat(void *impl, const char *name, struct store_object *out,
 
 struct download {
 	struct sink *to;
+	const char *query; /* selects a version; NULL: the present one */
 	uint64_t got, size;
 	bool size_known;
 	bool started;     /* the body of the current response */
@@ -207,6 +210,7 @@ static int get_rest(const struct store_s3 *store, const char *key, struct downlo
 	const char *const headers[] = { range, match, NULL };
 	struct s3_call call = { .method = "GET",
 				.key = key,
+				.query = d->query,
 				.headers = d->size_known ? headers : NULL,
 				.on_body = receive_piece,
 				.arg = d };
@@ -230,8 +234,13 @@ static int store_s3_get(void *impl, const char *name, struct sink *to, struct er
 {
 	struct store_s3 *store = impl;
 	scoped(mem) char *key = store_s3_key(store, name);
-	struct download d = { .to = to };
+	scoped(mem) char *query = NULL;
+	struct store_object version;
+	bool missing;
 
+	if (store->version_at && store_s3_find_version(store, key, &version, &query, &missing, err))
+		return -1;
+	struct download d = { .to = to, .query = query };
 	for (unsigned resumed = 0;;) {
 		int result = get_rest(store, key, &d, err);
 		if (result < 0 || (result > 0 && resumed++ == RESUMES_MAX))
@@ -345,6 +354,8 @@ static int store_s3_list(void *impl, const char *prefix, store_each_fn *each, vo
 	bool each_failed = false;
 	int more;
 
+	if (store->version_at)
+		return store_s3_list_versions(store, prefix, each, arg, err);
 	do {
 		more = list_page(&l, &each_failed, err);
 	} while (more > 0);
@@ -362,6 +373,8 @@ static int store_s3_remove(void *impl, const char *name, struct err *err)
 	struct s3_call call = { .method = "DELETE", .key = key };
 	scoped(s3_answer) struct s3_answer answer = { .sent = 0 };
 
+	if (store_s3_check_writable(store, err))
+		return -1;
 	if (!s3_do(&store->s3, &call, &answer, err))
 		return 0;
 	if (answer.http.status == 404 && strcmp(answer.refusal.code, "NoSuchKey") == 0) {
@@ -378,7 +391,7 @@ static bool store_s3_remove_batch(void *impl, const char *const names[], size_t 
 	scoped(s3_answer) struct s3_answer answer = { .sent = 0 };
 	struct err ignored = ERR_INIT;
 
-	if (s3_xml_write_delete(store->prefix, names, count, &body))
+	if (store->version_at || s3_xml_write_delete(store->prefix, names, count, &body))
 		return false;
 	const struct s3_call call = {
 		.method = "POST", .query = S3_DELETE_QUERY, .body = body.data, .body_len = body.len

@@ -1,6 +1,7 @@
 /*
  * store_s3: shared by the files of the S3 driver: store_s3.c reads, lists and removes,
- * store_s3_put.c writes, store_s3_abort.c removes unfinished uploads.
+ * store_s3_put.c writes, store_s3_abort.c removes unfinished uploads,
+ * store_s3_versions.c reads the bucket as it was.
  */
 #pragma once
 
@@ -16,8 +17,9 @@ struct store_s3 {
 	struct s3 s3;
 	const char *prefix; /* of every key: "" or "a/b/" */
 	const char *sse, *kms_key_id;
-	size_t part_size; /* bytes */
-	size_t in_flight; /* parts that are sent at once */
+	uint64_t version_at; /* see struct store_settings */
+	size_t part_size;    /* bytes */
+	size_t in_flight;    /* parts that are sent at once */
 };
 
 /* The key of an object; the caller frees it. */
@@ -42,6 +44,19 @@ void store_s3_abort(const struct s3 *s3, const char *key, const char *upload_id)
  * with the store's prefix.  A server that cannot list them is no error.
  */
 void store_s3_abort_stale(const struct s3 *s3, const char *key, size_t prefix_len);
+
+/* These two read the bucket as it was at store->version_at.  The first is as store_list(). */
+int store_s3_list_versions(const struct store_s3 *store, const char *prefix, store_each_fn *each,
+			   void *arg, struct err *err);
+/*
+ * Sets the size and time in *out, and unless `query` is NULL, the query that selects this version,
+ * which the caller frees.  -1, with *missing true if the key had no object then.
+ */
+int store_s3_find_version(const struct store_s3 *store, const char *key, struct store_object *out,
+			  char **query, bool *missing, struct err *err);
+
+/* -1 (USAGE): the store is a view of the past. */
+int store_s3_check_writable(const struct store_s3 *store, struct err *err);
 
 /* The put functions of struct store_driver. */
 void *store_s3_put_begin(void *impl, const char *name, bool replaces, struct err *err);

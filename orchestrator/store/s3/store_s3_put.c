@@ -127,6 +127,8 @@ void *store_s3_put_begin(void *impl, const char *name, bool replaces, struct err
 	struct store_s3 *store = impl;
 	uint8_t id[16];
 
+	if (store_s3_check_writable(store, err))
+		return NULL;
 	struct s3_put *put = mem_zalloc(sizeof(*put));
 	put->store = store;
 	put->s3 = store->s3;

@@ -70,6 +70,41 @@ static void test_list_uploads(void)
 	CHECK_INT(list.objects[0].at, 1369353600);
 }
 
+#define VERSION(element, key, id, time)                                \
+	"<" element "><Key>" key "</Key><VersionId>" id "</VersionId>" \
+	"<LastModified>2013-05-24T00:00:" time "Z</LastModified></" element ">"
+
+static void test_versions(void)
+{
+	static const char *const entries[] = { VERSION("DeleteMarker", "b", "5", "01.000"),
+					       VERSION("DeleteMarker", "a", "2", "02.100"),
+					       VERSION("Version", "a", "1", "02.900"),
+					       VERSION("Version", "a", "3", "01.000"),
+					       VERSION("Version", "a", "4", "01.000") };
+	scoped(arena) struct arena *arena = arena_new();
+	const char *text = arena_printf(
+		arena,
+		"<ListVersionsResult><EncodingType>url</EncodingType><IsTruncated>true</"
+		"IsTruncated>"
+		"<NextKeyMarker>b%%2Fc</NextKeyMarker><NextVersionIdMarker>5</NextVersionIdMarker>"
+		"%s%s%s%s%s</ListVersionsResult>",
+		entries[0], entries[1], entries[2], entries[3], entries[4]);
+	struct s3_list list = { .count = 0 };
+	struct err err = ERR_INIT;
+
+	CHECK_INT(s3_xml_versions(arena, text, strlen(text), &list, &err), 0);
+	CHECK_INT(list.count, 5);
+	for (size_t i = 0; i < list.count; i++) {
+		CHECK_INT(list.objects[i].version[0], '1' + i);
+		CHECK_INT(list.objects[i].is_deleted, i == 1 || i == 4);
+	}
+	CHECK_STR(list.next, "b/c");
+	CHECK_STR(list.next_version, "5");
+	text = "<ListBucketResult/>";
+	CHECK_INT(s3_xml_versions(arena, text, strlen(text), &list, &err), -1);
+	CHECK_ERR(err, ERR_STORE, "expected a listing of versions");
+}
+
 static const struct {
 	const char *text, *message;
 } bad[] = {
@@ -229,6 +264,6 @@ static void test_write_complete(void)
 	CHECK_INT(s3_xml_write_complete(etags, 2, &small), -1);
 }
 
-TESTS(TEST(test_list), TEST(test_list_plain), TEST(test_list_uploads), TEST(test_bad_lists),
-      TEST(test_limits), TEST(test_upload_id), TEST(test_complete), TEST(test_error),
-      TEST(test_times), TEST(test_write_complete))
+TESTS(TEST(test_list), TEST(test_list_plain), TEST(test_list_uploads), TEST(test_versions),
+      TEST(test_bad_lists), TEST(test_limits), TEST(test_upload_id), TEST(test_complete),
+      TEST(test_error), TEST(test_times), TEST(test_write_complete))

@@ -420,7 +420,7 @@ static void test_help_whole(void)
 /* A flag may stand before its command, so flags of the same name must be read in the same way. */
 static void test_same_name(void)
 {
-	const struct flag *flags[800];
+	const struct flag *flags[1000];
 	size_t count = 0;
 
 	for (const struct command *const *c = commands; *c; c++)
@@ -433,10 +433,10 @@ static void test_same_name(void)
 					CHECK_INT(f->kind, flags[k]->kind);
 					CHECK_INT(f->field, flags[k]->field);
 				}
-				if (count < 800)
+				if (count < 1000)
 					flags[count++] = f;
 			}
-	CHECK(count < 800);
+	CHECK(count < 1000);
 }
 
 static void test_many(void)

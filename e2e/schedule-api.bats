@@ -177,6 +177,8 @@ api_pod() {
 		all(.args[]; test("keep|prune|cronjob") | not)'
 	run -0 k get cronjob -n etcd-backup etcd-backup -o yaml
 	assert_output --partial -- --keep-wal=7d
+	run -0 schedule --archive # without any rule, all snapshots stay
+	assert_output --regexp -- '--keep-last=-1.*--keep-wal=7d.*--prune'
 	run -0 schedule --apply
 	assert_output --partial 'kubectl delete deployment -n etcd-backup etcd-backup-archive'
 }

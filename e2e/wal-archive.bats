@@ -221,7 +221,9 @@ is_purged() { ! compgen -G "$NODE/etcd-data/member/wal/000000000000000[01]-*"; }
 	run -3 on_node status --from "$STORE"
 	assert_line --regexp "^alarm.*WAL has a gap"
 
-	plugin prune --from "$STORE" --keep-last 1 --force
+	run -0 plugin prune --from "$STORE" --keep-last 1 --force
+	assert_line --regexp 'keep +base of the WAL' # a week of it, by default
+	plugin prune --from "$STORE" --keep-last 1 --keep-wal=-1 --force
 	assert_snapshots 1
 	run ! test -e "${segments[-1]}"
 	is_stored started-4

@@ -180,14 +180,26 @@ int prune_choose(const struct prune_settings *settings, struct catalog *catalog,
 	return 0;
 }
 
+/* Sets *out to `room`, or to NULL if the WAL goes back to the oldest snapshot that is kept. */
+static int read_wal_span(const struct prune_settings *settings, struct retention_span *room,
+			 const struct retention_span **out, struct err *err)
+{
+	*out = text_same(settings->wal, "-1") ? NULL : room;
+	if (*out &&
+	    retention_span_parse(settings->wal ? settings->wal : KEEP_WAL_DEFAULT, room, err))
+		return err_in(err, "--keep-wal");
+	return 0;
+}
+
 int prune_check(const struct prune_settings *settings, struct err *err)
 {
 	const struct catalog nothing = { .count = 0 };
 	struct retention_verdict none;
-	struct retention_span wal;
+	struct retention_span span;
+	const struct retention_span *keep_wal;
 
-	if (settings->wal && retention_span_parse(settings->wal, &wal, err))
-		return err_in(err, "--keep-wal");
+	if (read_wal_span(settings, &span, &keep_wal, err))
+		return -1;
 	return prune_decide(settings, &nothing, &none, err);
 }
 
@@ -326,10 +338,10 @@ int prune_store(const struct prune_settings *settings, struct store *store, cons
 	scoped(catalog) struct catalog catalog = { .arena = NULL };
 	scoped(wal_archive) struct wal_archive wal = { .count = 0 };
 	struct retention_span span = { 0 };
-	const struct retention_span *keep_wal = settings->wal ? &span : NULL;
+	const struct retention_span *keep_wal;
 
-	if (keep_wal && retention_span_parse(settings->wal, &span, err))
-		return err_in(err, "--keep-wal");
+	if (read_wal_span(settings, &span, &keep_wal, err))
+		return -1;
 	if (catalog_read(store, &catalog, err) || wal_archive_list(store, &wal, err) ||
 	    prune_choose(settings, &catalog, cluster, proved ? proved[0] : NULL, err))
 		return -1;

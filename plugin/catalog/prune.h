@@ -7,6 +7,8 @@
 #include "store/catalog.h"
 #include "store/retention.h"
 
+#define KEEP_WAL_DEFAULT "7d"
+
 /* The --keep flags.  The counts are strings, because -1 means "all". */
 struct prune_settings {
 	const struct print_settings *print;

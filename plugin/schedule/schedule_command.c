@@ -49,6 +49,8 @@ static int read_flags(const struct options *opts, struct schedule *s, struct tim
 			       "--keep rules, "
 			       "--archive, --encrypt-to and the S3 flags; set the rest in "
 			       "/etc/etcd-backup/env");
+	if (opts->store.version_at)
+		return err_set(err, ERR_USAGE, "schedule cannot be combined with --s3-version-at");
 	if (opts->print.output != OUTPUT_TABLE && (opts->systemd || opts->apply))
 		return err_set(err, ERR_USAGE, "-o cannot be used with --systemd or --apply");
 	if (!opts->systemd && (!opts->store.to || strncmp(opts->store.to, "s3://", 5) != 0))
@@ -184,8 +186,15 @@ static int cmd_schedule(const struct options *opts, struct err *err)
 	if (read_flags(opts, &s, &times, err))
 		return -1;
 	add_flags(&s.keep, arena, opts, keep_flags);
-	if (s.ships_wal && s.keep.count && !opts->prune.wal)
-		template_add(&s.keep, "--keep-wal=7d");
+	/* Without any rule all snapshots stay, but the WAL must not grow without end. */
+	struct prune_settings keep = opts->prune;
+	if (s.ships_wal && !opts->systemd && s.keep.count == (keep.wal != NULL)) {
+		keep.last = "-1";
+		s.prune = &keep;
+		template_add(&s.keep, "--keep-last=-1");
+	}
+	if (s.ships_wal && s.keep.count && !keep.wal)
+		template_add(&s.keep, "--keep-wal=" KEEP_WAL_DEFAULT);
 	add_flags(&s.s3, arena, opts, s3_flags);
 	if (opts->systemd) {
 		units_print(&s, times.calendar);
@@ -220,7 +229,8 @@ static const struct flag schedule_flags[] = {
 	  "Also keep the files and keys of the job's node, for a rebuild; its pod can then read "
 	  "them (default: false)" },
 	{ GROUP_ACTION, "archive", 0, FLAG_BOOL, OPTION(ships_wal), NULL,
-	  "Also ship etcd's WAL to the store, for restore --at; with --keep rules, keep 7d of it" },
+	  "Also ship etcd's WAL to the store, for restore --at; the job prunes it, see "
+	  "--keep-wal" },
 	{ GROUP_ACTION, "apply", 0, FLAG_BOOL, OPTION(apply), NULL,
 	  "Apply the manifest to the cluster instead of printing it" },
 	{ GROUP_ACTION, "systemd", 0, FLAG_BOOL, OPTION(systemd), NULL,

@@ -89,7 +89,7 @@ setup_file() {
 	run -0 plugin list --from $url --s3-version-at 2020-01-01T01:00:00+01:00 -o name
 	refute_output --partial kubernetes-
 	plugin copy latest --from $url --s3-version-at "$before" --to "$STORE"
-	plugin verify latest --from "$STORE" --identity "$SHARED/key"
+	plugin verify latest --wal --from "$STORE" --identity "$SHARED/key"
 }
 
 @test "Ctrl-C in the middle of an upload leaves no object and no part" {

@@ -1,7 +1,8 @@
 /*
- * copy: copies a snapshot and its companion files to another store, unchanged.
+ * copy: copies a snapshot, its companion files and its WAL to another store, unchanged.
  */
 #include "base/mem.h"
+#include "pitr/copy_wal.h"
 #include "plugin/cli/options.h"
 #include "plugin/cli/progress.h"
 #include "snapshot/drill_report.h"
@@ -123,6 +124,45 @@ static int copy_entry(struct store *from, struct store *to, const struct catalog
 	return 0;
 }
 
+static bool has_same_entry(struct store *to, const struct catalog_entry *entry)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	struct err ignored = ERR_INIT;
+	struct catalog_entry there;
+	bool none;
+
+	return !catalog_find(to, arena, entry->name, &there, &none, &ignored) &&
+	       there.state == CATALOG_OK && there.metadata.taken_at == entry->metadata.taken_at &&
+	       text_same(there.metadata.stored.sha256, entry->metadata.stored.sha256);
+}
+
+/* A WAL grows, so its snapshot may be there from an earlier copy. */
+static int copy_with_wal(const struct options *opts, struct store *from, struct store *to,
+			 const struct catalog_entry *entry, struct err *err)
+{
+	scoped(wal_archive) struct wal_archive wal = { .count = 0 };
+	struct wal_span span;
+
+	if (opts->wal != CHOICE_FALSE && wal_archive_list(from, &wal, err))
+		return err_hint(err, "--wal=false copies only the snapshot");
+	const bool has_wal = wal_archive_span(&wal, &entry->metadata, &span);
+	if (!has_wal && opts->wal == CHOICE_TRUE)
+		return err_set(err, ERR_STORE, "no WAL goes on from %s", entry->name);
+	if (!(has_wal && has_same_entry(to, entry)) && copy_entry(from, to, entry, err))
+		return -1;
+	if (!has_wal)
+		return 0;
+	const ssize_t copied =
+		copy_wal(&wal, &entry->metadata, to,
+			 store_is_remote(opts->store.to) && !opts->save.plaintext, err);
+	if (copied < 0)
+		return err_in(err, "the snapshot is copied, but not all of its WAL");
+	if (!opts->print.quiet)
+		print_notice("Its WAL is copied up to %s: %zd new segments.", TIME_TEXT(span.until),
+			     copied);
+	return 0;
+}
+
 static int cmd_copy(const struct options *opts, struct err *err)
 {
 	const struct progress progress = { .quiet = opts->print.quiet };
@@ -150,7 +190,7 @@ static int cmd_copy(const struct options *opts, struct err *err)
 			opts->store.to);
 	}
 	progress_line(&progress, "copying %s", entry.name);
-	if (copy_entry(from, to, &entry, err))
+	if (copy_with_wal(opts, from, to, &entry, err))
 		return -1;
 	if (opts->print.output == OUTPUT_NAME)
 		print_line("%s", entry.name);
@@ -166,6 +206,10 @@ static const struct flag copy_flags[] = {
 	  "The store that holds SNAPSHOT" },
 	{ GROUP_STORE, "plaintext", 0, FLAG_BOOL, OPTION(save.plaintext), NULL,
 	  "Allow an unencrypted snapshot in a remote store" },
+	{ GROUP_ACTION, "wal", 0, FLAG_CHOICE, OPTION(wal), "true|false",
+	  "Also copy the archived WAL from this snapshot on; a later copy adds what is new "
+	  "(default: "
+	  "if there is one)" },
 	{ GROUP_OUTPUT, "output", 'o', FLAG_OUTPUT, OPTION(print.output), "name",
 	  "Print only the snapshot's name" },
 	{ 0 },

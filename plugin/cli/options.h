@@ -50,6 +50,8 @@ struct options {
 	uint64_t max_age_ms, max_drill_age_ms; /* status */
 	bool check;                            /* list */
 	bool live, names, exit_code;           /* diff */
+	enum choice wal;                       /* verify, copy */
+	bool disable;                          /* archive */
 	bool always;                           /* defrag */
 	bool hashes;                           /* inspect */
 	unsigned largest;                      /* inspect */
@@ -63,8 +65,9 @@ struct options {
 		bool deleted, all, diff;
 	} history;
 
+	uint64_t every_ms; /* schedule, archive */
+
 	/* schedule */
-	uint64_t every_ms;
 	const char *time_of_day, *cron, *time_zone, *image, *name, *secret, *drill_cron,
 		*drill_secret;
 	bool apply, systemd, ships_wal;

@@ -2,6 +2,7 @@
  * verify: reads a whole snapshot, and what was saved beside it, and compares it with its metadata.
  */
 #include "base/mem.h"
+#include "pitr/verify_wal.h"
 #include "pki/verify_pki.h"
 #include "plugin/cli/options.h"
 #include "plugin/cli/progress.h"
@@ -20,6 +21,18 @@ static int verify_pki_beside(const struct options *opts, const struct snapshot *
 			       verify_pki(v, store, &snapshot->metadata, &opts->keys, err)
 		       ? err_in(err, "%s", snapshot->shown)
 		       : 0;
+}
+
+static int verify_wal_beside(const struct options *opts, const struct snapshot *snapshot,
+			     struct verification *v, struct err *err)
+{
+	scoped(store) struct store *store = NULL;
+
+	if (!snapshot->has_metadata)
+		return err_set(err, ERR_USAGE, "--wal needs a snapshot with its metadata");
+	if (store_options_open(&opts->store, snapshot->location, -1, &store, err))
+		return -1;
+	return verify_wal(v, store, &snapshot->metadata, &opts->keys, err);
 }
 
 /* Without the nodes there is no CA to compare with. */
@@ -53,7 +66,12 @@ static int verify_named(const struct options *opts, struct verification *v, stru
 	if (verify_snapshot(v, &snapshot, NULL, NULL, err))
 		return -1;
 	add_signature(&snapshot, v);
-	return verify_pki_beside(opts, &snapshot, v, err);
+	if (verify_pki_beside(opts, &snapshot, v, err))
+		return -1;
+	if (opts->wal != CHOICE_TRUE)
+		return 0;
+	progress_line(&progress, "checking the WAL");
+	return verify_wal_beside(opts, &snapshot, v, err);
 }
 
 static int cmd_verify(const struct options *opts, struct err *err)
@@ -70,6 +88,12 @@ static int cmd_verify(const struct options *opts, struct err *err)
 	return -1;
 }
 
+static const struct flag verify_flags[] = {
+	{ GROUP_ACTION, "wal", 0, FLAG_CHOICE, OPTION(wal), "true|false",
+	  "Also read and check the archived WAL from this snapshot on (default: false)" },
+	{ 0 },
+};
+
 const struct command verify_command = {
 	.name = "verify",
 	.usage = "SNAPSHOT",
@@ -84,6 +108,6 @@ const struct command verify_command = {
 		    "\n"
 		    "  # For a script\n"
 		    "  kubectl etcd-backup verify prod.db -o json\n",
-	.flags = { snapshot_flags, output_flags, ssh_flags, s3_flags },
+	.flags = { verify_flags, snapshot_flags, output_flags, ssh_flags, s3_flags },
 	.run = cmd_verify,
 };

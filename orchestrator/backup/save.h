@@ -45,6 +45,10 @@ int save_target_init(struct save_target *target, const struct save_settings *set
 void save_target_release(struct save_target *target);
 #define save_target_scoped save_target_release
 
+/* Reads --encrypt-to and --recipients-file, as save_target_init() does.  -1: CONFIG. */
+int save_recipients_read(const struct save_settings *settings, struct age_recipients *out,
+			 struct err *err);
+
 struct saved_snapshot {
 	const char *name; /* FILE, or the name in the store without its ending */
 	const struct metadata *metadata;

@@ -147,6 +147,11 @@ void save_fill_metadata(struct save *save, size_t member)
 		unlisted_members(save->found->arena, &stream->members, save->found->listed,
 				 save->found->listed_count, part->metadata.etcd_version);
 	save_extras_fill(&save->extras, save->found, &part->metadata);
+	if (save->target->recipients.count) {
+		char recipients[AGE_RECIPIENTS_HASH];
+		age_recipients_hash(&save->target->recipients, recipients);
+		part->metadata.recipients = arena_strdup(save->found->arena, recipients);
+	}
 	if (stream->health) {
 		member_health_text(stream->health, health);
 		snprintf(part->degraded, sizeof(part->degraded), "the member %s", health);

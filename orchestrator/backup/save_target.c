@@ -41,16 +41,23 @@ static int check_identities(const struct save_target *target, struct err *err)
 			     "--identity, or add its recipient with --encrypt-to");
 }
 
+int save_recipients_read(const struct save_settings *settings, struct age_recipients *out,
+			 struct err *err)
+{
+	out->count = 0;
+	for (size_t i = 0; i < settings->encrypt_to.count; i++)
+		if (age_recipients_add(out, settings->encrypt_to.items[i], err))
+			return err_in(err, "--encrypt-to");
+	if (settings->recipients_file && age_recipients_file(out, settings->recipients_file, err))
+		return err_in(err, "--recipients-file");
+	return 0;
+}
+
 static int read_keys(struct save_target *target, const struct save_settings *settings,
 		     struct err *err)
 {
-	for (size_t i = 0; i < settings->encrypt_to.count; i++)
-		if (age_recipients_add(&target->recipients, settings->encrypt_to.items[i], err))
-			return err_in(err, "--encrypt-to");
-	if (settings->recipients_file &&
-	    age_recipients_file(&target->recipients, settings->recipients_file, err))
-		return err_in(err, "--recipients-file");
-	if (snapshot_keys_read(settings->keys, err))
+	if (save_recipients_read(settings, &target->recipients, err) ||
+	    snapshot_keys_read(settings->keys, err))
 		return -1;
 	if (target->recipients.count && target->keys->passphrase.len)
 		return err_set(err, ERR_USAGE,

@@ -36,6 +36,7 @@ static const struct field snapshot_fields[] = {
 	{ "tookMs", NUMBER, OPTIONAL, offsetof(struct metadata, took_ms) },
 	{ "storageVersion", TEXT, OPTIONAL, offsetof(struct metadata, storage_version) },
 	{ "set", HEX_16, OPTIONAL, offsetof(struct metadata, set) },
+	{ "recipientsSHA256", HEX_64, OPTIONAL, offsetof(struct metadata, recipients) },
 	{ "degraded", TEXT, OPTIONAL, offsetof(struct metadata, degraded) },
 	{ "unlistedMembers", TEXT, OPTIONAL, offsetof(struct metadata, unlisted_members) },
 	{ "missingResources", TEXT, OPTIONAL, offsetof(struct metadata, missing_resources) },
@@ -182,6 +183,11 @@ static struct tree *write_member(struct arena *arena, const struct member *m)
 	if (m->data_dir)
 		write_fields(arena, node_fields, m, map);
 	return map;
+}
+
+bool metadata_has_other_recipients(const struct metadata *r, const char *hash)
+{
+	return r->recipients && !text_same(r->recipients, hash);
 }
 
 int metadata_write(const struct metadata *r, struct buf *out, struct err *err)

@@ -52,7 +52,8 @@ struct metadata {
 	uint64_t revision;  /* of the snapshot */
 	uint64_t taken_at;  /* seconds since 1970 */
 	struct metadata_stored stored;
-	const char *cluster_uid;     /* of namespace kube-system; NULL: not known */
+	const char *recipients;  /* see age_recipients_hash(); NULL: it has none, or not known */
+	const char *cluster_uid; /* of namespace kube-system; NULL: not known */
 	const char *storage_version; /* 3.6 and later; NULL: not known */
 	uint64_t term;               /* Raft term of `member`; 0: unknown */
 	uint64_t raft_applied; /* the WAL entry that `member` had applied just before; 0: unknown */
@@ -82,6 +83,9 @@ struct metadata {
 
 /* Returns NULL for a valid tag, otherwise a phrase such as "has a control character". */
 const char *metadata_tag_error(const char *text, size_t len);
+
+/* Whether it is known that the snapshot's recipients are not those of that age_recipients_hash(). */
+bool metadata_has_other_recipients(const struct metadata *metadata, const char *hash);
 
 /* Writes the metadata as JSON: kind SnapshotMetadata, apiVersion etcd-backup/v1. */
 int metadata_write(const struct metadata *metadata, struct buf *out, struct err *err);

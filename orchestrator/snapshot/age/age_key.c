@@ -116,3 +116,19 @@ void age_identity_new(struct age_identity *out)
 	random_bytes(out->secret, sizeof(out->secret));
 	crypto_x25519_public(out->secret, out->recipient);
 }
+
+static int by_key(const void *a, const void *b)
+{
+	return memcmp(a, b, AGE_KEY);
+}
+
+void age_recipients_hash(const struct age_recipients *recipients, char out[AGE_RECIPIENTS_HASH])
+{
+	struct age_recipients sorted = *recipients;
+
+	qsort(sorted.items, sorted.count, AGE_KEY, by_key);
+	if (sorted.count)
+		digest_sha256_hex(sorted.items, sorted.count * AGE_KEY, out);
+	else
+		memcpy(out, "none", sizeof("none"));
+}

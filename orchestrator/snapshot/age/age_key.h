@@ -10,7 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { AGE_KEY = 32, AGE_KEYS_MAX = 64, AGE_RECIPIENT_TEXT = 63 };
+enum { AGE_KEY = 32, AGE_KEYS_MAX = 64, AGE_RECIPIENT_TEXT = 63, AGE_RECIPIENTS_HASH = 65 };
 
 /* The public keys to encrypt for. Starts as {0}; nothing to release. */
 struct age_recipients {
@@ -41,6 +41,12 @@ int age_identities_add(struct age_identities *identities, const char *text, stru
 
 /* The text form of a recipient. */
 void age_recipient_text(const uint8_t recipient[AGE_KEY], char out[AGE_RECIPIENT_TEXT]);
+
+/*
+ * Names a set of recipients, whatever their order: the SHA-256 of the sorted keys in hex, or "none" if
+ * there are none.  An age file does not show its recipients, so this is recorded beside it.
+ */
+void age_recipients_hash(const struct age_recipients *recipients, char out[AGE_RECIPIENTS_HASH]);
 
 /* Adds the text form of the secret key to out, which should be a BUF_SECRET.  -1: it is full. */
 int age_identity_text(const struct age_identity *identity, struct buf *out);

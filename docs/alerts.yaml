@@ -43,13 +43,30 @@ groups:
     annotations:
       summary: "{{ $labels.cluster }}: the newest snapshot of etcd could not be restored for a trial"
       description: "Why: kubectl etcd-backup status, or the log of the job."
-  - alert: EtcdBackupLogLags
-    expr: time() - etcd_backup_wal_timestamp_seconds > 15 * 60   # an idle cluster ships every 5 minutes
+  # Each save reports etcd_backup_wal_expected from the store.  It is 0 after archive --disable.
+  - alert: EtcdBackupWALMissing
+    expr: >-
+      max by (cluster) (etcd_backup_wal_expected == 1 or last_over_time(etcd_backup_wal_timestamp_seconds[7d]))
+      unless on (cluster) etcd_backup_wal_timestamp_seconds unless on (cluster) etcd_backup_wal_expected == 0
+    for: 30m
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $labels.cluster }} no longer reports that etcd's WAL is shipped"
+      description: "Does archive run?  kubectl etcd-backup status"
+  - alert: EtcdBackupWALUnhealthy
+    expr: etcd_backup_wal_healthy == 0 unless on (cluster) etcd_backup_wal_expected == 0
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $labels.cluster }}: etcd's WAL is not being shipped, or its check has failed"
+      description: "Why: the output of kubectl etcd-backup archive."
+  - alert: EtcdBackupWALLags   # an idle cluster ships every 5 minutes
+    expr: time() - etcd_backup_wal_timestamp_seconds > 15 * 60 unless on (cluster) etcd_backup_wal_expected == 0
     labels: {severity: warning}
     annotations:
       summary: "{{ $labels.cluster }}: etcd's WAL in the store is {{ $value | humanizeDuration }} old"
       description: "Why: the output of kubectl etcd-backup archive."
-  - alert: EtcdBackupLogGap
+  - alert: EtcdBackupWALGap
     expr: time() - etcd_backup_wal_gap_timestamp_seconds < 3600
     labels: {severity: warning}
     annotations:

@@ -75,6 +75,9 @@ answers() {
 		--storage.tsdb.path="$WORK/tsdb" --web.listen-address="$PROMETHEUS"
 	wait_for 60 "the first scrape" answers etcd_backup_revision
 	wait_for 60 "the first segment of the WAL" answers etcd_backup_wal_timestamp_seconds
+	sleep 1 # snapshots are named by the second
+	save "$WORK/shipped"
+	wait_for 60 "a save after it" answers etcd_backup_wal_expected
 	mapfile -t queries < <(grep -o 'etcd_backup_[a-z_]*' docs/alerts.yaml | sort -u
 		jq -r '.panels[].targets[].expr | gsub("[$]cluster"; ".*")' docs/dashboard.json)
 	assert [ ${#queries[@]} -gt 10 ]

@@ -177,6 +177,9 @@ api_pod() {
 		all(.args[]; test("keep|prune|cronjob") | not)'
 	run -0 k get cronjob -n etcd-backup etcd-backup -o yaml
 	assert_output --partial -- --keep-wal=7d
+	k scale deployment -n etcd-backup etcd-backup-archive --replicas 0
+	run -3 plugin status
+	assert_line --regexp "^alarm +the Deployment that ships etcd's WAL is scaled to 0"
 	run -0 schedule --archive # without any rule, all snapshots stay
 	assert_output --regexp -- '--keep-last=-1.*--keep-wal=7d.*--prune'
 	run -0 schedule --apply

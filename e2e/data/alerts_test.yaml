@@ -79,20 +79,49 @@ tests:
   - {series: 'etcd_backup_wal_timestamp_seconds{cluster="prod"}', values: '0+600x3 1800x7 7200+600x12'}
   - {series: 'etcd_backup_wal_gap_timestamp_seconds{cluster="prod"}', values: '_x12 7200x12'}
   alert_rule_test:
-  - {eval_time: 40m, alertname: EtcdBackupLogLags}
+  - {eval_time: 40m, alertname: EtcdBackupWALLags}
   - eval_time: 1h
-    alertname: EtcdBackupLogLags
+    alertname: EtcdBackupWALLags
     exp_alerts:
     - exp_labels: {severity: warning, cluster: prod}
       exp_annotations:
         summary: "prod: etcd's WAL in the store is 30m 0s old"
         description: "Why: the output of kubectl etcd-backup archive."
-  - {eval_time: 2h, alertname: EtcdBackupLogLags}
+  - {eval_time: 2h, alertname: EtcdBackupWALLags}
   - eval_time: 2h
-    alertname: EtcdBackupLogGap
+    alertname: EtcdBackupWALGap
     exp_alerts:
     - exp_labels: {severity: warning, cluster: prod}
       exp_annotations:
         summary: "prod: etcd's WAL in the store has a gap"
         description: "What can be restored: kubectl etcd-backup list"
-  - {eval_time: 3h30m, alertname: EtcdBackupLogGap}
+  - {eval_time: 3h30m, alertname: EtcdBackupWALGap}
+- name: the archive's metrics vanish, or never come; one archive is disabled; one is unhealthy
+  interval: 5m
+  input_series:
+  - {series: 'etcd_backup_wal_timestamp_seconds{cluster="gone"}', values: '0 600 stale'}
+  - {series: 'etcd_backup_wal_expected{cluster="never"}', values: '1x40'}
+  - {series: 'etcd_backup_wal_expected{cluster="disabled"}', values: '0x40'}
+  - {series: 'etcd_backup_wal_timestamp_seconds{cluster="disabled"}', values: '0x40'}
+  - {series: 'etcd_backup_wal_healthy{cluster="disabled"}', values: '0x40'}
+  - {series: 'etcd_backup_wal_healthy{cluster="prod"}', values: '0x40'}
+  alert_rule_test:
+  - eval_time: 2h
+    alertname: EtcdBackupWALMissing
+    exp_alerts:
+    - exp_labels: {severity: warning, cluster: gone}
+      exp_annotations:
+        summary: "gone no longer reports that etcd's WAL is shipped"
+        description: "Does archive run?  kubectl etcd-backup status"
+    - exp_labels: {severity: warning, cluster: never}
+      exp_annotations:
+        summary: "never no longer reports that etcd's WAL is shipped"
+        description: "Does archive run?  kubectl etcd-backup status"
+  - {eval_time: 2h, alertname: EtcdBackupWALLags}
+  - eval_time: 2h
+    alertname: EtcdBackupWALUnhealthy
+    exp_alerts:
+    - exp_labels: {severity: warning, cluster: prod}
+      exp_annotations:
+        summary: "prod: etcd's WAL is not being shipped, or its check has failed"
+        description: "Why: the output of kubectl etcd-backup archive."

@@ -3,6 +3,7 @@
 #include "base/certificate.h"
 #include "base/digest.h"
 #include "base/log.h"
+#include "store/stored_keys.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -180,6 +181,28 @@ void pki_fingerprints_evaluate(struct discovery *d, const struct pki_fingerprint
 	for (size_t i = 0; i < METADATA_FINGERPRINTS; i++)
 		if (before->fingerprints[i])
 			compare_file(d, of_nodes, i, before->fingerprints[i]);
+}
+
+static const char *bare_version(const struct metadata *metadata)
+{
+	const char *version = metadata->cluster.kubernetes_version;
+
+	return version && *version == 'v' ? version + 1 : version;
+}
+
+const char *pki_fingerprints_changed(const struct metadata *now, const struct metadata *before)
+{
+	const enum metadata_fingerprint key =
+		stored_keys_differ(now->fingerprints, before->fingerprints);
+	const char *ca = now->cluster.ca_fingerprint, *old_ca = before->cluster.ca_fingerprint;
+
+	if (key < METADATA_FINGERPRINTS)
+		return files[key].name;
+	if (ca && old_ca && !text_same(ca, old_ca))
+		return "the etcd CA";
+	return text_minor_differs(bare_version(now), bare_version(before))
+		       ? "the version of Kubernetes"
+		       : NULL;
 }
 
 struct reading {

@@ -50,6 +50,12 @@ void pki_fingerprints_evaluate(struct discovery *d, const struct pki_fingerprint
 			       const struct metadata *before);
 
 /*
+ * What keeps the control plane's files of `before` from fitting the cluster that `now` describes: "the
+ * cluster CA", "the version of Kubernetes" etc.  NULL: nothing that both know has changed.
+ */
+const char *pki_fingerprints_changed(const struct metadata *now, const struct metadata *before);
+
+/*
  * The CAs that the members trust, as certificate_fingerprints(), in the discovery's arena.  Asks no
  * node.  NULL: none was read.
  */

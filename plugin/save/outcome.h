@@ -4,6 +4,7 @@
 #pragma once
 
 #include "backup/save.h"
+#include "pitr/wal_state.h"
 
 struct monitoring_settings {
 	const struct kube_settings *kube;
@@ -24,6 +25,8 @@ struct save_outcome {
 	bool is_drill;     /* a drill of `snapshot`; the sizes are not set */
 	/* of `archive`, seconds since 1970: how far the WAL is stored; when it had a gap.  0: unset */
 	uint64_t wal_until, wal_gap;
+	bool is_archive, wal_is_healthy;
+	struct wal_state wal_state; /* as a save has found it in the store */
 };
 
 /* Copies the first snapshot of the result, if it has any, into the outcome. */

@@ -38,9 +38,16 @@ static void write_metrics(const struct save_outcome *o, struct buf *out)
 	if (o->drilled)
 		add_gauge(out, o, "last_drill_timestamp_seconds", "When a drill last succeeded",
 			  o->drilled);
-	if (o->wal_until) {
+	if (o->wal_state.exists)
+		add_gauge(out, o, "wal_expected", "Whether the store should get etcd's WAL",
+			  o->wal_state.is_expected);
+	if (o->wal_until)
 		add_gauge(out, o, "wal_timestamp_seconds", "How far etcd's WAL is in the store",
 			  o->wal_until);
+	if (o->is_archive) {
+		add_gauge(out, o, "wal_healthy",
+			  "Whether the WAL is being shipped, and its last check passed",
+			  o->wal_is_healthy);
 		add_gauge(out, o, "wal_gap_timestamp_seconds",
 			  "When this process last found a gap in the WAL; 0: never", o->wal_gap);
 	}

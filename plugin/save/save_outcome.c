@@ -15,9 +15,12 @@ void save_outcome_note(struct save_outcome *outcome, const struct save_result *s
 	outcome->size = first->metadata->db_size;
 	outcome->stored = first->metadata->stored.size;
 	outcome->revision = first->metadata->revision;
-	if (first->store && (settings->metrics_file || settings->push_metrics) &&
-	    last_drill_find(first->store, first->metadata, &outcome->drilled, &err))
+	if (!first->store || (!settings->metrics_file && !settings->push_metrics))
+		return;
+	if (last_drill_find(first->store, first->metadata, &outcome->drilled, &err))
 		log_at(1, "cannot find the last drill: %s", err.text);
+	if (wal_state_read(first->store, first->metadata->cluster_uid, &outcome->wal_state, &err))
+		log_at(1, "cannot tell whether a WAL is expected: %s", err.text);
 }
 
 void save_outcome_report(const struct save_outcome *outcome,

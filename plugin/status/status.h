@@ -7,6 +7,7 @@
 #include "cluster/discover.h"
 #include "etcd/etcd_metrics.h"
 #include "kube/write_trial.h"
+#include "pitr/wal_state.h"
 #include "steps/step.h"
 #include "store/catalog.h"
 
@@ -51,7 +52,8 @@ struct backup_status {
 	const struct catalog_entry *keys; /* has the control plane's files for `newest`; or NULL */
 	/* the newest that etcd's WAL goes on from, and the newest of the stretch of WAL before */
 	const struct catalog_entry *wal, *earlier_wal;
-	const char *log_error; /* why the WAL could not be listed */
+	const char *wal_error; /* why the WAL could not be listed, or its state not be read */
+	struct wal_state wal_state;
 	/* set by status_find_span(): */
 	const struct catalog_entry *base; /* the oldest that the nodes' WAL goes on from; or NULL */
 	const char *no_base; /* why there is none; NULL: there is, or no snapshot at all */
@@ -59,6 +61,7 @@ struct backup_status {
 	/* set by status_find_rebuild(): */
 	const char *no_rebuild;  /* why the store could not rebuild the cluster; NULL: it could */
 	const char *for_rebuild; /* what to do about that */
+	const char *outdated;    /* which key or version no snapshot has yet; NULL: none */
 };
 
 struct status {
@@ -70,6 +73,7 @@ struct status {
 	/* a map per CronJob: `cronjob` ("namespace/name") and the keys from save_cronjob.c */
 	const struct tree *cronjobs;
 	const struct tree *job_pods; /* their pods, as the API lists them; both may be NULL */
+	const struct tree *archives; /* the Deployments that ship the WAL, likewise */
 	struct etcd_metrics metrics[CLUSTER_MEMBERS_MAX]; /* all 0: not known */
 	/* of a member that is down: "damaged" or "missing"; NULL: no fault was found in its data */
 	const char *data_fault[CLUSTER_MEMBERS_MAX];

@@ -328,14 +328,46 @@ static void evaluate_backup(struct status *s)
 			  b->newer_damaged->error);
 }
 
+static bool is_wal_disabled(const struct status *s)
+{
+	return s->backup.wal_state.exists && !s->backup.wal_state.is_expected;
+}
+
+static void evaluate_expected_wal(struct status *s)
+{
+	const struct backup_status *b = &s->backup;
+
+	if (!b->wal)
+		alarm_add(
+			s,
+			"the store should have etcd's WAL, but has none after any snapshot: start "
+			"archive again.  If you have stopped it for good: kubectl etcd-backup "
+			"archive --to %s --disable",
+			b->url);
+	if (b->newest && b->wal_state.recipients[0] &&
+	    metadata_has_other_recipients(&b->newest->metadata, b->wal_state.recipients))
+		alarm_add(s,
+			  "snapshot %s and etcd's WAL are encrypted for different recipients, so "
+			  "--at needs the keys of both: give save and archive the same recipients",
+			  b->newest->name);
+	if (b->outdated)
+		alarm_add(
+			s,
+			"%s, so the WAL is ahead of what a rebuild could start from; run: kubectl "
+			"etcd-backup save --to %s --with-pki --encrypt-to age1...",
+			b->outdated, b->url);
+}
+
 /* A gap cannot be fixed, so it is an alarm only until the next snapshot. */
 static void evaluate_wal(struct status *s)
 {
 	const struct catalog_entry *wal = s->backup.wal, *earlier = s->backup.earlier_wal;
 
-	if (s->backup.log_error)
-		alarm_add(s, "%s", s->backup.log_error);
-	if (!wal)
+	if (s->backup.wal_error)
+		alarm_add(s, "%s", s->backup.wal_error);
+	if (s->backup.wal_state.is_expected)
+		evaluate_expected_wal(s);
+	if (!wal || is_wal_disabled(s))
 		return;
 	if (wal->wal_broken)
 		alarm_add(s, "a segment of etcd's WAL is missing after %s: take a new snapshot",
@@ -343,7 +375,7 @@ static void evaluate_wal(struct status *s)
 	else
 		evaluate_age(s, "etcd's WAL in the store", wal->wal_until, WAL_LAG_MS);
 	if (!earlier || earlier->metadata.cluster.id != wal->metadata.cluster.id ||
-	    wal->wal_since != s->backup.newest->metadata.taken_at)
+	    wal->wal_since != s->backup.newest->metadata.taken_at || s->backup.wal_state.overlaps)
 		return;
 	alarm_add(s, "etcd's WAL has a gap from %s to %s; this alarm ends with the next snapshot",
 		  TIME_TEXT(earlier->wal_until), TIME_TEXT(wal->wal_since));
@@ -372,8 +404,31 @@ static void evaluate_job_pod(struct status *s, const struct tree *pod)
 		  tree_string(metadata, "name"));
 }
 
+static void evaluate_deployment(struct status *s, const struct tree *deployment)
+{
+	enum { START_MAX_S = 5 * 60 };
+	const struct tree *metadata = tree_get(deployment, "metadata");
+	const char *namespace = tree_string(metadata, "namespace");
+	const char *name = tree_string(metadata, "name");
+	const char *created = tree_string(metadata, "creationTimestamp");
+	const bool is_scaled_down = !tree_number(tree_get(deployment, "spec"), "replicas");
+	uint64_t since;
+
+	if (tree_number(tree_get(deployment, "status"), "availableReplicas") || is_wal_disabled(s))
+		return;
+	if (!is_scaled_down && created && !parse_time(created, &since) &&
+	    s->now < since + START_MAX_S)
+		return;
+	alarm_add(s,
+		  "the Deployment that ships etcd's WAL %s.  See: kubectl describe deployment -n "
+		  "%s %s",
+		  is_scaled_down ? "is scaled to 0" : "has no running pod", namespace, name);
+}
+
 static void evaluate_cronjobs(struct status *s)
 {
+	for (const struct tree *at = s->archives ? s->archives->first : NULL; at; at = at->next)
+		evaluate_deployment(s, at);
 	for (const struct tree *at = s->job_pods ? s->job_pods->first : NULL; at; at = at->next)
 		evaluate_job_pod(s, at);
 	for (const struct tree *at = s->cronjobs ? s->cronjobs->first : NULL; at; at = at->next) {

@@ -22,7 +22,7 @@ static const struct tree *list_items(struct kube *kube, struct arena *arena, con
 	return tree_get(kube_get(kube, arena, path, deadline_in(REQUEST_MS), err), "items");
 }
 
-/* Sets s->cronjobs and s->job_pods, unless the API is down or the user may not list them. */
+/* Sets s->cronjobs, s->job_pods and s->archives, unless the API is down or the user may not list them. */
 static void read_cronjobs(const struct options *opts, struct status *s)
 {
 	struct arena *arena = s->arena;
@@ -34,6 +34,9 @@ static void read_cronjobs(const struct options *opts, struct status *s)
 
 	if (items && items->first)
 		s->job_pods = list_items(kube, arena, "/api/v1/pods" OUR_LABEL, &err);
+	if (items)
+		s->archives = list_items(kube, arena,
+					 "/apis/apps/v1/deployments" OUR_LABEL "-archive", &err);
 	if (err.code)
 		log_at(1, "cannot read the status of the CronJobs: %s", err.text);
 	for (const struct tree *at = items ? items->first : NULL; at; at = at->next) {
@@ -63,12 +66,16 @@ static int read_store(const struct options *opts, struct discovery *d, struct ca
 		return 0;
 	}
 	signers_distrust(catalog, pki_fingerprints_etcd_cas(d), false);
-	struct err no_log = ERR_INIT;
-	if (wal_archive_mark(store, catalog, &no_log))
-		s->backup.log_error = arena_strdup(s->arena, no_log.text);
+	struct err no_wal = ERR_INIT;
+	const bool is_listed = !wal_archive_mark(store, catalog, &no_wal);
 	struct metadata own = { .cluster = d->cluster,
 				.cluster_uid = cluster_uid(d, cluster_is_emptied(d)) };
 	status_find_backup(&own, cluster_is_emptied(d), catalog, &s->backup);
+	const char *uid = own.cluster_uid;
+	if (s->backup.newest && (!uid || s->backup.replaced))
+		uid = s->backup.newest->metadata.cluster_uid;
+	if (!is_listed || wal_state_read(store, uid, &s->backup.wal_state, &no_wal))
+		s->backup.wal_error = arena_strdup(s->arena, no_wal.text);
 	status_find_span(s, catalog);
 	pki_fingerprints_now(d, own.fingerprints);
 	status_find_rebuild(s->arena, &own, catalog, &s->backup);

@@ -4,14 +4,8 @@
  */
 #include "cluster/fingerprints.h"
 #include "plugin/status/status.h"
+#include "store/clusters.h"
 #include "store/stored_keys.h"
-
-static const char *bare_version(const struct metadata *metadata)
-{
-	const char *version = metadata->cluster.kubernetes_version;
-
-	return version && *version == 'v' ? version + 1 : version;
-}
 
 static const char *find_obstacle(struct arena *arena, const struct metadata *own,
 				 const struct backup_status *b)
@@ -21,25 +15,32 @@ static const char *find_obstacle(struct arena *arena, const struct metadata *own
 	if (!b->keys)
 		return "the control plane's files are not saved for the newest snapshot";
 
-	const struct metadata *before = &b->keys->metadata;
-	const enum metadata_fingerprint key =
-		stored_keys_differ(own->fingerprints, before->fingerprints);
-	const char *ca = own->cluster.ca_fingerprint, *old_ca = before->cluster.ca_fingerprint;
-	const char *changed = NULL;
-	if (key < METADATA_FINGERPRINTS)
-		changed = pki_fingerprint_name(key);
-	else if (ca && old_ca && !text_same(ca, old_ca))
-		changed = "the etcd CA";
-	else if (text_minor_differs(bare_version(own), bare_version(before)))
-		changed = "the version of Kubernetes";
+	const char *changed = pki_fingerprints_changed(own, &b->keys->metadata);
 	return changed ? arena_printf(arena, "%s has changed since %s", changed, b->keys->name)
 		       : NULL;
+}
+
+/* A later snapshot without the files does not make up for those of an earlier one. */
+static const char *find_outdated(struct arena *arena, const struct metadata *own,
+				 const struct catalog *catalog, const struct catalog_entry *newest)
+{
+	const struct catalog_entry *last = newest;
+
+	for (size_t i = catalog->count; i--;) {
+		const struct catalog_entry *entry = &catalog->entries[i];
+		if (entry->state == CATALOG_OK && entry->metadata.control_plane_files.name &&
+		    !clusters_differ(own, &entry->metadata))
+			last = entry;
+	}
+	const char *changed = last ? pki_fingerprints_changed(own, &last->metadata) : NULL;
+	return changed ? arena_printf(arena, "%s has changed since %s", changed, last->name) : NULL;
 }
 
 void status_find_rebuild(struct arena *arena, const struct metadata *own,
 			 const struct catalog *catalog, struct backup_status *out)
 {
 	out->keys = out->newest ? stored_keys_find(catalog, &out->newest->metadata, NULL) : NULL;
+	out->outdated = find_outdated(arena, own, catalog, out->newest);
 	out->no_rebuild = find_obstacle(arena, own, out);
 	if (out->no_rebuild) {
 		out->for_rebuild = arena_printf(

@@ -2,6 +2,7 @@
  * test_status_alarms: what is not as it should be, by what members and a store say; and the table and
  * document of it.
  */
+#include "base/json.h"
 #include "base/test/check.h"
 #include "plugin/cli/test/captured.h"
 #include "plugin/status/status_print.h"
@@ -292,6 +293,67 @@ static void test_wal_lag(void)
 		m.catalog.entries[0].wal_until = NOW - lag;
 		evaluate_backup(&m, 0);
 		check_alarm(&m, lag == 6 * 60 ? NULL : "WAL... 36m old");
+		free_cluster(&m);
+	}
+}
+
+static void test_wal_state(void)
+{
+	static const struct {
+		struct wal_state state;
+		uint64_t lag; /* 0: the store has no WAL */
+		const char *alarm;
+	} cases[] = {
+		{ { .exists = false }, 0, NULL },
+		{ { .exists = true, .is_expected = true },
+		  0,
+		  "should have etcd's WAL...--disable" },
+		{ { .exists = true }, 0, NULL },
+		{ { .exists = true }, HOUR, NULL },
+		{ { .exists = true, .is_expected = true, .recipients = "a" }, 60, NULL },
+		{ { .exists = true, .is_expected = true, .recipients = "b" },
+		  60,
+		  "different recip" },
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		struct made m;
+		make_cluster(&m);
+		add_entry(&m, "s", "prod", "aa", CATALOG_OK, HOUR);
+		m.entries[0].metadata.recipients = "a";
+		m.entries[0].wal_until = cases[i].lag ? NOW - cases[i].lag : 0;
+		m.s.backup.wal_state = cases[i].state;
+		evaluate_backup(&m, 0);
+		check_alarm(&m, cases[i].alarm);
+		free_cluster(&m);
+	}
+}
+
+static void test_deployment(void)
+{
+	static const struct {
+		unsigned replicas, available, age;
+		const char *alarm;
+	} cases[] = {
+		{ 1, 1, DAY, NULL },
+		{ 1, 0, DAY, "no running pod...-n backups prod-archive" },
+		{ 1, 0, 10, NULL },
+		{ 0, 0, 10, "scaled to 0" },
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		struct err err = ERR_INIT;
+		struct made m;
+		make_cluster(&m);
+		const char *text = arena_printf(
+			m.s.arena,
+			"[{\"metadata\": {\"namespace\": \"backups\", \"name\": \"prod-archive\", "
+			"\"creationTimestamp\": \"%s\"}, \"spec\": {\"replicas\": %u}, "
+			"\"status\": {\"availableReplicas\": %u}}]",
+			TIME_TEXT(NOW - cases[i].age), cases[i].replicas, cases[i].available);
+		m.s.archives = json_parse(m.s.arena, text, strlen(text), 4096, &err);
+		status_find_alarms(&m.s);
+		check_alarm(&m, cases[i].alarm);
 		free_cluster(&m);
 	}
 }
@@ -781,4 +843,4 @@ TESTS(TEST(test_well), TEST(test_down), TEST(test_no_leader), TEST(test_alarms),
       TEST(test_no_backup), TEST(test_many_alarms), TEST(test_advice), TEST(test_next_step),
       TEST(test_growth), TEST(test_span), TEST(test_table), TEST(test_started_empty),
       TEST(test_apiservers), TEST(test_checks_of_a_restore), TEST(test_document),
-      TEST(test_wal_lag))
+      TEST(test_wal_lag), TEST(test_wal_state), TEST(test_deployment))

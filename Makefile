@@ -91,7 +91,8 @@ $(BUILD)/gen/%.txt: docs/%.md Makefile
 # files that the program writes or fills in: cronjob.yaml is text_cronjob_yaml[]
 TEXTS := plugin/run/report/report.css plugin/schedule/cronjob.yaml plugin/schedule/drill.yaml plugin/schedule/archive.yaml \
          $(BUILD)/gen/disaster.txt $(BUILD)/gen/replace-node.txt \
-         $(addprefix krew/systemd/,env etcd-backup-save.service etcd-backup-save.timer etcd-backup-archive.service etcd-backup-.service.d/common.conf)
+         $(addprefix krew/systemd/,env etcd-backup-save.service etcd-backup-save.timer etcd-backup-archive.service \
+           etcd-backup-recipients.path etcd-backup-recipients.service etcd-backup-.service.d/common.conf)
 $(BUILD)/gen/texts.c: $(TEXTS) $(NODE_SCRIPTS) Makefile
 	@mkdir -p $(@D)
 	@for f in $(TEXTS); do \

@@ -79,7 +79,8 @@ install_deb() {
 	local units=$WORK/root/usr/lib/systemd/system
 	install_deb
 	cp /lib/systemd/system/*.target "$units" # the units refer to these
-	run -0 systemd-analyze verify --man=no --root="$WORK/root" "$units"/etcd-*.{service,timer}
+	cp /bin/true "$WORK/root/usr/bin/systemctl"
+	run -0 systemd-analyze verify --man=no --root="$WORK/root" "$units"/etcd-*.{service,timer,path}
 	refute_output
 }
 

@@ -11,12 +11,18 @@ setup() {
 	STORE=$WORK/store
 }
 
-# ship [PROGRAM...]: starts it, over SSH unless $HOW says otherwise, and waits until it works.
-ship() {
+# start [PROGRAM...]: starts it, over SSH unless $HOW says otherwise.
+start() {
 	: >"$WORK/log"
 	background "$WORK/log" "$@" "$PLUGIN" archive "${HOW:---nodes=cp-1=127.0.0.1}" \
-		--to "${URL:-$STORE}" --recipients-file "$SHARED/recipient" --metrics-file "$WORK/metrics"
+		--to "${URL:-$STORE}" --recipients-file "${RECIPIENTS:-$SHARED/recipient}" \
+		--metrics-file "$WORK/metrics" ${CHECK:+--check-every "$CHECK"}
 	ARCHIVE=$PID
+}
+
+# ship [PROGRAM...]: the same, and waits until it works.
+ship() {
+	start "$@"
 	put "started-$((++STARTS))"
 	await_stored "started-$STARTS"
 }
@@ -33,11 +39,23 @@ put() { etcdctl put "/registry/${2:-configmaps}/ns/$1" "value of $1." >/dev/null
 is_stored() {
 	local segment
 	for segment in "$STORE"/log/*.log; do
-		tail -n +2 "$segment" | age -d -i "$SHARED/key" | zstd -d
+		tail -n +2 "$segment" | age -d -i "${KEY:-$SHARED/key}" | zstd -d
 	done | grep -ac "value of $1\."
 }
 await_stored() { wait_for 90 "$1 in the store" is_stored "$1" || fail "$(<"$WORK/log")"; }
 await_said() { wait_for 90 "$1" grep -q "$1" "$WORK/log" || fail "$(<"$WORK/log")"; }
+
+await_metric() {
+	wait_for 90 "$1" grep -q "^etcd_backup_$1{.*} $2" "$WORK/metrics" || fail "$(<"$WORK/log")"
+}
+
+# recover POINT IDENTITY...: into last.db, from the store alone.
+recover() {
+	local keys=("${@:2}")
+	rm -f "$WORK"/last.db*
+	plugin save "$WORK/last.db" --at "$1" --from "$STORE" "${keys[@]/#/--identity=}" \
+		--nodes cp-1=127.0.0.9 --etcd "$ETCD/etcd" --etcdutl "$ETCD/etcdutl"
+}
 
 hash_of() { "$ETCD/etcdutl" hashkv "$WORK/$1" -w json | jq -e '[.hash, .hashRevision]'; }
 assert_snapshots() { assert_equal "$(plugin list --from "$STORE" -o name | wc -l)" "$1"; }
@@ -152,12 +170,14 @@ assert_snapshots() { assert_equal "$(plugin list --from "$STORE" -o name | wc -l
 	touch "$STORE"
 	put while-away
 	await_said 'trying again'
+	await_metric wal_healthy 0
 	etcd_stop
 	rm "$STORE"
 	mv "$WORK/away" "$STORE"
 	etcd_start
 	await_stored while-away
 	stop
+	await_metric wal_healthy 1
 	assert_snapshots 1
 }
 
@@ -203,21 +223,39 @@ is_purged() { ! compgen -G "$NODE/etcd-data/member/wal/000000000000000[01]-*"; }
 	assert_snapshots 2
 }
 
-@test "a lost segment is an alarm, gets a new base, and is pruned with the old one" {
+@test "a lost or damaged segment is stored again; a loss beyond repair gets a new base" {
 	local segments
-	for _ in 1 2 3; do
-		ship
-		stop
-	done
+	CHECK=1s ship
+	put second
+	await_stored second
+	put third
+	await_stored third
 	segments=("$STORE"/log/*)
+	mv "${segments[-2]}" "$WORK/lost"
+	await_said 'stored again'
+	: >"$WORK/log"
+	flip_bit "${segments[0]}" $(($(stat -c %s "${segments[0]}") - 9))
+	await_said 'stored again'
+	stop
+	run -0 plugin verify latest --wal --from "$STORE" --identity "$SHARED/key"
+	run -0 recover last "$SHARED/key"
+	assert_output --partial 'the recovery point is revision 4,'
+
 	rm "${segments[-2]}"
 	run -3 on_node status --from "$STORE"
 	assert_line --regexp "^alarm.*WAL is missing"
+	run -6 plugin verify latest --wal --from "$STORE" --identity "$SHARED/key"
+	start
+	await_said 'stored again'
+	stop
+	assert_snapshots 1
 
+	segments=("$STORE"/log/*)
+	flip_bit "${segments[-1]}" $(($(stat -c %s "${segments[-1]}") - 9))
 	ship
 	stop
 	assert_snapshots 2
-	grep '^etcd_backup_wal_gap_timestamp_seconds{.*} [1-9]' "$WORK/metrics"
+	await_metric wal_gap_timestamp_seconds '[1-9]'
 	run -3 on_node status --from "$STORE"
 	assert_line --regexp "^alarm.*WAL has a gap"
 
@@ -226,5 +264,89 @@ is_purged() { ! compgen -G "$NODE/etcd-data/member/wal/000000000000000[01]-*"; }
 	plugin prune --from "$STORE" --keep-last 1 --keep-wal=-1 --force
 	assert_snapshots 1
 	run ! test -e "${segments[-1]}"
-	is_stored started-4
+	is_stored started-2
+}
+
+@test "a WAL that is gone stays an alarm until somebody disables the archive; copy takes it along" {
+	ship
+	stop
+	plugin copy latest --from "$STORE" --to "$WORK/copy"
+	rm -r "$STORE/log"
+	STORE=$WORK/copy run -0 recover last "$SHARED/key"
+	assert_output --partial 'the recovery point is revision 2,'
+
+	run -3 on_node status --from "$STORE"
+	assert_line --regexp "^alarm +the store should have etcd's WAL.*--disable"
+	sleep 1 # snapshots are named by the second
+	on_node save --to "$STORE" --recipients-file "$SHARED/recipient" --metrics-file "$WORK/metrics"
+	await_metric wal_expected 1
+	plugin archive --to "$STORE" --disable
+	run -0 on_node status --from "$STORE"
+}
+
+@test "it follows its recipients, so the new key alone recovers the last change" {
+	local RECIPIENTS=$WORK/recipients
+	cp "$SHARED/recipient" "$RECIPIENTS"
+	ship
+	plugin keygen "$WORK/new" >"$WORK/new.pub"
+	sleep 1 # snapshots are named by the second
+	on_node save --to "$STORE" --recipients-file "$WORK/new.pub"
+	run -3 on_node status --from "$STORE"
+	assert_line --regexp '^alarm.*different recipients'
+
+	cp "$WORK/new.pub" "$RECIPIENTS"
+	await_said 'recipients have changed'
+	put rotated
+	KEY=$WORK/new await_stored rotated
+	stop
+	run ! is_stored rotated
+	run -0 on_node status --from "$STORE"
+	run -0 recover last "$WORK/new"
+	assert_output --partial 'the recovery point is revision 3,'
+}
+
+# bats test_tags=long
+@test "restarted with other recipients, it begins a new chain, and loses nothing in between" {
+	ship
+	stop
+	put while-stopped
+	plugin keygen "$WORK/new" >"$WORK/new.pub"
+	KEY=$WORK/new RECIPIENTS=$WORK/new.pub ship
+	stop
+	run -0 recover last "$WORK/new"
+	assert_output --partial 'the recovery point is revision 4,'
+	run -0 recover 3 "$SHARED/key" "$WORK/new"
+}
+
+# bats test_tags=long
+@test "a new key of the cluster gets a snapshot with its files; revoked credentials end it" {
+	node_with_keys
+	CHECK=1s ship
+	kill -STOP "$ARCHIVE"
+	echo another-key | tee "$NODE"/pki/sa.{key,pub} >/dev/null
+	run -3 on_node status --from "$STORE"
+	assert_line --regexp '^alarm +sa.pub has changed.*--with-pki'
+	kill -CONT "$ARCHIVE"
+	await_said 'sa.pub has changed'
+	put after
+	await_stored after
+	assert_snapshots 2
+	run on_node status --from "$STORE"
+	assert_line --regexp '^rebuild +ready'
+
+	: >"$NODE/user.pub"
+	await "$ARCHIVE" "$WORK/log"
+	assert_failure 1
+	assert_line --regexp '^error: .*no key was accepted'
+}
+
+@test "a full store does not get a snapshot at each try" {
+	mkdir "$STORE"
+	mount -t tmpfs -o size=256k tmpfs "$STORE"
+	defer umount -l "$STORE"
+	etcd_fill 1
+	start
+	await_said 'the store did not take the last one'
+	stop
+	await_metric wal_healthy 0
 }

@@ -162,7 +162,7 @@ static int wait_service(struct node *node, const struct play_ctx *ctx, member_ch
 
 	if (!wait_member(node, ctx, check, etcd_gave_up, deadline, err))
 		return 0;
-	if (err->cause == CAUSE_DENIED)
+	if (err->cause == CAUSE_DENIED && err->code != ERR_SSH)
 		return err_hint(err,
 				"etcd's auth is on in this data: the CN of etcd's --cert-file on "
 				"%s must be a user with the role root",

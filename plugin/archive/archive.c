@@ -1,13 +1,19 @@
 #include "plugin/archive/archive.h"
 
-enum { BASES_MS = 3600 * 1000 };
+#include "base/log.h"
+#include "cluster/cluster_uid.h"
+
+#include <stdio.h>
 
 /* One try with one member. */
 struct attempt {
 	struct follower follower;
 	struct discovery *found;
 	bool has_chain; /* the store has a WAL of this member's cluster id */
+	/* That chain is sound, but has other recipients.  The next one begins at this index; or 0. */
+	uint64_t overlap;
 	bool store_failed;
+	struct stored_wal stored; /* during a check */
 };
 
 static void attempt_scoped(struct attempt *attempt)
@@ -15,49 +21,56 @@ static void attempt_scoped(struct attempt *attempt)
 	follower_release(&attempt->follower);
 }
 
-/* False: no snapshot of that cluster id has a WAL. */
-static bool find_span(const struct wal_archive *wal, const struct catalog *catalog,
-		      uint64_t cluster_id, struct wal_span *out)
+static int write_state(const struct follower *f, bool overlaps, struct err *err)
 {
-	for (size_t i = 0; i < catalog->count; i++) {
-		const struct catalog_entry *entry = &catalog->entries[i];
-		if (entry->state == CATALOG_OK && !entry->metadata.degraded &&
-		    entry->metadata.cluster.id == cluster_id &&
-		    wal_archive_span(wal, &entry->metadata, out))
-			return true;
-	}
-	return false;
+	struct wal_state state = { .is_expected = true,
+				   .chain = f->segment.chain,
+				   .overlaps = overlaps };
+
+	age_recipients_hash(&f->archive->target->recipients, state.recipients);
+	return wal_state_write(f->store, f->cluster_uid, &state, err);
+}
+
+static int needs_chain(struct follower *f, const char *why, struct err *err)
+{
+	f->cannot_continue = true;
+	return err_set(err, ERR_UNSAFE, "%s", why);
 }
 
 /* Finds the segment to go on from. */
 static int resume(struct attempt *attempt, struct err *err)
 {
 	struct follower *f = &attempt->follower;
-	scoped(wal_archive) struct wal_archive wal = { .count = 0 };
-	scoped(catalog) struct catalog catalog = { .arena = NULL };
-	struct wal_span span;
-	char hash[SHA256_TEXT];
+	scoped(stored_wal) struct stored_wal stored = { .base = NULL };
+	char hash[SHA256_TEXT], recipients[AGE_RECIPIENTS_HASH];
 
-	if (wal_archive_list(f->store, &wal, err) ||
-	    (wal.count && catalog_read(f->store, &catalog, err)))
+	if (stored_wal_read(f, &stored, err))
 		return -1;
-	attempt->has_chain = find_span(&wal, &catalog, f->reader->cluster_id, &span);
-	f->cannot_continue = !attempt->has_chain || span.broken;
-	if (f->cannot_continue)
-		return err_set(err, ERR_UNSAFE, "%s",
-			       attempt->has_chain ? "a segment of the WAL is missing in the store"
-						  : "the store has no snapshot with this WAL");
-	const struct wal_segment *last = span.segments;
-	for (size_t i = 1; i < span.count; i++)
-		last = span.segments[i].last > last->last ? &span.segments[i] : last;
-	const char *ca = f->signer ? etcd_client_ca_fingerprint(f->client) : NULL;
-	if (wal_segment_get(f->wal, last, ca, NULL, NULL, hash, err)) {
+	attempt->has_chain = stored.base != NULL;
+	if (!stored.base)
+		return needs_chain(f, "the store has no snapshot with this WAL", err);
+	const struct wal_segment last = *stored.newest;
+	if (stored_wal_newest_hash(f, &stored, hash, err)) {
 		f->cannot_continue = err->code == ERR_CORRUPT;
 		return -1;
 	}
-	merge_leftovers(f, &span, &catalog);
-	follower_resume(f, last, hash);
-	return 0;
+	age_recipients_hash(&f->archive->target->recipients, recipients);
+	if (!archive_chain_has_recipients(&stored.state, &stored.catalog, &last, recipients)) {
+		if (!stored.span.broken && follower_has_entry(f, last.last, hash))
+			attempt->overlap = last.last;
+		return needs_chain(f, "the WAL in the store has other recipients", err);
+	}
+	/* Raft: a member that has the last entry has the same ones before it. */
+	if (stored.span.broken && follower_has_entry(f, last.last, hash) &&
+	    stored_wal_fill_holes(f, &stored, err))
+		return -1;
+	if (!stored.base || stored.span.broken)
+		return needs_chain(f, "a segment of the WAL is missing in the store", err);
+	merge_leftovers(f, &stored.span, &stored.catalog);
+	follower_resume(f, &last, hash);
+	if (stored.state.is_expected && stored.state.chain == last.chain)
+		return 0;
+	return write_state(f, false, err);
 }
 
 static int open_member(struct node *node, struct attempt *attempt, struct err *err)
@@ -68,7 +81,7 @@ static int open_member(struct node *node, struct attempt *attempt, struct err *e
 			     err);
 }
 
-/* These four run on a worker, so that a signal ends them. */
+/* The jobs run on a worker, so that a signal ends them. */
 
 static int job_continue(struct node *node, void *arg, struct err *err)
 {
@@ -86,7 +99,17 @@ static int job_begin(struct node *node, void *arg, struct err *err)
 {
 	struct attempt *attempt = arg;
 
-	return open_member(node, attempt, err) || follower_begin(&attempt->follower, err) ? -1 : 0;
+	if (open_member(node, attempt, err))
+		return -1;
+	return follower_begin(&attempt->follower, attempt->overlap, err);
+}
+
+static int job_write_state(struct node *node, void *arg, struct err *err)
+{
+	const struct attempt *attempt = arg;
+
+	(void)node;
+	return write_state(&attempt->follower, attempt->overlap != 0, err);
 }
 
 static int job_follow(struct node *node, void *arg, struct err *err)
@@ -101,16 +124,69 @@ static int job_ship(struct node *node, void *arg, struct err *err)
 	return follower_ship(&((struct attempt *)arg)->follower, err);
 }
 
-/* Runs a job that ends with an error, then ships the rest: these may be the member's last entries. */
+/* Sets cannot_continue if a restore would not read what the follower ships. */
+static int job_check_store(struct node *node, void *arg, struct err *err)
+{
+	struct attempt *attempt = arg;
+	struct follower *f = &attempt->follower;
+	struct stored_wal *stored = &attempt->stored;
+
+	(void)node;
+	if (stored_wal_read(f, stored, err))
+		return -1;
+	if (stored->base && stored->newest->chain == f->segment.chain &&
+	    stored_wal_fill_holes(f, stored, err))
+		return -1;
+	if (!stored->base || stored->newest->chain != f->segment.chain || stored->span.broken ||
+	    stored->newest->last < f->segment.last)
+		return needs_chain(f, "a restore would not read the WAL that is being shipped",
+				   err);
+	if (!stored->state.exists && write_state(f, false, err))
+		return -1;
+	return stored_wal_read_back(f, stored, err);
+}
+
+/* -1: the follower must end.  Any other problem is reported, and does not stop the shipping. */
+static int check(struct attempt *attempt, size_t member, struct err *err)
+{
+	struct archive *a = attempt->follower.archive;
+	struct err problem = ERR_INIT;
+
+	a->next_check_ms = deadline_in(a->check_every_ms);
+	const bool failed =
+		fleet_run_on(attempt->found->fleet, member, job_check_store, attempt, &problem);
+	if (attempt->stored.base && (!failed || problem.code == ERR_CORRUPT))
+		archive_check_base(a, attempt->stored.base, &problem);
+	stored_wal_release(&attempt->stored);
+	if (attempt->follower.cannot_continue || a->starts_over || err_is_final(&problem) ||
+	    problem.cause == CAUSE_DENIED) {
+		*err = problem;
+		attempt->store_failed = true; /* no other member would do better */
+		return -1;
+	}
+	if (problem.code)
+		print_warning("the check of the WAL archive failed: %s", problem.text);
+	else
+		log_at(1, "the check of the WAL archive found no problem");
+	a->has_problem = problem.code != ERR_NONE;
+	a->is_failing = false;
+	archive_report(a);
+	return 0;
+}
+
+/* Runs a job that follows the WAL until it fails, then ships the rest: it may be the member's last. */
 static void run_and_ship(struct attempt *attempt, size_t member, node_fn *job, struct err *err)
 {
 	struct discovery *d = attempt->found;
 	struct err why = ERR_INIT;
 
-	fleet_run_on(d->fleet, member, job, attempt, err);
+	*err = ERR_INIT;
+	while (!fleet_run_on(d->fleet, member, job, attempt, err) &&
+	       !attempt->follower.archive->starts_over && !check(attempt, member, err))
+		job = job_follow;
 	if (fleet_cancelled(d->fleet))
 		err_set(err, ERR_CANCELLED, "interrupted");
-	else if (!attempt->store_failed && err->code != ERR_STORE)
+	else if (err->code && !attempt->store_failed && err->code != ERR_STORE)
 		err_in(err, "%s", d->nodes[member].name);
 	fleet_forget_cancel(d->fleet);
 	if (!fleet_run_on(d->fleet, member, job_ship, attempt, &why))
@@ -122,73 +198,40 @@ static void run_and_ship(struct attempt *attempt, size_t member, node_fn *job, s
 		print_warning("the last entries are not stored: %s", why.text);
 }
 
-/* The archive's own discovery may be days old, so this asks the members again. */
-static int take_snapshot(const struct archive *a, bool *streamed, struct err *err)
-{
-	scoped(arena) struct arena *arena = arena_new();
-	scoped(discovery) struct discovery d = { .arena = NULL };
-	scoped(save_result) struct save_result saved = { .count = 0 };
-	struct save_outcome outcome = { .arena = arena, .cluster = a->cluster, .began = now_ms() };
+/* What a member's WAL needs, if it does not continue the store's. */
+struct need {
+	struct err reason; /* code NONE: no new chain */
+	uint64_t overlap;  /* see struct attempt */
+	bool is_gap;
+};
 
-	if (save_discover(a->discover, &d, err) || snapshot_save(a->target, &d, NULL, &saved, err))
-		outcome.error = err->text;
-	outcome.ended = now_unix();
-	save_outcome_note(&outcome, &saved, a->monitoring);
-	save_outcome_report(&outcome, a->monitoring);
-	*streamed = saved.streamed;
-	if (!saved.count)
-		return -1;
-	if (outcome.error) /* what is missing does not keep it from being a base snapshot */
-		print_warning("%s", outcome.error);
-	print_notice("snapshot %s saved", outcome.snapshot);
-	*err = ERR_INIT;
-	return 0;
-}
-
-/* Snapshots without end would burden etcd, and push all good ones out of the store. */
-static int save_base(struct archive *a, struct err *err)
-{
-	enum { COUNT = sizeof(a->bases_ms) / sizeof(a->bases_ms[0]) };
-	bool streamed;
-
-	if (a->bases_ms[COUNT - 1] && now_ms() < a->bases_ms[COUNT - 1] + BASES_MS)
-		return err_set(err, ERR_UNSAFE,
-			       "the WAL needs a new snapshot, but has had %d in the last hour",
-			       COUNT);
-	const int failed = take_snapshot(a, &streamed, err);
-	if (streamed) {
-		memmove(a->bases_ms + 1, a->bases_ms, (COUNT - 1) * sizeof(a->bases_ms[0]));
-		a->bases_ms[0] = now_ms();
-	}
-	a->reported_ms = 0;
-	if (failed && err->code == ERR_UNSAFE) /* its hint names flags that only save has */
-		err_hint(err, "kubectl etcd-backup status says what is wrong");
-	return failed ? err_in(err, "the WAL needs a new snapshot") : 0;
-}
-
-/* `needs`: the members whose WALs do not continue the store's.  Takes the first healthy one. */
-static int begin_chain(const struct attempt *fresh, const bool needs[], bool is_gap,
-		       struct err *err)
+/* Takes the first healthy member that needs a chain. */
+static int begin_chain(const struct attempt *fresh, const struct need needs[], struct err *err)
 {
 	struct discovery *d = fresh->found;
 	struct archive *a = fresh->follower.archive;
-	const struct err reason = *err;
 
 	for (size_t i = 0; i < d->cluster.count && !err_is_final(err); i++) {
 		scoped(attempt) struct attempt attempt = *fresh;
-		if (!needs[i])
+		if (!needs[i].reason.code)
 			continue;
+		attempt.overlap = needs[i].overlap;
 		if (fleet_run_on(d->fleet, i, job_begin, &attempt, err)) {
 			err_in(err, "%s", d->nodes[i].name);
 			continue;
 		}
-		if (is_gap) {
+		if (needs[i].is_gap) {
 			a->gap_at = now_unix();
 			print_warning("the WAL has a gap, so a new snapshot is taken: %s",
-				      reason.text);
+				      needs[i].reason.text);
+		} else if (attempt.overlap) {
+			print_notice("the recipients have changed, so a new snapshot is taken");
 		}
 		*err = ERR_INIT;
-		if (!save_base(a, err))
+		/* The state goes first: a store that does not even take that gets no snapshot. */
+		if (!archive_may_save(a, err) &&
+		    !fleet_run_on(d->fleet, i, job_write_state, &attempt, err) &&
+		    !archive_save_base(a, err))
 			run_and_ship(&attempt, i, job_follow, err);
 		break;
 	}
@@ -201,8 +244,7 @@ static int try_members(const struct attempt *fresh, struct err *err)
 	const struct discovery *d = fresh->found;
 	const struct archive *a = fresh->follower.archive;
 	const uint64_t shipped = a->shipped;
-	bool needs[CLUSTER_MEMBERS_MAX] = { false }, is_gap = false;
-	struct err reason = ERR_INIT;
+	struct need needs[CLUSTER_MEMBERS_MAX] = { { .is_gap = false } };
 
 	err_set(err, ERR_CONFIG, "no member's WAL is in reach");
 	err_hint(err, "--direct works only on a node with etcd's static pod; elsewhere use SSH");
@@ -211,17 +253,21 @@ static int try_members(const struct attempt *fresh, struct err *err)
 		if (!d->found[i].read || !d->cluster.members[i].data_dir)
 			continue;
 		run_and_ship(&attempt, i, job_continue, err);
-		if (err_is_final(err) || attempt.store_failed || a->shipped > shipped)
+		if (err_is_final(err) || attempt.store_failed || a->starts_over ||
+		    a->shipped > shipped)
 			return -1;
-		needs[i] = attempt.follower.cannot_continue;
-		is_gap |= needs[i] && attempt.has_chain;
-		if (needs[i])
-			reason = *err;
+		if (attempt.follower.cannot_continue)
+			needs[i] = (struct need){ *err, attempt.overlap,
+						  attempt.has_chain && !attempt.overlap };
+		else if (d->no_ssh && !d->found[i].answers)
+			err_hint(
+				err,
+				"the etcd of %s is down, and --direct reads no other member's WAL: "
+				"repair it, or move this process (delete its pod) to another "
+				"control plane",
+				d->nodes[i].name);
 	}
-	if (!reason.code)
-		return -1;
-	*err = reason;
-	return begin_chain(fresh, needs, is_gap, err);
+	return begin_chain(fresh, needs, err);
 }
 
 int archive_run(struct archive *a, struct err *err)
@@ -238,13 +284,18 @@ int archive_run(struct archive *a, struct err *err)
 	    store_options_open(options, a->target->url, d.nodes[0].cancel_fd, &store, err) ||
 	    !(wal = wal_archive_open(store, err)))
 		return -1;
-	a->cluster = options->cluster_name ? options->cluster_name : d.cluster.name;
+	snprintf(a->cluster, sizeof(a->cluster), "%s",
+		 options->cluster_name ? options->cluster_name : d.cluster.name);
 	a->prefix = discover_key_prefix(&d);
-	const struct attempt fresh = { { .archive = a, .store = store, .wal = wal }, .found = &d };
+	const struct attempt fresh = {
+		{ .archive = a, .store = store, .wal = wal, .cluster_uid = cluster_uid(&d, false) },
+		.found = &d
+	};
 	for (;;) { /* after any progress the next member takes over at once */
 		shipped = a->shipped;
 		try_members(&fresh, err);
-		if (err_is_final(err) || a->shipped == shipped)
+		if (err_is_final(err) || a->starts_over || err->cause == CAUSE_DENIED ||
+		    a->shipped == shipped)
 			return -1;
 		print_warning("%s", err->text);
 	}

@@ -34,6 +34,8 @@ int follower_open(struct follower *f, struct node *node, const struct member *me
 	struct err why = ERR_INIT;
 
 	f->node = node;
+	f->member = member;
+	f->is_local = is_local;
 	f->entries = (struct buf)BUF_SECRET(WAL_SEGMENT_MAX);
 	f->reader = wal_reader_open(is_local ? NULL : node, directory, err);
 	f->client = f->reader ? etcd_client_new(node, member, deadline_in(KEY_MS), err) : NULL;
@@ -107,7 +109,7 @@ static void take_checkpoint(struct follower *f)
 		log_at(1, "%s: no HashKV for a checkpoint: %s", f->node->name, why.text);
 }
 
-int follower_begin(struct follower *f, struct err *err)
+int follower_begin(struct follower *f, uint64_t from, struct err *err)
 {
 	struct etcd_status status;
 
@@ -121,22 +123,35 @@ int follower_begin(struct follower *f, struct err *err)
 					   .since = now,
 					   .until = now };
 	f->is_first = f->matters = true;
-	f->reader->source.seek(&f->reader->source,
-			       status.raft_applied > LEAD ? status.raft_applied - LEAD : 0);
+	const uint64_t lead = status.raft_applied > LEAD ? status.raft_applied - LEAD : 0;
+	f->reader->source.seek(&f->reader->source, from && from < lead ? from : lead);
 	return 0;
+}
+
+void archive_report(struct archive *a)
+{
+	const struct save_outcome outcome = { .cluster = a->cluster,
+					      .wal_until = a->stored_until,
+					      .wal_gap = a->gap_at,
+					      .is_archive = true,
+					      .wal_is_healthy = !a->is_failing && !a->has_problem &&
+								!a->lacks_recipients };
+
+	a->reported_ms = now_ms();
+	if (a->cluster[0])
+		save_outcome_report(&outcome, a->monitoring);
 }
 
 static void report(struct follower *f)
 {
 	struct archive *a = f->archive;
-	const struct save_outcome outcome = { .cluster = a->cluster,
-					      .wal_until = f->segment.until,
-					      .wal_gap = a->gap_at };
+	const bool is_due =
+		a->is_failing || !a->reported_ms || now_ms() >= a->reported_ms + REPORT_MS;
 
-	if (a->reported_ms && now_ms() < a->reported_ms + REPORT_MS)
-		return;
-	a->reported_ms = now_ms();
-	save_outcome_report(&outcome, a->monitoring);
+	a->stored_until = f->segment.until;
+	a->is_failing = false;
+	if (is_due)
+		archive_report(a);
 }
 
 static int ship_segment(struct follower *f, struct err *err)
@@ -282,6 +297,9 @@ int follower_run(struct follower *f, struct err *err)
 	unsigned stuck = 0;
 
 	do {
+		f->archive->starts_over = archive_read_recipients(f->archive, NULL);
+		if (f->archive->starts_over)
+			return 0;
 		if (now_ms() >= f->next_checkpoint_ms)
 			take_checkpoint(f);
 		const int any = take_entries(f, err);
@@ -289,10 +307,15 @@ int follower_run(struct follower *f, struct err *err)
 			stuck = 0;
 		if (any < 0 || (!any && ask_for_commit(f, &stuck, err)))
 			return -1;
-		const bool due = !f->shipped_ms ||
+		/* A check needs a member whose WAL has been seen to continue the chain. */
+		const bool checks =
+			f->entries.len && !stuck && !ms_until(f->archive->next_check_ms);
+		const bool due = !f->shipped_ms || checks ||
 				 now_ms() >= f->shipped_ms + (f->matters ? BUSY_MS : IDLE_MS);
 		if (due && ship_segment(f, err))
 			return -1;
+		if (checks)
+			return 0;
 	} while (poll(&cancel, 1, LOOK_MS) <= 0);
 	return err_set(err, ERR_CANCELLED, "interrupted");
 }

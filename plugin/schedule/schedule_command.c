@@ -134,8 +134,9 @@ static void hint_leftovers(const struct schedule *s, struct kube *kube)
 			s->namespace, s->name);
 	if (!s->ships_wal && kube_get(kube, arena, wal, deadline_in(REQUEST_MS), &ignored))
 		print_notice("An earlier schedule still ships etcd's WAL.  To end that:\n"
-			     "  kubectl delete deployment -n %s %s-archive",
-			     s->namespace, s->name);
+			     "  kubectl delete deployment -n %s %s-archive\n"
+			     "  kubectl etcd-backup archive --to %s --disable",
+			     s->namespace, s->name, s->save->store->to);
 }
 
 static int apply_manifest(const struct options *opts, const struct schedule *s, struct kube *kube,

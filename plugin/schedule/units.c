@@ -6,7 +6,8 @@
 
 /* embedded by the Makefile */
 extern const char text_env[], text_common_conf[], text_etcd_backup_save_service[],
-	text_etcd_backup_save_timer[], text_etcd_backup_archive_service[];
+	text_etcd_backup_save_timer[], text_etcd_backup_archive_service[],
+	text_etcd_backup_recipients_path[], text_etcd_backup_recipients_service[];
 
 /* Replaces the rest of each line that begins with `start`, unless `value` is NULL. */
 struct setting {
@@ -60,7 +61,10 @@ void units_print(const struct schedule *s, const char *calendar)
 	print_file(UNITS "etcd-backup-.service.d/common.conf", text_common_conf, settings);
 	print_file(UNITS "etcd-backup-save.service", text_etcd_backup_save_service, settings);
 	print_file(UNITS "etcd-backup-save.timer", text_etcd_backup_save_timer, settings);
-	if (s->ships_wal)
-		print_file(UNITS "etcd-backup-archive.service", text_etcd_backup_archive_service,
-			   settings);
+	if (!s->ships_wal)
+		return;
+	print_file(UNITS "etcd-backup-archive.service", text_etcd_backup_archive_service, settings);
+	print_file(UNITS "etcd-backup-recipients.path", text_etcd_backup_recipients_path, settings);
+	print_file(UNITS "etcd-backup-recipients.service", text_etcd_backup_recipients_service,
+		   settings);
 }

@@ -143,6 +143,7 @@ int ssh_login(struct ssh *ssh, const struct ssh_target *target, struct err *err)
 		return -1;
 	err_set(err, ERR_SSH, "%s@%s: no key was accepted (tried %sthe agent)", target->user,
 		target->host, buf_str(&tried));
+	err_because(err, CAUSE_DENIED);
 	return err_hint(err,
 			"check with: %s -o BatchMode=yes true; a key with a passphrase must be "
 			"loaded into ssh-agent",

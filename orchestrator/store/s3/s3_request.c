@@ -369,6 +369,14 @@ static bool is_transient(const char *code)
 	       strcmp(code, "NoSuchUpload") == 0;
 }
 
+/* Ceph also answers 403 when a bucket is full. */
+static bool refuses_credentials(long status, const char *code)
+{
+	return status == 400 ? text_among(code, " ExpiredToken InvalidToken ")
+			     : (status == 401 || status == 403) &&
+				       !text_among(code, " QuotaExceeded RequestTimeTooSkewed ");
+}
+
 int s3_set_refusal_error(const struct s3 *s3, const struct s3_call *call,
 			 const struct s3_answer *answer, struct err *err)
 {
@@ -395,6 +403,8 @@ int s3_set_refusal_error(const struct s3 *s3, const struct s3_call *call,
 	}
 	if (may_retry_status(answer))
 		err_because(err, CAUSE_NO_ANSWER);
+	else if (refuses_credentials(status, *refusal->code ? refusal->code : "-"))
+		err_because(err, CAUSE_DENIED);
 	err->lasts = status >= 300 && !may_retry_status(answer) && !is_transient(refusal->code);
 	return -1;
 }

@@ -3,7 +3,7 @@
  *  - An entry whose index was seen before replaces that one and all after it.
  *  - A state record's commit index makes the entries up to it committed.
  *  - A snapshot record without its entry came from a leader, and overrules all that wait.  They stay
- *    in the file, below the next commit index (findings/etcd-wal-keeps-what-was-overruled.sh).
+ *    in the file, below the next commit index.
  *  - So does any break: what we have not read may have overruled them.
  */
 #include "wal/reader.h"

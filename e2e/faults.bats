@@ -34,6 +34,33 @@ restore_until() {
 	reach "$1"
 }
 
+# last_until STEP: the same with --at last, while a client writes from before its start.  Each write
+# changes the same object, so it succeeds only if etcd has that at the revision of the one before.
+last_until() {
+	echo "at $1:"
+	prepare
+	rm -f "$WORK/acknowledged"
+	# shellcheck disable=SC2016 # for the inner shell
+	background "$WORK/acknowledged" bash -c 'for ((i = 1; ; i++)); do
+		"$KUBECTL" --request-timeout=5s annotate configmap fault "w$RANDOM-$i=" -o json 2>/dev/null |
+			grep -o "\"w[0-9]*-$i\"" || sleep 0.2
+	done'
+	WRITER=$PID
+	wait_for 60 "a write" test -s "$WORK/acknowledged"
+	background "$WORK/log" "$PLUGIN" restore "$WORK/s.db" --at last --yes --nodes "$NODES"
+	reach "$1"
+	end_process "$PID"
+}
+
+assert_no_write_is_lost() {
+	local object
+	end_process "$WRITER"
+	assert_works_with later
+	object=$(k get configmap fault -o json)
+	assert_equal "$(grep -vxFf <(grep -o '"w[0-9-]*"' <<<"$object") "$WORK/acknowledged")" ''
+	assert_line --partial 'No change was lost'
+}
+
 # resume ARGUMENT...: on a machine that has no journal of the run.
 resume() { XDG_STATE_HOME=$(mktemp -d -p "$WORK") on_nodes resume --yes "$@"; }
 
@@ -80,16 +107,24 @@ assert_ends_well() {
 	assert_undone
 }
 
-@test "kill -9 after the commit: the page's command finishes it elsewhere, and shows no secret" {
+@test "--at last, kill -9 after the commit: finished elsewhere, no write lost, no secret shown" {
 	plant_secret
-	restore_until start-apiserver
-	end_process "$PID"
+	last_until start-apiserver
 	run -1 resume "$(locking_run)" --undo
 	assert_output --partial 'point of no return'
 	ANSWERS=kind-$CLUSTER XDG_STATE_HOME=$WORK/elsewhere run -0 watched \
 		play 'The restore stopped half-way, or my terminal is gone' 1 's/$/ -v 9/'
 	assert_no_secret "$WORK/log" "$XDG_STATE_HOME" "$WORK/elsewhere"
-	assert_restored
+	assert_no_write_is_lost
+}
+
+# bats test_tags=long
+@test "--at last, kill -9 before the commit: resume elsewhere loses no write" {
+	for step in stop-controllers stop-etcd swap-data; do
+		last_until $step
+		run -0 resume
+		assert_no_write_is_lost
+	done
 }
 
 # bats test_tags=long

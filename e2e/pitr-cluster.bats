@@ -60,8 +60,8 @@ setup() {
 	reach put-snapshot
 	end_process "$PID"
 	on "$THIRD_NODE" 'rm -rf /var/lib/etcd/.snapshot-*'
-	put_configmap recovered too-late
+	put_configmap recovered latest
 	run -0 on_nodes resume --yes
-	assert_equal "$(configmap recovered)" later
+	assert_equal "$(configmap recovered)" latest
 	assert_nothing_left
 }

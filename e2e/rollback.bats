@@ -35,6 +35,17 @@ setup_file() {
 	assert_line --regexp '^swap-data( +[0-9]+\.[0-9]){4}$'
 }
 
+@test "the restore ends with the true count of lost changes, not that of the plan" {
+	local from planned lost last
+	run tr -s '\r\n ' ' ' <"$SHARED/restore"
+	from=$(jq .snapshot.revision "$SHARED/s.db.age.json")
+	planned=$(grep -oP '\d+(?= changes? since the snapshot)' <<<"$output")
+	lost=$(grep -oP '\d+(?= changes were lost)' <<<"$output")
+	last=$(grep -oP 'the old data ends at revision \K\d+' <<<"$output")
+	assert_equal "$lost" $((last - from))
+	assert [ "$lost" -ge "$planned" ]
+}
+
 @test "the data from before the restore is back on every member" {
 	assert_equal "$(configmap settings)" later
 	wait_for 30 "members that agree" members_agree

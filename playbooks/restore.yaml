@@ -24,6 +24,10 @@ steps:
   on: etcd
 - do: sync-member
   on: etcd
+- do: read-wal               # --at last: what was written after the plan.  The bulk of it goes before the outage
+  on: etcd
+- do: append-wal             # the new etcd applies it when it starts
+  on: etcd
 - do: prepare-stop           # what is slow about the next steps, while the cluster still serves
   on: all
 - do: stop-controllers       # while the API is up, so kubelet has fewer pods to stop later
@@ -32,8 +36,14 @@ steps:
 - do: stop-apiserver         # all of them, before any member
   undo: start-apiserver
   on: apiserver
+- do: note-revision          # now it is known how much is lost, or must be kept
+  on: etcd
 - do: stop-etcd
   undo: start-etcd
+  on: etcd
+- do: read-wal-end
+  on: etcd
+- do: append-wal
   on: etcd
 - do: swap-data              # the old data is kept
   undo: swap-data-back

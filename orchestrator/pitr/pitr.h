@@ -43,6 +43,8 @@ struct recovery {
 	const char *suffix;      /* of a revision in --at: see sources_revision_suffix() */
 	uint64_t base_revision;
 	struct wal_checkpoint checkpoint; /* the last one with a hash among the entries */
+	/* For "last": its last entry, if the nodes' WAL may go on from there.  Else the index is 0. */
+	struct wal_mark goes_on_after;
 	/* What opens it again: SNAPSHOT (NULL: none), --from (NULL: none) and --at. */
 	const char *name, *from, *at;
 };

@@ -3,6 +3,7 @@
  * database may be what is damaged.
  */
 #include "base/log.h"
+#include "cluster/cluster_uid.h"
 #include "cluster/database_files.h"
 #include "kube/side_effects.h"
 #include "pitr/member_database.h"
@@ -237,6 +238,7 @@ static int find_from(struct pitr *p, struct base *base, struct err *err)
 		base->timeline = wal_joined_cluster(p->sources.wal);
 		if (find_point(p, base, err))
 			return -1;
+		base->recovery.goes_on_after = wal_joined_last(p->sources.wal);
 		base->recovery.entries = found->index - base->info.consistent_index;
 		if (base->recovery.entries && found->time_ms == taken_ms) /* the WAL has no clock */
 			found->time_ms = 0;
@@ -523,6 +525,17 @@ static void check_passed_over(const struct pitr *p, struct base *base)
 	}
 }
 
+/* Whether what the nodes write from now on belongs to the target, and follows the recovery point. */
+static bool may_go_on(const struct pitr *p, const struct base *base)
+{
+	if (!p->cluster || !wants_the_present(p) || base->shortfall != SHORTFALL_DOUBT ||
+	    cluster_is_emptied(p->cluster))
+		return false;
+	const uint64_t present = member_database_timeline(p->cluster);
+	return base->recovery.goes_on_after.index == base->recovery.found.index &&
+	       (!present || present == base->timeline);
+}
+
 int pitr_plan(struct pitr *p, const struct discovery *cluster, struct err *err)
 {
 	const struct snapshot *named = pitr_is_named(p) ? &p->saved.snapshot : NULL;
@@ -545,7 +558,11 @@ int pitr_plan(struct pitr *p, const struct discovery *cluster, struct err *err)
 				? ""
 				: sources_revision_suffix(&p->sources, base, base->arena);
 		check_passed_over(p, p->base);
-		return check_newest(p, p->base, err);
+		if (check_newest(p, p->base, err))
+			return -1;
+		if (!may_go_on(p, p->base))
+			p->base->recovery.goes_on_after = (struct wal_mark){ 0 };
+		return 0;
 	}
 	if (p->no_snapshot.code) {
 		*err = p->no_snapshot;

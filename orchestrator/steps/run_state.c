@@ -80,6 +80,11 @@ static struct tree *state_to_json(struct node *node, const struct play_ctx *ctx,
 				hash->plain.compact_revision);
 		tree_set_number(arena, state, "snapshotCompactedSum", hash->compacted);
 	}
+	if (ctx->catch_up_after.index) {
+		tree_set_number(arena, state, "catchUpIndex", ctx->catch_up_after.index);
+		tree_set_number(arena, state, "catchUpTerm", ctx->catch_up_after.term);
+		tree_set_number(arena, state, "catchUpCRC", ctx->catch_up_after.crc);
+	}
 	if (ctx->drill) {
 		tree_set_number(arena, state, "drillPort", ctx->drill->port);
 		tree_set_number(arena, state, "drillLimitSeconds", ctx->drill->limit_s);
@@ -190,6 +195,9 @@ static int state_from_json(const struct tree *state, struct run_state *out, stru
 			   .revision = out->snapshot_revision },
 		.compacted = (uint32_t)tree_number(state, "snapshotCompactedSum"),
 	};
+	out->catch_up_after = (struct wal_mark){ tree_number(state, "catchUpIndex"),
+						 tree_number(state, "catchUpTerm"),
+						 (uint32_t)tree_number(state, "catchUpCRC") };
 	out->snapshot_alarms = (unsigned)tree_number(state, "carriedAlarms");
 	out->snapshot_has_auth = tree_is_true(state, "carriedAuth");
 	out->keep_alarms = tree_is_true(state, "keepAlarms");

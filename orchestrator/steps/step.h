@@ -12,6 +12,7 @@
 #include "service/service.h"
 #include "steps/drill.h"
 #include "steps/relay.h"
+#include "wal/entry.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -67,6 +68,10 @@ struct play_node {
 	/* set by put-snapshot */
 	bool tool_is_etcdutl; /* else etcdctl */
 	bool tool_can_bump;   /* knows --bump-revision and --mark-compacted */
+
+	bool answered;             /* its member, when the cluster was discovered */
+	uint64_t last_revision;    /* of its old member, set by note-revision; 0: not known */
+	struct catch_up *catch_up; /* set by read-wal; see catch_up_release() */
 
 	/* set by wait-etcd: what the running member reports; ids 0: this process has not seen it */
 	uint64_t found_member, found_cluster;
@@ -128,6 +133,8 @@ struct play_ctx {
 	unsigned snapshot_alarms; /* ETCD_ALARM_ flags that are set in the snapshot */
 	bool snapshot_has_auth;   /* etcd's auth is on in the snapshot */
 	bool keep_alarms;         /* clear-alarms clears none */
+	/* The entry of the old WAL that the snapshot ends with, see catch_up.h.  Index 0: keep no more. */
+	struct wal_mark catch_up_after;
 	/* "a,b": nodes that joined after the snapshot was taken; NULL: none, or not known */
 	const char *nodes_joined_later;
 	const char *etcdutl;  /* local file to upload; NULL: look on the nodes */
@@ -264,6 +271,10 @@ int probe_compare_ids(const struct play_node *self, const char *wal_directory, u
 /* probe_wal_ids, then probe_compare_ids. */
 int probe_check_ids(struct node *node, const struct play_ctx *ctx, const char *wal_directory,
 		    uint64_t deadline, struct err *err);
+
+/* step_catch_up.c */
+step_fn step_read_wal, step_read_wal_end, step_append_wal, step_note_revision;
+int evaluate_read_wal(const struct play_ctx *, struct err *);
 
 /* step_stop_start.c */
 step_fn step_stop_controllers, step_prepare_stop, step_check_stopped, step_stop_apiserver,

@@ -7,7 +7,7 @@
 #include "etcd/cluster_check.h"
 #include "etcd/etcd_alarm.h"
 #include "service/probe.h"
-#include "steps/step.h"
+#include "steps/catch_up.h"
 
 enum { ASK_MS = 5000, POLL_MS = 100 };
 
@@ -81,7 +81,8 @@ int member_has_snapshot(struct etcd_client *client, struct play_node *self,
 
 	if (status->errors[0] && !errors_expected(ctx, status))
 		return err_set(err, ERR_ETCD, "etcd reports: %s", status->errors);
-	if (check_alarms(client, ctx, deadline_sooner(deadline, ASK_MS), err))
+	if (check_alarms(client, ctx, deadline_sooner(deadline, ASK_MS), err) ||
+	    catch_up_check(ctx, status->revision, err))
 		return -1;
 	if (cluster_check_hash(client, revision, deadline, &hash, err)) {
 		if (!ctx->snapshot_has_auth || !etcd_refused_by_auth(err))

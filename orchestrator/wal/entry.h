@@ -37,6 +37,14 @@ struct wal_range {
 	uint64_t first, last;
 };
 
+/* What tells an entry from one of the same index in another timeline.  Index 0: none. */
+struct wal_mark {
+	uint64_t index, term;
+	uint32_t crc;
+};
+
+struct wal_mark wal_mark_of(const struct wal_entry *entry);
+
 /* Gives committed entries of one cluster: a member's files (reader.h), or the segments in a store. */
 struct wal_source {
 	const char *name; /* for messages: "cp-1:/var/lib/etcd/member/wal" */

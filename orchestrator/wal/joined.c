@@ -1,6 +1,5 @@
 #include "wal/joined.h"
 
-#include "base/crc32c.h"
 #include "base/log.h"
 #include "wal/request.h"
 
@@ -25,11 +24,6 @@ struct slot {
 	char read_error[450]; /* that error in full, unless it is damage; else "" */
 };
 
-struct mark {
-	uint64_t index, term;
-	uint32_t crc;
-};
-
 struct wal_joined {
 	struct slot slots[WAL_SOURCES_MAX], *current;
 	size_t count;
@@ -41,8 +35,8 @@ struct wal_joined {
 	uint64_t cluster_id;
 	uint64_t next;
 	bool from_oldest;
-	struct mark last; /* the entry that was given last */
-	struct mark base; /* the entry at the snapshot's consistent index */
+	struct wal_mark last; /* the entry that was given last */
+	struct wal_mark base; /* the entry at the snapshot's consistent index */
 	struct wal_end end;
 	struct clock_offsets clocks;
 };
@@ -115,11 +109,6 @@ size_t wal_joined_timelines(const struct wal_joined *wal, uint64_t ids[WAL_SOURC
 	return count;
 }
 
-static struct mark mark_of(const struct wal_entry *entry)
-{
-	return (struct mark){ entry->index, entry->term, crc32c(0, entry->data, entry->len) };
-}
-
 static bool is_ours(const struct wal_joined *wal, const struct slot *slot)
 {
 	return slot->cluster_id == wal->cluster_id && !slot->foreign;
@@ -149,7 +138,7 @@ static int read_current(struct wal_joined *wal, struct wal_entry *out, struct er
 	int got;
 
 	while ((got = slot_next(slot, out, &why)) == 1 && out->index < wal->next) {
-		const struct mark mark = mark_of(out);
+		const struct wal_mark mark = wal_mark_of(out);
 		if (mark.index == wal->last.index &&
 		    (mark.term != wal->last.term || mark.crc != wal->last.crc)) {
 			log_at(1, "%s is of another timeline", slot->source->name);
@@ -351,7 +340,7 @@ int wal_joined_next(struct wal_joined *wal, struct wal_entry *out, struct err *e
 		wal_joined_seek(wal, wal->end.resumes);
 	}
 	wal->from_oldest = false;
-	wal->last = mark_of(out);
+	wal->last = wal_mark_of(out);
 	wal->next++;
 	note_members(wal, out);
 	return 1;
@@ -368,7 +357,7 @@ void wal_joined_seek(struct wal_joined *wal, uint64_t index)
 	wal->from_oldest = !index;
 	wal->next = index ? index : 1;
 	if (wal->last.index != wal->next - 1)
-		wal->last = wal->base.index == wal->next - 1 ? wal->base : (struct mark){ 0 };
+		wal->last = wal->base.index == wal->next - 1 ? wal->base : (struct wal_mark){ 0 };
 }
 
 void wal_joined_choose(struct wal_joined *wal, uint64_t cluster_id)
@@ -379,7 +368,7 @@ void wal_joined_choose(struct wal_joined *wal, uint64_t cluster_id)
 			cluster_id = wal->slots[i].cluster_id;
 	}
 	wal->cluster_id = cluster_id || !wal->count ? cluster_id : wal->slots[0].cluster_id;
-	wal->last = wal->base = (struct mark){ 0 };
+	wal->last = wal->base = (struct wal_mark){ 0 };
 	wal->id_count = 0;
 	wal_joined_seek(wal, 0);
 }
@@ -402,6 +391,11 @@ const struct wal_end *wal_joined_end(const struct wal_joined *wal)
 	return &wal->end;
 }
 
+struct wal_mark wal_joined_last(const struct wal_joined *wal)
+{
+	return wal->last;
+}
+
 struct clock_offsets *wal_joined_clocks(struct wal_joined *wal)
 {
 	return &wal->clocks;
@@ -412,7 +406,7 @@ struct evidence {
 	const struct etcd_db_info *info;
 	struct etcd_kv newest; /* put; its key is empty if that proves nothing */
 	bool found, other_puts;
-	struct mark base;
+	struct wal_mark base;
 };
 
 static int note_put(void *arg, const struct bolt_entry *entry, struct err *err)
@@ -466,7 +460,7 @@ static enum verdict evaluate(struct slot *slot, struct evidence *e, struct err *
 		return got ? FOREIGN : OUT_OF_REACH;
 	if (!e->found && e->other_puts && seen > index - from && !e->info->alarms)
 		return FOREIGN;
-	e->base = mark_of(&entry);
+	e->base = wal_mark_of(&entry);
 	return e->found ? PROVED : POSSIBLE;
 }
 

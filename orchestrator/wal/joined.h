@@ -79,6 +79,9 @@ int wal_joined_next(struct wal_joined *wal, struct wal_entry *out, struct err *e
 
 const struct wal_end *wal_joined_end(const struct wal_joined *wal);
 
+/* The entry before the next one; index 0 if it has not been read. */
+struct wal_mark wal_joined_last(const struct wal_joined *wal);
+
 /*
  * After an end, or a refusal of wal_joined_follow(): the error of a source that could not be read,
  * and so may have more.  NULL: what is missing is lost or damaged.  Valid until the next call.

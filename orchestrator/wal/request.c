@@ -1,8 +1,15 @@
 #include "wal/request.h"
 
+#include "base/crc32c.h"
+#include "base/mem.h"
 #include "etcd/proto.h"
 
 enum { REQUEST_HEADER = 100 };
+
+struct wal_mark wal_mark_of(const struct wal_entry *entry)
+{
+	return (struct wal_mark){ entry->index, entry->term, crc32c(0, entry->data, entry->len) };
+}
 
 bool wal_fields_read(struct bolt_slice message, struct wal_fields *out)
 {
@@ -95,4 +102,45 @@ bool wal_entry_writes(const struct wal_entry *entry,
 		      bool (*each)(void *arg, const struct wal_write *write), void *arg)
 {
 	return request_writes(wal_request_of(entry), 0, each, arg);
+}
+
+/* The messages on the way from an entry to a comparison. */
+enum part { PART_OTHER, PART_REQUEST, PART_TXN, PART_OP, PART_COMPARE };
+enum { OP_TXN = 4, COMPARE_CREATE = 5, COMPARE_MOD };
+
+static enum part part_in(enum part outer, unsigned number)
+{
+	if (outer == PART_TXN && number <= WAL_TXN_FAILURE)
+		return number == WAL_TXN_COMPARE ? PART_COMPARE : PART_OP;
+	return (outer == PART_REQUEST && number == WAL_TXN) || (outer == PART_OP && number == OP_TXN)
+		       ? PART_TXN
+		       : PART_OTHER;
+}
+
+static void bump_part(struct bolt_slice message, enum part part, int depth, uint64_t after,
+		      uint64_t by, struct buf *out)
+{
+	struct proto p = proto_of(message.data, message.len);
+	struct proto_field f;
+
+	for (const uint8_t *from = p.at; proto_next(&p, &f); from = p.at) {
+		const enum part inner = f.type == 2 ? part_in(part, f.number) : PART_OTHER;
+		if (inner && depth <= 2 * WAL_TXN_DEPTH_MAX) {
+			scoped(buf) struct buf copy = BUF_SECRET(out->max);
+			bump_part((struct bolt_slice){ f.data, f.len }, inner, depth + 1, after, by,
+				  &copy);
+			proto_add_bytes(out, f.number, buf_str(&copy), copy.len);
+		} else if (part == PART_COMPARE && !f.type && f.value > after &&
+			   f.value <= INT64_MAX - by &&
+			   (f.number == COMPARE_CREATE || f.number == COMPARE_MOD)) {
+			proto_add_varint(out, f.number, f.value + by);
+		} else {
+			buf_add(out, from, (size_t)(p.at - from));
+		}
+	}
+}
+
+void wal_request_bump(struct bolt_slice data, uint64_t after, uint64_t by, struct buf *out)
+{
+	bump_part(data, PART_REQUEST, 0, after, by, out);
 }

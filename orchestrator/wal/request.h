@@ -4,6 +4,7 @@
  */
 #pragma once
 
+#include "base/buf.h"
 #include "db/bolt_map.h"
 #include "wal/entry.h"
 
@@ -54,6 +55,12 @@ struct wal_write wal_write_of(struct wal_request request);
  */
 bool wal_entry_writes(const struct wal_entry *entry,
 		      bool (*each)(void *arg, const struct wal_write *write), void *arg);
+
+/*
+ * Copies the data of an entry for an etcd whose revisions above `after` are higher by `by`, so that
+ * each comparison has the same result there.  `out` must take twice the data's size.
+ */
+void wal_request_bump(struct bolt_slice data, uint64_t after, uint64_t by, struct buf *out);
 
 /* The fields of a TxnRequest, and how deep transactions may be nested. */
 enum { WAL_TXN_COMPARE = 1, WAL_TXN_SUCCESS, WAL_TXN_FAILURE, WAL_TXN_DEPTH_MAX = 128 };

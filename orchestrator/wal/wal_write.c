@@ -31,6 +31,25 @@ int wal_writer_begin(struct wal_writer *w, const void *head, size_t len, struct 
 	return buf_add(&w->pending, head, at);
 }
 
+/* etcdutl writes an entry for each member, commits them, and ends with a snapshot at the last. */
+int wal_writer_begin_after(struct wal_writer *w, const void *head, size_t len, uint64_t *offset,
+			   struct err *err)
+{
+	struct wal_record record;
+
+	*w = (struct wal_writer){ .pending = BUF_SECRET(INT32_MAX) };
+	for (size_t at = 0;
+	     wal_record_read((const uint8_t *)head + at, len - at, &w->crc, &record) == WAL_INTACT;) {
+		at += record.size;
+		if (record.type == WAL_SNAPSHOT && record.numbers[1] && record.numbers[2] == TERM) {
+			w->index = record.numbers[1];
+			*offset = at;
+			return 0;
+		}
+	}
+	return err_set(err, ERR_CORRUPT, "it is not the WAL of a restored member");
+}
+
 /* Adds a field of bytes, of which the caller adds the `len` bytes. */
 static void add_length(struct buf *out, unsigned number, size_t len)
 {
@@ -84,18 +103,25 @@ int wal_writer_add(struct wal_writer *w, const struct wal_entry *entry, struct e
 		       : 0;
 }
 
+int wal_writer_commit(struct wal_writer *w, struct err *err)
+{
+	scoped(buf) struct buf state = BUF_INIT(FIELDS_MAX);
+
+	proto_add_varint(&state, 1, TERM);
+	proto_add_varint(&state, 3, w->index);
+	return add_record(w, WAL_STATE, &state, "", 0, err);
+}
+
 int wal_writer_end(struct wal_writer *w, struct err *err)
 {
-	scoped(buf) struct buf change = BUF_INIT(FIELDS_MAX), state = BUF_INIT(FIELDS_MAX);
+	scoped(buf) struct buf change = BUF_INIT(FIELDS_MAX);
 
 	proto_add_varint(&change, 1, 1); /* any id */
 	proto_add_varint(&change, 2, REMOVE_MEMBER);
 	proto_add_varint(&change, 3, w->member_id);
 	if (add_entry(w, KIND_MEMBERS, change.data, change.len, err))
 		return -1;
-	proto_add_varint(&state, 1, TERM);
-	proto_add_varint(&state, 3, w->index);
-	return add_record(w, WAL_STATE, &state, "", 0, err);
+	return wal_writer_commit(w, err);
 }
 
 void wal_writer_release(struct wal_writer *w)

@@ -27,6 +27,16 @@ int wal_writer_begin(struct wal_writer *writer, const void *head, size_t len, st
 		     struct err *err);
 
 /*
+ * The same for a member that is to serve, of a cluster of any size: the sink gets only what belongs
+ * at *offset of the file, where etcdutl's records end.  The caller sets writer->to.
+ */
+int wal_writer_begin_after(struct wal_writer *writer, const void *head, size_t len,
+			   uint64_t *offset, struct err *err);
+
+/* Commits all entries so far, and hands them to the sink.  More may follow.  -1: the sink's error. */
+int wal_writer_commit(struct wal_writer *writer, struct err *err);
+
+/*
  * Adds the request of an entry, if it is about the data (request.h).  -1: the sink's error.
  */
 int wal_writer_add(struct wal_writer *writer, const struct wal_entry *entry, struct err *err);

@@ -4,6 +4,7 @@
 #include "plugin/restore/after_restore.h"
 #include "plugin/restore/plan.h"
 #include "plugin/restore/restart_kubelets.h"
+#include "steps/catch_up.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -44,6 +45,37 @@ static void say_revisions(const struct play_ctx *ctx)
 	else
 		print_notice("Revisions were not bumped: controllers that were running before the "
 			     "restore may not notice changes.  Restart those that do not.");
+}
+
+static int read_revision_on_node(struct node *node, void *arg, struct err *err)
+{
+	return catch_up_read_revision(node, arg, deadline_in(ASK_MS), err);
+}
+
+/* The plan's count is from before the prompt and the upload, and the cluster has written on. */
+static void say_changes(struct plan *plan, const struct discovery *discovery)
+{
+	struct play_ctx *ctx = &plan->ctx;
+	const bool kept = ctx->catch_up_after.index;
+	struct err ignored = ERR_INIT;
+
+	if (!ctx->nodes[0].revision) /* another process has stopped the old members */
+		fleet_run(discovery->fleet, read_revision_on_node, ctx, NULL, &ignored);
+	const uint64_t last = catch_up_last_revision(ctx, kept ? ctx->cluster->count / 2 + 1 : 1);
+	if (last <= ctx->snapshot_revision || last > REVISION_MAX)
+		return;
+	if (kept) {
+		print_notice("No change was lost: the restore went on to revision %llu, the last "
+			     "of the old data.",
+			     (unsigned long long)last);
+		return;
+	}
+	plan_count_lost_changes(plan, discovery, last);
+	print_notice("%s%llu change%s lost (leases and events included): the old data ends at "
+		     "revision %llu.",
+		     plan->lost_changes >= BUMP_MARGIN ? "Up to " : "",
+		     (unsigned long long)plan->lost_changes,
+		     plan->lost_changes == 1 ? " was" : "s were", (unsigned long long)last);
 }
 
 /* Says it when the members' data could not be compared by its hash. */
@@ -211,6 +243,7 @@ void after_restore_end(const struct plan_settings *settings, struct plan *plan,
 	/* the run has ended: a second Ctrl-C ends only the waiting here */
 	fleet_catch_signals(discovery->fleet, NULL, NULL, &ignored);
 	say_unseen(&plan->ctx, after->read);
+	say_changes(plan, discovery);
 	say_revisions(&plan->ctx);
 	say_alarms(&plan->ctx);
 	if (plan->ctx.snapshot_has_auth)

@@ -10,6 +10,7 @@
 #include "plugin/cli/output.h"
 #include "plugin/cli/recover.h"
 #include "plugin/restore/missing_members.h"
+#include "steps/catch_up.h"
 #include "steps/run_state.h"
 #include "store/verify.h"
 
@@ -32,6 +33,8 @@ void plan_release(struct plan *plan)
 {
 	if (!plan->arena)
 		return;
+	for (size_t i = 0; i < CLUSTER_MEMBERS_MAX; i++)
+		catch_up_release(&plan->nodes[i]);
 	kube_free(plan->front);
 	snapshot_release(&plan->snapshot);
 	arena_free(plan->arena);
@@ -167,10 +170,9 @@ static int read_bumps(struct node *node, void *arg, struct err *err)
 }
 
 /* A replaced node has no record of older restores, so use the node with the most records. */
-static void count_lost_changes(struct plan *plan, const struct discovery *discovery)
+void plan_count_lost_changes(struct plan *plan, const struct discovery *discovery, uint64_t now)
 {
-	const uint64_t earlier = plan->ctx.snapshot_revision,
-		       now = discover_newest_revision(discovery);
+	const uint64_t earlier = plan->ctx.snapshot_revision;
 	struct earlier_bumps bumps = { .count = 0 };
 
 	for (size_t i = 0; i < discovery->cluster.count && now > earlier + BUMP_MARGIN; i++) {
@@ -200,7 +202,7 @@ static void measure_loss(struct plan *plan, const struct discovery *discovery)
 	else if (now >= earlier) /* else clients have seen revisions that etcd has lost */
 		ctx->bump_revision = BUMP_MARGIN + now - earlier;
 	if (now)
-		count_lost_changes(plan, discovery);
+		plan_count_lost_changes(plan, discovery, now);
 }
 
 void plan_bump_past_old_data(struct plan *plan, const struct discovery *discovery)
@@ -275,6 +277,7 @@ int plan_members_read(struct plan *plan, const struct discovery *discovery, stru
 		plan->nodes[i] = (struct play_node){ .member = cluster_host(cluster, i).member,
 						     .api = found->api,
 						     .has_api = found->has_api,
+						     .answered = found->answers,
 						     .voters_before = found->listed_voters };
 		if (i < cluster->count && !found->read_error.code)
 			read.members[read.count++] = cluster->members[i];
@@ -460,7 +463,10 @@ struct tree *plan_header(const struct plan *plan)
 		tree_set_string(arena, header, "snapshot", plan->snapshot.shown);
 	if (plan->snapshot.recovery) {
 		struct tree *recovery = tree_map(arena);
-		tree_set_string(arena, recovery, "at", plan->snapshot.recovery->at);
+		tree_set_string(arena, recovery, "at",
+				ctx->catch_up_after.index
+					? arena_printf(arena, "last%s", plan->snapshot.recovery->suffix)
+					: plan->snapshot.recovery->at);
 		tree_set_string(arena, recovery, "snapshot", plan->snapshot.recovery->name);
 		tree_set_string(arena, recovery, "from", plan->snapshot.recovery->from);
 		tree_set(arena, header, "recoveryPoint", recovery);

@@ -155,6 +155,9 @@ struct earlier_bump {
 uint64_t plan_count_changes(uint64_t before, uint64_t now, const struct earlier_bump bumps[],
 			    size_t count);
 
+/* Sets plan->lost_changes to those between the snapshot and that revision.  It may ask the nodes. */
+void plan_count_lost_changes(struct plan *plan, const struct discovery *discovery, uint64_t now);
+
 /*
  * Puts the members that were read into the context, with their --initial-cluster.  -1 (CONFIG):
  * they cannot be one cluster.

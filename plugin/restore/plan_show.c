@@ -38,16 +38,20 @@ void plan_show_loss(const struct plan *plan, const struct discovery *discovery)
 				plan_no_answer(discovery));
 	else if (cluster_is_emptied(discovery) && now <= before)
 		print_plan_line("now", "etcd has lost its data and started empty");
+	else if (plan->ctx.catch_up_after.index)
+		print_plan_line("now",
+				"revision %llu: all that is written until etcd stops is kept, too",
+				(unsigned long long)now);
 	else if (now > before)
 		print_plan_line(
 			"now",
 			"revision %llu: %s%llu change%s since the %s will be lost "
-			"(leases and events included)",
+			"(leases and events included), and all later ones",
 			(unsigned long long)now,
 			/* after a clean, nobody knows which numbers a restore has skipped */
 			plan->lost_changes >= BUMP_MARGIN ? "up to " : "",
 			(unsigned long long)plan->lost_changes, plan->lost_changes == 1 ? "" : "s",
-			plan->snapshot.recovery ? "recoveryPoint" : "snapshot");
+			plan->snapshot.recovery ? "recovery point" : "snapshot");
 	else if (plan->snapshot.recovery)
 		print_plan_line("now", "revision %llu: no member has more",
 				(unsigned long long)now);

@@ -78,7 +78,9 @@ static void show_what_is_lost(struct plan *plan, const struct discovery *discove
 	if (!served_on || earlier->phase >= PHASE_SWAPPED || earlier->committed ||
 	    plan->type.spares_cluster || plan->type.on_blank_hosts) {
 		print_notice("The run continues from there.");
-		for (size_t i = 0; !plan->type.spares_cluster && i < discovery->cluster.count; i++)
+		const bool loses = !plan->type.spares_cluster &&
+				   (!ctx->catch_up_after.index || earlier->phase >= PHASE_SWAPPED);
+		for (size_t i = 0; loses && i < discovery->cluster.count; i++)
 			if (discovery->found[i].answers && earlier->states[i].phase < PHASE_SWAPPED)
 				print_warning(
 					"%s still serves the old data, at revision %llu: all that "
@@ -88,8 +90,8 @@ static void show_what_is_lost(struct plan *plan, const struct discovery *discove
 		return;
 	}
 	print_notice("The run has replaced nothing yet.  Going on replaces all data of cluster "
-		     "\"%s\", also what was written since the run stopped.",
-		     discovery->cluster.name);
+		     "\"%s\", %s what was written since the run stopped.",
+		     discovery->cluster.name, ctx->catch_up_after.index ? "but keeps" : "also");
 	if (ctx->target_run) {
 		print_plan_line("old data", "from before run %s; all changes since will be undone",
 				ctx->target_run);

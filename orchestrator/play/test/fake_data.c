@@ -3,7 +3,9 @@
 #include "base/buf.h"
 #include "base/crc32c.h"
 #include "base/mem.h"
+#include "etcd/proto.h"
 #include "fake_files.h"
+#include "fake_node.h"
 #include "wal/record.h"
 
 #include <stdio.h>
@@ -12,37 +14,65 @@
 
 enum { DATA_MAX = 64 * 1024 };
 
-static size_t add_varint(unsigned char *out, size_t at, uint64_t value)
+/* Its data is three numbers, of which those that are 0 are left out, and maybe a request. */
+static void add_record(struct buf *file, uint32_t *crc, unsigned type, const uint64_t numbers[3],
+		       const char *request)
 {
-	for (; value > 127; value >>= 7)
-		out[at++] = (unsigned char)(value | 128);
-	out[at++] = (unsigned char)value;
-	return at;
+	scoped(buf) struct buf data = BUF_INIT(DATA_MAX), record = BUF_INIT(DATA_MAX);
+	uint8_t head[8] = { 0 };
+
+	for (unsigned i = 0; i < 3; i++)
+		if (numbers[i])
+			proto_add_varint(&data, i + 1, numbers[i]);
+	if (request)
+		proto_add_bytes(&data, 4, request, strlen(request));
+	*crc = crc32c(*crc, buf_str(&data), data.len);
+	proto_add_varint(&record, 1, type);
+	proto_add_varint(&record, 2, *crc);
+	proto_add_bytes(&record, 3, buf_str(&data), data.len);
+	const size_t padding = -record.len % 8; /* a frame is padded to 8 bytes */
+	buf_add(&record, head, padding);
+	head[0] = (uint8_t)(record.len - padding);
+	head[7] = (uint8_t)(padding ? 0x80 | padding : 0);
+	buf_add(file, head, sizeof(head));
+	buf_add(file, record.data, record.len);
 }
 
-/* The metadata record, as a restore writes it. */
-static void write_wal(const char *directory, uint64_t member, uint64_t cluster)
-{
-	unsigned char meta[24], record[64], file[96] = { 0 };
-	size_t m = 0, r = 0;
-	scoped(mem) char *path = mem_printf("%s/0000000000000000-0000000000000000.wal", directory);
+/* Puts the key "k". */
+#define REQUEST "\x22\x03\x0a\x01k"
 
-	for (int field = 1; field <= 2; field++) {
-		meta[m++] = (unsigned char)(field << 3);
-		m = add_varint(meta, m, field == 1 ? member : cluster);
+struct wal_mark fake_data_mark(void)
+{
+	return (struct wal_mark){ 2, 2, crc32c(0, REQUEST, strlen(REQUEST)) };
+}
+
+static void write_wal(const char *directory, uint64_t member, uint64_t cluster, bool has_served)
+{
+	scoped(mem) char *path = mem_printf("%s/0000000000000000-0000000000000000.wal", directory);
+	scoped(buf) struct buf file = BUF_INIT(DATA_MAX);
+	uint32_t crc = 0;
+
+	add_record(&file, &crc, WAL_CRC, (uint64_t[3]){ 0 }, NULL);
+	add_record(&file, &crc, WAL_METADATA, (uint64_t[3]){ member, cluster }, NULL);
+	add_record(&file, &crc, WAL_SNAPSHOT, (uint64_t[3]){ 1, 1 }, NULL);
+	for (uint64_t index = 2; has_served && index <= 2 + FAKE_LATER_WRITES; index++) {
+		add_record(&file, &crc, WAL_ENTRY, (uint64_t[3]){ 0, 2, index }, REQUEST);
+		add_record(&file, &crc, WAL_STATE, (uint64_t[3]){ 2, 0, index - 1 }, NULL);
 	}
-	record[r++] = 8;
-	record[r++] = 1;
-	record[r++] = 0x10;
-	r = add_varint(record, r, crc32c(0, meta, m));
-	record[r++] = 0x1a;
-	record[r++] = (unsigned char)m;
-	memcpy(record + r, meta, m);
-	r += m;
-	file[0] = (unsigned char)r;
-	file[7] = r % 8 ? 0x80 | -r % 8 : 0; /* a frame is padded to 8 bytes */
-	memcpy(file + 8, record, r);
-	fake_write(path, file, 8 + r + -r % 8, 0600);
+	fake_write(path, file.data, file.len, 0600);
+}
+
+static uint64_t committed_index(const struct buf *file)
+{
+	struct wal_record record;
+	uint64_t index = 1;
+	uint32_t crc = 0;
+
+	for (size_t at = 0;
+	     wal_record_read(file->data + at, file->len - at, &crc, &record) == WAL_INTACT;
+	     at += record.size)
+		index = record.type == WAL_STATE ? record.numbers[3] : index;
+	return index;
 }
 
 static void split_members(char *room, struct cluster *cluster)
@@ -76,7 +106,8 @@ void fake_data_write(const char *root, const char *dir, const char *wal, const c
 		abort();
 	fake_make_dirs(snap);
 	fake_make_dirs(wal_directory);
-	write_wal(wal_directory, member_id(self, token), cluster_id(&cluster, token));
+	write_wal(wal_directory, member_id(self, token), cluster_id(&cluster, token),
+		  strcmp(token, FAKE_OLD_TOKEN) == 0);
 	if (!half)
 		fake_write(db, text, strlen(text), 0600);
 }
@@ -98,6 +129,7 @@ int fake_data_read(const char *root, const struct member *member, struct fake_da
 	if (lines < 2 || wal_read_ids(head.data, head.len, &out->member_id, &out->cluster_id, &err))
 		return -1;
 	out->defragmented = lines == 3;
+	out->writes = committed_index(&head) - 1;
 	memcpy(out->line, out->room, sizeof(out->line));
 	split_members(out->room, &out->cluster);
 	for (size_t i = 0; i < out->cluster.count; i++) {

@@ -5,10 +5,15 @@
 #pragma once
 
 #include "etcd/cluster.h"
+#include "wal/entry.h"
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+
+/* The old data's WAL has so many writes after that entry.  The last is not marked as committed. */
+enum { FAKE_LATER_WRITES = 2 };
+struct wal_mark fake_data_mark(void);
 
 /*
  * Writes the member NAME of `initial` below root; wal NULL: inside.  half: it is cut off before the
@@ -30,6 +35,7 @@ struct fake_data {
 	char line[512]; /* of the members, as it is in the file */
 	uint64_t member_id, cluster_id;
 	bool defragmented;
+	uint64_t writes; /* committed ones in the WAL */
 };
 int fake_data_read(const char *root, const struct member *member, struct fake_data *out);
 

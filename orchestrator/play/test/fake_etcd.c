@@ -150,6 +150,9 @@ int etcd_status(struct etcd_client *client, uint64_t deadline, struct etcd_statu
 				     .member_id = data.member_id,
 				     .cluster_id = data.cluster_id,
 				     .error_flags = alarmed(client, &data) ? error_of(client) : 0 };
+	if (fake->world->catches_up)
+		out->revision = (strcmp(data.token, FAKE_TOKEN) == 0 ? 1007 + data.writes
+								     : 7 + FAKE_LATER_WRITES);
 	snprintf(out->errors, sizeof(out->errors), "%s", out->error_flags ? "alarm:NOSPACE" : "");
 	return 0;
 }

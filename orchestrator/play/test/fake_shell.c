@@ -122,8 +122,41 @@ static void do_mv(const struct command *c)
 }
 
 /* dd of=FILE ... < input */
+/* The number in a word such as "seek=12"; 0 if there is none. */
+static size_t number_of(const struct command *c, const char *name)
+{
+	for (size_t i = 0; i < c->count; i++)
+		if (strncmp(c->message[i], name, strlen(name)) == 0)
+			return strtoul(c->message[i] + strlen(name), NULL, 10);
+	return 0;
+}
+
+/* dd with skip and count, or with seek. */
+static void do_dd_part(const struct command *c)
+{
+	scoped(buf) struct buf old = BUF_INIT(FILE_MAX), now = BUF_INIT(FILE_MAX);
+	const char *path = c->message[1] + 3;
+	const size_t at = number_of(c, c->input ? "seek=" : "skip="), most = number_of(c, "count=");
+
+	if (!fake_read(path, &old) || at > old.len) {
+		fail(c, path);
+	} else if (!c->input) {
+		buf_add(c->out, old.data + at, old.len - at < most ? old.len - at : most);
+	} else {
+		buf_add(&now, old.data, at);
+		buf_add(&now, c->input->data, (size_t)c->input->len / (c->half ? 2 : 1));
+		if (has_word(c, "conv=nocreat,fsync,notrunc") && old.len > now.len)
+			buf_add(&now, old.data + now.len, old.len - now.len);
+		fake_write(path, now.data, now.len, 0600);
+	}
+}
+
 static void do_dd(const struct command *c)
 {
+	if (!c->input || number_of(c, "seek=")) {
+		do_dd_part(c);
+		return;
+	}
 	scoped(buf) struct buf data = BUF_INIT(FILE_MAX);
 	char piece[4096];
 	ssize_t n;

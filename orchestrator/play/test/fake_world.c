@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "fake_data.h"
 #include "fake_files.h"
+#include "steps/catch_up.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -102,7 +103,8 @@ struct play_node fake_play_node(const struct fake_world *world, size_t index)
 	const struct fake_node *fake = &world->nodes[index];
 	struct play_node node = { .member = fake->member,
 				  .api = fake_api,
-				  .has_api = fake->has_api };
+				  .has_api = fake->has_api,
+				  .answered = world->catches_up };
 
 	node.api.etcd_servers = fake->member ? NULL : "https://10.0.0.1:2379";
 	node.expected_member = fake->member ? member_id(fake->member, world->ctx.token) : 0;
@@ -188,8 +190,10 @@ void fake_world_close(struct fake_world *world)
 	fleet_free(world->fleet);
 	fake_remove(world->directory, -1);
 	munmap(world->machines, FAKE_NODES_MAX * sizeof(struct fake_machine));
-	for (size_t i = 0; i < world->count; i++)
+	for (size_t i = 0; i < world->count; i++) {
+		catch_up_release(&world->play_nodes[i]);
 		free(world->nodes[i].root);
+	}
 	free(world->snapshot);
 	free(world->nodes_dir);
 	free(world->directory);

@@ -1,6 +1,8 @@
 #include "matrix_run.h"
 
 #include "etcd/etcd_alarm.h"
+#include "fake_data.h"
+#include "steps/catch_up.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -42,8 +44,10 @@ void matrix_book(struct arena *arena, const char *name, struct playbook *book)
 
 static void reset_play_nodes(struct fake_world *world)
 {
-	for (size_t i = 0; i < world->count; i++)
+	for (size_t i = 0; i < world->count; i++) {
+		catch_up_release(&world->play_nodes[i]);
 		world->play_nodes[i] = fake_play_node(world, i);
+	}
 }
 
 /* Each process has its own. */
@@ -84,6 +88,8 @@ void matrix_context(struct fake_world *world, const struct playbook *book)
 		ctx->snapshot_alarms = world->alarm ? ETCD_ALARM_NOSPACE : 0;
 		ctx->drill = drill ? drill_of(book) : NULL;
 		ctx->rebuild = world->rebuild;
+		if (world->catches_up)
+			ctx->catch_up_after = fake_data_mark();
 	}
 	reset_play_nodes(world);
 }
@@ -314,6 +320,7 @@ static void context_from_state(struct fake_world *world, const struct playbook *
 	ctx->bump_revision = state->bump_revision;
 	ctx->snapshot_in_use = state->snapshot_in_use;
 	ctx->snapshot_alarms = state->snapshot_alarms;
+	ctx->catch_up_after = state->catch_up_after;
 	ctx->drill = state->drill_port ? drill_of(book) : NULL;
 	/* named again; where every node has it, it is not asked for */
 	ctx->snapshot_path = state->snapshot_sha256 ? world->snapshot : NULL;

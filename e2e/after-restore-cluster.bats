@@ -42,6 +42,10 @@ assert_rolls_back() {
 	curl -fsS "$COPY/v3/maintenance/alarm" \
 		-d '{"action":"ACTIVATE","memberID":"7","alarm":"NOSPACE"}'
 	copy snapshot save "$WORK/changed.db"
+	defer k label node "$THIRD_NODE" rack-
+	defer k taint node "$THIRD_NODE" dedicated-
+	k label node "$THIRD_NODE" rack=seven
+	k taint node "$THIRD_NODE" dedicated=storage:PreferNoSchedule
 
 	run -0 plugin restore "$WORK/changed.db" --yes --restart-kubelets "${NODES##*,}"
 	id=$(run_of)
@@ -52,6 +56,9 @@ assert_rolls_back() {
 	put_configmap written yes
 	wait_for 60 "the node" k wait --for condition=Ready "node/$THIRD_NODE"
 	assert_not_equal "$(node_uid)" "$NODE_UID"
+	run -0 k get node "$THIRD_NODE" -o json
+	assert_json '.metadata.labels | .rack == "seven" and has("node-role.kubernetes.io/control-plane")'
+	assert_json 'any(.spec.taints[]; .key == "dedicated" and .value == "storage")'
 	assert_rolls_back "$id"
 }
 

@@ -68,6 +68,8 @@ steps:
   on: first apiserver
 - do: wait-apiserver
   on: apiserver
+- do: register-node          # only a control plane that joined after the snapshot
+  on: apiserver
 - do: wait-controllers
   on: first apiserver
 - do: start-controllers

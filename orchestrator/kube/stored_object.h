@@ -18,6 +18,9 @@ enum { KUBE_STORED_MAX = 2 * 1024 * 1024, KUBE_UID_SIZE = 64 };
 #define KUBELET_CONFIG_KEY "/configmaps/kube-system/kubelet-config"
 #define CLUSTER_INFO_KEY "/configmaps/kube-public/cluster-info"
 
+/* An annotation of a Node. */
+#define KUBEADM_SOCKET "kubeadm.alpha.kubernetes.io/cri-socket"
+
 /* --- as a tree in the arena.  The functions that take an object also take NULL. */
 
 /* NULL: the value is encrypted, damaged, or in another format. */

@@ -73,6 +73,7 @@ static struct tree *state_to_json(struct node *node, const struct play_ctx *ctx,
 	tree_set_bool(arena, state, "keepAlarms", ctx->keep_alarms);
 	tree_set_string(arena, state, "unknownNodes", ctx->nodes_joined_later);
 	tree_set_string(arena, state, "votersBefore", self->voters_before);
+	tree_set_shared(arena, state, "joinedLater", self->joined_later);
 	if (ctx->snapshot_hash.known) {
 		const struct etcd_restored_hash *hash = &ctx->snapshot_hash;
 		tree_set_number(arena, state, "snapshotHashKV", hash->plain.hash);
@@ -203,6 +204,7 @@ static int state_from_json(const struct tree *state, struct run_state *out, stru
 	out->keep_alarms = tree_is_true(state, "keepAlarms");
 	out->nodes_joined_later = tree_string(state, "unknownNodes");
 	out->voters_before = tree_string(state, "votersBefore");
+	out->joined_later = tree_get(state, "joinedLater");
 	out->drill_port = tree_number(state, "drillPort");
 	out->drill_limit_s = tree_number(state, "drillLimitSeconds");
 	out->data_existed = !existed || strcmp(existed, "true") == 0;

@@ -50,6 +50,7 @@ struct run_state {
 	bool snapshot_has_auth, keep_alarms;
 	const char *nodes_joined_later;
 	const char *voters_before;          /* as in struct play_node */
+	const struct tree *joined_later;    /* the same */
 	uint64_t drill_port, drill_limit_s; /* 0: the run is not a drill */
 	bool data_existed;
 };

@@ -36,6 +36,8 @@ struct play_node {
 	bool has_api; /* it has the role apiserver */
 	/* in the data from before the run, as cluster_has_quorum takes them; NULL: not known */
 	const char *voters_before;
+	/* If the snapshot lacks its Node: its name, and its labels and taints if known, as in a Node. */
+	const struct tree *joined_later;
 
 	/*
 	 * the ids that etcd must have after the run: predicted from the token, or read from the old
@@ -339,5 +341,5 @@ step_fn blank_check_unused, blank_check_kubeadm, blank_check_address, blank_chec
 /* rebuild/step_rebuild_set_up.c */
 step_fn step_lock_blank, step_put_files, step_drop_files, step_set_up_node, step_reset_node,
 	step_mark_stopped, step_start_other_pods, step_finish_kubelet;
-/* rebuild/step_rebuild_adopt.c */
-step_fn step_update_server, step_adopt_node, step_drop_old_nodes, step_check_endpoint;
+/* step_adopt.c */
+step_fn step_update_server, step_adopt_node, step_register_node, step_drop_old_nodes, step_check_endpoint;

@@ -140,11 +140,11 @@ void after_restore_ask(struct plan *plan, const struct discovery *discovery)
 		if (after->nodes_known)
 			after_restore_rights_ask(after, discovery, i, deadline_in(ASK_MS));
 	}
-	if (!after->nodes_known)
-		return;
-	after->new_nodes = name_set_minus(&nodes, &after->carried.nodes, plan->arena);
-	if (discover_newest_revision(discovery) >= plan->ctx.snapshot_revision)
+	if (after->nodes_known)
+		after->new_nodes = name_set_minus(&nodes, &after->carried.nodes, plan->arena);
+	if (after->nodes_known && discover_newest_revision(discovery) >= plan->ctx.snapshot_revision)
 		after->returning_nodes = name_set_minus(&after->carried.nodes, &nodes, plan->arena);
+	after_restore_joined_ask(plan, discovery);
 	plan->ctx.nodes_joined_later = comma_list(&after->new_nodes, plan->arena);
 }
 
@@ -298,6 +298,7 @@ void after_restore_show(const struct plan *plan, const struct discovery *discove
 				after->stale_apis.count,
 				name_set_text(&after->stale_apis, SHOWN, plan->arena));
 	show_hazards(plan);
+	after_restore_joined_show(plan);
 	show_nodes(after, discovery);
 	show_volumes(plan, wide);
 	after_restore_rights_show(after);

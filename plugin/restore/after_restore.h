@@ -5,10 +5,10 @@
  */
 #pragma once
 
+#include "etcd/cluster.h"
 #include "kube/kube_hazards.h"
 #include "kube/side_effects.h"
 
-struct cluster;
 struct discovery;
 struct plan;
 struct plan_settings;
@@ -64,6 +64,17 @@ int after_restore_names(const struct discovery *discovery, size_t member, const 
 void after_restore_others_ask(struct after_restore *after, const struct discovery *discovery);
 void after_restore_others_show(const struct after_restore *after,
 			       const struct discovery *discovery);
+
+/*
+ * A control plane that joined after the snapshot would come back as a worker.  _name gives the name of
+ * a host's Node if the snapshot lacks it, or NULL.  _node makes play_node.joined_later of that Node as
+ * it is now (NULL: not known).  _ask does both for all hosts, and takes them out of `new_nodes`.
+ */
+const char *after_restore_joined_name(const struct after_restore *after, struct host host);
+const struct tree *after_restore_joined_node(const char *name, const struct tree *live,
+					     struct arena *arena);
+void after_restore_joined_ask(struct plan *plan, const struct discovery *discovery);
+void after_restore_joined_show(const struct plan *plan);
 
 /* Prints its lines of the plan to stderr.  wide: see plan_show(). */
 void after_restore_show(const struct plan *plan, const struct discovery *discovery, bool wide);

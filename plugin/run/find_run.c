@@ -383,6 +383,7 @@ int find_run_context(const struct run_settings *settings, struct plan *plan,
 			ctx->bump_revision = state->bump_revision;
 		plan->nodes[i].data_existed = !state->found || state->data_existed;
 		plan->nodes[i].voters_before = state->found ? state->voters_before : NULL;
+		plan->nodes[i].joined_later = state->found ? state->joined_later : NULL;
 	}
 	return 0;
 }

@@ -2,6 +2,7 @@
  * test_after_restore: what the end of a run says of what was not compared, and the plan of what nobody would tell.
  */
 #include "base/test/check.h"
+#include "kube/stored_object.h"
 #include "node/test/node_dir.h"
 #include "plugin/cli/test/captured.h"
 #include "plugin/restore/after_restore.h"
@@ -175,5 +176,50 @@ static void test_downgrade(void)
 	run_close();
 }
 
-TESTS(TEST(test_not_asked), TEST(test_rights), TEST(test_downgrade), TEST(test_nothing_refused),
+static void test_joined_names(void)
+{
+	static const struct {
+		const char *host, *member, *image, *joined;
+	} cases[] = {
+		{ "old", "old", "etcd", NULL },
+		{ "10.0.0.1", "old", "etcd", NULL },
+		{ "new", "new", "etcd", "new" },
+		{ "10.0.0.2", "new", "etcd", "new" },
+		{ "10.0.0.3", "unseen", "etcd", "unseen" }, /* no member lists the Nodes */
+		{ "new", NULL, NULL, "new" },
+		{ "10.0.0.4", "etcd1", NULL, NULL }, /* a unit's name says nothing of a Node */
+		{ "10.0.0.4", NULL, NULL, NULL },
+	};
+	scoped(arena) struct arena *arena = arena_new();
+	struct after_restore after = { .read = true };
+
+	name_set_add(&after.carried.nodes, arena, "old", 3);
+	name_set_add(&after.new_nodes, arena, "new", 3);
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		const struct member member = { .name = cases[i].member, .image = cases[i].image };
+		const struct host host = { .name = cases[i].host, .member = member.name ? &member : NULL };
+		const char *name = after_restore_joined_name(&after, host);
+		CHECK_STR(name ? name : "", cases[i].joined ? cases[i].joined : "");
+	}
+}
+
+static void test_joined_node(void)
+{
+	/* a Node with the label a="" and the taint b=c:NoSchedule */
+	static const char stored[] = "k8s\0\x0a\x06\x12\x04Node\x12\x1f\x0a\x07\x5a\x05\x0a\x01"
+				     "a\x12\0\x12\x14\x2a\x12\x0a\x01"
+				     "b\x12\x01"
+				     "c\x1a\x0aNoSchedule";
+	scoped(arena) struct arena *arena = arena_new();
+	const struct tree *node = after_restore_joined_node(
+		"new", stored_object_read(arena, stored, sizeof(stored) - 1), arena);
+	const struct tree *taint = tree_first(tree_get(node, "spec"), "taints");
+
+	CHECK(tree_at(node, "metadata", "labels", "a", NULL));
+	CHECK_STR(tree_string(taint, "value"), "c");
+	CHECK_STR(tree_string(taint, "effect"), "NoSchedule");
+	CHECK(!tree_at(after_restore_joined_node("new", NULL, arena), "metadata", "labels", NULL));
+}
+
+TESTS(TEST(test_joined_names), TEST(test_joined_node), TEST(test_not_asked), TEST(test_rights), TEST(test_downgrade), TEST(test_nothing_refused),
       TEST(test_hash_refused), TEST(test_unseen), TEST(test_volumes_unknown))

@@ -1,12 +1,13 @@
 /*
- * step_rebuild_adopt: makes the restored objects fit the new control planes: their Nodes, and the ConfigMaps
- * that say where the API is.  Requests go to the node's own API server, as its admin.conf.
+ * step_adopt: makes the restored objects fit control planes that they do not know: their Nodes, and the
+ * ConfigMaps that say where the API is.  Requests go to the node's own API server, as its admin.conf.
  */
 #include "base/json.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "kube/kube_api.h"
 #include "kube/readdress.h"
+#include "kube/stored_object.h"
 #include "service/manifests.h"
 #include "steps/rebuild.h"
 #include "steps/step.h"
@@ -16,7 +17,6 @@
 enum { ASK_MS = 15 * 1000, POLL_MS = 300, PATCH_MAX = 2 * 1024 * 1024 };
 
 #define ROLE "node-role.kubernetes.io/control-plane"
-#define SOCKET "kubeadm.alpha.kubernetes.io/cri-socket"
 #define SYSTEM "/api/v1/namespaces/kube-system"
 
 /* One attempt. */
@@ -24,9 +24,11 @@ struct talk {
 	struct arena *arena;
 	struct node *node;
 	const struct play_ctx *ctx;
-	const struct tree *notes;
+	const struct tree *notes; /* of a rebuild; in a restore, play_node.joined_later */
 	struct kube *api;
 };
+
+typedef int attempt_fn(const struct talk *t, struct err *err);
 
 static const struct tree *get(const struct talk *t, const char *path, struct err *err)
 {
@@ -51,15 +53,11 @@ static int change(const struct talk *t, const char *path, const struct tree *pat
 }
 
 /* A new API server refuses for a moment, and kubelet writes the same Node: so it tries again. */
-static int keep_trying(struct node *node, const struct play_ctx *ctx,
-		       int (*attempt)(const struct talk *, struct err *), uint64_t deadline,
-		       struct err *err)
+static int keep_trying_with(struct node *node, const struct play_ctx *ctx, const struct tree *notes,
+			    attempt_fn *attempt, uint64_t deadline, struct err *err)
 {
-	scoped(arena) struct arena *arena = arena_new();
-	const struct tree *notes = rebuild_notes_read(node, ctx->run, arena, deadline, err);
-	scoped(kube) struct kube *api = notes ? kube_through_node(node, &play_node(ctx, node)->api,
-								  node->address, deadline, err)
-					      : NULL;
+	scoped(kube) struct kube *api =
+		kube_through_node(node, &play_node(ctx, node)->api, node->address, deadline, err);
 
 	if (!api || kube_login_on_node(api, ADMIN_CONF, deadline, err))
 		return -1;
@@ -79,6 +77,15 @@ static int keep_trying(struct node *node, const struct play_ctx *ctx,
 		if (probe_pause(node, POLL_MS, err))
 			return -1;
 	}
+}
+
+static int keep_trying(struct node *node, const struct play_ctx *ctx, attempt_fn *attempt,
+		       uint64_t deadline, struct err *err)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	const struct tree *notes = rebuild_notes_read(node, ctx->run, arena, deadline, err);
+
+	return notes ? keep_trying_with(node, ctx, notes, attempt, deadline, err) : -1;
 }
 
 static int update_config_map(const struct talk *t, const char *path, struct err *err)
@@ -199,14 +206,14 @@ static struct tree *inheritance(struct arena *arena, const struct tree *now, con
 {
 	struct tree *patch = tree_map(arena), *meta = tree_map(arena), *spec = tree_map(arena),
 		    *labels = tree_map(arena), *annotations = tree_map(arena);
-	const char *socket = tree_text(tree_at(old, "metadata", "annotations", SOCKET, NULL));
+	const char *socket = tree_text(tree_at(old, "metadata", "annotations", KUBEADM_SOCKET, NULL));
 
 	for (const struct tree *at = tree_first(tree_get(old, "metadata"), "labels"); at;
 	     at = at->next)
 		if (at->key && !tree_at(now, "metadata", "labels", at->key, NULL))
 			tree_set_string(arena, labels, at->key, tree_text(at));
 	if (socket) /* kubeadm before 1.34 does not upgrade a node without it */
-		tree_set_string(arena, annotations, SOCKET, socket);
+		tree_set_string(arena, annotations, KUBEADM_SOCKET, socket);
 	tree_set_string(arena, meta, "resourceVersion",
 			tree_text(tree_at(now, "metadata", "resourceVersion", NULL)));
 	tree_set(arena, meta, "labels", labels);
@@ -217,13 +224,19 @@ static struct tree *inheritance(struct arena *arena, const struct tree *now, con
 	return patch;
 }
 
-static int adopt_node(const struct talk *t, struct err *err)
+/* As `kubeadm init phase mark-control-plane` leaves a Node: for one of which nothing is known. */
+static const struct tree *usual_node(struct arena *arena, struct err *err)
 {
-	/* as `kubeadm init phase mark-control-plane`, if the old Node is not in the snapshot */
 	static const char usual[] =
 		"{\"metadata\": {\"labels\": {\"" ROLE "\": \"\","
 		" \"node.kubernetes.io/exclude-from-external-load-balancers\": \"\"}},"
 		" \"spec\": {\"taints\": [{\"key\": \"" ROLE "\", \"effect\": \"NoSchedule\"}]}}";
+
+	return json_parse(arena, usual, strlen(usual), PATCH_MAX, err);
+}
+
+static int adopt_node(const struct talk *t, struct err *err)
+{
 	const char *path = arena_printf(t->arena, "/api/v1/nodes/%s",
 					play_node(t->ctx, t->node)->member->name);
 	const struct tree *now = get(t, path, err), *all, *old;
@@ -244,9 +257,7 @@ static int adopt_node(const struct talk *t, struct err *err)
 	const char *like = tree_text(tree_at(t->notes, "replaces", "name", NULL));
 	for (const struct tree *at = tree_first(all, "items"); at && !old; at = at->next)
 		old = text_same(name_of(at), like) ? at : NULL;
-	if (!old)
-		old = json_parse(t->arena, usual, strlen(usual), PATCH_MAX, err);
-	return change(t, path, inheritance(t->arena, now, old), err);
+	return change(t, path, inheritance(t->arena, now, old ? old : usual_node(t->arena, err)), err);
 }
 
 /* A kubelet that has found no API waits longer and longer before it tries again. */
@@ -256,6 +267,47 @@ int step_adopt_node(struct node *node, const struct play_ctx *ctx, uint64_t dead
 	if (node_run(node, argv("systemctl", "restart", "kubelet"), deadline, NULL, err))
 		return -1;
 	return keep_trying(node, ctx, adopt_node, deadline, err);
+}
+
+static int give_back_labels(const struct talk *t, struct err *err)
+{
+	const char *path = arena_printf(t->arena, "/api/v1/nodes/%s", name_of(t->notes));
+	const struct tree *now = get(t, path, err), *old = t->notes;
+
+	if (!now)
+		return err->cause == CAUSE_MISSING
+			       ? err_set(err, ERR_KUBE, "kubelet has not registered it")
+			       : -1;
+	if (!tree_get(tree_get(old, "metadata"), "labels"))
+		old = usual_node(t->arena, err);
+	return change(t, path, inheritance(t->arena, now, old), err);
+}
+
+/*
+ * A kubelet registers its Node only when it starts, and as a worker.  The data is restored by now, so
+ * a Node that does not come back must not keep the run from ending.
+ */
+int step_register_node(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		       struct err *err)
+{
+	struct play_node *self = play_node(ctx, node);
+	const char *name = name_of(self->joined_later);
+
+	if (!name || name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789.-")])
+		return 0;
+	if (node_run(node, argv("systemctl", "restart", "kubelet"), deadline, NULL, err))
+		return -1;
+	if (!keep_trying_with(node, ctx, self->joined_later, give_back_labels, deadline, err))
+		return 0;
+	if (err_is_final(err) || err->code == ERR_SSH)
+		return -1;
+	err_set(&self->error, ERR_ALARM, "Node %s lacks its labels and taints: %s", name, err->text);
+	err_hint(&self->error,
+		 "when it is registered, run this on it: kubeadm init phase mark-control-plane "
+		 "--node-name %s.  Its own labels and taints are in " RUNS "/%s/state.json there",
+		 name, ctx->run);
+	*err = ERR_INIT;
+	return 0;
 }
 
 /* Their pods would go after a minute or two.  Till then those of etcd would misguide kubeadm and us. */

@@ -25,6 +25,12 @@ rebuild() { plugin rebuild latest --from "$STORE" --nodes "$NODES" --yes "$@"; }
 containers() { on rb-worker 'ps -o pid=,lstart= -C pause,kube-proxy'; }
 has_pods() { [[ $(k get pods -l app="$1" --no-headers | grep -c Running) = 3 ]]; }
 
+# put_lease NAME HOLDER
+put_lease() {
+	put "{apiVersion: coordination.k8s.io/v1, kind: Lease,
+  metadata: {name: $1, namespace: kube-system}, spec: {holderIdentity: $2}}"
+}
+
 make_cluster() {
 	blank_up rb-old=api.test rb-worker rb-spare
 	kubeadm_init rb-old api.test:6443
@@ -44,9 +50,13 @@ make_cluster() {
 		metadata: {name: balancer, namespace: kube-system}
 		spec:
 		  hostNetwork: true
-		  containers: [{name: p, image: "$PAUSE_IMAGE", volumeMounts: [{name: v, mountPath: /c}]}]
+		  containers:
+		  - {name: p, image: "$PAUSE_IMAGE", volumeMounts: [{name: v, mountPath: /c}],
+		     env: [{name: vip_interface, value: eth0}]}
 		  volumes: [{name: v, hostPath: {path: /etc/balancer.cfg, type: File}}]
 	E
+	put_lease plndr-cp-lock rb-old
+	put_lease operator rb-worker
 	plugin keygen "$ETCD_BACKUP_IDENTITY" >"$SHARED/key.pub"
 	mkdir "$STORE"
 	plugin save --to "$STORE" --recipients-file "$SHARED/key.pub" --nodes "${NODES%%,*}"
@@ -140,6 +150,12 @@ setup_file() {
 @test "another static pod runs again, and its configuration has the new address" {
 	wait_for 180 "the pod" k -n kube-system wait pod/balancer-rb-new --for condition=Ready
 	assert_equal "$(on rb-new 'cat /etc/balancer.cfg')" "server ${NODES#*=}:6443"
+}
+
+@test "kube-vip need not wait for the old control plane's Lease, and a worker keeps its own" {
+	run -0 k -n kube-system get leases -o name
+	refute_output --partial plndr-cp-lock
+	assert_line lease.coordination.k8s.io/operator
 }
 
 @test "the report and the administrator's kubeconfig are written" {

@@ -39,6 +39,8 @@ steps:
 - commit: etcd serves the restored data. From here a failed step is retried.
 - do: clear-alarms
   on: etcd
+- do: drop-old-leases        # so that kube-vip need not wait for the Lease of a host that is gone
+  on: first apiserver
 - do: start-other-pods       # a load balancer or a KMS plugin, if they were static pods
   on: all
 - do: start-apiserver

@@ -57,7 +57,7 @@ static const struct stored_shape kinds[] = {
 	KIND("Endpoints", PARTS(2, "subsets", PARTS(1, "addresses", ONE(1, "ip", TEXT)))),
 	KIND("Job", PART(2, "spec", ONE(10, "suspend", FLAG)),
 	     PART(3, "status", PARTS(1, "conditions", ONE(1, "type", TEXT), ONE(2, "status", TEXT)))),
-	KIND("Lease", PART(2, "spec", ONE(4, "renewTime", TIME))),
+	KIND("Lease", PART(2, "spec", ONE(1, "holderIdentity", TEXT), ONE(4, "renewTime", TIME))),
 	KIND("MutatingWebhookConfiguration", WEBHOOKS(11)),
 	KIND("Node", PART(2, "spec", MANY(7, "podCIDRs", TEXT),
 			  PARTS(5, "taints", ONE(1, "key", TEXT), ONE(2, "value", TEXT),

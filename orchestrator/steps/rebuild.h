@@ -28,6 +28,8 @@ struct rebuild_node {
 	size_t file_count;
 	struct tree *images; /* list */
 	struct tree *needs;  /* list: paths that the pods need, and that are not among the files */
+	/* List of the other static pods: {name, images, interfaces}.  The last two are lists. */
+	struct tree *pods;
 	const char *certificates_dir;
 };
 
@@ -36,6 +38,7 @@ struct play_rebuild {
 	struct tree *old_ports; /* list of "ADDRESS/PORT", where nothing may answer any more */
 	/* The URL by which the new kubelets will seek the API, and the CA's PEM.  NULL: it is not asked. */
 	const char *server, *ca;
+	bool force_pods; /* the other static pods are not checked */
 };
 
 /*
@@ -46,6 +49,8 @@ struct play_rebuild {
  *   server           the URL by which workers must reach the API
  *   serverMoved      true: they know another one
  *   certificatesDir  kubeadm's
+ *   pods             as in struct rebuild_node
+ *   leases           the names of the Leases in kube-system that old control planes hold
  *
  * NULL: as node_read; CONFIG, it is damaged.
  */

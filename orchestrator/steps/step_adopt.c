@@ -353,6 +353,29 @@ static int ask_endpoint(const struct talk *t, struct err *err)
 	return err_in(err, "%s does not lead to the new control planes", server);
 }
 
+/* If one of the other static pods has ended, it may be the one that provides the endpoint. */
+static bool blame_pod(struct node *node, const struct play_ctx *ctx, struct err *error)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	struct service pod = play_controllers(node, ctx);
+	struct err ignored = ERR_INIT;
+	const struct tree *notes =
+		rebuild_notes_read(node, ctx->run, arena, deadline_in(ASK_MS), &ignored);
+
+	for (const struct tree *at = tree_first(notes, "pods"); at; at = at->next) {
+		const char *const name[] = { tree_string(at, "name"), NULL };
+		struct service_end end;
+		pod.programs = name;
+		if (!name[0] || !service_last_end(&pod, NULL, deadline_in(ASK_MS), &end))
+			continue;
+		err_in(error, "the static pod %s has ended (%.200s)", name[0], end.line);
+		service_hint_log(&pod, ".  Correct its manifest in " MANIFESTS " now: the pods of "
+			"workers that do not report are evicted after five minutes", error);
+		return true;
+	}
+	return false;
+}
+
 /* The cluster is rebuilt: a name that still points elsewhere must not fail the run. */
 int step_check_endpoint(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			struct err *err)
@@ -367,7 +390,8 @@ int step_check_endpoint(struct node *node, const struct play_ctx *ctx, uint64_t 
 		log_at(0, "%s", err->text);
 	} else {
 		err_set(&self->error, ERR_ALARM, "%s", err->text);
-		err_hint(&self->error, "point it to them now: the pods of workers that do not "
+		if (!blame_pod(node, ctx, &self->error))
+			err_hint(&self->error, "point it to them now: the pods of workers that do not "
 				       "report are evicted after five minutes");
 	}
 	*err = ERR_INIT;

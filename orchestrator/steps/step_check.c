@@ -207,9 +207,10 @@ static const struct check_kind {
 	{ "address", step_check_blank, ROLE_ANY, blank_check_address },
 	{ "files", step_check_blank, ROLE_ANY, blank_check_needs },
 	{ "images", step_check_blank, ROLE_ANY, blank_check_images },
+	{ "pods", step_check_blank, ROLE_ANY, blank_check_pods },
 	{ "old-nodes", step_check_blank, ROLE_ANY, blank_check_old_are_gone },
 };
-enum { CHECKS = sizeof(checks) / sizeof(checks[0]), OF_BLANK = 11, OF_START = 2 };
+enum { CHECKS = sizeof(checks) / sizeof(checks[0]), OF_BLANK = 12, OF_START = 2 };
 _Static_assert(CHECKS - OF_BLANK <= CHECKS_MAX && OF_BLANK + OF_START <= CHECKS_MAX,
 	       "CHECKS_MAX is too small");
 

@@ -12,6 +12,8 @@
 #include "kube/write_trial.h"
 #include "service/park_manifest.h"
 #include "service/probe.h"
+#include "steps/rebuild.h"
+#include "steps/run_state.h"
 #include "steps/step.h"
 
 #include <string.h>
@@ -76,6 +78,28 @@ int step_drop_leases(struct node *node, const struct play_ctx *ctx, uint64_t dea
 	}
 	self->leases_dropped = true;
 	return 0;
+}
+
+/* kube-vip would wait 15 s for its dead holder, and until then the endpoint leads nowhere. */
+int step_drop_old_leases(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+			 struct err *err)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	const struct tree *notes = rebuild_notes_read(node, ctx->run, arena, deadline, err);
+	bool started;
+
+	if (!notes ||
+	    run_state_marked(node, ctx, MARK_STARTED "kube-apiserver", deadline, &started, err))
+		return -1;
+	if (started || play_alarms_left(ctx)) /* in a resumed run they may have new holders */
+		return 0;
+	scoped(etcd_client) struct etcd_client *client = lease_client(node, ctx, deadline, err);
+	for (const struct tree *at = tree_first(notes, "leases"); at && at->text; at = at->next) {
+		scoped(mem) char *key = lease_key(play_node(ctx, node), at->text);
+		if (!client || etcd_delete(client, key, deadline_sooner(deadline, ASK_MS), err))
+			break;
+	}
+	return err->code ? log_and_continue(node, "removing the old leases", err) : 0;
 }
 
 enum lease { LEASE_UNKNOWN /* etcd does not tell us */, LEASE_IDLE, LEASE_HELD };

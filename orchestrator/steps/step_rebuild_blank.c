@@ -133,6 +133,48 @@ int blank_check_images(struct node *node, const struct play_ctx *ctx, uint64_t d
 			     "on that host.  --dry-run -o wide lists all that are needed");
 }
 
+static int check_pod(struct node *node, const struct tree *pod, uint64_t deadline, struct err *err)
+{
+	const char *name = tree_string(pod, "name");
+	scoped(mem) char *image = NULL;
+
+	if (ask_script(node, script_missing_images, tree_get(pod, "images"), deadline, &image, err))
+		return -1;
+	if (image) {
+		err_set(err, ERR_UNSAFE,
+			"the static pod %s cannot start: its image %s is not there, and cannot be pulled",
+			name, image);
+		return err_hint(err, "pull or import the image on that host.  If the cluster can do "
+				     "without that pod for now: --force-pods");
+	}
+	for (const struct tree *at = tree_first(pod, "interfaces"); at; at = at->next) {
+		scoped(mem) char *path = mem_printf("/sys/class/net/%s", at->text);
+		bool found;
+		if (node_exists(node, path, deadline, &found, err))
+			return -1;
+		if (found)
+			continue;
+		err_set(err, ERR_UNSAFE,
+			"the static pod %s cannot start: the host has no network interface %s", name,
+			at->text);
+		return err_hint(err,
+				"`ip link` lists the host's own.  Correct the manifest in a copy of the "
+				"files, and pass that as --pki DIR.  Or add --force-pods, and correct it "
+				"in " MANIFESTS " as soon as it is there");
+	}
+	return 0;
+}
+
+/* The endpoint may depend on one of them, and it would fail only after the point of no return. */
+int blank_check_pods(struct node *node, const struct play_ctx *ctx, uint64_t deadline, struct err *err)
+{
+	for (const struct tree *pod = wanted_on(node, ctx)->pods->first;
+	     pod && !ctx->rebuild->force_pods; pod = pod->next)
+		if (check_pod(node, pod, deadline, err))
+			return -1;
+	return 0;
+}
+
 /*
  * The endpoint may lead to a control plane that the backup does not know, and the new kubelet would
  * register there.  A load balancer accepts connections in any case: only the certificate tells.

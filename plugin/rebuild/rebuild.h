@@ -13,6 +13,7 @@ struct rebuild_settings {
 	const char *pki;              /* a copy of /etc/kubernetes; NULL: the snapshot's archive */
 	const char *workers;          /* "NAME=ADDRESS,..."; NULL: none */
 	const char *admin_kubeconfig; /* a file to create; NULL: none */
+	bool force_pods;
 };
 
 /* A control plane that is gone. */
@@ -30,6 +31,7 @@ struct rebuild {
 	const char *old_server;     /* the URL by which workers know the API */
 	struct old_host old[CLUSTER_MEMBERS_MAX];
 	size_t old_count;
+	struct tree *old_leases; /* list: the names of those in kube-system that they hold */
 	/* set by rebuild_make_nodes */
 	const struct old_host *replaces[CLUSTER_MEMBERS_MAX]; /* by node */
 	const char *server;                                   /* old_server at its new address */
@@ -47,6 +49,9 @@ void rebuild_release(struct rebuild *rebuild); /* a zeroed struct is allowed */
  */
 int rebuild_open(const struct rebuild_settings *settings, const char *name, struct plan *plan,
 		 struct rebuild *out, struct err *err);
+
+/* Whether a Lease's holderIdentity is an old host: its name, maybe with "_" and a random id. */
+bool rebuild_is_old_holder(const struct rebuild *rebuild, const char *holder);
 
 /*
  * Gives each of the cluster's members, which have a node and an address, an old host to replace.

@@ -136,10 +136,19 @@ static void begin_moves(struct making *m, const struct rebuild *r)
 	m->member->peer_url = moved(m, old->peer_url);
 }
 
+static void add_images(struct arena *arena, const struct tree *pod, struct tree *list)
+{
+	for (int init = 0; init < 2; init++)
+		for (const struct tree *at =
+			     tree_first(tree_get(pod, "spec"), init ? "initContainers" : "containers");
+		     at; at = at->next)
+			if (tree_string(at, "image"))
+				tree_add(list, tree_new_string(arena, tree_string(at, "image")));
+}
+
 static int make_manifests(struct making *m, const char *initial, struct apiserver *api,
 			  struct err *err)
 {
-	move_flag(m, 0, "initial-cluster", m->from->member.initial_cluster, initial);
 	for (size_t i = 0; i < PODS; i++) {
 		const char *path = arena_printf(m->arena, MANIFESTS "/%s.yaml", pods[i]);
 		const char *text = file_text(m->from, path);
@@ -151,12 +160,7 @@ static int make_manifests(struct making *m, const char *initial, struct apiserve
 			return err_in(err, "%s", path);
 		tree_set_string(m->arena, m->out->run_files,
 				arena_printf(m->arena, "parked/%s.yaml", pods[i]), text);
-		const struct tree *containers = tree_at(m->trees[i], "spec", "containers", NULL);
-		for (const struct tree *at = containers ? containers->first : NULL; at;
-		     at = at->next)
-			if (tree_string(at, "image"))
-				tree_add(m->out->images,
-					 tree_new_string(m->arena, tree_string(at, "image")));
+		add_images(m->arena, m->trees[i], m->out->images);
 	}
 	if (static_pod_member(m->arena, m->trees[0], m->member, err) ||
 	    static_pod_apiserver(m->arena, m->trees[1], api, err))
@@ -194,6 +198,31 @@ static bool is_recreated(const struct making *m, const struct tar_entry *file)
 			   "controller-manager.conf bootstrap-kubelet.conf "));
 }
 
+/* kube-vip ends at once if the host lacks the network interface that its settings name. */
+static void add_interfaces(struct arena *arena, const struct tree *container, struct tree *list)
+{
+	for (const struct tree *at = tree_first(container, "env"); at; at = at->next) {
+		const char *name = tree_string(at, "name"), *value = tree_string(at, "value");
+		if (value && *value &&
+		    (text_same(name, "vip_interface") || text_same(name, "vip_servicesinterface")))
+			tree_add(list, tree_new_string(arena, value));
+	}
+}
+
+static struct tree *describe_pod(struct arena *arena, const struct tree *pod, const char *name)
+{
+	struct tree *map = tree_map(arena), *images = tree_list(arena),
+		    *interfaces = tree_list(arena);
+
+	add_images(arena, pod, images);
+	for (const struct tree *at = tree_first(tree_get(pod, "spec"), "containers"); at; at = at->next)
+		add_interfaces(arena, at, interfaces);
+	tree_set_string(arena, map, "name", arena_strndup(arena, name, strcspn(name, ".")));
+	tree_set(arena, map, "images", images);
+	tree_set(arena, map, "interfaces", interfaces);
+	return map;
+}
+
 /* kubelet starts whatever lies in its directory.  A copy of a manifest there must not start early. */
 static void add_other_pod(struct making *m, const char *name, const char *text)
 {
@@ -203,9 +232,10 @@ static void add_other_pod(struct making *m, const char *name, const char *text)
 	for (size_t i = 0; i < PODS; i++)
 		if (static_pod_has_container(pod, pods[i]))
 			return;
-	if (*name != '.' && !strchr(name, '/') && strncmp(name, "etcd-backup-", 12) != 0)
-		tree_set_string(m->arena, m->out->run_files,
-				arena_printf(m->arena, REBUILD_PODS "/%s", name), text);
+	if (*name == '.' || strchr(name, '/') || strncmp(name, "etcd-backup-", 12) == 0)
+		return;
+	tree_set_string(m->arena, m->out->run_files, arena_printf(m->arena, REBUILD_PODS "/%s", name), text);
+	tree_add(m->out->pods, describe_pod(m->arena, pod, name));
 }
 
 static void make_files(struct making *m)
@@ -362,6 +392,8 @@ static int make_notes(struct making *m, const struct rebuild *r, const struct ol
 	tree_set_string(m->arena, notes, "server", r->server);
 	tree_set_bool(m->arena, notes, "serverMoved", !text_same(r->server, r->old_server));
 	tree_set_string(m->arena, notes, "certificatesDir", m->out->certificates_dir);
+	tree_set_shared(m->arena, notes, "pods", m->out->pods);
+	tree_set_shared(m->arena, notes, "leases", r->old_leases);
 	if (json_write(notes, false, &text, err))
 		return -1;
 	tree_set_string(m->arena, m->out->run_files, REBUILD_NOTES, buf_str(&text));
@@ -391,6 +423,7 @@ int rebuild_make_nodes(struct rebuild *r, struct cluster *cluster, struct apiser
 		r->play.nodes[i] = (struct rebuild_node){ .run_files = tree_map(r->arena),
 							  .images = tree_list(r->arena),
 							  .needs = tree_list(r->arena),
+							  .pods = tree_list(r->arena),
 							  .certificates_dir = directory };
 		all[i] = (struct making){ .arena = r->arena,
 					  .from = pick_files(r, r->replaces[i], directory),
@@ -404,12 +437,14 @@ int rebuild_make_nodes(struct rebuild *r, struct cluster *cluster, struct apiser
 	if (cluster_write_initial(cluster, &initial, err))
 		return -1;
 	for (size_t i = 0; i < cluster->count; i++) {
+		move_flag(&all[i], 0, "initial-cluster", all[i].from->member.initial_cluster,
+			  buf_str(&initial));
+		make_files(&all[i]);
 		if (make_manifests(&all[i], buf_str(&initial), &apis[i], err) ||
 		    make_kubeadm_config(&all[i], r, tree_string(config, "apiVersion"), apis[i].port,
 					err) ||
 		    make_notes(&all[i], r, r->replaces[i], err))
 			return err_in(err, "the files of %s", all[i].from->name);
-		make_files(&all[i]);
 		find_needs(&all[i]);
 	}
 	return 0;

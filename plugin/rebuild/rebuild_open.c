@@ -63,6 +63,39 @@ static const char *find_old_server(const struct rebuild *r, const char *cluster_
 	return url_port(server) ? server : arena_printf(r->arena, "%s:%u", server, api->port);
 }
 
+bool rebuild_is_old_holder(const struct rebuild *r, const char *holder)
+{
+	for (size_t i = 0; holder && i < r->old_count; i++) {
+		const size_t len = strlen(r->old[i].name);
+		if (strncmp(holder, r->old[i].name, len) == 0 && (!holder[len] || holder[len] == '_'))
+			return true;
+	}
+	return false;
+}
+
+struct lease_search {
+	struct rebuild *rebuild;
+	const char *prefix;
+};
+
+static int note_lease(void *arg, const struct etcd_kv *kv, struct err *err)
+{
+	const struct lease_search *search = arg;
+	struct rebuild *r = search->rebuild;
+	const size_t len = strlen(search->prefix);
+	struct bolt_slice value;
+
+	(void)err;
+	if (kv->key.len <= len || memcmp(kv->key.data, search->prefix, len) != 0 ||
+	    !etcd_kv_value(kv, &value))
+		return 0;
+	const struct tree *lease = stored_object_read(r->arena, value.data, value.len);
+	const char *name = arena_strndup(r->arena, (const char *)kv->key.data + len, kv->key.len - len);
+	if (rebuild_is_old_holder(r, tree_text(tree_at(lease, "spec", "holderIdentity", NULL))))
+		tree_add(r->old_leases, tree_new_string(r->arena, name));
+	return 0;
+}
+
 static int read_cluster(struct rebuild *r, const struct plan *plan, struct err *err)
 {
 	scoped(bolt_map) struct bolt_map map = { 0 };
@@ -88,6 +121,10 @@ static int read_cluster(struct rebuild *r, const struct plan *plan, struct err *
 	find_old_hosts(r, plan_metadata(plan), &info.members);
 	if (!r->old_count)
 		return err_set(err, ERR_CONFIG, "%s names no member", plan->snapshot.shown);
+	struct lease_search search = { r, arena_printf(r->arena, "%s/leases/kube-system/", db.prefix) };
+	r->old_leases = tree_list(r->arena);
+	if (etcd_keys_each(db.keys, note_lease, &search, err))
+		return err_in(err, "%s", plan->snapshot.shown);
 	r->old_server = find_old_server(
 		r,
 		stored_config(stored_object_find(&db, r->arena, CLUSTER_INFO_KEY), "kubeconfig"));

@@ -130,6 +130,7 @@ static int plan_machines(const struct rebuild_settings *settings, struct rebuild
 		settings->plan->without->assume_down ? tree_list(r->arena) : find_old_ports(r, d);
 	const struct pki_host *keys = &r->archive.hosts[r->archive.with_keys];
 	r->play.server = r->server;
+	r->play.force_pods = settings->force_pods;
 	r->play.ca = pki_host_find(keys, keys->api.ca_file)->data;
 	plan->ctx.rebuild = &r->play;
 	return plan_members(plan, d, err);

@@ -1,10 +1,11 @@
 /* What check-blank refuses, before anything is changed. */
 #include "base/test/check.h"
+#include "base/yaml.h"
 #include "play/test/fake_node.h"
 #include "steps/rebuild.h"
 
 /* The name of the one check that fails with that answer; "": none does. */
-static const char *failing(struct fake_answer answer, const char *need)
+static const char *failing(struct fake_answer answer, const char *need, const char *pod)
 {
 	const struct fake_answer answers[] = { answer, { .has = NULL } };
 	const struct play_node *self;
@@ -17,6 +18,9 @@ static const char *failing(struct fake_answer answer, const char *need)
 	world.nodes[0].answers = answers;
 	if (need)
 		tree_add(world.rebuild->nodes[0].needs, tree_new_string(world.cluster.arena, need));
+	if (pod)
+		tree_add(world.rebuild->nodes[0].pods,
+			 yaml_parse(world.cluster.arena, pod, strlen(pod), 4096, &err));
 	scoped(mem) char *before = fake_world_tree(&world);
 	const int failed = step_check_blank(world.fleet_nodes, &world.ctx, deadline_in(5000), &err);
 	scoped(mem) char *after = fake_world_tree(&world);
@@ -28,6 +32,7 @@ static const char *failing(struct fake_answer answer, const char *need)
 			name = *name ? "several" : self->checks[i].name;
 	CHECK_INT(failed, *name ? -1 : 0);
 	CHECK(!failed || err.hint[0]);
+	CHECK(!failed || !pod || strstr(err.text, "the static pod kube-vip cannot start"));
 	fake_world_close(&world);
 	return name;
 }
@@ -50,7 +55,18 @@ static void test_refusals(void)
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
-		CHECK_STR(failing(cases[i].answer, cases[i].need), cases[i].check);
+		CHECK_STR(failing(cases[i].answer, cases[i].need, NULL), cases[i].check);
 }
 
-TESTS(TEST(test_refusals))
+static void test_other_pods(void)
+{
+	const struct fake_answer none = { .has = NULL }, no_image = { " r/vip", .out = "r/vip\n" };
+	const char *any = "{name: kube-vip, images: [r/vip], interfaces: []}",
+		   *named = "{name: kube-vip, images: [r/vip], interfaces: [ens192]}";
+
+	CHECK_STR(failing(none, NULL, any), "");
+	CHECK_STR(failing(no_image, NULL, any), "pods");
+	CHECK_STR(failing(none, NULL, named), "pods");
+}
+
+TESTS(TEST(test_refusals), TEST(test_other_pods))

@@ -28,6 +28,9 @@ static const char *const old_files[][2] = {
 	{ MANIFESTS "/kube-controller-manager.yaml",
 	  POD("kube-controller-manager", "--v=1", "/etc/kms.yaml") },
 	{ MANIFESTS "/kube-scheduler.yaml", POD("kube-scheduler", "--v=1", "/etc/kms.yaml") },
+	{ MANIFESTS "/kube-vip.yaml",
+	  "spec: {containers: [{name: kube-vip, image: r/vip, env: [{name: port, value: '6443'}, "
+	  "{name: vip_interface, value: ens192}]}]}" },
 	{ PKI "/apiserver.crt", "leaf" },
 	{ PKI "/ca.key", "key" },
 	{ "/var/lib/kubelet/credential-provider.yaml", "a flag of kubelet names it" },
@@ -100,6 +103,10 @@ static void test_files_of_one(void)
 	CHECK_HAS(node->files[3].path, "credential-provider");
 	CHECK(tree_get(node->run_files, REBUILD_PODS "/haproxy.yaml"));
 	CHECK(!tree_get(node->run_files, REBUILD_PODS "/copy.yaml"));
+	CHECK_INT(tree_count(node->pods), 2);
+	CHECK_STR(tree_string(node->pods->last, "name"), "kube-vip");
+	CHECK_STR(tree_text(tree_first(node->pods->last, "images")), "r/vip");
+	CHECK_STR(tree_text(tree_first(node->pods->last, "interfaces")), "ens192");
 	CHECK_INT(tree_count(node->needs), 2);
 	CHECK_STR(node->needs->first->text, "/etc/audit.yaml");
 	CHECK_STR(node->needs->last->text, "/run/kms/socket");
@@ -122,4 +129,15 @@ static void test_bad_nodes(void)
 	}
 }
 
-TESTS(TEST(test_pairs_by_name_then_address), TEST(test_files_of_one), TEST(test_bad_nodes))
+static void test_old_holders(void)
+{
+	const struct rebuild r = { .old = { { .name = "cp-1" } }, .old_count = 1 };
+
+	CHECK(rebuild_is_old_holder(&r, "cp-1"));
+	CHECK(rebuild_is_old_holder(&r, "cp-1_5c1e2f0a"));
+	CHECK(!rebuild_is_old_holder(&r, "cp-10"));
+	CHECK(!rebuild_is_old_holder(&r, "worker"));
+	CHECK(!rebuild_is_old_holder(&r, NULL));
+}
+
+TESTS(TEST(test_old_holders), TEST(test_pairs_by_name_then_address), TEST(test_files_of_one), TEST(test_bad_nodes))

@@ -77,3 +77,42 @@ serve() {
 	assert_line --regexp "^hint: .* --at $((revision - 1)),"
 	run -0 rebuild "${flags[@]}" --force-encryption
 }
+
+# ship_a_write: the store gets a WAL that leads beyond its snapshots.
+ship_a_write() {
+	on_node save --to "$STORE" --encrypt-to "$1"
+	background "$WORK/log" "$PLUGIN" archive --nodes cp-1=127.0.0.1 --to "$STORE" --encrypt-to "$1"
+	wait_for 90 "the archive" grep -q 'shipping ' "$WORK/log"
+	etcdctl put /registry/configmaps/ns/shipped 'a later write'
+	wait_for 90 "the write in the store" is_shipped 'a later write'
+	end_process "$PID"
+}
+
+is_shipped() {
+	local segment
+	for segment in "$STORE"/log/*.log; do
+		tail -n +2 "$segment" | age -d -i "$ETCD_BACKUP_IDENTITY" | zstd -d
+	done | grep -ac "$1"
+}
+
+@test "--at replays nothing before the CA and the signer are accepted" {
+	local STORE=$WORK/store flags=(--at last --dry-run=client --etcd "$ETCD/etcd")
+	export ETCD_BACKUP_IDENTITY=$WORK/key KUBECONFIG=$WORK/kubeconfig
+	ship_a_write "$(plugin keygen "$WORK/key")"
+	run -0 rebuild "${flags[@]}"
+	assert_line --partial replaying
+	run -1 rebuild --at last --yes
+	assert_line --regexp '^error: .*no kubeconfig vouches'
+	refute_line --partial replaying
+
+	openssl req -x509 -newkey ed25519 -nodes -subj /CN=other -keyout "$WORK/k" -out "$WORK/ca.crt"
+	cat >"$KUBECONFIG" <<-E
+		current-context: c
+		contexts: [{name: c, context: {cluster: c, user: c}}]
+		clusters: [{name: c, cluster: {server: "https://127.0.0.1:1", certificate-authority: ca.crt}}]
+		users: [{name: c, user: {token: t}}]
+	E
+	run -1 rebuild "${flags[@]}"
+	assert_line --regexp "^error: .* not of the kubeconfig's cluster"
+	refute_line --partial replaying
+}

@@ -31,6 +31,22 @@ put_lease() {
   metadata: {name: $1, namespace: kube-system}, spec: {holderIdentity: $2}}"
 }
 
+ship_a_write() {
+	background "$SHARED/archive" "$PLUGIN" archive --to "$STORE" --nodes "${NODES%%,*}" \
+		--recipients-file "$SHARED/key.pub"
+	wait_for 180 "the archive" grep -q 'shipping ' "$SHARED/archive"
+	put_configmap shipped 'after every snapshot'
+	wait_for 180 "the write in the store" is_shipped 'after every snapshot'
+	end_process "$PID"
+}
+
+is_shipped() {
+	local segment
+	for segment in "$STORE"/log/*.log; do
+		tail -n +2 "$segment" | age -d -i "$ETCD_BACKUP_IDENTITY" | zstd -d
+	done | grep -ac "$1"
+}
+
 make_cluster() {
 	blank_up rb-old=api.test rb-worker rb-spare
 	kubeadm_init rb-old api.test:6443
@@ -60,6 +76,7 @@ make_cluster() {
 	plugin keygen "$ETCD_BACKUP_IDENTITY" >"$SHARED/key.pub"
 	mkdir "$STORE"
 	plugin save --to "$STORE" --recipients-file "$SHARED/key.pub" --nodes "${NODES%%,*}"
+	ship_a_write
 	containers >"$SHARED/containers"
 }
 
@@ -78,7 +95,8 @@ setup_file() {
 	attempt undone rebuild --etcdutl /bin/false
 	files_of rb-new >"$SHARED/blank-again"
 	attempt rebuilt play 'All control planes are gone' 1 \
-		"s/--nodes .*/--nodes $NODES --yes --report report.json --admin-kubeconfig admin.conf/"
+		"s/--nodes .*/--nodes $NODES --yes --report report.json --admin-kubeconfig admin.conf/
+		/ rebuild /{/--at /!s/$/ --at last/}"
 	use_server "${NODES#*=}"
 }
 
@@ -124,6 +142,14 @@ setup_file() {
 	KUBECONFIG=/dev/null run -0 k auth whoami --server "https://${NODES#*=}:6443" \
 		--insecure-skip-tls-verify --token "$(<"$SHARED/token")"
 	assert_output --partial system:serviceaccount:default:default
+}
+
+@test "--at last is replayed on the new host, with the etcd of its image" {
+	result rebuilt 0
+	assert_line --regexp 'replaying [0-9]+ entries on rb-new'
+	assert_equal "$(configmap shipped)" 'after every snapshot'
+	run -0 on rb-new 'ctr -n k8s.io snapshots ls; cat /proc/mounts; ls /etc/kubernetes/etcd-backup'
+	refute_output --regexp '/tmp/tmp\.|replay'
 }
 
 @test "the worker comes back untouched, and its containers were never restarted" {

@@ -7,7 +7,7 @@
 # save-slow-link.bats runs compressed_grpc and file_through.
 # pitr.bats runs copy_etcd.
 # etcd_units and unit_log need systemd: they are tested on the cluster.
-# rebuild.bats runs listeners, and rebuild-more.bats set_server.
+# rebuild.bats runs listeners and copy_from_image, and rebuild-more.bats set_server.
 # shellcheck disable=SC2016 # for inner shells
 
 load lib/test

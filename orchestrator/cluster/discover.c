@@ -349,6 +349,7 @@ int discover_blank(const struct discover_settings *settings, struct discovery *d
 
 	*d = (struct discovery){ .arena = arena_new(),
 				 .named_nodes = settings->nodes,
+				 .blank = true,
 				 .ssh = *settings->ssh };
 	if (discover_parse_nodes(settings->nodes, d->arena, &where, err))
 		return -1;

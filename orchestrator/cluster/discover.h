@@ -74,6 +74,7 @@ struct discovery {
 	bool direct;                  /* see struct node */
 	const char *named_nodes;      /* replaces --nodes; if NULL, it is set to that */
 
+	bool blank;  /* see discover_blank() */
 	bool no_ssh; /* see discover_is_direct(): only the local node can be `read` */
 
 	struct arena *arena;

@@ -35,21 +35,26 @@ static bool uses_tls(const struct discovery *d)
 }
 
 /* The archive's segments are signed as their snapshot is, also if a member's database is the base. */
-int pitr_check_signer(const struct pitr *p, struct err *err)
+int pitr_check_signer(struct pitr *p, struct err *err)
 {
 	const struct snapshot *saved = &p->saved.snapshot;
 	const uint64_t entries = p->base->recovery.entries;
+	struct pitr_hosts hosts = { p->cluster, NULL };
 
+	if (p->settings->find_hosts && entries &&
+	    p->settings->find_hosts(p->settings->find_hosts_arg, saved, &hosts, err))
+		return -1;
+	p->cluster = hosts.cluster;
 	if (!p->cluster || !saved->arena || (p->base != &p->saved && !entries))
 		return 0;
 	if (signer_check(p->settings->snapshot, saved, p->cluster, err))
 		return -1;
 	const bool has_cas = pki_fingerprints_etcd_cas(p->cluster) != NULL;
 	const bool accepted = has_cas ? saved->metadata.signer.ca != NULL : !uses_tls(p->cluster);
-	if (accepted || pitr_is_named(p) || !entries || p->settings->etcd)
+	if ((accepted && !hosts.doubt) || pitr_is_named(p) || !entries || p->settings->etcd)
 		return 0;
 	err_set(err, ERR_UNSAFE, "%s %s, so it is not replayed on a node unasked", saved->shown,
-		has_cas ? "is not signed" : "cannot be checked without the etcd CA of a node");
+		accepted ? hosts.doubt : has_cas ? "is not signed" : "cannot be checked without the etcd CA of a node");
 	return err_hint(err,
 			"if you know who has made it, name it: --at %s@%s.  Or replay it on the "
 			"local machine: --etcd FILE",

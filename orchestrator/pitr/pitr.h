@@ -14,6 +14,13 @@ enum {
 	PITR_MAX_AGE_MS = 15 * 60 * 1000, /* `archive` stores a segment at least every 5 minutes */
 };
 
+/* The blank hosts of a cluster that has no nodes left.  Both are borrowed until the recovery ends. */
+struct pitr_hosts {
+	/* With the etcd CA that must have signed the base.  Those that are `read` may replay it. */
+	const struct discovery *cluster;
+	const char *doubt; /* why nothing vouches for that CA, after a snapshot's name; or NULL */
+};
+
 struct pitr_settings {
 	const struct snapshot_settings *snapshot;
 	const char *at; /* the recovery target: POINT, or POINT@SNAPSHOT */
@@ -28,6 +35,10 @@ struct pitr_settings {
 	 */
 	bool store_only;
 	uint64_t max_age_ms;
+	/* Instead of `discover`; may be NULL.  It is called when a base is chosen that needs a replay. */
+	int (*find_hosts)(void *arg, const struct snapshot *base, struct pitr_hosts *out,
+			  struct err *err);
+	void *find_hosts_arg;
 };
 
 /* How a recovered snapshot came about.  It lives in that snapshot's arena. */
@@ -72,8 +83,11 @@ int pitr_open(struct pitr *pitr, const struct metadata **inventory, struct err *
  */
 int pitr_plan(struct pitr *pitr, const struct discovery *cluster, struct err *err);
 
-/* Whether what comes from the store may be used for this cluster.  -1: as signer_check(); UNSAFE. */
-int pitr_check_signer(const struct pitr *pitr, struct err *err);
+/*
+ * Whether what comes from the store may be used for this cluster.  -1: as signer_check() and
+ * settings->find_hosts; UNSAFE.
+ */
+int pitr_check_signer(struct pitr *pitr, struct err *err);
 
 /*
  * -1: UNSAFE, the recovery point falls short of the target, and the user may still want it; STORE,

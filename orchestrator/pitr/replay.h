@@ -56,7 +56,7 @@ void replay_release(struct replay *replay);
 /*
  * replay_place.c, for replay.c.  Opens replay->scratch on the local machine if settings.etcd is given.
  * Else on a node of `d` (may be NULL), with the programs of that member's image or unit, whether it
- * runs or not; failing that locally, with those on the PATH.  From now on signals cancel.
+ * runs or not, also on a blank host; failing that locally, with those on the PATH.  From now on signals cancel.
  */
 int replay_place_open(struct replay *replay, const struct discovery *d, struct err *err);
 /* Removes all of it, also after a failure or Ctrl-C, or warns of what is left. */

@@ -22,23 +22,30 @@ static const char *tool_manifest(const struct replay *r)
 struct opening {
 	struct replay *replay;
 	const struct member *member;
+	bool blank; /* the host has no member yet */
 	bool runs; /* its etcd is not about to crash, so the programs can be read beside the process */
 };
 
-static int borrow_programs(struct node *node, const struct opening *opening, struct err *err)
+/* A blank host has no kubelet that could start a pod, and may not have the image yet. */
+static int copy_from_image(struct node *node, const char *image, const char *tools, uint64_t deadline,
+			   struct err *err)
+{
+	if (!node_run(node, argv(SH(missing_images), image), deadline, NULL, err) &&
+	    !node_run(node, argv(SH(copy_from_image), image, tools), deadline, NULL, err))
+		return 0;
+	return err_in(err, "cannot get etcd out of the image %s", image);
+}
+
+static int copy_from_member(struct node *node, const struct opening *opening,
+			    const struct play_ctx *ctx, const char *tools, struct err *err)
 {
 	struct replay *r = opening->replay;
 	const uint64_t deadline = r->settings.deadline;
-	struct play_node nodes[CLUSTER_MEMBERS_MAX] = { 0 };
-	struct play_ctx ctx = { .nodes = nodes, .etcdutl = r->settings.etcdutl };
-	scoped(mem) char *root = NULL, *tools = scratch_path(&r->scratch, "tool");
+	const struct service etcd = play_etcd(node, ctx);
 	const char *program = opening->member->program;
+	scoped(mem) char *root = NULL;
 	struct pids pids = { .count = 0 };
-	char version[SCRATCH_VERSION_SIZE];
 
-	memcpy(ctx.run, r->run, sizeof(r->run));
-	nodes[node->index].member = opening->member;
-	const struct service etcd = play_etcd(node, &ctx);
 	if (opening->runs && opening->member->image && service_find(&etcd, deadline, &pids, err))
 		return -1;
 	if (pids.count) {
@@ -47,8 +54,24 @@ static int borrow_programs(struct node *node, const struct opening *opening, str
 	} else if (etcd.driver->lend_tools(&etcd, deadline, &root, err)) {
 		return -1;
 	}
-	if (node_run(node, argv(SH(copy_etcd), tools, root, program), deadline, NULL, err) ||
-	    restore_tool_return(node, &ctx, deadline, err) ||
+	if (node_run(node, argv(SH(copy_etcd), tools, root, program), deadline, NULL, err))
+		return -1;
+	return restore_tool_return(node, ctx, deadline, err);
+}
+
+static int borrow_programs(struct node *node, const struct opening *opening, struct err *err)
+{
+	struct replay *r = opening->replay;
+	const uint64_t deadline = r->settings.deadline;
+	struct play_node nodes[CLUSTER_MEMBERS_MAX] = { 0 };
+	struct play_ctx ctx = { .nodes = nodes, .etcdutl = r->settings.etcdutl };
+	scoped(mem) char *tools = scratch_path(&r->scratch, "tool");
+	char version[SCRATCH_VERSION_SIZE];
+
+	memcpy(ctx.run, r->run, sizeof(r->run));
+	nodes[node->index].member = opening->member;
+	if ((opening->blank ? copy_from_image(node, opening->member->image, tools, deadline, err)
+			    : copy_from_member(node, opening, &ctx, tools, err)) ||
 	    restore_tool_fetch(node, &ctx, deadline, err))
 		return -1;
 	r->restore_tool = nodes[node->index].tool_is_etcdutl ? SCRATCH_ETCDUTL : "tool/etcdctl";
@@ -108,7 +131,7 @@ static int open_on_any_node(struct replay *r, const struct discovery *d, struct 
 		return -1;
 	for (unsigned rank = 0; rank < 3; rank++)
 		for (size_t i = 0; i < d->cluster.count; i++) {
-			struct opening opening = { r, &d->cluster.members[i], d->found[i].answers };
+			struct opening opening = { r, &d->cluster.members[i], d->blank, d->found[i].answers };
 			if (!d->found[i].read || rank_of(&d->found[i]) != rank)
 				continue;
 			if (err->code)

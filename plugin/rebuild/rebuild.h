@@ -45,10 +45,17 @@ void rebuild_release(struct rebuild *rebuild); /* a zeroed struct is allowed */
 
 /*
  * Begins the plan with that snapshot, as plan_open and plan_read_keys, and opens the control plane's
- * files.  Asks no node.  -1: as those and pki_archive_open; UNSAFE, its etcd was external.
+ * files.  Only --at asks a host, to replay the WAL there, and only with `may_ask`.  -1: as those,
+ * pki_archive_open and rebuild_check_ca; UNSAFE, its etcd was external.
  */
-int rebuild_open(const struct rebuild_settings *settings, const char *name, struct plan *plan,
-		 struct rebuild *out, struct err *err);
+int rebuild_open(const struct rebuild_settings *settings, const char *name, bool may_ask,
+		 struct plan *plan, struct rebuild *out, struct err *err);
+
+/*
+ * Compares the files' CA with that of the user's kubeconfig, if there is one, and sets ca_checked.
+ * -1: UNSAFE (they differ), or as kube_new.
+ */
+int rebuild_check_ca(const struct rebuild_settings *settings, struct rebuild *rebuild, struct err *err);
 
 /* Whether a Lease's holderIdentity is an old host: its name, maybe with "_" and a random id. */
 bool rebuild_is_old_holder(const struct rebuild *rebuild, const char *holder);

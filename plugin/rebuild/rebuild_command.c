@@ -48,7 +48,7 @@ static int cmd_rebuild(const struct options *opts, struct err *err)
 	/* Prove the snapshot and the keys, and make every host's files, in memory. */
 	if (opts->arg_count)
 		progress_line(&progress, "reading %s", opts->args[0]);
-	if (rebuild_open(&opts->rebuild, opts->args[0], &plan, &rebuild, err) ||
+	if (rebuild_open(&opts->rebuild, opts->args[0], asks, &plan, &rebuild, err) ||
 	    run_playbook_read(&plan, "rebuild", &book, err) ||
 	    rebuild_plan(&opts->rebuild, &rebuild, &plan, &discovery, &checks, err))
 		return -1;
@@ -89,8 +89,7 @@ static const struct flag rebuild_flags[] = {
 	{ GROUP_ACTION, "assume-down", 0, FLAG_BOOL, OPTION(without.assume_down), NULL,
 	  "Assume that whatever answers at the old addresses is not an old control plane" },
 	{ GROUP_ACTION, "etcd", 0, FLAG_TEXT, OPTION(pitr.etcd), "FILE",
-	  "With --at: the etcd that replays the log on the local machine (default: from the "
-	  "PATH)" },
+	  "With --at: replay on the local machine, with this etcd (default: on a host)" },
 	{ GROUP_ACTION, "force-signer", 0, FLAG_BOOL, OPTION(snapshot.force_signer), NULL,
 	  "Accept a snapshot that is signed under another etcd CA, and so may be forged" },
 	{ GROUP_ACTION, "force-pki", 0, FLAG_BOOL, OPTION(snapshot.force_pki), NULL,

@@ -2,6 +2,7 @@
 #include "plugin/rebuild/rebuild.h"
 
 #include "base/yaml.h"
+#include "cluster/discover_parts.h"
 
 #include <string.h>
 
@@ -141,19 +142,68 @@ static int refuse_external(struct err *err)
 			     "start the API servers: see \"By hand\" in docs/rebuild.md");
 }
 
-int rebuild_open(const struct rebuild_settings *settings, const char *name, struct plan *plan,
-		 struct rebuild *out, struct err *err)
+static int open_files(const struct rebuild_settings *settings, const struct snapshot *snapshot,
+		      struct pki_archive *out, struct err *err)
 {
+	if (snapshot->has_metadata && cluster_is_external(&snapshot->metadata.cluster))
+		return refuse_external(err);
+	if (pki_archive_open(settings->plan->snapshot, snapshot, settings->pki, out, err))
+		return -1;
+	return out->hosts[out->with_keys].has_etcd ? 0 : refuse_external(err);
+}
+
+struct replay_hosts {
+	const struct rebuild_settings *settings;
+	struct rebuild *rebuild;
+	struct discovery *discovery;
+	bool may_ask;
+};
+
+/*
+ * The replay runs the image that the files name, on the store's data, before the user has seen a plan.
+ * So the chain of trust comes first: the kubeconfig has the files' CA, and their etcd CA must have
+ * signed the base.
+ */
+static int find_hosts(void *arg, const struct snapshot *base, struct pitr_hosts *out, struct err *err)
+{
+	const struct replay_hosts *hosts = arg;
+	struct rebuild *r = hosts->rebuild;
+	struct discovery *d = hosts->discovery;
+
+	if (open_files(hosts->settings, base, &r->archive, err) ||
+	    rebuild_check_ca(hosts->settings, r, err) ||
+	    discover_blank(hosts->settings->plan->discover, d, err))
+		return -1;
+	const char *image = r->archive.hosts[r->archive.with_keys].member.image;
+	if (r->archive.etcd_ca)
+		d->cluster.ca_fingerprint = arena_printf(d->arena, "%.64s", r->archive.etcd_ca);
+	for (size_t i = 0; i < d->cluster.count; i++) {
+		d->cluster.members[i].image = image;
+		d->found[i] = (struct found_node){ .read = hosts->may_ask && image,
+						   .ca_bundle = r->archive.etcd_ca };
+	}
+	out->cluster = d;
+	if (!r->ca_checked && !hosts->settings->pki)
+		out->doubt = arena_printf(d->arena, "has the CA %.64s, and no kubeconfig vouches for that",
+					  r->archive.cluster_ca);
+	return 0;
+}
+
+int rebuild_open(const struct rebuild_settings *settings, const char *name, bool may_ask,
+		 struct plan *plan, struct rebuild *out, struct err *err)
+{
+	scoped(discovery) struct discovery discovery = { .arena = NULL };
+	struct replay_hosts hosts = { settings, out, &discovery, may_ask };
+	struct pitr_settings pitr = *settings->plan->pitr;
+	struct plan_settings opening = *settings->plan;
+
+	pitr.find_hosts = find_hosts;
+	pitr.find_hosts_arg = &hosts;
+	opening.pitr = &pitr;
 	out->arena = arena_new();
-	if (snapshot_keys_read(settings->plan->snapshot->keys, err) ||
-	    plan_open(settings->plan, name, plan, NULL, err) || plan_read_keys(plan, err))
+	if (snapshot_keys_read(opening.snapshot->keys, err) ||
+	    plan_open(&opening, name, plan, NULL, err) || plan_read_keys(plan, err) ||
+	    (!out->archive.arena && open_files(settings, &plan->snapshot, &out->archive, err)))
 		return -1;
-	if (plan_metadata(plan) && cluster_is_external(&plan_metadata(plan)->cluster))
-		return refuse_external(err);
-	if (pki_archive_open(settings->plan->snapshot, &plan->snapshot, settings->pki,
-			     &out->archive, err))
-		return -1;
-	if (!out->archive.hosts[out->archive.with_keys].has_etcd)
-		return refuse_external(err);
 	return read_cluster(out, plan, err);
 }

@@ -53,6 +53,13 @@ static int check_ca(struct rebuild *r, const struct kube *kube, struct err *err)
 			"--kubeconfig /dev/null");
 }
 
+int rebuild_check_ca(const struct rebuild_settings *settings, struct rebuild *r, struct err *err)
+{
+	scoped(kube) struct kube *kube = NULL;
+
+	return open_kubeconfig(settings->plan->discover->kube, &kube, err) ? -1 : check_ca(r, kube, err);
+}
+
 static int check_same_cluster(const struct plan_settings *settings, const struct rebuild *r,
 			      const struct plan *plan, struct err *err)
 {

@@ -57,7 +57,8 @@ assert_rolls_back() {
 	wait_for 60 "the node" k wait --for condition=Ready "node/$THIRD_NODE"
 	assert_not_equal "$(node_uid)" "$NODE_UID"
 	run -0 k get node "$THIRD_NODE" -o json
-	assert_json '.metadata.labels | .rack == "seven" and has("node-role.kubernetes.io/control-plane")'
+	assert_json '.metadata.labels | .rack == "seven" and
+		has("node-role.kubernetes.io/control-plane")'
 	assert_json 'any(.spec.taints[]; .key == "dedicated" and .value == "storage")'
 	assert_rolls_back "$id"
 }

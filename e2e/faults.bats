@@ -42,8 +42,8 @@ last_until() {
 	rm -f "$WORK/acknowledged"
 	# shellcheck disable=SC2016 # for the inner shell
 	background "$WORK/acknowledged" bash -c 'for ((i = 1; ; i++)); do
-		"$KUBECTL" --request-timeout=5s annotate configmap fault "w$RANDOM-$i=" -o json 2>/dev/null |
-			grep -o "\"w[0-9]*-$i\"" || sleep 0.2
+		"$KUBECTL" --request-timeout=5s annotate configmap fault "w$RANDOM-$i=" -o json \
+			2>/dev/null | grep -o "\"w[0-9]*-$i\"" || sleep 0.2
 	done'
 	WRITER=$PID
 	wait_for 60 "a write" test -s "$WORK/acknowledged"

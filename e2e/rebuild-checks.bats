@@ -105,11 +105,21 @@ is_shipped() {
 	assert_line --regexp '^error: .*no kubeconfig vouches'
 	refute_line --partial replaying
 
-	openssl req -x509 -newkey ed25519 -nodes -subj /CN=other -keyout "$WORK/k" -out "$WORK/ca.crt"
+	openssl req -x509 -newkey ed25519 -nodes -subj /CN=other -keyout "$WORK/ca.key" \
+		-out "$WORK/ca.crt"
+	mkdir -p "$WORK/root$NODE"
+	cp -r "$NODE/etc" "$WORK/root/"
+	cp -r "$NODE/pki" "$WORK/root$NODE/"
+	cp "$WORK"/ca.{crt,key} "$WORK/root$NODE/pki/"
+	run -6 rebuild "${flags[@]}" --pki "$WORK/root" --force-pki
+	assert_line --regexp '^error: .* may be forged'
+	refute_line --partial replaying
+
 	cat >"$KUBECONFIG" <<-E
 		current-context: c
 		contexts: [{name: c, context: {cluster: c, user: c}}]
-		clusters: [{name: c, cluster: {server: "https://127.0.0.1:1", certificate-authority: ca.crt}}]
+		clusters:
+		- {name: c, cluster: {server: "https://127.0.0.1:1", certificate-authority: ca.crt}}
 		users: [{name: c, user: {token: t}}]
 	E
 	run -1 rebuild "${flags[@]}"

@@ -96,7 +96,7 @@ setup_file() {
 	files_of rb-new >"$SHARED/blank-again"
 	attempt rebuilt play 'All control planes are gone' 1 \
 		"s/--nodes .*/--nodes $NODES --yes --report report.json --admin-kubeconfig admin.conf/
-		/ rebuild /{/--at /!s/$/ --at last/}"
+		/ rebuild /s/$/ --at last/"
 	use_server "${NODES#*=}"
 }
 

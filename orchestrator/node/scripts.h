@@ -17,8 +17,9 @@ extern const char script_addresses[], script_can_hang_up[], script_control_plane
 	script_unit_log[], script_decompress[], script_decompressor[], script_wal_head[],
 	script_wal_rest[], script_wals_before[];
 /* for a rebuild */
-extern const char script_copy_directory[], script_copy_from_image[], script_drop_files[], script_in_use[], script_kubeadm[],
-	script_listeners[], script_missing_images[], script_put_file[], script_set_server[];
+extern const char script_copy_directory[], script_copy_from_image[], script_drop_files[],
+	script_in_use[], script_kubeadm[], script_listeners[], script_missing_images[],
+	script_put_file[], script_set_server[];
 
 /* The first words of an argv that runs a script; its arguments follow. */
 #define SH(name) "sh", "-c", script_##name, "sh"

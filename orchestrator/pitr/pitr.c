@@ -54,7 +54,9 @@ int pitr_check_signer(struct pitr *p, struct err *err)
 	if ((accepted && !hosts.doubt) || pitr_is_named(p) || !entries || p->settings->etcd)
 		return 0;
 	err_set(err, ERR_UNSAFE, "%s %s, so it is not replayed on a node unasked", saved->shown,
-		accepted ? hosts.doubt : has_cas ? "is not signed" : "cannot be checked without the etcd CA of a node");
+		accepted  ? hosts.doubt
+		: has_cas ? "is not signed"
+			  : "cannot be checked without the etcd CA of a node");
 	return err_hint(err,
 			"if you know who has made it, name it: --at %s@%s.  Or replay it on the "
 			"local machine: --etcd FILE",

@@ -528,8 +528,12 @@ static void check_passed_over(const struct pitr *p, struct base *base)
 /* Whether what the nodes write from now on belongs to the target, and follows the recovery point. */
 static bool may_go_on(const struct pitr *p, const struct base *base)
 {
-	if (!p->cluster || !wants_the_present(p) || base->shortfall != SHORTFALL_DOUBT ||
-	    cluster_is_emptied(p->cluster))
+	/* beside a node that was not read, the last entries of a busy cluster are always in doubt */
+	const bool has_no_gap = base->shortfall == SHORTFALL_DOUBT ||
+				(base->shortfall == SHORTFALL_UNREADABLE && !p->unread_revision &&
+				 base->recovery.found.end.kind == WAL_UNCERTAIN);
+
+	if (!p->cluster || !wants_the_present(p) || !has_no_gap || cluster_is_emptied(p->cluster))
 		return false;
 	const uint64_t present = member_database_timeline(p->cluster);
 	return base->recovery.goes_on_after.index == base->recovery.found.index &&

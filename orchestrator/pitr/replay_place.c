@@ -27,8 +27,8 @@ struct opening {
 };
 
 /* A blank host has no kubelet that could start a pod, and may not have the image yet. */
-static int copy_from_image(struct node *node, const char *image, const char *tools, uint64_t deadline,
-			   struct err *err)
+static int copy_from_image(struct node *node, const char *image, const char *tools,
+			   uint64_t deadline, struct err *err)
 {
 	if (!node_run(node, argv(SH(missing_images), image), deadline, NULL, err) &&
 	    !node_run(node, argv(SH(copy_from_image), image, tools), deadline, NULL, err))
@@ -131,7 +131,8 @@ static int open_on_any_node(struct replay *r, const struct discovery *d, struct 
 		return -1;
 	for (unsigned rank = 0; rank < 3; rank++)
 		for (size_t i = 0; i < d->cluster.count; i++) {
-			struct opening opening = { r, &d->cluster.members[i], d->blank, d->found[i].answers };
+			struct opening opening = { r, &d->cluster.members[i], d->blank,
+						   d->found[i].answers };
 			if (!d->found[i].read || rank_of(&d->found[i]) != rank)
 				continue;
 			if (err->code)

@@ -13,8 +13,8 @@
 /* How far one member's old WAL leads from the recovery point. */
 struct wal_reach {
 	enum {
-		REACH_NONE,       /* it is behind, damaged before that point, or of another timeline */
-		REACH_PURGED,     /* it begins after that point */
+		REACH_NONE,   /* it is behind, damaged before that point, or of another timeline */
+		REACH_PURGED, /* it begins after that point */
 		REACH_UNREADABLE, /* it may have anything */
 		REACH_CONTINUES,
 	} kind;

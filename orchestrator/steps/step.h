@@ -326,7 +326,8 @@ int apiserver_ask_ready(struct node *node, const struct play_node *self, uint64_
 			struct err *err);
 
 /* step_controllers.c */
-step_fn step_drop_leases, step_drop_old_leases, step_restart_kubelets, step_wait_controllers, step_check_cluster;
+step_fn step_drop_leases, step_drop_old_leases, step_restart_kubelets, step_wait_controllers,
+	step_check_cluster;
 
 /* step_drill.c */
 step_fn step_check_drill, step_start_drill, step_wait_drill, step_stop_drill, step_prove_drill,
@@ -342,4 +343,5 @@ step_fn blank_check_unused, blank_check_kubeadm, blank_check_address, blank_chec
 step_fn step_lock_blank, step_put_files, step_drop_files, step_set_up_node, step_reset_node,
 	step_mark_stopped, step_start_other_pods, step_finish_kubelet;
 /* step_adopt.c */
-step_fn step_update_server, step_adopt_node, step_register_node, step_drop_old_nodes, step_check_endpoint;
+step_fn step_update_server, step_adopt_node, step_register_node, step_drop_old_nodes,
+	step_check_endpoint;

@@ -206,7 +206,8 @@ static struct tree *inheritance(struct arena *arena, const struct tree *now, con
 {
 	struct tree *patch = tree_map(arena), *meta = tree_map(arena), *spec = tree_map(arena),
 		    *labels = tree_map(arena), *annotations = tree_map(arena);
-	const char *socket = tree_text(tree_at(old, "metadata", "annotations", KUBEADM_SOCKET, NULL));
+	const char *socket =
+		tree_text(tree_at(old, "metadata", "annotations", KUBEADM_SOCKET, NULL));
 
 	for (const struct tree *at = tree_first(tree_get(old, "metadata"), "labels"); at;
 	     at = at->next)
@@ -257,7 +258,8 @@ static int adopt_node(const struct talk *t, struct err *err)
 	const char *like = tree_text(tree_at(t->notes, "replaces", "name", NULL));
 	for (const struct tree *at = tree_first(all, "items"); at && !old; at = at->next)
 		old = text_same(name_of(at), like) ? at : NULL;
-	return change(t, path, inheritance(t->arena, now, old ? old : usual_node(t->arena, err)), err);
+	return change(t, path, inheritance(t->arena, now, old ? old : usual_node(t->arena, err)),
+		      err);
 }
 
 /* A kubelet that has found no API waits longer and longer before it tries again. */
@@ -301,7 +303,8 @@ int step_register_node(struct node *node, const struct play_ctx *ctx, uint64_t d
 		return 0;
 	if (err_is_final(err) || err->code == ERR_SSH)
 		return -1;
-	err_set(&self->error, ERR_ALARM, "Node %s lacks its labels and taints: %s", name, err->text);
+	err_set(&self->error, ERR_ALARM, "Node %s lacks its labels and taints: %s", name,
+		err->text);
 	err_hint(&self->error,
 		 "when it is registered, run this on it: kubeadm init phase mark-control-plane "
 		 "--node-name %s.  Its own labels and taints are in " RUNS "/%s/state.json there",
@@ -369,8 +372,10 @@ static bool blame_pod(struct node *node, const struct play_ctx *ctx, struct err 
 		if (!name[0] || !service_last_end(&pod, NULL, deadline_in(ASK_MS), &end))
 			continue;
 		err_in(error, "the static pod %s has ended (%.200s)", name[0], end.line);
-		service_hint_log(&pod, ".  Correct its manifest in " MANIFESTS " now: the pods of "
-			"workers that do not report are evicted after five minutes", error);
+		service_hint_log(&pod,
+				 ".  Correct its manifest in " MANIFESTS " now: the pods of "
+				 "workers that do not report are evicted after five minutes",
+				 error);
 		return true;
 	}
 	return false;
@@ -391,8 +396,9 @@ int step_check_endpoint(struct node *node, const struct play_ctx *ctx, uint64_t 
 	} else {
 		err_set(&self->error, ERR_ALARM, "%s", err->text);
 		if (!blame_pod(node, ctx, &self->error))
-			err_hint(&self->error, "point it to them now: the pods of workers that do not "
-				       "report are evicted after five minutes");
+			err_hint(&self->error,
+				 "point it to them now: the pods of workers that do not "
+				 "report are evicted after five minutes");
 	}
 	*err = ERR_INIT;
 	return 0;

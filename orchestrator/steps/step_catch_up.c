@@ -149,7 +149,8 @@ static int read_entries(struct catch_up *own, const struct play_ctx *ctx, bool w
 		own->reach.committed = own->reach.last;
 		own->committed_size = own->requests.len;
 	}
-	uint64_t next = own->reach.last.index ? own->reach.last.index + 1 : ctx->catch_up_after.index;
+	uint64_t next =
+		own->reach.last.index ? own->reach.last.index + 1 : ctx->catch_up_after.index;
 	while (!got && with_pending && wal_reader_pending(own->reader, next++, &entry))
 		got = take_entry(own, ctx, &entry, err);
 	return got;
@@ -296,9 +297,9 @@ int step_append_wal(struct node *node, const struct play_ctx *ctx, uint64_t dead
 
 	if (is_done(ctx))
 		return 0;
-	scoped(mem) char *directory =
-		member->wal_dir ? path_new_data(ctx, member->wal_dir, NULL)
-				: path_new_data(ctx, member->data_dir, "member/wal");
+	scoped(mem) char *directory = member->wal_dir
+					      ? path_new_data(ctx, member->wal_dir, NULL)
+					      : path_new_data(ctx, member->data_dir, "member/wal");
 	if (choose(ctx, &choice, err) ||
 	    (!own->offset && begin_appending(node, own, directory, err)))
 		return -1;
@@ -308,8 +309,9 @@ int step_append_wal(struct node *node, const struct play_ctx *ctx, uint64_t dead
 			    : choice.with_pending ? from->requests.len
 						  : from->committed_size;
 	if (size > own->appended) {
-		const struct bolt_slice rest = { (const uint8_t *)from->requests.data + own->appended,
-						 size - own->appended };
+		const struct bolt_slice rest = {
+			(const uint8_t *)from->requests.data + own->appended, size - own->appended
+		};
 		if (make_records(ctx, rest, &own->writer, &records, err))
 			return -1;
 		own->appended = size;
@@ -388,7 +390,8 @@ int catch_up_check(const struct play_ctx *ctx, uint64_t revision, struct err *er
 
 	if (!ctx->catch_up_after.index || reached >= last)
 		return 0;
-	err_set(err, ERR_UNSAFE, "the old members had revision %llu, but their WAL leads only to %llu",
+	err_set(err, ERR_UNSAFE,
+		"the old members had revision %llu, but their WAL leads only to %llu",
 		(unsigned long long)last, (unsigned long long)reached);
 	return hint_again(ctx, err);
 }

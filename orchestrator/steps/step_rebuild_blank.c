@@ -142,10 +142,12 @@ static int check_pod(struct node *node, const struct tree *pod, uint64_t deadlin
 		return -1;
 	if (image) {
 		err_set(err, ERR_UNSAFE,
-			"the static pod %s cannot start: its image %s is not there, and cannot be pulled",
+			"the static pod %s cannot start: its image %s is not there, and cannot be "
+			"pulled",
 			name, image);
-		return err_hint(err, "pull or import the image on that host.  If the cluster can do "
-				     "without that pod for now: --force-pods");
+		return err_hint(err,
+				"pull or import the image on that host.  If the cluster can do "
+				"without that pod for now: --force-pods");
 	}
 	for (const struct tree *at = tree_first(pod, "interfaces"); at; at = at->next) {
 		scoped(mem) char *path = mem_printf("/sys/class/net/%s", at->text);
@@ -155,18 +157,20 @@ static int check_pod(struct node *node, const struct tree *pod, uint64_t deadlin
 		if (found)
 			continue;
 		err_set(err, ERR_UNSAFE,
-			"the static pod %s cannot start: the host has no network interface %s", name,
-			at->text);
-		return err_hint(err,
-				"`ip link` lists the host's own.  Correct the manifest in a copy of the "
-				"files, and pass that as --pki DIR.  Or add --force-pods, and correct it "
-				"in " MANIFESTS " as soon as it is there");
+			"the static pod %s cannot start: the host has no network interface %s",
+			name, at->text);
+		return err_hint(
+			err,
+			"`ip link` lists the host's own.  Correct the manifest in a copy of the "
+			"files, and pass that as --pki DIR.  Or add --force-pods, and correct it "
+			"in " MANIFESTS " as soon as it is there");
 	}
 	return 0;
 }
 
 /* The endpoint may depend on one of them, and it would fail only after the point of no return. */
-int blank_check_pods(struct node *node, const struct play_ctx *ctx, uint64_t deadline, struct err *err)
+int blank_check_pods(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+		     struct err *err)
 {
 	for (const struct tree *pod = wanted_on(node, ctx)->pods->first;
 	     pod && !ctx->rebuild->force_pods; pod = pod->next)

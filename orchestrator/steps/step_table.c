@@ -143,8 +143,9 @@ const struct step_type step_types[] = {
 	/* its marks go with the lock */
 	{ "mark-stopped", NULL, "note that etcd and the API server do not run yet", STEP_READS,
 	  SECONDS(60), SECONDS(600), .run = step_mark_stopped, .minor = true },
-	{ "drop-old-leases", NULL, "delete the Leases that the old control planes hold", STEP_CHANGES,
-	  SECONDS(30), SECONDS(120), .run = step_drop_old_leases, .minor = true, .serves = true },
+	{ "drop-old-leases", NULL, "delete the Leases that the old control planes hold",
+	  STEP_CHANGES, SECONDS(30), SECONDS(120), .run = step_drop_old_leases, .minor = true,
+	  .serves = true },
 	{ "start-other-pods", NULL, "start the other static pods, such as a load balancer",
 	  STEP_CHANGES, SECONDS(60), SECONDS(600), .run = step_start_other_pods, .minor = true },
 	{ "update-server", NULL,

@@ -112,7 +112,8 @@ static enum part part_in(enum part outer, unsigned number)
 {
 	if (outer == PART_TXN && number <= WAL_TXN_FAILURE)
 		return number == WAL_TXN_COMPARE ? PART_COMPARE : PART_OP;
-	return (outer == PART_REQUEST && number == WAL_TXN) || (outer == PART_OP && number == OP_TXN)
+	return (outer == PART_REQUEST && number == WAL_TXN) ||
+			       (outer == PART_OP && number == OP_TXN)
 		       ? PART_TXN
 		       : PART_OTHER;
 }

@@ -38,8 +38,8 @@ int wal_writer_begin_after(struct wal_writer *w, const void *head, size_t len, u
 	struct wal_record record;
 
 	*w = (struct wal_writer){ .pending = BUF_SECRET(INT32_MAX) };
-	for (size_t at = 0;
-	     wal_record_read((const uint8_t *)head + at, len - at, &w->crc, &record) == WAL_INTACT;) {
+	for (size_t at = 0; wal_record_read((const uint8_t *)head + at, len - at, &w->crc,
+					    &record) == WAL_INTACT;) {
 		at += record.size;
 		if (record.type == WAL_SNAPSHOT && record.numbers[1] && record.numbers[2] == TERM) {
 			w->index = record.numbers[1];

@@ -55,7 +55,8 @@ int rebuild_open(const struct rebuild_settings *settings, const char *name, bool
  * Compares the files' CA with that of the user's kubeconfig, if there is one, and sets ca_checked.
  * -1: UNSAFE (they differ), or as kube_new.
  */
-int rebuild_check_ca(const struct rebuild_settings *settings, struct rebuild *rebuild, struct err *err);
+int rebuild_check_ca(const struct rebuild_settings *settings, struct rebuild *rebuild,
+		     struct err *err);
 
 /* Whether a Lease's holderIdentity is an old host: its name, maybe with "_" and a random id. */
 bool rebuild_is_old_holder(const struct rebuild *rebuild, const char *holder);

@@ -95,7 +95,8 @@ static const struct flag rebuild_flags[] = {
 	{ GROUP_ACTION, "force-pki", 0, FLAG_BOOL, OPTION(snapshot.force_pki), NULL,
 	  "Accept control plane files whose CAs or keys are not those of the snapshot" },
 	{ GROUP_ACTION, "force-pods", 0, FLAG_BOOL, OPTION(rebuild.force_pods), NULL,
-	  "Accept other static pods, such as kube-vip, that lack their image or network interface" },
+	  "Accept other static pods, such as kube-vip, that lack their image or network "
+	  "interface" },
 	{ GROUP_ACTION, "force-version", 0, FLAG_BOOL, OPTION(plan.force_version), NULL,
 	  "Accept manifests of an older Kubernetes than the data's" },
 	{ GROUP_ACTION, "force-encryption", 0, FLAG_BOOL, OPTION(plan.force_encryption), NULL,

@@ -139,8 +139,8 @@ static void begin_moves(struct making *m, const struct rebuild *r)
 static void add_images(struct arena *arena, const struct tree *pod, struct tree *list)
 {
 	for (int init = 0; init < 2; init++)
-		for (const struct tree *at =
-			     tree_first(tree_get(pod, "spec"), init ? "initContainers" : "containers");
+		for (const struct tree *at = tree_first(tree_get(pod, "spec"),
+							init ? "initContainers" : "containers");
 		     at; at = at->next)
 			if (tree_string(at, "image"))
 				tree_add(list, tree_new_string(arena, tree_string(at, "image")));
@@ -215,7 +215,8 @@ static struct tree *describe_pod(struct arena *arena, const struct tree *pod, co
 		    *interfaces = tree_list(arena);
 
 	add_images(arena, pod, images);
-	for (const struct tree *at = tree_first(tree_get(pod, "spec"), "containers"); at; at = at->next)
+	for (const struct tree *at = tree_first(tree_get(pod, "spec"), "containers"); at;
+	     at = at->next)
 		add_interfaces(arena, at, interfaces);
 	tree_set_string(arena, map, "name", arena_strndup(arena, name, strcspn(name, ".")));
 	tree_set(arena, map, "images", images);
@@ -234,7 +235,8 @@ static void add_other_pod(struct making *m, const char *name, const char *text)
 			return;
 	if (*name == '.' || strchr(name, '/') || strncmp(name, "etcd-backup-", 12) == 0)
 		return;
-	tree_set_string(m->arena, m->out->run_files, arena_printf(m->arena, REBUILD_PODS "/%s", name), text);
+	tree_set_string(m->arena, m->out->run_files,
+			arena_printf(m->arena, REBUILD_PODS "/%s", name), text);
 	tree_add(m->out->pods, describe_pod(m->arena, pod, name));
 }
 

@@ -68,7 +68,8 @@ bool rebuild_is_old_holder(const struct rebuild *r, const char *holder)
 {
 	for (size_t i = 0; holder && i < r->old_count; i++) {
 		const size_t len = strlen(r->old[i].name);
-		if (strncmp(holder, r->old[i].name, len) == 0 && (!holder[len] || holder[len] == '_'))
+		if (strncmp(holder, r->old[i].name, len) == 0 &&
+		    (!holder[len] || holder[len] == '_'))
 			return true;
 	}
 	return false;
@@ -91,7 +92,8 @@ static int note_lease(void *arg, const struct etcd_kv *kv, struct err *err)
 	    !etcd_kv_value(kv, &value))
 		return 0;
 	const struct tree *lease = stored_object_read(r->arena, value.data, value.len);
-	const char *name = arena_strndup(r->arena, (const char *)kv->key.data + len, kv->key.len - len);
+	const char *name =
+		arena_strndup(r->arena, (const char *)kv->key.data + len, kv->key.len - len);
 	if (rebuild_is_old_holder(r, tree_text(tree_at(lease, "spec", "holderIdentity", NULL))))
 		tree_add(r->old_leases, tree_new_string(r->arena, name));
 	return 0;
@@ -122,7 +124,8 @@ static int read_cluster(struct rebuild *r, const struct plan *plan, struct err *
 	find_old_hosts(r, plan_metadata(plan), &info.members);
 	if (!r->old_count)
 		return err_set(err, ERR_CONFIG, "%s names no member", plan->snapshot.shown);
-	struct lease_search search = { r, arena_printf(r->arena, "%s/leases/kube-system/", db.prefix) };
+	struct lease_search search = { r, arena_printf(r->arena, "%s/leases/kube-system/",
+						       db.prefix) };
 	r->old_leases = tree_list(r->arena);
 	if (etcd_keys_each(db.keys, note_lease, &search, err))
 		return err_in(err, "%s", plan->snapshot.shown);
@@ -164,7 +167,8 @@ struct replay_hosts {
  * So the chain of trust comes first: the kubeconfig has the files' CA, and their etcd CA must have
  * signed the base.
  */
-static int find_hosts(void *arg, const struct snapshot *base, struct pitr_hosts *out, struct err *err)
+static int find_hosts(void *arg, const struct snapshot *base, struct pitr_hosts *out,
+		      struct err *err)
 {
 	const struct replay_hosts *hosts = arg;
 	struct rebuild *r = hosts->rebuild;
@@ -184,7 +188,8 @@ static int find_hosts(void *arg, const struct snapshot *base, struct pitr_hosts 
 	}
 	out->cluster = d;
 	if (!r->ca_checked && !hosts->settings->pki)
-		out->doubt = arena_printf(d->arena, "has the CA %.64s, and no kubeconfig vouches for that",
+		out->doubt = arena_printf(d->arena,
+					  "has the CA %.64s, and no kubeconfig vouches for that",
 					  r->archive.cluster_ca);
 	return 0;
 }

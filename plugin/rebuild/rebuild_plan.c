@@ -57,7 +57,8 @@ int rebuild_check_ca(const struct rebuild_settings *settings, struct rebuild *r,
 {
 	scoped(kube) struct kube *kube = NULL;
 
-	return open_kubeconfig(settings->plan->discover->kube, &kube, err) ? -1 : check_ca(r, kube, err);
+	return open_kubeconfig(settings->plan->discover->kube, &kube, err) ? -1
+									   : check_ca(r, kube, err);
 }
 
 static int check_same_cluster(const struct plan_settings *settings, const struct rebuild *r,

@@ -142,7 +142,8 @@ void after_restore_ask(struct plan *plan, const struct discovery *discovery)
 	}
 	if (after->nodes_known)
 		after->new_nodes = name_set_minus(&nodes, &after->carried.nodes, plan->arena);
-	if (after->nodes_known && discover_newest_revision(discovery) >= plan->ctx.snapshot_revision)
+	if (after->nodes_known &&
+	    discover_newest_revision(discovery) >= plan->ctx.snapshot_revision)
 		after->returning_nodes = name_set_minus(&after->carried.nodes, &nodes, plan->arena);
 	after_restore_joined_ask(plan, discovery);
 	plan->ctx.nodes_joined_later = comma_list(&after->new_nodes, plan->arena);

@@ -21,9 +21,11 @@ const char *after_restore_joined_name(const struct after_restore *after, struct 
 }
 
 /* From the first member that has it; it needs no quorum.  NULL: none has, or it is encrypted. */
-static const struct tree *read_node(const struct discovery *d, const char *name, struct arena *arena)
+static const struct tree *read_node(const struct discovery *d, const char *name,
+				    struct arena *arena)
 {
-	const char *key = arena_printf(arena, "%s" KUBE_NODES_BELOW "%s", discover_key_prefix(d), name);
+	const char *key =
+		arena_printf(arena, "%s" KUBE_NODES_BELOW "%s", discover_key_prefix(d), name);
 
 	for (size_t i = 0; i < d->cluster.count; i++) {
 		scoped(buf) struct buf value = BUF_INIT(KUBE_STORED_MAX);
@@ -31,10 +33,12 @@ static const struct tree *read_node(const struct discovery *d, const char *name,
 		bool found = false;
 		if (!d->found[i].answers || d->found[i].emptied)
 			continue;
-		scoped(etcd_client) struct etcd_client *client = etcd_client_new(
-			fleet_node(d->fleet, i), &d->cluster.members[i], deadline_in(ASK_MS), &ignored);
+		scoped(etcd_client) struct etcd_client *client =
+			etcd_client_new(fleet_node(d->fleet, i), &d->cluster.members[i],
+					deadline_in(ASK_MS), &ignored);
 		if (client &&
-		    !etcd_get_value(client, key, deadline_in(ASK_MS), &value, &found, &ignored) && found)
+		    !etcd_get_value(client, key, deadline_in(ASK_MS), &value, &found, &ignored) &&
+		    found)
 			return stored_object_read(arena, value.data, value.len);
 	}
 	return NULL;
@@ -43,7 +47,8 @@ static const struct tree *read_node(const struct discovery *d, const char *name,
 const struct tree *after_restore_joined_node(const char *name, const struct tree *live,
 					     struct arena *arena)
 {
-	const char *socket = tree_text(tree_at(live, "metadata", "annotations", KUBEADM_SOCKET, NULL));
+	const char *socket =
+		tree_text(tree_at(live, "metadata", "annotations", KUBEADM_SOCKET, NULL));
 	struct tree *node = tree_map(arena), *meta = tree_map(arena), *spec = tree_map(arena),
 		    *annotations = tree_map(arena);
 
@@ -60,14 +65,14 @@ const struct tree *after_restore_joined_node(const char *name, const struct tree
 void after_restore_joined_ask(struct plan *plan, const struct discovery *d)
 {
 	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++) {
-		const char *name =
-			d->found[i].has_api
-				? after_restore_joined_name(&plan->after, cluster_host(&d->cluster, i))
-				: NULL;
+		const char *name = d->found[i].has_api
+					   ? after_restore_joined_name(&plan->after,
+								       cluster_host(&d->cluster, i))
+					   : NULL;
 		if (!name)
 			continue;
-		plan->nodes[i].joined_later =
-			after_restore_joined_node(name, read_node(d, name, plan->arena), plan->arena);
+		plan->nodes[i].joined_later = after_restore_joined_node(
+			name, read_node(d, name, plan->arena), plan->arena);
 		name_set_remove(&plan->after.new_nodes, name, strlen(name));
 	}
 }
@@ -77,12 +82,13 @@ void after_restore_joined_show(const struct plan *plan)
 	for (size_t i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
 		const struct tree *meta = tree_get(plan->nodes[i].joined_later, "metadata");
 		if (meta)
-			print_plan_line("joined",
-					"control plane %s is not in the snapshot: it is registered "
-					"again, with %s",
-					tree_string(meta, "name"),
-					tree_get(meta, "labels")
-						? "its labels and taints"
-						: "kubeadm's labels and taint (no member tells its own)");
+			print_plan_line(
+				"joined",
+				"control plane %s is not in the snapshot: it is registered "
+				"again, with %s",
+				tree_string(meta, "name"),
+				tree_get(meta, "labels")
+					? "its labels and taints"
+					: "kubeadm's labels and taint (no member tells its own)");
 	}
 }

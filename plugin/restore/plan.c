@@ -463,10 +463,11 @@ struct tree *plan_header(const struct plan *plan)
 		tree_set_string(arena, header, "snapshot", plan->snapshot.shown);
 	if (plan->snapshot.recovery) {
 		struct tree *recovery = tree_map(arena);
-		tree_set_string(arena, recovery, "at",
-				ctx->catch_up_after.index
-					? arena_printf(arena, "last%s", plan->snapshot.recovery->suffix)
-					: plan->snapshot.recovery->at);
+		tree_set_string(
+			arena, recovery, "at",
+			ctx->catch_up_after.index
+				? arena_printf(arena, "last%s", plan->snapshot.recovery->suffix)
+				: plan->snapshot.recovery->at);
 		tree_set_string(arena, recovery, "snapshot", plan->snapshot.recovery->name);
 		tree_set_string(arena, recovery, "from", plan->snapshot.recovery->from);
 		tree_set(arena, header, "recoveryPoint", recovery);

@@ -53,7 +53,8 @@ void fake_blank_make(struct fake_world *world, size_t index, const char *etcd, c
 							      .files = files,
 							      .file_count = 2,
 							      .images = tree_list(arena),
-							      .needs = tree_list(arena), .pods = tree_list(arena) };
+							      .needs = tree_list(arena),
+							      .pods = tree_list(arena) };
 }
 
 static void answer_kubeadm(struct arena *arena, struct fake_node *fake, const char *const args[])

@@ -156,7 +156,9 @@ struct fake_world {
 	char *snapshot;
 	char snapshot_sha256[65];
 	char initial[512];
-	bool catches_up;   /* the restore keeps what the old WAL has after fake_data_mark() */
+	/* The cluster has gone on: its WAL after fake_data_mark() is kept, and its Nodes are newer. */
+	bool catches_up;
+	const struct tree *joined_later;
 	bool alarm;        /* the snapshot brings an alarm along */
 	int alarm_kind;    /* as etcd numbers them; 0: NOSPACE */
 	bool alarm_unsaid; /* a member's status does not mention it */

@@ -5,6 +5,7 @@
 
 #include "base/digest.h"
 #include "base/mem.h"
+#include "base/yaml.h"
 #include "fake_data.h"
 #include "fake_files.h"
 #include "steps/catch_up.h"
@@ -106,6 +107,8 @@ struct play_node fake_play_node(const struct fake_world *world, size_t index)
 				  .has_api = fake->has_api,
 				  .answered = world->catches_up };
 
+	if (world->catches_up)
+		node.joined_later = world->joined_later;
 	node.api.etcd_servers = fake->member ? NULL : "https://10.0.0.1:2379";
 	node.expected_member = fake->member ? member_id(fake->member, world->ctx.token) : 0;
 	node.expected_cluster = cluster_id(&world->cluster, world->ctx.token);
@@ -114,10 +117,13 @@ struct play_node fake_play_node(const struct fake_world *world, size_t index)
 
 static void make_context(struct fake_world *world)
 {
+	static const char joined[] = "metadata: {name: cp}";
 	uint8_t digest[SHA256_SIZE];
+	struct err err = ERR_INIT;
 
 	digest_sha256("a snapshot", 10, digest);
 	digest_hex(digest, sizeof(digest), world->snapshot_sha256);
+	world->joined_later = yaml_parse(world->cluster.arena, joined, strlen(joined), 4096, &err);
 	world->snapshot = mem_printf("%s/snapshot.db", world->directory);
 	write_text(world->snapshot, "", "a snapshot");
 	world->ctx = (struct play_ctx){ .run = FAKE_RUN,

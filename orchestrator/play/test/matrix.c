@@ -223,7 +223,7 @@ static void stage_open(struct stage *stage, const struct matrix *matrix)
 	if (matrix->survivor)
 		fake_world_survivor(&stage->world);
 	stage->world.alarm = matrix->alarm;
-	stage->world.catches_up = matrix->catches_up;
+	stage->world.catches_up = plays(stage, "restore");
 	for (size_t i = 0; i < stage->world.cluster.count && matrix->alarm; i++)
 		stage->world.cluster.members[i].quota = QUOTA;
 	matrix_book(stage->arena, matrix->playbook, &stage->book);
@@ -302,11 +302,11 @@ static size_t play_all(struct stage *plan, struct tally *out)
 static void print_matrix(const struct matrix *m, size_t count, const struct tally *tally,
 			 size_t failed)
 {
-	printf("%s%s%s%s%s%s%s%s%s%s, %zu node%s: %zu cases, stride %zu", m->playbook,
+	printf("%s%s%s%s%s%s%s%s%s, %zu node%s: %zu cases, stride %zu", m->playbook,
 	       m->layout & FAKE_UNITS ? " of units" : "",
 	       m->layout & FAKE_SPLIT ? " with split roles" : "",
 	       m->wal_dir ? " with a WAL directory" : "", m->survivor ? " on one of three" : "",
-	       m->catches_up ? " at last" : "", m->alarm ? " with an alarm" : "", m->undo ? ", undo" : "",
+	       m->alarm ? " with an alarm" : "", m->undo ? ", undo" : "",
 	       m->taken ? ", taken over" : "", m->journal ? ", journal's disk full" : "", m->nodes,
 	       m->nodes == 1 ? "" : "s", count, m->stride);
 	if (tally->stopped)

@@ -16,12 +16,11 @@ size_t matrix_play_all(const char *playbook, const struct matrix_strides *stride
 	bool alone =
 		strcmp(playbook, "browse") == 0; /* it has one node, whatever the cluster has */
 	const struct matrix all[] = {
-		{ .nodes = 1, .stride = 1, .again = 4 * AGAIN, .alarm = restore, .catches_up = restore },
-		{ .nodes = 3, .stride = strides->three, .again = AGAIN, .alarm = restore, .catches_up = restore },
+		{ .nodes = 1, .stride = 1, .again = 4 * AGAIN, .alarm = restore },
+		{ .nodes = 3, .stride = strides->three, .again = AGAIN, .alarm = restore },
 		{ .nodes = 5, .stride = strides->five, .again = AGAIN * AGAIN, .alarm = restore },
 		{ .nodes = 1,
 		  .wal_dir = true,
-		  .catches_up = restore,
 		  .survivor = restore,
 		  .stride = strides->few,
 		  .alarm = restore || alone },

@@ -9,8 +9,17 @@
 #include "steps/catch_up.h"
 
 /* Its last committed entry is of term 2. */
-#define UP_TO(committed, last, term) { REACH_CONTINUES, { committed, 2, 0 }, { last, term, 0 } }
-#define IS(what) { .kind = REACH_##what }
+#define UP_TO(committed, last, term)                  \
+	{                                             \
+		REACH_CONTINUES, { committed, 2, 0 }, \
+		{                                     \
+			last, term, 0                 \
+		}                                     \
+	}
+#define IS(what)                     \
+	{                            \
+		.kind = REACH_##what \
+	}
 
 static void test_choice(void)
 {
@@ -33,7 +42,8 @@ static void test_choice(void)
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		struct catch_up_choice choice;
 		struct err err = ERR_INIT;
-		CHECK_INT(catch_up_choose(cases[i].reach, 3, &choice, &err), cases[i].error ? -1 : 0);
+		CHECK_INT(catch_up_choose(cases[i].reach, 3, &choice, &err),
+			  cases[i].error ? -1 : 0);
 		if (cases[i].error) {
 			CHECK_ERR(err, ERR_UNSAFE, cases[i].error);
 			continue;

@@ -435,7 +435,7 @@ static void test_timeout(void)
 	};
 	play.events = (struct play_events){ .arg = &play, .step_ended = let_pass };
 	CHECK_INT(play_run(&play, &err), PLAY_UNDONE);
-	CHECK_HAS(err.text, "the run's --timeout expired before stop-etcd");
+	CHECK_HAS(err.text, "the run's --timeout expired before note-revision");
 	CHECK(fake_world_serves(&world, FAKE_OLD_TOKEN));
 	fake_world_close(&world);
 }

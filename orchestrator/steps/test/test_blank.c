@@ -19,8 +19,8 @@ static const char *failing(struct fake_answer answer, const char *need, const ch
 	if (need)
 		tree_add(world.rebuild->nodes[0].needs, tree_new_string(world.cluster.arena, need));
 	if (pod)
-		tree_add(world.rebuild->nodes[0].pods,
-			 yaml_parse(world.cluster.arena, pod, strlen(pod), 4096, &err));
+		tree_set_shared(world.cluster.arena, world.rebuild->nodes[0].pods, "",
+				yaml_parse(world.cluster.arena, pod, strlen(pod), 4096, &err));
 	scoped(mem) char *before = fake_world_tree(&world);
 	const int failed = step_check_blank(world.fleet_nodes, &world.ctx, deadline_in(5000), &err);
 	scoped(mem) char *after = fake_world_tree(&world);

@@ -140,4 +140,5 @@ static void test_old_holders(void)
 	CHECK(!rebuild_is_old_holder(&r, NULL));
 }
 
-TESTS(TEST(test_old_holders), TEST(test_pairs_by_name_then_address), TEST(test_files_of_one), TEST(test_bad_nodes))
+TESTS(TEST(test_old_holders), TEST(test_pairs_by_name_then_address), TEST(test_files_of_one),
+      TEST(test_bad_nodes))

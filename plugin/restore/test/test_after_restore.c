@@ -197,7 +197,8 @@ static void test_joined_names(void)
 	name_set_add(&after.new_nodes, arena, "new", 3);
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		const struct member member = { .name = cases[i].member, .image = cases[i].image };
-		const struct host host = { .name = cases[i].host, .member = member.name ? &member : NULL };
+		const struct host host = { .name = cases[i].host,
+					   .member = member.name ? &member : NULL };
 		const char *name = after_restore_joined_name(&after, host);
 		CHECK_STR(name ? name : "", cases[i].joined ? cases[i].joined : "");
 	}
@@ -221,5 +222,6 @@ static void test_joined_node(void)
 	CHECK(!tree_at(after_restore_joined_node("new", NULL, arena), "metadata", "labels", NULL));
 }
 
-TESTS(TEST(test_joined_names), TEST(test_joined_node), TEST(test_not_asked), TEST(test_rights), TEST(test_downgrade), TEST(test_nothing_refused),
-      TEST(test_hash_refused), TEST(test_unseen), TEST(test_volumes_unknown))
+TESTS(TEST(test_joined_names), TEST(test_joined_node), TEST(test_not_asked), TEST(test_rights),
+      TEST(test_downgrade), TEST(test_nothing_refused), TEST(test_hash_refused), TEST(test_unseen),
+      TEST(test_volumes_unknown))

@@ -162,6 +162,23 @@ sleeper() {
 	assert_output "$WORK/bin/etcdutl"
 }
 
+# The output is that of containerd 2.4.2.  disaster.bats has the real one.
+@test "link_image takes each program from the topmost layer, and fails without a container" {
+	put top/usr/local/bin/etcdutl new
+	put bottom/usr/local/bin/etcdutl old
+	put bottom/usr/local/bin/etcd
+	put changed/usr/local/bin/etcdutl changed
+	stub ctr 'case $* in
+		*"image==\"etcd:3\"") echo gone kept ;;
+		*kept) echo mount -t overlay overlay / -o \
+			"upperdir=$PWD/changed,lowerdir=$PWD/top:$PWD/bottom,index=off" ;;
+		*) exit 1 ;;
+		esac'
+	run -0 on_node link_image etcd:3 links
+	assert_equal "$(<links/etcdutl)" new
+	run -1 on_node link_image etcd:4 links
+}
+
 @test "scratch_run keeps both outputs private, sets the limit, and passes the status on" {
 	stub program 'cat /proc/self/oom_score_adj; ulimit -d; echo "$GOMEMLIMIT$HOME" >&2; exit 7'
 	run -7 on_node scratch_run "$WORK" 40000 "$WORK/bin/program"

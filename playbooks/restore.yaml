@@ -16,9 +16,23 @@ steps:
 - do: note-health            # an undo ends by comparing the cluster with this
   undo: compare-health
   on: all
+- do: stop-apiserver         # without a quorum they serve nobody, and kubelet's requests to them hang
+  undo: start-apiserver
+  on: apiserver
+  when: down
 - do: put-snapshot           # sends the snapshot, and finds a tool that can restore it
   undo: drop-snapshot
   on: etcd
+- do: prepare-stop
+  on: all
+  when: down
+- do: note-revision
+  on: etcd
+  when: down
+- do: stop-etcd              # kubelet can clean up its pod while the new member is built
+  undo: start-etcd
+  on: etcd
+  when: down
 - do: build-member           # restores it beside the live data, while the cluster still serves
   undo: drop-member
   on: etcd

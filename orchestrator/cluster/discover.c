@@ -17,7 +17,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { MEMBER_MS = 5 * 1000 };
+enum { MEMBER_MS = 5 * 1000, AGAIN_MS = 1000 };
 
 /* Shared by the workers.  Each writes only to the array slots of its own node. */
 struct survey {
@@ -29,7 +29,8 @@ struct survey {
 void discover_set_no_answer(struct found_node *found, const struct err *err)
 {
 	snprintf(found->why_no_answer, sizeof(found->why_no_answer), "%.250s", err->text);
-	found->not_asked = err->code != ERR_ETCD && !discover_is_unreachable(err);
+	found->silent = discover_is_unreachable(err);
+	found->not_asked = err->code != ERR_ETCD && !found->silent;
 }
 
 static void set_status(struct found_node *found, const struct etcd_status *status)
@@ -374,6 +375,39 @@ const char *discover_key_prefix(const struct discovery *d)
 	for (size_t i = 0; i < cluster_host_count(&d->cluster) && !given; i++)
 		given = d->found[i].api.etcd_prefix;
 	return kube_key_prefix(d->arena, given);
+}
+
+bool discover_is_down(const struct discovery *d)
+{
+	for (size_t i = 0; i < d->cluster.count; i++) {
+		const struct found_node *found = &d->found[i];
+		if (!found->read || (found->answers ? found->status.leader != 0 : !found->silent))
+			return false;
+	}
+	return d->cluster.count > 0;
+}
+
+static int expect_no_leader(struct node *node, void *arg, struct err *err)
+{
+	const struct member *member = cluster_host(arg, node->index).member;
+	const uint64_t deadline = deadline_in(AGAIN_MS);
+	struct err why = ERR_INIT;
+	struct etcd_status status;
+	scoped(etcd_client) struct etcd_client *client =
+		member ? etcd_client_new(node, member, deadline, &why) : NULL;
+
+	if (client && !etcd_status(client, deadline, &status, &why) && status.leader)
+		return err_set(err, ERR_ETCD, "it has a leader again");
+	return 0;
+}
+
+bool discover_is_still_down(const struct discovery *d)
+{
+	struct cluster cluster = d->cluster;
+	struct err ignored = ERR_INIT;
+
+	return discover_is_down(d) &&
+	       !fleet_run(d->fleet, expect_no_leader, &cluster, NULL, &ignored);
 }
 
 uint64_t discover_newest_revision(const struct discovery *d)

@@ -53,6 +53,7 @@ struct found_node {
 	char reported_problem[128]; /* the problem that the answer reports; "": none */
 	char why_no_answer[256];    /* why there is no answer; "": there is one */
 	bool refused_by_auth;       /* no answer because etcd's auth does not allow the request */
+	bool silent;                /* nothing listens at its address, or answers in time */
 	bool not_asked;             /* we could not query the member, so it may be healthy */
 
 	bool sent_member_list;       /* its member sent the list of members */
@@ -156,6 +157,13 @@ void discover_log_warnings(const struct discovery *d);
 
 /* The API servers' --etcd-prefix as keys begin with it, "/registry" if not known; in d's arena. */
 const char *discover_key_prefix(const struct discovery *d);
+
+/*
+ * Whether the cluster is known to have no quorum: each member is silent, or knows of no leader.
+ * discover_is_still_down() then asks all members again, for a second at most.
+ */
+bool discover_is_down(const struct discovery *d);
+bool discover_is_still_down(const struct discovery *d);
 
 /* The highest revision of the members that answered; 0: none did. */
 uint64_t discover_newest_revision(const struct discovery *d);

@@ -24,6 +24,7 @@ struct opening {
 	const struct member *member;
 	bool blank; /* the host has no member yet */
 	bool runs; /* its etcd is not about to crash, so the programs can be read beside the process */
+	bool cluster_down;
 };
 
 /* A blank host has no kubelet that could start a pod, and may not have the image yet. */
@@ -64,7 +65,9 @@ static int borrow_programs(struct node *node, const struct opening *opening, str
 	struct replay *r = opening->replay;
 	const uint64_t deadline = r->settings.deadline;
 	struct play_node nodes[CLUSTER_MEMBERS_MAX] = { 0 };
-	struct play_ctx ctx = { .nodes = nodes, .etcdutl = r->settings.etcdutl };
+	struct play_ctx ctx = { .nodes = nodes,
+				.etcdutl = r->settings.etcdutl,
+				.cluster_down = opening->cluster_down };
 	scoped(mem) char *tools = scratch_path(&r->scratch, "tool");
 	char version[SCRATCH_VERSION_SIZE];
 
@@ -132,7 +135,7 @@ static int open_on_any_node(struct replay *r, const struct discovery *d, struct 
 	for (unsigned rank = 0; rank < 3; rank++)
 		for (size_t i = 0; i < d->cluster.count; i++) {
 			struct opening opening = { r, &d->cluster.members[i], d->blank,
-						   d->found[i].answers };
+						   d->found[i].answers, discover_is_down(d) };
 			if (!d->found[i].read || rank_of(&d->found[i]) != rank)
 				continue;
 			if (err->code)

@@ -358,6 +358,7 @@ int play_checks(struct play *play, bool left_out[], struct err *err)
 		if (step_err.code == ERR_CANCELLED)
 			break;
 	}
+	play->ctx->checked_at = first.code ? 0 : now_ms();
 	if (!first.code)
 		return 0;
 	*err = first;

@@ -97,9 +97,8 @@ static int read_ahead(const struct tree *map, struct playbook_step *step, struct
 
 static int read_step(const struct tree *map, struct playbook_step *step, struct err *err)
 {
-	static const char *const known[] = {
-		"do", "undo", "on", "order", "ahead", "timeout", NULL
-	};
+	static const char *const known[] = { "do",    "undo", "on",      "order",
+					     "ahead", "when", "timeout", NULL };
 	const char *name = tree_string(map, "do"), *undo = tree_string(map, "undo");
 
 	if (map->kind != TREE_MAP || !name)
@@ -128,7 +127,7 @@ static int read_step(const struct tree *map, struct playbook_step *step, struct 
 	return read_timeout(map, step->type, &step->timeout_ms, err);
 }
 
-static int read_steps(const struct tree *list, struct playbook *out, struct err *err)
+static int read_steps(const struct tree *list, bool down, struct playbook *out, struct err *err)
 {
 	static const char *const commit_only[] = { "commit", NULL };
 	bool committed = false;
@@ -160,14 +159,21 @@ static int read_steps(const struct tree *list, struct playbook *out, struct err 
 			return err_set(err, ERR_CONFIG,
 				       "playbook line %zu: %s changes nodes: it needs an undo",
 				       at->line + 1, step->type->name);
+		const char *when = tree_string(at, "when");
+		if (when && !text_same(when, "down"))
+			return err_set(err, ERR_CONFIG,
+				       "playbook line %zu: when: \"%s\": want down", at->line + 1,
+				       when);
+		if (when && !down)
+			out->steps[--out->count] = (struct playbook_step){ .type = NULL };
 	}
 	if (!committed)
 		out->commit = out->count;
 	return 0;
 }
 
-int playbook_read(struct arena *arena, const char *text, size_t len, struct playbook *out,
-		  struct err *err)
+static int read_playbook(struct arena *arena, const char *text, size_t len, bool down,
+			 struct playbook *out, struct err *err)
 {
 	static const char *const known[] = { "apiVersion", "kind", "name", "steps", NULL };
 	const struct tree *tree = yaml_parse(arena, text, len, PLAYBOOK_MAX, err);
@@ -179,10 +185,22 @@ int playbook_read(struct arena *arena, const char *text, size_t len, struct play
 	out->name = tree_string(tree, "name");
 	if (tree->kind != TREE_MAP || !out->name || !steps || steps->kind != TREE_LIST)
 		return err_set(err, ERR_CONFIG, "playbook: want name and a list of steps");
-	if (only_keys(tree, known, err) || read_steps(steps, out, err))
+	if (only_keys(tree, known, err) || read_steps(steps, down, out, err))
 		return -1;
 	if (!out->count)
 		return err_set(err, ERR_CONFIG, "playbook: no steps");
 	digest_sha256_hex(text, len, out->sha256);
 	return 0;
+}
+
+int playbook_read(struct arena *arena, const char *text, size_t len, struct playbook *out,
+		  struct err *err)
+{
+	return read_playbook(arena, text, len, false, out, err);
+}
+
+int playbook_read_down(struct arena *arena, const char *text, size_t len, struct playbook *out,
+		       struct err *err)
+{
+	return read_playbook(arena, text, len, true, out, err);
 }

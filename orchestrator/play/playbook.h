@@ -1,6 +1,6 @@
 /*
  * playbook: reads a playbook from YAML and checks it.  The keys of a step are do, undo, on, order,
- * ahead and timeout; `commit` stands once between two steps.  There is nothing else.
+ * ahead, when and timeout; `commit` stands once between two steps.  There is nothing else.
  */
 #pragma once
 
@@ -47,6 +47,14 @@ struct playbook_text {
 extern const struct playbook_text playbook_texts[];
 const struct playbook_text *playbook_text_find(const char *name);
 
-/* Parses and validates a playbook.  Strings are in the arena.  -1: CONFIG, with the line number. */
+/*
+ * Parses and validates a playbook.  Strings are in the arena.  -1: CONFIG, with the line number.
+ *
+ * Only playbook_read_down() keeps the steps that have `when: down`, for a cluster without a quorum.
+ * Such a step may only do earlier what a later step does anyway: the process that resumes or undoes
+ * the run may find the cluster in the other state.
+ */
 int playbook_read(struct arena *arena, const char *text, size_t len, struct playbook *out,
 		  struct err *err);
+int playbook_read_down(struct arena *arena, const char *text, size_t len, struct playbook *out,
+		       struct err *err);

@@ -13,6 +13,7 @@ enum {
 	POLL_MS = 50,
 	ENDED_MS = 5000,
 	STUCK_MS = 15000,
+	STUCK_DOWN_MS = 3000, /* a kubelet that works needs 0.7 to 2 s */
 	SURE_MS = 1500,
 	STARTED_MS = 2500,
 	ATTEMPTS = 4
@@ -105,8 +106,9 @@ int kubelet_release_pods(const struct service *s, const char *const pods[], uint
 {
 	struct service_memory *self = s->memory;
 	struct node *node = s->node;
+	const uint64_t stuck_ms = s->cluster_down ? STUCK_DOWN_MS : STUCK_MS;
 	const uint64_t wait_ms =
-		self->stopped_at ? ms_until(self->stopped_at + STUCK_MS) : STUCK_MS;
+		self->stopped_at ? (uint64_t)ms_until(self->stopped_at + stuck_ms) : stuck_ms;
 	bool ended;
 
 	if (wait_ended(node, self, pods, wait_ms, deadline, &ended, err))

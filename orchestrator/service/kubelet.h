@@ -26,7 +26,7 @@ int kubelet_wait_ended(const struct service *s, const char *const pods[], uint64
 
 /*
  * Call before the manifests go back.  Waits likewise, and restarts kubelet if it still has the pods
- * 15 s after they were stopped.
+ * 15 s after they were stopped; or 3 s if the cluster was down, where a reboot is the likely cause.
  */
 int kubelet_release_pods(const struct service *s, const char *const pods[], uint64_t deadline,
 			 struct err *err);

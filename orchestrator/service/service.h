@@ -42,6 +42,7 @@ struct service {
 	const char
 		*earlier_run; /* it starts with the settings from before that run; NULL: today's */
 	bool undoing;         /* it starts as it was before the run */
+	bool cluster_down;    /* nothing serves, so nothing needs to be spared */
 	struct service_memory *memory;
 };
 

@@ -93,7 +93,8 @@ static int stop(const struct service *s, uint64_t deadline, struct err *err)
 	if (live || !s->memory->stopped_at)
 		s->memory->stopped_at = now_ms();
 	/* while the API is up, so that kubelet has fewer pods to end when it is down */
-	return s->optional ? kubelet_wait_ended(s, s->programs, deadline, err) : 0;
+	return s->optional && !s->cluster_down ? kubelet_wait_ended(s, s->programs, deadline, err)
+					       : 0;
 }
 
 static int is_held(const struct service *s, uint64_t deadline, bool *held, struct err *err)
@@ -185,7 +186,8 @@ static char *tool_manifest(const struct service *s)
  * Its priority class must not exist.  kubelet starts a static pod only when the API server has
  * answered about the mirror pod, which takes a minute without a quorum (kubernetes 1.37,
  * pkg/kubelet/kubelet.go, tryReconcileMirrorPods).  An unknown class is refused at once, without
- * etcd.  So the pod never shows in the cluster, either.
+ * etcd, but only in the first half minute of an outage: then an earlier admission plugin asks etcd
+ * for the namespace's LimitRanges.  The pod never shows in the cluster, either.
  */
 static int start_tool_pod(const struct service *s, const char *name, uint64_t deadline,
 			  struct err *err)
@@ -212,7 +214,7 @@ static int start_tool_pod(const struct service *s, const char *name, uint64_t de
 	return node_run(s->node, argv("mv", "-T", draft, manifest), deadline, NULL, err);
 }
 
-static int lend_tools(const struct service *s, uint64_t deadline, char **root, struct err *err)
+static int lend_from_pod(const struct service *s, uint64_t deadline, char **root, struct err *err)
 {
 	const uint64_t limit = deadline_sooner(deadline, POD_MS);
 	struct pids pids = { .count = 0 };
@@ -237,6 +239,25 @@ static int lend_tools(const struct service *s, uint64_t deadline, char **root, s
 			"it might not start etcd either; on that node: journalctl -u kubelet "
 			"| grep %s.  If the image only lacks etcdctl, pass --etcdutl FILE",
 			name);
+}
+
+/*
+ * A pod also proves that kubelet can start etcd again, before a cluster that serves is stopped.  One
+ * that is down has nothing to lose, and its kubelets wait for the API: so try without them.
+ */
+static int lend_tools(const struct service *s, uint64_t deadline, char **root, struct err *err)
+{
+	scoped(mem) char *links = service_path(s->run, "tool/image");
+	int status = 1;
+
+	if (s->cluster_down && s->member->image &&
+	    node_try(s->node, argv(SH(link_image), s->member->image, links), deadline, NULL,
+		     &status, err))
+		return -1;
+	if (status)
+		return lend_from_pod(s, deadline, root, err);
+	*root = mem_strdup(links);
+	return 0;
 }
 
 static int return_tools(const struct service *s, uint64_t deadline, struct err *err)

@@ -19,6 +19,7 @@ static struct service in_run(struct service service, const struct play_ctx *ctx)
 	service.run = ctx->run;
 	service.earlier_run = ctx->target_run;
 	service.undoing = ctx->undoing;
+	service.cluster_down = ctx->cluster_down;
 	service.memory = &play_node(ctx, service.node)->services;
 	return service;
 }

@@ -101,7 +101,8 @@ struct play_node {
 	 * is not well.  code NONE: it is
 	 */
 	struct err error;
-	bool write_accepted; /* set by check-cluster */
+	bool write_accepted;       /* set by check-cluster */
+	uint64_t write_retried_at; /* when it last had to try again; monotonic ms; 0: never */
 
 	bool holder_written; /* the run's `holder` file on the node names this process */
 
@@ -157,7 +158,9 @@ struct play_ctx {
 	void *endpoint_arg;
 	/* too many members are lost for a quorum: skip every step that waits for etcd */
 	bool quorum_lost;
-	bool undoing; /* the step that runs is an undo */
+	bool cluster_down; /* etcd had no quorum when this process began: see discover_is_down() */
+	uint64_t checked_at; /* when play_checks() last passed; monotonic ms; 0: never */
+	bool undoing;        /* the step that runs is an undo */
 };
 
 typedef int step_fn(struct node *node, const struct play_ctx *ctx, uint64_t deadline,

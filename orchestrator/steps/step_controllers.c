@@ -185,9 +185,11 @@ static int check_writes(struct node *node, struct play_node *self, struct err *e
 	while (((failed = write_trial(node, &self->api, node->address, &trial, err))
 			? err->code == ERR_KUBE
 			: trial.refused.code != ERR_NONE) &&
-	       now_ms() < limit)
+	       now_ms() < limit) {
 		if (probe_pause(node, AGAIN_MS, err))
 			return -1;
+		self->write_retried_at = now_ms();
+	}
 	if (failed && err_is_final(err))
 		return -1;
 	if (failed)

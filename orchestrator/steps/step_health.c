@@ -14,6 +14,7 @@
 enum { ASK_MS = 3000, POLL_MS = 500, INFO_MAX = 1024 };
 
 #define HEALTH_FILE "health"
+#define API_READY "kube-apiserver was ready\n"
 
 static int add_etcd_info(struct node *node, const struct member *member, struct buf *info,
 			 struct err *err)
@@ -33,18 +34,18 @@ static int add_etcd_info(struct node *node, const struct member *member, struct 
 }
 
 /* What does not answer twice adds no fact; once may be chance.  -1: CANCELLED, TAKEN. */
-static int read_info(struct node *node, const struct play_node *self, struct buf *info,
-		     struct err *err)
+static int read_info(struct node *node, const struct play_node *self, bool ask_api,
+		     struct buf *info, struct err *err)
 {
 	struct err etcd = ERR_INIT, api = ERR_INIT;
 
 	for (int left = self->member ? 2 : 0; left && !err_is_final(&etcd); left--)
 		if (!add_etcd_info(node, self->member, info, &etcd))
 			break;
-	for (int left = self->has_api ? 2 : 0; left && !err_is_final(&etcd) && !err_is_final(&api);
+	for (int left = ask_api ? 2 : 0; left && !err_is_final(&etcd) && !err_is_final(&api);
 	     left--)
 		if (!apiserver_ask_ready(node, self, deadline_in(ASK_MS), &api)) {
-			buf_adds(info, "kube-apiserver was ready\n");
+			buf_adds(info, API_READY);
 			break;
 		}
 	if (!err_is_final(&etcd) && !err_is_final(&api))
@@ -56,6 +57,7 @@ static int read_info(struct node *node, const struct play_node *self, struct buf
 int step_note_health(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		     struct err *err)
 {
+	const struct play_node *self = play_node(ctx, node);
 	scoped(mem) char *path = path_run(ctx, HEALTH_FILE);
 	scoped(buf) struct buf info = BUF_INIT(INFO_MAX);
 	bool noted;
@@ -64,7 +66,8 @@ int step_note_health(struct node *node, const struct play_ctx *ctx, uint64_t dea
 		return -1;
 	if (noted)
 		return 0;
-	if (read_info(node, play_node(ctx, node), &info, err))
+	/* without a quorum no API server is ready, and it would take seconds to say so */
+	if (read_info(node, self, self->has_api && !ctx->cluster_down, &info, err))
 		return -1;
 	return node_write(node, buf_str(&info), info.len, path, 0600, deadline, err);
 }
@@ -111,7 +114,7 @@ int step_compare_health(struct node *node, const struct play_ctx *ctx, uint64_t 
 	while (before.len) {
 		scoped(buf) struct buf now = BUF_INIT(INFO_MAX);
 		const bool last = now_ms() >= deadline;
-		if (read_info(node, self, &now, err))
+		if (read_info(node, self, strstr(buf_str(&before), API_READY) != NULL, &now, err))
 			return -1;
 		scoped(mem) char *lost = find_lost_fact(buf_str(&before), buf_str(&now));
 		if (!lost)

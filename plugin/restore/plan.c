@@ -270,6 +270,7 @@ int plan_members_read(struct plan *plan, const struct discovery *discovery, stru
 		return -1;
 	plan->ctx.cluster = cluster;
 	plan->ctx.found = &discovery->cluster;
+	plan->ctx.cluster_down = discover_is_down(discovery);
 	plan->ctx.nodes = plan->nodes;
 	plan->ctx.initial_cluster = "";
 	for (size_t i = 0; i < cluster_host_count(cluster); i++) {

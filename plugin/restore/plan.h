@@ -200,7 +200,7 @@ void plan_measure_again(struct plan *plan, const struct discovery *discovery);
 
 #define PLAN_ON_FAILURE "if etcd does not start, every node is put back automatically"
 /* The line of it that says what stops. */
-void plan_show_downtime(const struct cluster *cluster);
+void plan_show_downtime(const struct play_ctx *ctx);
 /*
  * The end of "no member ...", when no status is known: "answers", or that etcd's auth refuses it.
  */

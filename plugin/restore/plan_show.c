@@ -111,9 +111,14 @@ static void show_rollback(const struct plan *plan, const struct discovery *disco
 				"with rollback, if the old data is intact; every node keeps it");
 }
 
-void plan_show_downtime(const struct cluster *cluster)
+void plan_show_downtime(const struct play_ctx *ctx)
 {
-	if (cluster->other_count)
+	const struct cluster *cluster = ctx->cluster;
+
+	if (ctx->cluster_down)
+		print_plan_line("downtime",
+				"etcd has no quorum, so API servers and etcd stop first");
+	else if (cluster->other_count)
 		print_plan_line("downtime", "all API servers stop, then all members of etcd");
 	else if (cluster->count == 1)
 		print_plan_line("downtime", "the API server and etcd stop");
@@ -192,7 +197,7 @@ void plan_show(const struct plan *plan, const struct discovery *discovery, bool 
 				"etcd still has a quorum.  To lose nothing, do not restore, but "
 				"replace the node: kubectl etcd-backup help replace-node");
 	after_restore_show(plan, discovery, wide);
-	plan_show_downtime(cluster);
+	plan_show_downtime(&plan->ctx);
 	print_plan_line("on failure", PLAN_ON_FAILURE);
 	show_rollback(plan, discovery);
 }

@@ -101,7 +101,7 @@ static void show_what_is_lost(struct plan *plan, const struct discovery *discove
 				(unsigned long long)ctx->snapshot_revision);
 		plan_show_loss(plan, discovery);
 	}
-	plan_show_downtime(ctx->cluster);
+	plan_show_downtime(ctx);
 	print_plan_line("instead", "to keep the data as it is: %s --undo",
 			plan_resume_command(plan));
 }

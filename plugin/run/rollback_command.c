@@ -77,7 +77,7 @@ static void show_plan(const struct plan *plan, const struct discovery *discovery
 		print_plan_line(i ? "" : "old data", "%s: %s", cluster->members[i].node,
 				old_data_text(plan->arena, &plan->nodes[i], now_unix()));
 	after_restore_others_show(&plan->after, discovery);
-	plan_show_downtime(cluster);
+	plan_show_downtime(&plan->ctx);
 	print_plan_line("on failure", PLAN_ON_FAILURE);
 	print_plan_line("undo later", "with another rollback, if the current data is intact");
 }

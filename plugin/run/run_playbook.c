@@ -12,7 +12,7 @@
 
 #include <string.h>
 
-enum { TAKE_MS = 30 * 1000 };
+enum { TAKE_MS = 30 * 1000, CHECKS_VALID_MS = 60 * 1000 };
 
 int run_playbook_read(struct plan *plan, const char *name, struct playbook *book, struct err *err)
 {
@@ -364,9 +364,9 @@ static void conclude_run(const struct run_settings *settings, struct plan *plan,
 		report->next = plan_next(plan, outcome, can_roll_back);
 }
 
-int run_playbook(const struct run_settings *settings, struct plan *plan,
-		 const struct discovery *discovery, const struct playbook *book, enum run_kind how,
-		 struct err *err)
+static int play_and_report(const struct run_settings *settings, struct plan *plan,
+			   const struct discovery *discovery, const struct playbook *book,
+			   enum run_kind how, struct err *err)
 {
 	struct progress progress;
 	struct report report = { .ctx = &plan->ctx,
@@ -417,4 +417,32 @@ int run_playbook(const struct run_settings *settings, struct plan *plan,
 		report_file_end(settings->report, report_tree(plan->arena, &report));
 	journal_free(journal);
 	return report.status;
+}
+
+/* The checks at its start were played before the plan was shown: they are not repeated so soon. */
+static int read_book_when_down(struct plan *plan, struct playbook *book, struct err *err)
+{
+	const struct play_ctx *ctx = &plan->ctx;
+	const bool checked = ctx->checked_at && now_ms() < ctx->checked_at + CHECKS_VALID_MS;
+
+	if (playbook_read_down(plan->arena, ctx->playbook_text, strlen(ctx->playbook_text), book,
+			       err))
+		return -1;
+	for (; checked && book->commit && book->steps[0].type->kind == STEP_READS; book->commit--)
+		memmove(book->steps, book->steps + 1, --book->count * sizeof(book->steps[0]));
+	return 0;
+}
+
+int run_playbook(const struct run_settings *settings, struct plan *plan,
+		 const struct discovery *discovery, const struct playbook *book, enum run_kind how,
+		 struct err *err)
+{
+	struct play_ctx *ctx = &plan->ctx;
+	struct playbook played = *book;
+
+	/* the quorum may have returned while the user read the plan */
+	ctx->cluster_down = ctx->cluster_down && discover_is_still_down(discovery);
+	if (ctx->cluster_down && read_book_when_down(plan, &played, err))
+		return -1;
+	return play_and_report(settings, plan, discovery, &played, how, err);
 }

@@ -270,5 +270,29 @@ static void test_listed(void)
 	CHECK_STR(discover_voters(d.arena, &list), "https://10.0.0.1:2380 https://10.0.0.2:2380");
 }
 
+static void test_down(void)
+{
+	/* a letter for each member: Leader known, No leader, Silent, Refuses us, Unread node */
+	static const struct {
+		const char *members;
+		bool down;
+	} cases[] = { { "NSS", true },  { "SSS", true },  { "NNN", true },  { "S", true },
+		      { "LLS", false }, { "NLL", false }, { "SSL", false }, { "RRR", false },
+		      { "NSR", false }, { "NUU", false }, { "", false } };
+	static struct discovery d;
+
+	for (size_t c = 0; c < sizeof(cases) / sizeof(cases[0]); c++) {
+		d.cluster.count = strlen(cases[c].members);
+		for (size_t i = 0; i < d.cluster.count; i++) {
+			const char is = cases[c].members[i];
+			d.found[i] = (struct found_node){ .read = is != 'U',
+							  .answers = is == 'L' || is == 'N',
+							  .status.leader = is == 'L',
+							  .silent = is == 'S' || is == 'U' };
+		}
+		CHECK_INT(discover_is_down(&d), cases[c].down);
+	}
+}
+
 TESTS(TEST(test_pod), TEST(test_list), TEST(test_member_with_other_peer_url), TEST(test_count),
-      TEST(test_silent), TEST(test_goes_on), TEST(test_ca), TEST(test_listed))
+      TEST(test_silent), TEST(test_goes_on), TEST(test_ca), TEST(test_listed), TEST(test_down))

@@ -244,6 +244,19 @@ static int answer_tool_pod(const struct fake_node *fake, struct buf *out)
 	return 1;
 }
 
+/* Only every other node has containerd. */
+static int answer_link_image(const struct fake_node *fake, const char *directory, int *status)
+{
+	scoped(mem) char *links = mem_printf("%s%s", fake->root, directory);
+	scoped(mem) char *tool = mem_printf("%s/etcdutl", links);
+
+	*status = (int)((fake - fake->world->nodes) % 2);
+	fake_make_dirs(links);
+	if (!*status)
+		fake_write(tool, "", 0, 0755);
+	return 1;
+}
+
 /* probe_static_pod's script, and kubelet's: it forgets a pod with its process. */
 static int answer_static(const struct fake_node *fake, const char *const args[], struct buf *out)
 {
@@ -345,6 +358,8 @@ static int answer(struct fake_node *fake, const char *const args[], bool half, s
 		return answer_pgrep(fake, args[3], out, status);
 	if (fake_is_script(args, script_find_processes) || fake_is_script(args, script_pod_signs))
 		return answer_static(fake, args, out);
+	if (fake_is_script(args, script_link_image))
+		return answer_link_image(fake, args[5], status);
 	if (fake_is_script(args, script_has_open))
 		return answer_own(fake, args, status);
 	if (strcmp(name, "kill") == 0)

@@ -159,6 +159,7 @@ struct fake_world {
 	/* The cluster has gone on: its WAL after fake_data_mark() is kept, and its Nodes are newer. */
 	bool catches_up;
 	const struct tree *joined_later;
+	bool down;         /* runs take the cluster to be without a quorum */
 	bool alarm;        /* the snapshot brings an alarm along */
 	int alarm_kind;    /* as etcd numbers them; 0: NOSPACE */
 	bool alarm_unsaid; /* a member's status does not mention it */

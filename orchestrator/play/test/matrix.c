@@ -206,7 +206,7 @@ static void must_play(struct stage *stage, const char *playbook, const char *tok
 	struct playbook book;
 	struct watch watch;
 
-	matrix_book(stage->arena, playbook, &book);
+	matrix_book_as(stage->arena, playbook, stage->world.down, &book);
 	matrix_context(&stage->world, &book);
 	struct run_result result = matrix_run(&stage->world, &book, HOW_RUN, NULL, &watch);
 	if (result.outcome != (book.commit < book.count ? PLAY_DONE : PLAY_UNDONE) ||
@@ -226,7 +226,9 @@ static void stage_open(struct stage *stage, const struct matrix *matrix)
 	stage->world.catches_up = plays(stage, "restore");
 	for (size_t i = 0; i < stage->world.cluster.count && matrix->alarm; i++)
 		stage->world.cluster.members[i].quota = QUOTA;
-	matrix_book(stage->arena, matrix->playbook, &stage->book);
+	stage->world.down = matrix->down;
+	matrix_book_as(stage->arena, matrix->playbook, matrix->down, &stage->book);
+	matrix_book_as(stage->arena, matrix->playbook, !matrix->down, &stage->other_book);
 	bool drill = matrix_is_drill(stage->matrix->playbook);
 	stage->old_data = plays(stage, "restore") || drill ? FAKE_OLD_TOKEN : FAKE_TOKEN;
 	stage->new_data = plays(stage, "rollback") || drill ? FAKE_OLD_TOKEN : FAKE_TOKEN;
@@ -302,13 +304,14 @@ static size_t play_all(struct stage *plan, struct tally *out)
 static void print_matrix(const struct matrix *m, size_t count, const struct tally *tally,
 			 size_t failed)
 {
-	printf("%s%s%s%s%s%s%s%s%s, %zu node%s: %zu cases, stride %zu", m->playbook,
+	printf("%s%s%s%s%s%s%s%s%s%s, %zu node%s: %zu cases, stride %zu", m->playbook,
 	       m->layout & FAKE_UNITS ? " of units" : "",
 	       m->layout & FAKE_SPLIT ? " with split roles" : "",
 	       m->wal_dir ? " with a WAL directory" : "", m->survivor ? " on one of three" : "",
-	       m->alarm ? " with an alarm" : "", m->undo ? ", undo" : "",
-	       m->taken ? ", taken over" : "", m->journal ? ", journal's disk full" : "", m->nodes,
-	       m->nodes == 1 ? "" : "s", count, m->stride);
+	       m->alarm ? " with an alarm" : "", m->down ? " when down" : "",
+	       m->undo ? ", undo" : "", m->taken ? ", taken over" : "",
+	       m->journal ? ", journal's disk full" : "", m->nodes, m->nodes == 1 ? "" : "s", count,
+	       m->stride);
 	if (tally->stopped)
 		printf("; %zu stopped half-way, %zu killed again, %zu without the snapshot",
 		       tally->stopped, tally->again, tally->without);

@@ -17,6 +17,7 @@ struct matrix {
 	bool undo; /* the last step before the commit is refused, and the faults are in the undo */
 	bool survivor; /* its one node is what is left of three */
 	bool alarm;    /* the snapshot has a NOSPACE alarm */
+	bool down;     /* the run finds the cluster without a quorum */
 	bool journal;  /* the fault is a full disk under the journal */
 	/* the run was killed, and the faults are where another process takes it over */
 	bool taken;

@@ -57,6 +57,16 @@ size_t matrix_play_all(const char *playbook, const struct matrix_strides *stride
 		  .undo = true,
 		  .stride = strides->five,
 		  .again = AGAIN * AGAIN },
+		{ .nodes = 1,
+		  .down = true,
+		  .stride = strides->three,
+		  .again = AGAIN * AGAIN,
+		  .alarm = true },
+		{ .nodes = 1,
+		  .layout = FAKE_UNITS,
+		  .down = true,
+		  .undo = true,
+		  .stride = strides->undo },
 		{ .nodes = 1, .taken = true, .stride = 1 },
 		{ .nodes = 3, .taken = true, .stride = 100 },
 		{ .nodes = 1, .journal = true, .stride = 1 },
@@ -69,7 +79,7 @@ size_t matrix_play_all(const char *playbook, const struct matrix_strides *stride
 		if ((alone && matrix.nodes > (matrix.layout & FAKE_SPLIT ? 2u : 1u)) ||
 		    !matrix_is_wanted(matrix.nodes))
 			continue;
-		if (blank && matrix.layout)
+		if ((blank && matrix.layout) || (matrix.down && !restore))
 			continue;
 		matrix.playbook = playbook;
 		matrix.layout |= blank ? FAKE_BLANK : 0;

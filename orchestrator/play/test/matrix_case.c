@@ -43,10 +43,32 @@ static bool report_failure(const struct stage *stage, struct tally *tally, const
 	return false;
 }
 
+/* In every third case, the process that resumes finds a quorum if the run found none, or the reverse. */
+static bool quorum_changes(const struct stage *stage)
+{
+	return stage->number % 3 == 1 && stage->other_book.count != stage->book.count;
+}
+
+/* A copy without what a run notes of the cluster's state, if two processes have seen it differently. */
+static char *comparable(const struct stage *stage, const char *tree)
+{
+	char *copy = mem_strdup(tree), *at;
+
+	while (quorum_changes(stage) &&
+	       ((at = strstr(copy, "/" MARK_SERVED)) || (at = strstr(copy, "/health ")))) {
+		const char *next = strstr(at, "\n/") + 1; /* state.json comes later */
+		while (at[-1] != '\n')
+			at--;
+		memmove(at, next, strlen(next) + 1);
+	}
+	return copy;
+}
+
 /* The first line in which two trees differ. */
 static bool same_tree(const struct stage *stage, struct tally *tally, const char *when,
-		      const char *what, const char *got, const char *want)
+		      const char *what, const char *got_tree, const char *want_tree)
 {
+	scoped(mem) char *got = comparable(stage, got_tree), *want = comparable(stage, want_tree);
 	size_t at = 0, line = 0;
 
 	if (strcmp(got, want) == 0)
@@ -231,7 +253,9 @@ static bool recover(struct stage *stage, struct tally *tally, struct recovery *w
 	}
 	if (how == HOW_RESUME && any_lacks_files(world))
 		wanted = PLAY_UNDONE;
-	struct run_result result = matrix_run(world, &stage->book, how, way->kill, &way->watch);
+	const struct playbook *book = quorum_changes(stage) ? &stage->other_book : &stage->book;
+	world->ctx.cluster_down ^= quorum_changes(stage);
+	struct run_result result = matrix_run(world, book, how, way->kill, &way->watch);
 	if (way->kill)
 		return result.killed || report_failure(stage, tally, message[how],
 						       "the second kill did not strike", "");

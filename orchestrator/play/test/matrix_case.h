@@ -12,6 +12,7 @@ struct stage {
 	struct fake_world world;
 	struct arena *arena;
 	struct playbook book;
+	struct playbook other_book;       /* with `when: down` decided the other way */
 	struct fake_saved first, stopped; /* before the run; where it stopped */
 	char *before, *after;             /* the nodes before, and after a run without a fault */
 	const char *old_data, *new_data;  /* what etcd serves before and after */

@@ -32,10 +32,16 @@ static const struct play_drill *drill_of(const struct playbook *book)
 
 void matrix_book(struct arena *arena, const char *name, struct playbook *book)
 {
+	matrix_book_as(arena, name, false, book);
+}
+
+void matrix_book_as(struct arena *arena, const char *name, bool down, struct playbook *book)
+{
 	const struct playbook_text *text = playbook_text_find(name);
 	struct err err = ERR_INIT;
 
-	if (!text || playbook_read(arena, text->text, text->len, book, &err))
+	if (!text ||
+	    (down ? playbook_read_down : playbook_read)(arena, text->text, text->len, book, &err))
 		abort();
 	for (size_t i = 0; i < book->count; i++)
 		if (book->steps[i].timeout_ms > SHORT_MS)
@@ -73,6 +79,7 @@ void matrix_context(struct fake_world *world, const struct playbook *book)
 				  .initial_cluster = world->initial,
 				  .playbook = book->name,
 				  .playbook_sha256 = book->sha256,
+				  .cluster_down = world->down,
 				  .target_run = restore ? NULL : FAKE_RUN };
 	memcpy(ctx->run, run, strlen(run) + 1);
 	name_holder(world);
@@ -339,7 +346,8 @@ int matrix_find(struct fake_world *world, const struct playbook *book, const cha
 					.operator= "test",
 					.initial_cluster = world->initial,
 					.playbook = book->name,
-					.playbook_sha256 = book->sha256 };
+					.playbook_sha256 = book->sha256,
+					.cluster_down = world->down };
 	memcpy(world->ctx.run, run, strlen(run) + 1);
 	for (size_t i = 0; i < world->count; i++) {
 		const struct run_state *state = &states[i];

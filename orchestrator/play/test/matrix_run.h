@@ -56,8 +56,9 @@ struct watch {
  */
 bool matrix_is_drill(const char *playbook);
 
-/* The playbook, with short timeouts. */
+/* The playbook, with short timeouts.  down: as it is played on a cluster without a quorum. */
 void matrix_book(struct arena *arena, const char *name, struct playbook *book);
+void matrix_book_as(struct arena *arena, const char *name, bool down, struct playbook *book);
 
 /*
  * The context of a new run of that playbook: restore, drill, browse, rollback or clean of FAKE_RUN.

@@ -86,6 +86,32 @@ static void test_read(void)
 	CHECK_STR(book.commit_text, "at once");
 }
 
+/* Whoever resumes or undoes the run may not have these steps: the others must cover them. */
+static void test_steps_when_down_are_repeated(void)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	struct playbook usual, down;
+	struct err err = ERR_INIT;
+	size_t early = 0;
+
+	for (const struct playbook_text *text = playbook_texts; text->name; text++) {
+		CHECK_INT(playbook_read(arena, text->text, text->len, &usual, &err), 0);
+		CHECK_INT(playbook_read_down(arena, text->text, text->len, &down, &err), 0);
+		CHECK_INT(down.count - down.commit, usual.count - usual.commit);
+		early += down.count - usual.count;
+		for (const struct playbook_step *step = down.steps; step < down.steps + down.commit;
+		     step++) {
+			bool covered = false;
+			for (size_t i = 0; i < usual.commit; i++)
+				covered |= usual.steps[i].type == step->type &&
+					   usual.steps[i].undo == step->undo &&
+					   usual.steps[i].role == step->role;
+			CHECK(covered);
+		}
+	}
+	CHECK(early > 0);
+}
+
 #define HEAD "name: x\nsteps:\n"
 #define CHECKS HEAD "- do: check-nodes\n"
 
@@ -107,7 +133,8 @@ static const struct {
 	{ "name: x\nname: y\nsteps: [do: check-nodes]\n", "line 2: duplicate key \"name\"" },
 	{ HEAD "- do: [\n", "playbook: YAML line 4" },
 	/* keys and steps */
-	{ CHECKS "  when: never\n", "line 4: unknown key \"when\"" },
+	{ CHECKS "  unless: never\n", "line 4: unknown key \"unless\"" },
+	{ CHECKS "  when: never\n", "line 3: when: \"never\": want down" },
 	{ CHECKS "- check-nodes\n", "line 4: ...do: STEP" },
 	{ CHECKS "- undo: stop-etcd\n", "line 4: ...do: STEP" },
 	{ CHECKS "-\n", "a step needs do: STEP" },
@@ -211,4 +238,5 @@ static void test_inverses(void)
 	CHECK(step_type_find("") == NULL);
 }
 
-TESTS(TEST(test_restore), TEST(test_read), TEST(test_bad), TEST(test_limits), TEST(test_inverses))
+TESTS(TEST(test_restore), TEST(test_read), TEST(test_steps_when_down_are_repeated), TEST(test_bad),
+      TEST(test_limits), TEST(test_inverses))

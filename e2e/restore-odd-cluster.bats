@@ -42,7 +42,7 @@ setup_file() {
 	save_with_hazards
 	make_nodes_odd
 	on_nodes status >"$SHARED/status"
-	background "$SHARED/restore" "$PLUGIN" restore "$SHARED/s.db" --yes --nodes "$NODES"
+	background "$SHARED/restore" "$PLUGIN" restore "$SHARED/s.db" --yes --nodes "$NODES" -v 1
 	wait_for 200 "the staged members" grep -q ' build-member .* ok ' "$SHARED/restore"
 	end_process "$PID"
 	RUN=$(basename "$XDG_STATE_HOME"/*/*/*.jsonl .jsonl)

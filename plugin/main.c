@@ -12,6 +12,7 @@
 #include "plugin/cli/output.h"
 #include "plugin/cli/profile.h"
 #include "plugin/cli/progress.h"
+#include "plugin/cli/prompt.h"
 #include "snapshot/meter_stage.h"
 
 #include <fcntl.h>
@@ -68,6 +69,7 @@ int main(int argc, char *argv[])
 	struct options opts;
 	struct err err = ERR_INIT;
 
+	prompt_clock_start();
 	open_missing_descriptors();
 	protect_memory();
 	signal(SIGPIPE, SIG_IGN);

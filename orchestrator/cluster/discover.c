@@ -288,6 +288,16 @@ static void use_kubeconfig_name(const struct discover_settings *settings, struct
 		d->cluster.name = arena_strdup(d->arena, kube->config.cluster);
 }
 
+bool discover_fits_kubeconfig(const struct kube_settings *settings, struct discovery *d)
+{
+	struct err ignored = ERR_INIT;
+	char theirs[FINGERPRINTS_SIZE];
+	const char *ours;
+	scoped(kube) struct kube *kube = kube_new(settings, &ignored);
+
+	return has_ca_of(kube, d, &ours, theirs) == CHOICE_TRUE;
+}
+
 int discover(const struct discover_settings *settings, const struct metadata *inventory,
 	     struct discovery *d, struct err *err)
 {

@@ -131,6 +131,9 @@ static inline int discover_once(const struct discover_settings *settings,
 	return out->arena ? 0 : discover(settings, inventory, out, err);
 }
 
+/* Whether the kubeconfig can be read, and is known to have the CA of the nodes. */
+bool discover_fits_kubeconfig(const struct kube_settings *settings, struct discovery *d);
+
 /* Asks the members that have answered for their status again, over the same sessions. */
 void discover_refresh(struct discovery *d);
 

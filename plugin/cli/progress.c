@@ -1,11 +1,14 @@
-/* Prints one line per event with a UTC timestamp, which suits the log of a job. */
+/* Prints one line for each step with a UTC timestamp, which suits the log of a job. */
 #include "plugin/cli/progress.h"
 
+#include "base/log.h"
 #include "base/mem.h"
 #include "plugin/cli/output.h"
 
 #include <stdio.h>
 #include <string.h>
+
+enum { SLOW_NODE_MS = 10 * 1000 };
 
 void progress_begin(struct progress *progress, struct arena *arena, bool quiet)
 {
@@ -62,8 +65,9 @@ static void node_ended(void *arg, const struct playbook_step *step, const struct
 		now->node_error[node->index] = arena_strdup(p->arena, err->text);
 	if (err)
 		print_notice("%s %s failed: %s", step->type->name, node->name, err->text);
-	else if (!p->picture)
-		progress_line(p, "%s %s ok %.1fs", step->type->name, node->name, (double)ms / 1000);
+	else if (!p->picture && !p->quiet)
+		log_at(ms >= SLOW_NODE_MS ? LOG_PROGRESS : 1, "%s %s ok %.1fs", step->type->name,
+		       node->name, (double)ms / 1000);
 }
 
 static void step_ended(void *arg, const struct playbook_step *step, uint64_t ms, bool failed,
@@ -83,6 +87,8 @@ static void run_committed(void *arg, const char *text)
 
 	p->committed = now_ms() - p->began;
 	p->commit_text = text;
+	if (p->endpoint)
+		ready_watch_begin(&p->watch, p->endpoint);
 	/* people read the term as "no rollback"; logs keep it as a mark to search for */
 	progress_line(p, "%s%s", p->picture ? "" : "point of no return: ", text);
 }
@@ -170,4 +176,15 @@ struct api_down progress_api_down(const struct play_ctx *ctx)
 			down.until = node->api_ready_at;
 	}
 	return down;
+}
+
+uint64_t progress_first_write(const struct play_ctx *ctx, const struct ready_watch *watch)
+{
+	const struct play_node *tried = &ctx->nodes[play_first(ctx, ROLE_APISERVER)];
+	const uint64_t ready = progress_api_down(ctx).until,
+		       reached = watch->ready_at > ready ? watch->ready_at : ready;
+
+	if (!ready || !tried->write_accepted)
+		return 0;
+	return tried->write_retried_at > reached ? tried->write_retried_at : reached;
 }

@@ -6,6 +6,7 @@
 
 #include "base/buf.h"
 #include "etcd/cluster.h"
+#include "kube/ready_watch.h"
 #include "play/play.h"
 #include "snapshot/stream.h"
 
@@ -29,7 +30,10 @@ struct progress {
 	uint64_t began;             /* now_ms() */
 	uint64_t committed; /* ms since then; 0: the run has not passed the point of no return */
 	const char *commit_text;
-	struct progress_picture *picture; /* NULL: each event is a line */
+	/* Set by the caller, or NULL.  From the commit on `watch` runs, and the caller ends it. */
+	const struct kube_settings *endpoint;
+	struct ready_watch watch;
+	struct progress_picture *picture; /* NULL: each step is a line */
 	bool cleaning_up;                 /* set by the caller: undo steps follow a success */
 	size_t number, of;                /* of the step that runs */
 	uint64_t timeout_ms;              /* of that step, for each node */
@@ -74,3 +78,9 @@ struct api_down {
 	uint64_t from, until;
 };
 struct api_down progress_api_down(const struct play_ctx *ctx);
+
+/*
+ * From when on a client could write again: an API server was ready, the endpoint led to one (if
+ * `watch` has seen that), and no webhook was in the way.  As now_ms(); 0: not seen by this process.
+ */
+uint64_t progress_first_write(const struct play_ctx *ctx, const struct ready_watch *watch);

@@ -1,8 +1,22 @@
 #include "plugin/cli/prompt.h"
 
+#include "base/clock.h"
+
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
+
+static uint64_t clock_origin; /* moves on by the time that each prompt takes */
+
+void prompt_clock_start(void)
+{
+	clock_origin = now_ms();
+}
+
+uint64_t prompt_clock_at(uint64_t at)
+{
+	return at - clock_origin;
+}
 
 bool prompt_possible(void)
 {
@@ -11,12 +25,15 @@ bool prompt_possible(void)
 
 int prompt_line(const char *question, char *out, size_t size, struct err *err)
 {
+	const uint64_t asked_at = now_ms();
+
 	fprintf(stderr, "%s: ", question);
 	fflush(stderr);
 	if (!fgets(out, (int)size, stdin)) {
 		fprintf(stderr, "\n");
 		return err_set(err, ERR_UNSAFE, "not confirmed");
 	}
+	clock_origin += now_ms() - asked_at;
 	out[strcspn(out, "\r\n")] = '\0';
 	return 0;
 }

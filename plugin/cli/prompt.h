@@ -7,6 +7,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 /* Whether standard input is a terminal. */
 bool prompt_possible(void);
@@ -16,3 +17,10 @@ int prompt_typed(const char *question, const char *expected, struct err *err);
 
 /* Asks on stderr and reads a line, without its end.  -1: UNSAFE, Ctrl-D. */
 int prompt_line(const char *question, char *out, size_t size, struct err *err);
+
+/*
+ * How long the user has waited for us: the ms from the program's start to `at`, less the time at
+ * prompts.  `at` is a now_ms() after the last prompt.
+ */
+void prompt_clock_start(void);
+uint64_t prompt_clock_at(uint64_t at);

@@ -130,6 +130,7 @@ static int plan_machines(const struct rebuild_settings *settings, struct rebuild
 	plan_use_snapshot(settings->plan, plan,
 			  d);            /* no node has an API server yet: none is asked */
 	plan->ctx.endpoint_ready = NULL; /* check-endpoint asks from a node */
+	plan->endpoint = NULL;           /* in a rehearsal it still leads to the old cluster */
 	for (size_t i = 0; i < d->cluster.count; i++)
 		d->found[i] = (struct found_node){ .has_api = true,
 						   .api = apis[i],

@@ -241,14 +241,16 @@ static int front_ready(void *arg, uint64_t deadline, struct err *err)
 
 /*
  * At the end the address that users have is asked, too, if it is known: as a rule that of a load
- * balancer.
+ * balancer.  With --nodes it may be out of the user's reach, so it serves only to measure the outage.
  */
 static void find_front(const struct kube_settings *kube, struct plan *plan,
-		       const struct discovery *discovery)
+		       struct discovery *discovery)
 {
+	const bool meant = !discovery->named_nodes || kube->kubeconfig || kube->context;
 	struct err ignored = ERR_INIT;
 
-	if (discovery->named_nodes && !kube->kubeconfig && !kube->context)
+	plan->endpoint = meant || discover_fits_kubeconfig(kube, discovery) ? kube : NULL;
+	if (!meant)
 		return;
 	plan->front = kube_new(kube, &ignored);
 	if (!plan->front)

@@ -47,6 +47,7 @@ struct plan {
 	bool wal_goes_on;      /* see plan_look_further() */
 	struct after_restore after;
 	struct kube *front; /* the API at the kubeconfig's address; NULL if unknown or not needed */
+	const struct kube_settings *endpoint; /* of a kubeconfig for this cluster; NULL: none */
 	struct fleet *fleet; /* the discovery's, whose signals end the wait for `front` */
 	/*
 	 * What this type of run needs again if it is resumed, and must not take from a node.  It is kept

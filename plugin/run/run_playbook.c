@@ -61,24 +61,28 @@ int run_playbook_ask(const struct run_settings *settings, const char *cluster_na
 	return settings->yes ? 0 : prompt_typed(question, cluster_name, err);
 }
 
-/*
- * How long the API was down: from the first API server stopped to the first one, and to the last
- * one, ready again.
- */
-static void print_figures(const char *done, const struct play_ctx *ctx, uint64_t ended)
+/* How long the user has waited for the API; and how long it was down, if we are the cause. */
+static void print_figures(const struct plan *plan, const struct report *report)
 {
-	const size_t count = ctx->cluster->count;
-	const char *more = count == 1 ? "" : "s";
-	struct api_down down = progress_api_down(ctx);
+	const struct play_ctx *ctx = &plan->ctx;
+	const struct ready_watch *watch = &report->progress->watch;
+	const uint64_t stopped = progress_api_down(ctx).from,
+		       written = progress_first_write(ctx, watch);
+	scoped(buf) struct buf line = BUF_INIT(1024);
 
-	if (play_note_error(ctx))
-		print_line("%s %zu member%s, but the cluster needs attention", done, count, more);
-	else if (!down.from || !down.until) /* another process stopped or started them */
-		print_line("%s %zu member%s", done, count, more);
-	else
-		print_line("%s %zu member%s; API down %.1f s; all ready after %.1f s", done, count,
-			   more, (double)(down.until - down.from) / 1000,
-			   (double)(ended - down.from) / 1000);
+	buf_addf(&line, "%s %zu member%s", plan->type.done, ctx->cluster->count,
+		 ctx->cluster->count == 1 ? "" : "s");
+	if (play_note_error(ctx)) {
+		buf_adds(&line, ", but the cluster needs attention");
+	} else if (written && report->progress->committed) { /* else it may have served for long */
+		buf_addf(&line, "; the API took writes %.1f s after the command, %s%s",
+			 (double)prompt_clock_at(written) / 1000,
+			 watch->ready_at ? "through " : "on a node",
+			 watch->ready_at ? watch->host : "");
+		if (stopped && !ctx->cluster_down && !report->earlier)
+			buf_addf(&line, "; down for %.1f s", (double)(written - stopped) / 1000);
+	}
+	print_line("%s", buf_str(&line));
 }
 
 void run_playbook_say_quorum(const struct plan *plan, const struct discovery *discovery)
@@ -121,10 +125,9 @@ static void print_result(const struct print_settings *print, const struct plan *
 	} else if (ctx->quorum_lost) {
 		print_line("ended run %s", ctx->run);
 	} else {
-		/* for logs: on a terminal it would push the plan off the screen */
-		if (!terminal_width(stdout) || print->output == OUTPUT_WIDE)
+		if (print->output == OUTPUT_WIDE)
 			progress_table(report->progress, ctx->cluster);
-		print_figures(plan->type.done, ctx, report->progress->began + report->ended);
+		print_figures(plan, report);
 	}
 }
 
@@ -394,6 +397,7 @@ static int play_and_report(const struct run_settings *settings, struct plan *pla
 	progress_begin(&progress, plan->arena, settings->print->quiet);
 	if (!journal)
 		return -1;
+	progress.endpoint = plan->type.spares_cluster ? NULL : plan->endpoint;
 	progress_show(&progress, &plan->ctx, discovery->fleet);
 	enum play_outcome outcome = PLAY_NEEDS_YOU;
 	bool begun = true;
@@ -403,6 +407,7 @@ static int play_and_report(const struct run_settings *settings, struct plan *pla
 	const bool unready = how == RUN_FINISH && outcome == PLAY_NEEDS_YOU &&
 			     end_unready(&play, &plan->ctx, err);
 	progress_hide(&progress);
+	ready_watch_end(&progress.watch);
 	if (!begun) {
 		journal_free(journal);
 		return -1;

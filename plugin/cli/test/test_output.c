@@ -354,6 +354,52 @@ static void test_soft_wrap(void)
 	}
 }
 
+static void test_node_lines(void)
+{
+	const struct playbook_step step = { .type = step_type_find("stop-etcd") };
+	const struct node quick = { .name = "cp-1" }, slow = { .name = "cp-2", .index = 1 },
+			  failed = { .name = "cp-3", .index = 2 };
+	const struct err err = { .code = ERR_SSH, .text = "gone" };
+	struct progress progress;
+
+	progress_begin(&progress, NULL, false);
+	const struct play_events events = progress_events(&progress);
+	take_begin(stderr);
+	events.step_begins(events.arg, 3, 16, &step, false);
+	events.node_ended(events.arg, &step, &quick, 9999, NULL);
+	events.node_ended(events.arg, &step, &slow, 10000, NULL);
+	events.node_ended(events.arg, &step, &failed, 1, &err);
+	const char *said = take_end(stderr);
+	CHECK_HAS(said, " step 3/16 stop-etcd\n... stop-etcd cp-2 ok 10.0s\nstop-etcd cp-3 failed");
+	CHECK(!strstr(said, "cp-1"));
+}
+
+static void test_first_write(void)
+{
+	static const struct {
+		uint64_t ready, endpoint, retried, want;
+		bool accepted;
+	} cases[] = {
+		{ 10, 0, 0, 10, true },   /* no endpoint is known */
+		{ 10, 14, 0, 14, true },  /* the load balancer is slow */
+		{ 10, 8, 0, 10, true },   /* it has answered with 403 */
+		{ 10, 14, 30, 30, true }, /* a webhook has refused writes */
+		{ 10, 14, 0, 0, false },  { 0, 14, 0, 0, true },
+	};
+	static struct cluster cluster = { .count = 1 };
+	static struct play_node node = { .has_api = true };
+	const struct play_ctx ctx = { .cluster = &cluster, .nodes = &node };
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		const struct ready_watch watch = { .ready_at = cases[i].endpoint };
+		node.api_ready_at = cases[i].ready;
+		node.write_retried_at = cases[i].retried;
+		node.write_accepted = cases[i].accepted;
+		CHECK_INT(progress_first_write(&ctx, &watch), cases[i].want);
+	}
+}
+
 TESTS(TEST(test_wrap), TEST(test_soft_wrap), TEST(test_ages), TEST(test_escape),
       TEST(test_escape_size), TEST(test_size), TEST(test_lines), TEST(test_tree),
-      TEST(test_columns), TEST(test_flush), TEST(test_terminal), TEST(test_meter))
+      TEST(test_columns), TEST(test_flush), TEST(test_terminal), TEST(test_meter),
+      TEST(test_node_lines), TEST(test_first_write))

@@ -194,7 +194,7 @@ sleeper() {
 	assert_output 'fatal error: runtime: out of memory'
 }
 
-@test "hang_up closes the connections to its URLs, and no other" {
+@test "hang_up closes the connections to its URLs, and no other; and none once the port is open" {
 	[[ $(on_node can_hang_up) = yes ]] || skip "this kernel cannot close sockets"
 	run -0 unshare -n python3 - "$(<"$SHARED/hang_up")" <<-'P'
 		import select, socket, subprocess, sys
@@ -202,7 +202,8 @@ sleeper() {
 		servers = [socket.create_server(("", port)) for port in (1, 2, 3)]
 		clients = [socket.create_connection(("127.0.0.1", port)) for port in (1, 2, 3)]
 		urls = ["http://127.0.0.1,https://127.0.0.1:1/", "https://localhost:3", "http://", ""]
-		subprocess.check_call(["dash", "-c", sys.argv[1], "sh", *urls])
+		subprocess.check_call(["dash", "-c", sys.argv[1], "sh", "4", *urls])
+		subprocess.check_call(["dash", "-c", sys.argv[1], "sh", "3", "https://127.0.0.1:2"])
 		print([client in select.select(clients, [], [], 0)[0] for client in clients])
 	P
 	assert_output '[True, False, True]'

@@ -234,11 +234,12 @@ bool etcd_starts_one_by_one(const struct play_ctx *ctx)
 }
 
 static int hang_up_on_peers(const struct service *s, const struct cluster *cluster,
-			    uint64_t deadline, struct err *err)
+			    unsigned until_port, uint64_t deadline, struct err *err)
 {
-	const char *args[CLUSTER_MEMBERS_MAX + 5] = { SH(hang_up) };
+	scoped(mem) char *port = mem_printf("%u", until_port);
+	const char *args[CLUSTER_MEMBERS_MAX + 6] = { SH(hang_up), port };
 
-	for (size_t i = 0, count = 4; i < cluster->count; i++)
+	for (size_t i = 0, count = 5; i < cluster->count; i++)
 		if (i != s->node->index)
 			args[count++] = cluster->members[i].peer_url;
 	return node_run(s->node, args, deadline, NULL, err);
@@ -259,7 +260,7 @@ static int wait_port_open(const struct service *s, const struct cluster *startin
 
 	while (!port && now_ms() < limit)
 		if (probe_listening(s->node, NULL, ports, deadline, &port, err) ||
-		    (!port && starting && hang_up_on_peers(s, starting, deadline, err)) ||
+		    (!port && starting && hang_up_on_peers(s, starting, ports[0], deadline, err)) ||
 		    (!port && service_gave_up(s, ERR_ETCD, &next_look, err)) ||
 		    (!port && probe_pause(s->node, starting ? 2 * POLL_MS : POLL_MS, err)))
 			return -1;

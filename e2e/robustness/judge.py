@@ -85,7 +85,7 @@ class Judge:
     def ask_revision(self):
         first = self.store.snapshots[0].point
         point = self.pick([p for p in self.record.points if p.sent >= first.sent])
-        is_ambiguous = len(self.record.states_of(point.revision)) > 1
+        is_ambiguous = len(self.record.timelines_of(point.revision)) > 1
         result = self.program.recover(point.revision)
         if not result.revision:
             require(is_ambiguous or not self.has_survived(point, point),

@@ -33,13 +33,9 @@ class Record:
     def of_timeline(self, timeline):
         return [p for p in self.points if p.timeline == timeline]
 
-    def states_of(self, revision):
-        """The different states that have had this revision."""
-        states = []
-        for point in self.points:
-            if point.revision == revision and point.state not in states:
-                states.append(point.state)
-        return states
+    def timelines_of(self, revision):
+        """The timelines that have had this revision."""
+        return {point.timeline for point in self.points if point.revision == revision}
 
     def proved_before(self, deadline):
         """The newest point that the WAL itself shows to be older than the deadline, or None.

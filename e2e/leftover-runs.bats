@@ -56,6 +56,22 @@ unfinished_run() {
 	assert_equal "$(cat "${journal%/*}"/*)" "$line"
 }
 
+# On a cluster without a quorum the API servers stop before the snapshot is sent.
+@test "resume asks for a snapshot that has not arrived, although the API server is stopped" {
+	local runs=/etc/kubernetes/etcd-backup state
+	node_restorable
+	state=$(on_node discover -o json | jq --arg data "$NODE/etcd-data" \
+		--arg book "$(sha256 playbooks/restore.yaml)" '.members[0] | {format: 2, cluster: "c",
+		apiVersion: "etcd-backup/v1", member: .name, dataDir: $data, playbook: "restore",
+		initialCluster: "\(.name)=\(.peerURLs)", initialClusterToken: "t",
+		playbookSHA256: $book, snapshotSHA256: $book}')
+	state_of $RUN "$state"
+	in_node install -m 600 <(echo "run $RUN since then by test") $runs/lock
+	in_node touch $runs/$RUN/stopped-kube-apiserver
+	run -1 on_node resume $RUN --yes
+	assert_line --regexp "^hint: nothing was changed; name the snapshot again: resume $RUN SNAP"
+}
+
 @test "clean removes the stray data of an undone run, and leaves the member's" {
 	node_restorable
 	mkdir -p "$NODE/etcd-data/.stray-$RUN/1"

@@ -45,8 +45,13 @@ static int find_snapshot(const struct options *opts, struct plan *plan, struct f
 	const char *journalled = tree_string(earlier->journal.header, "snapshot");
 	struct err ignored = ERR_INIT;
 
-	if (!earlier->record->snapshot_sha256 || earlier->phase > PHASE_STAGED)
+	if (!earlier->record->snapshot_sha256 || earlier->phase > PHASE_API_STOPPED)
 		return 0;
+	/* as a rule they have it by then, but a cluster that is down stops its API servers first */
+	if (earlier->phase == PHASE_API_STOPPED &&
+	    !check_snapshot_on_nodes(&plan->ctx, fleet, &ignored))
+		return 0;
+	ignored = ERR_INIT;
 	if (!named && !journalled)
 		return check_snapshot_on_nodes(&plan->ctx, fleet, err);
 	if (snapshot_open(&opts->snapshot, named ? named : journalled, &plan->snapshot,

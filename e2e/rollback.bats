@@ -17,7 +17,7 @@ setup_file() {
 	plugin save "$SHARED/s.db.age" --encrypt-to "$(age-keygen -y "$SHARED/key")"
 	put_configmap settings later
 
-	run -0 at_terminal "kind-$CLUSTER" restore "$SHARED/s.db.age" --identity "$SHARED/key"
+	run -0 at_terminal "kind-$CLUSTER" restore "$SHARED/s.db.age" --identity "$SHARED/key" -o wide
 	echo "$output" >"$SHARED/restore"
 	RESTORE=$(run_of)
 	assert_equal "$(configmap settings)" saved

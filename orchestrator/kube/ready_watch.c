@@ -49,10 +49,14 @@ void ready_watch_begin(struct ready_watch *watch, const struct kube_settings *se
 		release(watch);
 }
 
-void ready_watch_end(struct ready_watch *watch)
+void ready_watch_end(struct ready_watch *watch, uint64_t until)
 {
+	struct err ignored = ERR_INIT;
+
 	if (!watch->kube)
 		return;
+	while (!watch->ready_at && now_ms() < until)
+		file_wait_cancel(watch->cancel[0], POLL_MS / 4, &ignored);
 	(void)!write(watch->cancel[1], "", 1);
 	pthread_join(watch->thread, NULL);
 	release(watch);

@@ -14,12 +14,15 @@ struct ready_watch {
 	pthread_t thread;
 	int cancel[2];
 	/* To be read after ready_watch_end(). */
-	uint64_t ready_at; /* now_ms(); 0: the API was not seen ready */
-	char host[256];    /* of that address */
+	_Atomic uint64_t ready_at; /* now_ms(); 0: the API was not seen ready */
+	char host[256];            /* of that address */
 };
 
 /* Call while no API server runs.  Does nothing if the kubeconfig cannot be read. */
 void ready_watch_begin(struct ready_watch *watch, const struct kube_settings *settings);
 
-/* Ends the thread at once, and frees the client.  Allowed also if the watch does not run. */
-void ready_watch_end(struct ready_watch *watch);
+/*
+ * Waits until the API has been seen ready, but not beyond `until` (a now_ms(); 0: not at all).  Then
+ * ends the thread, and frees the client.  Allowed also if the watch does not run.
+ */
+void ready_watch_end(struct ready_watch *watch, uint64_t until);

@@ -13,6 +13,8 @@
 #include <string.h>
 
 enum { TAKE_MS = 30 * 1000, CHECKS_VALID_MS = 60 * 1000 };
+/* A load balancer lets an API server in after some good checks, and a quick run has ended by then. */
+enum { ENDPOINT_LAG_MS = 6 * 1000 };
 
 int run_playbook_read(struct plan *plan, const char *name, struct playbook *book, struct err *err)
 {
@@ -407,7 +409,8 @@ static int play_and_report(const struct run_settings *settings, struct plan *pla
 	const bool unready = how == RUN_FINISH && outcome == PLAY_NEEDS_YOU &&
 			     end_unready(&play, &plan->ctx, err);
 	progress_hide(&progress);
-	ready_watch_end(&progress.watch);
+	const uint64_t ready = outcome == PLAY_DONE ? progress_api_down(&plan->ctx).until : 0;
+	ready_watch_end(&progress.watch, ready ? ready + ENDPOINT_LAG_MS : 0);
 	if (!begun) {
 		journal_free(journal);
 		return -1;

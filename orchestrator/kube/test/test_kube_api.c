@@ -4,13 +4,17 @@
 #include "base/http.h"
 #include "base/test/check.h"
 #include "kube/kube_api.h"
+#include "kube/ready_watch.h"
 
 #include <arpa/inet.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
+
+#define PATTERN "/tmp/test-kube-api-XXXXXX"
 
 struct server {
 	int fd;
@@ -19,6 +23,7 @@ struct server {
 	bool acted;                         /* /version was asked as another user */
 	pthread_t thread;
 	struct kube *kube;
+	char kubeconfig[32];
 };
 
 static const char allowed[] = "HTTP/1.0 200 OK\r\n\r\n{\"items\": []}";
@@ -56,7 +61,7 @@ static void start(struct server *s)
 	struct sockaddr_in in = { .sin_family = AF_INET,
 				  .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
 	socklen_t len = sizeof(in);
-	char path[] = "/tmp/test-kube-api-XXXXXX";
+	char *path = memcpy(s->kubeconfig, PATTERN, sizeof(PATTERN));
 	scoped(fd) int file = mkstemp(path);
 	struct err err = ERR_INIT;
 
@@ -71,7 +76,6 @@ static void start(struct server *s)
 		ntohs(in.sin_port));
 	s->kube = kube_new(&(struct kube_settings){ .kubeconfig = path, .as = "admin" }, &err);
 	CHECK_STR(err.text, "");
-	unlink(path);
 }
 
 static void stop(struct server *s)
@@ -80,6 +84,7 @@ static void stop(struct server *s)
 	pthread_join(s->thread, NULL);
 	close(s->fd);
 	kube_free(s->kube);
+	unlink(s->kubeconfig);
 }
 
 static bool get_pods(struct server *s, struct err *err)
@@ -133,6 +138,20 @@ static void test_ready(void)
 	stop(&no_etcd);
 }
 
+/* The run may end before the watch has had its answer. */
+static void test_watch_is_awaited(void)
+{
+	struct server s = { 0 };
+	struct ready_watch watch = { 0 };
+
+	start(&s);
+	ready_watch_begin(&watch, &(struct kube_settings){ .kubeconfig = s.kubeconfig });
+	ready_watch_end(&watch, deadline_in(60 * 1000));
+	CHECK(watch.ready_at != 0);
+	CHECK_STR(watch.host, "127.0.0.1");
+	stop(&s);
+}
+
 static enum err_cause cause_of(long status, const char *message)
 {
 	scoped(http_answer) struct http_answer answer = { .status = status,
@@ -156,4 +175,4 @@ static void test_causes(void)
 	CHECK_INT(cause_of(503, "Internal error occurred: no matching key"), CAUSE_NONE);
 }
 
-TESTS(TEST(test_causes), TEST(test_forbidden), TEST(test_ready))
+TESTS(TEST(test_causes), TEST(test_forbidden), TEST(test_ready), TEST(test_watch_is_awaited))

@@ -344,6 +344,18 @@ static int ask_status(struct node *node, const struct member *member, struct etc
 	return client ? etcd_status(client, soon, out, err) : -1;
 }
 
+/* One command and no sync, as the API is down.  A number that is cut off is only too low. */
+static int write_revision(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+			  struct err *err)
+{
+	scoped(mem) char *file = mem_printf("of=" RUNS "/%s/" REVISION_FILE, ctx->run);
+	scoped(mem) char *text =
+		mem_printf("%llu\n", (unsigned long long)play_node(ctx, node)->last_revision);
+	const struct node_input input = { .fd = -1, .data = text, .len = strlen(text) };
+
+	return node_feed(node, argv("dd", file, "status=none"), &input, deadline, err);
+}
+
 /* In a resume the old member may be stopped, or the new one may answer: then the note stands. */
 int step_note_revision(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		       struct err *err)
@@ -352,6 +364,8 @@ int step_note_revision(struct node *node, const struct play_ctx *ctx, uint64_t d
 	struct etcd_status status;
 	bool answers = false;
 
+	if (self->last_revision)
+		return 0;
 	for (int left = self->answered ? 2 : 0; left && !answers; left--) { /* once may be chance */
 		answers = !ask_status(node, self->member, &status, err);
 		if (!answers && err_is_final(err))
@@ -360,10 +374,8 @@ int step_note_revision(struct node *node, const struct play_ctx *ctx, uint64_t d
 	}
 	if (!answers || status.cluster_id == self->expected_cluster)
 		return catch_up_read_revision(node, ctx, deadline, err);
-	scoped(mem) char *path = path_run(ctx, REVISION_FILE);
-	scoped(mem) char *text = mem_printf("%llu\n", (unsigned long long)status.revision);
 	self->last_revision = status.revision;
-	return node_write(node, text, strlen(text), path, 0600, deadline, err);
+	return write_revision(node, ctx, deadline, err);
 }
 
 uint64_t catch_up_last_revision(const struct play_ctx *ctx, size_t members)

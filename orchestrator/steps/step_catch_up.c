@@ -266,7 +266,10 @@ static int make_records(const struct play_ctx *ctx, struct bolt_slice requests,
 	return failed ? -1 : 0;
 }
 
-/* The file keeps the room that was allocated for it, unless that has remains, which must go. */
+/*
+ * The file keeps the room that was allocated for it, unless that has remains, which must go.  dd
+ * cannot cut them off: without notrunc it empties the whole file if it seeks less than a block.
+ */
 static int write_records(struct node *node, struct catch_up *own, const char *directory,
 			 const struct buf *records, uint64_t deadline, struct err *err)
 {
@@ -274,12 +277,14 @@ static int write_records(struct node *node, struct catch_up *own, const char *di
 	char name[WAL_FILE_NAME];
 
 	wal_file_name((struct wal_file){ 0, 0 }, name);
-	scoped(mem) char *file = mem_printf("of=%s/%s", directory, name);
+	scoped(mem) char *to = mem_printf("of=%s/%s", directory, name);
 	scoped(mem) char *seek = mem_printf("seek=%llu", (unsigned long long)own->offset);
-	if (node_feed(node,
-		      argv("dd", file, "bs=256K", "oflag=seek_bytes", seek,
-			   own->has_remains ? "conv=nocreat,fsync" : "conv=nocreat,fsync,notrunc",
-			   "status=none"),
+	if ((own->has_remains &&
+	     node_run(node, argv("truncate", "-s", seek + strlen("seek="), to + strlen("of=")),
+		      deadline, NULL, err)) ||
+	    node_feed(node,
+		      argv("dd", to, "bs=256K", "oflag=seek_bytes", seek,
+			   "conv=nocreat,notrunc,fsync", "status=none"),
 		      &input, deadline, err))
 		return -1;
 	own->offset += records->len;

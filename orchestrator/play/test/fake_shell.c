@@ -131,7 +131,7 @@ static size_t number_of(const struct command *c, const char *name)
 	return 0;
 }
 
-/* dd with skip and count, or with seek. */
+/* dd with skip and count, or with seek and notrunc. */
 static void do_dd_part(const struct command *c)
 {
 	scoped(buf) struct buf old = BUF_INIT(FILE_MAX), now = BUF_INIT(FILE_MAX);
@@ -145,7 +145,7 @@ static void do_dd_part(const struct command *c)
 	} else {
 		buf_add(&now, old.data, at);
 		buf_add(&now, c->input->data, (size_t)c->input->len / (c->half ? 2 : 1));
-		if (has_word(c, "conv=nocreat,fsync,notrunc") && old.len > now.len)
+		if (old.len > now.len)
 			buf_add(&now, old.data + now.len, old.len - now.len);
 		fake_write(path, now.data, now.len, 0600);
 	}
@@ -173,6 +173,12 @@ static void do_dd(const struct command *c)
 	if (!has_dir(c, c->message[1] + 3))
 		return;
 	fake_write(c->message[1] + 3, data.data ? data.data : "", c->half ? len / 2 : len, 0600);
+}
+
+static void do_truncate(const struct command *c)
+{
+	if (truncate(c->message[3], strtol(c->message[2], NULL, 10)))
+		fail(c, c->message[3]);
 }
 
 static void do_cat(const struct command *c)
@@ -412,12 +418,25 @@ static const struct known scripts[] = {
 };
 
 static const struct known programs[] = {
-	{ "install", do_install }, { "rm", do_rm },       { "mv", do_mv },
-	{ "dd", do_dd },           { "cat", do_cat },     { "grep", do_grep },
-	{ "find", do_find },       { "ls", do_ls },       { "cp", do_cp },
-	{ "ln", do_ln },           { "rmdir", do_rmdir }, { "test", do_test },
-	{ "sync", do_sync },       { "du", do_du },       { "stat", do_stat },
-	{ "chown", do_chown },     { "chmod", do_chown }, { "true", do_nothing },
+	{ "install", do_install },
+	{ "rm", do_rm },
+	{ "mv", do_mv },
+	{ "dd", do_dd },
+	{ "cat", do_cat },
+	{ "grep", do_grep },
+	{ "find", do_find },
+	{ "ls", do_ls },
+	{ "cp", do_cp },
+	{ "ln", do_ln },
+	{ "rmdir", do_rmdir },
+	{ "test", do_test },
+	{ "sync", do_sync },
+	{ "du", do_du },
+	{ "stat", do_stat },
+	{ "chown", do_chown },
+	{ "chmod", do_chown },
+	{ "true", do_nothing },
+	{ "truncate", do_truncate },
 };
 
 static const struct known *find_known(const char *const args[])

@@ -369,9 +369,8 @@ int step_note_revision(struct node *node, const struct play_ctx *ctx, uint64_t d
 	struct etcd_status status;
 	bool answers = false;
 
-	if (self->last_revision)
-		return 0;
-	for (int left = self->answered ? 2 : 0; left && !answers; left--) { /* once may be chance */
+	/* once may be chance; but a member that this process has asked already is stopped by now */
+	for (int left = self->answered && !self->last_revision ? 2 : 0; left && !answers; left--) {
 		answers = !ask_status(node, self->member, &status, err);
 		if (!answers && err_is_final(err))
 			return -1;

@@ -3,19 +3,22 @@
 #include "base/clock.h"
 #include "pitr/wal_archive.h"
 
-/* Sets *last to the last entry that is sound; its index stays 0 if there is none. */
+enum { LEAD = 1000 }; /* wal_joined_follow() reads so many entries up to a base, and needs them */
+
+/* Sets *last to the last sound entry from `from` on; its index stays 0 if there is none. */
 static int read_to_end(struct wal_source *source, uint64_t from, struct wal_entry *last,
 		       struct err *err)
 {
 	struct wal_entry entry;
 	int got;
 
-	source->seek(source, from);
+	source->seek(source, from > LEAD ? from - LEAD + 1 : 1);
 	while ((got = source->next(source, &entry, err)) == 1) {
 		if (!last->index && entry.index > from + 1)
 			return err_set(err, ERR_CORRUPT,
 				       "the first segment after the snapshot is missing");
-		*last = entry;
+		if (entry.index >= from)
+			*last = entry;
 	}
 	return got;
 }

@@ -169,7 +169,9 @@ static int next_listed(struct chain_reader *r, size_t *failed, struct err *err)
 			err_set(&bad, ERR_CORRUPT,
 				"a segment of the WAL is missing in the store, after entry %llu",
 				(unsigned long long)r->next - 1);
-		if (segment->first >= r->next && bad.code)
+		/* after a seek no entry is shared, so a twin need only begin as early */
+		if (segment->first >= r->next && bad.code &&
+		    (r->last_hash[0] || segment->first > r->segments[*failed].first))
 			break;
 		if (!enter_segment(r, i, &bad)) {
 			r->at = i + 1;
@@ -186,29 +188,30 @@ static int next_listed(struct chain_reader *r, size_t *failed, struct err *err)
 	return -1;
 }
 
-/* Lists the store again, and goes over to that listing if a larger segment has replaced this one. */
+/* Lists the store again, and goes over to that listing if this segment is gone and another covers it. */
 static bool find_replacement(struct chain_reader *r, struct wal_segment gone)
 {
 	const struct metadata base = { .cluster.id = gone.cluster_id, .taken_at = gone.chain };
 	struct wal_archive newer = { .wal = r->archive->wal };
 	const struct wal_segment *chain;
 	struct err ignored = ERR_INIT;
+	bool is_listed = false, is_covered = false;
 
 	wal_archive_list_again(&newer, &ignored);
 	const size_t count = wal_archive_chain(&newer, &base, &chain);
 	for (size_t i = 0; i < count; i++) {
-		if (chain[i].chain != gone.chain || chain[i].first > gone.first ||
-		    chain[i].last < gone.last)
-			continue;
-		if (chain[i].first == gone.first && chain[i].last == gone.last)
-			break;
-		free(r->newer.segments);
-		r->newer = newer;
-		use_segments(r, chain, count);
-		return true;
+		is_listed |= memcmp(&chain[i], &gone, sizeof(gone)) == 0;
+		is_covered |= chain[i].chain == gone.chain && chain[i].first <= gone.first &&
+			      chain[i].last >= gone.last;
 	}
-	free(newer.segments);
-	return false;
+	if (is_listed || !is_covered) {
+		free(newer.segments);
+		return false;
+	}
+	free(r->newer.segments);
+	r->newer = newer;
+	use_segments(r, chain, count);
+	return true;
 }
 
 /* Small segments may be merged and removed while we read. */

@@ -4,6 +4,7 @@
 #include "base/file.h"
 #include "base/test/check.h"
 #include "pitr/prune_wal.h"
+#include "pitr/verify_wal.h"
 
 #include <fcntl.h>
 #include <stdlib.h>
@@ -252,6 +253,23 @@ static void test_large_segment_or_the_small_ones(void)
 	CHECK_INT(reach_of(&b), 13);
 }
 
+static void test_damaged_large_segment_at_the_start(void)
+{
+	scoped(bench) struct bench b = bench_new();
+
+	put(&b, 1, 4);
+	put(&b, 4, 7);
+	put(&b, 1, 7);
+	CHECK_INT(truncate(path_of(&b, 1, 7), 100), 0);
+	CHECK_INT(read_all(&b, 0, 1, 7).code, ERR_NONE);
+	CHECK_INT(read_all(&b, 1, 1, 7).code, ERR_NONE);
+
+	/* It is no replacement for a small one that cannot be read, even by root. */
+	CHECK_INT(unlink(path_of(&b, 4, 7)), 0);
+	CHECK_INT(symlink("/proc/self/mem", path_of(&b, 4, 7)), 0);
+	CHECK_INT(read_all(&b, 2, 2, 4).code, ERR_STORE);
+}
+
 static void test_segments_are_merged_after_the_listing(void)
 {
 	for (int is_merged = 0; is_merged < 2; is_merged++) {
@@ -273,6 +291,47 @@ static void test_segments_are_merged_after_the_listing(void)
 		CHECK_INT(err.code, is_merged ? ERR_NONE : ERR_STORE);
 		source->free(source);
 	}
+}
+
+static void test_segment_is_repaired_after_the_listing(void)
+{
+	scoped(bench) struct bench b = bench_new();
+	scoped(wal_archive) struct wal_archive archive = { .count = 0 };
+	struct wal_segment twin = segment_of(1, 4);
+	struct err err = ERR_INIT;
+	struct wal_entry entry;
+
+	put(&b, 1, 4);
+	CHECK_INT(wal_archive_list(b.store, &archive, &err), 0);
+	twin.until++;
+	put_as(&b, twin, "put", &zstd, &b.own);
+	CHECK_INT(unlink(path_of(&b, 1, 4)), 0);
+	struct wal_source *source = wal_archive_source(&archive, &b.base, &no_keys);
+	CHECK_INT(source->next(source, &entry, &err), 1);
+	source->free(source);
+}
+
+static void test_verify_reads_the_entries_that_prove_the_base(void)
+{
+	scoped(bench) struct bench b = bench_new();
+	static const struct snapshot_keys keys;
+	struct verification v = { .arena = b.arena, .shown = "base" };
+	struct err err = ERR_INIT;
+
+	put(&b, 1, 4);
+	put(&b, 4, 9);
+	b.base.raft_applied = 6;
+	b.base.taken_at = CHAIN + 6 * 60;
+	CHECK_INT(verify_wal(&v, b.store, &b.base, &keys, &err), 0);
+	b.base.raft_applied = 10;
+	CHECK_INT(verify_wal(&v, b.store, &b.base, &keys, &err), -1);
+	CHECK_ERR(err, ERR_STORE, "no WAL");
+
+	err = ERR_INIT;
+	b.base.raft_applied = 6;
+	CHECK_INT(truncate(path_of(&b, 1, 4), 100), 0);
+	CHECK_INT(verify_wal(&v, b.store, &b.base, &keys, &err), -1);
+	CHECK_INT(err.code, ERR_CORRUPT);
 }
 
 /* Returns how many segments are removed so many seconds after the entry 10 was read. */
@@ -326,4 +385,7 @@ TESTS(TEST(test_no_wal), TEST(test_overlapping_segments_give_each_entry_once),
       TEST(test_segment_under_another_name), TEST(test_segment_of_another_timeline),
       TEST(test_forged_segments), TEST(test_wal_of_other_snapshots),
       TEST(test_large_segment_or_the_small_ones), TEST(test_segments_are_merged_after_the_listing),
+      TEST(test_damaged_large_segment_at_the_start),
+      TEST(test_segment_is_repaired_after_the_listing),
+      TEST(test_verify_reads_the_entries_that_prove_the_base),
       TEST(test_small_segments_go_only_for_a_good_large_one), TEST(test_names))

@@ -107,6 +107,19 @@ assert_left() {
 	assert_left d2 d3 d4 d5
 }
 
+@test "the WAL of a snapshot whose metadata cannot be read stays, for as long as it may be needed" {
+	local at base=prod-20260101T090000Z
+	at=$(date -d 2026-01-01T09:00:00Z +%s)
+	local segment=$STORE/log/00000000000000aa_${at}_000000000001_000000000002_${at}_$at.log
+	mkdir "$STORE/log"
+	touch "$segment"
+	make_unreadable $base.json
+	run -0 prune --keep-last 9
+	test -e "$segment"
+	run -0 prune --keep-last 9 --keep-wal 2d
+	run ! test -e "$segment"
+}
+
 @test "the snapshots of one save count as one, and stay or go together" {
 	edit_metadata_files '.snapshot.set = "00000000000000a1"' d1 d2
 	edit_metadata_files '.snapshot.set = "00000000000000a2"' d4 d5

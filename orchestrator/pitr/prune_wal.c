@@ -93,6 +93,26 @@ size_t prune_wal_decide(const struct wal_archive *archive, const struct catalog 
 	return going;
 }
 
+size_t prune_wal_keep_unread(const struct wal_archive *archive, const struct catalog *catalog,
+			     const struct retention_span *keep, uint64_t taken_at, bool goes[])
+{
+	const uint64_t oldest = keep ? oldest_point(catalog, keep) : 0;
+	size_t kept = 0;
+
+	for (size_t i = 0; i < catalog->count; i++) {
+		const struct metadata *later = &catalog->entries[i].metadata;
+		if (!later->degraded && later->taken_at > taken_at && later->taken_at <= oldest)
+			return 0;
+	}
+	for (size_t i = 0; i < archive->count; i++) {
+		if (archive->segments[i].until + CLOCK_SKEW_MAX < taken_at)
+			continue;
+		kept += goes[i];
+		goes[i] = false;
+	}
+	return kept;
+}
+
 /* Its times count, too: they tell which snapshots a segment goes on from. */
 static bool covers(const struct wal_segment *large, const struct wal_segment *small)
 {

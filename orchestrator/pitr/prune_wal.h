@@ -23,6 +23,13 @@ size_t prune_wal_decide(const struct wal_archive *archive, const struct catalog 
 			const struct retention_span *keep, const struct retention_verdict *verdicts,
 			bool goes[]);
 
+/*
+ * Clears goes[] for the segments since `taken_at`, the time of a snapshot whose metadata cannot be
+ * read, unless a later one in the catalog is the base of all that `keep` needs.  Returns for how many.
+ */
+size_t prune_wal_keep_unread(const struct wal_archive *archive, const struct catalog *catalog,
+			     const struct retention_span *keep, uint64_t taken_at, bool goes[]);
+
 /* A listing is not atomic.  One that takes less than this sees the small segments or the large one. */
 enum { PRUNE_WAL_GRACE_S = 10 * 60 };
 

@@ -332,6 +332,19 @@ static int remove_snapshots(struct store *store, const struct catalog *catalog,
 	return 0;
 }
 
+/* When the snapshots were taken whose metadata cannot be read, by their names.  A 0 ends the list. */
+static const uint64_t *unread_times(const struct catalog *catalog)
+{
+	uint64_t *times = arena_alloc(catalog->arena, (catalog->count + 1) * sizeof(*times));
+	uint64_t taken_at;
+
+	for (size_t i = 0, count = 0; i < catalog->count; i++)
+		if (catalog->entries[i].state == CATALOG_UNREAD &&
+		    catalog_name_cluster(catalog->entries[i].name, &taken_at))
+			times[count++] = taken_at;
+	return times;
+}
+
 int prune_store(const struct prune_settings *settings, struct store *store, const char *cluster,
 		const char *const proved[], struct err *err)
 {
@@ -342,8 +355,10 @@ int prune_store(const struct prune_settings *settings, struct store *store, cons
 
 	if (read_wal_span(settings, &span, &keep_wal, err))
 		return -1;
-	if (catalog_read(store, &catalog, err) || wal_archive_list(store, &wal, err) ||
-	    prune_choose(settings, &catalog, cluster, proved ? proved[0] : NULL, err))
+	if (catalog_read(store, &catalog, err) || wal_archive_list(store, &wal, err))
+		return -1;
+	const uint64_t *unread = unread_times(&catalog);
+	if (prune_choose(settings, &catalog, cluster, proved ? proved[0] : NULL, err))
 		return -1;
 	struct retention_verdict *verdicts =
 		arena_alloc(catalog.arena, (catalog.count + 1) * sizeof(*verdicts));
@@ -355,6 +370,8 @@ int prune_store(const struct prune_settings *settings, struct store *store, cons
 	}
 	bool *goes = arena_alloc(catalog.arena, wal.count + 1);
 	size_t segments = prune_wal_decide(&wal, &catalog, keep_wal, verdicts, goes);
+	for (; *unread; unread++)
+		segments -= prune_wal_keep_unread(&wal, &catalog, keep_wal, *unread, goes);
 	segments += prune_wal_find_all_merged(&wal, &catalog, goes);
 	bool removes = segments > 0;
 	for (size_t i = 0; i < catalog.count; i++)

@@ -226,6 +226,7 @@ is_purged() { ! compgen -G "$NODE/etcd-data/member/wal/000000000000000[01]-*"; }
 @test "a lost or damaged segment is stored again; a loss beyond repair gets a new base" {
 	local segments
 	CHECK=1s ship
+	plugin archive --to "$STORE" --disable # it runs, so its death must still be an alarm
 	put second
 	await_stored second
 	put third
@@ -236,6 +237,7 @@ is_purged() { ! compgen -G "$NODE/etcd-data/member/wal/000000000000000[01]-*"; }
 	: >"$WORK/log"
 	flip_bit "${segments[0]}" $(($(stat -c %s "${segments[0]}") - 9))
 	await_said 'stored again'
+	wait_for 90 "the WAL to be expected" jq -e .expected "$STORE"/*.state
 	stop
 	run -0 plugin verify latest --wal --from "$STORE" --identity "$SHARED/key"
 	run -0 recover last "$SHARED/key"
@@ -274,6 +276,7 @@ is_purged() { ! compgen -G "$NODE/etcd-data/member/wal/000000000000000[01]-*"; }
 	rm -r "$STORE/log"
 	STORE=$WORK/copy run -0 recover last "$SHARED/key"
 	assert_output --partial 'the recovery point is revision 2,'
+	jq -e '.expected == false' "$WORK"/copy/*.state # or its age would soon be an alarm there
 
 	run -3 on_node status --from "$STORE"
 	assert_line --regexp "^alarm +the store should have etcd's WAL.*--disable"

@@ -1,5 +1,7 @@
 #include "pitr/copy_wal.h"
 
+#include "pitr/wal_state.h"
+
 #include <string.h>
 
 #define AGE_INTRO "\nage-encryption.org/"
@@ -33,6 +35,16 @@ static int copy_segment(struct store *from, struct store *to, const struct wal_s
 	return sink_end(store_put_sink(put), err);
 }
 
+/* Nobody ships to a store that has only copies, so the age of its WAL must not be an alarm. */
+static int expect_no_wal(struct store *to, const char *cluster_uid, struct err *err)
+{
+	struct wal_state state;
+
+	if (wal_state_read(to, cluster_uid, &state, err))
+		return -1;
+	return state.exists ? 0 : wal_state_write(to, cluster_uid, &state, err);
+}
+
 ssize_t copy_wal(const struct wal_archive *from, const struct metadata *base, struct store *to,
 		 bool must_be_encrypted, struct err *err)
 {
@@ -43,7 +55,8 @@ ssize_t copy_wal(const struct wal_archive *from, const struct metadata *base, st
 	uint64_t reached = base->raft_applied ? base->raft_applied : UINT64_MAX, copied_to = 0;
 	ssize_t copied = 0;
 
-	if (wal_archive_list(to, &there, err))
+	if (wal_archive_list(to, &there, err) || (!wal_archive_end(&there, base->cluster.id) &&
+						  expect_no_wal(to, base->cluster_uid, err)))
 		return -1;
 	for (; left && segment->first <= reached; left--, segment++) {
 		/* The WAL is checked against the entries just before its base. */

@@ -8,7 +8,8 @@
 
 /*
  * Copies the segments of base's chain from that snapshot on, unless `to` has them, after checking their
- * hashes and signatures.  Returns how many it has copied.
+ * hashes and signatures.  Returns how many it has copied.  If nobody has shipped this WAL to `to`, it
+ * records there that none is expected (wal_state.h).
  *
  * -1: CORRUPT (one is missing or damaged; those before it are copied), UNSAFE (one is not encrypted,
  * and `must_be_encrypted` is set), or a store's error.

@@ -141,7 +141,7 @@ static int job_check_store(struct node *node, void *arg, struct err *err)
 	    stored->newest->last < f->segment.last)
 		return needs_chain(f, "a restore would not read the WAL that is being shipped",
 				   err);
-	if (!stored->state.exists && write_state(f, false, err))
+	if (!stored->state.is_expected && write_state(f, false, err))
 		return -1;
 	return stored_wal_read_back(f, stored, err);
 }

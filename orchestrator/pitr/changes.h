@@ -29,6 +29,7 @@ struct change {
 /* All zeros: every change but those of Leases, events and the like, or of a status. */
 struct change_filter {
 	uint64_t since_ms, until_ms; /* keeps what may have happened between them; 0: no limit */
+	uint64_t start_ms; /* for history_read(): begin at the snapshot before this; 0: since_ms */
 	/* A dependent gets a line of its own if it matches these three and its cause does not. */
 	const char *resource; /* plural, singular or short, as for kubectl; also selects Leases */
 	const char *namespace_, *name;

@@ -13,6 +13,7 @@ struct base {
 	struct recovery recovery;
 	struct wal_spool *spool; /* the entries that go on from it, or NULL */
 	uint64_t timeline; /* the cluster id of the WAL that goes on from it; 0: there is none */
+	struct wal_range store_first; /* see wal_joined_prefer_store() */
 	/* What recovery.lacks amounts to.  Only a doubt lets "last" go on unasked. */
 	enum shortfall {
 		SHORTFALL_DOUBT,  /* all that is left was read, and nothing shows a later change */

@@ -142,6 +142,7 @@ int pitr_open(struct pitr *p, const struct metadata **inventory, struct err *err
 int pitr_follow(struct pitr *p, const struct base *base, struct err *err)
 {
 	p->followed = base;
+	wal_joined_prefer_store(p->sources.wal, base->store_first);
 	return wal_joined_follow(p->sources.wal, &base->db, &base->info,
 				 base->snapshot.metadata.cluster.id, err);
 }
@@ -219,11 +220,38 @@ static int find_point(struct pitr *p, struct base *base, struct err *err)
 	return 0;
 }
 
+static bool has_live_member(const struct pitr *p, uint64_t timeline)
+{
+	for (size_t i = 0; p->cluster && i < p->cluster->cluster.count; i++)
+		if (p->cluster->found[i].answers && p->cluster->found[i].cluster_id == timeline)
+			return true;
+	return false;
+}
+
+/*
+ * The members' WALs are read before the store's.  But a cluster that was set back under the same id
+ * has other entries than the store, and only the store's lead to a target from before that.
+ */
+static int find_point_in_timeline(struct pitr *p, struct base *base, struct err *err)
+{
+	const struct recovery_point *found = &base->recovery.found;
+
+	if (find_point(p, base, err))
+		return -1;
+	if (!wal_joined_store_differs(p->sources.wal) &&
+	    (p->target.kind != TARGET_TIME || found->falls_short ||
+	     found->index >= base->store_first.first))
+		return 0;
+	base->store_first = WAL_EVERYTHING;
+	return pitr_follow(p, base, err) || find_point(p, base, err) ? -1 : 0;
+}
+
 /* Fills base->recovery.  Without a WAL that goes on from it, that is the base itself. */
 static int find_from(struct pitr *p, struct base *base, struct err *err)
 {
 	const struct snapshot *snapshot = &base->snapshot;
-	const uint64_t taken_ms = snapshot->metadata.taken_at * 1000;
+	const uint64_t taken_ms = snapshot->metadata.taken_at * 1000,
+		       id = snapshot->metadata.cluster.id;
 	struct recovery_point *found = &base->recovery.found;
 	struct err why = ERR_INIT;
 
@@ -234,9 +262,11 @@ static int find_from(struct pitr *p, struct base *base, struct err *err)
 	base->recovery.base_has_alarms = base->info.alarms;
 	if (!p->settings->snapshot->quiet)
 		log_progress("reading the WAL after %s", snapshot->shown);
+	base->store_first = sources_near_target(&p->sources.archive, id, &base->info, p->target,
+						has_live_member(p, id));
 	if (!pitr_follow(p, base, &why)) {
 		base->timeline = wal_joined_cluster(p->sources.wal);
-		if (find_point(p, base, err))
+		if (find_point_in_timeline(p, base, err))
 			return -1;
 		base->recovery.goes_on_after = wal_joined_last(p->sources.wal);
 		base->recovery.entries = found->index - base->info.consistent_index;

@@ -42,10 +42,11 @@ int sources_list_archive(struct sources *s, const struct snapshot *beside, struc
 
 	if (beside && (!url || strstr(beside->location, "://")))
 		url = beside->location;
-	return store_options_open(s->settings->store, url, -1, &store, err) ||
-			       wal_archive_list(store, &s->archive, err)
-		       ? err_in(err, "%s", url)
-		       : 0;
+	if (store_options_open(s->settings->store, url, -1, &store, err) ||
+	    wal_archive_list(store, &s->archive, err))
+		return err_in(err, "%s", url);
+	s->archive.shows_progress = !s->settings->quiet;
+	return 0;
 }
 
 void sources_open_nodes(struct sources *s, const struct discovery *cluster)
@@ -115,6 +116,31 @@ void sources_use_archive(struct sources *s, const struct metadata *base)
 	if (s->archive.count)
 		wal_joined_add(s->wal, wal_archive_source(&s->archive, base, &s->keys),
 			       base->cluster.id);
+}
+
+struct wal_range sources_near_target(const struct wal_archive *archive, uint64_t timeline,
+				     const struct etcd_db_info *base, struct recovery_target target,
+				     bool is_live)
+{
+	enum { NEAR_S = 11 * 60 }; /* `archive` takes a checkpoint every ten minutes */
+	uint64_t at = wal_archive_end(archive, timeline), until = UINT64_MAX;
+
+	if (target.kind == TARGET_LAST && is_live)
+		return wal_archive_range(archive, timeline, at, until);
+	if (target.kind == TARGET_TIME) {
+		until = target.value / 1000 + NEAR_S;
+		at = target.value / 1000 < at ? target.value / 1000 : at;
+	}
+	if (target.kind == TARGET_REVISION) { /* an entry makes one revision at most */
+		const uint64_t least = base->consistent_index + target.value - base->revision;
+		for (size_t i = 0; i < archive->count; i++) {
+			const struct wal_segment *segment = &archive->segments[i];
+			if (segment->cluster_id == timeline && segment->last >= least &&
+			    segment->since < at)
+				at = segment->since;
+		}
+	}
+	return wal_archive_range(archive, timeline, at > NEAR_S ? at - NEAR_S : 0, until);
 }
 
 bool sources_may_continue(const struct sources *s, const struct metadata *base)

@@ -17,9 +17,7 @@ struct wal_archive {
 	struct store *wal;
 	struct wal_segment *segments; /* by cluster id, chain and first index; the longest first */
 	size_t count;
-	/* For wal_archive_source(); false after wal_archive_list(). */
-	bool shows_progress;
-	bool is_read_twice; /* encrypted segments are kept in a file without a name */
+	bool shows_progress; /* of wal_archive_source(); false after wal_archive_list() */
 };
 
 /* Opens the subdirectory of the segments, and connects to nothing.  NULL: as store_open. */

@@ -1,20 +1,11 @@
 /* wal_archive_source() of wal_archive.h: reads a chain of segments as entries. */
-#include "base/file.h"
 #include "base/log.h"
 #include "pitr/wal_archive.h"
-#include "snapshot/memory_file.h"
 #include "store/read_ahead.h"
 
 #include <stdlib.h>
-#include <unistd.h>
 
 enum { PROGRESS_MS = 5000 };
-
-/* Where a segment's object is in the spool. */
-struct spooled {
-	uint64_t offset;
-	size_t len; /* 0: it is not there */
-};
 
 struct chain_reader {
 	struct wal_source source; /* must be first */
@@ -37,43 +28,14 @@ struct chain_reader {
 	size_t newest_ahead;  /* the segment that was added last */
 	size_t fetched;       /* segments since the seek */
 	uint64_t progress_ms; /* when the next line is due */
-	struct memory_file spool;
-	struct spooled *spooled; /* for each segment */
 };
 
 static void use_segments(struct chain_reader *r, const struct wal_segment *segments, size_t count)
 {
-	free(r->spooled);
-	r->spooled = mem_zalloc((count + 1) * sizeof(*r->spooled));
 	r->segments = segments;
 	r->count = count;
 	r->at = 0;
 	r->open = NULL;
-}
-
-/* The spool only saves requests, so its failures do not matter. */
-static void spool_add(struct chain_reader *r, size_t i, const struct buf *object)
-{
-	struct err ignored = ERR_INIT;
-
-	if (!r->archive->is_read_twice || !wal_segment_is_encrypted(object))
-		return;
-	if (!r->spool.max)
-		memory_file_open_on_disk(&r->spool, MEMORY_MAX, &ignored);
-	const uint64_t offset = r->spool.size;
-	if (r->spool.fd >= 0 && !sink_write(&r->spool.sink, object->data, object->len, &ignored))
-		r->spooled[i] = (struct spooled){ offset, object->len };
-	else
-		file_close(&r->spool.fd); /* a full disk gets its room back */
-}
-
-static bool spool_read(const struct chain_reader *r, size_t i, struct buf *object)
-{
-	const struct spooled at = r->spooled[i];
-	scoped(mem) char *data = at.len ? mem_alloc(at.len) : NULL;
-
-	return data && pread(r->spool.fd, data, at.len, (off_t)at.offset) == (ssize_t)at.len &&
-	       !buf_add(object, data, at.len);
 }
 
 /*
@@ -91,7 +53,7 @@ static void fetch_ahead(struct chain_reader *r, size_t i)
 		if (r->segments[k].last <= r->segments[r->newest_ahead].last)
 			continue;
 		wal_segment_name(&r->segments[k], name);
-		if (r->spooled[k].len || !read_ahead_add(r->ahead, name, r->segments[k].size))
+		if (!read_ahead_add(r->ahead, name, r->segments[k].size))
 			return;
 		r->newest_ahead = k;
 	}
@@ -115,14 +77,11 @@ static int open_segment(struct chain_reader *r, size_t i, struct err *err)
 	r->open = NULL;
 	buf_release(&r->entries); /* or the room of a large one is wiped for each small one */
 	wal_segment_name(&r->segments[i], name);
-	if (!spool_read(r, i, &object)) {
-		show_progress(r, i);
-		if (read_ahead_get(r->ahead, name, &object, err)) /* its error names the object */
-			return -1;
-		fetch_ahead(r, i);
-		r->fetched++;
-		spool_add(r, i, &object);
-	}
+	show_progress(r, i);
+	if (read_ahead_get(r->ahead, name, &object, err)) /* its error names the object */
+		return -1;
+	fetch_ahead(r, i);
+	r->fetched++;
 	if (wal_segment_open(&object, &r->segments[i], r->ca, r->keys, &r->entries, r->open_hash,
 			     err))
 		return err_in(err, "log/%s", name);
@@ -258,9 +217,7 @@ static void reader_free(struct wal_source *source)
 	struct chain_reader *r = (struct chain_reader *)source;
 
 	read_ahead_free(r->ahead);
-	memory_file_release(&r->spool);
 	buf_release(&r->entries);
-	free(r->spooled);
 	free(r->newer.segments);
 	free(r);
 }
@@ -280,8 +237,7 @@ struct wal_source *wal_archive_source(const struct wal_archive *archive,
 				    .ca = base->signer.ca,
 				    .keys = keys,
 				    .entries = BUF_SECRET(WAL_SEGMENT_MAX),
-				    .ahead = read_ahead_new(archive->wal),
-				    .spool.fd = -1 };
+				    .ahead = read_ahead_new(archive->wal) };
 	for (size_t i = 0; i < count; i++)
 		until = chain[i].until > until ? chain[i].until : until;
 	/* A restore by hand may keep the cluster's id, and use the same indexes again. */

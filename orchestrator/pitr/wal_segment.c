@@ -243,14 +243,6 @@ static int decode_entries(const char *encrypted, size_t len, const struct decode
 	return failed ? -1 : 0;
 }
 
-bool wal_segment_is_encrypted(const struct buf *object)
-{
-	static const char age[] = "\nage-encryption.org/";
-	const char *end = memchr(buf_str(object), '\n', object->len);
-
-	return end && !strncmp(end, age, strlen(age));
-}
-
 int wal_segment_open(const struct buf *object, const struct wal_segment *segment, const char *ca,
 		     const struct decoder_settings *keys, struct buf *entries,
 		     char last_hash[SHA256_TEXT], struct err *err)

@@ -58,9 +58,6 @@ int wal_segment_get(struct store *wal, const struct wal_segment *segment, const 
 		    const struct decoder_settings *keys, struct buf *entries,
 		    char last_hash[SHA256_TEXT], struct err *err);
 
-/* Whether the entries in the bytes of such an object are encrypted. */
-bool wal_segment_is_encrypted(const struct buf *object);
-
 /* As wal_segment_get(), for the bytes of the object. */
 int wal_segment_open(const struct buf *object, const struct wal_segment *segment, const char *ca,
 		     const struct decoder_settings *keys, struct buf *entries,

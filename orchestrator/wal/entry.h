@@ -37,6 +37,8 @@ struct wal_range {
 	uint64_t first, last;
 };
 
+#define WAL_EVERYTHING ((struct wal_range){ 0, INT64_MAX })
+
 /* What tells an entry from one of the same index in another timeline.  Index 0: none. */
 struct wal_mark {
 	uint64_t index, term;

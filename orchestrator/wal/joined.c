@@ -34,6 +34,8 @@ struct wal_joined {
 	size_t id_count;
 	uint64_t cluster_id;
 	uint64_t next;
+	struct wal_range store_first;
+	uint64_t review_at; /* the entry for which another source may be better than `current` */
 	bool from_oldest;
 	struct wal_mark last; /* the entry that was given last */
 	struct wal_mark base; /* the entry at the snapshot's consistent index */
@@ -165,14 +167,37 @@ static int read_current(struct wal_joined *wal, struct wal_entry *out, struct er
 	return -1;
 }
 
+/* The slots in the order in which they are tried.  The stores lie before the members. */
+static struct slot *slot_in_order(struct wal_joined *wal, bool store_first, size_t i)
+{
+	size_t stores = 0;
+
+	while (!store_first && stores < wal->count && !wal->slots[stores].reader)
+		stores++;
+	return &wal->slots[(stores + i) % wal->count];
+}
+
 /* Finds a source that may have the next entry.  It begins one earlier, so that the two are compared. */
 static bool choose_source(struct wal_joined *wal)
 {
-	for (struct slot *slot = wal->slots; slot < wal->slots + wal->count; slot++) {
-		if (!is_ours(wal, slot) || slot->ended || slot->stuck_at == wal->next ||
-		    slot->resumes > wal->next)
+	const struct wal_range range = wal->store_first;
+	const bool store_first = wal->next >= range.first && wal->next <= range.last;
+
+	wal->review_at = wal->next < range.first ? range.first
+			 : store_first           ? range.last + 1
+						 : UINT64_MAX;
+	for (size_t i = 0; i < wal->count; i++) {
+		struct slot *slot = slot_in_order(wal, store_first, i);
+		if (!is_ours(wal, slot) || slot->ended)
 			continue;
-		slot->source->seek(slot->source, wal->next - (wal->last.index != 0));
+		if (slot->stuck_at == wal->next || slot->resumes > wal->next) {
+			if (!store_first && slot->reader && slot->resumes > wal->next &&
+			    slot->resumes < wal->review_at)
+				wal->review_at = slot->resumes + 1;
+			continue;
+		}
+		if (slot != wal->current)
+			slot->source->seek(slot->source, wal->next - (wal->last.index != 0));
 		slot->resumes = 0;
 		slot->error[0] = '\0';
 		wal->current = slot;
@@ -324,6 +349,8 @@ static void note_members(struct wal_joined *wal, const struct wal_entry *entry)
 
 int wal_joined_next(struct wal_joined *wal, struct wal_entry *out, struct err *err)
 {
+	if (wal->current && wal->next == wal->review_at)
+		choose_source(wal);
 	for (;;) {
 		int got = wal->current ? read_current(wal, out, err) : 0;
 		if (got < 0)
@@ -371,6 +398,19 @@ void wal_joined_choose(struct wal_joined *wal, uint64_t cluster_id)
 	wal->last = wal->base = (struct wal_mark){ 0 };
 	wal->id_count = 0;
 	wal_joined_seek(wal, 0);
+}
+
+void wal_joined_prefer_store(struct wal_joined *wal, struct wal_range range)
+{
+	wal->store_first = range;
+}
+
+bool wal_joined_store_differs(const struct wal_joined *wal)
+{
+	for (const struct slot *slot = wal->slots; slot < wal->slots + wal->count; slot++)
+		if (!slot->reader && slot->foreign)
+			return true;
+	return false;
 }
 
 uint64_t wal_joined_cluster(const struct wal_joined *wal)
@@ -500,8 +540,8 @@ int wal_joined_follow(struct wal_joined *wal, const struct etcd_db *base,
 	if (e.newest.main <= info->compact_revision && e.newest.main != info->revision)
 		e.newest.key.len = 0; /* a compaction may have removed newer puts */
 	wal_joined_choose(wal, cluster_id);
-	for (struct slot *slot = wal->slots; slot < wal->slots + wal->count && best != PROVED;
-	     slot++) {
+	for (size_t i = 0; i < wal->count && best != PROVED; i++) {
+		struct slot *slot = slot_in_order(wal, false, i);
 		struct err why = ERR_INIT;
 		if (cluster_id && slot->cluster_id != cluster_id)
 			continue;

@@ -38,8 +38,8 @@ void wal_joined_free(struct wal_joined *wal); /* with its sources; NULL is allow
 void wal_joined_scoped(struct wal_joined **wal);
 
 /*
- * These take the source, before any reading.  A store is read first, then the members in their order.
- * More than WAL_SOURCES_MAX are dropped.
+ * These take the source, before any reading.  The members are read first, in their order, and
+ * a store for what they lack.  More than WAL_SOURCES_MAX are dropped.
  */
 void wal_joined_add(struct wal_joined *wal, struct wal_source *source, uint64_t cluster_id);
 /* (index, term): the consistent index of the member's database; 0: not known. */
@@ -57,6 +57,15 @@ int wal_joined_follow(struct wal_joined *wal, const struct etcd_db *base,
 
 /* Without a snapshot: chooses the timeline by its id (0: that of the first member), at its oldest entry. */
 void wal_joined_choose(struct wal_joined *wal, uint64_t cluster_id);
+
+/*
+ * For these entries a store comes before the members, as only it has times and checkpoints.  All
+ * zeros, as at first: for none.  It holds until the next call.
+ */
+void wal_joined_prefer_store(struct wal_joined *wal, struct wal_range range);
+
+/* Whether a store has turned out to be of another timeline than the one that is followed. */
+bool wal_joined_store_differs(const struct wal_joined *wal);
 
 /* Frees the sources that wal_joined_add() has taken.  Then choose a timeline again. */
 void wal_joined_drop_stores(struct wal_joined *wal);

@@ -6,6 +6,7 @@
 struct reading {
 	const struct change_filter *filter;
 	struct history *out;
+	uint64_t start_ms;
 	struct sources sources;
 	struct snapshot base; /* only its metadata, which the sources borrow */
 	struct lease_clock clock;
@@ -39,8 +40,10 @@ static int follow_base(struct reading *r, struct err *err)
 	r->clock.prefix = arena_strdup(r->out->arena, db.prefix);
 	r->out->changes = changes_new(db.prefix, r->filter);
 	r->out->base = arena_strdup(r->out->arena, base->shown);
-	if (!base->metadata.taken_at || base->metadata.taken_at * 1000 > r->filter->since_ms)
+	if (!base->metadata.taken_at || base->metadata.taken_at * 1000 > r->start_ms)
 		wal_joined_seek(r->sources.wal, 0);
+	else
+		r->out->start_ms = base->metadata.taken_at * 1000;
 	return changes_add_base(r->out->changes, &db, err);
 }
 
@@ -60,7 +63,7 @@ static int start_from(struct reading *r, const char *name, struct err *err)
 /* Tries the snapshot before --since, then the newest: the nodes keep only some hours of WAL. */
 static int start_from_store(struct reading *r, struct err *err)
 {
-	const struct recovery_target since = { TARGET_TIME, r->filter->since_ms },
+	const struct recovery_target since = { TARGET_TIME, r->start_ms },
 				     until = { r->filter->until_ms ? TARGET_TIME : TARGET_LAST,
 					       r->filter->until_ms };
 	const uint64_t present = wal_joined_cluster(r->sources.wal);
@@ -130,13 +133,12 @@ static int read_stretch(struct reading *r, struct err *err)
 	return got;
 }
 
-int history_read(const struct discovery *d, const struct snapshot_settings *settings,
-		 const char *name, const struct change_filter *filter, struct history *out,
-		 struct err *err)
+static int read_all(struct reading *r, const struct discovery *d, const char *name,
+		    struct wal_range store_first, struct err *err)
 {
-	scoped(reading) struct reading reading = { filter, out, .sources.settings = settings,
-						   .base.file.fd = -1 };
-	struct reading *r = &reading;
+	const struct snapshot_settings *settings = r->sources.settings;
+	const struct change_filter *filter = r->filter;
+	struct history *out = r->out;
 	int got;
 
 	*out = (struct history){ .arena = arena_new(), .suffix = "" };
@@ -144,6 +146,7 @@ int history_read(const struct discovery *d, const struct snapshot_settings *sett
 	    (settings->store->from && sources_list_archive(&r->sources, NULL, err)))
 		return -1;
 	sources_open_nodes(&r->sources, d);
+	wal_joined_prefer_store(r->sources.wal, store_first);
 	r->clock.prefix = r->sources.key_prefix;
 	wal_joined_choose(r->sources.wal, 0);
 	if (name ? start_from(r, name, err) : settings->store->from && start_from_store(r, err))
@@ -171,6 +174,27 @@ int history_read(const struct discovery *d, const struct snapshot_settings *sett
 		err_hint(err,
 			 "the WAL before a restore goes with the old data: try without --until");
 	return err_because(err, CAUSE_MISSING);
+}
+
+int history_read(const struct discovery *d, const struct snapshot_settings *settings,
+		 const char *name, const struct change_filter *filter, struct history *out,
+		 struct err *err)
+{
+	const struct reading fresh = { filter, out,
+				       filter->start_ms ? filter->start_ms : filter->since_ms,
+				       .sources.settings = settings, .base.file.fd = -1 };
+	scoped(reading) struct reading reading = fresh;
+
+	if (read_all(&reading, d, name, (struct wal_range){ 0 }, err))
+		return -1;
+	/* Without Leases only the store tells the time, and only it has a timeline that was undone. */
+	if (!d || !reading.sources.archive.count ||
+	    (reading.clock.count && !wal_joined_store_differs(reading.sources.wal)))
+		return 0;
+	reading_scoped(&reading);
+	history_release(out);
+	reading = fresh;
+	return read_all(&reading, d, name, WAL_EVERYTHING, err);
 }
 
 void history_release(struct history *history)

@@ -16,10 +16,12 @@ struct history {
 	uint64_t entries;        /* of the WAL that were read */
 	uint64_t from_ms, to_ms; /* the span that was seen; 0: the WAL has no clock */
 	const char *base;        /* the snapshot that it started from; NULL: none */
-	const char *suffix;      /* of an exact revision in --at: see sources_revision_suffix() */
-	const char *gaps;        /* what is missing within the span; NULL: nothing */
-	const char *doubt;       /* see wal_applier_doubt() */
-	uint64_t skew_ms;        /* the most by which the nodes' clocks differed; 0: they agreed */
+	uint64_t
+		start_ms; /* the time of that snapshot, if the WAL before it was left out; else 0 */
+	const char *suffix; /* of an exact revision in --at: see sources_revision_suffix() */
+	const char *gaps;   /* what is missing within the span; NULL: nothing */
+	const char *doubt;  /* see wal_applier_doubt() */
+	uint64_t skew_ms;   /* the most by which the nodes' clocks differed; 0: they agreed */
 	struct wal_end end;
 };
 

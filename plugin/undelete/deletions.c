@@ -105,25 +105,36 @@ int deletions_read(struct deletions *d, struct err *err)
 	return 0;
 }
 
-bool deletions_read_wal(const struct deletions *d, uint64_t *from)
+bool deletions_read_wal(const struct deletions *d, deletions_enough_fn *is_enough, uint64_t *from)
 {
 	scoped(history) struct history wal = { .arena = NULL };
 	struct change_filter filter = all_deletions;
+	const uint64_t now = (now_unix() + 1) * 1000;
 	struct err err = ERR_INIT;
 
 	filter.since_ms = d->since * 1000;
+	filter.start_ms = is_enough ? now : 0;
 	if (!d->u->settings->print->quiet)
 		print_notice("etcd's own history does not reach that far.  Reading its WAL.");
-	if (history_read(&d->u->found, d->u->settings->snapshot, NULL, &filter, &wal, &err)) {
-		print_warning("the WAL cannot be read: %s", err.text);
-		return false;
+	for (bool has_read = false;; has_read = true) {
+		if (history_read(&d->u->found, d->u->settings->snapshot, NULL, &filter, &wal,
+				 &err)) {
+			print_warning("the WAL cannot be read: %s", err.text);
+			return has_read;
+		}
+		*from = wal.from_ms / 1000;
+		keep_deletions(d, wal.changes);
+		if (!is_enough || !wal.start_ms || is_enough(d->u, *from))
+			break;
+		/* twice as far back each time, so that little is read again */
+		const uint64_t age = now - wal.start_ms + 1;
+		filter.start_ms = wal.start_ms > age ? wal.start_ms - age : 0;
+		history_release(&wal);
 	}
 	if (wal.gaps)
 		print_warning("the WAL has gaps: %s", wal.gaps);
 	if (wal.end.kind == WAL_BROKEN)
 		print_warning("the WAL ends early: %s", wal.end.why);
-	*from = wal.from_ms / 1000;
-	keep_deletions(d, wal.changes);
 	return true;
 }
 

@@ -26,11 +26,15 @@ struct deletions {
 /* Reads etcd's own history into u->deletions.  -1: as etcd_history(). */
 int deletions_read(struct deletions *d, struct err *err);
 
+/* Whether u->deletions, which begin at the time `from`, have what is looked for. */
+typedef bool deletions_enough_fn(struct undelete *u, uint64_t from);
+
 /*
- * Replaces u->deletions by those in the WAL; *from: the time at which that begins.  False: it has
- * warned, and changed nothing.
+ * Replaces u->deletions by those in the WAL; *from: the time at which they begin.  It reads from
+ * d->since on; or, with `is_enough`, from the newest snapshot on, and then from ever older ones.
+ * False: it has warned, and changed nothing.
  */
-bool deletions_read_wal(const struct deletions *d, uint64_t *from);
+bool deletions_read_wal(const struct deletions *d, deletions_enough_fn *is_enough, uint64_t *from);
 
 /* Fills in *target from the last deletion of its key, or that its selector matches; false: none. */
 bool deletions_pick_newest(const struct undelete *u, struct target *target);

@@ -286,13 +286,14 @@ static int take_live(struct finder *f, bool holders, struct err *err)
 /* --- the targets */
 
 /* 1: u->deletions is now that of the WAL, which begins at *from. */
-static int read_wal(struct finder *f, uint64_t *from, struct err *err)
+static int read_wal(struct finder *f, deletions_enough_fn *is_enough, uint64_t *from,
+		    struct err *err)
 {
 	if (!has_store(f->u))
 		return 0;
 	if (snapshot_keys_read(f->u->settings->snapshot->keys, err))
 		return -1;
-	return deletions_read_wal(&f->deleted, from);
+	return deletions_read_wal(&f->deleted, is_enough, from);
 }
 
 static int pick_named(struct finder *f, struct err *err)
@@ -309,14 +310,26 @@ static int pick_named(struct finder *f, struct err *err)
 	return take_deletions(f, err);
 }
 
+static bool has_all_named(struct undelete *u, uint64_t from)
+{
+	(void)from;
+	for (size_t i = 0; i < u->target_count; i++) {
+		struct target copy = u->targets[i];
+		if (!copy.item && !deletions_pick_newest(u, &copy))
+			return false;
+	}
+	return true;
+}
+
 static int find_named(struct finder *f, struct err *err)
 {
 	uint64_t from;
 
 	if (pick_named(f, err))
 		return -1;
-	const int read =
-		count_unfound(f->u->targets, f->u->target_count) ? read_wal(f, &from, err) : 0;
+	const int read = count_unfound(f->u->targets, f->u->target_count)
+				 ? read_wal(f, has_all_named, &from, err)
+				 : 0;
 	return read < 0 || (read && pick_named(f, err)) ? -1 : 0;
 }
 
@@ -324,7 +337,7 @@ static int find_since(struct finder *f, struct err *err)
 {
 	uint64_t from = f->deleted.oldest ? f->deleted.first_time : 0;
 
-	if (from > f->deleted.since && read_wal(f, &from, err) < 0)
+	if (from > f->deleted.since && read_wal(f, NULL, &from, err) < 0)
 		return -1;
 	if (from > f->deleted.since)
 		print_warning("only deletions since %s can be seen%s",
@@ -334,6 +347,16 @@ static int find_since(struct finder *f, struct err *err)
 	return take_deletions(f, err);
 }
 
+/* Sets u->targets.  False: the incident is not known, or may have begun before `from`. */
+static bool pick_incident(struct undelete *u, uint64_t from)
+{
+	uint64_t revision = 0;
+
+	parse_uint(u->settings->incident, INT64_MAX, &revision);
+	deletions_pick_incident(u, revision);
+	return u->target_count && u->targets->time > from + INCIDENT_GAP_S;
+}
+
 static int find_incident(struct finder *f, struct err *err)
 {
 	struct undelete *u = f->u;
@@ -341,9 +364,8 @@ static int find_incident(struct finder *f, struct err *err)
 
 	if (parse_uint(u->settings->incident, INT64_MAX, &revision))
 		return err_set(err, ERR_USAGE, "--incident takes a revision, as undelete lists it");
-	deletions_pick_incident(u, revision);
-	if (!u->target_count || u->targets->time <= from + INCIDENT_GAP_S) {
-		if (read_wal(f, &from, err) < 0)
+	if (!pick_incident(u, from)) {
+		if (read_wal(f, pick_incident, &from, err) < 0)
 			return -1;
 		deletions_pick_incident(u, revision);
 	}

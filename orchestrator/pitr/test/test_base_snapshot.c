@@ -5,7 +5,7 @@
  * snapshot is taken.  At 700 another restore begins C, whose revisions overlap those of B.
  */
 #include "base/test/check.h"
-#include "pitr/base_snapshot.h"
+#include "pitr/sources.h"
 
 enum { A = 0xa, B = 0xb, C = 0xc, NO_SNAPSHOT = 0xd, STRANGER = 0xe };
 
@@ -153,4 +153,34 @@ static void test_oldest(void)
 	CHECK(!base_snapshot_oldest(all, NO_SNAPSHOT));
 }
 
-TESTS(TEST(test_base_and_timeline), TEST(test_revision_in_several_timelines), TEST(test_oldest))
+/* Segment N has the entries 100 N to 100 (N + 1), of ten minutes.  The base is at entry 150. */
+static void test_entries_near_the_target(void)
+{
+	static const struct {
+		struct recovery_target target;
+		bool is_live;
+		struct wal_range want;
+	} cases[] = {
+		{ LAST, true, { 900, 1000 } },          { LAST, false, { 800, 1000 } },
+		{ TIME(3100), true, { 400, 700 } },     { TIME(9000), true, { 800, 1000 } },
+		{ REVISION(550), true, { 400, 1000 } }, { REVISION(5000), true, { 800, 1000 } },
+	};
+	const struct etcd_db_info base = { .consistent_index = 150, .revision = 50 };
+	struct wal_segment list[10];
+	const struct wal_archive archive = { .segments = list, .count = 10 };
+
+	for (uint64_t i = 0; i < 10; i++)
+		list[i] =
+			(struct wal_segment){ A, 0, 100 * i, 100 * (i + 1), 600 * i, 600 * (i + 1),
+					      0 };
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		const struct wal_range got =
+			sources_near_target(&archive, A, &base, cases[i].target, cases[i].is_live);
+		CHECK_INT(got.first, cases[i].want.first);
+		CHECK_INT(got.last, cases[i].want.last);
+	}
+	CHECK_INT(sources_near_target(&archive, B, &base, cases[0].target, false).last, 0);
+}
+
+TESTS(TEST(test_entries_near_the_target), TEST(test_base_and_timeline),
+      TEST(test_revision_in_several_timelines), TEST(test_oldest))

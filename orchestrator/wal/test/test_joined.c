@@ -236,10 +236,79 @@ static void test_the_wal_before_a_restore_is_found(void)
 	}
 }
 
-TESTS(TEST(test_the_deposed_leaders_gap_is_filled), TEST(test_the_oldest_entry_of_any_member),
-      TEST(test_damage), TEST(test_the_last_write_needs_a_majority),
-      TEST(test_the_end_needs_a_majority), TEST(test_an_emptied_member_hides_no_damage),
-      TEST(test_members_that_joined_count), TEST(test_a_majority_with_a_newer_rival),
-      TEST(test_a_database_proves_the_last_write), TEST(test_timelines_are_not_mixed),
-      TEST(test_a_snapshot_needs_its_own_wal), TEST(test_a_wal_that_begins_after_the_snapshot),
-      TEST(test_the_wal_before_a_restore_is_found))
+/* A store with the entries 1 to 9, which it marks by a time. */
+struct marking_store {
+	struct wal_source source, *inner;
+};
+
+static void marking_seek(struct wal_source *source, uint64_t index)
+{
+	struct wal_source *inner = ((struct marking_store *)source)->inner;
+
+	inner->seek(inner, index);
+}
+
+static int marking_next(struct wal_source *source, struct wal_entry *out, struct err *err)
+{
+	struct wal_source *inner = ((struct marking_store *)source)->inner;
+	const int got = inner->next(inner, out, err);
+
+	out->seen_ms = 1;
+	return got;
+}
+
+static void marking_free(struct wal_source *source)
+{
+	struct wal_source *inner = ((struct marking_store *)source)->inner;
+
+	inner->free(inner);
+}
+
+/* For each entry, whether the member or the store has given it; then "!" if the two differ. */
+static const char *origins(struct wal_range member, uint64_t term, struct wal_range store_first)
+{
+	struct made_wal wals[] = { made_new(1, CLUSTER), made_new(2, CLUSTER) };
+	struct marking_store store = { { "store", marking_seek, marking_next, marking_free },
+				       NULL };
+	struct err err = ERR_INIT;
+	struct wal_entry entry;
+	const char *all = "";
+
+	made_committed(&wals[0], term, member.first, member.last);
+	made_committed(&wals[1], 1, 1, 9);
+	store.inner = &made_open(&wals[1])->source;
+	scoped(wal_joined) struct wal_joined *wal = joined(1, wals, 1);
+	wal_joined_add(wal, &store.source, CLUSTER);
+	wal_joined_prefer_store(wal, store_first);
+	wal_joined_seek(wal, 1);
+	while (wal_joined_next(wal, &entry, &err) == 1)
+		all = arena_printf(made(), "%s%c", all, entry.seen_ms ? 's' : 'm');
+	return arena_printf(made(), "%s%s", all, wal_joined_store_differs(wal) ? "!" : "");
+}
+
+static void test_members_come_before_the_store(void)
+{
+	static const struct {
+		struct wal_range member;
+		uint64_t term;
+		struct wal_range store_first;
+		const char *origins;
+	} cases[] = {
+		{ { 1, 10 }, 1, { 0, 0 }, "mmmmmmmmmm" },  { { 1, 5 }, 1, { 0, 0 }, "mmmmmssss" },
+		{ { 4, 10 }, 1, { 0, 0 }, "ssssmmmmmm" },  { { 1, 10 }, 1, { 4, 6 }, "mmmsssmmmm" },
+		{ { 1, 10 }, 1, { 8, 20 }, "mmmmmmmssm" }, { { 1, 5 }, 2, { 4, 6 }, "mmmmm!" },
+		{ { 1, 5 }, 2, { 1, 20 }, "sssssssss" },
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
+		CHECK_STR(origins(cases[i].member, cases[i].term, cases[i].store_first),
+			  cases[i].origins);
+}
+
+TESTS(TEST(test_members_come_before_the_store), TEST(test_the_deposed_leaders_gap_is_filled),
+      TEST(test_the_oldest_entry_of_any_member), TEST(test_damage),
+      TEST(test_the_last_write_needs_a_majority), TEST(test_the_end_needs_a_majority),
+      TEST(test_an_emptied_member_hides_no_damage), TEST(test_members_that_joined_count),
+      TEST(test_a_majority_with_a_newer_rival), TEST(test_a_database_proves_the_last_write),
+      TEST(test_timelines_are_not_mixed), TEST(test_a_snapshot_needs_its_own_wal),
+      TEST(test_a_wal_that_begins_after_the_snapshot), TEST(test_the_wal_before_a_restore_is_found))

@@ -2,12 +2,16 @@
 import dataclasses
 import json
 import os
+import signal
+import struct
 import subprocess
+from pathlib import Path
 
 from cluster import ETCD, SSH_PORT, wait_until
 from snapshot import read_snapshot
 
 PLUGIN = os.environ["PLUGIN"]
+PLAIN_PLUGIN = os.environ.get("PLAIN_PLUGIN", PLUGIN)
 
 
 @dataclasses.dataclass
@@ -48,18 +52,43 @@ class Program:
         done = self.run("save", "--to", self.store.directory, "--plaintext", "--quiet")
         assert not done.returncode, "save has failed"
 
-    def archive(self):
-        """Runs `archive` until it has caught up with a cluster in which nothing is written."""
+    def archive(self, index):
+        """Runs `archive` until it has stored that entry."""
         before, log = self.store.segments(), self.cluster.directory / "archive.log"
         command = self.command("archive", "--to", self.store.directory, "--plaintext")
         log.write_text("")
         process = self.cluster.spawn(command, log, self.environment)
         try:
-            wait_until("a segment is stored", lambda: self.store.segments() != before)
+            wait_until("the entry is stored", lambda: any(
+                path not in before and int(path.name.split("_")[3]) > index
+                for path in self.store.segments()))
             process.terminate()
             assert not process.wait(), "archive has failed"
         finally:
             self.log(log.read_text())
+
+    def run_until_killed(self, command, syncs, seconds_ahead):
+        """It gets SIGKILL at that sync of a file or a directory: see programs/clock/fast_clock.c."""
+        clock = self.cluster.directory / "clock"
+        clock.mkdir(exist_ok=True)
+        (clock / "offset").write_bytes(struct.pack("q", 1000 * seconds_ahead))
+        subprocess.run(["cc", "-D_GNU_SOURCE", "-shared", "-fPIC", "-o", clock / "clock.so",
+                        Path(__file__).parent / "../programs/clock/fast_clock.c"], check=True)
+        environment = dict(self.environment, LD_PRELOAD=clock / "clock.so", FAST_CLOCK=clock,
+                           KILL_AT_SYNC=str(syncs))
+        done = subprocess.run([PLAIN_PLUGIN, *command[1:]], env=environment, text=True, timeout=600,
+                              stdin=subprocess.DEVNULL, capture_output=True)
+        self.log(f"{done.stderr}[exit status {done.returncode}, for a kill at sync {syncs}]")
+        assert done.returncode == -signal.SIGKILL, "it has ended before it was killed"
+
+    def archive_until_killed(self, syncs):
+        command = self.command("archive", "--to", self.store.directory, "--plaintext")
+        self.run_until_killed(command, syncs, 0)
+
+    def prune_until_killed(self, syncs):
+        """A quarter of an hour later, when the segments that were merged may go."""
+        command = [PLUGIN, "prune", "--from", self.store.directory, "--keep-last", "99", "--force"]
+        self.run_until_killed(command, syncs, 900)
 
     def recover(self, target):
         for path in self.cluster.directory.glob("recovered.db*"):

@@ -41,6 +41,8 @@ class Scenario:
         self.cluster = Cluster(directory, self.random.choice([1, 1, 1, 1, 3]))
         self.plan = ["save", *self.choose(INCIDENTS, 3), *self.choose(DISASTERS, 1),
                      *self.choose(STORE_FAULTS, 1)]
+        if seed % 4 == 2:  # not drawn, so that the other seeds keep their faults
+            self.plan.insert(-2, "archive_killed_while_merging")
         self.record, self.store = Record(), Store(directory / "store")
         # The load has its own generator, since the amount of it depends on the machine's speed.
         self.client = Client(self.cluster, self.record, random.Random(seed), self.clock_offset)
@@ -91,16 +93,27 @@ class Scenario:
         self.note_snapshots()
 
     def archive(self):
-        point = self.record.now
+        point, index = self.record.now, int(self.cluster.call("maintenance/status")["raftIndex"])
         self.client.put(b"/registry/configmaps/shop/mark")  # makes the WAL say that it is committed
         self.cluster.start()
-        self.program.archive()
+        self.program.archive(index)
         if self.store.new_snapshots():  # the archived WAL begins, or begins again after a gap
             self.note_snapshots()
             self.store.archived.append((self.record.now, self.record.now))
         else:
             first = [a for a, _ in self.store.archived if a.timeline == point.timeline][-1]
             self.store.archived.append((first, point))
+
+    def archive_killed_while_merging(self):
+        """It catches up on 22 segments, and is killed near the large one, which follows the 15th.
+        Each takes two syncs.  Later a prune is killed while it removes the small ones."""
+        self.archive()
+        for number in range(22):
+            self.client.put(b"/registry/secrets/shop/large-%d" % (number % 4), 500_000)
+        self.program.archive_until_killed(self.random.randint(26, 36))
+        self.client.work(1.2)
+        self.archive()
+        self.program.prune_until_killed(self.random.randint(1, 8))
 
     def crash(self):
         """One member is killed; the others, if there are any, go on without it."""

@@ -336,7 +336,7 @@ BASE ?= ccf77bc
 # the release binary is benchmarked too, if it exists
 RELEASED := $(wildcard $(BUILD)/release/linux-amd64/kubectl-etcd_backup)
 bench: deps all
-	$(call install,jq curl procps bc age zstd iproute2 openssh-server python3 awscli)
+	$(call install,jq curl procps bc age zstd iproute2 openssh-server python3 awscli rclone)
 	$(call build,$(ETCD))
 	e2e/bench/against $(BUILD)/kubectl-etcd_backup $(BASE) $(RELEASED)
 	e2e/bench/disaster $(BUILD)/kubectl-etcd_backup 6b84f822
@@ -348,6 +348,7 @@ bench: deps all
 	e2e/bench/save $(BUILD)/kubectl-etcd_backup $(ETCD) $(RELEASED)
 	e2e/bench/memory $(BUILD)/kubectl-etcd_backup $(ETCD)
 	e2e/bench/archive $(BUILD)/kubectl-etcd_backup
+	e2e/bench/archive-size $(BUILD)/kubectl-etcd_backup $(ETCD)
 	e2e/bench/pitr $(BUILD)/kubectl-etcd_backup $(ETCD)
 	e2e/bench/history $(BUILD)/kubectl-etcd_backup $(ETCD)
 	e2e/bench/inspect $(BUILD)/kubectl-etcd_backup $(ETCD) $(RELEASED)

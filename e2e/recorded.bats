@@ -61,7 +61,8 @@ is_read() {
 	read -r revision hash <e2e/recorded/wal-3.7.hashkv
 	need_etcd
 	plugin save "$WORK/last.db" --at last --from e2e/recorded/wal-3.7 --identity "$WORK/key" \
-		--nodes cp-1=127.0.0.9 --ssh-port "$(free_port)" --etcd "$ETCD/etcd" --etcdutl "$ETCD/etcdutl"
+		--nodes cp-1=127.0.0.9 --ssh-port "$(free_port)" \
+		--etcd "$ETCD/etcd" --etcdutl "$ETCD/etcdutl"
 	run -0 --separate-stderr "$ETCD/etcdutl" hashkv "$WORK/last.db" -w json
 	assert_json ".hashRevision == $revision and .hash == $((16#$hash))"
 }

@@ -1,4 +1,4 @@
-# Days of a cluster's life in minutes: the real program under programs/clock/fast_clock.c, on the node
+# Days pass in minutes: the real program under programs/clock/fast_clock.c, on the node
 # of servers/node.  The sanitizers allow no other preloaded library, so it is the plain program.
 # shellcheck disable=SC2154 # lib/base and servers/node set the variables
 

@@ -76,7 +76,7 @@ def pass_time(steps, seconds):
             if not select.select([done], [], [], 120)[0]:
                 sys.exit(f"archive has not looked after step {i}")
             os.read(done, 1)
-        if os.environ.get("ALL_SEGMENTS") and (i % 50 == 0 or i == steps):
+        if os.environ.get("ALL_SEGMENTS") and (i * seconds % 300 < seconds or i == steps):
             link_segments()
 
 

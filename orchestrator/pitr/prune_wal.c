@@ -4,11 +4,18 @@
 
 #include <stdio.h>
 
-/* The oldest recovery point that is kept.  Months and years count as long ones. */
+/* Months and years count as long ones. */
+static uint64_t span_seconds(const struct retention_span *keep)
+{
+	const uint64_t days = keep->years * 366ull + keep->months * 31ull + keep->days;
+
+	return (days * 24 + keep->hours) * 3600;
+}
+
+/* The oldest recovery point that is kept. */
 static uint64_t oldest_point(const struct catalog *catalog, const struct retention_span *keep)
 {
-	const uint64_t days = keep->years * 366ull + keep->months * 31ull + keep->days,
-		       seconds = (days * 24 + keep->hours) * 3600;
+	const uint64_t seconds = span_seconds(keep);
 
 	for (size_t i = 0; i < catalog->count; i++) {
 		const uint64_t newest = catalog->entries[i].metadata.taken_at;
@@ -40,24 +47,30 @@ static bool is_needed(const struct wal_archive *archive, const struct catalog *c
 	return true;
 }
 
+/*
+ * Of those with the same WAL, the oldest would be enough for now.  But it can go, and its WAL with it,
+ * only when a later one has become as old.  So one stays for each quarter of the span.
+ */
 void prune_wal_keep_bases(const struct wal_archive *archive, const struct catalog *catalog,
 			  const struct retention_span *keep, struct retention_verdict *verdicts)
 {
-	const uint64_t oldest = oldest_point(catalog, keep);
+	const uint64_t oldest = oldest_point(catalog, keep), apart = span_seconds(keep) / 4;
 	const struct wal_segment **ends =
 		arena_alloc(catalog->arena, (catalog->count + 1) * sizeof(void *));
 
-	for (size_t i = catalog->count; i--;) { /* of those with the same WAL, only the oldest */
+	for (size_t i = catalog->count; i--;) { /* the oldest first */
 		struct wal_span span;
-		bool is_first = true;
+		bool is_near = false;
 		if (!is_needed(archive, catalog, i, oldest) ||
 		    !wal_archive_span(archive, &catalog->entries[i].metadata, &span))
 			continue;
-		ends[i] = span.segments + span.count;
 		for (size_t k = i + 1; k < catalog->count; k++)
-			is_first &= ends[k] != ends[i];
-		if (!is_first)
+			is_near |= ends[k] == span.segments + span.count &&
+				   catalog->entries[i].metadata.taken_at <
+					   catalog->entries[k].metadata.taken_at + apart;
+		if (is_near)
 			continue;
+		ends[i] = span.segments + span.count;
 		const size_t len = strlen(verdicts[i].reasons);
 		snprintf(verdicts[i].reasons + len, RETENTION_REASONS - len, "%sbase of the WAL",
 			 len ? ", " : "");

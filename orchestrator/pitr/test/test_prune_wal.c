@@ -53,7 +53,8 @@ static void test_wal_goes_with_its_base(void)
 
 static void test_base_stays_for_its_wal(void)
 {
-	check_prune("K...", 4, HOURS, "K.K.", "...KKKKKKK");
+	/* that of hour 6 stays, too, or the one of hour 3 would be the base for ever */
+	check_prune("K...", 4, HOURS, "KKK.", "...KKKKKKK");
 	check_prune("K...", 3, HOURS, "KK..", "......KKKK");
 }
 

@@ -73,6 +73,7 @@ static struct metadata example(void)
 		.previous = "prod-0",
 		.previous_sha256 = SHA,
 		.raft_applied = 8812100,
+		.recipients = SHA,
 		.took_ms = 4711,
 		.fingerprints = { SHA, SHA, SHA, "none" },
 		.control_plane_files = { .name = "prod-1.pki.tar.zst.age",

@@ -1,5 +1,7 @@
 # `archive` and the nightly `save --prune` for weeks, under a fast clock.  SEED=N repeats a run.
 
+# bats file_tags=long
+
 load lib/test
 load lib/fast-clock
 load servers/node
@@ -65,7 +67,6 @@ check_point() {
 		"$(etcdctl endpoint hashkv --rev "$reached" -w json | jq -e '.[0].HashKV.hash')"
 }
 
-# bats test_tags=long
 @test "after three weeks of prunes, a key rotation and an outage, the last week is exact" {
 	local day kind oldest seed=${SEED:-$RANDOM}
 	echo "SEED=$seed"

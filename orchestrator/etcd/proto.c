@@ -85,7 +85,9 @@ struct proto_field proto_get(const void *data, size_t len, unsigned number)
 	while (proto_next(&p, &f))
 		if (f.number == number)
 			found = f;
-	return p.bad ? (struct proto_field){ 0 } : found;
+	if (p.bad)
+		return (struct proto_field){ 0 };
+	return found;
 }
 
 static void write_varint(struct buf *out, uint64_t value)

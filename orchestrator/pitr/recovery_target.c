@@ -45,7 +45,7 @@ static bool parse_time_of_day(const char *text, time_t now, time_t *out)
 	if (!zone || (*zone && !parse_zone(zone, &east)))
 		return false;
 	now += east;
-	if (!(*zone ? gmtime_r : localtime_r)(&now, &day))
+	if (!(*zone ? gmtime_r(&now, &day) : localtime_r(&now, &day)))
 		return false;
 	day.tm_hour = typed.tm_hour;
 	day.tm_min = typed.tm_min;

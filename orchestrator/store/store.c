@@ -105,7 +105,7 @@ void store_scoped(struct store **store)
 /* Whether it is UTF-8 without control characters, which include U+0080 to U+009F. */
 static bool is_plain_text(const char *text)
 {
-	for (const char *at = text; (at = strchr(at, '\xc2')); at++)
+	for (const char *at = text; (at = strchr(at, 0xc2)); at++)
 		if ((unsigned char)at[1] < 0xa0)
 			return false;
 	return text_is_printable(text) && json_is_text(text, strlen(text));

@@ -82,7 +82,7 @@ static int report_identity(const char *text, struct err *err)
 
 int age_identities_add(struct age_identities *identities, const char *text, struct err *err)
 {
-	struct age_identity new;
+	struct age_identity new = { 0 };
 
 	if (age_bech32_decode(text, identity_prefix, new.secret, sizeof(new.secret)))
 		return report_identity(text, err);

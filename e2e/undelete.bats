@@ -615,7 +615,9 @@ fault_matrix() {
 		# once the volume is protected, it stays so until its PVC is back
 		! grep -q 'First aid' "$WORK/log" || n get pvc data || assert_equal "$(policy)" Retain
 
-		for lock in $(in_node ls "${LOCK%/*}" | grep undelete-); do on_node resume "$lock" --yes; done
+		for lock in $(in_node ls "${LOCK%/*}" | grep undelete-); do
+			on_node resume "$lock" --yes
+		done
 		run -0 undelete --since 10m --yes
 		assert_equal "$(uids pvc,secrets,configmaps)" "$before"
 		run ! in_node test -e "$LOCK"

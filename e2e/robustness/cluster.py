@@ -105,7 +105,7 @@ class Node:
         """One request to etcd's JSON gateway."""
         try:
             self.connection = self.connection or http.client.HTTPConnection(
-                self.host, CLIENT_PORT, timeout=10)
+                self.host, CLIENT_PORT, timeout=60)
             self.connection.request("POST", f"/v3/{method}", json.dumps(request))
             answer = json.load(self.connection.getresponse())
         except (OSError, ValueError, http.client.HTTPException) as error:

@@ -64,6 +64,8 @@ class Scenario:
             node.set_clock(self.clock_offset)
         *incidents, disaster, store_fault = self.plan
         self.client.work(0.5)
+        # A restore bumps a database without any key from revision 0, not from 1.
+        self.client.work_while(lambda: self.record.now.revision < 2)
         for name in incidents:
             self.happen(name)
             self.client.work(1.2)  # also gives each snapshot a second, and so a name, of its own

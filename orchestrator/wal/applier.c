@@ -235,6 +235,8 @@ static bool holds(struct wal_applier *a, struct bolt_slice compare)
 		return result == EQUAL;
 	const uint64_t number =
 		target == VALUE ? wal_value_hash(f.bytes[4 + VALUE]) : f.number[4 + target];
+	if (result == LESS && target <= MOD && !number) /* a trial, such as undelete's */
+		return false;
 	if (a->estimating)
 		return result != EQUAL || target > MOD ||
 		       guess_equal(a, f.bytes[3], target, number);

@@ -223,7 +223,18 @@ static void test_estimates_do_not_fall_back(void)
 		  "103 b deleted");
 }
 
-TESTS(TEST(test_missing_write), TEST(test_estimates_do_not_fall_back), TEST(test_a_namespace),
-      TEST(test_owners_and_crds), TEST(test_a_status_is_no_change),
-      TEST(test_since_keeps_what_may_be_later), TEST(test_a_new_finalizer_or_owner_is_a_change),
-      TEST(test_revisions_without_a_base))
+/* `undelete` tries its writes under a comparison that never holds. */
+static void test_a_trial_is_no_change(void)
+{
+	const struct bolt_slice key = text("/registry/configmaps/ns/a");
+	const struct bolt_slice never = JOIN(number(1, 2), number(2, 2), bytes(3, key));
+	const struct bolt_slice trial =
+		bytes(WAL_TXN, JOIN(bytes(1, never), bytes(2, bytes(2, bytes(1, key)))));
+
+	CHECK_STR(lines(false, (struct change_filter){ 0 }, &trial, 1), "");
+}
+
+TESTS(TEST(test_a_trial_is_no_change), TEST(test_missing_write),
+      TEST(test_estimates_do_not_fall_back), TEST(test_a_namespace), TEST(test_owners_and_crds),
+      TEST(test_a_status_is_no_change), TEST(test_since_keeps_what_may_be_later),
+      TEST(test_a_new_finalizer_or_owner_is_a_change), TEST(test_revisions_without_a_base))

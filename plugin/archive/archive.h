@@ -124,6 +124,9 @@ int follower_open(struct follower *f, struct node *node, const struct member *me
 		  struct err *err);
 void follower_release(struct follower *f);
 
+/* The fingerprint of the CA that our segments are signed under; NULL: they are not signed. */
+const char *follower_ca(const struct follower *f);
+
 /* Goes on after `last`, a segment in the store whose last entry has that hash. */
 void follower_resume(struct follower *f, const struct wal_segment *last, const char *hash);
 

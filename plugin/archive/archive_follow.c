@@ -59,6 +59,11 @@ void follower_release(struct follower *f)
 	merger_release(&f->merger);
 }
 
+const char *follower_ca(const struct follower *f)
+{
+	return f->signer ? etcd_client_ca_fingerprint(f->client) : NULL;
+}
+
 void follower_resume(struct follower *f, const struct wal_segment *last, const char *hash)
 {
 	f->segment = *last;

@@ -23,11 +23,6 @@ enum {
 	REMOVED_AT_ONCE = 50, /* over SFTP each takes a round trip, and shipping waits meanwhile */
 };
 
-static const char *signer_ca(const struct follower *f)
-{
-	return f->signer ? etcd_client_ca_fingerprint(f->client) : NULL;
-}
-
 static void forget_parts(struct merger *m)
 {
 	buf_release(&m->entries);
@@ -91,7 +86,7 @@ static void remove_merged(struct follower *f)
 		if (wal_archive_list_again(&m->listed, &why))
 			log_at(1, "%s", why.text);
 		m->goes = mem_zalloc(m->listed.count + 1);
-		prune_wal_find_merged(&m->listed, f->segment.cluster_id, signer_ca(f), now,
+		prune_wal_find_merged(&m->listed, f->segment.cluster_id, follower_ca(f), now,
 				      m->goes);
 	}
 	const ssize_t removed =
@@ -196,7 +191,7 @@ void merge_leftovers(struct follower *f, const struct wal_span *span, const stru
 	}
 	/* The member may be of another timeline.  If the last entry is the same, all before it are. */
 	if (m->parts &&
-	    !wal_segment_get(f->wal, part - 1, signer_ca(f), NULL, NULL, stored, &ignored) &&
+	    !wal_segment_get(f->wal, part - 1, follower_ca(f), NULL, NULL, stored, &ignored) &&
 	    text_same(ours, stored))
 		store_large(f, 2);
 	forget_parts(m);

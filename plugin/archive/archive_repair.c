@@ -49,15 +49,10 @@ int stored_wal_read(const struct follower *f, struct stored_wal *out, struct err
 	return 0;
 }
 
-static const char *own_ca(const struct follower *f)
-{
-	return f->signer ? etcd_client_ca_fingerprint(f->client) : NULL;
-}
-
 int stored_wal_newest_hash(const struct follower *f, const struct stored_wal *stored,
 			   char hash[SHA256_TEXT], struct err *err)
 {
-	return wal_segment_get(f->wal, stored->newest, own_ca(f), NULL, NULL, hash, err);
+	return wal_segment_get(f->wal, stored->newest, follower_ca(f), NULL, NULL, hash, err);
 }
 
 static void reader_scoped(struct wal_reader **reader)
@@ -235,7 +230,7 @@ int stored_wal_read_back(const struct follower *f, const struct stored_wal *s, s
 			return 0;
 		bytes += at->size;
 		*done = at->last;
-		if (!wal_segment_get(f->wal, at, own_ca(f), NULL, NULL, hash, &why))
+		if (!wal_segment_get(f->wal, at, follower_ca(f), NULL, NULL, hash, &why))
 			continue;
 		if (why.code == ERR_STORE && is_gone(f, at))
 			continue;

@@ -88,13 +88,6 @@ ship_a_write() {
 	end_process "$PID"
 }
 
-is_shipped() {
-	local segment
-	for segment in "$STORE"/log/*.log; do
-		tail -n +2 "$segment" | age -d -i "$ETCD_BACKUP_IDENTITY" | zstd -d
-	done | grep -ac "$1"
-}
-
 @test "--at replays nothing before the CA and the signer are accepted" {
 	local STORE=$WORK/store flags=(--at last --dry-run=client --etcd "$ETCD/etcd")
 	export ETCD_BACKUP_IDENTITY=$WORK/key KUBECONFIG=$WORK/kubeconfig

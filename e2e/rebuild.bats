@@ -40,13 +40,6 @@ ship_a_write() {
 	end_process "$PID"
 }
 
-is_shipped() {
-	local segment
-	for segment in "$STORE"/log/*.log; do
-		tail -n +2 "$segment" | age -d -i "$ETCD_BACKUP_IDENTITY" | zstd -d
-	done | grep -ac "$1"
-}
-
 make_cluster() {
 	blank_up rb-old=api.test rb-worker rb-spare
 	kubeadm_init rb-old api.test:6443

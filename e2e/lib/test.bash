@@ -96,3 +96,11 @@ assert_count() {
 	count=$(grep -Ec -- "$2" <<<"$output") || true
 	[[ $count = "$1" ]] || fail "$count lines, not $1, match: $2"$'\n'"$output"
 }
+
+# is_shipped TEXT: a segment in $STORE has that text.  It is read without our code.
+is_shipped() {
+	local segment
+	for segment in "$STORE"/log/*.log; do
+		tail -n +2 "$segment" | age -d -i "$ETCD_BACKUP_IDENTITY" | zstd -d
+	done | grep -ac "$1"
+}

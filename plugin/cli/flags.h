@@ -78,4 +78,5 @@ extern const struct flag new_base_flags[];   /* see save_new_base() */
 extern const struct flag skip_hash_flags[];  /* accept a snapshot with a wrong hash */
 extern const struct flag s3_flags[];         /* reach an S3 server */
 extern const struct flag monitoring_flags[]; /* report the outcome to monitoring and a CronJob */
+extern const struct flag job_flags[];        /* set up the jobs in the cluster */
 extern const struct flag keep_flags[];       /* remove old snapshots */

@@ -67,7 +67,7 @@ struct options {
 
 	uint64_t every_ms; /* schedule, archive */
 
-	/* schedule */
+	/* schedule, init */
 	const char *time_of_day, *cron, *time_zone, *image, *name, *secret, *drill_cron,
 		*drill_secret;
 	bool apply, systemd, ships_wal;
@@ -98,6 +98,14 @@ bool options_takes(const struct options *opts, const char *flag);
 
 /* For `save`.  -1 (USAGE): conflicting flags, one without the one it needs, or an invalid --tag. */
 int save_options_check(const struct options *opts, struct err *err);
+
+/*
+ * For `schedule` and `init`: reads job_flags, the --keep rules and the S3 flags.  *out borrows opts
+ * and the arena.  -1: USAGE.
+ */
+struct schedule;
+int schedule_options_read(const struct options *opts, struct arena *arena, struct schedule *out,
+			  struct err *err);
 
 /* Adds a "see --help" hint to a USAGE error that has no hint yet. */
 void options_hint_help(const struct options *opts, struct err *err);

@@ -26,6 +26,22 @@ const struct tree *manifest_read(struct arena *arena, const char *text, struct e
 	return list;
 }
 
+int manifest_print(enum output output, struct arena *arena, const struct buf *text,
+		   const struct tree *objects, struct err *err)
+{
+	struct tree *list = tree_map(arena), *items = tree_list(arena);
+
+	if (output != OUTPUT_JSON) {
+		print_raw(buf_str(text), text->len);
+		return print_flush(err);
+	}
+	items->first = objects->first;
+	tree_set_string(arena, list, "apiVersion", "v1");
+	tree_set_string(arena, list, "kind", "List");
+	tree_set(arena, list, "items", items);
+	return print_tree(list, OUTPUT_JSON, err);
+}
+
 static bool saves_to(const struct tree *cronjob, const char *url)
 {
 	const struct tree *pod =
@@ -67,20 +83,54 @@ int apply_check_others(struct kube *kube, const char *namespace, const char *nam
 	return list ? 0 : -1;
 }
 
-/* "/apis/batch/v1/namespaces/etcd-backup/cronjobs/etcd-backup"; *plural: "cronjobs". */
-static const char *object_path(struct arena *arena, const struct tree *object, const char **plural)
+const char *apply_name(struct arena *arena, const struct tree *object)
 {
-	const struct tree *metadata = tree_get(object, "metadata");
-	const char *version = tree_string(object, "apiVersion"),
-		   *namespace = tree_string(metadata, "namespace");
-	char *kind = arena_printf(arena, "%ss", tree_string(object, "kind"));
+	char *name = arena_printf(arena, "%ss/%s", tree_string(object, "kind"),
+				  tree_text(tree_at(object, "metadata", "name", NULL)));
 
-	for (char *at = kind; *at; at++)
+	for (char *at = name; *at != '/'; at++)
 		*at = (char)tolower((unsigned char)*at);
-	*plural = kind;
-	return arena_printf(arena, "/%s/%s%s%s/%s/%s", strchr(version, '/') ? "apis" : "api",
-			    version, namespace ? "/namespaces/" : "", namespace ? namespace : "",
-			    kind, tree_string(metadata, "name"));
+	return name;
+}
+
+/* "/apis/batch/v1/namespaces/etcd-backup/cronjobs/etcd-backup" */
+static const char *object_path(struct arena *arena, const struct tree *object)
+{
+	const char *version = tree_string(object, "apiVersion"),
+		   *namespace = tree_text(tree_at(object, "metadata", "namespace", NULL));
+
+	return arena_printf(arena, "/%s/%s%s%s/%s", strchr(version, '/') ? "apis" : "api", version,
+			    namespace ? "/namespaces/" : "", namespace ? namespace : "",
+			    apply_name(arena, object));
+}
+
+const struct tree *apply_object(struct kube *kube, struct arena *arena, const struct tree *object,
+				bool dry_run, struct err *err)
+{
+	scoped(buf) struct buf text = BUF_SECRET(OBJECT_MAX); /* it may be a Secret */
+	const char *query = arena_printf(arena, "%s?fieldManager=" APPLY_MANAGER "%s",
+					 object_path(arena, object), dry_run ? "&dryRun=All" : "");
+
+	if (json_write(object, true, &text, err)) /* JSON is YAML */
+		return NULL;
+	const struct kube_request request = { .method = "PATCH",
+					      .type = "application/apply-patch+yaml",
+					      .body = buf_str(&text) };
+	const struct tree *result =
+		kube_send(kube, arena, query, &request, deadline_in(REQUEST_MS), err);
+	if (!result)
+		err_in(err, "%s", apply_name(arena, object));
+	return result;
+}
+
+int apply_find(struct kube *kube, struct arena *arena, const struct tree *object,
+	       const struct tree **live, struct err *err)
+{
+	*live = kube_get(kube, arena, object_path(arena, object), deadline_in(REQUEST_MS), err);
+	if (!*live && err->cause != CAUSE_MISSING)
+		return err_in(err, "%s", apply_name(arena, object));
+	*err = ERR_INIT;
+	return 0;
 }
 
 int apply_objects(struct kube *kube, const struct tree *objects, struct err *err)
@@ -88,19 +138,31 @@ int apply_objects(struct kube *kube, const struct tree *objects, struct err *err
 	scoped(arena) struct arena *arena = arena_new();
 
 	for (const struct tree *object = objects->first; object; object = object->next) {
-		scoped(buf) struct buf text = BUF_INIT(OBJECT_MAX);
-		const char *plural, *path = object_path(arena, object, &plural);
-		const char *name = tree_text(tree_at(object, "metadata", "name", NULL));
-		const char *query =
-			arena_printf(arena, "%s?fieldManager=kubectl-etcd-backup", path);
-		if (json_write(object, true, &text, err)) /* JSON is YAML */
+		if (!apply_object(kube, arena, object, false, err))
 			return -1;
-		const struct kube_request request = { .method = "PATCH",
-						      .type = "application/apply-patch+yaml",
-						      .body = buf_str(&text) };
-		if (!kube_send(kube, arena, query, &request, deadline_in(REQUEST_MS), err))
-			return err_in(err, "%s/%s", plural, name);
-		print_line("%s/%s applied", plural, name);
+		print_line("%s applied", apply_name(arena, object));
 	}
 	return 0;
+}
+
+/* Only the user should delete what an earlier schedule has made. */
+void apply_hint_leftovers(const struct schedule *s, struct kube *kube)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	const char *drill = arena_printf(arena, "/apis/batch/v1/namespaces/%s/cronjobs/%s-drill",
+					 s->namespace, s->name);
+	const char *wal = arena_printf(arena, "/apis/apps/v1/namespaces/%s/deployments/%s-archive",
+				       s->namespace, s->name);
+	struct err ignored = ERR_INIT;
+
+	if (!s->drill_cron && kube_get(kube, arena, drill, deadline_in(REQUEST_MS), &ignored))
+		print_notice(
+			"The drill CronJob of an earlier schedule still exists.  To remove it:\n"
+			"  kubectl delete cronjob,configmap -n %s %s-drill",
+			s->namespace, s->name);
+	if (!s->ships_wal && kube_get(kube, arena, wal, deadline_in(REQUEST_MS), &ignored))
+		print_notice("An earlier schedule still ships etcd's WAL.  To end that:\n"
+			     "  kubectl delete deployment -n %s %s-archive\n"
+			     "  kubectl etcd-backup archive --to %s --disable",
+			     s->namespace, s->name, s->save->store->to);
 }

@@ -9,9 +9,12 @@
 #include "plugin/catalog/prune.h"
 #include "plugin/schedule/template.h"
 
+enum { MANIFEST_TEXT_MAX = 512 * 1024 };
+
 struct schedule {
 	const char *namespace, *name;
 	const char *cron, *time_zone;
+	const char *calendar; /* the same times for systemd; "" with --cron */
 	const char *image;
 	const char *secret;       /* holds the store's credentials */
 	const char *drill_cron;   /* NULL: no drill */

@@ -11,7 +11,7 @@
 
 #include <string.h>
 
-enum { MANIFEST_TEXT_MAX = 512 * 1024, REQUEST_MS = 10 * 1000 };
+enum { REQUEST_MS = 10 * 1000 };
 
 /* Adds the table's string and bool flags that are set, as --name=value. */
 static void add_flags(struct template_value *value, struct arena *arena, const struct options *opts,
@@ -32,8 +32,7 @@ static void add_flags(struct template_value *value, struct arena *arena, const s
 	}
 }
 
-static int read_flags(const struct options *opts, struct schedule *s, struct times *times,
-		      struct err *err)
+static int check_flags(const struct options *opts, struct err *err)
 {
 	if (opts->systemd && (!opts->store.to || !strstr(opts->store.to, "://")))
 		return err_set(err, ERR_USAGE,
@@ -61,6 +60,30 @@ static int read_flags(const struct options *opts, struct schedule *s, struct tim
 		return err_set(err, ERR_USAGE,
 			       "schedule needs --image NAME, an image of this program in your "
 			       "registry; build it with `make image`");
+	return 0;
+}
+
+/* Without any rule all snapshots stay, but the WAL must not grow without end. */
+static void add_keep_flags(const struct options *opts, struct arena *arena, struct schedule *s)
+{
+	struct prune_settings *keep = arena_alloc(arena, sizeof(*keep));
+
+	*keep = opts->prune;
+	s->prune = keep;
+	add_flags(&s->keep, arena, opts, keep_flags);
+	if (s->ships_wal && !opts->systemd && s->keep.count == (keep->wal != NULL)) {
+		keep->last = "-1";
+		template_add(&s->keep, "--keep-last=-1");
+	}
+	if (s->ships_wal && s->keep.count && !keep->wal)
+		template_add(&s->keep, "--keep-wal=" KEEP_WAL_DEFAULT);
+}
+
+int schedule_options_read(const struct options *opts, struct arena *arena, struct schedule *s,
+			  struct err *err)
+{
+	struct times *times = arena_alloc(arena, sizeof(*times));
+
 	if (opts->drill_cron && strcmp(opts->drill_cron, "weekly") != 0 &&
 	    !strpbrk(opts->drill_cron, " @"))
 		return err_set(err, ERR_USAGE, "--drill takes weekly or a cron expression");
@@ -77,11 +100,11 @@ static int read_flags(const struct options *opts, struct schedule *s, struct tim
 		.namespace = opts->namespace_ ? opts->namespace_ : "etcd-backup",
 		.name = opts->name ? opts->name : "etcd-backup",
 		.cron = opts->cron ? opts->cron : times->cron,
+		.calendar = times->calendar,
 		.time_zone = opts->time_zone,
 		.push_metrics = opts->monitoring.push_metrics,
 		.ships_wal = opts->ships_wal,
 		.save = &opts->save,
-		.prune = &opts->prune,
 		.image = opts->image,
 		.secret = opts->secret ? opts->secret : "etcd-backup",
 		.drill_cron =
@@ -92,6 +115,8 @@ static int read_flags(const struct options *opts, struct schedule *s, struct tim
 		return err_set(err, ERR_USAGE,
 			       "--drill-secret must differ from --secret: the save job can read "
 			       "every key of that Secret");
+	add_keep_flags(opts, arena, s);
+	add_flags(&s->s3, arena, opts, s3_flags);
 	return 0;
 }
 
@@ -117,28 +142,6 @@ static void hint_missing_secret(const struct schedule *s, struct kube *kube, con
 	arena_wipe(arena); /* it holds the Secret's data */
 }
 
-/* Only the user should delete what an earlier schedule has made. */
-static void hint_leftovers(const struct schedule *s, struct kube *kube)
-{
-	scoped(arena) struct arena *arena = arena_new();
-	const char *drill = arena_printf(arena, "/apis/batch/v1/namespaces/%s/cronjobs/%s-drill",
-					 s->namespace, s->name);
-	const char *wal = arena_printf(arena, "/apis/apps/v1/namespaces/%s/deployments/%s-archive",
-				       s->namespace, s->name);
-	struct err ignored = ERR_INIT;
-
-	if (!s->drill_cron && kube_get(kube, arena, drill, deadline_in(REQUEST_MS), &ignored))
-		print_notice(
-			"The drill CronJob of an earlier schedule still exists.  To remove it:\n"
-			"  kubectl delete cronjob,configmap -n %s %s-drill",
-			s->namespace, s->name);
-	if (!s->ships_wal && kube_get(kube, arena, wal, deadline_in(REQUEST_MS), &ignored))
-		print_notice("An earlier schedule still ships etcd's WAL.  To end that:\n"
-			     "  kubectl delete deployment -n %s %s-archive\n"
-			     "  kubectl etcd-backup archive --to %s --disable",
-			     s->namespace, s->name, s->save->store->to);
-}
-
 static int apply_manifest(const struct options *opts, const struct schedule *s, struct kube *kube,
 			  const struct tree *objects, struct err *err)
 {
@@ -151,28 +154,12 @@ static int apply_manifest(const struct options *opts, const struct schedule *s, 
 	if (s->drill_cron && !opts->save.plaintext)
 		hint_missing_secret(s, kube, s->drill_secret, argv("identity"),
 				    "--from-file=identity=FILE   # from keygen");
-	hint_leftovers(s, kube);
+	apply_hint_leftovers(s, kube);
 	if (!opts->print.quiet)
 		print_notice("Try it now:\n  kubectl create job -n %s --from=cronjob/%s "
 			     "test-$(date +%%s)",
 			     s->namespace, s->name);
 	return 0;
-}
-
-static int show_manifest(const struct options *opts, struct arena *arena, const struct buf *text,
-			 const struct tree *objects, struct err *err)
-{
-	struct tree *list = tree_map(arena), *items = tree_list(arena);
-
-	if (opts->print.output != OUTPUT_JSON) {
-		print_raw(buf_str(text), text->len);
-		return print_flush(err);
-	}
-	items->first = objects->first;
-	tree_set_string(arena, list, "apiVersion", "v1");
-	tree_set_string(arena, list, "kind", "List");
-	tree_set(arena, list, "items", items);
-	return print_tree(list, OUTPUT_JSON, err);
 }
 
 static int cmd_schedule(const struct options *opts, struct err *err)
@@ -182,38 +169,26 @@ static int cmd_schedule(const struct options *opts, struct err *err)
 	scoped(buf) struct buf text = BUF_INIT(MANIFEST_TEXT_MAX);
 	const struct tree *objects = NULL;
 	struct schedule s;
-	struct times times;
 
-	if (read_flags(opts, &s, &times, err))
+	if (check_flags(opts, err) || schedule_options_read(opts, arena, &s, err))
 		return -1;
-	add_flags(&s.keep, arena, opts, keep_flags);
-	/* Without any rule all snapshots stay, but the WAL must not grow without end. */
-	struct prune_settings keep = opts->prune;
-	if (s.ships_wal && !opts->systemd && s.keep.count == (keep.wal != NULL)) {
-		keep.last = "-1";
-		s.prune = &keep;
-		template_add(&s.keep, "--keep-last=-1");
-	}
-	if (s.ships_wal && s.keep.count && !keep.wal)
-		template_add(&s.keep, "--keep-wal=" KEEP_WAL_DEFAULT);
-	add_flags(&s.s3, arena, opts, s3_flags);
 	if (opts->systemd) {
-		units_print(&s, times.calendar);
+		for (const struct tree *at = units_make(arena, &s)->first; at; at = at->next)
+			print_line("# %s\n%s", at->key, at->text);
 		return print_flush(err);
 	}
 	kube = kube_new(&opts->kube, err);
 	if (!kube || manifest_write(&opts->discover, &s, kube, &text, err))
 		return -1;
 	objects = manifest_read(arena, buf_str(&text), err);
-	if (!objects || (opts->apply ? apply_manifest(opts, &s, kube, objects, err)
-				     : show_manifest(opts, arena, &text, objects, err)))
+	if (!objects ||
+	    (opts->apply ? apply_manifest(opts, &s, kube, objects, err)
+			 : manifest_print(opts->print.output, arena, &text, objects, err)))
 		return -1;
 	return 0;
 }
 
-static const struct flag schedule_flags[] = {
-	{ GROUP_STORE, "to", 0, FLAG_TEXT, OPTION(store.to), "s3://BUCKET/PREFIX",
-	  "Store for the snapshots" },
+const struct flag job_flags[] = {
 	{ GROUP_ACTION, "every", 0, FLAG_DURATION, OPTION(every_ms), "1d",
 	  "Interval between snapshots: must divide an hour or a day evenly, or be 1d or 7d" },
 	{ GROUP_ACTION, "time-of-day", 0, FLAG_TEXT, OPTION(time_of_day), "02:15",
@@ -226,6 +201,21 @@ static const struct flag schedule_flags[] = {
 	  "Container image of this program" },
 	{ GROUP_ACTION, "drill", 0, FLAG_TEXT, OPTION(drill_cron), "weekly",
 	  "Also drill the newest snapshot in a pod: weekly (Mondays), or a cron expression" },
+	{ GROUP_ACTION, "namespace", 'n', FLAG_TEXT, OPTION(namespace_), "etcd-backup",
+	  "Namespace of the CronJob" },
+	{ GROUP_ACTION, "name", 0, FLAG_TEXT, OPTION(name), "etcd-backup", "Name of the CronJob" },
+	{ GROUP_STORE, "secret", 0, FLAG_TEXT, OPTION(secret), "etcd-backup",
+	  "Secret in --namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and the like" },
+	{ GROUP_STORE, "drill-secret", 0, FLAG_TEXT, OPTION(drill_secret), "etcd-backup-drill",
+	  "Secret in --namespace whose `identity` decrypts the snapshots, for the drill only" },
+	{ GROUP_OUTPUT, "push-metrics", 0, FLAG_TEXT, OPTION(monitoring.push_metrics), "URL",
+	  "Send metrics to this Pushgateway" },
+	{ 0 },
+};
+
+static const struct flag schedule_flags[] = {
+	{ GROUP_STORE, "to", 0, FLAG_TEXT, OPTION(store.to), "s3://BUCKET/PREFIX",
+	  "Store for the snapshots" },
 	{ GROUP_ACTION, "with-pki", 0, FLAG_CHOICE, OPTION(save.with_pki), "true|false",
 	  "Also keep the files and keys of the job's node, for a rebuild; its pod can then read "
 	  "them (default: false)" },
@@ -236,15 +226,6 @@ static const struct flag schedule_flags[] = {
 	  "Apply the manifest to the cluster instead of printing it" },
 	{ GROUP_ACTION, "systemd", 0, FLAG_BOOL, OPTION(systemd), NULL,
 	  "For a machine outside the cluster: print a service and a timer" },
-	{ GROUP_ACTION, "namespace", 'n', FLAG_TEXT, OPTION(namespace_), "etcd-backup",
-	  "Namespace of the CronJob" },
-	{ GROUP_ACTION, "name", 0, FLAG_TEXT, OPTION(name), "etcd-backup", "Name of the CronJob" },
-	{ GROUP_STORE, "secret", 0, FLAG_TEXT, OPTION(secret), "etcd-backup",
-	  "Secret in --namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and the like" },
-	{ GROUP_STORE, "drill-secret", 0, FLAG_TEXT, OPTION(drill_secret), "etcd-backup-drill",
-	  "Secret in --namespace whose `identity` decrypts the snapshots, for the drill only" },
-	{ GROUP_OUTPUT, "push-metrics", 0, FLAG_TEXT, OPTION(monitoring.push_metrics), "URL",
-	  "Send metrics to this Pushgateway" },
 	{ 0 },
 };
 
@@ -263,7 +244,7 @@ const struct command schedule_command = {
 		"  # Every 6 hours, to keep the manifest in git\n"
 		"  kubectl etcd-backup schedule --to s3://backups/prod --encrypt-to age1... \\\n"
 		"    --image etcd-backup:1.0 --every 6h > etcd-backup.yaml\n",
-	.flags = { schedule_flags, recipient_flags, keep_flags, document_flags, cluster_flags,
-		   s3_flags },
+	.flags = { schedule_flags, job_flags, recipient_flags, keep_flags, document_flags,
+		   cluster_flags, s3_flags },
 	.run = cmd_schedule,
 };

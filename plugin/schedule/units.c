@@ -1,6 +1,7 @@
 #include "plugin/schedule/units.h"
 
 #include <string.h>
+#include <unistd.h>
 
 #define UNITS "/etc/systemd/system/"
 
@@ -14,21 +15,20 @@ struct setting {
 	const char *start, *value;
 };
 
-static void print_file(const char *path, const char *text, const struct setting settings[])
+static const char *fill(struct arena *arena, const char *text, const struct setting settings[])
 {
-	print_line("# %s", path);
+	const char *filled = "";
+
 	while (*text) {
 		const struct setting *s = settings;
 		size_t len = strcspn(text, "\n");
 		while (s->start && (!s->value || strncmp(text, s->start, strlen(s->start)) != 0))
 			s++;
-		if (s->start)
-			print_line("%s%s", s->start, s->value);
-		else
-			print_line("%.*s", (int)len, text);
+		filled = s->start ? arena_printf(arena, "%s%s%s\n", filled, s->start, s->value)
+				  : arena_printf(arena, "%s%.*s\n", filled, (int)len, text);
 		text += len + (text[len] == '\n');
 	}
-	print_line("%s", "");
+	return filled;
 }
 
 /* NULL: there are none. */
@@ -41,30 +41,45 @@ static const char *in_one_line(const struct template_value *flags, struct arena 
 	return line;
 }
 
-void units_print(const struct schedule *s, const char *calendar)
+const struct tree *units_make(struct arena *arena, const struct schedule *s)
 {
-	scoped(arena) struct arena *arena = arena_new();
+	static const struct {
+		const char *path, *text;
+		bool is_for_wal;
+	} files[] = {
+		{ "/etc/etcd-backup/env", text_env, false },
+		{ UNITS "etcd-backup-.service.d/common.conf", text_common_conf, false },
+		{ UNITS "etcd-backup-save.service", text_etcd_backup_save_service, false },
+		{ UNITS "etcd-backup-save.timer", text_etcd_backup_save_timer, false },
+		{ UNITS "etcd-backup-archive.service", text_etcd_backup_archive_service, true },
+		{ UNITS "etcd-backup-recipients.path", text_etcd_backup_recipients_path, true },
+		{ UNITS "etcd-backup-recipients.service", text_etcd_backup_recipients_service,
+		  true },
+	};
+	/* A dynamic user could not write to a directory, nor could we read what it wrote. */
+	const bool is_local = !store_is_remote(s->save->store->to);
 	const struct setting settings[] = {
 		{ "STORE=", s->save->store->to },
 		{ "KEEP=", in_one_line(&s->keep, arena) },
 		{ "FLAGS=", in_one_line(&s->s3, arena) },
-		{ "OnCalendar=", arena_printf(arena, "%s%s%s", calendar, s->time_zone ? " " : "",
+		{ "ETCD_BACKUP_SSH_USER=", s->save->store->ssh->user },
+		{ "DynamicUser=", is_local ? "no" : NULL },
+		{ "User=", is_local ? arena_printf(arena, "%u", (unsigned)geteuid()) : NULL },
+		{ "OnCalendar=", arena_printf(arena, "%s%s%s", s->calendar, s->time_zone ? " " : "",
 					      s->time_zone ? s->time_zone : "") },
 		{ 0 }
 	};
-	print_file("/etc/etcd-backup/env", text_env, settings);
-	if (s->save->encrypt_to.count)
-		print_line("# /etc/etcd-backup/recipients");
+	struct tree *units = tree_map(arena);
+	const char *recipients = "";
+
 	for (size_t i = 0; i < s->save->encrypt_to.count; i++)
-		print_line("%s%s", s->save->encrypt_to.items[i],
-			   i + 1 == s->save->encrypt_to.count ? "\n" : "");
-	print_file(UNITS "etcd-backup-.service.d/common.conf", text_common_conf, settings);
-	print_file(UNITS "etcd-backup-save.service", text_etcd_backup_save_service, settings);
-	print_file(UNITS "etcd-backup-save.timer", text_etcd_backup_save_timer, settings);
-	if (!s->ships_wal)
-		return;
-	print_file(UNITS "etcd-backup-archive.service", text_etcd_backup_archive_service, settings);
-	print_file(UNITS "etcd-backup-recipients.path", text_etcd_backup_recipients_path, settings);
-	print_file(UNITS "etcd-backup-recipients.service", text_etcd_backup_recipients_service,
-		   settings);
+		recipients =
+			arena_printf(arena, "%s%s\n", recipients, s->save->encrypt_to.items[i]);
+	if (*recipients)
+		tree_set_string(arena, units, "/etc/etcd-backup/recipients", recipients);
+	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++)
+		if (s->ships_wal || !files[i].is_for_wal)
+			tree_set_string(arena, units, files[i].path,
+					fill(arena, files[i].text, settings));
+	return units;
 }

@@ -6,5 +6,8 @@
 
 #include "plugin/schedule/manifest.h"
 
-/* Prints each file under its path, with the store, --keep rules and schedule filled in. */
-void units_print(const struct schedule *s, const char *calendar);
+/*
+ * Returns a map from each file's absolute path to its text, in the arena.  The store, the --keep rules
+ * and the schedule are filled in, but no credentials.
+ */
+const struct tree *units_make(struct arena *arena, const struct schedule *s);

@@ -186,6 +186,24 @@ api_pod() {
 	assert_output --partial 'kubectl delete deployment -n etcd-backup etcd-backup-archive'
 }
 
+@test "with --s3-role each pod has a token of its ServiceAccount, and no static key" {
+	defer k delete deployment -n etcd-backup etcd-backup-archive
+	run -0 schedule --s3-role arn:aws:iam::1:role/backup --drill weekly --archive --apply
+	refute_output --partial AWS_ACCESS_KEY_ID
+	run -0 k get cronjobs,deployments -n etcd-backup -o json
+	# shellcheck disable=SC2016 # these are jq's variables
+	assert_json '[.items[].spec | (.jobTemplate.spec // .).template.spec |
+		(.volumes[] | select(.projected)) as $volume |
+		$volume.projected.sources[0].serviceAccountToken as $token | .containers[0] |
+		(.volumeMounts[] | select(.name == $volume.name).mountPath) as $directory |
+		$token.audience == "sts.amazonaws.com" and (.env | from_entries | del(.TMPDIR)) == {
+			AWS_ROLE_ARN: "arn:aws:iam::1:role/backup",
+			AWS_WEB_IDENTITY_TOKEN_FILE: "\($directory)/\($token.path)",
+			AWS_ACCESS_KEY_ID: null, AWS_SECRET_ACCESS_KEY: null}] == [true, true, true]'
+	run -0 schedule --drill weekly --archive
+	refute_output --regexp 'AWS_ROLE_ARN|projected'
+}
+
 @test "the jobs have no rights to Secrets or pods" {
 	schedule --drill weekly --apply
 	run -0 k auth can-i --list -n etcd-backup --as system:serviceaccount:etcd-backup:etcd-backup

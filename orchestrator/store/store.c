@@ -6,6 +6,7 @@
 #include "base/json.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/tree.h"
 #include "snapshot/hash_stage.h"
 
 #include <ctype.h>
@@ -56,6 +57,22 @@ bool store_is_remote(const char *url)
 	const struct store_driver *driver = driver_of(url);
 
 	return driver && driver != &store_dir_driver;
+}
+
+const char *const *store_credential_names(const char *url)
+{
+	const struct store_driver *driver = driver_of(url);
+
+	return driver ? driver->credential_names : NULL;
+}
+
+struct tree *store_variables(const struct store *store, struct arena *arena)
+{
+	struct tree *map = tree_map(arena);
+
+	if (store->driver->add_variables)
+		store->driver->add_variables(store->impl, arena, map);
+	return map;
 }
 
 struct store *store_open(const char *url, const struct store_settings *settings, struct err *err)

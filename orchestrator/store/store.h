@@ -52,6 +52,8 @@ struct store_object {
 };
 
 struct store;
+struct arena;
+struct tree;
 
 /*
  * Parses the URL and reads the credentials.  Connects to nothing: the first call that needs the
@@ -66,6 +68,19 @@ void store_scoped(struct store **store);
 
 /* True for s3:// and sftp:// URLs. */
 bool store_is_remote(const char *url);
+
+/*
+ * The environment variables that hold the credentials for such a store, NULL-terminated.  NULL: it
+ * is not reached with variables alone, so a pod cannot use it.
+ */
+const char *const *store_credential_names(const char *url);
+
+/*
+ * A map of the environment variables with which another process reaches this store as we do.
+ * Temporary credentials are left out, because that process could not renew them.  The values are
+ * secrets: wipe the arena.
+ */
+struct tree *store_variables(const struct store *store, struct arena *arena);
 
 /*
  * 0 when an object may have this name: 1 to STORE_NAME_MAX bytes of UTF-8 without control
@@ -171,6 +186,9 @@ struct store_driver {
 	int (*get_aside)(const void *impl, const char *name, struct sink *to,
 			 const atomic_bool *stopped, struct err *err);
 	bool (*remove_batch)(void *impl, const char *const names[], size_t count);
+	/* Both are NULL, or neither: see store_credential_names() and store_variables(). */
+	const char *const *credential_names;
+	void (*add_variables)(const void *impl, struct arena *arena, struct tree *map);
 };
 
 extern const struct store_driver store_dir_driver;

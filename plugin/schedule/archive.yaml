@@ -39,6 +39,8 @@ spec:
         - --timeout=1h
         - --quiet
         - "@arg@"
+        env:   # to assume the role @s3-role@
+        - {name: "@variable@", value: "@variable-value@"}
         envFrom:
         - secretRef: {name: "@secret@", optional: true}
         terminationMessagePolicy: FallbackToLogsOnError
@@ -57,6 +59,8 @@ spec:
         volumeMounts:
         - {name: wal, mountPath: "@wal-directory@", readOnly: true}
         - {name: "@volume@", mountPath: "@file@", readOnly: true}
+        - {name: "@token-volume@", mountPath: /var/run/secrets/s3, readOnly: true}
       volumes:
       - {name: wal, hostPath: {path: "@wal-directory@", type: Directory}}
       - {name: "@volume@", hostPath: {path: "@file@", type: "@file-type@"}}
+      - {name: "@token-volume@", projected: {sources: [{serviceAccountToken: {path: token, audience: sts.amazonaws.com}}]}}

@@ -89,6 +89,8 @@ spec:
             - --quiet
             - "@arg@"
             - "@save-arg@"
+            env:   # to assume the role @s3-role@
+            - {name: "@variable@", value: "@variable-value@"}
             envFrom:
             # for S3: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION ...
             - secretRef: {name: "@secret@", optional: true}
@@ -107,5 +109,7 @@ spec:
               seccompProfile: {type: RuntimeDefault}
             volumeMounts:
             - {name: "@volume@", mountPath: "@file@", readOnly: true}
+            - {name: "@token-volume@", mountPath: /var/run/secrets/s3, readOnly: true}
           volumes:
           - {name: "@volume@", hostPath: {path: "@file@", type: "@file-type@"}}
+          - {name: "@token-volume@", projected: {sources: [{serviceAccountToken: {path: token, audience: sts.amazonaws.com}}]}}

@@ -58,7 +58,9 @@ spec:
             - --timeout=1h
             - --quiet
             - "@drill-arg@"
-            env: [{name: TMPDIR, value: /scratch}]   # where the WAL is replayed
+            env:
+            - {name: TMPDIR, value: /scratch}   # where the WAL is replayed
+            - {name: "@variable@", value: "@variable-value@"}
             envFrom:
             - secretRef: {name: "@secret@", optional: true}
             terminationMessagePolicy: FallbackToLogsOnError
@@ -72,7 +74,9 @@ spec:
             - {name: etcd, mountPath: /etcd, readOnly: true}
             - {name: scratch, mountPath: /scratch}
             - {name: keys, mountPath: /keys, readOnly: true}
+            - {name: "@token-volume@", mountPath: /var/run/secrets/s3, readOnly: true}
           volumes:
           - {name: etcd, image: {reference: "@etcd-image@", pullPolicy: IfNotPresent}}
           - {name: scratch, emptyDir: {medium: Memory}}   # holds all the cluster's Secrets
           - {name: keys, secret: {secretName: "@drill-secret@", defaultMode: 288, optional: true}}   # 0440
+          - {name: "@token-volume@", projected: {sources: [{serviceAccountToken: {path: token, audience: sts.amazonaws.com}}]}}

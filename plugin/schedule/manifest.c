@@ -38,6 +38,10 @@ enum value {
 	ETCD_IMAGE,
 	SAVE_ARG, /* those that only the CronJob gets; ARG is for the Deployment too */
 	WAL_DIR,
+	S3_ROLE,
+	TOKEN_VOLUME,
+	VARIABLE,
+	VARIABLE_VALUE,
 	VALUES
 };
 
@@ -97,6 +101,29 @@ static int add_args(struct filling *f, const char *cluster, const struct cluster
 	add_flag_to(f, SAVE_ARG, "with-pki", s->save->with_pki == CHOICE_TRUE ? "true" : NULL);
 	add_flag(f, "plaintext", s->save->plaintext ? "true" : NULL);
 	return 0;
+}
+
+/*
+ * The pods exchange a token of their ServiceAccount for keys.  A static key that is left in the Secret
+ * would take precedence, so its variables are emptied.  role NULL: they use the Secret.
+ */
+static void add_s3_role(struct filling *f, const char *role)
+{
+	const char *const variables[][2] = {
+		{ "AWS_ROLE_ARN", role },
+		{ "AWS_WEB_IDENTITY_TOKEN_FILE", "/var/run/secrets/s3/token" },
+		{ "AWS_ACCESS_KEY_ID", "" },
+		{ "AWS_SECRET_ACCESS_KEY", "" },
+	};
+
+	if (!role)
+		return;
+	fill_in(f, S3_ROLE, role);
+	fill_in(f, TOKEN_VOLUME, "s3-token");
+	for (size_t i = 0; i < sizeof(variables) / sizeof(variables[0]); i++) {
+		fill_in(f, VARIABLE, variables[i][0]);
+		fill_in(f, VARIABLE_VALUE, variables[i][1]);
+	}
 }
 
 /* members: the etcd pods; there may be none. */
@@ -391,7 +418,11 @@ int manifest_write(const struct discover_settings *settings, const struct schedu
 					 [DRILL_SECRET] = { .name = "drill-secret" },
 					 [ETCD_IMAGE] = { .name = "etcd-image" },
 					 [SAVE_ARG] = { .name = "save-arg" },
-					 [WAL_DIR] = { .name = "wal-directory" } } };
+					 [WAL_DIR] = { .name = "wal-directory" },
+					 [S3_ROLE] = { .name = "s3-role" },
+					 [TOKEN_VOLUME] = { .name = "token-volume" },
+					 [VARIABLE] = { .name = "variable" },
+					 [VARIABLE_VALUE] = { .name = "variable-value" } } };
 
 	fill_in(&f, NAMESPACE, s->namespace);
 	fill_in(&f, NAME, s->name);
@@ -400,6 +431,7 @@ int manifest_write(const struct discover_settings *settings, const struct schedu
 	fill_in(&f, TIME_ZONE, s->time_zone);
 	fill_in(&f, IMAGE, s->image);
 	fill_in(&f, SECRET, s->secret);
+	add_s3_role(&f, s->s3_role);
 	if (discover_api(settings, &d, err) && !d.api_answered) /* else etcd has no pods */
 		return -1;
 	*err = ERR_INIT;

@@ -17,6 +17,7 @@ struct schedule {
 	const char *calendar; /* the same times for systemd; "" with --cron */
 	const char *image;
 	const char *secret;       /* holds the store's credentials */
+	const char *s3_role;      /* the ARN of a role that the pods assume; NULL: none */
 	const char *drill_cron;   /* NULL: no drill */
 	const char *drill_secret; /* holds the decryption key, as "identity" */
 	const char *push_metrics;

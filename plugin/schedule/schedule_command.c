@@ -41,7 +41,7 @@ static int check_flags(const struct options *opts, struct err *err)
 	if (opts->systemd &&
 	    (opts->cron || opts->apply || opts->image || opts->name || opts->discover.nodes ||
 	     opts->store.cluster_name || opts->monitoring.push_metrics || opts->drill_cron ||
-	     opts->save.plaintext || opts->save.recipients_file ||
+	     opts->s3_role || opts->save.plaintext || opts->save.recipients_file ||
 	     opts->save.with_pki == CHOICE_FALSE))
 		return err_set(err, ERR_USAGE,
 			       "--systemd takes only --to, --every, --time-of-day, --time-zone, "
@@ -52,7 +52,7 @@ static int check_flags(const struct options *opts, struct err *err)
 		return err_set(err, ERR_USAGE, "schedule cannot be combined with --s3-version-at");
 	if (opts->print.output != OUTPUT_TABLE && (opts->systemd || opts->apply))
 		return err_set(err, ERR_USAGE, "-o cannot be used with --systemd or --apply");
-	if (!opts->systemd && (!opts->store.to || strncmp(opts->store.to, "s3://", 5) != 0))
+	if (!opts->systemd && (!opts->store.to || !store_credential_names(opts->store.to)))
 		return err_set(err, ERR_USAGE,
 			       "schedule needs --to s3://bucket/prefix; for other stores, use "
 			       "--systemd on a machine outside the cluster");
@@ -94,6 +94,8 @@ int schedule_options_read(const struct options *opts, struct arena *arena, struc
 		return err_set(err, ERR_USAGE,
 			       "--push-metrics must not contain a password: anyone who can read "
 			       "the CronJob would see it");
+	if (opts->s3_role && strncmp(opts->store.to, "s3://", 5) != 0)
+		return err_set(err, ERR_USAGE, "--s3-role needs a store that begins with s3://");
 	if (!opts->cron && times_read(opts->every_ms, opts->time_of_day, times, err))
 		return -1;
 	*s = (struct schedule){
@@ -107,6 +109,7 @@ int schedule_options_read(const struct options *opts, struct arena *arena, struc
 		.save = &opts->save,
 		.image = opts->image,
 		.secret = opts->secret ? opts->secret : "etcd-backup",
+		.s3_role = opts->s3_role,
 		.drill_cron =
 			text_same(opts->drill_cron, "weekly") ? "15 4 * * 1" : opts->drill_cron,
 		.drill_secret = opts->drill_secret ? opts->drill_secret : "etcd-backup-drill",
@@ -142,15 +145,26 @@ static void hint_missing_secret(const struct schedule *s, struct kube *kube, con
 	arena_wipe(arena); /* it holds the Secret's data */
 }
 
+/* Missing credentials are not an error: the job may have the IAM role of its node. */
+static void hint_missing_credentials(const struct schedule *s, struct kube *kube)
+{
+	const struct store_options *store = s->save->store;
+	const char *const *names =
+		s->s3_role ? argv("AWS_REGION") : store_credential_names(store->to);
+	scoped(mem) char *from = mem_printf("--from-env-file=%.*s.env   # lines such as %s=...",
+					    (int)strcspn(store->to, ":"), store->to, names[0]);
+
+	if (!s->s3_role || (!store->s3.region && !store->s3.endpoint))
+		hint_missing_secret(s, kube, s->secret, names, from);
+}
+
 static int apply_manifest(const struct options *opts, const struct schedule *s, struct kube *kube,
 			  const struct tree *objects, struct err *err)
 {
 	if (apply_check_others(kube, s->namespace, s->name, opts->store.to, err) ||
 	    apply_objects(kube, objects, err) || print_flush(err))
 		return -1;
-	/* Missing credentials are not an error: the job may have an IAM role. */
-	hint_missing_secret(s, kube, s->secret, argv("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"),
-			    "--from-env-file=s3.env   # lines such as AWS_ACCESS_KEY_ID=...");
+	hint_missing_credentials(s, kube);
 	if (s->drill_cron && !opts->save.plaintext)
 		hint_missing_secret(s, kube, s->drill_secret, argv("identity"),
 				    "--from-file=identity=FILE   # from keygen");
@@ -206,6 +220,9 @@ const struct flag job_flags[] = {
 	{ GROUP_ACTION, "name", 0, FLAG_TEXT, OPTION(name), "etcd-backup", "Name of the CronJob" },
 	{ GROUP_STORE, "secret", 0, FLAG_TEXT, OPTION(secret), "etcd-backup",
 	  "Secret in --namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and the like" },
+	{ GROUP_STORE, "s3-role", 0, FLAG_TEXT, OPTION(s3_role), "ARN",
+	  "Role that the pods assume with a token of their ServiceAccount, in place of a static "
+	  "key" },
 	{ GROUP_STORE, "drill-secret", 0, FLAG_TEXT, OPTION(drill_secret), "etcd-backup-drill",
 	  "Secret in --namespace whose `identity` decrypts the snapshots, for the drill only" },
 	{ GROUP_OUTPUT, "push-metrics", 0, FLAG_TEXT, OPTION(monitoring.push_metrics), "URL",

@@ -4,6 +4,7 @@
 #include "store/s3/store_s3.h"
 
 #include "base/log.h"
+#include "base/tree.h"
 #include "store/s3/sigv4.h"
 
 #include <stdlib.h>
@@ -82,6 +83,21 @@ static void store_s3_close(void *impl)
 
 	s3_release(&store->s3);
 	free(store);
+}
+
+static const char *const key_names[] = { "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", NULL };
+
+static void store_s3_add_variables(const void *impl, struct arena *arena, struct tree *map)
+{
+	const struct aws_env *env = &((const struct store_s3 *)impl)->s3.env;
+
+	if (!env->keys.token && !env->keys.until) {
+		tree_set_string(arena, map, key_names[0], env->keys.id);
+		tree_set_string(arena, map, key_names[1], env->keys.secret);
+	}
+	tree_set_string(arena, map, "AWS_REGION", env->region);
+	if (env->endpoint)
+		tree_set_string(arena, map, "AWS_ENDPOINT_URL_S3", env->endpoint);
 }
 
 int store_s3_hint_not_s3(struct err *err)
@@ -415,4 +431,6 @@ const struct store_driver store_s3_driver = {
 	.stat = store_s3_stat,
 	.remove = store_s3_remove,
 	.remove_batch = store_s3_remove_batch,
+	.credential_names = key_names,
+	.add_variables = store_s3_add_variables,
 };

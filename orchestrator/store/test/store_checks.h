@@ -7,7 +7,6 @@
 #include "base/mem.h"
 #include "base/test/check.h"
 #include "store/store.h"
-#include "store/test/no_s3.h"
 
 #include <dirent.h>
 #include <stdlib.h>

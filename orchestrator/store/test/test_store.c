@@ -3,9 +3,10 @@
  */
 #include "base/mem.h"
 #include "base/test/check.h"
+#include "base/tree.h"
 #include "store/sftp/store_sftp.h"
 #include "store/store.h"
-#include "store/test/no_s3.h"
+#include "store/test/aws_clean.h"
 
 #include <stdlib.h>
 
@@ -183,5 +184,39 @@ static void test_refused(void)
 	CHECK(!missing);
 }
 
+/* Compares "NAME=VALUE " of what a pod would get. */
+static void check_variables(const char *url, const struct store_settings *settings,
+			    const char *want)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	struct err err = ERR_INIT;
+	scoped(store) struct store *store = store_open(url, settings, &err);
+	const char *got = "";
+
+	CHECK_STR(err.text, "");
+	for (const struct tree *at = store ? store_variables(store, arena)->first : NULL; at;
+	     at = at->next)
+		got = arena_printf(arena, "%s%s=%s ", got, at->key, at->text);
+	CHECK_STR(got, want);
+}
+
+static void test_variables(void)
+{
+	struct store_settings settings = { .s3.region = "eu", .cancel_fd = -1 };
+
+	CHECK(!store_credential_names("/dir") && !store_credential_names("sftp://h/d"));
+	CHECK(!store_credential_names("s4://bucket"));
+	CHECK_STR(store_credential_names("s3://bucket")[1], "AWS_SECRET_ACCESS_KEY");
+	check_variables("/dir", &settings, "");
+	aws_clean("/nowhere");
+	setenv("AWS_ACCESS_KEY_ID", "a", 1);
+	setenv("AWS_SECRET_ACCESS_KEY", "s", 1);
+	check_variables("s3://bucket", &settings,
+			"AWS_ACCESS_KEY_ID=a AWS_SECRET_ACCESS_KEY=s AWS_REGION=eu ");
+	setenv("AWS_SESSION_TOKEN", "expires", 1);
+	settings.s3.endpoint = "https://h";
+	check_variables("s3://bucket", &settings, "AWS_REGION=eu AWS_ENDPOINT_URL_S3=https://h ");
+}
+
 TESTS(TEST(test_names), TEST(test_part_names), TEST(test_urls), TEST(test_sftp_urls),
-      TEST(test_refused))
+      TEST(test_refused), TEST(test_variables))

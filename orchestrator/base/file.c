@@ -9,6 +9,7 @@
 #include <poll.h>
 #include <stdbool.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -90,6 +91,43 @@ int file_sync_dir(const char *path)
 	scoped(fd) int directory = open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
 	return directory < 0 || (file_sync(directory) && errno != EINVAL) ? -1 : 0;
+}
+
+int file_make_parents(const char *path, struct err *err)
+{
+	scoped(mem) char *copy = mem_strdup(path);
+
+	for (char *at = copy; *at && (at = strchr(at + 1, '/'));) {
+		*at = '\0';
+		if (mkdir(copy, 0700) ? errno != EEXIST : file_sync_dir(copy) != 0)
+			return err_errno(err, ERR_FILE, "cannot create %s", copy);
+		*at = '/';
+	}
+	return 0;
+}
+
+int file_replace(const char *path, const struct buf *text)
+{
+	scoped(mem) char *real = realpath(path, NULL);
+	const char *target = real ? real : path;
+	scoped(mem) char *next = mem_printf("%s.XXXXXX", target);
+	struct stat old;
+
+	if (real && (access(real, W_OK) || stat(real, &old)))
+		return -1;
+	scoped(fd) int fd = mkostemp(next, O_CLOEXEC);
+	if (fd < 0)
+		return -1;
+	/* under sudo, the file must remain the user's */
+	if ((real && (fchmod(fd, old.st_mode & 0777) ||
+		      (!geteuid() && fchown(fd, old.st_uid, old.st_gid)))) ||
+	    file_write(fd, text->data, text->len) || file_sync(fd) || rename(next, target)) {
+		const int why = errno;
+		unlink(next);
+		errno = why;
+		return -1;
+	}
+	return file_sync_dir(target);
 }
 
 /* link() on NFS can succeed and still report EEXIST, when a lost reply causes a retry. */

@@ -40,6 +40,15 @@ int file_sync(int fd);
  */
 int file_sync_dir(const char *path);
 
+/* Creates the missing directories above `path`, with mode 0700, and syncs each.  -1: FILE. */
+int file_make_parents(const char *path, struct err *err);
+
+/*
+ * Writes a file atomically and durably.  An existing one must be writable, and keeps its mode and the
+ * symbolic links to it; a new one gets mode 0600.  -1 with errno.
+ */
+int file_replace(const char *path, const struct buf *text);
+
 /*
  * Renames without overwriting. Paths are relative to the open directory `directory`, or AT_FDCWD.
  * -1 with errno (EEXIST if `to` exists); `from` is then unchanged.

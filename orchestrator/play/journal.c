@@ -22,23 +22,6 @@ struct journal {
 	bool torn; /* the last line lacks its newline */
 };
 
-/* Each new directory is synced, or a power cut could lose it along with the journal. */
-static int make_dirs(char *path, struct err *err)
-{
-	for (char *at = path + 1; *at; at++) {
-		if (*at != '/')
-			continue;
-		*at = '\0';
-		bool failed = mkdir(path, 0700) ? errno != EEXIST : file_sync_dir(path) != 0;
-		if (failed)
-			err_errno(err, ERR_FILE, "cannot create %s", path);
-		*at = '/';
-		if (failed)
-			return -1;
-	}
-	return 0;
-}
-
 /* The cluster's name as a file name. */
 static char *file_name(const char *name)
 {
@@ -114,7 +97,7 @@ static struct journal *create_journal(const char *path, const struct tree *heade
 
 	journal->path = mem_strdup(path);
 	journal->fd = -1;
-	if (!make_dirs(journal->path, err)) {
+	if (!file_make_parents(journal->path, err)) {
 		journal->fd = open(journal->path,
 				   O_WRONLY | O_CREAT | O_EXCL | O_APPEND | O_CLOEXEC, 0600);
 		if (journal->fd < 0 || file_sync_dir(journal->path))

@@ -130,5 +130,5 @@ use_profile() {
 	assert_output --partial 'unknown setting "stor"'
 	use_profile '[true]'
 	run -1 list
-	assert_output --partial 'profile prod: expected'
+	assert_output --partial 'prod: expected'
 }

@@ -53,6 +53,21 @@ serve() {
 	assert_line --regexp '^hint: .*--kubeconfig /dev/null'
 }
 
+@test "without a kubeconfig, the kit vouches for the store" {
+	local ca
+	ca=$(openssl x509 -in "$NODE/pki/ca.crt" -outform DER | sha256sum | cut -c 1-64)
+	install -m 600 "$ETCD_BACKUP_IDENTITY" "$WORK/kit"
+	unset ETCD_BACKUP_IDENTITY
+	echo "#| prod: {store: $STORE, cluster-ca: $ca, nodes: [{name: a, address: 192.0.2.9}]}" \
+		>>"$WORK/kit"
+	run -0 plugin rebuild latest --kit "$WORK/kit" --dry-run=client
+	assert_output --partial "that of the kit"
+	assert_output --partial a=192.0.2.9
+	sed -i "s/$ca/${ca//?/a}/" "$WORK/kit"
+	run -1 plugin rebuild latest --kit "$WORK/kit" --dry-run=client
+	assert_line --regexp '^error: .*another cluster than the kit .*may be forged'
+}
+
 @test "manifests from before an upgrade are refused" {
 	mkdir -p "$WORK/root$NODE"
 	cp -r "$NODE/etc" "$WORK/root/"

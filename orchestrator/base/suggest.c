@@ -46,6 +46,8 @@ void suggest(struct suggestion *s, const char *word)
 			       : edit_distance(s->typed, word);
 	if (edits > DISTANCE_MAX || edits >= typed)
 		return;
+	if (s->best[0] && edits == s->distance && strncmp(word, s->best, strlen(s->best)) == 0)
+		return; /* it only adds to a name that is as close */
 	/* On a tie the later name wins: among snapshots, that is the newer one. */
 	if (s->best[0] &&
 	    (edits > s->distance || (edits == s->distance && strcmp(word, s->best) < 0)))

@@ -337,7 +337,8 @@ int discover(const struct discover_settings *settings, const struct metadata *in
 				   d->etcd_hosts);
 		return hint_if_down(settings, d, err);
 	} while (discover_nodes_missing(settings, d, &where));
-	if (d->earlier_nodes && check_earlier_nodes(settings, d, err))
+	if ((d->earlier_nodes && check_earlier_nodes(settings, d, err)) ||
+	    known_cluster_check(settings->known, d, err))
 		return -1;
 	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++)
 		hint_if_down(settings, d, &d->found[i].read_error);

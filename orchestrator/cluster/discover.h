@@ -9,6 +9,7 @@
 #include "base/err.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "cluster/known_cluster.h"
 #include "cluster/without.h"
 #include "etcd/cluster.h"
 #include "etcd/etcd_api.h"
@@ -24,6 +25,7 @@ struct discover_settings {
 	const struct kube_settings *kube;
 	const struct ssh_settings *ssh;
 	const struct without_settings *without;
+	const struct known_cluster *known; /* may be NULL */
 	const struct store_options *store; /* this and `file` (or NULL): see earlier_nodes.h */
 	const char *file;
 	const char *nodes, *member, *endpoints, *cacert, *cert, *key;
@@ -81,7 +83,7 @@ struct discovery {
 	struct arena *arena;
 	struct ssh_settings ssh;
 	bool api_answered;  /* the Kubernetes API named the nodes */
-	bool earlier_nodes; /* the nodes come from a metadata file or a journal */
+	bool earlier_nodes; /* the nodes come from a metadata file, the profile or a journal */
 
 	/* By host, see cluster_host().  The member of an unread host may have only node and address. */
 	struct cluster cluster;
@@ -114,8 +116,9 @@ struct discovery {
 /*
  * Finds the nodes, logs in to each, reads its manifests, and queries each member's status.  A
  * member that does not answer is not an error.  If the Kubernetes API is down, the nodes come from
- * `inventory` (may be NULL) and must have the kubeconfig's CA (else UNSAFE).  An API server that uses
- * another etcd is an error (UNSAFE).  docs/discover.md lists the warnings.
+ * `inventory` (may be NULL) or the profile, and must have the kubeconfig's CA (else UNSAFE).  Nodes of
+ * another cluster than the profile's, and an API server that uses another etcd, are errors
+ * (UNSAFE).  docs/discover.md lists the warnings.
  *
  * -1: *err is the error of the last failed node; the others have been printed.  Always call
  * discovery_release(), which closes the SSH sessions.

@@ -200,8 +200,13 @@ static const char *find_earlier(const struct discover_settings *settings,
 				struct cluster *out)
 {
 	struct err ignored = ERR_INIT;
+	const bool has_inventory = inventory && inventory->cluster.count;
 
-	if (inventory && inventory->cluster.count) {
+	if (known_cluster_is_newer(settings->known, has_inventory ? inventory->taken_at : 0)) {
+		*out = *settings->known->nodes;
+		return settings->known->source;
+	}
+	if (has_inventory) {
 		*out = inventory->cluster;
 		return "the metadata";
 	}
@@ -228,6 +233,7 @@ int discover_nodes(const struct discover_settings *settings, const struct metada
 		*where = (struct cluster){ 0 };
 	if (d->api_answered)
 		add_apiserver_pods(settings, true, d->arena, where);
+	known_cluster_pin(settings->known, where);
 	if (cluster_host_count(where))
 		return leave_out_members(settings->without, d, where, err);
 	const char *source = find_earlier(settings, inventory, d, &earlier);
@@ -237,6 +243,7 @@ int discover_nodes(const struct discover_settings *settings, const struct metada
 			    api_err.text);
 		log_notice("Going on over SSH, with the node addresses from %s.", source);
 		d->earlier_nodes = true;
+		known_cluster_pin(settings->known, &earlier);
 		return use_inventory(settings, &earlier, d, where, err);
 	}
 	if (d->api_answered)

@@ -9,8 +9,9 @@
 
 /*
  * Fills `where` with each node's name and address from the first source of: d->named_nodes, the
- * etcd pods (with their member settings), `inventory` (may be NULL), earlier_nodes.h, the API
- * server pods.  Omits the --without members.  Sets the cluster's name if a kubeconfig has it.
+ * etcd pods (with their member settings), `inventory` (may be NULL) or the profile (the
+ * newer of them), earlier_nodes.h, the API server pods.
+ *  Omits the --without members.  Sets the cluster's name if a kubeconfig has it.
  * Strings live in d->arena.  -1: USAGE, KUBE, CONFIG, TIMEOUT.
  */
 int discover_nodes(const struct discover_settings *settings, const struct metadata *inventory,

@@ -29,6 +29,7 @@ struct store_s3_settings {
 	const char *region;
 	const char *profile;
 	const char *ca_file;
+	const char *ca;         /* PEM; used if nothing names a file */
 	const char *sse;        /* "AES256", "aws:kms"; NULL: do not ask for encryption */
 	const char *kms_key_id; /* with aws:kms */
 	int path_style;         /* 1, 0; -1: path style when an endpoint is given */

@@ -14,8 +14,11 @@ int store_options_open(const struct store_options *settings, const char *url, in
 
 	all.s3.path_style = settings->path_style ? text_same(settings->path_style, "true") : -1;
 	all.ssh.jump = NULL; /* --ssh-jump is the way to the nodes */
-	if (!url)
-		return err_set(err, ERR_USAGE, "%s needs --from URL", settings->title);
+	if (!url) {
+		err_set(err, ERR_USAGE, "%s needs --from URL", settings->title);
+		return err_hint(err, "or name the cluster's profile or recovery kit: --profile "
+				     "NAME, --kit FILE");
+	}
 	if (all.s3.kms_key_id && !text_same(all.s3.sse, "aws:kms"))
 		return err_set(err, ERR_USAGE, "--s3-kms-key-id needs --s3-sse=aws:kms");
 	if (settings->version_at &&

@@ -229,6 +229,6 @@ const struct command copy_command = {
 	.examples =
 		"  # A second copy, elsewhere\n"
 		"  kubectl etcd-backup copy latest --from /srv/backups --to s3://backups/prod\n",
-	.flags = { copy_flags, ssh_flags, s3_flags },
+	.flags = { copy_flags, profile_flags, ssh_flags, s3_flags },
 	.run = cmd_copy,
 };

@@ -131,6 +131,6 @@ const struct command estimate_command = {
 		"Shows when etcd will reach its quota, and how much space the current number of\n"
 		"snapshots will need.  Reads only the metadata files in the store, not the nodes.",
 	.examples = "  kubectl etcd-backup estimate --from s3://backups/prod\n",
-	.flags = { store_flags, output_flags, ssh_flags, s3_flags },
+	.flags = { store_flags, output_flags, profile_flags, ssh_flags, s3_flags },
 	.run = cmd_estimate,
 };

@@ -86,6 +86,6 @@ const struct command list_command = {
 		    "\n"
 		    "  # Is anything missing?\n"
 		    "  kubectl etcd-backup list --from /srv/backups --check\n",
-	.flags = { store_flags, list_flags, output_flags, ssh_flags, s3_flags },
+	.flags = { store_flags, list_flags, output_flags, profile_flags, ssh_flags, s3_flags },
 	.run = cmd_list,
 };

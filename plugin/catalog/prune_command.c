@@ -30,6 +30,7 @@ const struct command prune_command = {
 	.examples = "  # Show what would be removed, and why\n"
 		    "  kubectl etcd-backup prune --from s3://backups/prod --keep-daily 7 "
 		    "--dry-run=client\n",
-	.flags = { store_flags, prune_flags, keep_flags, output_flags, ssh_flags, s3_flags },
+	.flags = { store_flags, prune_flags, keep_flags, output_flags, profile_flags, ssh_flags,
+		   s3_flags },
 	.run = cmd_prune,
 };

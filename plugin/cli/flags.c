@@ -11,17 +11,28 @@ const struct flag global_flags[] = {
 	{ 0 },
 };
 
+/* clang-format off */
+#define PROFILE_FLAGS \
+	{ GROUP_PROFILE, "kit", 0, FLAG_TEXT, OPTION(profile.kit), "FILE", \
+	  "The recovery kit, with the profile and the secret key" }, \
+	{ GROUP_PROFILE, "profile", 0, FLAG_TEXT, OPTION(profile.name), "NAME", \
+	  "The cluster's profile, or none (default: that of the context)" }, \
+	{ GROUP_NODES, "context", 0, FLAG_TEXT, OPTION(kube.context), "NAME", \
+	  "The name of the kubeconfig context to use" }, \
+	{ GROUP_API, "kubeconfig", 0, FLAG_TEXT, OPTION(kube.kubeconfig), "FILE", \
+	  "Path to the kubeconfig file to use for CLI requests" }
+/* clang-format on */
+
+const struct flag profile_flags[] = { PROFILE_FLAGS, { 0 } };
+
 const struct flag cluster_flags[] = {
-	{ GROUP_NODES, "context", 0, FLAG_TEXT, OPTION(kube.context), "NAME",
-	  "The name of the kubeconfig context to use" },
+	PROFILE_FLAGS,
 	{ GROUP_NODES, "nodes", 0, FLAG_TEXT, OPTION(discover.nodes), "NAME=ADDRESS,...",
 	  "Use these control-plane nodes instead of asking the API server, e.g. when it is down" },
 	{ GROUP_NODES, "ssh-jump", 0, FLAG_TEXT, OPTION(ssh.jump), "[USER@]HOST[:PORT],...",
 	  "Reach the nodes through these hosts, like ssh -J" },
 	{ GROUP_ACTION, "timeout", 0, FLAG_DURATION, OPTION(timeout_ms), "0",
 	  "Give up after this long; 0: no limit" },
-	{ GROUP_API, "kubeconfig", 0, FLAG_TEXT, OPTION(kube.kubeconfig), "FILE",
-	  "Path to the kubeconfig file to use for CLI requests" },
 	{ GROUP_API, "as", 0, FLAG_TEXT, OPTION(kube.as), "NAME",
 	  "Username to impersonate at the API server" },
 	{ GROUP_API, "as-group", 0, FLAG_TEXTS, OPTION(kube.as_groups), "NAME",

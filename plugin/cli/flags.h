@@ -10,6 +10,7 @@
 /* In help order.  Groups from GROUP_API on are shared, and only `options` shows them. */
 enum flag_group {
 	GROUP_ACTION,
+	GROUP_PROFILE,
 	GROUP_STORE,
 	GROUP_NODES,
 	GROUP_OUTPUT,
@@ -59,6 +60,7 @@ bool flag_variable(const struct flag *flag, char out[FLAG_VARIABLE_SIZE]);
 /* Each ends with a NULL name. */
 extern const struct flag global_flags[];     /* every command takes them */
 extern const struct flag cluster_flags[];    /* find the cluster and its nodes */
+extern const struct flag profile_flags[];    /* choose the profile, without cluster_flags */
 extern const struct flag ssh_flags[];        /* log in to nodes, or to an SFTP server */
 extern const struct flag direct_flags[];     /* reach etcd with --direct */
 extern const struct flag output_flags[];     /* print a table or a document */

@@ -10,6 +10,7 @@ enum { WIDTH = 100, ABOUT_COLUMN = 36 };
 
 static const char *const titles[GROUP_COUNT] = {
 	[GROUP_ACTION] = "What to do",
+	[GROUP_PROFILE] = "Profile",
 	[GROUP_STORE] = "Storage",
 	[GROUP_NODES] = "Node access",
 	[GROUP_OUTPUT] = "Output",
@@ -21,7 +22,8 @@ static const char *const titles[GROUP_COUNT] = {
 	[GROUP_GENERAL] = "Every command",
 };
 
-extern const char text_disaster_txt[], text_replace_node_txt[]; /* from docs/, by the Makefile */
+/* from docs/, by the Makefile */
+extern const char text_disaster_txt[], text_replace_node_txt[], text_profile_txt[];
 
 /* In an emergency the program may be all that the user has, so it carries these pages. */
 static const struct page {
@@ -29,6 +31,7 @@ static const struct page {
 } pages[] = {
 	{ "disaster", "The control plane is dead", text_disaster_txt },
 	{ "replace-node", "One node is gone", text_replace_node_txt },
+	{ "profile", "What is set once for a cluster", text_profile_txt },
 	{ 0 },
 };
 

@@ -4,12 +4,24 @@
  */
 #pragma once
 
+#include "base/suggest.h"
 #include "plugin/browse/browse.h"
 #include "plugin/catalog/prune.h"
 #include "plugin/cli/flags.h"
 #include "plugin/drill/drill.h"
 #include "plugin/run/run_playbook.h"
 #include "plugin/save/outcome.h"
+
+struct profile_settings {
+	const char *name, *kit; /* --profile, --kit */
+	bool is_written;     /* the command writes them: the name may be new, the kit is not read */
+	bool only_encrypts;  /* the command needs the secret key only to verify what it writes */
+	bool runs_elsewhere; /* the settings are for a job, which lacks the local files */
+
+	/* set by profile_apply() */
+	const struct tree *used; /* NULL: none */
+	struct known_cluster known;
+};
 
 struct options {
 	const char *program;         /* "kubectl etcd-backup" or the plain name */
@@ -20,6 +32,7 @@ struct options {
 	char *const *program_args; /* browse: the program after --, and its arguments; NULL: none */
 
 	struct print_settings print;
+	struct profile_settings profile;
 	struct kube_settings kube;
 	struct ssh_settings ssh;
 	struct store_options store;
@@ -81,11 +94,14 @@ struct options {
 int options_parse(int argc, char *const argv[], struct options *opts, struct err *err);
 
 /*
- * Gives `value` to the command's flags for `setting` (see flag_setting()) that are still unset.
- * `value` must outlive opts.  -1: USAGE (invalid value), CONFIG (unknown setting).
+ * Gives the values to the command's flags for `setting` (see flag_setting()) that are still unset.
+ * The strings must outlive opts.  -1: USAGE (invalid value).
  */
-int options_set_default(struct options *opts, const char *setting, const char *value,
+int options_set_default(struct options *opts, const char *setting, const struct texts *values,
 			struct err *err);
+
+/* A flag of any command for the setting s->typed.  NULL: there is none, and *s has the nearest. */
+const struct flag *options_find_setting(struct suggestion *s);
 
 /*
  * Points the settings at those that they build on, and sets what follows from the command.  *opts

@@ -14,6 +14,7 @@ struct options *options_link(struct options *o)
 	o->store.ssh = o->discover.ssh = &o->ssh;
 	o->discover.store = o->snapshot.store = o->save.store = o->monitoring.store = &o->store;
 	o->discover.without = o->plan.without = &o->without;
+	o->discover.known = &o->profile.known;
 	o->plan.discover = &o->discover;
 	o->save.keys = o->snapshot.keys = &o->keys;
 	o->plan.snapshot = o->pitr.snapshot = &o->snapshot;
@@ -44,7 +45,11 @@ struct options *options_link(struct options *o)
 	o->without.offered = options_takes(o, "without");
 	o->without.names_unstarted = text_same(o->command, "resume");
 	o->discover.warns_of_restore = text_same(o->command, "restore");
-	if (text_same(o->command, "rebuild")) /* blank hosts have no WAL */
+	o->profile.is_written = text_same(o->command, "init");
+	o->profile.only_encrypts = text_same(o->command, "save") && !o->at;
+	o->profile.runs_elsewhere = text_same(o->command, "schedule");
+	o->ssh.hosts_are_new = text_same(o->command, "rebuild");
+	if (o->ssh.hosts_are_new) /* blank hosts have no WAL */
 		o->pitr.discover = NULL;
 	o->plan.refuses_corrupt = options_takes(o, "force-corrupt");
 	o->pitr.store_only = text_same(o->command, "drill");

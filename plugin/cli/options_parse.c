@@ -332,7 +332,7 @@ const char *flag_setting(const struct flag *flag)
 
 bool flag_variable(const struct flag *flag, char out[FLAG_VARIABLE_SIZE])
 {
-	const char *setting = flag_setting(flag);
+	const char *setting = flag->group == GROUP_PROFILE ? flag->name : flag_setting(flag);
 
 	if (!setting || flag->group == GROUP_S3)
 		return false;
@@ -346,6 +346,8 @@ static bool is_set(const struct options *opts, const struct flag *flag)
 {
 	const void *field = (const char *)opts + flag->field;
 
+	if (flag->group == GROUP_PROFILE && !opts->profile.is_written) /* each replaces the other */
+		return opts->profile.name || opts->profile.kit;
 	return flag->kind == FLAG_TEXT    ? *(const char *const *)field != NULL
 	       : flag->kind == FLAG_TEXTS ? ((const struct texts *)field)->count != 0
 					  : *(const unsigned *)field != 0;
@@ -360,35 +362,47 @@ static bool is_overridden_by_file(const struct options *opts, const struct flag 
 				  text_among(flag->name, " from identity passphrase-file cluster ")
 			: options_takes(opts, "from");
 
-	return opts->arg_count && flag->group == GROUP_STORE &&
+	return opts->arg_count && !opts->profile.is_written && flag->group == GROUP_STORE &&
 	       (strcmp(flag->name, "to") == 0 || !reads);
 }
 
-static int set_default(struct options *opts, const struct flag *flag, const char *value,
+static int set_default(struct options *opts, const struct flag *flag, const struct texts *values,
 		       struct err *err)
 {
 	if (is_set(opts, flag) || is_overridden_by_file(opts, flag))
 		return 0;
 	opts->store.by_default |= strcmp(flag->name, "from") == 0;
-	return set_flag(opts, flag, value, err) ? -1 : check_allowed_value(opts, flag, err);
+	for (size_t i = 0; i < values->count; i++)
+		if (set_flag(opts, flag, values->items[i], err))
+			return -1;
+	return check_allowed_value(opts, flag, err);
 }
 
-int options_set_default(struct options *opts, const char *setting, const char *value,
+int options_set_default(struct options *opts, const char *setting, const struct texts *values,
 			struct err *err)
 {
 	const struct command *command = command_find(opts->command);
-	bool known = false;
 
+	for (size_t i = 0; command->flags[i]; i++)
+		for (const struct flag *flag = command->flags[i]; flag->name; flag++)
+			if (text_same(flag_setting(flag), setting) &&
+			    set_default(opts, flag, values, err))
+				return -1;
+	return 0;
+}
+
+const struct flag *options_find_setting(struct suggestion *s)
+{
 	for (const struct command *const *c = commands; *c; c++)
 		for (size_t i = 0; (*c)->flags[i]; i++)
 			for (const struct flag *flag = (*c)->flags[i]; flag->name; flag++) {
-				if (!text_same(flag_setting(flag), setting))
-					continue;
-				known = true;
-				if (*c == command && set_default(opts, flag, value, err))
-					return -1;
+				const char *setting = flag_setting(flag);
+				if (text_same(setting, s->typed))
+					return flag;
+				if (setting)
+					suggest(s, setting);
 			}
-	return known ? 0 : err_set(err, ERR_CONFIG, "unknown setting \"%s\"", setting);
+	return NULL;
 }
 
 /* Each variable is also accepted with the prefix KUBECTL_. */
@@ -401,7 +415,8 @@ static int read_environment(struct options *opts, const struct flag *flag, struc
 		scoped(mem) char *prefixed = mem_printf("KUBECTL_%s", variable);
 		const char *value = getenv(variable);
 		value = value && *value ? value : getenv(prefixed);
-		if (value && *value && set_default(opts, flag, value, err))
+		if (value && *value &&
+		    set_default(opts, flag, &(struct texts){ { value }, 1 }, err))
 			return err_in(err, "%s", variable);
 	}
 	return 0;
@@ -456,6 +471,7 @@ static int check_command(struct parser *p, struct err *err)
 	if (opts->arg_count + (opts->at != NULL) < command->args_min ||
 	    opts->arg_count > command->args_max)
 		return wrong_argument_count(p, command, err);
+	options_link(opts);
 	for (size_t i = 0; command->flags[i]; i++)
 		if (read_environment(opts, command->flags[i], err))
 			return -1;

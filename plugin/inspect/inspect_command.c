@@ -73,7 +73,7 @@ const struct command inspect_command = {
 		    "\n"
 		    "  # By namespace, and the 20 largest objects\n"
 		    "  kubectl etcd-backup inspect prod.db -o wide --largest 20\n",
-	.flags = { inspect_flags, snapshot_flags, skip_hash_flags, output_flags, ssh_flags,
-		   s3_flags },
+	.flags = { inspect_flags, snapshot_flags, skip_hash_flags, output_flags, profile_flags,
+		   ssh_flags, s3_flags },
 	.run = cmd_inspect,
 };

@@ -108,6 +108,6 @@ const struct command verify_command = {
 		    "\n"
 		    "  # For a script\n"
 		    "  kubectl etcd-backup verify prod.db -o json\n",
-	.flags = { verify_flags, snapshot_flags, output_flags, ssh_flags, s3_flags },
+	.flags = { verify_flags, snapshot_flags, output_flags, profile_flags, ssh_flags, s3_flags },
 	.run = cmd_verify,
 };

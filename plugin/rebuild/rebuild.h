@@ -37,7 +37,7 @@ struct rebuild {
 	const char *server;                                   /* old_server at its new address */
 	struct play_rebuild play;
 	/* set by rebuild_plan */
-	bool ca_checked; /* the kubeconfig has the CA */
+	const char *ca_voucher; /* who has the same CA: "the kubeconfig"; NULL: nobody */
 };
 
 void rebuild_release(struct rebuild *rebuild); /* a zeroed struct is allowed */
@@ -52,7 +52,7 @@ int rebuild_open(const struct rebuild_settings *settings, const char *name, bool
 		 struct plan *plan, struct rebuild *out, struct err *err);
 
 /*
- * Compares the files' CA with that of the user's kubeconfig, if there is one, and sets ca_checked.
+ * Compares the files' CA with that of the profile or else the kubeconfig, and sets ca_voucher.
  * -1: UNSAFE (they differ), or as kube_new.
  */
 int rebuild_check_ca(const struct rebuild_settings *settings, struct rebuild *rebuild,

@@ -164,8 +164,8 @@ struct replay_hosts {
 
 /*
  * The replay runs the image that the files name, on the store's data, before the user has seen a plan.
- * So the chain of trust comes first: the kubeconfig has the files' CA, and their etcd CA must have
- * signed the base.
+ * So the chain of trust comes first: the profile or the kubeconfig has the files' CA, and their etcd
+ * CA must have signed the base.
  */
 static int find_hosts(void *arg, const struct snapshot *base, struct pitr_hosts *out,
 		      struct err *err)
@@ -187,7 +187,7 @@ static int find_hosts(void *arg, const struct snapshot *base, struct pitr_hosts 
 						   .ca_bundle = r->archive.etcd_ca };
 	}
 	out->cluster = d;
-	if (!r->ca_checked && !hosts->settings->pki)
+	if (!r->ca_voucher && !hosts->settings->pki)
 		out->doubt = arena_printf(d->arena,
 					  "has the CA %.64s, and no kubeconfig vouches for that",
 					  r->archive.cluster_ca);

@@ -30,20 +30,38 @@ static int open_kubeconfig(const struct kube_settings *settings, struct kube **o
 				    "--kubeconfig /dev/null");
 }
 
+static int check_known_ca(struct rebuild *r, const struct known_cluster *known, struct err *err)
+{
+	if (certificate_fingerprints_share(known->cluster_ca, r->archive.cluster_ca)) {
+		r->ca_voucher = known->source;
+		return 0;
+	}
+	err_set(err, ERR_UNSAFE,
+		"%s is of another cluster than %s, and may be forged: its CA is %.16s..., not "
+		"%.16s...",
+		r->archive.shown, known->source, r->archive.cluster_ca, known->cluster_ca);
+	return err_hint(err, "check --kit, --profile and --from, or name an earlier snapshot.  If "
+			     "the cluster got a new CA: kubectl etcd-backup help profile");
+}
+
 /*
- * No node is left to vouch for anything, so trust begins at the kubeconfig: it has the CA, the files
- * have that CA's key, and their etcd CA has signed the metadata.
+ * No node is left to vouch for anything, so trust begins at the profile or the kubeconfig: it has the
+ * CA, the files have that CA's key, and their etcd CA has signed the metadata.
  */
-static int check_ca(struct rebuild *r, const struct kube *kube, struct err *err)
+static int check_ca(struct rebuild *r, const struct known_cluster *known, const struct kube *kube,
+		    struct err *err)
 {
 	char wanted[FINGERPRINTS_SIZE];
 
+	if (known && known->cluster_ca)
+		return check_known_ca(r, known, err);
 	if (!kube ||
 	    certificate_fingerprints(buf_str(&kube->config.ca), kube->config.ca.len, wanted))
 		return 0;
-	r->ca_checked = certificate_fingerprints_share(wanted, r->archive.cluster_ca);
-	if (r->ca_checked)
+	if (certificate_fingerprints_share(wanted, r->archive.cluster_ca)) {
+		r->ca_voucher = "the kubeconfig";
 		return 0;
+	}
 	err_set(err, ERR_UNSAFE,
 		"%s is not of the kubeconfig's cluster \"%s\": its CA is %.16s..., but the "
 		"kubeconfig has %.16s...",
@@ -57,8 +75,9 @@ int rebuild_check_ca(const struct rebuild_settings *settings, struct rebuild *r,
 {
 	scoped(kube) struct kube *kube = NULL;
 
-	return open_kubeconfig(settings->plan->discover->kube, &kube, err) ? -1
-									   : check_ca(r, kube, err);
+	return open_kubeconfig(settings->plan->discover->kube, &kube, err)
+		       ? -1
+		       : check_ca(r, settings->plan->discover->known, kube, err);
 }
 
 static int check_same_cluster(const struct plan_settings *settings, const struct rebuild *r,
@@ -169,9 +188,9 @@ int rebuild_plan(const struct rebuild_settings *settings, struct rebuild *r, str
 	    plan_machines(settings, r, plan, d, err))
 		return -1;
 	*checks = (struct preflight){ .arena = plan->arena };
-	if (check_ca(r, kube, &ca) || r->ca_checked)
+	if (check_ca(r, settings->plan->discover->known, kube, &ca) || r->ca_voucher)
 		preflight_add(checks, "ca", &ca);
-	plan->target.name = d->cluster.name = kube && r->ca_checked
+	plan->target.name = d->cluster.name = kube && r->ca_voucher
 						      ? arena_strdup(d->arena, kube->config.cluster)
 					      : metadata ? metadata->cluster.name
 							 : "kubernetes";
@@ -223,7 +242,7 @@ void rebuild_check(const struct rebuild_settings *settings, struct rebuild *r, s
 {
 	struct err api = ERR_INIT, workers = ERR_INIT;
 
-	if (r->ca_checked) {
+	if (r->ca_voucher) {
 		check_api_is_gone(settings->plan->discover->kube, &api);
 		preflight_add(checks, "old-api", &api);
 	}
@@ -302,10 +321,10 @@ void rebuild_show(const struct rebuild *r, const struct plan *plan, struct disco
 		print_plan_line("WARNING", "it was taken with --allow-degraded: %s",
 				metadata->degraded);
 	print_plan_line("keys", "%s", r->archive.shown);
-	print_plan_line("CA", "%.64s: %s", r->archive.cluster_ca,
-			r->ca_checked
-				? "that of the kubeconfig"
-				: "NOBODY has checked it, for there is no kubeconfig with a CA");
+	print_plan_line("CA", "%.64s: %s%s", r->archive.cluster_ca, r->ca_voucher ? "that of " : "",
+			r->ca_voucher ? r->ca_voucher
+				      : "NOBODY has checked it, for there is no kubeconfig with a "
+					"CA, and no kit");
 	if (doubt)
 		print_plan_line("origin", "NOT proved: %s", doubt);
 	for (size_t i = 0; i < d->cluster.count; i++)

@@ -13,6 +13,7 @@ static void take_snapshot(const struct save_settings *settings,
 	const struct discover_settings after = { .kube = access->kube,
 						 .ssh = access->ssh,
 						 .without = &none,
+						 .known = access->known,
 						 .store = settings->store,
 						 .nodes = access->nodes };
 	scoped(save_target) struct save_target target = { .arena = NULL };

@@ -26,12 +26,13 @@ struct ssh_target {
 	const char *host_key_alias; /* looked up instead of the host, without a port; NULL: none */
 	const char *user;
 	const char *const *known_hosts; /* files, the user's own first */
-	bool accept_new;                /* trust an unknown host, and add it to the first file */
-	bool hash_known_hosts;          /* with its name as a hash */
-	const char *const *keys;        /* private key files; NULL: none */
-	bool keys_first;                /* try them before the agent's keys */
-	bool identities_only;           /* of the agent's keys try only those that `keys` names */
-	const char *agent; /* the agent's socket; NULL: SSH_AUTH_SOCK's; "": no agent */
+	const char *host_key;    /* "TYPE BASE64", for a host that is in none of them; NULL: none */
+	bool accept_new;         /* trust an unknown host, and add it to the first file */
+	bool hash_known_hosts;   /* with its name as a hash */
+	const char *const *keys; /* private key files; NULL: none */
+	bool keys_first;         /* try them before the agent's keys */
+	bool identities_only;    /* of the agent's keys try only those that `keys` names */
+	const char *agent;       /* the agent's socket; NULL: SSH_AUTH_SOCK's; "": no agent */
 	/* argv of a program whose standard input and output lead to the host; NULL: TCP */
 	const char *const *proxy;
 	const char *ssh_command; /* the ssh command that logs in the same way, for hints */

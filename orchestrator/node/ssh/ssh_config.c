@@ -334,6 +334,14 @@ static bool has_certificate(const struct files *keys)
 	return found;
 }
 
+static const char *key_of(const struct ssh_settings *settings, const char *host)
+{
+	for (const struct ssh_host_key *at = settings->host_keys; at && at->address; at++)
+		if (text_same(at->address, host))
+			return at->key;
+	return NULL;
+}
+
 /* `options` is in the arena: the target points into it. */
 static int make_target(const struct ssh_settings *settings, const char *host,
 		       struct options *options, const char *ssh, struct arena *arena,
@@ -366,6 +374,7 @@ static int make_target(const struct ssh_settings *settings, const char *host,
 	to->identities_only = options->identities_only && !settings->key;
 	to->known_hosts = known->path;
 	to->accept_new = options->accept_new;
+	to->host_key = to->accept_new && settings->hosts_are_new ? NULL : key_of(settings, host);
 	to->program = settings->command ? settings->command : "ssh";
 	if (ssh || settings->command)
 		to->master = master_command(settings, host, to, arena);

@@ -9,6 +9,10 @@
 #include "base/mem.h"
 #include "node/ssh/ssh.h"
 
+struct ssh_host_key {
+	const char *address, *key; /* the key is "TYPE BASE64" */
+};
+
 /* The user's flags; NULL and 0: as the configuration files say.  Strings are borrowed. */
 struct ssh_settings {
 	const char *user;
@@ -19,6 +23,9 @@ struct ssh_settings {
 	const char *jump;        /* as `ssh -J`: [USER@]HOST[:PORT], or several with commas */
 	/* the OpenSSH client to log in with, and its arguments; NULL: use libssh2 */
 	const char *command;
+	/* the profile's, see ssh_target.host_key; ends with a NULL address.  NULL: none */
+	const struct ssh_host_key *host_keys;
+	bool hosts_are_new; /* they may have been installed again since */
 };
 
 /*

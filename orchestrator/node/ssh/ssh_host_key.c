@@ -204,8 +204,17 @@ static int check_host_key(struct ssh *ssh, const struct ssh_target *target,
 		keep_host_key(ssh, type, key, len);
 		return 0;
 	case SSH_KNOWN_NO:
+		keep_host_key(ssh, type, key, len);
+		if (target->host_key) {
+			if (text_same(target->host_key, buf_str(&ssh->host_key)))
+				return 0;
+			err_set(err, ERR_HOSTKEY,
+				"the host key of %s has CHANGED: it is now %s %s, and the profile "
+				"has a different key",
+				name, type, fingerprint);
+			return hint_unknown(target, type, err);
+		}
 		if (target->accept_new) {
-			keep_host_key(ssh, type, key, len);
 			accept_new_host(ssh, target, known_as, fingerprint);
 			return 0;
 		}
@@ -267,6 +276,9 @@ int ssh_handshake(struct ssh *ssh, const struct ssh_target *target, struct err *
 	if (read_known_hosts(target, &known, err))
 		return -1;
 	ssh_known_types(buf_str(&known.text), known.text.len, name, port, types, sizeof(types));
+	if (!types[0] && target->host_key)
+		snprintf(types, sizeof(types), "%.*s", (int)strcspn(target->host_key, " "),
+			 target->host_key);
 	prefer_host_keys(ssh, types);
 	prefer_methods(ssh, LIBSSH2_METHOD_CRYPT_CS, ciphers);
 	prefer_methods(ssh, LIBSSH2_METHOD_CRYPT_SC, ciphers);

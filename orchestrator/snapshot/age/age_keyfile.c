@@ -105,15 +105,29 @@ int age_recipients_file(struct age_recipients *recipients, const char *path, str
 	return 0;
 }
 
-int age_identities_file(struct age_identities *identities, const char *path, struct err *err)
+int age_identities_and_comments(struct age_identities *identities, const char *path,
+				struct buf *comments, struct err *err)
 {
 	scoped(identity_file) struct identity_file file = { *identities, path };
 	scoped(buf) struct buf text = BUF_SECRET(FILE_LIMIT);
 
-	if (read_file(path, true, &text, err) || each_key(&text, path, add_identity, &file, err))
+	if (read_file(path, true, &text, err))
+		return -1;
+	for (const char *line = buf_str(&text); comments && *line;) {
+		const size_t len = strcspn(line, "\n");
+		if (buf_addf(comments, "%.*s\n", *line == '#' ? (int)len : 0, line))
+			return err_set(err, ERR_CONFIG, "%s: its comments are too long", path);
+		line += len + (line[len] == '\n');
+	}
+	if (each_key(&text, path, add_identity, &file, err))
 		return -1;
 	*identities = file.all;
 	return 0;
+}
+
+int age_identities_file(struct age_identities *identities, const char *path, struct err *err)
+{
+	return age_identities_and_comments(identities, path, NULL, err);
 }
 
 int age_identities_files(struct age_identities *identities, const char *const *paths, size_t count,
@@ -163,7 +177,7 @@ int age_passphrase_file(const char *path, struct buf *out, struct err *err)
 	return 0;
 }
 
-static int write_new(const char *path, const struct buf *text, struct err *err)
+int age_keyfile_create(const char *path, const struct buf *text, struct err *err)
 {
 	if (strcmp(path, "-") == 0)
 		return file_write(STDOUT_FILENO, text->data, text->len)
@@ -203,7 +217,7 @@ int age_keygen(const char *path, char recipient[AGE_RECIPIENT_TEXT], struct err 
 	if (bad)
 		return err_set(err, ERR_BUG, "the generated key is too long");
 
-	if (write_new(path, &text, err))
+	if (age_keyfile_create(path, &text, err))
 		return -1;
 	memcpy(recipient, public, sizeof(public));
 	return 0;

@@ -17,6 +17,10 @@ int age_recipients_file(struct age_recipients *recipients, const char *path, str
 /* Like age_recipients_file(). Unsupported identity types are skipped with a warning. */
 int age_identities_file(struct age_identities *identities, const char *path, struct err *err);
 
+/* The same, and adds the file's lines to `comments` (may be NULL); all but comments become empty. */
+int age_identities_and_comments(struct age_identities *identities, const char *path,
+				struct buf *comments, struct err *err);
+
 /* Reads several identity files. Also fails (CONFIG) if every identity was skipped. */
 int age_identities_files(struct age_identities *identities, const char *const *paths, size_t count,
 			 struct err *err);
@@ -27,8 +31,8 @@ int age_identities_files(struct age_identities *identities, const char *const *p
  */
 int age_passphrase_file(const char *path, struct buf *out, struct err *err);
 
-/*
- * Creates an identity like age-keygen, and syncs it to a new file with mode 0600 ("-": standard
- * output). Sets `recipient` to the public key. -1: CONFIG (the file exists), FILE.
- */
+/* Syncs the text to a new file with mode 0600 ("-": standard output).  -1: CONFIG (it exists), FILE. */
+int age_keyfile_create(const char *path, const struct buf *text, struct err *err);
+
+/* Writes a new identity like age-keygen, by age_keyfile_create().  `recipient` gets the public key. */
 int age_keygen(const char *path, char recipient[AGE_RECIPIENT_TEXT], struct err *err);

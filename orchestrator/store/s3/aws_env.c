@@ -245,8 +245,10 @@ static int read_ca(struct env_reader *r)
 	const char *path = first_given(paths, sizeof(paths) / sizeof(paths[0]));
 	bool missing;
 
-	if (!path)
+	if (!path) {
+		r->env->ca = arena_strdup(r->env->arena, r->flags->ca);
 		return 0;
+	}
 	if (read_file(path, &text, &missing, r->err))
 		return err_in(r->err, "the CA bundle for S3");
 	if (missing || !strstr(buf_str(&text), "-----BEGIN CERTIFICATE-----"))

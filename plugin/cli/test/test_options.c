@@ -473,7 +473,7 @@ static void test_inspect(void)
 	CHECK_INT(err.code, ERR_USAGE);
 	CHECK_INT(parse("x verify", &opts, &err), -1);
 	CHECK_INT(parse("x inspect f g", &opts, &err), -1);
-	CHECK_INT(parse("x inspect f --kubeconfig k", &opts, &err), -1);
+	CHECK_INT(parse("x inspect f --nodes k", &opts, &err), -1);
 }
 
 static void test_save(void)
@@ -616,14 +616,15 @@ static void test_defaults(void)
 	CHECK_INT(parse("x restore latest --from /flag", &opts, &err), 0);
 	CHECK_STR(opts.store.from, "/flag");
 	CHECK(!opts.store.by_default);
-	CHECK_INT(options_set_default(&opts, "store", "/profile", &err), 0);
-	CHECK_INT(options_set_default(&opts, "ssh-user", "ops", &err), 0);
-	CHECK_INT(options_set_default(&opts, "identity", "other", &err), 0);
+	CHECK_INT(options_set_default(&opts, "store", &(struct texts){ { "/profile" }, 1 }, &err),
+		  0);
+	CHECK_INT(options_set_default(&opts, "ssh-user", &(struct texts){ { "ops" }, 1 }, &err), 0);
+	CHECK_INT(options_set_default(&opts, "identity", &(struct texts){ { "other" }, 1 }, &err),
+		  0);
 	CHECK_STR(opts.store.from, "/flag");
 	CHECK_STR(opts.ssh.user, "ops");
 	CHECK_INT(opts.keys.identity_files.count, 1);
-	CHECK_INT(options_set_default(&opts, "yes", "true", &err), -1);
-	CHECK_HAS(err.text, "unknown setting \"yes\"");
+	CHECK(!options_find_setting(&(struct suggestion){ .typed = "yes" }));
 	unsetenv("ETCD_BACKUP_STORE");
 	unsetenv("KUBECTL_ETCD_BACKUP_IDENTITY");
 }

@@ -15,7 +15,7 @@ static void ask(struct discovery *d, size_t i)
 	struct etcd_status s;
 	struct err err = ERR_INIT;
 
-	if (etcd_status(client, deadline_in(2000), &s, &err))
+	if (etcd_status(client, deadline_in(found_lab.one_hangs ? 2000 : CALL_MS), &s, &err))
 		return;
 	found->answers = true;
 	found->status = s;

@@ -10,6 +10,7 @@ struct found_lab {
 	struct etcd *members[8];
 	size_t count;
 	unsigned slow_us; /* of every tunnel, see tcp_node_slow */
+	bool one_hangs;   /* so it is not waited for; otherwise a busy machine gets all the time */
 };
 
 /* What the next discover() finds. */

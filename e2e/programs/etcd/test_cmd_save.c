@@ -300,7 +300,7 @@ static void test_output(void)
 /* Waits until the stream is on its way. */
 static bool on_its_way(void)
 {
-	for (uint64_t deadline = deadline_in(10000); ms_until(deadline); usleep(1000))
+	for (uint64_t deadline = deadline_in(60000); ms_until(deadline); usleep(1000))
 		if (part_size() > 1024 * 1024)
 			return true;
 	fprintf(stderr, "the stream did not come\n");

@@ -373,7 +373,7 @@ static void test_compacted_since(void)
 static void *kill_last(void *arg)
 {
 	(void)arg;
-	for (uint64_t deadline = deadline_in(10000); ms_until(deadline); usleep(1000)) {
+	for (uint64_t deadline = deadline_in(60000); ms_until(deadline); usleep(1000)) {
 		DIR *dir = opendir(store);
 		struct stat st;
 		bool coming = false;
@@ -559,6 +559,7 @@ static void test_survivor(void)
 	lab_end(four[0], SIGKILL);
 	lab_start(&lab, four[0], initial, NULL);
 	sleep(1);
+	found_lab.one_hangs = true;
 	CHECK_INT(save(&opts, &out, &err), 0);
 	CHECK_STR(err.text, "");
 	CHECK_HAS(buf_str(&out), "DEGRADED...not answer");

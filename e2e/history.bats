@@ -44,6 +44,22 @@ agrees_with_etcd() {
 	refute_output --partial hidden
 }
 
+@test "if its snapshot is damaged, the one before it gives the exact revisions" {
+	node_start
+	etcdctl put /registry/secrets/shop/tls a
+	on_node save --to "$WORK/store"
+	sleep 1
+	on_node save --to "$WORK/store"
+	local snapshots=("$WORK"/store/*.db.zst)
+	flip_bit "${snapshots[1]}" 100
+	sleep 1
+	etcdctl del /registry/secrets/shop/tls
+	run -0 --separate-stderr on_node history --from "$WORK/store" --deleted -o json \
+		--since "$(date -u +%FT%TZ)"
+	assert_json '.items | map([.name, .atBefore]) == [["tls", 2]]'
+	assert_stderr --partial "warning: ${snapshots[1]%.db.zst}"
+}
+
 @test "a deletion after the last renewal is listed however late, at a local time with its zone" {
 	node_start
 	etcdctl put /registry/secrets/shop/tls a

@@ -8,7 +8,8 @@ struct reading {
 	struct history *out;
 	uint64_t start_ms;
 	struct sources sources;
-	struct snapshot base; /* only its metadata, which the sources borrow */
+	struct snapshot base;                     /* only its metadata, which the sources borrow */
+	const struct catalog_entry *oldest_tried; /* the archive is read from there on */
 	struct lease_clock clock;
 
 	struct wal_applier *from_base; /* NULL: there is no base */
@@ -60,6 +61,28 @@ static int start_from(struct reading *r, const char *name, struct err *err)
 	return 0;
 }
 
+/* If that snapshot is damaged, the one before it and more of the WAL give the same revisions. */
+static void start_from_entry(struct reading *r, const struct catalog_entry *entry)
+{
+	struct base_candidates older = r->sources.candidates;
+
+	while (entry) {
+		struct err why = ERR_INIT;
+		if (!r->oldest_tried || entry > r->oldest_tried) {
+			r->oldest_tried = entry;
+			sources_use_archive(&r->sources, &entry->metadata);
+		}
+		if (!start_from(r, entry->name, &why))
+			return;
+		print_warning("%s", why.text);
+		if (why.code != ERR_CORRUPT)
+			return;
+		older.first = entry + 1;
+		entry = base_snapshot_choose(older, (struct recovery_target){ TARGET_LAST, 0 },
+					     entry->metadata.cluster.id);
+	}
+}
+
 /* Tries the snapshot before --since, then the newest: the nodes keep only some hours of WAL. */
 static int start_from_store(struct reading *r, struct err *err)
 {
@@ -81,11 +104,9 @@ static int start_from_store(struct reading *r, struct err *err)
 		before ? before : base_snapshot_oldest(s->candidates, timeline),
 		base_snapshot_choose(s->candidates, until, timeline)
 	};
-	if (bases[0])
-		sources_use_archive(s, &bases[0]->metadata);
 	for (size_t i = 0; i < 2 && !r->from_base; i++)
-		if (bases[i] && (!i || bases[1] != bases[0]) && start_from(r, bases[i]->name, &why))
-			print_warning("%s", why.text);
+		if (!i || bases[1] != bases[0])
+			start_from_entry(r, bases[i]);
 	if (!r->from_base)
 		wal_joined_choose(r->sources.wal, timeline);
 	return 0;

@@ -15,7 +15,8 @@ struct wal_spool {
 	struct buf block; /* each entry is a struct wal_entry and its data */
 	struct memory_file file;
 	uint8_t key[CRYPTO_KEY];
-	uint8_t *sealed; /* room for an encrypted block */
+	/* Room for an encrypted block.  Resizing it for each one would fragment the heap. */
+	uint8_t *sealed;
 	bool gave_up;
 	uint64_t file_at; /* of the next block to read */
 	size_t block_at;
@@ -54,7 +55,7 @@ static void write_block(struct wal_spool *s)
 		     (crypto_ready(&err) || memory_file_open_on_disk(&s->file, UINT64_MAX, &err));
 	if (!s->gave_up) {
 		memcpy(nonce, &s->file.size, sizeof(s->file.size));
-		s->sealed = mem_grow(s->sealed, len + CRYPTO_TAG);
+		s->sealed = mem_grow(s->sealed, s->block.room + CRYPTO_TAG);
 		crypto_encrypt(s->key, nonce, (struct crypto_aad){ 0 }, s->block.data, len,
 			       s->sealed);
 		s->gave_up = sink_write(&s->file.sink, &len, sizeof(len), &err) ||
@@ -84,7 +85,7 @@ bool wal_spool_end(struct wal_spool *s)
 	return !s->gave_up;
 }
 
-/* The buffer has held each block before, so it has room. */
+/* Both buffers have held each block before, so they have room. */
 static int read_block(struct wal_spool *s, struct err *err)
 {
 	uint8_t nonce[CRYPTO_NONCE] = { 0 };
@@ -94,7 +95,6 @@ static int read_block(struct wal_spool *s, struct err *err)
 	if (pread(s->file.fd, &len, sizeof(len), (off_t)s->file_at) == sizeof(len) &&
 	    len < s->block.room) {
 		const size_t size = len + CRYPTO_TAG;
-		s->sealed = mem_grow(s->sealed, size);
 		if (pread(s->file.fd, s->sealed, size, (off_t)(s->file_at + sizeof(len))) ==
 			    (ssize_t)size &&
 		    !crypto_decrypt(s->key, nonce, (struct crypto_aad){ 0 }, s->sealed, size,

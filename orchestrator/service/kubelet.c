@@ -15,6 +15,7 @@ enum {
 	STUCK_MS = 15000,
 	STUCK_DOWN_MS = 3000, /* a kubelet that works needs 0.7 to 2 s */
 	SURE_MS = 1500,
+	RELIST_MS = 1100, /* kubelet looks at its containers once a second */
 	STARTED_MS = 2500,
 	ATTEMPTS = 4
 };
@@ -46,13 +47,17 @@ static int look_for_pods(struct node *node, const char *const pods[], uint64_t d
 
 /*
  * When kubelet has cleaned up a pod, the cgroup is gone and the directory stays for a while.  If
- * housekeeping has removed both early, we can only wait for SURE_MS.
+ * housekeeping has removed both early, the pod ends only with kubelet's next look at its containers
+ * (kubernetes 1.37, pkg/kubelet/pod_workers.go, podWorkerLoop), and we can only wait until *sure_at.
  */
-static bool have_ended(const char *const pods[], const unsigned signs[], uint64_t since)
+static bool have_ended(const char *const pods[], const unsigned signs[], uint64_t *sure_at)
 {
-	for (size_t i = 0; pods[i]; i++)
-		if (signs[i] & HAS_CGROUP || (!(signs[i] & HAS_DIR) && now_ms() < since + SURE_MS))
+	for (size_t i = 0; pods[i]; i++) {
+		if (signs[i] & HAS_CGROUP && *sure_at < deadline_in(RELIST_MS))
+			*sure_at = deadline_in(RELIST_MS);
+		if (signs[i] & HAS_CGROUP || (!(signs[i] & HAS_DIR) && now_ms() < *sure_at))
 			return false;
+	}
 	return true;
 }
 
@@ -61,6 +66,7 @@ static int wait_ended(struct node *node, const struct service_memory *self,
 		      struct err *err)
 {
 	const uint64_t limit = deadline_sooner(deadline, wait_ms);
+	uint64_t sure_at = self->stopped_at + SURE_MS;
 
 	/* the cgroups of forgotten pods stay until kubelet reaches the API */
 	*ended = self->kubelet_forgot_pods;
@@ -70,7 +76,7 @@ static int wait_ended(struct node *node, const struct service_memory *self,
 		unsigned signs[PODS_MAX];
 		if (look_for_pods(node, pods, deadline, signs, err))
 			return -1;
-		*ended = have_ended(pods, signs, self->stopped_at);
+		*ended = have_ended(pods, signs, &sure_at);
 		if (*ended || now_ms() >= limit)
 			return 0;
 		if (probe_pause(node, POLL_MS, err))

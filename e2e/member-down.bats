@@ -44,6 +44,18 @@ assert_row() { assert_line --regexp "^$1 +$2 +$3( |$)"; }
 	assert_json '.snapshot.member == "cp-1"' "$WORK"/store/*.json
 }
 
+# The second sshd sees an /etc without manifests, as kubeadm reset leaves it.
+@test "a node that was reset is skipped" {
+	local first=$NODE
+	NODE=$WORK/reset
+	mkdir -p "$NODE"/{etc/kubernetes/manifests,etc-work}
+	cp "$first"/{user,user.pub,known_hosts} "$NODE/"
+	SSH_HOST=127.0.0.78 sshd_start
+	run -0 plugin save "$WORK/s.db" --nodes cp-1=127.0.0.1,cp-2=127.0.0.78
+	assert_line --regexp '^warning: cp-2 .*skipped: .*etcd.yaml does not exist'
+	assert_json '[.cluster.members[].name] == ["cp-1", "cp-2"]' "$WORK/s.db.json"
+}
+
 @test "an unknown host key is an error, not a node to skip" {
 	run -1 plugin save "$WORK/s.db" --nodes cp-1=127.0.0.1,cp-2=localhost
 	assert_line --regexp '^error: cp-2: .*host key.*not known'

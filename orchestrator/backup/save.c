@@ -199,7 +199,7 @@ void save_result_fill(struct save_result *out)
 
 int save_discover(const struct discover_settings *settings, struct discovery *out, struct err *err)
 {
-	out->allow_unreachable_nodes = out->use_earlier_nodes = true;
+	out->allow_broken_nodes = out->use_earlier_nodes = true;
 	out->direct = settings->direct;
 	const int failed = discover(settings, NULL, out, err);
 	if (settings->store->cluster_name)

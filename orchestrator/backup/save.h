@@ -70,8 +70,11 @@ struct save_result {
 void save_result_release(struct save_result *result);
 #define save_result_scoped save_result_release
 
-/* As discover(), but nodes may be unreachable, and the cluster gets its name in the store. */
+/* As discover(), but nodes may be down or broken, and the cluster gets its name in the store. */
 int save_discover(const struct discover_settings *settings, struct discovery *out, struct err *err);
+
+/* -1 (UNSAFE, and it lasts): `rebuild --rehearsal` has made that cluster, so it gets no store. */
+int save_refuse_rehearsal(const struct discovery *cluster, struct err *err);
 
 /*
  * Saves the healthiest member of a cluster that save_discover() has just found, or `member` unless

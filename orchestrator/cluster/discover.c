@@ -306,6 +306,7 @@ int discover(const struct discover_settings *settings, const struct metadata *in
 
 	*d = (struct discovery){ .arena = arena_new(),
 				 .allow_failed_nodes = d->allow_failed_nodes,
+				 .allow_broken_nodes = d->allow_broken_nodes,
 				 .allow_unreachable_nodes = d->allow_unreachable_nodes,
 				 .allow_all_failures = d->allow_all_failures,
 				 .use_earlier_nodes = d->use_earlier_nodes,

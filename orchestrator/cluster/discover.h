@@ -70,6 +70,7 @@ struct found_node {
 struct discovery {
 	/* Set by the caller.  By default, no node may fail. */
 	bool allow_failed_nodes;      /* any node, if at least one can be read */
+	bool allow_broken_nodes;      /* the same, unless a host key is wrong or unknown */
 	bool allow_unreachable_nodes; /* unreachable nodes, if at least one can be read */
 	bool allow_all_failures;      /* dry run: also allows a wrong CA or missing member */
 	bool use_earlier_nodes;       /* if the API is down, see earlier_nodes.h */

@@ -5,16 +5,22 @@
 #include <stdio.h>
 #include <string.h>
 
+static bool may_fail(const struct discovery *d, const struct err *err)
+{
+	if (d->allow_all_failures)
+		return err->code != ERR_CANCELLED;
+	if (d->allow_broken_nodes)
+		return err->code != ERR_CANCELLED && err->code != ERR_HOSTKEY;
+	return d->allow_failed_nodes ||
+	       (d->allow_unreachable_nodes && discover_is_unreachable(err));
+}
+
 bool discover_tolerates(const struct discovery *d, const struct err errs[])
 {
 	bool one_was_read = false;
 
 	for (size_t i = 0; i < d->cluster.count; i++) {
-		bool may_fail = d->allow_all_failures ? errs[i].code != ERR_CANCELLED
-						      : d->allow_failed_nodes ||
-								(d->allow_unreachable_nodes &&
-								 discover_is_unreachable(&errs[i]));
-		if (errs[i].code && !may_fail)
+		if (errs[i].code && !may_fail(d, &errs[i]))
 			return false;
 		/* once the API servers have named etcd's hosts, one of those must be read */
 		one_was_read |= !errs[i].code && (d->found[i].read || !d->etcd_hosts);

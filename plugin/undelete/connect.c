@@ -151,7 +151,7 @@ int undelete_connect(const struct undelete_settings *settings, struct undelete *
 {
 	*u = (struct undelete){ .settings = settings,
 				.arena = arena_new(),
-				.found.allow_unreachable_nodes = true };
+				.found.allow_broken_nodes = true };
 	struct selector *named = arena_alloc(u->arena, settings->name_count * sizeof(*named));
 
 	u->deadline = settings->discover->timeout_ms ? deadline_in(settings->discover->timeout_ms)

@@ -192,6 +192,10 @@ static void test_goes_on(void)
 		err_because(&errs[2], cases[i].cause);
 		err_hint(&errs[2], "a hint changes nothing");
 		CHECK(!discover_tolerates(&d, errs));
+		d.allow_broken_nodes = true;
+		CHECK_INT(discover_tolerates(&d, errs),
+			  cases[i].code != ERR_HOSTKEY && cases[i].code != ERR_CANCELLED);
+		d.allow_broken_nodes = false;
 		d.allow_unreachable_nodes = true;
 		CHECK_INT(discover_tolerates(&d, errs), cases[i].passed_over);
 		errs[0] = errs[1] = errs[2]; /* nobody */

@@ -76,6 +76,37 @@ pod_waits() {
 	assert_line --regexp '^control plane .* files from all 1 nodes'
 }
 
+@test "without --with-pki it warns until the store has the keys, named as the API server does" {
+	run -0 schedule
+	assert_line --regexp "^warning: nothing in s3://good/.* has the control plane's keys"
+	run -0 schedule --with-pki=false
+	refute_line --regexp '^warning'
+	k create secret generic -n etcd-backup encrypted
+	run -0 --separate-stderr on_node save --to "s3://good/$BATS_TEST_NUMBER" --s3-endpoint "$S3" \
+		--encrypt-to "$RECIPIENT" -o json
+	assert_json '[.snapshot, .controlPlane | .encryptionKeys] | unique == ["k8s:enc:aescbc:v1:key1"]'
+	run -0 schedule
+	refute_line --regexp '^warning'
+}
+
+# etcd_pod NAME CONTAINER: another pod with the labels of etcd's.
+etcd_pod() {
+	defer k delete pod -n kube-system "$1" --force
+	k get pod -n kube-system etcd -o json | jq --arg name "$1" --arg container "$2" \
+		'.metadata |= {name: $name, namespace, labels, annotations} |
+		.spec.containers[0].name = $container' | k create -f -
+	k patch pod -n kube-system "$1" --subresource=status -p '{"status": {"hostIP": "127.0.0.1"}}'
+}
+
+@test "a second etcd with the same labels is no member" {
+	etcd_pod etcd-cp-1 etcd
+	etcd_pod etcd-events-cp-1 etcd
+	etcd_pod etcd-leases-cp-1 etcd-leases
+	run -0 --separate-stderr plugin status -o json
+	assert_json '.members | length == 1'
+	refute_stderr
+}
+
 @test "without etcd's pods the job gets the API server's client certificate, and no drill" {
 	defer mirror_pod etcd
 	k delete pod -n kube-system etcd --force

@@ -62,6 +62,24 @@ static int read_etcd_pod(const struct discover_settings *settings, struct arena 
 	return 0;
 }
 
+/* kubeadm calls its static pod etcd, and kubelet adds the node's name to that. */
+static bool has_usual_name(const struct tree *pod)
+{
+	const char *name = tree_text(tree_at(pod, "metadata", "name", NULL));
+
+	return name && strncmp(name, "etcd-", 5) == 0 &&
+	       text_same(name + 5, tree_text(tree_at(pod, "spec", "nodeName", NULL)));
+}
+
+/* A second etcd, often for events, is made by copying the manifest, and so has the same labels. */
+static bool is_second_etcd(const struct tree *list, const struct tree *pod)
+{
+	for (const struct tree *at = list->first; at; at = at->next)
+		if (has_usual_name(at))
+			return !has_usual_name(pod);
+	return false;
+}
+
 /* -1: also when the API answered, but has no etcd pods. */
 static int find_etcd_pods(const struct discover_settings *settings, struct discovery *d,
 			  struct cluster *pods, struct err *err)
@@ -77,6 +95,8 @@ static int find_etcd_pods(const struct discover_settings *settings, struct disco
 	if (!list)
 		return -1;
 	for (const struct tree *pod = list->first; pod; pod = pod->next) {
+		if (is_second_etcd(list, pod))
+			continue;
 		if (pods->count == CLUSTER_MEMBERS_MAX)
 			return err_set(err, ERR_KUBE, "more than %d etcd pods",
 				       CLUSTER_MEMBERS_MAX);

@@ -93,6 +93,46 @@ serve() {
 	run -0 rebuild "${flags[@]}" --force-encryption
 }
 
+# put_labelled KEY NAME
+put_labelled() {
+	defer etcdctl del "/registry/$1"
+	etcdctl put "/registry/$1" "{\"metadata\": {\"labels\": {\"app.kubernetes.io/name\": \"$2\"}}}"
+}
+
+@test "the plan says that the jobs of schedule come back, and a rehearsal finds only those" {
+	local flags=(--kubeconfig /dev/null --dry-run=client) STORE=$WORK/store
+	export ETCD_BACKUP_IDENTITY=$WORK/key
+	put_labelled cronjobs/ns/save etcd-backup
+	put_labelled pods/ns/archive etcd-backup-archive
+	put_labelled configmaps/ns/save etcd-backup
+	put_labelled pods/ns/shop shop
+	in_node sed -i 's/^metadata: .*/metadata:\n  name: etcd/' /etc/kubernetes/manifests/etcd.yaml
+	on_node save --to "$STORE" --encrypt-to "$(plugin keygen "$WORK/key")"
+	run -0 rebuild "${flags[@]}"
+	assert_line --regexp 'backups +the jobs of schedule come back'
+	run -0 rebuild "${flags[@]}" --rehearsal
+	assert_line --regexp 'rehearsal +the copy writes to no store; 2 objects'
+	run -2 rebuild "${flags[@]}" --rehearsal --workers w=192.0.2.9
+}
+
+@test "a rehearsal saves to a file, but neither save nor archive touches a store" {
+	local etcd=/etc/kubernetes/manifests/etcd.yaml before
+	before=$(ls -lR "$STORE")
+	in_node cp $etcd "$WORK/etcd.yaml"
+	defer in_node cp "$WORK/etcd.yaml" $etcd
+	in_node sed -i '/^  name: etcd$/d
+		s#^metadata:.*#metadata: {annotations: {etcd-backup/rehearsal: "true"}}#' $etcd
+	run -1 on_node save --to "$STORE" --prune --keep-last 1
+	assert_line --regexp '^error: cp-1: .*only a rehearsal'
+	# as the pods of schedule do it
+	run -1 in_node timeout 60 "$PLUGIN" save --direct --retry 1h --to "$STORE"
+	assert_line --regexp '^error: .*only a rehearsal'
+	run -1 in_node timeout 60 "$PLUGIN" archive --direct --to "$STORE"
+	assert_line --regexp '^error: .*only a rehearsal'
+	assert_equal "$(ls -lR "$STORE")" "$before"
+	run -0 on_node save "$WORK/copy.db"
+}
+
 # ship_a_write: the store gets a WAL that leads beyond its snapshots.
 ship_a_write() {
 	on_node save --to "$STORE" --encrypt-to "$1"

@@ -41,6 +41,8 @@ steps:
   on: etcd
 - do: drop-old-leases        # so that kube-vip need not wait for the Lease of a host that is gone
   on: first apiserver
+- do: drop-backup-jobs       # only in a rehearsal, and before a kubelet can see their pods
+  on: first apiserver
 - do: start-other-pods       # a load balancer or a KMS plugin, if they were static pods
   on: all
 - do: start-apiserver

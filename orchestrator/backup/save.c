@@ -207,6 +207,25 @@ int save_discover(const struct discover_settings *settings, struct discovery *ou
 	return failed;
 }
 
+/* It has the real cluster's UID and keys, so nothing in a store could tell the two apart. */
+int save_refuse_rehearsal(const struct discovery *d, struct err *err)
+{
+	for (size_t i = 0; i < d->cluster.count; i++) {
+		if (!d->cluster.members[i].is_rehearsal)
+			continue;
+		err_set(err, ERR_UNSAFE,
+			"%s: this cluster is only a rehearsal, so it neither writes to a store nor "
+			"prunes one",
+			d->nodes[i].name);
+		err->lasts = true;
+		return err_hint(err,
+				"save it to a FILE.  If it has become the real cluster, remove the "
+				"annotation " REHEARSAL_ANNOTATION " from " MANIFESTS
+				"/etcd.yaml, on one node after the other");
+	}
+	return 0;
+}
+
 static int save_members(struct save *save, const char *member, struct err *err)
 {
 	struct err why[CLUSTER_MEMBERS_MAX];
@@ -229,6 +248,8 @@ int snapshot_save(const struct save_target *target, struct discovery *cluster, c
 	const uint64_t deadline = deadline_in(settings->timeout_ms ? settings->timeout_ms : DAY_MS);
 	int failed;
 
+	if (!target->file && !target->to_stdout && save_refuse_rehearsal(cluster, err))
+		return -1;
 	warn_unreachable(cluster);
 	examine_members(settings, cluster, member);
 	do {

@@ -83,7 +83,7 @@ int save_refuse_rehearsal(const struct discovery *cluster, struct err *err);
  *
  * -1: something that was asked for is missing.  Snapshots in *out are complete all the same: the
  * error is then about another member, the control plane's files, or reading the snapshot back.
- * UNSAFE (no member is fit), CORRUPT (damaged, or the members differ), CANCELLED, or the error of a
+ * UNSAFE (no member is fit; a rehearsal), CORRUPT (damaged, or the members differ), CANCELLED, or the error of a
  * node or of the store.
  */
 int snapshot_save(const struct save_target *target, struct discovery *cluster, const char *member,

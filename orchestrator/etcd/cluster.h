@@ -52,6 +52,7 @@ struct member {
 	bool learner;                /* from etcd's list of members */
 	bool by_kubeadm;             /* kubeadm made it, or the API servers that use it */
 	bool corrupt_check;          /* InitialCorruptCheck is on, by flag or feature gate */
+	bool is_rehearsal;           /* its manifest says that `rebuild --rehearsal` has made it */
 };
 
 /* A host that we log in to. */

@@ -198,6 +198,8 @@ int static_pod_member(struct arena *arena, const struct tree *tree, struct membe
 		m.address = arena_strdup(arena, address);
 	m.by_kubeadm = tree_at(tree, "metadata", "annotations",
 			       "kubeadm.kubernetes.io/etcd.advertise-client-urls", NULL) != NULL;
+	m.is_rehearsal =
+		tree_is_true(tree_at(tree, "metadata", "annotations", NULL), REHEARSAL_ANNOTATION);
 	const char *image_id = find_running_image(arena, tree);
 	if (image_id)
 		m.image_id = image_id;

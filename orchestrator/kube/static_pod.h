@@ -11,6 +11,8 @@
 #include "etcd/settings.h"
 
 #define MANIFESTS "/etc/kubernetes/manifests"
+/* An annotation of etcd's pod: "true" in a copy that must not write to the stores of its cluster. */
+#define REHEARSAL_ANNOTATION "etcd-backup/rehearsal"
 
 enum { MANIFEST_MAX = 256 * 1024 };
 

@@ -51,6 +51,7 @@ struct play_rebuild {
  *   certificatesDir  kubeadm's
  *   pods             as in struct rebuild_node
  *   leases           the names of the Leases in kube-system that old control planes hold
+ *   backupJobs       only in a rehearsal: the keys, after the prefix, of what `schedule` runs
  *
  * NULL: as node_read; CONFIG, it is damaged.
  */

@@ -329,6 +329,7 @@ int apiserver_ask_ready(struct node *node, const struct play_node *self, uint64_
 			struct err *err);
 
 /* step_controllers.c */
+step_fn step_drop_backup_jobs;
 step_fn step_drop_leases, step_drop_old_leases, step_restart_kubelets, step_wait_controllers,
 	step_check_cluster;
 

@@ -4,7 +4,7 @@
  * until they expire.
  *
  * Leases are read from etcd, because kubeadm's API server certificates may not read them.  The data
- * is restored by now, so nothing here fails the run: check-cluster notes what is wrong.
+ * is restored by now, so no Lease fails the run: check-cluster notes what is wrong.
  */
 #include "base/log.h"
 #include "base/mem.h"
@@ -100,6 +100,25 @@ int step_drop_old_leases(struct node *node, const struct play_ctx *ctx, uint64_t
 			break;
 	}
 	return err->code ? log_and_continue(node, "removing the old leases", err) : 0;
+}
+
+/* In etcd, because no API server runs yet.  Unlike a Lease, none of these may be left. */
+int step_drop_backup_jobs(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
+			  struct err *err)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	const struct tree *notes = rebuild_notes_read(node, ctx->run, arena, deadline, err);
+	const struct tree *job = tree_first(notes, "backupJobs");
+	const char *prefix = kube_key_prefix(arena, play_node(ctx, node)->api.etcd_prefix);
+
+	if (!job)
+		return notes ? 0 : -1;
+	scoped(etcd_client) struct etcd_client *client = lease_client(node, ctx, deadline, err);
+	for (; job && job->text; job = job->next)
+		if (!client || etcd_delete(client, arena_printf(arena, "%s%s", prefix, job->text),
+					   deadline, err))
+			return -1;
+	return 0;
 }
 
 enum lease { LEASE_UNKNOWN /* etcd does not tell us */, LEASE_IDLE, LEASE_HELD };

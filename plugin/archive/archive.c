@@ -280,7 +280,8 @@ int archive_run(struct archive *a, struct err *err)
 	scoped(store) struct store *wal = NULL;
 	uint64_t shipped;
 
-	if (discover(a->discover, NULL, &d, err) || fleet_catch_signals(d.fleet, NULL, NULL, err) ||
+	if (discover(a->discover, NULL, &d, err) || save_refuse_rehearsal(&d, err) ||
+	    fleet_catch_signals(d.fleet, NULL, NULL, err) ||
 	    store_options_open(options, a->target->url, d.nodes[0].cancel_fd, &store, err) ||
 	    !(wal = wal_archive_open(store, err)))
 		return -1;

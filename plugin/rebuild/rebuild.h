@@ -13,7 +13,7 @@ struct rebuild_settings {
 	const char *pki;              /* a copy of /etc/kubernetes; NULL: the snapshot's archive */
 	const char *workers;          /* "NAME=ADDRESS,..."; NULL: none */
 	const char *admin_kubeconfig; /* a file to create; NULL: none */
-	bool force_pods;
+	bool force_pods, is_rehearsal;
 };
 
 /* A control plane that is gone. */
@@ -31,7 +31,9 @@ struct rebuild {
 	const char *old_server;     /* the URL by which workers know the API */
 	struct old_host old[CLUSTER_MEMBERS_MAX];
 	size_t old_count;
-	struct tree *old_leases; /* list: the names of those in kube-system that they hold */
+	struct tree *old_leases;  /* list: the names of those in kube-system that they hold */
+	struct tree *backup_jobs; /* list: the keys, after the prefix, of what `schedule` runs */
+	bool is_rehearsal;
 	/* set by rebuild_make_nodes */
 	const struct old_host *replaces[CLUSTER_MEMBERS_MAX]; /* by node */
 	const char *server;                                   /* old_server at its new address */

@@ -13,6 +13,11 @@ static int check_flags(const struct options *opts, struct err *err)
 
 	if (!opts->discover.nodes)
 		return err_set(err, ERR_USAGE, "rebuild needs --nodes NAME=ADDRESS,...");
+	if (opts->rebuild.is_rehearsal && opts->rebuild.workers)
+		return err_set(
+			err, ERR_USAGE,
+			"--rehearsal cannot be combined with --workers: they would leave the "
+			"real cluster");
 	if (kubeconfig && !file_is_missing(kubeconfig))
 		return err_set(err, ERR_USAGE, "--admin-kubeconfig: %s exists already", kubeconfig);
 	if (options_is_dry_run(opts) && opts->print.output == OUTPUT_NAME)
@@ -106,6 +111,9 @@ static const struct flag rebuild_flags[] = {
 	{ GROUP_ACTION, "pki", 0, FLAG_TEXT, OPTION(rebuild.pki), "DIR",
 	  "A copy of an old control plane's /etc/kubernetes (default: the files saved with the "
 	  "snapshot)" },
+	{ GROUP_ACTION, "rehearsal", 0, FLAG_BOOL, OPTION(rebuild.is_rehearsal), NULL,
+	  "Make only a copy: it runs no job of schedule, and never writes to a store or prunes "
+	  "one" },
 	{ GROUP_ACTION, "workers", 0, FLAG_TEXT, OPTION(rebuild.workers), "NAME=ADDRESS,...",
 	  "If the API moves to another address, point the kubelets of these nodes to it" },
 	{ GROUP_OUTPUT, "output", 'o', FLAG_OUTPUT, OPTION(print.output), "wide|json|yaml|name",

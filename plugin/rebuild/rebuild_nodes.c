@@ -20,6 +20,7 @@ enum { PODS = sizeof(pods) / sizeof(pods[0]) };
 /* One new node, while its files are made. */
 struct making {
 	struct arena *arena;
+	bool is_rehearsal;
 	const struct pki_host *from;
 	struct member *member;
 	struct rebuild_node *out;
@@ -146,6 +147,22 @@ static void add_images(struct arena *arena, const struct tree *pod, struct tree 
 				tree_add(list, tree_new_string(arena, tree_string(at, "image")));
 }
 
+/*
+ * The mark is in etcd's manifest, because the pods of `schedule` read that, and a restore keeps it.  Files
+ * that were saved from a rehearsal have it already.  NULL: as static_pod_annotate().
+ */
+static const char *mark_rehearsal(const struct making *m, const char *text, struct err *err)
+{
+	scoped(buf) struct buf marked = BUF_INIT(MANIFEST_MAX);
+
+	if (!m->is_rehearsal && !m->from->member.is_rehearsal)
+		return text;
+	return static_pod_annotate(text, strlen(text), REHEARSAL_ANNOTATION,
+				   m->is_rehearsal ? "true" : "false", &marked, err)
+		       ? NULL
+		       : arena_strdup(m->arena, buf_str(&marked));
+}
+
 static int make_manifests(struct making *m, const char *initial, struct apiserver *api,
 			  struct err *err)
 {
@@ -155,6 +172,8 @@ static int make_manifests(struct making *m, const char *initial, struct apiserve
 		if (!text)
 			return err_set(err, ERR_CONFIG, "%s is missing", path);
 		text = moved(m, text);
+		if (text_same(pods[i], "etcd") && !(text = mark_rehearsal(m, text, err)))
+			return err_in(err, "%s", path);
 		m->trees[i] = yaml_parse(m->arena, text, strlen(text), MANIFEST_MAX, err);
 		if (!m->trees[i])
 			return err_in(err, "%s", path);
@@ -396,6 +415,7 @@ static int make_notes(struct making *m, const struct rebuild *r, const struct ol
 	tree_set_string(m->arena, notes, "certificatesDir", m->out->certificates_dir);
 	tree_set_shared(m->arena, notes, "pods", m->out->pods);
 	tree_set_shared(m->arena, notes, "leases", r->old_leases);
+	tree_set_shared(m->arena, notes, "backupJobs", r->is_rehearsal ? r->backup_jobs : NULL);
 	if (json_write(notes, false, &text, err))
 		return -1;
 	tree_set_string(m->arena, m->out->run_files, REBUILD_NOTES, buf_str(&text));
@@ -428,6 +448,7 @@ int rebuild_make_nodes(struct rebuild *r, struct cluster *cluster, struct apiser
 							  .pods = tree_list(r->arena),
 							  .certificates_dir = directory };
 		all[i] = (struct making){ .arena = r->arena,
+					  .is_rehearsal = r->is_rehearsal,
 					  .from = pick_files(r, r->replaces[i], directory),
 					  .member = &cluster->members[i],
 					  .out = &r->play.nodes[i] };

@@ -75,14 +75,14 @@ bool rebuild_is_old_holder(const struct rebuild *r, const char *holder)
 	return false;
 }
 
-struct lease_search {
+struct search {
 	struct rebuild *rebuild;
 	const char *prefix;
 };
 
 static int note_lease(void *arg, const struct etcd_kv *kv, struct err *err)
 {
-	const struct lease_search *search = arg;
+	const struct search *search = arg;
 	struct rebuild *r = search->rebuild;
 	const size_t len = strlen(search->prefix);
 	struct bolt_slice value;
@@ -96,6 +96,30 @@ static int note_lease(void *arg, const struct etcd_kv *kv, struct err *err)
 		arena_strndup(r->arena, (const char *)kv->key.data + len, kv->key.len - len);
 	if (rebuild_is_old_holder(r, tree_text(tree_at(lease, "spec", "holderIdentity", NULL))))
 		tree_add(r->old_leases, tree_new_string(r->arena, name));
+	return 0;
+}
+
+/* Finds the CronJobs and the Deployment of `schedule`, and the objects that these have made. */
+static int note_backup_job(void *arg, const struct etcd_kv *kv, struct err *err)
+{
+	const struct search *search = arg;
+	struct rebuild *r = search->rebuild;
+	struct object_name object;
+	struct bolt_slice value;
+
+	(void)err;
+	if (!etcd_key_below(kv->key, search->prefix) || !etcd_kv_value(kv, &value))
+		return 0;
+	scoped(arena) struct arena *arena = arena_new();
+	object_name_of(search->prefix, kv->key, &object);
+	if (object.group.len || !text_among(bolt_strdup(arena, object.resource),
+					    " cronjobs jobs deployments replicasets pods "))
+		return 0;
+	const char *name = tree_text(tree_at(stored_object_read(arena, value.data, value.len),
+					     "metadata", "labels", "app.kubernetes.io/name", NULL));
+	if (text_same(name, "etcd-backup") || text_same(name, "etcd-backup-archive"))
+		tree_add(r->backup_jobs, tree_new_string(r->arena, bolt_strdup(arena, kv->key) +
+									   strlen(search->prefix)));
 	return 0;
 }
 
@@ -124,10 +148,11 @@ static int read_cluster(struct rebuild *r, const struct plan *plan, struct err *
 	find_old_hosts(r, plan_metadata(plan), &info.members);
 	if (!r->old_count)
 		return err_set(err, ERR_CONFIG, "%s names no member", plan->snapshot.shown);
-	struct lease_search search = { r, arena_printf(r->arena, "%s/leases/kube-system/",
-						       db.prefix) };
+	struct search search = { r, arena_printf(r->arena, "%s/leases/kube-system/", db.prefix) };
 	r->old_leases = tree_list(r->arena);
-	if (etcd_keys_each(db.keys, note_lease, &search, err))
+	r->backup_jobs = tree_list(r->arena);
+	if (etcd_keys_each(db.keys, note_lease, &search, err) ||
+	    etcd_keys_each(db.keys, note_backup_job, &(struct search){ r, db.prefix }, err))
 		return err_in(err, "%s", plan->snapshot.shown);
 	r->old_server = find_old_server(
 		r,
@@ -206,6 +231,7 @@ int rebuild_open(const struct rebuild_settings *settings, const char *name, bool
 	pitr.find_hosts_arg = &hosts;
 	opening.pitr = &pitr;
 	out->arena = arena_new();
+	out->is_rehearsal = settings->is_rehearsal;
 	if (snapshot_keys_read(opening.snapshot->keys, err) ||
 	    plan_open(&opening, name, plan, NULL, err) || plan_read_keys(plan, err) ||
 	    (!out->archive.arena && open_files(settings, &plan->snapshot, &out->archive, err)))

@@ -299,6 +299,20 @@ static void show_server(const struct rebuild *r, const struct discovery *d, bool
 			r->server, all, *now ? "; " : "", now);
 }
 
+static void show_backups(const struct rebuild *r)
+{
+	if (r->is_rehearsal)
+		print_plan_line("rehearsal",
+				"the copy writes to no store; %zu objects of schedule's jobs are "
+				"deleted in it",
+				tree_count(r->backup_jobs));
+	else if (r->backup_jobs->first)
+		print_plan_line(
+			"backups",
+			"the jobs of schedule come back, write to their store and prune it.  "
+			"If this is only a copy, stop and add --rehearsal");
+}
+
 void rebuild_show(const struct rebuild *r, const struct plan *plan, struct discovery *d, bool asked,
 		  bool wide)
 {
@@ -337,6 +351,7 @@ void rebuild_show(const struct rebuild *r, const struct plan *plan, struct disco
 		print_plan_line("old Nodes", "are deleted, and pass on their labels and taints: %s",
 				gone);
 	show_server(r, d, asked);
+	show_backups(r);
 	for (const struct tree *at = r->play.nodes[0].images->first; wide && at; at = at->next)
 		print_plan_line("image", "%s", at->text);
 	after_restore_show(plan, d, wide);

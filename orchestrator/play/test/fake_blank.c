@@ -43,6 +43,7 @@ void fake_blank_make(struct fake_world *world, size_t index, const char *etcd, c
 	tree_set_string(arena, run_files, REBUILD_PODS "/vip.yaml", other);
 	tree_set_string(arena, run_files, REBUILD_NOTES,
 			"{\"old\": [], \"server\": \"https://api\", \"serverMoved\": true, "
+			"\"backupJobs\": [\"/cronjobs/ns/save\"], "
 			"\"certificatesDir\": \"/etc/kubernetes/pki\"}");
 	if (!world->rebuild)
 		world->rebuild = arena_alloc(arena, sizeof(*world->rebuild));

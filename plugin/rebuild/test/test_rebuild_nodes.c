@@ -5,6 +5,7 @@
 
 #define PKI "/etc/kubernetes/pki"
 #define POD(name, flags, path)                                                              \
+	"metadata:\n  name: " name "\n"                                                     \
 	"spec:\n  containers:\n  - name: " name "\n    image: r/" name ":v1.37.2\n"         \
 	"    command: [" name ", " flags "]\n    volumeMounts: [{name: v, mountPath: /}]\n" \
 	"  volumes: [{name: v, hostPath: {path: /}}, {name: w, hostPath: {path: " path      \
@@ -115,6 +116,24 @@ static void test_files_of_one(void)
 	CHECK(!strstr(config, "provider-id") && !strstr(config, "fd00"));
 }
 
+static void test_rehearsal(void)
+{
+	for (int is_rehearsal = 0; is_rehearsal < 2; is_rehearsal++) {
+		scoped(arena) struct arena *arena = arena_new();
+		scoped(rebuild) struct rebuild r = { .is_rehearsal = is_rehearsal,
+						     .backup_jobs = tree_list(arena) };
+		struct err err = ERR_INIT;
+		struct cluster cluster;
+		tree_add(r.backup_jobs, tree_new_string(arena, "/cronjobs/ns/save"));
+		CHECK_INT(make(&r, "a=10.0.1.1,b=10.0.1.2", &cluster, &err), 0);
+		for (size_t i = 0; i < cluster.count; i++) {
+			const char *notes = tree_string(r.play.nodes[i].run_files, REBUILD_NOTES);
+			CHECK_INT(cluster.members[i].is_rehearsal, is_rehearsal);
+			CHECK_INT(strstr(notes, "/cronjobs/ns/save") != NULL, is_rehearsal);
+		}
+	}
+}
+
 static void test_bad_nodes(void)
 {
 	static const char *const bad[] = { "10.0.1.1", "CP=10.0.1.1", "a=host.example",
@@ -141,4 +160,4 @@ static void test_old_holders(void)
 }
 
 TESTS(TEST(test_old_holders), TEST(test_pairs_by_name_then_address), TEST(test_files_of_one),
-      TEST(test_bad_nodes))
+      TEST(test_rehearsal), TEST(test_bad_nodes))

@@ -30,6 +30,12 @@ groups:
     annotations:
       summary: "{{ $labels.cluster }}: the last save of etcd failed"
       description: "Why: kubectl etcd-backup status, or the log of the job."
+  - alert: EtcdBackupCannotRebuild   # leave it out if you keep the control plane's files elsewhere
+    expr: etcd_backup_control_plane_files_saved == 0
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $labels.cluster }}: the store lacks keys that a rebuild of the cluster needs"
+      description: "Which: kubectl etcd-backup status --from STORE.  The alert ends with the first save after they are stored."
   - alert: EtcdBackupNotDrilled
     expr: time() - etcd_backup_last_drill_timestamp_seconds > 8 * 86400
     labels: {severity: warning}

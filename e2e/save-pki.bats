@@ -30,13 +30,19 @@ assert_rebuild() {
 
 @test "an encrypted save has the files, and they count for later snapshots" {
 	local first
-	save --with-pki=false
+	save --with-pki=false --metrics-file "$WORK/etcd.prom"
+	grep '^etcd_backup_control_plane_files_saved{.*} 0' "$WORK/etcd.prom"
 	assert_rebuild '(.ready | not) and (.hint | test("save --to .* --with-pki"))'
+	assert_json 'any(.alarms[]; test("could not rebuild"))'
+	run -3 on_node status --from "$STORE" --with-pki=false
+	refute_output --partial 'could not rebuild'
 	sleep 1 # snapshots are named by the second
 	first=$(save -o name)
 	sleep 1
-	on_node save --to "$STORE" --prune --keep-last 1
+	on_node save --to "$STORE" --prune --keep-last 1 --metrics-file "$WORK/etcd.prom"
+	grep '^etcd_backup_control_plane_files_saved{.*} 1' "$WORK/etcd.prom"
 	assert_rebuild ".ready and .keysFrom == \"$first\""
+	refute_output --partial 'could not rebuild'
 }
 
 @test "status notices a key that has changed since" {
@@ -59,6 +65,15 @@ assert_rebuild() {
 	run -0 save
 	assert_line --regexp '^warning: .*ca.key'
 	assert_rebuild '(.ready | not) and (.error | test("ca.key"))'
+	refute_output --partial 'could not rebuild' # no save would end that alarm
+}
+
+@test "status finds the snapshots of a cluster that has lost its CA file" {
+	local name
+	name=$(save --cluster prod -o name)
+	take_away "$NODE/pki/ca.crt"
+	assert_rebuild ".hint | test(\"$name.pki\")"
+	assert_json ".backup.name == \"$name\""
 }
 
 @test "where no control plane is read, only a save that asks for its files fails" {

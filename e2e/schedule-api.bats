@@ -84,7 +84,7 @@ pod_waits() {
 	k create secret generic -n etcd-backup encrypted
 	run -0 --separate-stderr on_node save --to "s3://good/$BATS_TEST_NUMBER" --s3-endpoint "$S3" \
 		--encrypt-to "$RECIPIENT" -o json
-	assert_json '[.snapshot, .controlPlane | .encryptionKeys] | unique == ["k8s:enc:aescbc:v1:key1"]'
+	assert_json 'all(.snapshot, .controlPlane; .encryptionKeys == "k8s:enc:aescbc:v1:key1")'
 	run -0 schedule
 	refute_line --regexp '^warning'
 }

@@ -109,7 +109,7 @@ ships() {
 	[[ $output =~ drilled\ .*\ at\ revision\ ([0-9]+) ]] || fail "$output"
 	replayed=${BASH_REMATCH[1]}
 	assert_json ".items[0].revision < $replayed" <(plugin list --from "$STORE" -o json)
-	run -0 plugin status --from "$STORE" --max-drill-age 1h
+	run -0 plugin status --from "$STORE" --max-drill-age 1h --with-pki=false
 	assert_line --regexp '^WAL +any point in time'
 }
 

@@ -61,6 +61,19 @@ tests:
         summary: "prod: the last save of etcd failed"
         description: "Why: kubectl etcd-backup status, or the log of the job."
   - {eval_time: 2h, alertname: EtcdBackupFailed}
+- name: the store lacks the keys, until they are saved
+  interval: 10m
+  input_series:
+  - {series: 'etcd_backup_control_plane_files_saved{cluster="prod"}', values: '0x6 1x20'}
+  alert_rule_test:
+  - eval_time: 1h
+    alertname: EtcdBackupCannotRebuild
+    exp_alerts:
+    - exp_labels: {severity: warning, cluster: prod}
+      exp_annotations:
+        summary: "prod: the store lacks keys that a rebuild of the cluster needs"
+        description: "Which: kubectl etcd-backup status --from STORE.  The alert ends with the first save after they are stored."
+  - {eval_time: 2h, alertname: EtcdBackupCannotRebuild}
 - name: a drill fails, and none has gone well
   interval: 10m
   input_series:

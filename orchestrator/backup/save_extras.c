@@ -1,6 +1,7 @@
 #include "backup/save_parts.h"
 
 #include "cluster/cluster_uid.h"
+#include "cluster/encryption_keys.h"
 #include "kube/stored_object.h"
 #include "pki/collect.h"
 
@@ -91,7 +92,18 @@ static void warn_of_gaps(const struct extras_job *job)
 			    job->extras->pki.lacks);
 }
 
-/* then: has the fingerprints that the metadata will have. */
+static const char *find_saved_keys(const struct pki_archive *pki)
+{
+	const struct pki_host *host = &pki->hosts[pki->with_keys];
+	const struct tar_entry *config = pki_host_find(host, host->api.encryption_config);
+	struct key_names names = { .incomplete = false };
+
+	if (config && (!key_names_add_config(&names, config->data) || names.incomplete))
+		return NULL;
+	return arena_strdup(pki->arena, names.list);
+}
+
+/* before: has the fingerprints that the metadata will have. */
 static int read_pki(struct extras_job *job, const bool which[], const struct metadata *before,
 		    struct err *err)
 {
@@ -108,6 +120,7 @@ static int read_pki(struct extras_job *job, const bool which[], const struct met
 	if (err->code || pki_archive_check(pki, before, err))
 		return -1;
 	warn_of_gaps(job);
+	job->extras->saved_keys = find_saved_keys(pki);
 	job->extras->with_pki = true;
 	return 0;
 }
@@ -190,6 +203,46 @@ void save_extras_fill(const struct save_extras *extras, struct discovery *found,
 	metadata->took_ms = now_ms() - extras->began;
 	metadata->cluster_uid = extras->uid;
 	pki_fingerprints_common(found, extras->fingerprints, metadata->fingerprints);
+}
+
+/*
+ * The names in the stream may include keys that were dropped properly.  Only if that could matter is
+ * each value read again.  A CronJob may not read the configuration, but one key alone is surely in use.
+ */
+int save_find_needed_keys(struct save *save, size_t member, struct err *err)
+{
+	struct save_part *part = &save->parts[member];
+	const struct key_names *seen = &part->stream.keys;
+	struct err why = ERR_INIT;
+	char lost[KEY_NAME_SIZE];
+
+	if (!seen->list[0])
+		return 0;
+	part->needed_keys = seen->list;
+	const char *configured = encryption_keys_configured(save->found);
+	const bool is_in_doubt =
+		seen->incomplete || (configured ? key_names_lack(configured, seen->list, lost)
+						: strchr(seen->list, ' ') != NULL);
+	if (!is_in_doubt || part->stream.file)
+		return 0;
+	const char *needed = encryption_keys_needed(save->found, member, part->stream.age.revision,
+						    save->deadline, &why);
+	if (why.code == ERR_CANCELLED) {
+		*err = why;
+		return -1;
+	}
+	if (!needed) {
+		log_warning("cannot tell which encryption keys the data still needs, so the "
+			    "metadata may name too many: %s",
+			    why.text);
+		return 0;
+	}
+	part->needed_keys = *needed ? needed : NULL;
+	if (configured && key_names_lack(configured, needed, lost))
+		log_warning("the data needs the encryption key %s, which an API server lacks; "
+			    "kubectl etcd-backup status --from STORE names the last files with it",
+			    lost);
+	return 0;
 }
 
 void save_extras_release(struct save_extras *extras)

@@ -131,6 +131,7 @@ void save_fill_metadata(struct save *save, size_t member)
 		.taken_at = save->taken_at,
 		.set = save->set[0] ? save->set : NULL,
 		.missing_resources = other_etcd_resources(save->found, NULL),
+		.needed_keys = part->needed_keys,
 		.previous = save->previous,
 		.previous_sha256 = save->previous_sha256,
 		.stored = { .name = part->object.snapshot,
@@ -331,6 +332,7 @@ static int store_pki(const struct save *save, struct save_part *part, struct err
 			.encryption = encoder_encryption(encoder),
 		};
 		part->metadata.lacking_keys = save->extras.pki.lacks;
+		part->metadata.saved_keys = save->extras.saved_keys;
 		if (!read_back(save, part, true, unread, err))
 			return 0;
 	}

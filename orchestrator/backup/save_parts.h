@@ -55,7 +55,8 @@ struct save_extras {
 	const char *uid; /* see cluster_uid.h; NULL: not known */
 	bool with_pki;   /* `pki` was read and checked */
 	struct pki_archive pki;
-	struct err pki_err; /* why the files are not saved, though they should be */
+	const char *saved_keys; /* as in struct metadata */
+	struct err pki_err;     /* why the files are not saved, though they should be */
 };
 
 /*
@@ -99,6 +100,7 @@ struct save_part {
 	bool compared[CLUSTER_MEMBERS_MAX];           /* hashes[i] is known */
 	bool ask_hash[CLUSTER_MEMBERS_MAX];           /* ask that member (again) */
 	struct etcd_client *signer; /* has the key that signs the metadata; NULL: it was not read */
+	const char *needed_keys;    /* as in struct metadata */
 	struct metadata metadata;
 	char hashkv[9], degraded[HEALTH_WORDS + 16]; /* texts of the metadata */
 	struct buf metadata_text;                    /* as it was stored */
@@ -120,6 +122,12 @@ struct save {
 
 /* How many parts are at that stage.  `which` (or NULL) gets true for each of them. */
 size_t save_at(const struct save *save, enum save_stage stage, bool which[]);
+
+/*
+ * In save_extras.c: sets the part's needed_keys, after its stream has ended, and warns of one that the
+ * API servers lack.  -1: CANCELLED.
+ */
+int save_find_needed_keys(struct save *save, size_t member, struct err *err);
 
 /* --- save_compare.c: compares the members' HashKV at the revision of the snapshot. */
 

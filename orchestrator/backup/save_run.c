@@ -297,6 +297,9 @@ int save_run(struct save *save, struct err *err)
 	save->taken_at = now_unix();
 	if (compare_members(save, err))
 		return fail_all(save, err);
+	for (size_t i = 0; i < save->found->cluster.count; i++)
+		if (begun[i] && save_find_needed_keys(save, i, err))
+			return fail_all(save, err);
 	if (run_on_parts(save, name_part, begun, SAVE_NAMED, err) || complete_parts(save, err))
 		return -1;
 	return first_error(save, err);

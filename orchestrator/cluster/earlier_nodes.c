@@ -28,8 +28,7 @@ static void copy_members(struct arena *arena, const struct cluster *from, struct
 	}
 }
 
-/* Compares the CAs if both are known, otherwise the cluster names. */
-static bool belongs_to_cluster(const struct metadata *metadata, const struct kubeconfig *config)
+bool metadata_fits_kubeconfig(const struct metadata *metadata, const struct kubeconfig *config)
 {
 	const char *ca = metadata->fingerprints[METADATA_CLUSTER_CA];
 	char own[FINGERPRINTS_SIZE];
@@ -55,7 +54,7 @@ static const char *find_metadata(const struct store_options *settings, const cha
 	for (size_t i = 0; i < catalog.count; i++) {
 		const struct catalog_entry *entry = &catalog.entries[i];
 		if (entry->state == CATALOG_UNREAD || entry->state == CATALOG_UNTRUSTED ||
-		    !belongs_to_cluster(&entry->metadata, config))
+		    !metadata_fits_kubeconfig(&entry->metadata, config))
 			continue;
 		copy_members(arena, &entry->metadata.cluster, out);
 		return arena_printf(arena, "snapshot %s", entry->name);

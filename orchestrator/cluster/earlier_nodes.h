@@ -7,6 +7,9 @@
 #include "cluster/discover.h"
 #include "kube/kubeconfig.h"
 
+/* Whether a snapshot is of the kubeconfig's cluster: by the CAs if both are known, else by the names. */
+bool metadata_fits_kubeconfig(const struct metadata *metadata, const struct kubeconfig *config);
+
 /*
  * Fills `out` with member names and addresses (in `arena`) from the newest metadata of the
  * kubeconfig's cluster.  Searches --to, --from, FILE's directory and the current directory, then

@@ -74,7 +74,8 @@ struct attempt {
 	struct source *source;
 	struct sink *to;
 	struct bolt_stream *bolt; /* checks the database on its way */
-	uint64_t size, max;       /* bytes so far, and their limit */
+	struct key_scan scan;
+	uint64_t size, max; /* bytes so far, and their limit */
 	/* While the link is measured, all bytes wait here: two snapshots cannot be joined. */
 	char *held;
 	uint64_t first_byte, last_byte; /* now_ms() */
@@ -85,6 +86,7 @@ struct attempt {
 static int pass_on(struct attempt *a, const void *data, size_t len, struct err *err)
 {
 	bolt_stream_add(a->bolt, data, len);
+	key_scan_add(&a->scan, data, len);
 	a->passed_on = true;
 	a->sink_failed = sink_write(a->to, data, len, err) != 0;
 	return a->sink_failed ? -1 : 0;
@@ -178,6 +180,8 @@ static int try_way(struct attempt *a, enum compress_kind compressor, bool probes
 	};
 	int failed = read_by(a, compressor, err) || pass_on_held(a, err);
 	drop_held(a);
+	s->job->keys = a->scan.names;
+	mem_wipe(&a->scan, sizeof(a->scan));
 	a->to = NULL;
 	meter_stage_end(&meter);
 	return failed ? -1 : 0;

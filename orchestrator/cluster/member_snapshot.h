@@ -6,6 +6,7 @@
 
 #include "db/bolt_stream.h"
 #include "etcd/etcd_api.h"
+#include "kube/key_names.h"
 #include "snapshot/stream.h"
 
 struct member_snapshot {
@@ -28,6 +29,7 @@ struct member_snapshot {
 	struct etcd_status status;
 	struct etcd_snapshot snapshot;
 	struct etcd_members members; /* those in the database; count 0: not known */
+	struct key_names keys;       /* the encryption keys that it may need, see key_scan_add() */
 };
 
 /*

@@ -40,6 +40,7 @@ static const struct field snapshot_fields[] = {
 	{ "degraded", TEXT, OPTIONAL, offsetof(struct metadata, degraded) },
 	{ "unlistedMembers", TEXT, OPTIONAL, offsetof(struct metadata, unlisted_members) },
 	{ "missingResources", TEXT, OPTIONAL, offsetof(struct metadata, missing_resources) },
+	{ "encryptionKeys", TEXT, OPTIONAL, offsetof(struct metadata, needed_keys) },
 	{ 0 },
 };
 
@@ -54,6 +55,7 @@ static const struct field stored_fields[] = {
 
 static const struct field files_fields[] = {
 	{ "lackingKeys", TEXT, OPTIONAL, offsetof(struct metadata, lacking_keys) },
+	{ "encryptionKeys", TEXT, OPTIONAL, offsetof(struct metadata, saved_keys) },
 	{ 0 },
 };
 

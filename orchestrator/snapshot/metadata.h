@@ -74,6 +74,9 @@ struct metadata {
 	const char *fingerprints[METADATA_FINGERPRINTS]; /* SHA-256 in hex; NULL: not known */
 	struct metadata_stored control_plane_files;      /* name is NULL if they were not saved */
 	const char *lacking_keys; /* of CAs, which are not among these files; NULL: none */
+	/* Names of encryption keys, as in kube/key_names.h. */
+	const char *needed_keys; /* no stored value names another one; NULL: none, or not known */
+	const char *saved_keys;  /* those in the control plane's files; "": none; NULL: not known */
 	/* These two are set by metadata_read, and ignored by metadata_write. */
 	struct signer signer; /* all NULL: it is not signed, or the signature is wrong */
 	bool wrong_signature; /* it was changed after it was signed: believe nothing of it */

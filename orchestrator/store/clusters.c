@@ -27,11 +27,23 @@ bool clusters_same(const struct metadata *a, const struct metadata *b)
 	       (a->cluster.id == b->cluster.id && text_same(a->cluster.name, b->cluster.name));
 }
 
-static bool share_a_member(const struct cluster *a, const struct cluster *b)
+static bool same_address(const struct member *a, const struct member *b)
+{
+	return a->peer_url && text_same(a->peer_url, b->peer_url);
+}
+
+static bool same_node(const struct member *a, const struct member *b)
+{
+	return same_address(a, b) &&
+	       (!a->host_key || !b->host_key || text_same(a->host_key, b->host_key));
+}
+
+static bool share_a_member(const struct cluster *a, const struct cluster *b,
+			   bool (*same)(const struct member *, const struct member *))
 {
 	for (size_t i = 0; i < a->count; i++)
-		for (size_t k = 0; a->members[i].peer_url && k < b->count; k++)
-			if (text_same(a->members[i].peer_url, b->members[k].peer_url))
+		for (size_t k = 0; k < b->count; k++)
+			if (same(&a->members[i], &b->members[k]))
 				return true;
 	return false;
 }
@@ -42,7 +54,21 @@ bool clusters_replaced(const struct metadata *now, const struct metadata *before
 	       !text_same(now->cluster_uid, before->cluster_uid) && now->cluster.ca_fingerprint &&
 	       text_same(now->cluster.ca_fingerprint, before->cluster.ca_fingerprint) &&
 	       (text_same(now->cluster.name, before->cluster.name) ||
-		share_a_member(&now->cluster, &before->cluster));
+		share_a_member(&now->cluster, &before->cluster, same_address));
+}
+
+void clusters_recognise(struct metadata *own, const struct catalog *catalog)
+{
+	for (size_t i = 0; i < catalog->count; i++) {
+		const struct metadata *saved = &catalog->entries[i].metadata;
+		if (catalog->entries[i].state == CATALOG_UNREAD || saved->wrong_signature ||
+		    !share_a_member(&own->cluster, &saved->cluster, same_node))
+			continue;
+		own->cluster.name = saved->cluster.name;
+		if (!own->cluster_uid && !own->cluster.ca_fingerprint)
+			own->cluster_uid = saved->cluster_uid;
+		return;
+	}
 }
 
 static bool has_uid(const struct catalog *catalog, size_t at)

@@ -30,6 +30,14 @@ bool clusters_same(const struct metadata *a, const struct metadata *b);
 bool clusters_replaced(const struct metadata *now, const struct metadata *before);
 
 /*
+ * Completes what the nodes have told of the cluster `own`, from the newest snapshot that has one of its
+ * members: the same peer URL, and no other host key.  Without its CA file a cluster has no known name,
+ * and its etcd cannot be asked.  So `own` borrows that snapshot's name; and if it has neither a UID nor
+ * a CA, its UID.
+ */
+void clusters_recognise(struct metadata *own, const struct catalog *catalog);
+
+/*
  * Groups the entries by cluster: for each entry the index of the entry that represents its cluster,
  * or catalog->count if its metadata cannot be read.  An entry without a UID joins a cluster that has
  * one, unless it would fit several.  The array is in the arena.

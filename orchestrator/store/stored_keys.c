@@ -1,5 +1,6 @@
 #include "store/stored_keys.h"
 
+#include "kube/key_names.h"
 #include "store/clusters.h"
 #include "store/signers.h"
 
@@ -44,4 +45,25 @@ const struct catalog_entry *stored_keys_find(const struct catalog *catalog,
 			return entry;
 	}
 	return NULL;
+}
+
+const struct catalog_entry *stored_keys_find_named(const struct catalog *catalog,
+						   const struct metadata *metadata,
+						   const char *name)
+{
+	const struct catalog_entry *maybe = NULL;
+
+	for (size_t i = 0; i < catalog->count; i++) {
+		const struct catalog_entry *entry = &catalog->entries[i];
+		const struct metadata *r = &entry->metadata;
+		if (entry->state != CATALOG_OK || !r->control_plane_files.name ||
+		    clusters_differ(r, metadata))
+			continue;
+		if (key_names_has(r->saved_keys, name))
+			return entry;
+		if (!maybe && !r->saved_keys &&
+		    !text_same(r->fingerprints[METADATA_ENCRYPTION], "none"))
+			maybe = entry;
+	}
+	return maybe;
 }

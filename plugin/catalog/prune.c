@@ -1,5 +1,6 @@
 #include "plugin/catalog/prune.h"
 
+#include "kube/key_names.h"
 #include "pitr/prune_wal.h"
 #include "store/clusters.h"
 #include "store/signers.h"
@@ -203,19 +204,37 @@ int prune_check(const struct prune_settings *settings, struct err *err)
 	return prune_decide(settings, &nothing, &none, err);
 }
 
-/* A snapshot stays for as long as its control plane's files count for one that is kept. */
+/* `keys` may be NULL. */
+static void keep_for(const struct catalog *catalog, const struct catalog_entry *keys,
+		     const char *what, const char *name, struct retention_verdict *verdicts)
+{
+	struct retention_verdict *verdict = keys ? &verdicts[keys - catalog->entries] : NULL;
+
+	if (!verdict || verdict->keep)
+		return;
+	snprintf(verdict->reasons, sizeof(verdict->reasons), "has %s for %s", what, name);
+	verdict->keep = true;
+}
+
+/*
+ * A snapshot stays for as long as its control plane's files count for one that is kept, or are the last
+ * with an encryption key that a kept one needs.
+ */
 static void keep_keys(const struct catalog *catalog, struct retention_verdict *verdicts)
 {
 	for (size_t i = 0; i < catalog->count; i++) {
-		const struct catalog_entry *entry = &catalog->entries[i], *keys;
-		if (!verdicts[i].keep || entry->metadata.control_plane_files.name ||
-		    !(keys = stored_keys_find(catalog, &entry->metadata, NULL)))
+		const struct catalog_entry *entry = &catalog->entries[i];
+		const struct metadata *r = &entry->metadata;
+		const char *needed = r->needed_keys;
+		if (!verdicts[i].keep)
 			continue;
-		struct retention_verdict *verdict = &verdicts[keys - catalog->entries];
-		if (!verdict->keep)
-			snprintf(verdict->reasons, sizeof(verdict->reasons), "has the keys for %s",
-				 entry->name);
-		verdict->keep = true;
+		if (!r->control_plane_files.name)
+			keep_for(catalog, stored_keys_find(catalog, r, NULL), "the keys",
+				 entry->name, verdicts);
+		for (char key[KEY_NAME_SIZE]; key_names_next(&needed, key);)
+			if (!key_names_has(r->saved_keys, key))
+				keep_for(catalog, stored_keys_find_named(catalog, r, key), key,
+					 entry->name, verdicts);
 	}
 }
 

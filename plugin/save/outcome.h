@@ -27,11 +27,17 @@ struct save_outcome {
 	uint64_t wal_until, wal_gap;
 	bool is_archive, wal_is_healthy;
 	struct wal_state wal_state; /* as a save has found it in the store */
+	/* whether the store has the control plane's files for `snapshot`; CHOICE_DEFAULT: not known */
+	enum choice has_files;
 };
 
 /* Copies the first snapshot of the result, if it has any, into the outcome. */
 void save_outcome_note(struct save_outcome *outcome, const struct save_result *saved,
 		       const struct monitoring_settings *settings);
+
+/* Sets has_files, if metrics are wanted.  It reads all metadata in the store. */
+void save_outcome_note_files(struct save_outcome *outcome, const struct save_result *saved,
+			     const struct monitoring_settings *settings);
 
 /* Reports to --metrics-file, --push-metrics and --cronjob.  Failures are only warnings. */
 void save_outcome_report(const struct save_outcome *outcome,

@@ -236,6 +236,7 @@ static int save_once(const struct options *opts, const struct save_target *targe
 	if (!failed && opts->save.prune)
 		failed = fleet_run_on(d.fleet, 0, prune_after_save, &job, err);
 	save_outcome_note(outcome, &saved, &opts->monitoring);
+	save_outcome_note_files(outcome, &saved, &opts->monitoring);
 	return failed;
 }
 

@@ -41,6 +41,11 @@ static void write_metrics(const struct save_outcome *o, struct buf *out)
 	if (o->wal_state.exists)
 		add_gauge(out, o, "wal_expected", "Whether the store should get etcd's WAL",
 			  o->wal_state.is_expected);
+	if (o->has_files != CHOICE_DEFAULT)
+		add_gauge(out, o, "control_plane_files_saved",
+			  "Whether the store has the keys that a rebuild from the newest snapshot "
+			  "needs",
+			  o->has_files == CHOICE_TRUE);
 	if (o->wal_until)
 		add_gauge(out, o, "wal_timestamp_seconds", "How far etcd's WAL is in the store",
 			  o->wal_until);

@@ -8,6 +8,7 @@
 #include "plugin/schedule/manifest.h"
 #include "plugin/schedule/times.h"
 #include "plugin/schedule/units.h"
+#include "plugin/schedule/warn_keys.h"
 
 #include <string.h>
 
@@ -199,6 +200,7 @@ static int cmd_schedule(const struct options *opts, struct err *err)
 	    (opts->apply ? apply_manifest(opts, &s, kube, objects, err)
 			 : manifest_print(opts->print.output, arena, &text, objects, err)))
 		return -1;
+	schedule_warn_no_keys(&opts->save, &kube->config);
 	return 0;
 }
 

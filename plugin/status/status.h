@@ -1,6 +1,6 @@
 /*
  * status: derives member health, the newest snapshot and the alarms from the results of discover()
- * and a store's catalog.  Only status_ask() does I/O.
+ * and a store's catalog.  Only status_ask.c does I/O.
  */
 #pragma once
 
@@ -58,7 +58,11 @@ struct backup_status {
 	const struct catalog_entry *base; /* the oldest that the nodes' WAL goes on from; or NULL */
 	const char *no_base; /* why there is none; NULL: there is, or no snapshot at all */
 	bool out_of_reach;   /* that is certain, and not merely unknown */
+	/* set by status_ask_keys(): the data needs this encryption key, and an API server lacks it */
+	const char *lost_key;
 	/* set by status_find_rebuild(): */
+	bool lacks_files;        /* there is a snapshot, but no control plane's files that fit it */
+	bool could_save_files;   /* a control plane was read, so that can be changed */
 	const char *no_rebuild;  /* why the store could not rebuild the cluster; NULL: it could */
 	const char *for_rebuild; /* what to do about that */
 	const char *outdated;    /* which key or version no snapshot has yet; NULL: none */
@@ -69,6 +73,7 @@ struct status {
 	const struct discovery *found;         /* nodes were allowed to fail */
 	uint64_t now;                          /* seconds since 1970 */
 	uint64_t max_age_ms, max_drill_age_ms; /* 0: no limit */
+	bool allow_no_files; /* the user keeps the control plane's files elsewhere */
 	struct backup_status backup;
 	/* a map per CronJob: `cronjob` ("namespace/name") and the keys from save_cronjob.c */
 	const struct tree *cronjobs;
@@ -110,6 +115,9 @@ void status_find_span(struct status *status, const struct catalog *catalog);
 
 /* Fills metrics, data_fault, nodes and trial.  Changes no node; failures are logged.  status_ask.c */
 void status_ask(struct status *status);
+
+/* Sets backup.lost_key.  Call it after status_find_backup().  Failures are logged.  status_ask.c */
+void status_ask_keys(struct status *status, const struct catalog *catalog);
 
 void status_find_alarms(struct status *status);
 

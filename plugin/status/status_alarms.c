@@ -350,12 +350,27 @@ static void evaluate_expected_wal(struct status *s)
 			  "snapshot %s and etcd's WAL are encrypted for different recipients, so "
 			  "--at needs the keys of both: give save and archive the same recipients",
 			  b->newest->name);
-	if (b->outdated)
+}
+
+/* What no save can change, such as an external etcd or CA, is no alarm: it would never end. */
+static void evaluate_rebuild(struct status *s)
+{
+	const struct backup_status *b = &s->backup;
+
+	if (b->lost_key)
+		alarm_add(s, "%s; %s", b->no_rebuild, b->for_rebuild);
+	else if (b->outdated && b->wal_state.is_expected)
 		alarm_add(
 			s,
 			"%s, so the WAL is ahead of what a rebuild could start from; run: kubectl "
 			"etcd-backup save --to %s --with-pki --encrypt-to age1...",
 			b->outdated, b->url);
+	else if (b->lacks_files && b->could_save_files && !s->allow_no_files)
+		alarm_add(
+			s,
+			"the store could not rebuild this cluster: %s; %s  If you keep these files "
+			"elsewhere: status --with-pki=false",
+			b->no_rebuild, b->for_rebuild);
 }
 
 /* A gap cannot be fixed, so it is an alarm only until the next snapshot. */
@@ -462,6 +477,7 @@ void status_find_alarms(struct status *s)
 	evaluate_other_etcd(s);
 	evaluate_backup(s);
 	evaluate_wal(s);
+	evaluate_rebuild(s);
 	evaluate_cronjobs(s);
 	status_advise(s);
 }

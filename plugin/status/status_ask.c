@@ -2,9 +2,12 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "cluster/encryption_keys.h"
+#include "cluster/pick_member.h"
 #include "plugin/status/status.h"
 #include "service/probe.h"
 #include "steps/paths.h"
+#include "store/stored_keys.h"
 #include "wal/directory.h"
 #include "wal/reader.h"
 
@@ -12,7 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { ASK_MS = 10 * 1000, CHECKS_MS = 30 * 1000 };
+enum { ASK_MS = 10 * 1000, CHECKS_MS = 30 * 1000, VALUES_MS = 10 * 60 * 1000 };
 
 static void read_metrics(struct node *node, struct status *s)
 {
@@ -159,4 +162,32 @@ void status_ask(struct status *s)
 		i++;
 	if (i < cluster_host_count(&d->cluster) && fleet_run_on(d->fleet, i, try_write, s, &err))
 		log_at(1, "%s: no write could be tried: %s", d->nodes[i].name, err.text);
+}
+
+/*
+ * Reading every value is costly, so it is done only if a key that the store knows of has left the
+ * configuration.  If it cannot be done, the newest snapshot stands for the data.
+ */
+void status_ask_keys(struct status *s, const struct catalog *catalog)
+{
+	const struct metadata *newest = s->backup.newest ? &s->backup.newest->metadata : NULL;
+	const struct catalog_entry *files = newest ? stored_keys_find(catalog, newest, NULL) : NULL;
+	const char *saved = files && files->metadata.saved_keys ? files->metadata.saved_keys : "";
+	const char *needed = NULL;
+	struct err err = ERR_INIT;
+	char lost[KEY_NAME_SIZE];
+	size_t member;
+
+	if (!newest || (!newest->needed_keys && !*saved))
+		return;
+	const char *configured = encryption_keys_configured(s->found);
+	if (!configured || (!key_names_lack(configured, newest->needed_keys, lost) &&
+			    !key_names_lack(configured, saved, lost)))
+		return;
+	if (!pick_member(s->found, NULL, false, &member, &err))
+		needed = encryption_keys_needed(s->found, member, 0, deadline_in(VALUES_MS), &err);
+	if (!needed)
+		log_at(1, "cannot tell which encryption keys the data needs now: %s", err.text);
+	if (key_names_lack(configured, needed ? needed : newest->needed_keys, lost))
+		s->backup.lost_key = arena_strdup(s->arena, lost);
 }

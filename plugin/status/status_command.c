@@ -10,6 +10,7 @@
 #include "pitr/wal_archive.h"
 #include "plugin/cli/options.h"
 #include "plugin/status/status_print.h"
+#include "store/clusters.h"
 #include "store/signers.h"
 
 enum { REQUEST_MS = 10 * 1000 };
@@ -52,6 +53,20 @@ static void read_cronjobs(const struct options *opts, struct status *s)
 	s->cronjobs = out;
 }
 
+/* The cluster as the metadata of a snapshot would describe it now. */
+static struct metadata describe_cluster(struct discovery *d, const struct catalog *catalog)
+{
+	struct metadata own = { .cluster = d->cluster,
+				.cluster_uid = cluster_uid(d, cluster_is_emptied(d)) };
+
+	for (size_t i = 0; i < own.cluster.count; i++)
+		if (d->nodes[i].host_key && d->nodes[i].host_key[0])
+			own.cluster.members[i].host_key = d->nodes[i].host_key;
+	clusters_recognise(&own, catalog);
+	pki_fingerprints_now(d, own.fingerprints);
+	return own;
+}
+
 /* An unreadable store becomes an alarm.  Only a failure to open it is an error. */
 static int read_store(const struct options *opts, struct discovery *d, struct catalog *catalog,
 		      struct status *s, struct err *err)
@@ -68,8 +83,7 @@ static int read_store(const struct options *opts, struct discovery *d, struct ca
 	signers_distrust(catalog, pki_fingerprints_etcd_cas(d), false);
 	struct err no_wal = ERR_INIT;
 	const bool is_listed = !wal_archive_mark(store, catalog, &no_wal);
-	struct metadata own = { .cluster = d->cluster,
-				.cluster_uid = cluster_uid(d, cluster_is_emptied(d)) };
+	struct metadata own = describe_cluster(d, catalog);
 	status_find_backup(&own, cluster_is_emptied(d), catalog, &s->backup);
 	const char *uid = own.cluster_uid;
 	if (s->backup.newest && (!uid || s->backup.replaced))
@@ -77,7 +91,7 @@ static int read_store(const struct options *opts, struct discovery *d, struct ca
 	if (!is_listed || wal_state_read(store, uid, &s->backup.wal_state, &no_wal))
 		s->backup.wal_error = arena_strdup(s->arena, no_wal.text);
 	status_find_span(s, catalog);
-	pki_fingerprints_now(d, own.fingerprints);
+	status_ask_keys(s, catalog);
 	status_find_rebuild(s->arena, &own, catalog, &s->backup);
 	if (s->backup.unreadable)
 		print_warning(
@@ -99,6 +113,7 @@ static int cmd_status(const struct options *opts, struct err *err)
 	struct status s = { .arena = arena,
 			    .found = &d,
 			    .backup.url = opts->store.from,
+			    .allow_no_files = opts->save.with_pki == CHOICE_FALSE,
 			    .max_age_ms = opts->max_age_ms,
 			    .max_drill_age_ms = opts->max_drill_age_ms };
 
@@ -139,6 +154,9 @@ static const struct flag status_flags[] = {
 	{ GROUP_ACTION, "max-drill-age", 0, FLAG_DURATION, OPTION(max_drill_age_ms), "7d",
 	  "Exit with 3 when none of this cluster's snapshots in --from passed a drill in that "
 	  "time" },
+	{ GROUP_ACTION, "with-pki", 0, FLAG_CHOICE, OPTION(save.with_pki), "true|false",
+	  "Exit with 3 when --from lacks the control plane's keys, which a rebuild needs (default: "
+	  "true)" },
 	{ 0 },
 };
 

@@ -3,6 +3,7 @@
  * needs no secret key.
  */
 #include "cluster/fingerprints.h"
+#include "kube/key_names.h"
 #include "plugin/status/status.h"
 #include "store/clusters.h"
 #include "store/stored_keys.h"
@@ -10,11 +11,19 @@
 static const char *find_obstacle(struct arena *arena, const struct metadata *own,
 				 const struct backup_status *b)
 {
+	char key[KEY_NAME_SIZE];
+
 	if (!b->newest || b->newest->state != CATALOG_OK)
 		return "there is no complete snapshot";
 	if (!b->keys)
 		return "the control plane's files are not saved for the newest snapshot";
-
+	const char *saved = b->keys->metadata.saved_keys;
+	if (saved && key_names_lack(saved, b->newest->metadata.needed_keys, key))
+		return arena_printf(
+			arena,
+			"the newest snapshot needs the encryption key %s, which the files "
+			"of %s lack",
+			key, b->keys->name);
 	const char *changed = pki_fingerprints_changed(own, &b->keys->metadata);
 	return changed ? arena_printf(arena, "%s has changed since %s", changed, b->keys->name)
 		       : NULL;
@@ -36,13 +45,37 @@ static const char *find_outdated(struct arena *arena, const struct metadata *own
 	return changed ? arena_printf(arena, "%s has changed since %s", changed, last->name) : NULL;
 }
 
+/* A new snapshot would not help here, so that must not be the advice. */
+static const char *advise_lost_key(struct arena *arena, const struct metadata *own,
+				   const struct catalog *catalog, const char *key)
+{
+	const struct catalog_entry *last = stored_keys_find_named(catalog, own, key);
+
+	if (!last)
+		return "no files in the store have that key: put it back into the encryption "
+		       "configuration from a copy of your own";
+	return arena_printf(
+		arena,
+		"the last files that %s that key are %s: put it back into the encryption "
+		"configuration, as docs/encryption.md shows",
+		last->metadata.saved_keys ? "have" : "may have",
+		last->metadata.control_plane_files.name);
+}
+
 void status_find_rebuild(struct arena *arena, const struct metadata *own,
 			 const struct catalog *catalog, struct backup_status *out)
 {
 	out->keys = out->newest ? stored_keys_find(catalog, &out->newest->metadata, NULL) : NULL;
 	out->outdated = find_outdated(arena, own, catalog, out->newest);
 	out->no_rebuild = find_obstacle(arena, own, out);
-	if (out->no_rebuild) {
+	out->lacks_files = out->no_rebuild && out->newest && out->newest->state == CATALOG_OK;
+	out->could_save_files = own->fingerprints[METADATA_CLUSTER_CA] != NULL;
+	if (out->lost_key) {
+		out->no_rebuild = arena_printf(
+			arena, "the data needs the encryption key %s, which an API server lacks",
+			out->lost_key);
+		out->for_rebuild = advise_lost_key(arena, own, catalog, out->lost_key);
+	} else if (!out->keys || out->no_rebuild) {
 		out->for_rebuild = arena_printf(
 			arena,
 			"run: kubectl etcd-backup save --to %s --with-pki --encrypt-to age1...",
@@ -54,8 +87,10 @@ void status_find_rebuild(struct arena *arena, const struct metadata *own,
 		out->no_rebuild = arena_printf(arena, "the nodes did not have %s",
 					       out->keys->metadata.lacking_keys);
 		out->for_rebuild = "keep that safe, for rebuild --pki DIR";
-	} else if (!own->fingerprints[METADATA_CLUSTER_CA]) {
-		out->no_rebuild = "no control plane was read, so its keys may have changed";
-		out->for_rebuild = "run status again when one answers";
+	} else if (!out->could_save_files) {
+		out->no_rebuild = "no control plane's CA was read, so its keys may have changed";
+		out->for_rebuild = arena_printf(
+			arena, "run status again when one answers.  If they are lost, %s has them",
+			out->keys->metadata.control_plane_files.name);
 	}
 }

@@ -68,6 +68,8 @@ static struct metadata example(void)
 		.degraded = "the member is a learner",
 		.unlisted_members = "cp-9 (https://10.0.0.9:2380)",
 		.missing_resources = "events, pods",
+		.needed_keys = "k8s:enc:aescbc:v1:one k8s:enc:kms:v2:vault",
+		.saved_keys = "",
 		.tags = { "pre-upgrade", "v1.32" },
 		.tag_count = 2,
 		.previous = "prod-0",
@@ -157,6 +159,8 @@ static void test_round(void)
 	CHECK_STR(got.cluster_uid, want.cluster_uid);
 	CHECK_STR(got.storage_version, "3.6.0");
 	CHECK_STR(got.missing_resources, want.missing_resources);
+	CHECK_STR(got.needed_keys, want.needed_keys);
+	CHECK_STR(got.saved_keys, "");
 	CHECK_INT(got.term, 7);
 	CHECK_INT(got.compact_revision, 8800000);
 	CHECK_STR(got.hashkv, "9e0751b4");

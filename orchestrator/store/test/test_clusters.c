@@ -101,4 +101,42 @@ static void test_id(void)
 	CHECK_STR(clusters_label(&metadata, room), "0b83b2c2");
 }
 
-TESTS(TEST(test_find), TEST(test_id))
+/* The nodes have told only their member, and maybe a UID and a CA.  The name is a guess. */
+static void test_recognise(void)
+{
+	static const struct {
+		const char *url, *host_key, *uid, *ca;
+		bool is_recognised;
+	} cases[] = {
+		{ "https://a", "key", NULL, NULL, true },
+		{ "https://a", NULL, NULL, NULL, true },
+		{ "https://a", "key", "uid", "new", true }, /* its CA was made again */
+		{ "https://a", "key", "other", "new", false },
+		{ "https://a", "key", NULL, "new", false },
+		{ "https://a", "other", NULL, NULL, false }, /* another host got that address */
+		{ "https://b", "key", NULL, NULL, false },
+	};
+	struct catalog_entry saved = {
+		.metadata = { .cluster_uid = "uid",
+			      .cluster = { .name = "prod",
+					   .ca_fingerprint = "old",
+					   .count = 1,
+					   .members = { { .peer_url = "https://a",
+							  .host_key = "key" } } } }
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		struct metadata own = {
+			.cluster_uid = cases[i].uid,
+			.cluster = { .name = "kubernetes",
+				     .ca_fingerprint = cases[i].ca,
+				     .count = 1,
+				     .members = { { .peer_url = cases[i].url,
+						    .host_key = cases[i].host_key } } }
+		};
+		clusters_recognise(&own, &(struct catalog){ .entries = &saved, .count = 1 });
+		CHECK_INT(!clusters_differ(&own, &saved.metadata), cases[i].is_recognised);
+	}
+}
+
+TESTS(TEST(test_recognise), TEST(test_find), TEST(test_id))

@@ -164,5 +164,34 @@ static void test_signers(void)
 	}
 }
 
-TESTS(TEST(test_clusters), TEST(test_signers), TEST(test_many_tags), TEST(test_future),
-      TEST(test_copy))
+/* What the newest snapshot needs, and then the keys in the files of each; NULL: they are not known. */
+static void test_encryption_keys(void)
+{
+	static const char *const cases[][6] = {
+		{ "a", "a", "a", "a", "a", "0+ 1 2 3 " },
+		{ "a", "b", "b", "a", "a", "0+ 1 2+ 3 " },
+		{ "a b", "", "b", "b", "a b", "0+ 1+ 2 3+ " },
+		{ "a", "b", NULL, "a", "b", "0+ 1 2+ 3 " },
+		{ "a", "b", "b", NULL, NULL, "0+ 1 2+ 3 " },
+		{ NULL, "b", "a", "a", "a", "0+ 1 2 3 " },
+	};
+	static const char *const names[] = { "0", "1", "2", "3" };
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		struct made m = { .saved = NULL };
+		const char *said;
+		struct err err;
+		for (size_t k = 0; k < 4; k++) {
+			struct metadata *r = add_snapshot(&m, names[k], "uid-a", 1);
+			r->needed_keys = k ? NULL : cases[i][0];
+			r->control_plane_files.name = names[k];
+			r->saved_keys = cases[i][1 + k];
+		}
+		CHECK_STR(choose_and_decide(&m, &(struct prune_settings){ .force = true }, &said,
+					    &err),
+			  cases[i][5]);
+	}
+}
+
+TESTS(TEST(test_clusters), TEST(test_encryption_keys), TEST(test_signers), TEST(test_many_tags),
+      TEST(test_future), TEST(test_copy))

@@ -76,3 +76,29 @@ renewed_since() {
 	run -0 on rb-new 'kubeadm upgrade plan "$(kubeadm version -o short)" \
 		--ignore-preflight-errors CreateJob,CoreDNSUnsupportedPlugins,CoreDNSMigration'
 }
+
+jobs_of_schedule() { k get cronjobs,jobs,deployments,replicasets,pods -n etcd-backup -o name; }
+has_both_pods() { [[ $(jobs_of_schedule | grep -c ^pod/) = 2 ]]; }
+
+@test "a rehearsal has none of the jobs of schedule, and refuses the store" {
+	local recipient
+	blank_up rb-old=api.test
+	kubeadm_init rb-old api.test:6443
+	recipient=$(plugin keygen "$WORK/key")
+	wait_for 120 "the mirror pods" k get -n kube-system pod/{etcd,kube-apiserver}-rb-old
+	plugin schedule --apply --archive --to s3://backups/prod --image "$PAUSE_IMAGE" \
+		--encrypt-to "$recipient" --with-pki=false
+	k create job -n etcd-backup --from cronjob/etcd-backup now
+	wait_for 120 "the pods of the job and the archive" has_both_pods
+	plugin save --to "$WORK/store" --encrypt-to "$recipient" --nodes "$NODES"
+	lose rb-old
+	blank_up rb-new=api.test
+
+	run -0 plugin rebuild latest --from "$WORK/store" --identity "$WORK/key" --nodes "$NODES" \
+		--rehearsal --yes
+	use_server "${NODES#*=}"
+	run -0 jobs_of_schedule
+	refute_output
+	run -1 plugin save --to "$WORK/store" --encrypt-to "$recipient" --nodes "$NODES"
+	assert_line --regexp '^error: rb-new: .*only a rehearsal'
+}

@@ -123,7 +123,7 @@ put_labelled() {
 	in_node sed -i '/^  name: etcd$/d
 		s#^metadata:.*#metadata: {annotations: {etcd-backup/rehearsal: "true"}}#' $etcd
 	run -1 on_node save --to "$STORE" --prune --keep-last 1
-	assert_line --regexp '^error: cp-1: .*only a rehearsal'
+	assert_line --regexp '^error: .*only a rehearsal'
 	# as the pods of schedule do it
 	run -1 in_node timeout 60 "$PLUGIN" save --direct --retry 1h --to "$STORE"
 	assert_line --regexp '^error: .*only a rehearsal'

@@ -100,5 +100,5 @@ has_both_pods() { [[ $(jobs_of_schedule | grep -c ^pod/) = 2 ]]; }
 	run -0 jobs_of_schedule
 	refute_output
 	run -1 plugin save --to "$WORK/store" --encrypt-to "$recipient" --nodes "$NODES"
-	assert_line --regexp '^error: rb-new: .*only a rehearsal'
+	assert_line --regexp '^error: .*only a rehearsal'
 }

@@ -210,20 +210,14 @@ int save_discover(const struct discover_settings *settings, struct discovery *ou
 /* It has the real cluster's UID and keys, so nothing in a store could tell the two apart. */
 int save_refuse_rehearsal(const struct discovery *d, struct err *err)
 {
-	for (size_t i = 0; i < d->cluster.count; i++) {
-		if (!d->cluster.members[i].is_rehearsal)
-			continue;
-		err_set(err, ERR_UNSAFE,
-			"%s: this cluster is only a rehearsal, so it neither writes to a store nor "
-			"prunes one",
-			d->nodes[i].name);
-		err->lasts = true;
-		return err_hint(err,
-				"save it to a FILE.  If it has become the real cluster, remove the "
-				"annotation " REHEARSAL_ANNOTATION " from " MANIFESTS
-				"/etcd.yaml, on one node after the other");
-	}
-	return 0;
+	if (!cluster_is_rehearsal(&d->cluster))
+		return 0;
+	err_set(err, ERR_UNSAFE,
+		"this cluster is only a rehearsal, so it neither writes to a store nor prunes one");
+	err->lasts = true;
+	return err_hint(err, "save it to a FILE.  If it has become the real cluster, remove the "
+			     "annotation " REHEARSAL_ANNOTATION " from " MANIFESTS
+			     "/etcd.yaml, on one node after the other");
 }
 
 static int save_members(struct save *save, const char *member, struct err *err)

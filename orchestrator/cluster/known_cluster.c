@@ -52,7 +52,9 @@ int known_cluster_check(const struct known_cluster *known, struct discovery *d, 
 	}
 	const bool has_all = d->api_answered && !d->earlier_nodes && !d->missing_count &&
 			     !cluster_host_count(&d->left_out);
-	if (fits == CHOICE_TRUE && has_all && !d->node_with_other_ca && known->found)
+	/* a rehearsal has the same CAs, but its nodes must not replace the real ones */
+	if (fits == CHOICE_TRUE && has_all && !d->node_with_other_ca && known->found &&
+	    !cluster_is_rehearsal(&d->cluster))
 		known->found(known->found_arg, d);
 	return 0;
 }

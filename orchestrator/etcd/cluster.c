@@ -314,3 +314,11 @@ int cluster_same_members(const struct cluster *a, const struct cluster *b, struc
 				       b->members[i].name);
 	return 0;
 }
+
+bool cluster_is_rehearsal(const struct cluster *cluster)
+{
+	for (size_t i = 0; i < cluster->count; i++)
+		if (cluster->members[i].is_rehearsal)
+			return true;
+	return false;
+}

@@ -158,3 +158,6 @@ bool cluster_is_voter(const char *voters, const struct member *m);
 
 /* Whether all voters of all known lists are here. */
 bool cluster_has_all_voters(const struct cluster *here, const char *const voters[]);
+
+/* Whether `rebuild --rehearsal` has made any of its members. */
+bool cluster_is_rehearsal(const struct cluster *cluster);

@@ -22,6 +22,8 @@ bool known_cluster_is_newer(const struct known_cluster *known, uint64_t taken_at
 
 void known_cluster_pin(const struct known_cluster *known, struct cluster *where)
 {
+	if (cluster_is_rehearsal(where)) /* the pinned addresses lead to the real cluster */
+		return;
 	for (size_t k = 0; known && known->pinned && k < known->pinned->count; k++) {
 		const struct member *pinned = &known->pinned->members[k];
 		for (size_t i = 0; i < where->count; i++)

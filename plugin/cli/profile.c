@@ -178,12 +178,13 @@ static const char *overridden_settings(const struct options *opts, struct arena 
 				    opts->save.plaintext ||
 				    (only_writes && opts->keys.passphrase_file);
 
-	return arena_printf(arena, " %s%s%s%s", has_encryption ? "encrypt-to recipients-file " : "",
-			    only_writes && (has_encryption || opts->arg_count)
-				    ? "identity passphrase-file "
-				    : "",
-			    has_aws_keys() ? "s3-profile " : "",
-			    opts->profile.runs_elsewhere ? "s3-profile s3-ca-file " : "");
+	return arena_printf(
+		arena, " %s%s%s%s%s", has_encryption ? "encrypt-to recipients-file " : "",
+		only_writes && (has_encryption || opts->arg_count) ? "identity passphrase-file "
+								   : "",
+		has_aws_keys() ? "s3-profile " : "",
+		opts->profile.runs_elsewhere ? "s3-profile s3-ca-file " : "",
+		opts->systemd ? "s3-role " : "");
 }
 
 /* A path may begin with ~/, or be relative to the file that names it. */
@@ -258,15 +259,21 @@ static void apply_nodes(struct options *opts, const struct tree *profile, struct
 		if (tree_get(at, "host-key"))
 			*key++ = (struct ssh_host_key){ tree_string(at, "address"),
 							tree_string(at, "host-key") };
-	if (opts->ssh.hosts_are_new && !opts->discover.nodes && nodes)
+	if (opts->ssh.hosts_are_new && !opts->rebuild.is_rehearsal && !opts->discover.nodes &&
+	    nodes)
 		opts->discover.nodes = cluster_hosts_text(nodes, 0, arena);
+}
+
+static bool reads_kit(const struct options *opts)
+{
+	return opts->profile.kit && !opts->profile.is_written;
 }
 
 static int apply_profile(struct options *opts, struct arena *arena, struct err *err)
 {
 	scoped(age_identities) struct age_identities unused = { .count = 0 };
 	struct profile_settings *chosen = &opts->profile;
-	const bool is_kit = chosen->kit && !chosen->is_written;
+	const bool is_kit = reads_kit(opts);
 	const char *path = is_kit ? chosen->kit : profile_path(arena);
 	const char *overridden = overridden_settings(opts, arena);
 	const struct tree *profile = NULL;
@@ -301,7 +308,8 @@ int profile_apply(struct options *opts, struct arena *arena, struct err *err)
 {
 	const bool has_plan = options_takes(opts, "yes") || options_takes(opts, "dry-run");
 
-	if (options_takes(opts, "profile") && !text_same(opts->profile.name, "none") &&
+	if (options_takes(opts, "profile") &&
+	    (reads_kit(opts) || !text_same(opts->profile.name, "none")) &&
 	    apply_profile(opts, arena, err))
 		return -1;
 	if (opts->profile.is_written)

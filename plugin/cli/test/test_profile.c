@@ -109,6 +109,7 @@ static void test_choice(void)
 	CHECK_HAS(store_of("status --profile onw"), "no profile \"onw\"");
 	CHECK_HAS(err.hint, "other, own, second");
 	CHECK_HAS(store_of("status --profile own --kit k"), "cannot be combined");
+	CHECK_HAS(store_of("status --profile none --kit k"), "cannot be combined");
 	setenv("ETCD_BACKUP_PROFILE", "second", 1);
 	CHECK_STR(store_of("list"), "/second");
 	setenv("ETCD_BACKUP_KIT", "missing", 1);
@@ -155,6 +156,25 @@ static void test_precedence(void)
 	CHECK_STR(opts.store.s3.region, "env");
 	CHECK_STR(opts.store.s3.profile, NULL);
 	CHECK_INT(opts.save.encrypt_to.count + opts.keys.identity_files.count, 0);
+	end();
+}
+
+/* It has the real cluster's CAs, and may have its nodes' names, so the profile fits it. */
+static void test_rehearsal(void)
+{
+	struct cluster copy = { .members = { { .node = "a", .address = "copy" } }, .count = 1 };
+
+	begin();
+	put(profile_path(arena),
+	    "profiles: {admin: {nodes: [{name: a, address: real, pinned: true}]}}");
+	CHECK_INT(start("rebuild latest --rehearsal"), 0);
+	CHECK_STR(opts.discover.nodes, NULL);
+	copy.members[0].is_rehearsal = true;
+	known_cluster_pin(&opts.profile.known, &copy);
+	CHECK_STR(copy.members[0].address, "copy");
+	copy.members[0].is_rehearsal = false;
+	known_cluster_pin(&opts.profile.known, &copy);
+	CHECK_STR(copy.members[0].address, "real");
 	end();
 }
 
@@ -313,5 +333,5 @@ static void test_kit(void)
 	end();
 }
 
-TESTS(TEST(test_choice), TEST(test_precedence), TEST(test_bad_profiles), TEST(test_write),
-      TEST(test_make), TEST(test_kit))
+TESTS(TEST(test_choice), TEST(test_precedence), TEST(test_rehearsal), TEST(test_bad_profiles),
+      TEST(test_write), TEST(test_make), TEST(test_kit))

@@ -91,6 +91,7 @@ $(BUILD)/gen/%.txt: docs/%.md Makefile
 # files that the program writes or fills in: cronjob.yaml is text_cronjob_yaml[]
 TEXTS := plugin/cli/kit.txt plugin/run/report/report.css plugin/schedule/cronjob.yaml plugin/schedule/drill.yaml plugin/schedule/archive.yaml \
          $(BUILD)/gen/disaster.txt $(BUILD)/gen/replace-node.txt $(BUILD)/gen/profile.txt \
+         plugin/schedule/store-ca.yaml \
          $(addprefix krew/systemd/,env etcd-backup-save.service etcd-backup-save.timer etcd-backup-archive.service \
            etcd-backup-recipients.path etcd-backup-recipients.service etcd-backup-.service.d/common.conf)
 $(BUILD)/gen/texts.c: $(TEXTS) $(NODE_SCRIPTS) Makefile

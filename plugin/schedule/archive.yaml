@@ -60,7 +60,9 @@ spec:
         - {name: wal, mountPath: "@wal-directory@", readOnly: true}
         - {name: "@volume@", mountPath: "@file@", readOnly: true}
         - {name: "@token-volume@", mountPath: /var/run/secrets/s3, readOnly: true}
+        - {name: "@ca-volume@", mountPath: /s3-ca, readOnly: true}
       volumes:
       - {name: wal, hostPath: {path: "@wal-directory@", type: Directory}}
       - {name: "@volume@", hostPath: {path: "@file@", type: "@file-type@"}}
       - {name: "@token-volume@", projected: {sources: [{serviceAccountToken: {path: token, audience: sts.amazonaws.com}}]}}
+      - {name: "@ca-volume@", configMap: {name: "@name@-s3-ca"}}

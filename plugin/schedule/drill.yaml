@@ -75,8 +75,10 @@ spec:
             - {name: scratch, mountPath: /scratch}
             - {name: keys, mountPath: /keys, readOnly: true}
             - {name: "@token-volume@", mountPath: /var/run/secrets/s3, readOnly: true}
+            - {name: "@ca-volume@", mountPath: /s3-ca, readOnly: true}
           volumes:
           - {name: etcd, image: {reference: "@etcd-image@", pullPolicy: IfNotPresent}}
           - {name: scratch, emptyDir: {medium: Memory}}   # holds all the cluster's Secrets
           - {name: keys, secret: {secretName: "@drill-secret@", defaultMode: 288, optional: true}}   # 0440
           - {name: "@token-volume@", projected: {sources: [{serviceAccountToken: {path: token, audience: sts.amazonaws.com}}]}}
+          - {name: "@ca-volume@", configMap: {name: "@name@-s3-ca"}}

@@ -11,7 +11,7 @@
 
 enum { REQUEST_MS = 10 * 1000 };
 
-extern const char text_cronjob_yaml[], text_drill_yaml[],
+extern const char text_cronjob_yaml[], text_drill_yaml[], text_store_ca_yaml[],
 	text_archive_yaml[]; /* embedded by the Makefile */
 
 /* The template's placeholders, as indexes into filling.values. */
@@ -38,11 +38,44 @@ enum value {
 	ETCD_IMAGE,
 	SAVE_ARG, /* those that only the CronJob gets; ARG is for the Deployment too */
 	WAL_DIR,
+	S3_CA,
+	CA_VOLUME,
 	S3_ROLE,
 	TOKEN_VOLUME,
 	VARIABLE,
 	VARIABLE_VALUE,
 	VALUES
+};
+
+static const char *const value_names[VALUES] = {
+	[NAMESPACE] = "namespace",
+	[NAME] = "name",
+	[CRON] = "cron",
+	[TIME_ZONE] = "time-zone",
+	[IMAGE] = "image",
+	[SECRET] = "secret",
+	[NODE_LABEL] = "node-label",
+	[NODE] = "node",
+	[TAINT] = "taint",
+	[EFFECT] = "effect",
+	[ARG] = "arg",
+	[VOLUME] = "volume",
+	[FILE_] = "file",
+	[FILE_TYPE] = "file-type",
+	[CAPABILITY] = "capability",
+	[CRONJOB] = "cronjob",
+	[DRILL_CRON] = "drill-cron",
+	[DRILL_ARG] = "drill-arg",
+	[DRILL_SECRET] = "drill-secret",
+	[ETCD_IMAGE] = "etcd-image",
+	[SAVE_ARG] = "save-arg",
+	[WAL_DIR] = "wal-directory",
+	[S3_CA] = "s3-ca",
+	[CA_VOLUME] = "ca-volume",
+	[S3_ROLE] = "s3-role",
+	[TOKEN_VOLUME] = "token-volume",
+	[VARIABLE] = "variable",
+	[VARIABLE_VALUE] = "variable-value",
 };
 
 struct filling {
@@ -382,8 +415,8 @@ static int write_archive(struct filling *f, const struct cluster *cluster, struc
 		err_set(err, ERR_UNSAFE,
 			"--archive needs etcd's pods on the control planes, all with the same data "
 			"directory and without --wal-dir");
-		return err_hint(err,
-				"ship the WAL from another machine: schedule --systemd --archive");
+		return err_hint(err, "leave the archive out (init --skip archive), and ship the "
+				     "WAL from another machine: schedule --systemd --archive");
 	}
 	fill_in(f, WAL_DIR, first->data_dir);
 	f->values[FILE_].count = f->values[FILE_TYPE].count = f->values[VOLUME].count = 0;
@@ -396,34 +429,10 @@ int manifest_write(const struct discover_settings *settings, const struct schedu
 {
 	scoped(arena) struct arena *arena = arena_new();
 	scoped(discovery) struct discovery d = { .arena = NULL };
-	struct filling f = { .arena = arena,
-			     .values = { [NAMESPACE] = { .name = "namespace" },
-					 [NAME] = { .name = "name" },
-					 [CRON] = { .name = "cron" },
-					 [TIME_ZONE] = { .name = "time-zone" },
-					 [IMAGE] = { .name = "image" },
-					 [SECRET] = { .name = "secret" },
-					 [NODE_LABEL] = { .name = "node-label" },
-					 [NODE] = { .name = "node" },
-					 [TAINT] = { .name = "taint" },
-					 [EFFECT] = { .name = "effect" },
-					 [ARG] = { .name = "arg" },
-					 [VOLUME] = { .name = "volume" },
-					 [FILE_] = { .name = "file" },
-					 [FILE_TYPE] = { .name = "file-type" },
-					 [CAPABILITY] = { .name = "capability" },
-					 [CRONJOB] = { .name = "cronjob" },
-					 [DRILL_CRON] = { .name = "drill-cron" },
-					 [DRILL_ARG] = { .name = "drill-arg" },
-					 [DRILL_SECRET] = { .name = "drill-secret" },
-					 [ETCD_IMAGE] = { .name = "etcd-image" },
-					 [SAVE_ARG] = { .name = "save-arg" },
-					 [WAL_DIR] = { .name = "wal-directory" },
-					 [S3_ROLE] = { .name = "s3-role" },
-					 [TOKEN_VOLUME] = { .name = "token-volume" },
-					 [VARIABLE] = { .name = "variable" },
-					 [VARIABLE_VALUE] = { .name = "variable-value" } } };
+	struct filling f = { .arena = arena };
 
+	for (size_t i = 0; i < VALUES; i++)
+		f.values[i].name = value_names[i];
 	fill_in(&f, NAMESPACE, s->namespace);
 	fill_in(&f, NAME, s->name);
 	fill_in(&f, CRONJOB, s->name);
@@ -432,6 +441,8 @@ int manifest_write(const struct discover_settings *settings, const struct schedu
 	fill_in(&f, IMAGE, s->image);
 	fill_in(&f, SECRET, s->secret);
 	add_s3_role(&f, s->s3_role);
+	fill_in(&f, S3_CA, s->s3_ca);
+	fill_in(&f, CA_VOLUME, s->s3_ca ? "s3-ca" : NULL);
 	if (discover_api(settings, &d, err) && !d.api_answered) /* else etcd has no pods */
 		return -1;
 	*err = ERR_INIT;
@@ -443,6 +454,7 @@ int manifest_write(const struct discover_settings *settings, const struct schedu
 	    add_nodes(&f, kube, err) ||
 	    (s->drill_cron && add_drill(&f, cluster, &d.cluster.members[0], s, kube, err)) ||
 	    template_fill(text_cronjob_yaml, f.values, out, err) ||
+	    (s->s3_ca && template_fill(text_store_ca_yaml, f.values, out, err)) ||
 	    (s->drill_cron && template_fill(text_drill_yaml, f.values, out, err)))
 		return -1;
 	if (with_pki)

@@ -9,7 +9,9 @@
 #include "plugin/catalog/prune.h"
 #include "plugin/schedule/template.h"
 
-enum { MANIFEST_TEXT_MAX = 512 * 1024 };
+#define MANIFEST_S3_CA "/s3-ca/ca.crt" /* where the pods have schedule.s3_ca */
+
+enum { MANIFEST_TEXT_MAX = 512 * 1024, MANIFEST_S3_CA_MAX = 64 * 1024 };
 
 struct schedule {
 	const char *namespace, *name;
@@ -18,6 +20,7 @@ struct schedule {
 	const char *image;
 	const char *secret;       /* holds the store's credentials */
 	const char *s3_role;      /* the ARN of a role that the pods assume; NULL: none */
+	const char *s3_ca;        /* PEM text for a ConfigMap; NULL: none */
 	const char *drill_cron;   /* NULL: no drill */
 	const char *drill_secret; /* holds the decryption key, as "identity" */
 	const char *push_metrics;

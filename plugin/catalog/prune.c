@@ -192,6 +192,12 @@ static int read_wal_span(const struct prune_settings *settings, struct retention
 	return 0;
 }
 
+bool prune_has_rules(const struct prune_settings *keep)
+{
+	return keep->last || keep->hourly || keep->daily || keep->weekly || keep->monthly ||
+	       keep->yearly || keep->within || keep->wal || keep->tags.count;
+}
+
 int prune_check(const struct prune_settings *settings, struct err *err)
 {
 	const struct catalog nothing = { .count = 0 };

@@ -28,6 +28,9 @@ struct prune_settings {
 int prune_store(const struct prune_settings *settings, struct store *store, const char *cluster,
 		const char *const proved[], struct err *err);
 
+/* Whether any --keep flag is given. */
+bool prune_has_rules(const struct prune_settings *keep);
+
 /* Whether the --keep flags are valid rules.  -1: USAGE. */
 int prune_check(const struct prune_settings *settings, struct err *err);
 

@@ -80,6 +80,8 @@ struct options {
 
 	uint64_t every_ms; /* schedule, archive */
 
+	struct texts skip; /* init */
+
 	/* schedule, init */
 	const char *time_of_day, *cron, *time_zone, *image, *name, *secret, *drill_cron,
 		*drill_secret, *s3_role;

@@ -52,7 +52,7 @@ struct options *options_link(struct options *o)
 	if (o->ssh.hosts_are_new) /* blank hosts have no WAL */
 		o->pitr.discover = NULL;
 	o->plan.refuses_corrupt = options_takes(o, "force-corrupt");
-	o->pitr.store_only = text_same(o->command, "drill");
+	o->pitr.store_only = text_same(o->command, "drill") || text_same(o->command, "init");
 	o->pitr.prefers_present = text_among(o->command ? o->command : "-", " undelete revert ");
 	return o;
 }

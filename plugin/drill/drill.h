@@ -46,6 +46,9 @@ struct drill {
 	struct drill_report shown; /* `report`, plus the checks that a failed drill had passed */
 };
 
+/* Frees what a drill holds once plan_begin() has been called. */
+void drill_release(struct drill *drill);
+
 /*
  * drill_snapshot.c.  Opens and fully verifies the snapshot named by report.snapshot.  If it is
  * damaged, also prints (-o json) and saves the report, so the caller need not.  -1: as

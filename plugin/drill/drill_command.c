@@ -47,9 +47,7 @@ static int cmd_drill(const struct options *opts, struct err *err)
 		status = drill_output(&drill, status, err);
 	}
 	publish_outcome(opts, &drill, status, err);
-	object_counts_release(&drill.snapshot.objects);
-	discovery_release(&drill.discovery);
-	plan_release(&drill.plan);
+	drill_release(&drill);
 	return status;
 }
 

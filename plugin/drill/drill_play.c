@@ -78,3 +78,10 @@ int drill_play(struct drill *d, const struct playbook *book, struct err *err)
 	fill_reports(d, d->progress.cleaning_up);
 	return status;
 }
+
+void drill_release(struct drill *d)
+{
+	object_counts_release(&d->snapshot.objects);
+	discovery_release(&d->discovery);
+	plan_release(&d->plan);
+}

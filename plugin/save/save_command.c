@@ -45,12 +45,6 @@ static int check_all_members(const struct options *opts, struct err *err)
 	return 0;
 }
 
-static bool has_rules(const struct prune_settings *keep)
-{
-	return keep->last || keep->hourly || keep->daily || keep->weekly || keep->monthly ||
-	       keep->yearly || keep->within || keep->wal || keep->tags.count;
-}
-
 static int check_prune(const struct options *opts, struct err *err)
 {
 	if (!opts->save.prune) {
@@ -120,7 +114,7 @@ int save_options_check(const struct options *opts, struct err *err)
 	}
 	if (check_tags(&opts->save.tags, err))
 		return -1;
-	if (opts->save.prune || opts->prune.force || has_rules(&opts->prune))
+	if (opts->save.prune || opts->prune.force || prune_has_rules(&opts->prune))
 		return check_prune(opts, err);
 	return 0;
 }

@@ -201,24 +201,28 @@ int age_keyfile_create(const char *path, const struct buf *text, struct err *err
 	return 0;
 }
 
-int age_keygen(const char *path, char recipient[AGE_RECIPIENT_TEXT], struct err *err)
+int age_identity_write(const char *path, const struct age_identity *identity, struct err *err)
 {
 	scoped(buf) struct buf text = BUF_SECRET(1024);
 	char public[AGE_RECIPIENT_TEXT];
+
+	age_recipient_text(identity->recipient, public);
+	buf_addf(&text, "# created: %s\n# public key: %s\n", TIME_TEXT(now_unix()), public);
+	if (age_identity_text(identity, &text) || buf_adds(&text, "\n"))
+		return err_set(err, ERR_BUG, "the generated key is too long");
+	return age_keyfile_create(path, &text, err);
+}
+
+int age_keygen(const char *path, char recipient[AGE_RECIPIENT_TEXT], struct err *err)
+{
 	struct age_identity identity;
 
 	if (crypto_ready(err))
 		return -1;
 	age_identity_new(&identity);
-	age_recipient_text(identity.recipient, public);
-	buf_addf(&text, "# created: %s\n# public key: %s\n", TIME_TEXT(now_unix()), public);
-	int bad = age_identity_text(&identity, &text) || buf_adds(&text, "\n");
+	const int failed = age_identity_write(path, &identity, err);
+	if (!failed)
+		age_recipient_text(identity.recipient, recipient);
 	mem_wipe(&identity, sizeof(identity));
-	if (bad)
-		return err_set(err, ERR_BUG, "the generated key is too long");
-
-	if (age_keyfile_create(path, &text, err))
-		return -1;
-	memcpy(recipient, public, sizeof(public));
-	return 0;
+	return failed;
 }

@@ -34,5 +34,8 @@ int age_passphrase_file(const char *path, struct buf *out, struct err *err);
 /* Syncs the text to a new file with mode 0600 ("-": standard output).  -1: CONFIG (it exists), FILE. */
 int age_keyfile_create(const char *path, const struct buf *text, struct err *err);
 
-/* Writes a new identity like age-keygen, by age_keyfile_create().  `recipient` gets the public key. */
+/* Writes the identity as age-keygen does, by age_keyfile_create(). */
+int age_identity_write(const char *path, const struct age_identity *identity, struct err *err);
+
+/* The same for a new identity.  `recipient` gets its public key. */
 int age_keygen(const char *path, char recipient[AGE_RECIPIENT_TEXT], struct err *err);

@@ -1,6 +1,7 @@
-# The only control plane of a cluster with a worker is lost, and rebuilt under another name and
-# address.  The cluster is made here, on hosts of kind/blank.  setup_file plays the night in its
-# order, and keeps what each attempt has printed.
+# `init` protects a cluster with one control plane and a worker, with Ceph's S3 server as the store.
+# An object is deleted, etcd is damaged, and at last the control plane is lost, and rebuilt under
+# another name and address.  The cluster is made here, on hosts of kind/blank.  setup_file plays all
+# this in its order, and keeps what each attempt has printed.
 
 load lib/test
 load lib/kind
@@ -8,6 +9,8 @@ load lib/blank
 load lib/page
 
 PAGE=docs/disaster.md
+export STORE=s3://backups/prod
+KIT=$SHARED/kit.txt
 export KIND_CLUSTER=rebuild
 
 # attempt NAME COMMAND...: keeps its output and status; result NAME STATUS gets them back.
@@ -21,7 +24,22 @@ result() {
 	assert_equal "$(<"$SHARED/$1.status")" "$2"
 }
 
-rebuild() { plugin rebuild latest --from "$STORE" --nodes "$NODES" --yes "$@"; }
+# by_flags COMMAND ARGUMENT...: without the profile; the kit is only a key.
+by_flags() {
+	plugin "$1" --profile none --from "$STORE" --identity "$KIT" --nodes "$NODES" "${@:2}"
+}
+rebuild() { by_flags rebuild latest --yes "$@"; }
+
+# bare ARGUMENT...: the environment has nothing of ours but the store's credentials.
+bare() (
+	unset "${!ETCD_BACKUP_@}" AWS_ENDPOINT_URL_S3 AWS_REGION
+	plugin "$@"
+)
+on_blank_laptop() (
+	unset KUBECONFIG "${!XDG_@}"
+	mkdir "$SHARED/home" && cd "$SHARED/home" && HOME=$PWD bare "$@"
+)
+
 containers() { on rb-worker 'ps -o pid=,lstart= -C pause,kube-proxy'; }
 has_pods() { [[ $(k get pods -l app="$1" --no-headers | grep -c Running) = 3 ]]; }
 
@@ -31,13 +49,15 @@ put_lease() {
   metadata: {name: $1, namespace: kube-system}, spec: {holderIdentity: $2}}"
 }
 
-ship_a_write() {
-	background "$SHARED/archive" "$PLUGIN" archive --to "$STORE" --nodes "${NODES%%,*}" \
-		--recipients-file "$SHARED/key.pub"
-	wait_for 180 "the archive" grep -q 'shipping ' "$SHARED/archive"
-	put_configmap shipped 'after every snapshot'
-	wait_for 180 "the write in the store" is_shipped 'after every snapshot'
-	end_process "$PID"
+# ships TIME: the WAL in the store reaches beyond it.
+ships() { bare list -o json | jq -e --arg t "$1" 'any(.items[]; .walUntil > $t)'; }
+
+start_store() {
+	local settings
+	defer kind/s3 down
+	kind/s3 >"$SHARED/s3.env" 3>&-
+	mapfile -t settings <"$SHARED/s3.env"
+	export "${settings[@]}"
 }
 
 make_cluster() {
@@ -66,31 +86,65 @@ make_cluster() {
 	E
 	put_lease plndr-cp-lock rb-old
 	put_lease operator rb-worker
-	plugin keygen "$ETCD_BACKUP_IDENTITY" >"$SHARED/key.pub"
-	mkdir "$STORE"
-	plugin save --to "$STORE" --recipients-file "$SHARED/key.pub" --nodes "${NODES%%,*}"
-	ship_a_write
+	wait_for 180 "the static pod" k -n kube-system get pod balancer-rb-old
 	containers >"$SHARED/containers"
 }
 
+# From here on, nothing is typed that init could have remembered.
+protect_and_use() {
+	start_store
+	load_image rb-old
+	plugin init "$STORE" --image "$IMAGE" --kit "$KIT" --yes
+	attempt status bare status
+
+	put_configmap deleted 'by mistake'
+	k delete configmap deleted
+	attempt undeleted bare undelete configmap/deleted -n default --yes
+
+	put_configmap damaged 'just before'
+	damage_wal rb-old
+	bare restore --at last --yes
+	wait_for 180 "the new timeline's WAL" ships "$(date -u +%FT%TZ)"
+	# so that the newest files of the control plane are those that a job has saved
+	k -n etcd-backup create job nightly --from cronjob/etcd-backup
+	wait_for 180 "the job" k -n etcd-backup wait job/nightly --for condition=Complete --timeout 5s
+}
+
 setup_file() {
-	export KUBECONFIG=$SHARED/kubeconfig STORE=$SHARED/store ETCD_BACKUP_IDENTITY=$SHARED/key.txt
+	export KUBECONFIG=$SHARED/kubeconfig
+	kind/s3 down
 	kind/blank --down
 	defer kind/blank --down
 	make_cluster
+	protect_and_use
 	attempt in-use rebuild --nodes "rb-worker=$(address_of rb-worker)"
 	attempt alive rebuild --nodes "rb-spare=$(address_of rb-spare)"
+	put_configmap shipped 'after every snapshot'
+	sleep 10 # only the writes of this time may be lost
 	lose rb-old rb-spare
 	blank_up rb-new=api.test
-	attempt restore plugin restore latest --from "$STORE" --nodes "$NODES" --yes
+	attempt restore by_flags restore latest --yes
 	on rb-new 'mkdir -p /var/lib/kubelet && echo {} >/var/lib/kubelet/config.json'
 	files_of rb-new >"$SHARED/blank"
-	attempt undone rebuild --etcdutl /bin/false
+	attempt undone play 'All control planes are gone' 1 \
+		"s|--nodes .*|--nodes $NODES --yes --etcdutl /bin/false|"
 	files_of rb-new >"$SHARED/blank-again"
-	attempt rebuilt play 'All control planes are gone' 1 \
-		"s/--nodes .*/--nodes $NODES --yes --report report.json --admin-kubeconfig admin.conf/
-		/ rebuild /s/$/ --at last/"
+	attempt rebuilt on_blank_laptop rebuild --kit "$KIT" --at last --nodes "$NODES" --yes \
+		--report "$SHARED/report.json" --admin-kubeconfig "$SHARED/admin.conf"
 	use_server "${NODES#*=}"
+}
+
+@test "after init, status needs no flag, and finds the WAL, the job and what a rebuild needs" {
+	result status 0
+	assert_line --regexp '^WAL +any point in time'
+	assert_line --regexp '^rebuild +ready'
+	assert_output --partial 'etcd-backup/etcd-backup: saved '
+}
+
+@test "undelete and restore --at last need no flag, and lose nothing" {
+	result undeleted 0
+	assert_equal "$(configmap deleted)" 'by mistake'
+	assert_equal "$(configmap damaged)" 'just before'
 }
 
 @test "a host that has a cluster is refused" {
@@ -137,7 +191,7 @@ setup_file() {
 	assert_output --partial system:serviceaccount:default:default
 }
 
-@test "--at last is replayed on the new host, with the etcd of its image" {
+@test "the kit alone gets back a write of 10 s before the end, by a replay on the new host" {
 	result rebuilt 0
 	assert_line --regexp 'replaying [0-9]+ entries on rb-new'
 	assert_equal "$(configmap shipped)" 'after every snapshot'

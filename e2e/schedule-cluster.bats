@@ -4,17 +4,13 @@
 load lib/test
 load lib/cluster
 
-IMAGE=localhost/etcd-backup:test
 NAMESPACE=etcd-backup-test
 
 setup_file() {
-	local node settings
+	local settings
 	need_cluster
-	need_built kubectl-etcd_backup # the image has no sanitizers
-	krew/image "$SHARED/image.tar" $IMAGE "amd64=$BUILD/kubectl-etcd_backup"
-	for node in $(node_names); do
-		docker exec -i "$node" ctr -n k8s.io images import - <"$SHARED/image.tar"
-	done
+	# shellcheck disable=SC2046 # a word for each node
+	load_image $(node_names)
 	defer kind/s3 down
 	kind/s3 >"$SHARED/s3.env" 3>&-
 	mapfile -t settings <"$SHARED/s3.env"
@@ -33,7 +29,7 @@ kn() { k -n $NAMESPACE "$@"; }
 remove_namespace() { timeout 300 "$KUBECTL" delete namespace $NAMESPACE --ignore-not-found; }
 
 schedule() {
-	plugin schedule --apply -n $NAMESPACE --image $IMAGE --to "$STORE" --keep-last 3 \
+	plugin schedule --apply -n $NAMESPACE --image "$IMAGE" --to "$STORE" --keep-last 3 \
 		--s3-endpoint "$AWS_ENDPOINT_URL_S3" --encrypt-to "$(<"$SHARED/recipient")" "$@"
 }
 give_keys() { kn create secret generic etcd-backup --from-env-file "$SHARED/s3.env"; }

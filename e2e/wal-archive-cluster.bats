@@ -1,4 +1,5 @@
-# `archive` on the real cluster.  schedule-cluster.bats has its Deployment.
+# `archive` on the real cluster.  rebuild.bats and schedule-cluster.bats have its Deployment.
+# bats file_tags=long
 # shellcheck disable=SC2154 # `background` sets $PID
 
 load lib/test

@@ -32,6 +32,17 @@ etcdctl_on() {
 			--cert $pki/server.crt --key $pki/server.key "$@"' sh "${@:2}"
 }
 
+# load_image NODE...: gives them $IMAGE, the program without sanitizers.  Needs lib/test.
+IMAGE=localhost/etcd-backup:test
+load_image() {
+	local node
+	need_built kubectl-etcd_backup
+	krew/image "$SHARED/image.tar" $IMAGE "amd64=$BUILD/kubectl-etcd_backup"
+	for node; do
+		docker exec -i "$node" ctr -n k8s.io images import - <"$SHARED/image.tar"
+	done
+}
+
 # --- how the cluster is
 
 # api_ready: every API server is, and so is the address of the kubeconfig.

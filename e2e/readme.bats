@@ -16,14 +16,14 @@ PAGE=README.md
 	defer drop_broken_cluster
 	defer delete configmap/settings
 
-	for heading in 'Use it' 'Keep encrypted snapshots in a store' 'Get something back' \
-		'Rehearse a restore' 'Restore when the API is dead'; do
+	for heading in 'Use it' 'Get something back' 'Rehearse a restore' \
+		'Restore when the API is dead'; do
 		echo "$heading:"
 		run -0 play "$heading" 1 "$yes"
 	done
 	restore=$(run_of)
 	run -0 play 'Get something back' 2 "$yes"
 	run -0 play 'Undo a restore' 1 "/ rollback/s/\$/ $restore --yes/"
-	run -0 play 'Save every night, and get an alert' 1
+	run -0 play 'Get an alert' 1
 	assert_equal "$(configmap settings)" example
 }

@@ -14,7 +14,7 @@ setup_file() {
 		cp -a /root/data/. /var/lib/etcd/ && rm -r /root/data'
 	wait_for 300 "three members" members_agree
 	export REPORT=$SHARED/report.json
-	PLUGIN=$PLUGIN e2e/demo 3>&-
+	DEMO_DIRECTORY=$SHARED/demo PLUGIN=$PLUGIN e2e/demo 3>&-
 	plugin save "$SHARED/after.db"
 }
 

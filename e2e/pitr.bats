@@ -257,6 +257,19 @@ restore_by_hand() {
 	assert_line --regexp "target +$time \\([A-Za-z]+day, EST, [0-9ms]+ ago\\)"
 }
 
+@test "a snapshot that the nodes' clocks put too near the time makes way for the one before it" {
+	local time
+	shim date 'set -- -d "600 seconds ago" "$@"'
+	for _ in 1 2 3; do renew_lease -600; done
+	sleep 1
+	on_node save --to "$STORE"
+	sleep 1
+	time=$(date -u +%FT%TZ)
+	for _ in 1 2 3; do renew_lease -600; done
+	run -0 recovered "$time"
+	assert_line --regexp '^warning: .*before the snapshot; going on with the snapshot before it'
+}
+
 @test "last takes the member's database if the WAL is lost, or the store" {
 	etcdctl defrag # commits the database
 	etcd_stop

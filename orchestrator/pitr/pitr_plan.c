@@ -303,7 +303,19 @@ static int find_from_saved(struct pitr *p, struct err *err)
 	return find_from(p, &p->saved, err);
 }
 
-/* If that snapshot is damaged, the one before it and more of the WAL lead to the same state. */
+/* A snapshot's time may be by a node's clock that is behind. */
+static bool may_be_after_target(const struct pitr *p, const struct catalog_entry *entry)
+{
+	const uint64_t behind_ms = wal_joined_clocks(p->sources.wal)->behind_ms;
+
+	return p->target.kind == TARGET_TIME &&
+	       entry->metadata.taken_at * 1000 + behind_ms > p->target.value;
+}
+
+/*
+ * If that snapshot is damaged, or not proved to be before the target, the one before it and more of
+ * the WAL lead to the same state.
+ */
 static int find_from_entry(struct pitr *p, const struct catalog_entry *entry, struct err *err)
 {
 	struct base_candidates older = p->sources.candidates;
@@ -313,9 +325,11 @@ static int find_from_entry(struct pitr *p, const struct catalog_entry *entry, st
 			log_progress("reading %s", entry->name);
 		if (!open_saved(p, entry->name, err) && !find_from_saved(p, err))
 			return 0;
+		const bool makes_way = (err->code == ERR_USAGE && may_be_after_target(p, entry)) ||
+				       (err->code == ERR_CORRUPT && !p->settings->store_only);
 		older.first = entry + 1;
 		entry = base_snapshot_choose(older, p->target, entry->metadata.cluster.id);
-		if (!entry || err->code != ERR_CORRUPT || p->settings->store_only)
+		if (!entry || !makes_way)
 			return -1;
 		log_warning("%s; going on with the snapshot before it", err->text);
 		*err = ERR_INIT;

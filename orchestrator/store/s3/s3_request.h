@@ -1,6 +1,6 @@
 /*
- * s3_request: sends one signed request to a bucket, and retries after transient failures.  The
- * error for a refused request names the key id, region and endpoint, and says what to do.
+ * s3_request: sends one request to a bucket, and retries after transient failures.  A container of
+ * Azure Blob is a bucket, too: what differs between the services is in a struct s3_dialect.
  */
 #pragma once
 
@@ -18,10 +18,13 @@
 
 /* One bucket; several threads may use it. */
 struct s3 {
-	struct aws_env env; /* for valid keys ask s3_keys_now */
-	struct s3_keys *keys;
+	const struct s3_dialect *dialect;
+	struct aws_env env;      /* its arena has all strings; for valid keys ask s3_keys_now */
+	struct s3_keys *keys;    /* NULL: the dialect has other credentials */
+	const void *credentials; /* those others */
 	struct http_pool *pool;
 	const char *bucket;
+	const char *name; /* for messages: "s3://bucket" */
 	const char *base; /* "https://host[:port]" */
 	const char *host; /* as in the Host header */
 	const char *path; /* before the key: "" or "/bucket", encoded */
@@ -32,7 +35,8 @@ struct s3 {
 };
 
 /*
- * Reads flags, environment and profile; does not connect.  -1: USAGE, CONFIG, TIMEOUT, CANCELLED.
+ * Opens a bucket of S3 itself.  Reads flags, environment and profile; does not connect.  -1: USAGE,
+ * CONFIG, TIMEOUT, CANCELLED.
  */
 int s3_open(const char *bucket, const struct store_settings *settings, struct s3 *out,
 	    struct err *err);
@@ -46,14 +50,12 @@ enum s3_header {
 	S3_LENGTH,
 	S3_RANGE,
 	S3_MODIFIED,
-	S3_PUT_ID,
+	S3_PUT_ID,     /* see struct s3_dialect */
+	S3_ERROR_CODE, /* Azure sends it also where there is no body */
 	S3_SSE,
 	S3_KMS_KEY_ID,
 	S3_HEADERS
 };
-
-/* Metadata of an object: the random id of the put that wrote it. */
-#define S3_PUT_ID_HEADER "x-amz-meta-etcd-backup-put"
 
 #define S3_DELETE_QUERY "delete=" /* of DeleteObjects */
 
@@ -100,3 +102,37 @@ int s3_set_refusal_error(const struct s3 *s3, const struct s3_call *call,
 
 /* Waits after attempt number `attempt` (from 1), longer each time.  -1: CANCELLED. */
 int s3_wait_before_retry(const struct s3 *s3, unsigned attempt, struct err *err);
+
+/* --- for the dialects: s3_amazon.c, and azure/store_azure.c */
+
+enum { S3_MESSAGE_HEADERS_MAX = 32 };
+
+/* One attempt, as it is sent.  Its arena is wiped afterwards. */
+struct s3_message {
+	struct arena *arena;
+	const char *path;                                /* encoded */
+	const char *url;                                 /* never log it: it may have credentials */
+	const char *headers[S3_MESSAGE_HEADERS_MAX + 1]; /* NULL-terminated */
+	size_t header_count;
+};
+
+/* Adds "name: value" without copying it.  NULL adds nothing. */
+void s3_message_add(struct s3_message *message, const char *header);
+
+struct s3_dialect {
+	const char *scheme;
+	const char *after_bucket; /* ends the path of a request without a key */
+	const char
+		*put_id_header; /* metadata of an object: the random id of the put that wrote it */
+	const char *no_bucket, *no_key, *key_exists; /* codes of refusals */
+	/* Adds the credentials to the headers or the URL.  -1: they cannot be renewed. */
+	int (*authorize)(const struct s3 *s3, const struct s3_call *call,
+			 struct s3_message *message, struct err *err);
+	/* Sets the text (STORE), which begins with `where`, and the hint. */
+	void (*explain)(const struct s3 *s3, const char *where, const struct s3_answer *answer,
+			struct err *err);
+};
+
+/* Sets all but the address and the credentials.  Takes over *env, which needs only its arena. */
+void s3_init(struct s3 *s3, const struct s3_dialect *dialect, const char *bucket,
+	     const struct aws_env *env, const struct store_settings *settings);

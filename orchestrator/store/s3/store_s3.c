@@ -1,7 +1,7 @@
 /*
  * store_s3: the driver of s3://bucket/prefix (store.h).  store_s3_put.c writes objects.
  */
-#include "store/s3/store_s3.h"
+#include "store/s3/store_s3_put.h"
 
 #include "base/log.h"
 #include "base/tree.h"
@@ -44,32 +44,26 @@ static int check_settings(const struct store_s3_settings *s3, struct err *err)
 	return 0;
 }
 
-static void *store_s3_open(const char *url, const struct store_settings *settings, struct err *err)
+struct store_s3 *store_s3_new(const char *place, const struct store_s3_dialect *dialect,
+			      const struct store_settings *settings, struct err *err)
 {
-	struct store_s3 store = { .prefix = "", .version_at = settings->version_at };
+	struct store_s3 store = { .dialect = dialect, .prefix = "" };
+	scoped(mem) char *bucket = mem_strdup(place);
+	char *prefix = bucket + strcspn(bucket, "/");
 
-	if (strncmp(url, "s3://", 5) != 0) {
-		err_set(err, ERR_USAGE, "\"%.200s\" is not s3://bucket/prefix", url);
-		return NULL;
-	}
-	scoped(mem) char *name = mem_strdup(url + 5);
-	char *prefix = name + strcspn(name, "/");
 	if (*prefix)
 		*prefix++ = '\0';
 	size_t len = strlen(prefix);
 	while (len && prefix[len - 1] == '/')
 		prefix[--len] = '\0';
 	if (len > PREFIX_MAX || !is_clean_path(prefix) || !text_is_printable(prefix)) {
-		err_set(err, ERR_USAGE, "\"%.200s\" has an invalid prefix", url);
+		err_set(err, ERR_USAGE, "\"%.200s\" has an invalid prefix", place);
 		return NULL;
 	}
-	if (check_settings(&settings->s3, err) || s3_open(name, settings, &store.s3, err))
+	if (dialect->open(bucket, settings, &store.s3, err))
 		return NULL;
-	struct arena *arena = store.s3.env.arena;
 	if (len)
-		store.prefix = arena_printf(arena, "%s/", prefix);
-	store.sse = arena_strdup(arena, settings->s3.sse);
-	store.kms_key_id = arena_strdup(arena, settings->s3.kms_key_id);
+		store.prefix = arena_printf(store.s3.env.arena, "%s/", prefix);
 	store.part_size = settings->shares_memory ? S3_PART_LEAST : S3_PART_SIZE;
 	store.in_flight = settings->shares_memory ? 1 : S3_PARTS_AT_ONCE;
 	struct store_s3 *out = mem_alloc(sizeof(*out));
@@ -77,7 +71,49 @@ static void *store_s3_open(const char *url, const struct store_settings *setting
 	return out;
 }
 
-static void store_s3_close(void *impl)
+static int write_page_query(const char *prefix, const char *token, struct buf *out)
+{
+	if (token && (buf_adds(out, "continuation-token=") || sigv4_encode(out, token, false) ||
+		      buf_adds(out, "&")))
+		return -1;
+	if (buf_adds(out, "delimiter=%2F&encoding-type=url&list-type=2&max-keys=1000&prefix="))
+		return -1;
+	return sigv4_encode(out, prefix, false);
+}
+
+static int read_page(struct arena *arena, const struct buf *text, struct s3_list *out,
+		     struct err *err)
+{
+	return s3_xml_list(arena, text->data, text->len, out, err) ? store_s3_hint_not_s3(err) : 0;
+}
+
+static const struct store_s3_dialect amazon = {
+	.open = s3_open,
+	.write_page_query = write_page_query,
+	.read_page = read_page,
+	.begin_upload = store_s3_begin_upload,
+	.send_part = store_s3_send_part,
+	.complete_upload = store_s3_complete_upload,
+};
+
+static void *store_s3_open(const char *url, const struct store_settings *settings, struct err *err)
+{
+	if (strncmp(url, "s3://", 5) != 0) {
+		err_set(err, ERR_USAGE, "\"%.200s\" is not s3://bucket/prefix", url);
+		return NULL;
+	}
+	struct store_s3 *store = check_settings(&settings->s3, err)
+					 ? NULL
+					 : store_s3_new(url + 5, &amazon, settings, err);
+	if (!store)
+		return NULL;
+	store->sse = arena_strdup(store->s3.env.arena, settings->s3.sse);
+	store->kms_key_id = arena_strdup(store->s3.env.arena, settings->s3.kms_key_id);
+	store->version_at = settings->version_at;
+	return store;
+}
+
+void store_s3_close(void *impl)
 {
 	struct store_s3 *store = impl;
 
@@ -132,7 +168,7 @@ static void explain_refused_head(const struct s3 *s3, const char *key, long stat
 	if (!s3_do(s3, &call, &answer, &reason) || answer.http.status != status)
 		return;
 	*err = reason;
-	*missing = status == 404 && strcmp(answer.refusal.code, "NoSuchBucket") != 0;
+	*missing = status == 404 && strcmp(answer.refusal.code, s3->dialect->no_bucket) != 0;
 }
 
 int store_s3_head(const struct s3 *s3, const char *key, struct s3_answer *answer, uint64_t *size,
@@ -144,18 +180,19 @@ int store_s3_head(const struct s3 *s3, const char *key, struct s3_answer *answer
 	if (!s3_do(s3, &call, answer, err))
 		return parse_uint(s3_header(answer, S3_LENGTH), UINT64_MAX / 2, size)
 			       ? err_set(err, ERR_STORE,
-					 "s3://%s/%s: the server sent no valid Content-Length",
-					 s3->bucket, key)
+					 "%s/%s: the server sent no valid Content-Length", s3->name,
+					 key)
 			       : 0;
 	long status = answer->http.status;
-	*missing = status == 404;
-	if (status >= 300 && status < 500)
+	const char *code = answer->refusal.code;
+	*missing = status == 404 && (!*code || text_same(code, s3->dialect->no_key));
+	if (status >= 300 && status < 500 && !*code)
 		explain_refused_head(s3, key, status, missing, err);
 	return -1;
 }
 
-static int store_s3_stat(void *impl, const char *name, struct store_object *out, bool *missing,
-			 struct err *err)
+int store_s3_stat(void *impl, const char *name, struct store_object *out, bool *missing,
+		  struct err *err)
 {
 	struct store_s3 *store = impl;
 	struct store_object object = { .name = name };
@@ -235,18 +272,18 @@ static int get_rest(const struct store_s3 *store, const char *key, struct downlo
 	d->started = false;
 	if (!s3_do(&store->s3, &call, &answer, err)) {
 		if (!d->started && check_first_piece(d, answer.headers, err))
-			return err_in(err, "s3://%s/%s", store->s3.bucket, key);
+			return err_in(err, "%s/%s", store->s3.name, key);
 		return 0;
 	}
 	if (d->sink_failed)
 		return -1;
 	if (d->size_known && answer.http.status == 412)
-		return err_set(err, ERR_STORE, "s3://%s/%s changed while it was being read",
-			       store->s3.bucket, key);
+		return err_set(err, ERR_STORE, "%s/%s changed while it was being read",
+			       store->s3.name, key);
 	return d->size_known && answer.http.broken && d->etag[0] == '"' ? 1 : -1;
 }
 
-static int store_s3_get(void *impl, const char *name, struct sink *to, struct err *err)
+int store_s3_get(void *impl, const char *name, struct sink *to, struct err *err)
 {
 	struct store_s3 *store = impl;
 	scoped(mem) char *key = store_s3_key(store, name);
@@ -263,21 +300,20 @@ static int store_s3_get(void *impl, const char *name, struct sink *to, struct er
 			return -1;
 		if (result == 0)
 			break;
-		log_at(4, "s3://%s/%s: download interrupted at byte %llu: %s", store->s3.bucket,
-		       key, (unsigned long long)d.got, err->text);
+		log_at(4, "%s/%s: download interrupted at byte %llu: %s", store->s3.name, key,
+		       (unsigned long long)d.got, err->text);
 		if (s3_wait_before_retry(&store->s3, resumed, err))
 			return -1;
 	}
 	if (d.got != d.size)
-		return err_set(err, ERR_STORE, "s3://%s/%s: received %llu of %llu bytes",
-			       store->s3.bucket, key, (unsigned long long)d.got,
-			       (unsigned long long)d.size);
+		return err_set(err, ERR_STORE, "%s/%s: received %llu of %llu bytes", store->s3.name,
+			       key, (unsigned long long)d.got, (unsigned long long)d.size);
 	*err = ERR_INIT;
 	return sink_end(to, err);
 }
 
-static int store_s3_get_aside(const void *impl, const char *name, struct sink *to,
-			      const atomic_bool *stopped, struct err *err)
+int store_s3_get_aside(const void *impl, const char *name, struct sink *to,
+		       const atomic_bool *stopped, struct err *err)
 {
 	struct store_s3 own = *(const struct store_s3 *)impl;
 
@@ -296,16 +332,6 @@ struct listing {
 	size_t count, pages; /* those with segments of the WAL do not count */
 	char *token;         /* of the next page; NULL: the first */
 };
-
-static int write_page_query(const struct listing *l, struct buf *out, struct err *err)
-{
-	if ((l->token && (buf_adds(out, "continuation-token=") ||
-			  sigv4_encode(out, l->token, false) || buf_adds(out, "&"))) ||
-	    buf_adds(out, "delimiter=%2F&encoding-type=url&list-type=2&max-keys=1000&prefix=") ||
-	    sigv4_encode(out, l->prefix, false))
-		return err_set(err, ERR_STORE, "the listing's continuation token is too long");
-	return 0;
-}
 
 static int list_page_objects(struct listing *l, const struct s3_list *page, struct err *err)
 {
@@ -339,13 +365,12 @@ static int list_page(struct listing *l, bool *each_failed, struct err *err)
 	struct s3_call call = { .method = "GET" };
 	struct s3_list page;
 
-	if (write_page_query(l, &query, err))
-		return -1;
+	if (l->store->dialect->write_page_query(l->prefix, l->token, &query))
+		return err_set(err, ERR_STORE, "the listing's continuation token is too long");
 	call.query = buf_str(&query);
-	if (s3_do(&l->store->s3, &call, &answer, err))
+	if (s3_do(&l->store->s3, &call, &answer, err) ||
+	    l->store->dialect->read_page(arena, &answer.http.body, &page, err))
 		return -1;
-	if (s3_xml_list(arena, answer.http.body.data, answer.http.body.len, &page, err))
-		return store_s3_hint_not_s3(err);
 	*each_failed = list_page_objects(l, &page, err);
 	if (*each_failed)
 		return -1;
@@ -361,8 +386,7 @@ static int list_page(struct listing *l, bool *each_failed, struct err *err)
 	return 1;
 }
 
-static int store_s3_list(void *impl, const char *prefix, store_each_fn *each, void *arg,
-			 struct err *err)
+int store_s3_list(void *impl, const char *prefix, store_each_fn *each, void *arg, struct err *err)
 {
 	struct store_s3 *store = impl;
 	scoped(mem) char *complete = store_s3_key(store, prefix);
@@ -376,13 +400,12 @@ static int store_s3_list(void *impl, const char *prefix, store_each_fn *each, vo
 		more = list_page(&l, &each_failed, err);
 	} while (more > 0);
 	free(l.token);
-	return more && !each_failed ? err_in(err, "s3://%s/%s", store->s3.bucket, store->prefix)
-				    : more;
+	return more && !each_failed ? err_in(err, "%s/%s", store->s3.name, store->prefix) : more;
 }
 
 /* --- remove */
 
-static int store_s3_remove(void *impl, const char *name, struct err *err)
+int store_s3_remove(void *impl, const char *name, struct err *err)
 {
 	struct store_s3 *store = impl;
 	scoped(mem) char *key = store_s3_key(store, name);
@@ -393,7 +416,8 @@ static int store_s3_remove(void *impl, const char *name, struct err *err)
 		return -1;
 	if (!s3_do(&store->s3, &call, &answer, err))
 		return 0;
-	if (answer.http.status == 404 && strcmp(answer.refusal.code, "NoSuchKey") == 0) {
+	if (answer.http.status == 404 &&
+	    text_same(answer.refusal.code, store->s3.dialect->no_key)) {
 		*err = ERR_INIT;
 		return 0;
 	}

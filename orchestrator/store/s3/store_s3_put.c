@@ -4,57 +4,28 @@
  * thread, while the third fills.  The threads share only the store's constant settings; a part
  * belongs to its thread until that is joined.
  */
-#include "store/s3/store_s3.h"
+#include "store/s3/store_s3_put.h"
 
 #include "base/digest.h"
 #include "base/log.h"
 #include "store/s3/sigv4.h"
 
-#include <pthread.h>
-#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { SLOTS = S3_PARTS_AT_ONCE + 1, PARTS_MAX = 10000 };
+enum { PARTS_MAX = 10000 };
 enum { CLEANUP_MS = 10 * 1000, CLEANUP_ATTEMPTS = 3, HEADERS_MAX = 8 };
 enum { BODY_MAX = PARTS_MAX * (6 * S3_ETAG_SIZE + 100) };
 
-struct part {
-	struct s3_put *put;
-	pthread_t thread;
-	bool running;
-	unsigned number; /* from 1 */
-	char *data;      /* mapped, so that only what is filled takes memory; NULL: free */
-	size_t len;
-	char etag[S3_ETAG_SIZE];
-	int failed;
-	struct err err;
-};
-
-struct s3_put {
-	const struct store_s3 *store;
-	struct s3 s3; /* the store's, but cancelled by `stopped`, too */
-	struct arena *arena;
-	char *key;
-	char id[33];           /* stored with the object, so that we recognise our own */
-	const char *upload_id; /* NULL: no multipart upload was started */
-	struct part slots[SLOTS];
-	size_t filling, in_flight;
-	unsigned parts;              /* number of parts started */
-	char (*etags)[S3_ETAG_SIZE]; /* of the parts that are done */
-	uint64_t total;
-	atomic_bool stopped; /* cancels the requests in flight */
-	bool replaces, done;
-	bool uncertain; /* the object may exist, though no answer said so */
-};
-
-/* With is_new, the request fails if the object exists. */
-static void set_create_headers(const struct s3_put *put, bool is_new,
+/* With is_new, the request fails if the object exists.  `more` is one more header, or NULL. */
+static void set_create_headers(const struct s3_put *put, bool is_new, const char *more,
 			       const char *headers[HEADERS_MAX])
 {
 	size_t n = 0;
 
-	headers[n++] = arena_printf(put->arena, S3_PUT_ID_HEADER ": %s", put->id);
+	headers[n++] = arena_printf(put->arena, "%s: %s", put->s3.dialect->put_id_header, put->id);
+	if (more)
+		headers[n++] = more;
 	if (is_new)
 		headers[n++] = "If-None-Match: *";
 	if (put->store->sse)
@@ -88,9 +59,7 @@ static int find_key_owner(const struct s3_put *put, const struct s3 *s3, enum ke
 
 static int key_exists_already(const struct s3_put *put, struct err *err)
 {
-	scoped(mem) char *bucket = mem_printf("s3://%s", put->s3.bucket);
-
-	return store_exists_already(bucket, put->key, err);
+	return store_exists_already(put->s3.name, put->key, err);
 }
 
 static int check_key_is_free(const struct s3_put *put, struct err *err)
@@ -114,10 +83,9 @@ static int check_key_is_ours(struct s3_put *put, struct err *err)
 	if (owner == ANOTHER)
 		return key_exists_already(put, err);
 	if (owner == NOBODY || size != put->total)
-		return err_set(err, ERR_STORE,
-			       "s3://%s/%s: the server accepted the upload, but the object %s",
-			       put->s3.bucket, put->key,
-			       owner == WE ? "has the wrong size" : "is missing");
+		return err_set(
+			err, ERR_STORE, "%s/%s: the server accepted the upload, but the object %s",
+			put->s3.name, put->key, owner == WE ? "has the wrong size" : "is missing");
 	put->uncertain = false;
 	return 0;
 }
@@ -145,30 +113,43 @@ void *store_s3_put_begin(void *impl, const char *name, bool replaces, struct err
 	return put;
 }
 
-/* --- an object of one part */
+/* --- the request that makes the object appear */
 
-static int put_whole(struct s3_put *put, bool is_new, struct err *err)
+int store_s3_put_commit(struct s3_put *put, const struct s3_commit *commit, bool is_new,
+			struct err *err)
 {
-	const struct part *part = &put->slots[put->filling];
 	const char *headers[HEADERS_MAX];
 	struct s3_call call = { .method = "PUT",
 				.key = put->key,
+				.query = commit->query,
 				.headers = headers,
-				.body = part->data ? part->data : "",
-				.body_len = part->len };
+				.body = commit->body ? commit->body : "",
+				.body_len = commit->body_len };
 	scoped(s3_answer) struct s3_answer answer;
 
-	set_create_headers(put, is_new, headers);
+	set_create_headers(put, is_new, commit->header, headers);
 	put->uncertain = true;
 	if (!s3_do(&put->s3, &call, &answer, err))
 		return put->replaces ? 0 : check_key_is_ours(put, err);
 	long status = answer.http.status;
-	if (status == 412 && answer.sent > 1) /* an earlier attempt may have created it */
+	const bool exists =
+		status == 412 || text_same(answer.refusal.code, put->s3.dialect->key_exists);
+	if (exists && answer.sent > 1) /* an earlier attempt may have created it */
 		return check_key_is_ours(put, err);
 	put->uncertain = status == 0 || status >= 500 || answer.broken;
 	if (status == 501 && is_new) /* no If-None-Match support: rely on our earlier HEAD */
-		return put_whole(put, false, err);
-	return status == 412 ? key_exists_already(put, err) : -1;
+		return store_s3_put_commit(put, commit, false, err);
+	return exists ? key_exists_already(put, err) : -1;
+}
+
+static int put_whole(struct s3_put *put, struct err *err)
+{
+	const struct s3_part *part = &put->slots[put->filling];
+	const struct s3_commit commit = { .header = put->store->dialect->whole_header,
+					  .body = part->data,
+					  .body_len = part->len };
+
+	return store_s3_put_commit(put, &commit, !put->replaces, err);
 }
 
 /* --- an object in parts */
@@ -182,7 +163,7 @@ static struct s3 for_cleanup(struct s3 s3, unsigned attempts)
 	return s3;
 }
 
-static int begin_upload(struct s3_put *put, struct err *err)
+int store_s3_begin_upload(struct s3_put *put, struct err *err)
 {
 	const char *headers[HEADERS_MAX];
 	struct s3_call call = { .method = "POST",
@@ -195,13 +176,13 @@ static int begin_upload(struct s3_put *put, struct err *err)
 	scoped(s3_answer) struct s3_answer answer;
 
 	store_s3_abort_stale(&cleanup, put->key, strlen(put->store->prefix));
-	set_create_headers(put, false, headers);
+	set_create_headers(put, false, NULL, headers);
 	if (s3_do(&put->s3, &call, &answer, err))
 		return -1;
 	if (s3_xml_upload_id(put->arena, answer.http.body.data, answer.http.body.len,
 			     &put->upload_id, err)) {
 		store_s3_hint_not_s3(err);
-		return err_in(err, "s3://%s/%s: POST", put->s3.bucket, put->key);
+		return err_in(err, "%s/%s: POST", put->s3.name, put->key);
 	}
 	return 0;
 }
@@ -215,8 +196,7 @@ static int write_upload_query(const struct s3_put *put, unsigned number, struct 
 	return 0;
 }
 
-/* Runs in the part's own thread. */
-static int send_part(struct part *part)
+int store_s3_send_part(struct s3_part *part)
 {
 	const struct s3_put *put = part->put;
 	scoped(buf) struct buf query = BUF_INIT(8192);
@@ -232,22 +212,21 @@ static int send_part(struct part *part)
 		return err_in(&part->err, "part %u", part->number);
 	const char *etag = s3_header(&answer, S3_ETAG);
 	if (!*etag || strlen(etag) >= S3_ETAG_SIZE)
-		return err_set(&part->err, ERR_STORE,
-			       "s3://%s/%s: part %u: the response has no ETag", put->s3.bucket,
-			       put->key, part->number);
+		return err_set(&part->err, ERR_STORE, "%s/%s: part %u: the response has no ETag",
+			       put->s3.name, put->key, part->number);
 	memcpy(part->etag, etag, strlen(etag) + 1);
 	return 0;
 }
 
 static void *run_part_thread(void *arg)
 {
-	struct part *part = arg;
+	struct s3_part *part = arg;
 
-	part->failed = send_part(part);
+	part->failed = part->put->store->dialect->send_part(part);
 	return NULL;
 }
 
-static int join_part(struct s3_put *put, struct part *part, struct err *err)
+static int join_part(struct s3_put *put, struct s3_part *part, struct err *err)
 {
 	if (!part->running)
 		return 0;
@@ -271,21 +250,23 @@ static int wait_for_slot(struct s3_put *put, struct err *err)
 	const size_t most = put->store->in_flight;
 
 	return put->in_flight == most
-		       ? join_part(put, &put->slots[(put->filling + SLOTS - most) % SLOTS], err)
+		       ? join_part(put, &put->slots[(put->filling + S3_SLOTS - most) % S3_SLOTS],
+				   err)
 		       : 0;
 }
 
 /* Starts to send the part that was filled; the next slot is free then. */
 static int start_part(struct s3_put *put, struct err *err)
 {
-	struct part *part = &put->slots[put->filling];
-	size_t next = (put->filling + 1) % SLOTS;
+	struct s3_part *part = &put->slots[put->filling];
+	const struct store_s3_dialect *dialect = put->store->dialect;
+	size_t next = (put->filling + 1) % S3_SLOTS;
 
-	if (!put->upload_id && begin_upload(put, err))
+	if (!put->parts && dialect->begin_upload && dialect->begin_upload(put, err))
 		return -1;
 	if (put->parts == PARTS_MAX)
-		return err_set(err, ERR_STORE, "s3://%s/%s: more than %d parts", put->s3.bucket,
-			       put->key, PARTS_MAX);
+		return err_set(err, ERR_STORE, "%s/%s: more than %d parts", put->s3.name, put->key,
+			       PARTS_MAX);
 	if (wait_for_slot(put, err))
 		return -1;
 	if (put->parts % 64 == 0)
@@ -313,7 +294,7 @@ int store_s3_put_write(void *impl, const void *data, size_t len, struct err *err
 	const size_t quarter = size / 4;
 
 	while (len) {
-		struct part *part = &put->slots[put->filling];
+		struct s3_part *part = &put->slots[put->filling];
 		if (part->len == size) { /* more data follows, so this is not the last part */
 			if (start_part(put, err))
 				return -1;
@@ -363,7 +344,7 @@ static enum outcome try_complete(struct s3_put *put, const struct s3_call *call,
 		return check_key_is_ours(put, err) ? FAILED : DONE;
 	if (refused < 0) {
 		store_s3_hint_not_s3(err);
-		return err_in(err, "s3://%s/%s: POST", put->s3.bucket, put->key);
+		return err_in(err, "%s/%s: POST", put->s3.name, put->key);
 	}
 	answer.refusal = refusal;
 	s3_set_refusal_error(&put->s3, call, &answer, err);
@@ -372,7 +353,7 @@ static enum outcome try_complete(struct s3_put *put, const struct s3_call *call,
 		       : FAILED;
 }
 
-static int complete_upload(struct s3_put *put, struct err *err)
+int store_s3_complete_upload(struct s3_put *put, struct err *err)
 {
 	static const char *const is_new[] = { "If-None-Match: *", NULL };
 	scoped(buf) struct buf query = BUF_INIT(8192);
@@ -381,7 +362,7 @@ static int complete_upload(struct s3_put *put, struct err *err)
 	if (write_upload_query(put, 0, &query, err))
 		return -1;
 	if (s3_xml_write_complete(put->etags, put->parts, &body))
-		return err_set(err, ERR_STORE, "s3://%s/%s: the ETags are too long", put->s3.bucket,
+		return err_set(err, ERR_STORE, "%s/%s: the ETags are too long", put->s3.name,
 			       put->key);
 	struct s3_call call = { .method = "POST",
 				.key = put->key,
@@ -405,14 +386,14 @@ int store_s3_put_end(void *impl, struct err *err)
 {
 	struct s3_put *put = impl;
 
-	if (put->upload_id && start_part(put, err))
+	if (put->parts && start_part(put, err))
 		return -1;
-	for (size_t i = 0; i < SLOTS; i++) { /* the oldest first, to report its error */
-		if (join_part(put, &put->slots[(put->filling + i) % SLOTS], err))
+	for (size_t i = 0; i < S3_SLOTS; i++) { /* the oldest first, to report its error */
+		if (join_part(put, &put->slots[(put->filling + i) % S3_SLOTS], err))
 			return -1;
 	}
 	if ((!put->replaces && check_key_is_free(put, err)) ||
-	    (put->upload_id ? complete_upload(put, err) : put_whole(put, !put->replaces, err)))
+	    (put->parts ? put->store->dialect->complete_upload(put, err) : put_whole(put, err)))
 		return -1;
 	*err = ERR_INIT;
 	put->done = true;
@@ -462,7 +443,7 @@ void store_s3_put_free(void *impl)
 
 	if (put->in_flight)
 		store_s3_put_stop(put);
-	for (size_t i = 0; i < SLOTS; i++) {
+	for (size_t i = 0; i < S3_SLOTS; i++) {
 		join_part(put, &put->slots[i], &ignored);
 		mem_unmap(put->slots[i].data, put->store->part_size);
 	}

@@ -45,7 +45,7 @@ LDHARD   := -pie -Wl,-z,relro,-z,now
 LIB_SRC    := $(shell find orchestrator -name "*.c" -not -path "*/test/*" -not -path "*/fuzz/*" | sort)
 PLUGIN_SRC := $(shell find plugin -name "*.c" -not -path "*/test/*" -not -path "*/fuzz/*" | sort)
 TEST_SRC   := $(wildcard orchestrator/*/test/test_*.c plugin/*/test/test_*.c)
-E2E_SRC    := $(wildcard $(addprefix e2e/programs/,sshd/*.c s3/*.c age/*.c report/*.c kubeconfig/*.c))
+E2E_SRC    := $(wildcard $(addprefix e2e/programs/,sshd/*.c s3/*.c azure/*.c age/*.c report/*.c kubeconfig/*.c))
 PLAY_TESTS := $(wildcard orchestrator/play/test/test_*.c orchestrator/steps/test/test_*.c)
 FAKES      := $(filter-out $(PLAY_TESTS),$(wildcard orchestrator/play/test/*.c))
 FAKE_TIME  := $(foreach f,now_ms deadline_in deadline_sooner ms_until now_unix probe_pause fleet_each journal_add _exit grpc_unary,-Wl,--wrap=$(f))
@@ -155,7 +155,7 @@ DEB_BUILD := gcc make pkg-config libssh2-1-dev libuv1-dev libcurl4-openssl-dev l
              libyaml-dev libssl-dev libzstd-dev zlib1g-dev libexpat1-dev libc6-dev
 DEB_CHECK := clang clang-format clang-tidy cppcheck shellcheck
 DEB_TEST  := bats bats-assert bats-support ccache libclang-rt-14-dev openssh-server openssh-client openssl jq python3 curl procps git age zstd \
-             tar python3-jsonschema chromium systemd sudo
+             tar python3-jsonschema chromium systemd sudo $(shell command -v npm >/dev/null || echo npm)
 SUDO      := $(shell [ "$$(id -u)" = 0 ] || echo sudo)
 
 # announces and installs any listed packages that are missing

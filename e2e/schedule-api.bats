@@ -4,6 +4,7 @@
 load lib/test
 load servers/node
 load servers/apiserver
+load servers/azurite
 
 setup_file() {
 	node_with_api
@@ -233,6 +234,18 @@ api_pod() {
 			AWS_ACCESS_KEY_ID: null, AWS_SECRET_ACCESS_KEY: null}] == [true, true, true]'
 	run -0 schedule --drill weekly --archive
 	refute_output --regexp 'AWS_ROLE_ARN|projected'
+}
+
+@test "the jobs save to Azure Blob and drill from it, with a SAS that only the Secret has" {
+	azurite_start
+	run -0 schedule --to azure://backups/prod --drill weekly --apply
+	assert_output --partial 'lines such as AZURE_STORAGE_SAS_URL='
+	job etcd-backup
+	run -1 grep sig= "$WORK/list"
+	job etcd-backup-drill --port-base "$(free_port 2)"
+	run -0 plugin list --from azure://backups/prod
+	assert_output --partial drilled
+	run -2 schedule --to azure://backups/prod --s3-role arn:aws:iam::1:role/backup
 }
 
 @test "the jobs have no rights to Secrets or pods" {

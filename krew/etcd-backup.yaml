@@ -8,7 +8,7 @@ spec:
   homepage: @HOME@
   shortDescription: Back up and restore the etcd of kubeadm clusters
   description: |
-    Takes snapshots of etcd over SSH into a file, a directory, S3 or SFTP, and
+    Takes snapshots of etcd over SSH into a file, a directory, S3, Azure or SFTP, and
     restores all control planes from one at once: also when the API is down, and
     back to what it was if a step fails.
   caveats: |

@@ -29,6 +29,7 @@ jobs:
       - uses: actions/cache@v5
         with:
           path: |
+            ~/.cache/kubectl-etcd-backup/azurite-*
             ~/.cache/kubectl-etcd-backup/ccache
             ~/.cache/kubectl-etcd-backup/etcd-*
             ~/.cache/kubectl-etcd-backup/kind-*

@@ -28,6 +28,7 @@ OLD_ETCD=$CACHE/etcd-3.5.36 # the oldest supported minor version
 export XDG_STATE_HOME=$WORK/state XDG_CONFIG_HOME=$WORK/config XDG_RUNTIME_DIR=$WORK
 if [[ $WORK = "$SHARED" ]]; then
 	unset "${!ETCD_BACKUP_@}" "${!AWS_@}" SSH_AUTH_SOCK {http,https,no}_proxy {HTTP,HTTPS,NO}_PROXY
+	unset AZURE_STORAGE_SAS_URL
 	export KUBECONFIG=/nowhere AWS_EC2_METADATA_DISABLED=true
 fi
 

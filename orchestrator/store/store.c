@@ -33,7 +33,7 @@ struct store_put {
 };
 
 static const struct store_driver *const drivers[] = { &store_dir_driver, &store_s3_driver,
-						      &store_sftp_driver };
+						      &store_azure_driver, &store_sftp_driver };
 
 enum { DRIVERS = sizeof(drivers) / sizeof(drivers[0]) };
 
@@ -50,6 +50,17 @@ static const struct store_driver *driver_of(const char *url)
 	/* A mistyped URL or a HOST:DIRECTORY must not become a local directory. */
 	bool has_host = url[strcspn(url, ":/")] == ':' && access(url, F_OK) != 0;
 	return !*url || scheme_end || has_host ? NULL : &store_dir_driver;
+}
+
+int store_check_no_signature(const char *text, struct err *err)
+{
+	const char *url = strstr(text, "://");
+
+	if (!url || (!strstr(url, "?sig=") && !strstr(url, "&sig=")))
+		return 0;
+	err_set(err, ERR_USAGE, "a SAS URL is a secret, so it cannot be the name of a store");
+	return err_hint(err, "put it into the variable AZURE_STORAGE_SAS_URL, and name the store "
+			     "azure://CONTAINER/PREFIX");
 }
 
 bool store_is_remote(const char *url)
@@ -79,10 +90,12 @@ struct store *store_open(const char *url, const struct store_settings *settings,
 {
 	const struct store_driver *driver = driver_of(url);
 
+	if (store_check_no_signature(url, err))
+		return NULL;
 	if (!driver) {
 		err_set(err, ERR_USAGE, "%s%s is not a store", *url ? "" : "an empty string", url);
-		err_hint(err, "a store is a directory, file:///DIRECTORY, s3://BUCKET/PREFIX or "
-			      "sftp://USER@HOST/DIRECTORY");
+		err_hint(err, "a store is a directory, file:///DIRECTORY, s3://BUCKET/PREFIX, "
+			      "azure://CONTAINER/PREFIX or sftp://USER@HOST/DIRECTORY");
 		return NULL;
 	}
 	void *impl = driver->open(url, settings, err);

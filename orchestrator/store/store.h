@@ -1,6 +1,7 @@
 /*
- * store: where snapshots are kept: a directory (a path or file:///dir), s3://bucket/prefix, or
- * sftp://user@host[:port]/dir.  A store has no directories: one name is one object.
+ * store: where snapshots are kept: a directory (a path or file:///dir), s3://bucket/prefix,
+ * azure://container/prefix, or sftp://user@host[:port]/dir.  A store has no directories: one name is
+ * one object.
  *
  * Use a store from one thread at a time, and free its puts before you close it.
  */
@@ -67,7 +68,13 @@ struct store *store_open_below(const struct store *store, const char *name, stru
 void store_close(struct store *store); /* NULL is allowed */
 void store_scoped(struct store **store);
 
-/* True for s3:// and sftp:// URLs. */
+/*
+ * -1 (USAGE): the text has a URL with the signature of a SAS, which would be shown wherever the text
+ * is.  The error does not quote it.
+ */
+int store_check_no_signature(const char *text, struct err *err);
+
+/* True for the URL of any store but a directory. */
 bool store_is_remote(const char *url);
 
 /*
@@ -94,7 +101,7 @@ int store_name_check(const char *name, struct err *err);
  * Begins a new object.  Write its bytes to the sink, then call the sink's `end`: it makes the
  * object durable and gives it its name.  An existing object is never overwritten: STORE, "exists
  * already", from store_put() or from `end`.  Always call store_put_free() last.  If `end` did not
- * return 0, that removes what was written, on the server too.
+ * return 0, that removes what was written, on the server too (Azure does that itself, after a week).
  *
  * The first put of a store also removes unfinished files of dead runs (store_part_is_stale).
  */
@@ -166,10 +173,10 @@ int store_remove_all(struct store *store, const char *const names[], size_t coun
 /*
  * One kind of store.  store.c checks names before it calls a driver, and filters what `list` gives.
  * `put_begin` with `replaces` is for store_replace().  The drivers: store_dir.c, store_s3.c,
- * store_sftp.c.
+ * store_azure.c, store_sftp.c.
  */
 struct store_driver {
-	const char *scheme; /* "file", "s3", "sftp" */
+	const char *scheme; /* "file", "s3", "azure", "sftp" */
 	void *(*open)(const char *url, const struct store_settings *settings, struct err *err);
 	void (*close)(void *impl);
 	void *(*put_begin)(void *impl, const char *name, bool replaces, struct err *err);
@@ -194,6 +201,7 @@ struct store_driver {
 
 extern const struct store_driver store_dir_driver;
 extern const struct store_driver store_s3_driver;
+extern const struct store_driver store_azure_driver;
 extern const struct store_driver store_sftp_driver;
 
 /* --- for the drivers */

@@ -99,7 +99,8 @@ static int cmd_archive(const struct options *opts, struct err *err)
 
 static const struct flag archive_flags[] = {
 	{ GROUP_STORE, "to", 0, FLAG_TEXT, OPTION(store.to), "URL",
-	  "Store to ship to: a directory, s3://bucket/prefix or sftp://user@host/dir" },
+	  "Store to ship to: a directory, s3://bucket/prefix, azure://container/prefix or "
+	  "sftp://user@host/dir" },
 	{ GROUP_ACTION, "check-every", 0, FLAG_DURATION, OPTION(every_ms), "10m",
 	  "How often to check the store and the cluster, and to repair the WAL (default: 10m)" },
 	{ GROUP_ACTION, "disable", 0, FLAG_BOOL, OPTION(disable), NULL,

@@ -201,7 +201,8 @@ static int cmd_copy(const struct options *opts, struct err *err)
 
 static const struct flag copy_flags[] = {
 	{ GROUP_STORE, "to", 0, FLAG_TEXT, OPTION(store.to), "URL",
-	  "Destination store: a directory, s3://bucket/prefix or sftp://user@host/dir" },
+	  "Destination store: a directory, s3://bucket/prefix, azure://container/prefix or "
+	  "sftp://user@host/dir" },
 	{ GROUP_STORE, "from", 0, FLAG_TEXT, OPTION(store.from), "URL",
 	  "The store that holds SNAPSHOT" },
 	{ GROUP_STORE, "plaintext", 0, FLAG_BOOL, OPTION(save.plaintext), NULL,

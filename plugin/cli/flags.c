@@ -140,7 +140,8 @@ const struct flag origin_flags[] = {
 
 const struct flag snapshot_flags[] = {
 	{ GROUP_STORE, "from", 0, FLAG_TEXT, OPTION(store.from), "URL",
-	  "The store that holds SNAPSHOT: a directory, s3://bucket/prefix or "
+	  "The store that holds SNAPSHOT: a directory, s3://bucket/prefix, "
+	  "azure://container/prefix or "
 	  "sftp://user@host/dir" },
 	{ GROUP_STORE, "identity", 0, FLAG_TEXTS, OPTION(keys.identity_files), "FILE",
 	  "File with age identities to decrypt with; may be repeated" },
@@ -168,7 +169,8 @@ const struct flag replay_flags[] = {
 
 const struct flag store_flags[] = {
 	{ GROUP_STORE, "from", 0, FLAG_TEXT, OPTION(store.from), "URL",
-	  "The store: a directory, s3://bucket/prefix or sftp://user@host/dir" },
+	  "The store: a directory, s3://bucket/prefix, azure://container/prefix or "
+	  "sftp://user@host/dir" },
 	{ GROUP_STORE, "cluster", 0, FLAG_TEXT, OPTION(store.cluster_name), "NAME",
 	  "Only this cluster's snapshots; NAME may be a CLUSTER-ID from list -o wide" },
 	{ 0 },

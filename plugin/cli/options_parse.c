@@ -190,6 +190,8 @@ static int set_flag(struct options *opts, const struct flag *flag, const char *v
 	void *field = (char *)opts + flag->field;
 	int failed = 0;
 
+	if (store_check_no_signature(value, err))
+		return -1;
 	switch (flag->kind) {
 	case FLAG_TEXT:
 	case FLAG_DRY_RUN:
@@ -308,6 +310,8 @@ static int parse_short(struct parser *p, struct err *err)
 
 static int parse_argument(struct options *opts, const char *word, struct err *err)
 {
+	if (store_check_no_signature(word, err))
+		return -1;
 	if (!opts->command) {
 		opts->command = word;
 		return 0;

@@ -302,7 +302,8 @@ static int cmd_save(const struct options *opts, struct err *err)
 
 static const struct flag save_flags[] = {
 	{ GROUP_STORE, "to", 0, FLAG_TEXT, OPTION(store.to), "URL",
-	  "Store to save to: a directory, s3://bucket/prefix or sftp://user@host/dir" },
+	  "Store to save to: a directory, s3://bucket/prefix, azure://container/prefix or "
+	  "sftp://user@host/dir" },
 	{ GROUP_ACTION, "member", 0, FLAG_TEXT, OPTION(discover.member), "NAME",
 	  "Take the snapshot from this member (default: the healthiest follower)" },
 	{ GROUP_ACTION, "all-members", 0, FLAG_BOOL, OPTION(save.all_members), NULL,
@@ -322,7 +323,7 @@ static const struct flag save_flags[] = {
 	  "Try again for this long when the store or the cluster does not answer" },
 	{ GROUP_ACTION, "compare", 0, FLAG_CHOICE, OPTION(save.compare), "true|false",
 	  "Compare the members' data, and read the stored snapshot back (default: below 2 GiB; "
-	  "S3 and SFTP are read back only with --prune)" },
+	  "remote stores are read back only with --prune)" },
 	{ GROUP_ACTION, "prune", 0, FLAG_BOOL, OPTION(save.prune), NULL,
 	  "After verifying the new snapshot, remove snapshots that no --keep rule keeps" },
 	{ GROUP_STORE, "compress", 0, FLAG_TEXT, OPTION(save.compress), "none|zstd[:N]|gzip[:N]",

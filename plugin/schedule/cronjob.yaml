@@ -92,7 +92,7 @@ spec:
             env:   # to assume the role @s3-role@
             - {name: "@variable@", value: "@variable-value@"}
             envFrom:
-            # for S3: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION ...
+            # for S3: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION ...; for Azure Blob: AZURE_STORAGE_SAS_URL
             - secretRef: {name: "@secret@", optional: true}
             terminationMessagePolicy: FallbackToLogsOnError
             resources:

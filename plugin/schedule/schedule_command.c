@@ -36,9 +36,10 @@ static void add_flags(struct template_value *value, struct arena *arena, const s
 static int check_flags(const struct options *opts, struct err *err)
 {
 	if (opts->systemd && (!opts->store.to || !strstr(opts->store.to, "://")))
-		return err_set(err, ERR_USAGE,
-			       "--systemd needs --to s3://... or sftp://...; for a local "
-			       "directory, run `save --to DIR` from cron");
+		return err_set(
+			err, ERR_USAGE,
+			"--systemd needs --to s3://..., azure://... or sftp://...; for a local "
+			"directory, run `save --to DIR` from cron");
 	if (opts->systemd &&
 	    (opts->cron || opts->apply || opts->image || opts->name || opts->discover.nodes ||
 	     opts->store.cluster_name || opts->monitoring.push_metrics || opts->drill_cron ||
@@ -55,7 +56,8 @@ static int check_flags(const struct options *opts, struct err *err)
 		return err_set(err, ERR_USAGE, "-o cannot be used with --systemd or --apply");
 	if (!opts->systemd && (!opts->store.to || !store_credential_names(opts->store.to)))
 		return err_set(err, ERR_USAGE,
-			       "schedule needs --to s3://bucket/prefix; for other stores, use "
+			       "schedule needs --to s3://bucket/prefix or "
+			       "azure://container/prefix; for other stores, use "
 			       "--systemd on a machine outside the cluster");
 	if (!opts->systemd && !opts->image)
 		return err_set(err, ERR_USAGE,
@@ -221,7 +223,8 @@ const struct flag job_flags[] = {
 	  "Namespace of the CronJob" },
 	{ GROUP_ACTION, "name", 0, FLAG_TEXT, OPTION(name), "etcd-backup", "Name of the CronJob" },
 	{ GROUP_STORE, "secret", 0, FLAG_TEXT, OPTION(secret), "etcd-backup",
-	  "Secret in --namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and the like" },
+	  "Secret in --namespace with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and the like, or "
+	  "with AZURE_STORAGE_SAS_URL" },
 	{ GROUP_STORE, "s3-role", 0, FLAG_TEXT, OPTION(s3_role), "ARN",
 	  "Role that the pods assume with a token of their ServiceAccount, in place of a static "
 	  "key" },
@@ -233,8 +236,8 @@ const struct flag job_flags[] = {
 };
 
 static const struct flag schedule_flags[] = {
-	{ GROUP_STORE, "to", 0, FLAG_TEXT, OPTION(store.to), "s3://BUCKET/PREFIX",
-	  "Store for the snapshots" },
+	{ GROUP_STORE, "to", 0, FLAG_TEXT, OPTION(store.to), "URL",
+	  "Store for the snapshots: s3://bucket/prefix or azure://container/prefix" },
 	{ GROUP_ACTION, "with-pki", 0, FLAG_CHOICE, OPTION(save.with_pki), "true|false",
 	  "Also keep the files and keys of the job's node, for a rebuild; its pod can then read "
 	  "them (default: false)" },
@@ -251,10 +254,10 @@ static const struct flag schedule_flags[] = {
 const struct command schedule_command = {
 	.name = "schedule",
 	.about = "Take snapshots regularly with a CronJob in the cluster",
-	.details = "Prints the manifest of a CronJob that saves this cluster's etcd to an S3\n"
-		   "bucket.  --apply creates or updates the CronJob.  With any --keep rule the\n"
-		   "job also prunes.  It runs on a control-plane node and needs neither SSH nor\n"
-		   "a kubeconfig.  It can encrypt snapshots, but not decrypt them.",
+	.details = "Prints the manifest of a CronJob that saves this cluster's etcd to S3 or\n"
+		   "Azure Blob.  --apply creates or updates the CronJob.  With any --keep rule\n"
+		   "the job also prunes.  It runs on a control-plane node and needs neither SSH\n"
+		   "nor a kubeconfig.  It can encrypt snapshots, but not decrypt them.",
 	.examples =
 		"  # Every night, kept for a week\n"
 		"  kubectl etcd-backup schedule --to s3://backups/prod --encrypt-to age1... \\\n"

@@ -148,7 +148,8 @@ static int cmd_status(const struct options *opts, struct err *err)
 
 static const struct flag status_flags[] = {
 	{ GROUP_STORE, "from", 0, FLAG_TEXT, OPTION(store.from), "URL",
-	  "The store: a directory, s3://bucket/prefix or sftp://user@host/dir" },
+	  "The store: a directory, s3://bucket/prefix, azure://container/prefix or "
+	  "sftp://user@host/dir" },
 	{ GROUP_ACTION, "max-age", 0, FLAG_DURATION, OPTION(max_age_ms), "6h",
 	  "Exit with 3 when this cluster's newest snapshot in --from is older, or there is none" },
 	{ GROUP_ACTION, "max-drill-age", 0, FLAG_DURATION, OPTION(max_drill_age_ms), "7d",

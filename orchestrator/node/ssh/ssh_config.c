@@ -431,7 +431,8 @@ static int print_options(const struct ssh_settings *settings, const char *host, 
 			 uint64_t deadline, int cancel_fd, struct buf *out, struct err *err)
 {
 	static const char *const without_secrets[] = { "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN",
-						       "AWS_CONTAINER_AUTHORIZATION_TOKEN", NULL };
+						       "AWS_CONTAINER_AUTHORIZATION_TOKEN",
+						       "AZURE_STORAGE_SAS_URL", NULL };
 	scoped(buf) struct buf errs = BUF_INIT(ERRORS_MAX);
 	scoped(arena) struct arena *arena = arena_new();
 	const char *port = arena_printf(arena, "%u", settings->port);

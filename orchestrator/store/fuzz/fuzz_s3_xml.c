@@ -1,5 +1,5 @@
 /*
- * fuzz_s3_xml: the input as every answer of S3 and STS (s3_xml.c), and as keys in JSON
+ * fuzz_s3_xml: the input as every answer of S3, STS and Azure Blob (s3_xml.c), and as keys in JSON
  * (aws_service.c).
  */
 #include "store/s3/aws_service.h"
@@ -30,6 +30,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 	}
 	if (!s3_xml_versions(arena, text, len, &list, &err) && list.count &&
 	    !list.objects[0].version)
+		abort();
+	if (!s3_xml_blobs(arena, text, len, &list, &err) && list.count && !list.objects[0].key)
 		abort();
 	if (!s3_xml_upload_id(arena, text, len, &id, &err) && !*id)
 		abort();

@@ -75,7 +75,7 @@ static void XMLCALL on_doctype(void *arg, const XML_Char *name, const XML_Char *
 			       const XML_Char *public, int internal)
 {
 	(void)name, (void)system, (void)public, (void)internal;
-	stop_parser(arg, "the XML response has a document type, which S3 never sends");
+	stop_parser(arg, "the XML response has a document type, which no store sends");
 }
 
 /*
@@ -202,6 +202,43 @@ int s3_xml_list(struct arena *arena, const char *text, size_t len, struct s3_lis
 	if (is_error(root) || (!list.count && !tree_get(root, "IsTruncated") &&
 			       strcmp(root->key, "ListBucketResult") != 0))
 		return err_set(err, ERR_STORE, "expected a listing, got <%.40s>", root->key);
+	*out = list;
+	return 0;
+}
+
+static int read_blob(const struct tree *from, struct s3_object *out, struct err *err)
+{
+	const struct tree *properties = tree_get(from, "Properties");
+	const char *size = tree_string(properties, "Content-Length");
+	const char *at = tree_string(properties, "Last-Modified");
+
+	out->key = tree_string(from, "Name");
+	if (!out->key || strlen(out->key) > KEY_MAX || !size ||
+	    parse_uint(size, UINT64_MAX / 2, &out->size))
+		return err_set(err, ERR_STORE, "a blob in the listing has no valid name or size");
+	if (!at || s3_time_http(at, &out->at))
+		out->at = 0;
+	return 0;
+}
+
+/* A page may be empty, and yet be followed by another. */
+int s3_xml_blobs(struct arena *arena, const char *text, size_t len, struct s3_list *out,
+		 struct err *err)
+{
+	const struct tree *root = parse_xml(arena, text, len, err),
+			  *blobs = tree_get(root, "Blobs");
+	const char *next = tree_string(root, "NextMarker");
+	struct s3_list list = { .truncated = next && *next, .next = next && *next ? next : NULL };
+
+	if (!root)
+		return -1;
+	if (!blobs)
+		return err_set(err, ERR_STORE, "expected a listing of blobs, got <%.40s>",
+			       root->key);
+	list.objects = arena_alloc(arena, (tree_count(blobs) + 1) * sizeof(*list.objects));
+	for (const struct tree *at = blobs->first; at; at = at->next)
+		if (strcmp(at->key, "Blob") == 0 && read_blob(at, &list.objects[list.count++], err))
+			return -1;
 	*out = list;
 	return 0;
 }

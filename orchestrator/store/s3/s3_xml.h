@@ -1,5 +1,5 @@
 /*
- * s3_xml: the XML documents that S3 and STS send, and those that we send.  Answers are not
+ * s3_xml: the XML documents that S3, STS and Azure Blob send, and those that we send.  Answers are not
  * trusted: sizes, depth and counts are limited, and a document type is refused, as it could define
  * entities.
  */
@@ -27,7 +27,7 @@ struct s3_object {
 	uint64_t rank;   /* private: among those of the same second, the newest has the lowest */
 };
 
-/* One page of ListObjectsV2, ListMultipartUploads or ListObjectVersions. */
+/* One page of ListObjectsV2, ListMultipartUploads, ListObjectVersions or Azure's List Blobs. */
 struct s3_list {
 	struct s3_object *objects;
 	size_t count;
@@ -50,6 +50,8 @@ struct s3_refusal {
  */
 int s3_xml_list(struct arena *arena, const char *text, size_t len, struct s3_list *out,
 		struct err *err);
+int s3_xml_blobs(struct arena *arena, const char *text, size_t len, struct s3_list *out,
+		 struct err *err);
 /* Sorts the versions by key, and those of one key with the newest first. */
 int s3_xml_versions(struct arena *arena, const char *text, size_t len, struct s3_list *out,
 		    struct err *err);

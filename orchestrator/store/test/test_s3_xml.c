@@ -53,6 +53,36 @@ static void test_list_plain(void)
 	CHECK_STR(list.objects[0].key, "a");
 }
 
+/* Azure begins with a byte order mark, which Azurite does not. */
+static void test_blobs(void)
+{
+	static const char text[] =
+		"\xef\xbb\xbf" HEAD
+		"<EnumerationResults><Blobs><Blob><Name>p/a%2B&amp;</Name><Properties>"
+		"<Last-Modified>Fri, 24 May 2013 00:00:00 GMT</Last-Modified>"
+		"<Content-Length>9000000000</Content-Length></Properties></Blob>"
+		"<BlobPrefix><Name>p/q/</Name></BlobPrefix></Blobs><NextMarker "
+		"/></EnumerationResults>";
+	static const char empty[] =
+		"<EnumerationResults><Blobs /><NextMarker>2!8</NextMarker></EnumerationResults>";
+	static const char *const bad[] = { "<html/>",
+					   "<E><Blobs><Blob><Name>a</Name></Blob></Blobs></E>" };
+	scoped(arena) struct arena *arena = arena_new();
+	struct s3_list list;
+	struct err err = ERR_INIT;
+
+	CHECK_INT(s3_xml_blobs(arena, text, strlen(text), &list, &err), 0);
+	CHECK(list.count == 1 && !list.truncated);
+	CHECK_STR(list.objects[0].key, "p/a%2B&");
+	CHECK_INT(list.objects[0].size, 9000000000);
+	CHECK_INT(list.objects[0].at, 1369353600);
+	CHECK_INT(s3_xml_blobs(arena, empty, strlen(empty), &list, &err), 0);
+	CHECK(list.count == 0 && list.truncated);
+	CHECK_STR(list.next, "2!8");
+	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
+		CHECK_INT(s3_xml_blobs(arena, bad[i], strlen(bad[i]), &list, &err), -1);
+}
+
 static void test_list_uploads(void)
 {
 	static const char text[] =
@@ -264,6 +294,6 @@ static void test_write_complete(void)
 	CHECK_INT(s3_xml_write_complete(etags, 2, &small), -1);
 }
 
-TESTS(TEST(test_list), TEST(test_list_plain), TEST(test_list_uploads), TEST(test_versions),
-      TEST(test_bad_lists), TEST(test_limits), TEST(test_upload_id), TEST(test_complete),
-      TEST(test_error), TEST(test_times), TEST(test_write_complete))
+TESTS(TEST(test_list), TEST(test_list_plain), TEST(test_blobs), TEST(test_list_uploads),
+      TEST(test_versions), TEST(test_bad_lists), TEST(test_limits), TEST(test_upload_id),
+      TEST(test_complete), TEST(test_error), TEST(test_times), TEST(test_write_complete))

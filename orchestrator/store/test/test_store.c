@@ -102,6 +102,9 @@ static void test_urls(void)
 		{ "sftp:host:dir", false, false },
 		{ "http://host/dir", false, false },
 		{ "S3://bucket", false, false },
+		{ "azure://account.blob.core.windows.net/backups", false, true },
+		{ "azure://backups/a/../b", false, true },
+		{ "azure://backups/prod?sv=1&sig=x", false, true },
 	};
 	struct store_settings settings = { .cancel_fd = -1 };
 
@@ -216,6 +219,9 @@ static void test_variables(void)
 	setenv("AWS_SESSION_TOKEN", "expires", 1);
 	settings.s3.endpoint = "https://h";
 	check_variables("s3://bucket", &settings, "AWS_REGION=eu AWS_ENDPOINT_URL_S3=https://h ");
+	setenv("AZURE_STORAGE_SAS_URL", "https://h/?sig=s", 1);
+	check_variables("azure://backups/prod", &settings,
+			"AZURE_STORAGE_SAS_URL=https://h/backups?sig=s ");
 }
 
 TESTS(TEST(test_names), TEST(test_part_names), TEST(test_urls), TEST(test_sftp_urls),

@@ -439,6 +439,23 @@ static void test_same_name(void)
 	CHECK(count < 1000);
 }
 
+/* Whatever is on the command line may end up in an error, a manifest or a report. */
+static void test_sas_url(void)
+{
+	static const char *const lines[] = { "x list --from https://a/c?sv=1&sig=SECRET",
+					     "x schedule --to=azure://c/p?sig=SECRET",
+					     "x verify azure://c/name?sv=1&sig=SECRET/x",
+					     "x list https://a/c?sv=1&sig=SECRET" };
+
+	for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++) {
+		struct options opts;
+		struct err err;
+		CHECK_INT(parse(lines[i], &opts, &err), -1);
+		CHECK_HAS(err.hint, "AZURE_STORAGE_SAS_URL");
+		CHECK(!strstr(err.text, "SECRET"));
+	}
+}
+
 static void test_many(void)
 {
 	char tag[] = "--tag=t", x[] = "x", save[] = "save", f[] = "f";
@@ -649,7 +666,7 @@ static void test_tail(void)
 }
 
 TESTS(TEST(test_dry_run), TEST(test_environment), TEST(test_hints), TEST(test_tail),
-      TEST(test_save), TEST(test_many), TEST(test_same_name), TEST(test_inspect), TEST(test_forms),
-      TEST(test_all_flags), TEST(test_durations), TEST(test_bad), TEST(test_program),
-      TEST(test_help_asked), TEST(test_help), TEST(test_help_whole), TEST(test_suggestions),
-      TEST(test_defaults))
+      TEST(test_save), TEST(test_many), TEST(test_sas_url), TEST(test_same_name),
+      TEST(test_inspect), TEST(test_forms), TEST(test_all_flags), TEST(test_durations),
+      TEST(test_bad), TEST(test_program), TEST(test_help_asked), TEST(test_help),
+      TEST(test_help_whole), TEST(test_suggestions), TEST(test_defaults))

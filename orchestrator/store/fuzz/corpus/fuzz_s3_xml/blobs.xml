@@ -1,0 +1,1 @@
+<EnumerationResults><Blobs><Blob><Name>p/a</Name><Properties><Last-Modified>Fri, 24 May 2013 00:00:00 GMT</Last-Modified><Content-Length>17</Content-Length></Properties></Blob></Blobs><NextMarker>m</NextMarker></EnumerationResults>

@@ -114,6 +114,7 @@ set_status() { kn patch "$1" --subresource=status --type=merge -p "status: {$2}"
 	run -0 cat "$CONFIG"/prod-systemd/etc/{etcd-backup/*,systemd/system/*.d/*}
 	assert_line "STORE=$WORK/store"
 	assert_line DynamicUser=no
+	assert_line ETCD_BACKUP_CLUSTER=prod
 	assert_line "$(age-keygen -y "$KIT")"
 	cd /
 	run -0 plugin list -o name

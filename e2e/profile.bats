@@ -95,6 +95,12 @@ make_kit() {
 	grep -q 'address: localhost' "$CONFIG"
 }
 
+@test "the systemd units get the profile's name of the cluster, and not the pods' role" {
+	printf '    %s\n' 'cluster: named' 's3-role: arn:aws:iam::1:role/pods' >>"$CONFIG"
+	run -0 plugin schedule --systemd --profile prod --to s3://b/p
+	assert_line ETCD_BACKUP_CLUSTER=named
+}
+
 @test "a host key that is not the profile's is refused, unless known_hosts has it" {
 	sed -i "s|$HOST_KEY|$(cut -d ' ' -f 1,2 "$NODE/user.pub")|" "$CONFIG"
 	run -0 plugin discover --profile prod

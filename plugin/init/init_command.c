@@ -351,7 +351,6 @@ static void plan_units(struct init *init)
 	const struct options *o = &init->opts;
 
 	init->units = default_path(init, true, "-systemd");
-	add_unit_flag(init, "cluster", o->store.cluster_name);
 	add_unit_flag(init, "nodes", o->discover.nodes);
 	add_unit_flag(init, "ssh-jump", o->ssh.jump);
 	add_unit_flag(init, "ssh-port",

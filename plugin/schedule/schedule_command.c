@@ -40,16 +40,14 @@ static int check_flags(const struct options *opts, struct err *err)
 			err, ERR_USAGE,
 			"--systemd needs --to s3://..., azure://... or sftp://...; for a local "
 			"directory, run `save --to DIR` from cron");
-	if (opts->systemd &&
-	    (opts->cron || opts->apply || opts->image || opts->name || opts->discover.nodes ||
-	     opts->store.cluster_name || opts->monitoring.push_metrics || opts->drill_cron ||
-	     opts->s3_role || opts->save.plaintext || opts->save.recipients_file ||
-	     opts->save.with_pki == CHOICE_FALSE))
+	if (opts->systemd && (opts->cron || opts->apply || opts->image || opts->name ||
+			      opts->discover.nodes || opts->monitoring.push_metrics ||
+			      opts->drill_cron || opts->s3_role || opts->save.plaintext ||
+			      opts->save.recipients_file || opts->save.with_pki == CHOICE_FALSE))
 		return err_set(err, ERR_USAGE,
 			       "--systemd takes only --to, --every, --time-of-day, --time-zone, "
-			       "--keep rules, "
-			       "--archive, --encrypt-to and the S3 flags; set the rest in "
-			       "/etc/etcd-backup/env");
+			       "--keep rules, --archive, --cluster, --encrypt-to and the S3 flags; "
+			       "set the rest in /etc/etcd-backup/env");
 	if (opts->store.version_at)
 		return err_set(err, ERR_USAGE, "schedule cannot be combined with --s3-version-at");
 	if (opts->print.output != OUTPUT_TABLE && (opts->systemd || opts->apply))

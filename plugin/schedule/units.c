@@ -63,6 +63,7 @@ const struct tree *units_make(struct arena *arena, const struct schedule *s)
 		{ "KEEP=", in_one_line(&s->keep, arena) },
 		{ "FLAGS=", in_one_line(&s->s3, arena) },
 		{ "ETCD_BACKUP_SSH_USER=", s->save->store->ssh->user },
+		{ "ETCD_BACKUP_CLUSTER=", s->save->store->cluster_name },
 		{ "DynamicUser=", is_local ? "no" : NULL },
 		{ "User=", is_local ? arena_printf(arena, "%u", (unsigned)geteuid()) : NULL },
 		{ "OnCalendar=", arena_printf(arena, "%s%s%s", s->calendar, s->time_zone ? " " : "",

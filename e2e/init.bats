@@ -148,6 +148,12 @@ set_status() { kn patch "$1" --subresource=status --type=merge -p "status: {$2}"
 	assert_equal "$(<"$KIT")" mine
 	run -0 init store --skip schedule --identity key --kit kit
 	cmp key first-key
+	plugin keygen new >new-recipient
+	run -0 init store --skip schedule --identity new --kit new-kit --dry-run=client
+	assert_line --regexp "readers +also encrypt for $(<recipient);"
+	run -0 init store --skip schedule --identity new --kit new-kit --dry-run=client \
+		--encrypt-to "$(<new-recipient)"
+	refute_output --partial readers
 	rm -r key "$CONFIG" "$KIT"
 	run -1 init store --skip schedule
 	assert_line --regexp "^error: there is no key .* would not fit this cluster's snapshots"

@@ -35,6 +35,7 @@ struct init {
 
 	bool makes_key, needs_snapshot;
 	char recipients[AGE_RECIPIENTS_HASH];
+	const char *other_recipients; /* those whose key we do not have; NULL: none */
 	const struct tree *profile;
 	const char *kit; /* its path; NULL: none is written */
 	enum profile_change profile_change, kit_change;
@@ -188,9 +189,17 @@ static int plan_recipients(struct init *init, struct err *err)
 
 	if (save_recipients_read(save, &all, err))
 		return -1;
-	for (size_t i = 0; i < all.count; i++)
+	for (size_t i = 0; i < all.count; i++) {
+		bool is_own = false;
 		for (size_t k = 0; k < own->count; k++)
-			has_own |= memcmp(all.items[i], own->items[k].recipient, AGE_KEY) == 0;
+			is_own |= memcmp(all.items[i], own->items[k].recipient, AGE_KEY) == 0;
+		has_own |= is_own;
+		age_recipient_text(all.items[i], text);
+		if (!is_own)
+			init->other_recipients =
+				arena_join_list(init->arena, init->other_recipients, ", ",
+						arena_strdup(init->arena, text));
+	}
 	age_recipient_text(own->items[0].recipient, text);
 	if (!has_own && age_recipients_add(&all, text, err))
 		return -1;
@@ -446,6 +455,11 @@ static void show_plan(const struct init *init)
 			init->store.count, init->store.count == 1 ? "" : "s");
 	print_plan_line("key", "%s %s", init->makes_key ? "create" : "use",
 			o->keys.identity_files.items[0]);
+	if (init->other_recipients)
+		print_plan_line(
+			"readers",
+			"also encrypt for %s; --encrypt-to replaces the profile's recipients",
+			init->other_recipients);
 	if (init->kit)
 		print_plan_line("kit", "%s %s", changes[init->kit_change], init->kit);
 	else

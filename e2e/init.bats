@@ -108,6 +108,16 @@ set_status() { kn patch "$1" --subresource=status --type=merge -p "status: {$2}"
 	run ! k get namespace "$NAMESPACE"
 }
 
+@test "neither a second init nor schedule takes from the jobs what the first has given them" {
+	init "$BUCKET" --image test -o json --s3-ca-file "$NODE/pki/ca.crt" --with-pki=false \
+		--push-metrics http://metrics.test >first.json
+	k create -f first.json
+	run -0 --separate-stderr init "$BUCKET" -o json
+	assert_output "$(<first.json)"
+	run -1 plugin schedule --apply -n "$NAMESPACE" --image test
+	assert_line --partial "would lose the S3 server's CA"
+}
+
 @test "for a directory it writes units, and says that nothing is scheduled yet" {
 	run -3 init store
 	assert_line --regexp '^error: .* until these units run'

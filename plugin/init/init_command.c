@@ -239,7 +239,8 @@ static int plan_files(struct init *init, struct err *err)
 }
 
 /*
- * What no flag changes stays as the installed CronJob has it: its image, its times and its rules.
+ * What no flag changes stays as the installed CronJob has it: its image, times, rules and metrics,
+ * and whether it saves the keys.
  * *has_rules: the rules for snapshots are settled, even if there are none.
  */
 static int follow_cronjob(struct init *init, bool *has_rules, struct err *err)
@@ -267,6 +268,9 @@ static int follow_cronjob(struct init *init, bool *has_rules, struct err *err)
 	if (!o->cron && !o->every_ms && !o->time_of_day)
 		o->cron = tree_string(spec, "schedule");
 	o->time_zone = o->time_zone ? o->time_zone : tree_string(spec, "timeZone");
+	if (!o->monitoring.push_metrics)
+		o->monitoring.push_metrics = old->monitoring.push_metrics;
+	o->save.with_pki = o->save.with_pki ? o->save.with_pki : old->save.with_pki;
 	old->prune.wal = o->prune.wal = o->prune.wal ? o->prune.wal : old->prune.wal;
 	if (!*has_rules && text_same(old->store.to, o->store.to)) {
 		o->prune = old->prune;
@@ -377,12 +381,12 @@ static int plan_schedule(struct init *init, struct err *err)
 			       : 0;
 	if (skips(init, "retention"))
 		o->prune.last = "-1";
-	if (!o->save.with_pki)
-		o->save.with_pki = CHOICE_TRUE;
 	bool has_rules = has_snapshot_rules(o->prune);
 	if (schedule_options_read(o, init->arena, s, err) /* for the CronJob's name */ ||
 	    choose_way(init, &has_rules, err) || (!has_rules && choose_rules(init, err)))
 		return -1;
+	if (!o->save.with_pki)
+		o->save.with_pki = CHOICE_TRUE;
 	const struct store_s3_settings s3 = o->store.s3;
 	const char *ca = NULL;
 	if (name_s3_server(init, &ca, err) || schedule_options_read(o, init->arena, s, err) ||

@@ -118,8 +118,8 @@ int init_jobs_plan(struct init_jobs *jobs, bool credentials, struct err *err)
 
 	jobs->changed = tree_list(jobs->arena);
 	/* The Secret must be there before the first pod starts. */
-	if (apply_check_others(jobs->kube, s->namespace, s->name, s->save->store->to, err) ||
-	    plan_object(jobs, namespace, err) || (credentials && plan_secret(jobs, err)))
+	if (apply_check_others(jobs->kube, s, err) || plan_object(jobs, namespace, err) ||
+	    (credentials && plan_secret(jobs, err)))
 		return -1;
 	for (const struct tree *object = namespace->next; object; object = object->next)
 		if (plan_object(jobs, object, err))

@@ -42,24 +42,31 @@ int manifest_print(enum output output, struct arena *arena, const struct buf *te
 	return print_tree(list, OUTPUT_JSON, err);
 }
 
-static bool saves_to(const struct tree *cronjob, const char *url)
+static bool has_argument(const struct tree *cronjob, const char *argument)
 {
 	const struct tree *pod =
 		tree_at(cronjob, "spec", "jobTemplate", "spec", "template", "spec", NULL);
 
 	for (const struct tree *at = tree_first(tree_first(pod, "containers"), "args"); at;
-	     at = at->next) {
-		const char *arg = tree_text(at);
-		if (arg && strncmp(arg, "--to=", 5) == 0 && strcmp(arg + 5, url) == 0)
+	     at = at->next)
+		if (text_same(tree_text(at), argument))
 			return true;
-	}
 	return false;
 }
 
-int apply_check_others(struct kube *kube, const char *namespace, const char *name, const char *url,
-		       struct err *err)
+static int refuse_lost_ca(const struct schedule *s, struct err *err)
+{
+	err_set(err, ERR_UNSAFE,
+		"the jobs of %s/%s would lose the S3 server's CA, which init has given them",
+		s->namespace, s->name);
+	return err_hint(err, "change them with init, and name that CA with --s3-ca-file FILE.  If "
+			     "they no longer need it, delete that CronJob first");
+}
+
+int apply_check_others(struct kube *kube, const struct schedule *s, struct err *err)
 {
 	scoped(arena) struct arena *arena = arena_new();
+	const char *url = s->save->store->to, *to = arena_printf(arena, "--to=%s", url);
 	const struct tree *list = kube_get(
 		kube, arena,
 		"/apis/batch/v1/cronjobs?labelSelector=app.kubernetes.io%2Fname%3Detcd-backup",
@@ -69,8 +76,13 @@ int apply_check_others(struct kube *kube, const char *namespace, const char *nam
 		const struct tree *metadata = tree_get(at, "metadata");
 		const char *other = tree_string(metadata, "name"),
 			   *where = tree_string(metadata, "namespace");
-		if (!saves_to(at, url) || (text_same(other, name) && text_same(where, namespace)))
+		if (!has_argument(at, to))
 			continue;
+		if (text_same(other, s->name) && text_same(where, s->namespace)) {
+			if (!s->s3_ca && has_argument(at, "--s3-ca-file=" MANIFEST_S3_CA))
+				return refuse_lost_ca(s, err);
+			continue;
+		}
 		err_set(err, ERR_UNSAFE,
 			"the CronJob %s/%s already saves to %s: each would prune the other's "
 			"snapshots",

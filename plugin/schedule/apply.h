@@ -15,11 +15,10 @@ int manifest_print(enum output output, struct arena *arena, const struct buf *te
 		   const struct tree *objects, struct err *err);
 
 /*
- * Checks that no other CronJob saves to `url`, since the two would prune each other's snapshots.
- * -1: UNSAFE, KUBE.
+ * Checks that no other CronJob saves to the same store, since the two would prune each other's
+ * snapshots; and that the one to be replaced does not lose the store's CA.  -1: UNSAFE, KUBE.
  */
-int apply_check_others(struct kube *kube, const char *namespace, const char *name, const char *url,
-		       struct err *err);
+int apply_check_others(struct kube *kube, const struct schedule *s, struct err *err);
 
 /* "cronjobs/etcd-backup", in the arena. */
 const char *apply_name(struct arena *arena, const struct tree *object);

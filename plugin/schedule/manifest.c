@@ -131,7 +131,10 @@ static int add_args(struct filling *f, const char *cluster, const struct cluster
 		age_recipient_text(target.recipients.items[i], text);
 		add_flag(f, "encrypt-to", text);
 	}
-	add_flag_to(f, SAVE_ARG, "with-pki", s->save->with_pki == CHOICE_TRUE ? "true" : NULL);
+	add_flag_to(f, SAVE_ARG, "with-pki",
+		    s->save->with_pki == CHOICE_DEFAULT ? NULL
+		    : s->save->with_pki == CHOICE_TRUE  ? "true"
+							: "false");
 	add_flag(f, "plaintext", s->save->plaintext ? "true" : NULL);
 	return 0;
 }

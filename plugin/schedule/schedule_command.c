@@ -162,8 +162,8 @@ static void hint_missing_credentials(const struct schedule *s, struct kube *kube
 static int apply_manifest(const struct options *opts, const struct schedule *s, struct kube *kube,
 			  const struct tree *objects, struct err *err)
 {
-	if (apply_check_others(kube, s->namespace, s->name, opts->store.to, err) ||
-	    apply_objects(kube, objects, err) || print_flush(err))
+	if (apply_check_others(kube, s, err) || apply_objects(kube, objects, err) ||
+	    print_flush(err))
 		return -1;
 	hint_missing_credentials(s, kube);
 	if (s->drill_cron && !opts->save.plaintext)

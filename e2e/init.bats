@@ -132,6 +132,8 @@ set_status() { kn patch "$1" --subresource=status --type=merge -p "status: {$2}"
 }
 
 @test "a store that is not empty, is another cluster's, or cannot be written is refused" {
+	run -2 init s3:/one-slash
+	assert_line --partial 's3:/one-slash is not a store'
 	mkdir full other
 	echo text >full/notes.txt
 	run -1 init full

@@ -68,11 +68,13 @@ static bool has_snapshot_rules(struct prune_settings keep)
 	return prune_has_rules(&keep);
 }
 
+/* A URL stays as it is, also a mistyped one, so that it is refused. */
 static const char *absolute(struct arena *arena, const char *path)
 {
 	char directory[PATH_MAX];
 
-	if (*path == '/' || strstr(path, "://") || !getcwd(directory, sizeof(directory)))
+	if (*path == '/' || path[strcspn(path, ":/")] == ':' ||
+	    !getcwd(directory, sizeof(directory)))
 		return path;
 	path += strncmp(path, "./", 2) == 0 ? 2 : 0;
 	return text_same(path, ".") || !*path ? arena_strdup(arena, directory)

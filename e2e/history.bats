@@ -42,6 +42,10 @@ agrees_with_etcd() {
 	assert_line --regexp ' 4 +deleted +secrets +shop +tls$'
 	assert_output --partial -- '--at 3'
 	refute_output --partial hidden
+	etcdctl put /registry/secrets/shop/tls back
+	etcdctl put /registry/secrets/shop/tls wrong
+	run -0 on_node history --from "$WORK/store"
+	assert_line --regexp '^To undo only .* revert secrets/tls -n shop --at 7'
 }
 
 @test "if its snapshot is damaged, the one before it gives the exact revisions" {

@@ -150,8 +150,10 @@ static const struct change *likely_accident(const struct changes *changes)
 		if (c->effect == WAL_DELETED)
 			first = c;
 	}
-	if (!first)
-		return count ? changes_at(changes, count - 1) : NULL;
+	const struct change *last = count ? changes_at(changes, count - 1) : NULL;
+	/* an object that was changed after its deletion is back */
+	if (!first || (last->effect == WAL_CHANGED && text_same(last->key, first->key)))
+		return last;
 	return first->with ? first->with : first;
 }
 

@@ -67,11 +67,13 @@ static int read_some(struct etcd_client *client, const struct etcd_records *keys
 		     struct key_names *names, struct err *err)
 {
 	struct arena *secret = arena_new();
-	struct etcd_record *some[VALUES_AT_ONCE];
+	struct etcd_record copies[VALUES_AT_ONCE], *some[VALUES_AT_ONCE];
 	size_t count = 0;
 
-	for (; count < VALUES_AT_ONCE && first + count < keys->count; count++)
-		some[count] = &keys->list[first + count];
+	for (; count < VALUES_AT_ONCE && first + count < keys->count; count++) {
+		copies[count] = keys->list[first + count];
+		some[count] = &copies[count];
+	}
 	const int failed = etcd_records_fetch(client, some, count, keys->revision, secret, err);
 	for (size_t i = 0; i < count && !failed; i++)
 		key_names_add(names,

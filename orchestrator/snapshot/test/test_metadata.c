@@ -70,6 +70,7 @@ static struct metadata example(void)
 		.missing_resources = "events, pods",
 		.needed_keys = "k8s:enc:aescbc:v1:one k8s:enc:kms:v2:vault",
 		.saved_keys = "",
+		.lacking_keys = "ca.key",
 		.tags = { "pre-upgrade", "v1.32" },
 		.tag_count = 2,
 		.previous = "prod-0",

@@ -147,9 +147,9 @@ static void hint_missing_secret(const struct schedule *s, struct kube *kube, con
 }
 
 /* Missing credentials are not an error: the job may have the IAM role of its node. */
-static void hint_missing_credentials(const struct schedule *s, struct kube *kube)
+static void hint_missing_credentials(const struct store_options *store, const struct schedule *s,
+				     struct kube *kube)
 {
-	const struct store_options *store = s->save->store;
 	const char *const *names =
 		s->s3_role ? argv("AWS_REGION") : store_credential_names(store->to);
 	scoped(mem) char *from = mem_printf("--from-env-file=%.*s.env   # lines such as %s=...",
@@ -165,7 +165,7 @@ static int apply_manifest(const struct options *opts, const struct schedule *s, 
 	if (apply_check_others(kube, s, err) || apply_objects(kube, objects, err) ||
 	    print_flush(err))
 		return -1;
-	hint_missing_credentials(s, kube);
+	hint_missing_credentials(&opts->store, s, kube);
 	if (s->drill_cron && !opts->save.plaintext)
 		hint_missing_secret(s, kube, s->drill_secret, argv("identity"),
 				    "--from-file=identity=FILE   # from keygen");

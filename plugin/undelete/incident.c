@@ -23,7 +23,7 @@ uint64_t incident_at(const struct deletion_list *deletions, uint64_t revision)
 
 void incidents_assign(const struct deletion_list *deletions)
 {
-	const struct deletion *last = NULL;
+	const struct deletion *last_node = NULL, *last_other = NULL;
 
 	for (size_t i = 0; i < deletions->count; i++) {
 		struct deletion *one = &deletions->list[i];
@@ -33,9 +33,11 @@ void incidents_assign(const struct deletion_list *deletions)
 			one->incident = incident_at(deletions, one->began);
 			continue;
 		}
-		one->incident = last && one->time <= last->time + INCIDENT_GAP_S ? last->incident
-										 : one->revision;
-		last = one;
+		const struct deletion **last =
+			object_id_is(&one->id, "nodes") ? &last_node : &last_other;
+		const bool goes_on = *last && one->time <= (*last)->time + INCIDENT_GAP_S;
+		one->incident = goes_on ? (*last)->incident : one->revision;
+		*last = one;
 	}
 }
 

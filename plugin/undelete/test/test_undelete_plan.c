@@ -295,10 +295,16 @@ static void an_incident_is_a_burst(void)
 		{ .revision = 40, .began = 40, .time = 161 },
 		{ .revision = 50, .began = 20, .time = 130, .along = true },
 		{ .revision = 60, .began = 60, .time = 170 },
+		{ .revision = 70, .began = 70, .time = 171, .id = { "nodes", "", "", "a" } },
+		{ .revision = 80, .began = 80, .time = 172 },
+		{ .revision = 90, .began = 90, .time = 173, .id = { "nodes", "", "", "b" } },
 	};
-	const uint64_t incidents[] = { 10, 10, 0, 40, 10, 40 };
-	const struct deletion_list all = { list, 6 };
+	const uint64_t incidents[] = { 10, 10, 0, 40, 10, 40, 70, 40, 70 };
+	const struct deletion_list all = { list, 9 };
 
+	for (size_t i = 0; i < all.count; i++)
+		if (!list[i].id.resource)
+			list[i].id = (struct object_id){ "secrets", "", "a", "b" };
 	incidents_assign(&all);
 	for (size_t i = 0; i < all.count; i++)
 		CHECK_INT(incident_at(&all, list[i].revision), incidents[i]);

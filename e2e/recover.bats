@@ -61,6 +61,8 @@ uid_of() { k -n kube-system get "$1" -o 'jsonpath={.metadata.uid}'; }
 # As after a power cut: no API server runs, and the kubelets have started without one.
 @test "two members are damaged: the third has all the data, and it comes back" {
 	local kubelet
+	put_configmap settings before
+	delete configmap/settings
 	damage_wal "$SECOND_NODE" "$THIRD_NODE"
 	on_all 'pkill -KILL -x kube-apiserver; systemctl restart kubelet'
 	kubelet=$(on "$SECOND_NODE" 'systemctl show kubelet -P MainPID')
@@ -72,6 +74,9 @@ uid_of() { k -n kube-system get "$1" -o 'jsonpath={.metadata.uid}'; }
 	refute_output --partial 'etcd-backup rollback'
 	# a kubelet that has never seen the API would not report its pods
 	assert_not_equal "$(on "$SECOND_NODE" 'systemctl show kubelet -P MainPID')" "$kubelet"
+	# only the WAL from before the restore has this deletion
+	run -0 plugin undelete configmap/settings --yes
+	assert_output --partial 'snapshot and WAL'
 
 	ANSWERS=kind-$CLUSTER run -0 play 'It works again' 1 's/7d/1s/'
 	assert_equal "$(old_data)" ''

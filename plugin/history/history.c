@@ -154,6 +154,20 @@ static int read_stretch(struct reading *r, struct err *err)
 	return got;
 }
 
+static void find_earlier_timeline(const struct reading *r)
+{
+	const uint64_t timeline = r->base.metadata.cluster.id;
+	const struct base_candidates all = r->sources.candidates;
+	const struct catalog_entry *first = timeline ? base_snapshot_oldest(all, timeline) : NULL;
+	uint64_t begins = first ? first->metadata.taken_at * 1000 : now_unix() * 1000;
+
+	if (r->out->from_ms && r->out->from_ms < begins)
+		begins = r->out->from_ms;
+	if (begins > 1000 &&
+	    base_snapshot_choose(all, (struct recovery_target){ TARGET_TIME, begins - 1000 }, 0))
+		r->out->before_ms = begins - 1000;
+}
+
 static int read_all(struct reading *r, const struct discovery *d, const char *name,
 		    struct wal_range store_first, struct err *err)
 {
@@ -186,6 +200,7 @@ static int read_all(struct reading *r, const struct discovery *d, const char *na
 	}
 	if (got < 0)
 		return -1;
+	find_earlier_timeline(r);
 	if (out->entries || out->base)
 		return 0;
 	err_set(err, ERR_FILE, "no WAL of etcd can be read%s%s",

@@ -18,6 +18,7 @@ struct history {
 	const char *base;        /* the snapshot that it started from; NULL: none */
 	uint64_t
 		start_ms; /* the time of that snapshot, if the WAL before it was left out; else 0 */
+	uint64_t before_ms; /* just before this timeline, if the store has an earlier one; else 0 */
 	const char *suffix; /* of an exact revision in --at: see sources_revision_suffix() */
 	const char *gaps;   /* what is missing within the span; NULL: nothing */
 	const char *doubt;  /* see wal_applier_doubt() */

@@ -51,7 +51,9 @@ static bool is_routine(const struct change *root)
 	return root->owned || text_among(root->resource, " ipaddresses volumeattachments ");
 }
 
-static void keep_deletions(const struct deletions *d, const struct changes *changes)
+/* Sets u->deletions to `changes`, followed by `later`, which are those of the timelines after it. */
+static void keep_deletions(const struct deletions *d, const struct changes *changes,
+			   struct deletion_list later)
 {
 	struct undelete *u = d->u;
 	struct deletion_list *all = &u->deletions;
@@ -59,9 +61,12 @@ static void keep_deletions(const struct deletions *d, const struct changes *chan
 	if (changes_dropped(changes))
 		print_warning("only the last %zu deletions are seen", changes_count(changes));
 	all->count = 0;
-	all->list = arena_alloc(u->arena, changes_count(changes) * sizeof(*all->list));
+	all->list =
+		arena_alloc(u->arena, (changes_count(changes) + later.count) * sizeof(*all->list));
 	for (size_t i = 0; i < changes_count(changes); i++) {
 		const struct change *change = changes_at(changes, i), *root = change;
+		if (later.count && change->revision >= later.list[0].revision)
+			break; /* a rollback has undone it */
 		while (root->with)
 			root = root->with;
 		struct deletion one = {
@@ -86,6 +91,8 @@ static void keep_deletions(const struct deletions *d, const struct changes *chan
 		if (object_id_of(u->arena, u->prefix, one.key, &one.id))
 			all->list[all->count++] = one;
 	}
+	for (size_t i = 0; i < later.count; i++)
+		all->list[all->count++] = later.list[i];
 	incidents_assign(all);
 }
 
@@ -101,7 +108,7 @@ int deletions_read(struct deletions *d, struct err *err)
 	if (etcd_history(u->etcd, add_event, d, &d->oldest, err))
 		return err_in(err, "%s: cannot read etcd's history", u->node->name);
 	d->first_time = d->first_time ? d->first_time : now_unix();
-	keep_deletions(d, changes);
+	keep_deletions(d, changes, (struct deletion_list){ NULL, 0 });
 	return 0;
 }
 
@@ -109,11 +116,12 @@ bool deletions_read_wal(const struct deletions *d, deletions_enough_fn *is_enoug
 {
 	scoped(history) struct history wal = { .arena = NULL };
 	struct change_filter filter = all_deletions;
-	const uint64_t now = (now_unix() + 1) * 1000;
+	struct deletion_list later = { NULL, 0 };
+	uint64_t end = (now_unix() + 1) * 1000;
 	struct err err = ERR_INIT;
 
 	filter.since_ms = d->since * 1000;
-	filter.start_ms = is_enough ? now : 0;
+	filter.start_ms = is_enough ? end : 0;
 	if (!d->u->settings->print->quiet)
 		print_notice("etcd's own history does not reach that far.  Reading its WAL.");
 	for (bool has_read = false;; has_read = true) {
@@ -123,12 +131,21 @@ bool deletions_read_wal(const struct deletions *d, deletions_enough_fn *is_enoug
 			return has_read;
 		}
 		*from = wal.from_ms / 1000;
-		keep_deletions(d, wal.changes);
-		if (!is_enough || !wal.start_ms || is_enough(d->u, *from))
+		keep_deletions(d, wal.changes, later);
+		if (is_enough ? is_enough(d->u, *from) : *from <= d->since)
 			break;
-		/* twice as far back each time, so that little is read again */
-		const uint64_t age = now - wal.start_ms + 1;
-		filter.start_ms = wal.start_ms > age ? wal.start_ms - age : 0;
+		if (is_enough && wal.start_ms) {
+			/* twice as far back each time, so that little is read again */
+			const uint64_t age = end - wal.start_ms + 1;
+			filter.start_ms = wal.start_ms > age ? wal.start_ms - age : 0;
+		} else if (wal.before_ms > filter.since_ms && wal.before_ms < end) {
+			/* a restore to the last point has kept the deletions that came before it */
+			later = d->u->deletions;
+			filter.until_ms = end = wal.before_ms;
+			filter.start_ms = is_enough ? end : 0;
+		} else {
+			break;
+		}
 		history_release(&wal);
 	}
 	if (wal.gaps)

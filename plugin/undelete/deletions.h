@@ -32,7 +32,7 @@ typedef bool deletions_enough_fn(struct undelete *u, uint64_t from);
 /*
  * Replaces u->deletions by those in the WAL; *from: the time at which they begin.  It reads from
  * d->since on; or, with `is_enough`, from the newest snapshot on, and then from ever older ones.
- * False: it has warned, and changed nothing.
+ * It goes on into the timelines before a restore.  False: it has warned, and changed nothing.
  */
 bool deletions_read_wal(const struct deletions *d, deletions_enough_fn *is_enough, uint64_t *from);
 

@@ -46,7 +46,8 @@ void key_names_add_provider(struct key_names *names, const struct tree *provider
 		add_configured(names, type, key);
 }
 
-bool key_names_add_config(struct key_names *names, const char *text)
+static bool add_config(struct key_names *names, const char *text,
+		       void (*add_entry)(struct key_names *, const struct tree *providers))
 {
 	struct arena *secret = arena_new();
 	struct err unquoted = ERR_INIT; /* it may quote a key */
@@ -55,10 +56,35 @@ bool key_names_add_config(struct key_names *names, const char *text)
 	const bool is_config = entry != NULL;
 
 	for (; entry; entry = entry->next)
-		for (const struct tree *at = tree_first(entry, "providers"); at; at = at->next)
-			key_names_add_provider(names, at);
+		add_entry(names, tree_first(entry, "providers"));
 	arena_wipe(secret);
 	return is_config;
+}
+
+static void add_all_keys(struct key_names *names, const struct tree *providers)
+{
+	for (const struct tree *at = providers; at; at = at->next)
+		key_names_add_provider(names, at);
+}
+
+static void add_first_key(struct key_names *names, const struct tree *providers)
+{
+	const struct tree *first = providers ? providers->first : NULL;
+	const struct tree *key =
+		first && text_same(first->key, "kms") ? first : tree_first(first, "keys");
+
+	if (key && first->key)
+		add_configured(names, first->key, key);
+}
+
+bool key_names_add_config(struct key_names *names, const char *text)
+{
+	return add_config(names, text, add_all_keys);
+}
+
+bool key_names_add_writing(struct key_names *names, const char *text)
+{
+	return add_config(names, text, add_first_key);
 }
 
 static void add_all_within(struct key_names *names, const uint8_t *at, size_t len)

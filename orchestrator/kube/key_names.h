@@ -22,6 +22,9 @@ void key_names_add(struct key_names *names, struct bolt_slice value);
 /* Adds the keys of an EncryptionConfiguration, which is YAML.  False: the text is none. */
 bool key_names_add_config(struct key_names *names, const char *text);
 
+/* The same for the keys with which it encrypts: the first one of each resource's first provider. */
+bool key_names_add_writing(struct key_names *names, const char *text);
+
 /* Adds the keys of one item of its `providers`. */
 void key_names_add_provider(struct key_names *names, const struct tree *provider);
 

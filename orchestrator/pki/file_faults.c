@@ -435,26 +435,47 @@ static bool was_sought(const struct search *s, const char *path)
 	return tree_get(pod_needs(s->arena, pods), path) != NULL;
 }
 
-static void check_encryption(const struct search *s)
+/* `reason` begins the evidence, and the key's name follows it. */
+static void check_keys(const struct search *s, const char *needed, const char *reason,
+		       const char **known)
 {
-	const char *path = s->files->api.encryption_config, *keys = pki_host_keys(s->files);
-	const char *text = pki_host_text(s->files, path), *needed = s->facts->needed_keys;
+	const char *path = s->files->api.encryption_config;
 
-	if (s->files->has_api && path &&
-	    (text ? !key_names_add_config(&(struct key_names){ .incomplete = false }, text)
-		  : was_sought(s, path)))
-		add_fault(s, (struct file_fault){ FILE_SHARED, .path = path }, how_absent(s, path));
-	for (char name[KEY_NAME_SIZE]; keys && key_names_next(&needed, name);) {
-		if (key_names_has(keys, name))
+	for (char name[KEY_NAME_SIZE]; *known && key_names_next(&needed, name);) {
+		if (key_names_has(*known, name))
 			continue;
+		*known = arena_printf(s->arena, "%s%s%s", *known, **known ? " " : "", name);
 		const char *evidence =
-			arena_printf(s->arena, "the data needs the encryption key %s, but %s", name,
+			arena_printf(s->arena, "%s %s, but %s", reason, name,
 				     path ? arena_printf(s->arena, "%s lacks it", path)
 					  : API_MANIFEST " has no --encryption-provider-config");
 		add_fault(s,
 			  (struct file_fault){ FILE_ENCRYPTION_KEY, API_MANIFEST, evidence,
 					       .name = arena_strdup(s->arena, name) },
 			  NULL);
+	}
+}
+
+/* The key with which another API server encrypts is needed as soon as that one writes a Secret. */
+static void check_encryption(const struct search *s)
+{
+	const char *path = s->files->api.encryption_config, *known = pki_host_keys(s->files);
+	const char *text = pki_host_text(s->files, path);
+
+	if (s->files->has_api && path &&
+	    (text ? !key_names_add_config(&(struct key_names){ .incomplete = false }, text)
+		  : was_sought(s, path)))
+		add_fault(s, (struct file_fault){ FILE_SHARED, .path = path }, how_absent(s, path));
+	check_keys(s, s->facts->needed_keys, "the data needs the encryption key", &known);
+	for (const struct surveyed_host *at = s->facts->hosts;
+	     at < s->facts->hosts + s->facts->count; at++) {
+		const char *config = pki_host_text(&at->files, at->files.api.encryption_config);
+		struct key_names writing = { .incomplete = false };
+		if (at->is_control_plane && config && key_names_add_writing(&writing, config))
+			check_keys(
+				s, writing.list,
+				arena_printf(s->arena, "%s encrypts with the key", at->files.name),
+				&known);
 	}
 }
 

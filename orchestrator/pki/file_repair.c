@@ -3,6 +3,7 @@
 #include "base/json.h"
 #include "base/yaml.h"
 #include "kube/encryption_edit.h"
+#include "kube/key_names.h"
 #include "kube/readdress.h"
 #include "pki/pod_needs.h"
 #include "service/park_manifest.h"
@@ -382,7 +383,9 @@ int file_repair_renew(struct file_facts *facts, struct host_repair repairs[], st
 		if (!repairs[i].wanted)
 			continue;
 		const struct file_fault *key = file_fault_of(m.host, API_MANIFEST);
-		repairs[i].lost_key = key && key->kind == FILE_ENCRYPTION_KEY ? key->name : NULL;
+		if (key && key->kind == FILE_ENCRYPTION_KEY &&
+		    key_names_has(facts->needed_keys, key->name))
+			repairs[i].lost_key = key->name;
 		renew(&m);
 	}
 	return 0;

@@ -307,7 +307,8 @@ void pki_survey(const struct discovery *d, const struct catalog *catalog,
 		out[i].source = out[i].wrong && host->is_control_plane
 					? find_source(facts, d, catalog, host)
 					: NULL;
-		if (key && key->kind == FILE_ENCRYPTION_KEY)
+		if (key && key->kind == FILE_ENCRYPTION_KEY &&
+		    key_names_has(facts->needed_keys, key->name))
 			out[i].lost_key = arena_strdup(d->arena, key->name);
 		out[i].expired = arena_strdup(d->arena, host->expired);
 		out[i].no_renewal = arena_strdup(d->arena, host->no_renewal);

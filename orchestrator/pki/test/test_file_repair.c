@@ -47,7 +47,7 @@ static const char functions[] =
 	" --encryption-provider-config=/$p/enc.yaml --tls-sni-cert-key=/$p/a,/$p/b\n"
 	" pod kube-scheduler --kubeconfig=/$k/scheduler.conf; keys $h one; }\n"
 	"keys() { echo \"resources: [{resources: [secrets], providers: [aescbc: {keys: "
-	"[{name: $2, secret: $2}]}]}]\" >$1/$p/enc.yaml; }\n"
+	"[{name: $2, secret: $2}${3:+,{name: $3, secret: $3\\}}]}]}]\" >$1/$p/enc.yaml; }\n"
 	"recreate() { cp -a other/$k $1/etc; }\n"
 	"rotate() { cp -a other/. $1; }\n";
 
@@ -188,6 +188,10 @@ static void test_faults_and_repairs(void)
 		  "kube-scheduler.yaml is missing", "error: cp-0: ...not stored", false },
 		{ "keys 0 two", ONE " " TWO, "needs the encryption key " ONE,
 		  "enc.yaml gets " ONE " from cp-1; restarts kube-apiserver", true },
+		/* nothing is encrypted with it yet */
+		{ "keys 2 two one", ONE, "cp-2 encrypts with the key " TWO,
+		  "enc.yaml gets " TWO " from cp-2; restarts kube-apiserver", true },
+		{ .script = "keys 2 one two", .needed_keys = ONE },
 		{ "keys 0 one", TWO, "lacks it", "error: ...not stored", true },
 	};
 

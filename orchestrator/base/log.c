@@ -1,8 +1,12 @@
 /* The sink is set before the first thread starts, and only read after that. */
 #include "base/log.h"
 
+#include "base/crc32c.h"
+
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stdio.h>
+#include <string.h>
 
 static struct {
 	log_sink *sink;
@@ -26,4 +30,24 @@ void log_at(int level, const char *fmt, ...)
 	vsnprintf(line, sizeof(line), fmt, ap);
 	va_end(ap);
 	the_log.sink(level, line);
+}
+
+void log_warning_once(const char *fmt, ...)
+{
+	static _Atomic uint32_t given[16]; /* their checksums; 0: a free place */
+	char line[4096];
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(line, sizeof(line), fmt, ap);
+	va_end(ap);
+	const uint32_t sum = crc32c(0, line, strlen(line)) | 1;
+	for (size_t i = 0; i < sizeof(given) / sizeof(given[0]); i++) {
+		uint32_t there = 0;
+		if (atomic_compare_exchange_strong(&given[i], &there, sum))
+			break;
+		if (there == sum)
+			return;
+	}
+	log_warning("%s", line);
 }

@@ -27,3 +27,6 @@ void log_at(int level, const char *fmt, ...) __attribute__((format(printf, 2, 3)
 #define log_progress(...) log_at(LOG_PROGRESS, __VA_ARGS__)
 #define log_notice(...) log_at(LOG_NOTICE, __VA_ARGS__)
 #define log_warning(...) log_at(LOG_WARNING, __VA_ARGS__)
+
+/* A warning about a setting, which is left out if it has been given before.  It remembers 16. */
+void log_warning_once(const char *fmt, ...) __attribute__((format(printf, 1, 2)));

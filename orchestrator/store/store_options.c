@@ -10,7 +10,6 @@ int store_options_open(const struct store_options *settings, const char *url, in
 				      .ssh = *settings->ssh,
 				      .cancel_fd = cancel_fd,
 				      .retry_ms = settings->retry_ms,
-				      .has_warned = settings->has_warned,
 				      .shares_memory = settings->shares_memory };
 
 	all.s3.path_style = settings->path_style ? text_same(settings->path_style, "true") : -1;

@@ -12,7 +12,6 @@ struct store_options {
 	const char *version_at;      /* RFC 3339; it does not apply to `to` */
 	const char *from, *to, *cluster_name;
 	uint64_t retry_ms;  /* see struct store_settings */
-	bool has_warned;    /* see struct store_settings */
 	bool by_default;    /* --from was not typed, so a local file takes precedence */
 	bool shares_memory; /* see struct store_settings */
 	const char *title;  /* for messages: who needs the store */

@@ -84,7 +84,7 @@ static int parse_command(const struct recover *r, const char *const words[], str
 	for (; words[count]; count++)
 		copy[count] = arena_strdup(r->arena, words[count]);
 	int failed = options_parse(count, copy, out, err);
-	out->profile.is_announced = out->store.has_warned = true;
+	out->profile.is_announced = true;
 	failed = failed || profile_apply(out, r->arena, err);
 	snapshot_keys_release(&out->keys);
 	out->save.keys = out->snapshot.keys = r->opts->snapshot.keys;
@@ -117,7 +117,6 @@ static int look_at_cluster(struct recover *r, struct without_settings *without,
 							      r->successors[i]);
 	}
 	access.without = without;
-	store.has_warned = r->cluster != NULL;
 	if (status_look(&settings, look, err))
 		return hint_no_host(r, err);
 	for (struct finding *f = found->findings; f < found->findings + found->count; f++)

@@ -111,10 +111,10 @@ static int open_container(const char *name, const struct store_settings *setting
 	out->base = sas->base;
 	out->path = sas->path;
 	const uint64_t now = now_unix();
-	if (!settings->has_warned && now < sas->until && sas->until < now + WARN_BEFORE_EXPIRY_S)
-		log_warning("the SAS in " AZURE_SAS_VARIABLE
-			    " expires at %s; backups that use it will stop then",
-			    TIME_TEXT(sas->until));
+	if (now < sas->until && sas->until < now + WARN_BEFORE_EXPIRY_S)
+		log_warning_once("the SAS in " AZURE_SAS_VARIABLE
+				 " expires at %s; backups that use it will stop then",
+				 TIME_TEXT(sas->until));
 	return 0;
 }
 

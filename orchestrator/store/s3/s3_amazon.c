@@ -154,7 +154,7 @@ static bool is_host_name(const char *bucket)
 	return strspn(bucket, "abcdefghijklmnopqrstuvwxyz0123456789-") == strlen(bucket);
 }
 
-static void set_address(struct s3 *s3, int path_style, bool has_warned)
+static void set_address(struct s3 *s3, int path_style)
 {
 	struct arena *arena = s3->env.arena;
 	const char *endpoint = s3->env.endpoint;
@@ -173,9 +173,9 @@ static void set_address(struct s3 *s3, int path_style, bool has_warned)
 		s3->host = arena_printf(arena, "%s.%s", s3->bucket, host);
 	}
 	s3->base = arena_printf(arena, "%.*s%s", scheme, endpoint, s3->host);
-	if (strncmp(s3->base, "http://", 7) == 0 && !text_is_loopback(host) && !has_warned)
-		log_at(0, "the connection to %s is not encrypted: use https:// if you can",
-		       endpoint);
+	if (strncmp(s3->base, "http://", 7) == 0 && !text_is_loopback(host))
+		log_warning_once("the connection to %s is not encrypted: use https:// if you can",
+				 endpoint);
 }
 
 int s3_open(const char *bucket, const struct store_settings *settings, struct s3 *out,
@@ -187,7 +187,7 @@ int s3_open(const char *bucket, const struct store_settings *settings, struct s3
 	    aws_env_read(&settings->s3, settings->cancel_fd, &env, err))
 		return -1;
 	s3_init(out, &amazon, bucket, &env, settings);
-	set_address(out, settings->s3.path_style, settings->has_warned);
+	set_address(out, settings->s3.path_style);
 	out->keys = s3_keys_new(&settings->s3, &out->env);
 	return 0;
 }

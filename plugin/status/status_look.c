@@ -143,7 +143,8 @@ static bool has_failed_member(const struct discovery *d)
 
 /*
  * An API server hangs without its member, and waiting for it would take longer than all the rest.  So if
- * the API hesitates, the profile's nodes are asked first.  False: they have not shown why it does.
+ * the API hesitates or fails, the profile's nodes are asked first: a load balancer may lead the next
+ * request to a server that hangs.  False: they have not shown the cause.
  */
 static bool find_cause_of_hang(const struct discover_settings *settings, struct arena *arena,
 			       struct discovery *d)
@@ -152,7 +153,7 @@ static bool find_cause_of_hang(const struct discover_settings *settings, struct 
 	struct err err = ERR_INIT;
 
 	if (!known || !known->nodes || !ask_endpoint(settings->kube, GLANCE_MS, &err) ||
-	    err.code != ERR_TIMEOUT)
+	    err.cause == CAUSE_DENIED)
 		return false;
 	struct cluster nodes = *known->nodes;
 	known_cluster_pin(known, &nodes);

@@ -45,6 +45,8 @@ assert_nothing_is_lost() {
 	wait_for 60 "members that agree" members_agree
 	run -0 plugin recover
 	assert_line --partial 'nothing was changed'
+	run -0 plugin recover --yes --without rc-2 --with "${NODES#*,}"
+	assert_line --partial 'nothing was changed'
 }
 
 @test "all control planes are gone: a person accepts the rebuild on a blank host" {
@@ -63,7 +65,11 @@ assert_nothing_is_lost() {
 	blank_up rc-new=api.test
 	run -1 plugin recover --yes --nodes "$NODES"
 	assert_line --regexp "^ +repair +kubectl etcd-backup rebuild --at last --nodes $NODES"
-	run -0 at_terminal "$CLUSTER" recover --nodes "$NODES"
+	# a recovery point is only in the memory of its process
+	background "$WORK/log" "$PLUGIN" rebuild --at last --nodes "$NODES" --yes
+	wait_for 120 "the run" grep -q ' set-up-node$' "$WORK/log" || fail "$(<"$WORK/log")"
+	end_process "$PID"
+	run -0 at_terminal "$CLUSTER"$'\n'"$CLUSTER" recover --nodes "$NODES"
 	use_server "${NODES#*=}"
 	assert_nothing_is_lost
 }

@@ -291,15 +291,17 @@ static int resume_run(const struct options *opts, const char *run, struct err *e
 
 	if (find_snapshot(opts, &plan, discovery.fleet, &earlier, err)) {
 		const struct tree *recovery = tree_get(earlier.journal.header, "recoveryPoint");
-		if (!recovery || plan.type.on_blank_hosts || err->code != ERR_UNSAFE ||
-		    opts->arg_count > 1)
+		if (!recovery || err->code != ERR_UNSAFE || opts->arg_count > 1)
 			return -1;
 		*err = ERR_INIT;
-		print_notice("The recovery point had not reached every node: the run is undone, "
-			     "and begun "
-			     "again.");
+		print_notice("The recovery point had not reached every node: the run is undone%s.",
+			     plan.type.on_blank_hosts ? "" : ", and begun again");
 		const int undone = undo_run(opts, &plan, &discovery, &earlier, &book, err);
 		discovery_release(&discovery); /* it has caught the signals */
+		if (!undone && plan.type.on_blank_hosts) {
+			err_set(err, ERR_ALARM, "the hosts are blank again, and not rebuilt");
+			return err_hint(err, "run the same recover or rebuild command once more");
+		}
 		return undone ? undone : restore_again(opts, recovery, plan.ctx.new_files, err);
 	}
 	show_what_is_lost(&plan, &discovery, &earlier);

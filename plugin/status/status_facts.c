@@ -220,10 +220,26 @@ static void assign_successors(const struct without_settings *without, const char
 	for (size_t k = 0; k < count && with && *with; k++) {
 		const size_t len = strcspn(with, ",");
 		for (struct host_facts *h = out->hosts; h < out->hosts + out->count; h++)
-			if (h->member == MEMBER_GONE && text_same(h->name, names[k]))
+			if ((h->member == MEMBER_GONE || !h->address) &&
+			    text_same(h->name, names[k]))
 				h->successor = arena_strndup(arena, with, len);
 		with += len + (with[len] == ',');
 	}
+}
+
+/* The same command line is typed again after a run has stopped, or when it has ended. */
+static void drop_replaced_nodes(const struct discovery *d, struct arena *arena, struct facts *out)
+{
+	size_t kept = cluster_host_count(&d->cluster);
+
+	for (const struct host_facts *h = out->hosts + kept; h < out->hosts + out->count; h++) {
+		const char *heir = h->successor ? arena_strndup(arena, h->successor,
+								strcspn(h->successor, "="))
+						: NULL;
+		if (!heir || discover_is_listed(d, h->name) || !discover_is_listed(d, heir))
+			out->hosts[kept++] = *h;
+	}
+	out->count = kept;
 }
 
 static struct run_facts describe_run(const struct status *s)
@@ -277,6 +293,7 @@ void status_facts(const struct status *s, const struct status_settings *settings
 	add_absent_members(s, settings->discover->without, out);
 	add_forgotten_nodes(s, settings->discover, out);
 	assign_successors(settings->discover->without, settings->successors, s->arena, out);
+	drop_replaced_nodes(d, s->arena, out);
 	/* the API may lead to the empty one */
 	for (size_t i = 0; i < out->count; i++)
 		out->needs_nodes |= out->hosts[i].member == MEMBER_EMPTIED;

@@ -29,21 +29,26 @@ class Writer(Client):
 
     def __init__(self, cluster):
         self.acknowledged = {}  # key: Unix time
+        self.on_empty_cluster = set()  # the keys that a member took after it had started empty
         self.pause = threading.Lock()  # nothing is written while somebody else holds it
         super().__init__(cluster)
 
     def run(self):
-        start = int(time.time())
+        start, newest = int(time.time()), 0
         for count, node in enumerate(itertools.cycle(list(self.cluster.nodes))):
             if self.ended.wait(0.4):
                 return
             name, key = f"writes-{start}-{count // 100}", f"{start}-{count}"
             body = {"metadata": {"name": name}, "data": {key: ""}}
             with self.pause:
-                status, _ = self.cluster.request("PATCH", f"{WRITES}/{name}", body, node, 2)
+                status, text = self.cluster.request("PATCH", f"{WRITES}/{name}", body, node, 2)
                 if status == 404:
-                    status, _ = self.cluster.request("POST", WRITES, body, node, 2)
+                    status, text = self.cluster.request("POST", WRITES, body, node, 2)
                 if status in (200, 201):
+                    revision = int(json.loads(text)["metadata"]["resourceVersion"])
+                    if revision < newest:
+                        self.on_empty_cluster.add(key)
+                    newest = max(newest, revision)
                     self.acknowledged[key] = time.time()
 
 

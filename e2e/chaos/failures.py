@@ -41,6 +41,11 @@ def on_some(script):
     return cause
 
 
+def set_wrong_key(round, nodes):
+    config = encryption_config(f"other-{round.result['round']}")
+    on_some(f"echo '{config}' >{ENCRYPTION_FILE}; {RESTART_APISERVER}")(round, nodes)
+
+
 def fill(round, _):
     """A client rewrites a large object until etcd is full."""
     cluster = round.cluster
@@ -114,8 +119,7 @@ FAILURES = {failure.name: failure for failure in [
     Failure("pki-deleted", on_some("rm -rf /etc/kubernetes/pki"), "files"),
     Failure("manifest-deleted", on_some("rm -f /etc/kubernetes/manifests/kube-apiserver.yaml"),
             "files"),
-    Failure("encryption-key-wrong", on_some(
-        f"echo '{encryption_config('other')}' >{ENCRYPTION_FILE}; {RESTART_APISERVER}"), "files"),
+    Failure("encryption-key-wrong", set_wrong_key, "files"),
     Failure("member-damaged", shell("damage_wal"), members=1),
     Failure("quorum-lost", shell("damage_wal"), members=2),
     Failure("restore-stopped", stop_a_restore, "files", members=2),

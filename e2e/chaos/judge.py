@@ -5,7 +5,7 @@ import time
 
 from clients import WRITES, Watcher, Writer, versions
 from cluster import eventually, expect, on
-from stage import CLIENTS, ENCRYPTION_FILE, HOME, SHOP, VOLUME_DATA, on_each
+from stage import CLIENTS, HOME, SHOP, VOLUME_DATA, on_each
 
 PROBE = f"/apis/apps/v1/namespaces/{CLIENTS}/deployments/probe"
 # The objects that must come through each round as the very same ones.
@@ -31,7 +31,7 @@ FILES = f"""set -e; cd /etc/kubernetes/manifests
     for name in apiserver{{,-etcd-client,-kubelet-client}} front-proxy-client etcd/{{server,peer}}; do
         test -s $name.key; openssl x509 -in $name.crt -noout -checkend 86400
     done
-    sha256sum {{,front-proxy-,etcd/}}ca.{{crt,key}} sa.{{key,pub}} {ENCRYPTION_FILE}"""
+    sha256sum {{,front-proxy-,etcd/}}ca.{{crt,key}} sa.{{key,pub}}"""
 
 
 def serves(cluster):
@@ -106,7 +106,8 @@ class Judge:
             items = eventually(30, self.cluster.api, "GET", WRITES, None, node)["items"]
             lost |= acknowledged.keys() - {key for item in items for key in item.get("data", {})}
         wrongly = sorted((acknowledged[key], key) for key in lost
-                         if not may_be_lost[0] <= acknowledged[key] <= may_be_lost[1])
+                         if not may_be_lost[0] <= acknowledged[key] <= may_be_lost[1] and
+                         not (may_be_lost[1] and key in self.writer.on_empty_cluster))
         if wrongly:
             first, last = (time.strftime("%T", time.gmtime(wrongly[at][0])) for at in (0, -1))
             expect(False, f"{len(wrongly)} acknowledged writes are lost, from {first} to {last}")
@@ -125,11 +126,18 @@ class Judge:
         self.cluster.shell("members_agree")
 
     def secrets_are_encrypted(self):
+        """A repair only adds keys, so the nodes' files may differ.  Each must read what all write."""
+        probes = f"/api/v1/namespaces/{CLIENTS}/secrets"
         for node in self.cluster.nodes:
+            self.cluster.api("POST", probes, {"metadata": {"generateName": "probe-"}}, node)
+        for node in self.cluster.nodes:
+            for secret in self.cluster.api("GET", probes, node=node)["items"]:
+                self.cluster.api("GET", f"{probes}/{secret['metadata']['name']}", node=node)
             self.cluster.api("GET", f"/api/v1/namespaces/{SHOP}/secrets", node=node)
+        self.cluster.api("DELETE", probes)
         stored = self.cluster.shell("etcdctl_on", self.cluster.first, "get",
                                     f"/registry/secrets/{SHOP}/db")
-        expect("k8s:enc:aescbc:v1:chaos:" in stored, "the Secret is not encrypted with its key")
+        expect("k8s:enc:aescbc:v1:" in stored, "the Secret is not encrypted")
 
     def volume_has_its_data(self):
         pod = self.cluster.api("GET", f"/api/v1/namespaces/{SHOP}/pods/db-0")
@@ -169,8 +177,8 @@ class Judge:
         expect(self.segments() - before, "the WAL is not archived any more")
 
     def all_is_well(self, may_be_lost):
-        """may_be_lost: the first and the last Unix time of writes that may be lost.  Returns how
-        many of them are."""
+        """may_be_lost: the first and the last Unix time of writes that may be lost, if all data
+        was.  So may those that an empty cluster has taken since.  Returns how many are."""
         segments = self.segments()
         eventually(30, self.cluster.api, "PATCH", PROBE, {"spec": {"template": {"metadata": {
             "annotations": {"at": str(time.time())}}}}})

@@ -148,6 +148,6 @@ damage_wal() {
 	for node; do
 		on "$node" 'for log in /var/lib/etcd/member/wal/*.wal; do
 			printf damage | dd of="$log" bs=1 seek=40 conv=notrunc status=none
-		done; pkill -KILL -x etcd'
+		done; pkill -KILL -x etcd || [ $? = 1 ]'
 	done
 }

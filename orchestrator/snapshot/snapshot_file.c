@@ -131,10 +131,13 @@ static int check_file(const char *path, bool check_hash, struct snapshot_file *f
 
 	if (file->fd < 0 || fstat(file->fd, &st))
 		return err_errno(err, ERR_FILE, "cannot open %s", path);
+	if (S_ISDIR(st.st_mode)) {
+		err_set(err, ERR_FILE, "%s is a directory, not a snapshot", path);
+		return err_hint(err, "if it is a store, name its newest snapshot: latest --from %s",
+				path);
+	}
 	if (!S_ISREG(st.st_mode))
-		return err_set(err, ERR_FILE, "%s is %s", path,
-			       S_ISDIR(st.st_mode) ? "a directory, not a snapshot"
-						   : "not a regular file");
+		return err_set(err, ERR_FILE, "%s is not a regular file", path);
 	file->size = (uint64_t)st.st_size;
 	if (file->size < 1024 + HASH_SIZE || file->size % 512 != HASH_SIZE)
 		return report_no_hash(path, file, err);

@@ -100,6 +100,7 @@ static void test_open_bad(void)
 	CHECK_INT(err.code, ERR_FILE);
 	CHECK_INT(snapshot_file_open(open(dir, O_RDONLY | O_CLOEXEC), dir, true, &got, &err), -1);
 	CHECK_ERR(err, ERR_FILE, "directory");
+	CHECK_HAS(err.hint, "latest --from");
 	CHECK_INT(mkfifo(path_of("fifo"), 0600), 0);
 	CHECK_INT(snapshot_file_open(open(path_of("fifo"), O_RDONLY | O_NONBLOCK), path_of("fifo"),
 				     true, &got, &err),

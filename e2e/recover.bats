@@ -61,8 +61,6 @@ uid_of() { k -n kube-system get "$1" -o 'jsonpath={.metadata.uid}'; }
 # As after a power cut: no API server runs, and the kubelets have started without one.
 @test "two members are damaged: the third has all the data, and it comes back" {
 	local kubelet
-	put_configmap settings before
-	delete configmap/settings
 	damage_wal "$SECOND_NODE" "$THIRD_NODE"
 	on_all 'pkill -KILL -x kube-apiserver; systemctl restart kubelet'
 	kubelet=$(on "$SECOND_NODE" 'systemctl show kubelet -P MainPID')
@@ -74,12 +72,22 @@ uid_of() { k -n kube-system get "$1" -o 'jsonpath={.metadata.uid}'; }
 	refute_output --partial 'etcd-backup rollback'
 	# a kubelet that has never seen the API would not report its pods
 	assert_not_equal "$(on "$SECOND_NODE" 'systemctl show kubelet -P MainPID')" "$kubelet"
-	# only the WAL from before the restore has this deletion
-	run -0 plugin undelete configmap/settings --yes
-	assert_output --partial 'snapshot and WAL'
 
 	ANSWERS=kind-$CLUSTER run -0 play 'It works again' 1 's/7d/1s/'
 	assert_equal "$(old_data)" ''
+}
+
+# The later write records in the WAL that the deletion is committed.
+# bats test_tags=long
+@test "what was deleted before a restore comes back from the old WAL" {
+	put_configmap settings before
+	delete configmap/settings
+	k annotate configmap writes later=yes
+	damage_wal "$SECOND_NODE" "$THIRD_NODE"
+	run -0 plugin recover --yes
+	assert_recovered 'restore --at last'
+	run -0 plugin undelete configmap/settings --yes
+	assert_output --partial 'snapshot and WAL'
 }
 
 has_started_empty() { on_nodes discover | grep ' leader '; }

@@ -65,8 +65,6 @@ static void keep_deletions(const struct deletions *d, const struct changes *chan
 		arena_alloc(u->arena, (changes_count(changes) + later.count) * sizeof(*all->list));
 	for (size_t i = 0; i < changes_count(changes); i++) {
 		const struct change *change = changes_at(changes, i), *root = change;
-		if (later.count && change->revision >= later.list[0].revision)
-			break; /* a rollback has undone it */
 		while (root->with)
 			root = root->with;
 		struct deletion one = {
@@ -92,7 +90,8 @@ static void keep_deletions(const struct deletions *d, const struct changes *chan
 			all->list[all->count++] = one;
 	}
 	for (size_t i = 0; i < later.count; i++)
-		all->list[all->count++] = later.list[i];
+		if (later.list[i].revision) /* before its first snapshot, that may not be known */
+			all->list[all->count++] = later.list[i];
 	incidents_assign(all);
 }
 

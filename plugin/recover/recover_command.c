@@ -28,7 +28,8 @@ struct recover {
 	struct tree *repairs;  /* a list of their commands */
 	const char *cluster;   /* its name; NULL: no look has succeeded */
 	struct tree *findings; /* of the last look, for the document */
-	uint64_t waits_until;  /* now_ms(); 0: nothing is waited for */
+	bool lacks_objects; /* an undelete has not brought back all, which no later look can see */
+	uint64_t waits_until; /* now_ms(); 0: nothing is waited for */
 };
 
 /* A remedy, which outlives its diagnosis. */
@@ -210,6 +211,13 @@ static int say_it_works(const struct recover *r, const struct status *s, struct 
 		err_set(err, ERR_ALARM, "etcd serves, but none of these hosts has an API server");
 		return err_hint(err, "add the control planes to --nodes");
 	}
+	if (r->lacks_objects) {
+		err_set(err, ERR_ALARM,
+			"etcd and the API servers work, but not all that was deleted is back");
+		return err_hint(err,
+				"undelete has said above what is missing; kubectl etcd-backup "
+				"diff SNAPSHOT --live shows what differs from an older snapshot");
+	}
 	if (s->unchecked)
 		print_warning("%s", s->unchecked);
 
@@ -356,6 +364,7 @@ static int repair_all(struct recover *r, struct err *err)
 			return status;
 		if (status && err->code) /* it is done, and the next look shows what is left */
 			print_warning("%s%s%s", err->text, err->hint[0] ? "; " : "", err->hint);
+		r->lacks_objects |= status && !strncmp(repair.key, "undelete ", 9);
 		*err = ERR_INIT;
 		note_repair(r, &repair);
 		/* after its point of no return a run finishes in spite of a signal */

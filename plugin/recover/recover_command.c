@@ -364,7 +364,8 @@ static int repair_all(struct recover *r, struct err *err)
 			return status;
 		if (status && err->code) /* it is done, and the next look shows what is left */
 			print_warning("%s%s%s", err->text, err->hint[0] ? "; " : "", err->hint);
-		r->lacks_objects |= status && !strncmp(repair.key, "undelete ", 9);
+		r->lacks_objects |= status && err->cause == CAUSE_MISSING &&
+				    strncmp(repair.key, "undelete ", strlen("undelete ")) == 0;
 		*err = ERR_INIT;
 		note_repair(r, &repair);
 		/* after its point of no return a run finishes in spite of a signal */

@@ -344,6 +344,8 @@ int undelete_report_shortfalls(const struct undelete *u, struct err *err)
 		return 0;
 	err_set(err, ERR_ALARM, "%zu of the objects %s not as %s", count, count == 1 ? "is" : "are",
 		count == 1 ? "it was" : "they were");
+	if (u->gaps->first)
+		err_because(err, CAUSE_MISSING);
 	if (revertible)
 		return err_hint(
 			err,

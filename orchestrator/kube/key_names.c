@@ -70,11 +70,11 @@ static void add_all_keys(struct key_names *names, const struct tree *providers)
 static void add_first_key(struct key_names *names, const struct tree *providers)
 {
 	const struct tree *first = providers ? providers->first : NULL;
-	const struct tree *key =
-		first && text_same(first->key, "kms") ? first : tree_first(first, "keys");
+	const char *type = first ? first->key : NULL;
+	const struct tree *key = text_same(type, "kms") ? first : tree_first(first, "keys");
 
-	if (key && first->key)
-		add_configured(names, first->key, key);
+	if (key && type)
+		add_configured(names, type, key);
 }
 
 bool key_names_add_config(struct key_names *names, const char *text)

@@ -86,6 +86,15 @@ const struct file_fault *file_fault_of(const struct surveyed_host *host, const c
 	return NULL;
 }
 
+const char *file_faults_lost_key(const struct file_facts *facts, const struct surveyed_host *host)
+{
+	const struct file_fault *key = file_fault_of(host, API_MANIFEST);
+	const bool is_lost = key && key->kind == FILE_ENCRYPTION_KEY &&
+			     key_names_has(facts->needed_keys, key->name);
+
+	return is_lost ? key->name : NULL;
+}
+
 bool file_fault_is_optional(const struct file_fault *fault)
 {
 	return fault->minor &&
@@ -444,7 +453,7 @@ static void check_keys(const struct search *s, const char *needed, const char *r
 	for (char name[KEY_NAME_SIZE]; *known && key_names_next(&needed, name);) {
 		if (key_names_has(*known, name))
 			continue;
-		*known = arena_printf(s->arena, "%s%s%s", *known, **known ? " " : "", name);
+		*known = arena_join_list(s->arena, *known, " ", name);
 		const char *evidence =
 			arena_printf(s->arena, "%s %s, but %s", reason, name,
 				     path ? arena_printf(s->arena, "%s lacks it", path)

@@ -66,6 +66,9 @@ void file_faults_find(struct file_facts *facts);
 /* The host's fault of that file; NULL: it has none. */
 const struct file_fault *file_fault_of(const struct surveyed_host *host, const char *path);
 
+/* The name of an encryption key that the data needs and the host lacks, in its arena; NULL: none. */
+const char *file_faults_lost_key(const struct file_facts *facts, const struct surveyed_host *host);
+
 /* Whether it is a minor one of admin.conf or of a CA's key, which may be missing on purpose. */
 bool file_fault_is_optional(const struct file_fault *fault);
 

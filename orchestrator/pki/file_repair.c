@@ -3,7 +3,6 @@
 #include "base/json.h"
 #include "base/yaml.h"
 #include "kube/encryption_edit.h"
-#include "kube/key_names.h"
 #include "kube/readdress.h"
 #include "pki/pod_needs.h"
 #include "service/park_manifest.h"
@@ -382,10 +381,7 @@ int file_repair_renew(struct file_facts *facts, struct host_repair repairs[], st
 			return err_in(err, "%s", m.files->name);
 		if (!repairs[i].wanted)
 			continue;
-		const struct file_fault *key = file_fault_of(m.host, API_MANIFEST);
-		if (key && key->kind == FILE_ENCRYPTION_KEY &&
-		    key_names_has(facts->needed_keys, key->name))
-			repairs[i].lost_key = key->name;
+		repairs[i].lost_key = file_faults_lost_key(facts, m.host);
 		renew(&m);
 	}
 	return 0;

@@ -302,14 +302,11 @@ void pki_survey(const struct discovery *d, const struct catalog *catalog,
 	memset(out, 0, CLUSTER_MEMBERS_MAX * sizeof(*out));
 	for (size_t i = 0; i < facts->count; i++) {
 		const struct surveyed_host *host = &facts->hosts[i];
-		const struct file_fault *key = file_fault_of(host, API_MANIFEST);
 		out[i].wrong = file_faults_text(host, d->arena);
 		out[i].source = out[i].wrong && host->is_control_plane
 					? find_source(facts, d, catalog, host)
 					: NULL;
-		if (key && key->kind == FILE_ENCRYPTION_KEY &&
-		    key_names_has(facts->needed_keys, key->name))
-			out[i].lost_key = arena_strdup(d->arena, key->name);
+		out[i].lost_key = arena_strdup(d->arena, file_faults_lost_key(facts, host));
 		out[i].expired = arena_strdup(d->arena, host->expired);
 		out[i].no_renewal = arena_strdup(d->arena, host->no_renewal);
 		out[i].unread = arena_strdup(d->arena, host->unread);

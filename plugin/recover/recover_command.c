@@ -107,8 +107,7 @@ static int look_at_cluster(struct recover *r, struct without_settings *without,
 			   struct status_look *look, struct err *err)
 {
 	struct discover_settings access = r->access->discover;
-	struct store_options store = r->access->store;
-	struct status_settings settings = { &access, &store, .nodes = r->nodes };
+	struct status_settings settings = { &access, &r->access->store, .nodes = r->nodes };
 	struct diagnosis *found = &look->status.diagnosis;
 
 	for (size_t i = 0; i < r->gone_count && i < TEXTS_MAX; i++) {

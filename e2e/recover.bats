@@ -77,7 +77,7 @@ uid_of() { k -n kube-system get "$1" -o 'jsonpath={.metadata.uid}'; }
 	assert_equal "$(old_data)" ''
 }
 
-# The later write records in the WAL that the deletion is committed.
+# A write follows the deletion, because undelete can miss one at the very end of the old WAL.
 # bats test_tags=long
 @test "what was deleted before a restore comes back from the old WAL" {
 	put_configmap settings before

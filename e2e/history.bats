@@ -101,6 +101,21 @@ agrees_with_etcd() {
 	assert_json '.items | map(.name) == ["a", "b"]'
 }
 
+# With the second member, whose WAL is not there, only the database proves the last entry.
+@test "the last write before a restore is listed, although the old WAL does not call it committed" {
+	node_start
+	etcdctl member add second --learner --peer-urls http://127.0.0.1:1
+	etcdctl put a old
+	on_node save "$WORK/s.db" --allow-degraded
+	etcdctl del a
+	etcdctl defrag # commits the database
+	etcd_stop
+	mkdir "$NODE/etcd-data/.before-1"
+	mv "$NODE/etcd-data/member" "$NODE/etcd-data/.before-1/"
+	run -0 --separate-stderr on_node history --snapshot "$WORK/s.db" --deleted -o json
+	assert_json '.items | map(.name) == ["a"]'
+}
+
 @test "it stops at damage and says so; no WAL at all is an error" {
 	local wal
 	node_start

@@ -77,12 +77,10 @@ uid_of() { k -n kube-system get "$1" -o 'jsonpath={.metadata.uid}'; }
 	assert_equal "$(old_data)" ''
 }
 
-# A write follows the deletion, because undelete can miss one at the very end of the old WAL.
 # bats test_tags=long
 @test "what was deleted before a restore comes back from the old WAL" {
 	put_configmap settings before
 	delete configmap/settings
-	k annotate configmap writes later=yes
 	damage_wal "$SECOND_NODE" "$THIRD_NODE"
 	run -0 plugin recover --yes
 	assert_recovered 'restore --at last'

@@ -8,16 +8,35 @@
 
 enum { LIST_MS = 30 * 1000, LIST_MAX = 64 * 1024, EARLIER_MAX = 16 };
 
+struct member_wal {
+	struct wal_reader *reader;
+	uint64_t db_index, db_term; /* the last entry that its database has applied; 0: not known */
+};
+
 struct member_wals {
-	struct wal_reader *live, *earlier[EARLIER_MAX];
+	struct member_wal live, earlier[EARLIER_MAX];
 	size_t earlier_count;
-	uint64_t db_index, db_term;
 };
 
 struct gathering {
 	const struct discovery *d;
 	struct member_wals wals[CLUSTER_MEMBERS_MAX];
 };
+
+/* A WAL does not call its last entries committed, so it needs the database that went aside with it. */
+static bool open_set_aside(struct node *node, const char *data_dir, const char *path,
+			   struct member_wal *wal)
+{
+	const char *run = strstr(path, "/.before-");
+	struct err ignored = ERR_INIT;
+
+	if (!run || !path_is_plain(path) || !(wal->reader = wal_reader_open(node, path, &ignored)))
+		return false;
+	scoped(mem) char *old_data =
+		mem_printf("%s%.*s", data_dir, (int)strcspn(run + 1, "/") + 1, run);
+	database_files_applied(node, old_data, &wal->db_index, &wal->db_term);
+	return true;
+}
 
 /* Runs are named by their time, so the newest are the last lines. */
 static void open_earlier(struct node *node, const char *data_dir, const char *wal,
@@ -31,10 +50,8 @@ static void open_earlier(struct node *node, const char *data_dir, const char *wa
 	for (buf_trim(&list); list.len && wals->earlier_count < EARLIER_MAX; buf_trim(&list)) {
 		const char *newline = text_last(list.data, list.len, '\n');
 		const char *path = newline ? newline + 1 : list.data;
-		struct wal_reader *reader =
-			path_is_plain(path) ? wal_reader_open(node, path, &why) : NULL;
-		if (reader)
-			wals->earlier[wals->earlier_count++] = reader;
+		if (open_set_aside(node, data_dir, path, &wals->earlier[wals->earlier_count]))
+			wals->earlier_count++;
 		list.len = (size_t)(path - list.data);
 	}
 }
@@ -49,10 +66,17 @@ static int open_wals(struct node *node, void *arg, struct err *err)
 	if (!g->d->no_ssh) {
 		open_earlier(node, m->data_dir, wal, wals);
 		if (!g->d->found[node->index].answers)
-			database_files_applied(node, m->data_dir, &wals->db_index, &wals->db_term);
+			database_files_applied(node, m->data_dir, &wals->live.db_index,
+					       &wals->live.db_term);
 	}
-	wals->live = wal_reader_open(g->d->no_ssh ? NULL : node, wal, err);
-	return wals->live ? 0 : -1;
+	wals->live.reader = wal_reader_open(g->d->no_ssh ? NULL : node, wal, err);
+	return wals->live.reader ? 0 : -1;
+}
+
+static void add_member(struct wal_joined *joined, const struct member_wal *wal)
+{
+	if (wal->reader)
+		wal_joined_add_member(joined, wal->reader, wal->db_index, wal->db_term);
 }
 
 struct wal_joined *cluster_wal_open(const struct discovery *d)
@@ -69,19 +93,17 @@ struct wal_joined *cluster_wal_open(const struct discovery *d)
 		only[i] = d->found[i].read && d->cluster.members[i].data_dir;
 	if (count && d->fleet && fleet_each(d->fleet, open_wals, &g, only, errs, NULL, NULL))
 		for (size_t i = 0; i < count; i++)
-			if (only[i] && !g.wals[i].live)
+			if (only[i] && !g.wals[i].live.reader)
 				log_warning("cannot read the WAL of %s: %s", d->nodes[i].name,
 					    errs[i].text);
 
 	/* a member that is down may be far behind, or have started empty */
 	for (int answers = 1; answers >= 0; answers--)
 		for (size_t i = 0; i < count; i++)
-			if (g.wals[i].live && d->found[i].answers == answers)
-				wal_joined_add_member(wal, g.wals[i].live, g.wals[i].db_index,
-						      g.wals[i].db_term);
+			if (d->found[i].answers == answers)
+				add_member(wal, &g.wals[i].live);
 	for (size_t age = 0; age < EARLIER_MAX; age++)
 		for (size_t i = 0; i < count; i++)
-			if (g.wals[i].earlier[age])
-				wal_joined_add_member(wal, g.wals[i].earlier[age], 0, 0);
+			add_member(wal, &g.wals[i].earlier[age]);
 	return wal;
 }

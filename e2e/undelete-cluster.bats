@@ -108,7 +108,8 @@ delete_mall() { timeout 120 "$KUBECTL" delete namespace mall 3>&-; }
 		{apiVersion: "v1", kind: "ConfigMap", metadata: {name: "c\(.)", labels: {many: ""}}}]}' |
 		m create --validate=false -f - >/dev/null
 	defer k delete --raw "$list?labelSelector=many"
-	k delete --raw "$list?labelSelector=many" >/dev/null
+	# The API server deletes them one by one, which can outlast a request on a busy machine.
+	wait_for 120 "the deletion" k delete --raw "$list?labelSelector=many"
 	version=$(k get --raw "$list" | jq -r .metadata.resourceVersion)
 	run -0 plugin undelete --since "$began" -n mall --yes
 

@@ -486,6 +486,26 @@ put_widget() {
 	assert_equal "$(n get configmap settings -o 'jsonpath={.data.a}')" later
 }
 
+@test "a release from a backup has the encrypted Secrets that went with it, or exits with 3" {
+	local store=$WORK/store saved
+	mkdir "$store"
+	put_release
+	n create secret generic password
+	on_node save --to "$store"
+	saved=$(jq .snapshot.revision "$store"/*.json)
+	n label secret "${RELEASE}2" status=uninstalling --overwrite
+	n delete secret/password configmap/settings "secret/$RELEASE"{1,2}
+	etcdctl compact "$(revision)"
+	plan release/shop --from "$store" --etcd "$ETCD/etcd"
+	assert_planned password put
+
+	# with --at, no deletion is looked for
+	run -3 undelete release/shop --from "$store" --etcd "$ETCD/etcd" --at "$saved" --yes
+	assert_line --regexp "^hint: .* undelete secrets/password -n $NS --from $store$"
+	run -0 undelete secrets/password --from "$store" --etcd "$ETCD/etcd" --yes
+	n get secret password
+}
+
 @test "--at with a time, and --since, reach into etcd's history and into the WAL" {
 	local store=$WORK/store began at first
 	mkdir "$store"

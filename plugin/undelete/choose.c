@@ -34,7 +34,7 @@ static const char *uid_of(const struct item *item)
 /* A namespace that was deleted second has what went first as Terminating, or as recreated. */
 static int preference(const struct item *item)
 {
-	return 4 * (item->requested + item->chosen) +
+	return 4 * (item->requested + item->chosen - item->in_doubt) +
 	       2 * !object_is_leaving(&item->id, item->object) + item->before_incident;
 }
 

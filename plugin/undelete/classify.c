@@ -282,6 +282,10 @@ static void classify_item(const struct cluster_state *state, struct item *item)
 	item->unwanted = item->reason;
 	if (item->reason || !item->chosen)
 		return;
+	if (item->in_doubt && !item->now) {
+		leave_out(item, "encrypted, so nothing shows whether it was part of the release");
+		return;
+	}
 	if (item->verdict == VERDICT_RECREATED) {
 		classify_recreated(state, item);
 		return;

@@ -111,6 +111,14 @@ int deletions_read(struct deletions *d, struct err *err)
 	return 0;
 }
 
+static void warn_of_gaps(const struct history *wal)
+{
+	if (wal->gaps)
+		print_warning("the WAL has gaps: %s", wal->gaps);
+	if (wal->end.kind == WAL_BROKEN)
+		print_warning("the WAL ends early: %s", wal->end.why);
+}
+
 bool deletions_read_wal(const struct deletions *d, deletions_enough_fn *is_enough, uint64_t *from)
 {
 	scoped(history) struct history wal = { .arena = NULL };
@@ -139,6 +147,7 @@ bool deletions_read_wal(const struct deletions *d, deletions_enough_fn *is_enoug
 			filter.start_ms = wal.start_ms > age ? wal.start_ms - age : 0;
 		} else if (wal.before_ms > filter.since_ms && wal.before_ms < end) {
 			/* a restore to the last point has kept the deletions that came before it */
+			warn_of_gaps(&wal);
 			later = d->u->deletions;
 			filter.until_ms = end = wal.before_ms;
 			filter.start_ms = is_enough ? end : 0;
@@ -147,10 +156,7 @@ bool deletions_read_wal(const struct deletions *d, deletions_enough_fn *is_enoug
 		}
 		history_release(&wal);
 	}
-	if (wal.gaps)
-		print_warning("the WAL has gaps: %s", wal.gaps);
-	if (wal.end.kind == WAL_BROKEN)
-		print_warning("the WAL ends early: %s", wal.end.why);
+	warn_of_gaps(&wal);
 	return true;
 }
 

@@ -132,6 +132,7 @@ struct item {
 	bool requested;            /* with what was deleted with it; else it is only needed */
 	bool whole_release;        /* a Secret of Helm's that stands for all of its release */
 	bool same_incident;        /* it was deleted in the incident of a requested object */
+	bool in_doubt;             /* it is requested only because it may be of a release */
 	bool before_incident;      /* with --incident: it is from before its key's first deletion */
 
 	/* Set by items_link().  Other items; NULL: it has none, or that has not changed. */

@@ -321,7 +321,7 @@ void undelete_show(const struct undelete *u)
 
 int undelete_report_shortfalls(const struct undelete *u, struct err *err)
 {
-	const struct item *revertible = NULL, *pvc = NULL;
+	const struct item *revertible = NULL, *pvc = NULL, *in_doubt = NULL;
 	size_t count = tree_count(u->gaps);
 
 	for (const struct tree *at = u->gaps->first; at; at = at->next)
@@ -333,7 +333,9 @@ int undelete_report_shortfalls(const struct undelete *u, struct err *err)
 		if (count++ < 4 * NAMES_SHOWN)
 			print_warning("%s: %s", object_id_place(u->arena, &item->id),
 				      item_shortfall(item));
-		if (item->verdict == VERDICT_RECREATED && item_volume_name(item))
+		if (item->in_doubt)
+			in_doubt = item;
+		else if (item->verdict == VERDICT_RECREATED && item_volume_name(item))
 			pvc = item;
 		else if (item->verdict == VERDICT_RECREATED &&
 			 (!revertible ||
@@ -346,6 +348,11 @@ int undelete_report_shortfalls(const struct undelete *u, struct err *err)
 		count == 1 ? "it was" : "they were");
 	if (u->gaps->first)
 		err_because(err, CAUSE_MISSING);
+	if (in_doubt)
+		return err_hint(err,
+				"name each encrypted object that you want: kubectl etcd-backup "
+				"undelete %s%s",
+				object_id_arguments(u->arena, &in_doubt->id), from_flag(u));
 	if (revertible)
 		return err_hint(
 			err,

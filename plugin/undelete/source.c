@@ -222,6 +222,37 @@ static void note_same_incident(const struct undelete *u, const struct items *ite
 	}
 }
 
+static bool went_in(const struct deletion_list *deletions, uint64_t incident, const char *key)
+{
+	for (size_t i = 0; i < deletions->count; i++)
+		if (deletions->list[i].incident == incident &&
+		    strcmp(deletions->list[i].key, key) == 0)
+			return true;
+	return false;
+}
+
+/*
+ * Helm's annotations cannot be read in an encrypted object from a backup.  Only the time of its
+ * deletion ties it to the release.  If that is not known either, the user has to decide.
+ */
+static void request_encrypted(const struct undelete *u, const struct items *items,
+			      const struct target *release)
+{
+	const uint64_t incident = incident_at(&u->deletions, release->deleted);
+
+	for (size_t i = 0; i < items->count; i++) {
+		struct item *item = items->list[i];
+		if (item->requested || !item_is_opaque(item) ||
+		    !text_same(item->id.namespace_, release->item->id.namespace_) ||
+		    object_id_release(u->arena, &item->id) ||
+		    etcd_records_find(&u->now, item->before.key))
+			continue;
+		item->in_doubt = !incident;
+		if (item->in_doubt || went_in(&u->deletions, incident, item->before.key))
+			item->requested = item->chosen = true;
+	}
+}
+
 int source_take(struct undelete *u, const struct source *source, struct target targets[],
 		size_t count, struct err *err)
 {
@@ -249,6 +280,9 @@ int source_take(struct undelete *u, const struct source *source, struct target t
 	if (!taken)
 		return 0;
 	items_choose(&items);
+	for (size_t k = 0; k < count; k++)
+		if (root_keys[k] && targets[k].item && targets[k].item->whole_release)
+			request_encrypted(u, &items, &targets[k]);
 	for (size_t i = 0; i < items.count; i++)
 		items_add(&u->items, items.list[i]);
 	tree_add(u->sources, tree_new_string(u->arena, source->description));

@@ -106,7 +106,7 @@ struct store *store_open(const char *url, const struct store_settings *settings,
 	store->impl = impl;
 	store->url = mem_strdup(url);
 	store->settings = *settings;
-	store->settings.has_warned = true;
+	store->settings.creates_quietly = true;
 	return store;
 }
 

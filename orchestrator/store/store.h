@@ -44,7 +44,7 @@ struct store_settings {
 	uint64_t retry_ms;       /* a read outlasts an outage of this length; 0: it fails soon */
 	uint64_t version_at;     /* s3://: read it as it was at the end of this second; 0: now */
 	bool shares_memory;      /* several stores are written to at once: each uses less memory */
-	bool has_warned;         /* of these settings, for another store */
+	bool creates_quietly;    /* a directory below an open store is made without a notice */
 };
 
 struct store_object {

@@ -22,8 +22,8 @@ enum { CHUNK = 256 * 1024 };
 struct dir_store {
 	char *path;
 	int cancel_fd;
-	bool has_warned; /* see struct store_settings */
-	bool cleaned;    /* unfinished files of dead runs were removed */
+	bool creates_quietly; /* see struct store_settings */
+	bool cleaned;         /* unfinished files of dead runs were removed */
 };
 
 struct dir_put {
@@ -82,7 +82,7 @@ static void *dir_open(const char *url, const struct store_settings *settings, st
 		path[len - 1] = '\0';
 	struct dir_store *store = mem_zalloc(sizeof(*store));
 	store->path = path;
-	store->has_warned = settings->has_warned;
+	store->creates_quietly = settings->has_warned;
 	store->cancel_fd = settings->cancel_fd;
 	return store;
 }
@@ -137,7 +137,7 @@ static int open_or_create_dir(const struct dir_store *store, struct err *err)
 	if (file_sync_dir(store->path))
 		return err_errno(err, ERR_STORE, "cannot sync the parent directory of %s",
 				 store->path);
-	log_at(store->has_warned ? 1 : 0,
+	log_at(store->creates_quietly ? 1 : 0,
 	       "created %s; if it should already exist, check that the disk is mounted",
 	       store->path);
 	return open_dir(store, err);

@@ -82,7 +82,7 @@ static void *dir_open(const char *url, const struct store_settings *settings, st
 		path[len - 1] = '\0';
 	struct dir_store *store = mem_zalloc(sizeof(*store));
 	store->path = path;
-	store->creates_quietly = settings->has_warned;
+	store->creates_quietly = settings->creates_quietly;
 	store->cancel_fd = settings->cancel_fd;
 	return store;
 }

@@ -21,9 +21,12 @@ setup() {
 	GOOD=$(on_node save --to "$WORK/store" -o name)
 }
 
-@test "one deleted ConfigMap is no loss of all data" {
-	etcdctl del $CONFIGMAPS/kubeadm-config
+@test "the deletion of all ConfigMaps and ClusterRoles is no loss of all data" {
+	etcdctl put /registry/roles/kube-system/kubeadm:nodes-kubeadm-config x
+	etcdctl del --prefix $CONFIGMAPS
 	run -0 on_node save "$WORK/s.db"
+	etcd_stop
+	run -0 on_node save "$WORK/file.db" --allow-degraded
 }
 
 @test "the last good snapshot is not one that was taken of the emptied cluster" {

@@ -44,37 +44,27 @@ const char *cluster_uid(struct discovery *d, bool of_emptied)
 	return request.uid;
 }
 
-struct emptied_request {
-	struct discovery *d;
-	const char *keys[3];
-};
-
 static int ask_emptied(struct node *node, void *arg, struct err *err)
 {
-	const struct emptied_request *request = arg;
+	static const char *const keys[] = { KUBEADM_KEYS };
+	struct discovery *d = arg;
 	const uint64_t deadline = deadline_in(ASK_MS);
 	scoped(buf) struct buf value = BUF_SECRET(KUBE_STORED_MAX);
 	scoped(etcd_client) struct etcd_client *client =
-		etcd_client_new(node, &request->d->cluster.members[node->index], deadline, err);
+		etcd_client_new(node, &d->cluster.members[node->index], deadline, err);
 	bool exists = false;
 
-	for (size_t i = 0; i < 3 && !exists; i++)
-		if (!client ||
-		    etcd_get_value(client, request->keys[i], deadline, &value, &exists, err))
+	for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]) && !exists; i++) {
+		scoped(mem) char *key = mem_printf("%s%s", discover_key_prefix(d), keys[i]);
+		if (!client || etcd_get_value(client, key, deadline, &value, &exists, err))
 			return -1;
-	request->d->found[node->index].emptied = !exists;
+	}
+	d->found[node->index].emptied = !exists;
 	return 0;
 }
 
 void cluster_find_emptied(struct discovery *d)
 {
-	const char *prefix = discover_key_prefix(d);
-	struct emptied_request request = {
-		d,
-		{ arena_printf(d->arena, "%s" KUBEADM_CONFIG_KEY, prefix),
-		  arena_printf(d->arena, "%s" KUBELET_CONFIG_KEY, prefix),
-		  arena_printf(d->arena, "%s" KUBEADM_ROLE_KEY, prefix) }
-	};
 	bool only[CLUSTER_MEMBERS_MAX], prefix_known = false;
 	struct err err = ERR_INIT;
 
@@ -82,7 +72,7 @@ void cluster_find_emptied(struct discovery *d)
 		only[i] = d->found[i].answers && d->cluster.members[i].by_kubeadm;
 		prefix_known |= d->found[i].has_api;
 	}
-	if (prefix_known && fleet_run(d->fleet, ask_emptied, &request, only, &err))
+	if (prefix_known && fleet_run(d->fleet, ask_emptied, d, only, &err))
 		log_at(1, "cannot look for kubeadm-config: %s", err.text);
 }
 

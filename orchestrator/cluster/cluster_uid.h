@@ -10,8 +10,7 @@
 const char *cluster_uid(struct discovery *d, bool of_emptied);
 
 /*
- * Sets `emptied` for each member that has kubeadm's manifest, but neither its ConfigMaps
- * kubeadm-config and kubelet-config nor its ClusterRole: somebody may have deleted all of one kind.
+ * Sets `emptied` for each member that has kubeadm's manifest, but none of KUBEADM_KEYS.
  * kubeadm's first etcd starts without complaint on an empty directory, and an API server fills it.
  */
 void cluster_find_emptied(struct discovery *d);

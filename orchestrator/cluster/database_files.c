@@ -17,13 +17,17 @@ enum { LOOK_MS = 5 * 60 * 1000, FILES_MAX = 32, LIST_MAX = 64 * 1024 };
 /* Fills in the rest of *file.  -1: CORRUPT, UNSAFE (it has no kubeadm-config), or as node_run. */
 static int look_at(struct database_file *file, bool needs_kubeadm, struct err *err)
 {
+	static const char *const keys[] = { KUBEADM_KEYS };
+	scoped(arena) struct arena *arena = arena_new();
+	const char *any_key = NULL; /* grep takes each line for a pattern */
 	struct bolt_info info;
 	int lacks = 0;
 
+	for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++)
+		any_key = arena_join_list(arena, any_key, "\n", keys[i]);
+
 	if (database_file_info(file, &info, err) ||
-	    (needs_kubeadm && node_try(file->node,
-				       argv("grep", "-qF", "-e", KUBEADM_CONFIG_KEY, "-e",
-					    KUBELET_CONFIG_KEY, "-e", KUBEADM_ROLE_KEY, file->path),
+	    (needs_kubeadm && node_try(file->node, argv("grep", "-qF", "-e", any_key, file->path),
 				       deadline_in(LOOK_MS), NULL, &lacks, err)))
 		return -1;
 	file->revision = info.revision;

@@ -163,8 +163,7 @@ static int discover_own(const struct replace_settings *settings, struct replace 
  */
 static int check_lone_peer(const struct replace *r, struct etcd_client *client, struct err *err)
 {
-	static const char *const keys[] = { KUBEADM_CONFIG_KEY, KUBELET_CONFIG_KEY,
-					    KUBEADM_ROLE_KEY };
+	static const char *const keys[] = { KUBEADM_KEYS };
 	const size_t peer = r->choice.first_peer;
 	scoped(buf) struct buf value = BUF_SECRET(KUBE_STORED_MAX);
 	bool exists = false;

@@ -491,18 +491,24 @@ put_widget() {
 	mkdir "$store"
 	put_release
 	n create secret generic password
+	n create secret generic token
 	on_node save --to "$store"
 	saved=$(jq .snapshot.revision "$store"/*.json)
 	n label secret "${RELEASE}2" status=uninstalling --overwrite
-	n delete secret/password configmap/settings "secret/$RELEASE"{1,2}
+	tick
+	n delete secret/{password,token} configmap/settings
+	for _ in 1 2 3; do sleep 9 && tick; done # a hook takes longer than an incident may pause
+	n delete "secret/$RELEASE"{1,2}
+	n create secret generic token
 	etcdctl compact "$(revision)"
 	plan release/shop --from "$store" --etcd "$ETCD/etcd"
 	assert_planned password put
+	assert_planned token recreated 'old passwords'
 
 	# with --at, no deletion is looked for
 	run -3 undelete release/shop --from "$store" --etcd "$ETCD/etcd" --at "$saved" --yes
-	assert_line --regexp "^hint: .* undelete secrets/password -n $NS --from $store$"
-	run -0 undelete secrets/password --from "$store" --etcd "$ETCD/etcd" --yes
+	assert_line --regexp "^hint: .* undelete secrets/password -n $NS --at $saved --from $store$"
+	run -0 undelete secrets/password --at "$saved" --from "$store" --etcd "$ETCD/etcd" --yes
 	n get secret password
 }
 

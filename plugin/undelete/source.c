@@ -222,21 +222,23 @@ static void note_same_incident(const struct undelete *u, const struct items *ite
 	}
 }
 
-static bool went_in(const struct deletion_list *deletions, uint64_t incident, const char *key)
+/* The first deletion of the item after its source; NULL: none is known. */
+static const struct deletion *find_deletion(const struct deletion_list *all,
+					    const struct item *item)
 {
-	for (size_t i = 0; i < deletions->count; i++)
-		if (deletions->list[i].incident == incident &&
-		    strcmp(deletions->list[i].key, key) == 0)
-			return true;
-	return false;
+	for (const struct deletion *one = all->list; one < all->list + all->count; one++)
+		if (one->revision > item->revision && strcmp(one->key, item->before.key) == 0)
+			return one;
+	return NULL;
 }
 
 /*
  * Helm's annotations cannot be read in an encrypted object from a backup.  Only the time of its
- * deletion ties it to the release.  If that is not known either, the user has to decide.
+ * deletion ties it to the release: the same incident, or between Helm's mark and its last deletion,
+ * which hooks can delay.  If that time is not known either, the user has to decide.
  */
-static void request_encrypted(const struct undelete *u, const struct items *items,
-			      const struct target *release)
+static void request_encrypted(const struct undelete *u, const struct source *source,
+			      const struct items *items, const struct target *release)
 {
 	const uint64_t incident = incident_at(&u->deletions, release->deleted);
 
@@ -244,12 +246,14 @@ static void request_encrypted(const struct undelete *u, const struct items *item
 		struct item *item = items->list[i];
 		if (item->requested || !item_is_opaque(item) ||
 		    !text_same(item->id.namespace_, release->item->id.namespace_) ||
-		    object_id_release(u->arena, &item->id) ||
-		    etcd_records_find(&u->now, item->before.key))
+		    object_id_release(u->arena, &item->id))
 			continue;
-		item->in_doubt = !incident;
-		if (item->in_doubt || went_in(&u->deletions, incident, item->before.key))
+		const struct deletion *one = incident ? find_deletion(&u->deletions, item) : NULL;
+		const bool is_later = one && one->revision > release->deleted;
+		if (one && (one->incident == incident || (source->by_deletion && !is_later)))
 			item->requested = item->chosen = true;
+		else if (!is_later && !etcd_records_find(&u->now, item->before.key))
+			item->requested = item->chosen = item->in_doubt = true;
 	}
 }
 
@@ -282,7 +286,7 @@ int source_take(struct undelete *u, const struct source *source, struct target t
 	items_choose(&items);
 	for (size_t k = 0; k < count; k++)
 		if (root_keys[k] && targets[k].item && targets[k].item->whole_release)
-			request_encrypted(u, &items, &targets[k]);
+			request_encrypted(u, source, &items, &targets[k]);
 	for (size_t i = 0; i < items.count; i++)
 		items_add(&u->items, items.list[i]);
 	tree_add(u->sources, tree_new_string(u->arena, source->description));

@@ -51,6 +51,20 @@ uid_of() { k -n kube-system get "$1" -o 'jsonpath={.metadata.uid}'; }
 	assert_equal "$(uid_of daemonset/kube-proxy)" "$proxy"
 }
 
+# bats test_tags=long
+@test "the cluster works again, but a deleted Service cannot come back: the exit status is 3" {
+	put_service() { k create service clusterip "$1" --tcp=80 --clusterip=10.96.0.99; }
+	put_service old
+	k delete service old
+	delete_system_objects
+	defer k delete service new
+	wait_for 30 "the address" put_service new
+
+	run -3 plugin recover --yes
+	assert_line --regexp 'not all that was deleted is back'
+	k -n kube-system get configmap/kubeadm-config daemonset/kube-proxy
+}
+
 @test "one damaged member is replaced, and a node's lost PKI comes back" {
 	damage_wal "$THIRD_NODE"
 	delete_pki "$SECOND_NODE"

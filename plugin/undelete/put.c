@@ -298,6 +298,7 @@ static int report_missing(const struct undelete *u, struct err *err)
 		return 0;
 	err_set(err, ERR_ALARM, "%zu of the objects %s missing", missing,
 		missing == 1 ? "is" : "are");
+	err_because(err, CAUSE_MISSING);
 	return err_hint(err,
 			"if a controller or a GitOps tool has deleted them again, stop that, and "
 			"run the same command once more");

@@ -323,6 +323,7 @@ int undelete_report_shortfalls(const struct undelete *u, struct err *err)
 {
 	const struct item *revertible = NULL, *pvc = NULL, *in_doubt = NULL;
 	size_t count = tree_count(u->gaps);
+	bool is_absent = count;
 
 	for (const struct tree *at = u->gaps->first; at; at = at->next)
 		print_warning("%s", at->text);
@@ -333,6 +334,7 @@ int undelete_report_shortfalls(const struct undelete *u, struct err *err)
 		if (count++ < 4 * NAMES_SHOWN)
 			print_warning("%s: %s", object_id_place(u->arena, &item->id),
 				      item_shortfall(item));
+		is_absent |= !item->now && item->verdict == VERDICT_LEFT_OUT;
 		if (item->in_doubt)
 			in_doubt = item;
 		else if (item->verdict == VERDICT_RECREATED && item_volume_name(item))
@@ -346,13 +348,13 @@ int undelete_report_shortfalls(const struct undelete *u, struct err *err)
 		return 0;
 	err_set(err, ERR_ALARM, "%zu of the objects %s not as %s", count, count == 1 ? "is" : "are",
 		count == 1 ? "it was" : "they were");
-	if (u->gaps->first)
+	if (is_absent)
 		err_because(err, CAUSE_MISSING);
 	if (in_doubt)
 		return err_hint(err,
 				"name each encrypted object that you want: kubectl etcd-backup "
-				"undelete %s%s",
-				object_id_arguments(u->arena, &in_doubt->id), from_flag(u));
+				"undelete %s",
+				undelete_arguments(u, in_doubt, in_doubt->revision));
 	if (revertible)
 		return err_hint(
 			err,

@@ -37,6 +37,7 @@ struct node_status {
 	struct lock lock;
 	struct err lock_err;    /* why it could not be read */
 	bool run_replaces_data; /* the run of that lock is a restore or a rollback */
+	bool run_rebuilds;      /* it is a rebuild */
 	bool run_catches_up;    /* it keeps what is written until etcd stops */
 	bool run_is_decided;    /* it has passed its commit, or is being undone */
 };

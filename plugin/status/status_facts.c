@@ -176,18 +176,21 @@ static void add_absent_members(const struct status *s, const struct without_sett
 {
 	const struct discovery *d = s->found;
 	const struct cluster *saved = saved_cluster(s);
-	bool has_list = false, has_node = false;
+	bool has_list = false, has_node = false, is_rebuilt = false;
 
 	for (size_t i = 0; i < d->cluster.count; i++) {
 		has_list |= d->found[i].sent_member_list && !d->found[i].emptied;
 		has_node |= out->hosts[i].member != MEMBER_BLANK;
+		is_rebuilt |= s->nodes[i].run_rebuilds;
 	}
 	for (size_t i = 0; i < d->left_out.count; i++)
 		add_absent(without, &d->left_out.members[i], NULL, s->arena, out);
 	for (size_t i = 0; i < d->missing_count; i++)
 		add_absent(without, &d->missing[i], "etcd", s->arena, out);
 	/* before it uses blank hosts, rebuild looks for the old nodes itself */
-	for (size_t i = 0; saved && !has_list && has_node && i < saved->count; i++)
+	if (!saved || has_list || !has_node || is_rebuilt)
+		return;
+	for (size_t i = 0; i < saved->count; i++)
 		add_absent(without, &saved->members[i], "the newest snapshot", s->arena, out);
 }
 

@@ -21,6 +21,11 @@ setup() {
 	GOOD=$(on_node save --to "$WORK/store" -o name)
 }
 
+@test "one deleted ConfigMap is no loss of all data" {
+	etcdctl del $CONFIGMAPS/kubeadm-config
+	run -0 on_node save "$WORK/s.db"
+}
+
 @test "the deletion of all ConfigMaps and ClusterRoles is no loss of all data" {
 	etcdctl put /registry/roles/kube-system/kubeadm:nodes-kubeadm-config x
 	etcdctl del --prefix $CONFIGMAPS

@@ -44,23 +44,33 @@ const char *cluster_uid(struct discovery *d, bool of_emptied)
 	return request.uid;
 }
 
-static int ask_emptied(struct node *node, void *arg, struct err *err)
+int cluster_ask_emptied(struct etcd_client *client, const char *prefix, uint64_t deadline,
+			bool *emptied, struct err *err)
 {
 	static const char *const keys[] = { KUBEADM_KEYS };
-	struct discovery *d = arg;
-	const uint64_t deadline = deadline_in(ASK_MS);
 	scoped(buf) struct buf value = BUF_SECRET(KUBE_STORED_MAX);
-	scoped(etcd_client) struct etcd_client *client =
-		etcd_client_new(node, &d->cluster.members[node->index], deadline, err);
 	bool exists = false;
 
 	for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]) && !exists; i++) {
-		scoped(mem) char *key = mem_printf("%s%s", discover_key_prefix(d), keys[i]);
-		if (!client || etcd_get_value(client, key, deadline, &value, &exists, err))
+		scoped(mem) char *key = mem_printf("%s%s", prefix, keys[i]);
+		if (etcd_get_value(client, key, deadline, &value, &exists, err))
 			return -1;
 	}
-	d->found[node->index].emptied = !exists;
+	*emptied = !exists;
 	return 0;
+}
+
+static int ask_emptied(struct node *node, void *arg, struct err *err)
+{
+	struct discovery *d = arg;
+	const uint64_t deadline = deadline_in(ASK_MS);
+	scoped(etcd_client) struct etcd_client *client =
+		etcd_client_new(node, &d->cluster.members[node->index], deadline, err);
+
+	if (!client)
+		return -1;
+	return cluster_ask_emptied(client, discover_key_prefix(d), deadline,
+				   &d->found[node->index].emptied, err);
 }
 
 void cluster_find_emptied(struct discovery *d)

@@ -15,5 +15,12 @@ const char *cluster_uid(struct discovery *d, bool of_emptied);
  */
 void cluster_find_emptied(struct discovery *d);
 
+/*
+ * The same question for one member, whose keys begin with `prefix`; `deadline` is in now_ms().
+ * -1: as etcd_get_value(), and *emptied is unchanged.
+ */
+int cluster_ask_emptied(struct etcd_client *client, const char *prefix, uint64_t deadline,
+			bool *emptied, struct err *err);
+
 /* Whether members answer, and all of them are emptied. */
 bool cluster_is_emptied(const struct discovery *d);

@@ -163,26 +163,21 @@ static int discover_own(const struct replace_settings *settings, struct replace 
  */
 static int check_lone_peer(const struct replace *r, struct etcd_client *client, struct err *err)
 {
-	static const char *const keys[] = { KUBEADM_KEYS };
 	const size_t peer = r->choice.first_peer;
-	scoped(buf) struct buf value = BUF_SECRET(KUBE_STORED_MAX);
-	bool exists = false;
+	bool emptied;
 
 	if (r->facts.listed.count > 1 || !r->others.cluster.members[peer].by_kubeadm ||
 	    !r->others.found[peer].has_api)
 		return 0;
-	for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]) && !exists; i++) {
-		scoped(mem) char *key =
-			mem_printf("%s%s", discover_key_prefix(&r->others), keys[i]);
-		if (!etcd_get_value(client, key, deadline_in(ASK_MS), &value, &exists, err))
-			continue;
+	if (cluster_ask_emptied(client, discover_key_prefix(&r->others), deadline_in(ASK_MS),
+				&emptied, err)) {
 		if (!etcd_refused_by_auth(err))
 			return err_in(err,
 				      "cannot tell whether the only other member has the data");
 		*err = ERR_INIT;
 		return 0;
 	}
-	if (exists)
+	if (!emptied)
 		return 0;
 	err_set(err, ERR_UNSAFE, "the only other member has lost its data, and has started empty");
 	return err_hint(err,

@@ -226,14 +226,7 @@ reboot_node() {
 
 # bats test_tags=long
 @test "a disk fills up at the swap" {
-	defer cluster_settles
-	defer without_etcd "$SECOND_NODE" 'rm -f /var/lib/etcd/ballast
-		cp -a /var/lib/etcd /root/data && umount /var/lib/etcd &&
-		rm -rf /var/lib/etcd && mv /root/data /var/lib/etcd'
-	without_etcd "$SECOND_NODE" 'mv /var/lib/etcd /root/data && mkdir /var/lib/etcd &&
-		mount -t tmpfs -o size=900m,mode=0700 tmpfs /var/lib/etcd &&
-		cp -a /root/data/. /var/lib/etcd/ && rm -r /root/data'
-	wait_for 300 "three members" members_agree
+	mount_data "$SECOND_NODE"
 	restore_until swap-data
 	kill -STOP "$PID"
 	run -1 on "$SECOND_NODE" 'cat /dev/zero >/var/lib/etcd/ballast'

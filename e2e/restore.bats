@@ -1,5 +1,5 @@
-# The whole thing, as `make demo` shows it: a lost quorum, and its restore.  One data directory is
-# a file system of its own, which is also made to fill up.
+# A lost quorum, and its restore from an encrypted store.  One data directory is a file system of
+# its own, which is also made to fill up.  `make test-release` runs this with the released program.
 # bats file_tags=long
 
 load lib/test
@@ -7,16 +7,19 @@ load lib/cluster
 
 setup_file() {
 	need_cluster
-	defer cluster_settles
-	defer without_etcd "$THIRD_NODE" 'cp -a /var/lib/etcd /root/data && umount /var/lib/etcd &&
-		rm -rf /var/lib/etcd && mv /root/data /var/lib/etcd'
-	without_etcd "$THIRD_NODE" 'mv /var/lib/etcd /root/data && mkdir /var/lib/etcd &&
-		mount -t tmpfs -o size=900m,mode=0700 tmpfs /var/lib/etcd &&
-		cp -a /root/data/. /var/lib/etcd/ && rm -r /root/data'
-	wait_for 300 "three members" members_agree
+	mount_data "$THIRD_NODE"
+	plugin init "$SHARED/store" --skip schedule,drill --kit "$SHARED/kit.txt" --yes
+	defer delete configmap/settings
+	put_configmap settings later
+	damage_wal "$SECOND_NODE" "$THIRD_NODE"
 	export REPORT=$SHARED/report.json
-	DEMO_DIRECTORY=$SHARED/demo PLUGIN=$PLUGIN e2e/demo 3>&-
+	plugin restore --at last --yes --report "$REPORT"
+	cluster_settles
 	plugin save "$SHARED/after.db"
+}
+
+@test "what was written after the snapshot is back" {
+	assert_equal "$(configmap settings)" later
 }
 
 @test "the report has the downtime" {

@@ -51,6 +51,20 @@ expire_certificate() {
 			openssl x509 -req -CA ca.crt -CAkey ca.key -days -1 -out $2.crt"
 }
 
+# mount_data NODE: until the test ends, etcd's data directory there is a file system of 900 MiB.
+# The file `ballast` may fill it.
+mount_data() {
+	defer cluster_settles
+	defer without_etcd "$1" 'rm -f /var/lib/etcd/ballast
+		cp -a /var/lib/etcd /root/data && umount /var/lib/etcd &&
+		rm -rf /var/lib/etcd && mv /root/data /var/lib/etcd'
+	without_etcd "$1" 'mv /var/lib/etcd /root/data && mkdir /var/lib/etcd &&
+		mount -t tmpfs -o size=900m,mode=0700 tmpfs /var/lib/etcd &&
+		cp -a /root/data/. /var/lib/etcd/ && rm -r /root/data'
+	wait_for 300 "three members" members_agree
+	cluster_settles
+}
+
 # run_of: prints the run whose old data the plugin's last lines, in $output, offer to clean.
 run_of() { sed -n 's/^To .*: kubectl etcd-backup clean //p' <<<"$output" | grep .; }
 

@@ -116,7 +116,6 @@ has_started_empty() { on_nodes discover | grep ' leader '; }
 	kill -STOP "$WRITER"
 	sleep 12 # only the writes of the last 10 s may be lost
 	end_process "$PID"
-	on_all 'pkill -STOP -x etcd' # no leader may meet an empty member
 	empty_member "$FIRST_NODE" "$SECOND_NODE" "$THIRD_NODE"
 	wait_for 60 "an empty etcd" has_started_empty
 

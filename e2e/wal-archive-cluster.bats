@@ -4,6 +4,7 @@
 
 load lib/test
 load lib/cluster
+load lib/failures
 
 setup_file() {
 	need_cluster
@@ -14,19 +15,11 @@ setup_file() {
 said() { wait_for 180 "$2" lines_said "$@" || fail "$(<"$WORK/log")"; }
 lines_said() { (($(grep -c "$2" "$WORK/log") >= $1)); }
 
-# is_shipped VALUE
-is_shipped() {
-	local segment
-	for segment in "$WORK"/store/log/*.log; do
-		tail -n +2 "$segment" | age -d -i "$WORK/key" | zstd -d
-	done | grep -ac "$1"
-}
-
 @test "all data directories are lost: the store has the last change, and shipping goes on" {
-	local store=$WORK/store recipient archive node
+	local STORE=$WORK/store ETCD_BACKUP_IDENTITY=$WORK/key recipient archive node
 	defer drop_broken_cluster
 	recipient=$(plugin keygen "$WORK/key")
-	background "$WORK/log" "$PLUGIN" archive --nodes "$NODES" --to "$store" \
+	background "$WORK/log" "$PLUGIN" archive --nodes "$NODES" --to "$STORE" \
 		--encrypt-to "$recipient"
 	archive=$PID
 	said 1 'shipping '
@@ -36,9 +29,9 @@ is_shipped() {
 	on "$node" 'pkill -CONT -x etcd'
 	put_configmap shipped still-there
 	wait_for 60 "the change in the store" is_shipped still-there # e2e/bench/archive has the time
-	on_all 'rm -rf /var/lib/etcd/member; pkill -KILL -x etcd'
+	empty_member "$FIRST_NODE" "$SECOND_NODE" "$THIRD_NODE"
 
-	run -0 on_nodes restore --at last --from "$store" --identity "$WORK/key" --yes
+	run -0 on_nodes restore --at last --from "$STORE" --identity "$WORK/key" --yes
 	assert_equal "$(configmap shipped)" still-there
 	said 2 '^snapshot .* saved'
 	put_configmap shipped later-on

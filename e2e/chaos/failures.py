@@ -65,16 +65,9 @@ def remove_member(round, nodes):
 
 
 def empty_member(round, nodes):
-    """It is removed first: a member that has lost its WAL can panic at its leader's heartbeat.  The
-    first node's manifest then makes it found a cluster of its own.  The others refuse to start."""
+    """The first node's manifest then makes it found a cluster of its own.  The others refuse to
+    start."""
     remove_member(round, nodes)
-    round.cluster.shell("empty_member", *nodes)
-
-
-def lose_data(round, nodes):
-    """All stop before the first is emptied, so that no leader meets an empty member."""
-    for node in nodes:
-        on(node, "kill -STOP $(pgrep -x etcd) 2>/dev/null; true")
     round.cluster.shell("empty_member", *nodes)
 
 
@@ -123,7 +116,7 @@ FAILURES = {failure.name: failure for failure in [
     Failure("member-damaged", shell("damage_wal"), members=1),
     Failure("quorum-lost", shell("damage_wal"), members=2),
     Failure("restore-stopped", stop_a_restore, "files", members=2),
-    Failure("data-lost", lose_data, members=3),
+    Failure("data-lost", shell("empty_member"), members=3),
     Failure("machine-gone", lose, members=1),
     Failure("two-machines-gone", lose, members=2),
     Failure("all-blank", lambda round, nodes: on_each(nodes, round.cluster.wipe), "files",

@@ -42,9 +42,11 @@ lost_writes() {
 
 # --- failures.  damage_wal and switch_off are in lib/kind.
 
-# empty_member NODE...: etcd's data is deleted there.
+# empty_member NODE...: they lose etcd's data at the same instant.  Name all members, or one that
+# remove_member has removed.
 empty_member() {
 	local node
+	for node; do on "$node" 'pkill -STOP -x etcd; true'; done
 	for node; do on "$node" 'rm -rf /var/lib/etcd/member; pkill -KILL -x etcd; true'; done
 }
 

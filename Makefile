@@ -222,7 +222,7 @@ check-c:
 	@printf '%s\n' $(filter %.c,$(C_FILES)) | xargs -P 2 -n 8 sh -c 'e2e/check-c "$(TIDY)" $(ANALYSE) "$$@" -- -std=gnu17 $(WARN) $(CPPFLAGS) $(PKG_CFLAGS)' check-c
 
 check-shell:
-	@printf '%s\n' $(SCRIPTS) | xargs -P 2 -n 8 shellcheck -x -s bash
+	@printf '%s\n' $(SCRIPTS) | xargs -P 2 -n 8 e2e/check-shell
 	@shellcheck $(NODE_SCRIPTS)
 	@for f in $(wildcard e2e/*.bats e2e/*/*.bash); do \
 		expand -t 4 $$f | grep -nE '.{101}|\beval\b' | sed "s#^#$$f: too long, or eval: #"; done | { ! grep .; }

@@ -51,19 +51,10 @@ static size_t refuser_of(const struct stage *stage)
 	return node;
 }
 
-/*
- * Of three nodes, the first and the last get faults; of five, the middle one.  `make test-all` sets
- * LONG and hits them all.
- */
+/* The first and the last node get faults.  `make test-all` sets LONG and hits them all. */
 static bool has_faults(const struct stage *stage, size_t node)
 {
-	const size_t nodes = stage->matrix->nodes;
-
-	if (getenv("LONG"))
-		return true;
-	return nodes == FAKE_NODES_MAX && !(stage->matrix->layout & ~FAKE_BLANK)
-		       ? node == nodes / 2
-		       : node == 0 || node == nodes - 1;
+	return getenv("LONG") || node == 0 || node == stage->matrix->nodes - 1;
 }
 
 /* common: what all cases of the matrix have. */

@@ -47,9 +47,9 @@ size_t matrix_play(const struct matrix *matrix, size_t *cases);
  * always 1, `few` is at most 3, and five nodes are played.
  */
 struct matrix_strides {
-	size_t one;         /* 0: as 1 */
-	size_t three, five; /* five 0: only with LONG */
-	size_t few;         /* of a WAL directory, and of undos, where the nodes are few */
-	size_t undo;        /* of undos with 3 nodes */
+	size_t one;   /* 0: as 1 */
+	size_t three; /* 0: none */
+	size_t few;   /* of a WAL directory, and of undos, where the nodes are few */
+	size_t undo;  /* of undos with 3 nodes */
 };
 size_t matrix_play_all(const char *playbook, const struct matrix_strides *strides);

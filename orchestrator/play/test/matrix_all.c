@@ -46,7 +46,7 @@ size_t matrix_play_all(const char *playbook, const struct matrix_strides *stride
 	const bool is_long = getenv("LONG");
 	const size_t one = is_long || !strides->one ? 1 : strides->one;
 	const size_t few = is_long && strides->few > 3 ? 3 : strides->few;
-	const size_t five = is_long && !strides->five ? 100 : strides->five;
+	const size_t five = is_long ? 100 : 0;
 	const struct matrix all[] = {
 		{ .nodes = 1, .stride = one, .again = 4 * AGAIN, .alarm = restore },
 		{ .nodes = 3, .stride = strides->three, .again = AGAIN, .alarm = restore },

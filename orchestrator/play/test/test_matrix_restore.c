@@ -6,7 +6,7 @@
 
 static void test_all(void)
 {
-	const struct matrix_strides strides = { .three = 100, .five = 100, .few = 7, .undo = 100 };
+	const struct matrix_strides strides = { .three = 100, .few = 7, .undo = 100 };
 
 	CHECK_INT(matrix_play_all("restore", &strides), 0);
 }

@@ -139,7 +139,7 @@ int blank_check_images(struct node *node, const struct play_ctx *ctx, uint64_t d
 			"see that the container runtime runs; then pull or import the image "
 			"on that host.  %s",
 			ctx->join ? "It needs those of the other control planes"
-				  : "--dry-run -o wide lists all that are needed");
+				  : "--dry-run=client -o wide lists all that are needed");
 }
 
 static int check_pod(struct node *node, const struct play_ctx *ctx, const struct tree *pod,

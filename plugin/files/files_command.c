@@ -111,7 +111,7 @@ const struct command restore_files_command = {
 		"the files are in place, but the cluster still does not work.",
 	.examples =
 		"  # What is missing, and where would it come from?\n"
-		"  kubectl etcd-backup restore-files --dry-run\n"
+		"  kubectl etcd-backup restore-files --dry-run=client\n"
 		"\n"
 		"  # /etc/kubernetes/pki is gone on every node\n"
 		"  kubectl etcd-backup restore-files --from s3://backups/prod --identity key.txt\n",

@@ -18,7 +18,8 @@ static int check_flags(const struct options *opts, struct err *err)
 	if (options_is_dry_run(opts) && opts->print.output == OUTPUT_NAME)
 		return err_set(err, ERR_USAGE, "a dry run has no name: use -o json or -o yaml");
 	if (!options_is_dry_run(opts) && output_is_document(opts->print.output))
-		return err_set(err, ERR_USAGE, "-o json and -o yaml print the plan: add --dry-run");
+		return err_set(err, ERR_USAGE,
+			       "-o json and -o yaml print the plan: add --dry-run=client");
 	return options_is_dry_run(opts) ? 0 : run_playbook_may_ask(&opts->run, err);
 }
 

@@ -69,7 +69,8 @@ static const struct flag restore_flags[] = {
 	  "Show what would be done, and change nothing; client asks only the API, server also "
 	  "looks at every node" },
 	{ GROUP_ACTION, "plan", 0, FLAG_TEXT, OPTION(plan.file), "FILE",
-	  "Stop unless cluster and snapshot are as in this plan, made by --dry-run -o yaml" },
+	  "Stop unless cluster and snapshot are as in this plan, made by --dry-run=server -o "
+	  "yaml" },
 	{ GROUP_ACTION, "etcd", 0, FLAG_TEXT, OPTION(pitr.etcd), "FILE",
 	  "With --at: replay on the local machine, with this etcd (default: on a node)" },
 	{ GROUP_ACTION, "with-files", 0, FLAG_BOOL, OPTION(plan.with_files), NULL,

@@ -65,6 +65,9 @@ etcd_to_pods() {
 		rm -rf /opt/etcd /etc/etcd.env /etc/ssl/etcd /etc/systemd/system/etcd.service*
 		systemctl daemon-reload; chown -R root: /var/lib/etcd
 		mv /root/{etcd,kube-apiserver}.yaml $MANIFESTS/; pkill -KILL -x kube-apiserver; true"
+	# A kubelet that could not create a mirror pod would not try again for over a minute.
+	wait_for 300 "the API servers" api_ready
+	on_all 'systemctl restart kubelet'
 }
 
 # --- hosts of their own.  There is no way back: the cluster is deleted afterwards.

@@ -192,7 +192,7 @@ static void check_command(const struct source *s, const char *at, bool in_senten
 	struct err err = ERR_INIT;
 	int count = split(s->arena, at, in_sentence, words);
 
-	if (count == 1 || text_same(words[1], "0")) /* the program alone, or any command */
+	if (count == 1 || isdigit(*words[1])) /* the program alone, its version, or any command */
 		return;
 	if (in_sentence &&
 	    text_among(words[1], " for has is removes <TAB> ")) /* it is the subject */

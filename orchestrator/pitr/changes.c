@@ -185,11 +185,14 @@ static void begin_deletion(struct changes *c, const struct wal_change *change,
 	const bool shown = is_selected(&c->filter, name) && is_until(&c->filter, time_ms) &&
 			   (c->filter.dependents || !cause || !is_shown(c, cause));
 
-	if (cause)
+	if (cause) {
 		cause->dependents++;
+		cause->ended_ms = time_ms;
+	}
 	if (shown || !cause) {
 		line = line_new(c, change, WAL_DELETED, name, time_ms);
 		line->with = cause;
+		line->ended_ms = time_ms;
 		line->written = change->estimated ? 0 : change->written;
 		line->owned = marks.owner;
 		line->unfinished = goes_on;
@@ -208,8 +211,10 @@ static void end_deletion(struct changes *c, struct bolt_slice key, const struct 
 {
 	struct change *line = lookup(&c->terminating, key);
 
-	if (line)
+	if (line) {
 		line->unfinished = false;
+		line->ended_ms = c->time_ms;
+	}
 	remember(&c->terminating, key, NULL);
 	remember_holder(c, name, NULL);
 }
@@ -324,6 +329,42 @@ const struct change *changes_at(const struct changes *c, size_t i)
 uint64_t changes_dropped(const struct changes *c)
 {
 	return c->dropped;
+}
+
+bool change_is_routine(const struct change *deletion)
+{
+	return deletion->owned || text_among(deletion->resource, " ipaddresses volumeattachments ");
+}
+
+/* The pause counts from a deletion's end, because a namespace waits for its pods. */
+static const struct change *first_of_last_burst(const struct changes *c, bool with_routine)
+{
+	enum { PAUSE_MS = 10 * 1000 };
+	const struct change *first = NULL;
+
+	for (size_t i = c->count; i--;) {
+		const struct change *line = changes_at(c, i);
+		if (line->effect != WAL_DELETED ||
+		    (!with_routine && change_is_routine(line->with ? line->with : line)))
+			continue;
+		if (!first || (line->ended_ms && line->ended_ms + PAUSE_MS >= first->time_ms))
+			first = line;
+	}
+	return first;
+}
+
+const struct change *changes_likely_accident(const struct changes *c)
+{
+	if (!c->count)
+		return NULL;
+	const struct change *last = changes_at(c, c->count - 1);
+	const struct change *first = first_of_last_burst(c, false);
+
+	first = first ? first : first_of_last_burst(c, true);
+	/* an object that was changed after its deletion is back */
+	if (!first || (last->effect == WAL_CHANGED && text_same(last->key, first->key)))
+		return last;
+	return first->with ? first->with : first;
 }
 
 const char *change_step(const struct change *change)

@@ -21,6 +21,7 @@ struct change {
 	/* Of a deletion: */
 	uint64_t dependents;       /* objects that went with it */
 	uint64_t written;          /* revision of its last change before; 0: not known */
+	uint64_t ended_ms;         /* when it, or the last of its dependents, went */
 	bool owned;                /* it had an owner */
 	bool unfinished;           /* the object is still there, terminating */
 	const struct change *with; /* the deletion that took it along, and began earlier; or NULL */
@@ -59,6 +60,16 @@ void changes_add(struct changes *changes, const struct wal_change *change, uint6
 size_t changes_count(const struct changes *changes);
 const struct change *changes_at(const struct changes *changes, size_t i);
 uint64_t changes_dropped(const struct changes *changes);
+
+/*
+ * The change that the user most likely wants to undo, or NULL if there are no lines.  That is the
+ * first of the last burst of deletions, as the later ones follow from it, or else the last change.
+ * Routine deletions count only if there are no others.  It is valid until the next changes_add().
+ */
+const struct change *changes_likely_accident(const struct changes *changes);
+
+/* Whether a deletion that no other took along is a controller's daily work, as in a rollout. */
+bool change_is_routine(const struct change *deletion);
 
 /* "namespaces/shop deleted, with 214 objects", "secrets/tls in shop changed".  Not escaped. */
 const char *change_text(struct arena *arena, const struct change *change);

@@ -136,27 +136,6 @@ static void print_warnings(const struct history *h)
 			(unsigned long long)changes_dropped(h->changes));
 }
 
-/* The first of the last burst of deletions, as the later ones follow from it; or the last change. */
-static const struct change *likely_accident(const struct changes *changes)
-{
-	enum { PAUSE_MS = 10 * 1000 };
-	const size_t count = changes_count(changes);
-	const struct change *first = NULL;
-
-	for (size_t i = count; i--;) {
-		const struct change *c = changes_at(changes, i);
-		if (first && (!c->time_ms || c->time_ms + PAUSE_MS < first->time_ms))
-			break;
-		if (c->effect == WAL_DELETED)
-			first = c;
-	}
-	const struct change *last = count ? changes_at(changes, count - 1) : NULL;
-	/* an object that was changed after its deletion is back */
-	if (!first || (last->effect == WAL_CHANGED && text_same(last->key, first->key)))
-		return last;
-	return first->with ? first->with : first;
-}
-
 /* A name may come from a store, and the command will be pasted. */
 static bool is_plain_word(const char *word)
 {
@@ -193,7 +172,7 @@ static void print_commands(const struct options *opts, const struct history *h,
 
 static void print_advice(const struct options *opts, const struct history *h)
 {
-	const struct change *accident = likely_accident(h->changes);
+	const struct change *accident = changes_likely_accident(h->changes);
 
 	if (h->from_ms)
 		print_notice("The WAL was read from %s to %s.",

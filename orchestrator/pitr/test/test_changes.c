@@ -120,6 +120,57 @@ static void test_a_namespace(void)
 	CHECK_STR(LINES(wal, .namespace_ = "other"), "");
 }
 
+static void test_likely_accident(void)
+{
+	enum step { BEGINS = 1, ENDS, GOES, GOES_OWNED, CHANGES };
+	static const struct {
+		const char *accident;
+		struct {
+			uint64_t second;
+			const char *key;
+			enum step step;
+		} wal[5];
+	} cases[] = {
+		/* what is not in the namespace goes long after its deletion has begun */
+		{ "shop",
+		  { { 1, R "namespaces/shop", BEGINS }, { 19, R "ipaddresses/ip", GOES } } },
+		{ "shop",
+		  { { 1, R "namespaces/shop", BEGINS },
+		    { 32, R "persistentvolumeclaims/shop/db", GOES },
+		    { 33, R "persistentvolumes/pv", GOES } } },
+		{ "db",
+		  { { 1, R "persistentvolumeclaims/shop/db", BEGINS },
+		    { 5, R "secrets/a/other", CHANGES },
+		    { 32, R "persistentvolumeclaims/shop/db", ENDS },
+		    { 33, R "persistentvolumes/pv", GOES } } },
+		/* a deletion that has ended long ago, or is stuck, is another matter */
+		{ "new", { { 1, R "secrets/a/old", GOES }, { 12, R "secrets/a/new", GOES } } },
+		{ "tls", { { 1, R "namespaces/shop", BEGINS }, { 99, R "secrets/a/tls", GOES } } },
+		/* a CronJob removes its old Jobs all the time */
+		{ "tls", { { 1, R "secrets/a/tls", GOES }, { 60, R "jobs/a/job", GOES_OWNED } } },
+		{ "job", { { 1, R "jobs/a/job", GOES_OWNED }, { 2, R "secrets/a/tls", CHANGES } } },
+		{ "new", { { 1, R "secrets/a/old", CHANGES }, { 2, R "secrets/a/new", CHANGES } } },
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		scoped(changes) struct changes *changes =
+			changes_new("/registry", &(struct change_filter){ 0 });
+		CHECK(!changes_likely_accident(changes));
+		for (size_t k = 0; cases[i].wal[k].key; k++) {
+			const enum step step = cases[i].wal[k].step;
+			const struct wal_change change = {
+				.effect = step == BEGINS || step == CHANGES ? WAL_CHANGED
+									    : WAL_DELETED,
+				.key = text(cases[i].wal[k].key),
+				.before = { .deleting = step == ENDS, .owner = step == GOES_OWNED },
+				.after = { .deleting = step == BEGINS },
+			};
+			changes_add(changes, &change, cases[i].wal[k].second * 1000);
+		}
+		CHECK_STR(changes_likely_accident(changes)->name, cases[i].accident);
+	}
+}
+
 static void test_owners_and_crds(void)
 {
 	const char *crd = R "apiextensions.k8s.io/customresourcedefinitions/policies.example.com";
@@ -234,7 +285,7 @@ static void test_a_trial_is_no_change(void)
 	CHECK_STR(lines(false, (struct change_filter){ 0 }, &trial, 1), "");
 }
 
-TESTS(TEST(test_a_trial_is_no_change), TEST(test_missing_write),
+TESTS(TEST(test_likely_accident), TEST(test_a_trial_is_no_change), TEST(test_missing_write),
       TEST(test_estimates_do_not_fall_back), TEST(test_a_namespace), TEST(test_owners_and_crds),
       TEST(test_a_status_is_no_change), TEST(test_since_keeps_what_may_be_later),
       TEST(test_a_new_finalizer_or_owner_is_a_change), TEST(test_revisions_without_a_base))

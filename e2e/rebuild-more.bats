@@ -18,6 +18,18 @@ renewed_since() {
 	[[ $(k -n kube-node-lease get lease "$1" -o 'jsonpath={.spec.renewTime}') > $2 ]]
 }
 
+# write_profile NODE: of the cluster whose only control plane that is.  Sets $PROFILES.
+write_profile() {
+	PROFILES=$XDG_CONFIG_HOME/kubectl-etcd-backup/config.yaml
+	install -D -m 600 /dev/stdin "$PROFILES" <<-E
+		profiles:
+		  $(k config current-context):
+		    cluster-ca: $(on "$1" 'openssl x509 -outform der </etc/kubernetes/pki/ca.crt' | sha256)
+		    nodes: [{name: $1, address: $(address_of "$1")}]
+	E
+	defer rm "$PROFILES"
+}
+
 @test "three onto three, of which one keeps its name; killed half-way, and resumed" {
 	blank_up rb-1=api.test rb-2 rb-3
 	kubeadm_init rb-1 api.test:6443
@@ -57,6 +69,7 @@ renewed_since() {
 	docker cp rb-old:/root/snapshot.db "$WORK/"
 	mkdir "$WORK/root"
 	on rb-old 'tar -c -C / etc/kubernetes etc/secrets' | tar -x -C "$WORK/root"
+	write_profile rb-old
 	lose rb-old
 	blank_up rb-new rb-later
 	new=${NODES%,*}
@@ -65,6 +78,9 @@ renewed_since() {
 	assert_output --regexp " --pki "
 	run -0 plugin rebuild "$WORK/snapshot.db" --pki "$WORK/root" --nodes "$new" --yes \
 		--workers "$worker"
+	# The kubeconfig still has the old address, so only the profile knows the host and its key.
+	run -0 plugin save "$WORK/after.db" --ssh-known-hosts /dev/null
+	assert_output --partial 'from rb-new'
 
 	use_server "${new#*=}"
 	wait_for 120 "the worker" renewed_since rb-worker "$(date -u +%FT%T)"
@@ -91,11 +107,13 @@ has_both_pods() { [[ $(jobs_of_schedule | grep -c ^pod/) = 2 ]]; }
 	k create job -n etcd-backup --from cronjob/etcd-backup now
 	wait_for 120 "the pods of the job and the archive" has_both_pods
 	plugin save --to "$WORK/store" --encrypt-to "$recipient" --nodes "$NODES"
+	write_profile rb-old
 	lose rb-old
 	blank_up rb-new=api.test
 
 	run -0 plugin rebuild latest --from "$WORK/store" --identity "$WORK/key" --nodes "$NODES" \
 		--rehearsal --yes
+	run -1 grep rb-new "$PROFILES"
 	use_server "${NODES#*=}"
 	run -0 jobs_of_schedule
 	refute_output

@@ -17,7 +17,7 @@ struct known_cluster {
 	uint64_t nodes_since; /* when they last changed, in seconds since 1970; 0: not known */
 	const struct cluster *pinned; /* those whose address wins over the API's; NULL: none */
 
-	/* Is told, on any thread, when the API has named all nodes of this cluster.  May be NULL. */
+	/* Is told, on any thread, when all nodes of this cluster are known.  May be NULL. */
 	void (*found)(const void *arg, const struct discovery *d);
 	const void *found_arg;
 };

@@ -37,6 +37,13 @@ static int print_document(const struct options *opts, const struct rebuild *rebu
 	return print_tree(document, opts->print.output, err) || preflight_end(checks, err) ? -1 : 0;
 }
 
+/* Only a profile with a CA has been checked to be of this cluster.  A copy must not replace its nodes. */
+static void update_profile(const struct known_cluster *known, const struct discovery *rebuilt)
+{
+	if (known->found && known->cluster_ca && !cluster_is_rehearsal(&rebuilt->cluster))
+		known->found(known->found_arg, rebuilt);
+}
+
 static int cmd_rebuild(const struct options *opts, struct err *err)
 {
 	scoped(rebuild) struct rebuild rebuild = { .arena = NULL };
@@ -80,7 +87,10 @@ static int cmd_rebuild(const struct options *opts, struct err *err)
 	}
 	if (run_playbook_ask(&opts->run, discovery.cluster.name, err))
 		return -1;
-	return run_playbook(&opts->run, &plan, &discovery, &book, RUN_PLAYBOOK, err);
+	const int status = run_playbook(&opts->run, &plan, &discovery, &book, RUN_PLAYBOOK, err);
+	if (!status || status == err_status(ERR_ALARM))
+		update_profile(opts->discover.known, &discovery);
+	return status;
 }
 
 static const struct flag rebuild_flags[] = {

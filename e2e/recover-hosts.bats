@@ -56,7 +56,9 @@ assert_nothing_is_lost() {
 	background "$WORK/archive" "$PLUGIN" archive
 	sleep 5
 	kill -STOP "$WRITER"
-	sleep 12 # only the writes of the last 10 s may be lost
+	put_configmap marker the-last-write
+	STORE=$WORK/store ETCD_BACKUP_IDENTITY=$WORK/kit.txt \
+		wait_for 180 "the WAL in the store" is_shipped the-last-write
 	end_process "$PID"
 	lose rc-old
 	run -1 plugin recover --yes

@@ -119,4 +119,11 @@ has_both_pods() { [[ $(jobs_of_schedule | grep -c ^pod/) = 2 ]]; }
 	refute_output
 	run -1 plugin save --to "$WORK/store" --encrypt-to "$recipient" --nodes "$NODES"
 	assert_line --regexp '^error: .*only a rehearsal'
+
+	# `make drill` makes its copy without that flag, and without a kubeconfig.
+	lose rb-new
+	blank_up rb-copy=api.test
+	run -0 plugin rebuild latest --from "$WORK/store" --identity "$WORK/key" --nodes "$NODES" \
+		--profile "$(k config current-context)" --kubeconfig /dev/null --yes
+	run -1 grep rb-copy "$PROFILES"
 }

@@ -4,6 +4,7 @@
  */
 #include "base/file.h"
 #include "plugin/cli/options.h"
+#include "plugin/cli/profile.h"
 #include "plugin/cli/progress.h"
 #include "plugin/restore/plan_document.h"
 
@@ -37,10 +38,16 @@ static int print_document(const struct options *opts, const struct rebuild *rebu
 	return print_tree(document, opts->print.output, err) || preflight_end(checks, err) ? -1 : 0;
 }
 
-/* Only a profile with a CA has been checked to be of this cluster.  A copy must not replace its nodes. */
-static void update_profile(const struct known_cluster *known, const struct discovery *rebuilt)
+/*
+ * Only a profile with a CA has been checked to be of this cluster.  A copy must not replace its
+ * nodes, and without a kubeconfig, as in `make drill`, nobody has asked whether the old API is gone.
+ */
+static void update_profile(const struct options *opts, const struct discovery *rebuilt)
 {
-	if (known->found && known->cluster_ca && !cluster_is_rehearsal(&rebuilt->cluster))
+	const struct known_cluster *known = &opts->profile.known;
+
+	if (known->found && known->cluster_ca && !opts->rebuild.is_rehearsal &&
+	    profile_context(&opts->kube, rebuilt->arena).ca)
 		known->found(known->found_arg, rebuilt);
 }
 
@@ -89,7 +96,7 @@ static int cmd_rebuild(const struct options *opts, struct err *err)
 		return -1;
 	const int status = run_playbook(&opts->run, &plan, &discovery, &book, RUN_PLAYBOOK, err);
 	if (!status || status == err_status(ERR_ALARM))
-		update_profile(opts->discover.known, &discovery);
+		update_profile(opts, &discovery);
 	return status;
 }
 

@@ -331,23 +331,36 @@ uint64_t changes_dropped(const struct changes *c)
 	return c->dropped;
 }
 
-bool change_is_routine(const struct change *deletion)
+/* What controllers delete all day.  An owned Secret or claim may well have been deleted by hand. */
+static bool is_routine(const struct change *deletion)
 {
-	return deletion->owned || text_among(deletion->resource, " ipaddresses volumeattachments ");
+	return text_among(deletion->resource, " ipaddresses volumeattachments ") ||
+	       (deletion->owned && text_among(deletion->resource, " pods jobs replicasets "));
 }
 
-/* The pause counts from a deletion's end, because a namespace waits for its pods. */
+/*
+ * Whether a deletion may have led to a later one at that time.  The pause counts from its end, as a
+ * namespace waits for its pods.  But one that was stuck for long has caused nothing meanwhile.
+ */
+static bool may_lead_to(const struct change *deletion, uint64_t time_ms)
+{
+	enum { PAUSE_MS = 10 * 1000, STUCK_MS = 60 * 1000 };
+
+	return deletion->ended_ms && time_ms <= deletion->ended_ms + PAUSE_MS &&
+	       (time_ms <= deletion->time_ms + STUCK_MS ||
+		deletion->ended_ms <= time_ms + STUCK_MS);
+}
+
 static const struct change *first_of_last_burst(const struct changes *c, bool with_routine)
 {
-	enum { PAUSE_MS = 10 * 1000 };
 	const struct change *first = NULL;
 
 	for (size_t i = c->count; i--;) {
 		const struct change *line = changes_at(c, i);
 		if (line->effect != WAL_DELETED ||
-		    (!with_routine && change_is_routine(line->with ? line->with : line)))
+		    (!with_routine && is_routine(line->with ? line->with : line)))
 			continue;
-		if (!first || (line->ended_ms && line->ended_ms + PAUSE_MS >= first->time_ms))
+		if (!first || may_lead_to(line, first->time_ms))
 			first = line;
 	}
 	return first;

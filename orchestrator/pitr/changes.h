@@ -68,9 +68,6 @@ uint64_t changes_dropped(const struct changes *changes);
  */
 const struct change *changes_likely_accident(const struct changes *changes);
 
-/* Whether a deletion that no other took along is a controller's daily work, as in a rollout. */
-bool change_is_routine(const struct change *deletion);
-
 /* "namespaces/shop deleted, with 214 objects", "secrets/tls in shop changed".  Not escaped. */
 const char *change_text(struct arena *arena, const struct change *change);
 /* Its last part: "deleted, with 214 objects"; and only "created", "changed" or "deleted". */

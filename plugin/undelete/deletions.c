@@ -45,6 +45,12 @@ static void add_event(void *arg, const struct etcd_event *event)
 	changes_add(d->changes, &change, d->clock.now_ms);
 }
 
+/* What has an owner that stays was deleted by its controller, as the pods of a rollout are. */
+static bool is_routine(const struct change *root)
+{
+	return root->owned || text_among(root->resource, " ipaddresses volumeattachments ");
+}
+
 /* Sets u->deletions to `changes`, followed by `later`, which are those of the timelines after it. */
 static void keep_deletions(const struct deletions *d, const struct changes *changes,
 			   struct deletion_list later)
@@ -72,7 +78,7 @@ static void keep_deletions(const struct deletions *d, const struct changes *chan
 			.time = root->time_ms                ? root->time_ms / 1000
 				: root->revision > d->oldest ? d->first_time
 							     : 0,
-			.routine = change_is_routine(root),
+			.routine = is_routine(root),
 		};
 		struct object_id of_root;
 		object_id_of(u->arena, u->prefix, root->key, &of_root);

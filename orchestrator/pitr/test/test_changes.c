@@ -146,6 +146,12 @@ static void test_likely_accident(void)
 		/* a deletion that has ended long ago, or is stuck, is another matter */
 		{ "new", { { 1, R "secrets/a/old", GOES }, { 12, R "secrets/a/new", GOES } } },
 		{ "tls", { { 1, R "namespaces/shop", BEGINS }, { 99, R "secrets/a/tls", GOES } } },
+		{ "tls",
+		  { { 1, R "namespaces/shop", BEGINS },
+		    { 2400, R "secrets/a/tls", GOES },
+		    { 3000, R "namespaces/shop", ENDS } } },
+		{ "tls",
+		  { { 1, R "secrets/a/old", GOES }, { 60, R "secrets/a/tls", GOES_OWNED } } },
 		/* a CronJob removes its old Jobs all the time */
 		{ "tls", { { 1, R "secrets/a/tls", GOES }, { 60, R "jobs/a/job", GOES_OWNED } } },
 		{ "job", { { 1, R "jobs/a/job", GOES_OWNED }, { 2, R "secrets/a/tls", CHANGES } } },

@@ -67,6 +67,11 @@ assert_nothing_is_lost() {
 	blank_up rc-new=api.test
 	run -1 plugin recover --yes --nodes "$NODES"
 	assert_line --regexp "^ +repair +kubectl etcd-backup rebuild --at last --nodes $NODES"
+	mv "$WORK/store/log" "$WORK/segments"
+	run -1 plugin recover --dry-run=server --nodes "$NODES"
+	assert_line --regexp '^The repair was refused.*: kubectl etcd-backup rebuild --at last --nodes'
+	assert_line --regexp '^hint: .*add --allow-incomplete'
+	mv "$WORK/segments" "$WORK/store/log"
 	# a recovery point is only in the memory of its process
 	background "$WORK/log" "$PLUGIN" rebuild --at last --nodes "$NODES" --yes
 	wait_for 120 "the run" grep -q ' set-up-node$' "$WORK/log" || fail "$(<"$WORK/log")"

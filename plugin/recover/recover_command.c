@@ -308,9 +308,8 @@ static int run_repair(const struct recover *r, struct repair *repair, const char
 		dup2(output, STDOUT_FILENO);
 		close(output);
 	}
-	if (status < 0 && strstr(err->hint, "add --"))
-		print_notice("The repair was refused.  Add the flag that the hint names to this "
-			     "command, and not to recover: %s",
+	if (status < 0 && err->code == ERR_UNSAFE)
+		print_notice("The repair was refused.  If a hint names a flag, add it to: %s",
 			     repair->text);
 	return status < 0 ? err_status(err->code) : status;
 }

@@ -27,7 +27,6 @@ write_profile() {
 		    cluster-ca: $(on "$1" 'openssl x509 -outform der </etc/kubernetes/pki/ca.crt' | sha256)
 		    nodes: [{name: $1, address: $(address_of "$1")}]
 	E
-	defer rm "$PROFILES"
 }
 
 @test "three onto three, of which one keeps its name; killed half-way, and resumed" {

@@ -92,8 +92,16 @@ assert_as_installed() {
 }
 
 # bats test_tags=long
-@test "a damaged member is replaced, whatever cluster its settings name" {
+@test "a damaged member that lists only itself stays down after an undo, and is replaced" {
 	damage_wal "$FIRST_NODE"
+	background "$WORK/log" "$PLUGIN" replace "$FIRST_NODE" --yes --nodes "$NODES"
+	reach start-learner
+	end_process "$PID"
+	run -0 on_nodes resume "$(locking_run)" --undo --yes
+	assert_line --partial 'its etcd might found an empty cluster'
+	on "$FIRST_NODE" 'systemctl daemon-reexec; systemctl restart etcd'
+	assert_equal "$(on "$FIRST_NODE" 'systemctl show -P ConditionResult etcd')" no
+
 	run -0 on_nodes replace "$FIRST_NODE" --yes
 	assert_line --partial "$FIRST_NODE is a member again: it votes and has the same data"
 	wait_for 60 "the API servers" api_ready

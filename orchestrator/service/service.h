@@ -80,10 +80,13 @@ struct service_driver {
 	/*
 	 * For an etcd that is stopped and has no data: its next start joins the running cluster that has
 	 * these members ("name=url,..."), whatever its own settings say.  With NULL it only checks that
-	 * this can be done.  -1: also UNSAFE, with a hint.
+	 * this can be done.  In an undo it outlasts the run, and may keep etcd from starting instead.
+	 * -1: also UNSAFE, with a hint.
 	 */
 	int (*join)(const struct service *service, const char *members, uint64_t deadline,
 		    struct err *err);
+	/* Its settings are its own again, as before `join`; NULL: in an undo they always are. */
+	service_fn *undo_join;
 	/* Removes what `prepare` and `join` have put outside the run's directory; NULL: nothing. */
 	service_fn *finish;
 	/*

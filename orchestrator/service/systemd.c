@@ -4,6 +4,8 @@
  * Restart= nor a reboot, a timer or an installer starts it over half-swapped data.  Without that
  * file the drop-in does nothing.  A member that joins gets its flags from a second drop-in.  The
  * unit's own files are never touched.
+ *
+ * Only the drop-in of hold_removed() outlives its run.
  */
 #include "base/clock.h"
 #include "base/mem.h"
@@ -19,6 +21,9 @@
 #define GUARDED "unit-guarded"   /* the drop-in may exist */
 #define WAS_DOWN "unit-was-down" /* systemd did not run it before the run */
 
+/* In the directory `member`, so that it goes and comes back with the data. */
+#define REMOVED "removed-from-cluster"
+
 static char *drop_in_dir(const struct service *s)
 {
 	return mem_printf("/etc/systemd/system/%s.d", s->member->unit);
@@ -29,6 +34,11 @@ static char *drop_in(const struct service *s, const char *suffix)
 {
 	return mem_printf("/etc/systemd/system/%s.d/zz-etcd-backup-%s%s.conf", s->member->unit,
 			  s->run, suffix);
+}
+
+static char *removed_drop_in(const struct service *s)
+{
+	return mem_printf("/etc/systemd/system/%s.d/zz-etcd-backup-removed.conf", s->member->unit);
 }
 
 static int has_file(const struct service *s, const char *name, uint64_t deadline, bool *there,
@@ -179,6 +189,54 @@ static int check_config_joins(const struct settings *settings, struct err *err)
 			     "initial-cluster");
 }
 
+/* there[0]: the member has data.  there[1]: that is marked as a removed member's. */
+static int probe_removed(const struct service *s, uint64_t deadline, bool there[2], struct err *err)
+{
+	scoped(mem) char *data = mem_printf("%s/member", s->member->data_dir);
+	scoped(mem) char *mark = mem_printf("%s/" REMOVED, data);
+
+	return probe_exist(s->node, argv(data, mark), 2, deadline, there, err);
+}
+
+/* The unit does not start without data, nor over the data that it has now. */
+static int hold_removed(const struct service *s, uint64_t deadline, struct err *err)
+{
+	scoped(mem) char *data = mem_printf("%s/member", s->member->data_dir);
+	scoped(mem) char *mark = mem_printf("%s/" REMOVED, data);
+	scoped(mem) char *directory = drop_in_dir(s), *path = removed_drop_in(s);
+	scoped(buf) struct buf escaped = BUF_INIT(64 * 1024);
+	bool there[2];
+
+	for (const char *at = data; *at; at++)
+		buf_add(&escaped, *at == '%' ? "%%" : at, *at == '%' ? 2 : 1);
+	scoped(mem) char *text = mem_printf(
+		"# This member was removed from its cluster, and might found an empty one.\n"
+		"# kubectl etcd-backup replace removes this file.\n"
+		"[Unit]\nConditionPathExists=%s\nConditionPathExists=!%s/" REMOVED "\n",
+		buf_str(&escaped), buf_str(&escaped));
+	if (probe_removed(s, deadline, there, err) ||
+	    (there[0] && (node_run(s->node, argv("install", "-m", "0600", "/dev/null", mark),
+				   deadline, NULL, err) ||
+			  node_run(s->node, argv("sync", "-d", data), deadline, NULL, err))) ||
+	    node_write(s->node, text, strlen(text), path, 0644, deadline, err) ||
+	    node_run(s->node, argv("sync", "-d", directory), deadline, NULL, err))
+		return -1;
+	return node_run(s->node, argv("systemctl", "daemon-reload"), deadline, NULL, err);
+}
+
+/* Removes the drop-in of hold_removed(), if it holds the unit no longer. */
+static int release_removed(const struct service *s, uint64_t deadline, struct err *err)
+{
+	scoped(mem) char *path = removed_drop_in(s);
+	bool there[2];
+
+	if (probe_removed(s, deadline, there, err))
+		return -1;
+	return there[0] && !there[1]
+		       ? node_run(s->node, argv("rm", "-f", path), deadline, NULL, err)
+		       : 0;
+}
+
 /* The last flag counts, and etcd refuses one whose variable is set, too. */
 static int join(const struct service *s, const char *members, uint64_t deadline, struct err *err)
 {
@@ -187,8 +245,9 @@ static int join(const struct service *s, const char *members, uint64_t deadline,
 	scoped(mem) char *directory = drop_in_dir(s), *path = drop_in(s, "-join");
 	struct unit unit;
 
-	if (members && s->undoing) /* the drop-in would end with the run, so the unit stays down */
-		return make_file(s, WAS_DOWN, deadline, err);
+	if (members &&
+	    s->undoing) /* a lasting copy of ExecStart= would hide the installer's changes */
+		return hold_removed(s, deadline, err);
 	if (unit_read(s->node, s->member->unit, arena, deadline, &unit, err))
 		return -1;
 	if (unit.settings.config)
@@ -211,6 +270,15 @@ static int join(const struct service *s, const char *members, uint64_t deadline,
 	return node_run(s->node, argv("systemctl", "daemon-reload"), deadline, NULL, err);
 }
 
+static int undo_join(const struct service *s, uint64_t deadline, struct err *err)
+{
+	scoped(mem) char *path = drop_in(s, "-join");
+
+	if (node_run(s->node, argv("rm", "-f", path), deadline, NULL, err))
+		return -1;
+	return node_run(s->node, argv("systemctl", "daemon-reload"), deadline, NULL, err);
+}
+
 static int finish(const struct service *s, uint64_t deadline, struct err *err)
 {
 	scoped(mem) char *directory = drop_in_dir(s), *path = drop_in(s, "");
@@ -227,6 +295,7 @@ static int finish(const struct service *s, uint64_t deadline, struct err *err)
 		return 0;
 	if (node_run(s->node, argv("rm", "-f", path, draft, joins, joins_draft), deadline, NULL,
 		     err) ||
+	    release_removed(s, deadline, err) ||
 	    node_try(s->node, argv("rmdir", directory), deadline, NULL, NULL, err) ||
 	    node_run(s->node, argv("systemctl", "daemon-reload"), deadline, NULL, err))
 		return -1;
@@ -273,6 +342,7 @@ const struct service_driver systemd_driver = {
 	.is_held = is_held,
 	.start = start,
 	.join = join,
+	.undo_join = undo_join,
 	.finish = finish,
 	.read_end = read_end,
 	.log_place = log_place,

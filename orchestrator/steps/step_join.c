@@ -321,9 +321,11 @@ static int remove_learner(struct attempt *a, struct err *err)
 int step_remove_learner(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 			struct err *err)
 {
+	const struct service etcd = play_etcd(node, ctx);
 	bool added;
 
-	if (run_state_marked(node, ctx, MARK_ADDING, deadline, &added, err))
+	if ((etcd.driver->undo_join && etcd.driver->undo_join(&etcd, deadline, err)) ||
+	    run_state_marked(node, ctx, MARK_ADDING, deadline, &added, err))
 		return -1;
 	if (!added || !keep_trying(node, ctx, remove_learner, deadline, err))
 		return 0;

@@ -195,7 +195,7 @@ static int keep_from_founding(const struct service *s, const struct play_ctx *ct
 	log_warning("%s: its etcd might found an empty cluster, so %s.  To try again: kubectl "
 		    "etcd-backup replace %s",
 		    s->node->name,
-		    m->unit ? "it stays stopped: do not start it, and do not reboot the host"
+		    m->unit ? "the drop-in zz-etcd-backup-removed.conf keeps it from starting"
 			    : "it now has --initial-cluster-state=existing, and cannot start",
 		    s->node->name);
 	if (m->unit)

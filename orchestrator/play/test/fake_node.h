@@ -76,9 +76,9 @@ struct fake_machine {
 	/* A kubelet that has never seen the API keeps removed pods, which block their successors. */
 	bool kubelet_offline, pod_seen[FAKE_PODS], pod_blocked[FAKE_PODS];
 	int kubelet_restarts;
-	bool unit_stopped;   /* by systemctl: else it is restarted whenever it ends */
-	char unit_held[128]; /* the file of the condition that systemd has loaded; "": none */
-	bool unit_joins;     /* systemd has loaded the flags with which it joins the peers */
+	bool unit_stopped;            /* by systemctl: else it is restarted whenever it ends */
+	char unit_conditions[3][128]; /* each ConditionPathExists= that systemd has loaded, or "" */
+	bool unit_joins; /* systemd has loaded the flags with which it joins the peers */
 	/* what the peers of fake_peers.c know of this node */
 	enum { FAKE_NOT_LISTED, FAKE_LEARNER, FAKE_VOTER } joined;
 	bool old_removed, disarmed_old;

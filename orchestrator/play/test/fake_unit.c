@@ -5,11 +5,20 @@
 
 #include <stdio.h>
 
+#define CONDITION "\nConditionPathExists="
+
+enum { CONDITIONS = sizeof(((struct fake_machine *)0)->unit_conditions) / 128 };
+
 bool fake_unit_is_held(const struct fake_node *fake)
 {
-	scoped(mem) char *path = mem_printf("%s%s", fake->root, fake->machine->unit_held);
-
-	return fake->machine->unit_held[0] && fake_exists(path);
+	for (size_t i = 0; i < CONDITIONS && fake->machine->unit_conditions[i][0]; i++) {
+		const char *condition = fake->machine->unit_conditions[i];
+		const bool is_negated = *condition == '!';
+		scoped(mem) char *path = mem_printf("%s%s", fake->root, condition + is_negated);
+		if (fake_exists(path) == is_negated)
+			return true;
+	}
+	return false;
 }
 
 static void reload(struct fake_node *fake)
@@ -17,8 +26,9 @@ static void reload(struct fake_node *fake)
 	scoped(mem) char *directory =
 		mem_printf("%s/etc/systemd/system/" FAKE_UNIT ".d", fake->root);
 	scoped(fake_names) struct fake_names names = fake_list(directory);
+	size_t count = 0;
 
-	fake->machine->unit_held[0] = '\0';
+	memset(fake->machine->unit_conditions, 0, sizeof(fake->machine->unit_conditions));
 	fake->machine->unit_joins = false;
 	for (size_t i = 0; i < names.count; i++) {
 		scoped(mem) char *path = mem_printf("%s/%s", directory, names.list[i]);
@@ -27,9 +37,9 @@ static void reload(struct fake_node *fake)
 			continue;
 		if (strstr(buf_str(&text), "--initial-cluster-state=existing"))
 			fake->machine->unit_joins = true;
-		else
-			sscanf(strstr(buf_str(&text), "[Unit]"),
-			       "[Unit] ConditionPathExists=!%127s", fake->machine->unit_held);
+		for (const char *at = buf_str(&text);
+		     count < CONDITIONS && (at = strstr(at, CONDITION)); at++)
+			sscanf(at, CONDITION "%127s", fake->machine->unit_conditions[count++]);
 	}
 }
 
@@ -46,8 +56,9 @@ int fake_unit_answer(struct fake_node *fake, const char *const args[], struct bu
 	if (strcmp(args[1], "show") == 0)
 		buf_addf(out,
 			 "Id=" FAKE_UNIT "\nLoadState=loaded\nMainPID=%d\n"
-			 "ExecStart={ path=%s ; argv[]=etcd ; ignore_errors=no }\n",
-			 machine->etcd_pid, fake->member->program);
+			 "ExecStart={ path=%s ; argv[]=etcd%s ; ignore_errors=no }\n",
+			 machine->etcd_pid, fake->member->program,
+			 machine->unit_joins ? " --initial-cluster=own=url,peer=url" : "");
 	if (strcmp(args[1], "is-active") == 0 && out)
 		buf_adds(out, machine->unit_stopped ? "inactive\n" : "active\n");
 	if (strcmp(args[1], "daemon-reload") == 0)

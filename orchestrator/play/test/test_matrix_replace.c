@@ -103,6 +103,43 @@ static void test_undo_founds_no_cluster(void)
 	fake_world_close(&world);
 }
 
+/* `run` is the first digit of the run's name. */
+static enum play_outcome replace_maybe_empty(struct fake_world *world, char run, unsigned behind)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	struct playbook book;
+	struct watch watch;
+
+	matrix_book(arena, "replace", &book);
+	matrix_context(world, &book);
+	add_to_join(world, "mayBeEmpty", "true");
+	world->ctx.run[0] = run;
+	world->nodes[0].behind = behind;
+	return matrix_run(world, &book, HOW_RUN, NULL, &watch).outcome;
+}
+
+/* Neither Restart= nor a reboot may start such a unit, until a replace has succeeded. */
+static void test_undo_holds_a_unit(void)
+{
+	struct fake_world world;
+
+	fake_clock_stand_still();
+	fake_world_open_as(&world, FAKE_UNITS, 1, false);
+	fake_peers_make(&world);
+	const struct fake_node *fake = &world.nodes[0];
+	scoped(mem) char *drop_ins =
+		mem_printf("%s/etc/systemd/system/" FAKE_UNIT ".d", fake->root);
+
+	CHECK_INT(replace_maybe_empty(&world, '1', 3), PLAY_UNDONE);
+	CHECK(fake_unit_is_held(fake) && !fake->machine->etcd_pid);
+	CHECK_INT(replace_maybe_empty(&world, '2', 3), PLAY_UNDONE);
+	CHECK(fake_unit_is_held(fake) && !fake->machine->etcd_pid);
+	CHECK_INT(replace_maybe_empty(&world, '3', 0), PLAY_DONE);
+	CHECK(!fake_exists(drop_ins));
+	CHECK_STR(fake_world_broken(&world), NULL);
+	fake_world_close(&world);
+}
+
 static void test_etcd_fails(void)
 {
 	struct err noted;
@@ -125,4 +162,5 @@ static void test_etcd_fails(void)
 	CHECK_HAS(noted.text, "have different data");
 }
 
-TESTS(TEST(test_etcd_fails), TEST(test_undo_founds_no_cluster), TEST(test_all))
+TESTS(TEST(test_etcd_fails), TEST(test_undo_founds_no_cluster), TEST(test_undo_holds_a_unit),
+      TEST(test_all))

@@ -252,6 +252,9 @@ put_widget() {
 @test "release/NAME undoes an uninstall, and --since undoes one that kept its history" {
 	put_release
 	uninstall
+	NS=default run -1 undelete release/shop --yes
+	assert_line --regexp '^error: release/shop in namespace default '
+	assert_line "hint: one of that name was deleted in namespace $NS: add -n $NS"
 	run -0 undelete release/shop --yes
 	assert_equal "$(release_status)" deployed
 	n get configmap/settings "clusterrole/$NS" "secret/${RELEASE}1"

@@ -499,10 +499,26 @@ static int check_deleted(struct undelete *u, const struct target *target, struct
 			     "etcd-backup undelete --since 10m -n NAMESPACE");
 }
 
+/* The namespace of the newest deletion that has this name; NULL: there is none in another one. */
+static const char *find_other_namespace(const struct undelete *u, const struct selector *s)
+{
+	struct selector there = *s;
+
+	for (size_t i = u->deletions.count; i-- > 0;) {
+		const struct object_id *id = &u->deletions.list[i].id;
+		there.namespace_ = id->namespace_;
+		if (id->namespace_[0] && !text_same(id->namespace_, s->namespace_) &&
+		    selector_matches(&there, id))
+			return id->namespace_;
+	}
+	return NULL;
+}
+
 static int refuse_unfound(const struct finder *f, const struct selector *s, struct err *err)
 {
 	struct arena *arena = f->u->arena;
-	const char *where = s->resource && s->resource->namespaced
+	const char *other = find_other_namespace(f->u, s);
+	const char *where = s->release || (s->resource && s->resource->namespaced)
 				    ? arena_printf(arena, " in namespace %s", s->namespace_)
 				    : "";
 	const char *store =
@@ -516,6 +532,9 @@ static int refuse_unfound(const struct finder *f, const struct selector *s, stru
 	err_set(err, ERR_KUBE, "%s%s is not in etcd's history, which begins at %s%s", s->typed,
 		where, time_and_age(arena, f->deleted.first_time), store);
 	err_because(err, CAUSE_MISSING);
+	if (other)
+		return err_hint(err, "one of that name was deleted in namespace %s: add -n %s",
+				other, other);
 	return err_hint(err,
 			"check the name and -n: kubectl etcd-backup undelete, without arguments, "
 			"lists the incidents.  %s",

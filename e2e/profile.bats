@@ -87,6 +87,25 @@ make_kit() {
 	assert_output --partial 'node addresses from profile "prod"'
 }
 
+@test "a profile whose nodes cannot be updated gets a warning" {
+	export KUBECONFIG=$ADMIN
+	sed -i 's/- {name.*/- {name: old, address: 192.0.2.1}/' "$CONFIG"
+	mount --bind -o ro "$CONFIG" "$CONFIG"
+	defer umount "$CONFIG"
+	run -0 plugin discover
+	assert_line --regexp '^warning: the profile still has the old nodes.*Read-only'
+}
+
+@test "when no node answers, status gives one hint, which leads to recover" {
+	sed -i 's/- {name.*/- {name: a, address: 127.0.0.77}\n    - {name: b, address: 127.0.0.78}/' \
+		"$CONFIG"
+	sed "s/:$API_PORT/:1/" "$ADMIN" >"$WORK/dead"
+	KUBECONFIG=$WORK/dead run -1 plugin status
+	assert_equal "$(grep -c '^error: [ab]: ' <<<"$output")" 2
+	assert_equal "$(grep -c '^hint: ' <<<"$output")" 1
+	assert_line --regexp '^hint: no node answers.*recover --nodes'
+}
+
 @test "a pinned address wins over the API's" {
 	export KUBECONFIG=$ADMIN
 	sed -i 's/address: 127.0.0.1/address: localhost, pinned: true/' "$CONFIG"

@@ -240,5 +240,7 @@ void profile_update_nodes(const void *name, const struct discovery *d)
 	struct err err = ERR_INIT;
 
 	if (update_nodes(name, d, &err))
-		log_at(1, "cannot update the nodes of the profile: %s", err.text);
+		log_warning_once(
+			"the profile still has the old nodes, because it cannot be updated: %s",
+			err.text);
 }

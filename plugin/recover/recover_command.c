@@ -60,7 +60,7 @@ static int read_hosts(struct recover *r, struct err *err)
 	return 0;
 }
 
-static int hint_no_host(const struct recover *r, struct err *err)
+static int tell_of_new_hosts(const struct recover *r, struct err *err)
 {
 	if (err->code == ERR_HOSTKEY && r->opts->discover.nodes)
 		print_notice(
@@ -68,11 +68,7 @@ static int hint_no_host(const struct recover *r, struct err *err)
 			options_hand_on_text(
 				r->opts, (const char *const[]){ "rebuild", "--at", "last", NULL },
 				r->arena));
-	if (!discover_is_unreachable(err))
-		return -1;
-	return err_hint(err, "no node answers: switch them on, or repair the network.  If all are "
-			     "gone for good, name blank hosts: kubectl etcd-backup recover --nodes "
-			     "NAME=ADDRESS,...");
+	return -1;
 }
 
 /* Reads a command line as main() does.  The keys are ours, for a pipe can be read only once. */
@@ -118,7 +114,7 @@ static int look_at_cluster(struct recover *r, struct without_settings *without,
 	}
 	access.without = without;
 	if (status_look(&settings, look, err))
-		return hint_no_host(r, err);
+		return tell_of_new_hosts(r, err);
 	for (struct finding *f = found->findings; f < found->findings + found->count; f++)
 		f->command = options_hand_on_text(r->opts, f->remedy, r->arena);
 	r->cluster = arena_strdup(r->arena, look->found.cluster.name);

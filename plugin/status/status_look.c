@@ -164,6 +164,15 @@ static bool find_cause_of_hang(const struct discover_settings *settings, struct 
 	return false;
 }
 
+static int hint_no_host(struct err *err)
+{
+	if (!discover_is_unreachable(err))
+		return -1;
+	return err_hint(err, "no node answers: switch them on, or repair the network.  If all are "
+			     "gone for good, name blank hosts: kubectl etcd-backup recover --nodes "
+			     "NAME=ADDRESS,...");
+}
+
 /* -1: we could look at no host.  Prints the errors of all but the last, which is *err. */
 static int check_any_host(const struct discovery *d, struct err *err)
 {
@@ -173,6 +182,8 @@ static int check_any_host(const struct discovery *d, struct err *err)
 		if (!f->read_error.code || f->reached)
 			return 0;
 	for (size_t i = 0; i < count; i++) {
+		if (i && discover_is_unreachable(err))
+			err->hint[0] = '\0'; /* it says to go on without this node */
 		if (i)
 			print_error(err);
 		*err = d->found[i].read_error;
@@ -272,9 +283,9 @@ int status_look(const struct status_settings *settings, struct status_look *look
 	s->backup.url = settings->store->from;
 	if ((settings->nodes || access->nodes || !find_cause_of_hang(access, s->arena, d)) &&
 	    discover_on(access, settings->nodes, d, err))
-		return -1;
+		return hint_no_host(err);
 	if (check_any_host(d, err))
-		return -1;
+		return hint_no_host(err);
 	confirm_leader(d);
 	cluster_find_emptied(d);
 	status_ask(s);

@@ -39,6 +39,7 @@ remember() {
 assert_back() { objects "${REMEMBERED[@]}" | diff "$WORK/remembered" -; }
 put_shop_after_failure() { [[ -n ${BATS_TEST_COMPLETED:-} ]] || put "$(<e2e/data/shop.yaml)"; }
 
+# bats test_tags=long
 @test "one object comes back by extract" {
 	remember -n shop configmap/settings
 	k -n shop delete configmap/settings

@@ -39,6 +39,8 @@ make_nodes_odd() {
 setup_file() {
 	export RUN REVISION RESUMED=0
 	need_cluster
+	# A kubelet whose mirror pods were refused would not try again for a minute.
+	defer on_all 'systemctl restart kubelet'
 	save_with_hazards
 	make_nodes_odd
 	on_nodes status >"$SHARED/status"

@@ -101,9 +101,15 @@ make_kit() {
 		"$CONFIG"
 	sed "s/:$API_PORT/:1/" "$ADMIN" >"$WORK/dead"
 	KUBECONFIG=$WORK/dead run -1 plugin status
-	assert_equal "$(grep -c '^error: [ab]: ' <<<"$output")" 2
-	assert_equal "$(grep -c '^hint: ' <<<"$output")" 1
+	assert_count 2 '^error: [ab]: '
+	assert_count 1 '^hint: '
 	assert_line --regexp '^hint: no node answers.*recover --nodes'
+}
+
+@test "a node that refuses the login is not taken for one that is gone" {
+	run -1 plugin status --profile prod --ssh-user nobody --nodes cp-1=127.0.0.1,b=127.0.0.78
+	assert_line --regexp '^error: cp-1: '
+	refute_output --partial 'blank hosts'
 }
 
 @test "a pinned address wins over the API's" {

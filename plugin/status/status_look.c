@@ -164,32 +164,30 @@ static bool find_cause_of_hang(const struct discover_settings *settings, struct 
 	return false;
 }
 
-static int hint_no_host(struct err *err)
-{
-	if (!discover_is_unreachable(err))
-		return -1;
-	return err_hint(err, "no node answers: switch them on, or repair the network.  If all are "
-			     "gone for good, name blank hosts: kubectl etcd-backup recover --nodes "
-			     "NAME=ADDRESS,...");
-}
-
 /* -1: we could look at no host.  Prints the errors of all but the last, which is *err. */
 static int check_any_host(const struct discovery *d, struct err *err)
 {
 	const size_t count = cluster_host_count(&d->cluster);
+	size_t unreachable = 0;
 
 	for (const struct found_node *f = d->found; f < d->found + count; f++)
 		if (!f->read_error.code || f->reached)
 			return 0;
 	for (size_t i = 0; i < count; i++) {
-		if (i && discover_is_unreachable(err))
-			err->hint[0] = '\0'; /* it says to go on without this node */
 		if (i)
 			print_error(err);
 		*err = d->found[i].read_error;
 		err_in(err, "%s", d->nodes[i].name);
+		if (discover_is_unreachable(err)) {
+			err->hint[0] = '\0'; /* it says to go on with the other nodes */
+			unreachable++;
+		}
 	}
-	return -1;
+	if (unreachable < count)
+		return -1;
+	return err_hint(err, "no node answers: switch them on, or repair the network.  If all are "
+			     "gone for good, name blank hosts: kubectl etcd-backup recover --nodes "
+			     "NAME=ADDRESS,...");
 }
 
 static int read_with_quorum(struct node *node, void *arg, struct err *err)
@@ -283,9 +281,9 @@ int status_look(const struct status_settings *settings, struct status_look *look
 	s->backup.url = settings->store->from;
 	if ((settings->nodes || access->nodes || !find_cause_of_hang(access, s->arena, d)) &&
 	    discover_on(access, settings->nodes, d, err))
-		return hint_no_host(err);
+		return -1;
 	if (check_any_host(d, err))
-		return hint_no_host(err);
+		return -1;
 	confirm_leader(d);
 	cluster_find_emptied(d);
 	status_ask(s);

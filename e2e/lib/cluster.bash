@@ -13,7 +13,7 @@ need_cluster() {
 
 forget_runs() {
 	on_all 'rm -rf /etc/kubernetes/etcd-backup /etc/kubernetes/manifests/etcd-backup-* \
-		/var/lib/etcd/.{before,stray,restoring,snapshot}-*'
+		/var/lib/etcd/.{before,stray,restoring,snapshot,removed}-*'
 }
 
 cluster_settles() {

@@ -80,7 +80,8 @@ struct service_driver {
 	/*
 	 * For an etcd that is stopped and has no data: its next start joins the running cluster that has
 	 * these members ("name=url,..."), whatever its own settings say.  With NULL it only checks that
-	 * this can be done.  In an undo it outlasts the run, and may keep etcd from starting instead.
+	 * this can be done.  In an undo it outlasts the run, and may instead keep etcd from starting
+	 * without data.
 	 * -1: also UNSAFE, with a hint.
 	 */
 	int (*join)(const struct service *service, const char *members, uint64_t deadline,

@@ -21,9 +21,6 @@
 #define GUARDED "unit-guarded"   /* the drop-in may exist */
 #define WAS_DOWN "unit-was-down" /* systemd did not run it before the run */
 
-/* In the directory `member`, so that it goes and comes back with the data. */
-#define REMOVED "removed-from-cluster"
-
 static char *drop_in_dir(const struct service *s)
 {
 	return mem_printf("/etc/systemd/system/%s.d", s->member->unit);
@@ -189,52 +186,34 @@ static int check_config_joins(const struct settings *settings, struct err *err)
 			     "initial-cluster");
 }
 
-/* there[0]: the member has data.  there[1]: that is marked as a removed member's. */
-static int probe_removed(const struct service *s, uint64_t deadline, bool there[2], struct err *err)
-{
-	scoped(mem) char *data = mem_printf("%s/member", s->member->data_dir);
-	scoped(mem) char *mark = mem_printf("%s/" REMOVED, data);
-
-	return probe_exist(s->node, argv(data, mark), 2, deadline, there, err);
-}
-
-/* The unit does not start without data, nor over the data that it has now. */
+/* The unit does not start without data.  So any run that swaps data in can start it. */
 static int hold_removed(const struct service *s, uint64_t deadline, struct err *err)
 {
-	scoped(mem) char *data = mem_printf("%s/member", s->member->data_dir);
-	scoped(mem) char *mark = mem_printf("%s/" REMOVED, data);
 	scoped(mem) char *directory = drop_in_dir(s), *path = removed_drop_in(s);
-	scoped(buf) struct buf escaped = BUF_INIT(64 * 1024);
-	bool there[2];
+	scoped(buf) struct buf text = BUF_INIT(64 * 1024);
 
-	for (const char *at = data; *at; at++)
-		buf_add(&escaped, *at == '%' ? "%%" : at, *at == '%' ? 2 : 1);
-	scoped(mem) char *text = mem_printf(
-		"# This member was removed from its cluster, and might found an empty one.\n"
-		"# kubectl etcd-backup replace removes this file.\n"
-		"[Unit]\nConditionPathExists=%s\nConditionPathExists=!%s/" REMOVED "\n",
-		buf_str(&escaped), buf_str(&escaped));
-	if (probe_removed(s, deadline, there, err) ||
-	    (there[0] && (node_run(s->node, argv("install", "-m", "0600", "/dev/null", mark),
-				   deadline, NULL, err) ||
-			  node_run(s->node, argv("sync", "-d", data), deadline, NULL, err))) ||
-	    node_write(s->node, text, strlen(text), path, 0644, deadline, err) ||
+	buf_adds(&text, "# Without its data, this member would found an empty cluster.\n"
+			"# kubectl etcd-backup replace removes this file.\n"
+			"[Unit]\nConditionPathExists=");
+	for (const char *at = s->member->data_dir; *at; at++)
+		buf_add(&text, *at == '%' ? "%%" : at, *at == '%' ? 2 : 1);
+	buf_adds(&text, "/member\n");
+	if (node_write(s->node, text.data, text.len, path, 0644, deadline, err) ||
 	    node_run(s->node, argv("sync", "-d", directory), deadline, NULL, err))
 		return -1;
 	return node_run(s->node, argv("systemctl", "daemon-reload"), deadline, NULL, err);
 }
 
-/* Removes the drop-in of hold_removed(), if it holds the unit no longer. */
+/* Removes the drop-in of hold_removed(), if the member has data again. */
 static int release_removed(const struct service *s, uint64_t deadline, struct err *err)
 {
+	scoped(mem) char *data = mem_printf("%s/member", s->member->data_dir);
 	scoped(mem) char *path = removed_drop_in(s);
-	bool there[2];
+	bool has_data;
 
-	if (probe_removed(s, deadline, there, err))
+	if (node_exists(s->node, data, deadline, &has_data, err))
 		return -1;
-	return there[0] && !there[1]
-		       ? node_run(s->node, argv("rm", "-f", path), deadline, NULL, err)
-		       : 0;
+	return has_data ? node_run(s->node, argv("rm", "-f", path), deadline, NULL, err) : 0;
 }
 
 /* The last flag counts, and etcd refuses one whose variable is set, too. */

@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "etcd/etcd_alarm.h"
 #include "etcd/membership.h"
+#include "steps/paths.h"
 #include "steps/run_state.h"
 
 #include <stdlib.h>
@@ -246,17 +247,38 @@ int step_remove_member(struct node *node, const struct play_ctx *ctx, uint64_t d
 	return keep_trying(node, ctx, remove_member, deadline, err);
 }
 
+/* The mark precedes the request, which may never have been sent, or have been refused. */
+static int confirm_removal(struct attempt *a, struct err *err)
+{
+	scoped(mem) char *mark = path_run(a->ctx, MARK_REMOVING);
+
+	if (ask_peers(a, err))
+		return -1;
+	for (const struct etcd_member *m = a->listed.list; m < a->listed.list + a->listed.count;
+	     m++)
+		if (!m->learner && is_old(a, m->id))
+			return node_run(a->node, argv("rm", "-f", mark), a->deadline, NULL, err);
+	log_warning("%s: etcd cannot take a member back, so the old one stays removed",
+		    a->node->name);
+	return 0;
+}
+
 /* It did not work before, so the others tolerate as many failures without it. */
 int step_leave_removed(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		       struct err *err)
 {
-	bool removed;
+	bool asked;
 
-	if (run_state_marked(node, ctx, MARK_REMOVING, deadline, &removed, err))
+	if (run_state_marked(node, ctx, MARK_REMOVING, deadline, &asked, err))
 		return -1;
-	if (removed)
-		log_warning("%s: etcd cannot take a member back, so the old one stays removed",
-			    node->name);
+	if (!asked ||
+	    !keep_trying(node, ctx, confirm_removal, deadline_sooner(deadline, CHECK_MS), err))
+		return 0;
+	if (err->code != ERR_ETCD)
+		return -1;
+	log_warning("%s: the old member may have been removed, but the others cannot tell: %s",
+		    node->name, err->text);
+	*err = ERR_INIT;
 	return 0;
 }
 

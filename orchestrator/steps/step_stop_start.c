@@ -152,6 +152,17 @@ static int wait_serves_again(const struct service *s, uint64_t deadline, struct 
 				err);
 }
 
+/* A member has one entry "name=url" for each of its peer URLs. */
+static bool lists_one_member(const char *members)
+{
+	const size_t len = strcspn(members, "=") + 1;
+
+	for (const char *at = members; (at = strchr(at, ',')); at++)
+		if (strncmp(at + 1, members, len) != 0)
+			return false;
+	return true;
+}
+
 /*
  * A member that lists only itself, as on kubeadm's first node, founds a cluster when it has lost its
  * data.  While it is a voter, the leader's heartbeats crash it.  Once it is removed, it would serve.
@@ -172,7 +183,7 @@ static int may_found_cluster(const struct service *s, const struct play_ctx *ctx
 	if (s->driver->settings(s, arena, deadline, &settings, err))
 		return -1;
 	const char *members = settings.source ? settings_get(&settings, "initial-cluster") : NULL;
-	*may = !members || !strchr(members, ',');
+	*may = !members || lists_one_member(members);
 	return 0;
 }
 
@@ -198,8 +209,6 @@ static int keep_from_founding(const struct service *s, const struct play_ctx *ct
 		    m->unit ? "the drop-in zz-etcd-backup-removed.conf keeps it from starting"
 			    : "it now has --initial-cluster-state=existing, and cannot start",
 		    s->node->name);
-	if (m->unit)
-		return 0;
 	if (probe_exist(s->node, argv(live, aside), 2, deadline, there, err) ||
 	    (there[0] && !there[1] && node_move(s->node, live, aside, deadline, err)))
 		return -1;

@@ -105,12 +105,13 @@ struct fake_node {
 	bool hash_differs;
 	bool api_never_ready;
 	const char
-		*never_ready_over;  /* the same, but only over the data of that token; NULL: none */
-	bool no_hash, compacted;    /* etcd refuses */
-	bool no_status, no_read;    /* its auth refuses */
-	bool leaderless;            /* its etcd knows no leader */
-	int deaf_pid;               /* that etcd has lost its certificates, so it cannot be asked */
-	bool peers_leaderless;      /* nor do those of fake_peers.c */
+		*never_ready_over; /* the same, but only over the data of that token; NULL: none */
+	bool no_hash, compacted;   /* etcd refuses */
+	bool no_status, no_read;   /* its auth refuses */
+	bool leaderless;           /* its etcd knows no leader */
+	int deaf_pid;              /* that etcd has lost its certificates, so it cannot be asked */
+	bool peers_leaderless;     /* nor do those of fake_peers.c */
+	bool peers_refuse_removal;
 	unsigned answers_left;      /* and then its etcd says nothing in time; 0: it always does */
 	unsigned behind;            /* entries that its etcd has not applied yet */
 	unsigned revisions_less;    /* than the others have */

@@ -146,6 +146,8 @@ int membership_remove(struct etcd_client *client, uint64_t id, uint64_t deadline
 
 	if (fake_peers_ask(client->node, deadline, err))
 		return -1;
+	if (fake->peers_refuse_removal)
+		return err_set(err, ERR_ETCD, "unhealthy cluster");
 	if (id <= PEERS || machine->joined == FAKE_VOTER)
 		broken(fake, "a voter that works is removed");
 	if (id == FAKE_OLD_MEMBER)

@@ -58,7 +58,8 @@ int fake_unit_answer(struct fake_node *fake, const char *const args[], struct bu
 			 "Id=" FAKE_UNIT "\nLoadState=loaded\nMainPID=%d\n"
 			 "ExecStart={ path=%s ; argv[]=etcd%s ; ignore_errors=no }\n",
 			 machine->etcd_pid, fake->member->program,
-			 machine->unit_joins ? " --initial-cluster=own=url,peer=url" : "");
+			 machine->unit_joins ? " --initial-cluster=own=url,peer=url"
+					     : " --initial-cluster=own=url,own=other-url");
 	if (strcmp(args[1], "is-active") == 0 && out)
 		buf_adds(out, machine->unit_stopped ? "inactive\n" : "active\n");
 	if (strcmp(args[1], "daemon-reload") == 0)

@@ -131,12 +131,31 @@ static void test_undo_holds_a_unit(void)
 		mem_printf("%s/etc/systemd/system/" FAKE_UNIT ".d", fake->root);
 
 	CHECK_INT(replace_maybe_empty(&world, '1', 3), PLAY_UNDONE);
+	scoped(mem) char *aside = mem_printf("%s%s/.removed-%s/snap/db", fake->root,
+					     fake->member->data_dir, world.ctx.run);
 	CHECK(fake_unit_is_held(fake) && !fake->machine->etcd_pid);
+	CHECK(fake_exists(aside)); /* so no rollback of a later restore starts over it */
 	CHECK_INT(replace_maybe_empty(&world, '2', 3), PLAY_UNDONE);
 	CHECK(fake_unit_is_held(fake) && !fake->machine->etcd_pid);
 	CHECK_INT(replace_maybe_empty(&world, '3', 0), PLAY_DONE);
 	CHECK(!fake_exists(drop_ins));
 	CHECK_STR(fake_world_broken(&world), NULL);
+	fake_world_close(&world);
+}
+
+/* It is still a voter, and the quorum may come to depend on it. */
+static void test_refused_removal_holds_nothing(void)
+{
+	struct fake_world world;
+
+	fake_clock_stand_still();
+	fake_world_open_as(&world, FAKE_UNITS, 1, false);
+	fake_peers_make(&world);
+	scoped(mem) char *before = fake_world_tree(&world);
+	world.nodes[0].peers_refuse_removal = true;
+	CHECK_INT(replace_maybe_empty(&world, '1', 0), PLAY_UNDONE);
+	scoped(mem) char *after = fake_world_tree(&world);
+	CHECK_STR(after, before);
 	fake_world_close(&world);
 }
 
@@ -163,4 +182,4 @@ static void test_etcd_fails(void)
 }
 
 TESTS(TEST(test_etcd_fails), TEST(test_undo_founds_no_cluster), TEST(test_undo_holds_a_unit),
-      TEST(test_all))
+      TEST(test_refused_removal_holds_nothing), TEST(test_all))

@@ -118,9 +118,8 @@ int pitr_check_reach(const struct pitr *p, struct err *err)
 	return err_hint(
 		err, "%sto take that point and lose what came after, add --allow-incomplete%s",
 		base->shortfall == SHORTFALL_PURGED
-			? "etcd keeps only its newest WAL files, so nothing between this snapshot "
-			  "and the next can be restored.  For the future, run `archive`, or save "
-			  "more often.  For now, "
+			? "no node and no archive at hand has the WAL that follows this snapshot.  "
+			  "For the future, run `archive`, or save more often.  For now, "
 			: "",
 		m->from_member ? ""
 			       : arena_printf(arena, ", or use --at %llu%s",

@@ -65,6 +65,9 @@ assert_nothing_is_lost() {
 	assert_line --regexp '^hint: .*recover --nodes'
 
 	blank_up rc-new=api.test
+	run -3 plugin status --nodes "$NODES"
+	assert_line --regexp '^newest snapshot .* old'
+	refute_output --regexp 'has no snapshot|etcd-backup save'
 	run -1 plugin recover --yes --nodes "$NODES"
 	assert_line --regexp "^ +repair +kubectl etcd-backup rebuild --at last --nodes $NODES"
 	mv "$WORK/store/log" "$WORK/segments"

@@ -51,6 +51,12 @@ leader_is_etcdctls() {
 	assert_line --regexp '^alarm +dead does not answer'
 }
 
+@test "with --nodes, a kubeconfig that does not reach the API is advice" {
+	sed 's|server: .*|server: https://127.0.0.1:1|' "$KUBECONFIG" >"$WORK/dead"
+	KUBECONFIG=$WORK/dead run -0 on_nodes status
+	assert_line --regexp '^advice +your kubeconfig did not reach the API'
+}
+
 @test "a node whose host key is unknown is one alarm, and its member has a row" {
 	grep -vF "$THIRD_NODE" "$KNOWN_HOSTS" >"$WORK/known_hosts"
 	run -3 --separate-stderr plugin status --ssh-known-hosts "$WORK/known_hosts" -o json

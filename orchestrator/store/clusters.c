@@ -1,5 +1,6 @@
 #include "store/clusters.h"
 
+#include "base/certificate.h"
 #include "base/mem.h"
 #include "base/text.h"
 
@@ -67,6 +68,20 @@ void clusters_recognise(struct metadata *own, const struct catalog *catalog)
 		own->cluster.name = saved->cluster.name;
 		if (!own->cluster_uid && !own->cluster.ca_fingerprint)
 			own->cluster_uid = saved->cluster_uid;
+		return;
+	}
+}
+
+void clusters_assume(struct metadata *own, const char *etcd_cas, const struct catalog *catalog)
+{
+	for (size_t i = 0; i < catalog->count; i++) {
+		const struct metadata *saved = &catalog->entries[i].metadata;
+		const char *ca = saved->cluster.ca_fingerprint;
+		if (catalog->entries[i].state == CATALOG_UNREAD || saved->wrong_signature ||
+		    (etcd_cas && !(ca && certificate_fingerprints_share(etcd_cas, ca))))
+			continue;
+		own->cluster.name = saved->cluster.name;
+		own->cluster_uid = saved->cluster_uid;
 		return;
 	}
 }

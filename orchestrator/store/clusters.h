@@ -38,6 +38,13 @@ bool clusters_replaced(const struct metadata *now, const struct metadata *before
 void clusters_recognise(struct metadata *own, const struct catalog *catalog);
 
 /*
+ * For blank hosts, which tell nothing of their cluster: `own` borrows the name and the UID of the newest
+ * snapshot with one of these etcd CAs (see certificate_fingerprints(); NULL: with any).  If there is
+ * none, `own` stays as it is.
+ */
+void clusters_assume(struct metadata *own, const char *etcd_cas, const struct catalog *catalog);
+
+/*
  * Groups the entries by cluster: for each entry the index of the entry that represents its cluster,
  * or catalog->count if its metadata cannot be read.  An entry without a UID joins a cluster that has
  * one, unless it would fit several.  The array is in the arena.

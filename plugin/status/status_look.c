@@ -52,8 +52,17 @@ static void read_cronjobs(const struct kube_settings *settings, struct status *s
 	s->cronjobs = out;
 }
 
+static bool are_all_blank(const struct discovery *d)
+{
+	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++)
+		if (d->found[i].read_error.cause != CAUSE_BLANK)
+			return false;
+	return true;
+}
+
 /* The cluster as the metadata of a snapshot would describe it now. */
-static struct metadata describe_cluster(struct discovery *d, const struct catalog *catalog)
+static struct metadata describe_cluster(struct discovery *d, const struct known_cluster *known,
+					const struct catalog *catalog)
 {
 	struct metadata own = { .cluster = d->cluster,
 				.cluster_uid = cluster_uid(d, cluster_is_emptied(d)) };
@@ -62,6 +71,8 @@ static struct metadata describe_cluster(struct discovery *d, const struct catalo
 		if (d->nodes[i].host_key && d->nodes[i].host_key[0])
 			own.cluster.members[i].host_key = d->nodes[i].host_key;
 	clusters_recognise(&own, catalog);
+	if (!own.cluster_uid && are_all_blank(d))
+		clusters_assume(&own, known ? known->etcd_ca : NULL, catalog);
 	pki_fingerprints_now(d, own.fingerprints);
 	return own;
 }
@@ -90,7 +101,7 @@ static int read_store(const struct status_settings *settings, struct discovery *
 	signers_distrust(catalog, pki_fingerprints_etcd_cas(d), false);
 	struct err no_wal = ERR_INIT;
 	const bool is_listed = !wal_archive_mark(store, catalog, &no_wal);
-	struct metadata own = describe_cluster(d, catalog);
+	struct metadata own = describe_cluster(d, settings->discover->known, catalog);
 	status_find_backup(&own, cluster_is_emptied(d), catalog, &s->backup);
 	const char *uid = own.cluster_uid;
 	if (s->backup.newest && (!uid || s->backup.replaced))
@@ -265,6 +276,13 @@ static void look_at_endpoint(const struct discover_settings *settings, struct st
 		     &s->endpoint_err);
 	const bool is_denied = s->endpoint_err.cause == CAUSE_DENIED;
 	s->is_denied = is_denied && may_be_administrator(settings->kube);
+	if (settings->nodes && s->endpoint_err.code && !is_denied)
+		s->unchecked =
+			arena_join_list(s->arena, s->unchecked, "; ",
+					arena_printf(s->arena,
+						     "your kubeconfig did not reach the API, which "
+						     "is no alarm with --nodes: %s",
+						     s->endpoint_err.text));
 	if (settings->nodes || is_denied)
 		s->endpoint_err = ERR_INIT;
 }

@@ -139,4 +139,36 @@ static void test_recognise(void)
 	}
 }
 
-TESTS(TEST(test_recognise), TEST(test_find), TEST(test_id))
+#define SIXTY_FOUR(c) c c c c c c c c
+
+static void test_assume(void)
+{
+	static const char ca_a[] = SIXTY_FOUR("aaaaaaaa"), ca_b[] = SIXTY_FOUR("bbbbbbbb");
+	static const struct {
+		const char *etcd_cas, *uid;
+	} cases[] = {
+		{ NULL, "newer" },
+		{ ca_b, "older" },
+		{ SIXTY_FOUR("cccccccc"), NULL },
+	};
+	struct catalog_entry entries[] = {
+		{ .state = CATALOG_UNREAD },
+		{ .state = CATALOG_OK,
+		  .metadata = { .cluster_uid = "forged",
+				.wrong_signature = true,
+				.cluster.ca_fingerprint = ca_b } },
+		{ .state = CATALOG_OK,
+		  .metadata = { .cluster_uid = "newer", .cluster.ca_fingerprint = ca_a } },
+		{ .state = CATALOG_OK,
+		  .metadata = { .cluster_uid = "older", .cluster.ca_fingerprint = ca_b } },
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		struct metadata own = { .cluster.name = "kubernetes" };
+		clusters_assume(&own, cases[i].etcd_cas,
+				&(struct catalog){ .entries = entries, .count = 4 });
+		CHECK_STR(own.cluster_uid, cases[i].uid);
+	}
+}
+
+TESTS(TEST(test_recognise), TEST(test_assume), TEST(test_find), TEST(test_id))

@@ -38,6 +38,23 @@ static char *removed_drop_in(const struct service *s)
 	return mem_printf("/etc/systemd/system/%s.d/zz-etcd-backup-removed.conf", s->member->unit);
 }
 
+static int reload(const struct service *s, uint64_t deadline, struct err *err)
+{
+	return node_run(s->node, argv("systemctl", "daemon-reload"), deadline, NULL, err);
+}
+
+/* After prepare(), which has made the directory.  On return it is on the disk, and in force. */
+static int put_drop_in(const struct service *s, const char *path, const struct buf *text,
+		       unsigned mode, uint64_t deadline, struct err *err)
+{
+	scoped(mem) char *directory = drop_in_dir(s);
+
+	if (node_write(s->node, text->data, text->len, path, mode, deadline, err) ||
+	    node_run(s->node, argv("sync", "-d", directory), deadline, NULL, err))
+		return -1;
+	return reload(s, deadline, err);
+}
+
 static int has_file(const struct service *s, const char *name, uint64_t deadline, bool *there,
 		    struct err *err)
 {
@@ -120,7 +137,7 @@ static int prepare(const struct service *s, uint64_t deadline, struct err *err)
 	    node_run(s->node, argv("sync", "-d", directory, "/etc/systemd/system"), deadline, NULL,
 		     err))
 		return -1;
-	return node_run(s->node, argv("systemctl", "daemon-reload"), deadline, NULL, err);
+	return reload(s, deadline, err);
 }
 
 /* Units that require etcd's would stop with it, and nobody would start them again. */
@@ -189,7 +206,7 @@ static int check_config_joins(const struct settings *settings, struct err *err)
 /* The unit does not start without data.  So any run that swaps data in can start it. */
 static int hold_removed(const struct service *s, uint64_t deadline, struct err *err)
 {
-	scoped(mem) char *directory = drop_in_dir(s), *path = removed_drop_in(s);
+	scoped(mem) char *path = removed_drop_in(s);
 	scoped(buf) struct buf text = BUF_INIT(64 * 1024);
 
 	buf_adds(&text, "# Without its data, this member would found an empty cluster.\n"
@@ -198,10 +215,7 @@ static int hold_removed(const struct service *s, uint64_t deadline, struct err *
 	for (const char *at = s->member->data_dir; *at; at++)
 		buf_add(&text, *at == '%' ? "%%" : at, *at == '%' ? 2 : 1);
 	buf_adds(&text, "/member\n");
-	if (node_write(s->node, text.data, text.len, path, 0644, deadline, err) ||
-	    node_run(s->node, argv("sync", "-d", directory), deadline, NULL, err))
-		return -1;
-	return node_run(s->node, argv("systemctl", "daemon-reload"), deadline, NULL, err);
+	return put_drop_in(s, path, &text, 0644, deadline, err);
 }
 
 /* Removes the drop-in of hold_removed(), if the member has data again. */
@@ -221,11 +235,11 @@ static int join(const struct service *s, const char *members, uint64_t deadline,
 {
 	scoped(arena) struct arena *arena = arena_new();
 	scoped(buf) struct buf text = BUF_INIT(1024 * 1024);
-	scoped(mem) char *directory = drop_in_dir(s), *path = drop_in(s, "-join");
+	scoped(mem) char *path = drop_in(s, "-join");
 	struct unit unit;
 
-	if (members &&
-	    s->undoing) /* a lasting copy of ExecStart= would hide the installer's changes */
+	/* a lasting copy of ExecStart= would hide the installer's changes */
+	if (members && s->undoing)
 		return hold_removed(s, deadline, err);
 	if (unit_read(s->node, s->member->unit, arena, deadline, &unit, err))
 		return -1;
@@ -243,10 +257,7 @@ static int join(const struct service *s, const char *members, uint64_t deadline,
 		add_word(&text, at->next->text);
 	add_word(&text, arena_printf(arena, "--initial-cluster=%s", members));
 	buf_adds(&text, " --initial-cluster-state=existing\n");
-	if (node_write(s->node, text.data, text.len, path, 0600, deadline, err) ||
-	    node_run(s->node, argv("sync", "-d", directory), deadline, NULL, err))
-		return -1;
-	return node_run(s->node, argv("systemctl", "daemon-reload"), deadline, NULL, err);
+	return put_drop_in(s, path, &text, 0600, deadline, err);
 }
 
 static int undo_join(const struct service *s, uint64_t deadline, struct err *err)
@@ -255,7 +266,7 @@ static int undo_join(const struct service *s, uint64_t deadline, struct err *err
 
 	if (node_run(s->node, argv("rm", "-f", path), deadline, NULL, err))
 		return -1;
-	return node_run(s->node, argv("systemctl", "daemon-reload"), deadline, NULL, err);
+	return reload(s, deadline, err);
 }
 
 static int finish(const struct service *s, uint64_t deadline, struct err *err)
@@ -276,7 +287,7 @@ static int finish(const struct service *s, uint64_t deadline, struct err *err)
 		     err) ||
 	    release_removed(s, deadline, err) ||
 	    node_try(s->node, argv("rmdir", directory), deadline, NULL, NULL, err) ||
-	    node_run(s->node, argv("systemctl", "daemon-reload"), deadline, NULL, err))
+	    reload(s, deadline, err))
 		return -1;
 	return node_run(s->node, argv("rm", "-f", mark), deadline, NULL, err);
 }

@@ -64,6 +64,14 @@ static bool is_listed(const struct attempt *a, uint64_t id)
 	return false;
 }
 
+static bool has_old_voter(const struct attempt *a)
+{
+	for (size_t i = 0; i < a->listed.count; i++)
+		if (!a->listed.list[i].learner && is_old(a, a->listed.list[i].id))
+			return true;
+	return false;
+}
+
 /* The member that this run has added; NULL: it is not listed. */
 static const struct etcd_member *find_new(const struct attempt *a)
 {
@@ -136,18 +144,16 @@ static int ask_peers(struct attempt *a, struct err *err)
 static int check_room(const struct attempt *a, struct err *err)
 {
 	size_t working = 0, others = 0;
-	bool old_votes = false;
 
 	for (const struct etcd_member *m = a->listed.list; m < a->listed.list + a->listed.count;
 	     m++) {
-		old_votes |= !m->learner && is_old(a, m->id);
 		if (m->learner || is_old(a, m->id) || m == find_new(a))
 			continue;
 		others++;
 		for (size_t i = 0; i < a->working_count; i++)
 			working += a->working[i] == m->id;
 	}
-	if (membership_has_room(working, others, old_votes))
+	if (membership_has_room(working, others, has_old_voter(a)))
 		return 0;
 	err_set(err, ERR_ETCD,
 		"only %zu of the %zu other voters answer this host: the quorum would be at risk",
@@ -254,10 +260,8 @@ static int confirm_removal(struct attempt *a, struct err *err)
 
 	if (ask_peers(a, err))
 		return -1;
-	for (const struct etcd_member *m = a->listed.list; m < a->listed.list + a->listed.count;
-	     m++)
-		if (!m->learner && is_old(a, m->id))
-			return node_run(a->node, argv("rm", "-f", mark), a->deadline, NULL, err);
+	if (has_old_voter(a))
+		return node_run(a->node, argv("rm", "-f", mark), a->deadline, NULL, err);
 	log_warning("%s: etcd cannot take a member back, so the old one stays removed",
 		    a->node->name);
 	return 0;

@@ -75,34 +75,6 @@ static void empty_peers(struct fake_node *fake)
 	add_to_join(fake->world, "revision", "2000");
 }
 
-/* The world's one node lists only itself, as kubeadm's first node does. */
-static void test_undo_founds_no_cluster(void)
-{
-	scoped(arena) struct arena *arena = arena_new();
-	scoped(buf) struct buf manifest = BUF_INIT(4096);
-	struct fake_world world;
-	struct playbook book;
-	struct watch watch;
-
-	fake_clock_stand_still();
-	fake_world_open(&world, 1, false);
-	fake_peers_make(&world);
-	matrix_book(arena, "replace", &book);
-	matrix_context(&world, &book);
-	add_to_join(&world, "mayBeEmpty", "true");
-	stay_behind(&world.nodes[0]);
-	CHECK_INT(matrix_run(&world, &book, HOW_RUN, NULL, &watch).outcome, PLAY_UNDONE);
-	CHECK_STR(fake_world_broken(&world), NULL);
-
-	const char *root = world.nodes[0].root, *dir = world.nodes[0].member->data_dir;
-	fake_read(arena_printf(arena, "%s" MANIFESTS "/etcd.yaml", root), &manifest);
-	CHECK_HAS(buf_str(&manifest), "--initial-cluster-state=existing");
-	CHECK(!fake_exists(arena_printf(arena, "%s%s/member", root, dir)));
-	CHECK(fake_exists(
-		arena_printf(arena, "%s%s/.removed-%s/snap/db", root, dir, world.ctx.run)));
-	fake_world_close(&world);
-}
-
 /* `run` is the first digit of the run's name. */
 static enum play_outcome replace_maybe_empty(struct fake_world *world, char run, unsigned behind)
 {
@@ -116,6 +88,28 @@ static enum play_outcome replace_maybe_empty(struct fake_world *world, char run,
 	world->ctx.run[0] = run;
 	world->nodes[0].behind = behind;
 	return matrix_run(world, &book, HOW_RUN, NULL, &watch).outcome;
+}
+
+/* The world's one node lists only itself, as kubeadm's first node does. */
+static void test_undo_founds_no_cluster(void)
+{
+	scoped(arena) struct arena *arena = arena_new();
+	scoped(buf) struct buf manifest = BUF_INIT(4096);
+	struct fake_world world;
+
+	fake_clock_stand_still();
+	fake_world_open(&world, 1, false);
+	fake_peers_make(&world);
+	CHECK_INT(replace_maybe_empty(&world, '1', 3), PLAY_UNDONE);
+	CHECK_STR(fake_world_broken(&world), NULL);
+
+	const char *root = world.nodes[0].root, *dir = world.nodes[0].member->data_dir;
+	fake_read(arena_printf(arena, "%s" MANIFESTS "/etcd.yaml", root), &manifest);
+	CHECK_HAS(buf_str(&manifest), "--initial-cluster-state=existing");
+	CHECK(!fake_exists(arena_printf(arena, "%s%s/member", root, dir)));
+	CHECK(fake_exists(
+		arena_printf(arena, "%s%s/.removed-%s/snap/db", root, dir, world.ctx.run)));
+	fake_world_close(&world);
 }
 
 /* Neither Restart= nor a reboot may start such a unit, until a replace has succeeded. */

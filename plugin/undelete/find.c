@@ -518,7 +518,7 @@ static int refuse_unfound(const struct finder *f, const struct selector *s, stru
 {
 	struct arena *arena = f->u->arena;
 	const char *other = find_other_namespace(f->u, s);
-	const char *where = s->release || (s->resource && s->resource->namespaced)
+	const char *where = s->resource && s->resource->namespaced
 				    ? arena_printf(arena, " in namespace %s", s->namespace_)
 				    : "";
 	const char *store =

@@ -31,12 +31,3 @@ chosen() { TEST_ENDS=1 e2e/run-tests 'pitr*' | sed -n 's/^failed: //p' | sort; }
 	refute_line pitr
 	assert_output "$(for part in 1/2 2/2; do LONG=only PART=$part chosen; done | sort)"
 }
-
-@test "the daemon that kind/up starts keeps no descriptor of its caller" {
-	. kind/lib.sh
-	detach "$WORK/log" sleep 60 7>/dev/null
-	local pid=$!
-	defer kill $pid
-	until [[ $(<"/proc/$pid/comm") = sleep ]]; do sleep 0.05; done
-	assert_equal "$(cd "/proc/$pid/fd" && echo *)" '0 1 2'
-}

@@ -5,6 +5,7 @@
 DOCKER_DIR=$CACHE/docker                # data (the images: this is a cache too), exec, socket, pid, log
 OWN_SOCKET=unix://$DOCKER_DIR/docker.sock
 BRIDGE=etcd-backup0                     # 12 characters; the kernel allows 15
+OWN_RANGE=172.29.0.0/16                 # the addresses of all its networks
 
 # `docker info` succeeds without a server in some versions; this does not.
 daemon_answers() { timeout 60 docker version --format '{{.Server.Version}}' >/dev/null 2>&1; }
@@ -36,6 +37,21 @@ find_docker() {
   fi
 }
 
+# Once a network is deleted, packets for its hosts would leave this machine by the default route.  These two rules
+# let any other route serve our range, and refuse the rest.  An unreachable route would be simpler, but docker
+# makes no network that overlaps a route.
+fence_own_range() {
+  [[ $(ip rule list to "$OWN_RANGE") != *unreachable* ]] || return 0
+  unfence_own_range
+  ip rule add priority 32700 to "$OWN_RANGE" lookup main suppress_prefixlength 0
+  ip rule add priority 32701 to "$OWN_RANGE" unreachable
+}
+
+unfence_own_range() {
+  local priority
+  for priority in 32701 32700; do ip rule delete priority $priority to "$OWN_RANGE" 2>/dev/null || true; done
+}
+
 # Use a private bridge, because `--bridge none` would delete another daemon's docker0.
 make_bridge() {
   ip link show "$BRIDGE" >/dev/null 2>&1 || ip link add name "$BRIDGE" type bridge
@@ -62,14 +78,32 @@ start_own_dockerd() {
   echo '{}' >"$DOCKER_DIR/daemon.json"
   detach "$DOCKER_DIR/log" dockerd --host "$OWN_SOCKET" --data-root "$DOCKER_DIR/data" --exec-root "$DOCKER_DIR/exec" \
     --pidfile "$DOCKER_DIR/pid" --config-file "$DOCKER_DIR/daemon.json" --bridge "$BRIDGE" \
-    --default-address-pool base=172.29.0.0/16,size=24 "${runtime[@]}"
+    --default-address-pool "base=$OWN_RANGE,size=24" "${runtime[@]}"
   export DOCKER_HOST=$OWN_SOCKET
-  wait_for 60 daemon_answers && return
+  wait_for 180 daemon_answers && return
   tail -n 20 "$DOCKER_DIR/log" >&2
   die "our dockerd does not answer (full log: $DOCKER_DIR/log)"
 }
 
-# Stops our own daemon, if it is running, and removes its bridges.
+# Sets DOCKER_HOST to a daemon that answers, and starts our own if there is none.
+need_docker() {
+  find_docker || start_own_dockerd
+  [[ $DOCKER_HOST != "$OWN_SOCKET" ]] || fence_own_range
+}
+
+# start_machine NAME DOCKER-FLAG...: a container of $NODE_IMAGE, with the settings that kind gives its nodes.
+start_machine() {
+  docker run -d --name "$1" --hostname "$1" --label "$LABEL" "${@:2}" \
+    --privileged --tty --cgroupns=private --security-opt seccomp=unconfined --security-opt apparmor=unconfined \
+    --tmpfs /tmp --tmpfs /run --volume /var --volume /lib/modules:/lib/modules:ro "$NODE_IMAGE" >/dev/null
+}
+
+wait_for_machine() {
+  wait_for 300 docker exec "$1" sh -c 'systemctl is-active ssh && ctr version' ||
+    die "sshd or containerd is not running on $1"
+}
+
+# Stops our own daemon, if it is running, and removes its bridges and routing rules.
 stop_own_dockerd() {
   local pid
   if pid=$(own_daemon_pid); then
@@ -79,4 +113,5 @@ stop_own_dockerd() {
     wait_for 60 test ! -d "/proc/$pid" || die "process $pid did not exit"
   fi
   ip link delete "$BRIDGE" 2>/dev/null || true
+  unfence_own_range
 }

@@ -278,6 +278,7 @@ test: deps-test
 	@e2e/run-tests $${T:+"$$T"}
 
 test-all: export LONG = yes
+test-all: export KUBERNETES_VERSION ?= latest
 test-all: test
 	@[ -n "$$T" ] || $(MAKE) --no-print-directory test-release
 
@@ -329,7 +330,7 @@ demo: deps
 	$(call install,jq curl procps)
 	@mkdir -p $(BUILD)
 	@$(MAKE) --no-print-directory -j2 all > $(BUILD)/build.log 2>&1 || { tail -n 40 $(BUILD)/build.log; exit 1; }
-	@KIND_PREFER_PACKAGES=yes PLUGIN=$(BUILD)/kubectl-etcd_backup e2e/demo
+	@PLUGIN=$(BUILD)/kubectl-etcd_backup e2e/demo
 
 reference: all
 	@krew/reference $(BUILD)/kubectl-etcd_backup > docs/commands.md

@@ -103,6 +103,10 @@ wait_for_machine() {
     die "sshd or containerd is not running on $1"
 }
 
+# storage_of CLUSTER: prints the name of the volume that its workers share.
+storage_of() { echo "etcd-backup-$1-storage"; }
+remove_storage() { docker volume rm --force "$(storage_of "$1")" >/dev/null; }
+
 # Stops our own daemon, if it is running, and removes its bridges and routing rules.
 stop_own_dockerd() {
   local pid

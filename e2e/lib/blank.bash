@@ -24,6 +24,10 @@ kubeadm_init() {
 	put_encryption "$1"
 	docker exec -i "$1" sh -c 'cat >/root/kubeadm.yaml' <<-E
 		apiVersion: kubeadm.k8s.io/v1beta4
+		kind: InitConfiguration
+		timeouts: $(. kind/lib.sh && echo "$KUBEADM_TIMEOUTS")
+		---
+		apiVersion: kubeadm.k8s.io/v1beta4
 		kind: ClusterConfiguration
 		clusterName: $CLUSTER
 		kubernetesVersion: $(on "$1" 'kubeadm version -o short')

@@ -4,9 +4,10 @@
 
 load lib/kind
 
-# need_cluster: for setup_file.  A working cluster, without the traces of earlier runs.
+# need_cluster: for setup_file.  A working cluster, without the traces of earlier runs, and
+# without workers: lib/applications adds those.
 need_cluster() {
-	kind_up
+	WORKERS=0 kind_up
 	forget_runs
 	cluster_settles
 }

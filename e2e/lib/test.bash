@@ -61,7 +61,8 @@ need_etcd() {
 # need_kubernetes: $KUBECTL, and kube-apiserver beside it.  kind/up keeps those of its cluster.
 need_kubernetes() {
 	export KUBECTL=$CACHE/run/kubectl
-	[[ -x $CACHE/run/kube-apiserver ]] || kind/up >/dev/null 3>&-
+	grep -qsxF "${KUBERNETES_VERSION:-default}" "$CACHE/run/requested-version" ||
+		kind/up >/dev/null 3>&-
 }
 
 # --- what lib/base has deferred, or started

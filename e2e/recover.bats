@@ -4,6 +4,7 @@
 
 load lib/test
 load lib/cluster
+load lib/applications
 load lib/failures
 load lib/page
 
@@ -73,8 +74,11 @@ uid_of() { k -n kube-system get "$1" -o 'jsonpath={.metadata.uid}'; }
 }
 
 # As after a power cut: no API server runs, and the kubelets have started without one.
-@test "two members are damaged: the third has all the data, and it comes back" {
+@test "two members are damaged: the third's data comes back, and applications answer throughout" {
 	local kubelet
+	applications_up
+	schedule_invoices -120
+	wait_for 300 "the CronJob" invoices_have_run 1
 	damage_wal "$SECOND_NODE" "$THIRD_NODE"
 	on_all 'pkill -KILL -x kube-apiserver; systemctl restart kubelet'
 	kubelet=$(on "$SECOND_NODE" 'systemctl show kubelet -P MainPID')
@@ -86,6 +90,9 @@ uid_of() { k -n kube-system get "$1" -o 'jsonpath={.metadata.uid}'; }
 	refute_output --partial 'etcd-backup rollback'
 	# a kubelet that has never seen the API would not report its pods
 	assert_not_equal "$(on "$SECOND_NODE" 'systemctl show kubelet -P MainPID')" "$kubelet"
+	kubelets_catch_up
+	applications_settle
+	run -0 applications_judge
 
 	ANSWERS=kind-$CLUSTER run -0 play 'It works again' 1 's/7d/1s/'
 	assert_equal "$(old_data)" ''

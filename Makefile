@@ -10,7 +10,7 @@
 #                 the README's examples, faults on every node of the matrices
 #   make robustness SEEDS=N  point-in-time recovery under random faults, with the seeds 1 to N (300); SEED=N: only that one
 #   make chaos SEED=N ROUNDS=N  random disasters on the real cluster (50 rounds); ROUNDS=7-7: only that one; e2e/chaos/run has more settings
-#   make fuzz     every fuzzer for FUZZ_SECONDS (60), as many at a time as there are processors; crashing inputs are kept in build/fuzz
+#   make fuzz     every fuzzer for FUZZ_SECONDS (60), as many at a time as there are processors; crashing inputs are kept in build/optimised/fuzz
 #   make coverage line coverage of the code that changes nodes, from the unit tests and fault matrices
 #   make release  a self-contained binary for each of PLATFORMS, in build/release; krew/release lists the files
 #   make test-release  SSH logins, an empty root and a restore with this machine's release; part of test-all
@@ -33,6 +33,8 @@ export CCACHE_DIR ?= $(CACHE)/ccache
 CCACHE := $(shell mkdir -p $(CCACHE_DIR) 2>/dev/null && [ -w $(CCACHE_DIR) ] && command -v ccache)
 export CCACHE_BASEDIR = $(CURDIR)
 export CCACHE_NOHASHDIR = 1
+# Without this, ccache runs the preprocessor a second time for each file that it does not have.
+export CCACHE_DEPEND = 1
 HERE := -fdebug-prefix-map=$(CURDIR)=.
 
 PKGS     := libssh2 libuv libcurl jansson yaml-0.1 libcrypto libzstd zlib expat
@@ -63,8 +65,8 @@ comma := ,
 # About a hundred test programs are linked, and gold does that in a third of the time.
 FAST_LD := $(shell command -v ld.gold >/dev/null && echo -fuse-ld=gold)
 # One set of objects per flavour: plain, and with sanitizers for the tests.
-SAN_asan := -g1 -fsanitize=address,undefined -fno-sanitize-recover=undefined -fno-omit-frame-pointer -O1
-SAN_tsan := -g1 -fsanitize=thread -fno-omit-frame-pointer -O1
+SAN_asan := -g1 -fsanitize=address,undefined -fno-sanitize-recover=undefined -fno-omit-frame-pointer -Og
+SAN_tsan := -g1 -fsanitize=thread -fno-omit-frame-pointer -O0
 
 .PHONY: all install uninstall image packages coverage deps deps-test check check-format check-layers check-c check-cppcheck check-shell \
         check-workflows publish test test-unit test-all test-release test-archive robustness chaos fuzz release demo reference recording drill bench clean format
@@ -232,11 +234,14 @@ check-workflows:
 
 # --- tests
 
-FUZZERS   := $(patsubst %.c,$(BUILD)/fuzz/%,$(wildcard orchestrator/*/fuzz/fuzz_*.c plugin/*/fuzz/fuzz_*.c))
+FUZZERS   := $(patsubst %.c,$(BUILD)/optimised/fuzz/%, \
+             $(wildcard orchestrator/*/fuzz/fuzz_*.c plugin/*/fuzz/fuzz_*.c))
 fuzz: FUZZ_SECONDS ?= 60
 FUZZ_SECONDS ?= 2
 
-SAN_fuzz := -fsanitize=address,undefined -g1 -O1
+# For the few seconds of `make test`, the optimiser would cost far more time than it saves.
+FUZZ_OPTIMISE ?= -O0
+SAN_fuzz := -fsanitize=address,undefined -g1 $(FUZZ_OPTIMISE)
 $(BUILD)/fuzz-obj/%.o: %.c
 	@mkdir -p $(@D)
 	$(CCACHE) clang $(HERE) -std=gnu17 $(CPPFLAGS) $(PKG_CFLAGS) $(SAN_fuzz) -fsanitize=fuzzer-no-link -MMD -MP -c -o $@ $<
@@ -318,8 +323,9 @@ coverage: deps
 
 fuzz: deps-test
 	@mkdir -p $(BUILD)
-	@$(MAKE) --no-print-directory -j2 $(FUZZERS) > $(BUILD)/build.log 2>&1 || { tail -n 40 $(BUILD)/build.log; exit 1; }
-	@e2e/fuzz $(FUZZ_SECONDS) $(BUILD)/fuzz $(FUZZERS)
+	@$(MAKE) --no-print-directory -j2 BUILD=$(BUILD)/optimised FUZZ_OPTIMISE=-O1 $(FUZZERS) \
+		> $(BUILD)/build.log 2>&1 || { tail -n 40 $(BUILD)/build.log; exit 1; }
+	@e2e/fuzz $(FUZZ_SECONDS) $(BUILD)/optimised/fuzz $(FUZZERS)
 
 PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 release:

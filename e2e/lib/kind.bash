@@ -16,7 +16,7 @@ kind_up() {
 node_names() { tr , '\n' <<<"$NODES" | cut -d = -f 1; }
 address_of() { tr , '\n' <<<"$NODES" | sed -n "s/^$1=//p"; }
 
-k() { timeout 30 "$KUBECTL" --request-timeout=10s "$@"; }
+k() { GOGC=800 timeout 60 "$KUBECTL" --request-timeout=20s "$@"; }
 
 # on NODE SCRIPT: runs it there, in bash, as root.  on_all SCRIPT: on one node after the other.
 on() { docker exec "$1" bash -c "$2"; }

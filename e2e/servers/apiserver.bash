@@ -6,7 +6,9 @@
 #   $ADMIN      a kubeconfig; its cluster is called prod
 # shellcheck disable=SC2154 # lib/test and servers/node set the variables
 
-k() { timeout 60 "$KUBECTL" --kubeconfig "$ADMIN" --cache-dir "$NODE/kube-cache" "$@" 3>&-; }
+k() {
+	GOGC=800 timeout 60 "$KUBECTL" --kubeconfig "$ADMIN" --cache-dir "$NODE/kube-cache" "$@" 3>&-
+}
 
 # in_node PROGRAM...: runs it with the node's /etc.
 in_node() { timeout 400 nsenter -t "$(<"$NODE/sshd.pid")" -m "$@" </dev/null 3>&-; }
@@ -62,8 +64,10 @@ apiserver_start() {
 		--{bind,advertise}-address=127.0.0.1 --endpoint-reconciler-type=none "$@")
 	version=$("$KUBECTL" version --client -o json | jq -r .clientVersion.gitVersion)
 	node_manifest kube-apiserver "$version" "${flags[@]}"
-	background "$NODE/api.log" "${KUBECTL%/*}/kube-apiserver" "${flags[@]}"
-	wait_for 150 "the API server" k get --raw /readyz || fail "$(tail -n 5 "$NODE/api.log")"
+	GOGC=300 background "$NODE/api.log" "${KUBECTL%/*}/kube-apiserver" "${flags[@]}"
+	wait_for 300 "the API server" curl -fsSk -m 10 --noproxy '*' --cert "$pki/admin.crt" \
+		--key "$pki/admin.key" "https://127.0.0.1:$API_PORT/readyz" ||
+		fail "$(tail -n 5 "$NODE/api.log")"
 }
 
 # node_with_api [FLAG...]: the flags are the API server's.

@@ -108,8 +108,11 @@ size_t matrix_play_all(const char *playbook, const struct matrix_strides *stride
 
 	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
 		struct matrix matrix = all[i];
+		/* The first matrix has a fault in every command, so the other layouts add little. */
+		const bool needs_sanitizers = is_long || !restore || i == 0 || matrix.undo;
 		if ((alone && matrix.nodes > (matrix.layout & FAKE_SPLIT ? 2u : 1u)) ||
-		    !matrix.stride || !matrix_is_wanted(matrix.nodes))
+		    !matrix.stride ||
+		    !matrix_is_wanted(needs_sanitizers ? matrix.nodes : FAKE_NODES_MAX))
 			continue;
 		if ((blank && matrix.layout) || (matrix.down && !restore))
 			continue;

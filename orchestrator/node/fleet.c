@@ -51,8 +51,8 @@ struct fleet *fleet_new(struct node *nodes, size_t count)
 
 	if (count > FLEET_MAX || uv_pipe(fleet->cancel_pipe, UV_NONBLOCK_PIPE, UV_NONBLOCK_PIPE))
 		abort();
-	/* libuv reads this when the first job is queued */
-	snprintf(threads, sizeof(threads), "%zu", count > 4 ? count : 4);
+	/* libuv sizes its pool once, for the first job, so the pool must fit every later fleet. */
+	snprintf(threads, sizeof(threads), "%d", FLEET_MAX);
 	setenv("UV_THREADPOOL_SIZE", threads, 0);
 	fleet->nodes = nodes;
 	fleet->count = count;

@@ -9,8 +9,7 @@ put_uid() { etcdctl put /registry/namespaces/kube-system "{\"metadata\": {\"uid\
 
 setup() {
 	node_prepare
-	sed -i 's#^metadata: {#&annotations: {kubeadm.kubernetes.io/etcd.advertise-client-urls: x}, #' \
-		"$NODE/etc/kubernetes/manifests/etcd.yaml"
+	node_by_kubeadm
 	etcd_start
 	sshd_start
 	node_restorable

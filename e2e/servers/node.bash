@@ -137,6 +137,12 @@ node_prepare() {
 	node_manifest etcd "${NODE_ETCD##*-}-0" "${flags[@]}"
 }
 
+# node_by_kubeadm: after node_prepare; etcd's manifest is marked as kubeadm marks it.
+node_by_kubeadm() {
+	sed -i 's#^metadata: {#&annotations: {kubeadm.kubernetes.io/etcd.advertise-client-urls: x}, #' \
+		"$NODE/etc/kubernetes/manifests/etcd.yaml"
+}
+
 # node_start [ETCD-FLAG...]
 node_start() {
 	node_prepare "$@"

@@ -17,18 +17,14 @@ enum { DAY_MS = 24 * 3600 * 1000 };
  * Under an --etcd-prefix of its own, the cluster's data may lie under an earlier prefix.  A FILE of
  * that is worth having, and takes no other snapshot's place.
  */
-static void find_emptied(const struct save_settings *settings, struct discovery *d)
+static void allow_other_prefix(const struct save_settings *settings, struct discovery *d)
 {
-	if (settings->allow_empty)
-		return;
-	cluster_find_emptied(d);
 	if (settings->store->to || !cluster_is_emptied(d) ||
 	    text_same(discover_key_prefix(d), OBJECT_PREFIX_DEFAULT))
 		return;
 	log_warning("etcd has no kubeadm-config under %s: has this cluster lost its data?",
 		    discover_key_prefix(d));
-	for (size_t i = 0; i < d->cluster.count; i++)
-		d->found[i].emptied = false;
+	cluster_accept_emptied(d);
 }
 
 /* Finds out which members have this cluster's data. */
@@ -38,12 +34,14 @@ static void examine_members(const struct save_settings *settings, struct discove
 	struct err ignored = ERR_INIT;
 	size_t healthy;
 
+	if (settings->allow_empty || settings->database)
+		cluster_accept_emptied(d);
 	if (settings->database) { /* what runs there now says nothing about that file */
 		for (size_t i = 0; i < d->cluster.count; i++)
 			d->found[i].answers = false;
 		return;
 	}
-	find_emptied(settings, d);
+	allow_other_prefix(settings, d);
 	if (settings->allow_degraded &&
 	    (settings->all_members || pick_member(d, member, false, &healthy, &ignored)))
 		database_files_survey(d, settings->allow_empty);

@@ -60,30 +60,10 @@ int cluster_ask_emptied(struct etcd_client *client, const char *prefix, uint64_t
 	return 0;
 }
 
-static int ask_emptied(struct node *node, void *arg, struct err *err)
+void cluster_accept_emptied(struct discovery *d)
 {
-	struct discovery *d = arg;
-	const uint64_t deadline = deadline_in(ASK_MS);
-	scoped(etcd_client) struct etcd_client *client =
-		etcd_client_new(node, &d->cluster.members[node->index], deadline, err);
-
-	if (!client)
-		return -1;
-	return cluster_ask_emptied(client, discover_key_prefix(d), deadline,
-				   &d->found[node->index].emptied, err);
-}
-
-void cluster_find_emptied(struct discovery *d)
-{
-	bool only[CLUSTER_MEMBERS_MAX], prefix_known = false;
-	struct err err = ERR_INIT;
-
-	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++) {
-		only[i] = d->found[i].answers && d->cluster.members[i].by_kubeadm;
-		prefix_known |= d->found[i].has_api;
-	}
-	if (prefix_known && fleet_run(d->fleet, ask_emptied, d, only, &err))
-		log_at(1, "cannot look for kubeadm-config: %s", err.text);
+	for (size_t i = 0; i < d->cluster.count; i++)
+		d->found[i].emptied = false;
 }
 
 bool cluster_is_emptied(const struct discovery *d)

@@ -9,14 +9,13 @@
 /* Asks the first member that answers and is, or is not, emptied.  In d's arena; NULL: unknown. */
 const char *cluster_uid(struct discovery *d, bool of_emptied);
 
-/*
- * Sets `emptied` for each member that has kubeadm's manifest, but none of KUBEADM_KEYS.
- * kubeadm's first etcd starts without complaint on an empty directory, and an API server fills it.
- */
-void cluster_find_emptied(struct discovery *d);
+/* For a command that wants the members' data even if it lacks kubeadm's objects. */
+void cluster_accept_emptied(struct discovery *d);
 
 /*
- * The same question for one member, whose keys begin with `prefix`; `deadline` is in now_ms().
+ * Asks whether a member, whose keys begin with `prefix`, has none of KUBEADM_KEYS.  kubeadm's first
+ * etcd starts without complaint on an empty directory, and an API server fills it.  discover() asks
+ * each member that has kubeadm's manifest.  `deadline` is in now_ms().
  * -1: as etcd_get_value(), and *emptied is unchanged.
  */
 int cluster_ask_emptied(struct etcd_client *client, const char *prefix, uint64_t deadline,

@@ -6,9 +6,11 @@
 
 #include "base/certificate.h"
 #include "base/log.h"
+#include "cluster/cluster_uid.h"
 #include "cluster/discover_parts.h"
 #include "cluster/etcd_versions.h"
 #include "cluster/fingerprints.h"
+#include "cluster/serving.h"
 #include "etcd/etcd_api.h"
 #include "etcd/etcd_names.h"
 #include "kube/kube_api.h"
@@ -23,6 +25,7 @@ enum { MEMBER_MS = 5 * 1000, AGAIN_MS = 1000 };
 struct survey {
 	struct discovery *d;
 	uint64_t end;                                    /* of --timeout */
+	const char *prefix;                              /* see discover_known_prefix() */
 	struct etcd_members *lists[CLUSTER_MEMBERS_MAX]; /* NULL: that member sent none */
 };
 
@@ -81,6 +84,10 @@ static int query_member(struct node *node, void *arg, struct err *err)
 		found->sent_member_list = true;
 		found->cluster_id = list->cluster_id;
 	}
+	if (found->answers && m->by_kubeadm && survey->prefix &&
+	    cluster_ask_emptied(client, survey->prefix, deadline_in(MEMBER_MS), &found->emptied,
+				err))
+		log_at(1, "%s: cannot look for kubeadm-config: %s", node->name, err->text);
 	return 0;
 }
 
@@ -92,13 +99,22 @@ static void set_cluster_info(struct discovery *d)
 		if (found->answers)
 			d->cluster.members[i].version =
 				arena_strdup(d->arena, found->status.version);
-		if (found->answers && !d->cluster.id)
+		if (found->answers && !d->cluster.id) /* see also prefer_serving_id() */
 			d->cluster.id = found->cluster_id;
 		if (found->has_api && !d->cluster.kubernetes_version)
 			d->cluster.kubernetes_version = found->api.version;
 		if (!d->cluster.ca_fingerprint)
 			d->cluster.ca_fingerprint = arena_strdup(d->arena, found->ca_fingerprint);
 	}
+}
+
+/* The first member that answers may have started empty, or be left over from before a restore. */
+static void prefer_serving_id(struct discovery *d)
+{
+	size_t hosts[CLUSTER_MEMBERS_MAX];
+
+	if (cluster_order_members(d, hosts) && d->found[hosts[0]].answers)
+		d->cluster.id = d->found[hosts[0]].cluster_id;
 }
 
 /* For nodes that could not be read, falls back to their etcd pods in the API. */
@@ -210,12 +226,14 @@ static int survey_nodes(const struct discover_settings *settings, const struct m
 
 	if (read_hosts(settings, inventory, d, where, &pods, end, err))
 		return -1;
+	survey.prefix = discover_known_prefix(d);
 	fleet_each(d->fleet, query_member, &survey, NULL, ignored, NULL, NULL);
 	set_cluster_info(d);
 	if (etcd_versions_check_supported(d, err))
 		return -1;
 	use_etcd_pods(d, &pods);
 	compare_answers(d, &survey, &pods);
+	prefer_serving_id(d);
 	/* without SSH nothing is stopped, and the members are what etcd itself lists */
 	return d->no_ssh ? 0 : discover_check_servers(settings->without, d, err);
 }
@@ -353,7 +371,7 @@ int discover(const struct discover_settings *settings, const struct metadata *in
 
 void discover_refresh(struct discovery *d)
 {
-	struct survey survey = { .d = d, .end = UINT64_MAX };
+	struct survey survey = { .d = d, .end = UINT64_MAX, .prefix = discover_known_prefix(d) };
 	struct err ignored = ERR_INIT;
 
 	fleet_run(d->fleet, query_member, &survey, NULL, &ignored);
@@ -390,6 +408,14 @@ const char *discover_key_prefix(const struct discovery *d)
 	for (size_t i = 0; i < cluster_host_count(&d->cluster) && !given; i++)
 		given = d->found[i].api.etcd_prefix;
 	return kube_key_prefix(d->arena, given);
+}
+
+const char *discover_known_prefix(const struct discovery *d)
+{
+	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++)
+		if (d->found[i].has_api)
+			return discover_key_prefix(d);
+	return NULL;
 }
 
 bool discover_is_down(const struct discovery *d)

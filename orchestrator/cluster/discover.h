@@ -61,7 +61,7 @@ struct found_node {
 
 	bool sent_member_list;       /* its member sent the list of members */
 	const char *listed_peer_url; /* etcd lists it with this URL, not the manifest's; or NULL */
-	bool emptied; /* it has lost its data and started empty: see cluster_find_emptied() */
+	bool emptied; /* it has lost its data and started empty: see cluster_ask_emptied() */
 	/* of a member that does not answer, see database_files_survey() */
 	uint64_t file_revision;    /* 0: not known */
 	const char *file_fault;    /* why its database file is of no use; NULL: none is known */
@@ -166,6 +166,9 @@ void discover_log_warnings(const struct discovery *d);
 
 /* The API servers' --etcd-prefix as keys begin with it, "/registry" if not known; in d's arena. */
 const char *discover_key_prefix(const struct discovery *d);
+
+/* The same prefix; but NULL if no API server's manifest was read, so that it would be a guess. */
+const char *discover_known_prefix(const struct discovery *d);
 
 /*
  * Whether the cluster is known to have no quorum: each member is silent, or knows of no leader.

@@ -3,6 +3,7 @@
 #include "base/log.h"
 #include "cluster/database_files.h"
 #include "cluster/node_clocks.h"
+#include "cluster/serving.h"
 #include "node/scripts.h"
 #include "steps/paths.h"
 
@@ -69,6 +70,8 @@ static int open_wals(struct node *node, void *arg, struct err *err)
 			database_files_applied(node, m->data_dir, &wals->live.db_index,
 					       &wals->live.db_term);
 	}
+	if (member_is_stray(g->d, node->index))
+		return 0;
 	wals->live.reader = wal_reader_open(g->d->no_ssh ? NULL : node, wal, err);
 	return wals->live.reader ? 0 : -1;
 }
@@ -87,21 +90,19 @@ struct wal_joined *cluster_wal_open(const struct discovery *d)
 	struct gathering g = { .d = d };
 	struct err errs[FLEET_MAX];
 	bool only[FLEET_MAX] = { false };
+	size_t hosts[CLUSTER_MEMBERS_MAX];
 
 	*wal_joined_clocks(wal) = node_clocks_ask(d);
 	for (size_t i = 0; i < count; i++)
 		only[i] = d->found[i].read && d->cluster.members[i].data_dir;
 	if (count && d->fleet && fleet_each(d->fleet, open_wals, &g, only, errs, NULL, NULL))
 		for (size_t i = 0; i < count; i++)
-			if (only[i] && !g.wals[i].live.reader)
+			if (errs[i].code)
 				log_warning("cannot read the WAL of %s: %s", d->nodes[i].name,
 					    errs[i].text);
 
-	/* a member that is down may be far behind, or have started empty */
-	for (int answers = 1; answers >= 0; answers--)
-		for (size_t i = 0; i < count; i++)
-			if (d->found[i].answers == answers)
-				add_member(wal, &g.wals[i].live);
+	for (size_t i = 0, usable = d ? cluster_order_members(d, hosts) : 0; i < usable; i++)
+		add_member(wal, &g.wals[hosts[i]].live);
 	for (size_t age = 0; age < EARLIER_MAX; age++)
 		for (size_t i = 0; i < count; i++)
 			add_member(wal, &g.wals[i].earlier[age]);

@@ -1,6 +1,6 @@
 /*
  * member_database: a member's database as the base for "last", when no snapshot leads as far.  The
- * cluster must have been surveyed: see cluster_find_emptied() and database_files_survey().
+ * cluster must have been surveyed: see database_files_survey().
  */
 #pragma once
 

@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "cluster/cluster_uid.h"
+#include "cluster/serving.h"
 
 #include <stdio.h>
 
@@ -210,8 +211,11 @@ static int begin_chain(const struct attempt *fresh, const struct need needs[], s
 {
 	struct discovery *d = fresh->found;
 	struct archive *a = fresh->follower.archive;
+	size_t hosts[CLUSTER_MEMBERS_MAX];
+	const size_t count = cluster_order_members(d, hosts);
 
-	for (size_t i = 0; i < d->cluster.count && !err_is_final(err); i++) {
+	for (size_t k = 0; k < count && !err_is_final(err); k++) {
+		const size_t i = hosts[k];
 		scoped(attempt) struct attempt attempt = *fresh;
 		if (!needs[i].reason.code)
 			continue;
@@ -245,10 +249,13 @@ static int try_members(const struct attempt *fresh, struct err *err)
 	const struct archive *a = fresh->follower.archive;
 	const uint64_t shipped = a->shipped;
 	struct need needs[CLUSTER_MEMBERS_MAX] = { { .is_gap = false } };
+	size_t hosts[CLUSTER_MEMBERS_MAX];
+	const size_t count = cluster_order_members(d, hosts);
 
 	err_set(err, ERR_CONFIG, "no member's WAL is in reach");
 	err_hint(err, "--direct works only on a node with etcd's static pod; elsewhere use SSH");
-	for (size_t i = 0; i < d->cluster.count; i++) {
+	for (size_t k = 0; k < count; k++) {
+		const size_t i = hosts[k];
 		scoped(attempt) struct attempt attempt = *fresh;
 		if (!d->found[i].read || !d->cluster.members[i].data_dir)
 			continue;
@@ -288,9 +295,10 @@ int archive_run(struct archive *a, struct err *err)
 	snprintf(a->cluster, sizeof(a->cluster), "%s",
 		 options->cluster_name ? options->cluster_name : d.cluster.name);
 	a->prefix = discover_key_prefix(&d);
+	/* After a deletion of kubeadm's objects the WAL must go on: undelete may need it. */
+	const char *uid = cluster_uid(&d, cluster_is_emptied(&d) && !cluster_find_stray(&d));
 	const struct attempt fresh = {
-		{ .archive = a, .store = store, .wal = wal, .cluster_uid = cluster_uid(&d, false) },
-		.found = &d
+		{ .archive = a, .store = store, .wal = wal, .cluster_uid = uid }, .found = &d
 	};
 	for (;;) { /* after any progress the next member takes over at once */
 		shipped = a->shipped;

@@ -1,6 +1,5 @@
 #include "plugin/cli/recover.h"
 
-#include "cluster/cluster_uid.h"
 #include "cluster/database_files.h"
 #include "plugin/cli/output.h"
 #include "plugin/cli/prompt.h"
@@ -27,10 +26,8 @@ static int find_nodes(const struct pitr_settings *settings, const struct metadat
 
 	cluster->use_earlier_nodes = true;
 	if (!discover_once(settings->discover, inventory, cluster, err)) {
-		if (wants_last) {
-			cluster_find_emptied(cluster);
+		if (wants_last)
 			database_files_survey(cluster, false);
-		}
 		return 0;
 	}
 	if (!optional || err->code == ERR_USAGE || err_is_final(err))

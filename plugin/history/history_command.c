@@ -1,6 +1,7 @@
 /*
  * history: what has changed in the cluster, and when.
  */
+#include "cluster/serving.h"
 #include "pitr/recovery_target.h"
 #include "plugin/cli/options.h"
 #include "plugin/cli/progress.h"
@@ -291,6 +292,8 @@ static int cmd_history(const struct options *opts, struct err *err)
 	if (!has_nodes)
 		print_warning("only the store is read: %s", err->text);
 	*err = ERR_INIT;
+	if (has_nodes && cluster_check_not_split(&d, err))
+		return -1;
 	progress_line(&progress, "reading the WAL");
 	if (history_read(diff.api    ? &u.found
 			 : has_nodes ? &d

@@ -2,8 +2,10 @@
  * diff: how two snapshots differ, or a snapshot and the cluster as it is now.
  */
 #include "base/mem.h"
+#include "cluster/cluster_uid.h"
 #include "cluster/live_snapshot.h"
 #include "cluster/pick_member.h"
+#include "cluster/serving.h"
 #include "db/db_diff.h"
 #include "plugin/cli/options.h"
 #include "plugin/cli/progress.h"
@@ -50,6 +52,8 @@ static int open_live(const struct options *opts, struct discovery *cluster, stru
 	if (discover_once(&opts->discover, NULL, cluster, err))
 		return -1;
 	discover_log_warnings(cluster);
+	if (opts->discover.member || (cluster_is_emptied(cluster) && !cluster_find_stray(cluster)))
+		cluster_accept_emptied(cluster); /* the difference then shows what is gone */
 	if (pick_member(cluster, opts->discover.member, false, &member, err))
 		return -1;
 	return live_snapshot_of(cluster, member, &stream, opts->print.quiet, out, err);

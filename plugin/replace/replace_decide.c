@@ -1,26 +1,21 @@
 /* replace_decide: whom a new member joins, who makes way for it, and whether that is safe. */
 #include "plugin/replace/replace.h"
 
+#include "cluster/serving.h"
 #include "etcd/membership.h"
 
 #define HINT_RECOVER "to find the repair that loses the least: kubectl etcd-backup recover"
 
-/* Whether it serves Kubernetes' data, as a part of some cluster that has a leader. */
-static bool claims(const struct found_node *found)
-{
-	return found->answers && found->status.leader && !found->emptied;
-}
-
 /* The id does not tell: --force-new-cluster keeps it. */
 static bool are_together(const struct found_node *a, const struct found_node *b)
 {
-	return claims(a) && claims(b) && a->status.cluster_id == b->status.cluster_id &&
-	       a->status.leader == b->status.leader;
+	return member_serves(a) && member_serves(b) &&
+	       a->status.cluster_id == b->status.cluster_id && a->status.leader == b->status.leader;
 }
 
 static bool works(const struct found_node *found)
 {
-	return claims(found) && !found->status.learner &&
+	return member_serves(found) && !found->status.learner &&
 	       !(found->status.error_flags & ETCD_CORRUPT);
 }
 
@@ -92,12 +87,12 @@ int replace_choose_peers(const struct replace_facts *f, bool force_split, struct
 			first = i;
 	if (first == none)
 		return refuse_no_peer(f, c, err);
-	if (claims(&f->found) && !are_together(&f->found, &d->found[first]) && !force_split)
+	if (member_serves(&f->found) && !are_together(&f->found, &d->found[first]) && !force_split)
 		return refuse_split(f, first, f->node, &f->found, err);
 	for (size_t i = 0; i < d->cluster.count; i++) {
 		const struct found_node *found = &d->found[i];
 		const bool together = are_together(found, &d->found[first]);
-		if (claims(found) && !together && !are_together(found, &f->found))
+		if (member_serves(found) && !together && !are_together(found, &f->found))
 			return refuse_split(f, first, d->nodes[i].name, found, err);
 		c->is_peer[i] = together && works(found);
 	}

@@ -148,7 +148,6 @@ static int discover_own(const struct replace_settings *settings, struct replace 
 		return use_blank_host(settings, one.nodes, r, err);
 	if (found->read_error.code)
 		return refuse_unread(settings->node, found, err);
-	cluster_find_emptied(&r->own);
 	r->data_cluster = found->emptied ? 0 : found->cluster_id;
 	if (!found->answers && fleet_run_on(r->own.fleet, 0, read_data_cluster, r, err))
 		return -1;
@@ -158,7 +157,7 @@ static int discover_own(const struct replace_settings *settings, struct replace 
 }
 
 /*
- * A member that lists only itself may have started empty.  cluster_find_emptied() takes no answer
+ * A member that lists only itself may have started empty.  discover() takes no answer
  * for a no, which is not enough here.  An empty etcd has no auth that could refuse.
  */
 static int check_lone_peer(const struct replace *r, struct etcd_client *client, struct err *err)
@@ -398,7 +397,6 @@ int replace_plan(const struct replace_settings *settings, struct replace *r, str
 	if (discover_others(settings, &r->others, err))
 		return -1;
 	drop_alias(settings->node, &r->others);
-	cluster_find_emptied(&r->others);
 	r->facts = (struct replace_facts){
 		.others = &r->others,
 		.node = settings->node,

@@ -264,7 +264,6 @@ void preflight_found(const struct plan_settings *settings, struct plan *plan,
 	const struct metadata *metadata = plan_metadata(plan);
 	const uint64_t now = discover_newest_revision(discovery);
 
-	cluster_find_emptied(discovery);
 	if (metadata &&
 	    (now < plan->snapshot.file.info.revision || cluster_is_emptied(discovery)) &&
 	    text_same(metadata->cluster.ca_fingerprint, discovery->cluster.ca_fingerprint))

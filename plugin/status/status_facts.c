@@ -1,12 +1,8 @@
 /* status_facts: reduces what discover() and status_ask() have found to the facts of diagnosis.h. */
 #include "plugin/status/status.h"
 
+#include "cluster/serving.h"
 #include "play/journal.h"
-
-static bool serves(const struct found_node *found)
-{
-	return found->answers && found->status.leader && !found->emptied;
-}
 
 /* Whether the members that have the quorum do not count this one, which does not serve. */
 static bool is_removed(const struct discovery *d, size_t host)
@@ -14,7 +10,7 @@ static bool is_removed(const struct discovery *d, size_t host)
 	const struct found_node *own = &d->found[host];
 
 	for (const struct found_node *f = d->found; f < d->found + d->cluster.count; f++)
-		if (serves(f) && f->listed_voters)
+		if (member_serves(f) && f->listed_voters)
 			return !cluster_is_voter(f->listed_voters, &d->cluster.members[host]) ||
 			       (own->answers && own->cluster_id != f->cluster_id);
 	return false;

@@ -303,7 +303,6 @@ int status_look(const struct status_settings *settings, struct status_look *look
 	if (check_any_host(d, err))
 		return -1;
 	confirm_leader(d);
-	cluster_find_emptied(d);
 	status_ask(s);
 	if (s->backup.url && read_store(settings, d, &look->catalog, s, err))
 		return -1;

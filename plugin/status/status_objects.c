@@ -2,6 +2,7 @@
  * status_objects: whether etcd still has the objects without which a kubeadm cluster fails, and what
  * fills it if it is full.  It asks etcd, because the API may refuse us for that very reason.
  */
+#include "cluster/serving.h"
 #include "cluster/space_usage.h"
 #include "etcd/etcd_records.h"
 #include "kube/stored_object.h"
@@ -119,18 +120,14 @@ static void find_what_fills(struct status *s)
 void status_ask_objects(struct status *s)
 {
 	const struct discovery *d = s->found;
-	bool prefix_is_known = false;
 	size_t i = 0;
 
-	while (i < d->cluster.count &&
-	       (!d->found[i].status.leader || d->found[i].emptied || d->found[i].status.learner))
+	while (i < d->cluster.count && (!member_serves(&d->found[i]) || d->found[i].status.learner))
 		i++;
 	if (i == d->cluster.count)
 		return;
 	if (d->found[i].status.error_flags & ETCD_NO_SPACE)
 		find_what_fills(s);
-	for (size_t k = 0; k < cluster_host_count(&d->cluster); k++)
-		prefix_is_known |= d->found[k].has_api;
-	if (prefix_is_known && d->cluster.members[i].by_kubeadm)
+	if (discover_known_prefix(d) && d->cluster.members[i].by_kubeadm)
 		find_lost(s, i);
 }

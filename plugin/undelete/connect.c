@@ -6,6 +6,7 @@
 
 #include "base/yaml.h"
 #include "cluster/member_health.h"
+#include "cluster/serving.h"
 
 /* --- what was typed */
 
@@ -89,9 +90,13 @@ static int try_as_apiserver(struct undelete *u, const struct member *member, str
 static int connect_etcd(struct undelete *u, struct err *err)
 {
 	const struct discovery *d = &u->found;
+	size_t hosts[CLUSTER_MEMBERS_MAX];
 
+	if (cluster_check_not_split(d, err))
+		return -1;
 	err_set(err, ERR_ETCD, "no member of etcd is healthy");
-	for (size_t i = 0; i < d->cluster.count; i++) {
+	for (size_t k = 0, count = cluster_order_members(d, hosts); k < count; k++) {
+		const size_t i = hosts[k];
 		const struct found_node *found = &d->found[i];
 		if (!found->refused_by_auth && (!found->answers || member_health(&found->status)))
 			continue;
@@ -126,7 +131,7 @@ static int connect_api(struct undelete *u, struct err *err)
 
 	for (size_t login = 0; login < 2; login++)
 		for (size_t i = 0; i < cluster_host_count(&u->found.cluster); i++)
-			if (u->found.found[i].has_api &&
+			if (u->found.found[i].has_api && !member_is_stray(&u->found, i) &&
 			    !try_apiserver(u, i, logins[login], first.code ? err : &first))
 				return 0;
 	*err = first;

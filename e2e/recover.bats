@@ -7,6 +7,7 @@ load lib/cluster
 load lib/applications
 load lib/failures
 load lib/page
+load lib/question
 
 PAGE=docs/disaster.md
 ALL_WELL='^The cluster works'
@@ -96,6 +97,20 @@ uid_of() { k -n kube-system get "$1" -o 'jsonpath={.metadata.uid}'; }
 
 	ANSWERS=kind-$CLUSTER run -0 play 'It works again' 1 's/7d/1s/'
 	assert_equal "$(old_data)" ''
+}
+
+# bats test_tags=long
+@test "a question that is answered after another operator's repair loses nothing" {
+	damage_wal "$SECOND_NODE" "$THIRD_NODE"
+	XDG_STATE_HOME=$WORK/first until_question recover
+	run -0 plugin recover --yes
+	put_configmap settings between
+	answer "kind-$CLUSTER"
+	assert_success
+	assert_output --regexp 'has changed since the plan.*The cluster works.*nothing was changed'
+	assert_equal "$(configmap settings)" between
+	assert_equal "$(lost_writes)" ''
+	assert_nothing_left
 }
 
 # bats test_tags=long

@@ -3,6 +3,7 @@
 # shellcheck disable=SC2154 # `run` sets $stderr
 
 load lib/test
+load lib/question
 load servers/node
 load servers/apiserver
 
@@ -110,17 +111,32 @@ refute_passwords() { refute_output --regexp 'first-word|second-word|Zmlyc3Q|c2Vj
 @test "a change while the question is open is not overwritten" {
 	n create configmap settings --from-literal=a=first
 	n patch configmap settings -p '{"data": {"a": "second"}}'
-	mkfifo "$WORK/keys"
-	exec 5<>"$WORK/keys"
-	background "$WORK/log" bash -c 'exec timeout 120 script -qefc "$1" /dev/null <"$2"' bash \
-		"$PLUGIN revert cm/settings -n $NS --nodes cp-1=127.0.0.1" "$WORK/keys"
-	wait_for 60 "the question" grep -q 'to continue' "$WORK/log" || fail "$(<"$WORK/log")"
+	until_question revert cm/settings -n "$NS" --nodes cp-1=127.0.0.1
 	n patch configmap settings -p '{"data": {"a": "third"}}'
-	echo kubernetes >&5
-	await "$PID" "$WORK/log"
+	answer kubernetes
 	assert_failure 1
 	assert_output --partial 'changed since the plan'
 	assert_equal "$(field cm/settings .data.a)" third
+}
+
+@test "revert writes nothing if another run has ended while the question was open" {
+	put_secret first-word
+	put_secret second-word
+	until_question revert secret/db -n "$NS" --nodes cp-1=127.0.0.1
+	another_run_ends
+	answer kubernetes
+	assert_outdated "run $OTHER_RUN"
+	assert_equal "$(password)" second-word
+}
+
+@test "undelete writes nothing if another run has ended while the question was open" {
+	n create configmap gone
+	n delete configmap gone
+	until_question undelete configmap/gone -n "$NS" --nodes cp-1=127.0.0.1
+	another_run_ends
+	answer kubernetes
+	assert_outdated "run $OTHER_RUN"
+	run -1 n get configmap gone
 }
 
 @test "an object that the API cannot read is overwritten with the last version that it can" {

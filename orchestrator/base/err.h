@@ -56,6 +56,7 @@ enum err_cause {
 	CAUSE_COMPACTED,  /* etcd no longer has that revision */
 	CAUSE_UNREADABLE, /* the API server cannot decrypt or decode what is stored */
 	CAUSE_CONVERSION, /* the API server needs a conversion webhook, and that failed */
+	CAUSE_OUTDATED,   /* the cluster has changed since the plan was made */
 };
 
 struct err {

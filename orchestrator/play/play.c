@@ -278,6 +278,10 @@ static enum play_outcome play_all(struct play *play, bool resumed, struct err *e
 		if (step_before_commit(play, i, &begun, err) ||
 		    (i == lock && play_check_holder(play, err)))
 			return fail_before_commit(play, resumed ? book->commit : begun, err);
+		if (i == lock && !resumed && play->check_locked &&
+		    play->check_locked(play->check_locked_arg, err))
+			return fail_before_commit(play, begun, err) == PLAY_UNDONE ? PLAY_UNTOUCHED
+										   : PLAY_NEEDS_YOU;
 	}
 	if (book->commit == book->count) /* a drill has no commit */
 		return play_after_commit(play, err);

@@ -40,6 +40,12 @@ struct play {
 	struct play_ctx *ctx;
 	struct journal *journal; /* borrowed */
 	struct play_events events;
+	/*
+	 * Called on the main thread when play_run() has locked every node.  If it returns -1, the
+	 * nodes are unlocked again, and the outcome is PLAY_UNTOUCHED.  NULL: nothing is called.
+	 */
+	int (*check_locked)(void *arg, struct err *err);
+	void *check_locked_arg;
 	uint64_t deadline; /* of the whole run up to the commit; 0: none */
 	bool no_waiting;   /* only end the run: skip the steps that need a cluster that serves */
 	bool done;         /* all steps succeeded: a later play_undo() is cleanup, not failure */

@@ -6,6 +6,7 @@
 #include "cluster/discover.h"
 #include "cluster/etcd_versions.h"
 #include "cluster/member_health.h"
+#include "cluster/premises.h"
 #include "cluster/space_usage.h"
 #include "etcd/etcd_alarm.h"
 #include "etcd/etcd_api.h"
@@ -279,7 +280,10 @@ static int confirm_compaction(const struct defrag *defrag, struct err *err)
 		(unsigned long long)defrag->compact_to);
 	if (options_is_dry_run(defrag->opts) || defrag->opts->run.yes || !prompt_possible())
 		return 0;
-	return prompt_typed("Type yes to continue", "yes", err);
+	const struct premises *premises = premises_note(defrag->found, err);
+	if (!premises || prompt_typed("Type yes to continue", "yes", err))
+		return -1;
+	return premises_check(premises, err);
 }
 
 static int print_members(const struct defrag *defrag, bool dry_run, struct err *err)

@@ -58,10 +58,8 @@ static int repair(const struct options *opts, const char *playbook, bool renews,
 		print_notice("Dry run: nothing was changed.");
 		return print_flush(err);
 	}
-	if (run_playbook_ask(&opts->run, files.discovery.cluster.name, err))
-		return -1;
 	const int status =
-		run_playbook(&opts->run, &files.plan, &files.discovery, &book, RUN_PLAYBOOK, err);
+		run_playbook_begin(&opts->run, &files.plan, &files.discovery, &book, err);
 	return status ? status : files_check_again(&files, err);
 }
 

@@ -92,9 +92,7 @@ static int cmd_rebuild(const struct options *opts, struct err *err)
 		print_notice("Dry run: nothing was changed.");
 		return print_flush(err);
 	}
-	if (run_playbook_ask(&opts->run, discovery.cluster.name, err))
-		return -1;
-	const int status = run_playbook(&opts->run, &plan, &discovery, &book, RUN_PLAYBOOK, err);
+	const int status = run_playbook_begin(&opts->run, &plan, &discovery, &book, err);
 	if (!status || status == err_status(ERR_ALARM))
 		update_profile(opts, &discovery);
 	return status;

@@ -14,6 +14,8 @@
 
 /* How long what may pass by itself is waited for.  After a repair, kubelet restarts pods with a delay. */
 enum { PATIENCE_MS = 30 * 1000, PATIENCE_AFTER_REPAIR_MS = 120 * 1000, PAUSE_S = 2 };
+/* How often a plan may turn out to be out of date, before recover gives up. */
+enum { OUTDATED_MAX = 3 };
 
 struct recover {
 	const struct options *opts;
@@ -304,7 +306,7 @@ static int run_repair(const struct recover *r, struct repair *repair, const char
 		dup2(output, STDOUT_FILENO);
 		close(output);
 	}
-	if (status < 0 && err->code == ERR_UNSAFE)
+	if (status < 0 && err->code == ERR_UNSAFE && err->cause != CAUSE_OUTDATED)
 		print_notice("The repair was refused.  If a hint names a flag, add it to: %s",
 			     repair->text);
 	return status < 0 ? err_status(err->code) : status;
@@ -344,7 +346,7 @@ static int repair_all(struct recover *r, struct err *err)
 	const struct options *opts = r->opts;
 	const struct progress progress = { .quiet = opts->print.quiet };
 
-	for (;;) {
+	for (int outdated = 0;;) {
 		struct repair repair = { .count = 0 };
 		progress_line(&progress, "looking at the cluster%s",
 			      r->repairs->first ? " again" : "");
@@ -358,6 +360,13 @@ static int repair_all(struct recover *r, struct err *err)
 			return err_set(err, ERR_UNSAFE,
 				       "recover needs --yes when standard input is not a terminal");
 		const int status = run_repair(r, &repair, opts->run.yes ? "--yes" : NULL, err);
+		if (status == 1 && err->cause == CAUSE_OUTDATED && ++outdated < OUTDATED_MAX) {
+			print_warning("%s", err->text);
+			*err = ERR_INIT;
+			if (reread_profile(r, err))
+				return -1;
+			continue;
+		}
 		if (status && status != err_status(ERR_ALARM))
 			return status;
 		if (status && err->code) /* it is done, and the next look shows what is left */

@@ -68,9 +68,7 @@ static int cmd_replace(const struct options *opts, struct err *err)
 		print_notice("Dry run: nothing was changed.");
 		return print_flush(err);
 	}
-	if (run_playbook_ask(&opts->run, r.own.cluster.name, err))
-		return -1;
-	const int status = run_playbook(&opts->run, &r.plan, &r.own, &r.book, RUN_PLAYBOOK, err);
+	const int status = run_playbook_begin(&opts->run, &r.plan, &r.own, &r.book, err);
 	if (status && status != err_status(ERR_ALARM))
 		return status;
 	replace_update_profile(opts->discover.known, &r);

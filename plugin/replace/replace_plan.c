@@ -336,6 +336,7 @@ static int plan_run(struct replace *r, struct err *err)
 	const struct member *member = &r->own.cluster.members[0];
 
 	r->own.cluster.name = r->others.cluster.name;
+	r->plan.peers = &r->others;
 	ctx->operator= plan_operator(r->plan.arena);
 	ctx->alone = r->plan.without_api = true;
 	ctx->join = r->join = make_join(r);

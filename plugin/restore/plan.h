@@ -7,6 +7,7 @@
 
 #include "base/err.h"
 #include "cluster/discover.h"
+#include "cluster/premises.h"
 #include "pitr/pitr.h"
 #include "play/play.h"
 #include "plugin/cli/output.h"
@@ -56,6 +57,9 @@ struct plan {
 	 * in the journal.  NULL: nothing, or the local machine has no journal of the run.
 	 */
 	const struct tree *own;
+	/* Hosts that the plan relies on, although the run leaves them alone; NULL: there are none. */
+	const struct discovery *peers;
+	const struct premises *premises, *peer_premises; /* set by run_playbook_begin() */
 };
 
 /* An empty plan with an arena; plan_release frees it. */

@@ -135,7 +135,10 @@ static int agree_on_old_runs(const struct options *opts, run_fits *fits,
 		memcpy(names[i], old.list[i].earlier.run, strlen(old.list[i].earlier.run) + 1);
 	if (list_runs_offer(&opts->print, discovery.arena, &old, err))
 		return -1;
-	return run_playbook_ask(&opts->run, discovery.cluster.name, err);
+	const struct premises *premises = premises_note(&discovery, err);
+	if (!premises || run_playbook_ask(&opts->run, discovery.cluster.name, err))
+		return -1;
+	return premises_check(premises, err);
 }
 
 int with_old_runs(const struct options *opts, run_fits *fits, run_command *command, struct err *err)

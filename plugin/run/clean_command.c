@@ -61,9 +61,9 @@ static int clean_run(const struct options *opts, const char *run, struct err *er
 		return -1;
 	}
 	show_plan(&plan, &target);
-	if (!opts->older_than_ms && run_playbook_ask(&opts->run, discovery.cluster.name, err))
-		return -1;
-	return run_playbook(&opts->run, &plan, &discovery, &book, RUN_PLAYBOOK, err);
+	struct run_settings settings = opts->run;
+	settings.yes |= opts->older_than_ms != 0; /* with_old_runs() has asked, once for all runs */
+	return run_playbook_begin(&settings, &plan, &discovery, &book, err);
 }
 
 static int cmd_clean(const struct options *opts, struct err *err)

@@ -477,3 +477,33 @@ const char *old_data_text(struct arena *arena, const struct play_node *node, uin
 		return arena_printf(arena, "%s, no old data", size);
 	return arena_printf(arena, "%s, replaced %s ago", size, TIME_AGO(now, node->old_data_time));
 }
+
+/* What another process has done to a run on one node; NULL: nothing that decides its outcome. */
+static const char *describe_change(const struct run_state *before, const struct run_state *now)
+{
+	if (now->committed && !before->committed)
+		return "has passed its point of no return";
+	if ((before->found && !now->found) || (before->locked && !now->locked))
+		return "has ended";
+	return now->undoing && !before->undoing ? "is being undone" : NULL;
+}
+
+int find_run_confirm(const struct run_settings *settings, const struct discovery *discovery,
+		     const struct earlier_run *earlier, struct err *err)
+{
+	struct earlier_run now = { .run = earlier->run };
+	struct asking asking = { discovery->arenas, &now };
+
+	if (run_playbook_ask(settings, discovery->cluster.name, err) ||
+	    fleet_run(discovery->fleet, read_run_on_node, &asking, NULL, err))
+		return -1;
+	for (size_t i = 0; i < fleet_count(discovery->fleet); i++) {
+		const char *change = describe_change(&earlier->states[i], &now.states[i]);
+		if (!change)
+			continue;
+		err_set(err, ERR_UNSAFE, "run %s %s on %s", earlier->run, change,
+			discovery->nodes[i].name);
+		return premises_refuse(err);
+	}
+	return 0;
+}

@@ -99,6 +99,14 @@ enum find_run_next {
 };
 enum find_run_next find_run_next(const struct earlier_run *earlier);
 
+/*
+ * Asks the user whether to take the run over, and then asks the nodes again.  -1: not confirmed; a
+ * node's error; or as premises_refuse(), if another process has meanwhile ended the run, begun to
+ * undo it, or passed its commit.
+ */
+int find_run_confirm(const struct run_settings *settings, const struct discovery *discovery,
+		     const struct earlier_run *earlier, struct err *err);
+
 /* How it is known that the run is past its commit. */
 const char *find_run_why_committed(const struct discovery *discovery,
 				   const struct earlier_run *earlier);

@@ -133,7 +133,7 @@ static int undo_run(const struct options *opts, struct plan *plan,
 	}
 	print_notice("This undoes the run: every node returns to its state from before.");
 	run_playbook_say_quorum(plan, discovery);
-	if (run_playbook_ask(&opts->run, discovery->cluster.name, err))
+	if (find_run_confirm(&opts->run, discovery, earlier, err))
 		return -1;
 	return run_playbook(&opts->run, plan, discovery, book, RUN_UNDO, err);
 }
@@ -253,6 +253,7 @@ static int unlock_beside_blank(const struct options *opts, const char *run, stru
 	*err = ERR_INIT;
 	print_notice("Run %s has not set up any host.  This removes its locks.", run);
 	if (run_playbook_ask(&opts->run, discovery->cluster.name, err) ||
+	    fleet_run(discovery->fleet, find_only_lock, &found, NULL, err) ||
 	    fleet_run(discovery->fleet, make_blank, &plan->ctx, found.begun, err))
 		return -1;
 	print_notice("The hosts are blank again: run the same command once more.");
@@ -306,7 +307,7 @@ static int resume_run(const struct options *opts, const char *run, struct err *e
 	}
 	show_what_is_lost(&plan, &discovery, &earlier);
 	run_playbook_say_quorum(&plan, &discovery);
-	if (run_playbook_ask(&opts->run, discovery.cluster.name, err))
+	if (find_run_confirm(&opts->run, &discovery, &earlier, err))
 		return -1;
 	const int status = run_playbook(&opts->run, &plan, &discovery, &book,
 					earlier.committed ? RUN_FINISH : RUN_RESUME, err);

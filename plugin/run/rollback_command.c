@@ -118,7 +118,7 @@ static int end_stopped_run(const struct options *opts, const char *run, struct e
 		return err_set(err, ERR_UNSAFE,
 			       "a dry run cannot check more while run %s is unfinished",
 			       stopped.run);
-	if (run_playbook_ask(&opts->run, discovery.cluster.name, err))
+	if (find_run_confirm(&opts->run, &discovery, &stopped, err))
 		return -1;
 	return run_playbook_end(&plan, &discovery, &book, err);
 }
@@ -171,9 +171,7 @@ static int roll_run_back(const struct options *opts, const char *run, struct err
 		print_notice("Dry run: nothing was changed.");
 		return print_flush(err);
 	}
-	if (run_playbook_ask(&opts->run, discovery.cluster.name, err))
-		return -1;
-	return run_playbook(&opts->run, &plan, &discovery, &book, RUN_PLAYBOOK, err);
+	return run_playbook_begin(&opts->run, &plan, &discovery, &book, err);
 }
 
 static int cmd_rollback(const struct options *opts, struct err *err)

@@ -378,6 +378,15 @@ static void conclude_run(const struct run_settings *settings, struct plan *plan,
 		report->next = plan_next(plan, outcome, can_roll_back);
 }
 
+static int check_premises(void *arg, struct err *err)
+{
+	const struct plan *plan = arg;
+
+	if (premises_check(plan->premises, err))
+		return -1;
+	return plan->peers ? premises_check(plan->peer_premises, err) : 0;
+}
+
 static int play_and_report(const struct run_settings *settings, struct plan *plan,
 			   const struct discovery *discovery, const struct playbook *book,
 			   enum run_kind how, struct err *err)
@@ -402,6 +411,8 @@ static int play_and_report(const struct run_settings *settings, struct plan *pla
 			     .ctx = &plan->ctx,
 			     .journal = journal,
 			     .events = progress_events(&progress),
+			     .check_locked = check_premises,
+			     .check_locked_arg = plan,
 			     .deadline =
 				     settings->timeout_ms ? deadline_in(settings->timeout_ms) : 0 };
 
@@ -457,9 +468,21 @@ int run_playbook(const struct run_settings *settings, struct plan *plan,
 	struct play_ctx *ctx = &plan->ctx;
 	struct playbook played = *book;
 
-	/* the quorum may have returned while the user read the plan */
-	ctx->cluster_down = ctx->cluster_down && discover_is_still_down(discovery);
+	/* The quorum may have returned since the plan.  For a new run, check_premises() sees that. */
+	if (how != RUN_PLAYBOOK)
+		ctx->cluster_down = ctx->cluster_down && discover_is_still_down(discovery);
 	if (ctx->cluster_down && read_book_when_down(plan, &played, err))
 		return -1;
 	return play_and_report(settings, plan, discovery, &played, how, err);
+}
+
+int run_playbook_begin(const struct run_settings *settings, struct plan *plan,
+		       const struct discovery *discovery, const struct playbook *book,
+		       struct err *err)
+{
+	if (!(plan->premises = premises_note(discovery, err)) ||
+	    (plan->peers && !(plan->peer_premises = premises_note(plan->peers, err))) ||
+	    run_playbook_ask(settings, discovery->cluster.name, err))
+		return -1;
+	return run_playbook(settings, plan, discovery, book, RUN_PLAYBOOK, err);
 }

@@ -19,7 +19,7 @@ struct run_settings {
 };
 
 enum run_kind {
-	RUN_PLAYBOOK, /* from the beginning */
+	RUN_PLAYBOOK, /* from the beginning; only run_playbook_begin() passes this */
 	RUN_RESUME,   /* finish one that another process began */
 	RUN_FINISH,   /* the same, past its commit */
 	RUN_UNDO,     /* undo one that another process began */
@@ -45,6 +45,14 @@ int run_playbook_checks(struct play_ctx *ctx, const struct discovery *discovery,
 int run_playbook(const struct run_settings *settings, struct plan *plan,
 		 const struct discovery *discovery, const struct playbook *book, enum run_kind how,
 		 struct err *err);
+
+/*
+ * Begins a new run, whose plan has been shown: asks the user, locks the nodes, and plays the rest
+ * only if what the plan relies on still holds (cluster/premises.h).  Returns as run_playbook().
+ */
+int run_playbook_begin(const struct run_settings *settings, struct plan *plan,
+		       const struct discovery *discovery, const struct playbook *book,
+		       struct err *err);
 
 /*
  * Finishes a committed run without waiting for anything: puts the manifests back and releases the

@@ -33,15 +33,11 @@ int run_restore(const struct run_settings *settings, const struct save_settings 
 	    preflight_restore(given, &plan, &discovery, &book, &checks, err))
 		return -1;
 
-	/* Show what will be replaced, and ask. */
+	/* Show what will be replaced, ask, and replace it. */
 	discover_log_warnings(&discovery);
 	plan_look_further(given, &plan, &discovery);
 	plan_show(&plan, &discovery, settings->print->output == OUTPUT_WIDE);
-	if (run_playbook_ask(settings, discovery.cluster.name, err))
-		return -1;
-
-	/* From here on the cluster changes. */
-	const int status = run_playbook(settings, &plan, &discovery, &book, RUN_PLAYBOOK, err);
+	const int status = run_playbook_begin(settings, &plan, &discovery, &book, err);
 	discovery_release(&discovery); /* Ctrl-C ends us again */
 	/* the store may be another cluster's, and this would become its latest snapshot */
 	if (!status && !given->force_other_cluster && !given->snapshot->force_signer)

@@ -51,6 +51,12 @@ static int unlock_node(struct node *node, void *ctx, struct err *err)
 	return step_unlock_blank(node, ctx, deadline_in(UNDELETE_ASK_MS), err);
 }
 
+int undelete_confirm(struct undelete *u, const struct run_settings *settings, struct err *err)
+{
+	u->premises = premises_note(&u->found, err);
+	return u->premises ? run_playbook_ask(settings, u->found.cluster.name, err) : -1;
+}
+
 int undelete_locked(struct undelete *u, node_fn *fn, void *arg, struct err *err)
 {
 	struct fleet *fleet = u->found.fleet;
@@ -68,6 +74,7 @@ int undelete_locked(struct undelete *u, node_fn *fn, void *arg, struct err *err)
 	if (fleet_catch_signals(fleet, NULL, NULL, err))
 		return -1;
 	const int failed = run_on_reached(u, lock_node, &ctx, err) ||
+			   premises_check(u->premises, err) ||
 			   fleet_run_on(fleet, u->node->index, fn, arg, err);
 	fleet_forget_cancel(fleet);
 	if (run_on_reached(u, unlock_node, &ctx, &why))

@@ -156,7 +156,7 @@ static int plan_and_revert(struct reverting *all, struct err *err)
 		show_one(all->u->arena, &all->list[i]);
 	if (dry_run || !has_work)
 		return document ? print_document(all, false, err) : 0;
-	if (run_playbook_ask(&opts->run, all->u->found.cluster.name, err) ||
+	if (undelete_confirm(all->u, &opts->run, err) ||
 	    undelete_locked(all->u, write_all, all, err))
 		return -1;
 	if (document)

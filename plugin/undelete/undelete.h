@@ -12,7 +12,7 @@
  */
 #pragma once
 
-#include "cluster/discover.h"
+#include "cluster/premises.h"
 #include "db/etcd_db.h"
 #include "pitr/pitr.h"
 #include "plugin/cli/output.h"
@@ -59,6 +59,7 @@ struct undelete {
 	struct arena *arena; /* holds Secrets */
 	uint64_t deadline;   /* of --timeout: it ends the waits */
 	struct discovery found;
+	const struct premises *premises; /* set by undelete_confirm() */
 	const char *prefix;
 	struct node *node; /* of the member that is asked */
 	struct etcd_client *etcd;
@@ -200,9 +201,14 @@ int undelete_report_shortfalls(const struct undelete *u, struct err *err);
  */
 int undelete_is_unfinished(struct undelete *u, bool *left, struct err *err);
 
+/* Notes what the plan relies on, and asks the user.  -1: not confirmed, or a node's error. */
+struct run_settings;
+int undelete_confirm(struct undelete *u, const struct run_settings *settings, struct err *err);
+
 /*
- * Calls fn on the worker of u->node, with the lock of every node that answers.  Signals cancel it.
- * -1: UNSAFE (another run holds the lock), or fn's error.
+ * After undelete_confirm(): calls fn on the worker of u->node, with the lock of every node that
+ * answers.  Signals cancel it.  -1: UNSAFE (another run holds the lock), as premises_check(), or
+ * fn's error.
  */
 int undelete_locked(struct undelete *u, node_fn *fn, void *arg, struct err *err);
 

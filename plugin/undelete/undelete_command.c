@@ -51,7 +51,7 @@ static int carry_out(const struct options *opts, struct undelete *u, struct err 
 {
 	struct err ignored = ERR_INIT; /* the exit status is about the cluster, not about stdout */
 
-	if (run_playbook_ask(&opts->run, u->found.cluster.name, err)) {
+	if (undelete_confirm(u, &opts->run, err)) {
 		first_aid_end(u, FIRST_AID_DECLINED);
 		return -1;
 	}

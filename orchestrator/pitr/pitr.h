@@ -56,6 +56,7 @@ struct recovery {
 	struct wal_checkpoint checkpoint; /* the last one with a hash among the entries */
 	/* For "last": its last entry, if the nodes' WAL may go on from there.  Else the index is 0. */
 	struct wal_mark goes_on_after;
+	uint64_t members_timeline; /* then the cluster id of the members' data; 0: they have none */
 	/* What opens it again: SNAPSHOT (NULL: none), --from (NULL: none) and --at. */
 	const char *name, *from, *at;
 };

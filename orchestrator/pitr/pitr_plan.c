@@ -610,6 +610,8 @@ int pitr_plan(struct pitr *p, const struct discovery *cluster, struct err *err)
 			return -1;
 		if (!may_go_on(p, p->base))
 			p->base->recovery.goes_on_after = (struct wal_mark){ 0 };
+		else
+			p->base->recovery.members_timeline = member_database_timeline(cluster);
 		return 0;
 	}
 	if (p->no_snapshot.code) {

@@ -13,7 +13,8 @@
 /* How far one member's old WAL leads from the recovery point. */
 struct wal_reach {
 	enum {
-		REACH_NONE,   /* it is behind, damaged before that point, or of another timeline */
+		REACH_NONE,   /* it does not lead to that point: it is behind, say, or damaged */
+		REACH_OTHER,  /* it is of another timeline than the members had in the plan */
 		REACH_PURGED, /* it begins after that point */
 		REACH_UNREADABLE, /* it may have anything */
 		REACH_CONTINUES,

@@ -102,6 +102,8 @@ static struct tree *state_to_json(struct node *node, const struct play_ctx *ctx,
 		tree_set_number(arena, state, "catchUpTerm", ctx->catch_up_after.term);
 		tree_set_number(arena, state, "catchUpCRC", ctx->catch_up_after.crc);
 	}
+	if (ctx->catch_up_timeline)
+		tree_set_id(arena, state, "catchUpClusterID", ctx->catch_up_timeline);
 	if (ctx->new_files)
 		tree_set_bool(arena, state, "newFiles", true);
 	if (ctx->drill) {
@@ -217,6 +219,8 @@ static int state_from_json(const struct tree *state, struct run_state *out, stru
 	out->catch_up_after = (struct wal_mark){ tree_number(state, "catchUpIndex"),
 						 tree_number(state, "catchUpTerm"),
 						 (uint32_t)tree_number(state, "catchUpCRC") };
+	const char *timeline = tree_string(state, "catchUpClusterID");
+	out->catch_up_timeline = timeline ? strtoull(timeline, NULL, 16) : 0;
 	out->snapshot_alarms = (unsigned)tree_number(state, "carriedAlarms");
 	out->snapshot_has_auth = tree_is_true(state, "carriedAuth");
 	out->new_files = tree_is_true(state, "newFiles");

@@ -46,6 +46,7 @@ struct run_state {
 	uint64_t snapshot_size, db_size, snapshot_revision, bump_revision, snapshot_in_use;
 	struct etcd_restored_hash snapshot_hash;
 	struct wal_mark catch_up_after;
+	uint64_t catch_up_timeline;
 	unsigned snapshot_alarms;
 	bool snapshot_has_auth, keep_alarms;
 	const char *nodes_joined_later;

@@ -140,6 +140,8 @@ struct play_ctx {
 	bool keep_alarms;         /* clear-alarms clears none */
 	/* The entry of the old WAL that the snapshot ends with, see catch_up.h.  Index 0: keep no more. */
 	struct wal_mark catch_up_after;
+	uint64_t
+		catch_up_timeline; /* the cluster id of that WAL; 0: no member had it in the plan */
 	/* "a,b": nodes that joined after the snapshot was taken; NULL: none, or not known */
 	const char *nodes_joined_later;
 	const char *etcdutl;  /* local file to upload; NULL: look on the nodes */

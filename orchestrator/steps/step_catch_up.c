@@ -80,6 +80,10 @@ int catch_up_choose(const struct wal_reach reach[], size_t count, struct catch_u
 	}
 	if (2 * kinds[REACH_UNREADABLE] > count)
 		return err_set(err, ERR_UNSAFE, "the WAL of most members cannot be read");
+	if (2 * kinds[REACH_OTHER] > count && !kinds[REACH_CONTINUES])
+		return err_set(err, ERR_UNSAFE,
+			       "the members' WAL does not continue that of the plan: "
+			       "somebody has replaced their data since");
 	if (kinds[REACH_PURGED] && !kinds[REACH_CONTINUES])
 		return err_set(err, ERR_UNSAFE, "etcd has purged the WAL after the recovery point");
 	return 0;
@@ -111,6 +115,13 @@ static int choose(const struct play_ctx *ctx, struct catch_up_choice *out, struc
 	return catch_up_choose(reach, ctx->cluster->count, out, err) ? hint_again(ctx, err) : 0;
 }
 
+static int refuse_timeline(struct catch_up *own, const struct play_ctx *ctx, struct err *err)
+{
+	if (ctx->catch_up_timeline)
+		own->reach.kind = REACH_OTHER;
+	return err_set(err, ERR_CORRUPT, "it is of another timeline");
+}
+
 /* The WAL must have the recovery point's own entry, and no gap.  -1: CORRUPT; CONFIG (too much). */
 static int take_entry(struct catch_up *own, const struct play_ctx *ctx,
 		      const struct wal_entry *entry, struct err *err)
@@ -123,7 +134,7 @@ static int take_entry(struct catch_up *own, const struct play_ctx *ctx,
 		return err_set(err, ERR_CORRUPT, "it begins after the recovery point");
 	}
 	if (reach->kind == REACH_NONE && (mark.term != point->term || mark.crc != point->crc))
-		return err_set(err, ERR_CORRUPT, "it is of another timeline");
+		return refuse_timeline(own, ctx, err);
 	if (reach->kind == REACH_CONTINUES && mark.index != reach->last.index + 1)
 		return err_set(err, ERR_CORRUPT, "it has a gap");
 	if (entry->len + HEAD_MAX > own->requests.max - own->requests.len) {
@@ -192,6 +203,10 @@ static int open_wal(struct node *node, const struct play_ctx *ctx, uint64_t dead
 	own->reader = wal_reader_open(node, directory, err);
 	if (!own->reader)
 		return give_up_wal(node, own, err);
+	if (ctx->catch_up_timeline && own->reader->cluster_id != ctx->catch_up_timeline) {
+		refuse_timeline(own, ctx, err);
+		return give_up_wal(node, own, err);
+	}
 	own->reader->source.seek(&own->reader->source, ctx->catch_up_after.index);
 	return 0;
 }

@@ -377,8 +377,10 @@ int preflight_restore(const struct plan_settings *settings, struct plan *plan,
 	if (preflight_cluster(settings, plan, discovery, out, err))
 		return -1;
 	plan_bump_past_old_data(plan, discovery);
-	if (plan->snapshot.recovery)
+	if (plan->snapshot.recovery) {
 		plan->ctx.catch_up_after = plan->snapshot.recovery->goes_on_after;
+		plan->ctx.catch_up_timeline = plan->snapshot.recovery->members_timeline;
+	}
 	check_unlisted_members(settings, discovery, out);
 	if (all_nodes_were_read(discovery)) {
 		struct err misfit = ERR_INIT;

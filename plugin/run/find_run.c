@@ -423,6 +423,7 @@ int find_run_context(const struct run_settings *settings, struct plan *plan,
 	ctx->snapshot_revision = record->snapshot_revision;
 	ctx->snapshot_hash = record->snapshot_hash;
 	ctx->catch_up_after = record->catch_up_after;
+	ctx->catch_up_timeline = record->catch_up_timeline;
 	ctx->bump_revision = 0; /* the highest: a resume that bumped it may have been cut off */
 	ctx->snapshot_in_use = record->snapshot_in_use;
 	ctx->snapshot_alarms = record->snapshot_alarms;

@@ -37,6 +37,10 @@ static void test_choice(void)
 		{ { IS(NONE), IS(NONE), IS(NONE) }, 3, false, NULL },
 		{ { IS(UNREADABLE), IS(UNREADABLE), UP_TO(8, 9, 2) }, 0, false, "cannot be read" },
 		{ { IS(PURGED), IS(PURGED), IS(NONE) }, 0, false, "purged" },
+		{ { IS(OTHER), IS(OTHER), IS(NONE) }, 0, false, "does not continue" },
+		/* members that have started empty */
+		{ { IS(OTHER), IS(NONE), IS(NONE) }, 3, false, NULL },
+		{ { IS(OTHER), IS(OTHER), UP_TO(8, 9, 2) }, 2, false, NULL },
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
@@ -63,7 +67,7 @@ static void test_last_revision(void)
 	CHECK_INT(catch_up_last_revision(&ctx, 3), 0);
 }
 
-static struct run_result restore(struct fake_world *world, uint32_t other_crc)
+static struct run_result restore(struct fake_world *world, uint32_t other_crc, uint64_t timeline)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	struct playbook book;
@@ -75,6 +79,7 @@ static struct run_result restore(struct fake_world *world, uint32_t other_crc)
 	matrix_book(arena, "restore", &book);
 	matrix_context(world, &book);
 	world->ctx.catch_up_after.crc ^= other_crc;
+	world->ctx.catch_up_timeline = timeline;
 	return matrix_run(world, &book, HOW_RUN, NULL, &watch);
 }
 
@@ -83,7 +88,7 @@ static void test_all_writes_are_kept(void)
 	struct fake_world world;
 	struct fake_data data;
 
-	CHECK_INT(restore(&world, 0).outcome, PLAY_DONE);
+	CHECK_INT(restore(&world, 0, 0).outcome, PLAY_DONE);
 	for (size_t i = 0; i < world.count; i++) {
 		CHECK_INT(fake_data_read(world.nodes[i].root, world.nodes[i].member, &data), 0);
 		CHECK_INT(data.writes, FAKE_LATER_WRITES);
@@ -95,7 +100,7 @@ static void test_all_writes_are_kept(void)
 static void test_a_loss_is_undone(void)
 {
 	struct fake_world world;
-	const struct run_result result = restore(&world, 1);
+	const struct run_result result = restore(&world, 1, 0);
 
 	CHECK_INT(result.outcome, PLAY_UNDONE);
 	CHECK_ERR(result.err, ERR_UNSAFE, "had revision 9, but their WAL leads only to 7");
@@ -103,5 +108,16 @@ static void test_a_loss_is_undone(void)
 	fake_world_close(&world);
 }
 
+static void test_the_wal_of_another_cluster_is_an_error(void)
+{
+	struct fake_world world;
+	const struct run_result result = restore(&world, 0, 0xdead);
+
+	CHECK_INT(result.outcome, PLAY_UNDONE);
+	CHECK_ERR(result.err, ERR_UNSAFE, "does not continue that of the plan");
+	CHECK(fake_world_serves(&world, FAKE_OLD_TOKEN));
+	fake_world_close(&world);
+}
+
 TESTS(TEST(test_choice), TEST(test_last_revision), TEST(test_all_writes_are_kept),
-      TEST(test_a_loss_is_undone))
+      TEST(test_a_loss_is_undone), TEST(test_the_wal_of_another_cluster_is_an_error))

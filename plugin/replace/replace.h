@@ -4,6 +4,7 @@
  */
 #pragma once
 
+#include "cluster/member_history.h"
 #include "plugin/rebuild/rebuild.h"
 
 struct replace_settings {
@@ -63,9 +64,12 @@ struct replace {
 	struct replace_choice choice;
 	const char *peers;     /* their names: "cp-1, cp-2" */
 	uint64_t data_cluster; /* the id in the node's old data; 0: not known, or it has none */
-	struct rebuild files;  /* for a blank host */
-	const char *donor;     /* the node that they are from */
-	struct tree *join;     /* of plan.ctx */
+	uint64_t data_member;  /* the member's id in that data */
+	struct history_end own_end;    /* of that data, if it was compared */
+	enum history_relation history; /* of that data to the peers' */
+	struct rebuild files;          /* for a blank host */
+	const char *donor;             /* the node that they are from */
+	struct tree *join;             /* of plan.ctx */
 	struct plan plan;
 	struct playbook book;
 };
@@ -79,11 +83,27 @@ void replace_release(struct replace *replace);
  */
 int replace_plan(const struct replace_settings *settings, struct replace *replace, struct err *err);
 
-/* After the checks, which log in to it: looks for etcd data on a node that was reset.  -1: SSH. */
-int replace_find_kept_data(struct replace *replace, struct err *err);
+/*
+ * After the checks, which log in to it: looks for etcd data on a node that was reset.  -1: SSH, or
+ * as replace_check_history().
+ */
+int replace_find_kept_data(const struct replace_settings *settings, struct replace *replace,
+			   struct err *err);
 
 /* Prints the plan to stderr. */
 void replace_show(const struct replace *replace);
 
 /* After a success: tells the profile, if there is one, which nodes the cluster has now. */
 void replace_update_profile(const struct known_cluster *known, const struct replace *replace);
+
+/* --- replace_history.c */
+
+/*
+ * Once the peers are chosen: sets `history` and `own_end`.  -1 (UNSAFE): the node has committed
+ * entries that the peers lack, and force_split is not set.
+ */
+int replace_check_history(const struct replace_settings *settings, struct replace *replace,
+			  struct err *err);
+
+/* The revision and the time of both sides, as a part of a sentence; in the plan's arena. */
+const char *replace_describe_histories(const struct replace *replace);

@@ -59,7 +59,7 @@ static int cmd_replace(const struct options *opts, struct err *err)
 		return print_document(opts, &r, &checks, err);
 	if (options_is_dry_run(opts))
 		preflight_print(&checks, &opts->print);
-	if (preflight_end(&checks, err) || replace_find_kept_data(&r, err))
+	if (preflight_end(&checks, err) || replace_find_kept_data(&settings, &r, err))
 		return -1;
 
 	replace_show(&r);
@@ -95,7 +95,7 @@ static const struct flag replace_flags[] = {
 	  "Accept other static pods, such as kube-vip, that lack their image or network "
 	  "interface" },
 	{ GROUP_ACTION, "force-split", 0, FLAG_BOOL, OPTION(force_split), NULL,
-	  "Replace a member that serves other data, as a cluster of its own; that data is kept" },
+	  "Replace a member that has data which the others lack; that data is kept" },
 	{ GROUP_STORE, "from", 0, FLAG_TEXT, OPTION(store.from), "URL",
 	  "If the API is down, take the nodes' addresses from the newest snapshot in this store" },
 	{ GROUP_OUTPUT, "output", 'o', FLAG_OUTPUT, OPTION(print.output), "wide|json|yaml|name",

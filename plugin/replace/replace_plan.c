@@ -119,10 +119,10 @@ static int read_data_cluster(struct node *node, void *arg, struct err *err)
 	const struct member *m = &r->own.cluster.members[0];
 	scoped(mem) char *wal = path_wal(m->data_dir, m->wal_dir);
 	struct err unread = ERR_INIT;
-	uint64_t id;
 
 	(void)err;
-	if (probe_wal_ids(node, wal, deadline_in(ASK_MS), &id, &r->data_cluster, &unread))
+	if (probe_wal_ids(node, wal, deadline_in(ASK_MS), &r->data_member, &r->data_cluster,
+			  &unread))
 		r->data_cluster = 0;
 	return 0;
 }
@@ -149,6 +149,7 @@ static int discover_own(const struct replace_settings *settings, struct replace 
 	if (found->read_error.code)
 		return refuse_unread(settings->node, found, err);
 	r->data_cluster = found->emptied ? 0 : found->cluster_id;
+	r->data_member = found->status.member_id;
 	if (!found->answers && fleet_run_on(r->own.fleet, 0, read_data_cluster, r, err))
 		return -1;
 	r->facts.found = *found;
@@ -406,19 +407,20 @@ int replace_plan(const struct replace_settings *settings, struct replace *r, str
 	plan_begin(&r->plan);
 	plan_name_run(&r->plan.ctx);
 	if (discover_own(settings, r, err) || choose(settings, r, err) ||
-	    (r->facts.blank.name && plan_blank_host(settings, r, err)))
+	    (r->facts.blank.name && plan_blank_host(settings, r, err)) || plan_run(r, err))
 		return -1;
-	return plan_run(r, err);
+	return r->donor ? 0 : replace_check_history(settings, r, err);
 }
 
-int replace_find_kept_data(struct replace *r, struct err *err)
+int replace_find_kept_data(const struct replace_settings *settings, struct replace *r,
+			   struct err *err)
 {
 	if (!r->files.play.keeps_data || !r->own.fleet)
 		return 0;
 	if (fleet_run_on(r->own.fleet, 0, read_data_cluster, r, err))
 		return -1;
 	tree_set_bool(r->plan.arena, r->join, "hadData", r->data_cluster != 0);
-	return 0;
+	return replace_check_history(settings, r, err);
 }
 
 static void show_blank_host(const struct replace *r)
@@ -443,10 +445,16 @@ void replace_show(const struct replace *r)
 	const struct play_node *host = &r->plan.nodes[0];
 	const bool differs = r->data_cluster &&
 			     r->data_cluster != r->others.found[r->choice.first_peer].cluster_id;
+	const bool may_lose =
+		(r->data_cluster || r->own_end.written_at) && r->history != HISTORY_CONTAINED;
 
 	print_notice("This replaces %s of cluster \"%s\".  %s the data is on %s.", r->facts.node,
 		     r->others.cluster.name,
-		     differs ? "From now on" : "Nothing is lost:", r->peers);
+		     differs || may_lose ? "From now on" : "Nothing is lost:", r->peers);
+	if (may_lose)
+		print_plan_line("WARNING", "%s%s has writes that the cluster lacks: %s",
+				r->history == HISTORY_PARTED ? "" : "it is not known whether ",
+				r->facts.node, replace_describe_histories(r));
 	if (differs)
 		print_plan_line(
 			"WARNING",

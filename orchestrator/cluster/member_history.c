@@ -1,0 +1,80 @@
+#include "cluster/member_history.h"
+
+#include "base/log.h"
+#include "snapshot/database_copy.h"
+#include "steps/paths.h"
+#include "wal/reader.h"
+
+static void reader_scoped(struct wal_reader **reader)
+{
+	if (*reader)
+		(*reader)->source.free(&(*reader)->source);
+}
+
+static struct wal_reader *open_at(struct node *node, const struct member *member, uint64_t index,
+				  struct err *err)
+{
+	scoped(mem) char *directory = path_wal(member->data_dir, member->wal_dir);
+	struct wal_reader *reader = wal_reader_open(node, directory, err);
+
+	if (reader)
+		reader->source.seek(&reader->source, index);
+	return reader;
+}
+
+/* The WAL's mark of what is committed lags, so what the database has applied counts, too. */
+static int read_last(struct wal_reader *reader, const struct bolt_info *applied,
+		     struct wal_mark *last, struct err *err)
+{
+	struct wal_entry entry;
+	int got;
+
+	while ((got = reader->source.next(&reader->source, &entry, err)) == 1)
+		*last = wal_mark_of(&entry);
+	if (!got && !last->index && wal_reader_pending(reader, applied->consistent_index, &entry))
+		*last = wal_mark_of(&entry);
+	return got;
+}
+
+struct history_end member_history_end(struct node *node, const struct member *member)
+{
+	scoped(mem) char *path = mem_printf("%s/member/snap/db", member->data_dir);
+	struct database_file file = { .node = node, .path = path };
+	struct err err = ERR_INIT;
+	struct bolt_info info;
+
+	if (database_file_info(&file, &info, &err))
+		info = (struct bolt_info){ .revision = 0 };
+	struct history_end end = { .revision = info.revision, .written_at = file.written_at };
+	scoped(reader) struct wal_reader *reader =
+		open_at(node, member, info.consistent_index, &err);
+	if (!reader || read_last(reader, &info, &end.last, &err)) {
+		log_at(1, "%s: %s", node->name, err.text);
+		end.last = (struct wal_mark){ 0 };
+	}
+	return end;
+}
+
+enum history_relation member_history_find(struct node *node, const struct member *member,
+					  const struct history_end *end)
+{
+	const struct wal_mark *wanted = &end->last;
+	struct err err = ERR_INIT;
+	struct wal_entry entry;
+
+	if (!wanted->index)
+		return HISTORY_UNKNOWN;
+	scoped(reader) struct wal_reader *reader = open_at(node, member, wanted->index, &err);
+	const int got = reader ? reader->source.next(&reader->source, &entry, &err) : -1;
+	if (got < 0) {
+		log_at(1, "%s: %s", node->name, err.text);
+		return HISTORY_UNKNOWN;
+	}
+	if (!got && !wal_reader_pending(reader, wanted->index, &entry))
+		return HISTORY_PARTED;
+	const struct wal_mark found = wal_mark_of(&entry);
+	if (found.index != wanted->index)
+		return HISTORY_UNKNOWN;
+	return found.term == wanted->term && found.crc == wanted->crc ? HISTORY_CONTAINED
+								      : HISTORY_PARTED;
+}

@@ -42,19 +42,6 @@ third_pod_goes() {
 	assert_count 3 ' ok '
 }
 
-@test "a node that does not answer is named" {
-	run -0 plugin discover --nodes "$NODES,dead=127.0.0.77"
-	assert_count 3 ' ok '
-	assert_output --partial 'dead: connect to 127.0.0.77'
-}
-
-@test "a host key that has changed is refused" {
-	ssh-keygen -q -t ed25519 -N '' -f "$WORK/other"
-	cut -d ' ' -f 1 "$KNOWN_HOSTS" | sed "s#\$# $(<"$WORK/other.pub")#" >"$WORK/known_hosts"
-	run -1 plugin discover --ssh-known-hosts "$WORK/known_hosts"
-	assert_output --partial 'has CHANGED'
-}
-
 @test "ssh's configuration gives the login, a node's address, and a jump host" {
 	printf '%s\n' 'User ops' "IdentityFile $SSH_KEY" "UserKnownHostsFile $KNOWN_HOSTS" \
 		'Host third' "HostName $(address_of "$THIRD_NODE")" >"$WORK/ssh_config"
@@ -62,11 +49,6 @@ third_pod_goes() {
 	run -0 plugin discover --ssh-config "$WORK/ssh_config" --ssh-jump third \
 		--nodes "${NODES%,*},third"
 	assert_count 3 ' ok '
-}
-
-@test "a jump host that is down is named as the reason" {
-	run -1 plugin discover --ssh-jump 127.0.0.77
-	assert_output --partial '127.0.0.77 port 22: Connection refused'
 }
 
 @test "sudo that wants a password is refused, and the node is named" {

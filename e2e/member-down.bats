@@ -45,6 +45,12 @@ assert_row() { assert_line --regexp "^$1 +$2 +$3( |$)"; }
 }
 
 # The second sshd sees an /etc without manifests, as kubeadm reset leaves it.
+@test "discover names a node that does not answer" {
+	run -0 plugin discover --nodes cp-1=127.0.0.1,dead=127.0.0.77
+	assert_count 1 ' ok '
+	assert_output --partial 'dead: connect to 127.0.0.77'
+}
+
 @test "a node that was reset is skipped" {
 	local first=$NODE
 	NODE=$WORK/reset

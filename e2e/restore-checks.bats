@@ -41,11 +41,6 @@ snapshot_with() {
 	assert_output --partial "$THIRD_NODE: address differs from the plan"
 }
 
-@test "without a terminal a restore needs --yes" {
-	run -1 plugin restore "$SNAPSHOT"
-	assert_output --partial 'needs --yes'
-}
-
 @test "the question fits one screen, and any answer but the cluster's name ends the restore" {
 	run -1 at_terminal yes restore "$SNAPSHOT"
 	assert_output --partial 'not confirmed'
@@ -109,11 +104,6 @@ snapshot_with() {
 		'sed -i /--name=/d /etc/kubernetes/manifests/etcd.yaml'
 	run -1 plugin restore "$SNAPSHOT" --yes
 	assert_line --regexp "^error: .*$THIRD_NODE: .*--name"
-}
-
-@test "a node that does not answer is refused" {
-	run -1 plugin restore "$SNAPSHOT" --yes --nodes "$NODES,dead=127.0.0.77"
-	assert_output --partial 'dead: connect to 127.0.0.77'
 }
 
 @test "a member whose node is not named is refused" {

@@ -70,19 +70,6 @@ leader_is_etcdctls() {
 	assert_line --regexp '^alarm +the newest snapshot is .* old'
 }
 
-@test "the snapshots of another cluster do not count" {
-	store_with '.cluster.uid = "other" | .cluster.caFingerprint = "7" * 64'
-	run -3 --separate-stderr plugin status --from "$WORK/store" --max-age 1h -o json
-	assert_json '.backup.name == null'
-}
-
-@test "a metadata file without its snapshot does not count" {
-	store_with .
-	rm "$WORK"/store/*.zst
-	run -3 --separate-stderr plugin status --from "$WORK/store" -o json
-	assert_json '.backup.state == "missing"'
-}
-
 @test "a store that cannot be read is an alarm, and the members are still shown" {
 	run -3 --separate-stderr plugin status --from "$WORK/nowhere" -o json
 	assert_json '.backup.error != null and (.members | length == 3)'

@@ -73,13 +73,13 @@ make_kit() {
 
 @test "commands keep the nodes and their host keys current, and leave the rest" {
 	export KUBECONFIG=$ADMIN
-	sed -i 's/- {name.*/- {name: old, address: 192.0.2.1}/' "$CONFIG"
+	sed -i 's/- {name.*/- {name: old, address: 127.0.0.77}/' "$CONFIG"
 	run -0 plugin discover
 	run -0 cat "$CONFIG"
 	assert_line '  prod: # a comment'
 	assert_line '    - name: cp-1'
 	assert_line "      host-key: $HOST_KEY"
-	refute_output --partial 192.0.2.1
+	refute_output --partial 127.0.0.77
 
 	: >"$WORK/known_hosts"
 	sed "s/:$API_PORT/:1/" "$ADMIN" >"$WORK/dead"
@@ -89,7 +89,7 @@ make_kit() {
 
 @test "a profile whose nodes cannot be updated gets a warning" {
 	export KUBECONFIG=$ADMIN
-	sed -i 's/- {name.*/- {name: old, address: 192.0.2.1}/' "$CONFIG"
+	sed -i 's/- {name.*/- {name: old, address: 127.0.0.77}/' "$CONFIG"
 	mount --bind -o ro "$CONFIG" "$CONFIG"
 	defer umount "$CONFIG"
 	run -0 plugin discover

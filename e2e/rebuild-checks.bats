@@ -58,11 +58,11 @@ serve() {
 	ca=$(openssl x509 -in "$NODE/pki/ca.crt" -outform DER | sha256sum | cut -c 1-64)
 	install -m 600 "$ETCD_BACKUP_IDENTITY" "$WORK/kit"
 	unset ETCD_BACKUP_IDENTITY
-	echo "#| prod: {store: $STORE, cluster-ca: $ca, nodes: [{name: a, address: 192.0.2.9}]}" \
+	echo "#| prod: {store: $STORE, cluster-ca: $ca, nodes: [{name: a, address: 127.0.0.77}]}" \
 		>>"$WORK/kit"
 	run -0 plugin rebuild latest --kit "$WORK/kit" --dry-run=client
 	assert_output --partial "that of the kit"
-	assert_output --partial a=192.0.2.9
+	assert_output --partial a=127.0.0.77
 	sed -i "s/$ca/${ca//?/a}/" "$WORK/kit"
 	run -1 plugin rebuild latest --kit "$WORK/kit" --dry-run=client
 	assert_line --regexp '^error: .*another cluster than the kit .*may be forged'
@@ -112,7 +112,7 @@ put_labelled() {
 	assert_line --regexp 'backups +the jobs of schedule come back'
 	run -0 rebuild "${flags[@]}" --rehearsal
 	assert_line --regexp 'rehearsal +the copy writes to no store; 2 objects'
-	run -2 rebuild "${flags[@]}" --rehearsal --workers w=192.0.2.9
+	run -2 rebuild "${flags[@]}" --rehearsal --workers w=127.0.0.77
 }
 
 @test "a rehearsal saves to a file, but neither save nor archive touches a store" {

@@ -21,6 +21,8 @@ load_shop_image() {
 		dpkg -x "$WORK"/busybox-static_*.deb "$CACHE/busybox"
 	fi
 	cp "$CACHE/busybox/bin/busybox" e2e/applications/app "$root/bin/"
+	# The provisioner runs its node's kubectl, which may need the loader, though no library.
+	cp --parents "$(ldd /bin/true | grep -o '/\S*/ld-\S*')" "$root"
 	for applet in sh httpd mkdir rm sleep tail timeout wget; do
 		ln -sf busybox "$root/bin/$applet"
 	done
@@ -34,9 +36,9 @@ load_shop_image() {
 
 applications_up() {
 	delete_applications # of a test that was killed
-	on_all 'rm -rf /var/ledger'
 	defer applications_down
 	WORKERS=2 kind_up
+	NODES=$NODES,$WORKER_NODES on_all 'rm -rf /var/ledger'
 	load_shop_image
 	put "$(<e2e/applications/shop.yaml)"
 	applications_settle

@@ -48,6 +48,30 @@ earlier_restore() {
 	assert_outdated 'cp-1 was member .*, and is now member'
 }
 
+@test "restore --at: another run has ended before the replay" {
+	one_node
+	etcdctl put /registry/configmaps/ns/b x
+	etcdctl put /registry/configmaps/ns/c x
+	printf '%s\n' '#!/bin/sh' "nsenter -m -t $(<"$NODE/sshd.pid") mkdir -p $RUNS/$OTHER_RUN" \
+		"exec $ETCD/etcd \"\$@\"" | install /dev/stdin "$WORK/etcd"
+	run on_node restore "$WORK/s.db" --at 3 --etcd "$WORK/etcd" --etcdutl "$ETCD/etcdutl" --yes
+	assert_outdated "run $OTHER_RUN"
+}
+
+@test "restore --without: a member that was left out has been switched on" {
+	members_start
+	on_members save "$WORK/s.db"
+	member_stop 1 2 3
+	end_process "$(<"$MEMBERS/3/sshd.pid")"
+	until_question restore "$WORK/s.db" --nodes "${NODES%,*}" --without cp-3 --assume-down
+	member_start 3
+	wait_for 60 "cp-3" curl -s --noproxy '*' "$(peer_url 3)/version"
+	answer kubernetes
+	assert_failure 1
+	assert_output --partial 'cp-3 still answers'
+	assert_no_lock
+}
+
 @test "replace: the member works again, or a run has changed the others" {
 	members_start
 	member_stop 1

@@ -95,6 +95,8 @@ struct discovery {
 	struct arena *arenas[CLUSTER_MEMBERS_MAX]; /* each used by one thread only */
 	size_t node_count; /* with those that discover_keep_nodes() dropped */
 	struct fleet *fleet;
+	/* As noted before the long work of a plan began, see premises.h; NULL: there was none. */
+	const struct premises *premises;
 
 	/* Started members, from the lists that members sent, each once: name, URLs, id, learner. */
 	struct member listed[CLUSTER_MEMBERS_MAX];

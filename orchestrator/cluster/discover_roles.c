@@ -225,6 +225,7 @@ static void sort_hosts(struct discovery *d, const bool wanted[], struct cluster 
 
 void discover_keep_nodes(struct discovery *d, const bool keep[])
 {
+	d->premises = NULL; /* the hosts move */
 	sort_hosts(d, keep, NULL);
 }
 

@@ -15,7 +15,7 @@ struct observation {
 	const char *prefix; /* see discover_known_prefix() */
 };
 
-/* The run that holds the lock has not ended.  When the premises are checked, it is our own. */
+/* The run that holds the lock has not ended. */
 static int read_ended_runs(struct node *node, struct host_premises *out, struct err *err)
 {
 	const uint64_t deadline = deadline_in(NODE_MS);
@@ -28,6 +28,7 @@ static int read_ended_runs(struct node *node, struct host_premises *out, struct 
 		return 0;
 	if (run_state_read_lock(node, deadline, &lock, err))
 		return -1;
+	memcpy(out->locked_by, lock.run, RUN_ID_SIZE);
 	for (size_t i = 0; i < count; i++)
 		if (!text_same(out->runs[i], lock.run))
 			memmove(out->runs[out->run_count++], out->runs[i], RUN_ID_SIZE);
@@ -68,7 +69,7 @@ static int observe_host(struct node *node, void *arg, struct err *err)
 	struct host_premises *out = &observation->out->hosts[node->index];
 	struct found_node found = view->found[node->index];
 
-	if (!found.reached && !view->blank)
+	if ((!found.reached && !view->blank) || found.read_error.code)
 		return 0;
 	out->name = node->name;
 	if (found.read && observation->asks_members)
@@ -97,11 +98,16 @@ struct premises *premises_note(const struct discovery *view, struct err *err)
 	return observe(view, false, err);
 }
 
-int premises_check(const struct premises *noted, struct err *err)
+int premises_check(const struct premises *noted, const char *own_run, struct err *err)
 {
-	const struct premises *now = observe(noted->view, true, err);
+	struct premises *now = observe(noted->view, true, err);
 
-	return now ? premises_compare(noted->hosts, now->hosts, CLUSTER_MEMBERS_MAX, err) : -1;
+	if (!now)
+		return -1;
+	for (size_t i = 0; i < CLUSTER_MEMBERS_MAX; i++)
+		if (text_same(now->hosts[i].locked_by, own_run))
+			now->hosts[i].locked_by[0] = '\0';
+	return premises_compare(noted->hosts, now->hosts, CLUSTER_MEMBERS_MAX, err);
 }
 
 static bool has_run(const struct host_premises *host, const char *run)
@@ -115,6 +121,8 @@ static bool has_run(const struct host_premises *host, const char *run)
 static int compare_host(const struct host_premises *before, const struct host_premises *now,
 			bool any_served, struct err *err)
 {
+	if (now->locked_by[0] && !text_same(now->locked_by, before->locked_by))
+		return err_set(err, ERR_UNSAFE, "run %s has locked %s", now->locked_by, now->name);
 	for (size_t i = now->run_count; i-- > 0;)
 		if (!has_run(before, now->runs[i]))
 			return err_set(err, ERR_UNSAFE, "run %s has worked on %s", now->runs[i],

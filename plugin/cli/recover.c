@@ -1,6 +1,7 @@
 #include "plugin/cli/recover.h"
 
 #include "cluster/database_files.h"
+#include "cluster/premises.h"
 #include "plugin/cli/output.h"
 #include "plugin/cli/prompt.h"
 
@@ -43,6 +44,15 @@ static int find_nodes(const struct pitr_settings *settings, const struct metadat
 	return 0;
 }
 
+/* The recovery point is chosen now, and a question or the replay may then take hours. */
+static int note_premises(struct discovery *cluster, struct err *err)
+{
+	if (!cluster || !cluster->arena || cluster->no_ssh || cluster->blank || cluster->premises)
+		return 0;
+	cluster->premises = premises_note(cluster, err);
+	return cluster->premises ? 0 : -1;
+}
+
 int recover_snapshot(const struct pitr_settings *settings, const char *name,
 		     struct discovery *cluster, struct snapshot *out, struct err *err)
 {
@@ -57,9 +67,9 @@ int recover_snapshot(const struct pitr_settings *settings, const char *name,
 	const bool failed =
 		pitr_open(pitr, &inventory, err) ||
 		(settings->discover && find_nodes(settings, inventory, optional, nodes, err)) ||
-		pitr_plan(pitr, nodes->arena ? nodes : NULL, err) || pitr_check_signer(pitr, err) ||
-		(pitr_check_reach(pitr, err) && ask(err)) || pitr_replay(pitr, err) ||
-		(pitr_verify(pitr, err) && ask(err));
+		note_premises(cluster, err) || pitr_plan(pitr, nodes->arena ? nodes : NULL, err) ||
+		pitr_check_signer(pitr, err) || (pitr_check_reach(pitr, err) && ask(err)) ||
+		pitr_replay(pitr, err) || (pitr_verify(pitr, err) && ask(err));
 	pitr_take(pitr, out);
 	if (!failed && cluster) /* a replay can take an hour */
 		discover_refresh(cluster);

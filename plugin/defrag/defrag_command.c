@@ -283,7 +283,7 @@ static int confirm_compaction(const struct defrag *defrag, struct err *err)
 	const struct premises *premises = premises_note(defrag->found, err);
 	if (!premises || prompt_typed("Type yes to continue", "yes", err))
 		return -1;
-	return premises_check(premises, err);
+	return premises_check(premises, NULL, err);
 }
 
 static int print_members(const struct defrag *defrag, bool dry_run, struct err *err)

@@ -138,7 +138,7 @@ static int agree_on_old_runs(const struct options *opts, run_fits *fits,
 	const struct premises *premises = premises_note(&discovery, err);
 	if (!premises || run_playbook_ask(&opts->run, discovery.cluster.name, err))
 		return -1;
-	return premises_check(premises, err);
+	return premises_check(premises, NULL, err);
 }
 
 int with_old_runs(const struct options *opts, run_fits *fits, run_command *command, struct err *err)

@@ -378,13 +378,33 @@ static void conclude_run(const struct run_settings *settings, struct plan *plan,
 		report->next = plan_next(plan, outcome, can_roll_back);
 }
 
+struct confirmed {
+	const struct run_settings *settings;
+	const struct plan *plan;
+};
+
+/* The members of --without may have been switched on.  This takes up to 20 s for each. */
+static int check_still_left_out(const struct confirmed *confirmed, struct err *err)
+{
+	const struct plan *plan = confirmed->plan;
+	struct discovery view = *plan->premises->view; /* a copy, which may get warnings */
+	struct left_out again = { .count = 0 };
+
+	if (!plan->left_out.count || confirmed->settings->yes) /* then they were checked just now */
+		return 0;
+	return missing_members_check(confirmed->settings->plan->without, &view, plan_metadata(plan),
+				     &again, err);
+}
+
 static int check_premises(void *arg, struct err *err)
 {
-	const struct plan *plan = arg;
+	const struct confirmed *confirmed = arg;
+	const struct plan *plan = confirmed->plan;
 
-	if (premises_check(plan->premises, err))
+	if (check_still_left_out(confirmed, err) ||
+	    premises_check(plan->premises, plan->ctx.run, err))
 		return -1;
-	return plan->peers ? premises_check(plan->peer_premises, err) : 0;
+	return plan->peers ? premises_check(plan->peer_premises, plan->ctx.run, err) : 0;
 }
 
 static int play_and_report(const struct run_settings *settings, struct plan *plan,
@@ -412,7 +432,7 @@ static int play_and_report(const struct run_settings *settings, struct plan *pla
 			     .journal = journal,
 			     .events = progress_events(&progress),
 			     .check_locked = check_premises,
-			     .check_locked_arg = plan,
+			     .check_locked_arg = &(struct confirmed){ settings, plan },
 			     .deadline =
 				     settings->timeout_ms ? deadline_in(settings->timeout_ms) : 0 };
 
@@ -480,7 +500,8 @@ int run_playbook_begin(const struct run_settings *settings, struct plan *plan,
 		       const struct discovery *discovery, const struct playbook *book,
 		       struct err *err)
 {
-	if (!(plan->premises = premises_note(discovery, err)) ||
+	plan->premises = discovery->premises ? discovery->premises : premises_note(discovery, err);
+	if (!plan->premises ||
 	    (plan->peers && !(plan->peer_premises = premises_note(plan->peers, err))) ||
 	    run_playbook_ask(settings, discovery->cluster.name, err))
 		return -1;

@@ -74,7 +74,7 @@ int undelete_locked(struct undelete *u, node_fn *fn, void *arg, struct err *err)
 	if (fleet_catch_signals(fleet, NULL, NULL, err))
 		return -1;
 	const int failed = run_on_reached(u, lock_node, &ctx, err) ||
-			   premises_check(u->premises, err) ||
+			   premises_check(u->premises, ctx.run, err) ||
 			   fleet_run_on(fleet, u->node->index, fn, arg, err);
 	fleet_forget_cancel(fleet);
 	if (run_on_reached(u, unlock_node, &ctx, &why))

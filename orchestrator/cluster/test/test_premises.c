@@ -30,6 +30,9 @@ static void test_compare(void)
 		{ { DOWN(7, 1) }, { DOWN(8, 2) }, false, "cluster 7...cluster 8" },
 		{ { DOWN(7, 1) }, { SERVES(7, 2) }, true, "member 1...member 2" },
 		{ { RAN("a") }, { RAN("b") }, true, "run b has worked on cp-2" },
+		{ { RAN("a") }, { RAN("a"), .locked_by = "b" }, true, "run b has locked cp-2" },
+		{ { .locked_by = "b" }, { RAN("b") }, true, "run b has worked on cp-2" },
+		{ { .locked_by = "b" }, { .locked_by = "b" }, true, NULL },
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {

@@ -22,6 +22,9 @@ put_keys() {
 	members_serve 1
 	run -1 on_members replace cp-2 --dry-run=server
 	assert_line --regexp '^error: cp-2 has committed .*revision 7, written .*revision 2 at '
+	rm -r "$MEMBERS/3/etcd-data/member/wal"
+	run -1 on_members replace cp-3 --dry-run=server
+	assert_line --regexp '^error: cp-3 has committed '
 
 	put_keys 1 later 15 # so that neither the revision nor the index tells
 	run -1 on_members replace cp-2 --dry-run=server
@@ -37,6 +40,22 @@ put_keys() {
 
 	run -0 on_members replace cp-2 --dry-run=server --force-split
 	refute_output --partial 'Nothing is lost'
+}
+
+@test "the others were restored by hand under the same ids: the newest member is not replaced" {
+	local i flags
+	member 1 snapshot save "$WORK/old.db"
+	put_keys 2 only-copy 5
+	member_stop 1 2 3
+	for i in 1 3; do
+		rm -r "$MEMBERS/$i/etcd-data"
+		mapfile -t flags < <(grep -E '^--(name|data-dir|initial)' "$MEMBERS/$i/etcd.flags")
+		"$ETCD/etcdutl" snapshot restore "$WORK/old.db" "${flags[@]}"
+		member_start $i
+	done
+	members_serve 1 3
+	run -1 on_members replace cp-2 --dry-run=server
+	assert_line --regexp '^error: cp-2 has committed '
 }
 
 @test "a member that was removed loses nothing, but without its WAL that is not known" {

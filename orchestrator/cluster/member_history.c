@@ -5,6 +5,9 @@
 #include "steps/paths.h"
 #include "wal/reader.h"
 
+/* The entry of a new leader is empty, and alike in all histories.  So the reading starts earlier. */
+enum { LEAD = 64 };
+
 static void reader_scoped(struct wal_reader **reader)
 {
 	if (*reader)
@@ -27,12 +30,15 @@ static int read_last(struct wal_reader *reader, const struct bolt_info *applied,
 		     struct wal_mark *last, struct err *err)
 {
 	struct wal_entry entry;
-	int got;
+	int got = 0;
 
-	while ((got = reader->source.next(&reader->source, &entry, err)) == 1)
-		*last = wal_mark_of(&entry);
-	if (!got && !last->index && wal_reader_pending(reader, applied->consistent_index, &entry))
-		*last = wal_mark_of(&entry);
+	for (int pass = 0; pass < 2 && !got; pass++) {
+		if (pass)
+			wal_reader_commit(reader, applied->consistent_index, applied->term);
+		while ((got = reader->source.next(&reader->source, &entry, err)) == 1)
+			if (entry.len)
+				*last = wal_mark_of(&entry);
+	}
 	return got;
 }
 
@@ -47,10 +53,11 @@ struct history_end member_history_end(struct node *node, const struct member *me
 		info = (struct bolt_info){ .revision = 0 };
 	struct history_end end = { .revision = info.revision, .written_at = file.written_at };
 	scoped(reader) struct wal_reader *reader =
-		open_at(node, member, info.consistent_index, &err);
+		open_at(node, member,
+			info.consistent_index > LEAD ? info.consistent_index - LEAD : 0, &err);
 	if (!reader || read_last(reader, &info, &end.last, &err)) {
 		log_at(1, "%s: %s", node->name, err.text);
-		end.last = (struct wal_mark){ 0 };
+		end.is_cut_short = true;
 	}
 	return end;
 }
@@ -75,6 +82,7 @@ enum history_relation member_history_find(struct node *node, const struct member
 	const struct wal_mark found = wal_mark_of(&entry);
 	if (found.index != wanted->index)
 		return HISTORY_UNKNOWN;
-	return found.term == wanted->term && found.crc == wanted->crc ? HISTORY_CONTAINED
-								      : HISTORY_PARTED;
+	if (found.term != wanted->term || found.crc != wanted->crc)
+		return HISTORY_PARTED;
+	return end->is_cut_short ? HISTORY_UNKNOWN : HISTORY_CONTAINED;
 }

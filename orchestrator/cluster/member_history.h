@@ -11,7 +11,8 @@
 
 /* Where a member's files end.  A field is 0 if the file that has it cannot be read. */
 struct history_end {
-	struct wal_mark last; /* the last entry that is known to be committed */
+	struct wal_mark last; /* the last entry with data that is known to be committed */
+	bool is_cut_short;    /* the WAL cannot be read to its end, so there may be later entries */
 	uint64_t revision;    /* of the database */
 	uint64_t written_at;  /* of the database; unix seconds */
 };

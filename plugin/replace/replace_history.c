@@ -81,10 +81,10 @@ static int refuse_parted(const struct replace *r, struct err *err)
 		"%s has committed entries that the cluster lacks, as after --force-new-cluster: %s",
 		node, replace_describe_histories(r));
 	return err_hint(err,
-			"to keep the cluster's data, add --force-split.  To keep that of %s: "
+			"to keep the cluster's data, add --force-split.  To keep that of %s%s: "
 			"kubectl etcd-backup save old.db --member %s --allow-degraded, and then: "
 			"kubectl etcd-backup restore old.db --force-unlisted-member",
-			node, node);
+			node, r->others.named_nodes ? " (add your --nodes to both)" : "", node);
 }
 
 int replace_check_history(const struct replace_settings *settings, struct replace *r,
@@ -99,7 +99,9 @@ int replace_check_history(const struct replace_settings *settings, struct replac
 	const bool has_own_leader =
 		member_serves(own) &&
 		own->status.leader != r->others.found[r->choice.first_peer].status.leader;
-	if ((is_still_listed(r) && !has_own_leader) || is_emptied(r))
+	const bool is_theirs = is_still_listed(r) && !has_own_leader;
+	/* One that is down is compared all the same: a restore by hand can keep all ids. */
+	if ((is_theirs && (own->answers || !r->data_cluster)) || is_emptied(r))
 		return 0;
 	if (fleet_run_on(r->own.fleet, 0, read_own_end, r, err))
 		return -1;
@@ -108,5 +110,10 @@ int replace_check_history(const struct replace_settings *settings, struct replac
 	r->history = HISTORY_UNKNOWN;
 	if (r->data_cluster && fleet_run_on(r->others.fleet, newest_peer(r), find_on_peer, r, err))
 		return -1;
+	if (r->history == HISTORY_UNKNOWN && is_theirs)
+		r->history = HISTORY_CONTAINED;
+	if (r->history == HISTORY_UNKNOWN &&
+	    r->own_end.revision > r->others.found[newest_peer(r)].status.revision)
+		r->history = HISTORY_PARTED;
 	return r->history == HISTORY_PARTED && !settings->force_split ? refuse_parted(r, err) : 0;
 }

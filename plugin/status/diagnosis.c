@@ -362,8 +362,11 @@ static bool find_recreated(struct rules *r)
 
 static void offer_replace(struct rules *r, struct finding *f, const struct host_facts *host)
 {
-	static const char cost[] = "It joins as a learner, and gets the data from the others.  "
-				   "The API stays up, and nothing is lost.";
+	const char *cost =
+		TEXT(r,
+		     "It joins as a learner, and gets the data from the others.  The API stays up, "
+		     "and %s.",
+		     host->member == MEMBER_REMOVED ? "its old data is kept" : "nothing is lost");
 
 	if (!host->successor) {
 		offer(r, f, WORDS("replace", host->name), NULL, cost);

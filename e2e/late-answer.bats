@@ -13,7 +13,7 @@ assert_no_lock() { refute compgen -G "${MEMBERS:-$NODE}/${MEMBERS:+*}$RUNS/lock"
 
 # one_node: with a snapshot, $WORK/s.db.
 one_node() {
-	node_start "$@"
+	node_start
 	node_restorable
 	etcdctl put /registry/configmaps/ns/a x
 	on_node save "$WORK/s.db"

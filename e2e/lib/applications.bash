@@ -6,7 +6,7 @@
 #   kubelets_catch_up
 #   applications_settle
 #   applications_judge      prints the verdict, and fails unless it is sure that there was no harm
-# shellcheck disable=SC2154 # kind_up sets the variables
+# shellcheck disable=SC2153,SC2154 # kind_up sets the variables
 
 all_node_names() { NODES=$NODES,$WORKER_NODES node_names; }
 ledgers() { NODES=$NODES,$WORKER_NODES on_all 'cat /var/ledger/log'; }

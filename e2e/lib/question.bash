@@ -10,7 +10,7 @@ until_question() {
 	background "$WORK/asking" bash -c 'exec timeout 900 script -qefc "$1" /dev/null <"$2"' bash \
 		"${command[*]@Q}" "$WORK/keys"
 	ASKING=$PID
-	defer kill_asking $ASKING
+	defer kill_asking "$ASKING"
 	wait_for 300 "the question" grep -qE 'to continue|error:' "$WORK/asking"
 	grep -q 'to continue' "$WORK/asking" || fail "$(<"$WORK/asking")"
 }

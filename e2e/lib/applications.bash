@@ -50,8 +50,10 @@ delete_applications() {
 		k delete namespaces,pv,storageclasses,clusterrolebindings -l fixture=shop
 }
 
-# The workers go first, so that nothing waits for their pods to end.
-applications_down() { WORKERS=0 kind_up && delete_applications; }
+# The workers take their pods with them, so that nothing waits for those to end.
+applications_down() {
+	delete namespaces -l fixture=shop && WORKERS=0 kind_up && delete_applications
+}
 
 # applications_watch: the judge forgets what has happened so far.
 applications_watch() { WATCHED_SINCE=$(ledger_time); }

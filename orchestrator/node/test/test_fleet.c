@@ -1,6 +1,7 @@
 /*
  * test_fleet: all hosts of a fleet are worked on at the same time.
  */
+#include "base/clock.h"
 #include "base/test/check.h"
 #include "node/fleet.h"
 #include "node/node_local.h"

@@ -109,7 +109,7 @@ static int play(const struct stuck *stuck, const char *playbook, struct err *err
 		plan.ctx.endpoint_ready = never_answers;
 	world.nodes[0].sleeps = pass_time;
 	world.nodes[0].sleeps_after = 0;
-	return run_playbook(&options_link(&opts)->run, &plan, &discovery, &book, RUN_PLAYBOOK, err);
+	return run_playbook_begin(&options_link(&opts)->run, &plan, &discovery, &book, err);
 }
 
 /* Runs a command as it stands in a message. */

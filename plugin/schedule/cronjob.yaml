@@ -60,7 +60,7 @@ spec:
       podFailurePolicy:
         rules:
         # if the node is drained, start again on another node
-        - {action: Ignore, onPodConditions: [{type: DisruptionTarget}]}
+        - {action: Ignore, onPodConditions: [{type: DisruptionTarget, status: "True"}]}
       template:
         metadata:
           labels: {app.kubernetes.io/name: etcd-backup}

@@ -114,8 +114,9 @@ set_status() { kn patch "$1" --subresource=status --type=merge -p "status: {$2}"
 	k create -f first.json
 	run -0 --separate-stderr init "$BUCKET" -o json
 	assert_output "$(<first.json)"
-	run -1 plugin schedule --apply -n "$NAMESPACE" --image test
+	run -1 plugin schedule -n "$NAMESPACE" --image test
 	assert_line --partial "would lose the S3 server's CA"
+	run -2 plugin schedule --apply -n "$NAMESPACE" --image test
 }
 
 @test "for a directory it writes units, and says that nothing is scheduled yet" {

@@ -101,8 +101,8 @@ has_both_pods() { [[ $(jobs_of_schedule | grep -c ^pod/) = 2 ]]; }
 	kubeadm_init rb-old api.test:6443
 	recipient=$(plugin keygen "$WORK/key")
 	wait_for 120 "the mirror pods" k get -n kube-system pod/{etcd,kube-apiserver}-rb-old
-	plugin schedule --apply --archive --to s3://backups/prod --image "$PAUSE_IMAGE" \
-		--encrypt-to "$recipient" --with-pki=false
+	plugin schedule --archive --to s3://backups/prod --image "$PAUSE_IMAGE" \
+		--encrypt-to "$recipient" --with-pki=false | k apply --server-side -f -
 	k create job -n etcd-backup --from cronjob/etcd-backup now
 	wait_for 120 "the pods of the job and the archive" has_both_pods
 	plugin save --to "$WORK/store" --encrypt-to "$recipient" --nodes "$NODES"

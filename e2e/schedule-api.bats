@@ -7,7 +7,7 @@ load servers/apiserver
 load servers/azurite
 
 setup_file() {
-	node_with_api
+	node_with_api --feature-gates=ImageVolume=true
 	k create -f - <<<'{"apiVersion": "v1", "kind": "Node", "metadata": {"name": "cp-1"},
 		"spec": {"taints": [{"key": "backup", "value": "no", "effect": "NoSchedule"}]}}'
 	mirror_pod etcd
@@ -27,6 +27,8 @@ schedule() {
 	plugin schedule --to "s3://good/$BATS_TEST_NUMBER" --s3-endpoint "$S3" --image test \
 		--encrypt-to "$RECIPIENT" "$@"
 }
+
+apply() { schedule "$@" >"$WORK/manifest" && k apply --server-side -f "$WORK/manifest"; }
 
 # pod_of CRONJOB: prints the spec of its pods, from the list in $WORK/list.
 pod_of() {
@@ -69,7 +71,7 @@ pod_waits() {
 }
 
 @test "--with-pki mounts the keys and says so, and the job saves them without any program" {
-	run -0 --separate-stderr schedule --with-pki --apply
+	run -0 --separate-stderr apply --with-pki
 	[[ ${stderr?} = *'CA keys'*"$NODE/encryption.yaml"* ]]
 	job etcd-backup
 	run -0 plugin verify latest --from "s3://good/$BATS_TEST_NUMBER" --s3-endpoint "$S3" \
@@ -147,7 +149,7 @@ api_pod() {
 }
 
 @test "the drill's pod meets Pod Security's level restricted, which refuses the save's" {
-	schedule --drill weekly --apply
+	apply --drill weekly
 	k get cronjobs -n etcd-backup -o json >"$WORK/list"
 	restrict
 	run -0 admit etcd-backup-drill
@@ -157,17 +159,9 @@ api_pod() {
 
 @test "a namespace that somebody has restricted stays so" {
 	restrict
-	run -1 schedule --apply
+	run -1 apply
 	assert_output --partial conflict
 	assert_equal "$(k get cronjobs -A -o name)" ''
-}
-
-@test "a Secret that is missing, or lacks a key, is named" {
-	run -0 schedule --apply
-	assert_output --partial 'kubectl create secret generic -n etcd-backup etcd-backup '
-	k create secret generic -n etcd-backup etcd-backup --from-literal=AWS_ACCESS_KEY_ID=AKTEST
-	run -0 schedule --apply
-	assert_output --partial 'has no AWS_SECRET_ACCESS_KEY'
 }
 
 @test "the save's Secret cannot be the drill's, which has the private key" {
@@ -175,22 +169,22 @@ api_pod() {
 	assert_output --regexp 'differ.*--secret'
 }
 
-@test "a second --apply updates the schedule, and names a drill that it leaves out" {
-	schedule --drill weekly --apply
-	run -0 schedule --keep-last 3 --apply
+@test "a second manifest updates the schedule, and names a drill that it leaves out" {
+	apply --drill weekly
+	run -0 apply --keep-last 3
 	assert_output --partial 'kubectl delete cronjob,configmap -n etcd-backup etcd-backup-drill'
 	run -0 k get cronjobs -n etcd-backup etcd-backup etcd-backup-drill -o yaml
 	assert_output --partial -- --keep-last=3
 }
 
 @test "a second schedule for the same store is refused" {
-	schedule --apply
-	run -1 schedule --name second --apply
+	apply
+	run -1 apply --name second
 	assert_output --regexp 'etcd-backup/etcd-backup .*s3://good/'
 }
 
 @test "the jobs save and drill with their own rights, and record it" {
-	schedule --drill weekly --apply
+	apply --drill weekly
 	run -0 job etcd-backup
 	run -0 job etcd-backup-drill --port-base "$(free_port 2)"
 	run -0 k describe cronjob -n etcd-backup etcd-backup
@@ -203,7 +197,7 @@ api_pod() {
 
 @test "the API takes the Deployment that ships the WAL, and a schedule without it names it" {
 	defer k delete deployment -n etcd-backup etcd-backup-archive
-	schedule --archive --keep-last 3 --apply
+	apply --archive --keep-last 3
 	run -0 k get deployment -n etcd-backup etcd-backup-archive -o json
 	assert_json '.spec.template.spec.containers[0] | all(.volumeMounts[]; .readOnly) and
 		all(.args[]; test("keep|prune|cronjob") | not)'
@@ -214,14 +208,13 @@ api_pod() {
 	assert_line --regexp "^alarm +the Deployment that ships etcd's WAL is scaled to 0"
 	run -0 schedule --archive # without any rule, all snapshots stay
 	assert_output --regexp -- '--keep-last=-1.*--keep-wal=7d.*--prune'
-	run -0 schedule --apply
+	run -0 apply
 	assert_output --partial 'kubectl delete deployment -n etcd-backup etcd-backup-archive'
 }
 
 @test "with --s3-role each pod has a token of its ServiceAccount, and no static key" {
 	defer k delete deployment -n etcd-backup etcd-backup-archive
-	run -0 schedule --s3-role arn:aws:iam::1:role/backup --drill weekly --archive --apply
-	refute_output --partial AWS_ACCESS_KEY_ID
+	run -0 apply --s3-role arn:aws:iam::1:role/backup --drill weekly --archive
 	run -0 k get cronjobs,deployments -n etcd-backup -o json
 	# shellcheck disable=SC2016 # these are jq's variables
 	assert_json '[.items[].spec | (.jobTemplate.spec // .).template.spec |
@@ -238,8 +231,7 @@ api_pod() {
 
 @test "the jobs save to Azure Blob and drill from it, with a SAS that only the Secret has" {
 	azurite_start
-	run -0 schedule --to azure://backups/prod --drill weekly --apply
-	assert_output --partial 'lines such as AZURE_STORAGE_SAS_URL='
+	run -0 apply --to azure://backups/prod --drill weekly
 	job etcd-backup
 	run -1 grep sig= "$WORK/list"
 	job etcd-backup-drill --port-base "$(free_port 2)"
@@ -249,14 +241,14 @@ api_pod() {
 }
 
 @test "the jobs have no rights to Secrets or pods" {
-	schedule --drill weekly --apply
+	apply --drill weekly
 	run -0 k auth can-i --list -n etcd-backup --as system:serviceaccount:etcd-backup:etcd-backup
 	assert_line --regexp '^configmaps '
 	refute_output --regexp 'secrets|pods|\*\.\*'
 }
 
 @test "a store that refuses is not asked again; status alarms, and knows the last good save" {
-	schedule --apply
+	apply
 	job etcd-backup
 	run -1 job etcd-backup --to s3://denied/prod
 	assert_line --regexp '^error: .*403 AccessDenied'
@@ -267,7 +259,7 @@ api_pod() {
 }
 
 @test "an image that cannot be pulled is an alarm, and a pod that is starting is none" {
-	schedule --apply
+	apply
 	k run stuck -n etcd-backup --image=test -l app.kubernetes.io/name=etcd-backup \
 		--overrides='{"spec": {"serviceAccountName": "etcd-backup"}}'
 	pod_waits ContainerCreating

@@ -29,8 +29,13 @@ kn() { k -n $NAMESPACE "$@"; }
 remove_namespace() { timeout 300 "$KUBECTL" delete namespace $NAMESPACE --ignore-not-found; }
 
 schedule() {
-	plugin schedule --apply -n $NAMESPACE --image "$IMAGE" --to "$STORE" --keep-last 3 \
-		--s3-endpoint "$AWS_ENDPOINT_URL_S3" --encrypt-to "$(<"$SHARED/recipient")" "$@"
+	plugin schedule -n $NAMESPACE --image "$IMAGE" --to "$STORE" --keep-last 3 \
+		--s3-endpoint "$AWS_ENDPOINT_URL_S3" --encrypt-to "$(<"$SHARED/recipient")" "$@" |
+		k apply --server-side -f -
+}
+need_image_volumes() {
+	(($(k version -o json | jq -r .serverVersion.minor | tr -d +) >= 35)) ||
+		skip "the drill's pod needs Kubernetes 1.35: set KUBERNETES_VERSION=latest"
 }
 give_keys() { kn create secret generic etcd-backup --from-env-file "$SHARED/s3.env"; }
 
@@ -61,6 +66,7 @@ has_saved() { kn get events --field-selector reason=Saved -o name | grep .; }
 @test "the CronJob saves by itself, the drill's job proves that snapshot, and it is restored" {
 	defer delete configmap/scheduled
 	put_configmap scheduled saved
+	need_image_volumes
 	schedule --every 1m --drill weekly --with-pki
 	give_keys
 	kn create secret generic etcd-backup-drill --from-file "identity=$SHARED/key"
@@ -87,6 +93,7 @@ ships() {
 	local node moved replayed
 	k create namespace $NAMESPACE
 	give_keys
+	need_image_volumes
 	schedule --archive --drill weekly
 	wait_for 180 "a segment" ships 0 || fail "$(kn logs deployment/etcd-backup-archive)"
 	node=$(kn get pods -o 'jsonpath={.items[0].spec.nodeName}')

@@ -165,7 +165,7 @@ bool settings_is_true(const char *value)
 }
 
 /* Whether a feature gate is on in "A=true,B=false"; the last one counts. */
-static bool has_gate(struct arena *arena, const char *gates, const char *wanted)
+bool settings_has_gate(struct arena *arena, const char *gates, const char *wanted)
 {
 	const size_t name = strlen(wanted);
 	bool on = false;
@@ -225,7 +225,8 @@ int settings_member(const struct settings *s, struct member *m, struct err *err)
 	m->token = settings_get(s, "initial-cluster-token");
 	m->corrupt_check =
 		settings_is_true(settings_get(s, "experimental-initial-corrupt-check")) ||
-		has_gate(s->arena, settings_get(s, "feature-gates"), "InitialCorruptCheck");
+		settings_has_gate(s->arena, settings_get(s, "feature-gates"),
+				  "InitialCorruptCheck");
 	m->quota = 0;
 	if (quota && quota[0] == '-')
 		m->quota = INT64_MAX; /* etcd: negative means no limit */

@@ -54,3 +54,6 @@ char *settings_clean_path(struct arena *arena, const char *path);
  * no --name, --data-dir or --initial-advertise-peer-urls; a path is not on the host.
  */
 int settings_member(const struct settings *settings, struct member *member, struct err *err);
+
+/* Whether that value of --feature-gates, which may be NULL, turns the gate on. */
+bool settings_has_gate(struct arena *arena, const char *gates, const char *wanted);

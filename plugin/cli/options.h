@@ -97,7 +97,7 @@ struct options {
 	/* schedule, init */
 	const char *time_of_day, *cron, *time_zone, *image, *name, *secret, *drill_cron,
 		*drill_secret, *s3_role;
-	bool apply, systemd, ships_wal;
+	bool systemd, ships_wal;
 };
 
 /*

@@ -145,18 +145,6 @@ int apply_find(struct kube *kube, struct arena *arena, const struct tree *object
 	return 0;
 }
 
-int apply_objects(struct kube *kube, const struct tree *objects, struct err *err)
-{
-	scoped(arena) struct arena *arena = arena_new();
-
-	for (const struct tree *object = objects->first; object; object = object->next) {
-		if (!apply_object(kube, arena, object, false, err))
-			return -1;
-		print_line("%s applied", apply_name(arena, object));
-	}
-	return 0;
-}
-
 /* Only the user should delete what an earlier schedule has made. */
 void apply_hint_leftovers(const struct schedule *s, struct kube *kube)
 {

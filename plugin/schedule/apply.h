@@ -31,8 +31,5 @@ int apply_find(struct kube *kube, struct arena *arena, const struct tree *object
 const struct tree *apply_object(struct kube *kube, struct arena *arena, const struct tree *object,
 				bool dry_run, struct err *err);
 
-/* Applies and prints each object.  -1: as kube_send(); earlier objects stay applied. */
-int apply_objects(struct kube *kube, const struct tree *objects, struct err *err);
-
 /* Names what an earlier schedule has installed and this one lacks, and says how to delete it. */
 void apply_hint_leftovers(const struct schedule *s, struct kube *kube);

@@ -358,6 +358,14 @@ static int add_nodes(struct filling *f, struct kube *kube, struct err *err)
 	return 0;
 }
 
+static bool has_image_volume_gate(const struct filling *f)
+{
+	for (size_t i = 0; i < f->api_count; i++)
+		if (!settings_has_gate(f->arena, f->apis[i].feature_gates, "ImageVolume"))
+			return false;
+	return f->api_count > 0;
+}
+
 /* Older Kubernetes versions would silently drop the image volume that provides etcd. */
 static int check_image_volumes(struct filling *f, struct kube *kube, struct err *err)
 {
@@ -367,11 +375,12 @@ static int check_image_volumes(struct filling *f, struct kube *kube, struct err 
 	const char *major = tree_string(version, "major"), *minor = tree_string(version, "minor");
 
 	if (!version || !major || !minor || strcmp(major, "1") != 0 ||
-	    strtoul(minor, NULL, 10) >= MIN_MINOR)
+	    strtoul(minor, NULL, 10) >= MIN_MINOR || has_image_volume_gate(f))
 		return version ? 0 : -1;
 	err_set(err, ERR_UNSAFE,
-		"--drill needs Kubernetes 1.%d or later, but the cluster runs 1.%s", MIN_MINOR,
-		minor);
+		"--drill needs Kubernetes 1.%d or the feature gate ImageVolume, but the cluster "
+		"runs 1.%s",
+		MIN_MINOR, minor);
 	return err_hint(err, "omit --drill, and run drill --local on another machine");
 }
 

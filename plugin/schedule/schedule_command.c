@@ -1,5 +1,5 @@
 /*
- * schedule: sets up regular saves, as a CronJob or as systemd units.
+ * schedule: prints what makes regular saves: a CronJob, or systemd units.
  */
 #include "base/mem.h"
 #include "node/node.h"
@@ -11,8 +11,6 @@
 #include "plugin/schedule/warn_keys.h"
 
 #include <string.h>
-
-enum { REQUEST_MS = 10 * 1000 };
 
 /* Adds the table's string and bool flags that are set, as --name=value. */
 static void add_flags(struct template_value *value, struct arena *arena, const struct options *opts,
@@ -40,18 +38,18 @@ static int check_flags(const struct options *opts, struct err *err)
 			err, ERR_USAGE,
 			"--systemd needs --to s3://..., azure://... or sftp://...; for a local "
 			"directory, run `save --to DIR` from cron");
-	if (opts->systemd && (opts->cron || opts->apply || opts->image || opts->name ||
-			      opts->discover.nodes || opts->monitoring.push_metrics ||
-			      opts->drill_cron || opts->s3_role || opts->save.plaintext ||
-			      opts->save.recipients_file || opts->save.with_pki == CHOICE_FALSE))
+	if (opts->systemd && (opts->cron || opts->image || opts->name || opts->discover.nodes ||
+			      opts->monitoring.push_metrics || opts->drill_cron || opts->s3_role ||
+			      opts->save.plaintext || opts->save.recipients_file ||
+			      opts->save.with_pki == CHOICE_FALSE))
 		return err_set(err, ERR_USAGE,
 			       "--systemd takes only --to, --every, --time-of-day, --time-zone, "
 			       "--keep rules, --archive, --cluster, --encrypt-to and the S3 flags; "
 			       "set the rest in /etc/etcd-backup/env");
 	if (opts->store.version_at)
 		return err_set(err, ERR_USAGE, "schedule cannot be combined with --s3-version-at");
-	if (opts->print.output != OUTPUT_TABLE && (opts->systemd || opts->apply))
-		return err_set(err, ERR_USAGE, "-o cannot be used with --systemd or --apply");
+	if (opts->print.output != OUTPUT_TABLE && opts->systemd)
+		return err_set(err, ERR_USAGE, "-o cannot be used with --systemd");
 	if (!opts->systemd && (!opts->store.to || !store_credential_names(opts->store.to)))
 		return err_set(err, ERR_USAGE,
 			       "schedule needs --to s3://bucket/prefix or "
@@ -124,56 +122,15 @@ int schedule_options_read(const struct options *opts, struct arena *arena, struc
 	return 0;
 }
 
-/* If the Secret lacks one of `keys`, prints how to create it, using the kubectl flag `from`. */
-static void hint_missing_secret(const struct schedule *s, struct kube *kube, const char *name,
-				const char *const keys[], const char *from)
+/* Whoever may not list the CronJobs can still print a manifest. */
+static int check_other_schedules(struct kube *kube, const struct schedule *s, struct err *err)
 {
-	struct arena *arena = arena_new();
-	struct err err = ERR_INIT;
-	const char *path =
-		arena_printf(arena, "/api/v1/namespaces/%s/secrets/%s", s->namespace, name);
-	const struct tree *secret = kube_get(kube, arena, path, deadline_in(REQUEST_MS), &err);
-
-	while (*keys &&
-	       (secret ? tree_at(secret, "data", *keys, NULL) != NULL : err.cause != CAUSE_MISSING))
-		keys++;
-	if (*keys)
-		print_notice("The Secret %s/%s %s%s.  %s:\n"
-			     "  kubectl create secret generic -n %s %s %s",
-			     s->namespace, name, secret ? "has no " : "does not exist yet",
-			     secret ? *keys : "", secret ? "Delete it, then" : "Create it",
-			     s->namespace, name, from);
-	arena_wipe(arena); /* it holds the Secret's data */
-}
-
-/* Missing credentials are not an error: the job may have the IAM role of its node. */
-static void hint_missing_credentials(const struct store_options *store, const struct schedule *s,
-				     struct kube *kube)
-{
-	const char *const *names =
-		s->s3_role ? argv("AWS_REGION") : store_credential_names(store->to);
-	scoped(mem) char *from = mem_printf("--from-env-file=%.*s.env   # lines such as %s=...",
-					    (int)strcspn(store->to, ":"), store->to, names[0]);
-
-	if (!s->s3_role || (!store->s3.region && !store->s3.endpoint))
-		hint_missing_secret(s, kube, s->secret, names, from);
-}
-
-static int apply_manifest(const struct options *opts, const struct schedule *s, struct kube *kube,
-			  const struct tree *objects, struct err *err)
-{
-	if (apply_check_others(kube, s, err) || apply_objects(kube, objects, err) ||
-	    print_flush(err))
+	if (!apply_check_others(kube, s, err))
+		return 0;
+	if (err->cause != CAUSE_DENIED)
 		return -1;
-	hint_missing_credentials(&opts->store, s, kube);
-	if (s->drill_cron && !opts->save.plaintext)
-		hint_missing_secret(s, kube, s->drill_secret, argv("identity"),
-				    "--from-file=identity=FILE   # from keygen");
-	apply_hint_leftovers(s, kube);
-	if (!opts->print.quiet)
-		print_notice("Try it now:\n  kubectl create job -n %s --from=cronjob/%s "
-			     "test-$(date +%%s)",
-			     s->namespace, s->name);
+	print_warning("cannot tell whether another CronJob saves to this store: %s", err->text);
+	*err = ERR_INIT;
 	return 0;
 }
 
@@ -196,10 +153,10 @@ static int cmd_schedule(const struct options *opts, struct err *err)
 	if (!kube || manifest_write(&opts->discover, &s, kube, &text, err))
 		return -1;
 	objects = manifest_read(arena, buf_str(&text), err);
-	if (!objects ||
-	    (opts->apply ? apply_manifest(opts, &s, kube, objects, err)
-			 : manifest_print(opts->print.output, arena, &text, objects, err)))
+	if (!objects || check_other_schedules(kube, &s, err) ||
+	    manifest_print(opts->print.output, arena, &text, objects, err))
 		return -1;
+	apply_hint_leftovers(&s, kube);
 	schedule_warn_no_keys(&opts->save, &kube->config);
 	return 0;
 }
@@ -242,8 +199,6 @@ static const struct flag schedule_flags[] = {
 	{ GROUP_ACTION, "archive", 0, FLAG_BOOL, OPTION(ships_wal), NULL,
 	  "Also ship etcd's WAL to the store, for restore --at; the job prunes it, see "
 	  "--keep-wal" },
-	{ GROUP_ACTION, "apply", 0, FLAG_BOOL, OPTION(apply), NULL,
-	  "Apply the manifest to the cluster instead of printing it" },
 	{ GROUP_ACTION, "systemd", 0, FLAG_BOOL, OPTION(systemd), NULL,
 	  "For a machine outside the cluster: print a service and a timer" },
 	{ 0 },
@@ -251,15 +206,16 @@ static const struct flag schedule_flags[] = {
 
 const struct command schedule_command = {
 	.name = "schedule",
-	.about = "Take snapshots regularly with a CronJob in the cluster",
-	.details = "Prints the manifest of a CronJob that saves this cluster's etcd to S3 or\n"
-		   "Azure Blob.  --apply creates or updates the CronJob.  With any --keep rule\n"
-		   "the job also prunes.  It runs on a control-plane node and needs neither SSH\n"
-		   "nor a kubeconfig.  It can encrypt snapshots, but not decrypt them.",
+	.about = "Print a CronJob, or systemd units, for regular snapshots",
+	.details =
+		"Prints the manifest of a CronJob that saves this cluster's etcd to S3 or\n"
+		"Azure Blob.  It changes nothing: init installs the jobs.  With any --keep rule\n"
+		"the job also prunes.  It runs on a control-plane node and needs neither SSH\n"
+		"nor a kubeconfig.  It can encrypt snapshots, but not decrypt them.",
 	.examples =
 		"  # Every night, kept for a week\n"
 		"  kubectl etcd-backup schedule --to s3://backups/prod --encrypt-to age1... \\\n"
-		"    --image etcd-backup:1.0 --keep-daily 7 --apply\n"
+		"    --image etcd-backup:1.0 --keep-daily 7 | kubectl apply --server-side -f -\n"
 		"\n"
 		"  # Every 6 hours, to keep the manifest in git\n"
 		"  kubectl etcd-backup schedule --to s3://backups/prod --encrypt-to age1... \\\n"

@@ -161,7 +161,8 @@ api_pod() {
 	restrict
 	run -1 apply
 	assert_output --partial conflict
-	assert_equal "$(k get cronjobs -A -o name)" ''
+	run -0 k get namespace etcd-backup --show-labels
+	assert_output --partial enforce=restricted
 }
 
 @test "the save's Secret cannot be the drill's, which has the private key" {

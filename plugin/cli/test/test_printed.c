@@ -34,7 +34,8 @@ static const char foreign_flags[] =
 	"certificate-key config control-plane ignore-preflight-errors node-name "
 	"print-join-command skip-phases upload-certs "
 	/* kubectl, Helm, systemctl and aws */
-	"clusterrole force-conflicts format from-env-file from-file group now user wait ";
+	"clusterrole force-conflicts format from-env-file from-file group now server-side user "
+	"wait ";
 
 /* A page, a template, or one string literal. */
 struct source {

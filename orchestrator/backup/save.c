@@ -4,6 +4,7 @@
 #include "base/digest.h"
 #include "cluster/cluster_uid.h"
 #include "cluster/database_files.h"
+#include "cluster/member_state.h"
 #include "cluster/other_etcd.h"
 #include "cluster/pick_member.h"
 #include "cluster/unlisted_members.h"
@@ -37,8 +38,7 @@ static void examine_members(const struct save_settings *settings, struct discove
 	if (settings->allow_empty || settings->database)
 		cluster_accept_emptied(d);
 	if (settings->database) { /* what runs there now says nothing about that file */
-		for (size_t i = 0; i < d->cluster.count; i++)
-			d->found[i].answers = false;
+		cluster_ignore_answers(d);
 		return;
 	}
 	allow_other_prefix(settings, d);
@@ -91,10 +91,10 @@ static int report_failures(const struct save *save, const struct err why[], stru
 static void warn_unreachable(const struct discovery *d)
 {
 	for (size_t i = 0; i < d->cluster.count; i++) {
-		if (d->found[i].read || d->found[i].answers)
+		if (d->hosts[i].read || member_runs(&d->hosts[i]))
 			continue;
-		log_warning("%s does not answer and is skipped: %s", d->nodes[i].name,
-			    d->found[i].why_no_answer);
+		log_warning("%s does not answer and is skipped: %s", d->hosts[i].node.name,
+			    d->hosts[i].why_no_answer);
 	}
 }
 
@@ -105,7 +105,7 @@ static void warn_alarms(const struct save *save)
 
 	discover_log_warnings(d);
 	for (size_t i = 0; i < d->cluster.count; i++)
-		errors |= save->chosen[i] ? d->found[i].status.error_flags : 0;
+		errors |= save->chosen[i] ? d->hosts[i].status.error_flags : 0;
 	if (errors & ETCD_NO_SPACE)
 		log_warning("etcd is full (alarm NOSPACE): the snapshot has that alarm, too");
 	if (errors & ETCD_CORRUPT_ELSEWHERE)
@@ -156,7 +156,7 @@ static bool give_up_file(const struct save *save, struct err *err)
 		if (!save->chosen[i] || !save->parts[i].stream.file)
 			continue;
 		log_warning("%s; trying another member", err->text);
-		d->found[i].file_fault = "it is damaged";
+		database_files_distrust(d, i);
 		*err = ERR_INIT;
 		return true;
 	}
@@ -197,7 +197,8 @@ void save_result_fill(struct save_result *out)
 
 int save_discover(const struct discover_settings *settings, struct discovery *out, struct err *err)
 {
-	out->allow_broken_nodes = out->use_earlier_nodes = true;
+	out->needs = NEED_HOST_KEYS;
+	out->use_earlier_nodes = true;
 	out->direct = settings->direct;
 	const int failed = discover(settings, NULL, out, err);
 	if (settings->store->cluster_name)

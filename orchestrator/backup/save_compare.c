@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "cluster/member_state.h"
 
 #include <poll.h>
 #include <stdio.h>
@@ -123,10 +124,10 @@ static bool choose_lagging(struct save *save, bool members[])
 static void warn_not_compared(const struct save *save)
 {
 	for (size_t i = 0; i < save->found->cluster.count; i++) {
-		bool answers = save->found->found[i].answers;
+		bool answers = member_runs(&save->found->hosts[i]);
 		if (save->settings->compare == CHOICE_TRUE &&
 		    (save->not_compared[i][0] || !answers))
-			log_warning("%s was not compared: %s", save->found->nodes[i].name,
+			log_warning("%s was not compared: %s", save->found->hosts[i].node.name,
 				    answers ? save->not_compared[i] : "it does not answer");
 	}
 }
@@ -149,9 +150,10 @@ static void warn_lagging(const struct save *save)
 			warned[k] = true;
 			log_warning("%s was not compared with %s: it has compacted up to revision "
 				    "%llu, and %s up to %llu; the next save compares them again",
-				    save->found->nodes[k].name, save->found->nodes[furthest].name,
+				    save->found->hosts[k].node.name,
+				    save->found->hosts[furthest].node.name,
 				    (unsigned long long)part->hashes[k].compact_revision,
-				    save->found->nodes[furthest].name,
+				    save->found->hosts[furthest].node.name,
 				    (unsigned long long)part->hashes[furthest].compact_revision);
 		}
 	}
@@ -164,7 +166,7 @@ int save_ask_hashes(struct save *save, node_fn *ask, struct err *err)
 	bool members[CLUSTER_MEMBERS_MAX] = { false };
 
 	for (size_t i = 0; i < d->cluster.count; i++) {
-		members[i] = d->found[i].answers;
+		members[i] = member_runs(&d->hosts[i]);
 		for (size_t k = 0; k < d->cluster.count; k++)
 			save->parts[i].ask_hash[k] = true;
 	}

@@ -17,7 +17,7 @@ struct extras_job {
 	uint64_t deadline; /* for the files */
 };
 
-static bool was_read(const struct found_node *found)
+static bool was_read(const struct host *found)
 {
 	return found->read || found->has_api;
 }
@@ -26,7 +26,7 @@ static int read_fingerprints(struct node *node, void *arg, struct err *err)
 {
 	struct extras_job *job = arg;
 
-	return pki_fingerprints_read(node, &job->found->found[node->index],
+	return pki_fingerprints_read(node, &job->found->hosts[node->index],
 				     deadline_in(FINGERPRINTS_MS),
 				     &job->extras->fingerprints[node->index], err);
 }
@@ -58,7 +58,7 @@ static int read_files(struct node *node, void *arg, struct err *err)
 {
 	struct extras_job *job = arg;
 	const size_t i = node->index;
-	const struct found_node *found = &job->found->found[i];
+	const struct host *found = &job->found->hosts[i];
 
 	if (was_read(found) &&
 	    pki_files_read(node, found->read ? &job->found->cluster.members[i] : NULL,
@@ -76,13 +76,14 @@ static void warn_of_gaps(const struct extras_job *job)
 	const struct discovery *d = job->found;
 
 	for (size_t i = 0; i < job->extras->pki.count; i++) {
-		if (!was_read(&d->found[i]) && !d->no_ssh)
+		if (!was_read(&d->hosts[i]) && !d->no_ssh)
 			log_warning("%s could not be read, so its files are not saved",
-				    d->nodes[i].name);
+				    d->hosts[i].node.name);
 		if (job->left_out[i])
 			log_warning("%s: a static pod uses %s: not saved, as it is no file or "
 				    "directory of at most %d MiB",
-				    d->nodes[i].name, job->left_out[i], PKI_PATH_KIB_MAX / 1024);
+				    d->hosts[i].node.name, job->left_out[i],
+				    PKI_PATH_KIB_MAX / 1024);
 	}
 	if (job->no_kubeadm.code)
 		log_warning("kubeadm-config is not among the control plane's files: %s",
@@ -112,7 +113,7 @@ static int read_pki(struct extras_job *job, const bool which[], const struct met
 
 	pki->arena = arena_new();
 	for (; pki->count < cluster_host_count(&job->found->cluster); pki->count++)
-		pki_host_init(&pki->hosts[pki->count], job->found->nodes[pki->count].name);
+		pki_host_init(&pki->hosts[pki->count], job->found->hosts[pki->count].node.name);
 	fleet_each(job->found->fleet, read_files, job, which, errs, NULL, NULL);
 	for (size_t i = 0; i < pki->count; i++)
 		if (which[i] && errs[i].code && err->code != ERR_CANCELLED)
@@ -128,7 +129,7 @@ static int read_pki(struct extras_job *job, const bool which[], const struct met
 static bool has_control_plane(const struct discovery *d)
 {
 	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++)
-		if (d->found[i].has_api && d->found[i].api.ca_file)
+		if (d->hosts[i].has_api && d->hosts[i].api.ca_file)
 			return true;
 	return false;
 }
@@ -158,7 +159,7 @@ int save_extras_read(struct save_extras *extras, const struct save_settings *set
 
 	extras->began = now_ms();
 	for (size_t i = 0; i < cluster_host_count(&found->cluster); i++)
-		read[i] = was_read(&found->found[i]) || i == chosen;
+		read[i] = was_read(&found->hosts[i]) || i == chosen;
 	if (fleet_run(found->fleet, read_fingerprints, &job, read, err))
 		return -1;
 	extras->uid = cluster_uid(found, false);

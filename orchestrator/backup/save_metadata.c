@@ -16,7 +16,7 @@ static const uint64_t DECOMPRESS_MAX = 256ull << 20;
 
 static void add_read_member(const struct discovery *d, size_t i, struct cluster *out)
 {
-	const char *host_key = d->nodes[i].host_key;
+	const char *host_key = d->hosts[i].node.host_key;
 	struct member *m = &out->members[out->count++];
 
 	*m = d->cluster.members[i];
@@ -35,9 +35,9 @@ static const struct node *find_unread_node(const struct discovery *d, const stru
 	scoped(mem) char *host = url_host(m->peer_url);
 
 	for (size_t i = 0; i < d->cluster.count; i++) {
-		const struct node *node = &d->nodes[i];
+		const struct node *node = &d->hosts[i].node;
 		const char *url = d->cluster.members[i].peer_url;
-		if (!d->found[i].read &&
+		if (!d->hosts[i].read &&
 		    (url ? cluster_same_urls(url, m->peer_url)
 			 : text_same(node->name, m->name) || text_same(node->address, host)))
 			return node;
@@ -70,7 +70,7 @@ void save_metadata_members(const struct discovery *found, struct cluster *out)
 	*out = found->cluster;
 	out->count = 0;
 	for (size_t i = 0; i < found->cluster.count; i++)
-		if (found->found[i].read)
+		if (found->hosts[i].read)
 			add_read_member(found, i, out);
 	for (size_t i = 0; i < found->listed_count; i++)
 		add_unread_member(found, &found->listed[i], out);

@@ -1,6 +1,7 @@
 #include "backup/save_parts.h"
 
 #include "base/file.h"
+#include "cluster/member_state.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -90,7 +91,7 @@ static int open_objects(struct save *save, struct err *err)
 			continue;
 		if (save_object_open(&part->object, save->target, save->settings,
 				     save->set[0] ? d->cluster.members[i].name : NULL,
-				     d->nodes[0].cancel_fd, err))
+				     d->hosts[0].node.cancel_fd, err))
 			return -1;
 	}
 	return fleet_catch_signals(d->fleet, NULL, NULL, err);
@@ -184,9 +185,9 @@ static const char *save_database_file(const struct save *save, size_t member)
 {
 	const struct discovery *d = save->found;
 
-	if (save->settings->database || d->found[member].answers)
+	if (save->settings->database || member_runs(&d->hosts[member]))
 		return save->settings->database;
-	return arena_printf(d->arenas[member], "%s/member/snap/db",
+	return arena_printf(d->hosts[member].arena, "%s/member/snap/db",
 			    d->cluster.members[member].data_dir);
 }
 
@@ -288,7 +289,7 @@ int save_run(struct save *save, struct err *err)
 		return fail_all(save, err);
 	for (size_t i = 0; i < save->found->cluster.count; i++)
 		if (save->chosen[i] && !save->settings->quiet)
-			log_progress("taking a snapshot on %s", save->found->nodes[i].name);
+			log_progress("taking a snapshot on %s", save->found->hosts[i].node.name);
 	save_at(save, SAVE_BEGUN, begun);
 	if (run_on_parts(save, stream_part, begun, SAVE_BEGUN, err))
 		return -1;

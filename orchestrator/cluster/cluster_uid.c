@@ -1,6 +1,7 @@
 #include "cluster/cluster_uid.h"
 
 #include "base/log.h"
+#include "cluster/member_state.h"
 #include "kube/stored_object.h"
 
 enum { ASK_MS = 5 * 1000 };
@@ -33,14 +34,16 @@ const char *cluster_uid(struct discovery *d, bool of_emptied)
 		.d = d, .key = arena_printf(d->arena, "%s" KUBE_SYSTEM_KEY, discover_key_prefix(d))
 	};
 	struct err err = ERR_INIT;
-	size_t i = 0;
+	size_t order[CLUSTER_MEMBERS_MAX];
+	size_t i = !of_emptied && cluster_running_members(d, order) ? order[0] : 0;
 
-	while (i < d->cluster.count && (!d->found[i].answers || d->found[i].emptied != of_emptied))
+	while (i < d->cluster.count && (!d->hosts[i].answers || d->hosts[i].emptied != of_emptied))
 		i++;
 	if (i == d->cluster.count)
 		return NULL;
 	if (fleet_run_on(d->fleet, i, read_uid, &request, &err))
-		log_at(1, "%s: cannot read the UID of kube-system: %s", d->nodes[i].name, err.text);
+		log_at(1, "%s: cannot read the UID of kube-system: %s", d->hosts[i].node.name,
+		       err.text);
 	return request.uid;
 }
 
@@ -63,7 +66,13 @@ int cluster_ask_emptied(struct etcd_client *client, const char *prefix, uint64_t
 void cluster_accept_emptied(struct discovery *d)
 {
 	for (size_t i = 0; i < d->cluster.count; i++)
-		d->found[i].emptied = false;
+		d->hosts[i].emptied = false;
+}
+
+void cluster_ignore_answers(struct discovery *d)
+{
+	for (size_t i = 0; i < d->cluster.count; i++)
+		d->hosts[i].answers = false;
 }
 
 bool cluster_is_emptied(const struct discovery *d)
@@ -71,9 +80,9 @@ bool cluster_is_emptied(const struct discovery *d)
 	bool emptied = false;
 
 	for (size_t i = 0; i < d->cluster.count; i++) {
-		if (d->found[i].answers && !d->found[i].emptied)
+		if (d->hosts[i].answers && !d->hosts[i].emptied)
 			return false;
-		emptied |= d->found[i].answers;
+		emptied |= d->hosts[i].answers;
 	}
 	return emptied;
 }

@@ -11,6 +11,8 @@ const char *cluster_uid(struct discovery *d, bool of_emptied);
 
 /* For a command that wants the members' data even if it lacks kubeadm's objects. */
 void cluster_accept_emptied(struct discovery *d);
+/* For a command that wants a file of a node, whatever runs there. */
+void cluster_ignore_answers(struct discovery *d);
 
 /*
  * Asks whether a member, whose keys begin with `prefix`, has none of KUBEADM_KEYS.  kubeadm's first

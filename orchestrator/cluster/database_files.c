@@ -6,13 +6,14 @@
 #include "kube/stored_object.h"
 #include "node/scripts.h"
 #include "service/probe.h"
+#include "service/service.h"
 #include "snapshot/database_copy.h"
 #include "steps/paths.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-enum { LOOK_MS = 5 * 60 * 1000, FILES_MAX = 32, LIST_MAX = 64 * 1024 };
+enum { ASK_MS = 10 * 1000, LOOK_MS = 5 * 60 * 1000, FILES_MAX = 32, LIST_MAX = 64 * 1024 };
 
 /* Fills in the rest of *file.  -1: CORRUPT, UNSAFE (it has no kubeadm-config), or as node_run. */
 static int look_at(struct database_file *file, bool needs_kubeadm, struct err *err)
@@ -51,7 +52,7 @@ void database_files_applied(struct node *node, const char *data_dir, uint64_t *i
 
 struct survey {
 	const struct discovery *d;
-	struct found_node *found; /* those of `d`, if they are to be filled in */
+	struct host *found; /* those of `d`, if they are to be filled in */
 	bool empty_will_do;
 	struct database_file files[CLUSTER_MEMBERS_MAX]
 				  [FILES_MAX]; /* by node; path NULL ends them */
@@ -61,7 +62,7 @@ static int survey_member(struct node *node, void *arg, struct err *err)
 {
 	struct survey *survey = arg;
 	const struct member *m = &survey->d->cluster.members[node->index];
-	struct found_node *found = &survey->found[node->index];
+	struct host *found = &survey->found[node->index];
 	scoped(mem) char *path = mem_printf("%s/member/snap/db", m->data_dir);
 	scoped(mem) char *wal = path_wal(m->data_dir, m->wal_dir);
 	struct database_file file = { .node = node, .path = path };
@@ -71,8 +72,9 @@ static int survey_member(struct node *node, void *arg, struct err *err)
 	if (!found->read || found->answers)
 		return 0;
 	if (look_at(&file, m->by_kubeadm && !survey->empty_will_do, err))
-		found->file_fault = arena_strdup(survey->d->arenas[node->index], err->text);
+		found->file_fault = arena_strdup(survey->d->hosts[node->index].arena, err->text);
 	found->file_revision = file.revision;
+	found->has_empty_file = file.revision && found->file_fault;
 	probe_wal_ids(node, wal, deadline_in(LOOK_MS), &member_id, &found->cluster_id,
 		      &damaged_log);
 	return 0;
@@ -80,17 +82,48 @@ static int survey_member(struct node *node, void *arg, struct err *err)
 
 void database_files_survey(struct discovery *d, bool empty_will_do)
 {
-	struct survey survey = { .d = d, .found = d->found, .empty_will_do = empty_will_do };
+	struct survey survey = { .d = d, .found = d->hosts, .empty_will_do = empty_will_do };
 	struct err ignored = ERR_INIT;
 
 	fleet_run(d->fleet, survey_member, &survey, NULL, &ignored);
+}
+
+/* Reads only the start of the WAL: damage elsewhere shows in etcd's own log. */
+static int examine_silent(struct node *node, void *arg, struct err *err)
+{
+	struct discovery *d = arg;
+	struct host *host = &d->hosts[node->index];
+	const struct member *m = &d->cluster.members[node->index];
+	struct service_end end;
+	uint64_t member_id;
+
+	if (!host->read || host->answers || host->unfinished_run) /* a run may be moving the data */
+		return 0;
+	scoped(mem) char *wal = path_wal(m->data_dir, m->wal_dir);
+	const struct service etcd = service_etcd(node, m);
+	probe_wal_ids(node, wal, deadline_in(ASK_MS), &member_id, &host->cluster_id, err);
+	if (err->code == ERR_CORRUPT || err->cause == CAUSE_MISSING)
+		host->data_fault = err->code == ERR_CORRUPT ? "damaged" : "missing";
+	else if (service_last_end(&etcd, NULL, deadline_in(ASK_MS), &end) && end.line[0])
+		host->last_words = arena_strdup(host->arena, end.line);
+	return 0;
+}
+
+void cluster_examine_silent(struct discovery *d)
+{
+	fleet_run(d->fleet, examine_silent, d, NULL, &ERR_INIT);
+}
+
+void database_files_distrust(struct discovery *d, size_t host)
+{
+	d->hosts[host].file_fault = "it is damaged";
 }
 
 static int find_files(struct node *node, void *arg, struct err *err)
 {
 	struct survey *survey = arg;
 	const struct member *m = &survey->d->cluster.members[node->index];
-	const struct found_node *found = &survey->d->found[node->index];
+	const struct host *found = &survey->d->hosts[node->index];
 	struct database_file *files = survey->files[node->index];
 	scoped(buf) struct buf list = BUF_INIT(LIST_MAX);
 	size_t count = 0;
@@ -103,8 +136,9 @@ static int find_files(struct node *node, void *arg, struct err *err)
 	for (const char *at = buf_str(&list), *end; (end = strchr(at, '\n')) && count < FILES_MAX;
 	     at = end + 1) {
 		struct database_file file = { .node = node,
-					      .path = arena_strndup(survey->d->arenas[node->index],
-								    at, (size_t)(end - at)) };
+					      .path = arena_strndup(
+						      survey->d->hosts[node->index].arena, at,
+						      (size_t)(end - at)) };
 		struct err why = ERR_INIT;
 		/* of a member that answers, the status tells the revision */
 		const bool skips_live =

@@ -12,6 +12,12 @@
  */
 void database_files_survey(struct discovery *d, bool empty_will_do);
 
+/* Notes that the database of that host has turned out to be damaged, so that it is not picked. */
+void database_files_distrust(struct discovery *d, size_t host);
+
+/* Sets data_fault, last_words and cluster_id of the same members as database_files_survey(). */
+void cluster_examine_silent(struct discovery *d);
+
 /* The last entry that the database in a data dir has applied; both 0 if that cannot be read. */
 void database_files_applied(struct node *node, const char *data_dir, uint64_t *index,
 			    uint64_t *term);

@@ -10,7 +10,7 @@
 #include "cluster/discover_parts.h"
 #include "cluster/etcd_versions.h"
 #include "cluster/fingerprints.h"
-#include "cluster/serving.h"
+#include "cluster/member_state.h"
 #include "etcd/etcd_api.h"
 #include "etcd/etcd_names.h"
 #include "kube/kube_api.h"
@@ -29,14 +29,17 @@ struct survey {
 	struct etcd_members *lists[CLUSTER_MEMBERS_MAX]; /* NULL: that member sent none */
 };
 
-void discover_set_no_answer(struct found_node *found, const struct err *err)
+void discover_set_no_answer(struct host *found, const struct err *err)
 {
 	snprintf(found->why_no_answer, sizeof(found->why_no_answer), "%.250s", err->text);
+	found->answers = false;
+	found->status = (struct etcd_status){ .leader = 0 };
+	found->role = NULL;
 	found->silent = discover_is_unreachable(err);
 	found->not_asked = err->code != ERR_ETCD && !found->silent;
 }
 
-static void set_status(struct found_node *found, const struct etcd_status *status)
+static void set_status(struct host *found, const struct etcd_status *status)
 {
 	const char *error = status->errors[0] ? status->errors : status->leader ? "" : "no leader";
 
@@ -53,8 +56,8 @@ static void set_status(struct found_node *found, const struct etcd_status *statu
 static int query_member(struct node *node, void *arg, struct err *err)
 {
 	struct survey *survey = arg;
-	struct found_node *found = &survey->d->found[node->index];
-	struct arena *arena = survey->d->arenas[node->index];
+	struct host *found = &survey->d->hosts[node->index];
+	struct arena *arena = survey->d->hosts[node->index].arena;
 	const struct member *m = &survey->d->cluster.members[node->index];
 	uint64_t deadline = deadline_sooner(survey->end, MEMBER_MS);
 	struct etcd_status status;
@@ -95,7 +98,7 @@ static int query_member(struct node *node, void *arg, struct err *err)
 static void set_cluster_info(struct discovery *d)
 {
 	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++) {
-		const struct found_node *found = &d->found[i];
+		const struct host *found = &d->hosts[i];
 		if (found->answers)
 			d->cluster.members[i].version =
 				arena_strdup(d->arena, found->status.version);
@@ -113,8 +116,8 @@ static void prefer_serving_id(struct discovery *d)
 {
 	size_t hosts[CLUSTER_MEMBERS_MAX];
 
-	if (cluster_order_members(d, hosts) && d->found[hosts[0]].answers)
-		d->cluster.id = d->found[hosts[0]].cluster_id;
+	if (cluster_order_members(d, hosts) && d->hosts[hosts[0]].answers)
+		d->cluster.id = d->hosts[hosts[0]].cluster_id;
 }
 
 /* For nodes that could not be read, falls back to their etcd pods in the API. */
@@ -126,8 +129,8 @@ static void use_etcd_pods(struct discovery *d, const struct cluster *pods)
 			continue;
 		if (pods->members[i].pod)
 			*m = pods->members[i];
-		m->node = d->nodes[i].name;
-		m->address = d->nodes[i].address;
+		m->node = d->hosts[i].node.name;
+		m->address = d->hosts[i].node.address;
 	}
 }
 
@@ -135,18 +138,18 @@ static void compare_answers(struct discovery *d, const struct survey *survey,
 			    const struct cluster *pods)
 {
 	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++) {
-		struct found_node *found = &d->found[i];
+		struct host *found = &d->hosts[i];
 		if (found->read && pods->members[i].pod && !found->why_no_answer[0])
 			discover_compare_pod(d, &d->cluster.members[i], &pods->members[i]);
 		if (found->unfinished_run)
 			discover_warn(d,
 				      "%s: an unfinished run has stopped its API server or etcd; "
 				      "see: kubectl etcd-backup resume",
-				      d->nodes[i].name);
+				      d->hosts[i].node.name);
 		if (found->sent_member_list) {
 			discover_match_list(d, survey->lists[i]);
 			found->listed_voters = discover_voters(d->arena, survey->lists[i]);
-			discover_compare_list(d, survey->lists[i], d->nodes[i].name);
+			discover_compare_list(d, survey->lists[i], d->hosts[i].node.name);
 		}
 	}
 	discover_compare_ca(d);
@@ -158,19 +161,33 @@ static void close_nodes(struct discovery *d)
 	fleet_free(d->fleet);
 	d->fleet = NULL;
 	for (size_t i = 0; i < d->node_count; i++)
-		node_ssh_release(&d->nodes[i]);
+		node_ssh_release(&d->hosts[i].node);
 	d->node_count = 0;
 	for (size_t i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
-		arena_free(d->arenas[i]);
-		d->arenas[i] = NULL;
+		arena_free(d->hosts[i].arena);
+		d->hosts[i].arena = NULL;
 	}
+}
+
+void discover_open_fleet(struct discovery *d, size_t count)
+{
+	d->fleet = fleet_new(NULL, 0);
+	for (size_t i = 0; i < count; i++)
+		fleet_add(d->fleet, &d->hosts[i].node);
+}
+
+void discover_assume_host(struct discovery *d, size_t host, struct host expected)
+{
+	expected.node = d->hosts[host].node;
+	expected.arena = d->hosts[host].arena;
+	d->hosts[host] = expected;
 }
 
 /* Sets up the nodes in `where`, discarding the results of any previous pass. */
 static void reset_nodes(struct discovery *d, const struct cluster *where)
 {
 	close_nodes(d);
-	memset(d->found, 0, sizeof(d->found));
+	memset(d->hosts, 0, sizeof(d->hosts));
 	d->cluster = (struct cluster){ .arena = d->arena,
 				       .name = d->cluster.name,
 				       .count = where->count };
@@ -179,19 +196,19 @@ static void reset_nodes(struct discovery *d, const struct cluster *where)
 	d->listed_count = 0;
 	d->warning_count = d->warnings_before_login;
 	for (size_t i = 0; i < where->count; i++) {
-		d->arenas[i] = arena_new();
+		d->hosts[i].arena = arena_new();
 		if (d->no_ssh)
-			node_local_init(&d->nodes[i], where->members[i].node);
+			node_local_init(&d->hosts[i].node, where->members[i].node);
 		else
-			node_ssh_init(&d->nodes[i], where->members[i].node,
+			node_ssh_init(&d->hosts[i].node, where->members[i].node,
 				      where->members[i].address, &d->ssh);
-		d->nodes[i].address = where->members[i].address;
-		d->nodes[i].direct |= d->direct;
+		d->hosts[i].node.address = where->members[i].address;
+		d->hosts[i].node.direct |= d->direct;
 		d->cluster.members[i].pod = where->members[i].pod;
 		d->cluster.members[i].image_id = where->members[i].image_id;
 	}
 	d->node_count = where->count;
-	d->fleet = fleet_new(d->nodes, where->count);
+	discover_open_fleet(d, where->count);
 }
 
 /* Reads the hosts; and again with those that the API servers name, if any were not among them. */
@@ -325,10 +342,7 @@ int discover(const struct discover_settings *settings, const struct metadata *in
 	struct cluster where = { 0 };
 
 	*d = (struct discovery){ .arena = arena_new(),
-				 .allow_failed_nodes = d->allow_failed_nodes,
-				 .allow_broken_nodes = d->allow_broken_nodes,
-				 .allow_unreachable_nodes = d->allow_unreachable_nodes,
-				 .allow_all_failures = d->allow_all_failures,
+				 .needs = d->needs,
 				 .allow_other_ca = d->allow_other_ca,
 				 .use_earlier_nodes = d->use_earlier_nodes,
 				 .named_nodes_only = d->named_nodes_only,
@@ -363,7 +377,7 @@ int discover(const struct discover_settings *settings, const struct metadata *in
 	    known_cluster_check(settings->known, d, err))
 		return -1;
 	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++)
-		hint_if_down(settings, d, &d->found[i].read_error);
+		hint_if_down(settings, d, &d->hosts[i].read_error);
 	if (unnamed)
 		use_kubeconfig_name(settings, d);
 	return 0;
@@ -406,14 +420,14 @@ const char *discover_key_prefix(const struct discovery *d)
 	const char *given = NULL;
 
 	for (size_t i = 0; i < cluster_host_count(&d->cluster) && !given; i++)
-		given = d->found[i].api.etcd_prefix;
+		given = d->hosts[i].api.etcd_prefix;
 	return kube_key_prefix(d->arena, given);
 }
 
 const char *discover_known_prefix(const struct discovery *d)
 {
 	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++)
-		if (d->found[i].has_api)
+		if (d->hosts[i].has_api)
 			return discover_key_prefix(d);
 	return NULL;
 }
@@ -421,7 +435,7 @@ const char *discover_known_prefix(const struct discovery *d)
 bool discover_is_down(const struct discovery *d)
 {
 	for (size_t i = 0; i < d->cluster.count; i++) {
-		const struct found_node *found = &d->found[i];
+		const struct host *found = &d->hosts[i];
 		if (!found->read || (found->answers ? found->status.leader != 0 : !found->silent))
 			return false;
 	}
@@ -456,8 +470,8 @@ uint64_t discover_newest_revision(const struct discovery *d)
 	uint64_t newest = 0;
 
 	for (size_t i = 0; i < d->cluster.count; i++)
-		if (d->found[i].answers && d->found[i].status.revision > newest)
-			newest = d->found[i].status.revision;
+		if (d->hosts[i].answers && d->hosts[i].status.revision > newest)
+			newest = d->hosts[i].status.revision;
 	return newest;
 }
 
@@ -485,7 +499,7 @@ void discover_log_warnings(const struct discovery *d)
 bool discover_has_member_list(const struct discovery *d)
 {
 	for (size_t i = 0; i < d->cluster.count; i++)
-		if (d->found[i].sent_member_list)
+		if (d->hosts[i].sent_member_list)
 			return true;
 	return false;
 }

@@ -34,8 +34,14 @@ struct discover_settings {
 	bool warns_of_restore; /* if a node is down, the hint says that a restore may be wrong */
 };
 
-/* What one node and its member said. */
-struct found_node {
+/*
+ * One host: the connection to it, and what it and its member have said.  Only this directory writes
+ * to it, and member_state.h says what that means.
+ */
+struct host {
+	struct node node;
+	struct arena *arena; /* for the host's own worker thread */
+
 	bool reached;        /* the SSH login worked */
 	bool has_api;        /* its kube-apiserver manifest was read into `api` */
 	bool read;           /* the settings of its member were found and read */
@@ -44,7 +50,7 @@ struct found_node {
 	bool unfinished_run; /* an unfinished run has moved one of the manifests away */
 	bool gets_other_image; /* its member has the image that a run will give it, not the one that runs */
 	struct apiserver api;        /* from the manifest */
-	struct err read_error;       /* why the manifests were not read; kept for a dry run only */
+	struct err read_error;       /* why the manifests were not read; only with NEED_NOTHING */
 	uint64_t cluster_id;         /* as the member says; 0: not known */
 	const char *ca_fingerprint;  /* SHA-256 of its etcd CA, hex; NULL: not known */
 	const char *ca_bundle;       /* the same of every CA in that file, with spaces */
@@ -64,21 +70,31 @@ struct found_node {
 	bool emptied; /* it has lost its data and started empty: see cluster_ask_emptied() */
 	/* of a member that does not answer, see database_files_survey() */
 	uint64_t file_revision;    /* 0: not known */
+	bool has_empty_file;       /* its database is that of an etcd that has started empty */
 	const char *file_fault;    /* why its database file is of no use; NULL: none is known */
 	const char *listed_voters; /* for cluster_has_quorum(); NULL: no list */
+	/* of a member that does not answer, see cluster_examine_silent() */
+	const char *data_fault; /* "damaged" or "missing"; NULL: no fault was found */
+	const char *last_words; /* the fatal line of an etcd that has ended; NULL: none */
+};
+
+/* What a caller of discover() cannot do without.  A host that may fail has a state, not an error. */
+enum cluster_need {
+	NEED_ALL_HOSTS,
+	NEED_REACHABLE_HOSTS, /* all that answer, and at least one */
+	NEED_HOST_KEYS,       /* one host, and none whose host key is wrong or unknown */
+	NEED_ONE_HOST,
+	NEED_NOTHING, /* the caller reports each read_error, and a node with another CA */
 };
 
 struct discovery {
-	/* Set by the caller.  By default, no node may fail. */
-	bool allow_failed_nodes;      /* any node, if at least one can be read */
-	bool allow_broken_nodes;      /* the same, unless a host key is wrong or unknown */
-	bool allow_unreachable_nodes; /* unreachable nodes, if at least one can be read */
-	bool allow_all_failures;      /* dry run: also allows a wrong CA or missing member */
-	bool allow_other_ca;          /* see pki_fingerprints_were_recreated() */
-	bool use_earlier_nodes;       /* if the API is down, see earlier_nodes.h */
-	bool named_nodes_only;        /* ignore members on nodes outside --nodes */
-	bool direct;                  /* see struct node */
-	const char *named_nodes;      /* replaces --nodes; if NULL, it is set to that */
+	/* Set by the caller. */
+	enum cluster_need needs;
+	bool allow_other_ca;     /* see pki_fingerprints_were_recreated() */
+	bool use_earlier_nodes;  /* if the API is down, see earlier_nodes.h */
+	bool named_nodes_only;   /* ignore members on nodes outside --nodes */
+	bool direct;             /* see struct node */
+	const char *named_nodes; /* replaces --nodes; if NULL, it is set to that */
 
 	bool blank;  /* see discover_blank() */
 	bool no_ssh; /* see discover_is_direct(): only the local node can be `read` */
@@ -90,9 +106,7 @@ struct discovery {
 
 	/* By host, see cluster_host().  The member of an unread host may have only node and address. */
 	struct cluster cluster;
-	struct found_node found[CLUSTER_MEMBERS_MAX];
-	struct node nodes[CLUSTER_MEMBERS_MAX];
-	struct arena *arenas[CLUSTER_MEMBERS_MAX]; /* each used by one thread only */
+	struct host hosts[CLUSTER_MEMBERS_MAX];
 	size_t node_count; /* with those that discover_keep_nodes() dropped */
 	struct fleet *fleet;
 	/* As noted before the long work of a plan began, see premises.h; NULL: there was none. */
@@ -154,6 +168,15 @@ int discover_api(const struct discover_settings *settings, struct discovery *out
  */
 int discover_blank(const struct discover_settings *settings, struct discovery *out,
 		   struct err *err);
+
+/* Makes the fleet of the first `count` hosts, whose nodes are set up. */
+void discover_open_fleet(struct discovery *d, size_t count);
+
+/*
+ * For a plan that gives a host other files: from now on the view has `expected` in place of what
+ * was observed, so that all checks are of what will run.  The host keeps its node and its arena.
+ */
+void discover_assume_host(struct discovery *d, size_t host, struct host expected);
 
 void discovery_release(struct discovery *discovery);
 #define discovery_scoped discovery_release

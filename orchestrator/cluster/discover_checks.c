@@ -7,12 +7,10 @@
 
 static bool may_fail(const struct discovery *d, const struct err *err)
 {
-	if (d->allow_all_failures)
-		return err->code != ERR_CANCELLED;
-	if (d->allow_broken_nodes)
-		return err->code != ERR_CANCELLED && err->code != ERR_HOSTKEY;
-	return d->allow_failed_nodes ||
-	       (d->allow_unreachable_nodes && discover_is_unreachable(err));
+	if (d->needs == NEED_REACHABLE_HOSTS)
+		return discover_is_unreachable(err);
+	return d->needs != NEED_ALL_HOSTS && err->code != ERR_CANCELLED &&
+	       (d->needs != NEED_HOST_KEYS || err->code != ERR_HOSTKEY);
 }
 
 bool discover_tolerates(const struct discovery *d, const struct err errs[])
@@ -23,9 +21,9 @@ bool discover_tolerates(const struct discovery *d, const struct err errs[])
 		if (errs[i].code && !may_fail(d, &errs[i]))
 			return false;
 		/* once the API servers have named etcd's hosts, one of those must be read */
-		one_was_read |= !errs[i].code && (d->found[i].read || !d->etcd_hosts);
+		one_was_read |= !errs[i].code && (d->hosts[i].read || !d->etcd_hosts);
 	}
-	return one_was_read || d->allow_all_failures;
+	return one_was_read || d->needs == NEED_NOTHING;
 }
 
 static void compare_setting(struct discovery *d, const char *node, const char *setting,
@@ -98,11 +96,11 @@ void discover_match_list(struct discovery *d, struct etcd_members *list)
 		for (size_t k = 0; k < d->cluster.count; k++) {
 			const struct member *own = &d->cluster.members[k];
 			/* the name, too: a wrong address in the manifest may lead to another node's member */
-			if (!d->found[k].answers || d->found[k].status.member_id != m->id ||
+			if (!d->hosts[k].answers || d->hosts[k].status.member_id != m->id ||
 			    !text_same(own->name, m->name) ||
 			    cluster_same_urls(own->peer_url, m->peer_urls))
 				continue;
-			d->found[k].listed_peer_url = arena_strdup(d->arena, m->peer_urls);
+			d->hosts[k].listed_peer_url = arena_strdup(d->arena, m->peer_urls);
 			snprintf(m->peer_urls, sizeof(m->peer_urls), "%s", own->peer_url);
 		}
 }
@@ -157,7 +155,7 @@ void discover_distrust_lists(struct discovery *d, struct cluster *before)
 		      "member list from the snapshot's metadata",
 		      forgotten);
 	for (size_t i = 0; i < d->cluster.count; i++)
-		d->found[i].sent_member_list = false;
+		d->hosts[i].sent_member_list = false;
 	d->listed_count = 0;
 	d->unlisted_member = NULL;
 }
@@ -166,16 +164,16 @@ void discover_compare_ca(struct discovery *d)
 {
 	size_t first = 0;
 
-	while (first + 1 < d->cluster.count && !d->found[first].ca_fingerprint)
+	while (first + 1 < d->cluster.count && !d->hosts[first].ca_fingerprint)
 		first++;
 	for (size_t i = first; i < d->cluster.count; i++) {
-		if (!d->found[i].ca_fingerprint ||
-		    strcmp(d->found[i].ca_fingerprint, d->found[first].ca_fingerprint) == 0)
+		if (!d->hosts[i].ca_fingerprint ||
+		    strcmp(d->hosts[i].ca_fingerprint, d->hosts[first].ca_fingerprint) == 0)
 			continue;
-		d->found[i].ca_differs_from = d->nodes[first].name;
-		d->node_with_other_ca = d->nodes[i].name;
-		discover_warn(d, "%s: its etcd CA differs from that of %s", d->nodes[i].name,
-			      d->nodes[first].name);
+		d->hosts[i].ca_differs_from = d->hosts[first].node.name;
+		d->node_with_other_ca = d->hosts[i].node.name;
+		discover_warn(d, "%s: its etcd CA differs from that of %s", d->hosts[i].node.name,
+			      d->hosts[first].node.name);
 	}
 }
 

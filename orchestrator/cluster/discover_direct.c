@@ -146,7 +146,7 @@ static void add_api_host(const char *address, struct cluster *where)
 			return;
 	if (cluster_host_count(where) < CLUSTER_MEMBERS_MAX)
 		where->others[where->other_count++] =
-			(struct host){ .name = address, .address = address };
+			(struct host_ref){ .name = address, .address = address };
 }
 
 static const char *local_address(struct arena *arena, const struct apiserver *api)
@@ -231,8 +231,8 @@ int discover_direct_read(const struct discover_settings *settings, struct discov
 	memcpy(d->cluster.members, where->members, sizeof(where->members));
 	memcpy(d->cluster.others, where->others, sizeof(where->others));
 	for (size_t i = 0; i < cluster_host_count(where); i++) {
-		const struct host host = cluster_host(where, i);
-		struct found_node *found = &d->found[i];
+		const struct host_ref host = cluster_host(where, i);
+		struct host *found = &d->hosts[i];
 		found->reached = true;
 		found->no_member = !host.member;
 		found->read = host.member && host.member->data_dir;

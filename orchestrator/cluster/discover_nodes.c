@@ -144,8 +144,8 @@ static void add_apiserver_pods(const struct discover_settings *settings, bool ex
 		address = address ? address
 				  : kube_node_address(kube, arena, node, request_deadline(settings),
 						      &ignored);
-		const struct host host = { .name = arena_strdup(strings, node),
-					   .address = arena_strdup(strings, address) };
+		const struct host_ref host = { .name = arena_strdup(strings, node),
+					       .address = arena_strdup(strings, address) };
 		if (address && external)
 			where->others[where->other_count++] = host;
 		else if (address)
@@ -197,9 +197,10 @@ static int use_inventory(const struct discover_settings *settings, const struct 
 			.address = arena_strdup(d->arena, host ? host : m->address),
 		};
 	}
-	for (struct host *host = where->others; host < where->others + where->other_count; host++)
-		*host = (struct host){ .name = arena_strdup(d->arena, host->name),
-				       .address = arena_strdup(d->arena, host->address) };
+	for (struct host_ref *host = where->others; host < where->others + where->other_count;
+	     host++)
+		*host = (struct host_ref){ .name = arena_strdup(d->arena, host->name),
+					   .address = arena_strdup(d->arena, host->address) };
 	return failed;
 }
 

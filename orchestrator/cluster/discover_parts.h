@@ -52,7 +52,7 @@ int discover_check_servers(const struct without_settings *without, const struct 
 			   struct err *err);
 
 /* In discover.c: notes why a host or its member does not answer. */
-void discover_set_no_answer(struct found_node *found, const struct err *err);
+void discover_set_no_answer(struct host *found, const struct err *err);
 
 /*
  * --- discover_direct.c: gets the members from etcd itself, without SSH or the Kubernetes API.

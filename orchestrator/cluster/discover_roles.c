@@ -42,8 +42,8 @@ static int read_manifest(struct node *node, struct arena *arena, const char *nam
 static int read_pods(struct node *node, void *arg, struct err *err)
 {
 	const struct reading *r = arg;
-	struct found_node *found = &r->d->found[node->index];
-	struct arena *arena = r->d->arenas[node->index];
+	struct host *found = &r->d->hosts[node->index];
+	struct arena *arena = r->d->hosts[node->index].arena;
 	uint64_t deadline = deadline_sooner(r->end, READ_MS);
 	const struct tree *api, *etcd;
 
@@ -107,13 +107,13 @@ static bool is_expected(const struct reading *r, size_t i)
 	const struct member *m = &r->d->cluster.members[i];
 
 	return names_host(r->servers, m, false) ||
-	       names_host(r->d->found[i].api.etcd_servers, m, true);
+	       names_host(r->d->hosts[i].api.etcd_servers, m, true);
 }
 
 static int read_unit(struct node *node, void *arg, struct err *err)
 {
 	const struct reading *r = arg;
-	struct found_node *found = &r->d->found[node->index];
+	struct host *found = &r->d->hosts[node->index];
 	struct member *m = &r->d->cluster.members[node->index];
 	uint64_t deadline = deadline_sooner(r->end, READ_MS);
 	const struct member *earlier = NULL;
@@ -124,11 +124,12 @@ static int read_unit(struct node *node, void *arg, struct err *err)
 			earlier = &r->earlier->members[i];
 	const char *url = r->servers ? r->servers : earlier ? earlier->client_url : NULL;
 	for (const char *rest = r->servers, *at; (at = next_url(&rest));) {
-		const char *one = arena_strndup(r->d->arenas[node->index], at, strcspn(at, ","));
+		const char *one =
+			arena_strndup(r->d->hosts[node->index].arena, at, strcspn(at, ","));
 		url = names_host(one, m, false) ? one : url;
 	}
 	if (unit_find_member(node, url_port(url), earlier ? earlier->unit : NULL,
-			     r->d->arenas[node->index], deadline, m, err) &&
+			     r->d->hosts[node->index].arena, deadline, m, err) &&
 	    /* a unit that was left behind on a control plane is of no concern */
 	    (err->code != ERR_CONFIG || !found->has_api || is_expected(r, node->index)))
 		return -1;
@@ -164,16 +165,16 @@ static int evaluate_errors(struct discovery *d, struct err errs[], struct err *e
 		if (!errs[i].code)
 			continue;
 		if (tolerated) {
-			discover_set_no_answer(&d->found[i], &errs[i]);
-			if (d->allow_all_failures)
-				d->found[i].read_error = errs[i];
+			discover_set_no_answer(&d->hosts[i], &errs[i]);
+			if (d->needs == NEED_NOTHING)
+				d->hosts[i].read_error = errs[i];
 			continue;
 		}
 		if (last)
 			log_notice("error: %s%s%s", last->text, last->hint[0] ? "\nhint: " : "",
 				   last->hint);
 		last = &errs[i];
-		err_in(last, "%s", d->nodes[i].name);
+		err_in(last, "%s", d->hosts[i].node.name);
 	}
 	if (last)
 		*err = *last;
@@ -202,13 +203,11 @@ static void sort_hosts(struct discovery *d, const bool wanted[], struct cluster 
 	for (int others = 0; others < 2; others++) {
 		d->cluster.count = kept;
 		for (size_t host = kept; host < count; host++) {
-			if (!keep[host] || d->found[host].no_member != others)
+			if (!keep[host] || d->hosts[host].no_member != others)
 				continue;
 			MOVE_UP(keep, host, kept);
 			MOVE_UP(d->cluster.members, host, kept);
-			MOVE_UP(d->found, host, kept);
-			MOVE_UP(d->nodes, host, kept);
-			MOVE_UP(d->arenas, host, kept);
+			MOVE_UP(d->hosts, host, kept);
 			if (pods)
 				MOVE_UP(pods->members, host, kept);
 			kept++;
@@ -218,7 +217,8 @@ static void sort_hosts(struct discovery *d, const bool wanted[], struct cluster 
 	for (size_t i = d->cluster.count; i < kept; i++) {
 		d->cluster.members[i] = (struct member){ .name = NULL };
 		d->cluster.others[i - d->cluster.count] =
-			(struct host){ .name = d->nodes[i].name, .address = d->nodes[i].address };
+			(struct host_ref){ .name = d->hosts[i].node.name,
+					   .address = d->hosts[i].node.address };
 	}
 	fleet_keep_first(d->fleet, kept);
 }
@@ -232,7 +232,7 @@ void discover_keep_nodes(struct discovery *d, const bool keep[])
 /* Whether only --etcd-servers has named that host. */
 static bool was_added(const struct discovery *d, size_t i)
 {
-	return d->etcd_hosts && text_among(arena_printf(d->arena, "%s,", d->nodes[i].name),
+	return d->etcd_hosts && text_among(arena_printf(d->arena, "%s,", d->hosts[i].node.name),
 					   arena_printf(d->arena, " %s, ", d->etcd_hosts));
 }
 
@@ -261,11 +261,11 @@ static void assign_roles(struct reading *r, size_t first_other, struct cluster *
 
 	for (size_t i = 0; i < d->cluster.count; i++) {
 		stacked |=
-			d->found[i].has_api && (!d->found[i].api.etcd_servers || is_expected(r, i));
-		by_kubeadm |= d->found[i].api.by_kubeadm;
+			d->hosts[i].has_api && (!d->hosts[i].api.etcd_servers || is_expected(r, i));
+		by_kubeadm |= d->hosts[i].api.by_kubeadm;
 	}
 	for (size_t i = 0; i < d->cluster.count; i++) {
-		struct found_node *found = &d->found[i];
+		struct host *found = &d->hosts[i];
 		struct member *m = &d->cluster.members[i];
 		const bool unused = r->servers && !stacked && !is_expected(r, i);
 		keep[i] = !is_alias(d, i, first_other);
@@ -293,12 +293,12 @@ int discover_roles(struct discovery *d, const struct cluster *earlier, size_t fi
 	fleet_each(d->fleet, read_pods, &r, NULL, errs, NULL, NULL);
 	for (size_t i = 0; i < d->cluster.count; i++) {
 		/* the names that the user knows, not those in the manifest */
-		d->cluster.members[i].node = d->nodes[i].name;
-		d->cluster.members[i].address = d->nodes[i].address;
-		no_pod[i] = !errs[i].code && !d->found[i].read;
-		if (d->found[i].api.etcd_servers)
+		d->cluster.members[i].node = d->hosts[i].node.name;
+		d->cluster.members[i].address = d->hosts[i].node.address;
+		no_pod[i] = !errs[i].code && !d->hosts[i].read;
+		if (d->hosts[i].api.etcd_servers)
 			r.servers = arena_join_list(d->arena, r.servers, ",",
-						    d->found[i].api.etcd_servers);
+						    d->hosts[i].api.etcd_servers);
 	}
 	fleet_each(d->fleet, read_unit, &r, no_pod, unit_errs, NULL, NULL);
 	for (size_t i = 0; i < d->cluster.count; i++) {
@@ -347,7 +347,7 @@ bool discover_add_etcd_hosts(const struct without_settings *without, const struc
 	if (d->etcd_hosts || (d->cluster.count && (d->named_nodes || d->earlier_nodes)))
 		return false;
 	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++)
-		for (const char *rest = d->found[i].api.etcd_servers, *url;
+		for (const char *rest = d->hosts[i].api.etcd_servers, *url;
 		     (url = next_url(&rest));) {
 			scoped(mem) char *host = url_host(url);
 			add_etcd_host(without, earlier, arena_strdup(d->arena, host), d, where);
@@ -390,7 +390,7 @@ int discover_check_servers(const struct without_settings *without, const struct 
 			   struct err *err)
 {
 	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++) {
-		const char *servers = d->found[i].api.etcd_servers;
+		const char *servers = d->hosts[i].api.etcd_servers;
 		/* it may have named only members that are gone */
 		if (!servers || (d->cluster.count && (uses_this_etcd(d, servers) ||
 						      (without_any(without) && !d->listed_count))))
@@ -398,7 +398,7 @@ int discover_check_servers(const struct without_settings *without, const struct 
 		err_set(err, ERR_UNSAFE,
 			"%s: kube-apiserver uses the etcd at %s, which is none of "
 			"the members that were found",
-			d->nodes[i].name, servers);
+			d->hosts[i].node.name, servers);
 		return err_hint(err,
 				"name that etcd's hosts in --nodes, by the addresses in "
 				"--etcd-servers.  Behind a load balancer only this works: save "

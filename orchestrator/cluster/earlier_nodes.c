@@ -22,10 +22,10 @@ static void copy_members(struct arena *arena, const struct cluster *from, struct
 		};
 	}
 	for (out->other_count = 0; out->other_count < from->other_count; out->other_count++) {
-		const struct host *host = &from->others[out->other_count];
+		const struct host_ref *host = &from->others[out->other_count];
 		out->others[out->other_count] =
-			(struct host){ .name = arena_strdup(arena, host->name),
-				       .address = arena_strdup(arena, host->address) };
+			(struct host_ref){ .name = arena_strdup(arena, host->name),
+					   .address = arena_strdup(arena, host->address) };
 	}
 }
 

@@ -15,7 +15,7 @@ struct configs {
 static int read_config(struct node *node, void *arg, struct err *err)
 {
 	struct configs *configs = arg;
-	const struct found_node *found = &configs->d->found[node->index];
+	const struct host *found = &configs->d->hosts[node->index];
 	const char *path = found->api.encryption_config;
 	scoped(buf) struct buf text = BUF_SECRET(MANIFEST_MAX);
 

@@ -29,7 +29,7 @@ int etcd_versions_check_supported(const struct discovery *d, struct err *err)
 		if (own / 1000 != 3 || own >= OLDEST_SUPPORTED)
 			continue;
 		err_set(err, ERR_UNSAFE, "%s runs etcd %s; the oldest supported version is 3.5",
-			d->nodes[i].name, version);
+			d->hosts[i].node.name, version);
 		return err_hint(err,
 				"upgrade the cluster first (Kubernetes 1.22 ships etcd 3.5), or "
 				"save and restore manually with the etcdctl from its etcd image");

@@ -75,7 +75,7 @@ static int hash_key(struct node *node, const char *path, uint64_t deadline, char
 	return 0;
 }
 
-int pki_fingerprints_read(struct node *node, const struct found_node *found, uint64_t deadline,
+int pki_fingerprints_read(struct node *node, const struct host *found, uint64_t deadline,
 			  struct pki_fingerprints *out, struct err *err)
 {
 	const struct apiserver *api = &found->api;
@@ -119,8 +119,8 @@ void pki_fingerprints_common(struct discovery *d, const struct pki_fingerprints 
 				first = k;
 			else if (strcmp(of_nodes[k].prints[i], of_nodes[first].prints[i]) != 0)
 				discover_warn(d, "%s of %s differs from that of %s: %s",
-					      files[i].name, d->nodes[k].name, d->nodes[first].name,
-					      files[i].if_nodes_differ);
+					      files[i].name, d->hosts[k].node.name,
+					      d->hosts[first].node.name, files[i].if_nodes_differ);
 		}
 		prints[i] = first < d->node_count
 				    ? arena_strdup(d->arena, of_nodes[first].prints[i])
@@ -162,7 +162,7 @@ static void compare_file(struct discovery *d, const struct pki_fingerprints of_n
 			if (strcmp(of_nodes[k].prints[file], now) != 0)
 				continue;
 			is_first &= k >= i;
-			nodes = arena_join_list(d->arena, nodes, ", ", d->nodes[k].name);
+			nodes = arena_join_list(d->arena, nodes, ", ", d->hosts[k].node.name);
 		}
 		if (is_first)
 			warn_changed(d, nodes, file, before, now);
@@ -215,7 +215,7 @@ static int read_node_fingerprints(struct node *node, void *arg, struct err *err)
 {
 	struct reading *r = arg;
 
-	return pki_fingerprints_read(node, &r->d->found[node->index], r->deadline,
+	return pki_fingerprints_read(node, &r->d->hosts[node->index], r->deadline,
 				     &r->of_nodes[node->index], err);
 }
 
@@ -249,7 +249,7 @@ struct ca_reading {
 static int read_cluster_ca(struct node *node, void *arg, struct err *err)
 {
 	struct ca_reading *r = arg;
-	const char *path = r->d->found[node->index].api.ca_file;
+	const char *path = r->d->hosts[node->index].api.ca_file;
 
 	return path ? read_bundle(node, path, deadline_in(COMPARE_MS), r->found[node->index], err)
 		    : 0;
@@ -277,7 +277,7 @@ struct recreated {
 static int check_recreated(struct node *node, void *arg, struct err *err)
 {
 	struct recreated *r = arg;
-	const char *path = r->d->found[node->index].api.ca_file;
+	const char *path = r->d->hosts[node->index].api.ca_file;
 	const uint64_t deadline = deadline_in(COMPARE_MS);
 	scoped(buf) struct buf ca = BUF_INIT(CERTIFICATE_MAX), own = BUF_SECRET(CERTIFICATE_MAX);
 	char prints[FINGERPRINTS_SIZE];
@@ -316,7 +316,7 @@ const char *pki_fingerprints_etcd_cas(const struct discovery *d)
 	const char *all = NULL;
 
 	for (size_t i = 0; i < d->cluster.count; i++)
-		if (d->found[i].ca_bundle && !d->found[i].ca_differs_from)
-			all = arena_join_list(d->arena, all, " ", d->found[i].ca_bundle);
+		if (d->hosts[i].ca_bundle && !d->hosts[i].ca_differs_from)
+			all = arena_join_list(d->arena, all, " ", d->hosts[i].ca_bundle);
 	return all;
 }

@@ -23,7 +23,7 @@ const char *pki_fingerprint_name(enum metadata_fingerprint which);
  * node, the other files in our memory.  An unreadable file must not fail a save or restore, so it
  * is only logged (-v 1).  -1: CANCELLED.
  */
-int pki_fingerprints_read(struct node *node, const struct found_node *found, uint64_t deadline,
+int pki_fingerprints_read(struct node *node, const struct host *found, uint64_t deadline,
 			  struct pki_fingerprints *out, struct err *err);
 
 /*

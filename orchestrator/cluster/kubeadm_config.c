@@ -71,14 +71,14 @@ const char *kubeadm_config_read(const struct discovery *d, struct err *err)
 	err_set(err, ERR_CONFIG, "no member's settings are known");
 	for (int pass = 0; pass <= COPIES; pass++)
 		for (size_t i = 0; i < d->cluster.count && !err_is_final(err); i++) {
-			if (pass ? !d->found[i].read : !d->found[i].answers)
+			if (pass ? !d->hosts[i].read : !d->hosts[i].answers)
 				continue;
 			if (!fleet_run_on(d->fleet, i, pass ? read_database : ask_member, &r,
 					  err)) {
 				*err = ERR_INIT;
 				return r.config;
 			}
-			err_in(err, "%s", d->nodes[i].name);
+			err_in(err, "%s", d->hosts[i].node.name);
 		}
 	return NULL;
 }

@@ -31,7 +31,7 @@ int live_snapshot_of(const struct discovery *d, size_t chosen, struct member_sna
 	};
 	fill_metadata(out, d, chosen);
 	if (!quiet)
-		log_progress("reading a snapshot of %s into memory", d->nodes[chosen].name);
+		log_progress("reading a snapshot of %s into memory", d->hosts[chosen].node.name);
 	if (memory_file_open(&memory, MEMORY_MAX, err))
 		return -1;
 	struct member_snapshot job = { .member = &d->cluster.members[chosen],
@@ -43,7 +43,7 @@ int live_snapshot_of(const struct discovery *d, size_t chosen, struct member_sna
 				       .allow_degraded = stream->allow_degraded,
 				       .file = stream->file };
 	if (fleet_run_on(d->fleet, chosen, member_snapshot_stream, &job, err))
-		return err_in(err, "%s", d->nodes[chosen].name);
+		return err_in(err, "%s", d->hosts[chosen].node.name);
 	stream->members = job.members;
 	stream->health = job.health;
 	out->stored_size = memory.size;

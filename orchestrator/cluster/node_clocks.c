@@ -40,7 +40,7 @@ struct clock_offsets node_clocks_ask(const struct discovery *d)
 	if (!d || !d->fleet || d->no_ssh)
 		return (struct clock_offsets){ .all_asked = d && d->no_ssh };
 	for (size_t i = 0; i < fleet_count(d->fleet); i++)
-		only[i] = d->found[i].reached;
+		only[i] = d->hosts[i].reached;
 	fleet_each(d->fleet, ask_host, offsets, only, errs, NULL, NULL);
 	for (size_t i = 0; i < fleet_count(d->fleet); i++) {
 		const struct offset *o = &offsets[i];
@@ -54,11 +54,11 @@ struct clock_offsets node_clocks_ask(const struct discovery *d)
 			log_warning(
 				"the clock of %s is %lld s behind this machine's, so that much is "
 				"added to the times in the WAL",
-				d->nodes[i].name, (long long)-o->least);
+				d->hosts[i].node.name, (long long)-o->least);
 		else if (o->least > 0)
 			log_warning("the clock of %s is %lld s ahead of this machine's, and so may "
 				    "be the times in the WAL",
-				    d->nodes[i].name, (long long)o->most);
+				    d->hosts[i].node.name, (long long)o->most);
 	}
 	return (struct clock_offsets){ .behind_ms = (uint64_t)behind * 1000,
 				       .doubt_ms = asked ? (uint64_t)(ahead + behind) * 1000 : 0,

@@ -44,7 +44,7 @@ static const char *add_resource(struct arena *arena, const char *list, char *res
 const char *other_etcd_resources(const struct discovery *d, const char *list)
 {
 	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++) {
-		const struct apiserver *api = &d->found[i].api;
+		const struct apiserver *api = &d->hosts[i].api;
 		/* "group/resource#URL;URL,..." */
 		char *rest = arena_strdup(d->arena, api->etcd_overrides);
 		for (char *urls; (urls = strsep(&rest, ","));) {

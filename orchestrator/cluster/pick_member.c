@@ -9,11 +9,11 @@
 static bool has_name(const struct discovery *d, size_t i, const char *name)
 {
 	return !name || text_same(d->cluster.members[i].name, name) ||
-	       text_same(d->nodes[i].name, name);
+	       text_same(d->hosts[i].node.name, name);
 }
 
 /* A member that does not answer may still have its database file. */
-static unsigned health_of(const struct found_node *found)
+static unsigned health_of(const struct host *found)
 {
 	return found->answers ? member_health(&found->status) : HEALTH_DOWN;
 }
@@ -21,13 +21,13 @@ static unsigned health_of(const struct found_node *found)
 /* If it is not usable, err says why. */
 static bool is_usable(const struct discovery *d, size_t i, bool degraded, struct err *err)
 {
-	const struct found_node *f = &d->found[i];
+	const struct host *f = &d->hosts[i];
 	unsigned health = health_of(f);
 	bool other_error = health & HEALTH_OTHER_ERROR;
 	char message[HEALTH_WORDS];
 
 	if (f->emptied || f->file_fault) {
-		err_set(err, ERR_UNSAFE, "%s: %s%s", d->nodes[i].name,
+		err_set(err, ERR_UNSAFE, "%s: %s%s", d->hosts[i].node.name,
 			f->emptied ? "it has lost its data and started empty: etcd has no "
 				     "kubeadm-config"
 				   : "its database file: ",
@@ -37,7 +37,7 @@ static bool is_usable(const struct discovery *d, size_t i, bool degraded, struct
 	if (!health || (degraded && (f->answers || f->read)))
 		return true;
 	member_health_text(health, message);
-	err_set(err, ERR_UNSAFE, "%s: %s%s%s", d->nodes[i].name,
+	err_set(err, ERR_UNSAFE, "%s: %s%s%s", d->hosts[i].node.name,
 		f->answers     ? message
 		: f->not_asked ? f->why_no_answer
 			       : "does not answer",
@@ -45,12 +45,12 @@ static bool is_usable(const struct discovery *d, size_t i, bool degraded, struct
 	return false;
 }
 
-static uint64_t revision_of(const struct found_node *found)
+static uint64_t revision_of(const struct host *found)
 {
 	return found->answers ? found->status.revision : found->file_revision;
 }
 
-static bool is_better(const struct found_node *one, const struct found_node *best)
+static bool is_better(const struct host *one, const struct host *best)
 {
 	unsigned health = health_of(one), best_health = health_of(best);
 	bool leads = text_same(one->role, "leader"), best_leads = text_same(best->role, "leader");
@@ -66,15 +66,15 @@ static bool is_better(const struct found_node *one, const struct found_node *bes
 	return one->status.raft_applied > best->status.raft_applied;
 }
 
-static bool is_other_cluster(const struct found_node *one, const struct found_node *other)
+static bool is_other_cluster(const struct host *one, const struct host *other)
 {
 	return one->cluster_id && other->cluster_id && one->cluster_id != other->cluster_id;
 }
 
 static int refuse_two_clusters(const struct discovery *d, size_t one, size_t other, struct err *err)
 {
-	err_set(err, ERR_UNSAFE, "%s and %s are members of two clusters", d->nodes[one].name,
-		d->nodes[other].name);
+	err_set(err, ERR_UNSAFE, "%s and %s are members of two clusters", d->hosts[one].node.name,
+		d->hosts[other].node.name);
 	return err_hint(err, "kubectl etcd-backup status shows the revision of each; "
 			     "save --member NAME chooses one");
 }
@@ -85,20 +85,20 @@ static int refuse_two_clusters(const struct discovery *d, size_t one, size_t oth
  */
 static int check_not_started_empty(const struct discovery *d, size_t picked, struct err *err)
 {
-	if (!d->found[picked].answers) /* then the list is not its own */
+	if (!d->hosts[picked].answers) /* then the list is not its own */
 		return 0;
 	for (size_t i = 0; d->listed_count == 1 && i < d->cluster.count; i++) {
-		if (i == picked || !d->found[i].read)
+		if (i == picked || !d->hosts[i].read)
 			continue;
 		err_set(err, ERR_UNSAFE,
 			"etcd on %s lists no other member, although %s has an etcd manifest: it "
 			"may have lost its data and started empty",
-			d->nodes[picked].name, d->nodes[i].name);
+			d->hosts[picked].node.name, d->hosts[i].node.name);
 		return err_hint(err,
 				"save a member that has the data: save FILE --allow-degraded "
 				"--member %s.  Use --member %s only if you have made it the only "
 				"member yourself",
-				d->nodes[i].name, d->nodes[picked].name);
+				d->hosts[i].node.name, d->hosts[picked].node.name);
 	}
 	return 0;
 }
@@ -145,9 +145,9 @@ int pick_member(const struct discovery *d, const char *name, bool degraded, size
 		name_known = true;
 		if (!is_usable(d, i, degraded, &why))
 			continue;
-		if (best < count && is_other_cluster(&d->found[i], &d->found[best]))
+		if (best < count && is_other_cluster(&d->hosts[i], &d->hosts[best]))
 			return refuse_two_clusters(d, best, i, err);
-		if (best == count || is_better(&d->found[i], &d->found[best]))
+		if (best == count || is_better(&d->hosts[i], &d->hosts[best]))
 			best = i;
 	}
 	if (!name_known)
@@ -172,13 +172,13 @@ int pick_members(const struct discovery *d, bool degraded, bool wanted[], struct
 			continue;
 		if (first == count)
 			first = i;
-		else if (is_other_cluster(&d->found[i], &d->found[first]))
+		else if (is_other_cluster(&d->hosts[i], &d->hosts[first]))
 			return refuse_two_clusters(d, first, i, err);
 	}
 	if (first == count)
 		return refuse_all(d, NULL, degraded, err);
 	for (size_t i = 0; i < count; i++)
-		if (d->found[i].answers && check_not_started_empty(d, i, err))
+		if (d->hosts[i].answers && check_not_started_empty(d, i, err))
 			return -1;
 	return 0;
 }

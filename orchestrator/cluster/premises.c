@@ -1,7 +1,7 @@
 #include "cluster/premises.h"
 
 #include "cluster/cluster_uid.h"
-#include "cluster/serving.h"
+#include "cluster/member_state.h"
 #include "service/probe.h"
 #include "steps/paths.h"
 #include "steps/run_state.h"
@@ -37,7 +37,7 @@ static int read_ended_runs(struct node *node, struct host_premises *out, struct 
 
 /* Updates `answers`, `status` and `emptied`.  Silence is an answer here, and no error. */
 static void ask_member(struct node *node, const struct member *member, const char *prefix,
-		       struct found_node *found)
+		       struct host *found)
 {
 	struct err ignored = ERR_INIT;
 	scoped(etcd_client) struct etcd_client *client =
@@ -67,7 +67,7 @@ static int observe_host(struct node *node, void *arg, struct err *err)
 	const struct discovery *view = observation->out->view;
 	const struct member *member = &view->cluster.members[node->index];
 	struct host_premises *out = &observation->out->hosts[node->index];
-	struct found_node found = view->found[node->index];
+	struct host found = view->hosts[node->index];
 
 	if ((!found.reached && !view->blank) || found.read_error.code)
 		return 0;

@@ -151,8 +151,8 @@ int space_usage_read(const struct discovery *d, uint64_t deadline, struct space_
 	size_t index = 0;
 
 	for (size_t i = 0; i < d->cluster.count; i++) {
-		const struct etcd_status *status = &d->found[i].status;
-		if (!d->found[i].answers || status->learner)
+		const struct etcd_status *status = &d->hosts[i].status;
+		if (!d->hosts[i].answers || status->learner)
 			continue;
 		quota = lower(quota,
 			      status->quota ? status->quota : etcd_quota(&d->cluster.members[i]));
@@ -182,7 +182,7 @@ int space_usage_read(const struct discovery *d, uint64_t deadline, struct space_
 	out->bytes = lower(out->bytes, out->live);
 	object_places_release(&s.resources.places);
 	object_places_release(&s.namespaces.places);
-	return failed ? err_in(err, "%s", d->nodes[index].name) : 0;
+	return failed ? err_in(err, "%s", d->hosts[index].node.name) : 0;
 }
 
 /* A defragmentation fills pages to nine tenths. */

@@ -256,7 +256,7 @@ const char *cluster_hosts_text(const struct cluster *cluster, size_t first, stru
 	const char *list = NULL;
 
 	for (size_t i = first; i < cluster_host_count(cluster); i++) {
-		const struct host host = cluster_host(cluster, i);
+		const struct host_ref host = cluster_host(cluster, i);
 		list = arena_join_list(arena, list, ",",
 				       arena_printf(arena, "%s=%s", host.name, host.address));
 	}

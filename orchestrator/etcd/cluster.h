@@ -56,7 +56,7 @@ struct member {
 };
 
 /* A host that we log in to. */
-struct host {
+struct host_ref {
 	const char *name, *address;
 	const struct member *member; /* NULL: it does not have the role etcd */
 };
@@ -71,7 +71,7 @@ struct cluster {
 	struct member members[CLUSTER_MEMBERS_MAX];
 	size_t count;
 	/* hosts with an API server and no member; with the members at most CLUSTER_MEMBERS_MAX */
-	struct host others[CLUSTER_MEMBERS_MAX];
+	struct host_ref others[CLUSTER_MEMBERS_MAX];
 	size_t other_count;
 };
 
@@ -80,12 +80,12 @@ static inline size_t cluster_host_count(const struct cluster *cluster)
 	return cluster->count + cluster->other_count;
 }
 
-static inline struct host cluster_host(const struct cluster *cluster, size_t index)
+static inline struct host_ref cluster_host(const struct cluster *cluster, size_t index)
 {
 	if (index >= cluster->count)
 		return cluster->others[index - cluster->count];
 	const struct member *member = &cluster->members[index];
-	return (struct host){ member->node, member->address, member };
+	return (struct host_ref){ member->node, member->address, member };
 }
 
 /* Whether etcd is not the static pods on the control planes, so that kubeadm does not manage it. */

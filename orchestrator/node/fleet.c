@@ -25,7 +25,7 @@ struct job {
 };
 
 struct fleet {
-	struct node *nodes;
+	struct node *nodes[FLEET_MAX];
 	size_t count;
 	uv_loop_t loop;
 	struct job jobs[FLEET_MAX];
@@ -49,17 +49,13 @@ struct fleet *fleet_new(struct node *nodes, size_t count)
 	struct fleet *fleet = mem_zalloc(sizeof(*fleet));
 	char threads[8];
 
-	if (count > FLEET_MAX || uv_pipe(fleet->cancel_pipe, UV_NONBLOCK_PIPE, UV_NONBLOCK_PIPE))
+	if (uv_pipe(fleet->cancel_pipe, UV_NONBLOCK_PIPE, UV_NONBLOCK_PIPE))
 		abort();
 	/* libuv sizes its pool once, for the first job, so the pool must fit every later fleet. */
 	snprintf(threads, sizeof(threads), "%d", FLEET_MAX);
 	setenv("UV_THREADPOOL_SIZE", threads, 0);
-	fleet->nodes = nodes;
-	fleet->count = count;
-	for (size_t i = 0; i < count; i++) {
-		nodes[i].index = i;
-		nodes[i].cancel_fd = fleet->cancel_pipe[0];
-	}
+	for (size_t i = 0; i < count; i++)
+		fleet_add(fleet, &nodes[i]);
 	if (uv_loop_init(&fleet->loop) || uv_timer_init(&fleet->loop, &fleet->timer))
 		abort();
 	fleet->timer.data = fleet;
@@ -67,14 +63,23 @@ struct fleet *fleet_new(struct node *nodes, size_t count)
 	return fleet;
 }
 
+void fleet_add(struct fleet *fleet, struct node *node)
+{
+	if (fleet->count == FLEET_MAX)
+		abort();
+	node->index = fleet->count;
+	node->cancel_fd = fleet->cancel_pipe[0];
+	fleet->nodes[fleet->count++] = node;
+}
+
 void fleet_keep_first(struct fleet *fleet, size_t count)
 {
 	for (size_t i = count; i < fleet->count; i++) {
-		node_close(&fleet->nodes[i]);
-		fleet->nodes[i].cancel_fd = -1;
+		node_close(fleet->nodes[i]);
+		fleet->nodes[i]->cancel_fd = -1;
 	}
 	for (size_t i = 0; i < count; i++)
-		fleet->nodes[i].index = i;
+		fleet->nodes[i]->index = i;
 	fleet->count = count;
 }
 
@@ -100,7 +105,7 @@ size_t fleet_count(const struct fleet *fleet)
 
 struct node *fleet_node(struct fleet *fleet, size_t index)
 {
-	return &fleet->nodes[index];
+	return fleet->nodes[index];
 }
 
 /* On a worker. */
@@ -141,7 +146,7 @@ int fleet_each(struct fleet *fleet, node_fn *fn, void *arg, const bool only[], s
 		if (only && !only[i])
 			continue;
 		*job = (struct job){ .fleet = fleet,
-				     .node = &fleet->nodes[i],
+				     .node = fleet->nodes[i],
 				     .fn = fn,
 				     .arg = arg,
 				     .err = &errs[i] };
@@ -290,7 +295,7 @@ int fleet_first_error(const struct fleet *fleet, const struct err errs[], struct
 		if (errs[i].code == ERR_NONE || failed++)
 			continue;
 		*err = errs[i];
-		err_in(err, "%s", fleet->nodes[i].name);
+		err_in(err, "%s", fleet->nodes[i]->name);
 	}
 	if (failed > 1) {
 		size_t len = strlen(err->text);

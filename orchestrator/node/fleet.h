@@ -16,6 +16,7 @@ struct fleet;
 
 /* The nodes are borrowed and must not move.  Sets their index and cancel_fd.  At most FLEET_MAX. */
 struct fleet *fleet_new(struct node *nodes, size_t count);
+void fleet_add(struct fleet *fleet, struct node *node);
 void fleet_free(struct fleet *fleet); /* closes the nodes; NULL is allowed */
 
 /* Keeps the first `count` nodes, which the caller may have reordered, and closes the others. */

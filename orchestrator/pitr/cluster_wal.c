@@ -2,8 +2,8 @@
 
 #include "base/log.h"
 #include "cluster/database_files.h"
+#include "cluster/member_state.h"
 #include "cluster/node_clocks.h"
-#include "cluster/serving.h"
 #include "node/scripts.h"
 #include "steps/paths.h"
 
@@ -66,7 +66,7 @@ static int open_wals(struct node *node, void *arg, struct err *err)
 
 	if (!g->d->no_ssh) {
 		open_earlier(node, m->data_dir, wal, wals);
-		if (!g->d->found[node->index].answers)
+		if (!member_runs(&g->d->hosts[node->index]))
 			database_files_applied(node, m->data_dir, &wals->live.db_index,
 					       &wals->live.db_term);
 	}
@@ -94,11 +94,11 @@ struct wal_joined *cluster_wal_open(const struct discovery *d)
 
 	*wal_joined_clocks(wal) = node_clocks_ask(d);
 	for (size_t i = 0; i < count; i++)
-		only[i] = d->found[i].read && d->cluster.members[i].data_dir;
+		only[i] = d->hosts[i].read && d->cluster.members[i].data_dir;
 	if (count && d->fleet && fleet_each(d->fleet, open_wals, &g, only, errs, NULL, NULL))
 		for (size_t i = 0; i < count; i++)
 			if (errs[i].code)
-				log_warning("cannot read the WAL of %s: %s", d->nodes[i].name,
+				log_warning("cannot read the WAL of %s: %s", d->hosts[i].node.name,
 					    errs[i].text);
 
 	for (size_t i = 0, usable = d ? cluster_order_members(d, hosts) : 0; i < usable; i++)

@@ -1,7 +1,9 @@
 #include "pitr/member_database.h"
 
 #include "base/log.h"
+#include "cluster/database_files.h"
 #include "cluster/live_snapshot.h"
+#include "cluster/member_state.h"
 #include "cluster/pick_member.h"
 
 uint64_t member_database_timeline(const struct discovery *d)
@@ -9,9 +11,8 @@ uint64_t member_database_timeline(const struct discovery *d)
 	uint64_t id = 0;
 
 	for (size_t i = 0; i < d->cluster.count; i++) {
-		const struct found_node *f = &d->found[i];
-		/* a file that can be read, and is of no use, is that of an etcd that started empty */
-		if (!f->cluster_id || f->emptied || (f->file_revision && f->file_fault))
+		const struct host *f = &d->hosts[i];
+		if (!f->cluster_id || member_state(f) == MEMBER_EMPTIED)
 			continue;
 		if (id && id != f->cluster_id)
 			return 0;
@@ -26,11 +27,11 @@ uint64_t member_database_newest(const struct discovery *d, const bool damaged[],
 	struct err why = ERR_INIT;
 
 	for (size_t i = 0; i < d->cluster.count; i++)
-		if (damaged[i] || (d->found[i].status.error_flags & ETCD_CORRUPT))
-			view.found[i].file_fault = "it is damaged";
+		if (damaged[i] || (d->hosts[i].status.error_flags & ETCD_CORRUPT))
+			database_files_distrust(&view, i);
 	if (!pick_member(&view, NULL, true, member, &why))
-		return d->found[*member].answers ? d->found[*member].status.revision
-						 : d->found[*member].file_revision;
+		return member_runs(&d->hosts[*member]) ? d->hosts[*member].status.revision
+						       : d->hosts[*member].file_revision;
 	log_at(1, "%s", why.text);
 	return 0;
 }
@@ -42,7 +43,7 @@ int member_database_copy(const struct discovery *d, size_t member, uint64_t dead
 	struct member_snapshot stream = { .deadline = deadline, .allow_degraded = true };
 	struct cluster *cluster = &out->metadata.cluster;
 
-	if (!d->found[member].answers)
+	if (!member_runs(&d->hosts[member]))
 		stream.file = arena_printf(d->arena, "%s/member/snap/db", m->data_dir);
 	if (live_snapshot_of(d, member, &stream, quiet, out, err))
 		return -1;
@@ -52,7 +53,7 @@ int member_database_copy(const struct discovery *d, size_t member, uint64_t dead
 	if (stream.file || stream.health) /* it has stopped applying, who knows when */
 		out->metadata.taken_at = 0;
 	out->metadata.etcd_version = arena_strdup(out->arena, m->version);
-	cluster->id = d->found[member].cluster_id;
+	cluster->id = d->hosts[member].cluster_id;
 	/* a restore must know every member that has old data */
 	for (size_t i = 0; i < stream.members.count; i++) {
 		const struct etcd_member *listed = &stream.members.list[i];

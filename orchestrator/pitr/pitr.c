@@ -1,6 +1,7 @@
 /* Our own reader finds the recovery point (pitr_plan.c), and etcd builds it.  The two must agree. */
 #include "base/log.h"
 #include "cluster/fingerprints.h"
+#include "cluster/member_state.h"
 #include "cluster/signer_check.h"
 #include "pitr/pitr_parts.h"
 #include "pitr/replay.h"
@@ -29,7 +30,7 @@ const char *recovery_point_text(struct arena *arena, const struct recovery_point
 static bool uses_tls(const struct discovery *d)
 {
 	for (size_t i = 0; i < d->cluster.count; i++)
-		if (d->found[i].read && d->cluster.members[i].ca_file)
+		if (d->hosts[i].read && d->cluster.members[i].ca_file)
 			return true;
 	return false;
 }
@@ -253,20 +254,20 @@ int pitr_replay(struct pitr *p, struct err *err)
 /* False: that member cannot tell, for example because it has compacted the revision. */
 static bool ask_hash(struct pitr *p, size_t member, struct base *base, struct etcd_hash *theirs)
 {
-	const struct found_node *found = &p->cluster->found[member];
+	const struct host *found = &p->cluster->hosts[member];
 	const uint64_t deadline = deadline_sooner(p->deadline, HASH_MS),
 		       revision = base->recovery.found.revision;
 	struct err why = ERR_INIT;
 
-	if (!found->answers || found->emptied || found->cluster_id != base->timeline ||
-	    (found->status.error_flags & ETCD_CORRUPT))
+	if (!member_runs(found) || member_state(found) == MEMBER_EMPTIED ||
+	    found->cluster_id != base->timeline || (found->status.error_flags & ETCD_CORRUPT))
 		return false;
 	scoped(etcd_client) struct etcd_client *client =
 		etcd_client_new(fleet_node(p->cluster->fleet, member),
 				&p->cluster->cluster.members[member], deadline, &why);
 	if (client && !etcd_hashkv(client, revision, deadline, theirs, &why))
 		return theirs->compact_revision < revision;
-	log_at(1, "%s: no HashKV to compare: %s", p->cluster->nodes[member].name, why.text);
+	log_at(1, "%s: no HashKV to compare: %s", p->cluster->hosts[member].node.name, why.text);
 	return false;
 }
 
@@ -309,7 +310,7 @@ static int verify_by_members(struct pitr *p, struct base *base, struct err *err)
 	const char *differs = NULL;
 
 	for (size_t i = 0; p->cluster && i < p->cluster->cluster.count; i++) {
-		const char *name = p->cluster->nodes[i].name;
+		const char *name = p->cluster->hosts[i].node.name;
 		struct etcd_hash theirs;
 		enum match match;
 		if (!ask_hash(p, i, base, &theirs))

@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "cluster/cluster_uid.h"
 #include "cluster/database_files.h"
+#include "cluster/member_state.h"
 #include "kube/side_effects.h"
 #include "pitr/member_database.h"
 #include "pitr/pitr_parts.h"
@@ -167,10 +168,10 @@ static void note_shortfall(const struct pitr *p, struct base *base, enum shortfa
 		error = p->no_snapshot.text;
 	for (size_t i = 0;
 	     !error && p->cluster && !p->settings->store_only && i < p->cluster->cluster.count; i++)
-		if (!p->cluster->found[i].read)
+		if (!p->cluster->hosts[i].read)
 			error = arena_printf(base->snapshot.arena, "%s; %s was not read: %s", why,
-					     p->cluster->nodes[i].name,
-					     p->cluster->found[i].why_no_answer);
+					     p->cluster->hosts[i].node.name,
+					     p->cluster->hosts[i].why_no_answer);
 	set_shortfall(base, error ? SHORTFALL_UNREADABLE : shortfall, error ? error : why);
 }
 
@@ -223,7 +224,8 @@ static int find_point(struct pitr *p, struct base *base, struct err *err)
 static bool has_live_member(const struct pitr *p, uint64_t timeline)
 {
 	for (size_t i = 0; p->cluster && i < p->cluster->cluster.count; i++)
-		if (p->cluster->found[i].answers && p->cluster->found[i].cluster_id == timeline)
+		if (member_runs(&p->cluster->hosts[i]) &&
+		    p->cluster->hosts[i].cluster_id == timeline)
 			return true;
 	return false;
 }
@@ -447,7 +449,7 @@ static void keep_store(const struct snapshot *saved, struct snapshot *out)
 /* A cluster that works is never behind its own store, unless it was set back under the same id. */
 static void note_reverted(struct pitr *p, size_t member)
 {
-	const struct etcd_status *live = &p->cluster->found[member].status;
+	const struct etcd_status *live = &p->cluster->hosts[member].status;
 	struct base *saved = &p->saved;
 
 	if (live->leader && live->revision < saved->recovery.found.revision &&
@@ -470,7 +472,7 @@ static int find_survivor(struct pitr *p, struct err *err)
 	size_t member;
 
 	while ((revision = member_database_newest(p->cluster, damaged, &member))) {
-		const uint64_t its_id = p->cluster->found[member].cluster_id;
+		const uint64_t its_id = p->cluster->hosts[member].cluster_id;
 		struct err why = ERR_INIT;
 		/* it is of use at the same revision, too, if that shows that nothing is missing */
 		const uint64_t needed =
@@ -493,8 +495,8 @@ static int find_survivor(struct pitr *p, struct err *err)
 			*err = why;
 			return -1;
 		}
-		log_warning("the database of %s is of no use: %s", p->cluster->nodes[member].name,
-			    why.text);
+		log_warning("the database of %s is of no use: %s",
+			    p->cluster->hosts[member].node.name, why.text);
 		if (revision > p->unread_revision && why.code != ERR_CORRUPT) {
 			p->unread_revision = revision;
 			p->no_database = why;
@@ -643,7 +645,7 @@ bool pitr_has_later_changes(const struct pitr_settings *settings, const struct s
 	size_t member;
 
 	if (member_database_newest(d, damaged, &member) > snapshot->file.info.revision &&
-	    (!id || !d->found[member].cluster_id || id == d->found[member].cluster_id))
+	    (!id || !d->hosts[member].cluster_id || id == d->hosts[member].cluster_id))
 		return true;
 	if (snapshot->has_metadata && !sources_list_archive(&p->sources, snapshot, &ignored) &&
 	    wal_archive_span(&p->sources.archive, &snapshot->metadata, &span))

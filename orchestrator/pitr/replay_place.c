@@ -2,6 +2,7 @@
 #include "pitr/replay.h"
 
 #include "base/log.h"
+#include "cluster/member_state.h"
 #include "node/node_local.h"
 #include "node/scripts.h"
 #include "steps/restore_tool.h"
@@ -117,9 +118,9 @@ static void leave_node(struct replay *r)
 }
 
 /* Spares the leader, and takes a member that runs: its programs are at hand. */
-static unsigned rank_of(const struct found_node *found)
+static unsigned rank_of(const struct host *found)
 {
-	return !found->answers ? 2 : text_same(found->role, "leader");
+	return !member_runs(found) ? 2 : text_same(found->role, "leader");
 }
 
 /* 0 also if no node was read: then r->scratch.node stays NULL. */
@@ -135,10 +136,10 @@ static int open_on_any_node(struct replay *r, const struct discovery *d, struct 
 	for (unsigned rank = 0; rank < 3; rank++)
 		for (size_t i = 0; i < d->cluster.count; i++) {
 			struct opening opening = { r, &d->cluster.members[i], d->blank,
-						   d->found[i].answers &&
-							   !d->found[i].gets_other_image,
+						   member_runs(&d->hosts[i]) &&
+							   !d->hosts[i].gets_other_image,
 						   discover_is_down(d) };
-			if (!d->found[i].read || rank_of(&d->found[i]) != rank)
+			if (!d->hosts[i].read || rank_of(&d->hosts[i]) != rank)
 				continue;
 			if (err->code)
 				log_warning("%s; trying another node", err->text);
@@ -148,7 +149,7 @@ static int open_on_any_node(struct replay *r, const struct discovery *d, struct 
 						       .run = r->run };
 			if (!fleet_run_on(d->fleet, i, open_on_node, &opening, err))
 				return 0;
-			err_in(err, "no replay on %s", d->nodes[i].name);
+			err_in(err, "no replay on %s", d->hosts[i].node.name);
 			leave_node(r);
 			if (err->code == ERR_CANCELLED)
 				return -1;

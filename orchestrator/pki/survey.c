@@ -27,7 +27,7 @@ static bool may_be_member(const struct discovery *d, const struct node *node,
 	return !d->listed_count;
 }
 
-bool survey_is_control_plane(const struct pki_host *files, const struct found_node *found,
+bool survey_is_control_plane(const struct pki_host *files, const struct host *found,
 			     bool external_etcd)
 {
 	if (files->has_api || found->has_api)
@@ -42,7 +42,7 @@ bool survey_is_control_plane(const struct pki_host *files, const struct found_no
 static int find_roles(struct node *node, const struct reading *r, uint64_t deadline,
 		      struct surveyed_host *host, struct err *err)
 {
-	const struct found_node *found = &r->d->found[node->index];
+	const struct host *found = &r->d->hosts[node->index];
 	const struct pki_host *files = &host->files;
 	const bool lost_etcd = !found->no_member && !found->read;
 	bool has_data = false;
@@ -62,7 +62,7 @@ static int find_roles(struct node *node, const struct reading *r, uint64_t deadl
 static int read_host(struct node *node, void *arg, struct err *err)
 {
 	const struct reading *r = arg;
-	const struct found_node *found = &r->d->found[node->index];
+	const struct host *found = &r->d->hosts[node->index];
 	struct surveyed_host *host = &r->facts->hosts[node->index];
 	const uint64_t deadline = deadline_in(READ_MS);
 
@@ -95,13 +95,13 @@ static bool shares_a_node(const struct discovery *d, const struct cluster *saved
 {
 	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++)
 		for (size_t k = 0; k < cluster_host_count(saved); k++) {
-			const struct host host = cluster_host(saved, k);
+			const struct host_ref host = cluster_host(saved, k);
 			const char *key = host.member ? host.member->host_key : NULL,
-				   *own = d->nodes[i].host_key;
+				   *own = d->hosts[i].node.host_key;
 			scoped(mem) char *peer =
 				host.member ? url_host(host.member->peer_url) : NULL;
-			if ((text_same(host.address, d->nodes[i].address) ||
-			     text_same(peer, d->nodes[i].address)) &&
+			if ((text_same(host.address, d->hosts[i].node.address) ||
+			     text_same(peer, d->hosts[i].node.address)) &&
 			    (!key || !own || !*own || text_same(key, own)))
 				return true;
 		}
@@ -190,7 +190,7 @@ static const char *find_needed_keys(const struct file_facts *facts, const struct
 static const char *find_data_dir(const struct discovery *d, const struct catalog *catalog)
 {
 	for (size_t i = 0; i < d->cluster.count; i++)
-		if (d->found[i].read)
+		if (d->hosts[i].read)
 			return d->cluster.members[i].data_dir;
 	for (size_t i = 0; catalog && i < catalog->count; i++) {
 		const struct cluster *saved = &catalog->entries[i].metadata.cluster;
@@ -210,7 +210,7 @@ struct file_facts *file_facts_read(const struct discovery *d, const struct catal
 	tree_add(r.also, tree_new_string(d->arena, KUBELET_CLIENT_PEM));
 	for (; facts->count < cluster_host_count(&d->cluster); facts->count++) {
 		const size_t i = facts->count;
-		pki_host_init(&facts->hosts[i].files, d->nodes[i].name);
+		pki_host_init(&facts->hosts[i].files, d->hosts[i].node.name);
 		facts->hosts[i].now = now_unix();
 	}
 	facts->data_dir = find_data_dir(d, catalog);

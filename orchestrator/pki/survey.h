@@ -35,7 +35,7 @@ void file_facts_scoped(struct file_facts **facts); /* wipes them; NULL is allowe
  * Whether kubeadm has made a host with these files a control plane.  One that has lost etcd's manifest
  * must be known to have its data.  external_etcd: the cluster's members run on hosts of their own.
  */
-bool survey_is_control_plane(const struct pki_host *files, const struct found_node *found,
+bool survey_is_control_plane(const struct pki_host *files, const struct host *found,
 			     bool external_etcd);
 
 /*

@@ -116,8 +116,8 @@ static const struct field node_fields[] = {
 };
 
 static const struct field host_fields[] = {
-	{ "node", TEXT, REQUIRED, offsetof(struct host, name) },
-	{ "address", TEXT, REQUIRED, offsetof(struct host, address) },
+	{ "node", TEXT, REQUIRED, offsetof(struct host_ref, name) },
+	{ "address", TEXT, REQUIRED, offsetof(struct host_ref, address) },
 	{ 0 },
 };
 
@@ -373,7 +373,7 @@ static int read_cluster(struct arena *arena, const struct tree *map, struct meta
 		if (cluster_host_count(&r->cluster) == CLUSTER_MEMBERS_MAX)
 			return err_set(err, ERR_CONFIG, "metadata: more than %d hosts",
 				       CLUSTER_MEMBERS_MAX);
-		struct host *host = &r->cluster.others[r->cluster.other_count++];
+		struct host_ref *host = &r->cluster.others[r->cluster.other_count++];
 		if (read_fields(arena, host_fields, at, host, err))
 			return -1;
 		if (!host->name || !*host->name || !host->address || !*host->address)

@@ -2,7 +2,7 @@
 
 #include "base/log.h"
 #include "cluster/cluster_uid.h"
-#include "cluster/serving.h"
+#include "cluster/member_state.h"
 
 #include <stdio.h>
 
@@ -188,7 +188,7 @@ static void run_and_ship(struct attempt *attempt, size_t member, node_fn *job, s
 	if (fleet_cancelled(d->fleet))
 		err_set(err, ERR_CANCELLED, "interrupted");
 	else if (err->code && !attempt->store_failed && err->code != ERR_STORE)
-		err_in(err, "%s", d->nodes[member].name);
+		err_in(err, "%s", d->hosts[member].node.name);
 	fleet_forget_cancel(d->fleet);
 	if (!fleet_run_on(d->fleet, member, job_ship, attempt, &why))
 		return;
@@ -221,7 +221,7 @@ static int begin_chain(const struct attempt *fresh, const struct need needs[], s
 			continue;
 		attempt.overlap = needs[i].overlap;
 		if (fleet_run_on(d->fleet, i, job_begin, &attempt, err)) {
-			err_in(err, "%s", d->nodes[i].name);
+			err_in(err, "%s", d->hosts[i].node.name);
 			continue;
 		}
 		if (needs[i].is_gap) {
@@ -257,7 +257,7 @@ static int try_members(const struct attempt *fresh, struct err *err)
 	for (size_t k = 0; k < count; k++) {
 		const size_t i = hosts[k];
 		scoped(attempt) struct attempt attempt = *fresh;
-		if (!d->found[i].read || !d->cluster.members[i].data_dir)
+		if (!d->hosts[i].read || !d->cluster.members[i].data_dir)
 			continue;
 		run_and_ship(&attempt, i, job_continue, err);
 		if (err_is_final(err) || attempt.store_failed || a->starts_over ||
@@ -266,20 +266,20 @@ static int try_members(const struct attempt *fresh, struct err *err)
 		if (attempt.follower.cannot_continue)
 			needs[i] = (struct need){ *err, attempt.overlap,
 						  attempt.has_chain && !attempt.overlap };
-		else if (d->no_ssh && !d->found[i].answers)
+		else if (d->no_ssh && !member_runs(&d->hosts[i]))
 			err_hint(
 				err,
 				"the etcd of %s is down, and --direct reads no other member's WAL: "
 				"repair it, or move this process (delete its pod) to another "
 				"control plane",
-				d->nodes[i].name);
+				d->hosts[i].node.name);
 	}
 	return begin_chain(fresh, needs, err);
 }
 
 int archive_run(struct archive *a, struct err *err)
 {
-	scoped(discovery) struct discovery d = { .allow_failed_nodes = true,
+	scoped(discovery) struct discovery d = { .needs = NEED_ONE_HOST,
 						 .use_earlier_nodes = true,
 						 .direct = a->discover->direct };
 	const struct store_options *options = a->monitoring->store;
@@ -289,7 +289,7 @@ int archive_run(struct archive *a, struct err *err)
 
 	if (discover(a->discover, NULL, &d, err) || save_refuse_rehearsal(&d, err) ||
 	    fleet_catch_signals(d.fleet, NULL, NULL, err) ||
-	    store_options_open(options, a->target->url, d.nodes[0].cancel_fd, &store, err) ||
+	    store_options_open(options, a->target->url, d.hosts[0].node.cancel_fd, &store, err) ||
 	    !(wal = wal_archive_open(store, err)))
 		return -1;
 	snprintf(a->cluster, sizeof(a->cluster), "%s",

@@ -18,24 +18,24 @@ static int pick_hosts(const char *node, const struct discovery *d, bool keep[], 
 	size_t first = 0, api = 0;
 
 	while (first < count &&
-	       !(node ? text_same(d->nodes[first].name, node) : d->found[first].has_api))
+	       !(node ? text_same(d->hosts[first].node.name, node) : d->hosts[first].has_api))
 		first++;
-	while (api < count && !d->found[api].has_api)
+	while (api < count && !d->hosts[api].has_api)
 		api++;
 	if (api == count)
 		return err_set(err, ERR_UNSAFE, "no node has a kube-apiserver manifest");
 	if (first == count)
 		return err_set(err, ERR_USAGE, "--node=%s: no control-plane node has that name",
 			       node);
-	if (!d->found[first].has_api && !d->found[api].no_member)
+	if (!d->hosts[first].has_api && !d->hosts[api].no_member)
 		return err_set(err, ERR_USAGE, "--node=%s has no API server: take %s", node,
-			       d->nodes[api].name);
-	if (d->found[first].no_member && d->found[0].has_api)
+			       d->hosts[api].node.name);
+	if (d->hosts[first].no_member && d->hosts[0].has_api)
 		return err_set(err, ERR_USAGE, "--node=%s has no member of etcd: take %s", node,
-			       d->nodes[0].name);
+			       d->hosts[0].node.name);
 	keep[first] = true;
-	keep[api] |= !d->found[first].has_api;
-	keep[0] |= d->found[first].no_member;
+	keep[api] |= !d->hosts[first].has_api;
+	keep[0] |= d->hosts[first].no_member;
 	return 0;
 }
 
@@ -83,7 +83,7 @@ static int call_work(void *arg, struct err *err)
 	/* if its etcd or API server has crashed, the user only saw that nothing answers */
 	if (drill_why_ended(browse_node(browse), &plan->ctx, true, &died) ||
 	    (plan->target.other_count &&
-	     drill_why_ended(browse->discovery->nodes, &plan->ctx, false, &died))) {
+	     drill_why_ended(&browse->discovery->hosts[0].node, &plan->ctx, false, &died))) {
 		print_warning("%s", died.text);
 		if (died.hint[0])
 			print_notice("hint: %s", died.hint);
@@ -95,7 +95,7 @@ int browse_run(const struct browse_settings *settings, const char *name, browse_
 	       browse_fn *work, const void *arg, struct err *err)
 {
 	scoped(certificate) struct certificate certificate = { .ca = BUF_INIT(1) };
-	scoped(discovery) struct discovery discovery = { .allow_failed_nodes = true };
+	scoped(discovery) struct discovery discovery = { .needs = NEED_ONE_HOST };
 	scoped(plan) struct plan plan = { .arena = NULL };
 	struct playbook book;
 	struct progress progress;

@@ -39,7 +39,7 @@ struct browse {
 /* The host of its API server: the last of its one or two. */
 static inline struct node *browse_node(const struct browse *browse)
 {
-	return &browse->discovery->nodes[browse->discovery->cluster.other_count];
+	return &browse->discovery->hosts[browse->discovery->cluster.other_count].node;
 }
 
 /* Returns as a command's run(): see options.h. */

@@ -183,7 +183,7 @@ struct known_cluster profile_known(const struct tree *profile, struct arena *are
 					  .address = tree_string(at, "address") };
 		if (text_same(tree_string(at, "etcd"), "false"))
 			nodes->others[nodes->other_count++] =
-				(struct host){ .name = m.node, .address = m.address };
+				(struct host_ref){ .name = m.node, .address = m.address };
 		else
 			nodes->members[nodes->count++] = m;
 		if (tree_is_true(at, "pinned"))

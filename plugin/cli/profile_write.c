@@ -80,7 +80,7 @@ static void add_nodes(const struct discovery *d, const struct tree *before, bool
 	struct tree *nodes = tree_list(arena);
 
 	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++) {
-		const struct node *node = &d->nodes[i];
+		const struct node *node = &d->hosts[i].node;
 		const struct tree *old = find_node(before, node->name, node->address);
 		const char *key = node->host_key && *node->host_key ? node->host_key
 								    : tree_string(old, "host-key");

@@ -58,7 +58,7 @@ int recover_snapshot(const struct pitr_settings *settings, const char *name,
 {
 	if (!settings->at)
 		return snapshot_open(settings->snapshot, name, out, err);
-	scoped(discovery) struct discovery own = { .allow_failed_nodes = true };
+	scoped(discovery) struct discovery own = { .needs = NEED_ONE_HOST };
 	scoped(pitr) struct pitr *pitr = pitr_new(settings, name);
 	struct discovery *nodes = cluster ? cluster : &own;
 	const bool optional = !cluster && (name || settings->snapshot->store->from);

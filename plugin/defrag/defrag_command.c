@@ -176,7 +176,7 @@ static int defragment_member(struct defrag *defrag, size_t i, struct err *err)
 	only[i] = true;
 	if (is_leader(&defrag->now[i]) && fleet_run(fleet, transfer_leadership, defrag, only, err))
 		return -1;
-	progress_line(&progress, "defragmenting %s", defrag->found->nodes[i].name);
+	progress_line(&progress, "defragmenting %s", defrag->found->hosts[i].node.name);
 	if (fleet_run(fleet, defragment, defrag, only, err))
 		return -1;
 	defrag->took_ms[i] = now_ms() - begun + 1;
@@ -250,8 +250,7 @@ static int report_still_full(const struct defrag *defrag, struct err *err)
 	struct err unread = ERR_INIT;
 	const char *advice = "raise etcd's --quota-backend-bytes", *text;
 
-	for (size_t i = 0; i < d->cluster.count; i++)
-		d->found[i].status = defrag->now[i];
+	discover_refresh(d);
 	if (space_usage_read(d, deadline_in(5 * (uint64_t)REQUEST_MS), &usage, &unread)) {
 		text = arena_printf(d->arena, "it could not be listed: %s", unread.text);
 	} else {
@@ -303,7 +302,7 @@ static int print_members(const struct defrag *defrag, bool dry_run, struct err *
 		const struct etcd_status *before = &defrag->before[i];
 		struct tree *row = tree_map(arena);
 		const bool done = defrag->took_ms[i] != 0;
-		tree_set_string(arena, row, "name", defrag->found->nodes[i].name);
+		tree_set_string(arena, row, "name", defrag->found->hosts[i].node.name);
 		tree_set_string(arena, row, "role", is_leader(before) ? "leader" : "follower");
 		tree_set_number(arena, row, "before", before->db_size);
 		tree_set_number(arena, row, "used", before->db_in_use);

@@ -16,7 +16,7 @@ struct dead_runs {
 };
 
 struct search {
-	struct arena *const *arenas; /* of the workers */
+	const struct discovery *view;
 	struct dead_runs nodes[CLUSTER_MEMBERS_MAX];
 };
 
@@ -57,8 +57,8 @@ static int find_dead_runs(struct node *node, void *arg, struct err *err)
 	if (run_state_list_runs(node, deadline, names, RUNS_MAX, &count, &older, err))
 		return -1;
 	for (size_t i = 0; i < count; i++) {
-		if (run_state_read(node, names[i], search->arenas[node->index], deadline, &state,
-				   err))
+		if (run_state_read(node, names[i], search->view->hosts[node->index].arena, deadline,
+				   &state, err))
 			return -1;
 		if (!state.found || !state.drill_port)
 			continue;
@@ -156,7 +156,7 @@ int drill_cleanup(const struct drill_settings *settings, const struct discovery 
 	struct dead_runs all = { .count = 0 };
 	const char *on[RUNS_MAX] = { NULL };
 
-	search->arenas = discovery->arenas;
+	search->view = discovery;
 	if (fleet_run(fleet, find_dead_runs, search, NULL, err))
 		return -1;
 	for (size_t i = 0; i < fleet_count(fleet); i++)

@@ -29,7 +29,7 @@ static void publish_outcome(const struct options *opts, const struct drill *dril
 static int cmd_drill(const struct options *opts, struct err *err)
 {
 	struct drill drill = { .settings = &opts->drill,
-			       .discovery.allow_all_failures = true,
+			       .discovery.needs = NEED_NOTHING,
 			       .report.snapshot = opts->arg_count ? opts->args[0] : "latest" };
 
 	if (!opts->arg_count && !opts->store.from)

@@ -64,7 +64,7 @@ static int open_scratch(struct drill *d, struct temp_dir *directory, struct scra
 					       "with --etcd FILE and "
 					       "--etcdutl FILE"
 					     : "choose a writable directory with --scratch DIR");
-	s->node = &d->discovery.nodes[0];
+	s->node = &d->discovery.hosts[0].node;
 	if (scratch_version(s, SCRATCH_ETCD, "--version", deadline_in(VERSION_MS), etcd, err) ||
 	    scratch_version(s, SCRATCH_ETCDUTL, "version", deadline_in(VERSION_MS), etcdutl, err))
 		return -1;
@@ -119,9 +119,9 @@ static int make_nodes(struct drill *d, struct err *err)
 				  .count = count };
 	for (size_t i = 0; i < count; i++) {
 		found->cluster.members[i].name = arena_printf(found->arena, "drill-%zu", i + 1);
-		node_local_init(&found->nodes[i], found->cluster.members[i].name);
+		node_local_init(&found->hosts[i].node, found->cluster.members[i].name);
 	}
-	found->fleet = fleet_new(found->nodes, count);
+	discover_open_fleet(found, count);
 	d->report.members = count;
 	return fleet_catch_signals(found->fleet, NULL, NULL, err);
 }

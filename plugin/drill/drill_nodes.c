@@ -44,7 +44,7 @@ int drill_nodes_settle(const struct drill_settings *settings, struct plan *plan,
 	plan->ctx.endpoint_ready = NULL;
 	drill->remote_api = drill->api;
 	for (size_t i = 0; i < discovery->cluster.count; i++)
-		drill->remote_api &= !discovery->found[i].has_api;
+		drill->remote_api &= !discovery->hosts[i].has_api;
 	return plan_members(plan, discovery, err);
 }
 

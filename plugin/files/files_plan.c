@@ -2,6 +2,7 @@
 
 #include "base/file.h"
 #include "cluster/kubeadm_config.h"
+#include "cluster/member_state.h"
 #include "pki/collect.h"
 #include "steps/run_state.h"
 
@@ -25,7 +26,8 @@ static int want_named(struct files *f, const char *name, struct err *err)
 
 	for (size_t i = 0; i < f->facts->count; i++) {
 		const struct surveyed_host *host = &f->facts->hosts[i];
-		if (!text_same(d->nodes[i].name, name) && !text_same(d->nodes[i].address, name))
+		if (!text_same(d->hosts[i].node.name, name) &&
+		    !text_same(d->hosts[i].node.address, name))
 			continue;
 		f->repairs[i].wanted = f->repairs[i].named = true;
 		if (host->unread)
@@ -110,7 +112,7 @@ static const char *find_address(const struct files *f, size_t index, const struc
 {
 	const struct pki_host *files = &f->facts->hosts[index].files;
 	const char *peer = files->has_etcd ? files->member.peer_url : NULL,
-		   *given = f->discovery.nodes[index].address;
+		   *given = f->discovery.hosts[index].node.address;
 
 	if (files->has_api && files->api.advertise_address)
 		return files->api.advertise_address;
@@ -191,9 +193,10 @@ static const char *find_kubeadm_config(const struct files_settings *settings, st
 	return NULL;
 }
 
-static bool member_serves(const struct found_node *found)
+/* A quorum that lacks kubeadm's objects must not be restarted at once, either. */
+static bool is_in_quorum(const struct discovery *d, size_t host)
 {
-	return found->answers && found->status.leader;
+	return d->hosts[host].status.leader && !member_is_stray(d, host);
 }
 
 /* Whether the other members that serve are a quorum.  later: with those that the run repairs. */
@@ -204,24 +207,24 @@ static bool others_have_quorum(const struct files *f, size_t index, bool later)
 	size_t serving = 0;
 
 	for (size_t i = 0; i < d->cluster.count; i++)
-		serving += i != index &&
-			   (member_serves(&d->found[i]) || (later && f->repairs[i].wanted));
+		serving += i != index && (is_in_quorum(d, i) || (later && f->repairs[i].wanted));
 	return 2 * serving > members;
 }
 
 /* A member that cannot be asked may still hold the quorum, over the connections that it has. */
 static void note_restarts(struct files *f, size_t index, bool at_once)
 {
-	const struct found_node *found = &f->discovery.found[index];
+	const struct host *found = &f->discovery.hosts[index];
 	const struct host_repair *repair = &f->repairs[index];
 	const char **names = at_once ? &f->at_once : &f->in_turn;
 
 	if (repair->restarts)
 		*names = arena_join_list(f->plan.arena, *names, ", ",
-					 f->discovery.nodes[index].name);
-	f->breaks_quorum |= text_same(repair->restarts, "etcd") &&
-			    (repair->downtime || (at_once && !found->answers && !found->silent &&
-						  !others_have_quorum(f, index, false)));
+					 f->discovery.hosts[index].node.name);
+	f->breaks_quorum |=
+		text_same(repair->restarts, "etcd") &&
+		(repair->downtime || (at_once && !member_runs(found) && !found->silent &&
+				      !others_have_quorum(f, index, false)));
 }
 
 static const char *any_lost_key(const struct files *f)
@@ -264,7 +267,7 @@ static int finish_hosts(const struct files_settings *settings, struct files *f, 
 	for (size_t k = 0; k < f->count; k++) {
 		const size_t i = f->hosts[k];
 		const struct surveyed_host *host = &f->facts->hosts[i];
-		const bool at_once = host->has_etcd_pod && !member_serves(&f->discovery.found[i]);
+		const bool at_once = host->has_etcd_pod && !is_in_quorum(&f->discovery, i);
 		if (f->repairs[i].commands->first && !config &&
 		    !(config = find_kubeadm_config(settings, f, err)))
 			return -1;
@@ -297,7 +300,8 @@ static void use_hosts(struct plan *plan, const struct discovery *d)
 	*cluster = (struct cluster){ .arena = plan->arena, .name = d->cluster.name };
 	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++)
 		cluster->others[cluster->other_count++] =
-			(struct host){ .name = d->nodes[i].name, .address = d->nodes[i].address };
+			(struct host_ref){ .name = d->hosts[i].node.name,
+					   .address = d->hosts[i].node.address };
 	plan->ctx.cluster = cluster;
 	plan->ctx.found = &d->cluster;
 	plan->ctx.nodes = plan->nodes;
@@ -313,7 +317,9 @@ static void begin_run(struct files *f)
 	for (size_t k = 0; k < f->count; k++) {
 		const struct surveyed_host *host = &f->facts->hosts[f->hosts[k]];
 		keep[f->hosts[k]] = true;
-		d->found[f->hosts[k]].read_error = ERR_INIT; /* that is what is repaired */
+		struct host repaired = d->hosts[f->hosts[k]];
+		repaired.read_error = ERR_INIT;
+		discover_assume_host(d, f->hosts[k], repaired);
 		f->plan.nodes[k] =
 			(struct play_node){ .member = host->has_etcd_pod && host->files.has_etcd
 							      ? &host->files.member
@@ -337,7 +343,8 @@ int files_plan(const struct files_settings *settings, struct files *f, struct er
 	struct discovery *d = &f->discovery;
 
 	plan_begin(&f->plan);
-	d->allow_all_failures = d->allow_other_ca = d->use_earlier_nodes = true;
+	d->needs = NEED_NOTHING;
+	d->allow_other_ca = d->use_earlier_nodes = true;
 	if (discover(discover_by, NULL, d, err))
 		return -1;
 	f->saved = (struct saved_files){ settings->plan->snapshot, discover_by->known, .d = d };
@@ -366,7 +373,7 @@ static int read_roles(struct node *node, void *arg, struct err *err)
 {
 	const struct reopening *r = arg;
 
-	return repair_read_roles(node, r->ctx, r->d->arenas[node->index], deadline_in(READ_MS),
+	return repair_read_roles(node, r->ctx, r->d->hosts[node->index].arena, deadline_in(READ_MS),
 				 err);
 }
 
@@ -386,7 +393,7 @@ int files_check_again(const struct files *f, struct err *err)
 		const char *what = now[k].wrong ? now[k].wrong : now[k].expired;
 		if (!what && !now[k].unread)
 			continue;
-		err_set(err, ERR_ALARM, "%s: after the run %s", f->discovery.nodes[k].name,
+		err_set(err, ERR_ALARM, "%s: after the run %s", f->discovery.hosts[k].node.name,
 			what ? what : now[k].unread);
 		return err_hint(err, "kubectl etcd-backup status shows what is wrong");
 	}

@@ -1,7 +1,7 @@
 /*
  * history: what has changed in the cluster, and when.
  */
-#include "cluster/serving.h"
+#include "cluster/member_state.h"
 #include "pitr/recovery_target.h"
 #include "plugin/cli/options.h"
 #include "plugin/cli/progress.h"
@@ -272,7 +272,7 @@ static int cmd_history(const struct options *opts, struct err *err)
 {
 	const struct progress progress = { .quiet = opts->print.quiet };
 	scoped(arena) struct arena *arena = arena_new();
-	scoped(discovery) struct discovery d = { .allow_failed_nodes = true,
+	scoped(discovery) struct discovery d = { .needs = NEED_ONE_HOST,
 						 .use_earlier_nodes = true };
 	scoped(history) struct history h = { 0 };
 	struct discover_settings where = opts->discover;

@@ -454,7 +454,7 @@ static void show_plan(const struct init *init)
 	const char *nodes = NULL;
 
 	for (size_t i = 0; i < cluster_host_count(&init->found.cluster); i++)
-		nodes = arena_join_list(init->arena, nodes, ", ", init->found.nodes[i].name);
+		nodes = arena_join_list(init->arena, nodes, ", ", init->found.hosts[i].node.name);
 	print_notice("Set up the backups of the cluster %s:", o->store.cluster_name);
 	print_plan_line("nodes", "SSH works on %s", nodes);
 	print_plan_line("store", "%s has %zu snapshot%s of this cluster", o->store.to,
@@ -539,7 +539,7 @@ static int run_drill(struct init *init, struct err *err)
 {
 	struct options *o = &init->opts;
 	struct drill drill = { .settings = &o->drill,
-			       .discovery.allow_all_failures = true,
+			       .discovery.needs = NEED_NOTHING,
 			       .report.snapshot = "latest" };
 
 	*err = ERR_INIT; /* its checks collect their failures here */

@@ -260,8 +260,9 @@ static int find_hosts(void *arg, const struct snapshot *base, struct pitr_hosts 
 		d->cluster.ca_fingerprint = arena_printf(d->arena, "%.64s", r->archive.etcd_ca);
 	for (size_t i = 0; i < d->cluster.count; i++) {
 		d->cluster.members[i].image = image;
-		d->found[i] = (struct found_node){ .read = hosts->may_ask && image,
-						   .ca_bundle = r->archive.etcd_ca };
+		discover_assume_host(d, i,
+				     (struct host){ .read = hosts->may_ask && image,
+						    .ca_bundle = r->archive.etcd_ca });
 	}
 	out->cluster = d;
 	if (!r->ca_voucher && !hosts->settings->pki)

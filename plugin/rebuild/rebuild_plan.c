@@ -111,13 +111,13 @@ static void check_data(const struct rebuild_settings *settings, const struct reb
 /* A host that has taken an old address shows by its own checks that nothing runs there. */
 static struct tree *find_old_ports(const struct rebuild *r, const struct discovery *d)
 {
-	const unsigned ports[] = { d->found[0].api.port, url_port(d->cluster.members[0].peer_url) };
+	const unsigned ports[] = { d->hosts[0].api.port, url_port(d->cluster.members[0].peer_url) };
 	struct tree *list = tree_list(r->arena);
 
 	for (const struct old_host *old = r->old; old < r->old + r->old_count; old++) {
 		bool taken = false;
 		for (size_t i = 0; i < d->cluster.count; i++)
-			taken |= text_same(old->address, d->nodes[i].address);
+			taken |= text_same(old->address, d->hosts[i].node.address);
 		for (size_t i = 0; i < 2 && !taken; i++)
 			tree_add(list,
 				 tree_new_string(r->arena, arena_printf(r->arena, "%s/%u",
@@ -151,9 +151,10 @@ static int plan_machines(const struct rebuild_settings *settings, struct rebuild
 	plan->ctx.endpoint_ready = NULL; /* check-endpoint asks from a node */
 	plan->endpoint = NULL;           /* in a rehearsal it still leads to the old cluster */
 	for (size_t i = 0; i < d->cluster.count; i++)
-		d->found[i] = (struct found_node){ .has_api = true,
-						   .api = apis[i],
-						   .ca_bundle = r->archive.etcd_ca };
+		discover_assume_host(d, i,
+				     (struct host){ .has_api = true,
+						    .api = apis[i],
+						    .ca_bundle = r->archive.etcd_ca });
 	r->play.old_ports =
 		settings->plan->without->assume_down ? tree_list(r->arena) : find_old_ports(r, d);
 	const struct pki_host *keys = &r->archive.hosts[r->archive.with_keys];
@@ -167,13 +168,13 @@ static int plan_machines(const struct rebuild_settings *settings, struct rebuild
 static void warn_of_workers(const struct rebuild *r, const struct plan *plan, struct discovery *d)
 {
 	for (size_t i = 0; i < d->cluster.count; i++)
-		if (!text_same(d->nodes[i].name, r->replaces[i]->name) &&
-		    name_set_has(&plan->after.carried.nodes, d->nodes[i].name))
+		if (!text_same(d->hosts[i].node.name, r->replaces[i]->name) &&
+		    name_set_has(&plan->after.carried.nodes, d->hosts[i].node.name))
 			discover_warn(
 				d,
-				"%s is the name of a worker in the snapshot: the local machine "
-				"takes its Node over",
-				d->nodes[i].name);
+				"%s is the name of a worker in the snapshot: the new control plane "
+				"takes that Node over",
+				d->hosts[i].node.name);
 }
 
 int rebuild_plan(const struct rebuild_settings *settings, struct rebuild *r, struct plan *plan,
@@ -267,7 +268,7 @@ static const char *where_it_points(const struct discovery *d, const char *host)
 	const char *address =
 		arena_strndup(d->arena, buf_str(&found), strcspn(buf_str(&found), " "));
 	for (size_t i = 0; i < d->cluster.count; i++)
-		if (text_same(address, d->nodes[i].address))
+		if (text_same(address, d->hosts[i].node.address))
 			return NULL;
 	return arena_printf(d->arena, "now it is %s, which is right only for a load balancer",
 			    address);
@@ -286,7 +287,7 @@ static void show_server(const struct rebuild *r, const struct discovery *d, bool
 		return;
 	}
 	for (size_t i = 0; i < d->cluster.count; i++)
-		all = arena_join_list(d->arena, all, ", ", d->nodes[i].address);
+		all = arena_join_list(d->arena, all, ", ", d->hosts[i].node.address);
 	if (asked)
 		now = where_it_points(d, host);
 	if (!now)
@@ -342,8 +343,9 @@ void rebuild_show(const struct rebuild *r, const struct plan *plan, struct disco
 	if (doubt)
 		print_plan_line("origin", "NOT proved: %s", doubt);
 	for (size_t i = 0; i < d->cluster.count; i++)
-		print_plan_line(i ? "" : "hosts", "%s=%s, like %s=%s", d->nodes[i].name,
-				d->nodes[i].address, r->replaces[i]->name, r->replaces[i]->address);
+		print_plan_line(i ? "" : "hosts", "%s=%s, like %s=%s", d->hosts[i].node.name,
+				d->hosts[i].node.address, r->replaces[i]->name,
+				r->replaces[i]->address);
 	for (size_t i = 0; i < r->old_count; i++)
 		if (!cluster_by_node(&d->cluster, r->old[i].name))
 			gone = arena_join_list(d->arena, gone, ", ", r->old[i].name);

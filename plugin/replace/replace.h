@@ -21,9 +21,9 @@ struct replace_facts {
 	const struct discovery *others; /* all hosts but the node's; its arena takes the texts */
 	const char *node;
 	const char *address;        /* NULL: not known */
-	struct found_node found;    /* what its member says; all 0 on a blank host */
+	struct host found;          /* what its member says; all 0 on a blank host */
 	struct member member;       /* the settings of that member; all 0 on a blank host */
-	struct host blank;          /* the blank host that takes its place; name NULL: none does */
+	struct host_ref blank;      /* the blank host that takes its place; name NULL: none does */
 	struct etcd_members listed; /* as the peers have agreed on it */
 };
 

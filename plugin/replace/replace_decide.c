@@ -1,36 +1,37 @@
 /* replace_decide: whom a new member joins, who makes way for it, and whether that is safe. */
 #include "plugin/replace/replace.h"
 
-#include "cluster/serving.h"
+#include "cluster/member_state.h"
 #include "etcd/membership.h"
 
 #define HINT_RECOVER "to find the repair that loses the least: kubectl etcd-backup recover"
 
 /* The id does not tell: --force-new-cluster keeps it. */
-static bool are_together(const struct found_node *a, const struct found_node *b)
+static bool are_together(const struct host *a, const struct host *b)
 {
 	return member_serves(a) && member_serves(b) &&
 	       a->status.cluster_id == b->status.cluster_id && a->status.leader == b->status.leader;
 }
 
-static bool works(const struct found_node *found)
+static bool works(const struct host *host)
 {
-	return member_serves(found) && !found->status.learner &&
-	       !(found->status.error_flags & ETCD_CORRUPT);
+	return member_state(host) == MEMBER_SERVES;
 }
 
-static const char *why_unfit(struct arena *arena, const struct found_node *found)
+static const char *why_unfit(struct arena *arena, const struct host *host)
 {
-	if (!found->answers)
-		return arena_printf(arena, "does not answer%s%.150s",
-				    found->why_no_answer[0] ? ": " : "", found->why_no_answer);
-	if (found->emptied)
-		return "has lost its data, and has started empty";
-	if (found->status.error_flags & ETCD_CORRUPT)
-		return "has a CORRUPT alarm";
-	if (!found->status.leader)
-		return "has no leader";
-	return found->status.learner ? "is still a learner" : "leads a cluster of its own";
+	static const char *const texts[] = {
+		[MEMBER_SERVES] = "leads a cluster of its own",
+		[MEMBER_LEADERLESS] = "has no leader",
+		[MEMBER_CORRUPT] = "has a CORRUPT alarm",
+		[MEMBER_EMPTIED] = "has lost its data, and has started empty",
+		[MEMBER_JOINING] = "is still a learner",
+	};
+
+	if (member_runs(host))
+		return texts[member_state(host)];
+	return arena_printf(arena, "does not answer%s%.150s", host->why_no_answer[0] ? ": " : "",
+			    host->why_no_answer);
 }
 
 /* "; cp-2 has no leader; ..." */
@@ -41,21 +42,21 @@ static const char *describe_unfit(const struct replace_facts *f, const struct re
 
 	for (size_t i = 0; i < d->cluster.count; i++)
 		if (!c->is_peer[i])
-			text = arena_printf(d->arena, "%s; %s %s", text, d->nodes[i].name,
-					    why_unfit(d->arena, &d->found[i]));
+			text = arena_printf(d->arena, "%s; %s %s", text, d->hosts[i].node.name,
+					    why_unfit(d->arena, &d->hosts[i]));
 	return text;
 }
 
 static int refuse_split(const struct replace_facts *f, size_t first, const char *name,
-			const struct found_node *rival, struct err *err)
+			const struct host *rival, struct err *err)
 {
-	const struct etcd_status *one = &f->others->found[first].status;
+	const struct etcd_status *one = &f->others->hosts[first].status;
 
 	err_set(err, ERR_UNSAFE,
 		"%s and %s each claim to be the cluster, and both have data: cluster %llx at "
 		"revision "
 		"%llu, and cluster %llx at revision %llu",
-		f->others->nodes[first].name, name, (unsigned long long)one->cluster_id,
+		f->others->hosts[first].node.name, name, (unsigned long long)one->cluster_id,
 		(unsigned long long)one->revision, (unsigned long long)rival->status.cluster_id,
 		(unsigned long long)rival->status.revision);
 	return err_hint(
@@ -82,18 +83,18 @@ int replace_choose_peers(const struct replace_facts *f, bool force_split, struct
 	*c = (struct replace_choice){ .first_peer = 0 };
 	/* if there are two clusters, it is one of those that the node is not a part of */
 	for (size_t i = none; i-- > 0;)
-		if (works(&d->found[i]) &&
-		    (first == none || !are_together(&d->found[i], &f->found)))
+		if (works(&d->hosts[i]) &&
+		    (first == none || !are_together(&d->hosts[i], &f->found)))
 			first = i;
 	if (first == none)
 		return refuse_no_peer(f, c, err);
-	if (member_serves(&f->found) && !are_together(&f->found, &d->found[first]) && !force_split)
+	if (member_serves(&f->found) && !are_together(&f->found, &d->hosts[first]) && !force_split)
 		return refuse_split(f, first, f->node, &f->found, err);
 	for (size_t i = 0; i < d->cluster.count; i++) {
-		const struct found_node *found = &d->found[i];
-		const bool together = are_together(found, &d->found[first]);
+		const struct host *found = &d->hosts[i];
+		const bool together = are_together(found, &d->hosts[first]);
 		if (member_serves(found) && !together && !are_together(found, &f->found))
-			return refuse_split(f, first, d->nodes[i].name, found, err);
+			return refuse_split(f, first, d->hosts[i].node.name, found, err);
 		c->is_peer[i] = together && works(found);
 	}
 	c->first_peer = first;
@@ -119,7 +120,7 @@ static bool is_of_node(const struct replace_facts *f, const struct etcd_member *
 static bool is_peer(const struct replace_facts *f, const struct replace_choice *c, uint64_t id)
 {
 	for (size_t i = 0; i < f->others->cluster.count; i++)
-		if (c->is_peer[i] && f->others->found[i].status.member_id == id)
+		if (c->is_peer[i] && f->others->hosts[i].status.member_id == id)
 			return true;
 	return false;
 }
@@ -170,12 +171,12 @@ static int check_nobody_comes_first(const struct replace_facts *f, const struct 
 				(unsigned long long)m->id);
 	}
 	for (size_t i = 0; i < d->cluster.count; i++) {
-		if (!(d->found[i].status.error_flags & ~f->found.status.error_flags & ETCD_CORRUPT))
+		if (!(d->hosts[i].status.error_flags & ~f->found.status.error_flags & ETCD_CORRUPT))
 			continue;
 		err_set(err, ERR_UNSAFE, "%s has a CORRUPT alarm, so etcd refuses every request",
-			d->nodes[i].name);
+			d->hosts[i].node.name);
 		return err_hint(err, "begin with that one: kubectl etcd-backup replace %s",
-				d->nodes[i].name);
+				d->hosts[i].node.name);
 	}
 	return 0;
 }
@@ -213,7 +214,7 @@ static int check_quorum(const struct replace_facts *f, const struct replace_choi
 
 static bool is_healthy(const struct replace_facts *f, const struct replace_choice *c)
 {
-	return works(&f->found) && are_together(&f->found, &f->others->found[c->first_peer]) &&
+	return works(&f->found) && are_together(&f->found, &f->others->hosts[c->first_peer]) &&
 	       is_listed(f, f->found.status.member_id);
 }
 

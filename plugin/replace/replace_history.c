@@ -2,7 +2,7 @@
 #include "plugin/replace/replace.h"
 
 #include "cluster/database_files.h"
-#include "cluster/serving.h"
+#include "cluster/member_state.h"
 
 static int read_own_end(struct node *node, void *arg, struct err *err)
 {
@@ -26,7 +26,7 @@ static int find_on_peer(struct node *node, void *arg, struct err *err)
 /* A follower may not have the last entries yet. */
 static size_t newest_peer(const struct replace *r)
 {
-	const struct found_node *found = r->others.found;
+	const struct host *found = r->others.hosts;
 	size_t newest = r->choice.first_peer;
 
 	for (size_t i = 0; i < r->others.cluster.count; i++)
@@ -51,10 +51,10 @@ static bool is_still_listed(const struct replace *r)
 /* A member that has started empty may have been stopped since. */
 static bool is_emptied(struct replace *r)
 {
-	const struct found_node *own = &r->own.found[0];
+	const struct host *own = &r->own.hosts[0];
 
 	database_files_survey(&r->own, false);
-	return own->emptied || (own->file_revision && own->file_fault);
+	return member_state(own) == MEMBER_EMPTIED;
 }
 
 const char *replace_describe_histories(const struct replace *r)
@@ -69,7 +69,7 @@ const char *replace_describe_histories(const struct replace *r)
 	return arena_printf(r->plan.arena,
 			    "the database of %s %s; the cluster of %s has revision %llu at %s",
 			    r->facts.node, own_text, r->peers,
-			    (unsigned long long)r->others.found[newest_peer(r)].status.revision,
+			    (unsigned long long)r->others.hosts[newest_peer(r)].status.revision,
 			    TIME_TEXT(now_unix()));
 }
 
@@ -90,18 +90,18 @@ static int refuse_parted(const struct replace *r, struct err *err)
 int replace_check_history(const struct replace_settings *settings, struct replace *r,
 			  struct err *err)
 {
-	const uint64_t cluster = r->others.found[r->choice.first_peer].cluster_id;
+	const uint64_t cluster = r->others.hosts[r->choice.first_peer].cluster_id;
 
 	r->history = HISTORY_CONTAINED;
 	if (r->data_cluster && r->data_cluster != cluster) /* replace_show() warns of that */
 		return 0;
-	const struct found_node *own = &r->facts.found;
+	const struct host *own = &r->facts.found;
 	const bool has_own_leader =
 		member_serves(own) &&
-		own->status.leader != r->others.found[r->choice.first_peer].status.leader;
+		own->status.leader != r->others.hosts[r->choice.first_peer].status.leader;
 	const bool is_theirs = is_still_listed(r) && !has_own_leader;
 	/* One that is down is compared all the same: a restore by hand can keep all ids. */
-	if ((is_theirs && (own->answers || !r->data_cluster)) || is_emptied(r))
+	if ((is_theirs && (member_runs(own) || !r->data_cluster)) || is_emptied(r))
 		return 0;
 	if (fleet_run_on(r->own.fleet, 0, read_own_end, r, err))
 		return -1;
@@ -113,7 +113,7 @@ int replace_check_history(const struct replace_settings *settings, struct replac
 	if (r->history == HISTORY_UNKNOWN && is_theirs)
 		r->history = HISTORY_CONTAINED;
 	if (r->history == HISTORY_UNKNOWN &&
-	    r->own_end.revision > r->others.found[newest_peer(r)].status.revision)
+	    r->own_end.revision > r->others.hosts[newest_peer(r)].status.revision)
 		r->history = HISTORY_PARTED;
 	return r->history == HISTORY_PARTED && !settings->force_split ? refuse_parted(r, err) : 0;
 }

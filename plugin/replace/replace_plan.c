@@ -6,6 +6,7 @@
 
 #include "cluster/cluster_uid.h"
 #include "cluster/discover_parts.h"
+#include "cluster/member_state.h"
 #include "etcd/membership.h"
 #include "kube/kube_api.h"
 #include "kube/stored_object.h"
@@ -31,7 +32,8 @@ static int discover_others(const struct replace_settings *settings, struct disco
 	struct discover_settings others = *settings->plan->discover;
 
 	others.without = &without;
-	d->allow_all_failures = d->use_earlier_nodes = true;
+	d->needs = NEED_NOTHING;
+	d->use_earlier_nodes = true;
 	const int failed = discover(&others, NULL, d, err);
 	if (d->left_out.other_count)
 		return err_set(err, ERR_USAGE, "%s has an API server, but no member of etcd",
@@ -98,7 +100,7 @@ static int use_blank_host(const struct replace_settings *settings, const char *h
 	return 0;
 }
 
-static int refuse_unread(const char *node, const struct found_node *found, struct err *err)
+static int refuse_unread(const char *node, const struct host *found, struct err *err)
 {
 	*err = found->read_error;
 	err_in(err, "%s", node);
@@ -131,7 +133,7 @@ static int discover_own(const struct replace_settings *settings, struct replace 
 {
 	static const struct without_settings nobody;
 	struct discover_settings one = *settings->plan->discover;
-	const struct found_node *found = &r->own.found[0];
+	const struct host *found = &r->own.hosts[0];
 
 	if (settings->with)
 		return use_blank_host(settings, settings->with, r, err);
@@ -141,16 +143,16 @@ static int discover_own(const struct replace_settings *settings, struct replace 
 	}
 	one.nodes = arena_printf(r->others.arena, "%s=%s", settings->node, r->facts.address);
 	one.without = &nobody;
-	r->own.allow_all_failures = true;
+	r->own.needs = NEED_NOTHING;
 	if (discover(&one, NULL, &r->own, err))
 		return -1;
 	if (found->read_error.cause == CAUSE_BLANK)
 		return use_blank_host(settings, one.nodes, r, err);
 	if (found->read_error.code)
 		return refuse_unread(settings->node, found, err);
-	r->data_cluster = found->emptied ? 0 : found->cluster_id;
+	r->data_cluster = member_state(found) == MEMBER_EMPTIED ? 0 : found->cluster_id;
 	r->data_member = found->status.member_id;
-	if (!found->answers && fleet_run_on(r->own.fleet, 0, read_data_cluster, r, err))
+	if (!member_runs(found) && fleet_run_on(r->own.fleet, 0, read_data_cluster, r, err))
 		return -1;
 	r->facts.found = *found;
 	r->facts.member = r->own.cluster.members[0];
@@ -167,7 +169,7 @@ static int check_lone_peer(const struct replace *r, struct etcd_client *client, 
 	bool emptied;
 
 	if (r->facts.listed.count > 1 || !r->others.cluster.members[peer].by_kubeadm ||
-	    !r->others.found[peer].has_api)
+	    !r->others.hosts[peer].has_api)
 		return 0;
 	if (cluster_ask_emptied(client, discover_key_prefix(&r->others), deadline_in(ASK_MS),
 				&emptied, err)) {
@@ -208,30 +210,31 @@ static struct tree *make_join(struct replace *r)
 	struct arena *arena = r->plan.arena;
 	const struct discovery *d = &r->others;
 	struct tree *join = tree_map(arena), *peers = tree_list(arena), *old = tree_list(arena);
-	const struct found_node *own = &r->own.found[0];
+	const struct host *own = &r->own.hosts[0];
 	uint64_t revision = UINT64_MAX;
 
 	for (size_t i = 0; i < d->cluster.count; i++) {
 		if (!r->choice.is_peer[i])
 			continue;
-		if (d->found[i].status.revision < revision)
-			revision = d->found[i].status.revision;
+		if (d->hosts[i].status.revision < revision)
+			revision = d->hosts[i].status.revision;
 		struct tree *peer = tree_map(arena);
-		tree_set_string(arena, peer, "name", d->nodes[i].name);
+		tree_set_string(arena, peer, "name", d->hosts[i].node.name);
 		tree_set_string(arena, peer, "url", d->cluster.members[i].client_url);
 		tree_add(peers, peer);
-		r->peers = arena_join_list(arena, r->peers, ", ", d->nodes[i].name);
+		r->peers = arena_join_list(arena, r->peers, ", ", d->hosts[i].node.name);
 	}
 	for (size_t i = 0; i < r->facts.listed.count; i++) {
 		const unsigned long long id = r->facts.listed.list[i].id;
 		if (r->choice.is_old[i])
 			tree_add(old, tree_new_string(arena, arena_printf(arena, "%llx", id)));
 	}
-	tree_set_id(arena, join, "clusterID", d->found[r->choice.first_peer].status.cluster_id);
+	tree_set_id(arena, join, "clusterID", d->hosts[r->choice.first_peer].status.cluster_id);
 	tree_set(arena, join, "peers", peers);
 	tree_set_number(arena, join, "revision", revision);
 	tree_set(arena, join, "old", old);
-	tree_set_bool(arena, join, "mayBeEmpty", !own->answers || own->emptied);
+	tree_set_bool(arena, join, "mayBeEmpty",
+		      !member_runs(own) || member_state(own) == MEMBER_EMPTIED);
 	/* one that uses several members serves on, and may be the only one */
 	tree_set_bool(arena, join, "withAPI",
 		      own->has_api &&
@@ -288,7 +291,7 @@ static int plan_blank_host(const struct replace_settings *settings, struct repla
 			   struct err *err)
 {
 	const size_t donor = r->choice.first_peer;
-	const struct found_node *like = &r->others.found[donor];
+	const struct host *like = &r->others.hosts[donor];
 	struct play_rebuild *play = &r->files.play;
 	struct apiserver api;
 
@@ -302,12 +305,12 @@ static int plan_blank_host(const struct replace_settings *settings, struct repla
 				"installed etcd.  replace repairs a host that still has its "
 				"unit or manifest");
 	}
-	r->donor = r->others.nodes[donor].name;
+	r->donor = r->others.hosts[donor].node.name;
 	if (check_old_is_down(settings, r, err) ||
 	    fleet_run_on(r->others.fleet, donor, read_donor, r, err) ||
 	    rebuild_make_nodes(&r->files, &r->own.cluster, &api, err) || check_same_server(r, err))
 		return -1;
-	r->own.found[0] = (struct found_node){ .has_api = true, .api = api };
+	discover_assume_host(&r->own, 0, (struct host){ .has_api = true, .api = api });
 	r->own.cluster.kubernetes_version = like->api.version;
 	play->old_ports = tree_list(r->files.arena);
 	play->force_pods = settings->force_pods;
@@ -333,7 +336,7 @@ static const struct tree *make_node(struct arena *arena, const char *name)
 static int plan_run(struct replace *r, struct err *err)
 {
 	struct play_ctx *ctx = &r->plan.ctx;
-	struct found_node *own = &r->own.found[0];
+	const struct host *own = &r->own.hosts[0];
 	const struct member *member = &r->own.cluster.members[0];
 
 	r->own.cluster.name = r->others.cluster.name;
@@ -341,8 +344,7 @@ static int plan_run(struct replace *r, struct err *err)
 	ctx->operator= plan_operator(r->plan.arena);
 	ctx->alone = r->plan.without_api = true;
 	ctx->join = r->join = make_join(r);
-	ctx->snapshot_size = r->others.found[r->choice.first_peer].status.db_size; /* it gets one */
-	own->has_api = tree_is_true(ctx->join, "withAPI");
+	ctx->snapshot_size = r->others.hosts[r->choice.first_peer].status.db_size; /* it gets one */
 	if (run_playbook_read(&r->plan, r->donor ? "replace-blank" : "replace", &r->book, err) ||
 	    plan_members(&r->plan, &r->own, err))
 		return -1;
@@ -354,24 +356,17 @@ static int plan_run(struct replace *r, struct err *err)
 /* Whether the members that answer are without a leader, or name different ones. */
 static bool may_be_electing(const struct replace_facts *f)
 {
-	uint64_t leader = f->found.answers ? f->found.status.leader : 0;
+	uint64_t leader = f->found.status.leader;
 
 	for (size_t i = 0; i < f->others->cluster.count; i++) {
-		const struct found_node *found = &f->others->found[i];
-		if (!found->answers)
+		const struct host *found = &f->others->hosts[i];
+		if (!member_runs(found))
 			continue;
 		if (!found->status.leader || (leader && found->status.leader != leader))
 			return true;
 		leader = found->status.leader;
 	}
 	return false;
-}
-
-static void ask_again(struct discovery *d)
-{
-	discover_refresh(d);
-	for (size_t i = 0; i < d->cluster.count; i++)
-		d->found[i].answers &= !d->found[i].why_no_answer[0];
 }
 
 /* If the broken member was the leader, the others may be in the middle of an election. */
@@ -388,9 +383,9 @@ static int choose(const struct replace_settings *settings, struct replace *r, st
 		*err = ERR_INIT;
 		if (probe_pause(fleet_node(r->others.fleet, 0), ELECTION_MS, err))
 			return -1;
-		ask_again(&r->others);
-		ask_again(&r->own);
-		r->facts.found = r->own.found[0];
+		discover_refresh(&r->others);
+		discover_refresh(&r->own);
+		r->facts.found = r->own.hosts[0];
 	}
 }
 
@@ -444,7 +439,7 @@ void replace_show(const struct replace *r)
 {
 	const struct play_node *host = &r->plan.nodes[0];
 	const bool differs = r->data_cluster &&
-			     r->data_cluster != r->others.found[r->choice.first_peer].cluster_id;
+			     r->data_cluster != r->others.hosts[r->choice.first_peer].cluster_id;
 	const bool may_lose =
 		(r->data_cluster || r->own_end.written_at) && r->history != HISTORY_CONTAINED;
 
@@ -482,7 +477,7 @@ void replace_show(const struct replace *r)
 void replace_update_profile(const struct known_cluster *known, const struct replace *r)
 {
 	const struct discovery *d = &r->others;
-	const struct node *added = &r->own.nodes[0];
+	const struct node *added = &r->own.hosts[0].node;
 	const size_t staying =
 		r->facts.listed.count - tree_count(tree_get(r->plan.ctx.join, "old"));
 
@@ -490,11 +485,11 @@ void replace_update_profile(const struct known_cluster *known, const struct repl
 		return;
 	struct discovery *now = arena_alloc(r->plan.arena, sizeof(*now));
 	for (size_t i = 0; i < d->cluster.count && i + 1 < CLUSTER_MEMBERS_MAX; i++)
-		if (!text_same(d->nodes[i].name, added->name) &&
-		    !text_same(d->nodes[i].address, added->address))
-			now->nodes[now->cluster.count++] = d->nodes[i];
+		if (!text_same(d->hosts[i].node.name, added->name) &&
+		    !text_same(d->hosts[i].node.address, added->address))
+			now->hosts[now->cluster.count++].node = d->hosts[i].node;
 	if (now->cluster.count < staying) /* --nodes has named only some */
 		return;
-	now->nodes[now->cluster.count++] = *added;
+	now->hosts[now->cluster.count++].node = *added;
 	known->found(known->found_arg, now);
 }

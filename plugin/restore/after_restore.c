@@ -2,6 +2,7 @@
 #include "plugin/restore/after_restore.h"
 
 #include "base/text.h"
+#include "cluster/member_state.h"
 #include "etcd/etcd_alarm.h"
 #include "etcd/etcd_names.h"
 #include "plugin/cli/output.h"
@@ -68,7 +69,7 @@ static struct name_set find_stale_apis(const struct name_set *apis,
 	struct name_set here = { .count = 0 };
 
 	for (size_t i = 0; i < cluster_host_count(&discovery->cluster); i++) {
-		const char *given = discovery->found[i].api.advertise_address;
+		const char *given = discovery->hosts[i].api.advertise_address;
 		const char *address = given ? given : cluster_host(&discovery->cluster, i).address;
 		if (address)
 			name_set_add(&here, discovery->arena, address, strlen(address));
@@ -104,11 +105,11 @@ int after_restore_names(const struct discovery *discovery, size_t member, const 
 static void ask_volumes(struct plan *plan, const struct discovery *discovery, size_t member)
 {
 	struct after_restore *after = &plan->after;
-	const struct found_node *found = &discovery->found[member];
+	const struct host *found = &discovery->hosts[member];
 	struct name_set now = { .count = 0 };
 	struct err ignored = ERR_INIT;
 
-	after->volumes_known = found->answers && !found->emptied &&
+	after->volumes_known = member_state(found) != MEMBER_EMPTIED &&
 			       found->status.revision >= plan->ctx.snapshot_revision &&
 			       !after_restore_names(discovery, member, KUBE_VOLUMES_BELOW,
 						    deadline_in(ASK_MS), &now, &ignored) &&
@@ -123,22 +124,22 @@ void after_restore_ask(struct plan *plan, const struct discovery *discovery)
 {
 	struct after_restore *after = &plan->after;
 	struct name_set nodes = { .count = 0 };
+	size_t order[CLUSTER_MEMBERS_MAX];
+	const size_t count = cluster_running_members(discovery, order);
 
 	if (!after->read)
 		return;
 	after_restore_others_ask(after, discovery);
 	after->stale_apis = find_stale_apis(&after->carried.api_servers, discovery);
-	for (size_t i = 0; i < discovery->cluster.count && !after->volumes_known; i++)
-		ask_volumes(plan, discovery, i);
-	for (size_t i = 0; i < discovery->cluster.count && !after->nodes_known; i++) {
+	for (size_t i = 0; i < count && !after->volumes_known; i++)
+		ask_volumes(plan, discovery, order[i]);
+	for (size_t i = 0; i < count && !after->nodes_known; i++) {
 		struct err err = ERR_INIT;
-		if (!discovery->found[i].answers)
-			continue;
-		after->nodes_known = !after_restore_names(discovery, i, KUBE_NODES_BELOW,
+		after->nodes_known = !after_restore_names(discovery, order[i], KUBE_NODES_BELOW,
 							  deadline_in(ASK_MS), &nodes, &err);
 		snprintf(after->why_unknown, sizeof(after->why_unknown), "%.120s", err.text);
 		if (after->nodes_known)
-			after_restore_rights_ask(after, discovery, i, deadline_in(ASK_MS));
+			after_restore_rights_ask(after, discovery, order[i], deadline_in(ASK_MS));
 	}
 	if (after->nodes_known)
 		after->new_nodes = name_set_minus(&nodes, &after->carried.nodes, plan->arena);

@@ -70,7 +70,7 @@ void after_restore_others_show(const struct after_restore *after,
  * a host's Node if the snapshot lacks it, or NULL.  _node makes play_node.joined_later of that Node as
  * it is now (NULL: not known).  _ask does both for all hosts, and takes them out of `new_nodes`.
  */
-const char *after_restore_joined_name(const struct after_restore *after, struct host host);
+const char *after_restore_joined_name(const struct after_restore *after, struct host_ref host);
 const struct tree *after_restore_joined_node(const char *name, const struct tree *live,
 					     struct arena *arena);
 void after_restore_joined_ask(struct plan *plan, const struct discovery *discovery);

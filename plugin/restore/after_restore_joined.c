@@ -1,4 +1,5 @@
 /* The part of after_restore.h about control planes that joined after the snapshot. */
+#include "cluster/member_state.h"
 #include "etcd/etcd_names.h"
 #include "kube/stored_object.h"
 #include "plugin/cli/output.h"
@@ -8,7 +9,7 @@
 
 enum { ASK_MS = 15 * 1000 };
 
-const char *after_restore_joined_name(const struct after_restore *after, struct host host)
+const char *after_restore_joined_name(const struct after_restore *after, struct host_ref host)
 {
 	const struct name_set *known = &after->carried.nodes;
 	/* kubeadm gives a member the name of its Node, whatever --nodes calls the host */
@@ -26,12 +27,14 @@ static const struct tree *read_node(const struct discovery *d, const char *name,
 {
 	const char *key =
 		arena_printf(arena, "%s" KUBE_NODES_BELOW "%s", discover_key_prefix(d), name);
+	size_t order[CLUSTER_MEMBERS_MAX];
 
-	for (size_t i = 0; i < d->cluster.count; i++) {
+	for (size_t k = 0, count = cluster_running_members(d, order); k < count; k++) {
+		const size_t i = order[k];
 		scoped(buf) struct buf value = BUF_INIT(KUBE_STORED_MAX);
 		struct err ignored = ERR_INIT;
 		bool found = false;
-		if (!d->found[i].answers || d->found[i].emptied)
+		if (member_state(&d->hosts[i]) == MEMBER_EMPTIED)
 			continue;
 		scoped(etcd_client) struct etcd_client *client =
 			etcd_client_new(fleet_node(d->fleet, i), &d->cluster.members[i],
@@ -65,7 +68,7 @@ const struct tree *after_restore_joined_node(const char *name, const struct tree
 void after_restore_joined_ask(struct plan *plan, const struct discovery *d)
 {
 	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++) {
-		const char *name = d->found[i].has_api
+		const char *name = d->hosts[i].has_api
 					   ? after_restore_joined_name(&plan->after,
 								       cluster_host(&d->cluster, i))
 					   : NULL;

@@ -3,6 +3,7 @@
 
 #include "base/log.h"
 #include "cluster/discover.h"
+#include "cluster/member_state.h"
 #include "plugin/cli/output.h"
 
 #include <string.h>
@@ -12,17 +13,17 @@ enum { ASK_MS = 15 * 1000 };
 void after_restore_others_ask(struct after_restore *after, const struct discovery *d)
 {
 	const uint64_t deadline = deadline_in(ASK_MS);
+	size_t order[CLUSTER_MEMBERS_MAX];
 
-	for (size_t i = 0; i < d->cluster.count; i++) {
+	for (size_t k = 0, count = cluster_running_members(d, order); k < count; k++) {
+		const size_t i = order[k];
 		struct err err = ERR_INIT;
-		if (!d->found[i].answers)
-			continue;
 		scoped(etcd_client) struct etcd_client *client = etcd_client_new(
 			fleet_node(d->fleet, i), &d->cluster.members[i], deadline, &err);
 		if (client && !other_prefixes_read(client, discover_key_prefix(d), deadline,
 						   &after->others, &err))
 			return;
-		log_at(1, "%s: cannot look for other users of etcd: %s", d->nodes[i].name,
+		log_at(1, "%s: cannot look for other users of etcd: %s", d->hosts[i].node.name,
 		       err.text);
 	}
 }

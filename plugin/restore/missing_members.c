@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "base/text.h"
 #include "cluster/discover.h"
+#include "cluster/member_state.h"
 #include "cluster/without.h"
 #include "etcd/etcd_names.h"
 #include "plugin/cli/output.h"
@@ -63,7 +64,7 @@ static bool cluster_has(const struct cluster *cluster, const char *name)
 static void add_missing(struct missing_list *all, const struct discovery *discovery,
 			const char *name, const char *peer_url)
 {
-	const struct found_node *first = &discovery->found[0];
+	const struct host *first = &discovery->hosts[0];
 
 	if (all->count == CLUSTER_MEMBERS_MAX)
 		return;
@@ -106,8 +107,8 @@ static int find_missing(const struct without_settings *without, struct discovery
 
 	all->count = 0;
 	for (size_t i = 0; i < discovery->cluster.count; i++) {
-		answers |= discovery->found[i].answers;
-		refused |= discovery->found[i].refused_by_auth;
+		answers |= member_runs(&discovery->hosts[i]);
+		refused |= discovery->hosts[i].refused_by_auth;
 	}
 	for (size_t i = 0; i < discovery->missing_count; i++) {
 		const struct member *m = &discovery->missing[i];
@@ -274,7 +275,7 @@ int missing_member_check_down(const struct without_settings *without,
 	struct missing missing = { name,
 				   address,
 				   { url_port(m->peer_url), url_port(m->client_url),
-				     discovery->found[like].api.port } };
+				     discovery->hosts[like].api.port } };
 
 	return check_down(without, discovery, &missing, &ignored, err);
 }
@@ -284,7 +285,7 @@ static int check_left_out_nodes(const struct without_settings *without,
 				const struct discovery *discovery, struct left_out *left_out,
 				struct err *err)
 {
-	const struct found_node *found = &discovery->found[0];
+	const struct host *found = &discovery->hosts[0];
 	const struct member *first = &discovery->cluster.members[0];
 
 	for (size_t i = 0; i < discovery->left_out.count; i++) {
@@ -307,9 +308,9 @@ static bool is_known_host(const struct discovery *d, const struct missing_list *
 	bool known = false;
 
 	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++) {
-		const struct found_node *f = &d->found[i];
+		const struct host *f = &d->hosts[i];
 		const bool only_etcd = f->read && !f->has_api && !f->lacks_api;
-		known |= (!only_etcd && text_same(address, d->nodes[i].address)) ||
+		known |= (!only_etcd && text_same(address, d->hosts[i].node.address)) ||
 			 text_same(address, f->api.advertise_address);
 	}
 	for (size_t i = 0; i < all->count; i++)
@@ -317,12 +318,12 @@ static bool is_known_host(const struct discovery *d, const struct missing_list *
 	return known;
 }
 
-static void add_api_host(const struct discovery *d, struct host host, struct missing_list *all)
+static void add_api_host(const struct discovery *d, struct host_ref host, struct missing_list *all)
 {
 	unsigned port = 6443;
 
 	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++)
-		port = d->found[i].has_api ? d->found[i].api.port : port;
+		port = d->hosts[i].has_api ? d->hosts[i].api.port : port;
 	if (all->count < CLUSTER_MEMBERS_MAX && !is_known_host(d, all, host.address))
 		all->list[all->count++] = (struct missing){ host.name, host.address, { port } };
 }
@@ -337,19 +338,20 @@ static int check_other_apiservers(const struct without_settings *without, const 
 {
 	struct name_set leases = { .count = 0 };
 	const size_t members = all->count;
+	size_t order[CLUSTER_MEMBERS_MAX];
 	struct err ignored = ERR_INIT;
 
 	for (size_t i = 0; i < d->left_out.other_count; i++)
 		add_api_host(d, d->left_out.others[i], all);
 	for (size_t i = 0; metadata && i < metadata->cluster.other_count; i++)
 		add_api_host(d, metadata->cluster.others[i], all);
-	for (size_t i = 0; i < d->cluster.count; i++)
-		if (d->found[i].answers &&
-		    !after_restore_names(d, i, KUBE_APIS_BELOW, deadline_in(KNOCK_MS), &leases,
-					 &ignored))
+	for (size_t k = 0, count = cluster_running_members(d, order); k < count; k++)
+		if (!after_restore_names(d, order[k], KUBE_APIS_BELOW, deadline_in(KNOCK_MS),
+					 &leases, &ignored))
 			break;
 	for (size_t i = 0; i < leases.count; i++)
-		add_api_host(d, (struct host){ .name = leases.list[i], .address = leases.list[i] },
+		add_api_host(d,
+			     (struct host_ref){ .name = leases.list[i], .address = leases.list[i] },
 			     all);
 	for (struct missing *api = all->list + members; api < all->list + all->count; api++)
 		if (without_has(without, api->name)

@@ -5,6 +5,7 @@
 #include "cluster/database_files.h"
 #include "cluster/etcd_versions.h"
 #include "cluster/fingerprints.h"
+#include "cluster/member_state.h"
 #include "cluster/signer_check.h"
 #include "kube/kube_api.h"
 #include "plugin/cli/output.h"
@@ -201,7 +202,7 @@ void plan_count_lost_changes(struct plan *plan, const struct discovery *discover
 	for (size_t i = 0; i < discovery->cluster.count && now > earlier + BUMP_MARGIN; i++) {
 		struct earlier_bumps own = { .count = 0 };
 		struct err ignored = ERR_INIT;
-		if (discovery->found[i].reached &&
+		if (discovery->hosts[i].reached &&
 		    !fleet_run_on(discovery->fleet, i, read_bumps, &own, &ignored) &&
 		    own.count > bumps.count)
 			bumps = own;
@@ -281,7 +282,7 @@ static void find_front(const struct kube_settings *kube, struct plan *plan,
 	plan->front = kube_new(kube, &ignored);
 	if (!plan->front)
 		return;
-	plan->front->cancel_fd = discovery->nodes[0].cancel_fd;
+	plan->front->cancel_fd = discovery->hosts[0].node.cancel_fd;
 	plan->fleet = discovery->fleet;
 	plan->ctx.endpoint_ready = front_ready;
 	plan->ctx.endpoint_arg = plan;
@@ -292,6 +293,7 @@ int plan_members_read(struct plan *plan, const struct discovery *discovery, stru
 	struct cluster *cluster = &plan->target;
 	scoped(buf) struct buf initial = BUF_INIT(64 * 1024);
 	struct cluster read = { .count = 0 };
+	const bool with_api = !plan->ctx.join || tree_is_true(plan->ctx.join, "withAPI");
 
 	*cluster = discovery->cluster;
 	if (plan->type.place_members && plan->type.place_members(cluster, &plan->ctx, err))
@@ -302,11 +304,11 @@ int plan_members_read(struct plan *plan, const struct discovery *discovery, stru
 	plan->ctx.nodes = plan->nodes;
 	plan->ctx.initial_cluster = "";
 	for (size_t i = 0; i < cluster_host_count(cluster); i++) {
-		const struct found_node *found = &discovery->found[i];
+		const struct host *found = &discovery->hosts[i];
 		plan->nodes[i] = (struct play_node){ .member = cluster_host(cluster, i).member,
 						     .api = found->api,
-						     .has_api = found->has_api,
-						     .answered = found->answers,
+						     .has_api = found->has_api && with_api,
+						     .answered = member_runs(found),
 						     .voters_before = found->listed_voters };
 		if (i < cluster->count && !found->read_error.code)
 			read.members[read.count++] = cluster->members[i];
@@ -330,7 +332,7 @@ int plan_members(struct plan *plan, const struct discovery *discovery, struct er
 		struct play_node *node = &plan->nodes[i];
 		node->expected_member = member_id(node->member, ctx->token);
 		node->expected_cluster = id;
-		if (!discovery->found[i].lacks_api)
+		if (!discovery->hosts[i].lacks_api)
 			continue;
 		err_set(err, ERR_UNSAFE, "%s: no kube-apiserver manifest", node->member->node);
 		return err_hint(err, "if somebody moved it away, put it back, even if that API "
@@ -370,7 +372,7 @@ int plan_find_cluster(const struct discover_settings *settings, const struct met
 {
 	if (discover_once(settings, inventory, out, err))
 		return -1;
-	if (out->node_with_other_ca && !out->allow_all_failures)
+	if (out->node_with_other_ca && out->needs != NEED_NOTHING)
 		return err_set(err, ERR_UNSAFE,
 			       "%s belongs to another cluster: its etcd CA differs",
 			       out->node_with_other_ca);
@@ -398,8 +400,8 @@ static int keep_answering(const char *node, struct discovery *d, struct err *err
 	size_t kept = 0;
 
 	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++) {
-		const struct found_node *found = &d->found[i];
-		const char *name = d->nodes[i].name;
+		const struct host *found = &d->hosts[i];
+		const char *name = d->hosts[i].node.name;
 		const char *why = found->read && found->lacks_api ? "no kube-apiserver manifest"
 								  : found->why_no_answer;
 		keep[i] = found->no_member ? found->has_api : found->read && !found->lacks_api;
@@ -518,7 +520,7 @@ struct tree *plan_header(const struct plan *plan)
 	tree_set_string(arena, header, "initialClusterToken", ctx->token);
 	for (size_t i = 0; i < cluster_host_count(ctx->cluster); i++) {
 		struct tree *one = tree_map(arena);
-		const struct host host = cluster_host(ctx->cluster, i);
+		const struct host_ref host = cluster_host(ctx->cluster, i);
 		tree_set_string(arena, one, "name", host.member ? host.member->name : NULL);
 		tree_set_string(arena, one, "node", host.name);
 		tree_set_string(arena, one, "address", host.address);

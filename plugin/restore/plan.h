@@ -89,7 +89,7 @@ static inline const struct metadata *plan_metadata(const struct plan *plan)
 
 /*
  * As discover_once(), but refuses (UNSAFE) a node of another cluster, unless
- * allow_all_failures leaves that to the caller.
+ * NEED_NOTHING leaves that to the caller.
  */
 int plan_find_cluster(const struct discover_settings *settings, const struct metadata *inventory,
 		      struct discovery *out, struct err *err);

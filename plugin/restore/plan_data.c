@@ -14,20 +14,20 @@ static bool needs_keys(const struct data_needs *needs)
 static int read_encryption(const struct discovery *d, size_t host, const char *saved,
 			   struct arena *secret, const struct tree **out, struct err *err)
 {
-	const char *path = d->found[host].api.encryption_config;
+	const char *path = d->hosts[host].api.encryption_config;
 	scoped(buf) struct buf text = BUF_SECRET(MANIFEST_MAX);
 	struct err unquoted = ERR_INIT;
 
 	if (!saved && path &&
 	    node_read(fleet_node(d->fleet, host), path, deadline_in(READ_MS), &text, err))
-		return err_in(err, "%s", d->nodes[host].name);
+		return err_in(err, "%s", d->hosts[host].node.name);
 	saved = saved ? saved : buf_str(&text);
 	*out = yaml_parse(secret, saved, strlen(saved), MANIFEST_MAX, &unquoted);
 	if (tree_get(*out, "resources"))
 		return 0;
 	return err_set(err, ERR_CONFIG,
 		       "%s: cannot read the API server's --encryption-provider-config",
-		       d->nodes[host].name);
+		       d->hosts[host].node.name);
 }
 
 static int refuse(struct data_misfit version, struct data_misfit key, struct err *err)
@@ -71,11 +71,11 @@ int plan_check_data(const struct plan_settings *settings, const struct plan *pla
 		data_needs_backdate(&needs, &plan->snapshot.recovery->found.needs);
 	const bool keys = !settings->force_encryption && needs_keys(&needs);
 	for (size_t i = 0; i < cluster_host_count(&d->cluster) && !failed; i++) {
-		if (!d->found[i].has_api)
+		if (!d->hosts[i].has_api)
 			continue;
-		servers[count] =
-			(struct data_server){ d->nodes[i].name, d->found[i].api.version, NULL };
-		if (keys && d->found[i].api.encrypts)
+		servers[count] = (struct data_server){ d->hosts[i].node.name,
+						       d->hosts[i].api.version, NULL };
+		if (keys && d->hosts[i].api.encrypts)
 			failed = read_encryption(d, i, encryption, secret,
 						 &servers[count].encryption, err);
 		count++;

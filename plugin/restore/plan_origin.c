@@ -26,7 +26,7 @@ int plan_check_metadata(const struct plan_settings *settings, const struct metad
 static bool has_a_node(const struct name_set *nodes, const struct cluster *now)
 {
 	for (size_t i = 0; i < cluster_host_count(now); i++) {
-		const struct host host = cluster_host(now, i);
+		const struct host_ref host = cluster_host(now, i);
 		if (name_set_has(nodes, host.name) ||
 		    (host.member && host.member->name && name_set_has(nodes, host.member->name)))
 			return true;

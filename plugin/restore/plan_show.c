@@ -3,6 +3,7 @@
 
 #include "cluster/cluster_uid.h"
 #include "cluster/database_files.h"
+#include "cluster/member_state.h"
 #include "cluster/other_etcd.h"
 #include "cluster/signer_check.h"
 #include "plugin/cli/output.h"
@@ -11,7 +12,7 @@
 const char *plan_no_answer(const struct discovery *discovery)
 {
 	for (size_t i = 0; i < discovery->cluster.count; i++)
-		if (discovery->found[i].refused_by_auth)
+		if (discovery->hosts[i].refused_by_auth)
 			return "can be asked (etcd's auth refuses the members' certificates)";
 	return "answers";
 }
@@ -19,7 +20,7 @@ const char *plan_no_answer(const struct discovery *discovery)
 static bool has_leader(const struct discovery *discovery)
 {
 	for (size_t i = 0; i < discovery->cluster.count; i++)
-		if (text_same(discovery->found[i].role, "leader"))
+		if (text_same(discovery->hosts[i].role, "leader"))
 			return true;
 	return false;
 }
@@ -96,7 +97,7 @@ static void show_rollback(const struct plan *plan, const struct discovery *disco
 	const char *silent = NULL;
 
 	for (size_t i = 0; plan->ctx.nodes && i < cluster->count; i++)
-		if (!discovery->found[i].answers && !discovery->found[i].refused_by_auth)
+		if (!member_runs(&discovery->hosts[i]) && !discovery->hosts[i].refused_by_auth)
 			silent = arena_join_list(plan->arena, silent, ", ",
 						 cluster->members[i].node);
 	if (!plan_can_roll_back(plan))

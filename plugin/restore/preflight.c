@@ -100,7 +100,7 @@ static void skip_cluster_check(struct preflight *p, const char *check, const cha
 	add_row(p, not_made_row(NULL, check, why));
 }
 
-static struct err other_ca_error(const struct found_node *found)
+static struct err other_ca_error(const struct host *found)
 {
 	struct err err = ERR_INIT;
 
@@ -117,7 +117,7 @@ static struct err other_ca_error(const struct found_node *found)
 static bool all_nodes_were_read(const struct discovery *discovery)
 {
 	for (size_t i = 0; i < cluster_host_count(&discovery->cluster); i++)
-		if (discovery->found[i].read_error.code)
+		if (discovery->hosts[i].read_error.code)
 			return false;
 	return true;
 }
@@ -126,18 +126,18 @@ static bool all_nodes_were_read(const struct discovery *discovery)
 static bool unread_node_has_any_member(const struct discovery *discovery)
 {
 	for (size_t i = 0; i < discovery->cluster.count; i++)
-		if (discovery->found[i].read_error.code && !discovery->cluster.members[i].peer_url)
+		if (discovery->hosts[i].read_error.code && !discovery->cluster.members[i].peer_url)
 			return true;
 	return false;
 }
 
-static const char *why_not_read(const struct found_node *found)
+static const char *why_not_read(const struct host *found)
 {
 	return found->reached ? "its manifests were not read" : "the login failed";
 }
 
 /* Whether it lets us in, and is of the same cluster as the others. */
-static void check_node(struct preflight *p, const struct node *node, const struct found_node *found)
+static void check_node(struct preflight *p, const struct node *node, const struct host *found)
 {
 	static const struct err none = { .code = ERR_NONE };
 	const struct err other_ca = other_ca_error(found);
@@ -157,14 +157,14 @@ static void check_node(struct preflight *p, const struct node *node, const struc
 static void check_all_nodes(struct preflight *p, const struct discovery *discovery)
 {
 	for (size_t i = 0; i < cluster_host_count(&discovery->cluster); i++) {
-		check_node(p, &discovery->nodes[i], &discovery->found[i]);
-		note_first_failure(p, &discovery->nodes[i],
-				   discovery->found[i].reached ? "manifests" : "ssh",
-				   &discovery->found[i].read_error);
+		check_node(p, &discovery->hosts[i].node, &discovery->hosts[i]);
+		note_first_failure(p, &discovery->hosts[i].node,
+				   discovery->hosts[i].reached ? "manifests" : "ssh",
+				   &discovery->hosts[i].read_error);
 	}
 	for (size_t i = 0; i < cluster_host_count(&discovery->cluster); i++) {
-		const struct err other_ca = other_ca_error(&discovery->found[i]);
-		note_first_failure(p, &discovery->nodes[i], "ca", &other_ca);
+		const struct err other_ca = other_ca_error(&discovery->hosts[i]);
+		note_first_failure(p, &discovery->hosts[i].node, "ca", &other_ca);
 	}
 }
 
@@ -299,7 +299,7 @@ static const struct check *find_check(const struct play_node *node, const char *
 }
 
 static struct preflight_row step_row(const struct preflight *p, const struct node *node,
-				     const struct found_node *found, const struct play_node *played,
+				     const struct host *found, const struct play_node *played,
 				     const char *name)
 {
 	const struct check *check = find_check(played, name);
@@ -323,7 +323,7 @@ void preflight_nodes(struct play_ctx *ctx, const struct discovery *discovery,
 	const char *name;
 
 	for (size_t n = 0; n < cluster_host_count(&discovery->cluster); n++)
-		left_out[n] = discovery->found[n].read_error.code != ERR_NONE;
+		left_out[n] = discovery->hosts[n].read_error.code != ERR_NONE;
 	bool find_row = !out->first.code;
 	if (play_checks(&look, left_out, &err))
 		note_first_failure(out, NULL, "check-nodes", &err);
@@ -339,13 +339,13 @@ void preflight_nodes(struct play_ctx *ctx, const struct discovery *discovery,
 			     (name = step_check_name(book->steps[i].type, &ctx->nodes[n], k));
 			     k++) {
 				const struct check *check = find_check(&ctx->nodes[n], name);
-				add_row(out, step_row(out, &discovery->nodes[n],
-						      &discovery->found[n], &ctx->nodes[n], name));
+				add_row(out, step_row(out, &discovery->hosts[n].node,
+						      &discovery->hosts[n], &ctx->nodes[n], name));
 				if (!find_row || !check || !check->err.code)
 					continue;
 				find_row = false;
 				if (check->err.code == err.code) {
-					out->first_node = discovery->nodes[n].name;
+					out->first_node = discovery->hosts[n].node.name;
 					out->first_check = name;
 				}
 			}

@@ -33,14 +33,14 @@ struct preflight {
 };
 
 /*
- * Finds the cluster, which must have allow_all_failures set, and checks whether they are one cluster, which can take the snapshot; then
+ * Finds the cluster, which must have NEED_NOTHING, and checks whether they are one cluster, which can take the snapshot; then
  * the plan's context is complete.  What fails is noted in *out.  -1: nothing could be checked (as
  * discover()).
  */
 int preflight_cluster(const struct plan_settings *settings, struct plan *plan,
 		      struct discovery *discovery, struct preflight *out, struct err *err);
 
-/* The same for a cluster that was found already, with allow_all_failures. */
+/* The same for a cluster that was found already, with NEED_NOTHING. */
 void preflight_found(const struct plan_settings *settings, struct plan *plan,
 		     struct discovery *discovery, struct preflight *out);
 

@@ -66,7 +66,7 @@ static int call_on_node(const struct kubelet *kubelet, const struct discovery *d
 	struct node node;
 
 	node_ssh_init(&node, kubelet->name, kubelet->address, &discovery->ssh);
-	node.cancel_fd = discovery->nodes[0].cancel_fd;
+	node.cancel_fd = discovery->hosts[0].node.cancel_fd;
 	int failed = call(&node, arg, err);
 	node_ssh_release(&node);
 	return failed ? err_in(err, "%s", kubelet->name) : 0;

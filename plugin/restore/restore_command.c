@@ -51,7 +51,7 @@ static int cmd_restore(const struct options *opts, struct err *err)
 {
 	if (!options_is_dry_run(opts))
 		return run_restore(&opts->run, &opts->save, opts->args[0], err);
-	scoped(discovery) struct discovery discovery = { .allow_all_failures = true };
+	scoped(discovery) struct discovery discovery = { .needs = NEED_NOTHING };
 	scoped(plan) struct plan plan = { .arena = NULL };
 	const bool needs_nodes = !text_same(opts->dry_run, "client");
 	struct playbook book;

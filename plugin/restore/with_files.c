@@ -14,7 +14,7 @@
 enum { PULL_MS = 10 * 60 * 1000 };
 
 static const struct pki_host *find_own(const struct pki_archive *archive, const struct member *now,
-				       const struct found_node *found)
+				       const struct host *found)
 {
 	for (const struct pki_host *at = archive->hosts; at < archive->hosts + archive->count; at++)
 		if (found->read && !now->unit
@@ -31,7 +31,8 @@ static const struct pki_host *find_own(const struct pki_archive *archive, const 
 static int use_host(const struct pki_archive *archive, size_t i, struct arena *arena,
 		    struct discovery *d, struct repair_node *out, struct err *err)
 {
-	struct found_node *found = &d->found[i];
+	const struct host *found = &d->hosts[i];
+	struct host then = *found;
 	struct member *member = &d->cluster.members[i];
 	const bool has_etcd_pod = found->read && !member->unit;
 	const struct pki_host *old = find_own(archive, member, found);
@@ -42,7 +43,7 @@ static int use_host(const struct pki_archive *archive, size_t i, struct arena *a
 	if (!old || (found->has_api && !old->has_api)) {
 		err_set(err, ERR_UNSAFE,
 			"%s: %s has no manifests with this node's name, address and data dir",
-			d->nodes[i].name, archive->shown);
+			d->hosts[i].node.name, archive->shown);
 		return err_hint(err,
 				"if the node has joined since, leave it out with --without; or put "
 				"its old manifests in place yourself, and drop --with-files");
@@ -57,11 +58,12 @@ static int use_host(const struct pki_archive *archive, size_t i, struct arena *a
 	if (has_etcd_pod && !text_same(member->image, old->member.image)) {
 		member->image = arena_strdup(d->arena, old->member.image);
 		member->version = arena_strdup(d->arena, old->member.version);
-		found->gets_other_image = true;
+		then.gets_other_image = true;
 	}
-	found->api.version = arena_strdup(d->arena, old->api.version);
-	found->api.encrypts = old->api.encrypts;
-	found->api.encryption_config = arena_strdup(d->arena, old->api.encryption_config);
+	then.api.version = arena_strdup(d->arena, old->api.version);
+	then.api.encrypts = old->api.encrypts;
+	then.api.encryption_config = arena_strdup(d->arena, old->api.encryption_config);
+	discover_assume_host(d, i, then);
 	return 0;
 }
 
@@ -145,13 +147,13 @@ int with_files_check(const struct plan *plan, struct discovery *d, struct err *e
 	if (fleet_run(d->fleet, check_host, &c, NULL, err))
 		return -1;
 	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++) {
-		const char *api = d->found[i].has_api ? d->found[i].api.version : NULL;
+		const char *api = d->hosts[i].has_api ? d->hosts[i].api.version : NULL;
 		if (minor_of(api) && minor_of(c.kubelets[i]) > minor_of(api))
 			discover_warn(
 				d,
 				"%s: kubelet %s is too new for the API server %s: install the old "
 				"kubelet again, here and on each worker that was upgraded",
-				d->nodes[i].name, c.kubelets[i], api);
+				d->hosts[i].node.name, c.kubelets[i], api);
 	}
 	return 0;
 }

@@ -47,7 +47,7 @@ static const char *journal_nodes(const struct tree *header, const struct without
 }
 
 struct asking {
-	struct arena *const *arenas; /* of the workers */
+	const struct discovery *view;
 	struct earlier_run *earlier;
 };
 
@@ -68,7 +68,7 @@ uint64_t find_run_restored_cluster(struct node *node, const struct run_state *st
 static int read_run_on_node(struct node *node, void *arg, struct err *err)
 {
 	struct asking *asking = arg;
-	struct arena *arena = asking->arenas[node->index];
+	struct arena *arena = asking->view->hosts[node->index].arena;
 	struct run_state *state = &asking->earlier->states[node->index], target;
 	struct err ignored = ERR_INIT;
 
@@ -109,7 +109,7 @@ static uint64_t new_cluster_id(const struct earlier_run *earlier)
  */
 static bool others_finished(const struct discovery *discovery, const struct earlier_run *earlier)
 {
-	const struct found_node *found = discovery->found;
+	const struct host *found = discovery->hosts;
 	size_t count = discovery->cluster.count;
 	/* no commit comes before etcd has been started over the new data on every node */
 	uint64_t made = earlier->phase < PHASE_ETCD_STARTED ? 0 : new_cluster_id(earlier);
@@ -141,9 +141,10 @@ static const char *undecided_nodes(const struct discovery *discovery,
 	for (size_t i = 0; i < discovery->cluster.count; i++) {
 		if (earlier->states[i].found)
 			continue;
-		if (discovery->found[i].cluster_id)
+		if (discovery->hosts[i].cluster_id)
 			return NULL;
-		silent = arena_join_list(discovery->arena, silent, ", ", discovery->nodes[i].name);
+		silent = arena_join_list(discovery->arena, silent, ", ",
+					 discovery->hosts[i].node.name);
 	}
 	return silent;
 }
@@ -178,7 +179,7 @@ static int no_record_error(const struct discovery *discovery, struct earlier_run
 	for (size_t i = 0; i < cluster_host_count(&discovery->cluster); i++)
 		if (earlier->states[i].locked || earlier->states[i].begun)
 			earlier->leftovers = arena_join_list(discovery->arena, earlier->leftovers,
-							     ", ", discovery->nodes[i].name);
+							     ", ", discovery->hosts[i].node.name);
 	if (earlier->leftovers) {
 		err_set(err, ERR_UNSAFE, "run %s %s", earlier->run,
 			run_is_undelete(earlier->run)
@@ -201,7 +202,7 @@ int find_run_merge(const struct discovery *discovery, const bool asked[],
 		const struct run_state *state = &earlier->states[i];
 		noted |= state->committed;
 		gone |= i < discovery->cluster.count && !state->found && (!asked || asked[i]);
-		if (merge_state(state, discovery->nodes[i].name, earlier, err))
+		if (merge_state(state, discovery->hosts[i].node.name, earlier, err))
 			return -1;
 	}
 	gone &= !(earlier->record && earlier->record->alone);
@@ -246,7 +247,7 @@ static int find_on_nodes(const struct plan_settings *settings, const char *run, 
 			 struct discovery *discovery, struct earlier_run *out, struct err *err)
 {
 	const bool named = discovery->named_nodes || settings->discover->nodes;
-	struct asking asking = { discovery->arenas, out };
+	struct asking asking = { discovery, out };
 
 	*out = (struct earlier_run){ .run = run };
 	plan->left_out.flag = without_any(settings->without)
@@ -254,9 +255,10 @@ static int find_on_nodes(const struct plan_settings *settings, const char *run, 
 				      : NULL;
 	if (!is_run_name(run))
 		return err_set(err, ERR_USAGE, "\"%.40s\" is not a valid run name", run);
-	if (run_is_repair(run))
-		discovery->allow_all_failures = discovery->allow_other_ca =
-			discovery->named_nodes_only = true;
+	if (run_is_repair(run)) {
+		discovery->needs = NEED_NOTHING;
+		discovery->allow_other_ca = discovery->named_nodes_only = true;
+	}
 	journal_each(NULL, run, plan->arena, note_journal, out);
 	if (!named && out->journal.header)
 		discovery->named_nodes =
@@ -300,7 +302,7 @@ static const char *find_lone_host(const struct discovery *discovery, const char 
 		struct node *node = fleet_node(discovery->fleet, i);
 		struct err ignored = ERR_INIT;
 		struct run_state state;
-		if (discovery->found[i].reached &&
+		if (discovery->hosts[i].reached &&
 		    !run_state_read(node, run, arena, deadline_in(ASK_MS), &state, &ignored) &&
 		    state.found && state.alone)
 			return arena_printf(arena, "%s=%s", node->name, node->address);
@@ -449,7 +451,7 @@ const char *find_run_why_committed(const struct discovery *discovery,
 	for (size_t i = 0; i < cluster_host_count(&discovery->cluster); i++)
 		if (earlier->states[i].committed)
 			return arena_printf(discovery->arena, "%s has recorded it",
-					    discovery->nodes[i].name);
+					    discovery->hosts[i].node.name);
 	return earlier->journal.committed ? "the local journal has recorded it"
 					  : "the other nodes have finished the run";
 }
@@ -464,7 +466,8 @@ void find_run_show(const struct discovery *discovery, const struct earlier_run *
 		     earlier->undoing ? "; its undo has started" : "");
 	for (size_t i = 0; i < cluster_host_count(&discovery->cluster); i++) {
 		const struct run_state *state = &earlier->states[i];
-		print_notice("  %-20s %s%s%s", discovery->nodes[i].name, phase_text(state->phase),
+		print_notice("  %-20s %s%s%s", discovery->hosts[i].node.name,
+			     phase_text(state->phase),
 			     state->committed ? ", past the point of no return" : "",
 			     state->locked ? "" : ", not locked");
 	}
@@ -493,7 +496,7 @@ int find_run_confirm(const struct run_settings *settings, const struct discovery
 		     const struct earlier_run *earlier, struct err *err)
 {
 	struct earlier_run now = { .run = earlier->run };
-	struct asking asking = { discovery->arenas, &now };
+	struct asking asking = { discovery, &now };
 
 	if (run_playbook_ask(settings, discovery->cluster.name, err) ||
 	    fleet_run(discovery->fleet, read_run_on_node, &asking, NULL, err))
@@ -503,7 +506,7 @@ int find_run_confirm(const struct run_settings *settings, const struct discovery
 		if (!change)
 			continue;
 		err_set(err, ERR_UNSAFE, "run %s %s on %s", earlier->run, change,
-			discovery->nodes[i].name);
+			discovery->hosts[i].node.name);
 		return premises_refuse(err);
 	}
 	return 0;

@@ -147,8 +147,8 @@ static const char *current_voters(const struct discovery *discovery,
 				  const struct earlier_run *earlier)
 {
 	for (size_t i = 0; i < discovery->cluster.count; i++)
-		if (discovery->found[i].listed_voters && !earlier->states[i].locked)
-			return discovery->found[i].listed_voters;
+		if (discovery->hosts[i].listed_voters && !earlier->states[i].locked)
+			return discovery->hosts[i].listed_voters;
 	return NULL;
 }
 
@@ -168,7 +168,7 @@ static int check_still_members(const struct play_ctx *ctx, const struct discover
 		if (earlier->states[i].locked &&
 		    !cluster_is_voter(voters, &discovery->cluster.members[i]))
 			names = arena_join_list(discovery->arena, names, ", ",
-						discovery->nodes[i].name);
+						discovery->hosts[i].node.name);
 	if (!names)
 		return 0;
 	err_set(err, ERR_UNSAFE,
@@ -191,8 +191,8 @@ int find_run_check_other_hosts(const struct without_settings *without, const str
 	     host++) {
 		bool here = is_without(without, host);
 		for (size_t i = 0; i < cluster_host_count(&d->cluster); i++)
-			here |= text_same(d->nodes[i].name, host->name) ||
-				text_same(d->nodes[i].address, host->peer_url);
+			here |= text_same(d->hosts[i].node.name, host->name) ||
+				text_same(d->hosts[i].node.address, host->peer_url);
 		if (here)
 			continue;
 		err_set(err, ERR_UNSAFE, "run %s is also on %s, which has an API server",

@@ -79,7 +79,7 @@ static int list_runs_on_node(struct node *node, void *arg, struct err *err)
 {
 	struct asking *asking = arg;
 	struct node_runs *own = &asking->nodes[node->index];
-	struct arena *arena = asking->discovery->arenas[node->index];
+	struct arena *arena = asking->discovery->hosts[node->index].arena;
 	uint64_t deadline = deadline_in(ASK_MS);
 	struct lock lock;
 
@@ -119,8 +119,8 @@ static void warn_unanswered(const struct discovery *discovery, struct run_list *
 {
 	runs->partial = true;
 	add_warning(runs, arena_printf(discovery->arena, "%s %s, so its runs are not shown: %s",
-				       discovery->nodes[i].name,
-				       discovery->found[i].reached ? "could not be read"
+				       discovery->hosts[i].node.name,
+				       discovery->hosts[i].reached ? "could not be read"
 								   : "does not answer",
 				       why));
 }
@@ -133,7 +133,7 @@ static int ask_all_nodes(struct asking *asking, struct run_list *out, struct err
 	bool reached[CLUSTER_MEMBERS_MAX], some = false;
 
 	for (size_t i = 0; i < cluster_host_count(&discovery->cluster); i++)
-		reached[i] = discovery->found[i].reached;
+		reached[i] = discovery->hosts[i].reached;
 	fleet_each(discovery->fleet, list_runs_on_node, asking, reached, errs, NULL, NULL);
 	for (size_t i = 0; i < cluster_host_count(&discovery->cluster); i++) {
 		if (errs[i].code == ERR_CANCELLED)
@@ -143,7 +143,7 @@ static int ask_all_nodes(struct asking *asking, struct run_list *out, struct err
 		if (!asking->answered[i])
 			warn_unanswered(discovery, out, i,
 					reached[i] ? errs[i].text
-						   : discovery->found[i].why_no_answer);
+						   : discovery->hosts[i].why_no_answer);
 	}
 	return some ? 0 : fleet_first_error(discovery->fleet, errs, err);
 }

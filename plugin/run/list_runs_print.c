@@ -119,8 +119,8 @@ static void print_warnings(const struct discovery *discovery, const struct run_l
 int list_runs_find(const struct discover_settings *settings, struct discovery *discovery,
 		   struct run_list **out, struct err *err)
 {
-	discovery->allow_failed_nodes = discovery->allow_other_ca = discovery->use_earlier_nodes =
-		true;
+	discovery->needs = NEED_ONE_HOST;
+	discovery->allow_other_ca = discovery->use_earlier_nodes = true;
 	if (plan_find_cluster(settings, NULL, discovery, err))
 		return -1;
 	*out = arena_alloc(discovery->arena, sizeof(**out));

@@ -1,6 +1,7 @@
 /*
  * resume: finishes a run that stopped half-way, or undoes it.
  */
+#include "cluster/member_state.h"
 #include "play/journal.h"
 #include "plugin/restore/new_base.h"
 #include "plugin/run/choose_run.h"
@@ -86,12 +87,13 @@ static void show_what_is_lost(struct plan *plan, const struct discovery *discove
 		const bool loses = !plan->type.spares_cluster &&
 				   (!ctx->catch_up_after.index || earlier->phase >= PHASE_SWAPPED);
 		for (size_t i = 0; loses && i < discovery->cluster.count; i++)
-			if (discovery->found[i].answers && earlier->states[i].phase < PHASE_SWAPPED)
+			if (member_runs(&discovery->hosts[i]) &&
+			    earlier->states[i].phase < PHASE_SWAPPED)
 				print_warning(
 					"%s still serves the old data, at revision %llu: all that "
 					"was written to it since the run stopped will be lost, too",
-					discovery->nodes[i].name,
-					(unsigned long long)discovery->found[i].status.revision);
+					discovery->hosts[i].node.name,
+					(unsigned long long)discovery->hosts[i].status.revision);
 		return;
 	}
 	print_notice("The run has replaced nothing yet.  Going on replaces all data of cluster "

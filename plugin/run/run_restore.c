@@ -21,7 +21,7 @@ int run_restore_open(const struct run_settings *settings, const char *name, stru
 int run_restore(const struct run_settings *settings, const struct save_settings *save,
 		const char *name, struct err *err)
 {
-	scoped(discovery) struct discovery discovery = { .allow_all_failures = true };
+	scoped(discovery) struct discovery discovery = { .needs = NEED_NOTHING };
 	scoped(plan) struct plan plan = { .arena = NULL };
 	const struct plan_settings *given = settings->plan;
 	struct preflight checks;

@@ -66,7 +66,7 @@ static void reopen_replace(struct plan *plan, struct discovery *discovery,
 			   struct earlier_run *earlier)
 {
 	plan->ctx.join = earlier->record->join;
-	discovery->found[0].has_api &= tree_is_true(plan->ctx.join, "withAPI");
+	(void)discovery;
 }
 
 static const char *describe_replace(const struct plan *plan)
@@ -115,7 +115,7 @@ static void reopen_repair(struct plan *plan, struct discovery *discovery,
 	*record = *earlier->record; /* the states move */
 	earlier->record = record;
 	for (size_t i = 0; i < cluster_host_count(&discovery->cluster); i++) {
-		const char *name = discovery->nodes[i].name;
+		const char *name = discovery->hosts[i].node.name;
 		keep[i] = earlier->states[i].begun ||
 			  strstr(arena_printf(plan->arena, ",%s", record->other_hosts),
 				 arena_printf(plan->arena, ",%s=", name));

@@ -37,7 +37,7 @@ static size_t count_in(const struct rules *r, unsigned states)
 	size_t count = 0;
 
 	EACH_HOST(h, r)
-	count += is_in(h, states);
+		count += is_in(h, states);
 	return count;
 }
 
@@ -47,9 +47,10 @@ static const char *list_in(const struct rules *r, unsigned states, bool addresse
 	const char *list = NULL;
 
 	EACH_HOST(h, r)
-	if (is_in(h, states) && (!addresses || h->address))
-		list = arena_join_list(r->arena, list, ",",
-				       addresses ? TEXT(r, "%s=%s", h->name, h->address) : h->name);
+		if (is_in(h, states) && (!addresses || h->address))
+			list = arena_join_list(r->arena, list, ",",
+					       addresses ? TEXT(r, "%s=%s", h->name, h->address)
+							 : h->name);
 	return list;
 }
 
@@ -81,8 +82,8 @@ static struct finding *add_with_members(struct rules *r, enum finding_kind kind,
 	struct finding *f = add(r, kind, NULL, problem);
 
 	EACH_HOST(h, r)
-	if (h->member != MEMBER_NONE)
-		add_evidence(r, f, h, h->why ? h->why : "etcd answers, and has a leader");
+		if (h->member != MEMBER_NONE)
+			add_evidence(r, f, h, h->why ? h->why : "etcd answers, and has a leader");
 	return f;
 }
 
@@ -147,18 +148,19 @@ static bool find_split(struct rules *r)
 	bool is_split = false;
 
 	EACH_HOST(a, r)
-	EACH_HOST(b, r)
-	is_split |= claim_apart(a, b);
+		EACH_HOST(b, r)
+			is_split |= claim_apart(a, b);
 	if (!is_split)
 		return false;
 	struct finding *f = add(r, FINDING_SPLIT, NULL,
 				"the members have split, and each part claims to be the cluster");
 	EACH_HOST(h, r)
-	if (h->member == MEMBER_SERVES)
-		add_evidence(r, f, h,
-			     TEXT(r, "cluster %llx, leader %llx, revision %llu",
-				  (unsigned long long)h->cluster_id, (unsigned long long)h->leader,
-				  (unsigned long long)h->revision));
+		if (h->member == MEMBER_SERVES)
+			add_evidence(r, f, h,
+				     TEXT(r, "cluster %llx, leader %llx, revision %llu",
+					  (unsigned long long)h->cluster_id,
+					  (unsigned long long)h->leader,
+					  (unsigned long long)h->revision));
 	f->advice =
 		"only you can tell which part has the right data.  Save each with " US
 		"save FILE --nodes NAME=ADDRESS, and compare them with diff.  Then stop kubelet "
@@ -172,8 +174,7 @@ static bool find_files(struct rules *r)
 	struct finding *f = NULL;
 	const char *source = NULL;
 
-	EACH_HOST(h, r)
-	{
+	EACH_HOST(h, r) {
 		if (!h->files.wrong)
 			continue;
 		f = f ? f
@@ -202,8 +203,7 @@ static bool find_certificates(struct rules *r)
 	struct finding *f = NULL;
 	const char *obstacle = NULL;
 
-	EACH_HOST(h, r)
-	{
+	EACH_HOST(h, r) {
 		if (!h->files.expired)
 			continue;
 		f = f ? f : add(r, FINDING_CERTIFICATES, NULL, "certificates have expired");
@@ -230,8 +230,7 @@ static bool find_start_faults(struct rules *r)
 {
 	bool found = false;
 
-	EACH_HOST(h, r)
-	{
+	EACH_HOST(h, r) {
 		found |= h->start_fault || has_bad_files(h);
 		if (!h->start_fault || has_bad_files(h))
 			continue;
@@ -260,8 +259,8 @@ static bool find_blank(struct rules *r)
 	if (count_in(r, IS_VACANT) < r->facts->count)
 		return false;
 	EACH_HOST(h, r)
-	if (h->successor)
-		nodes = arena_join_list(r->arena, nodes, ",", h->successor);
+		if (h->successor)
+			nodes = arena_join_list(r->arena, nodes, ",", h->successor);
 	struct finding *f = add_with_members(r, FINDING_BLANK, "no control plane is left");
 	f->advice = nodes ? advise_store(r)
 			  : "name blank hosts: " US "recover --nodes NAME=ADDRESS,...";
@@ -374,27 +373,26 @@ static void offer_replace(struct rules *r, struct finding *f, const struct host_
 	}
 	offer(r, f, WORDS("replace", host->name, "--with", host->successor), NULL, cost);
 	EACH_HOST(h, r)
-	if (h == host || h->address)
-		f->nodes_after = arena_join_list(r->arena, f->nodes_after, ",",
-						 h == host ? h->successor
-							   : TEXT(r, "%s=%s", h->name, h->address));
+		if (h == host || h->address)
+			f->nodes_after = arena_join_list(
+				r->arena, f->nodes_after, ",",
+				h == host ? h->successor : TEXT(r, "%s=%s", h->name, h->address));
 }
 
 /* Somebody may have restored an old snapshot by hand, or forced a new cluster, on one node alone. */
 static bool may_have_real_data(const struct rules *r, const struct host_facts *removed)
 {
 	EACH_HOST(h, r)
-	if (h->member == MEMBER_SERVES && removed->cluster_id &&
-	    removed->cluster_id != h->cluster_id)
-		return true;
+		if (h->member == MEMBER_SERVES && removed->cluster_id &&
+		    removed->cluster_id != h->cluster_id)
+			return true;
 	return count_in(r, STATE(REMOVED)) >= count_in(r, STATE(SERVES));
 }
 
 /* An emptied member's API server shows an empty cluster, so this comes before all else. */
 static bool find_broken_members(struct rules *r)
 {
-	EACH_HOST(h, r)
-	{
+	EACH_HOST(h, r) {
 		if (!is_in(h, IS_BROKEN))
 			continue;
 		struct finding *f =
@@ -439,8 +437,7 @@ static bool find_deleted(struct rules *r)
 
 static bool find_vacant_nodes(struct rules *r)
 {
-	EACH_HOST(h, r)
-	{
+	EACH_HOST(h, r) {
 		if (!is_in(h, IS_VACANT))
 			continue;
 		const bool is_gone = h->member == MEMBER_GONE;
@@ -480,8 +477,7 @@ static bool find_full(struct rules *r)
 
 static bool find_absent_members(struct rules *r)
 {
-	EACH_HOST(h, r)
-	{
+	EACH_HOST(h, r) {
 		const bool is_up = is_in(h, STATE(STOPPED) | STATE(LEADERLESS));
 		if ((!is_up && !is_in(h, STATE(UNREACHABLE) | STATE(UNKNOWN))) ||
 		    has_bad_files(h) || h->start_fault)
@@ -504,8 +500,7 @@ static bool find_absent_members(struct rules *r)
 
 static bool find_unsettled_hosts(struct rules *r)
 {
-	EACH_HOST(h, r)
-	{
+	EACH_HOST(h, r) {
 		const bool joins = h->member == MEMBER_JOINING;
 		if (!joins && (!h->unread || h->member != MEMBER_SERVES))
 			continue;
@@ -527,8 +522,7 @@ static bool find_api_faults(struct rules *r)
 {
 	const size_t before = r->out->count;
 
-	EACH_HOST(h, r)
-	{
+	EACH_HOST(h, r) {
 		if (!h->api_fault || !is_in(h, STATE(SERVES) | STATE(NONE)) || has_bad_files(h) ||
 		    h->start_fault || r->facts->full)
 			continue;
@@ -609,34 +603,4 @@ const char *finding_kind_name(enum finding_kind kind)
 	};
 
 	return names[kind];
-}
-
-/* The words are those of etcd 3.5 to 3.7, its raft library, and bbolt. */
-bool etcd_log_blames_data(const char *line)
-{
-	static const char *const of_machine[] = { "no space left",          "permission denied",
-						  "read-only file system",  "too many open files",
-						  "cannot allocate memory", "already locked" };
-	static const char *const of_data[] = { "crc mismatch",
-					       "wal: ",
-					       "walpb: ",
-					       "read WAL",
-					       "snap: ",
-					       "invalid database",
-					       "checksum error",
-					       "failed to open database",
-					       "failed to recover v3 backend",
-					       "failed to find database snapshot",
-					       "raft log corrupted",
-					       "data inconsistency",
-					       "already been bootstrapped",
-					       "freepages: " };
-
-	for (size_t i = 0; i < sizeof(of_machine) / sizeof(of_machine[0]); i++)
-		if (strstr(line, of_machine[i]))
-			return false;
-	for (size_t i = 0; i < sizeof(of_data) / sizeof(of_data[0]); i++)
-		if (strstr(line, of_data[i]))
-			return true;
-	return false;
 }

@@ -4,24 +4,9 @@
  */
 #pragma once
 
+#include "cluster/member_state.h"
 #include "etcd/cluster.h"
 #include "pki/survey.h"
-
-enum member_state {
-	MEMBER_NONE,        /* the host has only an API server */
-	MEMBER_SERVES,      /* it has the cluster's data, and a leader */
-	MEMBER_LEADERLESS,  /* it has the data, but no leader */
-	MEMBER_STOPPED,     /* etcd does not answer on a node that does; its data looks intact */
-	MEMBER_CORRUPT,     /* it runs, and etcd has raised the alarm CORRUPT for it */
-	MEMBER_DAMAGED,     /* etcd cannot start on its data */
-	MEMBER_EMPTIED,     /* its data is missing, or it has started empty */
-	MEMBER_REMOVED,     /* the members that have the quorum do not count it as one of them */
-	MEMBER_BLANK,       /* the host is new, or was reset */
-	MEMBER_UNREACHABLE, /* the node does not answer */
-	MEMBER_GONE,        /* the user says that the node will never return */
-	MEMBER_UNKNOWN,     /* we could not look, so it may be healthy */
-	MEMBER_JOINING,     /* it is a learner, which has no vote and may have no data yet */
-};
 
 /* All texts are sentences without the host's name; NULL: there is no such fault. */
 struct host_facts {
@@ -129,6 +114,3 @@ void diagnose(const struct facts *facts, struct arena *arena, struct diagnosis *
 
 /* For documents: "quorum", "member" etc. */
 const char *finding_kind_name(enum finding_kind kind);
-
-/* Whether the line with which etcd has ended says that its WAL or its database is damaged. */
-bool etcd_log_blames_data(const char *line);

@@ -2,10 +2,10 @@
  * discover: shows the members and where their data is.
  */
 #include "cluster/discover.h"
+#include "cluster/member_state.h"
 #include "plugin/cli/options.h"
 
-static struct tree *member_tree(struct arena *arena, const struct member *m,
-				const struct found_node *f)
+static struct tree *member_tree(struct arena *arena, const struct member *m, const struct host *f)
 {
 	struct tree *map = tree_map(arena);
 
@@ -25,9 +25,9 @@ static struct tree *member_tree(struct arena *arena, const struct member *m,
 	tree_set_string(arena, map, "version", m->version);
 	tree_set_number(arena, map, "quota", m->quota);
 	tree_set_bool(arena, map, "initialCorruptCheck", m->corrupt_check);
-	tree_set_bool(arena, map, "answers", f->answers);
+	tree_set_bool(arena, map, "answers", member_runs(f));
 	tree_set_string(arena, map, "role", f->role);
-	if (f->answers) {
+	if (member_runs(f)) {
 		tree_set_number(arena, map, "revision", f->status.revision);
 		tree_set_number(arena, map, "dbSize", f->status.db_size);
 		tree_set_string(arena, map, "error",
@@ -41,11 +41,11 @@ static struct tree *members_tree(struct arena *arena, const struct discovery *d)
 	struct tree *members = tree_list(arena);
 
 	for (size_t i = 0; i < d->cluster.count; i++)
-		tree_add(members, member_tree(arena, &d->cluster.members[i], &d->found[i]));
+		tree_add(members, member_tree(arena, &d->cluster.members[i], &d->hosts[i]));
 	return members;
 }
 
-static const char *roles_text(const struct found_node *f)
+static const char *roles_text(const struct host *f)
 {
 	return f->no_member ? "apiserver" : f->has_api ? "etcd,apiserver" : "etcd";
 }
@@ -54,9 +54,9 @@ static struct tree *host_tree(struct arena *arena, const struct discovery *d, si
 {
 	struct tree *map = tree_map(arena);
 
-	tree_set_string(arena, map, "node", d->nodes[i].name);
-	tree_set_string(arena, map, "address", d->nodes[i].address);
-	tree_set_string(arena, map, "roles", roles_text(&d->found[i]));
+	tree_set_string(arena, map, "node", d->hosts[i].node.name);
+	tree_set_string(arena, map, "address", d->hosts[i].node.address);
+	tree_set_string(arena, map, "roles", roles_text(&d->hosts[i]));
 	return map;
 }
 
@@ -75,7 +75,7 @@ static int print_document(struct arena *arena, const struct discovery *d,
 	tree_set_string(arena, top, "caFingerprint", c->ca_fingerprint);
 	tree_set_string(arena, top, "kubernetesVersion", c->kubernetes_version);
 	tree_set_string(arena, top, "externalEtcd",
-			c->other_count ? d->found[c->count].api.etcd_servers : NULL);
+			c->other_count ? d->hosts[c->count].api.etcd_servers : NULL);
 	for (size_t i = 0; i < cluster_host_count(c); i++)
 		tree_add(hosts, host_tree(arena, d, i));
 	tree_set(arena, top, "hosts", hosts);
@@ -108,12 +108,12 @@ static void print_members(struct arena *arena, const struct discovery *d,
 	struct tree *members = members_tree(arena, d), *row = members->first;
 
 	for (size_t i = 0; row; row = row->next, i++) {
-		const struct found_node *f = &d->found[i];
+		const struct host *f = &d->hosts[i];
 		tree_set_string(arena, row, "roles", roles_text(f));
 		tree_set_string(arena, row, "health",
 				f->refused_by_auth       ? "refused"
 				: f->not_asked           ? "unknown"
-				: !f->answers            ? "down"
+				: !member_runs(f)        ? "down"
 				: f->reported_problem[0] ? f->reported_problem
 							 : "ok");
 	}
@@ -124,7 +124,7 @@ static void print_members(struct arena *arena, const struct discovery *d,
 
 static int cmd_discover(const struct options *opts, struct err *err)
 {
-	scoped(discovery) struct discovery d = { .allow_unreachable_nodes = true,
+	scoped(discovery) struct discovery d = { .needs = NEED_REACHABLE_HOSTS,
 						 .use_earlier_nodes = true };
 	scoped(arena) struct arena *arena = arena_new();
 
@@ -132,15 +132,15 @@ static int cmd_discover(const struct options *opts, struct err *err)
 		return -1;
 	discover_log_warnings(&d);
 	for (size_t i = 0; i < cluster_host_count(&d.cluster); i++)
-		if (!d.found[i].read && d.found[i].why_no_answer[0])
-			print_warning("%s: %s", d.nodes[i].name, d.found[i].why_no_answer);
+		if (!d.hosts[i].read && d.hosts[i].why_no_answer[0])
+			print_warning("%s: %s", d.hosts[i].node.name, d.hosts[i].why_no_answer);
 	if (output_is_document(opts->print.output))
 		return print_document(arena, &d, opts, err);
 	if (opts->print.output == OUTPUT_NAME)
 		for (size_t i = 0; i < d.cluster.count; i++)
 			print_line("member/%s", d.cluster.members[i].name
 							? d.cluster.members[i].name
-							: d.nodes[i].name);
+							: d.hosts[i].node.name);
 	else
 		print_members(arena, &d, opts);
 	return print_flush(err);

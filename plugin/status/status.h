@@ -15,16 +15,6 @@
 
 enum { STATUS_ALARMS_MAX = 64, STATUS_ADVICE_MAX = 32, CERTIFICATE_DAYS = 7 };
 
-struct member_status {
-	const char *role; /* "leader", "follower", "learner"; "": it does not answer */
-	char health[64];  /* "ok", "down", "NOSPACE,CORRUPT" etc., see docs/status.md */
-	uint64_t quota;   /* bytes, from its status, manifest or etcd's default; 0: unknown */
-	bool lag_known;   /* the leader answers, too */
-	uint64_t lag;     /* raft entries that the leader has applied and it has not */
-	bool certificate_known;
-	int64_t certificate_days; /* until its first certificate expires; -1: it has expired */
-};
-
 /* What a node says beside etcd's status.  All 0: it was not asked. */
 struct node_status {
 	struct play_node checked; /* the checks of a restore, and certificate_end */
@@ -32,14 +22,22 @@ struct node_status {
 	struct err api_err;       /* why its API server is not ready */
 	/* The first entry of its WAL, and the index at which its oldest file begins.  Only with a store. */
 	uint64_t wal_first, wal_purged;
-	char etcd_log[320];      /* of an etcd that has ended: its fatal line */
-	uint64_t wal_cluster_id; /* of a member that is down; 0: not known */
 	struct lock lock;
-	struct err lock_err;    /* why it could not be read */
-	bool run_replaces_data; /* the run of that lock is a restore or a rollback */
-	bool run_rebuilds;      /* it is a rebuild */
-	bool run_catches_up;    /* it keeps what is written until etcd stops */
-	bool run_is_decided;    /* it has passed its commit, or is being undone */
+	struct err lock_err;         /* why it could not be read */
+	bool run_replaces_data;      /* the run of that lock is a restore or a rollback */
+	bool run_rebuilds;           /* it is a rebuild */
+	bool run_catches_up;         /* it keeps what is written until etcd stops */
+	bool run_is_decided;         /* it has passed its commit, or is being undone */
+	struct etcd_metrics metrics; /* all 0: not known */
+
+	/* filled by status_find_alarms() */
+	const char *role; /* "leader", "follower", "learner"; "": it does not answer */
+	char health[64];  /* "ok", "down", "NOSPACE,CORRUPT" etc., see docs/status.md */
+	uint64_t quota;   /* bytes, from its status, manifest or etcd's default; 0: unknown */
+	bool lag_known;   /* the leader answers, too */
+	uint64_t lag;     /* raft entries that the leader has applied and it has not */
+	bool certificate_known;
+	int64_t certificate_days; /* until its first certificate expires; -1: it has expired */
 };
 
 /* The snapshots of this cluster in the store of --from; all NULL without --from. */
@@ -88,9 +86,6 @@ struct status {
 	const struct tree *cronjobs;
 	const struct tree *job_pods; /* their pods, as the API lists them; both may be NULL */
 	const struct tree *archives; /* the Deployments that ship the WAL, likewise */
-	struct etcd_metrics metrics[CLUSTER_MEMBERS_MAX]; /* all 0: not known */
-	/* of a member that is down: "damaged" or "missing"; NULL: no fault was found in its data */
-	const char *data_fault[CLUSTER_MEMBERS_MAX];
 
 	struct node_status nodes[CLUSTER_MEMBERS_MAX];
 	struct host_files files[CLUSTER_MEMBERS_MAX];
@@ -104,7 +99,6 @@ struct status {
 	struct diagnosis diagnosis;
 	bool has_unseen_members; /* diagnosis.nodes has hosts that were not looked at */
 	/* filled by status_find_alarms() */
-	struct member_status members[CLUSTER_MEMBERS_MAX];
 	const char *alarms[STATUS_ALARMS_MAX];
 	size_t alarm_count;                    /* may be more than STATUS_ALARMS_MAX */
 	const char *advice[STATUS_ADVICE_MAX]; /* less urgent than alarms */
@@ -157,7 +151,7 @@ void status_find_rebuild(struct arena *arena, const struct metadata *own,
  */
 void status_find_span(struct status *status, const struct catalog *catalog);
 
-/* Fills metrics, data_fault, nodes and trial.  Changes no node; failures are logged.  status_ask.c */
+/* Fills metrics, nodes and trial.  Changes no node; failures are logged.  status_ask.c */
 void status_ask(struct status *status);
 
 void status_find_alarms(struct status *status);

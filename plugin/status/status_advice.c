@@ -35,7 +35,7 @@ static void advise_upgrade(struct status *s, size_t i)
 	const struct catalog_entry *newest = s->backup.newest;
 	const char *unlisted = newest ? newest->metadata.unlisted_members : NULL;
 	const char *advice = unlisted_version_advice(s->arena, s->found->cluster.members[i].version,
-						     s->found->found[i].answers);
+						     member_runs(&s->found->hosts[i]));
 
 	if (advice && unlisted) /* the snapshot even names the members */
 		advice = unlisted_advice(s->arena, unlisted);
@@ -44,9 +44,9 @@ static void advise_upgrade(struct status *s, size_t i)
 
 static void advise_space(struct status *s, size_t i)
 {
-	const struct etcd_status *status = &s->found->found[i].status;
-	const char *node = s->found->nodes[i].name;
-	const uint64_t quota = s->members[i].quota;
+	const struct etcd_status *status = &s->found->hosts[i].status;
+	const char *node = s->found->hosts[i].node.name;
+	const uint64_t quota = s->nodes[i].quota;
 	const char *size = SIZE_TEXT(status->db_size);
 
 	if (member_wastes_space(status)) {
@@ -89,7 +89,7 @@ static void advise_compaction(struct status *s)
 	uint64_t last = 0;
 
 	for (size_t i = 0; i < s->found->cluster.count; i++) {
-		const struct etcd_metrics *m = &s->metrics[i];
+		const struct etcd_metrics *m = &s->nodes[i].metrics;
 		const uint64_t own = m->compacted_at ? m->compacted_at : m->started_at;
 		last = own > last ? own : last;
 	}
@@ -108,11 +108,11 @@ static void advise_disks(struct status *s)
 	uint64_t fsync_ms = 0, commit_ms = 0;
 
 	for (size_t i = 0; i < s->found->cluster.count; i++) {
-		const struct etcd_metrics *m = &s->metrics[i];
-		if (!s->found->found[i].answers) /* in an outage this advice only distracts */
+		const struct etcd_metrics *m = &s->nodes[i].metrics;
+		if (!member_runs(&s->found->hosts[i])) /* in an outage this advice only distracts */
 			return;
 		if (m->fsync_ms > FSYNC_MS || m->commit_ms > COMMIT_MS)
-			slow = arena_join_list(s->arena, slow, ", ", s->found->nodes[i].name);
+			slow = arena_join_list(s->arena, slow, ", ", s->found->hosts[i].node.name);
 		fsync_ms = m->fsync_ms > fsync_ms ? m->fsync_ms : fsync_ms;
 		commit_ms = m->commit_ms > commit_ms ? m->commit_ms : commit_ms;
 	}
@@ -146,7 +146,7 @@ static void advise_check(struct status *s, size_t k)
 				if (text_same(s->nodes[n].checked.checks[c].err.text,
 					      check->err.text)) {
 					nodes = arena_join_list(s->arena, nodes, ", ",
-								d->nodes[n].name);
+								d->hosts[n].node.name);
 					break;
 				}
 		if (nodes)
@@ -168,14 +168,14 @@ static void advise_restore(struct status *s)
 					   "since %s; take a new snapshot",
 					   newest->name));
 	for (size_t i = 0; i < d->cluster.count; i++)
-		if (d->found[i].listed_peer_url)
+		if (d->hosts[i].listed_peer_url)
 			add_advice(s,
 				   arena_printf(s->arena,
 						"%s: etcd has the peer URL %s for it, so no other "
 						"member can join.  A restore fixes that, and so "
 						"does: etcdctl member update %llx --peer-urls=%s",
-						d->nodes[i].name, d->found[i].listed_peer_url,
-						(unsigned long long)d->found[i].status.member_id,
+						d->hosts[i].node.name, d->hosts[i].listed_peer_url,
+						(unsigned long long)d->hosts[i].status.member_id,
 						d->cluster.members[i].peer_url));
 	if (s->trial.dead_services[0])
 		add_advice(s, s->trial.dead_services);
@@ -205,7 +205,7 @@ void status_advise(struct status *s)
 	for (size_t i = 0; i < s->found->cluster.count; i++)
 		advise_upgrade(s, i);
 	for (size_t i = 0; i < s->found->cluster.count; i++)
-		if (s->found->found[i].answers)
+		if (member_runs(&s->found->hosts[i]))
 			advise_space(s, i);
 	advise_disks(s);
 	advise_compaction(s);

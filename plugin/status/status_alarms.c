@@ -27,7 +27,7 @@ __attribute__((format(printf, 2, 3))) static void alarm_add(struct status *s, co
 	s->alarm_count++;
 }
 
-static void health_add(struct member_status *m, const char *word)
+static void health_add(struct node_status *m, const char *word)
 {
 	size_t len = strlen(m->health);
 
@@ -48,9 +48,9 @@ static bool cannot_start(const struct node_status *node)
 static void evaluate_start(struct status *s, size_t i)
 {
 	const struct play_node *checked = &s->nodes[i].checked;
-	struct member_status *m = &s->members[i];
+	struct node_status *m = &s->nodes[i];
 	const uint64_t end = checked->certificate_end;
-	const char *node = s->found->nodes[i].name;
+	const char *node = s->found->hosts[i].node.name;
 
 	for (size_t k = 0; k < checked->check_count; k++) {
 		const struct err *why = &checked->checks[k].err;
@@ -82,11 +82,11 @@ static void evaluate_apiservers(struct status *s)
 			first_down = i;
 	}
 	if (!ready && first_down < cluster_host_count(&d->cluster))
-		alarm_add(s, "no API server is ready: %s: %s", d->nodes[first_down].name,
+		alarm_add(s, "no API server is ready: %s: %s", d->hosts[first_down].node.name,
 			  s->nodes[first_down].api_err.text);
 	for (size_t i = first_down; ready && i < cluster_host_count(&d->cluster); i++)
 		if (s->nodes[i].has_api_role && s->nodes[i].api_err.code)
-			alarm_add(s, "%s: the API server is not ready: %s", d->nodes[i].name,
+			alarm_add(s, "%s: the API server is not ready: %s", d->hosts[i].node.name,
 				  s->nodes[i].api_err.text);
 	if (s->trial.refused.code)
 		alarm_add(s, "%s; %s", s->trial.refused.text, s->trial.refused.hint);
@@ -117,18 +117,18 @@ static void evaluate_lost_data(struct status *s)
 
 static void alarm_no_answer(struct status *s, size_t i)
 {
-	const struct found_node *f = &s->found->found[i];
-	const char *node = s->found->nodes[i].name;
+	const struct host *f = &s->found->hosts[i];
+	const char *node = s->found->hosts[i].node.name;
 	const struct service etcd = service_etcd(NULL, &s->found->cluster.members[i]);
 	scoped(mem) char *log = etcd.driver->log_place(&etcd);
 
 	if (f->not_asked)
 		alarm_add(s, "%s could not be queried: %s", node, f->why_no_answer);
-	else if (s->data_fault[i])
+	else if (f->data_fault)
 		alarm_add(s, "%s does not answer: the node is up, but etcd's data is %s", node,
-			  s->data_fault[i]);
-	else if (s->nodes[i].etcd_log[0])
-		alarm_add(s, "%s does not answer: etcd has ended: %s", node, s->nodes[i].etcd_log);
+			  f->data_fault);
+	else if (f->last_words)
+		alarm_add(s, "%s does not answer: etcd has ended: %s", node, f->last_words);
 	else if (f->read)
 		alarm_add(s, "%s does not answer: %s.  The node is up; etcd's log: %s", node,
 			  f->why_no_answer, log);
@@ -136,12 +136,12 @@ static void alarm_no_answer(struct status *s, size_t i)
 		alarm_add(s, "%s does not answer: %s", node, f->why_no_answer);
 }
 
-static void evaluate_member(struct status *s, size_t i, const struct found_node *leader)
+static void evaluate_member(struct status *s, size_t i, const struct host *leader)
 {
-	const struct found_node *f = &s->found->found[i];
+	const struct host *f = &s->found->hosts[i];
 	const struct member *manifest = &s->found->cluster.members[i];
-	struct member_status *m = &s->members[i];
-	const char *node = s->found->nodes[i].name;
+	struct node_status *m = &s->nodes[i];
+	const char *node = s->found->hosts[i].node.name;
 
 	evaluate_start(s, i);
 	m->role = "";
@@ -152,15 +152,15 @@ static void evaluate_member(struct status *s, size_t i, const struct found_node 
 		alarm_add(s, "%s refuses its own certificate: %s", node, f->why_no_answer);
 		return;
 	}
-	if (!f->answers) {
+	if (!member_runs(f)) {
 		health_add(m, f->not_asked ? "unknown" : "down");
 		alarm_no_answer(s, i);
 		return;
 	}
 	m->role = f->role;
-	if (f->emptied || s->backup.replaced)
+	if (member_state(f) == MEMBER_EMPTIED || s->backup.replaced)
 		health_add(m, "empty");
-	if (f->emptied && !has_lost_data(s))
+	if (member_state(f) == MEMBER_EMPTIED && !has_lost_data(s))
 		alarm_add(s, "%s has lost its data and started empty", node);
 	if (f->status.quota)
 		m->quota = f->status.quota;
@@ -195,10 +195,10 @@ static void evaluate_alarm(struct status *s, uint64_t member_id, const char *kin
 	const struct discovery *d = s->found;
 
 	for (size_t i = 0; i < d->cluster.count; i++) {
-		if (!d->found[i].answers || d->found[i].status.member_id != member_id)
+		if (!member_runs(&d->hosts[i]) || d->hosts[i].status.member_id != member_id)
 			continue;
-		health_add(&s->members[i], kind);
-		alarm_add(s, "%s: alarm %s", d->nodes[i].name, kind);
+		health_add(&s->nodes[i], kind);
+		alarm_add(s, "%s: alarm %s", d->hosts[i].node.name, kind);
 		return;
 	}
 	alarm_add(s, "member %llx: alarm %s", (unsigned long long)member_id, kind);
@@ -207,7 +207,7 @@ static void evaluate_alarm(struct status *s, uint64_t member_id, const char *kin
 /* The errors that one member reports, separated by "; ". */
 static void evaluate_errors(struct status *s, size_t i)
 {
-	const struct etcd_status *status = &s->found->found[i].status;
+	const struct etcd_status *status = &s->found->hosts[i].status;
 
 	for (const char *at = status->errors; *at;) {
 		const char *end = strstr(at, "; ");
@@ -217,8 +217,9 @@ static void evaluate_errors(struct status *s, size_t i)
 		if (parse_alarm(at, len, &member_id, kind)) {
 			evaluate_alarm(s, member_id, kind);
 		} else if (status->leader) { /* otherwise the error just repeats "no leader" */
-			health_add(&s->members[i], "error");
-			alarm_add(s, "%s reports: %.*s", s->found->nodes[i].name, (int)len, at);
+			health_add(&s->nodes[i], "error");
+			alarm_add(s, "%s reports: %.*s", s->found->hosts[i].node.name, (int)len,
+				  at);
 		}
 		at += len + (end ? 2 : 0);
 	}
@@ -230,21 +231,21 @@ static void evaluate_cluster(struct status *s)
 	size_t first = d->cluster.count;
 
 	for (size_t i = 0; i < d->cluster.count; i++) {
-		if (!d->found[i].answers)
+		if (!member_runs(&d->hosts[i]))
 			continue;
 		if (first == d->cluster.count)
 			first = i;
-		else if (d->found[i].cluster_id != d->found[first].cluster_id)
+		else if (d->hosts[i].cluster_id != d->hosts[first].cluster_id)
 			alarm_add(s, "%s and %s belong to different etcd clusters",
-				  d->nodes[first].name, d->nodes[i].name);
+				  d->hosts[first].node.name, d->hosts[i].node.name);
 	}
 	/* This happens when a node has taken over the address of a removed node. */
 	for (size_t i = 0; i < d->cluster.count; i++)
-		for (size_t k = 0; d->found[i].answers && k < i; k++)
-			if (d->found[k].answers &&
-			    d->found[k].status.member_id == d->found[i].status.member_id)
+		for (size_t k = 0; member_runs(&d->hosts[i]) && k < i; k++)
+			if (member_runs(&d->hosts[k]) &&
+			    d->hosts[k].status.member_id == d->hosts[i].status.member_id)
 				alarm_add(s, "%s and %s reach the same member: an address is wrong",
-					  d->nodes[k].name, d->nodes[i].name);
+					  d->hosts[k].node.name, d->hosts[i].node.name);
 	for (size_t i = 0; i < d->missing_count; i++)
 		alarm_add(s,
 			  "member %s is on none of the nodes: bring its node back, or remove it "
@@ -456,20 +457,21 @@ static void evaluate_cronjobs(struct status *s)
 void status_find_alarms(struct status *s)
 {
 	const struct discovery *d = s->found;
-	const struct found_node *leader = NULL;
+	const struct host *leader = NULL;
+	size_t order[CLUSTER_MEMBERS_MAX];
 
-	for (size_t i = 0; i < d->cluster.count; i++)
-		if (!leader && d->found[i].answers && strcmp(d->found[i].role, "leader") == 0)
-			leader = &d->found[i];
+	for (size_t k = cluster_running_members(d, order); k-- > 0;)
+		if (text_same(d->hosts[order[k]].role, "leader"))
+			leader = &d->hosts[order[k]];
 	evaluate_lost_data(s);
 	for (size_t i = 0; i < d->cluster.count; i++)
 		evaluate_member(s, i, leader);
 	for (size_t i = 0; i < d->cluster.count; i++)
-		if (d->found[i].answers)
+		if (member_runs(&d->hosts[i]))
 			evaluate_errors(s, i);
 	for (size_t i = 0; i < d->cluster.count; i++)
-		if (!s->members[i].health[0])
-			health_add(&s->members[i], "ok");
+		if (!s->nodes[i].health[0])
+			health_add(&s->nodes[i], "ok");
 	for (size_t i = d->cluster.count; i < cluster_host_count(&d->cluster); i++)
 		evaluate_start(s, i);
 	evaluate_cluster(s);

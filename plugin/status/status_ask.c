@@ -21,31 +21,8 @@ static void read_metrics(struct node *node, struct status *s)
 	scoped(etcd_client) struct etcd_client *client =
 		etcd_client_new(node, &s->found->cluster.members[node->index], deadline, &err);
 
-	if (!client || etcd_metrics(client, deadline, &s->metrics[node->index], &err))
+	if (!client || etcd_metrics(client, deadline, &s->nodes[node->index].metrics, &err))
 		log_at(1, "%s: no metrics: %s", node->name, err.text);
-}
-
-/*
- * Whether a member that is down has lost its data decides between a repair and a restore.  Reads
- * only the start of the WAL: damage elsewhere shows in etcd's own log.
- */
-static void read_why_down(struct node *node, struct status *s)
-{
-	const struct member *m = &s->found->cluster.members[node->index];
-	scoped(mem) char *wal = path_wal(m->data_dir, m->wal_dir);
-	uint64_t member_id;
-	struct err err = ERR_INIT;
-	const struct service etcd = service_etcd(node, m);
-	struct service_end end;
-
-	probe_wal_ids(node, wal, deadline_in(ASK_MS), &member_id,
-		      &s->nodes[node->index].wal_cluster_id, &err);
-	if (err.code == ERR_CORRUPT)
-		s->data_fault[node->index] = "damaged";
-	else if (err.cause == CAUSE_MISSING)
-		s->data_fault[node->index] = "missing";
-	else if (service_last_end(&etcd, NULL, deadline_in(ASK_MS), &end))
-		memcpy(s->nodes[node->index].etcd_log, end.line, sizeof(end.line));
 }
 
 /* Reads only the names of the files, and the head of the oldest. */
@@ -79,9 +56,9 @@ static void make_restore_checks(struct node *node, const struct discovery *d, st
 	struct err err = ERR_INIT;
 
 	for (size_t i = 0; i < d->cluster.count; i++)
-		if (d->found[i].status.db_size > ctx.db_size) {
-			ctx.snapshot_size = ctx.db_size = d->found[i].status.db_size;
-			ctx.snapshot_in_use = d->found[i].status.db_in_use;
+		if (d->hosts[i].status.db_size > ctx.db_size) {
+			ctx.snapshot_size = ctx.db_size = d->hosts[i].status.db_size;
+			ctx.snapshot_in_use = d->hosts[i].status.db_in_use;
 		}
 	nodes[node->index] = *out;
 	step_check_nodes(node, &ctx, deadline_in(CHECKS_MS), &err);
@@ -93,7 +70,7 @@ static void make_restore_checks(struct node *node, const struct discovery *d, st
 /* Without a quorum /readyz can only time out, so it is not asked. */
 static void ask_apiserver(struct node *node, const struct discovery *d, struct node_status *out)
 {
-	const struct found_node *found = &d->found[node->index];
+	const struct host *found = &d->hosts[node->index];
 	const struct service api = service_apiserver(node, &found->api);
 	struct service_end end;
 
@@ -136,23 +113,20 @@ static void read_lock(struct node *node, struct node_status *out)
 static int ask_node(struct node *node, void *arg, struct err *err)
 {
 	struct status *s = arg;
-	const struct found_node *found = &s->found->found[node->index];
+	const struct host *found = &s->found->hosts[node->index];
 	struct node_status *own = &s->nodes[node->index];
 
 	(void)err;
 	if (found->reached)
 		read_lock(node, own);
-	if (found->answers)
+	if (member_runs(found))
 		read_metrics(node, s);
 	if (!found->read && !found->has_api) {
 		own->has_api_role = found->no_member;
 		err_set(&own->api_err, ERR_KUBE, "%s", found->why_no_answer);
 		return 0;
 	}
-	if (found->read && !found->answers &&
-	    !found->unfinished_run) /* a run may be swapping the data right now */
-		read_why_down(node, s);
-	if (found->read && found->answers && s->backup.url)
+	if (found->read && member_runs(found) && s->backup.url)
 		read_wal_start(node, s);
 	own->checked =
 		(struct play_node){ .member = found->read ? &s->found->cluster.members[node->index]
@@ -184,5 +158,5 @@ void status_ask(struct status *s)
 		i++;
 	if (i < cluster_host_count(&d->cluster) && fleet_run_on(d->fleet, i, try_write, s, &err))
 		s->unchecked = arena_printf(s->arena, "no write could be tried on %s: %s",
-					    d->nodes[i].name, err.text);
+					    d->hosts[i].node.name, err.text);
 }

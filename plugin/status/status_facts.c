@@ -1,79 +1,8 @@
 /* status_facts: reduces what discover() and status_ask() have found to the facts of diagnosis.h. */
 #include "plugin/status/status.h"
 
-#include "cluster/serving.h"
+#include "cluster/member_state.h"
 #include "play/journal.h"
-
-/* Whether the members that have the quorum do not count this one, which does not serve. */
-static bool is_removed(const struct discovery *d, size_t host)
-{
-	const struct found_node *own = &d->found[host];
-
-	for (const struct found_node *f = d->found; f < d->found + d->cluster.count; f++)
-		if (member_serves(f) && f->listed_voters)
-			return !cluster_is_voter(f->listed_voters, &d->cluster.members[host]) ||
-			       (own->answers && own->cluster_id != f->cluster_id);
-	return false;
-}
-
-static enum member_state classify_answer(const struct discovery *d, size_t i, const char **why)
-{
-	const struct found_node *f = &d->found[i];
-
-	if (f->status.learner && f->status.leader) {
-		*why = "it does not vote yet";
-		return MEMBER_JOINING;
-	}
-	if (f->emptied) {
-		*why = "etcd has lost its data, and started empty";
-		return MEMBER_EMPTIED;
-	}
-	if (f->status.error_flags & ETCD_CORRUPT) {
-		*why = "etcd has raised the alarm CORRUPT";
-		return MEMBER_CORRUPT;
-	}
-	if (f->status.leader)
-		return MEMBER_SERVES;
-	*why = "etcd has its data, but no leader";
-	return MEMBER_LEADERLESS;
-}
-
-static enum member_state classify_silence(const struct status *s, size_t i, const char **why)
-{
-	const struct found_node *f = &s->found->found[i];
-	const char *log = s->nodes[i].etcd_log;
-
-	*why = f->why_no_answer;
-	if (!f->reached && f->silent)
-		return MEMBER_UNREACHABLE;
-	if (f->read_error.cause == CAUSE_BLANK && !s->files[i].wrong) {
-		*why = "it has neither etcd nor the files of a control plane";
-		return MEMBER_BLANK;
-	}
-	if (s->data_fault[i]) {
-		*why = arena_printf(s->arena, "etcd's data is %s", s->data_fault[i]);
-		return text_same(s->data_fault[i], "missing") ? MEMBER_EMPTIED : MEMBER_DAMAGED;
-	}
-	if (*log) {
-		*why = arena_printf(s->arena, "etcd has ended: %s", log);
-		return etcd_log_blames_data(log) ? MEMBER_DAMAGED : MEMBER_STOPPED;
-	}
-	return f->read && !f->not_asked && !f->refused_by_auth ? MEMBER_STOPPED : MEMBER_UNKNOWN;
-}
-
-static enum member_state classify(const struct status *s, size_t i, const char **why)
-{
-	const struct discovery *d = s->found;
-
-	if (i >= d->cluster.count)
-		return MEMBER_NONE;
-	const enum member_state state =
-		d->found[i].answers ? classify_answer(d, i, why) : classify_silence(s, i, why);
-	if ((state != MEMBER_STOPPED && state != MEMBER_LEADERLESS) || !is_removed(d, i))
-		return state;
-	*why = "the members that have the quorum do not list it";
-	return MEMBER_REMOVED;
-}
 
 static bool cluster_has_node(const struct cluster *cluster, const char *name)
 {
@@ -113,12 +42,14 @@ static struct host_facts describe_host(const struct status *s, const struct know
 				       size_t i)
 {
 	const struct discovery *d = s->found;
-	const struct found_node *f = &d->found[i];
+	const struct host *f = &d->hosts[i];
 	const struct node_status *node = &s->nodes[i];
 	struct host_facts host = {
-		.name = d->nodes[i].name,
-		.address = d->nodes[i].address,
-		.cluster_id = f->answers ? f->cluster_id : node->wal_cluster_id,
+		.name = d->hosts[i].node.name,
+		.address = d->hosts[i].node.address,
+		.cluster_id = f->cluster_id,
+		.member = cluster_member_state(d, i),
+		.why = cluster_member_evidence(d, i),
 		.unread = node->lock_err.code ? node->lock_err.text : s->files[i].unread,
 		.leader = f->status.leader,
 		.revision = f->status.revision,
@@ -128,7 +59,10 @@ static struct host_facts describe_host(const struct status *s, const struct know
 		.api_fault = node->has_api_role && node->api_err.code ? node->api_err.text : NULL,
 	};
 
-	host.member = classify(s, i, &host.why);
+	if (host.member == MEMBER_BLANK && host.files.wrong) { /* some of its files are left */
+		host.member = MEMBER_UNKNOWN;
+		host.why = f->why_no_answer;
+	}
 	host.was_control_plane =
 		d->cluster.members[i].pod || was_control_plane(s, known, host.name);
 	return host;
@@ -175,7 +109,7 @@ static void add_absent_members(const struct status *s, const struct without_sett
 	bool has_list = false, has_node = false, is_rebuilt = false;
 
 	for (size_t i = 0; i < d->cluster.count; i++) {
-		has_list |= d->found[i].sent_member_list && !d->found[i].emptied;
+		has_list |= d->hosts[i].sent_member_list && out->hosts[i].member != MEMBER_EMPTIED;
 		has_node |= out->hosts[i].member != MEMBER_BLANK;
 		is_rebuilt |= s->nodes[i].run_rebuilds;
 	}
@@ -252,7 +186,7 @@ static struct run_facts describe_run(const struct status *s)
 			continue;
 		if (!run.name)
 			run.lock = arena_printf(s->arena, "%s is locked by %s",
-						s->found->nodes[i].name, node->lock.message);
+						s->found->hosts[i].node.name, node->lock.message);
 		run.name = node->lock.run;
 		run.replaces_data |= node->run_replaces_data;
 		run.loses_writes |= node->run_replaces_data && !node->run_catches_up;

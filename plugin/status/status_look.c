@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "base/tree.h"
 #include "cluster/cluster_uid.h"
+#include "cluster/database_files.h"
 #include "cluster/fingerprints.h"
 #include "kube/kube_api.h"
 #include "pitr/wal_archive.h"
@@ -55,7 +56,7 @@ static void read_cronjobs(const struct kube_settings *settings, struct status *s
 static bool are_all_blank(const struct discovery *d)
 {
 	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++)
-		if (d->found[i].read_error.cause != CAUSE_BLANK)
+		if (d->hosts[i].read_error.cause != CAUSE_BLANK)
 			return false;
 	return true;
 }
@@ -68,8 +69,8 @@ static struct metadata describe_cluster(struct discovery *d, const struct known_
 				.cluster_uid = cluster_uid(d, cluster_is_emptied(d)) };
 
 	for (size_t i = 0; i < own.cluster.count; i++)
-		if (d->nodes[i].host_key && d->nodes[i].host_key[0])
-			own.cluster.members[i].host_key = d->nodes[i].host_key;
+		if (d->hosts[i].node.host_key && d->hosts[i].node.host_key[0])
+			own.cluster.members[i].host_key = d->hosts[i].node.host_key;
 	clusters_recognise(&own, catalog);
 	if (!own.cluster_uid && are_all_blank(d))
 		clusters_assume(&own, known ? known->etcd_ca : NULL, catalog);
@@ -137,7 +138,7 @@ static int ask_endpoint(const struct kube_settings *settings, uint64_t patience_
 static int discover_on(const struct discover_settings *settings, const char *nodes,
 		       struct discovery *d, struct err *err)
 {
-	*d = (struct discovery){ .allow_all_failures = true,
+	*d = (struct discovery){ .needs = NEED_NOTHING,
 				 .allow_other_ca = true,
 				 .use_earlier_nodes = true,
 				 .named_nodes = nodes };
@@ -147,7 +148,7 @@ static int discover_on(const struct discover_settings *settings, const char *nod
 static bool has_failed_member(const struct discovery *d)
 {
 	for (size_t i = 0; i < d->cluster.count; i++)
-		if (d->found[i].read && !d->found[i].status.leader)
+		if (d->hosts[i].read && !d->hosts[i].status.leader)
 			return true;
 	return false;
 }
@@ -181,14 +182,14 @@ static int check_any_host(const struct discovery *d, struct err *err)
 	const size_t count = cluster_host_count(&d->cluster);
 	size_t unreachable = 0;
 
-	for (const struct found_node *f = d->found; f < d->found + count; f++)
+	for (const struct host *f = d->hosts; f < d->hosts + count; f++)
 		if (!f->read_error.code || f->reached)
 			return 0;
 	for (size_t i = 0; i < count; i++) {
 		if (i)
 			print_error(err);
-		*err = d->found[i].read_error;
-		err_in(err, "%s", d->nodes[i].name);
+		*err = d->hosts[i].read_error;
+		err_in(err, "%s", d->hosts[i].node.name);
 		if (discover_is_unreachable(err)) {
 			err->hint[0] = '\0'; /* it says to go on with the other nodes */
 			unreachable++;
@@ -219,7 +220,7 @@ static void confirm_leader(struct discovery *d)
 	size_t count = 0, last = 0;
 
 	for (size_t i = 0; i < d->cluster.count; i++)
-		if (d->found[i].status.leader && !d->found[i].status.learner) {
+		if (d->hosts[i].status.leader && !d->hosts[i].status.learner) {
 			count++;
 			last = i;
 		}
@@ -303,6 +304,7 @@ int status_look(const struct status_settings *settings, struct status_look *look
 	if (check_any_host(d, err))
 		return -1;
 	confirm_leader(d);
+	cluster_examine_silent(d);
 	status_ask(s);
 	if (s->backup.url && read_store(settings, d, &look->catalog, s, err))
 		return -1;

@@ -2,7 +2,7 @@
  * status_objects: whether etcd still has the objects without which a kubeadm cluster fails, and what
  * fills it if it is full.  It asks etcd, because the API may refuse us for that very reason.
  */
-#include "cluster/serving.h"
+#include "cluster/member_state.h"
 #include "cluster/space_usage.h"
 #include "etcd/etcd_records.h"
 #include "kube/stored_object.h"
@@ -122,11 +122,11 @@ void status_ask_objects(struct status *s)
 	const struct discovery *d = s->found;
 	size_t i = 0;
 
-	while (i < d->cluster.count && (!member_serves(&d->found[i]) || d->found[i].status.learner))
+	while (i < d->cluster.count && member_state(&d->hosts[i]) != MEMBER_SERVES)
 		i++;
 	if (i == d->cluster.count)
 		return;
-	if (d->found[i].status.error_flags & ETCD_NO_SPACE)
+	if (d->hosts[i].status.error_flags & ETCD_NO_SPACE)
 		find_what_fills(s);
 	if (discover_known_prefix(d) && d->cluster.members[i].by_kubeadm)
 		find_lost(s, i);

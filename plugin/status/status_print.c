@@ -5,13 +5,13 @@
 
 static struct tree *host_tree(struct arena *arena, const struct status *s, size_t i)
 {
-	const struct found_node *f = &s->found->found[i];
-	const struct member_status *m = &s->members[i];
+	const struct host *f = &s->found->hosts[i];
+	const struct node_status *m = &s->nodes[i];
 	const struct node_status *node = &s->nodes[i];
 	struct tree *map = tree_map(arena);
 
-	tree_set_string(arena, map, "node", s->found->nodes[i].name);
-	tree_set_string(arena, map, "address", s->found->nodes[i].address);
+	tree_set_string(arena, map, "node", s->found->hosts[i].node.name);
+	tree_set_string(arena, map, "address", s->found->hosts[i].node.address);
 	tree_set_time(arena, map, "certificateEnd", node->checked.certificate_end);
 	if (node->has_api_role)
 		tree_set_string(arena, map, "apiServer", node->api_err.code ? "down" : "ready");
@@ -19,12 +19,12 @@ static struct tree *host_tree(struct arena *arena, const struct status *s, size_
 		return map;
 	tree_set_string(arena, map, "name", s->found->cluster.members[i].name);
 	tree_set_string(arena, map, "health", m->health);
-	tree_set_bool(arena, map, "answers", f->answers);
-	tree_set_string(arena, map, "error", f->answers ? NULL : f->why_no_answer);
-	tree_set_string(arena, map, "version", f->answers ? f->status.version : NULL);
+	tree_set_bool(arena, map, "answers", member_runs(f));
+	tree_set_string(arena, map, "error", member_runs(f) ? NULL : f->why_no_answer);
+	tree_set_string(arena, map, "version", member_runs(f) ? f->status.version : NULL);
 	if (m->quota)
 		tree_set_number(arena, map, "quota", m->quota);
-	if (!f->answers)
+	if (!member_runs(f))
 		return map;
 	tree_set_string(arena, map, "role", m->role);
 	tree_set_id(arena, map, "id", f->status.member_id);
@@ -38,10 +38,10 @@ static struct tree *host_tree(struct arena *arena, const struct status *s, size_
 	tree_set_number(arena, map, "raftApplied", f->status.raft_applied);
 	if (m->lag_known)
 		tree_set_number(arena, map, "lag", m->lag);
-	if (s->metrics[i].fsync_ms)
-		tree_set_number(arena, map, "fsyncP99Ms", s->metrics[i].fsync_ms);
-	if (s->metrics[i].commit_ms)
-		tree_set_number(arena, map, "commitP99Ms", s->metrics[i].commit_ms);
+	if (s->nodes[i].metrics.fsync_ms)
+		tree_set_number(arena, map, "fsyncP99Ms", s->nodes[i].metrics.fsync_ms);
+	if (s->nodes[i].metrics.commit_ms)
+		tree_set_number(arena, map, "commitP99Ms", s->nodes[i].metrics.commit_ms);
 	return map;
 }
 
@@ -181,7 +181,7 @@ static void print_hosts(struct arena *arena, const struct status *s,
 	struct tree *rows = tree_list(arena);
 
 	for (size_t i = 0; i < cluster_host_count(&s->found->cluster); i++) {
-		const struct member_status *m = &s->members[i];
+		const struct node_status *m = &s->nodes[i];
 		struct tree *row = host_tree(arena, s, i);
 		tree_add(rows, row);
 		if (m->certificate_known)
@@ -275,7 +275,7 @@ int status_print(const struct status *s, const struct print_settings *print, str
 	if (print->output == OUTPUT_NAME) {
 		for (size_t i = 0; i < s->found->cluster.count; i++) {
 			const char *name = s->found->cluster.members[i].name;
-			print_line("member/%s", name ? name : s->found->nodes[i].name);
+			print_line("member/%s", name ? name : s->found->hosts[i].node.name);
 		}
 		return print_flush(err);
 	}

@@ -13,7 +13,7 @@ enum { AGAIN_MS = 250 };
 static int check_quota(const struct undelete *u, uint64_t bytes, struct err *err)
 {
 	for (size_t i = 0; i < u->found.cluster.count; i++) {
-		const struct etcd_status *status = &u->found.found[i].status;
+		const struct etcd_status *status = &u->found.hosts[i].status;
 		const uint64_t quota =
 			status->quota ? status->quota : etcd_quota(&u->found.cluster.members[i]);
 		char size[16], limit[16];
@@ -23,7 +23,7 @@ static int check_quota(const struct undelete *u, uint64_t bytes, struct err *err
 		size_text(quota, limit);
 		err_set(err, ERR_UNSAFE,
 			"%s: the database has no room: it has %s, of a quota of %s%s",
-			u->found.nodes[i].name, size, limit,
+			u->found.hosts[i].node.name, size, limit,
 			status->error_flags & ETCD_NO_SPACE ? ", and the alarm NOSPACE" : "");
 		return err_hint(err, "make room first: kubectl etcd-backup defrag --always");
 	}

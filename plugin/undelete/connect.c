@@ -6,7 +6,7 @@
 
 #include "base/yaml.h"
 #include "cluster/member_health.h"
-#include "cluster/serving.h"
+#include "cluster/member_state.h"
 
 /* --- what was typed */
 
@@ -64,7 +64,7 @@ static int try_member(struct undelete *u, size_t host, const struct member *memb
 	uint64_t revision;
 
 	etcd_client_free(u->etcd);
-	u->node = &u->found.nodes[host];
+	u->node = &u->found.hosts[host].node;
 	u->etcd = etcd_client_new(u->node, member, deadline, err);
 	return !u->etcd || etcd_linearizable_revision(u->etcd, deadline, &revision, err)
 		       ? err_in(err, "%s", u->node->name)
@@ -75,12 +75,12 @@ static int try_member(struct undelete *u, size_t host, const struct member *memb
 static int try_as_apiserver(struct undelete *u, const struct member *member, struct err *err)
 {
 	for (size_t i = 0; i < cluster_host_count(&u->found.cluster); i++) {
-		const struct apiserver *api = &u->found.found[i].api;
+		const struct apiserver *api = &u->found.hosts[i].api;
 		const struct member login = { .client_url = member->client_url,
 					      .ca_file = api->etcd_ca,
 					      .cert_file = api->etcd_cert,
 					      .key_file = api->etcd_key };
-		if (u->found.found[i].has_api && api->etcd_cert && !try_member(u, i, &login, err))
+		if (u->found.hosts[i].has_api && api->etcd_cert && !try_member(u, i, &login, err))
 			return 0;
 	}
 	return err_hint(err, "etcd's own authentication is on: give the role root to the user that "
@@ -97,8 +97,8 @@ static int connect_etcd(struct undelete *u, struct err *err)
 	err_set(err, ERR_ETCD, "no member of etcd is healthy");
 	for (size_t k = 0, count = cluster_order_members(d, hosts); k < count; k++) {
 		const size_t i = hosts[k];
-		const struct found_node *found = &d->found[i];
-		if (!found->refused_by_auth && (!found->answers || member_health(&found->status)))
+		const struct host *found = &d->hosts[i];
+		if (!found->refused_by_auth && member_health(&found->status))
 			continue;
 		if (!try_member(u, i, &d->cluster.members[i], err))
 			return 0;
@@ -110,11 +110,11 @@ static int connect_etcd(struct undelete *u, struct err *err)
 
 static int try_apiserver(struct undelete *u, size_t host, const char *login, struct err *err)
 {
-	struct node *node = &u->found.nodes[host];
+	struct node *node = &u->found.hosts[host].node;
 	const uint64_t deadline = deadline_in(UNDELETE_ASK_MS);
 
 	kube_free(u->api);
-	u->api = kube_through_node(node, &u->found.found[host].api, node->address, deadline, err);
+	u->api = kube_through_node(node, &u->found.hosts[host].api, node->address, deadline, err);
 	/* any user may read the list of resources, but not the Lease that pause.c needs */
 	if (!u->api || kube_login_on_node(u->api, login, deadline, err) ||
 	    !kube_get(u->api, u->arena, UNDELETE_LEASES "?limit=1", deadline, err) ||
@@ -131,7 +131,7 @@ static int connect_api(struct undelete *u, struct err *err)
 
 	for (size_t login = 0; login < 2; login++)
 		for (size_t i = 0; i < cluster_host_count(&u->found.cluster); i++)
-			if (u->found.found[i].has_api && !member_is_stray(&u->found, i) &&
+			if (u->found.hosts[i].has_api && !member_is_stray(&u->found, i) &&
 			    !try_apiserver(u, i, logins[login], first.code ? err : &first))
 				return 0;
 	*err = first;
@@ -145,22 +145,22 @@ static int connect_api(struct undelete *u, struct err *err)
 static int read_encryption(struct undelete *u, struct err *err)
 {
 	for (size_t i = 0; i < cluster_host_count(&u->found.cluster); i++) {
-		const struct found_node *found = &u->found.found[i];
+		const struct host *found = &u->found.hosts[i];
 		const char *path = found->api.encryption_config;
 		scoped(buf) struct buf text = BUF_SECRET(MANIFEST_MAX);
 		struct err unquoted = ERR_INIT;
 		if (!found->has_api || !found->api.encrypts)
 			continue;
-		if (path &&
-		    node_read(&u->found.nodes[i], path, deadline_in(UNDELETE_ASK_MS), &text, err))
-			return err_in(err, "%s", u->found.nodes[i].name);
+		if (path && node_read(&u->found.hosts[i].node, path, deadline_in(UNDELETE_ASK_MS),
+				      &text, err))
+			return err_in(err, "%s", u->found.hosts[i].node.name);
 		u->encryption[i] =
 			yaml_parse(u->arena, buf_str(&text), text.len, MANIFEST_MAX, &unquoted);
 		if (!tree_first(u->encryption[i], "resources"))
 			return err_set(
 				err, ERR_CONFIG,
 				"%s: cannot read the API server's --encryption-provider-config",
-				u->found.nodes[i].name);
+				u->found.hosts[i].node.name);
 	}
 	return 0;
 }
@@ -169,7 +169,7 @@ int undelete_connect(const struct undelete_settings *settings, struct undelete *
 {
 	*u = (struct undelete){ .settings = settings,
 				.arena = arena_new(),
-				.found.allow_broken_nodes = true };
+				.found.needs = NEED_HOST_KEYS };
 	struct selector *named = arena_alloc(u->arena, (settings->name_count + 1) * sizeof(*named));
 
 	u->deadline = settings->discover->timeout_ms ? deadline_in(settings->discover->timeout_ms)

@@ -157,8 +157,8 @@ int undelete_classify(struct undelete *u, struct err *err)
 	size_t count = 0;
 
 	for (size_t i = 0; i < cluster_host_count(&u->found.cluster); i++)
-		if (u->found.found[i].has_api) {
-			state.apiservers[state.apiserver_count].node = u->found.nodes[i].name;
+		if (u->found.hosts[i].has_api) {
+			state.apiservers[state.apiserver_count].node = u->found.hosts[i].node.name;
 			state.apiservers[state.apiserver_count++].encryption = u->encryption[i];
 		}
 	items_mark_needed(&u->items, &state, needed);

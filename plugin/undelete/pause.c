@@ -125,10 +125,10 @@ int pause_begin(struct undelete *u, struct pause *pause, struct err *err)
 	if (former && !*former)
 		return 0;
 	for (size_t i = 0; i < cluster_host_count(&u->found.cluster) && !(former && ended); i++)
-		if (u->found.found[i].has_api &&
-		    end_leader(u, &u->found.nodes[i], former, &ended, err))
+		if (u->found.hosts[i].has_api &&
+		    end_leader(u, &u->found.hosts[i].node, former, &ended, err))
 			return err_in(err, "%s: ending kube-controller-manager",
-				      u->found.nodes[i].name);
+				      u->found.hosts[i].node.name);
 	/* a leader that is out of our reach ends by itself, before its Lease would have run out */
 	for (const uint64_t end = deadline_in(seconds * 1000); !ended && now_ms() < end;)
 		if (probe_pause(u->node, POLL_MS, err) || pause_renew(u, pause, err))

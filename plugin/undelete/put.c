@@ -30,7 +30,7 @@ static int run_on_reached(struct undelete *u, node_fn *fn, struct play_ctx *ctx,
 	bool reached[FLEET_MAX] = { false };
 
 	for (size_t i = 0; i < cluster_host_count(&u->found.cluster); i++)
-		reached[i] = u->found.found[i].reached;
+		reached[i] = u->found.hosts[i].reached;
 	return fleet_run(u->found.fleet, fn, ctx, reached, err);
 }
 

@@ -88,7 +88,7 @@ static bool is_key_retired(const struct search *s, const struct etcd_record *rec
 	const struct api_resource *resource = s->selector->resource;
 
 	for (size_t i = 0; i < cluster_host_count(&s->u->found.cluster); i++)
-		if (s->u->found.found[i].has_api &&
+		if (s->u->found.hosts[i].has_api &&
 		    !stored_object_has_provider(s->u->encryption[i], resource->name,
 						resource->group, record->value, record->len))
 			return true;

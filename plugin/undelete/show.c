@@ -213,7 +213,7 @@ static struct tree *make_notes(const struct undelete *u, struct arena *arena)
 	note_all(u, arena, notes, has_hidden_owner, "encrypted",
 		 "also gone, but their owners cannot be read; name those that you want");
 	for (size_t i = 0; i < cluster_host_count(&u->found.cluster) && !elsewhere; i++)
-		elsewhere = u->found.found[i].api.etcd_overrides;
+		elsewhere = u->found.hosts[i].api.etcd_overrides;
 	if (elsewhere)
 		add_note(arena, notes, "other etcd",
 			 arena_printf(arena, "nothing comes back of: %s", elsewhere));

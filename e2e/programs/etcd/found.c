@@ -11,7 +11,7 @@ static void ask(struct discovery *d, size_t i)
 {
 	scoped(etcd_client) struct etcd_client *client =
 		lab_client(found_lab.lab, found_lab.members[i]);
-	struct found_node *found = &d->found[i];
+	struct host *found = &d->hosts[i];
 	struct etcd_status s;
 	struct err err = ERR_INIT;
 
@@ -44,16 +44,16 @@ int __wrap_discover(const struct discover_settings *settings, const struct metad
 		d->cluster.members[i] = etcd->member;
 		d->cluster.members[i].node = etcd->name;
 		d->cluster.members[i].address = "127.0.0.1";
-		d->found[i].read = true;
-		d->arenas[i] = arena_new();
+		d->hosts[i].read = true;
+		d->hosts[i].arena = arena_new();
 		ask(d, i);
-		d->nodes[i] = tcp_node_new();
-		d->nodes[i].name = etcd->name;
-		tcp_node_slow(&d->nodes[i], found_lab.slow_us);
+		d->hosts[i].node = tcp_node_new();
+		d->hosts[i].node.name = etcd->name;
+		tcp_node_slow(&d->hosts[i].node, found_lab.slow_us);
 	}
 	d->cluster.count = found_lab.count;
 	d->node_count = found_lab.count;
-	d->fleet = fleet_new(d->nodes, found_lab.count);
+	discover_open_fleet(d, found_lab.count);
 	return 0;
 }
 
@@ -63,8 +63,8 @@ void __wrap_discovery_release(struct discovery *d)
 		return;
 	fleet_free(d->fleet);
 	for (size_t i = 0; i < d->node_count; i++) {
-		tcp_node_free(&d->nodes[i]);
-		arena_free(d->arenas[i]);
+		tcp_node_free(&d->hosts[i].node);
+		arena_free(d->hosts[i].arena);
 	}
 	arena_free(d->arena);
 	d->arena = NULL;

@@ -122,11 +122,11 @@ static void play_script(const struct script *script)
 	for (size_t i = 0; i < MEMBERS; i++) {
 		const char *name = ((const char *const[]){ "n1", "n2", "n3" })[i];
 		dirs[i].root = "/nowhere";
-		node_dir_init(&d->nodes[i], name, &dirs[i]);
+		node_dir_init(&d->hosts[i].node, name, &dirs[i]);
 		d->cluster.members[i].node = name;
-		d->found[i].answers = true;
+		d->hosts[i].answers = true;
 	}
-	d->fleet = fleet_new(d->nodes, MEMBERS);
+	discover_open_fleet(d, MEMBERS);
 	take_begin(stderr);
 	CHECK_INT(save_ask_hashes(save, answer_from_script, &err), 0);
 	const char *said = take_end(stderr);

@@ -31,7 +31,7 @@ static int complete_part(const char *member, const char *tag, bool *stored, stru
 	target = (struct save_target){ .url = dir };
 	save = (struct save){ .settings = &given, .found = &found, .target = &target };
 	found.cluster = (struct cluster){ .name = "prod", .count = 1 };
-	found.found[0].read = true;
+	found.hosts[0].read = true;
 	found.cluster.members[0] = (struct member){ .name = member,
 						    .node = "cp-1",
 						    .address = "10.0.0.1",
@@ -166,11 +166,11 @@ static void test_members(void)
 	static struct cluster out;
 
 	for (size_t i = 0; i < 3; i++)
-		d.nodes[i].name = nodes[i];
-	d.nodes[0].host_key = "ssh-ed25519 AAAA";
-	d.nodes[1].address = "10.0.0.2";
-	d.nodes[2].address = "192.168.0.3";
-	d.found[0].read = true;
+		d.hosts[i].node.name = nodes[i];
+	d.hosts[0].node.host_key = "ssh-ed25519 AAAA";
+	d.hosts[1].node.address = "10.0.0.2";
+	d.hosts[2].node.address = "192.168.0.3";
+	d.hosts[0].read = true;
 	d.cluster.members[0] = (struct member){ .name = "cp-1",
 						.node = "cp-1",
 						.peer_url = "https://10.0.0.1:2380",

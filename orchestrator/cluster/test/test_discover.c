@@ -111,14 +111,14 @@ static const char *roles(void)
 	const char *all = NULL;
 
 	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++) {
-		const struct host host = cluster_host(&d->cluster, i);
+		const struct host_ref host = cluster_host(&d->cluster, i);
 		const char *member = !host.member        ? ""
 				     : host.member->name ? host.member->name
 							 : "?";
 		CHECK_STR(fleet_node(d->fleet, i)->name, host.name);
 		all = arena_join_list(d->arena, all, " ",
 				      arena_printf(d->arena, "%s:%s%s", host.name, member,
-						   d->found[i].has_api ? "+api" : ""));
+						   d->hosts[i].has_api ? "+api" : ""));
 	}
 	return all;
 }
@@ -146,7 +146,7 @@ static int look(bool may_fail)
 				.discover.nodes = lab.nodes };
 
 	discovery_release(&lab.found);
-	lab.found = (struct discovery){ .allow_failed_nodes = may_fail };
+	lab.found = (struct discovery){ .needs = may_fail ? NEED_ONE_HOST : NEED_ALL_HOSTS };
 	lab.err = ERR_INIT;
 	return discover(&options_link(&opts)->discover, lab.metadata, &lab.found, &lab.err);
 }
@@ -162,7 +162,7 @@ static void test_all_read(void)
 	CHECK_STR(d->cluster.members[1].name, "m2");
 	CHECK_STR(d->cluster.members[1].data_dir, "/var/lib/etcd");
 	CHECK_STR(d->cluster.kubernetes_version, "v1.34.1");
-	CHECK(d->found[1].has_api && d->found[1].read && !d->found[1].answers);
+	CHECK(d->hosts[1].has_api && d->hosts[1].read && !d->hosts[1].answers);
 	CHECK_INT(d->warning_count, 0);
 	remove_nodes();
 }
@@ -176,7 +176,7 @@ static void test_one_down(void)
 	CHECK_HAS(lab.err.hint, "--without MEMBER");
 	CHECK_INT(look(true), 0);
 	CHECK_INT(lab.found.cluster.count, 3);
-	CHECK_HAS(lab.found.found[2].why_no_answer, "Connection refused");
+	CHECK_HAS(lab.found.hosts[2].why_no_answer, "Connection refused");
 	remove_nodes();
 }
 
@@ -187,7 +187,7 @@ static void test_no_etcd(void)
 	CHECK_INT(look(false), -1);
 	CHECK_HAS(lab.err.text, "cp-2: " MANIFESTS "/etcd.yaml does not exist");
 	CHECK_INT(look(true), 0);
-	CHECK_HAS(lab.found.found[1].why_no_answer, "does not exist");
+	CHECK_HAS(lab.found.hosts[1].why_no_answer, "does not exist");
 	remove_nodes();
 }
 
@@ -219,7 +219,7 @@ static void test_hosts_of_metadata(void)
 
 	make_split_nodes();
 	metadata.cluster.members[0] = (struct member){ .node = "e-1", .address = "10.0.0.1" };
-	metadata.cluster.others[0] = (struct host){ .name = "api-4", .address = "10.0.0.4" };
+	metadata.cluster.others[0] = (struct host_ref){ .name = "api-4", .address = "10.0.0.4" };
 	lab.metadata = &metadata;
 	lab.nodes = NULL;
 	CHECK_INT(look(false), 0);

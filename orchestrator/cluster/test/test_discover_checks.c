@@ -62,11 +62,13 @@ static void test_member_with_other_peer_url(void)
 							.name = "cp-1",
 							.peer_urls = "http://localhost:2380" } } };
 		d.cluster.members[0] = make_member(same_name ? "cp-1" : "cp-2");
-		d.found[0] = (struct found_node){ .answers = true, .status.member_id = 5 };
+		d.hosts[0] = (struct host){ .node = d.hosts[0].node,
+					    .answers = true,
+					    .status.member_id = 5 };
 		discover_match_list(&d, &list);
 		discover_compare_list(&d, &list, "cp-1");
 		CHECK_INT(d.missing_count, !same_name);
-		CHECK_STR(d.found[0].listed_peer_url, same_name ? "http://localhost:2380" : NULL);
+		CHECK_STR(d.hosts[0].listed_peer_url, same_name ? "http://localhost:2380" : NULL);
 	}
 }
 
@@ -192,22 +194,19 @@ static void test_goes_on(void)
 		err_because(&errs[2], cases[i].cause);
 		err_hint(&errs[2], "a hint changes nothing");
 		CHECK(!discover_tolerates(&d, errs));
-		d.allow_broken_nodes = true;
+		d.needs = NEED_HOST_KEYS;
 		CHECK_INT(discover_tolerates(&d, errs),
 			  cases[i].code != ERR_HOSTKEY && cases[i].code != ERR_CANCELLED);
-		d.allow_broken_nodes = false;
-		d.allow_unreachable_nodes = true;
+		d.needs = NEED_REACHABLE_HOSTS;
 		CHECK_INT(discover_tolerates(&d, errs), cases[i].passed_over);
 		errs[0] = errs[1] = errs[2]; /* nobody */
 		CHECK(!discover_tolerates(&d, errs));
-		d.allow_unreachable_nodes = false;
-		d.allow_failed_nodes = true;
+		d.needs = NEED_ONE_HOST;
 		CHECK(!discover_tolerates(&d, errs));
 		errs[1] = ERR_INIT;
 		CHECK(discover_tolerates(&d, errs));
 		/* all of them are told by whoever asked for that, but for who has ended it */
-		d.allow_failed_nodes = false;
-		d.allow_all_failures = true;
+		d.needs = NEED_NOTHING;
 		CHECK_INT(discover_tolerates(&d, errs), cases[i].code != ERR_CANCELLED);
 		errs[1] = errs[0];
 		CHECK_INT(discover_tolerates(&d, errs), cases[i].code != ERR_CANCELLED);
@@ -232,14 +231,14 @@ static void test_ca(void)
 		scoped(arena) struct arena *arena = arena_new();
 		struct discovery d = { .arena = arena, .cluster.count = 4 };
 		for (size_t i = 0; i < 4; i++) {
-			d.nodes[i].name = names[i];
+			d.hosts[i].node.name = names[i];
 			/* other memory, the same words */
-			d.found[i].ca_fingerprint = arena_strdup(arena, cas[c][i]);
+			d.hosts[i].ca_fingerprint = arena_strdup(arena, cas[c][i]);
 		}
 		discover_compare_ca(&d);
 		CHECK_STR(d.node_with_other_ca, last[c]);
 		for (size_t i = 0; i < 4; i++)
-			CHECK_STR(d.found[i].ca_differs_from, want[c][i]);
+			CHECK_STR(d.hosts[i].ca_differs_from, want[c][i]);
 		CHECK_INT(d.warning_count, c == 1 ? 2 : c == 2);
 	}
 }
@@ -289,10 +288,11 @@ static void test_down(void)
 		d.cluster.count = strlen(cases[c].members);
 		for (size_t i = 0; i < d.cluster.count; i++) {
 			const char is = cases[c].members[i];
-			d.found[i] = (struct found_node){ .read = is != 'U',
-							  .answers = is == 'L' || is == 'N',
-							  .status.leader = is == 'L',
-							  .silent = is == 'S' || is == 'U' };
+			d.hosts[i] = (struct host){ .node = d.hosts[i].node,
+						    .read = is != 'U',
+						    .answers = is == 'L' || is == 'N',
+						    .status.leader = is == 'L',
+						    .silent = is == 'S' || is == 'U' };
 		}
 		CHECK_INT(discover_is_down(&d), cases[c].down);
 	}

@@ -51,7 +51,7 @@ static void test_oldest(void)
 		struct err err = ERR_INIT;
 		d.cluster.members[0].version = "3.5.16";
 		d.cluster.members[1].version = cases[i].version;
-		d.nodes[1].name = "cp-2";
+		d.hosts[1].node.name = "cp-2";
 		CHECK_INT(etcd_versions_check_supported(&d, &err), cases[i].old ? -1 : 0);
 		if (cases[i].old)
 			CHECK_HAS(err.text, "cp-2 runs etcd 3.4.38");

@@ -24,11 +24,12 @@ static void make_nodes(struct discovery *d)
 	*d = (struct discovery){ .arena = arena_new() };
 	for (size_t i = 0; i < NODES; i++) {
 		dirs[i] = (struct node_dir){ .root = arena_printf(d->arena, "%s/%zu", root, i) };
-		node_dir_init(&d->nodes[i], names[i], &dirs[i]);
-		d->found[i] = (struct found_node){ .api = kubeadm, .has_api = true };
+		node_dir_init(&d->hosts[i].node, names[i], &dirs[i]);
+		d->hosts[i] =
+			(struct host){ .node = d->hosts[i].node, .api = kubeadm, .has_api = true };
 	}
 	d->node_count = d->cluster.count = NODES;
-	d->fleet = fleet_new(d->nodes, NODES);
+	discover_open_fleet(d, NODES);
 }
 
 static void free_nodes(struct discovery *d)
@@ -56,7 +57,7 @@ static void read_all(struct discovery *d, struct pki_fingerprints planes[])
 {
 	for (size_t i = 0; i < NODES; i++) {
 		struct err err = ERR_INIT;
-		CHECK_INT(pki_fingerprints_read(&d->nodes[i], &d->found[i], deadline_in(20000),
+		CHECK_INT(pki_fingerprints_read(&d->hosts[i].node, &d->hosts[i], deadline_in(20000),
 						&planes[i], &err),
 			  0);
 		CHECK_STR(err.text, "");
@@ -79,9 +80,9 @@ static void test_read(void)
 	struct discovery d;
 
 	make_nodes(&d);
-	d.found[0].api.encrypts = true;
-	d.found[0].api.encryption_config = "/pki/enc.yaml";
-	d.found[2].has_api = false;
+	d.hosts[0].api.encrypts = true;
+	d.hosts[0].api.encryption_config = "/pki/enc.yaml";
+	d.hosts[2].has_api = false;
 	print_of("openssl x509 -in $1/0/pki/ca.crt -outform DER | sha256sum | cut -c1-64", &ca);
 	print_of("openssl x509 -in $1/0/pki/front-proxy-ca.crt -outform DER | sha256sum | cut "
 		 "-c1-64",
@@ -111,10 +112,10 @@ static void test_unknown(void)
 	struct discovery d;
 
 	make_nodes(&d);
-	d.found[0].api.ca_file = "/pki/nowhere";
-	d.found[0].api.front_proxy_ca = "/pki/sa.pub";
-	d.found[0].api.token_key = NULL;
-	d.found[0].api.encrypts = true;
+	d.hosts[0].api.ca_file = "/pki/nowhere";
+	d.hosts[0].api.front_proxy_ca = "/pki/sa.pub";
+	d.hosts[0].api.token_key = NULL;
+	d.hosts[0].api.encrypts = true;
 	read_all(&d, planes);
 	for (size_t i = 0; i < METADATA_FINGERPRINTS; i++)
 		CHECK_STR(planes[0].prints[i], "");

@@ -24,7 +24,7 @@ static void read_manifests(struct arena *arena, const char *first, const char *s
 	d.cluster.members[0].client_url = "https://10.0.0.1:2379";
 	d.cluster.members[1].client_url = "https://10.0.0.2:12379";
 	const struct tree *pod = yaml_parse(arena, text, strlen(text), MANIFEST_MAX, &err);
-	CHECK_INT(static_pod_apiserver(arena, pod, &d.found[1].api, &err), 0);
+	CHECK_INT(static_pod_apiserver(arena, pod, &d.hosts[1].api, &err), 0);
 }
 
 static void test_resources(void)
@@ -70,7 +70,7 @@ static size_t count_alarms(const char *flag)
 	struct status s = { .arena = arena, .found = &d };
 
 	read_manifests(arena, flag, NULL);
-	d.nodes[0].name = d.nodes[1].name = "cp";
+	d.hosts[0].node.name = d.hosts[1].node.name = "cp";
 	status_find_alarms(&s);
 	return s.alarm_count;
 }

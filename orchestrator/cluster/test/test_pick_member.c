@@ -11,16 +11,17 @@ static void add_member(struct discovery *d, const char *role, unsigned errors, u
 	static const char *const members[] = { "m1", "m2", "m3", "m4" };
 	size_t i = d->cluster.count++;
 
-	d->nodes[i].name = names[i];
+	d->hosts[i].node.name = names[i];
 	d->cluster.members[i].name = members[i];
-	d->found[i] = (struct found_node){ .answers = role != NULL,
-					   .role = role,
-					   .status.learner = role && strcmp(role, "learner") == 0,
-					   .status.error_flags = errors,
-					   .status.raft_applied = applied,
-					   .status.leader = errors & ETCD_NO_LEADER ? 0 : 1,
-					   .cluster_id = 7,
-					   .reported_problem = "words of etcd" };
+	d->hosts[i] = (struct host){ .node = d->hosts[i].node,
+				     .answers = role != NULL,
+				     .role = role,
+				     .status.learner = role && strcmp(role, "learner") == 0,
+				     .status.error_flags = errors,
+				     .status.raft_applied = applied,
+				     .status.leader = errors & ETCD_NO_LEADER ? 0 : 1,
+				     .cluster_id = 7,
+				     .reported_problem = "words of etcd" };
 }
 
 /* The chosen one's place from 1; 0: none. */
@@ -52,10 +53,10 @@ static void test_healthy(void)
 	CHECK_INT(picked(&d, "n1", false, &err), 1);
 	CHECK_INT(picked(&d, "n5", false, &err), 0);
 	d.cluster.members[3].name = NULL; /* its node was not read */
-	d.found[3].answers = false;
+	d.hosts[3].answers = false;
 	CHECK_INT(picked(&d, "n5", false, &err), 0);
 	CHECK_INT(err.code, ERR_USAGE);
-	d.found[1].cluster_id = 8;
+	d.hosts[1].cluster_id = 8;
 	CHECK_INT(picked(&d, NULL, false, &err), 0);
 	CHECK_ERR(err, ERR_UNSAFE, "two clusters");
 }
@@ -115,8 +116,8 @@ static void test_file(void)
 
 	add_member(&d, NULL, 0, 0);
 	add_member(&d, NULL, 0, 0);
-	d.found[1].read = true;
-	d.found[1].cluster_id = 0;
+	d.hosts[1].read = true;
+	d.hosts[1].cluster_id = 0;
 	CHECK_INT(picked(&d, NULL, false, &err), 0);
 	CHECK_HAS(err.hint, "--allow-degraded");
 	CHECK_INT(picked(&d, NULL, true, &err), 2);
@@ -133,9 +134,9 @@ static void test_started_empty(void)
 
 	add_member(&d, "leader", 0, 9);
 	add_member(&d, NULL, 0, 0);
-	d.found[1].cluster_id = 0;
+	d.hosts[1].cluster_id = 0;
 	CHECK_INT(picked(&d, NULL, false, &err), 1); /* n2 is gone, as after restore --without */
-	d.found[1].read = true;
+	d.hosts[1].read = true;
 	CHECK_INT(picked(&d, NULL, false, &err), 0);
 	CHECK_INT(picked(&d, NULL, true, &err), 0);
 	CHECK_HAS(err.hint, "--allow-degraded --member n2");
@@ -160,10 +161,10 @@ static void test_all(void)
 	CHECK_STR(why[2].text, "n3: does not answer");
 	CHECK_INT(pick_members(&d, true, wanted, why, &err), 0);
 	CHECK(wanted[0] && wanted[1] && !wanted[2]);
-	d.found[1].cluster_id = 8;
+	d.hosts[1].cluster_id = 8;
 	CHECK_INT(pick_members(&d, true, wanted, why, &err), -1);
 	CHECK_HAS(err.text, "two clusters");
-	d.found[0].answers = d.found[1].answers = false;
+	d.hosts[0].answers = d.hosts[1].answers = false;
 	CHECK_INT(pick_members(&d, true, wanted, why, &err), -1);
 	CHECK_HAS(err.text, "n1: ...answer; n2: ...answer; n3: ...answer");
 }
@@ -176,17 +177,17 @@ static void test_newest_data(void)
 
 	for (size_t i = 0; i < 3; i++) {
 		add_member(&d, NULL, 0, 0);
-		d.found[i].read = true;
-		d.found[i].file_revision = i == 1 ? 900 : 800;
+		d.hosts[i].read = true;
+		d.hosts[i].file_revision = i == 1 ? 900 : 800;
 	}
 	CHECK_INT(picked(&d, NULL, true, &err), 2);
-	d.found[1].file_fault = "damaged";
-	d.found[2].file_revision = 850;
+	d.hosts[1].file_fault = "damaged";
+	d.hosts[2].file_revision = 850;
 	CHECK_INT(picked(&d, NULL, true, &err), 3);
 	add_member(&d, "leader", 0, 5000);
-	d.found[3].status.revision = 5000;
-	d.found[3].cluster_id = 8;
-	d.found[3].emptied = true;
+	d.hosts[3].status.revision = 5000;
+	d.hosts[3].cluster_id = 8;
+	d.hosts[3].emptied = true;
 	d.listed_count = 1;
 	CHECK_INT(picked(&d, NULL, true, &err), 3);
 	CHECK_INT(picked(&d, NULL, false, &err), 0);

@@ -274,7 +274,7 @@ static void test_what_the_caller_must_know(void)
 static void test_a_worker_with_an_external_member_is_no_control_plane(void)
 {
 	scoped(file_facts) struct file_facts *facts = make_facts("rm 0/$m/* 0/$k/admin.conf", NULL);
-	const struct found_node found = { .reached = true };
+	const struct host found = { .reached = true };
 
 	CHECK(!survey_is_control_plane(&facts->hosts[0].files, &found, true));
 	CHECK(survey_is_control_plane(&facts->hosts[0].files, &found, false));

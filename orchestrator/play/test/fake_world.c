@@ -73,7 +73,7 @@ static void make_member_files(const char *root, const struct member *m, const ch
 static void make_node(struct fake_world *world, size_t i, bool blank)
 {
 	struct fake_node *fake = &world->nodes[i];
-	const struct host host = cluster_host(&world->cluster, i);
+	const struct host_ref host = cluster_host(&world->cluster, i);
 
 	world->machines[i] = (struct fake_machine){ .next_pid = 100 };
 	*fake = (struct fake_node){ .root = mem_printf("%s/%s", world->nodes_dir, host.name),
@@ -170,8 +170,9 @@ void fake_world_open_as(struct fake_world *world, unsigned layout, size_t count,
 		make_member(world, i, layout & FAKE_UNITS, wal_dir);
 	for (size_t i = 0; i < world->cluster.other_count; i++)
 		world->cluster.others[i] =
-			(struct host){ .name = arena_printf(world->cluster.arena, "api-%zu", i + 1),
-				       .address = "127.0.0.1" };
+			(struct host_ref){ .name = arena_printf(world->cluster.arena, "api-%zu",
+								i + 1),
+					   .address = "127.0.0.1" };
 	if (cluster_write_initial(&world->cluster, &initial, &err))
 		abort();
 	snprintf(world->initial, sizeof(world->initial), "%s", buf_str(&initial));

@@ -437,7 +437,7 @@ static void test_apiserver_hosts(void)
 		metadata.cluster.other_count = cases[i].count;
 		for (size_t k = 0; k < cases[i].count; k++)
 			metadata.cluster.others[k] =
-				(struct host){ .name = "api", .address = cases[i].address };
+				(struct host_ref){ .name = "api", .address = cases[i].address };
 		CHECK_INT(metadata_write(&metadata, &text, &err), 0);
 		CHECK_INT(strstr(buf_str(&text), "apiServerHosts") != NULL, cases[i].count != 0);
 		CHECK_INT(metadata_read(arena, buf_str(&text), text.len, &got, &err),

@@ -245,15 +245,15 @@ static void test_make(void)
 {
 	struct discovery d = { .api_answered = true,
 			       .cluster.count = 1,
-			       .found[0].ca_bundle = CA_A " " CA_A };
+			       .hosts[0].ca_bundle = CA_A " " CA_A };
 	enum profile_change change;
 
 	begin();
 	d.arena = arena;
-	node_local_init(&d.nodes[0], "a");
-	d.nodes[0].address = "10.0.0.1";
-	d.nodes[0].host_key = "k";
-	d.fleet = fleet_new(d.nodes, 1);
+	node_local_init(&d.hosts[0].node, "a");
+	d.hosts[0].node.address = "10.0.0.1";
+	d.hosts[0].node.host_key = "k";
+	discover_open_fleet(&d, 1);
 	put("key", "");
 	CHECK_INT(
 		start("save --to ./store --identity key --encrypt-to a --encrypt-to b --ssh-port 2 "
@@ -271,7 +271,7 @@ static void test_make(void)
 					    home, home))));
 	CHECK_INT(profile_write(made, false, &change, &err), 0);
 	CHECK_INT(start("save"), 0);
-	d.nodes[0].host_key = NULL; /* it is down */
+	d.hosts[0].node.host_key = NULL; /* it is down */
 	CHECK_INT(profile_write(profile_make(&opts, &d, arena), false, &change, &err), 0);
 	CHECK_INT(change, PROFILE_UNCHANGED);
 	CHECK(known_cluster_is_newer(&opts.profile.known, now_unix() - 3600));

@@ -31,8 +31,8 @@ static const char *end_with(const struct rebuild_settings *settings, struct plan
 	static struct discovery d;
 
 	d = (struct discovery){ .arena = plan->arena, .ssh = { .port = 1, .config = "none" } };
-	d.nodes[0] = (struct node){ .name = "cp-1", .ops = &ops, .cancel_fd = -1 };
-	d.fleet = fleet_new(d.nodes, 1);
+	d.hosts[0].node = (struct node){ .name = "cp-1", .ops = &ops, .cancel_fd = -1 };
+	discover_open_fleet(&d, 1);
 	take_begin(stderr);
 	rebuild_end(settings, plan, &d);
 	fleet_free(d.fleet);

@@ -56,19 +56,19 @@ static const struct {
 	{ "dwwwd", "e", .error = "the name or the address of another member" },
 };
 
-static struct found_node found_of(char letter, uint64_t id)
+static struct host found_of(char letter, uint64_t id)
 {
 	const bool apart = letter == 's' || letter == 'e';
 
 	if (letter == 'd' || letter == 'u')
-		return (struct found_node){ .answers = false };
-	return (struct found_node){ .answers = true,
-				    .emptied = letter == 'e',
-				    .status = { .cluster_id = 7,
-						.member_id = id,
-						.leader = letter == 'n' ? 0 : 100u + apart,
-						.learner = letter == 'l',
-						.error_flags = letter == 'c' ? ETCD_CORRUPT : 0 } };
+		return (struct host){ .answers = false };
+	return (struct host){ .answers = true,
+			      .emptied = letter == 'e',
+			      .status = { .cluster_id = 7,
+					  .member_id = id,
+					  .leader = letter == 'n' ? 0 : 100u + apart,
+					  .learner = letter == 'l',
+					  .error_flags = letter == 'c' ? ETCD_CORRUPT : 0 } };
 }
 
 static void make_facts(const char *members, const char *with, struct discovery *d,
@@ -80,8 +80,8 @@ static void make_facts(const char *members, const char *with, struct discovery *
 		const char *name = arena_printf(d->arena, "%c", (int)('a' + i));
 		const char *url = arena_printf(d->arena, "https://10.0.0.%zu:2380", i + 1);
 		if (i) {
-			d->nodes[d->cluster.count].name = name;
-			d->found[d->cluster.count++] = found_of(letter, i + 1);
+			d->hosts[d->cluster.count].node.name = name;
+			d->hosts[d->cluster.count++] = found_of(letter, i + 1);
 		} else if (!with) {
 			f->found = found_of(letter, 1);
 			f->member = (struct member){ .name = name, .peer_url = url };
@@ -94,9 +94,9 @@ static void make_facts(const char *members, const char *with, struct discovery *
 		snprintf(m->peer_urls, sizeof(m->peer_urls), "%s", url);
 	}
 	if (with)
-		f->blank = (struct host){ .name = with,
-					  .address = arena_printf(d->arena, "10.0.0.%d",
-								  *with - 'a' + 1) };
+		f->blank = (struct host_ref){ .name = with,
+					      .address = arena_printf(d->arena, "10.0.0.%d",
+								      *with - 'a' + 1) };
 }
 
 static void test_cases(void)
@@ -119,7 +119,7 @@ static void test_cases(void)
 		}
 		for (size_t k = 0; k < CLUSTER_MEMBERS_MAX; k++) {
 			if (choice.is_peer[k])
-				peers = arena_join_list(arena, peers, "", d.nodes[k].name);
+				peers = arena_join_list(arena, peers, "", d.hosts[k].node.name);
 			if (choice.is_old[k])
 				old = arena_printf(arena, "%s%c", old,
 						   (int)('a' + facts.listed.list[k].id - 1));

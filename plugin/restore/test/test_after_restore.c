@@ -19,10 +19,10 @@ static void run_open(enum made_kind kind)
 	made_run(&made, kind, NODES);
 	for (size_t i = 0; i < NODES; i++) {
 		dirs[i] = (struct node_dir){ .root = "/nowhere" };
-		node_dir_init(&made.discovery.nodes[i], made.discovery.cluster.members[i].node,
+		node_dir_init(&made.discovery.hosts[i].node, made.discovery.cluster.members[i].node,
 			      &dirs[i]);
 	}
-	made.discovery.fleet = fleet_new(made.discovery.nodes, NODES);
+	discover_open_fleet(&made.discovery, NODES);
 	made.plan.after.read = kind != MADE_RESUMED;
 }
 
@@ -115,7 +115,7 @@ static const char *plan_says(void)
 /* Who was asked which nodes there are, and what came of it. */
 static void test_not_asked(void)
 {
-	struct found_node *first = &made.discovery.found[0];
+	struct host *first = &made.discovery.hosts[0];
 
 	run_open(MADE_DONE);
 	after_restore_ask(&made.plan, &made.discovery);
@@ -197,8 +197,8 @@ static void test_joined_names(void)
 	name_set_add(&after.new_nodes, arena, "new", 3);
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		const struct member member = { .name = cases[i].member, .image = cases[i].image };
-		const struct host host = { .name = cases[i].host,
-					   .member = member.name ? &member : NULL };
+		const struct host_ref host = { .name = cases[i].host,
+					       .member = member.name ? &member : NULL };
 		const char *name = after_restore_joined_name(&after, host);
 		CHECK_STR(name ? name : "", cases[i].joined ? cases[i].joined : "");
 	}

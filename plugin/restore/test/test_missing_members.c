@@ -31,7 +31,7 @@ static void check_refused(const char *command, const char *other, struct err *er
 	struct options opts = { .command = command };
 
 	begin();
-	discovery.found[0].answers = discovery.found[0].sent_member_list = true;
+	discovery.hosts[0].answers = discovery.hosts[0].sent_member_list = true;
 	add_missing("cp-2", "https://10.0.0.2:2380");
 	if (other)
 		add_missing(other, "https://10.0.0.3:2380");
@@ -75,10 +75,10 @@ static void test_never_started(void)
 		opts.without.names = (struct texts){ { "cp-2" }, resume < 2 };
 		opts.command = resume ? "resume" : "restore";
 		begin();
-		discovery.found[0].answers = discovery.found[0].sent_member_list = true;
+		discovery.hosts[0].answers = discovery.hosts[0].sent_member_list = true;
 		add_missing("https://127.0.0.1:1", "https://127.0.0.1:1");
-		node_dir_init(&discovery.nodes[0], "cp-1", &dir);
-		discovery.fleet = fleet_new(discovery.nodes, 1);
+		node_dir_init(&discovery.hosts[0].node, "cp-1", &dir);
+		discover_open_fleet(&discovery, 1);
 		discovery.ssh.port = 1; /* nobody listens there */
 		CHECK_INT(missing_members_check(&options_link(&opts)->without, &discovery, NULL,
 						&left_out, &err),
@@ -107,11 +107,11 @@ static int leave_out_two(const char *const names[2], bool assume, struct err *er
 
 	*err = ERR_INIT;
 	begin();
-	discovery.found[0].answers = discovery.found[0].sent_member_list = true;
+	discovery.hosts[0].answers = discovery.hosts[0].sent_member_list = true;
 	add_missing("cp-2", "https://127.0.0.1:1");
 	add_missing("cp-3", "https://127.0.0.1:1");
-	node_dir_init(&discovery.nodes[0], "cp-1", &dir);
-	discovery.fleet = fleet_new(discovery.nodes, 1);
+	node_dir_init(&discovery.hosts[0].node, "cp-1", &dir);
+	discover_open_fleet(&discovery, 1);
 	discovery.ssh.port = 1;
 	discovery.ssh.command = ssh_command;
 	int failed = missing_members_check(&options_link(&opts)->without, &discovery, NULL,
@@ -213,11 +213,11 @@ static int leave_out_one(const char *name, int known, bool assume, char told[TOL
 	discovery.cluster.count = 2;
 	discovery.cluster.members[0] = (struct member){ .name = "cp-1", .node = "n1" };
 	discovery.cluster.members[1] = (struct member){ .name = "cp-2", .node = "n2" };
-	discovery.found[0].answers = discovery.found[0].sent_member_list = known == ANSWERS;
+	discovery.hosts[0].answers = discovery.hosts[0].sent_member_list = known == ANSWERS;
 	if (known == METADATA)
 		metadata.cluster = discovery.cluster;
-	node_dir_init(&discovery.nodes[0], "n1", &dir);
-	discovery.fleet = fleet_new(discovery.nodes, 1);
+	node_dir_init(&discovery.hosts[0].node, "n1", &dir);
+	discover_open_fleet(&discovery, 1);
 	*err = ERR_INIT;
 	CHECK_INT(missing_members_check(&options_link(&opts)->without, &discovery,
 					known == METADATA ? &metadata : NULL, &left_out, err),
@@ -271,7 +271,7 @@ static void test_no_member_any_more(void)
 		begin();
 		discovery.cluster.count = 1;
 		discovery.cluster.members[0] = (struct member){ .name = "cp-1", .node = "n1" };
-		discovery.found[0].answers = discovery.found[0].sent_member_list = i < 2;
+		discovery.hosts[0].answers = discovery.hosts[0].sent_member_list = i < 2;
 		discovery.left_out.count = i != 0;
 		discovery.left_out.members[0] = (struct member){ .name = "cp-3" };
 		metadata.cluster.count = i == 0;
@@ -300,18 +300,18 @@ static void test_no_list(void)
 					&err),
 		  0); /* none answers */
 	CHECK_INT(discovery.warning_count, 0);
-	discovery.found[0].refused_by_auth = true;
+	discovery.hosts[0].refused_by_auth = true;
 	CHECK_INT(missing_members_check(&options_link(&opts)->without, &discovery, NULL, &left_out,
 					&err),
 		  0);
 	CHECK_INT(discovery.warning_count, 1);
 	CHECK_HAS(discovery.warnings[0], "auth refuses");
-	discovery.found[0].sent_member_list = true;
+	discovery.hosts[0].sent_member_list = true;
 	CHECK_INT(missing_members_check(&options_link(&opts)->without, &discovery, NULL, &left_out,
 					&err),
 		  0);
 	CHECK_INT(discovery.warning_count, 1);
-	discovery.found[0] = (struct found_node){ .answers = true };
+	discovery.hosts[0] = (struct host){ .node = discovery.hosts[0].node, .answers = true };
 	CHECK_INT(missing_members_check(&options_link(&opts)->without, &discovery, NULL, &left_out,
 					&err),
 		  -1);
@@ -340,15 +340,16 @@ static int check_beside_api(const char *address, bool has_api, struct err *err)
 
 	begin();
 	metadata.cluster.others[metadata.cluster.other_count++] =
-		(struct host){ .name = "api-1", .address = "10.0.0.9" };
-	discovery.found[0] = (struct found_node){ .read = true, .has_api = has_api };
-	discovery.found[0].api.port = 6443;
-	node_dir_init(&discovery.nodes[0], "cp-1", &dir);
-	struct node_ops ops = *discovery.nodes[0].ops;
+		(struct host_ref){ .name = "api-1", .address = "10.0.0.9" };
+	discovery.hosts[0] =
+		(struct host){ .node = discovery.hosts[0].node, .read = true, .has_api = has_api };
+	discovery.hosts[0].api.port = 6443;
+	node_dir_init(&discovery.hosts[0].node, "cp-1", &dir);
+	struct node_ops ops = *discovery.hosts[0].node.ops;
 	ops.tunnel = knock;
-	discovery.nodes[0].ops = &ops;
-	discovery.nodes[0].address = address;
-	discovery.fleet = fleet_new(discovery.nodes, 1);
+	discovery.hosts[0].node.ops = &ops;
+	discovery.hosts[0].node.address = address;
+	discover_open_fleet(&discovery, 1);
 	*err = ERR_INIT;
 	int failed = missing_members_check(&options_link(&opts)->without, &discovery, &metadata,
 					   &left_out, err);
@@ -378,26 +379,26 @@ static void test_keep(void)
 
 	for (size_t i = 0; i < 4; i++) {
 		dirs[i] = (struct node_dir){ .root = "/nowhere" };
-		node_dir_init(&d.nodes[i], names[i], &dirs[i]);
+		node_dir_init(&d.hosts[i].node, names[i], &dirs[i]);
 		d.cluster.members[i].node = names[i];
-		d.found[i].status.revision = i + 1;
-		d.arenas[i] = arena_new();
+		d.hosts[i].status.revision = i + 1;
+		d.hosts[i].arena = arena_new();
 	}
-	const struct arena *second = d.arenas[1];
-	d.fleet = fleet_new(d.nodes, 4);
+	const struct arena *second = d.hosts[1].arena;
+	discover_open_fleet(&d, 4);
 	discover_keep_nodes(&d, keep);
 	CHECK_INT(d.cluster.count, 2);
 	CHECK_INT(d.node_count, 4); /* all are released in the end */
 	CHECK_INT(fleet_count(d.fleet), 2);
-	CHECK_STR(d.nodes[0].name, "cp-2");
-	CHECK_STR(d.nodes[1].name, "cp-4");
+	CHECK_STR(d.hosts[0].node.name, "cp-2");
+	CHECK_STR(d.hosts[1].node.name, "cp-4");
 	CHECK_STR(d.cluster.members[1].node, "cp-4");
-	CHECK_INT(d.found[0].status.revision, 2);
-	CHECK(d.arenas[0] == second);
-	CHECK_INT(d.found[2].status.revision + d.found[3].status.revision, 1 + 3);
+	CHECK_INT(d.hosts[0].status.revision, 2);
+	CHECK(d.hosts[0].arena == second);
+	CHECK_INT(d.hosts[2].status.revision + d.hosts[3].status.revision, 1 + 3);
 	fleet_free(d.fleet);
 	for (size_t i = 0; i < 4; i++)
-		arena_free(d.arenas[i]);
+		arena_free(d.hosts[i].arena);
 }
 
 TESTS(TEST(test_hints), TEST(test_never_started), TEST(test_two), TEST(test_switched_off),

@@ -75,7 +75,7 @@ static void test_no_node(void)
 	struct err err = ERR_INIT;
 
 	plan_begin(&plan);
-	discovery = (struct discovery){ .allow_all_failures = true };
+	discovery = (struct discovery){ .needs = NEED_NOTHING };
 	CHECK_INT(run_playbook_read(&plan, "restore", &book, &err), 0);
 	CHECK_INT(preflight_restore(&options_link(&opts)->plan, &plan, &discovery, &book, &checks,
 				    &err),
@@ -147,9 +147,9 @@ static void open_cluster(const char *playbook)
 	plan_begin(&plan);
 	discovery = (struct discovery){ .arena = arena_new() };
 	CHECK_INT(run_playbook_read(&plan, playbook, &book, &err), 0);
-	d->allow_all_failures = true;
+	d->needs = NEED_NOTHING;
 	for (size_t i = 0; i < 4; i++) {
-		d->nodes[i] = (struct node){
+		d->hosts[i].node = (struct node){
 			.name = names[i], .address = names[i], .ops = &answers, .cancel_fd = -1
 		};
 		d->cluster.members[i] =
@@ -159,22 +159,23 @@ static void open_cluster(const char *playbook)
 					 .client_url = "https://10.0.0.1:2379",
 					 .peer_url = arena_printf(plan.arena,
 								  "https://10.0.0.%zu:2380", i) };
-		d->found[i] = (struct found_node){ .reached = true,
-						   .read = true,
-						   .has_api = true,
-						   .sent_member_list = true,
-						   .ca_fingerprint = "aa" };
+		d->hosts[i] = (struct host){ .node = d->hosts[i].node,
+					     .reached = true,
+					     .read = true,
+					     .has_api = true,
+					     .sent_member_list = true,
+					     .ca_fingerprint = "aa" };
 	}
 	d->cluster.count = 4;
-	d->fleet = fleet_new(d->nodes, 4);
+	discover_open_fleet(d, 4);
 }
 
 static void fail_node(size_t n, bool reached, enum err_code code, const char *message)
 {
-	struct found_node *found = &discovery.found[n];
+	struct host *found = &discovery.hosts[n];
 
-	*found = (struct found_node){ .reached = reached };
-	discovery.cluster.members[n] = (struct member){ .node = discovery.nodes[n].name };
+	*found = (struct host){ .node = found->node, .reached = reached };
+	discovery.cluster.members[n] = (struct member){ .node = discovery.hosts[n].node.name };
 	err_set(&found->read_error, code, "%s", message);
 }
 
@@ -200,10 +201,10 @@ static void test_each(void)
 	struct err err = ERR_INIT;
 
 	open_cluster("restore");
-	discovery.found[1].ca_fingerprint = "bb";
-	discovery.found[1].ca_differs_from = "cp-1";
+	discovery.hosts[1].ca_fingerprint = "bb";
+	discovery.hosts[1].ca_differs_from = "cp-1";
 	fail_node(2, true, ERR_CONFIG, "etcd.yaml: line 3: no YAML");
-	discovery.nodes[3].ops = &silent;
+	discovery.hosts[3].node.ops = &silent;
 	discovery.cluster.members[3].version = "3.6.1";
 	snprintf(plan.snapshot.file.info.storage_version,
 		 sizeof(plan.snapshot.file.info.storage_version), "3.7.0");
@@ -214,7 +215,7 @@ static void test_each(void)
 	CHECK_HAS(printed, "cp-2: ca: ...\nhint: ");
 	CHECK(!strstr(printed, "no YAML")); /* it is the error, which the caller prints */
 	for (size_t i = 0; i < 4; i++)
-		check_row(discovery.nodes[i].name, "ssh", PREFLIGHT_OK, NULL);
+		check_row(discovery.hosts[i].node.name, "ssh", PREFLIGHT_OK, NULL);
 	check_row("cp-1", "ca", PREFLIGHT_OK, NULL);
 	check_row("cp-1", "kubelet", PREFLIGHT_OK, NULL);
 	check_row("cp-2", "ca", PREFLIGHT_FAILED, "differs from that of cp-1");
@@ -266,7 +267,7 @@ static void test_members(void)
 
 	open_cluster("restore");
 	for (size_t i = 0; i < 4; i++)
-		discovery.found[i].sent_member_list = false;
+		discovery.hosts[i].sent_member_list = false;
 	check_all(&opts, &err);
 	check_row(NULL, "members", PREFLIGHT_NOT_MADE, "no member sent");
 	close_cluster();
@@ -288,10 +289,10 @@ static void test_lost_data(void)
 		plan.snapshot.has_metadata = true;
 		plan.snapshot.metadata.cluster = *here;
 		plan.snapshot.file.info.revision = 1065;
-		discovery.found[0].answers = true;
-		discovery.found[0].status.revision = 38;
+		discovery.hosts[0].answers = true;
+		discovery.hosts[0].status.revision = 38;
 		for (size_t i = 1; i < 4; i++)
-			discovery.found[i].sent_member_list = false;
+			discovery.hosts[i].sent_member_list = false;
 		discovery.listed[discovery.listed_count++] = here->members[0];
 		discovery.unlisted_member = "cp-2 is not in the list of members of cp-1";
 		if (nodes == 1)

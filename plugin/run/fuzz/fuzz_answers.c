@@ -18,9 +18,9 @@ static void make_nodes(void)
 	discovery.cluster = (struct cluster){ .name = "c", .count = NODES };
 	discovery.node_count = NODES;
 	for (size_t i = 0; i < NODES; i++) {
-		discovery.nodes[i] =
+		discovery.hosts[i].node =
 			(struct node){ .name = names[i], .address = "127.0.0.1", .ops = &ops };
-		discovery.found[i].reached = true;
+		discovery.hosts[i].reached = true;
 		discovery.cluster.members[i] = (struct member){
 			.name = names[i],
 			.node = names[i],
@@ -39,7 +39,7 @@ static void make_nodes(void)
 			.version = "3.5.16"
 		};
 	}
-	discovery.fleet = fleet_new(discovery.nodes, NODES);
+	discover_open_fleet(&discovery, NODES);
 }
 
 /* --- what asks it */
@@ -106,7 +106,7 @@ static void run_step(const struct step_type *type, uint8_t how)
 					       .drill = { .written = 8 } };
 	}
 	for (size_t i = 0; i < NODES; i++)
-		if (type->run(&discovery.nodes[i], &ctx, the.now + LIMIT_MS, &err)) {
+		if (type->run(&discovery.hosts[i].node, &ctx, the.now + LIMIT_MS, &err)) {
 			if (!err.code || !err.text[0])
 				abort();
 			return;
@@ -122,17 +122,17 @@ static void find_runs(void)
 
 	discovery.arena = arena_new();
 	for (size_t i = 0; i < NODES; i++)
-		discovery.arenas[i] = arena_new();
+		discovery.hosts[i].arena = arena_new();
 	list_runs(&discovery, &runs, &err);
 	for (size_t i = 0; i < NODES; i++)
-		arena_free(discovery.arenas[i]);
+		arena_free(discovery.hosts[i].arena);
 	arena_free(discovery.arena);
 }
 
 static void read_state(uint8_t which)
 {
 	scoped(arena) struct arena *arena = arena_new();
-	struct node *node = &discovery.nodes[0];
+	struct node *node = &discovery.hosts[0].node;
 	uint64_t deadline = the.now + LIMIT_MS;
 	char runs[4][RUN_ID_SIZE];
 	struct err err = ERR_INIT;

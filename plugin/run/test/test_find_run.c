@@ -32,7 +32,7 @@ static void make_run(const char *playbook, const char *without, enum run_phase p
 	discovery.cluster.members[1] = (struct member){ .name = "m2",
 							.node = "cp-2",
 							.peer_url = "https://10.0.0.2:2380" };
-	discovery.found[0].has_api = discovery.found[1].has_api = true;
+	discovery.hosts[0].has_api = discovery.hosts[1].has_api = true;
 	CHECK_INT(run_playbook_read(&plan, playbook, &book, &err), 0);
 	record = (struct run_state){ .found = true,
 				     .locked = true,
@@ -143,7 +143,7 @@ static void test_nodes_disagree(void)
 	for (int i = 0; i < 3; i++) {
 		struct err err = ERR_INIT;
 		make_run("restore", NULL, PHASE_STAGED);
-		discovery.nodes[1].name = "cp-2";
+		discovery.hosts[1].node.name = "cp-2";
 		earlier.states[0] = earlier.states[1] = record;
 		earlier.states[1].playbook = i == 1 ? "clean" : "restore";
 		earlier.states[1].drill_port = i == 2;
@@ -305,10 +305,10 @@ static void make_run_outside(const char *voters)
 	discovery.cluster.members[discovery.cluster.count++] = (struct member){
 		.name = "m3", .node = "cp-3", .peer_url = "https://10.0.0.3:2380"
 	};
-	discovery.found[2].has_api = true;
-	discovery.found[0].listed_voters = voters;
+	discovery.hosts[2].has_api = true;
+	discovery.hosts[0].listed_voters = voters;
 	for (size_t i = 0; i < 3; i++) {
-		discovery.nodes[i].name = names[i];
+		discovery.hosts[i].node.name = names[i];
 		earlier.states[i].locked = i > 0;
 	}
 }
@@ -337,9 +337,9 @@ static void test_host_without_member(void)
 		record.initial_cluster = "m1=https://10.0.0.1:2380,m2=https://10.0.0.2:2380";
 		record.other_hosts = "api-1=fd00::9";
 		discovery.cluster.other_count = how == BY_NAME || how == BY_ADDRESS;
-		discovery.nodes[2] = (struct node){ .address = "fd00::9" };
+		discovery.hosts[2].node = (struct node){ .address = "fd00::9" };
 		if (how == BY_NAME)
-			discovery.nodes[2] = (struct node){ .name = "api-1" };
+			discovery.hosts[2].node = (struct node){ .name = "api-1" };
 		if (how == FORGOTTEN)
 			check_refused("api-1", "api-1=fd00::9...--without api-1");
 		else

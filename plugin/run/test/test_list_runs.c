@@ -50,14 +50,14 @@ static void lab_open(void)
 	d->arena = arena_new();
 	d->cluster.count = d->node_count = NODES;
 	for (size_t i = 0; i < NODES; i++) {
-		d->arenas[i] = arena_new();
+		d->hosts[i].arena = arena_new();
 		lab.dirs[i] = (struct node_dir){ .root = arena_printf(d->arena, "%s/%s",
 								      lab.directory, names[i]),
 						 .hook = answer_command };
-		node_dir_init(&d->nodes[i], names[i], &lab.dirs[i]);
-		d->found[i].reached = true;
+		node_dir_init(&d->hosts[i].node, names[i], &lab.dirs[i]);
+		d->hosts[i].reached = true;
 	}
-	d->fleet = fleet_new(d->nodes, NODES);
+	discover_open_fleet(d, NODES);
 	lab.runs = arena_alloc(lab.discovery.arena, sizeof(*lab.runs));
 }
 
@@ -69,7 +69,7 @@ static void lab_close(void)
 	CHECK_INT(system(command), 0);
 	fleet_free(d->fleet);
 	for (size_t i = 0; i < NODES; i++)
-		arena_free(d->arenas[i]);
+		arena_free(d->hosts[i].arena);
 	arena_free(d->arena);
 }
 
@@ -141,8 +141,8 @@ static void test_silent(void)
 	write_run_everywhere(RUN_2, RESTORE, true);
 	write_file(0, RUNS_PATH "/" RUN_2 "/stopped-etcd", "");
 	lab.silent[1] = true;
-	lab.discovery.found[2].reached = false;
-	snprintf(lab.discovery.found[2].why_no_answer, 256, "no route to host");
+	lab.discovery.hosts[2].reached = false;
+	snprintf(lab.discovery.hosts[2].why_no_answer, 256, "no route to host");
 	check_needs(
 		"resume or resume --undo"); /* what was not asked is not what does not know the run */
 	CHECK_INT(lab.runs->count, 2);
@@ -205,11 +205,11 @@ static void test_committed(void)
 	check_needs("resume: finishes the undo");
 	/* or they ended it without that node, and were cleaned: they serve the same data */
 	for (size_t i = 0; i < NODES; i++) {
-		lab.discovery.found[i].answers = true;
-		lab.discovery.found[i].cluster_id = 7 + (i == 0);
+		lab.discovery.hosts[i].answers = true;
+		lab.discovery.hosts[i].cluster_id = 7 + (i == 0);
 	}
 	check_needs("resume: finishes the undo");
-	lab.discovery.found[0].cluster_id = 7;
+	lab.discovery.hosts[0].cluster_id = 7;
 	check_needs("resume");
 	lab_close();
 }
@@ -230,15 +230,15 @@ static void test_left_behind(void)
 	write_run(0, RUN_1, state, true);
 	/* in the middle of the swap the data in place may be the current one; no commit comes before etcd is started */
 	write_file(0, "data/.before-" RUN_1 "/x", "");
-	lab.discovery.found[2].cluster_id = cluster_id(&made, "t");
+	lab.discovery.hosts[2].cluster_id = cluster_id(&made, "t");
 	check_needs("resume: finishes the undo");
-	lab.discovery.found[2].cluster_id = 0;
+	lab.discovery.hosts[2].cluster_id = 0;
 	write_file(0, RUNS_PATH "/" RUN_1 "/started-etcd", "");
 	check_needs("resume, when etcd serves on cp-2, cp-3");
-	lab.discovery.found[2].cluster_id = 7; /* another: they went back */
+	lab.discovery.hosts[2].cluster_id = 7; /* another: they went back */
 	check_needs("resume: finishes the undo");
 	CHECK_STR(lab.runs->list[0].earlier.undecided, NULL);
-	lab.discovery.found[2].cluster_id = cluster_id(&made, "t");
+	lab.discovery.hosts[2].cluster_id = cluster_id(&made, "t");
 	check_needs("resume");
 	write_file(0, RUNS_PATH "/" RUN_1 "/undoing", "");
 	check_needs("resume: finishes the undo");
@@ -355,15 +355,15 @@ static struct earlier_run *list_recorded(const char *directory, size_t hosts, co
 	d->cluster = (struct cluster){ .count = 1, .other_count = hosts - 1 };
 	d->cluster.members[0] =
 		(struct member){ .name = "cp-1", .peer_url = "https://10.0.0.1:2380" };
-	d->nodes[1].name = "api-1";
-	d->found[hosts - 1].has_api = true;
+	d->hosts[1].node.name = "api-1";
+	d->hosts[hosts - 1].has_api = true;
 	fleet_keep_first(d->fleet, hosts);
 	for (size_t i = 0; i < hosts; i++) {
 		const char *root = lab.dirs[i].root;
 		CHECK_INT(system(arena_printf(d->arena,
 					      "mkdir -p %s/etc/kubernetes && cp -r "
 					      "e2e/recorded/%s/%s %s/" RUNS_PATH,
-					      root, directory, d->nodes[i].name, root)),
+					      root, directory, d->hosts[i].node.name, root)),
 			  0);
 	}
 	write_file(0, "var/lib/etcd/.before-20261121t104107-7f3a/member/snap/db", "data");

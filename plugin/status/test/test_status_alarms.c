@@ -31,13 +31,14 @@ static void make_cluster(struct made *m)
 	m->d.cluster.name = "prod";
 	m->d.cluster.ca_fingerprint = "aa";
 	for (size_t i = 0; i < 3; i++) {
-		struct found_node *f = &m->d.found[i];
-		m->d.nodes[i].name = m->d.cluster.members[i].name = names[i];
-		m->d.nodes[i].address = "10.0.0.1";
+		struct host *f = &m->d.hosts[i];
+		m->d.hosts[i].node.name = m->d.cluster.members[i].name = names[i];
+		m->d.hosts[i].node.address = "10.0.0.1";
 		m->d.cluster.members[i].version = "3.5.16";
-		*f = (struct found_node){ .answers = true,
-					  .cluster_id = 7,
-					  .role = i ? "follower" : "leader" };
+		*f = (struct host){ .node = f->node,
+				    .answers = true,
+				    .cluster_id = 7,
+				    .role = i ? "follower" : "leader" };
 		m->s.nodes[i].checked.certificate_end = NOW + 364ull * DAY + HOUR;
 		m->s.nodes[i].has_api_role = true;
 		f->status = (struct etcd_status){ .member_id = 100 + i,
@@ -77,7 +78,7 @@ static void evaluate_backup(struct made *m, uint64_t max_age_s)
 
 	m->s.max_age_ms = max_age_s * 1000;
 	m->s.backup.url = "/srv/backups";
-	status_find_backup(&own, m->d.found[0].emptied, &m->catalog, &m->s.backup);
+	status_find_backup(&own, m->d.hosts[0].emptied, &m->catalog, &m->s.backup);
 	status_find_span(&m->s, &m->catalog);
 	status_find_alarms(&m->s);
 }
@@ -96,21 +97,21 @@ static void test_well(void)
 
 	make_cluster(&m);
 	m.d.cluster.members[1].quota = 8ull << 30;
-	m.d.found[2].status.quota = 4ull << 30;
-	m.d.found[2].status.raft_applied = 5003; /* asked later than the leader */
+	m.d.hosts[2].status.quota = 4ull << 30;
+	m.d.hosts[2].status.raft_applied = 5003; /* asked later than the leader */
 	status_find_alarms(&m.s);
 	check_alarm(&m, NULL);
-	CHECK_STR(m.s.members[0].role, "leader");
-	CHECK_STR(m.s.members[1].role, "follower");
-	CHECK_STR(m.s.members[1].health, "ok");
-	CHECK(m.s.members[1].lag_known);
-	CHECK_INT(m.s.members[0].lag, 0);
-	CHECK_INT(m.s.members[1].lag, 1);
-	CHECK_INT(m.s.members[2].lag, 0);
-	CHECK_INT(m.s.members[0].quota, 2ll << 30);
-	CHECK_INT(m.s.members[1].quota, 8ll << 30);
-	CHECK_INT(m.s.members[2].quota, 4ll << 30);
-	CHECK_INT(m.s.members[0].certificate_days, 364);
+	CHECK_STR(m.s.nodes[0].role, "leader");
+	CHECK_STR(m.s.nodes[1].role, "follower");
+	CHECK_STR(m.s.nodes[1].health, "ok");
+	CHECK(m.s.nodes[1].lag_known);
+	CHECK_INT(m.s.nodes[0].lag, 0);
+	CHECK_INT(m.s.nodes[1].lag, 1);
+	CHECK_INT(m.s.nodes[2].lag, 0);
+	CHECK_INT(m.s.nodes[0].quota, 2ll << 30);
+	CHECK_INT(m.s.nodes[1].quota, 8ll << 30);
+	CHECK_INT(m.s.nodes[2].quota, 4ll << 30);
+	CHECK_INT(m.s.nodes[0].certificate_days, 364);
 	free_cluster(&m);
 }
 
@@ -119,28 +120,32 @@ static void test_down(void)
 	struct made m;
 
 	make_cluster(&m);
-	m.d.found[0] = (struct found_node){ .why_no_answer = "connection refused" };
+	m.d.hosts[0] =
+		(struct host){ .node = m.d.hosts[0].node, .why_no_answer = "connection refused" };
 	status_find_alarms(&m.s);
 	check_alarm(&m, "cp-1 ...not answer: connection refused");
-	CHECK_STR(m.s.members[0].health, "down");
-	CHECK_STR(m.s.members[0].role, "");
-	CHECK(!m.s.members[1].lag_known); /* it was the leader */
-	CHECK_STR(m.s.members[1].health, "ok");
+	CHECK_STR(m.s.nodes[0].health, "down");
+	CHECK_STR(m.s.nodes[0].role, "");
+	CHECK(!m.s.nodes[1].lag_known); /* it was the leader */
+	CHECK_STR(m.s.nodes[1].health, "ok");
 	free_cluster(&m);
 
 	make_cluster(&m); /* its sshd keeps us from asking: nobody knows that it is down */
-	m.d.found[0] = (struct found_node){ .not_asked = true, .why_no_answer = "forbidden" };
+	m.d.hosts[0] = (struct host){ .node = m.d.hosts[0].node,
+				      .not_asked = true,
+				      .why_no_answer = "forbidden" };
 	status_find_alarms(&m.s);
 	check_alarm(&m, "cp-1 ...queried: forbidden");
-	CHECK_STR(m.s.members[0].health, "unknown");
+	CHECK_STR(m.s.nodes[0].health, "unknown");
 	free_cluster(&m);
 
 	make_cluster(&m); /* by etcd's auth: it is not down */
-	m.d.found[0] = (struct found_node){ .refused_by_auth = true,
-					    .why_no_answer = "permission denied" };
+	m.d.hosts[0] = (struct host){ .node = m.d.hosts[0].node,
+				      .refused_by_auth = true,
+				      .why_no_answer = "permission denied" };
 	status_find_alarms(&m.s);
 	check_alarm(&m, "cp-1 ...certificate: permission denied");
-	CHECK_STR(m.s.members[0].health, "refused");
+	CHECK_STR(m.s.nodes[0].health, "refused");
 	free_cluster(&m);
 }
 
@@ -149,11 +154,11 @@ static void test_no_leader(void)
 	struct made m;
 
 	make_cluster(&m);
-	m.d.found[1].status.leader = 0;
-	strcpy(m.d.found[1].status.errors, "etcdserver: no leader");
+	m.d.hosts[1].status.leader = 0;
+	strcpy(m.d.hosts[1].status.errors, "etcdserver: no leader");
 	status_find_alarms(&m.s);
 	check_alarm(&m, "cp-2 ...no quorum");
-	CHECK_STR(m.s.members[1].health, "no-leader");
+	CHECK_STR(m.s.nodes[1].health, "no-leader");
 	free_cluster(&m);
 }
 
@@ -164,7 +169,7 @@ static void test_alarms(void)
 
 	make_cluster(&m);
 	for (size_t i = 0; i < 3; i++)
-		strcpy(m.d.found[i].status.errors,
+		strcpy(m.d.hosts[i].status.errors,
 		       "memberID:102 alarm:NOSPACE ; memberID:102 alarm:CORRUPT ; "
 		       "memberID:10501334649042878790 alarm:NOSPACE ");
 	status_find_alarms(&m.s);
@@ -172,8 +177,8 @@ static void test_alarms(void)
 	CHECK_STR(m.s.alarms[0], "cp-3: alarm NOSPACE");
 	CHECK_STR(m.s.alarms[1], "cp-3: alarm CORRUPT");
 	CHECK_STR(m.s.alarms[2], "member 91bc3c398fb3c146: alarm NOSPACE");
-	CHECK_STR(m.s.members[0].health, "ok");
-	CHECK_STR(m.s.members[2].health, "NOSPACE,CORRUPT");
+	CHECK_STR(m.s.nodes[0].health, "ok");
+	CHECK_STR(m.s.nodes[2].health, "NOSPACE,CORRUPT");
 	free_cluster(&m);
 }
 
@@ -186,12 +191,12 @@ static void test_other_errors(void)
 	for (size_t i = 0; i < sizeof(odd) / sizeof(odd[0]); i++) {
 		struct made m;
 		make_cluster(&m);
-		strcpy(m.d.found[2].status.errors, odd[i]);
+		strcpy(m.d.hosts[2].status.errors, odd[i]);
 		status_find_alarms(&m.s);
 		CHECK_INT(m.s.alarm_count, 1);
 		CHECK_HAS(m.s.alarms[0], "cp-3 reports: ");
 		CHECK_HAS(m.s.alarms[0], odd[i]);
-		CHECK_STR(m.s.members[2].health, "error");
+		CHECK_STR(m.s.nodes[2].health, "error");
 		free_cluster(&m);
 	}
 }
@@ -216,7 +221,7 @@ static void test_certificates(void)
 		m.s.nodes[1].checked.certificate_end = (uint64_t)(NOW + cases[i].left);
 		status_find_alarms(&m.s);
 		check_alarm(&m, cases[i].alarm);
-		CHECK_INT(m.s.members[1].certificate_days, cases[i].days);
+		CHECK_INT(m.s.nodes[1].certificate_days, cases[i].days);
 		free_cluster(&m);
 	}
 }
@@ -226,12 +231,12 @@ static void test_cluster(void)
 	struct made m;
 
 	make_cluster(&m);
-	m.d.found[2].cluster_id = 8;
+	m.d.hosts[2].cluster_id = 8;
 	m.d.missing[0].name = "cp-4";
 	m.d.missing_count = 1;
 	m.d.node_with_other_ca = "cp-3";
 	m.d.unlisted_member = "cp-3: its member cp-3 is not in the list of members of cp-1";
-	m.d.found[1].status.member_id = m.d.found[0].status.member_id;
+	m.d.hosts[1].status.member_id = m.d.hosts[0].status.member_id;
 	status_find_alarms(&m.s);
 	CHECK_INT(m.s.alarm_count, 5);
 	CHECK_HAS(m.s.alarms[0], "cp-1 and cp-3...different");
@@ -546,8 +551,8 @@ static void test_many_alarms(void)
 	make_cluster(&m);
 	m.d.cluster.count = CLUSTER_MEMBERS_MAX;
 	for (size_t i = 0; i < CLUSTER_MEMBERS_MAX; i++) {
-		struct found_node *f = &m.d.found[i];
-		m.d.nodes[i].name = "a";
+		struct host *f = &m.d.hosts[i];
+		m.d.hosts[i].node.name = "a";
 		f->answers = true;
 		f->role = "follower";
 		f->status.leader = 1;
@@ -594,32 +599,33 @@ static void test_advice(void)
 
 	make_new_cluster(&m);
 	for (size_t i = 0; i < 3; i++)
-		m.s.metrics[i] = (struct etcd_metrics){ 10, 25, NOW - DAY, i ? NOW - 300 : 0, 0 };
+		m.s.nodes[i].metrics =
+			(struct etcd_metrics){ 10, 25, NOW - DAY, i ? NOW - 300 : 0, 0 };
 	check_advice(&m, NULL);
 
 	make_new_cluster(&m);
-	m.s.metrics[1].fsync_ms = 11;
+	m.s.nodes[1].metrics.fsync_ms = 11;
 	check_advice(&m, "disk... cp-2:... 11 ms");
 
 	make_new_cluster(&m); /* in an outage it would distract */
-	m.s.metrics[1].fsync_ms = 11;
-	m.d.found[2].answers = false;
+	m.s.nodes[1].metrics.fsync_ms = 11;
+	m.d.hosts[2].answers = false;
 	status_find_alarms(&m.s);
 	CHECK_INT(m.s.advice_count, 0);
 	free_cluster(&m);
 
 	make_new_cluster(&m); /* the others were started a moment ago */
-	m.s.metrics[0] = (struct etcd_metrics){ .started_at = NOW - 5 * HOUR };
+	m.s.nodes[0].metrics = (struct etcd_metrics){ .started_at = NOW - 5 * HOUR };
 	check_advice(&m, "not been compacted for 5h");
 
 	make_new_cluster(&m);
-	m.d.found[1].status.db_size = 1700 * MIB;
-	m.d.found[1].status.db_in_use = 1600 * MIB;
+	m.d.hosts[1].status.db_size = 1700 * MIB;
+	m.d.hosts[1].status.db_in_use = 1600 * MIB;
 	check_advice(&m, "cp-2: ...1.7Gi...rejects...2.0Gi");
 
 	make_new_cluster(&m);
-	m.d.found[1].status.db_size = 1700 * MIB;
-	m.d.found[1].status.db_in_use = 700 * MIB;
+	m.d.hosts[1].status.db_size = 1700 * MIB;
+	m.d.hosts[1].status.db_in_use = 700 * MIB;
 	check_advice(&m, "cp-2: 1000Mi of 1.7Gi...unused");
 }
 
@@ -699,8 +705,7 @@ static void test_table(void)
 
 	make_cluster(&m);
 	m.d.cluster.members[2] = (struct member){ 0 };
-	m.d.found[2] =
-		(struct found_node){ .why_no_answer = "connect to 10.0.0.1: \x1b[31mrefused\n" };
+	m.d.hosts[2] = (struct host){ .why_no_answer = "connect to 10.0.0.1: \x1b[31mrefused\n" };
 	m.s.nodes[1].checked.certificate_end = NOW;
 	add_entry(&m, "prod-1", "prod", "aa", CATALOG_OK, 7200);
 	evaluate_backup(&m, 0);
@@ -741,10 +746,10 @@ static void test_started_empty(void)
 		add_entry(&m, "prod-1", "prod", "aa", CATALOG_OK, HOUR);
 		m.entries[emptied].metadata.cluster_uid = "old";
 		for (size_t i = 0; i < 3; i++)
-			m.d.found[i].emptied = emptied;
+			m.d.hosts[i].emptied = emptied;
 		evaluate_backup(&m, 0);
 		check_alarm(&m, "lost its data...prod-1");
-		CHECK_STR(m.s.members[0].health, "empty");
+		CHECK_STR(m.s.nodes[0].health, "empty");
 		free_cluster(&m);
 	}
 
@@ -799,7 +804,7 @@ static void test_document(void)
 	make_cluster(&m);
 	struct tree *top = status_document(m.s.arena, &m.s);
 	CHECK_INT(tree_get(top, "backup")->kind, TREE_NULL);
-	m.d.found[2] = (struct found_node){ .why_no_answer = "refused" };
+	m.d.hosts[2] = (struct host){ .node = m.d.hosts[2].node, .why_no_answer = "refused" };
 	add_entry(&m, "prod-1", "prod", "aa", CATALOG_OK, 7200);
 	evaluate_backup(&m, HOUR);
 	top = status_document(m.s.arena, &m.s);

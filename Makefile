@@ -4,13 +4,17 @@
 #   make deps     install build packages by name (root, or sudo)
 #   make install  the program, man pages and completion, under DESTDIR and PREFIX (/usr/local); make uninstall
 #   make check    formatting, warnings, analysers, include rule
-#   make test     everything: unit, sshd, etcd, kind (installs what it needs, says so first); T=NAME: e2e/NAME.bats or a unit test; T='NAME:words': one test of it
+#   make test     everything: unit, sshd, etcd, kind (installs what it needs, says so first);
+#                 T=NAME: e2e/NAME.bats or a unit test; T='NAME:words': one test of it
 #   make test-unit only tests that need neither a cluster nor a server
-#   make test-all everything, plus tests that take hours: every fault on the real cluster (kill -9, reboots, cut networks), nodes that are replaced,
-#                 the README's examples, faults on every node of the matrices
-#   make robustness SEEDS=N  point-in-time recovery under random faults, with the seeds 1 to N (300); SEED=N: only that one
-#   make chaos SEED=N ROUNDS=N  random disasters on the real cluster (50 rounds); ROUNDS=7-7: only that one; e2e/chaos/run has more settings
-#   make fuzz     every fuzzer for FUZZ_SECONDS (60), as many at a time as there are processors; crashing inputs are kept in build/optimised/fuzz
+#   make test-all everything, plus tests that take hours: every fault on the real cluster (kill -9, reboots,
+#                 cut networks), nodes that are replaced, the README's examples, faults on every node of the matrices
+#   make robustness SEEDS=N  point-in-time recovery under random faults, with the seeds 1 to N (300);
+#                 SEED=N: only that one
+#   make chaos SEED=N ROUNDS=N  random disasters on the real cluster (50 rounds); ROUNDS=7-7: only that one;
+#                 e2e/chaos/run has more settings
+#   make fuzz     every fuzzer for FUZZ_SECONDS (60), as many at a time as there are processors;
+#                 crashing inputs are kept in build/optimised/fuzz
 #   make coverage line coverage of the code that changes nodes, from the unit tests and fault matrices
 #   make release  a self-contained binary for each of PLATFORMS, in build/release; krew/release lists the files
 #   make test-release  SSH logins, an empty root and a restore with this machine's release; part of test-all
@@ -52,24 +56,28 @@ TEST_SRC   := $(wildcard orchestrator/*/test/test_*.c plugin/*/test/test_*.c)
 E2E_SRC    := $(wildcard $(addprefix e2e/programs/,sshd/*.c s3/*.c azure/*.c age/*.c report/*.c kubeconfig/*.c))
 PLAY_TESTS := $(wildcard orchestrator/play/test/test_*.c orchestrator/steps/test/test_*.c)
 FAKES      := $(filter-out $(PLAY_TESTS),$(wildcard orchestrator/play/test/*.c))
-FAKE_TIME  := $(foreach f,now_ms deadline_in deadline_sooner ms_until now_unix probe_pause fleet_each journal_add _exit grpc_unary,-Wl,--wrap=$(f))
+FAKE_TIME  := $(foreach f,now_ms deadline_in deadline_sooner ms_until now_unix probe_pause fleet_each \
+              journal_add _exit grpc_unary,-Wl,--wrap=$(f))
 NODE_SCRIPTS := $(wildcard orchestrator/node/scripts/*.sh)
 PLAYBOOKS  := $(wildcard playbooks/*.yaml)
 
 MISSING    = $(shell for p in $(PKGS); do pkg-config --exists $$p || echo $$p; done)
 PKG_CFLAGS = $(shell pkg-config --silence-errors --cflags $(PKGS))$(if $(filter-out 0,$(.SHELLSTATUS)), \
-             $(error pkg-config does not find: $(MISSING).  Install these libraries with their headers; with apt, `make deps` does))
+             $(error pkg-config does not find: $(MISSING).  Install these libraries with their headers; \
+               with apt, `make deps` does))
 PKG_LIBS   = $(shell pkg-config --libs $(PKGS))
 
 comma := ,
+space := $() $()
 # About a hundred test programs are linked, and gold does that in a third of the time.
 FAST_LD := $(shell command -v ld.gold >/dev/null && echo -fuse-ld=gold)
 # One set of objects per flavour: plain, and with sanitizers for the tests.
 SAN_asan := -g1 -fsanitize=address,undefined -fno-sanitize-recover=undefined -fno-omit-frame-pointer -Og
 SAN_tsan := -g1 -fsanitize=thread -fno-omit-frame-pointer -O0
 
-.PHONY: all install uninstall image packages coverage deps deps-test check check-format check-layers check-c check-cppcheck check-shell \
-        check-workflows publish test test-unit test-all test-release test-archive robustness chaos fuzz release demo reference recording drill bench clean format
+.PHONY: all install uninstall image packages coverage deps deps-test check check-format check-layers check-c \
+        check-cppcheck check-shell check-workflows publish test test-unit test-all test-release test-archive \
+        robustness chaos fuzz release demo reference recording drill bench clean format
 .DELETE_ON_ERROR:
 .SECONDARY:
 .SUFFIXES:
@@ -90,10 +98,12 @@ $(BUILD)/gen/playbooks.c: $(PLAYBOOKS) Makefile
 $(BUILD)/gen/%.txt: docs/%.md Makefile
 	@mkdir -p $(@D)
 	@sed -E -e '/^```/,/^```/{' -e '/^```/d' -e 's/^/    /' -e b -e '}' -e 's/\*\*//g' \
-	   -e 's/\[([^]]*)\]\((disaster|replace-node)\.md[^)]*\)/\1 (`kubectl etcd-backup help \2`)/g' -e 's/\[([^]]*)\]\([^)]*\)/\1/g' $< > $@
+	   -e 's/\[([^]]*)\]\((disaster|replace-node)\.md[^)]*\)/\1 (`kubectl etcd-backup help \2`)/g' \
+	   -e 's/\[([^]]*)\]\([^)]*\)/\1/g' $< > $@
 
 # files that the program writes or fills in: cronjob.yaml is text_cronjob_yaml[]
-TEXTS := plugin/cli/kit.txt plugin/run/report/report.css plugin/schedule/cronjob.yaml plugin/schedule/drill.yaml plugin/schedule/archive.yaml \
+TEXTS := plugin/cli/kit.txt plugin/run/report/report.css plugin/schedule/cronjob.yaml plugin/schedule/drill.yaml \
+         plugin/schedule/archive.yaml \
          $(BUILD)/gen/disaster.txt $(BUILD)/gen/replace-node.txt $(BUILD)/gen/profile.txt \
          plugin/schedule/store-ca.yaml \
          $(addprefix krew/systemd/,env etcd-backup-save.service etcd-backup-save.timer etcd-backup-archive.service \
@@ -101,9 +111,12 @@ TEXTS := plugin/cli/kit.txt plugin/run/report/report.css plugin/schedule/cronjob
 $(BUILD)/gen/texts.c: $(TEXTS) $(NODE_SCRIPTS) Makefile
 	@mkdir -p $(@D)
 	@for f in $(TEXTS); do \
-	   echo "const char text_$$(basename $$f | tr -c 'a-z\n' _)[] = {"; od -An -v -tx1 $$f | sed 's/ \(..\)/0x\1,/g'; echo '0};'; done > $@
+	   echo "const char text_$$(basename $$f | tr -c 'a-z\n' _)[] = {"; \
+	   od -An -v -tx1 $$f | sed 's/ \(..\)/0x\1,/g'; echo '0};'; done > $@
 	@for f in $(NODE_SCRIPTS); do \
-	   echo "const char script_$$(basename $$f .sh)[] = {"; printf %s "$$(sed -E '/^\s*#/d; s/^\s+//' $$f)" | od -An -v -tx1 | sed 's/ \(..\)/0x\1,/g'; echo '0};'; done >> $@
+	   echo "const char script_$$(basename $$f .sh)[] = {"; \
+	   printf %s "$$(sed -E '/^\s*#/d; s/^\s+//' $$f)" | od -An -v -tx1 | sed 's/ \(..\)/0x\1,/g'; \
+	   echo '0};'; done >> $@
 
 define flavour
 $(BUILD)/$(1)/%.o: %.c
@@ -127,13 +140,15 @@ $(patsubst %.c,$(BUILD)/$(1)/test/%,$(filter-out $(PLAY_TESTS),$(TEST_SRC) $(E2E
 	@mkdir -p $$(@D)
 	$$(CC) $(2) $(FAST_LD) -o $$@ -Wl,--start-group $$^ -Wl,--end-group $$(PKG_LIBS) -lpthread
 
-# Playbooks run on fake nodes: fake_etcd.c stands in for etcd_api.c and kube_client.c, fake_clock.c for time, fake_journal.c for the journal's disk.
+# Playbooks run on fake nodes: fake_etcd.c stands in for etcd_api.c and kube_client.c, fake_clock.c for time,
+# fake_journal.c for the journal's disk.
 # muldefs: if a function is defined twice, the fake wins.
 $(patsubst %.c,$(BUILD)/$(1)/test/%,$(PLAY_TESTS)): $(BUILD)/$(1)/test/%: \
 		$(BUILD)/$(1)/%.o $(FAKES:%.c=$(BUILD)/$(1)/%.o) $(BUILD)/$(1)/orchestrator/node/test/node_dir.o \
 		$(BUILD)/$(1)/plugin.a $(BUILD)/$(1)/lib.a
 	@mkdir -p $$(@D)
-	$$(CC) $(2) $(FAST_LD) $(FAKE_TIME) -Wl,-z,muldefs -o $$@ -Wl,--start-group $$^ -Wl,--end-group $$(PKG_LIBS) -lpthread
+	$$(CC) $(2) $(FAST_LD) $(FAKE_TIME) -Wl,-z,muldefs -o $$@ \
+		-Wl,--start-group $$^ -Wl,--end-group $$(PKG_LIBS) -lpthread
 endef
 $(eval $(call flavour,plain,$(HARDEN)))
 $(eval $(call flavour,asan,$(SAN_asan)))
@@ -158,16 +173,20 @@ $(BUILD)/asan/test/e2e/programs/etcd/%: $(addprefix $(BUILD)/asan/, \
 DEB_BUILD := gcc make pkg-config libssh2-1-dev libuv1-dev libcurl4-openssl-dev libjansson-dev \
              libyaml-dev libssl-dev libzstd-dev zlib1g-dev libexpat1-dev libc6-dev
 DEB_CHECK := clang clang-format clang-tidy cppcheck shellcheck
-DEB_TEST  := bats bats-assert bats-support ccache libclang-rt-14-dev openssh-server openssh-client openssl jq python3 curl procps git age zstd \
-             iproute2 tar python3-jsonschema chromium systemd sudo $(shell command -v npm >/dev/null || echo npm)
+DEB_TEST  := bats bats-assert bats-support ccache libclang-rt-14-dev openssh-server openssh-client openssl jq \
+             python3 curl procps git age zstd iproute2 tar python3-jsonschema chromium systemd sudo \
+             $(shell command -v npm >/dev/null || echo npm)
 SUDO      := $(shell [ "$$(id -u)" = 0 ] || echo sudo)
 
 # announces and installs any listed packages that are missing
 define install
-	@command -v apt-get >/dev/null || { echo "there is no apt, so nothing is installed.  On Debian this needs: $(1)"; exit 0; }; \
-	missing=$$(for p in $(1); do dpkg-query -W -f '$${Status}' $$p 2>/dev/null | grep -q 'ok installed' || echo $$p; done); \
+	@command -v apt-get >/dev/null || \
+		{ echo "there is no apt, so nothing is installed.  On Debian this needs: $(1)"; exit 0; }; \
+	missing=$$(for p in $(1); do \
+		dpkg-query -W -f '$${Status}' $$p 2>/dev/null | grep -q 'ok installed' || echo $$p; done); \
 	if [ -n "$$missing" ]; then echo "installing:" $$missing; \
-		$(SUDO) apt-get update -qq && DEBIAN_FRONTEND=noninteractive $(SUDO) apt-get install -y -qq --no-install-recommends $$missing >/dev/null; fi
+		$(SUDO) apt-get update -qq && \
+		DEBIAN_FRONTEND=noninteractive $(SUDO) apt-get install -y -qq --no-install-recommends $$missing >/dev/null; fi
 endef
 
 deps:
@@ -183,7 +202,8 @@ install: all
 
 uninstall:
 	rm -f "$(DESTDIR)$(PREFIX)"/{bin/kubectl{,_complete}-etcd_backup,share/man/man1/kubectl-etcd_backup{,-*}.1} \
-		"$(DESTDIR)$(PREFIX)"/share/{bash-completion/completions/kubectl-etcd_backup,fish/vendor_completions.d/kubectl-etcd_backup.fish}
+		"$(DESTDIR)$(PREFIX)"/share/bash-completion/completions/kubectl-etcd_backup \
+		"$(DESTDIR)$(PREFIX)"/share/fish/vendor_completions.d/kubectl-etcd_backup.fish
 
 VERSION := $(shell sed -n 's/^\#define VERSION "\(.*\)"/\1/p' plugin/cli/version.h)
 # With a localhost name, a cluster that lacks the image fails instead of pulling someone else's.
@@ -200,8 +220,10 @@ image: all
 
 # --- checks
 
-C_FILES := $(wildcard orchestrator/*/*.[ch] orchestrator/*/*/*.[ch] plugin/*.[ch] plugin/*/*.[ch] plugin/*/*/*.[ch] e2e/programs/*/*.[ch])
-SCRIPTS := .ci/run $(wildcard e2e/*.bats e2e/*/*.bash) $(shell grep -lE '^\#!/bin/(ba)?sh' $(wildcard kind/* krew/* e2e/* e2e/*/*) 2>/dev/null)
+C_FILES := $(wildcard orchestrator/*/*.[ch] orchestrator/*/*/*.[ch] plugin/*.[ch] plugin/*/*.[ch] plugin/*/*/*.[ch] \
+           e2e/programs/*/*.[ch])
+SCRIPTS := .ci/run $(wildcard e2e/*.bats e2e/*/*.bash) \
+           $(shell grep -lE '^\#!/bin/(ba)?sh' $(wildcard kind/* krew/* e2e/* e2e/*/*) 2>/dev/null)
 
 check: check-format check-layers check-c check-cppcheck check-shell
 
@@ -213,15 +235,24 @@ check-layers:
 
 check-cppcheck:
 	@mkdir -p $(CACHE)/cppcheck
-	cppcheck --cppcheck-build-dir=$(CACHE)/cppcheck --quiet --error-exitcode=1 --std=c11 --inline-suppr -j 2 --enable=warning,portability \
-		--suppress=missingIncludeSystem --suppress=varFuncNullUB --suppress=ctuuninitvar -D_GNU_SOURCE -Iorchestrator -I. orchestrator plugin
+	cppcheck --cppcheck-build-dir=$(CACHE)/cppcheck --quiet --error-exitcode=1 --std=c11 --inline-suppr -j 2 \
+		--enable=warning,portability \
+		--suppress=missingIncludeSystem --suppress=varFuncNullUB --suppress=ctuuninitvar \
+		-D_GNU_SOURCE -Iorchestrator -I. orchestrator plugin
 
 # The analyser cannot see that err_set() returns -1, so its warnings about uninitialized values are false positives.
-TIDY := clang-analyzer-core.*,-clang-analyzer-core.CallAndMessage,-clang-analyzer-core.uninitialized.*,-clang-analyzer-core.UndefinedBinaryOperatorResult,clang-analyzer-unix.*,clang-analyzer-deadcode.*,bugprone-*,-bugprone-easily-swappable-parameters,-bugprone-reserved-identifier,-bugprone-narrowing-conversions,-bugprone-assignment-in-if-condition,-bugprone-implicit-widening-of-multiplication-result,-bugprone-branch-clone,-bugprone-suspicious-missing-comma,-bugprone-not-null-terminated-result
+TIDY_CHECKS := clang-analyzer-core.* -clang-analyzer-core.CallAndMessage -clang-analyzer-core.uninitialized.* \
+               -clang-analyzer-core.UndefinedBinaryOperatorResult clang-analyzer-unix.* clang-analyzer-deadcode.* \
+               bugprone-* -bugprone-easily-swappable-parameters -bugprone-reserved-identifier \
+               -bugprone-narrowing-conversions -bugprone-assignment-in-if-condition \
+               -bugprone-implicit-widening-of-multiplication-result -bugprone-branch-clone \
+               -bugprone-suspicious-missing-comma -bugprone-not-null-terminated-result
+TIDY := $(subst $(space),$(comma),$(TIDY_CHECKS))
 # The analyser's budget per function.  Its default, 225000, takes four times as long.
 check-c: ANALYSE ?= 50000
 check-c:
-	@printf '%s\n' $(filter %.c,$(C_FILES)) | xargs -P 2 -n 8 sh -c 'e2e/check-c "$(TIDY)" $(ANALYSE) "$$@" -- -std=gnu17 $(WARN) $(CPPFLAGS) $(PKG_CFLAGS)' check-c
+	@printf '%s\n' $(filter %.c,$(C_FILES)) | xargs -P 2 -n 8 \
+		sh -c 'e2e/check-c "$(TIDY)" $(ANALYSE) "$$@" -- -std=gnu17 $(WARN) $(CPPFLAGS) $(PKG_CFLAGS)' check-c
 
 check-shell:
 	@printf '%s\n' $(SCRIPTS) | xargs -P 2 -n 8 e2e/check-shell
@@ -244,7 +275,8 @@ FUZZ_OPTIMISE ?= -O0
 SAN_fuzz := -fsanitize=address,undefined -g1 $(FUZZ_OPTIMISE)
 $(BUILD)/fuzz-obj/%.o: %.c
 	@mkdir -p $(@D)
-	$(CCACHE) clang $(HERE) -std=gnu17 $(CPPFLAGS) $(PKG_CFLAGS) $(SAN_fuzz) -fsanitize=fuzzer-no-link -MMD -MP -c -o $@ $<
+	$(CCACHE) clang $(HERE) -std=gnu17 $(CPPFLAGS) $(PKG_CFLAGS) $(SAN_fuzz) -fsanitize=fuzzer-no-link \
+		-MMD -MP -c -o $@ $<
 
 $(BUILD)/fuzz-obj/gen/%.o: $(BUILD)/gen/%.c
 	@mkdir -p $(@D)
@@ -279,7 +311,8 @@ export BUILD CACHE FUZZ_SECONDS
 
 test: deps-test
 	@mkdir -p $(BUILD)
-	@$(MAKE) --no-print-directory -j2 all $(BUILD)/asan/kubectl-etcd_backup > $(BUILD)/build.log 2>&1 || { tail -n 40 $(BUILD)/build.log; exit 1; }
+	@$(MAKE) --no-print-directory -j2 all $(BUILD)/asan/kubectl-etcd_backup \
+		> $(BUILD)/build.log 2>&1 || { tail -n 40 $(BUILD)/build.log; exit 1; }
 	@e2e/run-tests $${T:+"$$T"}
 
 test-all: export LONG = yes
@@ -291,7 +324,8 @@ test-all: test
 test-release: PLATFORMS =
 test-release: deps-test release
 	@$(MAKE) --no-print-directory test-archive
-	@PLUGIN=$(BUILD)/release/linux-$$(dpkg --print-architecture)/kubectl-etcd_backup e2e/run-tests ssh-login empty-root restore
+	@PLUGIN=$(BUILD)/release/linux-$$(dpkg --print-architecture)/kubectl-etcd_backup \
+		e2e/run-tests ssh-login empty-root restore
 
 # builds nothing, so that it runs on a Mac
 test-archive:
@@ -312,13 +346,15 @@ test-unit:
 
 # the code that changes nodes: the playbook runner, journal, steps, and manifest and member parsing
 COVERED     := $(sort $(wildcard orchestrator/play/play.c orchestrator/play/play_step.c \
-               orchestrator/play/play_commit.c orchestrator/service/manifests.c orchestrator/service/park_manifest.c orchestrator/play/journal*.c orchestrator/steps/step*.c \
+               orchestrator/play/play_commit.c orchestrator/service/manifests.c orchestrator/service/park_manifest.c \
+               orchestrator/play/journal*.c orchestrator/steps/step*.c \
                orchestrator/kube/static_pod*.c orchestrator/etcd/cluster*.c))
 COVER_TESTS := $(patsubst %.c,$(BUILD)/cov/test/%,$(PLAY_TESTS) $(wildcard orchestrator/kube/test/test_static_pod*.c \
                orchestrator/etcd/test/test_cluster*.c))
 coverage: deps
 	@mkdir -p $(BUILD)
-	@$(MAKE) --no-print-directory -j2 $(COVER_TESTS) > $(BUILD)/build.log 2>&1 || { tail -n 40 $(BUILD)/build.log; exit 1; }
+	@$(MAKE) --no-print-directory -j2 $(COVER_TESTS) \
+		> $(BUILD)/build.log 2>&1 || { tail -n 40 $(BUILD)/build.log; exit 1; }
 	@e2e/coverage $(BUILD) $(COVERED) -- $(COVER_TESTS)
 
 fuzz: deps-test

@@ -1,9 +1,11 @@
 #!/bin/bash
 # etcd 3.7.4: the alarm NOSPACE of a member stays when that member is removed, and the others go on refusing writes.
 #
-# Expected: an alarm names one member.  When that member is removed, its alarm goes with it, and those that have room take writes.
-# Seen: `alarm list` shows the id of a member that `member list` lacks, and a put fails with "database space exceeded" although the
-# only member has 2 GiB to spare.  `alarm disarm` ends it.  So replacing the member that is full does not repair a cluster.
+# Expected: an alarm names one member.  When that member is removed, its alarm goes with it, and those that have room
+# take writes.
+# Seen: `alarm list` shows the id of a member that `member list` lacks, and a put fails with "database space exceeded"
+# although the only member has 2 GiB to spare.  `alarm disarm` ends it.  So replacing the member that is full does not
+# repair a cluster.
 #
 # Needs Go.  Installs go.etcd.io/etcd 3.7.4 in a temporary directory.
 set -euo pipefail
@@ -17,8 +19,10 @@ go build -trimpath -ldflags "-s -w" -o . go.etcd.io/etcd/{server,etcdctl}/v3
 
 quotas=(- $((2 << 30)) $((1 << 20)))
 for i in 1 2; do
-	./server --name "m$i" --data-dir "data$i" --listen-client-urls "unix://client:$i" --advertise-client-urls "unix://client:$i" \
-		--listen-peer-urls "unix://peer:$i" --initial-advertise-peer-urls "unix://peer:$i" --quota-backend-bytes "${quotas[i]}" \
+	./server --name "m$i" --data-dir "data$i" \
+		--listen-client-urls "unix://client:$i" --advertise-client-urls "unix://client:$i" \
+		--listen-peer-urls "unix://peer:$i" --initial-advertise-peer-urls "unix://peer:$i" \
+		--quota-backend-bytes "${quotas[i]}" \
 		--initial-cluster m1=unix://peer:1,m2=unix://peer:2 >"log$i" 2>&1 &
 	pids+=($!)
 done

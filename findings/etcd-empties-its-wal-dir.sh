@@ -1,9 +1,11 @@
 #!/bin/bash
-# etcd 3.7.4: a member that starts without a WAL deletes everything else in its --wal-dir, but nothing in its --data-dir.
+# etcd 3.7.4: a member that starts without a WAL deletes everything else in its --wal-dir, but nothing in its
+# --data-dir.
 #
 # Expected: etcd adds its files to the directory, or refuses one that is not empty, as `etcdutl snapshot restore` does.
-# Seen: it starts, the subdirectory `kept` of the WAL directory is gone with its file, and no line of the log names it.  The same
-# subdirectory of the data directory stays.  So an old WAL must not be set aside inside the WAL directory before a member joins again.
+# Seen: it starts, the subdirectory `kept` of the WAL directory is gone with its file, and no line of the log names it.
+# The same subdirectory of the data directory stays.  So an old WAL must not be set aside inside the WAL directory
+# before a member joins again.
 #
 # Needs Go.  Installs go.etcd.io/etcd 3.7.4 in a temporary directory.
 set -euo pipefail
@@ -18,7 +20,8 @@ go build -trimpath -ldflags "-s -w" -o . go.etcd.io/etcd/server/v3
 mkdir -p {data,wal}/kept
 echo precious | tee {data,wal}/kept/file >/dev/null
 ./server --data-dir data --wal-dir wal --listen-client-urls unix://client:1 --advertise-client-urls unix://client:1 \
-	--listen-peer-urls unix://peer:1 --initial-advertise-peer-urls unix://peer:1 --initial-cluster default=unix://peer:1 >log 2>&1 &
+	--listen-peer-urls unix://peer:1 --initial-advertise-peer-urls unix://peer:1 \
+	--initial-cluster default=unix://peer:1 >log 2>&1 &
 pid=$!
 until grep -qs 'ready to serve client requests' log; do
 	kill -0 $pid || { echo "CHANGED: it does not start"; exit 1; }

@@ -1,9 +1,11 @@
 #!/bin/bash
-# etcd 3.7.4: a cluster whose members are all healthy refuses a learner as an "unhealthy cluster" for some seconds after one has started.
+# etcd 3.7.4: a cluster whose members are all healthy refuses a learner as an "unhealthy cluster" for some seconds after
+# one has started.
 #
-# Expected: once `endpoint health --cluster` has passed, `member add --learner` works.  A learner does not vote, so it risks no quorum.
-# Seen: "etcdserver: unhealthy cluster".  The same command works about five seconds after the last member has connected, and nothing
-# else has changed by then.  So a tool that replaces one member after the other has to retry this error.
+# Expected: once `endpoint health --cluster` has passed, `member add --learner` works.  A learner does not vote, so it
+# risks no quorum.
+# Seen: "etcdserver: unhealthy cluster".  The same command works about five seconds after the last member has connected,
+# and nothing else has changed by then.  So a tool that replaces one member after the other has to retry this error.
 #
 # Needs Go.  Installs go.etcd.io/etcd 3.7.4 in a temporary directory.
 set -euo pipefail
@@ -16,7 +18,8 @@ go get go.etcd.io/etcd/{server,etcdctl}/v3@v3.7.4 2>/dev/null
 go build -trimpath -ldflags "-s -w" -o . go.etcd.io/etcd/{server,etcdctl}/v3
 
 for i in 1 2 3; do
-	./server --name "m$i" --data-dir "data$i" --listen-client-urls "unix://client:$i" --advertise-client-urls "unix://client:$i" \
+	./server --name "m$i" --data-dir "data$i" \
+		--listen-client-urls "unix://client:$i" --advertise-client-urls "unix://client:$i" \
 		--listen-peer-urls "unix://peer:$i" --initial-advertise-peer-urls "unix://peer:$i" \
 		--initial-cluster m1=unix://peer:1,m2=unix://peer:2,m3=unix://peer:3 >"log$i" 2>&1 &
 	pids+=($!)

@@ -1,9 +1,10 @@
 #!/bin/bash
 # etcd 3.7.4: in a transaction, the value of a missing key is neither equal nor unequal to anything.
 #
-# Expected: one of `value(k) = "x"` and `value(k) != "x"` holds, as it does for the version and the revisions of a missing key, which are 0.
-# Seen: both fail, and so does `value(k) = ""`.  A put that is guarded by "unless it has this value already" never creates its key, and
-# whoever works out what a WAL has done must treat values as a special case.
+# Expected: one of `value(k) = "x"` and `value(k) != "x"` holds, as it does for the version and the revisions of a
+# missing key, which are 0.
+# Seen: both fail, and so does `value(k) = ""`.  A put that is guarded by "unless it has this value already" never
+# creates its key, and whoever works out what a WAL has done must treat values as a special case.
 #
 # Needs Go.  Installs go.etcd.io/etcd 3.7.4 in a temporary directory.
 set -euo pipefail
@@ -15,7 +16,8 @@ go get go.etcd.io/etcd/{server,etcdctl}/v3@v3.7.4 2>/dev/null
 go build -trimpath -ldflags "-s -w" -o . go.etcd.io/etcd/{server,etcdctl}/v3
 
 ./server --data-dir data --listen-client-urls unix://client:1 --advertise-client-urls unix://client:1 \
-	--listen-peer-urls unix://peer:1 --initial-advertise-peer-urls unix://peer:1 --initial-cluster default=unix://peer:1 >log 2>&1 &
+	--listen-peer-urls unix://peer:1 --initial-advertise-peer-urls unix://peer:1 \
+	--initial-cluster default=unix://peer:1 >log 2>&1 &
 etcd=$!
 export ETCDCTL_ENDPOINTS=unix://client:1
 until ./etcdctl endpoint health >/dev/null 2>&1; do sleep 0.2; done

@@ -1,9 +1,10 @@
 #!/bin/bash
-# etcd 3.7.4: a watch that begins at the compact revision is accepted, but its first event silently lacks the previous value.
+# etcd 3.7.4: a watch that begins at the compact revision is accepted, but its first event silently lacks the previous
+# value.
 #
 # Expected: a watch with --prev-kv either gives what a deletion has removed, or is cancelled as compacted.
-# Seen: the deletion arrives with no previous value and no error.  Before the compaction the same watch had it.  So a deletion at
-# the compact revision can be seen, but not undone from the history.
+# Seen: the deletion arrives with no previous value and no error.  Before the compaction the same watch had it.  So a
+# deletion at the compact revision can be seen, but not undone from the history.
 #
 # Needs Go.  Installs go.etcd.io/etcd 3.7.4 in a temporary directory.
 set -euo pipefail
@@ -15,7 +16,8 @@ go get go.etcd.io/etcd/{server,etcdctl}/v3@v3.7.4 2>/dev/null
 go build -trimpath -ldflags "-s -w" -o . go.etcd.io/etcd/{server,etcdctl}/v3
 
 ./server --data-dir data --listen-client-urls unix://client:1 --advertise-client-urls unix://client:1 \
-	--listen-peer-urls unix://peer:1 --initial-advertise-peer-urls unix://peer:1 --initial-cluster default=unix://peer:1 >log 2>&1 &
+	--listen-peer-urls unix://peer:1 --initial-advertise-peer-urls unix://peer:1 \
+	--initial-cluster default=unix://peer:1 >log 2>&1 &
 etcd=$!
 export ETCDCTL_ENDPOINTS=unix://client:1
 until ./etcdctl endpoint health >/dev/null 2>&1; do sleep 0.2; done

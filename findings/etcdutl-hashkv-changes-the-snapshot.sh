@@ -2,8 +2,9 @@
 # etcdutl 3.7.4: `etcdutl hashkv FILE` writes into the snapshot that it reads.
 #
 # Expected: a hash is computed, and the file stays as it is.
-# Seen: the file has other bytes of the same size, its SHA-256 at the end no longer fits, and `etcdutl snapshot restore` refuses it.  The
-# data is whole: `--skip-hash-check` restores it.  So compute the hash of a copy.
+# Seen: the file keeps its size but its bytes change, the SHA-256 at its end no longer matches, and
+# `etcdutl snapshot restore` refuses it.  The data is whole: `--skip-hash-check` restores it.  So compute the hash of a
+# copy.
 #
 # Needs Go.  Installs go.etcd.io/etcd 3.7.4 in a temporary directory.
 set -euo pipefail
@@ -15,7 +16,8 @@ go get go.etcd.io/etcd/{server,etcdctl,etcdutl}/v3@v3.7.4 2>/dev/null
 go build -o . go.etcd.io/etcd/{server,etcdctl,etcdutl}/v3
 
 ./server --data-dir data --listen-client-urls unix://client:1 --advertise-client-urls unix://client:1 \
-	--listen-peer-urls unix://peer:1 --initial-advertise-peer-urls unix://peer:1 --initial-cluster default=unix://peer:1 >log 2>&1 &
+	--listen-peer-urls unix://peer:1 --initial-advertise-peer-urls unix://peer:1 \
+	--initial-cluster default=unix://peer:1 >log 2>&1 &
 etcd=$!
 export ETCDCTL_ENDPOINTS=unix://client:1
 until ./etcdctl put key value >/dev/null 2>&1; do sleep 0.2; done
@@ -27,7 +29,10 @@ after=$(sha256sum <snapshot.db)
 echo "before: $before"
 echo "after:  $after"
 [ "$before" != "$after" ] || { echo "CHANGED: the file is as it was"; exit 1; }
-if ./etcdutl snapshot restore snapshot.db --data-dir restored >out 2>&1; then echo "CHANGED: the file can be restored"; exit 1; fi
+if ./etcdutl snapshot restore snapshot.db --data-dir restored >out 2>&1; then
+	echo "CHANGED: the file can be restored"
+	exit 1
+fi
 grep -o 'expected sha256' out
 ./etcdutl snapshot restore snapshot.db --data-dir whole --skip-hash-check >/dev/null 2>&1
 echo "as described"

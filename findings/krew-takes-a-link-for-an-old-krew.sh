@@ -2,8 +2,9 @@
 # krew 0.5.0: one link of somebody else's in its bin folder, and no plugin installed: every command is refused.
 #
 # Expected: what krew has not put into $KREW_ROOT/bin is nothing to it.
-# Seen: with links there and no receipts, krew takes the folder for one of krew 0.2 and says "This version of Krew is not supported
-# anymore", also for `install`.  It happens to who puts a completion link beside a plugin and then uninstalls that plugin, if it was the last.
+# Seen: with links there and no receipts, krew takes the folder for one of krew 0.2 and says "This version of Krew is
+# not supported anymore", also for `install`.  It happens to anyone who puts a completion link beside a plugin and then
+# uninstalls that plugin, if it was the last.
 #
 # Needs Go.  Installs sigs.k8s.io/krew 0.5.0 in a temporary directory.
 set -euo pipefail

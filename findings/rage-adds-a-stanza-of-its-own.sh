@@ -2,9 +2,9 @@
 # pyrage 1.4.0 (the age format in Rust, as in rage): a file for one recipient has two stanzas.
 #
 # Expected: the header names what can open the file: one X25519 stanza for each recipient, as the age program writes it.
-# Seen: behind it stands one more, of a random type that ends in "-grease", with random arguments in which any printable sign may be.  It is
-# made anew for each file, so that readers learn to skip what they do not know.  A reader that splits types at "-" or counts stanzas fails
-# on some files only.
+# Seen: one more stanza follows, of a random type that ends in "-grease", with random arguments in which any printable
+# character may occur.  It is made anew for each file, so that readers learn to skip what they do not know.  A reader
+# that splits types at "-" or counts stanzas fails on some files only.
 #
 # Needs Python with venv.  Installs pyrage in a temporary directory.
 set -euo pipefail

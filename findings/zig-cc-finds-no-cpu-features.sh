@@ -1,9 +1,10 @@
 #!/bin/bash
 # ziglang 0.17.1: in a program made by `zig cc`, __builtin_cpu_supports() says no to everything.
 #
-# Expected: the same answer as from gcc and clang, which choose a fast function by it (here the crc32 instruction of SSE 4.2).
-# Seen: it links, without a warning, and the answer is 0 for every feature, for musl and for glibc.  So a release runs the slow function
-# on every machine, while the developer's own build is fast.  __get_cpuid() tells the truth in both.
+# Expected: the same answer as from gcc and clang, which choose a fast function by it (here the crc32 instruction of SSE
+# 4.2).
+# Seen: it links, without a warning, and the answer is 0 for every feature, for musl and for glibc.  So a release runs
+# the slow function on every machine, while the developer's own build is fast.  __get_cpuid() tells the truth in both.
 #
 # Needs an x86-64 machine and Python with venv.  Installs ziglang (440 MB) in a temporary directory.
 set -euo pipefail

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# Installs Debian packages with apt, from the host's configured mirror.  Nothing is installed if the images are pulled and the
-# required commands already exist.
+# Installs Debian packages with apt, from the host's configured mirror.  Nothing is installed if the images are pulled
+# and the required commands already exist.
 
 # Required commands, as COMMAND:PACKAGE.
 HOST_COMMANDS=(flock:util-linux setsid:util-linux pgrep:procps ssh-keygen:openssh-client)

@@ -19,14 +19,17 @@ sums() {
 }
 
 # packed DIR: writes a reproducible tar archive to stdout
-packed() { tar --sort=name --mtime="@$SOURCE_DATE_EPOCH" --owner=0 --group=0 --numeric-owner --format=gnu -C "$1" -c .; }
+packed() {
+	tar --sort=name --mtime="@$SOURCE_DATE_EPOCH" --owner=0 --group=0 --numeric-owner --format=gnu -C "$1" -c .
+}
 
 # ca_bundle: prints the path of Mozilla's CA bundle, from certifi.  The host's bundle may contain extra CAs.
 ca_bundle() {
 	local version=2026.10.19.post1 sum=1324c476b4811eff41a8bc2122cd0bbd4d9c7234c725446d99ab1612b3a7fdd2 dir
 	dir=$CACHE/certifi-$version
 	if [ ! -d "$dir" ]; then
-		python3 -m pip install -q --root-user-action=ignore --no-deps --require-hashes --target "$dir.$$" -r <(echo "certifi==$version --hash=sha256:$sum") >&2
+		python3 -m pip install -q --root-user-action=ignore --no-deps --require-hashes --target "$dir.$$" \
+			-r <(echo "certifi==$version --hash=sha256:$sum") >&2
 		mv -T "$dir.$$" "$dir"
 	fi
 	echo "$dir/certifi/cacert.pem"

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """A small S3 server that keeps objects in memory and misbehaves by the name of the bucket.
 
-Prints its port; with the files of a certificate and its key as arguments it speaks TLS.  It checks the sha256 and the MD5 of each body, not signatures (radosgw does that in these tests).
+Prints its port; with the files of a certificate and its key as arguments it speaks TLS.  It checks the sha256 and the
+MD5 of each body, not signatures (radosgw does that in these tests).
 """
 import base64
 import hashlib
@@ -331,7 +332,8 @@ class Handler(BaseHTTPRequestHandler):
             return self.refuse(404, "NoSuchKey", "The specified key does not exist.")
         data, meta, etag = found
         n = self.times()
-        if self.bucket == "rotpki" and self.key.endswith(".pki.tar.zst.age") or self.bucket == "rot" and self.key.endswith(".db"):
+        if (self.bucket == "rotpki" and self.key.endswith(".pki.tar.zst.age")
+                or self.bucket == "rot" and self.key.endswith(".db")):
             data = data[:-1] + bytes([data[-1] ^ 1])
         if self.bucket == "unread" and self.command == "GET" and self.key.endswith(".db.zst"):
             return self.refuse(403, "AccessDenied", "Access Denied")

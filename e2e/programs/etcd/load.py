@@ -111,4 +111,5 @@ def print_changes(after):
             print(after, verb, base64.b64decode(kv["key"]).decode())
 
 
-{"random": send_random, "updates": send_updates, "renew": renew, "changes": print_changes}[sys.argv[1]](*map(int, sys.argv[2:]))
+COMMANDS = {"random": send_random, "updates": send_updates, "renew": renew, "changes": print_changes}
+COMMANDS[sys.argv[1]](*map(int, sys.argv[2:]))

@@ -224,11 +224,21 @@ C_FILES := $(wildcard orchestrator/*/*.[ch] orchestrator/*/*/*.[ch] plugin/*.[ch
            e2e/programs/*/*.[ch])
 SCRIPTS := .ci/run $(wildcard e2e/*.bats e2e/*/*.bash) \
            $(shell grep -lE '^\#!/bin/(ba)?sh' $(wildcard kind/* krew/* e2e/* e2e/*/*) 2>/dev/null)
+# Scripts in any language.  The bats files have a narrower limit of their own.
+ALL_SCRIPTS = $(sort $(NODE_SCRIPTS) $(filter-out %.bats %.bash e2e/recorded/%, \
+              $(shell grep -rIl '^\#!/' .ci e2e findings kind krew; \
+                find e2e findings kind krew -name '*.sh' -o -name '*.py' -o -name '*.js')))
+
+# $(call fits,COLUMNS,TAB_WIDTH,FILES): prints the lines that are wider than COLUMNS, and fails if there are any
+fits = for f in $(3); do \
+       expand -t $(2) $$f | LC_ALL=C.UTF-8 grep -nE '^.{$(1)}.' | sed "s|^|$$f: over $(1) columns: |"; \
+       done | { ! grep .; }
 
 check: check-format check-layers check-c check-cppcheck check-shell
 
 check-format:
 	@clang-format --dry-run -Werror $(C_FILES)
+	@$(call fits,100,8,$(C_FILES))
 
 check-layers:
 	e2e/check-layers
@@ -255,6 +265,7 @@ check-c:
 		sh -c 'e2e/check-c "$(TIDY)" $(ANALYSE) "$$@" -- -std=gnu17 $(WARN) $(CPPFLAGS) $(PKG_CFLAGS)' check-c
 
 check-shell:
+	@$(call fits,120,4,Makefile $(ALL_SCRIPTS))
 	@printf '%s\n' $(SCRIPTS) | xargs -P 2 -n 8 e2e/check-shell
 	@shellcheck $(NODE_SCRIPTS)
 	@for f in $(wildcard e2e/*.bats e2e/*/*.bash); do \

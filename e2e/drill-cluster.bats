@@ -26,7 +26,7 @@ drill() { on_nodes drill latest --port-base $PORT --no-report "$@"; }
 
 # drill_until STEP FLAG...: a new drill, $PID, has begun that step.
 drill_until() {
-	background "$WORK/log" "$PLUGIN" drill latest --nodes "$NODES" --port-base $PORT "${@:2}"
+	background "$WORK/log" "$PLUGIN" -v1 drill latest --nodes "$NODES" --port-base $PORT "${@:2}"
 	reach "$1"
 }
 

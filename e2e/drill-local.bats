@@ -43,7 +43,7 @@ stall() { wrap etcd "[[ \$* != *--name=$1* ]] || exec -a '--data-dir=$WORK/scrat
 # drill_stalls: starts a drill of three members, which waits for the third.
 drill_stalls() {
 	stall drill-3
-	background "$WORK/log" env --default-signal=INT "$PLUGIN" drill "$SNAPSHOT" "${FLAGS[@]}" \
+	background "$WORK/log" env --default-signal=INT "$PLUGIN" -v1 drill "$SNAPSHOT" "${FLAGS[@]}" \
 		--members 3
 	wait_for 60 "the members" grep -q ' start-drill$' "$WORK/log"
 	wait_for 10 "three members" members_are 3
@@ -165,7 +165,7 @@ assert_status() {
 	run -0 drill
 	flip_bit "$SNAPSHOT" $(($(stat -c %s "$SNAPSHOT") - 1))
 	run -6 drill
-	refute_output --partial 'step 1/'
+	refute_output --partial ' the snapshot into '
 	assert_json '.ok == false' "$SNAPSHOT.drill.json"
 	assert_status ok
 }

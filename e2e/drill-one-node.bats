@@ -143,7 +143,7 @@ learner_and_auth() {
 @test "a drill needs every node" {
 	run -1 try drill --nodes cp-0=127.0.0.77,cp-1=127.0.0.1
 	assert_line --regexp '^error: .*cp-0'
-	refute_output --partial 'step 1/'
+	refute_output --partial ' the snapshot into '
 }
 
 @test "a killed drill's lock holds for other machines, until no drill can be that old" {
@@ -170,7 +170,7 @@ learner_and_auth() {
 	rm "$NODE/bin/rm"
 	await "$PID" "$WORK/log"
 	assert_failure 130
-	refute_output --partial 'step 1/'
+	refute_output --partial ' the snapshot into '
 }
 
 much_history() {

@@ -62,7 +62,7 @@ assert_as_installed() {
 # bats test_tags=long
 @test "a unit that a killed run has stopped does not start, and the undo starts it" {
 	put_configmap unit later
-	background "$WORK/log" "$PLUGIN" restore "$SHARED/prod.db" --yes --nodes "$NODES"
+	background "$WORK/log" "$PLUGIN" -v1 restore "$SHARED/prod.db" --yes --nodes "$NODES"
 	reach swap-data
 	end_process "$PID"
 	on_all 'systemctl daemon-reexec; systemctl restart etcd; ! pgrep -x etcd'
@@ -94,7 +94,7 @@ assert_as_installed() {
 # bats test_tags=long
 @test "a damaged member that lists only itself stays down after an undo, and is replaced" {
 	damage_wal "$FIRST_NODE"
-	background "$WORK/log" "$PLUGIN" replace "$FIRST_NODE" --yes --nodes "$NODES"
+	background "$WORK/log" "$PLUGIN" -v1 repair node "$FIRST_NODE" --yes --nodes "$NODES"
 	reach start-learner
 	end_process "$PID"
 	run -0 on_nodes resume "$(locking_run)" --undo --yes
@@ -102,7 +102,7 @@ assert_as_installed() {
 	on "$FIRST_NODE" 'systemctl daemon-reexec; systemctl restart etcd'
 	assert_equal "$(on "$FIRST_NODE" 'systemctl show -P ConditionResult etcd')" no
 
-	run -0 on_nodes replace "$FIRST_NODE" --yes
+	run -0 on_nodes repair node "$FIRST_NODE" --yes
 	assert_line --partial "$FIRST_NODE is a member again: it votes and has the same data"
 	wait_for 60 "the API servers" api_ready
 	assert_as_installed

@@ -21,7 +21,7 @@ prepare() {
 	put_configmap fault later
 }
 
-begin() { background "$WORK/log" "$PLUGIN" restore "$WORK/s.db" --yes --nodes "$NODES"; }
+begin() { background "$WORK/log" "$PLUGIN" -v1 restore "$WORK/s.db" --yes --nodes "$NODES"; }
 
 # restore_until STEP: a new restore, $PID, has begun that step.
 restore_until() {
@@ -44,7 +44,7 @@ last_until() {
 	done'
 	WRITER=$PID
 	wait_for 60 "a write" test -s "$WORK/acknowledged"
-	background "$WORK/log" "$PLUGIN" restore "$WORK/s.db" --at last --yes --nodes "$NODES"
+	background "$WORK/log" "$PLUGIN" -v1 restore "$WORK/s.db" --at last --yes --nodes "$NODES"
 	reach "$1"
 	end_process "$PID"
 }

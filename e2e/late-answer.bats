@@ -76,12 +76,12 @@ earlier_restore() {
 	members_start
 	member_stop 1
 	members_serve 2 3
-	until_question replace cp-1 --nodes "$NODES"
+	until_question repair node cp-1 --nodes "$NODES"
 	another_run_ends
 	answer kubernetes
 	assert_outdated "run $OTHER_RUN has worked on cp-3"
 
-	until_question replace cp-1 --nodes "$NODES"
+	until_question repair node cp-1 --nodes "$NODES"
 	member_start 1
 	members_serve 1
 	answer kubernetes
@@ -92,7 +92,7 @@ earlier_restore() {
 @test "clean: another run has ended, so the old data may be needed again" {
 	one_node
 	mkdir -p "$NODE/etcd-data/.stray-$RUN/1"
-	until_question clean $RUN --nodes cp-1=127.0.0.1
+	until_question runs clean $RUN --nodes cp-1=127.0.0.1
 	another_run_ends
 	answer kubernetes
 	assert_outdated "run $OTHER_RUN"
@@ -130,6 +130,6 @@ earlier_restore() {
 	raise_alarm NOSPACE
 	until_question defrag --nodes cp-1=127.0.0.1
 	another_run_ends
-	answer yes
+	answer kubernetes
 	assert_outdated "run $OTHER_RUN"
 }

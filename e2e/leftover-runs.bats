@@ -1,4 +1,4 @@
-# `resume` and `clean` on a node where earlier runs have left something.
+# `resume` and `runs clean` on a node where earlier runs have left something.
 
 load lib/test
 load servers/node
@@ -20,18 +20,18 @@ unfinished_run() {
 @test "resume lists the runs that it can read, and warns of a silent node and of a newer format" {
 	unfinished_run
 	state_of 20200102t000000-bbbb '{"apiVersion": "etcd-backup/v9"}'
-	run -0 --separate-stderr plugin resume --nodes cp-1=127.0.0.1,cp-2=127.0.0.77 -o json
+	run -0 --separate-stderr plugin runs --nodes cp-1=127.0.0.1,cp-2=127.0.0.77 -o json
 	assert_json "[.items[].run] == [\"$RUN\"]"
 	assert_stderr --partial 'warning: cp-2 does not answer'
 	assert_stderr --partial 'bbbb/state.json: apiVersion is etcd-backup/v9'
 }
 
-@test "resume -o wide lists finished runs beside an unfinished one, and asks nothing" {
+@test "runs lists finished runs beside an unfinished one, and asks nothing" {
 	local finished=20190101t000000-cccc
 	unfinished_run
 	in_node cp -a /etc/kubernetes/etcd-backup/{$RUN,$finished}
 	in_node touch /etc/kubernetes/etcd-backup/$finished/committed
-	run -0 at_terminal '' resume --nodes cp-1=127.0.0.1 -o wide
+	run -0 at_terminal '' runs --nodes cp-1=127.0.0.1
 	assert_line --regexp "$RUN .* resume"
 	assert_line --regexp "$finished .* done"
 	run -0 --separate-stderr on_node resume -o name
@@ -42,7 +42,7 @@ unfinished_run() {
 	unfinished_run
 	run -1 on_node resume --undo
 	assert_line --regexp "^hint: .* $RUN"
-	run -1 on_node clean
+	run -1 on_node runs clean
 	assert in_node test -e /etc/kubernetes/etcd-backup/$RUN/state.json
 }
 
@@ -75,8 +75,8 @@ unfinished_run() {
 @test "clean removes the stray data of an undone run, and leaves the member's" {
 	node_restorable
 	mkdir -p "$NODE/etcd-data/.stray-$RUN/1"
-	run -0 on_node clean $RUN --yes
+	run -0 on_node runs clean $RUN --yes
 	assert_equal "$(ls -A "$NODE/etcd-data")" member
-	run -1 on_node clean $RUN --yes
+	run -1 on_node runs clean $RUN --yes
 	assert_output --partial "no node knows run $RUN"
 }

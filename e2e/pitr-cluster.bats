@@ -56,7 +56,7 @@ setup() {
 
 @test "a restore --at that is killed before the nodes have the recovery point is resumed" {
 	put_configmap recovered later
-	background "$WORK/log" "$PLUGIN" restore --at last --from "$STORE" --nodes "$NODES" --yes
+	background "$WORK/log" "$PLUGIN" -v1 restore --at last --from "$STORE" --nodes "$NODES" --yes
 	reach put-snapshot
 	end_process "$PID"
 	on "$THIRD_NODE" 'rm -rf /var/lib/etcd/.snapshot-*'

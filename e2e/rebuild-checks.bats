@@ -77,7 +77,7 @@ serve() {
 	sed -i s/:v1.37.2/:v1.36.3/ "$WORK"/root/etc/kubernetes/manifests/*
 	run -1 rebuild "${flags[@]}"
 	assert_line --regexp '^error: .*v1.36.3.*v1.37 '
-	run -0 rebuild "${flags[@]}" --force-version
+	run -0 rebuild "${flags[@]}" --ignore-check version
 }
 
 @test "the files that were saved with the snapshot are refused, too, if they cannot serve it" {
@@ -90,7 +90,7 @@ serve() {
 	run -1 rebuild "${flags[@]}"
 	assert_line --regexp '^error: cp-1 would lack .*k8s:enc:kms:v2:vault,'
 	assert_line --regexp "^hint: .* --at $((revision - 1)),"
-	run -0 rebuild "${flags[@]}" --force-encryption
+	run -0 rebuild "${flags[@]}" --ignore-check encryption
 }
 
 # put_labelled KEY NAME
@@ -159,7 +159,7 @@ ship_a_write() {
 	cp -r "$NODE/etc" "$WORK/root/"
 	cp -r "$NODE/pki" "$WORK/root$NODE/"
 	cp "$WORK"/ca.{crt,key} "$WORK/root$NODE/pki/"
-	run -6 rebuild "${flags[@]}" --pki "$WORK/root" --force-pki
+	run -6 rebuild "${flags[@]}" --pki "$WORK/root" --ignore-check pki
 	assert_line --regexp '^error: .* may be forged'
 	refute_line --partial replaying
 

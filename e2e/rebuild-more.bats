@@ -42,7 +42,7 @@ write_profile() {
 	lose rb-1 rb-2 rb-3
 	blank_up rb-a=api.test rb-b rb-1
 
-	background "$WORK/log" "$PLUGIN" rebuild latest --from "$WORK/store" --identity "$WORK/key" \
+	background "$WORK/log" "$PLUGIN" -v1 rebuild latest --from "$WORK/store" --identity "$WORK/key" \
 		--nodes "$NODES" --yes
 	wait_for 300 "start-etcd" grep -q ' start-etcd$' "$WORK/log" || fail "$(<"$WORK/log")"
 	end_process "$PID"

@@ -71,7 +71,7 @@ uid_of() { k -n kube-system get "$1" -o 'jsonpath={.metadata.uid}'; }
 	damage_wal "$THIRD_NODE"
 	delete_pki "$SECOND_NODE"
 	run -0 plugin recover --yes
-	assert_recovered restore-files "replace $THIRD_NODE"
+	assert_recovered 'repair files' "repair node $THIRD_NODE"
 }
 
 # As after a power cut: no API server runs, and the kubelets have started without one.
@@ -173,7 +173,7 @@ has_started_empty() { on_nodes discover | grep ' leader '; }
 	defer switch_on "$THIRD_NODE"
 	switch_off "$THIRD_NODE"
 	run -3 plugin recover --yes
-	assert_line --regexp "^hint: .*replace $THIRD_NODE --with"
+	assert_line --regexp "^hint: .*repair node $THIRD_NODE --with"
 
 	defer switch_on "$SECOND_NODE"
 	switch_off "$SECOND_NODE"
@@ -191,7 +191,7 @@ has_started_empty() { on_nodes discover | grep ' leader '; }
 @test "a member that was removed comes back" {
 	remove_member "$SECOND_NODE" "$FIRST_NODE"
 	run -0 plugin recover --yes
-	assert_recovered "replace $SECOND_NODE"
+	assert_recovered "repair node $SECOND_NODE"
 }
 
 # Its manifest names only itself, so it founds a cluster of its own.
@@ -202,7 +202,7 @@ has_started_empty() { on_nodes discover | grep ' leader '; }
 	empty_member "$FIRST_NODE"
 	wait_for 90 "an empty etcd" etcdctl_on "$FIRST_NODE" endpoint health
 	run -0 plugin recover --yes
-	assert_recovered "replace $FIRST_NODE"
+	assert_recovered "repair node $FIRST_NODE"
 }
 
 # bats test_tags=long
@@ -210,7 +210,7 @@ has_started_empty() { on_nodes discover | grep ' leader '; }
 	reset_node "$THIRD_NODE"
 	damage_wal "$SECOND_NODE"
 	run -0 plugin recover --yes
-	assert_recovered 'restore --at last' "replace $THIRD_NODE"
+	assert_recovered 'restore --at last' "repair node $THIRD_NODE"
 }
 
 # bats test_tags=long
@@ -226,12 +226,12 @@ has_started_empty() { on_nodes discover | grep ' leader '; }
 @test "certificates that have expired on all nodes are renewed" {
 	expire_certificates "$FIRST_NODE" "$SECOND_NODE" "$THIRD_NODE"
 	run -0 plugin recover --yes
-	assert_recovered renew-certs
+	assert_recovered 'repair certs'
 }
 
 # bats test_tags=long
 @test "the PKI of all nodes comes back from the store" {
 	delete_pki "$FIRST_NODE" "$SECOND_NODE" "$THIRD_NODE"
 	run -0 plugin recover --yes
-	assert_recovered restore-files
+	assert_recovered 'repair files'
 }

@@ -1,4 +1,4 @@
-# `replace` says that nothing is lost only if the other members have what the node has.
+# `repair node` says that nothing is lost only if the other members have what the node has.
 
 load lib/test
 load servers/node
@@ -20,14 +20,14 @@ put_keys() {
 	member_stop 2 3
 	member_start 1 --force-new-cluster
 	members_serve 1
-	run -1 on_members replace cp-2 --dry-run=server
+	run -1 on_members repair node cp-2 --dry-run=server
 	assert_line --regexp '^error: cp-2 has committed .*revision 7, written .*revision 2 at '
 	rm -r "$MEMBERS/3/etcd-data/member/wal"
-	run -1 on_members replace cp-3 --dry-run=server
+	run -1 on_members repair node cp-3 --dry-run=server
 	assert_line --regexp '^error: cp-3 has committed '
 
 	put_keys 1 later 15 # so that neither the revision nor the index tells
-	run -1 on_members replace cp-2 --dry-run=server
+	run -1 on_members repair node cp-2 --dry-run=server
 	assert_line --regexp '^error: cp-2 has committed .*revision 7, written .*revision 17 at '
 
 	cd "$WORK"
@@ -38,7 +38,7 @@ put_keys() {
 	read -r -a words < <(tail -n 1 hints)
 	on_members "${words[@]}" --dry-run=server
 
-	run -0 on_members replace cp-2 --dry-run=server --force-split
+	run -0 on_members repair node cp-2 --dry-run=server --ignore-check history
 	refute_output --partial 'Nothing is lost'
 }
 
@@ -54,7 +54,7 @@ put_keys() {
 		member_start $i
 	done
 	members_serve 1 3
-	run -1 on_members replace cp-2 --dry-run=server
+	run -1 on_members repair node cp-2 --dry-run=server
 	assert_line --regexp '^error: cp-2 has committed '
 }
 
@@ -64,11 +64,11 @@ put_keys() {
 	member_stop 2
 	members_serve 1 3
 	wait_for 60 "the removal" member 1 member remove "$id"
-	run -0 on_members replace cp-2 --dry-run=server
+	run -0 on_members repair node cp-2 --dry-run=server
 	assert_output --partial 'Nothing is lost'
 
 	rm -r "$MEMBERS/2/etcd-data/member/wal"
-	run -0 on_members replace cp-2 --dry-run=server
+	run -0 on_members repair node cp-2 --dry-run=server
 	refute_output --partial 'Nothing is lost'
 	assert_line --regexp 'WARNING .*not known'
 }

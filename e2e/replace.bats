@@ -1,4 +1,4 @@
-# `replace` on the real cluster: one control plane is broken, and the other two serve on.
+# `repair node` on the real cluster: one control plane is broken, and the other two serve on.
 # bats file_tags=long
 
 load lib/test
@@ -18,7 +18,7 @@ setup() {
 repair_third() {
 	[[ -z ${BATS_TEST_COMPLETED:-} ]] || return 0
 	on_nodes resume --yes || true
-	on_nodes replace "$THIRD_NODE" --yes || true
+	on_nodes repair node "$THIRD_NODE" --yes || true
 }
 
 voters() { etcdctl_on "$SECOND_NODE" member list | grep -c ' started, .*false$'; }
@@ -35,14 +35,14 @@ assert_replaced() {
 }
 
 @test "a damaged member is replaced, no write is lost, and its old data is kept until clean" {
-	run -1 plugin replace "$THIRD_NODE" --yes
+	run -1 plugin repair node "$THIRD_NODE" --yes
 	assert_line --partial "the member on $THIRD_NODE is healthy"
 	record_writes
 	damage_wal "$THIRD_NODE"
-	run -0 --separate-stderr on_nodes replace "$THIRD_NODE" --dry-run -o json
+	run -0 --separate-stderr on_nodes repair node "$THIRD_NODE" --dry-run -o json
 	assert_json '.kind == "ReplacePlan" and (.peers | length) == 2 and (.removes | length) == 1'
 
-	run -0 on_nodes replace "$THIRD_NODE" --yes
+	run -0 on_nodes repair node "$THIRD_NODE" --yes
 	assert_replaced "$THIRD_NODE"
 	local replaced
 	replaced=$(run_of)
@@ -50,7 +50,7 @@ assert_replaced() {
 	assert_equal "$(old_data)" "/var/lib/etcd/.before-$replaced/member"
 	run -1 plugin rollback "$replaced" --yes
 	assert_line --partial 'nothing to roll back'
-	XDG_STATE_HOME=$WORK/elsewhere run -0 plugin clean "$replaced" --yes
+	XDG_STATE_HOME=$WORK/elsewhere run -0 plugin runs clean "$replaced" --yes
 	assert_equal "$(old_data)" ''
 	delete configmap/writes
 }
@@ -67,7 +67,7 @@ founds_cluster() { [[ $(etcdctl_on "$1" member list | wc -l) = 1 ]]; }
 		pkill -KILL -x kube-apiserver; systemctl restart kubelet"
 	wait_for 90 "the empty cluster" founds_cluster "$FIRST_NODE"
 
-	run -0 on_nodes replace "$FIRST_NODE" --yes
+	run -0 on_nodes repair node "$FIRST_NODE" --yes
 	assert_replaced "$FIRST_NODE"
 	on "$FIRST_NODE" 'grep initial-cluster-state=existing /etc/kubernetes/manifests/etcd.yaml'
 	assert_equal "$(k -s "https://$(address_of "$FIRST_NODE"):6443" get configmap replaced \
@@ -78,7 +78,7 @@ founds_cluster() { [[ $(etcdctl_on "$1" member list | wc -l) = 1 ]]; }
 # killed_at STEP ARGUMENT...: a replace that is killed when it has begun that step.
 killed_at() {
 	rm -f "$WORK/log"
-	background "$WORK/log" "$PLUGIN" replace "${@:2}" --yes
+	background "$WORK/log" "$PLUGIN" -v1 repair node "${@:2}" --yes
 	wait_for 60 "step $1" grep -q " $1\$" "$WORK/log" || fail "$(<"$WORK/log")"
 	end_process "$PID"
 }
@@ -102,7 +102,7 @@ killed_at() {
 		curl -fsS --cacert ca.crt --cert server.crt --key server.key \
 			https://127.0.0.1:2379/v3/maintenance/alarm \
 			-d '{\"action\": \"ACTIVATE\", \"alarm\": \"CORRUPT\", \"memberID\": \"$id\"}'"
-	run -0 on_nodes replace "$THIRD_NODE" --yes
+	run -0 on_nodes repair node "$THIRD_NODE" --yes
 	assert_line --partial 'its member has a CORRUPT alarm'
 	assert_replaced "$THIRD_NODE"
 	assert_equal "$(etcdctl_on "$SECOND_NODE" alarm list)" ''
@@ -112,7 +112,7 @@ killed_at() {
 	local secrets
 	secrets=$(k -n kube-system get secrets -o name)
 	reset_node "$THIRD_NODE"
-	run -0 plugin replace "$THIRD_NODE" --yes
+	run -0 plugin repair node "$THIRD_NODE" --yes
 	assert_replaced "$THIRD_NODE"
 	assert_equal "$(k -n kube-system get secrets -o name | grep -vxF "$secrets")" ''
 }
@@ -124,13 +124,13 @@ killed_at() {
 	start_host spare
 	new=$(host_address spare)
 	k label node "$THIRD_NODE" rack=seven --overwrite
-	run -1 on_nodes replace "$THIRD_NODE" --with "spare=$new" --yes
+	run -1 on_nodes repair node "$THIRD_NODE" --with "spare=$new" --yes
 	assert_line --regexp "^error: .*$THIRD_NODE still answers"
 
 	on "$THIRD_NODE" 'kubeadm reset -f --skip-phases remove-etcd-member; rm -r /var/lib/etcd/*'
 	mkdir -p "${profiles%/*}"
 	echo "profiles: {ha: {nodes: [{name: $THIRD_NODE, address: $old}]}}" >"$profiles"
-	run -0 on_nodes replace "$THIRD_NODE" --with "spare=$new" --yes --profile ha
+	run -0 on_nodes repair node "$THIRD_NODE" --with "spare=$new" --yes --profile ha
 	NODES=${NODES%,*},spare=$new assert_replaced spare
 	assert_equal "$(grep -oE "address: [0-9.]+" "$profiles" | cut -d ' ' -f 2 | xargs)" \
 		"$(address_of "$FIRST_NODE") $(address_of "$SECOND_NODE") $new"
@@ -139,7 +139,7 @@ killed_at() {
 	assert_equal "$(k get nodes -l rack=seven -o name)" node/spare
 
 	docker rm -fv spare
-	run -0 plugin replace spare --with "$THIRD_NODE=$old" --assume-down --yes
+	run -0 plugin repair node spare --with "$THIRD_NODE=$old" --assume-down --yes
 	assert_replaced "$THIRD_NODE"
 	k label node "$THIRD_NODE" rack-
 }
@@ -154,16 +154,16 @@ killed_at() {
 	done
 	run -0 plugin restore "$WORK/prod.db" --nodes "${NODES%%,*}" --yes \
 		--without "$SECOND_NODE,$THIRD_NODE"
-	assert_line --regexp "member again.*: kubectl etcd-backup replace ($SECOND_NODE|$THIRD_NODE)"
+	assert_line --regexp "member again.*: kubectl etcd-backup repair node ($SECOND_NODE|$THIRD_NODE)"
 	put_configmap joined after
 
 	switch_on "$SECOND_NODE"
-	run -0 plugin replace "$SECOND_NODE" --nodes "${NODES%,*}" --yes
+	run -0 plugin repair node "$SECOND_NODE" --nodes "${NODES%,*}" --yes
 	assert_line --partial "$SECOND_NODE has the data of another etcd cluster"
 	assert_equal "$(voters)" 2
 	switch_on "$THIRD_NODE"
 	on "$THIRD_NODE" 'kubeadm reset -f --skip-phases remove-etcd-member'
-	run -0 on_nodes replace "$THIRD_NODE" --yes
+	run -0 on_nodes repair node "$THIRD_NODE" --yes
 	assert_replaced "$THIRD_NODE"
 	assert_equal "$(configmap joined)" after
 	delete configmap/joined

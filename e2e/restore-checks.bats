@@ -72,7 +72,7 @@ snapshot_with() {
 @test "an expired certificate of an API server is refused, with its cure" {
 	expire_certificate "$SECOND_NODE" apiserver-kubelet-client
 	run -1 plugin restore "$SNAPSHOT" --yes
-	assert_line --regexp '^hint: .*etcd-backup renew-certs'
+	assert_line --regexp '^hint: .*etcd-backup repair certs'
 }
 
 @test "a node whose kubelet does not run is refused" {

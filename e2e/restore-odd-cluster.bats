@@ -45,7 +45,7 @@ setup_file() {
 	make_nodes_odd
 	on_nodes status >"$SHARED/status"
 	background "$SHARED/restore" "$PLUGIN" restore "$SHARED/s.db" --yes --nodes "$NODES" -v 1
-	wait_for 200 "the staged members" grep -q ' build-member .* ok ' "$SHARED/restore"
+	wait_for 200 "the staged members" grep -q 'live data took ' "$SHARED/restore"
 	end_process "$PID"
 	RUN=$(basename "$XDG_STATE_HOME"/*/*/*.jsonl .jsonl)
 	# as if the cluster had used up most of the margin since

@@ -36,7 +36,7 @@ setup_file() {
 @test "the journal here and the files on the nodes both know the run as finished" {
 	run -0 jq -s . "$SHARED"/state/*/*/*.jsonl
 	assert_json 'any(.event == "commit") and (last | .event == "end" and .error == null)'
-	run -0 --separate-stderr plugin resume -o json
+	run -0 --separate-stderr plugin runs -o json
 	assert_json '.items | map([.needs, .oldDataBytes > 0]) == [["nothing", true]]'
 }
 

@@ -86,6 +86,6 @@ setup_file() {
 # clean removes all that both runs have kept.  It comes last, because the tests need the runs.
 teardown_file() {
 	echo "$output"
-	run_deferred && on_nodes clean --older-than 1s --yes && assert_equal "$(old_data)" '' &&
+	run_deferred && on_nodes runs clean --older-than 1s --yes && assert_equal "$(old_data)" '' &&
 		on_all 'test ! -e /etc/kubernetes/etcd-backup'
 }

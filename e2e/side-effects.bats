@@ -62,14 +62,14 @@ plan() { on_node restore "$@" --dry-run=server; }
 	run -1 on_node restore "$WORK/s.db" --yes
 	assert_line --regexp '^error: cp-1 would run Kubernetes v1.37.2, .* v1.38 '
 	refute in_node test -e /etc/kubernetes/etcd-backup
-	run -1 plan "$WORK/s.db" --force-version
+	run -1 plan "$WORK/s.db" --ignore-check version
 	assert_line --regexp '^error: cp-1 would lack .*:key2,'
 	refute_output --partial planted
-	run -0 plan "$WORK/s.db" --force-version --force-encryption
+	run -0 plan "$WORK/s.db" --ignore-check version --ignore-check encryption
 	sed -i s/key1/key2/ "$NODE/encryption.yaml"
-	run -0 plan "$WORK/s.db" --force-version
+	run -0 plan "$WORK/s.db" --ignore-check version
 	rm "$NODE/encryption.yaml"
-	run -1 plan "$WORK/s.db" --force-version
+	run -1 plan "$WORK/s.db" --ignore-check version
 	assert_line --regexp '^error: cp-1: .*encryption.yaml'
 }
 
@@ -84,9 +84,9 @@ plan() { on_node restore "$@" --dry-run=server; }
 	run -1 plugin restore "$SHARED/CORRUPT.db" --yes --nodes cp-1=127.0.0.77
 	assert_line --regexp '^error: .*CORRUPT on 7'
 	refute_output --partial 127.0.0.77
-	run -0 plan "$SHARED/CORRUPT.db" --force-corrupt
+	run -0 plan "$SHARED/CORRUPT.db" --ignore-check alarms
 	assert_output --partial WARNING
-	run -2 plan "$SHARED/CORRUPT.db" --force-corrupt --keep-alarms
+	run -2 plan "$SHARED/CORRUPT.db" --ignore-check alarms --keep-alarms
 }
 
 @test "etcd's auth is told, and the plan is made though etcd denies listing the nodes" {

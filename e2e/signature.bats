@@ -93,7 +93,8 @@ assert_harmless() {
 	run -6 plugin inspect "$STORE/forged.db"
 	run -6 plugin copy forged --from "$STORE" --to "$WORK/copy"
 	run -6 plugin list --from "$STORE" --check
-	run -6 on_node restore forged --from "$STORE" --dry-run=server --force-signer --skip-hash-check
+	run -6 on_node restore forged --from "$STORE" --dry-run=server --ignore-check signature \
+		--skip-hash-check
 	assert_good_is_latest
 	assert_harmless
 }
@@ -116,7 +117,7 @@ assert_harmless() {
 	forge_as_stranger .
 	run -0 plugin verify forged --from "$STORE"
 	assert_line --regexp "^signature .*CN=evil.*$EVIL_CA"
-	assert_plan 6 failed forged --force-signer
+	assert_plan 6 failed forged --ignore-check signature
 	run -6 on_node drill forged --from "$STORE"
 	run -6 on_node extract forged node/cp-1 --from "$STORE"
 	assert_harmless
@@ -132,11 +133,11 @@ assert_harmless() {
 @test "a snapshot that names the stranger's CA needs two flags and the snapshot's name" {
 	forge_as_stranger ".cluster.caFingerprint = \"$EVIL_CA\""
 	assert_plan 6 failed latest
-	run -1 on_node restore latest --from "$STORE" --dry-run=server --force-signer
-	assert_plan 6 failed forged --force-other-cluster
-	run -1 on_node restore forged --from "$STORE" --dry-run=server --force-signer
-	assert_line --regexp '^hint: .*--force-other-cluster'
-	assert_plan 0 not-made forged --force-signer --force-other-cluster
+	run -1 on_node restore latest --from "$STORE" --dry-run=server --ignore-check signature
+	assert_plan 6 failed forged --ignore-check origin
+	run -1 on_node restore forged --from "$STORE" --dry-run=server --ignore-check signature
+	assert_line --regexp '^hint: .*--ignore-check origin'
+	assert_plan 0 ignored forged --ignore-check signature --ignore-check origin
 	assert_harmless
 }
 
@@ -227,8 +228,8 @@ node_with() {
 	refused 6 'may be forged' restore forged --dry-run=server
 	refused 6 'may be forged' restore forged --dry-run=client
 	refused 6 'may be forged' diff forged --live
-	run -0 on_node diff forged --live --force-signer "${at[@]}" # as the hint says
-	run -0 on_node save "$WORK/forced.db" --force-signer "${at[@]:2}" --at last@forged
+	run -0 on_node diff forged --live --ignore-check signature "${at[@]}" # as the hint says
+	run -0 on_node save "$WORK/forced.db" --ignore-check signature "${at[@]:2}" --at last@forged
 	forge 'del(.signature)'
 	mv "$STORE/$GOOD".* "$WORK"
 	refused 1 'not signed' save "$WORK/s.db"

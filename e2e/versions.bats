@@ -37,7 +37,7 @@ assert_works_with() {
 	assert_works_with saved
 	run -0 on_nodes rollback "$(run_of)" --yes
 	assert_works_with later
-	run -0 on_nodes clean --older-than 1s --yes
+	run -0 on_nodes runs clean --older-than 1s --yes
 	run on_all "ls -d {/var/lib/etcd,$WAL}/.[a-z]* $WAL.* /etc/kubernetes/etcd-backup \
 		2>/dev/null; true"
 	assert_output ''

@@ -188,5 +188,5 @@ class User:
     def clean(self):
         """Deletes the old data, with the commands that the repairs have printed for that."""
         printed = "".join(done.output for done in self.history)
-        for name in dict.fromkeys(re.findall(r"kubectl etcd-backup clean (\d\S*\w)", printed)):
-            self.type(["clean", name])
+        for name in dict.fromkeys(re.findall(r"kubectl etcd-backup runs clean (\d\S*\w)", printed)):
+            self.type(["runs", "clean", name])

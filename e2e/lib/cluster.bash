@@ -67,9 +67,9 @@ mount_data() {
 }
 
 # run_of: prints the run whose old data the plugin's last lines, in $output, offer to clean.
-run_of() { sed -n 's/^To .*: kubectl etcd-backup clean //p' <<<"$output" | grep .; }
+run_of() { sed -n 's/^To .*: kubectl etcd-backup runs clean //p' <<<"$output" | grep .; }
 
-# reach STEP: the plugin that writes $WORK/log has begun that step.
+# reach STEP: the plugin that writes $WORK/log, with -v1, has begun that step.
 reach() {
 	wait_for 300 "step $1" grep -q " step [0-9/]* $1\$" "$WORK/log" || fail "$(<"$WORK/log")"
 }

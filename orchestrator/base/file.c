@@ -200,3 +200,23 @@ int file_nonblocking(int fd)
 	}
 	return fd;
 }
+
+const char *file_absolute(struct arena *arena, const char *path)
+{
+	char directory[PATH_MAX];
+
+	if (!path || *path == '/' || path[strcspn(path, ":/")] == ':' ||
+	    !getcwd(directory, sizeof(directory)))
+		return path;
+	path += strncmp(path, "./", 2) == 0 ? 2 : strcmp(path, ".") == 0;
+	return arena_printf(arena, "%s%s%s", directory, *path ? "/" : "", path);
+}
+
+const char *file_lasting(struct arena *arena, const char *path)
+{
+	const bool is_open_file =
+		path && (strncmp(path, "/dev/fd/", 8) == 0 || strncmp(path, "/proc/", 6) == 0 ||
+			 strcmp(path, "/dev/stdin") == 0);
+
+	return is_open_file ? NULL : file_absolute(arena, path);
+}

@@ -3,6 +3,7 @@
 
 #include "base/buf.h"
 #include "base/err.h"
+#include "base/mem.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -66,3 +67,8 @@ int file_socket(int domain);
 
 /* Makes a socket non-blocking and close-on-exec. Returns fd, which may be -1. */
 int file_nonblocking(int fd);
+
+/* The path as a later process needs it, in the arena or borrowed.  NULL and URLs stay as they are. */
+const char *file_absolute(struct arena *arena, const char *path);
+/* The same; but NULL for a descriptor of this process, such as /dev/fd/3. */
+const char *file_lasting(struct arena *arena, const char *path);

@@ -89,11 +89,10 @@ static int note_run(void *arg, const struct journal_story *story, const struct e
 {
 	struct last_run *last = arg;
 	struct cluster members;
-	const char *target = bad ? NULL : tree_string(story->header, "target");
 
 	/* a repair of files is only on some of the nodes, and so is its clean */
 	if (bad || !text_same(story->cluster, last->cluster) ||
-	    run_is_repair(target ? target : story->run))
+	    tree_is_true(story->header, "partial"))
 		return 0;
 	earlier_nodes_of_run(story->header, &members);
 	if (members.count) { /* journals are visited oldest first */

@@ -174,7 +174,7 @@ void pki_fingerprints_evaluate(struct discovery *d, const struct pki_fingerprint
 {
 	const char *ca = before->cluster.ca_fingerprint;
 
-	/* without --force-other-cluster that is an error, found earlier */
+	/* without --ignore-check origin that is an error, found earlier */
 	if (ca && d->cluster.ca_fingerprint && strcmp(ca, d->cluster.ca_fingerprint) != 0)
 		discover_warn(d, "the etcd CA differs from that of the snapshot: the snapshot is "
 				 "from a different cluster, or this cluster's CA was replaced");
@@ -308,7 +308,7 @@ int pki_fingerprints_refuse_recreated(struct err *err)
 		"the CA on these nodes is not the cluster's, and has not issued the certificates "
 		"of "
 		"their kubelets: somebody has recreated it");
-	return err_hint(err, "to put the cluster's own back: kubectl etcd-backup restore-files");
+	return err_hint(err, "to put the cluster's own back: kubectl etcd-backup repair files");
 }
 
 const char *pki_fingerprints_etcd_cas(const struct discovery *d)

@@ -35,6 +35,24 @@ void known_cluster_pin(const struct known_cluster *known, struct cluster *where)
 	}
 }
 
+struct tree *known_cluster_list(const struct discovery *d, struct arena *arena)
+{
+	struct tree *list = tree_list(arena);
+
+	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++) {
+		const struct node *node = &d->hosts[i].node;
+		struct tree *one = tree_map(arena);
+		tree_set_string(arena, one, "name", node->name);
+		tree_set_string(arena, one, "address", node->address);
+		if (i >= d->cluster.count)
+			tree_set_bool(arena, one, "etcd", false);
+		if (node->host_key && *node->host_key)
+			tree_set_string(arena, one, "host-key", node->host_key);
+		tree_add(list, one);
+	}
+	return list;
+}
+
 int known_cluster_check(const struct known_cluster *known, struct discovery *d, struct err *err)
 {
 	if (!known)
@@ -59,6 +77,6 @@ int known_cluster_check(const struct known_cluster *known, struct discovery *d, 
 	/* a rehearsal has the same CAs, but its nodes must not replace the real ones */
 	if (fits == CHOICE_TRUE && has_all && !d->node_with_other_ca && known->found &&
 	    !cluster_is_rehearsal(&d->cluster))
-		known->found(known->found_arg, d);
+		known->found(known->profile, known_cluster_list(d, d->arena));
 	return 0;
 }

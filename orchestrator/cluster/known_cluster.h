@@ -5,6 +5,7 @@
 #pragma once
 
 #include "base/err.h"
+#include "base/tree.h"
 #include "etcd/cluster.h"
 
 struct discovery;
@@ -18,8 +19,8 @@ struct known_cluster {
 	const struct cluster *pinned; /* those whose address wins over the API's; NULL: none */
 
 	/* Is told, on any thread, when all nodes of this cluster are known.  May be NULL. */
-	void (*found)(const void *arg, const struct discovery *d);
-	const void *found_arg;
+	void (*found)(const char *profile, const struct tree *list);
+	const char *profile; /* the name to pass to `found`; NULL without it */
 };
 
 /*
@@ -37,6 +38,9 @@ bool known_cluster_is_newer(const struct known_cluster *known, uint64_t taken_at
 
 /* Gives the hosts of `where` their pinned addresses. */
 void known_cluster_pin(const struct known_cluster *known, struct cluster *where);
+
+/* The hosts as a profile lists them, with name, address, etcd and host-key; in the arena. */
+struct tree *known_cluster_list(const struct discovery *d, struct arena *arena);
 
 /* Compares the CAs of the nodes, and calls `found`.  -1 (UNSAFE): they are of another cluster. */
 int known_cluster_check(const struct known_cluster *known, struct discovery *d, struct err *err);

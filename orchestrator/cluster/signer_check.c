@@ -29,7 +29,7 @@ int signer_check(const struct snapshot_settings *settings, const struct snapshot
 		return 0;
 	const bool lies =
 		text_same(metadata->cluster.ca_fingerprint, discovery->cluster.ca_fingerprint);
-	if (settings->force_signer && !lies)
+	if (settings->ignores_signature && !lies)
 		return 0;
 	err_set(err, ERR_CORRUPT,
 		"%s was not signed by this cluster, and may be forged: it is signed under the CA "
@@ -38,9 +38,10 @@ int signer_check(const struct snapshot_settings *settings, const struct snapshot
 	if (lies)
 		return err_hint(err,
 				"name another snapshot, and find out who can write to the store");
-	return err_hint(err,
-			"check --context and --nodes, or name another snapshot.  If these hosts "
-			"replace lost ones, reset them and see: kubectl etcd-backup help rebuild.  "
-			"Whoever can write to the store can make such a one: use --force-signer "
-			"only if you know that this CA was yours");
+	return err_hint(
+		err,
+		"check --context and --nodes, or name another snapshot.  If these hosts "
+		"replace lost ones, reset them and see: kubectl etcd-backup help rebuild.  "
+		"Whoever can write to the store can make such a one: use --ignore-check signature "
+		"only if you know that this CA was yours");
 }

@@ -10,7 +10,7 @@
 const char *signer_doubt(const struct snapshot *snapshot, const struct discovery *discovery);
 
 /*
- * -1 (CORRUPT): the snapshot is signed under another CA than that on the nodes.  --force-signer
+ * -1 (CORRUPT): the snapshot is signed under another CA than that on the nodes.  --ignore-check signature
  * accepts that, unless the metadata claims to be of this CA.  An unsigned snapshot passes.
  */
 int signer_check(const struct snapshot_settings *settings, const struct snapshot *snapshot,

@@ -1,6 +1,6 @@
 /*
  * pitr: point-in-time recovery.  It makes a snapshot of a past state out of a base snapshot and
- * etcd's WAL.  The functions are called in the order in which they stand here: plugin/cli/recover.c
+ * etcd's WAL.  The functions are called in the order in which they stand here: plugin/cli/open_at.c
  * does that for every command.  docs/wal.md has the rules.
  */
 #pragma once

@@ -28,7 +28,7 @@ int sources_list_snapshots(struct sources *s, uint64_t timeline, struct err *err
 	/* "latest" sees all snapshots: those after the target also tell which are to be trusted */
 	const struct catalog_entry *latest = latest_snapshot_choose(
 		catalog, options->from, own.cluster.id ? NULL : options->cluster_name,
-		s->settings->force_signer, err);
+		s->settings->ignores_signature, err);
 	if (!latest)
 		return -1;
 	s->candidates = base_candidates_from(catalog, latest);

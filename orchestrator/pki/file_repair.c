@@ -359,7 +359,7 @@ static int check_renewal(const struct mending *m, struct err *err)
 		if (!m->host->faults[i].minor && m->host->faults[i].kind != FILE_ENCRYPTION_KEY) {
 			err_set(err, ERR_UNSAFE, "%s", m->host->faults[i].evidence);
 			return err_hint(err,
-					"put that right first: kubectl etcd-backup restore-files");
+					"put that right first: kubectl etcd-backup repair files");
 		}
 	if (m->host->no_renewal)
 		err_set(err, ERR_UNSAFE, "%s, but %s", m->host->expired, m->host->no_renewal);

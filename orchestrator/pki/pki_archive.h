@@ -32,7 +32,7 @@ void pki_archive_release(struct pki_archive *archive);
  * Opens the snapshot's own files, or else the newest earlier ones in its store that still count
  * (store/stored_keys.h), and checks that a control plane can be made of them: as pki_archive_check,
  * and `lacks` is an error too.  With a `directory` they come from there: see pki_files_read_dir;
- * with --force-pki that is not compared with the metadata.
+ * with --ignore-check pki that is not compared with the metadata.
  *
  * -1: CONFIG (there are none: CAUSE_MISSING; no key opens them; a CA's key is lacking), CORRUPT,
  * UNSAFE, FILE, or the store's error.  In pki_archive_open.c.

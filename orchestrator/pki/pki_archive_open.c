@@ -99,7 +99,7 @@ static int open_dir(const char *directory, const struct metadata *metadata, stru
 		}
 	}
 	if (err->code == ERR_UNSAFE)
-		err_hint(err, "if they are the right files all the same, add --force-pki");
+		err_hint(err, "if they are the right files all the same, add --ignore-check pki");
 	if (err->code == ERR_CORRUPT) { /* the snapshot is not */
 		err->code = ERR_CONFIG;
 		err_hint(err, "DIR is a copy of a control plane's /etc/kubernetes.  If files lay "
@@ -167,7 +167,7 @@ int pki_archive_open(const struct snapshot_settings *settings, const struct snap
 	struct err failed = ERR_INIT;
 
 	if (directory)
-		return open_dir(directory, settings->force_pki ? NULL : metadata, out, err);
+		return open_dir(directory, settings->ignores_pki ? NULL : metadata, out, err);
 	if (!metadata)
 		return err_none(snapshot, err);
 	if (store_options_open(settings->store, snapshot->location, -1, &store, err))

@@ -11,11 +11,11 @@
 /* What a diagnosis needs of one host.  The sentences do not name it.  All NULL: nothing is known. */
 struct host_files {
 	const char *wrong; /* "/etc/kubernetes/pki/ca.crt is missing, and 12 more files are ..." */
-	/* Where restore-files would take all of them from: "cp-2", "the store", "kubeadm". */
+	/* Where repair files would take all of them from: "cp-2", "the store", "kubeadm". */
 	const char *source;
 	const char *lost_key;   /* the first encryption key that the data needs and it lacks */
 	const char *expired;    /* "/etc/kubernetes/pki/apiserver.crt has expired on ..." */
-	const char *no_renewal; /* why renew-certs cannot help with that */
+	const char *no_renewal; /* why repair certs cannot help with that */
 	const char *unread;     /* why its files could not be read */
 };
 

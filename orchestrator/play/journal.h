@@ -34,7 +34,7 @@ const char *journal_path(const struct journal *journal);
 
 /*
  * Adds {"time","event","step","node","error"} and syncs.  event: begin, ok, failed, undo, undone,
- * commit, end.  NULL parts are left out.  -1: FILE. Before the commit the caller must stop then; an
+ * commit, end, finish.  NULL parts are left out.  -1: FILE. Before the commit the caller must stop then; an
  * undo, and what follows the commit, go on.
  */
 int journal_add(struct journal *journal, const char *event, const char *step, const char *node,
@@ -51,6 +51,7 @@ struct journal_story {
 	/* "done", "undone", "untouched", or an error's text; NULL: the run has not ended */
 	const char *outcome;
 	bool committed;
+	bool finished; /* what follows the last step was done, too, such as saving a snapshot */
 };
 
 /*

@@ -22,7 +22,8 @@ static void read_event(const struct tree *line, struct journal_story *out)
 {
 	const char *event = tree_string(line, "event");
 
-	if (!event)
+	out->finished |= text_same(event, "finish");
+	if (!event || text_same(event, "finish"))
 		return;
 	/* an undo after the commit: no node had the mark of the commit yet */
 	out->committed =

@@ -349,7 +349,7 @@ int play_checks(struct play *play, bool left_out[], struct err *err)
 	const struct playbook *book = play->playbook;
 	struct err errs[FLEET_MAX], first = ERR_INIT;
 
-	for (size_t i = 0; i < book->count && book->steps[i].type->kind == STEP_READS; i++) {
+	for (size_t i = 0; i < book->count && book->steps[i].type->kind != STEP_CHANGES; i++) {
 		struct err step_err = ERR_INIT;
 		bool complete = true;
 		for (size_t n = 0; n < fleet_count(play->fleet); n++)

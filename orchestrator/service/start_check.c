@@ -110,7 +110,7 @@ static int check_files(const struct start *s, struct err *err)
 	if (!missing)
 		return 0;
 	err_set(err, ERR_UNSAFE, "%s cannot start without %s", s->program, missing);
-	return err_hint(err, "take it out of %s; or put it back: kubectl etcd-backup restore-files",
+	return err_hint(err, "take it out of %s; or put it back: kubectl etcd-backup repair files",
 			s->settings.source);
 }
 
@@ -134,7 +134,7 @@ static int evaluate_certificate(const struct start *s, const char *path, bool is
 		return err_hint(err, "kubeadm certs renew cannot renew a CA: see \"Manual Rotation "
 				     "of CA Certificates\" in the documentation of Kubernetes");
 	return err_hint(err, "to renew it with kubeadm and the cluster's own configuration: "
-			     "kubectl etcd-backup renew-certs");
+			     "kubectl etcd-backup repair certs");
 }
 
 /* Reads all of them, for *end.  The first that is wrong is the error: the CAs come first. */
@@ -155,7 +155,7 @@ static int check_certificates(const struct start *s, uint64_t *end, struct err *
 			return -1;
 		if (certificate_validity(buf_str(&pem), pem.len, is_ca, &valid)) {
 			err_set(err, ERR_UNSAFE, "%s contains no certificate", path);
-			return err_hint(err, "to replace it: kubectl etcd-backup restore-files");
+			return err_hint(err, "to replace it: kubectl etcd-backup repair files");
 		}
 		*end = !*end || valid.until < *end ? valid.until : *end;
 		if (!first.code)

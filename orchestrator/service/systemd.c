@@ -210,7 +210,7 @@ static int hold_removed(const struct service *s, uint64_t deadline, struct err *
 	scoped(buf) struct buf text = BUF_INIT(64 * 1024);
 
 	buf_adds(&text, "# Without its data, this member would found an empty cluster.\n"
-			"# kubectl etcd-backup replace removes this file.\n"
+			"# kubectl etcd-backup repair node removes this file.\n"
 			"[Unit]\nConditionPathExists=");
 	for (const char *at = s->member->data_dir; *at; at++)
 		buf_add(&text, *at == '%' ? "%%" : at, *at == '%' ? 2 : 1);

@@ -38,7 +38,7 @@ struct play_rebuild {
 	struct tree *old_ports; /* list of "ADDRESS/PORT", where nothing may answer any more */
 	/* The URL by which the new kubelets will seek the API, and the CA's PEM.  NULL: it is not asked. */
 	const char *server, *ca;
-	bool force_pods;     /* the other static pods are not checked */
+	bool ignores_pods;   /* the other static pods are not checked */
 	bool keeps_data;     /* a host may have etcd data, which the run puts aside */
 	const char *if_used; /* the hint for a host that is not blank; NULL: that of a rebuild */
 };

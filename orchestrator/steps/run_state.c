@@ -36,17 +36,94 @@ bool is_run_name(const char *name)
 	return true;
 }
 
-void run_name_as_repair(char run[RUN_ID_SIZE])
-{
-	char *dash = strchr(run, '-');
+enum field_kind { FIELD_TEXT, FIELD_NUMBER, FIELD_NUMBER_32, FIELD_ID, FIELD_BOOL, FIELD_TREE };
 
-	memmove(dash + 2, dash, strlen(dash) + 1);
-	dash[1] = 'f';
+#define FIELD(key, kind, name)                                     \
+	{                                                          \
+		key, FIELD_##kind, offsetof(struct play_ctx, name) \
+	}
+#define EACH_FIELD(f)                                                                           \
+	for (const struct field *(f) = fields; (f) < fields + sizeof(fields) / sizeof(*fields); \
+	     (f)++)
+
+/* The record of a run: the fields of struct play_ctx that outlive its process. */
+static const struct field {
+	const char *key;
+	enum field_kind kind;
+	size_t offset;
+} fields[] = {
+	FIELD("playbook", TEXT, playbook),
+	FIELD("playbookSHA256", TEXT, playbook_sha256),
+	FIELD("playbookText", TEXT, playbook_text),
+	FIELD("target", TEXT, target_run),
+	FIELD("initialCluster", TEXT, initial_cluster),
+	FIELD("ignoredChecks", TREE, ignored_checks),
+	FIELD("snapshotSHA256", TEXT, snapshot_sha256),
+	FIELD("snapshotSize", NUMBER, snapshot_size),
+	FIELD("snapshotDbSize", NUMBER, db_size),
+	FIELD("snapshotRevision", NUMBER, snapshot_revision),
+	FIELD("snapshotInUse", NUMBER, snapshot_in_use),
+	FIELD("snapshotHashKnown", BOOL, snapshot_hash.known),
+	FIELD("snapshotHashKV", NUMBER_32, snapshot_hash.plain.hash),
+	FIELD("snapshotCompactRevision", NUMBER, snapshot_hash.plain.compact_revision),
+	FIELD("snapshotCompactedSum", NUMBER_32, snapshot_hash.compacted),
+	FIELD("bumpRevision", NUMBER, bump_revision),
+	FIELD("carriedAlarms", NUMBER_32, snapshot_alarms),
+	FIELD("carriedAuth", BOOL, snapshot_has_auth),
+	FIELD("keepAlarms", BOOL, keep_alarms),
+	FIELD("unknownNodes", TEXT, nodes_joined_later),
+	FIELD("catchUpIndex", NUMBER, catch_up_after.index),
+	FIELD("catchUpTerm", NUMBER, catch_up_after.term),
+	FIELD("catchUpCRC", NUMBER_32, catch_up_after.crc),
+	FIELD("catchUpClusterID", ID, catch_up_timeline),
+	FIELD("join", TREE, join),
+	FIELD("alone", BOOL, alone),
+	FIELD("partial", BOOL, partial),
+	FIELD("newFiles", BOOL, new_files),
+};
+
+static void write_record(const struct play_ctx *ctx, struct arena *arena, struct tree *out)
+{
+	tree_set_string(arena, out, "initialClusterToken", ctx->token);
+	EACH_FIELD(f) {
+		const void *value = (const char *)ctx + f->offset;
+		if (f->kind == FIELD_TEXT)
+			tree_set_string(arena, out, f->key, *(const char *const *)value);
+		else if (f->kind == FIELD_NUMBER)
+			tree_set_number(arena, out, f->key, *(const uint64_t *)value);
+		else if (f->kind == FIELD_NUMBER_32)
+			tree_set_number(arena, out, f->key, *(const uint32_t *)value);
+		else if (f->kind == FIELD_ID)
+			tree_set_id(arena, out, f->key, *(const uint64_t *)value);
+		else if (f->kind == FIELD_BOOL)
+			tree_set_bool(arena, out, f->key, *(const bool *)value);
+		else
+			tree_set_shared(arena, out, f->key, *(const struct tree *const *)value);
+	}
 }
 
-bool run_is_repair(const char *run)
+static void read_record(const struct tree *state, struct play_ctx *out)
 {
-	return strstr(run, "-f-") != NULL;
+	const char *token = tree_string(state, "initialClusterToken");
+
+	snprintf(out->token, TOKEN_SIZE, "%s", token ? token : "");
+	EACH_FIELD(f) {
+		void *value = (char *)out + f->offset;
+		const char *text = tree_string(state, f->key);
+		if (f->kind == FIELD_TEXT)
+			*(const char **)value = text;
+		else if (f->kind == FIELD_NUMBER)
+			*(uint64_t *)value = tree_number(state, f->key);
+		else if (f->kind == FIELD_NUMBER_32)
+			*(uint32_t *)value = (uint32_t)tree_number(state, f->key);
+		else if (f->kind == FIELD_ID)
+			*(uint64_t *)value = text ? strtoull(text, NULL, 16) : 0;
+		else if (f->kind == FIELD_BOOL)
+			*(bool *)value = tree_is_true(state, f->key);
+		else
+			*(const struct tree **)value = tree_get(state, f->key);
+	}
+	out->snapshot_hash.plain.revision = out->snapshot_revision;
 }
 
 static struct tree *state_to_json(struct node *node, const struct play_ctx *ctx,
@@ -61,10 +138,7 @@ static struct tree *state_to_json(struct node *node, const struct play_ctx *ctx,
 	tree_set_string(arena, state, "since", TIME_TEXT(now_unix()));
 	tree_set_string(arena, state, "operator", ctx->operator);
 	tree_set_string(arena, state, "cluster", ctx->cluster->name);
-	tree_set_string(arena, state, "playbook", ctx->playbook);
-	tree_set_string(arena, state, "playbookSHA256", ctx->playbook_sha256);
-	tree_set_string(arena, state, "playbookText", ctx->playbook_text);
-	tree_set_string(arena, state, "target", ctx->target_run);
+	write_record(ctx, arena, state);
 	if (self->member) {
 		tree_set_string(arena, state, "member", self->member->name);
 		tree_set_string(arena, state, "dataDir", self->member->data_dir);
@@ -73,39 +147,8 @@ static struct tree *state_to_json(struct node *node, const struct play_ctx *ctx,
 	}
 	tree_set_string(arena, state, "otherHosts",
 			cluster_hosts_text(ctx->cluster, ctx->cluster->count, arena));
-	tree_set_string(arena, state, "initialCluster", ctx->initial_cluster);
-	tree_set_string(arena, state, "initialClusterToken", ctx->token);
-	tree_set_string(arena, state, "snapshotSHA256", ctx->snapshot_sha256);
-	tree_set_number(arena, state, "snapshotSize", ctx->snapshot_size);
-	tree_set_number(arena, state, "snapshotDbSize", ctx->db_size);
-	tree_set_number(arena, state, "snapshotRevision", ctx->snapshot_revision);
-	tree_set_number(arena, state, "bumpRevision", ctx->bump_revision);
-	tree_set_number(arena, state, "snapshotInUse", ctx->snapshot_in_use);
-	tree_set_number(arena, state, "carriedAlarms", ctx->snapshot_alarms);
-	tree_set_bool(arena, state, "carriedAuth", ctx->snapshot_has_auth);
-	tree_set_bool(arena, state, "keepAlarms", ctx->keep_alarms);
-	tree_set_string(arena, state, "unknownNodes", ctx->nodes_joined_later);
 	tree_set_string(arena, state, "votersBefore", self->voters_before);
 	tree_set_shared(arena, state, "joinedLater", self->joined_later);
-	tree_set_shared(arena, state, "join", ctx->join);
-	if (ctx->alone)
-		tree_set_bool(arena, state, "alone", true);
-	if (ctx->snapshot_hash.known) {
-		const struct etcd_restored_hash *hash = &ctx->snapshot_hash;
-		tree_set_number(arena, state, "snapshotHashKV", hash->plain.hash);
-		tree_set_number(arena, state, "snapshotCompactRevision",
-				hash->plain.compact_revision);
-		tree_set_number(arena, state, "snapshotCompactedSum", hash->compacted);
-	}
-	if (ctx->catch_up_after.index) {
-		tree_set_number(arena, state, "catchUpIndex", ctx->catch_up_after.index);
-		tree_set_number(arena, state, "catchUpTerm", ctx->catch_up_after.term);
-		tree_set_number(arena, state, "catchUpCRC", ctx->catch_up_after.crc);
-	}
-	if (ctx->catch_up_timeline)
-		tree_set_id(arena, state, "catchUpClusterID", ctx->catch_up_timeline);
-	if (ctx->new_files)
-		tree_set_bool(arena, state, "newFiles", true);
 	if (ctx->drill) {
 		tree_set_number(arena, state, "drillPort", ctx->drill->port);
 		tree_set_number(arena, state, "drillLimitSeconds", ctx->drill->limit_s);
@@ -159,14 +202,14 @@ int run_state_update_bump(struct node *node, const struct play_ctx *ctx, uint64_
 static int check_paths(const struct run_state *state, struct err *err)
 {
 	const char *wal = state->wal_dir;
-	bool needed =
-		strcmp(state->playbook, "rollback") == 0 || strcmp(state->playbook, "clean") == 0;
+	bool needed = strcmp(state->ctx.playbook, "rollback") == 0 ||
+		      strcmp(state->ctx.playbook, "clean") == 0;
 
 	if (!state->cluster || !*state->cluster)
 		return err_set(err, ERR_CONFIG, "cluster is missing");
-	if (state->target_run ? !is_run_name(state->target_run) : needed)
+	if (state->ctx.target_run ? !is_run_name(state->ctx.target_run) : needed)
 		return err_set(err, ERR_CONFIG, "target is %s",
-			       state->target_run ? "not the name of a run" : "missing");
+			       state->ctx.target_run ? "not the name of a run" : "missing");
 	if (state->data_dir && !path_is_plain(state->data_dir))
 		return err_set(err, ERR_CONFIG, "dataDir is not a plain path");
 	return wal && !path_is_plain(wal) ? err_set(err, ERR_CONFIG, "walDir is not a plain path")
@@ -193,48 +236,19 @@ static int state_from_json(const struct tree *state, struct run_state *out, stru
 	out->operator= tree_string(state, "operator");
 	out->since = tree_string(state, "since");
 	out->cluster = tree_string(state, "cluster");
-	out->playbook = tree_string(state, "playbook");
-	out->playbook_sha256 = tree_string(state, "playbookSHA256");
-	out->playbook_text = tree_string(state, "playbookText");
-	out->target_run = tree_string(state, "target");
+	read_record(state, &out->ctx);
 	out->other_hosts = tree_string(state, "otherHosts");
 	out->member = tree_string(state, "member");
 	out->data_dir = tree_string(state, "dataDir");
 	out->wal_dir = tree_string(state, "walDir");
-	out->initial_cluster = tree_string(state, "initialCluster");
-	out->token = tree_string(state, "initialClusterToken");
-	out->snapshot_sha256 = tree_string(state, "snapshotSHA256");
-	out->snapshot_size = tree_number(state, "snapshotSize");
-	out->db_size = tree_number(state, "snapshotDbSize");
-	out->snapshot_revision = tree_number(state, "snapshotRevision");
-	out->bump_revision = tree_number(state, "bumpRevision");
-	out->snapshot_in_use = tree_number(state, "snapshotInUse");
-	out->snapshot_hash = (struct etcd_restored_hash){
-		.known = tree_get(state, "snapshotHashKV") != NULL,
-		.plain = { .hash = (uint32_t)tree_number(state, "snapshotHashKV"),
-			   .compact_revision = tree_number(state, "snapshotCompactRevision"),
-			   .revision = out->snapshot_revision },
-		.compacted = (uint32_t)tree_number(state, "snapshotCompactedSum"),
-	};
-	out->catch_up_after = (struct wal_mark){ tree_number(state, "catchUpIndex"),
-						 tree_number(state, "catchUpTerm"),
-						 (uint32_t)tree_number(state, "catchUpCRC") };
-	const char *timeline = tree_string(state, "catchUpClusterID");
-	out->catch_up_timeline = timeline ? strtoull(timeline, NULL, 16) : 0;
-	out->snapshot_alarms = (unsigned)tree_number(state, "carriedAlarms");
-	out->snapshot_has_auth = tree_is_true(state, "carriedAuth");
-	out->new_files = tree_is_true(state, "newFiles");
-	out->keep_alarms = tree_is_true(state, "keepAlarms");
-	out->nodes_joined_later = tree_string(state, "unknownNodes");
 	out->voters_before = tree_string(state, "votersBefore");
 	out->joined_later = tree_get(state, "joinedLater");
-	out->join = tree_get(state, "join");
-	out->alone = tree_is_true(state, "alone");
 	out->drill_port = tree_number(state, "drillPort");
 	out->drill_limit_s = tree_number(state, "drillLimitSeconds");
 	out->data_existed = !existed || strcmp(existed, "true") == 0;
 	if ((!out->other_hosts && !out->member) || !out->member != !out->data_dir ||
-	    !out->playbook || !out->token)
+	    !out->ctx.playbook ||
+	    !text_same(out->ctx.token, tree_string(state, "initialClusterToken")))
 		return err_set(err, ERR_CONFIG, "member, dataDir, playbook or token is missing");
 	return check_paths(out, err);
 }

@@ -40,22 +40,12 @@ struct run_state {
 	enum run_phase phase;
 	const char *operator, * since, *cluster;
 	const char *member, *data_dir, *wal_dir; /* NULL on a host without the role etcd */
-	const char *other_hosts; /* "name=address,...": those of the run that have no member */
-	const char *playbook, *playbook_sha256, *playbook_text, *target_run;
-	const char *initial_cluster, *token, *snapshot_sha256;
-	uint64_t snapshot_size, db_size, snapshot_revision, bump_revision, snapshot_in_use;
-	struct etcd_restored_hash snapshot_hash;
-	struct wal_mark catch_up_after;
-	uint64_t catch_up_timeline;
-	unsigned snapshot_alarms;
-	bool snapshot_has_auth, keep_alarms;
-	const char *nodes_joined_later;
-	const char *voters_before;          /* as in struct play_node */
+	const char *other_hosts;   /* "name=address,...": those of the run that have no member */
+	struct play_ctx ctx;       /* the run as it began: only the fields of its record are set */
+	const char *voters_before; /* as in struct play_node */
 	const struct tree *joined_later;    /* the same */
 	uint64_t drill_port, drill_limit_s; /* 0: the run is not a drill */
-	bool data_existed, new_files;
-	const struct tree *join; /* these two as in struct play_ctx */
-	bool alone;
+	bool data_existed;
 };
 
 /* Writes state.json into the run's directory, which must be there. */
@@ -140,13 +130,6 @@ int run_state_list_runs(struct node *node, uint64_t deadline, char runs[][RUN_ID
  */
 int run_state_find_manifest(struct node *node, const char *pod, uint64_t deadline, char **path,
 			    struct err *err);
-
-/*
- * A run that repairs files says so in its name, "20261121t104107-f-7f3a": whoever looks for it must put
- * up with nodes that lack their manifests, or have another CA.
- */
-void run_name_as_repair(char run[RUN_ID_SIZE]);
-bool run_is_repair(const char *run);
 
 /* Whether this can be the name of a run.  Check it before it becomes part of a path. */
 bool is_run_name(const char *name);

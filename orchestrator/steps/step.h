@@ -117,7 +117,10 @@ struct play_node {
 	struct service_memory services;
 };
 
-/* What a run is: the same for all nodes, read-only while a step runs. */
+/*
+ * What a run is: the same for all nodes, and read-only while a step runs.  The table in run_state.c
+ * names the fields that the nodes keep, from which another process resumes the run.
+ */
 struct play_ctx {
 	char run[RUN_ID_SIZE];  /* "20261121T104107-7f3a"; "": the nodes know nothing of it */
 	char token[TOKEN_SIZE]; /* --initial-cluster-token of this run */
@@ -159,7 +162,9 @@ struct play_ctx {
 	bool new_files;
 	const struct play_repair *repair;
 	const struct tree *join; /* whom the run's one member joins, see join.h; NULL: nobody */
-	bool alone; /* the run has one host, and the cluster's other hosts know nothing of it */
+	bool alone;   /* the run has one host, and the cluster's other hosts know nothing of it */
+	bool partial; /* it is on only some hosts, which may lack manifests or have another CA */
+	const struct tree *ignored_checks; /* a map with a key for each; NULL: none */
 	/*
 	 * Asks for /readyz at the kubeconfig's address, where users reach the API; NULL: not known.
 	 */
@@ -175,12 +180,16 @@ struct play_ctx {
 typedef int step_fn(struct node *node, const struct play_ctx *ctx, uint64_t deadline,
 		    struct err *err);
 
-enum step_kind { STEP_READS, STEP_CHANGES };
+enum step_kind {
+	STEP_READS,
+	STEP_WRITES,  /* what it writes needs no undo, or goes with that of an earlier step */
+	STEP_CHANGES, /* before the commit it needs an undo */
+};
 
 struct step_type {
 	const char *name;
 	const char *inverse; /* NULL: none needed */
-	const char *about;
+	const char *about;   /* what is being done: "stopping etcd" */
 	enum step_kind kind;
 	uint64_t timeout_ms, timeout_max_ms;
 	step_fn *run;
@@ -197,7 +206,9 @@ struct step_type {
 	 * another first node.
 	 */
 	bool everywhere;
-	bool minor; /* bookkeeping: a dry run lists it only with -o wide */
+	bool minor; /* bookkeeping: progress omits it, and a dry run lists it only with -o wide */
+	/* Progress and a dry run also omit a step that has nothing to do.  NULL: it always has. */
+	bool (*has_work)(const struct play_ctx *ctx);
 };
 
 /* The table; ends with a NULL name. */

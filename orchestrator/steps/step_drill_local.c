@@ -41,11 +41,13 @@ static int build_member(struct node *node, const struct play_ctx *ctx, uint64_t 
 
 const struct step_type *drill_local_step(const struct step_type *type)
 {
-	static const struct step_type build = {
-		"build-member",     NULL,        "restore the snapshot into the scratch directory",
-		STEP_CHANGES,       HOUR_MS / 2, 6 * HOUR_MS,
-		.run = build_member
-	};
+	static const struct step_type build = { "build-member",
+						NULL,
+						"restoring the snapshot into the scratch directory",
+						STEP_CHANGES,
+						HOUR_MS / 2,
+						6 * HOUR_MS,
+						.run = build_member };
 
 	if (text_same(type->name, build.name))
 		return &build;

@@ -357,7 +357,7 @@ int step_remove_learner(struct node *node, const struct play_ctx *ctx, uint64_t 
 		return 0;
 	if (err->code != ERR_ETCD)
 		return -1;
-	log_warning("%s: its learner may still be listed.  It has no vote, and the next replace "
+	log_warning("%s: its learner may still be listed.  It has no vote, and the next repair "
 		    "removes it: %s",
 		    node->name, err->text);
 	*err = ERR_INIT;

@@ -220,7 +220,7 @@ int step_check_old_data(struct node *node, const struct play_ctx *ctx, uint64_t 
 	if (!there[0] && !there[1]) {
 		err_set(err, ERR_UNSAFE, "there is no old data from run %s", ctx->target_run);
 		return err_hint(err, "the run was rolled back or cleaned, or the node is new; see "
-				     "kubectl etcd-backup resume -o wide");
+				     "kubectl etcd-backup runs");
 	}
 	if (read_expected_ids(node, ctx, deadline, err))
 		return -1;

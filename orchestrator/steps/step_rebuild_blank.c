@@ -157,7 +157,7 @@ static int check_pod(struct node *node, const struct play_ctx *ctx, const struct
 			name, image);
 		return err_hint(err,
 				"pull or import the image on that host.  If the cluster can do "
-				"without that pod for now: --force-pods");
+				"without that pod for now: --ignore-check pods");
 	}
 	for (const struct tree *at = tree_first(pod, "interfaces"); at; at = at->next) {
 		scoped(mem) char *path = mem_printf("/sys/class/net/%s", at->text);
@@ -170,14 +170,15 @@ static int check_pod(struct node *node, const struct play_ctx *ctx, const struct
 			"the static pod %s cannot start: the host has no network interface %s",
 			name, at->text);
 		if (ctx->join)
-			return err_hint(err,
-					"`ip link` lists the host's own.  Add --force-pods, and "
-					"correct the manifest in " MANIFESTS
-					" as soon as it is there");
+			return err_hint(
+				err,
+				"`ip link` lists the host's own.  Add --ignore-check pods, and "
+				"correct the manifest in " MANIFESTS " as soon as it is there");
 		return err_hint(
 			err,
 			"`ip link` lists the host's own.  Correct the manifest in a copy of the "
-			"files, and pass that as --pki DIR.  Or add --force-pods, and correct it "
+			"files, and pass that as --pki DIR.  Or add --ignore-check pods, and "
+			"correct it "
 			"in " MANIFESTS " as soon as it is there");
 	}
 	return 0;
@@ -188,7 +189,7 @@ int blank_check_pods(struct node *node, const struct play_ctx *ctx, uint64_t dea
 		     struct err *err)
 {
 	for (const struct tree *pod = wanted_on(node, ctx)->pods->first;
-	     pod && !ctx->rebuild->force_pods; pod = pod->next)
+	     pod && !ctx->rebuild->ignores_pods; pod = pod->next)
 		if (check_pod(node, ctx, pod, deadline, err))
 			return -1;
 	return 0;

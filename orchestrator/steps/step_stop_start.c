@@ -204,7 +204,7 @@ static int keep_from_founding(const struct service *s, const struct play_ctx *ct
 	if (s->driver->join(s, self, deadline, err))
 		return -1;
 	log_warning("%s: its etcd might found an empty cluster, so %s.  To try again: kubectl "
-		    "etcd-backup replace %s",
+		    "etcd-backup repair node %s",
 		    s->node->name,
 		    m->unit ? "the drop-in zz-etcd-backup-removed.conf keeps it from starting"
 			    : "it now has --initial-cluster-state=existing, and cannot start",

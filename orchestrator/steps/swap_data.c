@@ -80,7 +80,7 @@ static int move_stray_aside(struct node *node, const struct member_paths *at, ui
 		return -1;
 	log_at(0,
 	       "%s: kubelet started etcd once more during the swap; its new, empty database is in "
-	       "%s until clean removes it",
+	       "%s until runs clean removes it",
 	       node->name, to);
 	return 0;
 }

@@ -213,7 +213,7 @@ const struct catalog_entry *latest_snapshot_find(const struct catalog *catalog, 
 }
 
 const struct catalog_entry *latest_snapshot_choose(struct catalog *catalog, const char *url,
-						   const char *cluster, bool force_signer,
+						   const char *cluster, bool ignores_signature,
 						   struct err *err)
 {
 	const size_t all = catalog->count;
@@ -225,10 +225,10 @@ const struct catalog_entry *latest_snapshot_choose(struct catalog *catalog, cons
 	const struct catalog_entry *latest = latest_snapshot_find(catalog, url, err);
 	if (!latest)
 		return NULL;
-	if (!force_signer || !find_rival(catalog, latest))
+	if (!ignores_signature || !find_rival(catalog, latest))
 		return latest;
 	err_set(err, ERR_UNSAFE,
-		"latest: with --force-signer nothing tells which of these CAs was yours");
+		"latest: with --ignore-check signature nothing tells which of these CAs was yours");
 	err_hint(err, "name a snapshot: list --from %s -o json shows the signerCA of each", url);
 	return NULL;
 }

@@ -17,8 +17,8 @@ const struct catalog_entry *latest_snapshot_find(const struct catalog *catalog, 
 
 /*
  * The same among the snapshots of `cluster` (NULL: any); it drops the others from the catalog.  NULL:
- * also UNSAFE: there are signatures of several CAs, and --force-signer would accept any.
+ * also UNSAFE: there are signatures of several CAs, and --ignore-check signature would accept any.
  */
 const struct catalog_entry *latest_snapshot_choose(struct catalog *catalog, const char *url,
-						   const char *cluster, bool force_signer,
+						   const char *cluster, bool ignores_signature,
 						   struct err *err);

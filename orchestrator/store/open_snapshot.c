@@ -56,7 +56,7 @@ static int find_store(const struct snapshot_settings *settings, const char *name
 		catalog_read(at->store, &catalog, err)
 			? NULL
 			: latest_snapshot_choose(&catalog, url, settings->store->cluster_name,
-						 settings->force_signer, err);
+						 settings->ignores_signature, err);
 	if (!latest)
 		return err_in(err, "%s", url);
 	at->name = out->name = arena_strdup(out->arena, latest->name);

@@ -22,8 +22,8 @@ struct recovery;
 struct snapshot_settings {
 	const struct store_options *store;
 	struct snapshot_keys *keys; /* they are read when a snapshot needs them */
-	bool force_signer;          /* it may be signed under another etcd CA than the cluster's */
-	bool force_pki; /* the control plane's files may have other keys than it names */
+	bool ignores_signature;     /* it may be signed under another etcd CA than the cluster's */
+	bool ignores_pki; /* the control plane's files may have other keys than it names */
 	bool skip_hash_check, quiet;
 };
 

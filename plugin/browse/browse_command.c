@@ -114,6 +114,7 @@ const struct command browse_command = {
 		    "  # A shell whose kubectl sees the snapshot\n"
 		    "  kubectl etcd-backup browse latest --from s3://backups/prod\n",
 	.flags = { browse_flags, pitr_flags, snapshot_flags, skip_hash_flags, trial_flags,
-		   origin_flags, ssh_flags, cluster_flags, s3_flags },
+		   ignore_flags, ssh_flags, cluster_flags, s3_flags },
+	.ignorable = { "origin", "signature" },
 	.run = cmd_browse,
 };

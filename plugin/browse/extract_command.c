@@ -178,6 +178,7 @@ const struct command extract_command = {
 		    "  kubectl etcd-backup extract prod.db configmap/settings -n shop | "
 		    "kubectl apply -f -\n",
 	.flags = { extract_flags, pitr_flags, snapshot_flags, skip_hash_flags, trial_flags,
-		   origin_flags, document_flags, ssh_flags, cluster_flags, s3_flags },
+		   ignore_flags, document_flags, ssh_flags, cluster_flags, s3_flags },
+	.ignorable = { "origin", "signature" },
 	.run = cmd_extract,
 };

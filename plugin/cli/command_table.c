@@ -3,62 +3,70 @@
  */
 #include "plugin/cli/options.h"
 
-extern const struct command save_command, list_command, copy_command, prune_command, keygen_command,
-	restore_command, rebuild_command, resume_command, rollback_command, clean_command,
-	inspect_command, verify_command, drill_command, browse_command, extract_command,
-	diff_command, discover_command, status_command, schedule_command, estimate_command,
-	defrag_command, playbook_command, completion_command, options_command, version_command;
+extern const struct command init_command, status_command, save_command, list_command, drill_command,
+	history_command, recover_command, undelete_command, revert_command, restore_command,
+	schedule_command, archive_command, copy_command, prune_command, keygen_command,
+	repair_node_command, repair_files_command, repair_certs_command, rebuild_command,
+	resume_command, rollback_command, runs_command, runs_clean_command, inspect_command,
+	verify_command, browse_command, extract_command, diff_command, discover_command,
+	estimate_command, defrag_command, playbook_command, completion_command, options_command,
+	version_command;
 
-extern const struct command recover_command, init_command, archive_command, history_command,
-	undelete_command, revert_command, replace_command;
-
-extern const struct command restore_files_command, renew_certs_command;
-
-const struct command *const commands[] = {
-	&init_command,
-	&save_command,
-	&schedule_command,
-	&archive_command,
-	&list_command,
-	&copy_command,
-	&prune_command,
-	&keygen_command,
-	&recover_command,
-	&replace_command,
-	&restore_command,
-	&rebuild_command,
-	&restore_files_command,
-	&renew_certs_command,
-	&undelete_command,
-	&revert_command,
-	&resume_command,
-	&rollback_command,
-	&clean_command,
-	&inspect_command,
-	&verify_command,
-	&drill_command,
-	&browse_command,
-	&extract_command,
-	&diff_command,
-	&discover_command,
-	&status_command,
-	&history_command,
-	&estimate_command,
-	&defrag_command,
-	&playbook_command,
-	&completion_command,
-	&options_command,
-	&version_command,
-	NULL,
+static const struct command repair_command = {
+	.name = "repair",
+	.usage = "node|files|certs",
+	.about = "Make one of the repairs that recover chooses from",
+	.details = "Each repair has its own flags and help.  If in doubt, use recover.",
+	.examples = "  # What does this one do?\n"
+		    "  kubectl etcd-backup repair node --help\n",
 };
+
+const struct command *const commands[] = { &init_command,
+					   &status_command,
+					   &save_command,
+					   &list_command,
+					   &drill_command,
+					   &history_command,
+					   &recover_command,
+					   &undelete_command,
+					   &revert_command,
+					   &restore_command,
+					   &schedule_command,
+					   &archive_command,
+					   &copy_command,
+					   &prune_command,
+					   &keygen_command,
+					   &repair_command,
+					   &repair_node_command,
+					   &repair_files_command,
+					   &repair_certs_command,
+					   &rebuild_command,
+					   &resume_command,
+					   &rollback_command,
+					   &runs_command,
+					   &runs_clean_command,
+					   &inspect_command,
+					   &verify_command,
+					   &browse_command,
+					   &extract_command,
+					   &diff_command,
+					   &discover_command,
+					   &estimate_command,
+					   &defrag_command,
+					   &playbook_command,
+					   &completion_command,
+					   &options_command,
+					   &version_command,
+					   NULL };
 
 const char *command_heading(const struct command *command)
 {
 	static const struct {
 		const struct command *first;
 		const char *heading;
-	} groups[] = { { &init_command, "Back up" },
-		       { &recover_command, "Recover" },
+	} groups[] = { { &init_command, "Basic commands" },
+		       { &schedule_command, "Manage the backups" },
+		       { &repair_command, "Repair by hand" },
 		       { &inspect_command, "Look into a snapshot" },
 		       { &discover_command, "Look after the cluster" },
 		       { &playbook_command, "Other" } };

@@ -61,7 +61,8 @@ static enum directive offer_words(const char *words)
 static enum directive offer_commands(void)
 {
 	for (const struct command *const *c = commands; *c; c++)
-		print_line("%s\t%s", (*c)->name, (*c)->about);
+		if (!strchr((*c)->name, ' ')) /* the usage of the first word offers the second */
+			print_line("%s\t%s", (*c)->name, (*c)->about);
 	return NO_FILES;
 }
 
@@ -145,6 +146,10 @@ static enum directive offer_values(const struct options *opts, const struct flag
 
 	if (strchr(value, '|') || flag->kind == FLAG_OUTPUT)
 		return offer_words(value);
+	for (const struct safety_check *c = safety_checks; flag->kind == FLAG_CHECKS && c->name;
+	     c++)
+		if (command_can_ignore(command_find(opts->command), c->name))
+			print_line("%s\t%s", c->name, c->accepts);
 	if (strcmp(flag->name, "context") == 0)
 		return offer_contexts(opts, err);
 	return strcmp(value, "FILE") == 0 || strcmp(value, "URL") == 0 ? FILES_TOO : NO_FILES;

@@ -130,11 +130,31 @@ const struct flag trial_flags[] = {
 	{ 0 },
 };
 
-const struct flag origin_flags[] = {
-	{ GROUP_ACTION, "force-other-cluster", 0, FLAG_BOOL, OPTION(plan.force_other_cluster), NULL,
-	  "Accept a snapshot of another cluster" },
-	{ GROUP_ACTION, "force-signer", 0, FLAG_BOOL, OPTION(snapshot.force_signer), NULL,
-	  "Accept a snapshot that is signed under another etcd CA, and so may be forged" },
+const struct flag ignore_flags[] = {
+	{ GROUP_ACTION, "ignore-check", 0, FLAG_CHECKS, OPTION(ignored), "NAME,...",
+	  "Go on although these checks fail, and so accept:" },
+	{ 0 },
+};
+
+const struct safety_check safety_checks[] = {
+	{ "origin", OPTION(plan.ignores_origin), "force-other-cluster",
+	  "a snapshot of another cluster" },
+	{ "signature", OPTION(snapshot.ignores_signature), "force-signer",
+	  "a snapshot that is signed under another etcd CA, and so may be forged" },
+	{ "alarms", OPTION(plan.ignores_alarms), "force-corrupt",
+	  "a snapshot with a CORRUPT alarm, which is then cleared" },
+	{ "version", OPTION(plan.ignores_version), "force-version",
+	  "manifests of an older Kubernetes than the data's" },
+	{ "encryption", OPTION(plan.ignores_encryption), "force-encryption",
+	  "data that is encrypted with a key that an API server lacks" },
+	{ "unlisted-members", OPTION(plan.ignores_unlisted_members), "force-unlisted-member",
+	  "a node that the other members do not list, which becomes a member again" },
+	{ "pki", OPTION(snapshot.ignores_pki), "force-pki",
+	  "control plane files whose CAs or keys are not those of the snapshot" },
+	{ "pods", OPTION(rebuild.ignores_pods), "force-pods",
+	  "other static pods, such as kube-vip, that lack their image or network interface" },
+	{ "history", OPTION(ignores_history), "force-split",
+	  "a member that has data which the others lack; that data is kept" },
 	{ 0 },
 };
 

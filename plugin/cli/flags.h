@@ -25,7 +25,8 @@ enum flag_group {
 
 enum flag_kind {
 	FLAG_TEXT,
-	FLAG_TEXTS, /* struct texts: may be given several times */
+	FLAG_TEXTS,  /* struct texts: may be given several times */
+	FLAG_CHECKS, /* see options_ignore_checks() */
 	FLAG_BOOL,
 	FLAG_CHOICE,   /* enum choice: as FLAG_BOOL, and whether it was given */
 	FLAG_NUMBER,   /* unsigned */
@@ -55,6 +56,15 @@ const char *flag_setting(const struct flag *flag);
 enum { FLAG_VARIABLE_SIZE = 64 };
 bool flag_variable(const struct flag *flag, char out[FLAG_VARIABLE_SIZE]);
 
+/* A check that --ignore-check can switch off.  Its name is the one that a dry run prints. */
+struct safety_check {
+	const char *name;
+	size_t field; /* OPTION() of the bool that is then set */
+	const char *old_flag;
+	const char *accepts; /* for the help */
+};
+extern const struct safety_check safety_checks[]; /* ends with a NULL name */
+
 #define OPTION(name) offsetof(struct options, name)
 
 /* Each ends with a NULL name. */
@@ -70,13 +80,13 @@ extern const struct flag change_flags[];     /* change the cluster's nodes */
 extern const struct flag restoring_flags[];  /* put a snapshot back on the nodes */
 extern const struct flag report_flags[];     /* write a report of the run */
 extern const struct flag trial_flags[];      /* start a snapshot as a cluster of its own */
-extern const struct flag origin_flags[];     /* accept a snapshot that is not proved to be ours */
+extern const struct flag ignore_flags[];     /* ignore the checks of command.ignorable */
 extern const struct flag snapshot_flags[];   /* read SNAPSHOT */
 extern const struct flag pitr_flags[];       /* go on from SNAPSHOT to a point in time */
 extern const struct flag replay_flags[];     /* programs for that, if no other table has them */
 extern const struct flag store_flags[];      /* read the snapshots in a store */
 extern const struct flag recipient_flags[];  /* name and encrypt new snapshots */
-extern const struct flag new_base_flags[];   /* see save_new_base() */
+extern const struct flag new_base_flags[];   /* see new_base_save() */
 extern const struct flag skip_hash_flags[];  /* accept a snapshot with a wrong hash */
 extern const struct flag s3_flags[];         /* reach an S3 server */
 extern const struct flag monitoring_flags[]; /* report the outcome to monitoring and a CronJob */

@@ -70,7 +70,7 @@ static void print_wrapped(const char *text, int column)
 	printf("\n");
 }
 
-static void print_flag(const struct flag *flag)
+static void print_flag(const struct command *command, const struct flag *flag)
 {
 	char variable[FLAG_VARIABLE_SIZE], letter[] = "-x,";
 	const bool has_variable = flag_variable(flag, variable);
@@ -85,10 +85,15 @@ static void print_flag(const struct flag *flag)
 	scoped(mem) char *about = mem_printf("%s%s%s%s", flag->about, has_variable ? " [$" : "",
 					     has_variable ? variable : "", has_variable ? "]" : "");
 	print_wrapped(about, ABOUT_COLUMN);
+	for (const struct safety_check *c = safety_checks; flag->kind == FLAG_CHECKS && c->name;
+	     c++)
+		if (command_can_ignore(command, c->name))
+			print_wrapped(c->accepts, printf("%*s  %s: ", ABOUT_COLUMN, "", c->name));
 }
 
 /* Prints the flags in `group`, after its title unless has_title.  Returns the new has_title. */
-static bool print_group(const struct flag *flag, enum flag_group group, bool has_title)
+static bool print_group(const struct command *command, const struct flag *flag,
+			enum flag_group group, bool has_title)
 {
 	for (; flag->name; flag++) {
 		if (flag->group != group)
@@ -96,7 +101,7 @@ static bool print_group(const struct flag *flag, enum flag_group group, bool has
 		if (!has_title)
 			printf("\n%s:\n", titles[group]);
 		has_title = true;
-		print_flag(flag);
+		print_flag(command, flag);
 	}
 	return has_title;
 }
@@ -115,8 +120,9 @@ void help_print_flags(const struct command *command, enum flag_group first, enum
 		bool has_title = false;
 		for (size_t i = 0; command->flags[i]; i++)
 			if (is_listed(command, command->flags[i]))
-				has_title = print_group(command->flags[i], group, has_title);
-		print_group(global_flags, group, has_title);
+				has_title =
+					print_group(command, command->flags[i], group, has_title);
+		print_group(command, global_flags, group, has_title);
 	}
 }
 
@@ -160,7 +166,7 @@ void help_print(const struct options *opts, const char *name)
 	for (const struct command *const *c = commands; *c; c++) {
 		if (command_heading(*c))
 			printf("\n%s:\n", command_heading(*c));
-		printf("  %-12s %s\n", (*c)->name, (*c)->about);
+		printf("  %-13s %s\n", (*c)->name, (*c)->about);
 	}
 	printf("%s\nIn an emergency:\n", exit_codes);
 	for (const struct page *page = pages; page->name; page++)

@@ -9,7 +9,8 @@
 #include "plugin/catalog/prune.h"
 #include "plugin/cli/flags.h"
 #include "plugin/drill/drill.h"
-#include "plugin/run/run_playbook.h"
+#include "plugin/rebuild/rebuild.h"
+#include "plugin/run/operation.h"
 #include "plugin/save/outcome.h"
 
 struct profile_settings {
@@ -62,8 +63,9 @@ struct options {
 	/* options_link() hands these to the settings that need them */
 	uint64_t timeout_ms; /* the whole run; 0: none */
 	const char *report;
-	const char *dry_run; /* "none", "client", "server"; --dry-run without a value is client */
-	const char *at;      /* the recovery target */
+	const char *dry_run;  /* "none", "client", "server"; --dry-run without a value is client */
+	struct texts ignored; /* the checks of --ignore-check, each once */
+	const char *at;       /* the recovery target */
 
 	/* only the commands read the rest; a duration of 0 is not given */
 	bool help, version;
@@ -82,8 +84,8 @@ struct options {
 	const char *incident;                  /* undelete */
 	struct texts exclude;                  /* undelete */
 	const char *with;                      /* replace: "NAME=ADDRESS" of a new machine */
-	const char *kubeadm_config;            /* restore-files, renew-certs */
-	bool force_split;                      /* replace */
+	const char *kubeadm_config;            /* repair files, repair certs */
+	bool ignores_history;                  /* replace */
 
 	struct {
 		const char *since, *until, *snapshot;
@@ -123,8 +125,14 @@ const struct flag *options_find_setting(struct suggestion *s);
  */
 struct options *options_link(struct options *opts);
 
+/* Ignores the checks of a list such as "origin,signature".  -1: one of them is not known. */
+int options_ignore_checks(struct options *opts, const char *list);
+
 /* Whether the command that was typed takes this flag ("without"). */
 bool options_takes(const struct options *opts, const char *flag);
+
+/* For `restore`, and for a resume that begins one again with its plan->own.  As operation_run(). */
+int restore_run(const struct options *opts, const struct tree *own, struct err *err);
 
 /* For `save`.  -1 (USAGE): conflicting flags, one without the one it needs, or an invalid --tag. */
 int save_options_check(const struct options *opts, struct err *err);
@@ -158,7 +166,7 @@ bool options_is_dry_run(const struct options *opts);
 
 /* Each command is defined at the end of its file, NAME_command.c. */
 struct command {
-	const char *name;
+	const char *name;          /* one word, or two: "repair node" */
 	const char *usage;         /* its arguments, "[FILE]"; NULL: it takes none */
 	size_t args_min, args_max; /* --at may stand for one of args_min: the SNAPSHOT */
 	bool runs_program;         /* the words after -- are a program to run */
@@ -167,8 +175,10 @@ struct command {
 	const char *examples;
 	const struct flag *flags[16]; /* tables of flags; global_flags are always taken */
 	const struct flag
-		*unlisted[5]; /* those of the tables that belong to another command's help */
-	const char *see_also; /* lines that say where they are described */
+		*unlisted[5];     /* those of the tables that belong to another command's help */
+	const char *ignorable[8]; /* the checks that its --ignore-check takes */
+	const char *old_name;     /* which only gets a hint; NULL: none */
+	const char *see_also;     /* lines that say where they are described */
 	/* Returns the exit status, or -1 if the status follows from err->code. */
 	int (*run)(const struct options *opts, struct err *err);
 };
@@ -181,3 +191,6 @@ const char *command_heading(const struct command *command);
 
 /* Returns NULL if `name` is NULL or unknown. */
 const struct command *command_find(const char *name);
+
+/* Whether the command, which may be NULL, takes that name for --ignore-check. */
+bool command_can_ignore(const struct command *command, const char *check);

@@ -21,7 +21,6 @@ struct options *options_link(struct options *o)
 	o->plan.pitr = &o->pitr;
 	o->run.plan = o->drill.plan = &o->plan;
 	o->rebuild.plan = &o->plan;
-	o->run.rebuild = &o->rebuild;
 	o->browse.drill = &o->drill;
 
 	o->save.timeout_ms = o->timeout_ms;
@@ -41,7 +40,7 @@ struct options *options_link(struct options *o)
 	o->store.shares_memory = o->save.all_members;
 	o->prune.dry_run = options_is_dry_run(o);
 
-	o->store.title = o->run.title = o->command;
+	o->store.title = o->command;
 	o->without.offered = options_takes(o, "without");
 	o->without.names_unstarted = text_same(o->command, "resume");
 	o->discover.warns_of_restore = text_same(o->command, "restore");
@@ -51,7 +50,7 @@ struct options *options_link(struct options *o)
 	o->ssh.hosts_are_new = text_same(o->command, "rebuild");
 	if (o->ssh.hosts_are_new) /* blank hosts have no WAL */
 		o->pitr.discover = NULL;
-	o->plan.refuses_corrupt = options_takes(o, "force-corrupt");
+	o->plan.refuses_corrupt = command_can_ignore(command_find(o->command), "alarms");
 	o->pitr.store_only = text_same(o->command, "drill") || text_same(o->command, "init");
 	o->pitr.prefers_present = text_among(o->command ? o->command : "-", " undelete revert ");
 	return o;

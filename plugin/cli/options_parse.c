@@ -30,6 +30,40 @@ const struct command *command_find(const char *name)
 	return NULL;
 }
 
+/* The command of these two words; NULL: there is none. */
+static const struct command *subcommand_find(const char *name, const char *word)
+{
+	scoped(mem) char *both = word ? mem_printf("%s %s", name, word) : NULL;
+
+	return command_find(both);
+}
+
+bool command_can_ignore(const struct command *command, const char *check)
+{
+	for (size_t i = 0; command && command->ignorable[i]; i++)
+		if (text_same(command->ignorable[i], check))
+			return true;
+	return false;
+}
+
+int options_ignore_checks(struct options *opts, const char *list)
+{
+	scoped(mem) char *copy = mem_strdup(list);
+
+	for (char *rest = copy, *name; (name = strsep(&rest, ","));) {
+		const struct safety_check *check = safety_checks;
+		while (check->name && !text_same(check->name, name))
+			check++;
+		if (!check->name)
+			return -1;
+		bool *is_ignored = (bool *)((char *)opts + check->field);
+		if (!*is_ignored)
+			opts->ignored.items[opts->ignored.count++] = check->name;
+		*is_ignored = true;
+	}
+	return 0;
+}
+
 /* Finds a flag by its letter or, if that is 0, by the first `len` bytes of `name`. */
 static const struct flag *table_flag(const struct flag *flag, const char *name, size_t len,
 				     char letter)
@@ -88,7 +122,8 @@ static bool is_handed_on(const struct flag *flag, const struct command *to,
 size_t options_hand_on(const struct options *opts, const char *const words[], struct arena *arena,
 		       const char *out[COMMAND_WORDS_MAX])
 {
-	const struct command *command = command_find(words[0]);
+	const struct command *of_two = subcommand_find(words[0], words[1]);
+	const struct command *command = of_two ? of_two : command_find(words[0]);
 	size_t count = 0;
 
 	out[count++] = text_same(opts->program, "kubectl etcd-backup") ? "kubectl-etcd_backup"
@@ -166,6 +201,12 @@ static int unknown_flag(const struct options *opts, const char *name, size_t len
 	struct suggestion s = { .typed = typed };
 
 	err_set(err, ERR_USAGE, "unknown flag: --%s", typed);
+	for (const struct safety_check *check = safety_checks; check->name; check++)
+		if (text_same(check->old_flag, typed))
+			return err_hint(err, "it is now --ignore-check %s", check->name);
+	if (text_same(typed, "apply") && text_same(opts->command, "schedule"))
+		return err_hint(
+			err, "pipe the manifest to kubectl apply --server-side -f -, or use init");
 	for (const struct flag *flag = global_flags; flag->name; flag++)
 		suggest(&s, flag->name);
 	for (size_t i = 0; command && command->flags[i]; i++)
@@ -187,10 +228,11 @@ static int unknown_command(struct options *opts, struct err *err)
 
 	err_set(err, ERR_USAGE, "unknown command \"%s\" for \"%s\"", opts->command, opts->program);
 	opts->command = NULL;
-	if (strcmp(typed, "runs") == 0)
-		return err_hint(err, "to list the runs: %s resume -o wide", opts->program);
-	for (const struct command *const *c = commands; *c; c++)
+	for (const struct command *const *c = commands; *c; c++) {
+		if (text_same((*c)->old_name, typed))
+			return err_hint(err, "it is now %s %s", opts->program, (*c)->name);
 		suggest(&s, (*c)->name);
+	}
 	return hint_suggestion(opts, &s, "", err);
 }
 
@@ -273,6 +315,11 @@ static int set_flag(struct options *opts, const struct flag *flag, const char *v
 		texts->items[texts->count++] = value;
 		break;
 	}
+	case FLAG_CHECKS:
+		if (options_ignore_checks(opts, value))
+			return err_set(err, ERR_USAGE,
+				       "--ignore-check %s: no such check can be ignored", value);
+		break;
 	case FLAG_BOOL:
 		failed = parse_bool(value, field);
 		break;
@@ -383,8 +430,14 @@ static int parse_argument(struct options *opts, const char *word, struct err *er
 {
 	if (store_check_no_signature(word, err))
 		return -1;
-	if (!opts->command) {
-		opts->command = word;
+	if (!opts->command && text_same(word, "help")) {
+		opts->help = true;
+		return 0;
+	}
+	const struct command *of_two =
+		opts->command && !opts->arg_count ? subcommand_find(opts->command, word) : NULL;
+	if (!opts->command || of_two) {
+		opts->command = of_two ? of_two->name : word;
 		return 0;
 	}
 	if (opts->arg_count == sizeof(opts->args) / sizeof(opts->args[0]))
@@ -531,16 +584,14 @@ static int wrong_argument_count(const struct parser *p, const struct command *co
 static int check_command(struct parser *p, struct err *err)
 {
 	struct options *opts = p->opts;
-
-	if (opts->command && strcmp(opts->command, "help") == 0) {
-		opts->help = true;
-		opts->command = opts->arg_count ? opts->args[0] : NULL;
-	}
 	const struct command *command = command_find(opts->command);
+
 	if (opts->command && !command && !(opts->help && help_page(opts->command)))
 		return unknown_command(opts, err);
 	if (!command || opts->help)
 		return 0;
+	if (!command->run) /* it only has subcommands */
+		return wrong_argument_count(p, command, err);
 	for (size_t i = 0; i < p->given_count; i++) {
 		const char *name = p->given[i]->name;
 		const struct flag *own = command_flag(command, name, strlen(name), 0);
@@ -549,6 +600,10 @@ static int check_command(struct parser *p, struct err *err)
 		if (check_allowed_value(opts, own, err))
 			return -1;
 	}
+	for (size_t i = 0; i < opts->ignored.count; i++)
+		if (!command_can_ignore(command, opts->ignored.items[i]))
+			return err_set(err, ERR_USAGE, "%s has no check \"%s\"", command->name,
+				       opts->ignored.items[i]);
 	if (opts->arg_count + (opts->at != NULL) < command->args_min ||
 	    opts->arg_count > command->args_max)
 		return wrong_argument_count(p, command, err);

@@ -295,7 +295,7 @@ static int apply_profile(struct options *opts, struct arena *arena, struct err *
 		       : arena_printf(arena, "profile \"%s\" of %s", profile->key, path);
 	if (!is_kit && !chosen->is_written && !options_is_dry_run(opts)) {
 		chosen->known.found = profile_update_nodes;
-		chosen->known.found_arg = profile->key;
+		chosen->known.profile = profile->key;
 	}
 	if (check_context(opts, profile, is_kit, arena, err) ||
 	    apply_settings(opts, profile, path, is_kit, overridden, arena, err))

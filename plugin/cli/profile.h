@@ -45,3 +45,6 @@ const char *profile_path(struct arena *arena);
  */
 int profile_write(const struct tree *profile, bool dry_run, enum profile_change *change,
 		  struct err *err);
+
+/* Gives the profile of that name the nodes of known_cluster_list().  A failure is a warning. */
+void profile_update_nodes(const char *name, const struct tree *list);

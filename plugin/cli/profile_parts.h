@@ -33,12 +33,6 @@ struct texts profile_values(const struct tree *entry);
 
 /* --- profile_write.c */
 
-/*
- * The `found` of a known_cluster, whose argument is the profile's name: stores the nodes if they have
- * changed.  A failure is only logged (-v 1), because the file may be read-only on purpose.
- */
-void profile_update_nodes(const void *name, const struct discovery *d);
-
 /* --- kit.c */
 
 /*

@@ -24,17 +24,11 @@ const char *profile_name(const struct options *opts, struct arena *arena)
 /* The value as a later command needs it, in any directory; NULL: it is of no use then. */
 static const char *lasting_value(const char *setting, const char *value, struct arena *arena)
 {
-	char directory[PATH_MAX];
-
 	if (!profile_is_path(setting, value)) /* the query of a store's URL is a token */
 		return text_same(setting, "store")
 			       ? arena_strndup(arena, value, strcspn(value, "?"))
 			       : value;
-	if (strncmp(value, "/dev/fd/", 8) == 0 || strncmp(value, "/proc/", 6) == 0)
-		return NULL;
-	if (*value == '/' || !getcwd(directory, sizeof(directory)))
-		return value;
-	return arena_printf(arena, "%s/%s", directory, value + (strncmp(value, "./", 2) ? 0 : 2));
+	return file_lasting(arena, value);
 }
 
 static void add_setting(const struct options *opts, const struct flag *flag, struct tree *profile,
@@ -73,26 +67,21 @@ static const struct tree *find_node(const struct tree *profile, const char *name
 	return NULL;
 }
 
-/* Adds the nodes of `d`.  One that was not reached keeps the host key that it has in `before`. */
-static void add_nodes(const struct discovery *d, const struct tree *before, bool pinned,
+/* Adds the nodes of the list.  One that was not reached keeps the host key that it has in `before`. */
+static void add_nodes(const struct tree *list, const struct tree *before, bool pinned,
 		      struct tree *profile, struct arena *arena)
 {
 	struct tree *nodes = tree_list(arena);
 
-	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++) {
-		const struct node *node = &d->hosts[i].node;
-		const struct tree *old = find_node(before, node->name, node->address);
-		const char *key = node->host_key && *node->host_key ? node->host_key
-								    : tree_string(old, "host-key");
-		struct tree *one = tree_map(arena);
-		tree_set_string(arena, one, "name", node->name);
-		tree_set_string(arena, one, "address", node->address);
+	for (const struct tree *node = list->first; node; node = node->next) {
+		const struct tree *old =
+			find_node(before, tree_string(node, "name"), tree_string(node, "address"));
+		const struct tree *key = tree_get(node, "host-key");
+		struct tree *one = tree_without(arena, node, " etcd host-key ");
 		if (pinned || tree_is_true(old, "pinned"))
 			tree_set_bool(arena, one, "pinned", true);
-		if (i >= d->cluster.count)
-			tree_set_bool(arena, one, "etcd", false);
-		if (key)
-			tree_set_string(arena, one, "host-key", key);
+		tree_set_shared(arena, one, "etcd", tree_get(node, "etcd"));
+		tree_set_shared(arena, one, "host-key", key ? key : tree_get(old, "host-key"));
 		tree_add(nodes, one);
 	}
 	if (tree_same(nodes, tree_get(before, "nodes")))
@@ -147,7 +136,8 @@ struct tree *profile_make(const struct options *opts, struct discovery *d, struc
 	if (context_fits && cluster_ca && context.ca &&
 	    !certificate_fingerprints_share(cluster_ca, context.ca))
 		add_cas("context-ca", context.ca, profile, arena);
-	add_nodes(d, before, opts->discover.nodes != NULL, profile, arena);
+	add_nodes(known_cluster_list(d, arena), before, opts->discover.nodes != NULL, profile,
+		  arena);
 	return profile;
 }
 
@@ -217,7 +207,7 @@ int profile_write(const struct tree *profile, bool dry_run, enum profile_change 
 	return dry_run || *change == PROFILE_UNCHANGED ? 0 : profiles_put(&file, profile, err);
 }
 
-static int update_nodes(const char *name, const struct discovery *d, struct err *err)
+static int update_nodes(const char *name, const struct tree *list, struct err *err)
 {
 	scoped(profiles) struct profiles file = { .lock = -1 };
 
@@ -228,18 +218,18 @@ static int update_nodes(const char *name, const struct discovery *d, struct err 
 		return old ? -1 : 0;
 	struct tree *profile = tree_without(file.arena, old, " nodes nodes-since ");
 	profile->key = name;
-	add_nodes(d, old, false, profile, file.arena);
+	add_nodes(list, old, false, profile, file.arena);
 	if (tree_same(old, profile))
 		return 0;
 	log_at(1, "the nodes of profile \"%s\" have changed", name);
 	return profiles_put(&file, profile, err);
 }
 
-void profile_update_nodes(const void *name, const struct discovery *d)
+void profile_update_nodes(const char *name, const struct tree *list)
 {
 	struct err err = ERR_INIT;
 
-	if (update_nodes(name, d, &err))
+	if (update_nodes(name, list, &err))
 		log_warning_once(
 			"the profile still has the old nodes, because it cannot be updated: %s",
 			err.text);

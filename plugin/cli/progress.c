@@ -1,4 +1,4 @@
-/* Prints one line for each step with a UTC timestamp, which suits the log of a job. */
+/* Prints what is being done, each line with a UTC timestamp, which suits the log of a job. */
 #include "plugin/cli/progress.h"
 
 #include "base/log.h"
@@ -28,6 +28,21 @@ void progress_line(const struct progress *progress, const char *fmt, ...)
 	print_log(LOG_PROGRESS, line);
 }
 
+/* Whether the step that has just begun has work to do, of which the user has not been told. */
+static bool is_news(const struct progress *p)
+{
+	const struct progress_step *now = &p->steps[p->count - 1];
+	bool has_host = !p->ctx;
+
+	for (size_t i = 0; p->ctx && i < cluster_host_count(p->ctx->cluster); i++)
+		has_host |= !now->node_skipped[i];
+	for (const struct progress_step *before = p->steps; before < now; before++)
+		if (before->type == now->type && before->undo == now->undo)
+			return false;
+	return has_host && !now->type->minor &&
+	       (!p->ctx || !now->type->has_work || now->type->has_work(p->ctx));
+}
+
 static void step_begins(void *arg, size_t number, size_t of, const struct playbook_step *step,
 			bool undo)
 {
@@ -42,12 +57,10 @@ static void step_begins(void *arg, size_t number, size_t of, const struct playbo
 	p->number = number;
 	p->of = of;
 	p->timeout_ms = step->timeout_ms;
-	if (p->picture)
-		return;
-	if (undo)
-		progress_line(p, "%s %s", p->cleaning_up ? "clean up:" : "undo", step->type->name);
-	else
-		progress_line(p, "step %zu/%zu %s", number, of, step->type->name);
+	log_at(1, "%s %zu/%zu %s", undo ? "undo" : "step", number, of, step->type->name);
+	if (!p->picture && is_news(p))
+		progress_line(p, "%s%s", undo && !p->cleaning_up ? "undoing: " : "",
+			      step->type->about);
 }
 
 static void node_ended(void *arg, const struct playbook_step *step, const struct node *node,
@@ -66,8 +79,8 @@ static void node_ended(void *arg, const struct playbook_step *step, const struct
 	if (err)
 		print_notice("%s %s failed: %s", step->type->name, node->name, err->text);
 	else if (!p->picture && !p->quiet)
-		log_at(ms >= SLOW_NODE_MS ? LOG_PROGRESS : 1, "%s %s ok %.1fs", step->type->name,
-		       node->name, (double)ms / 1000);
+		log_at(ms >= SLOW_NODE_MS ? LOG_PROGRESS : 1, "%s: %s took %.1f s", node->name,
+		       step->type->about, (double)ms / 1000);
 }
 
 static void step_ended(void *arg, const struct playbook_step *step, uint64_t ms, bool failed,
@@ -85,7 +98,7 @@ static void run_committed(void *arg, const char *text)
 {
 	struct progress *p = arg;
 
-	p->committed = now_ms() - p->began;
+	p->committed = now_ms() > p->began ? now_ms() - p->began : 1; /* 0 would mean "not yet" */
 	p->commit_text = text;
 	if (p->endpoint)
 		ready_watch_begin(&p->watch, p->endpoint);

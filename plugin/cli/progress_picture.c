@@ -2,7 +2,7 @@
  * progress_picture: a run as a picture on the terminal, see progress.h:
  *
  *   restore of prod: step 3 of 18, 0:12
- *     send the snapshot and find a tool that can restore it
+ *     sending the snapshot and finding a tool that can restore it
  *     cp-1   done after 11.2 s
  *     cp-2   [#############-------]  66%  98Mi of 148Mi, 9Mi/s, 5 s left
  *     API    not stopped

@@ -1,5 +1,5 @@
+#include "plugin/cli/open_at.h"
 #include "plugin/cli/output.h"
-#include "plugin/cli/recover.h"
 
 #include <time.h>
 

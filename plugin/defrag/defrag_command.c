@@ -30,6 +30,7 @@ struct defrag {
 	struct etcd_status now[CLUSTER_MEMBERS_MAX], before[CLUSTER_MEMBERS_MAX];
 	uint64_t took_ms[CLUSTER_MEMBERS_MAX]; /* 0: not defragmented */
 	uint64_t compact_to;                   /* a revision; 0: etcd is not full */
+	bool has_locks;
 };
 
 static int check_lock(struct node *node, struct err *err)
@@ -39,8 +40,8 @@ static int check_lock(struct node *node, struct err *err)
 	if (run_state_read_lock(node, deadline_in(REQUEST_MS), &lock, err) || !lock.run[0])
 		return err->code ? -1 : 0;
 	err_set(err, ERR_UNSAFE, "another run holds the lock: %s", lock.message);
-	return err_hint(err, "wait for that run to finish; kubectl etcd-backup resume, without "
-			     "arguments, shows its progress");
+	return err_hint(err,
+			"wait for that run to finish; kubectl etcd-backup runs shows its progress");
 }
 
 /* Refreshes the member's status, and checks that it is safe to defragment. */
@@ -63,7 +64,8 @@ static int check_member(struct node *node, void *arg, struct err *err)
 	if (health)
 		return err_set(err, ERR_UNSAFE, "the member %s", message);
 	if ((!status->learner && etcd_linearizable_revision(client, deadline, &ignored, err)) ||
-	    etcd_metrics(client, deadline, &metrics, err) || check_lock(node, err))
+	    etcd_metrics(client, deadline, &metrics, err) ||
+	    (!defrag->has_locks && check_lock(node, err)))
 		return -1;
 	if (!metrics.snapshots)
 		return 0;
@@ -265,26 +267,6 @@ static int report_still_full(const struct defrag *defrag, struct err *err)
 	return err_hint(err, "%s; then run this command again", advice);
 }
 
-/*
- * Kubernetes compacts every five minutes without asking anybody, so neither does a job that runs at
- * night.  A user at a terminal may want to undelete something first.
- */
-static int confirm_compaction(const struct defrag *defrag, struct err *err)
-{
-	print_notice(
-		"etcd is %s.  Its history is compacted up to revision %llu, and each member is "
-		"then defragmented, during which it serves no requests.  No object changes, but "
-		"undelete then needs a snapshot and the WAL to find what was deleted before.",
-		has_no_space_alarm(defrag) ? "full" : "nearly full",
-		(unsigned long long)defrag->compact_to);
-	if (options_is_dry_run(defrag->opts) || defrag->opts->run.yes || !prompt_possible())
-		return 0;
-	const struct premises *premises = premises_note(defrag->found, err);
-	if (!premises || prompt_typed("Type yes to continue", "yes", err))
-		return -1;
-	return premises_check(premises, NULL, err);
-}
-
 static int print_members(const struct defrag *defrag, bool dry_run, struct err *err)
 {
 	static const struct column columns[] = { { "NAME", .key = "name" },
@@ -320,30 +302,64 @@ static int print_members(const struct defrag *defrag, bool dry_run, struct err *
 	return print_items("DefragList", list, columns, &defrag->opts->print, err);
 }
 
+static int plan_defrag(struct operation_ctx *c, struct err *err)
+{
+	struct defrag *defrag = c->own;
+
+	if (discover(&c->opts->discover, NULL, c->view, err) || check_members(defrag, err))
+		return -1;
+	memcpy(defrag->before, defrag->now, sizeof(defrag->now));
+	if (has_no_space_alarm(defrag) || !all_have_room(defrag))
+		defrag->compact_to = newest_revision(defrag);
+	c->needs_no_question = !defrag->compact_to;
+	c->is_needless = true;
+	for (size_t i = 0; i < c->view->cluster.count; i++)
+		c->is_needless &= !needs_defrag(defrag, i);
+	return 0;
+}
+
+static void show_defrag(struct operation_ctx *c)
+{
+	const struct defrag *defrag = c->own;
+
+	if (defrag->compact_to)
+		print_notice("etcd is %s.  Its history is compacted up to revision %llu, and each "
+			     "member is then defragmented, during which it serves no requests.  No "
+			     "object changes, but undelete then needs a snapshot and the WAL to "
+			     "find what was deleted before.",
+			     has_no_space_alarm(defrag) ? "full" : "nearly full",
+			     (unsigned long long)defrag->compact_to);
+	if (options_is_dry_run(c->opts) || c->is_needless)
+		print_members(defrag, true, &ERR_INIT);
+}
+
+static int apply_defrag(struct operation_ctx *c, struct err *err)
+{
+	struct defrag *defrag = c->own;
+
+	defrag->has_locks = true;
+	if (check_members(defrag, err))
+		return -1;
+	const int failed = defragment_all(defrag, err);
+	print_members(defrag, false, &ERR_INIT); /* the exit status is about etcd, not stdout */
+	if (failed || (!defrag->compact_to && !has_no_space_alarm(defrag)))
+		return failed;
+	return all_have_room(defrag) ? accept_writes(defrag, err) : report_still_full(defrag, err);
+}
+
+/*
+ * Kubernetes compacts every five minutes without asking anybody, so neither does a job that runs at
+ * night.  A user at a terminal may want to undelete something first.
+ */
 static int cmd_defrag(const struct options *opts, struct err *err)
 {
-	scoped(discovery) struct discovery d = { .arena = NULL };
-	struct defrag defrag = { .opts = opts, .found = &d };
-	const bool dry_run = options_is_dry_run(opts);
+	static const struct operation operation = { plan_defrag, NULL, show_defrag,
+						    .apply = apply_defrag, .is_routine = true };
+	scoped(discovery) struct discovery view = { .arena = NULL };
+	struct defrag defrag = { .opts = opts, .found = &view };
 
-	if (discover(&opts->discover, NULL, &d, err))
-		return -1;
-	if (check_members(&defrag, err))
-		return -1;
-	memcpy(defrag.before, defrag.now, sizeof(defrag.now));
-	if (has_no_space_alarm(&defrag) || !all_have_room(&defrag))
-		defrag.compact_to = newest_revision(&defrag);
-	if (defrag.compact_to && confirm_compaction(&defrag, err))
-		return -1;
-	if (dry_run)
-		return print_members(&defrag, true, err);
-	int failed = defragment_all(&defrag, err);
-	struct err ignored = ERR_INIT; /* the exit status is about etcd, not about stdout */
-	print_members(&defrag, false, &ignored);
-	if (failed || (!defrag.compact_to && !has_no_space_alarm(&defrag)))
-		return failed;
-	return all_have_room(&defrag) ? accept_writes(&defrag, err)
-				      : report_still_full(&defrag, err);
+	return operation_run(&operation, &(struct operation_ctx){ opts, &view, .own = &defrag },
+			     err);
 }
 
 static const struct flag defrag_flags[] = {

@@ -66,7 +66,7 @@ static int find_dead_runs(struct node *node, void *arg, struct err *err)
 			return -1;
 		if (!dead)
 			continue;
-		runs->one_node[runs->count] = strcmp(state.playbook, "browse") == 0;
+		runs->one_node[runs->count] = strcmp(state.ctx.playbook, "browse") == 0;
 		memcpy(runs->names[runs->count++], names[i], RUN_ID_SIZE);
 	}
 	return 0;
@@ -75,7 +75,7 @@ static int find_dead_runs(struct node *node, void *arg, struct err *err)
 /* A node's answer is untrusted: it must not trick us into undoing a restore. */
 static int check_is_drill(const struct earlier_run *earlier, struct err *err)
 {
-	const char *playbook = earlier->record->playbook;
+	const char *playbook = earlier->record->ctx.playbook;
 
 	if (earlier->record->drill_port && !earlier->committed &&
 	    (strcmp(playbook, "drill") == 0 || strcmp(playbook, "browse") == 0))
@@ -90,7 +90,7 @@ static int check_is_drill(const struct earlier_run *earlier, struct err *err)
 static int check_own_steps(const struct plan *plan, const struct earlier_run *earlier,
 			   struct err *err)
 {
-	if (plan->ctx.playbook_text != earlier->record->playbook_text)
+	if (plan->ctx.playbook_text != earlier->record->ctx.playbook_text)
 		return 0;
 	return err_set(err, ERR_UNSAFE, "it was started by another version of this program");
 }
@@ -173,3 +173,31 @@ int drill_cleanup(const struct drill_settings *settings, const struct discovery 
 	}
 	return 0;
 }
+
+/* A drill's members have ports of their own, and a browse has only one host of each role. */
+static int reopen_drill(struct plan *plan, struct discovery *view, struct earlier_run *earlier,
+			struct err *err)
+{
+	struct play_drill *drill = arena_alloc(plan->arena, sizeof(*drill));
+	bool keep[CLUSTER_MEMBERS_MAX] = { false };
+	struct cluster before = { .count = 0 };
+
+	(void)err;
+	drill->port = (unsigned)earlier->record->drill_port;
+	drill->alone = text_same(plan->ctx.playbook, "browse");
+	drill->limit_s = earlier->record->drill_limit_s;
+	plan->ctx.drill = drill;
+	plan->without_api = true;
+	if (!drill->alone || !plan->ctx.initial_cluster ||
+	    cluster_read_initial(plan->ctx.initial_cluster, plan->arena, &before, &ERR_INIT) ||
+	    !cluster_by_name(&view->cluster, before.members[0].name))
+		return 0;
+	for (size_t i = 0; i < cluster_host_count(&view->cluster); i++)
+		keep[i] = i < view->cluster.count
+				  ? text_same(view->cluster.members[i].name, before.members[0].name)
+				  : earlier->states[i].found;
+	find_run_keep_hosts(view, earlier, keep);
+	return 0;
+}
+
+const struct operation drill_operation = { .reopen = reopen_drill };

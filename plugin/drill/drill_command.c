@@ -96,7 +96,8 @@ const struct command drill_command = {
 		    "  # On the local machine, in memory\n"
 		    "  kubectl etcd-backup drill prod.db --local --scratch /dev/shm\n",
 	.flags = { drill_flags, pitr_flags, snapshot_flags, skip_hash_flags, trial_flags,
-		   origin_flags, output_flags, report_flags, monitoring_flags, ssh_flags,
+		   ignore_flags, output_flags, report_flags, monitoring_flags, ssh_flags,
 		   cluster_flags, s3_flags },
+	.ignorable = { "origin", "signature" },
 	.run = cmd_drill,
 };

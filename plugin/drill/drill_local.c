@@ -181,13 +181,13 @@ static int prepare_local_drill(struct drill *d, struct temp_dir *directory, stru
 	drill_snapshot_expect(d, ctx, drill);
 	ctx->drill = drill;
 	d->plan.without_api = true;
-	ctx->operator= plan_operator(d->plan.arena);
+	ctx->operator= run_operator(d->plan.arena);
 	ctx->snapshot_path = snapshot->path;
 	ctx->snapshot_sha256 = snapshot->file.sha256;
 	ctx->snapshot_size = snapshot->file.size;
 	ctx->db_size = snapshot->file.db_size;
 	ctx->snapshot_revision = d->snapshot.hash.revision;
-	plan_new_token(ctx);
+	run_token_new(ctx);
 	return configure_members(d, directory->path, err) || read_playbook(d, book, err) ? -1 : 0;
 }
 

@@ -1,8 +1,8 @@
 #include "plugin/drill/drill.h"
 
 #include "kube/apiserver_flags.h"
-#include "plugin/restore/preflight.h"
 #include "plugin/run/run_playbook.h"
+#include "run/preflight.h"
 
 enum { LIMIT_S = 3600, CERTIFICATE_HOURS = 25, LOWEST_PORT = 1024, HIGHEST_PORT = 65535 };
 

@@ -1,6 +1,6 @@
 #include "kube/stored_object.h"
+#include "plugin/cli/open_at.h"
 #include "plugin/cli/output.h"
-#include "plugin/cli/recover.h"
 #include "plugin/drill/drill.h"
 #include "store/verify.h"
 
@@ -102,7 +102,7 @@ int drill_snapshot_read(struct drill *d, struct err *err)
 	uint64_t began = now_ms();
 
 	progress_line(&progress, "reading %s", d->report.snapshot);
-	int failed = recover_snapshot(d->settings->plan->pitr, d->report.snapshot,
+	int failed = snapshot_open_at(d->settings->plan->pitr, d->report.snapshot,
 				      d->settings->local ? NULL : &d->discovery, snapshot, err);
 	v.shown = snapshot->shown ? snapshot->shown : d->report.snapshot;
 	if (failed)

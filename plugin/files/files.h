@@ -1,12 +1,12 @@
 /*
- * files: the plan of restore-files and renew-certs.  Their runs are only on the hosts that need them, and
+ * files: the plan of repair files and repair certs.  Their runs are only on the hosts that need them, and
  * their cluster has hosts but no members: a host's etcd.yaml may be the very file that is missing.
  */
 #pragma once
 
 #include "pki/file_repair.h"
 #include "pki/saved_files.h"
-#include "plugin/restore/preflight.h"
+#include "plugin/restore/plan.h"
 
 struct files_settings {
 	const struct plan_settings *plan;
@@ -49,10 +49,10 @@ void files_show(const struct files_settings *settings, const struct files *files
 struct tree *files_document(const struct files *files);
 
 /* After the run: reads the files of its hosts again.  -1 (ALARM): something is still wrong. */
-int files_check_again(const struct files *files, struct err *err);
+int files_check_again(const struct plan *plan, const struct discovery *view, struct err *err);
 
-/* Hooks of struct run_type. */
+/* Hooks of struct operation. */
 int files_plan_hosts(struct plan *plan, const struct discovery *discovery, struct err *err);
 const char *files_result(const struct plan *plan);
-void files_end(const struct run_settings *settings, struct plan *plan,
+void files_end(const struct plan_settings *settings, struct plan *plan,
 	       const struct discovery *discovery);

@@ -1,83 +1,105 @@
 /*
- * restore-files and renew-certs: repair the files of control planes, and leave etcd's data alone.
+ * repair files and repair certs: repair the files of control planes, and leave etcd's data alone.
  */
 #include "plugin/cli/options.h"
 #include "plugin/files/files.h"
 #include "plugin/restore/plan_document.h"
+#include "plugin/run/find_run.h"
 
-static int print_document(const struct options *opts, const struct files *files,
-			  const struct playbook *book, const struct preflight *checks,
-			  struct err *err)
+static struct files_settings read_settings(const struct options *opts)
 {
-	struct arena *arena = files->plan.arena;
-	const struct tree *usual = files->count ? plan_document(&files->plan, book, checks) : NULL;
+	return (struct files_settings){ &opts->plan, opts->args, opts->arg_count,
+					opts->kubeadm_config,
+					text_same(opts->command, "repair certs") };
+}
+
+static int plan_files(struct operation_ctx *c, struct err *err)
+{
+	const struct files_settings settings = read_settings(c->opts);
+	struct files *files = c->own;
+
+	if (files_plan(&settings, files, err))
+		return -1;
+	c->is_needless = !files->count;
+	return run_playbook_read(c->plan, settings.renews ? "repair-certs" : "repair-files",
+				 &c->book, err);
+}
+
+static int check_files(struct operation_ctx *c, struct err *err)
+{
+	(void)err;
+	if (!c->is_needless)
+		preflight_nodes(&c->plan->ctx, c->view, &c->book, &c->checks);
+	return 0;
+}
+
+static void show_files(struct operation_ctx *c)
+{
+	const struct files_settings settings = read_settings(c->opts);
+
+	if (c->is_needless)
+		print_notice("No file is missing or wrong that a pod needs: nothing was changed.");
+	else
+		files_show(&settings, c->own, c->opts->print.output == OUTPUT_WIDE);
+}
+
+static struct tree *describe_files(struct operation_ctx *c)
+{
+	struct arena *arena = c->plan->arena;
+	const struct tree *usual =
+		c->is_needless ? NULL : plan_document(c->plan, &c->book, &c->checks);
 	struct tree *document = tree_map(arena);
 
 	tree_set_kind(arena, document, "FilesPlan");
-	tree_set_string(arena, document, "cluster", files->discovery.cluster.name);
-	tree_set(arena, document, "nodes", files_document(files));
+	tree_set_string(arena, document, "cluster", c->view->cluster.name);
+	tree_set(arena, document, "nodes", files_document(c->own));
 	for (const struct tree *at = usual ? usual->first : NULL; at; at = at->next)
 		if (text_among(at->key, " playbook playbookSHA256 steps checks "))
 			tree_set_shared(arena, document, at->key, at);
-	return print_tree(document, opts->print.output, err) || preflight_end(checks, err) ? -1 : 0;
+	return document;
 }
 
-static int repair(const struct options *opts, const char *playbook, bool renews, struct err *err)
+/* The run is only on the hosts that needed it. */
+static int reopen_files(struct plan *plan, struct discovery *view, struct earlier_run *earlier,
+			struct err *err)
 {
-	const struct files_settings settings = { &opts->plan, opts->args, opts->arg_count,
-						 opts->kubeadm_config, renews };
+	struct cluster hosts = find_run_other_hosts(earlier, plan->arena);
+	bool keep[CLUSTER_MEMBERS_MAX] = { false };
+
+	for (size_t i = 0; i < cluster_host_count(&view->cluster); i++)
+		keep[i] = earlier->states[i].begun ||
+			  cluster_by_name(&hosts, view->hosts[i].node.name);
+	find_run_keep_hosts(view, earlier, keep);
+	return files_plan_hosts(plan, view, err);
+}
+
+static int finish_files(struct operation_ctx *c, struct err *err)
+{
+	return files_check_again(c->plan, c->view, err);
+}
+
+const struct operation files_operation = { plan_files,
+					   check_files,
+					   show_files,
+					   describe_files,
+					   .reopen = reopen_files,
+					   .result = files_result,
+					   .end = files_end,
+					   .finish = finish_files };
+
+static int cmd_files(const struct options *opts, struct err *err)
+{
 	scoped(files) struct files files = { .count = 0 };
-	struct playbook book;
+	struct operation_ctx c = { opts, &files.discovery, &files.plan, .own = &files };
 
-	if (options_is_dry_run(opts) && opts->print.output == OUTPUT_NAME)
-		return err_set(err, ERR_USAGE, "a dry run has no name: use -o json or -o yaml");
-	if ((!options_is_dry_run(opts) && run_playbook_may_ask(&opts->run, err)) ||
-	    files_plan(&settings, &files, err) ||
-	    run_playbook_read(&files.plan, playbook, &book, err))
-		return -1;
-
-	/* Check every host that gets files. */
-	struct preflight checks = { .arena = files.plan.arena };
-	if (files.count)
-		preflight_nodes(&files.plan.ctx, &files.discovery, &book, &checks);
-	if (output_is_document(opts->print.output))
-		return print_document(opts, &files, &book, &checks, err);
-	if (!files.count) {
-		print_notice("No file is missing or wrong that a pod needs: nothing was changed.");
-		return 0;
-	}
-	if (options_is_dry_run(opts))
-		preflight_print(&checks, &opts->print);
-	if (preflight_end(&checks, err))
-		return -1;
-
-	/* Show what they get, and ask. */
-	files_show(&settings, &files, opts->print.output == OUTPUT_WIDE);
-	if (options_is_dry_run(opts)) {
-		plan_print_steps(&book, &opts->print);
-		print_notice("Dry run: nothing was changed.");
-		return print_flush(err);
-	}
-	const int status =
-		run_playbook_begin(&opts->run, &files.plan, &files.discovery, &book, err);
-	return status ? status : files_check_again(&files, err);
-}
-
-static int cmd_restore_files(const struct options *opts, struct err *err)
-{
-	return repair(opts, "restore-files", false, err);
-}
-
-static int cmd_renew_certs(const struct options *opts, struct err *err)
-{
-	return repair(opts, "renew-certs", true, err);
+	return operation_run(&files_operation, &c, err);
 }
 
 static const struct flag files_flags[] = {
 	{ GROUP_ACTION, "yes", 'y', FLAG_BOOL, OPTION(run.yes), NULL,
 	  "Do not ask for confirmation" },
 	{ GROUP_ACTION, "dry-run", 0, FLAG_DRY_RUN, OPTION(dry_run), "none|client|server",
-	  "Check the nodes and show the plan, but change nothing; client and server are the same" },
+	  "Check the nodes and show the plan, but change nothing; client omits the checks" },
 	{ GROUP_ACTION, "kubeadm-config", 0, FLAG_TEXT, OPTION(kubeadm_config), "FILE",
 	  "kubeadm's ClusterConfiguration (default: the one in etcd's data, or else in the "
 	  "store)" },
@@ -92,8 +114,9 @@ static const struct flag files_flags[] = {
 	{ 0 },
 };
 
-const struct command restore_files_command = {
-	.name = "restore-files",
+const struct command repair_files_command = {
+	.name = "repair files",
+	.old_name = "restore-files",
 	.usage = "[NODE...]",
 	.args_max = CLUSTER_MEMBERS_MAX,
 	.about = "Put back lost certificates, keys and manifests",
@@ -109,16 +132,17 @@ const struct command restore_files_command = {
 		"the files are in place, but the cluster still does not work.",
 	.examples =
 		"  # What is missing, and where would it come from?\n"
-		"  kubectl etcd-backup restore-files --dry-run=client\n"
+		"  kubectl etcd-backup repair files --dry-run=client\n"
 		"\n"
 		"  # /etc/kubernetes/pki is gone on every node\n"
-		"  kubectl etcd-backup restore-files --from s3://backups/prod --identity key.txt\n",
+		"  kubectl etcd-backup repair files --from s3://backups/prod --identity key.txt\n",
 	.flags = { files_flags, ssh_flags, cluster_flags, s3_flags },
-	.run = cmd_restore_files,
+	.run = cmd_files,
 };
 
-const struct command renew_certs_command = {
-	.name = "renew-certs",
+const struct command repair_certs_command = {
+	.name = "repair certs",
+	.old_name = "renew-certs",
 	.usage = "[NODE...]",
 	.args_max = CLUSTER_MEMBERS_MAX,
 	.about = "Renew the control planes' certificates with kubeadm",
@@ -131,11 +155,11 @@ const struct command renew_certs_command = {
 		"Without NODE it takes all control planes.  Exits with 3 if the certificates\n"
 		"are new, but the cluster still does not work.",
 	.examples = "  # Before they expire\n"
-		    "  kubectl etcd-backup renew-certs\n"
+		    "  kubectl etcd-backup repair certs\n"
 		    "\n"
 		    "  # After they have expired\n"
-		    "  kubectl etcd-backup renew-certs --nodes "
+		    "  kubectl etcd-backup repair certs --nodes "
 		    "cp-1=10.0.0.11,cp-2=10.0.0.12,cp-3=10.0.0.13\n",
 	.flags = { files_flags, ssh_flags, cluster_flags, s3_flags },
-	.run = cmd_renew_certs,
+	.run = cmd_files,
 };

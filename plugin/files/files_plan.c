@@ -329,11 +329,12 @@ static void begin_run(struct files *f)
 	}
 	discover_keep_nodes(d, keep);
 	use_hosts(&f->plan, d);
-	plan_name_run(ctx);
-	run_name_as_repair(ctx->run);
-	ctx->operator= plan_operator(f->plan.arena);
+	run_name_new(ctx);
+	ctx->partial = true;
+	ctx->operator= run_operator(f->plan.arena);
 	ctx->new_files = true;
 	ctx->repair = &f->play;
+	plan_keep(&f->plan, "lostKey", tree_new_string(f->plan.arena, any_lost_key(f)));
 }
 
 int files_plan(const struct files_settings *settings, struct files *f, struct err *err)
@@ -384,23 +385,23 @@ int files_plan_hosts(struct plan *plan, const struct discovery *discovery, struc
 			 NULL, err);
 }
 
-int files_check_again(const struct files *f, struct err *err)
+int files_check_again(const struct plan *plan, const struct discovery *view, struct err *err)
 {
 	struct host_files now[CLUSTER_MEMBERS_MAX];
 
-	pki_survey(&f->discovery, NULL, now);
-	for (size_t k = 0; k < f->count; k++) {
+	pki_survey(view, NULL, now);
+	for (size_t k = 0; k < cluster_host_count(&view->cluster); k++) {
 		const char *what = now[k].wrong ? now[k].wrong : now[k].expired;
 		if (!what && !now[k].unread)
 			continue;
-		err_set(err, ERR_ALARM, "%s: after the run %s", f->discovery.hosts[k].node.name,
+		err_set(err, ERR_ALARM, "%s: after the run %s", view->hosts[k].node.name,
 			what ? what : now[k].unread);
 		return err_hint(err, "kubectl etcd-backup status shows what is wrong");
 	}
-	if (!any_lost_key(f))
+	if (!tree_string(plan->own, "lostKey"))
 		return 0;
 	err_set(err, ERR_ALARM, "the files are in place, but the data needs the encryption key %s",
-		any_lost_key(f));
+		tree_string(plan->own, "lostKey"));
 	return err_hint(err,
 			"put it back into the encryption configuration from a copy of your own");
 }

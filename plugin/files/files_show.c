@@ -106,14 +106,14 @@ const char *files_result(const struct plan *plan)
 			    play_note_error(&plan->ctx) ? ", but the cluster needs attention" : "");
 }
 
-void files_end(const struct run_settings *settings, struct plan *plan,
+void files_end(const struct plan_settings *settings, struct plan *plan,
 	       const struct discovery *discovery)
 {
 	(void)settings, (void)discovery;
 	print_notice("The old files are on each node in " RUNS "/%s: manifests in originals/, "
 		     "others in " REPAIR_KEPT "/.",
 		     plan->ctx.run);
-	print_notice("To delete them: kubectl etcd-backup clean %s", plan->ctx.run);
+	print_notice("To delete them: kubectl etcd-backup runs clean %s", plan->ctx.run);
 	if (plan->type.next)
 		print_notice("%s", plan->type.next);
 }

@@ -68,19 +68,6 @@ static bool has_snapshot_rules(struct prune_settings keep)
 	return prune_has_rules(&keep);
 }
 
-/* A URL stays as it is, also a mistyped one, so that it is refused. */
-static const char *absolute(struct arena *arena, const char *path)
-{
-	char directory[PATH_MAX];
-
-	if (*path == '/' || path[strcspn(path, ":/")] == ':' ||
-	    !getcwd(directory, sizeof(directory)))
-		return path;
-	path += strncmp(path, "./", 2) == 0 ? 2 : 0;
-	return text_same(path, ".") || !*path ? arena_strdup(arena, directory)
-					      : arena_printf(arena, "%s/%s", directory, path);
-}
-
 static int read_flags(struct init *init, struct err *err)
 {
 	struct options *o = &init->opts;
@@ -104,10 +91,7 @@ static int read_flags(struct init *init, struct err *err)
 	if (skips(init, "retention") && has_snapshot_rules(o->prune))
 		return err_set(err, ERR_USAGE,
 			       "--skip retention cannot be combined with a --keep rule");
-	if (!o->run.yes && !options_is_dry_run(o) && !prompt_possible())
-		return err_set(err, ERR_UNSAFE,
-			       "init needs --yes when standard input is not a terminal");
-	o->store.to = o->store.from = absolute(init->arena, o->args[0]);
+	o->store.to = o->store.from = file_absolute(init->arena, o->args[0]);
 	o->args[0] = NULL;
 	o->arg_count = 0;
 	o->ships_wal = !skips(init, "archive") && !skips(init, "schedule");
@@ -150,7 +134,7 @@ static const char *default_path(struct init *init, bool with_profiles, const cha
 	return with_profiles
 		       ? arena_printf(init->arena, "%.*s/%s",
 				      (int)(strrchr(profiles, '/') - profiles), profiles, name)
-		       : absolute(init->arena, name);
+		       : file_absolute(init->arena, name);
 }
 
 /* A new key stays in memory until the user has agreed. */
@@ -221,14 +205,14 @@ static int plan_files(struct init *init, struct err *err)
 {
 	struct options *o = &init->opts;
 
-	init->kit = o->profile.kit ? absolute(init->arena, o->profile.kit)
+	init->kit = o->profile.kit ? file_absolute(init->arena, o->profile.kit)
 				   : default_path(init, false, "-recovery-kit.txt");
 	if (plan_key(init, err) || plan_recipients(init, err))
 		return -1;
 	init->profile = profile_make(o, &init->found, init->arena);
 	if (profile_write(init->profile, true, &init->profile_change, err))
 		return -1;
-	const char *key = absolute(init->arena, o->keys.identity_files.items[0]);
+	const char *key = file_absolute(init->arena, o->keys.identity_files.items[0]);
 	/* The kit is written before the profile.  So there was one, and it may be in the safe by now. */
 	if (!o->profile.kit && init->profile_change == PROFILE_UNCHANGED && !init->makes_key &&
 	    file_is_missing(init->kit))
@@ -444,8 +428,9 @@ static void show_schedule(const struct init *init)
 		print_plan_line("objects", "unchanged");
 }
 
-static void show_plan(const struct init *init)
+static void show_plan(struct operation_ctx *c)
 {
+	const struct init *init = c->own;
 	static const char *const changes[] = { [PROFILE_UNCHANGED] = "keep",
 					       [PROFILE_CREATED] = "create",
 					       [PROFILE_UPDATED] = "update" };
@@ -612,29 +597,42 @@ static int finish(const struct init *init, struct err *err)
 	return print_flush(err);
 }
 
+static int plan_init(struct operation_ctx *c, struct err *err)
+{
+	struct init *init = c->own;
+
+	if (read_cluster_and_store(init, err) || plan_files(init, err) || plan_schedule(init, err))
+		return -1;
+	init->needs_snapshot =
+		!init_store_is_current(&init->store, &init->own, init->recipients, now_unix());
+	init->found.cluster.name = init->opts.store.cluster_name; /* for the question */
+	return 0;
+}
+
+static int apply_init(struct operation_ctx *c, struct err *err)
+{
+	struct init *init = c->own;
+
+	if (init_store_probe(&init->opts.store, err))
+		return -1;
+	const int status = run_steps(init, err);
+	if (!status)
+		return finish(init, err);
+	tell_of_kit(init);
+	print_notice("\nThe setup is not complete.  The same command goes on from here.");
+	return status;
+}
+
 static int cmd_init(const struct options *opts, struct err *err)
 {
+	static const struct operation operation = { plan_init, NULL, show_plan, .apply = apply_init,
+						    .locks_itself = true };
 	scoped(init) struct init init = { .arena = arena_new(),
 					  .opts = *opts,
 					  .manifest = BUF_INIT(MANIFEST_TEXT_MAX) };
+	struct operation_ctx c = { opts, &init.found, .own = &init };
 
-	if (read_flags(&init, err) || read_cluster_and_store(&init, err) ||
-	    plan_files(&init, err) || plan_schedule(&init, err))
-		return -1;
-	init.needs_snapshot =
-		!init_store_is_current(&init.store, &init.own, init.recipients, now_unix());
-	show_plan(&init);
-	if (options_is_dry_run(opts))
-		return 0;
-	if (run_playbook_ask(&opts->run, init.opts.store.cluster_name, err) ||
-	    init_store_probe(&init.opts.store, err))
-		return -1;
-	const int status = run_steps(&init, err);
-	if (!status)
-		return finish(&init, err);
-	tell_of_kit(&init);
-	print_notice("\nThe setup is not complete.  The same command goes on from here.");
-	return status;
+	return read_flags(&init, err) ? -1 : operation_run(&operation, &c, err);
 }
 
 static const struct flag init_flags[] = {

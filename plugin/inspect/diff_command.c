@@ -7,9 +7,9 @@
 #include "cluster/member_state.h"
 #include "cluster/pick_member.h"
 #include "db/db_diff.h"
+#include "plugin/cli/open_at.h"
 #include "plugin/cli/options.h"
 #include "plugin/cli/progress.h"
-#include "plugin/cli/recover.h"
 #include "store/clusters.h"
 #include "store/open_snapshot.h"
 
@@ -71,7 +71,7 @@ static int open_side(const struct options *opts, const char *name, const char *a
 	if (name)
 		progress_line(&progress, "reading %s", name);
 	if (cluster && !name && !at ? open_live(opts, cluster, snapshot, err)
-				    : recover_snapshot(&settings, name, cluster, snapshot, err))
+				    : snapshot_open_at(&settings, name, cluster, snapshot, err))
 		return -1;
 	progress_line(&progress, "reading the objects of %s",
 		      name ? name
@@ -319,9 +319,6 @@ static const struct flag diff_flags[] = {
 	  "List the objects as well as counting them" },
 	{ GROUP_OUTPUT, "exit-code", 0, FLAG_BOOL, OPTION(exit_code), NULL,
 	  "Exit with 3 when they differ (default: 0)" },
-	{ GROUP_ACTION, "force-signer", 0, FLAG_BOOL, OPTION(snapshot.force_signer), NULL,
-	  "With --at: accept a snapshot that is signed under another etcd CA, and so may be "
-	  "forged" },
 	{ 0 },
 };
 
@@ -342,7 +339,8 @@ const struct command diff_command = {
 		    "\n"
 		    "  # What would a restore lose?\n"
 		    "  kubectl etcd-backup diff prod.db --live --names --ssh-user root\n",
-	.flags = { diff_flags, pitr_flags, replay_flags, snapshot_flags, skip_hash_flags,
-		   output_flags, ssh_flags, cluster_flags, s3_flags },
+	.flags = { diff_flags, ignore_flags, pitr_flags, replay_flags, snapshot_flags,
+		   skip_hash_flags, output_flags, ssh_flags, cluster_flags, s3_flags },
+	.ignorable = { "signature" },
 	.run = cmd_diff,
 };

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "pki/pki_archive.h"
-#include "plugin/restore/preflight.h"
+#include "plugin/restore/plan.h"
 #include "steps/rebuild.h"
 
 struct rebuild_settings {
@@ -13,7 +13,7 @@ struct rebuild_settings {
 	const char *pki;              /* a copy of /etc/kubernetes; NULL: the snapshot's archive */
 	const char *workers;          /* "NAME=ADDRESS,..."; NULL: none */
 	const char *admin_kubeconfig; /* a file to create; NULL: none */
-	bool force_pods, is_rehearsal;
+	bool ignores_pods, is_rehearsal;
 };
 
 /* A control plane that is gone. */
@@ -101,5 +101,4 @@ void rebuild_show(const struct rebuild *rebuild, const struct plan *plan,
  * After a rebuild that has succeeded, whoever began it: fixes the workers or says how, and writes the
  * kubeconfig.  What fails here is a warning, with the way by hand.
  */
-void rebuild_end(const struct rebuild_settings *settings, const struct plan *plan,
-		 const struct discovery *discovery);
+void rebuild_end(const struct plan *plan, const struct discovery *discovery);

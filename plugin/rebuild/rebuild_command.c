@@ -1,6 +1,5 @@
 /*
- * rebuild: makes blank hosts the control planes of a cluster whose own are gone.  cmd_rebuild() is
- * its flow.
+ * rebuild: makes blank hosts the control planes of a cluster whose own are gone.
  */
 #include "base/file.h"
 #include "plugin/cli/options.h"
@@ -21,81 +20,79 @@ static int check_flags(const struct options *opts, struct err *err)
 			"real cluster");
 	if (kubeconfig && !file_is_missing(kubeconfig))
 		return err_set(err, ERR_USAGE, "--admin-kubeconfig: %s exists already", kubeconfig);
-	if (options_is_dry_run(opts) && opts->print.output == OUTPUT_NAME)
-		return err_set(err, ERR_USAGE, "a dry run has no name: use -o json or -o yaml");
-	return options_is_dry_run(opts) ? 0 : run_playbook_may_ask(&opts->run, err);
+	return 0;
 }
 
-static int print_document(const struct options *opts, const struct rebuild *rebuild,
-			  const struct plan *plan, const struct playbook *book,
-			  const struct preflight *checks, struct err *err)
+/* Proves the snapshot and the keys, and makes every host's files, in memory. */
+static int plan_rebuild(struct operation_ctx *c, struct err *err)
 {
-	struct tree *document = plan_document(plan, book, checks);
+	const struct options *opts = c->opts;
+	const bool asks = !text_same(opts->dry_run, "client");
 
-	tree_set_string(plan->arena, document, "server", rebuild->server);
-	tree_set_string(plan->arena, document, "ca", rebuild->archive.cluster_ca);
-	tree_set(plan->arena, document, "images", rebuild->play.nodes[0].images);
-	return print_tree(document, opts->print.output, err) || preflight_end(checks, err) ? -1 : 0;
+	if (opts->arg_count && !opts->print.quiet)
+		log_progress("reading %s", opts->args[0]);
+	if (rebuild_open(&opts->rebuild, opts->args[0], asks, c->plan, c->own, err) ||
+	    run_playbook_read(c->plan, "rebuild", &c->book, err))
+		return -1;
+	return rebuild_plan(&opts->rebuild, c->own, c->plan, c->view, &c->checks, err);
 }
 
-/*
- * Only a profile with a CA has been checked to be of this cluster.  A copy must not replace its
- * nodes, and without a kubeconfig, as in `make drill`, nobody has asked whether the old API is gone.
- */
-static void update_profile(const struct options *opts, const struct discovery *rebuilt)
+static int check_rebuild(struct operation_ctx *c, struct err *err)
 {
-	const struct known_cluster *known = &opts->profile.known;
+	const struct options *opts = c->opts;
 
-	if (known->found && known->cluster_ca && !opts->rebuild.is_rehearsal &&
-	    profile_context(&opts->kube, rebuilt->arena).ca)
-		known->found(known->found_arg, rebuilt);
+	(void)err;
+	if (c->checks.first
+		    .code) /* files that are not trusted must not even name an image to pull */
+		return 0;
+	if (!opts->print.quiet)
+		log_progress("checking every host");
+	rebuild_check(&opts->rebuild, c->own, c->plan, c->view, &c->book, &c->checks);
+	/*
+	 * Only a profile with a CA is known to be of this cluster.  A rehearsal must not replace
+	 * its nodes, and without a kubeconfig nobody has asked whether the old API is gone.
+	 */
+	if (opts->profile.known.cluster_ca && !opts->rebuild.is_rehearsal &&
+	    profile_context(&opts->kube, c->plan->arena).ca)
+		operation_plan_profile(c, known_cluster_list(c->view, c->plan->arena));
+	return 0;
 }
+
+static void show_rebuild(struct operation_ctx *c)
+{
+	rebuild_show(c->own, c->plan, c->view, !text_same(c->opts->dry_run, "client"),
+		     c->opts->print.output == OUTPUT_WIDE);
+}
+
+static struct tree *describe_rebuild(struct operation_ctx *c)
+{
+	const struct rebuild *rebuild = c->own;
+	struct tree *document = plan_document(c->plan, &c->book, &c->checks);
+
+	tree_set_string(c->plan->arena, document, "server", rebuild->server);
+	tree_set_string(c->plan->arena, document, "ca", rebuild->archive.cluster_ca);
+	tree_set(c->plan->arena, document, "images", rebuild->play.nodes[0].images);
+	return document;
+}
+
+static void end_rebuild(const struct plan_settings *settings, struct plan *plan,
+			const struct discovery *view)
+{
+	rebuild_end(plan, view);
+	after_restore_end(settings, plan, view);
+}
+
+const struct operation rebuild_operation = { plan_rebuild, check_rebuild, show_rebuild,
+					     describe_rebuild, .end = end_rebuild };
 
 static int cmd_rebuild(const struct options *opts, struct err *err)
 {
 	scoped(rebuild) struct rebuild rebuild = { .arena = NULL };
-	scoped(discovery) struct discovery discovery = { .arena = NULL };
+	scoped(discovery) struct discovery view = { .arena = NULL };
 	scoped(plan) struct plan plan = { .arena = NULL };
-	const struct progress progress = { .quiet = opts->print.quiet };
-	const bool asks = !text_same(opts->dry_run, "client");
-	struct preflight checks;
-	struct playbook book;
+	struct operation_ctx c = { opts, &view, &plan, .own = &rebuild };
 
-	if (check_flags(opts, err))
-		return -1;
-
-	/* Prove the snapshot and the keys, and make every host's files, in memory. */
-	if (opts->arg_count)
-		progress_line(&progress, "reading %s", opts->args[0]);
-	if (rebuild_open(&opts->rebuild, opts->args[0], asks, &plan, &rebuild, err) ||
-	    run_playbook_read(&plan, "rebuild", &book, err) ||
-	    rebuild_plan(&opts->rebuild, &rebuild, &plan, &discovery, &checks, err))
-		return -1;
-
-	/* Files that are not trusted must not even name an image to pull. */
-	if (asks && !checks.first.code) {
-		progress_line(&progress, "checking every host");
-		rebuild_check(&opts->rebuild, &rebuild, &plan, &discovery, &book, &checks);
-	}
-	if (output_is_document(opts->print.output))
-		return print_document(opts, &rebuild, &plan, &book, &checks, err);
-	if (options_is_dry_run(opts))
-		preflight_print(&checks, &opts->print);
-	if (preflight_end(&checks, err))
-		return -1;
-
-	/* Show what will be made, and ask. */
-	discover_log_warnings(&discovery);
-	rebuild_show(&rebuild, &plan, &discovery, asks, opts->print.output == OUTPUT_WIDE);
-	if (options_is_dry_run(opts)) {
-		plan_print_steps(&book, &opts->print);
-		print_notice("Dry run: nothing was changed.");
-		return print_flush(err);
-	}
-	const int status = run_playbook_begin(&opts->run, &plan, &discovery, &book, err);
-	if (!status || status == err_status(ERR_ALARM))
-		update_profile(opts, &discovery);
-	return status;
+	return check_flags(opts, err) ? -1 : operation_run(&rebuild_operation, &c, err);
 }
 
 static const struct flag rebuild_flags[] = {
@@ -110,19 +107,6 @@ static const struct flag rebuild_flags[] = {
 	  "Assume that whatever answers at the old addresses is not an old control plane" },
 	{ GROUP_ACTION, "etcd", 0, FLAG_TEXT, OPTION(pitr.etcd), "FILE",
 	  "With --at: replay on the local machine, with this etcd (default: on a host)" },
-	{ GROUP_ACTION, "force-signer", 0, FLAG_BOOL, OPTION(snapshot.force_signer), NULL,
-	  "Accept a snapshot that is signed under another etcd CA, and so may be forged" },
-	{ GROUP_ACTION, "force-pki", 0, FLAG_BOOL, OPTION(snapshot.force_pki), NULL,
-	  "Accept control plane files whose CAs or keys are not those of the snapshot" },
-	{ GROUP_ACTION, "force-pods", 0, FLAG_BOOL, OPTION(rebuild.force_pods), NULL,
-	  "Accept other static pods, such as kube-vip, that lack their image or network "
-	  "interface" },
-	{ GROUP_ACTION, "force-version", 0, FLAG_BOOL, OPTION(plan.force_version), NULL,
-	  "Accept manifests of an older Kubernetes than the data's" },
-	{ GROUP_ACTION, "force-encryption", 0, FLAG_BOOL, OPTION(plan.force_encryption), NULL,
-	  "Accept data that is encrypted with a key that an API server lacks" },
-	{ GROUP_ACTION, "force-corrupt", 0, FLAG_BOOL, OPTION(plan.force_corrupt), NULL,
-	  "Accept a snapshot with a CORRUPT alarm, and clear the alarm" },
 	{ GROUP_ACTION, "pki", 0, FLAG_TEXT, OPTION(rebuild.pki), "DIR",
 	  "A copy of an old control plane's /etc/kubernetes (default: the files saved with the "
 	  "snapshot)" },
@@ -157,7 +141,8 @@ const struct command rebuild_command = {
 		    "  # From a snapshot of etcdctl, and a copy of /etc/kubernetes\n"
 		    "  kubectl etcd-backup rebuild snapshot.db --pki ./kubernetes --nodes "
 		    "cp-a=10.0.1.11\n",
-	.flags = { rebuild_flags, pitr_flags, restoring_flags, snapshot_flags, skip_hash_flags,
-		   report_flags, ssh_flags, cluster_flags, s3_flags },
+	.flags = { rebuild_flags, ignore_flags, pitr_flags, restoring_flags, snapshot_flags,
+		   skip_hash_flags, report_flags, ssh_flags, cluster_flags, s3_flags },
+	.ignorable = { "signature", "alarms", "version", "encryption", "pki", "pods" },
 	.run = cmd_rebuild,
 };

@@ -78,8 +78,7 @@ static int write_kubeconfig(struct node *node, struct arena *secret, const char 
 							     : 0;
 }
 
-void rebuild_end(const struct rebuild_settings *settings, const struct plan *plan,
-		 const struct discovery *discovery)
+void rebuild_end(const struct plan *plan, const struct discovery *discovery)
 {
 	struct node *first = fleet_node(discovery->fleet, 0);
 	struct err err = ERR_INIT;
@@ -93,12 +92,13 @@ void rebuild_end(const struct rebuild_settings *settings, const struct plan *pla
 	else
 		print_warning("%s: cannot tell whether workers must be fixed: %s", first->name,
 			      err.text);
-	if (!settings->admin_kubeconfig)
+	const char *kubeconfig = tree_string(plan->own, "adminKubeconfig");
+	if (!kubeconfig)
 		return;
 	struct arena *secret = arena_new();
-	if (write_kubeconfig(first, secret, settings->admin_kubeconfig, &err))
+	if (write_kubeconfig(first, secret, kubeconfig, &err))
 		print_warning("%s: " ADMIN_CONF " was not copied: %s", first->name, err.text);
 	else
-		print_notice("An administrator's kubeconfig is in %s.", settings->admin_kubeconfig);
+		print_notice("An administrator's kubeconfig is in %s.", kubeconfig);
 	arena_wipe(secret);
 }

@@ -1,11 +1,12 @@
 /* rebuild_plan: completes the plan, checks it, and shows it. */
 #include "plugin/rebuild/rebuild.h"
 
+#include "base/file.h"
 #include "cluster/discover_parts.h"
 #include "cluster/etcd_versions.h"
 #include "cluster/signer_check.h"
 #include "kube/kube_api.h"
-#include "plugin/cli/recover.h"
+#include "plugin/cli/open_at.h"
 #include "plugin/restore/restart_kubelets.h"
 
 #include <string.h>
@@ -85,7 +86,7 @@ static int check_same_cluster(const struct plan_settings *settings, const struct
 {
 	const char *stored = plan->after.carried.cluster_ca;
 
-	if (!*stored || settings->snapshot->force_pki ||
+	if (!*stored || settings->snapshot->ignores_pki ||
 	    certificate_fingerprints_share(stored, r->archive.cluster_ca))
 		return 0;
 	err_set(err, ERR_UNSAFE,
@@ -93,7 +94,7 @@ static int check_same_cluster(const struct plan_settings *settings, const struct
 		"has %.16s...",
 		r->archive.shown, r->archive.cluster_ca, stored);
 	return err_hint(err, "if the cluster got a new CA, and cluster-info still had the old one: "
-			     "--force-pki");
+			     "--ignore-check pki");
 }
 
 /* The files are those of the snapshot, or older ones; with --at the data is newer than both. */
@@ -102,10 +103,9 @@ static void check_data(const struct rebuild_settings *settings, const struct reb
 {
 	const struct pki_host *keys = &r->archive.hosts[r->archive.with_keys];
 	const struct tar_entry *encryption = pki_host_find(keys, keys->api.encryption_config);
-	struct err misfit = ERR_INIT;
 
-	plan_check_data(settings->plan, plan, d, encryption ? encryption->data : "", &misfit);
-	preflight_add(checks, "data", &misfit);
+	plan_check_data(settings->plan, plan, d, encryption ? encryption->data : "", checks);
+	preflight_add(checks, "alarms", &ERR_INIT); /* plan_open() has refused what it must */
 }
 
 /* A host that has taken an old address shows by its own checks that nothing runs there. */
@@ -138,6 +138,8 @@ static int plan_machines(const struct rebuild_settings *settings, struct rebuild
 	tree_set_string(plan->arena, own, "server", r->server);
 	tree_set_bool(plan->arena, own, "serverMoved", !text_same(r->server, r->old_server));
 	tree_set_string(plan->arena, own, "workers", settings->workers);
+	tree_set_string(plan->arena, own, "adminKubeconfig",
+			file_absolute(plan->arena, settings->admin_kubeconfig));
 	plan->own = own;
 	d->cluster.kubernetes_version =
 		apis[0].version ? apis[0].version : plan->after.hazards.kubeadm_version;
@@ -145,7 +147,7 @@ static int plan_machines(const struct rebuild_settings *settings, struct rebuild
 		return err_set(err, ERR_CONFIG, "the version of Kubernetes is not known");
 	if (r->archive.etcd_ca)
 		d->cluster.ca_fingerprint = arena_printf(d->arena, "%.64s", r->archive.etcd_ca);
-	plan_name_run(&plan->ctx);
+	run_name_new(&plan->ctx);
 	plan_use_snapshot(settings->plan, plan,
 			  d);            /* no node has an API server yet: none is asked */
 	plan->ctx.endpoint_ready = NULL; /* check-endpoint asks from a node */
@@ -159,7 +161,7 @@ static int plan_machines(const struct rebuild_settings *settings, struct rebuild
 		settings->plan->without->assume_down ? tree_list(r->arena) : find_old_ports(r, d);
 	const struct pki_host *keys = &r->archive.hosts[r->archive.with_keys];
 	r->play.server = r->server;
-	r->play.force_pods = settings->force_pods;
+	r->play.ignores_pods = settings->ignores_pods;
 	r->play.ca = pki_host_find(keys, keys->api.ca_file)->data;
 	plan->ctx.rebuild = &r->play;
 	return plan_members(plan, d, err);
@@ -196,7 +198,7 @@ int rebuild_plan(const struct rebuild_settings *settings, struct rebuild *r, str
 					      : metadata ? metadata->cluster.name
 							 : "kubernetes";
 	check_same_cluster(settings->plan, r, plan, &same);
-	preflight_add(checks, "snapshot", &same);
+	preflight_add(checks, "pki", &same);
 	if (signer_check(settings->plan->snapshot, &plan->snapshot, d, &signature) ||
 	    !signer_doubt(&plan->snapshot, d))
 		preflight_add(checks, "signature", &signature);

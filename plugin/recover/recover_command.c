@@ -149,7 +149,9 @@ static const char *remedy_key(struct arena *arena, const struct finding *f)
 {
 	const char *key = NULL;
 
-	for (size_t i = 0; i < 3 && f->remedy[i] && !text_same(f->remedy[i], "--nodes"); i++)
+	for (size_t i = 0; i < 3u + text_same(f->remedy[0], "repair") && f->remedy[i] &&
+			   !text_same(f->remedy[i], "--nodes");
+	     i++)
 		key = arena_join_list(arena, key, " ", f->remedy[i]);
 	return key;
 }
@@ -242,7 +244,7 @@ static int give_up(const struct recover *r, const struct diagnosis *found, struc
 	}
 	if (was_tried(r, f)) {
 		err_set(err, code, "%s, although %s has run; it is not tried twice", f->problem,
-			f->remedy[0]);
+			remedy_key(r->arena, f));
 		return err_hint(err, "the evidence above shows what is left");
 	}
 	err_set(err, code, "%s, and --yes makes no repair that has a risk: %s", f->problem,

@@ -11,7 +11,7 @@ struct replace_settings {
 	const struct plan_settings *plan;
 	const char *node; /* the one to replace */
 	const char *with; /* "NAME=ADDRESS" of a new machine; NULL: the node itself is used */
-	bool force_split, force_pods;
+	bool ignores_history, ignores_pods;
 };
 
 /* --- replace_decide.c: functions of plain values */
@@ -36,9 +36,9 @@ struct replace_choice {
 
 /*
  * Sets is_peer and first_peer, without `listed`.  -1 (UNSAFE): no other member works, or two members
- * each claim to be the cluster.  With force_split the node, and those that follow it, are wrong.
+ * each claim to be the cluster.  With ignores_history the node, and those that follow it, are wrong.
  */
-int replace_choose_peers(const struct replace_facts *facts, bool force_split,
+int replace_choose_peers(const struct replace_facts *facts, bool ignores_history,
 			 struct replace_choice *choice, struct err *err);
 
 /*
@@ -93,14 +93,14 @@ int replace_find_kept_data(const struct replace_settings *settings, struct repla
 /* Prints the plan to stderr. */
 void replace_show(const struct replace *replace);
 
-/* After a success: tells the profile, if there is one, which nodes the cluster has now. */
-void replace_update_profile(const struct known_cluster *known, const struct replace *replace);
+/* The profile's nodes after the run, in the plan's arena; NULL: as before, or not all are known. */
+struct tree *replace_list_nodes(const struct replace *replace);
 
 /* --- replace_history.c */
 
 /*
  * Once the peers are chosen: sets `history` and `own_end`.  -1 (UNSAFE): the node has committed
- * entries that the peers lack, and force_split is not set.
+ * entries that the peers lack, and ignores_history is not set.
  */
 int replace_check_history(const struct replace_settings *settings, struct replace *replace,
 			  struct err *err);

@@ -1,6 +1,5 @@
 /*
  * replace: gives one control plane a new etcd member, or a new machine, while the others serve.
- * cmd_replace() is its flow.
  */
 #include "plugin/cli/options.h"
 #include "plugin/cli/progress.h"
@@ -9,75 +8,98 @@
 
 #include <string.h>
 
-static int check_flags(const struct options *opts, struct err *err)
+/* What the plan says of the old data needs the node, so even a client dry run makes the checks. */
+static int plan_replace(struct operation_ctx *c, struct err *err)
 {
-	if (!*opts->args[0] || strpbrk(opts->args[0], ",="))
-		return err_set(err, ERR_USAGE, "replace takes the name of one node");
-	if (opts->with && (!strchr(opts->with, '=') || strchr(opts->with, ',')))
-		return err_set(err, ERR_USAGE, "--with takes one NAME=ADDRESS");
-	if (options_is_dry_run(opts) && opts->print.output == OUTPUT_NAME)
-		return err_set(err, ERR_USAGE, "a dry run has no name: use -o json or -o yaml");
-	if (!options_is_dry_run(opts) && output_is_document(opts->print.output))
-		return err_set(err, ERR_USAGE,
-			       "-o json and -o yaml print the plan: add --dry-run=client");
-	return options_is_dry_run(opts) ? 0 : run_playbook_may_ask(&opts->run, err);
+	const struct options *opts = c->opts;
+	const struct replace_settings settings = { &opts->plan, opts->args[0], opts->with,
+						   opts->ignores_history,
+						   opts->rebuild.ignores_pods };
+	struct replace *r = c->own;
+
+	if (replace_plan(&settings, r, err))
+		return -1;
+	c->book = r->book;
+	preflight_nodes(&r->plan.ctx, c->view, &c->book, &c->checks);
+	if (c->checks.first.code)
+		return 0;
+	if (replace_find_kept_data(&settings, r, err))
+		return -1;
+	if (r->history == HISTORY_CONTAINED)
+		preflight_add(&c->checks, "history", &ERR_INIT);
+	else
+		preflight_skip(&c->checks, "history", "no old data was shown to be the cluster's");
+	operation_plan_profile(c, replace_list_nodes(r));
+	tree_set_bool(r->plan.arena, r->join, "moved",
+		      r->donor && !text_same(r->facts.address, r->facts.blank.address));
+	return 0;
 }
 
-static int print_document(const struct options *opts, const struct replace *r,
-			  const struct preflight *checks, struct err *err)
+static void show_replace(struct operation_ctx *c)
 {
+	replace_show(c->own);
+}
+
+static struct tree *describe_replace(struct operation_ctx *c)
+{
+	const struct replace *r = c->own;
 	struct arena *arena = r->plan.arena;
-	const struct tree *usual = plan_document(&r->plan, &r->book, checks);
 	struct tree *document = tree_map(arena);
 
 	tree_set_kind(arena, document, "ReplacePlan");
 	tree_set_string(arena, document, "node", r->facts.node);
 	tree_set_string(arena, document, "filesFrom", r->donor);
-	tree_set_shared(arena, document, "peers", tree_get(r->plan.ctx.join, "peers"));
-	tree_set_shared(arena, document, "removes", tree_get(r->plan.ctx.join, "old"));
-	for (const struct tree *at = usual->first; at; at = at->next)
+	tree_set_shared(arena, document, "peers", tree_get(r->join, "peers"));
+	tree_set_shared(arena, document, "removes", tree_get(r->join, "old"));
+	for (const struct tree *at = plan_document(c->plan, &c->book, &c->checks)->first; at;
+	     at = at->next)
 		if (!text_among(at->key, " kind apiVersion snapshot otherHosts "))
 			tree_set_shared(arena, document, at->key, at);
-	return print_tree(document, opts->print.output, err) || preflight_end(checks, err) ? -1 : 0;
+	return document;
 }
+
+static const char *tell_result(const struct plan *plan)
+{
+	const struct play_node *host = &plan->nodes[0];
+
+	if (host->error.code)
+		return arena_printf(plan->arena, "%s is a member again, but it needs attention",
+				    host->member->node);
+	return arena_printf(plan->arena, "%s is a member again: it votes and has %s%s",
+			    host->member->node,
+			    host->hash_refused ? "caught up" : "the same data as the others",
+			    host->has_api ? ", and its API server is ready" : "");
+}
+
+static void end_replace(const struct plan_settings *settings, struct plan *plan,
+			const struct discovery *view)
+{
+	(void)settings;
+	if (tree_is_true(plan->ctx.join, "moved"))
+		print_notice("Its address is new: put %s into your load balancer, and into "
+			     "whatever else lists the control planes.",
+			     view->hosts[0].node.address);
+	if (plan->type.on_blank_hosts && !tree_is_true(plan->ctx.join, "hadData"))
+		return;
+	print_notice("Its old data is in %s/.before-%s.", plan->nodes[0].member->data_dir,
+		     plan->ctx.run);
+	print_notice("To delete that data: kubectl etcd-backup runs clean %s", plan->ctx.run);
+}
+
+const struct operation replace_operation = { plan_replace,          NULL,
+					     show_replace,          describe_replace,
+					     .result = tell_result, .end = end_replace };
 
 static int cmd_replace(const struct options *opts, struct err *err)
 {
-	const struct replace_settings settings = { .plan = &opts->plan,
-						   .node = opts->args[0],
-						   .with = opts->with,
-						   .force_split = opts->force_split,
-						   .force_pods = opts->rebuild.force_pods };
 	scoped(replace) struct replace r = { .peers = NULL };
+	struct operation_ctx c = { opts, &r.own, &r.plan, .own = &r };
 
-	if (check_flags(opts, err) || replace_plan(&settings, &r, err))
-		return -1;
-
-	struct preflight checks = { .arena = r.plan.arena };
-	preflight_nodes(&r.plan.ctx, &r.own, &r.book, &checks);
-	if (output_is_document(opts->print.output))
-		return print_document(opts, &r, &checks, err);
-	if (options_is_dry_run(opts))
-		preflight_print(&checks, &opts->print);
-	if (preflight_end(&checks, err) || replace_find_kept_data(&settings, &r, err))
-		return -1;
-
-	replace_show(&r);
-	if (options_is_dry_run(opts)) {
-		plan_print_steps(&r.book, &opts->print);
-		print_notice("Dry run: nothing was changed.");
-		return print_flush(err);
-	}
-	const int status = run_playbook_begin(&opts->run, &r.plan, &r.own, &r.book, err);
-	if (status && status != err_status(ERR_ALARM))
-		return status;
-	replace_update_profile(opts->discover.known, &r);
-	if (r.donor && !text_same(r.facts.address, r.facts.blank.address))
-		print_notice(
-			"Its address is new: put %s into your load balancer, and into whatever "
-			"else lists the control planes.",
-			r.facts.blank.address);
-	return status;
+	if (!*opts->args[0] || strpbrk(opts->args[0], ",="))
+		return err_set(err, ERR_USAGE, "repair node takes the name of one node");
+	if (opts->with && (!strchr(opts->with, '=') || strchr(opts->with, ',')))
+		return err_set(err, ERR_USAGE, "--with takes one NAME=ADDRESS");
+	return operation_run(&replace_operation, &c, err);
 }
 
 static const struct flag replace_flags[] = {
@@ -91,11 +113,6 @@ static const struct flag replace_flags[] = {
 	  "and server are the same" },
 	{ GROUP_ACTION, "assume-down", 0, FLAG_BOOL, OPTION(without.assume_down), NULL,
 	  "With --with: assume that NODE is down, even if this cannot be checked" },
-	{ GROUP_ACTION, "force-pods", 0, FLAG_BOOL, OPTION(rebuild.force_pods), NULL,
-	  "Accept other static pods, such as kube-vip, that lack their image or network "
-	  "interface" },
-	{ GROUP_ACTION, "force-split", 0, FLAG_BOOL, OPTION(force_split), NULL,
-	  "Replace a member that has data which the others lack; that data is kept" },
 	{ GROUP_STORE, "from", 0, FLAG_TEXT, OPTION(store.from), "URL",
 	  "If the API is down, take the nodes' addresses from the newest snapshot in this store" },
 	{ GROUP_OUTPUT, "output", 'o', FLAG_OUTPUT, OPTION(print.output), "wide|json|yaml|name",
@@ -103,8 +120,9 @@ static const struct flag replace_flags[] = {
 	{ 0 },
 };
 
-const struct command replace_command = {
-	.name = "replace",
+const struct command repair_node_command = {
+	.name = "repair node",
+	.old_name = "replace",
 	.usage = "NODE",
 	.args_min = 1,
 	.args_max = 1,
@@ -117,10 +135,11 @@ const struct command replace_command = {
 		   "manifests of a healthy control plane over SSH.  It needs a container runtime,\n"
 		   "kubelet and kubeadm.",
 	.examples = "  # Its member is damaged, emptied or removed; or the node was reset\n"
-		    "  kubectl etcd-backup replace cp-3\n"
+		    "  kubectl etcd-backup repair node cp-3\n"
 		    "\n"
 		    "  # The machine is gone\n"
-		    "  kubectl etcd-backup replace cp-3 --with cp-4=10.0.0.14\n",
-	.flags = { replace_flags, ssh_flags, cluster_flags, s3_flags },
+		    "  kubectl etcd-backup repair node cp-3 --with cp-4=10.0.0.14\n",
+	.flags = { replace_flags, ignore_flags, ssh_flags, cluster_flags, s3_flags },
+	.ignorable = { "pods", "history" },
 	.run = cmd_replace,
 };

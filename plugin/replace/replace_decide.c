@@ -59,9 +59,10 @@ static int refuse_split(const struct replace_facts *f, size_t first, const char 
 		f->others->hosts[first].node.name, name, (unsigned long long)one->cluster_id,
 		(unsigned long long)one->revision, (unsigned long long)rival->status.cluster_id,
 		(unsigned long long)rival->status.revision);
-	return err_hint(
-		err, "save both (kubectl etcd-backup save FILE --member NAME), and compare them "
-		     "with diff.  Then replace a node that has the wrong data, with --force-split");
+	return err_hint(err,
+			"save both (kubectl etcd-backup save FILE --member NAME), and compare them "
+			"with diff.  Then replace a node that has the wrong data, with "
+			"--ignore-check history");
 }
 
 static int refuse_no_peer(const struct replace_facts *f, const struct replace_choice *c,
@@ -70,11 +71,11 @@ static int refuse_no_peer(const struct replace_facts *f, const struct replace_ch
 	err_set(err, ERR_UNSAFE,
 		"no other member works, so %s may have the only copy of the data%s", f->node,
 		describe_unfit(f, c));
-	return err_hint(err, "replace needs a quorum of the other members; " HINT_RECOVER);
+	return err_hint(err, "repair node needs a quorum of the other members; " HINT_RECOVER);
 }
 
-int replace_choose_peers(const struct replace_facts *f, bool force_split, struct replace_choice *c,
-			 struct err *err)
+int replace_choose_peers(const struct replace_facts *f, bool ignores_history,
+			 struct replace_choice *c, struct err *err)
 {
 	const struct discovery *d = f->others;
 	const size_t none = d->cluster.count;
@@ -88,7 +89,8 @@ int replace_choose_peers(const struct replace_facts *f, bool force_split, struct
 			first = i;
 	if (first == none)
 		return refuse_no_peer(f, c, err);
-	if (member_serves(&f->found) && !are_together(&f->found, &d->hosts[first]) && !force_split)
+	if (member_serves(&f->found) && !are_together(&f->found, &d->hosts[first]) &&
+	    !ignores_history)
 		return refuse_split(f, first, f->node, &f->found, err);
 	for (size_t i = 0; i < d->cluster.count; i++) {
 		const struct host *found = &d->hosts[i];
@@ -175,7 +177,7 @@ static int check_nobody_comes_first(const struct replace_facts *f, const struct 
 			continue;
 		err_set(err, ERR_UNSAFE, "%s has a CORRUPT alarm, so etcd refuses every request",
 			d->hosts[i].node.name);
-		return err_hint(err, "begin with that one: kubectl etcd-backup replace %s",
+		return err_hint(err, "begin with that one: kubectl etcd-backup repair node %s",
 				d->hosts[i].node.name);
 	}
 	return 0;
@@ -206,9 +208,9 @@ static int check_quorum(const struct replace_facts *f, const struct replace_choi
 		"without a risk to the quorum%s",
 		working, others, f->node, describe_unfit(f, c));
 	if (down && *down && !old_votes && 2 * working > others)
-		return err_hint(err,
-				"begin with the one that is down: kubectl etcd-backup replace %s",
-				down);
+		return err_hint(
+			err, "begin with the one that is down: kubectl etcd-backup repair node %s",
+			down);
 	return err_hint(err, "if more of them work, name all in --nodes.  Else, " HINT_RECOVER);
 }
 

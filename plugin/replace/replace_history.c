@@ -80,11 +80,12 @@ static int refuse_parted(const struct replace *r, struct err *err)
 	err_set(err, ERR_UNSAFE,
 		"%s has committed entries that the cluster lacks, as after --force-new-cluster: %s",
 		node, replace_describe_histories(r));
-	return err_hint(err,
-			"to keep the cluster's data, add --force-split.  To keep that of %s%s: "
-			"kubectl etcd-backup save old.db --member %s --allow-degraded, and then: "
-			"kubectl etcd-backup restore old.db --force-unlisted-member",
-			node, r->others.named_nodes ? " (add your --nodes to both)" : "", node);
+	return err_hint(
+		err,
+		"to keep the cluster's data, add --ignore-check history.  To keep that of %s%s: "
+		"kubectl etcd-backup save old.db --member %s --allow-degraded, and then: "
+		"kubectl etcd-backup restore old.db --ignore-check unlisted-members",
+		node, r->others.named_nodes ? " (add your --nodes to both)" : "", node);
 }
 
 int replace_check_history(const struct replace_settings *settings, struct replace *r,
@@ -115,5 +116,6 @@ int replace_check_history(const struct replace_settings *settings, struct replac
 	if (r->history == HISTORY_UNKNOWN &&
 	    r->own_end.revision > r->others.hosts[newest_peer(r)].status.revision)
 		r->history = HISTORY_PARTED;
-	return r->history == HISTORY_PARTED && !settings->force_split ? refuse_parted(r, err) : 0;
+	return r->history == HISTORY_PARTED && !settings->ignores_history ? refuse_parted(r, err)
+									  : 0;
 }

@@ -108,7 +108,7 @@ static int refuse_unread(const char *node, const struct host *found, struct err 
 		return err_hint(
 			err,
 			"if it is only switched off, switch it on.  If the machine is gone, "
-			"or was installed again: kubectl etcd-backup replace %s --with "
+			"or was installed again: kubectl etcd-backup repair node %s --with "
 			"NAME=ADDRESS",
 			node);
 	return -1;
@@ -259,7 +259,7 @@ static int check_old_is_down(const struct replace_settings *settings, struct rep
 		return -1;
 	return err_hint(err,
 			"switch that machine off for good.  Or repair it in place: kubectl "
-			"etcd-backup replace %s",
+			"etcd-backup repair node %s",
 			settings->node);
 }
 
@@ -302,7 +302,7 @@ static int plan_blank_host(const struct replace_settings *settings, struct repla
 			r->facts.blank.name);
 		return err_hint(err,
 				"remove the old member and add the host with the tool that has "
-				"installed etcd.  replace repairs a host that still has its "
+				"installed etcd.  repair node is for a host that still has its "
 				"unit or manifest");
 	}
 	r->donor = r->others.hosts[donor].node.name;
@@ -313,7 +313,7 @@ static int plan_blank_host(const struct replace_settings *settings, struct repla
 	discover_assume_host(&r->own, 0, (struct host){ .has_api = true, .api = api });
 	r->own.cluster.kubernetes_version = like->api.version;
 	play->old_ports = tree_list(r->files.arena);
-	play->force_pods = settings->force_pods;
+	play->ignores_pods = settings->ignores_pods;
 	play->keeps_data = !settings->with;
 	play->if_used = "take a newly installed host.  To repair the node itself, omit --with";
 	if (!settings->with)
@@ -341,11 +341,11 @@ static int plan_run(struct replace *r, struct err *err)
 
 	r->own.cluster.name = r->others.cluster.name;
 	r->plan.peers = &r->others;
-	ctx->operator= plan_operator(r->plan.arena);
+	ctx->operator= run_operator(r->plan.arena);
 	ctx->alone = r->plan.without_api = true;
 	ctx->join = r->join = make_join(r);
 	ctx->snapshot_size = r->others.hosts[r->choice.first_peer].status.db_size; /* it gets one */
-	if (run_playbook_read(&r->plan, r->donor ? "replace-blank" : "replace", &r->book, err) ||
+	if (run_playbook_read(&r->plan, r->donor ? "repair-blank" : "repair-node", &r->book, err) ||
 	    plan_members(&r->plan, &r->own, err))
 		return -1;
 	if (!r->donor && own->api.by_kubeadm && !member->unit)
@@ -373,7 +373,7 @@ static bool may_be_electing(const struct replace_facts *f)
 static int choose(const struct replace_settings *settings, struct replace *r, struct err *err)
 {
 	for (int look = 1;; look++) {
-		if (!replace_choose_peers(&r->facts, settings->force_split, &r->choice, err) &&
+		if (!replace_choose_peers(&r->facts, settings->ignores_history, &r->choice, err) &&
 		    !fleet_run(r->others.fleet, ask_peer, r, r->choice.is_peer, err) &&
 		    !replace_choose_old(&r->facts, &r->choice, err))
 			return 0;
@@ -400,7 +400,7 @@ int replace_plan(const struct replace_settings *settings, struct replace *r, str
 		.address = find_address(settings->plan->discover, settings->node, &r->others),
 	};
 	plan_begin(&r->plan);
-	plan_name_run(&r->plan.ctx);
+	run_name_new(&r->plan.ctx);
 	if (discover_own(settings, r, err) || choose(settings, r, err) ||
 	    (r->facts.blank.name && plan_blank_host(settings, r, err)) || plan_run(r, err))
 		return -1;
@@ -474,22 +474,19 @@ void replace_show(const struct replace *r)
 	print_plan_line("on failure", "if the new member does not catch up, the host is put back");
 }
 
-void replace_update_profile(const struct known_cluster *known, const struct replace *r)
+struct tree *replace_list_nodes(const struct replace *r)
 {
-	const struct discovery *d = &r->others;
-	const struct node *added = &r->own.hosts[0].node;
-	const size_t staying =
-		r->facts.listed.count - tree_count(tree_get(r->plan.ctx.join, "old"));
+	struct arena *arena = r->plan.arena;
+	struct tree *list = tree_list(arena);
+	const size_t staying = r->facts.listed.count - tree_count(tree_get(r->join, "old"));
 
-	if (!r->donor || !known->found || cluster_is_rehearsal(&d->cluster))
-		return;
-	struct discovery *now = arena_alloc(r->plan.arena, sizeof(*now));
-	for (size_t i = 0; i < d->cluster.count && i + 1 < CLUSTER_MEMBERS_MAX; i++)
-		if (!text_same(d->hosts[i].node.name, added->name) &&
-		    !text_same(d->hosts[i].node.address, added->address))
-			now->hosts[now->cluster.count++].node = d->hosts[i].node;
-	if (now->cluster.count < staying) /* --nodes has named only some */
-		return;
-	now->hosts[now->cluster.count++].node = *added;
-	known->found(known->found_arg, now);
+	for (const struct tree *at = known_cluster_list(&r->others, arena)->first; at;
+	     at = at->next)
+		if (!text_same(tree_string(at, "name"), r->facts.blank.name) &&
+		    !text_same(tree_string(at, "address"), r->facts.blank.address))
+			tree_set_shared(arena, list, NULL, at);
+	if (!r->donor || cluster_is_rehearsal(&r->others.cluster) || tree_count(list) < staying)
+		return NULL;
+	tree_add(list, known_cluster_list(&r->own, arena)->first);
+	return list;
 }

@@ -25,11 +25,12 @@ int after_restore_check(const struct plan_settings *settings, const struct plan 
 	if (recovery && !recovery->from_member && !recovery->base_has_alarms &&
 	    !settings->keep_alarms)
 		return 0;
-	if (settings->force_corrupt && settings->keep_alarms)
-		return err_set(err, ERR_USAGE,
-			       "--force-corrupt cannot be used with --keep-alarms: etcd would "
-			       "refuse all reads");
-	if (settings->force_corrupt)
+	if (settings->ignores_alarms && settings->keep_alarms)
+		return err_set(
+			err, ERR_USAGE,
+			"--ignore-check alarms cannot be used with --keep-alarms: etcd would "
+			"refuse all reads");
+	if (settings->ignores_alarms)
 		return 0;
 	if (!settings->refuses_corrupt) { /* it changes no cluster */
 		print_warning("%s: the cluster had an alarm when this was saved: %s; its members' "
@@ -42,7 +43,7 @@ int after_restore_check(const struct plan_settings *settings, const struct plan 
 		"so this data may be wrong",
 		plan->snapshot.shown, carried->alarm_names);
 	return err_hint(err, "use a snapshot from before the alarm; when there is none, and the "
-			     "data looks good (inspect, diff): --force-corrupt");
+			     "data looks good (inspect, diff): --ignore-check alarms");
 }
 
 int after_restore_read(const struct plan_settings *settings, struct plan *plan, struct err *err)

@@ -39,7 +39,7 @@ int after_restore_read(const struct plan_settings *settings, struct plan *plan, 
 
 /*
  * Whether the snapshot may be used in spite of the alarms that come with it.  -1: UNSAFE (an alarm
- * other than NOSPACE, without --force-corrupt; browse and extract only warn); USAGE.
+ * other than NOSPACE, without --ignore-check alarms; browse and extract only warn); USAGE.
  */
 int after_restore_check(const struct plan_settings *settings, const struct plan *plan,
 			struct err *err);

@@ -256,7 +256,10 @@ void after_restore_end(const struct plan_settings *settings, struct plan *plan,
 		print_warning("%s", kubeadm);
 	say_hash(&plan->ctx, plan->arena);
 	wait_for_leases(&after->stale_apis, discovery);
-	register_new_nodes(settings, plan->ctx.nodes_joined_later, discovery);
+	struct plan_settings named = *settings;
+	if (!named.restart_kubelets)
+		named.restart_kubelets = tree_string(plan->own, "restartKubelets");
+	register_new_nodes(&named, plan->ctx.nodes_joined_later, discovery);
 	after_restore_rights_end(after);
 	if (after->returning_nodes.count)
 		print_notice(

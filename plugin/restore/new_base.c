@@ -1,13 +1,24 @@
 #include "plugin/restore/new_base.h"
 
+#include "base/file.h"
 #include "plugin/cli/output.h"
 
 #include <string.h>
 
 #define NEEDED "--at needs a snapshot from after this restore"
 
+static bool has_recipients(const struct save_settings *settings)
+{
+	return settings->recipients_file || settings->encrypt_to.count;
+}
+
+static bool has_key(const struct save_settings *settings)
+{
+	return has_recipients(settings) || settings->keys->passphrase_file;
+}
+
 static void take_snapshot(const struct save_settings *settings,
-			  const struct discover_settings *access)
+			  const struct discover_settings *access, const char *nodes)
 {
 	const struct without_settings none = { .assume_down = false };
 	const struct discover_settings after = { .kube = access->kube,
@@ -15,7 +26,7 @@ static void take_snapshot(const struct save_settings *settings,
 						 .without = &none,
 						 .known = access->known,
 						 .store = settings->store,
-						 .nodes = access->nodes };
+						 .nodes = nodes };
 	scoped(save_target) struct save_target target = { .arena = NULL };
 	scoped(discovery) struct discovery d = { .arena = NULL };
 	scoped(save_result) struct save_result saved = { .count = 0 };
@@ -31,36 +42,90 @@ static void take_snapshot(const struct save_settings *settings,
 			     saved.snapshots[0].name);
 }
 
-void save_new_base(const struct save_settings *given, const struct discover_settings *access,
-		   const struct snapshot *restored)
-{
-	const struct metadata *metadata = &restored->metadata;
-	const bool has_url = restored->location && strstr(restored->location, "://");
-	const bool has_recipients = given->recipients_file || given->encrypt_to.count;
-	const bool has_key = has_recipients || given->keys->passphrase_file;
-	struct store_options store = *given->store;
-	struct snapshot_keys no_keys = { .is_read = true };
-	struct save_settings settings = {
-		.store = &store,
-		/* those that opened the old snapshot need not fit the recipients */
-		.keys = has_recipients ? &no_keys : given->keys,
-		.recipients_file = given->recipients_file,
-		.encrypt_to = given->encrypt_to,
-		.quiet = true
-	};
+/* The settings of the store that the journal keeps.  None of them is a secret. */
+static const struct {
+	const char *key;
+	size_t offset;
+} store_fields[] = {
+	{ "to", offsetof(struct store_options, to) },
+	{ "cluster", offsetof(struct store_options, cluster_name) },
+	{ "pathStyle", offsetof(struct store_options, path_style) },
+	{ "endpoint", offsetof(struct store_options, s3.endpoint) },
+	{ "region", offsetof(struct store_options, s3.region) },
+	{ "profile", offsetof(struct store_options, s3.profile) },
+	{ "caFile", offsetof(struct store_options, s3.ca_file) },
+	{ "sse", offsetof(struct store_options, s3.sse) },
+	{ "kmsKeyID", offsetof(struct store_options, s3.kms_key_id) },
+};
 
-	store.to = has_url ? restored->location : store.from;
-	store.from = NULL;
-	if (!store.to)
+static const char **store_field(struct store_options *store, size_t i)
+{
+	return (const char **)((char *)store + store_fields[i].offset);
+}
+
+struct tree *new_base_plan(const struct save_settings *given,
+			   const struct discover_settings *access, const struct plan *plan)
+{
+	const struct snapshot *restored = &plan->snapshot;
+	const char *encryption = restored->metadata.stored.encryption;
+	const bool has_url = restored->location && strstr(restored->location, "://");
+	const char *to = has_url ? restored->location : given->store->from;
+	struct arena *arena = plan->arena;
+	struct tree *base = tree_map(arena), *recipients = tree_list(arena);
+	struct store_options store = *given->store;
+
+	store.to = file_absolute(arena, to);
+	store.s3.ca_file = file_absolute(arena, store.s3.ca_file);
+	if (!store.cluster_name && encryption)
+		store.cluster_name = restored->metadata.cluster.name;
+	for (size_t i = 0; i < sizeof(store_fields) / sizeof(store_fields[0]); i++)
+		tree_set_string(arena, base, store_fields[i].key, *store_field(&store, i));
+	for (size_t i = 0; i < given->encrypt_to.count; i++)
+		if (strncmp(given->encrypt_to.items[i], "age1", 4) == 0) /* never a secret key */
+			tree_add(recipients, tree_new_string(arena, given->encrypt_to.items[i]));
+	tree_set(arena, base, "encryptTo", recipients);
+	tree_set_string(arena, base, "recipientsFile", file_lasting(arena, given->recipients_file));
+	tree_set_string(arena, base, "passphraseFile",
+			file_lasting(arena, given->keys->passphrase_file));
+	tree_set_string(arena, base, "nodes", access->nodes);
+	/* The new snapshot will be the latest, so it must be as secret as the others. */
+	tree_set_bool(arena, base, "plaintext",
+		      !has_key(given) && text_same(restored->location, to) &&
+			      text_same(encryption, "none"));
+	return to ? base : NULL;
+}
+
+void new_base_save(const struct save_settings *given, const struct discover_settings *access,
+		   const struct plan *plan)
+{
+	const struct tree *base = tree_get(plan->own, "newBase");
+	struct store_options store = *given->store;
+	struct snapshot_keys kept = { .passphrase_file = tree_string(base, "passphraseFile") },
+			     none = { .is_read = true };
+	struct save_settings settings = { .store = &store, .keys = given->keys, .quiet = true };
+
+	if (!base && !(base = new_base_plan(given, access, plan)))
 		return;
-	if (!store.cluster_name && metadata->stored.encryption)
-		store.cluster_name = metadata->cluster.name;
-	/* it will be the latest, so it must be as secret as the others */
-	settings.plaintext = !has_key && text_same(restored->location, store.to) &&
-			     text_same(metadata->stored.encryption, "none");
-	if (has_key || settings.plaintext)
-		take_snapshot(&settings, access);
+	for (size_t i = 0; i < sizeof(store_fields) / sizeof(store_fields[0]); i++)
+		*store_field(&store, i) = tree_string(base, store_fields[i].key);
+	store.from = NULL;
+	settings.recipients_file = tree_string(base, "recipientsFile");
+	for (const struct tree *at = tree_first(base, "encryptTo");
+	     at && settings.encrypt_to.count < TEXTS_MAX; at = at->next)
+		settings.encrypt_to.items[settings.encrypt_to.count++] = at->text;
+	if (!has_recipients(&settings) || (given->recipients_file && !settings.recipients_file)) {
+		settings.recipients_file = given->recipients_file;
+		settings.encrypt_to = given->encrypt_to;
+	}
+	/* The keys that opened the old snapshot need not fit the recipients. */
+	if (has_recipients(&settings) || !given->keys->passphrase_file)
+		settings.keys = has_recipients(&settings) ? &none : &kept;
+	settings.plaintext = !has_key(&settings) && tree_is_true(base, "plaintext");
+	if (has_key(&settings) || settings.plaintext)
+		take_snapshot(&settings, access,
+			      access->nodes ? access->nodes : tree_string(base, "nodes"));
 	else
 		print_notice(NEEDED ".  With your usual keys: kubectl etcd-backup save --to %s",
 			     store.to);
+	snapshot_keys_release(&kept);
 }

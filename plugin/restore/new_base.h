@@ -5,10 +5,15 @@
 #pragma once
 
 #include "backup/save.h"
+#include "plugin/restore/plan.h"
 
 /*
- * After a restore of `restored`: saves a snapshot into its store, if one is known.  `given` has the
- * user's keys and the store of --from.  Prints only to stderr; a failure is a warning.
+ * Where that snapshot goes and for whom it is encrypted, for plan->own; NULL: no store is known.
+ * `given` has the user's keys and the store of --from.
  */
-void save_new_base(const struct save_settings *given, const struct discover_settings *access,
-		   const struct snapshot *restored);
+struct tree *new_base_plan(const struct save_settings *given,
+			   const struct discover_settings *access, const struct plan *plan);
+
+/* Saves it as plan->own says, or else as `given` does.  A failure is a warning. */
+void new_base_save(const struct save_settings *given, const struct discover_settings *access,
+		   const struct plan *plan);

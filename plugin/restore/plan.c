@@ -1,6 +1,5 @@
 #include "plugin/restore/plan.h"
 
-#include "base/digest.h"
 #include "base/tree.h"
 #include "cluster/database_files.h"
 #include "cluster/etcd_versions.h"
@@ -8,18 +7,15 @@
 #include "cluster/member_state.h"
 #include "cluster/signer_check.h"
 #include "kube/kube_api.h"
+#include "plugin/cli/open_at.h"
 #include "plugin/cli/output.h"
-#include "plugin/cli/recover.h"
 #include "plugin/restore/missing_members.h"
 #include "plugin/restore/with_files.h"
 #include "steps/catch_up.h"
 #include "steps/run_state.h"
 #include "store/verify.h"
 
-#include <pwd.h>
-#include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 enum { FRONT_SLICE_MS = 3000, ASK_MS = 10 * 1000, OLD_DATA_MS = 60 * 1000, BUMPS_MAX = 16 };
 
@@ -29,6 +25,14 @@ static const uint64_t BUMP_UNKNOWN = 1000000000;
 void plan_begin(struct plan *plan)
 {
 	*plan = (struct plan){ .arena = arena_new(), .snapshot.file.fd = -1 };
+}
+
+void plan_keep(struct plan *plan, const char *key, const struct tree *value)
+{
+	struct tree *own = tree_without(plan->arena, plan->own, "");
+
+	tree_set_shared(plan->arena, own, key, value);
+	plan->own = own;
 }
 
 void plan_release(struct plan *plan)
@@ -85,7 +89,7 @@ int plan_open(const struct plan_settings *settings, const char *name, struct pla
 		pitr.find_hosts_arg = &opening;
 	}
 	plan_begin(plan);
-	if ((pitr.at ? recover_snapshot(&pitr, name, discovery, &plan->snapshot, err)
+	if ((pitr.at ? snapshot_open_at(&pitr, name, discovery, &plan->snapshot, err)
 		     : snapshot_open_unhashed(settings->snapshot, name, &plan->snapshot, err)) ||
 	    verify_pages(&plan->snapshot, err) || read_snapshot(settings, plan, err)) {
 		plan_release(plan);
@@ -109,47 +113,6 @@ int plan_read_keys(struct plan *plan, struct err *err)
 		return 0;
 	err_in(err, "%s", plan->snapshot.shown);
 	return snapshot_hint_damaged(err);
-}
-
-void plan_name_holder(struct play_ctx *ctx)
-{
-	uint8_t random[16];
-
-	random_bytes(random, sizeof(random));
-	digest_hex(random, sizeof(random), ctx->holder);
-}
-
-void plan_new_token(struct play_ctx *ctx)
-{
-	uint8_t random[16];
-	char hex[33];
-
-	random_bytes(random, sizeof(random));
-	digest_hex(random, sizeof(random), hex);
-	snprintf(ctx->token, sizeof(ctx->token), "etcd-backup-%s", hex);
-}
-
-void plan_name_run(struct play_ctx *ctx)
-{
-	char when[21];
-
-	plan_new_token(ctx);
-	plan_name_holder(ctx);
-	time_text(now_unix(), when);
-	/* 2026-11-21T10:41:07Z -> 20261121t104107-7f3a */
-	snprintf(ctx->run, sizeof(ctx->run), "%.4s%.2s%.2st%.2s%.2s%.2s-%.4s", when, when + 5,
-		 when + 8, when + 11, when + 14, when + 17, ctx->token + strlen(ctx->token) - 4);
-}
-
-const char *plan_operator(struct arena *arena)
-{
-	struct passwd entry, *found = NULL;
-	char room[4096], host[256] = "?";
-
-	gethostname(host, sizeof(host) - 1);
-	if (getpwuid_r(getuid(), &entry, room, sizeof(room), &found) || !found)
-		return arena_printf(arena, "uid %u at %s", (unsigned)getuid(), host);
-	return arena_printf(arena, "%s at %s", found->pw_name, host);
 }
 
 uint64_t plan_count_changes(uint64_t earlier, uint64_t now, const struct earlier_bump bumps[],
@@ -186,9 +149,10 @@ static int read_bumps(struct node *node, void *arg, struct err *err)
 		struct run_state run;
 		if (run_state_read(node, runs[count], arena, deadline, &run, err))
 			return -1;
-		if (run.found && run.committed && run.bump_revision)
+		if (run.found && run.committed && run.ctx.bump_revision)
 			bumps->list[bumps->count++] =
-				(struct earlier_bump){ run.snapshot_revision, run.bump_revision };
+				(struct earlier_bump){ run.ctx.snapshot_revision,
+						       run.ctx.bump_revision };
 	}
 	return 0;
 }
@@ -267,12 +231,15 @@ static int front_ready(void *arg, uint64_t deadline, struct err *err)
  * At the end the address that users have is asked, too, if it is known: as a rule that of a load
  * balancer.  With --nodes it may be out of the user's reach, so it serves only to measure the outage.
  */
-static void find_front(const struct kube_settings *kube, struct plan *plan,
+void plan_use_settings(const struct plan_settings *settings, struct plan *plan,
 		       struct discovery *discovery)
 {
+	const struct kube_settings *kube = settings->discover->kube;
 	const bool meant = !discovery->named_nodes || kube->kubeconfig || kube->context;
 	struct err ignored = ERR_INIT;
 
+	plan->ctx.etcdutl = settings->etcdutl;
+	plan->ctx.operator= run_operator(plan->arena);
 	kube_free(plan->front); /* of an earlier discovery, whose fleet is gone */
 	plan->front = NULL;
 	plan->ctx.endpoint_ready = NULL;
@@ -354,16 +321,17 @@ void plan_use_snapshot(const struct plan_settings *settings, struct plan *plan,
 		pki_fingerprints_compare(discovery, metadata);
 	etcd_versions_compare(discovery,
 			      metadata ? metadata->etcd_version : plan->after.carried.version);
+	if (settings->restart_kubelets && !tree_get(plan->own, "restartKubelets"))
+		plan_keep(plan, "restartKubelets",
+			  tree_new_string(plan->arena, settings->restart_kubelets));
 	ctx->snapshot_size = plan->snapshot.file.size;
 	ctx->db_size = plan->snapshot.file.db_size;
 	ctx->snapshot_sha256 = plan->snapshot.file.sha256;
 	ctx->snapshot_revision = plan->snapshot.file.info.revision;
-	ctx->etcdutl = settings->etcdutl;
-	ctx->operator= plan_operator(plan->arena);
 	measure_loss(plan, discovery);
 	if (settings->bump_revision == CHOICE_FALSE)
 		ctx->bump_revision = 0;
-	find_front(settings->discover->kube, plan, discovery);
+	plan_use_settings(settings, plan, discovery);
 	after_restore_ask(plan, discovery);
 }
 
@@ -386,10 +354,8 @@ int plan_without_snapshot(const struct plan_settings *settings, struct plan *pla
 	    (!discovery->named_nodes_only &&
 	     missing_members_check(settings->without, discovery, NULL, &plan->left_out, err)))
 		return -1;
-	plan->ctx.etcdutl = settings->etcdutl;
-	plan->ctx.operator= plan_operator(plan->arena);
 	measure_loss(plan, discovery);
-	find_front(settings->discover->kube, plan, discovery);
+	plan_use_settings(settings, plan, discovery);
 	return 0;
 }
 
@@ -432,7 +398,7 @@ int plan_for_browse(const struct plan_settings *settings, const char *node, stru
 	    (!settings->etcd &&
 	     etcd_versions_check_storage(discovery, plan->snapshot.file.info.storage_version, err)))
 		return -1;
-	plan_name_run(&plan->ctx);
+	run_name_new(&plan->ctx);
 	if (plan_members(plan, discovery, err))
 		return -1;
 	plan_use_snapshot(settings, plan, discovery);
@@ -503,17 +469,12 @@ struct tree *plan_header(const struct plan *plan)
 		tree_set_string(arena, recovery, "from", plan->snapshot.recovery->from);
 		tree_set(arena, header, "recoveryPoint", recovery);
 	}
-	if (ctx->snapshot_sha256)
-		tree_set_string(arena, header, "snapshotSHA256", ctx->snapshot_sha256);
-	if (ctx->target_run)
-		tree_set_string(arena, header, "target", ctx->target_run);
-	if (ctx->alone)
-		tree_set_bool(arena, header, "alone", true);
-	if (plan->own) {
-		struct tree *own = tree_map(arena);
-		own->first = plan->own->first;
-		tree_set(arena, header, "own", own);
-	}
+	tree_set_string(arena, header, "snapshotSHA256", ctx->snapshot_sha256);
+	tree_set_string(arena, header, "target", ctx->target_run);
+	tree_set_bool(arena, header, "alone", ctx->alone);
+	tree_set_bool(arena, header, "partial", ctx->partial);
+	tree_set_shared(arena, header, "ignoredChecks", ctx->ignored_checks);
+	tree_set_shared(arena, header, "own", plan->own);
 	tree_set_string(arena, header, "playbook", ctx->playbook);
 	tree_set_string(arena, header, "playbookSHA256", ctx->playbook_sha256);
 	tree_set_string(arena, header, "initialCluster", ctx->initial_cluster);

@@ -13,14 +13,11 @@
 #include "plugin/cli/output.h"
 #include "plugin/restore/after_restore.h"
 #include "plugin/restore/missing_members.h"
-#include "plugin/restore/run_type.h"
-#include "steps/step.h"
+#include "run/preflight.h"
+#include "run/run.h"
 
 /* Room for what is written between a member's answer and the stop of everything. */
 enum { BUMP_MARGIN = 1000000 };
-
-/* No real cluster reaches this.  A node that claims more must not make the revision overflow. */
-#define REVISION_MAX ((uint64_t)1 << 53)
 
 struct plan_settings {
 	const struct discover_settings *discover;
@@ -30,10 +27,10 @@ struct plan_settings {
 	const char *etcdutl, *etcd, *restart_kubelets;
 	const char *file; /* --plan */
 	enum choice bump_revision;
-	bool force_other_cluster, force_unlisted_member, force_version, force_encryption,
-		force_corrupt, keep_alarms;
-	bool with_files;      /* see with_files.h */
-	bool refuses_corrupt; /* without --force-corrupt; false: a CORRUPT alarm is only a warning */
+	bool ignores_origin, ignores_unlisted_members, ignores_version, ignores_encryption,
+		ignores_alarms, keep_alarms;
+	bool with_files; /* see with_files.h */
+	bool refuses_corrupt; /* without --ignore-check alarms; false: a CORRUPT alarm is only a warning */
 };
 
 struct plan {
@@ -41,7 +38,8 @@ struct plan {
 	struct snapshot snapshot; /* empty for a run without a snapshot */
 	struct cluster target;    /* what shall run; the discovery has what was found */
 	struct run_type type;
-	bool without_api; /* no step needs a host with an API server */
+	const struct operation *operation; /* of its playbook, see run/operation.h */
+	bool without_api;                  /* no step needs a host with an API server */
 	struct play_ctx ctx;
 	struct play_node nodes[CLUSTER_MEMBERS_MAX];
 	struct left_out left_out;
@@ -59,17 +57,22 @@ struct plan {
 	const struct tree *own;
 	/* Hosts that the plan relies on, although the run leaves them alone; NULL: there are none. */
 	const struct discovery *peers;
-	const struct premises *premises, *peer_premises; /* set by run_playbook_begin() */
+	const struct premises *premises, *peer_premises; /* set by operation_run() */
 };
 
 /* An empty plan with an arena; plan_release frees it. */
 void plan_begin(struct plan *plan);
+/* Adds a key to plan->own, unless the value is NULL.  The value must live as long as the plan. */
+void plan_keep(struct plan *plan, const char *key, const struct tree *value);
+/* Gives the context what is of this process: the operator, its etcdutl, its way to the API. */
+void plan_use_settings(const struct plan_settings *settings, struct plan *plan,
+		       struct discovery *discovery);
 /* A plan without an arena holds nothing. */
 void plan_release(struct plan *plan);
 #define plan_scoped plan_release
 
 /*
- * Begins a plan with the snapshot that the user named, and proves it: see recover_snapshot(), which
+ * Begins a plan with the snapshot that the user named, and proves it: see snapshot_open_at(), which
  * takes `discovery`, and after_restore_read().  Without --at it asks no node.
  */
 int plan_open(const struct plan_settings *settings, const char *name, struct plan *plan,
@@ -95,7 +98,7 @@ int plan_find_cluster(const struct discover_settings *settings, const struct met
 		      struct discovery *out, struct err *err);
 
 /*
- * -1 (UNSAFE): the metadata is of a cluster with another etcd CA, and --force-other-cluster is not given.
+ * -1 (UNSAFE): the metadata is of a cluster with another etcd CA, and --ignore-check origin is not given.
  * metadata NULL: 0.
  */
 int plan_check_metadata(const struct plan_settings *settings, const struct metadata *metadata,
@@ -103,7 +106,7 @@ int plan_check_metadata(const struct plan_settings *settings, const struct metad
 
 /*
  * For a snapshot without a metadata file.  -1 (UNSAFE): its own objects are of another cluster than this
- * one, by the CA, the uid of kube-system and the names of the nodes, and --force-other-cluster is not
+ * one, by the CA, the uid of kube-system and the names of the nodes, and --ignore-check origin is not
  * given.  ca: see certificate_fingerprints(); ca and uid may be NULL: not known.
  */
 int plan_check_objects(const struct plan_settings *settings, const struct side_effects *snapshot,
@@ -112,10 +115,10 @@ int plan_check_objects(const struct plan_settings *settings, const struct side_e
 /*
  * After plan_read_keys: whether the API servers of `d` can serve the data, see data_needs.h.
  * `encryption` is the text of their EncryptionConfiguration; NULL: it is read from each node.
- * -1: UNSAFE, with the last --at that can fit; CONFIG or as node_read, if the keys cannot be read.
+ * Adds the checks "version" and "encryption", whose hints have the last --at that can fit.
  */
-int plan_check_data(const struct plan_settings *settings, const struct plan *plan,
-		    const struct discovery *d, const char *encryption, struct err *err);
+void plan_check_data(const struct plan_settings *settings, const struct plan *plan,
+		     const struct discovery *d, const char *encryption, struct preflight *checks);
 
 /*
  * For a run without a snapshot: finds the cluster, and refuses one whose members are not all named,
@@ -137,15 +140,6 @@ int plan_for_browse(const struct plan_settings *settings, const char *node, stru
  */
 int plan_from_api(const struct discover_settings *settings, struct plan *plan,
 		  struct discovery *discovery, struct err *err);
-
-/* A fresh run id, token and holder. */
-void plan_name_run(struct play_ctx *ctx);
-/* Sets only a random --initial-cluster-token, for a run that needs no name. */
-void plan_new_token(struct play_ctx *ctx);
-/* A fresh name for this process as the holder of a run. */
-void plan_name_holder(struct play_ctx *ctx);
-/* "ops at bastion": who runs this, from where, for lock and journal. */
-const char *plan_operator(struct arena *arena);
 
 /*
  * A restore that the cluster has seen: the revision of its snapshot, and by how much it bumped
@@ -234,3 +228,23 @@ bool plan_can_roll_back(const struct plan *plan);
 
 /* The next steps after this outcome, as sentences for the report; NULL: there are none. */
 const char *plan_next(const struct plan *plan, enum play_outcome outcome, bool can_roll_back);
+
+/*
+ * Finds the cluster, which must have NEED_NOTHING, and checks whether they are one cluster, which can take the snapshot; then
+ * the plan's context is complete.  What fails is noted in *out.  -1: nothing could be checked (as
+ * discover()).
+ */
+int preflight_cluster(const struct plan_settings *settings, struct plan *plan,
+		      struct discovery *discovery, struct preflight *out, struct err *err);
+
+/* The same for a cluster that was found already, with NEED_NOTHING. */
+void preflight_found(const struct plan_settings *settings, struct plan *plan,
+		     struct discovery *discovery, struct preflight *out);
+
+/*
+ * All checks of a restore: the functions above, and what its flags ask for.  What fails is
+ * noted in *out.  -1: nothing could be checked.
+ */
+int preflight_restore(const struct plan_settings *settings, struct plan *plan,
+		      struct discovery *discovery, const struct playbook *book,
+		      struct preflight *out, struct err *err);

@@ -30,46 +30,46 @@ static int read_encryption(const struct discovery *d, size_t host, const char *s
 		       d->hosts[host].node.name);
 }
 
-static int refuse(struct data_misfit version, struct data_misfit key, struct err *err)
+static void add_result(struct preflight *checks, struct data_misfit misfit, bool is_version)
 {
-	const bool by_version =
-		version.need && (!key.need || version.need->since <= key.need->since);
-	const struct data_misfit first = by_version ? version : key;
-	const unsigned long long since = first.need->since;
+	const char *check = is_version ? "version" : "encryption";
+	const unsigned long long since = misfit.need ? misfit.need->since : 0;
+	struct err err = ERR_INIT;
 
-	if (by_version)
-		err_set(err, ERR_UNSAFE,
+	if (misfit.need && is_version)
+		err_set(&err, ERR_UNSAFE,
 			"%s would run Kubernetes %s, but the data is of %s since revision %llu",
-			first.server->host, first.server->version, first.need->name, since);
-	else
-		err_set(err, ERR_UNSAFE,
+			misfit.server->host, misfit.server->version, misfit.need->name, since);
+	else if (misfit.need)
+		err_set(&err, ERR_UNSAFE,
 			"%s would lack the encryption key %s, which the data needs since revision "
 			"%llu",
-			first.server->host, first.need->name, since);
-	return err_hint(
-		err,
-		"the last point that can fit is --at %llu, with a snapshot from before it.  To "
-		"keep the later data, put %s first: on the nodes, or for rebuild in a copy of the "
-		"files, given as --pki DIR.  To go on as it is: %s",
-		since - 1,
-		by_version ? "the newer images into the manifests"
-			   : "that key into the encryption configuration",
-		by_version ? "--force-version" : "--force-encryption");
+			misfit.server->host, misfit.need->name, since);
+	err_hint(&err,
+		 "the last point that can fit is --at %llu, with a snapshot from before it.  To "
+		 "keep the later data, put %s first: on the nodes, or for rebuild in a copy of the "
+		 "files, given as --pki DIR.  To go on as it is: --ignore-check %s",
+		 since - 1,
+		 is_version ? "the newer images into the manifests"
+			    : "that key into the encryption configuration",
+		 check);
+	preflight_add(checks, check, &err);
 }
 
-int plan_check_data(const struct plan_settings *settings, const struct plan *plan,
-		    const struct discovery *d, const char *encryption, struct err *err)
+void plan_check_data(const struct plan_settings *settings, const struct plan *plan,
+		     const struct discovery *d, const char *encryption, struct preflight *checks)
 {
 	struct data_needs needs = plan->after.hazards.needs;
 	struct data_server servers[CLUSTER_MEMBERS_MAX];
 	struct data_misfit version = { NULL, NULL }, key = { NULL, NULL };
 	struct arena *secret = arena_new();
 	size_t count = 0;
+	struct err unread = ERR_INIT;
 	int failed = 0;
 
 	if (plan->snapshot.recovery)
 		data_needs_backdate(&needs, &plan->snapshot.recovery->found.needs);
-	const bool keys = !settings->force_encryption && needs_keys(&needs);
+	const bool keys = !settings->ignores_encryption && needs_keys(&needs);
 	for (size_t i = 0; i < cluster_host_count(&d->cluster) && !failed; i++) {
 		if (!d->hosts[i].has_api)
 			continue;
@@ -77,15 +77,21 @@ int plan_check_data(const struct plan_settings *settings, const struct plan *pla
 						       d->hosts[i].api.version, NULL };
 		if (keys && d->hosts[i].api.encrypts)
 			failed = read_encryption(d, i, encryption, secret,
-						 &servers[count].encryption, err);
+						 &servers[count].encryption, &unread);
 		count++;
 	}
-	if (!failed && !settings->force_version)
+	if (!failed && !settings->ignores_version)
 		version = data_needs_check_version(&needs, servers, count);
 	if (!failed && keys)
 		key = data_needs_check_keys(&needs, servers, count);
 	arena_wipe(secret);
-	if (failed)
-		return err_hint(err, "to go on without comparing the keys: --force-encryption");
-	return version.need || key.need ? refuse(version, key, err) : 0;
+	if (failed) {
+		err_hint(&unread, "to go on without comparing the keys: --ignore-check encryption");
+		preflight_add(checks, "encryption", &unread);
+		return;
+	}
+	/* The first failure becomes the error, so it must be the one with the earlier revision. */
+	const bool key_first = key.need && version.need && key.need->since < version.need->since;
+	add_result(checks, key_first ? key : version, !key_first);
+	add_result(checks, key_first ? version : key, key_first);
 }

@@ -4,7 +4,7 @@
 #include "base/text.h"
 #include "base/yaml.h"
 #include "plugin/cli/output.h"
-#include "plugin/restore/preflight.h"
+#include "run/preflight.h"
 
 #include <errno.h>
 #include <stdarg.h>
@@ -42,7 +42,7 @@ static struct tree *steps_list(struct arena *arena, const struct playbook *book)
 		struct tree *one = tree_map(arena);
 		tree_set_string(arena, one, "do", book->steps[i].type->name);
 		tree_set_string(arena, one, "about", book->steps[i].type->about);
-		tree_set_bool(arena, one, "changes", book->steps[i].type->kind == STEP_CHANGES);
+		tree_set_bool(arena, one, "changes", book->steps[i].type->kind != STEP_READS);
 		tree_set_bool(arena, one, "undoable", i < book->commit);
 		tree_add(steps, one);
 	}
@@ -95,7 +95,7 @@ struct tree *plan_document(const struct plan *plan, const struct playbook *book,
 	tree_set_string(arena, doc, "playbook", book->name);
 	tree_set_string(arena, doc, "playbookSHA256", book->sha256);
 	tree_set(arena, doc, "steps", steps_list(arena, book));
-	if (checks)
+	if (checks && checks->count)
 		tree_set(arena, doc, "checks", preflight_document(checks));
 	return doc;
 }
@@ -203,7 +203,8 @@ static void add_step_row(struct arena *arena, struct tree *steps, const char *na
 	tree_add(steps, row);
 }
 
-void plan_print_steps(const struct playbook *book, const struct print_settings *print)
+void plan_print_steps(const struct play_ctx *ctx, const struct playbook *book,
+		      const struct print_settings *print)
 {
 	static const struct column columns[] = { { "STEP", .key = "do" },
 						 { "NODES", .key = "nodes", .wide = true },
@@ -217,8 +218,9 @@ void plan_print_steps(const struct playbook *book, const struct print_settings *
 
 	for (size_t i = 0; i < book->count; i++) {
 		const struct playbook_step *step = &book->steps[i];
-		const bool major =
-			step->type->kind == STEP_CHANGES && !step->type->minor && !step->first_only;
+		const bool major = step->type->kind != STEP_READS && !step->type->minor &&
+				   !step->first_only &&
+				   (!step->type->has_work || step->type->has_work(ctx));
 		if (i == book->commit)
 			add_step_row(arena, steps, "commit", "all",
 				     "an error above undoes everything; one below is retried");
@@ -229,4 +231,28 @@ void plan_print_steps(const struct playbook *book, const struct print_settings *
 				     step->type->about);
 	}
 	print_list(steps, columns, print);
+}
+
+void plan_print_checks(const struct preflight *p, const struct print_settings *print)
+{
+	static const struct column columns[] = { { "NODE", .key = "node" },
+						 { "CHECK", .key = "check", .keep = true },
+						 { "RESULT", .key = "result", .good = " ok " },
+						 { "WHY", .key = "message", .wide = true },
+						 { 0 } };
+	struct tree *failed = tree_list(p->arena);
+	size_t passed = 0;
+
+	if (print->output == OUTPUT_WIDE) {
+		print_list(preflight_document(p), columns, print);
+		return;
+	}
+	for (const struct tree *row = preflight_document(p)->first; row; row = row->next) {
+		passed += text_same(tree_string(row, "result"), "ok");
+		if (text_same(tree_string(row, "result"), "failed"))
+			tree_set_shared(p->arena, failed, NULL, row);
+	}
+	print_list(failed, columns, print);
+	print_line("checks: %zu passed, %zu failed, %zu skipped (-o wide shows them)", passed,
+		   tree_count(failed), p->count - passed - tree_count(failed));
 }

@@ -7,8 +7,6 @@
 #include "play/playbook.h"
 #include "plugin/restore/plan.h"
 
-struct preflight;
-
 /* docs/json.md has its form; in the plan's arena.  checks NULL: none were made. */
 struct tree *plan_document(const struct plan *plan, const struct playbook *book,
 			   const struct preflight *checks);
@@ -21,4 +19,8 @@ struct tree *plan_document(const struct plan *plan, const struct playbook *book,
 int plan_compare(const struct plan *plan, const char *path, struct err *err);
 
 /* Prints to stdout the main steps, or all with -o wide, in their order. */
-void plan_print_steps(const struct playbook *book, const struct print_settings *print);
+void plan_print_steps(const struct play_ctx *ctx, const struct playbook *book,
+		      const struct print_settings *print);
+
+/* Prints to stdout the checks that failed, and how many passed; with -o wide all. */
+void plan_print_checks(const struct preflight *checks, const struct print_settings *print);

@@ -8,7 +8,7 @@
 int plan_check_metadata(const struct plan_settings *settings, const struct metadata *metadata,
 			const struct cluster *now, struct err *err)
 {
-	if (!metadata || settings->force_other_cluster || !metadata->cluster.ca_fingerprint ||
+	if (!metadata || settings->ignores_origin || !metadata->cluster.ca_fingerprint ||
 	    !now->ca_fingerprint ||
 	    strcmp(metadata->cluster.ca_fingerprint, now->ca_fingerprint) == 0)
 		return 0;
@@ -19,7 +19,7 @@ int plan_check_metadata(const struct plan_settings *settings, const struct metad
 	return err_hint(
 		err, "check --context and --nodes.  If these hosts replace lost ones, reset "
 		     "them and see: kubectl etcd-backup help rebuild.  If the cluster really got "
-		     "a new CA, and you know who has made this snapshot: --force-other-cluster");
+		     "a new CA, and you know who has made this snapshot: --ignore-check origin");
 }
 
 /* Whether the snapshot has one of these nodes, or does not tell its own. */
@@ -41,7 +41,7 @@ int plan_check_objects(const struct plan_settings *settings, const struct side_e
 	const bool has_ca = ca && snapshot->cluster_ca[0], has_uid = uid && snapshot->uid[0];
 
 	/* a rebuilt cluster has a new uid, and a CA can be rotated: either one may differ */
-	if (settings->force_other_cluster ||
+	if (settings->ignores_origin ||
 	    (has_ca && certificate_fingerprints_share(ca, snapshot->cluster_ca)))
 		return 0;
 	if (has_a_node(&snapshot->nodes, now) &&
@@ -63,5 +63,5 @@ int plan_check_objects(const struct plan_settings *settings, const struct side_e
 	return err_hint(
 		err,
 		"if these hosts replace lost ones, reset them and see: kubectl "
-		"etcd-backup help rebuild.  If the old keys are lost, too: --force-other-cluster");
+		"etcd-backup help rebuild.  If the old keys are lost, too: --ignore-check origin");
 }

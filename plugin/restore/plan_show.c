@@ -6,8 +6,8 @@
 #include "cluster/member_state.h"
 #include "cluster/other_etcd.h"
 #include "cluster/signer_check.h"
+#include "plugin/cli/open_at.h"
 #include "plugin/cli/output.h"
-#include "plugin/cli/recover.h"
 
 const char *plan_no_answer(const struct discovery *discovery)
 {
@@ -198,7 +198,7 @@ void plan_show(const struct plan *plan, const struct discovery *discovery, bool 
 	if (plan->left_out.count && has_leader(discovery))
 		print_plan_line("WARNING",
 				"etcd still has a quorum.  To lose nothing, do not restore, but "
-				"replace the node: kubectl etcd-backup replace NODE");
+				"replace the node: kubectl etcd-backup repair node NODE");
 	after_restore_show(plan, discovery, wide);
 	plan_show_downtime(&plan->ctx);
 	print_plan_line("on failure", PLAN_ON_FAILURE);
@@ -259,7 +259,7 @@ const char *plan_next(const struct plan *plan, enum play_outcome outcome, bool c
 		return plan->type.next;
 	return arena_printf(plan->arena,
 			    "%s%sThe data from before is kept on every node.  %s%s%sTo remove it: "
-			    "kubectl etcd-backup clean %s",
+			    "kubectl etcd-backup runs clean %s",
 			    rejoin ? rejoin : "", rejoin ? "\n" : "",
 			    can_roll_back ? "To go back to it: kubectl etcd-backup rollback " : "",
 			    can_roll_back ? run : "", can_roll_back ? ".  " : "", run);

@@ -53,7 +53,8 @@ const char *rejoin_steps(const struct left_out *left_out, const struct play_ctx 
 			first, rest ? ", " : "", rest ? rest : "");
 	return arena_printf(
 		arena,
-		"To make %s a member again, switch it on and run: kubectl etcd-backup replace %s\n"
+		"To make %s a member again, switch it on and run: kubectl etcd-backup repair node "
+		"%s\n"
 		"If that machine is gone for good, add --with NAME=ADDRESS of a blank one.%s%s%s",
 		first, first, rest ? "\nThen the same with " : "", rest ? rest : "",
 		rest ? ".  Switch on one node at a time: together they would serve the old data."

@@ -1,67 +1,83 @@
 /*
- * restore: puts one snapshot back on every member at once.  Its flow is in run/run_restore.c.
+ * restore: puts one snapshot back on every member at once.
  */
 #include "plugin/cli/options.h"
+#include "plugin/restore/new_base.h"
 #include "plugin/restore/plan_document.h"
-#include "plugin/restore/preflight.h"
-#include "plugin/run/run_restore.h"
+#include "run/preflight.h"
 
 #include <string.h>
 
-/*
- * Shows what a restore would do.  --dry-run=server makes the checks of a restore, and prints them
- * also when some fail; --dry-run=client asks only the Kubernetes API.
- */
-static int dry_run(const struct options *opts, struct plan *plan, struct discovery *discovery,
-		   const struct playbook *book, struct err *err)
+/* A client dry run asks only the Kubernetes API. */
+static int plan_restore(struct operation_ctx *c, struct err *err)
 {
-	const bool checked = strcmp(opts->dry_run, "server") == 0;
-	struct preflight checks = { .count = 0 };
-	bool failed =
-		checked ? preflight_restore(&opts->plan, plan, discovery, book, &checks, err) != 0
-			: plan_from_api(&opts->discover, plan, discovery, err) ||
-				  (opts->plan.file && plan_compare(plan, opts->plan.file, err));
+	const struct options *opts = c->opts;
+	const bool is_client = text_same(opts->dry_run, "client");
+	struct plan *plan = c->plan;
 
-	if (failed && !checks.count)
+	if (opts->args[0] && !opts->print.quiet)
+		log_progress("reading %s", opts->args[0]);
+	if (plan_open(&opts->plan, opts->args[0], plan, is_client ? NULL : c->view, err) ||
+	    plan_read_keys(plan, err) || run_playbook_read(plan, "restore", &c->book, err))
 		return -1;
-	if (!failed)
-		discover_log_warnings(discovery);
-	if (output_is_document(opts->print.output)) {
-		struct err ignored = ERR_INIT; /* the check that failed is the error */
-		const struct tree *document = plan_document(plan, book, checked ? &checks : NULL);
-		int unprinted = print_tree(document, opts->print.output, failed ? &ignored : err);
-		return failed || unprinted ? -1 : 0;
-	}
-	if (!failed && checked)
-		plan_look_further(&opts->plan, plan, discovery);
-	if (!failed)
-		plan_show(plan, discovery, opts->print.output == OUTPUT_WIDE);
-	if (checked)
-		preflight_print(&checks, &opts->print);
-	if (failed)
+	plan->own = *(const struct tree **)c->own;
+	if (!plan->own)
+		plan_keep(plan, "newBase", new_base_plan(&opts->save, &opts->discover, plan));
+	if (is_client && plan_from_api(&opts->discover, plan, c->view, err))
 		return -1;
-	plan_print_steps(book, &opts->print);
-	print_notice("Dry run: nothing was changed.%s",
-		     opts->print.output == OUTPUT_WIDE ? ""
-						       : "  -o wide also shows the minor steps.");
-	return print_flush(err);
+	return is_client && opts->plan.file ? plan_compare(plan, opts->plan.file, err) : 0;
+}
+
+static int check_restore(struct operation_ctx *c, struct err *err)
+{
+	if (!c->opts->print.quiet)
+		log_progress("checking every node");
+	return preflight_restore(&c->opts->plan, c->plan, c->view, &c->book, &c->checks, err);
+}
+
+static void show_restore(struct operation_ctx *c)
+{
+	if (c->checks.count)
+		plan_look_further(&c->opts->plan, c->plan, c->view);
+	plan_show(c->plan, c->view, c->opts->print.output == OUTPUT_WIDE);
+}
+
+static struct tree *describe_restore(struct operation_ctx *c)
+{
+	return plan_document(c->plan, &c->book, &c->checks);
+}
+
+static int finish_restore(struct operation_ctx *c, struct err *err)
+{
+	const struct tree *ignored = c->plan->ctx.ignored_checks;
+
+	(void)err;
+	discovery_release(c->view); /* Ctrl-C ends the program again */
+	/* Otherwise the store may be another cluster's, and this would become its latest snapshot. */
+	if (!tree_get(ignored, "origin") && !tree_get(ignored, "signature"))
+		new_base_save(&c->opts->save, &c->opts->discover, c->plan);
+	return 0;
+}
+
+const struct operation restore_operation = { plan_restore,
+					     check_restore,
+					     show_restore,
+					     describe_restore,
+					     .end = after_restore_end,
+					     .finish = finish_restore };
+
+int restore_run(const struct options *opts, const struct tree *own, struct err *err)
+{
+	scoped(discovery) struct discovery view = { .needs = NEED_NOTHING };
+	scoped(plan) struct plan plan = { .arena = NULL };
+
+	return operation_run(&restore_operation,
+			     &(struct operation_ctx){ opts, &view, &plan, .own = &own }, err);
 }
 
 static int cmd_restore(const struct options *opts, struct err *err)
 {
-	if (!options_is_dry_run(opts))
-		return run_restore(&opts->run, &opts->save, opts->args[0], err);
-	scoped(discovery) struct discovery discovery = { .needs = NEED_NOTHING };
-	scoped(plan) struct plan plan = { .arena = NULL };
-	const bool needs_nodes = !text_same(opts->dry_run, "client");
-	struct playbook book;
-
-	if (opts->print.output == OUTPUT_NAME)
-		return err_set(err, ERR_USAGE, "a dry run has no name: use -o json or -o yaml");
-	if (run_restore_open(&opts->run, opts->args[0], &plan, needs_nodes ? &discovery : NULL,
-			     &book, err))
-		return -1;
-	return dry_run(opts, &plan, &discovery, &book, err);
+	return restore_run(opts, NULL, err);
 }
 
 static const struct flag restore_flags[] = {
@@ -75,14 +91,6 @@ static const struct flag restore_flags[] = {
 	  "With --at: replay on the local machine, with this etcd (default: on a node)" },
 	{ GROUP_ACTION, "with-files", 0, FLAG_BOOL, OPTION(plan.with_files), NULL,
 	  "Also put back the manifests that were saved with the snapshot, to undo an upgrade" },
-	{ GROUP_ACTION, "force-unlisted-member", 0, FLAG_BOOL, OPTION(plan.force_unlisted_member),
-	  NULL, "Make a node a member again although the other members do not list it" },
-	{ GROUP_ACTION, "force-version", 0, FLAG_BOOL, OPTION(plan.force_version), NULL,
-	  "Accept manifests of an older Kubernetes than the data's" },
-	{ GROUP_ACTION, "force-encryption", 0, FLAG_BOOL, OPTION(plan.force_encryption), NULL,
-	  "Accept data that is encrypted with a key that an API server lacks" },
-	{ GROUP_ACTION, "force-corrupt", 0, FLAG_BOOL, OPTION(plan.force_corrupt), NULL,
-	  "Accept a snapshot with a CORRUPT alarm, and clear the alarm" },
 	{ GROUP_ACTION, "keep-alarms", 0, FLAG_BOOL, OPTION(plan.keep_alarms), NULL,
 	  "Keep a NOSPACE alarm of the snapshot (default: clear it when there is room)" },
 	{ GROUP_ACTION, "bump-revision", 0, FLAG_CHOICE, OPTION(plan.bump_revision), "true|false",
@@ -133,8 +141,10 @@ const struct command restore_command = {
 		"  # Write a plan, and restore only while it still holds\n"
 		"  kubectl etcd-backup restore prod.db --dry-run=server -o yaml > plan.yaml\n"
 		"  kubectl etcd-backup restore prod.db --plan plan.yaml --yes\n",
-	.flags = { change_flags, pitr_flags, restore_flags, origin_flags, restoring_flags,
+	.flags = { change_flags, pitr_flags, restore_flags, ignore_flags, restoring_flags,
 		   snapshot_flags, new_base_flags, skip_hash_flags, report_flags, ssh_flags,
 		   cluster_flags, s3_flags },
+	.ignorable = { "origin", "signature", "alarms", "version", "encryption",
+		       "unlisted-members" },
 	.run = cmd_restore,
 };

@@ -84,7 +84,7 @@ int with_files_use(const struct snapshot_settings *settings, const struct snapsh
 		err_set(err, ERR_UNSAFE, "%s does not have the key of the nodes' CA",
 			archive.shown);
 		return err_hint(
-			err, "if the nodes have lost their PKI: kubectl etcd-backup restore-files");
+			err, "if the nodes have lost their PKI: kubectl etcd-backup repair files");
 	}
 	struct play_repair *repair = arena_alloc(plan->arena, sizeof(*repair));
 	for (size_t i = 0; i < cluster_host_count(&d->cluster); i++)

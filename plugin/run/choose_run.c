@@ -6,7 +6,7 @@
 
 bool run_is_unfinished(const struct earlier_run *run)
 {
-	return !run->record || find_run_next(run) != NEXT_NOTHING;
+	return !run->record || earlier_run_next(run) != NEXT_NOTHING;
 }
 
 bool run_has_ended(const struct earlier_run *run)
@@ -16,7 +16,7 @@ bool run_has_ended(const struct earlier_run *run)
 
 bool run_keeps_data(const struct earlier_run *run)
 {
-	const struct run_type *type = run->record ? run_type_find(run->record->playbook) : NULL;
+	const struct run_type *type = run->record ? run_type_find(run->record->ctx.playbook) : NULL;
 
 	return type && run->committed && !type->spares_cluster && !type->on_blank_hosts;
 }
@@ -61,10 +61,7 @@ static int choose_run(const struct options *opts, run_fits *fits, const char *wh
 {
 	scoped(discovery) struct discovery discovery = { .arena = NULL };
 	const bool only_shows = fits == run_is_unfinished && !opts->run.undo && !opts->run.yes;
-	const bool wants_list =
-		opts->print.output == OUTPUT_NAME ? only_shows : opts->print.output != OUTPUT_TABLE;
-	/* -o name stays with the runs that a script would pass on to resume */
-	const bool shows_all = only_shows && wants_list && opts->print.output != OUTPUT_NAME;
+	const bool wants_list = only_shows && opts->print.output == OUTPUT_NAME;
 	const bool may_ask = prompt_possible() && !wants_list && !opts->run.yes;
 	struct run_list *runs;
 	char typed[100];
@@ -77,7 +74,7 @@ static int choose_run(const struct options *opts, run_fits *fits, const char *wh
 	if (!run && opts->run.yes && !fitting.count)
 		return err_set(err, ERR_UNSAFE, "there is no %s", what);
 	if (!run || (!may_ask && !opts->run.yes && !options_is_dry_run(opts))) {
-		const struct run_list *shown = fitting.count && !shows_all ? &fitting : runs;
+		const struct run_list *shown = fitting.count ? &fitting : runs;
 		if (only_shows ? list_runs_print(&opts->print, discovery.arena, shown, err)
 			       : list_runs_offer(&opts->print, discovery.arena, shown, err))
 			return -1;
@@ -115,41 +112,13 @@ int with_run(const struct options *opts, run_fits *fits, const char *what, run_c
 	return run[0] ? command(opts, run, err) : 0;
 }
 
-/* Copies the names of the runs that the user agreed to, newest first; *count 0: there are none. */
-static int agree_on_old_runs(const struct options *opts, run_fits *fits,
-			     char names[RUNS_MAX][RUN_ID_SIZE], size_t *count, struct err *err)
+int operate_on_run(const struct operation *operation, const struct options *opts, const char *run,
+		   struct err *err)
 {
-	scoped(discovery) struct discovery discovery = { .arena = NULL };
-	struct run_list *runs, old;
+	scoped(discovery) struct discovery view = { .arena = NULL };
+	scoped(plan) struct plan plan = { .arena = NULL };
+	struct earlier_run target = { .run = run };
 
-	if (run_playbook_may_ask(&opts->run, err) ||
-	    list_runs_find(&opts->discover, &discovery, &runs, err))
-		return -1;
-	choose_fitting_runs(runs, fits, opts->older_than_ms, &old);
-	*count = old.count;
-	if (!old.count) {
-		print_notice("No finished run is that old.");
-		return 0;
-	}
-	for (size_t i = 0; i < old.count; i++)
-		memcpy(names[i], old.list[i].earlier.run, strlen(old.list[i].earlier.run) + 1);
-	if (list_runs_offer(&opts->print, discovery.arena, &old, err))
-		return -1;
-	const struct premises *premises = premises_note(&discovery, err);
-	if (!premises || run_playbook_ask(&opts->run, discovery.cluster.name, err))
-		return -1;
-	return premises_check(premises, NULL, err);
-}
-
-int with_old_runs(const struct options *opts, run_fits *fits, run_command *command, struct err *err)
-{
-	char names[RUNS_MAX][RUN_ID_SIZE];
-	size_t count;
-	int status = 0;
-
-	if (agree_on_old_runs(opts, fits, names, &count, err))
-		return -1;
-	while (!status && count--)
-		status = command(opts, names[count], err);
-	return status;
+	return operation_run(operation,
+			     &(struct operation_ctx){ opts, &view, &plan, .own = &target }, err);
 }

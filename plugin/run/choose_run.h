@@ -26,9 +26,6 @@ void choose_fitting_runs(const struct run_list *all, run_fits *fits, uint64_t ol
 int with_run(const struct options *opts, run_fits *fits, const char *what, run_command *command,
 	     struct err *err);
 
-/*
- * Asks once, then calls the command with each run that fits --older-than, oldest first.  Stops at
- * the first failure and returns it.  The command must not ask again.
- */
-int with_old_runs(const struct options *opts, run_fits *fits, run_command *command,
-		  struct err *err);
+/* operation_run() with an empty plan, and as `own` a struct earlier_run that has only that name. */
+int operate_on_run(const struct operation *operation, const struct options *opts, const char *run,
+		   struct err *err);

@@ -3,33 +3,7 @@
  */
 #pragma once
 
-#include "play/journal.h"
-#include "play/playbook.h"
-#include "plugin/run/run_playbook.h"
-#include "steps/run_state.h"
-
-/* Names of nodes and members are lists for people: "cp-2, cp-3". */
-struct earlier_run {
-	const char *run;
-	struct run_state states[CLUSTER_MEMBERS_MAX]; /* by node */
-	const struct run_state *record; /* one of them that has a state.json; NULL: none has */
-	enum run_phase phase;           /* the furthest on any node */
-	bool locked;                    /* on some node */
-	bool undoing;
-	bool committed;       /* past the point of no return */
-	bool all_nodes_asked; /* every node answered */
-	/* if no node has a state.json: the nodes that have the lock or directory; NULL: none */
-	const char *leftovers;
-	/* nodes that do not show whether they finished the run or undid it; NULL: none */
-	const char *undecided;
-	const char *left_out; /* members of the run that --without leaves out; NULL: none */
-
-	/* of a rollback, by node */
-	const char *target_voters[CLUSTER_MEMBERS_MAX]; /* voters of the old data; NULL: unknown */
-	uint64_t restored_cluster[CLUSTER_MEMBERS_MAX]; /* see find_run_restored_cluster() */
-
-	struct journal_story journal; /* the local machine's; all 0: it has none of this run */
-};
+#include "plugin/run/operation.h"
 
 /*
  * Finds the cluster (by discovery->named_nodes, --nodes, the local machine's journal of the run, or the
@@ -58,6 +32,9 @@ int find_run_check_members(const struct run_settings *settings, struct play_ctx 
 			   struct discovery *discovery, struct earlier_run *earlier,
 			   struct err *err);
 
+/* The run's hosts without a member, as members that have the address for a peer URL. */
+struct cluster find_run_other_hosts(const struct earlier_run *earlier, struct arena *arena);
+
 /* -1 (UNSAFE): a host of the run that has only an API server is neither here nor in --without. */
 int find_run_check_other_hosts(const struct without_settings *without,
 			       const struct discovery *discovery, const struct earlier_run *earlier,
@@ -77,39 +54,9 @@ void find_run_note_without(const struct without_settings *without, struct discov
 int find_run_check_target(const struct cluster *cluster, const struct earlier_run *target,
 			  struct err *err);
 
-/*
- * Derives the state of the whole run from earlier->states.  asked[i]: node i has answered; NULL:
- * all have.  -1: UNSAFE, as find_run.
- */
-int find_run_merge(const struct discovery *discovery, const bool asked[],
-		   struct earlier_run *earlier, struct err *err);
-
-/*
- * The id of the cluster whose data a rollback has brought back on that node; 0: none yet, or not
- * known.
- */
-uint64_t find_run_restored_cluster(struct node *node, const struct run_state *state);
-
-/* What `resume` does with the run. */
-enum find_run_next {
-	NEXT_NOTHING,        /* it has ended */
-	NEXT_RESUME,         /* it can only be finished */
-	NEXT_UNDO,           /* it can only be undone */
-	NEXT_RESUME_OR_UNDO, /* it is finished, or undone with --undo */
-};
-enum find_run_next find_run_next(const struct earlier_run *earlier);
-
-/*
- * Asks the user whether to take the run over, and then asks the nodes again.  -1: not confirmed; a
- * node's error; or as premises_refuse(), if another process has meanwhile ended the run, begun to
- * undo it, or passed its commit.
- */
-int find_run_confirm(const struct run_settings *settings, const struct discovery *discovery,
-		     const struct earlier_run *earlier, struct err *err);
-
-/* How it is known that the run is past its commit. */
-const char *find_run_why_committed(const struct discovery *discovery,
-				   const struct earlier_run *earlier);
+/* Drops the hosts whose keep[] is false from the discovery, and their states from the run. */
+void find_run_keep_hosts(struct discovery *discovery, struct earlier_run *earlier,
+			 const bool keep[]);
 
 /* Prints to stderr how far the run is, a line a node. */
 void find_run_show(const struct discovery *discovery, const struct earlier_run *earlier);
@@ -119,11 +66,3 @@ void find_run_show(const struct discovery *discovery, const struct earlier_run *
  * old data".
  */
 const char *old_data_text(struct arena *arena, const struct play_node *node, uint64_t now);
-
-/* An undelete has only its lock on the nodes: that does not tell how far it got. */
-#define UNDELETE_RUN "undelete-"
-
-static inline bool run_is_undelete(const char *run)
-{
-	return strncmp(run, UNDELETE_RUN, strlen(UNDELETE_RUN)) == 0;
-}

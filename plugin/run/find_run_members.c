@@ -50,11 +50,10 @@ static const char *why_not_left_out(struct discovery *discovery, const struct ea
 		return "ignored, because its node is among the nodes";
 	return arena_printf(discovery->arena,
 			    "ignored, because run %s has no such member; it has %s", earlier->run,
-			    earlier->record->initial_cluster);
+			    earlier->record->ctx.initial_cluster);
 }
 
-/* The run's hosts without a member, as members that have the address for a peer URL. */
-static struct cluster other_hosts(const struct earlier_run *earlier, struct arena *arena)
+struct cluster find_run_other_hosts(const struct earlier_run *earlier, struct arena *arena)
 {
 	struct err ignored = ERR_INIT;
 	struct cluster hosts;
@@ -69,11 +68,11 @@ void find_run_note_without(const struct without_settings *without, struct discov
 			   const struct earlier_run *earlier, struct left_out *left_out)
 {
 	const char *names[WITHOUT_MAX];
-	struct cluster before, hosts = other_hosts(earlier, discovery->arena);
+	struct cluster before, hosts = find_run_other_hosts(earlier, discovery->arena);
 	struct err ignored = ERR_INIT;
 
-	if (!earlier->record->initial_cluster ||
-	    cluster_read_initial(earlier->record->initial_cluster, discovery->arena, &before,
+	if (!earlier->record->ctx.initial_cluster ||
+	    cluster_read_initial(earlier->record->ctx.initial_cluster, discovery->arena, &before,
 				 &ignored))
 		return;
 	for (size_t i = 0, count = without_list(without, discovery->arena, names); i < count; i++) {
@@ -118,14 +117,14 @@ static int check_left_out(const struct run_settings *settings, struct play_ctx *
 {
 	const char *without = without_text(settings->plan->without, discovery->arena);
 
-	if (run_type_find(earlier->record->playbook)->spares_cluster)
+	if (run_type_find(earlier->record->ctx.playbook)->spares_cluster)
 		return 0;
 	ctx->quorum_lost = !can_serve(settings, ctx->cluster, earlier, count);
 	/* the journal may not know that the run was being undone, but the nodes do */
 	bool past = earlier->committed || (!earlier->undoing && earlier->journal.committed);
 	if (past && settings->undo) {
 		err_set(err, ERR_UNSAFE, "run %s is past its point of no return: %s", earlier->run,
-			find_run_why_committed(discovery, earlier));
+			earlier_run_why_committed(discovery, earlier));
 		return err_hint(err, "kubectl etcd-backup resume %s --without %s", earlier->run,
 				without);
 	}
@@ -162,7 +161,7 @@ static int check_still_members(const struct play_ctx *ctx, const struct discover
 	const char *voters = current_voters(discovery, earlier);
 	const char *names = NULL;
 
-	if (!voters || run_type_find(earlier->record->playbook)->spares_cluster)
+	if (!voters || run_type_find(earlier->record->ctx.playbook)->spares_cluster)
 		return 0;
 	for (size_t i = 0; i < discovery->cluster.count; i++)
 		if (earlier->states[i].locked &&
@@ -178,14 +177,14 @@ static int check_still_members(const struct play_ctx *ctx, const struct discover
 	if (cluster_is_external(ctx->cluster))
 		return err_hint(err, "reset that host, and add it again, with the tool that has "
 				     "installed the cluster: its old data must not serve");
-	return err_hint(err, "there, as root: %s; then: kubectl etcd-backup replace NODE",
+	return err_hint(err, "there, as root: %s; then: kubectl etcd-backup repair node NODE",
 			rejoin_reset(ctx->cluster, discovery->arena));
 }
 
 int find_run_check_other_hosts(const struct without_settings *without, const struct discovery *d,
 			       const struct earlier_run *earlier, struct err *err)
 {
-	const struct cluster hosts = other_hosts(earlier, d->arena);
+	const struct cluster hosts = find_run_other_hosts(earlier, d->arena);
 
 	for (const struct member *host = hosts.members; host < hosts.members + hosts.count;
 	     host++) {
@@ -207,7 +206,7 @@ int find_run_check_members(const struct run_settings *settings, struct play_ctx 
 			   struct discovery *discovery, struct earlier_run *earlier,
 			   struct err *err)
 {
-	const char *text = earlier->record->initial_cluster;
+	const char *text = earlier->record->ctx.initial_cluster;
 	const struct cluster *now = ctx->cluster;
 	struct cluster before, rest;
 	struct err other = ERR_INIT;

@@ -95,7 +95,7 @@ static int list_runs_on_node(struct node *node, void *arg, struct err *err)
 		if (!run_state_read(node, own->names[i], arena, deadline, state, &bad) &&
 		    !read_old_data(node, own->names[i], state, deadline, &own->old_data[i], &bad)) {
 			own->restored_cluster[i] =
-				state->locked ? find_run_restored_cluster(node, state) : 0;
+				state->locked ? earlier_run_restored_cluster(node, state) : 0;
 			continue;
 		}
 		if (node_is_lost(&bad)) {
@@ -208,7 +208,7 @@ static void add_run(const struct asking *asking, const char *name, struct run_li
 		if (bytes > one->old_data_bytes)
 			one->old_data_bytes = bytes;
 	}
-	if (find_run_merge(discovery, asked, &one->earlier, &err))
+	if (earlier_run_merge(discovery, asked, &one->earlier, &err))
 		one->error = arena_strdup(discovery->arena, err.text);
 	out->count += one->earlier.record || one->earlier.leftovers;
 }

@@ -15,17 +15,17 @@ const char *list_runs_need(struct arena *arena, const struct found_run *run)
 		return arena_printf(arena, "by hand, resume refuses it: %s", run->error);
 	if (earlier->undecided)
 		return arena_printf(arena, "resume, when etcd serves on %s", earlier->undecided);
-	switch (find_run_next(earlier)) {
+	switch (earlier_run_next(earlier)) {
 	case NEXT_NOTHING:
 		return "nothing";
 	case NEXT_RESUME:
-		return run_type_find(record->playbook)->never_undone
+		return run_type_find(record->ctx.playbook)->never_undone
 			       ? "resume: a clean cannot be undone"
 			       : "resume";
 	case NEXT_UNDO:
-		return run_type_find(record->playbook)->always_undone ? "resume --undo"
-		       : !earlier->locked                             ? "resume --undo: to tidy up"
-								      : "resume: finishes the undo";
+		return run_type_find(record->ctx.playbook)->always_undone ? "resume --undo"
+		       : !earlier->locked ? "resume --undo: to tidy up"
+					  : "resume: finishes the undo";
 	case NEXT_RESUME_OR_UNDO:
 		break;
 	}
@@ -40,12 +40,12 @@ static struct tree *run_tree(struct arena *arena, const struct found_run *run, b
 	struct tree *map = tree_map(arena);
 	uint64_t since;
 
-	if (run->earlier.record && find_run_next(&run->earlier) == NEXT_NOTHING)
+	if (run->earlier.record && earlier_run_next(&run->earlier) == NEXT_NOTHING)
 		state = for_table && run->old_data_unusable ? "done, cannot be undone" : "done";
 	else if (run->earlier.committed && run->earlier.phase < PHASE_API_STARTED)
 		state = arena_printf(arena, "%s, past the point of no return", state);
 	tree_set_string(arena, map, "run", run->earlier.run);
-	tree_set_string(arena, map, "playbook", record->playbook);
+	tree_set_string(arena, map, "playbook", record->ctx.playbook);
 	tree_set_string(arena, map, "since", record->since);
 	tree_set_string(arena, map, "operator", record->operator);
 	tree_set_string(arena, map, "state", state);
@@ -73,7 +73,7 @@ int list_runs_print(const struct print_settings *print, struct arena *arena,
 	const struct column columns[] = { { "RUN", .key = "run" },
 					  { "COMMAND", .key = "playbook", .keep = true },
 					  { "STATE", .key = "state" },
-					  { "OLD-DATA", .key = "oldDataBytes", .size = true },
+					  { "-data", .key = "oldDataBytes", .size = true },
 					  { "NEEDS", .key = "needs", .keep = true,
 					    .wide = all_ended },
 					  { "AGE", .key = "age" },

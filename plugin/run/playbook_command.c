@@ -31,9 +31,9 @@ const struct command playbook_command = {
 	.args_min = 1,
 	.args_max = 2,
 	.about = "Show the steps of a restore and of other runs",
-	.details =
-		"Prints a built-in playbook.  NAME is restore, rebuild, replace, replace-blank,\n"
-		"restore-files, renew-certs, rollback, clean, drill or browse.",
+	.details = "Prints a built-in playbook.  NAME is restore, rebuild, repair-node, "
+		   "repair-blank,\n"
+		   "repair-files, repair-certs, rollback, clean, drill or browse.",
 	.examples = "  # What does a restore do?\n"
 		    "  kubectl etcd-backup playbook show restore\n",
 	.run = cmd_playbook,

@@ -3,10 +3,8 @@
  */
 #include "cluster/member_state.h"
 #include "play/journal.h"
-#include "plugin/restore/new_base.h"
 #include "plugin/run/choose_run.h"
 #include "plugin/run/find_run.h"
-#include "plugin/run/run_restore.h"
 #include "steps/rebuild.h"
 #include "steps/step.h"
 
@@ -46,7 +44,7 @@ static int find_snapshot(const struct options *opts, struct plan *plan, struct f
 	const char *journalled = tree_string(earlier->journal.header, "snapshot");
 	struct err ignored = ERR_INIT;
 
-	if (!earlier->record->snapshot_sha256 || earlier->phase > PHASE_API_STOPPED)
+	if (!earlier->record->ctx.snapshot_sha256 || earlier->phase > PHASE_API_STOPPED)
 		return 0;
 	/* as a rule they have it by then, but a cluster that is down stops its API servers first */
 	if (earlier->phase == PHASE_API_STOPPED &&
@@ -61,7 +59,7 @@ static int find_snapshot(const struct options *opts, struct plan *plan, struct f
 		plan->snapshot = (struct snapshot){ .file.fd = -1 };
 		return named ? -1 : check_snapshot_on_nodes(&plan->ctx, fleet, err);
 	}
-	if (strcmp(plan->snapshot.file.sha256, earlier->record->snapshot_sha256) == 0)
+	if (strcmp(plan->snapshot.file.sha256, earlier->record->ctx.snapshot_sha256) == 0)
 		plan->ctx.snapshot_path = plan->snapshot.path;
 	else if (named)
 		return err_set(err, ERR_UNSAFE, "%s is not the snapshot of run %s", named,
@@ -113,10 +111,10 @@ static void show_what_is_lost(struct plan *plan, const struct discovery *discove
 			plan_resume_command(plan));
 }
 
-static int undo_run(const struct options *opts, struct plan *plan,
-		    const struct discovery *discovery, struct earlier_run *earlier,
-		    const struct playbook *book, struct err *err)
+static int undo_run(struct operation_ctx *c, const struct earlier_run *earlier, struct err *err)
 {
+	const struct plan *plan = c->plan;
+
 	if (plan->type.never_undone) {
 		err_set(err, ERR_UNSAFE, "run %s removes old data: that cannot be undone",
 			earlier->run);
@@ -125,7 +123,7 @@ static int undo_run(const struct options *opts, struct plan *plan,
 	}
 	if (earlier->committed) {
 		err_set(err, ERR_UNSAFE, "run %s is past its point of no return: %s", earlier->run,
-			find_run_why_committed(discovery, earlier));
+			earlier_run_why_committed(c->view, earlier));
 		if (plan->type.on_blank_hosts || plan->type.spares_cluster)
 			return err_hint(err, "finish it: kubectl etcd-backup resume %s",
 					earlier->run);
@@ -134,37 +132,46 @@ static int undo_run(const struct options *opts, struct plan *plan,
 		return -1;
 	}
 	print_notice("This undoes the run: every node returns to its state from before.");
-	run_playbook_say_quorum(plan, discovery);
-	if (find_run_confirm(&opts->run, discovery, earlier, err))
-		return -1;
-	return run_playbook(&opts->run, plan, discovery, book, RUN_UNDO, err);
+	return operation_resume(c, earlier, RUN_UNDO, err);
 }
 
 /*
- * A point in time was only in the memory of the process that is gone, and no two replays give the same
- * bytes.  Nothing is replaced yet, so the run makes way for a new one.
+ * The recovery point was only in the memory of the process that is gone, and no two replays give the
+ * same bytes.  Nothing is replaced yet, so the run makes way for a new one, as its journal says.
  */
-static int restore_again(const struct options *opts, const struct tree *recovery, bool with_files,
+static int restore_again(struct operation_ctx *c, const struct earlier_run *earlier,
 			 struct err *err)
 {
-	struct store_options store = opts->store;
-	struct snapshot_settings snapshot = opts->snapshot;
-	struct pitr_settings pitr = opts->pitr;
-	struct plan_settings plan = opts->plan;
-	struct run_settings run = opts->run;
-	struct save_settings save = opts->save;
+	const struct tree *header = earlier->journal.header,
+			  *recovery = tree_get(header, "recoveryPoint");
+	struct options again = *c->opts;
 
-	/* The store and the recovery target are those of the journal. */
-	store.from = tree_string(recovery, "from");
-	store.by_default = true;
-	save.store = snapshot.store = &store;
-	plan.snapshot = pitr.snapshot = &snapshot;
-	pitr.at = tree_string(recovery, "at");
-	plan.pitr = &pitr;
-	plan.refuses_corrupt = true;
-	plan.with_files = with_files;
-	run.plan = &plan;
-	return run_restore(&run, &save, tree_string(recovery, "snapshot"), err);
+	*err = ERR_INIT;
+	print_notice("The recovery point had not reached every node: the run is undone%s.",
+		     c->plan->type.on_blank_hosts ? "" : ", and begun again");
+	const int status = undo_run(c, earlier, err);
+	again.discover.nodes = c->opts->discover.nodes
+				       ? c->opts->discover.nodes
+				       : tree_string(tree_get(c->plan->own, "newBase"), "nodes");
+	discovery_release(c->view); /* it has caught the signals */
+	if (status)
+		return status;
+	if (c->plan->type.on_blank_hosts) {
+		err_set(err, ERR_ALARM, "the hosts are blank again, and not rebuilt");
+		return err_hint(err, "run the same recover or rebuild command once more");
+	}
+	for (const struct tree *at = tree_first(header, "ignoredChecks"); at; at = at->next)
+		options_ignore_checks(&again, at->key);
+	again.command = "restore";
+	again.args[0] = tree_string(recovery, "snapshot");
+	again.at = tree_string(recovery, "at");
+	again.store.from = tree_string(recovery, "from");
+	again.store.by_default = true;
+	again.plan.with_files = c->plan->ctx.new_files;
+	again.plan.keep_alarms = c->plan->ctx.keep_alarms;
+	options_link(&again)->save.keys = c->opts->snapshot.keys; /* a pipe can be read only once */
+	again.snapshot.keys = again.save.keys;
+	return restore_run(&again, c->plan->own, err);
 }
 
 static int remove_lock_on_node(struct node *node, void *arg, struct err *err)
@@ -175,10 +182,12 @@ static int remove_lock_on_node(struct node *node, void *arg, struct err *err)
 }
 
 /* A run whose process died while it took the locks: it has changed nothing else. */
-static int remove_leftovers(const struct options *opts, struct plan *plan,
-			    const struct discovery *discovery, const struct earlier_run *earlier,
+static int remove_leftovers(struct operation_ctx *c, const struct earlier_run *earlier,
 			    struct err *err)
 {
+	struct plan *plan = c->plan;
+	const struct discovery *discovery = c->view;
+
 	*err = ERR_INIT;
 	memcpy(plan->ctx.run, earlier->run, strlen(earlier->run) + 1);
 	plan->ctx.undoing = true;
@@ -188,8 +197,8 @@ static int remove_leftovers(const struct options *opts, struct plan *plan,
 			earlier->run);
 		return -1;
 	}
-	if (run_is_undelete(earlier->run))
-		print_notice("Run %s may have put back some of its objects: the same undelete "
+	if (run_has_only_lock(earlier->run))
+		print_notice("Run %s may have done a part of its work: the same "
 			     "command finishes that.  This only removes its lock on %s.",
 			     earlier->run, earlier->leftovers);
 	else
@@ -197,8 +206,7 @@ static int remove_leftovers(const struct options *opts, struct plan *plan,
 			"Run %s stopped before it changed anything.  This removes its lock and its "
 			"directory on %s.",
 			earlier->run, earlier->leftovers);
-	if (plan_members(plan, discovery, err) ||
-	    run_playbook_ask(&opts->run, discovery->cluster.name, err))
+	if (plan_members(plan, discovery, err) || operation_ask(c, err))
 		return -1;
 	if (fleet_run(discovery->fleet, remove_lock_on_node, &plan->ctx, NULL, err))
 		return -1;
@@ -240,9 +248,10 @@ static int make_blank(struct node *node, void *arg, struct err *err)
  * A rebuild whose process died while it took its locks, or gave them back: some hosts are blank, so
  * there is no cluster to find.  For any other run, the error about them stands.
  */
-static int unlock_beside_blank(const struct options *opts, const char *run, struct plan *plan,
-			       const struct discovery *discovery, struct err *err)
+static int unlock_beside_blank(struct operation_ctx *c, const char *run, struct err *err)
 {
+	struct plan *plan = c->plan;
+	const struct discovery *discovery = c->view;
 	struct only_locks found = { .ctx = &plan->ctx };
 	struct err other = ERR_INIT;
 
@@ -254,7 +263,7 @@ static int unlock_beside_blank(const struct options *opts, const char *run, stru
 		return -1;
 	*err = ERR_INIT;
 	print_notice("Run %s has not set up any host.  This removes its locks.", run);
-	if (run_playbook_ask(&opts->run, discovery->cluster.name, err) ||
+	if (operation_ask(c, err) ||
 	    fleet_run(discovery->fleet, find_only_lock, &found, NULL, err) ||
 	    fleet_run(discovery->fleet, make_blank, &plan->ctx, found.begun, err))
 		return -1;
@@ -262,64 +271,50 @@ static int unlock_beside_blank(const struct options *opts, const char *run, stru
 	return 0;
 }
 
+/* The process may have died after the last step, before it saved a snapshot or wrote the profile. */
+static int finish_ended_run(struct operation_ctx *c, struct earlier_run *earlier, struct err *err)
+{
+	find_run_show(c->view, earlier);
+	if (tree_get(earlier->journal.header, "own") && !earlier->journal.finished &&
+	    journal_use(NULL, earlier->run) == JOURNAL_IDLE &&
+	    !find_run_context(&c->opts->run, c->plan, c->view, earlier, &c->book, &ERR_INIT)) {
+		print_notice("This run has finished on the nodes.  What follows it is done now.");
+		return operation_finish(c, 0, err);
+	}
+	print_notice("This run has finished: nothing is left to do.");
+	return 0;
+}
+
 static int resume_run(const struct options *opts, const char *run, struct err *err)
 {
-	scoped(discovery) struct discovery discovery = { .arena = NULL };
+	scoped(discovery) struct discovery view = { .arena = NULL };
 	scoped(plan) struct plan plan = { .arena = NULL };
+	struct operation_ctx c = { opts, &view, .plan = &plan };
 	struct earlier_run earlier;
-	struct playbook book;
 
-	if (run_playbook_may_ask(&opts->run, err))
+	if (operation_check_flags(operation_find("restore"), opts, err))
 		return -1;
 	plan_begin(&plan);
-
-	/* Find the run on the nodes, and plan it as it was begun. */
-	if (find_run(&opts->plan, run, &plan, &discovery, &earlier, err))
-		return earlier.leftovers ? remove_leftovers(opts, &plan, &discovery, &earlier, err)
-		       : err->cause == CAUSE_BLANK
-			       ? unlock_beside_blank(opts, run, &plan, &discovery, err)
-			       : -1;
-	if (find_run_next(&earlier) == NEXT_NOTHING && !opts->run.undo) {
-		find_run_show(&discovery, &earlier);
-		print_notice("This run has finished: nothing is left to do.");
-		return 0;
-	}
-	if (find_run_context(&opts->run, &plan, &discovery, &earlier, &book, err))
+	if (find_run(&opts->plan, run, &plan, &view, &earlier, err))
+		return earlier.leftovers           ? remove_leftovers(&c, &earlier, err)
+		       : err->cause == CAUSE_BLANK ? unlock_beside_blank(&c, run, err)
+						   : -1;
+	if (earlier_run_next(&earlier) == NEXT_NOTHING && !opts->run.undo)
+		return finish_ended_run(&c, &earlier, err);
+	if (find_run_context(&opts->run, &plan, &view, &earlier, &c.book, err))
 		return -1;
-	find_run_show(&discovery, &earlier);
+	find_run_show(&view, &earlier);
 
-	const enum find_run_next next = find_run_next(&earlier);
-	if (opts->run.undo || next == NEXT_UNDO)
-		return undo_run(opts, &plan, &discovery, &earlier, &book, err);
-
-	if (find_snapshot(opts, &plan, discovery.fleet, &earlier, err)) {
-		const struct tree *recovery = tree_get(earlier.journal.header, "recoveryPoint");
-		if (!recovery || err->code != ERR_UNSAFE || opts->arg_count > 1)
-			return -1;
-		*err = ERR_INIT;
-		print_notice("The recovery point had not reached every node: the run is undone%s.",
-			     plan.type.on_blank_hosts ? "" : ", and begun again");
-		const int undone = undo_run(opts, &plan, &discovery, &earlier, &book, err);
-		discovery_release(&discovery); /* it has caught the signals */
-		if (!undone && plan.type.on_blank_hosts) {
-			err_set(err, ERR_ALARM, "the hosts are blank again, and not rebuilt");
-			return err_hint(err, "run the same recover or rebuild command once more");
-		}
-		return undone ? undone : restore_again(opts, recovery, plan.ctx.new_files, err);
+	const enum run_kind how = earlier_run_way(&earlier, opts->run.undo);
+	if (opts->run.undo || how == RUN_UNDO)
+		return undo_run(&c, &earlier, err);
+	if (find_snapshot(opts, &plan, view.fleet, &earlier, err)) {
+		const bool replays = tree_get(earlier.journal.header, "recoveryPoint") &&
+				     err->code == ERR_UNSAFE && opts->arg_count < 2;
+		return replays ? restore_again(&c, &earlier, err) : -1;
 	}
-	show_what_is_lost(&plan, &discovery, &earlier);
-	run_playbook_say_quorum(&plan, &discovery);
-	if (find_run_confirm(&opts->run, &discovery, &earlier, err))
-		return -1;
-	const int status = run_playbook(&opts->run, &plan, &discovery, &book,
-					earlier.committed ? RUN_FINISH : RUN_RESUME, err);
-	/* a rebuild may be a rehearsal, which must not become the latest snapshot */
-	const bool restored = !status && plan.ctx.snapshot_sha256 && !plan.ctx.quorum_lost &&
-			      !plan.type.on_blank_hosts;
-	discovery_release(&discovery); /* Ctrl-C ends us again */
-	if (restored)
-		save_new_base(&opts->save, &opts->discover, &plan.snapshot);
-	return status;
+	show_what_is_lost(&plan, &view, &earlier);
+	return operation_resume(&c, &earlier, how, err);
 }
 
 /* -o name names the run in every case: finished now, finished before, or undone. */
@@ -340,6 +335,8 @@ static int cmd_resume(const struct options *opts, struct err *err)
 static const struct flag resume_flags[] = {
 	{ GROUP_ACTION, "undo", 0, FLAG_BOOL, OPTION(run.undo), NULL,
 	  "Undo the run: every node will be as it was before" },
+	{ GROUP_OUTPUT, "output", 'o', FLAG_OUTPUT, OPTION(print.output), "wide|name",
+	  "wide: more detail; name: only the run's name" },
 	{ 0 },
 };
 
@@ -353,21 +350,16 @@ const struct command resume_command = {
 		"any host.  --undo puts every node back instead; that is possible until the\n"
 		"point of no return.  If the run was already being undone, the undo continues.\n"
 		"\n"
-		"Without RUN it takes the only unfinished run, or asks which.  With -o, or\n"
+		"Without RUN it takes the only unfinished run, or asks which.  With -o name, or\n"
 		"without a terminal, it then only lists the runs, unless you add --yes.\n"
-		"-o wide, json and yaml list the finished runs, too.\n"
 		"SNAPSHOT is needed only if it has not reached every node.",
 	.examples = "  # Continue the run that stopped\n"
 		    "  kubectl etcd-backup resume\n"
-		    "\n"
-		    "  # List all runs, and change nothing\n"
-		    "  kubectl etcd-backup resume -o wide\n"
 		    "\n"
 		    "  # Continue from another machine while the API is down\n"
 		    "  kubectl etcd-backup resume 20261121t104107-7f3a --nodes "
 		    "cp-1=10.0.0.11,cp-2=10.0.0.12\n",
 	.flags = { change_flags, resume_flags, restoring_flags, snapshot_flags, new_base_flags,
-		   skip_hash_flags, output_flags, report_flags, ssh_flags, cluster_flags,
-		   s3_flags },
+		   skip_hash_flags, report_flags, ssh_flags, cluster_flags, s3_flags },
 	.run = cmd_resume,
 };

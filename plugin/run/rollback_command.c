@@ -14,20 +14,20 @@ enum { LOOK_MS = 60 * 1000 };
  */
 static void show_loss(const struct discovery *discovery, const struct run_state *restore)
 {
-	uint64_t began = restore->snapshot_revision + restore->bump_revision,
+	uint64_t began = restore->ctx.snapshot_revision + restore->ctx.bump_revision,
 		 now = discover_newest_revision(discovery);
 
-	if (now && restore->snapshot_revision && now >= began)
+	if (now && restore->ctx.snapshot_revision && now >= began)
 		print_plan_line("now",
 				"revision %llu: %llu change%s since that restore will be undone",
 				(unsigned long long)now, (unsigned long long)(now - began),
 				now - began == 1 ? "" : "s");
 	else if (now)
 		print_plan_line("now", "revision %llu: all changes since that %s will be undone",
-				(unsigned long long)now, restore->playbook);
+				(unsigned long long)now, restore->ctx.playbook);
 	else
 		print_plan_line("now", "no member %s; all changes since that %s will be undone",
-				plan_no_answer(discovery), restore->playbook);
+				plan_no_answer(discovery), restore->ctx.playbook);
 }
 
 struct manifest_changes {
@@ -44,14 +44,15 @@ static int find_manifest_changes(struct node *node, void *arg, struct err *err)
 }
 
 /* The manifests come back with the data: shows what was changed in them since, which is lost. */
-static int show_manifest_changes(const char *run, const struct discovery *discovery,
-				 struct err *err)
+static void show_manifest_changes(const char *run, const struct discovery *discovery)
 {
+	struct err err = ERR_INIT;
 	struct manifest_changes changes = { .run = run };
 	const char *label = "manifests";
 
-	if (fleet_run(discovery->fleet, find_manifest_changes, &changes, NULL, err))
-		return -1;
+	if (fleet_run(discovery->fleet, find_manifest_changes, &changes, NULL, &err))
+		print_plan_line("WARNING", "cannot tell which edits of manifests are lost: %s",
+				err.text);
 	for (size_t i = 0; i < cluster_host_count(&discovery->cluster); i++) {
 		if (!changes.names[i][0])
 			continue;
@@ -59,27 +60,30 @@ static int show_manifest_changes(const char *run, const struct discovery *discov
 				cluster_host(&discovery->cluster, i).name, changes.names[i]);
 		label = "";
 	}
-	return 0;
 }
 
-static void show_plan(const struct plan *plan, const struct discovery *discovery,
-		      const struct earlier_run *earlier)
+static void show_rollback(struct operation_ctx *c)
 {
+	struct plan *plan = c->plan;
+	const struct discovery *discovery = c->view;
+	const struct earlier_run *earlier = c->own;
 	const struct cluster *cluster = &discovery->cluster;
 
 	print_notice("This returns cluster \"%s\" (%zu etcd member%s) to its data from before the "
 		     "%s of %s (run %s).",
 		     cluster->name, cluster->count, cluster->count == 1 ? "" : "s",
-		     earlier->record->playbook,
+		     earlier->record->ctx.playbook,
 		     earlier->record->since ? earlier->record->since : "?", earlier->run);
 	show_loss(discovery, earlier->record);
 	for (size_t i = 0; i < cluster->count; i++)
 		print_plan_line(i ? "" : "old data", "%s: %s", cluster->members[i].node,
 				old_data_text(plan->arena, &plan->nodes[i], now_unix()));
+	after_restore_others_ask(&plan->after, discovery);
 	after_restore_others_show(&plan->after, discovery);
 	plan_show_downtime(&plan->ctx);
 	print_plan_line("on failure", PLAN_ON_FAILURE);
 	print_plan_line("undo later", "with another rollback, if the current data is intact");
+	show_manifest_changes(earlier->run, discovery);
 }
 
 /*
@@ -96,13 +100,17 @@ static int end_stopped_run(const struct options *opts, const char *run, struct e
 	plan_begin(&plan);
 	if (find_run(&opts->plan, run, &plan, &discovery, &stopped, err))
 		return -1;
-	if (stopped.record->join) {
+	if (stopped.record->ctx.partial) {
+		err_set(err, ERR_UNSAFE, "run %s has changed only files, and not etcd's data", run);
+		return err_hint(err, "the old files are on its nodes, in " RUNS "/%s", run);
+	}
+	if (stopped.record->ctx.join) {
 		err_set(err, ERR_UNSAFE,
 			"run %s has replaced a member: the cluster's data was not changed, so "
 			"there "
 			"is nothing to roll back",
 			run);
-		return err_hint(err, "to list the runs: kubectl etcd-backup resume -o wide");
+		return err_hint(err, "to list the runs: kubectl etcd-backup runs");
 	}
 	if (!stopped.locked ||
 	    !stopped.committed) /* check-kept refuses a run that is not committed */
@@ -118,60 +126,53 @@ static int end_stopped_run(const struct options *opts, const char *run, struct e
 		return err_set(err, ERR_UNSAFE,
 			       "a dry run cannot check more while run %s is unfinished",
 			       stopped.run);
-	if (find_run_confirm(&opts->run, &discovery, &stopped, err))
+	if (operation_ask(&(struct operation_ctx){ opts, .view = &discovery }, err) ||
+	    earlier_run_check_unchanged(&discovery, &stopped, err))
 		return -1;
 	return run_playbook_end(&plan, &discovery, &book, err);
 }
 
+/* The checks measure the old data for the plan, so even a client dry run makes them. */
+static int plan_rollback(struct operation_ctx *c, struct err *err)
+{
+	const struct options *opts = c->opts;
+	struct earlier_run *target = c->own;
+	struct plan *plan = c->plan;
+
+	plan_begin(plan);
+	if (find_run(&opts->plan, target->run, plan, c->view, target, err) ||
+	    missing_members_unseen(&opts->without, c->view, &plan->left_out, err) ||
+	    find_run_check_other_hosts(&opts->without, c->view, target, err) ||
+	    find_run_check_target(&c->view->cluster, target, err))
+		return -1;
+	c->view->cluster.name = target->record->cluster;
+	run_name_new(&plan->ctx);
+	plan->ctx.target_run = target->run;
+	plan->ctx.new_files = target->record->ctx.new_files;
+	if (run_playbook_read(plan, "rollback", &c->book, err) || plan_members(plan, c->view, err))
+		return -1;
+	preflight_nodes(&plan->ctx, c->view, &c->book, &c->checks);
+	if (c->checks.first.code)
+		print_notice("The rollback was not started.");
+	return 0;
+}
+
+static void end_rollback(const struct plan_settings *settings, struct plan *plan,
+			 const struct discovery *view)
+{
+	(void)settings, (void)view;
+	after_rollback_end(plan);
+}
+
+const struct operation rollback_operation = { plan_rollback, .show = show_rollback,
+					      .end = end_rollback };
+
 static int roll_run_back(const struct options *opts, const char *run, struct err *err)
 {
-	scoped(discovery) struct discovery discovery = { .arena = NULL };
-	scoped(plan) struct plan plan = { .arena = NULL };
-	struct earlier_run target;
-	struct playbook book;
-
-	if (!options_is_dry_run(opts) && run_playbook_may_ask(&opts->run, err))
+	if (operation_check_flags(&rollback_operation, opts, err) ||
+	    end_stopped_run(opts, run, err))
 		return -1;
-	if (run_is_repair(run)) {
-		err_set(err, ERR_UNSAFE, "run %s has changed only files, and not etcd's data", run);
-		return err_hint(err, "the old files are on its nodes, in " RUNS "/%s", run);
-	}
-	if (end_stopped_run(opts, run, err))
-		return -1;
-	plan_begin(&plan);
-
-	/* Find the run that kept the data, and its cluster. */
-	if (find_run(&opts->plan, run, &plan, &discovery, &target, err) ||
-	    missing_members_unseen(&opts->without, &discovery, &plan.left_out, err) ||
-	    find_run_check_other_hosts(&opts->without, &discovery, &target, err) ||
-	    find_run_check_target(&discovery.cluster, &target, err))
-		return -1;
-	if (target.record->cluster)
-		discovery.cluster.name = target.record->cluster;
-
-	/* Plan a new run that puts the data back, and check every node. */
-	plan_name_run(&plan.ctx);
-	plan.ctx.target_run = run;
-	plan.ctx.new_files = target.record->new_files;
-	if (run_playbook_read(&plan, "rollback", &book, err) ||
-	    plan_members(&plan, &discovery, err))
-		return -1;
-	if (run_playbook_checks(&plan.ctx, &discovery, &book, err)) {
-		print_notice("The rollback was not started.");
-		return -1;
-	}
-
-	after_restore_others_ask(&plan.after, &discovery);
-	discover_log_warnings(&discovery);
-	show_plan(&plan, &discovery, &target);
-	if (show_manifest_changes(run, &discovery, err))
-		return -1;
-	if (options_is_dry_run(opts)) {
-		plan_print_steps(&book, &opts->print);
-		print_notice("Dry run: nothing was changed.");
-		return print_flush(err);
-	}
-	return run_playbook_begin(&opts->run, &plan, &discovery, &book, err);
+	return operate_on_run(&rollback_operation, opts, run, err);
 }
 
 static int cmd_rollback(const struct options *opts, struct err *err)

@@ -5,14 +5,15 @@
 #include "plugin/cli/output.h"
 #include "plugin/cli/progress.h"
 #include "plugin/cli/prompt.h"
-#include "plugin/restore/preflight.h"
+#include "plugin/run/operation.h"
 #include "plugin/run/report/report.h"
+#include "run/preflight.h"
 #include "steps/run_state.h"
 #include "steps/step.h"
 
 #include <string.h>
 
-enum { TAKE_MS = 30 * 1000, CHECKS_VALID_MS = 60 * 1000 };
+enum { CHECKS_VALID_MS = 60 * 1000 };
 /* A load balancer lets an API server in after some good checks, and a quick run has ended by then. */
 enum { ENDPOINT_LAG_MS = 6 * 1000 };
 
@@ -25,6 +26,7 @@ int run_playbook_read(struct plan *plan, const char *name, struct playbook *book
 	if (playbook_read(plan->arena, text->text, text->len, book, err))
 		return -1;
 	plan->type = *run_type_find(name);
+	plan->operation = operation_find(name);
 	plan->ctx.playbook = text->name;
 	plan->ctx.playbook_text = text->text;
 	plan->ctx.playbook_sha256 = arena_strdup(plan->arena, book->sha256);
@@ -38,29 +40,6 @@ int run_playbook_checks(struct play_ctx *ctx, const struct discovery *discovery,
 
 	preflight_nodes(ctx, discovery, book, &checks);
 	return preflight_end(&checks, err);
-}
-
-int run_playbook_may_ask(const struct run_settings *settings, struct err *err)
-{
-	if (report_file_check(settings->report, err))
-		return -1;
-	if (output_is_document(settings->print->output)) {
-		err_set(err, ERR_USAGE, "%s prints no document while it changes the cluster",
-			settings->title);
-		return err_hint(err, "replace -o with --report FILE.json");
-	}
-	if (settings->yes || prompt_possible())
-		return 0;
-	return err_set(err, ERR_UNSAFE, "%s needs --yes when standard input is not a terminal",
-		       settings->title);
-}
-
-int run_playbook_ask(const struct run_settings *settings, const char *cluster_name, struct err *err)
-{
-	char name[128];
-	escape_text(cluster_name, false, name, sizeof(name));
-	scoped(mem) char *question = mem_printf("Type the cluster's name (%s) to continue", name);
-	return settings->yes ? 0 : prompt_typed(question, cluster_name, err);
 }
 
 /* How long the user has waited for the API; and how long it was down, if we are the cause. */
@@ -122,10 +101,10 @@ static void print_result(const struct print_settings *print, const struct plan *
 	if (print->output == OUTPUT_NAME) {
 		if (!report->earlier) /* resume prints the name itself */
 			print_line("%s", run);
-	} else if (plan->type.result) {
+	} else if (plan->operation->result) {
 		if (print->output == OUTPUT_WIDE)
 			progress_table(report->progress, ctx->cluster);
-		print_line("%s", plan->type.result(plan));
+		print_line("%s", plan->operation->result(plan));
 	} else if (plan->type.spares_cluster) {
 		print_line("%s run %s", plan->type.done, run);
 	} else if (ctx->quorum_lost) {
@@ -150,7 +129,7 @@ static void say_done(const struct plan *plan, bool can_roll_back)
 	if (can_roll_back)
 		print_notice("To undo this %s: kubectl etcd-backup rollback %s", plan->ctx.playbook,
 			     plan->ctx.run);
-	print_notice("To delete that data: kubectl etcd-backup clean %s", plan->ctx.run);
+	print_notice("To delete that data: kubectl etcd-backup runs clean %s", plan->ctx.run);
 }
 
 /* What to do about the nodes that were left out. */
@@ -256,55 +235,6 @@ static enum play_outcome play_by_kind(struct play *play, enum run_kind kind, str
 	return play_run(play, err);
 }
 
-struct take_over {
-	const struct play_ctx *ctx;
-	bool undo;
-};
-
-/*
- * Whether the run can be taken over there.  An undo may pass a node that another run has locked
- * since: it leaves that lock alone.
- */
-static int check_lock_on_node(struct node *node, void *arg, struct err *err)
-{
-	const struct take_over *take_over = arg;
-	bool ours;
-
-	if (!probe_lock(node, take_over->ctx, deadline_in(TAKE_MS), &ours, err))
-		return 0;
-	if (!take_over->undo || err->code != ERR_UNSAFE)
-		return -1;
-	*err = ERR_INIT;
-	return 0;
-}
-
-static int take_run_on_node(struct node *node, void *arg, struct err *err)
-{
-	const struct take_over *take_over = arg;
-
-	return run_state_take_over(node, take_over->ctx, deadline_in(TAKE_MS), err);
-}
-
-/*
- * Takes a run over from the process that began it.  If that process is still alive, it stops at its
- * next command.  So all nodes must answer before the first is taken.  -1: *begun is true when some
- * nodes may have been taken.
- */
-static int take_run_over(struct play_ctx *ctx, struct fleet *fleet, bool undo, bool *begun,
-			 struct err *err)
-{
-	struct take_over take_over = { ctx, undo };
-
-	plan_name_holder(ctx);
-	*begun = false;
-	if (fleet_run(fleet, check_lock_on_node, &take_over, NULL, err))
-		return -1;
-	*begun = true;
-	if (fleet_run(fleet, take_run_on_node, &take_over, NULL, err))
-		return -1;
-	return 0;
-}
-
 int run_playbook_end(struct plan *plan, const struct discovery *discovery,
 		     const struct playbook *book, struct err *err)
 {
@@ -321,7 +251,7 @@ int run_playbook_end(struct plan *plan, const struct discovery *discovery,
 
 	if (!journal)
 		return -1;
-	int failed = take_run_over(&plan->ctx, discovery->fleet, false, &begun, err) ||
+	int failed = earlier_run_take_over(&plan->ctx, discovery->fleet, false, &begun, err) ||
 		     play_resume(&play, true, err) != PLAY_DONE;
 	journal_free(journal);
 	return failed ? -1 : 0;
@@ -362,8 +292,8 @@ static void conclude_run(const struct run_settings *settings, struct plan *plan,
 
 	if (outcome == PLAY_DONE)
 		print_result(settings->print, plan, report);
-	if (outcome == PLAY_DONE && plan->type.end && !plan->ctx.quorum_lost)
-		plan->type.end(settings, plan, discovery);
+	if (outcome == PLAY_DONE && plan->operation->end && !plan->ctx.quorum_lost)
+		plan->operation->end(settings->plan, plan, discovery);
 	bool can_roll_back = plan_can_roll_back(plan);
 	if (can_roll_back && (outcome == PLAY_DONE || (committed && err->code == ERR_KUBE)))
 		can_roll_back = check_rollback(plan, discovery->fleet);
@@ -444,7 +374,7 @@ static int play_and_report(const struct run_settings *settings, struct plan *pla
 	enum play_outcome outcome = PLAY_NEEDS_YOU;
 	bool begun = true;
 	if (how == RUN_PLAYBOOK ||
-	    !take_run_over(&plan->ctx, discovery->fleet, how == RUN_UNDO, &begun, err))
+	    !earlier_run_take_over(&plan->ctx, discovery->fleet, how == RUN_UNDO, &begun, err))
 		outcome = play_by_kind(&play, how, err);
 	const bool unready =
 		how == RUN_FINISH && outcome == PLAY_NEEDS_YOU && end_unready(&play, plan, err);
@@ -476,7 +406,7 @@ static int read_book_when_down(struct plan *plan, struct playbook *book, struct 
 	if (playbook_read_down(plan->arena, ctx->playbook_text, strlen(ctx->playbook_text), book,
 			       err))
 		return -1;
-	for (; checked && book->commit && book->steps[0].type->kind == STEP_READS; book->commit--)
+	for (; checked && book->commit && book->steps[0].type->kind != STEP_CHANGES; book->commit--)
 		memmove(book->steps, book->steps + 1, --book->count * sizeof(book->steps[0]));
 	return 0;
 }
@@ -494,16 +424,4 @@ int run_playbook(const struct run_settings *settings, struct plan *plan,
 	if (ctx->cluster_down && read_book_when_down(plan, &played, err))
 		return -1;
 	return play_and_report(settings, plan, discovery, &played, how, err);
-}
-
-int run_playbook_begin(const struct run_settings *settings, struct plan *plan,
-		       const struct discovery *discovery, const struct playbook *book,
-		       struct err *err)
-{
-	plan->premises = discovery->premises ? discovery->premises : premises_note(discovery, err);
-	if (!plan->premises ||
-	    (plan->peers && !(plan->peer_premises = premises_note(plan->peers, err))) ||
-	    run_playbook_ask(settings, discovery->cluster.name, err))
-		return -1;
-	return run_playbook(settings, plan, discovery, book, RUN_PLAYBOOK, err);
 }

@@ -4,8 +4,8 @@
 #include "base/json.h"
 #include "cluster/cluster_uid.h"
 #include "cluster/database_files.h"
+#include "plugin/cli/open_at.h"
 #include "plugin/cli/options.h"
-#include "plugin/cli/recover.h"
 
 #include <poll.h>
 #include <signal.h>
@@ -273,7 +273,7 @@ static int save_recovery_point(const struct options *opts, const struct save_tar
 	scoped(snapshot) struct snapshot recovered = { .file.fd = -1 };
 	scoped(save_result) struct save_result saved = { .count = 0 };
 
-	if (recover_snapshot(&opts->pitr, NULL, NULL, &recovered, err) ||
+	if (snapshot_open_at(&opts->pitr, NULL, NULL, &recovered, err) ||
 	    save_recovered(target, &recovered, &saved, err))
 		return -1;
 	return print_snapshots(opts, &saved, err);
@@ -343,9 +343,6 @@ static const struct flag save_flags[] = {
 static const struct flag from_flags[] = {
 	{ GROUP_STORE, "from", 0, FLAG_TEXT, OPTION(store.from), "URL",
 	  "With --at: the store that has a snapshot from before that point in time" },
-	{ GROUP_ACTION, "force-signer", 0, FLAG_BOOL, OPTION(snapshot.force_signer), NULL,
-	  "With --at: accept a snapshot that is signed under another etcd CA, and so may be "
-	  "forged" },
 	{ 0 },
 };
 
@@ -371,11 +368,13 @@ const struct command save_command = {
 		    "\n"
 		    "  # Keep one snapshot a day for a week\n"
 		    "  kubectl etcd-backup save --to /srv/backups --prune --keep-daily 7\n",
-	.flags = { save_flags, direct_flags, from_flags, pitr_flags, replay_flags, monitoring_flags,
-		   recipient_flags, keep_flags, output_flags, ssh_flags, cluster_flags, s3_flags },
+	.flags = { save_flags, ignore_flags, direct_flags, from_flags, pitr_flags, replay_flags,
+		   monitoring_flags, recipient_flags, keep_flags, output_flags, ssh_flags,
+		   cluster_flags, s3_flags },
 	.unlisted = { from_flags, pitr_flags, replay_flags, keep_flags },
 	.see_also = "Use \"kubectl etcd-backup prune --help\" for the --keep rules of --prune.\n"
 		    "Use \"kubectl etcd-backup restore --help\" for --at, which saves a point in "
 		    "time to FILE.\n",
+	.ignorable = { "signature" },
 	.run = cmd_save,
 };

@@ -184,7 +184,7 @@ static bool find_files(struct rules *r)
 		source = source ? source : h->files.source;
 	}
 	if (source)
-		offer(r, f, WORDS("restore-files"), NULL,
+		offer(r, f, WORDS("repair", "files"), NULL,
 		      TEXT(r,
 			   "The files come back from %s, and what is there is kept beside them.  "
 			   "The "
@@ -192,7 +192,7 @@ static bool find_files(struct rules *r)
 			   "touched.",
 			   source));
 	else if (f)
-		f->advice = r->facts->store ? "restore-files has no source for them: put them "
+		f->advice = r->facts->store ? "repair files has no source for them: put them "
 					      "back from a copy of your own"
 					    : "no other node has them: name the store with --from";
 	return source != NULL;
@@ -214,7 +214,7 @@ static bool find_certificates(struct rules *r)
 		f->advice = TEXT(r, "%s, so kubeadm cannot renew them: issue new ones yourself",
 				 obstacle);
 	else if (f)
-		offer(r, f, WORDS("renew-certs"), NULL,
+		offer(r, f, WORDS("repair", "certs"), NULL,
 		      "kubeadm renews them with the cluster's own configuration, and the pods "
 		      "restart, which may interrupt the API.  No data is touched.");
 	return f && !obstacle;
@@ -368,10 +368,10 @@ static void offer_replace(struct rules *r, struct finding *f, const struct host_
 		     host->member == MEMBER_REMOVED ? "its old data is kept" : "nothing is lost");
 
 	if (!host->successor) {
-		offer(r, f, WORDS("replace", host->name), NULL, cost);
+		offer(r, f, WORDS("repair", "node", host->name), NULL, cost);
 		return;
 	}
-	offer(r, f, WORDS("replace", host->name, "--with", host->successor), NULL, cost);
+	offer(r, f, WORDS("repair", "node", host->name, "--with", host->successor), NULL, cost);
 	EACH_HOST(h, r)
 		if (h == host || h->address)
 			f->nodes_after = arena_join_list(
@@ -448,7 +448,7 @@ static bool find_vacant_nodes(struct rules *r)
 		if (is_gone && !h->successor)
 			f->advice = TEXT(r,
 					 "put a blank host in its place: " US
-					 "replace %s --with NAME=ADDRESS",
+					 "repair node %s --with NAME=ADDRESS",
 					 h->name);
 		else
 			offer_replace(r, f, h);
@@ -489,7 +489,7 @@ static bool find_absent_members(struct rules *r)
 						     : "is off, or cut off"));
 		add_evidence(r, f, h, h->why);
 		f->may_pass = is_up;
-		f->advice = TEXT(r, "do not restore.  %s: " US "replace %s%s",
+		f->advice = TEXT(r, "do not restore.  %s: " US "repair node %s%s",
 				 is_up ? "Check kubelet and the network there.  If its data is "
 					 "the cause"
 				       : "Bring the node back.  If it is gone for good",

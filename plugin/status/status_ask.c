@@ -104,9 +104,10 @@ static void read_lock(struct node *node, struct node_status *out)
 		out->run_replaces_data = true; /* nothing shows that it does not */
 		return;
 	}
-	out->run_replaces_data = run.playbook && text_among(run.playbook, " restore rollback ");
-	out->run_rebuilds = text_same(run.playbook, "rebuild");
-	out->run_catches_up = run.catch_up_after.index != 0;
+	out->run_replaces_data =
+		run.ctx.playbook && text_among(run.ctx.playbook, " restore rollback ");
+	out->run_rebuilds = text_same(run.ctx.playbook, "rebuild");
+	out->run_catches_up = run.ctx.catch_up_after.index != 0;
 	out->run_is_decided = run.committed || run.undoing;
 }
 

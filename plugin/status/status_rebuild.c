@@ -56,7 +56,7 @@ static const char *advise_lost_key(struct arena *arena, const struct metadata *o
 		       "configuration from a copy of your own";
 	return arena_printf(arena,
 			    "the last files that %s that key are %s: put it back with kubectl "
-			    "etcd-backup restore-files",
+			    "etcd-backup repair files",
 			    last->metadata.saved_keys ? "have" : "may have",
 			    last->metadata.control_plane_files.name);
 }

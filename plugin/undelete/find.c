@@ -4,7 +4,7 @@
  * An object that is still being deleted is its own source, if there is no better one.
  */
 #include "cluster/fingerprints.h"
-#include "plugin/cli/recover.h"
+#include "plugin/cli/open_at.h"
 #include "plugin/undelete/deletions.h"
 #include "store/search_snapshots.h"
 #include "store/signers.h"
@@ -122,7 +122,7 @@ static int take_from_wal(struct finder *f, const char *at, struct err *err)
 	settings.at = at;
 	if (snapshot_keys_read(f->u->settings->snapshot->keys, err))
 		return -1;
-	if (recover_snapshot(&settings, NULL, &f->u->found, &snapshot, &why)) {
+	if (snapshot_open_at(&settings, NULL, &f->u->found, &snapshot, &why)) {
 		if (err_is_final(&why)) {
 			*err = why;
 			return -1;

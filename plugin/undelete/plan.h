@@ -100,7 +100,7 @@ struct deletion_list {
 /*
  * Sets each `incident`.  An incident is a burst of deletions: it ends when nothing is deleted for
  * INCIDENT_GAP_S.  What is routine, or only taken along, neither begins nor prolongs one.
- * Nodes have incidents of their own: `replace` and autoscalers delete them when the machine is gone.
+ * Nodes have incidents of their own: `repair node` and autoscalers delete them when the machine is gone.
  */
 void incidents_assign(const struct deletion_list *deletions);
 

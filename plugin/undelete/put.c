@@ -25,67 +25,19 @@ struct run {
 
 /* --- the cluster's lock */
 
-static int run_on_reached(struct undelete *u, node_fn *fn, struct play_ctx *ctx, struct err *err)
-{
-	bool reached[FLEET_MAX] = { false };
-
-	for (size_t i = 0; i < cluster_host_count(&u->found.cluster); i++)
-		reached[i] = u->found.hosts[i].reached;
-	return fleet_run(u->found.fleet, fn, ctx, reached, err);
-}
-
-static int check_lock(struct node *node, void *ctx, struct err *err)
+static int check_lock(struct node *node, void *view, struct err *err)
 {
 	bool ours;
 
-	return probe_lock(node, ctx, deadline_in(UNDELETE_ASK_MS), &ours, err);
-}
-
-static int lock_node(struct node *node, void *ctx, struct err *err)
-{
-	return lock_without_state(node, ctx, deadline_in(UNDELETE_ASK_MS), err);
-}
-
-static int unlock_node(struct node *node, void *ctx, struct err *err)
-{
-	return step_unlock_blank(node, ctx, deadline_in(UNDELETE_ASK_MS), err);
-}
-
-int undelete_confirm(struct undelete *u, const struct run_settings *settings, struct err *err)
-{
-	u->premises = premises_note(&u->found, err);
-	return u->premises ? run_playbook_ask(settings, u->found.cluster.name, err) : -1;
-}
-
-int undelete_locked(struct undelete *u, node_fn *fn, void *arg, struct err *err)
-{
-	struct fleet *fleet = u->found.fleet;
-	struct play_ctx ctx = {
-		.operator= plan_operator(u->arena),
-		.nodes = arena_alloc(u->arena, FLEET_MAX * sizeof(struct play_node)),
-		.undoing = true, /* so that nothing of the run stays */
-	};
-	struct err why = ERR_INIT;
-	uint32_t random;
-
-	random_bytes(&random, sizeof(random));
-	snprintf(ctx.run, sizeof(ctx.run), UNDELETE_RUN "%08x", random);
-	u->run = arena_strdup(u->arena, ctx.run);
-	if (fleet_catch_signals(fleet, NULL, NULL, err))
-		return -1;
-	const int failed = run_on_reached(u, lock_node, &ctx, err) ||
-			   premises_check(u->premises, ctx.run, err) ||
-			   fleet_run_on(fleet, u->node->index, fn, arg, err);
-	fleet_forget_cancel(fleet);
-	if (run_on_reached(u, unlock_node, &ctx, &why))
-		print_warning("the lock stays: %s.  To remove it: kubectl etcd-backup resume %s",
-			      why.text, ctx.run);
-	return failed ? -1 : 0;
+	if (!((struct discovery *)view)->hosts[node->index].reached)
+		return 0;
+	return probe_lock(node, &(struct play_ctx){ .run = "" }, deadline_in(UNDELETE_ASK_MS),
+			  &ours, err);
 }
 
 int undelete_is_unfinished(struct undelete *u, bool *left, struct err *err)
 {
-	if (run_on_reached(u, check_lock, &(struct play_ctx){ .run = "" }, err) ||
+	if (fleet_run(u->found.fleet, check_lock, &u->found, NULL, err) ||
 	    undelete_check(u, 0, err))
 		return -1;
 	*left = false;
@@ -160,7 +112,7 @@ static const char *event_message(const struct run *run, size_t count)
 			names = arena_join_list(u->arena, names, ", ",
 						object_id_text(u->arena, &u->targets[i].item->id));
 	return arena_printf(u->arena, "%s brought back %.600s%s (%zu objects), from %.250s",
-			    plan_operator(u->arena), names, u->target_count > 10 ? ", ..." : "",
+			    run_operator(u->arena), names, u->target_count > 10 ? ", ..." : "",
 			    count, u->sources->first->text);
 }
 
@@ -192,7 +144,7 @@ static int add_event(const struct run *run, struct err *err)
 		return 0;
 	const struct tree *stored = item_is_encrypted(item) ? NULL : item->object;
 	time_text(now_unix(), now);
-	tree_set_string(arena, metadata, "generateName", UNDELETE_RUN);
+	tree_set_string(arena, metadata, "generateName", "undelete-");
 	tree_set_string(arena, about, "apiVersion", tree_string(stored, "apiVersion"));
 	tree_set_string(arena, about, "kind", tree_string(stored, "kind"));
 	tree_set_string(arena, about, "namespace", item->id.namespace_);
@@ -315,8 +267,9 @@ int undelete_put(struct undelete *u, struct err *err)
 {
 	struct run run = { .u = u, .progress.quiet = u->settings->print->quiet };
 	struct err why = ERR_INIT;
-	const int failed = undelete_locked(u, put_and_check, &run, err);
+	const int failed = fleet_run_on(u->found.fleet, u->node->index, put_and_check, &run, err);
 
+	fleet_forget_cancel(u->found.fleet);
 	if (pause_end(u, &run.pause, &why))
 		print_warning("controllers start in half a minute: %s", why.text);
 	first_aid_end(u, failed ? FIRST_AID_FAILED : FIRST_AID_DONE);

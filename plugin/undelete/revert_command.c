@@ -80,8 +80,9 @@ static void show_one(struct arena *arena, const struct reversion *r)
 	differences_print(differences_of(arena, r), print_notice);
 }
 
-static int print_document(const struct reverting *all, bool done, struct err *err)
+static struct tree *describe_revert(struct operation_ctx *c)
 {
+	const struct reverting *all = c->own;
 	static const char *const methods[] = { "none", "update", "decrypt", "overwrite" };
 	struct arena *arena = all->u->arena;
 	struct tree *top = tree_map(arena), *objects = tree_list(arena);
@@ -99,9 +100,9 @@ static int print_document(const struct reverting *all, bool done, struct err *er
 			 differences ? differences : tree_new_string(arena, NULL));
 		tree_add(objects, one);
 	}
-	tree_set_kind(arena, top, done ? "Revert" : "RevertPlan");
+	tree_set_kind(arena, top, c->stage == STAGE_APPLYING ? "Revert" : "RevertPlan");
 	tree_set(arena, top, "objects", objects);
-	return print_tree(top, all->opts->print.output, err);
+	return top;
 }
 
 /* Without --at the same command would undo a write that has succeeded unseen. */
@@ -138,31 +139,43 @@ static int write_all(struct node *node, void *arg, struct err *err)
 	return 0;
 }
 
-static int plan_and_revert(struct reverting *all, struct err *err)
+static int plan_revert(struct operation_ctx *c, struct err *err)
 {
-	const struct options *opts = all->opts;
-	const struct target *targets = all->u->targets;
-	const bool document = output_is_document(opts->print.output),
-		   dry_run = options_is_dry_run(opts);
-	struct err ignored = ERR_INIT; /* the exit status is about the cluster, not about stdout */
-	bool has_work = false;
+	struct reverting *all = c->own;
 
-	for (size_t i = 0; i < opts->arg_count; i++) {
-		if (plan_one(all->u, targets[i].selector, &all->list[i], err))
-			return err_in(err, "%s", opts->args[i]);
-		has_work |= all->list[i].method != REVERT_NOTHING;
-	}
-	for (size_t i = 0; i < opts->arg_count && !(dry_run && document); i++)
-		show_one(all->u->arena, &all->list[i]);
-	if (dry_run || !has_work)
-		return document ? print_document(all, false, err) : 0;
-	if (undelete_confirm(all->u, &opts->run, err) ||
-	    undelete_locked(all->u, write_all, all, err))
+	if (undelete_connect(all->u->settings, all->u, err))
 		return -1;
-	if (document)
-		print_document(all, true, &ignored);
+	c->is_needless = true;
+	for (size_t i = 0; i < c->opts->arg_count; i++) {
+		if (plan_one(all->u, all->u->targets[i].selector, &all->list[i], err))
+			return err_in(err, "%s", c->opts->args[i]);
+		c->is_needless &= all->list[i].method == REVERT_NOTHING;
+	}
 	return 0;
 }
+
+static void show_revert(struct operation_ctx *c)
+{
+	const struct reverting *all = c->own;
+
+	for (size_t i = 0; i < c->opts->arg_count; i++)
+		show_one(all->u->arena, &all->list[i]);
+}
+
+static int apply_revert(struct operation_ctx *c, struct err *err)
+{
+	struct reverting *all = c->own;
+
+	if (fleet_run_on(c->view->fleet, all->u->node->index, write_all, all, err))
+		return -1;
+	/* The exit status is about the cluster, and not about stdout. */
+	if (output_is_document(c->opts->print.output))
+		print_tree(describe_revert(c), c->opts->print.output, &ERR_INIT);
+	return 0;
+}
+
+static const struct operation revert_operation = { plan_revert, NULL, show_revert, describe_revert,
+						   .apply = apply_revert };
 
 static int cmd_revert(const struct options *opts, struct err *err)
 {
@@ -176,13 +189,11 @@ static int cmd_revert(const struct options *opts, struct err *err)
 		.namespace_ = opts->namespace_,
 		.exclude = &opts->exclude,
 	};
-	scoped(undelete) struct undelete u = { .arena = NULL };
+	scoped(undelete) struct undelete u = { .settings = &settings };
 	struct reverting all = { .opts = opts, .u = &u };
 
-	if (!opts->run.yes && !options_is_dry_run(opts) && !prompt_possible())
-		return err_set(err, ERR_UNSAFE,
-			       "revert needs --yes when standard input is not a terminal");
-	return undelete_connect(&settings, &u, err) ? -1 : plan_and_revert(&all, err);
+	return operation_run(&revert_operation,
+			     &(struct operation_ctx){ opts, &u.found, .own = &all }, err);
 }
 
 static const struct flag revert_flags[] = {

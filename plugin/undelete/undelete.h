@@ -7,12 +7,12 @@
  *   live.c       the cluster as it is now
  *   plan.h       what comes back, in which order, and why; show.c: the plan for people
  *   first_aid.c  keeps volumes from being erased meanwhile
- *   put.c        the lock, the writes, the Event; pause.c: the controller-manager meanwhile
+ *   put.c        the writes, the Event; pause.c: the controller-manager meanwhile
  *   check.c      before: would etcd take it?  After: does the API show it?
  */
 #pragma once
 
-#include "cluster/premises.h"
+#include "cluster/discover.h"
 #include "db/etcd_db.h"
 #include "pitr/pitr.h"
 #include "plugin/cli/output.h"
@@ -59,7 +59,7 @@ struct undelete {
 	struct arena *arena; /* holds Secrets */
 	uint64_t deadline;   /* of --timeout: it ends the waits */
 	struct discovery found;
-	const struct premises *premises; /* set by undelete_confirm() */
+	bool is_unfinished; /* see undelete_is_unfinished() */
 	const char *prefix;
 	struct node *node; /* of the member that is asked */
 	struct etcd_client *etcd;
@@ -201,19 +201,8 @@ int undelete_report_shortfalls(const struct undelete *u, struct err *err);
  */
 int undelete_is_unfinished(struct undelete *u, bool *left, struct err *err);
 
-/* Notes what the plan relies on, and asks the user.  -1: not confirmed, or a node's error. */
-struct run_settings;
-int undelete_confirm(struct undelete *u, const struct run_settings *settings, struct err *err);
-
 /*
- * After undelete_confirm(): calls fn on the worker of u->node, with the lock of every node that
- * answers.  Signals cancel it.  -1: UNSAFE (another run holds the lock), as premises_check(), or
- * fn's error.
- */
-int undelete_locked(struct undelete *u, node_fn *fn, void *arg, struct err *err);
-
-/*
- * Carries out the plan, and checks the result.  Catches signals.  -1: ALARM (an object is missing at
+ * Carries out the plan, and checks the result.  It needs the locks.  -1: ALARM (an object is missing at
  * the end, or no controller-manager leads), or what has stopped it; it may be called again.
  */
 int undelete_put(struct undelete *u, struct err *err);

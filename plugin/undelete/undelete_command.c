@@ -19,20 +19,7 @@ static int check_options(const struct options *opts, struct err *err)
 		return err_set(err, ERR_USAGE, "--incident takes all namespaces: omit -n");
 	if (opts->pitr.at && !opts->arg_count)
 		return err_set(err, ERR_USAGE, "--at needs the names of objects");
-	if (only_lists(opts) || opts->run.yes || options_is_dry_run(opts) || prompt_possible())
-		return 0;
-	return err_set(err, ERR_UNSAFE,
-		       "undelete needs --yes when standard input is not a terminal");
-}
-
-static int print_document(const struct undelete *u, bool done, struct err *err)
-{
-	const enum output output = u->settings->print->output;
-	scoped(arena) struct arena *arena = arena_new();
-
-	return output_is_document(output)
-		       ? print_tree(undelete_document(u, done, arena), output, err)
-		       : 0;
+	return 0;
 }
 
 /* It is a success only if all that was asked for is as it was. */
@@ -47,63 +34,79 @@ static int check_outcome(const struct undelete *u, struct err *err)
 		      : err_set(err, ERR_KUBE, "nothing can be brought back");
 }
 
-static int carry_out(const struct options *opts, struct undelete *u, struct err *err)
+static void show_undelete(struct operation_ctx *c)
 {
-	struct err ignored = ERR_INIT; /* the exit status is about the cluster, not about stdout */
+	struct undelete *u = c->own;
 
-	if (undelete_confirm(u, &opts->run, err)) {
-		first_aid_end(u, FIRST_AID_DECLINED);
+	undelete_show(u);
+	if (u->is_unfinished)
+		print_plan_line("unfinished",
+				"an earlier run was stopped: this checks its objects, too, and "
+				"removes those that cannot be decrypted");
+}
+
+/* The first aid is the only change before the question: a volume would be erased meanwhile. */
+static int plan_undelete(struct operation_ctx *c, struct err *err)
+{
+	struct undelete *u = c->own;
+
+	if (undelete_connect(u->settings, u, err) || undelete_find(u, err) ||
+	    undelete_classify(u, err))
+		return -1;
+	if (!u->target_count)
+		return err_set(err, ERR_KUBE, "no deletion since %s was found", u->settings->since);
+	if (!options_is_dry_run(c->opts))
+		first_aid_give(u);
+	if (undelete_check_etcd(u, err) || undelete_is_unfinished(u, &u->is_unfinished, err)) {
+		undelete_show(u);
 		return -1;
 	}
+	c->is_needless = !items_count(&u->items, VERDICT_PUT) &&
+			 !items_count(&u->items, VERDICT_CANCEL) &&
+			 !items_have_ending_pod(&u->items) && !u->is_unfinished;
+	return 0;
+}
+
+static struct tree *describe_undelete(struct operation_ctx *c)
+{
+	const struct undelete *u = c->own;
+
+	return undelete_document(u, c->stage == STAGE_APPLYING, u->arena);
+}
+
+static int apply_undelete(struct operation_ctx *c, struct err *err)
+{
+	const enum output output = c->opts->print.output;
+	struct undelete *u = c->own;
+
+	u->run = c->run;
 	const int failed = undelete_put(u, err);
-	if (!failed || err->code == ERR_ALARM)
-		print_document(u, true, &ignored);
+	/* The exit status is about the cluster, and not about stdout. */
+	if (output_is_document(output) && (!failed || err->code == ERR_ALARM))
+		print_tree(describe_undelete(c), output, &ERR_INIT);
 	if (failed)
 		return -1;
-	(output_is_document(opts->print.output) ? print_notice : print_line)(
+	(output_is_document(output) ? print_notice : print_line)(
 		"undeleted: %zu back, %zu left out",
 		items_count(&u->items, VERDICT_PUT) + items_count(&u->items, VERDICT_CANCEL),
 		items_count(&u->items, VERDICT_LEFT_OUT));
 	return check_outcome(u, err);
 }
 
-static int plan_and_carry_out(const struct options *opts, struct undelete *u, struct err *err)
+static int bring_back(const struct options *opts, struct undelete *u, struct err *err)
 {
-	const bool dry_run = options_is_dry_run(opts);
-	bool unfinished = false;
+	static const struct operation operation = { plan_undelete, NULL, show_undelete,
+						    describe_undelete, .apply = apply_undelete };
+	struct operation_ctx c = { opts, &u->found, .own = u };
+	const int status = operation_run(&operation, &c, err);
 
-	if (undelete_find(u, err) || undelete_classify(u, err))
-		return -1;
-	if (!u->target_count)
-		return err_set(err, ERR_KUBE, "no deletion since %s was found",
-			       opts->history.since);
-	if (!dry_run)
-		first_aid_give(u);
-	const bool refused =
-		undelete_check_etcd(u, err) || undelete_is_unfinished(u, &unfinished, err);
-	const bool has_work = items_count(&u->items, VERDICT_PUT) ||
-			      items_count(&u->items, VERDICT_CANCEL) ||
-			      items_have_ending_pod(&u->items) || unfinished;
-
-	if (!dry_run || !output_is_document(opts->print.output) || refused)
-		undelete_show(u);
-	if (refused) {
-		first_aid_end(u, FIRST_AID_FAILED);
-		return -1;
-	}
-	if (unfinished)
-		print_plan_line("unfinished",
-				"an earlier run was stopped: this checks its objects, too, and "
-				"removes those that cannot be decrypted");
-	if (has_work && !dry_run)
-		return carry_out(opts, u, err);
-	if (print_document(u, false, err))
-		return -1;
-	if (has_work)
-		return 0;
+	if (status && c.stage != STAGE_APPLYING)
+		first_aid_end(u, c.stage == STAGE_ASKING ? FIRST_AID_DECLINED : FIRST_AID_FAILED);
+	if (status || !c.is_needless)
+		return status;
 	if (!check_outcome(u, err))
 		print_notice("Nothing is left to do.");
-	else if (!dry_run || err->code != ERR_ALARM)
+	else if (!options_is_dry_run(opts) || err->code != ERR_ALARM)
 		return -1;
 	else if (err->hint[0]) /* a dry run was asked for the plan, and has given it */
 		print_notice("hint: %s", err->hint);
@@ -124,11 +127,13 @@ static int cmd_undelete(const struct options *opts, struct err *err)
 		.incident = opts->incident,
 		.exclude = &opts->exclude,
 	};
-	scoped(undelete) struct undelete u = { .arena = NULL };
+	scoped(undelete) struct undelete u = { .settings = &settings };
 
-	if (check_options(opts, err) || undelete_connect(&settings, &u, err))
+	if (check_options(opts, err))
 		return -1;
-	return only_lists(opts) ? undelete_list(&u, err) : plan_and_carry_out(opts, &u, err);
+	if (!only_lists(opts))
+		return bring_back(opts, &u, err);
+	return undelete_connect(&settings, &u, err) ? -1 : undelete_list(&u, err);
 }
 
 static const struct flag undelete_flags[] = {

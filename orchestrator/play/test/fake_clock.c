@@ -89,3 +89,16 @@ int __wrap_fleet_each(struct fleet *fleet, node_fn *fn, void *arg, const bool on
 	the_clock.ms = end;
 	return all_well ? 0 : -1;
 }
+
+/* The linker does not wrap the call of fleet_each() within fleet.c. */
+int __wrap_fleet_run(struct fleet *fleet, node_fn *fn, void *arg, const bool only[],
+		     struct err *err);
+int __wrap_fleet_run(struct fleet *fleet, node_fn *fn, void *arg, const bool only[],
+		     struct err *err)
+{
+	struct err errs[FLEET_MAX];
+
+	return __wrap_fleet_each(fleet, fn, arg, only, errs, NULL, NULL)
+		       ? fleet_first_error(fleet, errs, err)
+		       : 0;
+}

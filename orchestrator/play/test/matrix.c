@@ -169,7 +169,7 @@ static size_t find_cases(struct stage *stage)
 	struct watch watch;
 
 	fake_journal_full(0, false);
-	struct run_result result = matrix_run(&stage->world, book, HOW_RUN, &trigger, &watch);
+	struct run_result result = matrix_run(&stage->world, book, RUN_PLAYBOOK, &trigger, &watch);
 	if (result.outcome != (refused ? PLAY_UNDONE : matrix_good_end(stage))) {
 		fprintf(stderr, "%s without a fault: %s\n", book->name, result.err.text);
 		abort();
@@ -199,7 +199,7 @@ static void must_play(struct stage *stage, const char *playbook, const char *tok
 
 	matrix_book_as(stage->arena, playbook, stage->world.down, &book);
 	matrix_context(&stage->world, &book);
-	struct run_result result = matrix_run(&stage->world, &book, HOW_RUN, NULL, &watch);
+	struct run_result result = matrix_run(&stage->world, &book, RUN_PLAYBOOK, NULL, &watch);
 	if (result.outcome != (book.commit < book.count ? PLAY_DONE : PLAY_UNDONE) ||
 	    !fake_world_serves(&stage->world, token) || fake_world_broken(&stage->world)) {
 		fprintf(stderr, "%s: %s\n", playbook, result.err.text);

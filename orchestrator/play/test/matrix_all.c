@@ -13,7 +13,7 @@ enum { AGAIN = 3 };
 /* A run that joins has one node, and no snapshot.  Only a static pod can be made on a blank one. */
 static size_t play_joining(const char *playbook, size_t stride)
 {
-	const bool blank = strcmp(playbook, "replace-blank") == 0;
+	const bool blank = strcmp(playbook, "repair-blank") == 0;
 	const struct matrix all[] = {
 		{ .stride = stride, .again = 4 * AGAIN },
 		{ .layout = blank ? 0 : FAKE_UNITS, .undo = true, .stride = stride },
@@ -37,7 +37,7 @@ static size_t play_joining(const char *playbook, size_t stride)
 
 size_t matrix_play_all(const char *playbook, const struct matrix_strides *strides)
 {
-	if (strncmp(playbook, "replace", 7) == 0)
+	if (strncmp(playbook, "repair-node", 7) == 0)
 		return play_joining(playbook, strides->few);
 	bool restore = strcmp(playbook, "restore") == 0;
 	bool blank = strcmp(playbook, "rebuild") == 0; /* its machines are all stacked */

@@ -154,7 +154,8 @@ static bool recover_unknown(struct stage *stage, struct tally *tally, bool undo)
 	if (!undo) {
 		matrix_context(world, &stage->book);
 		memcpy(world->ctx.run, NEXT_RUN, sizeof(NEXT_RUN));
-		struct run_result result = matrix_run(world, &stage->book, HOW_RUN, NULL, &watch);
+		struct run_result result =
+			matrix_run(world, &stage->book, RUN_PLAYBOOK, NULL, &watch);
 		return result.outcome == matrix_good_end(stage) &&
 				       fake_world_serves(world, stage->new_data)
 			       ? true
@@ -180,21 +181,6 @@ struct recovery {
 	const struct matrix_case *kill; /* and it is killed there; NULL: it is not */
 	struct watch watch;             /* what it did; slot SLOTS: it was not played */
 };
-
-/* As `resume` would: on, or back where there is no other way, or it is wanted. */
-static enum how choose_how(const struct stage *stage, const struct found *found,
-			   const struct recovery *way)
-{
-	/* what clean has removed does not come back */
-	bool gone = plays(stage, "clean") && !kept_is_there(stage);
-
-	if (found->committed)
-		return HOW_FINISH;
-	return found->undoing || !found->locked || (way->undo && !gone) ||
-			       matrix_is_drill(stage->matrix->playbook)
-		       ? HOW_UNDO
-		       : HOW_RESUME;
-}
 
 /* Whether a node has yet to get the snapshot. */
 static bool any_missing(struct fake_world *world)
@@ -233,28 +219,28 @@ static bool recover(struct stage *stage, struct tally *tally, struct recovery *w
 	struct fake_world *world = &stage->world;
 	scoped(mem) char *run = mem_strdup(world->ctx.run);
 	struct err err = ERR_INIT;
-	struct found found;
+	struct earlier_run found;
 
 	way->watch.slot = SLOTS;
 	fake_world_repair(world);
-	if (matrix_find(world, &stage->book, run, arena, &found, &err))
+	if (matrix_reopen(world, &stage->book, run, arena, &found, &err))
 		return report_failure(stage, tally, "looking at the nodes", "failed", err.text);
-	if (!found.known)
+	if (!found.record)
 		return way->kill || recover_unknown(stage, tally, way->undo);
-	if (found.committed && !found.locked) { /* it had ended */
+	if (earlier_run_next(&found) == NEXT_NOTHING) { /* it had ended */
 		scoped(mem) char *now = matrix_tree(world);
 		if (!fake_world_serves(world, stage->new_data))
 			return report_failure(stage, tally, "ended", "not every node serves", "");
 		return same_tree(stage, tally, "ended", "not all as after", now, stage->after);
 	}
-	enum how how = choose_how(stage, &found, way);
-	enum play_outcome wanted = how == HOW_UNDO ? PLAY_UNDONE : PLAY_DONE;
-	if (way->without && how == HOW_RESUME) {
+	enum run_kind how = earlier_run_way(&found, way->undo);
+	enum play_outcome wanted = how == RUN_UNDO ? PLAY_UNDONE : PLAY_DONE;
+	if (way->without && how == RUN_RESUME) {
 		wanted = any_missing(world) ? PLAY_UNDONE : PLAY_DONE;
 		world->ctx.snapshot_path = NULL;
 		__atomic_add_fetch(&tally->without, 1, __ATOMIC_SEQ_CST);
 	}
-	if (how == HOW_RESUME && any_lacks_files(world))
+	if (how == RUN_RESUME && any_lacks_files(world))
 		wanted = PLAY_UNDONE;
 	const struct playbook *book = quorum_changes(stage) ? &stage->other_book : &stage->book;
 	world->ctx.cluster_down ^= quorum_changes(stage);
@@ -402,16 +388,17 @@ bool matrix_take_over(struct stage *stage, const struct matrix_case *stop,
 	struct fake_world *world = &stage->world;
 	scoped(mem) char *run = mem_strdup(world->ctx.run);
 	struct recovery way = { .undo = stage->number % 2 };
-	struct found found;
+	struct earlier_run found;
 
-	*result = matrix_run(world, &stage->book, HOW_RUN, stop, watch);
+	*result = matrix_run(world, &stage->book, RUN_PLAYBOOK, stop, watch);
 	if (!result->killed)
 		return false;
 	fake_world_repair(world);
 	matrix_forget_journals(stage);
-	if (matrix_find(world, &stage->book, run, arena, &found, &result->err) || !found.known)
+	if (matrix_reopen(world, &stage->book, run, arena, &found, &result->err) || !found.record)
 		return false;
-	*result = matrix_run(world, &stage->book, choose_how(stage, &found, &way), earlier, watch);
+	*result =
+		matrix_run(world, &stage->book, earlier_run_way(&found, way.undo), earlier, watch);
 	return true;
 }
 
@@ -431,7 +418,7 @@ bool matrix_case_play(struct stage *stage, struct tally *tally)
 	matrix_context(world, &stage->book);
 	fake_journal_full(c->line, c->for_good);
 	if (!c->stop)
-		result = matrix_run(world, &stage->book, HOW_RUN, c, &watch);
+		result = matrix_run(world, &stage->book, RUN_PLAYBOOK, c, &watch);
 	else if (!matrix_take_over(stage, c->stop, c, &result, &watch))
 		return report_failure(stage, tally, "take over", "there was nothing to take",
 				      result.err.text);

@@ -85,7 +85,9 @@ void matrix_context(struct fake_world *world, const struct playbook *book)
 	name_holder(world);
 	ctx->repair = world->repair;
 	ctx->new_files = world->repair != NULL;
-	if (world->join || text_among(book->name, " restore-files renew-certs ")) {
+	ctx->partial = text_among(book->name, " repair-files repair-certs ");
+	ctx->alone = world->join != NULL;
+	if (world->join || text_among(book->name, " repair-files repair-certs ")) {
 		memcpy(ctx->run, FAKE_RUN, sizeof(FAKE_RUN));
 		memcpy(ctx->token, FAKE_TOKEN, sizeof(FAKE_TOKEN));
 		ctx->target_run = NULL;
@@ -187,7 +189,7 @@ static void on_commit(void *arg, const char *text)
 
 /* --- a run */
 
-static struct journal *open_journal(struct fake_world *world, enum how how)
+static struct journal *open_journal(struct fake_world *world, enum run_kind how)
 {
 	scoped(arena) struct arena *arena = arena_new();
 	scoped(mem) char *directory = mem_printf("%s/journals", world->directory);
@@ -199,8 +201,9 @@ static struct journal *open_journal(struct fake_world *world, enum how how)
 	tree_set_string(arena, header, "cluster", "test");
 	tree_set_string(arena, header, "run", world->ctx.run);
 	struct journal *journal =
-		how == HOW_RUN ? journal_new(directory, "test", world->ctx.run, header, &err)
-			       : journal_reopen(directory, "test", world->ctx.run, header, &err);
+		how == RUN_PLAYBOOK
+			? journal_new(directory, "test", world->ctx.run, header, &err)
+			: journal_reopen(directory, "test", world->ctx.run, header, &err);
 	if (!journal) {
 		fprintf(stderr, "%s\n", err.text);
 		abort();
@@ -208,41 +211,34 @@ static struct journal *open_journal(struct fake_world *world, enum how how)
 	return journal;
 }
 
-static int take_over_node(struct node *node, void *arg, struct err *err)
-{
-	const struct fake_world *world = arg;
-
-	return run_state_take_over(node, &world->ctx, deadline_in(SHORT_MS), err);
-}
-
 /* As run_playbook() does before anything else. */
-static int take_over(struct fake_world *world, struct fleet *fleet, struct watch *watch,
+static int take_over(struct fake_world *world, struct fleet *fleet, bool undo, struct watch *watch,
 		     struct err *err)
 {
-	struct err errs[FLEET_MAX];
+	bool begun;
 
 	slot_begins(watch, SLOT_TAKE);
-	int failed = fleet_each(fleet, take_over_node, world, NULL, errs, NULL, NULL);
+	int failed = earlier_run_take_over(&world->ctx, fleet, undo, &begun, err);
 	count_slot(watch);
 	slot_begins(watch, SLOT_NONE);
-	return failed ? fleet_first_error(fleet, errs, err) : 0;
+	return failed;
 }
 
-static enum play_outcome play_how(struct play *play, enum how how, struct watch *watch,
+static enum play_outcome play_how(struct play *play, enum run_kind how, struct watch *watch,
 				  struct err *err)
 {
 	enum play_outcome outcome;
 
 	switch (how) {
-	case HOW_RESUME:
+	case RUN_RESUME:
 		return play_resume(play, false, err);
-	case HOW_FINISH:
+	case RUN_FINISH:
 		slot_begins(watch, SLOT_COMMIT);
 		return play_resume(play, true, err);
-	case HOW_UNDO:
+	case RUN_UNDO:
 		slot_begins(watch, SLOT_MARK);
 		return play_undo(play, err);
-	case HOW_RUN:
+	case RUN_PLAYBOOK:
 		break;
 	}
 	outcome = play_run(play, err);
@@ -253,7 +249,7 @@ static enum play_outcome play_how(struct play *play, enum how how, struct watch 
 }
 
 static struct run_result play_here(struct fake_world *world, const struct playbook *book,
-				   enum how how, struct watch *watch)
+				   enum run_kind how, struct watch *watch)
 {
 	struct run_result result = { .outcome = PLAY_NEEDS_YOU, .err = ERR_INIT };
 	struct play play = { .playbook = book,
@@ -265,7 +261,8 @@ static struct run_result play_here(struct fake_world *world, const struct playbo
 					 .step_ended = on_end,
 					 .committed = on_commit } };
 
-	result.not_taken = how != HOW_RUN && take_over(world, play.fleet, watch, &result.err);
+	result.not_taken = how != RUN_PLAYBOOK &&
+			   take_over(world, play.fleet, how == RUN_UNDO, watch, &result.err);
 	if (!result.not_taken)
 		result.outcome = play_how(&play, how, watch, &result.err);
 	result.went_well = play.done;
@@ -278,7 +275,7 @@ static struct run_result play_here(struct fake_world *world, const struct playbo
 
 /* In a child process, which dies at the fault. */
 static struct run_result play_dying(struct fake_world *world, const struct playbook *book,
-				    enum how how, struct watch *watch)
+				    enum run_kind how, struct watch *watch)
 {
 	struct run_result result = { .outcome = PLAY_NEEDS_YOU };
 	int status = 0;
@@ -298,8 +295,9 @@ static struct run_result play_dying(struct fake_world *world, const struct playb
 	return result;
 }
 
-struct run_result matrix_run(struct fake_world *world, const struct playbook *book, enum how how,
-			     const struct matrix_case *wanted, struct watch *watch)
+struct run_result matrix_run(struct fake_world *world, const struct playbook *book,
+			     enum run_kind how, const struct matrix_case *wanted,
+			     struct watch *watch)
 {
 	*watch = (struct watch){ .world = world,
 				 .wanted = wanted,
@@ -308,7 +306,7 @@ struct run_result matrix_run(struct fake_world *world, const struct playbook *bo
 								    : 0 };
 	for (size_t i = 0; i < world->count; i++)
 		watch->base[i] = world->nodes[i].commands;
-	if (how != HOW_RUN)
+	if (how != RUN_PLAYBOOK)
 		name_holder(world);
 	if (wanted && fault_kills(wanted->fault))
 		return play_dying(world, book, how, watch);
@@ -320,64 +318,51 @@ struct run_result matrix_run(struct fake_world *world, const struct playbook *bo
 
 /* --- found again */
 
-static void context_from_state(struct fake_world *world, const struct playbook *book,
-			       const struct run_state *state)
+/* What discover() would find, as far as a run is judged by it. */
+static void observe(struct fake_world *world, struct arena *arena, struct discovery *view)
 {
-	struct play_ctx *ctx = &world->ctx;
-
-	memcpy(ctx->token, state->token, strlen(state->token) + 1);
-	ctx->target_run = state->target_run;
-	ctx->initial_cluster = state->initial_cluster;
-	ctx->snapshot_size = state->snapshot_size;
-	ctx->db_size = state->db_size;
-	ctx->snapshot_sha256 = state->snapshot_sha256;
-	ctx->snapshot_revision = state->snapshot_revision;
-	ctx->bump_revision = state->bump_revision;
-	ctx->snapshot_in_use = state->snapshot_in_use;
-	ctx->snapshot_alarms = state->snapshot_alarms;
-	ctx->catch_up_after = state->catch_up_after;
-	ctx->join = state->join;
-	ctx->new_files = state->new_files;
-	ctx->drill = state->drill_port ? drill_of(book) : NULL;
-	/* named again; where every node has it, it is not asked for */
-	ctx->snapshot_path = state->snapshot_sha256 ? world->snapshot : NULL;
+	*view = (struct discovery){ .arena = arena, .cluster = world->cluster };
+	view->fleet = fleet_new(world->fleet_nodes, world->count);
+	for (size_t i = 0; i < world->count; i++) {
+		struct node *node = &world->fleet_nodes[i];
+		const uint64_t deadline = deadline_in(SHORT_MS);
+		struct etcd_status status;
+		view->hosts[i] = (struct host){ .node.name = node->name, .arena = arena };
+		scoped(etcd_client) struct etcd_client *client =
+			i < world->cluster.count ? etcd_client_new(node, &world->cluster.members[i],
+								   deadline, &ERR_INIT)
+						 : NULL;
+		if (client && !etcd_status(client, deadline, &status, &ERR_INIT))
+			view->hosts[i].cluster_id = status.cluster_id;
+	}
 }
 
-int matrix_find(struct fake_world *world, const struct playbook *book, const char *run,
-		struct arena *arena, struct found *out, struct err *err)
+int matrix_reopen(struct fake_world *world, const struct playbook *book, const char *run,
+		  struct arena *arena, struct earlier_run *out, struct err *err)
 {
-	struct run_state states[FAKE_NODES_MAX] = { { .found = false } };
-	bool noted = false, unknown = false;
+	struct discovery *view = arena_alloc(arena, sizeof(*view));
+	struct play_ctx *ctx = &world->ctx;
 
-	*out = (struct found){ .known = false };
-	world->ctx = (struct play_ctx){ .cluster = &world->cluster,
-					.found = &world->cluster,
-					.nodes = world->play_nodes,
-					.operator= "test",
-					.initial_cluster = world->initial,
-					.playbook = book->name,
-					.playbook_sha256 = book->sha256,
-					.cluster_down = world->down };
-	memcpy(world->ctx.run, run, strlen(run) + 1);
-	for (size_t i = 0; i < world->count; i++) {
-		const struct run_state *state = &states[i];
-		if (run_state_read(&world->fleet_nodes[i], run, arena, deadline_in(SHORT_MS),
-				   &states[i], err))
-			return -1;
-		out->locked |= state->locked;
-		out->undoing |= state->undoing;
-		out->phases[i] = state->phase;
-		out->committed |= state->phase == PHASE_API_STARTED;
-		noted |= state->committed;
-		unknown |= !state->found && world->nodes[i].member;
-		if (state->found && !out->known)
-			context_from_state(world, book, state);
-		out->known |= state->found;
-	}
-	out->committed |= noted && !unknown && !out->undoing;
+	*out = (struct earlier_run){ .run = run };
+	observe(world, arena, view);
+	const int failed = earlier_run_read(view, out, err);
+	fleet_free(view->fleet);
+	if (failed && (out->record || !out->all_nodes_asked))
+		return -1;
+	*err = ERR_INIT;
+	*ctx = (struct play_ctx){ .playbook = book->name };
+	memcpy(ctx->run, run, strlen(run) + 1);
+	if (out->record)
+		earlier_run_load(out, ctx);
+	ctx->holder[0] = '\0'; /* matrix_run() names it */
+	ctx->found = ctx->cluster = &world->cluster;
+	ctx->nodes = world->play_nodes;
+	ctx->operator= "test";
+	ctx->cluster_down = world->down;
+	ctx->drill = out->record && out->record->drill_port ? drill_of(book) : NULL;
+	ctx->snapshot_path = ctx->snapshot_sha256 ? world->snapshot : NULL; /* it is named again */
 	reset_play_nodes(world);
-	for (size_t i = 0; i < world->count; i++)
-		world->play_nodes[i].data_existed = !states[i].found || states[i].data_existed;
+	earlier_run_load_hosts(out, ctx);
 	return 0;
 }
 

@@ -6,7 +6,7 @@
 #include "base/mem.h"
 #include "fake_node.h"
 #include "play/journal.h"
-#include "steps/run_state.h"
+#include "run/earlier_run.h"
 
 #define ROLLBACK_RUN "20261122t080000-0b0b"
 #define CLEAN_RUN "20261122t090000-0c0c"
@@ -65,7 +65,6 @@ void matrix_book_as(struct arena *arena, const char *name, bool down, struct pla
  */
 void matrix_context(struct fake_world *world, const struct playbook *book);
 
-enum how { HOW_RUN, HOW_RESUME, HOW_FINISH, HOW_UNDO };
 struct run_result {
 	enum play_outcome outcome;
 	bool killed, disk_full;
@@ -78,19 +77,16 @@ struct run_result {
  * Plays it in this process, or for a fault that kills in a child.  A resume and an undo take the
  * run over first.
  */
-struct run_result matrix_run(struct fake_world *world, const struct playbook *book, enum how how,
-			     const struct matrix_case *wanted, struct watch *watch);
+struct run_result matrix_run(struct fake_world *world, const struct playbook *book,
+			     enum run_kind how, const struct matrix_case *wanted,
+			     struct watch *watch);
 
 /*
- * What the nodes know of the run.  matrix_find makes the context from that alone, as another
- * machine would.
+ * Makes the context from what the nodes know of the run, with the functions of `resume`.  If no
+ * node has its record, out->record is NULL.
  */
-struct found {
-	bool known, locked, undoing, committed;
-	enum run_phase phases[FAKE_NODES_MAX];
-};
-int matrix_find(struct fake_world *world, const struct playbook *book, const char *run,
-		struct arena *arena, struct found *out, struct err *err);
+int matrix_reopen(struct fake_world *world, const struct playbook *book, const char *run,
+		  struct arena *arena, struct earlier_run *out, struct err *err);
 
 /* fake_world_tree with the holder's name masked: it differs from run to run.  A new string. */
 char *matrix_tree(struct fake_world *world);

@@ -28,7 +28,7 @@ static struct run_result play_new(struct scene *s, const char *playbook)
 	fake_remove(journals, -1); /* of the rollback before: its run has the same name */
 	matrix_book(s->arena, playbook, &s->book);
 	matrix_context(&s->world, &s->book);
-	return matrix_run(&s->world, &s->book, HOW_RUN, NULL, &s->watch);
+	return matrix_run(&s->world, &s->book, RUN_PLAYBOOK, NULL, &s->watch);
 }
 
 /* Three nodes that a restore has ended on; HashKV is refused on those of them. */
@@ -138,7 +138,7 @@ static void test_resumed(void)
 {
 	struct matrix_case killed = { .node = 1, .fault = FAULT_KILLED_BEFORE };
 	struct scene s;
-	struct found found;
+	struct earlier_run found;
 	struct err err = ERR_INIT;
 
 	scene_open(&s, true, true, true);
@@ -147,11 +147,11 @@ static void test_resumed(void)
 	for (size_t i = 0; i < s.book.count; i++)
 		if (strcmp(s.book.steps[i].type->name, "compare-etcd") == 0)
 			killed.slot = i + SLOT_STEP;
-	CHECK(matrix_run(&s.world, &s.book, HOW_RUN, &killed, &s.watch).killed);
+	CHECK(matrix_run(&s.world, &s.book, RUN_PLAYBOOK, &killed, &s.watch).killed);
 	fake_world_repair(&s.world);
-	CHECK_INT(matrix_find(&s.world, &s.book, ROLLBACK_RUN, s.arena, &found, &err), 0);
+	CHECK_INT(matrix_reopen(&s.world, &s.book, ROLLBACK_RUN, s.arena, &found, &err), 0);
 	CHECK(!found.committed && !s.world.play_nodes[1].hash_refused);
-	struct run_result result = matrix_run(&s.world, &s.book, HOW_RESUME, NULL, &s.watch);
+	struct run_result result = matrix_run(&s.world, &s.book, RUN_RESUME, NULL, &s.watch);
 	CHECK_STR(result.err.text, "");
 	CHECK_INT(result.outcome, PLAY_DONE);
 	CHECK(fake_world_serves(&s.world, FAKE_OLD_TOKEN));

@@ -80,7 +80,7 @@ static struct run_result restore(struct fake_world *world, uint32_t other_crc, u
 	matrix_context(world, &book);
 	world->ctx.catch_up_after.crc ^= other_crc;
 	world->ctx.catch_up_timeline = timeline;
-	return matrix_run(world, &book, HOW_RUN, NULL, &watch);
+	return matrix_run(world, &book, RUN_PLAYBOOK, NULL, &watch);
 }
 
 static void test_all_writes_are_kept(void)

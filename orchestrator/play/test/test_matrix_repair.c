@@ -1,6 +1,6 @@
 /*
- * test_matrix_repair: the fault matrices of the runs that bring files: restore-files, which has the steps
- * of renew-certs, and restore --with-files.  And what happens when a pod does not come back.
+ * test_matrix_repair: the fault matrices of the runs that bring files: repair files, which has the steps
+ * of repair certs, and restore --with-files.  And what happens when a pod does not come back.
  */
 #include "base/test/check.h"
 #include "fake_clock.h"
@@ -14,10 +14,10 @@ static void test_all(void)
 {
 	const size_t stride = getenv("LONG") ? 1 : 61;
 	const struct matrix all[] = {
-		{ "restore-files", .nodes = 2, .stride = stride, .again = 24 },
-		{ "restore-files", .nodes = 2, .undo = true, .stride = stride },
+		{ "repair-files", .nodes = 2, .stride = stride, .again = 24 },
+		{ "repair-files", .nodes = 2, .undo = true, .stride = stride },
 		/* only with LONG */
-		{ "renew-certs", .nodes = 2, .stride = 7 },
+		{ "repair-certs", .nodes = 2, .stride = 7 },
 		{ "restore", .nodes = 1, .alarm = true, .stride = 7, .again = 12 },
 	};
 	size_t cases = 0;
@@ -46,7 +46,7 @@ static void play(struct fake_world *world, const char *playbook)
 
 	matrix_book(arena, playbook, &book);
 	matrix_context(world, &book);
-	CHECK_INT(matrix_run(world, &book, HOW_RUN, NULL, &watch).outcome, PLAY_DONE);
+	CHECK_INT(matrix_run(world, &book, RUN_PLAYBOOK, NULL, &watch).outcome, PLAY_DONE);
 }
 
 static void test_the_turns_halt_when_one_does_harm(void)
@@ -57,7 +57,7 @@ static void test_the_turns_halt_when_one_does_harm(void)
 	fake_world_open(&world, 3, false);
 	fake_repair_make(&world, false);
 	world.nodes[1].leaderless = true;
-	play(&world, "restore-files");
+	play(&world, "repair-files");
 	CHECK_ERR(world.play_nodes[1].error, ERR_ALARM,
 		  "cp-2 has its files, but etcd does not serve");
 	CHECK_ERR(world.play_nodes[2].error, ERR_ALARM, "cp-3 was not restarted");
@@ -79,7 +79,7 @@ static void test_a_member_that_the_quorum_needs_keeps_running(void)
 		world.nodes[0].deaf_pid = 0;
 		world.nodes[2].leaderless = is_lost;
 		const int before[] = { world.machines[0].etcd_pid, world.machines[1].etcd_pid };
-		play(&world, "restore-files");
+		play(&world, "repair-files");
 		for (size_t i = 0; i < 2; i++) {
 			CHECK_INT(world.machines[i].etcd_pid == before[i], is_lost);
 			CHECK_INT(world.play_nodes[i].error.code, ERR_NONE);

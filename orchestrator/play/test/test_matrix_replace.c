@@ -1,5 +1,5 @@
 /*
- * test_matrix_replace: the fault matrices of playbooks/replace.yaml and replace-blank.yaml; and what
+ * test_matrix_replace: the fault matrices of playbooks/repair-node.yaml and repair-blank.yaml; and what
  * happens when it is etcd that fails.
  */
 #include "base/test/check.h"
@@ -15,8 +15,8 @@ static void test_all(void)
 {
 	const struct matrix_strides strides = { .few = getenv("LONG") ? 1 : 47 };
 
-	CHECK_INT(matrix_play_all("replace", &strides), 0);
-	CHECK_INT(matrix_play_all("replace-blank", &strides), 0);
+	CHECK_INT(matrix_play_all("repair-node", &strides), 0);
+	CHECK_INT(matrix_play_all("repair-blank", &strides), 0);
 }
 
 /* Plays a replace on a node that `harm` has prepared.  Unless it is done, the node is as it was. */
@@ -31,10 +31,10 @@ static struct run_result play_with(void (*harm)(struct fake_node *), struct err 
 	fake_world_open(&world, 1, false);
 	fake_peers_make(&world);
 	scoped(mem) char *before = fake_world_tree(&world);
-	matrix_book(arena, "replace", &book);
+	matrix_book(arena, "repair-node", &book);
 	matrix_context(&world, &book);
 	harm(&world.nodes[0]);
-	const struct run_result result = matrix_run(&world, &book, HOW_RUN, NULL, &watch);
+	const struct run_result result = matrix_run(&world, &book, RUN_PLAYBOOK, NULL, &watch);
 	scoped(mem) char *after = fake_world_tree(&world);
 	CHECK_STR(fake_world_broken(&world), NULL);
 	CHECK_STR(fake_peers_wrong(&world, result.outcome == PLAY_DONE), NULL);
@@ -82,12 +82,12 @@ static enum play_outcome replace_maybe_empty(struct fake_world *world, char run,
 	struct playbook book;
 	struct watch watch;
 
-	matrix_book(arena, "replace", &book);
+	matrix_book(arena, "repair-node", &book);
 	matrix_context(world, &book);
 	add_to_join(world, "mayBeEmpty", "true");
 	world->ctx.run[0] = run;
 	world->nodes[0].behind = behind;
-	return matrix_run(world, &book, HOW_RUN, NULL, &watch).outcome;
+	return matrix_run(world, &book, RUN_PLAYBOOK, NULL, &watch).outcome;
 }
 
 /* The world's one node lists only itself, as kubeadm's first node does. */

@@ -83,13 +83,6 @@ static int never_answers(void *arg, uint64_t deadline, struct err *err)
 	return err_set(err, ERR_TIMEOUT, "no answer");
 }
 
-/* Nothing takes time here but waiting, and the point of no return has to come later than the start. */
-static void pass_time(struct fake_world *all)
-{
-	(void)all;
-	fake_clock_reach(now_ms() + 1000);
-}
-
 /* Plays a restore, or a rollback of FAKE_RUN; what it says is in `captured`. */
 static int play(const struct stuck *stuck, const char *playbook, struct err *err)
 {
@@ -107,9 +100,8 @@ static int play(const struct stuck *stuck, const char *playbook, struct err *err
 		return -1;
 	if (stuck && stuck->kind == NO_LOAD_BALANCER)
 		plan.ctx.endpoint_ready = never_answers;
-	world.nodes[0].sleeps = pass_time;
-	world.nodes[0].sleeps_after = 0;
-	return run_playbook_begin(&options_link(&opts)->run, &plan, &discovery, &book, err);
+	struct operation_ctx c = { options_link(&opts), &discovery, .plan = &plan, .book = book };
+	return operation_run(&(struct operation){ .plan = NULL }, &c, err);
 }
 
 /* Runs a command as it stands in a message. */

@@ -15,7 +15,7 @@ static void play_book(struct fake_world *world, const char *name)
 
 	matrix_book(arena, name, &book);
 	matrix_context(world, &book);
-	const struct run_result result = matrix_run(world, &book, HOW_RUN, NULL, &watch);
+	const struct run_result result = matrix_run(world, &book, RUN_PLAYBOOK, NULL, &watch);
 	CHECK_STR(result.err.text, "");
 	CHECK_INT(result.outcome, PLAY_DONE);
 }

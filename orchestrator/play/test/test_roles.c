@@ -65,7 +65,7 @@ static void test_undo_starts_apiservers_only_over_a_majority(void)
 		struct play play =
 			open_restore(arena, FAKE_SPLIT | (i % 2 ? FAKE_UNITS : 0), HOSTS);
 		struct err err = ERR_INIT;
-		struct found found;
+		struct earlier_run found;
 		struct watch watch;
 
 		play.events =
@@ -77,8 +77,8 @@ static void test_undo_starts_apiservers_only_over_a_majority(void)
 			CHECK_INT(world.machines[host].api_pid != 0, i / 2 == 0);
 
 		fake_world_repair(&world);
-		CHECK_INT(matrix_find(&world, &book, FAKE_RUN, arena, &found, &err), 0);
-		CHECK_INT(matrix_run(&world, &book, HOW_UNDO, NULL, &watch).outcome, PLAY_UNDONE);
+		CHECK_INT(matrix_reopen(&world, &book, FAKE_RUN, arena, &found, &err), 0);
+		CHECK_INT(matrix_run(&world, &book, RUN_UNDO, NULL, &watch).outcome, PLAY_UNDONE);
 		CHECK(fake_world_serves(&world, FAKE_OLD_TOKEN));
 		fake_world_close(&world);
 	}

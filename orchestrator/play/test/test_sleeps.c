@@ -17,29 +17,19 @@ static struct {
 	char *tree; /* what it has left */
 } other;
 
-/* As `resume` chooses. */
-static enum how choose_how(const struct found *found)
-{
-	if (found->committed)
-		return HOW_FINISH;
-	return found->undoing || !found->locked || other.back || matrix_is_drill(other.book->name)
-		       ? HOW_UNDO
-		       : HOW_RESUME;
-}
-
 static void lead_to_its_end(struct fake_world *world, struct arena *arena)
 {
-	struct found found;
+	struct earlier_run found;
 	struct watch watch;
 	struct err err = ERR_INIT;
 
-	CHECK_INT(matrix_find(world, other.book, FAKE_RUN, arena, &found, &err), 0);
-	other.ended = found.known && (found.locked || !found.committed);
+	CHECK_INT(matrix_reopen(world, other.book, FAKE_RUN, arena, &found, &err), 0);
+	other.ended = found.record && (found.locked || !found.committed);
 	if (!other.ended)
 		return;
-	enum how how = choose_how(&found);
+	enum run_kind how = earlier_run_way(&found, other.back);
 	struct run_result result = matrix_run(world, other.book, how, NULL, &watch);
-	CHECK_INT(result.outcome, how == HOW_UNDO ? PLAY_UNDONE : PLAY_DONE);
+	CHECK_INT(result.outcome, how == RUN_UNDO ? PLAY_UNDONE : PLAY_DONE);
 	CHECK_STR(result.err.text, "");
 	free(other.tree);
 	other.tree = fake_world_tree(world);

@@ -117,10 +117,10 @@ static void test_certificates_by_the_clock_of_the_node(void)
 	clock_ahead = 3 * HOUR;
 	err = check_manifest();
 	CHECK_ERR(err, ERR_UNSAFE, "/pki/server.crt...expired");
-	CHECK_HAS(err.hint, "kubectl etcd-backup renew-certs");
+	CHECK_HAS(err.hint, "kubectl etcd-backup repair certs");
 	CHECK(certificate_end != 0);
 	err = with_flag("--trusted-ca-file=/certs/ca.crt");
-	CHECK(err.code && !strstr(err.hint, "renew-certs"));
+	CHECK(err.code && !strstr(err.hint, "repair certs"));
 	clock_ahead = -3 * HOUR;
 	err = check_manifest();
 	CHECK_HAS(err.hint, "clock");

@@ -252,7 +252,7 @@ static void test_state(void)
 				 &state, &err),
 		  0);
 	CHECK(state.found);
-	CHECK_STR(state.playbook, "drill");
+	CHECK_STR(state.ctx.playbook, "drill");
 	CHECK_INT(state.drill_port, 12379);
 	CHECK_INT(state.drill_limit_s, 60);
 	trial_close(&t);

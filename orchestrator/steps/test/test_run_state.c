@@ -53,16 +53,16 @@ static void test_round_trip(void)
 	CHECK_STR(state.member, "cp-1");
 	CHECK_STR(state.data_dir, "/var/lib/etcd");
 	CHECK_STR(state.wal_dir, "/var/lib/wal");
-	CHECK_STR(state.playbook, "restore");
-	CHECK_STR(state.playbook_sha256, NULL);
-	CHECK_STR(state.target_run, "20200101t000000-beef");
-	CHECK_STR(state.initial_cluster, world.initial);
-	CHECK_STR(state.token, FAKE_TOKEN);
-	CHECK_STR(state.snapshot_sha256, world.snapshot_sha256);
-	CHECK_INT(state.snapshot_size, 10);
-	CHECK_INT(state.db_size, 10);
-	CHECK_INT(state.snapshot_revision, 7);
-	CHECK(state.bump_revision == INT64_MAX);
+	CHECK_STR(state.ctx.playbook, "restore");
+	CHECK_STR(state.ctx.playbook_sha256, NULL);
+	CHECK_STR(state.ctx.target_run, "20200101t000000-beef");
+	CHECK_STR(state.ctx.initial_cluster, world.initial);
+	CHECK_STR(state.ctx.token, FAKE_TOKEN);
+	CHECK_STR(state.ctx.snapshot_sha256, world.snapshot_sha256);
+	CHECK_INT(state.ctx.snapshot_size, 10);
+	CHECK_INT(state.ctx.db_size, 10);
+	CHECK_INT(state.ctx.snapshot_revision, 7);
+	CHECK(state.ctx.bump_revision == INT64_MAX);
 	CHECK_STR(state.voters_before, "https://a:2380 https://b:2380");
 	CHECK_INT(state.since ? strlen(state.since) : 0, 20);
 
@@ -94,7 +94,7 @@ static void test_host_without_member(void)
 	CHECK(state.found && state.locked && !state.member && !state.data_dir && !state.wal_dir);
 	CHECK_INT(state.phase, PHASE_API_STOPPED);
 	CHECK_STR(state.other_hosts, "api-1=127.0.0.1,api-2=127.0.0.1");
-	CHECK_STR(state.initial_cluster, world.initial);
+	CHECK_STR(state.ctx.initial_cluster, world.initial);
 	fake_world_close(&world);
 }
 

@@ -711,7 +711,7 @@ static void test_resume_with_higher_bump(void)
 		CHECK_INT(
 			run_state_read(node, FAKE_RUN, arena, deadline_in(LIMIT_MS), &state, &err),
 			0);
-		CHECK_INT(state.bump_revision, 1000 + more);
+		CHECK_INT(state.ctx.bump_revision, 1000 + more);
 	}
 	fake_world_close(&world);
 }

@@ -137,12 +137,12 @@ static void test_all_flags(void)
 	CHECK_INT(opts.verbose, 4);
 	CHECK_INT(opts.kube.request_timeout_ms, 10 * 1000);
 	CHECK_INT(opts.timeout_ms, 0);
-	CHECK(!opts.plan.force_other_cluster);
-	CHECK_INT(parse("x restore f --etcdutl e --force-other-cluster -v6 --timeout 1h", &opts,
+	CHECK(!opts.plan.ignores_origin);
+	CHECK_INT(parse("x restore f --etcdutl e --ignore-check origin -v6 --timeout 1h", &opts,
 			&err),
 		  0);
 	CHECK_STR(opts.plan.etcdutl, "e");
-	CHECK(opts.plan.force_other_cluster);
+	CHECK(opts.plan.ignores_origin);
 	CHECK_INT(opts.verbose, 6);
 	CHECK_INT(opts.timeout_ms, 3600 * 1000);
 	CHECK_INT(parse("x drill f --local --report r.html --no-report", &opts, &err), 0);
@@ -248,7 +248,13 @@ static void test_bad(void)
 		{ "x recover --pki d", "unknown flag: --pki", "a flag of rebuild; see" },
 		{ "x recover cp-3", "recover takes no arguments", "'x recover --help'" },
 		{ "x resume r --live", "unknown flag: --live", "" },
-		{ "x clean r --report a.html", "unknown flag: --report", "" },
+		{ "x runs clean r --report a.html", "unknown flag: --report", "" },
+		{ "x clean r", "unknown command", "x runs clean" },
+		{ "x replace cp-1", "unknown command", "x repair node" },
+		{ "x repair", "repair takes node|files|certs", "" },
+		{ "x restore f --force-corrupt", "unknown flag", "--ignore-check alarms" },
+		{ "x restore f --ignore-check origin,all", "no such check", "" },
+		{ "x --ignore-check history restore f", "restore has no check \"history\"", "" },
 		{ "x browse f --report a.html", "unknown flag: --report", "" },
 		/* kubectl's --cluster names one in the kubeconfig */
 		{ "x restore f --cluster a", "unknown flag: --cluster", "'x restore --help'" },
@@ -376,7 +382,7 @@ static void test_help(void)
 
 	text = help_text(&opts, "discover");
 	CHECK_HAS(text, "-o, --output=wide|json|yaml|name");
-	CHECK(!strstr(text, "--force-other-cluster"));
+	CHECK(!strstr(text, "--ignore-check origin"));
 
 	CHECK_INT(parse("kubectl-etcd_backup help disaster", &opts, &err), 0);
 	text = help_text(&opts, opts.command);
@@ -600,8 +606,8 @@ static void test_suggestions(void)
 		{ "x save f --shh-user a", "did you mean --ssh-user?" },
 		{ "x list --qiuet", "did you mean --quiet?" },
 		{ "x drill f --membres=3", "did you mean --members?" },
-		{ "x runs", "x resume -o wide" },
-		{ "x runs -o json", "x resume -o wide" },
+		{ "x runs", "x runs" },
+		{ "x runs -o json", "x runs" },
 		{ "x elephant", "see 'x --help'" },
 		{ "x save f --elephant", "see 'x save --help'" },
 	};

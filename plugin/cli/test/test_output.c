@@ -370,8 +370,21 @@ static void test_node_lines(void)
 	events.node_ended(events.arg, &step, &slow, 10000, NULL);
 	events.node_ended(events.arg, &step, &failed, 1, &err);
 	const char *said = take_end(stderr);
-	CHECK_HAS(said, " step 3/16 stop-etcd\n... stop-etcd cp-2 ok 10.0s\nstop-etcd cp-3 failed");
+	CHECK_HAS(said,
+		  " stopping etcd\n... cp-2: stopping etcd took 10.0 s\nstop-etcd cp-3 failed");
 	CHECK(!strstr(said, "cp-1"));
+
+	/* Nothing is said of a step that is repeated, is bookkeeping, or has nothing to do. */
+	static const char *const silent[] = { "stop-etcd", "lock-nodes", "read-wal",
+					      "clear-alarms" };
+	progress.ctx = &(struct play_ctx){ .cluster = &(struct cluster){ .count = 1 },
+					   .nodes = &(struct play_node){ .has_api = true } };
+	take_begin(stderr);
+	for (size_t i = 0; i < sizeof(silent) / sizeof(silent[0]); i++)
+		events.step_begins(events.arg, 4, 16,
+				   &(struct playbook_step){ .type = step_type_find(silent[i]) },
+				   false);
+	CHECK_STR(take_end(stderr), "");
 }
 
 static void test_first_write(void)

@@ -128,7 +128,7 @@ static bool is_prose(int count, char *words[], const char *word)
 	if (flag)
 		return flag->kind == FLAG_DURATION || flag->kind == FLAG_NUMBER;
 	return !text_same(word, "latest") &&
-	       !text_among(words[count - 1], " help playbook show completion ");
+	       !text_among(words[count - 1], " help repair runs playbook show completion ");
 }
 
 /* Splits the command line at `at`, which follows the program's name, into words[1...]. */

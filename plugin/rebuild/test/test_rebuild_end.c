@@ -34,7 +34,10 @@ static const char *end_with(const struct rebuild_settings *settings, struct plan
 	d.hosts[0].node = (struct node){ .name = "cp-1", .ops = &ops, .cancel_fd = -1 };
 	discover_open_fleet(&d, 1);
 	take_begin(stderr);
-	rebuild_end(settings, plan, &d);
+	if (settings->admin_kubeconfig)
+		plan_keep(plan, "adminKubeconfig",
+			  tree_new_string(plan->arena, settings->admin_kubeconfig));
+	rebuild_end(plan, &d);
 	fleet_free(d.fleet);
 	return take_end(stderr);
 }

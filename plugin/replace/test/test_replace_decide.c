@@ -15,7 +15,7 @@
 static const struct {
 	const char *members;
 	const char *with; /* the name of a blank host; its address is that member's, or new */
-	bool force_split;
+	bool ignores_history;
 	const char *peers, *old, *error;
 } cases[] = {
 	{ "dww", .peers = "bc", .old = "a" },
@@ -43,10 +43,10 @@ static const struct {
 
 	/* two clusters */
 	{ "sww", .error = "b and a each claim" },
-	{ "sww", .force_split = true, .peers = "bc", .old = "a" },
+	{ "sww", .ignores_history = true, .peers = "bc", .old = "a" },
 	{ "SSw", .error = "c and a each claim" },
-	{ "SSw", .force_split = true, .peers = "c", .old = "" },
-	{ "dwwws", .force_split = true, .error = "b and e each claim" },
+	{ "SSw", .ignores_history = true, .peers = "c", .old = "" },
+	{ "dwwws", .ignores_history = true, .error = "b and e each claim" },
 
 	/* a new machine */
 	{ "dww", "z", .peers = "bc", .old = "a" },
@@ -109,7 +109,7 @@ static void test_cases(void)
 		struct err err = ERR_INIT;
 		const char *peers = "", *old = "";
 		make_facts(cases[i].members, cases[i].with, &d, &facts);
-		if (!replace_choose_peers(&facts, cases[i].force_split, &choice, &err))
+		if (!replace_choose_peers(&facts, cases[i].ignores_history, &choice, &err))
 			replace_choose_old(&facts, &choice, &err);
 		if (cases[i].error) {
 			CHECK_INT(err.code, ERR_UNSAFE);

@@ -27,7 +27,7 @@ static void test_objects(void)
 	static const char *names[] = { "cp-1", "worker-1" };
 	struct side_effects snapshot = { .nodes = { names, 2, 2, false } };
 	struct cluster now = { .count = 1, .members = { { .node = "10.0.0.1", .name = "cp-1" } } };
-	struct plan_settings settings = { .force_other_cluster = false };
+	struct plan_settings settings = { .ignores_origin = false };
 	struct err err = ERR_INIT;
 
 	CHECK_INT(plan_check_objects(&settings, &snapshot, &now, NULL, NULL, &err), 0);
@@ -48,7 +48,7 @@ static void test_objects(void)
 	now.members[0].name = "other-1";
 	CHECK_INT(plan_check_objects(&settings, &snapshot, &now, NULL, "1-2", &err), -1);
 	CHECK_HAS(err.text, "its nodes are cp-1, worker-1");
-	settings.force_other_cluster = true;
+	settings.ignores_origin = true;
 	CHECK_INT(plan_check_objects(&settings, &snapshot, &now, "bb22", NULL, &err), 0);
 }
 

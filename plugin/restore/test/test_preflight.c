@@ -7,8 +7,8 @@
 #include "plugin/cli/options.h"
 #include "plugin/cli/test/captured.h"
 #include "plugin/restore/plan_document.h"
-#include "plugin/restore/preflight.h"
 #include "plugin/run/run_playbook.h"
+#include "run/preflight.h"
 
 #include <arpa/inet.h>
 #include <stdlib.h>
@@ -20,6 +20,12 @@ static struct discovery discovery;
 static struct preflight checks;
 static struct playbook book;
 static const char *printed; /* by preflight_end */
+
+static int check_restore(const struct plan_settings *settings, struct plan *p, struct discovery *d,
+			 const struct playbook *steps, struct preflight *out, struct err *err)
+{
+	return preflight_restore(settings, p, d, steps, out, err) ? -1 : preflight_end(out, err);
+}
 
 /* A port where nobody listens. */
 static long closed_port(void)
@@ -77,9 +83,9 @@ static void test_no_node(void)
 	plan_begin(&plan);
 	discovery = (struct discovery){ .needs = NEED_NOTHING };
 	CHECK_INT(run_playbook_read(&plan, "restore", &book, &err), 0);
-	CHECK_INT(preflight_restore(&options_link(&opts)->plan, &plan, &discovery, &book, &checks,
-				    &err),
-		  -1);
+	CHECK_INT(
+		check_restore(&options_link(&opts)->plan, &plan, &discovery, &book, &checks, &err),
+		-1);
 	CHECK_ERR(err, ERR_SSH, "cp-1: connect to 127.0.0.1 port");
 	CHECK_HAS(err.hint, "--without MEMBER");
 	check_row("cp-1", "ssh", PREFLIGHT_FAILED, "connect to 127.0.0.1");
@@ -229,7 +235,7 @@ static void test_each(void)
 	check_row(NULL, "storage", PREFLIGHT_FAILED, "cp-4 runs etcd 3.6.1");
 
 	take_begin(stdout);
-	preflight_print(&checks, &opts.print);
+	plan_print_checks(&checks, &opts.print);
 	const char *table = take_end(stdout);
 	CHECK_HAS(table, "cp-2     ca          failed\n");
 	CHECK_HAS(table, "cp-3     manifests   failed\n<none>   storage     failed\n");
@@ -237,7 +243,7 @@ static void test_each(void)
 	CHECK_HAS(table, "passed...-o wide");
 	opts.print.output = OUTPUT_WIDE;
 	take_begin(stdout);
-	preflight_print(&checks, &opts.print);
+	plan_print_checks(&checks, &opts.print);
 	CHECK_HAS(take_end(stdout), "cp-1     kubelet     ok         <none>\n");
 	close_cluster();
 }

@@ -152,7 +152,7 @@ static void read_state(uint8_t which)
 					abort();
 	} else if (which == 2) {
 		if (!run_state_read(node, RUN, arena, deadline, &state, &err) && state.found &&
-		    state.target_run && !is_run_name(state.target_run))
+		    state.ctx.target_run && !is_run_name(state.ctx.target_run))
 			abort();
 	} else if (!run_state_find_manifest(node, "etcd", deadline, &path, &err)) {
 		free(path);

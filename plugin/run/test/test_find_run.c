@@ -36,11 +36,11 @@ static void make_run(const char *playbook, const char *without, enum run_phase p
 	CHECK_INT(run_playbook_read(&plan, playbook, &book, &err), 0);
 	record = (struct run_state){ .found = true,
 				     .locked = true,
-				     .playbook = playbook,
-				     .playbook_sha256 = plan.ctx.playbook_sha256,
+				     .ctx.playbook = playbook,
+				     .ctx.playbook_sha256 = plan.ctx.playbook_sha256,
 				     .cluster = "prod",
-				     .token = "etcd-backup-1",
-				     .initial_cluster = THEN };
+				     .ctx.token = "etcd-backup-1",
+				     .ctx.initial_cluster = THEN };
 	earlier = (struct earlier_run){ .run = "20261122t101112-abcd",
 					.record = &record,
 					.phase = phase,
@@ -83,17 +83,17 @@ static void test_other_version(void)
 	struct err err = ERR_INIT;
 
 	make_run("restore", NULL, PHASE_STAGED);
-	record.initial_cluster = "m1=https://10.0.0.1:2380,m2=https://10.0.0.2:2380";
+	record.ctx.initial_cluster = "m1=https://10.0.0.1:2380,m2=https://10.0.0.2:2380";
 	const char *text = "name: restore\nsteps:\n- {do: lock-nodes, undo: unlock-nodes}\n";
 	CHECK_INT(playbook_read(plan.arena, text, strlen(text), &book, &err), 0);
-	record.playbook_sha256 = arena_strdup(plan.arena, book.sha256);
+	record.ctx.playbook_sha256 = arena_strdup(plan.arena, book.sha256);
 	CHECK_INT(find_run_context(&options_link(&opts)->run, &plan, &discovery, &earlier, &book,
 				   &err),
 		  -1);
 	CHECK_ERR(err, ERR_CONFIG, "another version of playbook");
 
 	err = ERR_INIT;
-	record.playbook_text = text;
+	record.ctx.playbook_text = text;
 	earlier.states[0] = record; /* one node alone must not choose the steps for the others */
 	CHECK_INT(find_run_context(&options_link(&opts)->run, &plan, &discovery, &earlier, &book,
 				   &err),
@@ -106,7 +106,7 @@ static void test_other_version(void)
 				   &err),
 		  0);
 	CHECK_INT(book.count, 1);
-	CHECK_STR(plan.ctx.playbook_sha256, record.playbook_sha256);
+	CHECK_STR(plan.ctx.playbook_sha256, record.ctx.playbook_sha256);
 	plan_release(&plan);
 }
 
@@ -118,9 +118,9 @@ static void test_record_is_checked(void)
 
 	for (size_t changed = 0; changed <= 5; changed++) {
 		make_run("restore", NULL, PHASE_STAGED);
-		record.initial_cluster = "m1=https://10.0.0.1:2380,m2=https://10.0.0.2:2380";
-		const char *values[] = { "restore", record.playbook_sha256, record.token, NULL,
-					 NULL };
+		record.ctx.initial_cluster = "m1=https://10.0.0.1:2380,m2=https://10.0.0.2:2380";
+		const char *values[] = { "restore", record.ctx.playbook_sha256, record.ctx.token,
+					 NULL, NULL };
 		struct tree *header = tree_map(plan.arena);
 		for (size_t i = 0; i < 5; i++)
 			if (i == changed || values[i])
@@ -133,8 +133,8 @@ static void test_record_is_checked(void)
 			check_goes_on(NULL);
 	}
 	make_run("restore", NULL, PHASE_STAGED);
-	record.initial_cluster = "m1=https://10.0.0.1:2380,m2=https://10.0.0.2:2380";
-	earlier.states[1].bump_revision = ((uint64_t)1 << 54) + 1;
+	record.ctx.initial_cluster = "m1=https://10.0.0.1:2380,m2=https://10.0.0.2:2380";
+	earlier.states[1].ctx.bump_revision = ((uint64_t)1 << 54) + 1;
 	check_refused("cp-2...bump", "");
 }
 
@@ -145,9 +145,9 @@ static void test_nodes_disagree(void)
 		make_run("restore", NULL, PHASE_STAGED);
 		discovery.hosts[1].node.name = "cp-2";
 		earlier.states[0] = earlier.states[1] = record;
-		earlier.states[1].playbook = i == 1 ? "clean" : "restore";
+		earlier.states[1].ctx.playbook = i == 1 ? "clean" : "restore";
 		earlier.states[1].drill_port = i == 2;
-		CHECK_INT(find_run_merge(&discovery, NULL, &earlier, &err), i ? -1 : 0);
+		CHECK_INT(earlier_run_merge(&discovery, NULL, &earlier, &err), i ? -1 : 0);
 		CHECK_HAS(err.text, i ? "cp-2 disagrees" : "");
 		plan_release(&plan);
 	}
@@ -169,11 +169,11 @@ static void test_members(void)
 	make_run("restore", "m2", PHASE_STAGED); /* another one is missing */
 	check_refused("members have changed", "name all nodes");
 	make_run("restore", NULL, PHASE_STAGED);
-	record.initial_cluster = "m1=https://10.0.0.1:2380,m2=https://10.0.0.2:2380";
+	record.ctx.initial_cluster = "m1=https://10.0.0.1:2380,m2=https://10.0.0.2:2380";
 	check_goes_on(NULL);
 	/* a run that was begun without that member left_out nobody */
 	make_run("restore", "m3", PHASE_STAGED);
-	record.initial_cluster = "m1=https://10.0.0.1:2380,m2=https://10.0.0.2:2380";
+	record.ctx.initial_cluster = "m1=https://10.0.0.1:2380,m2=https://10.0.0.2:2380";
 	check_goes_on(NULL);
 }
 
@@ -274,7 +274,7 @@ static void test_two(void)
 	for (size_t i = 0; i < 3; i++)
 		for (int undo = 0; undo < 2; undo++) {
 			make_run("restore", without[i], undo ? PHASE_STAGED : PHASE_API_STARTED);
-			record.initial_cluster = THEN ",m4=https://10.0.0.4:2380";
+			record.ctx.initial_cluster = THEN ",m4=https://10.0.0.4:2380";
 			opts.run.undo = undo;
 			if (i == 1) {
 				check_refused("members have changed", "--without MEMBER,...");
@@ -284,15 +284,15 @@ static void test_two(void)
 			CHECK(plan.ctx.quorum_lost);
 		}
 	make_run("clean", "m3,m4", PHASE_LOCKED); /* whether they serve does not matter */
-	record.initial_cluster = THEN ",m4=https://10.0.0.4:2380";
+	record.ctx.initial_cluster = THEN ",m4=https://10.0.0.4:2380";
 	check_goes_on("m3, m4");
 	CHECK(!plan.ctx.quorum_lost);
 	make_run("restore", "m3,m4", PHASE_STAGED);
-	record.initial_cluster = "m4=https://10.0.0.4:2380," THEN; /* in any order */
+	record.ctx.initial_cluster = "m4=https://10.0.0.4:2380," THEN; /* in any order */
 	check_refused("without m4, m3 ...undone", "--undo --without m3,m4");
 	/* another URL is another member */
 	make_run("restore", "m3", PHASE_API_STARTED);
-	record.initial_cluster = "m1=https://10.0.0.1:2380,m2=https://10.0.0.9:2380";
+	record.ctx.initial_cluster = "m1=https://10.0.0.1:2380,m2=https://10.0.0.9:2380";
 	check_refused("members have changed", "name all nodes");
 }
 
@@ -320,7 +320,7 @@ static void test_outside(void)
 	check_refused("without cp-2, cp-3: run",
 		      "kubeadm reset -f --skip-phases remove-etcd-member; rm -rf ");
 	make_run_outside(URL("1") " " URL("2"));
-	check_refused("without cp-3: run", "etcd-backup replace");
+	check_refused("without cp-3: run", "etcd-backup repair node");
 	make_run_outside(three);
 	check_goes_on(NULL);
 	make_run_outside(NULL); /* it does not answer */
@@ -334,7 +334,7 @@ static void test_host_without_member(void)
 
 	for (int how = FORGOTTEN; how <= GONE; how++) {
 		make_run("restore", how == GONE ? "api-1" : NULL, PHASE_API_STARTED);
-		record.initial_cluster = "m1=https://10.0.0.1:2380,m2=https://10.0.0.2:2380";
+		record.ctx.initial_cluster = "m1=https://10.0.0.1:2380,m2=https://10.0.0.2:2380";
 		record.other_hosts = "api-1=fd00::9";
 		discovery.cluster.other_count = how == BY_NAME || how == BY_ADDRESS;
 		discovery.hosts[2].node = (struct node){ .address = "fd00::9" };

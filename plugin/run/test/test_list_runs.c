@@ -192,7 +192,7 @@ static void test_committed(void)
 	check_needs("resume or resume --undo");
 	write_file(1, RUNS_PATH "/" RUN_1 "/committed", "");
 	check_needs("resume");
-	CHECK_STR(find_run_why_committed(&lab.discovery, &lab.runs->list[0].earlier),
+	CHECK_STR(earlier_run_why_committed(&lab.discovery, &lab.runs->list[0].earlier),
 		  "cp-2 has recorded it");
 	/* the others went back without that node */
 	write_file(0, RUNS_PATH "/" RUN_1 "/undoing", "");
@@ -293,7 +293,7 @@ static void test_many(void)
 	lab_close();
 }
 
-/* `clean` deletes the old WAL too, so the size must include it. */
+/* `runs clean` deletes the old WAL too, so the size must include it. */
 static void test_old_wal_counts(void)
 {
 	lab_open();
@@ -425,7 +425,8 @@ static void test_older(void)
 	for (size_t i = 0; i < 3; i++) {
 		struct earlier_run *run = &all.list[i].earlier;
 		time_text(now_unix() - ages[i], since[i]);
-		run->states[0] = (struct run_state){ .playbook = playbooks[i], .since = since[i] };
+		run->states[0] =
+			(struct run_state){ .ctx.playbook = playbooks[i], .since = since[i] };
 		run->record = &run->states[0];
 		run->run = since[i];
 		run->committed = i > 0; /* the newest has not ended */
@@ -433,10 +434,10 @@ static void test_older(void)
 	choose_fitting_runs(&all, run_has_ended, 7 * day * 1000, &old);
 	CHECK_INT(old.count, 1);
 	CHECK_STR(old.list[0].earlier.run, since[2]);
-	CHECK_STR(old.list[0].earlier.record->playbook, "rollback");
+	CHECK_STR(old.list[0].earlier.record->ctx.playbook, "rollback");
 	choose_fitting_runs(&all, run_has_ended, day * 1000, &old);
 	CHECK_INT(old.count, 2);
-	CHECK_STR(old.list[0].earlier.record->playbook, "restore");
+	CHECK_STR(old.list[0].earlier.record->ctx.playbook, "restore");
 	choose_fitting_runs(&all, run_has_ended, 36500 * day * 1000, &old); /* before 1970 */
 	CHECK_INT(old.count, 0);
 }

@@ -99,7 +99,7 @@ static bool goes_back(void)
 {
 	const char *next = tree_string(made_tree(&made), "next");
 
-	CHECK_HAS(next, "kubectl etcd-backup clean ");
+	CHECK_HAS(next, "kubectl etcd-backup runs clean ");
 	return strstr(next, "rollback") != NULL;
 }
 
@@ -123,7 +123,7 @@ static void test_no_way_back(void)
 	CHECK(!goes_back());
 	/* and are told how those that were left out come back */
 	const char *next = tree_string(made_tree(&made), "next");
-	CHECK_HAS(next, "kubectl etcd-backup replace cp-2\n");
+	CHECK_HAS(next, "kubectl etcd-backup repair node cp-2\n");
 	CHECK_HAS(next, "Then the same with cp-3...one node at a time");
 	made_free(&made);
 }

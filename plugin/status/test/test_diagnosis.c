@@ -25,7 +25,7 @@ static struct facts facts_of(struct arena *arena, const char *members)
 	return facts;
 }
 
-/* "member: replace cp-2; node: -": a remedy with a risk ends in "!", and "~" may pass by itself. */
+/* "member: repair node cp-2; node: -": a remedy with a risk ends in "!", and "~" may pass by itself. */
 static const char *summary(struct arena *arena, const struct facts *facts, struct diagnosis *found)
 {
 	const char *all = NULL;
@@ -61,21 +61,22 @@ static void test_members(void)
 		{ "SSS", "" },
 		{ "SSS--", "" },
 		/* the quorum holds */
-		{ "SDS", "member: replace cp-2" },
-		{ "ESS", "member: replace cp-1" },
-		{ "SSC", "member: replace cp-3" },
-		{ "SSR", "member: replace cp-3" },
-		{ "SRR", "member: replace cp-2!; member: replace cp-3!" }, /* cp-1 has left them */
+		{ "SDS", "member: repair node cp-2" },
+		{ "ESS", "member: repair node cp-1" },
+		{ "SSC", "member: repair node cp-3" },
+		{ "SSR", "member: repair node cp-3" },
+		{ "SRR",
+		  "member: repair node cp-2!; member: repair node cp-3!" }, /* cp-1 has left them */
 		{ "SSJ", "node: ~" },
-		{ "SSB", "member: replace cp-3" },
-		{ "SBB", "member: replace cp-2; member: replace cp-3" },
+		{ "SSB", "member: repair node cp-3" },
+		{ "SBB", "member: repair node cp-2; member: repair node cp-3" },
 		{ "SSU", "node: -" },
 		{ "SSG", "node: -" },
 		{ "SS?", "node: -" },
 		{ "SSX", "node: ~" },
 		{ "SSL", "node: ~" },
 		{ "SUU", "node: -; node: -" }, /* only we are cut off */
-		{ "SSSUD", "member: replace cp-5; node: -" },
+		{ "SSSUD", "member: repair node cp-5; node: -" },
 		/* it is lost, and cannot come back */
 		{ "LDD", "quorum: restore --at last" },
 		{ "XDE", "quorum: restore --at last!" }, /* it may have stopped weeks ago */
@@ -135,7 +136,7 @@ static void test_successors(void)
 {
 	BEGIN("SSG");
 	f.hosts[2].successor = "cp-4=a4";
-	EXPECT(&f, "node: replace cp-3 --with cp-4=a4");
+	EXPECT(&f, "node: repair node cp-3 --with cp-4=a4");
 	CHECK_STR(found.findings[0].nodes_after, "cp-1=a1,cp-2=a2,cp-4=a4");
 	f.hosts[0].member = f.hosts[1].member = MEMBER_BLANK;
 	EXPECT(&f, "blank: rebuild --at last --nodes cp-1=a1,cp-2=a2,cp-4=a4!");
@@ -145,7 +146,7 @@ static void test_a_stranger_is_not_made_a_control_plane_unasked(void)
 {
 	BEGIN("SSB");
 	f.hosts[2].was_control_plane = false;
-	EXPECT(&f, "member: replace cp-3!");
+	EXPECT(&f, "member: repair node cp-3!");
 }
 
 static void test_store(void)
@@ -168,7 +169,7 @@ static void test_split(void)
 {
 	BEGIN("SSD");
 	f.hosts[1].leader = 2; /* an election */
-	EXPECT(&f, "member: replace cp-3");
+	EXPECT(&f, "member: repair node cp-3");
 	f.hosts[1].voters = "a2"; /* --force-new-cluster keeps the cluster's id */
 	EXPECT(&f, "split: -");
 	f = facts_of(arena, "SSS");
@@ -176,7 +177,7 @@ static void test_split(void)
 	EXPECT(&f, "split: -");
 	f = facts_of(arena, "SSR");
 	f.hosts[2].cluster_id = 8;
-	EXPECT(&f, "member: replace cp-3!");
+	EXPECT(&f, "member: repair node cp-3!");
 }
 
 static void test_runs(void)
@@ -203,9 +204,9 @@ static void test_files_come_before_the_data(void)
 	BEGIN("?DD");
 	f.hosts[0].files = (struct host_files){ .wrong = "ca.crt is missing", .source = "cp-2" };
 	f.hosts[1].files.expired = "apiserver.crt has expired";
-	EXPECT(&f, "files: restore-files");
+	EXPECT(&f, "files: repair files");
 	f.hosts[0].files.source = NULL;
-	EXPECT(&f, "files: -; certificates: renew-certs");
+	EXPECT(&f, "files: -; certificates: repair certs");
 	f.hosts[1].files.no_renewal = "the CA has expired";
 	EXPECT(&f, "files: -; certificates: -");
 	f = facts_of(arena, "LDD");
@@ -220,8 +221,9 @@ static void test_objects(void)
 {
 	BEGIN("EBSSS");
 	f.lost = (struct lost_object){ "configmap/kubeadm-config", "kube-system", .all = "it" };
-	EXPECT(&f, "member: replace cp-1; deleted: undelete --incident configmap/kubeadm-config -n "
-		   "kube-system; member: replace cp-2");
+	EXPECT(&f,
+	       "member: repair node cp-1; deleted: undelete --incident configmap/kubeadm-config -n "
+	       "kube-system; member: repair node cp-2");
 	f = facts_of(arena, "SSS");
 	f.lost = (struct lost_object){ "daemonset/kube-proxy", .all = "it", .is_optional = true };
 	EXPECT(&f, "deleted: undelete --incident daemonset/kube-proxy!");
@@ -243,7 +245,7 @@ static void test_api(void)
 	f.hosts[1].api_fault = "HTTP 500";
 	EXPECT(&f, "api: ~");
 	f.hosts[1].member = MEMBER_DAMAGED; /* the others are its effects */
-	EXPECT(&f, "member: replace cp-2");
+	EXPECT(&f, "member: repair node cp-2");
 	f = facts_of(arena, "SSS");
 	f.write_fault = "a webhook";
 	f.write_fault_advice = "delete it";

@@ -1,4 +1,4 @@
-#include "plugin/cli/recover.h"
+#include "plugin/cli/open_at.h"
 
 #include "cluster/database_files.h"
 #include "cluster/premises.h"
@@ -53,7 +53,7 @@ static int note_premises(struct discovery *cluster, struct err *err)
 	return cluster->premises ? 0 : -1;
 }
 
-int recover_snapshot(const struct pitr_settings *settings, const char *name,
+int snapshot_open_at(const struct pitr_settings *settings, const char *name,
 		     struct discovery *cluster, struct snapshot *out, struct err *err)
 {
 	if (!settings->at)

@@ -1,8 +1,8 @@
-# playbooks/replace-blank.yaml: makes a blank host a control plane in place of a lost one, while the others serve.
-# It gets its files from one of them, as a host of rebuild.yaml gets them from a store.  Its member joins as in replace.yaml.
+# playbooks/repair-blank.yaml: makes a blank host a control plane in place of a lost one, while the others serve.
+# It gets its files from one of them, as a host of rebuild.yaml gets them from a store.  Its member joins as in repair-node.yaml.
 apiVersion: etcd-backup/v1
 kind: Playbook
-name: replace-blank
+name: repair-blank
 steps:
 - do: check-blank
   on: all

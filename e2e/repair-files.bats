@@ -1,4 +1,4 @@
-# restore-files and renew-certs on the real cluster.
+# repair files and repair certs on the real cluster.
 # bats file_tags=long
 
 load lib/test
@@ -34,7 +34,7 @@ shared_files() { on "$1" "cd $K/pki; sha256sum {,front-proxy-,etcd/}ca.* sa.*"; 
 
 assert_all_is_well() {
 	wait_for 30 "the API servers" api_ready
-	run -0 on_nodes restore-files --yes
+	run -0 on_nodes repair files --yes
 	assert_line --partial 'No file is missing or wrong'
 	assert_nothing_left
 }
@@ -45,10 +45,10 @@ assert_all_is_well() {
 	delete_pki "$FIRST_NODE"
 	on "$FIRST_NODE" "rm $K/manifests/{etcd,kube-apiserver}.yaml"
 	on "$THIRD_NODE" "rm $K/manifests/kube-scheduler.yaml"
-	run -0 --separate-stderr on_nodes restore-files --dry-run -o json
+	run -0 --separate-stderr on_nodes repair files --dry-run -o json
 	assert_json "[.nodes[].name] == [\"$FIRST_NODE\", \"$THIRD_NODE\"]"
 
-	background "$WORK/log" "$PLUGIN" restore-files --nodes "$NODES" --yes -v 2
+	background "$WORK/log" "$PLUGIN" repair files --nodes "$NODES" --yes -v 2
 	reach restart-down
 	kill -KILL "$PID"
 	XDG_STATE_HOME=$WORK/elsewhere run -0 on_nodes resume "$(locking_run)" --yes
@@ -68,10 +68,10 @@ assert_all_is_well() {
 	on_all "rm -r $K/pki $K/*.conf; for phase in certs kubeconfig; do
 		kubeadm init phase \$phase all --kubernetes-version \$(kubeadm version -o short); done
 		pkill -KILL -x kube-apiserver" >/dev/null
-	run -1 on_nodes restore-files --yes
+	run -1 on_nodes repair files --yes
 	assert_line --regexp "^error: .*ca.crt was recreated.*no store was given"
 	# the nodes come from the store's metadata, and their CA is not the kubeconfig's
-	run -0 plugin restore-files --from "$WORK/store" --yes
+	run -0 plugin repair files --from "$WORK/store" --yes
 	assert_equal "$(shared_files "$SECOND_NODE")" "$before"
 	on "$SECOND_NODE" "test -s $K/etcd-backup/$(run_of)/replaced$K/pki/ca.key"
 	assert_all_is_well
@@ -85,7 +85,7 @@ assert_all_is_well() {
 		expire_certificates "$node"
 	done
 	on_all 'systemctl restart kubelet'
-	run -0 on_nodes renew-certs --yes
+	run -0 on_nodes repair certs --yes
 	assert_line --partial 'copy /etc/kubernetes/admin.conf'
 	on_all "openssl x509 -checkend 86400 -in /var/lib/kubelet/pki/kubelet-client-current.pem
 		grep -q kubelet-client-current.pem $K/kubelet.conf"
@@ -94,7 +94,7 @@ assert_all_is_well() {
 
 @test "a cluster that serves is renewed node by node, and loses no write" {
 	record_writes
-	run -0 plugin renew-certs "$SECOND_NODE" "$THIRD_NODE" --yes
+	run -0 plugin repair certs "$SECOND_NODE" "$THIRD_NODE" --yes
 	assert_line --regexp "^ *one by one +$SECOND_NODE, $THIRD_NODE"
 	refute_line --partial 'at once'
 	assert_equal "$(lost_writes)" ''
@@ -135,7 +135,7 @@ stop_encrypting() {
 	wait_for 90 "key two" encrypts "$SECOND_NODE"
 	k_on "$FIRST_NODE" create secret generic old --from-literal v=1
 	k_on "$SECOND_NODE" create secret generic new --from-literal v=2
-	run -0 on_nodes restore-files --yes
+	run -0 on_nodes repair files --yes
 	assert_line --partial 'gets --encryption-provider-config'
 	for node in $(node_names); do
 		run -0 k_on "$node" get secrets old new -o 'jsonpath={.items[*].data.v}'

@@ -1,8 +1,8 @@
-# playbooks/replace.yaml: gives one node a new etcd member in place of its broken one, while the others serve.
+# playbooks/repair-node.yaml: gives one node a new etcd member in place of its broken one, while the others serve.
 # It runs on that node only.  The new member has no vote until it has caught up, so the quorum never depends on it.
 apiVersion: etcd-backup/v1
 kind: Playbook
-name: replace
+name: repair-node
 steps:
 - do: check-nodes
   on: all

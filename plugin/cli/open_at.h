@@ -1,5 +1,5 @@
 /*
- * recover: SNAPSHOT and --at, for every command that takes them.
+ * open_at: SNAPSHOT and --at, for every command that takes them.
  */
 #pragma once
 
@@ -17,7 +17,7 @@
  * Always release *out: after a failure it has what is known of the snapshot.  -1: as
  * snapshot_open(), discover() and pitr.h.
  */
-int recover_snapshot(const struct pitr_settings *settings, const char *name,
+int snapshot_open_at(const struct pitr_settings *settings, const char *name,
 		     struct discovery *cluster, struct snapshot *out, struct err *err);
 
 /* The lines of a plan: the recovery point, how exact it is, and what is kept and lost. */

@@ -1,15 +1,15 @@
-# playbooks/restore-files.yaml: puts back files that control planes have lost.  It runs only on the hosts that need it.
+# playbooks/repair certs.yaml: renews the certificates of control planes with kubeadm.
 # No process is touched before the commit.  The files that were there stay in the run's directory.
 apiVersion: etcd-backup/v1
 kind: Playbook
-name: restore-files
+name: repair-certs
 steps:
 - do: check-repair           # locks, programs, directories; changes nothing
   on: all
 - do: lock-nodes
   undo: unlock-nodes
   on: all
-- do: put-repair             # new manifests wait in the run's directory until their pods restart
+- do: put-repair             # keeps a copy of all that kubeadm will rewrite
   undo: drop-repair
   on: all
 - do: make-certs             # with the cluster's own configuration

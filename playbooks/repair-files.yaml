@@ -1,15 +1,15 @@
-# playbooks/renew-certs.yaml: renews the certificates of control planes with kubeadm.
+# playbooks/repair-files.yaml: puts back files that control planes have lost.  It runs only on the hosts that need it.
 # No process is touched before the commit.  The files that were there stay in the run's directory.
 apiVersion: etcd-backup/v1
 kind: Playbook
-name: renew-certs
+name: repair-files
 steps:
 - do: check-repair           # locks, programs, directories; changes nothing
   on: all
 - do: lock-nodes
   undo: unlock-nodes
   on: all
-- do: put-repair             # keeps a copy of all that kubeadm will rewrite
+- do: put-repair             # new manifests wait in the run's directory until their pods restart
   undo: drop-repair
   on: all
 - do: make-certs             # with the cluster's own configuration

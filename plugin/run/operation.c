@@ -1,0 +1,221 @@
+#include "plugin/run/operation.h"
+
+#include "base/digest.h"
+#include "plugin/cli/profile.h"
+#include "plugin/cli/prompt.h"
+#include "plugin/restore/plan_document.h"
+#include "plugin/run/report/report.h"
+
+enum { LOCK_MS = 30 * 1000 };
+
+extern const struct operation restore_operation, rollback_operation, rebuild_operation,
+	replace_operation, files_operation, clean_operation, drill_operation;
+
+const struct operation *operation_find(const char *playbook)
+{
+	static const struct {
+		const char *playbook;
+		const struct operation *operation;
+	} all[] = { { "rollback", &rollback_operation },   { "rebuild", &rebuild_operation },
+		    { "repair-node", &replace_operation }, { "repair-blank", &replace_operation },
+		    { "repair-files", &files_operation },  { "repair-certs", &files_operation },
+		    { "drill", &drill_operation },         { "browse", &drill_operation },
+		    { "clean", &clean_operation } };
+
+	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++)
+		if (text_same(all[i].playbook, playbook))
+			return all[i].operation;
+	return &restore_operation;
+}
+
+int operation_check_flags(const struct operation *operation, const struct options *opts,
+			  struct err *err)
+{
+	if (options_is_dry_run(opts) && !operation->apply && opts->print.output == OUTPUT_NAME)
+		return err_set(err, ERR_USAGE, "a dry run has no name: omit -o name");
+	if (options_is_dry_run(opts))
+		return 0;
+	if (report_file_check(opts->report, err))
+		return -1;
+	if (!operation->apply && output_is_document(opts->print.output)) {
+		err_set(err, ERR_USAGE, "%s prints no document while it changes the cluster",
+			opts->command);
+		return err_hint(err, "%s",
+				options_takes(opts, "report")
+					? "replace -o with --report FILE.json"
+					: "to print the plan, add --dry-run=server");
+	}
+	if (opts->run.yes || operation->is_routine || prompt_possible())
+		return 0;
+	return err_set(err, ERR_UNSAFE, "%s needs --yes when standard input is not a terminal",
+		       opts->command);
+}
+
+int operation_ask(const struct operation_ctx *c, struct err *err)
+{
+	char name[128];
+
+	if (c->opts->run.yes || c->needs_no_question)
+		return 0;
+	escape_text(c->view->cluster.name, false, name, sizeof(name));
+	scoped(mem) char *question = mem_printf("Type the cluster's name (%s) to continue", name);
+	return prompt_typed(question, c->view->cluster.name, err);
+}
+
+static void note_ignored_checks(struct operation_ctx *c)
+{
+	struct tree *ignored = tree_map(c->plan->arena);
+
+	for (size_t i = 0; i < c->opts->ignored.count; i++)
+		tree_set_bool(c->plan->arena, ignored, c->opts->ignored.items[i], true);
+	for (struct preflight_row *row = c->checks.rows; row < c->checks.rows + c->checks.count;
+	     row++)
+		if (row->result != PREFLIGHT_FAILED && tree_get(ignored, row->check))
+			row->result = PREFLIGHT_IGNORED;
+	c->plan->ctx.ignored_checks = ignored;
+}
+
+/* A dry run prints its checks also when one has failed.  -1: that failure, or one of stdout. */
+static int show_plan(const struct operation *operation, struct operation_ctx *c, struct err *err)
+{
+	const struct print_settings *print = &c->opts->print;
+	const bool dry_run = options_is_dry_run(c->opts),
+		   is_document = output_is_document(print->output);
+	const int refused = preflight_end(&c->checks, err);
+
+	if (refused && !c->checks.count)
+		return -1;
+	if (!refused && c->plan && !c->plan->ctx.alone && !c->plan->ctx.partial)
+		discover_log_warnings(c->view);
+	if (is_document && operation->document && (dry_run || c->is_needless))
+		return print_tree(operation->document(c), print->output, refused ? &ERR_INIT : err)
+			       ? -1
+			       : refused;
+	if (!refused && operation->show)
+		operation->show(c);
+	if (dry_run && c->checks.count)
+		plan_print_checks(&c->checks, print);
+	if (refused || !dry_run || c->is_needless || is_document)
+		return refused ? -1 : print_flush(err);
+	if (c->plan)
+		plan_print_steps(&c->plan->ctx, &c->book, print);
+	print_notice("Dry run: nothing was changed.");
+	return print_flush(err);
+}
+
+static int lock_node(struct node *node, void *ctx, struct err *err)
+{
+	return lock_without_state(node, ctx, deadline_in(LOCK_MS), err);
+}
+
+static int unlock_node(struct node *node, void *ctx, struct err *err)
+{
+	return step_unlock_blank(node, ctx, deadline_in(LOCK_MS), err);
+}
+
+/* Holds the lock of every node that answers.  A signal cancels `apply`, but not the unlocking. */
+static int apply_locked(const struct operation *operation, struct operation_ctx *c,
+			const struct premises *premises, struct err *err)
+{
+	struct fleet *fleet = c->view->fleet;
+	struct play_node *nodes = arena_alloc(c->view->arena, FLEET_MAX * sizeof(*nodes));
+	struct play_ctx ctx = { .nodes = nodes, .undoing = true }; /* so nothing of the run stays */
+	bool locks[FLEET_MAX] = { false };
+	struct err why = ERR_INIT;
+	uint32_t random;
+	int status = -1;
+
+	ctx.operator= run_operator(c->view->arena);
+	random_bytes(&random, sizeof(random));
+	snprintf(ctx.run, RUN_ID_SIZE, "%s-%08x", c->opts->command, random);
+	memcpy(c->run, ctx.run, RUN_ID_SIZE);
+	for (size_t i = 0; i < fleet_count(fleet); i++)
+		locks[i] = c->view->hosts[i].reached;
+	if (!fleet_catch_signals(fleet, NULL, NULL, err) &&
+	    !fleet_run(fleet, lock_node, &ctx, locks, err) &&
+	    !premises_check(premises, c->run, err)) {
+		c->stage = STAGE_APPLYING;
+		status = operation->apply(c, err);
+	}
+	fleet_forget_cancel(fleet);
+	if (fleet_run(fleet, unlock_node, &ctx, locks, &why))
+		print_warning("the lock stays: %s.  To remove it: kubectl etcd-backup resume %s",
+			      why.text, c->run);
+	return status;
+}
+
+void operation_plan_profile(struct operation_ctx *c, const struct tree *nodes)
+{
+	plan_keep(c->plan, "profile",
+		  tree_new_string(c->plan->arena, c->opts->profile.known.profile));
+	plan_keep(c->plan, "nodes", nodes);
+}
+
+int operation_finish(struct operation_ctx *c, int status, struct err *err)
+{
+	const struct plan *plan = c->plan;
+	struct journal *journal = journal_reopen(NULL, plan->ctx.cluster->name, plan->ctx.run,
+						 plan_header(plan), &ERR_INIT);
+
+	if (tree_string(plan->own, "profile") && tree_get(plan->own, "nodes"))
+		profile_update_nodes(tree_string(plan->own, "profile"),
+				     tree_get(plan->own, "nodes"));
+	if (!status && !plan->ctx.quorum_lost && plan->operation->finish)
+		status = plan->operation->finish(c, err);
+	if (journal) /* without this line, a resume only does the same again */
+		journal_add(journal, "finish", NULL, NULL, NULL, &ERR_INIT);
+	journal_free(journal);
+	return status;
+}
+
+static int apply_playbook(struct operation_ctx *c, enum run_kind how, struct err *err)
+{
+	const int status = run_playbook(&c->opts->run, c->plan, c->view, &c->book, how, err);
+	const bool is_done = how != RUN_UNDO && (!status || status == err_status(ERR_ALARM));
+
+	return is_done ? operation_finish(c, status, err) : status;
+}
+
+int operation_run(const struct operation *operation, struct operation_ctx *c, struct err *err)
+{
+	struct plan *plan = c->plan;
+
+	if (operation_check_flags(operation, c->opts, err) ||
+	    (operation->plan && operation->plan(c, err)) ||
+	    (operation->check && !text_same(c->opts->dry_run, "client") &&
+	     operation->check(c, err)))
+		return -1;
+	if (plan)
+		note_ignored_checks(c);
+	if (show_plan(operation, c, err))
+		return -1;
+	if (options_is_dry_run(c->opts) || c->is_needless)
+		return 0;
+
+	const struct premises *premises =
+		c->view->premises ? c->view->premises : premises_note(c->view, err);
+	if (!premises ||
+	    (plan && plan->peers && !(plan->peer_premises = premises_note(plan->peers, err))))
+		return -1;
+	c->needs_no_question |= operation->is_routine && !prompt_possible();
+	c->stage = STAGE_ASKING;
+	if (operation_ask(c, err))
+		return -1;
+
+	c->stage = STAGE_LOCKING;
+	if (operation->locks_itself)
+		return premises_check(premises, NULL, err) ? -1 : operation->apply(c, err);
+	if (!plan)
+		return apply_locked(operation, c, premises, err);
+	plan->premises = premises; /* the playbook checks them when its first steps have locked */
+	return apply_playbook(c, RUN_PLAYBOOK, err);
+}
+
+int operation_resume(struct operation_ctx *c, const struct earlier_run *earlier, enum run_kind how,
+		     struct err *err)
+{
+	run_playbook_say_quorum(c->plan, c->view);
+	if (operation_ask(c, err) || earlier_run_check_unchanged(c->view, earlier, err))
+		return -1;
+	return apply_playbook(c, how, err);
+}
